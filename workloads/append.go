@@ -25,15 +25,15 @@ const (
 // Append appends elements to lists, singly and in transactions over several lists and registers. A
 // list shows the order of its appends, so transactions can be checked through their dependencies.
 //
-// An append takes an integer, and a read answers a list of integers. A txn takes and answers a list
-// of steps, ["append",key,v], ["r",key,null] and ["w",key,v]; in the answer, the value read
+// An append takes an integer, and a read returns a list of integers. A txn takes and returns a list
+// of steps, ["append",key,v], ["r",key,null] and ["w",key,v]; in the response, the value read
 // replaces the null of an r. A register is always read before it is written.
 //
 // If the system supports appends, transactions are sent as they are. Otherwise, and also for every
 // fourth transaction, the client reads the keys and then writes on the condition that nothing has
 // changed; if something has changed, the transaction fails. A system with [sut.AblePlainTxn] gets
 // all transactions as they are. If the system has sessions, another quarter of the transactions is
-// sent in a session, and repeated after the answer.
+// sent in a session, and repeated after the response.
 type Append struct{}
 
 // Name implements [Workload].
@@ -77,64 +77,65 @@ func newAppendOps(rng *rand.Rand, load Load) *appendOps {
 }
 
 // Deeds implements [Workload].
-func (Append) Deeds(begin, end *history.Op, how history.Type) ([]check.Effect, bool) {
+func (Append) Deeds(begin, end *history.Op, outcome history.Type) ([]check.Effect, bool) {
 	switch begin.F {
 	case "read":
-		if how != history.Ok {
+		if outcome != history.Ok {
 			return nil, true
 		}
-		return txnEffect([]payload.Step{{F: "r", Key: begin.Key, Value: end.Value}}, how), true
+		return txnEffect([]payload.Step{{F: "r", Key: begin.Key, Value: end.Value}}, outcome), true
 	case "append":
-		return writeEffect(begin.Key, string(begin.Value)+" ", check.Added, how), true
+		return writeEffect(begin.Key, string(begin.Value)+" ", check.Added, outcome), true
 	case "txn":
 		raw := begin.Value
-		if how == history.Ok {
+		if outcome == history.Ok {
 			raw = end.Value
 		}
 		var steps []payload.Step
 		if json.Unmarshal(raw, &steps) != nil {
 			return nil, false
 		}
-		return txnEffect(steps, how), true
+		return txnEffect(steps, outcome), true
 	}
 	return nil, false
 }
 
+// appendOps generates the operations of [Append]. The embedded workingSet holds the lists.
 type appendOps struct {
 	workingSet
-	growingObjects // the lists that are growing
-	registers      workingSet
-	failing        bool // some transactions end with a step that must fail
+	growingObjects   // the lists that are growing
+	registers        workingSet
+	withFailingSteps bool // some transactions end with a step that must fail
 }
 
 // Next implements [generator.Generator].
 func (g *appendOps) Next(time.Duration, int) (history.Op, generator.State) {
-	switch draw := g.rng.IntN(4); {
-	case draw == 0 && g.rng.Float64() < g.reads:
-		return history.Op{F: "read", Key: g.list()}, generator.Ready
-	case draw == 0:
-		key, v := g.element()
+	switch choice := g.rng.IntN(4); {
+	case choice == 0 && g.rng.Float64() < g.readShare:
+		return history.Op{F: "read", Key: g.randomListKey()}, generator.Ready
+	case choice == 0:
+		key, v := g.newElement()
 		return history.Op{F: "append", Key: key, Value: v}, generator.Ready
 	}
 	var steps []payload.Step
 	for range 1 + g.rng.IntN(4) {
-		read := g.rng.Float64() < g.reads
+		read := g.rng.Float64() < g.readShare
 		switch register := g.rng.IntN(4) == 0; {
 		case register:
 			key := g.registers.key(g.registers.pick())
 			steps = append(steps, payload.Step{F: "r", Key: key})
 			if !read {
-				steps = append(steps, payload.Step{F: "w", Key: key, Value: g.next()})
+				steps = append(steps, payload.Step{F: "w", Key: key, Value: g.nextValue()})
 			}
 		case read:
-			steps = append(steps, payload.Step{F: "r", Key: g.list()})
+			steps = append(steps, payload.Step{F: "r", Key: g.randomListKey()})
 		default:
-			key, v := g.element()
+			key, v := g.newElement()
 			steps = append(steps, payload.Step{F: "append", Key: key, Value: v})
 		}
 	}
-	if g.failing && g.rng.IntN(8) == 0 {
-		key, v := g.element()
+	if g.withFailingSteps && g.rng.IntN(8) == 0 {
+		key, v := g.newElement()
 		if g.rng.IntN(2) == 0 {
 			steps = append(steps, payload.Step{F: payload.StepDelete, Key: key})
 		}
@@ -144,23 +145,25 @@ func (g *appendOps) Next(time.Duration, int) (history.Op, generator.State) {
 	return history.Op{F: "txn", Value: payload.JSON(steps)}, generator.Ready
 }
 
+// firstAppend is the [requiredOp] that appends to a random list.
 func (g *appendOps) firstAppend(history.Op) history.Op {
-	key, v := g.element()
+	key, v := g.newElement()
 	return history.Op{F: "append", Key: key, Value: v}
 }
 
 // txnAfter returns a transaction that reads the list of an append, and appends to some list.
 func (g *appendOps) txnAfter(appended history.Op) history.Op {
-	key, v := g.element()
+	key, v := g.newElement()
 	steps := []payload.Step{{F: "r", Key: appended.Key}, {F: "append", Key: key, Value: v}}
 	return history.Op{F: "txn", Value: payload.JSON(steps)}
 }
 
-func (g *appendOps) list() string { return g.key(g.now[g.pick()]) }
+// randomListKey returns the key of one of the growing lists.
+func (g *appendOps) randomListKey() string { return g.key(g.current[g.pick()]) }
 
-// element returns a new element and the key of the list to append it to.
-func (g *appendOps) element() (key string, v json.RawMessage) {
-	return g.key(g.grow(g.pick())), g.next()
+// newElement returns a new element and the key of the list to append it to.
+func (g *appendOps) newElement() (key string, v json.RawMessage) {
+	return g.key(g.grow(g.pick())), g.nextValue()
 }
 
 // Final implements [Operations].
@@ -170,24 +173,24 @@ func (g *appendOps) Final() []history.Op {
 
 // Do implements [Workload].
 func (Append) Do(ctx context.Context, conn sut.Conn, op history.Op) history.Op {
-	_, whole := doerOf(conn, "append")
+	_, native := doerOf(conn, "append")
 	switch op.F {
 	case "read":
-		if whole {
-			answer, err := txnByClient(ctx, conn, []payload.Step{{F: "r", Key: op.Key}})
+		if native {
+			response, err := txnByClient(ctx, conn, []payload.Step{{F: "r", Key: op.Key}})
 			if err != nil {
 				return Complete(op, true, nil, err)
 			}
-			return Complete(op, true, answer[0].Value, nil)
+			return Complete(op, true, response[0].Value, nil)
 		}
 		v, err := conn.(sut.KV).Get(ctx, op.Key)
 		return Complete(op, true, storedJSON(op.Key, v), err)
 	case "append":
-		if a, ok := offered[sut.Appender](conn, sut.AbleAppend); ok && !whole {
+		if a, ok := asCapability[sut.Appender](conn, sut.AbleAppend); ok && !native {
 			return Complete(op, false, nil, a.Append(ctx, op.Key, string(op.Value)+" "))
 		}
 		do := compareAndWrite
-		if whole {
+		if native {
 			do = txnByClient
 		} else if hasOnlyPlainTxns(conn) {
 			do = sendAsTxn
@@ -200,8 +203,8 @@ func (Append) Do(ctx context.Context, conn sut.Conn, op history.Op) history.Op {
 	return Complete(op, false, nil, unknownFunction(op))
 }
 
-// transact executes a transaction in one of the ways that conn supports. The sum of the written
-// values selects the way.
+// transact executes a transaction in one of the ways that [Append] describes. The sum of the
+// written values selects the way, so the choice needs no random generator.
 func transact(ctx context.Context, conn sut.Conn, op history.Op) history.Op {
 	var steps []payload.Step
 	if err := json.Unmarshal(op.Value, &steps); err != nil {
@@ -216,16 +219,17 @@ func transact(ctx context.Context, conn sut.Conn, op history.Op) history.Op {
 	}
 	do := sendAsTxn
 	send := func(conn sut.Conn) history.Op {
-		answer, err := do(ctx, conn, steps)
-		return Complete(op, readOnly, answer, err)
+		response, err := do(ctx, conn, steps)
+		return Complete(op, readOnly, response, err)
 	}
-	_, whole := doerOf(conn, "append")
+	_, native := doerOf(conn, "append")
 	appends := sut.Can(conn, sut.AbleAppend)
 	retries := sut.Can(conn, sut.AbleRetry)
+	prefersConditional := sum%4 == 1 && !payload.MustFail(steps)
 	switch {
-	case whole:
+	case native:
 		do = txnByClient
-	case !hasOnlyPlainTxns(conn) && (!appends || sum%4 == 1 && !payload.MustFail(steps)):
+	case !hasOnlyPlainTxns(conn) && (!appends || prefersConditional):
 		do = compareAndWrite
 	case retries && sum%4 == 2:
 		return sendTwice(ctx, conn, op, send)

@@ -23,7 +23,7 @@ func storedJSON(key string, v sut.Value) json.RawMessage {
 		return registerValue(v)
 	}
 	elements := []json.RawMessage{}
-	if text, whole := strings.CutSuffix(v.Data, " "); whole {
+	if text, terminated := strings.CutSuffix(v.Data, " "); terminated {
 		for e := range strings.SplitSeq(text, " ") {
 			if n, err := strconv.ParseInt(e, 10, 64); err != nil || strconv.FormatInt(n, 10) != e {
 				e = jsonText(e)
@@ -60,14 +60,14 @@ func sendAsTxn(ctx context.Context, conn sut.Conn, steps []payload.Step) ([]payl
 	if !res.Succeeded || len(res.Values) != len(steps) {
 		return nil, errors.New("the answer does not fit the transaction")
 	}
-	answer := make([]payload.Step, len(steps))
+	response := make([]payload.Step, len(steps))
 	for i, s := range steps {
-		answer[i] = s
+		response[i] = s
 		if s.F == "r" {
-			answer[i].Value = storedJSON(s.Key, res.Values[i])
+			response[i].Value = storedJSON(s.Key, res.Values[i])
 		}
 	}
-	return answer, nil
+	return response, nil
 }
 
 // compareAndWrite reads the keys of the steps, applies the steps locally, and writes the results if
@@ -75,10 +75,10 @@ func sendAsTxn(ctx context.Context, conn sut.Conn, steps []payload.Step) ([]payl
 func compareAndWrite(
 	ctx context.Context, conn sut.Conn, steps []payload.Step,
 ) ([]payload.Step, error) {
-	at, t := map[string]int{}, sut.Txn{}
+	stepOfKey, t := map[string]int{}, sut.Txn{}
 	for _, s := range steps {
-		if _, known := at[s.Key]; !known {
-			at[s.Key] = len(t.Then)
+		if _, known := stepOfKey[s.Key]; !known {
+			stepOfKey[s.Key] = len(t.Then)
 			t.Then = append(t.Then, sut.Step{Do: sut.StepGet, Key: s.Key})
 		}
 	}
@@ -90,41 +90,41 @@ func compareAndWrite(
 		return nil, sut.Failed(err)
 	}
 	write := sut.Txn{}
-	now := map[string]sut.Value{}
-	for key, i := range at {
-		now[key] = found.Values[i]
+	current := map[string]sut.Value{}
+	for key, i := range stepOfKey {
+		current[key] = found.Values[i]
 	}
-	answer := make([]payload.Step, len(steps))
+	response := make([]payload.Step, len(steps))
 	changed := map[string]bool{}
 	for i, s := range steps {
-		answer[i] = s
-		v := now[s.Key]
+		response[i] = s
+		v := current[s.Key]
 		switch s.F {
 		case "r":
-			answer[i].Value = storedJSON(s.Key, v)
+			response[i].Value = storedJSON(s.Key, v)
 		case "append":
 			v.Data, v.Present, changed[s.Key] = v.Data+string(s.Value)+" ", true, true
 		case "w":
 			v.Data, v.Present, changed[s.Key] = string(s.Value), true, true
 		}
-		now[s.Key] = v
+		current[s.Key] = v
 	}
 	for i, get := range t.Then {
-		write.If = append(write.If, unchanged(get.Key, found.Values[i]))
+		write.If = append(write.If, unchangedCondition(get.Key, found.Values[i]))
 		if changed[get.Key] {
-			put := sut.Step{Do: sut.StepPut, Key: get.Key, Value: now[get.Key].Data}
+			put := sut.Step{Do: sut.StepPut, Key: get.Key, Value: current[get.Key].Data}
 			write.Then = append(write.Then, put)
 		}
 	}
 	if len(write.Then) == 0 {
-		return answer, nil
+		return response, nil
 	}
 	for _, s := range steps {
 		if s.F == payload.StepIncrement {
 			write.Then = append(write.Then, sut.Step{Do: sut.StepFail, Key: s.Key})
 		}
 	}
-	return answer, commit(ctx, conn, write)
+	return response, commit(ctx, conn, write)
 }
 
 // errChanged means that a transaction did not happen because its condition did not hold.
@@ -139,8 +139,8 @@ func commit(ctx context.Context, conn sut.Conn, t sut.Txn) error {
 	return err
 }
 
-// unchanged returns the condition that key still holds v.
-func unchanged(key string, v sut.Value) sut.Condition {
+// unchangedCondition returns the condition that key still holds v.
+func unchangedCondition(key string, v sut.Value) sut.Condition {
 	c := sut.Condition{Key: key}
 	switch {
 	case !v.Present:

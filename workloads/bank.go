@@ -26,7 +26,7 @@ const accounts = 8
 // one transaction and writes both in another, if nothing has changed. An account holds its balance
 // and the id of the last transfer, "97:12", so each read shows which transfers it saw; an absent
 // account holds 100. At the end each account is read separately, with "balance". Transfers and
-// reads answer with the steps of their transaction.
+// reads return the steps of their transaction.
 type Bank struct{}
 
 // Name implements [Workload].
@@ -50,7 +50,7 @@ func (Bank) Needs() []sut.Ability { return []sut.Ability{sut.AbleKV, sut.AbleTxn
 func (Bank) Checkers() []check.Checker {
 	sum := models.ConstantSum(false)
 	sum.Evidence = check.AnyWrite
-	return []check.Checker{sum, bankOrder}
+	return []check.Checker{sum, bankOrderChecker}
 }
 
 // Operations implements [Workload].
@@ -64,15 +64,15 @@ func (Bank) Operations(rng *rand.Rand, load Load) Operations {
 }
 
 // Deeds implements [Workload].
-func (Bank) Deeds(begin, end *history.Op, how history.Type) ([]check.Effect, bool) {
+func (Bank) Deeds(begin, end *history.Op, outcome history.Type) ([]check.Effect, bool) {
 	switch {
 	case begin.F == "transfer":
 		var steps []payload.Step
 		if end == nil || json.Unmarshal(end.Value, &steps) != nil {
-			return nil, how != history.Ok // it may have stopped before it knew what to write
+			return nil, outcome != history.Ok // the transfer may have stopped before it knew what to write
 		}
-		return txnEffect(steps, how), true
-	case how != history.Ok:
+		return txnEffect(steps, outcome), true
+	case outcome != history.Ok:
 		return nil, begin.F == "read" || begin.F == "balance"
 	case begin.F == "balance":
 		return readEffect(begin.Key, storedText(end.Value)), true
@@ -81,9 +81,10 @@ func (Bank) Deeds(begin, end *history.Op, how history.Type) ([]check.Effect, boo
 	if begin.F != "read" || json.Unmarshal(end.Value, &steps) != nil {
 		return nil, false
 	}
-	return txnEffect(steps, how), true
+	return txnEffect(steps, outcome), true
 }
 
+// bankOps generates the operations of [Bank].
 type bankOps struct{ workingSet }
 
 // transfer is the argument of a transfer.
@@ -96,7 +97,7 @@ type transfer struct {
 
 // Next implements [generator.Generator].
 func (g *bankOps) Next(time.Duration, int) (history.Op, generator.State) {
-	if g.rng.Float64() < g.reads {
+	if g.rng.Float64() < g.readShare {
 		return g.read(), generator.Ready
 	}
 	return g.transfer(), generator.Ready
@@ -106,7 +107,7 @@ func (g *bankOps) Next(time.Duration, int) (history.Op, generator.State) {
 func (g *bankOps) transfer() history.Op {
 	from := g.pick()
 	to := (from + 1 + g.rng.IntN(g.n-1)) % g.n
-	t := transfer{int(g.number()), g.key(from), g.key(to), 1 + g.rng.IntN(20)}
+	t := transfer{int(g.nextNumber()), g.key(from), g.key(to), 1 + g.rng.IntN(20)}
 	return history.Op{F: "transfer", Value: payload.JSON(t)}
 }
 
@@ -134,8 +135,8 @@ func (Bank) Do(ctx context.Context, conn sut.Conn, op history.Op) history.Op {
 		if err := json.Unmarshal(op.Value, &steps); err != nil {
 			return Complete(op, true, nil, sut.Failed(err))
 		}
-		answer, err := readAll(ctx, conn, steps)
-		return Complete(op, true, answer, err)
+		response, err := readAll(ctx, conn, steps)
+		return Complete(op, true, response, err)
 	case "transfer":
 		var t transfer
 		if err := json.Unmarshal(op.Value, &t); err != nil {
@@ -163,11 +164,11 @@ func readAll(ctx context.Context, conn sut.Conn, steps []payload.Step) ([]payloa
 	if err != nil {
 		return nil, err
 	}
-	answer := make([]payload.Step, len(steps))
+	response := make([]payload.Step, len(steps))
 	for i, s := range steps {
-		answer[i] = payload.Step{F: "r", Key: s.Key, Value: balanceText(res.Values[i])}
+		response[i] = payload.Step{F: "r", Key: s.Key, Value: balanceText(res.Values[i])}
 	}
-	return answer, nil
+	return response, nil
 }
 
 // balanceText returns the value of an account as JSON.
@@ -205,5 +206,5 @@ func (t transfer) transact(ctx context.Context, conn sut.Conn) ([]payload.Step, 
 		steps = append(steps, payload.Step{F: "w", Key: p.Key, Value: json.RawMessage(jsonText(p.Value))})
 	}
 	return steps, commit(ctx, conn, sut.Txn{Then: puts, If: []sut.Condition{
-		unchanged(t.From, res.Values[0]), unchanged(t.To, res.Values[1])}})
+		unchangedCondition(t.From, res.Values[0]), unchangedCondition(t.To, res.Values[1])}})
 }

@@ -13,21 +13,22 @@ import (
 	"github.com/raftcheck/raftcheck/workloads/internal/payload"
 )
 
-// bankOrder checks transfers and reads at the promised isolation level. Each version of an account
-// names the transfer that wrote it, and each transfer reads what it overwrites, so the check is
-// exact. The completion of an unanswered transfer says what it would have written. If the run was
-// cut short and there is no completion, the writes are inferred from the reads that returned them.
-var bankOrder = opcheck.Checker{ID: "snapshots", Evidence: check.FinalReads,
-	Property: "transfers and snapshots of all accounts are linearizable", Judge: judgeTransfers}
+// bankOrderChecker checks transfers and reads at the promised isolation level. Each version of an
+// account names the transfer that wrote it, and each transfer reads what it overwrites, so the
+// check is exact. The completion of an unanswered transfer says what it would have written. If the
+// run was cut short and there is no completion, the writes are inferred from the reads that
+// returned them.
+var bankOrderChecker = opcheck.Checker{ID: "snapshots", Evidence: check.FinalReads,
+	Property: "transfers and snapshots of all accounts are linearizable", Evaluate: checkTransfers}
 
-func judgeTransfers(_ context.Context, j *opcheck.Judgement) (untested string, err error) {
-	txns := make([]txn.Txn, 0, len(j.Calls))
+func checkTransfers(_ context.Context, ev *opcheck.Evaluation) (untested string, err error) {
+	txns := make([]txn.Txn, 0, len(ev.Calls))
 	byID := map[string]int{} // transfers whose writes are not in the history
-	for c := range j.All() {
+	for c := range ev.All() {
 		t := models.TxnDuring(&c.Call)
 		value := c.Begin.Value
 		if c.Done >= 0 {
-			value = c.Answer
+			value = c.Response
 		}
 		var steps []payload.Step
 		if c.Begin.F == "balance" {
@@ -50,23 +51,24 @@ func judgeTransfers(_ context.Context, j *opcheck.Judgement) (untested string, e
 		txns = append(txns, t)
 	}
 	inferWrites(txns, byID)
-	promised := txn.Consistency(j.Promises.Consistency)
+	promised := txn.Consistency(ev.Promises.Consistency)
 	if !promised.IsStrict() {
-		j.Result.Property = "transfers and snapshots of all accounts are " + string(promised)
-		j.Result.Term = j.Result.Property // the term for the name of the checker is the strict promise
+		ev.Result.Property = "transfers and snapshots of all accounts are " + string(promised)
+		ev.Result.Term = ev.Result.Property // the term for the name of the checker is the strict promise
 	}
-	return models.CheckDependencies(j, promised, j.Calls, txns), nil
+	return models.CheckDependencies(ev, promised, ev.Calls, txns), nil
 }
 
 // inferWrites adds the writes of transfers that left no record of them, taken from the reads that
 // returned these writes. It also marks a transfer without a response as committed if a read
-// returned what it wrote and its own reads are known.
+// returned what it wrote and its own reads are known. byID maps the ID of each transfer without
+// recorded writes to its index in txns.
 func inferWrites(txns []txn.Txn, byID map[string]int) {
 	writer := map[[2]string]int{}
-	var todo []int
+	var readers []int
 	for i := range txns {
 		if txns[i].Fate != txn.Aborted {
-			todo = append(todo, i)
+			readers = append(readers, i)
 		}
 		for _, s := range txns[i].Steps {
 			if s.Kind == txn.Write {
@@ -74,17 +76,18 @@ func inferWrites(txns []txn.Txn, byID map[string]int) {
 			}
 		}
 	}
-	for _, i := range todo {
+	for _, i := range readers {
 		for _, s := range txns[i].Steps {
 			if s.Kind != txn.Read || len(s.Values) == 0 {
 				continue
 			}
 			at, known := writer[[2]string{s.Key, s.Values[0]}]
+			// A stored value has the form "balance:id", or "token:holder" for the lock workload.
 			id := strings.Split(strings.Trim(s.Values[0], `"`)+":", ":")[1]
-			if blind, open := byID[id]; !known && open {
+			if unrecorded, isUnrecorded := byID[id]; !known && isUnrecorded {
 				write := txn.Step{Kind: txn.Write, Key: s.Key, Value: s.Values[0]}
-				txns[blind].Steps = append(txns[blind].Steps, write)
-				writer[[2]string{s.Key, s.Values[0]}] = blind
+				txns[unrecorded].Steps = append(txns[unrecorded].Steps, write)
+				writer[[2]string{s.Key, s.Values[0]}] = unrecorded
 			} else if known && txns[at].Fate == txn.Open && hasKnownReads(&txns[at]) {
 				txns[at].Fate = txn.Committed
 			}

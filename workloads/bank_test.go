@@ -45,7 +45,7 @@ func TestBankSnapshotOrder(t *testing.T) {
 	never.to = 0
 	refused := first
 	refused.how = history.Fail
-	runCheckerTests(t, bankOrder, []checkerTest{
+	runCheckerTests(t, bankOrderChecker, []checkerTest{
 		{name: "one after the other", want: check.Valid,
 			ops: []testOp{first, second, balances(`"80:2"`, `"120:2"`, 5, 6)}},
 		{name: "without an answer it may happen late", want: check.Valid, ops: []testOp{open,

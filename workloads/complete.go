@@ -8,18 +8,19 @@ import (
 	"github.com/raftcheck/raftcheck/harness/sut"
 )
 
-// Complete returns op with its outcome, given the answer and the error of the adapter. Every return
-// path of [Workload.Do] goes through Complete, the only place where an error becomes Fail or Info:
+// Complete returns op with its outcome, given the response and the error of the adapter. Every
+// return path of [Workload.Do] goes through Complete, the only place where an error becomes Fail or
+// Info:
 //
-//   - no error: Ok, with the answer as JSON in Value; a nil answer leaves Value as it is;
+//   - no error: Ok, with the response as JSON in Value; a nil response leaves Value as it is;
 //   - an error that proves that nothing happened (see [sut.Failed]): Fail;
 //   - any error, if readOnly says that the operation changes nothing: Fail, since it does not
 //     matter whether the store executed it;
 //   - any other error: Info.
 //
-// An answer that cannot be encoded as JSON counts as an error of the test, not of the store; see
+// A response that cannot be encoded as JSON counts as an error of the test, not of the store; see
 // [sut.Own].
-func Complete(op history.Op, readOnly bool, answer any, err error) history.Op {
+func Complete(op history.Op, readOnly bool, response any, err error) history.Op {
 	if err != nil {
 		op.Type = history.Info
 		if readOnly || sut.Definite(err) {
@@ -34,8 +35,8 @@ func Complete(op history.Op, readOnly bool, answer any, err error) history.Op {
 		}
 		return op
 	}
-	if answer != nil {
-		raw, err := json.Marshal(answer)
+	if response != nil {
+		raw, err := json.Marshal(response)
 		if err != nil {
 			return Complete(op, readOnly, nil, sut.Own(fmt.Errorf("encode the answer: %w", err)))
 		}

@@ -19,14 +19,15 @@ import (
 // counters is the number of counters.
 const counters = 8
 
-// Counter increments counters by one, and reads them. An increment answers the new value, so each
+// Counter increments counters by one, and reads them. An increment returns the new value, so each
 // value of a counter belongs to exactly one increment.
 //
-// [Retry] sends each increment until it is answered, and then once more. "add-once" returns
-// {"value":n}, or {"value":n,"again":m} if the second answer differed, or
-// {"value":n,"garbage":text} if it could not be parsed. If its argument is "lasting", the answer
-// may also name the request. "add-again" takes that answer as its argument, sends the same request
-// much later, if possible through another node, and returns the store's answer.
+// [Retry] uses two more functions. "add-once" sends an increment until it gets a response, and then
+// once more. It returns {"value":n}, or {"value":n,"again":m} if the second response differed, or
+// {"value":n,"garbage":text} if the second response could not be parsed. If the argument is
+// "lasting", the result may also identify the request. "add-again" takes that result as its
+// argument, sends the same request much later, if possible through another node, and returns the
+// store's response.
 type Counter struct{}
 
 // Name implements [Workload].
@@ -50,14 +51,14 @@ func (Counter) Needs() []sut.Ability { return []sut.Ability{sut.AbleKV, sut.Able
 func (Counter) Checkers() []check.Checker { return []check.Checker{counterChecker} }
 
 // Deeds implements [Workload].
-func (Counter) Deeds(begin, end *history.Op, how history.Type) ([]check.Effect, bool) {
+func (Counter) Deeds(begin, end *history.Op, outcome history.Type) ([]check.Effect, bool) {
 	var text string // unknown without a response
-	if how == history.Ok {
+	if outcome == history.Ok {
 		text = string(end.Value)
 	}
 	switch begin.F {
 	case "read":
-		if how != history.Ok {
+		if outcome != history.Ok {
 			return nil, true
 		}
 		if text == "0" {
@@ -65,12 +66,12 @@ func (Counter) Deeds(begin, end *history.Op, how history.Type) ([]check.Effect, 
 		}
 		return readEffect(begin.Key, text), true
 	case "add-once":
-		var answer onceAnswer
-		if how == history.Ok {
-			if json.Unmarshal(end.Value, &answer) != nil {
+		var response addOnceResult
+		if outcome == history.Ok {
+			if json.Unmarshal(end.Value, &response) != nil {
 				return nil, false
 			}
-			text = strconv.FormatInt(answer.Value, 10)
+			text = strconv.FormatInt(response.Value, 10)
 		}
 	case "add":
 	case "add-again":
@@ -78,7 +79,7 @@ func (Counter) Deeds(begin, end *history.Op, how history.Type) ([]check.Effect, 
 	default:
 		return nil, false
 	}
-	return writeEffect(begin.Key, text, check.Counted, how), true
+	return writeEffect(begin.Key, text, check.Counted, outcome), true
 }
 
 // Operations implements [Workload].
@@ -100,8 +101,8 @@ func (Counter) Do(ctx context.Context, conn sut.Conn, op history.Op) history.Op 
 		n, err := conn.(sut.Incrementer).Increment(ctx, op.Key, 1)
 		return Complete(op, false, n, err)
 	case "add-once":
-		answer, err := addOnce(ctx, conn, op)
-		return Complete(op, false, answer, err)
+		response, err := addOnce(ctx, conn, op)
+		return Complete(op, false, response, err)
 	case "add-again":
 		n, err := addAgain(ctx, conn, op)
 		return Complete(op, true, n, err) // the first request already took effect
@@ -121,29 +122,31 @@ func counterValue(v sut.Value) json.RawMessage {
 	return json.RawMessage(jsonText(v.Data))
 }
 
-// onceAnswer is the answer to an increment that was sent again.
-type onceAnswer struct {
-	Value int64  `json:"value"`
+// addOnceResult is the result of "add-once", an increment that was sent at least twice.
+type addOnceResult struct {
+	// Value is the count in the first response.
+	Value int64 `json:"value"`
+	// Again is the count in the second response, if it differs from Value.
 	Again *int64 `json:"again,omitempty"`
-	// Garbage is the error of the second answer, if it could not be parsed.
+	// Garbage is the error of the second response, if it could not be parsed.
 	Garbage string `json:"garbage,omitempty"`
 	// Request names the request, if it can be sent again later.
 	Request string `json:"request,omitempty"`
 }
 
-// lastingArg is the argument of an increment that will be sent again later.
-const lastingArg = `"lasting"`
+// lateRetryArg is the argument of an increment that will be sent again later.
+const lateRetryArg = `"lasting"`
 
 // attemptTimeout is the time limit of one attempt of a request that is sent again.
 const attemptTimeout = 500 * time.Millisecond
 
-// addOnce sends an increment until it is answered, and then once more. The first answer stays valid
-// whatever happens to the second request.
+// addOnce sends an increment until it is answered, and then once more. The first response stays
+// valid whatever happens to the second request.
 func addOnce(ctx context.Context, conn sut.Conn, op history.Op) (any, error) {
 	var view sut.Conn
 	var request string
 	var err error
-	if r, ok := conn.(sut.Repeater); ok && string(op.Value) == lastingArg {
+	if r, ok := conn.(sut.Repeater); ok && string(op.Value) == lateRetryArg {
 		view, request, err = r.Lasting(ctx)
 	} else {
 		view, err = conn.(sut.Retrier).Once(ctx)
@@ -156,22 +159,22 @@ func addOnce(ctx context.Context, conn sut.Conn, op history.Op) (any, error) {
 		defer cancel()
 		return view.(sut.Incrementer).Increment(ctx, op.Key, 1)
 	}
-	open := false // an attempt may have had an effect
+	maybeApplied := false // an attempt may have had an effect
 	for {
 		n, err := send()
 		if err == nil {
-			answer := onceAnswer{Value: n, Request: request}
+			response := addOnceResult{Value: n, Request: request}
 			switch again, err := send(); {
 			case sut.IsUnreadable(err):
-				answer.Garbage = err.Error()
+				response.Garbage = err.Error()
 			case err == nil && again != n:
-				answer.Again = &again
+				response.Again = &again
 			}
-			return answer, nil
+			return response, nil
 		}
-		open = open || !sut.Definite(err)
+		maybeApplied = maybeApplied || !sut.Definite(err)
 		switch {
-		case !open:
+		case !maybeApplied:
 			return nil, err
 		case ctx.Err() != nil:
 			// The last error proves nothing about earlier attempts.
@@ -184,7 +187,7 @@ func addOnce(ctx context.Context, conn sut.Conn, op history.Op) (any, error) {
 
 // addAgain sends the request of an earlier increment again.
 func addAgain(ctx context.Context, conn sut.Conn, op history.Op) (any, error) {
-	var first onceAnswer
+	var first addOnceResult
 	if err := json.Unmarshal(op.Value, &first); err != nil {
 		return nil, err
 	}
@@ -217,25 +220,29 @@ func (Retry) Needs() []sut.Ability {
 // Operations implements [Workload].
 func (Retry) Operations(rng *rand.Rand, load Load) Operations {
 	g := newCounterOps(rng, load, "add-once")
-	g.delays = rand.New(rand.NewPCG(rng.Uint64(), 0))
+	g.retryRNG = rand.New(rand.NewPCG(rng.Uint64(), 0))
 	return beginWith(g, g.firstAdd)
 }
 
 func newCounterOps(rng *rand.Rand, load Load, add string) *counterOps {
-	return &counterOps{workingSet: load.workingSet(rng, "c", counters, 0.5), add: add}
+	return &counterOps{workingSet: load.workingSet(rng, "c", counters, 0.5), addFunction: add}
 }
 
+// counterOps generates the operations of [Counter] and [Retry].
 type counterOps struct {
 	workingSet
-	add string
+	addFunction string // "add" or "add-once"
 
-	delays  *rand.Rand // a separate source, since its use depends on when operations end
-	node    string     // the node that carried out the latest increment
-	repeats []pendingRepeat
+	// retryRNG decides when increments are repeated; it is nil for [Counter]. It is separate from rng
+	// because its use depends on when operations end.
+	retryRNG *rand.Rand
+	lastNode string // the node that carried out the latest increment
+	repeats  []pendingRepeat
 }
 
+// firstAdd is the [requiredOp] that increments a random counter.
 func (g *counterOps) firstAdd(history.Op) history.Op {
-	return history.Op{F: g.add, Key: g.key(g.pick())}
+	return history.Op{F: g.addFunction, Key: g.key(g.pick())}
 }
 
 // pendingRepeat is an answered increment that will be sent again.
@@ -245,8 +252,8 @@ type pendingRepeat struct {
 }
 
 const (
-	// One increment in lastingEvery is sent again much later.
-	lastingEvery = 4
+	// One increment in lateRetryEvery is sent again much later.
+	lateRetryEvery = 4
 	// The delay is one of delaySteps values that start at minDelay and double with each step.
 	minDelay, delaySteps = 250 * time.Millisecond, 6
 	// A node that is not the leader refuses the repeated request. One refused request in giveUpEvery
@@ -258,25 +265,26 @@ const (
 
 // Update implements [generator.Generator].
 func (g *counterOps) Update(done history.Op) {
-	var answer onceAnswer
+	var response addOnceResult
 	switch {
-	case done.F == "add-again" && done.Type == history.Fail && g.delays.IntN(giveUpEvery) > 0:
+	case done.F == "add-again" && done.Type == history.Fail && g.retryRNG.IntN(giveUpEvery) > 0:
 		done.Node = "" // this repeat need not wait for another node again
 		g.repeats = append(g.repeats, pendingRepeat{done, done.Time + minDelay})
-	case done.F == "add-once" && done.Type == history.Ok && json.Unmarshal(done.Value, &answer) == nil:
-		g.node = done.Node
-		if answer.Request != "" {
-			delay := minDelay << g.delays.IntN(delaySteps)
+	case done.F == "add-once" && done.Type == history.Ok &&
+		json.Unmarshal(done.Value, &response) == nil:
+		g.lastNode = done.Node
+		if response.Request != "" {
+			delay := minDelay << g.retryRNG.IntN(delaySteps)
 			g.repeats = append(g.repeats, pendingRepeat{done, done.Time + delay})
 		}
 	}
 }
 
-// again returns an increment that is due to be sent again. It names no node, because a client that
-// switches nodes loses its connection and its session.
-func (g *counterOps) again(now time.Duration) (history.Op, bool) {
+// dueRepeat returns an increment that is due to be sent again. The operation names no node, because
+// a client that switches nodes loses its connection and its session.
+func (g *counterOps) dueRepeat(now time.Duration) (history.Op, bool) {
 	i := slices.IndexFunc(g.repeats, func(a pendingRepeat) bool {
-		return now >= a.due && (a.Node != g.node || now >= a.due+otherNodeLimit)
+		return now >= a.due && (a.Node != g.lastNode || now >= a.due+otherNodeLimit)
 	})
 	if i < 0 {
 		return history.Op{}, false
@@ -288,15 +296,15 @@ func (g *counterOps) again(now time.Duration) (history.Op, bool) {
 
 // Next implements [generator.Generator].
 func (g *counterOps) Next(now time.Duration, _ int) (history.Op, generator.State) {
-	if op, ok := g.again(now); ok {
+	if op, ok := g.dueRepeat(now); ok {
 		return op, generator.Ready
 	}
-	op := history.Op{F: g.add, Key: g.key(g.pick())}
+	op := history.Op{F: g.addFunction, Key: g.key(g.pick())}
 	switch {
-	case g.rng.Float64() < g.reads:
+	case g.rng.Float64() < g.readShare:
 		op.F = "read"
-	case g.delays != nil && g.rng.IntN(lastingEvery) == 0:
-		op.Value = json.RawMessage(lastingArg)
+	case g.retryRNG != nil && g.rng.IntN(lateRetryEvery) == 0:
+		op.Value = json.RawMessage(lateRetryArg)
 	}
 	return op, generator.Ready
 }

@@ -26,13 +26,13 @@ import (
 //  2. no operation that returned a smaller value (or a read of the value that an increment
 //     returned) begins after an operation that returned the larger one has ended; and
 //  3. each value between 1 and the largest one seen that no answered increment returned can be
-//     assigned to an increment without an answer, a different increment for each value, that had
+//     assigned to an increment without a response, a different increment for each value, that had
 //     begun before that value or a larger one was seen.
 //
-// An increment without a response may take effect at any later moment, so there is no other
+// An increment without a response may take effect at any later time, so there is no other
 // constraint on it. The check is exact; the tests compare it with trying every order.
 var counterChecker = opcheck.Checker{ID: "counter", Evidence: check.FinalReads,
-	Property: "every increment is applied once, and counters never lie", Judge: judgeCounters}
+	Property: "every increment is applied once, and counters never lie", Evaluate: checkCounters}
 
 // observation is an operation and the value that it returned.
 type observation struct {
@@ -43,9 +43,9 @@ type observation struct {
 
 // counter holds the operations on one counter.
 type counter struct {
-	observed []observation
-	open     []*opcheck.Operation // increments without a response
-	refused  []*opcheck.Operation // increments that failed
+	observed      []observation
+	indeterminate []*opcheck.Operation // increments without a response
+	refused       []*opcheck.Operation // increments that failed
 }
 
 // counterStats are the details of the result.
@@ -56,46 +56,46 @@ type counterStats struct {
 	Indeterminate int            `json:"indeterminate"`
 	Applied       int            `json:"indeterminate_applied"`
 	Retries       int            `json:"sent_again"`
-	Late          int            `json:"sent_again_late,omitempty"`
+	LateRetries   int            `json:"sent_again_late,omitempty"`
 	Classes       map[string]int `json:"violations,omitempty"`
 }
 
-func judgeCounters(_ context.Context, j *opcheck.Judgement) (untested string, err error) {
-	f := counterStats{Classes: j.Classes}
+func checkCounters(_ context.Context, ev *opcheck.Evaluation) (untested string, err error) {
+	f := counterStats{Classes: ev.Classes}
 	var counters opcheck.ByKey[counter]
-	for c := range j.All() {
-		if err := counters.Of(c.Begin.Key).add(j, c, &f); err != nil {
+	for c := range ev.All() {
+		if err := counters.Of(c.Begin.Key).add(ev, c, &f); err != nil {
 			return "", c.Errorf("%w", err)
 		}
 	}
 	for _, k := range counters.All {
-		k.judge(j, &f)
+		k.check(ev, &f)
 	}
-	slices.SortStableFunc(j.Result.Findings, func(a, b check.Finding) int {
+	slices.SortStableFunc(ev.Result.Findings, func(a, b check.Finding) int {
 		return cmp.Compare(a.Time, b.Time)
 	})
-	f.Operations, f.Counters = len(j.Calls), len(counters.All)
-	j.Result.Summary = fmt.Sprintf("%s on %s; %s, %d retried, %d without a response (%d of those "+
+	f.Operations, f.Counters = len(ev.Calls), len(counters.All)
+	ev.Result.Summary = fmt.Sprintf("%s on %s; %s, %d retried, %d without a response (%d of those "+
 		"were seen to take effect)", phrase.Count(f.Operations, "operation"),
 		phrase.Count(f.Counters, "counter"), phrase.Count(f.Increments, "increment"), f.Retries,
 		f.Indeterminate, f.Applied)
-	j.Result.Details = payload.JSON(f)
+	ev.Result.Details = payload.JSON(f)
 	if f.Increments == 0 {
-		untested = j.Untested(errNoIncrement)
+		untested = ev.Untested(errNoIncrement)
 	}
 	return untested, nil
 }
 
-// add adds an operation and checks its answer in isolation.
-func (k *counter) add(j *opcheck.Judgement, c *opcheck.Operation, f *counterStats) error {
+// add records an operation, and reports the violations that its response shows on its own.
+func (k *counter) add(ev *opcheck.Evaluation, c *opcheck.Operation, f *counterStats) error {
 	s := observation{Operation: c, isIncrement: c.Begin.F != "read"}
 	switch {
 	case c.Begin.F == "add-again":
 		if c.Outcome != history.Ok {
 			return nil
 		}
-		f.Late++
-		return checkAgain(j, c)
+		f.LateRetries++
+		return checkLateRetry(ev, c)
 	case c.Begin.F != "read" && c.Begin.F != "add" && c.Begin.F != "add-once":
 		return fmt.Errorf("a counter has no function %q", c.Begin.F)
 	case c.Outcome != history.Ok && !s.isIncrement:
@@ -104,81 +104,86 @@ func (k *counter) add(j *opcheck.Judgement, c *opcheck.Operation, f *counterStat
 		k.refused = append(k.refused, c)
 		return nil
 	case c.Outcome == history.Info:
-		k.open = append(k.open, c)
+		k.indeterminate = append(k.indeterminate, c)
 		f.Indeterminate++
 		return nil
 	}
-	var answer onceAnswer
-	into := any(&answer.Value)
+	var response addOnceResult
+	into := any(&response.Value)
 	if c.Begin.F == "add-once" {
-		into = &answer
+		into = &response
 		f.Retries++
 	}
-	if json.Unmarshal(c.Answer, into) != nil {
-		j.Wrong(class.Garbage, c, nil, "a number", "%s returned %s instead of a number.", s.subject(),
-			opcheck.Short(c.Answer))
+	if json.Unmarshal(c.Response, into) != nil {
+		ev.ReportWrong(class.Garbage, c, nil, "a number", "%s returned %s instead of a number.",
+			s.subject(),
+			opcheck.Short(c.Response))
 		return nil //nolint:nilerr // it is a finding
 	}
-	if answer.Again != nil {
-		j.Wrong(class.AppliedTwice, c, nil, fmt.Sprint(answer.Value, " both times"),
+	if response.Again != nil {
+		ev.ReportWrong(class.AppliedTwice, c, nil, fmt.Sprint(response.Value, " both times"),
 			"%s returned %d, but a retry of the same request returned %d instead of %[2]d again.",
-			s.subject(), answer.Value, *answer.Again)
+			s.subject(), response.Value, *response.Again)
 	}
-	if answer.Garbage != "" {
-		j.Wrong(class.Garbage, c, nil, fmt.Sprint(answer.Value, " both times"),
+	if response.Garbage != "" {
+		ev.ReportWrong(class.Garbage, c, nil, fmt.Sprint(response.Value, " both times"),
 			"%s returned %d, but a retry of the same request got an unreadable response.\n  %.100q",
-			s.subject(), answer.Value, answer.Garbage)
+			s.subject(), response.Value, response.Garbage)
 	}
 	if s.isIncrement {
 		f.Increments++
 	}
-	s.value = answer.Value
+	s.value = response.Value
 	k.observed = append(k.observed, s)
 	return nil
 }
 
-// checkAgain checks that an increment that was sent again much later got its first answer.
-func checkAgain(j *opcheck.Judgement, c *opcheck.Operation) error {
-	var first onceAnswer
+// checkLateRetry checks that an increment that was sent again much later returned the same count as
+// the first time.
+func checkLateRetry(ev *opcheck.Evaluation, c *opcheck.Operation) error {
+	var first addOnceResult
 	if err := json.Unmarshal(c.Begin.Value, &first); err != nil {
 		return err
 	}
-	if got := string(c.Answer); got != strconv.FormatInt(first.Value, 10) {
-		j.Wrong(class.AppliedTwice, c, nil, fmt.Sprint(first.Value), "An increment%s returned %d, but "+
-			"a much later retry of the same request returned %s instead of %[2]d again.", c.Key("of"),
+	if got := string(c.Response); got != strconv.FormatInt(first.Value, 10) {
+		ev.ReportWrong(class.AppliedTwice, c, nil, fmt.Sprint(first.Value),
+			"An increment%s returned %d, but "+
+				"a much later retry of the same request returned %s instead of %[2]d again.", c.KeyPhrase("of"),
 			first.Value, opcheck.Short(got))
 	}
 	return nil
 }
 
-// judge checks one counter, see [counterChecker].
-func (k *counter) judge(j *opcheck.Judgement, f *counterStats) {
+// check checks one counter, see [counterChecker].
+func (k *counter) check(ev *opcheck.Evaluation, f *counterStats) {
 	// This is the only possible order; at equal values the increment comes first.
 	slices.SortStableFunc(k.observed, func(a, b observation) int {
 		return cmp.Or(cmp.Compare(a.value, b.value), cmp.Compare(incrementsFirst(a), incrementsFirst(b)),
 			cmp.Compare(a.To, b.To))
 	})
-	made := map[int64]*opcheck.Operation{} // by value, the increment that returned it
-	var latest *observation                // of the previous observations, the last to begin
+	incrementByValue := map[int64]*opcheck.Operation{} // by value, the increment that returned it
+	// of the previous observations, the last to begin
+	var latest *observation
 	for i := range k.observed {
 		s := &k.observed[i]
 		if s.value < 0 || s.isIncrement && s.value < 1 {
-			j.Wrong(class.PhantomValue, s.Operation, nil, s.expectedAfter(0),
+			ev.ReportWrong(class.PhantomValue, s.Operation, nil, s.expectedAfter(0),
 				"%s returned %d, although the counter starts at 0 and each increment adds 1.", s.subject(),
 				s.value)
 			continue
 		}
-		if other := made[s.value]; s.isIncrement && other != nil {
-			j.Wrong(class.AppliedOver, s.Operation, []*opcheck.Operation{s.Operation, other},
+		if other := incrementByValue[s.value]; s.isIncrement && other != nil {
+			ev.ReportWrong(class.AppliedOver, s.Operation, []*opcheck.Operation{s.Operation, other},
 				fmt.Sprint("a value other than ", s.value),
 				"Two increments%s both returned %d instead of different counts, so an increment was lost.",
-				s.Key("of"),
+				s.KeyPhrase("of"),
 				s.value)
 		} else if s.isIncrement {
-			made[s.value] = s.Operation
+			incrementByValue[s.value] = s.Operation
 		}
 		if latest != nil && s.To < latest.From {
-			j.Wrong(class.OutOfOrder, latest.Operation, []*opcheck.Operation{latest.Operation, s.Operation},
+			ev.ReportWrong(class.OutOfOrder, latest.Operation,
+				[]*opcheck.Operation{latest.Operation, s.Operation},
 				latest.expectedAfter(s.value),
 				"%s returned %d, although %s had reported a count of %d before this request began.",
 				latest.subject(), latest.value, s.Server(), s.value)
@@ -187,7 +192,7 @@ func (k *counter) judge(j *opcheck.Judgement, f *counterStats) {
 			latest = s
 		}
 	}
-	k.assignGaps(made, j, f)
+	k.assignGaps(incrementByValue, ev, f)
 }
 
 // incrementsFirst sorts increments before reads.
@@ -201,9 +206,9 @@ func incrementsFirst(s observation) int {
 // subject names the operation at the beginning of a sentence.
 func (s *observation) subject() string {
 	if s.isIncrement {
-		return "An increment" + s.Key("of")
+		return "An increment" + s.KeyPhrase("of")
 	}
-	return "A read" + s.Key("of")
+	return "A read" + s.KeyPhrase("of")
 }
 
 // expectedAfter says what the operation must return once the counter has reached count.
@@ -214,13 +219,17 @@ func (s *observation) expectedAfter(count int64) string {
 	return fmt.Sprint(count, " or more")
 }
 
-// assignGaps assigns the values that no answered increment returned to increments without a
-// response: the smallest value, which must come first, to the increment that began first.
-func (k *counter) assignGaps(made map[int64]*opcheck.Operation, j *opcheck.Judgement, f *counterStats) {
-	slices.SortFunc(k.open, func(a, b *opcheck.Operation) int { return cmp.Compare(a.From, b.From) })
+// assignGaps accounts for the counts that no acknowledged increment returned. Each such count must
+// come from an increment without a response, so the smallest count is assigned to the increment
+// that began first, and so on. incrementByValue holds the acknowledged increments.
+func (k *counter) assignGaps(
+	incrementByValue map[int64]*opcheck.Operation, ev *opcheck.Evaluation, f *counterStats,
+) {
+	slices.SortFunc(k.indeterminate,
+		func(a, b *opcheck.Operation) int { return cmp.Compare(a.From, b.From) })
 	used := 0
-	// A sighting is the first moment at which a value or a larger value was seen, and the operation
-	// that saw it.
+	// A sighting is the first time at which a value or a larger value was seen, and the operation that
+	// saw it.
 	type sighting struct {
 		at time.Duration
 		by *observation
@@ -235,12 +244,12 @@ func (k *counter) assignGaps(made map[int64]*opcheck.Operation, j *opcheck.Judge
 	value := int64(0)
 	for i := range k.observed {
 		for ; value < k.observed[i].value; value++ {
-			if made[value+1] != nil {
+			if incrementByValue[value+1] != nil {
 				continue
 			}
 			s := first[i]
-			if used == len(k.open) || k.open[used].From > s.at {
-				k.reportExcess(j, i, value+1, s.by)
+			if used == len(k.indeterminate) || k.indeterminate[used].From > s.at {
+				k.reportExcess(ev, i, value+1, s.by)
 				return
 			}
 			used++
@@ -252,22 +261,25 @@ func (k *counter) assignGaps(made map[int64]*opcheck.Operation, j *opcheck.Judge
 // maxSuspects is the number of increments that a finding of an excess cites.
 const maxSuspects = 3
 
-// reportExcess reports that no increment is left to have made the value unexplained, which the
-// observation seen was the first to reach. k.observed[:next] are the observations of lower values.
-// An increment that was in progress must have been applied twice, or although it was refused. The
-// finding cites the slowest of these increments, since a request that is sent again takes longer.
-func (k *counter) reportExcess(j *opcheck.Judgement, next int, unexplained int64, seen *observation) {
+// reportExcess reports that the counter reached the value unexplained, although no increment is
+// left that could have produced it. seen is the first observation of that value or a larger one.
+// k.observed[:next] are the observations of lower values. An increment that was in progress must
+// have been applied twice, or applied despite being refused. The finding cites the slowest of these
+// increments, since a request that is sent again takes longer.
+func (k *counter) reportExcess(
+	ev *opcheck.Evaluation, next int, unexplained int64, seen *observation,
+) {
 	since := time.Duration(0) // the counter was lower until then, at least
 	for _, s := range k.observed[:next] {
 		since = max(since, s.From)
 	}
-	suspects := slices.Concat(k.open, k.refused)
+	suspects := slices.Concat(k.indeterminate, k.refused)
 	for _, s := range k.observed {
 		if s.isIncrement {
 			suspects = append(suspects, s.Operation)
 		}
 	}
-	ended := func(c *opcheck.Operation) time.Duration { return j.History.Ended(&c.Call) }
+	ended := func(c *opcheck.Operation) time.Duration { return ev.History.Ended(&c.Call) }
 	suspects = slices.DeleteFunc(suspects, func(c *opcheck.Operation) bool {
 		return c.From > seen.To || ended(c) < since && c.Outcome != history.Info
 	})
@@ -296,5 +308,5 @@ func (k *counter) reportExcess(j *opcheck.Judgement, next int, unexplained int64
 	if seen.value == k.observed[next].value {
 		expected = fmt.Sprint("less than ", seen.value)
 	}
-	j.Wrong(class.AppliedTwiceOrFromNowhere, seen.Operation, proof, expected, "%s", text)
+	ev.ReportWrong(class.AppliedTwiceOrFromNowhere, seen.Operation, proof, expected, "%s", text)
 }

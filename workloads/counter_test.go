@@ -15,7 +15,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/sut"
 )
 
-// lostThenRefused is a store that loses the answer to the first attempt and refuses all others.
+// lostThenRefused is a store that loses the response to the first attempt and refuses all others.
 type lostThenRefused struct {
 	sut.Conn
 	attempts int

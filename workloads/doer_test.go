@@ -165,7 +165,7 @@ func TestAnswersOfClientsAreChecked(t *testing.T) {
 	}
 }
 
-// constant is a client that gives the same answer to everything.
+// constant is a client that gives the same response to everything.
 type constant string
 
 func (constant) Close() error { return nil }

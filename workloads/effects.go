@@ -10,7 +10,8 @@ import (
 )
 
 // The functions in this file return effects for [Workload.Deeds], and convert between the values of
-// operations and the texts in the store.
+// operations and the texts in the store. An effect is what an operation read from and wrote to the
+// store's keys, in a form that can be compared with the replicated log.
 
 // readEffect returns the effect of reading text from a key.
 func readEffect(key, text string) []check.Effect {
@@ -29,28 +30,29 @@ func txnEffect(steps []payload.Step, outcome history.Type) []check.Effect {
 	if payload.MustFail(steps) {
 		outcome = history.Fail
 	}
-	d := check.Effect{Outcome: outcome}
+	effect := check.Effect{Outcome: outcome}
 	at := map[string]int{} // the index of the change in d.Made, by key
 	for _, s := range steps {
-		i, mine := at[s.Key]
+		i, written := at[s.Key]
 		switch {
-		case s.F == "r" && !mine && outcome == history.Ok:
-			d.Saw = append(d.Saw, check.Text{Key: s.Key, Text: storedAs(s.Key, s.Value)})
+		case s.F == "r" && !written && outcome == history.Ok:
+			effect.Saw = append(effect.Saw, check.Text{Key: s.Key, Text: storedAs(s.Key, s.Value)})
 		case s.F == "r", s.F == payload.StepIncrement, s.F == payload.StepDelete:
-		case mine && s.F == "w":
-			d.Made[i].Text.Text = storedText(s.Value)
-		case mine:
-			d.Made[i].Text.Text += string(s.Value) + " "
+		case written && s.F == "w":
+			effect.Made[i].Text.Text = storedText(s.Value)
+		case written:
+			effect.Made[i].Text.Text += string(s.Value) + " "
 		case s.F == "w":
-			at[s.Key] = len(d.Made)
-			d.Made = append(d.Made, writeEffect(s.Key, storedText(s.Value), check.Wrote, outcome)[0].Made...)
+			at[s.Key] = len(effect.Made)
+			effect.Made = append(effect.Made,
+				writeEffect(s.Key, storedText(s.Value), check.Wrote, outcome)[0].Made...)
 		default:
-			at[s.Key] = len(d.Made)
-			d.Made = append(d.Made,
+			at[s.Key] = len(effect.Made)
+			effect.Made = append(effect.Made,
 				writeEffect(s.Key, string(s.Value)+" ", check.Added, outcome)[0].Made...)
 		}
 	}
-	return []check.Effect{d}
+	return []check.Effect{effect}
 }
 
 // storedAs returns the text in the store for a key: the inverse of [storedJSON].

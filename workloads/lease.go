@@ -20,8 +20,9 @@ const (
 	leasesAtOnce = 8
 	// longestTTL is the longest time to live that clients ask for, in seconds.
 	longestTTL = 2
-	// leaseLives is the average time for which a lease is renewed, in multiples of its time to live.
-	leaseLives = 4
+	// meanLifetimeTTLs is the average time for which a lease is renewed, in multiples of its time to
+	// live.
+	meanLifetimeTTLs = 4
 	// grantPause is the shortest time between two grants, so that few grants are sent before the first
 	// is answered.
 	grantPause = 50 * time.Millisecond
@@ -71,7 +72,7 @@ func (Lease) Deeds(*history.Op, *history.Op, history.Type) ([]check.Effect, bool
 	return nil, true
 }
 
-// grant is the argument and the answer of a grant.
+// grant is the argument and the response of a grant.
 type grant struct {
 	ID     string `json:"id,omitempty"`
 	Millis int64  `json:"ttl_ms"`
@@ -79,20 +80,20 @@ type grant struct {
 
 func (g grant) ttl() time.Duration { return time.Duration(g.Millis) * time.Millisecond }
 
-// leaseOps draws operations on the leases that clients hold. The n-th lease has the n-th key.
+// leaseOps generates operations on the leases that clients hold. The n-th lease has the n-th key.
 type leaseOps struct {
 	workingSet
-	held      []*heldLease
-	first     *heldLease // the first lease that was granted, or nil
-	nextGrant time.Duration
-	skipped   time.Duration // when the caller last skipped an operation
+	held      []*heldLease  // the leases that clients are renewing
+	first     *heldLease    // the first lease that was granted, or nil
+	nextGrant time.Duration // the earliest time of the next grant
+	lastSkip  time.Duration // when the caller last skipped an operation
 }
 
 // heldLease is a lease that clients renew.
 type heldLease struct {
 	grant
 	key string
-	// Clients renew it between these times.
+	// Clients renew the lease between these times.
 	from, until time.Duration
 }
 
@@ -102,23 +103,24 @@ func (g *leaseOps) Next(now time.Duration, _ int) (history.Op, generator.State) 
 		g.nextGrant = now + grantPause
 		return g.newGrant(), generator.Ready
 	}
-	if g.first != nil && now == g.skipped {
-		return g.unplanned(), generator.Ready
+	if g.first != nil && now == g.lastSkip {
+		return g.probeOp(), generator.Ready
 	}
-	if len(g.held) > 0 && g.rng.Float64() >= g.reads {
+	if len(g.held) > 0 && g.rng.Float64() >= g.readShare {
 		if op, ok := g.dueOp(g.held[g.pick()%len(g.held)], now); ok {
 			return op, generator.Ready
 		}
 	}
 	// Read one of the newest keys: the keys of the held leases, and as many keys whose leases have
 	// ended.
-	back := g.rng.IntN(min(2*g.n, int(g.last)))
-	return history.Op{F: "read", Key: g.key(int(g.last) - 1 - back)}, generator.Ready
+	back := g.rng.IntN(min(2*g.n, int(g.lastNumber)))
+	return history.Op{F: "read", Key: g.key(int(g.lastNumber) - 1 - back)}, generator.Ready
 }
 
-// unplanned returns a grant, or an operation on the first lease. It serves a caller that skips
-// operations in search of a function for a probe, which cannot wait until that function is due.
-func (g *leaseOps) unplanned() history.Op {
+// probeOp returns a grant, or an operation on the first lease. A caller that needs a certain
+// function to probe a node skips operations until it gets that function. It cannot wait until the
+// function is due, so probeOp ignores the schedule of the leases.
+func (g *leaseOps) probeOp() history.Op {
 	f := []string{"grant", "renew", "revoke", "read"}[g.rng.IntN(4)]
 	switch f {
 	case "grant":
@@ -132,38 +134,39 @@ func (g *leaseOps) unplanned() history.Op {
 // newGrant returns a grant for the next key.
 func (g *leaseOps) newGrant() history.Op {
 	request := grant{Millis: 1000 * (1 + g.rng.Int64N(longestTTL))}
-	return history.Op{F: "grant", Key: g.key(int(g.number() - 1)), Value: payload.JSON(request)}
+	return history.Op{F: "grant", Key: g.key(int(g.nextNumber() - 1)), Value: payload.JSON(request)}
 }
 
 // renewAfter returns a renewal of a lease that was granted.
 func renewAfter(granted history.Op) history.Op {
-	var answer grant
-	_ = json.Unmarshal(granted.Value, &answer) // the checker reports an answer that is no grant
-	return history.Op{F: "renew", Key: granted.Key, Value: payload.JSON(answer.ID)}
+	var response grant
+	_ = json.Unmarshal(granted.Value, &response) // the checker reports a response that is no grant
+	return history.Op{F: "renew", Key: granted.Key, Value: payload.JSON(response.ID)}
 }
 
-// dueOp returns the next operation on a lease, if one is due.
+// dueOp returns the next operation on a lease, if one is due. When the renewal period is over, the
+// lease is renewed late, revoked or abandoned, with equal probability.
 func (g *leaseOps) dueOp(l *heldLease, now time.Duration) (history.Op, bool) {
 	op := history.Op{F: "renew", Key: l.key, Value: payload.JSON(l.ID)}
 	if now < l.until {
 		return op, now >= l.from
 	}
 	switch g.rng.IntN(3) {
-	case 0: // renew once more, and next close to the expiry
+	case 0: // renew now, and then not until the lease is about to expire
 		l.from = now + time.Duration((0.9+0.6*g.rng.Float64())*float64(l.ttl()))
 		l.until = l.from + l.ttl()
 		return op, true
 	case 1:
-		g.release(l.key)
+		g.stopRenewing(l.key)
 		op.F = "revoke"
 		return op, true
 	}
-	g.release(l.key)
+	g.stopRenewing(l.key)
 	return op, false
 }
 
-// release stops renewing the lease of a key.
-func (g *leaseOps) release(key string) {
+// stopRenewing stops renewing the lease of a key.
+func (g *leaseOps) stopRenewing(key string) {
 	g.held = slices.DeleteFunc(g.held, func(l *heldLease) bool { return l.key == key })
 }
 
@@ -172,16 +175,16 @@ func (g *leaseOps) Update(done history.Op) {
 	l := &heldLease{key: done.Key}
 	switch {
 	case wasSkipped(done):
-		g.skipped = done.Time
-		if done.F == "grant" && g.last > 1 && done.Key == g.key(int(g.last)-1) {
-			g.last-- // reads go to the newest keys, which should have had a lease
+		g.lastSkip = done.Time
+		if done.F == "grant" && g.lastNumber > 1 && done.Key == g.key(int(g.lastNumber)-1) {
+			g.lastNumber-- // reads go to the newest keys, which should have had a lease
 		}
 	case done.Type != history.Ok:
 	case done.F == "grant" && json.Unmarshal(done.Value, &l.grant) == nil:
-		l.until = done.Time + time.Duration(2*leaseLives*g.rng.Float64()*float64(l.ttl()))
+		l.until = done.Time + time.Duration(2*meanLifetimeTTLs*g.rng.Float64()*float64(l.ttl()))
 		g.first, g.held = cmp.Or(g.first, l), append(g.held, l)
 	case done.F == "renew" && string(done.Value) == "false":
-		g.release(done.Key)
+		g.stopRenewing(done.Key)
 	}
 }
 

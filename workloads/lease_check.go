@@ -16,7 +16,7 @@ import (
 	"github.com/raftcheck/raftcheck/workloads/internal/payload"
 )
 
-// leaseChecker checks that each lease has one moment at which it ends. That moment is
+// leaseChecker checks that each lease ends at a single point in time. That time is
 //
 //   - before the end of each operation that revoked it, or missed it after it was known to exist;
 //   - after the start of each operation that found it;
@@ -27,22 +27,22 @@ import (
 // lease that does not expire makes the result Unknown.
 var leaseChecker = opcheck.Checker{ID: "lease", Evidence: check.FinalReads,
 	Property: "a lease lasts as long as promised, and ends for good",
-	Judge:    judgeLeases}
+	Evaluate: checkLeases}
 
 // leaseHistory holds the operations on one lease.
 type leaseHistory struct {
 	grant *opcheck.Operation
-	ttl   time.Duration // 0 if the grant got no answer
+	ttl   time.Duration // 0 if the grant got no response
 	// found are the operations that found the lease or its key. missed are the operations that did not
 	// find it, or that revoked it.
-	found, missed []*opcheck.Operation
+	sawLease, sawEnd []*opcheck.Operation
 	// renewals and revokes are the operations of these kinds that may have happened.
 	renewals, revokes []*opcheck.Operation
 }
 
-func judgeLeases(_ context.Context, j *opcheck.Judgement) (untested string, err error) {
+func checkLeases(_ context.Context, ev *opcheck.Evaluation) (untested string, err error) {
 	var leases opcheck.ByKey[leaseHistory]
-	for c := range j.All() {
+	for c := range ev.All() {
 		if c.Outcome == history.Fail {
 			continue
 		}
@@ -51,10 +51,10 @@ func judgeLeases(_ context.Context, j *opcheck.Judgement) (untested string, err 
 		}
 	}
 	var granted, renewed, expired int
-	faults := j.History.Faults()
+	faults := ev.History.Faults()
 	for _, l := range leases.All {
-		end := l.end()
-		l.judge(j, end)
+		end := l.endWitness()
+		l.check(ev, end)
 		if l.ttl > 0 {
 			granted++
 		}
@@ -62,21 +62,21 @@ func judgeLeases(_ context.Context, j *opcheck.Judgement) (untested string, err 
 		if end != nil && !beganBy(l.revokes, end.To) {
 			expired++
 		}
-		if why := l.overdue(faults, j.Promises.RecoveryLimit); why != nil && untested == "" {
-			untested = j.Untested(why)
+		if why := l.overdueReason(faults, ev.Promises.RecoveryLimit); why != nil && untested == "" {
+			untested = ev.Untested(why)
 		}
 	}
-	j.Result.Summary = fmt.Sprintf("%s with %s; %d expired", phrase.Count(granted, "lease"),
+	ev.Result.Summary = fmt.Sprintf("%s with %s; %d expired", phrase.Count(granted, "lease"),
 		phrase.Count(renewed, "renewal"), expired)
-	if j.Promises.Attached.IsPassive() && expired > 0 {
-		j.Result.Notes = append(j.Result.Notes,
+	if ev.Promises.Attached.IsPassive() && expired > 0 {
+		ev.Result.Notes = append(ev.Result.Notes,
 			"early expiry of leases was not checked, since something else may have shifted clocks")
 	}
-	j.Result.Details = payload.JSON(map[string]any{"leases": granted, "renewals": renewed,
+	ev.Result.Details = payload.JSON(map[string]any{"leases": granted, "renewals": renewed,
 		"expired":    expired,
-		"violations": j.Classes})
+		"violations": ev.Classes})
 	if granted == 0 {
-		untested = j.Untested(errNoLease)
+		untested = ev.Untested(errNoLease)
 	}
 	return untested, nil
 }
@@ -92,10 +92,10 @@ func (l *leaseHistory) add(c *opcheck.Operation) error {
 			return nil
 		}
 		var g grant
-		if json.Unmarshal(c.Answer, &g) != nil || g.Millis <= 0 {
-			return fmt.Errorf("the answer %.60s has no time to live", c.Answer)
+		if json.Unmarshal(c.Response, &g) != nil || g.Millis <= 0 {
+			return fmt.Errorf("the answer %.60s has no time to live", c.Response)
 		}
-		l.ttl, l.found = g.ttl(), append(l.found, c)
+		l.ttl, l.sawLease = g.ttl(), append(l.sawLease, c)
 		return nil
 	case "renew":
 		l.renewals = append(l.renewals, c)
@@ -109,25 +109,26 @@ func (l *leaseHistory) add(c *opcheck.Operation) error {
 		return nil
 	}
 	var existed bool
-	if err := json.Unmarshal(c.Answer, &existed); err != nil {
-		return fmt.Errorf("the answer %.60s: %w", c.Answer, err)
+	if err := json.Unmarshal(c.Response, &existed); err != nil {
+		return fmt.Errorf("the answer %.60s: %w", c.Response, err)
 	}
 	if existed {
-		l.found = append(l.found, c)
+		l.sawLease = append(l.sawLease, c)
 	}
 	if !existed || c.Begin.F == "revoke" {
-		l.missed = append(l.missed, c)
+		l.sawEnd = append(l.sawEnd, c)
 	}
 	return nil
 }
 
-// end returns the first operation to complete that proves that the lease had ended, or nil.
-func (l *leaseHistory) end() (first *opcheck.Operation) {
+// endWitness returns the earliest-ending operation that proves that the lease had ended, or nil.
+// Such an operation missed or revoked the lease after another operation had found it.
+func (l *leaseHistory) endWitness() (first *opcheck.Operation) {
 	exists := history.Never
-	for _, c := range l.found {
+	for _, c := range l.sawLease {
 		exists = min(exists, c.To)
 	}
-	for _, c := range l.missed {
+	for _, c := range l.sawEnd {
 		if c.From > exists && (first == nil || c.To < first.To) {
 			first = c
 		}
@@ -135,53 +136,55 @@ func (l *leaseHistory) end() (first *opcheck.Operation) {
 	return first
 }
 
-// judge reports the violation of a lease, if there is one. end is the result of [leaseHistory.end].
-func (l *leaseHistory) judge(j *opcheck.Judgement, end *opcheck.Operation) {
-	for _, c := range l.found {
+// check reports the violation of a lease, if there is one. end is the result of
+// [leaseHistory.endWitness].
+func (l *leaseHistory) check(ev *opcheck.Evaluation, end *opcheck.Operation) {
+	for _, c := range l.sawLease {
 		switch {
 		case l.grant == nil || c.To < l.grant.From:
-			j.Wrong(class.Phantom, c, nil, "no lease",
+			ev.ReportWrong(class.Phantom, c, nil, "no lease",
 				"A client %s, although no lease had been granted for that key.", leaseResult(c))
 			return
 		case end != nil && c.From > end.To:
-			j.Wrong(class.LeaseCameBack, c, []*opcheck.Operation{end, c}, "no lease",
+			ev.ReportWrong(class.LeaseCameBack, c, []*opcheck.Operation{end, c}, "no lease",
 				"A client %s, although the lease had ended: earlier, a client%s %s.", leaseResult(c),
-				opcheck.OnNode(end.Begin.Node), leaseResult(end))
+				phrase.OnNode(end.Begin.Node), leaseResult(end))
 			return
 		}
 	}
 	if end == nil || l.ttl == 0 || beganBy(l.revokes, end.To) ||
-		j.HadWrongClock(l.grant.From, end.To) {
+		ev.HadWrongClock(l.grant.From, end.To) {
 		return
 	}
 	last := l.grant // the last operation that restarted the time to live
-	for _, c := range l.found {
+	for _, c := range l.sawLease {
 		if c.Begin.F == "renew" {
 			last = c
 		}
 	}
-	// Stores count time in ticks, so a tenth may be missing.
+	// Stores count time in ticks, so a lease may end up to 10% early.
 	if lasted := end.To - last.From; lasted < l.ttl*9/10 {
 		event := "granted"
 		if last != l.grant {
 			event = "renewed"
 		}
-		j.Wrong(class.LeaseEndedEarly, end, []*opcheck.Operation{last, end}, "an active lease",
+		ev.ReportWrong(class.LeaseEndedEarly, end, []*opcheck.Operation{last, end}, "an active lease",
 			"The lease%s was gone %g s after it was %s, although its time to live was %g s and no "+
 				"client had revoked it.\nA client %s in a request sent at %s.\nIn a request that ended "+
-				"at %s, a client %s.", end.Key("of"),
+				"at %s, a client %s.", end.KeyPhrase("of"),
 			lasted.Round(10*time.Millisecond).Seconds(), event, l.ttl.Seconds(), leaseResult(last),
 			phrase.Time(last.From), phrase.Time(end.To), leaseResult(end))
 	}
 }
 
-// overdue says how long the lease outlasted its last renewal and all faults, if that is more than
-// twice its time to live and the time that a recovery may take. Otherwise it returns nil.
-func (l *leaseHistory) overdue(faults []history.Fault, recovery time.Duration) *reason.Error {
+// overdueReason returns a reason for an Unknown result if the lease failed to expire, and nil
+// otherwise. A lease is overdue if it still existed more than twice its time to live, plus the
+// recovery limit, after its last renewal and the last fault.
+func (l *leaseHistory) overdueReason(faults []history.Fault, recovery time.Duration) *reason.Error {
 	if l.ttl == 0 || recovery == 0 {
 		return nil
 	}
-	last, since := l.found[len(l.found)-1], l.grant.To
+	last, since := l.sawLease[len(l.sawLease)-1], l.grant.To
 	for _, c := range l.renewals {
 		if c.From < last.To {
 			since = max(since, c.To)
@@ -198,7 +201,7 @@ func (l *leaseHistory) overdue(faults []history.Fault, recovery time.Duration) *
 	return leaseOverdue(last.Begin.Key, l.ttl, last.From-since)
 }
 
-// beganBy reports whether one of the calls had begun at a time.
+// beganBy reports whether one of the calls had begun by time t.
 func beganBy(calls []*opcheck.Operation, t time.Duration) bool {
 	return slices.ContainsFunc(calls, func(c *opcheck.Operation) bool { return c.From <= t })
 }
@@ -208,7 +211,7 @@ func leaseResult(c *opcheck.Operation) string {
 	did := map[string]string{"grant": "got a lease for %s", "renew": "renewed the lease of %s",
 		"revoke": "revoked the lease of %s", "read": "found the leased key %s"}[c.Begin.F]
 	switch {
-	case string(c.Answer) != "false":
+	case string(c.Response) != "false":
 	case c.Begin.F == "read":
 		did = "did not find the key %s"
 	default:

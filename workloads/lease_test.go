@@ -11,7 +11,7 @@ import (
 	"github.com/raftcheck/raftcheck/workloads/internal/payload"
 )
 
-// onLease returns an operation on the lease of l0 that takes 10 ms. Without an answer its outcome
+// onLease returns an operation on the lease of l0 that takes 10 ms. Without a response its outcome
 // is unknown.
 func onLease(f, answer string, at int) testOp {
 	op := testOp{f: f, key: "l0", answer: answer, from: at, to: at + 10}

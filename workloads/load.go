@@ -23,8 +23,8 @@ type Load struct {
 	// the values have this size; the next smaller size is half as large and half as frequent, and so
 	// on.
 	ValueBytes int
-	// Volume is the number of bytes in values of these sizes after which all further values are
-	// short. Zero means no limit. Each part of [Mixed] counts for itself.
+	// Volume limits the total size of padded values, in bytes. Once it is reached, all further values
+	// are short. Zero means no limit. Each part of [Mixed] has its own total.
 	Volume int
 	// AllParts adds watches and leases to [Mixed]. They need linearizable reads.
 	AllParts bool
@@ -39,17 +39,18 @@ func (l Load) picker(rng *rand.Rand, n int) func() int {
 	return func() int { return int(zipf.Uint64()) }
 }
 
-// workingSet draws the objects that operations use. Generators of operations embed it.
+// workingSet chooses the objects that operations use. Generators of operations embed it.
 type workingSet struct {
-	rng   *rand.Rand
-	n     int        // how many objects are in use at once
-	pick  func() int // draws the index of an object
-	reads float64    // the share of operations that read
+	rng       *rand.Rand
+	n         int        // how many objects are in use at once
+	pick      func() int // chooses the index of an object
+	readShare float64    // the share of operations that read
 
-	prefix string // begins the key of each object
-	last   int64  // the last number that was drawn
-	// used says by number whether an operation was drawn for an object. The first object always
-	// counts, so that the history also shows a part of [Mixed] for which there was no time.
+	prefix     string // begins the key of each object
+	lastNumber int64  // the last number that was generated
+	// used[i] is true if an operation was generated for object i, which then gets a final read.
+	// used[0] is always true, so that a part of [Mixed] appears in the history even if the run ended
+	// before its first turn.
 	used []bool
 }
 
@@ -74,14 +75,16 @@ func (w *workingSet) key(i int) string {
 	return w.prefix + strconv.Itoa(i)
 }
 
-// number returns the next number. Each operation gets a unique number.
-func (w *workingSet) number() int64 {
-	w.last++
-	return w.last
+// nextNumber returns the next number. Each operation gets a unique number.
+func (w *workingSet) nextNumber() int64 {
+	w.lastNumber++
+	return w.lastNumber
 }
 
-// next returns the next number as JSON.
-func (w *workingSet) next() json.RawMessage { return strconv.AppendInt(nil, w.number(), 10) }
+// nextValue returns the next number as JSON.
+func (w *workingSet) nextValue() json.RawMessage {
+	return strconv.AppendInt(nil, w.nextNumber(), 10)
+}
 
 // Update implements [generator.Generator] for workloads that do not depend on outcomes.
 func (workingSet) Update(history.Op) {}
@@ -99,34 +102,36 @@ func (w *workingSet) onEachKey(f string) (ops []history.Op) {
 	return ops
 }
 
-// growingObjects numbers the lists or sets that grow at the same time. A new object replaces each
-// object that is full.
+// growingObjects tracks the lists or sets that clients currently add to. Each occupies a slot. When
+// an object is full, a new object takes over its slot.
 type growingObjects struct {
-	now, size   []int // the numbers of the objects, and how many elements each has
-	count, full int   // how many objects there are, and how many elements each gets
+	current  []int // by slot, the number of the object
+	size     []int // by slot, how many elements the object has
+	count    int   // how many objects have been created
+	capacity int   // how many elements an object gets before it is replaced
 }
 
-func newGrowingObjects(n, full int) growingObjects {
-	g := growingObjects{now: make([]int, n), size: make([]int, n), count: n, full: full}
+func newGrowingObjects(n, capacity int) growingObjects {
+	g := growingObjects{current: make([]int, n), size: make([]int, n), count: n, capacity: capacity}
 	for i := range n {
-		g.now[i] = i
+		g.current[i] = i
 	}
 	return g
 }
 
 // grow adds an element to the i-th growing object and returns the object's number.
 func (g *growingObjects) grow(i int) (number int) {
-	number = g.now[i]
-	if g.size[i]++; g.size[i] == g.full {
-		g.now[i], g.size[i] = g.count, 0
+	number = g.current[i]
+	if g.size[i]++; g.size[i] == g.capacity {
+		g.current[i], g.size[i] = g.count, 0
 		g.count++
 	}
 	return number
 }
 
-// sizes returns a function that draws the size of a value, as a power of two; 0 means that the
-// value is not padded.
-func (l Load) sizes(rng *rand.Rand) func() int {
+// sizeSampler returns a function that chooses the size of a value, as the base-2 logarithm of its
+// bytes; 0 means that the value is not padded.
+func (l Load) sizeSampler(rng *rand.Rand) func() int {
 	largest := 0
 	for 2<<largest <= l.ValueBytes {
 		largest++
@@ -134,44 +139,45 @@ func (l Load) sizes(rng *rand.Rand) func() int {
 	if largest == 0 {
 		return func() int { return 0 }
 	}
-	drawn := 0 // bytes
+	total := 0 // bytes
 	return func() int {
-		if l.Volume > 0 && drawn >= l.Volume {
+		if l.Volume > 0 && total >= l.Volume {
 			return 0
 		}
 		size := largest
 		for size > 1 && rng.IntN(2) == 0 {
 			size--
 		}
-		drawn += 1 << size
+		total += 1 << size
 		return size
 	}
 }
 
-// The size of a padded value is part of the value itself, so the stored text follows from the value
-// alone. Padded values are larger than all other values, and also increase from one operation to
-// the next.
+// A padded value is an integer that encodes its own size, so the stored text can be computed from
+// the value alone; see [encodeSize]. Padded values are larger than all other values, and also
+// increase from one operation to the next.
 const (
-	sizedFrom  = 1 << 50
-	sizedSpan  = 32
-	sizedUntil = 1 << 53
+	minPaddedValue   = 1 << 50 // the smallest padded value
+	sizeModulus      = 32      // a value modulo this number is the base-2 logarithm of its size
+	paddedValueLimit = 1 << 53 // padded values are below this limit, so a float64 holds them exactly
 )
 
-// sized returns the n-th value, padded to 2^size bytes, or not padded if size is 0.
-func sized(n int64, size int) int64 {
+// encodeSize returns the n-th value, marked so that [padded] extends it to 2^size bytes. If size is
+// 0, it returns n, which is not padded.
+func encodeSize(n int64, size int) int64 {
 	if size == 0 {
 		return n
 	}
-	return sizedFrom + n*sizedSpan + int64(size)
+	return minPaddedValue + n*sizeModulus + int64(size)
 }
 
 // padded returns the text that is stored for a value: JSON ignores the blanks at its end.
 func padded(text string) string {
 	n, err := strconv.ParseInt(text, 10, 64)
-	if err != nil || n < sizedFrom || n >= sizedUntil {
+	if err != nil || n < minPaddedValue || n >= paddedValueLimit {
 		return text
 	}
-	size := 1 << (n % sizedSpan)
+	size := 1 << (n % sizeModulus)
 	return text + strings.Repeat(" ", max(0, size-len(text)))
 }
 

@@ -10,7 +10,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/sut"
 )
 
-// countOps draws operations of a workload and counts them by function and by key.
+// countOps generates operations of a workload and counts them by function and by key.
 func countOps(w Workload, l Load) (functions, keys map[string]int) {
 	functions, keys = map[string]int{}, map[string]int{}
 	ops := w.Operations(rand.New(rand.NewPCG(1, 2)), l)
@@ -27,7 +27,7 @@ func TestEveryWorkloadHonoursLoad(t *testing.T) {
 		t.Run(w.Name(), func(t *testing.T) {
 			read := "read"
 			switch w.(type) {
-			case Lease: // its operations depend on answers and on the time
+			case Lease: // its operations depend on responses and on the time
 				return
 			case Watch: // the number of watches does not depend on the load
 				read = ""
@@ -48,7 +48,7 @@ func TestEveryWorkloadHonoursLoad(t *testing.T) {
 			_, even := countOps(w, Load{Keys: 6})
 			_, hot := countOps(w, Load{Keys: 6, Skew: 3})
 			maps.DeleteFunc(even, func(_ string, n int) bool { return n == 1 }) // written only once
-			if len(even) > 6*len(lockKeys) {
+			if len(even) > 6*len(lockKeyPrefixes) {
 				t.Errorf("six keys: %v", even)
 			}
 			most := func(keys map[string]int) (n int) {
@@ -92,7 +92,7 @@ func TestPaddedValuesRoundTrip(t *testing.T) {
 
 func TestValuesAreShortAfterTheVolume(t *testing.T) {
 	load := Load{ValueBytes: 1024, Volume: 10_000}
-	next, total := load.sizes(rand.New(rand.NewPCG(1, 2))), 0
+	next, total := load.sizeSampler(rand.New(rand.NewPCG(1, 2))), 0
 	for range 1000 {
 		if size := next(); size > 0 {
 			total += 1 << size
@@ -104,7 +104,7 @@ func TestValuesAreShortAfterTheVolume(t *testing.T) {
 }
 
 func TestLostPaddingIsDescribed(t *testing.T) {
-	value := strconv.FormatInt(sized(1, 5), 10)
+	value := strconv.FormatInt(encodeSize(1, 5), 10)
 	got := registerValue(sut.Value{Data: value, Present: true})
 	if want := `"` + value + ` with 0 blanks at its end instead of 16"`; string(got) != want {
 		t.Errorf("read %s, want %s", got, want)

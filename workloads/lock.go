@@ -35,7 +35,7 @@ const (
 // still protect the first key.
 //
 // "hold" takes an integer, unique in the run. A lock holds "token:holder:end", where end is the end
-// of the lease in ns, or 0 after a release; a guarded key holds "token:holder". The answer is a
+// of the lease in ns, or 0 after a release; a guarded key holds "token:holder". The response is a
 // [holdResult].
 type Lock struct{}
 
@@ -61,14 +61,14 @@ func (Lock) Checkers() []check.Checker { return []check.Checker{lockChecker} }
 
 // Operations implements [Workload].
 func (Lock) Operations(rng *rand.Rand, load Load) Operations {
-	g := &lockOps{workingSet: load.workingSet(rng, lockKeys[0], locks, 0.3)}
+	g := &lockOps{workingSet: load.workingSet(rng, lockPrefix, locks, 0.3)}
 	return beginWith(g, g.withNumber("hold"))
 }
 
 // Deeds implements [Workload].
-func (Lock) Deeds(begin, end *history.Op, how history.Type) ([]check.Effect, bool) {
+func (Lock) Deeds(begin, end *history.Op, outcome history.Type) ([]check.Effect, bool) {
 	if begin.F == "read" {
-		if how != history.Ok {
+		if outcome != history.Ok {
 			return nil, true
 		}
 		return readEffect(begin.Key, storedText(end.Value)), true
@@ -77,23 +77,23 @@ func (Lock) Deeds(begin, end *history.Op, how history.Type) ([]check.Effect, boo
 		return nil, false
 	}
 	var h holdResult
-	if end == nil || how == history.Fail || json.Unmarshal(end.Value, &h) != nil || h.Token == 0 {
-		return nil, how != history.Ok // its writes are unknown
+	if end == nil || outcome == history.Fail || json.Unmarshal(end.Value, &h) != nil || h.Token == 0 {
+		return nil, outcome != history.Ok // its writes are unknown
 	}
-	which := strings.TrimPrefix(begin.Key, lockKeys[0])
+	suffix := strings.TrimPrefix(begin.Key, lockPrefix)
 	effects := h.Lock.effects(begin.Key, true)
-	effects = append(effects, h.Fenced.effects(lockKeys[1]+which, true)...)
-	effects = append(effects, h.Open.effects(lockKeys[2]+which, false)...)
-	if given := h.Released.effects(begin.Key, true); len(given) > 0 {
+	effects = append(effects, h.Fenced.effects(fencedPrefix+suffix, true)...)
+	effects = append(effects, h.Unfenced.effects(unfencedPrefix+suffix, false)...)
+	if release := h.Released.effects(begin.Key, true); len(release) > 0 {
 		// The release does not read the lock again, so the last effect is enough.
-		effects = append(effects, given[len(given)-1])
+		effects = append(effects, release[len(release)-1])
 	}
 	return effects, true
 }
 
-// effects returns the effects of a change. An unguarded change is written whatever the key holds by
-// then.
-func (c *keyChange) effects(key string, guarded bool) []check.Effect {
+// effects returns the effects of c, which may be nil. If conditional is set, the write depended on
+// the value that was read, so a successful write and its read form one atomic effect.
+func (c *keyChange) effects(key string, conditional bool) []check.Effect {
 	if c == nil {
 		return nil
 	}
@@ -105,34 +105,41 @@ func (c *keyChange) effects(key string, guarded bool) []check.Effect {
 	if c.Wrote == "" {
 		return saw
 	}
-	how := map[string]history.Type{"written": history.Ok, "refused": history.Fail}[c.Outcome]
-	made := writeEffect(key, c.Wrote, check.Wrote, how)
-	if guarded && how == history.Ok {
+	outcome := map[string]history.Type{"written": history.Ok, "refused": history.Fail}[c.Outcome]
+	made := writeEffect(key, c.Wrote, check.Wrote, outcome)
+	if conditional && outcome == history.Ok {
 		made[0].Saw = saw[0].Saw
 		return made
 	}
 	return append(saw, made...)
 }
 
+// lockOps generates the operations of [Lock].
 type lockOps struct{ workingSet }
 
-// lockKeys are the key prefixes of a lock and of the two keys that it guards.
-var lockKeys = [...]string{"lock", "fenced", "open"}
+// The key prefixes of a lock and of the two keys that it guards.
+const (
+	lockPrefix     = "lock"
+	fencedPrefix   = "fenced" // writes check the fencing token
+	unfencedPrefix = "open"   // writes ignore the fencing token
+)
+
+var lockKeyPrefixes = [...]string{lockPrefix, fencedPrefix, unfencedPrefix}
 
 // Next implements [generator.Generator].
 func (g *lockOps) Next(time.Duration, int) (history.Op, generator.State) {
 	i := strings.TrimPrefix(g.key(g.pick()), g.prefix)
-	if g.rng.Float64() < g.reads {
-		key := lockKeys[g.rng.IntN(len(lockKeys))] + i
+	if g.rng.Float64() < g.readShare {
+		key := lockKeyPrefixes[g.rng.IntN(len(lockKeyPrefixes))] + i
 		return history.Op{F: "read", Key: key}, generator.Ready
 	}
-	return history.Op{F: "hold", Key: lockKeys[0] + i, Value: g.next()}, generator.Ready
+	return history.Op{F: "hold", Key: lockPrefix + i, Value: g.nextValue()}, generator.Ready
 }
 
 // Final implements [Operations].
 func (g *lockOps) Final() (ops []history.Op) {
 	for _, lock := range g.workingSet.Final() {
-		for _, key := range lockKeys {
+		for _, key := range lockKeyPrefixes {
 			ops = append(ops, history.Op{F: "read", Key: key + strings.TrimPrefix(lock.Key, g.prefix)})
 		}
 	}
@@ -147,19 +154,21 @@ type keyChange struct {
 	Outcome string `json:"outcome"`
 }
 
-// holdResult is the answer to a hold.
+// holdResult is the result of a hold: the fencing token, and the writes that took the lock, changed
+// the two guarded keys and released the lock. A write that was not attempted is nil.
 type holdResult struct {
 	Token    int        `json:"token"`
 	Lock     keyChange  `json:"lock"`
 	Fenced   *keyChange `json:"fenced,omitempty"`
-	Open     *keyChange `json:"open,omitempty"`
+	Unfenced *keyChange `json:"open,omitempty"`
 	Released *keyChange `json:"released,omitempty"`
 	// Lapsed reports that the lease ended before the writes did.
 	Lapsed bool `json:"lapsed,omitempty"`
 }
 
-// lockParts returns the token and the end of "token:holder:end", or zeros if there are none.
-func lockParts(text *string) (token int, end int64) {
+// parseLockValue returns the token and the end of the lease in "token:holder:end". A missing part
+// is zero.
+func parseLockValue(text *string) (token int, end int64) {
 	if text == nil {
 		return 0, 0
 	}
@@ -195,18 +204,19 @@ func hold(ctx context.Context, conn sut.Conn, op history.Op) history.Op {
 	if err != nil {
 		return Complete(op, false, nil, sut.Failed(err))
 	}
-	lock, which := op.Key, strings.TrimPrefix(op.Key, lockKeys[0])
+	lock, suffix := op.Key, strings.TrimPrefix(op.Key, lockPrefix)
 	v, err := conn.(sut.KV).Get(ctx, lock)
 	if err != nil {
 		return Complete(op, false, nil, sut.Failed(err))
 	}
-	token, end := lockParts(textOf(v))
+	token, end := parseLockValue(textOf(v))
 	if time.Now().UnixNano() < end {
 		return Complete(op, false, nil, sut.Failed(errors.New("the lock is held")))
 	}
 	until := time.Now().Add(lockLease)
 	h := holdResult{Token: token + 1}
-	h.Lock = replace(ctx, conn, lock, v, fmt.Sprintf("%d:%d:%d", h.Token, id, until.UnixNano()))
+	h.Lock = replaceIfUnchanged(ctx, conn, lock, v,
+		fmt.Sprintf("%d:%d:%d", h.Token, id, until.UnixNano()))
 	switch h.Lock.Outcome {
 	case "refused":
 		return Complete(op, false, nil, sut.Failed(errChanged))
@@ -217,41 +227,41 @@ func hold(ctx context.Context, conn sut.Conn, op history.Op) history.Op {
 	if id%10 == 0 {
 		wait.Sleep(ctx, holderPause)
 	}
-	h.work(ctx, conn, which, id)
+	h.writeGuardedKeys(ctx, conn, suffix, id)
 	h.Lapsed = time.Now().After(until)
-	mine := sut.Value{Data: h.Lock.Wrote, Present: true}
-	given := replace(ctx, conn, lock, mine, fmt.Sprintf("%d:%d:0", h.Token, id))
-	h.Released = &given
+	heldValue := sut.Value{Data: h.Lock.Wrote, Present: true}
+	release := replaceIfUnchanged(ctx, conn, lock, heldValue, fmt.Sprintf("%d:%d:0", h.Token, id))
+	h.Released = &release
 	return Complete(op, false, h, nil)
 }
 
-// work writes to the two guarded keys: to the first key only if the token there is older, to the
-// second key without a check.
-func (h *holdResult) work(ctx context.Context, conn sut.Conn, key string, id int) {
+// writeGuardedKeys writes to the two guarded keys: to the first key only if the token there is
+// older, to the second key without a check.
+func (h *holdResult) writeGuardedKeys(ctx context.Context, conn sut.Conn, key string, id int) {
 	text := fmt.Sprintf("%d:%d", h.Token, id)
-	if v, err := conn.(sut.KV).Get(ctx, lockKeys[1]+key); err == nil {
+	if v, err := conn.(sut.KV).Get(ctx, fencedPrefix+key); err == nil {
 		c := keyChange{Found: textOf(v), Outcome: "refused"}
-		if token, _ := lockParts(c.Found); token < h.Token {
-			c = replace(ctx, conn, lockKeys[1]+key, v, text)
+		if token, _ := parseLockValue(c.Found); token < h.Token {
+			c = replaceIfUnchanged(ctx, conn, fencedPrefix+key, v, text)
 		}
 		h.Fenced = &c
 	}
-	if v, err := conn.(sut.KV).Get(ctx, lockKeys[2]+key); err == nil {
+	if v, err := conn.(sut.KV).Get(ctx, unfencedPrefix+key); err == nil {
 		c := keyChange{Found: textOf(v), Wrote: text, Outcome: "written"}
-		if err := conn.(sut.KV).Put(ctx, lockKeys[2]+key, text); err != nil {
+		if err := conn.(sut.KV).Put(ctx, unfencedPrefix+key, text); err != nil {
 			c.Outcome = "unknown"
 		}
-		h.Open = &c
+		h.Unfenced = &c
 	}
 }
 
-// replace writes text if the key still holds what was found.
-func replace(
+// replaceIfUnchanged writes text if the key still holds what was found.
+func replaceIfUnchanged(
 	ctx context.Context, conn sut.Conn, key string, found sut.Value, text string,
 ) keyChange {
 	c := keyChange{Found: textOf(found), Wrote: text, Outcome: "written"}
 	err := commit(ctx, conn, sut.Txn{
-		If:   []sut.Condition{unchanged(key, found)},
+		If:   []sut.Condition{unchangedCondition(key, found)},
 		Then: []sut.Step{{Do: sut.StepPut, Key: key, Value: text}},
 	})
 	switch {
@@ -263,7 +273,7 @@ func replace(
 	return c
 }
 
-// decodeHoldResult reads the answer to a hold.
+// decodeHoldResult reads the response to a hold.
 func decodeHoldResult(raw json.RawMessage) (h holdResult, ok bool) {
 	return h, json.Unmarshal(raw, &h) == nil && h.Token > 0
 }

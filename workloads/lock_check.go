@@ -25,80 +25,87 @@ import (
 // counts how often a holder whose lease had ended replaced a newer write there.
 var lockChecker = opcheck.Checker{ID: "lock", Evidence: check.FinalReads,
 	Property: "a token protects what a lock guards",
-	Judge:    judgeLocks}
+	Evaluate: checkLocks}
 
-// lockJudge collects the transactions and the violations.
-type lockJudge struct {
-	*opcheck.Judgement
+// lockEvaluation is the state of [lockChecker]. It converts operations to transactions and counts
+// the holds.
+type lockEvaluation struct {
+	*opcheck.Evaluation
 	txnCalls []history.Call // the call of the transaction at the same index
 	txns     []txn.Txn
-	byID     map[string]int                   // holds without a response, by holder
-	tokens   map[[2]string]*opcheck.Operation // the tokens given, by lock
+	// by holder, the index in txns of a hold without a response
+	byID   map[string]int
+	tokens map[[2]string]*opcheck.Operation // by lock and token, the hold that got the token
 
-	holds, lapsed, refused, unprotected int
+	holds              int // successful holds
+	lapsedHolds        int // holds that outlasted their lease
+	blockedWrites      int // writes that a newer fencing token blocked
+	unfencedOverwrites int // writes to the unfenced key that replaced a newer write
 }
 
-func judgeLocks(_ context.Context, all *opcheck.Judgement) (untested string, err error) {
-	j := &lockJudge{Judgement: all, byID: map[string]int{}, tokens: map[[2]string]*opcheck.Operation{}}
-	for c := range j.All() {
-		if err := j.decode(c); err != nil {
+func checkLocks(_ context.Context, all *opcheck.Evaluation) (untested string, err error) {
+	ev := &lockEvaluation{Evaluation: all, byID: map[string]int{},
+		tokens: map[[2]string]*opcheck.Operation{}}
+	for c := range ev.All() {
+		if err := ev.decode(c); err != nil {
 			return "", c.Errorf("%w", err)
 		}
 	}
-	inferWrites(j.txns, j.byID)
-	untested = models.CheckDependencies(j.Judgement, txn.StrictSerializable, j.txnCalls, j.txns)
-	j.Result.Summary = fmt.Sprintf("locks were held %s, %d of them past the lease; fencing "+
+	inferWrites(ev.txns, ev.byID)
+	untested = models.CheckDependencies(ev.Evaluation, txn.StrictSerializable, ev.txnCalls, ev.txns)
+	ev.Result.Summary = fmt.Sprintf("locks were held %s, %d of them past the lease; fencing "+
 		"tokens blocked %s; on the unfenced key, %s overwrote a newer write",
-		phrase.Count(j.holds, "time"), j.lapsed, phrase.Count(j.refused, "write"),
-		phrase.Count(j.unprotected, "write"))
-	j.Result.Details = payload.JSON(map[string]int{"holds": j.holds, "lapsed": j.lapsed,
-		"refused_by_token": j.refused, "unprotected_overwrites": j.unprotected})
-	if j.holds == 0 && untested == "" {
-		untested = j.Untested(errNoLock)
+		phrase.Count(ev.holds, "time"), ev.lapsedHolds, phrase.Count(ev.blockedWrites, "write"),
+		phrase.Count(ev.unfencedOverwrites, "write"))
+	ev.Result.Details = payload.JSON(map[string]int{"holds": ev.holds, "lapsed": ev.lapsedHolds,
+		"refused_by_token": ev.blockedWrites, "unprotected_overwrites": ev.unfencedOverwrites})
+	if ev.holds == 0 && untested == "" {
+		untested = ev.Untested(errNoLock)
 	}
 	return untested, nil
 }
 
 // decode converts an operation to transactions.
-func (j *lockJudge) decode(c *opcheck.Operation) error {
+func (ev *lockEvaluation) decode(c *opcheck.Operation) error {
 	switch {
 	case c.Begin.F != "read" && c.Begin.F != "hold":
 		return fmt.Errorf("a lock has no function %q", c.Begin.F)
 	case c.Outcome == history.Fail:
 		return nil
 	case c.Begin.F == "read":
-		if c.Outcome != history.Ok || strings.HasPrefix(c.Begin.Key, lockKeys[2]) {
+		if c.Outcome != history.Ok || strings.HasPrefix(c.Begin.Key, unfencedPrefix) {
 			return nil
 		}
-		values, err := models.ReadValues(c.Answer)
-		j.add(c, history.Ok, txn.Step{Kind: txn.Read, Key: c.Begin.Key, Values: values})
+		values, err := models.ReadValues(c.Response)
+		ev.addTxn(c, history.Ok, txn.Step{Kind: txn.Read, Key: c.Begin.Key, Values: values})
 		return err
 	}
-	answer, known := decodeHoldResult(c.Answer)
+	response, known := decodeHoldResult(c.Response)
 	if !known {
 		if c.Outcome == history.Ok {
-			return fmt.Errorf("%.60s is not an answer to a hold", c.Answer)
+			return fmt.Errorf("%.60s is not an answer to a hold", c.Response)
 		}
-		j.byID[string(c.Begin.Value)] = len(j.txns)
-		j.add(c, history.Info)
+		ev.byID[string(c.Begin.Value)] = len(ev.txns)
+		ev.addTxn(c, history.Info)
 		return nil
 	}
-	j.change(c, c.Begin.Key, &answer.Lock)
+	ev.addChange(c, c.Begin.Key, &response.Lock)
 	if c.Outcome == history.Ok {
-		j.hold(c, &answer)
+		ev.checkHold(c, &response)
 	}
 	return nil
 }
 
-// add adds a part of a call as a transaction with an outcome of its own.
-func (j *lockJudge) add(c *opcheck.Operation, how history.Type, steps ...txn.Step) {
+// addTxn adds a part of a call as a transaction with an outcome of its own.
+func (ev *lockEvaluation) addTxn(c *opcheck.Operation, outcome history.Type, steps ...txn.Step) {
 	part := c.Call
-	part.Outcome = how
-	j.txnCalls, j.txns = append(j.txnCalls, c.Call), append(j.txns, models.TxnDuring(&part, steps...))
+	part.Outcome = outcome
+	ev.txnCalls, ev.txns = append(ev.txnCalls, c.Call),
+		append(ev.txns, models.TxnDuring(&part, steps...))
 }
 
-// change adds a read of the old value and a write of the new one. Refused changes are ignored.
-func (j *lockJudge) change(c *opcheck.Operation, key string, ch *keyChange) {
+// addChange adds a read of the old value and a write of the new one. Refused changes are ignored.
+func (ev *lockEvaluation) addChange(c *opcheck.Operation, key string, ch *keyChange) {
 	if ch == nil || ch.Outcome == "refused" {
 		return
 	}
@@ -106,45 +113,45 @@ func (j *lockJudge) change(c *opcheck.Operation, key string, ch *keyChange) {
 	if ch.Found != nil {
 		read.Values = []string{jsonText(*ch.Found)}
 	}
-	how := history.Ok
+	outcome := history.Ok
 	if ch.Outcome == "unknown" {
-		how = history.Info
+		outcome = history.Info
 	}
-	j.add(c, how, read, txn.Step{Kind: txn.Write, Key: key, Value: jsonText(ch.Wrote)})
+	ev.addTxn(c, outcome, read, txn.Step{Kind: txn.Write, Key: key, Value: jsonText(ch.Wrote)})
 }
 
-// hold checks a lock that was taken.
-func (j *lockJudge) hold(c *opcheck.Operation, a *holdResult) {
-	j.holds++
-	j.change(c, lockKeys[1]+strings.TrimPrefix(c.Begin.Key, lockKeys[0]), a.Fenced)
-	j.change(c, c.Begin.Key, a.Released)
+// checkHold records the writes of a successful hold, and checks its fencing token.
+func (ev *lockEvaluation) checkHold(c *opcheck.Operation, a *holdResult) {
+	ev.holds++
+	ev.addChange(c, fencedPrefix+strings.TrimPrefix(c.Begin.Key, lockPrefix), a.Fenced)
+	ev.addChange(c, c.Begin.Key, a.Released)
 	if a.Lapsed {
-		j.lapsed++
+		ev.lapsedHolds++
 	}
 	token := [2]string{c.Begin.Key, fmt.Sprint(a.Token)}
-	if other, twice := j.tokens[token]; twice {
+	if other, twice := ev.tokens[token]; twice {
 		f := opcheck.FindingOf(class.OneTokenForTwo, c, []*opcheck.Operation{c, other},
 			"Two holders%s both got the fencing token %d, although each must get a new token.",
-			c.Key("of"), a.Token)
-		j.Result.Findings = append(j.Result.Findings, c.Marked(f, "a new token"))
+			c.KeyPhrase("of"), a.Token)
+		ev.Result.Findings = append(ev.Result.Findings, c.MarkWrong(f, "a new token"))
 	}
-	j.tokens[token] = c
+	ev.tokens[token] = c
 	if a.Fenced != nil {
-		found, _ := lockParts(a.Fenced.Found)
+		found, _ := parseLockValue(a.Fenced.Found)
 		switch {
 		case a.Fenced.Outcome == "written" && found > a.Token:
 			f := opcheck.FindingOf(class.OldTokenAccepted, c, nil, "A holder%s with fencing token %d "+
-				"overwrote a write with the newer token %d, instead of being rejected.", c.Key("of"),
+				"overwrote a write with the newer token %d, instead of being rejected.", c.KeyPhrase("of"),
 				a.Token,
 				found)
-			j.Result.Findings = append(j.Result.Findings, c.Marked(f, "a rejected write"))
+			ev.Result.Findings = append(ev.Result.Findings, c.MarkWrong(f, "a rejected write"))
 		case a.Fenced.Outcome == "refused" && found > a.Token:
-			j.refused++
+			ev.blockedWrites++
 		}
 	}
-	if a.Open != nil && a.Open.Outcome == "written" {
-		if found, _ := lockParts(a.Open.Found); found > a.Token {
-			j.unprotected++
+	if a.Unfenced != nil && a.Unfenced.Outcome == "written" {
+		if found, _ := parseLockValue(a.Unfenced.Found); found > a.Token {
+			ev.unfencedOverwrites++
 		}
 	}
 }

@@ -81,7 +81,7 @@ func TestExpiredHolderIsFenced(t *testing.T) {
 			t.Errorf("a lock that has lapsed was not taken: %+v", op)
 		}
 		h, ok := decodeHoldResult((<-late).Value)
-		if !ok || !h.Lapsed || h.Fenced.Outcome != "refused" || h.Open.Outcome != "written" {
+		if !ok || !h.Lapsed || h.Fenced.Outcome != "refused" || h.Unfenced.Outcome != "written" {
 			t.Errorf("the late holder: %+v", h)
 		}
 	})

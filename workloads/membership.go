@@ -30,8 +30,8 @@ func (Membership) Doc() string {
 	return "the register during membership changes (--faults membership), and the cost of each change"
 }
 
-// Traits returns the [Traits] of the workload. [Register] has the same operations, and no checker
-// that needs a change of the members.
+// Traits returns the [Traits] of the workload. Runs without membership changes use [Register]
+// instead, which has the same operations but no checker that needs such a change.
 func (m Membership) Traits() Traits {
 	t := m.Register.Traits()
 	t.WithoutMemberChanges = m.Register
@@ -48,15 +48,15 @@ func (m Membership) Checkers() []check.Checker {
 // decides which outage is too long.
 var changeCostChecker = opcheck.Checker{ID: "rotation", Evidence: check.AnyWrite,
 	Property: "work goes on while members change",
-	Judge:    measureChanges}
+	Evaluate: measureChanges}
 
-// changeCost is what one kind of change costs. Latencies are those of operations that began within
-// a second after the start of a change, or before its end if it took longer.
+// changeCost is what one kind of membership change costs. It covers the operations that began in
+// the window of a change: from its start until its end, but for at least a second.
 type changeCost struct {
 	Change string `json:"change"`
 	Times  int    `json:"times"`
 	Ok     int    `json:"ok"`
-	Other  int    `json:"fail_or_info"`
+	NotOk  int    `json:"fail_or_info"`
 	// Gap is the longest time without a success that began or ended in such a window.
 	Gap time.Duration `json:"longest_gap_ns"`
 	P50 time.Duration `json:"p50_ns"`
@@ -65,33 +65,34 @@ type changeCost struct {
 
 func isMembershipFault(name string) bool { return strings.HasPrefix(name, "membership-") }
 
-func measureChanges(_ context.Context, j *opcheck.Judgement) (untested string, err error) {
+func measureChanges(_ context.Context, ev *opcheck.Evaluation) (untested string, err error) {
 	windows := map[string][]window{}
-	for _, f := range j.History.Faults() {
+	for _, f := range ev.History.Faults() {
 		if isMembershipFault(f.Name) && f.Installed {
 			windows[f.Name] = append(windows[f.Name],
 				window{f.Asked, max(f.From, f.Asked+time.Second)})
 		}
 	}
 	if len(windows) == 0 {
-		untested = j.Untested(noMemberChange(j.History.Header.Faults))
+		untested = ev.Untested(noMemberChange(ev.History.Header.Faults))
 	}
 	var all []changeCost
 	var words []string
 	for _, name := range slices.Sorted(maps.Keys(windows)) {
-		c := costOf(name, windows[name], j.Calls)
+		c := costOf(name, windows[name], ev.Calls)
 		all = append(all, c)
 		words = append(words, fmt.Sprintf("%s %s: longest outage %.3f s, p99 %.1f ms",
 			name, phrase.Count(c.Times, "time"), c.Gap.Seconds(), float64(c.P99)/1e6))
 		if c.Ok == 0 {
-			untested = j.Untested(noSuccessDuring(name))
+			untested = ev.Untested(noSuccessDuring(name))
 		}
 	}
-	if rest := costOf("at other times", windowsWithoutChange(windows, j.Calls), j.Calls); rest.Ok > 0 {
+	if rest := costOf("at other times", windowsWithoutChange(windows, ev.Calls),
+		ev.Calls); rest.Ok > 0 {
 		all = append(all, rest)
 		words = append(words, fmt.Sprintf("at other times: p99 %.1f ms", float64(rest.P99)/1e6))
 	}
-	j.Result.Summary, j.Result.Details = strings.Join(words, "; "),
+	ev.Result.Summary, ev.Result.Details = strings.Join(words, "; "),
 		payload.JSON(map[string]any{"changes": all})
 	return untested, nil
 }
@@ -99,13 +100,13 @@ func measureChanges(_ context.Context, j *opcheck.Judgement) (untested string, e
 // window is a time interval that includes both ends.
 type window struct{ from, to time.Duration }
 
-// costOf measures the operations in some windows.
-func costOf(name string, in []window, calls []history.Call) changeCost {
-	c := changeCost{Change: name, Times: len(in)}
+// costOf measures the operations that began in the given windows.
+func costOf(name string, windows []window, calls []history.Call) changeCost {
+	c := changeCost{Change: name, Times: len(windows)}
 	inside := func(at time.Duration) bool {
-		return slices.ContainsFunc(in, func(w window) bool { return w.from <= at && at <= w.to })
+		return slices.ContainsFunc(windows, func(w window) bool { return w.from <= at && at <= w.to })
 	}
-	var ends, took []time.Duration
+	var ends, latencies []time.Duration
 	for _, call := range calls {
 		if call.Outcome == history.Ok {
 			ends = append(ends, call.To)
@@ -114,11 +115,11 @@ func costOf(name string, in []window, calls []history.Call) changeCost {
 			continue
 		}
 		if call.Outcome != history.Ok {
-			c.Other++
+			c.NotOk++
 			continue
 		}
 		c.Ok++
-		took = append(took, call.To-call.From)
+		latencies = append(latencies, call.To-call.From)
 	}
 	slices.Sort(ends)
 	for i := 1; i < len(ends); i++ {
@@ -126,8 +127,8 @@ func costOf(name string, in []window, calls []history.Call) changeCost {
 			c.Gap = max(c.Gap, ends[i]-ends[i-1])
 		}
 	}
-	slices.Sort(took)
-	c.P50, c.P99 = stats.Quantile(took, 0.5), stats.Quantile(took, 0.99)
+	slices.Sort(latencies)
+	c.P50, c.P99 = stats.Quantile(latencies, 0.5), stats.Quantile(latencies, 0.99)
 	return c
 }
 

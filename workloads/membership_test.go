@@ -49,13 +49,13 @@ func TestMembershipChangeCost(t *testing.T) {
 		t.Fatalf("%v: %s", err, res.Details)
 	}
 	add, replace, rest := got.Changes[0], got.Changes[1], got.Changes[2]
-	if add.Gap != 600*time.Millisecond || add.Other != 5 || add.P99 != 10*time.Millisecond {
+	if add.Gap != 600*time.Millisecond || add.NotOk != 5 || add.P99 != 10*time.Millisecond {
 		t.Errorf("add: %+v", add)
 	}
-	if replace.P50 != 50*time.Millisecond || replace.Other != 0 {
+	if replace.P50 != 50*time.Millisecond || replace.NotOk != 0 {
 		t.Errorf("replace: %+v", replace)
 	}
-	if rest.P99 != 10*time.Millisecond || rest.Other != 0 {
+	if rest.P99 != 10*time.Millisecond || rest.NotOk != 0 {
 		t.Errorf("the rest: %+v", rest)
 	}
 }

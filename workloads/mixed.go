@@ -27,7 +27,7 @@ import (
 //	l      keys with a lease, with [Load.AllParts]
 //	a, r   appends, and transactions over lists and registers, some of which must fail
 //
-// The zero value has all of them; [Mixed.For] leaves out what a system does not support.
+// The zero value has all these parts; [Mixed.For] leaves out what a system does not support.
 type Mixed struct{ system sut.System }
 
 // part is one of the workloads of [Mixed].
@@ -38,6 +38,7 @@ type part struct {
 }
 
 // parts returns the workloads that the system supports.
+// add appends the first of the given workloads that the system supports, if any.
 func (m Mixed) parts() (all []part) {
 	add := func(letters string, share int, first Workload, others ...Workload) {
 		for _, w := range append([]Workload{first}, others...) {
@@ -60,8 +61,8 @@ func (m Mixed) parts() (all []part) {
 	return all
 }
 
-// letterOf returns the letter of the part that an operation belongs to. Watches and transactions
-// need no key.
+// letterOf returns the key letter of the part that an operation belongs to. Watches and
+// transactions may have no key, so they are recognized by their function.
 func letterOf(op *history.Op) string {
 	switch {
 	case op.Key != "":
@@ -126,8 +127,8 @@ func (m Mixed) Do(ctx context.Context, conn sut.Conn, op history.Op) history.Op 
 }
 
 // Deeds implements [Workload].
-func (m Mixed) Deeds(begin, end *history.Op, how history.Type) ([]check.Effect, bool) {
-	return partOf(m.parts(), begin).Deeds(begin, end, how)
+func (m Mixed) Deeds(begin, end *history.Op, outcome history.Type) ([]check.Effect, bool) {
+	return partOf(m.parts(), begin).Deeds(begin, end, outcome)
 }
 
 // Checkers implements [Workload].
@@ -150,36 +151,37 @@ func (m Mixed) Operations(rng *rand.Rand, load Load) Operations {
 		})
 	}
 	for i := range g.parts {
-		g.all = append(g.all, g.parts[i].Operations(rng, load).(*requiredFirst))
+		g.generators = append(g.generators, g.parts[i].Operations(rng, load).(*requiredFirst))
 		for range g.parts[i].share {
-			g.turns = append(g.turns, i)
+			g.weightedParts = append(g.weightedParts, i)
 		}
 	}
 	return g
 }
 
+// mixedOps interleaves the operations of the parts of [Mixed].
 type mixedOps struct {
-	rng   *rand.Rand
-	parts []part
-	all   []*requiredFirst // of each part
-	turns []int            // indexes of parts, each as often as its share
-	next  int              // the part that is asked first for a required operation
+	rng           *rand.Rand
+	parts         []part
+	generators    []*requiredFirst // the generator of each part
+	weightedParts []int            // indexes of parts, each as often as its share
+	next          int              // the part that is asked first for a required operation
 }
 
 // HasRequired reports whether the next operation is required; see [Operations].
 func (g *mixedOps) HasRequired() bool {
-	return slices.ContainsFunc(g.all, (*requiredFirst).HasRequired)
+	return slices.ContainsFunc(g.generators, (*requiredFirst).HasRequired)
 }
 
 // Next implements [generator.Generator]. Parts with required operations take turns.
 func (g *mixedOps) Next(now time.Duration, idle int) (history.Op, generator.State) {
-	for range g.all {
-		ops := g.all[g.next]
-		if g.next = (g.next + 1) % len(g.all); ops.isDue(now) {
+	for range g.generators {
+		ops := g.generators[g.next]
+		if g.next = (g.next + 1) % len(g.generators); ops.isDue(now) {
 			return ops.Next(now, idle)
 		}
 	}
-	return g.all[g.turns[g.rng.IntN(len(g.turns))]].Next(now, idle)
+	return g.generators[g.weightedParts[g.rng.IntN(len(g.weightedParts))]].Next(now, idle)
 }
 
 // Update implements [generator.Generator].
@@ -187,20 +189,20 @@ func (g *mixedOps) Update(done history.Op) {
 	own := partOf(g.parts, &done)
 	for i := range g.parts {
 		if own == &g.parts[i] {
-			g.all[i].Update(done)
+			g.generators[i].Update(done)
 		}
 	}
 }
 
 // Final implements [Operations].
 func (g *mixedOps) Final() (ops []history.Op) {
-	for _, o := range g.all {
+	for _, o := range g.generators {
 		ops = append(ops, o.Final()...)
 	}
 	return ops
 }
 
-// partChecker checks only the operations of the parts with its letters.
+// partChecker applies a checker only to the operations whose key begins with one of letters.
 type partChecker struct {
 	check.Checker
 	letters string
@@ -225,7 +227,7 @@ func (p partChecker) Needs() check.Evidence {
 }
 
 // Check implements [check.Checker]. A part that the system does not support has no operations, and
-// is not observable. Neither are watches if compactions left them nothing to deliver.
+// is not observable. Watches are not observable either if compactions left them nothing to deliver.
 func (p partChecker) Check(ctx context.Context, in *check.Input) check.Result {
 	part, err := p.part(in.History)
 	if err != nil {

@@ -13,7 +13,7 @@ import (
 // The workloads in this file are used only as parts of [Mixed].
 
 // largeRegister is [Register] with a few values that are too large for many stores to keep in one
-// piece, unless the load sets a size.
+// block, unless the load sets a size.
 type largeRegister struct{ Register }
 
 const (
@@ -34,7 +34,7 @@ func (largeRegister) Needs() []sut.Ability { return []sut.Ability{sut.AbleKV, su
 func (largeRegister) Operations(rng *rand.Rand, load Load) Operations {
 	g := newRegisterOps(rng, load)
 	if load.ValueBytes == 0 {
-		g.sizes = func() int {
+		g.nextSize = func() int {
 			switch {
 			case rng.IntN(largeEvery) > 0:
 				return 0
@@ -47,7 +47,7 @@ func (largeRegister) Operations(rng *rand.Rand, load Load) Operations {
 	return beginWith(g, g.withNumber("write"), g.casAfter)
 }
 
-// deletedRegister is [Register] with keys that are deleted as well. A delete answers whether the
+// deletedRegister is [Register] with keys that are deleted as well. A delete returns whether the
 // key existed.
 type deletedRegister struct{ Register }
 
@@ -74,14 +74,16 @@ func (d deletedRegister) Do(ctx context.Context, conn sut.Conn, op history.Op) h
 }
 
 // Deeds implements [Workload].
-func (d deletedRegister) Deeds(begin, end *history.Op, how history.Type) ([]check.Effect, bool) {
+func (d deletedRegister) Deeds(
+	begin, end *history.Op, outcome history.Type,
+) ([]check.Effect, bool) {
 	switch {
 	case begin.F != "delete":
-		return d.Register.Deeds(begin, end, how)
-	case how == history.Ok && string(end.Value) == "false":
+		return d.Register.Deeds(begin, end, outcome)
+	case outcome == history.Ok && string(end.Value) == "false":
 		return readEffect(begin.Key, ""), true
 	}
-	return writeEffect(begin.Key, "", check.Removed, how), true
+	return writeEffect(begin.Key, "", check.Removed, outcome), true
 }
 
 // retriedRegister is [deletedRegister] with changes that are sent once more after they were
@@ -96,7 +98,7 @@ func (r retriedRegister) Needs() []sut.Ability {
 // Operations implements [Workload].
 func (retriedRegister) Operations(rng *rand.Rand, load Load) Operations {
 	g := newRegisterOps(rng, load)
-	g.prefix, g.deletes, g.eager = "e", true, true
+	g.prefix, g.deletes, g.eagerCAS = "e", true, true
 	return beginWith(g, g.withNumber("write"))
 }
 
@@ -183,11 +185,12 @@ func (f failingTxns) Needs() []sut.Ability { return append(f.Append.Needs(), sut
 // Operations implements [Workload].
 func (failingTxns) Operations(rng *rand.Rand, load Load) Operations {
 	g := newAppendOps(rng, load)
-	g.failing = true
+	g.withFailingSteps = true
 	return beginWith(g, g.firstAppend, g.txnAfter)
 }
 
-// fewLeases is [Lease] with so few leases that its share of the operations keeps them alive.
+// fewLeases is [Lease] with half as many leases. A part of [Mixed] gets only a share of the
+// operations, which must be enough to renew all its leases in time.
 type fewLeases struct{ Lease }
 
 // Operations implements [Workload].

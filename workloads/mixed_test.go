@@ -31,14 +31,14 @@ func TestMixedUsesSupportedOperations(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			w := Mixed{c.system}
 			ops := w.Operations(rand.New(rand.NewPCG(1, 1)), Load{})
-			drawn, large, failing, removed := map[string]int{}, 0, 0, 0
+			generated, large, failing, removed := map[string]int{}, 0, 0, 0
 			written := map[string]bool{} // keys with a value
 			for range 10_000 {
 				op, state := ops.Next(0, 0)
 				if state != generator.Ready {
 					t.Fatal(state)
 				}
-				drawn[op.F]++
+				generated[op.F]++
 				if len(padded(string(op.Value))) > 16<<10 {
 					large++
 				}
@@ -55,18 +55,18 @@ func TestMixedUsesSupportedOperations(t *testing.T) {
 				ops.Update(op)
 			}
 			for _, f := range c.want {
-				if drawn[f] == 0 {
-					t.Errorf("no %s in %v", f, drawn)
+				if generated[f] == 0 {
+					t.Errorf("no %s in %v", f, generated)
 				}
 			}
-			if len(drawn) != len(c.want) {
-				t.Errorf("drew %v, want %v", drawn, c.want)
+			if len(generated) != len(c.want) {
+				t.Errorf("drew %v, want %v", generated, c.want)
 			}
 			text := c.system == nil || Fits(largeRegister{}, c.system) == nil
 			if text && (large < 5 || large > 100) || !text && large > 0 {
 				t.Errorf("%d values are large, and it keeps any text: %v", large, text)
 			}
-			if again := drawn["write"] - len(written); (again > 20) != (c.system == nil) {
+			if again := generated["write"] - len(written); (again > 20) != (c.system == nil) {
 				t.Errorf("%d writes put what was there", again)
 			}
 			if (failing > 50) != (c.system == nil) {
@@ -121,7 +121,8 @@ func TestMixedChecksEachPartSeparately(t *testing.T) {
 		"an element that is gone": {testOp{f: "read", key: "s0", answer: "[]", from: 9, to: 10}, "set"},
 		"part of a failed transaction is visible": {
 			testOp{f: "read", key: "a0", answer: "[1,2]", from: 9, to: 10}, "transactions"},
-		"an impossible transaction commits": {testOp{f: "txn", arg: `[["append","a0",3],["count","a0",null]]`,
+		"an impossible transaction commits": {testOp{f: "txn",
+			arg:  `[["append","a0",3],["count","a0",null]]`,
 			from: 9, to: 10}, "transactions"},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -162,15 +163,15 @@ func TestCompactedChangesLeaveMixedItsVerdict(t *testing.T) {
 func TestSkippingFindsEachFunctionAndUsesNoKeys(t *testing.T) {
 	system := systemWith{can: slices.Concat(Watch{}.Needs(), Lease{}.Needs())}
 	_, ops := firstSuccesses(Mixed{system}, 2, 30)
-	drawn, most := map[string]bool{}, 2*len(ops.Final())
+	generated, most := map[string]bool{}, 2*len(ops.Final())
 	for range 100_000 {
 		op, _ := ops.Next(1, 0)
-		drawn[op.F], op.Type, op.Time = true, history.Fail, 1
+		generated[op.F], op.Type, op.Time = true, history.Fail, 1
 		ops.Update(op)
 	}
 	for _, f := range []string{"read", "write", "watch", "grant", "renew", "revoke"} {
-		if !drawn[f] {
-			t.Errorf("no %s in %v", f, drawn)
+		if !generated[f] {
+			t.Errorf("no %s in %v", f, generated)
 		}
 	}
 	if n := len(ops.Final()); n > most {

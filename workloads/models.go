@@ -5,8 +5,8 @@ import (
 	"github.com/raftcheck/raftcheck/workloads/internal/models"
 )
 
-// This file keeps the released names of the models for histories of other tools, which package
-// models implements.
+// This file re-exports the models for histories of other tools. The internal package models
+// implements them.
 
 // Model is a specification that a history can be checked against, whatever program recorded it. Its
 // Name is the argument of --model, Doc is a one-line description, and its method Checkers returns

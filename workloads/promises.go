@@ -10,7 +10,8 @@ import (
 	"github.com/raftcheck/raftcheck/workloads/internal/stale"
 )
 
-// readsObjects is a workload whose checkers can check reads that may be stale.
+// readsObjects is implemented by workloads whose keys hold registers, sets or counters, so that
+// [stale.Checker] can check their reads.
 type readsObjects interface {
 	// kindOf says what the workload stores under a key.
 	kindOf(key string) stale.Kind
@@ -20,8 +21,8 @@ func (Register) kindOf(string) stale.Kind { return stale.Register }
 func (Set) kindOf(string) stale.Kind      { return stale.Set }
 func (Counter) kindOf(string) stale.Kind  { return stale.Counter }
 
-// kindOf leaves out lists and the registers of transactions, since their checker checks every read
-// that is a part of a transaction.
+// kindOf returns [stale.Other] for lists and for the registers of transactions, since the
+// transaction checker already checks every read inside a transaction.
 func (Mixed) kindOf(key string) stale.Kind {
 	switch key[:min(len(key), 1)] {
 	case "k", "d", "e", "w":
@@ -34,7 +35,8 @@ func (Mixed) kindOf(key string) stale.Kind {
 	return stale.Other
 }
 
-// acceptsStaleReads reports whether the checkers of w can do without the reads that may be stale.
+// acceptsStaleReads reports whether the checkers of w still work if the reads that may be stale are
+// hidden from them.
 func acceptsStaleReads(w Workload) bool {
 	switch w.(type) {
 	case readsObjects, Queue, Append, Bank:
@@ -43,8 +45,8 @@ func acceptsStaleReads(w Workload) bool {
 	return false
 }
 
-// CanJudge returns an error unless the checkers of w can check a store that makes only these
-// promises.
+// CanJudge returns an error if the checkers of w need stronger guarantees than the store promises
+// in p.
 func CanJudge(w Workload, p sut.Promises) error {
 	level := txn.Consistency(p.Consistency)
 	acceptsStale := acceptsStaleReads(w)
@@ -70,18 +72,19 @@ func CanJudge(w Workload, p sut.Promises) error {
 	return nil
 }
 
-// CheckersFor returns the checkers of w for a store whose reads make a promise, and as the last
-// checker the replay of the log in the nodes' traces. If reads may be stale, these checkers see
-// only the final reads, and a further checker checks the other reads.
+// CheckersFor returns the checkers of w for a store with the given read consistency. The last
+// checker replays the log in the nodes' traces. If reads may be stale, the checkers see only the
+// final reads, and an additional checker checks the other reads.
 func CheckersFor(w Workload, reads sut.Reads) []check.Checker {
 	all := append(slices.Clone(w.Checkers()), check.Reexecution(w.Deeds))
 	if !acceptsStaleReads(w) || !reads.MayBeStale() {
 		return all
 	}
-	_, readsSnapshots := w.(Bank) // its own checkers need them: even a stale one must be consistent
+	// The checkers of Bank still see all reads, since even a stale snapshot must be consistent.
+	_, readsSnapshots := w.(Bank)
 	for i, c := range all {
 		if !readsSnapshots || i == len(all)-1 {
-			all[i] = stale.Without(c)
+			all[i] = stale.HideStaleReads(c)
 		}
 	}
 	if objects, ok := w.(readsObjects); ok {

@@ -35,9 +35,9 @@ func TestWorkloadsUnderIsolationLevels(t *testing.T) {
 // The times of final reads, in milliseconds: before and after the recovery limit.
 const earlyRound, lastRound = 100, 9000
 
-// judgeRounds returns the verdict with the classes of its findings. Each operation from earlyRound
+// checkRounds returns the verdict with the classes of its findings. Each operation from earlyRound
 // on begins a round of final reads.
-func judgeRounds(t *testing.T, w Workload, header history.Header, ops []testOp) string {
+func checkRounds(t *testing.T, w Workload, header history.Header, ops []testOp) string {
 	t.Helper()
 	header.RecoveryLimit = 5 * time.Second
 	h := &history.History{Header: header, Complete: true}
@@ -88,11 +88,11 @@ func TestNoIsolationLevelAllowsLostWrites(t *testing.T) {
 		for _, w := range []Workload{Append{}, Mixed{}} {
 			for _, reads := range []string{"", "eventual"} {
 				h := history.Header{Workload: w.Name(), Consistency: "read-committed", Reads: reads}
-				if got := judgeRounds(t, w, h, c.ops); got != c.want {
+				if got := checkRounds(t, w, h, c.ops); got != c.want {
 					t.Errorf("%s, %s, reads %q: got %s, want %s", name, w.Name(), reads, got, c.want)
 				}
 				h.Workload = ""
-				if got := judgeRounds(t, w, h, c.ops); got != "valid" {
+				if got := checkRounds(t, w, h, c.ops); got != "valid" {
 					t.Errorf("%s, in a history of another tool: got %s, want valid", name, got)
 				}
 			}
@@ -113,7 +113,7 @@ func TestBankUnderSnapshotIsolation(t *testing.T) {
 		"invalid, lost write":          {first, open, third, old, final},
 		"invalid, wrong sum, G-single": {first, balances(`"90:1"`, "null", 7, 8), final},
 	} {
-		if got := judgeRounds(t, Bank{}, h, ops); got != want {
+		if got := checkRounds(t, Bank{}, h, ops); got != want {
 			t.Errorf("got %s, want %s", got, want)
 		}
 	}

@@ -59,25 +59,26 @@ func (Queue) Checkers() []check.Checker { return []check.Checker{queueChecker} }
 
 // Operations implements [Workload].
 func (q Queue) Operations(rng *rand.Rand, load Load) Operations {
-	g := &queueOps{workingSet: load.workingSet(rng, "q", queues, 0.55), final: "list"}
+	g := &queueOps{workingSet: load.workingSet(rng, "q", queues, 0.55), finalFunction: "list"}
 	if q.drain {
-		g.final = "dequeue"
+		g.finalFunction = "dequeue"
 	}
 	return beginWith(g, g.withNumber("enqueue"), onSameKey("dequeue"))
 }
 
+// queueOps generates the operations of [Queue].
 type queueOps struct {
-	workingSet        // its reads are dequeues
-	final      string // the function that shows what is left at the end
+	workingSet           // its reads are dequeues
+	finalFunction string // the function that shows what is left at the end
 }
 
 // Deeds implements [Workload].
-func (Queue) Deeds(begin, end *history.Op, how history.Type) ([]check.Effect, bool) {
+func (Queue) Deeds(begin, end *history.Op, outcome history.Type) ([]check.Effect, bool) {
 	switch begin.F {
 	case "enqueue":
-		return writeEffect(begin.Key, string(begin.Value)+" ", check.Added, how), true
+		return writeEffect(begin.Key, string(begin.Value)+" ", check.Added, outcome), true
 	case "dequeue":
-		if how == history.Fail {
+		if outcome == history.Fail {
 			return nil, true // the element is unknown
 		}
 		head := ""
@@ -87,9 +88,9 @@ func (Queue) Deeds(begin, end *history.Op, how history.Type) ([]check.Effect, bo
 			}
 			head += " "
 		}
-		return writeEffect(begin.Key, head, check.Took, how), true
+		return writeEffect(begin.Key, head, check.Took, outcome), true
 	case "list":
-		if how != history.Ok {
+		if outcome != history.Ok {
 			return nil, true
 		}
 		return readEffect(begin.Key, storedList(end.Value)), true
@@ -100,14 +101,14 @@ func (Queue) Deeds(begin, end *history.Op, how history.Type) ([]check.Effect, bo
 // Next implements [generator.Generator].
 func (g *queueOps) Next(time.Duration, int) (history.Op, generator.State) {
 	op := history.Op{F: "dequeue", Key: g.key(g.pick())}
-	if g.rng.Float64() >= g.reads {
-		op.F, op.Value = "enqueue", g.next()
+	if g.rng.Float64() >= g.readShare {
+		op.F, op.Value = "enqueue", g.nextValue()
 	}
 	return op, generator.Ready
 }
 
 // Final implements [Operations].
-func (g *queueOps) Final() []history.Op { return g.onEachKey(g.final) }
+func (g *queueOps) Final() []history.Op { return g.onEachKey(g.finalFunction) }
 
 // Do implements [Workload].
 func (Queue) Do(ctx context.Context, conn sut.Conn, op history.Op) history.Op {

@@ -20,20 +20,20 @@ import (
 // only if none of four things happens (Henzinger, Sezgin and Vafeiadis, Aspect-oriented
 // linearizability proofs, CONCUR 2013): an element is dequeued that was never enqueued, or before
 // it was; an element is dequeued twice; an element is dequeued before another that was certainly
-// enqueued earlier; a dequeue finds the queue empty while at each moment some element was certainly
-// in it.
+// enqueued earlier; a dequeue finds the queue empty while at each point in time some element was
+// certainly in it.
 //
 // An enqueue without a response counts if its element was seen; otherwise it is taken as never
 // applied. An indeterminate dequeue may record which element it tried to remove. The checker
 // assumes that the removal happened at some time after the invocation, which cannot cause a false
 // violation. A dequeue that names no element may have removed any element, see
-// [queueJudge.assignUnnamedDequeues].
+// [queueEvaluation.assignUnnamedDequeues].
 //
 // A list of the remaining elements is checked for elements that must or must not be in it, and its
 // order is compared with the order of enqueues that did not overlap. This part is sound but not
 // complete.
 var queueChecker = opcheck.Checker{ID: "queue", Evidence: check.FinalReads,
-	Property: "nothing is lost in a queue, nothing comes twice or out of order", Judge: judgeQueues}
+	Property: "nothing is lost in a queue, nothing comes twice or out of order", Evaluate: checkQueues}
 
 // queueElement is an element with its enqueue and its dequeue.
 type queueElement struct {
@@ -43,8 +43,9 @@ type queueElement struct {
 	dequeueAcked bool               // an answered dequeue returned it
 }
 
-// stay returns when the element was in the queue. A dequeue without a response may have taken it.
-func (it *queueElement) stay() unique.Stay {
+// timeInQueue returns when the element was in the queue. A dequeue without a response may have
+// taken it.
+func (it *queueElement) timeInQueue() unique.Stay {
 	s := unique.Stay{AddCall: int64(it.enqueue.From), AddRet: int64(it.enqueue.To),
 		TakeCall: int64(history.Never), TakeRet: int64(history.Never)}
 	if it.dequeue != nil {
@@ -58,11 +59,12 @@ func (it *queueElement) stay() unique.Stay {
 
 // queueHistory holds the operations on one queue.
 type queueHistory struct {
-	items   []*queueElement
-	byValue map[string]*queueElement
-	empties []*opcheck.Operation
-	lists   []queueList
-	unnamed []*opcheck.Operation // dequeues that may have removed an element, and do not say which
+	items         []*queueElement
+	byValue       map[string]*queueElement
+	emptyDequeues []*opcheck.Operation // dequeues that found the queue empty
+	lists         []queueList
+	// dequeues that may have removed an element, and do not say which
+	unnamedDequeues []*opcheck.Operation
 }
 
 // queueList is a list of the remaining elements.
@@ -71,48 +73,50 @@ type queueList struct {
 	values []string
 }
 
-func judgeQueues(_ context.Context, all *opcheck.Judgement) (untested string, err error) {
-	j := &queueJudge{Judgement: all}
-	queues, err := j.decode()
+func checkQueues(_ context.Context, all *opcheck.Evaluation) (untested string, err error) {
+	ev := &queueEvaluation{Evaluation: all}
+	queues, err := ev.decode()
 	if err != nil {
 		return "", err
 	}
 	for _, q := range queues {
-		j.queueHistory = q
-		j.judge()
+		ev.queueHistory = q
+		ev.checkQueue()
 	}
-	slices.SortStableFunc(j.Result.Findings, func(a, b check.Finding) int {
+	slices.SortStableFunc(ev.Result.Findings, func(a, b check.Finding) int {
 		return cmp.Or(cmp.Compare(a.Time, b.Time), cmp.Compare(a.Text, b.Text))
 	})
-	j.Result.Summary = fmt.Sprintf("%d enqueued, %d dequeued, %s empty, on %s", j.in, j.out,
-		phrase.Count(j.empty, "time"), phrase.Count(len(queues), "queue"))
-	j.Result.Details = payload.JSON(map[string]any{"enqueued": j.in, "dequeued": j.out,
-		"empty":      j.empty,
-		"violations": j.Classes})
-	if j.out == 0 {
-		untested = j.Untested(errNoDequeue)
+	ev.Result.Summary = fmt.Sprintf("%d enqueued, %d dequeued, %s empty, on %s", ev.enqueueCount,
+		ev.dequeueCount,
+		phrase.Count(ev.emptyCount, "time"), phrase.Count(len(queues), "queue"))
+	ev.Result.Details = payload.JSON(map[string]any{"enqueued": ev.enqueueCount,
+		"dequeued":   ev.dequeueCount,
+		"empty":      ev.emptyCount,
+		"violations": ev.Classes})
+	if ev.dequeueCount == 0 {
+		untested = ev.Untested(errNoDequeue)
 	}
 	return untested, nil
 }
 
-// queueJudge checks queues; queueHistory is the queue that is being checked.
-type queueJudge struct {
-	*opcheck.Judgement
+// queueEvaluation checks queues; queueHistory is the queue that is being checked.
+type queueEvaluation struct {
+	*opcheck.Evaluation
 	*queueHistory
-	in, out, empty int
+	enqueueCount, dequeueCount, emptyCount int // counts of successful operations, over all queues
 }
 
 // decode groups the operations by queue. Enqueues come first, because dequeues look up their
 // elements.
-func (j *queueJudge) decode() ([]*queueHistory, error) {
+func (ev *queueEvaluation) decode() ([]*queueHistory, error) {
 	var queues opcheck.ByKey[queueHistory]
 	for _, adding := range []bool{true, false} {
-		for c := range j.All() {
-			j.queueHistory = queues.Of(c.Begin.Key)
+		for c := range ev.All() {
+			ev.queueHistory = queues.Of(c.Begin.Key)
 			if (c.Begin.F == "enqueue") != adding {
 				continue
 			}
-			if err := j.take(c); err != nil {
+			if err := ev.record(c); err != nil {
 				return nil, c.Errorf("%w", err)
 			}
 		}
@@ -120,70 +124,72 @@ func (j *queueJudge) decode() ([]*queueHistory, error) {
 	return queues.All, nil
 }
 
-func (j *queueJudge) take(c *opcheck.Operation) error {
+// record adds an operation to the current queue.
+func (ev *queueEvaluation) record(c *opcheck.Operation) error {
 	value := string(c.Begin.Value)
 	if c.Done >= 0 && c.Begin.F != "enqueue" {
-		value = string(c.Answer)
+		value = string(c.Response)
 	}
 	switch {
 	case c.Begin.F == "enqueue":
-		if j.byValue[value] != nil {
+		if ev.byValue[value] != nil {
 			return fmt.Errorf("%s is enqueued a second time: elements have to be unique", value)
 		}
-		if j.byValue == nil {
-			j.byValue = map[string]*queueElement{}
+		if ev.byValue == nil {
+			ev.byValue = map[string]*queueElement{}
 		}
 		it := &queueElement{value: value, enqueue: c}
-		j.items, j.byValue[value] = append(j.items, it), it
+		ev.items, ev.byValue[value] = append(ev.items, it), it
 		if c.Outcome == history.Ok {
-			j.in++
+			ev.enqueueCount++
 		}
 	case c.Begin.F == "list" && c.Outcome == history.Ok:
 		var raw []json.RawMessage
-		if err := json.Unmarshal(c.Answer, &raw); err != nil {
+		if err := json.Unmarshal(c.Response, &raw); err != nil {
 			return fmt.Errorf("the answer of a list is not a JSON list: %w", err)
 		}
 		r := queueList{Operation: c}
 		for _, v := range raw {
 			r.values = append(r.values, string(v))
 		}
-		j.lists = append(j.lists, r)
+		ev.lists = append(ev.lists, r)
 	case c.Begin.F == "dequeue" && c.Outcome == history.Ok && value == "null":
-		j.empty++
-		j.empties = append(j.empties, c)
+		ev.emptyCount++
+		ev.emptyDequeues = append(ev.emptyDequeues, c)
 	case c.Begin.F == "dequeue" && c.Outcome != history.Fail && value != "" && value != "null":
-		j.dequeued(c, value)
+		ev.recordDequeue(c, value)
 	case c.Begin.F == "dequeue" && c.Outcome != history.Fail:
-		j.unnamed = append(j.unnamed, c)
+		ev.unnamedDequeues = append(ev.unnamedDequeues, c)
 	case c.Begin.F != "list" && c.Begin.F != "dequeue":
 		return fmt.Errorf("a queue has no function %q", c.Begin.F)
 	}
 	return nil
 }
 
-// dequeued records the operation that removed an element, or may have.
-func (j *queueJudge) dequeued(c *opcheck.Operation, value string) {
-	sure := c.Outcome == history.Ok
-	if sure {
-		j.out++
+// recordDequeue records the operation that removed an element, or may have.
+func (ev *queueEvaluation) recordDequeue(c *opcheck.Operation, value string) {
+	acked := c.Outcome == history.Ok
+	if acked {
+		ev.dequeueCount++
 	}
-	it := j.byValue[value]
+	it := ev.byValue[value]
 	switch {
-	case it == nil && !sure:
+	case it == nil && !acked:
 		return
-	case it == nil, it.enqueue.From > c.To, it.enqueue.Outcome == history.Fail && sure:
-		j.Wrong(class.Phantom, c, it.withEnqueue(c), "an enqueued element",
-			"A dequeue%s returned %s, although %s.", c.Key("from"), opcheck.Short(value), it.whyAbsent())
+	case it == nil, it.enqueue.From > c.To, it.enqueue.Outcome == history.Fail && acked:
+		ev.ReportWrong(class.Phantom, c, it.withEnqueue(c), "an enqueued element",
+			"A dequeue%s returned %s, although %s.", c.KeyPhrase("from"), opcheck.Short(value),
+			it.whyAbsent())
 		return
-	case sure && it.dequeueAcked:
-		j.Wrong(class.DequeuedTwice, c, it.withEnqueue(it.dequeue, c), "another element, or none",
-			"Two dequeues%s both returned %s, although it was enqueued only once.", c.Key("from"),
+	case acked && it.dequeueAcked:
+		ev.ReportWrong(class.DequeuedTwice, c, it.withEnqueue(it.dequeue, c), "another element, or none",
+			"Two dequeues%s both returned %s, although it was enqueued only once.", c.KeyPhrase("from"),
 			opcheck.Short(value))
 		return
-	case it.dequeueAcked, it.dequeue != nil && !sure && it.dequeue.From <= c.From:
+	case it.dequeueAcked, it.dequeue != nil && !acked && it.dequeue.From <= c.From:
 		return // keep the recorded dequeue: it was acknowledged, or began no later
 	}
-	it.dequeue, it.dequeueAcked = c, sure
+	it.dequeue, it.dequeueAcked = c, acked
 }
 
 // wasEnqueued reports whether the element is known to have been enqueued.
@@ -191,7 +197,8 @@ func (it *queueElement) wasEnqueued() bool {
 	return it.enqueue.Outcome == history.Ok || it.enqueue.Outcome == history.Info && it.dequeueAcked
 }
 
-// whyAbsent says why a phantom element, which may be nil, cannot have been in the queue.
+// whyAbsent says why an element that a client received cannot have been in the queue. The receiver
+// is nil if no client enqueued the element.
 func (it *queueElement) whyAbsent() string {
 	switch {
 	case it == nil:

@@ -13,53 +13,54 @@ import (
 	"github.com/raftcheck/raftcheck/workloads/internal/opcheck"
 )
 
-// judge checks one queue, see [queueChecker].
-func (j *queueJudge) judge() {
-	j.assignUnnamedDequeues()
-	for _, r := range j.lists {
-		j.list(r)
+// checkQueue checks one queue, see [queueChecker].
+func (ev *queueEvaluation) checkQueue() {
+	ev.assignUnnamedDequeues()
+	for _, r := range ev.lists {
+		ev.checkList(r)
 	}
-	j.items = slices.DeleteFunc(j.items, func(it *queueElement) bool { return !it.wasEnqueued() })
-	stays := make([]unique.Stay, len(j.items))
-	for i, it := range j.items {
+	ev.items = slices.DeleteFunc(ev.items, func(it *queueElement) bool { return !it.wasEnqueued() })
+	stays := make([]unique.Stay, len(ev.items))
+	for i, it := range ev.items {
 		if it.dequeueAcked { // it was enqueued before it was dequeued
 			it.enqueue.To = min(it.enqueue.To, it.dequeue.To)
 			it.dequeue.From = max(it.dequeue.From, it.enqueue.From)
 		}
-		stays[i] = it.stay()
+		stays[i] = it.timeInQueue()
 	}
 	for first, second := range unique.Overtaken(stays) {
-		j.overtaken(j.items[first], j.items[second])
+		ev.reportOvertaken(ev.items[first], ev.items[second])
 	}
 	neverEmpty := unique.NeverEmpty(stays)
-	for _, e := range j.empties {
+	for _, e := range ev.emptyDequeues {
 		if neverEmpty(int64(e.From), int64(e.To)) {
-			j.Wrong(class.Empty, e, nil, "an element", "A dequeue%s found the queue empty, although "+
-				"the queue held at least one element during the whole request.", e.Key("from"))
+			ev.ReportWrong(class.Empty, e, nil, "an element", "A dequeue%s found the queue empty, although "+
+				"the queue held at least one element during the whole request.", e.KeyPhrase("from"))
 		}
 	}
 }
 
-// assignUnnamedDequeues assumes that unanswered dequeues removed the elements that were never
-// returned. Elements that were enqueued first must have been removed first, so assigning them the
-// earliest of these dequeues leaves no contradiction that another choice would avoid.
-func (j *queueJudge) assignUnnamedDequeues() {
-	slices.SortStableFunc(j.unnamed,
+// assignUnnamedDequeues handles the dequeues that got no response and do not say which element they
+// removed. It assumes that they removed the elements that were never returned. Elements that were
+// enqueued first must have been removed first, so they get the earliest dequeues. If this
+// assignment leads to a contradiction, so does every other assignment.
+func (ev *queueEvaluation) assignUnnamedDequeues() {
+	slices.SortStableFunc(ev.unnamedDequeues,
 		func(a, b *opcheck.Operation) int { return cmp.Compare(a.From, b.From) })
-	missing := slices.DeleteFunc(slices.Clone(j.items), func(it *queueElement) bool {
+	missing := slices.DeleteFunc(slices.Clone(ev.items), func(it *queueElement) bool {
 		lists := func(r queueList) bool { return slices.Contains(r.values, it.value) }
 		return it.dequeue != nil || it.enqueue.Outcome != history.Ok ||
-			slices.ContainsFunc(j.lists, lists)
+			slices.ContainsFunc(ev.lists, lists)
 	})
 	slices.SortStableFunc(missing,
 		func(a, b *queueElement) int { return cmp.Compare(a.enqueue.To, b.enqueue.To) })
-	for i, c := range j.unnamed[:min(len(j.unnamed), len(missing))] {
+	for i, c := range ev.unnamedDequeues[:min(len(ev.unnamedDequeues), len(missing))] {
 		missing[i].dequeue = c
 	}
 }
 
-// overtaken reports that b was dequeued before a, which had certainly been enqueued earlier.
-func (j *queueJudge) overtaken(a, b *queueElement) {
+// reportOvertaken reports that b was dequeued before a, which had certainly been enqueued earlier.
+func (ev *queueEvaluation) reportOvertaken(a, b *queueElement) {
 	fate := "was never dequeued"
 	switch {
 	case a.dequeueAcked:
@@ -71,31 +72,32 @@ func (j *queueJudge) overtaken(a, b *queueElement) {
 	f := opcheck.FindingOf(class.OutOfOrder, b.dequeue,
 		[]*opcheck.Operation{a.enqueue, b.enqueue, b.dequeue},
 		"A dequeue%s returned %s and skipped %s, which had been enqueued earlier.\nElement %[3]s %s.",
-		b.dequeue.Key("from"), opcheck.Short(b.value), opcheck.Short(a.value), fate)
-	j.addMissing(b.dequeue.Marked(f, opcheck.Short(a.value)+" before "+opcheck.Short(b.value)),
+		b.dequeue.KeyPhrase("from"), opcheck.Short(b.value), opcheck.Short(a.value), fate)
+	ev.reportMissing(b.dequeue.MarkWrong(f, opcheck.Short(a.value)+" before "+opcheck.Short(b.value)),
 		a, b.dequeue)
 }
 
-// addMissing adds a finding about an element that c should have found. If the element never shows
-// up afterwards, not even when the cluster has had time to converge, the class is "lost element".
-func (j *queueJudge) addMissing(f check.Finding, it *queueElement, c *opcheck.Operation) {
+// reportMissing adds a finding about an element that c should have found. If the element never
+// shows up afterwards, not even when the cluster has had time to converge, the class is "lost
+// element".
+func (ev *queueEvaluation) reportMissing(f check.Finding, it *queueElement, c *opcheck.Operation) {
 	latest, showsUp := c.From, it.dequeueAcked
-	for _, r := range j.lists {
+	for _, r := range ev.lists {
 		if r.To >= c.From {
 			latest, showsUp = max(latest, r.From), showsUp || slices.Contains(r.values, it.value)
 		}
 	}
 	f.Formerly = class.Names(class.LostElement)
-	if !showsUp && j.HadTimeToConverge(it.enqueue.To, latest) {
+	if !showsUp && ev.HadTimeToConverge(it.enqueue.To, latest) {
 		f.Class, f.Formerly = string(class.LostElement), nil
 		f.Text += fmt.Sprintf("\nIt was still missing at %s, after the cluster had time to converge.",
 			phrase.Time(latest))
 	}
-	j.Add(f)
+	ev.Add(f)
 }
 
-// withEnqueue returns a proof that consists of the enqueue of the element, which may be nil, and of
-// other operations.
+// withEnqueue returns the operations that a finding cites: the enqueue of the element, unless the
+// receiver is nil, followed by others.
 func (it *queueElement) withEnqueue(others ...*opcheck.Operation) []*opcheck.Operation {
 	if it == nil {
 		return others
@@ -103,57 +105,58 @@ func (it *queueElement) withEnqueue(others ...*opcheck.Operation) []*opcheck.Ope
 	return append([]*opcheck.Operation{it.enqueue}, others...)
 }
 
-// list checks the elements that a list operation returned.
-func (j *queueJudge) list(r queueList) {
-	at := map[string]bool{}
+// checkList checks the elements that a list operation returned.
+func (ev *queueEvaluation) checkList(r queueList) {
+	listed := map[string]bool{}
 	for _, v := range r.values {
-		it := j.byValue[v]
+		it := ev.byValue[v]
 		switch {
 		case it == nil, it.enqueue.From > r.To, it.enqueue.Outcome == history.Fail:
-			j.Wrong(class.Phantom, r.Operation, it.withEnqueue(r.Operation),
+			ev.ReportWrong(class.Phantom, r.Operation, it.withEnqueue(r.Operation),
 				"a list without "+opcheck.Short(v),
-				"A read%s listed %s, although %s.", r.Key("of queue"), opcheck.Short(v), it.whyAbsent())
+				"A read%s listed %s, although %s.", r.KeyPhrase("of queue"), opcheck.Short(v), it.whyAbsent())
 			continue
-		case at[v]:
-			j.Wrong(class.Duplicated, r.Operation, it.withEnqueue(r.Operation),
+		case listed[v]:
+			ev.ReportWrong(class.Duplicated, r.Operation, it.withEnqueue(r.Operation),
 				opcheck.Short(v)+" only once",
-				"A read%s listed %s twice, although it was enqueued only once.", r.Key("of queue"),
+				"A read%s listed %s twice, although it was enqueued only once.", r.KeyPhrase("of queue"),
 				opcheck.Short(v))
 		case it.dequeueAcked && it.dequeue.To < r.From:
-			j.Wrong(class.NotGone, r.Operation, it.withEnqueue(it.dequeue, r.Operation),
+			ev.ReportWrong(class.NotGone, r.Operation, it.withEnqueue(it.dequeue, r.Operation),
 				"a list without "+opcheck.Short(v),
 				"A read%s still listed %s, although %s had dequeued it before the read began.",
-				r.Key("of queue"), opcheck.Short(v), it.dequeue.Server())
+				r.KeyPhrase("of queue"), opcheck.Short(v), it.dequeue.Server())
 		}
-		at[v] = true
+		listed[v] = true
 		it.enqueue.To = min(it.enqueue.To, r.To)
 	}
-	for _, it := range j.items {
-		if it.enqueue.Outcome == history.Ok && it.enqueue.To < r.From && !at[it.value] &&
+	for _, it := range ev.items {
+		if it.enqueue.Outcome == history.Ok && it.enqueue.To < r.From && !listed[it.value] &&
 			(it.dequeue == nil || it.dequeue.From > r.To) {
-			f := opcheck.FindingOf(class.StaleRead, r.Operation, []*opcheck.Operation{r.Operation, it.enqueue},
+			f := opcheck.FindingOf(class.StaleRead, r.Operation,
+				[]*opcheck.Operation{r.Operation, it.enqueue},
 				"A read%s did not list %s, although it had been enqueued before the read began and no "+
-					"client had dequeued it.", r.Key("of queue"), opcheck.Short(it.value))
-			j.addMissing(r.Marked(f, "a list with "+opcheck.Short(it.value)), it, r.Operation)
+					"client had dequeued it.", r.KeyPhrase("of queue"), opcheck.Short(it.value))
+			ev.reportMissing(r.MarkWrong(f, "a list with "+opcheck.Short(it.value)), it, r.Operation)
 		}
 	}
-	j.listOrder(r)
+	ev.checkListOrder(r)
 }
 
-// listOrder compares the order of a list with the order of the enqueues.
-func (j *queueJudge) listOrder(r queueList) {
+// checkListOrder compares the order of a list with the order of the enqueues.
+func (ev *queueEvaluation) checkListOrder(r queueList) {
 	var first *queueElement // of the later elements, the first enqueued
 	for _, v := range slices.Backward(r.values) {
-		it := j.byValue[v]
+		it := ev.byValue[v]
 		if it == nil {
 			continue
 		}
 		if first != nil && first.enqueue.To < it.enqueue.From {
 			early, late := opcheck.Short(first.value), opcheck.Short(v)
-			j.Wrong(class.OutOfOrder, r.Operation,
+			ev.ReportWrong(class.OutOfOrder, r.Operation,
 				[]*opcheck.Operation{r.Operation, it.enqueue, first.enqueue}, early+" before "+late,
 				"A read%s listed %s before %s, although they had been enqueued in the opposite order.",
-				r.Key("of queue"), late, early)
+				r.KeyPhrase("of queue"), late, early)
 			return
 		}
 		if first == nil || it.enqueue.To < first.enqueue.To {

@@ -18,7 +18,8 @@ var errAllCompacted = &reason.Error{
 // seeErrors is the advice if an operation that a checker needs never succeeded.
 const seeErrors = "; look at the clients' errors, or raise --time-limit"
 
-// Reasons why a run did not test a workload's promise.
+// Reasons why a run did not test a workload's promise. Code identifies a reason in stored results
+// and must not change; Text is what users read.
 var (
 	errNoIncrement = &reason.Error{Code: "nothing was counted",
 		Text: "no increment succeeded, so the counters were not tested" + seeErrors}
@@ -53,7 +54,8 @@ func leaseOverdue(key string, ttl, lasted time.Duration) *reason.Error {
 			lasted.Seconds())}
 }
 
-// noMemberChange says why the membership never changed in a run that was to inject these faults.
+// noMemberChange says why the membership never changed in a run that was configured with the given
+// faults.
 func noMemberChange(faults []string) *reason.Error {
 	advice := "run it with --faults membership"
 	if slices.ContainsFunc(faults, isMembershipFault) {

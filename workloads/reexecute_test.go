@@ -337,7 +337,7 @@ func TestClientsAreCheckedAgainstTheLog(t *testing.T) {
 		}
 		for _, wrong := range []string{"", "loses", "stale reads", "denies", "writes twice"} {
 			if w.Name() == "queue" && wrong == "stale reads" || w.Name() == "lock" && wrong == "denies" {
-				continue // the log rarely shows this mistake
+				continue // the log rarely shows this bug
 			}
 			t.Run(w.Name()+" "+wrong, func(t *testing.T) {
 				h, log := runOn(t, w, wrong)

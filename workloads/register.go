@@ -28,9 +28,9 @@ const registerKeys = 20
 // twice, so a read shows which write it saw, and indeterminate writes are cheap to check. Some
 // writes go to a key that is never written again, so that the final reads show if they were lost.
 //
-// Values are JSON integers. A read answers a value, or null if the key is absent; a cas takes
-// [old,new] and answers {"swapped":bool} and, if it was not swapped and the store returns the value
-// it found, {"found":value}. Answers carry the version of what was written or found, if the store
+// Values are JSON integers. A read returns a value, or null if the key is absent; a cas takes
+// [old,new] and returns {"swapped":bool} and, if it was not swapped and the store returns the value
+// it found, {"found":value}. Responses carry the version of what was written or found, if the store
 // returns it.
 type Register struct{}
 
@@ -62,7 +62,7 @@ func (Register) Operations(rng *rand.Rand, load Load) Operations {
 
 func newRegisterOps(rng *rand.Rand, load Load) *registerOps {
 	return &registerOps{workingSet: load.workingSet(rng, "k", registerKeys, 0.5),
-		sizes: load.sizes(rng), found: map[string]int64{}}
+		nextSize: load.sizeSampler(rng), lastSeen: map[string]int64{}}
 }
 
 // Checkers implements [Workload].
@@ -81,70 +81,71 @@ func newRegisterChecker() registerChecker {
 func (registerChecker) Needs() check.Evidence { return check.FinalReads }
 
 // Deeds implements [Workload].
-func (Register) Deeds(begin, end *history.Op, how history.Type) ([]check.Effect, bool) {
+func (Register) Deeds(begin, end *history.Op, outcome history.Type) ([]check.Effect, bool) {
 	key := begin.Key
 	switch begin.F {
 	case "read":
-		if how != history.Ok {
+		if outcome != history.Ok {
 			return nil, true
 		}
 		return readEffect(key, storedText(end.Value)), true
 	case "write":
-		return writeEffect(key, storedText(begin.Value), check.Wrote, how), true
+		return writeEffect(key, storedText(begin.Value), check.Wrote, outcome), true
 	case "cas":
 		var pair [2]json.RawMessage
 		if json.Unmarshal(begin.Value, &pair) != nil {
 			return nil, false
 		}
-		effects := writeEffect(key, storedText(pair[1]), check.Wrote, how)
-		if how != history.Ok {
+		effects := writeEffect(key, storedText(pair[1]), check.Wrote, outcome)
+		if outcome != history.Ok {
 			return effects, true
 		}
-		var answer payload.CASAnswer
-		if json.Unmarshal(end.Value, &answer) != nil {
+		var response payload.CASResponse
+		if json.Unmarshal(end.Value, &response) != nil {
 			return nil, false
 		}
-		if answer.Swapped {
+		if response.Swapped {
 			effects[0].Saw = []check.Text{{Key: key, Text: storedText(pair[0])}}
 			return effects, true
 		}
 		effects[0].Outcome = history.Fail
-		if answer.Found != nil {
-			effects = append(effects, readEffect(key, storedText(*answer.Found))...)
+		if response.Found != nil {
+			effects = append(effects, readEffect(key, storedText(*response.Found))...)
 		}
 		return effects, true
 	}
 	return nil, false
 }
 
-// registerOps draws operations. By default half of them are reads, and the rest are writes. If a
-// value of the key is known, half of these writes become compare-and-sets from the value seen last,
-// so most compare-and-sets succeed.
+// registerOps generates operations. By default half of them are reads, and the rest are writes. If
+// a value of the key is known, half of these writes become compare-and-sets from the value seen
+// last, so most compare-and-sets succeed.
 type registerOps struct {
 	workingSet
-	sizes   func() int       // returns the size of the next value
-	found   map[string]int64 // by key, the value seen last
-	deletes bool             // turns a third of the writes into deletes
+	nextSize func() int       // returns the size of the next value
+	lastSeen map[string]int64 // by key, the value seen last
+	deletes  bool             // turns a third of the writes into deletes
 	// rewrites makes half of the writes repeat the value that was seen last.
 	rewrites bool
-	// eager uses a value for a cas as soon as a write of it is generated. So the cas may come too
-	// early and fail, although it would succeed a moment later.
-	eager bool
+	// eagerCAS lets a cas expect a value as soon as the write of that value is generated. Such a cas
+	// may arrive before the write and fail, although a retry would succeed.
+	eagerCAS bool
 
-	once onceKeys
-	// toDelete is a key of once for the next delete, so that a lost delete stays visible too.
+	writeOnce writeOnceKeys
+	// toDelete is a write-once key that the next delete removes, or "". The key is never written
+	// again, so the final reads show if the delete was lost.
 	toDelete string
 }
 
 func (g *registerOps) Next(time.Duration, int) (history.Op, generator.State) {
 	op := history.Op{Key: g.key(g.pick())}
-	old, known := g.found[op.Key]
+	old, known := g.lastSeen[op.Key]
 	switch {
-	case g.rng.Float64() < g.reads:
+	case g.rng.Float64() < g.readShare:
 		op.F = "read"
 	case known && g.rng.IntN(2) == 0:
 		op.F = "cas"
-		op.Value = fmt.Appendf(nil, "[%d,%d]", old, g.value(op.Key))
+		op.Value = fmt.Appendf(nil, "[%d,%d]", old, g.newValue(op.Key))
 	case g.deletes && g.rng.IntN(3) == 0:
 		op.F, op.Key, g.toDelete = "delete", cmp.Or(g.toDelete, op.Key), ""
 	case g.rewrites && known && g.rng.IntN(2) == 0:
@@ -156,50 +157,52 @@ func (g *registerOps) Next(time.Duration, int) (history.Op, generator.State) {
 	return op, generator.Ready
 }
 
-// write returns a write of a new value, to key or to a key of its own. The values of such keys are
-// short, since the store has to keep them all. There are no such keys if the load has a single key,
-// which may be all that the store has, or if only versions are checked.
+// write returns a write of a new value, either to key or to a new write-once key; see
+// [writeOnceKeys]. Write-once keys get short values, since the store has to keep them all. They are
+// not used if the load has a single key, which may be all that the store has, or if only versions
+// are checked.
 func (g *registerOps) write(key string) history.Op {
-	i, once := g.once.next()
+	i, once := g.writeOnce.next()
 	if !once || g.n == 1 || g.rewrites {
-		return history.Op{F: "write", Key: key, Value: strconv.AppendInt(nil, g.value(key), 10)}
+		return history.Op{F: "write", Key: key, Value: strconv.AppendInt(nil, g.newValue(key), 10)}
 	}
 	if key = g.key(g.n + i); i%2 == 0 {
 		g.toDelete = key
 	}
-	return history.Op{F: "write", Key: key, Value: g.next()}
+	return history.Op{F: "write", Key: key, Value: g.nextValue()}
 }
 
 // casAfter returns a compare-and-set from the value of a write.
 func (g *registerOps) casAfter(write history.Op) history.Op {
 	return history.Op{F: "cas", Key: write.Key,
-		Value: fmt.Appendf(nil, "[%s,%d]", write.Value, g.value(write.Key))}
+		Value: fmt.Appendf(nil, "[%s,%d]", write.Value, g.newValue(write.Key))}
 }
 
-// value returns an unused value for a key.
-func (g *registerOps) value(key string) int64 {
-	value := sized(g.number(), g.sizes())
-	if g.eager {
-		g.found[key] = value
+// newValue returns an unused value for a key.
+func (g *registerOps) newValue(key string) int64 {
+	value := encodeSize(g.nextNumber(), g.nextSize())
+	if g.eagerCAS {
+		g.lastSeen[key] = value
 	}
 	return value
 }
 
 func (g *registerOps) Update(done history.Op) {
 	if wasSkipped(done) {
-		if done.F == "write" && g.once.count > 0 && done.Key == g.key(g.n+g.once.count-1) {
-			g.once.count, g.toDelete = g.once.count-1, "" // each key costs final reads
+		if done.F == "write" && g.writeOnce.count > 0 && done.Key == g.key(g.n+g.writeOnce.count-1) {
+			// reuse the key, since each key costs final reads
+			g.writeOnce.count, g.toDelete = g.writeOnce.count-1, ""
 		}
 		return
 	}
 	if done.F == "delete" {
-		delete(g.found, done.Key)
+		delete(g.lastSeen, done.Key)
 	}
 	if done.Type != history.Ok || done.F == "cas" {
 		return
 	}
 	if v, err := strconv.ParseInt(string(done.Value), 10, 64); err == nil {
-		g.found[done.Key] = v
+		g.lastSeen[done.Key] = v
 	}
 }
 
@@ -216,7 +219,7 @@ func (Register) Do(ctx context.Context, conn sut.Conn, op history.Op) history.Op
 		return Complete(op, true, registerValue(v), err)
 	case "write":
 		text := padded(string(op.Value))
-		versioned, ok := offered[sut.VersionedWriter](kv, sut.AbleVersions)
+		versioned, ok := asCapability[sut.VersionedWriter](kv, sut.AbleVersions)
 		if !ok {
 			return Complete(op, false, nil, kv.Put(ctx, op.Key, text))
 		}
@@ -240,18 +243,18 @@ func registerCAS(ctx context.Context, kv sut.KV, op history.Op) history.Op {
 		return Complete(op, false, nil, err)
 	}
 	op.Version = version
-	answer := payload.CASAnswer{Swapped: res.Swapped}
+	response := payload.CASResponse{Swapped: res.Swapped}
 	if !res.Swapped && res.Found != nil {
-		answer.Found, op.Version = new(registerValue(*res.Found)), res.Found.Version
+		response.Found, op.Version = new(registerValue(*res.Found)), res.Found.Version
 	}
-	return Complete(op, false, answer, nil)
+	return Complete(op, false, response, nil)
 }
 
 // swapVersioned does a compare-and-set, and returns the new version if the store supports it.
 func swapVersioned(
 	ctx context.Context, kv sut.KV, key, old, new string,
 ) (res sut.CASResult, version uint64, err error) {
-	if versioned, ok := offered[sut.VersionedWriter](kv, sut.AbleVersions); ok {
+	if versioned, ok := asCapability[sut.VersionedWriter](kv, sut.AbleVersions); ok {
 		return versioned.CASVersioned(ctx, key, old, new)
 	}
 	res, err = kv.CAS(ctx, key, old, new)

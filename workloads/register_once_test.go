@@ -7,8 +7,8 @@ import (
 	"github.com/raftcheck/raftcheck/harness/history"
 )
 
-// lastChanges draws n successful operations. It returns the final reads, and by key the last change
-// with its position as Index.
+// lastChanges chooses n successful operations. It returns the final reads, and by key the last
+// change with its position as Index.
 func lastChanges(w Workload, load Load, n int) (final []history.Op, last map[string]history.Op) {
 	ops, last := w.Operations(rand.New(rand.NewPCG(1, 2)), load), map[string]history.Op{}
 	for i := range n {

@@ -12,7 +12,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/sut"
 )
 
-// script is a store with prepared answers.
+// script is a store with prepared responses.
 type script struct {
 	value sut.Value
 	cas   sut.CASResult
@@ -75,7 +75,7 @@ func TestRegisterOutcomes(t *testing.T) {
 }
 
 func TestRegisterOperationsAreDeterministicAndUnique(t *testing.T) {
-	drawn := func(seed uint64) (ops []history.Op) {
+	generated := func(seed uint64) (ops []history.Op) {
 		g := Register{}.Operations(rand.New(rand.NewPCG(seed, 1)), Load{})
 		for range 5000 {
 			op, _ := g.Next(0, 0)
@@ -87,12 +87,12 @@ func TestRegisterOperationsAreDeterministicAndUnique(t *testing.T) {
 		}
 		return ops
 	}
-	ops := drawn(1)
-	if diff := cmp.Diff(ops, drawn(1)); diff != "" {
-		t.Errorf("the same seed draws others:\n%s", diff)
+	ops := generated(1)
+	if diff := cmp.Diff(ops, generated(1)); diff != "" {
+		t.Errorf("the same seed generates others:\n%s", diff)
 	}
-	if cmp.Equal(ops, drawn(2)) {
-		t.Error("another seed draws the same")
+	if cmp.Equal(ops, generated(2)) {
+		t.Error("another seed generates the same")
 	}
 	count := map[string]int{}
 	written := map[string]bool{}

@@ -11,22 +11,23 @@ import (
 // so that a function that never succeeds does not crowd out the other functions.
 const maxRequiredAttempts = 30
 
-// requiredOp returns a new attempt of an operation without which a workload tests nothing. previous
-// is the completion of the required operation before it.
+// requiredOp generates an operation that must succeed for the workload to test anything. It is
+// called once for each attempt. previous is the completion of the preceding required operation.
 type requiredOp func(previous history.Op) history.Op
 
 // requiredFirst begins a run with the operations that the checkers need, since a short or slow run
-// might never draw them. Each follows when the operation before it has succeeded. While an attempt
-// is under way, other clients get random operations.
+// might never choose them. Each required operation starts when the preceding one has succeeded.
+// While an attempt is under way, other clients get random operations.
 type requiredFirst struct {
 	Operations
-	todo      []requiredOp
-	previous  history.Op
-	running   *history.Op // the attempt of todo[0] that is under way, or nil
-	attempts  int
+	todo      []requiredOp  // the required operations that have not succeeded yet
+	previous  history.Op    // the completion of the last required operation that succeeded
+	running   *history.Op   // the attempt of todo[0] that is under way, or nil
+	attempts  int           // unsuccessful attempts of todo[0]
 	notBefore time.Duration // the earliest time of the next attempt
 }
 
+// beginWith returns a generator that puts the required operations before those of ops.
 func beginWith(ops Operations, required ...requiredOp) *requiredFirst {
 	return &requiredFirst{Operations: ops, todo: required}
 }
@@ -73,7 +74,7 @@ func wasSkipped(done history.Op) bool { return done.Type == history.Fail && done
 // withNumber returns a required operation with function f, a random key and a unique number.
 func (w *workingSet) withNumber(f string) requiredOp {
 	return func(history.Op) history.Op {
-		return history.Op{F: f, Key: w.key(w.pick()), Value: w.next()}
+		return history.Op{F: f, Key: w.key(w.pick()), Value: w.nextValue()}
 	}
 }
 

@@ -10,7 +10,7 @@ import (
 )
 
 // firstSuccesses returns the first n successful operations of a single client, two thirds of whose
-// operations are refused. The load makes it unlikely that chance draws a write.
+// operations are refused. The load makes it unlikely that chance chooses a write.
 func firstSuccesses(w Workload, keys, n int) (done []history.Op, ops Operations) {
 	ops = w.Operations(rand.New(rand.NewPCG(1, 2)), Load{Keys: keys, Reads: 0.999, AllParts: true})
 	for i := 1; len(done) < n; i++ {

@@ -28,9 +28,9 @@ const (
 // hide a lost write; an element that is gone stays gone, and every node is asked for it at the end
 // of the run.
 //
-// An add takes an integer that no other add of the run takes; a read answers the elements, in the
-// order in which the store lists them. If the system supports it, every other element is written
-// under a guard over the whole set.
+// An add takes an integer that no other add of the run takes; a read returns the elements, in the
+// order in which the store lists them. If the system supports it, every second element is written
+// with a condition on the whole set; see [sut.Guarder].
 type Set struct{}
 
 // Name implements [Workload].
@@ -41,8 +41,8 @@ func (Set) Doc() string {
 	return "unique elements, one per key; every node keeps each acknowledged element"
 }
 
-// Model implements [Workload]. It is not "set", because a read of many keys need not see one
-// moment.
+// Model implements [Workload]. The model is not "set", because a read of many keys need not be a
+// snapshot.
 func (Set) Model() string { return "grow-only-keys" }
 
 // Functions implements [Workload].
@@ -63,26 +63,26 @@ func (Set) Operations(rng *rand.Rand, load Load) Operations {
 func newSetOps(rng *rand.Rand, load Load) *setOps {
 	w := load.workingSet(rng, "s", setsAtOnce, 0.25)
 	return &setOps{workingSet: w, growingObjects: newGrowingObjects(w.n, setSize),
-		sizes: load.sizes(rng)}
+		nextSize: load.sizeSampler(rng)}
 }
 
-// setOps draws operations on the sets that are growing.
+// setOps generates operations on the sets that are growing.
 type setOps struct {
 	workingSet
 	growingObjects // the sets
-	sizes          func() int
+	nextSize       func() int
 }
 
 // Deeds implements [Workload].
-func (Set) Deeds(begin, end *history.Op, how history.Type) ([]check.Effect, bool) {
+func (Set) Deeds(begin, end *history.Op, outcome history.Type) ([]check.Effect, bool) {
 	prefix := begin.Key + "/"
 	switch {
 	case begin.F == "add":
 		text := padded(string(begin.Value))
-		return writeEffect(prefix+string(begin.Value), text, check.Wrote, how), true
+		return writeEffect(prefix+string(begin.Value), text, check.Wrote, outcome), true
 	case begin.F != "read":
 		return nil, false
-	case how != history.Ok:
+	case outcome != history.Ok:
 		return nil, true
 	}
 	var elements []json.RawMessage
@@ -98,8 +98,8 @@ func (Set) Deeds(begin, end *history.Op, how history.Type) ([]check.Effect, bool
 
 func (g *setOps) Next(time.Duration, int) (history.Op, generator.State) {
 	i := g.pick()
-	if g.rng.Float64() < g.reads {
-		return history.Op{F: "read", Key: g.key(g.now[i])}, generator.Ready
+	if g.rng.Float64() < g.readShare {
+		return history.Op{F: "read", Key: g.key(g.current[i])}, generator.Ready
 	}
 	return g.add(i), generator.Ready
 }
@@ -107,9 +107,10 @@ func (g *setOps) Next(time.Duration, int) (history.Op, generator.State) {
 // add returns an add to the i-th growing set.
 func (g *setOps) add(i int) history.Op {
 	return history.Op{F: "add", Key: g.key(g.grow(i)),
-		Value: strconv.AppendInt(nil, sized(scatter(g.number()), g.sizes()), 10)}
+		Value: strconv.AppendInt(nil, encodeSize(scatter(g.nextNumber()), g.nextSize()), 10)}
 }
 
+// firstAdd is the [requiredOp] that adds to a random set.
 func (g *setOps) firstAdd(history.Op) history.Op { return g.add(g.pick()) }
 
 // scatter returns n with a digit in front. Stores list keys in text order, so consecutive elements
@@ -137,7 +138,7 @@ func (Set) Do(ctx context.Context, conn sut.Conn, op history.Op) history.Op {
 		return Complete(op, true, setElements(prefix, items), err)
 	case "add":
 		key, value := prefix+string(op.Value), padded(string(op.Value))
-		guarder, ok := offered[sut.Guarder](conn, sut.AbleGuard)
+		guarder, ok := asCapability[sut.Guarder](conn, sut.AbleGuard)
 		if n, err := strconv.Atoi(string(op.Value)); !ok || err != nil || n%2 == 0 {
 			return Complete(op, false, nil, conn.(sut.KV).Put(ctx, key, value))
 		}

@@ -22,9 +22,9 @@ import (
 type Spec[C any] struct {
 	// Name is the argument of --workload. Doc is a one-line description.
 	Name, Doc string
-	// Needs lists the abilities that a system must declare; see [sut.Able]. Any text that the system
-	// and the workload agree on is an ability. A workload without needs fits every system, and its
-	// operations fail if the connections of the system are not of type C.
+	// Needs lists the capabilities that a system must declare; see [sut.Able]. Any text that the
+	// system and the workload agree on is a capability. A workload without needs fits every system,
+	// and its operations fail if the connections of the system are not of type C.
 	Needs []sut.Ability
 	// Functions lists the functions ([history.Op.F]) that must each succeed at least once, or else
 	// the verdict is Unknown. Call a function that changes nothing "read" or "list".
@@ -45,46 +45,46 @@ type Spec[C any] struct {
 // New returns the workload that spec describes. If a required field is missing, [Fits] reports it.
 //
 // The workload ignores the [Load], and its operations are not compared with the log in the traces
-// of nodes. For either, or for operations that depend on earlier answers, embed the result in a
-// struct and override a method of [Workload].
-func New[C any](spec Spec[C]) Workload { return &specified[C]{spec} }
+// of nodes. To change either of these, or to generate operations that depend on earlier responses,
+// embed the result in a struct and override a method of [Workload].
+func New[C any](spec Spec[C]) Workload { return &specWorkload[C]{spec} }
 
-// specified is the [Workload] of a [Spec].
-type specified[C any] struct{ spec Spec[C] }
+// specWorkload is the [Workload] of a [Spec].
+type specWorkload[C any] struct{ spec Spec[C] }
 
 // Name implements [Workload].
-func (w *specified[C]) Name() string { return w.spec.Name }
+func (w *specWorkload[C]) Name() string { return w.spec.Name }
 
 // Doc implements [Workload].
-func (w *specified[C]) Doc() string { return w.spec.Doc }
+func (w *specWorkload[C]) Doc() string { return w.spec.Doc }
 
 // Model implements [Workload].
-func (w *specified[C]) Model() string { return w.spec.Name }
+func (w *specWorkload[C]) Model() string { return w.spec.Name }
 
 // Functions implements [Workload].
-func (w *specified[C]) Functions() []string { return slices.Clone(w.spec.Functions) }
+func (w *specWorkload[C]) Functions() []string { return slices.Clone(w.spec.Functions) }
 
 // Needs implements [Workload].
-func (w *specified[C]) Needs() []sut.Ability { return slices.Clone(w.spec.Needs) }
+func (w *specWorkload[C]) Needs() []sut.Ability { return slices.Clone(w.spec.Needs) }
 
 // Checkers implements [Workload].
-func (w *specified[C]) Checkers() []check.Checker { return slices.Clone(w.spec.Checkers) }
+func (w *specWorkload[C]) Checkers() []check.Checker { return slices.Clone(w.spec.Checkers) }
 
 // Traits returns the [Traits] of the workload.
-func (w *specified[C]) Traits() Traits { return w.spec.Traits }
+func (w *specWorkload[C]) Traits() Traits { return w.spec.Traits }
 
 // Operations implements [Workload].
-func (w *specified[C]) Operations(rng *rand.Rand, _ Load) Operations {
+func (w *specWorkload[C]) Operations(rng *rand.Rand, _ Load) Operations {
 	n := 0
 	next := func() history.Op {
 		n++
 		return w.spec.Next(rng, n)
 	}
-	return specifiedOps{generator.Func(next), w.spec.Final}
+	return specOps{generator.Func(next), w.spec.Final}
 }
 
 // Do implements [Workload].
-func (w *specified[C]) Do(ctx context.Context, conn sut.Conn, op history.Op) history.Op {
+func (w *specWorkload[C]) Do(ctx context.Context, conn sut.Conn, op history.Op) history.Op {
 	c, ok := conn.(C)
 	if !ok {
 		err := fmt.Errorf("workload %q needs a connection of type %v, but the system provides a %T",
@@ -95,12 +95,12 @@ func (w *specified[C]) Do(ctx context.Context, conn sut.Conn, op history.Op) his
 }
 
 // Deeds implements [Workload].
-func (*specified[C]) Deeds(*history.Op, *history.Op, history.Type) ([]check.Effect, bool) {
+func (*specWorkload[C]) Deeds(*history.Op, *history.Op, history.Type) ([]check.Effect, bool) {
 	return nil, false
 }
 
 // validate returns an error that names the required fields that are missing.
-func (w *specified[C]) validate() error {
+func (w *specWorkload[C]) validate() error {
 	var missing []string
 	require := func(field string, set bool) {
 		if !set {
@@ -118,10 +118,10 @@ func (w *specified[C]) validate() error {
 	return nil
 }
 
-// specifiedOps is a generator with fixed final reads.
-type specifiedOps struct {
+// specOps is a generator with fixed final reads.
+type specOps struct {
 	generator.Generator
 	final []history.Op
 }
 
-func (o specifiedOps) Final() []history.Op { return slices.Clone(o.final) }
+func (o specOps) Final() []history.Op { return slices.Clone(o.final) }

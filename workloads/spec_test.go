@@ -99,7 +99,7 @@ func TestTraits(t *testing.T) {
 		traits := TraitsOf(w)
 		live := func(key string) bool { return traits.Live != nil && traits.Live(&history.Op{Key: key}) }
 		for trait, has := range map[string]bool{
-			"control": traits.Control, "drawn more often": traits.Weight != 1,
+			"control": traits.Control, "chosen more often": traits.Weight != 1,
 			"for member changes": traits.WithoutMemberChanges != nil,
 			"live registers":     live("k1"), "live on all keys": live("s1"),
 		} {

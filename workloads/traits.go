@@ -11,10 +11,10 @@ import "github.com/raftcheck/raftcheck/harness/history"
 //
 // A type that embeds the type of another workload inherits that method.
 type Traits struct {
-	// Control marks a workload that even a correct store must fail. "raftcheck explore" never draws
+	// Control marks a workload that even a correct store must fail. "raftcheck explore" never chooses
 	// it.
 	Control bool
-	// Weight is how often "raftcheck explore" draws the workload, relative to other workloads. Zero
+	// Weight is how often "raftcheck explore" chooses the workload, relative to other workloads. Zero
 	// means 1.
 	Weight int
 	// WithoutMemberChanges is set for a workload that tests changes of the membership. "raftcheck

@@ -31,19 +31,20 @@ const impossibleVersion = math.MaxUint64 - 1
 // Watch writes and deletes keys and watches all of them. Every watcher must receive every change
 // after the version it asked for, exactly once and in version order.
 //
-// A write takes an integer that no other write takes, and answers {"version":n}; so does a delete,
-// without a version if the key was absent. A watch takes and answers {"after":n}, with "long" if it
-// lasts as long as an operation may. The answer also has "events", [[key,value,version],…], where
+// A write takes an integer that no other write takes, and returns {"version":n}; so does a delete,
+// without a version if the key was absent. A watch takes and returns {"after":n}, with "long" if it
+// lasts as long as an operation may. The response also has "events", [[key,value,version],…], where
 // null is a deleted key, and "broken" if the watch ended with an error. If the system has compacted
 // changes that the watch asked for, the watch continues after them, and "compacted" is the last
 // compacted version. A watch with "ahead" waits for a future version, and lasts twice as long.
 //
-// A read answers [key,value,version]. If the system keeps old versions, some reads take {"at":n}:
-// they must find what the key held at that version, and answer "compacted" if it is gone.
+// A read returns [key,value,version]. If the system keeps old versions, some reads take {"at":n}:
+// they must find what the key held at that version, and return "compacted" if it is gone.
 type Watch struct {
-	oldReads bool
-	// inMixed makes watches more frequent, since the workload gets only a share of the operations, and
-	// never long, since the end of a run waits for them.
+	oldReads bool // the system can read a key at an old version
+	// inMixed is set if the workload is a part of [Mixed]. Watches are then more frequent, since the
+	// part gets only a share of the operations. They are also never long, since the end of a run waits
+	// for them.
 	inMixed bool
 }
 
@@ -91,22 +92,23 @@ func (Watch) Checkers() []check.Checker { return []check.Checker{watchChecker} }
 // Operations implements [Workload].
 func (w Watch) Operations(rng *rand.Rand, load Load) Operations {
 	g := &watchOps{workingSet: load.workingSet(rng, w.prefix(), watchedKeys, 0.2),
-		every: 40, long: true}
+		watchEvery: 40, allowLong: true}
 	if w.inMixed {
-		g.every, g.long = 2, false
+		g.watchEvery, g.allowLong = 2, false
 	}
 	if !w.oldReads {
-		g.reads = 0
+		g.readShare = 0
 	}
 	return beginWith(g, g.withNumber("write"), onSameKey("delete"))
 }
 
-// Deeds implements [Workload]. A watch has no effects: it reports changes of many moments.
-func (Watch) Deeds(begin, end *history.Op, how history.Type) ([]check.Effect, bool) {
+// Deeds implements [Workload]. A watch has no effects: it reports a series of changes, not one
+// state of the store.
+func (Watch) Deeds(begin, end *history.Op, outcome history.Type) ([]check.Effect, bool) {
 	if begin.F == "write" {
-		return writeEffect(begin.Key, string(begin.Value), check.Wrote, how), true
+		return writeEffect(begin.Key, string(begin.Value), check.Wrote, outcome), true
 	}
-	if begin.F != "read" || how != history.Ok || begin.Value != nil {
+	if begin.F != "read" || outcome != history.Ok || begin.Value != nil {
 		return nil, begin.F == "read" || begin.F == "delete"
 	}
 	var e event
@@ -116,14 +118,15 @@ func (Watch) Deeds(begin, end *history.Op, how history.Type) ([]check.Effect, bo
 	return readEffect(begin.Key, storedText(e.value)), true
 }
 
+// watchOps generates the operations of [Watch].
 type watchOps struct {
 	workingSet
-	version uint64 // the newest version that a write returned
-	every   int    // one in so many operations is a watch
-	long    bool   // some watches are long
+	version    uint64 // the newest version that a write returned
+	watchEvery int    // one operation in watchEvery is a watch
+	allowLong  bool   // some watches are long
 }
 
-// watchPayload is the argument and the answer of a watch.
+// watchPayload is the argument and the response of a watch. [Watch] describes the fields.
 type watchPayload struct {
 	After  uint64  `json:"after"`
 	Long   bool    `json:"long,omitempty"`
@@ -139,7 +142,7 @@ type oldRead struct {
 	At uint64 `json:"at"`
 }
 
-// compacted is the answer to a read at a version that is gone.
+// compacted is the response to a read at a version that is gone.
 const compacted = "compacted"
 
 // event is a change of a key. In JSON it is a three-element list.
@@ -178,8 +181,8 @@ func (e *event) UnmarshalJSON(raw []byte) error {
 // they receive old changes as well as new changes. The others start at a version that does not
 // exist yet, or never will. Long watches outlast a fault.
 func (g *watchOps) Next(time.Duration, int) (history.Op, generator.State) {
-	if g.rng.IntN(g.every) == 0 {
-		w := watchPayload{Long: g.long && g.rng.IntN(3) == 0}
+	if g.rng.IntN(g.watchEvery) == 0 {
+		w := watchPayload{Long: g.allowLong && g.rng.IntN(3) == 0}
 		switch g.rng.IntN(8) {
 		case 0:
 			w.After = impossibleVersion
@@ -191,7 +194,7 @@ func (g *watchOps) Next(time.Duration, int) (history.Op, generator.State) {
 		return history.Op{F: "watch", Value: payload.JSON(w)}, generator.Ready
 	}
 	key := g.key(g.pick())
-	if g.version > 0 && g.rng.Float64() < g.reads {
+	if g.version > 0 && g.rng.Float64() < g.readShare {
 		// Ages are log-uniform: 1 to 10 changes is as likely as 10 to 100, and so on.
 		age := uint64(math.Pow(float64(g.version), g.rng.Float64())) - 1
 		return history.Op{F: "read", Key: key, Value: payload.JSON(oldRead{g.version - age})},
@@ -200,21 +203,21 @@ func (g *watchOps) Next(time.Duration, int) (history.Op, generator.State) {
 	if g.rng.IntN(4) == 0 {
 		return history.Op{F: "delete", Key: key}, generator.Ready
 	}
-	return history.Op{F: "write", Key: key, Value: g.next()}, generator.Ready
+	return history.Op{F: "write", Key: key, Value: g.nextValue()}, generator.Ready
 }
 
 // Update implements [generator.Generator].
 func (g *watchOps) Update(done history.Op) {
-	var answer struct{ Version uint64 }
+	var response struct{ Version uint64 }
 	if !done.OnlyReads() && done.Type == history.Ok &&
-		json.Unmarshal(done.Value, &answer) == nil {
-		g.version = max(g.version, answer.Version)
+		json.Unmarshal(done.Value, &response) == nil {
+		g.version = max(g.version, response.Version)
 	}
 }
 
 // Final implements [Operations]: every node is asked for all changes since the beginning, and for
-// the value of each key. A second watch asks for the last change, which the first may not reach in
-// its time.
+// the value of each key. A second watch asks for the last change, because the first watch may time
+// out before it gets that far.
 func (g *watchOps) Final() []history.Op {
 	last := watchPayload{After: max(g.version, 1) - 1}
 	return append([]history.Op{{F: "watch", Value: payload.JSON(watchPayload{})},

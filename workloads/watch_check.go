@@ -22,7 +22,7 @@ import (
 // result is Unknown.
 var watchChecker = opcheck.Checker{ID: "watch", Evidence: check.FinalReads,
 	Property: "every watcher sees every change once, in order",
-	Judge:    judgeWatches}
+	Evaluate: checkWatches}
 
 // watchResult is a watch, or a read, with the events it returned.
 type watchResult struct {
@@ -37,125 +37,128 @@ type keyWrite struct {
 	version uint64 // 0 if unknown
 }
 
-func (w *keyWrite) deletes() bool { return w.Begin.F == "delete" }
+func (w *keyWrite) isDelete() bool { return w.Begin.F == "delete" }
 
-// watchJudge collects the operations and the violations.
-type watchJudge struct {
-	*opcheck.Judgement
-	streams   []*watchResult
-	reads     []*watchResult         // each read has exactly one event
-	byValue   map[string]*keyWrite   // by key, a line feed and value
-	writes    []*keyWrite            // all writes, and the deletes that may have removed a key
-	ofKey     map[string][]*keyWrite // writes, by key
-	byVersion map[uint64]event       // the known changes by version
-	events    int
+// watchEvaluation is the state of [watchChecker]: the decoded operations and their indexes.
+type watchEvaluation struct {
+	*opcheck.Evaluation
+	watches    []*watchResult
+	reads      []*watchResult         // each read has exactly one event
+	byValue    map[string]*keyWrite   // writes, by key + "\n" + value
+	writes     []*keyWrite            // all writes, and the deletes that may have removed a key
+	byKey      map[string][]*keyWrite // writes, by key
+	byVersion  map[uint64]event       // the known changes by version
+	eventCount int                    // how many events all watchers received
 }
 
-func judgeWatches(_ context.Context, all *opcheck.Judgement) (untested string, err error) {
-	j := &watchJudge{Judgement: all, byValue: map[string]*keyWrite{}, byVersion: map[uint64]event{}}
-	if err := j.decode(); err != nil {
+func checkWatches(_ context.Context, all *opcheck.Evaluation) (untested string, err error) {
+	ev := &watchEvaluation{Evaluation: all, byValue: map[string]*keyWrite{},
+		byVersion: map[uint64]event{}}
+	if err := ev.decode(); err != nil {
 		return "", err
 	}
-	j.ofKey = map[string][]*keyWrite{}
-	for _, w := range j.writes {
-		j.ofKey[w.Begin.Key] = append(j.ofKey[w.Begin.Key], w)
+	ev.byKey = map[string][]*keyWrite{}
+	for _, w := range ev.writes {
+		ev.byKey[w.Begin.Key] = append(ev.byKey[w.Begin.Key], w)
 	}
-	for _, s := range j.streams {
-		j.checkEvents(s)
+	for _, s := range ev.watches {
+		ev.checkEvents(s)
 	}
-	for _, s := range j.reads {
-		j.checkRead(s)
+	for _, s := range ev.reads {
+		ev.checkRead(s)
 	}
-	versions := make([]uint64, 0, len(j.byVersion))
-	for v := range j.byVersion {
+	versions := make([]uint64, 0, len(ev.byVersion))
+	for v := range ev.byVersion {
 		versions = append(versions, v)
 	}
 	slices.Sort(versions)
 	newest := uint64(0)
-	for _, s := range j.streams {
-		j.checkGaps(s, versions)
+	for _, s := range ev.watches {
+		ev.checkGaps(s, versions)
 		newest = max(newest, s.Compacted) // compacted changes cannot be delivered
 		if n := len(s.Events); n > 0 {
 			newest = max(newest, s.Events[n-1].version)
 		}
 	}
-	j.checkVersionOrder()
+	ev.checkVersionOrder()
 	undelivered := 0
-	for _, w := range j.writes {
+	for _, w := range ev.writes {
 		if w.version > newest {
 			undelivered++
 		}
 	}
-	j.Result.Summary = fmt.Sprintf("%s received %s for %s", phrase.Count(len(j.streams), "watcher"),
-		phrase.Count(j.events, "event"), phrase.Count(len(j.writes), "write"))
-	j.Result.Details = payload.JSON(map[string]any{"watchers": len(j.streams), "events": j.events,
-		"writes": len(j.writes), "never_told": undelivered, "violations": j.Classes})
+	ev.Result.Summary = fmt.Sprintf("%s received %s for %s", phrase.Count(len(ev.watches), "watcher"),
+		phrase.Count(ev.eventCount, "event"), phrase.Count(len(ev.writes), "write"))
+	ev.Result.Details = payload.JSON(map[string]any{"watchers": len(ev.watches),
+		"events": ev.eventCount,
+		"writes": len(ev.writes), "never_told": undelivered, "violations": ev.Classes})
 	switch {
-	case j.events == 0 && undelivered == 0 && len(versions) > 0:
-		untested = j.Untested(errAllCompacted)
-	case j.events == 0:
-		untested = j.Untested(errNoEvent)
+	case ev.eventCount == 0 && undelivered == 0 && len(versions) > 0:
+		untested = ev.Untested(errAllCompacted)
+	case ev.eventCount == 0:
+		untested = ev.Untested(errNoEvent)
 	case undelivered > 0:
-		untested = j.Untested(undeliveredWrites(undelivered))
+		untested = ev.Untested(undeliveredWrites(undelivered))
 	}
 	return untested, nil
 }
 
-func (j *watchJudge) decode() error {
-	for c := range j.All() {
-		var answer struct{ Version uint64 }
+// decode sorts the operations into writes, reads and watches.
+func (ev *watchEvaluation) decode() error {
+	for c := range ev.All() {
+		var response struct{ Version uint64 }
 		w, ok := &keyWrite{Operation: c}, c.Outcome == history.Ok
 		switch c.Begin.F {
 		case "write":
 			name := c.Begin.Key + "\n" + string(c.Begin.Value)
-			if j.byValue[name] != nil {
+			if ev.byValue[name] != nil {
 				return c.Errorf("%s is written a second time", c.Begin.Value)
 			}
-			j.byValue[name], j.writes = w, append(j.writes, w)
+			ev.byValue[name], ev.writes = w, append(ev.writes, w)
 			if !ok {
 				continue
 			}
-			if err := json.Unmarshal(c.Answer, &answer); err != nil || answer.Version == 0 {
+			if err := json.Unmarshal(c.Response, &response); err != nil || response.Version == 0 {
 				return c.Errorf("the answer of the write has no version")
 			}
-			w.version = answer.Version
-			j.byVersion[w.version] = w.event()
+			w.version = response.Version
+			ev.byVersion[w.version] = w.event()
 		case "delete":
 			if ok {
-				if err := json.Unmarshal(c.Answer, &answer); err != nil {
+				if err := json.Unmarshal(c.Response, &response); err != nil {
 					return c.Errorf("%w", err)
 				}
 			}
-			if w.version = answer.Version; w.version > 0 {
-				j.byVersion[w.version] = w.event()
+			if w.version = response.Version; w.version > 0 {
+				ev.byVersion[w.version] = w.event()
 			}
 			if w.version > 0 || c.Outcome == history.Info {
-				j.writes = append(j.writes, w)
+				ev.writes = append(ev.writes, w)
 			}
 		case "read":
 			s := &watchResult{Operation: c, watchPayload: watchPayload{Events: make([]event, 1)}}
-			if !ok || string(c.Answer) == jsonText(compacted) {
+			if !ok || string(c.Response) == jsonText(compacted) {
 				continue
 			}
-			err := json.Unmarshal(c.Answer, &s.Events[0])
+			err := json.Unmarshal(c.Response, &s.Events[0])
 			if err == nil && c.Begin.Value != nil {
 				err = json.Unmarshal(c.Begin.Value, &s.oldRead)
 			}
 			if err != nil {
 				return c.Errorf("%w", err)
 			}
-			j.reads = append(j.reads, s)
+			ev.reads = append(ev.reads, s)
 		case "watch":
 			s := &watchResult{Operation: c}
 			if !ok {
 				continue
 			}
-			if err := json.Unmarshal(c.Answer, &s.watchPayload); err != nil {
+			if err := json.Unmarshal(c.Response, &s.watchPayload); err != nil {
 				return c.Errorf("%w", err)
 			}
 			if s.After != impossibleVersion {
-				j.streams = append(j.streams, s)
-				j.events += len(s.Events)
+				ev.watches = append(ev.watches, s)
+				ev.eventCount += len(s.Events)
 			}
 		default:
 			return c.Errorf("the watch workload has no function %q", c.Begin.F)
@@ -165,29 +168,29 @@ func (j *watchJudge) decode() error {
 }
 
 // checkEvents checks each event of a watcher, and the order of the events.
-func (j *watchJudge) checkEvents(s *watchResult) {
+func (ev *watchEvaluation) checkEvents(s *watchResult) {
 	last := s.After
 	for _, e := range s.Events {
 		switch {
 		case e.version == last && last != s.After:
-			j.found(class.ToldTwice, s, e.key, "each event once",
-				"A watcher received the %s (version %d) twice instead of once.", e.change(), e.version)
+			ev.report(class.ToldTwice, s, e.key, "each event once",
+				"A watcher received the %s (version %d) twice instead of once.", e.describe(), e.version)
 		case e.version <= s.After:
-			j.found(class.TooOld, s, e.key, fmt.Sprint("versions above ", s.After),
+			ev.report(class.TooOld, s, e.key, fmt.Sprint("versions above ", s.After),
 				"A watcher received the %s (version %d), although it had asked only for changes after "+
-					"version %d.", e.change(), e.version, s.After)
+					"version %d.", e.describe(), e.version, s.After)
 		case e.version < last:
-			j.found(class.OutOfOrder, s, e.key, fmt.Sprintf("version %d before %d", e.version, last),
+			ev.report(class.OutOfOrder, s, e.key, fmt.Sprintf("version %d before %d", e.version, last),
 				"A watcher received events out of order: version %d (the %s) arrived after version %d.",
-				e.version, e.change(), last)
+				e.version, e.describe(), last)
 		}
 		last = max(last, e.version)
-		j.checkChange(s, e)
+		ev.checkChange(s, e)
 	}
 }
 
-// includes reports whether the read s must reflect a change.
-func (s *watchResult) includes(w *keyWrite) bool {
+// mustReflect reports whether the read s must reflect the change w.
+func (s *watchResult) mustReflect(w *keyWrite) bool {
 	if s.At > 0 {
 		return 0 < w.version && w.version <= s.At
 	}
@@ -196,51 +199,53 @@ func (s *watchResult) includes(w *keyWrite) bool {
 
 // checkRead checks that a read returned a real change. That change must not be older than a change
 // that the read must reflect, or newer than the version that the read asked for.
-func (j *watchJudge) checkRead(s *watchResult) {
+func (ev *watchEvaluation) checkRead(s *watchResult) {
 	e := s.Events[0]
 	var newest *keyWrite // of the changes that the read must reflect
-	for _, w := range j.ofKey[e.key] {
-		if s.includes(w) && (newest == nil || w.version > newest.version) {
+	for _, w := range ev.byKey[e.key] {
+		if s.mustReflect(w) && (newest == nil || w.version > newest.version) {
 			newest = w
 		}
 	}
+	// explainsAbsence reports whether w is a delete that may have come between newest and the read.
+	explainsAbsence := func(w *keyWrite) bool {
+		inRange := w.version >= newest.version && (s.At == 0 || w.version <= s.At)
+		return w.isDelete() && w.From < s.To && (w.version == 0 || inRange)
+	}
 	if string(e.value) != "null" {
-		j.checkChange(s, e)
-	} else if newest == nil || slices.ContainsFunc(j.ofKey[e.key], func(w *keyWrite) bool {
-		return w.deletes() && w.From < s.To && (w.version == 0 ||
-			w.version >= newest.version && (s.At == 0 || w.version <= s.At))
-	}) {
+		ev.checkChange(s, e)
+	} else if newest == nil || slices.ContainsFunc(ev.byKey[e.key], explainsAbsence) {
 		return
 	}
 	switch stale := newest != nil && newest.version > e.version; {
 	case s.At > 0 && e.version > s.At:
-		j.found(class.WrongOldVersion, s, e.key, fmt.Sprintf("version %d or older", s.At),
+		ev.report(class.WrongOldVersion, s, e.key, fmt.Sprintf("version %d or older", s.At),
 			"A read of %s as of version %d returned %s, which was not written until version %d.",
-			opcheck.Short(e.key), s.At, e.content(), e.version)
+			opcheck.Short(e.key), s.At, e.valueText(), e.version)
 	case s.At > 0 && stale:
-		j.found(class.WrongOldVersion, s, e.key, newest.event().content(),
+		ev.report(class.WrongOldVersion, s, e.key, newest.event().valueText(),
 			"A read of %s as of version %d returned %s, although it should have seen the %s "+
 				"(version %d).",
-			opcheck.Short(e.key), s.At, e.content(), newest.event().change(), newest.version)
+			opcheck.Short(e.key), s.At, e.valueText(), newest.event().describe(), newest.version)
 	case stale:
-		j.found(class.StaleRead, s, e.key, fmt.Sprintf("version %d or newer", newest.version),
+		ev.report(class.StaleRead, s, e.key, fmt.Sprintf("version %d or newer", newest.version),
 			"A read of %s returned %s, although %s had acknowledged a newer %s before the read began.\n"+
 				"The read returned version %d. Version %d was acknowledged at %s.", opcheck.Short(e.key),
-			e.content(), newest.Server(), newest.event().change(), e.version, newest.version,
+			e.valueText(), newest.Server(), newest.event().describe(), e.version, newest.version,
 			phrase.Time(newest.To))
 	}
 }
 
 // causeOf returns the operation that made a change, or nil. Deletes of a key can be told apart only
 // by version; if none matches, the cause may be any unanswered delete.
-func (j *watchJudge) causeOf(e event) *keyWrite {
+func (ev *watchEvaluation) causeOf(e event) *keyWrite {
 	if string(e.value) != "null" {
-		return j.byValue[e.key+"\n"+string(e.value)]
+		return ev.byValue[e.key+"\n"+string(e.value)]
 	}
 	var open *keyWrite
-	for _, w := range j.ofKey[e.key] {
+	for _, w := range ev.byKey[e.key] {
 		switch {
-		case !w.deletes():
+		case !w.isDelete():
 		case w.version == e.version:
 			return w
 		case w.version == 0 && open == nil:
@@ -252,37 +257,37 @@ func (j *watchJudge) causeOf(e event) *keyWrite {
 
 // checkChange compares an event with the write that caused it and with the events of other
 // watchers.
-func (j *watchJudge) checkChange(s *watchResult, e event) {
-	w := j.causeOf(e)
+func (ev *watchEvaluation) checkChange(s *watchResult, e event) {
+	w := ev.causeOf(e)
 	switch {
 	case w == nil || w.From > s.To:
-		j.found(class.Phantom, s, e.key, "no such change",
-			"%s saw a %s, although no client had made that change.", s.subject(), e.change())
+		ev.report(class.Phantom, s, e.key, "no such change",
+			"%s saw a %s, although no client had made that change.", s.subject(), e.describe())
 		return
 	case w.Outcome == history.Fail:
-		j.found(class.Phantom, s, e.key, "no such change",
-			"%s saw the %s, although that write was rejected.", s.subject(), e.change())
+		ev.report(class.Phantom, s, e.key, "no such change",
+			"%s saw the %s, although that write was rejected.", s.subject(), e.describe())
 		return
-	case w.version == 0 && !w.deletes():
-		w.version = e.version // the write got no answer, but it took effect
-	case w.version != e.version && !w.deletes():
-		j.found(class.TwoVersions, s, e.key, fmt.Sprint("version ", w.version),
+	case w.version == 0 && !w.isDelete():
+		w.version = e.version // the write got no response, but it took effect
+	case w.version != e.version && !w.isDelete():
+		ev.report(class.TwoVersions, s, e.key, fmt.Sprint("version ", w.version),
 			"%s saw the %s as version %d, although the store also reported that write as version %d.",
-			s.subject(), e.change(), e.version, w.version)
+			s.subject(), e.describe(), e.version, w.version)
 	}
-	old, known := j.byVersion[e.version]
+	old, known := ev.byVersion[e.version]
 	if known && (old.key != e.key || string(old.value) != string(e.value)) {
-		j.found(class.TwoChanges, s, e.key, "the "+old.change(),
+		ev.report(class.TwoChanges, s, e.key, "the "+old.describe(),
 			"%s saw the %s as version %d, although that version belonged to the %s.", s.subject(),
-			e.change(), e.version, old.change())
+			e.describe(), e.version, old.describe())
 		return
 	}
-	j.byVersion[e.version] = e
+	ev.byVersion[e.version] = e
 }
 
 // checkGaps reports the first change that a watcher missed between the version it asked for and the
 // last version it received.
-func (j *watchJudge) checkGaps(s *watchResult, versions []uint64) {
+func (ev *watchEvaluation) checkGaps(s *watchResult, versions []uint64) {
 	if len(s.Events) == 0 {
 		return
 	}
@@ -298,10 +303,10 @@ func (j *watchJudge) checkGaps(s *watchResult, versions []uint64) {
 			return
 		}
 		if !received[v] {
-			e := j.byVersion[v]
-			j.found(class.Gap, s, e.key, fmt.Sprint("an event for version ", v),
+			e := ev.byVersion[v]
+			ev.report(class.Gap, s, e.key, fmt.Sprint("an event for version ", v),
 				"A watcher never received the %s (version %d), although it received the later version "+
-					"%d.\nThe watcher had asked for all changes after version %d.", e.change(), v, last,
+					"%d.\nThe watcher had asked for all changes after version %d.", e.describe(), v, last,
 				s.After)
 			return
 		}
@@ -310,20 +315,20 @@ func (j *watchJudge) checkGaps(s *watchResult, versions []uint64) {
 
 // checkVersionOrder reports writes that completed before another write began and yet have the
 // larger version.
-func (j *watchJudge) checkVersionOrder() {
-	known := slices.DeleteFunc(slices.Clone(j.writes), func(w *keyWrite) bool {
+func (ev *watchEvaluation) checkVersionOrder() {
+	known := slices.DeleteFunc(slices.Clone(ev.writes), func(w *keyWrite) bool {
 		return w.version == 0 || w.Outcome == history.Fail
 	})
 	slices.SortFunc(known, func(a, b *keyWrite) int { return cmp.Compare(a.version, b.version) })
 	var latest *keyWrite // of the writes with smaller versions, the last to begin
 	for _, w := range known {
 		if latest != nil && w.To < latest.From {
-			j.found(class.VersionsOutOfOrder, &watchResult{Operation: latest.Operation}, latest.Begin.Key,
+			ev.report(class.VersionsOutOfOrder, &watchResult{Operation: latest.Operation}, latest.Begin.Key,
 				fmt.Sprint("a version above ", w.version),
 				"The %s was given version %d, although %s had acknowledged version %d before that "+
 					"change began.\n"+
-					"Version %[4]d was the %s (%s).", latest.event().change(), latest.version, w.Server(),
-				w.version, w.event().change(), opcheck.Span(w.Call))
+					"Version %[4]d was the %s (%s).", latest.event().describe(), latest.version, w.Server(),
+				w.version, w.event().describe(), opcheck.Span(w.Call))
 		}
 		if latest == nil || w.From > latest.From {
 			latest = w

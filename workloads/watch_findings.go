@@ -7,13 +7,14 @@ import (
 	"github.com/raftcheck/raftcheck/workloads/internal/opcheck"
 )
 
-// found reports that the result of s is wrong about a key.
-func (j *watchJudge) found(
+// report adds a finding that the result of s is wrong for key. expected says what a correct store
+// would have returned.
+func (ev *watchEvaluation) report(
 	kind class.Class, s *watchResult, key, expected, format string, args ...any,
 ) {
 	f := opcheck.FindingOf(kind, s.Operation, nil, format, args...)
 	f.Key = key
-	j.Add(s.Marked(f, expected))
+	ev.Add(s.MarkWrong(f, expected))
 }
 
 // subject names the operation at the beginning of a sentence.
@@ -26,22 +27,22 @@ func (s *watchResult) subject() string {
 
 // event returns the event that watchers must receive for w.
 func (w *keyWrite) event() event {
-	if w.deletes() {
+	if w.isDelete() {
 		return event{w.Begin.Key, json.RawMessage("null"), w.version}
 	}
 	return event{w.Begin.Key, w.Begin.Value, w.version}
 }
 
-// change returns words such as "write of 5 to w1" or "delete of w1".
-func (e event) change() string {
+// describe returns words such as "write of 5 to w1" or "delete of w1".
+func (e event) describe() string {
 	if string(e.value) == "null" {
 		return "delete of " + opcheck.Short(e.key)
 	}
 	return "write of " + opcheck.Short(e.value) + " to " + opcheck.Short(e.key)
 }
 
-// content returns the value for use in a sentence.
-func (e event) content() string {
+// valueText returns the value for use in a sentence.
+func (e event) valueText() string {
 	if string(e.value) == "null" {
 		return "no value"
 	}

@@ -33,8 +33,8 @@ type Workload interface {
 	// Functions lists the functions of its operations. If one of these functions never succeeded, the
 	// run has not tested what it was meant to test.
 	Functions() []string
-	// Needs lists the abilities that clients of the system must have. A system that lacks an ability
-	// is refused before anything starts.
+	// Needs lists the capabilities that clients of the system must have. A system that lacks a
+	// capability is refused before anything starts.
 	Needs() []sut.Ability
 	// Operations returns the operations of a run.
 	Operations(rng *rand.Rand, load Load) Operations
@@ -43,10 +43,11 @@ type Workload interface {
 	Do(ctx context.Context, conn sut.Conn, op history.Op) history.Op
 	// Checkers returns the checkers of the promise.
 	Checkers() []check.Checker
-	// Deeds returns the effects of an operation with outcome how on the keys of the store; see
-	// [check.Effects]. A workload that returns false for every operation, as those of [New] do, is
-	// not compared with the log in the traces of nodes.
-	Deeds(begin, end *history.Op, how history.Type) ([]check.Effect, bool)
+	// Deeds returns the effects of an operation on the keys of the store, given its invocation, its
+	// completion and its outcome; see [check.Effects]. The second result is false if the effects are
+	// unknown. A workload that returns false for every operation, as those of [New] do, is not
+	// compared with the log in the traces of nodes.
+	Deeds(begin, end *history.Op, outcome history.Type) ([]check.Effect, bool)
 }
 
 // Fitted is a Workload that adapts to what a system supports.
@@ -59,8 +60,9 @@ type Fitted interface {
 // Operations generates the operations of one run. It never ends; the caller limits the number of
 // operations.
 //
-// If it has a method HasRequired() bool, that reports whether the checkers still need the next
-// operation to succeed. A run goes on briefly after its time limit for such operations.
+// An implementation may have a method HasRequired() bool, which reports whether the next operation
+// must succeed for the checkers to test anything. A run continues briefly after its time limit for
+// such operations.
 type Operations interface {
 	generator.Generator
 	// Final lists the reads at the end of a run, each of which must succeed on every node. The reads
@@ -87,8 +89,9 @@ func Fits(w Workload, s sut.System) error {
 	}
 	needs := w.Needs()
 	if runsNatively(s, w) {
-		// The needs of the clients replace the needs of the plain workload. A variant of a built-in
-		// workload has the same name, and may need more.
+		// Clients that implement whole operations do not need the capabilities from which the built-in
+		// workload composes them. A variant of a built-in workload has the same name, and its additional
+		// needs still apply.
 		plain := w
 		if builtIn, err := Named(w.Name()); err == nil {
 			plain = builtIn

@@ -13,7 +13,7 @@ type kvOnly struct{ sut.System }
 
 func (kvOnly) Name() string { return "kv-only" }
 
-// systemWith is a system with some abilities.
+// systemWith is a system with some capabilities.
 type systemWith struct {
 	kvOnly
 	can []sut.Ability

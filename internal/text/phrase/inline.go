@@ -42,3 +42,11 @@ func InlineValues(values []string) string {
 		return "[" + list + "]"
 	}
 }
+
+// OnNode returns " on " followed by the name of a node, or "" if the node is unknown.
+func OnNode(node string) string {
+	if node == "" {
+		return ""
+	}
+	return " on " + Inline(node)
+}

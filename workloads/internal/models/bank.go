@@ -22,52 +22,52 @@ import (
 // transfers.
 func ConstantSum(overdraft bool) opcheck.Checker {
 	return opcheck.Checker{ID: "bank", Property: "transfers keep the sum of all accounts",
-		Judge: func(_ context.Context, j *opcheck.Judgement) (untested string, err error) {
-			return judgeSums(j, overdraft)
+		Evaluate: func(_ context.Context, ev *opcheck.Evaluation) (untested string, err error) {
+			return checkSums(ev, overdraft)
 		}}
 }
 
-func judgeSums(j *opcheck.Judgement, overdraft bool) (untested string, err error) {
-	total, err := trueSum(j)
+func checkSums(ev *opcheck.Evaluation, overdraft bool) (untested string, err error) {
+	total, err := trueSum(ev)
 	if err != nil {
 		return "", err
 	}
 	reads := 0
-	for c := range j.All() {
+	for c := range ev.All() {
 		if c.Begin.F != "read" || c.Outcome != history.Ok || c.Begin.Process == history.Initial {
 			continue
 		}
-		held, err := accountsOf(c.Answer)
+		held, err := parseBalances(c.Response)
 		if err != nil {
 			return "", c.Errorf("%w", err)
 		}
 		reads++
-		held.judge(j, c, total, overdraft)
+		held.check(ev, c, total, overdraft)
 	}
-	j.Result.Summary = phrase.Count(reads, "read") + " of all accounts, checked individually"
-	if total.guess != "" {
-		j.Result.Summary += fmt.Sprintf("; the correct sum is assumed to be %d (set it with --initial)",
+	ev.Result.Summary = phrase.Count(reads, "read") + " of all accounts, checked individually"
+	if total.assumption != "" {
+		ev.Result.Summary += fmt.Sprintf("; the correct sum is assumed to be %d (set it with --initial)",
 			total.sum)
 	}
 	if reads == 0 {
-		untested = j.Untested(errNoAccountRead)
+		untested = ev.Untested(errNoAccountRead)
 	}
 	return untested, nil
 }
 
 // expectedSum is the sum that every read must show.
 type expectedSum struct {
-	sum   int64
-	read  *opcheck.Operation // shows the sum; nil if the workload defines it
-	guess string             // why the read is trusted; empty if the sum is known
+	sum        int64
+	read       *opcheck.Operation // shows the sum; nil if the workload defines it
+	assumption string             // why the read is trusted; empty if the sum is known
 }
 
 // trueSum returns the sum of the accounts. If the history does not state it, trueSum trusts the
-// first read that no transfer can have torn, or else the sum that most reads show.
-func trueSum(j *opcheck.Judgement) (common expectedSum, err error) {
+// first read that overlaps no transfer, or else the sum that most reads show.
+func trueSum(ev *opcheck.Evaluation) (common expectedSum, err error) {
 	var candidate expectedSum // the first read that no transfer has overlapped so far
 	votes, busyUntil := map[int64]int{}, time.Duration(-1)
-	for c := range j.All() {
+	for c := range ev.All() {
 		if candidate.read != nil && candidate.read.To < c.From {
 			break
 		}
@@ -77,7 +77,7 @@ func trueSum(j *opcheck.Judgement) (common expectedSum, err error) {
 		if c.Begin.F != "read" || c.Outcome != history.Ok {
 			continue
 		}
-		held, err := accountsOf(c.Answer)
+		held, err := parseBalances(c.Response)
 		switch {
 		case err != nil:
 			return common, c.Errorf("%w", err)
@@ -97,22 +97,22 @@ func trueSum(j *opcheck.Judgement) (common expectedSum, err error) {
 
 // balances is the result of a read of all accounts.
 type balances struct {
-	held    map[string]int64
-	sum     int64
-	initial int64  // the initial total if the read comes from [Bank]; otherwise 0, for unknown
-	garbage string // names an account whose value is not a valid balance
+	byAccount map[string]int64
+	sum       int64
+	initial   int64  // the initial total if the read comes from the bank workload; otherwise 0
+	garbage   string // names an account whose value is not a valid balance
 }
 
-// accountsOf parses {"a":1,"b":2}, [1,2] for accounts that are numbered from 0, and an answer of
-// [Bank].
-func accountsOf(raw json.RawMessage) (l balances, err error) {
-	l.held = map[string]int64{}
+// parseBalances parses a read of all accounts in one of three forms: {"a":1,"b":2}, [1,2] for
+// accounts that are numbered from 0, or the transaction steps that the bank workload returns.
+func parseBalances(raw json.RawMessage) (l balances, err error) {
+	l.byAccount = map[string]int64{}
 	var list []int64
 	var steps []payload.Step
 	switch {
 	case json.Unmarshal(raw, &list) == nil && list != nil:
 		for i, n := range list {
-			l.held[strconv.Itoa(i)] = n
+			l.byAccount[strconv.Itoa(i)] = n
 		}
 	case json.Unmarshal(raw, &steps) == nil && steps != nil:
 		for _, s := range steps {
@@ -120,31 +120,32 @@ func accountsOf(raw json.RawMessage) (l balances, err error) {
 			if err != nil {
 				l.garbage = opcheck.Short(s.Value) + " for account " + opcheck.Short(s.Key)
 			}
-			l.held[s.Key] = int64(n)
+			l.byAccount[s.Key] = int64(n)
 			l.initial += payload.InitialBalance
 		}
-	case json.Unmarshal(raw, &l.held) != nil || l.held == nil:
+	case json.Unmarshal(raw, &l.byAccount) != nil || l.byAccount == nil:
 		return l, fmt.Errorf("%.60s does not give the balance of each account", raw)
 	}
-	for _, n := range l.held {
+	for _, n := range l.byAccount {
 		l.sum += n
 	}
 	return l, nil
 }
 
-// judge reports what is wrong with the read c, which returned l.
-func (l *balances) judge(
-	j *opcheck.Judgement, c *opcheck.Operation, total expectedSum, overdraft bool,
+// check reports what is wrong with the read c, which returned l.
+func (l *balances) check(
+	ev *opcheck.Evaluation, c *opcheck.Operation, total expectedSum, overdraft bool,
 ) {
 	if l.garbage != "" {
-		j.Wrong(class.Garbage, c, nil, "a balance", "A read returned %s instead of a balance.",
+		ev.ReportWrong(class.Garbage, c, nil, "a balance", "A read returned %s instead of a balance.",
 			l.garbage)
 		return
 	}
-	for _, name := range slices.Sorted(maps.Keys(l.held)) {
-		if n := l.held[name]; n < 0 && !overdraft {
-			j.Wrong(class.Overdrawn, c, nil, "balances of 0 or more", "A read returned a balance of %d "+
-				"for account %s, although no transfer may overdraw an account.", n, opcheck.Short(name))
+	for _, name := range slices.Sorted(maps.Keys(l.byAccount)) {
+		if n := l.byAccount[name]; n < 0 && !overdraft {
+			ev.ReportWrong(class.Overdrawn, c, nil, "balances of 0 or more",
+				"A read returned a balance of %d "+
+					"for account %s, although no transfer may overdraw an account.", n, opcheck.Short(name))
 			return
 		}
 	}
@@ -156,12 +157,12 @@ func (l *balances) judge(
 		proof = []*opcheck.Operation{total.read, c}
 	}
 	why := fmt.Sprintf("transfers must keep the total at %d.", total.sum)
-	if total.guess != "" {
+	if total.assumption != "" {
 		why = fmt.Sprintf("another read returned %d and transfers must not change the total.\n"+
 			"The total of %[1]d is assumed to be right, since %s; --initial sets the true sum.",
 			total.sum,
-			total.guess)
+			total.assumption)
 	}
-	j.Wrong(class.WrongSum, c, proof, fmt.Sprint("a total of ", total.sum),
+	ev.ReportWrong(class.WrongSum, c, proof, fmt.Sprint("a total of ", total.sum),
 		"A read of all accounts returned a total of %d, although %s", l.sum, why)
 }

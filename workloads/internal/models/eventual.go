@@ -16,19 +16,19 @@ import (
 
 // eventualSet checks each read of a set on its own. No read may return an element that was never
 // added, and final reads must return every element whose add was acknowledged.
-var eventualSet = opcheck.Checker{ID: "final reads", Property: acknowledgedIsFound,
-	Judge: judgeFinalSets}
+var eventualSet = opcheck.Checker{ID: "final reads", Property: finalReadsProperty,
+	Evaluate: checkFinalSets}
 
-// acknowledgedIsFound is the promise of models in which only the final reads must be up to date.
-const acknowledgedIsFound = "final reads have all that was acknowledged"
+// finalReadsProperty is the property of models in which only the final reads must be up to date.
+const finalReadsProperty = "final reads have all that was acknowledged"
 
-func judgeFinalSets(_ context.Context, j *opcheck.Judgement) (untested string, err error) {
-	finals := finalReads(j.History, j.Calls)
-	sets, err := decodeSets(j)
+func checkFinalSets(_ context.Context, ev *opcheck.Evaluation) (untested string, err error) {
+	finals := finalReads(ev.History, ev.Calls)
+	sets, err := decodeSets(ev)
 	if err != nil {
 		return "", err
 	}
-	t := setTally{j: j, Classes: j.Classes}
+	t := setTally{ev: ev, Classes: ev.Classes}
 	for _, s := range sets {
 		for _, r := range s.reads {
 			s.checkPresent(r, &t)
@@ -38,9 +38,9 @@ func judgeFinalSets(_ context.Context, j *opcheck.Judgement) (untested string, e
 		}
 	}
 	if len(finals) == 0 {
-		return j.Untested(errNoFinalRead), nil
+		return ev.Untested(errNoFinalRead), nil
 	}
-	j.Result.Summary = describeFinals(finals)
+	ev.Result.Summary = describeFinals(finals)
 	return "", nil
 }
 
@@ -50,9 +50,9 @@ func (s *setHistory) checkFinalRead(r *setRead, t *setTally) {
 		if e.add.Outcome != history.Ok || r.elements[e.value] > 0 {
 			continue
 		}
-		t.j.Wrong(class.MissingElement, r.Operation, []*opcheck.Operation{e.add, r.Operation},
+		t.ev.ReportWrong(class.MissingElement, r.Operation, []*opcheck.Operation{e.add, r.Operation},
 			"a set with "+opcheck.Short(e.value), "A final read%s did not return element %s, although %s.",
-			r.Key("of"), opcheck.Short(e.value), e.acknowledged())
+			r.KeyPhrase("of"), opcheck.Short(e.value), e.whyPresent())
 	}
 }
 
@@ -68,7 +68,7 @@ func (eventualCounter) Name() string { return "final reads" }
 
 // Check implements [check.Checker].
 func (e eventualCounter) Check(ctx context.Context, in *check.Input) check.Result {
-	res := check.Result{Property: acknowledgedIsFound}
+	res := check.Result{Property: finalReadsProperty}
 	calls, err := in.History.Calls()
 	if err != nil {
 		res.Reason = err.Error()
@@ -86,17 +86,17 @@ func (e eventualCounter) Check(ctx context.Context, in *check.Input) check.Resul
 		return res
 	}
 	for round := 0; ; round++ {
-		now := map[int32]bool{} // one read of each key
+		selected := map[int32]bool{} // one read of each key
 		for _, reads := range finals {
 			if round < len(reads) {
-				now[reads[round]] = true
+				selected[reads[round]] = true
 			}
 		}
-		if len(now) == 0 {
+		if len(selected) == 0 {
 			return res
 		}
 		h := editOps(in.History, func(i int32, op *history.Op) {
-			if isRead(op.F) && op.Type == history.Ok && !now[i] {
+			if isRead(op.F) && op.Type == history.Ok && !selected[i] {
 				op.Type, op.Value = history.Info, nil
 			}
 			if bytes.HasPrefix(op.Value, []byte(`{"sum":`)) { // the sum may be as stale as a read
@@ -136,10 +136,10 @@ func impossibleCount(h *history.History, calls []history.Call) (f check.Finding,
 		case isRead(op.F) && op.Type == history.Ok && err == nil && (n < b.least || n > b.most):
 			read := &opcheck.Operation{Begin: h.Ops.At(int(invocations(calls)[op.Index]))}
 			f = opcheck.FindingOf(class.ImpossibleCount, read, nil, "A read%s returned %d, although "+
-				"the adds sent so far could only total between %d and %d.", read.Key("of"), n, b.least,
+				"the adds sent so far could only total between %d and %d.", read.KeyPhrase("of"), n, b.least,
 				b.most)
 			f.Key, f.Node, f.Time = op.Key, op.Node, op.Time
-			return read.Marked(f, fmt.Sprintf("%d to %d", b.least, b.most)), true
+			return read.MarkWrong(f, fmt.Sprintf("%d to %d", b.least, b.most)), true
 		case isRead(op.F) || op.Type != history.Invoke || refused[int32(op.Index)]:
 			continue
 		}
@@ -175,10 +175,10 @@ func isRead(f string) bool { return f == "read" || f == "get" }
 // finalReads returns the completions of the final reads of each key, which began after all changes
 // had ended. Only the last such read counts, unless the history marks its final reads.
 func finalReads(h *history.History, calls []history.Call) map[string][]int32 {
-	settled := map[string]int64{} // the end of the last change
+	lastChange := map[string]int64{} // the end of the last change
 	for i := range calls {
 		if op := h.Invocation(&calls[i]); !isRead(op.F) && calls[i].Outcome == history.Ok {
-			settled[op.Key] = max(settled[op.Key], int64(calls[i].To))
+			lastChange[op.Key] = max(lastChange[op.Key], int64(calls[i].To))
 		}
 	}
 	finals, last := map[string][]int32{}, map[string]int64{}
@@ -186,7 +186,7 @@ func finalReads(h *history.History, calls []history.Call) map[string][]int32 {
 	for i := range calls {
 		c := &calls[i]
 		op := h.Invocation(c)
-		if !isRead(op.F) || c.Outcome != history.Ok || int64(c.From) < settled[op.Key] ||
+		if !isRead(op.F) || c.Outcome != history.Ok || int64(c.From) < lastChange[op.Key] ||
 			marked && !isMarkedFinal(h, &op) {
 			continue
 		}

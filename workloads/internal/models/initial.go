@@ -33,7 +33,7 @@ func WithInitial(h *history.History, model, initial string) (*history.History, e
 	out := &history.History{Header: h.Header, Complete: h.Complete}
 	now := time.Duration(0)
 	for _, op := range first {
-		answer := op.Value
+		response := op.Value
 		op.Process, op.Type = history.Initial, history.Invoke
 		if op.F == "read" {
 			op.Value = json.RawMessage("null")
@@ -41,7 +41,7 @@ func WithInitial(h *history.History, model, initial string) (*history.History, e
 		for _, t := range []history.Type{history.Invoke, history.Ok} {
 			op.Type, op.Time = t, now
 			out.Ops.Append(op)
-			op.Value = answer
+			op.Value = response
 			now++
 		}
 	}
@@ -116,7 +116,7 @@ func (m Model) initialOpsOfKey(key string, value json.RawMessage) ([]history.Op,
 	if string(value) == "null" {
 		return nil, nil
 	}
-	all := func(f string) (ops []history.Op, err error) {
+	perElement := func(f string) (ops []history.Op, err error) {
 		var elements []json.RawMessage
 		if err := json.Unmarshal(value, &elements); err != nil {
 			return nil, fmt.Errorf("the initial value %.60s of a %s is not a list", value, m.Name)
@@ -140,16 +140,16 @@ func (m Model) initialOpsOfKey(key string, value json.RawMessage) ([]history.Op,
 		return []history.Op{{F: "txn",
 			Value: payload.JSON([]payload.Step{{F: "w", Key: key, Value: value}})}}, nil
 	case "list-append":
-		ops, err := all("txn")
+		ops, err := perElement("txn")
 		for i := range ops {
 			ops[i].Key, ops[i].Value = "",
 				payload.JSON([]payload.Step{{F: "append", Key: key, Value: ops[i].Value}})
 		}
 		return ops, err
 	case "set", "set-full", "eventual-set":
-		return all("add")
+		return perElement("add")
 	case "fifo-queue", "unordered-queue":
-		return all("enqueue")
+		return perElement("enqueue")
 	case "semaphore":
 		if n, err := strconv.Atoi(string(value)); err != nil || n < 0 {
 			return nil, fmt.Errorf("the initial value %.60s of a semaphore is not a number of permits",

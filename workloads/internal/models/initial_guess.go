@@ -37,7 +37,8 @@ func Initials(h *history.History, model string) []string {
 	return combineInitials(byKey)
 }
 
-// combineInitials returns initial states in which each possible value of each key occurs.
+// combineInitials turns the candidate values of each key into initial states. State i has the i-th
+// candidate of each key, or its last candidate if the key has fewer.
 func combineInitials(byKey map[string][]json.RawMessage) (all []string) {
 	most := 0
 	for _, values := range byKey {
@@ -174,8 +175,8 @@ func initialCounts(h *history.History) map[string][]json.RawMessage {
 	return all
 }
 
-// initialTexts returns the first text that was read from each key, minus what may have been
-// appended.
+// initialTexts returns the possible initial texts of each key: the first text that was read, and
+// that text without each suffix that a client may have appended.
 func initialTexts(h *history.History) map[string][]json.RawMessage {
 	written, all, known := map[string][]string{}, map[string][]json.RawMessage{}, map[string]bool{}
 	for op := range h.Ops.All() {
@@ -186,9 +187,9 @@ func initialTexts(h *history.History) map[string][]json.RawMessage {
 			written[op.Key] = append(written[op.Key], text)
 		case op.Type == history.Ok && op.F == "get" && !known[op.Key]:
 			known[op.Key] = true
-			var begins []json.RawMessage
+			var prefixes []json.RawMessage
 			for at := 0; text != "" && at >= 0; {
-				begins = append(begins, payload.JSON(text))
+				prefixes = append(prefixes, payload.JSON(text))
 				at = slices.IndexFunc(written[op.Key], func(w string) bool {
 					return strings.HasSuffix(text, w)
 				})
@@ -197,8 +198,8 @@ func initialTexts(h *history.History) map[string][]json.RawMessage {
 				}
 			}
 			if text != "" {
-				slices.Reverse(begins)
-				all[op.Key] = begins
+				slices.Reverse(prefixes)
+				all[op.Key] = prefixes
 			}
 		}
 	}

@@ -12,15 +12,16 @@ import (
 	"github.com/raftcheck/raftcheck/workloads/internal/payload"
 )
 
-// Initials is like the function [Initials], but it also tries the values that a write only seems to
-// explain. Tests of registers use few values, so a failed write may well have the initial value.
-// Elements of collections are unique, so a failed add of an element that is read is no coincidence.
+// Initials is like the function [Initials], but it also tries values that a client attempted to
+// write. Tests of registers use few values, so a failed write may have the initial value by
+// coincidence. This does not apply to collections: their elements are unique, so reading the
+// element of a failed add is a violation.
 func (m Model) Initials(ctx context.Context, h *history.History) []string {
 	switch base, _, _ := strings.Cut(m.Name, "/"); base {
 	case "register", "cas-register":
 		return combineInitials(m.initialRegisters(ctx, h))
 	case "rw-register", "multi-register":
-		if readsZero(h) && m.fits(ctx, h, zero) {
+		if readsZero(h) && m.allowsInitial(ctx, h, zero) {
 			return []string{zero}
 		}
 	case "kv", "counter", "eventual-counter":
@@ -32,8 +33,8 @@ func (m Model) Initials(ctx context.Context, h *history.History) []string {
 // zero is the usual initial value of a register, so it is tried even if a client also wrote it.
 const zero = "0"
 
-// fits reports whether a history is not known to be invalid with an initial state.
-func (m Model) fits(ctx context.Context, h *history.History, initial string) bool {
+// allowsInitial reports whether h is valid or undecided if it starts from the given state.
+func (m Model) allowsInitial(ctx context.Context, h *history.History, initial string) bool {
 	with, err := WithInitial(h, m.Name, initial)
 	if err != nil {
 		return false
@@ -42,8 +43,9 @@ func (m Model) fits(ctx context.Context, h *history.History, initial string) boo
 	return check.Judge(ctx, in, m.Checkers()).Validity != check.Invalid
 }
 
-// initialRegisters returns an initial value for each register that needs one: a value that fits, or
-// else the first value that was read before any write of it began.
+// initialRegisters returns an initial value for each register whose history is invalid without one.
+// It prefers a value that removes the violation, and falls back to the first value that was read
+// before any write of it began.
 func (m Model) initialRegisters(
 	ctx context.Context, h *history.History,
 ) map[string][]json.RawMessage {
@@ -62,10 +64,10 @@ func (m Model) initialRegisters(
 			register.Ops.Append(op)
 		}
 		values := unexplainedValues(register)
-		if len(values) == 0 || m.fits(ctx, register, "null") && ctx.Err() == nil {
+		if len(values) == 0 || m.allowsInitial(ctx, register, "null") && ctx.Err() == nil {
 			continue
 		}
-		fits := func(value string) bool { return m.fits(ctx, register, value) }
+		fits := func(value string) bool { return m.allowsInitial(ctx, register, value) }
 		if i := slices.IndexFunc(values, fits); i >= 0 {
 			byKey[key] = []json.RawMessage{json.RawMessage(values[i])}
 		} else if found := readBeforeWritten(register, false)[""]; found != nil &&
@@ -95,8 +97,8 @@ func unexplainedValues(register *history.History) (values []string) {
 		if register.Invocation(c).F != "cas" {
 			return c.Outcome != history.Fail
 		}
-		var answer payload.CASAnswer
-		return json.Unmarshal(register.Completion(c).Value, &answer) == nil && answer.Swapped
+		var response payload.CASResponse
+		return json.Unmarshal(register.Completion(c).Value, &response) == nil && response.Swapped
 	})
 	found := readBeforeWritten(effective, false)[""]
 	for _, v := range found[:min(len(found), max(limit.InitialCounts.Value(), 1))] {

@@ -42,9 +42,9 @@ func normalizeLockNames(h *history.History) *history.History {
 	return h
 }
 
-// reentrant checks locks that their owner may acquire again. The argument of each operation is the
-// client, in quotes if the client may have vanished.
-type reentrant struct{ check.Checker }
+// reentrantMutex checks locks that their owner may acquire again. Check sets the argument of each
+// operation to the number of its client, in quotes if the client may have lost its session.
+type reentrantMutex struct{ check.Checker }
 
 // newReentrant returns the model. A state is "" if the lock is free, or else its owner and how
 // often the owner has acquired it without a release.
@@ -56,6 +56,7 @@ func newReentrant() *linearizability.Model {
 	}
 }
 
+// stepReentrant returns the states that op can lead to, or nil if op is impossible in state.
 func stepReentrant(state string, op *linearizability.Operation) []string {
 	owner, times, held := strings.Cut(state, " ")
 	depth, _ := strconv.Atoi(times)
@@ -79,7 +80,7 @@ func stepReentrant(state string, op *linearizability.Operation) []string {
 // Check implements [check.Checker]. A client whose last operation has no response may have
 // vanished: it lost its session and all its locks. Any other operation without a response has its
 // usual effect or none.
-func (r reentrant) Check(ctx context.Context, in *check.Input) check.Result {
+func (r reentrantMutex) Check(ctx context.Context, in *check.Input) check.Result {
 	type owner struct {
 		process history.Process
 		key     string
@@ -150,7 +151,7 @@ func (s semaphore) Check(ctx context.Context, in *check.Input) check.Result {
 		res.Reason = err.Error()
 		return res
 	}
-	limits, all := permits(in.History, calls)
+	limits, allKnown := inferPermits(in.History, calls)
 	if len(limits) > 0 {
 		raw, err := json.Marshal(limits)
 		if one, alone := limits[""]; alone && len(limits) == 1 {
@@ -165,11 +166,12 @@ func (s semaphore) Check(ctx context.Context, in *check.Input) check.Result {
 		}
 	}
 	res = s.Checker.Check(ctx, &check.Input{History: h, Promises: in.Promises})
-	if !all && res.Validity != check.Invalid {
+	if !allKnown && res.Validity != check.Invalid {
 		return check.Result{Property: res.Property, Reason: "the number of permits of the semaphore " +
 			"is not known; pass --initial 2 if it has two"}
 	}
-	// The findings are about h, which begins with the permits.
+	// The findings index h, which has extra operations at its start that set the permits. Convert them
+	// to indexes of the original history.
 	added := int64(h.Ops.Len() - in.History.Ops.Len())
 	for i := range res.Findings {
 		f := &res.Findings[i]
@@ -189,34 +191,34 @@ func (s semaphore) Check(ctx context.Context, in *check.Input) check.Result {
 var lockHeldErrors = map[string]bool{"": true, "fail": true, "already-held": true, "held": true,
 	"locked": true, "already-locked": true, "busy": true, "taken": true}
 
-// permits returns the maximum number of holders for each key whose history shows it. A key used
-// with lock and unlock has one permit, and an acquire that was refused without an error shows that
-// all permits were taken. all reports whether the number is known for every key.
-func permits(h *history.History, calls []history.Call) (limits map[string]int, all bool) {
+// inferPermits returns the maximum number of holders for each key whose history shows it. A key
+// used with lock and unlock has one permit, and an acquire that was refused without an error shows
+// that all permits were taken. all reports whether the number is known for every key.
+func inferPermits(h *history.History, calls []history.Call) (limits map[string]int, all bool) {
 	type hold struct{ from, to time.Duration }
 	holds, open := map[string][]hold{}, map[string]map[history.Process]int{}
-	said, keys := map[string]bool{}, map[string]bool{}
+	declared, keys := map[string]bool{}, map[string]bool{}
 	limits = map[string]int{}
 	for i := range calls {
 		c := &calls[i]
 		op := h.Invocation(c)
 		keys[op.Key] = true
-		mine := open[op.Key]
-		if mine == nil {
-			mine = map[history.Process]int{}
-			open[op.Key] = mine
+		holdByProcess := open[op.Key]
+		if holdByProcess == nil {
+			holdByProcess = map[history.Process]int{}
+			open[op.Key] = holdByProcess
 		}
-		switch at, held := mine[op.Process]; {
+		switch at, held := holdByProcess[op.Process]; {
 		case op.F == "permit":
-			said[op.Key] = true
+			declared[op.Key] = true
 		case op.F == "lock":
 			limits[op.Key] = 1
 		case op.F == "acquire" && c.Outcome != history.Fail:
-			mine[op.Process] = len(holds[op.Key])
+			holdByProcess[op.Process] = len(holds[op.Key])
 			holds[op.Key] = append(holds[op.Key], hold{c.From, history.Never})
 		case op.F == "release" && c.Outcome == history.Ok && held:
 			holds[op.Key][at].to = c.To
-			delete(mine, op.Process)
+			delete(holdByProcess, op.Process)
 		}
 	}
 	for i := range calls {
@@ -226,19 +228,19 @@ func permits(h *history.History, calls []history.Call) (limits map[string]int, a
 			!lockHeldErrors[strings.Trim(end.Error, ":")] {
 			continue
 		}
-		most := 0
+		holders := 0
 		for _, held := range holds[op.Key] {
 			if held.from <= c.To && held.to >= c.From {
-				most++
+				holders++
 			}
 		}
-		if limit, known := limits[op.Key]; most > 0 && (!known || most < limit) {
-			limits[op.Key] = most
+		if limit, known := limits[op.Key]; holders > 0 && (!known || holders < limit) {
+			limits[op.Key] = holders
 		}
 	}
 	all = true
 	for key := range keys {
-		if said[key] {
+		if declared[key] {
 			delete(limits, key)
 		} else if _, known := limits[key]; !known {
 			all = false

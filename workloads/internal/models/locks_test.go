@@ -8,7 +8,8 @@ import (
 	"github.com/raftcheck/raftcheck/harness/importer"
 )
 
-// Each operation is a process and "+" for acquire or "-" for release, with "?" if it has no answer.
+// Each operation is a process and "+" for acquire or "-" for release, with "?" if it has no
+// response.
 func TestReentrantMutexAndSemaphore(t *testing.T) {
 	for _, tc := range []struct {
 		name, model, initial, ops string

@@ -18,8 +18,9 @@ import (
 // longForkChecker checks reads of several keys, each of which is written once. Of two reads of the
 // same keys, one read must have seen all the writes that the other read saw. Otherwise the writes
 // became visible in two orders, which no snapshot allows.
-var longForkChecker = opcheck.Checker{ID: "long fork", Property: "everybody sees writes in one order",
-	Judge: judgeForks}
+var longForkChecker = opcheck.Checker{ID: "long fork",
+	Property: "everybody sees writes in one order",
+	Evaluate: checkLongForks}
 
 // keysRead is a read of several keys.
 type keysRead struct {
@@ -36,16 +37,16 @@ func (s *keysRead) describe() string {
 	return strings.Join(parts, ", ")
 }
 
-func judgeForks(_ context.Context, j *opcheck.Judgement) (untested string, err error) {
+func checkLongForks(_ context.Context, ev *opcheck.Evaluation) (untested string, err error) {
 	var groups opcheck.ByKey[[]*keysRead] // by the keys that are read
 	reads := 0
-	for c := range j.All() {
+	for c := range ev.All() {
 		if c.Outcome != history.Ok {
 			continue
 		}
 		s := &keysRead{Operation: c}
-		if err := json.Unmarshal(c.Answer, &s.steps); err != nil {
-			return "", c.Errorf("%.60s is not a transaction", c.Answer)
+		if err := json.Unmarshal(c.Response, &s.steps); err != nil {
+			return "", c.Errorf("%.60s is not a transaction", c.Response)
 		}
 		if len(s.steps) < 2 || s.steps[0].F != "r" {
 			continue
@@ -71,19 +72,20 @@ func judgeForks(_ context.Context, j *opcheck.Judgement) (untested string, err e
 			if key == "" {
 				continue
 			}
-			f := opcheck.FindingOf(class.LongFork, b.Operation, []*opcheck.Operation{a.Operation, b.Operation},
+			f := opcheck.FindingOf(class.LongFork, b.Operation,
+				[]*opcheck.Operation{a.Operation, b.Operation},
 				"One read saw the write of %s but not of %s, and another read saw the reverse, although "+
 					"all reads must see writes in the same order.\nOne read returned %s.\nThe other "+
 					"returned %s.",
 				"key "+opcheck.Short(key), "key "+opcheck.Short(other), a.describe(), b.describe())
 			f.Key, f.Node = key, ""
-			j.Add(f)
+			ev.Add(f)
 		}
 	}
-	j.Result.Summary = fmt.Sprintf("%s of %s of keys", phrase.Count(reads, "read"),
+	ev.Result.Summary = fmt.Sprintf("%s of %s of keys", phrase.Count(reads, "read"),
 		phrase.Count(len(groups.All), "group"))
 	if reads == 0 {
-		untested = j.Untested(errNoMultiKeyRead)
+		untested = ev.Untested(errNoMultiKeyRead)
 	}
 	return untested, nil
 }
@@ -92,11 +94,11 @@ func judgeForks(_ context.Context, j *opcheck.Judgement) (untested string, err e
 // round. Both are "" unless both exist.
 func missedBy(a, b *keysRead) (key, other string) {
 	for i := range a.steps {
-		saw, sees := string(a.steps[i].Value) != "null", string(b.steps[i].Value) != "null"
+		aSaw, bSaw := string(a.steps[i].Value) != "null", string(b.steps[i].Value) != "null"
 		switch {
-		case saw && !sees:
+		case aSaw && !bSaw:
 			key = a.steps[i].Key
-		case sees && !saw:
+		case bSaw && !aSaw:
 			other = a.steps[i].Key
 		}
 	}

@@ -112,7 +112,8 @@ func (m Model) Checkers() []check.Checker {
 
 // Suggest returns the name of the model that fits the functions of a history, or "".
 func Suggest(h *history.History) string {
-	const enough = 10_000 // transactions to look into; the only reads of a set may be the last ones
+	// applies only to transactions, since a set may be read only at the end
+	const maxDecodedIndex = 10_000
 	used, steps := map[string]bool{}, ""
 	lists, accounts, finals := false, false, false
 	for op := range h.Ops.All() {
@@ -127,7 +128,7 @@ func Suggest(h *history.History) string {
 		accounts = accounts || op.F == "read" && op.Type == history.Ok && len(op.Value) > 2 &&
 			op.Value[0] == '{' && json.Unmarshal(op.Value, &balances) == nil
 		var all []payload.Step
-		if op.F == "txn" && op.Index <= enough && json.Unmarshal(op.Value, &all) == nil {
+		if op.F == "txn" && op.Index <= maxDecodedIndex && json.Unmarshal(op.Value, &all) == nil {
 			for _, s := range all {
 				steps += s.F + " "
 			}

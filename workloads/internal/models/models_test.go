@@ -13,7 +13,7 @@ import (
 )
 
 // sequential returns a history of operations that do not overlap. An operation is written as "f
-// argument -> answer", with "f argument !" for a fail and "f argument ?" for an info.
+// argument -> response", with "f argument !" for a fail and "f argument ?" for an info.
 func sequential(t *testing.T, ops ...string) *history.History {
 	t.Helper()
 	var b strings.Builder

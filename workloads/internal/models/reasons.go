@@ -29,17 +29,19 @@ var (
 			"test with final reads"}
 )
 
-// unreadElements is the reason if n elements, such as e, were added after the last read.
+// unreadElements returns the reason for an Unknown result if n elements, such as e, were added
+// after the last read.
 func unreadElements(n int, e *element) *reason.Error {
 	return &reason.Error{
 		Code: fmt.Sprintf("%d elements cannot be judged: %s of %s was acknowledged, and nobody read "+
 			"the set after that", n, e.value, e.add.Begin.Key),
 		Text: fmt.Sprintf("%s had no later read, so the loss of element %s%s would go unnoticed; "+
 			"end the test with a read of each set", phrase.Count(n, "acknowledged add"),
-			opcheck.Short(e.value), e.add.Key("from"))}
+			opcheck.Short(e.value), e.add.KeyPhrase("from"))}
 }
 
-// unmarkedLastRead is the reason if a read lacks a write, and may or may not be a final read.
+// unmarkedLastRead returns the reason for an Unknown result if the last read misses a write, and
+// the history does not say whether that read is a final read.
 func unmarkedLastRead(at time.Duration) *reason.Error {
 	const advice = "--map 'final=CONDITION' marks the final reads, and 'final=false' says that " +
 		"there are none"

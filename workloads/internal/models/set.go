@@ -18,28 +18,28 @@ import (
 	"github.com/raftcheck/raftcheck/workloads/internal/opcheck"
 )
 
-// Sets follows each element of each set through time. An element is known to be in the set
-// from the end of its add, or from the end of the first read that returns it, whichever comes
-// first. Every read that begins later must return the element. For keys that are written once,
-// linearizability of each key requires nothing more, so the check is sound and complete. Where the
-// system promises that a range read sees one moment, that is checked as well.
+// Sets returns a checker that follows each element of each set through time. An element is known to
+// be in the set from the end of its add, or from the end of the first read that returns it,
+// whichever comes first. Every read that begins later must return the element. For keys that are
+// written once, linearizability of each key requires nothing more, so the check is sound and
+// complete. Where the system promises that a range read sees a snapshot, that is checked as well.
 //
-// pages is the key prefix of the sets that are read in several requests, so that a read does not
-// see one moment; "" if there are none.
-func Sets(pages string) opcheck.Checker {
+// pagedPrefix is the key prefix of the sets that are read in several requests, whose reads are
+// therefore not snapshots. It is "" if there are no such sets.
+func Sets(pagedPrefix string) opcheck.Checker {
 	return opcheck.Checker{ID: "set", Evidence: check.FinalReads,
 		Property: "no acknowledged element is lost, none appears from nowhere",
-		Judge: func(ctx context.Context, j *opcheck.Judgement) (untested string, err error) {
-			return judgeSets(ctx, j, pages)
+		Evaluate: func(ctx context.Context, ev *opcheck.Evaluation) (untested string, err error) {
+			return checkSets(ctx, ev, pagedPrefix)
 		}}
 }
 
-// element is an add and what is known of its element.
+// element is an element of a set, with the operation that added it.
 type element struct {
-	add   *opcheck.Operation
-	known time.Duration // every read after this time must return it; Never if unknown
-	value string
-	seen  bool // by any read
+	add          *opcheck.Operation
+	presentSince time.Duration // every read after this time must return it; Never if unknown
+	value        string
+	seen         bool // some read returned it
 }
 
 // setRead is a read that succeeded.
@@ -56,33 +56,35 @@ type setHistory struct {
 	reads    []*setRead // sorted by when they began
 }
 
-func judgeSets(ctx context.Context, j *opcheck.Judgement, pages string) (untested string, err error) {
-	if len(j.Calls) == 0 {
+func checkSets(
+	ctx context.Context, ev *opcheck.Evaluation, pagedPrefix string,
+) (untested string, err error) {
+	if len(ev.Calls) == 0 {
 		return "", errNoOperations
 	}
-	sets, err := decodeSets(j)
+	sets, err := decodeSets(ev)
 	if err != nil {
 		return "", err
 	}
-	t := setTally{j: j, Classes: j.Classes}
+	t := setTally{ev: ev, Classes: ev.Classes}
 	for _, s := range sets {
 		if ctx.Err() != nil {
 			return "", errors.New(check.OutOfTime(context.Cause(ctx)))
 		}
-		before := len(j.Result.Findings)
-		s.judge(&t)
-		inPages := pages != "" && strings.HasPrefix(s.key, pages)
-		if j.Promises.AtomicRanges && !inPages && len(j.Result.Findings) == before {
+		before := len(ev.Result.Findings)
+		s.check(&t)
+		inPages := pagedPrefix != "" && strings.HasPrefix(s.key, pagedPrefix)
+		if ev.Promises.AtomicRanges && !inPages && len(ev.Result.Findings) == before {
 			s.checkSnapshots(&t)
 		}
 	}
-	return t.result(len(sets)), nil
+	return t.summarize(len(sets)), nil
 }
 
 // decodeSets groups the operations by set.
-func decodeSets(j *opcheck.Judgement) ([]*setHistory, error) {
+func decodeSets(ev *opcheck.Evaluation) ([]*setHistory, error) {
 	var sets opcheck.ByKey[setHistory]
-	for c := range j.All() {
+	for c := range ev.All() {
 		if err := sets.Of(c.Begin.Key).add(c); err != nil {
 			return nil, c.Errorf("%w", err)
 		}
@@ -101,9 +103,9 @@ func (s *setHistory) add(c *opcheck.Operation) error {
 		if s.byValue[value] != nil {
 			return fmt.Errorf("%s is added to %s a second time: elements have to be unique", value, s.key)
 		}
-		e := &element{add: c, value: value, known: history.Never}
+		e := &element{add: c, value: value, presentSince: history.Never}
 		if c.Outcome == history.Ok {
-			e.known = c.To
+			e.presentSince = c.To
 		}
 		if s.byValue == nil {
 			s.byValue = map[string]*element{}
@@ -114,7 +116,7 @@ func (s *setHistory) add(c *opcheck.Operation) error {
 			return nil
 		}
 		var found []json.RawMessage
-		if err := json.Unmarshal(c.Answer, &found); err != nil {
+		if err := json.Unmarshal(c.Response, &found); err != nil {
 			return fmt.Errorf("the answer to a read of %s is not a list: %w", s.key, err)
 		}
 		r := &setRead{c, make(map[string]int, len(found))}
@@ -128,17 +130,17 @@ func (s *setHistory) add(c *opcheck.Operation) error {
 	return nil
 }
 
-// judge checks each read and then each element.
-func (s *setHistory) judge(t *setTally) {
+// check checks each read and then each element.
+func (s *setHistory) check(t *setTally) {
 	for _, r := range s.reads {
 		s.checkPresent(r, t)
 	}
 	for _, e := range s.elements {
 		t.Elements++
-		if e.add.Outcome == history.Info && e.known == history.Never {
+		if e.add.Outcome == history.Info && e.presentSince == history.Never {
 			t.Indeterminate++
 		}
-		if e.known == history.Never {
+		if e.presentSince == history.Never {
 			continue
 		}
 		s.checkLaterReads(e, t)
@@ -152,18 +154,18 @@ func (s *setHistory) checkPresent(r *setRead, t *setTally) {
 		e, times := s.byValue[value], r.elements[value]
 		switch {
 		case e == nil:
-			r.reportExtra(t.j, class.Phantom, value, e, "no client ever added it")
+			r.reportExtra(t.ev, class.Phantom, value, e, "no client ever added it")
 		case e.add.From > r.To:
-			r.reportExtra(t.j, class.Phantom, value, e, "no client had begun to add it yet")
+			r.reportExtra(t.ev, class.Phantom, value, e, "no client had begun to add it yet")
 		case e.add.Outcome == history.Fail:
-			r.reportExtra(t.j, class.RefusedButDone, value, e, "the request to add it was rejected")
+			r.reportExtra(t.ev, class.RefusedButDone, value, e, "the request to add it was rejected")
 		default:
-			e.known, e.seen = min(e.known, r.To), true
+			e.presentSince, e.seen = min(e.presentSince, r.To), true
 		}
 		if times > 1 {
-			t.j.Wrong(class.Duplicated, r.Operation, r.withAdd(e), opcheck.Short(value)+" only once",
+			t.ev.ReportWrong(class.Duplicated, r.Operation, r.withAdd(e), opcheck.Short(value)+" only once",
 				"A read%s returned %d copies of element %s, although no client added it more than once.",
-				r.Key("of"), times, opcheck.Short(value))
+				r.KeyPhrase("of"), times, opcheck.Short(value))
 		}
 	}
 }
@@ -178,20 +180,21 @@ func (r *setRead) withAdd(e *element) []*opcheck.Operation {
 
 // reportExtra reports that r returned a value that cannot have been in the set. e may be nil.
 func (r *setRead) reportExtra(
-	j *opcheck.Judgement, kind class.Class, value string, e *element, why string,
+	ev *opcheck.Evaluation, kind class.Class, value string, e *element, why string,
 ) {
-	j.Wrong(kind, r.Operation, r.withAdd(e), "a set without "+opcheck.Short(value),
-		"A read%s returned element %s, although %s.", r.Key("of"), opcheck.Short(value), why)
+	ev.ReportWrong(kind, r.Operation, r.withAdd(e), "a set without "+opcheck.Short(value),
+		"A read%s returned element %s, although %s.", r.KeyPhrase("of"), opcheck.Short(value), why)
 }
 
 // checkLaterReads checks that e is in every read that began after e was known to be in the set.
 func (s *setHistory) checkLaterReads(e *element, t *setTally) {
-	first, _ := slices.BinarySearchFunc(s.reads, e.known, func(r *setRead, d time.Duration) int {
-		if r.From > d {
-			return 1
-		}
-		return -1
-	})
+	first, _ := slices.BinarySearchFunc(s.reads, e.presentSince,
+		func(r *setRead, d time.Duration) int {
+			if r.From > d {
+				return 1
+			}
+			return -1
+		})
 	after := s.reads[first:]
 	var missing []*setRead
 	last := map[string]*setRead{} // by node
@@ -205,14 +208,14 @@ func (s *setHistory) checkLaterReads(e *element, t *setTally) {
 		t.NeverRead++
 		t.unread = e
 	case len(missing) > 0:
-		t.j.Add(e.missingFinding(t.j.Input, missing, last))
+		t.ev.Add(e.missingFinding(t.ev.Input, missing, last))
 	default:
 		t.Stable++
 	}
 }
 
-// acknowledged returns a clause that says why a read had to return e, whose add succeeded.
-func (e *element) acknowledged() string {
+// whyPresent returns a clause that says why a read had to return e, whose add succeeded.
+func (e *element) whyPresent() string {
 	if e.add.Begin.Process == history.Initial {
 		return "it was in the set from the start"
 	}
@@ -225,19 +228,20 @@ func (e *element) acknowledged() string {
 func (e *element) missingFinding(
 	in *check.Input, missing []*setRead, last map[string]*setRead,
 ) check.Finding {
-	first, why, evidence := missing[0], e.acknowledged(), ""
+	first, why, evidence := missing[0], e.whyPresent(), ""
 	if e.add.Outcome != history.Ok || e.add.To >= first.From {
 		why = "an earlier read had returned it"
-		evidence = "\nThe first read that returned the element ended at " + phrase.Time(e.known) + "."
+		evidence = "\nThe first read that returned the element ended at " + phrase.Time(e.presentSince) +
+			"."
 	}
-	text := fmt.Sprintf("A read%s did not return element %s, although %s.", first.Key("of"),
+	text := fmt.Sprintf("A read%s did not return element %s, although %s.", first.KeyPhrase("of"),
 		opcheck.Short(e.value), why)
 	var with, lost, behind []string
 	for _, node := range slices.Sorted(maps.Keys(last)) {
 		switch r := last[node]; {
 		case r.elements[e.value] > 0:
 			with = append(with, node)
-		case in.HadTimeToConverge(e.known, r.From):
+		case in.HadTimeToConverge(e.presentSince, r.From):
 			lost = append(lost, node)
 		default:
 			behind = append(behind, node)
@@ -262,5 +266,5 @@ func (e *element) missingFinding(
 	}
 	f := opcheck.FindingOf(kind, first.Operation, first.withAdd(e), "%s", text+evidence)
 	f.Formerly = formerly
-	return first.Marked(f, "a set with "+opcheck.Short(e.value))
+	return first.MarkWrong(f, "a set with "+opcheck.Short(e.value))
 }

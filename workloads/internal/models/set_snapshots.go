@@ -9,34 +9,35 @@ import (
 	"github.com/raftcheck/raftcheck/workloads/internal/opcheck"
 )
 
-// checkSnapshots checks reads that each return the whole set at one moment. Elements are never
+// checkSnapshots checks reads that must each be a snapshot of the whole set. Elements are never
 // removed, so a read that has an element also has all elements that were there before it, and of
-// any two reads, one returns all elements of the other. It is called only where [setHistory.judge]
+// any two reads, one returns all elements of the other. It is called only where [setHistory.check]
 // found nothing, since those violations would show here too.
 func (s *setHistory) checkSnapshots(t *setTally) {
 	for _, r := range s.reads {
-		s.checkMissing(r, t)
+		s.checkOlderElements(r, t)
 	}
 	bySize := slices.Clone(s.reads)
 	slices.SortStableFunc(bySize, func(a, b *setRead) int {
 		return cmp.Compare(len(a.elements), len(b.elements))
 	})
 	for i := 1; i < len(bySize); i++ {
-		few, many := bySize[i-1], bySize[i]
-		mine, theirs := few.firstNotIn(many), many.firstNotIn(few)
-		if mine == "" || theirs == "" {
+		smaller, larger := bySize[i-1], bySize[i]
+		onlyInSmaller, onlyInLarger := smaller.firstNotIn(larger), larger.firstNotIn(smaller)
+		if onlyInSmaller == "" || onlyInLarger == "" {
 			continue
 		}
-		t.j.Found(class.TornRead, many.Operation, []*opcheck.Operation{many.Operation, few.Operation},
+		t.ev.Report(class.TornRead, larger.Operation,
+			[]*opcheck.Operation{larger.Operation, smaller.Operation},
 			"One read%s returned element %s without %s, and another returned %[3]s without %[2]s. "+
-				"Elements are never removed, so the reads cannot both be snapshots.", many.Key("of"),
-			opcheck.Short(theirs), opcheck.Short(mine))
+				"Elements are never removed, so the reads cannot both be snapshots.", larger.KeyPhrase("of"),
+			opcheck.Short(onlyInLarger), opcheck.Short(onlyInSmaller))
 	}
 }
 
-// checkMissing reports an element that a read lacks although it was in the set before the add of
-// another element, which the read has, began.
-func (s *setHistory) checkMissing(r *setRead, t *setTally) {
+// checkOlderElements reports a read that returned an element but missed an older element, which was
+// already in the set when the add of the newer element began.
+func (s *setHistory) checkOlderElements(r *setRead, t *setTally) {
 	var last *element
 	for _, e := range s.elements {
 		if r.elements[e.value] > 0 && (last == nil || e.add.From > last.add.From) {
@@ -47,13 +48,14 @@ func (s *setHistory) checkMissing(r *setRead, t *setTally) {
 		return
 	}
 	for _, e := range s.elements {
-		if e.known < last.add.From && r.elements[e.value] == 0 {
-			t.j.Wrong(class.TornRead, r.Operation, []*opcheck.Operation{r.Operation, e.add, last.add},
+		if e.presentSince < last.add.From && r.elements[e.value] == 0 {
+			t.ev.ReportWrong(class.TornRead, r.Operation, []*opcheck.Operation{r.Operation, e.add, last.add},
 				"a set with "+opcheck.Short(e.value),
 				"A read%s returned element %s but not the older element %s, so it was not a snapshot.\n"+
-					"Element %[3]s was there by %s, before the add of %[2]s began at %[5]s.", r.Key("of"),
-				opcheck.Short(last.value), opcheck.Short(e.value), phrase.TimeApart(e.known, last.add.From),
-				phrase.TimeApart(last.add.From, e.known))
+					"Element %[3]s was there by %s, before the add of %[2]s began at %[5]s.", r.KeyPhrase("of"),
+				opcheck.Short(last.value), opcheck.Short(e.value),
+				phrase.TimeApart(e.presentSince, last.add.From),
+				phrase.TimeApart(last.add.From, e.presentSince))
 			return
 		}
 	}

@@ -20,35 +20,37 @@ type setTally struct {
 	Stable int `json:"stable"`
 	// NeverRead elements were acknowledged, but their set was not read after that.
 	NeverRead int `json:"never_read"`
-	// Indeterminate adds left no trace.
+	// Indeterminate counts the adds that got no response and whose element was never read.
 	Indeterminate int            `json:"indeterminate"`
 	Classes       map[string]int `json:"violations,omitempty"`
 
 	unread *element // an example of NeverRead
-	j      *opcheck.Judgement
+	ev     *opcheck.Evaluation
 }
 
-// severity lists the classes of violations, permanent losses first.
-var severity = class.Names(class.LostElement, class.LostOnNode, class.Phantom, class.RefusedButDone,
+// classesBySeverity lists the classes of violations, permanent losses first.
+var classesBySeverity = class.Names(class.LostElement, class.LostOnNode, class.Phantom,
+	class.RefusedButDone,
 	class.Duplicated, class.StaleRead, class.TornRead)
 
-// result completes the result, and returns the reason if the reads do not show enough.
-func (t *setTally) result(sets int) (untested string) {
-	res := &t.j.Result
+// summarize fills in the summary and the details of the result, and sorts its findings. untested
+// says why the reads did not test the sets, or is empty.
+func (t *setTally) summarize(sets int) (untested string) {
+	res := &t.ev.Result
 	res.Summary = fmt.Sprintf("%s in %s, %s; %d stable, %d indeterminate and never seen",
 		phrase.Count(t.Elements, "element"), phrase.Count(sets, "set"), phrase.Count(t.Reads, "read"),
 		t.Stable, t.Indeterminate)
 	slices.SortStableFunc(res.Findings, func(a, b check.Finding) int {
 		return cmp.Or(
-			cmp.Compare(slices.Index(severity, a.Class), slices.Index(severity, b.Class)),
+			cmp.Compare(slices.Index(classesBySeverity, a.Class), slices.Index(classesBySeverity, b.Class)),
 			cmp.Compare(a.Time, b.Time), cmp.Compare(a.Text, b.Text))
 	})
 	res.Details = payload.JSON(t)
 	switch {
 	case t.NeverRead > 0:
-		return t.j.Untested(unreadElements(t.NeverRead, t.unread))
+		return t.ev.Untested(unreadElements(t.NeverRead, t.unread))
 	case t.Stable == 0:
-		return t.j.Untested(errNoElementRead)
+		return t.ev.Untested(errNoElementRead)
 	}
 	return ""
 }

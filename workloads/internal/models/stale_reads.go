@@ -52,7 +52,7 @@ type staleCheckers struct {
 type staleReads struct {
 	check.Checker
 	promise   sut.Reads
-	functions []string // that change the kind of object
+	functions []string // the functions that change this kind of object
 }
 
 func newStaleReads(kind stale.Kind, promise sut.Reads, functions ...string) *staleReads {
@@ -86,9 +86,9 @@ func (s *staleReads) Check(ctx context.Context, in *check.Input) check.Result {
 // before. [stale.Checker] needs increments by one that return the new count, which other tools do
 // not record. The check is sound: it allows for every decrement that had begun.
 var sequentialCounts = opcheck.Checker{ID: "reads", Property: "no client sees a counter go back",
-	Judge: judgeSequentialCounts}
+	Evaluate: checkSequentialCounts}
 
-func judgeSequentialCounts(_ context.Context, j *opcheck.Judgement) (untested string, err error) {
+func checkSequentialCounts(_ context.Context, ev *opcheck.Evaluation) (untested string, err error) {
 	type session struct {
 		process   history.Process
 		node, key string
@@ -97,8 +97,8 @@ func judgeSequentialCounts(_ context.Context, j *opcheck.Judgement) (untested st
 		count int64
 		by    []*opcheck.Operation
 	}
-	sessions, decrements, reads := map[session]seen{}, decrementsByRead(j.History), 0
-	for c := range j.All() {
+	sessions, decrements, reads := map[session]seen{}, decrementsByRead(ev.History), 0
+	for c := range ev.All() {
 		at := session{c.Begin.Process, c.Begin.Node, c.Begin.Key}
 		s := sessions[at]
 		switch {
@@ -107,21 +107,21 @@ func judgeSequentialCounts(_ context.Context, j *opcheck.Judgement) (untested st
 		case !isRead(c.Begin.F):
 			sessions[at] = seen{s.count + max(counterDelta(&c.Begin), 0), append(s.by, c)}
 		default:
-			n, err := strconv.ParseInt(string(c.Answer), 10, 64)
-			if err != nil && string(c.Answer) != "null" {
-				return "", c.Errorf("%.60s is not a count", c.Answer)
+			n, err := strconv.ParseInt(string(c.Response), 10, 64)
+			if err != nil && string(c.Response) != "null" {
+				return "", c.Errorf("%.60s is not a count", c.Response)
 			}
 			if least := s.count + decrements[c.Done]; n < least && s.by != nil {
-				j.Wrong(class.NonMonotonicRead, c, append(s.by, c), fmt.Sprint(least, " or more"),
+				ev.ReportWrong(class.NonMonotonicRead, c, append(s.by, c), fmt.Sprint(least, " or more"),
 					"A read%s returned %d, although the same client's earlier reads and adds put the "+
-						"counter at %d or more.", c.Key("of"), n, least)
+						"counter at %d or more.", c.KeyPhrase("of"), n, least)
 			}
 			sessions[at] = seen{n, []*opcheck.Operation{c}}
 			reads++
 		}
 	}
-	if j.Result.Summary = phrase.Count(reads, "read") + ", by client"; reads == 0 {
-		untested = j.Untested(stale.ErrNoRead)
+	if ev.Result.Summary = phrase.Count(reads, "read") + ", by client"; reads == 0 {
+		untested = ev.Untested(stale.ErrNoRead)
 	}
 	return untested, nil
 }

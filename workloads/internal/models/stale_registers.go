@@ -40,12 +40,12 @@ func (c convergedRegisters) Check(ctx context.Context, in *check.Input) (res che
 	if len(late) == 0 {
 		return res
 	}
-	with := c.checkWithReads(ctx, in, func(read *history.Op) bool { return late[read.Index] })
-	if with.Validity == check.Invalid {
-		why := unmarkedLastRead(with.Findings[0].Time)
+	withLate := c.checkWithReads(ctx, in, func(read *history.Op) bool { return late[read.Index] })
+	if withLate.Validity == check.Invalid {
+		why := unmarkedLastRead(withLate.Findings[0].Time)
 		return check.Result{Reason: why.Text, Code: why.Code}
 	}
-	res.Validity, res.Reason, res.Code = with.Validity, with.Reason, with.Code
+	res.Validity, res.Reason, res.Code = withLate.Validity, withLate.Reason, withLate.Code
 	return res
 }
 

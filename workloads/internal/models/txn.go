@@ -15,8 +15,8 @@ import (
 )
 
 // Transactions looks for cycles among the dependencies of transactions over lists and registers; a
-// single append or read is a transaction of one step. If cycles do not decide, it searches for an
-// order of all transactions.
+// single append or read is a transaction of one step. If the dependencies are inconclusive, it
+// searches for an order of all transactions.
 type Transactions struct {
 	registers   bool // registers may be written without being read
 	consistency txn.Consistency
@@ -42,57 +42,59 @@ func (c Transactions) Check(ctx context.Context, in *check.Input) check.Result {
 	if !c.consistency.IsStrict() {
 		property = "transactions are " + string(c.consistency)
 	}
-	res := opcheck.Checker{ID: c.Name(), Property: property, Judge: c.judge}.Check(ctx, in)
+	res := opcheck.Checker{ID: c.Name(), Property: property, Evaluate: c.evaluate}.Check(ctx, in)
 	if in.Promises.Consistency != "" {
 		res.Term = property // the term for the name of the checker is the strict promise
 	}
 	return res
 }
 
-func (c Transactions) judge(ctx context.Context, j *opcheck.Judgement) (untested string, err error) {
+func (c Transactions) evaluate(
+	ctx context.Context, ev *opcheck.Evaluation,
+) (untested string, err error) {
 	var txns []txn.Txn
 	var impossible []int
-	for at := range j.All() {
-		t, err := transaction(at)
+	for op := range ev.All() {
+		t, err := transaction(op)
 		if err != nil {
-			return "", at.Errorf("%w", err)
+			return "", op.Errorf("%w", err)
 		}
-		if t.Fate == txn.Aborted && at.Outcome == history.Ok {
+		if t.Fate == txn.Aborted && op.Outcome == history.Ok {
 			impossible = append(impossible, len(txns))
 		}
 		txns = append(txns, t)
 	}
-	why, proveNothing := c.undetermined(j.Calls, txns)
-	if !proveNothing {
-		untested = CheckDependencies(j, c.consistency, j.Calls, txns)
+	why, cyclesUnsound := c.whyInconclusive(ev.Calls, txns)
+	if !cyclesUnsound {
+		untested = CheckDependencies(ev, c.consistency, ev.Calls, txns)
 	}
-	if proveNothing || why != nil && untested == "" && len(j.Result.Findings) == 0 {
-		exact := c.tryOrders(ctx, j, txns, why)
-		if !proveNothing {
-			exact.Summary, exact.Details = j.Result.Summary, j.Result.Details
+	if cyclesUnsound || why != nil && untested == "" && len(ev.Result.Findings) == 0 {
+		exact := c.tryOrders(ctx, ev, txns, why)
+		if !cyclesUnsound {
+			exact.Summary, exact.Details = ev.Result.Summary, ev.Result.Details
 			if exact.Validity == check.Valid {
 				exact.Summary += "; a valid order was found"
 			}
 		}
-		exact.Property, untested = j.Result.Property, exact.Reason
-		j.Result = exact
+		exact.Property, untested = ev.Result.Property, exact.Reason
+		ev.Result = exact
 	}
 	if len(impossible) > 0 {
-		j.Result.Reason = ""
+		ev.Result.Reason = ""
 		x := txn.Anomaly{Name: string(class.ImpossibleCommit), Txns: impossible[:1],
 			Text: "A transaction committed, although it tried to increment a list. That deliberately " +
 				"invalid step should have aborted the transaction.",
 			Expected: "an error"}
-		j.Result.Findings = append(j.Result.Findings, describeAnomaly(j, j.Calls, txns, x))
+		ev.Result.Findings = append(ev.Result.Findings, describeAnomaly(ev, ev.Calls, txns, x))
 	}
 	return untested, nil
 }
 
 // CheckDependencies checks the dependencies of transactions, and that no write is lost; each
-// transaction belongs to the call at the same index. untested is set if none was committed, or if
-// the final reads came too early to decide.
+// transaction belongs to the call at the same index. untested is set if no transaction was
+// committed, or if the final reads came too early to decide.
 func CheckDependencies(
-	j *opcheck.Judgement, promised txn.Consistency, calls []history.Call, txns []txn.Txn,
+	ev *opcheck.Evaluation, promised txn.Consistency, calls []history.Call, txns []txn.Txn,
 ) (untested string) {
 	committed, reads := 0, 0
 	for i := range txns {
@@ -107,20 +109,20 @@ func CheckDependencies(
 		}
 	}
 	classes := map[string]int{}
-	lost, doubt := lostWrites(j, promised, calls, txns)
+	lost, undecided := lostWrites(ev, promised, calls, txns)
 	for _, x := range append(lost, promised.Check(txns)...) {
 		classes[x.Name]++
-		j.Result.Findings = append(j.Result.Findings, describeAnomaly(j, calls, txns, x))
+		ev.Result.Findings = append(ev.Result.Findings, describeAnomaly(ev, calls, txns, x))
 	}
-	j.Result.Summary = fmt.Sprintf("%d transactions, %d of them committed, with %d reads; checked "+
+	ev.Result.Summary = fmt.Sprintf("%d transactions, %d of them committed, with %d reads; checked "+
 		"for dependency cycles", len(txns), committed, reads)
-	j.Result.Details = payload.JSON(map[string]any{
+	ev.Result.Details = payload.JSON(map[string]any{
 		"transactions": len(txns), "committed": committed, "reads": reads, "anomalies": classes,
 	})
 	if committed == 0 {
 		return "no transaction was committed"
 	}
-	return doubt
+	return undecided
 }
 
 // TxnDuring returns a transaction with the interval and the outcome of a call.
@@ -140,7 +142,7 @@ func transaction(c *opcheck.Operation) (t txn.Txn, err error) {
 	t = TxnDuring(&c.Call)
 	value := c.Begin.Value
 	if t.Fate == txn.Committed {
-		value = c.Answer
+		value = c.Response
 	}
 	switch c.Begin.F {
 	case "append":
@@ -158,7 +160,7 @@ func transaction(c *opcheck.Operation) (t txn.Txn, err error) {
 		if err := json.Unmarshal(value, &steps); err != nil {
 			return t, err
 		}
-		if payload.MustFail(steps) { // whatever the answer was
+		if payload.MustFail(steps) { // it counts as aborted even if the store reported success
 			t.Fate, t.To = txn.Aborted, int64(c.To)
 		}
 		t.Steps, err = TxnSteps(steps)

@@ -14,7 +14,7 @@ import (
 type txnCycle struct {
 	edges  []txn.Edge
 	txns   []*txn.Txn
-	begins []history.Op // with the nodes that served them
+	begins []history.Op // the invocation of each transaction, with the node that served it
 }
 
 func (c txnCycle) next(i int) int     { return (i + 1) % len(c.edges) }
@@ -30,23 +30,23 @@ func (c txnCycle) summary() (text string, wrong int, expected string) {
 	missed, seen, written, realTime := at[txn.RW], at[txn.WR], at[txn.WW], len(at[txn.RT]) > 0
 	switch {
 	case len(missed) == 1:
-		text, expected = c.missedWrite(missed[0])
+		text, expected = c.describeMissedWrite(missed[0])
 		return text, missed[0], expected
 	case len(missed) > 1 && len(c.edges) == 2:
 		return fmt.Sprintf("Two transactions each missed the other's write (write skew): %s and %s. "+
-			"Whichever ran second should have seen the first.", c.write(0), c.write(1)), 0, ""
+			"Whichever ran second should have seen the first.", c.writeName(0), c.writeName(1)), 0, ""
 	case len(missed) > 2:
 		return fmt.Sprintf("%d transactions each missed a write, such as %s. In any valid order, "+
-			"at least one of these writes would have been seen.", len(missed), c.write(missed[0])), 0, ""
+			"at least one of these writes would have been seen.", len(missed), c.writeName(missed[0])), 0, ""
 	case len(missed) == 2:
 		return fmt.Sprintf("One transaction missed %s, and another missed %s. In any valid order, "+
-			"at least one of these writes would have been seen.", c.write(missed[0]),
-			c.write(missed[1])), 0, ""
+			"at least one of these writes would have been seen.", c.writeName(missed[0]),
+			c.writeName(missed[1])), 0, ""
 	case len(seen) == 2 && len(c.edges) == 2:
 		return fmt.Sprintf("Two transactions each saw the other's write: %s and %s. Whichever ran "+
-			"first should not have seen the second.", c.write(0), c.write(1)), 0, ""
+			"first should not have seen the second.", c.writeName(0), c.writeName(1)), 0, ""
 	case len(seen) > 0:
-		return c.earlyWrite(seen[0], realTime), c.next(seen[0]), fmt.Sprintf("%s without %s",
+		return c.describeEarlyWrite(seen[0], realTime), c.next(seen[0]), fmt.Sprintf("%s without %s",
 			phrase.InlineKey(c.edges[seen[0]].Key), phrase.Inline(c.edges[seen[0]].Value))
 	case realTime:
 		why := "the timing of the transactions required the opposite order"
@@ -54,7 +54,7 @@ func (c txnCycle) summary() (text string, wrong int, expected string) {
 			why = "the two writes did not overlap in time"
 		}
 		return fmt.Sprintf("The store swapped the order of %s and another write, although %s.",
-			c.write(written[0]), why), 0, ""
+			c.writeName(written[0]), why), 0, ""
 	}
 	keys := phrase.InlineKey(c.edges[0].Key)
 	if other := c.edges[c.next(0)].Key; other != c.edges[0].Key {
@@ -64,9 +64,9 @@ func (c txnCycle) summary() (text string, wrong int, expected string) {
 		"although it should have applied one transaction after the other.", len(c.edges), keys), 0, ""
 }
 
-// missedWrite is [txnCycle.summary] if only transaction i missed a write. The rest of the cycle
-// shows that the write came first.
-func (c txnCycle) missedWrite(i int) (text, expected string) {
+// describeMissedWrite returns the summary of a cycle in which only transaction i missed a write.
+// The rest of the cycle shows that the write came first.
+func (c txnCycle) describeMissedWrite(i int) (text, expected string) {
 	e, before, direct := c.edges[i], c.previous(i), len(c.edges) == 2
 	key, value := phrase.InlineKey(e.Key), phrase.Inline(e.Value)
 	expected = value + " or newer in " + key
@@ -75,20 +75,20 @@ func (c txnCycle) missedWrite(i int) (text, expected string) {
 	}
 	switch kind := c.edges[before].Kind; {
 	case kind == txn.RT:
-		return c.staleRead(i), expected
+		return c.describeStaleRead(i), expected
 	case kind == txn.WR && direct:
 		return fmt.Sprintf("A transaction saw only part of another transaction (read skew): it saw "+
-			"%s, but not %s.", c.write(before), c.write(i)), expected
+			"%s, but not %s.", c.writeName(before), c.writeName(i)), expected
 	case kind == txn.WR:
 		return fmt.Sprintf("A transaction saw %s, but not %s, which came earlier (read skew).",
-			c.write(before), c.write(i)), expected
+			c.writeName(before), c.writeName(i)), expected
 	}
 	return fmt.Sprintf("A transaction missed %s, although its own write to %s took effect later.",
-		c.write(i), phrase.InlineKey(c.edges[before].Key)), expected
+		c.writeName(i), phrase.InlineKey(c.edges[before].Key)), expected
 }
 
-// staleRead describes transaction i, which missed a write that took effect before it began.
-func (c txnCycle) staleRead(i int) string {
+// describeStaleRead describes transaction i, which missed a write that took effect before it began.
+func (c txnCycle) describeStaleRead(i int) string {
 	e, writer := c.edges[i], c.begins[c.next(i)]
 	read := c.txns[i].Steps[slices.IndexFunc(c.txns[i].Steps, func(s txn.Step) bool {
 		return s.Kind == txn.Read && s.Key == e.Key
@@ -111,15 +111,16 @@ func (c txnCycle) staleRead(i int) string {
 		phrase.InlineValues(read.Values), why)
 }
 
-// earlyWrite describes a read of the write of transaction i, which must come after its reader.
-func (c txnCycle) earlyWrite(i int, realTime bool) string {
+// describeEarlyWrite describes a cycle in which a write of transaction i was read by a transaction
+// that must come before i.
+func (c txnCycle) describeEarlyWrite(i int, realTime bool) string {
 	why := "the writer in turn depended on that transaction's writes, so neither can have run first"
 	if realTime && len(c.edges) == 2 {
 		why = "that write began only after the transaction had ended"
 	} else if realTime {
 		why = "other transactions show that this write took effect only later"
 	}
-	return fmt.Sprintf("A transaction saw %s, but %s.", c.write(i), why)
+	return fmt.Sprintf("A transaction saw %s, but %s.", c.writeName(i), why)
 }
 
 // evidence says for each transaction why it must come before the next.
@@ -129,11 +130,11 @@ func (c txnCycle) evidence() (lines []string) {
 		why := fmt.Sprintf("T%d ended before T%d began", a, b)
 		switch e.Kind {
 		case txn.WW:
-			why = fmt.Sprintf("%s by T%d followed T%d's write to that key", c.write(i), b, a)
+			why = fmt.Sprintf("%s by T%d followed T%d's write to that key", c.writeName(i), b, a)
 		case txn.WR:
-			why = fmt.Sprintf("T%d saw %s by T%d", b, c.write(i), a)
+			why = fmt.Sprintf("T%d saw %s by T%d", b, c.writeName(i), a)
 		case txn.RW:
-			why = fmt.Sprintf("T%d missed %s by T%d", a, c.write(i), b)
+			why = fmt.Sprintf("T%d missed %s by T%d", a, c.writeName(i), b)
 		default:
 		}
 		but := ""
@@ -145,8 +146,8 @@ func (c txnCycle) evidence() (lines []string) {
 	return lines
 }
 
-// write names the write that edge i is about: "the append of 3 to x".
-func (c txnCycle) write(i int) string {
+// writeName names the write that edge i is about: "the append of 3 to x".
+func (c txnCycle) writeName(i int) string {
 	function := "write"
 	if c.isAppend(i) {
 		function = "append"

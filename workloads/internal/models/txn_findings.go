@@ -15,7 +15,7 @@ import (
 // describeAnomaly returns the finding for an anomaly. Its time is that of the transaction that
 // ended last, since only its response completes the contradiction.
 func describeAnomaly(
-	j *opcheck.Judgement, calls []history.Call, txns []txn.Txn, x txn.Anomaly,
+	ev *opcheck.Evaluation, calls []history.Call, txns []txn.Txn, x txn.Anomaly,
 ) check.Finding {
 	f := check.Finding{Class: x.Name, Key: x.Key, Formerly: formerAnomalyNames(class.Class(x.Name))}
 	keys := map[string]bool{x.Key: true}
@@ -29,17 +29,17 @@ func describeAnomaly(
 	cycle, last := txnCycle{edges: x.Edges}, -1
 	for n, i := range x.Txns {
 		c := &calls[i]
-		op := j.History.Served(c)
+		op := ev.History.Served(c)
 		f.Ops = append(f.Ops, op.Index)
-		if last < 0 || j.History.Ended(c) >= j.History.Ended(&calls[last]) {
-			last, f.Time, f.Node = i, c.From, j.History.Invocation(c).Node
+		if last < 0 || ev.History.Ended(c) >= ev.History.Ended(&calls[last]) {
+			last, f.Time, f.Node = i, c.From, ev.History.Invocation(c).Node
 		}
-		where := fmt.Sprintf("%s (%s)", opcheck.OnNode(op.Node), opcheck.Span(*c))
+		where := fmt.Sprintf("%s (%s)", phrase.OnNode(op.Node), opcheck.Span(*c))
 		if op.Process == history.Initial {
 			where = " (the initial state)"
 		}
 		evidence = append(evidence, fmt.Sprintf("T%d%s %s%s.", n+1, where,
-			describeSteps(&txns[i], keys), describeFate(&txns[i], c.Outcome)))
+			describeSteps(&txns[i], keys), describeOutcome(&txns[i], c.Outcome)))
 		cycle.txns, cycle.begins = append(cycle.txns, &txns[i]), append(cycle.begins, op)
 	}
 	for _, i := range x.Shown {
@@ -52,7 +52,7 @@ func describeAnomaly(
 	}
 	if x.Expected != "" {
 		f.Wrong = &check.WrongResult{Op: f.Ops[x.Wrong], Expected: x.Expected}
-		f.Node = j.History.Ops.At(int(f.Wrong.Op)).Node // the title names it
+		f.Node = ev.History.Ops.At(int(f.Wrong.Op)).Node // the title names it
 	}
 	if kind := class.Class(x.Name); len(x.Edges) > 0 || kind == class.G1a || kind == class.G1b {
 		evidence = append(evidence, "In the literature, this anomaly is called "+x.Name+".")
@@ -77,29 +77,29 @@ func formerAnomalyNames(kind class.Class) []string {
 // describeSteps says in a few words what a transaction did to some keys; the empty key stands for
 // all.
 func describeSteps(t *txn.Txn, keys map[string]bool) string {
-	const most = 8
-	var did []string
+	const maxSteps = 8
+	var clauses []string
 	for _, s := range t.Steps {
 		switch key := phrase.InlineKey(s.Key); {
 		case !keys[s.Key] && !keys[""]:
 		case s.Kind == txn.Append:
-			did = append(did, fmt.Sprintf("appended %s to %s", phrase.Inline(s.Value), key))
+			clauses = append(clauses, fmt.Sprintf("appended %s to %s", phrase.Inline(s.Value), key))
 		case s.Kind == txn.Write:
-			did = append(did, fmt.Sprintf("wrote %s to %s", phrase.Inline(s.Value), key))
+			clauses = append(clauses, fmt.Sprintf("wrote %s to %s", phrase.Inline(s.Value), key))
 		case t.Fate != txn.Committed:
-			did = append(did, "tried to read "+key)
+			clauses = append(clauses, "tried to read "+key)
 		default:
-			did = append(did, fmt.Sprintf("read %s from %s", phrase.InlineValues(s.Values), key))
+			clauses = append(clauses, fmt.Sprintf("read %s from %s", phrase.InlineValues(s.Values), key))
 		}
 	}
-	if n := len(did) - most; n > 0 {
-		did = append(did[:most], "took "+phrase.Count(n, "more step"))
+	if n := len(clauses) - maxSteps; n > 0 {
+		clauses = append(clauses[:maxSteps], "took "+phrase.Count(n, "more step"))
 	}
-	return phrase.List(did)
+	return phrase.List(clauses)
 }
 
-// describeFate returns a clause about a transaction unless it committed.
-func describeFate(t *txn.Txn, outcome history.Type) string {
+// describeOutcome returns a clause about a transaction unless it committed.
+func describeOutcome(t *txn.Txn, outcome history.Type) string {
 	switch {
 	case t.Fate == txn.Open:
 		return "; its outcome is unknown"

@@ -16,18 +16,18 @@ import (
 )
 
 // lostWrites returns an anomaly for each key whose final reads lack an acknowledged write. Below
-// strict serializability no cycle shows that, since the write can be ordered after all reads. doubt
-// is set if a write is missing that may still have been on its way.
+// strict serializability no cycle shows that, since the write can be ordered after all reads.
+// undecided is the reason for an Unknown result if a missing write may still have been replicating.
 func lostWrites(
-	j *opcheck.Judgement, promised txn.Consistency, calls []history.Call, txns []txn.Txn,
-) (lost []txn.Anomaly, doubt string) {
-	if promised.IsStrict() || j.History.Header.Workload == "" {
+	ev *opcheck.Evaluation, promised txn.Consistency, calls []history.Call, txns []txn.Txn,
+) (lost []txn.Anomaly, undecided string) {
+	if promised.IsStrict() || ev.History.Header.Workload == "" {
 		return nil, ""
 	}
-	final := stale.FinalRound(j.History)
-	hadTime, advice := j.HadTimeToConverge, "a run with --reads eventual waits for that"
-	if sut.Reads(j.Promises.Reads).MayBeStale() {
-		waited := !stale.EndedEarly(j.Input)
+	final := stale.FinalRound(ev.History)
+	hadTime, advice := ev.HadTimeToConverge, "a run with --reads eventual waits for that"
+	if sut.Reads(ev.Promises.Reads).MayBeStale() {
+		waited := !stale.EndedEarly(ev.Input)
 		hadTime, advice = func(_, _ time.Duration) bool { return waited }, "the run ended too early"
 	}
 	acknowledged, reported := acknowledgedBy(int64(final), promised, txns), map[string]bool{}
@@ -39,7 +39,7 @@ func lostWrites(
 		switch w, missing := acknowledged.missingFrom(read); {
 		case !missing || reported[read.Key]:
 		case !hadTime(calls[w.txn].To, calls[i].From):
-			doubt = fmt.Sprintf("a final read of %s lacks an acknowledged write, but the nodes had no "+
+			undecided = fmt.Sprintf("a final read of %s lacks an acknowledged write, but the nodes had no "+
 				"time to converge; %s", read.Key, advice)
 		case len(lost) < limit.FindingsOfClass.Value():
 			reported[read.Key] = true
@@ -51,7 +51,7 @@ func lostWrites(
 					phrase.InlineKey(read.Key))})
 		}
 	}
-	return lost, doubt
+	return lost, undecided
 }
 
 // acknowledgedWrites holds what the final reads must reflect.
@@ -76,8 +76,9 @@ func versionRead(read txn.Step) registerVersion {
 	return registerVersion{read.Key, read.Values[0]}
 }
 
-// acknowledgedBy returns the writes that were acknowledged by a time. A write of a register is
-// newer only than the versions that it derives from, so either write of a lost update may remain.
+// acknowledgedBy returns the writes that were acknowledged by the time end. A write of a register
+// is newer only than the versions that it derives from, so either write of a lost update may
+// remain.
 func acknowledgedBy(end int64, promised txn.Consistency, txns []txn.Txn) acknowledgedWrites {
 	all := acknowledgedWrites{map[string][]txnWrite{}, map[registerVersion]txnWrite{}}
 	var parents map[registerVersion]string

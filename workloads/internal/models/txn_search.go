@@ -13,13 +13,13 @@ import (
 	"github.com/raftcheck/raftcheck/workloads/internal/opcheck"
 )
 
-// undetermined returns the reason why cycles of dependencies do not decide, or nil if they do. If a
-// value is written twice, a read does not show which write it saw, and cycles prove nothing. If a
-// register is written without being read, the order of its versions is not fully known, and a
-// violation may show in no cycle.
-func (c Transactions) undetermined(
+// whyInconclusive returns the reason why dependency cycles alone cannot decide the history, or nil
+// if they can. If a value is written twice, a read does not show which write it saw, so even a
+// cycle proves nothing, and cyclesUnsound is true. If a register is written without being read, the
+// order of its versions is not fully known, so a violation may cause no cycle.
+func (c Transactions) whyInconclusive(
 	calls []history.Call, txns []txn.Txn,
-) (why *reason.Error, proveNothing bool) {
+) (why *reason.Error, cyclesUnsound bool) {
 	if key, value, by, twice := txn.Repeated(txns); twice {
 		return repeatedWrite(key, value, calls[by[0]].Invoke, calls[by[1]].Invoke), true
 	}
@@ -36,15 +36,15 @@ func (c Transactions) undetermined(
 // respects real time, then for any order if the consistency model ignores real time. If an order
 // exists, every guarantee holds; if no order exists, serializability is violated.
 func (c Transactions) tryOrders(
-	ctx context.Context, j *opcheck.Judgement, txns []txn.Txn, why *reason.Error,
+	ctx context.Context, ev *opcheck.Evaluation, txns []txn.Txn, why *reason.Error,
 ) check.Result {
 	opts := linearizability.Options{Model: "multi-register"}
-	res := linearizability.NewChecker(opts).Check(ctx, j.Input)
+	res := linearizability.NewChecker(opts).Check(ctx, ev.Input)
 	if res.Validity == check.Invalid && !c.consistency.IsStrict() {
 		opts.Budget.Steps = 2_000_000 // there are many more orders
-		res = linearizability.NewChecker(opts).Check(ctx, &check.Input{History: allConcurrent(j)})
+		res = linearizability.NewChecker(opts).Check(ctx, &check.Input{History: allConcurrent(ev)})
 		if res.Validity == check.Invalid {
-			res = c.withoutOrder(j, txns, res)
+			res = c.unserializableResult(ev, txns, res)
 		}
 	}
 	if res.Validity == check.Unknown {
@@ -54,10 +54,10 @@ func (c Transactions) tryOrders(
 	return res
 }
 
-// withoutOrder returns the result for transactions that have no order, given the result res for the
-// history of [allConcurrent].
-func (c Transactions) withoutOrder(
-	j *opcheck.Judgement, txns []txn.Txn, res check.Result,
+// unserializableResult returns the result for transactions that have no serial order. res is the
+// Invalid result for the history that [allConcurrent] returned.
+func (c Transactions) unserializableResult(
+	ev *opcheck.Evaluation, txns []txn.Txn, res check.Result,
 ) check.Result {
 	if !c.consistency.IsSerializable() {
 		why := undecidedBySearch(c.consistency)
@@ -69,7 +69,7 @@ func (c Transactions) withoutOrder(
 		for _, op := range f.Ops {
 			x.Txns = append(x.Txns, int(op)) // invocations come first, so this is the index of the call
 		}
-		res.Findings[i] = describeAnomaly(j, j.Calls, txns, x)
+		res.Findings[i] = describeAnomaly(ev, ev.Calls, txns, x)
 	}
 	res.Reason = res.Findings[0].Summary()
 	return res
@@ -77,18 +77,18 @@ func (c Transactions) withoutOrder(
 
 // allConcurrent returns a history in which all operations run at the same time. The invocations
 // come first, in the order of [history.History.Calls].
-func allConcurrent(j *opcheck.Judgement) *history.History {
-	out := &history.History{Header: j.History.Header, Complete: j.History.Complete}
-	for i := range j.Calls {
-		op := j.History.Invocation(&j.Calls[i])
+func allConcurrent(ev *opcheck.Evaluation) *history.History {
+	out := &history.History{Header: ev.History.Header, Complete: ev.History.Complete}
+	for i := range ev.Calls {
+		op := ev.History.Invocation(&ev.Calls[i])
 		op.Process, op.Time = history.Process(i), 0
 		out.Ops.Append(op)
 	}
-	for i := range j.Calls {
-		if j.Calls[i].Outcome == history.Info {
+	for i := range ev.Calls {
+		if ev.Calls[i].Outcome == history.Info {
 			continue
 		}
-		op := j.History.Completion(&j.Calls[i])
+		op := ev.History.Completion(&ev.Calls[i])
 		op.Process, op.Time, op.Start = history.Process(i), 1, 0
 		out.Ops.Append(op)
 	}

@@ -13,11 +13,11 @@ import (
 
 // uniqueIDChecker checks that no id is generated twice.
 var uniqueIDChecker = opcheck.Checker{ID: "unique ids", Property: "no id is generated twice",
-	Judge: judgeIDs}
+	Evaluate: checkUniqueIDs}
 
-func judgeIDs(_ context.Context, j *opcheck.Judgement) (untested string, err error) {
-	first, invoked := map[string]int64{}, invocations(j.Calls)
-	for op := range j.History.Ops.All() {
+func checkUniqueIDs(_ context.Context, ev *opcheck.Evaluation) (untested string, err error) {
+	first, invoked := map[string]int64{}, invocations(ev.Calls)
+	for op := range ev.History.Ops.All() {
 		if !op.Process.IsClient() || op.Type != history.Ok {
 			continue
 		}
@@ -30,12 +30,12 @@ func judgeIDs(_ context.Context, j *opcheck.Judgement) (untested string, err err
 			first[id] = op.Index
 			continue
 		}
-		j.Add(check.Finding{Class: string(class.DuplicateID), Key: op.Key,
+		ev.Add(check.Finding{Class: string(class.DuplicateID), Key: op.Key,
 			Node: op.Node, Time: op.Time, Ops: []int64{invoked[earlier], invoked[op.Index]},
 			Wrong: &check.WrongResult{Op: invoked[op.Index], Expected: "a new ID"},
 			Text: fmt.Sprintf("Two requests both got the ID %s, although every ID must be unique.",
 				opcheck.Short(op.Value))})
 	}
-	j.Result.Summary = phrase.Count(len(first), "different id")
+	ev.Result.Summary = phrase.Count(len(first), "different id")
 	return "", nil
 }

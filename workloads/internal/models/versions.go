@@ -23,18 +23,18 @@ import (
 // not complete, since not every version is seen.
 var Versions = opcheck.Checker{ID: "versions", Evidence: check.AnyWrite,
 	Property: "versions count up with each write of a key",
-	Judge:    judgeVersions}
+	Evaluate: checkVersions}
 
-// versionSeen is a version from an answer, with the value that was written or read.
+// versionSeen is a version from a response, with the value that was written or read.
 type versionSeen struct {
-	version uint64
-	value   string
-	wrote   bool
-	old     string // the value that a cas replaced
+	version  uint64
+	value    string
+	wrote    bool   // the operation wrote the value; otherwise it read the value
+	replaced string // the value that a cas replaced
 	*opcheck.Operation
 }
 
-// function returns what sentences call the operation.
+// function returns the name of the operation's function for use in a finding.
 func (s *versionSeen) function() string {
 	if s.Begin.F == "cas" {
 		return "compare-and-set"
@@ -56,46 +56,47 @@ func (s *versionSeen) describe() string {
 		s.version)
 }
 
-func judgeVersions(_ context.Context, all *opcheck.Judgement) (untested string, err error) {
+func checkVersions(_ context.Context, all *opcheck.Evaluation) (untested string, err error) {
 	keys, err := all.History.ByKey()
 	if err != nil {
 		return "", err
 	}
-	j := versionsJudge{Judgement: all}
+	ev := versionsEvaluation{Evaluation: all}
 	for _, key := range keys {
-		if err := j.judge(key.Calls); err != nil {
+		if err := ev.checkKey(key.Calls); err != nil {
 			return "", err
 		}
 	}
-	j.Result.Summary = fmt.Sprintf("checked %s of %s", phrase.Count(j.count, "version number"),
+	ev.Result.Summary = fmt.Sprintf("checked %s of %s", phrase.Count(ev.count, "version number"),
 		phrase.Count(len(keys), "key"))
-	j.Result.Details = payload.JSON(map[string]any{"told": j.count, "violations": j.Classes})
-	slices.SortStableFunc(j.Result.Findings, func(a, b check.Finding) int {
+	ev.Result.Details = payload.JSON(map[string]any{"told": ev.count, "violations": ev.Classes})
+	slices.SortStableFunc(ev.Result.Findings, func(a, b check.Finding) int {
 		return cmp.Compare(a.Time, b.Time)
 	})
-	if j.count == 0 {
-		j.Result.Validity, untested = check.NotObservable, "the store reports no versions"
+	if ev.count == 0 {
+		ev.Result.Validity, untested = check.NotObservable, "the store reports no versions"
 	}
 	return untested, nil
 }
 
-type versionsJudge struct {
-	*opcheck.Judgement
-	count int
+// versionsEvaluation is the state of [Versions].
+type versionsEvaluation struct {
+	*opcheck.Evaluation
+	count int // how many versions were checked
 }
 
-// found reports that b contradicts a. The evidence gives both versions.
-func (j *versionsJudge) found(
+// report reports that b contradicts a. The evidence gives both versions.
+func (ev *versionsEvaluation) report(
 	kind class.Class, a, b *versionSeen, expected, format string, args ...any,
 ) {
-	j.Wrong(kind, b.Operation, []*opcheck.Operation{a.Operation, b.Operation}, expected,
+	ev.ReportWrong(kind, b.Operation, []*opcheck.Operation{a.Operation, b.Operation}, expected,
 		"%s\nAt %s, %s.\nIn a %s that began at %s, %s.", fmt.Sprintf(format, args...),
 		phrase.TimeApart(a.To, b.From), a.describe(), b.function(), phrase.TimeApart(b.From,
 			a.To), b.describe())
 }
 
 // reportOld reports that the version of s is too low, given that newest had ended when s began.
-func (j *versionsJudge) reportOld(kind class.Class, newest, s *versionSeen) {
+func (ev *versionsEvaluation) reportOld(kind class.Class, newest, s *versionSeen) {
 	got, known := fmt.Sprint("version ", s.version), fmt.Sprint("version ", newest.version)
 	did, expected := "returned", known+" or newer"
 	switch {
@@ -111,23 +112,23 @@ func (j *versionsJudge) reportOld(kind class.Class, newest, s *versionSeen) {
 	if s.version == newest.version {
 		did, known = "was given", "another value with that version"
 	}
-	j.found(kind, newest, s, expected, "A %s%s %s %s, although %s had %s %s before the %[1]s began.",
-		s.function(), s.Key("of"), did, got, newest.Server(), newest.verb(), known)
+	ev.report(kind, newest, s, expected, "A %s%s %s %s, although %s had %s %s before the %[1]s began.",
+		s.function(), s.KeyPhrase("of"), did, got, newest.Server(), newest.verb(), known)
 }
 
-// judge checks one key. of lists the operations on the key, in order of invocation.
-func (j *versionsJudge) judge(of []int32) error {
+// checkKey checks one key. calls holds the indexes of its operations, in order of invocation.
+func (ev *versionsEvaluation) checkKey(calls []int32) error {
 	hasVersion := func(i int32) bool {
-		return j.History.Completion(&j.Calls[i]).Version > 0
+		return ev.History.Completion(&ev.Calls[i]).Version > 0
 	}
-	if !slices.ContainsFunc(of, hasVersion) {
+	if !slices.ContainsFunc(calls, hasVersion) {
 		return nil
 	}
 	var seen []*versionSeen
 	written := map[string]int{} // how many operations write each value
-	for _, i := range of {
-		c := j.Operation(i)
-		s, wrote, err := versionOf(c, j.History.Completion(&c.Call).Version)
+	for _, i := range calls {
+		c := ev.Operation(i)
+		s, wrote, err := versionOf(c, ev.History.Completion(&c.Call).Version)
 		if err != nil {
 			return c.Errorf("%w", err)
 		}
@@ -136,39 +137,40 @@ func (j *versionsJudge) judge(of []int32) error {
 			seen = append(seen, new(s))
 		}
 	}
-	j.count += len(seen)
-	j.checkTime(seen)
+	ev.count += len(seen)
+	ev.checkTime(seen)
 	slices.SortStableFunc(seen, func(a, b *versionSeen) int {
 		return cmp.Compare(a.version, b.version)
 	})
 	first := map[string]*versionSeen{} // by value
 	for i, s := range seen {
 		if i > 0 && seen[i-1].version == s.version && seen[i-1].value != s.value {
-			j.found(class.OneVersionForTwoValues, seen[i-1], s, "",
+			ev.report(class.OneVersionForTwoValues, seen[i-1], s, "",
 				"Version %d%s had two values, %s and %s, although each write must get its own version.",
-				s.version, s.Key("of"), opcheck.Short(seen[i-1].value), opcheck.Short(s.value))
+				s.version, s.KeyPhrase("of"), opcheck.Short(seen[i-1].value), opcheck.Short(s.value))
 		}
 		switch f := first[s.value]; {
 		case f == nil:
 			first[s.value] = s
 		case f.version != s.version && written[s.value] < 2:
-			j.found(class.WrittenTwice, f, s, fmt.Sprint("version ", f.version),
+			ev.report(class.WrittenTwice, f, s, fmt.Sprint("version ", f.version),
 				"The value %s%s appeared as version %d and again as version %d, although no client "+
-					"wrote it a second time.", opcheck.Short(s.value), s.Key("of"), f.version, s.version)
+					"wrote it a second time.", opcheck.Short(s.value), s.KeyPhrase("of"), f.version, s.version)
 			written[s.value]++ // report it only once
 		}
 	}
 	for i, s := range seen {
-		if old := first[s.old]; s.wrote && s.old != "" && old != nil && written[s.old] < 2 {
-			j.checkCAS(seen[:i], old, s)
+		if old := first[s.replaced]; s.wrote && s.replaced != "" && old != nil &&
+			written[s.replaced] < 2 {
+			ev.checkCAS(seen[:i], old, s)
 		}
 	}
 	return nil
 }
 
-// checkTime reports versions that go back in time: an operation that begins after an answer must
-// find at least the version of that answer, and a write must create a later version.
-func (j *versionsJudge) checkTime(seen []*versionSeen) {
+// checkTime reports versions that go back in time: an operation that begins after a response must
+// find at least the version of that response, and a write must create a later version.
+func (ev *versionsEvaluation) checkTime(seen []*versionSeen) {
 	ended := slices.Clone(seen)
 	slices.SortStableFunc(ended, func(a, b *versionSeen) int {
 		return cmp.Compare(a.To, b.To)
@@ -188,9 +190,9 @@ func (j *versionsJudge) checkTime(seen []*versionSeen) {
 		switch {
 		case newest == nil || newest.version < s.version:
 		case newest.version > s.version:
-			j.reportOld(class.VersionWentBack, newest, s)
+			ev.reportOld(class.VersionWentBack, newest, s)
 		case s.wrote && newest.value != s.value: // a store may ignore a write of the same value
-			j.reportOld(class.VersionDidNotGrow, newest, s)
+			ev.reportOld(class.VersionDidNotGrow, newest, s)
 		}
 	}
 }
@@ -198,25 +200,26 @@ func (j *versionsJudge) checkTime(seen []*versionSeen) {
 // checkCAS checks a cas against the writes between the version that the cas replaced and the
 // version that it created. before holds the versions seen that are not later than the created
 // version.
-func (j *versionsJudge) checkCAS(before []*versionSeen, old, s *versionSeen) {
+func (ev *versionsEvaluation) checkCAS(before []*versionSeen, old, s *versionSeen) {
 	if old.version > s.version {
-		j.found(class.SwappedBeforeItWasWritten, old, s, fmt.Sprint("a version above ", old.version),
+		ev.report(class.SwappedBeforeItWasWritten, old, s, fmt.Sprint("a version above ", old.version),
 			"A compare-and-set%s was given version %d, lower than version %d of the value that it "+
-				"replaced (%s).", s.Key("of"), s.version, old.version, opcheck.Short(s.old))
+				"replaced (%s).", s.KeyPhrase("of"), s.version, old.version, opcheck.Short(s.replaced))
 		return
 	}
 	for i := len(before) - 1; i >= 0 && before[i].version > old.version; i-- {
-		if b := before[i]; b.version < s.version && b.value != s.old {
-			j.found(class.LostUpdate, b, s, "a mismatch", "A compare-and-set%s from %s to %s succeeded, "+
+		if b := before[i]; b.version < s.version && b.value != s.replaced {
+			ev.report(class.LostUpdate, b, s, "a mismatch", "A compare-and-set%s from %s to %s succeeded, "+
 				"although the value had already changed to %s.\nThe value %[2]s was version %[5]d.",
-				s.Key("of"), opcheck.Short(s.old), opcheck.Short(s.value), opcheck.Short(b.value), old.version)
+				s.KeyPhrase("of"), opcheck.Short(s.replaced), opcheck.Short(s.value), opcheck.Short(b.value),
+				old.version)
 			return
 		}
 	}
 }
 
-// versionOf returns the version in the answer to a call, or a version of 0 if it has none. wrote is
-// the value that the call writes, even if it is unknown whether it did.
+// versionOf returns the version in the response to a call, or a version of 0 if it has none. wrote
+// is the value that the call writes, even if it is unknown whether it did.
 func versionOf(c *opcheck.Operation, version uint64) (s versionSeen, wrote string, err error) {
 	s.Operation = c
 	if c.Outcome == history.Ok {
@@ -235,21 +238,21 @@ func versionOf(c *opcheck.Operation, version uint64) (s versionSeen, wrote strin
 		if s.version == 0 {
 			break
 		}
-		var answer payload.CASAnswer
-		if err := json.Unmarshal(c.Answer, &answer); err != nil {
-			return s, "", fmt.Errorf("cas answers %.40s: %w", c.Answer, err)
+		var response payload.CASResponse
+		if err := json.Unmarshal(c.Response, &response); err != nil {
+			return s, "", fmt.Errorf("cas answers %.40s: %w", c.Response, err)
 		}
 		switch {
-		case answer.Swapped:
-			s.value, s.old, s.wrote = wrote, string(pair[0]), true
-		case answer.Found != nil:
-			s.value = string(*answer.Found)
+		case response.Swapped:
+			s.value, s.replaced, s.wrote = wrote, string(pair[0]), true
+		case response.Found != nil:
+			s.value = string(*response.Found)
 		default:
 			s.version = 0
 		}
 	case "read":
 		if s.version > 0 {
-			s.value = string(c.Answer)
+			s.value = string(c.Response)
 		}
 	}
 	return s, wrote, nil

@@ -45,7 +45,7 @@ func weakerModels() []Model {
 		{"eventual-set", "add to a set, and read all elements: only final reads must be correct",
 			eventualSet},
 		{"reentrant-mutex", "acquire and release of locks that their owner may acquire again",
-			reentrant{linearizability.NewChecker(linearizability.Options{Own: newReentrant()})}},
+			reentrantMutex{linearizability.NewChecker(linearizability.Options{Own: newReentrant()})}},
 		{"semaphore", "acquire and release of permits; --initial sets the number of permits",
 			semaphore{linearizability.NewChecker(linearizability.Options{Own: newSemaphore()})}},
 	}

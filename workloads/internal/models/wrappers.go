@@ -20,7 +20,8 @@ func wrap(c check.Checker, model string) check.Checker {
 	return needsSuccess{wrapped{c}}
 }
 
-// wrapped is a checker inside another checker. It passes on the proofs of its findings.
+// wrapped is embedded by checkers that wrap another checker. It forwards [check.Prover], which
+// embedding the interface alone would hide.
 type wrapped struct{ check.Checker }
 
 // Proves implements [check.Prover].
@@ -76,7 +77,7 @@ func (c needsListReads) Check(ctx context.Context, in *check.Input) check.Result
 	return c.Checker.Check(ctx, in)
 }
 
-// checkSetRead returns an error if op is a read whose answer cannot come from a set.
+// checkSetRead returns an error if op is a read whose response cannot come from a set.
 func checkSetRead(op *history.Op) error {
 	if op.F == "read" && len(op.Value) > 0 && op.Value[0] != '[' && string(op.Value) != "null" {
 		return fmt.Errorf("operation %d: the answer %.40s to a read of a set is not a list", op.Index,

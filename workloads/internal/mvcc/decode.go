@@ -79,6 +79,7 @@ type jsonResult struct {
 	Count, Deleted int64
 }
 
+// response is a response in the format of etcd's robustness tests.
 type response struct {
 	ClientError string
 	Revision    int64
@@ -92,30 +93,30 @@ type response struct {
 	Watch []watchResponse
 }
 
-// log is a decoded history.
-type log struct {
+// decodedHistory is a decoded history.
+type decodedHistory struct {
 	ops         []op
-	seen        []pair // the distinct pairs in answers and events
-	ids         map[pair]int32
+	observed    []pair          // the distinct key-value pairs in responses and events
+	ids         map[pair]int32  // the index of each pair in observed
 	grants      map[int64]int64 // by lease, the revision at which it was granted
-	revokes     map[int64]int64
+	revokes     map[int64]int64 // by lease, the revision at which it was revoked
 	compactions []compaction
 	watches     []watch
 }
 
-// intern returns the index of p in l.seen, adding it if needed. Most pairs occur many times.
-func (l *log) intern(p pair) int32 {
+// intern returns the index of p in l.observed, adding it if needed. Most pairs occur many times.
+func (l *decodedHistory) intern(p pair) int32 {
 	id, known := l.ids[p]
 	if !known {
-		id = int32(len(l.seen))
-		l.ids[p], l.seen = id, append(l.seen, p)
+		id = int32(len(l.observed))
+		l.ids[p], l.observed = id, append(l.observed, p)
 	}
 	return id
 }
 
 // decode decodes all requests. It skips unanswered requests that cannot have changed anything.
-func decode(h *history.History, calls []history.Call) (*log, error) {
-	l := &log{ids: map[pair]int32{}, grants: map[int64]int64{}, revokes: map[int64]int64{}}
+func decode(h *history.History, calls []history.Call) (*decodedHistory, error) {
+	l := &decodedHistory{ids: map[pair]int32{}, grants: map[int64]int64{}, revokes: map[int64]int64{}}
 	for i := range calls {
 		if err := l.add(h, &calls[i], int32(i)); err != nil {
 			return nil, fmt.Errorf("operation %d: %w", calls[i].Invoke, err)
@@ -124,7 +125,8 @@ func decode(h *history.History, calls []history.Call) (*log, error) {
 	return l, nil
 }
 
-func (l *log) add(h *history.History, c *history.Call, id int32) error {
+// add decodes the call c, whose index among all calls is id.
+func (l *decodedHistory) add(h *history.History, c *history.Call, id int32) error {
 	begin := h.Invocation(c)
 	if begin.F != Function {
 		return fmt.Errorf("the model etcd has no function %q", begin.F)
@@ -134,55 +136,56 @@ func (l *log) add(h *history.History, c *history.Call, id int32) error {
 		return fmt.Errorf("the request: %w", err)
 	}
 	var res response
-	o := op{id: id, call: int64(c.From), ret: int64(c.To), lost: c.Outcome != history.Ok}
+	o := op{id: id, call: int64(c.From), ret: int64(c.To), indeterminate: c.Outcome != history.Ok}
 	if c.Outcome == history.Fail {
 		return nil
 	}
-	if !o.lost {
+	if !o.indeterminate {
 		if err := json.Unmarshal(h.Completion(c).Value, &res); err != nil {
 			return fmt.Errorf("the answer: %w", err)
 		}
 	}
-	o.revision, o.silent = res.Revision, res.Persisted
+	o.revision, o.revisionOnly = res.Revision, res.Persisted
 	switch {
 	case req.Watch != nil:
 		return l.addWatch(req.Watch, res.Watch, id)
 	case req.Compact != nil:
 		l.compactions = append(l.compactions, compaction{id, o.call, o.ret, req.Compact.Revision,
-			o.lost, res.ClientError})
+			o.indeterminate, res.ClientError})
 		return nil
 	case req.Range != nil:
-		if o.lost || o.silent {
+		if o.indeterminate || o.revisionOnly {
 			return nil
 		}
-		o.old = req.Range.Revision
+		o.readRevision = req.Range.Revision
 		o.steps[0] = []step{rangeStep(&req.Range.jsonRange)}
-		o.results = l.results([]jsonResult{*cmp.Or(res.Range, &jsonResult{})})
+		o.results = l.decodeResults([]jsonResult{*cmp.Or(res.Range, &jsonResult{})})
 	case req.LeaseGrant != nil:
-		if !o.lost {
+		if !o.indeterminate {
 			l.grants[req.LeaseGrant.LeaseID] = res.Revision
 		}
 	case req.LeaseRevoke != nil:
-		o.revokes = req.LeaseRevoke.LeaseID
-		if !o.lost {
-			l.revokes[o.revokes] = res.Revision
+		o.revokedLease = req.LeaseRevoke.LeaseID
+		if !o.indeterminate {
+			l.revokes[o.revokedLease] = res.Revision
 		}
 	case req.Txn != nil:
 		for _, c := range req.Txn.Conditions {
 			o.conditions = append(o.conditions, condition{c.Key, c.ExpectedRevision, c.ExpectedVersion})
 		}
-		o.steps = [2][]step{steps(req.Txn.OperationsOnSuccess), steps(req.Txn.OperationsOnFailure)}
+		o.steps = [2][]step{decodeSteps(req.Txn.OperationsOnSuccess),
+			decodeSteps(req.Txn.OperationsOnFailure)}
 		if res.Txn != nil {
-			o.failed, o.results = res.Txn.Failure, l.results(res.Txn.Results)
+			o.conditionsFailed, o.results = res.Txn.Failure, l.decodeResults(res.Txn.Results)
 		}
 	default:
 		return fmt.Errorf("the type of request %.40q is not known", req.Type)
 	}
-	if !o.lost && o.revision <= 0 {
+	if !o.indeterminate && o.revision <= 0 {
 		return fmt.Errorf("the answer has no revision")
 	}
-	if o.lost {
-		if !o.writes() {
+	if o.indeterminate {
+		if !o.canWrite() {
 			return nil
 		}
 		o.text = string(begin.Value)
@@ -191,18 +194,20 @@ func (l *log) add(h *history.History, c *history.Call, id int32) error {
 	return nil
 }
 
+// rangeStep converts a range request. In etcd, an empty end selects a single key, and the end
+// "\x00" selects all keys from the start on.
 func rangeStep(r *jsonRange) step {
 	s := step{kind: stepRange, key: r.Start, end: r.End, limit: r.Limit, keysOnly: r.KeysOnly}
 	switch r.End {
 	case "":
-		s.end = r.Start + "\x00" // the next key after that
+		s.end = r.Start + "\x00" // the smallest key after r.Start
 	case "\x00":
 		s.end = ""
 	}
 	return s
 }
 
-func steps(all []jsonStep) []step {
+func decodeSteps(all []jsonStep) []step {
 	out := make([]step, len(all))
 	for i := range all {
 		switch s := &all[i]; s.Type {
@@ -223,7 +228,7 @@ func steps(all []jsonStep) []step {
 	return out
 }
 
-func (l *log) results(all []jsonResult) []result {
+func (l *decodedHistory) decodeResults(all []jsonResult) []result {
 	out := make([]result, len(all))
 	for i, r := range all {
 		out[i] = result{count: r.Count, deleted: r.Deleted, found: make([]int32, len(r.KVs))}

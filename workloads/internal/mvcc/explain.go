@@ -18,8 +18,9 @@ func (s *search) report(
 
 // creatorOf returns the operation that created a revision, or nil.
 func (s *search) creatorOf(revision int64) *op {
+	// The empty store has revision 1, so levels[0] created revision 2.
 	if n := revision - 2; n >= 0 && n < int64(len(s.levels)) {
-		return &s.ops[s.levels[n].by]
+		return &s.ops[s.levels[n].creator]
 	}
 	return nil
 }
@@ -28,7 +29,7 @@ func (s *search) creatorOf(revision int64) *op {
 func (o *op) name() string {
 	steps := o.steps[0]
 	switch {
-	case o.revokes != 0:
+	case o.revokedLease != 0:
 		return "a lease revocation"
 	case len(steps) > 1, len(o.conditions) > 0:
 		return "a transaction"
@@ -64,21 +65,21 @@ func (s *search) reportImpossibleChange(o *op, changed bool) {
 
 // reportMismatch reports that the response to an operation is impossible.
 func (s *search) reportMismatch(o *op, w mismatch, changed bool) {
-	revision := max(o.revision, o.old)
-	if o.lost || revision <= s.problem.revision {
+	revision := max(o.revision, o.readRevision)
+	if o.indeterminate || revision <= s.problem.revision {
 		return
 	}
-	if w.what == noDiff {
+	if w.kind == noDiff {
 		s.reportImpossibleChange(o, changed)
 		return
 	}
 	at := s.revision
-	if o.old == 0 && o.revision > at {
-		at = o.revision - 1 // it made this revision, and saw the one before
+	if o.readRevision == 0 && o.revision > at {
+		at = o.revision - 1 // o created its revision, so it saw the previous revision
 	}
 	evidence := fmt.Sprintf("The response had revision %d.", o.revision)
-	if o.old != 0 {
-		evidence = fmt.Sprintf("The request asked for revision %d.", o.old)
+	if o.readRevision != 0 {
+		evidence = fmt.Sprintf("The request asked for revision %d.", o.readRevision)
 	}
 	kind, ops := class.WrongAnswer, []int32{o.id}
 	if w.key == "" {
@@ -87,35 +88,37 @@ func (s *search) reportMismatch(o *op, w mismatch, changed bool) {
 		return
 	}
 	held := s.cells[w.key]
-	for _, c := range s.changes { // before o itself, if it changes the key
-		if c.key == w.key && c.now.revision == o.revision && o.old == 0 && w.what == branchDiff {
-			held = c.old
+	for _, c := range s.changes { // if o changed the key, use the content before that change
+		if c.key == w.key && c.after.revision == o.revision && o.readRevision == 0 &&
+			w.kind == branchDiff {
+			held = c.before
 		}
 	}
 	if by := s.creatorOf(held.revision); by != nil && by != o {
 		ops = append(ops, by.id)
 	}
-	did, expected := "returned nothing for "+opcheck.Short(w.key), s.content(held)
+	did, expected := "returned nothing for "+opcheck.Short(w.key), s.describeCell(held)
 	switch {
-	case w.what == branchDiff && o.failed:
+	case w.kind == branchDiff && o.conditionsFailed:
 		did, expected = "reported that its conditions failed", "conditions that hold"
-	case w.what == branchDiff:
+	case w.kind == branchDiff:
 		did, expected = "reported that its conditions held", "conditions that fail"
 	case w.observed != nil:
-		did = "returned " + s.content(cell{w.observed.value, w.observed.revision,
+		did = "returned " + s.describeCell(cell{w.observed.value, w.observed.revision,
 			w.observed.version, 0})
 		if w.observed.revision < held.revision {
 			kind = class.StaleRead
 		}
-	case w.what == countDiff:
+	case w.kind == countDiff:
 		did, expected = "miscounted its keys", "another number of keys"
 	}
 	s.report(revision, kind, ops, expected, "%s %s, although %s held %s at revision %d.\n%s",
 		o.name(),
-		did, opcheck.Short(w.key), s.content(held), at, evidence)
+		did, opcheck.Short(w.key), s.describeCell(held), at, evidence)
 }
 
-func (s *search) content(c cell) string {
+// describeCell returns the content of a key for use in a finding.
+func (s *search) describeCell(c cell) string {
 	switch {
 	case c.revision == 0:
 		return "nothing"
@@ -140,7 +143,7 @@ func (s *search) reportSkipped(revision int64) {
 	}
 	var ops []int32
 	text := fmt.Sprintf("no recorded request accounts for revision %d.", revision)
-	if at := s.from(revision); at < len(s.byRevision) {
+	if at := s.positionOf(revision); at < len(s.byRevision) {
 		o := &s.ops[s.byRevision[at]]
 		ops = append(ops, o.id)
 		text = fmt.Sprintf("%s returned revision %d, although %s", o.name(), o.revision, text)

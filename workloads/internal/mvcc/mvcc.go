@@ -1,5 +1,5 @@
 // Package mvcc checks histories of etcd: transactions, reads, leases, compactions and watches on
-// one store with a global revision. Each change increments the revision, and each answer includes
+// one store with a global revision. Each change increments the revision, and each response includes
 // the current revision. This determines almost the whole order, so checking costs little more than
 // executing every request once.
 package mvcc
@@ -55,7 +55,7 @@ func (Checker) Check(ctx context.Context, in *check.Input) check.Result {
 		ok = s.checkCompactions() && s.checkWatches()
 	}
 	res.Summary = fmt.Sprintf("%s and %s up to revision %d", phrase.Count(len(l.ops), "request"),
-		phrase.Count(len(l.watches), "watcher"), s.last)
+		phrase.Count(len(l.watches), "watcher"), s.maxRevision)
 	if res.Validity = check.Valid; ok {
 		return res
 	}
@@ -76,7 +76,7 @@ func (Checker) Check(ctx context.Context, in *check.Input) check.Result {
 func (s *search) checkWatches() bool {
 	for i := range s.watches {
 		w := &s.watches[i]
-		text, revision := w.judge(s)
+		text, revision := w.check(s)
 		if text == "" {
 			continue
 		}
@@ -95,35 +95,35 @@ func (s *search) checkWatches() bool {
 
 // compaction is a request to discard old revisions.
 type compaction struct {
-	id        int32
-	call, ret int64
-	revision  int64
-	lost      bool
-	err       string
+	id            int32 // the index of its call
+	call, ret     int64
+	revision      int64
+	indeterminate bool   // there was no response
+	err           string // the error that etcd returned, or ""
 }
 
 // checkCompactions reports whether all compactions are correct. Each must go further than the
 // previous compaction but not beyond the last revision, and compacted revisions must not be
 // readable.
 func (s *search) checkCompactions() bool {
-	wrong := func(id, other int32, expected, format string, args ...any) bool {
+	fail := func(id, other int32, expected, format string, args ...any) bool {
 		s.problem = problem{class: class.WrongCompaction, text: fmt.Sprintf(format, args...),
 			ops: []int32{id, other}, expected: expected}
 		return false
 	}
 	for i := range s.compactions {
 		c := &s.compactions[i]
-		if c.lost {
+		if c.indeterminate {
 			continue
 		}
 		first := s.earliest(c.revision)
 		maker := s.creatorOf(c.revision)
 		switch {
 		case c.err == "" && maker != nil && maker.call > c.ret:
-			return wrong(c.id, maker.id, "an error", "A compaction at revision %d succeeded, although "+
+			return fail(c.id, maker.id, "an error", "A compaction at revision %d succeeded, although "+
 				"that revision did not exist yet: %s created it later.", c.revision, maker.name())
 		case c.err != "" && isFuture(c.err) && s.endOf(first) < c.call:
-			return wrong(c.id, s.ops[first].id, "no future-revision error",
+			return fail(c.id, s.ops[first].id, "no future-revision error",
 				"A compaction at revision %d was rejected as a future revision, although %s had already "+
 					"returned revision %d.", c.revision, s.ops[first].name(), s.ops[first].revision)
 		}
@@ -133,20 +133,20 @@ func (s *search) checkCompactions() bool {
 			if o.err == "" && o.revision >= c.revision && o.call <= c.ret {
 				refused = false
 			}
-			before := o.ret < c.call && !o.lost && o.err == ""
+			before := o.ret < c.call && !o.indeterminate && o.err == ""
 			if k != i && c.err == "" && before && o.revision >= c.revision {
-				return wrong(c.id, o.id, "an error", "A compaction at revision %d succeeded, although the "+
+				return fail(c.id, o.id, "an error", "A compaction at revision %d succeeded, although the "+
 					"store had already been compacted at revision %d.", c.revision, o.revision)
 			}
 		}
 		if refused {
-			return wrong(c.id, c.id, "success", "A compaction at revision %d was rejected as already "+
+			return fail(c.id, c.id, "success", "A compaction at revision %d was rejected as already "+
 				"compacted, although no earlier compaction covered that revision.", c.revision)
 		}
 		for _, n := range s.oldReads {
-			if o := &s.ops[n]; c.err == "" && o.old < c.revision && c.ret < o.call {
-				return wrong(o.id, c.id, "an error", "%s as of revision %d succeeded, although the store "+
-					"had already been compacted at revision %d.", o.name(), o.old, c.revision)
+			if o := &s.ops[n]; c.err == "" && o.readRevision < c.revision && c.ret < o.call {
+				return fail(o.id, c.id, "an error", "%s as of revision %d succeeded, although the store "+
+					"had already been compacted at revision %d.", o.name(), o.readRevision, c.revision)
 			}
 		}
 	}

@@ -20,7 +20,7 @@ import (
 // object is a JSON object.
 type object = map[string]any
 
-// call is a request of a test history; answer is nil if it got none.
+// call is a request of a test history; response is nil if it got none.
 type call struct {
 	from, to        int64
 	request, answer object
@@ -184,7 +184,7 @@ type naiveStore struct {
 	keys     map[string]object
 }
 
-// do executes a request and returns the new state and the answer.
+// do executes a request and returns the new state and the response.
 func (p naiveStore) do(request object) (naiveStore, object) {
 	if r, ok := request["Range"].(object); ok {
 		var all []object
@@ -248,7 +248,7 @@ func model() porcupine.Model {
 	}).ToModel()
 }
 
-// randomCalls simulates clients of a store, and occasionally corrupts an answer.
+// randomCalls simulates clients of a store, and occasionally corrupts a response.
 func randomCalls(rng *rand.Rand) (calls []call) {
 	state := naiveStore{1, map[string]object{}}
 	now := int64(1)

@@ -13,33 +13,33 @@ import (
 )
 
 // search finds the order of all operations. The revisions determine most of it: a change comes
-// first among the operations that saw its revision. If no answer accounts for a change, an
+// first among the operations that saw its revision. If no response accounts for a change, an
 // unanswered operation must have made it; if there are several candidates, each is tried in turn.
 type search struct {
 	*store
-	byRevision []int32 // the answered operations
-	first      []int32 // for each suffix of byRevision, the operation that ended first
-	oldReads   []int32 // reads of old revisions, by the revision that they ask for
-	witnesses  []int32 // indexes of pairs, sorted by revision
-	lost       []int32 // unanswered operations, sorted by call time
+	byRevision      []int32 // the operations with a response, sorted by revision
+	firstToEnd      []int32 // for each suffix of byRevision, the operation that ended first
+	oldReads        []int32 // reads of old revisions, by the revision that they ask for
+	pairsByRevision []int32 // indexes into observed, sorted by revision
+	indeterminate   []int32 // unanswered operations, sorted by call time
 	// writtenAt is the revision at which a key was seen to hold a value that only one operation
 	// writes.
-	writtenAt map[[2]string]int64
-	last      int64 // the highest observed revision
-	placed    []bool
-	levels    []level
-	deadEnds  map[[3]uint64]bool
-	steps     int64
-	problem   problem
+	writtenAt   map[[2]string]int64
+	maxRevision int64              // the highest observed revision
+	placed      []bool             // by operation, whether it created one of the levels
+	levels      []level            // the search stack; levels[i] created revision i+2
+	deadEnds    map[[3]uint64]bool // the stateKey of each level whose candidates all failed
+	steps       int64              // the work so far, which is limited
+	problem     problem
 }
 
-// level is the change that created a revision.
+// level is an entry of the search stack: the choice of the operation that created one revision.
 type level struct {
-	changes int     // the number of earlier changes
-	by      int32   // the operation
-	others  []int32 // the remaining candidates
-	chosen  bool    // whether there were several candidates
-	key     [3]uint64
+	firstChange int       // the number of earlier changes
+	creator     int32     // the operation that is being tried
+	untried     []int32   // the remaining candidates
+	hadChoice   bool      // whether there were several candidates
+	stateKey    [3]uint64 // the revision and the hash of the store before the choice
 }
 
 // problem explains why no order gets past a revision. The search keeps the problem with the highest
@@ -53,17 +53,17 @@ type problem struct {
 	expected string
 }
 
-func newSearch(l *log) *search {
+func newSearch(l *decodedHistory) *search {
 	s := &search{store: newStore(l), placed: make([]bool, len(l.ops)),
 		deadEnds: map[[3]uint64]bool{}, writtenAt: writtenAt(l)}
 	for i := range l.ops {
 		switch o := &l.ops[i]; {
-		case o.lost:
-			s.lost = append(s.lost, int32(i))
+		case o.indeterminate:
+			s.indeterminate = append(s.indeterminate, int32(i))
 		default:
 			s.byRevision = append(s.byRevision, int32(i))
-			s.last = max(s.last, o.revision)
-			if o.old != 0 {
+			s.maxRevision = max(s.maxRevision, o.revision)
+			if o.readRevision != 0 {
 				s.oldReads = append(s.oldReads, int32(i))
 			}
 		}
@@ -73,44 +73,44 @@ func newSearch(l *log) *search {
 			return cmp.Compare(key(&l.ops[a]), key(&l.ops[b]))
 		})
 	}
-	sortBy(s.lost, func(o *op) int64 { return o.call })
+	sortBy(s.indeterminate, func(o *op) int64 { return o.call })
 	sortBy(s.byRevision, func(o *op) int64 { return o.revision })
-	sortBy(s.oldReads, func(o *op) int64 { return o.old })
-	s.first = slices.Clone(s.byRevision)
-	for i := len(s.first) - 2; i >= 0; i-- {
-		if l.ops[s.first[i+1]].ret < l.ops[s.first[i]].ret {
-			s.first[i] = s.first[i+1]
+	sortBy(s.oldReads, func(o *op) int64 { return o.readRevision })
+	s.firstToEnd = slices.Clone(s.byRevision)
+	for i := len(s.firstToEnd) - 2; i >= 0; i-- {
+		if l.ops[s.firstToEnd[i+1]].ret < l.ops[s.firstToEnd[i]].ret {
+			s.firstToEnd[i] = s.firstToEnd[i+1]
 		}
 	}
-	for i := range l.seen {
-		s.witnesses = append(s.witnesses, int32(i))
-		s.last = max(s.last, l.seen[i].revision)
+	for i := range l.observed {
+		s.pairsByRevision = append(s.pairsByRevision, int32(i))
+		s.maxRevision = max(s.maxRevision, l.observed[i].revision)
 	}
-	slices.SortFunc(s.witnesses, func(a, b int32) int {
-		return cmp.Compare(l.seen[a].revision, l.seen[b].revision)
+	slices.SortFunc(s.pairsByRevision, func(a, b int32) int {
+		return cmp.Compare(l.observed[a].revision, l.observed[b].revision)
 	})
 	return s
 }
 
-// from returns the position in byRevision of the first operation that saw a revision or a later
-// one.
-func (s *search) from(revision int64) int {
+// positionOf returns the position in byRevision of the first operation that saw a revision or a
+// later one.
+func (s *search) positionOf(revision int64) int {
 	at, _ := slices.BinarySearchFunc(s.byRevision, revision, func(i int32, r int64) int {
 		return cmp.Compare(s.ops[i].revision, r)
 	})
 	return at
 }
 
-// at returns the operations that saw a revision.
-func (s *search) at(revision int64) []int32 {
-	return s.byRevision[s.from(revision):s.from(revision+1)]
+// opsAt returns the operations that saw a revision.
+func (s *search) opsAt(revision int64) []int32 {
+	return s.byRevision[s.positionOf(revision):s.positionOf(revision+1)]
 }
 
 // earliest returns the operation that ended first among those that saw a revision or a later one,
 // or -1 if there is none.
 func (s *search) earliest(revision int64) int32 {
-	if at := s.from(revision); at < len(s.first) {
-		return s.first[at]
+	if at := s.positionOf(revision); at < len(s.firstToEnd) {
+		return s.firstToEnd[at]
 	}
 	return -1
 }
@@ -125,11 +125,11 @@ func (s *search) endOf(i int32) int64 {
 
 // run reports whether there is an order. If not, s.problem says why.
 func (s *search) run(ctx context.Context) (bool, error) {
-	seen := s.last
+	seen := s.maxRevision
 	if len(s.byRevision) > 0 {
 		seen = s.ops[s.byRevision[0]].revision
 	}
-	ok := s.observe()
+	ok := s.checkReads()
 	for {
 		if s.steps&1023 == 0 && ctx.Err() != nil {
 			return false, errors.New(check.OutOfTime(context.Cause(ctx)))
@@ -137,7 +137,7 @@ func (s *search) run(ctx context.Context) (bool, error) {
 		if s.steps++; s.steps > int64(limit.RevisionSteps.Value()) {
 			return false, errTooManyOrders
 		}
-		if ok && s.revision >= s.last {
+		if ok && s.revision >= s.maxRevision {
 			return true, nil
 		}
 		if ok {
@@ -150,70 +150,73 @@ func (s *search) run(ctx context.Context) (bool, error) {
 				}
 				return false, nil
 			}
-			ok = s.retreat()
+			ok = s.backtrack()
 		}
 	}
 }
 
-// advance creates the next revision.
+// advance creates the next revision. It reports whether any candidate fits.
 func (s *search) advance() bool {
-	l := level{changes: len(s.changes)}
-	l.others = s.candidates(s.revision + 1)
-	if len(l.others) > 1 {
-		l.chosen = true
-		l.key = [3]uint64{uint64(s.revision), s.hash[0], s.hash[1]}
-		if s.deadEnds[l.key] {
+	l := level{firstChange: len(s.changes)}
+	l.untried = s.candidates(s.revision + 1)
+	if len(l.untried) > 1 {
+		l.hadChoice = true
+		l.stateKey = [3]uint64{uint64(s.revision), s.hash[0], s.hash[1]}
+		if s.deadEnds[l.stateKey] {
 			return false
 		}
 	}
 	s.levels = append(s.levels, l)
-	return s.next()
+	return s.tryCandidates()
 }
 
-// retreat undoes the last change and tries the next candidate for it.
-func (s *search) retreat() bool {
+// backtrack undoes the last change and tries the next candidate for it. It reports whether any
+// candidate fits.
+func (s *search) backtrack() bool {
 	s.revision--
-	s.release()
-	return s.next()
+	s.unplace()
+	return s.tryCandidates()
 }
 
-// next applies the first candidate of the last level that fits. If none fits, it removes the level.
-func (s *search) next() bool {
+// tryCandidates applies the first candidate of the last level that fits. If none fits, it removes
+// the level.
+func (s *search) tryCandidates() bool {
 	l := &s.levels[len(s.levels)-1]
-	for len(l.others) > 0 {
-		l.by, l.others = l.others[0], l.others[1:]
-		if s.take(l.by) {
+	for len(l.untried) > 0 {
+		l.creator, l.untried = l.untried[0], l.untried[1:]
+		if s.place(l.creator) {
 			s.revision++
-			if s.observe() {
+			if s.checkReads() {
 				return true
 			}
 			s.revision--
 		}
-		s.release()
+		s.unplace()
 	}
-	if l.chosen {
-		s.deadEnds[l.key] = true
+	if l.hadChoice {
+		s.deadEnds[l.stateKey] = true
 	}
 	s.levels = s.levels[:len(s.levels)-1]
 	return false
 }
 
-// take applies the operation that makes the next revision.
-func (s *search) take(i int32) bool {
+// place applies operation i as the creator of the next revision, and reports whether that agrees
+// with the history. If not, the caller must call unplace.
+func (s *search) place(i int32) bool {
 	o := &s.ops[i]
 	s.steps++
 	s.placed[i] = true
-	s.mark(i)
+	s.togglePlaced(i)
 	changed, w := s.apply(o)
-	if o.lost && o.revokes != 0 {
-		s.ended[o.revokes] = true
+	if o.indeterminate && o.revokedLease != 0 {
+		s.revokedLeases[o.revokedLease] = true
 	}
-	if w.what != noDiff || !changed {
+	if w.kind != noDiff || !changed {
 		s.reportMismatch(o, w, changed)
 		return false
 	}
-	if o.lost {
-		return s.fits()
+	if o.indeterminate {
+		return s.matchesObserved()
 	}
 	if early := s.earliest(s.revision + 1); s.endOf(early) < o.call {
 		s.reportOutdated(&s.ops[early], o)
@@ -222,35 +225,37 @@ func (s *search) take(i int32) bool {
 	return true
 }
 
-// release undoes take.
-func (s *search) release() {
+// unplace undoes place for the last level.
+func (s *search) unplace() {
 	l := &s.levels[len(s.levels)-1]
-	if !s.placed[l.by] {
+	if !s.placed[l.creator] {
 		return
 	}
-	s.placed[l.by] = false
-	s.mark(l.by)
-	if o := &s.ops[l.by]; o.lost && o.revokes != 0 {
-		delete(s.ended, o.revokes)
+	s.placed[l.creator] = false
+	s.togglePlaced(l.creator)
+	if o := &s.ops[l.creator]; o.indeterminate && o.revokedLease != 0 {
+		delete(s.revokedLeases, o.revokedLease)
 	}
-	s.undo(l.changes)
+	s.undo(l.firstChange)
 }
 
-// mark toggles in the hash whether an operation took effect. An operation that is conditional on a
-// revision cannot take effect twice, so the hash does not need it.
-func (s *search) mark(i int32) {
+// togglePlaced adds operation i to the hash of the state, or removes it, if it had no response. An
+// operation that is conditional on a revision cannot take effect twice, so the hash does not need
+// it.
+func (s *search) togglePlaced(i int32) {
 	o := &s.ops[i]
-	if o.lost && !slices.ContainsFunc(o.conditions, func(c condition) bool { return c.revision > 0 }) {
-		toggle(s.store, i)
+	if o.indeterminate && !slices.ContainsFunc(o.conditions,
+		func(c condition) bool { return c.revision > 0 }) {
+		toggleHash(s.store, i)
 	}
 }
 
-// fits reports whether all observations of the new revision match the store.
-func (s *search) fits() bool {
+// matchesObserved reports whether all observations of the new revision match the store.
+func (s *search) matchesObserved() bool {
 	for _, n := range s.seenAt(s.revision + 1) {
-		observed := &s.seen[n]
+		observed := &s.observed[n]
 		if now := s.cells[observed.key]; observed.value == deletedValue && now.revision != 0 ||
-			observed.value != deletedValue && !now.is(observed, observed.value == empty) {
+			observed.value != deletedValue && !now.matches(observed, observed.value == omittedValue) {
 			return false
 		}
 	}
@@ -260,29 +265,29 @@ func (s *search) fits() bool {
 // seenAt returns the observed pairs with the given revision.
 func (s *search) seenAt(revision int64) []int32 {
 	find := func(r int64) int {
-		at, _ := slices.BinarySearchFunc(s.witnesses, r, func(n int32, r int64) int {
-			return cmp.Compare(s.seen[n].revision, r)
+		at, _ := slices.BinarySearchFunc(s.pairsByRevision, r, func(n int32, r int64) int {
+			return cmp.Compare(s.observed[n].revision, r)
 		})
 		return at
 	}
-	return s.witnesses[find(revision):find(revision+1)]
+	return s.pairsByRevision[find(revision):find(revision+1)]
 }
 
 // candidates returns the operations that could have created a revision.
 func (s *search) candidates(revision int64) (all []int32) {
-	for _, i := range s.at(revision) {
+	for _, i := range s.opsAt(revision) {
 		o := &s.ops[i]
-		if o.changed() {
+		if o.reportsChange() {
 			return []int32{i}
 		}
-		if o.writes() {
+		if o.canWrite() {
 			all = append(all, i)
 		}
 	}
 	limit := s.endOf(s.earliest(revision))
 	seen := s.seenAt(revision)
 	same := map[string]bool{} // identical requests are interchangeable
-	for _, i := range s.lost {
+	for _, i := range s.indeterminate {
 		o := &s.ops[i]
 		if o.call > limit {
 			break
@@ -306,17 +311,17 @@ func (s *search) canChange(o *op, revision int64, seen []int32) bool {
 	for _, c := range o.conditions {
 		failed = failed || !c.holds(s.cells[c.key])
 	}
-	steps := o.taken(failed)
+	steps := o.branch(failed)
 	for _, n := range seen {
-		observed := &s.seen[n]
-		if observed.value != deletedValue && observed.value != empty &&
+		observed := &s.observed[n]
+		if observed.value != deletedValue && observed.value != omittedValue &&
 			!slices.ContainsFunc(steps, func(t step) bool {
 				return t.kind == stepPut && t.key == observed.key && t.value == observed.value
 			}) {
 			return false
 		}
 	}
-	changes := o.revokes != 0
+	changes := o.revokedLease != 0
 	for _, t := range steps {
 		if t.kind == stepPut {
 			if at, known := s.writtenAt[[2]string{t.key, t.value}]; known && at != revision {
@@ -328,15 +333,16 @@ func (s *search) canChange(o *op, revision int64, seen []int32) bool {
 	return changes
 }
 
-// observe compares the operations that changed nothing with the store at its revision.
-func (s *search) observe() bool {
+// checkReads reports whether the operations that saw the current revision without creating it agree
+// with the store.
+func (s *search) checkReads() bool {
 	by := int32(-1)
 	if len(s.levels) > 0 {
-		by = s.levels[len(s.levels)-1].by
+		by = s.levels[len(s.levels)-1].creator
 	}
 	before := len(s.changes)
 	later := s.earliest(s.revision + 1)
-	for _, i := range s.at(s.revision) {
+	for _, i := range s.opsAt(s.revision) {
 		o := &s.ops[i]
 		if i == by {
 			continue
@@ -346,31 +352,31 @@ func (s *search) observe() bool {
 			s.reportOutdated(&s.ops[later], o)
 			return false
 		}
-		if o.old > s.revision {
+		if o.readRevision > s.revision {
 			s.report(s.revision, class.AnswerFromFuture, []int32{o.id},
 				"an error", "%s as of revision %d succeeded, although the store was only at revision %d.",
-				o.name(), o.old, s.revision)
+				o.name(), o.readRevision, s.revision)
 			return false
 		}
-		if o.old != 0 {
+		if o.readRevision != 0 {
 			continue
 		}
 		changed, w := s.apply(o)
 		s.undo(before)
-		if w.what != noDiff || changed {
+		if w.kind != noDiff || changed {
 			s.reportMismatch(o, w, changed)
 			return false
 		}
 	}
 	at, _ := slices.BinarySearchFunc(s.oldReads, s.revision, func(i int32, r int64) int {
-		return cmp.Compare(s.ops[i].old, r)
+		return cmp.Compare(s.ops[i].readRevision, r)
 	})
 	for _, i := range s.oldReads[at:] {
 		o := &s.ops[i]
-		if o.old != s.revision {
+		if o.readRevision != s.revision {
 			break
 		}
-		if _, w := s.apply(o); w.what != noDiff {
+		if _, w := s.apply(o); w.kind != noDiff {
 			s.reportMismatch(o, w, false)
 			return false
 		}
@@ -379,7 +385,7 @@ func (s *search) observe() bool {
 }
 
 // writtenAt returns the revisions of observed values that only one operation writes.
-func writtenAt(l *log) map[[2]string]int64 {
+func writtenAt(l *decodedHistory) map[[2]string]int64 {
 	writers := map[[2]string]int{}
 	for i := range l.ops {
 		for _, steps := range l.ops[i].steps {
@@ -391,8 +397,8 @@ func writtenAt(l *log) map[[2]string]int64 {
 		}
 	}
 	at := map[[2]string]int64{}
-	for _, p := range l.seen {
-		if what := [2]string{p.key, p.value}; writers[what] == 1 && p.value != empty {
+	for _, p := range l.observed {
+		if what := [2]string{p.key, p.value}; writers[what] == 1 && p.value != omittedValue {
 			at[what] = p.revision
 		}
 	}

@@ -5,86 +5,91 @@ import (
 	"slices"
 )
 
-// op is a request that takes effect at one moment.
+// op is a request that takes effect atomically.
 type op struct {
-	id        int32 // of its call
-	call, ret int64
-	revision  int64 // of the store when it was answered
-	old       int64 // the revision that a read asks for; 0 for the latest
-	// lost is set if there is no answer: the request takes effect at any time after call, or never.
-	// silent is set if only the revision is known.
-	lost, silent, failed bool
-	conditions           []condition
-	steps                [2][]step // if the conditions hold, and if not
-	results              []result
-	revokes              int64  // the lease that it revokes
-	text                 string // of a lost request
+	id           int32 // the index of its call
+	call, ret    int64 // the times of its invocation and its completion
+	revision     int64 // the store's revision in the response
+	readRevision int64 // the revision that a read asks for; 0 for the latest
+	// indeterminate is set if there is no response: the request takes effect at any time after call,
+	// or never.
+	indeterminate    bool
+	revisionOnly     bool // only the revision of the response is known
+	conditionsFailed bool // the response says that the conditions did not hold
+	conditions       []condition
+	steps            [2][]step // the steps if the conditions hold, and the steps if they do not
+	results          []result
+	revokedLease     int64  // the lease that it revokes
+	text             string // the JSON of an indeterminate request, to recognize identical requests
 }
 
+// condition compares the version of a key, if version is positive, or else its mod revision.
 type condition struct {
 	key               string
 	revision, version int64
 }
 
-// holds reports whether the condition is true when its key has the content now.
-func (c *condition) holds(now cell) bool {
+// holds reports whether the condition is true for the given content of its key.
+func (c *condition) holds(content cell) bool {
 	if c.version > 0 {
-		return now.version == c.version
+		return content.version == c.version
 	}
-	return now.revision == c.revision
+	return content.revision == c.revision
 }
 
-type kind uint8
+type stepKind uint8
 
 const (
-	stepRange kind = iota
+	stepRange stepKind = iota
 	stepPut
 	stepDelete
 )
 
 // step is a step of a transaction. A read covers the keys in [key, end); an empty end is unbounded.
 type step struct {
-	kind            kind
+	kind            stepKind
 	keysOnly        bool
 	key, end, value string
 	lease, limit    int64
 }
 
+// result is the response to one step.
 type result struct {
-	found          []int32 // numbers of pairs
+	found          []int32 // indexes into decodedHistory.observed
 	count, deleted int64
 }
 
-// deletedValue stands for the value of a deleted key. empty is the value in keys-only answers.
-const deletedValue, empty = "", `""`
+// deletedValue stands for the value of a deleted key. omittedValue is the value in keys-only
+// responses.
+const deletedValue, omittedValue = "", `""`
 
-// pair is a key and its content, as given in an answer.
+// pair is a key and its content, as given in a response.
 type pair struct {
 	key, value        string
 	revision, version int64
 }
 
-// writes reports whether an operation can change the store.
-func (o *op) writes() bool {
+// canWrite reports whether an operation can change the store.
+func (o *op) canWrite() bool {
 	isWrite := func(s step) bool { return s.kind != stepRange }
-	return o.revokes != 0 || slices.ContainsFunc(o.steps[0], isWrite) ||
+	return o.revokedLease != 0 || slices.ContainsFunc(o.steps[0], isWrite) ||
 		slices.ContainsFunc(o.steps[1], isWrite)
 }
 
-// taken returns the steps that were executed.
-func (o *op) taken(failed bool) []step {
+// branch returns the steps that are executed, given whether the conditions failed.
+func (o *op) branch(failed bool) []step {
 	if failed {
 		return o.steps[1]
 	}
 	return o.steps[0]
 }
 
-// changed reports whether the answer says that the operation has changed the store.
-func (o *op) changed() bool {
-	if o.lost || o.silent {
+// reportsChange reports whether the response says that the operation has changed the store.
+func (o *op) reportsChange() bool {
+	if o.indeterminate || o.revisionOnly {
 		return false
 	}
-	for i, s := range o.taken(o.failed) {
+	for i, s := range o.branch(o.conditionsFailed) {
 		if s.kind == stepPut && s.lease == 0 ||
 			s.kind == stepDelete && i < len(o.results) && o.results[i].deleted > 0 {
 			return true
@@ -101,26 +106,27 @@ type cell struct {
 
 // change is a change of a key.
 type change struct {
-	key      string
-	old, now cell
+	key           string
+	before, after cell
 }
 
 // store is the state of etcd, with all changes that led to it.
 type store struct {
-	*log
-	revision int64
-	cells    map[string]cell // by key
-	live     []string        // the keys that hold something, in order
-	changes  []change
-	ended    map[int64]bool // leases revoked without a response
+	*decodedHistory
+	revision      int64
+	cells         map[string]cell // by key
+	liveKeys      []string        // the keys that hold something, in order
+	changes       []change
+	revokedLeases map[int64]bool // leases revoked without a response
 	// hash covers cells and the unanswered operations that took effect.
 	hash  [2]uint64
 	seeds [2]maphash.Seed
 }
 
-func newStore(l *log) *store {
-	return &store{log: l, revision: 1, cells: map[string]cell{}, ended: map[int64]bool{},
-		seeds: [2]maphash.Seed{maphash.MakeSeed(), maphash.MakeSeed()}}
+func newStore(l *decodedHistory) *store {
+	return &store{decodedHistory: l, revision: 1, cells: map[string]cell{},
+		revokedLeases: map[int64]bool{},
+		seeds:         [2]maphash.Seed{maphash.MakeSeed(), maphash.MakeSeed()}}
 }
 
 // set changes a key and records the change.
@@ -129,22 +135,23 @@ func (s *store) set(key string, now cell) {
 	s.put(key, now)
 }
 
+// put changes a key, and updates liveKeys and the hash, without recording the change.
 func (s *store) put(key string, now cell) {
 	old := s.cells[key]
 	s.cells[key] = now
-	at, _ := slices.BinarySearch(s.live, key)
+	at, _ := slices.BinarySearch(s.liveKeys, key)
 	switch {
 	case old.revision == 0 && now.revision != 0:
-		s.live = slices.Insert(s.live, at, key)
+		s.liveKeys = slices.Insert(s.liveKeys, at, key)
 	case old.revision != 0 && now.revision == 0:
-		s.live = slices.Delete(s.live, at, at+1)
+		s.liveKeys = slices.Delete(s.liveKeys, at, at+1)
 	}
-	toggle(s, change{key: key, now: old})
-	toggle(s, change{key: key, now: now})
+	toggleHash(s, change{key: key, after: old})
+	toggleHash(s, change{key: key, after: now})
 }
 
-// toggle adds x to the hash or removes it.
-func toggle[T comparable](s *store, x T) {
+// toggleHash adds x to the hash or removes it.
+func toggleHash[T comparable](s *store, x T) {
 	for i, seed := range s.seeds {
 		s.hash[i] ^= maphash.Comparable(seed, x)
 	}
@@ -155,7 +162,7 @@ func (s *store) undo(n int) {
 	for len(s.changes) > n {
 		last := s.changes[len(s.changes)-1]
 		s.changes = s.changes[:len(s.changes)-1]
-		s.put(last.key, last.old)
+		s.put(last.key, last.before)
 	}
 }
 
@@ -163,12 +170,12 @@ func (s *store) undo(n int) {
 func (s *store) hasLease(id int64) bool {
 	granted, known := s.grants[id]
 	revoked, over := s.revokes[id]
-	return known && granted <= s.revision && (!over || revoked > s.revision) && !s.ended[id]
+	return known && granted <= s.revision && (!over || revoked > s.revision) && !s.revokedLeases[id]
 }
 
-// mismatch describes how an answer differs from the store. key is "" if no single key is involved.
+// mismatch describes how a response differs from the store. key is "" if no single key is involved.
 type mismatch struct {
-	what     difference
+	kind     difference
 	key      string
 	observed *pair
 }
@@ -182,33 +189,33 @@ const (
 	countDiff              // more or fewer keys were found or deleted
 )
 
-// apply executes an operation and compares the answer. A change increments the revision. The caller
-// undoes the changes if it does not want them.
+// apply executes an operation and compares the response. A change increments the revision. The
+// caller undoes the changes if it does not want them.
 func (s *store) apply(o *op) (changed bool, w mismatch) {
 	before := len(s.changes)
-	if o.revokes != 0 {
-		for _, key := range slices.Clone(s.live) {
-			if s.cells[key].lease == o.revokes {
+	if o.revokedLease != 0 {
+		for _, key := range slices.Clone(s.liveKeys) {
+			if s.cells[key].lease == o.revokedLease {
 				s.set(key, cell{})
 			}
 		}
 		return len(s.changes) > before, mismatch{}
 	}
-	answered := !o.lost && !o.silent
-	failed, on := false, "" // the key that decides
+	answered := !o.indeterminate && !o.revisionOnly
+	failed, decidingKey := false, "" // the key that decides
 	for _, c := range o.conditions {
-		if on = c.key; !c.holds(s.cells[c.key]) {
+		if decidingKey = c.key; !c.holds(s.cells[c.key]) {
 			failed = true
 			break
 		}
 	}
-	if answered && failed != o.failed {
-		return false, mismatch{what: branchDiff, key: on}
+	if answered && failed != o.conditionsFailed {
+		return false, mismatch{kind: branchDiff, key: decidingKey}
 	}
-	if answered && len(o.results) > len(o.taken(failed)) {
-		return false, mismatch{what: countDiff}
+	if answered && len(o.results) > len(o.branch(failed)) {
+		return false, mismatch{kind: countDiff}
 	}
-	for i, t := range o.taken(failed) {
+	for i, t := range o.branch(failed) {
 		var r result
 		if i < len(o.results) {
 			r = o.results[i]
@@ -221,18 +228,18 @@ func (s *store) apply(o *op) (changed bool, w mismatch) {
 			}
 			s.set(t.key, cell{t.value, s.revision + 1, s.cells[t.key].version + 1, t.lease})
 		case stepDelete:
-			there := int64(0)
+			deleted := int64(0)
 			if s.cells[t.key].revision != 0 {
-				there = 1
+				deleted = 1
 				s.set(t.key, cell{})
 			}
-			if r.deleted != there {
-				w = mismatch{what: countDiff, key: t.key}
+			if r.deleted != deleted {
+				w = mismatch{kind: countDiff, key: t.key}
 			}
 		default:
 			w = s.compare(&t, &r)
 		}
-		if answered && w.what != noDiff {
+		if answered && w.kind != noDiff {
 			return false, w
 		}
 	}
@@ -241,39 +248,39 @@ func (s *store) apply(o *op) (changed bool, w mismatch) {
 
 // compare compares the result of a range read with the store.
 func (s *store) compare(t *step, r *result) mismatch {
-	from, _ := slices.BinarySearch(s.live, t.key)
-	to, _ := slices.BinarySearch(s.live, t.end)
+	from, _ := slices.BinarySearch(s.liveKeys, t.key)
+	to, _ := slices.BinarySearch(s.liveKeys, t.end)
 	if t.end == "" {
-		to = len(s.live)
+		to = len(s.liveKeys)
 	}
-	there := s.live[from:max(from, to)]
-	count := len(there)
+	keys := s.liveKeys[from:max(from, to)]
+	count := len(keys)
 	if t.limit > 0 && int64(count) > t.limit {
-		there = there[:t.limit]
+		keys = keys[:t.limit]
 	}
 	for i, n := range r.found {
-		observed := &s.seen[n]
-		if i >= len(there) || observed.key < there[i] {
+		observed := &s.observed[n]
+		if i >= len(keys) || observed.key < keys[i] {
 			return mismatch{contentDiff, observed.key, observed}
 		}
-		if observed.key != there[i] {
-			return mismatch{contentDiff, there[i], nil}
+		if observed.key != keys[i] {
+			return mismatch{contentDiff, keys[i], nil}
 		}
-		if !s.cells[observed.key].is(observed, t.keysOnly) {
+		if !s.cells[observed.key].matches(observed, t.keysOnly) {
 			return mismatch{contentDiff, observed.key, observed}
 		}
 	}
-	if len(r.found) < len(there) {
-		return mismatch{contentDiff, there[len(r.found)], nil}
+	if len(r.found) < len(keys) {
+		return mismatch{contentDiff, keys[len(r.found)], nil}
 	}
 	if r.count != int64(count) && (r.count != 0 || len(r.found) == 0) {
-		return mismatch{what: countDiff}
+		return mismatch{kind: countDiff}
 	}
 	return mismatch{}
 }
 
-// is reports whether a cell matches an observed pair. Events and old files have no version.
-func (c cell) is(observed *pair, keysOnly bool) bool {
+// matches reports whether a cell matches an observed pair. Events and old files have no version.
+func (c cell) matches(observed *pair, keysOnly bool) bool {
 	return c.revision == observed.revision &&
 		(observed.version == 0 || c.version == observed.version) &&
 		(keysOnly || c.value == observed.value)

@@ -29,30 +29,31 @@ type watchResponse struct {
 
 // watch is a watch and the responses that it received.
 type watch struct {
-	id        int32 // of its call
+	id        int32 // the index of its call
 	key       string
 	prefix    bool
 	from      int64 // the requested revision; 0 for the next one
-	responses []received
+	responses []delivery
 }
 
-// received is a response: events, or a notification that all events up to a revision have been
+// delivery is a response: events, or a notification that all events up to a revision have been
 // sent.
-type received struct {
+type delivery struct {
 	events   []event
 	progress int64
 }
 
+// event is a change of a key that a watcher received.
 type event struct {
 	pair
-	create bool
-	before int32 // the index of the pair that it replaced; -1 if not given
+	create   bool
+	previous int32 // the index of the pair that it replaced; -1 if not given
 }
 
-func (l *log) addWatch(req *watchRequest, all []watchResponse, id int32) error {
+func (l *decodedHistory) addWatch(req *watchRequest, all []watchResponse, id int32) error {
 	w := watch{id: id, key: req.Key, prefix: req.WithPrefix, from: req.Revision}
 	for _, r := range all {
-		var got received
+		var got delivery
 		if r.IsProgressNotify {
 			got.progress = r.Revision
 		}
@@ -67,7 +68,7 @@ func (l *log) addWatch(req *watchRequest, all []watchResponse, id int32) error {
 			}
 			l.intern(out.pair)
 			if p := e.PrevValue; p != nil {
-				out.before = l.intern(pair{out.key, p.Value.text(), p.ModRevision, p.Version})
+				out.previous = l.intern(pair{out.key, p.Value.text(), p.ModRevision, p.Version})
 			}
 			got.events = append(got.events, out)
 		}
@@ -79,54 +80,55 @@ func (l *log) addWatch(req *watchRequest, all []watchResponse, id int32) error {
 	return nil
 }
 
-func (w *watch) wants(key string) bool {
+func (w *watch) covers(key string) bool {
 	return key == w.key || w.prefix && strings.HasPrefix(key, w.key)
 }
 
-// judge compares what a watch received with the changes of the store. A watch must receive all
+// check compares what a watch received with the changes of the store. A watch must receive all
 // changes from its first revision on, once each and in order, with those of one revision together.
-// judge returns what the watcher wrongly received and its revision, or "".
-func (w *watch) judge(s *search) (text string, revision int64) {
+// The results describe the first wrong response and give its revision; text is "" if the watch is
+// correct.
+func (w *watch) check(s *search) (text string, revision int64) {
 	next := -1 // the change that is expected
 	start := func(revision int64) { next = s.changesFrom(revision) }
 	if w.from > 0 {
 		start(w.from)
 	}
 	skip := func() {
-		for next < len(s.changes) && !w.wants(s.changes[next].key) {
+		for next < len(s.changes) && !w.covers(s.changes[next].key) {
 			next++
 		}
 	}
-	promised := int64(0)
+	notifiedUpTo := int64(0)
 	for _, r := range w.responses {
 		for i, e := range r.events {
 			if next < 0 {
 				start(e.revision)
 			}
 			if skip(); next == len(s.changes) {
-				return e.received() + ", although no further change had been made", e.revision
+				return e.describeReceipt() + ", although no further change had been made", e.revision
 			}
 			c, at := s.changes[next], s.revisionOf(next)
 			switch {
-			case e.revision <= promised:
+			case e.revision <= notifiedUpTo:
 				return fmt.Sprintf("%s, although a progress notification had already covered revision %d",
-					e.received(), promised), e.revision
+					e.describeReceipt(), notifiedUpTo), e.revision
 			case e.revision > at:
 				return fmt.Sprintf("%s without first receiving the event for %s at revision %d",
-					e.received(), opcheck.Short(c.key), at), at
+					e.describeReceipt(), opcheck.Short(c.key), at), at
 			case e.key != c.key || e.revision != at:
 				return fmt.Sprintf("%s, although the next event should have been for %s at revision "+
-					"%d", e.received(),
+					"%d", e.describeReceipt(),
 					opcheck.Short(c.key), at), e.revision
-			case (e.value == deletedValue) != (c.now.revision == 0) ||
-				e.value != deletedValue && e.value != c.now.value:
-				return fmt.Sprintf("%s with %s, although the key then held %s", e.received(),
-					valueOf(e.value), s.content(c.now)), at
-			case e.create != (c.old.revision == 0 && e.value != deletedValue):
-				return fmt.Sprintf("%s with IsCreate %t instead of %t", e.received(), e.create,
+			case (e.value == deletedValue) != (c.after.revision == 0) ||
+				e.value != deletedValue && e.value != c.after.value:
+				return fmt.Sprintf("%s with %s, although the key then held %s", e.describeReceipt(),
+					valueOf(e.value), s.describeCell(c.after)), at
+			case e.create != (c.before.revision == 0 && e.value != deletedValue):
+				return fmt.Sprintf("%s with IsCreate %t instead of %t", e.describeReceipt(), e.create,
 					!e.create), at
-			case e.before >= 0 && !c.old.is(&s.seen[e.before], false):
-				return e.received() + " with a previous value other than " + s.content(c.old), at
+			case e.previous >= 0 && !c.before.matches(&s.observed[e.previous], false):
+				return e.describeReceipt() + " with a previous value other than " + s.describeCell(c.before), at
 			}
 			next++
 			if skip(); i == len(r.events)-1 && next < len(s.changes) && s.revisionOf(next) == at {
@@ -147,13 +149,13 @@ func (w *watch) judge(s *search) (text string, revision int64) {
 		if next < 0 {
 			start(r.progress + 1)
 		}
-		promised = r.progress
+		notifiedUpTo = r.progress
 	}
 	return "", 0
 }
 
-// received returns the words with which a sentence about a wrong event goes on after its subject.
-func (e event) received() string {
+// describeReceipt returns the words that follow "A watcher" in a finding about e.
+func (e event) describeReceipt() string {
 	return fmt.Sprintf("received an event for %s at revision %d", opcheck.Short(e.key), e.revision)
 }
 
@@ -170,13 +172,13 @@ func (s *search) changesFrom(revision int64) int {
 	if n >= int64(len(s.levels)) {
 		return len(s.changes)
 	}
-	return s.levels[n].changes
+	return s.levels[n].firstChange
 }
 
 // revisionOf returns the revision of the n-th change.
 func (s *search) revisionOf(n int) int64 {
 	at, found := slices.BinarySearchFunc(s.levels, n, func(l level, n int) int {
-		return l.changes - n
+		return l.firstChange - n
 	})
 	if !found {
 		at--

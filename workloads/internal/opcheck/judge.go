@@ -1,5 +1,5 @@
 // Package opcheck is the common part of the checkers that read the operations of clients: it pairs
-// invocations with their answers, collects findings, and turns them into a result.
+// invocations with their responses, collects findings, and turns them into a result.
 package opcheck
 
 import (
@@ -20,39 +20,40 @@ import (
 // promise in words.
 type Checker struct {
 	ID, Property string
-	// Evidence is required of the checkers of workloads.
+	// Evidence says what a history must contain for a Valid result to count. The checkers of workloads
+	// must set it.
 	Evidence check.Evidence
-	// Judge adds the violations to j. untested says why the operations do not test the promise, or is
-	// empty. After an error the result is Unknown.
-	Judge func(ctx context.Context, j *Judgement) (untested string, err error)
+	// Evaluate adds the violations to ev. untested says why the operations do not test the promise, or
+	// is empty. After an error the result is Unknown.
+	Evaluate func(ctx context.Context, ev *Evaluation) (untested string, err error)
 }
 
-// Judgement holds the input of a checker and its findings.
-type Judgement struct {
+// Evaluation is one run of a [Checker]: its input and its findings so far.
+type Evaluation struct {
 	*check.Input
 	Calls   []history.Call
 	Result  check.Result   // an empty Reason is filled in from the findings
 	Classes map[string]int // how many violations of each class there are
 }
 
-// Operation is a client operation with its invocation and its answer.
+// Operation is a client operation with its invocation and its response.
 type Operation struct {
 	history.Call
-	Begin  history.Op      // with the node that served it
-	Answer json.RawMessage // nil if there is none
+	Begin    history.Op      // the invocation; its Node is the node that served the operation
+	Response json.RawMessage // nil if there is none
 }
 
 // Operation returns the operation at index i of Calls.
-func (j *Judgement) Operation(i int32) *Operation {
-	c := &j.Calls[i]
-	return &Operation{*c, j.History.Served(c), j.History.Completion(c).Value}
+func (ev *Evaluation) Operation(i int32) *Operation {
+	c := &ev.Calls[i]
+	return &Operation{*c, ev.History.Served(c), ev.History.Completion(c).Value}
 }
 
 // All returns the calls in order of invocation.
-func (j *Judgement) All() iter.Seq[*Operation] {
+func (ev *Evaluation) All() iter.Seq[*Operation] {
 	return func(yield func(*Operation) bool) {
-		for i := range j.Calls {
-			if !yield(j.Operation(int32(i))) {
+		for i := range ev.Calls {
+			if !yield(ev.Operation(int32(i))) {
 				return
 			}
 		}
@@ -66,67 +67,67 @@ func (c *Operation) Errorf(format string, args ...any) error {
 
 // ByKey holds what a checker knows of each key, in the order in which keys were first used.
 type ByKey[T any] struct {
-	All []*T
-	at  map[string]*T
+	All   []*T
+	index map[string]*T
 }
 
 // Of returns the value of a key, which it creates on first use.
 func (b *ByKey[T]) Of(key string) *T {
-	if b.at == nil {
-		b.at = map[string]*T{}
+	if b.index == nil {
+		b.index = map[string]*T{}
 	}
-	if b.at[key] == nil {
-		b.at[key] = new(T)
-		b.All = append(b.All, b.at[key])
+	if b.index[key] == nil {
+		b.index[key] = new(T)
+		b.All = append(b.All, b.index[key])
 	}
-	return b.at[key]
+	return b.index[key]
 }
 
 // Add counts a violation, and keeps the first few findings of each class.
-func (j *Judgement) Add(f check.Finding) {
-	if j.Classes[f.Class]++; j.Classes[f.Class] <= limit.FindingsOfClass.Value() {
-		j.Result.Findings = append(j.Result.Findings, f)
+func (ev *Evaluation) Add(f check.Finding) {
+	if ev.Classes[f.Class]++; ev.Classes[f.Class] <= limit.FindingsOfClass.Value() {
+		ev.Result.Findings = append(ev.Result.Findings, f)
 	}
 }
 
-// Found adds a violation that c shows, alone or together with the calls in proof.
-func (j *Judgement) Found(
+// Report adds a violation that c shows, alone or together with the operations in proof.
+func (ev *Evaluation) Report(
 	kind class.Class, c *Operation, proof []*Operation, format string, args ...any,
 ) {
-	j.Add(FindingOf(kind, c, proof, format, args...))
+	ev.Add(FindingOf(kind, c, proof, format, args...))
 }
 
-// Wrong is [Judgement.Found] for a violation that lies in the result of c. See [Operation.Marked]
-// for expected.
-func (j *Judgement) Wrong(
+// ReportWrong is like [Evaluation.Report], but also marks the result of c as wrong. See
+// [Operation.MarkWrong] for expected.
+func (ev *Evaluation) ReportWrong(
 	kind class.Class, c *Operation, proof []*Operation, expected, format string, args ...any,
 ) {
-	j.Add(c.Marked(FindingOf(kind, c, proof, format, args...), expected))
+	ev.Add(c.MarkWrong(FindingOf(kind, c, proof, format, args...), expected))
 }
 
-// Marked returns f, which must cite c, with c marked as the wrong operation. expected says what a
-// correct store would have returned, and may be empty.
-func (c *Operation) Marked(f check.Finding, expected string) check.Finding {
+// MarkWrong returns f, which must cite c, with c marked as the wrong operation. expected says what
+// a correct store would have returned, and may be empty.
+func (c *Operation) MarkWrong(f check.Finding, expected string) check.Finding {
 	f.Wrong = &check.WrongResult{Op: c.Begin.Index, Expected: expected}
 	return f
 }
 
-// Untested records the code of a reason, and returns its text for [Checker.Judge] to return.
-func (j *Judgement) Untested(why *reason.Error) string {
-	j.Result.Code = why.Code
+// Untested records the code of a reason, and returns its text for [Checker.Evaluate] to return.
+func (ev *Evaluation) Untested(why *reason.Error) string {
+	ev.Result.Code = why.Code
 	return why.Text
 }
 
-// brokenReason returns the summary of the first finding, with the number of violations.
-func (j *Judgement) brokenReason() string {
-	n := len(j.Result.Findings)
-	for _, count := range j.Classes {
+// invalidReason returns the summary of the first finding, with the number of violations.
+func (ev *Evaluation) invalidReason() string {
+	n := len(ev.Result.Findings)
+	for _, count := range ev.Classes {
 		n += max(count-limit.FindingsOfClass.Value(), 0)
 	}
 	if n == 1 {
-		return j.Result.Findings[0].Summary()
+		return ev.Result.Findings[0].Summary()
 	}
-	return fmt.Sprintf("%s (%d findings)", j.Result.Findings[0].Summary(), n)
+	return fmt.Sprintf("%s (%d findings)", ev.Result.Findings[0].Summary(), n)
 }
 
 // FindingOf returns a finding with the key, node and time of c. It cites the operations in proof,
@@ -153,22 +154,22 @@ func (c Checker) Needs() check.Evidence { return c.Evidence }
 
 // Check implements [check.Checker].
 func (c Checker) Check(ctx context.Context, in *check.Input) check.Result {
-	j := &Judgement{Input: in, Result: check.Result{Property: c.Property}, Classes: map[string]int{}}
+	ev := &Evaluation{Input: in, Result: check.Result{Property: c.Property}, Classes: map[string]int{}}
 	var untested string
 	var err error
-	if j.Calls, err = in.History.Calls(); err == nil {
-		untested, err = c.Judge(ctx, j)
+	if ev.Calls, err = in.History.Calls(); err == nil {
+		untested, err = c.Evaluate(ctx, ev)
 	}
 	switch {
 	case err != nil:
 		return check.Result{Property: c.Property, Reason: err.Error(), Code: reason.CodeOf(err)}
-	case len(j.Result.Findings) > 0:
-		j.Result.Validity, j.Result.Code = check.Invalid, ""
-		j.Result.Reason = cmp.Or(j.Result.Reason, j.brokenReason())
+	case len(ev.Result.Findings) > 0:
+		ev.Result.Validity, ev.Result.Code = check.Invalid, ""
+		ev.Result.Reason = cmp.Or(ev.Result.Reason, ev.invalidReason())
 	case untested != "":
-		j.Result.Reason = untested
+		ev.Result.Reason = untested
 	default:
-		j.Result.Validity = check.Valid
+		ev.Result.Validity = check.Valid
 	}
-	return j.Result
+	return ev.Result
 }

@@ -10,8 +10,8 @@ import (
 // Short is [phrase.Inline] for strings and raw JSON.
 func Short[T ~string | ~[]byte](text T) string { return phrase.Inline(string(text)) }
 
-// Key returns the key of c after a preposition, such as " of k8", or "" if c has no key.
-func (c *Operation) Key(preposition string) string {
+// KeyPhrase returns the key of c after a preposition, such as " of k8", or "" if c has no key.
+func (c *Operation) KeyPhrase(preposition string) string {
 	if c.Begin.Key == "" {
 		return ""
 	}
@@ -27,12 +27,4 @@ func Span(c history.Call) string {
 		return "from " + phrase.Time(c.From) + " on"
 	}
 	return "from " + phrase.TimeApart(c.From, c.To) + " to " + phrase.TimeApart(c.To, c.From)
-}
-
-// OnNode returns " on " and the node, or "" if the node is unknown.
-func OnNode(node string) string {
-	if node == "" {
-		return ""
-	}
-	return " on " + Short(node)
 }

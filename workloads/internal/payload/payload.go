@@ -1,4 +1,4 @@
-// Package payload defines the JSON arguments and answers of operations that both the clients of
+// Package payload defines the JSON arguments and returns of operations that both the clients of
 // package workloads and the checkers of package models must understand.
 package payload
 
@@ -60,8 +60,8 @@ func MustFail(steps []Step) bool {
 	return slices.ContainsFunc(steps, func(s Step) bool { return s.F == StepIncrement })
 }
 
-// CASAnswer is the answer to a compare-and-set.
-type CASAnswer struct {
+// CASResponse is the response to a compare-and-set.
+type CASResponse struct {
 	Swapped bool             `json:"swapped"`
 	Found   *json.RawMessage `json:"found,omitempty"`
 }

@@ -32,12 +32,12 @@ type change = opcheck.Operation
 // element, or of the number that an increment returned.
 type object struct {
 	kind         Kind
-	changes      []*change // in the order of their beginnings
-	acknowledged []*change // in the order of their ends
+	changes      []*change // in order of invocation
+	acknowledged []*change // the changes that succeeded, in order of completion
 
 	writers  map[string][]*change // the changes that may have produced a value
-	refused  map[string]*change   // the values of operations that certainly did not happen
-	valueOf  map[*change]string   // of every change; empty if it is not known
+	refused  map[string]*change   // by value, an operation that certainly did not write it
+	valueOf  map[*change]string   // the value that each change wrote; empty if unknown
 	replaced map[*change]string   // the value that an acknowledged cas has replaced
 }
 
@@ -48,13 +48,14 @@ func newObject(kind Kind) *object {
 
 // view is the state of an object that a read returned.
 type view struct {
-	// shows is the most recently started change that the state certainly includes, or nil.
-	shows *change
-	// lacks reports whether the state certainly does not include a change of the object.
-	lacks func(*change) bool
-	// impossible is set instead if no state explains the answer: it is the change that made the value
-	// too late, in vain, or only once. It is nil if there is no such change.
-	impossible *change
+	// newestChange is the most recently started change that the state certainly includes, or nil.
+	newestChange *change
+	// excludes reports whether the state certainly does not include a change of the object.
+	excludes func(*change) bool
+	// relatedChange is used instead of the other fields if no state explains the response. It is the
+	// change that the finding cites: a write of the value that began too late or was rejected, or the
+	// only add of a duplicated element. It is nil if there is no such change.
+	relatedChange *change
 }
 
 // absent is the value of a register that was never written, or was deleted.
@@ -68,22 +69,22 @@ func (o *object) add(op *opcheck.Operation) error {
 		return nil
 	case o.kind == Counter:
 		var once struct{ Value json.RawMessage }
-		if value = string(op.Answer); json.Unmarshal(op.Answer, &once) == nil {
+		if value = string(op.Response); json.Unmarshal(op.Response, &once) == nil {
 			value = string(once.Value)
 		}
 		if !ok {
 			value = ""
 		}
 	case f == "delete":
-		value, happened = absent, happened && (!ok || string(op.Answer) != "false")
+		value, happened = absent, happened && (!ok || string(op.Response) != "false")
 	case f == "cas":
 		var pair [2]json.RawMessage
-		var answer payload.CASAnswer
+		var response payload.CASResponse
 		if json.Unmarshal(op.Begin.Value, &pair) != nil ||
-			ok && json.Unmarshal(op.Answer, &answer) != nil {
-			return fmt.Errorf("cas of %.40s with the answer %.40s", op.Begin.Value, op.Answer)
+			ok && json.Unmarshal(op.Response, &response) != nil {
+			return fmt.Errorf("cas of %.40s with the answer %.40s", op.Begin.Value, op.Response)
 		}
-		if value, happened = string(pair[1]), happened && (!ok || answer.Swapped); ok {
+		if value, happened = string(pair[1]), happened && (!ok || response.Swapped); ok {
 			o.replaced[op] = string(pair[0])
 		}
 	}
@@ -99,22 +100,22 @@ func (o *object) add(op *opcheck.Operation) error {
 	return nil
 }
 
-// oldestMissed returns the change that was acknowledged first among the changes that a read lacks
-// although they were acknowledged before it began, or nil.
+// oldestMissed returns the oldest change that was acknowledged before the read began and is missing
+// from its view v, or nil.
 func (o *object) oldestMissed(v view, read *opcheck.Operation) *change {
 	for _, c := range o.acknowledged {
 		if c.To >= read.From {
 			break
 		}
-		if v.lacks(c) {
+		if v.excludes(c) {
 			return c
 		}
 	}
 	return nil
 }
 
-// view returns the state that a read found. If no state of the object explains the answer, anomaly
-// is the class of the finding, and why ends its sentence.
+// view returns the state that a read found. If no state of the object explains the response,
+// anomaly is the class of the finding, and why is the clause that follows "although" in its text.
 func (o *object) view(read *opcheck.Operation) (v view, anomaly class.Class, why string) {
 	switch o.kind {
 	case Set:
@@ -122,15 +123,16 @@ func (o *object) view(read *opcheck.Operation) (v view, anomaly class.Class, why
 	case Counter:
 		return o.counterView(read)
 	}
-	value := cmp.Or(string(read.Answer), absent)
+	value := cmp.Or(string(read.Response), absent)
 	sources := begunBy(o.writers[value], read)
 	if len(sources) == 0 && value != absent {
-		return o.unwritten(value)
+		return o.explainUnwritten(value)
 	}
 	if len(sources) == 0 && len(o.changes) > 0 && o.changes[0].Begin.Process == history.Initial {
 		return v, class.PhantomValue, "the register had an initial value and no client had deleted it"
 	}
-	end := history.Never // by then, every operation that may have written the value had ended
+	// By this time, every operation that may have written the value had ended.
+	end := history.Never
 	if !slices.ContainsFunc(sources, func(c *change) bool { return c.Outcome != history.Ok }) {
 		end = -1
 		for _, c := range sources {
@@ -139,9 +141,9 @@ func (o *object) view(read *opcheck.Operation) (v view, anomaly class.Class, why
 	}
 	unique := len(o.writers[value]) == 1 && value != absent
 	if len(sources) == 1 && value != absent {
-		v.shows = sources[0]
+		v.newestChange = sources[0]
 	}
-	v.lacks = func(c *change) bool {
+	v.excludes = func(c *change) bool {
 		return (end < c.From || unique && o.replaced[c] == value) && o.valueOf[c] != value
 	}
 	return v, "", ""
@@ -158,14 +160,14 @@ func begunBy(changes []*change, read *opcheck.Operation) []*change {
 	return changes[:n]
 }
 
-// unwritten explains why a value cannot have been read.
-func (o *object) unwritten(value string) (v view, anomaly class.Class, why string) {
+// explainUnwritten explains why a value cannot have been read.
+func (o *object) explainUnwritten(value string) (v view, anomaly class.Class, why string) {
 	switch {
 	case len(o.writers[value]) > 0:
-		v.impossible = o.writers[value][0]
+		v.relatedChange = o.writers[value][0]
 		return v, class.PhantomValue, "no client had begun to write " + opcheck.Short(value) + " yet"
 	case o.refused[value] != nil:
-		v.impossible = o.refused[value]
+		v.relatedChange = o.refused[value]
 		return v, class.RefusedButDone, "the write of " + opcheck.Short(value) + " was rejected"
 	}
 	return v, class.PhantomValue, "no client ever wrote " + opcheck.Short(value)
@@ -173,7 +175,7 @@ func (o *object) unwritten(value string) (v view, anomaly class.Class, why strin
 
 func (o *object) setView(read *opcheck.Operation) (v view, anomaly class.Class, why string) {
 	var elements []json.RawMessage
-	if json.Unmarshal(read.Answer, &elements) != nil {
+	if json.Unmarshal(read.Response, &elements) != nil {
 		return v, class.Garbage, "a read of a set must return a list"
 	}
 	has := make(map[string]bool, len(elements))
@@ -182,21 +184,21 @@ func (o *object) setView(read *opcheck.Operation) (v view, anomaly class.Class, 
 		adds := begunBy(o.writers[e], read)
 		switch {
 		case len(adds) == 0:
-			return o.unwritten(e)
+			return o.explainUnwritten(e)
 		case has[e]:
-			return view{impossible: adds[0]}, class.Duplicated,
+			return view{relatedChange: adds[0]}, class.Duplicated,
 				"a set can hold " + opcheck.Short(e) + " only once"
-		case v.shows == nil || adds[0].From > v.shows.From:
-			v.shows = adds[0]
+		case v.newestChange == nil || adds[0].From > v.newestChange.From:
+			v.newestChange = adds[0]
 		}
 		has[e] = true
 	}
-	v.lacks = func(c *change) bool { return !has[o.valueOf[c]] }
+	v.excludes = func(c *change) bool { return !has[o.valueOf[c]] }
 	return v, "", ""
 }
 
 func (o *object) counterView(read *opcheck.Operation) (v view, anomaly class.Class, why string) {
-	n, err := strconv.Atoi(string(read.Answer))
+	n, err := strconv.Atoi(string(read.Response))
 	begun := len(begunBy(o.changes, read))
 	switch {
 	case err != nil || n < 0:
@@ -204,10 +206,10 @@ func (o *object) counterView(read *opcheck.Operation) (v view, anomaly class.Cla
 	case n > begun:
 		return v, class.PhantomValue, "only " + phrase.Count(begun, "increment") + " had begun"
 	}
-	if made := begunBy(o.writers[string(read.Answer)], read); len(made) > 0 {
-		v.shows = made[0]
+	if made := begunBy(o.writers[string(read.Response)], read); len(made) > 0 {
+		v.newestChange = made[0]
 	}
-	v.lacks = func(c *change) bool {
+	v.excludes = func(c *change) bool {
 		made, err := strconv.Atoi(o.valueOf[c])
 		return err == nil && made > n
 	}

@@ -12,7 +12,7 @@ import (
 )
 
 // A client of n1 writes 1, and then its cas finds another value.
-func TestAnAnswerIsJudgedByItsOrigin(t *testing.T) {
+func TestAResponseIsCheckedByItsOrigin(t *testing.T) {
 	for _, c := range []struct {
 		name             string
 		reads            sut.Reads
@@ -35,7 +35,7 @@ func TestAnAnswerIsJudgedByItsOrigin(t *testing.T) {
 		ops[3].Value = json.RawMessage(`{"swapped":false,"found":` + c.found + "}")
 		in.History.Ops = history.List(ops...)
 		v := check.Judge(t.Context(), in, []check.Checker{
-			Without(linearizability.NewChecker(linearizability.Options{})),
+			HideStaleReads(linearizability.NewChecker(linearizability.Options{})),
 			Checker(func(string) Kind { return Register }),
 		})
 		if v.Validity != c.want {

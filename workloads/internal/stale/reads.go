@@ -21,15 +21,17 @@ import (
 func Checker(kindOf func(key string) Kind) check.Checker {
 	return opcheck.Checker{ID: "reads", Evidence: check.AnyWrite,
 		Property: "reads return what was written",
-		Judge: func(ctx context.Context, j *opcheck.Judgement) (string, error) {
-			return judgeReads(ctx, j, kindOf)
+		Evaluate: func(ctx context.Context, ev *opcheck.Evaluation) (string, error) {
+			return checkReads(ctx, ev, kindOf)
 		}}
 }
 
-func judgeReads(ctx context.Context, j *opcheck.Judgement, kindOf func(string) Kind) (string, error) {
-	all := slices.Collect(j.All())
+func checkReads(
+	ctx context.Context, ev *opcheck.Evaluation, kindOf func(string) Kind,
+) (string, error) {
+	all := slices.Collect(ev.All())
 	for _, op := range all {
-		if j.History.Completion(&op.Call).FromRead {
+		if ev.History.Completion(&op.Call).FromRead {
 			reduceToRead(op)
 		}
 	}
@@ -37,29 +39,29 @@ func judgeReads(ctx context.Context, j *opcheck.Judgement, kindOf func(string) K
 	if err != nil {
 		return "", err
 	}
-	sessions := sessions{exits: exitsOf(j.History), of: map[history.Process]*session{}}
+	sessions := sessionTracker{exits: exitsOf(ev.History), byProcess: map[history.Process]*session{}}
 	var ages []time.Duration // of each read; 0 if it was not stale
 	for _, op := range all {
 		if ctx.Err() != nil {
 			return "", errors.New(check.OutOfTime(context.Cause(ctx)))
 		}
-		s, o := sessions.next(op, j.History.Invocation(&op.Call).Node), objects[op.Begin.Key]
+		s, o := sessions.sessionOf(op, ev.History.Invocation(&op.Call).Node), objects[op.Begin.Key]
 		if op.Outcome != history.Ok || o == nil {
 			continue
 		}
 		if op.Begin.F != "read" {
 			if _, changes := o.valueOf[op]; changes {
-				s.see(op, op)
+				s.recordSighting(op, op)
 			}
 			continue
 		}
 		v, class, why := o.view(op)
 		if class != "" {
 			proof := []*opcheck.Operation{op}
-			if v.impossible != nil {
-				proof = append(proof, v.impossible)
+			if v.relatedChange != nil {
+				proof = append(proof, v.relatedChange)
 			}
-			j.Wrong(class, op, proof, "", "A read%s returned %s, although %s.", op.Key("of"),
+			ev.ReportWrong(class, op, proof, "", "A read%s returned %s, although %s.", op.KeyPhrase("of"),
 				resultOf(op),
 				why)
 			continue
@@ -68,31 +70,32 @@ func judgeReads(ctx context.Context, j *opcheck.Judgement, kindOf func(string) K
 		if ages = append(ages, 0); missed != nil {
 			ages[len(ages)-1] = op.From - missed.To
 		}
-		if checkedPromise(j) == sut.Sequential {
-			s.check(j, op, v, missed)
+		if checkedPromise(ev) == sut.Sequential {
+			s.check(ev, op, v, missed)
 		}
-		s.see(v.shows, op)
+		s.recordSighting(v.newestChange, op)
 	}
-	return summarize(j, ages), nil
+	return summarize(ev, ages), nil
 }
 
-// checkedPromise returns the part of the promise about reads that the history can show.
-func checkedPromise(j *opcheck.Judgement) sut.Reads {
-	if j.Promises.Attached.IsBalanced() {
+// checkedPromise returns the read consistency to check. Behind a load balancer a connection may
+// reach several nodes, so only eventual consistency can be checked.
+func checkedPromise(ev *opcheck.Evaluation) sut.Reads {
+	if ev.Promises.Attached.IsBalanced() {
 		return sut.Eventual
 	}
-	return sut.Reads(j.Promises.Reads)
+	return sut.Reads(ev.Promises.Reads)
 }
 
-// reduceToRead replaces an operation whose answer was derived from a read by that read, if the
-// answer shows what was read.
+// reduceToRead handles a delete or a cas that was decided by a possibly stale read. If the response
+// shows what was read, it turns op into that read.
 func reduceToRead(op *opcheck.Operation) {
 	var cas struct{ Found json.RawMessage }
 	switch {
 	case op.Begin.F == "delete":
-		op.Begin.F, op.Answer = "read", json.RawMessage(absent)
-	case op.Begin.F == "cas" && json.Unmarshal(op.Answer, &cas) == nil && cas.Found != nil:
-		op.Begin.F, op.Answer = "read", cas.Found
+		op.Begin.F, op.Response = "read", json.RawMessage(absent)
+	case op.Begin.F == "cas" && json.Unmarshal(op.Response, &cas) == nil && cas.Found != nil:
+		op.Begin.F, op.Response = "read", cas.Found
 	}
 }
 
@@ -119,26 +122,26 @@ func objectsOf(all []*opcheck.Operation, kindOf func(string) Kind) (map[string]*
 
 // summarize says how stale the reads were. The age of a stale read is the time from the
 // acknowledgement of the oldest change that it lacks until the read began.
-func summarize(j *opcheck.Judgement, ages []time.Duration) (untested string) {
+func summarize(ev *opcheck.Evaluation, ages []time.Duration) (untested string) {
 	reads := len(ages)
 	ages = slices.DeleteFunc(ages, func(age time.Duration) bool { return age == 0 })
 	slices.Sort(ages)
-	checked := string(checkedPromise(j))
-	if j.Result.Term = checked + " reads"; checked != j.Promises.Reads {
-		j.Result.Notes = append(j.Result.Notes, "sequential reads are not observable, and were "+
+	checked := string(checkedPromise(ev))
+	if ev.Result.Term = checked + " reads"; checked != ev.Promises.Reads {
+		ev.Result.Notes = append(ev.Result.Notes, "sequential reads are not observable, and were "+
 			"checked as eventual: a load balancer may spread a connection over several nodes")
 	}
-	j.Result.Summary = fmt.Sprintf("%d of %d reads were stale", len(ages), reads)
-	figures := map[string]int64{"reads": int64(reads), "stale": int64(len(ages))}
-	if len(ages) > 0 && j.History.Header.Times == "" { // other times show only an order
+	ev.Result.Summary = fmt.Sprintf("%d of %d reads were stale", len(ages), reads)
+	metrics := map[string]int64{"reads": int64(reads), "stale": int64(len(ages))}
+	if len(ages) > 0 && ev.History.Header.Times == "" { // ages need real timestamps
 		median, most := ages[len(ages)/2], ages[len(ages)-1]
-		j.Result.Summary += fmt.Sprintf(", by %.3f s (median) and at most %.3f s",
+		ev.Result.Summary += fmt.Sprintf(", by %.3f s (median) and at most %.3f s",
 			median.Seconds(), most.Seconds())
-		figures["median_age_ns"], figures["most_age_ns"] = int64(median), int64(most)
+		metrics["median_age_ns"], metrics["most_age_ns"] = int64(median), int64(most)
 	}
-	j.Result.Details = payload.JSON(figures)
+	ev.Result.Details = payload.JSON(metrics)
 	if reads == 0 {
-		return j.Untested(ErrNoRead)
+		return ev.Untested(ErrNoRead)
 	}
 	return ""
 }

@@ -11,11 +11,11 @@ import (
 
 // session is what a client has seen through one connection.
 type session struct {
-	asked  string              // the node that the client turned to
-	node   string              // the node that served it
-	last   time.Duration       // the beginning of its latest operation
-	newest sighting            // the change that began last
-	byKey  map[string]sighting // the change of each key that it saw last
+	requestedNode  string              // the node that the client sent its requests to
+	servingNode    string              // the node that served it
+	lastInvocation time.Duration       // the beginning of its latest operation
+	newest         sighting            // of the changes that the client saw, the last to begin
+	byKey          map[string]sighting // the change of each key that it saw last
 }
 
 // sighting is a change, and the operation by which a session learned of it.
@@ -24,10 +24,10 @@ type sighting struct {
 	by     *opcheck.Operation
 }
 
-// sessions follows the connections of clients.
-type sessions struct {
-	exits map[string][]time.Duration // by node
-	of    map[history.Process]*session
+// sessionTracker tracks the current session of each client.
+type sessionTracker struct {
+	exits     map[string][]time.Duration // by node, the times at which its process exited
+	byProcess map[history.Process]*session
 }
 
 func exitsOf(h *history.History) map[string][]time.Duration {
@@ -40,27 +40,28 @@ func exitsOf(h *history.History) map[string][]time.Duration {
 	return exits
 }
 
-// exitDelay is how far the recorded time of an exit may be from the true time.
-const exitDelay = time.Second
+// exitTimeTolerance is how far the recorded time of an exit may be from the true time.
+const exitTimeTolerance = time.Second
 
-// next returns the session of the next operation of a client. A session ends when the client may
-// have got another connection: it asks another node, another node serves it, an operation fails, or
-// the node exits.
-func (all sessions) next(op *opcheck.Operation, asked string) *session {
-	s, node := all.of[op.Begin.Process], op.Begin.Node
-	if s == nil || s.asked != asked || s.node != node || op.Outcome != history.Ok ||
+// sessionOf returns the session of the next operation of a client. A session ends when the client
+// may have got another connection: it asks another node, another node serves it, an operation
+// fails, or the node exits.
+func (all sessionTracker) sessionOf(op *opcheck.Operation, asked string) *session {
+	s, node := all.byProcess[op.Begin.Process], op.Begin.Node
+	if s == nil || s.requestedNode != asked || s.servingNode != node || op.Outcome != history.Ok ||
 		slices.ContainsFunc(all.exits[node], func(at time.Duration) bool {
-			return s.last-exitDelay <= at && at <= op.To+exitDelay
+			return s.lastInvocation-exitTimeTolerance <= at && at <= op.To+exitTimeTolerance
 		}) {
-		s = &session{asked: asked, node: node, byKey: map[string]sighting{}}
-		all.of[op.Begin.Process] = s
+		s = &session{requestedNode: asked, servingNode: node, byKey: map[string]sighting{}}
+		all.byProcess[op.Begin.Process] = s
 	}
-	s.last = op.From
+	s.lastInvocation = op.From
 	return s
 }
 
-// see notes that the session learned of a change, which may be nil.
-func (s *session) see(c *change, by *opcheck.Operation) {
+// recordSighting records that the session learned of the change c through the operation by. It does
+// nothing if c is nil.
+func (s *session) recordSighting(c *change, by *opcheck.Operation) {
 	if c == nil {
 		return
 	}
@@ -72,10 +73,11 @@ func (s *session) see(c *change, by *opcheck.Operation) {
 
 // check reports a read that returns an older state than the session has seen. Writes are
 // linearizable, so a state with a change has every change that ended before that change began.
-func (s *session) check(j *opcheck.Judgement, read *opcheck.Operation, v view, missed *change) {
+// missed is the result of [object.oldestMissed].
+func (s *session) check(ev *opcheck.Evaluation, read *opcheck.Operation, v view, missed *change) {
 	seen := s.byKey[read.Begin.Key]
 	switch {
-	case seen.change != nil && v.lacks(seen.change):
+	case seen.change != nil && v.excludes(seen.change):
 		missed = seen.change
 	case missed != nil && s.newest.change != nil && missed.To < s.newest.change.From:
 		seen = s.newest
@@ -86,12 +88,12 @@ func (s *session) check(j *opcheck.Judgement, read *opcheck.Operation, v view, m
 	if missed != seen.change {
 		known = "the later " + describe(seen.change)
 	}
-	j.Wrong(class.NonMonotonicRead, read,
+	ev.ReportWrong(class.NonMonotonicRead, read,
 		slices.Compact([]*opcheck.Operation{missed, seen.change, seen.by, read}),
 		"a result that reflects the "+describe(missed),
 		"A read%s returned %s and missed the %s, although the same client had already seen %s.\n"+
 			"The client had kept the same connection, so its reads must not go back.",
-		read.Key("of"), resultOf(read),
+		read.KeyPhrase("of"), resultOf(read),
 		describe(missed), known)
 }
 
@@ -100,19 +102,19 @@ func describe(c *change) string {
 	value := opcheck.Short(c.Begin.Value)
 	switch {
 	case c.Begin.Process == history.Initial:
-		return "initial value " + value + c.Key("of")
+		return "initial value " + value + c.KeyPhrase("of")
 	case c.Begin.F == "cas":
-		return "compare-and-set " + value + c.Key("on")
+		return "compare-and-set " + value + c.KeyPhrase("on")
 	case value == "", value == absent:
-		return c.Begin.F + c.Key("on")
+		return c.Begin.F + c.KeyPhrase("on")
 	}
-	return c.Begin.F + " of " + value + c.Key("to")
+	return c.Begin.F + " of " + value + c.KeyPhrase("to")
 }
 
 // resultOf returns what a read returned, for use in a sentence.
 func resultOf(read *opcheck.Operation) string {
-	if len(read.Answer) == 0 || string(read.Answer) == absent {
+	if len(read.Response) == 0 || string(read.Response) == absent {
 		return "no value"
 	}
-	return opcheck.Short(read.Answer)
+	return opcheck.Short(read.Response)
 }

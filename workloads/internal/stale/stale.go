@@ -1,6 +1,6 @@
 // Package stale checks the histories of stores whose reads may be stale. It splits the promise in
-// two. [Without] lets any checker check everything except for the reads that may be stale: the
-// writes, and the final reads, which come after the cluster has had time to converge. [Checker]
+// two. [HideStaleReads] lets any checker check everything except for the reads that may be stale:
+// the writes, and the final reads, which come after the cluster has had time to converge. [Checker]
 // checks the other reads.
 //
 // The two parts together are sound and complete for [sut.Eventual]. For [sut.Sequential] they are
@@ -29,7 +29,8 @@ func FinalRound(h *history.History) time.Duration {
 }
 
 // EndedEarly reports whether the last round of final reads began while the nodes still had time to
-// converge. In a passive run, only a limit that the user has set ends that time.
+// converge. In a passive run, which only observes an existing cluster, that time is unlimited
+// unless the user has set a recovery limit.
 func EndedEarly(in *check.Input) bool {
 	if in.Promises.Attached.IsPassive() && in.Promises.RecoveryLimit == 0 {
 		return true
@@ -42,17 +43,17 @@ func beginsRound(op *history.Op) bool {
 	return op.Process == history.Observer && op.F == "phase" && string(op.Value) == `"final"`
 }
 
-// Without returns a checker that hides the reads that may be stale from c. It is only for stores
-// whose reads may be stale.
-func Without(c check.Checker) check.Checker { return without{c} }
+// HideStaleReads returns a checker that hides the reads that may be stale from c. It is only for
+// stores whose reads may be stale.
+func HideStaleReads(c check.Checker) check.Checker { return staleReadFilter{c} }
 
-type without struct{ check.Checker }
+type staleReadFilter struct{ check.Checker }
 
 // Needs returns the checker's [check.Evidence].
-func (w without) Needs() check.Evidence { return check.EvidenceOf(w.Checker) }
+func (w staleReadFilter) Needs() check.Evidence { return check.EvidenceOf(w.Checker) }
 
 // Check implements [check.Checker].
-func (w without) Check(ctx context.Context, in *check.Input) check.Result {
+func (w staleReadFilter) Check(ctx context.Context, in *check.Input) check.Result {
 	res := w.checkWithReadsFrom(ctx, in, FinalRound(in.History))
 	if res.Validity == check.Invalid && EndedEarly(in) {
 		// The run ended before its last round, so the final reads may only be stale.
@@ -68,7 +69,8 @@ func (w without) Check(ctx context.Context, in *check.Input) check.Result {
 		res.Term = res.Property
 	}
 	for i, f := range res.Findings {
-		// No read that is left may be stale, so a write was missing where it had to be.
+		// The reads that may be stale are hidden, so a read that still misses a write shows that the
+		// write was lost.
 		if f.Like(check.Finding{Class: string(class.StaleRead)}) {
 			res.Findings[i].Class = string(class.LostWrite)
 			res.Findings[i].Text += "\nThis store may serve stale reads, but its writes and the final " +
@@ -78,8 +80,8 @@ func (w without) Check(ctx context.Context, in *check.Input) check.Result {
 	return res
 }
 
-// checkWithReadsFrom checks the history without the reads that began before a time.
-func (w without) checkWithReadsFrom(
+// checkWithReadsFrom checks the history without the reads that began before the time from.
+func (w staleReadFilter) checkWithReadsFrom(
 	ctx context.Context, in *check.Input, from time.Duration,
 ) check.Result {
 	calls, err := in.History.Calls()
@@ -100,14 +102,14 @@ func (w without) checkWithReadsFrom(
 	return w.Checker.Check(ctx, &check.Input{History: part, Promises: in.Promises, Dir: in.Dir})
 }
 
-// isRead reports whether an operation is a read, or has an answer that was derived from a read. A
+// isRead reports whether an operation is a read, or has a response that was derived from a read. A
 // watch may be late under any promise, so it does not count.
 func isRead(begin, end *history.Op) bool {
 	return begin.OnlyReads() && begin.F != "watch" || begin.F == "balance" || end.FromRead ||
 		begin.F == "dequeue" && end.IsLast()
 }
 
-// lastWrite returns when the last operation before the final reads began that is not a read.
+// lastWrite returns when the last write before the final reads began.
 func lastWrite(h *history.History) (began time.Duration) {
 	for op := range h.Ops.All() {
 		if beginsRound(&op) {

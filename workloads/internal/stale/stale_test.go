@@ -57,7 +57,7 @@ func historyOf(calls []call, reads sut.Reads) *check.Input {
 func verdictOf(t *testing.T, calls []call, reads sut.Reads) *check.Verdict {
 	t.Helper()
 	return check.Judge(t.Context(), historyOf(calls, reads), []check.Checker{
-		Without(linearizability.NewChecker(linearizability.Options{})),
+		HideStaleReads(linearizability.NewChecker(linearizability.Options{})),
 		Checker(func(string) Kind { return Register }),
 	})
 }
@@ -90,7 +90,7 @@ func randomCalls(rng *rand.Rand) (calls []call) {
 	return calls
 }
 
-// hasOrder tries every order of the calls that respects before. A write without an answer may be
+// hasOrder tries every order of the calls that respects before. A write without a response may be
 // left out.
 func hasOrder(left []call, state map[string]int, before func(a, b call) bool) bool {
 	if !slices.ContainsFunc(left, func(c call) bool { return c.outcome == history.Ok }) {
@@ -195,7 +195,7 @@ func TestFindings(t *testing.T) {
 }
 
 func TestSetsAndCountersAndTheirAges(t *testing.T) {
-	for kind, answers := range map[Kind][]string{ // a stale answer, and an impossible answer
+	for kind, answers := range map[Kind][]string{ // a stale response, and an impossible response
 		Set: {"[]", "[1,2]"}, Counter: {"0", "2"},
 	} {
 		for i, answer := range answers {
@@ -235,7 +235,8 @@ func TestAStaleFinalReadOfAnInterruptedRunProvesNoLoss(t *testing.T) {
 		if limit == 0 { // something else may still cut the node off
 			in.Promises.Attached = &history.Attached{Passive: true}
 		}
-		res := Without(linearizability.NewChecker(linearizability.Options{})).Check(t.Context(), in)
+		res := HideStaleReads(linearizability.NewChecker(linearizability.Options{})).Check(t.Context(),
+			in)
 		if res.Validity != want {
 			t.Errorf("with %v to converge: got %v (%s), want %v", limit, res.Validity, res.Reason, want)
 		}
