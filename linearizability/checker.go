@@ -1,5 +1,5 @@
 // Package linearizability checks whether a history of operations can be explained by a store that
-// carries out one operation after the other, each at a moment between its invocation and its
+// carries out one operation after the other, each at a point in time between its invocation and its
 // completion. If not, it returns the few operations that prove it.
 //
 // This package is for users who check histories of their own. [NewChecker] returns a checker for
@@ -7,7 +7,7 @@
 //
 // An indeterminate operation may take effect at any later time, or never. Failed reads, and
 // operations that certainly did not happen, constrain nothing. Absent is a value. A compare-and-set
-// that found another value has succeeded with that answer.
+// that found another value has succeeded with that response.
 //
 // # What a proof is
 //
@@ -61,16 +61,16 @@ type Options struct {
 // Checker checks a history against a model. By default each key is a register with read, write,
 // delete and compare-and-set. It implements [check.Checker].
 type Checker struct {
-	budget register.Budget
-	model  string
-	own    *Model
+	budget      register.Budget
+	model       string
+	customModel *Model
 }
 
 // NewChecker returns a Checker.
 func NewChecker(opts Options) *Checker {
 	def := DefaultBudget()
 	return &Checker{
-		own: opts.Own,
+		customModel: opts.Own,
 		budget: register.Budget{
 			Steps: cmp.Or(opts.Budget.Steps, def.Steps),
 			Bytes: cmp.Or(opts.Budget.Bytes, def.Bytes),
@@ -96,13 +96,13 @@ func (c *Checker) Check(ctx context.Context, in *check.Input) check.Result {
 	return conclude(ctx, subjects, decideAll(ctx, subjects, c.budget), what)
 }
 
-// subjects returns the keys or objects that are decided separately. what is the plural noun for
-// them.
+// subjects returns the keys or objects that are decided separately. noun is "keys" or "objects",
+// for use in messages.
 func (c *Checker) subjects(
 	ctx context.Context, h *history.History,
-) (all []subject, what string, err error) {
+) (all []subject, noun string, err error) {
 	calls, err := h.Calls()
-	m := c.own
+	m := c.customModel
 	if err == nil && m == nil {
 		m, err = ModelNamed(c.model)
 	}
@@ -126,12 +126,12 @@ func (s *explainer) registers(ctx context.Context) ([]subject, error) {
 		// Decode one key at a time: all keys at once would take much memory.
 		subjects[i] = subject{
 			key: on.Key, operations: len(on.Calls),
-			decide: func(budget register.Budget) decided {
+			decide: func(budget register.Budget) subjectDecision {
 				k, err := decode(s.h, s.calls, on)
 				if err != nil {
-					return decided{err: err}
+					return subjectDecision{err: err}
 				}
-				return decided{Decide(ctx, k.ops, budget), len(k.ops), nil}
+				return subjectDecision{Decide(ctx, k.ops, budget), len(k.ops), nil}
 			},
 			explain: func(ctx context.Context) (check.Finding, bool) {
 				k, err := decode(s.h, s.calls, on)
@@ -154,17 +154,17 @@ func (s *explainer) registers(ctx context.Context) ([]subject, error) {
 // subject is a key or an object, which is decided on its own.
 type subject struct {
 	key        string
-	operations int // an upper bound
-	decide     func(register.Budget) decided
-	// explain returns the finding for an Illegal, and whether trying every order of its operations
-	// confirmed it. The finding is empty if ctx was done before the time of the contradiction was
-	// found.
+	operations int // an upper bound on the number of its operations
+	decide     func(register.Budget) subjectDecision
+	// explain returns the finding for a subject that is not linearizable, and whether trying every
+	// order of its operations confirmed it. The finding is empty if ctx was done before the time of
+	// the contradiction was found.
 	explain func(ctx context.Context) (f check.Finding, confirmed bool)
 }
 
-// explainAmong explains s, the first of n subjects that share the remaining time of ctx equally.
-// One extra share is left for other checkers.
-func (s *subject) explainAmong(ctx context.Context, n int) (check.Finding, bool) {
+// explainInTimeShare explains s, the first of n subjects that share the remaining time of ctx
+// equally. One extra share is left for other checkers.
+func (s *subject) explainInTimeShare(ctx context.Context, n int) (check.Finding, bool) {
 	if deadline, bounded := ctx.Deadline(); bounded {
 		var cancel context.CancelFunc
 		ctx, cancel = context.WithTimeout(ctx, time.Until(deadline)/time.Duration(n+1))
@@ -180,9 +180,9 @@ func (s *subject) explainAmong(ctx context.Context, n int) (check.Finding, bool)
 	return f, confirmed
 }
 
-// decided is the decision about a subject and the number of its operations, or the error that made
-// it undecidable.
-type decided struct {
+// subjectDecision is the decision about a subject and the number of its operations, or the error
+// that made it undecidable.
+type subjectDecision struct {
 	Decision
 	operations int
 	err        error
@@ -192,22 +192,22 @@ type decided struct {
 // budget, and each later round gives more to the subjects that remain undecided. It stops after the
 // first round that finds a violation: deciding the other subjects would not change the verdict, and
 // could use up the time needed for a proof.
-func decideAll(ctx context.Context, subjects []subject, budget register.Budget) []decided {
+func decideAll(ctx context.Context, subjects []subject, budget register.Budget) []subjectDecision {
 	firstSteps := int64(limit.FirstSearchSteps.Value())
-	decisions := make([]decided, len(subjects))
-	left := make([]int, len(subjects))
+	decisions := make([]subjectDecision, len(subjects))
+	pending := make([]int, len(subjects))
 	for i := range subjects {
-		left[i] = i
+		pending[i] = i
 		decisions[i].operations = subjects[i].operations
 	}
-	part := budget
-	for part.Steps = min(firstSteps, budget.Steps); ; part.Steps = min(8*part.Steps, budget.Steps) {
-		decideSome(ctx, subjects, left, decisions, part)
-		left = slices.DeleteFunc(left, func(i int) bool {
+	round := budget
+	for round.Steps = min(firstSteps, budget.Steps); ; round.Steps = min(8*round.Steps, budget.Steps) {
+		decideSome(ctx, subjects, pending, decisions, round)
+		pending = slices.DeleteFunc(pending, func(i int) bool {
 			return decisions[i].err != nil || decisions[i].Answer != register.Undecided
 		})
-		illegal := func(d decided) bool { return d.Answer == register.Illegal }
-		if len(left) == 0 || part.Steps == budget.Steps || ctx.Err() != nil ||
+		illegal := func(d subjectDecision) bool { return d.Answer == register.Illegal }
+		if len(pending) == 0 || round.Steps == budget.Steps || ctx.Err() != nil ||
 			slices.ContainsFunc(decisions, illegal) {
 			return decisions
 		}
@@ -216,7 +216,8 @@ func decideAll(ctx context.Context, subjects []subject, budget register.Budget) 
 
 // decideSome decides the subjects at the given indexes, in parallel on all CPUs.
 func decideSome(
-	ctx context.Context, subjects []subject, at []int, decisions []decided, budget register.Budget,
+	ctx context.Context, subjects []subject, at []int, decisions []subjectDecision,
+	budget register.Budget,
 ) {
 	next := make(chan int)
 	var wg sync.WaitGroup
@@ -240,7 +241,7 @@ func decideSome(
 	wg.Wait()
 }
 
-// details are the details of the result.
+// details is the JSON form of [check.Result.Details].
 type details struct {
 	Operations int            `json:"operations"`
 	Keys       int            `json:"keys"`
@@ -248,11 +249,12 @@ type details struct {
 	Steps      int64          `json:"steps"`
 	// Confirmed reports whether trying every order of the operations shown has confirmed each
 	// violation.
-	Confirmed *bool       `json:"confirmed,omitempty"`
-	Undecided []undecided `json:"undecided,omitempty"`
+	Confirmed *bool          `json:"confirmed,omitempty"`
+	Undecided []undecidedKey `json:"undecided,omitempty"`
 }
 
-type undecided struct {
+// undecidedKey describes a subject whose check did not finish.
+type undecidedKey struct {
 	Key string `json:"key"`
 	// Operations is the number of operations on the key, Upto the time until which they are legal.
 	Operations int    `json:"operations"`
@@ -261,9 +263,9 @@ type undecided struct {
 	Reason     string `json:"reason"`
 }
 
-// conclude combines all decisions into a result; what is the plural noun for the subjects.
+// conclude combines all decisions into a result; noun is the plural noun for the subjects.
 func conclude(
-	ctx context.Context, subjects []subject, decisions []decided, what string,
+	ctx context.Context, subjects []subject, decisions []subjectDecision, noun string,
 ) check.Result {
 	res := check.Result{Property: property, Validity: check.Valid}
 	f := details{Keys: len(subjects), Engines: map[string]int{}}
@@ -287,20 +289,20 @@ func conclude(
 		case register.Illegal:
 			f.Engines[d.Engine]++
 			if toExplain > 0 {
-				finding, sure := s.explainAmong(ctx, toExplain)
+				finding, sure := s.explainInTimeShare(ctx, toExplain)
 				confirmed = confirmed && sure
 				res.Findings = append(res.Findings, finding)
 				toExplain--
 			}
 		default:
 			f.Undecided = append(f.Undecided,
-				undecided{s.key, d.operations, d.Upto, d.Engine, d.Reason})
+				undecidedKey{s.key, d.operations, d.Upto, d.Engine, d.Reason})
 		}
 	}
 	slices.SortStableFunc(res.Findings, func(a, b check.Finding) int {
 		return cmp.Compare(a.Time, b.Time)
 	})
-	res.Summary = fmt.Sprintf("%d operations on %d %s; %s", f.Operations, f.Keys, what,
+	res.Summary = fmt.Sprintf("%d operations on %d %s; %s", f.Operations, f.Keys, noun,
 		engineCounts(f.Engines))
 	if illegal > 0 {
 		f.Confirmed = &confirmed
@@ -315,11 +317,11 @@ func conclude(
 		res.Validity = check.Invalid
 		res.Reason = res.Findings[0].Summary()
 		if len(subjects) > 1 {
-			res.Reason += fmt.Sprintf(" (violations on %d of %d %s)", illegal, len(subjects), what)
+			res.Reason += fmt.Sprintf(" (violations on %d of %d %s)", illegal, len(subjects), noun)
 		}
 	case len(f.Undecided) > 0:
 		res.Validity = check.Unknown
-		res.Reason, res.Code = unfinished(ctx, &f, what)
+		res.Reason, res.Code = unfinished(ctx, &f, noun)
 	case f.Operations == 0:
 		res.Validity = check.Unknown
 		res.Reason, res.Code = nothingToCheck()
@@ -347,5 +349,5 @@ type explainer struct {
 	h      *history.History
 	calls  []history.Call
 	faults []history.Fault
-	in     *check.Input // of h
+	in     *check.Input // wraps h, to ask whether the cluster had time to converge
 }

@@ -15,7 +15,7 @@ import (
 
 // script returns a history from lines such as "0 1-3 ok write x 5", "1 4-6 ok read x 5" or "2 4-7
 // info cas x [5,6]": process, times in milliseconds, type, function, key, value. For a cas that
-// ended in ok, the answer follows the argument.
+// ended in ok, the response follows the argument.
 func script(t testing.TB, lines ...string) *history.History {
 	t.Helper()
 	type event struct {
@@ -67,7 +67,7 @@ func script(t testing.TB, lines ...string) *history.History {
 	return h
 }
 
-func TestCheckerJudges(t *testing.T) {
+func TestCheckerVerdicts(t *testing.T) {
 	tests := []struct {
 		name    string
 		history []string
@@ -153,18 +153,18 @@ func TestCheckerJudges(t *testing.T) {
 			history: []string{`0 1-2 ok write x "1"`, "1 3-4 ok read x 1"},
 			want:    check.Invalid, class: "phantom value",
 		}, {
-			name:    "nothing to judge is not a pass",
+			name:    "nothing to check is not a pass",
 			history: nil,
 			want:    check.Unknown,
 		}, {
-			name:    "an answer that cannot be read is not judged",
+			name:    "an answer that cannot be read is not checked",
 			history: []string{`1 5-6 ok cas x [9,3] {"what":1}`},
 			want:    check.Unknown,
 		},
 	}
 	for _, tc := range tests {
 		t.Run(tc.name, func(t *testing.T) {
-			res := judge(t, script(t, tc.history...))
+			res := checkHistory(t, script(t, tc.history...))
 			if res.Validity != tc.want {
 				t.Fatalf("got %v (%s), want %v", res.Validity, res.Reason, tc.want)
 			}
@@ -197,7 +197,7 @@ func TestEndBeforeStartIsUnknown(t *testing.T) {
 		}
 		told = append(told, op)
 	}
-	res := judge(t, &history.History{Ops: history.List(told...), Complete: true})
+	res := checkHistory(t, &history.History{Ops: history.List(told...), Complete: true})
 	if res.Validity != check.Unknown || !strings.Contains(res.Reason, "before it began") {
 		t.Errorf("got %v, %q", res.Validity, res.Reason)
 	}
@@ -209,7 +209,7 @@ func TestEndBeforeStartIsUnknown(t *testing.T) {
 	}
 }
 
-func judge(t testing.TB, h *history.History) check.Result {
+func checkHistory(t testing.TB, h *history.History) check.Result {
 	t.Helper()
 	return NewChecker(Options{}).Check(context.Background(), &check.Input{History: h})
 }

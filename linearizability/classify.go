@@ -9,14 +9,16 @@ import (
 	"github.com/raftcheck/raftcheck/linearizability/register"
 )
 
-// classification is the class of violation that a core shows, and the operations that show the
-// class. The operations are indexes into the history that the core was taken from, or -1.
+// classification is the class of a violation on a register, with the operations that justify that
+// class. Each operation is an index into the register's history, or -1. In this file, the core is
+// the counterexample and the step is its impossible operation; see [provenCore].
 type classification struct {
 	class class.Class
-	// by is the operation that had replaced what the step found, or that had found another value.
-	by int32
-	// failed is the index of the write that was reported as failed, among the failed writes.
-	failed int32
+	// contradictedBy is the operation that had replaced the value that the step found, or that had
+	// found another value.
+	contradictedBy int32
+	// failedWrite is the index of the write that was reported as failed, among the failed writes.
+	failedWrite int32
 	// witness is the operation that shows whether one reader was behind or the write was lost.
 	witness int32
 	// formerly lists the classes that earlier versions gave to this violation. Lists of known issues
@@ -58,10 +60,11 @@ func classify(all, failed []register.Op, p *provenCore, converged convergence) c
 // convergence reports whether the cluster had time to converge between a change and a read.
 type convergence func(changed, read int64) bool
 
+// determineClass tries the classes from the most specific to the most general.
 func determineClass(
 	all, failed []register.Op, p *provenCore, converged convergence,
 ) classification {
-	v := classification{class: class.NotLinearizable, by: -1, failed: -1, witness: -1}
+	v := classification{class: class.NotLinearizable, contradictedBy: -1, failedWrite: -1, witness: -1}
 	x := &all[p.step]
 	switch x.Kind {
 	case register.Impossible, register.Miss:
@@ -70,7 +73,7 @@ func determineClass(
 	case register.Write:
 		return v
 	}
-	if v.failed = abortedWrite(all, failed, p); v.failed >= 0 {
+	if v.failedWrite = abortedWrite(all, failed, p); v.failedWrite >= 0 {
 		v.class = class.AbortedRead
 		return v
 	}
@@ -78,19 +81,19 @@ func determineClass(
 		v.class = class.PhantomValue
 		return v
 	}
-	if v.by = conflicting(all, p); v.by >= 0 {
+	if v.contradictedBy = conflictingCAS(all, p); v.contradictedBy >= 0 {
 		v.class = class.ConflictingCAS
 		return v
 	}
-	if v.by = supersededBy(all, p); v.by < 0 {
-		if v.by = disagreeingRead(all, p); v.by >= 0 {
+	if v.contradictedBy = supersededBy(all, p); v.contradictedBy < 0 {
+		if v.contradictedBy = disagreeingRead(all, p); v.contradictedBy >= 0 {
 			v.class, v.formerly = class.StaleRead, class.Names(class.NotLinearizable)
 		}
 		return v
 	}
-	newer := all[v.by].B
-	if !all[v.by].Mutates() {
-		newer = all[v.by].A
+	newer := all[v.contradictedBy].B
+	if !all[v.contradictedBy].Mutates() {
+		newer = all[v.contradictedBy].A
 	}
 	v.class, v.witness = classOfStale(all, x, newer, converged)
 	return v
@@ -98,7 +101,7 @@ func determineClass(
 
 // abortedWrite returns the index of a write that was reported as failed and wrote what the step
 // found. Either no other operation had begun to write that value, or the proof no longer holds if
-// the failed write took effect while it was under way.
+// the failed write took effect while it was under way. It returns -1 if there is no such write.
 func abortedWrite(all, failed []register.Op, p *provenCore) int32 {
 	x := &all[p.step]
 	best := int32(-1) // the last failed write called before the step returned
@@ -118,7 +121,7 @@ func abortedWrite(all, failed []register.Op, p *provenCore) int32 {
 	if slices.ContainsFunc(all, func(o register.Op) bool {
 		return o.Mutates() && !o.Maybe && o.B != x.A && o.Call > happened.Ret && o.Ret < x.Call
 	}) {
-		return -1 // its value would have been replaced since, like that of the other writer
+		return -1 // even if the failed write had happened, a later write would have replaced its value
 	}
 	happened.Maybe, happened.Ret = true, register.Never
 	if proves(append(slices.Clone(all), happened), p.core) {
@@ -136,8 +139,8 @@ func hasWriter(all []register.Op, i int32) bool {
 	})
 }
 
-// conflicting returns another cas that replaced the same value as the step.
-func conflicting(all []register.Op, p *provenCore) int32 {
+// conflictingCAS returns another cas that replaced the same value as the step, or -1.
+func conflictingCAS(all []register.Op, p *provenCore) int32 {
 	x := &all[p.step]
 	for _, i := range p.pivots {
 		o := &all[i]
@@ -148,9 +151,9 @@ func conflicting(all []register.Op, p *provenCore) int32 {
 	return -1
 }
 
-// disagreeingRead returns a read of the core that found another value than the step, which is a
-// read too, if every write of the core had ended before one of the two began. Then one of them is
-// stale.
+// disagreeingRead applies if the step is a read. It returns a read of the core that found a
+// different value, although every write of the core had ended before the later of the two reads
+// began. One of the two reads is then stale. It returns -1 if there is no such read.
 func disagreeingRead(all []register.Op, p *provenCore) int32 {
 	x := &all[p.step]
 	for _, i := range p.core {
@@ -185,9 +188,9 @@ func supersededBy(all []register.Op, p *provenCore) int32 {
 	return firstReplacing(all, x, p.pivots, known)
 }
 
-// firstReplacing returns the first of some operations that had replaced what x found, after the
-// time since and before x was called, or else an operation that had found another value. It returns
-// -1 if there is none.
+// firstReplacing returns the first operation in among that overwrote the value that x found,
+// between the time since and the call of x. Failing that, it returns the first read that had found
+// another value before x was called, or -1.
 func firstReplacing(all []register.Op, x *register.Op, among []int32, since int64) int32 {
 	best := int32(-1)
 	for _, i := range among {
@@ -218,7 +221,7 @@ func firstReplacing(all []register.Op, x *register.Op, among []int32, since int6
 func classOfStale(
 	all []register.Op, late *register.Op, newer register.Value, converged convergence,
 ) (kind class.Class, witness int32) {
-	written := acknowledged(all, late, newer)
+	written := acknowledgedAt(all, late, newer)
 	if written == register.Never {
 		return class.NonMonotonicRead, -1
 	}
@@ -250,9 +253,9 @@ func classOfStale(
 	return class.StaleRead, -1
 }
 
-// acknowledged returns when the last write of newer was acknowledged before late was called, or
+// acknowledgedAt returns when the last write of newer was acknowledged before late was called, or
 // [register.Never].
-func acknowledged(all []register.Op, late *register.Op, newer register.Value) int64 {
+func acknowledgedAt(all []register.Op, late *register.Op, newer register.Value) int64 {
 	last := register.Never
 	for i := range all {
 		o := &all[i]
@@ -277,8 +280,9 @@ func firstObserver(all []register.Op, like func(*register.Op) bool) int32 {
 	return first
 }
 
-// newerStaysVisible returns an operation that was called after late and found a value that is newer
-// than what late found and was there before late was called.
+// newerStaysVisible looks for evidence that the write which the stale operation late missed was not
+// lost. It returns an operation, called after late, that found a newer value which already existed
+// before late was called. It returns -1 if there is none.
 func newerStaysVisible(all []register.Op, late *register.Op) int32 {
 	known := register.Never // from then on the value that late found was certainly there
 	if late.A == register.Absent {
@@ -314,7 +318,7 @@ func newerStaysVisible(all []register.Op, late *register.Op) int32 {
 
 // proves reports whether core is a proof about ops.
 func proves(ops []register.Op, core []int32) bool {
-	return proof.NewJudge(ops, decisionSteps()).Proves(core)
+	return proof.NewVerifier(ops, decisionSteps()).Proves(core)
 }
 
 // coreWithWitness returns the core together with the witness and the operations that it depends on,
@@ -323,7 +327,7 @@ func (v *classification) coreWithWitness(ops []register.Op, core []int32) []int3
 	if v.witness < 0 {
 		return core
 	}
-	all := append(proof.NewJudge(ops, decisionSteps()).Close([]int32{v.witness}), core...)
+	all := append(proof.NewVerifier(ops, decisionSteps()).Closure([]int32{v.witness}), core...)
 	slices.Sort(all)
 	return slices.Compact(all)
 }

@@ -98,7 +98,7 @@ func TestOverlappingReadsThatDisagree(t *testing.T) {
 		{"0 1-4 ok write x 1", "1 2-3 ok write x 3", "0 5-8 ok read x 1", "1 6-7 ok read x 3"},
 		{"0 1-3 ok write x 1", "1 2-5 ok write x 3", "2 4-7 ok read x 3", "0 6-8 ok read x 1"},
 	} {
-		f := judge(t, script(t, ops...)).Findings[0]
+		f := checkHistory(t, script(t, ops...)).Findings[0]
 		if f.Class != "stale read" || !slices.Contains(f.Formerly, "not linearizable") ||
 			!strings.Contains(f.Text, "returned 3. No concurrent write") {
 			t.Errorf("%q: got %+v", ops, f)
@@ -109,7 +109,7 @@ func TestOverlappingReadsThatDisagree(t *testing.T) {
 // classOf returns the class of the violation in a script.
 func classOf(t *testing.T, lines ...string) string {
 	t.Helper()
-	found := judge(t, script(t, lines...)).Findings
+	found := checkHistory(t, script(t, lines...)).Findings
 	if len(found) != 1 {
 		t.Fatalf("got %d findings, want one", len(found))
 	}
@@ -153,7 +153,8 @@ func TestFormerClassNamesMatch(t *testing.T) {
 		"lost write of x on n2": {"0 1-2 ok write x 1", "0 3-4 ok write x 2", "2 5-6 ok read x 1",
 			"0 7-8 ok write x 3", "1 9-10 ok read x 3"},
 	} {
-		if got := judge(t, script(t, lines...)).Findings[0].Headlines(); !slices.Contains(got, was) {
+		if got := checkHistory(t, script(t, lines...)).Findings[0].Headlines(); !slices.Contains(got,
+			was) {
 			t.Errorf("got %q, want %q among them", got, was)
 		}
 	}

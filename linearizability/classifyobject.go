@@ -11,18 +11,19 @@ import (
 	"github.com/raftcheck/raftcheck/linearizability/register"
 )
 
-// classifyObject returns the contradiction between x and b, the last operation that had returned
-// before. It is zero if these two operations alone do not show it.
-func (s *explainer) classifyObject(o *objectOps, x, b *generalOp) contradiction {
+// classifyObject returns the contradiction between the impossible operation x and b, the last
+// operation that had returned before x. The result is zero if these two operations alone show no
+// contradiction.
+func (s *explainer) classifyObject(o *objectOps, x, b *objectOp) contradiction {
 	missing := func(element string) contradiction {
 		element = phrase.Inline(element)
 		return contradiction{class.MissingElement, fmt.Sprintf("A read%s did not return %s, "+
-			"although %s.", ofKey(o.key), element, s.wasPresent(b, x)), "a set with " + element}
+			"although %s.", ofKey(o.key), element, s.whyPresent(b, x)), "a set with " + element}
 	}
 	switch {
 	case x.F == "acquire" && b.F == "acquire":
 		why := "it was still held"
-		if slices.ContainsFunc(o.ops, func(op generalOp) bool { return op.F == "permit" }) {
+		if slices.ContainsFunc(o.ops, func(op objectOp) bool { return op.F == "permit" }) {
 			why = "all its permits were taken"
 		}
 		return contradiction{class.DoubleAcquire, fmt.Sprintf("A client acquired the lock%s, "+
@@ -30,12 +31,12 @@ func (s *explainer) classifyObject(o *objectOps, x, b *generalOp) contradiction 
 	case x.F == "dequeue":
 		return s.classifyDequeue(o, x, b)
 	case x.F == "read" && b.F == "add" && isList([]byte(x.Answer)):
-		if !slices.Contains(x.sorted(), b.Arg) {
+		if !slices.Contains(x.sortedElements(), b.Arg) {
 			return missing(b.Arg)
 		}
 	case x.F == "read" && b.F == "read" && isList([]byte(x.Answer)):
-		for _, e := range b.sorted() {
-			if _, found := slices.BinarySearch(x.sorted(), e); !found {
+		for _, e := range b.sortedElements() {
+			if _, found := slices.BinarySearch(x.sortedElements(), e); !found {
 				return missing(e)
 			}
 		}
@@ -54,7 +55,7 @@ func (s *explainer) classifyObject(o *objectOps, x, b *generalOp) contradiction 
 }
 
 // classifyDequeue is [explainer.classifyObject] for a dequeue.
-func (s *explainer) classifyDequeue(o *objectOps, x, b *generalOp) contradiction {
+func (s *explainer) classifyDequeue(o *objectOps, x, b *objectOp) contradiction {
 	dequeue, got := "A dequeue"+qualifier(" from ", o.key), phrase.Inline(x.Answer)
 	switch {
 	case x.Answer == "null":
@@ -62,18 +63,18 @@ func (s *explainer) classifyDequeue(o *objectOps, x, b *generalOp) contradiction
 			if e := &o.ops[i]; e.F == "enqueue" && e.ret < x.call && !maybeDequeued(o.ops, e.Arg, x.ret) {
 				element := phrase.Inline(e.Arg)
 				return contradiction{s.lostOrMissing(o.ops, e), fmt.Sprintf("%s found the queue empty, "+
-					"although %s should still have been there: %s.", dequeue, element, s.wasPresent(e, x)),
+					"although %s should still have been there: %s.", dequeue, element, s.whyPresent(e, x)),
 					"an element such as " + element}
 			}
 		}
-	case !slices.ContainsFunc(o.ops, func(e generalOp) bool {
+	case !slices.ContainsFunc(o.ops, func(e objectOp) bool {
 		return e.F == "enqueue" && e.Arg == x.Answer && e.call <= x.ret
 	}):
 		return contradiction{class.PhantomElement, fmt.Sprintf("%s returned %s, although no enqueue "+
 			"of %[2]s could have succeeded by then.", dequeue, got), "an element that was enqueued"}
 	case b.F == "dequeue" && b.Answer == x.Answer:
 		return contradiction{class.DuplicateDequeue, fmt.Sprintf("%s returned %s, although another "+
-			"dequeue%s had already removed it.", dequeue, got, onNode(s.begin(b).Node)),
+			"dequeue%s had already removed it.", dequeue, got, phrase.OnNode(s.invocation(b).Node)),
 			"anything but " + got}
 	case b.F == "dequeue" && enqueuedBefore(o.ops, x.Answer, b.Answer):
 		return overtaken(o.key, x.Answer, b.Answer)
@@ -83,9 +84,10 @@ func (s *explainer) classifyDequeue(o *objectOps, x, b *generalOp) contradiction
 	return contradiction{}
 }
 
-// wasPresent returns a clause that says how the operation b shows an element that x did not find.
-func (s *explainer) wasPresent(b, x *generalOp) string {
-	begin, verb := s.begin(b), "acknowledged"
+// whyPresent returns a clause that says how the operation b proves the presence of an element that
+// x did not find.
+func (s *explainer) whyPresent(b, x *objectOp) string {
+	begin, verb := s.invocation(b), "acknowledged"
 	if b.observer {
 		verb = "returned"
 	}
@@ -101,7 +103,7 @@ func (s *explainer) wasPresent(b, x *generalOp) string {
 
 // lostOrMissing returns the class for an enqueued element that a dequeue did not find. It is lost
 // if it was never dequeued, and the queue was still empty after the cluster had time to converge.
-func (s *explainer) lostOrMissing(ops []generalOp, enqueue *generalOp) class.Class {
+func (s *explainer) lostOrMissing(ops []objectOp, enqueue *objectOp) class.Class {
 	kind := class.MissingElement
 	for i := range ops {
 		switch o := &ops[i]; {
@@ -116,8 +118,8 @@ func (s *explainer) lostOrMissing(ops []generalOp, enqueue *generalOp) class.Cla
 }
 
 // maybeDequeued reports whether a dequeue that began by then may have returned element.
-func maybeDequeued(ops []generalOp, element string, then int64) bool {
-	return slices.ContainsFunc(ops, func(o generalOp) bool {
+func maybeDequeued(ops []objectOp, element string, then int64) bool {
+	return slices.ContainsFunc(ops, func(o objectOp) bool {
 		return o.F == "dequeue" && (!o.Answered || o.Answer == element) && o.call <= then
 	})
 }
@@ -132,8 +134,8 @@ func overtaken(key, first, second string) contradiction {
 
 // enqueuedBefore reports whether the only enqueue of a had returned before the only enqueue of b
 // was called.
-func enqueuedBefore(ops []generalOp, a, b string) bool {
-	var first, second []generalOp
+func enqueuedBefore(ops []objectOp, a, b string) bool {
+	var first, second []objectOp
 	for _, o := range ops {
 		switch {
 		case o.F == "enqueue" && o.Arg == a:
@@ -146,8 +148,8 @@ func enqueuedBefore(ops []generalOp, a, b string) bool {
 }
 
 // counterBounds returns the least and the largest value that a counter can have while x reads it.
-// excluded reports whether the answer of x lies outside these bounds.
-func counterBounds(ops []generalOp, x *generalOp) (least, most int64, excluded bool) {
+// excluded reports whether the response of x lies outside these bounds.
+func counterBounds(ops []objectOp, x *objectOp) (least, most int64, excluded bool) {
 	for i := range ops {
 		o := &ops[i]
 		if o.observer || o.call > x.ret {

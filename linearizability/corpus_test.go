@@ -30,7 +30,7 @@ func TestJepsenLogs(t *testing.T) {
 	if !expected.Match(tests) {
 		expected = regexp.MustCompile(`(?s)func TestEtcdJepsen(\d+)\(.*?, (true|false)\)`)
 	}
-	judged, illegal := 0, 0
+	checked, illegal := 0, 0
 	for _, m := range expected.FindAllSubmatch(tests, -1) {
 		num := strings.Repeat("0", max(0, 3-len(m[1]))) + string(m[1])
 		raw, err := os.ReadFile(filepath.Join(dir, "test_data", "jepsen", "etcd_"+num+".log"))
@@ -41,7 +41,7 @@ func TestJepsenLogs(t *testing.T) {
 		if err != nil {
 			t.Fatalf("log %s: %v", num, err)
 		}
-		res := judge(t, h)
+		res := checkHistory(t, h)
 		want := check.Valid
 		if string(m[2]) == "false" {
 			want = check.Invalid
@@ -50,10 +50,10 @@ func TestJepsenLogs(t *testing.T) {
 		if res.Validity != want {
 			t.Errorf("log %s: got %v (%s), want %v", num, res.Validity, res.Reason, want)
 		}
-		judged++
+		checked++
 	}
-	if judged < 100 || illegal < 10 {
-		t.Errorf("only %d logs were judged, %d of them illegal", judged, illegal)
+	if checked < 100 || illegal < 10 {
+		t.Errorf("only %d logs were checked, %d of them illegal", checked, illegal)
 	}
-	t.Logf("%d logs, %d illegal", judged, illegal)
+	t.Logf("%d logs, %d illegal", checked, illegal)
 }

@@ -30,9 +30,9 @@ func DefaultBudget() register.Budget {
 //
 //	normalise ─► zones ─► search
 //
-// A Legal comes with an order, which is checked by replaying it; an Illegal comes with operations
-// that cannot all have happened. The result is Undecided if the order cannot be replayed, or if an
-// operation is invalid, for example because it returns before it is called.
+// A Legal decision comes with an order, which is checked by replaying it; an Illegal decision comes
+// with operations that cannot all have happened. The result is Undecided if the order cannot be
+// replayed, or if an operation is invalid, for example because it returns before it is called.
 func Decide(ctx context.Context, ops []register.Op, budget register.Budget) Decision {
 	for i := range ops {
 		if err := ops[i].Valid(); err != nil {
@@ -54,7 +54,7 @@ func Decide(ctx context.Context, ops []register.Op, budget register.Budget) Deci
 	}
 	steps := d.Steps
 	d = decideBySearch(ctx, left, budget)
-	d.restore(kept)
+	d.restoreIndexes(kept)
 	d.Steps += steps
 	return d.certified(ops)
 }
@@ -87,8 +87,9 @@ func decideBySearch(ctx context.Context, ops []register.Op, budget register.Budg
 	}, budget), "search"}
 }
 
-// restore converts indexes into the normalized operations to indexes into the original operations.
-func (d *Decision) restore(kept []int32) {
+// restoreIndexes converts indexes into the normalized operations to indexes into the original
+// operations.
+func (d *Decision) restoreIndexes(kept []int32) {
 	if kept == nil {
 		return
 	}
@@ -100,8 +101,8 @@ func (d *Decision) restore(kept []int32) {
 	}
 }
 
-// certified replays the order of a Legal. If the order is wrong, the engine has a bug, and the
-// result is Undecided.
+// certified replays the order of a Legal decision. If the order is wrong, the engine has a bug, and
+// the result is Undecided.
 func (d Decision) certified(ops []register.Op) Decision {
 	if d.Answer != register.Legal {
 		return d

@@ -12,13 +12,12 @@ import (
 type keyOps struct {
 	key string
 	ops []register.Op
-	// failed are the mutators that were reported as failed, or that found another value than a cas
-	// expects. They must not have written anything, so a finding mentions them if their value was
-	// found.
+	// failed holds the writes that were reported as failed, and the compare-and-sets that reported a
+	// mismatch. They must not have written anything, so a finding cites them if their value was read.
 	failed []register.Op
 	// values holds the JSON text of each value by its number; the first is the text of Absent.
-	values []string
-	number map[string]register.Value
+	values   []string
+	numberOf map[string]register.Value // the number of each value, by its canonical JSON
 	// integers holds the numbers of values that are short integers, which most values are.
 	integers map[uint64]register.Value
 }
@@ -31,12 +30,12 @@ type keyOps struct {
 //	delete             ok: anything
 //	cas     [old,new]  ok: {"swapped":true}, {"swapped":false} or {"swapped":false,"found":v}
 //
-// Values are compared as JSON texts. A null in an answer is absent.
+// Values are compared as JSON texts. A null in a response is absent.
 func decode(h *history.History, calls []history.Call, on history.KeyCalls) (*keyOps, error) {
 	n := len(on.Calls)
 	k := &keyOps{
 		key: on.Key, ops: make([]register.Op, 0, n), values: append(make([]string, 0, n/2+1), "null"),
-		number:   map[string]register.Value{"null": register.Absent},
+		numberOf: map[string]register.Value{"null": register.Absent},
 		integers: make(map[uint64]register.Value, n/2),
 	}
 	for _, i := range on.Calls {
@@ -64,18 +63,18 @@ func (k *keyOps) add(h *history.History, c *history.Call, id int32) error {
 		if c.Outcome != history.Ok {
 			return nil
 		}
-		op.A, err = k.value(answer)
+		op.A, err = k.intern(answer)
 	case "write", "put":
 		op.Kind = register.Write
-		op.B, err = k.value(begin.Value)
+		op.B, err = k.intern(begin.Value)
 	case "delete":
 		op.Kind = register.Write
 		if string(answer) == "false" { // there was nothing to delete
 			op.Kind = register.Read
-			op.A, err = k.value(json.RawMessage("null"))
+			op.A, err = k.intern(json.RawMessage("null"))
 		}
 	case "cas":
-		err = k.cas(&op, begin.Value, answer)
+		err = k.decodeCAS(&op, begin.Value, answer)
 	default:
 		return fmt.Errorf("a register has no function %q", begin.F)
 	}
@@ -91,17 +90,18 @@ func (k *keyOps) add(h *history.History, c *history.Call, id int32) error {
 	return nil
 }
 
-func (k *keyOps) cas(op *register.Op, arg, answer json.RawMessage) error {
+// decodeCAS fills in op from the argument of a compare-and-set and its response, which may be nil.
+func (k *keyOps) decodeCAS(op *register.Op, arg, answer json.RawMessage) error {
 	op.Kind = register.CAS
 	var pair []json.RawMessage
 	err := json.Unmarshal(arg, &pair)
 	if err != nil || len(pair) != 2 {
 		return fmt.Errorf("argument %.40s: want [old,new]", arg)
 	}
-	if op.A, err = k.value(pair[0]); err != nil {
+	if op.A, err = k.intern(pair[0]); err != nil {
 		return err
 	}
-	if op.B, err = k.value(pair[1]); err != nil {
+	if op.B, err = k.intern(pair[1]); err != nil {
 		return err
 	}
 	if answer == nil {
@@ -123,7 +123,7 @@ func (k *keyOps) cas(op *register.Op, arg, answer json.RawMessage) error {
 	if res.Found == nil {
 		return nil
 	}
-	found, err := k.value(res.Found)
+	found, err := k.intern(res.Found)
 	switch {
 	case err != nil:
 		return err
@@ -135,18 +135,18 @@ func (k *keyOps) cas(op *register.Op, arg, answer json.RawMessage) error {
 	return nil
 }
 
-// value returns the number of a value.
-func (k *keyOps) value(raw json.RawMessage) (register.Value, error) {
-	n, isWhole := integer(raw)
+// intern returns the number of a value, and assigns a number if the value is new.
+func (k *keyOps) intern(raw json.RawMessage) (register.Value, error) {
+	n, isWhole := parseInteger(raw)
 	if isWhole {
 		if v, ok := k.integers[n]; ok {
 			return v, nil
 		}
-		v := k.fresh(string(raw))
+		v := k.addValue(string(raw))
 		k.integers[n] = v
 		return v, nil
 	}
-	if v, ok := k.number[string(raw)]; ok {
+	if v, ok := k.numberOf[string(raw)]; ok {
 		return v, nil
 	}
 	text, err := canonical(raw)
@@ -154,21 +154,21 @@ func (k *keyOps) value(raw json.RawMessage) (register.Value, error) {
 		return 0, err
 	}
 	if text != string(raw) {
-		return k.value(json.RawMessage(text))
+		return k.intern(json.RawMessage(text))
 	}
-	v := k.fresh(text)
-	k.number[text] = v
+	v := k.addValue(text)
+	k.numberOf[text] = v
 	return v, nil
 }
 
-// fresh assigns the next number to a value.
-func (k *keyOps) fresh(text string) register.Value {
+// addValue assigns the next number to a value.
+func (k *keyOps) addValue(text string) register.Value {
 	k.values = append(k.values, text)
 	return register.Value(len(k.values) - 1)
 }
 
-// integer parses a non-negative integer of at most 18 digits without leading zeros.
-func integer(raw []byte) (n uint64, ok bool) {
+// parseInteger parses a non-negative integer of at most 18 digits without leading zeros.
+func parseInteger(raw []byte) (n uint64, ok bool) {
 	if len(raw) == 0 || len(raw) > 18 || raw[0] == '0' && len(raw) > 1 {
 		return 0, false
 	}

@@ -13,15 +13,15 @@ import (
 // objectOps holds the operations on one object of a model.
 type objectOps struct {
 	key string
-	ops []generalOp
+	ops []objectOp
 }
 
-// generalOp is an operation with its times; id is its index among the calls.
-type generalOp struct {
+// objectOp is an operation on an object of any model, with its times.
+type objectOp struct {
 	Operation
-	observer  bool
-	call, ret int64
-	id        int
+	observer  bool  // it never changes the object
+	call, ret int64 // ret is [register.Never] if it may not have happened
+	id        int   // its index among the calls of the history
 }
 
 // decodeModel groups the operations of clients by object. Failed operations, and observers without
@@ -50,7 +50,7 @@ func decodeModel(m *Model, h *history.History, calls []history.Call) ([]*objectO
 		if c.Outcome == history.Fail || observer && c.Outcome == history.Info {
 			continue
 		}
-		op := generalOp{call: int64(c.From), ret: int64(c.To), id: i}
+		op := objectOp{call: int64(c.From), ret: int64(c.To), id: i}
 		op.F, op.observer, op.Answered = begin.F, observer, c.Outcome == history.Ok
 		answer := begin.Value
 		if got := h.Completion(c).Value; op.Answered && (len(got) > 0 || !isList(answer)) {
@@ -84,8 +84,8 @@ func (s *explainer) objects(ctx context.Context, m *Model) ([]subject, error) {
 	for i, o := range objects {
 		subjects[i] = subject{
 			key: o.key, operations: len(o.ops),
-			decide: func(budget register.Budget) decided {
-				return decided{decideObject(ctx, m, o.ops, budget), len(o.ops), nil}
+			decide: func(budget register.Budget) subjectDecision {
+				return subjectDecision{decideObject(ctx, m, o.ops, budget), len(o.ops), nil}
 			},
 			explain: func(ctx context.Context) (check.Finding, bool) {
 				r := newInvalidObject(m, o.ops)

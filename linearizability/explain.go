@@ -22,18 +22,19 @@ const maxDescribed = 12
 // explanation holds the parts of a finding about one object; [explainer.finding] puts them
 // together.
 type explanation struct {
-	check.Finding // with the key and the former names
+	check.Finding // Key and Formerly are already set
 	contradiction
-	ops      []int32 // the operations of the finding
-	sentence func(i int32) string
-	evidence []string
+	ops      []int32              // the operations of the finding
+	sentence func(i int32) string // describes operation i
+	evidence []string             // further lines of the finding's text
 }
 
 // finding describes a violation for a reader who did not see the run: the summary, the evidence and
 // the faults. The finding has the time of p.step, the operation that cannot be linearized, and
 // lists every operation of the counterexample, p.core. Reports show these operations, so the text
-// describes the highlights only if the summary does not explain them or if they are hard to find
-// among the others. call maps an index in this object's history to an index in s.calls.
+// describes the most important ones, the highlights, only if the summary does not explain them or
+// if they are hard to find among the others. call maps an index in this object's history to an
+// index in s.calls.
 func (s *explainer) finding(
 	a explanation, p *provenCore, highlights []int32, call func(i int32) int,
 ) check.Finding {
@@ -74,13 +75,13 @@ func (s *explainer) explain(
 	ctx context.Context, k *keyOps, r *invalidRegister, p provenCore,
 ) check.Finding {
 	v := classify(k.ops, k.failed, &p, s.converged)
-	if v.by >= 0 {
-		worse := r.lostUpdate(ctx, p, v.by)
+	if v.contradictedBy >= 0 {
+		worse := r.lostUpdate(ctx, p, v.contradictedBy)
 		if w := classify(k.ops, k.failed, &worse, s.converged); w.class == class.LostUpdate {
 			p, v = worse, w
 		}
 	}
-	words, step := registerWords{s, k}, &k.ops[p.step]
+	words, step := registerExplainer{s, k}, &k.ops[p.step]
 	a := explanation{
 		Finding:       check.Finding{Formerly: v.formerly, Key: k.key},
 		contradiction: words.contradiction(step, v),
@@ -88,8 +89,8 @@ func (s *explainer) explain(
 		sentence:      func(i int32) string { return words.sentence(&k.ops[i]) },
 		evidence:      words.evidence(step, v),
 	}
-	if v.failed >= 0 {
-		a.Ops = append(a.Ops, int64(s.calls[k.failed[v.failed].ID].Invoke))
+	if v.failedWrite >= 0 {
+		a.Ops = append(a.Ops, int64(s.calls[k.failed[v.failedWrite].ID].Invoke))
 	}
 	return s.finding(a, &p, r.highlights(&p), func(i int32) int { return int(k.ops[i].ID) })
 }
@@ -109,7 +110,7 @@ func (s *explainer) faultsDuring(c *history.Call, changed time.Duration) []strin
 		if f.From > end {
 			continue
 		}
-		where := onNode(strings.Join(f.Nodes, ", "))
+		where := phrase.OnNode(strings.Join(f.Nodes, ", "))
 		until := "the end"
 		if f.To != history.Never {
 			if f.To < c.From-before {
@@ -134,20 +135,19 @@ func (s *explainer) faultsDuring(c *history.Call, changed time.Duration) []strin
 // unknownOutcome follows the name of an indeterminate operation.
 const unknownOutcome = " may or may not have taken effect"
 
-// during ends a sentence about c with its times.
-func during(c *history.Call) string {
+// timesClause ends a sentence about c with its times.
+func timesClause(c *history.Call) string {
 	if c.Outcome == history.Info {
 		return " (sent at " + phrase.Time(c.From) + ")."
 	}
 	return fmt.Sprintf(" (%s to %s).", phrase.TimeApart(c.From, c.To), phrase.TimeApart(c.To, c.From))
 }
 
-func at(d time.Duration) string { return fmt.Sprintf("%.6f s", d.Seconds()) }
+func formatSeconds(d time.Duration) string { return fmt.Sprintf("%.6f s", d.Seconds()) }
 
 // The histories of other tools may have neither keys nor nodes.
 
 func ofKey(key string) string        { return qualifier(" of ", key) }
-func onNode(node string) string      { return qualifier(" on ", node) }
 func nodeOrStore(node string) string { return cmp.Or(phrase.Inline(node), "the store") }
 
 // qualifier returns a name after a prefix, or nothing if the name is empty.

@@ -29,7 +29,7 @@ func TestExplanationNamesEarlierFaults(t *testing.T) {
 	fault(2, "disk-power", "inject", 4000)
 	fault(2, "disk-power", "heal", 5000)
 	h.Ops.Append(clients[4:]...)
-	text := judge(t, h).Findings[0].Text
+	text := checkHistory(t, h).Findings[0].Text
 	if want := "\nEarlier faults since the last write: disk-power on n2."; !strings.Contains(text,
 		want) {
 		t.Errorf("got %q, want it to say %q", text, want)
@@ -50,7 +50,7 @@ func TestExplanation(t *testing.T) {
 		fault(1, `{"step":1,"action":"inject","outcome":"installed","nodes":["n2"]}`))
 	h.Ops.Append(clients...)
 	h.Ops.Append(fault(9, `{"step":1,"action":"heal","outcome":"healed"}`))
-	f := judge(t, h).Findings[0]
+	f := checkHistory(t, h).Findings[0]
 	if f.Class != "stale read" || f.Key != "x" || f.Node != "n2" || f.Time != 7*time.Millisecond {
 		t.Errorf("got %s of %s at %s, %v", f.Class, f.Key, f.Node, f.Time)
 	}

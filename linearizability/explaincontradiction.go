@@ -21,66 +21,68 @@ type contradiction struct {
 // noOrder ends the summary of a violation that has no simpler explanation.
 const noOrder = ", which is impossible in any order of the earlier and concurrent operations."
 
-// registerWords puts the operations on one register into words.
-type registerWords struct {
+// registerExplainer puts the operations on one register into words.
+type registerExplainer struct {
 	*explainer
 	*keyOps
 }
 
 // contradiction says why the operation x is impossible.
-func (w registerWords) contradiction(x *register.Op, v classification) contradiction {
+func (w registerExplainer) contradiction(x *register.Op, v classification) contradiction {
 	observed := w.describe(x, ofKey(w.key))
 	although := func(why, expected string) contradiction {
 		return contradiction{v.class, observed + ", although " + why + ".", expected}
 	}
 	switch {
 	case x.Kind == register.Impossible:
-		return although("its own response said that the key had "+w.found(x.A), "success")
+		return although("its own response said that the key had "+w.valueText(x.A), "success")
 	case x.Kind == register.Miss:
-		return although("the key had "+w.found(x.A)+" the whole time", "success")
-	case v.failed >= 0:
-		failed := &w.failed[v.failed]
-		return although("the "+w.change(failed)+onNode(w.served(failed).Node)+" was reported as failed",
+		return although("the key had "+w.valueText(x.A)+" the whole time", "success")
+	case v.failedWrite >= 0:
+		failed := &w.failed[v.failedWrite]
+		change := w.describeChange(failed) + phrase.OnNode(w.served(failed).Node)
+		return although("the "+change+" was reported as failed",
 			expectedOf(x, "the value of a write that did not fail"))
 	case v.class == class.PhantomValue:
-		return although("no client had tried to write "+w.found(x.A)+" by then",
+		return although("no client had tried to write "+w.valueText(x.A)+" by then",
 			expectedOf(x, "a value that a client wrote"))
-	case v.by < 0:
+	case v.contradictedBy < 0:
 		return contradiction{v.class, observed + noOrder, ""}
 	}
-	by := &w.ops[v.by]
-	switch where := onNode(w.served(by).Node); {
+	by := &w.ops[v.contradictedBy]
+	switch where := phrase.OnNode(w.served(by).Node); {
 	case v.class == class.ConflictingCAS:
 		return contradiction{v.class, fmt.Sprintf("Two compare-and-sets%s both replaced %s, with %s%s "+
 			"and with %s%s. Only one of them should have succeeded.", ofKey(w.key), w.literal(x.A),
-			w.literal(by.B), where, w.literal(x.B), onNode(w.served(x).Node)), mismatch}
+			w.literal(by.B), where, w.literal(x.B), phrase.OnNode(w.served(x).Node)), mismatch}
 	case by.Ret >= x.Call:
 		return contradiction{v.class, fmt.Sprintf("%s, but a concurrent read%s returned %s. No "+
 			"concurrent write explains the difference, so the reads should have agreed.", observed,
-			where, w.found(by.A)), ""}
+			where, w.valueText(by.A)), ""}
 	}
-	c := although(w.superseded(x, by))
+	c := although(w.explainSuperseded(x, by))
 	if v.class == class.LostWrite {
 		c.summary += " The write was still missing after the cluster had time to converge."
 	}
 	return c
 }
 
-// superseded returns a clause that says how the earlier operation by shows that the value which x
-// found was out of date, and the result that x should have had.
-func (w registerWords) superseded(x, by *register.Op) (clause, expected string) {
-	newer, verb := by.B, "acknowledged"
-	if !by.Mutates() {
-		newer, verb = by.A, "returned"
+// explainSuperseded returns a clause that says why the value that x found was out of date, given an
+// earlier operation that wrote or read a newer value. expected is the result that x should have
+// had.
+func (w registerExplainer) explainSuperseded(x, earlier *register.Op) (clause, expected string) {
+	newer, verb := earlier.B, "acknowledged"
+	if !earlier.Mutates() {
+		newer, verb = earlier.A, "returned"
 	}
-	did, expected := verb+" the newer value "+w.found(newer), w.found(newer)+" or newer"
+	did, expected := verb+" the newer value "+w.valueText(newer), w.valueText(newer)+" or newer"
 	switch {
 	case newer == register.Absent:
 		did, expected = "reported the key as deleted", "no value, or a newer value"
 	case x.A == register.Absent:
-		did = verb + " the value " + w.found(newer)
+		did = verb + " the value " + w.valueText(newer)
 	}
-	begin := w.served(by)
+	begin := w.served(earlier)
 	if begin.Process == history.Initial {
 		return "the initial value was " + w.literal(newer), expectedOf(x, expected)
 	}
@@ -100,14 +102,14 @@ func expectedOf(x *register.Op, read string) string {
 }
 
 // evidence returns the times that make x impossible, and what became of the value that it missed.
-func (w registerWords) evidence(x *register.Op, v classification) (lines []string) {
-	if v.by < 0 {
+func (w registerExplainer) evidence(x *register.Op, v classification) (lines []string) {
+	if v.contradictedBy < 0 {
 		return nil
 	}
-	if by := &w.ops[v.by]; by.Ret < x.Call && w.served(by).Process != history.Initial {
+	if by := &w.ops[v.contradictedBy]; by.Ret < x.Call && w.served(by).Process != history.Initial {
 		first, second := "earlier "+w.function(by), "later "+w.function(x)
 		if by.Mutates() {
-			first, second = w.change(by), w.function(x)+" that missed it"
+			first, second = w.describeChange(by), w.function(x)+" that missed it"
 		}
 		ended, began := w.calls[by.ID].To, w.calls[x.ID].From
 		lines = append(lines, fmt.Sprintf("The %s ended at %s, and the %s began at %s.", first,
@@ -120,37 +122,37 @@ func (w registerWords) evidence(x *register.Op, v classification) (lines []strin
 }
 
 // sentence describes one operation with its node and its times.
-func (w registerWords) sentence(o *register.Op) string {
+func (w registerExplainer) sentence(o *register.Op) string {
 	begin := w.served(o)
 	if begin.Process == history.Initial {
 		return "The initial value was " + w.literal(o.B) + "."
 	}
-	return w.describe(o, onNode(begin.Node)) + during(&w.calls[o.ID])
+	return w.describe(o, phrase.OnNode(begin.Node)) + timesClause(&w.calls[o.ID])
 }
 
 // describe returns a clause with an operation and its result. where names its key or its node.
-func (w registerWords) describe(o *register.Op, where string) string {
+func (w registerExplainer) describe(o *register.Op, where string) string {
 	subject, outcome := "A "+w.function(o)+where, " succeeded"
 	if o.Maybe {
 		outcome = unknownOutcome
 	}
 	switch {
 	case o.Kind == register.Read && w.function(o) == "read":
-		return subject + " returned " + w.found(o.A)
+		return subject + " returned " + w.valueText(o.A)
 	case o.Kind == register.Read:
-		return subject + " found " + w.found(o.A)
+		return subject + " found " + w.valueText(o.A)
 	case o.Kind == register.CAS:
 		return subject + " from " + w.literal(o.A) + " to " + w.literal(o.B) + outcome
 	case o.Kind != register.Write:
-		return subject + " that expected " + w.found(o.A) + " reported " + mismatch
+		return subject + " that expected " + w.valueText(o.A) + " reported " + mismatch
 	case w.function(o) == "delete":
 		return subject + outcome
 	}
 	return subject + " with the value " + w.literal(o.B) + outcome
 }
 
-// change names the change that an operation asks for: "write of 5".
-func (w registerWords) change(o *register.Op) string {
+// describeChange names the change that an operation asks for: "write of 5".
+func (w registerExplainer) describeChange(o *register.Op) string {
 	switch {
 	case o.Kind == register.CAS:
 		return "compare-and-set from " + w.literal(o.A) + " to " + w.literal(o.B)
@@ -161,15 +163,15 @@ func (w registerWords) change(o *register.Op) string {
 }
 
 // function returns the usual name of the function of o.
-func (w registerWords) function(o *register.Op) string {
+func (w registerExplainer) function(o *register.Op) string {
 	f := w.served(o).F
 	return cmp.Or(map[string]string{"get": "read", "put": "write", "cas": "compare-and-set"}[f], f)
 }
 
-func (w registerWords) served(o *register.Op) history.Op { return w.h.Served(&w.calls[o.ID]) }
+func (w registerExplainer) served(o *register.Op) history.Op { return w.h.Served(&w.calls[o.ID]) }
 
-// found returns a value that was found, in words.
-func (k *keyOps) found(v register.Value) string {
+// valueText returns a value for use in a sentence, or "no value" if it is absent.
+func (k *keyOps) valueText(v register.Value) string {
 	if v == register.Absent {
 		return "no value"
 	}

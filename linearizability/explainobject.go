@@ -27,8 +27,8 @@ func (s *explainer) explainObject(o *objectOps, r *invalidObject, p provenCore) 
 	return s.finding(a, &p, r.highlights(&p), func(i int32) int { return o.ops[i].id })
 }
 
-// objectContradiction returns the contradiction between two operations: the step, and the last
-// operation that contradicts it.
+// objectContradiction returns the contradiction between two operations: the impossible step of the
+// proof, and the last operation that contradicts it.
 func (s *explainer) objectContradiction(o *objectOps, p *provenCore) contradiction {
 	x := &o.ops[p.step]
 	before := int32(-1)
@@ -49,14 +49,14 @@ func (s *explainer) objectContradiction(o *objectOps, p *provenCore) contradicti
 		describeResult(x, qualifier(" on key ", o.key), phrase.Inline) + noOrder, ""}
 }
 
-func (s *explainer) begin(o *generalOp) history.Op { return s.h.Served(&s.calls[o.id]) }
+func (s *explainer) invocation(o *objectOp) history.Op { return s.h.Served(&s.calls[o.id]) }
 
 // objectSentence describes one operation with its node and its times.
-func (s *explainer) objectSentence(o *generalOp) string {
+func (s *explainer) objectSentence(o *objectOp) string {
 	shorten := func(value string) string { return phrase.Truncate(value, 200) }
-	switch begin := s.begin(o); {
+	switch begin := s.invocation(o); {
 	case begin.Process != history.Initial:
-		return describeResult(o, onNode(begin.Node), shorten) + during(&s.calls[o.id])
+		return describeResult(o, phrase.OnNode(begin.Node), shorten) + timesClause(&s.calls[o.id])
 	case o.F == "acquire":
 		return "The lock was held from the start."
 	case o.F == "permit":
@@ -67,7 +67,7 @@ func (s *explainer) objectSentence(o *generalOp) string {
 
 // describeResult returns a clause with an operation and its result. where names its key or its
 // node, and shorten formats values.
-func describeResult(o *generalOp, where string, shorten func(string) string) string {
+func describeResult(o *objectOp, where string, shorten func(string) string) string {
 	subject := "The " + phrase.Inline(o.F)
 	// The argument of a lock only names the client, and the response to a transaction repeats it.
 	isLock := o.F == "acquire" || o.F == "release"
@@ -85,7 +85,7 @@ func describeResult(o *generalOp, where string, shorten func(string) string) str
 	return subject + " returned " + shorten(o.Answer)
 }
 
-// isInformative reports whether the answer of o says more than that it took effect.
-func isInformative(o *generalOp) bool {
+// isInformative reports whether the response of o says more than that it took effect.
+func isInformative(o *objectOp) bool {
 	return o.observer || o.Answered && (o.F == "dequeue" || o.Answer != o.Arg && o.Answer != "null")
 }

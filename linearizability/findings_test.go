@@ -60,7 +60,7 @@ func TestFindingExamples(t *testing.T) {
 		got  check.Result
 		code string
 	}{
-		{judge(t, script(t)), "there are no operations to judge"},
+		{checkHistory(t, script(t)), "there are no operations to judge"},
 		{NewChecker(Options{}).Check(late, &check.Input{History: h}), "0 of 1 keys are proven, no " +
 			"violation was found; key k8: it ran out of time with 2 operations, those up to 0.000000 s " +
 			"are right"},

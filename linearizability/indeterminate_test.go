@@ -70,7 +70,7 @@ func TestIndeterminate(t *testing.T) {
 	for _, tc := range tests {
 		t.Run(tc.name, func(t *testing.T) {
 			h := script(t, tc.history...)
-			if res := judge(t, h); res.Validity != check.Valid {
+			if res := checkHistory(t, h); res.Validity != check.Valid {
 				t.Errorf("got %v (%s), want valid", res.Validity, res.Reason)
 			}
 			if !alarms(t, h, tc.wrong) {
@@ -80,7 +80,7 @@ func TestIndeterminate(t *testing.T) {
 	}
 }
 
-// alarms reports whether a checker with the mistake wrong calls h illegal.
+// alarms reports whether a checker with the bug wrong calls h illegal.
 func alarms(t *testing.T, h *history.History, wrong func(register.Op) (register.Op, bool)) bool {
 	t.Helper()
 	calls, err := h.Calls()
@@ -90,7 +90,7 @@ func alarms(t *testing.T, h *history.History, wrong func(register.Op) (register.
 	calls = slices.Clone(calls) // do not change the history
 	for i := range calls {
 		if c := &calls[i]; h.Invocation(c).F == "read" && c.Outcome == history.Fail {
-			// This bug trusts the value of a read without an answer.
+			// This bug trusts the value of a read without a response.
 			c.Outcome = history.Ok
 		}
 	}

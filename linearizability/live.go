@@ -19,18 +19,18 @@ import (
 // Live can miss violations: only the Checker handles refused compare-and-sets whose found value is
 // unknown, deletes, and values that are not integers written in rising order.
 type Live struct {
-	keys map[string]*online.Checker
-	open map[history.Process]*liveOp
-	pool []*liveOp
-	bad  *check.Finding
+	keys      map[string]*online.Checker
+	open      map[history.Process]*liveOp // the operation that each client has under way
+	pool      []*liveOp                   // finished operations, for reuse
+	violation *check.Finding              // the first violation, or nil
 }
 
 // liveOp is an operation under way.
 type liveOp struct {
-	key  *online.Checker
-	op   *online.Op
-	from time.Duration
-	f    string
+	checker *online.Checker // the checker of its key; nil if the operation cannot be checked
+	op      *online.Op
+	from    time.Duration
+	f       string
 }
 
 // NewLive returns a Live for a new history.
@@ -41,8 +41,8 @@ func NewLive() *Live {
 // Append adds the next operation of the history. It returns nil until there is a violation, and
 // from then on always the first violation.
 func (l *Live) Append(op history.Op) *check.Finding {
-	if l.bad != nil || !op.Process.IsClient() {
-		return l.bad
+	if l.violation != nil || !op.Process.IsClient() {
+		return l.violation
 	}
 	if op.Type == history.Invoke {
 		l.begin(&op)
@@ -56,13 +56,13 @@ func (l *Live) Append(op history.Op) *check.Finding {
 	v := o.end(&op)
 	l.pool = append(l.pool, o)
 	if v != nil {
-		l.bad = &check.Finding{
+		l.violation = &check.Finding{
 			Class: v.Class, Key: op.Key, Node: op.Node, Time: op.Time, Ops: []int64{op.Index},
 			Text: fmt.Sprintf("The result of a %s%s contradicted earlier operations.\nIt arrived at %s.",
-				op.F, ofKey(op.Key), at(op.Time)),
+				op.F, ofKey(op.Key), formatSeconds(op.Time)),
 		}
 	}
-	return l.bad
+	return l.violation
 }
 
 func (l *Live) begin(op *history.Op) {
@@ -77,7 +77,7 @@ func (l *Live) begin(op *history.Op) {
 	} else {
 		o = &liveOp{}
 	}
-	*o = liveOp{key: c, from: op.Time, f: op.F}
+	*o = liveOp{checker: c, from: op.Time, f: op.F}
 	l.open[op.Process] = o
 	kind, a, b := register.Read, online.Absent, online.Absent
 	ok := true
@@ -99,7 +99,7 @@ func (l *Live) begin(op *history.Op) {
 	}
 	if !ok || kind != register.Read && b == online.Absent {
 		c.GiveUp("an operation cannot be checked while the run goes on")
-		o.key = nil
+		o.checker = nil
 		return
 	}
 	o.op = c.Begin(kind, a, b, int64(op.Time), op.Index)
@@ -107,7 +107,7 @@ func (l *Live) begin(op *history.Op) {
 
 // end completes o with the outcome in op.
 func (o *liveOp) end(op *history.Op) *online.Violation {
-	if o.key == nil {
+	if o.checker == nil {
 		return nil
 	}
 	from := int64(o.from)
@@ -116,22 +116,22 @@ func (o *liveOp) end(op *history.Op) *online.Violation {
 	}
 	switch {
 	case op.Time < o.from:
-		o.key.GiveUp("an operation ended before it began")
+		o.checker.GiveUp("an operation ended before it began")
 		return nil
 	case op.Type == history.Info:
-		return o.key.Info(o.op, from)
+		return o.checker.Info(o.op, from)
 	case op.Type == history.Fail:
-		return o.key.Fail(o.op)
+		return o.checker.Fail(o.op)
 	case o.f == "read" || o.f == "get":
 		v, ok := liveValue(op.Value)
 		if !ok {
-			o.key.GiveUp("a value is not an integer")
+			o.checker.GiveUp("a value is not an integer")
 		}
-		return o.key.Ok(o.op, v, from, int64(op.Time))
+		return o.checker.Ok(o.op, v, from, int64(op.Time))
 	case o.f == "cas":
 		return o.endCAS(op, from)
 	}
-	return o.key.Ok(o.op, 0, from, int64(op.Time))
+	return o.checker.Ok(o.op, 0, from, int64(op.Time))
 }
 
 func (o *liveOp) endCAS(op *history.Op, from int64) *online.Violation {
@@ -140,18 +140,18 @@ func (o *liveOp) endCAS(op *history.Op, from int64) *online.Violation {
 		Found   json.RawMessage `json:"found"`
 	}
 	if json.Unmarshal(op.Value, &res) != nil {
-		o.key.GiveUp("an answer cannot be parsed")
+		o.checker.GiveUp("an answer cannot be parsed")
 	}
 	if res.Swapped {
-		return o.key.Ok(o.op, 0, from, int64(op.Time))
+		return o.checker.Ok(o.op, 0, from, int64(op.Time))
 	}
 	found, ok := online.Absent, res.Found != nil
 	if ok {
 		if found, ok = liveValue(res.Found); !ok {
-			o.key.GiveUp("a value is not an integer")
+			o.checker.GiveUp("a value is not an integer")
 		}
 	}
-	return o.key.Refused(o.op, ok, found, from, int64(op.Time))
+	return o.checker.Refused(o.op, ok, found, from, int64(op.Time))
 }
 
 // liveValue returns the number of a value: 0 for absent, and n+1 for an integer n.
@@ -159,6 +159,6 @@ func liveValue(raw json.RawMessage) (online.Value, bool) {
 	if string(raw) == "null" {
 		return online.Absent, true
 	}
-	n, ok := integer(raw)
+	n, ok := parseInteger(raw)
 	return online.Value(n + 1), ok
 }

@@ -80,7 +80,7 @@ func TestLiveAgrees(t *testing.T) {
 				break
 			}
 		}
-		res := judge(t, h)
+		res := checkHistory(t, h)
 		if (res.Validity == check.Invalid) != (bad != nil) {
 			t.Errorf("%+v: while it went on %v, in the end %v (%s)", p, bad, res.Validity, res.Reason)
 		}
@@ -89,7 +89,7 @@ func TestLiveAgrees(t *testing.T) {
 		}
 		found++
 		upto := &history.History{Ops: history.List(slices.Collect(h.Ops.All())[:bad.Ops[0]]...)}
-		if res := judge(t, upto); res.Validity != check.Valid {
+		if res := checkHistory(t, upto); res.Validity != check.Valid {
 			t.Errorf("%+v: found at operation %d, but before it was %v already", p, bad.Ops[0],
 				res.Validity)
 		}

@@ -11,31 +11,32 @@ import (
 	"github.com/raftcheck/raftcheck/linearizability/register"
 )
 
-// machine applies the operations on one object. It numbers states and classes of operations, and
-// applies each class to each state only once.
+// machine adapts a [Model] to the search engine. It numbers the states and the classes of
+// operations, and caches the transitions. Operations are in the same class if they have the same
+// function, argument and response.
 type machine struct {
-	model   *Model
-	classes []*Operation
-	answers []string // for texts, what observers found, sorted
-	states  []string
-	ids     map[string]object.State
-	done    map[[2]int32][]object.State // by state and class
+	model       *Model
+	classes     []*Operation
+	responses   []string // the sorted responses of reads; set only if the model matches substrings
+	states      []string
+	ids         map[string]object.State
+	transitions map[[2]int32][]object.State // by state and class
 }
 
 // newMachine returns a machine, and the operations in the form that the engines take.
-func newMachine(m *Model, ops []generalOp) (*machine, []object.Op) {
+func newMachine(m *Model, ops []objectOp) (*machine, []object.Op) {
 	k := &machine{
-		model: m, ids: map[string]object.State{}, done: map[[2]int32][]object.State{},
+		model: m, ids: map[string]object.State{}, transitions: map[[2]int32][]object.State{},
 	}
 	if m.matchesSubstrings {
 		for i := range ops {
 			if ops[i].observer {
-				k.answers = append(k.answers, ops[i].Answer)
+				k.responses = append(k.responses, ops[i].Answer)
 			}
 		}
-		slices.Sort(k.answers)
+		slices.Sort(k.responses)
 	}
-	k.id(m.Init)
+	k.stateID(m.Init)
 	type effect struct {
 		f, arg, answer string
 		answered       bool
@@ -44,14 +45,14 @@ func newMachine(m *Model, ops []generalOp) (*machine, []object.Op) {
 	out := make([]object.Op, len(ops))
 	for i := range ops {
 		o := &ops[i]
-		does := effect{o.F, o.Arg, "", o.Answered}
+		key := effect{o.F, o.Arg, "", o.Answered}
 		if o.Answered {
-			does.answer = o.Answer
+			key.answer = o.Answer
 		}
-		class, known := classes[does]
+		class, known := classes[key]
 		if !known {
 			class = int32(len(k.classes))
-			classes[does] = class
+			classes[key] = class
 			k.classes = append(k.classes, &o.Operation)
 		}
 		out[i] = object.Op{
@@ -62,17 +63,18 @@ func newMachine(m *Model, ops []generalOp) (*machine, []object.Op) {
 	return k, out
 }
 
-// unseen stands for all strings that are not a prefix of any answer. They are equivalent: whatever
-// is appended, no answer can follow before the next put. It also stands for all elements that
-// appear in no answer, since their order does not matter. It is not valid JSON, so it differs from
-// every real value.
+// unseen stands for all strings that are not a prefix of any response. They are equivalent:
+// whatever is appended, no response can follow before the next put. It also stands for all elements
+// that appear in no response, since their order does not matter. It is not valid JSON, so it
+// differs from every real value.
 const unseen = "\"\x00\""
 
-func (k *machine) id(state string) object.State {
+// stateID returns the number of a state, and assigns a number if the state is new.
+func (k *machine) stateID(state string) object.State {
 	if k.model.matchesSubstrings && state[0] == '"' {
 		begin := state[:len(state)-1]
-		at, _ := slices.BinarySearch(k.answers, begin)
-		if at == len(k.answers) || !strings.HasPrefix(k.answers[at], begin) {
+		at, _ := slices.BinarySearch(k.responses, begin)
+		if at == len(k.responses) || !strings.HasPrefix(k.responses[at], begin) {
 			state = unseen
 		}
 	}
@@ -88,18 +90,18 @@ func (k *machine) id(state string) object.State {
 // step implements [object.Step].
 func (k *machine) step(s object.State, class int32) []object.State {
 	at := [2]int32{int32(s), class}
-	next, known := k.done[at]
+	next, known := k.transitions[at]
 	if !known {
 		for _, state := range k.model.Step(k.states[s], k.classes[class]) {
-			next = append(next, k.id(state))
+			next = append(next, k.stateID(state))
 		}
-		k.done[at] = next
+		k.transitions[at] = next
 	}
 	return next
 }
 
-// confirm reports whether trying every order of ops finds none.
-func (k *machine) confirm(ops []object.Op) bool {
+// confirmIllegal reports whether porcupine also finds that ops have no valid order.
+func (k *machine) confirmIllegal(ops []object.Op) bool {
 	timed := make([]certify.Timed, len(ops))
 	for i := range ops {
 		timed[i] = certify.Timed{Call: ops[i].Call, Ret: ops[i].Ret, Maybe: ops[i].Maybe}
@@ -117,9 +119,9 @@ func (k *machine) confirm(ops []object.Op) bool {
 // decideObject decides the operations on one object. Operations whose effect was never observed are
 // left out.
 func decideObject(
-	ctx context.Context, m *Model, all []generalOp, budget register.Budget,
+	ctx context.Context, m *Model, all []objectOp, budget register.Budget,
 ) Decision {
-	ops, kept := m.observed(all)
+	ops, kept := m.dropUnobserved(all)
 	d := m.decide(ctx, ops, budget)
 	if d.Answer == register.Legal {
 		if err := m.replay(ops, d.Order); err != nil {
@@ -128,27 +130,28 @@ func decideObject(
 			}, d.Engine}
 		}
 	}
-	d.restore(kept)
+	d.restoreIndexes(kept)
 	return d
 }
 
 // decide decides ops by the rules for objects in which no element is added twice, see
 // [Model.byRules], and by a search if they do not apply.
-func (m *Model) decide(ctx context.Context, ops []generalOp, budget register.Budget) Decision {
+func (m *Model) decide(ctx context.Context, ops []objectOp, budget register.Budget) Decision {
 	if d := m.byRules(ctx, ops, budget); d.Answer != register.Undecided {
 		return d
 	}
-	k, in := newMachine(m, m.merged(ops))
+	k, in := newMachine(m, m.mergeUnobserved(ops))
 	return Decision{object.Decide(ctx, in, k.step, budget), "search"}
 }
 
-// merged replaces all elements that appear in no answer with a single element. The order in which
-// they were added to a queue or a set does not matter, so the search need not try each one.
-func (m *Model) merged(ops []generalOp) []generalOp {
+// mergeUnobserved replaces all elements that appear in no response with a single element. The order
+// in which they were added to a queue or a set does not matter, so the search need not try each
+// one.
+func (m *Model) mergeUnobserved(ops []objectOp) []objectOp {
 	if !m.addsElements || m.matchesSubstrings {
 		return ops
 	}
-	out, found := slices.Clone(ops), answered(ops)
+	out, found := slices.Clone(ops), observedValues(ops)
 	for i := range out {
 		if o := &out[i]; o.adds() && !found[o.Arg] {
 			o.Arg = unseen
@@ -158,7 +161,7 @@ func (m *Model) merged(ops []generalOp) []generalOp {
 }
 
 // replay checks an order of ops by applying each operation again, independently of the engines.
-func (m *Model) replay(ops []generalOp, order []int32) error {
+func (m *Model) replay(ops []objectOp, order []int32) error {
 	timed := func(i int32) certify.Timed {
 		o := &ops[i]
 		return certify.Timed{Call: o.call, Ret: o.ret, Maybe: o.ret == register.Never}
@@ -179,16 +182,17 @@ func (m *Model) replay(ops []generalOp, order []int32) error {
 	})
 }
 
-// observed drops the operations without an answer whose element is in no answer. Without them, an
-// order explains the same answers. kept are the indexes of the other operations, or nil if none was
-// dropped.
-func (m *Model) observed(ops []generalOp) (left []generalOp, kept []int32) {
-	sure := !slices.ContainsFunc(ops, func(o generalOp) bool { return o.ret == register.Never })
-	if !m.addsElements || sure {
+// dropUnobserved drops the indeterminate operations whose element appears in no response, since
+// they cannot affect the verdict. kept holds the indexes of the remaining operations, or is nil if
+// the model or the history allows no such reduction.
+func (m *Model) dropUnobserved(ops []objectOp) (left []objectOp, kept []int32) {
+	allDeterminate := !slices.ContainsFunc(ops,
+		func(o objectOp) bool { return o.ret == register.Never })
+	if !m.addsElements || allDeterminate {
 		return ops, nil
 	}
 	var seen strings.Builder
-	tokens := answered(ops)
+	tokens := observedValues(ops)
 	for i := range ops {
 		if m.matchesSubstrings && ops[i].Answered {
 			seen.WriteString(ops[i].Answer)
@@ -209,16 +213,16 @@ func (m *Model) observed(ops []generalOp) (left []generalOp, kept []int32) {
 	return left, kept
 }
 
-// answered returns the values that operations found: their answers, and the elements of list
-// answers. It skips adds, whose answer may only repeat the argument.
-func answered(ops []generalOp) map[string]bool {
+// observedValues returns the values that operations found: their responses, and the elements of
+// list responses. It skips adds, whose response may only repeat the argument.
+func observedValues(ops []objectOp) map[string]bool {
 	found := map[string]bool{}
 	for i := range ops {
 		if !ops[i].Answered || ops[i].adds() {
 			continue
 		}
 		found[ops[i].Answer] = true
-		for _, p := range ops[i].sorted() {
+		for _, p := range ops[i].sortedElements() {
 			found[p] = true
 		}
 	}

@@ -28,11 +28,12 @@ func Minimize(ctx context.Context, ops []register.Op, core []int32) []register.O
 	if core = slices.Sorted(slices.Values(core)); m.illegal(core) {
 		known = core
 	}
-	few, _ := s.weakened(m.base, m.fewest(m.shortest(known)))
+	few, _ := s.weakened(m.base, m.minimalSubset(m.shortestPrefix(known)))
 	return few
 }
 
-// invalidHistory is an impossible history on one object. Operations are indexes into it.
+// invalidHistory is a non-linearizable history of one object, as the search for a proof sees it.
+// Operations are indexes into the history. See [provenCore] for the terms core, pivot and step.
 type invalidHistory interface {
 	size() int
 	at(i int32) timing
@@ -53,7 +54,8 @@ type invalidHistory interface {
 	// extend adds operations to a core until ordered reports true, as far as the limits of a core
 	// allow.
 	extend(core, pivots []int32, step int32, ordered func([]int32) bool) []int32
-	// impossible tries every order of a few operations; those in maybe may never have happened.
+	// impossible reports whether a few operations have no valid order. The operations in known
+	// happened as recorded; those in maybe may never have happened.
 	impossible(known, maybe []int32) bool
 	// highlights returns the operations of a core that a finding describes, in order of their calls.
 	highlights(p *provenCore) []int32
@@ -63,21 +65,29 @@ type invalidHistory interface {
 type timing struct {
 	call, ret int64 // ret is [register.Never] if it may not have happened
 	observes  bool  // it does not change the object
-	// blame ranks the operations: the operation with the largest value is named as the impossible
-	// step.
+	// blame ranks the candidates for the impossible step of a proof; the highest rank wins.
 	blame int
 }
+
+// The values of timing.blame.
+const (
+	blameNone       = iota // a plain or indeterminate write, which has no result that could be wrong
+	blameResult            // any other operation
+	blameLastResult        // a blameResult operation whose return made the history impossible
+	blameRefusal           // a refused compare-and-set
+)
 
 // minimizer checks whether a history stays impossible if fewer of its operations are known.
 type minimizer struct {
 	invalidHistory
-	ctx  context.Context
-	base []int32 // the operations that still matter
-	left int64   // the steps left
+	ctx       context.Context
+	base      []int32 // the operations that still matter
+	stepsLeft int64
 }
 
 func newMinimizer(ctx context.Context, s invalidHistory) *minimizer {
-	m := &minimizer{invalidHistory: s, ctx: ctx, left: minimizeSteps(), base: make([]int32, s.size())}
+	m := &minimizer{invalidHistory: s, ctx: ctx, stepsLeft: minimizeSteps(),
+		base: make([]int32, s.size())}
 	for i := range m.base {
 		m.base[i] = int32(i)
 	}
@@ -94,12 +104,12 @@ func (m *minimizer) returned() []int32 {
 // illegal reports whether the history is certainly impossible if only the operations in known are
 // known. After it has returned true, it must only be called with subsets of known.
 func (m *minimizer) illegal(known []int32) bool {
-	if m.left <= 0 || m.ctx.Err() != nil || len(known) == 0 {
+	if m.stepsLeft <= 0 || m.ctx.Err() != nil || len(known) == 0 {
 		return false
 	}
-	budget := register.Budget{Steps: min(decisionSteps(), m.left), Bytes: 256 << 20}
+	budget := register.Budget{Steps: min(decisionSteps(), m.stepsLeft), Bytes: 256 << 20}
 	d, kept := m.decide(m.ctx, m.base, known, budget)
-	m.left -= d.Steps + int64(len(m.base))
+	m.stepsLeft -= d.Steps + int64(len(m.base))
 	if d.Answer != register.Illegal {
 		return false
 	}
@@ -107,8 +117,8 @@ func (m *minimizer) illegal(known []int32) bool {
 	return true
 }
 
-// shortest returns the operations up to the earliest time at which the history is impossible.
-func (m *minimizer) shortest(known []int32) []int32 {
+// shortestPrefix returns the operations up to the earliest time at which the history is impossible.
+func (m *minimizer) shortestPrefix(known []int32) []int32 {
 	ends := make([]int64, len(known))
 	for n, i := range known {
 		ends[n] = m.at(i).ret
@@ -122,9 +132,9 @@ func (m *minimizer) shortest(known []int32) []int32 {
 	return until(ends[at])
 }
 
-// fewest returns a minimal set of known operations with which the history stays impossible. It
-// drops operations from the beginning first, then in parts that become smaller.
-func (m *minimizer) fewest(known []int32) []int32 {
+// minimalSubset returns a minimal set of known operations with which the history stays impossible.
+// It drops operations from the beginning first, then in ever smaller chunks.
+func (m *minimizer) minimalSubset(known []int32) []int32 {
 	byCall := slices.Clone(known)
 	slices.SortStableFunc(byCall, func(a, b int32) int {
 		return cmp.Compare(m.at(a).call, m.at(b).call)

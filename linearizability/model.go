@@ -24,7 +24,7 @@ type Model struct {
 	// Init is the initial state.
 	Init string
 	// Step returns the states in which op can leave an object that is in state, or none if op cannot
-	// happen there. An op without a response may have had any answer.
+	// happen there. An op without a response may have returned anything.
 	Step func(state string, op *Operation) []string
 
 	// isRegister marks a register, for which there are faster engines.
@@ -36,18 +36,19 @@ type Model struct {
 	matchesSubstrings bool
 	// rules decides histories in which no element is added twice; nil if there are no rules.
 	rules func([]unique.Op) register.Decision
-	// finds returns the values that an operation found and those that it left behind, as strings. It
-	// is nil if the elements already show this.
-	finds func(op *Operation) (found, left []string)
+	// accesses returns the values that an operation read and the values that it wrote, so that a proof
+	// can include the writer of each value. It is nil if the elements already identify their writers.
+	accesses func(op *Operation) (found, left []string)
 }
 
-// Operation is a request to an object, and its answer. Values are canonical JSON, "null" if there
+// Operation is a request to an object, and its response. Values are canonical JSON, "null" if there
 // is none.
 type Operation struct {
 	F, Arg, Answer string
-	// Answered reports whether the answer is known.
+	// Answered reports whether the response is known.
 	Answered bool
-	// Parts are the elements of the answer if it is a list, or of the argument if there is no answer.
+	// Parts are the elements of the response if it is a list, or of the argument if there is no
+	// response.
 	Parts []json.RawMessage
 
 	elements []string // Parts in canonical form, sorted; nil if that has not been needed yet
@@ -74,9 +75,9 @@ func Models() []Model {
 			Functions: map[string]bool{"get": true, "put": false, "append": false}},
 		{Name: "multi-register", Doc: "transactions that read, write and append to several registers",
 			Init: "{}", Functions: map[string]bool{"txn": false, "read": false, "write": false},
-			Step: stepTxn, finds: txnFinds},
+			Step: stepTxn, accesses: txnAccesses},
 		{Name: "mutex", Doc: "acquire and release of locks", PerKey: true, Init: "free", Step: stepMutex,
-			finds:     lockFinds,
+			accesses:  lockAccesses,
 			Functions: map[string]bool{"acquire": false, "release": false}},
 		{Name: "register", Doc: "read, write and delete of each key", PerKey: true,
 			isRegister: true, Functions: regular},
@@ -106,7 +107,7 @@ func canonical(raw json.RawMessage) (string, error) {
 	if len(raw) == 0 {
 		return "null", nil
 	}
-	if _, ok := integer(raw); ok {
+	if _, ok := parseInteger(raw); ok {
 		return string(raw), nil
 	}
 	dec := json.NewDecoder(bytes.NewReader(raw))
@@ -188,15 +189,15 @@ func stepSet(state string, op *Operation) []string {
 		return []string{state}
 	}
 	if op.Answered &&
-		(len(all) != len(op.Parts) || !slices.Equal(all, op.sorted())) {
+		(len(all) != len(op.Parts) || !slices.Equal(all, op.sortedElements())) {
 		return nil
 	}
 	return []string{state}
 }
 
-// sorted returns the elements of the answer in canonical form, sorted. The caller must not modify
-// the result.
-func (op *Operation) sorted() []string {
+// sortedElements returns the elements of the response in canonical form, sorted. The caller must
+// not modify the result.
+func (op *Operation) sortedElements() []string {
 	if op.elements == nil {
 		op.elements = make([]string, 0, len(op.Parts))
 		for _, p := range op.Parts {

@@ -11,7 +11,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/history"
 )
 
-// steps returns a history from lines "process from-to type function argument answer"; "-" stands
+// steps returns a history from lines "process from-to type function argument response"; "-" stands
 // for no value.
 func steps(t testing.TB, lines string) *history.History {
 	t.Helper()

@@ -5,8 +5,9 @@ import (
 	"strings"
 )
 
-// stepCounter adds the argument, or one if there is none. Any change may answer the new value as
-// {"sum":10}, and a change without an argument also as a plain number.
+// stepCounter is the [Model.Step] of a counter. A change adds or subtracts its argument, or 1 if it
+// has none. Its response may give the new count as {"sum":10}; a change without an argument may
+// also give the count as a plain number.
 func stepCounter(state string, op *Operation) []string {
 	n, err := strconv.ParseInt(state, 10, 64)
 	if err != nil {

@@ -25,7 +25,7 @@ func equivalent() map[string]string {
 }
 
 // TestMutants applies each patch of mutants/ to the engines and runs the tests that compare them.
-// Each mistake must be caught. It takes minutes, and runs only if RAFTCHECK_MUTANTS is set.
+// Each bug must be caught. It takes minutes, and runs only if RAFTCHECK_MUTANTS is set.
 func TestMutants(t *testing.T) {
 	if os.Getenv("RAFTCHECK_MUTANTS") == "" {
 		t.Skip("RAFTCHECK_MUTANTS is not set")
@@ -106,7 +106,7 @@ func plantAndTest(t *testing.T, path string) (caught bool, out string) {
 	}
 	cmd := exec.CommandContext(t.Context(), "go", "test", "-overlay", overlay, "-count=1",
 		"-timeout=300s", "-run=Differential|Online|Minimized|Planted|Indeterminate|"+
-			"CheckerJudges|LateStart|Refused|Antichains",
+			"CheckerVerdicts|LateStart|Refused|Antichains",
 		".", "./online", "./search")
 	cmd.Env = append(os.Environ(), "RAFTCHECK_MUTANTS=")
 	all, err := cmd.CombinedOutput()

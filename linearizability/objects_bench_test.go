@@ -67,7 +67,7 @@ func processorTime(do func()) time.Duration {
 type objectHistory struct {
 	name    string
 	model   *Model
-	objects [][]generalOp
+	objects [][]objectOp
 }
 
 // objectHistories returns the logs that come with porcupine, and thousands of short histories: two
@@ -121,7 +121,7 @@ func kvLog(tb testing.TB, name string) (objectHistory, bool) {
 	}
 	line := regexp.MustCompile(
 		`:process (\d+), :type :(\w+), :f :(\w+), :key "(.*)", :value (nil|"(.*)")}`)
-	byKey := map[string][]generalOp{}
+	byKey := map[string][]objectOp{}
 	open := map[string][2]any{}
 	for n, l := range strings.Split(string(raw), "\n") {
 		f := line.FindStringSubmatch(l)
@@ -129,7 +129,7 @@ func kvLog(tb testing.TB, name string) (objectHistory, bool) {
 			continue
 		}
 		if f[2] == "invoke" {
-			o := generalOp{call: int64(n), ret: register.Never, id: n}
+			o := objectOp{call: int64(n), ret: register.Never, id: n}
 			o.F, o.observer, o.Arg = f[3], f[3] == "get", "null"
 			if !o.observer {
 				o.Arg = fmt.Sprintf("%q", f[6])
@@ -160,10 +160,10 @@ func kvLog(tb testing.TB, name string) (objectHistory, bool) {
 }
 
 // simulateObject returns n operations of clients that work without a pause on a correct object. One
-// in fifty has no answer.
-func simulateObject(rng *rand.Rand, m *Model, n, clients int) []generalOp {
+// in fifty has no response.
+func simulateObject(rng *rand.Rand, m *Model, n, clients int) []objectOp {
 	type doing struct {
-		op     generalOp
+		op     objectOp
 		effect bool
 	}
 	var functions []string
@@ -171,7 +171,7 @@ func simulateObject(rng *rand.Rand, m *Model, n, clients int) []generalOp {
 		functions = append(functions, f)
 	}
 	slices.Sort(functions)
-	var ops []generalOp
+	var ops []objectOp
 	now := make([]*doing, clients)
 	state, element, holder := m.Init, 0, -1
 	for clock := int64(0); len(ops) < n; clock++ {
@@ -179,7 +179,7 @@ func simulateObject(rng *rand.Rand, m *Model, n, clients int) []generalOp {
 		d := now[c]
 		switch {
 		case d == nil:
-			o := generalOp{call: clock, id: len(ops)}
+			o := objectOp{call: clock, id: len(ops)}
 			o.F = functions[rng.IntN(len(functions))]
 			switch {
 			case m.Name == "mutex" && holder == c:
@@ -228,7 +228,7 @@ func simulateObject(rng *rand.Rand, m *Model, n, clients int) []generalOp {
 }
 
 // plainPorcupine decides with porcupine in the usual way.
-func plainPorcupine(m *Model, ops []generalOp) bool {
+func plainPorcupine(m *Model, ops []objectOp) bool {
 	in := make([]porcupine.Operation, len(ops))
 	for i := range ops {
 		in[i] = porcupine.Operation{Input: &ops[i], Call: ops[i].call, Return: ops[i].ret}
@@ -236,7 +236,7 @@ func plainPorcupine(m *Model, ops []generalOp) bool {
 	return porcupine.CheckOperations(porcupine.Model{
 		Init: func() any { return m.Init },
 		Step: func(s, in, _ any) (bool, any) {
-			o := in.(*generalOp)
+			o := in.(*objectOp)
 			next := m.Step(s.(string), &o.Operation)
 			if len(next) == 0 {
 				return o.ret == register.Never, s

@@ -13,10 +13,10 @@ import (
 	"github.com/raftcheck/raftcheck/linearizability/register"
 )
 
-// randomObject draws n operations on an object of the model, with many equal times and some
-// operations without an answer. Half of the histories have the answers of a correct object, with
-// occasional mistakes.
-func randomObject(rng *rand.Rand, m *Model, n int) []generalOp {
+// randomObject chooses n operations on an object of the model, with many equal times and some
+// operations without a response. Half of the histories have the responses of a correct object, with
+// occasional bugs.
+func randomObject(rng *rand.Rand, m *Model, n int) []objectOp {
 	var functions []string
 	for f := range m.Functions {
 		functions = append(functions, f)
@@ -25,7 +25,7 @@ func randomObject(rng *rand.Rand, m *Model, n int) []generalOp {
 	span := []int64{6, 40}[rng.IntN(2)]
 	maybe := []int{0, 30, 60}[rng.IntN(3)]
 	unique := rng.IntN(2) == 0 // no element is added twice
-	ops := make([]generalOp, n)
+	ops := make([]objectOp, n)
 	for i := range ops {
 		o := &ops[i]
 		o.F = functions[rng.IntN(len(functions))]
@@ -83,7 +83,7 @@ func randomTxn(rng *rand.Rand, f string) string {
 	return "[" + strings.Join(parts, ",") + "]"
 }
 
-func randomAnswer(rng *rand.Rand, m *Model, o *generalOp) (string, []json.RawMessage) {
+func randomAnswer(rng *rand.Rand, m *Model, o *objectOp) (string, []json.RawMessage) {
 	switch {
 	case m.Name == "multi-register":
 		var parts []json.RawMessage
@@ -121,8 +121,8 @@ func randomAnswer(rng *rand.Rand, m *Model, o *generalOp) (string, []json.RawMes
 }
 
 // answerCorrectly applies ops to a correct object at moments inside their times. An operation that
-// cannot happen there keeps its answer, which is then usually wrong.
-func answerCorrectly(rng *rand.Rand, m *Model, ops []generalOp, span int64) {
+// cannot happen there keeps its response, which is then usually wrong.
+func answerCorrectly(rng *rand.Rand, m *Model, ops []objectOp, span int64) {
 	at := make([]float64, len(ops))
 	order := make([]int, len(ops))
 	for i := range ops {
@@ -154,8 +154,8 @@ func answerCorrectly(rng *rand.Rand, m *Model, ops []generalOp, span int64) {
 	}
 }
 
-// correctAnswer returns the answer of a correct object that goes from one state to another.
-func correctAnswer(m *Model, o *generalOp, from, to string) (string, []json.RawMessage) {
+// correctAnswer returns the response of a correct object that goes from one state to another.
+func correctAnswer(m *Model, o *objectOp, from, to string) (string, []json.RawMessage) {
 	switch {
 	case m.Name == "set" && o.observer:
 		var parts []json.RawMessage
@@ -196,7 +196,7 @@ func TestObjectsDifferential(t *testing.T) {
 		ops := randomObject(rng, m, 1+rng.IntN(8))
 		k, in := newMachine(m, ops)
 		want := register.Legal
-		if k.confirm(in) {
+		if k.confirmIllegal(in) {
 			want = register.Illegal
 		} else {
 			legal[m.Name]++
@@ -227,7 +227,7 @@ func TestObjectsDifferential(t *testing.T) {
 	}
 }
 
-func showObject(ops []generalOp) string {
+func showObject(ops []objectOp) string {
 	var s strings.Builder
 	for i, o := range ops {
 		answer := o.Answer
@@ -239,8 +239,8 @@ func showObject(ops []generalOp) string {
 	return s.String()
 }
 
-// TestRepeatedAppends decides logs of 50 clients that append some texts more than once, so that an
-// answer does not show the order of the operations.
+// TestRepeatedAppends decides logs of 50 clients that append some texts more than once, so that a
+// response does not show the order of the operations.
 func TestRepeatedAppends(t *testing.T) {
 	log, ok := kvLog(t, "c50-bad")
 	if !ok {

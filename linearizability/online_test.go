@@ -12,25 +12,25 @@ import (
 	"github.com/raftcheck/raftcheck/linearizability/simulate"
 )
 
-// moment is a call or an end of an operation. At equal times calls come first.
-type moment struct {
+// event is a call or an end of an operation. At equal times calls come first.
+type event struct {
 	at  int64
 	op  int32
 	end bool
 }
 
-// moments returns the calls and ends in order of time. An indeterminate operation ends some time
+// eventsOf returns the calls and ends in order of time. An indeterminate operation ends some time
 // after its call.
-func moments(ops []register.Op, timeout int64) []moment {
-	ms := make([]moment, 0, 2*len(ops))
+func eventsOf(ops []register.Op, timeout int64) []event {
+	ms := make([]event, 0, 2*len(ops))
 	for i := range ops {
 		ret := ops[i].Ret
 		if ops[i].Maybe {
 			ret = ops[i].Call + timeout
 		}
-		ms = append(ms, moment{ops[i].Call, int32(i), false}, moment{ret, int32(i), true})
+		ms = append(ms, event{ops[i].Call, int32(i), false}, event{ret, int32(i), true})
 	}
-	slices.SortStableFunc(ms, func(a, b moment) int {
+	slices.SortStableFunc(ms, func(a, b event) int {
 		switch c := cmp.Compare(a.at, b.at); {
 		case c != 0:
 			return c
@@ -44,9 +44,9 @@ func moments(ops []register.Op, timeout int64) []moment {
 	return ms
 }
 
-// feed passes moments to a checker, and returns the index of the first one at which there is a
+// feed passes events to a checker, and returns the index of the first one at which there is a
 // violation, or -1.
-func feed(ops []register.Op, ms []moment) (int, *online.Checker) {
+func feed(ops []register.Op, ms []event) (int, *online.Checker) {
 	c := online.New()
 	number := map[register.Value]online.Value{register.Absent: online.Absent}
 	written := online.Value(0)
@@ -82,8 +82,8 @@ func feed(ops []register.Op, ms []moment) (int, *online.Checker) {
 	return -1, c
 }
 
-// known returns the history after the first n moments, in which open operations are indeterminate.
-func known(ops []register.Op, ms []moment, n int) []register.Op {
+// known returns the history after the first n events, in which open operations are indeterminate.
+func known(ops []register.Op, ms []event, n int) []register.Op {
 	var called, ended = map[int32]bool{}, map[int32]bool{}
 	for _, m := range ms[:n] {
 		called[m.op] = true
@@ -106,7 +106,7 @@ func known(ops []register.Op, ms []moment, n int) []register.Op {
 	return out
 }
 
-// TestOnline checks that the online checker finds a violation at the first moment at which trying
+// TestOnline checks that the online checker finds a violation at the first event at which trying
 // every order finds the history so far illegal.
 func TestOnline(t *testing.T) {
 	rng := rand.New(rand.NewPCG(9, 9))
@@ -114,7 +114,7 @@ func TestOnline(t *testing.T) {
 	all := slices.DeleteFunc(families(), func(f family) bool { return !f.unique || f.miss > 0 })
 	for round := range roundsOf(t) {
 		ops := all[round%len(all)].random(rng, 1+rng.IntN(7))
-		ms := moments(ops, rng.Int64N(10))
+		ms := eventsOf(ops, rng.Int64N(10))
 		got, checker := feed(ops, ms)
 		if reason := checker.Undecided(); reason != "" {
 			t.Fatalf("undecided: %s\n%s", reason, show(ops))
@@ -130,7 +130,7 @@ func TestOnline(t *testing.T) {
 			}
 		}
 		if got != want {
-			t.Fatalf("round %d: violation at moment %d, want %d of %v\n%s",
+			t.Fatalf("round %d: violation at event %d, want %d of %v\n%s",
 				round, got, want, ms, show(ops))
 		}
 		if want >= 0 {
@@ -154,18 +154,18 @@ func TestOnlineLong(t *testing.T) {
 		for _, stale := range []bool{false, true} {
 			p.Stale, p.Seed = stale, 3
 			ops := simulate.Run(p)[0]
-			ms := moments(ops, 10e6)
+			ms := eventsOf(ops, 10e6)
 			at, checker := feed(ops, ms)
 			legal := Decide(t.Context(), ops, DefaultBudget()).Answer == register.Legal
 			if legal != (at < 0) {
-				t.Errorf("%+v: violation %v at moment %d, but legal is %v", p,
+				t.Errorf("%+v: violation %v at event %d, but legal is %v", p,
 					checker.Violation(), at, legal)
 			}
 			if at >= 0 {
 				before := Decide(t.Context(), known(ops, ms, at), DefaultBudget())
 				then := Decide(t.Context(), known(ops, ms, at+1), DefaultBudget())
 				if before.Answer != register.Legal || then.Answer != register.Illegal {
-					t.Errorf("%+v: at moment %d it is %v, before it was %v", p, at, then.Answer,
+					t.Errorf("%+v: at event %d it is %v, before it was %v", p, at, then.Answer,
 						before.Answer)
 				}
 			}

@@ -22,7 +22,7 @@ import (
 const (
 	pictureWidth, pictureLeft = 960, 150
 	rowHeight                 = 40
-	letterWidth               = 8 // at most, on average
+	letterWidth               = 8 // a generous estimate of the average width of a character
 )
 
 // Picture draws the operations of a finding on a time line, one per row, with the faults of that
@@ -48,10 +48,10 @@ func Picture(h *history.History, f *check.Finding, w io.Writer) error {
 		if f.Wrong != nil {
 			wrong = int64(core[i].Invoke) == f.Wrong.Op
 		}
-		p.call(h, &core[i], wrong)
+		p.drawCall(h, &core[i], wrong)
 	}
-	p.faults(h.Faults())
-	p.axis()
+	p.drawFaults(h.Faults())
+	p.drawAxis()
 	out := bufio.NewWriter(w)
 	fmt.Fprintf(out, `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 %d %d" `+
 		`font-family="sans-serif" font-size="13" role="img">`+"\n<title>%s</title>\n"+
@@ -88,19 +88,20 @@ func (p *picture) x(t time.Duration) int {
 	return pictureLeft + int(float64(t-p.from)/float64(p.to-p.from)*width)
 }
 
-// row draws a bar with a label to its left and a text on it.
-func (p *picture) row(label, text, colour, more string, from, to time.Duration) {
+// drawRow draws a bar with a label to its left and a text on it. attributes are extra SVG
+// attributes of the bar.
+func (p *picture) drawRow(label, text, colour, attributes string, from, to time.Duration) {
 	left, right := p.x(from), max(p.x(to), p.x(from)+3)
 	fmt.Fprintf(&p.b, `<text x="%d" y="%d" text-anchor="end" fill="#444">%s</text>`+"\n",
 		pictureLeft-10, p.y+20, html.EscapeString(label))
 	fmt.Fprintf(&p.b, `<rect x="%d" y="%d" width="%d" height="24" rx="3" fill="%s"%s/>`+"\n",
-		left, p.y+4, right-left, colour, more)
+		left, p.y+4, right-left, colour, attributes)
 	// Put the text on its bar if it fits there or fits nowhere, and next to the bar otherwise.
-	wide := utf8.RuneCountInString(text)*letterWidth + 10
+	textWidth := utf8.RuneCountInString(text)*letterWidth + 10
 	at, anchor := left+5, "start"
 	switch {
-	case wide <= right-left, left-wide < pictureLeft && right+wide > pictureWidth:
-	case right+wide <= pictureWidth:
+	case textWidth <= right-left, left-textWidth < pictureLeft && right+textWidth > pictureWidth:
+	case right+textWidth <= pictureWidth:
 		at = right + 5
 	default:
 		at, anchor = left-5, "end"
@@ -110,26 +111,26 @@ func (p *picture) row(label, text, colour, more string, from, to time.Duration) 
 	p.y += rowHeight
 }
 
-// call draws an operation. The impossible step gets a red border.
-func (p *picture) call(h *history.History, c *history.Call, wrong bool) {
+// drawCall draws an operation. The impossible step gets a red border.
+func (p *picture) drawCall(h *history.History, c *history.Call, wrong bool) {
 	begin, answer := h.Served(c), h.Completion(c).Value
 	text := begin.F
 	if len(begin.Value) > 0 {
 		text += " " + short(begin.Value)
 	}
-	colour, more := "#8fbcec", ""
+	colour, attributes := "#8fbcec", ""
 	switch {
 	case c.Outcome == history.Info:
 		text += " – outcome unknown"
-		colour, more = "#f6e3b4", ` stroke="#b8860b" stroke-dasharray="4 3"`
+		colour, attributes = "#f6e3b4", ` stroke="#b8860b" stroke-dasharray="4 3"`
 	case c.Outcome == history.Fail:
 		text += " – failed"
 		colour = "#ddd"
 	case len(answer) > 0 && !bytes.Equal(answer, begin.Value):
 		text += " → " + short(answer)
 	}
-	if wrong && more == "" {
-		more = ` stroke="#c0261c" stroke-width="2"`
+	if wrong && attributes == "" {
+		attributes = ` stroke="#c0261c" stroke-width="2"`
 	}
 	label := "process " + begin.Process.String()
 	if begin.Node != "" {
@@ -138,7 +139,7 @@ func (p *picture) call(h *history.History, c *history.Call, wrong bool) {
 	if begin.Process == history.Initial {
 		label, text = "initial state", short(begin.Value)
 	}
-	p.row(label, text, colour, more, c.From, c.To)
+	p.drawRow(label, text, colour, attributes, c.From, c.To)
 }
 
 // short shortens a value so that it fits on a bar.
@@ -150,16 +151,16 @@ func short(raw []byte) string {
 	return string(raw)
 }
 
-func (p *picture) faults(all []history.Fault) {
+func (p *picture) drawFaults(all []history.Fault) {
 	for _, f := range all {
 		if f.From <= p.to && f.To >= p.from {
-			p.row("fault", strings.TrimSpace(f.Name+" "+strings.Join(f.Nodes, ", ")), "#f5c6c0", "",
+			p.drawRow("fault", strings.TrimSpace(f.Name+" "+strings.Join(f.Nodes, ", ")), "#f5c6c0", "",
 				f.From, f.To)
 		}
 	}
 }
 
-func (p *picture) axis() {
+func (p *picture) drawAxis() {
 	const ticks = 4
 	for i := range ticks + 1 {
 		t := p.from + (p.to-p.from)*time.Duration(i)/ticks
@@ -169,6 +170,6 @@ func (p *picture) axis() {
 		}
 		fmt.Fprintf(&p.b, `<path d="M%d 8V%d" stroke="#888" stroke-opacity=".35"/>`+
 			`<text x="%d" y="%d" text-anchor="%s" fill="#666">%s</text>`+"\n",
-			p.x(t), p.y, p.x(t), p.y+18, anchor, at(t))
+			p.x(t), p.y, p.x(t), p.y+18, anchor, formatSeconds(t))
 	}
 }

@@ -10,23 +10,23 @@ import (
 	"github.com/raftcheck/raftcheck/linearizability/register"
 )
 
-// DecideModel decides operations with a model written for porcupine, and gives the same answer as
+// DecideModel decides operations with a model written for porcupine, and gives the same verdict as
 // porcupine.CheckOperations. If the model partitions the operations, the result is that of the
 // first partition that is not legal.
 //
-// The core of an Illegal holds indexes into ops, of operations that cannot all have happened. The
-// order of a Legal is only set if there is one partition.
+// If the result is Illegal, its Core holds indexes into ops of operations that cannot all have
+// happened. If it is Legal, its Order is set only if there is a single partition.
 func DecideModel(
 	ctx context.Context, model porcupine.Model, ops []porcupine.Operation, budget register.Budget,
 ) Decision {
-	places := make([]porcupine.Operation, len(ops))
+	indexed := make([]porcupine.Operation, len(ops))
 	for i, o := range ops {
 		o.Metadata = i
-		places[i] = o
+		indexed[i] = o
 	}
-	parts := [][]porcupine.Operation{places}
+	parts := [][]porcupine.Operation{indexed}
 	if model.Partition != nil {
-		parts = model.Partition(places)
+		parts = model.Partition(indexed)
 	}
 	all := Decision{Decision: register.Decision{Answer: register.Legal}}
 	for _, part := range parts {
@@ -43,7 +43,7 @@ func DecideModel(
 				d.Core[i] = int32(in[p].id)
 			}
 		}
-		d.restore(at)
+		d.restoreIndexes(at)
 		d.Steps += all.Steps
 		if d.Answer != register.Legal {
 			return d
@@ -58,50 +58,51 @@ func DecideModel(
 
 // convertPorcupine converts a porcupine model and its operations. It numbers the states and
 // operations, and uses the numbers as the strings of the new model.
-func convertPorcupine(from porcupine.Model, ops []porcupine.Operation) (*Model, []generalOp) {
-	states := numbers{hash: from.Hash, equal: from.Equal}
-	does := numbers{}
+func convertPorcupine(from porcupine.Model, ops []porcupine.Operation) (*Model, []objectOp) {
+	states := interner{hash: from.Hash, equal: from.Equal}
+	calls := interner{}
 	step := from.StepContext
 	if step == nil {
 		step = func(_ context.Context, state, in, out any) (bool, any) {
 			return from.Step(state, in, out)
 		}
 	}
-	m := &Model{Name: "porcupine", Init: states.of(from.Init())}
+	m := &Model{Name: "porcupine", Init: states.intern(from.Init())}
 	m.Step = func(state string, op *Operation) []string {
-		o := does.get(op.Arg).([2]any)
+		o := calls.get(op.Arg).([2]any)
 		if ok, next := step(context.Background(), states.get(state), o[0], o[1]); ok {
-			return []string{states.of(next)}
+			return []string{states.intern(next)}
 		}
 		return nil
 	}
-	in := make([]generalOp, len(ops))
+	in := make([]objectOp, len(ops))
 	for i, o := range ops {
-		in[i] = generalOp{
-			Operation: Operation{Arg: does.of([2]any{o.Input, o.Output})},
+		in[i] = objectOp{
+			Operation: Operation{Arg: calls.intern([2]any{o.Input, o.Output})},
 			call:      o.Call, ret: min(o.Return, register.Never-1), id: i,
 		}
 	}
 	return m, in
 }
 
-// numbers assigns the same number, as a text, to equal values.
-type numbers struct {
-	all   []any
-	at    map[any][]int
-	hash  func(any) uint64 // nil to use the values as map keys
-	equal func(a, b any) bool
+// interner assigns IDs to values, so that equal values get the same ID. An ID is an index in
+// decimal, since the states of a [Model] are strings.
+type interner struct {
+	values  []any
+	buckets map[any][]int    // indexes into values, by hash or by the value itself
+	hash    func(any) uint64 // nil to use the values as map keys
+	equal   func(a, b any) bool
 }
 
-func (n *numbers) get(text string) any {
+func (n *interner) get(text string) any {
 	i, err := strconv.Atoi(text)
 	if err != nil {
 		panic("linearizability: not the number of a known value: " + text)
 	}
-	return n.all[i]
+	return n.values[i]
 }
 
-func (n *numbers) of(x any) string {
+func (n *interner) intern(x any) string {
 	var key any
 	switch {
 	case n.hash != nil:
@@ -109,15 +110,15 @@ func (n *numbers) of(x any) string {
 	case n.equal == nil && reflect.ValueOf(x).Comparable():
 		key = x
 	}
-	for _, i := range n.at[key] {
-		if n.equal != nil && n.equal(n.all[i], x) || n.equal == nil && key != nil && n.all[i] == x {
+	for _, i := range n.buckets[key] {
+		if n.equal != nil && n.equal(n.values[i], x) || n.equal == nil && key != nil && n.values[i] == x {
 			return strconv.Itoa(i)
 		}
 	}
-	if n.at == nil {
-		n.at = map[any][]int{}
+	if n.buckets == nil {
+		n.buckets = map[any][]int{}
 	}
-	n.at[key] = append(n.at[key], len(n.all))
-	n.all = append(n.all, x)
-	return strconv.Itoa(len(n.all) - 1)
+	n.buckets[key] = append(n.buckets[key], len(n.values))
+	n.values = append(n.values, x)
+	return strconv.Itoa(len(n.values) - 1)
 }

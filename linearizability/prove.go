@@ -9,8 +9,8 @@ import (
 	"github.com/raftcheck/raftcheck/linearizability/certify"
 )
 
-// provenCore is a core of an impossible history; see the package comment. Operations are indexes
-// into that history.
+// provenCore is a core: a small set of operations that proves that a history is not linearizable;
+// see the package comment. Operations are indexes into that history.
 type provenCore struct {
 	// core is sorted and includes pivots: the operations that contradict each other. The rest of core
 	// are the operations that the pivots depend on.
@@ -21,13 +21,13 @@ type provenCore struct {
 
 // prove returns a core of a history that is impossible.
 //
-// It finds the first moment at which no order exists. An operation that returned at that moment is
+// It finds the first time at which no order exists. An operation that returned at that time is
 // the impossible step; the other operations that a proof needs are usually among the last to return
-// before that moment. If ctx is done, the core is larger than necessary; found is false if not even
-// that moment is known.
+// before that time. If ctx is done, the core is larger than necessary; found is false if not even
+// that time is known.
 func prove(ctx context.Context, s invalidHistory) (p provenCore, found bool) {
 	m := newMinimizer(ctx, s)
-	known := m.shortest(m.returned())
+	known := m.shortestPrefix(m.returned())
 	if ctx.Err() != nil {
 		return provenCore{}, false
 	}
@@ -43,8 +43,8 @@ func prove(ctx context.Context, s invalidHistory) (p provenCore, found bool) {
 		}
 	}
 	if pivots == nil {
-		m.left = minimizeSteps()
-		return coreOf(ctx, s, m.fewest(slices.Sorted(slices.Values(known))), m.base, end), true
+		m.stepsLeft = minimizeSteps()
+		return coreOf(ctx, s, m.minimalSubset(slices.Sorted(slices.Values(known))), m.base, end), true
 	}
 	// Try to drop operations that only observe first, then the latest operations.
 	slices.SortStableFunc(pivots, func(a, b int32) int {
@@ -58,13 +58,13 @@ func prove(ctx context.Context, s invalidHistory) (p provenCore, found bool) {
 }
 
 // coreOf returns the core for pivots that contradict each other. base are other operations that
-// matter, if they are known; end is the first moment at which no order exists.
+// matter, if they are known; end is the first time at which no order exists.
 func coreOf(ctx context.Context, s invalidHistory, pivots, base []int32, end int64) provenCore {
 	slices.Sort(pivots)
 	blame := func(i int32) int {
 		x := s.at(i)
-		if x.blame == 1 && x.ret == end {
-			return 2
+		if x.blame == blameResult && x.ret == end {
+			return blameLastResult
 		}
 		return x.blame
 	}
@@ -72,15 +72,16 @@ func coreOf(ctx context.Context, s invalidHistory, pivots, base []int32, end int
 	p.step = slices.MaxFunc(pivots, func(a, b int32) int {
 		return cmp.Or(cmp.Compare(blame(a), blame(b)), cmp.Compare(s.at(a).call, s.at(b).call))
 	})
-	ordered := func(core []int32) bool { return ctx.Err() != nil || p.ordered(s, core) }
+	ordered := func(core []int32) bool { return ctx.Err() != nil || p.hasOrderBeforeStep(s, core) }
 	if !ordered(p.core) {
 		p.core = s.extend(p.core, pivots, p.step, ordered)
 	}
 	return p
 }
 
-// ordered reports whether the operations of a core have an order until the step returned.
-func (p *provenCore) ordered(s invalidHistory, core []int32) bool {
+// hasOrderBeforeStep reports whether the operations of core are linearizable up to the return of
+// the step.
+func (p *provenCore) hasOrderBeforeStep(s invalidHistory, core []int32) bool {
 	var known, maybe []int32
 	for _, i := range core {
 		switch x := s.at(i); {

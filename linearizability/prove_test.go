@@ -36,7 +36,7 @@ func TestCoreStaysImpossible(t *testing.T) {
 			t.Fatalf("round %d, %+v: %s; core %v, pivots %v, step %d of\n%s", round, f, wrong, p.core,
 				p.pivots, p.step, show(ops))
 		}
-		if !slices.Contains(p.core, p.step) || !p.ordered(s, p.core) {
+		if !slices.Contains(p.core, p.step) || !p.hasOrderBeforeStep(s, p.core) {
 			t.Fatalf("round %d: core %v is impossible before its step %d\n%s", round, p.core, p.step,
 				show(ops))
 		}
@@ -137,8 +137,8 @@ func TestVerdictComesBeforeItsProof(t *testing.T) {
 			<-ctx.Done()
 			return check.Finding{}, false
 		}
-		d := decided{Decision: Decision{Decision: register.Decision{Answer: register.Illegal}}}
-		res := conclude(ctx, []subject{slow}, []decided{d}, "keys")
+		d := subjectDecision{Decision: Decision{Decision: register.Decision{Answer: register.Illegal}}}
+		res := conclude(ctx, []subject{slow}, []subjectDecision{d}, "keys")
 		if res.Validity != check.Invalid || res.Findings[0].Class != "not linearizable" {
 			t.Errorf("%v: %+v", res.Validity, res.Findings)
 		}

@@ -15,27 +15,27 @@ import (
 	"github.com/raftcheck/raftcheck/linearizability/register"
 )
 
-// invalidObject is an impossible history on an object of any kind. Its operations are sorted by
+// invalidObject is the [invalidHistory] of an object of any model. Its operations are sorted by
 // their calls.
 type invalidObject struct {
 	model    *Model
-	ops      []generalOp
+	ops      []objectOp
 	frontier *objectFrontier // nil if the model does not say what operations find
 	stepCost int64           // what one step of a search takes from the budget for a proof
 }
 
-// queueStepCost is the cost of a step in a queue. The search for a proof hides the answers of
+// queueStepCost is the cost of a step in a queue. The search for a proof hides the responses of
 // dequeues, and a dequeue without a response leads to a new state for each element that it may
 // take.
 const queueStepCost = 200
 
-func newInvalidObject(m *Model, ops []generalOp) *invalidObject {
-	slices.SortStableFunc(ops, func(a, b generalOp) int { return cmp.Compare(a.call, b.call) })
+func newInvalidObject(m *Model, ops []objectOp) *invalidObject {
+	slices.SortStableFunc(ops, func(a, b objectOp) int { return cmp.Compare(a.call, b.call) })
 	s := &invalidObject{model: m, ops: ops, stepCost: 1}
 	if _, isQueue := m.Functions["dequeue"]; isQueue && m.rules != nil {
 		s.stepCost = queueStepCost
 	}
-	if m.finds != nil { // otherwise there can be too many states
+	if m.accesses != nil { // otherwise there can be too many states
 		s.frontier = newObjectFrontier(m, ops)
 	}
 	return s
@@ -45,11 +45,11 @@ func (s *invalidObject) size() int { return len(s.ops) }
 
 func (s *invalidObject) at(i int32) timing {
 	o := &s.ops[i]
-	return timing{o.call, o.ret, o.observer, 1}
+	return timing{o.call, o.ret, o.observer, blameResult}
 }
 
-// unknown returns o as an operation that may or may not have taken effect.
-func (o generalOp) unknown() generalOp {
+// indeterminate returns o as an operation that may or may not have taken effect.
+func (o objectOp) indeterminate() objectOp {
 	o.Answered, o.ret, o.Answer = false, register.Never, ""
 	return o
 }
@@ -61,7 +61,7 @@ func (s *invalidObject) decide(
 	for _, i := range known {
 		end = max(end, s.ops[i].ret)
 	}
-	var ops []generalOp
+	var ops []objectOp
 	var kept []int32
 	for _, i := range base {
 		o := s.ops[i]
@@ -70,11 +70,11 @@ func (s *invalidObject) decide(
 		} else if o.call > end || o.observer {
 			continue
 		} else {
-			o = o.unknown()
+			o = o.indeterminate()
 		}
 		ops, kept = append(ops, o), append(kept, i)
 	}
-	ops, seen := s.model.observed(ops)
+	ops, seen := s.model.dropUnobserved(ops)
 	budget.Steps = max(budget.Steps/s.stepCost, 1)
 	d := s.model.decide(ctx, ops, budget)
 	if d.Engine != "rules" {
@@ -142,19 +142,19 @@ func (s *invalidObject) sources(takers []int32) (all []int32) {
 }
 
 func (s *invalidObject) impossible(known, maybe []int32) bool {
-	var few []generalOp
+	var few []objectOp
 	for _, i := range known {
 		few = append(few, s.ops[i])
 	}
 	for _, i := range maybe {
-		few = append(few, s.ops[i].unknown())
+		few = append(few, s.ops[i].indeterminate())
 	}
-	if s.stepCost > 1 && len(maybe) > 0 { // porcupine takes seconds for dequeues without answers
+	if s.stepCost > 1 && len(maybe) > 0 { // porcupine takes seconds for dequeues without responses
 		budget := register.Budget{Steps: decisionSteps() / s.stepCost, Bytes: 256 << 20}
 		return s.model.decide(context.Background(), few, budget).Answer == register.Illegal
 	}
 	k, in := newMachine(s.model, few)
-	return k.confirm(in)
+	return k.confirmIllegal(in)
 }
 
 // highlights returns all operations of a small core, and only the pivots of a larger core.
@@ -168,14 +168,14 @@ func (s *invalidObject) highlights(p *provenCore) []int32 {
 // objectFrontier checks whether some operations prove that the whole history is impossible.
 type objectFrontier struct {
 	object proof.Object
-	in     []object.Op
+	ops    []object.Op
 	step   object.Step
-	steps  int64
+	steps  int64 // the remaining budget
 }
 
-func newObjectFrontier(m *Model, ops []generalOp) *objectFrontier {
+func newObjectFrontier(m *Model, ops []objectOp) *objectFrontier {
 	k, in := newMachine(m, ops)
-	f := &objectFrontier{in: in, step: k.step, steps: decisionSteps()}
+	f := &objectFrontier{ops: in, step: k.step, steps: decisionSteps()}
 	next := func(next []uint32, state uint32, i int32) []uint32 {
 		for _, s := range k.step(object.State(state), in[i].Class) {
 			next = append(next, uint32(s))
@@ -194,17 +194,17 @@ func (f *objectFrontier) proves(core []int32) bool {
 	if len(core) == 0 {
 		return false
 	}
-	mine := make(map[int32]bool, len(core))
+	inCore := make(map[int32]bool, len(core))
 	first := register.Never
 	for _, i := range core {
-		mine[i] = true
-		first = min(first, f.in[i].Call)
+		inCore[i] = true
+		first = min(first, f.ops[i].Call)
 	}
 	var others []int32
 	past := map[int32]bool{} // the classes of operations that had returned before the core began
-	for i := range f.in {
-		switch o := &f.in[i]; {
-		case mine[int32(i)] || o.Observer:
+	for i := range f.ops {
+		switch o := &f.ops[i]; {
+		case inCore[int32(i)] || o.Observer:
 		case o.Ret < first:
 			past[o.Class] = true
 		default:
@@ -214,10 +214,10 @@ func (f *objectFrontier) proves(core []int32) bool {
 	return f.object.Proves(core, others, f.reachable(past), &f.steps)
 }
 
-// reachable returns the states that operations of these classes can lead to. If there are too many
-// states, it uses up the steps, and nothing is proven this way. It does the same if a state takes
-// many more operations than there are classes: an append leads to ever longer lists, and the time
-// to compute them grows with the square of their number.
+// reachable returns the states that operations of the given classes can lead to. If there are too
+// many states, it gives up by setting the budget to zero, so that no proof is accepted. It also
+// gives up if reaching a state takes many more operations than there are classes: appends lead to
+// ever longer lists, and the time to compute them grows with the square of their number.
 func (f *objectFrontier) reachable(classes map[int32]bool) []uint32 {
 	deepest := len(classes) + 64
 	depth := map[object.State]int{0: 0} // how many operations lead to each state
@@ -241,22 +241,22 @@ func (f *objectFrontier) reachable(classes map[int32]bool) []uint32 {
 }
 
 // dependencies returns the operations of core and, transitively, those that they depend on: for
-// each value found, the last operation that had begun to leave it there.
+// each value that was read, the last write of that value that had begun.
 func (s *invalidObject) dependencies(core []int32) []int32 {
-	if s.model.finds == nil {
+	if s.model.accesses == nil {
 		return nil
 	}
-	leaves := map[string][]int32{}
+	writers := map[string][]int32{}
 	for i := range s.ops {
-		_, left := s.model.finds(&s.ops[i].Operation)
-		for _, what := range left {
-			leaves[what] = append(leaves[what], int32(i))
+		_, written := s.model.accesses(&s.ops[i].Operation)
+		for _, value := range written {
+			writers[value] = append(writers[value], int32(i))
 		}
 	}
-	return proof.Closed(core, func(i int32, add func(int32)) {
-		found, _ := s.model.finds(&s.ops[i].Operation)
-		for _, what := range found {
-			for _, w := range slices.Backward(leaves[what]) {
+	return proof.TransitiveClosure(core, func(i int32, add func(int32)) {
+		found, _ := s.model.accesses(&s.ops[i].Operation)
+		for _, value := range found {
+			for _, w := range slices.Backward(writers[value]) {
 				if w != i && s.ops[w].call <= s.ops[i].ret {
 					add(w)
 					break
@@ -266,16 +266,16 @@ func (s *invalidObject) dependencies(core []int32) []int32 {
 	})
 }
 
-// lockFinds says that a release finds the lock held, and an acquire leaves it held.
-func lockFinds(op *Operation) (found, left []string) {
+// lockAccesses treats an acquire as a write of "held", and a release as a read of "held".
+func lockAccesses(op *Operation) (read, written []string) {
 	if op.F == "release" {
 		return []string{"held"}, nil
 	}
 	return nil, []string{"held"}
 }
 
-// txnFinds returns the values that a transaction found and left, by register.
-func txnFinds(op *Operation) (found, left []string) {
+// txnAccesses returns the values that a transaction read and wrote, as "register=value".
+func txnAccesses(op *Operation) (read, written []string) {
 	for _, raw := range op.Parts {
 		var part [3]json.RawMessage
 		var f string
@@ -285,19 +285,19 @@ func txnFinds(op *Operation) (found, left []string) {
 		what := fmt.Sprintf("%s=%s", part[1], part[2])
 		switch f {
 		case "w", "write", ":w", ":write", "append", ":append":
-			left = append(left, what)
+			written = append(written, what)
 		default:
 			var list []json.RawMessage
 			if op.Answered && json.Unmarshal(part[2], &list) == nil {
 				for _, e := range list {
-					found = append(found, fmt.Sprintf("%s=%s", part[1], e))
+					read = append(read, fmt.Sprintf("%s=%s", part[1], e))
 				}
 				continue
 			}
 			if op.Answered && string(part[2]) != "null" {
-				found = append(found, what)
+				read = append(read, what)
 			}
 		}
 	}
-	return found, left
+	return read, written
 }

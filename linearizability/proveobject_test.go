@@ -35,7 +35,7 @@ func TestObjectCoreStaysImpossible(t *testing.T) {
 			t.Fatalf("round %d, %s: core %v is possible with\n%s\nof\n%s", round, m.Name, p.core,
 				showObject(extra), showObject(ops))
 		}
-		if !p.ordered(s, p.core) {
+		if !p.hasOrderBeforeStep(s, p.core) {
 			t.Fatalf("round %d, %s: core %v is impossible before its step %d\n%s", round, m.Name,
 				p.core, p.step, showObject(ops))
 		}
@@ -49,14 +49,14 @@ func TestObjectCoreStaysImpossible(t *testing.T) {
 }
 
 // impossible reports whether trying every order of a few operations finds none.
-func (m *Model) impossible(ops []generalOp) bool {
+func (m *Model) impossible(ops []objectOp) bool {
 	k, in := newMachine(m, ops)
-	return k.confirm(in)
+	return k.confirmIllegal(in)
 }
 
 // refute returns operations outside the core that make it possible, or nil if there are none.
-func (m *Model) refute(ops []generalOp, core []int32) []generalOp {
-	var with, others []generalOp
+func (m *Model) refute(ops []objectOp, core []int32) []objectOp {
+	var with, others []objectOp
 	for i := range ops {
 		if slices.Contains(core, int32(i)) {
 			with = append(with, ops[i])
@@ -127,10 +127,10 @@ func TestQueueProofNeedsNoLongSearch(t *testing.T) {
 	const clients, rounds = 16, 20
 	rng := rand.New(rand.NewPCG(1, 2))
 	queues := map[int][]string{}
-	var ops []generalOp
+	var ops []objectOp
 	for i := range clients * rounds {
 		now := int64(10 * i)
-		o := generalOp{call: now - rng.Int64N(10*clients), ret: now + rng.Int64N(10*clients), id: i}
+		o := objectOp{call: now - rng.Int64N(10*clients), ret: now + rng.Int64N(10*clients), id: i}
 		o.F, o.Arg, o.Answer, o.Answered = "dequeue", "null", "null", true
 		switch q := queues[i%2]; {
 		case rng.IntN(2) == 0:

@@ -14,26 +14,26 @@ import (
 	"github.com/raftcheck/raftcheck/linearizability/zone"
 )
 
-// invalidRegister is an impossible history on a register.
+// invalidRegister is the [invalidHistory] of a register.
 type invalidRegister struct {
-	ops   []register.Op
-	judge *proof.Judge
+	ops      []register.Op
+	verifier *proof.Verifier
 }
 
 func newInvalidRegister(ops []register.Op) *invalidRegister {
-	return &invalidRegister{ops, proof.NewJudge(ops, minimizeSteps())}
+	return &invalidRegister{ops, proof.NewVerifier(ops, minimizeSteps())}
 }
 
 func (s *invalidRegister) size() int { return len(s.ops) }
 
 func (s *invalidRegister) at(i int32) timing {
 	o := &s.ops[i]
-	x := timing{call: o.Call, ret: o.Ret, observes: !o.Mutates(), blame: 1}
+	x := timing{call: o.Call, ret: o.Ret, observes: !o.Mutates(), blame: blameResult}
 	switch {
 	case o.Kind == register.Impossible || o.Kind == register.Miss:
-		x.blame = 3
+		x.blame = blameRefusal
 	case o.Maybe || o.Kind == register.Write:
-		x.blame = 0
+		x.blame = blameNone
 	}
 	if o.Maybe {
 		x.ret = register.Never
@@ -91,14 +91,14 @@ func (s *invalidRegister) decide(
 }
 
 func (s *invalidRegister) proves(pivots []int32) bool {
-	return s.judge.Proves(s.judge.Close(pivots))
+	return s.verifier.Proves(s.verifier.Closure(pivots))
 }
 
-func (s *invalidRegister) core(pivots, _ []int32) []int32 { return s.judge.Close(pivots) }
+func (s *invalidRegister) core(pivots, _ []int32) []int32 { return s.verifier.Closure(pivots) }
 
 // extend adds all operations that may have written the values found, unless there are too many.
 func (s *invalidRegister) extend(core, pivots []int32, _ int32, _ func([]int32) bool) []int32 {
-	if wide := s.judge.CloseWide(pivots); len(wide) <= certify.MaxIllegal {
+	if wide := s.verifier.WideClosure(pivots); len(wide) <= certify.MaxIllegal {
 		return wide
 	}
 	return core
@@ -119,8 +119,8 @@ func (s *invalidRegister) impossible(known, maybe []int32) bool {
 }
 
 // quickProof first tries the operations that returned at end, each alone and together with the
-// operation that replaced what it found; most often that is a proof. Then it tries the operations
-// that the zone engine names.
+// write that replaced the value that it read; most often that is a proof. Then it tries the
+// operations that the zone engine names.
 func (s *invalidRegister) quickProof(end int64) []int32 {
 	var last []int32
 	for i := range s.ops {
@@ -132,7 +132,7 @@ func (s *invalidRegister) quickProof(end int64) []int32 {
 		if o.Kind == register.Write {
 			continue
 		}
-		for _, few := range [][]int32{{int32(i)}, {int32(i), s.replacing(int32(i))}} {
+		for _, few := range [][]int32{{int32(i)}, {int32(i), s.overwriterOf(int32(i))}} {
 			if few[len(few)-1] >= 0 && s.proves(few) {
 				return few
 			}
@@ -144,9 +144,10 @@ func (s *invalidRegister) quickProof(end int64) []int32 {
 	return nil
 }
 
-// replacing returns the first operation that had replaced what operation i found before i was
-// called, when no write could bring the value back. It returns -1 if there is none.
-func (s *invalidRegister) replacing(i int32) int32 {
+// overwriterOf returns the first operation that shows that the value which operation i read was
+// gone before i was called. It considers only operations that began after all writes of that value
+// had ended, and returns -1 if there is none.
+func (s *invalidRegister) overwriterOf(i int32) int32 {
 	x := &s.ops[i]
 	gone := int64(math.MinInt64) // after that, no operation writes what x found
 	for w := range s.ops {
@@ -187,7 +188,7 @@ func (s *invalidRegister) byZones(end int64, last []int32) []int32 {
 func (s *invalidRegister) highlights(p *provenCore) []int32 {
 	highlights := slices.Clone(p.pivots)
 	for _, i := range p.pivots {
-		if w := s.judge.Writer(i); w >= 0 {
+		if w := s.verifier.Writer(i); w >= 0 {
 			highlights = append(highlights, w)
 		}
 	}
@@ -199,15 +200,17 @@ func (s *invalidRegister) highlights(p *provenCore) []int32 {
 	return highlights
 }
 
-// lostUpdate looks for a cas that replaced the value that the step of p found, although operation
-// by had already replaced it, and returns a proof with that cas. A read may merely have been stale,
-// but such a cas loses the newer value. lostUpdate returns p if there is no such cas.
-func (s *invalidRegister) lostUpdate(ctx context.Context, p provenCore, by int32) provenCore {
+// lostUpdate tries to turn the proof p of a stale read into a proof of a lost update, which is more
+// serious. It looks for a cas that succeeded on the stale value after the operation overwriter had
+// replaced that value. It returns p if there is no such cas.
+func (s *invalidRegister) lostUpdate(
+	ctx context.Context, p provenCore, overwriter int32,
+) provenCore {
 	x := &s.ops[p.step]
 	first := int32(-1)
 	for i := range s.ops {
 		o := &s.ops[i]
-		if o.Kind == register.CAS && !o.Maybe && o.A == x.A && o.Call > s.ops[by].Ret &&
+		if o.Kind == register.CAS && !o.Maybe && o.A == x.A && o.Call > s.ops[overwriter].Ret &&
 			(first < 0 || o.Ret < s.ops[first].Ret) {
 			first = int32(i)
 		}
@@ -215,7 +218,7 @@ func (s *invalidRegister) lostUpdate(ctx context.Context, p provenCore, by int32
 	if first < 0 || x.Kind != register.Read {
 		return p
 	}
-	if few := []int32{by, first}; s.proves(few) {
+	if few := []int32{overwriter, first}; s.proves(few) {
 		return coreOf(ctx, s, few, nil, s.ops[first].Ret)
 	}
 	return p

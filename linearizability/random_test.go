@@ -13,7 +13,7 @@ type family struct {
 	miss    int  // percentage of observers that are refused compare-and-sets
 	deletes bool
 	maybe   int   // percentage of mutators that are indeterminate
-	span    int64 // times are drawn from 0 to span: the fewer, the more ties
+	span    int64 // times are generated from 0 to span: the fewer, the more ties
 }
 
 // families contain many cases that engines get wrong: equal times, refused compare-and-sets,
@@ -40,8 +40,8 @@ func families() []family {
 		family{cas: 60, miss: 30, maybe: 70, span: 30})
 }
 
-// random draws a history of n operations. Half of the histories are drawn blindly, most of which
-// are illegal; the others come from a correct register, with an occasional mistake.
+// random chooses a history of n operations. Half of the histories are generated blindly, most of
+// which are illegal; the others come from a correct register, with an occasional bug.
 func (f family) random(rng *rand.Rand, n int) []register.Op {
 	ops := make([]register.Op, n)
 	fresh := register.Value(0)
@@ -90,29 +90,29 @@ func (f family) random(rng *rand.Rand, n int) []register.Op {
 	return ops
 }
 
-// simulate applies ops to a correct register at moments inside their times, and fills in what they
+// simulate applies ops to a correct register at points inside their times, and fills in what they
 // find.
 func (f family) simulate(rng *rand.Rand, ops []register.Op, top register.Value) {
-	type moment struct {
+	type point struct {
 		at float64
 		i  int
 	}
-	var moments []moment
+	var points []point
 	for i := range ops {
 		o := &ops[i]
 		length := float64(o.Ret - o.Call)
 		if o.Maybe {
 			length = float64(f.span)
 		}
-		moments = append(moments, moment{float64(o.Call) + rng.Float64()*length, i})
+		points = append(points, point{float64(o.Call) + rng.Float64()*length, i})
 	}
-	for i := range moments {
-		for j := i; j > 0 && moments[j].at < moments[j-1].at; j-- {
-			moments[j], moments[j-1] = moments[j-1], moments[j]
+	for i := range points {
+		for j := i; j > 0 && points[j].at < points[j-1].at; j-- {
+			points[j], points[j-1] = points[j-1], points[j]
 		}
 	}
 	state := register.Absent
-	for _, m := range moments {
+	for _, m := range points {
 		o := &ops[m.i]
 		switch o.Kind {
 		case register.Read:

@@ -17,8 +17,8 @@ func nothingToCheck() (text, code string) {
 		"there are no operations to judge"
 }
 
-// unfinished is the reason if some subjects are undecided; what is the plural noun for them.
-func unfinished(ctx context.Context, d *details, what string) (text, code string) {
+// unfinished returns the reason if some keys or objects are undecided; noun is their plural noun.
+func unfinished(ctx context.Context, d *details, noun string) (text, code string) {
 	u := d.Undecided[0]
 	upto := time.Duration(u.Upto)
 	text = fmt.Sprintf("no violation was found, but the check%s did not finish: %s",
@@ -28,7 +28,7 @@ func unfinished(ctx context.Context, d *details, what string) (text, code string
 			phrase.Count(u.Operations, "operation"), phrase.Time(upto))
 	}
 	if d.Keys > 1 {
-		text += fmt.Sprintf("; %d of %d %s passed", d.Keys-len(d.Undecided), d.Keys, what)
+		text += fmt.Sprintf("; %d of %d %s passed", d.Keys-len(d.Undecided), d.Keys, noun)
 	}
 	switch {
 	case errors.Is(context.Cause(ctx), context.DeadlineExceeded):
@@ -38,7 +38,7 @@ func unfinished(ctx context.Context, d *details, what string) (text, code string
 	}
 	return text,
 		fmt.Sprintf("%d of %d %s are proven, no violation was found; key %s: %s with %d operations, "+
-			"those up to %.6f s are right", d.Keys-len(d.Undecided), d.Keys, what, keyName(u.Key),
+			"those up to %.6f s are right", d.Keys-len(d.Undecided), d.Keys, noun, keyName(u.Key),
 			u.Reason,
 			u.Operations, upto.Seconds())
 }

@@ -13,7 +13,7 @@ import (
 // byRules decides the operations on an object in which no element is added twice. It checks this
 // condition, and returns Undecided if it does not hold.
 func (m *Model) byRules(
-	ctx context.Context, ops []generalOp, budget register.Budget,
+	ctx context.Context, ops []objectOp, budget register.Budget,
 ) Decision {
 	if m.matchesSubstrings {
 		return byPrefixes(ctx, ops, budget)
@@ -35,7 +35,7 @@ func (m *Model) byRules(
 			u.Element = o.Answer
 		case u.Takes: // the queue was empty
 		default:
-			u.Seen = o.sorted()
+			u.Seen = o.sortedElements()
 		}
 		in[i] = u
 	}
@@ -49,7 +49,7 @@ func (op *Operation) adds() bool { return op.F == "enqueue" || op.F == "add" }
 // and appends in one way only, it shows the text to which each of these appends was applied. So
 // such an append is a compare-and-set from one text to a longer one. An append that no get saw
 // produces a text that no get saw, so it is a plain write. The result is a history of a register.
-func byPrefixes(ctx context.Context, ops []generalOp, budget register.Budget) Decision {
+func byPrefixes(ctx context.Context, ops []objectOp, budget register.Budget) Decision {
 	p := newPrefixes(ops)
 	if p == nil {
 		return Decision{}
@@ -69,7 +69,7 @@ func byPrefixes(ctx context.Context, ops []generalOp, budget register.Budget) De
 			out[i].A = v
 		}
 	}
-	if p.twice {
+	if p.appliedTwice {
 		return Decision{register.Decision{Answer: register.Illegal}, "prefixes"}
 	}
 	for i := range ops {
@@ -92,29 +92,29 @@ func byPrefixes(ctx context.Context, ops []generalOp, budget register.Budget) De
 
 // prefixes holds the texts that were put and appended to one key.
 type prefixes struct {
-	texts   []string          // what each operation puts or appends
-	tokens  map[string]*token // by text
-	puts    []*token
-	lengths []int // the distinct lengths of appended texts
-	known   map[string]register.Value
-	next    register.Value
-	// twice reports that an append was seen after two different texts.
-	twice bool
+	texts     []string          // what each operation puts or appends
+	tokens    map[string]*token // by text
+	puts      []*token
+	lengths   []int                     // the distinct lengths of appended texts
+	known     map[string]register.Value // the value number of each response seen so far
+	lastValue register.Value            // the last value number that was assigned
+	// appliedTwice reports that an append was seen after two different texts.
+	appliedTwice bool
 }
 
 // token is the text that one operation puts or appends.
 type token struct {
 	text string
 	put  bool
-	// value is the whole text right after the operation, and parent the text that it was appended to,
-	// if a get saw that.
+	// value numbers the whole text right after the operation. parent numbers the text that the token
+	// was appended to, and is valid only if seen is set.
 	value, parent register.Value
-	seen          bool
+	seen          bool // a get returned the appended text
 }
 
 // newPrefixes collects the texts that are put and appended. It returns nil if a text is empty or
 // appended more than once.
-func newPrefixes(ops []generalOp) *prefixes {
+func newPrefixes(ops []objectOp) *prefixes {
 	p := &prefixes{
 		texts: make([]string, len(ops)), tokens: make(map[string]*token, len(ops)),
 		known: map[string]register.Value{"null": register.Absent},
@@ -132,7 +132,7 @@ func newPrefixes(ops []generalOp) *prefixes {
 		} else if t != nil || text == "" {
 			return nil
 		}
-		t := &token{text: text, put: o.F == "put", value: p.fresh()}
+		t := &token{text: text, put: o.F == "put", value: p.newValue()}
 		p.tokens[text] = t
 		switch {
 		case t.put:
@@ -156,32 +156,32 @@ func textOf(value string) (text string) {
 	return text
 }
 
-func (p *prefixes) fresh() register.Value {
-	p.next++
-	return p.next
+func (p *prefixes) newValue() register.Value {
+	p.lastValue++
+	return p.lastValue
 }
 
-// read returns the value number of a get's answer, or false if the answer can be split in several
-// ways.
+// read returns the value number of a get's response, or false if the response can be split in
+// several ways.
 func (p *prefixes) read(answer string) (register.Value, bool) {
 	if v, known := p.known[answer]; known {
 		return v, true
 	}
 	if answer == `""` { // no client wrote that
-		p.known[answer] = p.fresh()
+		p.known[answer] = p.newValue()
 		return p.known[answer], true
 	}
 	text := textOf(answer)
 	if text == "" {
 		return 0, false
 	}
-	parts, ways := p.parts(text)
+	parts, ways := p.split(text)
 	if ways > 1 {
 		return 0, false
 	}
 	v := register.Absent
 	if ways == 0 {
-		v = p.fresh() // no client wrote that
+		v = p.newValue() // no client wrote that
 	}
 	for _, t := range parts {
 		switch {
@@ -189,7 +189,7 @@ func (p *prefixes) read(answer string) (register.Value, bool) {
 		case !t.seen:
 			t.seen, t.parent = true, v
 		case t.parent != v:
-			p.twice = true
+			p.appliedTwice = true
 		}
 		v = t.value
 	}
@@ -197,8 +197,9 @@ func (p *prefixes) read(answer string) (register.Value, bool) {
 	return v, true
 }
 
-// parts splits a text into puts and appends. ways is 0, 1, or 2 for several.
-func (p *prefixes) parts(text string) (parts []*token, ways int) {
+// split splits a text into puts and appends. ways is the number of possible splits, capped at 2;
+// parts is set only if ways is 1.
+func (p *prefixes) split(text string) (parts []*token, ways int) {
 	type step struct {
 		last *token
 		ways int

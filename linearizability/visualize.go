@@ -46,7 +46,8 @@ func Visualize(ctx context.Context, h *history.History, key string, w io.Writer)
 		initial, k.ops = k.ops[0].B, k.ops[1:]
 	}
 	// Porcupine itself can only be stopped by a time limit. So the model rejects every operation once
-	// ctx is done or porcupine has kept too many states.
+	// ctx is done or porcupine has kept too many states. The limit allows about 1 GiB: each state
+	// takes a bit per operation and about 100 bytes.
 	states := 1 << 30 / (len(k.ops)/8 + 100)
 	model := porcupine.Model{
 		Init: func() any { return initial },
@@ -75,7 +76,8 @@ func Visualize(ctx context.Context, h *history.History, key string, w io.Writer)
 		}
 	}
 	_, info := porcupine.CheckOperationsVerbose(model, ops, 0)
-	// Drawing repeats what the search found. Porcupine panics if a step that succeeded fails then.
+	// Rendering replays the steps that the search found, and porcupine panics if one of them now
+	// fails. So lift both limits.
 	states, ctx = math.MaxInt, context.WithoutCancel(ctx)
 	info.AddAnnotations(faultBands(h, last))
 	return porcupine.Visualize(model, info, w)

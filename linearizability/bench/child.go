@@ -21,20 +21,20 @@ import (
 	"github.com/raftcheck/raftcheck/linearizability/simulate"
 )
 
-// measured is the result of a child process.
-type measured struct {
+// measurement is the result of a child process.
+type measurement struct {
 	Answer string        `json:"answer"`
 	Time   time.Duration `json:"time_ns"` // processor time
 	Wall   time.Duration `json:"wall_ns"`
 	Memory int64         `json:"memory_bytes"`
 }
 
-// decided reports whether there is an answer, rather than a limit that was reached.
-func (m *measured) decided() bool { return m.Answer == "legal" || m.Answer == "illegal" }
+// decided reports whether there is a verdict, rather than a limit that was reached.
+func (m *measurement) decided() bool { return m.Answer == "legal" || m.Answer == "illegal" }
 
-// decide simulates a history, runs the named measurement on it, and prints the resources used. It
+// runChild simulates a history, runs the named measurement on it, and prints the resources used. It
 // gives up at the limits; zero means no limit.
-func decide(name, params string, limit time.Duration, memory int64) error {
+func runChild(name, params string, limit time.Duration, memory int64) error {
 	var p simulate.Params
 	if err := json.Unmarshal([]byte(params), &p); err != nil {
 		return err
@@ -43,10 +43,10 @@ func decide(name, params string, limit time.Duration, memory int64) error {
 	var do func() string
 	switch name {
 	case "ours":
-		do = func() string { return ours(byKey) }
+		do = func() string { return decideWithEngines(byKey) }
 	case "porcupine":
 		in := flatten(byKey)
-		do = func() string { return plain(in) }
+		do = func() string { return decideWithPorcupine(in) }
 	case "file":
 		path, err := save(byKey)
 		if err != nil {
@@ -58,8 +58,8 @@ func decide(name, params string, limit time.Duration, memory int64) error {
 	case "minimize":
 		do = func() string { return minimize(byKey) }
 	case "online":
-		ms := moments(byKey[0])
-		do = func() string { return checkOnline(byKey[0], ms) }
+		events := eventsOf(byKey[0])
+		do = func() string { return checkOnline(byKey[0], events) }
 	default:
 		return errors.New("there is no measurement of that name")
 	}
@@ -67,26 +67,26 @@ func decide(name, params string, limit time.Duration, memory int64) error {
 	if err := os.WriteFile("/proc/self/clear_refs", []byte("5"), 0); err != nil {
 		return fmt.Errorf("reset the peak of memory: %w", err)
 	}
-	before, err := peak()
+	before, err := peakMemory()
 	if err != nil {
 		return err
 	}
-	begin, now := cpu(), time.Now()
+	begin, now := cpuTime(), time.Now()
 	answers := make(chan string, 1)
 	go func() { answers <- do() }()
 	tick := time.NewTicker(100 * time.Millisecond)
 	defer tick.Stop()
-	var m measured
+	var m measurement
 	for m.Answer == "" {
 		select {
 		case m.Answer = <-answers:
 		case <-tick.C:
 		}
-		after, err := peak()
+		after, err := peakMemory()
 		if err != nil {
 			return err
 		}
-		m.Time, m.Wall, m.Memory = cpu()-begin, time.Since(now), after-before
+		m.Time, m.Wall, m.Memory = cpuTime()-begin, time.Since(now), after-before
 		switch {
 		case m.Answer != "" || limit == 0:
 		case m.Time > limit:
@@ -98,8 +98,8 @@ func decide(name, params string, limit time.Duration, memory int64) error {
 	return json.NewEncoder(os.Stdout).Encode(m)
 }
 
-// ours decides each key with our engines, including the replay of the order.
-func ours(byKey [][]register.Op) string {
+// decideWithEngines decides each key with our engines, including the replay of the order.
+func decideWithEngines(byKey [][]register.Op) string {
 	answer := register.Legal
 	for _, ops := range byKey {
 		d := linearizability.Decide(context.Background(), ops, linearizability.DefaultBudget())
@@ -130,9 +130,9 @@ func flatten(byKey [][]register.Op) []porcupine.Operation {
 	return all
 }
 
-// plain decides with porcupine in the usual way: partitioned by key, with a hash of the state, and
-// indeterminate operations open until the end.
-func plain(in []porcupine.Operation) string {
+// decideWithPorcupine decides with porcupine in the usual way: partitioned by key, with a hash of
+// the state, and indeterminate operations open until the end.
+func decideWithPorcupine(in []porcupine.Operation) string {
 	model := porcupine.Model{
 		Partition: func(all []porcupine.Operation) [][]porcupine.Operation {
 			byKey := map[int][]porcupine.Operation{}
@@ -175,33 +175,36 @@ func minimize(byKey [][]register.Op) string {
 	return "not illegal"
 }
 
-type moment struct {
-	at  int64
-	op  int32
-	end bool
+// event is the call or the return of an operation.
+type event struct {
+	at       int64
+	op       int32
+	isReturn bool
 }
 
-func moments(ops []register.Op) []moment {
-	ms := make([]moment, 0, 2*len(ops))
+// eventsOf returns the calls and returns of ops in order of time. An indeterminate operation times
+// out after 10 ms.
+func eventsOf(ops []register.Op) []event {
+	events := make([]event, 0, 2*len(ops))
 	for i, o := range ops {
 		ret := o.Ret
 		if o.Maybe {
 			ret = o.Call + 10e6
 		}
-		ms = append(ms, moment{o.Call, int32(i), false}, moment{ret, int32(i), true})
+		events = append(events, event{o.Call, int32(i), false}, event{ret, int32(i), true})
 	}
-	slices.SortStableFunc(ms, func(a, b moment) int { return int(a.at - b.at) })
-	return ms
+	slices.SortStableFunc(events, func(a, b event) int { return int(a.at - b.at) })
+	return events
 }
 
 // checkOnline checks one key event by event.
-func checkOnline(ops []register.Op, ms []moment) string {
+func checkOnline(ops []register.Op, events []event) string {
 	c := online.New()
 	open := make([]*online.Op, len(ops))
-	for _, m := range ms {
+	for _, m := range events {
 		o := &ops[m.op]
 		switch {
-		case !m.end:
+		case !m.isReturn:
 			open[m.op] = c.Begin(o.Kind, online.Value(o.A), online.Value(o.B), o.Call, 0)
 		case o.Maybe:
 			c.Info(open[m.op], o.Call)
@@ -218,8 +221,8 @@ func checkOnline(ops []register.Op, ms []moment) string {
 	return register.Legal.String()
 }
 
-// cpu returns the CPU time of this process.
-func cpu() time.Duration {
+// cpuTime returns the CPU time of this process.
+func cpuTime() time.Duration {
 	var u unix.Rusage
 	if unix.Getrusage(unix.RUSAGE_SELF, &u) != nil {
 		return 0
@@ -227,8 +230,8 @@ func cpu() time.Duration {
 	return time.Duration(u.Utime.Nano() + u.Stime.Nano())
 }
 
-// peak returns the largest resident set of this process since the last reset.
-func peak() (int64, error) {
+// peakMemory returns the largest resident set of this process since the last reset.
+func peakMemory() (int64, error) {
 	raw, err := os.ReadFile("/proc/self/status")
 	if err != nil {
 		return 0, err

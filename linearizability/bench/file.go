@@ -27,8 +27,8 @@ func save(byKey [][]register.Op) (path string, err error) {
 	}
 	var lines []line
 	for k, ops := range byKey {
-		for _, m := range moments(ops) {
-			lines = append(lines, line{m.at, k, m.op, m.end})
+		for _, m := range eventsOf(ops) {
+			lines = append(lines, line{m.at, k, m.op, m.isReturn})
 		}
 	}
 	slices.SortStableFunc(lines, func(a, b line) int { return int(a.at - b.at) })

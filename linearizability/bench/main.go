@@ -1,7 +1,7 @@
 // Command bench compares the linearizability checker with plain porcupine, on the same simulated
 // histories: CPU time and peak memory of each, as ratios.
 //
-//	go run ./linearizability/bench                      what the project measures itself by
+//	go run ./linearizability/bench                      the default histories and the grid totals
 //	go run ./linearizability/bench -grid unique         each of 216 histories of unique values
 //	go run ./linearizability/bench -grid cas            each of 48 with refused compare-and-sets
 //	go run ./linearizability/bench -grid small          each of 108 with five values
@@ -49,7 +49,7 @@ func main() {
 		return
 	}
 	if *child != "" {
-		if err := decide(*child, *params, *limit, *memory<<20); err != nil {
+		if err := runChild(*child, *params, *limit, *memory<<20); err != nil {
 			fmt.Fprintln(os.Stderr, err)
 			os.Exit(1)
 		}
@@ -79,20 +79,21 @@ func gridNamed(name string) ([]row, error) {
 	case "":
 		return namedRows(), nil
 	case "unique":
-		return cells([]int{1e3, 1e4, 1e5, 1e6}, []int{5, 20, 100}, []int{1, 10, 100},
+		return combinations([]int{1e3, 1e4, 1e5, 1e6}, []int{5, 20, 100}, []int{1, 10, 100},
 			[]float64{0, .01, .05}, simulate.Params{Reads: .5}), nil
 	case "cas":
-		return cells([]int{1e3, 1e4, 1e5}, []int{5, 20}, []int{1, 10}, []float64{0, .01},
+		return combinations([]int{1e3, 1e4, 1e5}, []int{5, 20}, []int{1, 10}, []float64{0, .01},
 			simulate.Params{Reads: .5, CAS: .3}), nil
 	case "small":
-		return cells([]int{1e3, 1e4, 1e5}, []int{5, 10, 20}, []int{1, 4}, []float64{0, .01, .05},
+		return combinations([]int{1e3, 1e4, 1e5}, []int{5, 10, 20}, []int{1, 4}, []float64{0, .01, .05},
 			simulate.Params{Reads: .5, CAS: .25, Values: 5}), nil
 	}
 	return nil, fmt.Errorf("unknown grid %q: there is unique, cas and small", name)
 }
 
-// cells returns every combination of the parameters, each once legal and once with a stale read.
-func cells(ops, clients, keys []int, info []float64, base simulate.Params) (rows []row) {
+// combinations returns every combination of the parameters, each once legal and once with a stale
+// read.
+func combinations(ops, clients, keys []int, info []float64, base simulate.Params) (rows []row) {
 	for _, c := range clients {
 		for _, k := range keys {
 			for _, i := range info {

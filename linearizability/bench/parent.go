@@ -22,8 +22,8 @@ type bench struct {
 	porcupine bool
 }
 
-// run prints the results as a table: each history of a grid, or without a name the default
-// histories and the totals of all grids.
+// run prints the results as a table: each history of the named grid or, if grid is empty, the
+// default histories and the totals of all grids.
 func (b *bench) run(ctx context.Context, grid string) error {
 	rows, err := gridNamed(grid)
 	if err != nil {
@@ -33,7 +33,7 @@ func (b *bench) run(ctx context.Context, grid string) error {
 	fmt.Printf("\n| %-64s | %-9s | %8s | %6s | %-9s | %8s | %6s | %9s | %9s |\n", "history", "ours",
 		"ms", "MiB", "porcupine", "ms", "MiB", "time", "memory")
 	fmt.Println("|---|---|--:|--:|---|--:|--:|--:|--:|")
-	total, err := b.all(ctx, rows, printRow)
+	total, err := b.measureRows(ctx, rows, printRow)
 	if err != nil || grid != "" {
 		fmt.Printf("\n%v\n", total)
 		return err
@@ -49,7 +49,7 @@ func (b *bench) run(ctx context.Context, grid string) error {
 		if err != nil {
 			return err
 		}
-		total, err := b.all(ctx, rows, func(string, *measured, *measured) {})
+		total, err := b.measureRows(ctx, rows, func(string, *measurement, *measurement) {})
 		if err != nil {
 			return err
 		}
@@ -61,7 +61,7 @@ func (b *bench) run(ctx context.Context, grid string) error {
 // totals summarizes the results of many histories.
 type totals struct {
 	histories, ours, theirs int // the number of histories, and how many each checker decided
-	worst                   measured
+	worst                   measurement
 }
 
 func (t totals) String() string {
@@ -73,10 +73,11 @@ func (t totals) String() string {
 	return s
 }
 
-// all measures rows, and calls each with the results. theirs is nil if porcupine was not run; it is
-// not run once it has given up on a shorter history with otherwise equal parameters.
-func (b *bench) all(
-	ctx context.Context, rows []row, each func(name string, ours, theirs *measured),
+// measureRows measures rows, and calls report with the results of each row. theirs is nil if
+// porcupine was not run; it is not run once it has given up on a shorter history with otherwise
+// equal parameters.
+func (b *bench) measureRows(
+	ctx context.Context, rows []row, report func(name string, ours, theirs *measurement),
 ) (totals, error) {
 	t := totals{histories: len(rows)}
 	gaveUp := map[simulate.Params]bool{}
@@ -92,7 +93,7 @@ func (b *bench) all(
 		}
 		kind := r.Params
 		kind.Ops = 0
-		var theirs *measured
+		var theirs *measurement
 		if b.porcupine && !gaveUp[kind] {
 			if theirs, err = b.child(ctx, "porcupine", r.Params); err != nil {
 				return t, fmt.Errorf("%s: %w", r.name, err)
@@ -101,7 +102,7 @@ func (b *bench) all(
 				t.theirs++
 			}
 		}
-		each(r.name, ours, theirs)
+		report(r.name, ours, theirs)
 	}
 	return t, nil
 }
@@ -150,7 +151,7 @@ func machine() string {
 		runtime.NumCPU(), model, runtime.Version(), porcupine)
 }
 
-func printRow(name string, ours, theirs *measured) {
+func printRow(name string, ours, theirs *measurement) {
 	fmt.Printf("| %-64s | %-9s | %8.2f | %6.1f |", name, ours.Answer, ms(ours.Time), mib(ours.Memory))
 	if theirs == nil {
 		fmt.Printf(" %-9s | %8s | %6s | %9s | %9s |\n", "", "", "", "", "")
@@ -172,7 +173,7 @@ func ms(d time.Duration) float64 { return float64(d) / 1e6 }
 func mib(n int64) float64 { return float64(n) / (1 << 20) }
 
 // child runs a measurement in a process of its own. Only porcupine has limits.
-func (b *bench) child(ctx context.Context, name string, p simulate.Params) (*measured, error) {
+func (b *bench) child(ctx context.Context, name string, p simulate.Params) (*measurement, error) {
 	raw, err := json.Marshal(p)
 	if err != nil {
 		return nil, err
@@ -191,6 +192,6 @@ func (b *bench) child(ctx context.Context, name string, p simulate.Params) (*mea
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", name, err)
 	}
-	var m measured
+	var m measurement
 	return &m, json.Unmarshal(out, &m)
 }

@@ -7,8 +7,8 @@ import (
 	"github.com/anishathalye/porcupine"
 )
 
-// Timed is the interval in which an operation took effect, both ends included. A Maybe may not have
-// taken effect.
+// Timed is the interval in which an operation took effect, both ends included. If Maybe is set, the
+// operation may not have taken effect.
 type Timed struct {
 	Call, Ret int64
 	Maybe     bool

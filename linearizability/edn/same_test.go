@@ -79,10 +79,10 @@ func TestRoundTripKeepsVerdict(t *testing.T) {
 		model := models[i%len(models)]
 		h := randomHistory(rng, model)
 		checker := linearizability.NewChecker(linearizability.Options{Model: model})
-		judge := func(h *history.History) check.Validity {
+		validityOf := func(h *history.History) check.Validity {
 			return checker.Check(t.Context(), &check.Input{History: h}).Validity
 		}
-		want := judge(h)
+		want := validityOf(h)
 		if want == check.Invalid {
 			invalid++
 		}
@@ -97,7 +97,7 @@ func TestRoundTripKeepsVerdict(t *testing.T) {
 			if h, err = Read(&out, Options{Refused: true}); err != nil {
 				t.Fatalf("%s, %d: %v\n%s", model, i, err, files[n])
 			}
-			if got := judge(h); got != want {
+			if got := validityOf(h); got != want {
 				t.Fatalf("%s, %d: it was %v, and is %v after %d conversions\n%s%s", model, i, want, got,
 					n+1, files[n], brief(h))
 			}

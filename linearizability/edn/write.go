@@ -65,7 +65,7 @@ func write(
 	return out.Flush()
 }
 
-// casOutcome returns the outcome of a compare-and-set with the given answer.
+// casOutcome returns the outcome of a compare-and-set with the given response.
 func casOutcome(answer json.RawMessage) history.Type {
 	var res struct {
 		Swapped bool `json:"swapped"`
@@ -131,7 +131,7 @@ func appendValue(b []byte, op *history.Op, keyed bool) ([]byte, error) {
 	}
 	b = append(b, '[')
 	if n, err := strconv.Atoi(op.Key); err == nil && strconv.Itoa(n) == op.Key {
-		b = append(b, op.Key...) // 010 would be read as 8
+		b = append(b, op.Key...) // only canonical integers stay unquoted: EDN would read 010 as 8
 	} else {
 		b = appendForm(b, op.Key)
 	}

@@ -22,10 +22,11 @@ import (
 // matters. The object begins in state 0.
 type State int32
 
-// Op is an operation on an object. It takes effect at one moment from Call to Ret, both included.
+// Op is an operation on an object. It takes effect at one point in time from Call to Ret, both
+// included.
 type Op struct {
 	Call, Ret int64
-	// Class identifies what the operation does and answers: operations of the same class have the same
+	// Class identifies what the operation does and returns: operations of the same class have the same
 	// effect.
 	Class int32
 	// Observer says that it never changes the state.
@@ -40,8 +41,8 @@ type Op struct {
 // give the same result.
 type Step func(s State, class int32) []State
 
-// Decide reports whether there is an order in which ops can have happened, and returns it with a
-// Legal. The answer is Undecided if the budget is used up or ctx is done.
+// Decide searches for an order in which ops can have happened. A Legal decision includes that
+// order. The result is Undecided if the budget is used up or ctx is done.
 func Decide(ctx context.Context, ops []Op, step Step, budget register.Budget) register.Decision {
 	s := newSearch(ctx, ops, step, budget)
 	found := s.run()

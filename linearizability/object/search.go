@@ -27,7 +27,7 @@ type search struct {
 
 	events []event
 	slots  []int32 // by operation
-	words  int     // the number of words for all slots
+	words  int     // the length of placed, a bit set of all slots
 
 	next   int
 	state  State
@@ -35,16 +35,16 @@ type search struct {
 	order  []int32
 	open   []int32
 
-	frames []frame
-	left   []choice // choices to try, of all frames; the next one is last
-	saved  []uint64 // the value of placed at each frame
+	frames  []frame
+	choices []choice // choices to try, of all frames; the next one is last
+	saved   []uint64 // the value of placed at each frame
 
-	picks   []int32 // operations that can be placed next
-	picked  []int32 // by class, 1 + the index in picks
-	failed  memo
-	steps   int64
-	upto    int64
-	stopped bool
+	picks       []int32 // operations that can be placed next
+	pickOfClass []int32 // by class, 1 + the index in picks
+	failed      memo
+	steps       int64
+	upto        int64 // the latest return that the search has passed
+	stopped     bool  // the budget ran out, or ctx is done
 }
 
 // event is a call or a return.
@@ -56,10 +56,10 @@ type event struct {
 
 // frame is the configuration at which a choice was made, to go back to.
 type frame struct {
-	next  int
-	state State
-	order int // how many operations had been placed
-	left  int // the length of search.left without the choices of this frame
+	next        int
+	state       State
+	order       int // how many operations had been placed
+	firstChoice int // the length of search.choices without the choices of this frame
 }
 
 // choice is an operation to place, and the state that it leads to.
@@ -73,12 +73,12 @@ func newSearch(ctx context.Context, ops []Op, step Step, budget register.Budget)
 		ctx: ctx, ops: ops, step: step, budget: budget, events: eventsOf(ops),
 		slots: make([]int32, len(ops)), failed: memo{known: map[string]struct{}{}},
 	}
-	s.number()
+	s.assignSlots()
 	classes := int32(0)
 	for i := range ops {
 		classes = max(classes, ops[i].Class+1)
 	}
-	s.picked = make([]int32, classes)
+	s.pickOfClass = make([]int32, classes)
 	s.placed = make([]uint64, s.words)
 	return s
 }
@@ -105,8 +105,8 @@ func eventsOf(ops []Op) []event {
 	return events
 }
 
-// number assigns a free slot to each operation while it is under way.
-func (s *search) number() {
+// assignSlots assigns a free slot to each operation while it is under way.
+func (s *search) assignSlots() {
 	var free []int32
 	used := int32(0)
 	for _, e := range s.events {
@@ -129,18 +129,18 @@ func (s *search) isPlaced(op int32) bool {
 	return s.placed[slot/64]&(1<<(slot%64)) != 0
 }
 
-func (s *search) flip(op int32) { s.placed[s.slots[op]/64] ^= 1 << (s.slots[op] % 64) }
+func (s *search) togglePlaced(op int32) { s.placed[s.slots[op]/64] ^= 1 << (s.slots[op] % 64) }
 
 // place appends op to the order.
 func (s *search) place(op int32, state State) {
-	s.flip(op)
+	s.togglePlaced(op)
 	s.order = append(s.order, op)
 	s.state = state
 }
 
 // run reports whether there is an order, and leaves it in s.order.
 func (s *search) run() bool {
-	s.observe()
+	s.placeObservers()
 	for {
 		if s.advance() {
 			return true
@@ -148,23 +148,23 @@ func (s *search) run() bool {
 		if s.stopped {
 			return false
 		}
-		s.choose()
-		if !s.retry() {
+		s.pushChoices()
+		if !s.backtrack() {
 			return false
 		}
 	}
 }
 
-// retry goes back to the last frame with an untried choice, and takes that choice. It returns false
-// if there is none.
-func (s *search) retry() bool {
+// backtrack goes back to the last frame with an untried choice, and takes that choice. It returns
+// false if there is none.
+func (s *search) backtrack() bool {
 	for n := len(s.frames) - 1; n >= 0; n-- {
-		if f := &s.frames[n]; f.left < len(s.left) {
-			s.back(f, s.saved[n*s.words:])
-			c := s.left[len(s.left)-1]
-			s.left = s.left[:len(s.left)-1]
+		if f := &s.frames[n]; f.firstChoice < len(s.choices) {
+			s.restore(f, s.saved[n*s.words:])
+			c := s.choices[len(s.choices)-1]
+			s.choices = s.choices[:len(s.choices)-1]
 			s.place(c.op, c.state)
-			s.observe()
+			s.placeObservers()
 			return true
 		}
 		s.frames, s.saved = s.frames[:n], s.saved[:n*s.words]
@@ -180,14 +180,14 @@ func (s *search) advance() bool {
 		switch {
 		case !e.ret:
 			s.open = append(s.open, e.op)
-			if s.ops[e.op].Observer && len(s.tried(e.op)) > 0 {
+			if s.ops[e.op].Observer && len(s.successors(e.op)) > 0 {
 				s.place(e.op, s.state)
 			}
 		case !s.isPlaced(e.op):
 			return false
 		default:
 			s.upto = max(s.upto, e.at)
-			s.flip(e.op)
+			s.togglePlaced(e.op)
 			at := s.position(e.op)
 			s.open = slices.Delete(s.open, at, at+1)
 		}
@@ -195,17 +195,17 @@ func (s *search) advance() bool {
 	return true
 }
 
-// observe places all open observers that fit the state.
-func (s *search) observe() {
+// placeObservers places all open observers that fit the state.
+func (s *search) placeObservers() {
 	for _, op := range s.open {
-		if s.ops[op].Observer && !s.isPlaced(op) && len(s.tried(op)) > 0 {
+		if s.ops[op].Observer && !s.isPlaced(op) && len(s.successors(op)) > 0 {
 			s.place(op, s.state)
 		}
 	}
 }
 
-// tried applies op to the state and counts the step.
-func (s *search) tried(op int32) []State {
+// successors returns the states that op can lead to from the current state, and counts the step.
+func (s *search) successors(op int32) []State {
 	s.steps++
 	if s.steps > s.budget.Steps || s.failed.bytes > s.budget.Bytes ||
 		s.steps&1023 == 0 && s.ctx.Err() != nil {
@@ -214,16 +214,16 @@ func (s *search) tried(op int32) []State {
 	return s.step(s.state, s.ops[op].Class)
 }
 
-// choose pushes a frame with the operations that can be placed next: first the one that must be
-// placed now, then those that return soon. It does nothing if the configuration has been tried
+// pushChoices pushes a frame with the operations that can be placed next: first the one that must
+// be placed now, then those that return soon. It does nothing if the configuration has been tried
 // before.
-func (s *search) choose() {
+func (s *search) pushChoices() {
 	if !s.failed.add(s.next, s.state, s.placed) {
 		return
 	}
-	s.frames = append(s.frames, frame{s.next, s.state, len(s.order), len(s.left)})
+	s.frames = append(s.frames, frame{s.next, s.state, len(s.order), len(s.choices)})
 	s.saved = append(s.saved, s.placed...)
-	s.pick()
+	s.pickMutators()
 	due := s.events[s.next].op
 	slices.SortStableFunc(s.picks, func(a, b int32) int {
 		switch {
@@ -235,37 +235,38 @@ func (s *search) choose() {
 		return 0
 	})
 	for _, op := range slices.Backward(s.picks) {
-		for _, state := range s.tried(op) {
+		for _, state := range s.successors(op) {
 			if !s.ops[op].Maybe || state != s.state {
-				s.left = append(s.left, choice{op, state})
+				s.choices = append(s.choices, choice{op, state})
 			}
 		}
 	}
 }
 
-// pick collects the open mutators that are not placed, of each class the one that returns first.
-func (s *search) pick() {
+// pickMutators sets picks to the open mutators that are not placed yet. From each class it takes
+// only the operation that returns first.
+func (s *search) pickMutators() {
 	s.picks = s.picks[:0]
 	for _, op := range s.open {
 		o := &s.ops[op]
 		if o.Observer || s.isPlaced(op) {
 			continue
 		}
-		switch at := s.picked[o.Class]; {
+		switch at := s.pickOfClass[o.Class]; {
 		case at == 0:
 			s.picks = append(s.picks, op)
-			s.picked[o.Class] = int32(len(s.picks))
+			s.pickOfClass[o.Class] = int32(len(s.picks))
 		case o.Ret < s.ops[s.picks[at-1]].Ret:
 			s.picks[at-1] = op
 		}
 	}
 	for _, op := range s.picks {
-		s.picked[s.ops[op].Class] = 0
+		s.pickOfClass[s.ops[op].Class] = 0
 	}
 }
 
-// back restores the configuration of f, with the given value of placed.
-func (s *search) back(f *frame, placed []uint64) {
+// restore restores the configuration of f, with the given value of placed.
+func (s *search) restore(f *frame, placed []uint64) {
 	for s.next > f.next {
 		s.next--
 		if e := s.events[s.next]; e.ret {

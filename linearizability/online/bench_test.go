@@ -11,7 +11,7 @@ import (
 	"github.com/raftcheck/raftcheck/linearizability/simulate"
 )
 
-type moment struct {
+type event struct {
 	at  int64
 	op  int32
 	end bool
@@ -23,15 +23,15 @@ func BenchmarkOnline(b *testing.B) {
 		b.Run("indeterminate="+strconv.FormatFloat(info, 'f', 2, 64), func(b *testing.B) {
 			ops := simulate.Run(simulate.Params{
 				Ops: 1_000_000, Clients: 20, Keys: 1, Reads: .5, Indeterminate: info, Seed: 1})[0]
-			var ms []moment
+			var ms []event
 			for i, o := range ops {
 				ret := o.Ret
 				if o.Maybe {
 					ret = o.Call + 10e6
 				}
-				ms = append(ms, moment{o.Call, int32(i), false}, moment{ret, int32(i), true})
+				ms = append(ms, event{o.Call, int32(i), false}, event{ret, int32(i), true})
 			}
-			slices.SortStableFunc(ms, func(a, b moment) int { return int(a.at - b.at) })
+			slices.SortStableFunc(ms, func(a, b event) int { return int(a.at - b.at) })
 			open := make([]*online.Op, len(ops))
 			runtime.GC()
 			for b.Loop() {

@@ -6,70 +6,71 @@ import (
 	"github.com/raftcheck/raftcheck/internal/finding/class"
 )
 
-// see records that v was found by an operation with these times. follows marks a compare-and-set,
-// whose times belong to the cluster that it begins.
-func (c *Checker) see(v Value, call, ret, id int64, follows bool) *cluster {
+// recordRead records that an operation with these times found v. It returns the cluster of v, or
+// nil if v cannot have been found. byCAS marks a compare-and-set, whose times belong to the cluster
+// of the value that it writes.
+func (c *Checker) recordRead(v Value, call, ret, id int64, byCAS bool) *cluster {
 	k := c.clusters[v]
 	if k == nil {
 		c.fail(class.StaleRead, v, id) // forgotten, or never written
 		return nil
 	}
-	if !c.happened(k, id) {
+	if !c.markApplied(k, id) {
 		return nil
 	}
-	if follows {
+	if byCAS {
 		return k
 	}
 	if ret < k.call {
 		c.fail(class.PhantomValue, v, id)
 		return nil
 	}
-	k.first = min(k.first, ret)
-	c.note(k, call, ret, id)
+	k.firstReadRet = min(k.firstReadRet, ret)
+	c.addTimes(k, call, ret, id)
 	return k
 }
 
-// wrote records that a mutator has ended. ret is register.Never if its outcome is unknown.
-func (c *Checker) wrote(o *Op, call, ret int64) {
+// recordWrite records that a mutator has ended. ret is register.Never if its outcome is unknown.
+func (c *Checker) recordWrite(o *Op, call, ret int64) {
 	k := c.clusters[o.b]
 	if k == nil {
 		c.fail(class.StaleRead, o.b, o.id)
 		return
 	}
 	k.call = max(k.call, call)
-	if ret != math.MaxInt64 && !c.happened(k, o.id) {
+	if ret != math.MaxInt64 && !c.markApplied(k, o.id) {
 		return
 	}
 	if k.block == nil {
 		return // it may take effect at any later time
 	}
-	if k.first < k.call {
+	if k.firstReadRet < k.call {
 		c.fail(class.PhantomValue, o.b, o.id)
 		return
 	}
-	c.note(k, k.call, ret, o.id)
+	c.addTimes(k, k.call, ret, o.id)
 }
 
-// happened puts k into a block, since its writer took effect. It returns false if that is
+// markApplied puts k into a block, since its writer took effect. It returns false if that is
 // impossible.
-func (c *Checker) happened(k *cluster, id int64) bool {
+func (c *Checker) markApplied(k *cluster, id int64) bool {
 	if k.block != nil {
 		return true
 	}
 	if !k.isCAS {
 		b := &block{
-			f: math.MaxInt64, s: k.call, head: k, tail: k, dropped: math.MinInt64,
+			firstRet: math.MaxInt64, lastCall: k.call, head: k, tail: k, lastDroppedCall: math.MinInt64,
 		}
 		c.unsettled = append(c.unsettled, b)
-		k.block, k.late = b, k.call
+		k.block, k.lastCall = b, k.call
 		return true
 	}
-	if k.asked {
+	if k.visited {
 		c.fail(class.PhantomValue, k.value, id) // a cycle of compare-and-sets
 		return false
 	}
-	k.asked = true
-	from := c.see(k.from, 0, 0, id, true)
+	k.visited = true
+	from := c.recordRead(k.from, 0, 0, id, true)
 	if from == nil {
 		return false
 	}
@@ -77,50 +78,51 @@ func (c *Checker) happened(k *cluster, id int64) bool {
 		c.fail(class.ConflictingCAS, k.from, id)
 		return false
 	}
-	k.block, k.before, k.late = from.block, from, k.call
+	k.block, k.before, k.lastCall = from.block, from, k.call
 	from.after = k
 	from.block.tail = k
-	return c.raise(from.block, k.call, id)
+	return c.raiseLastCall(from.block, k.call, id)
 }
 
-// note adds the times of an operation on k to its block, and compares the block with the others.
-func (c *Checker) note(k *cluster, call, ret, id int64) {
+// addTimes adds the times of an operation on k to its block, and compares the block with the
+// others.
+func (c *Checker) addTimes(k *cluster, call, ret, id int64) {
 	b := k.block
 	for p := k.after; p != nil; p = p.after {
-		if p.early < call {
+		if p.firstRet < call {
 			c.fail(class.StaleRead, k.value, id)
 			return
 		}
 	}
-	earlier := b.dropped
+	earlier := b.lastDroppedCall
 	for p := k.before; p != nil; p = p.before {
-		earlier = max(earlier, p.late)
+		earlier = max(earlier, p.lastCall)
 	}
 	if ret < earlier {
 		c.fail(class.NonMonotonicRead, k.value, id)
 		return
 	}
-	k.early, k.late = min(k.early, ret), max(k.late, call)
-	b.f = min(b.f, ret)
-	c.raise(b, call, id)
+	k.firstRet, k.lastCall = min(k.firstRet, ret), max(k.lastCall, call)
+	b.firstRet = min(b.firstRet, ret)
+	c.raiseLastCall(b, call, id)
 }
 
-// raise updates the last call of b, and reports whether b contradicts no other block.
-func (c *Checker) raise(b *block, call, id int64) bool {
-	b.s = max(b.s, call)
+// raiseLastCall updates the last call of b, and reports whether b contradicts no other block.
+func (c *Checker) raiseLastCall(b *block, call, id int64) bool {
+	b.lastCall = max(b.lastCall, call)
 	if b.settled {
-		c.settledRose(b)
+		c.updateLatest(b)
 	}
-	others := c.second
-	if c.first != b {
-		others = c.first.s
+	others := c.secondLastCall
+	if c.latest != b {
+		others = c.latest.lastCall
 	}
-	if others > b.f {
+	if others > b.firstRet {
 		c.fail(class.StaleRead, b.tail.value, id)
 		return false
 	}
 	for _, o := range c.unsettled {
-		if o != b && o.f < b.s && b.f < o.s {
+		if o != b && o.firstRet < b.lastCall && b.firstRet < o.lastCall {
 			c.fail(class.StaleRead, b.tail.value, id)
 			return false
 		}
@@ -128,36 +130,37 @@ func (c *Checker) raise(b *block, call, id int64) bool {
 	return true
 }
 
-// settledRose updates first and second after the last call of a settled block has changed.
-func (c *Checker) settledRose(b *block) {
+// updateLatest updates c.latest and c.secondLastCall after the last call of the settled block b has
+// changed.
+func (c *Checker) updateLatest(b *block) {
 	switch {
-	case c.first == nil || c.first == b:
-		c.first = b
-	case b.s > c.first.s:
-		c.second = max(c.second, c.first.s)
-		c.first = b
+	case c.latest == nil || c.latest == b:
+		c.latest = b
+	case b.lastCall > c.latest.lastCall:
+		c.secondLastCall = max(c.secondLastCall, c.latest.lastCall)
+		c.latest = b
 	default:
-		c.second = max(c.second, b.s)
+		c.secondLastCall = max(c.secondLastCall, b.lastCall)
 	}
 }
 
-// settle marks b as settled.
+// settle marks b as settled: its first return came before the call of every open operation.
 func (c *Checker) settle(b *block) {
 	b.settled = true
-	c.settledRose(b)
+	c.updateLatest(b)
 	c.live = append(c.live, b)
 }
 
-// clean settles the blocks whose first return came before the call of every open operation, and
+// prune settles the blocks whose first return came before the call of every open operation, and
 // forgets dead blocks.
-func (c *Checker) clean() {
+func (c *Checker) prune() {
 	if c.oldest == nil {
 		return // the time of the next call is unknown
 	}
-	oldest := c.oldest.low
+	oldest := c.oldest.minCall
 	left := c.unsettled[:0]
 	for _, b := range c.unsettled {
-		if b.f < oldest {
+		if b.firstRet < oldest {
 			c.settle(b)
 		} else {
 			left = append(left, b)
@@ -167,7 +170,7 @@ func (c *Checker) clean() {
 	c.unsettled = left
 	alive := c.live[:0]
 	for _, b := range c.live {
-		if b != c.first && b.f < c.first.s {
+		if b != c.latest && b.firstRet < c.latest.lastCall {
 			c.drop(b.head)
 			continue
 		}
@@ -188,9 +191,9 @@ func (c *Checker) drop(k *cluster) {
 // shorten forgets the first clusters of b that can no longer be read, because an operation on a
 // later cluster returned before the call of every open operation.
 func (c *Checker) shorten(b *block, oldest int64) {
-	for k := b.head; k.after != nil && k.after.early < oldest; k = k.after {
+	for k := b.head; k.after != nil && k.after.firstRet < oldest; k = k.after {
 		delete(c.clusters, k.value)
-		b.dropped = max(b.dropped, k.late)
+		b.lastDroppedCall = max(b.lastDroppedCall, k.lastCall)
 		b.head = k.after
 		k.after.before = nil
 	}

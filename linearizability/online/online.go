@@ -46,61 +46,62 @@ type Violation struct {
 // Op is an operation under way. The caller must not use it after it has ended.
 type Op struct {
 	kind       register.Kind
-	a, b       Value
-	low        int64 // the earliest call of this operation and of later ones
+	a, b       Value // the value that it expects, and the value that it writes
+	minCall    int64 // the earliest call of this operation and of later ones
 	id         int64
 	prev, next *Op
 }
 
-// cluster is what is known of a value.
+// cluster summarizes the operations on one value: its writer and its readers.
 type cluster struct {
-	value  Value
-	call   int64 // the call of the writer, as far as it is known
-	from   Value // for a cas, what it found
-	isCAS  bool
-	asked  bool  // happened is being called for it
-	first  int64 // the first return of a reader
-	early  int64 // the first return of any operation
-	late   int64 // the last call of any operation
-	block  *block
-	before *cluster // in its block, without forgotten ones
-	after  *cluster
+	value        Value
+	call         int64 // the call of the writer, as far as it is known
+	from         Value // for a cas, what it found
+	isCAS        bool
+	visited      bool     // markApplied has visited it; a second visit means a cycle
+	firstReadRet int64    // the first return of a reader
+	firstRet     int64    // the first return of any operation
+	lastCall     int64    // the last call of any operation
+	block        *block   // nil until the writer is known to have taken effect
+	before       *cluster // the previous cluster of its block, unless that was forgotten
+	after        *cluster
 }
 
 // block is a chain of clusters, all of whose writers took effect.
 type block struct {
-	f, s    int64
-	tail    *cluster
-	head    *cluster
-	dropped int64 // the last call in clusters that were forgotten
-	settled bool
+	firstRet, lastCall int64 // f and s of the package comment
+	tail               *cluster
+	head               *cluster
+	lastDroppedCall    int64 // the last call in clusters that were forgotten
+	settled            bool  // its first return came before the call of every open operation
 }
 
 // Checker checks one register. It must be used by one goroutine.
 type Checker struct {
-	clusters  map[Value]*cluster
-	oldest    *Op // open operations in order of their calls
-	newest    *Op
-	pool      *Op
-	unsettled []*block
-	live      []*block // settled blocks, in the order in which they were settled
-	first     *block   // the settled block with the greatest s
-	second    int64    // the greatest s of the other settled ones
-	written   Value    // the greatest value that was written
-	violation *Violation
-	undecided string
-	blind     bool // GiveUp was called
+	clusters       map[Value]*cluster
+	oldest         *Op // open operations in order of their calls
+	newest         *Op
+	pool           *Op // finished operations, for reuse
+	unsettled      []*block
+	live           []*block // settled blocks, in the order in which they were settled
+	latest         *block   // the settled block with the latest last call
+	secondLastCall int64    // the latest last call of the other settled blocks
+	maxWritten     Value    // the greatest value that was written
+	violation      *Violation
+	undecided      string
+	gaveUp         bool // GiveUp was called
 }
 
 // New returns a Checker for a register to which nothing was written.
 func New() *Checker {
-	c := &Checker{clusters: map[Value]*cluster{}, second: math.MinInt64}
+	c := &Checker{clusters: map[Value]*cluster{}, secondLastCall: math.MinInt64}
 	k := &cluster{
-		value: Absent, call: math.MinInt64, first: math.MaxInt64,
-		early: math.MinInt64, late: math.MinInt64,
+		value: Absent, call: math.MinInt64, firstReadRet: math.MaxInt64,
+		firstRet: math.MinInt64, lastCall: math.MinInt64,
 	}
 	c.clusters[Absent] = k
-	b := &block{f: math.MinInt64, s: math.MinInt64, head: k, tail: k, dropped: math.MinInt64}
+	b := &block{firstRet: math.MinInt64, lastCall: math.MinInt64, head: k, tail: k,
+		lastDroppedCall: math.MinInt64}
 	k.block = b
 	c.settle(b)
 	return c
@@ -118,7 +119,7 @@ func (c *Checker) Undecided() string { return c.undecided }
 func (c *Checker) Live() int { return len(c.clusters) }
 
 // GiveUp makes the checker undecided for good, because of an operation that it does not support.
-func (c *Checker) GiveUp(reason string) { c.undecided, c.blind = reason, true }
+func (c *Checker) GiveUp(reason string) { c.undecided, c.gaveUp = reason, true }
 
 // Begin begins an operation: a [register.Read], a [register.Write] of b or a [register.CAS] from a
 // to b. Calls must come in order of their times. Each value may be written once, and values must be
@@ -130,7 +131,7 @@ func (c *Checker) Begin(kind register.Kind, a, b Value, call, id int64) *Op {
 	} else {
 		c.pool = o.next
 	}
-	*o = Op{kind: kind, a: a, b: b, low: call, id: id, prev: c.newest}
+	*o = Op{kind: kind, a: a, b: b, minCall: call, id: id, prev: c.newest}
 	wasIdle := c.newest == nil
 	if wasIdle {
 		c.oldest = o
@@ -139,20 +140,20 @@ func (c *Checker) Begin(kind register.Kind, a, b Value, call, id int64) *Op {
 	}
 	c.newest = o
 	if wasIdle {
-		c.clean()
+		c.prune()
 	}
-	for p := o.prev; p != nil && p.low > call; p = p.prev {
-		p.low = call // calls came out of order
+	for p := o.prev; p != nil && p.minCall > call; p = p.prev {
+		p.minCall = call // calls came out of order
 	}
 	if kind == register.Write || kind == register.CAS {
-		if b <= c.written {
+		if b <= c.maxWritten {
 			c.GiveUp("values were written out of order or more than once")
 			return o
 		}
-		c.written = b
+		c.maxWritten = b
 		c.clusters[b] = &cluster{
 			value: b, call: call, from: a, isCAS: kind == register.CAS,
-			first: math.MaxInt64, early: math.MaxInt64, late: math.MinInt64,
+			firstReadRet: math.MaxInt64, firstRet: math.MaxInt64, lastCall: math.MinInt64,
 		}
 	}
 	return o
@@ -163,25 +164,25 @@ func (c *Checker) Begin(kind register.Kind, a, b Value, call, id int64) *Op {
 func (c *Checker) Ok(o *Op, found Value, call, ret int64) *Violation {
 	switch o.kind {
 	case register.Read:
-		c.see(found, call, ret, o.id, false)
+		c.recordRead(found, call, ret, o.id, false)
 	default:
-		c.wrote(o, call, ret)
+		c.recordWrite(o, call, ret)
 	}
 	c.remove(o)
 	return c.violation
 }
 
-// Refused ends a compare-and-set that failed because the value was another one. told reports
+// Refused ends a compare-and-set that failed because the value was another one. hasFound reports
 // whether the value found is known. If it is the expected value, that is a violation.
-func (c *Checker) Refused(o *Op, told bool, found Value, call, ret int64) *Violation {
+func (c *Checker) Refused(o *Op, hasFound bool, found Value, call, ret int64) *Violation {
 	c.forget(o)
 	switch {
-	case !told:
+	case !hasFound:
 		c.undecided = "a cas was refused, and what it found is not known"
 	case found == o.a:
 		c.fail(class.SpuriousCASFailure, found, o.id)
 	default:
-		c.see(found, call, ret, o.id, false)
+		c.recordRead(found, call, ret, o.id, false)
 	}
 	c.remove(o)
 	return c.violation
@@ -199,7 +200,7 @@ func (c *Checker) Fail(o *Op) *Violation {
 // Info ends o, which began at call and may have taken effect, or may still do so.
 func (c *Checker) Info(o *Op, call int64) *Violation {
 	if o.kind != register.Read {
-		c.wrote(o, call, register.Never)
+		c.recordWrite(o, call, register.Never)
 	}
 	c.remove(o)
 	return c.violation
@@ -233,12 +234,12 @@ func (c *Checker) remove(o *Op) {
 	o.prev, o.next = nil, c.pool
 	c.pool = o
 	if wasOldest {
-		c.clean()
+		c.prune()
 	}
 }
 
 func (c *Checker) fail(kind class.Class, v Value, at int64) {
-	if c.violation == nil && !c.blind {
+	if c.violation == nil && !c.gaveUp {
 		c.violation = &Violation{Class: string(kind), Value: v, At: at}
 	}
 }

@@ -1,8 +1,8 @@
 // Package register defines the operations on one register and their effects, for all engines of the
 // linearizability checker. It does not depend on histories, keys or files.
 //
-// Times are integers. An operation takes effect at one moment between its Call and its Ret, both
-// included. So a precedes b only if a.Ret < b.Call: at equal times they are concurrent.
+// Times are integers. An operation takes effect at one point in time between its Call and its Ret,
+// both included. So a precedes b only if a.Ret < b.Call: at equal times they are concurrent.
 //
 // This package is a part of raftcheck itself. Its exported names are kept for compatibility, and
 // new programs should not use them.
@@ -48,15 +48,16 @@ type Op struct {
 	// once, or never. Only a Write or a CAS can be a Maybe, and its Ret is [Never]. A CAS that does
 	// not find A has no effect, which counts as never.
 	Maybe bool
-	A, B  Value
+	// A is the value that the operation finds or expects, and B the value that it writes; see [Kind].
+	A, B Value
 	// Call and Ret bound the time at which it took effect.
 	Call, Ret int64
 	// ID is for the caller, for example an index into its history.
 	ID int32
 }
 
-// Step returns the value of a register that held v after o, or false if o cannot have happened
-// there. A Maybe that never happens is not a step.
+// Step applies o to a register that holds v. It returns the new value, and false if o is impossible
+// in that state. An indeterminate operation is treated as taking effect.
 func (o *Op) Step(v Value) (Value, bool) {
 	switch o.Kind {
 	case Read:
@@ -109,7 +110,7 @@ func (o *Op) String() string {
 }
 
 // Budget bounds the work of a decision. It counts steps instead of time, so the same history gives
-// the same answer on any machine.
+// the same result on any machine.
 type Budget struct {
 	// Steps bounds how often an operation is tried on a state.
 	Steps int64

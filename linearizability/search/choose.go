@@ -8,23 +8,23 @@ func (s *searcher) choose() {
 	e := s.events[s.event]
 	o := &s.ops[e.op]
 	slot := int32(e.slot)
-	itself := s.allowed(o)
-	canAbsorb := s.free.has(slot)
-	wanted := o.Mutates() && s.observers[o.B] > 0
-	if canAbsorb && !wanted {
+	canApply := s.allowed(o)
+	canAbsorb := s.absorbable.has(slot)
+	hasReaders := o.Mutates() && s.observers[o.B] > 0
+	if canAbsorb && !hasReaders {
 		s.candidates = append(s.candidates, absorb)
 	}
-	if itself && o.Kind != register.Write {
+	if canApply && o.Kind != register.Write {
 		s.candidates = append(s.candidates, slot)
 	}
-	if itself && o.Kind == register.Write && wanted {
+	if canApply && o.Kind == register.Write && hasReaders {
 		s.candidates = append(s.candidates, slot)
 	}
 	s.chooseOpen(slot)
-	if itself && o.Kind == register.Write && !wanted {
+	if canApply && o.Kind == register.Write && !hasReaders {
 		s.candidates = append(s.candidates, slot)
 	}
-	if canAbsorb && wanted {
+	if canAbsorb && hasReaders {
 		s.candidates = append(s.candidates, absorb)
 	}
 	s.chooseMaybe()
@@ -33,7 +33,7 @@ func (s *searcher) choose() {
 // allowed reports whether o may change the register now.
 func (s *searcher) allowed(o *register.Op) bool {
 	if !o.Mutates() {
-		return false // it takes effect as soon as it can
+		return false // observers are not candidates, since they take effect as soon as they can
 	}
 	if _, ok := o.Step(s.value); !ok {
 		return false
@@ -63,15 +63,16 @@ func (s *searcher) chooseOpen(returning int32) {
 		if t == returning || !s.allowed(o) {
 			continue
 		}
-		if o.Kind == register.Write && !s.useful(o.B) || s.hasTwin(t, o) {
+		if o.Kind == register.Write && !s.useful(o.B) || s.hasEarlierEquivalent(t, o) {
 			continue
 		}
 		s.candidates = append(s.candidates, t)
 	}
 }
 
-// hasTwin reports whether another open operation has the same effect as o, and returns first.
-func (s *searcher) hasTwin(slot int32, o *register.Op) bool {
+// hasEarlierEquivalent reports whether another open operation has the same effect as o, and returns
+// first.
+func (s *searcher) hasEarlierEquivalent(slot int32, o *register.Op) bool {
 	for left := s.open.without(s.done); ; {
 		t := left.pop()
 		if t < 0 {
@@ -114,10 +115,11 @@ func (s *searcher) useful(v register.Value) bool {
 	return false
 }
 
-// wouldAbsorb reports whether a blind write would allow another one to be absorbed. Then it is
-// useful even if it does not change the value.
+// wouldAbsorb reports whether a blind write now would allow an open write to be absorbed, that is,
+// placed directly before it and overwritten unseen. The blind write is then useful even if it does
+// not change the value.
 func (s *searcher) wouldAbsorb() bool {
-	for left := s.open.without(s.done).without(s.free); ; {
+	for left := s.open.without(s.done).without(s.absorbable); ; {
 		t := left.pop()
 		if t < 0 {
 			return false
@@ -128,6 +130,7 @@ func (s *searcher) wouldAbsorb() bool {
 	}
 }
 
+// available reports whether class k has an unused indeterminate operation that was already called.
 func (s *searcher) available(k int32) bool {
 	n := s.usedOf[k]
 	c := &s.classes[k]

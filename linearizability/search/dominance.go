@@ -7,20 +7,21 @@ import (
 	"github.com/raftcheck/raftcheck/internal/finding/limit"
 )
 
-// antichains holds the states that were visited. Of states that differ only in the indeterminate
-// operations that they used, it holds those that used the fewest. A state is dominated by another
-// one that used no more operations of any class, since it cannot reach anything that the other
-// cannot. A state is identified by 128 bits of hash; see [Decide] for the effect of a collision.
+// antichains is the set of visited states. Among states that differ only in the indeterminate
+// operations that they used, it keeps those that are not dominated. State A dominates state B if A
+// used no more operations of any class than B, because A can then reach everything that B can. A
+// state is identified by a 128-bit hash; see [Decide] for the effect of a collision.
 type antichains struct {
-	width int // the number of classes that are compared
-	heads map[sum]int32
-	next  []int32  // by node; -1 at the end of a chain
-	used  []uint16 // width numbers for each node
+	width int               // the number of classes that are compared
+	heads map[hash128]int32 // by state, the first node of its linked list
+	next  []int32           // by node; -1 at the end of a chain
+	used  []uint16          // for each node, width counts of used operations
 }
 
-// newAntichains compares no classes if they are too many or too large to be worth it.
+// newAntichains returns an empty set. If the classes are too many or too large to compare cheaply,
+// width is 0 and the set detects only equal states.
 func newAntichains(classes []class) *antichains {
-	a := &antichains{width: len(classes), heads: map[sum]int32{}}
+	a := &antichains{width: len(classes), heads: map[hash128]int32{}}
 	large := func(c class) bool { return len(c.ops) > math.MaxUint16 }
 	if len(classes) > limit.DominanceClasses.Value() || slices.ContainsFunc(classes, large) {
 		a.width = 0
@@ -30,7 +31,7 @@ func newAntichains(classes []class) *antichains {
 
 // add adds the operations that a state used. It returns false if the state is dominated by an
 // earlier one.
-func (a *antichains) add(state sum, used []int32) bool {
+func (a *antichains) add(state hash128, used []int32) bool {
 	head, known := a.heads[state]
 	if !known {
 		head = -1

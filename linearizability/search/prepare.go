@@ -55,10 +55,10 @@ type class struct {
 
 // problem is a history prepared for the search.
 type problem struct {
-	ops     []register.Op // values that are never observed are replaced by one
+	ops     []register.Op // all values that are never observed are merged into one value
 	events  []event
 	classes []class
-	values  int
+	values  int // the number of values
 }
 
 // prepare prepares a history. It returns false if too many operations are open at once.
@@ -108,8 +108,8 @@ func prepare(in []register.Op) (*problem, bool) {
 	return p, true
 }
 
-// mergeUnobserved replaces by one value all values that no operation finds and no compare-and-set
-// expects.
+// mergeUnobserved merges into a single value all values that no operation finds and no
+// compare-and-set expects.
 func (p *problem) mergeUnobserved() {
 	top := register.Absent
 	for i := range p.ops {
@@ -122,13 +122,13 @@ func (p *problem) mergeUnobserved() {
 			seen[o.A] = true
 		}
 	}
-	junk := top + 1
+	merged := top + 1
 	for i := range p.ops {
 		if o := &p.ops[i]; o.Mutates() && !seen[o.B] {
-			o.B = junk
+			o.B = merged
 		}
 	}
-	p.values = int(junk) + 1
+	p.values = int(merged) + 1
 }
 
 // classKey identifies a class.

@@ -3,7 +3,7 @@
 //
 // A state of the search consists of its position, the value of the register, which open operations
 // have taken effect, and how many indeterminate ones of each class were used. These reductions keep
-// the number of states small, and both answers exact:
+// the number of states small, and the result exact:
 //
 //  1. Just in time (Lowe, "Testing for linearizability", CCPE 2017): a blind write or an
 //     indeterminate operation takes effect before its return only if its value is observed next.
@@ -38,16 +38,17 @@ const (
 
 // config is the part of a state that is copied as a whole.
 type config struct {
-	event int32
+	event int32 // the index of the current event
 	value register.Value
-	// open: slots in use. done: slots whose operation has taken effect. free: slots whose blind write
-	// has not, but can be absorbed, since another blind write followed its call.
-	open, done, free mask
-	used             sum   // hash of how many operations of each class were used
-	lastBlind        int32 // index in order of the last blind write, or -1
-	observed         bool  // false: the last value written must be observed next
-	order, absorbed  int32 // lengths
-	undo             int32
+	// open holds the slots in use, and done the slots whose operation has taken effect. absorbable
+	// holds the slots of pending blind writes that can be absorbed, because another blind write took
+	// effect after their call.
+	open, done, absorbable mask
+	used                   hash128 // hash of how many operations of each class were used
+	lastBlind              int32   // index in order of the last blind write, or -1
+	observed               bool    // false: the last value written must be observed next
+	order, absorbed        int32   // the lengths of searcher.orderOps and searcher.absorptions
+	undoLen                int32   // the length of searcher.undoLog
 }
 
 // frame is a state at a return whose operation has not taken effect yet, with the candidates to
@@ -71,33 +72,34 @@ const (
 	inWriters
 )
 
+// searcher is the state of one search.
 type searcher struct {
 	*problem
 	config
-	frames     []frame
-	candidates []int32
-	orderOps   []int32
-	absorbs    []absorption
-	log        []change
+	frames      []frame
+	candidates  []int32
+	orderOps    []int32
+	absorptions []absorption
+	undoLog     []change
 
-	slots     []int32 // the operation in each slot
-	usedOf    []int32 // how many operations of each class were used
-	observers []int32 // by value, the determinate observers still to take effect
-	writers   []int32 // by value, the mutators still to take effect
-	arrays    [4][]int32
+	slots     []int32    // the operation in each slot
+	usedOf    []int32    // how many operations of each class were used
+	observers []int32    // by value, the determinate observers still to take effect
+	writers   []int32    // by value, the mutators still to take effect
+	arrays    [4][]int32 // the four slices above, for the undo log
 
-	visited *antichains
-	steps   int64
-	best    int32 // the last event that was reached
+	visited       *antichains
+	steps         int64
+	furthestEvent int32 // the last event that was reached
 }
 
 // outcome says where advance stopped.
 type outcome uint8
 
 const (
-	finished outcome = iota // at the end: all operations took effect
-	stuck                   // at a return that is impossible
-	open                    // at a return whose operation has not taken effect yet
+	finished    outcome = iota // at the end: all operations took effect
+	stuck                      // at a return that is impossible
+	needsChoice                // at a return whose operation has not taken effect yet
 )
 
 // Decide decides ops within budget. States are compared by 128 bits of hash. If two different
@@ -113,8 +115,8 @@ func Decide(
 	s := newSearcher(p)
 	d := s.run(ctx, budget)
 	d.Steps = s.steps
-	if d.Answer == register.Undecided && int(s.best) < len(p.events) {
-		e := p.events[s.best]
+	if d.Answer == register.Undecided && int(s.furthestEvent) < len(p.events) {
+		e := p.events[s.furthestEvent]
 		d.Upto = p.ops[e.op].Call
 	}
 	return d
@@ -172,15 +174,16 @@ func (s *searcher) run(ctx context.Context, budget register.Budget) register.Dec
 		switch s.take(c) {
 		case finished:
 			return s.legal()
-		case open:
+		case needsChoice:
 			s.push()
 		}
 	}
 	return register.Decision{Answer: register.Illegal}
 }
 
+// bytes estimates the memory of the search from the approximate sizes of its elements.
 func (s *searcher) bytes() int64 {
-	return s.visited.bytes() + 160*int64(cap(s.frames)) + 12*int64(cap(s.log)) +
+	return s.visited.bytes() + 160*int64(cap(s.frames)) + 12*int64(cap(s.undoLog)) +
 		8*int64(cap(s.candidates)+cap(s.orderOps)) + 40*int64(len(s.ops))
 }
 
@@ -189,15 +192,15 @@ func (s *searcher) take(c int32) outcome {
 	e := s.events[s.event]
 	switch {
 	case c == absorb:
-		s.absorbs = append(s.absorbs, absorption{e.op, s.lastBlind})
+		s.absorptions = append(s.absorptions, absorption{e.op, s.lastBlind})
 		s.absorbed++
-		s.count(&s.ops[e.op])
+		s.countPlaced(&s.ops[e.op])
 		s.done.set(int32(e.slot))
-		s.free.clear(int32(e.slot))
+		s.absorbable.clear(int32(e.slot))
 	case c >= firstClass:
 		k := c - firstClass
 		i := s.classes[k].ops[s.usedOf[k]]
-		s.change(inUsed, k, s.usedOf[k]+1)
+		s.setWithUndo(inUsed, k, s.usedOf[k]+1)
 		s.used = s.used.plus(mix(1, uint64(k)))
 		s.place(i)
 		s.mutate(i)
@@ -205,30 +208,30 @@ func (s *searcher) take(c int32) outcome {
 		i := s.slots[c]
 		s.place(i)
 		s.done.set(c)
-		s.free.clear(c)
+		s.absorbable.clear(c)
 		s.mutate(i)
 	}
 	if s.done.has(int32(e.slot)) {
 		s.observed = true
 		return s.advance()
 	}
-	return s.settle()
+	return s.visit()
 }
 
 // place appends operation i to the order.
 func (s *searcher) place(i int32) {
 	s.orderOps = append(s.orderOps[:s.order], i)
 	s.order++
-	s.count(&s.ops[i])
+	s.countPlaced(&s.ops[i])
 }
 
-// count records that o has taken effect.
-func (s *searcher) count(o *register.Op) {
+// countPlaced records that o has taken effect.
+func (s *searcher) countPlaced(o *register.Op) {
 	if v, observes := o.Observes(); observes && !o.Maybe {
-		s.change(inObservers, int32(v), s.observers[v]-1)
+		s.setWithUndo(inObservers, int32(v), s.observers[v]-1)
 	}
 	if o.Mutates() {
-		s.change(inWriters, int32(o.B), s.writers[o.B]-1)
+		s.setWithUndo(inWriters, int32(o.B), s.writers[o.B]-1)
 	}
 }
 
@@ -245,28 +248,29 @@ func (s *searcher) mutate(i int32) {
 				break
 			}
 			if s.ops[s.slots[t]].Kind == register.Write {
-				s.free.set(t)
+				s.absorbable.set(t)
 			}
 		}
 	}
-	saw := s.observe()
+	saw := s.placeObservers()
 	s.observed = saw || o.Kind == register.CAS && !o.Maybe
 }
 
-// observe lets all open operations take effect that only observe, and can.
-func (s *searcher) observe() (saw bool) {
+// placeObservers places every open observer that agrees with the current value, and reports whether
+// there was any.
+func (s *searcher) placeObservers() (saw bool) {
 	for left := s.open.without(s.done); ; {
 		t := left.pop()
 		if t < 0 {
 			return saw
 		}
-		if s.observeOne(t) {
+		if s.placeObserver(t) {
 			saw = true
 		}
 	}
 }
 
-func (s *searcher) observeOne(slot int32) bool {
+func (s *searcher) placeObserver(slot int32) bool {
 	i := s.slots[slot]
 	o := &s.ops[i]
 	if o.Mutates() {
@@ -287,14 +291,14 @@ func (s *searcher) advance() outcome {
 		e := s.events[s.event]
 		slot := int32(e.slot)
 		if !e.isReturn {
-			s.change(inSlots, slot, e.op)
+			s.setWithUndo(inSlots, slot, e.op)
 			s.open.set(slot)
-			s.observeOne(slot)
+			s.placeObserver(slot)
 			s.event++
 			continue
 		}
 		if !s.done.has(slot) {
-			return s.settle()
+			return s.visit()
 		}
 		s.open.clear(slot)
 		s.done.clear(slot)
@@ -303,10 +307,10 @@ func (s *searcher) advance() outcome {
 	return finished
 }
 
-// settle reports whether the operation that returns now may still take effect, and the state is
-// new.
-func (s *searcher) settle() outcome {
-	s.best = max(s.best, s.event)
+// visit records the current state, which is at a return. It returns stuck if the returning
+// operation can no longer take effect or the state was already explored, and needsChoice otherwise.
+func (s *searcher) visit() outcome {
+	s.furthestEvent = max(s.furthestEvent, s.event)
 	o := &s.ops[s.events[s.event].op]
 	if v, observes := o.Observes(); observes && v != s.value && s.writers[v] == 0 {
 		return stuck
@@ -317,46 +321,47 @@ func (s *searcher) settle() outcome {
 	}
 	used := s.used
 	if s.visited.width > 0 {
-		used = sum{} // it is compared class by class
+		used = hash128{} // it is compared class by class
 	}
-	h := used.chain(flags, s.done[0]).chain(s.free[0], s.done[1]).chain(s.free[1], 0)
+	h := used.chain(flags, s.done[0]).chain(s.absorbable[0], s.done[1]).chain(s.absorbable[1], 0)
 	if s.visited.add(h, s.usedOf) {
-		return open
+		return needsChoice
 	}
 	return stuck
 }
 
+// push saves the current state and its candidates as a new frame.
 func (s *searcher) push() {
 	from := int32(len(s.candidates))
 	s.choose()
-	s.undo = int32(len(s.log))
+	s.undoLen = int32(len(s.undoLog))
 	s.frames = append(s.frames, frame{s.config, from, int32(len(s.candidates)), from})
 }
 
 // restore restores the state of f.
 func (s *searcher) restore(f *frame) {
-	for len(s.log) > int(f.undo) {
-		c := s.log[len(s.log)-1]
-		s.log = s.log[:len(s.log)-1]
+	for len(s.undoLog) > int(f.undoLen) {
+		c := s.undoLog[len(s.undoLog)-1]
+		s.undoLog = s.undoLog[:len(s.undoLog)-1]
 		s.arrays[c.array][c.at] = c.old
 	}
 	s.config = f.config
 	s.orderOps = s.orderOps[:s.order]
-	s.absorbs = s.absorbs[:s.absorbed]
+	s.absorptions = s.absorptions[:s.absorbed]
 }
 
-// change sets an element of an array and records the old value.
-func (s *searcher) change(array, at, value int32) {
+// setWithUndo sets an element of an array and records the old value.
+func (s *searcher) setWithUndo(array, at, value int32) {
 	element := &s.arrays[array][at]
-	s.log = append(s.log, change{array, at, *element})
+	s.undoLog = append(s.undoLog, change{array, at, *element})
 	*element = value
 }
 
 // legal returns the order that was found, with the absorbed operations in their places.
 func (s *searcher) legal() register.Decision {
-	order := make([]int32, 0, int(s.order)+len(s.absorbs))
+	order := make([]int32, 0, int(s.order)+len(s.absorptions))
 	before := map[int32][]int32{}
-	for _, a := range s.absorbs {
+	for _, a := range s.absorptions {
 		before[a.before] = append(before[a.before], a.op)
 	}
 	for at, i := range s.orderOps[:s.order] {

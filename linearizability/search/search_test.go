@@ -24,11 +24,11 @@ func TestAntichains(t *testing.T) {
 		{"more than that", []int32{1, 2}, false},
 	}
 	for _, tc := range tests {
-		if got := a.add(sum{1, 1}, tc.used); got != tc.want {
+		if got := a.add(hash128{1, 1}, tc.used); got != tc.want {
 			t.Errorf("%s: got %v, want %v", tc.name, got, tc.want)
 		}
 	}
-	if !a.add(sum{1, 2}, []int32{9, 9}) {
+	if !a.add(hash128{1, 2}, []int32{9, 9}) {
 		t.Error("another state is dominated")
 	}
 }

@@ -14,28 +14,28 @@ import (
 
 // Kubernetes simulates clients that use etcd as Kubernetes does: some repeatedly list all pods,
 // page by page, and the others change a pod if it has not changed since they last saw it. Each
-// operation takes 1 to 6 ms. In every fifth second no operation gets an answer, but half of the
+// operation takes 1 to 6 ms. In every fifth second no operation gets a response, but half of the
 // changes still take effect. One extra client per node watches all pods through that node.
 type Kubernetes struct {
 	// Ops is the total number of operations, Clients the number of concurrent clients. Nodes is the
 	// number of nodes; without any there are no watches.
 	Ops, Clients, Nodes int
-	// Stale plants a list in the last tenth that shows the state 20 ms before it began, Missed a
-	// watch that lacks an event.
+	// Stale injects a list, in the last tenth of the run, that shows the state 20 ms before it began.
+	// Missed injects a watch that lacks an event.
 	Stale, Missed bool
 	Seed          uint64
 }
 
-// pods is the approximate number of pods, prefix is the prefix of their keys, and page is the
-// maximum number of pods in one response.
-const pods, prefix, page = 10, "/registry/pods/", 10
+// podCount is the approximate number of pods, prefix is the prefix of their keys, and pageSize is
+// the maximum number of pods in one response.
+const podCount, prefix, pageSize = 10, "/registry/pods/", 10
 
 const millisecond = 1_000_000
 
 // object is a JSON object.
 type object = map[string]any
 
-// pod is a key with its value, as in the answer to a range request.
+// pod is a key with its value, as in the response to a range request.
 type pod struct {
 	Key                  string
 	Value                object
@@ -47,36 +47,36 @@ type kubeOp struct {
 	client         int
 	call, ret      int64
 	input, output  object
-	key            string // the key that it changes, or the first key that it lists
-	value          string // empty for a delete
-	expected       int64  // the revision of the key that the client last saw
-	write, dropped bool   // dropped: it never takes effect
-	of             *listing
+	key            string   // the key that it changes, or the first key that it lists
+	value          string   // empty for a delete
+	expected       int64    // the revision of the key that the client last saw
+	write, dropped bool     // dropped: it never takes effect
+	listing        *listing // the listing that a range request continues, or nil
 }
 
 // listing is the state at a revision, of which a client has seen the first pages.
 type listing struct {
-	pods     []pod // the other pages
+	pods     []pod // the pods on the remaining pages
 	revision int64
 }
 
 // kubeRun is a simulation. Its events refer to operations by index.
 type kubeRun struct {
 	Kubernetes
-	rng       *rand.Rand
-	events    queue
-	ops       []*kubeOp
-	pods      map[string]pod
-	past      [2]map[string]pod // the state at least 20 ms ago, and a later one
-	marked    int64             // the time of the later one
-	seen      map[string]pod    // the state that all clients know, since they watch
-	revision  int64
-	created   int
-	names     []int      // by client, the number of its operations
-	listings  []*listing // by client; nil if it begins a new one
-	persisted []object
-	changes   []podChange
-	stale     bool
+	rng           *rand.Rand
+	events        eventQueue
+	ops           []*kubeOp
+	pods          map[string]pod
+	snapshots     [2]map[string]pod // two snapshots of pods; the first is at least 20 ms old
+	snapshotTime  int64             // when the second snapshot was taken
+	seen          map[string]pod    // the state that all clients know, since they watch
+	revision      int64
+	created       int
+	clientIDs     []int      // by client, the ClientId of its operations
+	listings      []*listing // by client; nil if it begins a new one
+	persisted     []object
+	changes       []podChange
+	staleInjected bool // the stale list was injected
 }
 
 // podChange is an event for watches.
@@ -90,35 +90,35 @@ type podChange struct {
 // persisted.json, in order.
 func (k Kubernetes) Write(dir string) error {
 	r := &kubeRun{Kubernetes: k, rng: rand.New(rand.NewPCG(k.Seed, 10)), revision: 1,
-		pods: map[string]pod{}, names: make([]int, k.Clients), listings: make([]*listing, k.Clients)}
+		pods: map[string]pod{}, clientIDs: make([]int, k.Clients), listings: make([]*listing, k.Clients)}
 	for c := range k.Clients {
-		r.names[c] = c + 1
-		heap.Push(&r.events, event{int64(c+1) * 1000, 0, int32(c)})
+		r.clientIDs[c] = c + 1
+		heap.Push(&r.events, event{int64(c+1) * 1000, callEvent, int32(c)})
 	}
 	next := k.Clients + 1
 	logs := make([][]byte, k.Clients)
 	for r.events.Len() > 0 {
 		switch e := heap.Pop(&r.events).(event); e.kind {
-		case 0:
+		case callEvent:
 			if len(r.ops) < k.Ops {
 				r.begin(int(e.op), e.at)
 			}
-		case 1:
-			r.happen(r.ops[e.op], e.at)
-		case 2:
+		case effectEvent:
+			r.apply(r.ops[e.op], e.at)
+		case returnEvent:
 			o := r.ops[e.op]
 			r.seen = maps.Clone(r.pods)
-			line, err := json.Marshal(object{"ClientId": r.names[o.client], "Input": o.input,
+			line, err := json.Marshal(object{"ClientId": r.clientIDs[o.client], "Input": o.input,
 				"Call": o.call, "Output": o.output, "Return": o.ret})
 			if err != nil {
 				return err
 			}
 			logs[o.client] = append(append(logs[o.client], line...), '\n')
 			if o.write && o.output["Error"] != nil { // it may still take effect
-				r.names[o.client] = next
+				r.clientIDs[o.client] = next
 				next++
 			}
-			heap.Push(&r.events, event{e.at + 1 + r.rng.Int64N(6*millisecond), 0, int32(o.client)})
+			heap.Push(&r.events, event{e.at + 1 + r.rng.Int64N(6*millisecond), callEvent, int32(o.client)})
 			r.ops[e.op] = nil
 		}
 	}
@@ -188,18 +188,18 @@ func (r *kubeRun) watch(node int) (log []byte, err error) {
 	return log, nil
 }
 
-// begin draws the next operation of a client. The first half of the clients list, the others change
-// pods.
+// begin chooses the next operation of a client. The first half of the clients list, the others
+// change pods.
 func (r *kubeRun) begin(client int, now int64) {
 	took := millisecond + r.rng.Int64N(5*millisecond)
 	o := &kubeOp{client: client, call: now, ret: now + took, output: object{}}
 	o.write = client >= r.Clients/2 && len(r.ops) > 0
 	if o.write {
-		r.change(o)
+		r.chooseChange(o)
 	} else {
-		find := object{"Start": prefix, "End": "/registry/pods0", "Limit": page}
-		if o.of = r.listings[client]; o.of != nil {
-			find["Start"], find["Revision"] = o.of.pods[0].Key, o.of.revision
+		find := object{"Start": prefix, "End": "/registry/pods0", "Limit": pageSize}
+		if o.listing = r.listings[client]; o.listing != nil {
+			find["Start"], find["Revision"] = o.listing.pods[0].Key, o.listing.revision
 		}
 		o.input = object{"Type": "range", "Range": find}
 	}
@@ -211,18 +211,18 @@ func (r *kubeRun) begin(client int, now int64) {
 	}
 	r.ops = append(r.ops, o)
 	at := int32(len(r.ops) - 1)
-	heap.Push(&r.events, event{happens, 1, at})
-	heap.Push(&r.events, event{o.ret, 2, at})
+	heap.Push(&r.events, event{happens, effectEvent, at})
+	heap.Push(&r.events, event{o.ret, returnEvent, at})
 }
 
-// change draws a change of a pod as it was last seen: mostly updates, with a few creations and
-// deletions.
-func (r *kubeRun) change(o *kubeOp) {
+// chooseChange chooses a change of a pod as it was last seen: mostly updates, with a few creations
+// and deletions.
+func (r *kubeRun) chooseChange(o *kubeOp) {
 	names := slices.Sorted(maps.Keys(r.seen))
-	draw := r.rng.IntN(20)
+	choice := r.rng.IntN(20)
 	o.value = strconv.Itoa(len(r.ops))
 	var otherwise []object
-	if len(names) < pods/2 || draw == 0 {
+	if len(names) < podCount/2 || choice == 0 {
 		r.created++
 		o.key = fmt.Sprintf("%sdefault/%d", prefix, r.created)
 	} else {
@@ -232,7 +232,7 @@ func (r *kubeRun) change(o *kubeOp) {
 	}
 	do := object{"Type": "put-operation",
 		"Put": object{"Key": o.key, "Value": object{"Value": o.value}}}
-	if o.expected > 0 && (draw == 1 || len(names) > pods*3/2) {
+	if o.expected > 0 && (choice == 1 || len(names) > podCount*3/2) {
 		o.value = ""
 		do = object{"Type": "delete-operation", "Delete": object{"Key": o.key}}
 	}
@@ -242,29 +242,29 @@ func (r *kubeRun) change(o *kubeOp) {
 	}}
 }
 
-// happen applies an operation.
-func (r *kubeRun) happen(o *kubeOp, now int64) {
+// apply applies an operation.
+func (r *kubeRun) apply(o *kubeOp, now int64) {
 	if o.dropped {
 		return
 	}
 	lost := o.output["Error"] != nil
-	answer := func(kind string, what object) {
+	respond := func(kind string, what object) {
 		if !lost {
 			o.output[kind], o.output["Revision"] = what, r.revision
 		}
 	}
 	if !o.write {
 		from := r.pods
-		if r.Stale && !r.stale && !lost && o.of == nil && len(r.ops) > r.Ops*9/10 {
-			from, r.stale = r.past[0], true
+		if r.Stale && !r.staleInjected && !lost && o.listing == nil && len(r.ops) > r.Ops*9/10 {
+			from, r.staleInjected = r.snapshots[0], true
 		}
-		l := o.of
+		l := o.listing
 		if l == nil {
 			l = &listing{slices.SortedFunc(maps.Values(from), byName), r.revision}
 		}
-		answer("Range", listed(l.pods))
-		if r.listings[o.client] = nil; len(l.pods) > page && !lost {
-			r.listings[o.client] = &listing{l.pods[page:], l.revision}
+		respond("Range", firstPage(l.pods))
+		if r.listings[o.client] = nil; len(l.pods) > pageSize && !lost {
+			r.listings[o.client] = &listing{l.pods[pageSize:], l.revision}
 		}
 		return
 	}
@@ -277,14 +277,14 @@ func (r *kubeRun) happen(o *kubeOp, now int64) {
 			if old.Key != "" {
 				found = append(found, old)
 			}
-			results = append(results, listed(found))
+			results = append(results, firstPage(found))
 		}
-		answer("Txn", object{"Failure": true, "Results": append([]object{}, results...)})
+		respond("Txn", object{"Failure": true, "Results": append([]object{}, results...)})
 		return
 	}
 	r.revision++
-	if o.call > r.marked+30*millisecond {
-		r.past, r.marked = [2]map[string]pod{r.past[1], maps.Clone(r.pods)}, o.call
+	if o.call > r.snapshotTime+30*millisecond {
+		r.snapshots, r.snapshotTime = [2]map[string]pod{r.snapshots[1], maps.Clone(r.pods)}, o.call
 	}
 	result := object{}
 	event := object{"Type": "put-operation", "Key": o.key, "Revision": r.revision}
@@ -302,7 +302,7 @@ func (r *kubeRun) happen(o *kubeOp, now int64) {
 		event["Value"] = r.pods[o.key].Value
 	}
 	r.changes = append(r.changes, podChange{now, r.revision, event})
-	answer("Txn", object{"Results": []object{result}})
+	respond("Txn", object{"Results": []object{result}})
 }
 
 func byName(a, b pod) int {
@@ -312,6 +312,6 @@ func byName(a, b pod) int {
 	return 1
 }
 
-func listed(all []pod) object {
-	return object{"KVs": append([]pod{}, all[:min(page, len(all))]...), "Count": len(all)}
+func firstPage(all []pod) object {
+	return object{"KVs": append([]pod{}, all[:min(pageSize, len(all))]...), "Count": len(all)}
 }

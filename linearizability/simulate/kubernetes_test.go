@@ -13,7 +13,7 @@ import (
 )
 
 // TestPodsAreLinearizable checks the histories of a correct store, of one with a stale list, and of
-// one with a watch that lacks an event. A part of the requests got no answer.
+// one with a watch that lacks an event. A part of the requests got no response.
 func TestPodsAreLinearizable(t *testing.T) {
 	etcd, err := workloads.ModelNamed("etcd")
 	if err != nil {

@@ -15,7 +15,7 @@ import (
 
 // Params are the parameters of a simulation. Each client runs one operation after the other. An
 // operation takes 0.1 ms plus an exponentially distributed time with a mean of 1 ms, and takes
-// effect at a uniformly distributed moment in that time. The next operation of the client begins 1
+// effect at a uniformly distributed time in that time. The next operation of the client begins 1
 // ns after the last one returned.
 type Params struct {
 	// Ops is the total number of operations, Clients the number of concurrent clients, and Keys the
@@ -30,8 +30,8 @@ type Params struct {
 	Values int
 	// Tells makes a refused cas return the value that it found.
 	Tells bool
-	// Indeterminate is the share of mutators whose client gets no answer. The client goes on after 10
-	// ms, and half of these operations take effect, within 20 ms.
+	// Indeterminate is the share of mutators whose client gets no response. The client goes on after
+	// 10 ms, and half of these operations take effect, within 20 ms.
 	Indeterminate float64
 	// Stale plants one stale read: the first read in the last tenth that can return a value which was
 	// overwritten before the read began.
@@ -39,24 +39,32 @@ type Params struct {
 	Seed  uint64
 }
 
-// event is a moment of an operation: when it is called, takes effect, or returns.
+// The kinds of event.
+const (
+	callEvent = iota
+	effectEvent
+	returnEvent
+)
+
+// event is the call, the effect or the return of an operation.
 type event struct {
 	at   int64
-	kind uint8 // 0 call, 1 effect, 2 return
-	op   int32 // or the client, for a call
+	kind uint8
+	op   int32 // the index of the operation; for a callEvent, of the client
 }
 
-type queue []event
+// eventQueue is a heap of events, the earliest first.
+type eventQueue []event
 
-func (q queue) Len() int           { return len(q) }
-func (q queue) Less(i, j int) bool { return q[i].at < q[j].at }
-func (q queue) Swap(i, j int)      { q[i], q[j] = q[j], q[i] }
+func (q eventQueue) Len() int           { return len(q) }
+func (q eventQueue) Less(i, j int) bool { return q[i].at < q[j].at }
+func (q eventQueue) Swap(i, j int)      { q[i], q[j] = q[j], q[i] }
 
 // Push implements [heap.Interface].
-func (q *queue) Push(x any) { *q = append(*q, x.(event)) }
+func (q *eventQueue) Push(x any) { *q = append(*q, x.(event)) }
 
 // Pop implements [heap.Interface].
-func (q *queue) Pop() any {
+func (q *eventQueue) Pop() any {
 	e := (*q)[len(*q)-1]
 	*q = (*q)[:len(*q)-1]
 	return e
@@ -64,14 +72,14 @@ func (q *queue) Pop() any {
 
 type simulation struct {
 	Params
-	rng    *rand.Rand
-	queue  queue
-	ops    []register.Op
-	key    []int32
-	client []int32
-	state  []register.Value
-	knows  [][]register.Value // by client and key
-	fresh  []register.Value   // by key, the last value written
+	rng         *rand.Rand
+	queue       eventQueue
+	ops         []register.Op
+	key         []int32            // by operation
+	client      []int32            // by operation
+	state       []register.Value   // by key
+	lastSeen    [][]register.Value // by client and key
+	lastWritten []register.Value   // by key, the last value written
 }
 
 // Run runs a simulation and returns the operations of each key in order of their calls. The IDs
@@ -79,22 +87,22 @@ type simulation struct {
 func Run(p Params) [][]register.Op {
 	s := &simulation{
 		Params: p, rng: rand.New(rand.NewPCG(p.Seed, 0x5eed)),
-		state: make([]register.Value, p.Keys), fresh: make([]register.Value, p.Keys),
-		knows: make([][]register.Value, p.Clients),
+		state: make([]register.Value, p.Keys), lastWritten: make([]register.Value, p.Keys),
+		lastSeen: make([][]register.Value, p.Clients),
 	}
-	for c := range s.knows {
-		s.knows[c] = make([]register.Value, p.Keys)
+	for c := range s.lastSeen {
+		s.lastSeen[c] = make([]register.Value, p.Keys)
 		heap.Push(&s.queue, event{at: int64(c), op: int32(c)})
 	}
 	for len(s.queue) > 0 {
 		e := heap.Pop(&s.queue).(event)
 		switch e.kind {
-		case 0:
+		case callEvent:
 			s.call(e)
-		case 1:
+		case effectEvent:
 			s.effect(e.op)
 		default:
-			s.ended(e)
+			s.complete(e)
 		}
 	}
 	byKey := make([][]register.Op, p.Keys)
@@ -102,7 +110,7 @@ func Run(p Params) [][]register.Op {
 		byKey[s.key[i]] = append(byKey[s.key[i]], o)
 	}
 	if p.Stale {
-		plant(byKey, int32(p.Ops/10*9))
+		injectStaleRead(byKey, int32(p.Ops/10*9))
 	}
 	return byKey
 }
@@ -117,10 +125,10 @@ func (s *simulation) call(e event) {
 	latency := 100_000 + int64(s.rng.ExpFloat64()*1e6)
 	o.Ret = e.at + latency
 	effect := e.at + s.rng.Int64N(latency+1)
-	if draw := s.rng.Float64(); draw >= s.Reads {
+	if choice := s.rng.Float64(); choice >= s.Reads {
 		o.Kind, o.B = register.Write, s.value(key)
-		if draw < s.Reads+s.CAS {
-			o.Kind, o.A = register.CAS, s.knows[client][key]
+		if choice < s.Reads+s.CAS {
+			o.Kind, o.A = register.CAS, s.lastSeen[client][key]
 			if s.Values > 0 && s.rng.IntN(2) == 0 {
 				o.A = register.Value(1 + s.rng.IntN(s.Values))
 			}
@@ -134,21 +142,21 @@ func (s *simulation) call(e event) {
 	s.key = append(s.key, key)
 	s.client = append(s.client, client)
 	if !o.Maybe || s.rng.IntN(2) == 0 {
-		heap.Push(&s.queue, event{effect, 1, id})
+		heap.Push(&s.queue, event{effect, effectEvent, id})
 	}
 	end := o.Ret
 	if o.Maybe {
 		end = e.at + 10e6
 	}
-	heap.Push(&s.queue, event{end, 2, id})
+	heap.Push(&s.queue, event{end, returnEvent, id})
 }
 
 func (s *simulation) value(key int32) register.Value {
 	if s.Values > 0 {
 		return register.Value(1 + s.rng.IntN(s.Values))
 	}
-	s.fresh[key]++
-	return s.fresh[key]
+	s.lastWritten[key]++
+	return s.lastWritten[key]
 }
 
 func (s *simulation) effect(i int32) {
@@ -169,22 +177,22 @@ func (s *simulation) effect(i int32) {
 	}
 }
 
-func (s *simulation) ended(e event) {
+func (s *simulation) complete(e event) {
 	o := &s.ops[e.op]
 	client, key := s.client[e.op], s.key[e.op]
 	switch {
 	case o.Maybe || o.Kind == register.Miss:
 	case o.Kind == register.Read:
-		s.knows[client][key] = o.A
+		s.lastSeen[client][key] = o.A
 	default:
-		s.knows[client][key] = o.B
+		s.lastSeen[client][key] = o.B
 	}
 	heap.Push(&s.queue, event{at: e.at + 1, op: client})
 }
 
-// plant changes the result of the first suitable read, from the operation first on, to an
-// overwritten value.
-func plant(byKey [][]register.Op, first int32) {
+// injectStaleRead makes one read return an overwritten value: the earliest suitable read whose ID
+// is at least first.
+func injectStaleRead(byKey [][]register.Op, first int32) {
 	best, key := int32(-1), -1
 	var old register.Value
 	for k, ops := range byKey {

@@ -7,10 +7,10 @@ import (
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
 )
 
-// This file words the anomalies that are not cycles.
+// The functions in this file build the anomalies that are not cycles.
 
-// unrepeatableRead is a read s of transaction i that differs from want, the result of its earlier
-// steps.
+// unrepeatableRead describes a read s of transaction i that differs from want, the result of the
+// transaction's earlier steps.
 func unrepeatableRead(i int, s Step, want []string) Anomaly {
 	where := phrase.InlineKey(s.Key)
 	at, found, expected := difference(s.Values, want)
@@ -23,7 +23,7 @@ func unrepeatableRead(i int, s Step, want []string) Anomaly {
 		Expected: expected + " in " + where}
 }
 
-// ownAppendsMissed is a read s that does not end with the appends of its own transaction, i.
+// ownAppendsMissed describes a read s that does not end with the appends of its own transaction, i.
 func ownAppendsMissed(i int, s Step, own []string) Anomaly {
 	return Anomaly{Name: string(class.Internal), Key: s.Key, Txns: []int{i},
 		Text: fmt.Sprintf("A transaction appended %s to %s and then read %s, although the list should "+
@@ -32,7 +32,7 @@ func ownAppendsMissed(i int, s Step, own []string) Anomaly {
 		Expected: "a list that ends with " + phrase.InlineValues(own)}
 }
 
-// duplicate is a read that has an element twice.
+// duplicate describes a read that has an element twice.
 func (o *object) duplicate(r read, element string) Anomaly {
 	element = phrase.Inline(element)
 	return Anomaly{Name: string(class.Duplicate), Key: o.key, Txns: []int{r.txn},
@@ -41,7 +41,7 @@ func (o *object) duplicate(r read, element string) Anomaly {
 		Expected: element + " at most once"}
 }
 
-// forbiddenValue is a value that the first of txns must not have read, for the reason why.
+// forbiddenValue describes a value that txns[0] must not have read. why gives the reason.
 func (o *object) forbiddenValue(kind class.Class, value, why string, txns ...int) Anomaly {
 	key, value := phrase.InlineKey(o.key), phrase.Inline(value)
 	return Anomaly{Name: string(kind), Key: o.key, Txns: txns,
@@ -49,7 +49,7 @@ func (o *object) forbiddenValue(kind class.Class, value, why string, txns ...int
 		Expected: key + " without " + value}
 }
 
-// intermediateRead is a read of a value whose writer went on to write the value final.
+// intermediateRead describes a read of a value whose writer went on to write the value final.
 func (o *object) intermediateRead(reader, writer int, value, final string) Anomaly {
 	return Anomaly{Name: string(class.G1b), Key: o.key, Txns: []int{reader, writer},
 		Text: fmt.Sprintf("A read of %s saw only part of a transaction (intermediate read): it saw "+
@@ -58,7 +58,7 @@ func (o *object) intermediateRead(reader, writer int, value, final string) Anoma
 		Expected: "the state before or after the whole transaction"}
 }
 
-// incompatibleOrder is a read that is not a prefix of the longest read.
+// incompatibleOrder describes a read that is not a prefix of the longest read.
 func (o *object) incompatibleOrder(r read) Anomaly {
 	at, found, other := difference(r.values, o.longest.values)
 	return Anomaly{Name: string(class.IncompatibleOrder), Key: o.key,
@@ -68,7 +68,8 @@ func (o *object) incompatibleOrder(r read) Anomaly {
 			found, at, other)}
 }
 
-// lostUpdate is a transaction that read r and wrote, as the transaction first did.
+// lostUpdate describes two transactions, first and r.txn, that read the same version and both wrote
+// the key.
 func (o *object) lostUpdate(first int, r read) Anomaly {
 	return Anomaly{Name: string(class.LostUpdate), Key: o.key, Txns: []int{first, r.txn},
 		Text: fmt.Sprintf("Two transactions both read %s from %s, updated the key and committed. One "+

@@ -68,9 +68,9 @@ func replay(t *Txn, before map[string][]string) (map[string][]string, bool) {
 	return state, true
 }
 
-// draw returns transactions on two lists and a register, with the answers of a store that runs them
-// one after the other, and then changes some of the answers.
-func draw(rng *rand.Rand, blind bool) []Txn {
+// randomTxns returns transactions on two lists and a register, with the responses of a store that
+// runs them one after the other, and then changes some of the responses.
+func randomTxns(rng *rand.Rand, blind bool) []Txn {
 	n := 2 + rng.IntN(4)
 	txns := make([]Txn, n)
 	state := map[string][]string{}
@@ -157,7 +157,7 @@ func TestCheckMatchesBruteForce(t *testing.T) {
 		n = 5_000
 	}
 	for i := range n {
-		txns := draw(rng, false)
+		txns := randomTxns(rng, false)
 		found, ok := Check(txns), possible(txns)
 		if ok != (len(found) == 0) {
 			t.Fatalf("history %d: an order exists: %v, but found %v\n%s", i, ok, found, list(txns))
@@ -180,7 +180,7 @@ func TestNoFalseAlarmsWithBlindWrites(t *testing.T) {
 		n = 5_000
 	}
 	for i := range n {
-		txns := draw(rng, true)
+		txns := randomTxns(rng, true)
 		found, ok := Check(txns), possible(txns)
 		if ok && len(found) > 0 {
 			t.Fatalf("history %d has an order, but found %v\n%s", i, found, list(txns))

@@ -8,13 +8,14 @@ type components struct {
 	members [][]int // the nodes of each component with more than one node
 }
 
-// components returns the components by Tarjan's algorithm, using edges of the given kinds that do
-// not leave a component of within.
+// components returns the strongly connected components, by Tarjan's algorithm. within assigns each
+// node to a group, or is -1 to exclude the node. Only edges of the given kinds inside a group
+// count.
 func (g *graph) components(ks kinds, within []int) components {
 	n := len(g.out)
 	c := components{of: make([]int, n)}
 	index, low := make([]int, n), make([]int, n)
-	on := make([]bool, n)
+	onStack := make([]bool, n)
 	for i := range n {
 		c.of[i], index[i] = -1, -1
 	}
@@ -25,7 +26,7 @@ func (g *graph) components(ks kinds, within []int) components {
 	enter := func(v int) {
 		index[v], low[v] = count, count
 		count++
-		stack, on[v] = append(stack, v), true
+		stack, onStack[v] = append(stack, v), true
 		calls = append(calls, frame{v, 0})
 	}
 	for root := range n {
@@ -43,7 +44,7 @@ func (g *graph) components(ks kinds, within []int) components {
 				case !ks.has(l.Kind) || within[l.to] != within[v]:
 				case index[l.to] < 0:
 					enter(l.to)
-				case on[l.to]:
+				case onStack[l.to]:
 					low[v] = min(low[v], index[l.to])
 				}
 				continue
@@ -54,7 +55,7 @@ func (g *graph) components(ks kinds, within []int) components {
 				low[up] = min(low[up], low[v])
 			}
 			if low[v] == index[v] {
-				stack = c.pop(stack, on, v)
+				stack = c.pop(stack, onStack, v)
 			}
 		}
 	}
@@ -62,13 +63,13 @@ func (g *graph) components(ks kinds, within []int) components {
 }
 
 // pop removes the component that starts with v from the stack.
-func (c *components) pop(stack []int, on []bool, v int) []int {
+func (c *components) pop(stack []int, onStack []bool, v int) []int {
 	at := len(stack) - 1
 	for stack[at] != v {
 		at--
 	}
 	for _, m := range stack[at:] {
-		on[m] = false
+		onStack[m] = false
 	}
 	if len(stack)-at > 1 {
 		members := slices.Clone(stack[at:])
@@ -81,22 +82,22 @@ func (c *components) pop(stack []int, on []bool, v int) []int {
 	return stack[:at]
 }
 
-// componentsOfSpots returns, by [spot.id], the components of the graph in which no rw edge follows
-// another. An rw edge is on a cycle without adjacent rw edges only if both of its ends are in the
-// same component. So a history without such a cycle takes linear time, however many other cycles it
-// has.
-func (g *graph) componentsOfSpots(ks kinds, within []int) []int {
-	spots := graph{out: make([][]link, 2*len(g.out))}
-	spotsWithin := make([]int, len(spots.out))
+// positionComponents returns, by [position.id], the components of the graph in which no rw edge
+// follows another. An rw edge is on a cycle without adjacent rw edges only if both of its ends are
+// in the same component. So a history without such a cycle takes linear time, however many other
+// cycles it has.
+func (g *graph) positionComponents(ks kinds, within []int) []int {
+	positions := graph{out: make([][]link, 2*len(g.out))}
+	positionsWithin := make([]int, len(positions.out))
 	for node, links := range g.out {
-		for _, from := range []spot{{node, false}, {node, true}} {
-			spotsWithin[from.id()] = within[node]
+		for _, from := range []position{{node, false}, {node, true}} {
+			positionsWithin[from.id()] = within[node]
 			for i := range links {
 				if to, ok := g.follow(from, &links[i], true); ok && within[node] >= 0 {
-					spots.add(from.id(), to.id(), Edge{Kind: links[i].Kind})
+					positions.add(from.id(), to.id(), Edge{Kind: links[i].Kind})
 				}
 			}
 		}
 	}
-	return spots.components(ks, spotsWithin).of
+	return positions.components(ks, positionsWithin).of
 }

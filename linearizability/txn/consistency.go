@@ -66,8 +66,8 @@ func (c Consistency) promises(other Consistency) bool {
 }
 
 // DependsOnOrder reports whether c can be violated by the order of versions that were never read.
-// Below snapshot isolation it cannot: no promise is about what a read missed, so the writes can
-// have the order of any transactions whose dependencies have no cycle.
+// Below snapshot isolation it cannot: these levels allow a read to miss writes, so any order of the
+// writes is acceptable that agrees with the acyclic dependencies.
 func (c Consistency) DependsOnOrder() bool { return c.promises(SnapshotIsolation) }
 
 // excludes reports whether c rules out an anomaly.

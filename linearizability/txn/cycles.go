@@ -11,7 +11,7 @@ import (
 // kinds is a set of kinds of edges.
 type kinds uint8
 
-func of(all ...EdgeKind) (s kinds) {
+func kindsOf(all ...EdgeKind) (s kinds) {
 	for _, k := range all {
 		s |= 1 << k
 	}
@@ -26,17 +26,17 @@ var stages = [...]struct {
 	name, many class.Class
 	kinds      kinds
 }{
-	{class.G0, class.G0, of(WW)},
-	{class.G1c, class.G1c, of(WW, WR)},
-	{class.GSingle, class.G2Item, of(WW, WR, RW)},
-	{class.G0Realtime, class.G0Realtime, of(WW, RT)},
-	{class.G1cRealtime, class.G1cRealtime, of(WW, WR, RT)},
-	{class.GSingleRealtime, class.G2ItemRealtime, of(WW, WR, RW, RT)},
+	{class.G0, class.G0, kindsOf(WW)},
+	{class.G1c, class.G1c, kindsOf(WW, WR)},
+	{class.GSingle, class.G2Item, kindsOf(WW, WR, RW)},
+	{class.G0Realtime, class.G0Realtime, kindsOf(WW, RT)},
+	{class.G1cRealtime, class.G1cRealtime, kindsOf(WW, WR, RT)},
+	{class.GSingleRealtime, class.G2ItemRealtime, kindsOf(WW, WR, RW, RT)},
 }
 
-// cycles looks for cycles, in which transactions would have to come before themselves.
-func (a *analysis) cycles() {
-	a.build()
+// checkCycles looks for cycles, in which transactions would have to come before themselves.
+func (a *analysis) checkCycles() {
+	a.buildGraph()
 	everywhere := make([]int, len(a.graph.out)) // start with all nodes in one component
 	all := stages[len(stages)-1].kinds
 	cyclic := a.graph.components(all, everywhere)
@@ -48,21 +48,21 @@ func (a *analysis) cycles() {
 			continue
 		}
 		parts := a.graph.components(s.kinds, cyclic.of)
-		many, apart := s.many, []int(nil)
+		many, componentOf := s.many, []int(nil)
 		if !a.consistency.excludes(many) {
-			many, apart = class.GNonadjacent, a.graph.componentsOfSpots(s.kinds, parts.of)
+			many, componentOf = class.GNonadjacent, a.graph.positionComponents(s.kinds, parts.of)
 		}
 		for _, members := range parts.members {
 			c := search{g: &a.graph, kinds: s.kinds, within: parts.of, comp: parts.of[members[0]]}
-			if x, ok := c.shortest(members, apart); ok {
+			if x, ok := c.shortest(members, componentOf); ok {
 				if x.Name = string(s.name); countRW(x.Edges) > 1 {
 					x.Name = string(many)
 				}
-				x.Shown = a.shown(&x)
+				x.Shown = a.orderWitnesses(&x)
 				a.report(x)
 			}
 		}
-		if len(a.found) > 0 {
+		if len(a.anomalies) > 0 {
 			return
 		}
 	}
@@ -77,10 +77,11 @@ func countRW(edges []Edge) (n int) {
 	return n
 }
 
-// shown returns the transactions whose reads of whole lists prove the order of writes in a cycle.
-func (a *analysis) shown(x *Anomaly) (all []int) {
+// orderWitnesses returns the transactions whose reads of whole lists prove the order of writes in a
+// cycle.
+func (a *analysis) orderWitnesses(x *Anomaly) (all []int) {
 	for _, e := range x.Edges {
-		if o := a.objects[e.Key]; e.Kind == WW && o.list && len(o.longest.values) > 0 &&
+		if o := a.objects[e.Key]; e.Kind == WW && o.isList && len(o.longest.values) > 0 &&
 			!slices.Contains(x.Txns, o.longest.txn) && !slices.Contains(all, o.longest.txn) {
 			all = append(all, o.longest.txn)
 		}
@@ -92,36 +93,36 @@ func (a *analysis) shown(x *Anomaly) (all []int) {
 type search struct {
 	g      *graph
 	kinds  kinds
-	within []int
-	comp   int
-	work   int // the number of edges visited
-	// apart says that a cycle must not have two adjacent rw edges.
-	apart bool
+	within []int // by node, its component
+	comp   int   // the component that is searched
+	work   int   // the number of edges visited
+	// noAdjacentRW says that a cycle must not have two adjacent rw edges.
+	noAdjacentRW bool
 }
 
-// shortest returns a short cycle, if possible with a single rw edge. If spots is not nil, it is the
-// result of [graph.componentsOfSpots], and the cycle has no adjacent rw edges.
+// shortest returns a short cycle, if possible with a single rw edge. If componentOf is not nil, it
+// is the result of [graph.positionComponents], and the cycle has no adjacent rw edges.
 //
 // Only the search for a single rw edge and the search for a shorter cycle are bounded by
 // [limit.CycleWork], so a cycle is never missed.
-func (s *search) shortest(members, spots []int) (Anomaly, bool) {
+func (s *search) shortest(members, componentOf []int) (Anomaly, bool) {
 	starts := func(int, *link) bool { return true }
-	if spots != nil {
+	if componentOf != nil {
 		starts = func(from int, l *link) bool {
-			component := spots[spot{from, false}.id()]
-			return l.Kind == RW && component >= 0 && component == spots[spot{l.to, true}.id()]
+			component := componentOf[position{from, false}.id()]
+			return l.Kind == RW && component >= 0 && component == componentOf[position{l.to, true}.id()]
 		}
 	}
 	if s.kinds.has(RW) {
-		x, ok := s.shortestFrom(members, s.kinds&^of(RW), func(from int, l *link) bool {
+		x, ok := s.shortestFrom(members, s.kinds&^kindsOf(RW), func(from int, l *link) bool {
 			return l.Kind == RW && starts(from, l) && s.work <= limit.CycleWork.Value()
 		})
 		if ok {
 			return x, true
 		}
 	}
-	if spots != nil {
-		s.apart, s.work = true, 0
+	if componentOf != nil {
+		s.noAdjacentRW, s.work = true, 0
 	}
 	return s.shortestFrom(members, s.kinds, starts)
 }
@@ -132,7 +133,7 @@ func (s *search) shortestFrom(
 	members []int, ks kinds, starts func(from int, l *link) bool,
 ) (best Anomaly, found bool) {
 	for _, v := range members {
-		if v >= s.g.real || found && s.work > limit.CycleWork.Value() {
+		if v >= s.g.txnCount || found && s.work > limit.CycleWork.Value() {
 			continue
 		}
 		for i := range s.g.out[v] {
@@ -157,13 +158,13 @@ func (s *search) allowed(l *link, ks kinds) bool {
 // over edges of the given kinds. Steps that leave a helper cost nothing.
 func (s *search) cycle(from int, first *link, ks kinds) (Anomaly, bool) {
 	type came struct {
-		from spot
+		from position
 		link *link
 	}
-	begin, end := spot{first.to, s.apart}, spot{from, false}
-	cost := map[spot]int{begin: 0}
-	back := map[spot]came{}
-	var layer, next []spot
+	begin, end := position{first.to, s.noAdjacentRW}, position{from, false}
+	cost := map[position]int{begin: 0}
+	back := map[position]came{}
+	var layer, next []position
 	layer = append(layer, begin)
 	for len(layer) > 0 {
 		for at := 0; at < len(layer); at++ {
@@ -172,13 +173,13 @@ func (s *search) cycle(from int, first *link, ks kinds) (Anomaly, bool) {
 				continue
 			}
 			step := 1
-			if v.node >= s.g.real {
+			if v.node >= s.g.txnCount {
 				step = 0
 			}
 			for i := range s.g.out[v.node] {
 				l := &s.g.out[v.node][i]
 				s.work++
-				to, ok := s.g.follow(v, l, s.apart)
+				to, ok := s.g.follow(v, l, s.noAdjacentRW)
 				old, known := cost[to]
 				if !known {
 					old = math.MaxInt
@@ -211,29 +212,30 @@ func (s *search) cycle(from int, first *link, ks kinds) (Anomaly, bool) {
 	return s.anomaly(from, links), true
 }
 
-// spot is a position of the search; rw says that the last edge was rw, so that no other may follow.
-type spot struct {
+// position is a node together with how the search reached it. rw is set if the last edge was an rw
+// edge, so that no other rw edge may follow.
+type position struct {
 	node int
 	rw   bool
 }
 
-// id numbers the spots of a graph from 0.
-func (v spot) id() int {
+// id numbers the positions of a graph from 0.
+func (v position) id() int {
 	if v.rw {
 		return 2*v.node + 1
 	}
 	return 2 * v.node
 }
 
-// follow returns the position after an edge, or false if the edge must not be taken, since apart is
-// set and it is the second rw edge in a row. An edge that leaves a helper continues the edge that
-// led there.
-func (g *graph) follow(v spot, l *link, apart bool) (spot, bool) {
-	if v.node >= g.real {
-		return spot{l.to, v.rw}, true
+// follow returns the position after an edge, or false if the edge must not be taken, since
+// noAdjacentRW is set and it is the second rw edge in a row. An edge that leaves a helper continues
+// the edge that led there.
+func (g *graph) follow(v position, l *link, noAdjacentRW bool) (position, bool) {
+	if v.node >= g.txnCount {
+		return position{l.to, v.rw}, true
 	}
-	rw := apart && l.Kind == RW
-	return spot{l.to, rw}, !rw || !v.rw
+	rw := noAdjacentRW && l.Kind == RW
+	return position{l.to, rw}, !rw || !v.rw
 }
 
 // anomaly converts links to an anomaly without helpers: the edge that leads to a helper gives the
@@ -245,7 +247,7 @@ func (s *search) anomaly(from int, links []*link) (x Anomaly) {
 		if e == nil {
 			e = &Edge{Kind: l.Kind}
 		}
-		if l.to >= s.g.real {
+		if l.to >= s.g.txnCount {
 			continue
 		}
 		e.Key, e.Value = l.Key, l.Value

@@ -5,11 +5,11 @@ import (
 	"slices"
 )
 
-// graph holds the dependencies. Its nodes are the transactions, followed by helpers that replace
-// many edges: if m transactions come before n others, a helper needs only m+n edges.
+// graph holds the dependencies. Its nodes are the transactions, followed by helper nodes that
+// replace many edges: if m transactions come before n others, a helper needs only m+n edges.
 type graph struct {
-	real int // the number of nodes that are transactions
-	out  [][]link
+	txnCount int // the number of nodes that are transactions
+	out      [][]link
 }
 
 // link is an edge to a node. Edges that leave a helper are marked as ww, so that they are always
@@ -19,7 +19,7 @@ type link struct {
 	Edge
 }
 
-func (g *graph) helper() int {
+func (g *graph) addHelper() int {
 	g.out = append(g.out, nil)
 	return len(g.out) - 1
 }
@@ -30,17 +30,17 @@ func (g *graph) add(from, to int, e Edge) {
 	}
 }
 
-// build builds the graph.
-func (a *analysis) build() {
-	a.graph = graph{real: len(a.txns), out: make([][]link, len(a.txns))}
+// buildGraph builds the graph.
+func (a *analysis) buildGraph() {
+	a.graph = graph{txnCount: len(a.txns), out: make([][]link, len(a.txns))}
 	for _, o := range a.keys {
-		if o.list {
-			a.listEdges(o)
+		if o.isList {
+			a.addListEdges(o)
 		} else {
-			a.registerEdges(o)
+			a.addRegisterEdges(o)
 		}
 	}
-	a.timeEdges()
+	a.addRealTimeEdges()
 }
 
 // happened reports whether a transaction is known to have taken effect.
@@ -48,9 +48,9 @@ func (a *analysis) happened(i int) bool {
 	return a.txns[i].Fate == Committed || a.txns[i].Fate == Open && a.seen[i]
 }
 
-// listEdges adds the dependencies that follow from the order of a list. Elements that were never
+// addListEdges adds the dependencies that follow from the order of a list. Elements that were never
 // read come after all that were.
-func (a *analysis) listEdges(o *object) {
+func (a *analysis) addListEdges(o *object) {
 	order := o.longest.values
 	for i := 1; i < len(order); i++ {
 		a.graph.add(o.writers[order[i-1]].txn, o.writers[order[i]].txn, Edge{WW, o.key, order[i]})
@@ -75,44 +75,46 @@ func (a *analysis) listEdges(o *object) {
 			last, kind[r.txn] = append(last, r.txn), RW
 		}
 	}
-	a.unread(o, order, last, kind)
+	a.addUnreadEdges(o, order, last, kind)
 }
 
-// unread adds the edges to the transactions that wrote unread elements. A transaction that is on
-// both sides gets direct edges, since it does not come before itself.
-func (a *analysis) unread(o *object, order []string, last []int, kind map[int]EdgeKind) {
+// addUnreadEdges adds edges from the transactions in last to the transactions that appended
+// elements which no read returned.
+func (a *analysis) addUnreadEdges(o *object, order []string, last []int, kind map[int]EdgeKind) {
 	inOrder := make(map[string]bool, len(order))
 	for _, v := range order {
 		inOrder[v] = true
 	}
-	var later []pending
+	var later []txnWrite
 	for v, w := range o.writers {
 		if !inOrder[v] && a.happened(w.txn) {
-			later = append(later, pending{w.txn, v})
+			later = append(later, txnWrite{w.txn, v})
 		}
 	}
 	if len(later) == 0 || len(last) == 0 {
 		return
 	}
-	slices.SortFunc(later, func(x, y pending) int {
+	slices.SortFunc(later, func(x, y txnWrite) int {
 		return cmp.Or(cmp.Compare(x.txn, y.txn), cmp.Compare(x.value, y.value))
 	})
-	a.meet(o.key, last, kind, later)
+	a.connectAll(o.key, last, kind, later)
 }
 
-// pending is a value and the transaction that wrote it.
-type pending struct {
+// txnWrite is a value and the transaction that wrote it.
+type txnWrite struct {
 	txn   int
 	value string
 }
 
-// meet adds an edge from each of last to each of later, except to itself.
-func (a *analysis) meet(key string, last []int, kind map[int]EdgeKind, later []pending) {
+// connectAll orders each transaction in last before each writer in later, through a helper node.
+// kind gives the kind of edge for each transaction in last. A transaction that is in both lists
+// gets direct edges instead, so that it does not come before itself.
+func (a *analysis) connectAll(key string, last []int, kind map[int]EdgeKind, later []txnWrite) {
 	isLater := map[int]bool{}
 	for _, p := range later {
 		isLater[p.txn] = true
 	}
-	through := a.graph.helper()
+	through := a.graph.addHelper()
 	for _, p := range later {
 		if _, both := kind[p.txn]; !both {
 			a.graph.add(through, p.txn, Edge{WW, key, p.value})
@@ -136,31 +138,31 @@ func (a *analysis) meet(key string, last []int, kind map[int]EdgeKind, later []p
 	}
 }
 
-// registerEdges adds the dependencies that follow from the known order of a register's versions: a
-// transaction that read one version and wrote another wrote the next one. A transaction that found
-// nothing comes before all writers.
-func (a *analysis) registerEdges(o *object) {
-	next := map[string]pending{} // by version, "" for absent, the write that replaced it
+// addRegisterEdges adds the dependencies that follow from the known order of a register's versions:
+// a transaction that read one version and wrote another wrote the next one. A transaction that
+// found nothing comes before all writers.
+func (a *analysis) addRegisterEdges(o *object) {
+	next := map[string]txnWrite{} // by version, "" for absent, the write that replaced it
 	for _, r := range o.reads {
 		if !a.isolated() {
 			break // others may have written between its read and its write
 		}
-		if v, ok := a.wrote(r.txn, o.key); ok {
-			next[version(r.values)] = pending{r.txn, v}
+		if v, ok := a.lastWritten(r.txn, o.key); ok {
+			next[version(r.values)] = txnWrite{r.txn, v}
 		}
 	}
-	var blind []pending
+	var blind []txnWrite
 	for v, w := range o.writers {
 		if w.last && a.happened(w.txn) && !slices.ContainsFunc(o.reads, func(r read) bool {
 			return r.txn == w.txn
 		}) {
-			blind = append(blind, pending{w.txn, v})
+			blind = append(blind, txnWrite{w.txn, v})
 		}
 	}
-	slices.SortFunc(blind, func(x, y pending) int { return cmp.Compare(x.txn, y.txn) })
+	slices.SortFunc(blind, func(x, y txnWrite) int { return cmp.Compare(x.txn, y.txn) })
 	through := -1
 	if len(blind) > 0 {
-		through = a.graph.helper()
+		through = a.graph.addHelper()
 		for _, p := range blind {
 			a.graph.add(through, p.txn, Edge{WW, o.key, p.value})
 		}
@@ -190,8 +192,8 @@ func version(values []string) string {
 	return "=" + values[0]
 }
 
-// wrote returns the last value that a transaction wrote to a key.
-func (a *analysis) wrote(i int, key string) (value string, ok bool) {
+// lastWritten returns the last value that a transaction wrote to a key.
+func (a *analysis) lastWritten(i int, key string) (value string, ok bool) {
 	for _, s := range a.txns[i].Steps {
 		if s.Kind != Read && s.Key == key {
 			value, ok = s.Value, true
@@ -200,9 +202,10 @@ func (a *analysis) wrote(i int, key string) (value string, ok bool) {
 	return value, ok
 }
 
-// timeEdges adds the order of time: each transaction that ended leads to a helper, the helpers form
-// a chain in order of the ends, and the last helper before the begin of a transaction leads to it.
-func (a *analysis) timeEdges() {
+// addRealTimeEdges adds the real-time order. Each committed transaction has an edge to its own
+// helper node, and the helpers form a chain in order of completion. Each transaction has an edge
+// from the helper of the last transaction that ended before it began.
+func (a *analysis) addRealTimeEdges() {
 	var ends, begins []int
 	for i := range a.txns {
 		if a.txns[i].Fate == Committed {
@@ -218,19 +221,19 @@ func (a *analysis) timeEdges() {
 	slices.SortStableFunc(begins, func(x, y int) int {
 		return cmp.Compare(a.txns[x].From, a.txns[y].From)
 	})
-	done, row := 0, -1
+	done, chainEnd := 0, -1
 	for _, i := range begins {
 		for done < len(ends) && a.txns[ends[done]].To < a.txns[i].From {
-			h := a.graph.helper()
+			h := a.graph.addHelper()
 			a.graph.add(ends[done], h, Edge{Kind: RT})
-			if row >= 0 {
-				a.graph.add(row, h, Edge{Kind: RT})
+			if chainEnd >= 0 {
+				a.graph.add(chainEnd, h, Edge{Kind: RT})
 			}
-			row = h
+			chainEnd = h
 			done++
 		}
-		if row >= 0 {
-			a.graph.add(row, i, Edge{Kind: RT})
+		if chainEnd >= 0 {
+			a.graph.add(chainEnd, i, Edge{Kind: RT})
 		}
 	}
 }

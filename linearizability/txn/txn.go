@@ -1,6 +1,6 @@
 // Package txn decides whether transactions over lists and registers are strictly serializable:
-// whether they can have happened one after the other, each at a moment between its begin and its
-// end. If not, it names the anomaly and returns the few transactions that prove it.
+// whether they can have happened one after the other, each at a point in time between its begin and
+// its end. If not, it names the anomaly and returns the few transactions that prove it.
 //
 // It requires that each value is written once per key. Then a list shows the order in which its
 // elements were appended, and a register that is always read before it is written in a transaction
@@ -51,7 +51,7 @@ type Step struct {
 // Fate is the outcome of a transaction.
 type Fate uint8
 
-// The fates. The zero value is not one.
+// The outcomes of a transaction. The zero value is invalid.
 const (
 	// Committed: it happened, and its reads are what it found.
 	Committed Fate = iota + 1
@@ -61,7 +61,7 @@ const (
 	Open
 )
 
-// Txn is a transaction. If it took effect, it did so at a moment between From and To, both
+// Txn is a transaction. If it took effect, it did so at a point in time between From and To, both
 // included.
 type Txn struct {
 	Fate     Fate
@@ -122,12 +122,12 @@ func Check(txns []Txn) []Anomaly { return StrictSerializable.Check(txns) }
 func (c Consistency) Check(txns []Txn) []Anomaly {
 	a := newAnalysis(txns)
 	a.consistency = c
-	a.index()
+	a.indexWriters()
 	a.checkInternal()
 	a.checkLists()
 	a.checkLostUpdates()
-	if len(a.found) == 0 {
-		a.cycles()
+	if len(a.anomalies) == 0 {
+		a.checkCycles()
 	}
-	return a.found
+	return a.anomalies
 }

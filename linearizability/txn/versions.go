@@ -7,13 +7,13 @@ import (
 	"github.com/raftcheck/raftcheck/internal/finding/limit"
 )
 
-// object is what is known of a key.
+// object holds the writes and reads of one key.
 type object struct {
 	key     string
 	writers map[string]writer // by value
 	reads   []read            // what committed transactions read before they changed the key
 	longest read              // for a list, the read with the most elements
-	list    bool
+	isList  bool
 }
 
 // writer is the transaction that wrote a value. last says that it wrote no later value to the key.
@@ -34,9 +34,9 @@ type analysis struct {
 	consistency Consistency
 	objects     map[string]*object
 	keys        []*object // in order of first use
-	found       []Anomaly
-	count       map[string]int
-	seen        []bool // by transaction, whether its writes were read
+	anomalies   []Anomaly
+	count       map[string]int // how many anomalies of each name were found
+	seen        []bool         // by transaction, whether its writes were read
 	graph       graph
 }
 
@@ -53,7 +53,7 @@ func (a *analysis) report(x Anomaly) {
 		return
 	}
 	if a.count[x.Name]++; a.count[x.Name] <= limit.FindingsOfClass.Value() {
-		a.found = append(a.found, x)
+		a.anomalies = append(a.anomalies, x)
 	}
 }
 
@@ -67,15 +67,15 @@ func (a *analysis) object(key string) *object {
 	return o
 }
 
-// index records which transaction wrote each value. If an aborted transaction was retried, the
-// retry counts as the writer.
-func (a *analysis) index() {
+// indexWriters records which transaction wrote each value. If an aborted transaction was retried,
+// the retry counts as the writer.
+func (a *analysis) indexWriters() {
 	for i := range a.txns {
 		last := map[string]string{}
 		for _, s := range a.txns[i].Steps {
 			if s.Kind != Read {
 				o := a.object(s.Key)
-				o.list = o.list || s.Kind == Append
+				o.isList = o.isList || s.Kind == Append
 				if w, again := o.writers[s.Value]; again && w.txn != i && a.txns[i].Fate == Aborted {
 					continue
 				}
@@ -111,21 +111,21 @@ func (a *analysis) checkInternal() {
 			case readBefore && (a.isolated() || slices.Equal(before, s.Values)):
 				if !slices.Equal(before, s.Values) {
 					a.report(unrepeatableRead(i, s, before))
-				} else if o := a.object(s.Key); o.list && a.isolated() {
+				} else if o := a.object(s.Key); o.isList && a.isolated() {
 					a.updateLongest(o, i, s.Values)
 				}
 			default:
-				a.firstRead(i, s, own[s.Key])
+				a.recordFirstRead(i, s, own[s.Key])
 				known[s.Key] = s.Values
 			}
 		}
 	}
 }
 
-// firstRead records the first read of a key by a transaction that had already appended own. If
-// other transactions can write between its steps, a later read that finds something new is treated
-// alike.
-func (a *analysis) firstRead(i int, s Step, own []string) {
+// recordFirstRead records s, the first read of a key by transaction i. own holds the elements that
+// the transaction had already appended to the key. If other transactions can write between its
+// steps, a later read that finds something new also counts as a first read.
+func (a *analysis) recordFirstRead(i int, s Step, own []string) {
 	n := len(s.Values) - len(own)
 	if n < 0 || !slices.Equal(s.Values[n:], own) {
 		a.report(ownAppendsMissed(i, s, own))
@@ -202,7 +202,7 @@ func (a *analysis) checkLast(o *object, r read) bool {
 	}
 	v := r.values[len(r.values)-1]
 	if w := o.writers[v]; !w.last {
-		final, _ := a.wrote(w.txn, o.key)
+		final, _ := a.lastWritten(w.txn, o.key)
 		a.report(o.intermediateRead(r.txn, w.txn, v, final))
 		return false
 	}
@@ -212,7 +212,7 @@ func (a *analysis) checkLast(o *object, r read) bool {
 // checkLists compares the reads of each list with the longest one.
 func (a *analysis) checkLists() {
 	for _, o := range a.keys {
-		if !o.list {
+		if !o.isList {
 			continue
 		}
 		for _, r := range o.reads {
@@ -228,7 +228,7 @@ func (a *analysis) checkLists() {
 // second should have found the write of the first.
 func (a *analysis) checkLostUpdates() {
 	for _, o := range a.keys {
-		over := map[string]int{}
+		overwriters := map[string]int{}
 		for _, r := range o.reads {
 			if !a.writes(r.txn, o.key) {
 				continue
@@ -237,11 +237,11 @@ func (a *analysis) checkLostUpdates() {
 			if n := len(r.values); n > 0 {
 				v = "=" + r.values[n-1]
 			}
-			if first, twice := over[v]; twice && first != r.txn {
+			if first, twice := overwriters[v]; twice && first != r.txn {
 				a.report(o.lostUpdate(first, r))
 				continue
 			}
-			over[v] = r.txn
+			overwriters[v] = r.txn
 		}
 	}
 }

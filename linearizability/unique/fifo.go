@@ -13,30 +13,30 @@ import (
 // FIFO decides a first-in-first-out queue. It is legal if there is an order of the elements that
 // agrees with the times of the enqueues and with those of the dequeues, and no element that remains
 // is ahead of one that was dequeued (Henzinger, Sezgin and Vafeiadis, Aspect-oriented
-// linearizability proofs, CONCUR 2013). If the result of a dequeue is unknown, the answer is
+// linearizability proofs, CONCUR 2013). If the result of a dequeue is unknown, the result is
 // undecided, unless the history is legal without it. It is also undecided if a dequeue found the
-// queue empty, and the order that was found leaves no moment for it.
+// queue empty, and the order that was found leaves no time for it.
 func FIFO(ops []Op) register.Decision {
 	all, d := items(ops)
 	if d != nil {
 		return *d
 	}
-	var taken, left []span
+	var taken, remaining []timedItem
 	for _, it := range all {
 		if it.take < 0 && ops[it.add].Maybe {
 			continue // no dequeue returned it
 		}
-		s := span{it, Stay{ops[it.add].Call, ops[it.add].Ret, register.Never, register.Never}}
+		s := timedItem{it, Stay{ops[it.add].Call, ops[it.add].Ret, register.Never, register.Never}}
 		if it.take < 0 {
-			left = append(left, s)
+			remaining = append(remaining, s)
 			continue
 		}
 		s.TakeCall, s.TakeRet = ops[it.take].Call, ops[it.take].Ret
-		s.Stay = s.consistent()
+		s.Stay = s.narrowed()
 		taken = append(taken, s)
 	}
-	open := slices.ContainsFunc(ops, func(o Op) bool { return o.Takes && o.Maybe })
-	if open { // dequeues without a response cannot have taken what other dequeues returned
+	hasUnknownTake := slices.ContainsFunc(ops, func(o Op) bool { return o.Takes && o.Maybe })
+	if hasUnknownTake { // dequeues without a response cannot have taken what other dequeues returned
 		for first, second := range Overtaken(staysOf(taken)) {
 			a, b := taken[first], taken[second]
 			return illegal(a.add, b.add, b.take, a.take)
@@ -45,10 +45,10 @@ func FIFO(ops []Op) register.Decision {
 			return illegal(core...)
 		}
 	}
-	both := slices.Concat(taken, left)
+	both := slices.Concat(taken, remaining)
 	for first, second := range Overtaken(staysOf(both)) {
 		a, b := both[first], both[second]
-		if open && a.take < 0 {
+		if hasUnknownTake && a.take < 0 {
 			return undecided("what a dequeue took is unknown")
 		}
 		core := []int32{a.add, b.add, b.take}
@@ -63,7 +63,7 @@ func FIFO(ops []Op) register.Decision {
 		if !o.Takes || o.Maybe || o.Element != "" {
 			continue
 		}
-		if !open && neverEmpty(o.Call, o.Ret) {
+		if !hasUnknownTake && neverEmpty(o.Call, o.Ret) {
 			return illegal(append(holders(presence(ops, all), o.Call), int32(i))...)
 		}
 		empty = append(empty, int32(i))
@@ -72,28 +72,28 @@ func FIFO(ops []Op) register.Decision {
 	if !ok {
 		return undecided("there is no order of the elements")
 	}
-	slices.SortFunc(left, func(a, b span) int { return cmp.Compare(a.AddCall, b.AddCall) })
-	return schedule(ops, append(order, left...), empty)
+	slices.SortFunc(remaining, func(a, b timedItem) int { return cmp.Compare(a.AddCall, b.AddCall) })
+	return schedule(ops, append(order, remaining...), empty)
 }
 
 // Stay is the time of an element in a queue: it is added between AddCall and AddRet, and taken
 // between TakeCall and TakeRet. These are [register.Never] if it may not have been taken.
 type Stay struct{ AddCall, AddRet, TakeCall, TakeRet int64 }
 
-// span is an element with its stay.
-type span struct {
+// timedItem is an element with the times of its enqueue and its dequeue.
+type timedItem struct {
 	item
 	Stay
 }
 
-// consistent narrows the stay of an element that was certainly taken, using the fact that it was
+// narrowed narrows the stay of an element that was certainly taken, using the fact that it was
 // taken after it was added.
-func (s Stay) consistent() Stay {
+func (s Stay) narrowed() Stay {
 	s.AddRet, s.TakeCall = min(s.AddRet, s.TakeRet), max(s.TakeCall, s.AddCall)
 	return s
 }
 
-func staysOf(all []span) []Stay {
+func staysOf(all []timedItem) []Stay {
 	out := make([]Stay, len(all))
 	for i := range all {
 		out[i] = all[i].Stay
@@ -102,8 +102,8 @@ func staysOf(all []span) []Stay {
 }
 
 // Overtaken returns the pairs of elements of which the first was certainly added before the second,
-// and certainly taken after it or never. For each second there is one pair, with the element that
-// stayed longest.
+// and certainly taken after it or never. Each overtaking element is in one pair, together with the
+// overtaken element that stayed longest.
 func Overtaken(all []Stay) iter.Seq2[int, int] {
 	return func(yield func(first, second int) bool) {
 		byRet := indexesBy(all, func(s *Stay) int64 { return s.AddRet })
@@ -122,29 +122,29 @@ func Overtaken(all []Stay) iter.Seq2[int, int] {
 }
 
 // NeverEmpty returns a function that reports whether a queue certainly held some element at each
-// moment between two times.
+// instant between from and to.
 func NeverEmpty(all []Stay) func(from, to int64) bool {
-	var held []stay
+	var held []interval
 	for _, s := range all {
 		if s.AddRet < s.TakeCall {
-			held = append(held, stay{from: s.AddRet, to: s.TakeCall})
+			held = append(held, interval{from: s.AddRet, to: s.TakeCall})
 		}
 	}
-	slices.SortFunc(held, func(a, b stay) int { return cmp.Compare(a.from, b.from) })
+	slices.SortFunc(held, func(a, b interval) int { return cmp.Compare(a.from, b.from) })
 	full := union(held)
 	return func(from, to int64) bool { return emptyFrom(full, from) > to }
 }
 
 // inOrder sorts elements so that the order agrees with the times of all enqueues and dequeues. It
 // returns false if there is no such order.
-func inOrder(all []span) ([]span, bool) {
+func inOrder(all []timedItem) ([]timedItem, bool) {
 	n := len(all)
-	byAdd, byTake := indexesBy(all, func(s *span) int64 { return s.AddRet }),
-		indexesBy(all, func(s *span) int64 { return s.TakeRet })
-	begun := indexesBy(all, func(s *span) int64 { return s.AddCall })
+	byAdd, byTake := indexesBy(all, func(s *timedItem) int64 { return s.AddRet }),
+		indexesBy(all, func(s *timedItem) int64 { return s.TakeRet })
+	begun := indexesBy(all, func(s *timedItem) int64 { return s.AddCall })
 	done := make([]bool, n)
-	ready := &byKey{key: func(i int) int64 { return all[i].TakeCall }}
-	var order []span
+	ready := &indexHeap{key: func(i int) int64 { return all[i].TakeCall }}
+	var order []timedItem
 	for next := 0; len(order) < n; {
 		for done[byAdd[0]] {
 			byAdd = byAdd[1:]
@@ -177,10 +177,10 @@ func indexesBy[T any](all []T, key func(*T) int64) []int {
 }
 
 // schedule adds each element as late and takes it as early as the order of the elements allows. So
-// the queue is empty as often as it can be, and each dequeue that found it empty gets such a
-// moment.
-func schedule(ops []Op, order []span, empty []int32) register.Decision {
-	var p plan
+// the queue is empty as often as it can be, and each dequeue that found it empty is placed at such
+// a time.
+func schedule(ops []Op, order []timedItem, empty []int32) register.Decision {
+	var p linearization
 	added := make([]int64, len(order))
 	latest := int64(math.MaxInt64)
 	for i, s := range slices.Backward(order) {
@@ -199,9 +199,9 @@ func schedule(ops []Op, order []span, empty []int32) register.Decision {
 		if took <= added[i] {
 			gaps = append(gaps, gap{took, added[i], 2*i - 1})
 		}
-		p.at(added[i], 2*i, s.add)
+		p.add(added[i], 2*i, s.add)
 		if took = max(took, added[i], s.TakeCall); s.take >= 0 {
-			p.at(took, 2*i+1, s.take)
+			p.add(took, 2*i+1, s.take)
 		}
 	}
 	if took < register.Never {
@@ -215,26 +215,26 @@ func schedule(ops []Op, order []span, empty []int32) register.Decision {
 		if at == len(gaps) || gaps[at].from > o.Ret {
 			return undecided("a dequeue found the queue empty")
 		}
-		p.at(max(o.Call, gaps[at].from), gaps[at].rank, op)
+		p.add(max(o.Call, gaps[at].from), gaps[at].rank, op)
 	}
 	return p.legal()
 }
 
-// byKey is a heap of indexes.
-type byKey struct {
+// indexHeap is a heap of indexes.
+type indexHeap struct {
 	at  []int
 	key func(int) int64
 }
 
-func (h *byKey) Len() int           { return len(h.at) }
-func (h *byKey) Less(i, j int) bool { return h.key(h.at[i]) < h.key(h.at[j]) }
-func (h *byKey) Swap(i, j int)      { h.at[i], h.at[j] = h.at[j], h.at[i] }
+func (h *indexHeap) Len() int           { return len(h.at) }
+func (h *indexHeap) Less(i, j int) bool { return h.key(h.at[i]) < h.key(h.at[j]) }
+func (h *indexHeap) Swap(i, j int)      { h.at[i], h.at[j] = h.at[j], h.at[i] }
 
 // Push implements [heap.Interface].
-func (h *byKey) Push(x any) { h.at = append(h.at, x.(int)) }
+func (h *indexHeap) Push(x any) { h.at = append(h.at, x.(int)) }
 
 // Pop implements [heap.Interface].
-func (h *byKey) Pop() any {
+func (h *indexHeap) Pop() any {
 	x := h.at[len(h.at)-1]
 	h.at = h.at[:len(h.at)-1]
 	return x

@@ -28,7 +28,7 @@ func Set(ops []Op) register.Decision {
 		return cmp.Or(cmp.Compare(len(ops[a].Seen), len(ops[b].Seen)),
 			cmp.Compare(ops[a].Call, ops[b].Call))
 	})
-	w := &walk{ops: ops, last: -1}
+	w := &orderBuilder{ops: ops, last: -1}
 	var before []string
 	for n, r := range reads {
 		now := ops[r].Seen
@@ -53,10 +53,10 @@ func Set(ops []Op) register.Decision {
 			adds = append(adds, a)
 			delete(added, e)
 		}
-		if d := w.step(adds...); d != nil {
+		if d := w.place(adds...); d != nil {
 			return *d
 		}
-		if d := w.step(r); d != nil {
+		if d := w.place(r); d != nil {
 			return *d
 		}
 		before = now
@@ -67,7 +67,7 @@ func Set(ops []Op) register.Decision {
 			rest = append(rest, a)
 		}
 	}
-	if d := w.step(rest...); d != nil {
+	if d := w.place(rest...); d != nil {
 		return *d
 	}
 	return register.Decision{Answer: register.Legal, Order: w.order, Steps: int64(len(ops))}
@@ -86,16 +86,16 @@ func subtract(a, b []string) (fresh []string, holds bool) {
 	return fresh, len(b) == 0
 }
 
-// walk puts operations into an order, one after the other.
-type walk struct {
+// orderBuilder puts operations into an order, one after the other.
+type orderBuilder struct {
 	ops   []Op
 	order []int32
 	last  int32 // the placed operation that was called last, or -1
 }
 
-// step places some operations in the order of their calls. It returns an Illegal if one of them had
-// returned before an operation placed earlier was called, and nil otherwise.
-func (w *walk) step(at ...int32) *register.Decision {
+// place places some operations in the order of their calls. It returns an Illegal if one of them
+// had returned before an operation placed earlier was called, and nil otherwise.
+func (w *orderBuilder) place(at ...int32) *register.Decision {
 	slices.SortFunc(at, func(a, b int32) int {
 		return cmp.Or(cmp.Compare(w.ops[a].Call, w.ops[b].Call), cmp.Compare(a, b))
 	})

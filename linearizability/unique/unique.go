@@ -1,8 +1,8 @@
 // Package unique decides queues, bags and sets in which no element is added twice, in O(n log n).
-// There an answer shows which operation it depends on, so only an order of intervals must be found.
-// If an element is added again, or the rules do not apply, the answer is undecided.
+// In such a history, a response shows which operation it depends on, so only an order of intervals
+// must be found. If an element is added again, or the rules do not apply, the result is undecided.
 //
-// Callers should replay the order of a Legal instead of trusting this package.
+// Callers should replay the order of a Legal decision instead of trusting this package.
 //
 // This package is a part of raftcheck itself. Its exported names are kept for compatibility, and
 // new programs should not use them.
@@ -15,8 +15,8 @@ import (
 	"github.com/raftcheck/raftcheck/linearizability/register"
 )
 
-// Op is an operation with the element that it adds or takes. It takes effect at one moment from
-// Call to Ret, both included.
+// Op is an operation with the element that it adds or takes. It takes effect at one point in time
+// from Call to Ret, both included.
 type Op struct {
 	// Element is the element that an operation adds or takes; it is empty for a read, and for an
 	// operation that found nothing to take.
@@ -40,8 +40,8 @@ func illegal(core ...int32) register.Decision {
 // item is an element with the operations that add and take it; -1 if there is none.
 type item struct{ add, take int32 }
 
-// items pairs the operations that take an element with those that add it. If the decision is not
-// nil, it is the answer.
+// items pairs the operations that take an element with those that add it. It returns a decision
+// instead if the pairing fails, and the caller must return that decision.
 func items(ops []Op) ([]item, *register.Decision) {
 	at := map[string]int{}
 	var all []item
@@ -80,11 +80,11 @@ func Bag(ops []Op) register.Decision {
 	if d != nil {
 		return *d
 	}
-	var p plan
+	var p linearization
 	held := presence(ops, all)
 	full := union(held)
-	open := slices.ContainsFunc(ops, func(o Op) bool { return o.Takes && o.Maybe })
-	if open {
+	hasUnknownTake := slices.ContainsFunc(ops, func(o Op) bool { return o.Takes && o.Maybe })
+	if hasUnknownTake {
 		if core := emptyBeforeTaken(ops, held); core != nil {
 			return illegal(core...)
 		}
@@ -95,12 +95,12 @@ func Bag(ops []Op) register.Decision {
 		}
 		at := emptyFrom(full, ops[i].Call)
 		if at > ops[i].Ret {
-			if open {
+			if hasUnknownTake {
 				return undecided("an operation without an answer may have taken what is missing")
 			}
 			return illegal(append(holders(held, ops[i].Call), int32(i))...)
 		}
-		p.at(at, 1, int32(i))
+		p.add(at, 1, int32(i))
 	}
 	for _, it := range all {
 		if it.take < 0 && ops[it.add].Maybe {
@@ -109,13 +109,13 @@ func Bag(ops []Op) register.Decision {
 		add, take := &ops[it.add], it.take
 		if take >= 0 && ops[take].Call <= add.Ret { // one right after the other
 			at := max(add.Call, ops[take].Call)
-			p.at(at, 0, it.add)
-			p.at(at, 0, take)
+			p.add(at, 0, it.add)
+			p.add(at, 0, take)
 			continue
 		}
-		p.at(add.Ret, 2, it.add)
+		p.add(add.Ret, 2, it.add)
 		if take >= 0 {
-			p.at(ops[take].Call, 0, take)
+			p.add(ops[take].Call, 0, take)
 		}
 	}
 	return p.legal()
@@ -123,9 +123,9 @@ func Bag(ops []Op) register.Decision {
 
 // emptyBeforeTaken finds an operation that found the queue empty while it held elements that were
 // taken later, and returns it with the operations on those elements, or nil. No operation without
-// an answer can explain that, because an element is taken only once.
-func emptyBeforeTaken(ops []Op, held []stay) (core []int32) {
-	held = slices.DeleteFunc(slices.Clone(held), func(s stay) bool { return s.take < 0 })
+// a response can explain that, because an element is taken only once.
+func emptyBeforeTaken(ops []Op, held []interval) (core []int32) {
+	held = slices.DeleteFunc(slices.Clone(held), func(s interval) bool { return s.take < 0 })
 	full := union(held)
 	for i, o := range ops {
 		if o.Takes && !o.Maybe && o.Element == "" && emptyFrom(full, o.Call) > o.Ret {
@@ -135,16 +135,16 @@ func emptyBeforeTaken(ops []Op, held []stay) (core []int32) {
 	return nil
 }
 
-// stay is the open interval in which an element is certainly in a queue.
-type stay struct {
+// interval is the open interval in which an element is certainly in a queue.
+type interval struct {
 	from, to int64
 	item
 }
 
-// presence returns the stays of all elements, sorted by their start.
-func presence(ops []Op, all []item) (held []stay) {
+// presence returns the intervals of all elements, sorted by their start.
+func presence(ops []Op, all []item) (held []interval) {
 	for _, it := range all {
-		s := stay{ops[it.add].Ret, register.Never, it}
+		s := interval{ops[it.add].Ret, register.Never, it}
 		if it.take >= 0 {
 			s.to = ops[it.take].Call
 		}
@@ -152,12 +152,12 @@ func presence(ops []Op, all []item) (held []stay) {
 			held = append(held, s)
 		}
 	}
-	slices.SortFunc(held, func(a, b stay) int { return cmp.Compare(a.from, b.from) })
+	slices.SortFunc(held, func(a, b interval) int { return cmp.Compare(a.from, b.from) })
 	return held
 }
 
 // union returns the times in which at least one element is in the queue, sorted.
-func union(held []stay) (all []stay) {
+func union(held []interval) (all []interval) {
 	for _, s := range held {
 		if n := len(all); n > 0 && s.from < all[n-1].to {
 			all[n-1].to = max(all[n-1].to, s.to)
@@ -168,9 +168,9 @@ func union(held []stay) (all []stay) {
 	return all
 }
 
-// emptyFrom returns the first moment from t on at which a queue can be empty.
-func emptyFrom(full []stay, t int64) int64 {
-	i, _ := slices.BinarySearchFunc(full, t, func(s stay, t int64) int {
+// emptyFrom returns the first time from t on at which a queue can be empty.
+func emptyFrom(full []interval, t int64) int64 {
+	i, _ := slices.BinarySearchFunc(full, t, func(s interval, t int64) int {
 		return cmp.Compare(s.to, t+1)
 	})
 	if i < len(full) && full[i].from < t {
@@ -181,7 +181,7 @@ func emptyFrom(full []stay, t int64) int64 {
 
 // holders returns the operations on a chain of elements of which at least one is in the queue at
 // any time from t on.
-func holders(held []stay, t int64) (core []int32) {
+func holders(held []interval, t int64) (core []int32) {
 	for _, s := range held {
 		if s.from < t && t < s.to {
 			if t = s.to; s.take >= 0 {
@@ -193,29 +193,29 @@ func holders(held []stay, t int64) (core []int32) {
 	return core
 }
 
-// plan assigns to operations the moments at which they take effect.
-type plan struct{ moments []moment }
+// linearization collects the points in time at which operations take effect.
+type linearization struct{ points []point }
 
-// moment is when an operation takes effect. At equal times the smaller rank comes first.
-type moment struct {
+// point is the linearization point of an operation. At equal times the smaller rank comes first,
+// and at equal ranks the smaller seq.
+type point struct {
 	at        int64
 	rank, seq int
 	op        int32
 }
 
-func (p *plan) at(t int64, rank int, op int32) {
-	p.moments = append(p.moments, moment{t, rank, len(p.moments), op})
+func (p *linearization) add(t int64, rank int, op int32) {
+	p.points = append(p.points, point{t, rank, len(p.points), op})
 }
 
-// legal returns a Legal with the operations in order of their moments, and at equal times and ranks
-// in the order in which they were added.
-func (p *plan) legal() register.Decision {
-	slices.SortFunc(p.moments, func(a, b moment) int {
+// legal returns a Legal decision with the operations in the order of their points.
+func (p *linearization) legal() register.Decision {
+	slices.SortFunc(p.points, func(a, b point) int {
 		return cmp.Or(cmp.Compare(a.at, b.at), cmp.Compare(a.rank, b.rank),
 			cmp.Compare(a.seq, b.seq))
 	})
-	order := make([]int32, len(p.moments))
-	for i, m := range p.moments {
+	order := make([]int32, len(p.points))
+	for i, m := range p.points {
 		order[i] = m.op
 	}
 	return register.Decision{Answer: register.Legal, Order: order, Steps: int64(len(order))}

@@ -4,9 +4,10 @@ import (
 	"github.com/raftcheck/raftcheck/linearizability/register"
 )
 
-// backwards returns the proof that the writer of v, or a reader of v, returned before an operation
-// was called that comes before it in the chain of head.
-func (s *state) backwards(head, v register.Value, writer bool) register.Decision {
+// proveChainOrder returns the proof that an operation on v returned before an operation that
+// precedes it in the chain of head was called. The operation on v is its writer if writer is set,
+// and otherwise its earliest reader.
+func (s *decider) proveChainOrder(head, v register.Value, writer bool) register.Decision {
 	early := s.clusters[v].writer
 	if !writer {
 		early = none
@@ -17,7 +18,7 @@ func (s *state) backwards(head, v register.Value, writer bool) register.Decision
 			}
 		}
 	}
-	place := s.places(head) // the place of each value in the chain
+	place := s.chainPositions(head) // the place of each value in the chain
 	late, nearest := int32(none), -1
 	for i := range s.ops {
 		o := &s.ops[i]
@@ -40,8 +41,8 @@ func (s *state) backwards(head, v register.Value, writer bool) register.Decision
 	return illegal(early, late)
 }
 
-// places returns the place of each value in the chain that starts with head.
-func (s *state) places(head register.Value) map[register.Value]int {
+// chainPositions returns the place of each value in the chain that starts with head.
+func (s *decider) chainPositions(head register.Value) map[register.Value]int {
 	place := map[register.Value]int{}
 	for v := head; ; {
 		place[v] = len(place)
@@ -56,13 +57,13 @@ func (s *state) places(head register.Value) map[register.Value]int {
 	}
 }
 
-// contradict returns the proof that blocks i and j must each come before the other: the operations
-// with their first return and their last call.
-func (s *state) contradict(i, j int) register.Decision {
+// proveConflict returns the proof that blocks i and j must each come before the other: the
+// operations with their first return and their last call.
+func (s *decider) proveConflict(i, j int) register.Decision {
 	var core []int32
 	for _, at := range []int{i, j} {
 		b := &s.blocks[at]
-		place := s.places(b.head)
+		place := s.chainPositions(b.head)
 		first, last := int32(none), int32(none)
 		for i := range s.ops {
 			o := &s.ops[i]
@@ -70,13 +71,13 @@ func (s *state) contradict(i, j int) register.Decision {
 			if o.Mutates() {
 				v = o.B
 			}
-			if _, mine := place[v]; !mine || o.Kind == register.Miss || !s.happened(o) {
+			if _, inBlock := place[v]; !inBlock || o.Kind == register.Miss || !s.happened(o) {
 				continue
 			}
-			if o.Ret == b.f && first == none {
+			if o.Ret == b.firstRet && first == none {
 				first = int32(i)
 			}
-			if o.Call == b.s && last == none {
+			if o.Call == b.lastCall && last == none {
 				last = int32(i)
 			}
 		}
@@ -89,8 +90,9 @@ func (s *state) contradict(i, j int) register.Decision {
 	return illegal(core...)
 }
 
-// cycle returns the proof that some values were only written by compare-and-sets from each other.
-func (s *state) cycle() register.Decision {
+// proveCycle returns the proof that some values were only written by compare-and-sets from each
+// other.
+func (s *decider) proveCycle() register.Decision {
 	reached := make([]bool, len(s.clusters))
 	mark := func(v register.Value) {
 		for !reached[v] {

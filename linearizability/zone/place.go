@@ -8,13 +8,14 @@ import (
 	"github.com/raftcheck/raftcheck/linearizability/register"
 )
 
-// place tries to fit each Miss into order, which is correct without them. A Miss changes nothing,
-// so it only needs a position within its time at which the register holds another value. The
-// earliest position is best, since it does not restrict the others. If one does not fit, another
-// order may still be correct.
-func (s *state) place(order []int32) register.Decision {
+// placeMisses tries to insert each Miss (a refused compare-and-set) into order, which is valid
+// without them. A Miss changes nothing, so it only needs a position within its interval at which
+// the register does not hold the expected value. The earliest position is best, since it restricts
+// no other Miss. If a Miss does not fit, the result is undecided, because another order may still
+// work.
+func (s *decider) placeMisses(order []int32) register.Decision {
 	for _, i := range s.misses {
-		if d, ok := s.surrounded(i); !ok {
+		if d, ok := s.checkMiss(i); !ok {
 			return d
 		}
 	}
@@ -74,16 +75,16 @@ func merge(order, misses []int32, at map[int32]int) []int32 {
 	return out
 }
 
-// surrounded returns a proof and false if the register certainly held the value that a Miss did not
-// find during its whole time: an operation on the value had returned before, and another one was
-// called after.
-func (s *state) surrounded(i int32) (d register.Decision, ok bool) {
+// checkMiss returns a proof and false if the register certainly held the expected value during the
+// whole of Miss i: one operation on that value had returned before the Miss, and another was called
+// after it.
+func (s *decider) checkMiss(i int32) (d register.Decision, ok bool) {
 	o := &s.ops[i]
 	if int(o.A) >= len(s.clusters) {
 		return d, true
 	}
 	c := &s.clusters[o.A]
-	first, last := c.first, c.last
+	first, last := c.firstReadRet, c.lastReadCall
 	if o.A == register.Absent {
 		first = math.MinInt64
 	}

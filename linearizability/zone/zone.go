@@ -31,25 +31,25 @@ import (
 
 const none = -1
 
-// cluster is what is known of a value.
+// cluster summarizes the operations on one value: its writer and its readers.
 type cluster struct {
-	first  int64 // the first return of a reader
-	last   int64 // the last call of a reader
-	writer int32 // index of the writer, or none
-	next   int32 // index of the cas that replaces the value, or none
-	reads  int32 // number of readers; in order, the end of its readers among all
+	firstReadRet int64 // the first return of a reader
+	lastReadCall int64 // the last call of a reader
+	writer       int32 // index of the writer, or none
+	next         int32 // index of the cas that replaces the value, or none
+	reads        int32 // the number of readers; [decider.order] reuses it as an offset
 }
 
 // block is a chain of clusters.
 type block struct {
-	f, s int64
-	head register.Value
+	firstRet, lastCall int64          // f and s of the package comment
+	head               register.Value // the value of the first cluster
 }
 
 // compare orders blocks by the start of their zones, backward zones first. If no two blocks
 // contradict each other, that is an order in which they can have happened.
 func (b *block) compare(o *block) int {
-	if c := cmp.Compare(min(b.f, b.s), min(o.f, o.s)); c != 0 {
+	if c := cmp.Compare(min(b.firstRet, b.lastCall), min(o.firstRet, o.lastCall)); c != 0 {
 		return c
 	}
 	switch {
@@ -61,15 +61,16 @@ func (b *block) compare(o *block) int {
 	return 1
 }
 
-func (b *block) forward() bool { return b.f < b.s }
+func (b *block) forward() bool { return b.firstRet < b.lastCall }
 
-// state is a decision under way.
-type state struct {
+// decider is the state of one call of [Decide]. Its phases return ok = false, together with the
+// final decision, if the later phases must not run.
+type decider struct {
 	ops      []register.Op
-	required []bool    // by value, for a Maybe; nil if there is none
+	required []bool    // the result of [register.Required]
 	clusters []cluster // by value
 	blocks   []block
-	misses   []int32
+	misses   []int32 // the indexes of the operations of kind Miss
 }
 
 // Decide decides ops. It is undecided if a value is written twice, or if a delete writes the
@@ -82,7 +83,7 @@ func Decide(ops []register.Op) register.Decision {
 		ops = renumber(ops)
 		top = topValue(ops)
 	}
-	s := &state{
+	s := &decider{
 		ops: ops, required: register.Required(ops), clusters: make([]cluster, top+1),
 	}
 	d := s.decide()
@@ -97,7 +98,7 @@ func illegal(core ...int32) register.Decision {
 	return register.Decision{Answer: register.Illegal, Core: slices.Compact(core)}
 }
 
-func (s *state) decide() register.Decision {
+func (s *decider) decide() register.Decision {
 	if d, ok := s.collect(); !ok {
 		return d
 	}
@@ -105,12 +106,12 @@ func (s *state) decide() register.Decision {
 		return d
 	}
 	sortBlocks(s.blocks)
-	if d, ok := s.compare(); !ok {
+	if d, ok := s.checkBlocks(); !ok {
 		return d
 	}
 	order := s.order()
 	if len(s.misses) > 0 {
-		return s.place(order)
+		return s.placeMisses(order)
 	}
 	return register.Decision{Answer: register.Legal, Order: order}
 }
@@ -141,9 +142,10 @@ func renumber(ops []register.Op) []register.Op {
 }
 
 // collect adds each operation to its cluster.
-func (s *state) collect() (d register.Decision, ok bool) {
+func (s *decider) collect() (d register.Decision, ok bool) {
 	for v := range s.clusters {
-		s.clusters[v] = cluster{first: math.MaxInt64, last: math.MinInt64, writer: none, next: none}
+		s.clusters[v] = cluster{firstReadRet: math.MaxInt64, lastReadCall: math.MinInt64, writer: none,
+			next: none}
 	}
 	for i := range s.ops {
 		o := &s.ops[i]
@@ -165,7 +167,7 @@ func (s *state) collect() (d register.Decision, ok bool) {
 		c := &s.clusters[o.A]
 		switch o.Kind {
 		case register.Read:
-			c.first, c.last = min(c.first, o.Ret), max(c.last, o.Call)
+			c.firstReadRet, c.lastReadCall = min(c.firstReadRet, o.Ret), max(c.lastReadCall, o.Call)
 			c.reads++
 		case register.CAS:
 			if c.next != none {
@@ -188,10 +190,10 @@ func (s *state) collect() (d register.Decision, ok bool) {
 }
 
 // happened reports whether o must have taken effect.
-func (s *state) happened(o *register.Op) bool { return !o.Maybe || s.required[o.B] }
+func (s *decider) happened(o *register.Op) bool { return !o.Maybe || s.required[o.B] }
 
 // link converts each chain of clusters to a block.
-func (s *state) link() (d register.Decision, ok bool) {
+func (s *decider) link() (d register.Decision, ok bool) {
 	s.blocks = make([]block, 0, len(s.clusters))
 	linked := 0
 	for v := range s.clusters {
@@ -203,7 +205,7 @@ func (s *state) link() (d register.Decision, ok bool) {
 		if !initial && (c.writer == none || s.ops[c.writer].Kind == register.CAS) {
 			continue
 		}
-		n, d, ok := s.walk(register.Value(v))
+		n, d, ok := s.buildBlock(register.Value(v))
 		if !ok {
 			return d, false
 		}
@@ -218,30 +220,30 @@ func (s *state) link() (d register.Decision, ok bool) {
 	if linked == writers {
 		return d, true
 	}
-	return s.cycle(), false
+	return s.proveCycle(), false
 }
 
-// walk checks the chain that starts with the value head, and converts it to a block. It returns the
-// number of writers in it.
-func (s *state) walk(head register.Value) (writers int, d register.Decision, ok bool) {
-	b := block{f: math.MaxInt64, s: math.MinInt64, head: head}
+// buildBlock checks the chain that starts with the value head, and converts it to a block. It
+// returns the number of writers in it.
+func (s *decider) buildBlock(head register.Value) (writers int, d register.Decision, ok bool) {
+	b := block{firstRet: math.MaxInt64, lastCall: math.MinInt64, head: head}
 	if head == register.Absent {
-		b.f = math.MinInt64 // absent was there before anything
+		b.firstRet = math.MinInt64 // absent was there before anything
 	}
 	for v := head; ; {
 		c := &s.clusters[v]
 		if c.writer != none {
 			writers++
 			w := &s.ops[c.writer]
-			if w.Ret < b.s {
-				return 0, s.backwards(head, v, true), false
+			if w.Ret < b.lastCall {
+				return 0, s.proveChainOrder(head, v, true), false
 			}
-			b.f, b.s = min(b.f, w.Ret), max(b.s, w.Call)
+			b.firstRet, b.lastCall = min(b.firstRet, w.Ret), max(b.lastCall, w.Call)
 		}
-		if c.first < b.s {
-			return 0, s.backwards(head, v, false), false
+		if c.firstReadRet < b.lastCall {
+			return 0, s.proveChainOrder(head, v, false), false
 		}
-		b.f, b.s = min(b.f, c.first), max(b.s, c.last)
+		b.firstRet, b.lastCall = min(b.firstRet, c.firstReadRet), max(b.lastCall, c.lastReadCall)
 		if c.next == none {
 			break
 		}
@@ -251,15 +253,15 @@ func (s *state) walk(head register.Value) (writers int, d register.Decision, ok 
 	return writers, d, true
 }
 
-// compare looks for two blocks that must each come before the other.
-func (s *state) compare() (d register.Decision, ok bool) {
+// checkBlocks looks for two blocks that must each come before the other.
+func (s *decider) checkBlocks() (d register.Decision, ok bool) {
 	last := none // the forward zone that began last
 	for i := range s.blocks {
 		b := &s.blocks[i]
-		if last != none && b.f < s.blocks[last].s {
+		if last != none && b.firstRet < s.blocks[last].lastCall {
 			// b begins inside the forward zone, and is forward itself or ends inside too
-			if b.forward() || s.blocks[last].f < b.s {
-				return s.contradict(last, i), false
+			if b.forward() || s.blocks[last].firstRet < b.lastCall {
+				return s.proveConflict(last, i), false
 			}
 		}
 		if b.forward() {
@@ -271,7 +273,7 @@ func (s *state) compare() (d register.Decision, ok bool) {
 
 // order returns the operations in order of the blocks, within a block by cluster, and within a
 // cluster the readers by their calls.
-func (s *state) order() []int32 {
+func (s *decider) order() []int32 {
 	at := int32(0)
 	for v := range s.clusters {
 		n := s.clusters[v].reads
@@ -301,11 +303,11 @@ func (s *state) order() []int32 {
 			if v > 0 {
 				from = s.clusters[v-1].reads
 			}
-			mine := readers[from:c.reads]
+			clusterReaders := readers[from:c.reads]
 			if !sorted {
-				slices.SortFunc(mine, s.byCall)
+				slices.SortFunc(clusterReaders, s.byCall)
 			}
-			order = append(order, mine...)
+			order = append(order, clusterReaders...)
 			if c.next == none {
 				break
 			}
@@ -315,7 +317,7 @@ func (s *state) order() []int32 {
 	return order
 }
 
-func (s *state) byCall(a, b int32) int { return cmp.Compare(s.ops[a].Call, s.ops[b].Call) }
+func (s *decider) byCall(a, b int32) int { return cmp.Compare(s.ops[a].Call, s.ops[b].Call) }
 
 // sortBlocks sorts blocks. They are nearly sorted if the operations are, so insertion sort is fast;
 // if it needs too many moves, a general sort takes over.

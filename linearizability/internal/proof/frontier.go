@@ -24,23 +24,24 @@ type Object struct {
 	Other func(next []uint32, state uint32, i int32) []uint32
 }
 
-// Proves reports whether the core is certainly impossible with any choice of the others. from are
-// the possible states before the first call of the core; others need not contain operations that
-// had returned by then. It subtracts the work from steps, and returns false when none are left.
+// Proves reports whether the operations in core certainly have no valid order, whichever of the
+// operations in others also take effect. from holds the possible states before the first call of
+// the core, so others need not contain operations that had returned by then. Proves subtracts its
+// work from *steps, and returns false if that budget runs out.
 func (x *Object) Proves(core, others []int32, from []uint32, steps *int64) bool {
 	f := &frontier{Object: x, steps: steps, known: map[state]bool{}}
 	for _, s := range from {
-		f.note(state{value: s})
+		f.addState(state{value: s})
 	}
 	for _, e := range x.events(core, others) {
 		switch {
-		case e.mine && e.ret:
+		case e.inCore && e.isReturn:
 			f.finish(e.op)
-		case e.mine:
+		case e.inCore:
 			if !f.call(e.op) {
 				return false
 			}
-		case e.ret:
+		case e.isReturn:
 			f.others = slices.DeleteFunc(f.others, func(i int32) bool { return i == e.op })
 		default:
 			f.callOther(e.op)
@@ -55,22 +56,22 @@ func (x *Object) Proves(core, others []int32, from []uint32, steps *int64) bool 
 	return false
 }
 
-// event is a call or a return; mine marks the operations of the core.
+// event is a call or a return of an operation.
 type event struct {
-	at        int64
-	op        int32
-	ret, mine bool
+	at               int64
+	op               int32
+	isReturn, inCore bool
 }
 
 // events returns the calls and returns that matter to the core, in order. At equal times calls come
 // first.
 func (x *Object) events(core, others []int32) []event {
 	var all []event
-	add := func(i int32, mine bool) {
+	add := func(i int32, inCore bool) {
 		call, ret := x.Times(i)
-		all = append(all, event{call, i, false, mine})
+		all = append(all, event{call, i, false, inCore})
 		if ret != register.Never {
-			all = append(all, event{ret, i, true, mine})
+			all = append(all, event{ret, i, true, inCore})
 		}
 	}
 	first, last := x.span(core)
@@ -83,8 +84,8 @@ func (x *Object) events(core, others []int32) []event {
 		}
 	}
 	slices.SortFunc(all, func(a, b event) int {
-		if a.at == b.at && a.ret != b.ret {
-			return map[bool]int{false: -1, true: 1}[a.ret]
+		if a.at == b.at && a.isReturn != b.isReturn {
+			return map[bool]int{false: -1, true: 1}[a.isReturn]
 		}
 		return cmp.Or(cmp.Compare(a.at, b.at), cmp.Compare(a.op, b.op))
 	})
@@ -110,7 +111,7 @@ type state struct {
 	value  uint32
 }
 
-// frontier holds all states that are possible at one moment.
+// frontier holds all states that are possible at one point in time.
 type frontier struct {
 	*Object
 	steps  *int64
@@ -120,11 +121,11 @@ type frontier struct {
 	open   [64]int32
 	used   uint64
 	others []int32
-	next   []uint32
+	next   []uint32 // scratch space for Step
 }
 
-// follow adds the states that can be reached from the states at index from and later.
-func (f *frontier) follow(from int) {
+// expand adds the states that can be reached from the states at index from and later.
+func (f *frontier) expand(from int) {
 	for ; from < len(f.states) && *f.steps > 0; from++ {
 		s := f.states[from]
 		for _, i := range f.others {
@@ -136,9 +137,9 @@ func (f *frontier) follow(from int) {
 	}
 }
 
-// note adds a state. An operation that only observes takes effect as soon as it can, since that
+// addState adds a state. An operation that only observes takes effect as soon as it can, since that
 // does not restrict any other.
-func (f *frontier) note(s state) {
+func (f *frontier) addState(s state) {
 	*f.steps--
 	for rest := f.used &^ s.placed; rest != 0; rest &= rest - 1 {
 		slot := bits.TrailingZeros64(rest)
@@ -155,7 +156,7 @@ func (f *frontier) note(s state) {
 // applyOther adds the states after an operation that is not in the core.
 func (f *frontier) applyOther(s state, i int32) {
 	for _, v := range f.Other(nil, s.value, i) {
-		f.note(state{s.placed, v})
+		f.addState(state{s.placed, v})
 	}
 }
 
@@ -163,7 +164,7 @@ func (f *frontier) applyOther(s state, i int32) {
 func (f *frontier) place(s state, slot int) {
 	if i := f.open[slot]; !f.Observes(i) {
 		for _, v := range f.Step(nil, s.value, i) {
-			f.note(state{s.placed | 1<<slot, v})
+			f.addState(state{s.placed | 1<<slot, v})
 		}
 	}
 }
@@ -175,7 +176,7 @@ func (f *frontier) callOther(i int32) {
 	for at := range n {
 		f.applyOther(f.states[at], i)
 	}
-	f.follow(n)
+	f.expand(n)
 }
 
 // call begins an operation of the core. It returns false if too many are under way.
@@ -188,14 +189,14 @@ func (f *frontier) call(i int32) bool {
 	f.used |= 1 << slot
 	if f.Observes(i) {
 		f.filter(func(state) bool { return true })
-		f.follow(0)
+		f.expand(0)
 		return true
 	}
 	n := len(f.states)
 	for at := range n {
 		f.place(f.states[at], slot)
 	}
-	f.follow(n)
+	f.expand(n)
 	return true
 }
 
@@ -218,7 +219,7 @@ func (f *frontier) filter(keep func(state) bool) {
 	for _, s := range old {
 		if keep(s) {
 			s.placed &= f.used
-			f.note(s)
+			f.addState(s)
 		}
 	}
 }

@@ -3,13 +3,14 @@
 //
 // A core is a proof if it is impossible together with any other operations of the history, each as
 // it was recorded. So all others are treated as operations that may be left out. It is not
-// necessary to try each subset of them: all that they can do at a moment is leave one of their
-// values in the register. [Judge.Proves] tracks, from event to event, the values that the register
-// can hold for each subset of the core's open operations that have taken effect. Other operations
-// may take effect more than once in this model, so it can miss a proof, but everything that it
-// accepts is a proof.
+// necessary to try each subset of them: all that they can do is leave one of their values in the
+// register. [Verifier.Proves] tracks, from event to event, the values that the register can hold
+// for each subset of the core's open operations that have taken effect. Other operations may take
+// effect more than once in this model, so it can miss a proof, but everything that it accepts is a
+// proof.
 //
-// A core is closed if it contains all operations that its operations depend on, see [Judge.Close].
+// A core is closed if it contains all operations that its operations depend on, see
+// [Verifier.Closure].
 package proof
 
 import (
@@ -22,85 +23,85 @@ import (
 
 const none = -1
 
-// Judge checks proofs about the operations on one register. It must be used by one goroutine.
-type Judge struct {
+// Verifier checks proofs about the operations on one register. It must be used by one goroutine.
+type Verifier struct {
 	ops []register.Op
-	// last holds for each value the index of the last mutator that writes it, and before for each
-	// mutator the previous one that writes the same value.
-	last, before []int32
-	steps        int64
+	// The writers of each value form a linked list. lastWriter holds, by value, the index of its last
+	// writer. previousWriter holds, by operation, the previous writer of the same value.
+	lastWriter, previousWriter []int32
+	steps                      int64 // the remaining budget
 }
 
-// NewJudge returns a Judge that gives up after this many steps in total.
-func NewJudge(ops []register.Op, steps int64) *Judge {
+// NewVerifier returns a Verifier that gives up after this many steps in total.
+func NewVerifier(ops []register.Op, steps int64) *Verifier {
 	top := register.Absent
 	for i := range ops {
 		top = max(top, ops[i].A, ops[i].B)
 	}
-	j := &Judge{
-		ops: ops, last: make([]int32, top+1), before: make([]int32, len(ops)), steps: steps,
+	vf := &Verifier{
+		ops: ops, lastWriter: make([]int32, top+1), previousWriter: make([]int32, len(ops)), steps: steps,
 	}
-	for v := range j.last {
-		j.last[v] = none
+	for v := range vf.lastWriter {
+		vf.lastWriter[v] = none
 	}
 	for i := range ops {
 		if o := &ops[i]; o.Mutates() {
-			j.before[i], j.last[o.B] = j.last[o.B], int32(i)
+			vf.previousWriter[i], vf.lastWriter[o.B] = vf.lastWriter[o.B], int32(i)
 		}
 	}
-	return j
+	return vf
 }
 
 // Writer returns the operation that operation i depends on: the one that wrote the value that i
 // found, or with which a compare-and-set was refused. If there are several, it is the last one that
 // was called before i returned; if none was called by then, it is the first later one. It returns
 // -1 if there is none, as for the initial value.
-func (j *Judge) Writer(i int32) int32 {
+func (vf *Verifier) Writer(i int32) int32 {
 	early, late := int32(none), int32(none)
-	j.writers(i, func(w int32) {
-		switch call := j.ops[w].Call; {
-		case call <= j.ops[i].Ret && (early == none || call > j.ops[early].Call):
+	vf.writers(i, func(w int32) {
+		switch call := vf.ops[w].Call; {
+		case call <= vf.ops[i].Ret && (early == none || call > vf.ops[early].Call):
 			early = w
-		case call > j.ops[i].Ret && (late == none || call < j.ops[late].Call):
+		case call > vf.ops[i].Ret && (late == none || call < vf.ops[late].Call):
 			late = w
 		}
 	})
-	if early == none && j.ops[i].A != register.Absent {
+	if early == none && vf.ops[i].A != register.Absent {
 		return late
 	}
 	return early
 }
 
 // writers calls visit for each operation that may have written the value of operation i.
-func (j *Judge) writers(i int32, visit func(w int32)) {
-	if j.ops[i].Kind == register.Write {
+func (vf *Verifier) writers(i int32, visit func(w int32)) {
+	if vf.ops[i].Kind == register.Write {
 		return
 	}
-	for w := j.last[j.ops[i].A]; w != none; w = j.before[w] {
+	for w := vf.lastWriter[vf.ops[i].A]; w != none; w = vf.previousWriter[w] {
 		if w != i {
 			visit(w)
 		}
 	}
 }
 
-// Close returns core with the operations that it depends on, directly and indirectly, sorted by
+// Closure returns core with the operations that it depends on, directly and indirectly, sorted by
 // index.
-func (j *Judge) Close(core []int32) []int32 {
-	return Closed(core, func(i int32, add func(int32)) {
-		if w := j.Writer(i); w != none {
+func (vf *Verifier) Closure(core []int32) []int32 {
+	return TransitiveClosure(core, func(i int32, add func(int32)) {
+		if w := vf.Writer(i); w != none {
 			add(w)
 		}
 	})
 }
 
-// CloseWide is like Close, but includes every operation that may have written a value.
-func (j *Judge) CloseWide(core []int32) []int32 {
-	return Closed(core, func(i int32, add func(int32)) { j.writers(i, add) })
+// WideClosure is like Closure, but includes every operation that may have written a value.
+func (vf *Verifier) WideClosure(core []int32) []int32 {
+	return TransitiveClosure(core, func(i int32, add func(int32)) { vf.writers(i, add) })
 }
 
-// Closed returns the transitive closure of core, sorted by index. dependencies calls add for each
-// operation that operation i depends on.
-func Closed(core []int32, dependencies func(i int32, add func(int32))) []int32 {
+// TransitiveClosure returns the transitive closure of core, sorted by index. dependencies calls add
+// for each operation that operation i depends on.
+func TransitiveClosure(core []int32, dependencies func(i int32, add func(int32))) []int32 {
 	all := make(map[int32]bool, 2*len(core))
 	todo := slices.Clone(core)
 	add := func(i int32) { todo = append(todo, i) }
@@ -115,19 +116,19 @@ func Closed(core []int32, dependencies func(i int32, add func(int32))) []int32 {
 }
 
 // Proves reports whether core, given as indexes of operations, is certainly a proof.
-func (j *Judge) Proves(core []int32) bool {
-	if j.steps <= 0 || len(core) == 0 {
+func (vf *Verifier) Proves(core []int32) bool {
+	if vf.steps <= 0 || len(core) == 0 {
 		return false
 	}
-	mine := make(map[int32]bool, len(core))
+	inCore := make(map[int32]bool, len(core))
 	for _, i := range core {
-		mine[i] = true
+		inCore[i] = true
 	}
 	x := &Object{
-		Times:    func(i int32) (call, ret int64) { return j.ops[i].Call, j.ops[i].Ret },
-		Observes: func(i int32) bool { return !j.ops[i].Mutates() },
+		Times:    func(i int32) (call, ret int64) { return vf.ops[i].Call, vf.ops[i].Ret },
+		Observes: func(i int32) bool { return !vf.ops[i].Mutates() },
 		Step: func(next []uint32, v uint32, i int32) []uint32 {
-			if to, ok := j.ops[i].Step(register.Value(v)); ok {
+			if to, ok := vf.ops[i].Step(register.Value(v)); ok {
 				next = append(next, uint32(to))
 			}
 			return next
@@ -136,17 +137,17 @@ func (j *Judge) Proves(core []int32) bool {
 	first, last := x.span(core)
 	from := []uint32{uint32(register.Absent)}
 	var others []int32
-	needed := j.visitWriters(core, func(i int32, leaves register.Value) {
-		switch o := &j.ops[i]; {
-		case mine[i] || o.Call > last:
+	needed := vf.visitWriters(core, func(i int32, written register.Value) {
+		switch o := &vf.ops[i]; {
+		case inCore[i] || o.Call > last:
 		case o.Ret < first:
-			from = append(from, uint32(leaves))
+			from = append(from, uint32(written))
 		default:
 			others = append(others, i)
 		}
 	})
 	x.Other = func(next []uint32, v uint32, i int32) []uint32 {
-		o := &j.ops[i]
+		o := &vf.ops[i]
 		switch {
 		case o.Kind == register.CAS && o.A != register.Value(v):
 			return next
@@ -155,17 +156,18 @@ func (j *Judge) Proves(core []int32) bool {
 		}
 		return append(next, uint32(o.B))
 	}
-	return x.Proves(core, others, from, &j.steps)
+	return x.Proves(core, others, from, &vf.steps)
 }
 
 // otherValue stands for all values that no operation of the core depends on.
 const otherValue = math.MaxUint32
 
-// visitWriters calls visit for each mutator that can write a value needed by the core or by another
-// such mutator, with that value. If the core contains a Miss, which any other value satisfies, it
-// calls visit for all other mutators too. needed holds the needed values.
-func (j *Judge) visitWriters(
-	core []int32, visit func(i int32, leaves register.Value),
+// visitWriters finds the values that matter to the core, and returns them as needed: the values
+// that the core reads or expects, and the values that a cas needs to produce one of them. It calls
+// visit for each writer of a needed value. If the core contains a Miss, which any other value
+// satisfies, it also calls visit for all other writers, with otherValue.
+func (vf *Verifier) visitWriters(
+	core []int32, visit func(i int32, written register.Value),
 ) (needed map[register.Value]bool) {
 	needed = map[register.Value]bool{}
 	var todo []register.Value
@@ -177,34 +179,34 @@ func (j *Judge) visitWriters(
 	}
 	missed := false
 	for _, i := range core {
-		if o := &j.ops[i]; o.Kind != register.Write {
+		if o := &vf.ops[i]; o.Kind != register.Write {
 			need(o.A)
 			missed = missed || o.Kind == register.Miss
 		}
 	}
-	for i := range j.ops {
-		if o := &j.ops[i]; missed && o.Kind == register.CAS {
+	for i := range vf.ops {
+		if o := &vf.ops[i]; missed && o.Kind == register.CAS {
 			need(o.A)
 		}
 	}
 	for len(todo) > 0 {
 		v := todo[len(todo)-1]
 		todo = todo[:len(todo)-1]
-		for w := j.last[v]; w != none; w = j.before[w] {
-			j.steps--
-			if o := &j.ops[w]; o.Kind == register.CAS {
+		for w := vf.lastWriter[v]; w != none; w = vf.previousWriter[w] {
+			vf.steps--
+			if o := &vf.ops[w]; o.Kind == register.CAS {
 				need(o.A)
 			}
 			visit(w, v)
 		}
 	}
 	if missed {
-		for i := range j.ops {
-			if o := &j.ops[i]; o.Mutates() && !needed[o.B] {
+		for i := range vf.ops {
+			if o := &vf.ops[i]; o.Mutates() && !needed[o.B] {
 				visit(int32(i), otherValue)
 			}
 		}
-		j.steps -= int64(len(j.ops))
+		vf.steps -= int64(len(vf.ops))
 	}
 	return needed
 }
