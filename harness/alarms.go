@@ -6,7 +6,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/raftcheck/raftcheck/harness/internal/alarm"
+	"github.com/raftcheck/raftcheck/harness/internal/logalarm"
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/internal/observe/childcrash"
 )
@@ -36,23 +36,23 @@ type alarmSource struct {
 	pattern string
 }
 
-// alarmReader finds the timed alarms in what nodes write; see [alarm.Kind.Timed].
+// alarmReader finds the timed alarms in what nodes write; see [logalarm.Kind.Timed].
 type alarmReader struct {
-	patterns *alarm.Set
+	patterns *logalarm.Set
 	forward  func(sut.NodeID, []byte) // also receives each line; may be nil
 	found    chan timedAlarm          // the watcher receives from it
 
 	mu      sync.Mutex // guards the fields below
-	streams map[sut.NodeID]*alarm.Stream
+	streams map[sut.NodeID]*logalarm.Stream
 	// lastRecorded is the time of the latest recorded alarm of each source; see alarmInterval.
 	lastRecorded map[alarmSource]time.Time
-	crashes      map[sut.NodeID]int // alarms of the kind [alarm.Crash] so far
+	crashes      map[sut.NodeID]int // alarms of the kind [logalarm.Crash] so far
 }
 
-func newAlarmReader(patterns *alarm.Set, next func(sut.NodeID, []byte)) *alarmReader {
+func newAlarmReader(patterns *logalarm.Set, next func(sut.NodeID, []byte)) *alarmReader {
 	return &alarmReader{
 		patterns: patterns, forward: next, crashes: map[sut.NodeID]int{},
-		streams: map[sut.NodeID]*alarm.Stream{},
+		streams: map[sut.NodeID]*logalarm.Stream{},
 		found:   make(chan timedAlarm, maxWaitingAlarms), lastRecorded: map[alarmSource]time.Time{},
 	}
 }
@@ -68,10 +68,10 @@ func (r *alarmReader) read(id sut.NodeID, line []byte) {
 		r.streams[id] = r.patterns.Stream()
 	}
 	a := r.streams[id].Next(line)
-	if a.Pattern == nil || a.Kind == alarm.Certain {
+	if a.Pattern == nil || a.Kind == logalarm.Certain {
 		return
 	}
-	if a.Kind == alarm.Crash {
+	if a.Kind == logalarm.Crash {
 		r.crashes[id]++
 		return
 	}
@@ -80,7 +80,7 @@ func (r *alarmReader) read(id sut.NodeID, line []byte) {
 		return
 	}
 	select {
-	case r.found <- timedAlarm{a.Name, alarm.Quote(a.Text), id, now}:
+	case r.found <- timedAlarm{a.Name, logalarm.Quote(a.Text), id, now}:
 		r.lastRecorded[source] = now
 	default:
 	}

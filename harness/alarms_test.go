@@ -5,13 +5,13 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/raftcheck/raftcheck/harness/internal/alarm"
+	"github.com/raftcheck/raftcheck/harness/internal/logalarm"
 	"github.com/raftcheck/raftcheck/harness/sut"
 )
 
 func TestTimedAlarmsAreRecordedOnceASecond(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		patterns, err := alarm.Of(nil)
+		patterns, err := logalarm.Of(nil)
 		if err != nil {
 			t.Fatal(err)
 		}

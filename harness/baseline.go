@@ -7,7 +7,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/generator"
 	"github.com/raftcheck/raftcheck/harness/history"
-	"github.com/raftcheck/raftcheck/harness/internal/service"
+	"github.com/raftcheck/raftcheck/harness/internal/servicelevel"
 	"github.com/raftcheck/raftcheck/harness/internal/timeline"
 	"github.com/raftcheck/raftcheck/internal/timing"
 )
@@ -18,12 +18,12 @@ import (
 type serviceTracker struct {
 	// baseline is the service before the first fault, and sinceFault the service since the latest
 	// injection or heal.
-	baseline, sinceFault service.Work
-	wholeRun             service.Work  // the service of the whole run
-	faultSeen            bool          // a fault has ended the baseline
-	triedWrite, wrote    bool          // a write has ended, and a write has succeeded
-	lastFaultChange      time.Duration // when a fault was last injected or healed
-	first                *firstService // nil outside of [run.awaitFirstService]
+	baseline, sinceFault servicelevel.Work
+	wholeRun             servicelevel.Work // the service of the whole run
+	faultSeen            bool              // a fault has ended the baseline
+	triedWrite, wrote    bool              // a write has ended, and a write has succeeded
+	lastFaultChange      time.Duration     // when a fault was last injected or healed
+	first                *firstService     // nil outside of [run.awaitFirstService]
 }
 
 // recordFaultChange records that a fault is injected or healed, which ends the baseline. If the
@@ -33,7 +33,7 @@ func (s *serviceTracker) recordFaultChange(now time.Duration) {
 	if s.baseline.IsEmpty() {
 		return
 	}
-	s.faultSeen, s.lastFaultChange, s.sinceFault = true, now, service.Work{}
+	s.faultSeen, s.lastFaultChange, s.sinceFault = true, now, servicelevel.Work{}
 }
 
 // add records the outcome of an operation that began at the time began. An operation that began

@@ -13,7 +13,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/cluster"
 	"github.com/raftcheck/raftcheck/harness/history"
-	"github.com/raftcheck/raftcheck/harness/internal/alarm"
+	"github.com/raftcheck/raftcheck/harness/internal/logalarm"
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/internal/timing"
 )
@@ -199,7 +199,7 @@ func (r *run) otherResponses(id sut.NodeID, errs map[sut.NodeID]error) string {
 
 // withCrashReport prefixes err, the error of a failed boot, with the first crash report in the logs
 // of the nodes. If there is no such report, it returns err unchanged.
-func withCrashReport(err error, spec cluster.Spec, patterns *alarm.Set) error {
+func withCrashReport(err error, spec cluster.Spec, patterns *logalarm.Set) error {
 	for i := range spec.Nodes {
 		id := fmt.Sprintf("n%d", i+1)
 		line := findCrashLine(filepath.Join(spec.LogDir, id+".log"), patterns)
@@ -218,7 +218,7 @@ func withCrashReport(err error, spec cluster.Spec, patterns *alarm.Set) error {
 
 // findCrashLine returns the first line of a log that reports a panic or an uncaught exception, or
 // "".
-func findCrashLine(path string, patterns *alarm.Set) string {
+func findCrashLine(path string, patterns *logalarm.Set) string {
 	f, err := os.Open(path)
 	if err != nil {
 		return ""
@@ -226,8 +226,8 @@ func findCrashLine(path string, patterns *alarm.Set) string {
 	defer f.Close()
 	for lines := bufio.NewScanner(f); lines.Scan(); {
 		a := patterns.Find(lines.Bytes())
-		if a.Pattern != nil && (a.Kind == alarm.Crash || a.Kind == alarm.UnlessStopping) {
-			return alarm.Quote(a.Text)
+		if a.Pattern != nil && (a.Kind == logalarm.Crash || a.Kind == logalarm.UnlessStopping) {
+			return logalarm.Quote(a.Text)
 		}
 	}
 	return ""

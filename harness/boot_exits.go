@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/cluster"
-	"github.com/raftcheck/raftcheck/harness/internal/alarm"
+	"github.com/raftcheck/raftcheck/harness/internal/logalarm"
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/internal/stdext/wait"
 	"github.com/raftcheck/raftcheck/internal/system/deploy"
@@ -102,7 +102,7 @@ func (b *bootExits) restart(ctx context.Context, w *watcher, e cluster.Exit) boo
 		b.warned = true
 		r.Log.Warn("still booting, but " + n.summary() + n.quoteLog())
 	}
-	w.send(ctx, observation(r.now(), alarm.BootRestart, string(n.id),
+	w.send(ctx, observation(r.now(), logalarm.BootRestart, string(n.id),
 		map[string]int{"code": e.Code, "crashes": r.alarms.endProcess(n.id)}))
 	if err := r.cluster.Host(n.id).Start(ctx); err != nil { // if it exited again, that comes next
 		r.Log.Debug("restart a node", "node", n.id, "error", err)

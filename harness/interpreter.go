@@ -9,7 +9,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/generator"
 	"github.com/raftcheck/raftcheck/harness/history"
-	"github.com/raftcheck/raftcheck/harness/internal/alarm"
+	"github.com/raftcheck/raftcheck/harness/internal/logalarm"
 	"github.com/raftcheck/raftcheck/harness/internal/timeline"
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/internal/system/capability"
@@ -101,7 +101,7 @@ type interpreter struct {
 	abort          func(error) // ends the run; may be nil
 	// alarms learns the values that clients write, so that a logged value is not taken for a bug
 	// report. It may be nil.
-	alarms          *alarm.Set
+	alarms          *logalarm.Set
 	lastFlush       time.Duration
 	lastMemberCheck time.Duration
 	lastProgress    time.Duration

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/history"
-	"github.com/raftcheck/raftcheck/harness/internal/usage"
+	"github.com/raftcheck/raftcheck/harness/internal/nodeusage"
 	"github.com/raftcheck/raftcheck/harness/sut"
 )
 
@@ -44,7 +44,7 @@ type bootErrorWatch struct {
 	warned map[sut.NodeID]bool
 
 	meter      *usageMeter
-	samples    map[sut.NodeID]usage.Sample
+	samples    map[sut.NodeID]nodeusage.Sample
 	measuredAt time.Duration // when the samples were taken
 	// lastBusy is the latest time at which there was a reason to keep waiting: a node was using
 	// resources, or none of the errors came from raftcheck.
@@ -96,7 +96,7 @@ func (o *bootErrorWatch) nodesAreBusy(ctx context.Context) (busy bool) {
 	o.samples, o.measuredAt = o.meter.measureAll(ctx, false), o.run.now()
 	for id, now := range o.samples {
 		last, known := before[id]
-		busy = busy || known && (usage.Busy(last, now) || usage.Starved(last, now))
+		busy = busy || known && (nodeusage.Busy(last, now) || nodeusage.Starved(last, now))
 	}
 	return busy
 }

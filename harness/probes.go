@@ -7,7 +7,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/generator"
 	"github.com/raftcheck/raftcheck/harness/history"
-	"github.com/raftcheck/raftcheck/harness/internal/service"
+	"github.com/raftcheck/raftcheck/harness/internal/servicelevel"
 )
 
 const (
@@ -138,7 +138,7 @@ func (in *interpreter) probeTime(o *overdueFunction, node string) time.Duration 
 	}
 	if pending == 0 && in.needsRapidProbes(o, node) {
 		// Send ManyDeclined probes within half of the outage limit.
-		return last + in.prober.interval*probesPerLimit/2/service.ManyDeclined
+		return last + in.prober.interval*probesPerLimit/2/servicelevel.ManyDeclined
 	}
 	return last + in.prober.interval
 }
@@ -149,7 +149,7 @@ func (in *interpreter) probeTime(o *overdueFunction, node string) time.Duration 
 // go to the leader or, if no serving leader is known, to the first node.
 func (in *interpreter) needsRapidProbes(o *overdueFunction, node string) bool {
 	if o.lastSent[node] < o.since+in.prober.interval*probesPerLimit/3 ||
-		service.IsUnconditional(o.f) {
+		servicelevel.IsUnconditional(o.f) {
 		return false
 	}
 	return node == string(cmp.Or(in.servingLeader(), in.serving[0].ID))

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/history"
-	"github.com/raftcheck/raftcheck/harness/internal/service"
+	"github.com/raftcheck/raftcheck/harness/internal/servicelevel"
 	"github.com/raftcheck/raftcheck/harness/internal/timeline"
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/internal/finding/class"
@@ -28,9 +28,9 @@ const (
 // a healthy run little time.
 type recoveryWatch struct {
 	limit        time.Duration // the longest watch of a period; 0 for no watches
-	converter    service.Converter
-	beforeFaults service.Requests
-	baselines    map[service.Access]service.Baseline // nil until the first fault
+	converter    servicelevel.Converter
+	beforeFaults servicelevel.Requests
+	baselines    map[servicelevel.Access]servicelevel.Baseline // nil until the first fault
 
 	period watchedPeriod
 	leader sut.NodeID
@@ -48,7 +48,7 @@ type recoveryWatch struct {
 
 // watchedPeriod is the time since a fault was last injected or healed.
 type watchedPeriod struct {
-	monitor *service.Monitor
+	monitor *servicelevel.Monitor
 	// recoveredAt is when every node was first seen to serve with no fault active; 0 until then.
 	recoveredAt time.Duration
 	// electionWatchUntil is set after a leader change that no fault explains. The period is extended
@@ -69,9 +69,9 @@ func (w *recoveryWatch) window() time.Duration { return w.limit / timing.WatchWi
 // beginPeriod records that a fault is injected or healed, which begins a new period.
 func (w *recoveryWatch) beginPeriod() {
 	if w.baselines == nil {
-		w.baselines, w.beforeFaults = service.Baselines(w.beforeFaults), nil
+		w.baselines, w.beforeFaults = servicelevel.Baselines(w.beforeFaults), nil
 	}
-	w.period = watchedPeriod{monitor: service.NewMonitor(w.baselines, w.window()),
+	w.period = watchedPeriod{monitor: servicelevel.NewMonitor(w.baselines, w.window()),
 		mayPause: w.totalPause < w.limit}
 }
 

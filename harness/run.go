@@ -14,9 +14,9 @@ import (
 	"github.com/raftcheck/raftcheck/harness/cluster"
 	"github.com/raftcheck/raftcheck/harness/generator"
 	"github.com/raftcheck/raftcheck/harness/history"
-	"github.com/raftcheck/raftcheck/harness/internal/alarm"
+	"github.com/raftcheck/raftcheck/harness/internal/logalarm"
+	"github.com/raftcheck/raftcheck/harness/internal/nodeusage"
 	"github.com/raftcheck/raftcheck/harness/internal/timeline"
-	"github.com/raftcheck/raftcheck/harness/internal/usage"
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/internal/system/attachspec"
 	"github.com/raftcheck/raftcheck/internal/system/capability"
@@ -35,7 +35,7 @@ const (
 // the recorder's Close, and the cluster is being removed; see [Outcome.TornDown]. An error is a
 // failure of the harness, and says nothing about the system. An interrupted run is not an error.
 func Run(ctx context.Context, t *Test) (*Outcome, error) {
-	patterns, err := alarm.Of(t.Spec.System)
+	patterns, err := logalarm.Of(t.Spec.System)
 	if err != nil {
 		return &Outcome{TornDown: closedChannel()},
 			fmt.Errorf("the system's alarm patterns are not valid: %w", err)
@@ -90,7 +90,7 @@ type run struct {
 	*Test
 	system       capability.Set
 	cluster      cluster.Cluster
-	patterns     *alarm.Set
+	patterns     *logalarm.Set
 	alarms       *alarmReader
 	began        time.Time
 	outcome      Outcome
@@ -167,8 +167,8 @@ func (r *run) drive(ctx context.Context) error {
 	stop := in.start(clientCtx)
 	defer stop()
 	meter := r.newUsageMeter()
-	meter.recordWait = func(ctx context.Context, f string, id sut.NodeID, a, b usage.Sample) {
-		w.send(ctx, observation(b.Time, f, string(id), usage.WaitBetween(a, b)))
+	meter.recordWait = func(ctx context.Context, f string, id sut.NodeID, a, b nodeusage.Sample) {
+		w.send(ctx, observation(b.Time, f, string(id), nodeusage.WaitBetween(a, b)))
 	}
 	stopMeter := meter.start(ctx)
 	err = r.phasesUntilDeadline(ctx, in, w)

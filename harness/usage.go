@@ -11,8 +11,8 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/cluster"
 	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/harness/internal/nodeusage"
 	"github.com/raftcheck/raftcheck/harness/internal/timeline"
-	"github.com/raftcheck/raftcheck/harness/internal/usage"
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/internal/timing"
 )
@@ -35,12 +35,12 @@ type usageMeter struct {
 
 	// recordWait records that a node was [history.Starved] or [timeline.Busy] between two samples. If
 	// raftcheck itself was starved, id is empty.
-	recordWait func(ctx context.Context, f string, id sut.NodeID, from, to usage.Sample)
+	recordWait func(ctx context.Context, f string, id sut.NodeID, from, to nodeusage.Sample)
 
 	mu      sync.Mutex // guards the fields below
 	enc     *json.Encoder
-	samples map[sut.NodeID][]usage.Sample
-	load    usage.Load
+	samples map[sut.NodeID][]nodeusage.Sample
+	load    nodeusage.Load
 }
 
 // newUsageMeter finds the nodes that can be measured, spares included. There may be none.
@@ -62,19 +62,19 @@ func (r *run) newUsageMeter() *usageMeter {
 // returns stops the measurements.
 func (m *usageMeter) start(ctx context.Context) (stop func()) {
 	ctx, cancel := context.WithCancel(ctx)
-	m.load = usage.Load{}
+	m.load = nodeusage.Load{}
 	var all sync.WaitGroup
 	all.Go(func() { m.watchSelf(ctx) })
 	for id := range m.hosts {
 		all.Go(func() {
 			ticker := time.NewTicker(usageInterval)
 			defer ticker.Stop()
-			var last usage.Sample
+			var last nodeusage.Sample
 			for ctx.Err() == nil {
 				now, ok := m.measure(ctx, id, false)
 				if m.isStarved(last, now) {
 					m.recordWait(ctx, history.Starved, id, last, now)
-				} else if ok && last.Node != "" && usage.Occupied(last, now) {
+				} else if ok && last.Node != "" && nodeusage.Occupied(last, now) {
 					m.recordWait(ctx, timeline.Busy, id, last, now)
 				}
 				if ok {
@@ -92,7 +92,7 @@ func (m *usageMeter) start(ctx context.Context) (stop func()) {
 
 // isStarved reports whether a node was starved between two samples. A sample is zero if the node
 // could not be measured.
-func (m *usageMeter) isStarved(last, now usage.Sample) bool {
+func (m *usageMeter) isStarved(last, now nodeusage.Sample) bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if last.Node == "" || now.Node == "" {
@@ -105,7 +105,7 @@ func (m *usageMeter) isStarved(last, now usage.Sample) bool {
 // watchSelf records the periods in which raftcheck itself was scheduled late. The machine was then
 // too busy for response times to be meaningful.
 func (m *usageMeter) watchSelf(ctx context.Context) {
-	last := wakeDelays{usage.Sample{Time: m.run.now()}}
+	last := wakeDelays{nodeusage.Sample{Time: m.run.now()}}
 	for now := last; ctx.Err() == nil; {
 		select {
 		case <-ctx.Done():
@@ -115,7 +115,7 @@ func (m *usageMeter) watchSelf(ctx context.Context) {
 		if now.Time-last.Time < usageInterval {
 			continue
 		}
-		if usage.Starved(last.Sample, now.Sample) {
+		if nodeusage.Starved(last.Sample, now.Sample) {
 			m.recordWait(ctx, history.Starved, "", last.Sample, now.Sample)
 		}
 		last = now
@@ -123,7 +123,7 @@ func (m *usageMeter) watchSelf(ctx context.Context) {
 }
 
 // wakeDelays sums the scheduling delays of a goroutine that sleeps for wakeInterval at a time.
-type wakeDelays struct{ usage.Sample }
+type wakeDelays struct{ nodeusage.Sample }
 
 func (d *wakeDelays) recordWakeUp(now time.Duration) {
 	d.Waited += max(now-d.Time-wakeInterval, 0)
@@ -131,7 +131,7 @@ func (d *wakeDelays) recordWakeUp(now time.Duration) {
 }
 
 // measure takes one sample of a node. It reports false if the node does not respond.
-func (m *usageMeter) measure(ctx context.Context, id sut.NodeID, idle bool) (s usage.Sample,
+func (m *usageMeter) measure(ctx context.Context, id sut.NodeID, idle bool) (s nodeusage.Sample,
 	ok bool) {
 	ctx, cancel := context.WithTimeout(ctx, usageInterval)
 	defer cancel()
@@ -140,7 +140,7 @@ func (m *usageMeter) measure(ctx context.Context, id sut.NodeID, idle bool) (s u
 		m.run.Log.Debug("measure a node", "node", id, "error", err)
 		return s, false
 	}
-	s = usage.Sample{
+	s = nodeusage.Sample{
 		Time: m.run.now(), Node: string(id), Idle: idle, CPU: u.CPU, Waited: u.Waited,
 		Machine: u.Processors, Memory: int64(u.Memory), Allocated: int64(u.Allocated),
 		Disk: signed(u.Disk), Descriptors: signed(u.Descriptors),
@@ -153,7 +153,7 @@ func (m *usageMeter) measure(ctx context.Context, id sut.NodeID, idle bool) (s u
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if m.samples == nil {
-		m.samples = map[sut.NodeID][]usage.Sample{}
+		m.samples = map[sut.NodeID][]nodeusage.Sample{}
 	}
 	m.samples[id] = append(m.samples[id], s)
 	if err := m.enc.Encode(s); err != nil {
@@ -170,7 +170,7 @@ func signed(n *uint64) *int64 {
 }
 
 // watchIdle measures the nodes after the last operation, for as long as that may lead to a finding
-// or a note; see [usage.NeedsWatching].
+// or a note; see [nodeusage.NeedsWatching].
 func (m *usageMeter) watchIdle(ctx context.Context) {
 	m.measureAll(ctx, false)
 	limit := m.run.times().RecoveryLimit
@@ -183,21 +183,21 @@ func (m *usageMeter) watchIdle(ctx context.Context) {
 		m.measureAll(ctx, true)
 		var busy []string
 		for id, all := range m.samples {
-			if usage.NeedsWatching(all, m.run.now(), limit) {
+			if nodeusage.NeedsWatching(all, m.run.now(), limit) {
 				busy = append(busy, string(id))
 			}
 		}
 		if watch = len(busy) > 0; watch {
 			slices.Sort(busy)
-			m.run.Stopwatch.Doing(timing.Waiting(usage.WatchLimit(limit),
+			m.run.Stopwatch.Doing(timing.Waiting(nodeusage.WatchLimit(limit),
 				"the resource usage of "+strings.Join(busy, ", ")+" to settle"))
 		}
 	}
 }
 
 // measureAll measures all nodes at once. The result lacks nodes that did not respond.
-func (m *usageMeter) measureAll(ctx context.Context, idle bool) map[sut.NodeID]usage.Sample {
-	now := map[sut.NodeID]usage.Sample{}
+func (m *usageMeter) measureAll(ctx context.Context, idle bool) map[sut.NodeID]nodeusage.Sample {
+	now := map[sut.NodeID]nodeusage.Sample{}
 	var mu sync.Mutex
 	var wg sync.WaitGroup
 	for id := range m.hosts {

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/cluster"
-	"github.com/raftcheck/raftcheck/harness/internal/usage"
+	"github.com/raftcheck/raftcheck/harness/internal/nodeusage"
 	"github.com/raftcheck/raftcheck/harness/sut"
 )
 
@@ -50,7 +50,7 @@ func TestBusyNodeIsMeasuredForLonger(t *testing.T) {
 			hosts := map[sut.NodeID]cluster.Metered{"n1": burner{began: time.Now().Add(2 * time.Second),
 				enough: c.enough}}
 			g := &usageMeter{run: r, hosts: hosts, enc: json.NewEncoder(&out),
-				recordWait: func(context.Context, string, sut.NodeID, usage.Sample, usage.Sample) {}}
+				recordWait: func(context.Context, string, sut.NodeID, nodeusage.Sample, nodeusage.Sample) {}}
 			stop := g.start(t.Context())
 			time.Sleep(3 * time.Second)
 			stop()
@@ -59,8 +59,8 @@ func TestBusyNodeIsMeasuredForLonger(t *testing.T) {
 			if took := time.Since(begin); took != c.rests {
 				t.Errorf("%s: it was watched for %v, want %v", c.what, took, c.rests)
 			}
-			all, err := usage.Read(&out)
-			if notes := usage.Notes(all, 0); err != nil || len(notes) != c.notes {
+			all, err := nodeusage.Read(&out)
+			if notes := nodeusage.Notes(all, 0); err != nil || len(notes) != c.notes {
 				t.Errorf("%s: got the notes %q of %d samples, %v", c.what, notes, len(all), err)
 			}
 			hosts["n2"] = burner{hangs: true}
@@ -90,8 +90,8 @@ func TestLeakIsWatchedForLongerThanTheRecoveryLimit(t *testing.T) {
 		time.Sleep(7200 * time.Millisecond) // no file is opened during firstIdleWait
 		stop()
 		g.watchIdle(t.Context())
-		all, err := usage.Read(&out)
-		if leaks := usage.Leaks(all, limit); err != nil || len(leaks) != 2 {
+		all, err := nodeusage.Read(&out)
+		if leaks := nodeusage.Leaks(all, limit); err != nil || len(leaks) != 2 {
 			t.Errorf("got %v, %v, want leaks of disk space and file descriptors", leaks, err)
 		}
 	})
@@ -113,7 +113,7 @@ func TestStarvedNodeIsRecorded(t *testing.T) {
 			"n1": waiter{time.Now()}, "n2": burner{began: time.Now(), enough: time.Hour},
 		}
 		g := &usageMeter{run: r, enc: json.NewEncoder(io.Discard), hosts: hosts,
-			recordWait: func(_ context.Context, f string, id sut.NodeID, _, _ usage.Sample) {
+			recordWait: func(_ context.Context, f string, id sut.NodeID, _, _ nodeusage.Sample) {
 				noted <- string(id) + " " + f
 			}}
 		stop := g.start(t.Context())
@@ -138,7 +138,7 @@ func TestRaftcheckThatWakesUpLateIsStarved(t *testing.T) {
 			now += p
 			d.recordWakeUp(now)
 		}
-		if got := usage.Starved(usage.Sample{}, d.Sample); got != want {
+		if got := nodeusage.Starved(nodeusage.Sample{}, d.Sample); got != want {
 			t.Errorf("pauses of %v: starved is %v, want %v", pauses, got, want)
 		}
 	}

@@ -10,7 +10,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/cluster"
 	"github.com/raftcheck/raftcheck/harness/history"
-	"github.com/raftcheck/raftcheck/harness/internal/alarm"
+	"github.com/raftcheck/raftcheck/harness/internal/logalarm"
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/internal/stdext/wait"
 	"github.com/raftcheck/raftcheck/internal/system/capability"
@@ -88,7 +88,7 @@ func (w *watcher) run(ctx context.Context, exits <-chan cluster.Exit, began time
 				others.Go(func() { w.recordLastLogLines(ctx, e.Node) })
 			}
 		case a := <-w.alarms:
-			w.send(ctx, observation(max(0, a.at.Sub(began)), alarm.Observation, string(a.node), a))
+			w.send(ctx, observation(max(0, a.at.Sub(began)), logalarm.Observation, string(a.node), a))
 		case <-ticker.C:
 			for _, n := range w.polledNodes() {
 				if _, pending := inFlight[n.ID]; pending {

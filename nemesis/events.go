@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/sut"
-	"github.com/raftcheck/raftcheck/internal/observe/logevent"
+	"github.com/raftcheck/raftcheck/internal/observe/raftevent"
 )
 
 // Event is something that has just happened in a node, according to the node.
@@ -28,7 +28,7 @@ type Event struct {
 
 // eventNames returns the events that a fault can wait for.
 func eventNames() []string {
-	return slices.Concat(logevent.Names(),
+	return slices.Concat(raftevent.Names(),
 		[]string{"leader_changed", "term_changed", "members_changed"}, observedEvents())
 }
 
@@ -37,7 +37,7 @@ func eventNames() []string {
 type Events struct {
 	numListeners atomic.Int32 // number of listeners; without any, most lines are skipped cheaply
 	// logPatterns has the patterns for ordinary logs; it is nil if the system has none.
-	logPatterns atomic.Pointer[logevent.Patterns]
+	logPatterns atomic.Pointer[raftevent.Patterns]
 
 	mu           sync.Mutex              // guards the fields below
 	listeners    map[chan Event][]string // the events that each listener waits for

@@ -5,14 +5,14 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/sut"
-	"github.com/raftcheck/raftcheck/internal/observe/logevent"
+	"github.com/raftcheck/raftcheck/internal/observe/raftevent"
 	"github.com/raftcheck/raftcheck/internal/system/capability"
 )
 
 // logsEvent reports whether the ordinary logs of a system report an event.
 func logsEvent(s sut.System, event string) bool {
 	l := capability.Of(s).LogEvents
-	return logevent.Reports(l.Library, l.Patterns, event)
+	return raftevent.Reports(l.Library, l.Patterns, event)
 }
 
 // readLogsOf makes e look for the events in the ordinary logs of a system.
@@ -21,7 +21,7 @@ func (e *Events) readLogsOf(s sut.System) error {
 	if l.IsZero() {
 		return nil
 	}
-	patterns, err := logevent.Compile(l.Library, l.Patterns)
+	patterns, err := raftevent.Compile(l.Library, l.Patterns)
 	if err != nil {
 		return fmt.Errorf("the log events of %s: %w", s.Name(), err)
 	}

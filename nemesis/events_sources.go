@@ -9,7 +9,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/cluster"
 	"github.com/raftcheck/raftcheck/harness/sut"
-	"github.com/raftcheck/raftcheck/internal/observe/logevent"
+	"github.com/raftcheck/raftcheck/internal/observe/raftevent"
 	"github.com/raftcheck/raftcheck/internal/system/topology"
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
@@ -51,7 +51,7 @@ func (e *Env) listen(ctx context.Context, names ...string) (eventSource, error) 
 				sources = append(sources, e.observe(id, name))
 			}
 		case e.Events != nil && e.Events.hasTrace() && !onlyPolled(name) &&
-			name != logevent.SnapshotSent:
+			name != raftevent.SnapshotSent:
 			traced = append(traced, name)
 		case e.Events != nil && logsEvent(e.System, name):
 			traced = append(traced, name)

@@ -11,7 +11,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/sut"
-	"github.com/raftcheck/raftcheck/internal/files/document"
+	"github.com/raftcheck/raftcheck/internal/files/yamldoc"
 )
 
 // Command is a line with which another program injects or heals a fault; see docs/FAULTS.md.
@@ -160,7 +160,7 @@ func (c Command) step(catalog Catalog, id, nodes int) (Step, error) {
 		if err != nil {
 			return step, err
 		}
-		params, err := document.Parse("", string(raw)) // which is YAML, too
+		params, err := yamldoc.Parse("", string(raw)) // which is YAML, too
 		if err == nil {
 			err = params.Decode(&step.Params)
 		}
@@ -168,7 +168,7 @@ func (c Command) step(catalog Catalog, id, nodes int) (Step, error) {
 			return step, err
 		}
 	}
-	err := step.validateAndFill(catalog, document.Value{}, time.Hour, nodes, nil)
+	err := step.validateAndFill(catalog, yamldoc.Value{}, time.Hour, nodes, nil)
 	return step, err
 }
 

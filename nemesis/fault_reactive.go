@@ -9,7 +9,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/internal/faultinfo/faultname"
-	"github.com/raftcheck/raftcheck/internal/observe/logevent"
+	"github.com/raftcheck/raftcheck/internal/observe/raftevent"
 	"github.com/raftcheck/raftcheck/internal/system/attachspec"
 	"github.com/raftcheck/raftcheck/internal/system/capability"
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
@@ -85,7 +85,7 @@ func reportsEvent(s sut.System, event string) bool {
 	if whyUnobservable(s, event) != "" {
 		return false
 	}
-	return capability.Of(s).Traced && event != logevent.SnapshotSent || logsEvent(s, event) ||
+	return capability.Of(s).Traced && event != raftevent.SnapshotSent || logsEvent(s, event) ||
 		slices.Contains(polledEvents(), event) || slices.Contains(observedEvents(), event)
 }
 

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/sut"
-	"github.com/raftcheck/raftcheck/internal/observe/logevent"
+	"github.com/raftcheck/raftcheck/internal/observe/raftevent"
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
 
@@ -15,7 +15,7 @@ import (
 var triggerEvents = []string{
 	"become_leader", "become_leader", "first_commit", "first_commit", "stepped_down", "truncate",
 	"installing", "snapshot", "config", "leader_changed",
-	wire.DiskSync, wire.LargeTransfer, wire.NewConnection, logevent.SnapshotSent,
+	wire.DiskSync, wire.LargeTransfer, wire.NewConnection, raftevent.SnapshotSent,
 }
 
 // eventWait is how long a step of a random plan waits for its event. The step is skipped if the

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/sut"
-	"github.com/raftcheck/raftcheck/internal/files/document"
+	"github.com/raftcheck/raftcheck/internal/files/yamldoc"
 )
 
 // planFile is a fault plan as people write it:
@@ -29,22 +29,22 @@ import (
 // the file or for a step, skips faults that would leave no healthy quorum.
 type planFile struct {
 	// KeepMajority is the default for all steps.
-	KeepMajority bool             `json:"keep_majority"`
-	Steps        []document.Value `json:"steps"`
+	KeepMajority bool            `json:"keep_majority"`
+	Steps        []yamldoc.Value `json:"steps"`
 }
 
 // maxWithin bounds how long a step waits for its event.
 const maxWithin = 20 * time.Second
 
 // FromDocument reads one target, or a list of targets of which all are affected.
-func (t *Target) FromDocument(v document.Value) error {
+func (t *Target) FromDocument(v yamldoc.Value) error {
 	text, err := v.Join("+")
 	*t = Target(text)
 	return err
 }
 
 // FromDocument reads parameters, whose values may be lists.
-func (p *Params) FromDocument(v document.Value) error {
+func (p *Params) FromDocument(v yamldoc.Value) error {
 	fields, err := v.Map()
 	errs := []error{err}
 	*p = Params{}
@@ -70,7 +70,7 @@ func ReadPlan(r io.Reader, limit time.Duration, n int, system sut.System) (Sched
 func (c Catalog) ReadPlanFile(
 	path string, limit time.Duration, n int, system sut.System,
 ) (Schedule, error) {
-	text, err := document.ReadText(path)
+	text, err := yamldoc.ReadText(path)
 	if err != nil {
 		return Schedule{}, err
 	}
@@ -92,11 +92,11 @@ func (c Catalog) parsePlan(
 	name, text string, limit time.Duration, n int, system sut.System,
 ) (s Schedule, err error) {
 	var file planFile
-	doc, err := document.Parse(name, text)
+	doc, err := yamldoc.Parse(name, text)
 	if err == nil {
 		err = doc.Decode(&file)
 	}
-	if errors.Is(err, document.ErrEmpty) || err == nil && len(file.Steps) == 0 {
+	if errors.Is(err, yamldoc.ErrEmpty) || err == nil && len(file.Steps) == 0 {
 		return s, fmt.Errorf("%s: the plan has no steps; want for example\n"+
 			"steps:\n  - {at: 2s, for: 3s, fault: kill, target: leader}", name)
 	}
@@ -109,7 +109,7 @@ func (c Catalog) parsePlan(
 // DecodeSteps is like [Catalog.ReadPlanFile] for the list of steps in a file that has been parsed.
 // keepMajority is the default of [Step.KeepMajority].
 func (c Catalog) DecodeSteps(
-	list document.Value, keepMajority bool, limit time.Duration, n int, system sut.System,
+	list yamldoc.Value, keepMajority bool, limit time.Duration, n int, system sut.System,
 ) (s Schedule, err error) {
 	steps := list.List()
 	var errs []error
@@ -141,7 +141,7 @@ func (c Catalog) DecodeSteps(
 
 // validateAndFill checks the step that v describes, and fills in its defaults.
 func (s *Step) validateAndFill(
-	c Catalog, v document.Value, limit time.Duration, n int, system sut.System,
+	c Catalog, v yamldoc.Value, limit time.Duration, n int, system sut.System,
 ) error {
 	name, params, err := parseSpec(s.Fault) // as --faults takes it
 	if err != nil {
@@ -188,7 +188,7 @@ func (s *Step) validateAndFill(
 }
 
 // validateWait checks the event or the window that a step waits for.
-func (s *Step) validateWait(v document.Value, system sut.System) error {
+func (s *Step) validateWait(v yamldoc.Value, system sut.System) error {
 	switch {
 	case s.On != "" && s.During != "":
 		return v.At("during").Errorf("a step waits for an event or for a window, not for both")
@@ -210,7 +210,7 @@ func (s *Step) validateWait(v document.Value, system sut.System) error {
 }
 
 // validateWindow checks the window that a step waits for.
-func (s *Step) validateWindow(v document.Value, system sut.System) error {
+func (s *Step) validateWindow(v yamldoc.Value, system sut.System) error {
 	written := s.During
 	s.During = windowStoredName(written)
 	switch names := windowNames(); {
@@ -231,7 +231,7 @@ func (s *Step) validateWindow(v document.Value, system sut.System) error {
 }
 
 // validateEvent checks the event that a step waits for.
-func (s *Step) validateEvent(v document.Value, system sut.System) error {
+func (s *Step) validateEvent(v yamldoc.Value, system sut.System) error {
 	for name := range strings.SplitSeq(s.On, "+") {
 		if !slices.Contains(eventNames(), name) {
 			return v.At("on").Unknown(fmt.Sprintf("there is no event %q", name), name, eventNames())
@@ -253,7 +253,7 @@ func (s *Step) validateEvent(v document.Value, system sut.System) error {
 }
 
 // addPositions adds the position in the plan file to each [ParamError] in err.
-func addPositions(params document.Value, err error) error {
+func addPositions(params yamldoc.Value, err error) error {
 	var errs []error
 	for _, e := range unjoin(err) {
 		if paramErr, ok := errors.AsType[*ParamError](e); ok {

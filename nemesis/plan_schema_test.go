@@ -4,11 +4,11 @@ import (
 	"reflect"
 	"testing"
 
-	"github.com/raftcheck/raftcheck/internal/files/document"
+	"github.com/raftcheck/raftcheck/internal/files/yamldoc"
 )
 
 func TestSchemaHasAllKeysOfAPlan(t *testing.T) {
-	schema, err := document.Read("../schemas/plan.json")
+	schema, err := yamldoc.Read("../schemas/plan.json")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/sut"
-	"github.com/raftcheck/raftcheck/internal/observe/logevent"
+	"github.com/raftcheck/raftcheck/internal/observe/raftevent"
 	"github.com/raftcheck/raftcheck/internal/system/topology"
 )
 
@@ -75,7 +75,7 @@ func windowNamed(name string) window { return windows()[slices.Index(windowNames
 
 // snapshotEvents returns the events by which a system reports that a follower gets a snapshot.
 func snapshotEvents(s sut.System) []string {
-	return slices.DeleteFunc([]string{"installing", logevent.SnapshotSent},
+	return slices.DeleteFunc([]string{"installing", raftevent.SnapshotSent},
 		func(name string) bool { return !reportsEvent(s, name) })
 }
 
@@ -150,7 +150,7 @@ func watchSnapshot(ctx context.Context, e *Env, id sut.NodeID) (probe, error) {
 	go func() { // ends with ctx
 		defer markSent()
 		for ctx.Err() == nil {
-			if ev, ok := events(ctx); ok && (ev.Node == id || ev.Name == logevent.SnapshotSent) {
+			if ev, ok := events(ctx); ok && (ev.Node == id || ev.Name == raftevent.SnapshotSent) {
 				if installed.Store(ev.Name == "snapshot"); !installed.Load() {
 					markSent()
 				}

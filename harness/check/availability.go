@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/internal/outage"
-	"github.com/raftcheck/raftcheck/harness/internal/service"
+	"github.com/raftcheck/raftcheck/harness/internal/servicelevel"
 	"github.com/raftcheck/raftcheck/harness/internal/timeline"
 	"github.com/raftcheck/raftcheck/internal/finding/class"
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
@@ -54,7 +54,7 @@ func (Availability) Check(ctx context.Context, in *Input) Result {
 		res.Validity, res.Summary = NotObservable, "not checked, since there is no limit"
 		res.Reason = fmt.Sprintf("no limit on outages was set: longest outage: %.3f s, at %s",
 			longest.Length().Seconds(), phrase.Time(longest.From))
-	case len(proved) > 0 && run.OwesFirstWrite() && proved[0].Access != service.Reads:
+	case len(proved) > 0 && run.OwesFirstWrite() && proved[0].Access != servicelevel.Reads:
 		res.Findings = []Finding{noWriteFinding(in, &proved[0])}
 	case len(proved) > 0:
 		threads := endedThreads(ctx, in, in.Promises.Nodes...)

@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/harness/internal/nodeusage"
 	"github.com/raftcheck/raftcheck/harness/internal/timeline"
-	"github.com/raftcheck/raftcheck/harness/internal/usage"
 	"github.com/raftcheck/raftcheck/internal/testkit/findingtest"
 	"github.com/raftcheck/raftcheck/internal/timing"
 )
@@ -53,7 +53,7 @@ func TestFindingExamplesOfMembersAndReplicas(t *testing.T) {
 			`"allocated_bytes":%[3]d,"file_descriptors":%d}`,
 			time.Duration(i)*time.Second, i > 0, (20+10*i)<<20, 30+5*i)
 	}
-	leaks := checkCase{files: fstest.MapFS{usage.File: {Data: samples}},
+	leaks := checkCase{files: fstest.MapFS{nodeusage.File: {Data: samples}},
 		promises: Promises{Nodes: []string{"n1"}, RecoveryLimit: 3 * time.Second}}
 	ctx := t.Context()
 	findingtest.Check(t, "Members, replicas and resources", slices.Concat(

@@ -5,7 +5,7 @@ import (
 	"context"
 	"fmt"
 
-	"github.com/raftcheck/raftcheck/harness/internal/alarm"
+	"github.com/raftcheck/raftcheck/harness/internal/logalarm"
 	"github.com/raftcheck/raftcheck/internal/faultinfo/crashresult"
 	"github.com/raftcheck/raftcheck/internal/faultinfo/crashstate"
 	"github.com/raftcheck/raftcheck/internal/finding/cause"
@@ -30,7 +30,7 @@ func (CrashStates) Needs() Evidence { return AnyAnswer }
 // Check implements [Checker].
 func (CrashStates) Check(_ context.Context, in *Input) Result {
 	const property = "each node starts on what a crash may leave on its disk"
-	patterns, err := alarm.Parse(in.Promises.Alarms)
+	patterns, err := logalarm.Parse(in.Promises.Alarms)
 	if err != nil {
 		return unknown(property, "the alarms in the header of the history are not valid: %v", err)
 	}
@@ -79,7 +79,7 @@ func whyUntestable(r crashresult.Results) string {
 // crashStateFinding describes a node that failed to start on a crash state. pattern is the alarm
 // pattern that the node's output matched, or nil. If the node exited, [summarizeExits] adds the
 // first line of the text later.
-func crashStateFinding(f crashresult.Failure, pattern *alarm.Pattern) Finding {
+func crashStateFinding(f crashresult.Failure, pattern *logalarm.Pattern) Finding {
 	when := "in an earlier run"
 	if f.Time > 0 {
 		when = "at " + phrase.Time(f.Time)

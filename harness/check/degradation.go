@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/raftcheck/raftcheck/harness/internal/service"
+	"github.com/raftcheck/raftcheck/harness/internal/servicelevel"
 	"github.com/raftcheck/raftcheck/harness/internal/timeline"
 	"github.com/raftcheck/raftcheck/internal/finding/class"
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
@@ -33,7 +33,7 @@ func (degradation) Check(_ context.Context, in *Input) Result {
 		return notObservable(property, "no fault was recorded, or there is no recovery limit")
 	}
 	all, compared := findDeclines(in)
-	if compared < service.MinSample {
+	if compared < servicelevel.MinSample {
 		return notObservable(property, "too few requests before the first fault, or after a heal")
 	}
 	slices.SortStableFunc(all, func(a, b decline) int { return cmp.Compare(b.Length(), a.Length()) })
@@ -70,29 +70,29 @@ func faultFreePeriods(in *Input) (periods []interval) {
 // normal. It consists of consecutive measurement windows within one fault-free period.
 type decline struct {
 	interval
-	service.Metric
+	servicelevel.Metric
 	class     class.Class
-	scope     service.Scope
-	normal    service.Quality // measured before the first fault
-	recovered bool            // the metric recovered before the end of the period
-	requests  service.Requests
+	scope     servicelevel.Scope
+	normal    servicelevel.Quality // measured before the first fault
+	recovered bool                 // the metric recovered before the end of the period
+	requests  servicelevel.Requests
 }
 
 // newDeclines returns an empty decline for each metric.
-func newDeclines(scope service.Scope, normal service.Quality) []decline {
+func newDeclines(scope servicelevel.Scope, normal servicelevel.Quality) []decline {
 	return []decline{
-		{Metric: service.SuccessRate, class: class.LowSuccessRate, scope: scope, normal: normal},
-		{Metric: service.Latency, class: class.HighLatency, scope: scope, normal: normal},
+		{Metric: servicelevel.SuccessRate, class: class.LowSuccessRate, scope: scope, normal: normal},
+		{Metric: servicelevel.Latency, class: class.HighLatency, scope: scope, normal: normal},
 	}
 }
 
 // findDeclines returns the declines after all heals, and the number of requests that it compared.
 func findDeclines(in *Input) (all []decline, compared int) {
 	run := in.outages()
-	baselines := service.Baselines(run.BeforeFaults())
+	baselines := servicelevel.Baselines(run.BeforeFaults())
 	for _, period := range faultFreePeriods(in) {
 		end := interval{From: period.To - timing.WatchTime(in.Promises.RecoveryLimit)/2, To: period.To}
-		for scope, requests := range run.Requests.StartedIn(period).GroupBy(service.ByAccess) {
+		for scope, requests := range run.Requests.StartedIn(period).GroupBy(servicelevel.ByAccess) {
 			baseline, known := baselines[scope.Access]
 			if !known || period.From < in.timeline().Faults[0].Asked {
 				continue
@@ -112,7 +112,7 @@ func findDeclines(in *Input) (all []decline, compared int) {
 // declinesOf returns the declines of the requests in scope during a fault-free period. A decline
 // counts if it lasted until the end of the period, or for at least [timing.WatchTime].
 func declinesOf(
-	in *Input, scope service.Scope, requests service.Requests, period interval, normal service.Quality,
+	in *Input, scope servicelevel.Scope, requests servicelevel.Requests, period interval, normal servicelevel.Quality,
 ) (all []decline) {
 	watchTime := timing.WatchTime(in.Promises.RecoveryLimit)
 	window := watchTime / timing.WatchWindows
@@ -130,7 +130,7 @@ func declinesOf(
 			// Both halves must have successes. A node that stops or starts serving altogether has an
 			// outage or has changed its role, which is not a decline.
 			early, late := d.halves(d.interval)
-			if len(d.requests) >= service.MinSample && min(early.Successes, late.Successes) > 0 &&
+			if len(d.requests) >= servicelevel.MinSample && min(early.Successes, late.Successes) > 0 &&
 				(!d.recovered || d.Length() >= watchTime) {
 				all = append(all, d)
 			}
@@ -140,7 +140,7 @@ func declinesOf(
 }
 
 // halves returns the quality of service in the first and the second half of part.
-func (d *decline) halves(part interval) (early, late service.Quality) {
+func (d *decline) halves(part interval) (early, late servicelevel.Quality) {
 	middle := part.From + part.Length()/2
 	return d.requests.StartedIn(interval{From: part.From, To: middle}).Quality(),
 		d.requests.StartedIn(interval{From: middle, To: part.To}).Quality()
@@ -168,7 +168,7 @@ func (d *decline) whyUnproved(in *Input) string {
 		return "the leader changed meanwhile"
 	case min(early, late) < d.Severe:
 		return fmt.Sprintf("it was not always %.0f times worse", d.Severe)
-	case d.Length() < watchTime || len(d.requests) < timing.WatchWindows*service.MinSample:
+	case d.Length() < watchTime || len(d.requests) < timing.WatchWindows*servicelevel.MinSample:
 		return "it was not seen for long enough"
 	case late < early/2:
 		return "it was still improving"
@@ -179,8 +179,8 @@ func (d *decline) whyUnproved(in *Input) string {
 // failsFast reports whether the success rate declined while most requests still ended about as fast
 // as normal. Load would make requests slow, so it does not explain such a decline.
 func (d *decline) failsFast() bool {
-	slow := d.requests.Where(func(r service.Request) bool {
-		return service.Latency.IsSuspicious(service.Quality{Requests: 1, Latency: r.Length()}, d.normal)
+	slow := d.requests.Where(func(r servicelevel.Request) bool {
+		return servicelevel.Latency.IsSuspicious(servicelevel.Quality{Requests: 1, Latency: r.Length()}, d.normal)
 	})
 	return d.class == class.LowSuccessRate && 2*len(slow) < len(d.requests)
 }
@@ -209,7 +209,7 @@ func wasDeadlocked(in *Input, period interval) bool {
 	return waited > period.Length()/3
 }
 
-func perSecond(requests service.Requests) float64 {
+func perSecond(requests servicelevel.Requests) float64 {
 	return float64(len(requests)) / max(requests.Span().Length(), time.Millisecond).Seconds()
 }
 
@@ -218,7 +218,7 @@ func (d *decline) describe() string {
 		d.From.Seconds(), d.To.Seconds(), d.describeChange(d.requests.Quality()))
 }
 
-func (d *decline) describeChange(now service.Quality) string {
+func (d *decline) describeChange(now servicelevel.Quality) string {
 	if d.class == class.HighLatency {
 		return fmt.Sprintf("their median latency went from %s before the first fault to %s, and their "+
 			"mean from %s to %s", milliseconds(d.normal.Latency), milliseconds(now.Latency),

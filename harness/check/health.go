@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/raftcheck/raftcheck/harness/internal/alarm"
+	"github.com/raftcheck/raftcheck/harness/internal/logalarm"
 	"github.com/raftcheck/raftcheck/harness/internal/timeline"
 	"github.com/raftcheck/raftcheck/internal/finding/reason"
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
@@ -25,7 +25,7 @@ func (NodeHealth) Name() string { return "node-health" }
 // Check implements [Checker].
 func (NodeHealth) Check(ctx context.Context, in *Input) Result {
 	res := Result{Property: "no node died by itself, panicked or raced"}
-	patterns, err := alarm.Parse(in.Promises.Alarms)
+	patterns, err := logalarm.Parse(in.Promises.Alarms)
 	if err != nil {
 		res.Reason = "the alarms in the header of the history are not valid: " + err.Error()
 		return res
@@ -116,7 +116,7 @@ func (in *Input) visibleExits() []timeline.Exit {
 
 // describeHealthCheck sets the summary of res, given the number of logs that were read. For an
 // attached cluster it also narrows the property.
-func describeHealthCheck(res *Result, in *Input, patterns *alarm.Set, logs int) {
+func describeHealthCheck(res *Result, in *Input, patterns *logalarm.Set, logs int) {
 	logsRead := phrase.Count(logs, "log") + " read"
 	if in.Promises.Attached != nil {
 		res.Property = "no node printed an alarm"

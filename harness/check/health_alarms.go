@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/raftcheck/raftcheck/harness/internal/alarm"
+	"github.com/raftcheck/raftcheck/harness/internal/logalarm"
 	"github.com/raftcheck/raftcheck/harness/internal/timeline"
 	"github.com/raftcheck/raftcheck/internal/finding/limit"
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
@@ -35,12 +35,12 @@ func (q *alarmQuota) admit(f Finding) bool {
 // except those that a fault explains. messages maps the first line of a two-line alarm to its
 // second line. Fatal signals are left to [childCrashes].
 func timedAlarms(
-	in *Input, patterns *alarm.Set, node string, messages map[string]alarmMessage,
+	in *Input, patterns *logalarm.Set, node string, messages map[string]alarmMessage,
 ) (found []Finding) {
 	var quota alarmQuota
-	for _, o := range timeline.Observed(in.History, alarm.Observation) {
+	for _, o := range timeline.Observed(in.History, logalarm.Observation) {
 		p, at := patterns.Named(o.Pattern), o.Op.Time
-		if o.Op.Node != node || p == nil || p.Name == alarm.FatalSignal ||
+		if o.Op.Node != node || p == nil || p.Name == logalarm.FatalSignal ||
 			in.timeline().ExemptsAlarm(node, p.Kind, at) {
 			continue
 		}
@@ -60,7 +60,7 @@ func timedAlarms(
 }
 
 // timedEvidence returns the evidence of an alarm whose time is known.
-func timedEvidence(in *Input, f Finding, p *alarm.Pattern) string {
+func timedEvidence(in *Input, f Finding, p *logalarm.Pattern) string {
 	return quoteLines(fmt.Sprintf("At %s, this line matched the failure pattern %q",
 		phrase.Time(f.Time),
 		p.Name), f.Log.Line) + "\n" + describeActiveFaults(in, f.Time)

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/raftcheck/raftcheck/harness/internal/alarm"
+	"github.com/raftcheck/raftcheck/harness/internal/logalarm"
 	"github.com/raftcheck/raftcheck/harness/internal/timeline"
 	"github.com/raftcheck/raftcheck/internal/finding/class"
 	"github.com/raftcheck/raftcheck/internal/observe/childcrash"
@@ -18,14 +18,14 @@ const sameCrashWithin = 5 * time.Second
 // childCrashes returns a finding for each process of a node that died of a signal which no fault
 // explains. It omits a crash that is already reported, as the node's exit or by a finding in
 // others.
-func childCrashes(in *Input, patterns *alarm.Set, node string, others []Finding) (found []Finding) {
-	p := patterns.Named(alarm.FatalSignal)
+func childCrashes(in *Input, patterns *logalarm.Set, node string, others []Finding) (found []Finding) {
+	p := patterns.Named(logalarm.FatalSignal)
 	if p == nil {
 		return nil
 	}
 	// duplicateUntil holds, by signal, the time until which further lines belong to the last crash.
 	duplicateUntil := map[string]time.Duration{}
-	for _, o := range timeline.Observed(in.History, alarm.Observation) {
+	for _, o := range timeline.Observed(in.History, logalarm.Observation) {
 		if o.Op.Node != node || o.Pattern != p.Name {
 			continue
 		}
@@ -68,11 +68,11 @@ func reportsCrash(f Finding, signal string, at time.Duration) bool {
 
 // describeChildWatch returns the end of a summary, which says how child processes were watched. It
 // is empty if the history does not say.
-func describeChildWatch(in *Input, patterns *alarm.Set) string {
+func describeChildWatch(in *Input, patterns *logalarm.Set) string {
 	switch seen := timeline.Observed(in.History, childcrash.Observation); {
 	case len(seen) == 0:
 		return ""
-	case patterns.Named(alarm.FatalSignal) == nil:
+	case patterns.Named(logalarm.FatalSignal) == nil:
 		return "; child processes not watched (alarms.off)"
 	case seen[0].Unwatched != "":
 		return "; child processes watched only in the logs (" + seen[0].Unwatched + ")"

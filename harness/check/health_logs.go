@@ -8,7 +8,7 @@ import (
 	"io/fs"
 
 	"github.com/raftcheck/raftcheck/harness/check/internal/trace"
-	"github.com/raftcheck/raftcheck/harness/internal/alarm"
+	"github.com/raftcheck/raftcheck/harness/internal/logalarm"
 	"github.com/raftcheck/raftcheck/internal/finding/cause"
 	"github.com/raftcheck/raftcheck/internal/observe/antithesis"
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
@@ -44,45 +44,45 @@ type alarmMessage struct {
 const maxMessages = 1000
 
 // scanLog searches the log of a node for alarms. It returns all crashes, and a limited number of
-// the alarms that no fault can explain ([alarm.Certain]). For an error of Go's runtime, the finding
+// the alarms that no fault can explain ([logalarm.Certain]). For an error of Go's runtime, the finding
 // also names the function at the top of the stack trace.
 func scanLog(
-	ctx context.Context, dir fs.FS, patterns *alarm.Set, node string,
+	ctx context.Context, dir fs.FS, patterns *logalarm.Set, node string,
 ) (log scannedLog, err error) {
 	var firstLine string // the previous line, if it began a two-line alarm
-	var top alarm.TopFrame
+	var top logalarm.TopFrame
 	var quota alarmQuota
 	log.messages = map[string]alarmMessage{}
 	cutNotice := fmt.Appendf(nil, `{"seq":1,"node":%q,"ev":%q`, node, trace.CutEvent)
 	err = trace.ReadLog(ctx, dir, node, func(n int, line []byte) bool {
-		text, found := alarm.WithoutTime(line), patterns.Find(line)
+		text, found := logalarm.WithoutTime(line), patterns.Find(line)
 		p := found.Pattern
 		if p != nil && len(found.Text) < len(bytes.TrimRight(text, "\r")) {
 			line = found.Text // skip to the match, since a finding truncates a long line
 		}
 		if firstLine != "" {
-			log.addMessage(firstLine, alarm.Quote(text))
+			log.addMessage(firstLine, logalarm.Quote(text))
 			firstLine = ""
 		}
-		if p != nil && p.Kind == alarm.Certain &&
+		if p != nil && p.Kind == logalarm.Certain &&
 			!quota.admit(Finding{Class: string(p.Class), Log: quoteLogLine(n, line)}) {
 			return true // safe to drop: the alarms within the quota are always reported
 		}
 		switch {
 		case p != nil && p.Kind.Timed():
 			if bytes.HasSuffix(text, []byte(":")) {
-				firstLine = alarm.Quote(line)
+				firstLine = logalarm.Quote(line)
 			}
 		case p != nil:
 			log.alarms = append(log.alarms, logAlarm{
 				Finding{Class: string(p.Class), Node: node, Log: quoteLogLine(n, line)},
-				fmt.Sprintf("%.200s", bytes.TrimSpace(text)), p.Kind == alarm.Crash})
-			top = alarm.TopFrameAfter(text)
+				fmt.Sprintf("%.200s", bytes.TrimSpace(text)), p.Kind == logalarm.Crash})
+			top = logalarm.TopFrameAfter(text)
 		case bytes.Contains(line, cutNotice):
-			log.incomplete = log.incomplete || !bytes.Contains(line, []byte(alarm.Kept))
-			top = alarm.TopFrame{}
+			log.incomplete = log.incomplete || !bytes.Contains(line, []byte(logalarm.Kept))
+			top = logalarm.TopFrame{}
 		case bytes.HasPrefix(line, []byte(antithesis.Unreadable)) && patterns.Named("antithesis") != nil:
-			log.assertionError = node + ": " + alarm.Quote(line)
+			log.assertionError = node + ": " + logalarm.Quote(line)
 		default:
 			if function := top.Next(text); function != "" {
 				log.alarms[len(log.alarms)-1].Log.Line += function

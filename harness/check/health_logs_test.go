@@ -4,11 +4,11 @@ import (
 	"testing"
 	"testing/fstest"
 
-	"github.com/raftcheck/raftcheck/harness/internal/alarm"
+	"github.com/raftcheck/raftcheck/harness/internal/logalarm"
 )
 
 func TestAFindingHasTheMessageOfItsPanic(t *testing.T) {
-	patterns, err := alarm.Of(nil)
+	patterns, err := logalarm.Of(nil)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/internal/outage"
-	"github.com/raftcheck/raftcheck/harness/internal/service"
+	"github.com/raftcheck/raftcheck/harness/internal/servicelevel"
 	"github.com/raftcheck/raftcheck/harness/internal/timeline"
 	"github.com/raftcheck/raftcheck/internal/finding/cause"
 	"github.com/raftcheck/raftcheck/internal/stdext/collect"
@@ -169,7 +169,7 @@ func followersNeverServed(in *Input) (asked bool) {
 		if r.Succeeded && t.Follows(r.Node, r.To+statusLag) {
 			return false
 		}
-		asked = asked || r.Access != service.Writes
+		asked = asked || r.Access != servicelevel.Writes
 	}
 	return asked
 }

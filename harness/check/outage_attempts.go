@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/history"
-	"github.com/raftcheck/raftcheck/harness/internal/service"
+	"github.com/raftcheck/raftcheck/harness/internal/servicelevel"
 	"github.com/raftcheck/raftcheck/internal/stdext/collect"
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
 )
@@ -29,13 +29,13 @@ var digits = regexp.MustCompile(`\d+`)
 
 // addAttempts adds evidence about the requests during an outage to f: whether raftcheck had paused
 // writes, and which errors the requests got.
-func (f *Finding) addAttempts(in *Input, requests service.Requests, during interval) {
+func (f *Finding) addAttempts(in *Input, requests servicelevel.Requests, during interval) {
 	f.Text += describeWritePause(in, during)
 	f.addErrors(in, requests.PendingIn(during))
 }
 
 // addErrors adds the most frequent errors, each with its functions and nodes.
-func (f *Finding) addErrors(in *Input, requests service.Requests) {
+func (f *Finding) addErrors(in *Input, requests servicelevel.Requests) {
 	var groups []errorGroup
 	for _, op := range requests {
 		if op.Succeeded {

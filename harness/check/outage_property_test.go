@@ -11,7 +11,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/internal/outage"
-	"github.com/raftcheck/raftcheck/harness/internal/service"
+	"github.com/raftcheck/raftcheck/harness/internal/servicelevel"
 )
 
 // faultFamily is a fault, and what it exempts on the leader.
@@ -41,7 +41,7 @@ var faultFamilies = []faultFamily{
 type outageCase struct {
 	faultFamily
 	target string // "leader", "follower", "majority", "sharded", "no status", or "healed" before
-	scope  service.Scope
+	scope  servicelevel.Scope
 	length time.Duration
 }
 
@@ -79,7 +79,7 @@ func (c outageCase) generate(rng *rand.Rand) (*Input, interval) {
 		active.To = start - time.Second/2
 	}
 	g.fault(c.name, active, c.effect, nodes...)
-	var converter service.Converter
+	var converter servicelevel.Converter
 	g.work(out.To+2*time.Second, func(op *history.Op) {
 		if out.From <= op.Time && op.Time < out.To && c.scope.Includes(converter.Request(op, 0)) {
 			op.Type, op.Error = []history.Type{history.Fail, history.Info}[rng.IntN(2)], "unavailable"
@@ -103,7 +103,7 @@ func (c outageCase) reported(
 		t.Fatal(err)
 	}
 	for _, o := range listed.Examples {
-		if name := o.Decisive().Name; o.Scope == c.scope && service.Explains(o.Gap, out) &&
+		if name := o.Decisive().Name; o.Scope == c.scope && servicelevel.Explains(o.Gap, out) &&
 			strings.Contains(strings.Join(res.Notes, "\n")+res.Summary, name) {
 			exemption = name
 		}
@@ -111,13 +111,13 @@ func (c outageCase) reported(
 	return res.Validity == Invalid && slices.ContainsFunc(res.Findings, func(f Finding) bool {
 		return f.Node == c.scope.Node && f.Key == c.scope.Key &&
 			(len(f.Outage.Functions) == 0) == (c.scope.Access == "") &&
-			service.Explains(interval{From: f.Outage.From, To: f.Outage.To}, out)
+			servicelevel.Explains(interval{From: f.Outage.From, To: f.Outage.To}, out)
 	}), exemption
 }
 
 func TestNoOutageIsSilentAndNoShortGapIsBlamed(t *testing.T) {
-	scopes := []service.Scope{{}, {Access: service.Reads}, {Access: service.Writes}, {Node: "n2"},
-		{Key: "k1"}, {Key: "k1", Access: service.Writes}}
+	scopes := []servicelevel.Scope{{}, {Access: servicelevel.Reads}, {Access: servicelevel.Writes}, {Node: "n2"},
+		{Key: "k1"}, {Key: "k1", Access: servicelevel.Writes}}
 	targets := []string{"leader", "follower", "majority", "sharded", "no status", "healed"}
 	g := generated{rng: rand.New(rand.NewPCG(1, 1))}
 	for _, family := range faultFamilies {

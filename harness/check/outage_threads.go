@@ -7,7 +7,7 @@ import (
 	"regexp"
 
 	"github.com/raftcheck/raftcheck/harness/check/internal/trace"
-	"github.com/raftcheck/raftcheck/harness/internal/alarm"
+	"github.com/raftcheck/raftcheck/harness/internal/logalarm"
 )
 
 // threadEnded matches what Python, Java and Rust print when an exception or a panic ends a thread.
@@ -39,7 +39,7 @@ func endedThreads(ctx context.Context, in *Input, nodes ...string) (all []endedT
 		at := 0
 		// A log that cannot be read explains nothing.
 		_ = trace.ReadLog(ctx, in.Dir, node, func(n int, line []byte) bool {
-			line = alarm.WithoutTime(line)
+			line = logalarm.WithoutTime(line)
 			if first == nil {
 				if !threadEnded.Match(line) {
 					return true

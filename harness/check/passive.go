@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/raftcheck/raftcheck/harness/internal/alarm"
+	"github.com/raftcheck/raftcheck/harness/internal/logalarm"
 	"github.com/raftcheck/raftcheck/harness/internal/outage"
 	"github.com/raftcheck/raftcheck/harness/internal/timeline"
 	"github.com/raftcheck/raftcheck/internal/finding/class"
@@ -66,7 +66,7 @@ func checkUserLimit(
 // during a passive run. The alarm was exempt only because another tool may have been shutting the
 // node down, which raftcheck cannot verify.
 func markUnknownIfAlarmed(res *Result, in *Input) {
-	seen := timeline.Observed(in.History, alarm.Observation)
+	seen := timeline.Observed(in.History, logalarm.Observation)
 	if len(seen) > 0 && in.Promises.Attached.IsPassive() {
 		o := seen[0]
 		res.Validity = Unknown

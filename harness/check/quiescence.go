@@ -3,7 +3,7 @@ package check
 import (
 	"context"
 
-	"github.com/raftcheck/raftcheck/harness/internal/usage"
+	"github.com/raftcheck/raftcheck/harness/internal/nodeusage"
 	"github.com/raftcheck/raftcheck/internal/finding/class"
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
 )
@@ -13,8 +13,8 @@ import (
 // fault, while clients work.
 type Rest struct{}
 
-var leakClasses = map[usage.Resource]class.Class{usage.Disk: class.DiskLeak,
-	usage.Memory: class.MemoryLeak, usage.Descriptors: class.DescriptorLeak}
+var leakClasses = map[nodeusage.Resource]class.Class{nodeusage.Disk: class.DiskLeak,
+	nodeusage.Memory: class.MemoryLeak, nodeusage.Descriptors: class.DescriptorLeak}
 
 // Name implements [Checker].
 func (Rest) Name() string { return "rest" }
@@ -30,16 +30,16 @@ func (Rest) Check(_ context.Context, in *Input) Result {
 		return notObservable(property, "the load of idle nodes was not checked; set "+
 			"--recovery-limit to say how long nodes may stay busy after clients stop")
 	}
-	f, err := in.Dir.Open(usage.File)
+	f, err := in.Dir.Open(nodeusage.File)
 	if err != nil {
 		return notObservable(property, "resource usage was not measured")
 	}
 	defer f.Close()
-	samples, err := usage.Read(f)
+	samples, err := nodeusage.Read(f)
 	if err != nil {
 		return unknown(property, "%v", err)
 	}
-	byNode := map[string][]usage.Sample{}
+	byNode := map[string][]nodeusage.Sample{}
 	idle := 0
 	for _, s := range samples {
 		byNode[s.Node] = append(byNode[s.Node], s)
@@ -49,13 +49,13 @@ func (Rest) Check(_ context.Context, in *Input) Result {
 	}
 	var found findings
 	for _, node := range in.finalMembers() {
-		for _, what := range usage.IdleActivity(byNode[node], limit) {
+		for _, what := range nodeusage.IdleActivity(byNode[node], limit) {
 			found.add(node, class.NeverRests,
 				"%s %s. It should have become idle.\n"+
 					"That is more than twice its load before the first fault, when clients were active.",
 				node, what)
 		}
-		for _, leak := range usage.Leaks(byNode[node], limit) {
+		for _, leak := range nodeusage.Leaks(byNode[node], limit) {
 			found.add(node, leakClasses[leak.Of],
 				"%s %s. Usage was still growing when the run ended.", node, leak.Text)
 		}

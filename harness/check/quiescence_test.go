@@ -7,7 +7,7 @@ import (
 	"testing/fstest"
 	"time"
 
-	"github.com/raftcheck/raftcheck/harness/internal/usage"
+	"github.com/raftcheck/raftcheck/harness/internal/nodeusage"
 )
 
 // measured returns usage samples of n1, one per second: one second of work, then idle seconds. Each
@@ -30,7 +30,7 @@ func measured(work [3]float64, idle ...[3]float64) fstest.MapFS {
 			line(i+1, `,"idle":true`)
 		}
 	}
-	return fstest.MapFS{usage.File: {Data: []byte(b.String())}}
+	return fstest.MapFS{nodeusage.File: {Data: []byte(b.String())}}
 }
 
 // growing returns usage samples of n1, whose files grow by 1 MiB in each idle second.
@@ -40,7 +40,7 @@ func growing(seconds int) fstest.MapFS {
 		data = fmt.Appendf(data, `{"time_ns":%d,"node":"n1","idle":%v,"memory_bytes":1,"disk_bytes":%d}`,
 			time.Duration(i)*time.Second, i > 0, i<<20)
 	}
-	return fstest.MapFS{usage.File: {Data: data}}
+	return fstest.MapFS{nodeusage.File: {Data: data}}
 }
 
 // restCases returns runs with measurements of an idle node.

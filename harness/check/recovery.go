@@ -10,7 +10,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/internal/outage"
-	"github.com/raftcheck/raftcheck/harness/internal/service"
+	"github.com/raftcheck/raftcheck/harness/internal/servicelevel"
 	"github.com/raftcheck/raftcheck/harness/internal/timeline"
 	"github.com/raftcheck/raftcheck/internal/finding/class"
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
@@ -73,13 +73,13 @@ func checkServiceResumed(ctx context.Context, in *Input) Result {
 		return neverHealed(property)
 	}
 	r.afterHeal = in.outages().Requests.StartedIn(interval{From: r.healedAt, To: history.Never})
-	r.anySucceeded = r.afterHeal.Where(service.Scope{}.Includes).FirstSuccess() != history.Never
+	r.anySucceeded = r.afterHeal.Where(servicelevel.Scope{}.Includes).FirstSuccess() != history.Never
 	recoveries := r.recoveryTimes()
 	outages := r.outages(recoveries)
 	exempt := groupByExemption(withVerdict(outages, outage.Exempt))
 	res := summarizeRecovery(recoveries, exempt)
 	res.Property, res.Findings = property, r.findings(ctx, recoveries, outages)
-	isHarnessError := func(req service.Request) bool {
+	isHarnessError := func(req servicelevel.Request) bool {
 		return in.outages().Completion(req).IsOwnTrouble()
 	}
 	switch {
@@ -152,16 +152,16 @@ func nameExemptions(groups [][]outage.Outage) string {
 type recoveryCheck struct {
 	in           *Input
 	healedAt     time.Duration            // when the last fault was healed; 0 if there was no fault
-	afterHeal    service.Requests         // the requests that began after healedAt
+	afterHeal    servicelevel.Requests    // the requests that began after healedAt
 	anySucceeded bool                     // some request in afterHeal succeeded
 	threads      map[string][]endedThread // caches [endedThreads], by node
 }
 
 // recoveryTime says how long a node or a key took to respond after the last heal.
 type recoveryTime struct {
-	service.Scope
+	servicelevel.Scope
 	duration time.Duration // [history.Never] if it did not respond
-	requests service.Requests
+	requests servicelevel.Requests
 }
 
 // recoveryTimes returns the recovery time of each member, and of each key that clients used.
@@ -170,7 +170,7 @@ func (r *recoveryCheck) recoveryTimes() (all []recoveryTime) {
 		return nil
 	}
 	in, final := r.in, timeline.Phase(r.in.History, "final")
-	add := func(scope service.Scope, requests service.Requests) {
+	add := func(scope servicelevel.Scope, requests servicelevel.Requests) {
 		sinceHeal := interval{From: r.healedAt, To: history.Never}
 		c := recoveryTime{scope, history.Never, requests.StartedIn(sinceHeal)}
 		if first := c.requests.FirstSuccess(); first != history.Never {
@@ -187,13 +187,13 @@ func (r *recoveryCheck) recoveryTimes() (all []recoveryTime) {
 	end := in.timeline().Topology(in.finalMembers())
 	end.OnlyLeaderServes = in.Promises.Serves == OnlyLeader
 	for _, node := range in.finalMembers() {
-		if scope := (service.Scope{Node: node}); end.MustServe(node) {
+		if scope := (servicelevel.Scope{Node: node}); end.MustServe(node) {
 			add(scope, r.afterHeal.Where(scope.Includes))
 		} else if !in.Promises.Attached.Hides(node) {
 			all = append(all, r.statusRecoveryTime(node))
 		}
 	}
-	byKey := func(req service.Request) service.Scope { return service.Scope{Key: req.Key} }
+	byKey := func(req servicelevel.Request) servicelevel.Scope { return servicelevel.Scope{Key: req.Key} }
 	for scope, requests := range in.outages().Requests.GroupBy(byKey) {
 		wasUsed := requests.FirstSuccess() != history.Never ||
 			requests[len(requests)-1].From >= r.healedAt
@@ -208,7 +208,7 @@ func (r *recoveryCheck) recoveryTimes() (all []recoveryTime) {
 // measured by its responses to status requests. The history always records the first status after
 // each restart, and the final status.
 func (r *recoveryCheck) statusRecoveryTime(node string) recoveryTime {
-	c := recoveryTime{Scope: service.Scope{Node: node, F: outage.Status}, duration: history.Never}
+	c := recoveryTime{Scope: servicelevel.Scope{Node: node, F: outage.Status}, duration: history.Never}
 	back := r.respondingSince(node)
 	if back != history.Never && slices.ContainsFunc(
 		timeline.Observed(r.in.History, "status", "final_status"),

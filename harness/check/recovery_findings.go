@@ -6,7 +6,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/internal/outage"
-	"github.com/raftcheck/raftcheck/harness/internal/service"
+	"github.com/raftcheck/raftcheck/harness/internal/servicelevel"
 	"github.com/raftcheck/raftcheck/harness/internal/timeline"
 	"github.com/raftcheck/raftcheck/internal/finding/class"
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
@@ -17,7 +17,7 @@ import (
 func (r *recoveryCheck) findings(
 	ctx context.Context, recoveries []recoveryTime, outages []outage.Outage,
 ) (found []Finding) {
-	reported := map[service.Scope]bool{}
+	reported := map[servicelevel.Scope]bool{}
 	for _, o := range withVerdict(outages, outage.Proved, outage.Undecided) {
 		if r.healedAt > 0 && o.LastSuccess <= r.healedAt && r.healedAt < o.Gap.To {
 			found, reported[o.Scope] = append(found, r.neverRecoveredFinding(&o)), true
@@ -112,7 +112,7 @@ func (r *recoveryCheck) slowRecoveryFinding(o *outage.Outage) Finding {
 func (r *recoveryCheck) addAttempts(f *Finding, o *outage.Outage, during interval) {
 	switch {
 	case o.F == outage.Status: // the history has no status requests, so show client requests
-		f.addErrors(r.in, r.afterHeal.Where(service.Scope{Node: o.Node}.Includes))
+		f.addErrors(r.in, r.afterHeal.Where(servicelevel.Scope{Node: o.Node}.Includes))
 	case o.Key != "": // a key gets few requests, so all of them are shown
 		f.Text += describeWritePause(r.in, o.Counted)
 		f.addErrors(r.in, o.Requests)

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/history"
-	"github.com/raftcheck/raftcheck/harness/internal/service"
+	"github.com/raftcheck/raftcheck/harness/internal/servicelevel"
 	"github.com/raftcheck/raftcheck/harness/internal/timeline"
 	"github.com/raftcheck/raftcheck/harness/stats"
 )
@@ -64,18 +64,18 @@ func (SlowMinority) Check(_ context.Context, in *Input) Result {
 // Faults during which the machine was busy or the leader changed are skipped.
 func describeCostlyMinority(in *Input) []string {
 	t, run := in.timeline(), in.outages()
-	baselines := service.Baselines(run.BeforeFaults())
+	baselines := servicelevel.Baselines(run.BeforeFaults())
 	for _, f := range t.SlowMinorities(len(in.finalVoters()), settleTime) {
 		during := interval{From: f.From, To: f.To}
 		if during.Length() < settleTime || whyBusy(in, during) != "" || len(t.Elections(during)) > 0 {
 			continue
 		}
-		for scope, requests := range run.Requests.StartedIn(during).GroupBy(service.ByAccess) {
+		for scope, requests := range run.Requests.StartedIn(during).GroupBy(servicelevel.ByAccess) {
 			baseline, nodes := baselines[scope.Access], requests.QualityByNode()
 			for _, scope.Node = range baseline.Serving(nodes) {
 				for _, d := range newDeclines(scope, baseline.Quality) {
 					if q := nodes[scope.Node]; !slices.Contains(f.Nodes, scope.Node) &&
-						min(q.Requests, baseline.Requests) >= service.MinSample &&
+						min(q.Requests, baseline.Requests) >= servicelevel.MinSample &&
 						d.TimesWorse(q, d.normal) >= d.Severe {
 						return []string{fmt.Sprintf("%s were degraded from %.1f s to %.1f s, although %s hit "+
 							"only a minority of followers: %s", scope, f.From.Seconds(), f.To.Seconds(), f.Name,

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/cluster"
-	"github.com/raftcheck/raftcheck/harness/internal/alarm"
+	"github.com/raftcheck/raftcheck/harness/internal/logalarm"
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/internal/faultinfo/crashstate"
 )
@@ -179,7 +179,7 @@ func TestAHangDoesNotCountIfTheBaselineStopsResponding(t *testing.T) {
 
 // checkScripted checks a scripted node, and returns its results with semicolons between them.
 func checkScripted(t *testing.T, script func(string, int) behaviour) string {
-	patterns, err := alarm.Of(nil)
+	patterns, err := logalarm.Of(nil)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -15,7 +15,7 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/cluster"
-	"github.com/raftcheck/raftcheck/harness/internal/alarm"
+	"github.com/raftcheck/raftcheck/harness/internal/logalarm"
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/internal/faultinfo/crashresult"
 	"github.com/raftcheck/raftcheck/internal/faultinfo/crashstate"
@@ -44,7 +44,7 @@ type Phase struct {
 	// Status asks a node for its status. Calls for different nodes overlap.
 	Status func(context.Context, sut.NodeID) (sut.Status, error)
 	// Patterns recognizes alarms, the lines in which a node reports a bug.
-	Patterns *alarm.Set
+	Patterns *logalarm.Set
 	// RunBegan is the origin of the run's clock, and RunLength the duration of the run so far.
 	RunBegan  time.Time
 	RunLength time.Duration

@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"sync"
 
-	"github.com/raftcheck/raftcheck/harness/internal/alarm"
+	"github.com/raftcheck/raftcheck/harness/internal/logalarm"
 	"github.com/raftcheck/raftcheck/harness/internal/logexcerpt"
 	"github.com/raftcheck/raftcheck/internal/finding/cause"
 	"github.com/raftcheck/raftcheck/internal/observe/childcrash"
@@ -14,20 +14,20 @@ import (
 type processOutput struct {
 	text []byte // the end of the output
 	// pattern and line describe the first alarm; pattern is nil if there was none.
-	pattern *alarm.Pattern
+	pattern *logalarm.Pattern
 	line    string
 }
 
 // outputReader reads the output of a node that is started alone. Its methods may be called
 // concurrently.
 type outputReader struct {
-	patterns *alarm.Set
+	patterns *logalarm.Set
 
 	mu     sync.Mutex // guards the fields below
 	output processOutput
-	stream *alarm.Stream
+	stream *logalarm.Stream
 	// topFrame finds the function that crashed in the stack trace after the alarm.
-	topFrame      alarm.TopFrame
+	topFrame      logalarm.TopFrame
 	awaitsMessage bool // the message of the alarm is on the next line
 }
 
@@ -46,19 +46,19 @@ func (r *outputReader) read(line []byte) {
 	}
 	switch {
 	case r.awaitsMessage:
-		o.line, r.awaitsMessage = o.line+" "+alarm.Quote(line), false
+		o.line, r.awaitsMessage = o.line+" "+logalarm.Quote(line), false
 	case o.pattern != nil:
-		o.line += r.topFrame.Next(alarm.WithoutTime(line))
+		o.line += r.topFrame.Next(logalarm.WithoutTime(line))
 	default:
 		if a := r.stream.Next(line); a.Pattern != nil {
-			o.pattern, o.line = a.Pattern, alarm.Quote(a.Text)
-			if a.Name == alarm.FatalSignal {
+			o.pattern, o.line = a.Pattern, logalarm.Quote(a.Text)
+			if a.Name == logalarm.FatalSignal {
 				signal, _ := childcrash.Find(a.Text)
 				o.line = cause.SignalPrefix + signal
 			}
 			r.awaitsMessage = a.Kind.Timed() && bytes.HasSuffix(a.Text, []byte(":"))
 			if !a.Kind.Timed() {
-				r.topFrame = alarm.TopFrameAfter(a.Text)
+				r.topFrame = logalarm.TopFrameAfter(a.Text)
 			}
 		}
 	}
@@ -69,6 +69,6 @@ func (r *outputReader) take() processOutput {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	o := r.output
-	r.output, r.stream, r.topFrame, r.awaitsMessage = processOutput{}, nil, alarm.TopFrame{}, false
+	r.output, r.stream, r.topFrame, r.awaitsMessage = processOutput{}, nil, logalarm.TopFrame{}, false
 	return o
 }

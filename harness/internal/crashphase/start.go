@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/cluster"
-	"github.com/raftcheck/raftcheck/harness/internal/alarm"
+	"github.com/raftcheck/raftcheck/harness/internal/logalarm"
 	"github.com/raftcheck/raftcheck/harness/internal/logexcerpt"
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/internal/faultinfo/crashstate"
@@ -104,7 +104,7 @@ func (n *isolatedNode) start(
 		s.exit = &exit
 	}
 	s.processOutput, s.took = n.output.take(), time.Since(began)
-	if s.exit != nil && s.pattern != nil && s.pattern.Name == alarm.FatalSignal {
+	if s.exit != nil && s.pattern != nil && s.pattern.Name == logalarm.FatalSignal {
 		s.pattern, s.line = nil, "" // the exit names the failure, as it does in a run
 	}
 	return s, err

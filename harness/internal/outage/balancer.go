@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/raftcheck/raftcheck/harness/history"
-	"github.com/raftcheck/raftcheck/harness/internal/service"
+	"github.com/raftcheck/raftcheck/harness/internal/servicelevel"
 )
 
 // loadBalancer exempts the gaps that a load balancer's routing may explain. If it routes requests
@@ -35,7 +35,7 @@ func (r *Run) misrouted(p interval) []interval {
 
 // refusedBeforeFaults reports whether requests were refused even before the first fault.
 func (r *Run) refusedBeforeFaults() bool {
-	return slices.ContainsFunc(r.BeforeFaults(), func(req service.Request) bool {
+	return slices.ContainsFunc(r.BeforeFaults(), func(req servicelevel.Request) bool {
 		return !req.Served() && r.Completion(req).Type == history.Fail
 	})
 }
@@ -49,7 +49,7 @@ func leaderNotAsked(c *candidate) Exemption {
 	if !c.promises.Attached.IsBalanced() {
 		return Exemption{}
 	}
-	c.ignore(func(r service.Request) bool { return notLeader.MatchString(c.Completion(r).Error) })
+	c.ignore(func(r servicelevel.Request) bool { return notLeader.MatchString(c.Completion(r).Error) })
 	return Exemption{Reason: "the load balancer chose nodes that refused as followers; make it " +
 		"follow the leader, or test the nodes directly"}
 }

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/history"
-	"github.com/raftcheck/raftcheck/harness/internal/service"
+	"github.com/raftcheck/raftcheck/harness/internal/servicelevel"
 )
 
 // candidate is a gap in the service that exceeds the limit, while the [exemptions] are applied to
@@ -13,13 +13,13 @@ import (
 // remains.
 type candidate struct {
 	*Run
-	scope service.Scope
-	gap   service.Gap
+	scope servicelevel.Scope
+	gap   servicelevel.Gap
 	limit time.Duration
 	// parts are the intervals of the gap that are not exempt so far; they may overlap. requests are
 	// the requests that still count as evidence.
 	parts    []part
-	requests service.Requests
+	requests servicelevel.Requests
 }
 
 // part is a part of a gap. allowance is added to the limit for it.
@@ -29,7 +29,7 @@ type part struct {
 }
 
 // applyExemptions applies the table of exemptions to a gap above the limit.
-func (r *Run) applyExemptions(scope service.Scope, gap service.Gap, limit time.Duration) Outage {
+func (r *Run) applyExemptions(scope servicelevel.Scope, gap servicelevel.Gap, limit time.Duration) Outage {
 	c := &candidate{Run: r, scope: scope, gap: gap, limit: limit,
 		parts: []part{{interval: gap.Interval}}, requests: gap.Requests()}
 	o := Outage{Scope: scope, Gap: gap.Interval, Limit: limit, Verdict: Proved,
@@ -108,9 +108,9 @@ func join(a, b interval) interval {
 
 // ignore drops the unsuccessful requests that match, and returns them. Time that is left without
 // requests is removed from the parts.
-func (c *candidate) ignore(matches func(service.Request) bool) (ignored service.Requests) {
-	counts := func(r service.Request) bool { return r.Succeeded || !matches(r) }
-	ignored = c.requests.Where(func(r service.Request) bool { return !counts(r) })
+func (c *candidate) ignore(matches func(servicelevel.Request) bool) (ignored servicelevel.Requests) {
+	counts := func(r servicelevel.Request) bool { return r.Succeeded || !matches(r) }
+	ignored = c.requests.Where(func(r servicelevel.Request) bool { return !counts(r) })
 	if len(ignored) > 0 {
 		c.requests = c.requests.Where(counts)
 		c.split(c.partsWithRequests)
@@ -128,7 +128,7 @@ func (c *candidate) longestPause() time.Duration { return c.limit / 4 }
 // correct store may lose a request during a leader change, and the client that keeps waiting for it
 // learns nothing about the new leader. The exception is a passive run, in which raftcheck injects
 // no faults: its limit applies to what clients experience, so each request counts in full.
-func (c *candidate) pendingTimes(requests service.Requests, p interval) (all []interval) {
+func (c *candidate) pendingTimes(requests servicelevel.Requests, p interval) (all []interval) {
 	for _, r := range requests.PendingIn(p) {
 		wait := r.Intersect(p)
 		if half := p.From + c.limit/2; wait.From < half && !c.promises.Attached.IsPassive() {
@@ -171,7 +171,7 @@ func (c *candidate) partsWithRequests(p interval) []interval {
 func (c *candidate) partsMissingNode(p interval) (all []interval, worst string) {
 	var longest time.Duration
 	for _, node := range c.timeline.ServingNodes() {
-		own := c.requests.Where(func(r service.Request) bool { return r.Node == node })
+		own := c.requests.Where(func(r servicelevel.Request) bool { return r.Node == node })
 		for _, pause := range c.pauses(p, append(c.pendingTimes(own, p), c.timeline.Downtimes(node)...)) {
 			all = append(all, pause)
 			if pause.Length() > longest {

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/raftcheck/raftcheck/harness/internal/service"
+	"github.com/raftcheck/raftcheck/harness/internal/servicelevel"
 	"github.com/raftcheck/raftcheck/harness/internal/timeline"
 	"github.com/raftcheck/raftcheck/internal/stdext/collect"
 	"github.com/raftcheck/raftcheck/internal/system/topology"
@@ -40,7 +40,7 @@ var exemptions = []struct {
 
 // ownFailure exempts the requests and the time in which raftcheck itself did not work.
 func ownFailure(c *candidate) Exemption {
-	c.ignore(func(r service.Request) bool { return c.Completion(r).IsOwnTrouble() })
+	c.ignore(func(r servicelevel.Request) bool { return c.Completion(r).IsOwnTrouble() })
 	reason := "raftcheck could not send requests"
 	if lost := c.timeline.Lost; lost != nil && lost.Helper == timeline.CommandHelper {
 		reason = "a command of the system file failed"
@@ -56,7 +56,7 @@ func leaderOnly(c *candidate) Exemption {
 	if c.scope.Node == "" || c.scope.F == Status {
 		return Exemption{}
 	}
-	c.ignore(func(r service.Request) bool {
+	c.ignore(func(r servicelevel.Request) bool {
 		showsRecovery := c.scope.F == "" &&
 			(r.From >= c.finalReadsAt && len(c.timeline.Faults) > 0 || c.promises.Attached.IsPassive())
 		return c.promises.Serves == topology.Leader || !c.followersServe[r.F] && !showsRecovery
@@ -100,8 +100,8 @@ func hinderedLeader(c *candidate) (e Exemption) {
 
 // onlyWritesFailed reports whether no read failed during a hindrance.
 func (c *candidate) onlyWritesFailed(h timeline.Hindrance) bool {
-	return !slices.ContainsFunc(c.requests.PendingIn(h.Interval), func(r service.Request) bool {
-		return !r.Succeeded && r.Access != service.Writes
+	return !slices.ContainsFunc(c.requests.PendingIn(h.Interval), func(r servicelevel.Request) bool {
+		return !r.Succeeded && r.Access != servicelevel.Writes
 	})
 }
 
@@ -169,12 +169,12 @@ func boundedDelay(c *candidate) (e Exemption) {
 // stops counting once another node has served it.
 func fewRequests(c *candidate) Exemption {
 	if c.scope.Node == "" {
-		var kept service.Requests
+		var kept servicelevel.Requests
 		for _, r := range c.requests {
 			if !r.Succeeded {
 				r.To = c.timeline.UpUntil(r.Node, r.Interval)
 			}
-			served, isFinal := c.firstFinalRead[service.Scope{F: r.F, Key: r.Key}]
+			served, isFinal := c.firstFinalRead[servicelevel.Scope{F: r.F, Key: r.Key}]
 			if r.Succeeded || r.From <= r.To && (!isFinal || r.To < served) {
 				kept = append(kept, r)
 			}
@@ -186,7 +186,7 @@ func fewRequests(c *candidate) Exemption {
 }
 
 // declined splits the gap at each conditional request that the store declined, since such a
-// response shows that it was working. A gap with [service.ManyDeclined] such responses stays whole.
+// response shows that it was working. A gap with [servicelevel.ManyDeclined] such responses stays whole.
 func declined(c *candidate) Exemption {
 	c.split(func(p interval) []interval {
 		var responses []interval
@@ -198,11 +198,11 @@ func declined(c *candidate) Exemption {
 		}
 		// On a single key, any number of declined requests may be correct, since a lock may stay taken.
 		// Lost conflicts are different: some request must win.
-		conflicts := c.requests.PendingIn(p).Where(func(r service.Request) bool {
-			return r.LostConflict() && service.IsUnconditional(r.F)
+		conflicts := c.requests.PendingIn(p).Where(func(r servicelevel.Request) bool {
+			return r.LostConflict() && servicelevel.IsUnconditional(r.F)
 		})
-		if len(responses) >= service.ManyDeclined && c.scope.Key == "" ||
-			len(conflicts) >= service.ManyDeclined {
+		if len(responses) >= servicelevel.ManyDeclined && c.scope.Key == "" ||
+			len(conflicts) >= servicelevel.ManyDeclined {
 			return []interval{p}
 		}
 		return p.Without(responses)
@@ -223,15 +223,15 @@ func unsuitableRequests(c *candidate) Exemption {
 	if c.scope.Node != "" { // the other nodes show that the requests are suitable
 		return Exemption{}
 	}
-	rejected := c.ignore(func(r service.Request) bool {
-		owed := r.Access == service.Writes && c.OwesFirstWrite()
+	rejected := c.ignore(func(r servicelevel.Request) bool {
+		owed := r.Access == servicelevel.Writes && c.OwesFirstWrite()
 		return !c.everSucceeded[r.F] && !owed || tooLarge.MatchString(c.Completion(r).Error)
 	})
 	if len(rejected) == 0 {
 		return Exemption{}
 	}
 	nodeNotAsked(c) // with suitable requests
-	atLeader := func(r service.Request) bool { return c.timeline.ServingLeader(r.From) == r.Node }
+	atLeader := func(r servicelevel.Request) bool { return c.timeline.ServingLeader(r.From) == r.Node }
 	example := rejected[max(slices.IndexFunc(rejected, atLeader), 0)]
 	format := "the store rejected requests for their size (%.200s); lower keys or value-bytes " +
 		"of --load"
@@ -273,7 +273,7 @@ func busyMachine(c *candidate) Exemption {
 }
 
 // BusyMachine returns an exemption that says how long nodes or clients waited for the machine.
-func BusyMachine(t *timeline.Timeline, in service.Interval) Exemption {
+func BusyMachine(t *timeline.Timeline, in servicelevel.Interval) Exemption {
 	what, code := "a CPU", "a node or its clients had no processor, since the machine was busy"
 	if t.WaitedForDisk(in.From, in.To) {
 		what = "a CPU or for the file system that injects disk faults"

@@ -5,7 +5,7 @@ import (
 	"math"
 	"slices"
 
-	"github.com/raftcheck/raftcheck/harness/internal/service"
+	"github.com/raftcheck/raftcheck/harness/internal/servicelevel"
 )
 
 const (
@@ -23,7 +23,7 @@ const (
 // if chance may explain the failures, or if a node that might have served the key got no request
 // for it.
 func (c *candidate) whileOnlyKeyFailed(p interval) interval {
-	own := c.requests.StartedIn(p).Where(func(r service.Request) bool {
+	own := c.requests.StartedIn(p).Where(func(r servicelevel.Request) bool {
 		return !r.Served() || r.LostConflict() // [declined] exempts a few conflicts
 	})
 	if len(own) < minFailures {
@@ -31,12 +31,12 @@ func (c *candidate) whileOnlyKeyFailed(p interval) interval {
 	}
 	index := c.index()
 	if c.promises.Sharded && slices.ContainsFunc(c.timeline.Nodes, func(node string) bool {
-		return index.succeeded(service.Scope{Node: node, F: own[0].F}, p) &&
-			!slices.ContainsFunc(own, service.Scope{Node: node}.Includes)
+		return index.succeeded(servicelevel.Scope{Node: node, F: own[0].F}, p) &&
+			!slices.ContainsFunc(own, servicelevel.Scope{Node: node}.Includes)
 	}) {
 		return interval{}
 	}
-	own = own.Where(func(r service.Request) bool {
+	own = own.Where(func(r servicelevel.Request) bool {
 		return index.succeeded(byNodeAndFunction(r), interval{From: r.From - c.limit, To: r.From}) &&
 			index.succeeded(byNodeAndFunction(r), interval{From: r.From, To: r.From + c.limit})
 	})
@@ -50,33 +50,33 @@ func (c *candidate) whileOnlyKeyFailed(p interval) interval {
 // requestIndex finds the requests around the gap of a key quickly. Thousands of keys may have a
 // gap.
 type requestIndex struct {
-	all       map[service.Scope]service.Requests // by node and function
-	successes map[service.Scope]service.Requests // likewise, and by key and access
+	all       map[servicelevel.Scope]servicelevel.Requests // by node and function
+	successes map[servicelevel.Scope]servicelevel.Requests // likewise, and by key and access
 }
 
-func byNodeAndFunction(r service.Request) service.Scope {
-	return service.Scope{Node: r.Node, F: r.F}
+func byNodeAndFunction(r servicelevel.Request) servicelevel.Scope {
+	return servicelevel.Scope{Node: r.Node, F: r.F}
 }
 
-func byKeyAndAccess(r service.Request) service.Scope {
-	return service.Scope{Key: r.Key, Access: r.Access}
+func byKeyAndAccess(r servicelevel.Request) servicelevel.Scope {
+	return servicelevel.Scope{Key: r.Key, Access: r.Access}
 }
 
-func newRequestIndex(requests service.Requests) *requestIndex {
-	successes := requests.Where(func(r service.Request) bool { return r.Succeeded })
+func newRequestIndex(requests servicelevel.Requests) *requestIndex {
+	successes := requests.Where(func(r servicelevel.Request) bool { return r.Succeeded })
 	x := &requestIndex{maps.Collect(requests.GroupBy(byNodeAndFunction)),
 		maps.Collect(successes.GroupBy(byNodeAndFunction))}
 	maps.Insert(x.successes, successes.GroupBy(byKeyAndAccess))
 	return x
 }
 
-func (x *requestIndex) succeeded(scope service.Scope, during interval) bool {
+func (x *requestIndex) succeeded(scope servicelevel.Scope, during interval) bool {
 	return len(x.successes[scope].StartedIn(during)) > 0
 }
 
 // controlGroup returns the requests that directly followed each failure on the same node, for keys
 // that succeeded at some time in p. They give the background failure rate.
-func (x *requestIndex) controlGroup(failures service.Requests, p interval) (all service.Requests) {
+func (x *requestIndex) controlGroup(failures servicelevel.Requests, p interval) (all servicelevel.Requests) {
 	const perFailure = 10
 	for _, f := range failures {
 		next := x.all[byNodeAndFunction(f)].StartedIn(interval{From: f.From, To: p.To})

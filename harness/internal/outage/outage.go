@@ -12,11 +12,11 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/history"
-	"github.com/raftcheck/raftcheck/harness/internal/service"
+	"github.com/raftcheck/raftcheck/harness/internal/servicelevel"
 	"github.com/raftcheck/raftcheck/harness/internal/timeline"
 )
 
-type interval = service.Interval
+type interval = servicelevel.Interval
 
 // Verdict says whether an outage is the store's fault.
 type Verdict string
@@ -32,19 +32,19 @@ const (
 
 // Outage is a gap above the limit.
 type Outage struct {
-	service.Scope
+	servicelevel.Scope
 	// Gap is the time without a success, as it was measured.
-	Gap     service.Interval `json:"gap"`
-	Limit   time.Duration    `json:"limit_ns"`
-	Verdict Verdict          `json:"verdict"`
+	Gap     servicelevel.Interval `json:"gap"`
+	Limit   time.Duration         `json:"limit_ns"`
+	Verdict Verdict               `json:"verdict"`
 	// Exemptions are the exemptions that shortened the outage. Unless it is proved, the last
 	// exemption decided the verdict.
 	Exemptions []Exemption `json:"exemptions,omitempty"`
 
 	// Counted is the longest part of the gap in which the store had to serve, and Requests are the
 	// requests that count in that part. Both are empty if the outage is exempt.
-	Counted  service.Interval `json:"counted,omitzero"`
-	Requests service.Requests `json:"-"`
+	Counted  servicelevel.Interval `json:"counted,omitzero"`
+	Requests servicelevel.Requests `json:"-"`
 	// LastSuccess is the time of the last success in the scope, if the service never resumed after
 	// the gap. Otherwise it is [history.Never].
 	LastSuccess time.Duration `json:"-"`
@@ -54,7 +54,7 @@ type Outage struct {
 type Exemption struct {
 	Name  string   `json:"name"`
 	Nodes []string `json:"nodes,omitempty"`
-	service.Interval
+	servicelevel.Interval
 	Reason string `json:"reason"`
 	// Code is a frozen wording of Reason. Failure names are derived from it, so that Reason can be
 	// reworded without changing them.
@@ -78,7 +78,7 @@ func (o *Outage) String() string {
 // Run finds the outages of one history. Its methods may be called concurrently.
 type Run struct {
 	// Requests are all requests of the history.
-	Requests service.Requests
+	Requests servicelevel.Requests
 
 	history        *history.History
 	calls          []history.Call
@@ -97,15 +97,15 @@ type Run struct {
 	wrote          bool            // a write succeeded
 	lastSuccess    time.Duration   // when the last successful request began
 	// firstFinalRead has the time at which the final read of each key first succeeded.
-	firstFinalRead map[service.Scope]time.Duration
+	firstFinalRead map[servicelevel.Scope]time.Duration
 }
 
 // New returns the run of a history with its timeline.
 func New(h *history.History, promises *history.Header, t *timeline.Timeline) *Run {
-	r := &Run{Requests: service.Of(h), history: h, timeline: t, quorums: t.Majorities(),
+	r := &Run{Requests: servicelevel.Of(h), history: h, timeline: t, quorums: t.Majorities(),
 		hindrances: t.Hindrances(), healthy: map[string]func() []interval{},
 		finalReadsAt: timeline.Phase(h, "final"), everSucceeded: map[string]bool{}, promises: promises,
-		firstFinalRead: map[service.Scope]time.Duration{}, noStandby: t.WithoutStandby()}
+		firstFinalRead: map[servicelevel.Scope]time.Duration{}, noStandby: t.WithoutStandby()}
 	r.calls, _ = h.Calls() // without calls there are no requests
 	r.latency = sync.OnceValue(func() time.Duration { return r.Requests.Quality().Latency })
 	r.index = sync.OnceValue(func() *requestIndex { return newRequestIndex(r.Requests) })
@@ -124,8 +124,8 @@ func New(h *history.History, promises *history.Header, t *timeline.Timeline) *Ru
 			continue
 		}
 		r.everSucceeded[req.F], r.lastSuccess = true, req.From
-		r.wrote = r.wrote || req.Access == service.Writes
-		read := service.Scope{F: req.F, Key: req.Key}
+		r.wrote = r.wrote || req.Access == servicelevel.Writes
+		read := servicelevel.Scope{F: req.F, Key: req.Key}
 		if _, known := r.firstFinalRead[read]; !known && req.From >= r.finalReadsAt {
 			r.firstFinalRead[read] = req.To
 		}
@@ -135,17 +135,17 @@ func New(h *history.History, promises *history.Header, t *timeline.Timeline) *Ru
 
 // BeforeFaults returns the requests that ended before the first fault or, in a run without faults,
 // in its first second.
-func (r *Run) BeforeFaults() service.Requests {
+func (r *Run) BeforeFaults() servicelevel.Requests {
 	end := r.Requests.Span().From + time.Second
 	if len(r.timeline.Faults) > 0 {
 		end = r.timeline.Faults[0].Asked
 	}
-	return r.Requests.Where(func(req service.Request) bool { return req.To < end })
+	return r.Requests.Where(func(req servicelevel.Request) bool { return req.To < end })
 }
 
 // Healthy returns the cached result of [timeline.Timeline.Healthy], which is too slow to call for
 // each gap.
-func (r *Run) Healthy(node string) []service.Interval {
+func (r *Run) Healthy(node string) []servicelevel.Interval {
 	if healthy, known := r.healthy[node]; known {
 		return healthy()
 	}
@@ -156,7 +156,7 @@ func (r *Run) Healthy(node string) []service.Interval {
 func (r *Run) OwesFirstWrite() bool { return r.promises.MustServe && !r.wrote }
 
 // Completion returns the operation that ended a request.
-func (r *Run) Completion(req service.Request) *history.Op {
+func (r *Run) Completion(req servicelevel.Request) *history.Op {
 	if req.F == Status {
 		return &history.Op{}
 	}
@@ -167,16 +167,16 @@ func (r *Run) Completion(req service.Request) *history.Op {
 // of each function.
 func (r *Run) OfCluster(limit time.Duration) []Outage {
 	return r.find(r.Requests.ForCluster(r.history), limit,
-		func(service.Request) service.Scope { return service.Scope{} },
-		service.ByAccess, byFunction)
+		func(servicelevel.Request) servicelevel.Scope { return servicelevel.Scope{} },
+		servicelevel.ByAccess, byFunction)
 }
 
 // OfNodesAndKeys returns the outages of each node and each key: of all its requests, of each
 // function of a node, and of the reads and the writes of a key.
 func (r *Run) OfNodesAndKeys(limit time.Duration) []Outage {
 	type (
-		request = service.Request
-		scope   = service.Scope
+		request = servicelevel.Request
+		scope   = servicelevel.Scope
 	)
 	all := r.find(r.Requests, limit,
 		func(req request) scope { return scope{Node: req.Node} },
@@ -199,27 +199,29 @@ func (r *Run) LostFunctions(since, limit time.Duration) (all []Outage) {
 	return slices.DeleteFunc(all, func(o Outage) bool { return o.Verdict == Exempt })
 }
 
-func byFunction(r service.Request) service.Scope { return service.Scope{Access: r.Access, F: r.F} }
+func byFunction(r servicelevel.Request) servicelevel.Scope {
+	return servicelevel.Scope{Access: r.Access, F: r.F}
+}
 
 // Status is the function of the status requests, which raftcheck sends to every node all the time.
 const Status = "status"
 
 // OfStatus returns the outages of a node that responded to no status request during an interval.
 // The history does not record such requests.
-func (r *Run) OfStatus(node string, silent service.Interval, limit time.Duration) []Outage {
+func (r *Run) OfStatus(node string, silent servicelevel.Interval, limit time.Duration) []Outage {
 	const pollInterval = 200 * time.Millisecond
-	var polls service.Requests
-	var converter service.Converter
+	var polls servicelevel.Requests
+	var converter servicelevel.Converter
 	for at := silent.From + pollInterval; at <= silent.To; at += pollInterval {
 		failed := history.Op{F: Status, Node: node, Type: history.Info, Time: at}
 		polls = append(polls, converter.Request(&failed, at-pollInterval))
 	}
-	return r.ofScope(service.Scope{Node: node, F: Status}, polls, limit)
+	return r.ofScope(servicelevel.Scope{Node: node, F: Status}, polls, limit)
 }
 
 // ofScope returns the outages of the requests of a scope.
 func (r *Run) ofScope(
-	scope service.Scope, requests service.Requests, limit time.Duration,
+	scope servicelevel.Scope, requests servicelevel.Requests, limit time.Duration,
 ) []Outage {
 	var all []Outage
 	for gap := range requests.Gaps() {
@@ -239,7 +241,7 @@ func (r *Run) ofScope(
 // find returns the outages of the scopes of each grouping. Wider groupings come first, so that an
 // outage is not listed again for each part of its scope.
 func (r *Run) find(
-	among service.Requests, limit time.Duration, groupings ...func(service.Request) service.Scope,
+	among servicelevel.Requests, limit time.Duration, groupings ...func(servicelevel.Request) servicelevel.Scope,
 ) (all []Outage) {
 	listed := map[string][]Outage{} // by place
 	for _, scopeOf := range groupings {

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/history"
-	"github.com/raftcheck/raftcheck/harness/internal/alarm"
+	"github.com/raftcheck/raftcheck/harness/internal/logalarm"
 )
 
 const (
@@ -17,29 +17,29 @@ const (
 )
 
 // ExemptsAlarm reports whether an alarm that a node logged at the given time is explained by a
-// fault, or by a restart during the boot. It applies to the kinds for which [alarm.Kind.Timed] is
+// fault, or by a restart during the boot. It applies to the kinds for which [logalarm.Kind.Timed] is
 // true.
-func (t *Timeline) ExemptsAlarm(node string, kind alarm.Kind, at time.Duration) bool {
+func (t *Timeline) ExemptsAlarm(node string, kind logalarm.Kind, at time.Duration) bool {
 	if restart := t.lastBootRestart(node); restart != nil && at < restart.Op.Time {
 		return true
 	}
 	helperLost := t.Lost != nil && at >= t.Lost.Op.Time-agentSlack
 	return helperLost || t.wasDamaged(node, at) ||
-		kind == alarm.UnlessStopping && (t.attached.IsPassive() || t.wasStopping(node, at))
+		kind == logalarm.UnlessStopping && (t.attached.IsPassive() || t.wasStopping(node, at))
 }
 
-// ExemptsSignal reports whether a fault explains an [alarm.FatalSignal]. In addition to the
+// ExemptsSignal reports whether a fault explains an [logalarm.FatalSignal]. In addition to the
 // exemptions of other alarms, a custom fault that ends processes may send any signal to a child
 // process.
 func (t *Timeline) ExemptsSignal(node string, at time.Duration) bool {
-	return t.ExemptsAlarm(node, alarm.UnlessStopping, at) ||
+	return t.ExemptsAlarm(node, logalarm.UnlessStopping, at) ||
 		slices.ContainsFunc(t.Faults, func(f history.Fault) bool {
 			return f.Custom && f.Harms.Any(stopsProcess) && slices.Contains(f.Nodes, node) &&
 				f.Asked <= at && at-logSlack <= f.To
 		})
 }
 
-// lastBootRestart returns the last [alarm.BootRestart] of a node, or nil.
+// lastBootRestart returns the last [logalarm.BootRestart] of a node, or nil.
 func (t *Timeline) lastBootRestart(node string) *Observation {
 	for _, o := range slices.Backward(t.bootRestarts) {
 		if o.Op.Node == node {
@@ -90,12 +90,12 @@ func (t *Timeline) wasStopping(node string, at time.Duration) bool {
 // it was not a member and exited without crashing. pattern is the alarm that it logged and code its
 // exit code; either may be nil.
 func (t *Timeline) ExemptsCrashState(
-	node string, at time.Duration, pattern *alarm.Pattern, code *int,
+	node string, at time.Duration, pattern *logalarm.Pattern, code *int,
 ) bool {
-	if pattern != nil && pattern.Kind == alarm.Certain {
+	if pattern != nil && pattern.Kind == logalarm.Certain {
 		return false
 	}
-	gaveUp := (pattern == nil || pattern.Kind == alarm.UnlessStopping) && (code == nil || *code <= 1)
+	gaveUp := (pattern == nil || pattern.Kind == logalarm.UnlessStopping) && (code == nil || *code <= 1)
 	wasOutside := slices.ContainsFunc(t.spans[node], func(s Span) bool {
 		return s.State == Outside && s.covers(at)
 	})

@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"github.com/raftcheck/raftcheck/harness/history"
-	"github.com/raftcheck/raftcheck/harness/internal/alarm"
+	"github.com/raftcheck/raftcheck/harness/internal/logalarm"
 )
 
 // CrashExemption says whether a crash report in a log is exempt, because a fault explains it.
@@ -106,5 +106,5 @@ func possibleExits(exits []Exit, crashes []string, fits func(*Exit, string) bool
 func (t *Timeline) allowsCrash(x *Exit, crash string) bool {
 	full := x.Cause >= 0 && t.Faults[x.Cause].Harms.Any(history.FillsDisk)
 	return x.Provoked ||
-		x.BadDisk && (!full && !x.diskHealed || !strings.HasPrefix(crash, alarm.RuntimeError))
+		x.BadDisk && (!full && !x.diskHealed || !strings.HasPrefix(crash, logalarm.RuntimeError))
 }

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/history"
-	"github.com/raftcheck/raftcheck/harness/internal/alarm"
+	"github.com/raftcheck/raftcheck/harness/internal/logalarm"
 	"github.com/raftcheck/raftcheck/internal/system/topology"
 )
 
@@ -119,7 +119,7 @@ func New(h *history.History) *Timeline {
 		nemesisStates: nemesisStates(h), Reigns: reigns(h), primaries: primaries(h)}
 	t.kinds, t.sharded, t.standbyTime = h.Header.Kinds, h.Header.Sharded, h.Header.StandbyTime
 	t.leftRunning = Observed(h, "left_running")
-	t.bootRestarts = Observed(h, alarm.BootRestart)
+	t.bootRestarts = Observed(h, logalarm.BootRestart)
 	t.Nodes, t.finalReadsAt = t.nodes(h), Phase(h, "final")
 	if t.firstBoot = Phase(h, "work"); t.firstBoot == history.Never {
 		t.firstBoot = 0

@@ -9,14 +9,14 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/sut"
-	"github.com/raftcheck/raftcheck/internal/files/document"
+	"github.com/raftcheck/raftcheck/internal/files/yamldoc"
 	"github.com/raftcheck/raftcheck/internal/system/attachspec"
 )
 
 // attachSpec describes a cluster that is already running. The fields from Kill on are command lines
 // that run on this machine, to inject or heal a fault or to fetch a node's log.
 type attachSpec struct {
-	From      document.Value
+	From      yamldoc.Value
 	Endpoints []string `json:"endpoints"`
 	Names     []string `json:"names"` // by default the hosts of the endpoints
 

@@ -12,7 +12,7 @@ import (
 	"strings"
 
 	"github.com/raftcheck/raftcheck/harness/config"
-	"github.com/raftcheck/raftcheck/internal/files/document"
+	"github.com/raftcheck/raftcheck/internal/files/yamldoc"
 	"github.com/raftcheck/raftcheck/internal/system/attachspec"
 )
 
@@ -28,12 +28,12 @@ func (s *spec) validateAttach(errs *validationErrors) {
 	s.validateBalancer(errs)
 	s.validateAttachCommands(errs)
 	errs.addIf(a.Timeout < 0, a.From.At("timeout"), "want a duration such as 1m")
-	refuse := func(in document.Value, reason string, keys ...string) {
+	refuse := func(in yamldoc.Value, reason string, keys ...string) {
 		for _, key := range keys {
 			errs.addIf(hasKey(in, key), in.At(key), `remove this key: with "attach", %s`, reason)
 		}
 	}
-	for _, in := range append([]document.Value{s.From}, s.From.At("kinds").List()...) {
+	for _, in := range append([]yamldoc.Value{s.From}, s.From.At("kinds").List()...) {
 		refuse(in, "raftcheck starts no nodes", "image", "binary", "dockerfile", "compose", "node")
 		refuse(in, "each endpoint has its port", "port")
 	}
@@ -44,9 +44,9 @@ func (s *spec) validateAttach(errs *validationErrors) {
 }
 
 // hasKey reports whether a map has a key, with or without a value.
-func hasKey(in document.Value, key string) bool {
+func hasKey(in yamldoc.Value, key string) bool {
 	values, _ := in.Map() // any other value has no keys
-	return slices.ContainsFunc(values, func(v document.Value) bool { return v.Key == key })
+	return slices.ContainsFunc(values, func(v yamldoc.Value) bool { return v.Key == key })
 }
 
 // validateEndpoints checks the endpoints, and that the ports, names and kinds in the file are
@@ -86,7 +86,7 @@ var hostName = regexp.MustCompile(`^\w[\w-]*(\.[\w-]+)*\.?$`)
 
 // validateEndpoint checks that endpoint has the form host:port. If it is a URL, the error does not
 // quote it, since a URL may contain a password.
-func validateEndpoint(errs *validationErrors, from document.Value, endpoint string) {
+func validateEndpoint(errs *validationErrors, from yamldoc.Value, endpoint string) {
 	if strings.ContainsAny(endpoint, "/@") {
 		errs.addIf(true, from, `want host:port instead of a URL; for TLS, add the key "tls: {}"`)
 		return
@@ -164,7 +164,7 @@ func (s *System) mayShowSecret(t fileTemplate) bool {
 // commands must all differ: otherwise one of them would act on a different node than the history
 // records.
 func checkCalls(
-	c *attachspec.Cluster, action attachspec.Action, from document.Value, distinct bool,
+	c *attachspec.Cluster, action attachspec.Action, from yamldoc.Value, distinct bool,
 ) error {
 	isLink := action == attachspec.CutLink || action == attachspec.RestoreLink
 	targets := map[string]string{} // by command

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/raftcheck/raftcheck/internal/files/document"
+	"github.com/raftcheck/raftcheck/internal/files/yamldoc"
 )
 
 // capabilityKeys holds the keys of a system file that add operations beyond get, put and cas; see
@@ -158,7 +158,7 @@ func (s *spec) validateCapabilities(errs *validationErrors) {
 }
 
 // validateCapability checks that a file with one part of a capability has all its other parts.
-func (s *spec) validateCapability(errs *validationErrors, a capabilityDecl, at document.Value) {
+func (s *spec) validateCapability(errs *validationErrors, a capabilityDecl, at yamldoc.Value) {
 	i := slices.IndexFunc(a.parts(), s.supports)
 	if i < 0 {
 		return
@@ -217,7 +217,7 @@ func (s *spec) validateVersions(errs *validationErrors) {
 // validateSessions checks that requests which may be sent twice carry their session and sequence
 // number. Otherwise the store would rightly apply them twice, and be blamed for it.
 func (s *spec) validateSessions(errs *validationErrors) {
-	usesSeq := func(v document.Value) bool {
+	usesSeq := func(v yamldoc.Value) bool {
 		text, _ := v.MarshalJSON() // it never fails
 		return strings.Contains(string(text), ".Seq")
 	}
@@ -261,7 +261,7 @@ func (r extraRequest) validate(errs *validationErrors) {
 
 // addUnknownKeys adds an error for each key of the map at that is not among known. noun is the word
 // for such a key in the message.
-func (m *validationErrors) addUnknownKeys(at document.Value, noun string, known []string) {
+func (m *validationErrors) addUnknownKeys(at yamldoc.Value, noun string, known []string) {
 	if !at.IsMap() {
 		return
 	}
@@ -276,7 +276,7 @@ func (m *validationErrors) addUnknownKeys(at document.Value, noun string, known 
 // addUnknownEntries adds an error for each entry of given that is not among known. at is the list
 // from which given was decoded.
 func (m *validationErrors) addUnknownEntries(
-	at document.Value, given []string, noun string, known []string,
+	at yamldoc.Value, given []string, noun string, known []string,
 ) {
 	for i, name := range given {
 		m.addIf(!slices.Contains(known, name), at.List()[i], "there is no %s %q: want %s", noun, name,

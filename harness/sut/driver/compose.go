@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/raftcheck/raftcheck/internal/files/document"
+	"github.com/raftcheck/raftcheck/internal/files/yamldoc"
 	"github.com/raftcheck/raftcheck/internal/system/deploy"
 	"github.com/raftcheck/raftcheck/internal/system/deploy/compose"
 	"github.com/raftcheck/raftcheck/internal/system/deploy/infer"
@@ -14,7 +14,7 @@ import (
 
 // composeSpec names a Compose file and the services in it that form the cluster.
 type composeSpec struct {
-	From     document.Value
+	From     yamldoc.Value
 	File     []string                `json:"file"`
 	Nodes    []string                `json:"nodes"`
 	Services []string                `json:"services"`

@@ -6,7 +6,7 @@ import (
 	"strings"
 	syntax "text/template/parse"
 
-	"github.com/raftcheck/raftcheck/internal/files/document"
+	"github.com/raftcheck/raftcheck/internal/files/yamldoc"
 )
 
 // predicate is the template of a condition. As in the action "if" of Go's templates, false, 0, and
@@ -22,8 +22,8 @@ type predicate struct {
 // may print several values.
 var falseOutput = regexp.MustCompile(`^(?i:false|0|null|<nil>|<no value>|""|\{\}|(map)?\[\]|\s)*$`)
 
-// FromDocument implements [document.Decoder].
-func (c *predicate) FromDocument(v document.Value) error {
+// FromDocument implements [yamldoc.Decoder].
+func (c *predicate) FromDocument(v yamldoc.Value) error {
 	if err := c.fileTemplate.FromDocument(v); err != nil {
 		return err
 	}

@@ -9,7 +9,7 @@ import (
 	"slices"
 
 	"github.com/raftcheck/raftcheck/harness/sut"
-	"github.com/raftcheck/raftcheck/internal/files/document"
+	"github.com/raftcheck/raftcheck/internal/files/yamldoc"
 	"github.com/raftcheck/raftcheck/internal/text/tail"
 )
 
@@ -21,7 +21,7 @@ type faultKeys struct {
 // faultSpec describes a custom fault. Targets says which nodes it may be injected on, and Harms
 // which effects it is allowed to have on them.
 type faultSpec struct {
-	From    document.Value
+	From    yamldoc.Value
 	Doc     string      `json:"doc"`
 	Targets []string    `json:"targets"`
 	Harms   []string    `json:"harms"`

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"github.com/raftcheck/raftcheck/harness/sut"
-	"github.com/raftcheck/raftcheck/internal/files/document"
+	"github.com/raftcheck/raftcheck/internal/files/yamldoc"
 )
 
 var _ sut.Framed = (*System)(nil)
@@ -19,7 +19,7 @@ type framingKeys struct {
 
 // framingSpec has the fields of [sut.Framing].
 type framingSpec struct {
-	From         document.Value
+	From         yamldoc.Value
 	Port         uint16   `json:"port"`
 	Opening      string   `json:"opening"`
 	OpeningSize  int      `json:"opening_size"` // 0 for the size of Opening

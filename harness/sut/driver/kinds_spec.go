@@ -6,7 +6,7 @@ import (
 	"path"
 	"slices"
 
-	"github.com/raftcheck/raftcheck/internal/files/document"
+	"github.com/raftcheck/raftcheck/internal/files/yamldoc"
 )
 
 // kindKeys holds the keys of a file for clusters whose nodes are not all alike.
@@ -17,7 +17,7 @@ type kindKeys struct {
 
 // kindSpec describes a kind of node; see [sut.Kind].
 type kindSpec struct {
-	From document.Value
+	From yamldoc.Value
 
 	Name     string   `json:"name"`
 	Services []string `json:"services"` // with a Compose file
@@ -151,7 +151,7 @@ func (s *spec) validateKinds(errs *validationErrors) {
 }
 
 // validateNode checks the keys that say how a node is started.
-func (s *spec) validateNode(errs *validationErrors, n nodeSpec, from document.Value) {
+func (s *spec) validateNode(errs *validationErrors, n nodeSpec, from yamldoc.Value) {
 	for at := range n.Files {
 		errs.addIf(!path.IsAbs(at), from.At("files").At(at), "want an absolute path")
 	}

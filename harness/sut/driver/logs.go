@@ -4,9 +4,9 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/raftcheck/raftcheck/harness/internal/alarm"
+	"github.com/raftcheck/raftcheck/harness/internal/logalarm"
 	"github.com/raftcheck/raftcheck/harness/sut"
-	"github.com/raftcheck/raftcheck/internal/observe/logevent"
+	"github.com/raftcheck/raftcheck/internal/observe/raftevent"
 )
 
 // logSpec holds the keys of a system file with patterns for the nodes' logs. Alarms match lines
@@ -27,10 +27,10 @@ func (s *System) LogEvents() sut.LogEvents { return s.spec.Events }
 func (s *spec) validateLogs(errs *validationErrors) {
 	s.validateAlarms(errs)
 	at := s.From.At("events")
-	_, err := logevent.Compile(s.Events.Library, nil)
+	_, err := raftevent.Compile(s.Events.Library, nil)
 	errs.addIf(err != nil, at.At("library"), "%w", err)
 	for _, event := range slices.Sorted(maps.Keys(s.Events.Patterns)) {
-		_, err := logevent.Compile("", map[string]string{event: s.Events.Patterns[event]})
+		_, err := raftevent.Compile("", map[string]string{event: s.Events.Patterns[event]})
 		errs.addIf(err != nil, at.At("patterns").At(event), "%w", err)
 	}
 }
@@ -38,7 +38,7 @@ func (s *spec) validateLogs(errs *validationErrors) {
 func (s *spec) validateAlarms(errs *validationErrors) {
 	at, before := s.From.At("alarms"), len(*errs)
 	check := func(key string, i int, entry sut.Alarms) {
-		_, err := alarm.New(entry)
+		_, err := logalarm.New(entry)
 		errs.addIf(err != nil, at.At(key).List()[i], "%w", err)
 	}
 	for i := range s.Alarms.Patterns {
@@ -52,7 +52,7 @@ func (s *spec) validateAlarms(errs *validationErrors) {
 	}
 	// If each entry is valid by itself, check the entries together.
 	if len(*errs) == before {
-		_, err := alarm.New(s.Alarms)
+		_, err := logalarm.New(s.Alarms)
 		errs.addIf(err != nil, at, "%w", err)
 	}
 }

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/raftcheck/raftcheck/internal/files/document"
+	"github.com/raftcheck/raftcheck/internal/files/yamldoc"
 )
 
 // memberKeys holds the keys of a file for membership changes.
@@ -14,7 +14,7 @@ type memberKeys struct {
 
 // membersSpec describes how the members are listed and changed.
 type membersSpec struct {
-	From document.Value
+	From yamldoc.Value
 
 	AddFirst bool `json:"add_first"` // see [sut.Joining]
 	Wipe     bool `json:"wipe"`      // see [sut.Joining]

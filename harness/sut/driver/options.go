@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strconv"
 
-	"github.com/raftcheck/raftcheck/internal/files/document"
+	"github.com/raftcheck/raftcheck/internal/files/yamldoc"
 )
 
 // optionSpec holds the options that a system file declares, and the limit on the size of values,
@@ -21,8 +21,8 @@ type optionSpec struct {
 // value.
 type optionValues []string
 
-// FromDocument implements [document.Decoder].
-func (o *optionValues) FromDocument(v document.Value) error {
+// FromDocument implements [yamldoc.Decoder].
+func (o *optionValues) FromDocument(v yamldoc.Value) error {
 	if err := v.Decode((*[]string)(o)); err != nil {
 		return err
 	}

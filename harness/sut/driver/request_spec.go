@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/raftcheck/raftcheck/internal/files/document"
+	"github.com/raftcheck/raftcheck/internal/files/yamldoc"
 )
 
 // transportKeys are the keys of a system file that say how requests are encoded and encrypted.
@@ -17,7 +17,7 @@ type transportKeys struct {
 }
 
 type tlsSpec struct {
-	From       document.Value
+	From       yamldoc.Value
 	CA         string       `json:"ca"`          // the path of a PEM file
 	ServerName fileTemplate `json:"server_name"` // expected in certificates; default: the host
 	SkipVerify bool         `json:"skip_verify"`

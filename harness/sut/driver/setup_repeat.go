@@ -10,7 +10,7 @@ import (
 	"slices"
 
 	"github.com/raftcheck/raftcheck/harness/sut"
-	"github.com/raftcheck/raftcheck/internal/files/document"
+	"github.com/raftcheck/raftcheck/internal/files/yamldoc"
 	"github.com/raftcheck/raftcheck/internal/observe/exchange"
 )
 
@@ -18,7 +18,7 @@ import (
 // "init" again; repeating such steps is called a repair. Reacting to responses covers every cause
 // alike: an expired token, a restart, or a new node.
 type symptom struct {
-	From   document.Value
+	From   yamldoc.Value
 	Status []int     `json:"status"`
 	When   predicate `json:"when"`
 }

@@ -9,14 +9,14 @@ import (
 	"text/template"
 	"time"
 
-	"github.com/raftcheck/raftcheck/internal/files/document"
+	"github.com/raftcheck/raftcheck/internal/files/yamldoc"
 )
 
 // spec is a decoded system file; docs/SYSTEM_FILES.md describes each key. Here and in the nested
 // types, the field From holds the source of the value, which gives errors their position. The names
 // of the nested types appear in schemas/system.json.
 type spec struct {
-	From document.Value
+	From yamldoc.Value
 
 	Name string `json:"name"`
 	// At most one of these fields names the program of the nodes.
@@ -80,7 +80,7 @@ type nodeSpec struct {
 // opSpec describes a request, and in Answers the rules that classify its responses. Exactly one of
 // Path, GRPC, RESP and SQL is set, and selects the [protocol].
 type opSpec struct {
-	From    document.Value
+	From    yamldoc.Value
 	Method  string       `json:"method"`
 	Path    fileTemplate `json:"path"`
 	Type    string       `json:"type"`
@@ -121,7 +121,7 @@ type statusSpec struct {
 // programSpec describes a client program: a process that carries out operations, and talks to
 // raftcheck in JSON lines.
 type programSpec struct {
-	From    document.Value
+	From    yamldoc.Value
 	Image   string         `json:"image"`
 	Binary  string         `json:"binary"`
 	Command []fileTemplate `json:"command"`
@@ -154,7 +154,7 @@ func (p *programSpec) serves(workload string) bool {
 // the statuses and When holds; an unset field matches every response. The first rule that matches
 // applies.
 type rule struct {
-	From   document.Value
+	From   yamldoc.Value
 	Status []int     `json:"status"`
 	When   predicate `json:"when"`
 	Is     meaning   `json:"is"`
@@ -178,11 +178,11 @@ const (
 // set.
 type fileTemplate struct {
 	*template.Template
-	from document.Value
+	from yamldoc.Value
 }
 
-// FromDocument implements [document.Decoder].
-func (t *fileTemplate) FromDocument(v document.Value) error {
+// FromDocument implements [yamldoc.Decoder].
+func (t *fileTemplate) FromDocument(v yamldoc.Value) error {
 	var s string
 	if err := v.Decode(&s); err != nil {
 		return err
@@ -198,7 +198,7 @@ func (t *fileTemplate) FromDocument(v document.Value) error {
 
 // parse parses the file of a system. The error lists everything that is wrong with it.
 func parse(name, raw string) (*spec, error) {
-	doc, err := document.Parse(name, raw)
+	doc, err := yamldoc.Parse(name, raw)
 	if err != nil {
 		return nil, err
 	}
@@ -238,7 +238,7 @@ func (s *spec) followersReportOnlyRole(st *statusSpec) bool {
 type validationErrors []error
 
 // addIf records an error at the position of at if invalid is true.
-func (m *validationErrors) addIf(invalid bool, at document.Value, format string, args ...any) {
+func (m *validationErrors) addIf(invalid bool, at yamldoc.Value, format string, args ...any) {
 	if invalid {
 		*m = append(*m, at.Errorf(format, args...))
 	}

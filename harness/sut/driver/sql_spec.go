@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/sut/driver/internal/sqlclient"
-	"github.com/raftcheck/raftcheck/internal/files/document"
+	"github.com/raftcheck/raftcheck/internal/files/yamldoc"
 )
 
 // sqlKeys holds the keys of a file that select the built-in SQL client.
@@ -21,7 +21,7 @@ type sqlKeys struct {
 
 // sqlSpec holds the settings of the SQL client; see docs/CLIENTS.md.
 type sqlSpec struct {
-	From      document.Value
+	From      yamldoc.Value
 	User      fileTemplate   `json:"user"`
 	Password  fileTemplate   `json:"password"`
 	Database  fileTemplate   `json:"database"`
@@ -35,7 +35,7 @@ type sqlSpec struct {
 
 // sqlRule gives the meaning of an error of COMMIT.
 type sqlRule struct {
-	From    document.Value
+	From    yamldoc.Value
 	Code    string `json:"code"`
 	Message string `json:"message"`
 	Is      string `json:"is"`

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/raftcheck/raftcheck/harness/sut"
-	"github.com/raftcheck/raftcheck/internal/files/document"
+	"github.com/raftcheck/raftcheck/internal/files/yamldoc"
 	"github.com/raftcheck/raftcheck/internal/system/topology"
 )
 
@@ -64,7 +64,7 @@ func (s *spec) includesPrimary(k kindSpec) bool {
 
 // validatePrimary checks that raftcheck can tell which node is the primary, if k includes the
 // primary.
-func (s *spec) validatePrimary(errs *validationErrors, k kindSpec, from document.Value) {
+func (s *spec) validatePrimary(errs *validationErrors, k kindSpec, from yamldoc.Value) {
 	if !s.includesPrimary(k) {
 		return
 	}

@@ -5,14 +5,14 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/internal/faultinfo/faultname"
-	"github.com/raftcheck/raftcheck/internal/files/document"
+	"github.com/raftcheck/raftcheck/internal/files/yamldoc"
 )
 
 // variantSpec holds the keys of a system file that list other option sets for "raftcheck explore"
 // to try, and the faults to leave out.
 type variantSpec struct {
 	Variants []struct {
-		From    document.Value
+		From    yamldoc.Value
 		Options map[string]string `json:"options"`
 		Nodes   int               `json:"nodes"` // 0 for any number
 	} `json:"variants"`

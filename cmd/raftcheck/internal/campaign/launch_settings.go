@@ -11,7 +11,7 @@ import (
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/setup/settings"
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/internal/faultinfo/faultname"
-	"github.com/raftcheck/raftcheck/internal/files/document"
+	"github.com/raftcheck/raftcheck/internal/files/yamldoc"
 	"github.com/raftcheck/raftcheck/internal/system/capability"
 	"github.com/raftcheck/raftcheck/internal/system/deploy"
 	"github.com/raftcheck/raftcheck/internal/text/shell"
@@ -101,11 +101,11 @@ func (p *Plan) checkMaintenance() error {
 }
 
 // systemFile returns the file of the system. It has no keys if the system is built in.
-func (p *Plan) systemFile() (document.Value, error) {
+func (p *Plan) systemFile() (yamldoc.Value, error) {
 	if p.Config.SystemSpec == "" {
-		return document.Value{}, nil
+		return yamldoc.Value{}, nil
 	}
-	return document.Parse(p.Config.System, p.Config.SystemSpec)
+	return yamldoc.Parse(p.Config.System, p.Config.SystemSpec)
 }
 
 // unlistedFields returns the fields of a struct that are set, and neither described nor harmless.
@@ -126,7 +126,7 @@ var launchKeys = []string{"compose", "options", "node", "kinds", "program", "com
 // keysIn returns all keys of a map in a system file; all but the launchKeys are marked
 // onlyInPrompt. Values are shown as they are written, since a template may give each node another
 // command.
-func keysIn(v document.Value, path string) (all []launchSetting) {
+func keysIn(v yamldoc.Value, path string) (all []launchSetting) {
 	fields, _ := v.Map() // other values have no keys
 	for _, f := range fields {
 		key, starting := path+shell.Quote(f.Key), slices.Contains(launchKeys, f.Key)
@@ -141,9 +141,9 @@ func keysIn(v document.Value, path string) (all []launchSetting) {
 }
 
 // hasCommand reports whether a map in a system file has the key command, at any depth.
-func hasCommand(v document.Value) bool {
+func hasCommand(v yamldoc.Value) bool {
 	fields, _ := v.Map() // other values have no keys
-	return slices.ContainsFunc(fields, func(f document.Value) bool {
+	return slices.ContainsFunc(fields, func(f yamldoc.Value) bool {
 		return f.Key == "command" || hasCommand(f)
 	})
 }

@@ -4,7 +4,7 @@ import (
 	"context"
 	"errors"
 
-	"github.com/raftcheck/raftcheck/harness/internal/alarm"
+	"github.com/raftcheck/raftcheck/harness/internal/logalarm"
 	"github.com/raftcheck/raftcheck/internal/observe/childcrash"
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
@@ -13,7 +13,7 @@ import (
 // each crash as a line to the log's line callback. It does nothing unless the run looks for fatal
 // signals. It returns at the agent's first error, at the latest when the connection is closed.
 func (p *Pod) watchChildren(agent *wire.Client, log *Log) {
-	for log != nil && log.patterns.Named(alarm.FatalSignal) != nil {
+	for log != nil && log.patterns.Named(logalarm.FatalSignal) != nil {
 		var crashes []childcrash.Crash
 		if err := agent.Call(context.Background(), childcrash.Op, nil, &crashes); err != nil {
 			why := err.Error()

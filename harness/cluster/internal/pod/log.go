@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/cluster"
-	"github.com/raftcheck/raftcheck/harness/internal/alarm"
+	"github.com/raftcheck/raftcheck/harness/internal/logalarm"
 	"github.com/raftcheck/raftcheck/harness/internal/logtimes"
 	"github.com/raftcheck/raftcheck/harness/sut"
 )
@@ -29,7 +29,7 @@ type Log struct {
 	limit       int64             // in bytes; 0 for no limit
 	onLine      func(line []byte) // called with each line, without its newline; may be nil
 	hideSecrets func(text []byte) []byte
-	patterns    *alarm.Set
+	patterns    *logalarm.Set
 
 	mu    sync.Mutex       // guards the fields below
 	file  *os.File         // nil if no log is wanted, or after Close
@@ -50,7 +50,7 @@ type Log struct {
 
 // OpenLog opens the log of a node. It must be closed.
 func OpenLog(spec cluster.Spec, id sut.NodeID) (*Log, error) {
-	patterns, err := alarm.Of(spec.System)
+	patterns, err := logalarm.Of(spec.System)
 	if err != nil {
 		return nil, err
 	}
@@ -167,7 +167,7 @@ func (l *Log) shorten() (err error) {
 	if err := l.keepAlarms(removed); err != nil {
 		return err
 	}
-	kept := "," + alarm.Kept
+	kept := "," + logalarm.Kept
 	if l.lostAlarms {
 		kept = ""
 	}

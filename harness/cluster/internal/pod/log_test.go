@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"github.com/raftcheck/raftcheck/harness/cluster"
-	"github.com/raftcheck/raftcheck/harness/internal/alarm"
+	"github.com/raftcheck/raftcheck/harness/internal/logalarm"
 	"github.com/raftcheck/raftcheck/harness/sut"
 )
 
@@ -85,7 +85,7 @@ func TestCutLogKeepsItsAlarms(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		kept, says := bytes.Count(text, []byte("DATA RACE")), bytes.Contains(text, []byte(alarm.Kept))
+		kept, says := bytes.Count(text, []byte("DATA RACE")), bytes.Contains(text, []byte(logalarm.Kept))
 		if kept == 0 || (kept == races) != whole || says != whole || len(text) > 4096 {
 			t.Errorf("%d of %d alarms are in %d bytes; the log says that it has all: %t, want %t", kept,
 				races, len(text), says, whole)
@@ -115,7 +115,7 @@ func TestLogKeepsTheAlarmsOfItsSystem(t *testing.T) {
 	}
 	text, err := os.ReadFile(filepath.Join(dir, "n1.log"))
 	if err != nil || !bytes.Contains(text, []byte(alarms+`{"seq"`)) ||
-		!bytes.Contains(text, []byte(alarm.Kept)) {
+		!bytes.Contains(text, []byte(logalarm.Kept)) {
 		t.Errorf("got %v, want the alarms before the notice in\n%s", err, text)
 	}
 }

@@ -6,7 +6,7 @@ import (
 	"regexp"
 
 	"github.com/raftcheck/raftcheck/harness/importer/internal/ednjson"
-	"github.com/raftcheck/raftcheck/internal/files/document"
+	"github.com/raftcheck/raftcheck/internal/files/yamldoc"
 )
 
 // yamlList matches an object in a YAML list.
@@ -28,9 +28,9 @@ func fromYAML(in io.Reader) (io.Reader, error) {
 	if err != nil {
 		return nil, err
 	}
-	all, err := document.ParseAll("YAML", string(text))
+	all, err := yamldoc.ParseAll("YAML", string(text))
 	if err != nil {
 		return nil, &Error{Text: err.Error()}
 	}
-	return bytes.NewReader(document.JSONLines(all)), nil
+	return bytes.NewReader(yamldoc.JSONLines(all)), nil
 }

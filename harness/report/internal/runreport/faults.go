@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/history"
-	"github.com/raftcheck/raftcheck/harness/internal/service"
+	"github.com/raftcheck/raftcheck/harness/internal/servicelevel"
 	"github.com/raftcheck/raftcheck/harness/internal/timeline"
 	"github.com/raftcheck/raftcheck/internal/stdext/collect"
 )
@@ -65,8 +65,8 @@ type Fault struct {
 }
 
 // setWriteOutages sets [Fault.WriteOutage] in faults, which must be sorted by time.
-func setWriteOutages(faults []Fault, requests service.Requests) {
-	for gap := range requests.Where(service.Scope{Access: service.Writes}.Includes).Gaps() {
+func setWriteOutages(faults []Fault, requests servicelevel.Requests) {
+	for gap := range requests.Where(servicelevel.Scope{Access: servicelevel.Writes}.Includes).Gaps() {
 		for len(faults) > 1 && faults[1].From <= gap.From {
 			faults = faults[1:]
 		}

@@ -5,12 +5,12 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/history"
-	"github.com/raftcheck/raftcheck/harness/internal/service"
+	"github.com/raftcheck/raftcheck/harness/internal/servicelevel"
 )
 
 func TestAWriteOutageBelongsToTheFaultThatCausedIt(t *testing.T) {
-	var writes service.Requests
-	var c service.Converter
+	var writes servicelevel.Requests
+	var c servicelevel.Converter
 	for _, w := range [][2]time.Duration{{9, 20}, {49, 90}} {
 		writes = append(writes, c.Request(&history.Op{F: "write", Type: history.Ok, Time: w[1]}, w[0]))
 	}

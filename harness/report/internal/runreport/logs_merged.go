@@ -10,7 +10,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/history"
-	"github.com/raftcheck/raftcheck/harness/internal/alarm"
+	"github.com/raftcheck/raftcheck/harness/internal/logalarm"
 	"github.com/raftcheck/raftcheck/harness/internal/timeline"
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
 	"github.com/raftcheck/raftcheck/internal/text/tail"
@@ -66,7 +66,7 @@ func (r *Report) mergeLogs(dir fs.FS, h *history.History) *mergedLog {
 		m.From = max(min(m.From, before[len(before)-1].From), at.From-maxTimeBefore)
 	}
 	m.From = max(m.From, 0)
-	patterns, err := alarm.Parse(h.Header.Alarms)
+	patterns, err := logalarm.Parse(h.Header.Alarms)
 	if err != nil {
 		return nil // the checker of node health reports it
 	}

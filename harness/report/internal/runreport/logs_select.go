@@ -9,7 +9,7 @@ import (
 	"time"
 	"unicode/utf8"
 
-	"github.com/raftcheck/raftcheck/harness/internal/alarm"
+	"github.com/raftcheck/raftcheck/harness/internal/logalarm"
 	"github.com/raftcheck/raftcheck/harness/internal/timeline"
 	"github.com/raftcheck/raftcheck/internal/stdext/collect"
 )
@@ -55,7 +55,7 @@ type lineSelector struct {
 	// logged before this time. It is the time of the first fault, or the start of the workload if
 	// there was no fault, but never earlier than period.From.
 	baselineEnd   time.Duration
-	alarmPatterns *alarm.Set
+	alarmPatterns *logalarm.Set
 	citedNumbers  []string       // the indexes and values that the finding mentions
 	quotedLine    map[string]int // by node, the number of the line that the finding quotes
 
@@ -119,7 +119,7 @@ func (c *lineSelector) add(node string, lines iter.Seq2[time.Duration, []byte]) 
 			sinceAlarm = 0
 		}
 		l := logLine{Time: at, Node: node, lineKind: key, position: c.total, rank: rankRoutine,
-			Text: string(alarm.WithoutTime(line[:min(len(line), 8*maxLogLine)])), sinceAlarm: sinceAlarm,
+			Text: string(logalarm.WithoutTime(line[:min(len(line), 8*maxLogLine)])), sinceAlarm: sinceAlarm,
 			quoted: quoted}
 		if sinceAlarm < alarmLines {
 			l.rank = rankAlarm

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/history"
-	"github.com/raftcheck/raftcheck/harness/internal/service"
+	"github.com/raftcheck/raftcheck/harness/internal/servicelevel"
 	"github.com/raftcheck/raftcheck/harness/internal/timeline"
 	"github.com/raftcheck/raftcheck/harness/report/internal/render"
 	"github.com/raftcheck/raftcheck/harness/stats"
@@ -89,7 +89,7 @@ func (f *Figures) longestOutage() string {
 }
 
 func computeMetrics(
-	h *history.History, calls []history.Call, requests service.Requests, fs []Fault,
+	h *history.History, calls []history.Call, requests servicelevel.Requests, fs []Fault,
 ) Figures {
 	f := Figures{Duration: h.Ops.End(), Functions: []Count{}, Faults: countFaults(fs),
 		Times: h.Header.Times}

@@ -5,7 +5,7 @@ import (
 	"regexp"
 	"strings"
 
-	"github.com/raftcheck/raftcheck/harness/internal/alarm"
+	"github.com/raftcheck/raftcheck/harness/internal/logalarm"
 	"github.com/raftcheck/raftcheck/harness/report/internal/render"
 	"github.com/raftcheck/raftcheck/internal/stdext/collect"
 )
@@ -32,7 +32,7 @@ func newPageLog(m *mergedLog, f finding) *pageLog {
 		return nil
 	}
 	p := &pageLog{Caption: m.Caption(maxPageLogLines)}
-	quote := strings.TrimSuffix(string(alarm.WithoutTime([]byte(quoteOf(f).Line))), "…")
+	quote := strings.TrimSuffix(string(logalarm.WithoutTime([]byte(quoteOf(f).Line))), "…")
 	for _, l := range m.untruncatedLines(maxPageLogLines) {
 		row := logRow{logRecord: logRecord{Message: l.Text}, Time: render.Seconds(l.Time),
 			Node: l.Node, Similar: l.Similar}
@@ -55,7 +55,7 @@ var timeOfDay = regexp.MustCompile(`\d\d:\d\d:\d\d(\.\d{1,3})?`)
 func (l nodeLog) Rows() (rows []logRow) {
 	for line := range strings.Lines(l.Text) {
 		line = strings.TrimRight(line, "\r\n")
-		text := string(alarm.WithoutTime([]byte(line)))
+		text := string(logalarm.WithoutTime([]byte(line)))
 		row := logRow{logRecord: parseLogLine(text), Node: l.Node}
 		stamp := cmp.Or(strings.TrimSuffix(line, text), row.Timestamp)
 		row.Time = cmp.Or(timeOfDay.FindString(stamp), stamp)

@@ -10,7 +10,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/internal/outage"
-	"github.com/raftcheck/raftcheck/harness/internal/service"
+	"github.com/raftcheck/raftcheck/harness/internal/servicelevel"
 	"github.com/raftcheck/raftcheck/harness/internal/timeline"
 	"github.com/raftcheck/raftcheck/harness/report/internal/render"
 	"github.com/raftcheck/raftcheck/internal/finding/cause"
@@ -113,7 +113,7 @@ func (r *Report) exemptOutageBars() (bars []bar) {
 		b.Hint += ": " + strings.Join(reasons, "; ")
 		b.affects = func(f string) bool {
 			isRead := (&history.Op{F: f}).OnlyReads()
-			matchesAccess := o.Access == "" || isRead == (o.Access == service.Reads)
+			matchesAccess := o.Access == "" || isRead == (o.Access == servicelevel.Reads)
 			return matchesAccess && (o.F == "" || o.F == f)
 		}
 		bars = append(bars, b)

@@ -13,7 +13,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/history"
-	"github.com/raftcheck/raftcheck/harness/internal/service"
+	"github.com/raftcheck/raftcheck/harness/internal/servicelevel"
 	"github.com/raftcheck/raftcheck/harness/internal/timeline"
 	"github.com/raftcheck/raftcheck/internal/stdext/collect"
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
@@ -202,7 +202,7 @@ func Build(in Input) *Report {
 	nodes := timeline.New(h)
 	r.Leaders, r.primaries = nodes.Reigns, nodes.Primaries()
 	r.nodeLanes = groupByKind(nodeLanes(r, nodes), r.Run.Kinds)
-	requests := service.Of(h)
+	requests := servicelevel.Of(h)
 	setWriteOutages(r.Faults, requests)
 	r.Figures = computeMetrics(h, calls, requests, r.Faults)
 	r.Figures.Errors, r.clientExits = countErrors(h, calls)

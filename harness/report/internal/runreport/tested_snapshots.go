@@ -10,7 +10,7 @@ import (
 	"regexp"
 	"slices"
 
-	"github.com/raftcheck/raftcheck/internal/observe/logevent"
+	"github.com/raftcheck/raftcheck/internal/observe/raftevent"
 )
 
 // countSnapshots counts the snapshots that nodes received, according to their traces or their
@@ -23,8 +23,8 @@ func countSnapshots(dir fs.FS, nodes []string, customPattern string) (n int, kno
 	if dir == nil {
 		return 0, false
 	}
-	c := snapshotCounter{installPatterns: logevent.OfAllLibraries(logevent.Installing),
-		electionPatterns: logevent.OfAllLibraries("become_leader")}
+	c := snapshotCounter{installPatterns: raftevent.OfAllLibraries(raftevent.Installing),
+		electionPatterns: raftevent.OfAllLibraries("become_leader")}
 	if pattern, err := regexp.Compile(customPattern); err == nil && customPattern != "" {
 		c.installPatterns, c.logsSnapshots = []*regexp.Regexp{pattern}, true
 	}

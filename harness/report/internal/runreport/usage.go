@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/raftcheck/raftcheck/harness/internal/usage"
+	"github.com/raftcheck/raftcheck/harness/internal/nodeusage"
 	"github.com/raftcheck/raftcheck/harness/report/internal/render"
 	"github.com/raftcheck/raftcheck/internal/stdext/collect"
 )
@@ -35,7 +35,7 @@ type NodeUsage struct {
 	// Notes point out unusual values. They do not affect the verdict.
 	Notes []string `json:"notes,omitempty"`
 
-	samples []usage.Sample
+	samples []nodeusage.Sample
 }
 
 // readUsage summarizes the samples of each node. It returns nil if they cannot be read.
@@ -43,16 +43,16 @@ func readUsage(dir fs.FS, clients int) (all []NodeUsage) {
 	if dir == nil {
 		return nil
 	}
-	f, err := dir.Open(usage.File)
+	f, err := dir.Open(nodeusage.File)
 	if err != nil {
 		return nil
 	}
 	defer f.Close()
-	samples, err := usage.Read(f)
+	samples, err := nodeusage.Read(f)
 	if err != nil {
 		return nil
 	}
-	byNode := map[string][]usage.Sample{}
+	byNode := map[string][]nodeusage.Sample{}
 	for _, s := range samples {
 		byNode[s.Node] = append(byNode[s.Node], s)
 	}
@@ -65,18 +65,18 @@ func readUsage(dir fs.FS, clients int) (all []NodeUsage) {
 	return all
 }
 
-func sumUsage(node string, samples []usage.Sample, clients int) NodeUsage {
+func sumUsage(node string, samples []nodeusage.Sample, clients int) NodeUsage {
 	first, last := samples[0], samples[len(samples)-1]
 	u := NodeUsage{
 		Node: node, CPU: last.CPU - first.CPU, FirstMemory: first.Memory, LastMemory: last.Memory,
 		Written: difference(last.Written, first.Written), Syncs: difference(last.Syncs, first.Syncs),
 		Received: last.Received - first.Received, Sent: last.Sent - first.Sent,
-		Notes: usage.Notes(samples, clients), samples: samples,
+		Notes: nodeusage.Notes(samples, clients), samples: samples,
 	}
 	for i, s := range samples {
 		u.MostMemory = max(u.MostMemory, s.Memory)
 		if i > 0 && s.Time-samples[i-1].Time > time.Second/2 {
-			u.Processors = max(u.Processors, usage.CPUsUsed(samples[i-1], s))
+			u.Processors = max(u.Processors, nodeusage.CPUsUsed(samples[i-1], s))
 		}
 	}
 	u.Processors = math.Round(u.Processors*100) / 100
@@ -114,21 +114,21 @@ func newUsageCharts(
 	for _, m := range []struct {
 		name    string
 		minTop  float64 // the vertical axis extends at least to this value
-		valueOf func(a, b usage.Sample) float64
+		valueOf func(a, b nodeusage.Sample) float64
 		format  func(float64) string
 		disk    bool // only measured where disk faults can be injected
 	}{
-		{"CPUs in use", 0.1, usage.CPUsUsed, func(v float64) string { return fmt.Sprintf("%.2g", v) },
+		{"CPUs in use", 0.1, nodeusage.CPUsUsed, func(v float64) string { return fmt.Sprintf("%.2g", v) },
 			false},
-		{"Memory", 1e6, func(_, b usage.Sample) float64 { return float64(b.Memory) },
+		{"Memory", 1e6, func(_, b nodeusage.Sample) float64 { return float64(b.Memory) },
 			func(v float64) string { return render.Size(int64(v)) }, false},
-		{"Bytes written to disk per second", 1e3, func(a, b usage.Sample) float64 {
+		{"Bytes written to disk per second", 1e3, func(a, b nodeusage.Sample) float64 {
 			if a.Written == nil || b.Written == nil {
 				return 0
 			}
 			return perSecond(*b.Written-*a.Written, b.Time-a.Time)
 		}, func(v float64) string { return render.Size(int64(v)) + "/s" }, true},
-		{"Bytes sent and received per second", 1e3, func(a, b usage.Sample) float64 {
+		{"Bytes sent and received per second", 1e3, func(a, b nodeusage.Sample) float64 {
 			return perSecond(b.Received+b.Sent-a.Received-a.Sent, b.Time-a.Time)
 		}, func(v float64) string { return render.Size(int64(v)) + "/s" }, false},
 	} {
@@ -190,7 +190,7 @@ type usageData struct {
 // resample returns the values of a resource up to end, computed between samples that are about
 // width apart.
 func resample(
-	samples []usage.Sample, width, end time.Duration, valueOf func(a, b usage.Sample) float64,
+	samples []nodeusage.Sample, width, end time.Duration, valueOf func(a, b nodeusage.Sample) float64,
 ) (all []usagePoint) {
 	a := samples[0]
 	for _, b := range samples {

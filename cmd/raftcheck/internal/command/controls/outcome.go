@@ -10,7 +10,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/report"
-	"github.com/raftcheck/raftcheck/internal/files/document"
+	"github.com/raftcheck/raftcheck/internal/files/yamldoc"
 	"github.com/raftcheck/raftcheck/internal/finding/cause"
 )
 
@@ -96,9 +96,9 @@ func (t *attempt) placeInSystem(key string) string {
 }
 
 // systemDocument returns the file of the system, which is empty for a system with an adapter.
-func (t *attempt) systemDocument() (file document.Value) {
+func (t *attempt) systemDocument() (file yamldoc.Value) {
 	if cfg := t.userSpec.Config; cfg.SystemSpec != "" {
-		file, _ = document.Parse(t.setup.Config.System, cfg.SystemSpec) // Resolve has parsed it
+		file, _ = yamldoc.Parse(t.setup.Config.System, cfg.SystemSpec) // Resolve has parsed it
 	}
 	return file
 }

@@ -11,7 +11,7 @@ import (
 	"strings"
 
 	"github.com/raftcheck/raftcheck/harness/sut"
-	"github.com/raftcheck/raftcheck/internal/files/document"
+	"github.com/raftcheck/raftcheck/internal/files/yamldoc"
 	"github.com/raftcheck/raftcheck/internal/observe/footprint"
 	"github.com/raftcheck/raftcheck/internal/system/topology"
 )
@@ -23,8 +23,8 @@ type comparison struct {
 	nodes []node
 	// keys is the path of the kind in the file, and section is the value at that path.
 	keys    []string
-	section document.Value
-	file    document.Value // the whole system file
+	section yamldoc.Value
+	file    yamldoc.Value // the whole system file
 
 	remarks []string // sentences for the user
 	edits   []edit   // suggested corrections of the file
@@ -41,7 +41,7 @@ const (
 
 // compare returns a comparison for each kind.
 func compare(
-	file document.Value, kinds topology.Kinds[sut.NodeID], nodes []node, boot bootResult,
+	file yamldoc.Value, kinds topology.Kinds[sut.NodeID], nodes []node, boot bootResult,
 ) (all []*comparison) {
 	if len(kinds) == 0 {
 		kinds = topology.Kinds[sut.NodeID]{{Votes: true}}

@@ -13,7 +13,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/cluster"
 	"github.com/raftcheck/raftcheck/harness/sut"
-	"github.com/raftcheck/raftcheck/internal/files/document"
+	"github.com/raftcheck/raftcheck/internal/files/yamldoc"
 	"github.com/raftcheck/raftcheck/internal/observe/footprint"
 )
 
@@ -66,7 +66,7 @@ func TestCompare(t *testing.T) {
 				n.Written = []footprint.Directory{{Path: "/data", Files: 1}}
 				c.change(i, n)
 			}
-			file, err := document.Parse("f", "port: 80")
+			file, err := yamldoc.Parse("f", "port: 80")
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -10,7 +10,7 @@ import (
 	"github.com/goccy/go-yaml/ast"
 	"github.com/goccy/go-yaml/parser"
 
-	"github.com/raftcheck/raftcheck/internal/files/document"
+	"github.com/raftcheck/raftcheck/internal/files/yamldoc"
 )
 
 // edit gives a key of the system file another value.
@@ -75,7 +75,7 @@ func (e edit) apply(text string) (string, bool) {
 	default:
 		entry += "\n" + strings.Repeat(" ", indent)
 	}
-	if _, err := document.Parse("", before+entry+after); err != nil {
+	if _, err := yamldoc.Parse("", before+entry+after); err != nil {
 		return text, false
 	}
 	return before + entry + after, true

@@ -9,7 +9,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/command/explore"
-	"github.com/raftcheck/raftcheck/internal/files/document"
+	"github.com/raftcheck/raftcheck/internal/files/yamldoc"
 )
 
 // sampledRuns is the number of a search's runs over which an estimate averages.
@@ -94,7 +94,7 @@ func (t *SystemCheck) costOf(phases ...string) (took, cpu time.Duration) {
 func (t *SystemCheck) adviceForMoreRuns(e estimate) (all []string) {
 	capabilities, cfg := t.spec.Capabilities, t.spec.Config
 	if t.hasSystemFile {
-		file, _ := document.Parse(cfg.System, cfg.SystemSpec) // the system was opened from this text
+		file, _ := yamldoc.Parse(cfg.System, cfg.SystemSpec) // the system was opened from this text
 		switch {
 		case len(file.At("election_timeout").List()) == 0:
 			all = append(all, fmt.Sprintf("set election_timeout, which determines the length of faults; "+

@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/terminal"
-	"github.com/raftcheck/raftcheck/internal/files/document"
+	"github.com/raftcheck/raftcheck/internal/files/yamldoc"
 )
 
 // WriteNodes shows the observed behaviour of the nodes, and the corrections that the system file
@@ -18,7 +18,7 @@ func (t *SystemCheck) WriteNodes(w io.Writer) (needsCorrections bool) {
 		return false
 	}
 	cfg := t.spec.Config
-	file, _ := document.Parse(cfg.System, cfg.SystemSpec) // the system was opened from this text
+	file, _ := yamldoc.Parse(cfg.System, cfg.SystemSpec) // the system was opened from this text
 	boot := neverServed
 	if t.Report != nil {
 		boot = served

@@ -22,7 +22,7 @@ import (
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/setup/catalog"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/setup/settings"
 	"github.com/raftcheck/raftcheck/harness/config"
-	"github.com/raftcheck/raftcheck/internal/files/document"
+	"github.com/raftcheck/raftcheck/internal/files/yamldoc"
 	"github.com/raftcheck/raftcheck/nemesis"
 )
 
@@ -81,7 +81,7 @@ func (t *Test) Write(comments ...string) (restored string, err error) {
 		cfg.UpgradeTo = relative(base, cfg.UpgradeTo)
 	}
 	return restored, output.Write(t.Path, func(w io.Writer) error {
-		fmt.Fprintf(w, "# %s\n", document.SchemaComment("regression"))
+		fmt.Fprintf(w, "# %s\n", yamldoc.SchemaComment("regression"))
 		for _, line := range comments {
 			fmt.Fprintf(w, "# %s\n", line)
 		}

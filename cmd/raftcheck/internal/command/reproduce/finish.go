@@ -14,7 +14,7 @@ import (
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/setup/catalog"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/setup/settings"
 	"github.com/raftcheck/raftcheck/harness/report"
-	"github.com/raftcheck/raftcheck/internal/files/document"
+	"github.com/raftcheck/raftcheck/internal/files/yamldoc"
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
 	"github.com/raftcheck/raftcheck/internal/text/shell"
 	"github.com/raftcheck/raftcheck/internal/triage/failure"
@@ -166,7 +166,7 @@ func (s *planShrinker) writePlan(m measurement) error {
 	command := settings.Command(cfg)
 	if cfg.Plan != "" {
 		write := func(w io.Writer) error {
-			return plan.WritePlan(w, document.SchemaComment("plan"), command, rateText)
+			return plan.WritePlan(w, yamldoc.SchemaComment("plan"), command, rateText)
 		}
 		if err := output.Write(cfg.Plan, write); err != nil {
 			return err

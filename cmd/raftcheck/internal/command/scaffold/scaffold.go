@@ -16,7 +16,7 @@ import (
 	"text/template"
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/terminal"
-	"github.com/raftcheck/raftcheck/internal/files/document"
+	"github.com/raftcheck/raftcheck/internal/files/yamldoc"
 	"github.com/raftcheck/raftcheck/internal/system/deploy/compose"
 	"github.com/raftcheck/raftcheck/internal/system/deploy/infer"
 )
@@ -89,7 +89,7 @@ func examine(ctx context.Context, source string) (d draft, err error) {
 		d.Name, d.Key = infer.Name(filepath.Base(source)), "binary"
 		return d, nil
 	}
-	text, err := document.ReadText(source)
+	text, err := yamldoc.ReadText(source)
 	if err != nil {
 		return d, err
 	}

@@ -21,7 +21,7 @@ import (
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/setup/settings"
 	"github.com/raftcheck/raftcheck/harness/config"
-	"github.com/raftcheck/raftcheck/internal/files/document"
+	"github.com/raftcheck/raftcheck/internal/files/yamldoc"
 	"github.com/raftcheck/raftcheck/internal/triage/failure"
 	"github.com/raftcheck/raftcheck/nemesis"
 )
@@ -152,7 +152,7 @@ func TestFilesOfTheRepositoryAreValid(t *testing.T) {
 			if filepath.Base(path) == "kubernetes.yaml" {
 				continue // a manifest for Kubernetes
 			}
-			text, err := document.ReadText(path)
+			text, err := yamldoc.ReadText(path)
 			check(t, err)
 			if err := validate(t, schemas[kind], text); err != nil {
 				t.Errorf("%s: %v", path, err)
@@ -165,7 +165,7 @@ func TestWrittenFilesNameTheirSchemaAndAreValid(t *testing.T) {
 	schemas := compileAll(t)
 	expect := func(kind, text string) {
 		t.Helper()
-		if want := "# " + document.SchemaComment(kind) + "\n"; !strings.HasPrefix(text, want) {
+		if want := "# " + yamldoc.SchemaComment(kind) + "\n"; !strings.HasPrefix(text, want) {
 			t.Errorf("want the first line %q in\n%s", want, text)
 		}
 		if err := validate(t, schemas[kind], text); err != nil {
@@ -193,7 +193,7 @@ func TestWrittenFilesNameTheirSchemaAndAreValid(t *testing.T) {
 	file.Config.SystemOptions, file.Config.Load.Keys = map[string]string{"a": "1", "b": "x,y"}, 3
 	_, err := file.Write("a comment")
 	check(t, err)
-	text, err := document.ReadText(file.Path)
+	text, err := yamldoc.ReadText(file.Path)
 	check(t, err)
 	expect("regression", text)
 }

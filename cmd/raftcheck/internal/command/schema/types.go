@@ -10,7 +10,7 @@ import (
 
 	"github.com/invopop/jsonschema"
 
-	"github.com/raftcheck/raftcheck/internal/files/document"
+	"github.com/raftcheck/raftcheck/internal/files/yamldoc"
 	"github.com/raftcheck/raftcheck/nemesis"
 )
 
@@ -24,7 +24,7 @@ type builder struct {
 }
 
 func newBuilder() (*builder, error) {
-	file, err := document.Parse("descriptions.yaml", descriptions)
+	file, err := yamldoc.Parse("descriptions.yaml", descriptions)
 	if err != nil {
 		return nil, err
 	}
@@ -32,7 +32,7 @@ func newBuilder() (*builder, error) {
 	return b, file.Decode(&b.descriptions)
 }
 
-// object returns the schema of what [document.Value.Decode] accepts for a struct type, and defines
+// object returns the schema of what [yamldoc.Value.Decode] accepts for a struct type, and defines
 // the types that the struct refers to.
 func (b *builder) object(t reflect.Type) *jsonschema.Schema {
 	r := jsonschema.Reflector{Anonymous: true, RequiredFromJSONSchemaTags: true,
@@ -54,7 +54,7 @@ const positionType = "position"
 // nil.
 func (b *builder) customSchema(t reflect.Type) *jsonschema.Schema {
 	switch t {
-	case reflect.TypeFor[document.Value]():
+	case reflect.TypeFor[yamldoc.Value]():
 		return &jsonschema.Schema{Type: positionType}
 	case reflect.TypeFor[time.Duration]():
 		return b.nullable("duration")
@@ -63,7 +63,7 @@ func (b *builder) customSchema(t reflect.Type) *jsonschema.Schema {
 	case reflect.TypeFor[nemesis.Params]():
 		return &jsonschema.Schema{Type: "object", AdditionalProperties: b.faults()}
 	}
-	decodesItself := reflect.PointerTo(t).Implements(reflect.TypeFor[document.Decoder]())
+	decodesItself := reflect.PointerTo(t).Implements(reflect.TypeFor[yamldoc.Decoder]())
 	if t.Kind() == reflect.Struct && decodesItself { // a template
 		return b.nullable("string")
 	}
@@ -71,7 +71,7 @@ func (b *builder) customSchema(t reflect.Type) *jsonschema.Schema {
 }
 
 // toYAMLSchema turns the schema of a type's JSON into the schema of its YAML, by the rules of
-// [document.Value.Decode], and adds the descriptions of a section.
+// [yamldoc.Value.Decode], and adds the descriptions of a section.
 func (b *builder) toYAMLSchema(section string, s *jsonschema.Schema) *jsonschema.Schema {
 	switch s.Type {
 	case "": // a reference, or any value

@@ -15,7 +15,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/raftcheck/raftcheck/harness/report"
-	"github.com/raftcheck/raftcheck/internal/files/document"
+	"github.com/raftcheck/raftcheck/internal/files/yamldoc"
 	"github.com/raftcheck/raftcheck/internal/triage/failure"
 )
 
@@ -75,7 +75,7 @@ type table struct {
 func blocks(t *testing.T) map[string]string {
 	t.Helper()
 	var tables []table
-	file, err := document.Read(filepath.Join(root, "docs/results/records.yaml"))
+	file, err := yamldoc.Read(filepath.Join(root, "docs/results/records.yaml"))
 	if err == nil {
 		err = file.Decode(&tables)
 	}

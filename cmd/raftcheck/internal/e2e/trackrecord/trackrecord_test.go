@@ -20,7 +20,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/report"
-	"github.com/raftcheck/raftcheck/internal/files/document"
+	"github.com/raftcheck/raftcheck/internal/files/yamldoc"
 )
 
 // root is the directory of the module, in which the commands run.
@@ -46,8 +46,8 @@ type bug struct {
 // versions are versions with their rates, "K of N", in the order of the file.
 type versions []struct{ version, rate string }
 
-// FromDocument implements [document.Decoder].
-func (v *versions) FromDocument(from document.Value) error {
+// FromDocument implements [yamldoc.Decoder].
+func (v *versions) FromDocument(from yamldoc.Value) error {
 	fields, err := from.Map()
 	*v = make(versions, len(fields))
 	for i, f := range fields {
@@ -59,7 +59,7 @@ func (v *versions) FromDocument(from document.Value) error {
 
 func readList(t *testing.T) (all []bug) {
 	t.Helper()
-	list, err := document.Read(filepath.Join(root, "examples/track-record/bugs.yaml"))
+	list, err := yamldoc.Read(filepath.Join(root, "examples/track-record/bugs.yaml"))
 	if err == nil {
 		err = list.Decode(&all)
 	}

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/raftcheck/raftcheck/harness/config"
-	"github.com/raftcheck/raftcheck/internal/files/document"
+	"github.com/raftcheck/raftcheck/internal/files/yamldoc"
 )
 
 // RefusalRules describes how a system file classifies a write that the store refuses.
@@ -19,7 +19,7 @@ type RefusalRules struct {
 
 // RefusalRulesOf reads the rules for put in the system file.
 func RefusalRulesOf(cfg config.Config) (r RefusalRules) {
-	file, err := document.Parse(cfg.System, cfg.SystemSpec)
+	file, err := yamldoc.Parse(cfg.System, cfg.SystemSpec)
 	if err != nil || len(file.At("put").List()) == 0 {
 		return RefusalRules{CanFail: true}
 	}

@@ -7,7 +7,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/exit"
 	"github.com/raftcheck/raftcheck/harness/config"
-	"github.com/raftcheck/raftcheck/internal/files/document"
+	"github.com/raftcheck/raftcheck/internal/files/yamldoc"
 )
 
 // namedSystem is a system file that the user has named, with the options that the user has given.
@@ -54,7 +54,7 @@ func (c Catalog) CheckNamed(cfg config.Config) error {
 // UnlistedOption returns the name of an option in cfg whose value is neither in the system file nor
 // among the given options, or "".
 func UnlistedOption(cfg config.Config, given ...map[string]string) string {
-	file, _ := document.Parse(cfg.System, cfg.SystemSpec) // a damaged file lists nothing
+	file, _ := yamldoc.Parse(cfg.System, cfg.SystemSpec) // a damaged file lists nothing
 	var secrets []string
 	_ = file.At("secret").Decode(&secrets) // the key is optional
 	for _, name := range slices.Sorted(maps.Keys(cfg.SystemOptions)) {
@@ -86,7 +86,7 @@ func NeedsFreshNodes(what, system string) error {
 
 // Attaches reports whether system is a file that describes a running cluster.
 func Attaches(system string) bool {
-	file, _ := document.Parse(system, textOf(system)) // ChooseSystem reports errors
+	file, _ := yamldoc.Parse(system, textOf(system)) // ChooseSystem reports errors
 	return file.At("attach").IsMap()
 }
 

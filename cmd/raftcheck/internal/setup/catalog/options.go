@@ -5,14 +5,14 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/sut"
-	"github.com/raftcheck/raftcheck/internal/files/document"
+	"github.com/raftcheck/raftcheck/internal/files/yamldoc"
 )
 
 // EffectiveOptions returns the options in cfg, and the defaults that the system file in cfg has for
 // the other options. It adds no default of a secret option.
 func EffectiveOptions(cfg config.Config, system sut.System) map[string]string {
 	all := map[string]string{}
-	if file, err := document.Parse(cfg.System, cfg.SystemSpec); err == nil && cfg.SystemSpec != "" {
+	if file, err := yamldoc.Parse(cfg.System, cfg.SystemSpec); err == nil && cfg.SystemSpec != "" {
 		options, _ := file.At("options").Map() // the file may have none
 		for _, option := range options {
 			var values []string

@@ -16,8 +16,8 @@ import (
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/sut"
-	"github.com/raftcheck/raftcheck/internal/files/document"
 	"github.com/raftcheck/raftcheck/internal/files/runsdir"
+	"github.com/raftcheck/raftcheck/internal/files/yamldoc"
 	"github.com/raftcheck/raftcheck/internal/system/deploy"
 	"github.com/raftcheck/raftcheck/internal/system/deploy/filetree"
 	"github.com/raftcheck/raftcheck/internal/triage/runfacts"
@@ -165,10 +165,10 @@ func scriptsOf(cfg config.Config) (paths []string) {
 	if cfg.Runtime != "local" || cfg.SystemSpec == "" {
 		return nil
 	}
-	file, _ := document.Parse(cfg.System, cfg.SystemSpec) // the system was opened from this text
+	file, _ := yamldoc.Parse(cfg.System, cfg.SystemSpec) // the system was opened from this text
 	words := slices.Sorted(maps.Values(cfg.SystemOptions))
 	values := file.At("program").At("command").List()
-	for _, section := range slices.Concat([]document.Value{file}, file.At("kinds").List()) {
+	for _, section := range slices.Concat([]yamldoc.Value{file}, file.At("kinds").List()) {
 		node := section.At("node")
 		values = slices.Concat(node.At("entrypoint").List(), node.At("args").List(), values)
 	}
