@@ -37,7 +37,7 @@ func TestTypesKeepTheirFieldsAndMethods(t *testing.T) {
 		}
 	}
 	ownPackage := regexp.MustCompile(
-		`\b(report|render|runreport|suitereport|webserver|failure|night)\.`)
+		`\b(report|render|runreport|suitereport|webserver|failure|confidence|night)\.`)
 	text := strings.ReplaceAll(b.String(), "runfacts.Tested", "Tested")
 	compareGolden(t, "api.txt", []byte(ownPackage.ReplaceAllString(text, "")))
 }

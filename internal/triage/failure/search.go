@@ -65,14 +65,6 @@ func roundedUp(percent float64) string {
 	return strconv.FormatFloat(math.Ceil(percent*scale)/scale, 'f', -1, 64)
 }
 
-// Recurs reports whether runs end without a verdict for the same reason too often to be chance.
-// Here r.Failed counts those runs. It is a one-sided binomial test against a share of 5 %, since
-// even a correct store has a few such runs in a hundred.
-func (r Rate) Recurs() bool {
-	const usualShare, fewestRuns = 0.05, 3
-	return r.Failed >= fewestRuns && 1-binomialCDF(r.Failed-1, r.Runs, usualShare) < 0.025
-}
-
 // Reason returns the name under which the reason for no verdict is tracked, given the problems of a
 // run. It returns "" for other runs.
 func Reason(problems []Problem) string {

@@ -25,12 +25,3 @@ func TestWhatASearchRulesOut(t *testing.T) {
 		t.Errorf("got %q", got)
 	}
 }
-
-func TestReasonRecursOnlyBeyondBadLuck(t *testing.T) {
-	for rate, want := range map[Rate]bool{
-		{2, 2}: false, {3, 10}: true, {3, 30}: false, {15, 257}: false, {30, 257}: true} {
-		if got := rate.Recurs(); got != want {
-			t.Errorf("%v: got %v", rate, got)
-		}
-	}
-}

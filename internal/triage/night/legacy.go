@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/raftcheck/raftcheck/internal/finding/cause"
+	"github.com/raftcheck/raftcheck/internal/triage/confidence"
 	"github.com/raftcheck/raftcheck/internal/triage/failure"
 	"github.com/raftcheck/raftcheck/internal/triage/runfacts"
 )
@@ -208,8 +209,8 @@ var rateLine = regexp.MustCompile(`(?m)^failure_rate: (.*)$`)
 
 // upgrade sets the rate of a plan that release c25ebf3 saved, which stored the rate only in Text.
 func (p *SavedPlan) upgrade() {
-	if m := rateLine.FindStringSubmatch(p.Text); m != nil && p.Rate == (failure.Rate{}) {
-		p.Rate, _ = failure.ParseRate(m[1]) // without a rate, Needed stays as it is
+	if m := rateLine.FindStringSubmatch(p.Text); m != nil && p.Rate == (confidence.Rate{}) {
+		p.Rate, _ = confidence.ParseRate(m[1]) // without a rate, Needed stays as it is
 	}
 }
 

@@ -9,6 +9,7 @@ import (
 	"github.com/raftcheck/raftcheck/internal/finding/class"
 	"github.com/raftcheck/raftcheck/internal/stdext/collect"
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
+	"github.com/raftcheck/raftcheck/internal/triage/confidence"
 	"github.com/raftcheck/raftcheck/internal/triage/failure"
 )
 
@@ -179,7 +180,7 @@ func blockingIssue(runs []*Run) string {
 // recurringReason is a reason for no verdict that is tracked like a failure.
 type recurringReason struct {
 	name  string
-	rate  failure.Rate
+	rate  confidence.Rate
 	known bool // a known issue explains it in every run
 }
 

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/raftcheck/raftcheck/internal/triage/confidence"
 	"github.com/raftcheck/raftcheck/internal/triage/failure"
 	"github.com/raftcheck/raftcheck/internal/triage/runfacts"
 )
@@ -34,12 +35,12 @@ type SavedPlan struct {
 	Replays       int `json:"replays"`
 	// Reuse counts the replays by the kind of their containers, if the failure has shown only in
 	// reused containers.
-	Reuse *failure.ReuseCheck `json:"only_in_reused_containers,omitempty"`
+	Reuse *confidence.ReuseCheck `json:"only_in_reused_containers,omitempty"`
 	// Rate is how often the plan has failed on builds with the bug, on all nights. Relapsed reports
 	// that the failure has shown again after passes that counted towards a fix.
-	Rate     failure.Rate `json:"rate,omitzero"`
-	Relapsed bool         `json:"relapsed,omitempty"`
-	// Needed is the number of passes that show a fix, see [failure.Rate.PassesNeeded].
+	Rate     confidence.Rate `json:"rate,omitzero"`
+	Relapsed bool            `json:"relapsed,omitempty"`
+	// Needed is the number of passes that show a fix, see [confidence.Rate.PassesNeeded].
 	Needed int `json:"needed"`
 	// Entry is the suggested YAML that the user can paste into the file of known issues.
 	Entry string `json:"entry,omitempty"`
@@ -85,8 +86,8 @@ func (s *Results) RunsWanted(plan SavedPlan) int {
 	}
 	p := f.details.Plan
 	passes := p.Changed + p.Unchanged
-	proof := failure.Proof{Needed: p.Needed - p.Passed, Inconclusive: p.Inconclusive,
-		Rate: failure.Rate{Failed: p.Shown, Runs: p.Shown + passes}}
+	proof := confidence.Proof{Needed: p.Needed - p.Passed, Inconclusive: p.Inconclusive,
+		Rate: confidence.Rate{Failed: p.Shown, Runs: p.Shown + passes}}
 	return proof.RunsWanted()
 }
 
@@ -184,7 +185,7 @@ func (s *Results) plansToCarry(tonight *Night) (open []SavedPlan) {
 // addToRate counts runs of builds with the bug, and updates the number of passes that prove a fix.
 func (p *SavedPlan) addToRate(failed, passed int) {
 	if p.Rate.Failed > 0 {
-		p.Rate = failure.Rate{Failed: p.Rate.Failed + failed, Runs: p.Rate.Runs + failed + passed}
+		p.Rate = confidence.Rate{Failed: p.Rate.Failed + failed, Runs: p.Rate.Runs + failed + passed}
 		p.Needed = PassesNeeded(p)
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/internal/testkit/testenv"
+	"github.com/raftcheck/raftcheck/internal/triage/confidence"
 	"github.com/raftcheck/raftcheck/internal/triage/failure"
 	"github.com/raftcheck/raftcheck/internal/triage/runfacts"
 )
@@ -59,14 +60,14 @@ func (s *story) end(tonight *Results) {
 // newStory returns a story whose first night has found a bug that fails a share of its plan's runs.
 func newStory(seed uint64, share float64) *story {
 	s := &story{rng: rand.New(rand.NewPCG(seed, 1))}
-	rate := failure.Rate{Runs: firstReplays}
+	rate := confidence.Rate{Runs: firstReplays}
 	for range firstReplays {
 		if s.rng.Float64() < share {
 			rate.Failed++
 		}
 	}
 	if rate.Failed == 0 { // the run that found it counts
-		rate = failure.Rate{Failed: 1, Runs: firstReplays + 1}
+		rate = confidence.Rate{Failed: 1, Runs: firstReplays + 1}
 	}
 	tonight := s.begin(true)
 	tonight.Plans = []SavedPlan{{System: "store", Failure: bug, Rate: rate,

@@ -17,7 +17,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/report"
 	"github.com/raftcheck/raftcheck/internal/host/cgroup"
 	"github.com/raftcheck/raftcheck/internal/timing"
-	"github.com/raftcheck/raftcheck/internal/triage/failure"
+	"github.com/raftcheck/raftcheck/internal/triage/confidence"
 )
 
 // Campaign makes runs until there are no more, the time is up, or it is interrupted. The zero value
@@ -61,7 +61,7 @@ func WithBudget(ctx context.Context, until time.Time) (context.Context, context.
 func IsCut(ctx context.Context) bool { return timing.IsCut(ctx) }
 
 // MaxRuns is the largest number of repeated runs that a flag or setting may ask for.
-const MaxRuns = failure.MaxRuns
+const MaxRuns = confidence.MaxRuns
 
 // nodesPerCPU limits the number of nodes even if the measured load is low, since idle nodes may all
 // become busy at once.

@@ -7,7 +7,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/report/internal/render"
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
-	"github.com/raftcheck/raftcheck/internal/triage/failure"
+	"github.com/raftcheck/raftcheck/internal/triage/confidence"
 	"github.com/raftcheck/raftcheck/internal/triage/night"
 )
 
@@ -68,7 +68,7 @@ func (f *Failure) advice() string {
 		return "restore the setup in which it failed" + noBudget
 	case p.Unchanged > 0 && p.Changed == 0:
 		return "fix the bug, and test the new build" + noBudget
-	case failure.IsFutile(p.Inconclusive, p.Changed+p.Unchanged):
+	case confidence.IsFutile(p.Inconclusive, p.Changed+p.Unchanged):
 		return unblock + noBudget
 	case p.Why != "" && p.Inconclusive >= p.Changed:
 		return unblock

@@ -26,11 +26,11 @@ import (
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run/runtest"
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/config"
-	"github.com/raftcheck/raftcheck/internal/triage/failure"
+	"github.com/raftcheck/raftcheck/internal/triage/confidence"
 )
 
 // The failure is a lost update during a partition, which 7 of 10 runs of its plan have shown.
-var rate = failure.Rate{Failed: 7, Runs: 10}
+var rate = confidence.Rate{Failed: 7, Runs: 10}
 
 // clients tells the runs of the plan from other runs.
 const clients = "37"

@@ -17,12 +17,13 @@ import (
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/terminal"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
 	"github.com/raftcheck/raftcheck/harness/report"
+	"github.com/raftcheck/raftcheck/internal/triage/confidence"
 	"github.com/raftcheck/raftcheck/internal/triage/failure"
 )
 
-// Trial repeats one plan until its [failure.Proof] is decided.
+// Trial repeats one plan until its [confidence.Proof] is decided.
 type Trial struct {
-	failure.Proof
+	confidence.Proof
 	// Measure makes the trial continue after a run has shown the failure, until Needed runs count as
 	// evidence.
 	Measure bool

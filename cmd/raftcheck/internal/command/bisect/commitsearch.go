@@ -23,6 +23,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/report"
 	"github.com/raftcheck/raftcheck/internal/files/dirlock"
 	"github.com/raftcheck/raftcheck/internal/files/runsdir"
+	"github.com/raftcheck/raftcheck/internal/triage/confidence"
 	"github.com/raftcheck/raftcheck/internal/triage/failure"
 )
 
@@ -143,7 +144,7 @@ func (b *commitSearch) find(ctx context.Context) (found Result, err error) {
 	terminal.ProgressOf(ctx).ExpectRuns(b.maxRuns)
 	err = c.Run(ctx, func() (*campaign.Job, error) {
 		_, _, p := b.search.Suspects()
-		if begun >= b.maxRuns || fatal != nil || p >= confidence && b.anyFailed() {
+		if begun >= b.maxRuns || fatal != nil || p >= requiredProbability && b.anyFailed() {
 			return nil, fatal
 		}
 		begun++
@@ -180,7 +181,7 @@ func (b *commitSearch) runEnded(at int, res run.Result) error {
 		return b.record(at, observed == failure.Shown)
 	}
 	r := b.search[at]
-	if r.inconclusive++; r.Skipped || !failure.IsFutile(r.inconclusive, r.Failed+r.Passed) {
+	if r.inconclusive++; r.Skipped || !confidence.IsFutile(r.inconclusive, r.Failed+r.Passed) {
 		return nil
 	}
 	text := fmt.Sprintf("%.10s cannot be tested for the failure: %s",
@@ -271,7 +272,7 @@ func (b *commitSearch) result() (found Result, err error) {
 		found.Text = fmt.Sprintf("%s did not break the promise in %d runs: there is nothing to bisect",
 			b.commits[len(b.commits)-1].Short(), b.search[len(b.search)-1].Passed)
 		return found, exit.With(exit.Unknown, nil)
-	case p < confidence:
+	case p < requiredProbability:
 		found.Text = fmt.Sprintf("undecided after %d runs; run the same command to continue. Most "+
 			"likely (%.0f %% probability):", b.maxRuns, 100*p)
 		err = exit.With(exit.Unknown, nil)

@@ -24,8 +24,8 @@ const (
 	// falseAlarmRate is the rate at which runs of a good revision fail: another bug may break the same
 	// promise.
 	falseAlarmRate = 0.005
-	// confidence is the probability of a suspect at which the search ends.
-	confidence = 0.97
+	// requiredProbability is the probability of a suspect at which the search ends.
+	requiredProbability = 0.97
 )
 
 // rates are the failure rates that a bad revision may have.

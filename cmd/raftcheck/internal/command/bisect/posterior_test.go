@@ -25,7 +25,7 @@ func simulate(rng *rand.Rand, n, first int, rate float64, skip map[int]bool) (fr
 			s[i].Passed++
 		}
 		var p float64
-		if from, to, p = s.Suspects(); p >= confidence {
+		if from, to, p = s.Suspects(); p >= requiredProbability {
 			break
 		}
 	}

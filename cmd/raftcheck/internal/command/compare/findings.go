@@ -12,6 +12,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/report"
 	"github.com/raftcheck/raftcheck/internal/stdext/collect"
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
+	"github.com/raftcheck/raftcheck/internal/triage/confidence"
 	"github.com/raftcheck/raftcheck/internal/triage/failure"
 	"github.com/raftcheck/raftcheck/nemesis"
 )
@@ -33,7 +34,7 @@ type finding struct {
 	// isNoVerdictReason reports that the finding is a reason for no verdict, and not a failure.
 	isNoVerdictReason bool
 	// pairs counts on which builds the finding occurred, in the pairs that could have shown it.
-	pairs failure.Pairs
+	pairs confidence.Pairs
 	// timesFound counts the runs of NEW that showed the finding, without replays.
 	timesFound int
 	// plans are the plans with which NEW showed the finding. It is empty if only OLD has shown it.
@@ -196,7 +197,7 @@ func (f *finding) nextPlan(fits func(time.Duration) bool) *failingPlan {
 	}
 	wanted := slices.DeleteFunc(slices.Clone(f.plans), func(p *failingPlan) bool {
 		fruitless := p.begun >= maxFruitlessPairs*(p.failuresOnOld+p.failuresOnNew+1) ||
-			failure.IsFutile(p.inconclusive, p.begun-p.inconclusive-p.inProgress)
+			confidence.IsFutile(p.inconclusive, p.begun-p.inconclusive-p.inProgress)
 		decided := f.pairs.IsNoWorse() && !p.mayShowNewBug()
 		return decided || fruitless || p.inProgress >= maxPairsAtOnce || !fits(p.cfg.TimeLimit)
 	})
@@ -230,7 +231,7 @@ type findings []*finding
 // findOrAdd returns the finding with this name, which it adds if needed. evidence is a run that
 // shows the finding.
 func (fs *findings) findOrAdd(name string, evidence failure.Run) *finding {
-	fresh := &finding{name: name, pairs: failure.Pairs{Number: len(*fs) + 1},
+	fresh := &finding{name: name, pairs: confidence.Pairs{Number: len(*fs) + 1},
 		displayName: failure.DisplayName(new(problemOf(evidence, failure.Named(name))))}
 	return *collect.FindOrAdd((*[]*finding)(fs), fresh,
 		func(f *finding) bool { return f.name == name })

@@ -16,6 +16,7 @@ import (
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/report"
+	"github.com/raftcheck/raftcheck/internal/triage/confidence"
 	"github.com/raftcheck/raftcheck/internal/triage/failure"
 	"github.com/raftcheck/raftcheck/nemesis"
 )
@@ -215,7 +216,7 @@ func (g *gate) recordNoVerdict(p plan, res run.Result, evidence failure.Run) boo
 
 // recurs reports whether a reason for no verdict is too frequent in the search to be bad luck.
 func (g *gate) recurs(reason string) bool {
-	return failure.Rate{Failed: g.reasons[reason], Runs: g.searchOutcomes().Made()}.Recurs()
+	return confidence.Rate{Failed: g.reasons[reason], Runs: g.searchOutcomes().Made()}.Recurs()
 }
 
 // recordSingleRun records a run of NEW that belongs to no pair, and removes the run unless it is an

@@ -9,7 +9,7 @@ import (
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/terminal"
 	"github.com/raftcheck/raftcheck/harness/report"
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
-	"github.com/raftcheck/raftcheck/internal/triage/failure"
+	"github.com/raftcheck/raftcheck/internal/triage/confidence"
 )
 
 // writeText writes the result for a terminal.
@@ -121,7 +121,7 @@ func (f failureChange) remark() string {
 	case f.status == moreFrequent && f.OldShown == 0:
 		return "; another run of OLD showed it"
 	case f.status == inBoth:
-		return fmt.Sprintf("; NEW fails less than %d times as often as OLD", failure.RateTolerance)
+		return fmt.Sprintf("; NEW fails less than %d times as often as OLD", confidence.RateTolerance)
 	case f.Worse:
 		return ""
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/report"
+	"github.com/raftcheck/raftcheck/internal/triage/confidence"
 	"github.com/raftcheck/raftcheck/internal/triage/failure"
 	"github.com/raftcheck/raftcheck/nemesis"
 )
@@ -84,7 +85,7 @@ func TestRejectionAdvisesNoBudget(t *testing.T) {
 }
 
 func TestFrequentFailureIsNotCalledRare(t *testing.T) {
-	f := &finding{plans: []*failingPlan{{}}, pairs: failure.Pairs{Number: 3}}
+	f := &finding{plans: []*failingPlan{{}}, pairs: confidence.Pairs{Number: 3}}
 	for range 6 {
 		f.pairs.Add(false, true)
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/stats"
 	"github.com/raftcheck/raftcheck/internal/host/cgroup"
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
+	"github.com/raftcheck/raftcheck/internal/triage/confidence"
 	"github.com/raftcheck/raftcheck/internal/triage/failure"
 )
 
@@ -28,7 +29,8 @@ func (c *comparer) hasCapacityForPair() bool {
 // needsSpeedPair reports whether another random pair may change what is known about speed.
 func (c *comparer) needsSpeedPair() bool {
 	switch undecided := len(c.randomPairs) - len(c.completePairs()); {
-	case c.startErr != nil, c.outOfBudget, failure.IsFutile(undecided, len(c.randomPairs)-undecided):
+	case c.startErr != nil, c.outOfBudget,
+		confidence.IsFutile(undecided, len(c.randomPairs)-undecided):
 		return false
 	case c.randomPairsBegun-undecided >= c.opts.Pairs: // a pair without a verdict is replaced
 		return false

@@ -16,6 +16,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/report"
 	"github.com/raftcheck/raftcheck/internal/stdext/collect"
+	"github.com/raftcheck/raftcheck/internal/triage/confidence"
 	"github.com/raftcheck/raftcheck/internal/triage/failure"
 	"github.com/raftcheck/raftcheck/nemesis"
 )
@@ -96,9 +97,9 @@ type FoundFailure struct {
 	// Tried counts the replays of First. Rate counts only the replays that could have shown the
 	// failure.
 	Tried int
-	Rate  failure.Rate
+	Rate  confidence.Rate
 	// Reuse has separate rates for the replays in reused containers and in new containers.
-	Reuse failure.ReuseCheck
+	Reuse confidence.ReuseCheck
 
 	target failure.Target // decides whether a replay shows the failure
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/report"
+	"github.com/raftcheck/raftcheck/internal/triage/confidence"
 	"github.com/raftcheck/raftcheck/internal/triage/failure"
 	"github.com/raftcheck/raftcheck/nemesis"
 )
@@ -47,7 +48,7 @@ func TestFailuresAreGroupedByCause(t *testing.T) {
 		invalidRun("linearizability", "phantom value")} {
 		s.recordReplay(s.Failures[0], res)
 	}
-	if f := s.Failures[0]; f.Tried != 2 || f.Rate != (failure.Rate{Failed: 1, Runs: 1}) {
+	if f := s.Failures[0]; f.Tried != 2 || f.Rate != (confidence.Rate{Failed: 1, Runs: 1}) {
 		t.Errorf("%d runs had the rate %v, want 1 of 1: another failure is no evidence", f.Tried, f.Rate)
 	}
 }

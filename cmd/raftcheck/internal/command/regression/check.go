@@ -20,6 +20,7 @@ import (
 	"github.com/raftcheck/raftcheck/internal/stdext/collect"
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
 	"github.com/raftcheck/raftcheck/internal/text/shell"
+	"github.com/raftcheck/raftcheck/internal/triage/confidence"
 	"github.com/raftcheck/raftcheck/internal/triage/failure"
 )
 
@@ -102,7 +103,7 @@ func prepareAll(env run.Env, paths []string, opts campaign.Options) (tests []*Te
 // result is what the runs of a test have shown.
 type result struct {
 	*Test
-	proof      *failure.Proof
+	proof      *confidence.Proof
 	build      string     // of the runs that passed
 	invalidRun *trial.Run // the first invalid run
 	err        error      // why raftcheck could not go on

@@ -21,6 +21,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/internal/timing"
+	"github.com/raftcheck/raftcheck/internal/triage/confidence"
 	"github.com/raftcheck/raftcheck/internal/triage/failure"
 	"github.com/raftcheck/raftcheck/nemesis"
 )
@@ -36,7 +37,7 @@ type Test struct {
 	Target failure.Target
 	// Rate is how often the build with the bug failed. Runs is the number of valid runs with which a
 	// build passes.
-	Rate failure.Rate
+	Rate confidence.Rate
 	Runs int
 
 	Config config.Config
@@ -143,12 +144,12 @@ func (t *Test) readOwnKey(s config.Setting) (err error) {
 	return err
 }
 
-func readRate(s config.Setting) (failure.Rate, error) {
+func readRate(s config.Setting) (confidence.Rate, error) {
 	text, err := s.Text()
 	if err != nil {
-		return failure.Rate{}, err
+		return confidence.Rate{}, err
 	}
-	rate, err := failure.ParseRate(text)
+	rate, err := confidence.ParseRate(text)
 	if err != nil {
 		err = s.Wrong(err)
 	}
@@ -266,7 +267,7 @@ func (t *Test) Failure() string { return strings.Join(t.Target.Names, ", ") }
 func (t *Test) Trial(
 	request func(config.Config, *nemesis.Schedule) (run.Request, error),
 ) *trial.Trial {
-	return &trial.Trial{Proof: failure.Proof{Target: t.Target, Needed: t.Runs},
+	return &trial.Trial{Proof: confidence.Proof{Target: t.Target, Needed: t.Runs},
 		TimeLimit: t.Config.TimeLimit,
 		Request:   func(n int) (run.Request, error) { return request(t.NthRun(n)) }}
 }

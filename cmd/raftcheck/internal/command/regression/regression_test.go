@@ -12,6 +12,7 @@ import (
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/setup/catalog"
 	"github.com/raftcheck/raftcheck/harness/config"
+	"github.com/raftcheck/raftcheck/internal/triage/confidence"
 	"github.com/raftcheck/raftcheck/internal/triage/failure"
 	"github.com/raftcheck/raftcheck/nemesis"
 )
@@ -39,7 +40,7 @@ func TestAWrittenFileHasTheRunWithoutItsBuild(t *testing.T) {
 	plan := nemesis.Schedule{Steps: []nemesis.Step{{ID: 1, Fault: "kill", Target: nemesis.Struck,
 		At: time.Second, For: time.Second, Seed: 9, On: "leader_changed", Within: time.Second}}}
 	target := failure.Target{Names: []string{"null"}, Checkers: []string{"set"}, Faults: []string{}}
-	rate := failure.Rate{Failed: 7, Runs: 10}
+	rate := confidence.Rate{Failed: 7, Runs: 10}
 	written := Test{Path: filepath.Join(t.TempDir(), "new", "a.yaml"), Target: target,
 		Rate: rate, Runs: 6, Config: cfg, Steps: plan.Steps, Repeat: 3, Period: 3 * time.Second}
 	if _, err := written.Write("a comment"); err != nil {
@@ -62,7 +63,7 @@ func TestASystemFileThatIsGoneIsRestored(t *testing.T) {
 	}
 	dir := t.TempDir()
 	written := Test{Path: filepath.Join(dir, "a.yaml"), Target: failure.Named("x"),
-		Rate: failure.Rate{Failed: 1, Runs: 1}, Runs: 1, Config: config.Default()}
+		Rate: confidence.Rate{Failed: 1, Runs: 1}, Runs: 1, Config: config.Default()}
 	written.Config.System, written.Config.SystemSpec = "../gone/store.yaml", string(text)
 	written.Config.SystemFiles = map[string]string{"../outside.proto": "x"}
 	if _, err := written.Write(); err != nil {

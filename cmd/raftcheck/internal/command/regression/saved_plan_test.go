@@ -14,6 +14,7 @@ import (
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/setup/settings"
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/triage/confidence"
 	"github.com/raftcheck/raftcheck/internal/triage/failure"
 )
 
@@ -43,7 +44,7 @@ func savedPlan(t *testing.T, target failure.Target, flags string) *Test {
 	spec := specOf(t, "[2, 1000]", flags)
 	spec.Config.SystemOptions = catalog.EffectiveOptions(spec.Config, spec.System)
 	written := Test{Path: filepath.Join(t.TempDir(), "a.yaml"), Target: target, Config: spec.Config,
-		Rate: failure.Rate{Failed: 1, Runs: 1}, Runs: 1}
+		Rate: confidence.Rate{Failed: 1, Runs: 1}, Runs: 1}
 	if _, err := written.Write(); err != nil {
 		t.Fatal(err)
 	}

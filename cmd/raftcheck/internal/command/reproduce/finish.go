@@ -17,7 +17,7 @@ import (
 	"github.com/raftcheck/raftcheck/internal/files/yamldoc"
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
 	"github.com/raftcheck/raftcheck/internal/text/shell"
-	"github.com/raftcheck/raftcheck/internal/triage/failure"
+	"github.com/raftcheck/raftcheck/internal/triage/confidence"
 )
 
 // finish measures the failure rate of the reduced candidate, and writes its files. If the reduction
@@ -74,9 +74,9 @@ func (r *tournament) fallback() measurement {
 // that selected the candidate would overstate it.
 type measurement struct {
 	candidate
-	failure.Rate
-	sample failure.Sample // the runs of Rate, except for earlier replays
-	build  string         // describes the build and the runtime of the runs
+	confidence.Rate
+	sample confidence.Sample // the runs of Rate, except for earlier replays
+	build  string            // describes the build and the runtime of the runs
 	// biased reports that no new run failed, so that Rate includes the runs that selected the
 	// candidate.
 	biased bool

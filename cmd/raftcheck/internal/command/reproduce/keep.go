@@ -11,7 +11,7 @@ import (
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
 	"github.com/raftcheck/raftcheck/harness/scratch"
 	"github.com/raftcheck/raftcheck/harness/store"
-	"github.com/raftcheck/raftcheck/internal/triage/failure"
+	"github.com/raftcheck/raftcheck/internal/triage/confidence"
 )
 
 // KeepOptions are the options of [Keep].
@@ -21,8 +21,8 @@ type KeepOptions struct {
 	Failure, Path string
 	// Replayed counts the replays that the plan of the run has had already. Reuse has the same counts
 	// separately for reused and for new containers.
-	Replayed failure.Rate
-	Reuse    failure.ReuseCheck
+	Replayed confidence.Rate
+	Reuse    confidence.ReuseCheck
 	// OneIn says that one in this many runs of the search showed the failure. If no replay fails, the
 	// estimated failure rate of the plan is no higher than that.
 	OneIn int
@@ -34,10 +34,10 @@ type KeepOptions struct {
 type Kept struct {
 	// Replayed counts the new runs of the written plan; there may be none. Rate is the rate in the
 	// file. It equals Replayed, or is an estimate if no new run failed.
-	Replayed, Rate failure.Rate
+	Replayed, Rate confidence.Rate
 	// Reuse counts the runs of the saved plan and of the written plan separately for reused and for
 	// new containers.
-	Reuse failure.ReuseCheck
+	Reuse confidence.ReuseCheck
 	// Shrunk reports that the plan has fewer faults than the saved run.
 	Shrunk bool
 }
@@ -79,7 +79,7 @@ func Keep(ctx context.Context, env run.Env, runDir string, opts KeepOptions) (Ke
 	}
 	kept := Kept{Replayed: m.Rate, Reuse: s.reuse, Shrunk: !m.asSaved}
 	if m.Failed == 0 {
-		m.Rate, m.biased = failure.Rate{Failed: 1, Runs: max(m.Runs+1, min(opts.OneIn, maxRuns))}, true
+		m.Rate, m.biased = confidence.Rate{Failed: 1, Runs: max(m.Runs+1, min(opts.OneIn, maxRuns))}, true
 	}
 	kept.Rate = m.Rate
 	return kept, s.writeRegression(m)

@@ -12,7 +12,7 @@ import (
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/store"
-	"github.com/raftcheck/raftcheck/internal/triage/failure"
+	"github.com/raftcheck/raftcheck/internal/triage/confidence"
 )
 
 func TestKeepWritesAFileWithinAnyDeadline(t *testing.T) {
@@ -31,7 +31,7 @@ func TestKeepWritesAFileWithinAnyDeadline(t *testing.T) {
 				kept := keepStaleRead(t, c.bug, c.budget)
 				want := kept.Replayed
 				if !c.fail {
-					want = failure.Rate{Failed: 1, Runs: want.Runs + 1}
+					want = confidence.Rate{Failed: 1, Runs: want.Runs + 1}
 				}
 				if kept.Replayed.Runs > 0 != c.replays || kept.Rate != want || kept.Shrunk != c.shrunk {
 					t.Errorf("got %+v", kept)

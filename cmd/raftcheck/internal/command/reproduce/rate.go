@@ -9,7 +9,7 @@ import (
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/output"
 	"github.com/raftcheck/raftcheck/harness/store"
 	"github.com/raftcheck/raftcheck/internal/files/runsdir"
-	"github.com/raftcheck/raftcheck/internal/triage/failure"
+	"github.com/raftcheck/raftcheck/internal/triage/confidence"
 )
 
 // ratesFile is the file in a saved run that holds the failure rate from its longest replay.
@@ -26,12 +26,12 @@ type savedRate struct {
 	Optional []string `json:"optional_faults,omitempty"`
 }
 
-func rateOf(r failure.Rate) savedRate {
+func rateOf(r confidence.Rate) savedRate {
 	return savedRate{Invalid: r.Failed, Valid: r.Runs - r.Failed}
 }
 
-func (r savedRate) counts() failure.Rate {
-	return failure.Rate{Failed: r.Invalid, Runs: r.Invalid + r.Valid}
+func (r savedRate) counts() confidence.Rate {
+	return confidence.Rate{Failed: r.Invalid, Runs: r.Invalid + r.Valid}
 }
 
 // fallbackRatePath returns a path in the runs directory for the rate of a run to which ratesFile

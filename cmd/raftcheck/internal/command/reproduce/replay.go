@@ -19,6 +19,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/store"
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
+	"github.com/raftcheck/raftcheck/internal/triage/confidence"
 	"github.com/raftcheck/raftcheck/internal/triage/failure"
 )
 
@@ -107,9 +108,9 @@ type replay struct {
 	// originalConfig names the builds as the user did. In Config, saved copies of the builds may have
 	// replaced these names.
 	originalConfig config.Config
-	lastDir        string       // directory of the run that ended last
-	runAll         bool         // do not end early
-	baseline       failure.Rate // failure rate of the saved run's build, from its longest replay
+	lastDir        string          // directory of the run that ended last
+	runAll         bool            // do not end early
+	baseline       confidence.Rate // failure rate of the saved run's build, from its longest replay
 }
 
 // openReplay opens the plan of a saved run, finds its builds, and says what its runs start. The
@@ -171,9 +172,9 @@ func without(names, others []string) []string {
 
 // replayResults is what the runs of a replay have shown.
 type replayResults struct {
-	sample   failure.Sample
+	sample   confidence.Sample
 	outcomes failure.Tally
-	proof    *failure.Proof
+	proof    *confidence.Proof
 }
 
 // outcome returns the outcome of the replay. Inconclusive runs are ignored, unless they were so
@@ -191,14 +192,14 @@ func (p *replayResults) outcome() failure.Outcome {
 // run runs the plan until n runs were conclusive, and prints the rate.
 func (r *replay) run(ctx context.Context, n int) (*replayResults, error) {
 	out, stopReason := r.env.Stdout, ""
-	var reuse failure.ReuseCheck
-	t := &trial.Trial{Proof: failure.Proof{Target: r.Target, Needed: n}, Measure: true,
+	var reuse confidence.ReuseCheck
+	t := &trial.Trial{Proof: confidence.Proof{Target: r.Target, Needed: n}, Measure: true,
 		Request: func(int) (run.Request, error) {
 			q, err := r.env.Request(r.Config, &r.Schedule)
 			q.NewContainers = q.NewContainers || reuse.WantsNewContainers()
 			return q, err
 		}}
-	p := &replayResults{sample: failure.Sample{Target: r.Target}, outcomes: failure.Tally{},
+	p := &replayResults{sample: confidence.Sample{Target: r.Target}, outcomes: failure.Tally{},
 		proof: &t.Proof}
 	t.Ended = func(res trial.Run) {
 		r.lastDir = cmp.Or(res.Dir, r.lastDir)
@@ -243,7 +244,7 @@ func (r *replay) run(ctx context.Context, n int) (*replayResults, error) {
 const decisiveRuns = 6
 
 // reasonToStop returns why more runs would not change the conclusion, or "" if they might.
-func (r *replay) reasonToStop(rate failure.Rate, outcomes failure.Tally) string {
+func (r *replay) reasonToStop(rate confidence.Rate, outcomes failure.Tally) string {
 	switch needed := r.baseline.PassesNeeded(); {
 	case r.OtherBuild && outcomes[failure.Invalid] > 0:
 		return "a run of this build broke a promise"

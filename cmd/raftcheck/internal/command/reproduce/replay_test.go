@@ -4,15 +4,16 @@ import (
 	"testing"
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign"
+	"github.com/raftcheck/raftcheck/internal/triage/confidence"
 	"github.com/raftcheck/raftcheck/internal/triage/failure"
 )
 
 func TestAReplayEndsWhenMoreRunsWouldNotChangeTheResult(t *testing.T) {
-	other := func(baseline failure.Rate) replay {
+	other := func(baseline confidence.Rate) replay {
 		return replay{Plan: &campaign.Plan{OtherBuild: true}, baseline: baseline}
 	}
 	same := replay{Plan: &campaign.Plan{}}
-	always := failure.Rate{Failed: 6, Runs: 6} // four passes rule it out
+	always := confidence.Rate{Failed: 6, Runs: 6} // four passes rule it out
 	for _, c := range []struct {
 		why          string
 		r            replay
@@ -26,9 +27,9 @@ func TestAReplayEndsWhenMoreRunsWouldNotChangeTheResult(t *testing.T) {
 		{"another build fails too", other(always), 1, 1, true},
 		{"it may be luck", other(always), 0, 3, false},
 		{"it is fixed", other(always), 0, 4, true},
-		{"the previous rate is unknown", other(failure.Rate{}), 0, 99, false},
+		{"the previous rate is unknown", other(confidence.Rate{}), 0, 99, false},
 	} {
-		got := c.r.reasonToStop(failure.Rate{Failed: c.failed, Runs: c.runs},
+		got := c.r.reasonToStop(confidence.Rate{Failed: c.failed, Runs: c.runs},
 			failure.Tally{failure.Invalid: c.failed})
 		if (got != "") != c.early {
 			t.Errorf("%s: got %q, want an early end: %v", c.why, got, c.early)
@@ -48,7 +49,8 @@ func TestTheOutcomeOfAReplay(t *testing.T) {
 		{failure.Tally{valid: 1, unknown: 1, failed: 1}, failed},
 		{failure.Tally{invalid: 1, unknown: 1, failed: 1}, invalid},
 	} {
-		proof := failure.Proof{Rate: failure.Rate{Runs: c.runs.Decided()}, Inconclusive: c.runs[unknown]}
+		proof := confidence.Proof{Rate: confidence.Rate{Runs: c.runs.Decided()},
+			Inconclusive: c.runs[unknown]}
 		if got := (&replayResults{outcomes: c.runs, proof: &proof}).outcome(); got != c.want {
 			t.Errorf("%v: %v, want %v", c.runs, got, c.want)
 		}

@@ -17,6 +17,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/report"
 	"github.com/raftcheck/raftcheck/harness/store"
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
+	"github.com/raftcheck/raftcheck/internal/triage/confidence"
 	"github.com/raftcheck/raftcheck/internal/triage/failure"
 	"github.com/raftcheck/raftcheck/nemesis"
 )
@@ -33,7 +34,7 @@ type planShrinker struct {
 	reserve  time.Duration  // the part of the budget that is kept for measuring the result
 	movable  bool           // see [regression.Test]
 
-	reuse failure.ReuseCheck // counts the runs that measure a rate
+	reuse confidence.ReuseCheck // counts the runs that measure a rate
 
 	outOfTime      bool        // the budget ended before a smaller plan was decided
 	tries          int         // maximum number of runs for a smaller plan
@@ -152,12 +153,12 @@ func (s *planShrinker) findOtherPlan(ctx context.Context) bool {
 func (s *planShrinker) reproduced(res run.Result) bool { return s.target.ShowsIn(res.Evidence()) }
 
 // newSample returns an empty sample of a candidate. The failure may need all of its faults.
-func (s *planShrinker) newSample(c candidate) failure.Sample {
+func (s *planShrinker) newSample(c candidate) confidence.Sample {
 	target := s.target
 	if target.RestrictFaults(campaign.KindsOf(c.steps)); !c.asSaved {
 		target.Faults = campaign.KindsOf(c.steps)
 	}
-	return failure.Sample{Target: target}
+	return confidence.Sample{Target: target}
 }
 
 // roundsOf returns how often the plan of a candidate has its steps.
@@ -231,7 +232,7 @@ func (s *planShrinker) stillFails(ctx context.Context, c candidate, needed int) 
 // came with it. It prints a line for each run, and removes the runs that showed no failure.
 // reuse chooses the runs that get new containers; nil for none.
 func (s *planShrinker) runAll(
-	ctx context.Context, reuse *failure.ReuseCheck, next func() (*candidate, func(run.Result)),
+	ctx context.Context, reuse *confidence.ReuseCheck, next func() (*candidate, func(run.Result)),
 ) {
 	if s.err != nil {
 		return

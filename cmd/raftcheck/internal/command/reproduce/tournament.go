@@ -14,6 +14,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/store"
+	"github.com/raftcheck/raftcheck/internal/triage/confidence"
 	"github.com/raftcheck/raftcheck/internal/triage/failure"
 	"github.com/raftcheck/raftcheck/nemesis"
 )
@@ -21,9 +22,9 @@ import (
 // entrant is a candidate in a tournament, with its results so far.
 type entrant struct {
 	candidate
-	key                      string         // equal for candidates that differ only in times and seeds
-	begun, ended, reproduced int            // numbers of runs
-	sample                   failure.Sample // of the runs that have ended
+	key                      string            // equal if only the times and seeds differ
+	begun, ended, reproduced int               // numbers of runs
+	sample                   confidence.Sample // of the runs that have ended
 }
 
 // optimisticRate estimates the failure rate, and is highest for the entrant that should run next.

@@ -22,6 +22,7 @@ import (
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/setup/settings"
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/internal/files/yamldoc"
+	"github.com/raftcheck/raftcheck/internal/triage/confidence"
 	"github.com/raftcheck/raftcheck/internal/triage/failure"
 	"github.com/raftcheck/raftcheck/nemesis"
 )
@@ -185,7 +186,7 @@ func TestWrittenFilesNameTheirSchemaAndAreValid(t *testing.T) {
 
 	file := regression.Test{Path: filepath.Join(t.TempDir(), "r.yaml"),
 		Target: failure.Target{Names: []string{"stale read"}, Checkers: []string{"linearizability"}},
-		Rate:   failure.Rate{Failed: 7, Runs: 10}, Runs: 5, Config: config.Default(),
+		Rate:   confidence.Rate{Failed: 7, Runs: 10}, Runs: 5, Config: config.Default(),
 		Repeat: 2, Period: time.Minute, Steps: []nemesis.Step{{
 			Fault: "network-slow", Target: "n1+n2", For: time.Second, Seed: 1<<64 - 1, On: "config",
 			Params: nemesis.Params{"delay": "1s"}, Chosen: nemesis.Choices{"nodes": []byte(`["n1"]`)},

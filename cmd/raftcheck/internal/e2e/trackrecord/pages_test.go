@@ -16,7 +16,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/report"
 	"github.com/raftcheck/raftcheck/internal/files/yamldoc"
-	"github.com/raftcheck/raftcheck/internal/triage/failure"
+	"github.com/raftcheck/raftcheck/internal/triage/confidence"
 )
 
 var update = flag.Bool("update", false, "rewrite the generated blocks of the pages")
@@ -120,7 +120,7 @@ func (s sample) markdown() string {
 
 // share formats a count with its 95 % interval, which it rounds outwards.
 func share(count, of int) string {
-	low, high := failure.Rate{Failed: count, Runs: of}.Interval()
+	low, high := confidence.Rate{Failed: count, Runs: of}.Interval()
 	return fmt.Sprintf("%d of %d (%.0f–%.0f %%)", count, of,
 		math.Floor(100*low), math.Ceil(100*high))
 }

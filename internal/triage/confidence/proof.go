@@ -1,16 +1,17 @@
-package failure
+package confidence
 
 import (
 	"fmt"
 	"slices"
 
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
+	"github.com/raftcheck/raftcheck/internal/triage/failure"
 )
 
 // Proof counts the runs of one plan until they decide whether a build has a failure: a run shows
 // it, or enough runs have passed.
 type Proof struct {
-	Target Target
+	Target failure.Target
 	// Needed is the number of passes that decide the proof, see [Rate.PassesNeeded].
 	Needed int
 	// Rate counts the runs that showed the failure or passed.
@@ -21,9 +22,10 @@ type Proof struct {
 }
 
 // Add counts a run, and returns what it says about the failure.
-func (p *Proof) Add(r Run) Observation {
+func (p *Proof) Add(r failure.Run) failure.Observation {
 	o, why := p.Target.Observe(r)
-	if p.Rate.Add(o); o == Inconclusive {
+	p.Rate.Add(o)
+	if o == failure.Inconclusive {
 		p.Inconclusive, p.Why = p.Inconclusive+1, why
 	}
 	return o
@@ -67,13 +69,13 @@ func IsFutile(inconclusive, conclusive int) bool { return inconclusive >= 8+4*co
 // Sample measures how often a plan shows a failure, and learns which faults the failure needs.
 type Sample struct {
 	// Target is narrowed by each run that shows the failure.
-	Target Target
-	runs   []Run
+	Target failure.Target
+	runs   []failure.Run
 }
 
 // Add adds a run. A run that the budget ended early is ignored: it can fail but never pass, so it
 // would bias the rate.
-func (s *Sample) Add(r Run) {
+func (s *Sample) Add(r failure.Run) {
 	if !r.Cut {
 		s.Target.Narrow(r)
 		s.runs = append(slices.Clip(s.runs), r)

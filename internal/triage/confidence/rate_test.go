@@ -1,4 +1,4 @@
-package failure
+package confidence
 
 import (
 	"math"
@@ -32,6 +32,15 @@ func TestPassesNeeded(t *testing.T) {
 	} {
 		if got := [2]int{rate.PassesNeeded(), rate.PassesAfterRelapse()}; got != want {
 			t.Errorf("%v: got %v, want %v", rate, got, want)
+		}
+	}
+}
+
+func TestReasonRecursOnlyBeyondBadLuck(t *testing.T) {
+	for rate, want := range map[Rate]bool{
+		{2, 2}: false, {3, 10}: true, {3, 30}: false, {15, 257}: false, {30, 257}: true} {
+		if got := rate.Recurs(); got != want {
+			t.Errorf("%v: got %v", rate, got)
 		}
 	}
 }

@@ -1,10 +1,12 @@
-package failure
+package confidence
 
 import (
 	"fmt"
 	"math"
 	"regexp"
 	"strconv"
+
+	"github.com/raftcheck/raftcheck/internal/triage/failure"
 )
 
 // Rate says that Failed of Runs runs showed a failure. It counts only runs that could have shown
@@ -33,11 +35,11 @@ func ParseRate(text string) (r Rate, err error) {
 }
 
 // Add counts a run, unless it was inconclusive.
-func (r *Rate) Add(o Observation) {
-	if o == Shown {
+func (r *Rate) Add(o failure.Observation) {
+	if o == failure.Shown {
 		r.Failed++
 	}
-	if o == Shown || o == Passed {
+	if o == failure.Shown || o == failure.Passed {
 		r.Runs++
 	}
 }
@@ -87,6 +89,14 @@ func (r Rate) passesFor(probability float64) (n int) {
 		miss *= float64(r.Runs-r.Failed+n+1) / float64(r.Runs+n+2)
 	}
 	return n
+}
+
+// Recurs reports whether runs end without a verdict for the same reason too often to be chance.
+// Here r.Failed counts those runs. It is a one-sided binomial test against a share of 5 %, since
+// even a correct store has a few such runs in a hundred.
+func (r Rate) Recurs() bool {
+	const usualShare, fewestRuns = 0.05, 3
+	return r.Failed >= fewestRuns && 1-binomialCDF(r.Failed-1, r.Runs, usualShare) < 0.025
 }
 
 // boundary returns the point between 0 and 1 at which below turns from true to false.

@@ -1,6 +1,10 @@
-package failure
+package confidence
 
-import "fmt"
+import (
+	"fmt"
+
+	"github.com/raftcheck/raftcheck/internal/triage/failure"
+)
 
 // ReuseCheck finds out whether the replays of a failure fail only in containers that earlier runs
 // have used. State left by an earlier run may then be the cause. The zero value has seen no replay.
@@ -24,7 +28,7 @@ func (c *ReuseCheck) WantsNewContainers() bool {
 }
 
 // Add counts a replay with what it says about the failure.
-func (c *ReuseCheck) Add(r Run, o Observation) {
+func (c *ReuseCheck) Add(r failure.Run, o failure.Observation) {
 	if r.ReusedContainers {
 		c.Reused.Add(o)
 	} else {
