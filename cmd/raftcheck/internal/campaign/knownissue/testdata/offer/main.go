@@ -1,8 +1,5 @@
 // Offer prints the known issues that raftcheck offers for the failures of saved runs. The test
-// TestOfferedEntriesStillMatch copies it into the sources of a release.
-//
-// It is compiled only inside those old releases, so it must keep their import paths and names,
-// even where the current tree has others.
+// TestOfferedEntriesStillMatch runs the version of this program that a release contains.
 package main
 
 import (
@@ -13,7 +10,7 @@ import (
 	"path/filepath"
 	"time"
 
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/known"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign/knownissue"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
 	"github.com/raftcheck/raftcheck/harness/report"
 	"github.com/raftcheck/raftcheck/harness/store"
@@ -26,15 +23,15 @@ func main() {
 		if err != nil {
 			log.Fatal(err)
 		}
-		judged, err := run.Judge(context.Background(), saved, run.How{Limit: time.Hour})
+		checked, err := run.Check(context.Background(), saved, run.CheckOptions{Limit: time.Hour})
 		if err != nil {
 			log.Fatal(err)
 		}
-		rep, row := judged.Report(), report.SuiteRun{}
+		rep, row := checked.Report(), report.SuiteRun{}
 		row.Tell(rep)
 		fmt.Printf("\n# %s\n", filepath.Base(path))
 		for _, p := range row.Causes() {
-			fmt.Print(known.Issues(nil).Entry("", p.Failure(), []*report.Report{rep}, now))
+			fmt.Print(knownissue.Issues(nil).Entry("", p.Failure(), []*report.Report{rep}, now))
 		}
 	}
 }
