@@ -11,6 +11,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"syscall"
 	"time"
 
 	"github.com/gofrs/flock"
@@ -243,7 +244,7 @@ func (r *Run) Hold() error {
 		return storeWriteError(r.path, err)
 	}
 	if !locked {
-		return fmt.Errorf("lock %s: another process holds the lock", lock.Path())
+		return fmt.Errorf("lock %s: %w", lock.Path(), syscall.EWOULDBLOCK)
 	}
 	r.runningLock = lock
 	return nil
