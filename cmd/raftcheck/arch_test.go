@@ -48,16 +48,8 @@ const nodeComponent = "node cmd/raftnode"
 
 var nodeEntryPoints = []string{"cmd/raftnode/program", "node/mutants"}
 
-// libraryUsers lists, by import prefix, the only directory that may import a library.
-var libraryUsers = map[string]string{
-	"github.com/docker/":         "harness/cluster/docker",
-	"github.com/moby/moby/":      "harness/cluster/docker",
-	"github.com/moby/moby/v2/":   "", // the engine itself
-	"github.com/testcontainers/": "harness/cluster/docker",
-	"github.com/compose-spec/":   "internal/system/deploy/compose",
-	"github.com/anishathalye/":   "linearizability",
-	"github.com/spf13/cobra":     "cmd/raftcheck/program",
-}
+// clusterFree lists the components that must work on a saved run, and so cannot use a cluster.
+var clusterFree = []string{"workloads", "linearizability", "harness/report", "internal/triage"}
 
 // componentOf returns the component of a package and the index of its layer, or "" if it has none.
 func componentOf(pkgPath string) (component string, layer int) {
@@ -97,19 +89,11 @@ func mayImport(from, importPath string) bool {
 		return within(to, "internal/testkit")
 	case toComponent == nodeComponent && !slices.Contains(nodeEntryPoints, to):
 		return false
+	case slices.Contains(clusterFree, fromComponent) &&
+		(to == "harness" || to == "harness/driver" || within(to, "harness/cluster")):
+		return false
 	}
 	return fromLayer < toLayer
-}
-
-func mayImportLibrary(from, importPath string) bool {
-	for prefix, user := range libraryUsers {
-		if strings.HasPrefix(importPath, prefix) && !within(from, user) {
-			return false
-		}
-	}
-	host, _, _ := strings.Cut(importPath, "/")
-	isStandard := !strings.Contains(host, ".")
-	return isStandard || from != "harness/raftchecktest" && from != "harness/sut"
 }
 
 // pkg is a package in the output of `go list`.
@@ -220,6 +204,8 @@ func TestTheRuleOfImportsCanFail(t *testing.T) {
 		{"the harness knows no specific system", "harness", module + "harness/sut/raftkv", false},
 		{"the harness knows no checker", "harness", module + "harness/check", false},
 		{"checkers need no cluster", "harness/check", module + "harness/cluster", false},
+		{"workloads need no cluster", "workloads", module + "harness/cluster", false},
+		{"a library that is not listed", "node/raft", "go.etcd.io/raft/v3", false},
 		{"triage is above the harness", "harness", module + "internal/triage/night", false},
 		{"triage knows no report", "internal/triage/night", module + "harness/report", false},
 		{"helpers are below the harness", "internal/timing", module + "harness/cluster", false},
