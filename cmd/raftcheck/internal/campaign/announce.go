@@ -15,16 +15,16 @@ import (
 )
 
 // Announce prints the programs and images that the plan's runs will start, and returns nil if they
-// may start. No other code makes this decision for a saved run. A saved file may come from anybody,
-// so unless it is trusted, Announce asks the user to confirm every setting that comes from the file
-// rather than the command line. The error carries the exit code.
+// may start. It is the only place that decides whether a saved run may start programs. A saved file
+// may come from anybody, so unless it is trusted, Announce asks the user to confirm every setting
+// that comes from the file rather than the command line. The error carries the exit code.
 func (p *Plan) Announce(ctx context.Context, env run.Env) error {
-	all, err := p.launchSettings()
-	if err != nil || len(all) == 0 {
+	launchSettings, err := p.launchSettings()
+	if err != nil || len(launchSettings) == 0 {
 		return err
 	}
 	var fromFileOnly []string
-	for _, s := range all {
+	for _, s := range launchSettings {
 		if s.needsTrust && !slices.Contains(fromFileOnly, s.label) {
 			fromFileOnly = append(fromFileOnly, s.label)
 		}
@@ -33,7 +33,7 @@ func (p *Plan) Announce(ctx context.Context, env run.Env) error {
 	warning := "only the history file specifies the " + strings.Join(fromFileOnly, " and the ") +
 		", and such a file can make raftcheck run any program"
 	fmt.Fprintln(env.Stderr, "the runs will start:")
-	for _, s := range all {
+	for _, s := range launchSettings {
 		const width = 140
 		if !untrusted {
 			if s.onlyInPrompt {
@@ -59,10 +59,10 @@ func (p *Plan) Announce(ctx context.Context, env run.Env) error {
 		"nothing was started")
 }
 
-// isTrusted reports whether the saved run may start programs without confirmation. It may if ref,
-// the user's argument, visibly names a whole run: a bundle, a directory, or a run in the user's own
-// runs directory. Content alone never earns trust, since the sender of a file controls both its
-// content and the files beside it.
+// isTrusted reports whether the saved run may start programs without confirmation. ref is the
+// argument with which the user named the run. The run is trusted if ref visibly names a whole run:
+// a bundle, a directory, or a run in the user's own runs directory. Content alone never earns
+// trust, since the sender of a file controls both its content and the files beside it.
 func isTrusted(saved *store.Run, ref, storeDir string) bool {
 	switch {
 	case isOnlyHistory(saved):
@@ -73,8 +73,8 @@ func isTrusted(saved *store.Run, ref, storeDir string) bool {
 		return true
 	}
 	parent, parentErr := os.Stat(filepath.Join(saved.Dir(), ".."))
-	own, err := os.Stat(storeDir)
-	return parentErr == nil && err == nil && os.SameFile(parent, own)
+	runsDir, err := os.Stat(storeDir)
+	return parentErr == nil && err == nil && os.SameFile(parent, runsDir)
 }
 
 // NamesHistory reports whether path looks like the name of a history file, compressed or not.

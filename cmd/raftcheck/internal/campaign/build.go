@@ -33,11 +33,12 @@ func (p *Plan) FindBuild(ctx context.Context, notes io.Writer) error {
 	}
 	notify := func(text string) { fmt.Fprintln(notes, terminal.Sanitize(text)) }
 	cfg, src := &p.Config, p.source()
-	// Earlier releases saved no builds.
-	original := append(slices.Clone(p.History.Header.Builds), history.Build{}, history.Build{})
+	// The header lists the initial build and then the upgrade. Earlier releases saved no builds, so
+	// pad the list to make both indexes valid.
+	savedBuilds := append(slices.Clone(p.History.Header.Builds), history.Build{}, history.Build{})
 	if p.Options.namesBuild() {
-		p.OtherBuild = !p.isBuild(ctx, src, original[0])
-	} else if kept, err := p.findCopy(ctx, src, original[0], "--binary", notify); err != nil {
+		p.OtherBuild = !p.isBuild(ctx, src, savedBuilds[0])
+	} else if kept, err := p.findCopy(ctx, src, savedBuilds[0], "--binary", notify); err != nil {
 		return err
 	} else if kept != (sut.Source{}) {
 		cfg.Image, cfg.Binary, cfg.Dockerfile = kept.Image, kept.Binary, ""
@@ -45,15 +46,15 @@ func (p *Plan) FindBuild(ctx context.Context, notes io.Writer) error {
 	if cfg.UpgradeTo == "" || cfg.Runtime == "fake" {
 		return nil
 	}
-	next, err := provision.ResolveBuild(cfg.UpgradeTo, cfg.Runtime)
+	upgrade, err := provision.ResolveBuild(cfg.UpgradeTo, cfg.Runtime)
 	if p.Options.UpgradeTo != "" {
-		p.OtherBuild = p.OtherBuild || !p.isBuild(ctx, next, original[1])
+		p.OtherBuild = p.OtherBuild || !p.isBuild(ctx, upgrade, savedBuilds[1])
 		return err
 	}
 	if err != nil {
-		next.Binary = cfg.UpgradeTo // the file no longer exists
+		upgrade.Binary = cfg.UpgradeTo // the file no longer exists
 	}
-	kept, err := p.findCopy(ctx, next, original[1], "--upgrade-to", notify)
+	kept, err := p.findCopy(ctx, upgrade, savedBuilds[1], "--upgrade-to", notify)
 	cfg.UpgradeTo = cmp.Or(kept.Binary, kept.Image, cfg.UpgradeTo)
 	return err
 }
@@ -73,42 +74,43 @@ func (p *Plan) isBuild(ctx context.Context, src sut.Source, b history.Build) boo
 func (p *Plan) findCopy(
 	ctx context.Context, src sut.Source, original history.Build, flag string, notify func(string),
 ) (kept sut.Source, err error) {
-	if kept.Binary = original.Kept; p.Config.Runtime == "docker" {
+	kept.Binary = original.Kept
+	if p.Config.Runtime == "docker" {
 		kept = sut.Source{Image: original.Kept}
 	}
-	named, hasDigest := cmp.Or(src.Binary, src.Image), original.Digest != ""
+	configured, hasDigest := cmp.Or(src.Binary, src.Image), original.Digest != ""
 	var current history.Build
 	var findErr error
-	if named != "" {
+	if configured != "" {
 		current, findErr = provision.FindBuild(ctx, src, p.Config.Runtime)
 	}
 	description := cmp.Or(original.String(), "whose version and digest were not recorded")
-	changed := hasDigest && named != "" && findErr == nil && !current.Same(original)
+	changed := hasDigest && configured != "" && findErr == nil && !current.Same(original)
 	switch {
 	case p.isBuild(ctx, kept, original):
-		if named == "" {
+		if configured == "" {
 			notify(fmt.Sprintf("using the run's original build, %v; pass %s FILE to try another build",
 				original, flag))
 		} else if changed {
 			notify(fmt.Sprintf("%s has changed since the run; using the run's original build, %v; pass "+
-				"%s %s to try the new build", named, original, flag, named))
+				"%s %s to try the new build", configured, original, flag, configured))
 		}
-		p.replacedBuilds = append(p.replacedBuilds, cmp.Or(named, src.Dockerfile))
+		p.replacedBuilds = append(p.replacedBuilds, cmp.Or(configured, src.Dockerfile))
 		return kept, nil
 	case findErr != nil && (src.Binary != "" || p.Config.Runtime == "local"):
 		return kept, exit.WithHint(fmt.Errorf("cannot find the run's original build, %s: %w",
 			description, findErr), flag+" FILE selects the build to use")
 	case findErr != nil:
 		notify(fmt.Sprintf("the run's original image, %s, is not on this machine; pulling %s; pass "+
-			"%s FILE to use another build", description, named, flag))
-	case hasDigest && named == "":
+			"%s FILE to use another build", description, configured, flag))
+	case hasDigest && configured == "":
 		p.OtherBuild = true
 		notify(fmt.Sprintf("the run's original build, %v, is gone; rebuilding the node; pass %s FILE "+
 			"to use another build", original, flag))
 	case changed:
 		p.OtherBuild = true
 		notify(fmt.Sprintf("%s differs from the run's original build, which is gone: the current "+
-			"build is %v, and the original was %v", named,
+			"build is %v, and the original was %v", configured,
 			current, original))
 	}
 	return sut.Source{}, nil

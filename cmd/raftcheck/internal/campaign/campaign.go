@@ -109,15 +109,16 @@ type Job struct {
 
 // finishedJob is a job with its result.
 type finishedJob struct {
-	n   int // position among the runs that began
-	job *Job
-	res run.Result
+	position int // position among the runs that began
+	job      *Job
+	res      run.Result
 }
 
 // Run makes the runs that next returns. A nil job means that there is nothing to do now; next is
-// called again soon. Run returns when there is nothing to do and no run is in progress. When ctx
-// ends, next returns an error, or a failure [IsFatal], Run starts no more runs, and returns the
-// error once the runs in progress have ended. Reaching c.Until is no error.
+// called again soon. Run returns when there is nothing to do and no run is in progress. Run starts
+// no more runs once ctx has ended, next has returned an error, or a run has had a fatal error (see
+// [IsFatal]). It then waits for the runs in progress, and returns the error, if any. Reaching
+// c.Until is no error.
 //
 // One goroutine calls next and the functions of all jobs, so they may share variables.
 func (c *Campaign) Run(ctx context.Context, next func() (*Job, error)) (err error) {
@@ -131,14 +132,13 @@ func (c *Campaign) Run(ctx context.Context, next func() (*Job, error)) (err erro
 	if measure == nil {
 		measure = gauge.capacity
 	}
-	results, pending := make(chan finishedJob), map[int]finishedJob{}
-	begun, delivered, failures := 0, 0, 0
+	results, undelivered := make(chan finishedJob), map[int]finishedJob{}
+	begun, delivered, errorsInARow := 0, 0, 0
 	ticker := time.NewTicker(measureInterval)
 	defer ticker.Stop()
-	// processes counts the running runs whose nodes are processes. Only those runs depend on the load
-	// of the machine.
-	for running, processes, capacity := 0, 0, measure(0); ; {
-		for err == nil && ctx.Err() == nil && running < max(c.AtOnce, 1) && processes < capacity {
+	// processRuns counts only runs with real processes, since only those depend on the load.
+	for running, processRuns, capacity := 0, 0, measure(0); ; {
+		for err == nil && ctx.Err() == nil && running < max(c.AtOnce, 1) && processRuns < capacity {
 			var job *Job
 			if job, err = next(); err != nil || job == nil {
 				break
@@ -148,47 +148,48 @@ func (c *Campaign) Run(ctx context.Context, next func() (*Job, error)) (err erro
 			begun++
 			running++
 			if !job.Request.InMemory() {
-				processes++
+				processRuns++
 			}
 			go func() { results <- finishedJob{n, job, gauge.watch(ctx, q, withProgress(do))} }()
 		}
 		if running == 0 {
 			return err
 		}
-		var e finishedJob
+		var finished finishedJob
 		select {
-		case e = <-results:
+		case finished = <-results:
 		case <-ticker.C:
-			if processes > 0 {
-				capacity = measure(processes)
+			if processRuns > 0 {
+				capacity = measure(processRuns)
 			}
 			failing.printNew(c.Progress)
 			continue
 		}
 		running--
 		failing.printNew(c.Progress)
-		if !e.job.Request.InMemory() {
-			processes--
+		if !finished.job.Request.InMemory() {
+			processRuns--
 		}
-		// A failed run may have waited for a timeout.
-		if e.res.Failure == nil && !e.res.Cut && e.res.EndedBy == "" {
-			c.recordOverhead(e.res.Took - e.job.Request.Config.TimeLimit)
+		// A failed run may have waited for a timeout, so its overhead would distort the estimate.
+		if finished.res.Failure == nil && !finished.res.Cut && finished.res.EndedBy == "" {
+			c.recordOverhead(finished.res.Took - finished.job.Request.Config.TimeLimit)
 		}
-		e.res.PrintUnhealed(e.job.Request.Watch.Log)
-		if IsFatal(e.res.Failure) {
-			err = cmp.Or(err, e.res.Failure)
-		} else if e.res.Outcome() != report.RunFailed {
-			failures = 0
-		} else if failures++; failures == c.MaxErrors {
-			err = errors.Join(err, fmt.Errorf("%d runs failed in a row: %w", failures, e.res.Failure))
+		finished.res.PrintUnhealed(finished.job.Request.Watch.Log)
+		if IsFatal(finished.res.Failure) {
+			err = cmp.Or(err, finished.res.Failure)
+		} else if finished.res.Outcome() != report.RunFailed {
+			errorsInARow = 0
+		} else if errorsInARow++; errorsInARow == c.MaxErrors {
+			err = errors.Join(err,
+				fmt.Errorf("%d runs failed in a row: %w", errorsInARow, finished.res.Failure))
 		}
 		if !c.InOrder {
-			e.job.deliver(e.res)
+			finished.job.deliver(finished.res)
 			continue
 		}
-		for pending[e.n] = e; pending[delivered].job != nil; delivered++ {
-			pending[delivered].job.deliver(pending[delivered].res)
-			delete(pending, delivered)
+		for undelivered[finished.position] = finished; undelivered[delivered].job != nil; delivered++ {
+			undelivered[delivered].job.deliver(undelivered[delivered].res)
+			delete(undelivered, delivered)
 		}
 	}
 }

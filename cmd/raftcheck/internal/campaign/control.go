@@ -23,9 +23,10 @@ func PrintNotice(w io.Writer, notice string) {
 	}
 }
 
-// RefuseControl returns a usage error if the run that ref names is a control, which a non-empty
-// notice indicates. Commands that look for the cause of a failure, or keep it as a test, call it
-// first, since a control's failure is not a bug of the store.
+// RefuseControl returns a usage error if the run that ref names is a control. notice is the result
+// of [Plan.Notice], which is empty for an ordinary run. Commands that look for the cause of a
+// failure, or keep it as a test, call it first, since a control's failure is not a bug of the
+// store.
 func RefuseControl(ref, notice string) error {
 	if notice == "" {
 		return nil

@@ -44,19 +44,19 @@ var (
 // launchSettings lists the runtime, the builds, and the system with its options and files.
 func (p *Plan) launchSettings() (all []launchSetting, err error) {
 	cfg, opts := p.Config, p.Options
-	if cfg.Runtime == "fake" { // which starts no program
+	if cfg.Runtime == "fake" { // the fake runtime starts no program
 		return nil, nil
 	}
-	if p.Attaches() { // the user has named all of it, see [catalog.Catalog.CheckNamed]
+	if p.Attaches() { // the user has named the system, see [catalog.Catalog.CheckNamed]
 		return nil, p.checkMaintenance()
 	}
 	file, err := p.systemFile()
 	if err != nil {
 		return nil, err
 	}
-	add := func(what, text string, needsTrust bool) {
+	add := func(label, text string, needsTrust bool) {
 		if text != "" {
-			all = append(all, launchSetting{label: what, text: shell.Quote(text), needsTrust: needsTrust})
+			all = append(all, launchSetting{label: label, text: shell.Quote(text), needsTrust: needsTrust})
 		}
 	}
 	src := p.source()
@@ -129,13 +129,13 @@ var launchKeys = []string{"compose", "options", "node", "kinds", "program", "com
 func keysIn(v yamldoc.Value, path string) (all []launchSetting) {
 	fields, _ := v.Map() // other values have no keys
 	for _, f := range fields {
-		key, starting := path+shell.Quote(f.Key), slices.Contains(launchKeys, f.Key)
-		if !starting && hasCommand(f) {
+		key, isLaunchKey := path+shell.Quote(f.Key), slices.Contains(launchKeys, f.Key)
+		if !isLaunchKey && hasCommand(f) {
 			all = append(all, keysIn(f, key+".")...)
 			continue
 		}
 		text, _ := f.MarshalJSON() // it never fails
-		all = append(all, launchSetting{label: key, text: string(text), onlyInPrompt: !starting})
+		all = append(all, launchSetting{label: key, text: string(text), onlyInPrompt: !isLaunchKey})
 	}
 	return all
 }

@@ -47,9 +47,9 @@ type loadGauge struct {
 	booting atomic.Int64
 
 	// The last reading.
-	readAt  time.Time
-	machine cpuTimes
-	used    []time.Duration // of each quota
+	readAt    time.Time
+	machine   cpuTimes
+	quotaUsed []time.Duration // of each quota
 }
 
 // cpuTimes is the time that CPUs were busy and idle, in any unit.
@@ -59,7 +59,8 @@ func (t cpuTimes) load() float64 { return t.busy / (t.busy + t.idle) }
 
 func newLoadGauge() *loadGauge {
 	quotas := cgroup.Quotas()
-	return &loadGauge{cpus: cgroup.CPUs(), quotas: quotas, used: make([]time.Duration, len(quotas))}
+	return &loadGauge{cpus: cgroup.CPUs(), quotas: quotas,
+		quotaUsed: make([]time.Duration, len(quotas))}
 }
 
 // watch calls do with hooks in q that keep g.booting and g.remoteCPUs up to date.
@@ -67,12 +68,13 @@ func (g *loadGauge) watch(
 	ctx context.Context, q run.Request, do func(context.Context, run.Request) run.Result,
 ) run.Result {
 	g.booting.Add(1)
-	booted, next := sync.OnceFunc(func() { g.booting.Add(-1) }), q.Watch.Progress
-	defer booted()
+	markBooted, onProgress := sync.OnceFunc(func() { g.booting.Add(-1) }), q.Watch.Progress
+	defer markBooted()
 	q.Watch.RemoteEngine = func(cpus int) { g.remoteCPUs.Store(int64(cpus)) }
 	q.Watch.Progress = func(p harness.Progress) {
-		if booted(); next != nil {
-			next(p)
+		markBooted()
+		if onProgress != nil {
+			onProgress(p)
 		}
 	}
 	return do(ctx, q)
@@ -94,7 +96,8 @@ func (g *loadGauge) capacity(runs int) int {
 	all := []cpuTimes{{machine.busy - g.machine.busy, machine.idle - g.machine.idle}}
 	for i, q := range g.quotas {
 		used := q.Used()
-		all, g.used[i] = append(all, timesOfQuota(q.CPUs, used-g.used[i], now.Sub(g.readAt))), used
+		all = append(all, timesOfQuota(q.CPUs, used-g.quotaUsed[i], now.Sub(g.readAt)))
+		g.quotaUsed[i] = used
 	}
 	t := busiest(all)
 	var idle time.Duration
@@ -102,17 +105,17 @@ func (g *loadGauge) capacity(runs int) int {
 		idle = time.Duration((1 - t.load()) * g.cpus * float64(now.Sub(g.readAt)))
 	}
 	g.readAt, g.machine = now, machine
-	fit, booting := capacityFor(runs, t.busy, t.idle), int(g.booting.Load())
+	maxRuns, booting := capacityFor(runs, t.busy, t.idle), int(g.booting.Load())
 	if float64(booting) > g.cpus {
-		fit = min(fit, runs)
+		maxRuns = min(maxRuns, runs)
 	}
 	if available, ok := cgroup.AvailableMemory(); ok {
-		fit = min(fit, g.memory.capacity(runs, booting, available))
+		maxRuns = min(maxRuns, g.memory.capacity(runs, booting, available))
 	}
 	if size, cost := g.pool.PoolSize(); !g.growth.allows(runs, size, idle, cost) {
-		return min(fit, max(size, runs))
+		return min(maxRuns, max(size, runs))
 	}
-	return fit
+	return maxRuns
 }
 
 // poolGrowth decides when a pool gets the containers for one more cluster. Creating them takes so

@@ -128,14 +128,15 @@ func OpenPlan(
 // restoreDefaults sets the options whose defaults have changed since the original run to their
 // former values, if the system still lists those. It reports whether there are any.
 func (p *Plan) restoreDefaults(original config.Config) (changed bool) {
-	now, listed := catalog.EffectiveOptions(p.Config, p.System), capability.Of(p.System).OptionValues
+	options := catalog.EffectiveOptions(p.Config, p.System)
+	allowedValues := capability.Of(p.System).OptionValues
 	for name, value := range catalog.EffectiveOptions(original, p.System) {
-		if value != now[name] && slices.Contains(listed[name], value) {
-			now[name], changed = value, true
+		if value != options[name] && slices.Contains(allowedValues[name], value) {
+			options[name], changed = value, true
 		}
 	}
 	if changed {
-		p.Config.SystemOptions = now
+		p.Config.SystemOptions = options
 	}
 	return changed
 }
@@ -207,20 +208,20 @@ func (p *Plan) resolve(env run.Env, plan *nemesis.Schedule) error {
 	if err := p.Config.Validate(); err != nil {
 		return err
 	}
-	next := p.Config.UpgradeTo
+	upgradeTo := p.Config.UpgradeTo
 	p.Config.UpgradeTo = "" // FindBuild looks for that build
 	spec, err := run.Resolve(env.Catalog, p.Config, plan)
 	if err != nil {
 		return err
 	}
-	if spec.Attaches() && next != "" {
+	if spec.Attaches() && upgradeTo != "" {
 		return catalog.NeedsFreshNodes("an upgrade", p.Config.System)
 	}
 	if err := spec.CheckNodeCount(p.Config.Nodes); err != nil {
 		return err
 	}
 	p.Config, p.System, p.Schedule = spec.Config, spec.System, spec.Plan.Repeat(p.History)
-	p.Config.UpgradeTo = next
+	p.Config.UpgradeTo = upgradeTo
 	return nil
 }
 
@@ -235,12 +236,12 @@ func (p *Plan) savedVerdict(
 		}
 		return v, err
 	}
-	j, err := run.Check(ctx, saved,
+	checkedRun, err := run.Check(ctx, saved,
 		run.CheckOptions{Catalog: env.Catalog, Limit: config.Default().CheckLimit})
 	if err != nil {
 		return v, err
 	}
-	return *j.Verdict, nil
+	return *checkedRun.Verdict, nil
 }
 
 // NotInvalid returns the error for a saved run that shows no failure. It carries the exit code.

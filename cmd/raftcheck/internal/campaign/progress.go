@@ -13,10 +13,11 @@ type runFunc = func(context.Context, run.Request) run.Result
 // withProgress wraps do so that each run appears in the command's progress display.
 func withProgress(do runFunc) runFunc {
 	return func(ctx context.Context, q run.Request) run.Result {
-		task, next := terminal.ProgressOf(ctx).BeginRun(), q.Watch.Activity
+		task, onActivity := terminal.ProgressOf(ctx).BeginRun(), q.Watch.Activity
 		q.Watch.Activity = func(text string) {
-			if task.SetActivity(text); next != nil {
-				next(text)
+			task.SetActivity(text)
+			if onActivity != nil {
+				onActivity(text)
 			}
 		}
 		res := do(ctx, q)

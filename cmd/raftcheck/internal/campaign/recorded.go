@@ -29,7 +29,7 @@ const eventWait = 1500 * time.Millisecond
 // seed and the parameters of a step. A step takes them from the step in planned that has the same
 // number and fault, if there is one.
 func Recorded(h *history.History, planned nemesis.Schedule) nemesis.Schedule {
-	began, byID := WorkBegan(h), map[int]nemesis.Step{}
+	workStart, byID := WorkBegan(h), map[int]nemesis.Step{}
 	for _, step := range planned.Steps {
 		byID[step.ID] = step
 	}
@@ -43,9 +43,9 @@ func Recorded(h *history.History, planned nemesis.Schedule) nemesis.Schedule {
 		}
 		switch {
 		case v.Action == "heal":
-			for id, at := range unhealed {
+			for id, i := range unhealed {
 				if id == v.Step || op.F == "heal" { // the last heal ends all faults
-					steps[at].For = max(op.Time-began-steps[at].At, time.Millisecond)
+					steps[i].For = max(op.Time-workStart-steps[i].At, time.Millisecond)
 					delete(unhealed, id)
 				}
 			}
@@ -54,8 +54,8 @@ func Recorded(h *history.History, planned nemesis.Schedule) nemesis.Schedule {
 		case v.Outcome != nemesis.SkippedFault && invocations[v.Step].F == op.F &&
 			!slices.ContainsFunc(steps, func(s nemesis.Step) bool { return s.ID == v.Step }):
 			step := recordedStep(invocations[v.Step], v, byID[v.Step])
-			step.At = max(step.At-began, 0)
-			step.For = max(h.Ops.End()-began-step.At, time.Millisecond) // unless a line heals it
+			step.At = max(step.At-workStart, 0)
+			step.For = max(h.Ops.End()-workStart-step.At, time.Millisecond) // unless a line heals it
 			unhealed[v.Step] = len(steps)
 			steps = append(steps, step)
 		}

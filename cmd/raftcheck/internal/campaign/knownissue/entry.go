@@ -16,8 +16,9 @@ import (
 // entryDays is the number of days after which a new entry expires.
 const entryDays = 30
 
-// Entry returns the YAML list items that make the named failure of a system known, to be pasted
-// under "known:". examples are runs with the failure; without any, the result is empty.
+// Entry returns the YAML list items that declare the named failure of a system a known issue. The
+// user pastes them under "known:". examples are runs with the failure; without any, the result is
+// empty.
 //
 // The first item matches the failure, but none of its effects. Each effect that the examples had is
 // another item, which the user can leave out. Items that k has already are left out.
@@ -58,17 +59,18 @@ func (it item) name() string {
 
 // entryFor returns the items for the named failure.
 func entryFor(name string, examples []*report.Report) (e entry) {
-	var others []*failure.Run
+	var runsWithoutName []*failure.Run
 	for _, r := range examples {
 		if r == nil {
 			continue
 		}
 		if run := evidenceOf(r); !e.addRun(run, name) {
-			others = append(others, run)
+			runsWithoutName = append(runsWithoutName, run)
 		}
 	}
 	// A suite also counts runs in which the bug shows under another name, such as that of an effect.
-	for _, run := range others {
+	// Add items for those names, so that the entry covers these runs too.
+	for _, run := range runsWithoutName {
 		causes := failure.Causes(run.Problems)
 		for _, p := range causes {
 			if run.Outcome == failure.Invalid && (len(causes) == 1 ||
@@ -84,20 +86,20 @@ func entryFor(name string, examples []*report.Report) (e entry) {
 // failure.
 func (e *entry) addRun(run *failure.Run, name string) bool {
 	all := run.Problems
-	at := slices.IndexFunc(all, func(p failure.Problem) bool { return p.Failure() == name })
+	index := slices.IndexFunc(all, func(p failure.Problem) bool { return p.Failure() == name })
 	switch {
-	case at == 0 && run.Outcome == failure.Unknown:
+	case index == 0 && run.Outcome == failure.Unknown:
 		*e = collect.AppendUnique(*e, item{failure: name})
 		return true
-	case at < 0 || run.Outcome != failure.Invalid:
+	case index < 0 || run.Outcome != failure.Invalid:
 		return false
 	}
-	for _, p := range all[at:] {
-		if len(failure.Causes([]failure.Problem{all[at], p})) > 1 {
+	for _, p := range all[index:] {
+		if len(failure.Causes([]failure.Problem{all[index], p})) > 1 {
 			continue // the failure does not explain p
 		}
 		it := item{p.Failure(), p.Failure()}
-		for _, c := range slices.Concat(all[at:at+1], all) {
+		for _, c := range slices.Concat(all[index:index+1], all) {
 			if run.IsFailureOrEffect(&p, c.Failure()) {
 				it.failure = c.Failure()
 				break

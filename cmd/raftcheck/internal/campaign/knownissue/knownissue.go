@@ -93,7 +93,8 @@ func (i *issue) parse(now time.Time) (err error) {
 	if err != nil {
 		return i.In.At("until").Errorf("%q: want a date such as 2027-01-31", i.Until)
 	}
-	if i.tally.Name = i.Name; !now.Before(day.AddDate(0, 0, 1)) {
+	i.tally.Name = i.Name
+	if !now.Before(day.AddDate(0, 0, 1)) {
 		i.tally.Ended = day
 	}
 	return nil
@@ -124,10 +125,10 @@ func (i *issue) appliesTo(r *report.Report, system, workload string) bool {
 // names of the matching issues. A problem is known only if all its findings match; otherwise its
 // promise still counts as broken.
 func (k Issues) matchAndCount(run *failure.Run) (failure.Outcome, []failure.Problem, []string) {
-	outcome, problems, used := k.match(run)
+	outcome, problems, matchedIssues := k.match(run)
 	var names []string
 	for _, issue := range k {
-		if slices.Contains(used, issue) {
+		if slices.Contains(matchedIssues, issue) {
 			issue.tally.Seen++
 			names = append(names, issue.Name)
 		}
@@ -137,29 +138,29 @@ func (k Issues) matchAndCount(run *failure.Run) (failure.Outcome, []failure.Prob
 
 // match is [Issues.matchAndCount] without counting the issues.
 func (k Issues) match(run *failure.Run) (failure.Outcome, []failure.Problem, Issues) {
-	var used Issues
-	var rest []check.Validity
+	var matchedIssues Issues
+	var validities []check.Validity
 	problems := slices.Clone(run.Problems)
 	for _, row := range run.Results {
 		exempt := row.Validity == check.Invalid && run.Outcome == failure.Invalid
 		for i := range problems {
 			p := &problems[i]
 			if row.Validity == check.Invalid && p.Checker == row.Checker && p.Property == row.Property {
-				used = append(used, k.explain(run, row, p)...)
+				matchedIssues = append(matchedIssues, k.explain(run, row, p)...)
 				exempt = exempt && p.Known != ""
 			}
 		}
 		if !exempt {
-			rest = append(rest, row.Validity)
+			validities = append(validities, row.Validity)
 		}
 	}
-	switch check.Merge(rest...) {
+	switch check.Merge(validities...) {
 	case check.Valid:
-		return failure.Known, problems, used
+		return failure.Known, problems, matchedIssues
 	case check.Invalid:
-		return failure.Invalid, problems, used
+		return failure.Invalid, problems, matchedIssues
 	}
-	return failure.Unknown, problems, used
+	return failure.Unknown, problems, matchedIssues
 }
 
 // explain returns the issues that match findings of p, a problem of the promise in row. If all its

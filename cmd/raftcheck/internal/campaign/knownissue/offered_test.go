@@ -69,11 +69,11 @@ func checked(t *testing.T, path string) *report.Report {
 		t.Fatal(err)
 	}
 	defer saved.Close()
-	judged, err := run.Check(t.Context(), saved, run.CheckOptions{Limit: time.Hour})
+	checked, err := run.Check(t.Context(), saved, run.CheckOptions{Limit: time.Hour})
 	if err != nil {
 		t.Fatal(err)
 	}
-	return judged.Report()
+	return checked.Report()
 }
 
 func TestOfferedEntriesStillMatch(t *testing.T) {

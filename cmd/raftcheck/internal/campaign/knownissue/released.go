@@ -11,8 +11,8 @@ import (
 	"github.com/raftcheck/raftcheck/internal/triage/failure"
 )
 
-// This file keeps the known issues that release c25ebf3 suggested matching. Their evidence patterns
-// quote the text of findings, which has changed since. Later releases suggest only names.
+// Known issues that release c25ebf3 suggested must still match today's findings. Their evidence
+// patterns quote the text of findings, which has changed since. Later releases suggest only names.
 
 // lastError precedes the error that c25ebf3 quoted for a node that did not recover, and neverServed
 // could follow it.
@@ -44,21 +44,21 @@ func isNewerFinding(f check.Finding) bool {
 // formerTexts returns the texts, each "headline: text", that c25ebf3 may have reported instead of
 // f. If that release lacked such findings, they include the texts of the outage's other findings.
 func (o releasedOutage) formerTexts(f check.Finding) []string {
-	forms := []string{cause.WithoutCutErrors(f.Headline() + ": " + releasedText(f))}
-	first, _, _ := strings.Cut(forms[0], "\n")
+	texts := []string{cause.WithoutCutErrors(f.Headline() + ": " + releasedText(f))}
+	firstLine, _, _ := strings.Cut(texts[0], "\n")
 	for _, other := range o {
 		switch {
 		case f.Node != "" && f.Node != other.Node:
 		case isNewerFinding(f):
-			forms = append(forms, o.formerTexts(other)...)
+			texts = append(texts, o.formerTexts(other)...)
 		case f.Class == string(class.Stuck) || f.Class == string(class.Never):
 			// The last error of the node could be that of any function.
 			for _, err := range failure.WithFields(other).ClientErrors {
-				forms = append(forms, first+" The last operation "+lastError+err+neverServed)
+				texts = append(texts, firstLine+" The last operation "+lastError+err+neverServed)
 			}
 		}
 	}
-	return forms
+	return texts
 }
 
 var spaces = regexp.MustCompile(`[ \t\r]{2,}|[\t\r]`)

@@ -49,7 +49,7 @@ func RetractSuite(dir string) error {
 	err = cmp.Or(err, Remove(dir, PageFile, JUnitFile, SummaryFile), coverage.Remove(dir),
 		checkReplaceable(dir, PageFile, JUnitFile, SummaryFile, SuiteFile))
 	if err == nil {
-		_ = runsdir.ClaimReports(dir) // writing the results reports a full disk
+		_ = runsdir.ClaimReports(dir) // a full disk is reported when the results are written
 	}
 	return err
 }
@@ -112,16 +112,16 @@ func ReadSuite(path string) (s *report.Suite, err error) {
 	return s, err
 }
 
-// ExitError returns the error with the exit code of a suite or search. failed is a failure of
+// ExitError returns the error with the exit code of a suite or search. internalErr is a failure of
 // raftcheck, such as an error from writing the files, or nil. A broken promise takes precedence
 // over that failure.
-func ExitError(s *report.Suite, failed error) error {
+func ExitError(s *report.Suite, internalErr error) error {
 	verdict := s.Judge()
 	switch {
 	case verdict == report.RunInvalid:
-		return exit.With(exit.Invalid, failed)
-	case failed != nil:
-		return failed
+		return exit.With(exit.Invalid, internalErr)
+	case internalErr != nil:
+		return internalErr
 	case verdict == report.CutShort && s.BudgetOK:
 		return exit.With(exit.Valid, nil)
 	case verdict == report.CutShort:

@@ -35,15 +35,15 @@ type Trial struct {
 	Row   report.SuiteRun
 	Known knownissue.Issues
 	Out   string
-	// Ended receives each run after it was counted. Runs that ended early and prove nothing are
-	// removed instead, after Interrupted has received them. Interrupted may be nil.
+	// Ended receives each run after it was counted. A run that ended early and proves nothing goes to
+	// Interrupted instead, and is then removed. Interrupted may be nil.
 	Ended       func(Run)
 	Interrupted func(run.Result)
 	// Err says why a run could not be requested, which ends the trial.
 	Err error
 
-	begun, inProgress int
-	stopped           bool
+	runsBegun, runsInProgress int
+	stopped                   bool
 }
 
 // Run is a run of a trial that has ended.
@@ -91,13 +91,14 @@ func RunAll(ctx context.Context, c *campaign.Campaign, trials ...*Trial) error {
 // campaign's deadline. Use it instead of [RunAll] to interleave other runs.
 func Next(c *campaign.Campaign, trials ...*Trial) *campaign.Job {
 	for {
-		open := slices.DeleteFunc(slices.Clone(trials), func(t *Trial) bool {
-			return t.inProgress >= t.remainingRuns() || !c.Fits(t.TimeLimit)
+		runnable := slices.DeleteFunc(slices.Clone(trials), func(t *Trial) bool {
+			return t.runsInProgress >= t.remainingRuns() || !c.Fits(t.TimeLimit)
 		})
-		if len(open) == 0 {
+		if len(runnable) == 0 {
 			return nil
 		}
-		t := slices.MinFunc(open, func(a, b *Trial) int { return cmp.Compare(a.begun, b.begun) })
+		t := slices.MinFunc(runnable,
+			func(a, b *Trial) int { return cmp.Compare(a.runsBegun, b.runsBegun) })
 		if job := t.nextJob(); job != nil {
 			return job
 		}
@@ -106,12 +107,13 @@ func Next(c *campaign.Campaign, trials ...*Trial) *campaign.Job {
 
 // nextJob returns the next run, or sets t.Err.
 func (t *Trial) nextJob() *campaign.Job {
-	q, err := t.Request(t.begun + 1)
-	if t.Err = err; err != nil {
+	q, err := t.Request(t.runsBegun + 1)
+	t.Err = err
+	if err != nil {
 		return nil
 	}
-	t.begun++
-	t.inProgress++
+	t.runsBegun++
+	t.runsInProgress++
 	q.MustServe = q.Config.Control == "" // a control's outage is injected, not the store's fault
 	return &campaign.Job{Request: q, Interrupted: t.discardRun,
 		Ended: func(res run.Result) { t.recordRun(q, res) }}
@@ -122,7 +124,7 @@ func (t *Trial) recordRun(q run.Request, res run.Result) {
 		t.discardRun(res)
 		return
 	}
-	t.inProgress--
+	t.runsInProgress--
 	r := Run{Result: res, Request: q, Row: t.Row}
 	r.Row.Workload, r.Row.Seed, r.Row.TimeLimit = q.Config.Workload, q.Config.Seed, q.Config.TimeLimit
 	r.Evidence = resultfiles.FillRow(&r.Row, res, t.Out, t.Known)
@@ -133,7 +135,7 @@ func (t *Trial) recordRun(q run.Request, res run.Result) {
 }
 
 func (t *Trial) discardRun(res run.Result) {
-	t.inProgress--
+	t.runsInProgress--
 	if t.Interrupted != nil {
 		t.Interrupted(res)
 	}

@@ -41,9 +41,9 @@ func Run(ctx context.Context, env run.Env, ref string, opts Options) (found Resu
 		return found, exit.With(exit.Usage, err)
 	}
 	defer saved.Close()
-	asSaved := opts.Options
-	asSaved.Binary = "" // replaceBuild applies --binary, once it is known which build to replace
-	plan, err := campaign.OpenPlan(ctx, env, saved, ref, asSaved)
+	planOpts := opts.Options
+	planOpts.Binary = "" // replaceBuild applies --binary, once it is known which build to replace
+	plan, err := campaign.OpenPlan(ctx, env, saved, ref, planOpts)
 	if err != nil {
 		return found, exit.With(exit.Usage, err)
 	}
@@ -53,27 +53,27 @@ func Run(ctx context.Context, env run.Env, ref string, opts Options) (found Resu
 	if !plan.Failed() {
 		return found, campaign.NotInvalid(saved)
 	}
-	b := &commitSearch{Plan: plan, env: env, maxRuns: opts.Runs, testsUpgrade: testsUpgrade(plan)}
+	s := &commitSearch{Plan: plan, env: env, maxRuns: opts.Runs, testsUpgrade: testsUpgrade(plan)}
 	plan.Cut(plan.Until)
-	if err := b.open(ctx, opts, plan.Name(saved)); err != nil {
+	if err := s.open(ctx, opts, plan.Name(saved)); err != nil {
 		if ctx.Err() != nil { // git was ended, so its failure means nothing
 			return found, exit.With(exit.Interrupted, nil)
 		}
 		return found, exit.With(exit.Usage, err)
 	}
 	defer func() {
-		if closeErr := b.close(); closeErr != nil {
+		if closeErr := s.close(); closeErr != nil {
 			code, why := exit.CodeOf(err)
 			err = exit.With(code, errors.Join(why, closeErr))
 		}
 	}()
-	if err := b.replaceBuild(ctx, opts.Binary); err != nil {
+	if err := s.replaceBuild(ctx, opts.Binary); err != nil {
 		return found, exit.With(exit.Usage, err)
 	}
 	if err := plan.Announce(ctx, env); err != nil {
 		return found, err
 	}
-	return b.find(ctx)
+	return s.find(ctx)
 }
 
 // testsUpgrade reports whether the failure may come from the build that the nodes were upgraded to.
@@ -82,26 +82,26 @@ func testsUpgrade(p *campaign.Plan) bool {
 }
 
 // binarySetting returns the field of cfg that receives the program of each revision.
-func (b *commitSearch) binarySetting(cfg *config.Config) *string {
-	if b.testsUpgrade {
+func (s *commitSearch) binarySetting(cfg *config.Config) *string {
+	if s.testsUpgrade {
 		return &cfg.UpgradeTo
 	}
 	return &cfg.Binary
 }
 
 // replaceBuild makes the plan run the program that the build command creates. If the plan has an
-// upgrade, it also locates the other build, which stays the same for all revisions. given is the
-// value of --binary, or "" to use the path from the saved run.
-func (b *commitSearch) replaceBuild(ctx context.Context, given string) error {
-	if b.testsUpgrade {
-		b.Config.UpgradeTo = "" // no revision has been built yet
-		err := b.FindBuild(ctx, b.env.Stderr)
-		b.Config.UpgradeTo, b.Options.UpgradeTo = b.builds.Binary, given
+// upgrade, it also locates the other build, which stays the same for all revisions. binaryFlag is
+// the value of --binary, or "" to use the path from the saved run.
+func (s *commitSearch) replaceBuild(ctx context.Context, binaryFlag string) error {
+	if s.testsUpgrade {
+		s.Config.UpgradeTo = "" // no revision has been built yet
+		err := s.FindBuild(ctx, s.env.Stderr)
+		s.Config.UpgradeTo, s.Options.UpgradeTo = s.builds.Binary, binaryFlag
 		return err
 	}
-	b.Options.Binary = b.builds.Binary
-	b.Config.Image, b.Config.Binary, b.Config.Dockerfile = "", b.builds.Binary, ""
-	err := b.FindBuild(ctx, b.env.Stderr)
-	b.Options.Binary = given
+	s.Options.Binary = s.builds.Binary
+	s.Config.Image, s.Config.Binary, s.Config.Dockerfile = "", s.builds.Binary, ""
+	err := s.FindBuild(ctx, s.env.Stderr)
+	s.Options.Binary = binaryFlag
 	return err
 }

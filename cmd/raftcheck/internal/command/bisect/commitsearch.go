@@ -45,28 +45,28 @@ type commitSearch struct {
 
 // open reads the commits and the results of an earlier search. If open succeeds, the caller must
 // call close.
-func (b *commitSearch) open(ctx context.Context, opts Options, id string) error {
+func (s *commitSearch) open(ctx context.Context, opts Options, id string) error {
 	dir, err := filepath.Abs(cmp.Or(opts.Out, filepath.Join(opts.Store, "bisect", id)))
 	if err != nil {
 		return err
 	}
-	b.builds = Builds{Command: opts.Build}
-	if b.builds.Repo, err = Find(ctx, "."); err != nil {
+	s.builds = Builds{Command: opts.Build}
+	if s.builds.Repo, err = Find(ctx, "."); err != nil {
 		return err
 	}
-	b.builds.Binary, err = b.builds.Repo.BinaryPath(opts.Binary, *b.binarySetting(&b.Config))
+	s.builds.Binary, err = s.builds.Repo.BinaryPath(opts.Binary, *s.binarySetting(&s.Config))
 	if err != nil {
 		return err
 	}
 	// Another build command may produce different programs, so each command has its own directory.
-	checksum := crc32.ChecksumIEEE([]byte(opts.Build + "\x00" + b.builds.Binary))
+	checksum := crc32.ChecksumIEEE([]byte(opts.Build + "\x00" + s.builds.Binary))
 	dir = filepath.Join(dir, fmt.Sprintf("%08x", checksum))
-	b.builds.Dir = dir
-	b.commits, err = b.builds.Repo.CommitsToSearch(ctx, b.env.Stderr, opts.Good, opts.Bad)
+	s.builds.Dir = dir
+	s.commits, err = s.builds.Repo.CommitsToSearch(ctx, s.env.Stderr, opts.Good, opts.Bad)
 	if err != nil {
 		return err
 	}
-	b.lock, err = dirlock.TryLock(dir, dirlock.Exclusive)
+	s.lock, err = dirlock.TryLock(dir, dirlock.Exclusive)
 	if errors.Is(err, dirlock.ErrLocked) {
 		return exit.WithHint(fmt.Errorf("another search is running in %s", dir),
 			"choose another directory with --out")
@@ -74,24 +74,24 @@ func (b *commitSearch) open(ctx context.Context, opts Options, id string) error 
 	if err != nil {
 		return err
 	}
-	_ = runsdir.Claim(dir, "*") // saving the results reports a full disk
-	b.results = map[string]*Revision{}
-	if err := output.ReadState(b.stateFile(), &b.results); err != nil {
-		return errors.Join(err, b.close())
+	_ = runsdir.Claim(dir, "*") // a full disk is reported when the results are saved
+	s.results = map[string]*Revision{}
+	if err := output.ReadState(s.stateFile(), &s.results); err != nil {
+		return errors.Join(err, s.close())
 	}
-	for _, c := range b.commits {
-		if b.results[c.Hash] == nil {
-			b.results[c.Hash] = &Revision{}
+	for _, c := range s.commits {
+		if s.results[c.Hash] == nil {
+			s.results[c.Hash] = &Revision{}
 		}
-		b.search = append(b.search, b.results[c.Hash])
+		s.search = append(s.search, s.results[c.Hash])
 	}
 	return nil
 }
 
-func (b *commitSearch) stateFile() string { return filepath.Join(b.builds.Dir, "runs.json") }
+func (s *commitSearch) stateFile() string { return filepath.Join(s.builds.Dir, "runs.json") }
 
 // close removes the clone, and lets other searches use the directory.
-func (b *commitSearch) close() error { return errors.Join(b.builds.Close(), b.lock.Close()) }
+func (s *commitSearch) close() error { return errors.Join(s.builds.Close(), s.lock.Close()) }
 
 // CommitsToSearch returns the commits after good up to bad. It prints a note if their builds will
 // lack submodules.
@@ -134,90 +134,90 @@ func (r *Repository) BinaryPath(given, saved string) (string, error) {
 }
 
 // find runs the plan on revisions until a commit is almost certainly the first bad commit.
-func (b *commitSearch) find(ctx context.Context) (found Result, err error) {
-	fmt.Fprintf(b.env.Stdout, "%d commits, from %s\n%*sto %s\n", len(b.commits), b.commits[0].Short(),
-		len(fmt.Sprint(len(b.commits)))+10, "", b.commits[len(b.commits)-1].Short())
-	begun := 0
-	var fatal error // ends the search
-	c := b.Campaign(time.Time{})
-	c.Progress = b.env.Stderr
-	terminal.ProgressOf(ctx).ExpectRuns(b.maxRuns)
+func (s *commitSearch) find(ctx context.Context) (found Result, err error) {
+	fmt.Fprintf(s.env.Stdout, "%d commits, from %s\n%*sto %s\n", len(s.commits), s.commits[0].Short(),
+		len(fmt.Sprint(len(s.commits)))+10, "", s.commits[len(s.commits)-1].Short())
+	runsBegun := 0
+	var fatalErr error // ends the search
+	c := s.Campaign(time.Time{})
+	c.Progress = s.env.Stderr
+	terminal.ProgressOf(ctx).ExpectRuns(s.maxRuns)
 	err = c.Run(ctx, func() (*campaign.Job, error) {
-		_, _, p := b.search.Suspects()
-		if begun >= b.maxRuns || fatal != nil || p >= requiredProbability && b.anyFailed() {
-			return nil, fatal
+		_, _, p := s.search.Suspects()
+		if runsBegun >= s.maxRuns || fatalErr != nil || p >= requiredProbability && s.anyFailed() {
+			return nil, fatalErr
 		}
-		begun++
-		at, q, err := b.next(ctx)
+		runsBegun++
+		index, q, err := s.next(ctx)
 		return &campaign.Job{Request: q, Interrupted: campaign.RemoveRun, Ended: func(res run.Result) {
-			fatal = errors.Join(fatal, b.runEnded(at, res))
+			fatalErr = errors.Join(fatalErr, s.runEnded(index, res))
 		}}, err
 	})
 	switch {
 	case campaign.IsCut(ctx):
-		fmt.Fprintln(b.env.Stdout, "the budget ran out before the commit was found")
+		fmt.Fprintln(s.env.Stdout, "the budget ran out before the commit was found")
 		return found, exit.With(exit.Unknown, nil)
 	case ctx.Err() != nil:
-		fmt.Fprintln(b.env.Stdout, "interrupted; run the same command to continue")
+		fmt.Fprintln(s.env.Stdout, "interrupted; run the same command to continue")
 		return found, exit.With(exit.Interrupted, nil)
 	case err != nil:
 		return found, err
 	}
-	return b.result()
+	return s.result()
 }
 
 // runEnded records a run of the revision at a position. It removes runs that broke no promise,
 // since there may be hundreds of them.
-func (b *commitSearch) runEnded(at int, res run.Result) error {
+func (s *commitSearch) runEnded(index int, res run.Result) error {
 	if o := res.Outcome(); o == report.RunValid || o == report.RunUnknown {
 		if err := runsdir.Remove(res.Dir); err != nil {
 			return err
 		}
 	}
 	evidence := res.Evidence()
-	b.Target.Narrow(evidence)
-	observed, why := b.Target.Observe(evidence)
+	s.Target.Narrow(evidence)
+	observed, why := s.Target.Observe(evidence)
 	if observed != failure.Inconclusive {
-		return b.record(at, observed == failure.Shown)
+		return s.record(index, observed == failure.Shown)
 	}
-	r := b.search[at]
+	r := s.search[index]
 	if r.inconclusive++; r.Skipped || !confidence.IsFutile(r.inconclusive, r.Failed+r.Passed) {
 		return nil
 	}
 	text := fmt.Sprintf("%.10s cannot be tested for the failure: %s",
-		b.commits[at].Hash, report.Printable(why))
-	if at == len(b.commits)-1 {
+		s.commits[index].Hash, report.Printable(why))
+	if index == len(s.commits)-1 {
 		return exit.With(exit.Unknown, errors.New("the bad revision "+text))
 	}
-	fmt.Fprintln(b.env.Stdout, text)
+	fmt.Fprintln(s.env.Stdout, text)
 	r.Skipped = true
-	return output.SaveState(b.stateFile(), b.results)
+	return output.SaveState(s.stateFile(), s.results)
 }
 
 // anyFailed reports whether a run of any revision has failed. Until then even the last revision may
 // be good.
-func (b *commitSearch) anyFailed() bool {
-	return slices.ContainsFunc(b.search, func(r *Revision) bool { return r.Failed > 0 })
+func (s *commitSearch) anyFailed() bool {
+	return slices.ContainsFunc(s.search, func(r *Revision) bool { return r.Failed > 0 })
 }
 
 // next chooses and builds the next revision, and returns its position and the request for its run.
-func (b *commitSearch) next(ctx context.Context) (at int, q run.Request, err error) {
+func (s *commitSearch) next(ctx context.Context) (index int, q run.Request, err error) {
 	for {
-		at = len(b.commits) - 1 // first confirm that the bad revision fails
-		if b.anyFailed() {
-			at = b.search.Next()
+		index = len(s.commits) - 1 // first confirm that the bad revision fails
+		if s.anyFailed() {
+			index = s.search.Next()
 		}
-		c := b.commits[at]
+		c := s.commits[index]
 		stop := terminal.ProgressOf(ctx).Doing(fmt.Sprintf("building %.10s", c.Hash))
-		program, err := b.builds.Build(ctx, c)
+		program, err := s.builds.Build(ctx, c)
 		stop()
-		if notBuilt, ok := errors.AsType[*BuildError](err); ok {
-			if at == len(b.commits)-1 {
-				return 0, q, exit.With(exit.Usage, fmt.Errorf("the bad revision does not build: %w", notBuilt))
+		if buildErr, ok := errors.AsType[*BuildError](err); ok {
+			if index == len(s.commits)-1 {
+				return 0, q, exit.With(exit.Usage, fmt.Errorf("the bad revision does not build: %w", buildErr))
 			}
-			fmt.Fprintf(b.env.Stdout, "%.10s does not build: %v\n", c.Hash, notBuilt)
-			b.search[at].Skipped = true
-			if err := output.SaveState(b.stateFile(), b.results); err != nil {
+			fmt.Fprintf(s.env.Stdout, "%.10s does not build: %v\n", c.Hash, buildErr)
+			s.search[index].Skipped = true
+			if err := output.SaveState(s.stateFile(), s.results); err != nil {
 				return 0, q, err
 			}
 			continue
@@ -225,9 +225,9 @@ func (b *commitSearch) next(ctx context.Context) (at int, q run.Request, err err
 		if err != nil {
 			return 0, q, err
 		}
-		cfg := b.Config
-		cfg.Store = b.builds.Dir // keeps "latest" pointing to the run under investigation
-		*b.binarySetting(&cfg) = program
+		cfg := s.Config
+		cfg.Store = s.builds.Dir // keeps "latest" pointing to the run under investigation
+		*s.binarySetting(&cfg) = program
 		if cfg.Runtime == "fake" { // its programs are lists of simulated bugs
 			bugs, err := os.ReadFile(program)
 			if err != nil {
@@ -235,46 +235,46 @@ func (b *commitSearch) next(ctx context.Context) (at int, q run.Request, err err
 			}
 			cfg.Binary, cfg.Fake = "", strings.TrimSpace(string(bugs))
 		}
-		q, err = b.env.Request(cfg, &b.Schedule)
+		q, err = s.env.Request(cfg, &s.Schedule)
 		q.MustServe = true
-		return at, q, err
+		return index, q, err
 	}
 }
 
 // record saves and prints the result of a run.
-func (b *commitSearch) record(at int, failed bool) error {
-	c := b.commits[at]
-	t := b.search[at]
+func (s *commitSearch) record(index int, failed bool) error {
+	c := s.commits[index]
+	revision := s.search[index]
 	word := "passed"
 	if failed {
-		t.Failed++
+		revision.Failed++
 		word = "failed"
 	} else {
-		t.Passed++
+		revision.Passed++
 	}
-	from, to, p := b.search.Suspects()
-	suspects := fmt.Sprintf("%.10s", b.commits[to].Hash)
+	from, to, p := s.search.Suspects()
+	suspects := fmt.Sprintf("%.10s", s.commits[to].Hash)
 	if from < to {
-		suspects = fmt.Sprintf("%.10s to %s", b.commits[from].Hash, suspects)
+		suspects = fmt.Sprintf("%.10s to %s", s.commits[from].Hash, suspects)
 	}
-	fmt.Fprintf(b.env.Stdout,
+	fmt.Fprintf(s.env.Stdout,
 		"%.10s %s (%d of %d runs failed); with %.0f %% probability, the first bad commit is %s\n",
-		c.Hash, word, t.Failed, t.Failed+t.Passed, 100*p, suspects)
-	return output.SaveState(b.stateFile(), b.results)
+		c.Hash, word, revision.Failed, revision.Failed+revision.Passed, 100*p, suspects)
+	return output.SaveState(s.stateFile(), s.results)
 }
 
 // result returns the first bad commit, if the search was decided.
-func (b *commitSearch) result() (found Result, err error) {
-	from, to, p := b.search.Suspects()
-	suspects := b.commits[from : to+1]
+func (s *commitSearch) result() (found Result, err error) {
+	from, to, p := s.search.Suspects()
+	suspects := s.commits[from : to+1]
 	switch {
-	case !b.anyFailed():
+	case !s.anyFailed():
 		found.Text = fmt.Sprintf("%s did not break the promise in %d runs: there is nothing to bisect",
-			b.commits[len(b.commits)-1].Short(), b.search[len(b.search)-1].Passed)
+			s.commits[len(s.commits)-1].Short(), s.search[len(s.search)-1].Passed)
 		return found, exit.With(exit.Unknown, nil)
 	case p < requiredProbability:
 		found.Text = fmt.Sprintf("undecided after %d runs; run the same command to continue. Most "+
-			"likely (%.0f %% probability):", b.maxRuns, 100*p)
+			"likely (%.0f %% probability):", s.maxRuns, 100*p)
 		err = exit.With(exit.Unknown, nil)
 	case from == to:
 		found = Result{fmt.Sprintf("the first bad commit (%.0f %% probability):", 100*p), suspects}

@@ -38,13 +38,13 @@ func Find(ctx context.Context, dir string) (*Repository, error) {
 	lines := strings.Split(stdout, "\n")
 	// Hooks and scripts set variables such as GIT_DIR and GIT_INDEX_FILE. They would lead every git
 	// command, including those of a build, to the user's checkout.
-	local := map[string]bool{"GIT_NAMESPACE": true, "GIT_QUARANTINE_PATH": true}
+	selectsRepo := map[string]bool{"GIT_NAMESPACE": true, "GIT_QUARANTINE_PATH": true}
 	for _, name := range lines[2:] {
-		local[name] = name != "GIT_CONFIG_COUNT" && name != "GIT_CONFIG_PARAMETERS"
+		selectsRepo[name] = name != "GIT_CONFIG_COUNT" && name != "GIT_CONFIG_PARAMETERS"
 	}
 	r := &Repository{Top: lines[0], gitDir: lines[1]}
 	for _, v := range cmd.Environ() {
-		if name, _, _ := strings.Cut(v, "="); !local[name] && name != "PWD" {
+		if name, _, _ := strings.Cut(v, "="); !selectsRepo[name] && name != "PWD" {
 			r.env = append(r.env, v)
 		}
 	}

@@ -42,21 +42,21 @@ func readBuilds(names []string, common config.Config, fake string) (sides [2]bui
 }
 
 // readBuild parses the argument that names a build: an executable, an image, or a settings file.
-func readBuild(name string, common config.Config) (s build, err error) {
-	s = build{name: name, cfg: common}
-	s.cfg.SystemOptions = maps.Clone(common.SystemOptions)
+func readBuild(name string, common config.Config) (b build, err error) {
+	b = build{name: name, cfg: common}
+	b.cfg.SystemOptions = maps.Clone(common.SystemOptions)
 	if ext := filepath.Ext(name); ext == ".yaml" || ext == ".yml" {
-		if s.positions, err = settings.Read(name, settings.Flags(&s.cfg)); err != nil {
-			return s, err
+		if b.positions, err = settings.Read(name, settings.Flags(&b.cfg)); err != nil {
+			return b, err
 		}
 	} else {
 		src, err := provision.ResolveBuild(name, common.Runtime)
 		if err != nil {
-			return s, exit.WithHint(err, "a build can also be given as a settings file (YAML)")
+			return b, exit.WithHint(err, "a build can also be given as a settings file (YAML)")
 		}
-		s.cfg.Binary, s.cfg.Image = src.Binary, src.Image
+		b.cfg.Binary, b.cfg.Image = src.Binary, src.Image
 	}
-	return s, s.positions.Locate(s.cfg.Validate())
+	return b, b.positions.Locate(b.cfg.Validate())
 }
 
 // program returns the executable or the image of the build; "" if its settings name neither.
@@ -64,13 +64,13 @@ func (b build) program() string { return cmp.Or(b.cfg.Binary, b.cfg.Image) }
 
 // recordIdentity sets [build.identity] from the report of a run, unless it is already known.
 func (c *comparer) recordIdentity(side int, p plan, res run.Result) {
-	at := 0
+	index := 0
 	if side == newSide && c.isUpgrade(p) {
-		at = 1 // the report of an upgrade lists the old build first
+		index = 1 // the report of an upgrade lists the old build first
 	}
 	b := &c.sides[side].identity
-	if b.Digest == "" && res.Report != nil && at < len(res.Report.Run.Builds) {
-		*b = res.Report.Run.Builds[at]
+	if b.Digest == "" && res.Report != nil && index < len(res.Report.Run.Builds) {
+		*b = res.Report.Run.Builds[index]
 		b.Kept = "" // the copy may be removed with the run
 	}
 }
@@ -109,10 +109,10 @@ func (c *comparer) shareLimits(specs [2]run.Spec) {
 // settingsForOld returns the settings with which OLD repeats a run of NEW that had the settings
 // cfg. Each field in which the two builds differ gets the value of OLD.
 func (c *comparer) settingsForOld(cfg config.Config) config.Config {
-	from, to := c.sides[newSide].cfg, c.sides[oldSide].cfg
+	ofNew, ofOld := c.sides[newSide].cfg, c.sides[oldSide].cfg
 	old := cfg
-	for field, value := range reflect.ValueOf(to).Fields() {
-		valueOfNew := reflect.ValueOf(from).FieldByIndex(field.Index)
+	for field, value := range reflect.ValueOf(ofOld).Fields() {
+		valueOfNew := reflect.ValueOf(ofNew).FieldByIndex(field.Index)
 		if !reflect.DeepEqual(value.Interface(), valueOfNew.Interface()) {
 			reflect.ValueOf(&old).Elem().FieldByIndex(field.Index).Set(value)
 		}
@@ -122,9 +122,9 @@ func (c *comparer) settingsForOld(cfg config.Config) config.Config {
 		old = settings.Take(old, cfg, settings.Planning)
 		old.TimeLimit = cfg.TimeLimit // the steps of the plan must fit into the run
 	}
-	old.SystemOptions = changeOptions(cfg.SystemOptions, from.SystemOptions, to.SystemOptions)
-	if from.System != to.System {
-		old.SystemSpec, old.SystemFiles = to.SystemSpec, to.SystemFiles
+	old.SystemOptions = changeOptions(cfg.SystemOptions, ofNew.SystemOptions, ofOld.SystemOptions)
+	if ofNew.System != ofOld.System {
+		old.SystemSpec, old.SystemFiles = ofOld.SystemSpec, ofOld.SystemFiles
 	}
 	return old
 }

@@ -46,8 +46,8 @@ type comparison struct {
 	PairsPlanned int           `json:"planned"`
 	Budget       time.Duration `json:"budget_ns,omitempty"`
 	OutOfBudget  bool          `json:"out_of_budget,omitempty"`
-	// Worse lists what NEW does worse, and Open why the evidence is not enough. Verdict is "no worse",
-	// "worse" or "too few runs".
+	// Verdict is "no worse", "worse" or "too few runs". Worse lists what NEW does worse, and Open
+	// lists the reasons why the evidence is not enough.
 	Verdict  string          `json:"verdict"`
 	Worse    []string        `json:"worse"`
 	Open     []string        `json:"open,omitempty"`
@@ -101,7 +101,8 @@ type failureChange struct {
 // setExample makes the run in dir the example of the failure. p is the problem that the run
 // reported. dir is empty if the run was not kept.
 func (f *failureChange) setExample(p failure.Problem, dir string) {
-	if f.Headline = headlineOf(p); p.Failure() == f.Name {
+	f.Headline = headlineOf(p)
+	if p.Failure() == f.Name {
 		f.DisplayName = failure.DisplayName(&p)
 	}
 	if dir != "" {

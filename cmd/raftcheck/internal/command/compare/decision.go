@@ -144,14 +144,14 @@ func (r *comparison) addMetricObjections(
 // objectIfWorse adds an objection for each metric that is worse in NEW. Its reason begins with
 // claim.
 func (r *comparison) objectIfWorse(claim string, metrics []metricChange) {
-	for _, f := range metrics {
-		if f.Worse {
-			r.addObjection(objection{proven: true, pages: f.worstPair(),
+	for _, m := range metrics {
+		if m.Worse {
+			r.addObjection(objection{proven: true, pages: m.worstPair(),
 				reason: fmt.Sprintf("%s: the %s went from %s to %s (%+.0f %%; the tolerance is %.4g %%)",
-					claim, f.label, f.format(f.Old), f.format(f.Paired), 100*f.Change, 100*r.Tolerance),
+					claim, m.label, m.format(m.Old), m.format(m.Paired), 100*m.Change, 100*r.Tolerance),
 				advice: "Find the cause of the slowdown, or accept it with a larger --tolerance. Replay " +
 					"the run in which NEW was furthest behind with:",
-				command: run.ReplayCommand(f.Runs[newSide])})
+				command: run.ReplayCommand(m.Runs[newSide])})
 		}
 	}
 }

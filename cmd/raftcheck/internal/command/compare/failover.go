@@ -26,8 +26,8 @@ const (
 // failoverPairs are the pairs that measure how long writes stop when a node fails.
 type failoverPairs struct {
 	failoverPlan
-	begun int
-	ended []*pair
+	pairsBegun int
+	endedPairs []*pair
 }
 
 // failoverResult is the result of the [failoverPairs]. docs/REPORT_JSON.md describes its JSON.
@@ -48,15 +48,15 @@ type failoverResult struct {
 // or there is no time.
 func (c *comparer) nextForFailover() *campaign.Job {
 	f := &c.failover
-	if c.startErr != nil || f.begun >= c.opts.Pairs || !c.fitsBudget(f.length) {
+	if c.startErr != nil || f.pairsBegun >= c.opts.Pairs || !c.fitsBudget(f.length) {
 		return nil
 	}
 	if r := f.result(c.opts); r.Verdict != tooFew || r.futile {
 		return nil
 	}
 	p := &pair{plan: plan{cfg: f.settings(c.randomPairSettings), schedule: f.schedule}}
-	p.cfg.Seed += uint64(f.begun)
-	f.begun++
+	p.cfg.Seed += uint64(f.pairsBegun)
+	f.pairsBegun++
 	c.inProgress = append(c.inProgress, p)
 	return c.job(p)
 }
@@ -68,7 +68,7 @@ func (f *failoverPairs) isFailoverPlan(p plan) bool {
 
 // result compares the outages after each disruption.
 func (f *failoverPairs) result(opts Options) *failoverResult {
-	r := &failoverResult{Verdict: notCompared, Pairs: len(f.ended)}
+	r := &failoverResult{Verdict: notCompared, Pairs: len(f.endedPairs)}
 	for _, d := range f.skipped {
 		r.skip(d, d.skipReason)
 	}
@@ -109,9 +109,9 @@ func (f *failoverPairs) result(opts Options) *failoverResult {
 			largestSlowdown = max(largestSlowdown, *change.SlowerAtMost)
 		}
 	}
-	switch longer := (&comparison{Metrics: r.metrics}).whatIsWorse(); {
-	case longer != "":
-		r.Verdict, r.text = worse, "slower failover: "+longer
+	switch slowdowns := (&comparison{Metrics: r.metrics}).whatIsWorse(); {
+	case slowdowns != "":
+		r.Verdict, r.text = worse, "slower failover: "+slowdowns
 	case r.whyUndecided != "":
 		r.Verdict, r.text = tooFew, fmt.Sprintf("failover is undecided: %s (%s)", r.whyUndecided,
 			r.remedy(opts))
@@ -155,7 +155,7 @@ func (r *failoverResult) skip(d disruption, why string) {
 // fault was healed, its outage is only a lower bound. Two such outages say nothing about which
 // build is slower, and are left out.
 func (f *failoverPairs) samples(d disruption) (all []sample) {
-	for _, p := range f.ended {
+	for _, p := range f.endedPairs {
 		for round := range rounds {
 			onOld, onNew := d.outage(p.runs[oldSide], round), d.outage(p.runs[newSide], round)
 			if least := min(onOld, onNew); least > 0 && (!d.forcesFailover || least < f.holdLimit) {
@@ -170,7 +170,7 @@ func (f *failoverPairs) samples(d disruption) (all []sample) {
 // roundsUnmeasuredOnOld counts the rounds that have a measurement from a valid run of NEW, but none
 // from OLD, whose run was invalid.
 func (f *failoverPairs) roundsUnmeasuredOnOld(d disruption) (n int) {
-	for _, p := range f.ended {
+	for _, p := range f.endedPairs {
 		onOld, onNew := p.runs[oldSide], p.runs[newSide]
 		if onOld.Outcome() != report.RunInvalid || onNew.Outcome() != report.RunValid {
 			continue

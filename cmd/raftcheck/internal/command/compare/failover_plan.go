@@ -145,14 +145,14 @@ func (p *failoverPlan) addSteps() {
 	var steps []nemesis.Step
 	for _, d := range p.disruptions {
 		for round := range rounds {
-			lasts := restartTime
+			duration := restartTime
 			if d.forcesFailover {
-				lasts = max(lasts, p.electionTimeout)
+				duration = max(duration, p.electionTimeout)
 			}
 			for _, target := range d.targets {
-				steps = append(steps, nemesis.Step{Fault: d.fault, Target: target, At: p.length, For: lasts,
+				steps = append(steps, nemesis.Step{Fault: d.fault, Target: target, At: p.length, For: duration,
 					Scenario: d.scenario(round)})
-				p.length += lasts + settleTime
+				p.length += duration + settleTime
 			}
 		}
 	}
@@ -173,10 +173,10 @@ func (p *failoverPlan) settings(cfg config.Config) config.Config {
 	// Each node needs a client that stays with it, or the next fault would wait in vain for that node
 	// to serve. The other half of the clients look for the new leader.
 	cfg.Load.Clients = ""
-	enough := config.Config{Concurrency: "2n", Nodes: cfg.Nodes}
-	needed, _ := enough.Clients()
+	twoPerNode := config.Config{Concurrency: "2n", Nodes: cfg.Nodes}
+	needed, _ := twoPerNode.Clients()
 	if clients, _ := cfg.Clients(); clients < needed { // the settings have been validated
-		cfg.Concurrency = enough.Concurrency
+		cfg.Concurrency = twoPerNode.Concurrency
 	}
 	if p.electionTimeout > 0 && cfg.OpTimeout == config.Default().OpTimeout {
 		cfg.OpTimeout = min(cfg.OpTimeout, max(p.electionTimeout/4, minOpTimeout))

@@ -54,8 +54,8 @@ type finding struct {
 // still ran OLD. That is so if it occurred before any node was upgraded, or if OLD alone shows it
 // about as often.
 //
-// Equal counts so far are enough for the second case. Replays continue until they prove it, and
-// take priority over the runs that NEW needs in order to ship.
+// For the second case, it is enough that OLD has so far failed at least as often as NEW. This is
+// provisional: replays continue, and may change the result.
 func (f *finding) belongsToOld() bool {
 	asOften := f.pairs.IsNoWorse() || f.pairs.Old().Failed >= max(f.pairs.New().Failed, 1)
 	return f.inUpgrade && !f.inNewAlone && (len(f.plans) == 0 || asOften)
@@ -133,8 +133,8 @@ type failingPlan struct {
 	example run.Result
 	// problem is how example, or else the first run with the plan, showed the finding.
 	problem failure.Problem
-	// begun and inProgress count the replays of the plan. Each replay is a pair of runs.
-	begun, inProgress int
+	// replaysBegun and inProgress count the replays of the plan. Each replay is a pair of runs.
+	replaysBegun, inProgress int
 	// failuresOnOld and failuresOnNew count the replays in which that build showed the finding.
 	failuresOnOld, failuresOnNew int
 	// inconclusive counts the replays in which a run could not have shown the finding.
@@ -157,7 +157,7 @@ const (
 func (f *finding) addPlan(p plan, res run.Result, evidence failure.Run) (keep bool) {
 	untried := 0
 	for _, other := range f.plans {
-		if other.begun == 0 {
+		if other.replaysBegun == 0 {
 			untried++
 		}
 	}
@@ -177,7 +177,8 @@ func (f *finding) addPlan(p plan, res run.Result, evidence failure.Run) (keep bo
 // not been replayed, or only NEW has failed in its replays. Such a plan matters because a new bug
 // can have the same symptom as a bug of both builds.
 func (p *failingPlan) mayShowNewBug() bool {
-	return p.inProgress == 0 && (p.begun == 0 || p.failuresOnOld == 0 && 2*p.failuresOnNew >= p.begun)
+	return p.inProgress == 0 &&
+		(p.replaysBegun == 0 || p.failuresOnOld == 0 && 2*p.failuresOnNew >= p.replaysBegun)
 }
 
 // priority is highest for the plan that should be replayed next. Plans that fail often get most
@@ -186,7 +187,7 @@ func (p *failingPlan) priority() float64 {
 	if p.mayShowNewBug() {
 		return math.Inf(1)
 	}
-	return float64(p.failuresOnOld+p.failuresOnNew+1) / math.Pow(float64(p.begun+1), 1.5)
+	return float64(p.failuresOnOld+p.failuresOnNew+1) / math.Pow(float64(p.replaysBegun+1), 1.5)
 }
 
 // nextPlan returns the plan whose replay would be most informative, or nil if the finding needs no
@@ -196,8 +197,8 @@ func (f *finding) nextPlan(fits func(time.Duration) bool) *failingPlan {
 		return nil
 	}
 	wanted := slices.DeleteFunc(slices.Clone(f.plans), func(p *failingPlan) bool {
-		fruitless := p.begun >= maxFruitlessPairs*(p.failuresOnOld+p.failuresOnNew+1) ||
-			confidence.IsFutile(p.inconclusive, p.begun-p.inconclusive-p.inProgress)
+		fruitless := p.replaysBegun >= maxFruitlessPairs*(p.failuresOnOld+p.failuresOnNew+1) ||
+			confidence.IsFutile(p.inconclusive, p.replaysBegun-p.inconclusive-p.inProgress)
 		decided := f.pairs.IsNoWorse() && !p.mayShowNewBug()
 		return decided || fruitless || p.inProgress >= maxPairsAtOnce || !fits(p.cfg.TimeLimit)
 	})
@@ -212,7 +213,7 @@ func (f *finding) nextPlan(fits func(time.Duration) bool) *failingPlan {
 // replays returns the number of replays that have begun.
 func (f *finding) replays() (n int) {
 	for _, p := range f.plans {
-		n += p.begun
+		n += p.replaysBegun
 	}
 	return n
 }
@@ -237,7 +238,7 @@ func (fs *findings) findOrAdd(name string, evidence failure.Run) *finding {
 		func(f *finding) bool { return f.name == name })
 }
 
-// failuresOnNew returns the findings that NEW has shown.
+// inNew returns the findings that NEW has shown.
 func (fs findings) inNew() findings {
 	return slices.DeleteFunc(slices.Clone(fs), func(f *finding) bool { return !f.isInNew() })
 }

@@ -31,19 +31,19 @@ type gate struct {
 	files    []*regressionFile
 	coverage gateCoverage
 
-	// searchBegun counts the runs of the search that have begun, and otherBegun the replays and the
-	// runs of regression files.
-	searchBegun, otherBegun int
-	upgrades                upgrades
-	reasons                 map[string]int // counts the runs without a verdict by their reasons
+	// searchRunsBegun counts the runs of the search that have begun, and otherRunsBegun the replays
+	// and the runs of regression files.
+	searchRunsBegun, otherRunsBegun int
+	upgrades                        upgrades
+	noVerdictCounts                 map[string]int // runs without a verdict, by reason
 
 	// firstErr is the first error that kept raftcheck from completing a run or other work. failedRuns
 	// counts the runs with such an error.
 	firstErr   error
 	failedRuns int
 
-	// speedBegun reports that the comparison of speed has begun.
-	speedBegun bool
+	// hasBegunSpeed reports that the comparison of speed has begun.
+	hasBegunSpeed bool
 	// speedTook is the time that comparing speed has taken so far.
 	speedTook time.Duration
 	// pairOverhead estimates how long a pair takes beyond its time limits, to start and to be checked.
@@ -58,7 +58,8 @@ type runCount struct {
 }
 
 func (c *runCount) add(res run.Result) {
-	if c.Runs++; res.Outcome().HasVerdict() {
+	c.Runs++
+	if res.Outcome().HasVerdict() {
 		c.Decided++
 	}
 }
@@ -91,7 +92,7 @@ func runGate(ctx context.Context, env run.Env, sides [2]build, store string, opt
 }
 
 func newGate(env run.Env, sides [2]build, opts Options) *gate {
-	g := &gate{reasons: map[string]int{},
+	g := &gate{noVerdictCounts: map[string]int{},
 		upgrades: upgrades{Skipped: whyNoUpgrade(sides[oldSide], sides[newSide])}}
 	g.coverage.newBuild, env.Coverage = sides[newSide].cfg, g.coverage.add
 	g.search = &explore.Search{Request: explore.Requests(env), Ended: g.searchEnded,
@@ -110,8 +111,9 @@ func newGate(env run.Env, sides [2]build, opts Options) *gate {
 // searchOutcomes counts the runs of the search by outcome.
 func (g *gate) searchOutcomes() failure.Tally { return g.search.Outcomes }
 
-// neededRuns returns how many runs of the search must have a verdict. Runs that ended early do not
-// count: NEW may ship with a failure that OLD has too, and the rest of their plans was not tested.
+// neededRuns returns how many runs of the search must have a verdict. Each run that a failure ended
+// early adds one, since the rest of its plan was not tested. This matters because NEW may still
+// ship if OLD has that failure too.
 func (g *gate) neededRuns() int { return failure.MinRuns + g.search.EndedEarly }
 
 // isSetByUser reports whether the user has set a flag, for both builds or in the settings file of
@@ -201,7 +203,7 @@ func (g *gate) recordNoVerdict(p plan, res run.Result, evidence failure.Run) boo
 	if name == "" || evidence.Problems[0].Known != "" {
 		return false
 	}
-	g.reasons[name]++
+	g.noVerdictCounts[name]++
 	keep := false
 	if g.recurs(name) {
 		f := g.findings.findOrAdd(name, evidence)
@@ -216,7 +218,7 @@ func (g *gate) recordNoVerdict(p plan, res run.Result, evidence failure.Run) boo
 
 // recurs reports whether a reason for no verdict is too frequent in the search to be bad luck.
 func (g *gate) recurs(reason string) bool {
-	return confidence.Rate{Failed: g.reasons[reason], Runs: g.searchOutcomes().Made()}.Recurs()
+	return confidence.Rate{Failed: g.noVerdictCounts[reason], Runs: g.searchOutcomes().Made()}.Recurs()
 }
 
 // recordSingleRun records a run of NEW that belongs to no pair, and removes the run unless it is an
@@ -244,15 +246,17 @@ func (g *gate) endPair(p *pair) {
 }
 
 // measuredPairs returns the pairs that have measured speed or failover.
-func (g *gate) measuredPairs() []*pair { return slices.Concat(g.randomPairs, g.failover.ended) }
+func (g *gate) measuredPairs() []*pair {
+	return slices.Concat(g.randomPairs, g.failover.endedPairs)
+}
 
 // removeMeasuredRuns removes the runs of [gate.measuredPairs], except for those that the result
 // names.
-func (g *gate) removeMeasuredRuns(a *gateResult) {
+func (g *gate) removeMeasuredRuns(r *gateResult) {
 	for _, p := range g.measuredPairs() {
 		for _, res := range p.runs {
-			if !slices.ContainsFunc(a.Metrics,
-				func(f metricChange) bool { return slices.Contains(f.Runs, res.Dir) }) {
+			if !slices.ContainsFunc(r.Metrics,
+				func(m metricChange) bool { return slices.Contains(m.Runs, res.Dir) }) {
 				campaign.RemoveRun(res)
 			}
 		}

@@ -14,12 +14,13 @@ import (
 // run makes all runs. It ends at half of the budget if NEW is rejected by then.
 func (g *gate) run(ctx context.Context) error {
 	c := g.campaign
-	half := c.Until.Add(-g.opts.Budget / 2)
-	err := c.Run(ctx, g.runsWhile(func() bool { return time.Now().Before(half) }, g.nextInFirstHalf))
+	halfTime := c.Until.Add(-g.opts.Budget / 2)
+	err := c.Run(ctx,
+		g.runsWhile(func() bool { return time.Now().Before(halfTime) }, g.nextInFirstHalf))
 	// compareSpeed returns early when one of its runs shows a failure, which must be replayed first.
 	// So alternate between replays and measuring, until a round starts no new pair.
-	for begun := -1; err == nil && begun < g.randomPairsBegun+g.failover.begun && !g.isWorse(); {
-		begun = g.randomPairsBegun + g.failover.begun
+	for begun := -1; err == nil && begun < g.randomPairsBegun+g.failover.pairsBegun && !g.isWorse(); {
+		begun = g.randomPairsBegun + g.failover.pairsBegun
 		if err = c.Run(ctx, g.runsWhile(g.mayStillShip, g.nextRequiredRun)); err == nil && !g.isWorse() {
 			err = g.compareSpeed(ctx)
 		}
@@ -72,7 +73,7 @@ const maxLeadOverSearch = 12
 // nextInFirstHalf returns a run for the first half of the budget, in which the search makes about
 // half of the runs.
 func (g *gate) nextInFirstHalf() (*campaign.Job, error) {
-	if g.otherBegun < g.searchBegun+maxLeadOverSearch {
+	if g.otherRunsBegun < g.searchRunsBegun+maxLeadOverSearch {
 		if job := g.nextReplayOrRegression(); job != nil {
 			return job, nil
 		}
@@ -88,21 +89,21 @@ func (g *gate) nextInFirstHalf() (*campaign.Job, error) {
 // failure comes first.
 func (g *gate) nextReplayOrRegression() *campaign.Job {
 	if job := g.nextReplay(); job != nil {
-		g.otherBegun += 2 // a run on each build
+		g.otherRunsBegun += 2 // a run on each build
 		return job
 	}
 	job := g.nextRegression()
 	if job != nil {
-		g.otherBegun++
+		g.otherRunsBegun++
 	}
 	return job
 }
 
 // nextRequiredRun returns a run that NEW needs in order to ship, regardless of its speed, or nil.
 func (g *gate) nextRequiredRun() (*campaign.Job, error) {
-	searched := g.searchOutcomes()
+	searchTally := g.searchOutcomes()
 	lacksUpgrade := g.upgrades.Skipped == "" && (g.upgrades.begun == 0 || g.upgrades.needsRetry())
-	lacksRuns := searched.Decided() < g.neededRuns() && searched.Made() < 2*g.neededRuns()
+	lacksRuns := searchTally.Decided() < g.neededRuns() && searchTally.Made() < 2*g.neededRuns()
 	if lacksRuns || lacksUpgrade {
 		if job, err := g.nextOfSearch(); job != nil || err != nil {
 			return job, err
@@ -118,7 +119,7 @@ func (g *gate) nextOfSearch() (*campaign.Job, error) {
 	}
 	job, err := g.search.Next()
 	if job != nil {
-		g.searchBegun++
+		g.searchRunsBegun++
 	}
 	return job, err
 }
@@ -132,8 +133,8 @@ func speedRunTime(budget time.Duration) time.Duration {
 // compareSpeed runs short pairs without faults and pairs that measure failover, while nothing else
 // runs. It returns when both are decided, or when a failure needs replays.
 func (g *gate) compareSpeed(ctx context.Context) error {
-	if !g.speedBegun {
-		g.speedBegun = true
+	if !g.hasBegunSpeed {
+		g.hasBegunSpeed = true
 		g.printProgress("comparing speed and failover, each in at most %s of runs",
 			phrase.Count(g.opts.Pairs, "pair"))
 		cfg := g.search.Space.Base
@@ -182,7 +183,7 @@ func (g *gate) speedAdvice(r *comparison) (string, effort) {
 	}
 	// Each pair for speed alternates with a pair for failover. Add an estimate for the latter if
 	// speedTook includes none.
-	if f := &g.failover; f.schedule != nil && len(f.ended) == 0 {
+	if f := &g.failover; f.schedule != nil && len(f.endedPairs) == 0 {
 		overhead += overhead + f.length
 	}
 	budget := budgetForSpeed(g.opts.Budget, pairs, overhead)

@@ -43,66 +43,66 @@ type gateResult struct {
 
 // result evaluates all runs, and decides whether NEW may ship.
 func (g *gate) result(interrupted bool) *gateResult {
-	searched := g.searchOutcomes()
-	a := &gateResult{comparison: g.speedComparison(), Seed: g.sides[newSide].cfg.Seed,
-		Upgrades: g.upgrades.result(), Search: runCount{searched.Made(), searched.Decided()},
+	searchTally := g.searchOutcomes()
+	r := &gateResult{comparison: g.speedComparison(), Seed: g.sides[newSide].cfg.Seed,
+		Upgrades: g.upgrades.result(), Search: runCount{searchTally.Made(), searchTally.Decided()},
 		Regressions: g.files, Notes: append(g.findings.notesOnOld(), g.notes...)}
-	speed, slower := a.Verdict, a.whatIsWorse()
-	a.Worse = nil // addPart rebuilds the list, which so far covers only speed
+	speed, slower := r.Verdict, r.whatIsWorse()
+	r.Worse = nil // addPart rebuilds the list, which so far covers only speed
 	if interrupted {
-		a.stopReason = "the comparison was interrupted"
-		a.addObjection(interruptObjection(g.opts))
+		r.stopReason = "the comparison was interrupted"
+		r.addObjection(interruptObjection(g.opts))
 	} else if g.firstErr != nil {
-		a.stopReason = withoutLog(g.firstErr)
-		a.addObjection(objection{
-			reason: "An error kept raftcheck from completing its work: " + a.stopReason,
+		r.stopReason = withoutLog(g.firstErr)
+		r.addObjection(objection{
+			reason: "An error kept raftcheck from completing its work: " + r.stopReason,
 			advice: "Correct the error, then compare the builds again."})
 	}
-	if a.stopReason != "" {
-		a.Open = append(a.Open, a.stopReason)
+	if r.stopReason != "" {
+		r.Open = append(r.Open, r.stopReason)
 	}
 	for _, f := range g.findings.inNew() {
 		// Leave out a reason for no verdict that seemed frequent in the first runs, but is rare in the
 		// whole search.
 		if !f.isNoVerdictReason || f.pairs.IsWorse() || g.recurs(f.name) {
-			a.Failures = append(a.Failures, g.describe(f))
+			r.Failures = append(r.Failures, g.describe(f))
 		}
 	}
 	failover := g.failover.result(g.opts)
 	if g.isWorse() || speed == worse || failover.Verdict == worse {
 		// Set the verdict early, so that the parts below do not advise a larger budget for a build that
 		// is already rejected.
-		a.Verdict = worse
+		r.Verdict = worse
 	}
-	a.addFailures(g.opts)
-	a.addRunCountParts(searched, g.neededRuns(), g.opts)
-	advice, needs := g.speedAdvice(a.comparison)
-	a.addMetricObjections(speed, needs, failover, g.opts)
-	a.addFailoverPart(failover, speed)
+	r.addFailures(g.opts)
+	r.addRunCountParts(searchTally, g.neededRuns(), g.opts)
+	advice, speedEffort := g.speedAdvice(r.comparison)
+	r.addMetricObjections(speed, speedEffort, failover, g.opts)
+	r.addFailoverPart(failover, speed)
 	switch {
 	case speed == worse:
-		a.addPart("speed", report.RunInvalid, "slower: "+slower)
+		r.addPart("speed", report.RunInvalid, "slower: "+slower)
 	case speed == noWorse:
-		a.addPart("speed", report.RunValid, "speed: "+a.speedText())
-	case len(a.Worse) == 0:
-		a.addPart("speed", report.RunUnknown,
-			"speed is undecided: "+a.whySpeedIsUndecided()+" ("+advice+")")
+		r.addPart("speed", report.RunValid, "speed: "+r.speedText())
+	case len(r.Worse) == 0:
+		r.addPart("speed", report.RunUnknown,
+			"speed is undecided: "+r.whySpeedIsUndecided()+" ("+advice+")")
 	}
-	a.addFailover(failover)
-	for i, f := range a.Metrics {
+	r.addFailover(failover)
+	for i, f := range r.Metrics {
 		if !f.Worse {
-			a.Metrics[i].Runs = nil // only the runs that show a slowdown are kept on disk
+			r.Metrics[i].Runs = nil // only the runs that show a slowdown are kept on disk
 		}
 	}
 	for _, issue := range g.search.Known.Tally() {
 		if !issue.Ended.IsZero() {
-			a.Notes = append(a.Notes, "This known issue has expired: "+issue.Name)
+			r.Notes = append(r.Notes, "This known issue has expired: "+issue.Name)
 		} else if issue.Seen > 0 {
-			a.Known = append(a.Known, issue.Name)
+			r.Known = append(r.Known, issue.Name)
 		}
 	}
-	a.conclude()
-	return a
+	r.conclude()
+	return r
 }
 
 // describe returns what is known about a finding, with the plan that shows it best.
@@ -115,7 +115,8 @@ func (g *gate) describe(f *finding) failureChange {
 		inUpgrade:   f.inUpgrade,
 		DisplayName: f.displayName}
 	c.setExample(p.problem, c.Run)
-	if c.Page = failure.PageOf(c.Run); c.Run != "" && !f.isNoVerdictReason {
+	c.Page = failure.PageOf(c.Run)
+	if c.Run != "" && !f.isNoVerdictReason {
 		c.KeepCommand = fmt.Sprintf("raftcheck shrink %s --keep-as %s", shell.Quote(c.Run),
 			shell.Quote(filepath.Join(g.regressionsDir(), regression.NameFor(f.name)+".yaml")))
 	}
@@ -137,60 +138,60 @@ func (g *gate) regressionsDir() string {
 }
 
 // addPart records the result of a part of the comparison.
-func (a *gateResult) addPart(name string, outcome report.Outcome, text string) {
-	a.parts = append(a.parts, report.Case{Name: name, Outcome: outcome, Text: text})
+func (r *gateResult) addPart(name string, outcome report.Outcome, text string) {
+	r.parts = append(r.parts, report.Case{Name: name, Outcome: outcome, Text: text})
 	if outcome == report.RunInvalid {
-		a.Worse = append(a.Worse, text)
+		r.Worse = append(r.Worse, text)
 	} else if outcome != report.RunValid {
-		a.Open = append(a.Open, text)
+		r.Open = append(r.Open, text)
 	}
 }
 
 // addFailoverPart adds the part for failover. An undecided result is left out if an earlier part
 // has rejected NEW, and has no advice if speed rejects NEW.
-func (a *gateResult) addFailoverPart(failover *failoverResult, speedVerdict string) {
-	if failover.Verdict == notCompared || failover.Verdict == tooFew && len(a.Worse) > 0 {
+func (r *gateResult) addFailoverPart(failover *failoverResult, speedVerdict string) {
+	if failover.Verdict == notCompared || failover.Verdict == tooFew && len(r.Worse) > 0 {
 		return
 	}
 	text := failover.text
 	if failover.Verdict == tooFew && speedVerdict == worse {
 		text = "failover is undecided: " + failover.whyUndecided
 	}
-	a.addPart("failover", outcomeOfVerdict[failover.Verdict], text)
+	r.addPart("failover", outcomeOfVerdict[failover.Verdict], text)
 }
 
 // addPartWithObjection records the result of a part, and also o unless the part has passed.
-func (a *gateResult) addPartWithObjection(
+func (r *gateResult) addPartWithObjection(
 	name string, outcome report.Outcome, text string, o objection,
 ) {
-	a.addPart(name, outcome, text)
+	r.addPart(name, outcome, text)
 	if outcome != report.RunValid {
-		a.addObjection(o)
+		r.addObjection(o)
 	}
 }
 
 // addFailures adds a part for each failure and each regression file.
-func (a *gateResult) addFailures(opts Options) {
+func (r *gateResult) addFailures(opts Options) {
 	outcomes := map[string]report.Outcome{
 		newInBuild: report.RunInvalid, moreFrequent: report.RunInvalid, fileFailed: report.RunInvalid,
 		inBoth: report.RunValid, filePassed: report.RunValid, fileKnown: report.RunValid,
 		tooRare: report.RunUnknown, fileUnfinished: report.RunUnknown}
-	for _, f := range a.Regressions {
-		a.addPartWithObjection("regression file "+f.File, outcomes[f.Result], f.text(), f.objection(opts))
+	for _, f := range r.Regressions {
+		r.addPartWithObjection("regression file "+f.File, outcomes[f.Result], f.text(), f.objection(opts))
 	}
-	for _, f := range a.Failures {
+	for _, f := range r.Failures {
 		outcome := outcomes[f.Origin]
 		if f.isNoVerdictReason && f.Worse { // runs without a verdict prove no bug
 			outcome = report.RunUnknown
 		}
-		a.addPartWithObjection("failure: "+f.Name, outcome, a.failureText(f), f.objection(opts))
+		r.addPartWithObjection("failure: "+f.Name, outcome, r.failureText(f), f.objection(opts))
 	}
 }
 
 // addRunCountParts adds the parts that say whether the search and the upgrades had enough runs.
-func (a *gateResult) addRunCountParts(searched failure.Tally, neededRuns int, opts Options) {
-	add := func(name, subject string, runs failure.Tally, needed int, enough string) report.Case {
-		c := report.Case{Outcome: report.RunValid, Text: enough}
+func (r *gateResult) addRunCountParts(searchTally failure.Tally, neededRuns int, opts Options) {
+	add := func(name, subject string, runs failure.Tally, needed int, passedText string) report.Case {
+		c := report.Case{Outcome: report.RunValid, Text: passedText}
 		advice := ""
 		if runs.Shortfall(needed, opts.Budget) != "" {
 			c = report.Case{Outcome: report.RunUnknown,
@@ -205,46 +206,46 @@ func (a *gateResult) addRunCountParts(searched failure.Tally, neededRuns int, op
 				if runs.Decided() > 0 {
 					o.requiredEffort.budget = failure.BudgetFor(opts.Budget, runs.Decided(), needed)
 				}
-				if a.Verdict != worse {
+				if r.Verdict != worse {
 					advice = " (" + failure.BudgetAdvice(opts.Budget, runs.Decided(), needed) + ")"
 				}
 			}
 			o.reason = subject + " incomplete: " + c.Text
-			a.addObjection(o)
+			r.addObjection(o)
 		}
-		a.addPart(name, c.Outcome, name+": "+c.Text+advice)
+		r.addPart(name, c.Outcome, name+": "+c.Text+advice)
 		return c
 	}
-	text := runCount{searched.Made(), searched.Decided()}.text()
-	if searched.Decided() > 0 && searched[failure.Invalid] == 0 {
-		text = searched.RuledOut()
+	text := runCount{searchTally.Made(), searchTally.Decided()}.text()
+	if searchTally.Decided() > 0 && searchTally[failure.Invalid] == 0 {
+		text = searchTally.RuledOut()
 	}
-	a.searchPart = add("search", "The search for bugs in NEW is", searched, neededRuns, text)
-	if u := a.Upgrades; u.Skipped == "" {
-		a.upgradePart = add("upgrades", "The test of upgrades from OLD to NEW is",
+	r.searchPart = add("search", "The search for bugs in NEW is", searchTally, neededRuns, text)
+	if u := r.Upgrades; u.Skipped == "" {
+		r.upgradePart = add("upgrades", "The test of upgrades from OLD to NEW is",
 			failure.Tally{failure.Valid: u.Decided, failure.Unknown: u.Runs - u.Decided}, 1, u.text())
 	} else {
-		a.Notes = append(a.Notes, "Upgrades were not tested: "+u.Skipped)
+		r.Notes = append(r.Notes, "Upgrades were not tested: "+u.Skipped)
 	}
 }
 
 // conclude sets the verdict, the first line and the evidence.
-func (a *gateResult) conclude() {
-	a.comparison.conclude()
-	a.setDecision(map[string]string{worse: "DO NOT SHIP", tooFew: "NOT CLEARED to ship",
+func (r *gateResult) conclude() {
+	r.comparison.conclude()
+	r.setDecision(map[string]string{worse: "DO NOT SHIP", tooFew: "NOT CLEARED to ship",
 		noWorse: "MAY SHIP"})
-	a.Answer, a.Evidence = a.Decision+": "+a.Reason, a.evidence()
-	if more := len(a.decisiveObjections()) - 1; more > 0 {
-		a.Answer += " (and " + phrase.Count(more, "more reason") + ")"
+	r.Answer, r.Evidence = r.Decision+": "+r.Reason, r.evidence()
+	if more := len(r.decisiveObjections()) - 1; more > 0 {
+		r.Answer += " (and " + phrase.Count(more, "more reason") + ")"
 	}
 }
 
 // keptRuns returns the directories of the runs that show failures.
-func (a *gateResult) keptRuns() (dirs []string) {
-	for _, f := range a.Regressions {
+func (r *gateResult) keptRuns() (dirs []string) {
+	for _, f := range r.Regressions {
 		dirs = append(dirs, f.Run)
 	}
-	for _, f := range a.Failures {
+	for _, f := range r.Failures {
 		if f.Page != "" {
 			dirs = append(dirs, f.Run)
 		}

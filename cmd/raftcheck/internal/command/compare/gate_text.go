@@ -13,45 +13,45 @@ import (
 )
 
 // writeText writes the result for a terminal.
-func (a *gateResult) writeText(out io.Writer) {
+func (r *gateResult) writeText(out io.Writer) {
 	line := func(format string, args ...any) { printLine(out, format, args...) }
-	line("%s", a.Answer)
+	line("%s", r.Answer)
 	line("")
-	line("Evidence: %s.", a.Evidence)
-	a.writeBuilds(out)
-	line("seed: %d", a.Seed)
-	if a.stopReason != "" {
-		line("%s", a.stopReason)
+	line("Evidence: %s.", r.Evidence)
+	r.writeBuilds(out)
+	line("seed: %d", r.Seed)
+	if r.stopReason != "" {
+		line("%s", r.stopReason)
 	}
-	for _, part := range a.parts {
+	for _, part := range r.parts {
 		if !strings.HasPrefix(part.Name, "failure: ") {
 			line("%s", part.Text)
 		}
 	}
-	for _, name := range a.Known {
+	for _, name := range r.Known {
 		line("known issue: %s", name)
 	}
-	for _, text := range a.Notes {
+	for _, text := range r.Notes {
 		line("%s.", text)
 	}
-	a.Failover.writeSkipped(out)
-	for _, text := range a.Coverage.lines() {
+	r.Failover.writeSkipped(out)
+	for _, text := range r.Coverage.lines() {
 		line("%s", text)
 	}
-	a.writeFailures(line)
-	if len(a.Metrics) > 0 {
-		t := report.Table{Head: []string{"", "OLD", "NEW", "change", "", "report"}, Rows: a.metricRows()}
+	r.writeFailures(line)
+	if len(r.Metrics) > 0 {
+		t := report.Table{Head: []string{"", "OLD", "NEW", "change", "", "report"}, Rows: r.metricRows()}
 		fmt.Fprintf(out, "\n%s", t.Text())
-		if a.Pairs > 0 {
+		if r.Pairs > 0 {
 			line("Throughput and latency were measured in runs without faults.")
 		}
 	}
 }
 
 // writeFailures writes the failures of each plan together, and the entries for known issues.
-func (a *gateResult) writeFailures(line func(format string, args ...any)) {
+func (r *gateResult) writeFailures(line func(format string, args ...any)) {
 	entries, written := "", map[string]bool{}
-	for _, first := range a.Failures {
+	for _, first := range r.Failures {
 		for _, item := range strings.Split("\n"+first.KnownEntry, "\n  - ")[1:] {
 			// The entries of two failures may share a symptom.
 			if item = "  - " + strings.TrimSuffix(item, "\n") + "\n"; !strings.Contains(entries, item) {
@@ -63,9 +63,9 @@ func (a *gateResult) writeFailures(line func(format string, args ...any)) {
 		}
 		written[first.Run] = true
 		line("")
-		for _, f := range a.Failures {
+		for _, f := range r.Failures {
 			if f.Run == first.Run {
-				line("%s", a.failureText(f))
+				line("%s", r.failureText(f))
 				if f.Headline != "" && !f.isNoVerdictReason {
 					line("  %s", f.Headline)
 				}
@@ -90,13 +90,14 @@ func (a *gateResult) writeFailures(line func(format string, args ...any)) {
 }
 
 // failureText says which builds have a failure, and in how many pairs each build showed it.
-func (a *gateResult) failureText(f failureChange) string {
+func (r *gateResult) failureText(f failureChange) string {
 	evidence := "no pair of runs was conclusive"
 	if f.NewRuns > 0 {
 		evidence = fmt.Sprintf("NEW in %d of %s, OLD in %d", f.NewShown,
 			phrase.Count(f.NewRuns, "pair"), f.OldShown)
 	}
-	if evidence += f.remark(); f.Origin == tooRare && f.whyUndecided == "" && a.Verdict != worse {
+	evidence += f.remark()
+	if f.Origin == tooRare && f.whyUndecided == "" && r.Verdict != worse {
 		evidence += "; a larger --budget allows more pairs"
 	}
 	return fmt.Sprintf("%s: %s (%s)", f.status, f.title(), evidence)
@@ -148,47 +149,47 @@ func (f *regressionFile) text() string {
 }
 
 // evidence says how many runs with a verdict each part of the gate had.
-func (a *gateResult) evidence() string {
-	all := []string{phrase.Count(a.Search.Decided, "run") + " of the search",
-		phrase.Count(a.Upgrades.Decided, "upgrade"), "speed in " + phrase.Count(a.Pairs, "pair")}
-	if a.Upgrades.Decided == 0 {
+func (r *gateResult) evidence() string {
+	all := []string{phrase.Count(r.Search.Decided, "run") + " of the search",
+		phrase.Count(r.Upgrades.Decided, "upgrade"), "speed in " + phrase.Count(r.Pairs, "pair")}
+	if r.Upgrades.Decided == 0 {
 		all[1] = "upgrades not tested"
 	}
-	if a.Pairs == 0 {
+	if r.Pairs == 0 {
 		all[2] = "speed not compared"
 	}
-	if n := a.Failover.Pairs; n > 0 {
+	if n := r.Failover.Pairs; n > 0 {
 		all = append(all, "failover in "+phrase.Count(n, "pair"))
 	} else {
 		all = append(all, "failover not compared")
 	}
-	if n := len(a.Regressions); n > 0 {
-		passed := slices.DeleteFunc(slices.Clone(a.Regressions), func(f *regressionFile) bool {
+	if n := len(r.Regressions); n > 0 {
+		passed := slices.DeleteFunc(slices.Clone(r.Regressions), func(f *regressionFile) bool {
 			return f.Result != filePassed
 		})
 		all = append(all, fmt.Sprintf("%d of %s passed", len(passed),
 			phrase.Count(n, "regression file")))
 	}
-	if a.Known != nil {
-		all = append(all, phrase.Count(len(a.Known), "known issue")+" occurred")
+	if r.Known != nil {
+		all = append(all, phrase.Count(len(r.Known), "known issue")+" occurred")
 	}
 	return strings.Join(all, ", ")
 }
 
 // writeMarkdown writes the result for the summary of a CI job.
-func (a *gateResult) writeMarkdown(w io.Writer) error {
+func (r *gateResult) writeMarkdown(w io.Writer) error {
 	var text strings.Builder
-	a.writeText(&text)
+	r.writeText(&text)
 	// The heading is formatted as code, so that names from users cannot become markup.
 	first, rest, _ := strings.Cut(text.String(), "\n\n")
 	return writeSummary(w, "`"+strings.ReplaceAll(first, "`", "'")+"`", rest)
 }
 
 // writeJUnit writes a test case for each part, and one for the result.
-func (a *gateResult) writeJUnit(w io.Writer) error {
-	return report.WriteCases(w, "raftcheck compare", append(slices.Clone(a.parts),
-		report.Case{Name: "NEW is no worse than OLD", Outcome: outcomeOfVerdict[a.Verdict],
-			Text: a.Answer + ". Evidence: " + a.Evidence + "."}))
+func (r *gateResult) writeJUnit(w io.Writer) error {
+	return report.WriteCases(w, "raftcheck compare", append(slices.Clone(r.parts),
+		report.Case{Name: "NEW is no worse than OLD", Outcome: outcomeOfVerdict[r.Verdict],
+			Text: r.Answer + ". Evidence: " + r.Evidence + "."}))
 }
 
 // printLine prints one line that is safe for a terminal, whatever the arguments hold.

@@ -39,8 +39,8 @@ const (
 )
 
 // margin returns the largest slowdown that NEW may have, given [Options.Margin].
-func (b slowdownLimit) margin(margin float64) float64 {
-	return [...]float64{unbounded: math.Inf(1), withinMargin: margin, withinDouble: max(margin, 1)}[b]
+func (l slowdownLimit) margin(margin float64) float64 {
+	return [...]float64{unbounded: math.Inf(1), withinMargin: margin, withinDouble: max(margin, 1)}[l]
 }
 
 // speedMetrics returns the metrics of speed, for runs with or without faults.
@@ -122,11 +122,11 @@ type metricChange struct {
 	margin       float64 // see [slowdownLimit.margin]
 }
 
-func (f *metricChange) hasMargin() bool { return !math.IsInf(f.margin, 0) }
+func (m *metricChange) hasMargin() bool { return !math.IsInf(m.margin, 0) }
 
 // worstPair returns the reports of [metricChange.Runs].
-func (f *metricChange) worstPair() (links []link) {
-	for side, dir := range f.Runs {
+func (m *metricChange) worstPair() (links []link) {
+	for side, dir := range m.Runs {
 		links = append(links, link{"Open the run of " + sideNames[side], failure.PageOf(dir)})
 	}
 	return links
@@ -139,10 +139,10 @@ type sample struct {
 }
 
 // samples returns a sample for each pair in which both runs have the metric.
-func (f metric) samples(pairs [][2]*report.Report) (all []sample) {
+func (m metric) samples(pairs [][2]*report.Report) (all []sample) {
 	for _, p := range pairs {
-		if a, b := f.measure(p[oldSide]), f.measure(p[newSide]); a > 0 && b > 0 {
-			all = append(all, sample{a, b, []string{p[oldSide].Run.Dir, p[newSide].Run.Dir}})
+		if onOld, onNew := m.measure(p[oldSide]), m.measure(p[newSide]); onOld > 0 && onNew > 0 {
+			all = append(all, sample{onOld, onNew, []string{p[oldSide].Run.Dir, p[newSide].Run.Dir}})
 		}
 	}
 	return all
@@ -151,15 +151,15 @@ func (f metric) samples(pairs [][2]*report.Report) (all []sample) {
 // compare tests whether a metric got worse by more than the tolerance. It compares the ratios of
 // the pairs, so that slow and fast plans have equal weight. levelPerMetric is the significance
 // level of this test.
-func (f metric) compare(samples []sample, tolerance, margin, levelPerMetric float64) metricChange {
+func (m metric) compare(samples []sample, tolerance, margin, levelPerMetric float64) metricChange {
 	var olds, news, changes, logExcess []float64
 	var worst []string
 	for _, s := range samples {
-		a, b := s.onOld, s.onNew
-		olds, news = append(olds, a), append(news, b)
-		change := math.Log(b / a)
+		onOld, onNew := s.onOld, s.onNew
+		olds, news = append(olds, onOld), append(news, onNew)
+		change := math.Log(onNew / onOld)
 		changes = append(changes, change)
-		if f.higherIsBetter {
+		if m.higherIsBetter {
 			change = -change
 		}
 		if len(logExcess) == 0 || change-math.Log1p(tolerance) > slices.Max(logExcess) {
@@ -168,8 +168,8 @@ func (f metric) compare(samples []sample, tolerance, margin, levelPerMetric floa
 		logExcess = append(logExcess, change-math.Log1p(tolerance))
 	}
 	shift, low, high := stats.Shift(changes, 0.95)
-	c := metricChange{Name: f.name, Old: median(olds), New: median(news), Change: math.Expm1(shift),
-		PValue: stats.SignedRank(logExcess), Runs: worst, metric: f, measurements: samples,
+	c := metricChange{Name: m.name, Old: median(olds), New: median(news), Change: math.Expm1(shift),
+		PValue: stats.SignedRank(logExcess), Runs: worst, metric: m, measurements: samples,
 		margin: margin}
 	c.Paired = c.Old * (1 + c.Change)
 	if !math.IsInf(low, 0) {
@@ -185,19 +185,19 @@ func (f metric) compare(samples []sample, tolerance, margin, levelPerMetric floa
 
 // marginFor returns the largest slowdown that NEW may have for the metric, or infinity if there is
 // no limit. In runs with random faults, tail latency depends on where a fault happens to hit.
-func (f metric) marginFor(underFaults bool, margin float64) float64 {
-	if f.limit == withinDouble && underFaults {
+func (m metric) marginFor(underFaults bool, margin float64) float64 {
+	if m.limit == withinDouble && underFaults {
 		return math.Inf(1)
 	}
-	return f.limit.margin(margin)
+	return m.limit.margin(margin)
 }
 
 // setUpperBound sets SlowerAtMost and Undecided. For each pair, logExcess has the logarithm of the
 // factor by which NEW was slower, minus logTolerance. The bound is a confidence bound for the mean,
 // so a few runs that are far slower count in full. A rank test would hide them.
-func (f *metricChange) setUpperBound(logExcess []float64, logTolerance, margin float64) {
+func (m *metricChange) setUpperBound(logExcess []float64, logTolerance, margin float64) {
 	n := float64(len(logExcess))
-	f.Undecided = !math.IsInf(margin, 0)
+	m.Undecided = !math.IsInf(margin, 0)
 	if n < 2 {
 		return
 	}
@@ -209,10 +209,10 @@ func (f *metricChange) setUpperBound(logExcess []float64, logTolerance, margin f
 		squares += (x + logTolerance - mean) * (x + logTolerance - mean)
 	}
 	spread := strictQuantile(n-1) * math.Sqrt(squares/(n-1))
-	f.SlowerAtMost = new(math.Expm1(min(mean+spread/math.Sqrt(n), math.Log(math.MaxFloat32))))
-	f.Undecided = *f.SlowerAtMost > margin
-	if distance := math.Log1p(margin) - mean; f.Undecided && distance > 0 {
-		f.PairsToDecide = max(f.PairsToDecide,
+	m.SlowerAtMost = new(math.Expm1(min(mean+spread/math.Sqrt(n), math.Log(math.MaxFloat32))))
+	m.Undecided = *m.SlowerAtMost > margin
+	if distance := math.Log1p(margin) - mean; m.Undecided && distance > 0 {
+		m.PairsToDecide = max(m.PairsToDecide,
 			int(min(math.Ceil(spread*spread/(distance*distance)), campaign.MaxRuns)))
 	}
 }

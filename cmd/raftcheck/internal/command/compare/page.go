@@ -119,26 +119,26 @@ func (r *comparison) page(opts Options) *page {
 }
 
 // page returns the page of a comparison with a search.
-func (a *gateResult) page(opts Options) *page {
-	p := a.comparison.page(opts)
-	p.Searched, p.Coverage, p.Notes = true, a.Coverage.lines(), nil
-	for _, name := range a.Known {
+func (r *gateResult) page(opts Options) *page {
+	p := r.comparison.page(opts)
+	p.Searched, p.Coverage, p.Notes = true, r.Coverage.lines(), nil
+	for _, name := range r.Known {
 		p.Notes = append(p.Notes, "A known issue occurred, and its rates were not compared: "+name+".")
 	}
-	if a.stopReason != "" {
-		p.Notes = append(p.Notes, phrase.Capitalize(a.stopReason)+".")
+	if r.stopReason != "" {
+		p.Notes = append(p.Notes, phrase.Capitalize(r.stopReason)+".")
 	}
-	for _, text := range a.Notes {
+	for _, text := range r.Notes {
 		p.Notes = append(p.Notes, text+".")
 	}
-	p.Notes = append(p.Notes, "Evidence: "+a.Evidence+".",
-		fmt.Sprintf("The budget was %v, and the seed %d.", a.Budget, a.Seed))
-	for _, f := range a.Regressions {
+	p.Notes = append(p.Notes, "Evidence: "+r.Evidence+".",
+		fmt.Sprintf("The budget was %v, and the seed %d.", r.Budget, r.Seed))
+	for _, f := range r.Regressions {
 		p.Files = append(p.Files, f.row())
 	}
-	p.Overview[failuresRow] = a.searchOverview()
+	p.Overview[failuresRow] = r.searchOverview()
 	p.Overview[filesRow].describeFiles(p.Files)
-	p.Overview[upgradesRow].describeUpgrades(a)
+	p.Overview[upgradesRow].describeUpgrades(r)
 	return p
 }
 
@@ -182,8 +182,8 @@ func (r *comparison) speedSection() metricSection {
 	s := metricSection{Title: "Speed", About: fmt.Sprintf("Measured in %s of runs %s. Each line "+
 		"joins the two runs of a pair.", phrase.Count(r.Pairs, "pair"), r.faultsText())}
 	// The metrics of failover are at the end of the list.
-	for _, f := range r.Metrics[:len(r.Metrics)-len(r.Failover.metrics)] {
-		s.Metrics = append(s.Metrics, f.card(r.Tolerance, r.Pairs >= r.PairsNeeded))
+	for _, m := range r.Metrics[:len(r.Metrics)-len(r.Failover.metrics)] {
+		s.Metrics = append(s.Metrics, m.card(r.Tolerance, r.Pairs >= r.PairsNeeded))
 	}
 	return s
 }
@@ -193,24 +193,24 @@ func (r *comparison) failoverSection() metricSection {
 		About: fmt.Sprintf("How long writes stopped after a fault, in %s of runs. Each line joins the "+
 			"same fault on both builds. Outages below %v count as %[2]v.",
 			phrase.Count(r.Failover.Pairs, "pair"), shortestOutage)}
-	for _, f := range r.Failover.metrics {
-		s.Metrics = append(s.Metrics, f.card(r.Tolerance, len(f.measurements) >= minSamples))
+	for _, m := range r.Failover.metrics {
+		s.Metrics = append(s.Metrics, m.card(r.Tolerance, len(m.measurements) >= minSamples))
 	}
 	return s
 }
 
 // card returns the metric with its plots. A metric without enough samples cannot pass.
-func (f *metricChange) card(tolerance float64, hasEnoughSamples bool) metricCard {
-	c := metricCard{Title: f.label, Pairs: plotPairs(f), Ratio: plotRatio(f, tolerance),
-		Summary: fmt.Sprintf("%s → %s (%+.1f %%)", f.format(f.Old), f.format(f.Paired), 100*f.Change)}
+func (m *metricChange) card(tolerance float64, hasEnoughSamples bool) metricCard {
+	c := metricCard{Title: m.label, Pairs: plotPairs(m), Ratio: plotRatio(m, tolerance),
+		Summary: fmt.Sprintf("%s → %s (%+.1f %%)", m.format(m.Old), m.format(m.Paired), 100*m.Change)}
 	switch {
-	case f.Worse:
-		c.Badge, c.Links = badge{red, "worse"}, f.worstPair()
+	case m.Worse:
+		c.Badge, c.Links = badge{red, "worse"}, m.worstPair()
 	case !hasEnoughSamples:
 		c.Badge = badge{amber, "too few pairs"}
-	case !f.hasMargin():
+	case !m.hasMargin():
 		c.Badge = badge{grey, "not shown to be worse"}
-	case f.Undecided:
+	case m.Undecided:
 		c.Badge = badge{amber, "undecided"}
 	default:
 		c.Badge = badge{green, "within the margin"}

@@ -16,7 +16,8 @@ type overviewRow struct {
 	Text  string
 }
 
-// The indexes of the rows of the overview that depend on whether there was a search.
+// Indexes into [page.Overview]. [comparison.page] fills these rows for a comparison without a
+// search. After a search, [gateResult.page] overwrites them with its own results.
 const failuresRow, filesRow, upgradesRow = 0, 1, 2
 
 // worst returns the badge that needs the most attention. There must be at least one badge.
@@ -59,11 +60,11 @@ func (r *comparison) failuresOverview(enoughRuns bool, runsText string) overview
 	return row
 }
 
-func (a *gateResult) searchOverview() overviewRow {
-	row := a.failuresOverview(a.searchPart.Outcome == report.RunValid, a.searchPart.Text)
+func (r *gateResult) searchOverview() overviewRow {
+	row := r.failuresOverview(r.searchPart.Outcome == report.RunValid, r.searchPart.Text)
 	switch {
 	case row.Badge.Tone != green:
-	case len(a.Known) > 0:
+	case len(r.Known) > 0:
 		row.Badge = badge{grey, "known issues"}
 	default:
 		row.Badge.Text = "none in the search" // a regression file may have failed
@@ -79,7 +80,8 @@ func (row *overviewRow) describeFiles(files []fileRow) {
 	var badges []badge
 	passed := 0
 	for _, f := range files {
-		if badges = append(badges, f.Badge); f.Badge.Tone == green {
+		badges = append(badges, f.Badge)
+		if f.Badge.Tone == green {
 			passed++
 		}
 	}
@@ -87,9 +89,9 @@ func (row *overviewRow) describeFiles(files []fileRow) {
 	row.Text = fmt.Sprintf("%d of %s passed", passed, phrase.Count(len(files), "file"))
 }
 
-func (row *overviewRow) describeUpgrades(a *gateResult) {
-	u := a.Upgrades
-	failures := slices.DeleteFunc(slices.Clone(a.Failures),
+func (row *overviewRow) describeUpgrades(r *gateResult) {
+	u := r.Upgrades
+	failures := slices.DeleteFunc(slices.Clone(r.Failures),
 		func(f failureChange) bool { return !f.inUpgrade })
 	runsText := phrase.Count(u.Runs, "run") + " with an upgrade from OLD to NEW"
 	switch {
@@ -100,8 +102,8 @@ func (row *overviewRow) describeUpgrades(a *gateResult) {
 		row.Text = u.Skipped
 	case u.Runs == 0:
 		row.Text = "the comparison ended before an upgrade was finished"
-	case a.upgradePart.Outcome != report.RunValid:
-		row.Badge, row.Text = badge{amber, "undecided"}, a.upgradePart.Text
+	case r.upgradePart.Outcome != report.RunValid:
+		row.Badge, row.Text = badge{amber, "undecided"}, r.upgradePart.Text
 	case u.passed < u.Decided:
 		row.Badge.Text = "no new failure"
 		row.Text = fmt.Sprintf("%d of %s showed a known issue or a failure of OLD, which may hide "+
@@ -114,9 +116,9 @@ func (row *overviewRow) describeUpgrades(a *gateResult) {
 // summariesWithTone returns the title and the summary of each metric whose badge has the given
 // tone.
 func (s metricSection) summariesWithTone(tone string) (all []string) {
-	for _, f := range s.Metrics {
-		if f.Badge.Tone == tone {
-			all = append(all, f.Title+": "+f.Summary)
+	for _, m := range s.Metrics {
+		if m.Badge.Tone == tone {
+			all = append(all, m.Title+": "+m.Summary)
 		}
 	}
 	return all

@@ -16,21 +16,21 @@ const oldSide, newSide = 0, 1
 // pair is the runs of one plan on OLD and on NEW. Every pair is evidence about every finding.
 type pair struct {
 	plan
-	// owner and replayed are the finding and the plan that a replay is made for. Both are nil for a
-	// pair that measures speed or failover.
+	// owner and replayedPlan are the finding and the plan that a replay is made for. Both are nil for
+	// a pair that measures speed or failover.
 	owner        *finding
 	replayedPlan *failingPlan
 
 	// runs and evidence have the results, indexed by oldSide and newSide.
-	runs         [2]run.Result
-	evidence     [2]failure.Run
-	begun, ended int  // numbers of runs, 0 to 2; OLD begins first
-	keepNewRun   bool // the run of NEW is an example of a finding
+	runs                 [2]run.Result
+	evidence             [2]failure.Run
+	runsBegun, runsEnded int  // numbers of runs, 0 to 2; OLD begins first
+	keepNewRun           bool // the run of NEW is an example of a finding
 }
 
 // secondRun returns the run on NEW of a pair whose run on OLD has begun, or nil.
 func (c *comparer) secondRun() *campaign.Job {
-	if n := len(c.inProgress); n > 0 && c.inProgress[n-1].begun == 1 {
+	if n := len(c.inProgress); n > 0 && c.inProgress[n-1].runsBegun == 1 {
 		return c.job(c.inProgress[n-1])
 	}
 	return nil
@@ -69,7 +69,7 @@ func (c *comparer) wantedReplay() (next *finding, plan *failingPlan) {
 // nextReplay returns the first run of a replay, or nil if no finding needs one now.
 func (c *comparer) nextReplay() *campaign.Job {
 	for f, failing := c.wantedReplay(); f != nil; f, failing = c.wantedReplay() {
-		failing.begun++
+		failing.replaysBegun++
 		failing.inProgress++
 		c.replaysBegun++
 		p := &pair{plan: failing.plan, owner: f, replayedPlan: failing}
@@ -84,7 +84,7 @@ func (c *comparer) nextReplay() *campaign.Job {
 // job returns the next run of a pair. If a build cannot run the plan, it ends the pair and returns
 // nil.
 func (c *comparer) job(p *pair) *campaign.Job {
-	side := p.begun
+	side := p.runsBegun
 	q, err := c.requestOn(side, p.plan)
 	if err != nil {
 		if p.replayedPlan == nil {
@@ -92,13 +92,14 @@ func (c *comparer) job(p *pair) *campaign.Job {
 		} else {
 			c.addNote(fmt.Sprintf("%s cannot replay a failing plan: %v", sideNames[side], err))
 		}
-		p.begun, p.ended = 2, p.ended+2-p.begun // the runs that never began count as ended
+		// The runs that never began count as ended.
+		p.runsBegun, p.runsEnded = 2, p.runsEnded+2-p.runsBegun
 		c.countPairs()
 		return nil
 	}
-	p.begun++
-	ended := func(res run.Result) { c.runEnded(p, side, res) }
-	return &campaign.Job{Request: q, Ended: ended, Interrupted: ended}
+	p.runsBegun++
+	onEnd := func(res run.Result) { c.runEnded(p, side, res) }
+	return &campaign.Job{Request: q, Ended: onEnd, Interrupted: onEnd}
 }
 
 // requestOn returns the run of a plan of NEW on one of the builds.
@@ -107,7 +108,8 @@ func (c *comparer) requestOn(side int, p plan) (run.Request, error) {
 		if p.cfg.UpgradeTo != "" && p.schedule != nil {
 			p = c.withoutUpgrade(p)
 		}
-		if p.cfg = c.settingsForOld(p.cfg); c.failover.isFailoverPlan(p) {
+		p.cfg = c.settingsForOld(p.cfg)
+		if c.failover.isFailoverPlan(p) {
 			p.cfg = c.failover.settings(p.cfg)
 		}
 	}
@@ -123,12 +125,12 @@ func (c *comparer) runEnded(p *pair, side int, res run.Result) {
 	if side == oldSide && p.cfg.UpgradeTo != "" {
 		countRestartsAsUpgrade(p.evidence[side])
 	}
-	p.ended++
+	p.runsEnded++
 	c.outOfBudget = c.outOfBudget || res.Cut && p.replayedPlan == nil
-	switch first := p.replayedPlan == nil && len(c.randomPairs) == 0; {
-	case first && res.Boot != nil && side == oldSide: // there is nothing to compare NEW with
+	switch isFirstPair := p.replayedPlan == nil && len(c.randomPairs) == 0; {
+	case isFirstPair && res.Boot != nil && side == oldSide: // there is nothing to compare NEW with
 		c.startErr = cmp.Or(c.startErr, fmt.Errorf("%s does not start: %w", c.sides[side].name, res.Boot))
-	case first && res.Report == nil && res.Outcome() == failure.Failed:
+	case isFirstPair && res.Report == nil && res.Outcome() == failure.Failed:
 		c.startErr = cmp.Or(c.startErr, fmt.Errorf("%s: %w", c.sides[side].name, res.Failure))
 	}
 	c.countPairs()
@@ -138,14 +140,14 @@ func (c *comparer) runEnded(p *pair, side int, res run.Result) {
 // since the time that a run takes depends on whether it fails: counting the quickest pairs first
 // would bias the result.
 func (c *comparer) countPairs() {
-	for ; len(c.inProgress) > 0 && c.inProgress[0].ended == 2; c.inProgress = c.inProgress[1:] {
+	for ; len(c.inProgress) > 0 && c.inProgress[0].runsEnded == 2; c.inProgress = c.inProgress[1:] {
 		p := c.inProgress[0]
 		switch {
 		case p.replayedPlan != nil:
 			p.replayedPlan.inProgress--
 		case p.runs[oldSide].Cut || p.runs[newSide].Cut:
 		case c.failover.isFailoverPlan(p.plan):
-			c.failover.ended = append(c.failover.ended, p)
+			c.failover.endedPairs = append(c.failover.endedPairs, p)
 		default:
 			c.randomPairs = append(c.randomPairs, p)
 		}
@@ -156,7 +158,8 @@ func (c *comparer) countPairs() {
 		}
 		for _, f := range c.findings {
 			before := f.origin()
-			if c.countPair(p, f); f.origin() != before {
+			c.countPair(p, f)
+			if f.origin() != before {
 				c.printProgress("%s: %s", f.status(), f.displayName)
 			}
 		}

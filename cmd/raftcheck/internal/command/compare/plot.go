@@ -30,18 +30,18 @@ type pairLine struct {
 }
 
 // plotPairs draws the samples on an axis that begins at zero, so that small changes look small.
-func plotPairs(f *metricChange) (p pairsPlot) {
+func plotPairs(m *metricChange) (p pairsPlot) {
 	top := 0.0
-	for _, s := range f.measurements {
+	for _, s := range m.measurements {
 		top = max(top, s.onOld, s.onNew)
 	}
 	step := math.Pow(10, math.Floor(math.Log10(top/2)))
 	top = math.Ceil(top/step) * step
 	y := func(value float64) float64 { return position(value/top, pairsBottom, pairsTop) }
-	p.Ticks = []tick{{y(0), "0"}, {y(top / 2), f.format(top / 2)}, {y(top), f.format(top)}}
-	for _, s := range f.measurements {
+	p.Ticks = []tick{{y(0), "0"}, {y(top / 2), m.format(top / 2)}, {y(top), m.format(top)}}
+	for _, s := range m.measurements {
 		p.Lines = append(p.Lines, pairLine{y(s.onOld), y(s.onNew),
-			fmt.Sprintf("OLD %s, NEW %s", f.format(s.onOld), f.format(s.onNew))})
+			fmt.Sprintf("OLD %s, NEW %s", m.format(s.onOld), m.format(s.onNew))})
 	}
 	return p
 }
@@ -57,42 +57,42 @@ type ratioPlot struct {
 	Caption                  string
 }
 
-func plotRatio(f *metricChange, tolerance float64) ratioPlot {
-	ratio, exponent, quotient := 1+f.Change, 1.0, "NEW ÷ OLD"
-	if f.higherIsBetter {
+func plotRatio(m *metricChange, tolerance float64) ratioPlot {
+	ratio, exponent, quotient := 1+m.Change, 1.0, "NEW ÷ OLD"
+	if m.higherIsBetter {
 		ratio, exponent, quotient = 1/ratio, -1, "OLD ÷ NEW"
 	}
 	low, high, bound, margin := ratio, ratio, ratio, 1+tolerance
-	if f.Low != nil {
-		a, b := math.Pow(1+*f.Low, exponent), math.Pow(1+*f.High, exponent)
+	if m.Low != nil {
+		a, b := math.Pow(1+*m.Low, exponent), math.Pow(1+*m.High, exponent)
 		low, high = min(a, b), max(a, b)
 	}
-	if f.hasMargin() {
-		margin = 1 + f.margin
+	if m.hasMargin() {
+		margin = 1 + m.margin
 	}
-	hasBound := f.hasMargin() && f.SlowerAtMost != nil
+	hasBound := m.hasMargin() && m.SlowerAtMost != nil
 	if hasBound {
-		bound = 1 + *f.SlowerAtMost
+		bound = 1 + *m.SlowerAtMost
 	}
 	// The bound of a few pairs can be huge. It then stays at the edge, so that the rest is legible.
 	from, to := math.Log(min(low, 0.8)), math.Log(max(high, margin, 1.25, min(bound, 2*margin)))
 	padding := (to - from) * 0.4 // for the labels
 	from, to = from-padding, to+padding
-	at := func(x float64) tick {
+	tickAt := func(x float64) tick {
 		return tick{position((math.Log(x)-from)/(to-from), ratioLeft, ratioRight), formatFactor(x)}
 	}
-	p := ratioPlot{Ratio: at(ratio), Same: at(1), Tolerance: at(1 + tolerance),
+	p := ratioPlot{Ratio: tickAt(ratio), Same: tickAt(1), Tolerance: tickAt(1 + tolerance),
 		Caption: quotient + " = " + formatFactor(ratio) + "; too few pairs for an interval"}
-	if f.Low != nil {
-		p.Low, p.High = new(at(low)), new(at(high))
+	if m.Low != nil {
+		p.Low, p.High = new(tickAt(low)), new(tickAt(high))
 		p.Caption = fmt.Sprintf("%s = %s; 95 %% interval %s to %s", quotient, formatFactor(ratio),
 			formatFactor(low), formatFactor(high))
 	}
-	if f.hasMargin() {
-		p.Margin = new(at(margin))
+	if m.hasMargin() {
+		p.Margin = new(tickAt(margin))
 	}
 	if hasBound {
-		p.Bound = new(at(bound))
+		p.Bound = new(tickAt(bound))
 		p.Caption += "; upper bound " + formatFactor(bound)
 	}
 	return p

@@ -43,7 +43,7 @@ func (c *comparer) needsSpeedPair() bool {
 // take turns while both are undecided, so that neither uses up the budget.
 func (c *comparer) nextForMetrics() *campaign.Job {
 	first, second := c.nextForSpeed, c.nextForFailover
-	if c.failover.begun < c.randomPairsBegun {
+	if c.failover.pairsBegun < c.randomPairsBegun {
 		first, second = second, first
 	}
 	if job := first(); job != nil {
@@ -88,7 +88,7 @@ func (c *comparer) speedComparison() *comparison {
 	r.underFaults = slices.ContainsFunc(pairs,
 		func(p [2]*report.Report) bool { return len(p[newSide].Faults) > 0 })
 	measured := slices.DeleteFunc(speedMetrics(r.underFaults),
-		func(f metric) bool { return f.samples(pairs) == nil })
+		func(m metric) bool { return m.samples(pairs) == nil })
 	level := significanceLevel / float64(max(len(measured), 1))
 	r.PairsNeeded = max(stats.PairsFor(level), min(failure.MinRuns, c.opts.Pairs))
 	if !c.opts.AllPairs {
@@ -96,12 +96,12 @@ func (c *comparer) speedComparison() *comparison {
 		level = repeatedTestLevel(level, fullLevelPairs, len(pairs))
 	}
 	undecided := r.Pairs < r.PairsNeeded || len(measured) == 0
-	for _, f := range measured {
-		change := f.compare(f.samples(pairs), r.Tolerance, f.marginFor(r.underFaults, r.Margin), level)
+	for _, m := range measured {
+		change := m.compare(m.samples(pairs), r.Tolerance, m.marginFor(r.underFaults, r.Margin), level)
 		r.Metrics = append(r.Metrics, change)
 		undecided = undecided || change.Undecided
 		if change.Worse {
-			r.Worse = append(r.Worse, fmt.Sprintf("%s is worse by more than %g %%", f.name, 100*r.Tolerance))
+			r.Worse = append(r.Worse, fmt.Sprintf("%s is worse by more than %g %%", m.name, 100*r.Tolerance))
 		}
 	}
 	r.conclude()
@@ -121,9 +121,9 @@ func repeatedTestLevel(level float64, fullLevelPairs, pairs int) float64 {
 // pairsToDecide estimates how many pairs with a verdict would decide speed.
 func (r *comparison) pairsToDecide() int {
 	n := max(r.PairsNeeded, r.Pairs+1)
-	for _, f := range r.Metrics {
-		if f.Undecided && r.Pairs >= r.PairsNeeded {
-			n = max(n, cmp.Or(f.PairsToDecide, 2*r.Pairs))
+	for _, m := range r.Metrics {
+		if m.Undecided && r.Pairs >= r.PairsNeeded {
+			n = max(n, cmp.Or(m.PairsToDecide, 2*r.Pairs))
 		}
 	}
 	return n
@@ -132,9 +132,9 @@ func (r *comparison) pairsToDecide() int {
 // whySpeedIsUndecided says why the pairs do not decide speed.
 func (r *comparison) whySpeedIsUndecided() string {
 	pairs := phrase.Count(r.Pairs, "pair")
-	for _, f := range r.Metrics {
-		if f.Undecided && r.Pairs >= r.PairsNeeded && f.SlowerAtMost != nil {
-			return fmt.Sprintf("after %s of runs, %s", pairs, f.whyUndecided())
+	for _, m := range r.Metrics {
+		if m.Undecided && r.Pairs >= r.PairsNeeded && m.SlowerAtMost != nil {
+			return fmt.Sprintf("after %s of runs, %s", pairs, m.whyUndecided())
 		}
 	}
 	return fmt.Sprintf("speed was measured in %s of runs, but at least %d pairs are needed",
@@ -142,17 +142,17 @@ func (r *comparison) whySpeedIsUndecided() string {
 }
 
 // whyUndecided describes an upper bound that is too high.
-func (f *metricChange) whyUndecided() string {
+func (m *metricChange) whyUndecided() string {
 	return fmt.Sprintf("the %s may still be up to %.0f %% worse in NEW, and only %.4g %% would pass",
-		f.label, math.Ceil(100**f.SlowerAtMost), 100*f.margin)
+		m.label, math.Ceil(100**m.SlowerAtMost), 100*m.margin)
 }
 
 // speedText describes the speed of a NEW that is shown to be no slower.
 func (r *comparison) speedText() string {
 	slowdown := 0.0
-	for _, f := range r.Metrics {
-		if f.limit == withinMargin && f.SlowerAtMost != nil {
-			slowdown = max(slowdown, *f.SlowerAtMost)
+	for _, m := range r.Metrics {
+		if m.limit == withinMargin && m.SlowerAtMost != nil {
+			slowdown = max(slowdown, *m.SlowerAtMost)
 		}
 	}
 	return boundText(slowdown, r.Pairs)

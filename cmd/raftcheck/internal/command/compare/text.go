@@ -19,10 +19,10 @@ func (r *comparison) writeText(out io.Writer) {
 			fmt.Sprintf("in %d of %d", f.NewShown, f.NewRuns), "", worseMark(f.Worse), f.Page})
 	}
 	t.Rows = append(t.Rows, r.metricRows()...)
-	kept := 0
+	keptPromises := 0
 	for _, p := range r.Promises {
 		if p.OldBroken+p.NewBroken == 0 && p.OldChecked > 0 && p.NewChecked > 0 {
-			kept++
+			keptPromises++
 		}
 	}
 	fmt.Fprintf(out, "%s.\n\n", report.Printable(r.conclusion()))
@@ -31,7 +31,7 @@ func (r *comparison) writeText(out io.Writer) {
 		fmt.Fprintf(out, "\n%s", t.Text())
 	}
 	fmt.Fprintf(out, "\nBoth builds kept %s. Pairs of runs: %d; figures are medians.\n",
-		phrase.Count(kept, "promise"), r.Pairs)
+		phrase.Count(keptPromises, "promise"), r.Pairs)
 	if r.Failover.Verdict == noWorse {
 		printLine(out, "Time for %s.", r.Failover.text)
 	}
@@ -61,15 +61,15 @@ func (r *comparison) remarks() (all []string) {
 
 // metricRows returns a row of the table for each metric.
 func (r *comparison) metricRows() (rows [][]string) {
-	for _, f := range r.Metrics {
+	for _, m := range r.Metrics {
 		runs := ""
-		for _, dir := range f.Runs {
-			if f.Worse && dir != "" {
+		for _, dir := range m.Runs {
+			if m.Worse && dir != "" {
 				runs += " " + filepath.Join(dir, "report.html")
 			}
 		}
-		rows = append(rows, []string{f.label, f.format(f.Old), f.format(f.Paired),
-			fmt.Sprintf("%+.1f %%", 100*f.Change), f.remark(r.Tolerance), runs})
+		rows = append(rows, []string{m.label, m.format(m.Old), m.format(m.Paired),
+			fmt.Sprintf("%+.1f %%", 100*m.Change), m.remark(r.Tolerance), runs})
 	}
 	return rows
 }
@@ -96,18 +96,18 @@ func (r *comparison) remedy() string {
 }
 
 // remark returns the note beside a change in the table; "" if the change is within the tolerance.
-func (f *metricChange) remark(tolerance float64) string {
-	slower := f.Change
-	if f.higherIsBetter {
+func (m *metricChange) remark(tolerance float64) string {
+	slower := m.Change
+	if m.higherIsBetter {
 		slower = -slower
 	}
 	switch {
-	case f.Undecided && f.SlowerAtMost != nil:
-		return fmt.Sprintf("may be up to %.0f %% worse", 100**f.SlowerAtMost)
-	case !f.Worse && slower > tolerance:
+	case m.Undecided && m.SlowerAtMost != nil:
+		return fmt.Sprintf("may be up to %.0f %% worse", 100**m.SlowerAtMost)
+	case !m.Worse && slower > tolerance:
 		return "may be chance"
 	}
-	return worseMark(f.Worse)
+	return worseMark(m.Worse)
 }
 
 // conclusion returns the result in one sentence.
@@ -182,9 +182,9 @@ func (r *comparison) writeJUnit(w io.Writer) error {
 		add(p.Property, p.Worse, fmt.Sprintf("broken by OLD in %d of %d runs, by NEW in %d of %d",
 			p.OldBroken, p.OldChecked, p.NewBroken, p.NewChecked))
 	}
-	for _, f := range r.Metrics {
-		add(f.Name, f.Worse, fmt.Sprintf("%s, then %s: %+.1f %%", f.format(f.Old), f.format(f.Paired),
-			100*f.Change))
+	for _, m := range r.Metrics {
+		add(m.Name, m.Worse, fmt.Sprintf("%s, then %s: %+.1f %%", m.format(m.Old), m.format(m.Paired),
+			100*m.Change))
 	}
 	add("NEW is no worse than OLD", r.Verdict == worse, r.conclusion())
 	if r.OutOfBudget {

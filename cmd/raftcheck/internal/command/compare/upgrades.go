@@ -37,7 +37,8 @@ func (u *upgrades) needsRetry() bool {
 func (u *upgrades) result() upgrades {
 	r := *u
 	if u.Decided > 0 && !u.reachedUpgrade {
-		if r.Decided = 0; u.Runs >= retryLimit {
+		r.Decided = 0
+		if u.Runs >= retryLimit {
 			r.Skipped = "OLD failed before any node was upgraded"
 		}
 	}
@@ -98,8 +99,8 @@ func (g *gate) nextUpgrade() *campaign.Job {
 		space.Base.TimeLimit *= 2 // for faults before, between and after the steps of an upgrade
 	}
 	// The first upgrade is due after two runs of the search.
-	isDue := g.searchBegun >= u.begun*upgradePeriod+2 ||
-		u.needsRetry() && g.searchBegun >= failure.MinRuns
+	isDue := g.searchRunsBegun >= u.begun*upgradePeriod+2 ||
+		u.needsRetry() && g.searchRunsBegun >= failure.MinRuns
 	if u.Skipped != "" || !isDue || !g.search.Campaign.Fits(space.Base.TimeLimit) {
 		return nil
 	}
@@ -120,7 +121,8 @@ func (g *gate) nextUpgrade() *campaign.Job {
 			u.begun++
 			return &campaign.Job{Request: q, Interrupted: g.discardCutRun, Ended: func(res run.Result) {
 				u.reachedUpgrade = u.reachedUpgrade || reachedUpgrade(res)
-				if u.add(res); !res.Outcome().HasVerdict() && hasOneBuild(res) {
+				u.add(res)
+				if !res.Outcome().HasVerdict() && hasOneBuild(res) {
 					u.Skipped = sameProgram
 				}
 				if res.Outcome() == failure.Valid {

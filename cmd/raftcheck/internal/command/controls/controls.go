@@ -66,24 +66,24 @@ func Run(
 	if setup.Given == nil {
 		setup.Given = func(string) bool { return false }
 	}
-	user, err := run.Resolve(env.Catalog, setup.Config, nil)
+	userSpec, err := run.Resolve(env.Catalog, setup.Config, nil)
 	if err != nil {
 		return nil, setup.Places.Locate(err)
 	}
-	r := &runner{env: env, setup: setup, userSpec: user, out: opts.Out, total: len(names),
+	r := &runner{env: env, setup: setup, userSpec: userSpec, out: opts.Out, total: len(names),
 		store:    filepath.Join(setup.Config.Store, "controls"),
-		campaign: campaign.Options{Jobs: opts.Jobs}.Campaign(user.Config.Nodes, opts.Until)}
+		campaign: campaign.Options{Jobs: opts.Jobs}.Campaign(userSpec.Config.Nodes, opts.Until)}
 	r.campaign.Progress, r.campaign.MaxErrors, r.campaign.InOrder = env.Stderr, 0, false
 	rows := make([]report.Control, len(names))
 	for i, name := range names {
-		at := slices.Index(Names(), name)
-		if at < 0 {
+		index := slices.Index(Names(), name)
+		if index < 0 {
 			return nil, fmt.Errorf("unknown control %q; the controls are %s", name,
 				strings.Join(Names(), ", "))
 		}
 		rows[i] = report.Control{System: setup.System, Name: name, Ran: time.Now(),
 			Result: report.ControlUndecided, Text: "the control was stopped before it finished"}
-		r.waiting = append(r.waiting, &controlSeries{control: allControls()[at], row: &rows[i]})
+		r.waiting = append(r.waiting, &controlSeries{control: allControls()[index], row: &rows[i]})
 	}
 	if r.campaign.AtOnce > 1 { // start the slow controls first: they mostly wait
 		slices.Reverse(r.waiting)
@@ -138,33 +138,33 @@ func (r *runner) next(ctx context.Context) *campaign.Job {
 
 // job returns the next run of a control, or nil if it needs none or has no time.
 func (r *runner) job(ctx context.Context, s *controlSeries) (*campaign.Job, error) {
-	t := &attempt{env: r.env, setup: r.setup, userSpec: r.userSpec, earlierAttempts: s.attempts,
+	a := &attempt{env: r.env, setup: r.setup, userSpec: r.userSpec, earlierAttempts: s.attempts,
 		cfg: r.setup.Config}
-	t.cfg.Control, t.cfg.Store, t.cfg.Keep, t.cfg.UpgradeTo = s.name, r.store, false, ""
-	t.cfg.Seed += uint64(len(s.attempts)*len(Names()) + slices.Index(Names(), s.name))
-	o, err := s.prepare(ctx, t)
+	a.cfg.Control, a.cfg.Store, a.cfg.Keep, a.cfg.UpgradeTo = s.name, r.store, false, ""
+	a.cfg.Seed += uint64(len(s.attempts)*len(Names()) + slices.Index(Names(), s.name))
+	o, err := s.prepare(ctx, a)
 	switch {
 	case err != nil:
 		return nil, err
 	case o != outcome{}:
 		r.finish(s, o)
 		return nil, nil
-	case !r.campaign.Until.IsZero() && time.Until(r.campaign.Until) < t.cfg.TimeLimit:
+	case !r.campaign.Until.IsZero() && time.Until(r.campaign.Until) < a.cfg.TimeLimit:
 		// Campaign.Fits is too cautious here. It estimates from earlier runs, so it would expect each
 		// control to build the images or to recover from an outage.
 		return nil, nil
 	}
-	q, err := r.env.Request(t.cfg, t.plan)
+	q, err := r.env.Request(a.cfg, a.plan)
 	if err != nil {
 		return nil, err
 	}
 	q.BuildCache = &r.buildCache
 	fmt.Fprintf(r.env.Stderr, "control %s: run %d, workload %s, %v\n",
-		s.name, len(s.attempts)+1, q.Workload.Name(), t.cfg.TimeLimit)
+		s.name, len(s.attempts)+1, q.Workload.Name(), a.cfg.TimeLimit)
 	return &campaign.Job{Request: q, Interrupted: campaign.RemoveRun, Ended: func(res run.Result) {
-		t.res, s.attempts = res, append(s.attempts, t)
-		o, err := s.outcomeOfRun(ctx, t)
-		switch t.outcome = o; {
+		a.res, s.attempts = res, append(s.attempts, a)
+		o, err := s.outcomeOfRun(ctx, a)
+		switch a.outcome = o; {
 		case err != nil:
 			r.fail(s, err)
 		case o.retry && len(s.attempts) < s.maxRuns:
@@ -198,11 +198,11 @@ func (r *runner) finishOutOfTime(all []*controlSeries) {
 
 // finish fills in the row of a control, and keeps only the run that decides it.
 func (r *runner) finish(s *controlSeries, o outcome) {
-	deciding := len(s.attempts) - 1
-	for i, t := range slices.Backward(s.attempts) {
+	decidingIndex := len(s.attempts) - 1
+	for i, a := range slices.Backward(s.attempts) {
 		// If an earlier run missed the bug, report that miss, even if the last run could inject nothing.
-		if o.result == report.ControlNotPossible && t.outcome.result == report.ControlMissed {
-			o, deciding = t.outcome, i
+		if o.result == report.ControlNotPossible && a.outcome.result == report.ControlMissed {
+			o, decidingIndex = a.outcome, i
 		}
 	}
 	s.row.Result, s.row.Text, s.row.Advice, s.row.Ran = o.result, o.text, o.advice, time.Now()
@@ -212,11 +212,11 @@ func (r *runner) finish(s *controlSeries, o outcome) {
 		status += ": " + strings.TrimSuffix(o.text+"; "+o.advice, "; ")
 	}
 	fmt.Fprintln(r.env.Stderr, report.Printable(status))
-	for i, t := range s.attempts {
-		if i != deciding {
-			campaign.RemoveRun(t.res)
-		} else if s.row.Dir = t.res.Dir; t.res.Report != nil && r.out != "" {
-			s.row.Link = resultfiles.RelativeLink(r.out, t.res.Dir)
+	for i, a := range s.attempts {
+		if i != decidingIndex {
+			campaign.RemoveRun(a.res)
+		} else if s.row.Dir = a.res.Dir; a.res.Report != nil && r.out != "" {
+			s.row.Link = resultfiles.RelativeLink(r.out, a.res.Dir)
 		}
 	}
 }

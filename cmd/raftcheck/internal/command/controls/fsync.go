@@ -26,8 +26,8 @@ import (
 
 const (
 	powerFault = faultname.DiskPower
-	// The power fails for powerOffFor in the middle of the run. The first run takes fsyncRun, and each
-	// further run twice as long.
+	// powerOffFor is the duration of the power failure in the middle of the run. The first run takes
+	// fsyncRun, and each further run twice as long.
 	powerOffFor = 500 * time.Millisecond
 	fsyncRun    = 6 * time.Second
 )
@@ -37,23 +37,23 @@ func missingFsync() control {
 	return control{name: plant.MissingFsync, maxRuns: 3, prepare: prepareFsync, examine: examineFsync}
 }
 
-func prepareFsync(ctx context.Context, t *attempt) (outcome, error) {
-	if t.userSpec.InMemory() {
+func prepareFsync(ctx context.Context, a *attempt) (outcome, error) {
+	if a.userSpec.InMemory() {
 		return outcome{result: report.ControlNotPossible, text: "the fake runtime has no disks"}, nil
 	}
-	limit := fsyncRun << len(t.earlierAttempts)
+	limit := fsyncRun << len(a.earlierAttempts)
 	// The model of XFS loses unsynced directory entries together with unsynced file contents. So each
 	// disk returns to a state that it once had, from which a node can start.
-	t.setPlan(limit, powerFault, nemesis.Step{Fault: powerFault, Target: nemesis.All,
-		At: limit / 2, For: powerOffFor, Seed: t.cfg.Seed, Params: nemesis.Params{"fs": wire.XFS}})
-	if len(t.earlierAttempts) > 0 {
+	a.setPlan(limit, powerFault, nemesis.Step{Fault: powerFault, Target: nemesis.All,
+		At: limit / 2, For: powerOffFor, Seed: a.cfg.Seed, Params: nemesis.Params{"fs": wire.XFS}})
+	if len(a.earlierAttempts) > 0 {
 		return outcome{}, nil
 	}
 	// Before the first run, check that this machine can inject disk faults. Probe looks only at faults
 	// that were selected as a group, so ask for the whole group.
-	probe := t.cfg
+	probe := a.cfg
 	probe.Faults, probe.TimeLimit = []string{"disk"}, time.Hour
-	q, err := t.env.Request(probe, nil)
+	q, err := a.env.Request(probe, nil)
 	if err != nil {
 		return outcome{}, err
 	}
@@ -61,33 +61,33 @@ func prepareFsync(ctx context.Context, t *attempt) (outcome, error) {
 		return outcome{result: report.ControlNotPossible,
 			text: "this machine cannot inject disk faults: " + why}, nil
 	}
-	return t.whyNoPowerFailure(), nil
+	return a.whyNoPowerFailure(), nil
 }
 
 // whyNoPowerFailure explains why the user's own runs never make a majority of the nodes lose
 // unsynced data, and so cannot find a missing fsync. It returns the zero outcome if they can.
-func (t *attempt) whyNoPowerFailure() outcome {
-	subject, faults := "the night", t.userFaults()
-	if t.setup.Faults == nil {
+func (a *attempt) whyNoPowerFailure() outcome {
+	subject, faults := "the night", a.userFaults()
+	if a.setup.Faults == nil {
 		subject = "the test"
 	}
-	change := t.placeOf("faults") + ": add " + powerFault + ":target=all to the faults"
-	if plan := t.setup.Config.Plan; plan != "" {
+	change := a.placeOf("faults") + ": add " + powerFault + ":target=all to the faults"
+	if plan := a.setup.Config.Plan; plan != "" {
 		change = plan + ": add a step with fault: " + powerFault + " and target: all"
 	}
 	o := outcome{result: report.ControlMissed}
 	switch hasPowerFault := slices.ContainsFunc(faults, cutsPower); {
-	case !hasPowerFault && slices.Contains(t.userSpec.Capabilities.Without, powerFault):
+	case !hasPowerFault && slices.Contains(a.userSpec.Capabilities.Without, powerFault):
 		o.result = report.ControlAllowed
 		o.text = "the store does not promise to survive a power failure (without: " + powerFault + ")"
-	case t.dataDir() == "":
-		o.text, o.advice = "no data directory is set, so a power failure loses nothing", t.dataAdvice()
+	case a.dataDir() == "":
+		o.text, o.advice = "no data directory is set, so a power failure loses nothing", a.dataAdvice()
 	case !hasPowerFault:
 		o.text, o.advice = subject+" has no power failure", change
-	case t.setup.Config.KeepMajority:
+	case a.setup.Config.KeepMajority:
 		o.text = subject + " keeps a healthy quorum, so the power never fails on all nodes"
-		o.advice = t.placeOf("keep-majority") + ": remove the setting"
-	case t.setup.Faults == nil && !t.cutsPowerOfMajority():
+		o.advice = a.placeOf("keep-majority") + ": remove the setting"
+	case a.setup.Faults == nil && !a.cutsPowerOfMajority():
 		o.text, o.advice = "the power never fails on a majority of the nodes", change
 	default:
 		return outcome{}
@@ -100,83 +100,83 @@ func cutsPower(fault string) bool {
 }
 
 // cutsPowerOfMajority reports whether a power failure of the user's test may hit a majority.
-func (t *attempt) cutsPowerOfMajority() bool {
+func (a *attempt) cutsPowerOfMajority() bool {
 	hitsMajority := func(target nemesis.Target) bool {
-		for _, k := range t.userSpec.Capabilities.Kinds {
+		for _, k := range a.userSpec.Capabilities.Kinds {
 			if string(target) == "all-"+k.Name {
-				return k.Votes && len(k.Nodes) >= topology.Majority(t.userSpec.Config.Nodes)
+				return k.Votes && len(k.Nodes) >= topology.Majority(a.userSpec.Config.Nodes)
 			}
 		}
 		return target == nemesis.All || target == nemesis.Majority ||
-			topology.Minority(t.userSpec.Config.Nodes) == 0
+			topology.Minority(a.userSpec.Config.Nodes) == 0
 	}
-	if plan := t.userSpec.Plan; plan != nil {
+	if plan := a.userSpec.Plan; plan != nil {
 		return slices.ContainsFunc(plan.Steps,
 			func(s nemesis.Step) bool { return cutsPower(s.Fault) && hitsMajority(s.Target) })
 	}
-	return slices.ContainsFunc(t.userSpec.Faults, func(f nemesis.Fault) bool {
+	return slices.ContainsFunc(a.userSpec.Faults, func(f nemesis.Fault) bool {
 		return cutsPower(f.Name()) && slices.ContainsFunc(f.Targets(), hitsMajority)
 	})
 }
 
 // dataDir names the directories that disk faults affect, or returns "" if there are none.
-func (t *attempt) dataDir() string {
-	nodes := make([]sut.Node, t.userSpec.AllNodes())
+func (a *attempt) dataDir() string {
+	nodes := make([]sut.Node, a.userSpec.AllNodes())
 	for i := range nodes {
 		nodes[i] = sut.Node{ID: sut.NodeID(fmt.Sprint("n", i+1)), Addr: netip.IPv4Unspecified()}
 	}
 	var dirs []string
 	for _, n := range nodes {
-		if dir := t.userSpec.System.Command(n, nodes).DataDir; dir != "" && !slices.Contains(dirs, dir) {
+		if dir := a.userSpec.System.Command(n, nodes).DataDir; dir != "" && !slices.Contains(dirs, dir) {
 			dirs = append(dirs, dir)
 		}
 	}
 	return strings.Join(dirs, " or ")
 }
 
-func (t *attempt) dataAdvice() string {
-	if len(t.userSpec.Capabilities.Kinds) > 0 {
-		return t.placeInSystem("kinds") +
+func (a *attempt) dataAdvice() string {
+	if len(a.userSpec.Capabilities.Kinds) > 0 {
+		return a.placeInSystem("kinds") +
 			": set node.data of each kind to the directory in which it keeps its data"
 	}
-	return cmp.Or(t.systemDocument().At("node").At("data").Position(), t.placeInSystem("node")) +
+	return cmp.Or(a.systemDocument().At("node").At("data").Position(), a.placeInSystem("node")) +
 		": set node.data to the directory in which the store keeps its data"
 }
 
-func examineFsync(_ context.Context, t *attempt) (injectedBug, error) {
+func examineFsync(_ context.Context, a *attempt) (injectedBug, error) {
 	var incident plant.Incident
-	if err := t.readJSON(plant.IncidentFile, &incident); err != nil || len(incident.Nodes) == 0 {
+	if err := a.readJSON(plant.IncidentFile, &incident); err != nil || len(incident.Nodes) == 0 {
 		return noIncident(), err
 	}
-	o := outcome{result: report.ControlMissed, advice: t.dataAdvice()}
+	o := outcome{result: report.ControlMissed, advice: a.dataAdvice()}
 	if incident.Writes == 0 && incident.Syncs == 0 {
-		o.text = "no node wrote below " + t.dataDir() + " while clients worked"
+		o.text = "no node wrote below " + a.dataDir() + " while clients worked"
 		return withFixedOutcome(o), nil
 	}
-	h, err := history.ReadFile(filepath.Join(t.res.Dir, store.HistoryFile))
+	h, err := history.ReadFile(filepath.Join(a.res.Dir, store.HistoryFile))
 	if err != nil {
 		return injectedBug{}, err
 	}
 	faults := h.Faults()
-	at := slices.IndexFunc(faults, func(f history.Fault) bool { return f.Installed })
+	powerIndex := slices.IndexFunc(faults, func(f history.Fault) bool { return f.Installed })
 	switch {
-	case at < 0:
+	case powerIndex < 0:
 		return withFixedOutcome(tryAgain(undecided("the power failure did not take effect"))), nil
-	case t.res.Verdict == check.Invalid:
+	case a.res.Verdict == check.Invalid:
 		o = undecided("the run failed, but not because writes were lost")
-	case !wroteBefore(h, faults[at].From):
+	case !wroteBefore(h, faults[powerIndex].From):
 		o = undecided("no write succeeded before the power failure, so there was nothing to lose")
 	case incident.Syncs == 0:
-		o.text = "no node synced a file below " + t.dataDir() + ", and no checker found a lost write"
+		o.text = "no node synced a file below " + a.dataDir() + ", and no checker found a lost write"
 	default:
 		o.text = fmt.Sprintf("all nodes lost their writes below %s from the last %v, but no checker "+
-			"found a lost write", t.dataDir(), (incident.To - incident.From).Round(time.Second))
+			"found a lost write", a.dataDir(), (incident.To - incident.From).Round(time.Second))
 		o.advice += "; if the directory is correct, choose a workload that reads its writes (" +
-			t.placeOf("workload") + ")"
+			a.placeOf("workload") + ")"
 	}
 	return injectedBug{ifUnnoticed: tryAgain(o),
 		concerns: func(row check.Result, f check.Finding) bool {
-			return check.KindOf(row.Checker) == check.Safety && showsLoss(f, faults[at])
+			return check.KindOf(row.Checker) == check.Safety && showsLoss(f, faults[powerIndex])
 		}}, nil
 }
 

@@ -32,21 +32,21 @@ func outage() control {
 
 // prepareWithoutFaults prepares a run without faults. Under a fault, the checkers might accept the
 // injected crash or outage as an effect of that fault.
-func prepareWithoutFaults(_ context.Context, t *attempt) (outcome, error) {
-	t.setPlan(plant.WorkFor(t.cfg.Control, t.userSpec.System), "none")
+func prepareWithoutFaults(_ context.Context, a *attempt) (outcome, error) {
+	a.setPlan(plant.WorkFor(a.cfg.Control, a.userSpec.System), "none")
 	return outcome{}, nil
 }
 
 // setPlan replaces the user's time limit and faults. The new times are not scaled for a store that
 // starts slowly.
-func (t *attempt) setPlan(limit time.Duration, fault string, steps ...nemesis.Step) {
-	t.cfg.TimeLimit, t.cfg.Faults, t.cfg.Plan, t.cfg.LongFault = limit, []string{fault}, "", 0
-	t.plan, t.cfg.Paced = new(nemesis.Schedule{Steps: steps}.Number()), false
+func (a *attempt) setPlan(limit time.Duration, fault string, steps ...nemesis.Step) {
+	a.cfg.TimeLimit, a.cfg.Faults, a.cfg.Plan, a.cfg.LongFault = limit, []string{fault}, "", 0
+	a.plan, a.cfg.Paced = new(nemesis.Schedule{Steps: steps}.Number()), false
 }
 
-func examineCrash(_ context.Context, t *attempt) (injectedBug, error) {
+func examineCrash(_ context.Context, a *attempt) (injectedBug, error) {
 	var incident plant.Incident
-	if err := t.readJSON(plant.IncidentFile, &incident); err != nil || len(incident.Nodes) == 0 {
+	if err := a.readJSON(plant.IncidentFile, &incident); err != nil || len(incident.Nodes) == 0 {
 		return noIncident(), err
 	}
 	return injectedBug{
@@ -60,31 +60,31 @@ func examineCrash(_ context.Context, t *attempt) (injectedBug, error) {
 	}, nil
 }
 
-func examineOutage(_ context.Context, t *attempt) (injectedBug, error) {
+func examineOutage(_ context.Context, a *attempt) (injectedBug, error) {
 	var incident plant.Incident
-	if err := t.readJSON(plant.IncidentFile, &incident); err != nil || len(incident.Nodes) == 0 {
+	if err := a.readJSON(plant.IncidentFile, &incident); err != nil || len(incident.Nodes) == 0 {
 		return noIncident(), err
 	}
 	var times timing.Saved
-	if err := t.readJSON(timing.File, &times); err != nil {
+	if err := a.readJSON(timing.File, &times); err != nil {
 		return injectedBug{}, err
 	}
 	return injectedBug{
 		concerns: func(_ check.Result, f check.Finding) bool {
 			return f.Class == string(class.Unavailable) && f.Time < incident.To && f.Until > incident.From
 		},
-		ifUnnoticed: t.whyOutagePassed((incident.To - incident.From).Round(time.Second),
+		ifUnnoticed: a.whyOutagePassed((incident.To - incident.From).Round(time.Second),
 			times.AvailabilityLimit),
 	}, nil
 }
 
 // whyOutagePassed returns the outcome of an outage that led to no finding.
-func (t *attempt) whyOutagePassed(length, limit time.Duration) outcome {
+func (a *attempt) whyOutagePassed(length, limit time.Duration) outcome {
 	description := fmt.Sprintf("no node responded for %v", length)
 	o := outcome{result: report.ControlMissed,
-		advice: t.placeOf("availability-limit") + ": remove the setting, or set it to auto"}
+		advice: a.placeOf("availability-limit") + ": remove the setting, or set it to auto"}
 	var row check.Result
-	for _, r := range t.res.Report.Properties {
+	for _, r := range a.res.Report.Properties {
 		if r.Checker == (check.Availability{}).Name() {
 			row = r
 		}
@@ -95,13 +95,13 @@ func (t *attempt) whyOutagePassed(length, limit time.Duration) outcome {
 	case limit >= length:
 		o.text = fmt.Sprintf("%s, and the availability limit allows %v", description,
 			limit.Round(time.Second))
-		if _, availability := settings.Limits(&t.cfg); availability.Auto {
-			o.advice = t.placeInSystem("election_timeout") +
+		if _, availability := settings.Limits(&a.cfg); availability.Auto {
+			o.advice = a.placeInSystem("election_timeout") +
 				": lower election_timeout, which determines the limit"
 		}
 	case row.Validity == check.Valid:
 		o.text, o.retry = description+", but "+row.Summary, true
-		o.advice = t.placeInSystem("errors") + ": a request without a response must not count as served"
+		o.advice = a.placeInSystem("errors") + ": a request without a response must not count as served"
 	default:
 		return tryAgain(undecided("%s, but the outage was not proved: %s", description, row.Reason))
 	}
@@ -125,8 +125,8 @@ func tryAgain(o outcome) outcome {
 }
 
 // readJSON decodes a file of the run.
-func (t *attempt) readJSON(name string, v any) error {
-	data, err := os.ReadFile(filepath.Join(t.res.Dir, name))
+func (a *attempt) readJSON(name string, v any) error {
+	data, err := os.ReadFile(filepath.Join(a.res.Dir, name))
 	if err != nil {
 		return err
 	}

@@ -30,8 +30,8 @@ const (
 // operationControl returns a control that [plant.Wrap] injects.
 func operationControl(name string, examine func(*opsRun, context.Context) injectedBug) control {
 	return control{name: name, maxRuns: maxOpsRuns, prepare: prepareOperations,
-		examine: func(ctx context.Context, t *attempt) (injectedBug, error) {
-			r, err := readOpsRun(t)
+		examine: func(ctx context.Context, a *attempt) (injectedBug, error) {
+			r, err := readOpsRun(a)
 			if err != nil {
 				return injectedBug{}, fmt.Errorf("read the injected operations: %w", err)
 			}
@@ -41,18 +41,18 @@ func operationControl(name string, examine func(*opsRun, context.Context) inject
 
 // prepareOperations shortens the user's run. Each further run has the next workload of the night
 // and is twice as long, up to the user's own time limit.
-func prepareOperations(_ context.Context, t *attempt) (outcome, error) {
-	cfg, n := &t.cfg, len(t.earlierAttempts)
+func prepareOperations(_ context.Context, a *attempt) (outcome, error) {
+	cfg, n := &a.cfg, len(a.earlierAttempts)
 	// At a low rate, allow twice the time in which plant.MaxOps operations are expected to misbehave.
 	seconds := 2 * plant.MaxOps * plant.Rarity / cfg.Rate
 	timeForInjections := time.Duration(seconds * float64(time.Second))
 	cfg.TimeLimit = min(cfg.TimeLimit, max(firstOpsRunTime<<n, timeForInjections))
-	names := t.nightWorkloads()
+	names := a.nightWorkloads()
 	cfg.Workload = names[n%len(names)]
-	cfg.Faults = t.lightFaults(int(cfg.TimeLimit / timePerFault))
+	cfg.Faults = a.lightFaults(int(cfg.TimeLimit / timePerFault))
 	cfg.Plan, cfg.LongFault, cfg.Overlap, cfg.OnEvents, cfg.Event = "", 0, 0, 0, ""
-	if t.postponesFaults() {
-		t.setPlan(cfg.TimeLimit, "none")
+	if a.postponesFaults() {
+		a.setPlan(cfg.TimeLimit, "none")
 	}
 	return outcome{}, nil
 }
@@ -61,59 +61,59 @@ func prepareOperations(_ context.Context, t *attempt) (outcome, error) {
 // failover would take longer than the rest of the control. The control for refused writes gets
 // faults from its second run on, since a healthy store may refuse nothing. The other controls get
 // them only in their last run.
-func (t *attempt) postponesFaults() bool {
+func (a *attempt) postponesFaults() bool {
 	runs := maxOpsRuns - 1
-	if t.cfg.Control == plant.RefusedButDone {
+	if a.cfg.Control == plant.RefusedButDone {
 		runs = 1
 	}
-	return t.userSpec.Capabilities.ElectionTimeout > timePerFault && len(t.earlierAttempts) < runs
+	return a.userSpec.Capabilities.ElectionTimeout > timePerFault && len(a.earlierAttempts) < runs
 }
 
 // nightWorkloads returns the user's workload, and those of the night that the system can run. The
 // general workloads come first, since every bug can be injected into them.
-func (t *attempt) nightWorkloads() []string {
-	cfg := t.setup.Config
+func (a *attempt) nightWorkloads() []string {
+	cfg := a.setup.Config
 	names := []string{cfg.Workload}
-	for _, name := range append([]string{"mixed", "register", "counter"}, t.setup.Workloads...) {
-		if slices.Contains(names, name) || !slices.Contains(t.setup.Workloads, name) {
+	for _, name := range append([]string{"mixed", "register", "counter"}, a.setup.Workloads...) {
+		if slices.Contains(names, name) || !slices.Contains(a.setup.Workloads, name) {
 			continue
 		}
 		cfg.Workload = name
-		if s, err := run.Resolve(t.env.Catalog, cfg, nil); err == nil &&
+		if s, err := run.Resolve(a.env.Catalog, cfg, nil); err == nil &&
 			workloads.TraitsOf(s.Workload).WithoutMemberChanges == nil &&
 			!workloads.TraitsOf(s.Workload).Control {
 			names = append(names, name)
 		}
 	}
-	if len(names) > 1 && !slices.Contains(t.setup.Workloads, names[0]) {
+	if len(names) > 1 && !slices.Contains(a.setup.Workloads, names[0]) {
 		return names[1:] // only a default, which the night does not use
 	}
 	return names
 }
 
 // userFaults returns the kinds of fault of the user's night or test.
-func (t *attempt) userFaults() (names []string) {
-	if t.setup.Faults != nil {
-		return t.setup.Faults
+func (a *attempt) userFaults() (names []string) {
+	if a.setup.Faults != nil {
+		return a.setup.Faults
 	}
-	for _, f := range t.userSpec.Faults {
+	for _, f := range a.userSpec.Faults {
 		names = append(names, f.Name())
 	}
 	return names
 }
 
 // lightFaults returns at most n of the user's faults, from which a cluster recovers quickly.
-func (t *attempt) lightFaults(n int) (names []string) {
-	used := t.userFaults()
+func (a *attempt) lightFaults(n int) (names []string) {
+	used := a.userFaults()
 	for _, name := range []string{
 		faultname.PartitionLeader, faultname.Kill, faultname.PartitionHalves, faultname.Pause,
 	} {
-		cfg := t.setup.Config
+		cfg := a.setup.Config
 		cfg.Plan, cfg.Faults = "", []string{name}
 		if !slices.Contains(used, name) || len(names) >= min(n, 2) {
 			continue
 		}
-		if _, err := run.Resolve(t.env.Catalog, cfg, nil); err == nil {
+		if _, err := run.Resolve(a.env.Catalog, cfg, nil); err == nil {
 			names = append(names, name)
 		}
 	}
@@ -138,17 +138,17 @@ type injectedCall struct {
 	keys       []string
 }
 
-func readOpsRun(t *attempt) (*opsRun, error) {
+func readOpsRun(a *attempt) (*opsRun, error) {
 	var ops []plant.Op
-	err := t.readJSON(plant.OpsFile, &ops)
+	err := a.readJSON(plant.OpsFile, &ops)
 	if err != nil {
 		return nil, err
 	}
-	r := &opsRun{attempt: t}
-	if r.history, err = history.ReadFile(filepath.Join(t.res.Dir, store.HistoryFile)); err != nil {
+	r := &opsRun{attempt: a}
+	if r.history, err = history.ReadFile(filepath.Join(a.res.Dir, store.HistoryFile)); err != nil {
 		return nil, err
 	}
-	if r.workload, err = t.env.Catalog.Workload(r.history.Header.Workload); err != nil {
+	if r.workload, err = a.env.Catalog.Workload(r.history.Header.Workload); err != nil {
 		return nil, err
 	}
 	if r.calls, err = r.history.Calls(); err != nil {
@@ -183,9 +183,9 @@ func (r *opsRun) concerns(row check.Result, f check.Finding) bool {
 	if kind := check.KindOf(row.Checker); kind == check.Liveness || kind == check.Conduct {
 		return false
 	}
-	return slices.ContainsFunc(r.injected, func(p injectedCall) bool {
-		return slices.Contains(f.Ops, p.begin.Index) || slices.Contains(f.Ops, p.end.Index) ||
-			f.Key != "" && slices.Contains(p.keys, f.Key) &&
-				(len(f.Ops) == 0 || slices.Max(f.Ops) > p.begin.Index)
+	return slices.ContainsFunc(r.injected, func(call injectedCall) bool {
+		return slices.Contains(f.Ops, call.begin.Index) || slices.Contains(f.Ops, call.end.Index) ||
+			f.Key != "" && slices.Contains(call.keys, f.Key) &&
+				(len(f.Ops) == 0 || slices.Max(f.Ops) > call.begin.Index)
 	})
 }

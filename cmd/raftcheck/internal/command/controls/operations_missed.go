@@ -65,7 +65,7 @@ func concernsNothing(check.Result, check.Finding) bool { return false }
 func (r *opsRun) checkRealReads(ctx context.Context) check.Validity {
 	h, err := r.history.Part(func(begin *history.Op) bool {
 		return !slices.ContainsFunc(r.injected,
-			func(p injectedCall) bool { return p.begin.Index == begin.Index })
+			func(call injectedCall) bool { return call.begin.Index == begin.Index })
 	})
 	if err != nil {
 		return check.Unknown
@@ -80,9 +80,9 @@ func (r *opsRun) checkRealReads(ctx context.Context) check.Validity {
 // examineAppliedTwice examines a run in which some writes were applied a second time.
 func (r *opsRun) examineAppliedTwice(context.Context) injectedBug {
 	o := r.whyUnnoticed("write that the store would apply again")
-	onlyOverwrites := !slices.ContainsFunc(r.injected, func(p injectedCall) bool {
-		addsElement := p.begin.F == "add" && len(p.begin.Value) > 0
-		return p.begin.F != "write" && p.begin.F != "delete" && !addsElement
+	onlyOverwrites := !slices.ContainsFunc(r.injected, func(call injectedCall) bool {
+		addsElement := call.begin.F == "add" && len(call.begin.Value) > 0
+		return call.begin.F != "write" && call.begin.F != "delete" && !addsElement
 	})
 	switch reads := r.userSpec.Promises.Reads; {
 	case len(r.injected) == 0 || o.result != report.ControlMissed:
@@ -103,9 +103,9 @@ func (r *opsRun) impossible(why string) outcome {
 		retry: len(r.earlierAttempts)+1 < len(r.nightWorkloads())}
 }
 
-// whyUnnoticed says why no finding concerns the injected operations. needed describes the operation
-// that the control requires.
-func (r *opsRun) whyUnnoticed(needed string) outcome {
+// whyUnnoticed says why no finding concerns the injected operations. requiredOp describes the
+// operation that the control requires.
+func (r *opsRun) whyUnnoticed(requiredOp string) outcome {
 	o := outcome{result: report.ControlMissed, retry: true}
 	reads, writes := r.successes()
 	undecidedRow := r.safetyRow(func(row check.Result) bool {
@@ -129,7 +129,7 @@ func (r *opsRun) whyUnnoticed(needed string) outcome {
 	case len(r.injected) == 0 && r.cfg.Load.Keys > writes:
 		o.text, o.advice = "there are so many keys that none is used often enough", r.loadAdvice()
 	case len(r.injected) == 0:
-		return r.impossible(fmt.Sprintf("the workload %s has no %s", r.workload.Name(), needed))
+		return r.impossible(fmt.Sprintf("the workload %s has no %s", r.workload.Name(), requiredOp))
 	case undecidedRow != nil:
 		o.result, o.text = report.ControlUndecided, fmt.Sprintf("the checker %s did not decide: %s",
 			undecidedRow.Checker, phrase.FirstLine(undecidedRow.Reason))
@@ -168,10 +168,10 @@ func (r *opsRun) successes() (reads, writes int) {
 
 // countOverwritten counts the injected operations whose key was written later.
 func (r *opsRun) countOverwritten() (n int) {
-	for _, p := range r.injected {
+	for _, call := range r.injected {
 		if slices.ContainsFunc(r.calls, func(c history.Call) bool {
 			op := r.history.Invocation(&c)
-			return c.Outcome == history.Ok && op.Index > p.end.Index && op.Key == p.begin.Key &&
+			return c.Outcome == history.Ok && op.Index > call.end.Index && op.Key == call.begin.Key &&
 				!op.OnlyReads()
 		}) {
 			n++

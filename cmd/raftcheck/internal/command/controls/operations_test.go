@@ -75,7 +75,7 @@ func TestARowSaysWhyOperationsWentUnnoticed(t *testing.T) {
 		{"a waiver hides the finding", plant.LostWrite,
 			func(s *Setup) { s.Config.Waive = []string{"safety"} },
 			report.ControlMissed, "--waive: do not waive safety"},
-		{"a low rate leaves no room", plant.LostWrite,
+		{"a low rate leaves too few operations", plant.LostWrite,
 			func(s *Setup) { s.Config.Rate, s.Config.Faults = 0.5, []string{"none"} },
 			report.ControlMissed, "too few operations"},
 		{"nearly all operations read", plant.LostWrite, func(s *Setup) {

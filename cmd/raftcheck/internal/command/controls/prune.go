@@ -21,15 +21,15 @@ func prune(dir string) error {
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
-	newer := map[[2]string]int{}
+	runsSeen := map[[2]string]int{}
 	for _, e := range slices.Backward(entries) {
 		path := filepath.Join(dir, e.Name())
-		cfg, notARun := config.ReadSaved(filepath.Join(path, store.ConfigFile))
-		if notARun != nil || !e.IsDir() || cfg.Control == "" || store.Running(path) {
+		cfg, readErr := config.ReadSaved(filepath.Join(path, store.ConfigFile))
+		if readErr != nil || !e.IsDir() || cfg.Control == "" || store.Running(path) {
 			continue
 		}
 		kind := [2]string{cfg.System, cfg.Control}
-		if newer[kind]++; newer[kind] > keptRuns && runsdir.IsOriginal(path) {
+		if runsSeen[kind]++; runsSeen[kind] > keptRuns && runsdir.IsOriginal(path) {
 			err = errors.Join(err, runsdir.Remove(path))
 		}
 	}

@@ -36,21 +36,21 @@ func (r *opsRun) examineRefusedButDone(context.Context) injectedBug {
 	cfg := r.userSpec.Config
 	cfg.System = r.setup.Config.System
 	rules := plant.RefusalRulesOf(cfg)
-	failed, unknown := r.errorsOfWrites()
-	refusal := slices.IndexFunc(unknown, ReadsLikeRefusal)
+	anyFailed, unknown := r.errorsOfWrites()
+	refusalIndex := slices.IndexFunc(unknown, ReadsLikeRefusal)
 	const fix = `: use "is: fail" for responses that prove that a request had no effect`
 	o := outcome{result: report.ControlMissed}
 	switch {
-	case cfg.SystemSpec != "" && rules.CanFail && !failed && r.postponesFaults():
+	case cfg.SystemSpec != "" && rules.CanFail && !anyFailed && r.postponesFaults():
 		o = tryAgain(undecided("no write failed in a run without faults"))
-	case cfg.SystemSpec == "" || rules.CanFail && (failed || refusal < 0):
+	case cfg.SystemSpec == "" || rules.CanFail && (anyFailed || refusalIndex < 0):
 		return injectedBug{r.concerns, r.whyUnnoticed("write that changes the store")}
 	case rules.CatchAll != "":
 		o.text = "a rule maps every error to \"unknown\", so a refused write never counts as failed"
 		o.advice = rules.CatchAll + fix + ", and remove this rule"
-	case refusal >= 0:
+	case refusalIndex >= 0:
 		o.text = "a refused write never counts as failed: every error response to a write is treated " +
-			"as \"unknown\", even " + phrase.FirstLine(unknown[refusal])
+			"as \"unknown\", even " + phrase.FirstLine(unknown[refusalIndex])
 		o.advice, o.retry = r.placeOfRules()+fix, rules.CanFail
 		if r.systemDocument().At("program").IsMap() {
 			o.advice = r.placeInSystem("program") +
@@ -75,7 +75,7 @@ func (r *opsRun) placeOfRules() (place string) {
 
 // errorsOfWrites reports whether a response to a write counted as a failure, and returns the
 // responses that counted as unknown.
-func (r *opsRun) errorsOfWrites() (failed bool, unknown []string) {
+func (r *opsRun) errorsOfWrites() (anyFailed bool, unknown []string) {
 	for _, c := range r.calls {
 		switch end := r.history.Completion(&c); {
 		case end.OnlyReads() || !storeResponse.MatchString(end.Error):
@@ -84,8 +84,8 @@ func (r *opsRun) errorsOfWrites() (failed bool, unknown []string) {
 		case r.workload.Name() != "mixed" || end.F == "write" && strings.HasPrefix(end.Key, "k"):
 			// In the workload mixed, only writes of registers (keys k...) count. Its other writes may fail
 			// in a request that prepares them, whatever the rules say.
-			failed = true
+			anyFailed = true
 		}
 	}
-	return failed, unknown
+	return anyFailed, unknown
 }

@@ -21,9 +21,9 @@ type control struct {
 	maxRuns int
 	// prepare sets the settings and the plan of a run. It returns the zero outcome, or the outcome of
 	// the control if that needs no run.
-	prepare func(ctx context.Context, t *attempt) (outcome, error)
+	prepare func(ctx context.Context, a *attempt) (outcome, error)
 	// examine reads what was injected into a checked run.
-	examine func(ctx context.Context, t *attempt) (injectedBug, error)
+	examine func(ctx context.Context, a *attempt) (injectedBug, error)
 }
 
 // allControls returns all controls, in the order of their rows.

@@ -12,11 +12,11 @@ import (
 )
 
 // WriteAdvice writes the changes to the system file that the responses suggest, if any.
-func (t *SystemCheck) WriteAdvice(w io.Writer) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	if t.advice != "" {
-		fmt.Fprintf(w, "\n%s\n", terminal.Sanitize(t.advice))
+func (sc *SystemCheck) WriteAdvice(w io.Writer) {
+	sc.mu.Lock()
+	defer sc.mu.Unlock()
+	if sc.advice != "" {
+		fmt.Fprintf(w, "\n%s\n", terminal.Sanitize(sc.advice))
 	}
 }
 
@@ -25,7 +25,7 @@ var statusAndBody = regexp.MustCompile(`(?s)^(-?\d+) (.+)`)
 
 // adviceOn returns the change to the system file that an exchange suggests, or "".
 func adviceOn(e exchange.Exchange) string {
-	// net/http has no type for this error.
+	// net/http has no type for this error, so match its text.
 	if e.Answer == "" && e.Err != nil && strings.Contains(e.Err.Error(), "malformed HTTP") {
 		return "the port responds, but not with HTTP/1.1. If it is the client port, replace " +
 			"path: with\n" +

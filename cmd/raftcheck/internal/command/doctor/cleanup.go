@@ -32,7 +32,9 @@ func Cleanup(ctx context.Context, w io.Writer, all bool, log *slog.Logger) error
 }
 
 // removeLeftovers is the part of [Cleanup] for nodes that raftcheck has started.
-func removeLeftovers(ctx context.Context, w io.Writer, all, healed bool, log *slog.Logger) error {
+func removeLeftovers(
+	ctx context.Context, w io.Writer, all, healedAny bool, log *slog.Logger,
+) error {
 	reaped, err := local.ReapDead("", log)
 	for _, run := range reaped {
 		fmt.Fprintf(w, "removed run %s: its directory and control groups\n", run)
@@ -57,9 +59,9 @@ func removeLeftovers(ctx context.Context, w io.Writer, all, healed bool, log *sl
 		return err
 	}
 	var errs []error
-	alive := false
+	anyAlive := false
 	for _, r := range runs {
-		alive = alive || r.Alive
+		anyAlive = anyAlive || r.Alive
 		if why := reasonToKeep(r, all); why != "" {
 			fmt.Fprintf(w, "did not remove run %s (owner %s): %s\n", r.ID, r.Owner, why)
 			continue
@@ -68,14 +70,14 @@ func removeLeftovers(ctx context.Context, w io.Writer, all, healed bool, log *sl
 		errs = append(errs, err)
 		fmt.Fprintf(w, "removed run %s: %s\n", r.ID, listItems(removed))
 	}
-	if all && !alive { // a running run may need the images
+	if all && !anyAlive { // a running run may need the images
 		removed, err := e.RemoveImages(ctx)
 		errs = append(errs, err)
 		if len(removed) > 0 {
 			fmt.Fprintf(w, "removed %s\n", listItems(removed))
 		}
 	}
-	if len(runs) == 0 && !healed {
+	if len(runs) == 0 && !healedAny {
 		fmt.Fprintln(w, "no run left anything behind")
 	}
 	return errors.Join(errs...)

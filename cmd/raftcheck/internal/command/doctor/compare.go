@@ -90,10 +90,10 @@ func (c *comparison) suggestEdit(
 	c.edits = append(c.edits, edit{slices.Concat(c.keys, keys), value})
 }
 
-// compareIDs returns the indexes of the nodes in the order that the file should have. That is the
-// current order, unless the store also calls its nodes n1, n2 and so on, and reordering the Compose
-// services would give each node the same ID in the store and in raftcheck. In that case it adds an
-// edit too.
+// compareIDs returns the indexes of the nodes in the order that the file should have. This is
+// usually the current order. But a store may also call its nodes n1, n2 and so on, in another order
+// than raftcheck. If reordering the Compose services would make the IDs agree, compareIDs returns
+// that order, and adds an edit for it.
 func (c *comparison) compareIDs() []int {
 	var unchanged, order []int
 	var services []string
@@ -169,23 +169,23 @@ func (c *comparison) compareData(i int) (current, want string) {
 
 // comparePort returns the port of a node in the file, and the port that it should have.
 func (c *comparison) comparePort(i int, boot bootResult) (current, want string) {
-	n, given := c.nodes[i], c.section.At("port").List()
-	if len(given) == 0 {
-		given = c.file.At("port").List()
+	n, filePorts := c.nodes[i], c.section.At("port").List()
+	if len(filePorts) == 0 {
+		filePorts = c.file.At("port").List()
 	}
-	if len(given) == 0 {
+	if len(filePorts) == 0 {
 		return "", ""
 	}
 	var port uint16
-	_ = given[i%len(given)].Decode(&port) // the system was opened from this file
+	_ = filePorts[i%len(filePorts)].Decode(&port) // the system was opened from this file
 	current = fmt.Sprint(port)
 	if boot == served {
 		return current, current
 	}
 	// The client port is probably not one that the nodes use among themselves.
 	ports := n.ports()
-	if free := slices.DeleteFunc(n.ports(), c.peersUse); len(free) > 0 {
-		ports = free
+	if nonPeerPorts := slices.DeleteFunc(n.ports(), c.peersUse); len(nonPeerPorts) > 0 {
+		ports = nonPeerPorts
 	}
 	switch {
 	case boot == nodesExited && slices.Contains(n.ports(), port):
@@ -201,7 +201,7 @@ func (c *comparison) comparePort(i int, boot bootResult) (current, want string) 
 	case len(ports) == 0:
 	case boot == nodesExited: // the open ports may be those of a supervisor
 		c.addRemark("Port %d is not open. Find out why nodes exited before you change it.", port)
-	case len(given) == 1 && slices.ContainsFunc(c.nodes, func(m node) bool {
+	case len(filePorts) == 1 && slices.ContainsFunc(c.nodes, func(m node) bool {
 		return slices.Contains(m.ports(), port) && len(m.ports()) > len(n.ports())
 	}):
 		c.addRemark("%s has not opened port %d, unlike other nodes; see its log.", n.ID, port)

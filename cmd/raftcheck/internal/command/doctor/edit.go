@@ -57,11 +57,11 @@ func (e edit) apply(text string) (string, bool) {
 	}
 	entry := strings.Join(keys, ": {") + ": " + e.value + strings.Repeat("}", len(keys)-1)
 	i := indexOfKey(m, keys[0])
-	beside := i
+	keyIndex := i
 	if i < 0 {
-		beside = len(m.Values) - 1
+		keyIndex = len(m.Values) - 1
 	}
-	key := m.Values[beside].Key.GetToken()
+	key := m.Values[keyIndex].Key.GetToken()
 	lines := strings.SplitAfter(text, "\n")
 	line := []rune(lines[key.Position.Line-1])
 	indent := min(key.Position.Column-1, len(line))
@@ -84,8 +84,8 @@ func (e edit) apply(text string) (string, bool) {
 // innermostMap follows the path keys as far as the file has it. It returns the map in which a key
 // must be replaced or added, and the rest of the path from that key on. It returns nil if an
 // anchor, an alias or a merge is in the way.
-func innermostMap(at ast.Node, keys []string) (*ast.MappingNode, []string) {
-	switch n := at.(type) {
+func innermostMap(parent ast.Node, keys []string) (*ast.MappingNode, []string) {
+	switch n := parent.(type) {
 	case *ast.SequenceNode:
 		if i, err := strconv.Atoi(keys[0]); err == nil && i < len(n.Values) {
 			return innermostMap(n.Values[i], keys[1:])

@@ -29,11 +29,11 @@ type estimate struct {
 
 // WriteEstimate says how many runs a search of space would make in an hour on this machine, and
 // what would raise that number. It writes nothing unless the nodes were measured.
-func (t *SystemCheck) WriteEstimate(w io.Writer, space explore.Space) {
-	if _, cpu := t.costOf("work"); cpu == 0 || t.Report == nil || len(t.Report.Usage) == 0 {
+func (sc *SystemCheck) WriteEstimate(w io.Writer, space explore.Space) {
+	if _, cpu := sc.costOf("work"); cpu == 0 || sc.Report == nil || len(sc.Report.Usage) == 0 {
 		return
 	}
-	e := t.estimate(space)
+	e := sc.estimate(space)
 	length := e.length()
 	writeLine(w, "")
 	writeLine(w, "a default night on this machine makes about %.0f runs per hour (a rough estimate)",
@@ -42,13 +42,13 @@ func (t *SystemCheck) WriteEstimate(w io.Writer, space explore.Space) {
 		length.Seconds(), e.boot.Seconds(), e.plan.Seconds(), e.ending.Seconds())
 	writeLine(w, "  a cluster  %.1f CPUs and %d MiB, so the machine runs %d at once", e.cpus,
 		e.memoryBytes>>20, e.clusters)
-	for _, advice := range t.adviceForMoreRuns(e) {
+	for _, advice := range sc.adviceForMoreRuns(e) {
 		writeLine(w, "  hint: %s", advice)
 	}
 }
 
 // estimate scales what the short run measured to the plans and the cluster sizes of space.
-func (t *SystemCheck) estimate(space explore.Space) (e estimate) {
+func (sc *SystemCheck) estimate(space explore.Space) (e estimate) {
 	var size float64 // relative to the cluster of the short run
 	for n := range sampledRuns {
 		cfg, plan := space.Generate(n)
@@ -57,17 +57,18 @@ func (t *SystemCheck) estimate(space explore.Space) (e estimate) {
 			length = max(length, step.At+step.For)
 		}
 		e.plan += length / sampledRuns
-		size += float64(cfg.Nodes) / float64(t.spec.Config.Nodes) / sampledRuns
+		size += float64(cfg.Nodes) / float64(sc.spec.Config.Nodes) / sampledRuns
 	}
-	boot, bootCPU := t.costOf("boot")
-	work, workCPU := t.costOf("work")
-	end, endCPU := t.costOf("final reads", "final status", "idle", "collect", "judge")
-	// Unlike the short run, a run has to recover from a restart or an election, while clients work.
-	recovery := max(boot, t.spec.Capabilities.ElectionTimeout)
+	boot, bootCPU := sc.costOf("boot")
+	work, workCPU := sc.costOf("work")
+	end, endCPU := sc.costOf("final reads", "final status", "idle", "collect", "judge")
+	// Unlike doctor's short run, a run of a search has to recover from a restart or an election, while
+	// clients work.
+	recovery := max(boot, sc.spec.Capabilities.ElectionTimeout)
 	e.boot, e.ending = boot, recovery+end
 	cpu := (bootCPU + endCPU).Seconds() + (e.plan+recovery).Seconds()*workCPU.Seconds()/work.Seconds()
 	e.cpus = size * cpu / e.length().Seconds()
-	for _, u := range t.Report.Usage {
+	for _, u := range sc.Report.Usage {
 		e.memoryBytes += int64(size * float64(u.MostMemory))
 	}
 	byCPU := min(campaign.Clusters(e.cpus, 0), campaign.MaxClusters(explore.Nodes))
@@ -81,8 +82,8 @@ func (t *SystemCheck) estimate(space explore.Space) (e estimate) {
 func (e estimate) length() time.Duration { return e.boot + e.plan + e.ending }
 
 // costOf returns the time and the CPU time of some phases of the short run.
-func (t *SystemCheck) costOf(phases ...string) (took, cpu time.Duration) {
-	for _, p := range t.Phases {
+func (sc *SystemCheck) costOf(phases ...string) (took, cpu time.Duration) {
+	for _, p := range sc.Phases {
 		if slices.Contains(phases, p.Name) {
 			took, cpu = took+p.Took, cpu+p.CPU.Total()
 		}
@@ -91,9 +92,9 @@ func (t *SystemCheck) costOf(phases ...string) (took, cpu time.Duration) {
 }
 
 // adviceForMoreRuns returns the changes that fit this system and this machine.
-func (t *SystemCheck) adviceForMoreRuns(e estimate) (all []string) {
-	capabilities, cfg := t.spec.Capabilities, t.spec.Config
-	if t.hasSystemFile {
+func (sc *SystemCheck) adviceForMoreRuns(e estimate) (all []string) {
+	capabilities, cfg := sc.spec.Capabilities, sc.spec.Config
+	if sc.hasSystemFile {
 		file, _ := yamldoc.Parse(cfg.System, cfg.SystemSpec) // the system was opened from this text
 		switch {
 		case len(file.At("election_timeout").List()) == 0:

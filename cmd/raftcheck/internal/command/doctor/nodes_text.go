@@ -13,20 +13,20 @@ import (
 
 // WriteNodes shows the observed behaviour of the nodes, and the corrections that the system file
 // needs to match it. It reports whether the file needs corrections.
-func (t *SystemCheck) WriteNodes(w io.Writer) (needsCorrections bool) {
-	if len(t.nodes) == 0 {
+func (sc *SystemCheck) WriteNodes(w io.Writer) (needsCorrections bool) {
+	if len(sc.nodes) == 0 {
 		return false
 	}
-	cfg := t.spec.Config
+	cfg := sc.spec.Config
 	file, _ := yamldoc.Parse(cfg.System, cfg.SystemSpec) // the system was opened from this text
 	boot := neverServed
-	if t.Report != nil {
+	if sc.Report != nil {
 		boot = served
-	} else if t.NodesExited() {
+	} else if sc.NodesExited() {
 		boot = nodesExited
 	}
 	var edits []edit
-	for _, c := range compare(file, t.spec.Capabilities.Kinds, t.nodes, boot) {
+	for _, c := range compare(file, sc.spec.Capabilities.Kinds, sc.nodes, boot) {
 		c.write(w)
 		edits = append(edits, c.edits...)
 	}

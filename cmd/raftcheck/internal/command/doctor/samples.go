@@ -53,7 +53,8 @@ func (s *samples) add(e exchange.Exchange) {
 	if s.latest == nil {
 		s.latest, s.pending = map[variant][]exchange.Exchange{}, map[uint64][]exchange.Exchange{}
 	}
-	if s.pending[e.Call] = append(s.pending[e.Call], e); e.More {
+	s.pending[e.Call] = append(s.pending[e.Call], e)
+	if e.More {
 		return
 	}
 	for _, v := range variantsOf(s.pending[e.Call]) {

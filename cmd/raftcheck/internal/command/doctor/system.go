@@ -58,11 +58,11 @@ type SystemCheck struct {
 // system file, inspects the nodes. Unless stallTimeout is 0, it aborts a boot in which the nodes
 // idle for that long.
 func CheckSystem(ctx context.Context, q run.Request, stallTimeout time.Duration) *SystemCheck {
-	t := &SystemCheck{hasSystemFile: q.Config.SystemSpec != "", spec: q.Spec,
+	sc := &SystemCheck{hasSystemFile: q.Config.SystemSpec != "", spec: q.Spec,
 		statuses: map[string]string{}}
-	running, giveUp := context.WithCancelCause(ctx)
-	defer giveUp(nil)
-	booting, endBoot := context.WithCancel(ctx)
+	runCtx, abortRun := context.WithCancelCause(ctx)
+	defer abortRun(nil)
+	bootCtx, endBoot := context.WithCancel(ctx)
 	defer endBoot()
 	progress := q.Watch.Progress
 	q.Watch.Progress = func(p harness.Progress) {
@@ -71,75 +71,76 @@ func CheckSystem(ctx context.Context, q run.Request, stallTimeout time.Duration)
 			progress(p)
 		}
 	}
-	if t.hasSystemFile && !q.Attaches() {
+	if sc.hasSystemFile && !q.Attaches() {
 		q.Inspect = func(c cluster.Cluster, runtime string) func() {
 			var watch sync.WaitGroup
 			watch.Go(func() {
-				if stallTimeout > 0 && awaitStall(booting, c, stallTimeout) {
-					giveUp(timing.ErrStalled)
+				if stallTimeout > 0 && awaitStall(bootCtx, c, stallTimeout) {
+					abortRun(timing.ErrStalled)
 				}
 			})
 			return func() {
 				endBoot()
-				if watch.Wait(); ctx.Err() == nil {
-					t.nodes = inspect(ctx, c, q.System, runtime == "docker")
+				watch.Wait()
+				if ctx.Err() == nil {
+					sc.nodes = inspect(ctx, c, q.System, runtime == "docker")
 				}
 			}
 		}
 	}
-	t.Result = run.Do(exchange.WithObserver(running, t.observe), q)
-	if timing.IsStalled(running) && t.Failure != nil {
-		t.Failure = exit.WithHint(t.Failure, strings.TrimSuffix(
-			"if the store only needs more time, pass --boot-limit 5m; "+exit.HintOf(t.Failure), "; "))
+	sc.Result = run.Do(exchange.WithObserver(runCtx, sc.observe), q)
+	if timing.IsStalled(runCtx) && sc.Failure != nil {
+		sc.Failure = exit.WithHint(sc.Failure, strings.TrimSuffix(
+			"if the store only needs more time, pass --boot-limit 5m; "+exit.HintOf(sc.Failure), "; "))
 	}
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	findStoreIDs(t.nodes, t.Dir, t.statuses)
-	return t
+	sc.mu.Lock()
+	defer sc.mu.Unlock()
+	findStoreIDs(sc.nodes, sc.Dir, sc.statuses)
+	return sc
 }
 
 // NodesExited reports whether the boot failed after nodes had exited.
-func (t *SystemCheck) NodesExited() bool {
+func (sc *SystemCheck) NodesExited() bool {
 	var exits interface{ NodesExited() }
-	return errors.As(t.Failure, &exits)
+	return errors.As(sc.Failure, &exits)
 }
 
-func (t *SystemCheck) observe(e exchange.Exchange) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
+func (sc *SystemCheck) observe(e exchange.Exchange) {
+	sc.mu.Lock()
+	defer sc.mu.Unlock()
 	if e.Operation == "status" && e.Meaning == "ok" {
-		t.statuses[e.Node] = withoutEchoedIDs(e.Request, e.Answer)
+		sc.statuses[e.Node] = withoutEchoedIDs(e.Request, e.Answer)
 	}
-	t.advice = cmp.Or(adviceOn(e), t.advice)
-	t.samples.add(e)
+	sc.advice = cmp.Or(adviceOn(e), sc.advice)
+	sc.samples.add(e)
 }
 
 // WriteRequests shows samples of the requests, with their responses.
-func (t *SystemCheck) WriteRequests(w io.Writer) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	if len(t.samples.latest) == 0 && !t.hasSystemFile {
+func (sc *SystemCheck) WriteRequests(w io.Writer) {
+	sc.mu.Lock()
+	defer sc.mu.Unlock()
+	if len(sc.samples.latest) == 0 && !sc.hasSystemFile {
 		fmt.Fprintln(w, "no requests were recorded; doctor can show only the requests of a system file")
 	}
-	t.samples.write(w)
+	sc.samples.write(w)
 }
 
 // WritePromises lists the promises that were checked, and those that cannot be checked with the
 // reason.
-func (t *SystemCheck) WritePromises(w io.Writer) {
-	if t.Report == nil {
+func (sc *SystemCheck) WritePromises(w io.Writer) {
+	if sc.Report == nil {
 		return
 	}
 	var reasons []string
 	unchecked := map[string][]string{} // by reason, the checkers
 	fmt.Fprintln(w, "\npromises that were checked")
-	for _, row := range t.Report.Properties {
+	for _, row := range sc.Report.Properties {
 		if row.Validity != check.NotObservable {
 			fmt.Fprintln(w, terminal.Sanitize(fmt.Sprintf("  %-8s %s", row.Validity, row.Property)))
 			continue
 		}
-		if unchecked[row.Reason] = append(unchecked[row.Reason],
-			row.Checker); len(unchecked[row.Reason]) == 1 {
+		unchecked[row.Reason] = append(unchecked[row.Reason], row.Checker)
+		if len(unchecked[row.Reason]) == 1 {
 			reasons = append(reasons, row.Reason)
 		}
 	}
@@ -151,8 +152,8 @@ func (t *SystemCheck) WritePromises(w io.Writer) {
 		}
 		fmt.Fprintln(w, terminal.Sanitize("  "+checkers+": "+reason))
 		for _, checker := range unchecked[reason] {
-			if remedy := remedies[checker]; remedy != "" && t.hasSystemFile &&
-				(checker != "trace-elections" || !t.spec.Attaches()) {
+			if remedy := remedies[checker]; remedy != "" && sc.hasSystemFile &&
+				(checker != "trace-elections" || !sc.spec.Attaches()) {
 				fmt.Fprintln(w, "    "+remedy)
 			}
 		}

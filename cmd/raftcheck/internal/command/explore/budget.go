@@ -26,14 +26,14 @@ const (
 )
 
 // runTime returns how long the clients of a run should work at most.
-func (d *runBuilder) runTime() time.Duration {
-	return max(cmp.Or(d.Budget, NightBudget)/runsPerBudget, minRunTime,
-		minRunElections*d.electionTimeout())
+func (b *runBuilder) runTime() time.Duration {
+	return max(cmp.Or(b.Budget, NightBudget)/runsPerBudget, minRunTime,
+		minRunElections*b.electionTimeout())
 }
 
 // planTime returns the part of [runBuilder.runTime] that faults may fill. The rest is for waiting
 // until the cluster has recovered.
-func (d *runBuilder) planTime() time.Duration { return d.runTime() / 2 }
+func (b *runBuilder) planTime() time.Duration { return b.runTime() / 2 }
 
 // longestTimeout bounds the timeouts of a store other than its election timeout, such as those of
 // connections and snapshots.
@@ -41,6 +41,6 @@ const longestTimeout = 30 * time.Second
 
 // longestWait returns the longest duration of a fault or a request. It outlasts a failover, and the
 // store's other timeouts, since some bugs show only after all of them have expired.
-func (d *runBuilder) longestWait() time.Duration {
-	return max(2*d.electionTimeout(), min(20*d.electionTimeout(), longestTimeout))
+func (b *runBuilder) longestWait() time.Duration {
+	return max(2*b.electionTimeout(), min(20*b.electionTimeout(), longestTimeout))
 }

@@ -25,25 +25,25 @@ const (
 )
 
 // allowsBulkLoad reports whether the system and the user's settings allow [runBuilder.setBulkLoad].
-func (d *runBuilder) allowsBulkLoad() bool {
+func (b *runBuilder) allowsBulkLoad() bool {
 	settings := []string{"workload", "concurrency", "load", "rate", "time-limit"}
-	return d.cfg.Nodes <= maxBulkNodes && !slices.ContainsFunc(settings, d.isFixed) &&
-		slices.Contains(d.Workloads, workloads.Register{}.Name()) &&
-		len(sut.Missing(d.System, []sut.Ability{sut.AbleText})) == 0
+	return b.cfg.Nodes <= maxBulkNodes && !slices.ContainsFunc(settings, b.isFixed) &&
+		slices.Contains(b.Workloads, workloads.Register{}.Name()) &&
+		len(sut.Missing(b.System, []sut.Ability{sut.AbleText})) == 0
 }
 
 // setBulkLoad lets the clients write a large volume. Only then does a store start new log files and
 // remove old files, send snapshots in several chunks, and reach its limits for data in flight.
 // Independent random choices of the workload, the size of values and the rate never come near such
 // a volume. A cluster under faults accepts too few writes, so the faults of plan are postponed.
-func (d *runBuilder) setBulkLoad(plan *nemesis.Schedule) {
-	c := &d.cfg
+func (b *runBuilder) setBulkLoad(plan *nemesis.Schedule) {
+	c := &b.cfg
 	c.Workload, c.Rate = workloads.Register{}.Name(), bulkRate
 	c.Concurrency = "2n" // too few to overload a store, since each client waits for its response
 	c.Load.Keys, c.Load.Reads = bulkKeys, bulkReads
 	// With larger values there would be few entries, and most stores count entries to take snapshots.
-	c.Load.ValueBytes = min(d.largestValue(), largeValue)
-	c.Load.Volume = int(min(bulkVolume, d.traceCapacity()/2)) // a compare-and-set has two values
+	c.Load.ValueBytes = min(b.largestValue(), largeValue)
+	c.Load.Volume = int(min(bulkVolume, b.traceCapacity()/2)) // a compare-and-set has two values
 	c.TimeLimit += fillTime
 	for i := range plan.Steps {
 		plan.Steps[i].At += fillTime

@@ -32,15 +32,15 @@ const (
 // chooseWorkload chooses a random workload for one run in three. The other runs keep the default
 // workload, which has all kinds of operation. If the plan changes no members, a workload that
 // depends on such changes is replaced by its counterpart.
-func (d *runBuilder) chooseWorkload(membersChange bool) {
-	c := &d.cfg
-	if d.isFixed("workload") {
+func (b *runBuilder) chooseWorkload(membersChange bool) {
+	c := &b.cfg
+	if b.isFixed("workload") {
 		return
 	}
-	if oneIn(d.rng, 3) || !slices.Contains(d.Workloads, c.Workload) {
-		c.Workload = oneOf(d.rng, d.Workloads...)
+	if oneIn(b.rng, 3) || !slices.Contains(b.Workloads, c.Workload) {
+		c.Workload = oneOf(b.rng, b.Workloads...)
 	}
-	if w, err := d.Catalog.Workload(c.Workload); err == nil && !membersChange {
+	if w, err := b.Catalog.Workload(c.Workload); err == nil && !membersChange {
 		if other := workloads.TraitsOf(w).WithoutMemberChanges; other != nil {
 			c.Workload = other.Name()
 		}
@@ -49,67 +49,68 @@ func (d *runBuilder) chooseWorkload(membersChange bool) {
 
 // chooseClients randomly chooses the number, the timeout and the load of the clients of a run that
 // takes about the given time.
-func (d *runBuilder) chooseClients(duration time.Duration) {
-	c, election := &d.cfg, d.electionTimeout()
-	if !d.isFixed("concurrency") {
+func (b *runBuilder) chooseClients(duration time.Duration) {
+	c, election := &b.cfg, b.electionTimeout()
+	if !b.isFixed("concurrency") {
 		// A single client shows a node that responds to a request only when the next request comes. With
 		// many clients, a leader that is cut off has many entries that no other node has.
 		maxPerNode := 100
-		if capability.Of(d.System).ClientsAreProcesses {
+		if capability.Of(b.System).ClientsAreProcesses {
 			maxPerNode = 10
 		}
-		randomCount := strconv.Itoa(logUniform(d.rng, 1, maxPerNode)) + "n"
+		randomCount := strconv.Itoa(logUniform(b.rng, 1, maxPerNode)) + "n"
 		fewest := "1"
-		if d.omitted[sparseLoad] {
+		if b.omitted[sparseLoad] {
 			fewest = "1n"
 		}
-		c.Concurrency = oneOf(d.rng, fewest, "2n", "2n", "10n", "10n", randomCount, randomCount,
+		c.Concurrency = oneOf(b.rng, fewest, "2n", "2n", "10n", "10n", randomCount, randomCount,
 			randomCount)
 	}
 	singleClient := c.Concurrency == "1"
-	if !d.isFixed("op-timeout") {
-		c.OpTimeout = roundToMillis(usualOr(d.rng, c.OpTimeout, 2*election, d.longestWait()))
+	if !b.isFixed("op-timeout") {
+		c.OpTimeout = roundToMillis(usualOr(b.rng, c.OpTimeout, 2*election, b.longestWait()))
 		if singleClient { // while the only client waits, nothing tests the cluster
 			c.OpTimeout = 2 * election
 		}
 	}
-	if !d.isFixed("load") {
-		if d.chooseLoad(); singleClient {
+	if !b.isFixed("load") {
+		b.chooseLoad()
+		if singleClient {
 			c.Load.Clients = string(harness.RoamAll)
 		}
 	}
-	if !d.isFixed("rate") {
-		d.chooseRate(duration)
+	if !b.isFixed("rate") {
+		b.chooseRate(duration)
 	}
-	for !d.isFixed("load") && float64(c.Load.ValueBytes)*c.Rate > d.bytesPerSecond(duration) {
+	for !b.isFixed("load") && float64(c.Load.ValueBytes)*c.Rate > b.bytesPerSecond(duration) {
 		c.Load.ValueBytes /= 2
 	}
 }
 
 // chooseRate randomly chooses the rate of a run that takes about the given time.
-func (d *runBuilder) chooseRate(duration time.Duration) {
-	c, lowest, highest := &d.cfg, 5.0, 1000.0
-	maxRateForValues := d.bytesPerSecond(duration) / float64(max(c.Load.ValueBytes, 1))
-	if d.omitted[sparseLoad] && !d.isFixed("load") { // chooseClients shrinks values instead
+func (b *runBuilder) chooseRate(duration time.Duration) {
+	c, lowest, highest := &b.cfg, 5.0, 1000.0
+	maxRateForValues := b.bytesPerSecond(duration) / float64(max(c.Load.ValueBytes, 1))
+	if b.omitted[sparseLoad] && !b.isFixed("load") { // chooseClients shrinks values instead
 		lowest, maxRateForValues = sparseRate, max(maxRateForValues, sparseRate)
 	}
-	if d.omitted[heavyLoad] {
+	if b.omitted[heavyLoad] {
 		highest = usualRate
 	}
-	c.Rate = min(usualOr(d.rng, usualRate, lowest, highest), maxOperations/duration.Seconds(),
+	c.Rate = min(usualOr(b.rng, usualRate, lowest, highest), maxOperations/duration.Seconds(),
 		maxRateForValues)
 	c.Rate = max(math.Floor(c.Rate), math.Ceil(minOperations/c.TimeLimit.Seconds()))
 }
 
 // chooseLoad gives each property of the load an unusual value in some runs.
-func (d *runBuilder) chooseLoad() {
-	l, rng := &d.cfg.Load, d.rng
+func (b *runBuilder) chooseLoad() {
+	l, rng := &b.cfg.Load, b.rng
 	period := func() time.Duration {
-		return roundToMillis(logUniform(rng, d.cfg.TimeLimit/20, d.cfg.TimeLimit/3))
+		return roundToMillis(logUniform(rng, b.cfg.TimeLimit/20, b.cfg.TimeLimit/3))
 	}
 	l.Keys = oneOf(rng, 0, usualOr(rng, 3, 1, 30))
-	largest := d.largestValue()
-	if d.omitted[heavyLoad] {
+	largest := b.largestValue()
+	if b.omitted[heavyLoad] {
 		largest = min(largest, smallValue)
 	}
 	for _, vary := range []func(){
@@ -127,20 +128,20 @@ func (d *runBuilder) chooseLoad() {
 	}
 }
 
-func (d *runBuilder) largestValue() int {
-	return cmp.Or(capability.Of(d.System).MaxValueBytes, largeValue)
+func (b *runBuilder) largestValue() int {
+	return cmp.Or(capability.Of(b.System).MaxValueBytes, largeValue)
 }
 
 // bytesPerSecond returns how much the clients of a run that takes the given time may write.
-func (d *runBuilder) bytesPerSecond(duration time.Duration) float64 {
-	return min(maxThroughput/float64(d.cfg.Nodes), d.traceCapacity()/duration.Seconds())
+func (b *runBuilder) bytesPerSecond(duration time.Duration) float64 {
+	return min(maxThroughput/float64(b.cfg.Nodes), b.traceCapacity()/duration.Seconds())
 }
 
 // traceCapacity returns how many bytes clients may write in total. A trace may print them, and must
 // fit into a node's log, since a run whose trace is cut has no verdict.
-func (d *runBuilder) traceCapacity() float64 {
-	if !capability.Of(d.System).Traced || d.cfg.NodeLogLimit == 0 {
+func (b *runBuilder) traceCapacity() float64 {
+	if !capability.Of(b.System).Traced || b.cfg.NodeLogLimit == 0 {
 		return math.Inf(1)
 	}
-	return float64(d.cfg.NodeLogLimit<<20) / 2 // a node that restarts prints its entries again
+	return float64(b.cfg.NodeLogLimit<<20) / 2 // a node that restarts prints its entries again
 }

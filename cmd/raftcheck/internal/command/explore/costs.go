@@ -79,30 +79,30 @@ type costTracker struct {
 }
 
 // exhausted returns the features that have had more than their share.
-func (e *costTracker) exhausted() (set featureSet) {
-	for i, spent := range e.byFeature {
-		set[i] = spent.Seconds() > maxCostShare[i]*e.total.Seconds()
+func (t *costTracker) exhausted() (set featureSet) {
+	for i, spent := range t.byFeature {
+		set[i] = spent.Seconds() > maxCostShare[i]*t.total.Seconds()
 	}
 	return set
 }
 
 // trackRun records the start of a run, and returns the function that records its cost. Until then
 // the run counts as an average run, so that concurrent runs do not all get the same features.
-func (e *costTracker) trackRun(set featureSet) (ended func(cost time.Duration)) {
+func (t *costTracker) trackRun(set featureSet) (recordCost func(cost time.Duration)) {
 	estimate := TimeLimit
-	if e.runs > 0 {
-		estimate = e.total / time.Duration(e.runs)
+	if t.runs > 0 {
+		estimate = t.total / time.Duration(t.runs)
 	}
-	e.runs++
-	e.add(set, estimate)
-	return func(cost time.Duration) { e.add(set, cost-estimate) }
+	t.runs++
+	t.add(set, estimate)
+	return func(cost time.Duration) { t.add(set, cost-estimate) }
 }
 
-func (e *costTracker) add(set featureSet, cost time.Duration) {
-	e.total += cost
+func (t *costTracker) add(set featureSet, cost time.Duration) {
+	t.total += cost
 	for i, has := range set {
 		if has {
-			e.byFeature[i] += cost
+			t.byFeature[i] += cost
 		}
 	}
 }

@@ -19,18 +19,18 @@ import (
 
 // chooseCrashStates decides which crash states a run tests. A crash state is what a node's disk
 // could hold after a crash. The run tests the states after a power failure if its faults may
-// include one, and otherwise the states after a kill. Both need a disk that crashfs serves, which
-// is so wherever disk-slow is available.
-func (d *runBuilder) chooseCrashStates() {
-	waived := slices.Concat(d.cfg.Waive, capability.Of(d.System).Promises.Waive)
+// include one, and otherwise the states after a kill. Both need a disk that crashfs serves. The
+// fault disk-slow needs such a disk too, so its availability shows that there is one.
+func (b *runBuilder) chooseCrashStates() {
+	waived := slices.Concat(b.cfg.Waive, capability.Of(b.System).Promises.Waive)
 	switch {
-	case d.cfg.CrashStates != "" || d.cfg.Keep:
+	case b.cfg.CrashStates != "" || b.cfg.Keep:
 	case slices.ContainsFunc([]string{string(check.Liveness), check.NodeHealth{}.Name(),
 		check.CrashStates{}.Name()}, func(name string) bool { return slices.Contains(waived, name) }):
-	case d.hasFault(faultname.DiskPower):
-		d.cfg.CrashStates = "all"
-	case d.hasFault(faultname.Kill) && d.hasFault(faultname.DiskSlow):
-		d.cfg.CrashStates = "kill"
+	case b.hasFault(faultname.DiskPower):
+		b.cfg.CrashStates = "all"
+	case b.hasFault(faultname.Kill) && b.hasFault(faultname.DiskSlow):
+		b.cfg.CrashStates = "kill"
 	}
 }
 
@@ -121,19 +121,19 @@ type savedCrashStates struct {
 }
 
 func readCrashStates(store string) (savedCrashStates, error) {
-	path, m := filepath.Join(store, crashStatesFile), savedCrashStates{Schema: crashStatesSchema}
-	err := output.ReadState(path, &m)
-	if err == nil && m.Schema != crashStatesSchema {
+	path, saved := filepath.Join(store, crashStatesFile), savedCrashStates{Schema: crashStatesSchema}
+	err := output.ReadState(path, &saved)
+	if err == nil && saved.Schema != crashStatesSchema {
 		err = exit.WithHint(fmt.Errorf("%s has schema version %d, but this raftcheck reads version %d",
-			path, m.Schema, crashStatesSchema), "remove the file to start over")
+			path, saved.Schema, crashStatesSchema), "remove the file to start over")
 	}
-	return m, err
+	return saved, err
 }
 
 // load reads what earlier searches of a system have tested from the runs directory.
 func (c *CrashStates) load(store, system string) error {
-	m, err := readCrashStates(store)
-	c.triedEver = sumOfCounts(nil, m.Systems[system])
+	saved, err := readCrashStates(store)
+	c.triedEver = sumOfCounts(nil, saved.Systems[system])
 	return err
 }
 
@@ -143,13 +143,13 @@ func (c *CrashStates) save(store, system string) error {
 	if len(c.triedNow) == 0 {
 		return nil
 	}
-	m, err := readCrashStates(store)
+	saved, err := readCrashStates(store)
 	if err != nil {
 		return err
 	}
-	if m.Systems == nil {
-		m.Systems = map[string]crashstate.Tried{}
+	if saved.Systems == nil {
+		saved.Systems = map[string]crashstate.Tried{}
 	}
-	m.Systems[system] = sumOfCounts(m.Systems[system], c.triedNow)
-	return output.SaveState(filepath.Join(store, crashStatesFile), m)
+	saved.Systems[system] = sumOfCounts(saved.Systems[system], c.triedNow)
+	return output.SaveState(filepath.Join(store, crashStatesFile), saved)
 }

@@ -16,9 +16,9 @@ const (
 
 // exampleRuns chooses the runs that are kept. The zero value has seen no run.
 type exampleRuns struct {
-	sets     map[string]int      // how many runs had each set of failures
-	variants map[string][]string // by failure, the variants of the kept runs
-	kept     map[string]int      // by failure, the runs that had a new variant
+	runsPerSet map[string]int      // how many runs had each set of failures
+	variants   map[string][]string // by failure, the variants of the kept runs
+	keptRuns   map[string]int      // by failure, the runs that had a new variant
 }
 
 // IsExample counts a run, and reports whether to keep it: the run is among the first with its set
@@ -27,12 +27,13 @@ type exampleRuns struct {
 // The whole set matters, and not only the failure that is nearest to the cause. The other failures
 // of a run may be mere effects, but they may also be the only sign of a rare bug.
 func (e *exampleRuns) IsExample(row *report.SuiteRun, evidence failure.Run) bool {
-	if e.sets == nil {
+	if e.runsPerSet == nil {
 		*e = exampleRuns{map[string]int{}, map[string][]string{}, map[string]int{}}
 	}
 	set := row.Outcome.String() + row.FailureSet() + failure.Reason(row.Problems)
-	e.sets[set]++
-	return e.addVariants(evidence) || row.Outcome != report.RunValid && e.sets[set] <= maxExamples
+	e.runsPerSet[set]++
+	return e.addVariants(evidence) ||
+		row.Outcome != report.RunValid && e.runsPerSet[set] <= maxExamples
 }
 
 // addVariants records the variants of a run's failures, and reports whether any is new. It ignores
@@ -40,11 +41,11 @@ func (e *exampleRuns) IsExample(row *report.SuiteRun, evidence failure.Run) bool
 func (e *exampleRuns) addVariants(r failure.Run) (isNew bool) {
 	for _, p := range failure.Causes(r.Problems) {
 		name := p.Failure()
-		fresh := slices.DeleteFunc(r.Variants(name),
+		newVariants := slices.DeleteFunc(r.Variants(name),
 			func(v string) bool { return slices.Contains(e.variants[name], v) })
-		if len(fresh) > 0 && e.kept[name] < maxVariants {
-			e.kept[name]++
-			e.variants[name], isNew = append(e.variants[name], fresh...), true
+		if len(newVariants) > 0 && e.keptRuns[name] < maxVariants {
+			e.keptRuns[name]++
+			e.variants[name], isNew = append(e.variants[name], newVariants...), true
 		}
 	}
 	return isNew

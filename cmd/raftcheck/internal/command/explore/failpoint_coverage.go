@@ -17,8 +17,9 @@ type FailpointCoverage struct {
 	tried map[string]map[string]int // by fault and failpoint
 }
 
-// A step treats one tried failpoint in forgetOneIn as untried. Without that, a failpoint that comes
-// only at the start of a step's wait, such as during a node's recovery, would be tried only once.
+// With a probability of 1/forgetOneIn, a step treats a tried failpoint as untried. Without that, a
+// failpoint that comes only at the start of a step's wait, such as during a node's recovery, would
+// be tried only once.
 const forgetOneIn = 8
 
 // preferUntried passes the counts so far to the steps of plan that hit a failpoint, so that they

@@ -46,7 +46,7 @@ func classOf(f nemesis.Fault) string {
 // these faults find most bugs; in half of the runs the failpoint class; and one to four random
 // classes. A run has no other faults, since some bugs show only if no other fault cures or hides
 // them.
-func (d *runBuilder) chooseFaultClasses(faults []nemesis.Fault) (chosen []faultClass) {
+func (b *runBuilder) chooseFaultClasses(faults []nemesis.Fault) (chosen []faultClass) {
 	all, usual := map[string]faultClass{}, faultClass{}
 	for _, f := range faults {
 		all[classOf(f)] = append(all[classOf(f)], f)
@@ -55,13 +55,13 @@ func (d *runBuilder) chooseFaultClasses(faults []nemesis.Fault) (chosen []faultC
 		}
 	}
 	if len(usual) > 0 {
-		chosen = append(chosen, faultClass{oneOf(d.rng, usual...)})
+		chosen = append(chosen, faultClass{oneOf(b.rng, usual...)})
 	}
-	if points := all[failpointClass]; len(points) > 0 && oneIn(d.rng, 2) {
+	if points := all[failpointClass]; len(points) > 0 && oneIn(b.rng, 2) {
 		chosen = append(chosen, points)
 	}
 	names := slices.Sorted(maps.Keys(all))
-	for _, i := range d.rng.Perm(len(names))[:min(1+d.rng.IntN(4), len(names))] {
+	for _, i := range b.rng.Perm(len(names))[:min(1+b.rng.IntN(4), len(names))] {
 		chosen = append(chosen, all[names[i]])
 	}
 	return chosen

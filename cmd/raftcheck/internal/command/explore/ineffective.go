@@ -32,7 +32,8 @@ func (e *Effects) add(faults []report.Fault) {
 		reasons[f.Name] = f.Reason
 	}
 	for name, why := range reasons {
-		if e.failures[name] = append(e.failures[name], why); e.tookEffect[name] {
+		e.failures[name] = append(e.failures[name], why)
+		if e.tookEffect[name] {
 			delete(e.failures, name)
 		}
 	}

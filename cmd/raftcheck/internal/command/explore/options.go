@@ -44,7 +44,7 @@ func OptionsOf(spec run.Spec, given map[string]string) Options {
 			o.lists[name] = values
 		}
 	}
-	fits := func(values map[string]string) bool {
+	keepsGiven := func(values map[string]string) bool {
 		for name := range given {
 			if value, has := values[name]; has && value != o.base[name] {
 				return false
@@ -52,14 +52,14 @@ func OptionsOf(spec run.Spec, given map[string]string) Options {
 		}
 		return true
 	}
-	if fits(c.Quick) {
+	if keepsGiven(c.Quick) {
 		o.quick = c.Quick
 	}
 	for _, v := range c.Variants() {
-		if !fits(v.Quick) {
+		if !keepsGiven(v.Quick) {
 			v.Quick = nil
 		}
-		if fits(v.Options) {
+		if keepsGiven(v.Options) {
 			o.variants = append(o.variants, v)
 		}
 	}
@@ -75,19 +75,19 @@ func (o Options) choose(rng *rand.Rand) chosenOptions {
 			v = chosen
 		}
 	}
-	d := chosenOptions{values: withOptions(o.base, v.Options), nodes: v.Nodes}
+	options := chosenOptions{values: withOptions(o.base, v.Options), nodes: v.Nodes}
 	// Some bugs show only with the default timeouts.
 	if len(v.Quick) > 0 && rng.IntN(2) == 0 && o.allows(v.Quick) {
-		d.values, d.quick = withOptions(d.values, v.Quick), true
+		options.values, options.quick = withOptions(options.values, v.Quick), true
 	}
 	for _, name := range slices.Sorted(maps.Keys(o.lists)) {
 		list := o.lists[name]
 		option := map[string]string{name: list[rng.IntN(len(list))]}
 		if _, set := v.Options[name]; !set && option[name] != list[0] && o.allows(option) {
-			d.values = withOptions(d.values, option)
+			options.values = withOptions(options.values, option)
 		}
 	}
-	return d
+	return options
 }
 
 // singleChanges returns the base options, and then the base options with one change each: the quick

@@ -10,10 +10,10 @@ import (
 // Requests returns a function for [Search.Request]. The requests that the function returns share
 // a cache, so that the system is built only once.
 func Requests(env run.Env) func(config.Config, *nemesis.Schedule) (run.Request, error) {
-	common := &provision.Cache{}
+	buildCache := &provision.Cache{}
 	return func(cfg config.Config, plan *nemesis.Schedule) (run.Request, error) {
 		q, err := env.Request(cfg, plan)
-		q.InSearch, q.MustServe, q.BuildCache = true, true, common
+		q.InSearch, q.MustServe, q.BuildCache = true, true, buildCache
 		return q, err
 	}
 }

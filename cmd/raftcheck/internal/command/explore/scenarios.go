@@ -37,7 +37,7 @@ func (s *Scenarios) isDue() bool {
 // trackRun records the start of a run, and returns the function that records its end. r is nil for
 // a random run. It counts elapsed time, unlike [costTracker.trackRun], which counts the use of the
 // machine.
-func (s *Scenarios) trackRun(r *scenario.Run, limit time.Duration) (ended func(run.Result)) {
+func (s *Scenarios) trackRun(r *scenario.Run, limit time.Duration) (recordEnd func(run.Result)) {
 	spent := &s.randomTime
 	if r != nil {
 		spent = &s.scenarioTime
@@ -66,20 +66,20 @@ const scenarioElections = 5
 // allow no scenario.
 func (s *Scenarios) generate(space Space) (config.Config, *scenario.Run) {
 	s.generated++
-	d := space.newRunBuilder(rand.New(rand.NewPCG(^space.Base.Seed, uint64(s.generated))), true)
-	k, limit := d.scenarioCluster(), d.cfg.TimeLimit
-	if !d.isFixed("time-limit") {
-		limit = max(limit, scenarioElections*d.electionTimeout())
-		k.MaxScenarios = max(int(d.runTime()/(electionsPerScenario*d.electionTimeout())), 1)
+	b := space.newRunBuilder(rand.New(rand.NewPCG(^space.Base.Seed, uint64(s.generated))), true)
+	cluster, limit := b.scenarioCluster(), b.cfg.TimeLimit
+	if !b.isFixed("time-limit") {
+		limit = max(limit, scenarioElections*b.electionTimeout())
+		cluster.MaxScenarios = max(int(b.runTime()/(electionsPerScenario*b.electionTimeout())), 1)
 	}
-	r, ok := s.Next(k, limit, d.rng)
+	r, ok := s.Next(cluster, limit, b.rng)
 	if !ok {
-		return d.cfg, nil
+		return b.cfg, nil
 	}
-	if !d.isFixed("time-limit") {
-		d.cfg.TimeLimit = max(d.cfg.TimeLimit, r.TimeLimit, 2*d.electionTimeout())
+	if !b.isFixed("time-limit") {
+		b.cfg.TimeLimit = max(b.cfg.TimeLimit, r.TimeLimit, 2*b.electionTimeout())
 	}
-	return d.completeSettings(&r.Plan, scenarioTimeFactor*d.cfg.TimeLimit), &r
+	return b.completeSettings(&r.Plan, scenarioTimeFactor*b.cfg.TimeLimit), &r
 }
 
 // timingSettings lists the settings that say when faults come. A scenario cannot follow them.
@@ -87,43 +87,43 @@ var timingSettings = []string{"fault-interval", "fault-duration", "max-concurren
 	"on-events", "event", "long-fault", "upgrade-to"}
 
 // cluster describes the cluster of the run.
-func (d *runBuilder) cluster() scenario.Cluster {
-	return scenario.Cluster{Nodes: d.cfg.Nodes, Quick: d.quick, ElectionTimeout: d.electionTimeout(),
-		KeepMajority: d.cfg.KeepMajority, Leaderless: capability.Of(d.System).Leaderless,
-		Snapshots: slices.Contains(d.Events, "installing") ||
-			slices.Contains(d.Events, "snapshot_sent"),
-		NonVoters:   d.nonVoters,
-		ShortEnding: d.omitted[leaderRotation] || d.runTime() < fullEndingElections*d.electionTimeout(),
+func (b *runBuilder) cluster() scenario.Cluster {
+	return scenario.Cluster{Nodes: b.cfg.Nodes, Quick: b.quick, ElectionTimeout: b.electionTimeout(),
+		KeepMajority: b.cfg.KeepMajority, Leaderless: capability.Of(b.System).Leaderless,
+		Snapshots: slices.Contains(b.Events, "installing") ||
+			slices.Contains(b.Events, "snapshot_sent"),
+		NonVoters:   b.nonVoters,
+		ShortEnding: b.omitted[leaderRotation] || b.runTime() < fullEndingElections*b.electionTimeout(),
 		WhyUnsupported: func(fault string) string {
-			if d.hasFault(fault) {
+			if b.hasFault(fault) {
 				return ""
 			}
-			return cmp.Or(d.UnsupportedFaults[fault],
+			return cmp.Or(b.UnsupportedFaults[fault],
 				"--faults leaves out "+fault+", or gives it parameters")
 		}}
 }
 
 // nonVoters implements [scenario.Cluster.NonVoters].
-func (d *runBuilder) nonVoters(fault string, keepService bool) []nemesis.Target {
-	w := nemesis.Wishes{Nodes: d.cfg.Nodes, System: d.System, KeepMajority: keepService}
-	return w.NonVoterTargets(d.fault(fault))
+func (b *runBuilder) nonVoters(fault string, keepService bool) []nemesis.Target {
+	w := nemesis.Wishes{Nodes: b.cfg.Nodes, System: b.System, KeepMajority: keepService}
+	return w.NonVoterTargets(b.fault(fault))
 }
 
 // scenarioCluster is [runBuilder.cluster], without any faults if the settings rule out scenarios.
-func (d *runBuilder) scenarioCluster() scenario.Cluster {
-	k := d.cluster()
-	if i := slices.IndexFunc(timingSettings, d.isFixed); i >= 0 {
-		k.WhyUnsupported = func(string) string {
+func (b *runBuilder) scenarioCluster() scenario.Cluster {
+	cluster := b.cluster()
+	if i := slices.IndexFunc(timingSettings, b.isFixed); i >= 0 {
+		cluster.WhyUnsupported = func(string) string {
 			return "a search with --" + timingSettings[i] + " makes only random runs"
 		}
 	}
-	return k
+	return cluster
 }
 
 // Cluster describes a cluster with every fault that some run of the search can have.
 func (s Space) Cluster() scenario.Cluster {
-	d := runBuilder{Space: s, cfg: s.Base}
-	return d.scenarioCluster()
+	b := runBuilder{Space: s, cfg: s.Base}
+	return b.scenarioCluster()
 }
 
 // unsupportedFaults returns, for each fault that the runs of spec cannot have, the reason.

@@ -78,7 +78,7 @@ type Search struct {
 	costs costTracker
 	earlyEnds
 	randomRuns   int             // how many settings of random runs were generated
-	toReplay     []*FoundFailure // a queue with an entry for each pending replay
+	replayQueue  []*FoundFailure // a queue with an entry for each pending replay
 	seenFailures []string        // the failures of all runs, known issues too
 	failedBoots  int             // how many clusters in a row did not start
 	stop         func()          // interrupts all runs
@@ -153,9 +153,9 @@ func (s *Search) Run(ctx context.Context) error {
 // Next returns the next run: a repetition of a failed run, or else a new run. It is for
 // callers that run the campaign themselves, to make other runs in between.
 func (s *Search) Next() (*campaign.Job, error) {
-	if len(s.toReplay) > 0 && s.Campaign.Fits(s.toReplay[0].Config.TimeLimit) {
-		f := s.toReplay[0]
-		s.toReplay = s.toReplay[1:]
+	if len(s.replayQueue) > 0 && s.Campaign.Fits(s.replayQueue[0].Config.TimeLimit) {
+		f := s.replayQueue[0]
+		s.replayQueue = s.replayQueue[1:]
 		q, err := s.Request(f.Config, f.Plan)
 		q.NewContainers = q.NewContainers || f.Reuse.WantsNewContainers()
 		q.EndsEarlyFor = s.endOnFailures(func(name string) bool {
@@ -318,7 +318,7 @@ func (s *Search) recordRun(f FoundFailure, r Run) {
 			}
 			r.Find, r.New, r.Keep = &f, true, true
 			s.Failures = append(s.Failures, r.Find)
-			s.toReplay = append(s.toReplay, slices.Repeat([]*FoundFailure{r.Find}, s.Replays)...)
+			s.replayQueue = append(s.replayQueue, slices.Repeat([]*FoundFailure{r.Find}, s.Replays)...)
 			if s.FailFast && s.Replays == 0 {
 				s.stop()
 			}

@@ -41,8 +41,8 @@ func TestFailuresAreGroupedByCause(t *testing.T) {
 	if diff := cmp.Diff([]string{"stale read", "lost update"}, fresh); diff != "" {
 		t.Error(diff)
 	}
-	if len(s.toReplay) != 4 || s.Outcomes[report.RunInvalid] != 3 {
-		t.Errorf("%d replays queued, outcomes %v", len(s.toReplay), s.Outcomes)
+	if len(s.replayQueue) != 4 || s.Outcomes[report.RunInvalid] != 3 {
+		t.Errorf("%d replays queued, outcomes %v", len(s.replayQueue), s.Outcomes)
 	}
 	for _, res := range []run.Result{invalidRun("linearizability", "version went back"),
 		invalidRun("linearizability", "phantom value")} {

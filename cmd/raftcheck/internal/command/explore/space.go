@@ -73,9 +73,9 @@ func (s Space) Generate(n int) (config.Config, *nemesis.Schedule) {
 
 // generate is [Space.Generate] for a search that has covered some events.
 func (s Space) generate(n int, covered *EventCoverage) (config.Config, *nemesis.Schedule) {
-	d := s.newRunBuilder(rand.New(rand.NewPCG(s.Base.Seed, uint64(n))), s.Base.KeepMajority)
-	plan := d.generatePlan(n, covered)
-	return d.completeSettings(&plan, d.cfg.TimeLimit), &plan
+	b := s.newRunBuilder(rand.New(rand.NewPCG(s.Base.Seed, uint64(n))), s.Base.KeepMajority)
+	plan := b.generatePlan(n, covered)
+	return b.completeSettings(&plan, b.cfg.TimeLimit), &plan
 }
 
 // runBuilder is a run that is being generated. Its Space has only the system and the faults of this
@@ -94,81 +94,81 @@ type runBuilder struct {
 // newRunBuilder randomly chooses the cluster of a run. If canLoseNode is set, the cluster is large
 // enough to keep a majority without one of its nodes.
 func (s Space) newRunBuilder(rng *rand.Rand, canLoseNode bool) *runBuilder {
-	d := &runBuilder{Space: s, cfg: s.Base, rng: rng}
-	d.cfg.Seed = uint64(rng.Uint32()) // short enough to type
+	b := &runBuilder{Space: s, cfg: s.Base, rng: rng}
+	b.cfg.Seed = uint64(rng.Uint32()) // short enough to type
 	options := s.Options.choose(rng)
 	if !s.isFixed("nodes") {
 		maxNodes := capability.Of(s.System).MaxNodes
 		if s.omitted[largeCluster] {
 			maxNodes = min(cmp.Or(maxNodes, Nodes), Nodes)
 		}
-		d.cfg.Nodes = cmp.Or(options.nodes, s.sizes.choose(maxNodes, rng))
+		b.cfg.Nodes = cmp.Or(options.nodes, s.sizes.choose(maxNodes, rng))
 		if canLoseNode && options.nodes == 0 {
-			d.cfg.Nodes = max(d.cfg.Nodes, min(Nodes, s.Base.Nodes))
+			b.cfg.Nodes = max(b.cfg.Nodes, min(Nodes, s.Base.Nodes))
 		}
 	}
-	d.cfg.SystemOptions, d.quick = withOptions(s.Base.SystemOptions, options.values), options.quick
+	b.cfg.SystemOptions, b.quick = withOptions(s.Base.SystemOptions, options.values), options.quick
 	var variant configuredSystem
 	if s.configure != nil {
-		variant, _ = s.configure(d.cfg.SystemOptions) // the request for the run reports the error
+		variant, _ = s.configure(b.cfg.SystemOptions) // the request for the run reports the error
 	}
 	if variant.system != nil {
-		d.System = variant.system
+		b.System = variant.system
 	}
-	d.Faults = slices.DeleteFunc(slices.Clone(s.Faults), func(f nemesis.Fault) bool {
+	b.Faults = slices.DeleteFunc(slices.Clone(s.Faults), func(f nemesis.Fault) bool {
 		return variant.system != nil && !variant.faults[f.Name()] ||
 			s.omitted[faultyDisks] && run.BreaksDisks(f) && !s.isFixed("faults")
 	})
 	// If no fault fits, the user has chosen faults for a larger cluster.
-	if !slices.ContainsFunc(d.Faults, d.fitsCluster) {
-		d.cfg.Nodes = s.Base.Nodes
+	if !slices.ContainsFunc(b.Faults, b.fitsCluster) {
+		b.cfg.Nodes = s.Base.Nodes
 	}
-	d.Faults = slices.DeleteFunc(d.Faults, func(f nemesis.Fault) bool { return !d.fitsCluster(f) })
-	return d
+	b.Faults = slices.DeleteFunc(b.Faults, func(f nemesis.Fault) bool { return !b.fitsCluster(f) })
+	return b
 }
 
 // fitsCluster reports whether the cluster is large enough for f, and for the nodes that its target
 // names.
-func (d *runBuilder) fitsCluster(f nemesis.Fault) bool {
+func (b *runBuilder) fitsCluster(f nemesis.Fault) bool {
 	if nemesis.Spec(f) == f.Name() {
-		return nemesis.Fits(f, d.cfg.Nodes)
+		return nemesis.Fits(f, b.cfg.Nodes)
 	}
-	w := nemesis.Wishes{Faults: []nemesis.Fault{f}, Nodes: d.cfg.Nodes, System: d.System,
+	w := nemesis.Wishes{Faults: []nemesis.Fault{f}, Nodes: b.cfg.Nodes, System: b.System,
 		TimeLimit: ampleTimeLimit}
 	return w.Check() == nil
 }
 
 // completeSettings randomly chooses the clients for a plan that takes about the given time, and
 // returns all settings. It may postpone the steps of the plan.
-func (d *runBuilder) completeSettings(
+func (b *runBuilder) completeSettings(
 	plan *nemesis.Schedule, duration time.Duration,
 ) config.Config {
 	faults := plan.Faults()
-	d.cfg.Faults, d.cfg.OnEvents, d.cfg.Event = nil, 0, "" // the steps already name their events
+	b.cfg.Faults, b.cfg.OnEvents, b.cfg.Event = nil, 0, "" // the steps already name their events
 	for _, f := range faults {
-		d.cfg.Faults = append(d.cfg.Faults, f.Name())
+		b.cfg.Faults = append(b.cfg.Faults, f.Name())
 	}
 	if len(faults) == 0 {
-		d.cfg.Faults = []string{"none"} // an empty list means the default faults
+		b.cfg.Faults = []string{"none"} // an empty list means the default faults
 	}
-	if d.allowsBulkLoad() && !d.omitted[heavyLoad] && oneIn(d.rng, bulkOneIn) {
-		d.setBulkLoad(plan)
+	if b.allowsBulkLoad() && !b.omitted[heavyLoad] && oneIn(b.rng, bulkOneIn) {
+		b.setBulkLoad(plan)
 	} else {
-		d.chooseWorkload(slices.ContainsFunc(faults, changesMembers))
-		d.chooseClients(max(duration, usualRunElections*d.electionTimeout()))
+		b.chooseWorkload(slices.ContainsFunc(faults, changesMembers))
+		b.chooseClients(max(duration, usualRunElections*b.electionTimeout()))
 	}
 	// Paced scales the times of the plan up if the store starts slowly. Allow that only if the plan
 	// fits into the run even at the largest scale.
-	d.cfg.Paced = d.cfg.Paced && timing.MaxTimeScale*d.cfg.TimeLimit <= d.planTime()
-	d.chooseCrashStates()
-	return d.cfg
+	b.cfg.Paced = b.cfg.Paced && timing.MaxTimeScale*b.cfg.TimeLimit <= b.planTime()
+	b.chooseCrashStates()
+	return b.cfg
 }
 
 // electionTimeout returns the election timeout of the nodes, which is the unit of all random times.
 // A system does not say how much its quick options shorten it; they are taken to halve it.
-func (d *runBuilder) electionTimeout() time.Duration {
-	timeout := cmp.Or(capability.Of(d.System).ElectionTimeout, time.Second)
-	if d.quick {
+func (b *runBuilder) electionTimeout() time.Duration {
+	timeout := cmp.Or(capability.Of(b.System).ElectionTimeout, time.Second)
+	if b.quick {
 		return timeout / 2
 	}
 	return timeout

@@ -27,10 +27,10 @@ func Defaults(cfg config.Config) config.Config {
 	return cfg
 }
 
-// SpaceOf returns what can be varied for the system in cfg. changed reports whether the user has
-// set a flag.
+// SpaceOf returns what can be varied for the system in cfg. isSetByUser reports whether the user
+// has set a flag.
 func SpaceOf(
-	c catalog.Catalog, cfg config.Config, changed func(flag string) bool,
+	c catalog.Catalog, cfg config.Config, isSetByUser func(flag string) bool,
 ) (Space, error) {
 	switch {
 	case cfg.Plan != "":
@@ -41,15 +41,15 @@ func SpaceOf(
 			"raftcheck test --faults external")
 	}
 	cfg.Load.Parts = cmp.Or(cfg.Load.Parts, "all")
-	all := cfg
-	all.TimeLimit = ampleTimeLimit
-	spec, err := run.Resolve(c, all, nil)
-	if most := spec.Capabilities.MaxNodes; most > 0 && !changed("nodes") {
-		cfg.Nodes = min(cfg.Nodes, most)
-		all.Nodes = cfg.Nodes
-		spec, err = run.Resolve(c, all, nil)
+	longCfg := cfg
+	longCfg.TimeLimit = ampleTimeLimit
+	spec, err := run.Resolve(c, longCfg, nil)
+	if maxNodes := spec.Capabilities.MaxNodes; maxNodes > 0 && !isSetByUser("nodes") {
+		cfg.Nodes = min(cfg.Nodes, maxNodes)
+		longCfg.Nodes = cfg.Nodes
+		spec, err = run.Resolve(c, longCfg, nil)
 	}
-	if err == nil && changed("nodes") {
+	if err == nil && isSetByUser("nodes") {
 		err = spec.CheckVoters(cfg.Nodes)
 	}
 	if err != nil {
@@ -59,16 +59,17 @@ func SpaceOf(
 	cfg.SystemOptions, cfg.Secrets = spec.Config.SystemOptions, spec.Config.Secrets
 	// A Compose file or a list of node kinds determines the size of the cluster.
 	if deploy.Of(spec.System) != nil || len(spec.Capabilities.Kinds) > 0 {
-		given := changed
-		changed = func(flag string) bool { return flag == "nodes" || given(flag) }
+		given := isSetByUser
+		isSetByUser = func(flag string) bool { return flag == "nodes" || given(flag) }
 		cfg.Nodes = spec.Config.Nodes
 	}
-	space := Space{Base: cfg, Fixed: changed, Options: options, Events: nemesis.EventsOf(spec.System),
+	space := Space{Base: cfg, Fixed: isSetByUser, Options: options,
+		Events:    nemesis.EventsOf(spec.System),
 		Workloads: catalog.Names(workloadsOf(c, spec)), Catalog: c,
 		System: spec.System, UnsupportedFaults: unsupportedFaults(spec)}
-	all.Secrets = cfg.Secrets
+	longCfg.Secrets = cfg.Secrets
 	resolve := func(options map[string]string) (run.Spec, error) {
-		withOptions := all
+		withOptions := longCfg
 		withOptions.SystemOptions = options
 		return run.Resolve(c, withOptions, nil)
 	}
@@ -83,7 +84,8 @@ func SpaceOf(
 	listed := map[string]bool{}
 	for _, values := range options.singleChanges() {
 		other, err := resolve(values)
-		if err != nil && !changed("faults") { // these options may rule out a fault that the user names
+		// If the user has named faults, ignore the error: these options may rule out one of them.
+		if err != nil && !isSetByUser("faults") {
 			return Space{}, err
 		}
 		for _, f := range other.Faults {
@@ -96,9 +98,9 @@ func SpaceOf(
 }
 
 // allowedFaults returns the names of the faults that a run with random options may have. given has
-// the user's options, and chosen the random options. A fault is ruled out, even if the user has
-// named it, if the store promises to survive it with the given options but not with the chosen
-// options.
+// the user's options, and chosen the random options. A fault is ruled out if the store promises to
+// survive it with the given options but not with the chosen options. This holds even if the user
+// has named the fault.
 func allowedFaults(given, chosen run.Spec) map[string]bool {
 	names := map[string]bool{}
 	for _, f := range chosen.Faults {
@@ -111,9 +113,9 @@ func allowedFaults(given, chosen run.Spec) map[string]bool {
 
 // Spec resolves the settings that all runs share, with all faults that they may have.
 func (s *Space) Spec() (run.Spec, error) {
-	all := s.Base
-	all.TimeLimit = ampleTimeLimit
-	return run.Resolve(s.Catalog, all, nil)
+	longCfg := s.Base
+	longCfg.TimeLimit = ampleTimeLimit
+	return run.Resolve(s.Catalog, longCfg, nil)
 }
 
 // DropUnsupported removes the faults that this machine cannot inject into these nodes, and prints

@@ -130,9 +130,9 @@ func (h *hunter) hunt(ctx context.Context, m *mutants.Mutant) (finished []search
 	if err != nil {
 		return nil, err
 	}
-	self := searcherVersion(version.String())
+	ownVersion := searcherVersion(version.String())
 	for i := range h.Searches {
-		s := searchResult{Mutant: name, Build: image, Raftcheck: self, System: h.system,
+		s := searchResult{Mutant: name, Build: image, Raftcheck: ownVersion, System: h.system,
 			Seed: h.Seed + uint64(i), Budget: h.Budget, Jobs: h.Jobs}
 		if i := slices.IndexFunc(h.saved, s.sameParameters); i >= 0 {
 			s = h.saved[i]
@@ -177,7 +177,8 @@ func (h *hunter) summarize(finished []searchResult) (found int, median, foundBy 
 	var took []float64
 	var failures []string
 	for _, s := range finished {
-		if took = append(took, s.Took.Seconds()); s.Found != "" {
+		took = append(took, s.Took.Seconds())
+		if s.Found != "" {
 			found++
 			failures = append(failures, failure.DisplayNameOf(s.Found))
 		}

@@ -42,14 +42,14 @@ func Check(
 	})
 	request, outcomes := explore.Requests(env), failure.Tally{}
 	var lines, dirs []string
-	left := 0
+	runsLeft := 0
 	for _, t := range tests {
 		t.Runs = cmp.Or(runs, t.Runs)
-		left += t.Runs
+		runsLeft += t.Runs
 	}
 	for _, t := range tests {
-		terminal.ProgressOf(ctx).ExpectRuns(left)
-		left -= t.Runs
+		terminal.ProgressOf(ctx).ExpectRuns(runsLeft)
+		runsLeft -= t.Runs
 		fmt.Fprintf(env.Stdout, "%s: %s\n", shell.Quote(t.Path), phrase.Count(t.Runs, "run"))
 		plan := campaign.Plan{Config: t.Config, System: t.system, Trusted: trusted,
 			Options: campaign.Options{Trust: opts.Trust}}
@@ -68,7 +68,8 @@ func Check(
 		if r.invalidRun != nil {
 			dirs = append(dirs, r.invalidRun.Dir)
 		}
-		if err = cmp.Or(err, r.err); campaign.IsFatal(r.err) {
+		err = cmp.Or(err, r.err)
+		if campaign.IsFatal(r.err) {
 			break
 		}
 	}
@@ -113,10 +114,10 @@ type result struct {
 func runTest(
 	ctx context.Context, out io.Writer, c *campaign.Campaign, t *Test, runs *trial.Trial,
 ) *result {
-	r, ended := &result{Test: t, proof: &runs.Proof}, 0
+	r, runsEnded := &result{Test: t, proof: &runs.Proof}, 0
 	runs.Ended = func(res trial.Run) {
-		ended++
-		res.Print(out, fmt.Sprintf("%5d", ended))
+		runsEnded++
+		res.Print(out, fmt.Sprintf("%5d", runsEnded))
 		if res.Row.Outcome == failure.Invalid && r.invalidRun == nil {
 			r.invalidRun = &res
 			runs.Stop()

@@ -132,12 +132,13 @@ func (t *Test) readOwnKey(s config.Setting) (err error) {
 	case "repeat":
 		t.repeatSetting, err = s, readCount(s, &t.Repeat)
 	case "repeat_every":
-		if t.repeatSetting, err = s,
-			s.Decode(&t.Period); err == nil && (t.Period <= 0 || t.Period > maxTime) {
+		t.repeatSetting = s
+		if err = s.Decode(&t.Period); err == nil && (t.Period <= 0 || t.Period > maxTime) {
 			err = s.Errorf("%v: want a positive duration of at most %v", t.Period, maxTime)
 		}
 	case "steps":
-		if t.stepsSetting = s; len(s.List()) == 0 {
+		t.stepsSetting = s
+		if len(s.List()) == 0 {
 			err = s.Errorf("the list is empty; write faults: none for runs without faults")
 		}
 	}
@@ -164,8 +165,8 @@ func readCount(s config.Setting, n *int) error {
 	return err
 }
 
-// resolvePaths makes the paths in the settings relative to the directory of the file. A path that
-// exists only relative to the current directory keeps that meaning, see [Test.Movable].
+// resolvePaths interprets the paths in the settings as relative to the directory of the file. A
+// path that exists only relative to the current directory keeps that meaning, see [Test.Movable].
 func (t *Test) resolvePaths() {
 	cfg, dir := &t.Config, filepath.Dir(t.Path)
 	paths := []*string{&cfg.Binary, &cfg.Dockerfile, &cfg.Plan}
@@ -239,7 +240,8 @@ func (t *Test) Prepare(c catalog.Catalog, opts campaign.Options) error {
 	if slices.Contains(spec.Config.Faults, run.ExternalFaults) {
 		return t.positions["faults"].Errorf("a regression file cannot use external faults")
 	}
-	if t.Config, t.system = spec.Config, spec.System; plan != nil {
+	t.Config, t.system = spec.Config, spec.System
+	if plan != nil {
 		err = t.readSteps(spec)
 		spec.Plan.Steps = t.Steps
 	}

@@ -40,7 +40,8 @@ func (t *Test) PrepareSaved(c catalog.Catalog, tonight run.Spec) (err error) {
 	if cfg.CrashStates, err = t.allowedCrashStates(tonight.Config.CrashStates); err != nil {
 		return err
 	}
-	// Release c25ebf3 did not record which promise was broken.
+	// Release c25ebf3 did not record which promise was broken. Any weaker promise might therefore hide
+	// the failure of such a plan, and make it look fixed.
 	if len(t.Target.Checkers) == 0 && mayPromiseLess(cfg, saved) {
 		return errors.New("the suite has changed reads, consistency or waive since the plan was saved")
 	}

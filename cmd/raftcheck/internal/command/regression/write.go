@@ -137,7 +137,8 @@ func (t *Test) settingsToSave() config.Config {
 	if t.Config.Runtime == "fake" { // it is also the system under test
 		cfg.Runtime = "fake"
 	}
-	if cfg.Faults = nil; len(t.Steps) == 0 {
+	cfg.Faults = nil
+	if len(t.Steps) == 0 {
 		cfg.Faults = []string{"none"}
 	}
 	if l := t.Target.Limits; l.Recovery > 0 { // automatic limits grow with the election timeout

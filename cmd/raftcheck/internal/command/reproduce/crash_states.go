@@ -43,7 +43,8 @@ func (r *replay) savedStates(saved *store.Run) (all []crashstate.Saved, err erro
 		}
 		files, filesErr := readArchive(saved, f.Files)
 		baseline, baselineErr := readArchive(saved, f.Baseline)
-		if err = errors.Join(err, filesErr, baselineErr); filesErr == nil && baselineErr == nil {
+		err = errors.Join(err, filesErr, baselineErr)
+		if filesErr == nil && baselineErr == nil {
 			all = append(all, crashstate.Saved{Node: f.Node, Launch: f.Launch, State: f.State,
 				Files: files, Baseline: baseline})
 		}
@@ -53,7 +54,8 @@ func (r *replay) savedStates(saved *store.Run) (all []crashstate.Saved, err erro
 
 // readArchive reads a file beside the logs of a run.
 func readArchive(saved *store.Run, name string) ([]byte, error) {
-	if name = path.Join(store.NodesDir, name); saved.FS() == nil {
+	name = path.Join(store.NodesDir, name)
+	if saved.FS() == nil {
 		return nil, fmt.Errorf("%s: %w", name, fs.ErrNotExist)
 	}
 	f, err := saved.FS().Open(name)

@@ -20,39 +20,41 @@ import (
 	"github.com/raftcheck/raftcheck/internal/triage/confidence"
 )
 
-// finish measures the failure rate of the reduced candidate, and writes its files. If the reduction
-// has made the failure much rarer, it measures best, the unreduced winner of the [tournament], too,
-// and keeps the better plan. It writes the files even after an error, since the failure has been
-// reproduced.
-func (s *planShrinker) finish(ctx context.Context, best *entrant, reduced candidate) error {
-	m := s.measure(ctx, s.newMeasurement(reduced))
-	winner := s.newMeasurement(best.candidate)
-	if reflect.DeepEqual(reduced, best.candidate) {
-		winner = m
-	} else if m.Runs > 0 && m.Share() < best.cautiousRate()/2 {
+// finish measures the failure rate of the shrunk plan, and writes its files. winner is the plan
+// that won the [tournament], and reduced is the result of shrinking it. If reduced fails much less
+// often than winner did, finish measures winner too, and keeps the plan that fails more often. The
+// files are written even if s.err is set, since the failure has been reproduced.
+func (s *planShrinker) finish(ctx context.Context, winner *entrant, reduced candidate) error {
+	chosen := s.measure(ctx, s.newMeasurement(reduced))
+	unreduced := s.newMeasurement(winner.candidate)
+	if reflect.DeepEqual(reduced, winner.candidate) {
+		unreduced = chosen
+	} else if chosen.Runs > 0 && chosen.Share() < winner.cautiousRate()/2 {
 		fmt.Fprintln(s.env.Stdout, "the smallest plan fails rarely; measuring a larger plan")
-		if winner = s.measure(ctx, winner); winner.Share() > m.Share() {
-			m = winner
+		if unreduced = s.measure(ctx, unreduced); unreduced.Share() > chosen.Share() {
+			chosen = unreduced
 		}
 	}
-	if m.Failed == 0 {
-		best.ended += winner.Runs
-		best.sample.AddAll(winner.sample)
-		m = s.lastTournament.fallback()
+	if chosen.Failed == 0 {
+		// No new run failed, so use a rate from the tournament. Count the new runs of the winner first,
+		// since these passes may put another entrant ahead.
+		winner.runsEnded += unreduced.Runs
+		winner.sample.AddAll(unreduced.sample)
+		chosen = s.lastTournament.fallback()
 	}
 	if s.outOfTime {
 		fmt.Fprintln(s.env.Stdout, "The time ran out; a larger --budget may give a smaller plan.")
 	}
-	if m.biased {
+	if chosen.biased {
 		fmt.Fprintln(s.env.Stdout, biasedRate)
 	}
 	if s.opts.KeepAs != "" {
-		if err := s.writeRegression(m); err != nil {
+		if err := s.writeRegression(chosen); err != nil {
 			return err
 		}
 	}
 	if s.opts.OutPlan != "" {
-		if err := s.writePlan(m); err != nil {
+		if err := s.writePlan(chosen); err != nil {
 			return err
 		}
 	}
@@ -61,8 +63,8 @@ func (s *planShrinker) finish(ctx context.Context, best *entrant, reduced candid
 
 // fallback returns the best entrant, which may be the whole plan, with its rate in the tournament.
 // It is used if none of the runs that should measure the rate has failed.
-func (r *tournament) fallback() measurement {
-	e := r.best()
+func (t *tournament) fallback() measurement {
+	e := t.best()
 	m := measurement{candidate: e.candidate, sample: e.sample, Rate: e.sample.Rate(), biased: true}
 	if m.Failed == 0 { // its only failure was in a run that the budget cut
 		m.Failed, m.Runs = 1, m.Runs+1
@@ -75,8 +77,10 @@ func (r *tournament) fallback() measurement {
 type measurement struct {
 	candidate
 	confidence.Rate
-	sample confidence.Sample // the runs of Rate, except for earlier replays
-	build  string            // describes the build and the runtime of the runs
+	// sample has the runs that the shrinker made. Rate may count more runs, since [Keep] starts it
+	// from the replays that the search has already made.
+	sample confidence.Sample
+	build  string // describes the build and the runtime of the runs
 	// biased reports that no new run failed, so that Rate includes the runs that selected the
 	// candidate.
 	biased bool
@@ -86,7 +90,7 @@ type measurement struct {
 const biasedRate = "The failure rate includes the runs that were used to select this plan, so it " +
 	"may be too high."
 
-// newMeasurement returns a candidate without runs.
+// newMeasurement returns a measurement of c that has no runs yet.
 func (s *planShrinker) newMeasurement(c candidate) measurement {
 	return measurement{candidate: c, sample: s.newSample(c)}
 }
@@ -101,11 +105,11 @@ const (
 
 // measure returns m with as many further runs as its file needs, and as the time allows.
 func (s *planShrinker) measure(ctx context.Context, m measurement) measurement {
-	s.addRuns(ctx, &m, func(begun int) bool {
+	s.addRuns(ctx, &m, func(runsBegun int) bool {
 		if s.opts.KeepAs == "" {
-			return begun < planRuns
+			return runsBegun < planRuns
 		}
-		return begun < minRuns || begun < maxRuns && m.Failed < wantedFailures
+		return runsBegun < minRuns || runsBegun < maxRuns && m.Failed < wantedFailures
 	})
 	return m
 }
@@ -113,15 +117,15 @@ func (s *planShrinker) measure(ctx context.Context, m measurement) measurement {
 // addRuns adds runs to m while there is time and needsMore returns true. Runs that could not have
 // shown the failure do not count, just as they do not count when a regression file is run.
 func (s *planShrinker) addRuns(
-	ctx context.Context, m *measurement, needsMore func(begun int) bool,
+	ctx context.Context, m *measurement, needsMore func(runsBegun int) bool,
 ) {
-	begun := m.Runs
+	runsBegun := m.Runs
 	cfg, _ := m.plan(s.replay.Config)
 	s.runAll(ctx, &s.reuse, func() (*candidate, func(run.Result)) {
-		if !needsMore(begun) || !s.campaign.Fits(cfg.TimeLimit) {
+		if !needsMore(runsBegun) || !s.campaign.Fits(cfg.TimeLimit) {
 			return nil, nil
 		}
-		begun++
+		runsBegun++
 		return &m.candidate, func(res run.Result) {
 			before := m.sample.Rate()
 			evidence := res.Evidence()
@@ -160,7 +164,8 @@ func (s *planShrinker) writePlan(m measurement) error {
 	low, high := m.Interval()
 	rateText := fmt.Sprintf("it broke the promise in %v runs (rate between %.0f and %.0f %%)",
 		m.Rate, 100*low, 100*high)
-	if cfg.Plan = s.opts.OutPlan; len(plan.Steps) == 0 {
+	cfg.Plan = s.opts.OutPlan
+	if len(plan.Steps) == 0 {
 		cfg.Plan, cfg.Faults = "", []string{"none"}
 	}
 	command := settings.Command(cfg)

@@ -108,9 +108,9 @@ const firstReplays = 3
 func (s *planShrinker) measureAndShrink(
 	ctx context.Context, original measurement,
 ) (measurement, error) {
-	limited, cancel := campaign.WithBudget(ctx, s.campaign.Until)
+	budgetCtx, cancel := campaign.WithBudget(ctx, s.campaign.Until)
 	defer cancel()
-	if err := s.replay.FindBuild(limited, io.Discard); err != nil {
+	if err := s.replay.FindBuild(budgetCtx, io.Discard); err != nil {
 		return original, err
 	}
 	dir, remove, err := scratch.Dir("keep")
@@ -126,10 +126,10 @@ func (s *planShrinker) measureAndShrink(
 	if len(original.steps) > 0 && (original.Failed > 0 || s.campaign.Fits(minRuns*limit)) {
 		// The reserve must suffice for a run even if the last run of the tournament ends late.
 		s.reserve = max(s.reserve, 2*limit)
-		if best := s.findBestPart(ctx); best != nil {
-			small := s.measure(ctx, s.newMeasurement(s.reduce(ctx, best)))
-			if small.Failed > 0 && small.Share() >= original.Share()/2 {
-				return small, s.err
+		if winner := s.findBestPart(ctx); winner != nil {
+			reduced := s.measure(ctx, s.newMeasurement(s.reduce(ctx, winner)))
+			if reduced.Failed > 0 && reduced.Share() >= original.Share()/2 {
+				return reduced, s.err
 			}
 		}
 	}

@@ -72,11 +72,12 @@ func (r *replay) printFound(best *explore.FoundFailure) {
 func (r *replay) searchPlans(
 	ctx context.Context, until time.Time, target failure.Target,
 ) (*explore.Search, error) {
-	near := explore.SimilarPlans{Config: r.Config, Plan: r.Schedule, ShortTimeLimit: explore.TimeLimit,
-		System: r.System}
+	similar := explore.SimilarPlans{Config: r.Config, Plan: r.Schedule,
+		ShortTimeLimit: explore.TimeLimit,
+		System:         r.System}
 	out := r.env.Stdout
 	s := &explore.Search{Only: &target, Replays: foundPlanRuns, Campaign: r.Campaign(until),
-		Generate: near.Generate, Space: explore.Space{Base: r.Config}, Interrupted: campaign.RemoveRun,
+		Generate: similar.Generate, Space: explore.Space{Base: r.Config}, Interrupted: campaign.RemoveRun,
 		Request: func(cfg config.Config, plan *nemesis.Schedule) (run.Request, error) {
 			q, err := r.env.Request(cfg, plan)
 			q.MustServe = true

@@ -56,15 +56,15 @@ func (r *replay) saveRate(saved *store.Run, measured savedRate) error {
 // readRate returns the rate from the run or from the store, whichever rests on more runs. It is
 // zero if no rate was saved.
 func (r *replay) readRate(saved *store.Run) (savedRate, error) {
-	var own, stored savedRate
-	if err := saved.ReadJSON(ratesFile, &own); err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return own, err
+	var inRun, inStore savedRate
+	if err := saved.ReadJSON(ratesFile, &inRun); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return inRun, err
 	}
-	if err := output.ReadState(r.fallbackRatePath(saved), &stored); err != nil {
-		return own, err
+	if err := output.ReadState(r.fallbackRatePath(saved), &inStore); err != nil {
+		return inRun, err
 	}
-	if stored.counts().Runs > own.counts().Runs {
-		return stored, nil
+	if inStore.counts().Runs > inRun.counts().Runs {
+		return inStore, nil
 	}
-	return own, nil
+	return inRun, nil
 }

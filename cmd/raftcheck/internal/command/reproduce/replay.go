@@ -80,10 +80,10 @@ func Replay(ctx context.Context, env run.Env, ref string, opts ReplayOptions) er
 	runs, err := r.run(ctx, opts.Runs)
 	measured := runs.sample.Rate()
 	if !r.OtherBuild && measured.Runs >= max(r.baseline.Runs, 1) { // more runs, better estimate
-		better := rateOf(measured)
-		better.Until, better.Optional = until, without(r.Target.Faults, runs.sample.Target.Faults)
-		better.Optional = append(better.Optional, baseline.Optional...)
-		if err := r.saveRate(saved, better); err != nil {
+		newRate := rateOf(measured)
+		newRate.Until, newRate.Optional = until, without(r.Target.Faults, runs.sample.Target.Faults)
+		newRate.Optional = append(newRate.Optional, baseline.Optional...)
+		if err := r.saveRate(saved, newRate); err != nil {
 			terminal.PrintNotes(env.Stderr, []string{"the rate was not saved: " + err.Error()})
 		}
 	}
@@ -179,11 +179,11 @@ type replayResults struct {
 
 // outcome returns the outcome of the replay. Inconclusive runs are ignored, unless they were so
 // frequent that the replay gave up.
-func (p *replayResults) outcome() failure.Outcome {
-	switch worst := p.outcomes.Worst(); {
+func (r *replayResults) outcome() failure.Outcome {
+	switch worst := r.outcomes.Worst(); {
 	case worst == failure.Invalid, worst == failure.Failed:
 		return worst
-	case p.proof.IsFutile():
+	case r.proof.IsFutile():
 		return failure.Unknown
 	}
 	return failure.Valid
@@ -199,17 +199,17 @@ func (r *replay) run(ctx context.Context, n int) (*replayResults, error) {
 			q.NewContainers = q.NewContainers || reuse.WantsNewContainers()
 			return q, err
 		}}
-	p := &replayResults{sample: confidence.Sample{Target: r.Target}, outcomes: failure.Tally{},
+	results := &replayResults{sample: confidence.Sample{Target: r.Target}, outcomes: failure.Tally{},
 		proof: &t.Proof}
 	t.Ended = func(res trial.Run) {
 		r.lastDir = cmp.Or(res.Dir, r.lastDir)
-		p.outcomes[res.Row.Outcome]++
-		p.sample.Add(res.Evidence)
+		results.outcomes[res.Row.Outcome]++
+		results.sample.Add(res.Evidence)
 		reuse.Add(res.Evidence, res.Row.Observed)
-		t.Target = p.sample.Target
-		res.Print(out, fmt.Sprintf("%3d of %d", p.outcomes.Made(), n+t.Inconclusive))
+		t.Target = results.sample.Target
+		res.Print(out, fmt.Sprintf("%3d of %d", results.outcomes.Made(), n+t.Inconclusive))
 		if stopReason == "" && !r.runAll {
-			if stopReason = r.reasonToStop(t.Rate, p.outcomes); stopReason != "" {
+			if stopReason = r.reasonToStop(t.Rate, results.outcomes); stopReason != "" {
 				t.Stop()
 			}
 		}
@@ -224,17 +224,17 @@ func (r *replay) run(ctx context.Context, n int) (*replayResults, error) {
 	} else if stopReason != "" && t.Rate.Runs < n {
 		fmt.Fprintf(out, "ended early: %s; use --all to continue\n", stopReason)
 	}
-	r.printRate(out, p)
+	r.printRate(out, results)
 	if warning := reuse.Warning(); warning != "" {
 		fmt.Fprintln(out, warning)
 	}
 	switch {
 	case interrupted:
-		return p, exit.With(exit.Interrupted, nil)
-	case len(p.outcomes) == 0:
-		return p, err
+		return results, exit.With(exit.Interrupted, nil)
+	case len(results.outcomes) == 0:
+		return results, err
 	}
-	return p, exit.With(exit.CodeFor(p.outcome()), err)
+	return results, exit.With(exit.CodeFor(results.outcome()), err)
 }
 
 // decisiveRuns is how many runs in a row must break a promise to conclude that more than half of
@@ -258,16 +258,16 @@ func (r *replay) reasonToStop(rate confidence.Rate, outcomes failure.Tally) stri
 }
 
 // printRate prints the failure rate, and how many passes would show that the bug is fixed.
-func (r *replay) printRate(out io.Writer, p *replayResults) {
-	rate, invalid := p.sample.Rate(), p.outcomes[failure.Invalid]
-	fmt.Fprintf(out, "\n%d of %d runs broke a promise", invalid, p.outcomes.Made())
+func (r *replay) printRate(out io.Writer, results *replayResults) {
+	rate, invalid := results.sample.Rate(), results.outcomes[failure.Invalid]
+	fmt.Fprintf(out, "\n%d of %d runs broke a promise", invalid, results.outcomes.Made())
 	if invalid > rate.Failed {
 		fmt.Fprintf(out, ", %d of them with the failure of the saved run", rate.Failed)
 	}
 	fmt.Fprintln(out)
-	if n := p.outcomes.Made() - rate.Runs; n > 0 {
+	if n := results.outcomes.Made() - rate.Runs; n > 0 {
 		fmt.Fprintf(out, "not counted: %s that could not have shown the failure (%s)\n",
-			phrase.Count(n, "run"), terminal.SanitizedFirstLine(p.proof.Why))
+			phrase.Count(n, "run"), terminal.SanitizedFirstLine(results.proof.Why))
 	}
 	if rate.Runs == 0 || r.Config.Control != "" {
 		return

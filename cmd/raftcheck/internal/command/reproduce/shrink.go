@@ -60,21 +60,21 @@ func Shrink(
 	}
 	var r *replay
 	if opts.Faults || opts.KeepAs != "" {
-		limited, cancel := campaign.WithBudget(ctx, opts.Began.Add(opts.Budget))
+		budgetCtx, cancel := campaign.WithBudget(ctx, opts.Began.Add(opts.Budget))
 		defer cancel()
-		r, err = openReplay(limited, env, checked.Run, ref, opts.Options)
-		if limited.Err() != nil && ctx.Err() == nil {
+		r, err = openReplay(budgetCtx, env, checked.Run, ref, opts.Options)
+		if budgetCtx.Err() != nil && ctx.Err() == nil {
 			return noTimeForRun(opts.Budget)
 		} else if err != nil {
 			return err
 		}
 	}
 	broken := BrokenByCause(checked.Verdict.Results)
-	left := time.Until(opts.Began.Add(opts.Budget))
+	timeLeft := time.Until(opts.Began.Add(opts.Budget))
 	if r != nil {
-		left /= 4 // runs need most of the time
+		timeLeft /= 4 // runs need most of the time
 	}
-	core, row, err := coreWithin(ctx, env.Stderr, checked, left)
+	core, row, err := coreWithin(ctx, env.Stderr, checked, timeLeft)
 	switch {
 	case ctx.Err() != nil:
 		return exit.With(exit.Interrupted, nil)
@@ -90,11 +90,11 @@ func Shrink(
 	// Choose the failure that the shrunk plan must reproduce. For a plan file, it is the failure that
 	// the counterexample proves. For a regression file, it is the run's first finding, which is the
 	// symptom that most runs show.
-	at := slices.IndexFunc(broken, func(b check.Result) bool { return b.Checker == row.Checker })
-	if at < 0 || opts.KeepAs != "" {
-		at = 0
+	index := slices.IndexFunc(broken, func(b check.Result) bool { return b.Checker == row.Checker })
+	if index < 0 || opts.KeepAs != "" {
+		index = 0
 	}
-	return shrinkPlan(ctx, r, checked.Run.Dir(), broken[at], opts)
+	return shrinkPlan(ctx, r, checked.Run.Dir(), broken[index], opts)
 }
 
 // noTimeForRun returns the error for a budget in which no run ended. It carries the exit code.

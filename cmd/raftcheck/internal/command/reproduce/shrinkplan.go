@@ -44,10 +44,14 @@ type planShrinker struct {
 	err            error       // the error that ends the search
 }
 
-func newPlanShrinker(r *replay, name string, until time.Time, opts ShrinkOptions) *planShrinker {
-	s := &planShrinker{env: r.env, opts: opts, replay: r, target: failure.TargetOf(r.Evidence, name),
+func newPlanShrinker(
+	r *replay, failureName string, until time.Time, opts ShrinkOptions,
+) *planShrinker {
+	s := &planShrinker{env: r.env, opts: opts, replay: r,
+		target:  failure.TargetOf(r.Evidence, failureName),
 		request: explore.Requests(r.env), campaign: r.Campaign(until), budget: max(time.Until(until), 0)}
-	if s.reserve = s.budget / 5; opts.KeepAs != "" {
+	s.reserve = s.budget / 5
+	if opts.KeepAs != "" {
 		s.reserve = s.budget / 3
 	}
 	return s
@@ -73,28 +77,28 @@ func shrinkPlan(
 	fmt.Fprintf(out, "\nshrinking the plan for up to %v, with up to %d clusters at once; a plan "+
 		"fails\nif a run shows %q again\n\nrun  faults  rounds\n", s.budget.Round(time.Second),
 		s.campaign.AtOnce, failure.DisplayNameOf(s.target.Names[0]))
-	best := s.findBestCandidate(ctx, s.budget/2)
-	if best == nil && s.findOtherPlan(ctx) {
+	winner := s.findBestCandidate(ctx, s.budget/2)
+	if winner == nil && s.findOtherPlan(ctx) {
 		// That plan has just failed, so it is worth measuring even if no time is left for a tournament.
-		found := &entrant{candidate: candidate{steps: s.replay.Schedule.Steps}, ended: 1, reproduced: 1}
+		found := &entrant{candidate: candidate{steps: s.replay.Schedule.Steps}, runsEnded: 1, failures: 1}
 		found.sample = s.newSample(found.candidate)
 		found.sample.Add(s.replay.Evidence)
-		if best = s.findBestCandidate(ctx, s.budget/4); best == nil {
-			best, s.lastTournament = found, &tournament{entrants: []*entrant{found}}
+		if winner = s.findBestCandidate(ctx, s.budget/4); winner == nil {
+			winner, s.lastTournament = found, &tournament{entrants: []*entrant{found}}
 		}
 	}
 	switch {
-	case best == nil && s.err != nil:
+	case winner == nil && s.err != nil:
 		return s.err
-	case best == nil && s.runs == 0:
+	case winner == nil && s.runs == 0:
 		return noTimeForRun(opts.Budget)
-	case best == nil:
+	case winner == nil:
 		return exit.With(exit.Unknown, exit.WithHint(
 			fmt.Errorf("neither the whole plan nor any part of it failed again in %s",
 				phrase.Count(s.runs, "run")),
 			"the failure may be rare; use a larger --budget to make more runs"))
 	}
-	return s.finish(ctx, best, s.reduce(ctx, best))
+	return s.finish(ctx, winner, s.reduce(ctx, winner))
 }
 
 // failureOf returns the name of the most frequent failure in a result. A rarer failure may be an
@@ -112,10 +116,10 @@ func failureOf(broken check.Result) string {
 		}
 		return n
 	}
-	most := slices.MaxFunc(broken.Findings, func(a, b check.Finding) int {
+	mostFrequent := slices.MaxFunc(broken.Findings, func(a, b check.Finding) int {
 		return count(a) - count(b)
 	})
-	return (&failure.Problem{Outcome: failure.Invalid, Class: most.Class}).Failure()
+	return (&failure.Problem{Outcome: failure.Invalid, Class: mostFrequent.Class}).Failure()
 }
 
 // findOtherPlan searches for another plan that reproduces the failure, and makes that the plan to
@@ -127,7 +131,8 @@ func (s *planShrinker) findOtherPlan(ctx context.Context) bool {
 	fmt.Fprintln(s.env.Stdout, "the plan did not fail again; looking for another plan that "+
 		"reproduces the failure")
 	search, err := s.replay.searchPlans(ctx, s.campaign.Until, s.target)
-	if s.err = err; ctx.Err() != nil {
+	s.err = err
+	if ctx.Err() != nil {
 		s.err = exit.With(exit.Interrupted, nil)
 	}
 	if s.err != nil || len(search.Failures) == 0 {
@@ -140,7 +145,8 @@ func (s *planShrinker) findOtherPlan(ctx context.Context) bool {
 	}
 	defer saved.Close()
 	r, err := openReplay(ctx, s.env, saved, saved.Dir(), s.opts.Options)
-	if s.err = err; err != nil {
+	s.err = err
+	if err != nil {
 		return false
 	}
 	r.originalConfig, s.replay = s.replay.originalConfig, r
@@ -155,7 +161,8 @@ func (s *planShrinker) reproduced(res run.Result) bool { return s.target.ShowsIn
 // newSample returns an empty sample of a candidate. The failure may need all of its faults.
 func (s *planShrinker) newSample(c candidate) confidence.Sample {
 	target := s.target
-	if target.RestrictFaults(campaign.KindsOf(c.steps)); !c.asSaved {
+	target.RestrictFaults(campaign.KindsOf(c.steps))
+	if !c.asSaved {
 		target.Faults = campaign.KindsOf(c.steps)
 	}
 	return confidence.Sample{Target: target}
@@ -169,16 +176,15 @@ func (s *planShrinker) roundsOf(c candidate) int {
 
 // reduce returns the winner of a tournament with short values, fewer faults, fewer rounds and
 // shorter faults.
-func (s *planShrinker) reduce(ctx context.Context, best *entrant) candidate {
+func (s *planShrinker) reduce(ctx context.Context, winner *entrant) candidate {
 	const minDuration, minTries, maxTries = 500 * time.Millisecond, 3, 8
 	const twice = 2 // one failure may be luck
-	// A plan with the rate of the winner is likely to fail twice in that many runs.
-	s.tries = int(math.Round(2.5 * float64(best.ended) / float64(best.reproduced)))
+	// A plan with the rate of the winner is likely to fail twice in s.tries runs.
+	s.tries = int(math.Round(2.5 * float64(winner.runsEnded) / float64(winner.failures)))
 	s.tries = min(max(s.tries, minTries), maxTries)
-	c := best.candidate
-	if short := (candidate{steps: c.steps, repeatFor: c.repeatFor,
-		shortValues: true}); !c.shortValues &&
-		s.replay.Config.Load.ValueBytes > 0 && s.stillFails(ctx, short, twice) {
+	c := winner.candidate
+	short := candidate{steps: c.steps, repeatFor: c.repeatFor, shortValues: true}
+	if !c.shortValues && s.replay.Config.Load.ValueBytes > 0 && s.stillFails(ctx, short, twice) {
 		c = short
 	}
 	c.steps = check.Fewest(c.steps, func(steps []nemesis.Step) bool {
@@ -209,18 +215,19 @@ func (s *planShrinker) stillFails(ctx context.Context, c candidate, needed int) 
 	cfg, _ := c.plan(s.replay.Config)
 	ctx, stop := context.WithCancelCause(ctx)
 	defer stop(nil)
-	begun, ended, failures := 0, 0, 0
+	runsBegun, runsEnded, failures := 0, 0, 0
 	s.runAll(ctx, nil, func() (*candidate, func(run.Result)) {
-		if begun == s.tries || !s.campaign.Fits(cfg.TimeLimit+s.reserve) {
-			s.outOfTime = s.outOfTime || begun < s.tries
+		if runsBegun == s.tries || !s.campaign.Fits(cfg.TimeLimit+s.reserve) {
+			s.outOfTime = s.outOfTime || runsBegun < s.tries
 			return nil, nil
 		}
-		begun++
+		runsBegun++
 		return &c, func(res run.Result) {
-			if ended++; s.reproduced(res) {
+			runsEnded++
+			if s.reproduced(res) {
 				failures++
 			}
-			if failures >= needed || failures+s.tries-ended < needed {
+			if failures >= needed || failures+s.tries-runsEnded < needed {
 				stop(errDecided)
 			}
 		}
@@ -238,7 +245,7 @@ func (s *planShrinker) runAll(
 		return
 	}
 	err := s.campaign.Run(ctx, func() (*campaign.Job, error) {
-		c, ended := next()
+		c, onEnd := next()
 		if c == nil {
 			return nil, nil
 		}
@@ -250,7 +257,7 @@ func (s *planShrinker) runAll(
 				s.discard(res)
 				return
 			}
-			ended(res)
+			onEnd(res)
 			word, where := "passes", ""
 			switch {
 			case s.reproduced(res):

@@ -143,19 +143,19 @@ func TestARaceFindsTheCandidateThatFailsOften(t *testing.T) {
 		for _, fault := range []string{"a", "b", "b", "c"} {
 			r.add(candidate{steps: []nemesis.Step{{Fault: fault}}})
 		}
-		for e := r.next(); e != nil && r.begun < 1000; e = r.next() {
-			if n := everyNth[e.steps[0].Fault]; n > 0 && e.ended%n == 0 {
-				e.reproduced++
+		for e := r.next(); e != nil && r.runsBegun < 1000; e = r.next() {
+			if n := everyNth[e.steps[0].Fault]; n > 0 && e.runsEnded%n == 0 {
+				e.failures++
 			}
-			e.ended++
+			e.runsEnded++
 		}
 		got := ""
 		if best := r.best(); best != nil {
 			got = best.steps[0].Fault
 		}
-		if got != want || r.begun > maxFruitlessRuns || len(r.entrants) != 3 {
+		if got != want || r.runsBegun > maxFruitlessRuns || len(r.entrants) != 3 {
 			t.Errorf("%v: %q won among %d after %d runs, want %q", everyNth, got, len(r.entrants),
-				r.begun, want)
+				r.runsBegun, want)
 		}
 	}
 }

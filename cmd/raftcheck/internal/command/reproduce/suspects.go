@@ -25,36 +25,38 @@ import (
 func suspects(
 	h *history.History, plan nemesis.Schedule, rows []check.Result,
 ) (all [][]nemesis.Step) {
-	began := campaign.WorkBegan(h)
+	workStart := campaign.WorkBegan(h)
 	steps := campaign.Recorded(h, plan).Repeat(h).Steps
-	if at := firstTime(rows); at > 0 {
-		steps = slices.DeleteFunc(steps, func(s nemesis.Step) bool { return s.At >= at-began })
+	if failureTime := firstTime(rows); failureTime > 0 {
+		steps = slices.DeleteFunc(steps,
+			func(s nemesis.Step) bool { return s.At >= failureTime-workStart })
 	}
 	all = lastScenarios(steps)
 	// The final liveness phase mostly reveals damage from earlier faults. So take the last faults
 	// before that phase, and append the phase to them.
-	end := slices.IndexFunc(steps, func(s nemesis.Step) bool { return s.Scenario == timing.Ending })
-	if end < 0 {
-		end = len(steps)
+	endingIndex := slices.IndexFunc(steps,
+		func(s nemesis.Step) bool { return s.Scenario == timing.Ending })
+	if endingIndex < 0 {
+		endingIndex = len(steps)
 	}
 	for _, n := range []int{2, 1, 3, 5} {
-		if n <= end {
-			all = append(all, slices.Concat(lastSteps(steps[:end], n), steps[end:]))
+		if n <= endingIndex {
+			all = append(all, slices.Concat(lastSteps(steps[:endingIndex], n), steps[endingIndex:]))
 		}
 	}
 	if len(steps) > 1 {
-		if tied, ok := tieToElections(lastSteps(steps, 2), elections(h, began)); ok {
+		if tied, ok := tieToElections(lastSteps(steps, 2), elections(h, workStart)); ok {
 			all = append(all, tied)
 		}
 	}
 	seen := map[string]bool{}
 	for _, byTarget := range []bool{false, true} {
 		for _, step := range slices.Backward(steps) {
-			kind, aimed := step.Fault, step.Fault+" "+string(step.Target)
+			kind, kindAndTarget := step.Fault, step.Fault+" "+string(step.Target)
 			// A step that waits for an event or a window cannot stand alone: another fault must cause what
 			// it waits for.
-			if step.On == "" && step.During == "" && !seen[aimed] && (byTarget || !seen[kind]) {
-				seen[kind], seen[aimed] = true, true
+			if step.On == "" && step.During == "" && !seen[kindAndTarget] && (byTarget || !seen[kind]) {
+				seen[kind], seen[kindAndTarget] = true, true
 				all = append(all, []nemesis.Step{step})
 			}
 		}
@@ -75,8 +77,8 @@ func lastScenarios(steps []nemesis.Step) (all [][]nemesis.Step) {
 	return all
 }
 
-// firstTime returns the time of the earliest violation, or 0 if no finding has a time. Findings in
-// traces have none, but their later symptoms often have.
+// firstTime returns the time of the earliest violation, or 0 if no finding has a time. A finding in
+// a trace has no time, but a later symptom of the same bug often has one.
 func firstTime(rows []check.Result) (first time.Duration) {
 	for _, row := range rows {
 		for _, f := range row.Findings {
@@ -98,7 +100,7 @@ func lastSteps(steps []nemesis.Step, n int) []nemesis.Step {
 }
 
 // elections returns the times of the plan at which another node was first seen as the leader.
-func elections(h *history.History, began time.Duration) (times []time.Duration) {
+func elections(h *history.History, workStart time.Duration) (times []time.Duration) {
 	leader := ""
 	for op := range h.Ops.Others() {
 		var status sut.Status
@@ -108,7 +110,7 @@ func elections(h *history.History, began time.Duration) (times []time.Duration) 
 			continue
 		}
 		if leader != "" && leader != op.Node {
-			times = append(times, op.Time-began)
+			times = append(times, op.Time-workStart)
 		}
 		leader = op.Node
 	}

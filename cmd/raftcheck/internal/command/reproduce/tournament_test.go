@@ -15,8 +15,8 @@ func TestPartsRunSoonAlthoughTheWholePlanFails(t *testing.T) {
 	var got []int
 	for range 4 {
 		e := r.next()
-		if e.ended++; len(e.steps) == 20 {
-			e.reproduced++
+		if e.runsEnded++; len(e.steps) == 20 {
+			e.failures++
 		}
 		got = append(got, len(e.steps))
 	}

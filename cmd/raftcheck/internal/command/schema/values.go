@@ -45,7 +45,7 @@ func scalarOf(name string, others ...string) *jsonschema.Schema {
 	return s
 }
 
-// faults returns the schema of what [document.Value.Text] accepts: a word, a fault that is written
+// faults returns the schema of what [yamldoc.Value.Text] accepts: a word, a fault that is written
 // as a map, or a list of these values.
 func (b *builder) faults() *jsonschema.Schema {
 	self := &jsonschema.Schema{Ref: definitionPrefix + "words"}

@@ -51,7 +51,7 @@ func (s *suite) tracksPlansOf(system string) bool {
 
 // addReplayers adds an entry to s.replayers for each running cluster. Such a cluster cannot be
 // searched, but its saved plans are still replayed. On --resume, the completed replays are taken
-// from last, the previous suite, which may otherwise be nil.
+// from last, which is the previous suite. Without --resume, last may be nil.
 func (s *suite) addReplayers(last *report.Suite) {
 	for _, r := range s.allRuns {
 		if !r.Attached || s.searchOf(r.System) != nil {

@@ -86,7 +86,8 @@ func findOpenFailure(l *night.OpenFailures, name string) (night.SavedPlan, error
 		if name == fullName(p) { // another failure may be shown under this name
 			return p, nil
 		}
-		if all = append(all, shell.Quote(fullName(p))); planHasName(p, name) {
+		all = append(all, shell.Quote(fullName(p)))
+		if planHasName(p, name) {
 			named = append(named, p)
 		}
 	}

@@ -18,16 +18,16 @@ import (
 // resolves all names, so that an error shows before the first run starts. Combinations that a
 // system does not support are left out and listed in skipped. newSeeds are random seeds, used in
 // addition to the seeds in the file, and overrides are the settings that override the file.
-func (s *suiteFile) runs(
+func (sf *suiteFile) runs(
 	newSeeds []uint64, overrides *pflag.FlagSet,
 ) (all []*suiteRun, skipped []string, err error) {
-	all, err = s.regressionRuns(overrides)
+	all, err = sf.regressionRuns(overrides)
 	errs := []error{err}
 	reported := map[string]bool{}
-	order, why := s.order()
-	for i, seed := range slices.Concat(s.seeds, newSeeds) {
+	order, why := sf.order()
+	for i, seed := range slices.Concat(sf.seeds, newSeeds) {
 		for j, pick := range order {
-			r, err := s.assemble(pick, seed, overrides)
+			r, err := sf.assemble(pick, seed, overrides)
 			if err == nil {
 				r.Number, r.Place = i+1, why[j]
 				if i > 0 {
@@ -41,49 +41,49 @@ func (s *suiteFile) runs(
 				continue
 			}
 			reported[text] = true
-			if _, unfit := errors.AsType[*run.UnsupportedWorkloadError](err); unfit {
+			if _, unsupported := errors.AsType[*run.UnsupportedWorkloadError](err); unsupported {
 				skipped = append(skipped, text)
 			} else {
 				errs = append(errs, err)
 			}
 		}
 	}
-	if len(all) == 0 && s.search == nil && errors.Join(errs...) == nil {
+	if len(all) == 0 && sf.search == nil && errors.Join(errs...) == nil {
 		errs = append(errs, fmt.Errorf("%s: every run was skipped: %s",
-			s.path, strings.Join(skipped, "; ")))
+			sf.path, strings.Join(skipped, "; ")))
 	}
 	return all, skipped, errors.Join(errs...)
 }
 
 // assemble returns the run of a combination and a seed. pick holds the indexes of the system, the
 // workload and the set of faults.
-func (s *suiteFile) assemble(
+func (sf *suiteFile) assemble(
 	pick [3]int, seed uint64, overrides *pflag.FlagSet,
 ) (*suiteRun, error) {
 	r := &suiteRun{}
 	var names []string
 	var entries []entry
-	for i, at := range pick {
-		names, entries = append(names, s.axes[i][at].name), append(entries, s.axes[i][at])
+	for i, index := range pick {
+		names, entries = append(names, sf.axes[i][index].name), append(entries, sf.axes[i][index])
 	}
 	r.System, r.Workload, r.FaultSet = names[0], names[1], names[2]
 	r.Group, r.Seed, r.entries = strings.Join(names, " "), seed, entries
 	r.Name = fmt.Sprintf("%s seed %d", r.Group, seed)
-	cfg, from, err := s.settingsOf(config.Default(), overrides, entries...)
+	cfg, positions, err := sf.settingsOf(config.Default(), overrides, entries...)
 	if err != nil {
 		return nil, err
 	}
-	cfg.Seed, cfg.SeedDrawn = seed, !slices.Contains(s.seeds, seed)
+	cfg.Seed, cfg.SeedDrawn = seed, !slices.Contains(sf.seeds, seed)
 	r.TimeLimit = cfg.TimeLimit
 	err = cfg.Validate()
 	if err == nil {
-		r.spec, err = run.Resolve(s.catalog, cfg, nil)
+		r.spec, err = run.Resolve(sf.catalog, cfg, nil)
 	}
-	if _, given := from["nodes"]; given && err == nil {
+	if _, given := positions["nodes"]; given && err == nil {
 		err = r.spec.CheckNodeCount(cfg.Nodes)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("%s: %w", r.Group, from.Locate(err))
+		return nil, fmt.Errorf("%s: %w", r.Group, positions.Locate(err))
 	}
 	r.Attached = r.spec.Attaches()
 	return r, nil
@@ -91,44 +91,44 @@ func (s *suiteFile) assemble(
 
 // settingsOf returns cfg with the settings that the file, some of its entries and the overrides
 // give, and where each is set.
-func (s *suiteFile) settingsOf(
+func (sf *suiteFile) settingsOf(
 	cfg config.Config, overrides *pflag.FlagSet, entries ...entry,
 ) (config.Config, settings.Positions, error) {
-	from := settings.Positions{}
+	positions := settings.Positions{}
 	flags := settings.Flags(&cfg)
-	given := s.common
+	given := sf.common
 	for _, e := range entries {
 		given = slices.Concat(given, e.settings)
 	}
 	for _, setting := range given {
 		flag := settings.Lookup(flags, setting.Key)
-		from[flag.Name] = setting
+		positions[flag.Name] = setting
 		if err := settings.Set(flag, setting); err != nil {
 			return cfg, nil, err
 		}
 	}
 	overrides.VisitAll(func(f *pflag.Flag) {
 		if flag := flags.Lookup(f.Name); flag != nil && f.Changed {
-			delete(from, f.Name)
+			delete(positions, f.Name)
 			_ = settings.Copy(flag, f) // the value was parsed before
 		}
 	})
-	cfg.Fake = s.fake
-	s.resolvePaths(&cfg)
+	cfg.Fake = sf.fake
+	sf.resolvePaths(&cfg)
 	settings.Derive(&cfg, flags)
-	return cfg, from, nil
+	return cfg, positions, nil
 }
 
 // order returns the combinations in greedy order of coverage: each combination adds as many
 // untested systems, workloads and sets of faults as possible, and then as many untested pairs of
 // them. A suite that is cut short therefore skips the runs that add the least coverage. why says
 // what each combination adds.
-func (s *suiteFile) order() (all [][3]int, why []string) {
-	var left [][3]int
-	for a := range s.axes[0] {
-		for b := range s.axes[1] {
-			for c := range s.axes[2] {
-				left = append(left, [3]int{a, b, c})
+func (sf *suiteFile) order() (all [][3]int, why []string) {
+	var remaining [][3]int
+	for a := range sf.axes[0] {
+		for b := range sf.axes[1] {
+			for c := range sf.axes[2] {
+				remaining = append(remaining, [3]int{a, b, c})
 			}
 		}
 	}
@@ -145,29 +145,29 @@ func (s *suiteFile) order() (all [][3]int, why []string) {
 		}
 		return n
 	}
-	for len(left) > 0 {
-		best := slices.MaxFunc(left, func(a, b [3]int) int { return score(a) - score(b) })
+	for len(remaining) > 0 {
+		best := slices.MaxFunc(remaining, func(a, b [3]int) int { return score(a) - score(b) })
 		reason := ""
 		for _, subset := range subsets(best) {
 			if !covered[subset] && reason == "" {
-				reason = "the first run with " + s.namesOf(subset)
+				reason = "the first run with " + sf.namesOf(subset)
 			}
 			covered[subset] = true
 		}
 		all = append(all, best)
 		why = append(why, cmp.Or(reason, "one of the remaining combinations"))
-		at := slices.Index(left, best)
-		left = slices.Delete(left, at, at+1)
+		index := slices.Index(remaining, best)
+		remaining = slices.Delete(remaining, index, index+1)
 	}
 	return all, why
 }
 
 // namesOf returns the names of the entries that p has an index for; -1 is no entry.
-func (s *suiteFile) namesOf(p [3]int) string {
+func (sf *suiteFile) namesOf(p [3]int) string {
 	var names []string
-	for axis, at := range p {
-		if at >= 0 {
-			names = append(names, s.axes[axis][at].name)
+	for axis, index := range p {
+		if index >= 0 {
+			names = append(names, sf.axes[axis][index].name)
 		}
 	}
 	return strings.Join(names, " and ")

@@ -22,9 +22,9 @@ import (
 )
 
 // readControls reads the key controls: true, false, or the controls that may be missed.
-func (s *suiteFile) readControls(setting config.Setting) error {
+func (sf *suiteFile) readControls(setting config.Setting) error {
 	if !setting.IsMap() {
-		if setting.Decode(&s.controls) != nil {
+		if setting.Decode(&sf.controls) != nil {
 			return setting.Errorf("want true, false, or {accept: [NAME]}")
 		}
 		return nil
@@ -41,7 +41,7 @@ func (s *suiteFile) readControls(setting config.Setting) error {
 				controls.Names())
 		}
 	}
-	s.controls, s.acceptedMisses = true, value.Accept
+	sf.controls, sf.acceptedMisses = true, value.Accept
 	return nil
 }
 
@@ -74,7 +74,8 @@ func (s *suite) setupsOf(file *suiteFile) (all []controlSetup, err error) {
 			if x.System != system.name {
 				continue
 			}
-			if entries = []entry{system, *file.search}; !x.Space.Fixed("workload") {
+			entries = []entry{system, *file.search}
+			if !x.Space.Fixed("workload") {
 				c.Workloads = append(c.Workloads, x.Space.Workloads...)
 			}
 		}
@@ -141,19 +142,19 @@ func (s *suite) digestOf(ctx context.Context, c controlSetup) (string, error) {
 // current setup. A control is due if it has no result for this setup, was undecided, or was missed
 // without being accepted. Of the other applicable controls, the least recently run is due as well.
 func dueControls(latest []report.Control, setup string) (names []string) {
-	var next *report.Control
+	var oldest *report.Control
 	for i, c := range latest {
 		switch {
 		case c.Setup != setup, c.Result == report.ControlUndecided,
 			c.Result == report.ControlMissed && !c.Accepted:
 			names = append(names, c.Name)
 		case c.Result == report.ControlAllowed, c.Result == report.ControlNotPossible:
-		case next == nil || c.Ran.Before(next.Ran):
-			next = &latest[i]
+		case oldest == nil || c.Ran.Before(oldest.Ran):
+			oldest = &latest[i]
 		}
 	}
-	if next != nil {
-		names = append(names, next.Name)
+	if oldest != nil {
+		names = append(names, oldest.Name)
 	}
 	return names
 }
@@ -196,18 +197,18 @@ func (s *suite) runControls(ctx context.Context) (err error) {
 func (s *suite) runControlsOf(
 	ctx context.Context, c controlSetup, rows []report.Control, until time.Time,
 ) error {
-	building, cancel := campaign.WithBudget(ctx, s.deadline())
+	buildCtx, cancel := campaign.WithBudget(ctx, s.deadline())
 	defer cancel()
-	digest, err := s.digestOf(building, c)
+	digest, err := s.digestOf(buildCtx, c)
 	switch {
-	case campaign.IsCut(building):
+	case campaign.IsCut(buildCtx):
 		return nil
 	case err != nil:
 		return fmt.Errorf("the controls of %s: %w", c.System, err)
 	}
-	done, err := controls.Run(ctx, s.env, c.Setup, dueControls(rows, digest),
+	results, err := controls.Run(ctx, s.env, c.Setup, dueControls(rows, digest),
 		controls.Options{Until: until, Jobs: s.opts.SearchJobs, Out: s.opts.Out})
-	for _, result := range done {
+	for _, result := range results {
 		row := &rows[slices.Index(controls.Names(), result.Name)]
 		if result.Result == report.ControlUndecided && row.Result != report.ControlUndecided &&
 			(row.Result == report.ControlMissed || row.Setup == digest) {

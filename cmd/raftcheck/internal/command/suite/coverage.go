@@ -28,7 +28,7 @@ func (c *nightCoverage) add(_ config.Config, set *coverage.Set) {
 
 // resumeCoverage starts from the coverage of the runs that a resumed suite has already made.
 func (s *suite) resumeCoverage() {
-	earlier, err := coverage.Load(s.dir.own())
+	earlier, err := coverage.Load(s.dir.ownDir())
 	if err != nil {
 		earlier = &coverage.Set{Problems: []string{
 			fmt.Sprintf("the coverage omits the runs before --resume: %v", err)}}
@@ -44,24 +44,24 @@ func (s *suite) saveCoverage() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.isUnsaved {
-		s.summary.Coverage, c.isUnsaved = resultfiles.SaveCoverage(s.dir.own(), &c.set), false
+		s.summary.Coverage, c.isUnsaved = resultfiles.SaveCoverage(s.dir.ownDir(), &c.set), false
 	}
 }
 
 // coverageOf reads the coverage of the shards of a suite.
 func coverageOf(shards []*report.Suite) *coverage.Set {
 	all := &coverage.Set{}
-	for _, p := range shards {
-		if p.Coverage == nil {
+	for _, shard := range shards {
+		if shard.Coverage == nil {
 			continue
 		}
-		set, err := coverage.Load(p.Dir)
+		set, err := coverage.Load(shard.Dir)
 		if err == nil && set.IsEmpty() {
 			err = errors.New("its folder " + coverage.Folder + " is missing")
 		}
 		if err != nil {
 			set = &coverage.Set{Problems: []string{
-				fmt.Sprintf("the coverage omits shard %s: %v", p.Shard, err)}}
+				fmt.Sprintf("the coverage omits shard %s: %v", shard.Shard, err)}}
 		}
 		all.Join(set)
 	}

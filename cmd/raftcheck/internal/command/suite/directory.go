@@ -56,7 +56,8 @@ func openDirectory(file string, opts *Options) (*directory, error) {
 	if resume && err != nil {
 		return nil, exit.Usagef("omit --resume to start over", "there is no suite to resume: %w", err)
 	}
-	if d.last = last; !errors.Is(err, fs.ErrNotExist) {
+	d.last = last
+	if !errors.Is(err, fs.ErrNotExist) {
 		d.lastErr = err
 	}
 	mode := dirlock.Exclusive
@@ -147,48 +148,50 @@ func (d *directory) join(file string, opts *Options) error {
 	shards, _ := readShards(shardDirs(d.out)) // a damaged shard is missing until it runs again
 	// tonight has the folders of the other shards that certainly belong to this night.
 	var tonight []string
-	var attempt *report.Suite
+	var lastAttempt *report.Suite
 	isNewNight := len(shards) == 0
-	for _, p := range shards {
+	for _, shard := range shards {
 		var other Shard
-		_ = other.Set(p.Shard) // raftcheck wrote the value, so it is valid
+		_ = other.Set(shard.Shard) // raftcheck wrote the value, so it is valid
 		switch {
-		case other.total != opts.Shard.total || p.File != file:
+		case other.total != opts.Shard.total || shard.File != file:
 			isNewNight = true
-		case !isSameNight(p, opts.Seed, time.Now()):
+		case !isSameNight(shard, opts.Seed, time.Now()):
 			isNewNight = isNewNight || other == opts.Shard
 		case other == opts.Shard:
-			attempt, isNewNight = p, isNewNight || len(shards) == 1
+			lastAttempt, isNewNight = shard, isNewNight || len(shards) == 1
 		default:
-			tonight = append(tonight, p.Dir)
+			tonight = append(tonight, shard.Dir)
 		}
 	}
 	if isNewNight {
 		return cmp.Or(resultfiles.RetractSuite(d.out), d.removeEarlierShards(tonight))
 	}
-	// Tonight's other shards have the earlier nights.
+	// The first of tonight's shards has retracted the last night's results, so take the history of
+	// earlier nights from an existing shard.
 	d.last = &report.Suite{Nights: shards[0].Nights, Plans: shards[0].Plans,
 		Started: shards[0].Started}
-	if d.joined, d.lastErr = true, nil; attempt != nil {
-		d.last.Plans = plansForRetry(d.out, attempt)
+	d.joined, d.lastErr = true, nil
+	if lastAttempt != nil {
+		d.last.Plans = plansForRetry(d.out, lastAttempt)
 	}
 	return coverage.Remove(d.shardDir)
 }
 
 // plansForRetry returns the plans with which a shard starts again. The passes of its earlier
 // attempt are replaced, but the failures stay open, unless the user has closed them since.
-func plansForRetry(out string, attempt *report.Suite) []report.SavedPlan {
-	plans := slices.Clone(attempt.Plans)
-	for _, p := range attempt.Results().HandOn().Plans {
+func plansForRetry(out string, lastAttempt *report.Suite) []report.SavedPlan {
+	plans := slices.Clone(lastAttempt.Plans)
+	for _, p := range lastAttempt.Results().HandOn().Plans {
 		i := slices.IndexFunc(plans, func(o report.SavedPlan) bool {
 			return o.System == p.System && o.File == p.File
 		})
-		if i >= 0 && p.Last.Equal(attempt.Began) {
+		if i >= 0 && p.Last.Equal(lastAttempt.Began) {
 			plans[i] = p
 		}
 	}
 	// A damaged file is reported later, when it is written.
-	l, err := readOpenFailures(failuresFileOf(out, attempt.File).path())
+	l, err := readOpenFailures(failuresFileOf(out, lastAttempt.File).path())
 	return slices.DeleteFunc(plans,
 		func(p report.SavedPlan) bool { return err == nil && l.ClosedAfter(p, p.Last) })
 }
@@ -219,8 +222,8 @@ func removeShard(dir string) error {
 	return errors.Join(resultfiles.Remove(dir, resultfiles.SuiteFile), coverage.Remove(dir))
 }
 
-// own returns the directory that only this suite or shard writes to.
-func (d *directory) own() string { return cmp.Or(d.shardDir, d.out) }
+// ownDir returns the directory that only this suite or shard writes to.
+func (d *directory) ownDir() string { return cmp.Or(d.shardDir, d.out) }
 
 // write saves the progress of the suite. For a shard, it also writes the files that combine all
 // shards.

@@ -65,82 +65,83 @@ func readSuiteFile(path string) (*suiteFile, error) {
 	if err != nil {
 		return nil, err
 	}
-	s := &suiteFile{path: path}
-	d := config.Default()
-	known := settings.Flags(&d)
+	sf := &suiteFile{path: path}
+	defaults := config.Default()
+	flags := settings.Flags(&defaults)
 	var errs []error
 	for _, setting := range all {
 		key := setting.Key
 		switch axis := slices.Index(axisKeys, key); {
 		case key == "seeds":
-			errs = append(errs, setting.Decode(&s.seeds))
+			errs = append(errs, setting.Decode(&sf.seeds))
 		case key == "new_seeds":
-			errs = append(errs, setting.Decode(&s.newSeeds))
-			if s.newSeeds < 0 || s.newSeeds > campaign.MaxRuns {
-				errs = append(errs, setting.Errorf("%d: want 0 to %d", s.newSeeds, campaign.MaxRuns))
+			errs = append(errs, setting.Decode(&sf.newSeeds))
+			if sf.newSeeds < 0 || sf.newSeeds > campaign.MaxRuns {
+				errs = append(errs, setting.Errorf("%d: want 0 to %d", sf.newSeeds, campaign.MaxRuns))
 			}
 		case key == "owners":
-			errs = append(errs, s.readOwners(setting))
+			errs = append(errs, sf.readOwners(setting))
 		case key == "regressions":
-			errs = append(errs, s.readRegressions(setting))
+			errs = append(errs, sf.readRegressions(setting))
 		case key == "search":
-			errs = append(errs, s.readSearch(setting))
+			errs = append(errs, sf.readSearch(setting))
 		case key == "controls":
-			errs = append(errs, s.readControls(setting))
+			errs = append(errs, sf.readControls(setting))
 		case key == "retention":
-			errs = append(errs, s.readRetention(setting))
+			errs = append(errs, sf.readRetention(setting))
 		case key == "budget":
-			errs = append(errs, s.readBudget(setting))
+			errs = append(errs, sf.readBudget(setting))
 		case axis >= 0:
-			errs = append(errs, s.readAxis(axis, setting))
+			errs = append(errs, sf.readAxis(axis, setting))
 		case key == "system", key == "workload", key == "seed", key == "plan":
 			errs = append(errs, setting.Wrong(
 				errors.New("a suite takes lists instead of this key: use \"systems\", \"workloads\" or "+
 					"\"seeds\", and list plans under \"faults\"")))
-		case settings.Lookup(known, key) == nil:
-			errs = append(errs, settings.Unknown(setting, known, OwnKeys...))
+		case settings.Lookup(flags, key) == nil:
+			errs = append(errs, settings.Unknown(setting, flags, OwnKeys...))
 		default:
-			s.common = append(s.common, setting)
+			sf.common = append(sf.common, setting)
 		}
 	}
-	if s.search != nil {
-		s.budget = cmp.Or(s.budget, explore.NightBudget)
-		errs = append(errs, s.findDefaultRegressions())
+	if sf.search != nil {
+		sf.budget = cmp.Or(sf.budget, explore.NightBudget)
+		errs = append(errs, sf.findDefaultRegressions())
 	}
-	noMatrix := (s.regressions != nil || s.search != nil) && s.axes[1] == nil && s.axes[2] == nil
-	for i, def := range []string{d.System, d.Workload, strings.Join(d.Faults, ",")} {
-		if s.axes[i] == nil {
-			s.axes[i] = []entry{{name: def}}
+	noMatrix := (sf.regressions != nil || sf.search != nil) && sf.axes[1] == nil && sf.axes[2] == nil
+	defaultNames := []string{defaults.System, defaults.Workload, strings.Join(defaults.Faults, ",")}
+	for i, def := range defaultNames {
+		if sf.axes[i] == nil {
+			sf.axes[i] = []entry{{name: def}}
 		}
 	}
-	if s.seeds == nil && s.newSeeds == 0 && !noMatrix {
-		s.newSeeds = 1
+	if sf.seeds == nil && sf.newSeeds == 0 && !noMatrix {
+		sf.newSeeds = 1
 	}
-	return s, errors.Join(errs...)
+	return sf, errors.Join(errs...)
 }
 
-func (s *suiteFile) readBudget(setting config.Setting) error {
-	err := setting.Decode(&s.budget)
-	if err == nil && s.budget <= 0 {
-		err = setting.Errorf("%v: want a positive duration, such as 1h", s.budget)
+func (sf *suiteFile) readBudget(setting config.Setting) error {
+	err := setting.Decode(&sf.budget)
+	if err == nil && sf.budget <= 0 {
+		err = setting.Errorf("%v: want a positive duration, such as 1h", sf.budget)
 	}
 	return err
 }
 
 // readSearch reads the key search: true, false, or a map of settings that only the search has.
-func (s *suiteFile) readSearch(setting config.Setting) error {
+func (sf *suiteFile) readSearch(setting config.Setting) error {
 	if !setting.IsMap() {
 		var on bool
 		if setting.Decode(&on) != nil {
 			return setting.Errorf("want true, false, or settings such as {faults: [network]}")
 		}
 		if on {
-			s.search = &entry{}
+			sf.search = &entry{}
 		}
 		return nil
 	}
 	fields, err := setting.Map()
-	s.search = &entry{settings: fields}
+	sf.search = &entry{settings: fields}
 	flags := settings.Flags(new(config.Default()))
 	for _, f := range fields {
 		switch {
@@ -157,7 +158,7 @@ func (s *suiteFile) readSearch(setting config.Setting) error {
 
 // readOwners reads the owners of failures: a map from a pattern to the name of an owner. A pattern
 // matches the name of a failure or of a system.
-func (s *suiteFile) readOwners(setting config.Setting) error {
+func (sf *suiteFile) readOwners(setting config.Setting) error {
 	all, err := setting.Map()
 	errs := []error{err}
 	for _, e := range all {
@@ -166,24 +167,24 @@ func (s *suiteFile) readOwners(setting config.Setting) error {
 		if _, err := regexp.Compile(e.Key); err != nil {
 			errs = append(errs, e.Wrong(err))
 		}
-		s.owners = append(s.owners, owner)
+		sf.owners = append(sf.owners, owner)
 	}
 	return errors.Join(errs...)
 }
 
 // readAxis reads the list of systems, workloads or faults.
-func (s *suiteFile) readAxis(axis int, setting config.Setting) error {
+func (sf *suiteFile) readAxis(axis int, setting config.Setting) error {
 	for _, e := range setting.List() {
 		v, err := readEntry(e, primarySettings[axis])
 		if err != nil {
 			return err
 		}
-		if slices.ContainsFunc(s.axes[axis], func(o entry) bool { return o.name == v.name }) {
+		if slices.ContainsFunc(sf.axes[axis], func(o entry) bool { return o.name == v.name }) {
 			return e.Wrong(fmt.Errorf("%q is listed twice; give one of them a different name", v.name))
 		}
-		s.axes[axis] = append(s.axes[axis], v)
+		sf.axes[axis] = append(sf.axes[axis], v)
 	}
-	if len(s.axes[axis]) == 0 {
+	if len(sf.axes[axis]) == 0 {
 		return setting.Wrong(errors.New("the list is empty; omit the key to use the default"))
 	}
 	return nil
@@ -198,7 +199,7 @@ func readEntry(e config.Setting, primaryKey string) (v entry, err error) {
 		e.Key = primaryKey
 		fields = []config.Setting{e}
 	}
-	known := settings.Flags(new(config.Default()))
+	flags := settings.Flags(new(config.Default()))
 	for _, f := range fields {
 		if f.Key == "name" || f.Key == primaryKey && v.name == "" {
 			if v.name, err = f.Text(); err != nil {
@@ -207,8 +208,8 @@ func readEntry(e config.Setting, primaryKey string) (v entry, err error) {
 		}
 		switch {
 		case f.Key == "name":
-		case settings.Lookup(known, f.Key) == nil:
-			return v, settings.Unknown(f, known, "name")
+		case settings.Lookup(flags, f.Key) == nil:
+			return v, settings.Unknown(f, flags, "name")
 		default:
 			v.settings = append(v.settings, f)
 		}

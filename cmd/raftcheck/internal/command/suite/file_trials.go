@@ -123,23 +123,24 @@ func (f *fileTrial) conclude(ctx context.Context, until time.Time) {
 // needs many runs, would leave every night incomplete.
 func (f *fileTrial) addUpPasses() {
 	s, needed := f.night, f.first.test.Runs
-	earlier := s.summary.Results().PassesOf(f.first.Group)
-	tonight := 0
+	earlierPasses := s.summary.Results().PassesOf(f.first.Group)
+	passesTonight := 0
 	for _, r := range s.summary.Results().Runs {
 		if r.Group == f.first.Group && r.Observed == failure.Passed {
-			tonight++
+			passesTonight++
 		}
 	}
-	if earlier >= needed || tonight >= s.opts.Shard.share(needed-earlier) {
+	if earlierPasses >= needed || passesTonight >= s.opts.Shard.share(needed-earlierPasses) {
 		f.removeRows(0)
-		if tonight == 0 {
+		if passesTonight == 0 {
 			s.addNote("%s was not run tonight, because the regression files run in rotation", f.first.Group)
 		}
 		return
 	}
 	f.removeRows(1)
 	f.explainRows(fmt.Sprintf("%d of %s have passed; passes accumulate across nights, and a larger "+
-		"--budget allows more runs", earlier+tonight, phrase.Count(needed, "required run")), true)
+		"--budget allows more runs", earlierPasses+passesTonight,
+		phrase.Count(needed, "required run")), true)
 }
 
 // removeRows removes the empty rows, except for the first keep rows.

@@ -18,25 +18,25 @@ func (r *suiteRun) inputKey(kind runfacts.Kind) string {
 	cfg := r.spec.Config
 	src := provision.SourceOf(
 		sut.Source{Image: cfg.Image, Binary: cfg.Binary, Dockerfile: cfg.Dockerfile}, r.spec.System)
-	by := []any{cfg.System, cfg.SystemOptions}
+	keyParts := []any{cfg.System, cfg.SystemOptions}
 	switch {
 	case kind == runfacts.Upgrade:
-		by = []any{cfg.UpgradeTo}
+		keyParts = []any{cfg.UpgradeTo}
 	case kind == runfacts.Build && src != (sut.Source{}):
-		by = []any{src}
+		keyParts = []any{src}
 	case kind == runfacts.Build && deploy.Of(r.spec.System) == nil, kind == runfacts.SystemFile,
 		kind == runfacts.Client:
-		by = []any{cfg.System}
+		keyParts = []any{cfg.System}
 	}
-	return fmt.Sprintf("%q %q", cfg.Runtime, by)
+	return fmt.Sprintf("%q %q", cfg.Runtime, keyParts)
 }
 
 // withGroups sets [runfacts.Input.Group] in the inputs of a run, and returns them.
 func (s *suite) withGroups(r *suiteRun, inputs []runfacts.Input) []runfacts.Input {
 	for i, in := range inputs {
-		group, name := r.Group, r.inputKey(in.Kind)
+		group, key := r.Group, r.inputKey(in.Kind)
 		for _, other := range s.allRuns {
-			if other.Group < group && other.inputKey(in.Kind) == name {
+			if other.Group < group && other.inputKey(in.Kind) == key {
 				group = other.Group
 			}
 		}

@@ -33,7 +33,7 @@ func Merge(stdout io.Writer, dirs []string, out string) error {
 	if err != nil {
 		return exit.Usagef("create shards with raftcheck suite --shard, such as --shard 1/4", "%w", err)
 	}
-	// report.Merge returns a single shard as it is.
+	// report.Merge returns a single shard as it is, so mark the other shards as missing here.
 	if others := siblingShards(whole.Shard); others != nil {
 		whole.Shard, whole.Missing = "", others
 	}
@@ -48,35 +48,35 @@ func Merge(stdout io.Writer, dirs []string, out string) error {
 // tonightsShards leaves out the shards of earlier nights, and returns a note for each such shard.
 // An old shard remains in the runs directory of a machine that did not start tonight.
 func tonightsShards(all []*report.Suite) (shards []*report.Suite, notes []string) {
-	for _, p := range all {
-		if !slices.ContainsFunc(all, func(o *report.Suite) bool { return isFromEarlierNight(p, o) }) {
-			shards = append(shards, p)
+	for _, shard := range all {
+		if !slices.ContainsFunc(all, func(o *report.Suite) bool { return isFromEarlierNight(shard, o) }) {
+			shards = append(shards, shard)
 			continue
 		}
 		notes = append(notes, fmt.Sprintf("left out: shard %s of %s UTC, which is from an earlier night",
-			p.Shard, p.Began.UTC().Format(time.DateTime)))
+			shard.Shard, shard.Began.UTC().Format(time.DateTime)))
 	}
 	return shards, notes
 }
 
-// isFromEarlierNight reports whether shard p is left over from a night before that of the shard
-// later. It compares p with the previous night that later remembers. If p began before that night
-// ended, p is certainly old. Otherwise p is old if later is not a retry within p's night, and p
-// began closer to the previous night than to later.
-func isFromEarlierNight(p, later *report.Suite) bool {
-	if len(later.Nights) == 0 || !p.Began.Add(p.Took).Before(later.Began) {
+// isFromEarlierNight reports whether shard is left over from a night before that of laterShard. It
+// uses the previous night that laterShard remembers. If shard began before that night ended, it is
+// certainly old. Otherwise it is old if [isSameNight] is false for the two shards, and it began
+// closer to the previous night than to laterShard.
+func isFromEarlierNight(shard, laterShard *report.Suite) bool {
+	if len(laterShard.Nights) == 0 || !shard.Began.Add(shard.Took).Before(laterShard.Began) {
 		return false
 	}
-	last, gap := later.Nights[0], later.Began.Sub(p.Began)
-	return p.Began.Before(last.Ended) ||
-		!isSameNight(p, later.Seed, later.Began) && p.Began.Sub(last.Began) < gap
+	last, gap := laterShard.Nights[0], laterShard.Began.Sub(shard.Began)
+	return shard.Began.Before(last.Ended) ||
+		!isSameNight(shard, laterShard.Seed, laterShard.Began) && shard.Began.Sub(last.Began) < gap
 }
 
-// isSameNight reports whether a shard with this seed and start belongs to the night of p. Some
-// users give every night the same seed, so the time counts too.
-func isSameNight(p *report.Suite, seed uint64, began time.Time) bool {
+// isSameNight reports whether another shard, with this seed and start time, belongs to the same
+// night as shard. Some users give every night the same seed, so the time counts too.
+func isSameNight(shard *report.Suite, seed uint64, began time.Time) bool {
 	const longestRetry = 12 * time.Hour
-	return seed == p.Seed && began.Sub(p.Began) <= longestRetry
+	return seed == shard.Seed && began.Sub(shard.Began) <= longestRetry
 }
 
 // findAllShards reads the shards in several directories, see [findShards].
@@ -95,12 +95,12 @@ func findAllShards(dirs []string, out string) (shards []*report.Suite, err error
 // findShards reads the shards in dir, or in the subdirectory "suite" of dir. It makes the links of
 // the shards relative to out.
 func findShards(dir, out string) (all []*report.Suite, err error) {
-	for _, at := range []string{dir, filepath.Join(dir, "suite")} {
-		matches, _ := filepath.Glob(at) // for shells that do not expand patterns
-		for _, dirs := range [][]string{shardDirs(at), {at}, matches} {
+	for _, suiteDir := range []string{dir, filepath.Join(dir, "suite")} {
+		matches, _ := filepath.Glob(suiteDir) // for shells that do not expand patterns
+		for _, dirs := range [][]string{shardDirs(suiteDir), {suiteDir}, matches} {
 			if all, err = readShards(dirs); err != nil || len(all) > 0 {
 				for _, s := range all {
-					rebaseLinks(s, at, out)
+					rebaseLinks(s, suiteDir, out)
 				}
 				return all, err
 			}

@@ -106,7 +106,8 @@ func (s *suite) dropSurplusPlans() {
 // setReserve keeps a third of the search's time for shrinking new failures, if there are any, and
 // another third for bisecting them.
 func (x *search) setReserve() {
-	if x.Reserve = 0; len(x.newFailures()) > 0 {
+	x.Reserve = 0
+	if len(x.newFailures()) > 0 {
 		x.Reserve = x.Campaign.Until.Sub(x.began) / 3 * time.Duration(x.followUpSteps())
 	}
 }
@@ -131,7 +132,8 @@ func (x *search) followUp(ctx context.Context, until time.Time) bool {
 	}
 	for i, f := range all {
 		x.followedUp = append(x.followedUp, f.Title)
-		if x.improvePlan(ctx, f, splitDeadline(shrinkUntil, len(all)-i)); ctx.Err() != nil {
+		x.improvePlan(ctx, f, splitDeadline(shrinkUntil, len(all)-i))
+		if ctx.Err() != nil {
 			return false
 		}
 		s.saveProgress()
@@ -188,7 +190,8 @@ func (s *suite) savePlan(
 	p.Rate, p.Blocked = kept.Rate, ""
 	p.Needed = night.PassesNeeded(p)
 	p.ReplaysFailed, p.Replays = kept.Replayed.Failed, kept.Replayed.Runs
-	if p.Reuse = nil; kept.Reuse.Warning() != "" {
+	p.Reuse = nil
+	if kept.Reuse.Warning() != "" {
 		p.Reuse = &kept.Reuse
 	}
 }

@@ -84,8 +84,8 @@ func readOpenFailures(path string) (*night.OpenFailures, error) {
 	return &l, nil
 }
 
-// update changes the list, and writes it. A list that cannot be read is moved away, so that
-// later nights work, and lost then says what happened and how to recover.
+// update changes the list, and writes it. A list that cannot be read is moved away, so that later
+// nights work. The result lost is then a message that says what happened and how to recover.
 func (f failuresFile) update(change func(*night.OpenFailures)) (lost string, err error) {
 	l, err := readOpenFailures(f.path())
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -106,8 +106,8 @@ func (f failuresFile) update(change func(*night.OpenFailures)) (lost string, err
 }
 
 // recordOpenFailures writes the open failures of a night, which may be in progress, to the list of
-// its suite. If the list was damaged, that leaves the night unknown. Only a suite that has had a
-// search or a running cluster has a list.
+// its suite. If the list was damaged, it sets s.Lost, so that the night cannot pass. Only a suite
+// that has had a search or a running cluster has a list.
 func recordOpenFailures(out string, s *report.Suite) error {
 	tonight := s.Results()
 	if !tonight.TracksPlans() || s.File == exploreFile {
@@ -146,10 +146,10 @@ func (f failuresFile) open(
 		return nil, lost, err
 	}
 	orphans := f.orphans()
-	damaged, err := f.update(func(own *night.OpenFailures) {
-		l = own
+	lostInUpdate, err := f.update(func(list *night.OpenFailures) {
+		l = list
 		for _, orphan := range orphans {
-			own.TakeOver(orphan, wanted)
+			list.TakeOver(orphan, wanted)
 		}
 	})
 	for _, orphan := range orphans {
@@ -157,7 +157,7 @@ func (f failuresFile) open(
 			err = output.SaveState(failuresFile{f.out, orphan.Suite}.path(), orphan)
 		}
 	}
-	return l, cmp.Or(lost, damaged), err
+	return l, cmp.Or(lost, lostInUpdate), err
 }
 
 // orphans returns the other lists that have open failures, but no suite file.

@@ -8,21 +8,22 @@ import (
 	"github.com/raftcheck/raftcheck/harness/config"
 )
 
-// resolvePaths makes the paths in cfg relative to the directory of the suite's file. A path that
-// exists relative to the current directory keeps that meaning, which released versions gave it.
-func (s *suiteFile) resolvePaths(cfg *config.Config) {
+// resolvePaths interprets the paths in cfg as relative to the directory of the suite's file. A path
+// that exists relative to the current directory keeps that meaning, for compatibility with earlier
+// releases.
+func (sf *suiteFile) resolvePaths(cfg *config.Config) {
 	paths := []*string{&cfg.Binary, &cfg.Dockerfile, &cfg.Plan, &cfg.UpgradeTo}
 	if catalog.IsFile(cfg.System) {
 		paths = append(paths, &cfg.System)
 	}
 	for _, path := range paths {
-		*path = s.resolvePath(*path)
+		*path = sf.resolvePath(*path)
 	}
 }
 
 // resolvePath is [suiteFile.resolvePaths] for one path.
-func (s *suiteFile) resolvePath(path string) string {
-	beside := filepath.Join(filepath.Dir(s.path), path)
+func (sf *suiteFile) resolvePath(path string) string {
+	beside := filepath.Join(filepath.Dir(sf.path), path)
 	if path != "" && !filepath.IsAbs(path) && !exists(path) && exists(beside) {
 		return beside
 	}

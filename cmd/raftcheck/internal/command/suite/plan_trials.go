@@ -52,9 +52,9 @@ func (x *search) planTrial(ctx context.Context, p *report.SavedPlan) (*planTrial
 		p.Blocked, _, _ = strings.Cut(err.Error(), "\n")
 		return nil, err
 	}
-	building, cancel := campaign.WithBudget(ctx, s.deadline())
+	buildCtx, cancel := campaign.WithBudget(ctx, s.deadline())
 	defer cancel()
-	if err := x.identifyInputs(building); err != nil {
+	if err := x.identifyInputs(buildCtx); err != nil {
 		return nil, err
 	}
 	t := &planTrial{Trial: test.Trial(x.Request), search: x, plan: *p}

@@ -17,19 +17,19 @@ import (
 )
 
 // readRegressions finds the regression files that a list of files and directories names.
-func (s *suiteFile) readRegressions(setting config.Setting) error {
+func (sf *suiteFile) readRegressions(setting config.Setting) error {
 	var paths []string
 	if err := setting.Decode(&paths); err != nil {
 		return err
 	}
 	for i, path := range paths {
-		paths[i] = s.resolvePath(path)
+		paths[i] = sf.resolvePath(path)
 	}
 	var err error
-	if s.regressions, err = regression.Find(paths...); err != nil {
+	if sf.regressions, err = regression.Find(paths...); err != nil {
 		return setting.Wrong(err)
 	}
-	if s.regressions == nil {
+	if sf.regressions == nil {
 		return setting.Errorf("want a directory of regression files, or a list of such files")
 	}
 	return nil
@@ -40,12 +40,12 @@ const regressionsFolder = "regressions"
 
 // findDefaultRegressions finds the regression files beside a suite file that names none. A store
 // has no such directory before its first bug.
-func (s *suiteFile) findDefaultRegressions() (err error) {
-	dir := filepath.Join(filepath.Dir(s.path), regressionsFolder)
-	if s.regressions != nil || !exists(dir) {
+func (sf *suiteFile) findDefaultRegressions() (err error) {
+	dir := filepath.Join(filepath.Dir(sf.path), regressionsFolder)
+	if sf.regressions != nil || !exists(dir) {
 		return nil
 	}
-	if s.regressions, err = regression.FilesBelow(dir); err != nil {
+	if sf.regressions, err = regression.FilesBelow(dir); err != nil {
 		return fmt.Errorf("%s: %w", dir, err)
 	}
 	return nil
@@ -53,32 +53,32 @@ func (s *suiteFile) findDefaultRegressions() (err error) {
 
 // regressionRuns returns the runs of each regression file, on each system of the suite that the
 // file is for.
-func (s *suiteFile) regressionRuns(overrides *pflag.FlagSet) (all []*suiteRun, err error) {
+func (sf *suiteFile) regressionRuns(overrides *pflag.FlagSet) (all []*suiteRun, err error) {
 	var errs []error
-	for _, path := range s.regressions {
-		runs, err := s.runsOfRegression(path, overrides)
+	for _, path := range sf.regressions {
+		runs, err := sf.runsOfRegression(path, overrides)
 		all, errs = append(all, runs...), append(errs, err)
 	}
 	return all, errors.Join(errs...)
 }
 
 // runsOfRegression is [suiteFile.regressionRuns] for one file.
-func (s *suiteFile) runsOfRegression(
+func (sf *suiteFile) runsOfRegression(
 	path string, overrides *pflag.FlagSet,
 ) (all []*suiteRun, err error) {
 	t, err := regression.Read(path)
 	if err != nil {
 		return nil, err
 	}
-	for _, system := range s.axes[0] {
-		cfg, _, err := s.settingsOf(config.Default(), overrides, system)
+	for _, system := range sf.axes[0] {
+		cfg, _, err := sf.settingsOf(config.Default(), overrides, system)
 		if err != nil {
 			return nil, err
 		}
 		if !t.IsFor(cfg.System) {
 			continue
 		}
-		runs, err := s.runsOn(system.name, cfg, *t)
+		runs, err := sf.runsOn(system.name, cfg, *t)
 		if err != nil {
 			return nil, err
 		}
@@ -86,25 +86,25 @@ func (s *suiteFile) runsOfRegression(
 	}
 	if all == nil {
 		return nil, fmt.Errorf("%s is for the system %s, which %s does not list in systems", path,
-			t.Config.System, s.path)
+			t.Config.System, sf.path)
 	}
 	return all, nil
 }
 
 // runsOn returns the runs of a test on the named system of the suite. cfg says which build runs
 // where, and the test says all the rest.
-func (s *suiteFile) runsOn(
+func (sf *suiteFile) runsOn(
 	system string, cfg config.Config, t regression.Test,
 ) (all []*suiteRun, err error) {
-	if err := t.Prepare(s.catalog, campaign.OptionsFor(cfg)); err != nil {
+	if err := t.Prepare(sf.catalog, campaign.OptionsFor(cfg)); err != nil {
 		return nil, err
 	}
 	// The name is the same wherever the suite is started.
-	name := cmp.Or(resultfiles.RelativeLink(filepath.Dir(s.path), t.Path), t.Path)
+	name := cmp.Or(resultfiles.RelativeLink(filepath.Dir(sf.path), t.Path), t.Path)
 	group := system + " " + name
 	for n := 1; n <= t.Runs; n++ {
 		cfg, plan := t.NthRun(n)
-		spec, err := run.Resolve(s.catalog, cfg, plan)
+		spec, err := run.Resolve(sf.catalog, cfg, plan)
 		if err != nil {
 			return nil, err
 		}

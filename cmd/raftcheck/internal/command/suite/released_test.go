@@ -61,11 +61,11 @@ func TestReleasedKnownIssuesAreFound(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer saved.Close()
-	judged, err := run.Check(t.Context(), saved, run.CheckOptions{Limit: time.Minute})
+	checked, err := run.Check(t.Context(), saved, run.CheckOptions{Limit: time.Minute})
 	if err != nil {
 		t.Fatal(err)
 	}
-	outcome, by := issues.OutcomeOf(judged.Report())
+	outcome, by := issues.OutcomeOf(checked.Report())
 	if outcome != report.RunKnown || len(by) != 3 {
 		t.Errorf("the run is %s, known as %q, want all three", outcome, by)
 	}

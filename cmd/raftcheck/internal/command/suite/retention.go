@@ -27,7 +27,7 @@ type retentionRule struct {
 const maxRetainedNights = 14
 
 // readRetention reads the key retention.
-func (s *suiteFile) readRetention(setting config.Setting) error {
+func (sf *suiteFile) readRetention(setting config.Setting) error {
 	var value struct {
 		Nights *int    `json:"nights"`
 		Size   *string `json:"size"`
@@ -42,15 +42,16 @@ func (s *suiteFile) readRetention(setting config.Setting) error {
 	if value.Nights == nil && value.Size == nil {
 		return setting.Errorf(want)
 	}
-	s.retention = &retentionRule{}
+	sf.retention = &retentionRule{}
 	if n := value.Nights; n != nil {
-		if s.retention.nights = *n; *n < 1 || *n > maxRetainedNights {
+		sf.retention.nights = *n
+		if *n < 1 || *n > maxRetainedNights {
 			return setting.At("nights").Errorf("%d: want 1 to %d; to keep more nights, set only \"size\"",
 				*n, maxRetainedNights)
 		}
 	}
 	if text := value.Size; text != nil {
-		if s.retention.sizeBytes = parseSize(*text); s.retention.sizeBytes == 0 {
+		if sf.retention.sizeBytes = parseSize(*text); sf.retention.sizeBytes == 0 {
 			return setting.At("size").Errorf("%q: want a positive size with a unit, such as 500MB or 2GiB",
 				*text)
 		}
@@ -77,7 +78,7 @@ func parseSize(text string) int64 {
 // applyRetention removes old runs and plans if the suite file asks for that, and the links to those
 // runs. Call it before the reports are written. A failure is a note, and does not fail the night.
 func (s *suite) applyRetention() {
-	_ = retention.Register(s.opts.Store, s.opts.Out) // writing the reports reports a full disk
+	_ = retention.Register(s.opts.Store, s.opts.Out) // a full disk fails later writes too
 	if s.file == nil || s.file.retention == nil {
 		return
 	}
@@ -155,7 +156,7 @@ func (s *suite) shardsInDirectory() []*report.Suite {
 	if s.dir.shardDir == "" {
 		return nil
 	}
-	shards, _ := readShards(shardDirs(s.opts.Out)) // writing the reports reports the error
+	shards, _ := readShards(shardDirs(s.opts.Out)) // a damaged shard counts as missing
 	return shards
 }
 
@@ -180,7 +181,8 @@ func evidenceOf(s *report.Suite, out string) (paths []string) {
 		for _, g := range night.Groups {
 			for _, p := range g.Problems {
 				key := [2]string{g.System, p.Failure}
-				// A shard does not know the state of failures that belong to other shards.
+				// A shard does not know the state of failures that belong to other shards, so it keeps the
+				// evidence of every failure.
 				if p.Link != "" && !seen[key] && (s.Shard != "" || awaitsFix(failures, key[0], key[1])) {
 					seen[key] = true
 					add(p.Link)

@@ -53,26 +53,27 @@ func (s *suite) addSearchesOf(file *suiteFile) error {
 		if s.attaches(system.name) {
 			continue
 		}
-		cfg, from, err := file.settingsOf(explore.Defaults(config.Default()), s.opts.Overrides, system,
-			*file.search)
+		cfg, positions, err := file.settingsOf(explore.Defaults(config.Default()), s.opts.Overrides,
+			system, *file.search)
 		if err != nil {
 			return err
 		}
 		if err := cfg.Validate(); err != nil {
-			return from.Locate(err)
+			return positions.Locate(err)
 		}
-		space, err := explore.SpaceOf(s.env.Catalog, cfg, s.isSetByUser(from))
+		space, err := explore.SpaceOf(s.env.Catalog, cfg, s.isSetByUser(positions))
 		if err == nil {
 			_, err = s.addSearch(system.name, space)
 		}
 		if err != nil {
-			return fmt.Errorf("the search of %s: %w", system.name, from.Locate(err))
+			return fmt.Errorf("the search of %s: %w", system.name, positions.Locate(err))
 		}
 	}
 	return nil
 }
 
-// searchOf returns the search of a system, or nil if it has none or that has ended.
+// searchOf returns the search of a system, or nil if the system has none or its search ended before
+// the night was resumed.
 func (s *suite) searchOf(system string) *search {
 	all := slices.Concat(s.searches, s.replayers)
 	if i := slices.IndexFunc(all, func(x *search) bool { return x.System == system }); i >= 0 {
@@ -82,9 +83,9 @@ func (s *suite) searchOf(system string) *search {
 }
 
 // isSetByUser returns a function that reports whether the file or the command line sets a flag.
-func (s *suite) isSetByUser(from settings.Positions) func(flag string) bool {
+func (s *suite) isSetByUser(positions settings.Positions) func(flag string) bool {
 	return func(flag string) bool {
-		_, inFile := from[flag]
+		_, inFile := positions[flag]
 		return inFile || s.opts.Overrides.Changed(flag)
 	}
 }
@@ -136,15 +137,15 @@ func (x *search) prepare(ctx context.Context, until time.Time) bool {
 	if ctx.Err() != nil || s.skip(x.placeholder, s.deadline()) {
 		return false
 	}
-	limited, cancel := campaign.WithBudget(ctx, until)
+	budgetCtx, cancel := campaign.WithBudget(ctx, until)
 	defer cancel()
-	err := x.identifyInputs(limited)
+	err := x.identifyInputs(budgetCtx)
 	if err == nil {
-		err = x.Space.DropUnsupported(limited, s.env)
+		err = x.Space.DropUnsupported(budgetCtx, s.env)
 	}
 	switch row := s.rowOf(x.placeholder.Name); {
 	case ctx.Err() != nil:
-	case limited.Err() != nil:
+	case budgetCtx.Err() != nil:
 		row.Why = []string{s.whyCut(run.Result{CutWhile: "preparing the build"})}
 	case err != nil:
 		resultfiles.FillRow(row, run.Result{Failure: err}, s.opts.Out, nil)
@@ -221,11 +222,11 @@ func (x *search) recordRun(r explore.Run) {
 	}
 	x.addRow(x.placeholder.Group, r.Row, r.Keep)
 	x.recordStartedSettings()
-	due := time.Since(x.lastSave) > saveInterval
-	if due {
+	saveIsDue := time.Since(x.lastSave) > saveInterval
+	if saveIsDue {
 		x.lastSave = time.Now()
 	}
-	if due || r.Keep {
+	if saveIsDue || r.Keep {
 		x.setReserve()
 		x.night.saveProgress()
 	}

@@ -91,9 +91,9 @@ func Run(ctx context.Context, env run.Env, path string, opts Options) error {
 	if len(all)+len(s.searches) == 0 {
 		return exit.Usagef("use fewer shards", "shard %v has no runs", opts.Shard.String())
 	}
-	planning, cancel := campaign.WithBudget(ctx, s.deadline()) // a resumed suite builds its systems
+	planCtx, cancel := campaign.WithBudget(ctx, s.deadline()) // a resumed suite builds its systems
 	defer cancel()
-	if err := s.planRuns(planning, path, all, last); err != nil {
+	if err := s.planRuns(planCtx, path, all, last); err != nil {
 		return err
 	}
 	s.addReplayers(last)
@@ -134,7 +134,8 @@ func (s *suite) read(path string, opts *Options) (*suiteFile, error) {
 func (s *suite) resolve(file *suiteFile) (all []*suiteRun, skipped []string, err error) {
 	file.catalog, file.fake = s.env.Catalog, s.opts.Fake
 	all, skipped, err = file.runs(generateSeeds(s.opts.Seed, file.newSeeds), s.opts.Overrides)
-	if s.allRuns = slices.Clone(all); err == nil {
+	s.allRuns = slices.Clone(all)
+	if err == nil {
 		err = s.addSearchesOf(file)
 	}
 	if err == nil && file.controls && s.opts.Shard.index <= 1 { // the first shard runs all controls
@@ -222,27 +223,27 @@ func (s *suite) runBeforeSearch(ctx context.Context, matrix []*suiteRun, until t
 
 // runMatrix makes the runs of the matrix that fit before until. It returns only fatal errors, see
 // [campaign.IsFatal].
-func (s *suite) runMatrix(ctx context.Context, left []*suiteRun, until time.Time) error {
+func (s *suite) runMatrix(ctx context.Context, remaining []*suiteRun, until time.Time) error {
 	c := campaign.Campaign{AtOnce: s.opts.Jobs, Until: until, Progress: s.env.Stderr}
-	terminal.ProgressOf(ctx).ExpectRuns(len(left))
+	terminal.ProgressOf(ctx).ExpectRuns(len(remaining))
 	fatal := c.Run(ctx, func() (*campaign.Job, error) {
-		for len(left) > 0 {
-			r := left[0]
-			left = left[1:]
+		for len(remaining) > 0 {
+			r := remaining[0]
+			remaining = remaining[1:]
 			if s.skip(r, until) {
 				continue
 			}
-			first := !slices.ContainsFunc(s.summary.Runs, func(o report.SuiteRun) bool {
+			isFirst := !slices.ContainsFunc(s.summary.Runs, func(o report.SuiteRun) bool {
 				return o.System == r.System && o.Outcome != report.NotRun
 			})
-			ended := func(res run.Result) { s.recordRun(r, res, first) }
+			onEnd := func(res run.Result) { s.recordRun(r, res, isFirst) }
 			q := s.env.RequestFor(r.spec)
 			q.Identify, q.MustServe = true, true
-			return &campaign.Job{Request: q, Ended: ended, Interrupted: ended}, nil
+			return &campaign.Job{Request: q, Ended: onEnd, Interrupted: onEnd}, nil
 		}
 		return nil, nil
 	})
-	for _, r := range left {
+	for _, r := range remaining {
 		switch {
 		case fatal != nil:
 			s.rowOf(r.Name).Why = []string{whyEnded(fatal)}
@@ -319,11 +320,11 @@ func (s *suite) rowOf(name string) *report.SuiteRun {
 	return &s.summary.Runs[i]
 }
 
-// recordRun saves the result of a run, so that even a killed suite can be resumed. first reports
+// recordRun saves the result of a run, so that even a killed suite can be resumed. isFirst reports
 // that the run was the first of its system, and so had to wait until the system was built.
-func (s *suite) recordRun(r *suiteRun, res run.Result, first bool) {
+func (s *suite) recordRun(r *suiteRun, res run.Result, isFirst bool) {
 	row := r.SuiteRun
-	row.First, row.Inputs = first, s.withGroups(r, res.Inputs)
+	row.First, row.Inputs = isFirst, s.withGroups(r, res.Inputs)
 	resultfiles.FillRow(&row, res, s.opts.Out, s.known)
 	s.recordFaults(r, res)
 	if row.Outcome == report.NotRun { // partial results say nothing about the whole run
@@ -344,7 +345,8 @@ func (s *suite) setRow(row report.SuiteRun) {
 	done, total := 0, 0
 	for _, o := range s.summary.Results().Runs {
 		if !o.IsFolded() {
-			if total++; o.Outcome != report.NotRun {
+			total++
+			if o.Outcome != report.NotRun {
 				done++
 			}
 		}
@@ -371,33 +373,33 @@ func (s *suite) saveProgress() {
 	}
 }
 
-// finish prints and saves the results, and returns the error with the exit code. failed is the
+// finish prints and saves the results, and returns the error with the exit code. runErr is the
 // error of runAll.
-func (s *suite) finish(ctx context.Context, failed error) error {
+func (s *suite) finish(ctx context.Context, runErr error) error {
 	s.openNewFailures()
 	for _, x := range s.replayers {
 		x.updateEntries()
 	}
-	s.summary.Unhealed = run.UnhealedNotice(failed)
+	s.summary.Unhealed = run.UnhealedNotice(runErr)
 	s.saveCoverage()
 	interrupted := ctx.Err() != nil
 	s.summary.Interrupted, s.summary.Took = interrupted, time.Since(s.summary.Began)
 	s.summary.Known = append(s.summary.Known, s.known.Tally()...)
 	s.applyRetention()
 	if len(s.searches) > 0 { // the run that ended last has usually been removed
-		failed = errors.Join(failed, campaign.MarkLatest(s.opts.Store))
+		runErr = errors.Join(runErr, campaign.MarkLatest(s.opts.Store))
 	}
-	failed = errors.Join(failed, resultfiles.Publish(s.env.Stdout, s.opts.Out, s.summary,
+	runErr = errors.Join(runErr, resultfiles.Publish(s.env.Stdout, s.opts.Out, s.summary,
 		func() error { return s.dir.write(s.summary) }))
 	if s.opts.KeepLast > 0 && !interrupted {
-		failed = errors.Join(failed, compressValidRuns(s.opts.Store, s.opts.KeepLast))
+		runErr = errors.Join(runErr, compressValidRuns(s.opts.Store, s.opts.KeepLast))
 	}
 	switch {
 	case interrupted && s.summary.File == exploreFile:
-		return exit.With(exit.Interrupted, failed)
+		return exit.With(exit.Interrupted, runErr)
 	case interrupted:
-		return exit.With(exit.Interrupted, exit.WithHint(errors.Join(errors.New("interrupted"), failed),
+		return exit.With(exit.Interrupted, exit.WithHint(errors.Join(errors.New("interrupted"), runErr),
 			"add --resume to the same command to continue"))
 	}
-	return resultfiles.ExitError(s.summary, failed)
+	return resultfiles.ExitError(s.summary, runErr)
 }

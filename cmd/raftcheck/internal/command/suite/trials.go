@@ -22,10 +22,11 @@ func (s *suite) runTrials(ctx context.Context, atOnce int, until time.Time) erro
 		all = append(all, p.Trial)
 	}
 	for _, t := range all {
-		ended := t.Ended
+		onEnd := t.Ended
 		t.Known, t.Out = s.known, s.opts.Out
 		t.Ended = func(r trial.Run) {
-			if ended(r); s.failedFast() {
+			onEnd(r)
+			if s.failedFast() {
 				for _, t := range all {
 					t.Stop()
 				}

@@ -31,8 +31,8 @@ const (
 //
 // A part that the cluster does not allow is left out. If a step of plan keeps a majority, so does
 // the liveness phase. The time limit of the run must leave [EndingTime] after plan.
-func End(plan nemesis.Schedule, k Cluster, rng *rand.Rand) nemesis.Schedule {
-	b := builder{Cluster: k, rng: rng, steps: slices.Clone(plan.Steps), scenario: timing.Ending}
+func End(plan nemesis.Schedule, cluster Cluster, rng *rand.Rand) nemesis.Schedule {
+	b := builder{Cluster: cluster, rng: rng, steps: slices.Clone(plan.Steps), scenario: timing.Ending}
 	lastHeal, lastStart := baselineTime, time.Duration(0)
 	for _, s := range plan.Steps {
 		lastHeal, lastStart = max(lastHeal, s.At+s.For), max(lastStart, s.At)
@@ -45,7 +45,7 @@ func End(plan nemesis.Schedule, k Cluster, rng *rand.Rand) nemesis.Schedule {
 	if !membersChanged && !b.KeepMajority {
 		b.now = max(lastHeal-headStart, lastStart+time.Millisecond)
 	}
-	if k.Nodes >= 3 || membersChanged {
+	if cluster.Nodes >= 3 || membersChanged {
 		// The quorum usually includes the node that was hit last.
 		b.leaveMinimalQuorum([]nemesis.Target{others, others, others, nemesis.Minority}[rng.IntN(4)])
 	}
@@ -59,16 +59,16 @@ func End(plan nemesis.Schedule, k Cluster, rng *rand.Rand) nemesis.Schedule {
 // then heals the active steps. The nemesis heals the outsiders only when clients are served, so the
 // quorum must serve alone. The fault may also hit non-voters that the cluster claims not to need.
 func (b *builder) leaveMinimalQuorum(outsiders nemesis.Target, active ...step) {
-	var broken []step
+	var outsiderSteps []step
 	if fault, ok := b.chooseFault(kill, kill, pause, partition); ok {
 		if spare, ok := b.nonVoter(fault, true); ok {
 			outsiders += "+" + spare
 		}
-		broken = append(broken, b.begin(fault, outsiders))
+		outsiderSteps = append(outsiderSteps, b.begin(fault, outsiders))
 	}
 	b.end(active...)
 	b.wait(100*time.Millisecond, 300*time.Millisecond)
-	b.end(broken...)
+	b.end(outsiderSteps...)
 }
 
 // finish lets other nodes lead, and restarts all nodes, since many bugs leave data from which a

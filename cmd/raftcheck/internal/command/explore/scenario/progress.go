@@ -44,20 +44,19 @@ type Run struct {
 
 // Next returns a run with the least tried cells that are possible in a cluster, as many as fit into
 // a time limit; ok is false if there is no such cell. The caller passes the run to [Progress.End].
-func (p *Progress) Next(k Cluster, limit time.Duration, rng *rand.Rand) (r Run, ok bool) {
-	remaining := slices.DeleteFunc(Cells(), func(c Cell) bool { return c.Obstacle(k) != "" })
+func (p *Progress) Next(cluster Cluster, limit time.Duration, rng *rand.Rand) (r Run, ok bool) {
+	remaining := slices.DeleteFunc(Cells(), func(c Cell) bool { return c.Obstacle(cluster) != "" })
 	rng.Shuffle(len(remaining), func(i, j int) {
-		remaining[i], remaining[j] = remaining[j],
-			remaining[i]
+		remaining[i], remaining[j] = remaining[j], remaining[i]
 	})
-	b := builder{Cluster: k, rng: rng, now: baselineTime, maxOutage: limit / 5}
-	for len(remaining) > 0 && (k.MaxScenarios == 0 || len(r.cells) < k.MaxScenarios) {
-		next, longer := p.leastTried(remaining), b
-		longer.add(next)
-		if longer.now+finishTime > limit {
+	b := builder{Cluster: cluster, rng: rng, now: baselineTime, maxOutage: limit / 5}
+	for len(remaining) > 0 && (cluster.MaxScenarios == 0 || len(r.cells) < cluster.MaxScenarios) {
+		next, extended := p.leastTried(remaining), b
+		extended.add(next)
+		if extended.now+finishTime > limit {
 			break
 		}
-		b = longer
+		b = extended
 		r.cells, p.running = append(r.cells, next), append(p.running, next)
 		remaining = slices.DeleteFunc(remaining, func(c Cell) bool { return c == next })
 	}
@@ -103,8 +102,8 @@ func (p *Progress) End(r Run, faults []report.Fault) {
 		p.current = map[string]Count{}
 	}
 	for _, c := range r.cells {
-		at := slices.Index(p.running, c)
-		p.running = slices.Delete(p.running, at, at+1)
+		i := slices.Index(p.running, c)
+		p.running = slices.Delete(p.running, i, i+1)
 		for _, f := range faults {
 			if f.Scenario == c.Name() && f.Window != "" {
 				p.current[f.Scenario] = p.current[f.Scenario].plus(countOf(f))
@@ -124,13 +123,14 @@ func countOf(f report.Fault) Count {
 	return Count{Tried: 1, Hit: 1}
 }
 
-// Table returns all cells for the page of a search, and says which of them k does not allow.
-func (p *Progress) Table(k Cluster) (table []report.Scenario) {
+// Table returns all cells for the page of a search, and says which of them the cluster does not
+// allow.
+func (p *Progress) Table(cluster Cluster) (table []report.Scenario) {
 	for _, c := range Cells() {
 		n := p.total(c)
 		cell := report.Scenario{Name: c.Name(), Window: c.window.title, Strike: c.mainFault.name,
 			Aim: string(c.target), Demand: demandText, Tried: n.Tried, Hit: n.Hit, Missed: n.Missed}
-		cell.NotPossible = c.Obstacle(k)
+		cell.NotPossible = c.Obstacle(cluster)
 		table = append(table, cell)
 	}
 	return table

@@ -24,19 +24,19 @@ type savedCounts struct {
 }
 
 func readCounts(store string) (savedCounts, error) {
-	path, m := filepath.Join(store, countsFile), savedCounts{Schema: countsSchema}
-	if err := output.ReadState(path, &m); err != nil {
-		return m, err
+	path, saved := filepath.Join(store, countsFile), savedCounts{Schema: countsSchema}
+	if err := output.ReadState(path, &saved); err != nil {
+		return saved, err
 	}
-	if m.Schema != countsSchema {
-		return m, exit.WithHint(fmt.Errorf(
+	if saved.Schema != countsSchema {
+		return saved, exit.WithHint(fmt.Errorf(
 			"%s has schema version %d, but this raftcheck reads version %d",
-			path, m.Schema, countsSchema), "remove the file to start over")
+			path, saved.Schema, countsSchema), "remove the file to start over")
 	}
-	for _, counts := range m.Systems {
+	for _, counts := range saved.Systems {
 		migrateCellNames(counts)
 	}
-	return m, nil
+	return saved, nil
 }
 
 // migrateCellNames converts the counts of earlier releases. There the name of a cell has a fourth
@@ -54,8 +54,8 @@ func migrateCellNames(counts map[string]Count) {
 
 // Load reads what earlier searches of a system have tried from the runs directory.
 func (p *Progress) Load(store, system string) error {
-	m, err := readCounts(store)
-	p.earlier = m.Systems[system]
+	saved, err := readCounts(store)
+	p.earlier = saved.Systems[system]
 	return err
 }
 
@@ -65,18 +65,18 @@ func (p *Progress) Save(store, system string) error {
 	if len(p.current) == 0 {
 		return nil
 	}
-	m, err := readCounts(store)
+	saved, err := readCounts(store)
 	if err != nil {
 		return err
 	}
-	if m.Systems == nil {
-		m.Systems = map[string]map[string]Count{}
+	if saved.Systems == nil {
+		saved.Systems = map[string]map[string]Count{}
 	}
-	if m.Systems[system] == nil {
-		m.Systems[system] = map[string]Count{}
+	if saved.Systems[system] == nil {
+		saved.Systems[system] = map[string]Count{}
 	}
 	for name, count := range p.current {
-		m.Systems[system][name] = m.Systems[system][name].plus(count)
+		saved.Systems[system][name] = saved.Systems[system][name].plus(count)
 	}
-	return output.SaveState(filepath.Join(store, countsFile), m)
+	return output.SaveState(filepath.Join(store, countsFile), saved)
 }

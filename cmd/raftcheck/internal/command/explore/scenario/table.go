@@ -63,8 +63,8 @@ type Cell struct {
 func Cells() (all []Cell) {
 	for _, w := range windows {
 		for _, target := range mainTargets {
-			for _, s := range mainFaults {
-				all = append(all, Cell{w, s, target})
+			for _, fault := range mainFaults {
+				all = append(all, Cell{w, fault, target})
 			}
 		}
 	}
@@ -101,26 +101,26 @@ type Cluster struct {
 	MaxScenarios int
 }
 
-func (k Cluster) has(fault string) bool { return k.WhyUnsupported(fault) == "" }
+func (c Cluster) has(fault string) bool { return c.WhyUnsupported(fault) == "" }
 
 // Obstacle returns why the scenario is not possible in a cluster, or "" if it is possible.
-func (c Cell) Obstacle(k Cluster) string {
+func (c Cell) Obstacle(cluster Cluster) string {
 	if c.window.excludes != nil {
 		if why := c.window.excludes(c); why != "" {
 			return why
 		}
 	}
 	switch {
-	case k.Nodes < 3:
+	case cluster.Nodes < 3:
 		return "a scenario needs at least three nodes"
-	case k.Leaderless:
+	case cluster.Leaderless:
 		return "the nodes do not report the leader"
-	case c.window.needsSnapshots && !k.Snapshots:
+	case c.window.needsSnapshots && !cluster.Snapshots:
 		return "the nodes do not report snapshots: the system has no log pattern for the event " +
 			"installing or snapshot_sent"
 	}
 	for _, fault := range slices.Concat(c.window.requiredFaults, []string{c.mainFault.fault}) {
-		if why := k.WhyUnsupported(fault); why != "" {
+		if why := cluster.WhyUnsupported(fault); why != "" {
 			return why
 		}
 	}

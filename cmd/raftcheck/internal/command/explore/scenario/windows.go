@@ -122,7 +122,7 @@ func (b *builder) outgrowLog() {
 // link. A paused leader wakes up to the requests of clients and the messages of its successor at
 // once. Half of the former leaders need a snapshot, which replaces entries that clients wait for.
 func (b *builder) depose() opening {
-	fault, _ := b.chooseFault(partition, pause) // the window needs a cut
+	fault, _ := b.chooseFault(partition, pause) // never fails: the window requires partition
 	away := b.begin(fault, nemesis.Leader)
 	holds := b.delayIncoming(subject)
 	b.waitForOutage(min(b.ElectionTimeout*3/2, b.maxOutage))

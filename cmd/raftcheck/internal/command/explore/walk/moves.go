@@ -37,29 +37,31 @@ type move struct {
 	weight float64 // the relative probability of the move
 }
 
-// moves returns the moves that k allows. Each walk has its own weights, so that some walks repeat a
+// moves returns the moves that c allows. Each walk has its own weights, so that some walks repeat a
 // few moves many times. Adding and promoting a learner have larger weights, since it takes both
 // moves to add a voter.
-func (k Cluster) moves(rng *rand.Rand) (allowed []move) {
+func (c Cluster) moves(rng *rand.Rand) (allowed []move) {
 	do := func(what string) nemesis.Params { return nemesis.Params{"do": what} }
-	all, one := []nemesis.Target{nemesis.All}, []nemesis.Target{nemesis.Leader, nemesis.Follower}
+	all := []nemesis.Target{nemesis.All}
+	singleNode := []nemesis.Target{nemesis.Leader, nemesis.Follower}
 	follower := []nemesis.Target{nemesis.Follower}
-	faults, capabilities := nemesis.Faults(), capability.Of(k.System)
+	faults, capabilities := nemesis.Faults(), capability.Of(c.System)
 	for _, m := range []move{
 		{change, do("add"), all, add, members{1, 0}, 2},
 		{change, do("add-learner"), all, learner, members{0, 1}, 5},
 		{change, do("promote"), all, learner, members{1, -1}, 10},
-		{change, do("demote"), one, demote, members{-1, 1}, 2},
-		{change, do("remove"), append(one, nemesis.Follower), remove, members{-1, 0}, 3},
+		{change, do("demote"), singleNode, demote, members{-1, 1}, 2},
+		{change, do("remove"), append(singleNode, nemesis.Follower), remove, members{-1, 0}, 3},
 		{change, do("remove-learner"), all, learner, members{0, -1}, 1},
 		{transfer, nemesis.Params{}, follower, transfer, members{}, 1},
 		{transfer, nemesis.Params{"race": "yes"}, follower, transfer, members{}, 1},
-		{maintenance, nemesis.Params{"off": "1h"}, append(one, nemesis.All), maintenance, members{}, 1},
+		{maintenance, nemesis.Params{"off": "1h"}, append(singleNode, nemesis.All), maintenance,
+			members{}, 1},
 	} {
-		if !k.allows(m, faults, capabilities.Without) {
+		if !c.allows(m, faults, capabilities.Without) {
 			continue
 		}
-		if k.Nodes == 1 && m.fault == maintenance || capabilities.Leaderless {
+		if c.Nodes == 1 && m.fault == maintenance || capabilities.Leaderless {
 			m.targets = all
 		}
 		m.weight *= 0.1 + rng.Float64()
@@ -68,15 +70,15 @@ func (k Cluster) moves(rng *rand.Rand) (allowed []move) {
 	return allowed
 }
 
-// allows reports whether a plan for k may have m. without lists the faults that its system rejects.
-func (k Cluster) allows(m move, faults []nemesis.Fault, without []string) bool {
+// allows reports whether a plan for c may have m. without lists the faults that its system rejects.
+func (c Cluster) allows(m move, faults []nemesis.Fault, without []string) bool {
 	named := func(name string) nemesis.Fault {
 		return faults[slices.IndexFunc(faults, func(f nemesis.Fault) bool { return f.Name() == name })]
 	}
-	return nemesis.Fits(named(m.fault), k.Nodes) &&
-		nemesis.Suits(named(m.requiredFault), k.System) == nil &&
+	return nemesis.Fits(named(m.fault), c.Nodes) &&
+		nemesis.Suits(named(m.requiredFault), c.System) == nil &&
 		!slices.Contains(without, m.requiredFault) && !slices.Contains(without, m.fault) &&
-		(k.Has(m.fault) || m.fault == change && k.Has(add))
+		(c.Has(m.fault) || m.fault == change && c.Has(add))
 }
 
 // step returns a step that makes the move, without its times and its seed.
@@ -85,8 +87,8 @@ func (m move) step(rng *rand.Rand) nemesis.Step {
 		Params: maps.Clone(m.params)}
 }
 
-func (c members) after(m move) members {
-	return members{c.voters + m.delta.voters, c.learners + m.delta.learners}
+func (counts members) after(m move) members {
+	return members{counts.voters + m.delta.voters, counts.learners + m.delta.learners}
 }
 
 // maxSpares bounds the growth of a cluster, since each spare node costs a container.
@@ -94,15 +96,15 @@ const maxSpares = 2
 
 // next randomly chooses a move for a cluster that began with the given number of nodes. It returns
 // false if no move is possible.
-func (c members) next(moves []move, nodes int, rng *rand.Rand) (chosen move, ok bool) {
+func (counts members) next(moves []move, nodes int, rng *rand.Rand) (chosen move, ok bool) {
 	sum := 0.0
 	for _, m := range moves {
-		result, weight := c.after(m), m.weight
+		result, weight := counts.after(m), m.weight
 		switch {
 		case result.learners < 0, result.voters+result.learners > nodes+maxSpares,
 			result.voters < 2 && m.delta.voters < 0:
 			continue
-		case m.delta.learners > 0 && c.learners > 0:
+		case m.delta.learners > 0 && counts.learners > 0:
 			weight /= 10 // some stores refuse a second learner
 		}
 		// Weighted reservoir sampling: each move replaces the choice with the probability weight/sum.

@@ -30,19 +30,19 @@ const minSteps, maxSteps = 3, 12
 
 // Generate returns the steps of a walk between from and to, in order and without IDs, or nil if the
 // cluster allows no step. Each step is possible if the earlier steps succeed, and waits for them if
-// they are late. With k.Upgrade, the walk upgrades every member.
-func Generate(k Cluster, from, to time.Duration, rng *rand.Rand) []nemesis.Step {
+// they are late. With cluster.Upgrade, the walk upgrades every member.
+func Generate(cluster Cluster, from, to time.Duration, rng *rand.Rand) []nemesis.Step {
 	var steps []nemesis.Step
-	moves, now := k.moves(rng), members{voters: k.Nodes}
+	moves, counts := cluster.moves(rng), members{voters: cluster.Nodes}
 	for range minSteps + rng.IntN(maxSteps-minSteps+1) {
-		m, ok := now.next(moves, k.Nodes, rng)
+		m, ok := counts.next(moves, cluster.Nodes, rng)
 		if !ok {
 			break
 		}
-		steps, now = append(steps, m.step(rng)), now.after(m)
+		steps, counts = append(steps, m.step(rng)), counts.after(m)
 	}
-	if k.Upgrade {
-		steps = k.withUpgrades(steps, rng)
+	if cluster.Upgrade {
+		steps = cluster.withUpgrades(steps, rng)
 	}
 	times := []time.Duration{max(from, to)}
 	for range steps {
@@ -61,14 +61,14 @@ func Generate(k Cluster, from, to time.Duration, rng *rand.Rand) []nemesis.Step 
 // members, whose names are not known until the plan runs. In half of the walks, all upgrades come
 // after the other steps. Some non-voters are upgraded between the voters, so that they meet older
 // and newer voters.
-func (k Cluster) withUpgrades(steps []nemesis.Step, rng *rand.Rand) []nemesis.Step {
+func (c Cluster) withUpgrades(steps []nemesis.Step, rng *rand.Rand) []nemesis.Step {
 	var targets []nemesis.Target
-	for _, i := range rng.Perm(k.Nodes)[1:] {
+	for _, i := range rng.Perm(c.Nodes)[1:] {
 		targets = append(targets, nemesis.Target(fmt.Sprintf("n%d", i+1)))
 	}
 	upgrade, _ := nemesis.Configure(nemesis.UpgradeFault, nil) // it is built in
-	if more := (nemesis.Wishes{System: k.System}).NonVoterTargets(upgrade); len(more) > 0 {
-		targets = slices.Insert(targets, rng.IntN(len(targets)+1), more[rng.IntN(len(more))])
+	if nonVoters := (nemesis.Wishes{System: c.System}).NonVoterTargets(upgrade); len(nonVoters) > 0 {
+		targets = slices.Insert(targets, rng.IntN(len(targets)+1), nonVoters[rng.IntN(len(nonVoters))])
 	}
 	earliest := len(steps) * rng.IntN(2)
 	var places []int

@@ -50,18 +50,18 @@ func runsInOtherReports(runsDir, out string) map[string]bool {
 	for _, dir := range registered(runsDir) {
 		dirs = append(dirs, filepath.Join(runsDir, dir))
 	}
-	named, own := map[string]bool{}, canonical(out)
+	runNames, ownDir := map[string]bool{}, canonical(out)
 	for _, dir := range dirs {
-		if canonical(dir) == own {
+		if canonical(dir) == ownDir {
 			continue
 		}
 		for _, path := range glob(dir, "suite*.json", "open/*", resultfiles.ComparisonFile,
 			resultfiles.ControlsFile) {
 			text, _ := os.ReadFile(path) // an unreadable file links to nothing
 			for _, name := range runsdir.NamesIn(text) {
-				named[name] = true
+				runNames[name] = true
 			}
 		}
 	}
-	return named
+	return runNames
 }

@@ -46,7 +46,7 @@ type Result struct {
 //
 // Prune continues after an error.
 func Prune(runsDir, out string, limits Limits, protected []string) (res Result, err error) {
-	all, named := itemsOf(runsDir), runsInOtherReports(runsDir, out)
+	all, inOtherReports := itemsOf(runsDir), runsInOtherReports(runsDir, out)
 	keep := newPathSet(protected)
 	for _, it := range all {
 		res.LeftBytes += it.sizeBytes
@@ -55,7 +55,7 @@ func Prune(runsDir, out string, limits Limits, protected []string) (res Result, 
 		tooOld := it.began.Before(limits.Oldest.Truncate(time.Second)) // names have whole seconds
 		tooLarge := limits.SizeBytes > 0 && res.LeftBytes > limits.SizeBytes
 		if !tooOld && !tooLarge || !it.began.Before(limits.Tonight.Truncate(time.Second)) ||
-			keep.has(it.path) || named[filepath.Base(it.path)] {
+			keep.has(it.path) || inOtherReports[filepath.Base(it.path)] {
 			continue
 		}
 		switch removeErr := it.remove(it.path); {
