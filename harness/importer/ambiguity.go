@@ -62,7 +62,8 @@ func (r *Reading) Unclear(valid, invalid bool) string {
 		}
 		hints = append([]string{hint}, hints...)
 	}
-	for _, q := range r.Questions { // the questions may matter once the doubts are resolved
+	for _, q := range r.Questions {
+		// The questions may matter once the doubts are resolved, so their hints are given too.
 		if !q.Valid && !slices.Contains(hints, q.Hint) {
 			hints = append(hints, q.Text, q.Hint)
 		}
@@ -90,16 +91,16 @@ type Question struct {
 func (r *Reading) addDoubt(d Doubt) {
 	f, line := r.locate(d.Line)
 	d.file, d.Line = f.name, line
-	same := func(known Doubt) bool { return known.Text == d.Text }
-	if !slices.ContainsFunc(r.Doubts, same) {
+	isDuplicate := func(known Doubt) bool { return known.Text == d.Text }
+	if !slices.ContainsFunc(r.Doubts, isDuplicate) {
 		r.Doubts = append(r.Doubts, d)
 	}
 }
 
 // addQuestion records q unless it is a duplicate.
 func (r *Reading) addQuestion(q Question) {
-	same := func(known Question) bool { return known.Else == q.Else }
-	if !slices.ContainsFunc(r.Questions, same) {
+	isDuplicate := func(known Question) bool { return known.Else == q.Else }
+	if !slices.ContainsFunc(r.Questions, isDuplicate) {
 		r.Questions = append(r.Questions, q)
 	}
 }
@@ -141,8 +142,10 @@ func (r *reader) countValue(f *field, value []byte, line int) {
 	}
 	f.hasIntegers = f.hasIntegers || isInteger(value)
 	path := string(withoutHost(value))
-	if f.occurrences++; f.values[path] > 0 || len(f.values) < maxValues {
-		if f.values[path]++; f.values[path] == 1 {
+	f.occurrences++
+	if f.values[path] > 0 || len(f.values) < maxValues {
+		f.values[path]++
+		if f.values[path] == 1 {
 			r.out.checkWeakGuarantee(f.path, value, line)
 		}
 	}

@@ -134,25 +134,25 @@ var eventKinds = byWord(map[string]string{
 //
 //	{"ClientId":0,"Kind":false,"Value":{"Op":"get","Key":"x"},"Id":7}
 func renamePorcupineFields(entries []ednjson.Entry) []ednjson.Entry {
-	at := func(name string) int {
+	indexOf := func(name string) int {
 		return slices.IndexFunc(entries, func(e ednjson.Entry) bool {
 			return strings.EqualFold(string(e.Key), name)
 		})
 	}
-	kind := at("kind")
-	if kind < 0 || at("value") < 0 || at("id") < 0 {
+	kind := indexOf("kind")
+	if kind < 0 || indexOf("value") < 0 || indexOf("id") < 0 {
 		return entries
 	}
-	plain := slices.Clone(entries)
+	renamed := slices.Clone(entries)
 	switch phase := eventKinds[plainWord(string(entries[kind].Value))]; phase {
 	case "call":
-		plain[at("value")].Key = []byte("input")
-		plain[kind].Value = ednjson.Quote([]byte(phase))
+		renamed[indexOf("value")].Key = []byte("input")
+		renamed[kind].Value = ednjson.Quote([]byte(phase))
 	case "return":
-		plain[at("value")].Key = []byte("output")
-		plain[kind].Value = ednjson.Quote([]byte(phase))
+		renamed[indexOf("value")].Key = []byte("output")
+		renamed[kind].Value = ednjson.Quote([]byte(phase))
 	}
-	return plain
+	return renamed
 }
 
 // addRecord converts a record to a call and appends it to r.calls, or counts the record as skipped.
@@ -166,7 +166,8 @@ func (r *reader) addRecord(entries []ednjson.Entry, at location) error {
 	r.scratch = record
 	r.recordSpans(record)
 	if r.phase == nil && !r.wholeRecords {
-		if r.wholeRecords = record.hasStartAndEnd(); r.wholeRecords {
+		r.wholeRecords = record.hasStartAndEnd()
+		if r.wholeRecords {
 			r.out.Form += ", with both ends of each"
 		} else {
 			r.phase = record.phaseField()
@@ -180,7 +181,8 @@ func (r *reader) addRecord(entries []ednjson.Entry, at location) error {
 	phase := slices.IndexFunc(record, func(f fact) bool { return f.field == r.phase })
 	switch {
 	case r.isUnrelated(record):
-		if r.count.skip(skipNoOperation, at.line); r.firstSkipErr == nil {
+		r.count.skip(skipNoOperation, at.line)
+		if r.firstSkipErr == nil {
 			r.firstSkipErr = r.missingFieldsError(record, at)
 		}
 		return nil
@@ -195,7 +197,7 @@ func (r *reader) addRecord(entries []ednjson.Entry, at location) error {
 		case phaseOf(f.value) != partState:
 			f.part = partIrrelevant
 		case r.isJepsen() && slices.Contains([]string{"ok", "fail", "info"}, nameOf(f.value)):
-			f.part = partOutcome // this outcome is certain
+			f.part = partOutcome // Jepsen's words for outcomes are unambiguous
 		case f.part != partOutcome:
 			f.part, f.value = partState, ednjson.Quote([]byte(phaseWord(f.value)))
 		}
@@ -254,7 +256,8 @@ func (r *reader) storeFacts(c *call, record facts) error {
 			contentFields++
 		}
 	}
-	n, size := 0, 0
+	// The facts that are still needed are moved to the front of record.
+	keptFacts, keptBytes := 0, 0
 	timestamp := int64(missing)
 	var start, end fact
 	for _, f := range record {
@@ -300,20 +303,23 @@ func (r *reader) storeFacts(c *call, record facts) error {
 		if err != nil {
 			return inLine(c.line, fmt.Errorf("the field %.40q: %w", f.field.path, err))
 		}
-		if r.keepUnread(c, f); f.isNeeded(r, c) {
-			record[n], size = f, size+len(f.value)
-			n++
+		r.keepUnread(c, f)
+		if f.isNeeded(r, c) {
+			record[keptFacts], keptBytes = f, keptBytes+len(f.value)
+			keptFacts++
 		}
 	}
 	if !r.wholeRecords {
+		// A start or end record has a single time, which is kept in startTime until the records are
+		// paired. max selects the time that is present, because missing is the smallest int64.
 		c.startTime, c.endTime = max(c.startTime, c.endTime), missing
 		if c.startTime == missing {
 			c.startTime = timestamp
 		}
 	}
 	// Copy the values, since record is valid only until the next record is read.
-	values := make([]byte, 0, size)
-	c.facts = slices.Clone(record[:n])
+	values := make([]byte, 0, keptBytes)
+	c.facts = slices.Clone(record[:keptFacts])
 	for i := range c.facts {
 		from := len(values)
 		values = append(values, c.facts[i].value...)
@@ -348,23 +354,23 @@ func (r *reader) parseTime(c *call, f fact) (int64, error) {
 	if f.field.unit == 0 {
 		f.field.unit = cmp.Or(unitOf(r.source(f.field)), -1)
 	}
-	return r.clock.parse(max(f.field.unit, 0), f.value, func(by int64) {
-		c.scale(by)
-		r.scale(by)
+	return r.clock.parse(max(f.field.unit, 0), f.value, func(factor int64) {
+		c.scale(factor)
+		r.scale(factor)
 	})
 }
 
 // scale multiplies all times read so far.
-func (r *reader) scale(by int64) {
+func (r *reader) scale(factor int64) {
 	for _, c := range r.calls {
-		c.scale(by)
+		c.scale(factor)
 	}
 }
 
-func (c *call) scale(by int64) {
+func (c *call) scale(factor int64) {
 	for _, t := range []*int64{&c.startTime, &c.endTime} {
 		if *t != missing {
-			*t *= by
+			*t *= factor
 		}
 	}
 }
@@ -386,6 +392,7 @@ var identityParts = []part{partID, partProcess, partWorker, partFunction, partKe
 // the answer, so neither has to rule out a match.
 func (r *reader) matchScore(begin, end *call) (score int) {
 	for _, p := range identityParts {
+		// A match in one part outweighs matches in all later parts.
 		score *= 2
 		value, atStart := end.facts.inRequest(p), begin.facts.inRequest(p)
 		switch {
@@ -405,19 +412,19 @@ func (r *reader) matchScore(begin, end *call) (score int) {
 // record. times holds the time of each record in r.calls.
 func (r *reader) pairRecords(times []int64) (all []event, err error) {
 	shiftToZero(times)
-	var open []*call
+	var pending []*call
 	for i, c := range r.calls {
 		ev := event{call: c, time: times[i]}
 		switch {
 		case !c.isClient():
 		case !c.isEndRecord:
-			open = append(open, c)
+			pending = append(pending, c)
 		default:
-			if ev.call, err = r.matchStart(open, c); err != nil {
+			if ev.call, err = r.matchStart(pending, c); err != nil {
 				return nil, err
 			}
 			ev.isEnd = true
-			open = slices.DeleteFunc(open, func(o *call) bool { return o == ev.call })
+			pending = slices.DeleteFunc(pending, func(o *call) bool { return o == ev.call })
 		}
 		all = append(all, ev)
 	}
@@ -425,10 +432,10 @@ func (r *reader) pairRecords(times []int64) (all []event, err error) {
 }
 
 // matchStart returns the pending call that the record end completes, and merges end into it.
-func (r *reader) matchStart(open []*call, end *call) (*call, error) {
+func (r *reader) matchStart(pending []*call, end *call) (*call, error) {
 	var begin *call
 	bestScore, ties := -1, 0
-	for _, c := range open {
+	for _, c := range pending {
 		switch score := r.matchScore(c, end); {
 		case score > bestScore:
 			begin, bestScore, ties = c, score, 1
@@ -436,9 +443,9 @@ func (r *reader) matchStart(open []*call, end *call) (*call, error) {
 			ties++
 		}
 	}
-	who, rule := "an unknown client", "process=.NAME id=.NAME"
+	clientName, rule := "an unknown client", "process=.NAME id=.NAME"
 	if client := end.facts.client(); client != nil {
-		who, rule = "process "+nameOf(client), "id=.NAME"
+		clientName, rule = "process "+nameOf(client), "id=.NAME"
 	}
 	switch {
 	case ties == 0 && !slices.ContainsFunc(r.calls, func(c *call) bool { return !c.isEndRecord }):
@@ -447,7 +454,7 @@ func (r *reader) matchStart(open []*call, end *call) (*call, error) {
 			"end=.NAME'; --map 'start=0 end=1' assumes nothing about their order"
 		return nil, err
 	case ties == 0:
-		err := end.errorf("an operation of %s ends here, but no matching operation has begun", who)
+		err := end.errorf("an operation of %s ends here, but no matching operation has begun", clientName)
 		if r.sortedByTime {
 			err.Text += " by that time (the lines are not in time order)"
 		}
@@ -455,7 +462,7 @@ func (r *reader) matchStart(open []*call, end *call) (*call, error) {
 		return nil, err
 	case ties > 1:
 		err := end.errorf("%s has %d operations in progress, and it is not clear which one ends here",
-			who, ties)
+			clientName, ties)
 		err.hint = fmt.Sprintf("name a field that has the same value at the start and the end of an "+
 			"operation, such as a request ID: --map '%s'", rule)
 		return nil, err

@@ -21,8 +21,8 @@ type clock struct {
 	// resolution is the value of the last digit of dates and fractions, or 0 if there are none.
 	resolution time.Duration
 	// layout is the layout of the previous date. The next date almost always has the same layout.
-	layout string
-	last   time.Time // the previous time that had no date
+	layout        string
+	lastTimeOfDay time.Time // the previous time that had no date
 	// hasOwnUnits is set if a time has its unit in its text, as in 1.5s.
 	hasOwnUnits bool
 	// hasNamedUnit is set if unit comes from the name of a field.
@@ -62,6 +62,7 @@ func unitOf(source string) time.Duration {
 		return 0
 	}
 	name := path[len(path)-1]
+	// The second submatch is the unit.
 	if m := splitTimeName(name); m != nil && m[2] != "" {
 		return units[m[2]]
 	}
@@ -149,7 +150,7 @@ func (c *clock) updateResolution(fraction string, unit time.Duration) {
 
 // parse parses a time. unit is the unit that the field name implies for numbers, or 0. If the unit
 // turns out to differ from the unit assumed so far, it calls scale to multiply all earlier times.
-func (c *clock) parse(unit time.Duration, value []byte, scale func(by int64)) (int64, error) {
+func (c *clock) parse(unit time.Duration, value []byte, scale func(factor int64)) (int64, error) {
 	if isNull(value) {
 		return 0, &Error{Text: "the operation has no timestamp",
 			hint: "--map 'start=.NAME end=.NAME' names the timestamp fields"}
@@ -164,13 +165,15 @@ func (c *clock) parse(unit time.Duration, value []byte, scale func(by int64)) (i
 	}
 	if ok {
 		if c.unit == 0 {
-			// Whole seconds since 1970 could also be nanoseconds since the start of the test.
-			since := epochUnit(float64(n))
-			if since == int64(time.Second) {
-				since = 0
+			// Whole seconds since 1970 could also be nanoseconds since the start of the test, so leave
+			// that case to [reader.detectUnixSeconds].
+			unixUnit := epochUnit(float64(n))
+			if unixUnit == int64(time.Second) {
+				unixUnit = 0
 			}
 			c.hasNamedUnit = unit > 0
-			if c.unit = cmp.Or(int64(unit), since); c.unit > 1 {
+			c.unit = cmp.Or(int64(unit), unixUnit)
+			if c.unit > 1 {
 				scale(c.unit)
 			}
 		}
@@ -195,7 +198,9 @@ func (c *clock) parse(unit time.Duration, value []byte, scale func(by int64)) (i
 	if t, err := time.Parse(c.layout, text); err == nil && c.layout != "" {
 		return c.dateToNanos(t, text), nil
 	}
-	const lastMonth = 12 // a larger number must be a day, not a month
+	// A date such as 3/4/2026 is ambiguous. Accept such a layout only if the day is too large to be
+	// a month.
+	const lastMonth = 12
 	for _, c.layout = range layouts {
 		t, err := time.Parse(c.layout, text)
 		if err == nil && (c.layout[1] != '/' || t.Day() > lastMonth) {
@@ -207,11 +212,11 @@ func (c *clock) parse(unit time.Duration, value []byte, scale func(by int64)) (i
 		hint: `convert it, as in --map 'start=(.begin | strptime("%d/%m/%Y %H:%M:%S") | mktime)'`}
 }
 
-// unitFor returns the unit of a number in a field. named is the unit that the field's name implies,
-// or 0. Fields such as start_ms and end_us each keep their own unit.
-func (c *clock) unitFor(named time.Duration) int64 {
-	if c.hasNamedUnit && named > 0 {
-		return int64(named)
+// unitFor returns the unit of a number in a field. namedUnit is the unit that the field's name
+// implies, or 0. Fields such as start_ms and end_us each keep their own unit.
+func (c *clock) unitFor(namedUnit time.Duration) int64 {
+	if c.hasNamedUnit && namedUnit > 0 {
+		return int64(namedUnit)
 	}
 	return c.unit
 }
@@ -236,10 +241,10 @@ func (c *clock) dateToNanos(t time.Time, text string) int64 {
 	if t.Year() == 0 {
 		const day = 24 * time.Hour
 		t = t.AddDate(1970, 0, 0)
-		if !c.last.IsZero() {
-			t = t.Add(c.last.Sub(t).Round(day))
+		if !c.lastTimeOfDay.IsZero() {
+			t = t.Add(c.lastTimeOfDay.Sub(t).Round(day))
 		}
-		c.last = t
+		c.lastTimeOfDay = t
 	}
 	if m := fraction.FindStringSubmatch(text); m != nil {
 		c.updateResolution(m[1], time.Second)

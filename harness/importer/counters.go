@@ -21,14 +21,14 @@ func (v valueFormat) changesCounter(f string) bool {
 
 // counterDelta returns the amount by which c changes a counter.
 func (c *call) counterDelta() int64 {
-	by, given := parseInteger(c.arg)
-	if !given {
-		by = 1
+	amount, hasAmount := parseInteger(c.arg)
+	if !hasAmount {
+		amount = 1
 	}
 	if c.f == "decrement" {
-		return -by
+		return -amount
 	}
-	return by
+	return amount
 }
 
 // answerFact returns the fact that holds the answer of c, or nil. A rule of the map takes

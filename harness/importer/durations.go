@@ -26,6 +26,7 @@ func (r *reader) applyDurations() error {
 	if r.hasBothTimes || r.watches == len(r.calls) {
 		return nil
 	}
+	// Put the only time of each call into startTime for now, even if it is really the end time.
 	var all []*call
 	for _, c := range r.calls {
 		if f := c.facts.fact(partTimestamp); c.startTime == missing && c.endTime == missing && f != nil {
@@ -56,7 +57,8 @@ func (r *reader) applyDurations() error {
 	for i, c := range all {
 		first = min(first, c.startTime)
 		f := c.facts.fact(partDuration)
-		if ends[i] = c.startTime; isNull(f.value) {
+		ends[i] = c.startTime
+		if isNull(f.value) {
 			continue
 		}
 		took, margin, err := r.clock.parseDuration(f.field.path, f.value, unit)
@@ -65,13 +67,13 @@ func (r *reader) applyDurations() error {
 		}
 		ends[i], c.endMargin = c.startTime+int64(took+margin), margin
 	}
-	atEnd := r.areEndTimes(all, ends)
+	timesAreEnds := r.areEndTimes(all, ends)
 	for i, c := range all {
 		switch took := ends[i] - c.startTime; {
-		case atEnd && isNull(c.facts.fact(partDuration).value):
+		case timesAreEnds && isNull(c.facts.fact(partDuration).value):
 			c.startTime, c.endTime = first, c.startTime // the operation may have begun at any time
 			r.lacksTimes = true
-		case atEnd:
+		case timesAreEnds:
 			c.startTime, c.endTime = c.startTime-took, c.startTime
 			c.startMargin, c.endMargin = c.endMargin, 0
 		case !isNull(c.facts.fact(partDuration).value):
@@ -112,9 +114,9 @@ func (r *reader) areEndTimes(all []*call, ends []int64) bool {
 	likelyStarts := timeInversions > minRatio*endInversions
 	likelyEnds := endInversions > minRatio*timeInversions
 	explicit, source := time.part != partTimestamp, r.source(time.field)
-	atEnd := time.part == partEnd || !explicit && likelyEnds && r.isLog
+	timesAreEnds := time.part == partEnd || !explicit && likelyEnds && r.isLog
 	chosen, other := "start="+source, "end="+source
-	if atEnd {
+	if timesAreEnds {
 		chosen, other = other, chosen
 	}
 	q := Question{Else: r.opts.withRule(other, "start", "end", "time"),
@@ -123,13 +125,13 @@ func (r *reader) areEndTimes(all []*call, ends []int64) bool {
 		Hint: fmt.Sprintf("--map 'end=%s' if lines are written when operations end, as in most logs, "+
 			"or else --map 'start=%[1]s'", source)}
 	switch {
-	case explicit && !time.field.fromMap: // the name of the field says it
-	case explicit && likelyStarts != likelyEnds && likelyEnds != atEnd:
+	case explicit && !time.field.fromMap: // the field's name says start or end
+	case explicit && likelyStarts != likelyEnds && likelyEnds != timesAreEnds:
 		q.Invalid = true
 		q.Hint = fmt.Sprintf("the order of the lines suggests --map '%s'; 'start=…' together with "+
 			"'end=…' sets both times", other)
 		r.out.addQuestion(q)
-	case explicit || likelyStarts || atEnd:
+	case explicit || likelyStarts || timesAreEnds:
 		q.Text = fmt.Sprintf("the verdict depends on whether %s is the start or the end of an "+
 			"operation", source)
 		q.Hint = fmt.Sprintf("the field was read as %s, but the verdict changes with --map '%s'",
@@ -138,7 +140,7 @@ func (r *reader) areEndTimes(all []*call, ends []int64) bool {
 	default:
 		r.out.addQuestion(q)
 	}
-	return atEnd
+	return timesAreEnds
 }
 
 // durationUnit returns the unit of durations that are plain numbers, or 0 if their text has a unit.
@@ -171,11 +173,12 @@ func (r *reader) durationUnit(all []*call) (time.Duration, error) {
 	const maxConcurrency, minSample = 1000, 10
 	longest := time.Duration(0)
 	for unit := time.Second; unit > 0; unit /= 1000 {
-		possible := len(all) < minSample || total*float64(unit) < maxConcurrency*float64(last-first)
+		isPlausible := len(all) < minSample || total*float64(unit) < maxConcurrency*float64(last-first)
 		switch {
-		case !possible && unit > 1:
+		case !isPlausible && unit > 1: // nanoseconds remain as the last resort
 		case longest == 0:
-			if longest = unit; int64(unit) == r.clock.unit && r.clock.resolution == 0 {
+			longest = unit
+			if int64(unit) == r.clock.unit && r.clock.resolution == 0 {
 				return unit, nil // the same unit as the times
 			}
 		default:

@@ -149,7 +149,8 @@ func (e *emitter) countUndequeued() (n int) {
 	return max(n, 1)
 }
 
-// answerIsNewSum returns the sum after an increment by one, or null if the answer does not give it.
+// newSum returns the counter's sum after c, an increment or decrement by one. It returns null if
+// the answer of c is not an integer.
 func (e *emitter) newSum(c *call) []byte {
 	n, ok := parseInteger(c.answer)
 	switch {

@@ -13,34 +13,36 @@ import (
 )
 
 // This file is the one place that decides whether two values are equal. Programs write one value in
-// several ways: after a write of 5, a store may return "5" or 5.0. Models compare values as text,
-// so [normalizer.canonicalize] gives equal values the same spelling.
+// several ways: after a write of 5, a store may return "5" or 5.0. Models compare the JSON of
+// values byte by byte, so [normalizer.canonicalize] gives equal values the same spelling.
 
-// canonicalText returns the canonical text of a value: 5 for 5, "5" and 5.0.
+// canonicalText returns a JSON value without quotes and in its shortest form: 5 for 5, "5" and 5.0.
 func canonicalText(value []byte) string {
-	text := textOf(value)
+	content := textOf(value)
 	switch {
-	case text == "True" || text == "False": // as Python prints them
-		return strings.ToLower(text)
-	case text == "" || text[0] != '-' && (text[0] < '0' || text[0] > '9'):
-	case strings.Contains(text, ".") && numeral.MatchString(text):
-		return strings.TrimSuffix(strings.TrimRight(text, "0"), ".")
-	case value[0] != '"' && strings.ContainsAny(text, "eE"): // R writes 100000 as 1e+05
-		n, err := strconv.ParseFloat(text, 64)
+	case content == "True" || content == "False": // as Python prints them
+		return strings.ToLower(content)
+	case content == "" || content[0] != '-' && (content[0] < '0' || content[0] > '9'):
+	case strings.Contains(content, ".") && numeral.MatchString(content):
+		return strings.TrimSuffix(strings.TrimRight(content, "0"), ".")
+	case value[0] != '"' && strings.ContainsAny(content, "eE"): // R writes 100000 as 1e+05
+		n, err := strconv.ParseFloat(content, 64)
 		if err == nil && n == math.Trunc(n) && math.Abs(n) < 1<<53 {
 			return strconv.FormatInt(int64(n), 10)
 		}
 	}
-	return text
+	return content
 }
 
-// numeral matches a number inside a string. 007 is a name, not a number.
+// numeral matches a decimal number. It does not match leading zeros, because a string such as "007"
+// is an identifier that must stay different from the number 7.
 var numeral = regexp.MustCompile(`^-?(?:0|[1-9][0-9]*)(?:\.[0-9]+)?$`)
 
 // sameValue reports whether two values are equal, ignoring their spelling.
 func sameValue(a, b []byte) bool { return canonicalText(orNull(a)) == canonicalText(orNull(b)) }
 
-// replaceNullWords converts answers such as "nil" to null, unless that string was written.
+// replaceNullWords converts read results such as "nil" to null. It keeps such a string if some
+// operation wrote it, since the string is then a real value.
 func replaceNullWords(all []*call) {
 	written := map[string]bool{}
 	isNullWord := func(value []byte) bool {
@@ -70,33 +72,41 @@ func (n *normalizer) canonicalize(all []*call) {
 			c.arg, c.answer = mapScalars(c.arg, s.canonical), mapScalars(c.answer, s.canonical)
 		}
 	}
-	if s.changed {
+	if s.removedQuotes {
 		n.addNote("some numbers are quoted in the file: strings of digits count as numbers")
 	}
 }
 
 // spelling describes the canonical spelling of a history's values.
 type spelling struct {
-	allStrings bool            // values are appended to, so all are strings
-	allNumbers bool            // values are added up, so all are numbers
-	unquoted   map[string]bool // values that appear unquoted, to which their quoted forms are equal
-	changed    bool            // a string was converted to another type
+	// allStrings is set if operations append to strings. Every value must then be a string.
+	allStrings bool
+	// allNumbers is set if operations add up values. Every quoted number then becomes a number.
+	allNumbers bool
+	// unquoted holds the values that appear without quotes somewhere in the history. If it holds 5,
+	// the string "5" becomes the number 5.
+	unquoted map[string]bool
+	// removedQuotes is set once a string has been converted to a number or a boolean.
+	removedQuotes bool
 }
 
 // chooseSpelling chooses the spelling of values. It returns nil if they need no change.
 func (n *normalizer) chooseSpelling(all []*call) *spelling {
 	s := &spelling{unquoted: map[string]bool{}}
-	adds, sums, hasVariants := false, false, false
+	hasAdds, readsScalars, hasOddSpellings := false, false, false
 	for _, c := range all {
 		s.allStrings = s.allStrings || c.f == "append" && !n.readsLists
 		s.allNumbers = s.allNumbers || isCounterStep(c.f) || c.f == "transfer"
-		adds, sums = adds || c.f == "add" && !n.readsLists, sums || isRead(c.f) && isScalar(c.answer)
+		hasAdds = hasAdds || c.f == "add" && !n.readsLists
+		readsScalars = readsScalars || isRead(c.f) && isScalar(c.answer)
 		for scalar := range c.scalars() {
-			hasVariants = hasVariants || scalar[0] == '"' && isQuotedLiteral(scalar) ||
+			hasOddSpellings = hasOddSpellings || scalar[0] == '"' && isQuotedLiteral(scalar) ||
 				scalar[0] != '"' && canonicalText(scalar) != string(scalar)
 		}
 	}
-	if s.allNumbers = s.allNumbers || adds && sums; !hasVariants && !s.allStrings {
+	isCounter := hasAdds && readsScalars // reads of a set would return lists
+	s.allNumbers = s.allNumbers || isCounter
+	if !hasOddSpellings && !s.allStrings {
 		return nil
 	}
 	addUnquoted := func(scalars iter.Seq[[]byte]) {
@@ -115,21 +125,23 @@ func (n *normalizer) chooseSpelling(all []*call) *spelling {
 
 // canonical returns the canonical spelling of a scalar.
 func (s *spelling) canonical(scalar []byte) []byte {
-	plain, isText := canonicalText(scalar), scalar[0] == '"'
+	content, isString := canonicalText(scalar), scalar[0] == '"'
 	switch {
-	case s.allStrings && !isText:
+	case s.allStrings && !isString:
 		return ednjson.Quote(scalar)
-	case s.allStrings, isText && !s.unquoted[plain] && (!s.allNumbers || !isQuotedLiteral(scalar)):
+	case s.allStrings:
 		return scalar
+	case isString && !s.unquoted[content] && (!s.allNumbers || !isQuotedLiteral(scalar)):
+		return scalar // nothing suggests that the string stands for another type
 	}
-	s.changed = s.changed || isText
-	return []byte(plain)
+	s.removedQuotes = s.removedQuotes || isString
+	return []byte(content)
 }
 
 // isQuotedLiteral reports whether a string holds a number, true or false.
-func isQuotedLiteral(text []byte) bool {
-	plain := canonicalText(text)
-	return isBool([]byte(plain)) || numeral.MatchString(plain)
+func isQuotedLiteral(quoted []byte) bool {
+	unquoted := canonicalText(quoted)
+	return isBool([]byte(unquoted)) || numeral.MatchString(unquoted)
 }
 
 // scalars iterates over all scalars in the argument and the answer of an operation.
@@ -180,5 +192,5 @@ func mapScalars(value []byte, convert func([]byte) []byte) []byte {
 		}
 		out = append(out, mapScalars(inner, convert)...)
 	}
-	return append(out, value[0]+2) // the closing bracket
+	return append(out, value[0]+2) // in ASCII, ] and } come two after [ and {
 }

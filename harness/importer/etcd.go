@@ -43,18 +43,20 @@ func withoutEmptyMembers(b, value []byte) (out []byte, unknown string) {
 		if !first {
 			b = append(b, ',')
 		}
-		if first = false; name != nil {
+		first = false
+		if name != nil {
 			if !slices.Contains(etcdFields, string(name)) && unknown == "" {
 				unknown = string(name)
 			}
 			b = append(append(append(b, '"'), name...), '"', ':')
 		}
-		var inner string
-		if b, inner = withoutEmptyMembers(b, member); unknown == "" {
-			unknown = inner
+		var innerUnknown string
+		b, innerUnknown = withoutEmptyMembers(b, member)
+		if unknown == "" {
+			unknown = innerUnknown
 		}
 	}
-	return append(b, value[0]+2), unknown // the closing bracket
+	return append(b, value[0]+2), unknown // in ASCII, ] and } come two after [ and {
 }
 
 // parseEtcdRequest interprets a request to etcd. A request that cannot affect the verdict gets no

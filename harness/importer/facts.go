@@ -16,7 +16,7 @@ import (
 // In every file format, a record becomes a list of facts. This file is the one place that decides
 // what a field means; later stages ask only for the parts of an operation.
 
-// A fact is one item of a record: a part of an operation and its value as JSON.
+// A fact is the value of one field in one record, together with its meaning.
 type fact struct {
 	field   *field // where the value comes from
 	part    part   // what the value means
@@ -166,8 +166,8 @@ func (all facts) isComplete() bool {
 // appendFacts appends the facts of a field. It descends into requests and replies, whatever their
 // names.
 func (f *field) appendFacts(all facts, value []byte, isReply bool) facts {
-	value, listed := attributesToObject(withoutTypeWrapper(value))
-	if listed {
+	value, wasList := attributesToObject(withoutTypeWrapper(value))
+	if wasList {
 		return f.appendMembers(all, value, isReply)
 	}
 	p, object := f.partFor(value), isObject(value)
@@ -177,7 +177,8 @@ func (f *field) appendFacts(all facts, value []byte, isReply bool) facts {
 	switch {
 	case p == partRequest && isScalar(value) && !isDescription(value) &&
 		!strings.EqualFold(lastWord(f.path), "input"):
-		if p = partUnknown; isInteger(value) {
+		p = partUnknown
+		if isInteger(value) {
 			p = partID // {"req":17} identifies a request; {"req":"a7"} may do so
 		}
 	case p == partRequest, p == partFunction && object:
@@ -218,8 +219,8 @@ func (f *field) appendMembers(all facts, value []byte, isReply bool) facts {
 	}
 	for name, inner := range ednjson.Members(value) {
 		m := f.member(name)
-		alone := len(value) == len(`{"":}`)+len(name)+len(inner)
-		if alone && functions[plainWord(string(name))] != "" { // {"put":{…}}, as Rust writes it
+		isOnlyMember := len(value) == len(`{"":}`)+len(name)+len(inner)
+		if isOnlyMember && functions[plainWord(string(name))] != "" { // {"put":{…}}, as Rust writes it
 			m.functionCount++
 			return m.appendMembers(append(all, fact{m, partFunction, false, ednjson.Quote(name)}), inner,
 				isReply)
@@ -296,15 +297,15 @@ func isObject(value []byte) bool { return len(value) > 0 && value[0] == '{' }
 
 // attributesToObject converts a list such as [{"key":"a","value":1},{"name":"b","value":2}] to an
 // object.
-func attributesToObject(value []byte) (object []byte, listed bool) {
+func attributesToObject(value []byte) (object []byte, wasList bool) {
 	if !bytes.HasPrefix(value, []byte(`[{"`)) {
 		return value, false
 	}
 	var names []string
 	var values [][]byte
-	for _, one := range ednjson.Members(value) {
-		name, inner := member(one, "key", "name"), member(one, "value")
-		if name == nil || name[0] != '"' || inner == nil || stepName(one) != "" {
+	for _, attribute := range ednjson.Members(value) {
+		name, inner := member(attribute, "key", "name"), member(attribute, "value")
+		if name == nil || name[0] != '"' || inner == nil || stepName(attribute) != "" {
 			return value, false
 		}
 		names, values = append(names, textOf(name)), append(values, inner)
@@ -343,7 +344,8 @@ func unwrapResult(p part, value []byte) (part, []byte) {
 		if m == nil {
 			break
 		}
-		if value = formats.CellValue(m[2]); m[1] == "Err" || m[1] == "Left" {
+		value = formats.CellValue(m[2])
+		if m[1] == "Err" || m[1] == "Left" {
 			p = partError
 		}
 	}

@@ -26,7 +26,8 @@ func (v *variation) add(value []byte) {
 	if isNull(value) {
 		return
 	}
-	if v.n++; v.n == 1 {
+	v.n++
+	if v.n == 1 {
 		v.first = string(value)
 	}
 	v.differs = v.differs || v.first != string(value)
@@ -74,25 +75,25 @@ func rawValuesOf(all []*call) []rawValues {
 type fieldAudit struct {
 	*reader
 	valueFormat
-	clientCalls []*call
-	answered    map[string]int // how many calls of each function the store answered
-	leftovers   []*leftover    // the unused values that vary
+	clientCalls   []*call
+	answeredCalls map[string]int // how many calls of each function the store answered
+	leftovers     []*leftover    // the unused values that vary
 }
 
 // auditFields marks the fields that the operations use, and records a doubt if an unused fact could
 // change a verdict. It returns the unused values that vary.
 func (r *reader) auditFields(all []*call, raw []rawValues, format valueFormat) []*leftover {
-	a := &fieldAudit{reader: r, valueFormat: format, clientCalls: all, answered: map[string]int{}}
+	a := &fieldAudit{reader: r, valueFormat: format, clientCalls: all, answeredCalls: map[string]int{}}
 	type place struct {
 		field    *field
 		function string
 		isReply  bool
 	}
-	found := map[place]*leftover{}
+	byPlace := map[place]*leftover{}
 	for i, c := range all {
 		answered := c.outcome == happened || c.outcome == refused || c.outcome == absent
 		if answered {
-			a.answered[c.f]++
+			a.answeredCalls[c.f]++
 		}
 		for _, f := range c.facts {
 			switch {
@@ -105,19 +106,20 @@ func (r *reader) auditFields(all []*call, raw []rawValues, format valueFormat) [
 				continue
 			}
 			at := place{f.field, c.f, f.isReply}
-			l := found[at]
+			l := byPlace[at]
 			if l == nil {
 				l = &leftover{field: f.field, function: c.f, part: f.part, isReply: f.isReply}
-				found[at], a.leftovers = l, append(a.leftovers, l)
+				byPlace[at], a.leftovers = l, append(a.leftovers, l)
 			}
-			if l.add(f.value); len(l.samples) < maxValues {
+			l.add(f.value)
+			if len(l.samples) < maxValues {
 				l.samples = append(l.samples, sample{c, a.plainValue(c, f.value)})
 			}
 		}
 	}
 	a.askSecondKey()
 	a.leftovers = slices.DeleteFunc(a.leftovers, func(l *leftover) bool {
-		return !l.variesAmong(a.answered[l.function])
+		return !l.variesAmong(a.answeredCalls[l.function])
 	})
 	a.checkLeftovers()
 	return a.leftovers
@@ -215,7 +217,8 @@ func (r *reader) reportFields(operations int, leftovers []*leftover) {
 		}
 	}
 	slices.Sort(names)
-	if names = slices.Compact(names); len(names) > maxListed {
+	names = slices.Compact(names)
+	if len(names) > maxListed {
 		names = append(names[:maxListed], fmt.Sprintf("and %d more", len(names)-maxListed))
 	}
 	if names != nil {

@@ -80,11 +80,11 @@ func ReadFiles(paths []string, opts Options) (*Reading, error) {
 		return nil, err
 	}
 	names := shortNames(paths)
-	var first recordShape
+	var common recordShape
 	for i, path := range paths {
 		shape, err := r.readFile(sourceFile{path: path, name: names[i]})
 		if err == nil && len(paths) > 1 {
-			err = first.merge(shape)
+			err = common.merge(shape)
 		}
 		if e, ok := errors.AsType[*Error](err); ok && len(paths) > 1 && errors.Is(e, ErrUnknown) {
 			e.hint = "name only the files of the history; " + e.hint
@@ -94,7 +94,7 @@ func ReadFiles(paths []string, opts Options) (*Reading, error) {
 		}
 	}
 	if len(paths) > 1 {
-		r.wholeRecords, r.hasBothTimes, r.phase = first.wholeRecords, first.hasBothTimes, first.phase
+		r.wholeRecords, r.hasBothTimes, r.phase = common.wholeRecords, common.hasBothTimes, common.phase
 		r.addNote("read %d files as one history; their times must come from the same clock", len(paths))
 	}
 	if len(paths) > 1 && !r.hasEtcdRequests && r.watches == 0 {
@@ -137,18 +137,19 @@ func checkDistinct(paths []string) error {
 	if len(paths) == 0 {
 		return errors.New("no file was named")
 	}
-	var seen []os.FileInfo
+	var earlierFiles []os.FileInfo
 	for _, path := range paths {
 		info, err := os.Stat(path)
 		if err != nil {
 			return err
 		}
-		at := slices.IndexFunc(seen, func(other os.FileInfo) bool { return os.SameFile(other, info) })
+		isSameFile := func(other os.FileInfo) bool { return os.SameFile(other, info) }
+		at := slices.IndexFunc(earlierFiles, isSameFile)
 		if at >= 0 {
 			return &Error{Text: fmt.Sprintf("%s and %s are the same file", paths[at], path),
 				hint: "name each file once"}
 		}
-		seen = append(seen, info)
+		earlierFiles = append(earlierFiles, info)
 	}
 	return nil
 }
@@ -206,12 +207,12 @@ func (r *reader) readFile(file sourceFile) (recordShape, error) {
 	file.linesBefore, r.linesBefore = r.lastLine, r.lastLine
 	r.wholeRecords, r.hasBothTimes, r.phase, r.firstSkipErr = false, false, nil, nil
 	r.out.files = append(r.out.files, file)
-	before, wasComplete := len(r.calls), r.out.complete
+	callsBefore, wasComplete := len(r.calls), r.out.complete
 	r.out.complete = true
 	err = errors.Join(r.read(f), f.Close())
 	r.out.files[len(r.out.files)-1].fieldsRule = r.out.fieldsRule
-	empty, several := errors.Is(err, history.ErrEmpty), file.name != ""
-	if several && (empty || !r.out.complete) {
+	empty, severalFiles := errors.Is(err, history.ErrEmpty), file.name != ""
+	if severalFiles && (empty || !r.out.complete) {
 		if empty {
 			err = nil
 		}
@@ -220,9 +221,9 @@ func (r *reader) readFile(file sourceFile) (recordShape, error) {
 				file.name), Hint: "repair its end, or leave the file out if its client did nothing"})
 	}
 	r.out.complete = r.out.complete && wasComplete
-	calls := r.calls[before:]
+	calls := r.calls[callsBefore:]
 	switch {
-	case err != nil || !several:
+	case err != nil || !severalFiles:
 		return recordShape{}, err
 	case r.out.History != nil:
 		return recordShape{}, &Error{Text: "a raftcheck history is always a single file",
@@ -276,16 +277,16 @@ func (r *reader) checkSharedClients() {
 // checkSeparateClocks puts every verdict in doubt if two files begin at time zero, since each
 // client may have counted from its own start.
 func (r *reader) checkSeparateClocks() {
-	var zero []int // lines
+	var zeroTimeLines []int // at most one line for each file
 	for _, calls := range r.byFile() {
 		if at := slices.IndexFunc(calls, func(c *call) bool { return c.startTime == 0 }); at >= 0 {
-			zero = append(zero, calls[at].line)
+			zeroTimeLines = append(zeroTimeLines, calls[at].line)
 		}
 	}
-	if len(zero) > 1 {
-		r.out.addDoubt(Doubt{Line: zero[1], Valid: true, Invalid: true,
+	if len(zeroTimeLines) > 1 {
+		r.out.addDoubt(Doubt{Line: zeroTimeLines[1], Valid: true, Invalid: true,
 			Text: fmt.Sprintf("the time is zero here and in %s, so each file may have its own clock",
-				r.out.where(zero[0])),
+				r.out.where(zeroTimeLines[0])),
 			Hint: "record all times with one clock; if the files have the same clock, join them"})
 	}
 }
@@ -305,6 +306,7 @@ func (r *reader) joinFiles() ([]event, error) {
 			"of one log, join them with cat"
 		return nil, err
 	}
+	// joinRecords works on r.calls, so the loop sets r.calls to the records of one file at a time.
 	var calls []*call
 	for _, r.calls = range r.byFile() {
 		events, err := r.joinRecords()

@@ -10,8 +10,8 @@ import (
 // Find returns the path of the history in another tool's run directory, or in its latest run. It
 // returns "" for a raftcheck run directory, and [ErrUnknown] if there is no history.
 func Find(dir string) (string, error) {
-	for _, ours := range []string{"history.jsonl", "history.jsonl.zst"} {
-		if isFile(filepath.Join(dir, ours)) {
+	for _, name := range []string{"history.jsonl", "history.jsonl.zst"} {
+		if isFile(filepath.Join(dir, name)) {
 			return "", nil
 		}
 	}
@@ -19,8 +19,8 @@ func Find(dir string) (string, error) {
 		for _, name := range []string{
 			"history.edn", "history.txt", "history.json", "operations.json", "jepsen.log",
 		} {
-			for _, packed := range []string{"", ".gz", ".zst"} {
-				if path := filepath.Join(dir, run, name+packed); isFile(path) {
+			for _, extension := range []string{"", ".gz", ".zst"} {
+				if path := filepath.Join(dir, run, name+extension); isFile(path) {
 					return path, nil
 				}
 			}

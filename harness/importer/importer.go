@@ -32,9 +32,9 @@ type Options struct {
 	Model string
 	// Keyed says whether values are [key value].
 	Keyed Choice
-	// Refused treats a compare-and-set that failed without an error as refused by the store, which
-	// shows that the store held another value. Otherwise such a failure means only that the operation
-	// did not happen.
+	// Refused says how to read a compare-and-set that failed without an error. If Refused is set, the
+	// failure shows that the store held another value. Otherwise it means only that the operation did
+	// not happen.
 	Refused bool
 	// Paced spreads out a history that has no times, or only counters, so that reports show distinct
 	// times for distinct events.

@@ -16,17 +16,17 @@ type listElements struct {
 }
 
 // splitList splits a JSON list into its elements.
-func splitList(value []byte) (p listElements, isList bool) {
+func splitList(value []byte) (list listElements, isList bool) {
 	if len(value) < 2 || value[0] != '[' {
-		return p, false
+		return list, false
 	}
 	for _, element := range ednjson.Members(value) {
-		if p.n < len(p.items) {
-			p.items[p.n] = element
+		if list.n < len(list.items) {
+			list.items[list.n] = element
 		}
-		p.n++
+		list.n++
 	}
-	return p, true
+	return list, true
 }
 
 func isNull(value []byte) bool { return len(value) == 0 || string(value) == "null" }
@@ -98,7 +98,8 @@ type keyCache map[string]string
 func (k keyCache) of(value []byte) string {
 	key, known := k[string(value)]
 	if !known {
-		if key = textOf(value); value[0] != '"' {
+		key = textOf(value)
+		if value[0] != '"' {
 			key = canonicalText(value)
 		} else if key == "" {
 			key = string(value)

@@ -37,9 +37,9 @@ func (p *callParser) keysFromPaths(all []*call) {
 			p.mapUses(f) && !unused || len(f.values) < 2 {
 			continue
 		}
-		same, others := f.countReads(all)
+		sameKey, otherKey := f.countReads(all)
 		switch {
-		case same == 0 || others > 0:
+		case sameKey == 0 || otherKey > 0:
 		case unused:
 			rest, rule := slices.Clone(p.unusedFields), ""
 			rest = slices.DeleteFunc(rest, func(source string) bool { return source == f.source })
@@ -61,8 +61,8 @@ func (p *callParser) keysFromPaths(all []*call) {
 
 // askKey adds a [Question] about whether an unrecognised field is the key. It skips fields that are
 // constant, that have only one value on success, or that the user's map mentions. A field that
-// differs almost every time, or that many requests lack, is a candidate only if every read returned
-// a value that was written with the same value of the field.
+// differs almost every time, or that many requests lack, needs more evidence: each read must agree
+// in that field with a write of the value that it returned.
 func (d *formatDetector) askKey(all []*call) {
 	if d.mapRules["key"] != "" {
 		return
@@ -72,19 +72,19 @@ func (d *formatDetector) askKey(all []*call) {
 		if f.inferred || d.mapUses(f) || len(f.values) < 2 {
 			continue
 		}
-		same, others := f.countReads(all)
+		sameKey, otherKey := f.countReads(all)
 		mostlyDistinct := 2*len(f.values) > f.occurrences
 		oftenMissing := 4*f.occurrences < 3*len(all)
-		if (mostlyDistinct || oftenMissing) && (same < 2 || others > 0) {
+		if (mostlyDistinct || oftenMissing) && (sameKey < 2 || otherKey > 0) {
 			continue
 		}
-		proven := 0
+		successValues := 0
 		for value := range f.values {
 			if d.evidence.meansSuccess(f, []byte(value)) {
-				proven++
+				successValues++
 			}
 		}
-		if others <= same && (mostlyDistinct || proven > 1) {
+		if otherKey <= sameKey && (mostlyDistinct || successValues > 1) {
 			fields = append(fields, f)
 		}
 	}
@@ -106,26 +106,27 @@ func (d *formatDetector) askKey(all []*call) {
 	}
 }
 
-// countReads counts the reads that returned a value written with the same value of f, and the reads
-// that returned a value written only with other values of f.
-func (f *field) countReads(all []*call) (same, others int) {
-	written := map[string]bool{} // values, alone and prefixed with the value of f
-	qualified := func(c *call, value []byte) string {
+// countReads tests the assumption that f is the key. sameKey counts the reads that would then have
+// returned a value written to their own key. otherKey counts the reads that would have returned a
+// value written only to other keys.
+func (f *field) countReads(all []*call) (sameKey, otherKey int) {
+	written := map[string]bool{} // each written value, both with and without its key
+	withKey := func(c *call, value []byte) string {
 		return canonicalText(f.valueIn(c)) + "\n" + canonicalText(value)
 	}
 	for _, c := range all {
 		if value := c.writtenValue(); roleOf(c.f) != roleNoArg && !isNull(value) {
-			written[canonicalText(value)], written[qualified(c, value)] = true, true
+			written[canonicalText(value)], written[withKey(c, value)] = true, true
 		}
 	}
 	for _, c := range all {
 		switch {
 		case !isRead(c.f) || !written[canonicalText(c.answer)]:
-		case written[qualified(c, c.answer)]:
-			same++
+		case written[withKey(c, c.answer)]:
+			sameKey++
 		default:
-			others++
+			otherKey++
 		}
 	}
-	return same, others
+	return sameKey, otherKey
 }

@@ -95,7 +95,7 @@ func (p *callParser) parseFunctionAndKey(c *call) {
 // most often names a known function wins.
 func (p *callParser) function(c *call) string {
 	var best *fact
-	better := func(f *field) bool {
+	isBetter := func(f *field) bool {
 		if f.fromMap != best.field.fromMap {
 			return f.fromMap
 		}
@@ -104,7 +104,7 @@ func (p *callParser) function(c *call) string {
 		return named && !bestNamed || named == bestNamed && f.functionCount > best.field.functionCount
 	}
 	for i := range c.facts {
-		if f := &c.facts[i]; f.part == partFunction && (best == nil || better(f.field)) {
+		if f := &c.facts[i]; f.part == partFunction && (best == nil || isBetter(f.field)) {
 			best = f
 		}
 	}
@@ -179,14 +179,14 @@ func (p *callParser) parseValues(c *call) {
 	case role == roleWrite && value == nil:
 		value = c.facts.inRequest(partNew)
 	case role == roleSwap && (c.facts.inRequest(partOld) != nil || c.facts.inRequest(partNew) != nil):
-		to := c.facts.inRequest(partNew)
-		if to == nil {
-			to = value
+		newValue := c.facts.inRequest(partNew)
+		if newValue == nil {
+			newValue = value
 		}
-		if to == nil {
+		if newValue == nil {
 			p.reportMissingPart(c, "the cas has no new value", "new", "")
 		}
-		value = fmt.Appendf(nil, "[%s,%s]", orNull(c.facts.inRequest(partOld)), orNull(to))
+		value = fmt.Appendf(nil, "[%s,%s]", orNull(c.facts.inRequest(partOld)), orNull(newValue))
 	}
 	if role == roleOther && answer == nil && p.wholeRecords {
 		answer = value
@@ -217,10 +217,10 @@ func (all *facts) drop(p part, isReply bool) {
 
 // reportMissingPart records a doubt about an operation that lacks a part that a map rule could
 // supply.
-func (r *reader) reportMissingPart(c *call, text, rule, more string) {
+func (r *reader) reportMissingPart(c *call, text, rule, hintSuffix string) {
 	r.out.addDoubt(Doubt{Line: c.line, Text: text, Valid: true, Invalid: true,
 		rule: rule + "=.NAME",
-		Hint: fmt.Sprintf("--map '%s=.NAME' names the field%s", rule, more)})
+		Hint: fmt.Sprintf("--map '%s=.NAME' names the field%s", rule, hintSuffix)})
 }
 
 // unknownFields lists the unrecognised fields that are not constant.

@@ -111,10 +111,11 @@ func newMapping(text string) (*mapping, error) {
 	all, names := parseRules(text)
 	for _, name := range names {
 		expression := all[name]
-		outcome := slices.ContainsFunc(mapOutcomes, func(o [2]string) bool { return o[0] == name })
-		function := functions[name] == name
-		other := slices.Contains([]string{"ignore", "fields", "unused", "unchecked"}, name)
-		if expression == "" || !other && !outcome && !function && !slices.Contains(mapFields, name) {
+		isOutcomeRule := slices.ContainsFunc(mapOutcomes, func(o [2]string) bool { return o[0] == name })
+		isFunction := functions[name] == name
+		isSpecial := slices.Contains([]string{"ignore", "fields", "unused", "unchecked"}, name)
+		isKnown := isSpecial || isOutcomeRule || isFunction || slices.Contains(mapFields, name)
+		if expression == "" || !isKnown {
 			return nil, &Error{Text: fmt.Sprintf("--map: %.60q is not a rule",
 				strings.TrimSuffix(name+"="+expression, "=")), hint: "a map looks like " +
 				`'f=.op key=.k value=.val ok=.status=="done"'; the rules are ` +
@@ -134,7 +135,7 @@ func newMapping(text string) (*mapping, error) {
 		if m.rules[name], err = gojq.Compile(query); err != nil {
 			return nil, &Error{Text: fmt.Sprintf("--map: %s=%s: %v", name, expression, err)}
 		}
-		if function {
+		if isFunction {
 			m.functions = append(m.functions, name)
 		}
 		if path := pathOf(expression); slices.Contains(requiredRules, name) && path != nil {
@@ -172,14 +173,14 @@ func parseRules(text string) (all map[string]string, names []string) {
 // splitRules splits a map into rules. A rule begins with a name and = outside of strings and
 // brackets. Lines that begin with # are comments.
 func splitRules(text string) (rules []string) {
-	depth, inText, from := 0, false, 0
+	depth, inString, from := 0, false, 0
 	for i := 0; i < len(text); i++ {
 		switch c := text[i]; {
-		case inText && c == '\\':
+		case inString && c == '\\':
 			i++
 		case c == '"':
-			inText = !inText
-		case inText:
+			inString = !inString
+		case inString:
 		case c == '(' || c == '[' || c == '{':
 			depth++
 		case c == ')' || c == ']' || c == '}':
@@ -233,9 +234,11 @@ func (m *mappedRecords) continuesRecord() bool {
 // Next implements [formats.Records]. It returns no entries for an ignored record.
 func (m *mappedRecords) Next() ([]ednjson.Entry, int, error) {
 	m.ignored = nil
-	if m.sameRecord = len(m.pending) > 0; !m.sameRecord {
+	m.sameRecord = len(m.pending) > 0
+	if !m.sameRecord {
 		entries, line, err := m.Records.Next()
-		if m.line = line; err != nil {
+		m.line = line
+		if err != nil {
 			return nil, line, err
 		}
 		object := map[string]any{}
@@ -346,8 +349,9 @@ func (m *mapping) apply(
 	return append(out, entries...), nil
 }
 
-// outcome returns the word for the outcome of an operation, or "" if the map leaves that to other
-// fields. If the map defines "ok", an operation that matches no condition has an unknown outcome.
+// outcome returns the word for the outcome of an operation, or "" if the map leaves the outcome to
+// the file's own fields. If the map defines "ok", an operation that matches no condition has an
+// unknown outcome.
 func (m *mapping) outcome(object map[string]any) (string, error) {
 	for _, o := range mapOutcomes {
 		if m.rules[o[0]] == nil {

@@ -79,8 +79,8 @@ func (r *reader) useOf(f *field) use {
 	return f.use
 }
 
-// equivalentPart maps a fallback part to the part that it stands in for. If --map defines the
-// latter, no field of the file supplies either part.
+// equivalentPart maps a fallback part to the main part that it stands in for. If --map defines the
+// main part, the file's own fields supply neither of the two.
 var equivalentPart = [numParts]part{partArgument: partValue, partContent: partValue,
 	partWorker: partProcess}
 
@@ -104,12 +104,12 @@ func (r *reader) mergeWithMap(record facts) facts {
 		overridden := !f.field.fromMap &&
 			(mapped[f.part] || mapped[equivalentPart[f.part]] && equivalentPart[f.part] != partUnknown)
 		isValue := f.part == partValue || equivalentPart[f.part] == partValue
-		phase := !f.field.fromMap && (f.part == partFunction || f.part == partUnknown) &&
+		isPhase := !f.field.fromMap && (f.part == partFunction || f.part == partUnknown) &&
 			mentions(r.mapRules["invoke"], f.field.source)
 		switch isOperationPart := f.part >= partFunction && f.part <= partAnswer; {
-		case phase && isOutcome(f.value):
+		case isPhase && isOutcome(f.value):
 			f.part = partState // it gives both the phase and the outcome
-		case phase:
+		case isPhase:
 			f.part = partUnknown
 		case use == useVerbatim && f.part != partNode, use == useAsResult && !isValue:
 			continue

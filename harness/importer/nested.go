@@ -22,9 +22,9 @@ func pathToOperations(head []byte) []string {
 		return nil
 	}
 	entries := ednjson.EntriesOf(file)
-	top, alone := factsIn(entries), len(bytes.TrimSpace(rest)) == 0
+	top, isOnlyObject := factsIn(entries), len(bytes.TrimSpace(rest)) == 0
 	if isWatch(entries) || top.hasStartAndEnd() || top.phaseField() != nil ||
-		top.namesFunction() && !alone {
+		top.namesFunction() && !isOnlyObject {
 		return nil
 	}
 	if path := searchOperations([][]byte{file}, nil); path != nil || top.namesFunction() {

@@ -75,9 +75,9 @@ func (n *normalizer) normalize(c *call) error {
 	return nil
 }
 
-// answersSum reports whether the answer of c, an increment or decrement without an argument, is the
-// counter's sum. Unless --map names the answer, the number could also be the old sum or the amount,
-// so answersSum adds a [Question] for each alternative.
+// answersSum reports whether c is an increment or decrement whose answer is the counter's sum. c
+// must have no argument. Unless --map names the answer, the number could also be the old sum or the
+// amount, so answersSum adds a [Question] for each alternative.
 func (n *normalizer) answersSum(c *call) bool {
 	if !isCounterStep(c.f) || !isInteger(c.answer) {
 		return isCounterStep(c.f)
@@ -102,15 +102,15 @@ func (n *normalizer) answersSum(c *call) bool {
 // takeKey removes the key from the argument and the answer of an operation.
 func (n *normalizer) takeKey(c *call) error {
 	request := c.arg
-	p, _ := splitList(c.arg)
+	parsed, _ := splitList(c.arg)
 	role := roleOf(c.f)
 	switch {
 	case role == roleNoArg && isScalar(c.arg):
 		c.key, c.arg = n.keyTexts.of(c.arg), nil
-	case p.n == 2 && isScalar(p.items[0]):
-		c.key, c.arg = n.keyTexts.of(p.items[0]), p.items[1]
-	case p.n == 3 && role == roleSwap:
-		c.key, c.arg = n.keyTexts.of(p.items[0]), withoutFirst(c.arg, p)
+	case parsed.n == 2 && isScalar(parsed.items[0]):
+		c.key, c.arg = n.keyTexts.of(parsed.items[0]), parsed.items[1]
+	case parsed.n == 3 && role == roleSwap:
+		c.key, c.arg = n.keyTexts.of(parsed.items[0]), withoutFirst(c.arg, parsed)
 	default:
 		return c.errorf("a %s has no key: its value is %.60s, but [key value] was expected", c.f,
 			orNull(c.arg))
@@ -119,13 +119,13 @@ func (n *normalizer) takeKey(c *call) error {
 		c.answer = c.arg // the answer only repeats the request
 		return nil
 	}
-	p, _ = splitList(c.answer)
+	parsed, _ = splitList(c.answer)
 	switch {
-	case p.n == 3 && role == roleSwap && n.keyTexts.of(p.items[0]) == c.key:
-		c.answer = withoutFirst(c.answer, p)
-	case p.n != 2 || !isScalar(p.items[0]) || !n.canFollowKey(p.items[1], c.f):
-	case n.keyTexts.of(p.items[0]) == c.key:
-		c.answer = p.items[1]
+	case parsed.n == 3 && role == roleSwap && n.keyTexts.of(parsed.items[0]) == c.key:
+		c.answer = withoutFirst(c.answer, parsed)
+	case parsed.n != 2 || !isScalar(parsed.items[0]) || !n.canFollowKey(parsed.items[1], c.f):
+	case n.keyTexts.of(parsed.items[0]) == c.key:
+		c.answer = parsed.items[1]
 	case role != roleSwap && c.outcome == happened:
 		return &Error{Line: c.endRecord.line,
 			Text: fmt.Sprintf("the answer %.60s is for a different key "+
@@ -135,25 +135,25 @@ func (n *normalizer) takeKey(c *call) error {
 }
 
 // withoutFirst returns a list without its first element.
-func withoutFirst(list []byte, p listElements) []byte {
-	return append([]byte{'['}, list[1+len(p.items[0])+1:]...)
+func withoutFirst(list []byte, parsed listElements) []byte {
+	return append([]byte{'['}, list[1+len(parsed.items[0])+1:]...)
 }
 
 // canFollowKey resolves an answer of the function f that has the form [x value]. It reports whether
 // value has the shape of a complete answer, so that x can be the key. Otherwise the whole pair is
 // the answer.
 func (n *normalizer) canFollowKey(value []byte, f string) bool {
-	p, isList := splitList(value)
+	parsed, isList := splitList(value)
 	switch {
 	case isNull(value):
 		return true
 	case n.readsLists && f == "read":
 		return isList
 	case n.versioned && roleOf(f) == roleSwap:
-		_, pair := splitList(p.items[1])
-		return p.n == 2 && pair
+		_, pair := splitList(parsed.items[1])
+		return parsed.n == 2 && pair
 	case n.versioned && IsRegister(f):
-		return p.n == 2
+		return parsed.n == 2
 	}
 	return true
 }

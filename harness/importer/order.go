@@ -57,7 +57,7 @@ func (r *reader) eventsOfWholeRecords() []event {
 	}
 	slices.SortStableFunc(all, func(a, b event) int {
 		if a.time == b.time && a.isEnd != b.isEnd {
-			return map[bool]int{true: 1, false: -1}[a.isEnd]
+			return map[bool]int{true: 1, false: -1}[a.isEnd] // starts come before ends
 		}
 		return cmp.Compare(a.time, b.time)
 	})
@@ -77,35 +77,35 @@ func (r *reader) eventsOfWholeRecords() []event {
 // as possible to the times in the file. If every record has an index, the indexes give the order.
 // Otherwise the lines do, unless the times contradict them.
 func (r *reader) sortRecords() (times []int64, err error) {
-	n, timed, indexed := len(r.calls), 0, 0
+	n, withTime, withIndex := len(r.calls), 0, 0
 	for _, c := range r.calls {
 		if c.index != missing {
-			indexed++
+			withIndex++
 		}
 		if c.startTime != missing {
-			timed++
+			withTime++
 		}
 	}
-	r.lacksTimes = timed < n
-	hasExplicitOrder := timed < n // the lines or the indexes give the order
-	if indexed == n {
+	r.lacksTimes = withTime < n
+	hasExplicitOrder := withTime < n // the lines or the indexes give the order
+	if withIndex == n {
 		sorted, duplicate := r.sortedBy(r.calls, func(c *call) int64 { return c.index })
 		switch {
 		case duplicate == "":
 			hasExplicitOrder, r.calls = true, sorted
-		case timed < n && !slices.Equal(r.calls, sorted):
+		case withTime < n && !slices.Equal(r.calls, sorted):
 			r.reportOrderConflict(duplicate + ", and the order of the lines differs from :index")
 			if r.opts.otherOrder {
 				r.calls = sorted
 			}
 		}
-	} else if err := r.checkIndexOrder(); err != nil && timed < n {
+	} else if err := r.checkIndexOrder(); err != nil && withTime < n {
 		return nil, err
 	}
 	times = make([]int64, n)
 	last := int64(0)
 	for i, c := range r.calls {
-		if timed == 0 {
+		if withTime == 0 {
 			last = int64(i)
 		} else if c.startTime != missing {
 			last = c.startTime
@@ -120,10 +120,11 @@ func (r *reader) sortRecords() (times []int64, err error) {
 		where := fmt.Sprintf("the order is inconsistent: %s comes before %s by position or :index, "+
 			"but not by :time",
 			r.out.where(a.line), r.out.where(b.line))
-		if timed < n {
+		if withTime < n {
 			return nil, errors.New(where + "; not every operation has a time, so the order is not known")
 		}
-		if r.reportOrderConflict(where); !r.opts.otherOrder {
+		r.reportOrderConflict(where)
+		if !r.opts.otherOrder {
 			return makeIncreasing(times), nil
 		}
 	}
@@ -175,7 +176,9 @@ func (r *reader) reportOrderConflict(text string) {
 // largestContradiction finds a start and an end whose record order contradicts their times. gap is
 // the largest such difference, or 0 if there is none. Only such pairs can change a verdict.
 func (r *reader) largestContradiction(times []int64) (a, b *call, gap int64) {
-	latest := map[bool]int{true: -1, false: -1} // the latest end and start so far, by time
+	// latest holds the index of the end record (true) and of the start record (false) with the
+	// greatest time so far.
+	latest := map[bool]int{true: -1, false: -1}
 	for i, c := range r.calls {
 		if !c.isClient() {
 			continue
@@ -193,17 +196,17 @@ func (r *reader) largestContradiction(times []int64) (a, b *call, gap int64) {
 // clockTolerance returns how far the clocks of adjacent records may disagree: a small fraction of
 // the average duration of an operation.
 func (r *reader) clockTolerance(times []int64) int64 {
-	began, total, ended := map[string]int64{}, 0.0, 0
+	startTimes, total, endCount := map[string]int64{}, 0.0, 0
 	for i, c := range r.calls {
 		client := string(c.facts.client())
 		if !c.isEndRecord {
-			began[client] = times[i]
-		} else if begin, known := began[client]; known && c.isClient() {
+			startTimes[client] = times[i]
+		} else if begin, known := startTimes[client]; known && c.isClient() {
 			total += float64(max(times[i]-begin, 0))
-			ended++
+			endCount++
 		}
 	}
-	return min(int64(total/float64(max(ended, 1))/10), int64(time.Millisecond))
+	return min(int64(total/float64(max(endCount, 1))/10), int64(time.Millisecond))
 }
 
 // makeIncreasing makes times strictly increasing with little change. It either raises each time to

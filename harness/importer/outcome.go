@@ -64,7 +64,8 @@ func (r *reader) decideOutcomes(all []*call, l layout) *outcomeEvidence {
 			unwrittenAnswers: map[string]int{}}}
 	d.collectEvidence(all)
 	for _, c := range all {
-		if c.outcome = d.outcome(c); isRead(c.f) && c.outcome != happened {
+		c.outcome = d.outcome(c)
+		if isRead(c.f) && c.outcome != happened {
 			c.answer = nil
 		}
 		d.checkMissing(c)
@@ -81,13 +82,13 @@ func (d *outcomeDecider) outcome(c *call) outcome {
 	if !c.hasEnded() {
 		return indeterminate
 	}
-	if certain := c.facts.reply(partOutcome); certain != nil {
-		switch o := outcomeOf(certain.value); {
+	if stated := c.facts.reply(partOutcome); stated != nil {
+		switch o := outcomeOf(stated.value); {
 		case o == notUnderstood:
-			return d.assumeOutcome(c, certain)
+			return d.assumeOutcome(c, stated)
 		case o == happened && slices.ContainsFunc(c.facts, c.isRefusal):
 			return refused
-		case o == happened && !certain.field.fromMap:
+		case o == happened && !stated.field.fromMap:
 			return d.confirmSuccess(c, false)
 		default:
 			return o
@@ -149,7 +150,7 @@ func (d *outcomeDecider) factOutcome(c *call, f *fact) outcome {
 		if roleOf(c.f) != roleNoArg && d.firstError == nil {
 			d.firstError = &unknownWord{word{f.field, string(value)}, c.endLocation().line}
 		}
-		return indeterminate // there was an error
+		return indeterminate // an unknown error does not prove that nothing happened
 	case f.part == partFound && string(value) == "false":
 		if roleOf(c.f) == roleNoArg {
 			return absent
@@ -164,7 +165,8 @@ func (d *outcomeDecider) factOutcome(c *call, f *fact) outcome {
 	case d.meansSuccess(f.field, value):
 		return happened
 	case isRead(c.f) && isNull(c.answer) && d.provenWithoutAnswer:
-		return indeterminate // this file reports an empty result differently
+		// Reads that find nothing have a word for success in this file, so this read had an error.
+		return indeterminate
 	}
 	return d.assumeOutcome(c, f)
 }
@@ -175,9 +177,9 @@ func (c *call) isRefusal(f fact) bool {
 		string(f.asBool()) == "false"
 }
 
-// answerIsOutcome reports whether the answer of an operation is its outcome. That requires that the
-// function returns nothing else, or returns it in another field, and that the answer does not
-// repeat the written value.
+// answerIsOutcome reports whether answer, such as "OK", states the outcome of c instead of a value.
+// The function of c must return no value, or return its value in another field. An answer that
+// repeats the written value is never an outcome.
 func (d *outcomeDecider) answerIsOutcome(c *call, answer []byte) bool {
 	switch {
 	case isNull(answer) || !isScalar(answer) || sameValue(answer, c.writtenValue()):
@@ -221,7 +223,8 @@ func (d *outcomeDecider) hasSparseField(c *call) (found bool) {
 		if !f.sparse || isNull(f.valueIn(c)) {
 			continue
 		}
-		if found = true; !slices.Contains(d.sparseFields, f) {
+		found = true
+		if !slices.Contains(d.sparseFields, f) {
 			d.sparseFields = append(d.sparseFields, f)
 		}
 	}

@@ -46,23 +46,25 @@ func (d *outcomeDecider) collectEvidence(all []*call) {
 			d.unwrittenAnswers[canonicalText(c.answer)]++
 		}
 	}
-	last := map[string]*call{} // by client
-	var held []*call
+	// An acquire has succeeded if its client releases a lock next. Two acquires in a row show that
+	// clients do not release after a failed acquire.
+	lastCall := map[string]*call{} // by client
+	var releasedAcquires []*call
 	releasesOnlyHeld := false // clients release only locks that they acquired
 	for _, c := range all {
 		client := string(c.facts.client())
-		switch before := last[client]; {
+		switch before := lastCall[client]; {
 		case d.readWrittenValue(c):
 			d.recordSuccess(c)
 		case client == "" || before == nil || !isLock(c.f) || !isAcquire(before.f):
 		case isAcquire(c.f):
 			releasesOnlyHeld = true
 		default:
-			held = append(held, before)
+			releasedAcquires = append(releasedAcquires, before)
 		}
-		last[client] = c
+		lastCall[client] = c
 	}
-	for _, c := range held {
+	for _, c := range releasedAcquires {
 		if releasesOnlyHeld || !d.hasKeyField {
 			d.recordSuccess(c)
 		}
@@ -88,23 +90,24 @@ func (d *outcomeDecider) collectEvidence(all []*call) {
 // codes, unless all numbers are distinct, in which case they are lengths or revisions.
 func (d *outcomeDecider) findStatusCodes(all []*call) {
 	var writes []*call
-	var codes []*field
-	sums := d.mapNamesSums(all)
+	var codeFields []*field
+	addsReturnSums := d.mapNamesSums(all)
 	for _, c := range all {
-		if roleOf(c.f) != roleWrite || isCounterStep(c.f) || sums && c.f == "add" {
+		if roleOf(c.f) != roleWrite || isCounterStep(c.f) || addsReturnSums && c.f == "add" {
 			continue
 		}
 		writes = append(writes, c)
 		for _, f := range c.facts {
-			if f.part == partAnswer && isInteger(f.value) && !slices.Contains(codes, f.field) &&
+			if f.part == partAnswer && isInteger(f.value) && !slices.Contains(codeFields, f.field) &&
 				!d.isUnchecked(f.field) {
-				codes = append(codes, f.field)
+				codeFields = append(codeFields, f.field)
 			}
 		}
 	}
 	d.possibleOutcomeFields = slices.Clone(d.unrecognised)
-	for _, f := range codes {
-		if f.variesFor = d.variesIn(f, writes); !slices.Contains(d.possibleOutcomeFields, f) {
+	for _, f := range codeFields {
+		f.variesFor = d.variesIn(f, writes)
+		if !slices.Contains(d.possibleOutcomeFields, f) {
 			d.possibleOutcomeFields = append(d.possibleOutcomeFields, f)
 		}
 	}
@@ -149,9 +152,9 @@ func (d *outcomeDecider) variesIn(f *field, all []*call) map[string]bool {
 			continue // the reply to a failed operation can lack the field
 		}
 		value := string(d.finalValue(c, f))
-		if was, known := first[c.f]; !known {
+		if firstValue, known := first[c.f]; !known {
 			first[c.f] = value
-		} else if was != value {
+		} else if firstValue != value {
 			varies[c.f] = true
 		}
 		n++

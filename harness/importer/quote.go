@@ -10,7 +10,8 @@ import (
 	"github.com/raftcheck/raftcheck/harness/history"
 )
 
-// location is the position of an operation in its file. One line can hold several operations.
+// location is the position of an operation in its file: the numbers of its line and of its record.
+// The line alone is not enough, because one line can hold several records.
 type location struct{ line, record int }
 
 // Quote returns the source text of the given operations, each prefixed with its line number. For a
@@ -22,22 +23,22 @@ func (r *Reading) Quote(indices []int64) (quotes []string, err error) {
 	if err != nil || len(r.locations) == 0 {
 		return nil, err
 	}
-	var wanted []int // the numbers of the records
+	var wantedRecords []int // the numbers of the records
 	for i := range calls {
 		if c := &calls[i]; c.IsAmong(indices) {
 			for _, index := range []int32{c.Invoke, c.Done} {
 				if n := int(index) - r.insertedOps(); index >= 0 && n >= 0 {
-					wanted = append(wanted, r.locations[n].record)
+					wantedRecords = append(wantedRecords, r.locations[n].record)
 				}
 			}
 		}
 	}
-	slices.Sort(wanted)
-	wanted = slices.Compact(wanted)
-	wanted = wanted[:min(len(wanted), maxQuotes)]
-	number := 0
+	slices.Sort(wantedRecords)
+	wantedRecords = slices.Compact(wantedRecords)
+	wantedRecords = wantedRecords[:min(len(wantedRecords), maxQuotes)]
+	recordsRead := 0
 	for _, file := range r.files {
-		if quotes, err = file.quote(wanted, &number, quotes); err != nil {
+		if quotes, err = file.quote(wantedRecords, &recordsRead, quotes); err != nil {
 			return nil, err
 		}
 	}
@@ -61,8 +62,11 @@ func (r *Reading) historyLine(index int64) int {
 	return 0
 }
 
-// quote appends the wanted records of the file. number counts all records that were read.
-func (file sourceFile) quote(wanted []int, number *int, quotes []string) ([]string, error) {
+// quote appends the text of the wanted records to quotes. Records are numbered through all files,
+// so *recordsRead carries the count from one file to the next.
+func (file sourceFile) quote(
+	wantedRecords []int, recordsRead *int, quotes []string,
+) ([]string, error) {
 	const maxBytes = 300
 	f, err := os.Open(file.path)
 	if err != nil {
@@ -77,12 +81,13 @@ func (file sourceFile) quote(wanted []int, number *int, quotes []string) ([]stri
 	if err != nil || from == nil {
 		return quotes, err
 	}
-	for len(quotes) < len(wanted) {
+	for len(quotes) < len(wantedRecords) {
 		_, line, err := from.Next()
 		if err != nil { // the end of the file, or the same error as on the first read
 			return quotes, nil
 		}
-		if *number++; *number != wanted[len(quotes)] {
+		*recordsRead++
+		if *recordsRead != wantedRecords[len(quotes)] {
 			continue
 		}
 		text := oneLine(from.Text())
@@ -104,12 +109,12 @@ func oneLine(text string) string {
 }
 
 // Explain describes how the first operations were interpreted, one per line.
-func (r *Reading) Explain(most int) (lines []string, err error) {
+func (r *Reading) Explain(limit int) (lines []string, err error) {
 	calls, err := r.History.Calls()
 	if err != nil {
 		return nil, err
 	}
-	for i := range calls[:min(most, len(calls))] {
+	for i := range calls[:min(limit, len(calls))] {
 		c := &calls[i]
 		begin, end := r.History.Invocation(c), r.History.Completion(c)
 		text := r.where(r.historyLine(begin.Index))

@@ -47,7 +47,8 @@ type recordCount struct {
 // skip counts a record that was read and is not checked.
 func (rc *recordCount) skip(why skipReason, line int) {
 	s := &rc.skipped[why]
-	if s.n++; s.n == 1 || line < s.firstLine {
+	s.n++
+	if s.n == 1 || line < s.firstLine {
 		s.firstLine = line
 	}
 }
@@ -79,9 +80,9 @@ func (r *reader) countCall(c *call) {
 
 // reportRecords adds a note for each reason to skip records.
 func (r *reader) reportRecords() {
-	lost := r.count.read - r.count.used
+	unaccounted := r.count.read - r.count.used
 	for why, s := range r.count.skipped {
-		switch lost -= s.n; {
+		switch unaccounted -= s.n; {
 		case s.n == 1:
 			r.addNote("skipped 1 record %s: %s", skipNotes[why], r.out.where(s.firstLine))
 		case s.n > 1:
@@ -89,10 +90,10 @@ func (r *reader) reportRecords() {
 				r.out.where(s.firstLine))
 		}
 	}
-	if lost != 0 {
+	if unaccounted != 0 {
 		r.out.addDoubt(Doubt{Line: 1, Valid: true, Invalid: true, Hint: "this is a bug in raftcheck",
 			Text: fmt.Sprintf("%d records were read, but %d were checked or skipped", r.count.read,
-				r.count.read-lost)})
+				r.count.read-unaccounted)})
 	}
 }
 
@@ -102,11 +103,11 @@ func (r *reader) markNonClients() {
 	isInfo := func(c *call) bool {
 		return r.isJepsen() && nameOf(c.facts.inReply(partOutcome)) == "info"
 	}
-	var observed []*call
+	var observerRecords []*call
 	for _, c := range r.calls {
 		switch nameOf(c.facts.client()) {
 		case "observer":
-			observed = append(observed, c)
+			observerRecords = append(observerRecords, c)
 		case "nemesis":
 			c.nonClient = history.Nemesis
 			if !isInfo(c) && (c.isEndRecord || !r.isJepsen()) {
@@ -114,8 +115,8 @@ func (r *reader) markNonClients() {
 			}
 		}
 	}
-	if !slices.ContainsFunc(observed, func(c *call) bool { return !isInfo(c) }) {
-		for _, c := range observed {
+	if !slices.ContainsFunc(observerRecords, func(c *call) bool { return !isInfo(c) }) {
+		for _, c := range observerRecords {
 			c.nonClient = history.Observer
 		}
 	}

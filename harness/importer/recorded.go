@@ -39,7 +39,8 @@ func (e *emitter) keepRecorded(ev *event, op history.Op, first int) {
 	}
 	switch {
 	case c.recorded != nil:
-		if op.F, op.Value = c.recorded.f, orNull(c.recorded.arg); ev.isEnd {
+		op.F, op.Value = c.recorded.f, orNull(c.recorded.arg)
+		if ev.isEnd {
 			e.setCompletion(c.recorded, &op)
 		}
 	case ev.isEnd && c.outcome == failed && op.Type != history.Fail: // see [Options.Refused]
@@ -58,10 +59,10 @@ func (e *emitter) keepRecorded(ev *event, op history.Op, first int) {
 // Recorded returns the history with its operations as they were recorded. It is for reports, not
 // for checkers. position maps an index in r.History to the index of the recorded operation.
 func (r *Reading) Recorded() (h *history.History, position func(int64) int64, err error) {
-	before := r.insertedOps()
+	insertedCount := r.insertedOps()
 	position = func(index int64) int64 {
-		if op, ok := r.recorded[int(index)-before]; ok {
-			return int64(op.index + before)
+		if op, ok := r.recorded[int(index)-insertedCount]; ok {
+			return int64(op.index + insertedCount)
 		}
 		return index
 	}
@@ -69,16 +70,16 @@ func (r *Reading) Recorded() (h *history.History, position func(int64) int64, er
 		return r.History, position, nil
 	}
 	h = &history.History{Header: r.History.Header, Complete: r.History.Complete}
-	began := map[history.Process]time.Duration{}
+	startTimes := map[history.Process]time.Duration{}
 	for op := range r.History.Ops.All() {
-		if original, ok := r.recorded[int(op.Index)-before]; ok {
+		if original, ok := r.recorded[int(op.Index)-insertedCount]; ok {
 			op.F, op.Type, op.Value = original.f, original.kind, original.value
 			op.Time += original.shift
 		}
 		if op.Type == history.Invoke {
-			began[op.Process] = op.Time
+			startTimes[op.Process] = op.Time
 		}
-		op.Time = max(op.Time, began[op.Process]) // equal times were moved apart by nanoseconds
+		op.Time = max(op.Time, startTimes[op.Process]) // equal times were moved apart by nanoseconds
 		h.Ops.Append(op)
 	}
 	h, err = h.Part(func(begin *history.Op) bool { return position(begin.Index) == begin.Index })

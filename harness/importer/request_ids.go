@@ -52,23 +52,23 @@ func (r *reader) skipEnd(c *call) {
 // linksRecords reports whether f has a distinct value in each start record, and each of its values
 // in an end record matches a start.
 func (f *field) linksRecords(all []*call) bool {
-	begun, ended := map[string]bool{}, map[string]bool{}
+	startValues, endValues := map[string]bool{}, map[string]bool{}
 	for _, c := range all {
 		value := string(f.valueIn(c))
-		seen := begun
+		values := startValues
 		if c.isEndRecord {
-			seen = ended
+			values = endValues
 		}
-		if seen[value] && value != "" || value == "" && !c.isEndRecord {
+		if values[value] && value != "" || value == "" && !c.isEndRecord {
 			return false
 		}
-		seen[value] = true
+		values[value] = true
 	}
-	delete(ended, "")
-	for value := range ended {
-		if !begun[value] {
+	delete(endValues, "")
+	for value := range endValues {
+		if !startValues[value] {
 			return false
 		}
 	}
-	return len(ended) > 1
+	return len(endValues) > 1
 }

@@ -54,28 +54,31 @@ func stepsAsLists(value []byte) []byte {
 		if f == "" {
 			return value
 		}
-		var key, given, answer []byte
+		var key, stepValue, answer []byte
 		for name, part := range ednjson.Members(object) {
 			switch p := partOf(string(name)); {
 			case isNull(part):
 			case p == partKey:
 				key = part
 			case p == partValue, p == partContent, p == partArgument:
-				given = part
+				stepValue = part
 			case p == partAnswer:
 				answer = part
 			case p == partUnknown, p == partOld, p == partNew, p == partError && !isEmpty(part),
 				(p == partOutcome || p == partState || p == partSuccess) && outcomeOf(part) != happened:
-				return value // the member may be a condition or in the key, or the step failed
+				// A list cannot express this member, which may be a condition, a part of the key, or the
+				// report of a failure.
+				return value
 			}
 		}
 		if isNull(key) {
 			return value
 		}
-		if given == nil || f == "r" && answer != nil {
-			given = answer
+		if stepValue == nil || f == "r" && answer != nil {
+			stepValue = answer
 		}
-		all = append(all, fmt.Appendf(nil, "[%s,%s,%s]", ednjson.Quote([]byte(f)), key, orNull(given)))
+		all = append(all,
+			fmt.Appendf(nil, "[%s,%s,%s]", ednjson.Quote([]byte(f)), key, orNull(stepValue)))
 	}
 	return slices.Concat([]byte{'['}, bytes.Join(all, []byte{','}), []byte{']'})
 }
@@ -98,9 +101,9 @@ func stepName(object []byte) string {
 	return ""
 }
 
-// normalizeSteps renames the steps of a transaction to the models' names. If the transaction has a
-// key of its own, group, that key names a group of objects, and becomes the prefix of each step's
-// key that lacks it.
+// normalizeSteps renames the steps of a transaction to the models' names. group is the key of the
+// transaction itself, or "". Such a key names a group of objects, so it becomes the prefix of the
+// key of each step.
 func normalizeSteps(group string, value []byte) []byte {
 	if group == "" && !stepAlias.Match(value) {
 		return value

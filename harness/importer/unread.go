@@ -71,16 +71,16 @@ func (c *call) lacksAnswer() bool {
 func (r *reader) checkUnreadAnswers(all []*call) {
 	written := sync.OnceValue(func() map[string]bool { return writtenValues(all) })
 	isWritten := func(value []byte) bool { return written()[canonicalText(value)] }
-	// A field is skipped if operations that lack no answer have it too, or if it has already been
-	// reported.
-	skip, someReadHasAnswer := map[*field]bool{}, false
+	// A field cannot be the missing answer if complete operations have it too, so skip such fields.
+	// The second loop also adds each field that it reports, to report it only once.
+	skipFields, someReadHasAnswer := map[*field]bool{}, false
 	for _, c := range all {
 		if c.outcome != happened || c.lacksAnswer() {
 			continue
 		}
 		someReadHasAnswer = someReadHasAnswer || isRead(c.f)
 		for _, f := range c.unread {
-			skip[f.field] = true
+			skipFields[f.field] = true
 		}
 	}
 	for _, c := range all {
@@ -88,13 +88,13 @@ func (r *reader) checkUnreadAnswers(all []*call) {
 			continue
 		}
 		for _, f := range c.unread {
-			if skip[f.field] || !r.isUnread(f) || outcomeOf(f.value) == absent ||
+			if skipFields[f.field] || !r.isUnread(f) || outcomeOf(f.value) == absent ||
 				formats.IsNullWord(textOf(f.value)) || canonicalText(f.value) == c.key ||
 				someReadHasAnswer && !slices.ContainsFunc(slices.Collect(scalarsIn(f.value)), isWritten) {
 				continue
 			}
 			source := r.source(f.field)
-			skip[f.field] = true
+			skipFields[f.field] = true
 			r.out.addDoubt(Doubt{Line: c.endLocation().line, Valid: true, Invalid: true,
 				Text: fmt.Sprintf("a %s seems to have found nothing, but its answer may be in %s, which "+
 					"is %.80s", c.f, source, f.value),

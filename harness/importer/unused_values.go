@@ -107,14 +107,16 @@ func (a *fieldAudit) holdsWrittenValues(l *leftover) bool {
 	if !IsRegister(l.function) || isRead(l.function) && !l.isReply {
 		return false
 	}
-	firstWrite, last, previous := map[keyedValue]int{}, map[string][]byte{}, map[*call][]byte{}
+	firstWrite := map[keyedValue]int{}
+	lastWritten, writtenBefore := map[string][]byte{}, map[*call][]byte{}
 	order := map[*call]int{}
 	for i, c := range a.clientCalls {
-		if order[c], previous[c] = i, last[c.key]; roleOf(c.f) == roleNoArg || c.outcome == failed ||
+		order[c], writtenBefore[c] = i, lastWritten[c.key]
+		if roleOf(c.f) == roleNoArg || c.outcome == failed ||
 			c.outcome == refused {
 			continue
 		}
-		last[c.key] = c.writtenValue()
+		lastWritten[c.key] = c.writtenValue()
 		at := keyedValue{c.key, canonicalText(orNull(c.writtenValue()))}
 		if _, seen := firstWrite[at]; !seen {
 			firstWrite[at] = i
@@ -122,7 +124,7 @@ func (a *fieldAudit) holdsWrittenValues(l *leftover) bool {
 	}
 	return l.mostSamples(func(s sample) bool {
 		if l.part == partUnknown {
-			return sameValue(s.value, previous[s.call])
+			return sameValue(s.value, writtenBefore[s.call])
 		}
 		i, written := firstWrite[keyedValue{s.key, canonicalText(s.value)}]
 		return written && (i < order[s.call] ||
@@ -153,10 +155,10 @@ func (a *fieldAudit) askSecondKey() {
 			byKey[l.field] = map[string]string{}
 		}
 		for _, s := range l.samples {
-			was, known := byKey[l.field][s.key]
+			firstValue, known := byKey[l.field][s.key]
 			if !known {
 				byKey[l.field][s.key] = canonicalText(s.value)
-			} else if was != canonicalText(s.value) {
+			} else if firstValue != canonicalText(s.value) {
 				second := a.source(l.field)
 				key := fmt.Sprintf("key=[%s,%s]", a.source(s.facts.fact(partKey).field), second)
 				a.out.addQuestion(Question{Else: a.opts.withRule(key, "key"), Weaker: true,

@@ -1,6 +1,7 @@
 package importer
 
 import (
+	"maps"
 	"slices"
 
 	"github.com/raftcheck/raftcheck/harness/importer/internal/ednjson"
@@ -23,20 +24,18 @@ func (r *reader) findValues(all []*call) {
 			readCalls = append(readCalls, c)
 		}
 	}
-	writeFields, written := r.valueFields(writes, partArgument, partValue, partContent, partNew)
-	readFields, read := r.valueFields(readCalls, partValue, partAnswer)
-	if written && read {
+	writeFields, writeKnown := r.valueFields(writes, partArgument, partValue, partContent, partNew)
+	readFields, readKnown := r.valueFields(readCalls, partValue, partAnswer)
+	if writeKnown && readKnown {
 		return
 	}
-	var pair [2]*field       // the fields of written and of read values
-	var possible [][2]*field // pairs that match for half of the reads
-	for _, w := range writeFields {
-		written := map[string]bool{}
-		for value := range casValues {
-			written[value] = true
-		}
+	type fieldPair struct{ write, read *field }
+	var pair fieldPair
+	var candidates []fieldPair // pairs that match for half of the reads
+	for _, writeField := range writeFields {
+		written := maps.Clone(casValues)
 		for _, c := range writes {
-			for _, value := range w.valuesOf(c) {
+			for _, value := range writeField.valuesOf(c) {
 				written[value] = true
 			}
 		}
@@ -44,49 +43,50 @@ func (r *reader) findValues(all []*call) {
 			continue
 		}
 		for _, f := range readFields {
-			found, n, matches := map[string]bool{}, 0, 0
+			matchedValues, readCount, matches := map[string]bool{}, 0, 0
 			for _, c := range readCalls {
 				for _, value := range f.valuesOf(c) {
-					if n++; written[value] {
+					readCount++
+					if written[value] {
 						matches++
-						found[value] = true
+						matchedValues[value] = true
 					}
 				}
 			}
-			if len(found) < 2 || 2*matches < n {
+			if len(matchedValues) < 2 || 2*matches < readCount {
 				continue
 			}
-			possible = append(possible, [2]*field{w, f})
+			candidates = append(candidates, fieldPair{writeField, f})
 			// The pair is chosen only if nine in ten of the values read were written.
-			if 10*matches < 9*n {
+			if 10*matches < 9*readCount {
 				continue
 			}
-			if pair[0] != nil {
+			if pair.write != nil {
 				return
 			}
-			pair = [2]*field{w, f}
+			pair = fieldPair{writeField, f}
 		}
 	}
-	if pair[0] == nil || slices.ContainsFunc(possible, func(other [2]*field) bool {
-		return other[0] != pair[0] && other[1] != pair[1] // one of the fields may be the key
+	if pair.write == nil || slices.ContainsFunc(candidates, func(other fieldPair) bool {
+		return other.write != pair.write && other.read != pair.read // one of the fields may be the key
 	}) {
 		return
 	}
 	r.addNote("%s holds the values that were read, and %s the values that were written",
-		r.source(pair[1]), r.source(pair[0]))
+		r.source(pair.read), r.source(pair.write))
 	for _, c := range all {
 		for i := range c.facts {
 			f := &c.facts[i]
 			switch {
 			case f.part != partUnknown:
-			case f.field == pair[1] && (isRead(c.f) || pair[0] != pair[1]):
+			case f.field == pair.read && (isRead(c.f) || pair.write != pair.read):
 				f.part, f.isReply = partAnswer, true // for a write, this can be the outcome
-			case f.field == pair[0] && roleOf(c.f) == roleWrite:
+			case f.field == pair.write && roleOf(c.f) == roleWrite:
 				f.part = partValue
 			}
 		}
 	}
-	pair[0].inferred, pair[1].inferred = true, true
+	pair.write.inferred, pair.read.inferred = true, true
 }
 
 // valueFields returns the fields that could hold the values of operations: the field that is

@@ -48,12 +48,14 @@ func (r *reader) detectFormat(all []*call, l layout, e *outcomeEvidence) (valueF
 	d := &formatDetector{reader: r, layout: l, evidence: e}
 	readsLists := l.hasPrintedLists
 	var keys keyEvidence
-	var versions [2]versionEvidence // for values without keys, and for values with keys
-	adds, readNull, readEmptyString := false, false, false
+	// It is not known yet whether values have keys, so collect evidence of versions for both cases.
+	var versionsIfPlain, versionsIfKeyed versionEvidence
+	hasAdds, readNull, readEmptyString := false, false, false
 	for _, c := range all {
-		adds = adds || c.f == "add" || c.f == "append"
+		hasAdds = hasAdds || c.f == "add" || c.f == "append"
 		d.emptyIsNull = d.emptyIsNull || c.f == "append" && isText(c.arg)
 		if answer, isList := splitList(c.answer); c.f == "read" && isList && !isTransaction(c.answer) {
+			// A list of two scalars proves nothing, since it may be [key value].
 			_, inner := splitList(answer.items[1])
 			readsLists = readsLists || answer.n != 2 || inner
 		}
@@ -69,13 +71,13 @@ func (r *reader) detectFormat(all []*call, l layout, e *outcomeEvidence) (valueF
 		if !IsRegister(c.f) {
 			continue
 		}
-		versions[0].add(c, value, c.answer)
-		if p, _ := splitList(value); p.n == 2 {
+		versionsIfPlain.add(c, value, c.answer)
+		if list, _ := splitList(value); list.n == 2 {
 			answer := c.answer
-			if e, _ := splitList(answer); e.n == 2 && string(e.items[0]) == string(p.items[0]) {
+			if e, _ := splitList(answer); e.n == 2 && string(e.items[0]) == string(list.items[0]) {
 				answer = e.items[1]
 			}
-			versions[1].add(c, p.items[1], answer)
+			versionsIfKeyed.add(c, list.items[1], answer)
 		}
 	}
 	if err := d.decideKeys(keys, all); err != nil {
@@ -85,18 +87,18 @@ func (r *reader) detectFormat(all []*call, l layout, e *outcomeEvidence) (valueF
 	d.emptyIsNull = d.emptyIsNull || d.opts.Model == "kv" ||
 		readEmptyString && !readNull && !d.isJepsen()
 	model := strings.TrimPrefix(d.opts.Model, "eventual-")
-	d.readsLists = adds && readsLists && model != "counter" || model == "set" || model == "set-full"
-	which := 0
+	d.readsLists = hasAdds && readsLists && model != "counter" || model == "set" || model == "set-full"
+	versions := versionsIfPlain
 	if d.keyed {
-		which = 1
+		versions = versionsIfKeyed
 	}
-	d.versioned = versions[which].hasVersions(r)
+	d.versioned = versions.hasVersions(r)
 	return d.valueFormat, nil
 }
 
 // add examines the argument of an operation.
 func (e *keyEvidence) add(c *call, value []byte) {
-	p, isList := splitList(value)
+	list, isList := splitList(value)
 	role := roleOf(c.f)
 	switch {
 	case isNull(value):
@@ -104,26 +106,27 @@ func (e *keyEvidence) add(c *call, value []byte) {
 			setIfNil(&e.contradicting, c)
 		}
 	case role == roleNoArg && isScalar(value) && (!isRead(c.f) || string(value) != string(c.answer)):
-		if setIfNil(&e.firstBareKey, c); string(e.firstBareKey.arg) != string(value) {
+		setIfNil(&e.firstBareKey, c)
+		if string(e.firstBareKey.arg) != string(value) {
 			setIfNil(&e.otherBareKey, c)
 		}
 	case isTransaction(value):
 		setIfNil(&e.contradicting, c)
-	case !isList || p.n == 0 || !isScalar(p.items[0]):
+	case !isList || list.n == 0 || !isScalar(list.items[0]):
 		if role != roleOther {
 			setIfNil(&e.contradicting, c)
 		}
-	case p.n == 3 && role == roleSwap:
+	case list.n == 3 && role == roleSwap:
 		setIfNil(&e.supporting, c)
-	case p.n != 2:
+	case list.n != 2:
 		if role != roleOther {
 			setIfNil(&e.contradicting, c)
 		}
-	case role == roleNoArg && (isNull(p.items[1]) || string(p.items[1]) == "[null,null]"):
+	case role == roleNoArg && (isNull(list.items[1]) || string(list.items[1]) == "[null,null]"):
 		setIfNil(&e.supporting, c)
-	case role == roleSwap && isScalar(p.items[1]) || role == roleSwap && isNull(p.items[1]):
+	case role == roleSwap && isScalar(list.items[1]) || role == roleSwap && isNull(list.items[1]):
 		setIfNil(&e.contradicting, c)
-	case role == roleSwap, isTransaction(p.items[1]):
+	case role == roleSwap, isTransaction(list.items[1]):
 		setIfNil(&e.supporting, c)
 	case role != roleOther:
 		setIfNil(&e.ambiguous, c)
@@ -132,8 +135,8 @@ func (e *keyEvidence) add(c *call, value []byte) {
 
 // isText reports whether value is a string or [key string].
 func isText(value []byte) bool {
-	if p, _ := splitList(value); p.n == 2 {
-		value = p.items[1]
+	if list, _ := splitList(value); list.n == 2 {
+		value = list.items[1]
 	}
 	return len(value) > 0 && value[0] == '"'
 }
@@ -181,16 +184,16 @@ type versionEvidence struct {
 
 // add examines the argument and the answer of a register operation, both without the key.
 func (e *versionEvidence) add(c *call, value, answer []byte) {
-	p, isList := splitList(value)
-	versioned := p.n == 2 && isNull(p.items[0])
+	list, isList := splitList(value)
+	versioned := list.n == 2 && isNull(list.items[0])
 	returned, _ := splitList(answer)
 	numbered := returned.n == 2 && isInteger(returned.items[0])
 	switch role := roleOf(c.f); {
 	case role == roleSwap:
-		if _, pair := splitList(p.items[1]); versioned && pair {
+		if _, pair := splitList(list.items[1]); versioned && pair {
 			setIfNil(&e.supporting, c)
 		}
-	case versioned && (role == roleWrite || isNull(p.items[1])):
+	case versioned && (role == roleWrite || isNull(list.items[1])):
 		setIfNil(&e.supporting, c)
 	case role == roleNoArg && (c.f == "delete" || isNull(answer)):
 	case role == roleNoArg && numbered && !isList:
@@ -219,13 +222,13 @@ func (e *versionEvidence) hasVersions(r *reader) bool {
 
 // withoutVersion splits [version value].
 func withoutVersion(value []byte, role role) (rest []byte, version uint64) {
-	p, _ := splitList(value)
-	if p.n != 2 || !isNull(p.items[0]) && !isInteger(p.items[0]) {
+	list, _ := splitList(value)
+	if list.n != 2 || !isNull(list.items[0]) && !isInteger(list.items[0]) {
 		return value, 0
 	}
-	if _, inner := splitList(p.items[1]); role == roleSwap && !inner {
+	if _, inner := splitList(list.items[1]); role == roleSwap && !inner {
 		return value, 0 // [old new]
 	}
-	n, _ := parseInteger(p.items[0])
-	return p.items[1], uint64(max(n, 0))
+	n, _ := parseInteger(list.items[0])
+	return list.items[1], uint64(max(n, 0))
 }

@@ -50,26 +50,26 @@ type valueSet struct {
 	first  *call
 }
 
-func (e *valueSet) add(c *call, value []byte) {
+func (set *valueSet) add(c *call, value []byte) {
 	if isNull(value) {
 		return
 	}
-	if e.first == nil {
-		e.first, e.values = c, map[string]bool{}
+	if set.first == nil {
+		set.first, set.values = c, map[string]bool{}
 	}
-	e.kinds |= kindOf(value)
-	e.values[canonicalText(value)] = true
+	set.kinds |= kindOf(value)
+	set.values[canonicalText(value)] = true
 }
 
 // example returns the first value in lexical order.
-func (e *valueSet) example() string { return slices.Min(slices.Collect(maps.Keys(e.values))) }
+func (set *valueSet) example() string { return slices.Min(slices.Collect(maps.Keys(set.values))) }
 
 // checkValueTypes checks that written and read values are comparable. If no read value has the type
 // of a written value and the reason is unknown, a seemingly impossible operation may be legal, so
 // checkValueTypes records a doubt.
 func (n *normalizer) checkValueTypes(all []*call) {
 	var written, read valueSet
-	common := false // a read returned a written value, or a sum of written values
+	readsMatchWrites := false // a read returned a written value, or a sum of written values
 	for _, c := range all {
 		answer, value := c.answer, c.writtenValue()
 		if p, isList := splitList(answer); isList && (n.readsLists || c.f == "drain") {
@@ -83,23 +83,25 @@ func (n *normalizer) checkValueTypes(all []*call) {
 			read.add(c, answer)
 		case roleOf(c.f) == roleWrite || c.f == "cas":
 			written.add(c, value)
-			common = common || c.f == "append" || isCounterStep(c.f) || c.f == "add" && !n.readsLists
+			readsMatchWrites = readsMatchWrites || c.f == "append" || isCounterStep(c.f) ||
+				c.f == "add" && !n.readsLists
 		}
 	}
 	for value := range read.values {
-		common = common || written.values[value]
+		readsMatchWrites = readsMatchWrites || written.values[value]
 	}
 	const scalars = kindNumber | kindString
-	mixed := read.kinds&kindList != 0 && read.kinds != kindList && written.kinds&kindList == 0
-	switch both := written.kinds | read.kinds; {
+	someReadsAreLists := read.kinds&kindList != 0 && read.kinds != kindList &&
+		written.kinds&kindList == 0
+	switch allKinds := written.kinds | read.kinds; {
 	case written.first == nil || read.first == nil:
-	case !common && (written.kinds&read.kinds != 0 || both&^scalars == 0) &&
+	case !readsMatchWrites && (written.kinds&read.kinds != 0 || allKinds&^scalars == 0) &&
 		(len(read.values) > 1 || len(n.unrecognised) > 0):
 		n.out.addDoubt(Doubt{Line: read.first.endLocation().line, Invalid: true,
 			Hint: "--map 'value=… answer=…' can convert them to the same form",
 			Text: fmt.Sprintf("the values that were read, such as %.40q, were never written, and the "+
 				"values that were written, such as %.40q, were never read", read.example(), written.example())})
-	case !mixed && written.kinds&read.kinds != 0, both&^scalars == 0:
+	case !someReadsAreLists && written.kinds&read.kinds != 0, allKinds&^scalars == 0:
 	case read.kinds == kindList && written.kinds&^scalars == 0 &&
 		(n.opts.Model == "" || strings.Contains(n.opts.Model, "set")):
 		n.addNote("reads return lists of written values, so each write is checked as an add to a set")

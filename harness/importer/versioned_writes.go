@@ -22,7 +22,7 @@ type versionedValue struct {
 // newVersionedValues collects the versions that the calls wrote or read. It returns nil unless
 // writes name versions and reads return versions.
 func newVersionedValues(all []*call) versionedValues {
-	g := versionedValues{}
+	versions := versionedValues{}
 	writesHaveVersions, readsHaveVersions := false, false
 	for _, c := range all {
 		version := c.facts.inRequest(partVersion)
@@ -30,17 +30,18 @@ func newVersionedValues(all []*call) versionedValues {
 		case version == nil:
 		case isRead(c.f):
 			readsHaveVersions = readsHaveVersions || c.facts.inReply(partVersion) != nil
-			g.setValue(c.key, c.facts.inReply(partVersion), versionedValue{c.answer, true, c.startTime})
+			versions.setValue(c.key, c.facts.inReply(partVersion),
+				versionedValue{c.answer, true, c.startTime})
 		case c.outcome == happened || c.outcome == indeterminate:
 			writesHaveVersions = writesHaveVersions || string(version) != "0"
-			g.setValue(c.key, nextVersion(version),
+			versions.setValue(c.key, nextVersion(version),
 				versionedValue{c.arg, c.outcome == happened, c.startTime})
 		}
 	}
 	if !writesHaveVersions || !readsHaveVersions {
 		return nil
 	}
-	return g
+	return versions
 }
 
 // nextVersion returns the following version.
@@ -51,12 +52,12 @@ func nextVersion(version []byte) []byte {
 
 // setValue records the value of a version. It prefers a value that is known to have been stored,
 // and otherwise keeps the earliest value.
-func (g versionedValues) setValue(key string, version []byte, v versionedValue) {
+func (versions versionedValues) setValue(key string, version []byte, v versionedValue) {
 	at := [2]string{key, string(version)}
-	old, known := g[at]
+	old, known := versions[at]
 	if !known || v.confirmed && !old.confirmed ||
 		v.confirmed == old.confirmed && v.startTime < old.startTime {
-		g[at] = v
+		versions[at] = v
 	}
 }
 
@@ -69,7 +70,7 @@ func withVersion(value, version []byte) []byte {
 }
 
 // apply rewrites c to operate on versioned values.
-func (g versionedValues) apply(c *call) {
+func (versions versionedValues) apply(c *call) {
 	for _, f := range c.facts {
 		f.field.used = f.field.used || f.part == partVersion
 	}
@@ -79,7 +80,7 @@ func (g versionedValues) apply(c *call) {
 		c.answer = withVersion(c.answer, c.facts.inReply(partVersion))
 	case roleWrite:
 		c.saveOriginal()
-		old := g[[2]string{c.key, string(version)}].value
+		old := versions[[2]string{c.key, string(version)}].value
 		c.f, c.arg = "cas", fmt.Appendf(nil, "[%s,%s]", withVersion(old, version),
 			withVersion(c.arg, nextVersion(version)))
 	}

@@ -256,8 +256,8 @@ var timeName = func() *regexp.Regexp {
 // secondsSuffix matches the unit in start_s and "End (s)", but not the last letter of starts.
 var secondsSuffix = regexp.MustCompile(`(?i)[^a-z]s\W*$`)
 
-// splitTimeName splits the name of a time into its word and its unit. It returns nil for other
-// names.
+// splitTimeName matches the name of a time against [timeName]. The first submatch is its word, and
+// the second is its unit. The result is nil for other names.
 func splitTimeName(name string) []string {
 	word := plainWord(name[strings.LastIndexByte(name, '.')+1:])
 	if secondsSuffix.MatchString(name) {

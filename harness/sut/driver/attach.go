@@ -54,18 +54,18 @@ type (
 	}
 )
 
-// commandData returns the template data for a command that acts on at.Node. peer is used only by
+// commandData returns the template data for a command that acts on data.Node. peer is used only by
 // commands that act on a link.
-func commandData(call attachspec.Call, at nodeData, peer node) any {
+func commandData(call attachspec.Call, data nodeData, peer node) any {
 	switch call.Action {
 	case attachspec.CutLink, attachspec.RestoreLink:
-		return linkData{at, peer}
+		return linkData{data, peer}
 	case attachspec.ShiftClock, attachspec.RestoreClock:
-		return clockData{at, fmt.Sprintf("%+.3f", call.Offset.Seconds())}
+		return clockData{data, fmt.Sprintf("%+.3f", call.Offset.Seconds())}
 	case attachspec.Log:
-		return logData{at, call.Since.UTC().Format(time.RFC3339Nano)}
+		return logData{data, call.Since.UTC().Format(time.RFC3339Nano)}
 	}
-	return at
+	return data
 }
 
 // attachCommands returns the file's commands by action, including the commands of custom faults.
@@ -121,8 +121,8 @@ func (s *System) newAttachedCluster() *attachspec.Cluster {
 	}
 	for action, command := range commands {
 		c.Commands[action] = func(call attachspec.Call) ([]string, error) {
-			at, peer := s.commandNodeData(sut.Node{ID: call.Node}), s.nodeOf(sut.Node{ID: call.Peer}, all)
-			argv, err := renderArgs(command, commandData(call, at, peer))
+			data, peer := s.commandNodeData(sut.Node{ID: call.Node}), s.nodeOf(sut.Node{ID: call.Peer}, all)
+			argv, err := renderArgs(command, commandData(call, data, peer))
 			if err == nil && len(argv) == 0 {
 				err = command[0].from.Wrong(errNoCommand)
 			}

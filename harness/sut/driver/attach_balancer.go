@@ -41,11 +41,11 @@ func (s *spec) addBalancerKinds() {
 	if a == nil || a.LoadBalancer == "" {
 		return
 	}
-	behind := max(len(a.Endpoints), len(a.Names))
-	if behind > 0 {
-		s.Kinds = []kindSpec{{From: s.From, Name: "server", Count: behind, Votes: new(true)}}
+	serverCount := max(len(a.Endpoints), len(a.Names))
+	if serverCount > 0 {
+		s.Kinds = []kindSpec{{From: s.From, Name: "server", Count: serverCount, Votes: new(true)}}
 	}
-	balancer := kindSpec{From: s.From, Name: "load-balancer", Count: 1, Votes: new(behind == 0),
+	balancer := kindSpec{From: s.From, Name: "load-balancer", Count: 1, Votes: new(serverCount == 0),
 		Serves: new(true)}
 	if s.Status != nil && s.Status.Port == 0 { // a balancer may forward only its own port
 		balancer.Status = s.Status

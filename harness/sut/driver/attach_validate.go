@@ -56,17 +56,18 @@ func (s *spec) validateEndpoints(errs *validationErrors) {
 	errs.addIf(nodes == 0 && !hasKey(a.From, "load_balancer"), at("endpoints"),
 		"want a list such as [db1:2379, db2:2379, db3:2379]")
 	errs.addIf(nodes > config.MaxNodes, at("endpoints"), "want at most %d nodes", config.MaxNodes)
-	seen, hosts := map[address]bool{}, map[string]bool{}
+	addrs, hosts := map[address]bool{}, map[string]bool{}
 	for i, from := range at("endpoints").List() {
 		validateEndpoint(errs, from, a.Endpoints[i])
 		addr := parseAddress(a.Endpoints[i])
-		errs.addIf(seen[addr], from, "%q is listed twice; want one endpoint for each node",
+		errs.addIf(addrs[addr], from, "%q is listed twice; want one endpoint for each node",
 			a.Endpoints[i])
-		seen[addr], hosts[addr.host] = true, true
+		addrs[addr], hosts[addr.host] = true, true
 	}
 	for _, r := range s.allRequests() {
-		errs.addIf(r.Port != 0 && len(hosts) < len(seen), r.From.At("port"), "several endpoints share a "+
-			"host, where this port reaches only one node; remove this key, or give each node its own host")
+		errs.addIf(r.Port != 0 && len(hosts) < len(addrs), r.From.At("port"),
+			"several endpoints share a host, where this port reaches only one node; "+
+				"remove this key, or give each node its own host")
 	}
 	errs.addIf(nodes > 0 && a.Names != nil && len(a.Names) != nodes, at("names"),
 		"want one name for each of the %d endpoints", nodes)
@@ -74,12 +75,12 @@ func (s *spec) validateEndpoints(errs *validationErrors) {
 		errs.addIf(a.Names[i] == "" || slices.Contains(a.Names[:i], a.Names[i]), from,
 			"%q: want a different name for each node", a.Names[i])
 	}
-	counted := 0
+	nodesInKinds := 0
 	for _, k := range s.Kinds {
-		counted += k.Count
+		nodesInKinds += k.Count
 	}
-	errs.addIf(len(s.Kinds) > 0 && counted != nodes, at("endpoints"),
-		"the kinds have %d nodes; want an endpoint for each, in the order of the kinds", counted)
+	errs.addIf(len(s.Kinds) > 0 && nodesInKinds != nodes, at("endpoints"),
+		"the kinds have %d nodes; want an endpoint for each, in the order of the kinds", nodesInKinds)
 }
 
 var hostName = regexp.MustCompile(`^\w[\w-]*(\.[\w-]+)*\.?$`)

@@ -141,8 +141,8 @@ func programWorkloads() []string {
 
 // extraOperations returns all operations beyond get, put and cas; see [capabilities].
 func extraOperations() (all []operation) {
-	for _, a := range capabilities() {
-		all = append(all, a.operations...)
+	for _, decl := range capabilities() {
+		all = append(all, decl.operations...)
 	}
 	return all
 }
@@ -156,11 +156,11 @@ func operationNames(all []operation) (names []string) {
 }
 
 // parts returns the names of the operations and of the feature that make up the capability.
-func (a capabilityDecl) parts() []string {
-	if a.feature != "" {
-		return append(operationNames(a.operations), a.feature)
+func (decl capabilityDecl) parts() []string {
+	if decl.feature != "" {
+		return append(operationNames(decl.operations), decl.feature)
 	}
-	return operationNames(a.operations)
+	return operationNames(decl.operations)
 }
 
 // extraMeanings returns the meanings that a file's rules may give to a response to o, in addition
@@ -189,9 +189,9 @@ func (s *System) Abilities() (all []sut.Ability) {
 			all = append(all, sut.AbleText)
 		}
 	}
-	for _, a := range capabilities() {
-		if a.name != "" && s.spec.supports(a.parts()[0]) { // a valid file has all parts or none
-			all = append(all, a.name)
+	for _, decl := range capabilities() {
+		if decl.name != "" && s.spec.supports(decl.parts()[0]) { // a valid file has all parts or none
+			all = append(all, decl.name)
 		}
 	}
 	for _, workload := range s.spec.nativeWorkloads() {

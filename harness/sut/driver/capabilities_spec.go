@@ -141,12 +141,12 @@ func (s *spec) validateCapabilities(errs *validationErrors) {
 	}
 	errs.addUnknownKeys(at("operations"), "operation", known)
 	var features []string
-	for _, a := range capabilities() {
+	for _, decl := range capabilities() {
 		where := operations
-		if a.feature != "" {
-			features, where = append(features, a.feature), at("features")
+		if decl.feature != "" {
+			features, where = append(features, decl.feature), at("features")
 		}
-		s.validateCapability(errs, a, where)
+		s.validateCapability(errs, decl, where)
 	}
 	errs.addUnknownEntries(at("features"), s.Features, "feature", features)
 	s.validateWorkloads(errs)
@@ -158,30 +158,30 @@ func (s *spec) validateCapabilities(errs *validationErrors) {
 }
 
 // validateCapability checks that a file with one part of a capability has all its other parts.
-func (s *spec) validateCapability(errs *validationErrors, a capabilityDecl, at yamldoc.Value) {
-	i := slices.IndexFunc(a.parts(), s.supports)
+func (s *spec) validateCapability(errs *validationErrors, decl capabilityDecl, at yamldoc.Value) {
+	i := slices.IndexFunc(decl.parts(), s.supports)
 	if i < 0 {
 		return
 	}
-	given := a.parts()[i]
-	for _, name := range slices.Concat(a.parts(), a.requires) {
+	given := decl.parts()[i]
+	for _, name := range slices.Concat(decl.parts(), decl.requires) {
 		errs.addIf(!s.supports(name), at, "%s requires %s: add it", given, name)
 	}
 	errs.addIf(!s.isKeyValue(), at, "%s requires get and put", given)
-	errs.addIf(slices.Contains(s.nativeWorkloads(), a.conflictsWith), at,
+	errs.addIf(slices.Contains(s.nativeWorkloads(), decl.conflictsWith), at,
 		"%s and the workload %s would use the same keys in different ways: remove one of them", given,
-		a.conflictsWith)
+		decl.conflictsWith)
 }
 
 // validateWorkloads checks that each workload has a request for each of its operations.
 func (s *spec) validateWorkloads(errs *validationErrors) {
-	at, whole := s.From.At("workloads"), nativeOperations()
-	errs.addUnknownKeys(at, "workload", slices.Sorted(maps.Keys(whole)))
+	at, native := s.From.At("workloads"), nativeOperations()
+	errs.addUnknownKeys(at, "workload", slices.Sorted(maps.Keys(native)))
 	for _, name := range slices.Sorted(maps.Keys(s.Workloads)) {
-		if whole[name] != nil {
-			errs.addUnknownKeys(at.At(name), "operation", operationNames(whole[name]))
+		if native[name] != nil {
+			errs.addUnknownKeys(at.At(name), "operation", operationNames(native[name]))
 		}
-		for _, op := range whole[name] {
+		for _, op := range native[name] {
 			_, given := s.Workloads[name][op.name]
 			errs.addIf(!given, at.At(name), "want a request for %s", op.name)
 		}
@@ -261,25 +261,25 @@ func (r extraRequest) validate(errs *validationErrors) {
 
 // addUnknownKeys adds an error for each key of the map at that is not among known. noun is the word
 // for such a key in the message.
-func (m *validationErrors) addUnknownKeys(at yamldoc.Value, noun string, known []string) {
+func (errs *validationErrors) addUnknownKeys(at yamldoc.Value, noun string, known []string) {
 	if !at.IsMap() {
 		return
 	}
 	fields, _ := at.Map() // it is a map
 	for _, f := range fields {
 		if !slices.Contains(known, f.Key) {
-			*m = append(*m, f.Unknown("there is no such "+noun, f.Key, known))
+			*errs = append(*errs, f.Unknown("there is no such "+noun, f.Key, known))
 		}
 	}
 }
 
 // addUnknownEntries adds an error for each entry of given that is not among known. at is the list
 // from which given was decoded.
-func (m *validationErrors) addUnknownEntries(
+func (errs *validationErrors) addUnknownEntries(
 	at yamldoc.Value, given []string, noun string, known []string,
 ) {
 	for i, name := range given {
-		m.addIf(!slices.Contains(known, name), at.List()[i], "there is no %s %q: want %s", noun, name,
+		errs.addIf(!slices.Contains(known, name), at.List()[i], "there is no %s %q: want %s", noun, name,
 			strings.Join(known, ", "))
 	}
 }

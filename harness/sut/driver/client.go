@@ -71,8 +71,8 @@ func (s *System) newClient(b backend, leader *sut.NodeID) *client {
 		c.backend = prefixBackend{b, s, c.capabilities}
 	}
 	// [System.probe] sends get and put even to a program whose workloads have no keys.
-	keys := s.spec.isKeyValue() || s.spec.Program != nil
-	basic := map[string]bool{"get": keys, "put": keys, "cas": !s.Lacks("cas")}
+	hasGetPut := s.spec.isKeyValue() || s.spec.Program != nil
+	basic := map[string]bool{"get": hasGetPut, "put": hasGetPut, "cas": !s.Lacks("cas")}
 	for _, op := range slices.Concat(basicOperations(), extraOperations()) {
 		if basic[op.name] || s.spec.supports(op.name) {
 			c.operations[op.name] = op
@@ -84,8 +84,8 @@ func (s *System) newClient(b backend, leader *sut.NodeID) *client {
 // Offers implements [sut.Selective].
 func (c *client) Offers(a sut.Ability) bool { return slices.Contains(c.capabilities, a) }
 
-// Leader returns the leader that the node named if it refused the latest request, so that clients
-// can turn to that node.
+// Leader returns the leader that the node named when it refused the latest request, or "". Clients
+// use it to find the node that serves them.
 func (c *client) Leader() sut.NodeID { return *c.leader }
 
 // invoke carries out an operation, and returns its outcome and whether the outcome is positive.
@@ -98,8 +98,9 @@ func (c *client) invoke(ctx context.Context, name string, req requestData) (outc
 	if id := c.requestID; id.seq > 0 {
 		req.Session, req.Seq, req.Ack = id.session, id.seq, id.ack
 	}
-	// If a preliminary read decided the first attempt, the store never saw the write, and could not
-	// recognize a retry as a duplicate.
+	// A write may consist of a read followed by the actual write. If the first attempt ended after
+	// the read, the store never saw the write. It would take a retry for a new request, so refuse to
+	// send the retry.
 	if c.firstOrigin != nil && c.firstOrigin.Read {
 		return nil, false, sut.Failed(errors.New("a change that was never sent cannot be repeated"))
 	}

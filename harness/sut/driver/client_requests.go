@@ -34,34 +34,34 @@ func (b requestBackend) call(ctx context.Context, op operation, req requestData)
 func (b requestBackend) callRequest(
 	ctx context.Context, name string, op *operationSpec, req requestData,
 ) (outcome, error) {
-	a, is, err := b.do(ctx, &op.opSpec, req)
+	resp, class, err := b.do(ctx, &op.opSpec, req)
 	*b.leader = ""
 	switch {
 	case err != nil:
-		hint, _ := b.spec.LeaderHint.render(a) // most errors name no leader
+		hint, _ := b.spec.LeaderHint.render(resp) // most errors name no leader
 		*b.leader = b.system.leaderID(hint, b.nodeData.all)
 		return nil, err
-	case is == meansAbsent:
+	case class == meansAbsent:
 		return absentKey{}, nil
-	case is == meansMismatch && name == "cas":
-		return failedCAS(op, a), nil
-	case is == meansCompacted:
+	case class == meansMismatch && name == "cas":
+		return failedCAS(op, resp), nil
+	case class == meansCompacted:
 		return nil, sut.CompactedError{Version: req.Version}
 	}
-	return templateOutcome{response: a, meaning: is, templates: op.templates()}, nil
+	return templateOutcome{response: resp, meaning: class, templates: op.templates()}, nil
 }
 
-// failedCAS returns the outcome of a cas that found an unexpected value. The response may lack that
-// value. It may also be the response to a request under "before", in which case that request's
-// template extracts the value.
-func failedCAS(cas *operationSpec, a responseData) outcome {
-	o := templateOutcome{response: a, meaning: meansMismatch}
+// failedCAS returns the outcome of a cas that found an unexpected value. resp may be the response
+// to the cas itself, or to a request under "before". The template of whichever request was answered
+// extracts the value, if resp has a value.
+func failedCAS(cas *operationSpec, resp responseData) outcome {
+	o := templateOutcome{response: resp, meaning: meansMismatch}
 	switch {
-	case a.valueErr != nil:
-	case a.request == &cas.opSpec:
+	case resp.valueErr != nil:
+	case resp.request == &cas.opSpec:
 		o.templates = cas.templates()
 	default:
-		o.templates = map[string]fileTemplate{"value": a.request.Value}
+		o.templates = map[string]fileTemplate{"value": resp.request.Value}
 	}
 	return o
 }
@@ -107,7 +107,8 @@ func (b requestBackend) Do(
 // parseJSON accepts JSON other than null, which the template function json prints for a missing
 // field.
 func parseJSON(s string) (json.RawMessage, error) {
-	if s = strings.TrimSpace(s); s == "null" || !json.Valid([]byte(s)) {
+	s = strings.TrimSpace(s)
+	if s == "null" || !json.Valid([]byte(s)) {
 		return nil, errMissing
 	}
 	return json.RawMessage(s), nil

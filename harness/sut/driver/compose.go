@@ -40,29 +40,29 @@ func (s *System) ReadCompose(ctx context.Context) (err error) {
 	if c == nil {
 		return nil
 	}
-	q := compose.Request{Services: c.Services, Profiles: c.Profiles}
+	req := compose.Request{Services: c.Services, Profiles: c.Profiles}
 	for _, file := range c.File {
-		q.Files = append(q.Files, s.resolvePath(file))
+		req.Files = append(req.Files, s.resolvePath(file))
 	}
-	if q.Env, err = renderMap(c.Env, optionData{s.options}); err != nil {
+	if req.Env, err = renderMap(c.Env, optionData{s.options}); err != nil {
 		return err
 	}
-	inferred := len(c.Nodes)+len(s.spec.Kinds) == 0
-	if inferred {
-		if err := c.inferNodes(ctx, q); err != nil {
+	infersNodes := len(c.Nodes)+len(s.spec.Kinds) == 0
+	if infersNodes {
+		if err := c.inferNodes(ctx, req); err != nil {
 			return c.From.Wrong(err)
 		}
 		s.counts, s.hosts = []int{len(c.Nodes)}, c.Nodes
-		q.Services = c.Services
+		req.Services = c.Services
 	}
-	if q.Kinds, err = s.composeKinds(); err != nil {
+	if req.Kinds, err = s.composeKinds(); err != nil {
 		return err
 	}
-	if s.deployment, err = compose.Read(ctx, q); err != nil {
+	if s.deployment, err = compose.Read(ctx, req); err != nil {
 		return c.From.Wrong(err)
 	}
 	d := s.deployment
-	if inferred {
+	if infersNodes {
 		d.Notes = slices.Insert(d.Notes, 0, "the nodes are "+strings.Join(c.Nodes, ", ")+
 			"; to choose others, set compose.nodes")
 	}
@@ -70,10 +70,10 @@ func (s *System) ReadCompose(ctx context.Context) (err error) {
 	return s.checkNodes()
 }
 
-// inferNodes sets c.Nodes to the services that "raftcheck init" would choose. Unless the file lists
-// c.Services, it sets them to the services that the nodes need.
-func (c *composeSpec) inferNodes(ctx context.Context, q compose.Request) error {
-	outlines, err := compose.Survey(ctx, q)
+// inferNodes sets c.Nodes to the services that "raftcheck init" would choose. If c.Services is
+// unset, it becomes the list of services that those nodes need.
+func (c *composeSpec) inferNodes(ctx context.Context, req compose.Request) error {
+	outlines, err := compose.Survey(ctx, req)
 	if err != nil {
 		return err
 	}

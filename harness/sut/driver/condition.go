@@ -23,14 +23,14 @@ type predicate struct {
 var falseOutput = regexp.MustCompile(`^(?i:false|0|null|<nil>|<no value>|""|\{\}|(map)?\[\]|\s)*$`)
 
 // FromDocument implements [yamldoc.Decoder].
-func (c *predicate) FromDocument(v yamldoc.Value) error {
-	if err := c.fileTemplate.FromDocument(v); err != nil {
+func (p *predicate) FromDocument(v yamldoc.Value) error {
+	if err := p.fileTemplate.FromDocument(v); err != nil {
 		return err
 	}
-	words, always := literalsOf(c.Root)
+	words, always := literalsOf(p.Root)
 	switch {
 	case slices.Contains(words, "true"):
-		c.falseLiterals = slices.DeleteFunc(words, func(word string) bool { return word == "true" })
+		p.falseLiterals = slices.DeleteFunc(words, func(word string) bool { return word == "true" })
 	case always:
 		return v.Errorf("the condition always holds, since it prints text such as %q: "+
 			"put all of it between {{ and }}, as in {{eq .Status 200}}", words[0])
@@ -67,14 +67,14 @@ func literalsOf(list *syntax.ListNode) (words []string, always bool) {
 }
 
 // holds reports whether the condition holds for a response. A condition that is not set holds.
-func (c predicate) holds(a responseData) (bool, error) {
-	if c.Template == nil {
+func (p predicate) holds(resp responseData) (bool, error) {
+	if p.Template == nil {
 		return true, nil
 	}
 	var out strings.Builder
-	if err := c.Execute(&out, a); err != nil {
+	if err := p.Execute(&out, resp); err != nil {
 		return false, err
 	}
 	printed := strings.TrimSpace(out.String())
-	return !falseOutput.MatchString(printed) && !slices.Contains(c.falseLiterals, printed), nil
+	return !falseOutput.MatchString(printed) && !slices.Contains(p.falseLiterals, printed), nil
 }

@@ -36,7 +36,7 @@ func (s *spec) validateLogs(errs *validationErrors) {
 }
 
 func (s *spec) validateAlarms(errs *validationErrors) {
-	at, before := s.From.At("alarms"), len(*errs)
+	at, errorsBefore := s.From.At("alarms"), len(*errs)
 	check := func(key string, i int, entry sut.Alarms) {
 		_, err := logalarm.New(entry)
 		errs.addIf(err != nil, at.At(key).List()[i], "%w", err)
@@ -51,7 +51,7 @@ func (s *spec) validateAlarms(errs *validationErrors) {
 		check("ignore", i, sut.Alarms{Ignore: s.Alarms.Ignore[i : i+1]})
 	}
 	// If each entry is valid by itself, check the entries together.
-	if len(*errs) == before {
+	if len(*errs) == errorsBefore {
 		_, err := logalarm.New(s.Alarms)
 		errs.addIf(err != nil, at, "%w", err)
 	}

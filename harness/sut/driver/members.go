@@ -137,11 +137,11 @@ func (s *System) sendChange(ctx context.Context, n sut.Node, name string, c memb
 	} else {
 		conn := s.requestConn(n)
 		defer conn.Close()
-		op, q := s.spec.Members.requests()[name], requestData{memberChange: c}
+		op, req := s.spec.Members.requests()[name], requestData{memberChange: c}
 		if name == transferLeader {
-			op, q.To = s.spec.Transfer, c.Member
+			op, req.To = s.spec.Transfer, c.Member
 		}
-		_, _, err = conn.do(ctx, op, q)
+		_, _, err = conn.do(ctx, op, req)
 	}
 	if err != nil {
 		return fmt.Errorf("%s on %s: %w", name, n.ID, err)

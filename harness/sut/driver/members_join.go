@@ -37,11 +37,11 @@ func (s *System) joinCommand(self sut.Node, members, all []sut.Node) (sut.Comman
 	if m := s.spec.Members; m != nil {
 		join = m.Join
 	}
-	at := s.nodeDataIn(self, all)
-	at.joinData = joinData{Joining: true, Members: s.nodesOf(members, all)}
-	c, err := s.commandAt(at, join.node().withDefaults(s.spec.kindOf(at.Node).Node))
-	more, moreErr := renderArgs(join.MoreArgs, at)
-	if service, ok := s.serviceOf(at.Node); ok && len(c.Args) == 0 && len(more) > 0 {
+	data := s.nodeDataIn(self, all)
+	data.joinData = joinData{Joining: true, Members: s.nodesOf(members, all)}
+	c, err := s.commandAt(data, join.node().withDefaults(s.spec.kindOf(data.Node).Node))
+	more, moreErr := renderArgs(join.MoreArgs, data)
+	if service, ok := s.serviceOf(data.Node); ok && len(c.Args) == 0 && len(more) > 0 {
 		c.Args = service.Command
 	}
 	c.Args = slices.Concat(c.Args, more)

@@ -31,8 +31,8 @@ type memberEntries struct {
 	Learners []string `json:"learners"`
 }
 
-// listMembers asks n for the members. A node that is listed twice, as during a change, is returned
-// once, and votes if any of its entries does.
+// listMembers asks n for the members. During a change, the store may list a node twice. Such a node
+// is returned once, as a voter if either entry is a voter.
 func (s *System) listMembers(ctx context.Context, n sut.Node) (list []member, err error) {
 	entries, err := s.fetchMembers(ctx, n)
 	if err == nil && len(entries.Voters) == 0 {
@@ -41,16 +41,17 @@ func (s *System) listMembers(ctx context.Context, n sut.Node) (list []member, er
 	if err != nil {
 		return nil, fmt.Errorf("list the members on %s: %w", n.ID, err)
 	}
-	for i, word := range slices.Concat(entries.Voters, entries.Learners) {
-		m, known := s.parseMember(word)
+	for i, entry := range slices.Concat(entries.Voters, entries.Learners) {
+		m, known := s.parseMember(entry)
 		if !known {
 			return nil, fmt.Errorf("list the members on %s: %.100q is not the ID, number or address "+
-				"of a node", n.ID, word)
+				"of a node", n.ID, entry)
 		}
 		if !s.spec.votes(s.nodeOf(m.Node, s.knownNodes())) {
 			continue // a store may list its observers, which never join or leave
 		}
-		if m.learner = i >= len(entries.Voters); indexOf(list, m.ID) < 0 {
+		m.learner = i >= len(entries.Voters)
+		if indexOf(list, m.ID) < 0 {
 			list = append(list, m)
 		}
 	}
@@ -67,20 +68,20 @@ func (s *System) fetchMembers(ctx context.Context, n sut.Node) (entries memberEn
 	}
 	c, spec := s.requestConn(n), s.spec.Members.List
 	defer c.Close()
-	a, _, err := c.do(ctx, &spec.opSpec, requestData{})
+	resp, _, err := c.do(ctx, &spec.opSpec, requestData{})
 	if err != nil {
 		return entries, err
 	}
-	voters, votersErr := spec.Voters.render(a)
-	learners, learnersErr := spec.Learners.render(a)
+	voters, votersErr := spec.Voters.render(resp)
+	learners, learnersErr := spec.Learners.render(resp)
 	return memberEntries{strings.Fields(voters), strings.Fields(learners)},
 		errors.Join(votersErr, learnersErr)
 }
 
 // parseMember parses a word of the form NODE or NODE=ID. NODE is the ID, the number or the address
 // of a node; an address may have a port or be part of a URL. ID is the store's own ID.
-func (s *System) parseMember(word string) (m member, known bool) {
-	name, storeID, _ := strings.Cut(word, "=")
+func (s *System) parseMember(entry string) (m member, known bool) {
+	name, storeID, _ := strings.Cut(entry, "=")
 	all := s.knownNodes()
 	nodes := s.nodesOf(all, all)
 	i := s.findNode(name, nodes)

@@ -63,7 +63,8 @@ func (s *System) keysForMembers(f sut.Feature) (keys string, ok bool) {
 		}
 	}
 	needsLearners, hasSet := slices.Contains(changes, addLearner), m.supports(setMembers)
-	if changes = slices.DeleteFunc(changes, m.supports); len(changes) > 0 && !hasSet {
+	changes = slices.DeleteFunc(changes, m.supports)
+	if len(changes) > 0 && !hasSet {
 		add(true, s.spec.keysForChanges(changes))
 	}
 	add(hasSet && needsLearners && !m.Learners, "members.learners: true")
@@ -156,7 +157,8 @@ func (s *System) keysForCapability(needed sut.Ability) (keys []string) {
 	case needed == sut.AbleKV:
 		return []string{"get", "put"}
 	}
-	at := slices.IndexFunc(capabilities(), func(a capabilityDecl) bool { return a.name == needed })
+	at := slices.IndexFunc(capabilities(),
+		func(decl capabilityDecl) bool { return decl.name == needed })
 	if at < 0 {
 		return nil
 	}
@@ -166,10 +168,10 @@ func (s *System) keysForCapability(needed sut.Ability) (keys []string) {
 	return append(keys, s.spec.missingKeys(capabilities()[at])...)
 }
 
-// missingKeys returns the keys that the file lacks for the capability a, including the keys for
-// the capabilities that a requires.
-func (s *spec) missingKeys(a capabilityDecl) (keys []string) {
-	for _, op := range a.operations {
+// missingKeys returns the keys that the file lacks for the capability decl, including the keys for
+// the capabilities that decl requires.
+func (s *spec) missingKeys(decl capabilityDecl) (keys []string) {
+	for _, op := range decl.operations {
 		switch {
 		case s.supports(op.name):
 		case s.Program != nil:
@@ -180,15 +182,15 @@ func (s *spec) missingKeys(a capabilityDecl) (keys []string) {
 			keys = append(keys, "operations."+op.name)
 		}
 	}
-	if a.feature != "" && !s.supports(a.feature) {
-		keys = append(keys, a.feature+" in features")
-		if a.feature == featureVersions && s.Program == nil {
+	if decl.feature != "" && !s.supports(decl.feature) {
+		keys = append(keys, decl.feature+" in features")
+		if decl.feature == featureVersions && s.Program == nil {
 			keys = append(keys, "templates under versions")
 		}
 	}
 	for _, other := range capabilities() {
 		if slices.ContainsFunc(other.parts(), func(p string) bool {
-			return slices.Contains(a.requires, p)
+			return slices.Contains(decl.requires, p)
 		}) {
 			keys = append(keys, s.missingKeys(other)...)
 		}

@@ -36,7 +36,8 @@ func (o *optionValues) FromDocument(v yamldoc.Value) error {
 func (s *optionSpec) setDefaults() {
 	s.Options = map[string]string{}
 	for name, values := range s.Listed {
-		if s.Options[name] = ""; len(values) > 0 {
+		s.Options[name] = ""
+		if len(values) > 0 {
 			s.Options[name] = values[0]
 		}
 	}
@@ -45,11 +46,11 @@ func (s *optionSpec) setDefaults() {
 // validateOptions renders the keys that depend on options with every listed value. Otherwise an
 // error would show only in the runs that happen to choose the offending value.
 func (s *spec) validateOptions(errs *validationErrors) {
-	before := len(*errs)
+	errorsBefore := len(*errs)
 	s.validateTemplates(errs, optionData{}, s.MaxValueBytes)
 	check := func(options map[string]string) {
 		_, err := s.maxValueBytes(options)
-		errs.addIf(err != nil && len(*errs) == before, s.From.At("max_value_bytes"), "%w", err)
+		errs.addIf(err != nil && len(*errs) == errorsBefore, s.From.At("max_value_bytes"), "%w", err)
 		if _, err := s.sql().config(options); err != nil && len(*errs) == 0 {
 			*errs = append(*errs, err)
 		}
@@ -86,13 +87,13 @@ func (s *System) MaxValueBytes() int {
 }
 
 func (s *spec) maxValueBytes(options map[string]string) (int, error) {
-	filled, err := s.MaxValueBytes.render(optionData{options})
-	if err != nil || filled == "" {
+	rendered, err := s.MaxValueBytes.render(optionData{options})
+	if err != nil || rendered == "" {
 		return 0, err
 	}
-	n, err := strconv.Atoi(filled)
+	n, err := strconv.Atoi(rendered)
 	if err != nil || n < 0 {
-		return 0, fmt.Errorf("%q: want a number of bytes, such as 1048576", filled)
+		return 0, fmt.Errorf("%q: want a number of bytes, such as 1048576", rendered)
 	}
 	return n, nil
 }

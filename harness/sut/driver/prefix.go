@@ -57,19 +57,22 @@ type prefixBackend struct {
 func (b prefixBackend) Do(
 	ctx context.Context, workload, f, key string, value json.RawMessage,
 ) (_ json.RawMessage, err error) {
-	known := nativeOperations()[workload]
-	i := slices.Index(operationNames(known), f)
+	operations := nativeOperations()[workload]
+	i := slices.Index(operationNames(operations), f)
 	if i < 0 || !slices.Contains(b.capabilities, sut.AbleAll(workload)) {
 		return nil, sut.Failed(b.system.abortUnsafeRun(fmt.Errorf("the operation %s of the workload %s "+
 			"could touch other data in the running cluster; choose another workload", f, workload)))
 	}
+	// Remember the keys that the operation may create, so that [System.removeData] can remove them.
 	var written []string
 	switch {
 	case workload == "append":
 		if value, written, err = prefixSteps(b.system.prefix, value); err != nil {
 			return nil, sut.Failed(b.system.abortUnsafeRun(err))
 		}
-	case workload != "lease" && !known[i].readOnly: // the key of a lease expires
+	case workload == "lease":
+	// The store deletes the key when its lease expires, so there is nothing to remove.
+	case !operations[i].readOnly:
 		written = []string{key}
 	}
 	result, err := b.backend.Do(ctx, workload, f, b.system.prefix+key, value)

@@ -70,7 +70,8 @@ func (s *System) dropTable(ctx context.Context) error {
 func (s *System) removeAll(ctx context.Context, items []any) (leftoverErr error) {
 	nodes, clients := s.servingNodes(), map[sut.Node]*client{}
 	for _, n := range nodes {
-		if clients[n] = s.requestClient(n); s.spec.Program != nil {
+		clients[n] = s.requestClient(n)
+		if s.spec.Program != nil {
 			clients[n] = s.programClient(s.newPrivateProgram(n))
 		}
 		defer clients[n].Close()

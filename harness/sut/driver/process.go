@@ -73,7 +73,7 @@ func (s *System) startProcess(argv []string) (*clientProcess, error) {
 	p := &clientProcess{cmd: s.newCommand(context.Background(), argv),
 		results: make(chan replyOrError), startedAt: time.Now(), alwaysRefused: true}
 	p.cmd.Stderr = &p.stderr
-	if s.spec.Attach != nil { // our standard error is the user's terminal
+	if s.spec.Attach != nil { // do not forward the output, which would reach the user's terminal
 		p.cmd.Stderr = &p.stderr.Buffer
 	}
 	p.kill = sync.OnceFunc(func() { _ = p.cmd.Cancel() }) // it fails only if the process has exited
@@ -123,7 +123,8 @@ const maxReplyBytes = 64 << 20
 func readLine(out *bufio.Reader) (line []byte, _ error) {
 	for len(line) < maxReplyBytes {
 		chunk, err := out.ReadSlice('\n')
-		if line = append(line, chunk...); !errors.Is(err, bufio.ErrBufferFull) {
+		line = append(line, chunk...)
+		if !errors.Is(err, bufio.ErrBufferFull) {
 			return line, err
 		}
 	}
@@ -144,7 +145,8 @@ func (p *clientProcess) waitForExit(rest []byte) error {
 		exitStatus = "with " + strings.Replace(err.Error(), "exit status", "exit code", 1)
 	}
 	text := "it ended " + exitStatus + p.stderr.errorSuffix()
-	if rest = bytes.TrimSpace(rest); len(rest) > 0 {
+	rest = bytes.TrimSpace(rest)
+	if len(rest) > 0 {
 		text += fmt.Sprintf("; on its standard output it wrote %.200q", rest)
 	}
 	return errors.New(text)

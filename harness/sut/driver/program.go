@@ -207,9 +207,10 @@ func (c *programConn) do(ctx context.Context, req request) (resp reply, err erro
 	}
 	if previous := c.proc; previous.replyPending {
 		if _, err := c.awaitReply(ctx); err != nil {
-			// A new program that has not replied may still be starting, or may never flush its output. If
-			// it has read the request and other programs have replied, neither is the case. Mark it as
-			// stuck then, so that it can be replaced and does not block all later requests.
+			// A program without a first reply is normally not replaced, because it may still be starting,
+			// or may have a bug such as not flushing its output. But it has started if it has read the
+			// request, and its code works if other programs have replied. Such a program is stuck, and
+			// must be replaced so that it does not block all later requests.
 			previous.stuck = c.system.programReplied.Load() && isDrained(previous.stdin)
 			return reply{}, sut.Failed(fmt.Errorf("the client program still has an earlier request: %w",
 				err))
@@ -273,12 +274,12 @@ func (r *replyError) err() error {
 	if r == nil {
 		return nil
 	}
-	known, definite := definiteCodes[r.Code]
+	defaultText, definite := definiteCodes[r.Code]
 	if r.Definite != nil {
 		definite = *r.Definite
 	}
 	if r.Text == "" {
-		r.Text = known
+		r.Text = defaultText
 	}
 	err := codedError{fmt.Errorf("code %d: %s", r.Code, r.Text), r.Code}
 	if definite {

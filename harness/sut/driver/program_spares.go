@@ -39,7 +39,8 @@ func (c *programConn) takeSpare() {
 	}
 	for c.proc == nil || c.system.isUselessSpare(c.proc) {
 		c.stopProgram()
-		if c.proc = c.system.popSpare(c.nodeData.Node.ID); c.proc == nil {
+		c.proc = c.system.popSpare(c.nodeData.Node.ID)
+		if c.proc == nil {
 			return
 		}
 	}

@@ -41,6 +41,6 @@ func (c grpcSender) send(
 	if err := errors.Join(bodyErr, metadataErr); err != nil {
 		return transport.Response{}, "", renderError(err)
 	}
-	a, err := c.Call(ctx, r.GRPC, metadata, []byte(body))
-	return a, strings.TrimSpace(r.GRPC + " " + body), err
+	resp, err := c.Call(ctx, r.GRPC, metadata, []byte(body))
+	return resp, strings.TrimSpace(r.GRPC + " " + body), err
 }

@@ -43,8 +43,8 @@ func (c httpSender) send(
 		return transport.Response{}, "", renderError(err)
 	}
 	method, path := cmp.Or(r.Method, http.MethodGet), cmp.Or(r.redirectPath, path)
-	a, err := c.Do(ctx, transport.Request{
+	resp, err := c.Do(ctx, transport.Request{
 		Method: method, Path: path, Type: r.Type, Headers: headers, Body: []byte(body),
 	})
-	return a, strings.TrimSpace(method + " " + path + " " + body), err
+	return resp, strings.TrimSpace(method + " " + path + " " + body), err
 }

@@ -41,8 +41,8 @@ func (c respSender) send(
 			return transport.Response{}, "", renderError(err)
 		}
 	}
-	a, err := c.Do(ctx, args)
-	return a, quoteArgs(args), err
+	resp, err := c.Do(ctx, args)
+	return resp, quoteArgs(args), err
 }
 
 // quoteArgs returns a RESP command as it would be typed.

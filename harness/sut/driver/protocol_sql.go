@@ -43,30 +43,30 @@ func (c sqlSender) Close() { _ = c.client.Close() }
 // send returns the first row as a JSON object, or the code and the message of an error.
 func (c sqlSender) send(
 	ctx context.Context, r outgoingRequest,
-) (a transport.Response, _ string, _ error) {
+) (resp transport.Response, _ string, _ error) {
 	statement, err := r.SQL.render(r.data)
 	if err != nil {
-		return a, "", renderError(err)
+		return resp, "", renderError(err)
 	}
 	fields := map[string]string{}
 	result, err := c.client.Query(ctx, statement)
 	switch e, responded := errors.AsType[*sqlclient.Error](err); {
 	case responded && !sut.Definite(err): // a definite error comes from connecting
 		fields["code"], fields["message"] = e.Code, e.Message
-		a.Error, a.Status, a.Body = true, sqlError, []byte(e.Error())
+		resp.Error, resp.Status, resp.Body = true, sqlError, []byte(e.Error())
 		if sqlclient.IsConfigError(e) {
-			a.Status = sqlBadStatement
+			resp.Status = sqlBadStatement
 		}
 	case err != nil:
-		return a, statement, err
+		return resp, statement, err
 	case len(result.Rows) > 0:
 		for i, name := range result.Columns {
 			fields[name] = result.Rows[0][i]
 		}
 	}
-	a.JSON, _ = json.Marshal(fields) // encoding strings never fails
-	if !a.Error {
-		a.Body = a.JSON
+	resp.JSON, _ = json.Marshal(fields) // encoding strings never fails
+	if !resp.Error {
+		resp.Body = resp.JSON
 	}
-	return a, statement, nil
+	return resp, statement, nil
 }

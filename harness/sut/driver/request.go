@@ -83,31 +83,32 @@ func (c *requestConn) endpoint(r *opSpec, n node) (endpoint transport.Endpoint, 
 	endpoint.Addr = n.hostPort(cmp.Or(r.Port, c.spec.portOf(n)))
 	endpoint.DialTimeout = c.spec.dialTimeout()
 	if c.spec.TLS != nil && !r.Plaintext {
-		at := c.nodeData
-		at.Node = n
+		data := c.nodeData
+		data.Node = n
 		endpoint.TLS, endpoint.CA, endpoint.SkipVerify = true, c.system.ca, c.spec.acceptsAnyCertificate()
-		endpoint.ServerName, err = c.spec.TLS.ServerName.render(at)
+		endpoint.ServerName, err = c.spec.TLS.ServerName.render(data)
 	}
 	return endpoint, err
 }
 
 // classify applies the rules of the request r and of the file to a response.
-func (s *spec) classify(r *opSpec, a responseData) classifiedResponse {
-	matched, err := firstMatch(r.Answers, s.Errors, a)
-	resp := classifiedResponse{responseData: a, rule: matched, meaning: matched.Is, conditionErr: err}
+func (s *spec) classify(r *opSpec, data responseData) classifiedResponse {
+	matched, err := firstMatch(r.Answers, s.Errors, data)
+	resp := classifiedResponse{responseData: data, rule: matched, meaning: matched.Is,
+		conditionErr: err}
 	switch {
 	case err != nil && resp.meaning == meansUnknown:
 		resp.err = err
 	case resp.meaning == meansFail:
-		resp.err = sut.Failed(responseError{status: a.Status, body: a.Body})
+		resp.err = sut.Failed(responseError{status: data.Status, body: data.Body})
 	case resp.meaning == meansUnknown:
 		noRule := matched.From.Position() == ""
-		resp.err = responseError{a.Status, a.Body, noRule && r.protocol().isBadRequest(a.Status),
+		resp.err = responseError{data.Status, data.Body, noRule && r.protocol().isBadRequest(data.Status),
 			r.From.Key}
 	case resp.meaning == meansOK && len(r.Keep) > 0:
 		resp.kept = map[string]string{}
 		for _, name := range slices.Sorted(maps.Keys(r.Keep)) {
-			if resp.kept[name], err = r.Keep[name].render(a); err != nil {
+			if resp.kept[name], err = r.Keep[name].render(data); err != nil {
 				// The response is not quoted, since it may contain a token.
 				resp.meaning, resp.err = meansUnknown, sut.Unreadable(r.Keep[name].from.Wrong(err))
 				break
@@ -128,25 +129,25 @@ func meaningOfError(err error) meaning {
 	return meansUnknown
 }
 
-// firstMatch returns the first rule that matches the response. It tries own, the rules of the
-// request, and then common, the rules under "errors". If none matches, it returns a rule with the
+// firstMatch returns the first rule that matches the response. It tries requestRules first, and
+// then fileRules, which come from the key "errors". If none matches, it returns a rule with the
 // meaning unknown. A gRPC or RESP error can mean something other than fail or unknown only through
 // a rule that lists its status.
 //
 // conditionErr is the error of the first condition that could not be evaluated. Later rules still
 // apply, except for the request's rules without a condition: they mean "otherwise", which requires
 // the earlier conditions to be false.
-func firstMatch(own, common []rule, a responseData) (_ rule, conditionErr error) {
-	for i, r := range slices.Concat(own, common) {
-		statusDiffers := len(r.Status) > 0 && !slices.Contains(r.Status, a.Status)
-		hidesError := len(r.Status) == 0 && a.isError && r.Is != meansFail && r.Is != meansUnknown
-		isFallback := i < len(own) && r.When.Template == nil
+func firstMatch(requestRules, fileRules []rule, data responseData) (_ rule, conditionErr error) {
+	for i, r := range slices.Concat(requestRules, fileRules) {
+		statusDiffers := len(r.Status) > 0 && !slices.Contains(r.Status, data.Status)
+		hidesError := len(r.Status) == 0 && data.isError && r.Is != meansFail && r.Is != meansUnknown
+		isFallback := i < len(requestRules) && r.When.Template == nil
 		if statusDiffers || hidesError || isFallback && conditionErr != nil {
 			continue
 		}
-		holds, err := r.When.holds(a)
+		holds, err := r.When.holds(data)
 		if err != nil && conditionErr == nil {
-			conditionErr = fmt.Errorf("judge the answer %.100q: %w", a.Body, err)
+			conditionErr = fmt.Errorf("judge the answer %.100q: %w", data.Body, err)
 		}
 		if holds && err == nil {
 			return r, conditionErr

@@ -59,15 +59,16 @@ func (c *requestConn) eachStateful(f func(statefulSender)) {
 
 // checkHasValue returns an error if a response to r cannot hold a value, because it is null or may
 // have been truncated.
-func (s *spec) checkHasValue(r *opSpec, a transport.Response) error {
+func (s *spec) checkHasValue(r *opSpec, resp transport.Response) error {
 	switch {
-	case a.Null:
+	case resp.Null:
 		return sut.Unreadable(errors.New(
 			`the reply is null; add the rule {when: "{{.Null}}", is: absent}`))
-	case s.supports("append") || s.supports("grant"): // queues and leases have empty values
-	case a.EndsAtClose && len(a.Body) == 0:
+	case s.supports("append") || s.supports("grant"):
+		// Queues and leases have empty values, so an empty body is no sign of truncation.
+	case resp.EndsAtClose && len(resp.Body) == 0:
 		// A node that is killed after it has sent the headers leaves such a response.
-		if value, _ := r.Value.render(responseData{Headers: a.Headers}); value == "" {
+		if value, _ := r.Value.render(responseData{Headers: resp.Headers}); value == "" {
 			return errors.New("the response may be truncated: it states no length, and the connection " +
 				"closed after the headers")
 		}
@@ -77,19 +78,19 @@ func (s *spec) checkHasValue(r *opSpec, a transport.Response) error {
 
 // status asks the node for its status.
 func (c *requestConn) status(ctx context.Context, spec *statusSpec) (st sut.Status, err error) {
-	a, is, err := c.do(ctx, &spec.opSpec, requestData{readOnly: true})
-	if err != nil || is == meansFollower {
+	resp, class, err := c.do(ctx, &spec.opSpec, requestData{readOnly: true})
+	if err != nil || class == meansFollower {
 		return sut.Status{Role: topology.Follower}, err
 	}
 	var errs [7]error
 	var leader string
-	leader, errs[0] = spec.Leader.renderOptional(a)
+	leader, errs[0] = spec.Leader.renderOptional(resp)
 	st.Leader = c.system.leaderID(leader, c.nodeData.all)
-	st.Role, errs[1] = spec.Role.renderOptional(a)
-	st.Digest, errs[2] = spec.Digest.renderOptional(a)
-	st.Term, errs[3] = spec.Term.renderNumber(a)
-	st.Commit, errs[4] = spec.Commit.renderNumber(a)
-	st.Applied, errs[5] = spec.Applied.renderNumber(a)
-	st.Version, errs[6] = spec.Version.renderOptional(a)
+	st.Role, errs[1] = spec.Role.renderOptional(resp)
+	st.Digest, errs[2] = spec.Digest.renderOptional(resp)
+	st.Term, errs[3] = spec.Term.renderNumber(resp)
+	st.Commit, errs[4] = spec.Commit.renderNumber(resp)
+	st.Applied, errs[5] = spec.Applied.renderNumber(resp)
+	st.Version, errs[6] = spec.Version.renderOptional(resp)
 	return st, errors.Join(errs[:]...)
 }

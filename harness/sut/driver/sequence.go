@@ -68,19 +68,19 @@ func (c *requestConn) sendSequence(
 ) (resp classifiedResponse) {
 	c.eachStateful(statefulSender.Refresh)
 	req.Kept = c.system.keptValues(target)
-	changed := false
+	hasWritten := false
 	for _, r := range append(slices.Clip(op.Before), op) {
 		resp = c.sendAndClassify(ctx, op.From.Key, r, req, destination{target, paths[r]})
 		if resp.meaning == meansOK {
 			maps.Copy(req.Kept, resp.kept)
-			changed = changed || !r.Prepares
+			hasWritten = hasWritten || !r.Prepares
 			continue
 		}
 		if len(op.Before) > 0 {
 			c.eachStateful(statefulSender.Close) // the next operation must not inherit a transaction
 		}
 		switch {
-		case changed:
+		case hasWritten:
 			return classifiedResponse{responseData: resp.responseData, meaning: meansUnknown,
 				err: partialWriteError(resp)}
 		case r.Prepares && resp.meaning == meansUnknown:
@@ -97,7 +97,7 @@ func (c *requestConn) sendSequence(
 // have responded.
 type preparationError struct{ error }
 
-func (u preparationError) Unwrap() error { return u.error }
+func (e preparationError) Unwrap() error { return e.error }
 
 // partialWriteError returns the error of an operation that stopped after one of its requests had
 // changed something. The outcome is unknown, so the error must not wrap the last request's error,
@@ -131,11 +131,11 @@ func (s *System) redirectTarget(
 		return destination{}, err
 	}
 	to, host := destination{node: from}, strings.TrimSpace(target)
-	if u, err := url.Parse(host); err == nil && (u.Host != "" || strings.HasPrefix(u.Path, "/")) {
-		if u.Path != "" {
-			to.path = u.RequestURI()
+	if e, err := url.Parse(host); err == nil && (e.Host != "" || strings.HasPrefix(e.Path, "/")) {
+		if e.Path != "" {
+			to.path = e.RequestURI()
 		}
-		if u.Host == "" {
+		if e.Host == "" {
 			return to, nil
 		}
 	}

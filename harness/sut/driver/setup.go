@@ -81,11 +81,13 @@ func (st *setupState) recordSuccess(step *initSpec, i int, n sut.Node, values ma
 	}
 	for _, name := range step.keptNames() {
 		st.kept[name] = values[name]
+		// When a new step saves this name, the values that nodes have from earlier steps are obsolete.
 		if i == 0 {
 			for _, other := range st.byNode {
-				delete(other.kept, name) // the value of an earlier step
+				delete(other.kept, name)
 			}
 		}
+		// A repeatable step, such as a login, may give each node a different value.
 		if len(step.symptoms()) > 0 {
 			st.forNode(string(n.ID)).kept[name] = values[name]
 		}
@@ -165,11 +167,11 @@ func (s *System) sendStep(
 ) classifiedResponse {
 	c := s.requestConn(n)
 	defer c.Close()
-	at := c.nodeData.Node
+	target := c.nodeData.Node
 	if step.At == firstNode {
-		at = s.nodeDataOf(all[0]).Node
+		target = s.nodeDataOf(all[0]).Node
 	}
-	return c.doAt(ctx, &step.opSpec, requestData{}, at)
+	return c.doAt(ctx, &step.opSpec, requestData{}, target)
 }
 
 // keptValues returns a copy of the values that init keeps, for a request to n. A value is empty

@@ -23,11 +23,11 @@ type symptom struct {
 	When   predicate `json:"when"`
 }
 
-func (sym symptom) matches(a responseData) bool {
-	if len(sym.Status) > 0 && (a.request == nil || !slices.Contains(sym.Status, a.Status)) {
+func (sym symptom) matches(resp responseData) bool {
+	if len(sym.Status) > 0 && (resp.request == nil || !slices.Contains(sym.Status, resp.Status)) {
 		return false
 	}
-	holds, err := sym.When.holds(a)
+	holds, err := sym.When.holds(resp)
 	return holds && err == nil
 }
 
@@ -53,9 +53,9 @@ func (step *initSpec) symptoms() []symptom {
 }
 
 // stepsNeededAfter returns the steps of init whose symptoms match a response.
-func (s *spec) stepsNeededAfter(a responseData) (steps []*initSpec) {
+func (s *spec) stepsNeededAfter(resp responseData) (steps []*initSpec) {
 	for _, step := range s.Init {
-		if slices.ContainsFunc(step.symptoms(), func(sym symptom) bool { return sym.matches(a) }) {
+		if slices.ContainsFunc(step.symptoms(), func(sym symptom) bool { return sym.matches(resp) }) {
 			steps = append(steps, step)
 		}
 	}
@@ -69,14 +69,14 @@ const maxRepairs = 3
 // sendAndRepair is like [requestConn.sendSequence], but repeats the steps of init that the response
 // calls for. It then sends the operation again, if the operation has certainly had no effect.
 func (c *requestConn) sendAndRepair(
-	ctx context.Context, op *opSpec, req requestData, at node, paths map[*opSpec]string,
+	ctx context.Context, op *opSpec, req requestData, target node, paths map[*opSpec]string,
 ) classifiedResponse {
 	if len(c.spec.Init) == 0 || c.spec.isInitStep(op) {
-		return c.sendSequence(ctx, op, req, at, paths)
+		return c.sendSequence(ctx, op, req, target, paths)
 	}
 	for repairs := 0; ; repairs++ {
-		seen, initialised := c.system.repairCount(at)
-		resp := c.sendSequence(ctx, op, req, at, paths)
+		repairsBefore, initialised := c.system.repairCount(target)
+		resp := c.sendSequence(ctx, op, req, target, paths)
 		if !initialised || resp.request == nil {
 			return resp
 		}
@@ -87,11 +87,11 @@ func (c *requestConn) sendAndRepair(
 		if repairs == maxRepairs {
 			return resp.withNote("repeating the steps of init did not help")
 		}
-		if err := c.system.repair(ctx, at, steps, seen); err != nil {
+		if err := c.system.repair(ctx, target, steps, repairsBefore); err != nil {
 			return resp.withNote(err.Error())
 		}
-		changes := func(r *opSpec) bool { return !r.Prepares }
-		mayWrite := !req.readOnly || slices.ContainsFunc(op.Before, changes)
+		isWrite := func(r *opSpec) bool { return !r.Prepares }
+		mayWrite := !req.readOnly || slices.ContainsFunc(op.Before, isWrite)
 		if resp.meaning != meansFail && mayWrite {
 			return resp
 		}
@@ -123,14 +123,14 @@ func (s *spec) suggestRepeat(resp classifiedResponse) classifiedResponse {
 // the text of statusErr, and returns statusErr.
 func (s *System) repairAfterError(ctx context.Context, n sut.Node, statusErr error) error {
 	at := s.nodeDataOf(n)
-	seen, initialised := s.repairCount(at.Node)
+	repairsBefore, initialised := s.repairCount(at.Node)
 	if _, responded := errors.AsType[responseError](statusErr); responded || !initialised {
 		return statusErr
 	}
 	steps := s.spec.stepsNeededAfter(responseData{requestData: requestData{nodeData: at},
 		Body: statusErr.Error()})
 	if len(steps) > 0 {
-		if err := s.repair(ctx, at.Node, steps, seen); err != nil {
+		if err := s.repair(ctx, at.Node, steps, repairsBefore); err != nil {
 			return classifiedResponse{err: statusErr}.withNote(err.Error()).err
 		}
 	}
@@ -144,9 +144,9 @@ func (s *System) repairCount(n node) (repairs int, initialised bool) {
 	return s.setup.forNode(n.ID).repairs, s.initialised
 }
 
-// repair repeats steps for n. seen is the number of repairs of n before the request that showed the
-// symptom; if another client has repaired n since, repair does nothing.
-func (s *System) repair(ctx context.Context, n node, steps []*initSpec, seen int) error {
+// repair repeats steps for n. repairsBefore is the number of repairs of n before the request that
+// showed the symptom. If another client has repaired n since then, repair does nothing.
+func (s *System) repair(ctx context.Context, n node, steps []*initSpec, repairsBefore int) error {
 	s.mu.Lock()
 	state := s.setup.forNode(n.ID)
 	s.mu.Unlock()
@@ -156,7 +156,7 @@ func (s *System) repair(ctx context.Context, n node, steps []*initSpec, seen int
 	case <-ctx.Done():
 		return fmt.Errorf("wait for a repeated step of init: %w", context.Cause(ctx))
 	}
-	if repairs, _ := s.repairCount(n); repairs != seen {
+	if repairs, _ := s.repairCount(n); repairs != repairsBefore {
 		return nil
 	}
 	// The responses to the steps must not be taken for the response to the operation.
@@ -205,16 +205,16 @@ func (s *System) repeatSteps(ctx context.Context, n node, steps []*initSpec) cla
 	return classifiedResponse{}
 }
 
-// adoptLatestValues replaces the values that n has from a step, such as a token, with the latest
-// values of any node, and reports whether they differed. This is tried before a new login, since
-// only the leader may accept logins, or a login may end the session that other nodes use.
+// adoptLatestValues gives n the latest values that step has saved for any node, such as the newest
+// token. It reports whether the values of n changed. This is tried before a new login, since only
+// the leader may accept logins, or a login may end the session that other nodes use.
 func (s *System) adoptLatestValues(n node, step *initSpec) (adopted bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	own := s.setup.forNode(n.ID).kept
+	nodeValues := s.setup.forNode(n.ID).kept
 	for _, name := range step.keptNames() {
-		if value, has := own[name]; has && value != s.setup.kept[name] {
-			own[name], adopted = s.setup.kept[name], true
+		if value, has := nodeValues[name]; has && value != s.setup.kept[name] {
+			nodeValues[name], adopted = s.setup.kept[name], true
 		}
 	}
 	return adopted

@@ -238,9 +238,9 @@ func (s *spec) followersReportOnlyRole(st *statusSpec) bool {
 type validationErrors []error
 
 // addIf records an error at the position of at if invalid is true.
-func (m *validationErrors) addIf(invalid bool, at yamldoc.Value, format string, args ...any) {
+func (errs *validationErrors) addIf(invalid bool, at yamldoc.Value, format string, args ...any) {
 	if invalid {
-		*m = append(*m, at.Errorf(format, args...))
+		*errs = append(*errs, at.Errorf(format, args...))
 	}
 }
 

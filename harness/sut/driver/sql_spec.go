@@ -96,17 +96,17 @@ func (s *spec) validateSQL(errs *validationErrors) {
 		return
 	}
 	errs.addIf(s.Postgres != nil && s.MySQL != nil, at("mysql"), `set either "postgres" or "mysql"`)
-	unused := func(key string, given bool) {
+	rejectKey := func(key string, given bool) {
 		errs.addIf(given, at(key), "remove this key: with %q, raftcheck supplies the operations",
 			db.From.Key)
 	}
-	unused("get", s.Get != nil)
-	unused("put", s.Put != nil)
-	unused("cas", s.CAS != nil)
-	unused("program", s.Program != nil)
-	unused("operations", s.Operations != nil)
-	unused("workloads", s.Workloads != nil)
-	unused("features", s.Features != nil)
+	rejectKey("get", s.Get != nil)
+	rejectKey("put", s.Put != nil)
+	rejectKey("cas", s.CAS != nil)
+	rejectKey("program", s.Program != nil)
+	rejectKey("operations", s.Operations != nil)
+	rejectKey("workloads", s.Workloads != nil)
+	rejectKey("features", s.Features != nil)
 	s.validateTemplates(errs, optionData{},
 		slices.Concat([]fileTemplate{db.User, db.Password, db.Database, db.Isolation}, db.Table,
 			db.Session)...)
@@ -126,19 +126,19 @@ func (db *sqlSpec) config(options map[string]string) (c sqlclient.Config, err er
 		return c, nil
 	}
 	render := func(t fileTemplate) string {
-		filled, renderErr := t.render(optionData{options})
+		rendered, renderErr := t.render(optionData{options})
 		if renderErr != nil && err == nil {
 			err = t.from.Wrong(renderErr)
 		}
-		return filled
+		return rendered
 	}
-	statements := func(all []fileTemplate) (filled []string) {
+	statements := func(all []fileTemplate) (rendered []string) {
 		for _, t := range all {
 			if statement := render(t); statement != "" {
-				filled = append(filled, statement)
+				rendered = append(rendered, statement)
 			}
 		}
-		return filled
+		return rendered
 	}
 	d, level := db.dialect, render(db.Isolation)
 	withSpaces := strings.NewReplacer("-", " ", "_", " ")

@@ -46,7 +46,8 @@ func (s *System) Status(ctx context.Context, n sut.Node) (sut.Status, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	st.ID, s.everReady[n.ID] = n.ID, true
-	if !kind.votes() { // a gateway may pass on the status of a voter
+	if !kind.votes() {
+		// A gateway may pass on the status of a voter, so drop the role, the term and the indexes.
 		return sut.Status{ID: n.ID, Version: st.Version, Access: st.Access}, nil
 	}
 	if s.spec.roleFromAccess(kind) && !s.spec.leaderless() {
@@ -77,6 +78,7 @@ func (s *spec) hasStatus(k kindSpec) bool {
 // checksOnlyPort reports whether a node of the kind counts as ready as soon as its port is open,
 // because it gets neither a status request nor a [System.probe].
 func (s *spec) checksOnlyPort(k kindSpec) bool {
+	// The first kind votes. A probe is needed only if the voters report no status.
 	return !s.hasStatus(k) && (!k.serves() || s.hasStatus(s.allKinds()[0]))
 }
 

@@ -29,7 +29,8 @@ func (e responseError) Error() string { return fmt.Sprintf("status %d: %.200q", 
 func withLastRequest(ctx context.Context, last *string) context.Context {
 	outer := exchange.Observer(ctx)
 	return exchange.WithObserver(ctx, func(e exchange.Exchange) {
-		if *last = e.Request; outer != nil {
+		*last = e.Request
+		if outer != nil {
 			outer(e)
 		}
 	})
@@ -67,10 +68,10 @@ func (s *spec) explainBootError(err error) error {
 		return fmt.Errorf(`%w; check the hosts under "attach" in the system file`, sut.Own(err))
 	}
 	keys := sqlclient.KeysToCheck(err)
-	switch a, _ := errors.AsType[responseError](err); {
+	switch respErr, _ := errors.AsType[responseError](err); {
 	case sut.IsOwn(err):
-	case a.badRequest:
-		keys, err = strconv.Quote(a.key), sut.Own(err)
+	case respErr.badRequest:
+		keys, err = strconv.Quote(respErr.key), sut.Own(err)
 	case sqlclient.IsConfigError(err):
 		err = sut.Own(err)
 	default:

@@ -206,7 +206,7 @@ func (s *System) Lacks(function string) bool {
 	switch function {
 	case "transfer":
 		return s.spec.Transfer == nil && (s.spec.Program == nil || !s.spec.Program.Transfer)
-	case "cas":
+	case "cas": // decided below
 	default:
 		return false
 	}
@@ -289,16 +289,16 @@ func (s *System) command(self sut.Node, all []sut.Node) (sut.Command, error) {
 	return s.commandAt(at, s.spec.kindOf(at.Node).Node)
 }
 
-func (s *System) commandAt(at nodeData, node nodeSpec) (c sut.Command, err error) {
+func (s *System) commandAt(data nodeData, node nodeSpec) (c sut.Command, err error) {
 	c = sut.Command{WorkDir: node.WorkDir, User: node.User, Writable: node.Writable,
 		Unconfined: isTrue(node.Unconfined)}
 	var errs [5]error
-	c.DataDir, errs[4] = s.dataDirOf(at)
-	c.Entrypoint, errs[0] = renderArgs(node.Entrypoint, at)
-	c.Args, errs[1] = renderArgs(node.Args, at)
-	c.Env, errs[2] = renderMap(node.Env, at)
+	c.DataDir, errs[4] = s.dataDirOf(data)
+	c.Entrypoint, errs[0] = renderArgs(node.Entrypoint, data)
+	c.Args, errs[1] = renderArgs(node.Args, data)
+	c.Env, errs[2] = renderMap(node.Env, data)
 	if len(node.Files) > 0 {
-		c.Files, errs[3] = renderMap(node.Files, at)
+		c.Files, errs[3] = renderMap(node.Files, data)
 	}
 	return c, errors.Join(errs[:]...)
 }
@@ -318,16 +318,16 @@ func (s *System) dataDirOf(at nodeData) (string, error) {
 
 // nodeDataIn returns the template data for self. all lists the nodes of its cluster.
 func (s *System) nodeDataIn(self sut.Node, all []sut.Node) nodeData {
-	at := nodeData{Node: s.nodeOf(self, all), Options: s.options, Kinds: map[string][]node{},
+	data := nodeData{Node: s.nodeOf(self, all), Options: s.options, Kinds: map[string][]node{},
 		all: s.nodesOf(all, all)}
-	for _, n := range at.all {
-		at.Kinds[n.Kind] = append(at.Kinds[n.Kind], n)
+	for _, n := range data.all {
+		data.Kinds[n.Kind] = append(data.Kinds[n.Kind], n)
 		if s.spec.votes(n) {
-			at.Nodes = append(at.Nodes, n)
+			data.Nodes = append(data.Nodes, n)
 		}
 	}
-	at.Members = at.Nodes
-	return at
+	data.Members = data.Nodes
+	return data
 }
 
 // Dial implements [sut.System]. The first operation connects, or starts the program.

@@ -128,7 +128,7 @@ func (t fileTemplate) render(data any) (string, error) {
 	}
 	// The marker is not an error if it comes from the response itself, whose body may have the
 	// brackets escaped.
-	if a, isResponse := data.(responseData); isResponse && strings.Contains(a.Body, "no value") {
+	if resp, isResponse := data.(responseData); isResponse && strings.Contains(resp.Body, "no value") {
 		return buf.String(), nil
 	}
 	return "", errMissing
@@ -181,7 +181,8 @@ func (h headers) render(overrides headers, data any) (map[string]string, error) 
 			if err != nil {
 				return nil, fmt.Errorf("header %s: %w", name, err)
 			}
-			if rendered[name] = s; s == "" {
+			rendered[name] = s
+			if s == "" {
 				delete(rendered, name)
 			}
 		}

@@ -106,12 +106,13 @@ func markQuotedZeros(message, sparse any) any {
 // renderResult is like [fileTemplate.render] for the result of an operation. Files write {{or
 // .JSON.value ""}} to allow for a missing field, but that also drops the number 0, which is false.
 // So if the output is empty, the template is executed again with all numbers converted to strings.
-func (t fileTemplate) renderResult(a responseData) (string, error) {
-	if s, err := t.render(a); s != "" {
+func (t fileTemplate) renderResult(resp responseData) (string, error) {
+	if s, err := t.render(resp); s != "" {
 		return s, err
 	}
-	a.JSON, a.Item = replaceScalars(a.JSON, numberAsText), replaceScalars(a.Item, numberAsText)
-	return t.render(a)
+	resp.JSON = replaceScalars(resp.JSON, numberAsText)
+	resp.Item = replaceScalars(resp.Item, numberAsText)
+	return t.render(resp)
 }
 
 // numberAsText returns a number of a response as a string, and any other value as it is.

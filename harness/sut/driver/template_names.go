@@ -18,9 +18,9 @@ func (t fileTemplate) checkNames(data any, options map[string]string, kinds ...s
 	if t.Template == nil || t.Tree == nil {
 		return nil
 	}
-	n := nameChecker{data: reflect.TypeOf(data), options: options, kinds: kinds}
-	n.walk(t.Root, true)
-	return n.err
+	checker := nameChecker{data: reflect.TypeOf(data), options: options, kinds: kinds}
+	checker.walk(t.Root, true)
+	return checker.err
 }
 
 // nameChecker checks the names that a template uses.
@@ -33,83 +33,84 @@ type nameChecker struct {
 
 // walk checks a node of the parse tree. dotIsRoot says that the dot refers to the template's data;
 // it is false inside range and with.
-func (n *nameChecker) walk(part syntax.Node, dotIsRoot bool) {
+func (checker *nameChecker) walk(part syntax.Node, dotIsRoot bool) {
 	switch p := part.(type) {
 	case *syntax.ListNode:
 		if p != nil {
 			for _, inner := range p.Nodes {
-				n.walk(inner, dotIsRoot)
+				checker.walk(inner, dotIsRoot)
 			}
 		}
 	case *syntax.ActionNode:
-		n.walk(p.Pipe, dotIsRoot)
+		checker.walk(p.Pipe, dotIsRoot)
 		if dotIsRoot {
-			n.checkPrintedOption(p.Pipe)
+			checker.checkPrintedOption(p.Pipe)
 		}
 	case *syntax.TemplateNode:
-		n.walk(p.Pipe, dotIsRoot)
+		checker.walk(p.Pipe, dotIsRoot)
 	case *syntax.IfNode:
-		n.walkBranch(&p.BranchNode, dotIsRoot, dotIsRoot)
+		checker.walkBranch(&p.BranchNode, dotIsRoot, dotIsRoot)
 	case *syntax.WithNode:
-		n.walkBranch(&p.BranchNode, dotIsRoot, false)
+		checker.walkBranch(&p.BranchNode, dotIsRoot, false)
 	case *syntax.RangeNode:
-		n.walkBranch(&p.BranchNode, dotIsRoot, false)
+		checker.walkBranch(&p.BranchNode, dotIsRoot, false)
 	case *syntax.PipeNode:
 		if p != nil {
 			for _, c := range p.Cmds {
 				for _, arg := range c.Args {
-					n.walk(arg, dotIsRoot)
+					checker.walk(arg, dotIsRoot)
 				}
 			}
 		}
 	case *syntax.ChainNode:
-		n.walk(p.Node, dotIsRoot)
+		checker.walk(p.Node, dotIsRoot)
 	case *syntax.FieldNode:
 		if dotIsRoot {
-			n.checkPath(p.Ident)
+			checker.checkPath(p.Ident)
 		}
 	case *syntax.VariableNode:
 		if p.Ident[0] == "$" {
-			n.checkPath(p.Ident[1:])
+			checker.checkPath(p.Ident[1:])
 		}
 	}
 }
 
 // walkBranch checks an if, with or range action. rootInBody is the value of dotIsRoot for its body.
-func (n *nameChecker) walkBranch(b *syntax.BranchNode, dotIsRoot, rootInBody bool) {
-	n.walk(b.Pipe, dotIsRoot)
-	options := n.options
-	n.options = nil // the branch may be for an option that the file no longer has
-	n.walk(b.List, rootInBody)
-	n.walk(b.ElseList, dotIsRoot)
-	n.options = options
+func (checker *nameChecker) walkBranch(b *syntax.BranchNode, dotIsRoot, rootInBody bool) {
+	checker.walk(b.Pipe, dotIsRoot)
+	options := checker.options
+	checker.options = nil // the branch may be for an option that the file no longer has
+	checker.walk(b.List, rootInBody)
+	checker.walk(b.ElseList, dotIsRoot)
+	checker.options = options
 }
 
 // checkPath follows a path such as Node.Addr through the data, up to maps and decoded JSON, which
 // may have any name.
-func (n *nameChecker) checkPath(path []string) {
-	typ := n.data
+func (checker *nameChecker) checkPath(path []string) {
+	typ := checker.data
 	for i, name := range path {
-		if typ.Kind() != reflect.Struct || n.err != nil {
+		if typ.Kind() != reflect.Struct || checker.err != nil {
 			return
 		}
 		field, ok := typ.FieldByName(name)
 		if !ok || !field.IsExported() {
-			n.err = fmt.Errorf("there is no .%s: want one of %s", strings.Join(path[:i+1], "."),
+			checker.err = fmt.Errorf("there is no .%s: want one of %s", strings.Join(path[:i+1], "."),
 				strings.Join(fieldsOf(typ, path[:i]), ", "))
 			return
 		}
 		typ = field.Type
-		if name == "Kinds" && i+1 < len(path) && !slices.Contains(n.kinds, path[i+1]) {
-			n.err = fmt.Errorf("there is no kind %q%s", path[i+1], phrase.Suggest(path[i+1], n.kinds))
+		if name == "Kinds" && i+1 < len(path) && !slices.Contains(checker.kinds, path[i+1]) {
+			checker.err = fmt.Errorf("there is no kind %q%s", path[i+1],
+				phrase.Suggest(path[i+1], checker.kinds))
 		}
 	}
 }
 
 // checkPrintedOption checks that an action of the form {{.Options.name}} names a declared option.
 // Other uses, such as comparisons, may name undeclared options.
-func (n *nameChecker) checkPrintedOption(p *syntax.PipeNode) {
-	if n.options == nil || n.err != nil || len(p.Decl) > 0 || len(p.Cmds) != 1 ||
+func (checker *nameChecker) checkPrintedOption(p *syntax.PipeNode) {
+	if checker.options == nil || checker.err != nil || len(p.Decl) > 0 || len(p.Cmds) != 1 ||
 		len(p.Cmds[0].Args) != 1 {
 		return
 	}
@@ -117,8 +118,8 @@ func (n *nameChecker) checkPrintedOption(p *syntax.PipeNode) {
 	if !ok || len(f.Ident) != 2 || f.Ident[0] != "Options" {
 		return
 	}
-	if _, known := n.options[f.Ident[1]]; !known {
-		n.err = fmt.Errorf("there is no option %q: add it to options", f.Ident[1])
+	if _, known := checker.options[f.Ident[1]]; !known {
+		checker.err = fmt.Errorf("there is no option %q: add it to options", f.Ident[1])
 	}
 }
 

@@ -28,11 +28,11 @@ type errorResponse struct {
 	Error   string `json:"error"` // the message, in gateways of 3.5
 }
 
-// neverProposed lists the errors with which etcd rejects a request before it proposes it to Raft,
-// or reports that it did not apply the whole request (server/etcdserver: errors and apply;
+// definiteMessages lists the errors with which etcd rejects a request before it proposes it to
+// Raft, or reports that it did not apply the whole request (server/etcdserver: errors and apply;
 // server/etcdserver/api/v3rpc: util and interceptor). "database space exceeded" is not in the list:
 // the write that exceeds the quota is applied, and gets this error nevertheless.
-var neverProposed = []string{
+var definiteMessages = []string{
 	"etcdserver: too many requests",
 	"etcdserver: request is too large",
 	"etcdserver: rpc not supported for learner",
@@ -61,7 +61,7 @@ func responseError(status int, body []byte) error {
 		unauthenticated:
 		return sut.Failed(err)
 	}
-	for _, m := range neverProposed {
+	for _, m := range definiteMessages {
 		if strings.HasPrefix(r.Message, m) {
 			return sut.Failed(err)
 		}

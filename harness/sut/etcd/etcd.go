@@ -209,7 +209,8 @@ func (c *Conn) call(ctx context.Context, path string, body, response any) error 
 			break
 		}
 		if err = c.callOnce(ctx, path, raw, response); sut.Definite(err) {
-			err = fmt.Errorf("tried again: %w", errors.New(err.Error())) // attempt 1 may have happened
+			// An earlier attempt may have happened, so keep only the text of the definite error.
+			err = fmt.Errorf("tried again: %w", errors.New(err.Error()))
 		}
 	}
 	return err

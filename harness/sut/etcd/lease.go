@@ -9,8 +9,8 @@ import (
 	"github.com/raftcheck/raftcheck/harness/sut"
 )
 
-// Grant implements [sut.Leaser] with two requests. If the first request fails, the key does not
-// exist.
+// Grant implements [sut.Leaser] with two requests: one creates the lease, and the other creates the
+// key. Any error of the first request is definite, because the key is then never created.
 func (c *Conn) Grant(
 	ctx context.Context, key string, ttl time.Duration,
 ) (id string, granted time.Duration, err error) {

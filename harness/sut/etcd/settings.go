@@ -97,14 +97,14 @@ func (s *System) flagsAndEnv() (flags []string, env map[string]string) {
 	maps.Copy(env, s.env)
 	all := settings()
 	for _, name := range slices.Sorted(maps.Keys(all)) {
-		switch set, value := all[name], s.options[name]; {
-		case value == "" || s.userSets(set.flag): // etcd refuses a flag together with its variable
-		case !set.wasExperimental:
-			flags = append(flags, "--"+set.flag+"="+value)
+		switch opt, value := all[name], s.options[name]; {
+		case value == "" || s.userSets(opt.flag): // etcd refuses a flag together with its variable
+		case !opt.wasExperimental:
+			flags = append(flags, "--"+opt.flag+"="+value)
 		case s.options["names"] == "experimental":
-			env["ETCD_EXPERIMENTAL_"+variableOf(set.flag)] = value
+			env["ETCD_EXPERIMENTAL_"+variableOf(opt.flag)] = value
 		default:
-			env["ETCD_"+variableOf(set.flag)] = value
+			env["ETCD_"+variableOf(opt.flag)] = value
 		}
 	}
 	return append(flags, s.args...), env
@@ -127,9 +127,9 @@ func (s *System) OptionValues() map[string][]string {
 		// Before 3.7, most runs with txns=fail are invalid, which would hide other bugs.
 		"txns": append(slices.Repeat([]string{"succeed"}, 9), "fail"),
 	}
-	for name, set := range settings() {
-		if !s.userSets(set.flag) {
-			all[name] = set.values
+	for name, opt := range settings() {
+		if !s.userSets(opt.flag) {
+			all[name] = opt.values
 		}
 	}
 	return all

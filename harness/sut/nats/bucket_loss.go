@@ -30,22 +30,22 @@ type notFoundStreak struct {
 
 // recordRead records err, the result of a read on a node, and reports whether the bucket already
 // counted as lost when the read was sent.
-func (a *lossDetector) recordRead(node string, sentAt time.Time, err error) bool {
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	if a.byNode == nil {
-		a.byNode = &map[string]notFoundStreak{}
+func (d *lossDetector) recordRead(node string, sentAt time.Time, err error) bool {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if d.byNode == nil {
+		d.byNode = &map[string]notFoundStreak{}
 	}
-	byNode := *a.byNode
+	byNode := *d.byNode
 	if !hasCode(err, noStream) {
 		delete(byNode, node)
 		return false
 	}
-	series, ok := byNode[node]
+	streak, ok := byNode[node]
 	if !ok {
-		series.since = time.Now()
+		streak.since = time.Now()
 	}
-	series.count++
-	byNode[node] = series
-	return series.count >= lostAfterReads && sentAt.Sub(series.since) >= lostAfter
+	streak.count++
+	byNode[node] = streak
+	return streak.count >= lostAfterReads && sentAt.Sub(streak.since) >= lostAfter
 }

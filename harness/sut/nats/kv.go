@@ -56,14 +56,14 @@ func (c *Conn) call(ctx context.Context, m *nats.Msg, response any) error {
 	if err != nil {
 		return err
 	}
-	var failed struct {
+	var envelope struct {
 		Error *apiError `json:"error"`
 	}
-	if err := json.Unmarshal(reply.Data, &failed); err != nil {
+	if err := json.Unmarshal(reply.Data, &envelope); err != nil {
 		return fmt.Errorf("answer %.100q: %w", reply.Data, err)
 	}
-	if failed.Error != nil {
-		return failed.Error
+	if envelope.Error != nil {
+		return envelope.Error
 	}
 	return json.Unmarshal(reply.Data, response)
 }

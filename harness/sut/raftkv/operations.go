@@ -147,7 +147,7 @@ func encodeSteps(from []sut.Step) []step {
 	out := make([]step, len(from))
 	for i, s := range from {
 		if s.Do == sut.StepFail {
-			s.Do = sut.StepIncrement
+			s.Do = sut.StepIncrement // fails, because the key of a StepFail does not hold a number
 		}
 		out[i] = step{s.Do, s.Key, s.Value}
 	}
@@ -161,11 +161,11 @@ func (c *Conn) Txn(ctx context.Context, t sut.Txn) (res sut.TxnResult, err error
 		Then []step      `json:"then"`
 		Else []step      `json:"else"`
 	}{Then: encodeSteps(t.Then), Else: encodeSteps(t.Else)}
-	for _, w := range t.If {
-		if w.Version != nil && *w.Version == 0 {
-			w.Version, w.Exists = nil, new(bool)
+	for _, cond := range t.If {
+		if cond.Version != nil && *cond.Version == 0 {
+			cond.Version, cond.Exists = nil, new(bool)
 		}
-		req.If = append(req.If, condition(w))
+		req.If = append(req.If, condition(cond))
 	}
 	var resp struct {
 		Succeeded bool            `json:"succeeded"`
@@ -174,18 +174,18 @@ func (c *Conn) Txn(ctx context.Context, t sut.Txn) (res sut.TxnResult, err error
 	if err := c.post(ctx, "txn", req, &resp); err != nil {
 		return res, err
 	}
-	done := t.Then
+	stepsRun := t.Then
 	if !resp.Succeeded {
-		done = t.Else
+		stepsRun = t.Else
 	}
-	if len(resp.Results) != len(done) {
+	if len(resp.Results) != len(stepsRun) {
 		return res, sut.Unreadable(fmt.Errorf("txn: the node answers %d results to %d steps",
-			len(resp.Results), len(done)))
+			len(resp.Results), len(stepsRun)))
 	}
 	res.Succeeded = resp.Succeeded
 	for i, r := range resp.Results {
 		res.Values = append(res.Values, r.value())
-		if done[i].Do != sut.StepGet {
+		if stepsRun[i].Do != sut.StepGet {
 			res.Version = max(res.Version, r.Version)
 		}
 	}

@@ -111,10 +111,10 @@ func (s System) Status(ctx context.Context, n sut.Node) (sut.Status, error) {
 // Conn is a client of one node. A view is a copy of a Conn that sends one retryable request; see
 // [Conn.Once].
 type Conn struct {
-	base   string
-	client *httpclient.Client
-	shared bool        // client is shared with other connections
-	leader *sut.NodeID // see [Conn.Leader]; shared with views
+	base         string
+	client       *httpclient.Client
+	sharesClient bool        // client is shared with other connections
+	leader       *sut.NodeID // see [Conn.Leader]; shared with views
 
 	// session is the open session of [Conn.Once], or 0. seq is the last sequence number used in it.
 	session, seq uint64
@@ -125,17 +125,17 @@ type Conn struct {
 	// companionID identifies a request to send concurrently, or is nil; see [Conn.sendCompanion].
 	companionID *requestID
 
-	reads int // the number of reads
-	sent  int // the number of requests
+	readCount    int // the number of reads
+	requestCount int // the number of requests
 }
 
 func (s System) conn(n sut.Node) *Conn {
 	c := &Conn{
 		leader: new(sut.NodeID),
 		base:   "http://" + netip.AddrPortFrom(n.Addr, clientPort).String(),
-		client: s.client, shared: s.client != nil,
+		client: s.client, sharesClient: s.client != nil,
 	}
-	if !c.shared {
+	if !c.sharesClient {
 		c.client = newClient()
 	}
 	return c
@@ -149,7 +149,7 @@ func (c *Conn) Leader() sut.NodeID { return *c.leader }
 
 // Close implements [sut.Conn].
 func (c *Conn) Close() error {
-	if !c.shared {
+	if !c.sharesClient {
 		c.client.Close()
 	}
 	return nil
@@ -175,7 +175,8 @@ func (resp valueResponse) value() sut.Value {
 // Get implements [sut.KV]: a linearizable read.
 func (c *Conn) Get(ctx context.Context, key string) (sut.Value, error) {
 	mode := ""
-	if c.reads++; c.reads%logReadEvery == 0 {
+	c.readCount++
+	if c.readCount%logReadEvery == 0 {
 		mode = "log"
 	}
 	return c.get(ctx, key, mode)
@@ -215,7 +216,8 @@ func (c *Conn) post(ctx context.Context, op string, body, response any) error {
 	if id := c.viewID; id != nil {
 		extraFields["session"], extraFields["seq"], extraFields["ack"] = id.Session, id.Seq, id.Ack
 	}
-	if c.sent++; c.sent%shortTimeoutEvery == 0 {
+	c.requestCount++
+	if c.requestCount%shortTimeoutEvery == 0 {
 		extraFields["timeout_ms"] = shortTimeoutMS
 	}
 	raw, err := json.Marshal(body)

@@ -68,11 +68,11 @@ func (s *scanner) appendAtom() error {
 // appendNumber appends an integer or a decimal. It appends a ratio as a string, and likewise any
 // token that turns out not to be a number, because some tools print dates without quotes.
 func appendNumber(out, t []byte) []byte {
-	if plain := isPlainInteger(t); plain {
+	if isPlainInteger(t) {
 		return append(out, t...)
 	}
 	n := bytes.TrimPrefix(t, []byte{'+'})
-	n = bytes.TrimRight(n, "NM")
+	n = bytes.TrimRight(n, "NM") // Clojure's suffixes for big integers and decimals
 	if string(n) == "-0" {
 		return append(out, '0')
 	}

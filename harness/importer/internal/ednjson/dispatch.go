@@ -2,8 +2,8 @@ package ednjson
 
 import "bytes"
 
-// isTag reports whether the # at the current offset begins a tag, that the current offsets, whether
-// a name or a namespace follows.
+// isTag reports whether the # at the current offset begins a tag. It does if a letter follows, as
+// in #inst, or the colon of a namespace.
 func (s *scanner) isTag() bool {
 	if s.i+1 >= len(s.b) {
 		return false

@@ -158,14 +158,15 @@ func (r *Reader) step() error {
 
 // skipMember reads the value of a member that is not on the path. r.out holds its name.
 func (r *Reader) skipMember() error {
-	name, begun, from := len(r.out), r.inForm, r.i
+	nameLen, wasInForm, from := len(r.out), r.inForm, r.i
 	r.inForm = true
 	if err := r.appendValue(1); err != nil {
 		return err
 	}
-	if r.inForm = begun; r.OnSkip != nil {
+	r.inForm = wasInForm
+	if r.OnSkip != nil {
 		line := r.line + bytes.Count(r.buf[r.pos:from], []byte{'\n'})
-		r.OnSkip(string(r.out[:name]), r.out[name:], line)
+		r.OnSkip(string(r.out[:nameLen]), r.out[nameLen:], line)
 	}
 	return nil
 }
@@ -227,11 +228,11 @@ func (r *Reader) fill() error {
 
 // withLine adds the line number to a scanError.
 func (r *Reader) withLine(err error) error {
-	m, ok := errors.AsType[scanError](err)
+	scanErr, ok := errors.AsType[scanError](err)
 	if !ok {
 		return err
 	}
-	return &SyntaxError{r.line + bytes.Count(r.buf[r.pos:m.at], []byte{'\n'}), m.text}
+	return &SyntaxError{r.line + bytes.Count(r.buf[r.pos:scanErr.offset], []byte{'\n'}), scanErr.text}
 }
 
 // Value returns the first form in text as JSON, and the text after it. If the form does not end

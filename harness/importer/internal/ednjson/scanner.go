@@ -25,18 +25,18 @@ type scanner struct {
 // span locates a map entry in out: the key is out[from:colon] and the value is out[colon:to].
 type span struct{ from, colon, to int }
 
-func (s *scanner) reset(b []byte, at int, last bool) {
-	s.b, s.i, s.atEOF, s.inForm = b, at, last, false
+func (s *scanner) reset(b []byte, at int, atEOF bool) {
+	s.b, s.i, s.atEOF, s.inForm = b, at, atEOF, false
 	s.out, s.spans = s.out[:0], s.spans[:0]
 }
 
 // scanError is a syntax error at an offset in b.
 type scanError struct {
-	at   int
-	text string
+	offset int
+	text   string
 }
 
-func (m scanError) Error() string { return m.text }
+func (e scanError) Error() string { return e.text }
 
 func (s *scanner) errorf(format string, args ...any) error {
 	return scanError{min(s.i, len(s.b)), fmt.Sprintf(format, args...)}
@@ -110,12 +110,12 @@ func (s *scanner) skipComment() error {
 
 // skipForm reads a form and discards it.
 func (s *scanner) skipForm(depth int) error {
-	n, begun := len(s.out), s.inForm
+	n, wasInForm := len(s.out), s.inForm
 	s.inForm = true
 	err := s.appendValue(depth)
 	s.out = s.out[:n]
 	if err == nil {
-		s.inForm = begun
+		s.inForm = wasInForm
 	}
 	return err
 }
@@ -170,10 +170,10 @@ func (s *scanner) appendValue(depth int) error {
 
 // appendList appends the forms up to the closing bracket end as an array. It sorts the elements of
 // a set.
-func (s *scanner) appendList(end byte, depth int, set bool) error {
+func (s *scanner) appendList(end byte, depth int, isSet bool) error {
 	s.out = append(s.out, '[')
 	begin := len(s.out)
-	var at []span
+	var elements []span
 	for {
 		c, err := s.skipSpace()
 		if err == nil && c == end {
@@ -194,11 +194,11 @@ func (s *scanner) appendList(end byte, depth int, set bool) error {
 		if err != nil {
 			return err
 		}
-		if set {
-			at = append(at, span{from, len(s.out), len(s.out)})
+		if isSet {
+			elements = append(elements, span{from, len(s.out), len(s.out)})
 		}
 	}
-	s.sort(begin, at)
+	s.sort(begin, elements)
 	s.out = append(s.out, ']')
 	return nil
 }
@@ -207,7 +207,7 @@ func (s *scanner) appendList(end byte, depth int, set bool) error {
 func (s *scanner) appendObject(depth int) error {
 	s.out = append(s.out, '{')
 	begin := len(s.out)
-	var at []span
+	var entries []span
 	for {
 		c, err := s.skipSpace()
 		if err == nil && c == '}' {
@@ -234,9 +234,9 @@ func (s *scanner) appendObject(depth int) error {
 		if err != nil {
 			return err
 		}
-		at = append(at, span{from, colon, len(s.out)})
+		entries = append(entries, span{from, colon, len(s.out)})
 	}
-	s.sort(begin, at)
+	s.sort(begin, entries)
 	s.out = append(s.out, '}')
 	return nil
 }
@@ -265,7 +265,8 @@ func (s *scanner) appendEntryValue(depth int) error {
 
 // appendEntries appends the names and values of an operation's top-level map.
 func (s *scanner) appendEntries(end byte, depth int) error {
-	s.spans = append(s.spans[:0], span{})[:0] // not nil, even for an empty map
+	// To [Reader.Next], nil spans mean that no map was read, so an empty map needs a non-nil slice.
+	s.spans = append(s.spans[:0], span{})[:0]
 	for {
 		c, err := s.skipSpace()
 		if err != nil {

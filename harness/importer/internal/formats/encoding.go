@@ -43,7 +43,7 @@ func decodedText(in io.Reader) (*bufio.Reader, error) {
 	if bytes.HasPrefix(head, []byte("PK\x03\x04")) {
 		return unzip(buf)
 	}
-	if order, wide := utf16Order(head); wide {
+	if order, isUTF16 := utf16Order(head); isUTF16 {
 		utf16 := unicode.UTF16(order, unicode.UseBOM)
 		return bufio.NewReaderSize(transform.NewReader(buf, utf16.NewDecoder()), headSize), nil
 	}
@@ -112,7 +112,7 @@ func (r crToLF) Read(b []byte) (int, error) {
 }
 
 // utf16Order reports whether head looks like UTF-16, and returns its byte order.
-func utf16Order(head []byte) (order unicode.Endianness, wide bool) {
+func utf16Order(head []byte) (order unicode.Endianness, isUTF16 bool) {
 	switch {
 	case len(head) < 4:
 		return order, false

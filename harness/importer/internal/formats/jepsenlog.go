@@ -120,7 +120,8 @@ func (r *jepsenLogReader) parse(op [][]byte) ([]ednjson.Entry, error) {
 func (r *jepsenLogReader) continueValue(begin []byte) (value, rest []byte, err error) {
 	text, line := slices.Clone(begin), r.line
 	for len(text) < ednjson.MaxForm && r.scan() {
-		if r.pushedBack = matchOperation(r.lines.Bytes()) != nil; r.pushedBack {
+		r.pushedBack = matchOperation(r.lines.Bytes()) != nil
+		if r.pushedBack {
 			break
 		}
 		text = append(append(text, '\n'), r.lines.Bytes()...)

@@ -30,7 +30,7 @@ var objectStart = regexp.MustCompile(`\{\s*["']`)
 // pair matches name=value, where the value may be quoted.
 var pair = regexp.MustCompile(`(?:^|\s)([A-Za-z_][\w.\-]*)=("(?:[^"\\]|\\.)*"|\S*)`)
 
-// hasPairs reports whether head has a line whose pairs give a function or a duration.
+// hasPairs reports whether head has a line with at least three fields that look like an operation.
 func hasPairs(head []byte, isOperation func([]ednjson.Entry) bool) bool {
 	for line := range bytes.Lines(head) {
 		if all := entriesIn(line); len(all) >= 3 && isOperation(all) {

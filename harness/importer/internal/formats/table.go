@@ -34,27 +34,28 @@ func delimiterOf(line []byte) (delimiter string, n int) {
 // headerOf returns the line with the column names, or nil, and the number of lines above it.
 // Spreadsheets may put titles above the header, so it is not always the first line. It is the first
 // line with two recognised names or, failing that, the first line that [looksLikeHeader].
-func headerOf(head []byte, isFieldName func(string) bool) (header []byte, above int) {
+func headerOf(head []byte, isFieldName func(string) bool) (header []byte, linesAbove int) {
 	const maxLines = 20
-	n, at := 0, 0
+	n, offset := 0, 0
 	for line := range bytes.Lines(head) {
-		delimiter, cells := delimiterOf(line)
-		known := 0
+		delimiter, separators := delimiterOf(line)
+		knownNames := 0
 		for cell := range strings.SplitSeq(string(line), delimiter) {
 			if isFieldName(strings.Trim(cell, "\" \r\n")) {
-				known++
+				knownNames++
 			}
 		}
-		if cells >= 2 &&
-			(known >= 2 || header == nil && looksLikeHeader(line, head[at+len(line):], delimiter)) {
-			header, above = line, n
+		if separators >= 2 &&
+			(knownNames >= 2 || header == nil && looksLikeHeader(line, head[offset+len(line):], delimiter)) {
+			header, linesAbove = line, n
 		}
-		at += len(line)
-		if n++; known >= 2 && cells >= 2 || n == maxLines {
+		offset += len(line)
+		n++
+		if knownNames >= 2 && separators >= 2 || n == maxLines {
 			break
 		}
 	}
-	return header, above
+	return header, linesAbove
 }
 
 // isTable reports whether a file begins with the names of columns.
@@ -81,8 +82,8 @@ type tableReader struct {
 func (r *tableReader) Text() string { return string(r.row.text) }
 
 func newTableReader(in *bufio.Reader, head []byte, opts Options) (*tableReader, error) {
-	header, above := headerOf(head, opts.IsFieldName)
-	for i := range above {
+	header, linesAbove := headerOf(head, opts.IsFieldName)
+	for i := range linesAbove {
 		title, err := in.ReadString('\n')
 		if err != nil {
 			return nil, err
@@ -99,7 +100,7 @@ func newTableReader(in *bufio.Reader, head []byte, opts Options) (*tableReader, 
 	r := csv.NewReader(row)
 	r.Comma = rune(delimiter[0])
 	r.FieldsPerRecord = -1
-	return &tableReader{in: r, row: row, titleLines: above, skip: opts.SkipLine}, nil
+	return &tableReader{in: r, row: row, titleLines: linesAbove, skip: opts.SkipLine}, nil
 }
 
 // rowText reads one line at a time and keeps the text of the current row. It rejects a row that is

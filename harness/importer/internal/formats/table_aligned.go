@@ -31,12 +31,12 @@ func alignedCells(line []byte) (cells []extent) {
 // assignColumns assigns each cell of a row to the column whose name stands above it, for a row in
 // which some cells are empty. It returns false if a cell is not below exactly one name.
 func (r *tableReader) assignColumns(cells *[]string) bool {
-	at := alignedCells(r.row.text)
+	positions := alignedCells(r.row.text)
 	placed := make([]string, len(r.names))
-	if len(at) != len(*cells) || len(r.columns) != len(r.names) {
+	if len(positions) != len(*cells) || len(r.columns) != len(r.names) {
 		return false
 	}
-	for i, cell := range at {
+	for i, cell := range positions {
 		column := -1
 		for k, name := range r.columns {
 			if cell.from < name.to && name.from < cell.to {

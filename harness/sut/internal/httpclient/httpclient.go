@@ -60,7 +60,8 @@ func NewRequest(ctx context.Context, base string, r Request) (*http.Request, err
 		req.Header.Set("Content-Type", r.Type)
 	}
 	for name, value := range r.Headers {
-		if req.Header.Set(name, value); strings.EqualFold(name, "Host") {
+		req.Header.Set(name, value)
+		if strings.EqualFold(name, "Host") {
 			req.Host = value // net/http ignores the Host header
 		}
 	}

@@ -89,9 +89,9 @@ type settingError struct {
 
 func (e settingError) Unwrap() error { return e.error }
 
-// withKeys annotates err with keys, a phrase that names keys of the system file. It returns nil if
-// err is nil.
-func withKeys(err error, keys string) error {
+// withKeysToCheck annotates err with the keys of the system file that may have caused it; see
+// [KeysToCheck]. It returns nil if err is nil.
+func withKeysToCheck(err error, keys string) error {
 	if err == nil {
 		return nil
 	}

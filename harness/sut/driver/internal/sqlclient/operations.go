@@ -43,7 +43,9 @@ func (c *Client) execWrite(
 		matched = r.matched > 0
 		return err
 	})
-	if err == nil { // a transaction that changes nothing is not replicated, so it may be stale
+	if err == nil {
+		// A transaction that changes nothing is not replicated, so its result may be stale. Record it as
+		// a read, so that checkers demand no more of it than of other reads.
 		exchange.RecordOrigin(ctx, exchange.Origin{Read: !matched})
 	}
 	return matched, err
@@ -181,7 +183,8 @@ func (c *Client) runStep(
 		statement, args = d.delete, args[:1]
 	case s.Do == sut.StepIncrement:
 		return sut.Value{}, sut.Own(fmt.Errorf("step %s: %w", s.Do, errors.ErrUnsupported))
-	case s.Do == sut.StepFail || absent[s.Key]: // the key of a failing step exists
+	case s.Do == sut.StepFail || absent[s.Key]:
+		// The key of a StepFail exists already, so the INSERT fails as that step requires.
 		statement = d.insert
 	case s.Do == sut.StepAppend:
 		statement = d.append

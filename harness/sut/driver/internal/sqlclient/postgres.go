@@ -73,8 +73,9 @@ func connectPostgres(ctx context.Context, socket net.Conn, c *Config) (connectio
 		return []string{c.Addr}, nil
 	}
 	config.RuntimeParams = map[string]string{"application_name": "raftcheck"}
-	// After a timeout, pgconn dials again to cancel the statement. That would end the wait of a COMMIT
-	// for its standby, and show other clients a write that a failover can lose.
+	// After a timeout, pgconn dials again to cancel the statement. A cancelled COMMIT stops waiting
+	// for its standby, so other clients would see a write that a failover can lose. Refuse every dial
+	// after the first to prevent this.
 	var dialed atomic.Bool
 	config.DialFunc = func(context.Context, string, string) (net.Conn, error) {
 		if dialed.Swap(true) {

@@ -29,8 +29,8 @@ type Config struct {
 	Rules          []Rule
 }
 
-// ForSetup returns a configuration that works before [Table.Ensure]: in MySQL, it selects no
-// database.
+// ForSetup returns a configuration that works before [Table.Ensure]. In MySQL it selects no
+// database, because the database may not exist yet.
 func (c Config) ForSetup() Config {
 	if c.Dialect.createDatabase != nil {
 		c.Database = ""
@@ -102,7 +102,6 @@ func (c *Client) start(ctx context.Context, operation string) error {
 		c.report(ctx, "log in as "+c.config.User, Result{}, err, "")
 		return err
 	}
-	isolate, _ := c.config.Dialect.isolationStatements(c.config.Isolation)
 	for _, statement := range c.config.Dialect.timeouts {
 		// The server may refuse these statements, so only a lost connection is an error, and the
 		// observer is not told about them.
@@ -110,9 +109,10 @@ func (c *Client) start(ctx context.Context, operation string) error {
 			return sut.Failed(err)
 		}
 	}
-	err := withKeys(c.queryAll(ctx, c.config.Session), `"session"`)
+	err := withKeysToCheck(c.queryAll(ctx, c.config.Session), `"session"`)
 	if err == nil {
-		err = withKeys(c.queryAll(ctx, isolate), `"isolation"`)
+		statements, _ := c.config.Dialect.isolationStatements(c.config.Isolation)
+		err = withKeysToCheck(c.queryAll(ctx, statements), `"isolation"`)
 	}
 	if err != nil {
 		_ = c.Close()
@@ -134,7 +134,7 @@ func (c *Client) logIn(ctx context.Context) (err error) {
 	case e.Code == hostBlocked:
 		return sut.Own(fmt.Errorf("%w; start the server with skip-name-resolve", err))
 	}
-	return withKeys(err, `"user", "password" and "database"`)
+	return withKeysToCheck(err, `"user", "password" and "database"`)
 }
 
 // sendFunc is a way to send a statement: connection.query or connection.exec.
@@ -164,8 +164,8 @@ func (c *Client) closeUnlessRefused(ctx context.Context, err error) error {
 	return err
 }
 
-// run sends and reports a statement that has no effect without a later COMMIT, so that every error
-// is definite.
+// run sends a statement and reports it to the observer. The statement must have no effect without a
+// later COMMIT, because run marks every error as definite.
 func (c *Client) run(
 	ctx context.Context, via sendFunc, statement string, args ...string,
 ) (Result, error) {

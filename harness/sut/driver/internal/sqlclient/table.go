@@ -117,19 +117,20 @@ func (a *attempt) run(ctx context.Context, c *Client, config Config) {
 func (c *Client) createTable(ctx context.Context, config Config) error {
 	if create := config.Dialect.createDatabase; create != nil {
 		if err := c.queryAll(ctx, create(config.Database)); err != nil {
-			return withKeys(err, `"user" and "database"`)
+			return withKeysToCheck(err, `"user" and "database"`)
 		}
 	}
 	err := c.queryAll(ctx, config.Table)
 	if slices.Equal(config.Table, []string{config.Dialect.Table}) {
-		return withKeys(err, `"user" and "table"`)
+		return withKeysToCheck(err, `"user" and "table"`)
 	}
 	if err != nil {
-		return withKeys(err, `"table"`)
+		return withKeysToCheck(err, `"table"`)
 	}
-	// Only this connection is sure to see the new table. Other errors are left to [Client.Status].
+	// The file has its own statements, so check that they created the right table. Check here, since
+	// other connections may not see the new table yet. [Client.Status] reports any other error.
 	if _, err := c.run(ctx, connection.query, config.Dialect.get, "ready"); lacksTableOrColumn(err) {
-		return withKeys(sut.Hopeless(fmt.Errorf(
+		return withKeysToCheck(sut.Hopeless(fmt.Errorf(
 			`%w; "table" must create the table raftcheck with the columns k and v`, err)), `"table"`)
 	}
 	return nil

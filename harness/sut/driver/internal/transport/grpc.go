@@ -62,20 +62,21 @@ func (c *GRPC) Call(
 		return Response{}, sut.Failed(sut.Own(
 			fmt.Errorf("the body is not a valid %s: %w", m.Input().FullName(), err)))
 	}
-	a, err := c.call(ctx, name, metadata, message)
-	if err != nil || a.Error {
-		return a, err
+	resp, err := c.call(ctx, name, metadata, message)
+	if err != nil || resp.Error {
+		return resp, err
 	}
-	wire := a.Body
-	if a.Body, err = m.decode(wire, true); bytes.Contains(a.Body, []byte(`"0"`)) {
-		a.Sparse, err = m.decode(wire, false)
+	wire := resp.Body
+	resp.Body, err = m.decode(wire, true)
+	if bytes.Contains(resp.Body, []byte(`"0"`)) { // see [Response.Sparse]
+		resp.Sparse, err = m.decode(wire, false)
 	}
 	if err != nil {
 		return Response{}, sut.Unreadable(
 			fmt.Errorf("the answer is not a valid %s: %w", m.Output().FullName(), err))
 	}
-	a.JSON = a.Body
-	return a, nil
+	resp.JSON = resp.Body
+	return resp, nil
 }
 
 // call is like [GRPC.Call] for messages in the wire format.
@@ -84,44 +85,45 @@ func (c *GRPC) call(
 ) (Response, error) {
 	headers := map[string]string{"TE": "trailers"}
 	maps.Copy(headers, metadata)
-	got, err := c.http.Do(ctx, Request{
+	httpResp, err := c.http.Do(ctx, Request{
 		Method: http.MethodPost, Path: "/" + name, Type: "application/grpc", Headers: headers,
 		Body: append(binary.BigEndian.AppendUint32([]byte{0}, uint32(len(message))), message...),
 	})
 	if err != nil {
 		return Response{}, err
 	}
-	code, err := strconv.ParseUint(got.Headers["grpc-status"], 10, 16)
-	if err != nil && got.Status != http.StatusOK { // from a proxy, or a server that is not gRPC
-		return Response{Status: codeOfHTTP(got.Status), Error: true, Headers: got.Headers,
-			Body: fmt.Appendf(nil, "HTTP status %d: %.200s", got.Status, got.Body)}, nil
+	code, err := strconv.ParseUint(httpResp.Headers["grpc-status"], 10, 16)
+	if err != nil && httpResp.Status != http.StatusOK { // from a proxy, or a server that is not gRPC
+		return Response{Status: codeOfHTTP(httpResp.Status), Error: true, Headers: httpResp.Headers,
+			Body: fmt.Appendf(nil, "HTTP status %d: %.200s", httpResp.Status, httpResp.Body)}, nil
 	}
 	if err != nil {
 		return Response{}, fmt.Errorf("the answer has no gRPC status: HTTP status %d: %.200q",
-			got.Status, got.Body)
+			httpResp.Status, httpResp.Body)
 	}
-	a := Response{Status: int(code), Error: code != 0, Headers: got.Headers}
-	if a.Error {
-		text := got.Headers["grpc-message"]
+	resp := Response{Status: int(code), Error: code != 0, Headers: httpResp.Headers}
+	if resp.Error {
+		text := httpResp.Headers["grpc-message"]
 		if plain, err := url.PathUnescape(text); err == nil {
 			text = plain
 		}
-		a.Body = []byte(text)
-		return a, nil
+		resp.Body = []byte(text)
+		return resp, nil
 	}
-	if len(got.Body) < prefixSize || got.Body[0] > 1 ||
-		int(binary.BigEndian.Uint32(got.Body[1:])) != len(got.Body)-prefixSize {
+	if len(httpResp.Body) < prefixSize || httpResp.Body[0] > 1 ||
+		int(binary.BigEndian.Uint32(httpResp.Body[1:])) != len(httpResp.Body)-prefixSize {
 		return Response{}, sut.Unreadable(errors.New("the answer is not exactly one message"))
 	}
-	if a.Body = got.Body[prefixSize:]; got.Body[0] == 0 {
-		return a, nil
+	resp.Body = httpResp.Body[prefixSize:]
+	if httpResp.Body[0] == 0 { // not compressed
+		return resp, nil
 	}
-	coding := got.Headers["grpc-encoding"]
+	coding := httpResp.Headers["grpc-encoding"]
 	if coding == "" || coding == "identity" {
 		return Response{}, sut.Unreadable(errors.New("the answer is compressed, but names no encoding"))
 	}
-	a.Body, err = httpbody.Decode(coding, a.Body)
-	return a, sut.Unreadable(err)
+	resp.Body, err = httpbody.Decode(coding, resp.Body)
+	return resp, sut.Unreadable(err)
 }
 
 // codeOfHTTP returns the gRPC status of a response that has only an HTTP status, as gRPC's

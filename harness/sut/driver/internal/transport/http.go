@@ -46,9 +46,9 @@ func (c *HTTP) Do(ctx context.Context, r Request) (Response, error) {
 	if err != nil {
 		return Response{}, sut.Failed(fmt.Errorf("%s %s: %w", r.Method, r.Path, err))
 	}
-	a, err := c.roundTrip(req)
+	result, err := c.roundTrip(req)
 	if err == nil || sut.Definite(err) {
-		return a, err
+		return result, err
 	}
 	c.Close()
 	return Response{}, fmt.Errorf("%s %s: %w", r.Method, req.URL, err)
@@ -67,14 +67,14 @@ func (c *HTTP) roundTrip(req *http.Request) (Response, error) {
 	if err != nil {
 		return Response{}, err
 	}
-	a := Response{Status: resp.StatusCode, Headers: map[string]string{}, Body: body, JSON: body,
+	result := Response{Status: resp.StatusCode, Headers: map[string]string{}, Body: body, JSON: body,
 		EndsAtClose: httpbody.EndsAtClose(resp)}
 	for _, all := range []http.Header{resp.Header, resp.Trailer} {
 		for name, values := range all {
 			if len(values) > 0 { // a trailer may be announced and not sent
-				a.Headers[strings.ToLower(name)] = values[0]
+				result.Headers[strings.ToLower(name)] = values[0]
 			}
 		}
 	}
-	return a, nil
+	return result, nil
 }

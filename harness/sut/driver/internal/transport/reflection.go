@@ -49,7 +49,8 @@ func (c *GRPC) fetchDescriptors(
 			if files[name] != nil || asked[name] {
 				continue
 			}
-			if asked[name] = true; len(asked) > maxReflectedFiles {
+			asked[name] = true
+			if len(asked) > maxReflectedFiles {
 				return nil, sut.Hopeless(fmt.Errorf("it has over %d imports; set protos", maxReflectedFiles))
 			}
 			more, err := c.reflectFiles(ctx, fileByFilename, name, metadata)
@@ -72,24 +73,24 @@ func (c *GRPC) reflectFiles(
 	ctx context.Context, field protowire.Number, name string, metadata map[string]string,
 ) (files []*descriptorpb.FileDescriptorProto, err error) {
 	request := protowire.AppendString(protowire.AppendTag(nil, field, protowire.BytesType), name)
-	var a Response
+	var resp Response
 	for _, version := range []string{"v1", "v1alpha"} {
 		name := "grpc.reflection." + version + ".ServerReflection/ServerReflectionInfo"
-		if a, err = c.call(ctx, name, metadata, request); err != nil {
+		if resp, err = c.call(ctx, name, metadata, request); err != nil {
 			return nil, err
 		}
-		if a.Status != codeUnimplemented {
+		if resp.Status != codeUnimplemented {
 			break
 		}
 	}
 	switch {
-	case a.Status == codeUnimplemented:
+	case resp.Status == codeUnimplemented:
 		return nil, sut.Hopeless(errors.New(
 			"the node does not offer reflection; list its .proto files under protos"))
-	case a.Error:
-		return nil, fmt.Errorf("status %d: %.200q", a.Status, a.Body)
+	case resp.Error:
+		return nil, fmt.Errorf("status %d: %.200q", resp.Status, resp.Body)
 	}
-	for _, response := range fieldValues(a.Body, fileDescriptorResponse) {
+	for _, response := range fieldValues(resp.Body, fileDescriptorResponse) {
 		for _, raw := range fieldValues(response, fileDescriptorProto) {
 			f := new(descriptorpb.FileDescriptorProto)
 			if err := proto.Unmarshal(raw, f); err != nil {

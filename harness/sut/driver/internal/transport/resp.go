@@ -107,8 +107,9 @@ func readReplies(conn io.Reader, replies chan<- respResult) {
 	defer close(replies)
 	in := bufio.NewReaderSize(conn, 64<<10)
 	for {
-		a, err := readReply(in)
-		if replies <- (respResult{a, err}); err != nil {
+		resp, err := readReply(in)
+		replies <- (respResult{resp, err})
+		if err != nil {
 			return
 		}
 	}
@@ -119,29 +120,30 @@ type errorReply struct {
 	Text string `json:"error"`
 }
 
-func readReply(in *bufio.Reader) (a Response, err error) {
+func readReply(in *bufio.Reader) (resp Response, err error) {
 	p := replyParser{in: in}
 	value, err := p.value(0)
 	if err != nil {
 		return Response{}, err
 	}
-	if a.JSON, err = json.Marshal(value); err != nil {
+	if resp.JSON, err = json.Marshal(value); err != nil {
 		return Response{}, err
 	}
-	if a.Error = p.sawError; a.Error {
-		a.Status = RESPNestedError
+	resp.Error = p.sawError
+	if resp.Error {
+		resp.Status = RESPNestedError
 	}
 	switch v := value.(type) {
 	case nil:
-		a.Null = true
+		resp.Null = true
 	case string:
-		a.Body = []byte(v)
+		resp.Body = []byte(v)
 	case errorReply:
-		a.Status, a.Body = RESPError, []byte(v.Text)
+		resp.Status, resp.Body = RESPError, []byte(v.Text)
 	default:
-		a.Body = a.JSON
+		resp.Body = resp.JSON
 	}
-	return a, nil
+	return resp, nil
 }
 
 // replyParser parses one reply.
@@ -182,10 +184,12 @@ func (p *replyParser) line() (string, error) {
 	var raw []byte
 	for more := true; more; {
 		part, err := p.in.ReadSlice('\n')
-		if more = errors.Is(err, bufio.ErrBufferFull); err != nil && !more {
+		more = errors.Is(err, bufio.ErrBufferFull)
+		if err != nil && !more {
 			return "", err
 		}
-		if p.size += len(part); p.size > httpbody.MaxBytes {
+		p.size += len(part)
+		if p.size > httpbody.MaxBytes {
 			return "", httpbody.ErrTooLarge
 		}
 		raw = append(raw, part...)
