@@ -16,8 +16,8 @@ const (
 	// bounds what a node that prints alarms in a loop adds to the history.
 	alarmInterval = time.Second
 	// maxWaitingAlarms bounds the alarms that are queued for the history; further alarms are dropped.
-	// The queue fills up only during a long boot. No fault is active then, so the first alarm already
-	// fails the run.
+	// The queue fills up only during a long boot. Dropping alarms is harmless then: no fault is active
+	// that could explain them, so the first alarm already fails the run.
 	maxWaitingAlarms = 1024
 )
 
@@ -49,9 +49,9 @@ type alarmReader struct {
 	crashes      map[sut.NodeID]int // alarms of the kind [logalarm.Crash] so far
 }
 
-func newAlarmReader(patterns *logalarm.Set, next func(sut.NodeID, []byte)) *alarmReader {
+func newAlarmReader(patterns *logalarm.Set, forward func(sut.NodeID, []byte)) *alarmReader {
 	return &alarmReader{
-		patterns: patterns, forward: next, crashes: map[sut.NodeID]int{},
+		patterns: patterns, forward: forward, crashes: map[sut.NodeID]int{},
 		streams: map[sut.NodeID]*logalarm.Stream{},
 		found:   make(chan timedAlarm, maxWaitingAlarms), lastRecorded: map[alarmSource]time.Time{},
 	}
@@ -67,20 +67,21 @@ func (r *alarmReader) read(id sut.NodeID, line []byte) {
 	if r.streams[id] == nil {
 		r.streams[id] = r.patterns.Stream()
 	}
-	a := r.streams[id].Next(line)
-	if a.Pattern == nil || a.Kind == logalarm.Certain {
+	alarm := r.streams[id].Next(line)
+	// Certain alarms and crashes need no time, so the checkers read them from the log instead.
+	if alarm.Pattern == nil || alarm.Kind == logalarm.Certain {
 		return
 	}
-	if a.Kind == logalarm.Crash {
+	if alarm.Kind == logalarm.Crash {
 		r.crashes[id]++
 		return
 	}
-	now, source := time.Now(), alarmSource{id, a.Name}
+	now, source := time.Now(), alarmSource{id, alarm.Name}
 	if now.Sub(r.lastRecorded[source]) < alarmInterval {
 		return
 	}
 	select {
-	case r.found <- timedAlarm{a.Name, logalarm.Quote(a.Text), id, now}:
+	case r.found <- timedAlarm{alarm.Name, logalarm.Quote(alarm.Text), id, now}:
 		r.lastRecorded[source] = now
 	default:
 	}

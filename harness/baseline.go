@@ -21,7 +21,7 @@ type serviceTracker struct {
 	baseline, sinceFault servicelevel.Work
 	wholeRun             servicelevel.Work // the service of the whole run
 	faultSeen            bool              // a fault has ended the baseline
-	triedWrite, wrote    bool              // a write has ended, and a write has succeeded
+	triedWrite, wrote    bool              // some write has completed; some write has succeeded
 	lastFaultChange      time.Duration     // when a fault was last injected or healed
 	first                *firstService     // nil outside of [run.awaitFirstService]
 }
@@ -93,14 +93,15 @@ func (in *interpreter) hasRecovered() bool {
 // served in the baseline. If the cluster has more members than clients, the last members receive
 // only reads, if anything.
 func (in *interpreter) survivorsServe() bool {
-	since, before := &in.service.sinceFault, &in.service.baseline
+	sinceFault, baseline := &in.service.sinceFault, &in.service.baseline
 	withoutClient := namesOf(in.serving)[min(in.coveredNodes, len(in.serving)):]
 	withClient := slices.DeleteFunc(in.survivors(in.serving), func(n string) bool {
 		return slices.Contains(withoutClient, n)
 	})
-	reads := in.readers.Rate > 0 && slices.Contains(before.UsualFunctions(), "read")
-	return since.Includes(before, withClient) &&
-		(!reads || since.Includes(before.Reads(), in.survivors(in.serving)))
+	// Members without an ordinary client must still serve the read-only clients, if there are any.
+	expectsReads := in.readers.Rate > 0 && slices.Contains(baseline.UsualFunctions(), "read")
+	return sinceFault.Includes(baseline, withClient) &&
+		(!expectsReads || sinceFault.Includes(baseline.Reads(), in.survivors(in.serving)))
 }
 
 // hasBeenDownFor reports whether the cluster or a node has failed to serve for the time d, although

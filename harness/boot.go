@@ -29,12 +29,12 @@ func (r *run) boot(ctx context.Context, w *watcher) error {
 		warned: map[sut.NodeID]bool{}}
 	exits := newBootExits(r)
 	warnAt := r.now() + bootWarningAfter
-	all, ok := w.await(ctx, func(all map[sut.NodeID]sut.Status) bool {
-		exits.recordResponses(all)
+	statuses, ok := w.await(ctx, func(statuses map[sut.NodeID]sut.Status) bool {
+		exits.recordResponses(statuses)
 		select {
 		case e, open := <-r.cluster.Exits():
 			if open && exits.restart(ctx, w, e) {
-				return false // a response from the node came from the process that exited
+				return false // poll again, since the node's status may predate its exit
 			}
 			if open {
 				bootErr = r.bootExitError(e)
@@ -46,33 +46,33 @@ func (r *run) boot(ctx context.Context, w *watcher) error {
 			bootErr = err
 			cancel()
 		}
-		system, agree := bootAgreement(all, len(w.members()), r.system)
+		system, agree := bootAgreement(statuses, len(w.members()), r.system)
 		if agree {
 			r.system, w.system = system, system
 		} else {
-			r.Stopwatch.Doing(timing.Waiting(r.BootLimit, r.bootCondition(all)))
+			r.Stopwatch.Doing(timing.Waiting(r.BootLimit, r.bootCondition(statuses)))
 		}
 		if !agree && r.now() > warnAt && ctx.Err() == nil {
-			warnAt = history.Never
-			why := r.notReadyError(all, w.statusErrors(), bootWarningAfter)
+			warnAt = history.Never // warn only once
+			why := r.notReadyError(statuses, w.statusErrors(), bootWarningAfter)
 			r.Log.Warn("the nodes are not serving yet",
 				"reason", strings.ReplaceAll(why.Text, "\n", ". "), "limit", r.BootLimit)
 		}
 		return agree
 	})
-	lost := lostHelper(ctx)
+	helperErr := lostHelper(ctx)
 	switch {
-	case lost != nil: // the helper may have taken its node down with it
-		return lost
+	case helperErr != nil: // the helper may have taken its node down with it
+		return helperErr
 	case bootErr != nil:
 		return exits.withExits(bootErr)
 	case ok:
 		return nil
 	case errors.Is(ctx.Err(), context.DeadlineExceeded):
-		return exits.withExits(r.notReadyError(all, w.statusErrors(), r.BootLimit))
+		return exits.withExits(r.notReadyError(statuses, w.statusErrors(), r.BootLimit))
 	case timing.IsStalled(ctx):
 		waited := (r.now() - ownErrors.began).Round(time.Second)
-		return exits.withExits(r.notReadyError(all, w.statusErrors(), waited))
+		return exits.withExits(r.notReadyError(statuses, w.statusErrors(), waited))
 	}
 	return context.Cause(ctx)
 }
@@ -134,11 +134,11 @@ func (r *run) bootExitError(e cluster.Exit) error {
 // asBootError returns a [BootError] if the error of a runtime says that the process of a node ended
 // as soon as it was started. Otherwise it returns err.
 func asBootError(err error, spec cluster.Spec) error {
-	ended, ok := errors.AsType[endedError](err)
+	exitErr, ok := errors.AsType[endedError](err)
 	if !ok {
 		return err
 	}
-	node, code, tail := ended.EndedAtOnce()
+	node, code, tail := exitErr.EndedAtOnce()
 	if spec.Hide != nil {
 		tail = string(spec.Hide([]byte(tail)))
 	}
@@ -151,16 +151,16 @@ func asBootError(err error, spec cluster.Spec) error {
 
 // notReadyError returns an error that names a node that was not ready within limit, and the reason.
 func (r *run) notReadyError(
-	all map[sut.NodeID]sut.Status, errs map[sut.NodeID]error, limit time.Duration,
+	statuses map[sut.NodeID]sut.Status, errs map[sut.NodeID]error, limit time.Duration,
 ) *BootError {
-	system, _ := bootAgreement(all, len(all), r.system)
-	if why := accessProblem(all, &system); why != "" && len(all) == len(r.cluster.Nodes()) {
+	system, _ := bootAgreement(statuses, len(statuses), r.system)
+	if why := accessProblem(statuses, &system); why != "" && len(statuses) == len(r.cluster.Nodes()) {
 		return &BootError{
 			Text: fmt.Sprintf("exactly one primary was expected, but after %v %s", limit, why)}
 	}
 	for _, n := range r.system.Reachable(r.cluster.Nodes()) {
 		var text string
-		switch st, responded := all[n.ID]; {
+		switch st, responded := statuses[n.ID]; {
 		case !responded:
 			text = fmt.Sprintf("node %s did not report its status within %v\nThe last request failed: %v",
 				n.ID, limit, errs[n.ID])
@@ -180,21 +180,21 @@ func (r *run) notReadyError(
 
 // otherResponses says how the nodes besides id responded to the latest request.
 func (r *run) otherResponses(id sut.NodeID, errs map[sut.NodeID]error) string {
-	var all []string
+	var responses []string
 	for _, n := range r.cluster.Nodes() {
 		switch err, asked := errs[n.ID]; {
 		case n.ID == id || !asked:
 		case err == nil:
-			all = append(all, string(n.ID)+" responded")
+			responses = append(responses, string(n.ID)+" responded")
 		default:
-			first, _, _ := strings.Cut(err.Error(), "\n")
-			if !strings.Contains(first, " of "+string(n.ID)+":") {
-				first = string(n.ID) + ": " + first
+			firstLine, _, _ := strings.Cut(err.Error(), "\n")
+			if !strings.Contains(firstLine, " of "+string(n.ID)+":") {
+				firstLine = string(n.ID) + ": " + firstLine
 			}
-			all = append(all, first)
+			responses = append(responses, firstLine)
 		}
 	}
-	return strings.Join(all, "; ")
+	return strings.Join(responses, "; ")
 }
 
 // withCrashReport prefixes err, the error of a failed boot, with the first crash report in the logs
@@ -208,7 +208,8 @@ func withCrashReport(err error, spec cluster.Spec, patterns *logalarm.Set) error
 		}
 		crash := fmt.Sprintf("the store crashed while it started: %s printed %q\n", id, line)
 		err = fmt.Errorf("%s%w", crash, err)
-		if boot, ok := errors.AsType[*BootError](err); ok { // findings quote only this error
+		if boot, ok := errors.AsType[*BootError](err); ok {
+			// Findings quote the BootError without its wrappers, so it needs the prefix too.
 			boot.Text = crash + boot.Text
 		}
 		break
@@ -225,9 +226,10 @@ func findCrashLine(path string, patterns *logalarm.Set) string {
 	}
 	defer f.Close()
 	for lines := bufio.NewScanner(f); lines.Scan(); {
-		a := patterns.Find(lines.Bytes())
-		if a.Pattern != nil && (a.Kind == logalarm.Crash || a.Kind == logalarm.UnlessStopping) {
-			return logalarm.Quote(a.Text)
+		alarm := patterns.Find(lines.Bytes())
+		if alarm.Pattern != nil &&
+			(alarm.Kind == logalarm.Crash || alarm.Kind == logalarm.UnlessStopping) {
+			return logalarm.Quote(alarm.Text)
 		}
 	}
 	return ""

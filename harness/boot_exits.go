@@ -64,9 +64,9 @@ func newBootExits(r *run) *bootExits {
 }
 
 // recordResponses marks the nodes that reported a status as up.
-func (b *bootExits) recordResponses(all map[sut.NodeID]sut.Status) {
+func (b *bootExits) recordResponses(statuses map[sut.NodeID]sut.Status) {
 	for _, n := range b.nodes {
-		if _, responded := all[n.id]; responded {
+		if _, responded := statuses[n.id]; responded {
 			if !n.hasResponded {
 				b.lastProgress = b.run.now()
 			}
@@ -104,7 +104,8 @@ func (b *bootExits) restart(ctx context.Context, w *watcher, e cluster.Exit) boo
 	}
 	w.send(ctx, observation(r.now(), logalarm.BootRestart, string(n.id),
 		map[string]int{"code": e.Code, "crashes": r.alarms.endProcess(n.id)}))
-	if err := r.cluster.Host(n.id).Start(ctx); err != nil { // if it exited again, that comes next
+	if err := r.cluster.Host(n.id).Start(ctx); err != nil {
+		// If the node exited again, the caller receives that exit next and handles it.
 		r.Log.Debug("restart a node", "node", n.id, "error", err)
 	}
 	return true
@@ -124,28 +125,28 @@ func (b *bootExits) isCrashLoop() bool {
 
 // withExits returns the error of a failed boot, preceded by the exits of the nodes that are not up.
 func (b *bootExits) withExits(err error) error {
-	boot, _ := errors.AsType[*BootError](err)
+	bootErr, _ := errors.AsType[*BootError](err)
 	var lines []string
-	var quoted *bootingNode
+	var quotedNode *bootingNode
 	for _, n := range b.nodes {
 		if n.isUp || len(n.exits) == 0 {
 			continue
 		}
 		lines = append(lines, n.summary())
-		if quoted == nil || boot != nil && boot.Node == n.id {
-			quoted = n
+		if quotedNode == nil || bootErr != nil && bootErr.Node == n.id {
+			quotedNode = n
 		}
 	}
-	if quoted == nil {
+	if quotedNode == nil {
 		return err
 	}
-	text := strings.Join(lines, "\n") + quoted.quoteLog()
+	text := strings.Join(lines, "\n") + quotedNode.quoteLog()
 	switch {
-	case len(lines) == 1 && quoted.restarts == 0: // err is about the only exit
+	case len(lines) == 1 && quotedNode.restarts == 0: // err is about the only exit
 		text = err.Error()
-	case boot != nil && boot.Ended:
-	case boot != nil && boot.Tail == quoted.lastLog:
-		text += "\n" + boot.Text
+	case bootErr != nil && bootErr.Ended: // err describes an exit that text already lists
+	case bootErr != nil && bootErr.Tail == quotedNode.lastLog: // do not quote the same log twice
+		text += "\n" + bootErr.Text
 	default:
 		text += "\n" + err.Error()
 	}

@@ -28,7 +28,8 @@ type appliedIndex struct {
 	since time.Duration
 }
 
-// observe records the status of a node. A node that has only ever reported 0 has no applied index.
+// observe records the status of a node. A node that only ever reports 0 gets no entry in a.nodes,
+// since its store does not expose an applied index.
 func (a *appliedIndexes) observe(id sut.NodeID, index uint64, now time.Duration) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -53,22 +54,22 @@ func (a *appliedIndexes) recordWrite(began, now time.Duration) {
 	}
 }
 
-// behind returns the lag of each node in all that lacks an acknowledged write which another node
-// has applied.
-func (a *appliedIndexes) behind(all map[sut.NodeID]sut.Status) map[sut.NodeID]timeline.Lag {
+// behind returns the lag of each node in statuses that lacks an acknowledged write which another
+// node has applied.
+func (a *appliedIndexes) behind(statuses map[sut.NodeID]sut.Status) map[sut.NodeID]timeline.Lag {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	var ahead sut.NodeID
-	for id, st := range all {
-		if st.Applied > all[ahead].Applied || st.Applied == all[ahead].Applied && id < ahead {
+	for id, st := range statuses {
+		if st.Applied > statuses[ahead].Applied || st.Applied == statuses[ahead].Applied && id < ahead {
 			ahead = id
 		}
 	}
 	lags := map[sut.NodeID]timeline.Lag{}
-	for id := range all {
-		if n, reports := a.nodes[id]; reports && n.index < min(a.required, all[ahead].Applied) {
+	for id := range statuses {
+		if n, hasIndex := a.nodes[id]; hasIndex && n.index < min(a.required, statuses[ahead].Applied) {
 			lags[id] = timeline.Lag{Index: n.index, Since: n.since, Ahead: string(ahead),
-				AheadIndex: all[ahead].Applied}
+				AheadIndex: statuses[ahead].Applied}
 		}
 	}
 	return lags

@@ -18,13 +18,13 @@ type agentHost interface {
 func (r *run) podCPU(ctx context.Context) (sum cputime.Times) {
 	nodes := r.allNodes()
 	times := make([]cputime.Times, len(nodes))
-	var all sync.WaitGroup
+	var wg sync.WaitGroup
 	for i, n := range nodes {
 		if host, ok := r.cluster.Host(n.ID).(agentHost); ok {
-			all.Go(func() { _ = host.CallAgent(ctx, cputime.Op, nil, &times[i]) })
+			wg.Go(func() { _ = host.CallAgent(ctx, cputime.Op, nil, &times[i]) })
 		}
 	}
-	all.Wait()
+	wg.Wait()
 	for _, t := range times {
 		if t == nil {
 			return nil

@@ -33,11 +33,11 @@ func (r *run) checkCrashStates(ctx context.Context, in *interpreter) error {
 	}
 	r.Stopwatch.Begin(timing.CrashStatesPhase)
 	r.pendingMarks.Wait()
-	ended := r.now() // all results get this time, so that the phase does not lengthen the history
+	runEnd := r.now() // all results get this time, so that the phase does not lengthen the history
 	phase := crashphase.Phase{
 		Cluster: r.cluster, Spec: r.Spec, Nodes: r.allNodes(), Members: in.members,
 		Membership: r.system.Membership, Status: in.clients.Status, Patterns: r.patterns,
-		RunBegan: r.began, RunLength: ended, Timing: r.times(),
+		RunBegan: r.began, RunLength: runEnd, Timing: r.times(),
 		CatchPanic: func(do func() error) error { return catchPanic(r.Log, do) },
 	}
 	results, err := phase.Run(ctx)
@@ -49,9 +49,9 @@ func (r *run) checkCrashStates(ctx context.Context, in *interpreter) error {
 	for _, result := range results {
 		node := string(result.Node)
 		for _, f := range result.Failures {
-			err = errors.Join(err, in.record(observation(ended, crashresult.FailureObservation, node, f)))
+			err = errors.Join(err, in.record(observation(runEnd, crashresult.FailureObservation, node, f)))
 		}
-		summary := observation(ended, crashresult.SummaryObservation, node, result.Summary)
+		summary := observation(runEnd, crashresult.SummaryObservation, node, result.Summary)
 		err = errors.Join(err, in.record(summary))
 	}
 	return err

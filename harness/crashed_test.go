@@ -83,7 +83,7 @@ func TestARemovedMemberThatExitsIsASurvivor(t *testing.T) {
 }
 
 func TestReadersDoNotWaitForNodesThatHaveAllCrashed(t *testing.T) {
-	in := &interpreter{crashed: map[string]bool{}, nemesisBusy: 1}
+	in := &interpreter{crashed: map[string]bool{}, runningSteps: 1}
 	in.setNodes([]sut.Node{{ID: "n1"}})
 	in.readOnly.until, in.readers.ops = history.Never, []history.Op{{F: "read"}}
 	if !in.isReadOnly(0) {

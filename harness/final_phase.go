@@ -11,9 +11,10 @@ import (
 	"github.com/raftcheck/raftcheck/internal/timing"
 )
 
-// finalWaitLimit returns the timeout for a wait at the end of the run. Normally that is limit. The
-// timeout is short if the history already proves an outage: no operation has succeeded since the
-// final heal, or the wait for recovery has timed out.
+// finalWaitLimit returns the timeout for a wait at the end of the run. Normally the timeout is
+// limit. If the history already proves an outage, a long wait would add nothing, so the timeout is
+// short. That is the case if no operation has succeeded since the final heal, or if the wait for
+// recovery has timed out.
 func (in *interpreter) finalWaitLimit(limit time.Duration) time.Duration {
 	if in.healed && in.service.sinceFault.IsEmpty() {
 		return timing.ShortWait
@@ -28,7 +29,8 @@ func (in *interpreter) finalWaitLimit(limit time.Duration) time.Duration {
 const maxLateOperations = 40
 
 // finishRequired runs the remaining operations that the checkers need; see [Test.HasRequired]. A
-// run with a low rate may not have reached them. It takes at most as long as the work phase.
+// run with a low rate may not have reached them. finishRequired takes at most as long as the work
+// phase.
 func (r *run) finishRequired(ctx context.Context, in *interpreter) error {
 	if r.HasRequired == nil {
 		return nil
@@ -54,7 +56,7 @@ func (r *run) runFinalReads(ctx context.Context, in *interpreter) error {
 	in.addFinalWorkers()
 	end := r.now() + r.times().RecoveryLimit
 	for pause := retryPause; ; pause *= 2 {
-		last := r.Converged == nil || r.now() >= end
+		isLastRound := r.Converged == nil || r.now() >= end
 		if err := in.beginPhase("final"); err != nil {
 			return err
 		}
@@ -62,7 +64,7 @@ func (r *run) runFinalReads(ctx context.Context, in *interpreter) error {
 		r.Stopwatch.Doing(timing.Waiting(limit, "each of the final reads"))
 		reads := generator.Unless(in.tooManyCrashed,
 			&untilStalled{Generator: r.finalReads(in, r.Final()), limit: limit})
-		if err := in.run(ctx, reads, false); err != nil || last || ctx.Err() != nil {
+		if err := in.run(ctx, reads, false); err != nil || isLastRound || ctx.Err() != nil {
 			return err
 		}
 		if err := in.rec.Flush(); err != nil || r.Converged(ctx) {

@@ -17,7 +17,7 @@ import (
 )
 
 // survivorsWait is the timeout for quiescence if too few nodes are left to serve. It is short,
-// since they can only apply the entries that they already have.
+// since the remaining nodes can only apply the entries that they already have.
 const survivorsWait = time.Second
 
 // idleWait is how long the end of a run waits for a cluster with other clients to become idle.
@@ -31,17 +31,17 @@ func (r *run) finalStatus(ctx context.Context, in *interpreter, w *watcher) erro
 	if in.tooManyCrashed() {
 		limit = survivorsWait
 	}
-	all, quiescent, err := r.awaitQuiescence(ctx, in, w, limit)
+	statuses, quiescent, err := r.awaitQuiescence(ctx, in, w, limit)
 	if err != nil || ctx.Err() != nil { // the nodes did not get their time to catch up
 		return err
 	}
 	if !quiescent {
-		if err := r.recordQuiescenceTimeout(in, w, all, began); err != nil {
+		if err := r.recordQuiescenceTimeout(in, w, statuses, began); err != nil {
 			return err
 		}
 	}
 	for _, n := range w.members() {
-		if st, ok := all[n.ID]; ok {
+		if st, ok := statuses[n.ID]; ok {
 			if err := in.observe("final_status", string(n.ID), st); err != nil {
 				return err
 			}
@@ -63,27 +63,28 @@ func (r *run) finalStatus(ctx context.Context, in *interpreter, w *watcher) erro
 // statuses. If a member lacks acknowledged writes, the wait goes beyond limit: it ends when the
 // member has applied nothing for [timing.StallLimit], or after [timing.Timing.CatchUpWait].
 func (r *run) awaitQuiescence(ctx context.Context, in *interpreter, w *watcher, limit time.Duration,
-) (all map[sut.NodeID]sut.Status, quiescent bool, err error) {
-	began, stall := r.now(), timing.StallLimit(r.times().RecoveryLimit)
-	end, booted := began+limit, in.healedAt+time.Duration(r.times().Pace)
-	rounds := 0 // quiescent rounds in a row; some nodes report a digest only when idle
-	all, _ = w.await(ctx, func(all map[sut.NodeID]sut.Status) bool {
-		rounds++
+) (statuses map[sut.NodeID]sut.Status, quiescent bool, err error) {
+	began, stallLimit := r.now(), timing.StallLimit(r.times().RecoveryLimit)
+	end, bootedAt := began+limit, in.healedAt+time.Duration(r.times().Pace)
+	// Some nodes report a digest only when idle, so the wait takes two quiescent rounds in a row.
+	quietRounds := 0
+	statuses, _ = w.await(ctx, func(statuses map[sut.NodeID]sut.Status) bool {
+		quietRounds++
 		expected := in.survivors(r.system.Reachable(in.members))
-		agree, quiescent := agreement(all, len(expected), &r.system)
+		agree, quiescent := agreement(statuses, len(expected), &r.system)
 		if !quiescent && r.isAttached() && r.now() >= began+idleWait {
 			// Other clients keep this cluster busy, so it is enough that each node has applied our
 			// writes. In a run without a nemesis, a node may even be down.
-			quiescent = r.Nemesis == nil || agree && len(w.applied.behind(all)) == 0
+			quiescent = r.Nemesis == nil || agree && len(w.applied.behind(statuses)) == 0
 		}
 		if !quiescent {
-			rounds = 0
+			quietRounds = 0
 		}
 		activity := timing.Waiting(limit, "the nodes to agree on their leader and their state")
 		var behind []string
-		for id, lag := range w.applied.behind(all) {
+		for id, lag := range w.applied.behind(statuses) {
 			if !in.tooManyCrashed() {
-				end = max(end, min(max(lag.Since, booted)+stall, began+r.times().CatchUpWait()))
+				end = max(end, min(max(lag.Since, bootedAt)+stallLimit, began+r.times().CatchUpWait()))
 				behind = append(behind, string(id))
 			}
 		}
@@ -93,25 +94,25 @@ func (r *run) awaitQuiescence(ctx context.Context, in *interpreter, w *watcher, 
 		}
 		r.Stopwatch.Doing(activity)
 		err = in.recordObservations()
-		return err != nil || rounds == 2 || rounds == 0 && r.now() > end
+		return err != nil || quietRounds == 2 || quietRounds == 0 && r.now() > end
 	})
-	return all, rounds == 2, err
+	return statuses, quietRounds == 2, err
 }
 
 // recordQuiescenceTimeout records why the wait for quiescence, which started at the time began,
 // timed out.
 func (r *run) recordQuiescenceTimeout(
-	in *interpreter, w *watcher, all map[sut.NodeID]sut.Status, began time.Duration,
+	in *interpreter, w *watcher, statuses map[sut.NodeID]sut.Status, began time.Duration,
 ) error {
 	var states []string
-	lags := w.applied.behind(all)
+	lags := w.applied.behind(statuses)
 	for _, n := range w.members() {
 		if lag, behind := lags[n.ID]; behind {
 			if err := in.observe(timeline.Behind, string(n.ID), lag); err != nil {
 				return err
 			}
 		}
-		if st, responded := all[n.ID]; !responded {
+		if st, responded := statuses[n.ID]; !responded {
 			states = append(states, string(n.ID)+" did not respond")
 		} else if r.system.Kinds.Of(n.ID).Votes {
 			states = append(states, describeStatus(n.ID, st))
@@ -153,15 +154,15 @@ func (in *interpreter) recordObservations() error {
 // recordFinalMembers records the list of voters that each member reports. It waits up to limit for
 // each list to match the actual members.
 func recordFinalMembers(ctx context.Context, in *interpreter, limit time.Duration) error {
-	limited, cancel := context.WithTimeout(ctx, limit)
+	waitCtx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
-	want := expectedVoters(limited, in)
+	want := expectedVoters(waitCtx, in)
 	for _, node := range slices.Sorted(slices.Values(in.voterNames())) {
 		var have []string
 		var err error
 		began := in.now()
 		in.stopwatch.Doing(timing.Waiting(limit, node+" to list the current members"))
-		_ = wait.Until(limited, wait.Interval, func() bool { // a checker examines the last response
+		_ = wait.Until(waitCtx, wait.Interval, func() bool { // a checker examines the last response
 			have, err = fetchVoters(ctx, in.clients, node)
 			return err != nil || slices.Equal(have, want)
 		})

@@ -35,9 +35,10 @@ func (s *firstService) add(op *history.Op) {
 	}
 }
 
-// awaitFirstService lets clients work until a cluster that was already running has accepted a
-// write and, if faults follow, no node fails all its requests. Otherwise it returns a [BootError]:
-// the cluster was unhealthy before the test, and faults would make that worse.
+// awaitFirstService lets clients work until a cluster that was already running proves healthy. The
+// cluster must accept a write. If the run will inject faults, there must also be no node that fails
+// all its requests. After the boot limit, the result is a [BootError]: the cluster was unhealthy
+// before the test, and faults would make it worse.
 func (r *run) awaitFirstService(ctx context.Context, in *interpreter) error {
 	s := &firstService{served: map[string]bool{}, failedReads: map[string]history.Op{}}
 	in.service.first = s
@@ -59,14 +60,14 @@ func (r *run) awaitFirstService(ctx context.Context, in *interpreter) error {
 	began := r.now()
 	r.Stopwatch.Doing(timing.Waiting(r.BootLimit, "the cluster to serve clients"))
 	err := in.run(ctx, generator.Unless(func() bool {
-		what, _ := problem()
+		problemText, _ := problem()
 		askedAll := len(s.served) == len(in.serving) || r.now() >= began+firstRequestsTime
-		return what == "" && (askedAll || r.Nemesis == nil) || r.now() >= began+r.BootLimit
+		return problemText == "" && (askedAll || r.Nemesis == nil) || r.now() >= began+r.BootLimit
 	}, r.Operations), true)
-	what, op := problem()
+	problemText, op := problem()
 	if err != nil || ctx.Err() != nil || op.F == "" || r.now() < began+r.BootLimit {
 		return err
 	}
 	return &BootError{Node: sut.NodeID(op.Node), Text: fmt.Sprintf(
-		"%s within %v\nThe last %s failed with %.200q", what, r.BootLimit, op.F, op.Error)}
+		"%s within %v\nThe last %s failed with %.200q", problemText, r.BootLimit, op.F, op.Error)}
 }

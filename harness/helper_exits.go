@@ -60,9 +60,9 @@ func (r *run) watchHelpers(
 	ctx context.Context, clients Clients, abort context.CancelCauseFunc,
 ) func() {
 	ctx, stop := context.WithCancel(context.WithoutCancel(ctx))
-	var all sync.WaitGroup
+	var wg sync.WaitGroup
 	watch := func(gone <-chan struct{}, e *HelperError, why func() error) {
-		all.Go(func() {
+		wg.Go(func() {
 			select {
 			case <-gone:
 				e.Err = why()
@@ -84,7 +84,7 @@ func (r *run) watchHelpers(
 	}
 	return func() {
 		stop()
-		all.Wait()
+		wg.Wait()
 	}
 }
 

@@ -45,7 +45,7 @@ type interpreter struct {
 	workers      []*worker
 	free         workerQueue
 	finalWorkers []int // workers that start when all faults are healed
-	busy         int   // how many workers have an operation
+	busyWorkers  int   // how many workers have an operation
 	coveredNodes int   // how many members the workers are spread over
 	readers      readers
 	prober       prober
@@ -57,19 +57,19 @@ type interpreter struct {
 	results     chan workerResult
 	startWorker func(i int) // nil until the workers run
 
-	service     serviceTracker
-	recovery    recoveryWatch
-	restarts    restartWatch
-	applied     *appliedIndexes
-	readOnly    readOnlyPeriod
-	nemesis     Nemesis     // nil for none
-	nemesisMax  int         // how many faults may run at once
-	nemesisBusy int         // how many run now
-	stepsBegan  []time.Time // when each of them began, the oldest first
-	nemesisDone chan faultResult
-	faultsOver  bool          // the nemesis has nothing left to do
-	healed      bool          // all faults are healed, and no fault follows
-	healedAt    time.Duration // when the final heal ended
+	service      serviceTracker
+	recovery     recoveryWatch
+	restarts     restartWatch
+	applied      *appliedIndexes
+	readOnly     readOnlyPeriod
+	nemesis      Nemesis     // nil for none
+	maxSteps     int         // how many nemesis steps may run at once
+	runningSteps int         // how many steps run now
+	stepsBegan   []time.Time // when each running step began, the oldest first
+	nemesisDone  chan faultResult
+	faultsOver   bool          // the nemesis has nothing left to do
+	healed       bool          // all faults are healed, and no fault follows
+	healedAt     time.Duration // when the final heal ended
 	// sawOutage is true if the cluster stayed unavailable without any fault, for long enough to prove
 	// an outage. Later waits are then shortened.
 	sawOutage bool
@@ -110,15 +110,15 @@ type interpreter struct {
 func newInterpreter(
 	t *Test, rec Recorder, clients Clients, nodes []sut.Node, now func() time.Duration,
 ) *interpreter {
-	all := max(t.Concurrency, t.FinalConcurrency)
+	numWorkers := max(t.Concurrency, t.FinalConcurrency)
 	in := &interpreter{
 		log: t.Log, rec: rec, now: now, clients: clients, progress: t.Progress,
 		free:        workerQueue{total: t.Concurrency},
 		listeners:   listeners{workers: map[string][]int{}},
 		crashed:     map[string]bool{},
 		applied:     &appliedIndexes{},
-		results:     make(chan workerResult, all+len(nodes)),
-		nemesisMax:  max(t.FaultsAtOnce, 1),
+		results:     make(chan workerResult, numWorkers+len(nodes)),
+		maxSteps:    max(t.FaultsAtOnce, 1),
 		nemesisDone: make(chan faultResult, max(t.FaultsAtOnce, 1)),
 		readOnly:    readOnlyPeriod{limit: t.times().ReadOnlyWait()},
 		prober: prober{ops: t.Unpaced, workers: map[string][]int{},
@@ -126,6 +126,7 @@ func newInterpreter(
 	}
 	in.recovery.limit = timing.WatchTime(t.times().RecoveryLimit)
 	if t.isAttached() {
+		// Other clients may load the cluster at any time, so it always counts as busy.
 		in.recovery.busyUntil = history.Never
 	}
 	in.restarts = newRestartWatch(t.times().Faults, in.works)
@@ -134,7 +135,7 @@ func newInterpreter(
 	in.certainFailure = t.CertainFailure
 	in.setNodes(nodes)
 	ordinals := map[bool]int{} // the next ordinal of roaming and of pinned workers
-	for i := range all {
+	for i := range numWorkers {
 		roams := t.Roaming.roams(i, t.Concurrency, len(in.serving))
 		in.addWorker(&worker{ordinal: ordinals[roams], roams: roams})
 		ordinals[roams]++
@@ -151,10 +152,10 @@ func newInterpreter(
 }
 
 // run carries out operations from gen until gen or ctx is done, and also the steps of the nemesis
-// if faults is true. It returns when nothing is pending. An error comes from the recorder: a run
-// whose history cannot be written must not go on.
-func (in *interpreter) run(ctx context.Context, gen generator.Generator, faults bool) error {
-	err := in.loop(ctx, gen, faults)
+// if withFaults is true. It returns when nothing is pending. An error comes from the recorder: a
+// run whose history cannot be written must not go on.
+func (in *interpreter) run(ctx context.Context, gen generator.Generator, withFaults bool) error {
+	err := in.loop(ctx, gen, withFaults)
 	if err != nil {
 		in.drain()
 	}
@@ -163,12 +164,12 @@ func (in *interpreter) run(ctx context.Context, gen generator.Generator, faults 
 
 // drain waits for pending operations and discards their results.
 func (in *interpreter) drain() {
-	for in.nemesisBusy > 0 || in.busy > 0 {
+	for in.runningSteps > 0 || in.busyWorkers > 0 {
 		select {
-		case e := <-in.results:
-			in.release(e.worker, false)
+		case result := <-in.results:
+			in.release(result.worker, false)
 		case <-in.nemesisDone:
-			in.nemesisBusy--
+			in.runningSteps--
 		case <-in.observations:
 		}
 	}
@@ -177,11 +178,11 @@ func (in *interpreter) drain() {
 // loop is the event loop of [interpreter.run]. Each iteration handles the pending events, and then
 // starts at most one action: a client operation, a read or probe, or a nemesis step, in that order.
 // If no action is due, it sleeps until the next event.
-func (in *interpreter) loop(ctx context.Context, gen generator.Generator, faults bool) error {
+func (in *interpreter) loop(ctx context.Context, gen generator.Generator, withFaults bool) error {
 	timer := time.NewTimer(time.Hour)
 	defer timer.Stop()
 	genDone := false
-	in.faultsOver = !faults || in.nemesis == nil || in.healed
+	in.faultsOver = !withFaults || in.nemesis == nil || in.healed
 	for {
 		if err := in.handlePending(gen); err != nil {
 			return err
@@ -191,7 +192,7 @@ func (in *interpreter) loop(ctx context.Context, gen generator.Generator, faults
 		}
 		wake := in.now() + time.Second
 		if !genDone && !in.isReadOnly(in.now()) {
-			state, at, err := in.startOperation(gen)
+			state, wakeAt, err := in.startOperation(gen)
 			if err != nil {
 				return err
 			}
@@ -200,21 +201,22 @@ func (in *interpreter) loop(ctx context.Context, gen generator.Generator, faults
 			}
 			genDone = state == generator.Done
 			in.faultsOver = in.faultsOver || genDone // no client is left to notice a fault
-			wake = min(wake, at)
+			wake = min(wake, wakeAt)
 		}
-		if !genDone && faults { // the final phase reads everything anyway
-			state, at, err := in.readOrProbe()
+		// Only the final phase runs without faults. It reads every key, so it needs no readers or probes.
+		if !genDone && withFaults {
+			state, wakeAt, err := in.readOrProbe()
 			if err != nil {
 				return err
 			}
 			if state == generator.Ready {
 				continue
 			}
-			wake = min(wake, at)
+			wake = min(wake, wakeAt)
 		}
 		in.faultsOver = in.faultsOver || in.restarts.hasGivenUp()
-		if !in.faultsOver && in.nemesisBusy < in.nemesisMax && !in.isPlanPaused() {
-			state, at, err := in.startFault(ctx)
+		if !in.faultsOver && in.runningSteps < in.maxSteps && !in.isPlanPaused() {
+			state, wakeAt, err := in.startFault(ctx)
 			if err != nil {
 				return err
 			}
@@ -222,9 +224,9 @@ func (in *interpreter) loop(ctx context.Context, gen generator.Generator, faults
 				continue
 			}
 			in.faultsOver = state == generator.Done
-			wake = min(wake, at)
+			wake = min(wake, wakeAt)
 		}
-		if genDone && in.faultsOver && in.nemesisBusy == 0 && in.busy == 0 {
+		if genDone && in.faultsOver && in.runningSteps == 0 && in.busyWorkers == 0 {
 			return in.rec.Flush()
 		}
 		timer.Reset(max(wake-in.now(), 0))
@@ -251,13 +253,13 @@ func (in *interpreter) handleNext(
 ) error {
 	cancelled := ctx.Done()
 	if draining {
-		cancelled = nil // already handled
+		cancelled = nil // nothing is left to cancel, and a closed channel would make the loop spin
 	}
 	select {
-	case e := <-in.results:
-		return in.recordResult(e, gen)
-	case s := <-in.nemesisDone:
-		return in.recordFault(s)
+	case result := <-in.results:
+		return in.recordResult(result, gen)
+	case result := <-in.nemesisDone:
+		return in.recordFault(result)
 	case op := <-in.observations:
 		return in.record(op)
 	case <-timer.C:
@@ -271,12 +273,12 @@ func (in *interpreter) handleNext(
 func (in *interpreter) handlePending(gen generator.Generator) error {
 	for {
 		select {
-		case e := <-in.results:
-			if err := in.recordResult(e, gen); err != nil {
+		case result := <-in.results:
+			if err := in.recordResult(result, gen); err != nil {
 				return err
 			}
-		case s := <-in.nemesisDone:
-			if err := in.recordFault(s); err != nil {
+		case result := <-in.nemesisDone:
+			if err := in.recordFault(result); err != nil {
 				return err
 			}
 		case op := <-in.observations:

@@ -27,19 +27,20 @@ func (in *interpreter) trackCrashes(op *history.Op) {
 // faults may end processes, and a member that is removed may exit. Such exits are not crashes, and
 // healing the fault restarts the processes.
 func (in *interpreter) trackStepsAllowingExits(op *history.Op) {
-	var v timeline.FaultRecord
+	var record timeline.FaultRecord
 	switch {
-	case !v.Decode(op.Value, &v.Step, &v.Action, &v.Outcome, &v.Harms, &v.Custom):
-	case op.F == "heal":
+	case !record.Decode(op.Value, &record.Step, &record.Action, &record.Outcome, &record.Harms,
+		&record.Custom): // an unreadable record is ignored
+	case op.F == "heal": // the final heal, which ends all steps
 		in.stepsAllowingExits = nil
-	case op.Type == history.Invoke && v.Action == "inject":
-		if v.Custom && v.Harms.Any(history.EndsProcess|history.RestartsProcess) ||
-			v.Harms.Any(history.ChangesMembers) {
-			in.stepsAllowingExits = append(in.stepsAllowingExits, v.Step)
+	case op.Type == history.Invoke && record.Action == "inject":
+		if record.Custom && record.Harms.Any(history.EndsProcess|history.RestartsProcess) ||
+			record.Harms.Any(history.ChangesMembers) {
+			in.stepsAllowingExits = append(in.stepsAllowingExits, record.Step)
 		}
-	case v.Outcome == "healed" || v.Outcome == "skipped":
+	case record.Outcome == "healed" || record.Outcome == "skipped":
 		in.stepsAllowingExits = slices.DeleteFunc(in.stepsAllowingExits,
-			func(step int) bool { return step == v.Step })
+			func(step int) bool { return step == record.Step })
 	}
 }
 
@@ -49,9 +50,9 @@ func (in *interpreter) survivors(nodes []sut.Node) []string {
 	return slices.DeleteFunc(namesOf(nodes), func(n string) bool { return in.crashed[n] })
 }
 
-// tooManyCrashed reports whether crashes have left nothing to test. Before the final heal, which
-// restarts nodes, that means that all serving nodes have crashed. After it, it means that the
-// survivors are too few to serve.
+// tooManyCrashed reports whether crashes have left nothing to test. The final heal restarts crashed
+// nodes, so until then the result is true only if all serving nodes have crashed. After the final
+// heal, it is true if the survivors are too few to serve.
 func (in *interpreter) tooManyCrashed() bool {
 	if !in.healed {
 		return len(in.survivors(in.serving)) == 0

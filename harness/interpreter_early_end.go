@@ -14,6 +14,8 @@ func (in *interpreter) endWorkIfFailed() error {
 	if in.certainFailure == nil || !hasWorkLeft || in.endsEarly {
 		return nil
 	}
+	// The history lacks the results of running nemesis steps, which may yet explain a failure. So it
+	// is complete only up to the start of the oldest running step.
 	completeUntil := time.Now()
 	if len(in.stepsBegan) > 0 {
 		completeUntil = in.stepsBegan[0]

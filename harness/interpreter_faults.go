@@ -32,7 +32,7 @@ func (in *interpreter) startFault(ctx context.Context) (generator.State, time.Du
 	if err := in.record(op); err != nil {
 		return state, 0, err
 	}
-	in.nemesisBusy++
+	in.runningSteps++
 	in.writePauses.suspended = false
 	in.service.recordFaultChange(now)
 	in.recovery.beginPeriod()
@@ -61,47 +61,47 @@ func (in *interpreter) planDelay() time.Duration {
 }
 
 // callNemesis turns a panic of the nemesis into an error.
-func (in *interpreter) callNemesis(do func() history.Op) (s faultResult) {
-	s.err = catchPanic(in.log, func() error {
-		s.op = do()
+func (in *interpreter) callNemesis(do func() history.Op) (result faultResult) {
+	result.err = catchPanic(in.log, func() error {
+		result.op = do()
 		return nil
 	})
-	return s
+	return result
 }
 
 // recordFault handles the end of a nemesis step, and writes its result to the history.
-func (in *interpreter) recordFault(s faultResult) error {
-	in.nemesisBusy--
-	if i := slices.IndexFunc(in.stepsBegan, s.began.Equal); i >= 0 {
+func (in *interpreter) recordFault(result faultResult) error {
+	in.runningSteps--
+	if i := slices.IndexFunc(in.stepsBegan, result.began.Equal); i >= 0 {
 		in.stepsBegan = slices.Delete(in.stepsBegan, i, i+1)
 	}
-	if s.err != nil {
-		return s.err
+	if result.err != nil {
+		return result.err
 	}
-	onPlanClock := s.op
+	onPlanClock := result.op
 	onPlanClock.Time -= in.planDelay()
 	in.nemesis.Update(onPlanClock)
 	in.recovery.beginPeriod()
 	if in.onFault != nil {
-		in.onFault(s.op.F)
+		in.onFault(result.op.F)
 	}
-	in.expectRecovery(s.op.Time)
-	in.readOnly.stepEnds(s.op.Time)
+	in.expectRecovery(result.op.Time)
+	in.readOnly.stepEnds(result.op.Time)
 	in.state.Broken = in.nemesis.Active()
-	return in.record(s.op)
+	return in.record(result.op)
 }
 
 // healAndRecord calls heal and records observations until it returns.
 func (in *interpreter) healAndRecord(heal func() history.Op) (history.Op, error) {
-	healed := make(chan faultResult, 1)
-	go func() { healed <- in.callNemesis(heal) }()
-	var failed error
+	results := make(chan faultResult, 1)
+	go func() { results <- in.callNemesis(heal) }()
+	var recordErr error
 	for {
 		select {
 		case op := <-in.observations:
-			failed = errors.Join(failed, in.record(op))
-		case s := <-healed:
-			return s.op, errors.Join(failed, s.err)
+			recordErr = errors.Join(recordErr, in.record(op))
+		case result := <-results:
+			return result.op, errors.Join(recordErr, result.err)
 		}
 	}
 }

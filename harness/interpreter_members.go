@@ -33,7 +33,8 @@ func (in *interpreter) setMembers(voters []sut.NodeID) {
 		return
 	}
 	in.members = nodes
-	if serving := in.filterServing(nodes); len(serving) > 0 { // all voters that serve may have left
+	// If no member serves clients any more, keep the old list, since each worker needs a node.
+	if serving := in.filterServing(nodes); len(serving) > 0 {
 		in.serving = serving
 	}
 	in.spreadClients()
@@ -42,14 +43,14 @@ func (in *interpreter) setMembers(voters []sut.NodeID) {
 // spreadClients distributes the workers over the members that serve now. A roaming worker, which
 // follows the leader, keeps its node as long as that node may still be a member.
 func (in *interpreter) spreadClients() {
-	before, possible := in.targets, in.possibleNodes()
+	oldTargets, possible := in.targets, in.possibleNodes()
 	in.targets = slices.Concat(in.serving, in.filterServing(possible))
 	for _, w := range in.workers {
-		at := in.targetIndex(before[w.nodeIndex].ID)
-		if at < 0 || !w.roams {
-			at = w.ordinal % len(in.serving)
+		index := in.targetIndex(oldTargets[w.nodeIndex].ID)
+		if index < 0 || !w.roams {
+			index = w.ordinal % len(in.serving)
 		}
-		w.nodeIndex = at
+		w.nodeIndex = index
 	}
 	in.addReaders()
 	in.onMembers(in.members, possible)

@@ -53,7 +53,8 @@ func (in *interpreter) addWorker(w *worker) int {
 	return i
 }
 
-// addFinalWorkers starts the workers that only work once all faults are healed.
+// addFinalWorkers adds the workers that are reserved for the final phase to the queue of free
+// workers. Their goroutines are already running, but have had no operations so far.
 func (in *interpreter) addFinalWorkers() {
 	in.free.total += len(in.finalWorkers)
 	for _, i := range in.finalWorkers {
@@ -90,11 +91,13 @@ func (in *interpreter) startOperation(
 	gen generator.Generator,
 ) (generator.State, time.Duration, error) {
 	now := in.now()
-	i, at := in.free.first(now)
+	i, wakeAt := in.free.first(now)
 	if i < 0 {
-		return generator.Wait, at, nil
+		return generator.Wait, wakeAt, nil
 	}
-	writesPaused := in.inWritePause(now) // before the generator returns a required operation
+	// A write pause does not apply if the generator's next operation is required by the checkers. So
+	// check for a pause first: after gen.Next, the check would look at the following operation.
+	writesPaused := in.inWritePause(now)
 	op, state := gen.Next(now, i)
 	switch {
 	case state == generator.Done:
@@ -121,7 +124,7 @@ func (in *interpreter) dispatch(i int, op history.Op, now time.Duration) error {
 	if op.Node == "" {
 		op.Node = string(in.targets[w.nodeIndex].ID)
 	}
-	in.busy++
+	in.busyWorkers++
 	in.prober.recordInvocation(&op)
 	if in.alarms != nil {
 		in.alarms.RecordWritten(&op)
@@ -137,7 +140,7 @@ func (in *interpreter) dispatch(i int, op history.Op, now time.Duration) error {
 // release marks worker i as free. refused is true if its node rejected the operation because
 // another node leads; see [workerQueue].
 func (in *interpreter) release(i int, refused bool) {
-	in.busy--
+	in.busyWorkers--
 	w := in.workers[i]
 	w.busy = false
 	switch {
@@ -150,44 +153,46 @@ func (in *interpreter) release(i int, refused bool) {
 
 // recordResult records how an operation ended. After an indeterminate operation the worker goes on
 // as a new process.
-func (in *interpreter) recordResult(e workerResult, gen generator.Generator) error {
-	w := in.workers[e.worker]
+func (in *interpreter) recordResult(result workerResult, gen generator.Generator) error {
+	w := in.workers[result.worker]
 	w.failures++
-	if e.Op.Type == history.Ok {
+	if result.Op.Type == history.Ok {
 		w.failures = 0
 	}
-	e.Leader = cmp.Or(e.Leader, in.impliedLeader(w, &e.Op))
-	in.release(e.worker, e.Leader != "" && !w.roams) // a roaming worker goes to the leader instead
+	result.Leader = cmp.Or(result.Leader, in.impliedLeader(w, &result.Op))
+	// If another node leads, a pinned worker is throttled. A roaming worker moves to the leader.
+	in.release(result.worker, result.Leader != "" && !w.roams)
 	if !w.readOnly {
-		gen.Update(e.Op)
+		gen.Update(result.Op)
 	}
-	if e.Op.Type == history.Info {
+	if result.Op.Type == history.Info {
 		w.process = in.nextProcess
 		in.nextProcess++
 	}
-	if e.Op.F != timeline.Watch {
-		in.service.add(&e.Op, w.began)
-		in.recovery.add(&e.Op, max(w.began, e.Op.Start))
+	// A watch may succeed on a node that is cut off, so it says nothing about the service.
+	if result.Op.F != timeline.Watch {
+		in.service.add(&result.Op, w.began)
+		in.recovery.add(&result.Op, max(w.began, result.Op.Start))
 	}
-	in.trackLeaderHint(e.Leader)
-	in.roam(w, e.Done)
-	in.watchOwnErrors(&e.Op)
-	switch e.Op.Type {
+	in.trackLeaderHint(result.Leader)
+	in.roam(w, result.Done)
+	in.watchOwnErrors(&result.Op)
+	switch result.Op.Type {
 	case history.Ok:
 		in.state.Ok++
-		in.prober.clearOverdue(e.Op.F)
-		if !e.Op.OnlyReads() && !e.Op.FromRead {
+		in.prober.clearOverdue(result.Op.F)
+		if !result.Op.OnlyReads() && !result.Op.FromRead {
 			in.applied.recordWrite(w.began, in.now())
 		}
 		if !w.readOnly {
-			in.readers.recordWrite(&e.Op)
+			in.readers.recordWrite(&result.Op)
 		}
 	case history.Fail:
 		in.state.Fail++
 	default:
 		in.state.Info++
 	}
-	return in.record(e.Op)
+	return in.record(result.Op)
 }
 
 // maxFailuresAtLeader is the number of failures in a row after which a roaming worker no longer

@@ -33,17 +33,17 @@ const (
 // recordLastLogLines records the last lines that a node logged before it exited, once its log is
 // complete. It waits even if ctx ends, since the exit of a node is often what ends the run.
 func (w *watcher) recordLastLogLines(ctx context.Context, id sut.NodeID) {
-	before := w.lastLogLines(id)
+	lines := w.lastLogLines(id)
 	for waited := time.Duration(0); waited < logWaitLimit; waited += logStableFor {
 		time.Sleep(logStableFor)
-		now := w.lastLogLines(id)
-		if len(now) > 0 && strings.Join(now, "\n") == strings.Join(before, "\n") {
+		newLines := w.lastLogLines(id)
+		if len(newLines) > 0 && strings.Join(newLines, "\n") == strings.Join(lines, "\n") {
 			break
 		}
-		before = now
+		lines = newLines
 	}
-	if len(before) > 0 {
+	if len(lines) > 0 {
 		w.send(ctx, observation(w.now(), history.LastWords, string(id), map[string][]string{
-			"lines": before}))
+			"lines": lines}))
 	}
 }

@@ -53,17 +53,18 @@ type bootErrorWatch struct {
 
 // check returns an [OwnError] if an error on raftcheck's side keeps it from querying a node. A
 // permanent error is returned at once. Other errors may go away, since a client program may be
-// waiting for its node, and a booting node may send unexpected responses. They are returned after
-// all nodes have been idle for 1/20 of the boot limit, and at the latest after 1/3 of the limit.
-func (o *bootErrorWatch) check(ctx context.Context, statusErrs map[sut.NodeID]error) error {
-	r, ids := o.run, slices.Sorted(maps.Keys(statusErrs))
+// waiting for its node, and a booting node may send unexpected responses. These errors are returned
+// after all nodes have been idle for 1/20 of the boot limit, and at the latest after 1/3 of the
+// limit.
+func (w *bootErrorWatch) check(ctx context.Context, statusErrs map[sut.NodeID]error) error {
+	r, ids := w.run, slices.Sorted(maps.Keys(statusErrs))
 	ids = slices.DeleteFunc(ids, func(id sut.NodeID) bool { return !sut.IsOwn(statusErrs[id]) })
-	if len(ids) == 0 || r.isAttached() || o.nodesAreBusy(ctx) {
-		o.lastBusy = r.now()
+	if len(ids) == 0 || r.isAttached() || w.nodesAreBusy(ctx) {
+		w.lastBusy = r.now()
 	}
 	for _, id := range ids {
-		err, idle := statusErrs[id], r.now()-o.lastBusy
-		if sut.IsHopeless(err) || idle >= r.BootLimit/20 || r.now()-o.began >= r.BootLimit/3 {
+		err, idleTime := statusErrs[id], r.now()-w.lastBusy
+		if sut.IsHopeless(err) || idleTime >= r.BootLimit/20 || r.now()-w.began >= r.BootLimit/3 {
 			text := fmt.Sprintf("raftcheck could not query node %s, through no fault of the node: %v",
 				id, err)
 			if others := r.otherResponses(id, statusErrs); others != "" {
@@ -74,8 +75,8 @@ func (o *bootErrorWatch) check(ctx context.Context, statusErrs map[sut.NodeID]er
 			}
 			return &OwnError{text}
 		}
-		if !o.warned[id] && idle >= r.BootLimit/100 {
-			o.warned[id] = true
+		if !w.warned[id] && idleTime >= r.BootLimit/100 {
+			w.warned[id] = true
 			r.Log.Warn("raftcheck cannot query a node", "node", id, "error", err)
 		}
 	}
@@ -84,19 +85,19 @@ func (o *bootErrorWatch) check(ctx context.Context, statusErrs map[sut.NodeID]er
 
 // nodesAreBusy measures the nodes once in usageInterval, and reports whether any node has worked
 // since the last measurement.
-func (o *bootErrorWatch) nodesAreBusy(ctx context.Context) (busy bool) {
-	if o.meter == nil {
-		o.meter = o.run.newUsageMeter()
-		o.meter.enc = json.NewEncoder(io.Discard) // the samples of a run begin with its work
+func (w *bootErrorWatch) nodesAreBusy(ctx context.Context) (busy bool) {
+	if w.meter == nil {
+		w.meter = w.run.newUsageMeter()
+		w.meter.enc = json.NewEncoder(io.Discard) // samples from the boot are not saved
 	}
-	if o.run.now()-o.measuredAt < usageInterval {
+	if w.run.now()-w.measuredAt < usageInterval {
 		return false
 	}
-	before := o.samples
-	o.samples, o.measuredAt = o.meter.measureAll(ctx, false), o.run.now()
-	for id, now := range o.samples {
-		last, known := before[id]
-		busy = busy || known && (nodeusage.Busy(last, now) || nodeusage.Starved(last, now))
+	oldSamples := w.samples
+	w.samples, w.measuredAt = w.meter.measureAll(ctx, false), w.run.now()
+	for id, sample := range w.samples {
+		last, known := oldSamples[id]
+		busy = busy || known && (nodeusage.Busy(last, sample) || nodeusage.Starved(last, sample))
 	}
 	return busy
 }

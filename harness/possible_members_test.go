@@ -25,8 +25,8 @@ import (
 	"github.com/raftcheck/raftcheck/workloads"
 )
 
-// lateStore answers a membership change with a timeout, and carries it out after delay, unless that
-// is 0. If the change adds n6, then n6 leads, and for some seconds no other node serves.
+// lateStore responds to a membership change with a timeout, and carries it out after delay, unless
+// that is 0. If the change adds n6, then n6 leads, and for some seconds no other node serves.
 type lateStore struct {
 	harness.Clients
 	t      *testing.T

@@ -137,7 +137,8 @@ func (in *interpreter) probeTime(o *overdueFunction, node string) time.Duration 
 		return o.since + maxIdleAfterFault
 	}
 	if pending == 0 && in.needsRapidProbes(o, node) {
-		// Send ManyDeclined probes within half of the outage limit.
+		// interval*probesPerLimit is the outage limit. Send ManyDeclined probes within half of the outage
+		// limit.
 		return last + in.prober.interval*probesPerLimit/2/servicelevel.ManyDeclined
 	}
 	return last + in.prober.interval

@@ -27,12 +27,12 @@ const healsPerReadOnlyPeriod = 3
 // period, and a heal may begin a new period.
 func (p *readOnlyPeriod) stepBegins(op *history.Op) {
 	p.until = 0
-	var v timeline.FaultRecord
-	if !v.Decode(op.Value, &v.Action, &v.Scenario) || v.Action != "heal" {
+	var record timeline.FaultRecord
+	if !record.Decode(op.Value, &record.Action, &record.Scenario) || record.Action != "heal" {
 		return
 	}
-	if p.heals%healsPerReadOnlyPeriod == 0 || v.Scenario == timing.Ending {
-		p.until = history.Never
+	if p.heals%healsPerReadOnlyPeriod == 0 || record.Scenario == timing.Ending {
+		p.until = history.Never // until stepEnds sets the deadline
 	}
 	p.heals++
 }
@@ -47,7 +47,7 @@ func (p *readOnlyPeriod) stepEnds(now time.Duration) {
 
 // isReadOnly reports whether only the read-only clients may work now. The period ends when reads
 // succeed again on the nodes as they did in the baseline, or at its deadline. While another fault
-// is active, some nodes cannot respond, and a read on any node ends the period.
+// is active, some nodes cannot respond, so a successful read on any node ends the period.
 func (in *interpreter) isReadOnly(now time.Duration) bool {
 	if in.readOnly.until == 0 || len(in.readers.ops) == 0 { // the readers may have nothing to read
 		return false
@@ -57,7 +57,7 @@ func (in *interpreter) isReadOnly(now time.Duration) bool {
 		nodes = namesOf(in.serving)
 	}
 	readsRecovered := in.service.sinceFault.Reads().Includes(in.service.baseline.Reads(), nodes)
-	if in.nemesisBusy == 0 && readsRecovered || now >= in.readOnly.until || in.tooManyCrashed() {
+	if in.runningSteps == 0 && readsRecovered || now >= in.readOnly.until || in.tooManyCrashed() {
 		in.readOnly.until = 0
 	}
 	return in.readOnly.until > 0

@@ -24,11 +24,11 @@ func TestOnlyReadersRunUntilEveryNodeAnswers(t *testing.T) {
 		in.service.recordFaultChange(now)
 		if op := (history.Op{Value: json.RawMessage(`{"action":"` + action + `"}`)}); begins {
 			in.readOnly.stepBegins(&op)
-			in.nemesisBusy++
+			in.runningSteps++
 			return
 		}
 		in.readOnly.stepEnds(now)
-		in.nemesisBusy--
+		in.runningSteps--
 	}
 	want := func(calm bool, when string) {
 		t.Helper()

@@ -88,6 +88,7 @@ func (w *recoveryWatch) add(done *history.Op, began time.Duration) {
 // observe tracks observations of a busy machine. Checkers do not blame the store for bad service at
 // such times, so there is no point in extending the period.
 func (w *recoveryWatch) observe(op *history.Op) {
+	// The observation holds until the next measurement is due, plus a margin.
 	until := op.Time + usageInterval*3/2
 	switch op.F {
 	case history.Starved:
@@ -104,7 +105,9 @@ func (w *recoveryWatch) recordLeader(leader sut.NodeID, term uint64, now time.Du
 	}
 	p := &w.period
 	w.leader, w.term = leader, term
-	if p.recoveredAt > 0 && now-p.recoveredAt > 2*watchInterval { // otherwise the fault caused it
+	// Statuses arrive with a delay, so a change that is seen right after the recovery was still caused
+	// by the fault.
+	if p.recoveredAt > 0 && now-p.recoveredAt > 2*watchInterval {
 		p.electionWatchUntil = now + w.window()
 	}
 }
@@ -119,7 +122,7 @@ func (in *interpreter) needsSample() bool {
 }
 
 func (in *interpreter) isFaultFree() bool {
-	return in.healed || len(in.state.Broken) == 0 && in.nemesisBusy == 0
+	return in.healed || len(in.state.Broken) == 0 && in.runningSteps == 0
 }
 
 // assessService updates the watch, at most once in assessInterval.

@@ -41,10 +41,10 @@ func newRestartWatch(times timing.Faults, works func() bool) restartWatch {
 func (w *restartWatch) observe(op *history.Op) {
 	var status timeline.Observation
 	switch knewLeader, hasStatus := w.knewLeader[op.Node]; {
-	case w.times.Boot == 0:
+	case w.times.Boot == 0: // the watch is disabled
 	case op.F == "exit" && hasStatus:
 		w.restarting[op.Node] = true
-	case op.F == "exit":
+	case op.F == "exit": // a node that never reported a status is behind a load balancer
 		w.hiddenExited = true
 	case op.F == "status" && json.Unmarshal(op.Value, &status) == nil:
 		if status.KnowsLeader() || !knewLeader {

@@ -44,7 +44,7 @@ func TestRoamingClientsFollowTheLeaderAndPinnedOnesStay(t *testing.T) {
 	}
 }
 
-// echoClients answers each operation with itself.
+// echoClients responds to each operation with itself.
 type echoClients struct{ Clients }
 
 func (echoClients) Do(_ context.Context, op history.Op) driver.Done { return driver.Done{Op: op} }

@@ -200,10 +200,10 @@ func (r *run) finish(ctx context.Context, in *interpreter, err error) error {
 // and records that, so that the run is not valid.
 func (r *run) phasesUntilDeadline(ctx context.Context, in *interpreter, w *watcher) error {
 	deadline := cmp.Or(r.times().Deadline, history.Never)
-	limited, cancel := context.WithCancel(ctx)
+	phaseCtx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	timer := time.AfterFunc(deadline, cancel)
-	err := r.runPhases(limited, in, w)
+	err := r.runPhases(phaseCtx, in, w)
 	if timer.Stop() {
 		return err
 	}
@@ -262,8 +262,8 @@ func (r *run) runPhases(ctx context.Context, in *interpreter, w *watcher) error 
 // ownFailure returns the error of raftcheck itself that ended the work early, or nil. It records
 // the exit of a helper process in the history.
 func (r *run) ownFailure(ctx context.Context, in *interpreter) error {
-	if lost := lostHelper(ctx); lost != nil {
-		return errors.Join(lost, in.recordHelperLoss(lost))
+	if helperErr := lostHelper(ctx); helperErr != nil {
+		return errors.Join(helperErr, in.recordHelperLoss(helperErr))
 	}
 	if e, ok := errors.AsType[*OwnError](context.Cause(ctx)); ok {
 		return e
@@ -309,12 +309,12 @@ func (r *run) heal(ctx context.Context, in *interpreter) error {
 	in.sawOutage = in.hasBeenDownFor(r.times().Faults.Hold)
 	clear(in.crashed) // the heal restarts crashed nodes
 	err := in.record(invoke)
-	done, failed := in.healAndRecord(func() history.Op { return in.nemesis.Heal(ctx) })
+	done, healErr := in.healAndRecord(func() history.Op { return in.nemesis.Heal(ctx) })
 	in.setMembers(in.nemesis.Members())
 	in.expectRecovery(r.now())
 	in.healed, in.healedAt = true, r.now()
 	done.Process, done.Type, done.Time = history.Nemesis, history.Info, r.now()
-	return errors.Join(err, failed, in.record(done), in.rec.Flush())
+	return errors.Join(err, healErr, in.record(done), in.rec.Flush())
 }
 
 // collectLogs completes the node logs in Spec.LogDir. It also runs after an interrupt.

@@ -13,21 +13,22 @@ import (
 // [agreement]. Some capabilities of a system depend on whether it has read-only standbys, so it
 // also returns the capabilities that follow from these statuses.
 func bootAgreement(
-	all map[sut.NodeID]sut.Status, n int, system capability.Set,
+	statuses map[sut.NodeID]sut.Status, n int, system capability.Set,
 ) (_ capability.Set, agree bool) {
-	system = system.AfterBoot(len(withAccess(all, topology.ReadOnly)) > 0)
-	meaningful := map[sut.NodeID]sut.Status{}
-	for id, st := range all {
-		meaningful[id] = system.FilterStatus(id, st)
+	system = system.AfterBoot(len(withAccess(statuses, topology.ReadOnly)) > 0)
+	filtered := map[sut.NodeID]sut.Status{}
+	for id, st := range statuses {
+		filtered[id] = system.FilterStatus(id, st)
 	}
-	agree, _ = agreement(meaningful, n, &system)
-	return system, agree && accessProblem(all, &system) == ""
+	agree, _ = agreement(filtered, n, &system)
+	return system, agree && accessProblem(statuses, &system) == ""
 }
 
 // accessProblem checks that exactly one node accepts writes, in a system in which only the leader
 // serves. It returns a description of the violation, or "" if there is none.
-func accessProblem(all map[sut.NodeID]sut.Status, system *capability.Set) string {
-	writable, standbys := withAccess(all, topology.ReadWrite), withAccess(all, topology.ReadOnly)
+func accessProblem(statuses map[sut.NodeID]sut.Status, system *capability.Set) string {
+	writable := withAccess(statuses, topology.ReadWrite)
+	standbys := withAccess(statuses, topology.ReadOnly)
 	switch {
 	case !system.OnlyLeader || len(writable) == 1 || len(writable)+len(standbys) == 0:
 		return ""
@@ -41,8 +42,8 @@ func accessProblem(all map[sut.NodeID]sut.Status, system *capability.Set) string
 }
 
 // withAccess returns the sorted names of the nodes that report the given access mode.
-func withAccess(all map[sut.NodeID]sut.Status, access string) (nodes []string) {
-	for id, st := range all {
+func withAccess(statuses map[sut.NodeID]sut.Status, access string) (nodes []string) {
+	for id, st := range statuses {
 		if st.Access == access {
 			nodes = append(nodes, string(id))
 		}

@@ -23,8 +23,8 @@ const (
 	// wakeInterval is how often raftcheck checks whether it is scheduled on time. On a machine that
 	// is merely busy, it wakes up less than wakeInterval late.
 	wakeInterval = 250 * time.Millisecond
-	// firstIdleWait is how long nodes are measured after the last operation. If a node is still busy
-	// then, or may be leaking, the measurements go on every usageInterval.
+	// firstIdleWait is the time from the last operation to the first sample of the idle nodes. If a
+	// node is still busy then, or may be leaking, the measurements go on every usageInterval.
 	firstIdleWait = 100 * time.Millisecond
 )
 
@@ -63,22 +63,22 @@ func (r *run) newUsageMeter() *usageMeter {
 func (m *usageMeter) start(ctx context.Context) (stop func()) {
 	ctx, cancel := context.WithCancel(ctx)
 	m.load = nodeusage.Load{}
-	var all sync.WaitGroup
-	all.Go(func() { m.watchSelf(ctx) })
+	var wg sync.WaitGroup
+	wg.Go(func() { m.watchSelf(ctx) })
 	for id := range m.hosts {
-		all.Go(func() {
+		wg.Go(func() {
 			ticker := time.NewTicker(usageInterval)
 			defer ticker.Stop()
 			var last nodeusage.Sample
 			for ctx.Err() == nil {
-				now, ok := m.measure(ctx, id, false)
-				if m.isStarved(last, now) {
-					m.recordWait(ctx, history.Starved, id, last, now)
-				} else if ok && last.Node != "" && nodeusage.Occupied(last, now) {
-					m.recordWait(ctx, timeline.Busy, id, last, now)
+				current, ok := m.measure(ctx, id, false)
+				if m.isStarved(last, current) {
+					m.recordWait(ctx, history.Starved, id, last, current)
+				} else if ok && last.Node != "" && nodeusage.Occupied(last, current) {
+					m.recordWait(ctx, timeline.Busy, id, last, current)
 				}
 				if ok {
-					last = now
+					last = current
 				}
 				select {
 				case <-ctx.Done():
@@ -87,38 +87,38 @@ func (m *usageMeter) start(ctx context.Context) (stop func()) {
 			}
 		})
 	}
-	return func() { cancel(); all.Wait() }
+	return func() { cancel(); wg.Wait() }
 }
 
 // isStarved reports whether a node was starved between two samples. A sample is zero if the node
 // could not be measured.
-func (m *usageMeter) isStarved(last, now nodeusage.Sample) bool {
+func (m *usageMeter) isStarved(last, current nodeusage.Sample) bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if last.Node == "" || now.Node == "" {
+	if last.Node == "" || current.Node == "" {
 		delete(m.load, last.Node)
 		return false
 	}
-	return m.load.Starved(last, now)
+	return m.load.Starved(last, current)
 }
 
 // watchSelf records the periods in which raftcheck itself was scheduled late. The machine was then
 // too busy for response times to be meaningful.
 func (m *usageMeter) watchSelf(ctx context.Context) {
 	last := wakeDelays{nodeusage.Sample{Time: m.run.now()}}
-	for now := last; ctx.Err() == nil; {
+	for current := last; ctx.Err() == nil; {
 		select {
 		case <-ctx.Done():
 		case <-time.After(wakeInterval):
 		}
-		now.recordWakeUp(m.run.now())
-		if now.Time-last.Time < usageInterval {
+		current.recordWakeUp(m.run.now())
+		if current.Time-last.Time < usageInterval {
 			continue
 		}
-		if nodeusage.Starved(last.Sample, now.Sample) {
-			m.recordWait(ctx, history.Starved, "", last.Sample, now.Sample)
+		if nodeusage.Starved(last.Sample, current.Sample) {
+			m.recordWait(ctx, history.Starved, "", last.Sample, current.Sample)
 		}
-		last = now
+		last = current
 	}
 }
 
@@ -174,7 +174,7 @@ func signed(n *uint64) *int64 {
 func (m *usageMeter) watchIdle(ctx context.Context) {
 	m.measureAll(ctx, false)
 	limit := m.run.times().RecoveryLimit
-	for wait, watch := firstIdleWait, len(m.hosts) > 0; watch; wait = usageInterval {
+	for wait, keepWatching := firstIdleWait, len(m.hosts) > 0; keepWatching; wait = usageInterval {
 		select {
 		case <-ctx.Done():
 			return
@@ -182,12 +182,12 @@ func (m *usageMeter) watchIdle(ctx context.Context) {
 		}
 		m.measureAll(ctx, true)
 		var busy []string
-		for id, all := range m.samples {
-			if nodeusage.NeedsWatching(all, m.run.now(), limit) {
+		for id, samples := range m.samples {
+			if nodeusage.NeedsWatching(samples, m.run.now(), limit) {
 				busy = append(busy, string(id))
 			}
 		}
-		if watch = len(busy) > 0; watch {
+		if keepWatching = len(busy) > 0; keepWatching {
 			slices.Sort(busy)
 			m.run.Stopwatch.Doing(timing.Waiting(nodeusage.WatchLimit(limit),
 				"the resource usage of "+strings.Join(busy, ", ")+" to settle"))
@@ -197,7 +197,7 @@ func (m *usageMeter) watchIdle(ctx context.Context) {
 
 // measureAll measures all nodes at once. The result lacks nodes that did not respond.
 func (m *usageMeter) measureAll(ctx context.Context, idle bool) map[sut.NodeID]nodeusage.Sample {
-	now := map[sut.NodeID]nodeusage.Sample{}
+	samples := map[sut.NodeID]nodeusage.Sample{}
 	var mu sync.Mutex
 	var wg sync.WaitGroup
 	for id := range m.hosts {
@@ -205,10 +205,10 @@ func (m *usageMeter) measureAll(ctx context.Context, idle bool) map[sut.NodeID]n
 			if s, ok := m.measure(ctx, id, idle); ok {
 				mu.Lock()
 				defer mu.Unlock()
-				now[id] = s
+				samples[id] = s
 			}
 		})
 	}
 	wg.Wait()
-	return now
+	return samples
 }

@@ -66,10 +66,12 @@ func (w *watcher) start(ctx context.Context, exits <-chan cluster.Exit, began ti
 func (w *watcher) run(ctx context.Context, exits <-chan cluster.Exit, began time.Time) {
 	ticker := time.NewTicker(watchInterval)
 	defer ticker.Stop()
-	var others sync.WaitGroup
-	defer others.Wait()
+	var wg sync.WaitGroup
+	defer wg.Wait()
 	responses := make(chan statusResponse)
-	inFlight := map[sut.NodeID]bool{} // pending requests; false if the node exited in the meantime
+	// inFlight has an entry for each node with a pending request. The entry becomes false if the node
+	// exits, since the response may then come from the old process and must be ignored.
+	inFlight := map[sut.NodeID]bool{}
 	for {
 		select {
 		case <-ctx.Done():
@@ -85,17 +87,17 @@ func (w *watcher) run(ctx context.Context, exits <-chan cluster.Exit, began time
 				inFlight[e.Node] = false
 			}
 			if !e.Asked && w.lastLogLines != nil {
-				others.Go(func() { w.recordLastLogLines(ctx, e.Node) })
+				wg.Go(func() { w.recordLastLogLines(ctx, e.Node) })
 			}
 		case a := <-w.alarms:
 			w.send(ctx, observation(max(0, a.at.Sub(began)), logalarm.Observation, string(a.node), a))
 		case <-ticker.C:
 			for _, n := range w.polledNodes() {
 				if _, pending := inFlight[n.ID]; pending {
-					continue // requests to other nodes do not wait for this node
+					continue // one request per node at a time
 				}
 				inFlight[n.ID] = true
-				others.Go(func() {
+				wg.Go(func() {
 					a := statusResponse{from: n.ID, isStale: w.awaitsStart(ctx, n.ID)}
 					a.status, a.err = w.poll(ctx, n.ID)
 					select {
@@ -229,9 +231,9 @@ func (w *watcher) updateStatus(id sut.NodeID, st sut.Status) bool {
 // pollAll asks all nodes at once. The result lacks nodes that did not respond in time.
 func (w *watcher) pollAll(ctx context.Context) map[sut.NodeID]sut.Status {
 	var (
-		mu  sync.Mutex
-		wg  sync.WaitGroup
-		all = map[sut.NodeID]sut.Status{}
+		mu       sync.Mutex
+		wg       sync.WaitGroup
+		statuses = map[sut.NodeID]sut.Status{}
 	)
 	for _, n := range w.members() {
 		wg.Go(func() {
@@ -240,12 +242,12 @@ func (w *watcher) pollAll(ctx context.Context) map[sut.NodeID]sut.Status {
 				return
 			}
 			mu.Lock()
-			all[n.ID] = st
+			statuses[n.ID] = st
 			mu.Unlock()
 		})
 	}
 	wg.Wait()
-	return all
+	return statuses
 }
 
 // poll asks a node for its status, and remembers why it did not respond.
@@ -298,14 +300,14 @@ func (w *watcher) latestClaim(role func(sut.Status) string) (sut.NodeID, uint64)
 // whether, in addition, all voters have applied every committed entry. With several Raft groups it
 // is enough that each voter knows a leader.
 func agreement(
-	all map[sut.NodeID]sut.Status, n int, system *capability.Set,
+	statuses map[sut.NodeID]sut.Status, n int, system *capability.Set,
 ) (agree, quiescent bool) {
-	if len(all) < n {
+	if len(statuses) < n {
 		return false, false
 	}
 	var first *sut.Status
-	agree, quiescent = accessProblem(all, system) == "", true
-	for id, st := range all {
+	agree, quiescent = accessProblem(statuses, system) == "", true
+	for id, st := range statuses {
 		if !system.Kinds.Of(id).Votes {
 			continue
 		}
@@ -317,11 +319,12 @@ func agreement(
 			first = &st
 		}
 		agree = agree && st.Leader == first.Leader && st.Term == first.Term
-		same := st.Applied == first.Applied && st.Applied == st.Commit
-		if strings.Contains(st.Digest, " at ") { // the digest names its index
-			same = st.Digest == first.Digest
+		sameState := st.Applied == first.Applied && st.Applied == st.Commit
+		// A digest such as "4f1b at revision 12" includes its position, so it replaces the indexes.
+		if strings.Contains(st.Digest, " at ") {
+			sameState = st.Digest == first.Digest
 		}
-		quiescent = quiescent && same
+		quiescent = quiescent && sameState
 	}
 	return agree, agree && quiescent
 }
@@ -333,10 +336,10 @@ func (w *watcher) await(
 ) (map[sut.NodeID]sut.Status, bool) {
 	var last map[sut.NodeID]sut.Status
 	err := wait.Until(ctx, wait.Interval, func() bool {
-		all := w.pollAll(ctx)
-		ok := done(all)
+		statuses := w.pollAll(ctx)
+		ok := done(statuses)
 		if ok || ctx.Err() == nil { // otherwise the round was cut short
-			last = all
+			last = statuses
 		}
 		return ok
 	})

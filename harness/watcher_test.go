@@ -82,7 +82,7 @@ func TestLastWordsOutlastTheWatcher(t *testing.T) {
 	})
 }
 
-// delayedClients is a Clients whose nodes each answer after their own delay.
+// delayedClients is a Clients whose nodes each respond after their own delay.
 type delayedClients struct {
 	Clients
 	after map[sut.NodeID]time.Duration

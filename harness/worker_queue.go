@@ -46,7 +46,7 @@ func (q *workerQueue) first(now time.Duration) (worker int, at time.Duration) {
 	case len(q.refused) > 0:
 		return -1, q.nextRefused
 	}
-	return -1, 1<<63 - 1
+	return -1, 1<<63 - 1 // all workers are busy, so only a result can free a worker
 }
 
 // take removes a worker that [workerQueue.first] returned from its queue.

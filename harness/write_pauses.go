@@ -15,7 +15,7 @@ type writePauses struct {
 	// hasRequired is [Test.HasRequired], and may be nil.
 	hasRequired func() bool
 	// suspended turns the pauses off while the nemesis waits for every node to serve. Probes alone
-	// cannot show that, since they stop at the first success on any node.
+	// cannot show that every node serves, since they stop at the first success on any node.
 	suspended bool
 }
 
@@ -23,13 +23,13 @@ type writePauses struct {
 // alternate, beginning with writes. There is no pause after the time limit, while degraded service
 // is being watched, or while the checkers need an operation.
 func (in *interpreter) inWritePause(now time.Duration) bool {
-	l := &in.writePauses
-	if l.length == 0 || l.suspended || in.recovery.period.degraded || now >= in.workEnds ||
-		l.hasRequired != nil && l.hasRequired() {
+	p := &in.writePauses
+	if p.length == 0 || p.suspended || in.recovery.period.degraded || now >= in.workEnds ||
+		p.hasRequired != nil && p.hasRequired() {
 		return false
 	}
 	began := in.workEnds - in.state.TimeLimit
-	return (now-began)/l.length%2 == 1
+	return (now-began)/p.length%2 == 1
 }
 
 // chooseProbe is like [prober.generate], but during a write pause it prefers a read for

@@ -13,16 +13,16 @@ import (
 func TestClientsOnlyReadInAWritePause(t *testing.T) {
 	for _, required := range []bool{false, true} {
 		synctest.Test(t, func(t *testing.T) {
-			const periods, lull = 5, 2 * time.Second
+			const periods, pause = 5, 2 * time.Second
 			dir := t.TempDir()
 			test, closeHistory := newTest(t, dir, fake.Behaviour{}, 1)
-			test.TimeLimit, test.Overtime, test.Nemesis, test.Lull = periods*lull, 0, nil, lull
+			test.TimeLimit, test.Overtime, test.Nemesis, test.Lull = periods*pause, 0, nil, pause
 			test.HasRequired = func() bool { return required }
 			h := recorded(t, dir, test, closeHistory)
 			began := timeline.Phase(h, "work")
 			reads, writes := map[int]int{}, map[int]int{}
 			for op := range h.Ops.All() {
-				switch period := int((op.Time - began) / lull); {
+				switch period := int((op.Time - began) / pause); {
 				case op.Type != history.Invoke:
 				case op.OnlyReads():
 					reads[period]++

@@ -232,11 +232,11 @@ func (in *Input) HadWrongClock(from, to time.Duration) bool {
 	return in.timeline().HadWrongClock(timeline.Interval{From: from, To: to})
 }
 
-// HadTimeToConverge reports whether a change that was acknowledged at time changed should have
-// reached every replica by time read. A read that misses the change proves data loss only in that
-// case. The result is false for a history whose times show only the order of operations.
-func (in *Input) HadTimeToConverge(changed, read time.Duration) bool {
-	return in.History.Header.Times == "" && in.timeline().HadTimeToConverge(changed, read)
+// HadTimeToConverge reports whether a change that was acknowledged at changedAt should have reached
+// every replica by readAt. A read that misses the change proves data loss only in that case. The
+// result is false for a history whose times show only the order of operations.
+func (in *Input) HadTimeToConverge(changedAt, readAt time.Duration) bool {
+	return in.History.Header.Times == "" && in.timeline().HadTimeToConverge(changedAt, readAt)
 }
 
 // timeline returns the states of all nodes over the run, and their causes. Checkers report nothing

@@ -139,7 +139,7 @@ func (Coverage) checkFaults(in *Input, calls []history.Call, missing *findings) 
 				installed, tested = true, tested || wasTested(f)
 			}
 		}
-		missed := cmp.Or(whyLeaderWasNotIsolated(in, calls, name), whyLeaderWasMissed(in, calls, name))
+		whyMissed := cmp.Or(whyLeaderWasNotIsolated(in, calls, name), whyLeaderWasMissed(in, calls, name))
 		switch {
 		case !tested && anyTested && slices.Contains(in.Promises.Optional, name):
 			noneExempt = false
@@ -153,8 +153,8 @@ func (Coverage) checkFaults(in *Input, calls []history.Call, missing *findings) 
 		case !installed:
 			missing.add("", class.FaultNotTested,
 				"No %s fault was seen to take effect%s.", name, whyNotInstalled(in.History, name))
-		case missed != "":
-			missing.add("", class.FaultNotTested, "%s", missed)
+		case whyMissed != "":
+			missing.add("", class.FaultNotTested, "%s", whyMissed)
 		case !tested:
 			missing.add("", class.FaultNotTested,
 				"No operation ran while the %s fault was active; raise --rate or --fault-duration.", name)
@@ -181,7 +181,8 @@ func (Coverage) checkResponses(in *Input, calls []history.Call, missing *finding
 	n, first := 0, history.Op{}
 	for i := range calls {
 		if op := in.History.Completion(&calls[i]); op.IsUnreadable() {
-			if n++; n == 1 {
+			n++
+			if n == 1 {
 				first = op
 			}
 		}

@@ -153,13 +153,13 @@ func firstWrite(
 func unchallengedLeader(
 	h *history.History, witness string, s interval, until time.Duration,
 ) string {
-	seen, leader := timeline.Observed(h, "status", "exit"), ""
-	for _, o := range seen {
+	observations, leader := timeline.Observed(h, "status", "exit"), ""
+	for _, o := range observations {
 		if o.Op.Node == witness && o.Op.Time <= s.To {
 			leader = o.Leader
 		}
 	}
-	for _, o := range seen {
+	for _, o := range observations {
 		at := o.Op.Time
 		if o.Op.Node != leader && s.From <= at && at <= until && (o.Leader != leader || at > s.To) {
 			return ""

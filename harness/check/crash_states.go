@@ -107,18 +107,18 @@ func crashStateFinding(f crashresult.Failure, pattern *logalarm.Pattern) Finding
 		evidence += fmt.Sprintf("\nThe files were not saved, since %s.", f.Unsaved)
 	}
 	evidence += quoteLines("The last lines of its output", f.Lines...)
-	found := Finding{Class: string(class.NodeDied), Node: f.Node, Time: f.Time}
+	finding := Finding{Class: string(class.NodeDied), Node: f.Node, Time: f.Time}
 	switch {
 	case pattern != nil:
-		found.Class, found.Log = string(pattern.Class), &LogQuote{Line: f.Line}
-		found.Text = fmt.Sprintf(`%s failed with "%s" when it restarted after a simulated crash.`,
+		finding.Class, finding.Log = string(pattern.Class), &LogQuote{Line: f.Line}
+		finding.Text = fmt.Sprintf(`%s failed with "%s" when it restarted after a simulated crash.`,
 			f.Node, cause.Readable(f.Line)) + quoteLines("From its output", f.Line) + evidence
 	case f.Hung > 0:
-		found.Class, found.Log = string(class.NodeHung), logExcerpt(f.Lines)
-		found.Text = fmt.Sprintf("%s did not serve its status within %s of a restart after a "+
+		finding.Class, finding.Log = string(class.NodeHung), logExcerpt(f.Lines)
+		finding.Text = fmt.Sprintf("%s did not serve its status within %s of a restart after a "+
 			"simulated crash, although it did on intact data.", f.Node, roundSeconds(f.Hung)) + evidence
 	case f.Code != nil:
-		found.Text, found.Exit = evidence, &Exit{Code: *f.Code, CrashState: true, Lines: f.Lines}
+		finding.Text, finding.Exit = evidence, &Exit{Code: *f.Code, CrashState: true, Lines: f.Lines}
 	}
-	return found
+	return finding
 }

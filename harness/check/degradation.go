@@ -62,6 +62,7 @@ func faultFreePeriods(in *Input) (periods []interval) {
 		return nil
 	}
 	whole := interval{From: work[0].From, To: work[len(work)-1].From + 1}
+	// The healthy intervals may overlap. Taking the complement twice merges them.
 	withFaults := whole.Without(in.outages().Healthy(""))
 	return whole.Without(withFaults)
 }
@@ -112,7 +113,8 @@ func findDeclines(in *Input) (all []decline, compared int) {
 // declinesOf returns the declines of the requests in scope during a fault-free period. A decline
 // counts if it lasted until the end of the period, or for at least [timing.WatchTime].
 func declinesOf(
-	in *Input, scope servicelevel.Scope, requests servicelevel.Requests, period interval, normal servicelevel.Quality,
+	in *Input, scope servicelevel.Scope, requests servicelevel.Requests, period interval,
+	normal servicelevel.Quality,
 ) (all []decline) {
 	watchTime := timing.WatchTime(in.Promises.RecoveryLimit)
 	window := watchTime / timing.WatchWindows
@@ -149,28 +151,28 @@ func (d *decline) halves(part interval) (early, late servicelevel.Quality) {
 // whyUnproved returns the reason why the decline does not prove a bug, or "" if it does.
 func (d *decline) whyUnproved(in *Input) string {
 	t, watchTime := in.timeline(), timing.WatchTime(in.Promises.RecoveryLimit)
-	last, before := interval{From: max(d.From, d.To-watchTime), To: d.To}, in.outages().BeforeFaults()
-	first, second := d.halves(last)
-	early, late := d.TimesWorse(first, d.normal), d.TimesWorse(second, d.normal)
+	tail, before := interval{From: max(d.From, d.To-watchTime), To: d.To}, in.outages().BeforeFaults()
+	first, second := d.halves(tail)
+	earlyRatio, lateRatio := d.TimesWorse(first, d.normal), d.TimesWorse(second, d.normal)
 	switch {
 	case d.recovered:
 		return "it ended by itself"
-	case whyBusy(in, last) != "" && !d.failsFast():
-		return whyBusy(in, last)
-	case wasDeadlocked(in, last) && !d.failsFast():
+	case whyBusy(in, tail) != "" && !d.failsFast():
+		return whyBusy(in, tail)
+	case wasDeadlocked(in, tail) && !d.failsFast():
 		return "transactions waited for each other's locks"
 	case d.class == class.HighLatency &&
-		perSecond(in.outages().Requests.StartedIn(last)) > 1.5*perSecond(before):
+		perSecond(in.outages().Requests.StartedIn(tail)) > 1.5*perSecond(before):
 		return "clients sent more requests than before the first fault"
 	case d.class == class.HighLatency && len(in.finalMembers()) > len(in.History.Header.Nodes):
 		return "the cluster has more members than before the first fault"
-	case len(t.Elections(last)) > 0:
+	case len(t.Elections(tail)) > 0:
 		return "the leader changed meanwhile"
-	case min(early, late) < d.Severe:
+	case min(earlyRatio, lateRatio) < d.Severe:
 		return fmt.Sprintf("it was not always %.0f times worse", d.Severe)
 	case d.Length() < watchTime || len(d.requests) < timing.WatchWindows*servicelevel.MinSample:
 		return "it was not seen for long enough"
-	case late < early/2:
+	case lateRatio < earlyRatio/2:
 		return "it was still improving"
 	}
 	return ""
@@ -180,7 +182,8 @@ func (d *decline) whyUnproved(in *Input) string {
 // as normal. Load would make requests slow, so it does not explain such a decline.
 func (d *decline) failsFast() bool {
 	slow := d.requests.Where(func(r servicelevel.Request) bool {
-		return servicelevel.Latency.IsSuspicious(servicelevel.Quality{Requests: 1, Latency: r.Length()}, d.normal)
+		quality := servicelevel.Quality{Requests: 1, Latency: r.Length()}
+		return servicelevel.Latency.IsSuspicious(quality, d.normal)
 	})
 	return d.class == class.LowSuccessRate && 2*len(slow) < len(d.requests)
 }
@@ -235,15 +238,16 @@ func (d *decline) finding(in *Input) Finding {
 	change := fmt.Sprintf("Only %.0f %% of %s succeeded after the faults ended, down from %.0f %%",
 		100*now.SuccessRate, d.scope, 100*d.normal.SuccessRate)
 	if d.class == class.HighLatency {
-		measure, was, is := "median", d.normal.Latency, now.Latency
-		// Report the mean if it grew over twice as much as the median, which hides a few very slow
-		// requests.
-		if now.MeanLatency.Seconds()*was.Seconds() > 2*is.Seconds()*d.normal.MeanLatency.Seconds() {
-			measure, was, is = "mean", d.normal.MeanLatency, now.MeanLatency
+		measure, oldLatency, newLatency := "median", d.normal.Latency, now.Latency
+		// A median hides a few very slow requests. So report the mean instead if it grew over twice as
+		// much as the median.
+		if now.MeanLatency.Seconds()*oldLatency.Seconds() >
+			2*newLatency.Seconds()*d.normal.MeanLatency.Seconds() {
+			measure, oldLatency, newLatency = "mean", d.normal.MeanLatency, now.MeanLatency
 		}
 		change = fmt.Sprintf("The %s latency of %s was %s after the faults ended, up from %s",
 			measure, d.scope,
-			milliseconds(is), milliseconds(was))
+			milliseconds(newLatency), milliseconds(oldLatency))
 	}
 	f.Text = fmt.Sprintf("%s before the first fault.\nThat lasted for %s, from %s to %s, with no "+
 		"fault active.", change, roundSeconds(d.Length()), phrase.Time(d.From), phrase.Time(d.To))

@@ -36,9 +36,9 @@ func AnyAnswer(h *history.History) (missing string) {
 
 // AnyWrite is the [Evidence] that the store acknowledged a change before the final reads.
 func AnyWrite(h *history.History) (missing string) {
-	final := timeline.Phase(h, "final")
+	finalStart := timeline.Phase(h, "final")
 	return missingSuccess(h, "write", func(op *history.Op) bool {
-		return op.Time < final && !op.OnlyReads()
+		return op.Time < finalStart && !op.OnlyReads()
 	})
 }
 
@@ -50,24 +50,24 @@ func FinalReads(h *history.History) (missing string) {
 		return missing
 	}
 	calls, _ := h.Calls() // AnyWrite has reported any error
-	round, unread, read := lastFinalReadsStart(h), map[string]bool{}, map[string]bool{}
+	roundStart, unreadKeys, readKeys := lastFinalReadsStart(h), map[string]bool{}, map[string]bool{}
 	for i := range calls {
 		switch op, end := h.Invocation(&calls[i]), h.Completion(&calls[i]); {
-		case op.Time >= round && end.IsLast():
-			read[op.Key] = true
+		case op.Time >= roundStart && end.IsLast():
+			readKeys[op.Key] = true
 		case op.Key == "": // the keys of a transaction are not known here
-		case op.Time >= round, calls[i].Outcome == history.Ok && !op.OnlyReads():
-			unread[op.Key] = true
+		case op.Time >= roundStart, calls[i].Outcome == history.Ok && !op.OnlyReads():
+			unreadKeys[op.Key] = true
 		}
 	}
-	maps.DeleteFunc(unread, func(key string, _ bool) bool { return read[key] })
+	maps.DeleteFunc(unreadKeys, func(key string, _ bool) bool { return readKeys[key] })
 	switch {
-	case len(read) == 0:
+	case len(readKeys) == 0:
 		return "no final read succeeded, so a lost write might not show"
-	case len(unread) > 0:
+	case len(unreadKeys) > 0:
 		return fmt.Sprintf("no node answered the final reads of %s, such as %.60q, so a lost write "+
 			"might not show; if the store is only slow, raise --recovery-limit or --op-timeout",
-			phrase.Count(len(unread), "key"), slices.Min(slices.Collect(maps.Keys(unread))))
+			phrase.Count(len(unreadKeys), "key"), slices.Min(slices.Collect(maps.Keys(unreadKeys))))
 	}
 	return ""
 }
@@ -89,15 +89,15 @@ const minAttempts = 20
 // moreAttemptsHint is the advice to the user if there were fewer than minAttempts attempts.
 const moreAttemptsHint = "raise --time-limit or --rate"
 
-// missingSuccess returns "" if an operation succeeded for whose invocation matches returns true.
-// Otherwise it returns a message that no such operation, called noun, succeeded. The message ends
+// missingSuccess returns "" if one of the operations that matches selects has succeeded. Otherwise
+// it returns a message that none succeeded, in which noun names the operations. The message ends
 // with advice if there were few attempts, and with the last error if there were many.
 func missingSuccess(h *history.History, noun string, matches func(*history.Op) bool) string {
 	calls, err := h.Calls()
 	if err != nil {
 		return err.Error()
 	}
-	attempts, last := 0, ""
+	attempts, lastError := 0, ""
 	for i := range calls {
 		if op := h.Invocation(&calls[i]); !matches(&op) {
 			continue
@@ -105,13 +105,13 @@ func missingSuccess(h *history.History, noun string, matches func(*history.Op) b
 		if calls[i].Outcome == history.Ok {
 			return ""
 		}
-		attempts, last = attempts+1, h.Completion(&calls[i]).Error
+		attempts, lastError = attempts+1, h.Completion(&calls[i]).Error
 	}
 	missing := fmt.Sprintf("no %s succeeded in %s", noun, phrase.Count(attempts, "attempt"))
 	if attempts < minAttempts {
 		return missing + "; " + moreAttemptsHint
 	}
-	return fmt.Sprintf("%s, the last of which ended with %.200q", missing, last)
+	return fmt.Sprintf("%s, the last of which ended with %.200q", missing, lastError)
 }
 
 // requireEvidence turns a Valid result into Unknown if h lacks the needed evidence, and extends the

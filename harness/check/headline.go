@@ -51,14 +51,14 @@ func (f Finding) Headlines() []string {
 	if f.Node != "" {
 		where += " on " + f.Node
 	}
-	for _, was := range f.Formerly {
+	for _, oldClass := range f.Formerly {
 		switch {
 		case f.Key == "":
-			all = append(all, was+where[1:])
-		case was == string(class.NotLinearizable):
+			all = append(all, oldClass+where[1:])
+		case oldClass == string(class.NotLinearizable):
 			all = append(all, "no order explains"+where)
 		default:
-			all = append(all, was+" of"+where)
+			all = append(all, oldClass+" of"+where)
 		}
 	}
 	return all
@@ -68,16 +68,16 @@ func (f Finding) Headlines() []string {
 // themselves would be too strict: one bug, such as a lost write, gets different classes in
 // different runs, depending on which operation exposes it first.
 func (f Finding) Like(o Finding) bool {
-	one, _ := cause.Of(f.Class)
-	other, _ := cause.Of(o.Class)
-	return one == other
+	cause1, _ := cause.Of(f.Class)
+	cause2, _ := cause.Of(o.Class)
+	return cause1 == cause2
 }
 
 // Compare orders findings so that the most direct symptom of a failure comes first. Among equally
 // direct symptoms, the finding that cites fewer operations comes first. Reports use the first
 // finding of a run as its headline.
 func (f Finding) Compare(o Finding) int {
-	_, one := cause.Of(f.Class)
-	_, other := cause.Of(o.Class)
-	return cmp.Or(one-other, len(f.Ops)-len(o.Ops))
+	_, rank1 := cause.Of(f.Class)
+	_, rank2 := cause.Of(o.Class)
+	return cmp.Or(rank1-rank2, len(f.Ops)-len(o.Ops))
 }

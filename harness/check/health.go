@@ -176,16 +176,16 @@ func describeLastFault(in *Input, node string, t time.Duration, booting bool) st
 	if !ok {
 		return ""
 	}
-	what, lost := "on "+node, ""
+	what, dataLoss := "on "+node, ""
 	if f.OnDisk {
 		what = "that damaged its disk"
 	}
 	if f.FileSystem != "" {
-		lost = " It dropped unsynced data, as " + f.FileSystem + " does in a power failure."
+		dataLoss = " It dropped unsynced data, as " + f.FileSystem + " does in a power failure."
 	}
 	when := "ended at " + phrase.Time(f.To)
 	if f.To >= t {
 		when = "had been active since " + phrase.Time(f.From)
 	}
-	return fmt.Sprintf("\nThe last fault %s, %s, %s.", what, f.Name, when) + lost
+	return fmt.Sprintf("\nThe last fault %s, %s, %s.", what, f.Name, when) + dataLoss
 }

@@ -18,7 +18,9 @@ const sameCrashWithin = 5 * time.Second
 // childCrashes returns a finding for each process of a node that died of a signal which no fault
 // explains. It omits a crash that is already reported, as the node's exit or by a finding in
 // others.
-func childCrashes(in *Input, patterns *logalarm.Set, node string, others []Finding) (found []Finding) {
+func childCrashes(
+	in *Input, patterns *logalarm.Set, node string, others []Finding,
+) (found []Finding) {
 	p := patterns.Named(logalarm.FatalSignal)
 	if p == nil {
 		return nil
@@ -62,20 +64,20 @@ func reportsCrash(f Finding, signal string, at time.Duration) bool {
 	if hasTime := len(f.Ops) > 0; hasTime && (f.Time-at).Abs() > sameCrashWithin {
 		return false
 	}
-	quoted, _ := childcrash.Find([]byte(f.Log.Line))
-	return quoted == signal || signal == "SIGABRT" && f.Class != string(class.DataRace)
+	loggedSignal, _ := childcrash.Find([]byte(f.Log.Line))
+	return loggedSignal == signal || signal == "SIGABRT" && f.Class != string(class.DataRace)
 }
 
 // describeChildWatch returns the end of a summary, which says how child processes were watched. It
 // is empty if the history does not say.
 func describeChildWatch(in *Input, patterns *logalarm.Set) string {
-	switch seen := timeline.Observed(in.History, childcrash.Observation); {
-	case len(seen) == 0:
+	switch watches := timeline.Observed(in.History, childcrash.Observation); {
+	case len(watches) == 0:
 		return ""
 	case patterns.Named(logalarm.FatalSignal) == nil:
 		return "; child processes not watched (alarms.off)"
-	case seen[0].Unwatched != "":
-		return "; child processes watched only in the logs (" + seen[0].Unwatched + ")"
+	case watches[0].Unwatched != "":
+		return "; child processes watched only in the logs (" + watches[0].Unwatched + ")"
 	}
 	return "; child processes watched, except very short-lived ones"
 }

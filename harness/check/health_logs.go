@@ -19,7 +19,7 @@ import (
 type logAlarm struct {
 	Finding
 	line    string // the beginning of the line, without a time stamp
-	isCrash bool   // a fault may explain a crash, but no other logAlarm
+	isCrash bool   // a fault may explain a crash, but no other kind of alarm in this list
 }
 
 // scannedLog is what a node's log says about its health.
@@ -44,21 +44,21 @@ type alarmMessage struct {
 const maxMessages = 1000
 
 // scanLog searches the log of a node for alarms. It returns all crashes, and a limited number of
-// the alarms that no fault can explain ([logalarm.Certain]). For an error of Go's runtime, the finding
-// also names the function at the top of the stack trace.
+// the alarms that no fault can explain ([logalarm.Certain]). For an error of Go's runtime, the
+// finding also names the function at the top of the stack trace.
 func scanLog(
 	ctx context.Context, dir fs.FS, patterns *logalarm.Set, node string,
 ) (log scannedLog, err error) {
 	var firstLine string // the previous line, if it began a two-line alarm
-	var top logalarm.TopFrame
+	var topFrame logalarm.TopFrame
 	var quota alarmQuota
 	log.messages = map[string]alarmMessage{}
 	cutNotice := fmt.Appendf(nil, `{"seq":1,"node":%q,"ev":%q`, node, trace.CutEvent)
 	err = trace.ReadLog(ctx, dir, node, func(n int, line []byte) bool {
-		text, found := logalarm.WithoutTime(line), patterns.Find(line)
-		p := found.Pattern
-		if p != nil && len(found.Text) < len(bytes.TrimRight(text, "\r")) {
-			line = found.Text // skip to the match, since a finding truncates a long line
+		text, alarm := logalarm.WithoutTime(line), patterns.Find(line)
+		p := alarm.Pattern
+		if p != nil && len(alarm.Text) < len(bytes.TrimRight(text, "\r")) {
+			line = alarm.Text // skip to the match, since a finding truncates a long line
 		}
 		if firstLine != "" {
 			log.addMessage(firstLine, logalarm.Quote(text))
@@ -77,14 +77,14 @@ func scanLog(
 			log.alarms = append(log.alarms, logAlarm{
 				Finding{Class: string(p.Class), Node: node, Log: quoteLogLine(n, line)},
 				fmt.Sprintf("%.200s", bytes.TrimSpace(text)), p.Kind == logalarm.Crash})
-			top = logalarm.TopFrameAfter(text)
+			topFrame = logalarm.TopFrameAfter(text)
 		case bytes.Contains(line, cutNotice):
 			log.incomplete = log.incomplete || !bytes.Contains(line, []byte(logalarm.Kept))
-			top = logalarm.TopFrame{}
+			topFrame = logalarm.TopFrame{}
 		case bytes.HasPrefix(line, []byte(antithesis.Unreadable)) && patterns.Named("antithesis") != nil:
 			log.assertionError = node + ": " + logalarm.Quote(line)
 		default:
-			if function := top.Next(text); function != "" {
+			if function := topFrame.Next(text); function != "" {
 				log.alarms[len(log.alarms)-1].Log.Line += function
 			}
 		}
@@ -100,19 +100,19 @@ func scanLog(
 	return log, err
 }
 
-// addMessage records message as the second line of the alarm that begins with the line first. If
+// addMessage records message as the second line of the alarm that begins with firstLine. If
 // the same first line occurs with different messages, they cannot be matched to the alarms in the
 // history. The earliest message is then kept if they differ only in details such as numbers;
 // otherwise none is kept.
-func (l *scannedLog) addMessage(first, message string) {
-	switch earlier, known := l.messages[first]; {
+func (l *scannedLog) addMessage(firstLine, message string) {
+	switch earlier, known := l.messages[firstLine]; {
 	case known && earlier.text != " "+message:
-		l.messages[first] = alarmMessage{}
+		l.messages[firstLine] = alarmMessage{}
 		if cause.Stable(message) == cause.Stable(earlier.text) {
-			l.messages[first] = alarmMessage{text: earlier.text, varies: true}
+			l.messages[firstLine] = alarmMessage{text: earlier.text, varies: true}
 		}
 	case !known && len(l.messages) < maxMessages:
-		l.messages[first] = alarmMessage{text: " " + message}
+		l.messages[firstLine] = alarmMessage{text: " " + message}
 	}
 }
 

@@ -43,6 +43,7 @@ func isWaived(waived []string, checker string) bool {
 
 // waive keeps a broken or undecided promise from affecting the verdict. Its findings stay.
 func (r *Result) waive() {
+	// Any other validity needs no waiver.
 	word, ok := map[Validity]string{Invalid: "broken", Unknown: "undecided"}[r.Validity]
 	if ok {
 		r.Waived, r.Validity = word, NotObservable

@@ -24,29 +24,29 @@ func (OneLeader) Check(_ context.Context, in *Input) Result {
 		return notObservable(property, errSharded.Error())
 	}
 	leaderByTerm := map[uint64]observation{}
-	latest := map[string]uint64{} // the term of each node
-	var regressions []observation // statuses with a lower term than the node's previous status
+	termByNode := map[string]uint64{} // the term of each node
+	var regressions []observation     // statuses with a lower term than the node's previous status
 	var found findings
 	for _, s := range timeline.Observed(in.History, "status", "final_status") {
-		if s.Term < latest[s.Op.Node] {
+		if s.Term < termByNode[s.Op.Node] {
 			regressions = append(regressions, s)
 		}
-		latest[s.Op.Node] = s.Term
+		termByNode[s.Op.Node] = s.Term
 		if !topology.Leads(s.Role) || s.Term == 0 {
 			continue
 		}
-		f, known := leaderByTerm[s.Term]
+		first, known := leaderByTerm[s.Term]
 		if !known {
 			leaderByTerm[s.Term] = s
 			continue
 		}
-		if f.Op.Node != s.Op.Node {
-			found.addPair(f, s, class.TwoLeaders,
+		if first.Op.Node != s.Op.Node {
+			found.addPair(first, s, class.TwoLeaders,
 				"Both %s and %s reported being the leader of term %d. Raft allows at most one leader per "+
 					"term.\n"+
 					"%[1]s reported it at %[4]s, and %[2]s at %[5]s.%[6]s",
-				f.Op.Node, s.Op.Node, s.Term, phrase.Time(f.Op.Time), phrase.Time(s.Op.Time),
-				describeTermRegression(regressions, f))
+				first.Op.Node, s.Op.Node, s.Term, phrase.Time(first.Op.Time), phrase.Time(s.Op.Time),
+				describeTermRegression(regressions, first))
 		}
 	}
 	if len(leaderByTerm) == 0 {

@@ -26,25 +26,25 @@ func (Changes) Check(_ context.Context, in *Input) Result {
 	found, responders := checkFinalMembers(in)
 	changes := 0
 	var previous observation
-	for _, s := range timeline.Observed(in.History, "membership") {
-		if s.Change == "members" && previous.Change == "set-members" && previous.Type == "ok" &&
-			previous.Op.Node == s.Op.Node {
+	for _, o := range timeline.Observed(in.History, "membership") {
+		if o.Change == "members" && previous.Change == "set-members" && previous.Type == "ok" &&
+			previous.Op.Node == o.Op.Node {
 			changes++
 			want := slices.Sorted(slices.Values(previous.Members))
-			have := slices.Sorted(slices.Values(s.Members))
+			have := slices.Sorted(slices.Values(o.Members))
 			if !slices.Equal(want, have) {
-				found.add(s.Op.Node, class.ChangeNotInForce,
+				found.add(o.Op.Node, class.ChangeNotInForce,
 					"%s acknowledged a change of the members to %s, but listed %s right afterwards.\n"+
 						"It acknowledged the change at %s.",
-					s.Op.Node, formatNodes(want), formatNodes(have),
-					phrase.Time(previous.Op.Time)).Time = s.Op.Time
+					o.Op.Node, formatNodes(want), formatNodes(have),
+					phrase.Time(previous.Op.Time)).Time = o.Op.Time
 			}
 		}
-		previous = s
+		previous = o
 	}
 	limit := in.Promises.AvailabilityLimit
-	boot := in.timeline().BootTime() // a joining node needs this long to start
-	if c := longestStalledChange(in); limit > 0 && c.Length() > limit+boot {
+	bootTime := in.timeline().BootTime() // a joining node needs this long to start
+	if c := longestStalledChange(in); limit > 0 && c.Length() > limit+bootTime {
 		changes++
 		found.add("", class.ChangeNeverDone,
 			"A change of the members to %s did not complete in %.0f s, although clients were served and "+
@@ -86,21 +86,21 @@ const (
 func longestStalledChange(in *Input) (longest stalledChange) {
 	var current stalledChange
 	var request *history.Op // the last request, if it is for the same change
-	for _, s := range timeline.Observed(in.History, "membership") {
-		if s.Change != "set-members" {
+	for _, o := range timeline.Observed(in.History, "membership") {
+		if o.Change != "set-members" {
 			continue
 		}
-		if s.Type == "invoke" {
-			want := slices.Sorted(slices.Values(s.Members))
-			if request == nil || !slices.Equal(want, current.want) || request.Node != s.Op.Node ||
-				s.Op.Time-current.To > maxRetryPause {
-				current = stalledChange{interval{From: s.Op.Time, To: s.Op.Time}, want}
+		if o.Type == "invoke" {
+			want := slices.Sorted(slices.Values(o.Members))
+			if request == nil || !slices.Equal(want, current.want) || request.Node != o.Op.Node ||
+				o.Op.Time-current.To > maxRetryPause {
+				current = stalledChange{interval{From: o.Op.Time, To: o.Op.Time}, want}
 			}
-			request = s.Op
+			request = o.Op
 			continue
 		}
-		current.To = s.Op.Time
-		if s.Type == "ok" || s.Deposed || request == nil {
+		current.To = o.Op.Time
+		if o.Type == "ok" || o.Deposed || request == nil {
 			current = stalledChange{}
 			continue
 		}
@@ -119,16 +119,16 @@ func longestStalledChange(in *Input) (longest stalledChange) {
 
 // servedThroughout reports whether no more than maxServicePause passed without a success during g.
 func servedThroughout(in *Input, g interval) bool {
-	served := []time.Duration{g.From, g.To}
+	successTimes := []time.Duration{g.From, g.To}
 	calls, _ := in.Calls() // without calls no client was served
 	for i := range calls {
 		if c := &calls[i]; c.Outcome == history.Ok && c.To > g.From && c.To < g.To {
-			served = append(served, c.To)
+			successTimes = append(successTimes, c.To)
 		}
 	}
-	slices.Sort(served)
-	for i, at := range served[1:] {
-		if at-served[i] > maxServicePause {
+	slices.Sort(successTimes)
+	for i, at := range successTimes[1:] {
+		if at-successTimes[i] > maxServicePause {
 			return false
 		}
 	}

@@ -19,23 +19,23 @@ func checkFinalMembers(in *Input) (found findings, responders int) {
 		return nil, 0
 	}
 	want, first, undecided := in.finalVoters(), responses[0], undecidedVoters(in)
-	for _, s := range responses {
-		mismatches := slices.DeleteFunc(symmetricDifference(s.Members, want), func(node string) bool {
+	for _, o := range responses {
+		mismatches := slices.DeleteFunc(symmetricDifference(o.Members, want), func(node string) bool {
 			return slices.Contains(undecided, node)
 		})
 		switch {
 		case len(mismatches) > 0:
-			f := found.add(s.Op.Node, class.WrongMembers,
+			f := found.add(o.Op.Node, class.WrongMembers,
 				"%s listed the voters %s at the end of the run. They should have been %s.\n"+
 					"All faults had ended, and all nodes had caught up.",
-				s.Op.Node, formatNodes(s.Members), formatNodes(want))
-			f.Time, f.Ops = s.Op.Time, []int64{s.Op.Index}
-		case len(found) == 0 && len(symmetricDifference(s.Members, first.Members)) > 0:
-			found.addPair(first, s, class.WrongMembers,
+				o.Op.Node, formatNodes(o.Members), formatNodes(want))
+			f.Time, f.Ops = o.Op.Time, []int64{o.Op.Index}
+		case len(found) == 0 && len(symmetricDifference(o.Members, first.Members)) > 0:
+			found.addPair(first, o, class.WrongMembers,
 				"The nodes disagreed about the voters at the end of the run: %s listed %s, but %s listed "+
 					"%s.\n"+
 					"All faults had ended, and all nodes had caught up.",
-				first.Op.Node, formatNodes(first.Members), s.Op.Node, formatNodes(s.Members))
+				first.Op.Node, formatNodes(first.Members), o.Op.Node, formatNodes(o.Members))
 		}
 	}
 	return found, len(responses)
@@ -43,9 +43,9 @@ func checkFinalMembers(in *Input) (found findings, responders int) {
 
 // undecidedVoters returns the nodes that a request without a response may have added or removed.
 func undecidedVoters(in *Input) (nodes []string) {
-	for _, s := range timeline.Observed(in.History, "membership") {
-		if s.Change == "set-members" && s.Type == "info" {
-			nodes = append(nodes, symmetricDifference(s.Members, in.finalVoters())...)
+	for _, o := range timeline.Observed(in.History, "membership") {
+		if o.Change == "set-members" && o.Type == "info" {
+			nodes = append(nodes, symmetricDifference(o.Members, in.finalVoters())...)
 		}
 	}
 	for op := range in.History.Ops.Others() {

@@ -160,7 +160,7 @@ func examplesOf(groups [][]outage.Outage) []outage.Outage {
 
 // followersNeverServed reports whether followers received reads, but never served any request. That
 // suggests a store in which only the leader serves clients.
-func followersNeverServed(in *Input) (asked bool) {
+func followersNeverServed(in *Input) (gotReads bool) {
 	t := in.timeline()
 	for _, r := range in.outages().Requests {
 		if !t.Follows(r.Node, r.From) || !t.Follows(r.Node, r.From+statusLag) {
@@ -169,7 +169,7 @@ func followersNeverServed(in *Input) (asked bool) {
 		if r.Succeeded && t.Follows(r.Node, r.To+statusLag) {
 			return false
 		}
-		asked = asked || r.Access != servicelevel.Writes
+		gotReads = gotReads || r.Access != servicelevel.Writes
 	}
-	return asked
+	return gotReads
 }

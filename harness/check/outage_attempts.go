@@ -37,12 +37,12 @@ func (f *Finding) addAttempts(in *Input, requests servicelevel.Requests, during 
 // addErrors adds the most frequent errors, each with its functions and nodes.
 func (f *Finding) addErrors(in *Input, requests servicelevel.Requests) {
 	var groups []errorGroup
-	for _, op := range requests {
-		if op.Succeeded {
+	for _, req := range requests {
+		if req.Succeeded {
 			continue
 		}
-		end := in.outages().Completion(op)
-		text := phrase.Truncate(strings.Join(strings.Fields(end.Error), " "), 200)
+		completion := in.outages().Completion(req)
+		text := phrase.Truncate(strings.Join(strings.Fields(completion.Error), " "), 200)
 		pattern := digits.ReplaceAllString(text, "0")
 		if len(groups) == maxErrorKinds {
 			pattern = groups[maxErrorKinds-1].pattern
@@ -50,8 +50,8 @@ func (f *Finding) addErrors(in *Input, requests servicelevel.Requests) {
 		g := collect.FindOrAdd(&groups, errorGroup{pattern: pattern, example: text},
 			func(g errorGroup) bool { return g.pattern == pattern })
 		g.count++
-		g.functions = collect.AppendUnique(g.functions, op.F)
-		g.nodes = collect.AppendUnique(g.nodes, op.Node)
+		g.functions = collect.AppendUnique(g.functions, req.F)
+		g.nodes = collect.AppendUnique(g.nodes, req.Node)
 	}
 	slices.SortStableFunc(groups, func(a, b errorGroup) int { return b.count - a.count })
 	var lines []string
@@ -76,12 +76,12 @@ const maxErrorKinds = 100
 // reveal a store that needs a write to recover.
 func describeWritePause(in *Input, during interval) string {
 	for _, pause := range in.writePauses() {
-		held := interval{From: max(pause.From, during.From), To: min(pause.To, during.To)}
-		if held.Length() <= during.Length()/2 {
+		overlap := interval{From: max(pause.From, during.From), To: min(pause.To, during.To)}
+		if overlap.Length() <= during.Length()/2 {
 			continue
 		}
 		text := fmt.Sprintf("\nWrites were held back from %s to %s: raftcheck sent only reads.",
-			phrase.Time(held.From), phrase.Time(held.To))
+			phrase.Time(overlap.From), phrase.Time(overlap.To))
 		if pause.To < in.History.Ops.End() && (during.To-pause.To).Abs() < time.Second {
 			text += " The outage ended as soon as it sent writes again."
 		}
@@ -106,7 +106,8 @@ func (in *Input) writePauses() []interval {
 			if op := in.History.Invocation(c); op.OnlyReads() {
 				continue
 			}
-			if recordPause(c.From); busyUntil == history.Never {
+			recordPause(c.From)
+			if busyUntil == history.Never {
 				busyUntil = 0
 			}
 			busyUntil = max(busyUntil, min(in.History.Ended(c), in.History.Ops.End()))

@@ -116,8 +116,8 @@ func (c outageCase) reported(
 }
 
 func TestNoOutageIsSilentAndNoShortGapIsBlamed(t *testing.T) {
-	scopes := []servicelevel.Scope{{}, {Access: servicelevel.Reads}, {Access: servicelevel.Writes}, {Node: "n2"},
-		{Key: "k1"}, {Key: "k1", Access: servicelevel.Writes}}
+	scopes := []servicelevel.Scope{{}, {Access: servicelevel.Reads}, {Access: servicelevel.Writes},
+		{Node: "n2"}, {Key: "k1"}, {Key: "k1", Access: servicelevel.Writes}}
 	targets := []string{"leader", "follower", "majority", "sharded", "no status", "healed"}
 	g := generated{rng: rand.New(rand.NewPCG(1, 1))}
 	for _, family := range faultFamilies {

@@ -37,7 +37,7 @@ func endedThreads(ctx context.Context, in *Input, nodes ...string) (all []endedT
 	for _, node := range nodes {
 		var first []byte
 		at := 0
-		// A log that cannot be read explains nothing.
+		// Errors are ignored, since the quote is only additional evidence.
 		_ = trace.ReadLog(ctx, in.Dir, node, func(n int, line []byte) bool {
 			line = logalarm.WithoutTime(line)
 			if first == nil {
@@ -45,9 +45,9 @@ func endedThreads(ctx context.Context, in *Input, nodes ...string) (all []endedT
 					return true
 				}
 				first, at = bytes.Clone(line), n
-				return bytes.HasSuffix(line, []byte(":")) // the message follows
+				return bytes.HasSuffix(line, []byte(":")) // read on only if the message follows
 			}
-			// Python prints the stack trace before the message.
+			// Python prints the stack trace before the message, so skip the trace.
 			if len(line) == 0 || line[0] == ' ' || bytes.HasPrefix(line, []byte("Traceback ")) {
 				return true
 			}

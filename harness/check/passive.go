@@ -66,9 +66,9 @@ func checkUserLimit(
 // during a passive run. The alarm was exempt only because another tool may have been shutting the
 // node down, which raftcheck cannot verify.
 func markUnknownIfAlarmed(res *Result, in *Input) {
-	seen := timeline.Observed(in.History, logalarm.Observation)
-	if len(seen) > 0 && in.Promises.Attached.IsPassive() {
-		o := seen[0]
+	alarms := timeline.Observed(in.History, logalarm.Observation)
+	if len(alarms) > 0 && in.Promises.Attached.IsPassive() {
+		o := alarms[0]
 		res.Validity = Unknown
 		res.Reason = "a node printed an alarm, but something else may have been shutting it down; " +
 			"if the line is harmless, add it to alarms.ignore in the system file"

@@ -40,11 +40,11 @@ func (Rest) Check(_ context.Context, in *Input) Result {
 		return unknown(property, "%v", err)
 	}
 	byNode := map[string][]nodeusage.Sample{}
-	idle := 0
+	idleSamples := 0
 	for _, s := range samples {
 		byNode[s.Node] = append(byNode[s.Node], s)
 		if s.Idle {
-			idle++
+			idleSamples++
 		}
 	}
 	var found findings
@@ -60,8 +60,8 @@ func (Rest) Check(_ context.Context, in *Input) Result {
 				"%s %s. Usage was still growing when the run ended.", node, leak.Text)
 		}
 	}
-	if idle == 0 && len(found) == 0 {
+	if idleSamples == 0 && len(found) == 0 {
 		return notObservable(property, "resource usage was not measured while the clients were idle")
 	}
-	return resultOf(property, phrase.Count(idle, "measurement")+" of idle nodes", found)
+	return resultOf(property, phrase.Count(idleSamples, "measurement")+" of idle nodes", found)
 }

@@ -121,12 +121,12 @@ func checkServiceResumed(ctx context.Context, in *Input) Result {
 // every run has some: a killed node does not serve, and many followers refuse writes.
 func summarizeRecovery(recoveries []recoveryTime, exempt [][]outage.Outage) (res Result) {
 	keys, slowest := 0, time.Duration(0)
-	for _, c := range recoveries {
-		if c.Key != "" {
+	for _, rt := range recoveries {
+		if rt.Key != "" {
 			keys++
 		}
-		if c.duration != history.Never {
-			slowest = max(slowest, c.duration)
+		if rt.duration != history.Never {
+			slowest = max(slowest, rt.duration)
 		}
 	}
 	res.Summary = fmt.Sprintf("checked %s and %s after the heal; the slowest responded in %.3f s",
@@ -169,31 +169,34 @@ func (r *recoveryCheck) recoveryTimes() (all []recoveryTime) {
 	if r.healedAt == 0 {
 		return nil
 	}
-	in, final := r.in, timeline.Phase(r.in.History, "final")
+	in, finalStart := r.in, timeline.Phase(r.in.History, "final")
 	add := func(scope servicelevel.Scope, requests servicelevel.Requests) {
 		sinceHeal := interval{From: r.healedAt, To: history.Never}
-		c := recoveryTime{scope, history.Never, requests.StartedIn(sinceHeal)}
-		if first := c.requests.FirstSuccess(); first != history.Never {
-			c.duration = first - r.healedAt
+		rt := recoveryTime{scope, history.Never, requests.StartedIn(sinceHeal)}
+		if first := rt.requests.FirstSuccess(); first != history.Never {
+			rt.duration = first - r.healedAt
 			// Final reads visit the keys in turn. Do not count the time that this key waited for its
 			// first read, which depends on the number of keys and not on the store.
-			if reads := c.requests.StartedIn(interval{From: final, To: first}); scope.Key != "" &&
-				len(reads) > 0 {
-				c.duration -= reads[0].From - final
+			reads := rt.requests.StartedIn(interval{From: finalStart, To: first})
+			if scope.Key != "" && len(reads) > 0 {
+				rt.duration -= reads[0].From - finalStart
 			}
 		}
-		all = append(all, c)
+		all = append(all, rt)
 	}
-	end := in.timeline().Topology(in.finalMembers())
-	end.OnlyLeaderServes = in.Promises.Serves == OnlyLeader
+	cluster := in.timeline().Topology(in.finalMembers())
+	cluster.OnlyLeaderServes = in.Promises.Serves == OnlyLeader
 	for _, node := range in.finalMembers() {
-		if scope := (servicelevel.Scope{Node: node}); end.MustServe(node) {
+		scope := servicelevel.Scope{Node: node}
+		if cluster.MustServe(node) {
 			add(scope, r.afterHeal.Where(scope.Includes))
 		} else if !in.Promises.Attached.Hides(node) {
 			all = append(all, r.statusRecoveryTime(node))
 		}
 	}
-	byKey := func(req servicelevel.Request) servicelevel.Scope { return servicelevel.Scope{Key: req.Key} }
+	byKey := func(req servicelevel.Request) servicelevel.Scope {
+		return servicelevel.Scope{Key: req.Key}
+	}
 	for scope, requests := range in.outages().Requests.GroupBy(byKey) {
 		wasUsed := requests.FirstSuccess() != history.Never ||
 			requests[len(requests)-1].From >= r.healedAt
@@ -208,14 +211,15 @@ func (r *recoveryCheck) recoveryTimes() (all []recoveryTime) {
 // measured by its responses to status requests. The history always records the first status after
 // each restart, and the final status.
 func (r *recoveryCheck) statusRecoveryTime(node string) recoveryTime {
-	c := recoveryTime{Scope: servicelevel.Scope{Node: node, F: outage.Status}, duration: history.Never}
-	back := r.respondingSince(node)
-	if back != history.Never && slices.ContainsFunc(
+	rt := recoveryTime{Scope: servicelevel.Scope{Node: node, F: outage.Status},
+		duration: history.Never}
+	backAt := r.respondingSince(node)
+	if backAt != history.Never && slices.ContainsFunc(
 		timeline.Observed(r.in.History, "status", "final_status"),
 		func(o observation) bool { return o.Op.Node == node && o.Op.Time >= r.healedAt }) {
-		c.duration = back - r.healedAt
+		rt.duration = backAt - r.healedAt
 	}
-	return c
+	return rt
 }
 
 // respondingSince returns when a node first responded after its last exit, or the time of the heal
@@ -231,10 +235,10 @@ func (r *recoveryCheck) respondingSince(node string) time.Duration {
 func (r *recoveryCheck) outages(recoveries []recoveryTime) []outage.Outage {
 	run, limit := r.in.outages(), r.in.Promises.RecoveryLimit
 	all := run.OfNodesAndKeys(limit)
-	for _, c := range recoveries {
-		if c.F == outage.Status && r.respondingSince(c.Node) == history.Never {
+	for _, rt := range recoveries {
+		if rt.F == outage.Status && r.respondingSince(rt.Node) == history.Never {
 			silent := interval{From: r.healedAt, To: r.in.History.Ops.End()}
-			all = append(all, run.OfStatus(c.Node, silent, limit)...)
+			all = append(all, run.OfStatus(rt.Node, silent, limit)...)
 		}
 	}
 	if r.healedAt > 0 && r.anySucceeded {

@@ -25,10 +25,10 @@ func (r *recoveryCheck) findings(
 			found = append(found, r.slowRecoveryFinding(&o))
 		}
 	}
-	for _, c := range recoveries {
-		if c.duration == history.Never && !reported[c.Scope] {
+	for _, recovery := range recoveries {
+		if recovery.duration == history.Never && !reported[recovery.Scope] {
 			found = append(found, r.neverRecoveredFinding(&outage.Outage{
-				Scope: c.Scope, Requests: c.requests, Verdict: outage.Undecided,
+				Scope: recovery.Scope, Requests: recovery.requests, Verdict: outage.Undecided,
 				Gap: interval{From: r.healedAt, To: r.in.History.Ops.End()}}))
 		}
 	}

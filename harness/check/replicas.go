@@ -37,11 +37,11 @@ func (d *stateDigests) add(s observation) {
 	if len(d.reports) > 0 && d.reports[0].Op.Node != s.Op.Node {
 		d.comparisons++
 	}
-	at := slices.IndexFunc(d.reports, func(o observation) bool { return o.Op.Node == s.Op.Node })
-	if at < 0 {
+	i := slices.IndexFunc(d.reports, func(o observation) bool { return o.Op.Node == s.Op.Node })
+	if i < 0 {
 		d.reports = append(d.reports, s)
-	} else if d.conflict == nil && d.reports[at].Digest != s.Digest {
-		d.conflict = &[2]observation{d.reports[at], s}
+	} else if d.conflict == nil && d.reports[i].Digest != s.Digest {
+		d.conflict = &[2]observation{d.reports[i], s}
 	}
 }
 
@@ -59,7 +59,8 @@ func (c ReplicasAgree) Check(_ context.Context, in *Input) Result {
 			continue
 		}
 		digest, position, labeled := strings.Cut(s.Digest, " at ")
-		if s.Digest = digest; !labeled {
+		s.Digest = digest
+		if !labeled {
 			position = fmt.Sprintf("%d entries applied", s.Applied)
 		}
 		if s.Op.F == "final_status" {
@@ -129,9 +130,9 @@ func (in *Input) deviations(d *stateDigests) (all findings) {
 			return s.Digest == majority.Digest
 		})]
 	}
-	both := "were both at " + d.position
+	clause := "were both at " + d.position
 	if n, ok := strings.CutSuffix(d.position, " applied"); ok {
-		both = "had both applied " + n
+		clause = "had both applied " + n
 	}
 	for _, s := range d.reports {
 		if s.Digest == reference.Digest {
@@ -140,7 +141,7 @@ func (in *Input) deviations(d *stateDigests) (all findings) {
 		f := all.addPair(reference, s, class.ReplicasDiffer,
 			"%s and %s had different states, although they %s.\n"+
 				"%s had digest %s at %s, and %s had digest %s at %s.",
-			reference.Op.Node, s.Op.Node, both,
+			reference.Op.Node, s.Op.Node, clause,
 			reference.Op.Node, reference.Digest, phrase.Time(reference.Op.Time),
 			s.Op.Node, s.Digest, phrase.Time(s.Op.Time))
 		if majority != nil && len(majority.Nodes) > 1 {

@@ -36,7 +36,8 @@ func (in *Input) whyShortened() (reason string, found findings) {
 }
 
 // reportsEarlyEnd reports whether the run ended early after a failure and c is the checker that
-// reports this. Its result cannot be waived, or an incomplete run could become Valid.
+// reports this. The result of that checker must not be waived, since otherwise an incomplete run
+// could become Valid.
 func (in *Input) reportsEarlyEnd(c Checker) bool {
 	return c.Name() == Coverage{}.Name() &&
 		len(timeline.Observed(in.History, timeline.EndedEarly)) > 0

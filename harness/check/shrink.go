@@ -18,9 +18,9 @@ type Prover interface {
 	Proves(found Finding) bool
 }
 
-// Core shrinks a history to a minimal counterexample for found, a finding of c. On the reduced
-// history, c reports found again, and reports nothing that it does not report on the whole history.
-// If found is the first finding by [Finding.Compare], it remains the first.
+// Core shrinks a history to a minimal counterexample for target, a finding of c. On the reduced
+// history, c reports target again, and reports nothing that it does not report on the whole
+// history. If target is the first finding by [Finding.Compare], it remains the first.
 //
 // Core works in two steps, so that the result still proves that the whole history is invalid. First
 // it discards the outcomes of operations, as if their responses had been lost. Losing responses
@@ -31,13 +31,13 @@ type Prover interface {
 //
 // Core keeps the faults that were active around the remaining operations.
 func Core(
-	ctx context.Context, h *history.History, c Checker, found Finding,
+	ctx context.Context, h *history.History, c Checker, target Finding,
 ) (*history.History, error) {
 	calls, err := h.Calls()
 	if err != nil {
 		return nil, err
 	}
-	s := &shrinker{ctx: ctx, original: h, checker: c, target: found, faults: h.Faults(),
+	s := &shrinker{ctx: ctx, original: h, checker: c, target: target, faults: h.Faults(),
 		budget: limit.CoreOperations.Value()}
 	for op := range h.Ops.Others() {
 		if op.Process == history.Nemesis {
@@ -48,11 +48,11 @@ func Core(
 	}
 	var all, cited []history.Call
 	indices := map[int64]bool{}
-	for _, i := range found.Ops {
+	for _, i := range target.Ops {
 		indices[i] = true
 	}
 	// One key suffices unless the finding, or an operation that it cites, has no single key.
-	needsAllKeys := found.Key == ""
+	needsAllKeys := target.Key == ""
 	for _, call := range calls {
 		if indices[int64(call.Invoke)] || call.Done >= 0 && indices[int64(call.Done)] {
 			cited = append(cited, call)
@@ -60,7 +60,7 @@ func Core(
 		}
 	}
 	for _, call := range calls {
-		if op := h.Invocation(&call); needsAllKeys || op.Key == found.Key || op.Key == "" {
+		if op := h.Invocation(&call); needsAllKeys || op.Key == target.Key || op.Key == "" {
 			all = append(all, call)
 		}
 	}
@@ -72,9 +72,10 @@ func Core(
 	if !slices.ContainsFunc(s.originalFindings, s.isTarget) {
 		return nil, errors.New("the finding cannot be reproduced from the client operations alone")
 	}
-	if p, ok := c.(Prover); ok && p.Proves(found) && s.matchesOriginal(s.findings(cited, cited)) {
+	if p, ok := c.(Prover); ok && p.Proves(target) && s.matchesOriginal(s.findings(cited, cited)) {
 		return s.historyOf(s.opsOf(cited, cited)), nil
 	}
+	// known holds the calls that keep their outcomes.
 	known := all
 	if s.reproduces(all, cited, s.matchesOriginal) {
 		known = cited
@@ -99,7 +100,7 @@ func (s *shrinker) withDependencies(all, known []history.Call) []history.Call {
 	// lose the write of its value. So a candidate is accepted only if each of its findings also
 	// occurs, with the same text and operations, when no operation is removed.
 	genuine := slices.Concat(s.originalFindings, s.findings(all, known))
-	shows := func(candidate []history.Call) bool {
+	suffices := func(candidate []history.Call) bool {
 		return s.reproduces(slices.Concat(known, candidate), known, func(found []Finding) bool {
 			return s.matchesOriginal(found) && !slices.ContainsFunc(found, func(f Finding) bool {
 				return !slices.ContainsFunc(genuine, func(o Finding) bool {
@@ -108,7 +109,7 @@ func (s *shrinker) withDependencies(all, known []history.Call) []history.Call {
 			})
 		})
 	}
-	return slices.Concat(known, Fewest(rest, shows))
+	return slices.Concat(known, Fewest(rest, suffices))
 }
 
 // shrinker checks smaller and smaller parts of a history.
@@ -231,9 +232,9 @@ func (s *shrinker) opsOf(calls, known []history.Call) []history.Op {
 		keep[int32(s.finalPhase.Index)] = true
 	}
 	ops := make([]history.Op, 0, len(keep))
-	for at, whole := range keep {
+	for at, keepsOutcome := range keep {
 		op := s.original.Ops.At(int(at))
-		if !whole {
+		if !keepsOutcome {
 			op.Type, op.Value, op.Error, op.Start = history.Info, nil, forgottenOutcome, 0
 		}
 		ops = append(ops, op)
@@ -250,18 +251,18 @@ func Fewest[T any](items []T, fails func([]T) bool) []T {
 		return nil
 	}
 	for size := (len(items) + 1) / 2; size > 0; {
-		smaller := false
+		removedAny := false
 		for at := 0; at < len(items); {
 			rest := slices.Delete(slices.Clone(items), at, min(at+size, len(items)))
 			if len(rest) > 0 && fails(rest) {
-				items, smaller = rest, true
+				items, removedAny = rest, true
 				continue
 			}
 			at += size
 		}
 		if size > 1 {
 			size = (size + 1) / 2
-		} else if !smaller {
+		} else if !removedAny {
 			break
 		}
 	}

@@ -46,10 +46,10 @@ type throughput struct {
 }
 
 // rate returns the successful operations per second and healthy node.
-func (p *throughput) rate() float64 { return float64(p.successes) / p.nodeTime }
+func (t *throughput) rate() float64 { return float64(t.successes) / t.nodeTime }
 
-func (p *throughput) quantile(q float64) time.Duration {
-	return stats.Quantile(slices.Sorted(slices.Values(p.latencies)), q)
+func (t *throughput) quantile(q float64) time.Duration {
+	return stats.Quantile(slices.Sorted(slices.Values(t.latencies)), q)
 }
 
 // Check implements [Checker].
@@ -74,7 +74,8 @@ func describeCostlyMinority(in *Input) []string {
 			baseline, nodes := baselines[scope.Access], requests.QualityByNode()
 			for _, scope.Node = range baseline.Serving(nodes) {
 				for _, d := range newDeclines(scope, baseline.Quality) {
-					if q := nodes[scope.Node]; !slices.Contains(f.Nodes, scope.Node) &&
+					q := nodes[scope.Node]
+					if !slices.Contains(f.Nodes, scope.Node) &&
 						min(q.Requests, baseline.Requests) >= servicelevel.MinSample &&
 						d.TimesWorse(q, d.normal) >= d.Severe {
 						return []string{fmt.Sprintf("%s were degraded from %.1f s to %.1f s, although %s hit "+
@@ -100,9 +101,9 @@ func measureSlowMinority(in *Input) Result {
 		return unknown(property, "%v", err)
 	}
 	faultFree, slowed := periodsToCompare(in, calls)
-	all := func(f string) bool { return f != timeline.Watch }
-	before := throughputOf(in.History, calls, faultFree, all)
-	during := throughputOf(in.History, calls, slowed, all)
+	isMeasured := func(f string) bool { return f != timeline.Watch }
+	before := throughputOf(in.History, calls, faultFree, isMeasured)
+	during := throughputOf(in.History, calls, slowed, isMeasured)
 	const tooFew = "the check needs %d successful operations %s, but the run had %d"
 	if before.successes < minOps {
 		return notObservable(property, fmt.Sprintf(tooFew, minOps, "without faults", before.successes))
@@ -114,16 +115,16 @@ func measureSlowMinority(in *Input) Result {
 	// Clients send at a fixed total rate, so the healthy nodes take over requests from the minority
 	// and may exceed their baseline. Cap the ratio at 1.
 	share := min(during.rate()/before.rate(), 1)
-	was, is := before.quantile(0.99), during.quantile(0.99)
+	p99Before, p99During := before.quantile(0.99), during.quantile(0.99)
 	text := fmt.Sprintf("with a minority slow, paused or down, the other nodes kept %.0f %% of "+
 		"their throughput, with a p99 of %s instead of %s; the bounds are %.0f %% and %.0f times the p99",
-		100*share, milliseconds(is), milliseconds(was), 100*minShare, maxSlowdown)
+		100*share, milliseconds(p99During), milliseconds(p99Before), 100*minShare, maxSlowdown)
 	res := Result{Property: property, Validity: Valid, Summary: text}
 	res.Details = encodeDetails(map[string]any{
-		"throughput_share": math.Round(1000*share) / 1000, "p99_quiet_ns": was, "p99_ns": is,
+		"throughput_share": math.Round(1000*share) / 1000, "p99_quiet_ns": p99Before, "p99_ns": p99During,
 		"ops_quiet": before.successes, "ops": during.successes,
 	})
-	if share < minShare || float64(is) > maxSlowdown*float64(was) {
+	if share < minShare || float64(p99During) > maxSlowdown*float64(p99Before) {
 		res.Validity = NotObservable
 		res.Reason = "outside the bounds, but timing alone does not prove a violation: " + text
 	}
@@ -138,8 +139,8 @@ func periodsToCompare(in *Input, calls []history.Call) (faultFree, slowed []peri
 	if len(calls) == 0 {
 		return nil, nil
 	}
-	_, all := in.History.Members()
-	nodes, voters := in.Promises.Kinds.Serving(all), in.Promises.Kinds.Voting(all)
+	_, members := in.History.Members()
+	nodes, voters := in.Promises.Kinds.Serving(members), in.Promises.Kinds.Voting(members)
 	t := in.timeline()
 	first, end := calls[0].From, time.Duration(0)
 	// The final reads, and the wait before them, do not show how fast a store is.
@@ -168,9 +169,9 @@ func periodsToCompare(in *Input, calls []history.Call) (faultFree, slowed []peri
 // wanted functions.
 func throughputOf(
 	h *history.History, calls []history.Call, periods []period, wants func(f string) bool,
-) (p throughput) {
+) (t throughput) {
 	for _, s := range periods {
-		p.nodeTime += s.Length().Seconds() * float64(len(s.healthy))
+		t.nodeTime += s.Length().Seconds() * float64(len(s.healthy))
 	}
 	for i := range calls {
 		c := &calls[i]
@@ -183,11 +184,11 @@ func throughputOf(
 		}
 		for _, s := range periods {
 			if c.From >= s.From && c.From < s.To && slices.Contains(s.healthy, op.Node) {
-				p.successes++
-				p.latencies = append(p.latencies, c.To-c.From)
+				t.successes++
+				t.latencies = append(t.latencies, c.To-c.From)
 				break
 			}
 		}
 	}
-	return p
+	return t
 }

@@ -37,7 +37,8 @@ func (stableLeader) Check(_ context.Context, in *Input) Result {
 	total, mostElections := 0, maxElectionsPerHeal
 	for _, period := range faultFreePeriods(in) {
 		elections := t.Elections(period)
-		if total += len(elections); len(elections) <= maxElectionsPerHeal {
+		total += len(elections)
+		if len(elections) <= maxElectionsPerHeal {
 			continue
 		}
 		text := fmt.Sprintf("%d elections were seen from %.1f s to %.1f s, with no fault active",

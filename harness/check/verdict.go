@@ -84,7 +84,8 @@ func Judge(ctx context.Context, in *Input, checkers []Checker) *Verdict {
 			v.Results[i].waive()
 		}
 	}
-	if v.summarize(); outOfBudget && v.Validity != Invalid {
+	v.summarize()
+	if outOfBudget && v.Validity != Invalid {
 		v.Validity, v.Reason = Unknown, explanations[outOfBudgetCode]
 	}
 	return v
@@ -136,6 +137,7 @@ func runChecker(ctx context.Context, in *Input, c Checker) (res Result) {
 		return Result{Reason: OutOfTime(err)}
 	}
 	res = c.Check(ctx, in)
+	// A checker that does not apply has still been run, since only its result names the property.
 	if why := in.whyNotObservable(c); why != "" {
 		return notObservable(res.Property, why)
 	}
@@ -174,11 +176,13 @@ func (v *Verdict) summarize() {
 	if v.Validity == Valid {
 		return
 	}
-	var reasons, why []string
+	var reasons, clauses []string
 	checkers := map[string][]string{} // by reason
 	for _, res := range v.Results {
-		if reason := cmp.Or(res.Reason, res.Summary); res.Validity == v.Validity {
-			if checkers[reason] = append(checkers[reason], res.Checker); len(checkers[reason]) == 1 {
+		if res.Validity == v.Validity {
+			reason := cmp.Or(res.Reason, res.Summary)
+			checkers[reason] = append(checkers[reason], res.Checker)
+			if len(checkers[reason]) == 1 {
 				reasons = append(reasons, reason)
 			}
 		}
@@ -188,9 +192,9 @@ func (v *Verdict) summarize() {
 		if more := len(checkers[reason]) - 1; more > 0 {
 			names += " and " + phrase.Count(more, "other checker")
 		}
-		why = append(why, names+": "+reason)
+		clauses = append(clauses, names+": "+reason)
 	}
-	if v.Reason = strings.Join(why, "; "); v.Reason == "" {
+	if v.Reason = strings.Join(clauses, "; "); v.Reason == "" {
 		v.Reason = "nothing was observed"
 	}
 }

@@ -107,7 +107,8 @@ func (c *nodeCheck) startOnBaseline(
 	if err == nil && s.failed() {
 		err = untestableError("without its peers, the node does not start even on a state with no " +
 			"data loss (" + s.symptom() + ")")
-		// Only now does the agent know whether the baseline was complete.
+		// The failed start may have shown the agent that the node uses files outside the captured
+		// directory. Load the baseline again to get that explanation.
 		if loaded, _ := c.load(ctx, crashstate.Baseline); loaded.Outside != "" {
 			err = fmt.Errorf("%s; %w", crashstate.DescribeOutside(loaded.Outside), err)
 		}
@@ -196,7 +197,9 @@ func (c *nodeCheck) addFailure(
 ) error {
 	f := crashresult.Failure{Launch: c.host.Launched(), State: state, Line: s.line,
 		Once: once, Hung: s.hungFor, Lines: logexcerpt.LastLines(s.text)}
-	if !c.hasSavedStates { // a node may write before the clock of the run starts
+	if !c.hasSavedStates {
+		// A state may predate the clock of the run. Keep the time positive, since 0 stands for a state of
+		// an earlier run.
 		f.Time = max(state.First().At.Sub(c.phase.RunBegan), time.Millisecond)
 	}
 	if s.exit != nil {

@@ -75,9 +75,9 @@ func Mark(ctx context.Context, host cluster.Host, mark crashstate.Mark) {
 func (p *Phase) Run(ctx context.Context) ([]Result, error) {
 	checks, err := p.isolateNodes(ctx)
 	errs, results := make([]error, len(checks)), make([]Result, len(checks))
-	var all sync.WaitGroup
+	var wg sync.WaitGroup
 	for i, c := range checks {
-		all.Go(func() {
+		wg.Go(func() {
 			errs[i] = p.CatchPanic(func() error {
 				if saved := p.Spec.CrashStates.Saved; len(saved) > 0 {
 					return c.checkSaved(ctx, saved)
@@ -87,7 +87,7 @@ func (p *Phase) Run(ctx context.Context) ([]Result, error) {
 			results[i] = Result{c.id, c.summary, c.failures}
 		})
 	}
-	all.Wait()
+	wg.Wait()
 	return results, errors.Join(err, errors.Join(errs...))
 }
 
@@ -102,14 +102,16 @@ func (p *Phase) isolateNodes(ctx context.Context) (checks []*nodeCheck, _ error)
 			return nil, nil
 		}
 		output := &outputReader{patterns: p.Patterns}
-		if err := host.Divert(ctx, output.read); err != nil { // before a node can miss its peers
+		// End all logs before any node is killed, so that they have no errors about missing peers.
+		if err := host.Divert(ctx, output.read); err != nil {
 			return nil, err
 		}
 		nodes, ids = append(nodes, isolatedNode{n.ID, host, p.Status, output}), append(ids, n.ID)
 	}
 	for i, n := range nodes {
 		_, err := n.host.Finish(ctx)
-		if err = errors.Join(err, n.host.Cut(ctx, slices.Delete(slices.Clone(ids), i, i+1))); err != nil {
+		peers := slices.Delete(slices.Clone(ids), i, i+1)
+		if err = errors.Join(err, n.host.Cut(ctx, peers)); err != nil {
 			return nil, err
 		}
 		n.output.take() // discard the output of the process that was just killed
@@ -135,9 +137,9 @@ func (p *Phase) hasStatesToTest(id sut.NodeID) bool {
 }
 
 // checkSaved checks the states of an earlier run that belong to the node.
-func (c *nodeCheck) checkSaved(ctx context.Context, all []crashstate.Saved) error {
+func (c *nodeCheck) checkSaved(ctx context.Context, states []crashstate.Saved) error {
 	c.hasSavedStates = true
-	for _, saved := range all {
+	for _, saved := range states {
 		if saved.Node != string(c.id) {
 			continue
 		}

@@ -12,8 +12,9 @@ import (
 // that it took on its baseline, the state without data loss.
 const hangFactor = 10
 
-// startAndDetectHang starts the node on the current state. If the node stays silent, although it is
-// not silent on its baseline or on an empty directory, it is started again with a much longer
+// startAndDetectHang starts the node on the current state. A silent start, in which the node
+// neither responds nor fails, suggests a hang. That holds only if the node responds on its baseline
+// and is not silent on an empty directory. The node is then started again with a much longer
 // timeout. If it still stays silent, hungFor is set in the result.
 func (c *nodeCheck) startAndDetectHang(ctx context.Context) (startResult, error) {
 	s, err := c.startUntilRecovered(ctx)
@@ -63,6 +64,7 @@ func (c *nodeCheck) confirmHang(ctx context.Context, state crashstate.State, s *
 		c.summary.Undecided++
 		return err
 	}
-	c.hangLimit = 0 // a second hang would take as long, and have the same name
+	// Stop looking for hangs: another hang would cost as much time, and repeat the same finding.
+	c.hangLimit = 0
 	return c.addFailure(ctx, state, s, false)
 }

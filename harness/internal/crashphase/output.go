@@ -37,7 +37,8 @@ func (r *outputReader) read(line []byte) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	o := &r.output
-	if o.text = append(append(o.text, line...), '\n'); len(o.text) > 2*logexcerpt.EndBytes {
+	o.text = append(append(o.text, line...), '\n')
+	if len(o.text) > 2*logexcerpt.EndBytes {
 		_, rest, _ := bytes.Cut(o.text[len(o.text)-logexcerpt.EndBytes:], []byte("\n"))
 		o.text = bytes.Clone(rest)
 	}

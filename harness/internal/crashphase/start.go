@@ -81,20 +81,20 @@ func (n *isolatedNode) start(
 	ctx context.Context, limit time.Duration, isReady func(*startResult) bool,
 ) (s startResult, err error) {
 	began := time.Now()
-	n.output.take() // the agent may report a crash of the previous start late
+	n.output.take() // discard late output of the previous start, such as a crash report
 	if err := n.host.Start(ctx); err != nil && !endedAtOnce(err) {
 		return s, err
 	}
 	for end := time.Now().Add(limit); ; {
-		var a crashstate.Activity
-		if err := n.host.CallAgent(ctx, crashstate.OpAwaitIdle, time.Until(end), &a); err != nil {
+		var activity crashstate.Activity
+		if err := n.host.CallAgent(ctx, crashstate.OpAwaitIdle, time.Until(end), &activity); err != nil {
 			_, killErr := n.host.Finish(ctx)
 			return s, cmp.Or(killErr, err)
 		}
-		if a.Gone {
+		if activity.Gone {
 			break
 		}
-		s.Activity = a
+		s.Activity = activity
 		if isReady(&s) || time.Now().After(end) {
 			break
 		}
@@ -105,7 +105,8 @@ func (n *isolatedNode) start(
 	}
 	s.processOutput, s.took = n.output.take(), time.Since(began)
 	if s.exit != nil && s.pattern != nil && s.pattern.Name == logalarm.FatalSignal {
-		s.pattern, s.line = nil, "" // the exit names the failure, as it does in a run
+		// Drop the alarm, so that the failure is named after the exit, as it would be during the run.
+		s.pattern, s.line = nil, ""
 	}
 	return s, err
 }

@@ -16,6 +16,7 @@ func Number(b []byte) (n uint64, rest []byte, ok bool) {
 		n = n*10 + uint64(b[i]-'0')
 		i++
 	}
+	// More than 19 digits may overflow, and JSON forbids leading zeros.
 	if i == 0 || i > 19 || i > 1 && b[0] == '0' {
 		return 0, b, false
 	}

@@ -67,7 +67,7 @@ type Set struct {
 	written  writtenTexts
 }
 
-// Of returns the patterns of a system, which may be nil.
+// Of returns the patterns of a system. system may be nil.
 func Of(system sut.System) (*Set, error) { return New(capability.Of(system).Alarms) }
 
 // Parse returns the patterns that the header of a history records; raw may be empty.
@@ -111,11 +111,13 @@ func New(changes sut.Alarms) (*Set, error) {
 		if custom.Excusable {
 			p.Kind = UnlessStopping
 		}
-		at := len(s.patterns)
+		i := len(s.patterns)
 		if s.Named(FatalSignal) != nil {
-			at-- // it stays last, so that a system's pattern for its supervisor names the failure
+			// Insert before FatalSignal. If both patterns match a supervisor's report of a crash, the
+			// system's own pattern then names the failure.
+			i--
 		}
-		s.patterns = slices.Insert(s.patterns, at, p)
+		s.patterns = slices.Insert(s.patterns, i, p)
 	}
 	for _, text := range changes.Ignore {
 		expr, err := compile(text)
@@ -145,6 +147,8 @@ func compile(text string) (*regexp.Regexp, error) {
 func (s *Set) Find(line []byte) Alarm {
 	line = bytes.TrimRight(WithoutTime(line), "\r")
 	a := s.findInText(line)
+	// The line may be a structured log record. Prefer an alarm in one of its quoted strings, whose
+	// text is decoded and lacks the other fields.
 	if a.Pattern == nil || len(a.Text) < len(line) || a.Name == loggedPanic {
 		if quoted := s.findInStrings(line); len(quoted) > 0 {
 			a = quoted[0]

@@ -24,7 +24,8 @@ func (s *Set) Stream() *Stream { return &Stream{set: s} }
 func (s *Stream) Next(line []byte) Alarm {
 	a := s.set.Find(line)
 	line = WithoutTime(line)
-	switch s.linesLeft--; {
+	s.linesLeft--
+	switch {
 	case a.Pattern != nil:
 		s.panicLine, s.linesLeft = nil, traceWithin // the next trace belongs to this alarm
 	case s.linesLeft >= 0 && traceStart.Match(line):

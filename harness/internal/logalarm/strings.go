@@ -26,7 +26,9 @@ func (s *Set) findInStrings(line []byte) (all []Alarm) {
 		lines := bytes.Split(unquote(quoted), []byte("\n"))
 		for i, text := range lines {
 			a := s.findInText(text)
-			if a.Pattern != nil && a.Kind == Crash { // a process that can still log has not crashed
+			// A process that can still write a log record has not crashed. So a quoted panic counts only as
+			// a logged panic, and other quoted crashes are ignored.
+			if a.Pattern != nil && a.Kind == Crash {
 				a.Pattern = nil
 				if bytes.HasPrefix(text, []byte(Panic)) {
 					a.Pattern = s.Named(loggedPanic)

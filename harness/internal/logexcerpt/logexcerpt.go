@@ -45,16 +45,16 @@ func lastLinesOf(lines []string) (last []string) {
 	indented := func(i int) bool {
 		return i < len(lines) && (strings.HasPrefix(lines[i], "\t") || strings.HasPrefix(lines[i], "  "))
 	}
-	frames := 0 // lines of frames in a row
+	frameLines := 0 // lines of frames in a row
 	for i, line := range lines {
-		frames++
+		frameLines++
 		if !indented(i) && (!indented(i+1) || indented(i+2)) {
-			frames = 0
+			frameLines = 0
 		}
 		switch {
-		case frames <= firstFrames && line != "":
+		case frameLines <= firstFrames && line != "":
 			last = append(last, line)
-		case frames == firstFrames+1:
+		case frameLines == firstFrames+1:
 			last = append(last, "\t…")
 		}
 	}

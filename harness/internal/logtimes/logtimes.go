@@ -90,9 +90,9 @@ func (w *Writer) Cut(from, to, newTo int64) error {
 			after = Mark{m.Offset - to + newTo, m.Time}.appendTo(after)
 		}
 	}
-	truncated := os.Truncate(w.file.Name(), 0) // on Windows, a handle that appends cannot truncate
+	truncateErr := os.Truncate(w.file.Name(), 0) // on Windows, a handle that appends cannot truncate
 	_, err := w.file.Write(append(append(before, first...), after...))
-	return errors.Join(truncated, err)
+	return errors.Join(truncateErr, err)
 }
 
 // Close closes the file.

@@ -33,7 +33,7 @@ const (
 // Resource is something that a node can leak.
 type Resource string
 
-// The resources.
+// The resources that are checked for leaks.
 const (
 	Disk        Resource = "disk use"
 	Memory      Resource = "memory"
@@ -126,21 +126,21 @@ type trend struct {
 }
 
 // trends returns the resources that were measured while the node ran.
-func trends(all []Sample) (found []trend) {
+func trends(samples []Sample) (found []trend) {
 	for _, r := range resources {
 		var s series
-		working := 0
-		for _, sample := range all {
+		workPoints := 0
+		for _, sample := range samples {
 			if amount := r.amountIn(sample); amount != nil && sample.Memory > 0 {
 				s = append(s, point{sample.Time, float64(*amount), float64(sample.Received),
 					float64(sample.Allocated)})
 				if !sample.Idle {
-					working = len(s)
+					workPoints = len(s)
 				}
 			}
 		}
-		if working > 0 {
-			found = append(found, trend{r, s[:working], s[working-1:]})
+		if workPoints > 0 {
+			found = append(found, trend{r, s[:workPoints], s[workPoints-1:]})
 		}
 	}
 	return found
@@ -196,20 +196,20 @@ func WatchLimit(limit time.Duration) time.Duration { return max(longestWatch, 2*
 
 // needsWatching reports whether samples after now may lead to a note or a leak.
 func (t trend) needsWatching(now, limit time.Duration) bool {
-	idle, timeout := now-t.idle[0].time, t.stepTimeout()
-	longest := WatchLimit(limit)
-	if _, proved := t.leak(limit); proved || timeout == 0 || idle >= longest {
+	idleTime, timeout := now-t.idle[0].time, t.stepTimeout()
+	maxWatch := WatchLimit(limit)
+	if _, proved := t.leak(limit); proved || timeout == 0 || idleTime >= maxWatch {
 		return false
 	}
-	if idle < timeout {
+	if idleTime < timeout {
 		return true
 	}
-	window := max(timeout+time.Second, idle/3)
+	window := max(timeout+time.Second, idleTime/3)
 	if now-t.idle.last().time >= window || t.idle.tail(window).rate() < t.minRate/2 {
 		return false // the node has exited, or the growth has stopped
 	}
-	return idle < noteAfter+2*timeout ||
-		limit > 0 && t.idle.rate()*longest.Seconds() > t.allowance(t.idle)
+	return idleTime < noteAfter+2*timeout ||
+		limit > 0 && t.idle.rate()*maxWatch.Seconds() > t.allowance(t.idle)
 }
 
 // describe returns a clause about the growth s, whose subject is the node.
@@ -240,8 +240,8 @@ type Leak struct {
 
 // Leaks returns the resources of a node that grew steadily without clients, for longer than the
 // recovery limit and until its last sample, by more than a correct node may need.
-func Leaks(all []Sample, limit time.Duration) (leaks []Leak) {
-	for _, t := range trends(all) {
+func Leaks(samples []Sample, limit time.Duration) (leaks []Leak) {
+	for _, t := range trends(samples) {
 		if s, ok := t.leak(limit); ok {
 			leaks = append(leaks, Leak{t.name, t.describe(s)})
 		}
@@ -249,6 +249,7 @@ func Leaks(all []Sample, limit time.Duration) (leaks []Leak) {
 	return leaks
 }
 
-func mayLeak(all []Sample, now, limit time.Duration) bool {
-	return slices.ContainsFunc(trends(all), func(t trend) bool { return t.needsWatching(now, limit) })
+func mayLeak(samples []Sample, now, limit time.Duration) bool {
+	return slices.ContainsFunc(trends(samples),
+		func(t trend) bool { return t.needsWatching(now, limit) })
 }

@@ -1,5 +1,5 @@
-// Package nodeusage describes the resources that nodes use during a run. Each node is measured about
-// once per second.
+// Package nodeusage describes the resources that nodes use during a run. Each node is measured
+// about once per second.
 package nodeusage
 
 import (
@@ -51,17 +51,17 @@ type Sample struct {
 
 // Read reads samples. It ignores an incomplete last line.
 func Read(r io.Reader) ([]Sample, error) {
-	var all []Sample
+	var samples []Sample
 	for dec := json.NewDecoder(r); ; {
 		var s Sample
 		err := dec.Decode(&s)
 		if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
-			return all, nil
+			return samples, nil
 		}
 		if err != nil {
-			return nil, fmt.Errorf("sample %d: %w", len(all)+1, err)
+			return nil, fmt.Errorf("sample %d: %w", len(samples)+1, err)
 		}
-		all = append(all, s)
+		samples = append(samples, s)
 	}
 }
 
@@ -110,8 +110,8 @@ type Wait struct {
 // WaitBetween returns the longer of a node's waits between two samples. They are not added up,
 // since they may overlap.
 func WaitBetween(a, b Sample) Wait {
-	processor, disk := b.Waited-a.Waited, b.DiskBusy-a.DiskBusy
-	return Wait{For: b.Time - a.Time, Waited: max(processor, disk), Disk: disk > processor}
+	cpu, disk := b.Waited-a.Waited, b.DiskBusy-a.DiskBusy
+	return Wait{For: b.Time - a.Time, Waited: max(cpu, disk), Disk: disk > cpu}
 }
 
 // Starved reports whether a node mostly waited for a CPU or for raftcheck's disk between two
@@ -146,8 +146,8 @@ func (l Load) Starved(a, b Sample) bool {
 // Busy reports whether an idle node went on working, or took more memory, between two samples. The
 // node may only have been finishing earlier work, so the caller should measure it again.
 func Busy(a, b Sample) bool {
-	for _, l := range activityMetrics {
-		if l.rate(a, b) >= l.threshold {
+	for _, m := range activityMetrics {
+		if m.rate(a, b) >= m.threshold {
 			return true
 		}
 	}
@@ -156,18 +156,18 @@ func Busy(a, b Sample) bool {
 
 // NeedsWatching reports whether further samples of an idle node may lead to a result of
 // [IdleActivity], [Leaks] or [Notes]. limit is the recovery limit.
-func NeedsWatching(all []Sample, now, limit time.Duration) bool {
-	return mayHaveIdleActivity(all, now, limit) || mayLeak(all, now, limit)
+func NeedsWatching(samples []Sample, now, limit time.Duration) bool {
+	return mayHaveIdleActivity(samples, now, limit) || mayLeak(samples, now, limit)
 }
 
-func mayHaveIdleActivity(all []Sample, now, limit time.Duration) bool {
-	first := slices.IndexFunc(all, func(s Sample) bool { return s.Idle })
-	if first < 1 || now-all[first].Time >= max(noteAfter, limit)+time.Second {
+func mayHaveIdleActivity(samples []Sample, now, limit time.Duration) bool {
+	first := slices.IndexFunc(samples, func(s Sample) bool { return s.Idle })
+	if first < 1 || now-samples[first].Time >= max(noteAfter, limit)+time.Second {
 		return false
 	}
-	for _, l := range activityMetrics {
-		load := l.rate(all[len(all)-2], all[len(all)-1])
-		if load >= l.threshold && load > baselineFactor*l.rate(all[0], all[1]) {
+	for _, m := range activityMetrics {
+		load := m.rate(samples[len(samples)-2], samples[len(samples)-1])
+		if load >= m.threshold && load > baselineFactor*m.rate(samples[0], samples[1]) {
 			return true
 		}
 	}
@@ -175,9 +175,9 @@ func mayHaveIdleActivity(all []Sample, now, limit time.Duration) bool {
 }
 
 func memoryGrows(a, b Sample) bool {
-	more := b.Memory - a.Memory
-	return float64(more) >= busyGrowthRate*(b.Time-a.Time).Seconds() &&
-		more > trafficFactor*(b.Received-a.Received)
+	growth := b.Memory - a.Memory
+	return float64(growth) >= busyGrowthRate*(b.Time-a.Time).Seconds() &&
+		growth > trafficFactor*(b.Received-a.Received)
 }
 
 // CPUsUsed returns how many CPUs a node used on average between two samples.
@@ -191,17 +191,18 @@ func CPUsUsed(a, b Sample) float64 {
 // IdleActivity describes the work that a node kept doing, for at least minDuration, after all
 // faults were healed and the clients had stopped. It omits work that the node did at a similar rate
 // from the beginning, since some stores are always busy by design.
-func IdleActivity(all []Sample, minDuration time.Duration) (descriptions []string) {
-	for _, l := range activityMetrics {
+func IdleActivity(samples []Sample, minDuration time.Duration) (descriptions []string) {
+	for _, m := range activityMetrics {
 		initialRate := 0.0
-		if len(all) > 1 {
-			initialRate = l.rate(all[0], all[1])
+		if len(samples) > 1 {
+			initialRate = m.rate(samples[0], samples[1])
 		}
-		a, b, lasts := finalIdlePeriod(all, func(a, b Sample) bool { return l.rate(a, b) >= l.threshold })
-		if lasts && b.Time-a.Time >= minDuration && l.rate(a, b) > baselineFactor*initialRate {
+		a, b, ok := finalIdlePeriod(samples,
+			func(a, b Sample) bool { return m.rate(a, b) >= m.threshold })
+		if ok && b.Time-a.Time >= minDuration && m.rate(a, b) > baselineFactor*initialRate {
 			descriptions = append(descriptions,
-				fmt.Sprintf(l.text+" for %.0f s with no faults or client load",
-					l.rate(a, b), (b.Time-a.Time).Seconds()))
+				fmt.Sprintf(m.text+" for %.0f s with no faults or client load",
+					m.rate(a, b), (b.Time-a.Time).Seconds()))
 		}
 	}
 	return descriptions
@@ -209,9 +210,9 @@ func IdleActivity(all []Sample, minDuration time.Duration) (descriptions []strin
 
 // Notes returns what is unusual about a node: that it went on working, or grew steadily, while it
 // was idle. These are facts, not verdicts. Each of the clients may hold a connection to the node.
-func Notes(all []Sample, clients int) []string {
-	notes := IdleActivity(all, noteAfter)
-	for _, t := range trends(all) {
+func Notes(samples []Sample, clients int) []string {
+	notes := IdleActivity(samples, noteAfter)
+	for _, t := range trends(samples) {
 		if s, ok := t.steadyGrowth(); ok && s.growth() >= t.minNoteGrowth {
 			notes = append(notes, t.describe(s))
 		} else if first, last := t.work.head(time.Second).peak(), t.idle.last().amount; !t.holdsData &&
@@ -225,15 +226,15 @@ func Notes(all []Sample, clients int) []string {
 
 // finalIdlePeriod returns the final period in which the node was idle and the predicate held for
 // every pair of consecutive samples.
-func finalIdlePeriod(all []Sample, holds func(a, b Sample) bool) (from, to Sample, ok bool) {
-	if len(all) == 0 {
+func finalIdlePeriod(samples []Sample, holds func(a, b Sample) bool) (from, to Sample, ok bool) {
+	if len(samples) == 0 {
 		return from, to, false
 	}
-	last := len(all) - 1
+	last := len(samples) - 1
 	i := last
-	for i > 0 && all[i].Idle && holds(all[i-1], all[i]) {
+	for i > 0 && samples[i].Idle && holds(samples[i-1], samples[i]) {
 		i--
 	}
-	from, to = all[i], all[last]
+	from, to = samples[i], samples[last]
 	return from, to, i < last
 }

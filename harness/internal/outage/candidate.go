@@ -29,7 +29,9 @@ type part struct {
 }
 
 // applyExemptions applies the table of exemptions to a gap above the limit.
-func (r *Run) applyExemptions(scope servicelevel.Scope, gap servicelevel.Gap, limit time.Duration) Outage {
+func (r *Run) applyExemptions(
+	scope servicelevel.Scope, gap servicelevel.Gap, limit time.Duration,
+) Outage {
 	c := &candidate{Run: r, scope: scope, gap: gap, limit: limit,
 		parts: []part{{interval: gap.Interval}}, requests: gap.Requests()}
 	o := Outage{Scope: scope, Gap: gap.Interval, Limit: limit, Verdict: Proved,
@@ -108,11 +110,13 @@ func join(a, b interval) interval {
 
 // ignore drops the unsuccessful requests that match, and returns them. Time that is left without
 // requests is removed from the parts.
-func (c *candidate) ignore(matches func(servicelevel.Request) bool) (ignored servicelevel.Requests) {
-	counts := func(r servicelevel.Request) bool { return r.Succeeded || !matches(r) }
-	ignored = c.requests.Where(func(r servicelevel.Request) bool { return !counts(r) })
+func (c *candidate) ignore(
+	matches func(servicelevel.Request) bool,
+) (ignored servicelevel.Requests) {
+	isEvidence := func(r servicelevel.Request) bool { return r.Succeeded || !matches(r) }
+	ignored = c.requests.Where(func(r servicelevel.Request) bool { return !isEvidence(r) })
 	if len(ignored) > 0 {
-		c.requests = c.requests.Where(counts)
+		c.requests = c.requests.Where(isEvidence)
 		c.split(c.partsWithRequests)
 	}
 	return ignored
@@ -149,35 +153,38 @@ func (c *candidate) pauses(p interval, covered []interval) []interval {
 // partsWithRequests returns the parts of p in which clients kept asking.
 func (c *candidate) partsWithRequests(p interval) []interval {
 	if c.scope.Key != "" {
-		if refused := c.whileOnlyKeyFailed(p); refused.Length() > c.limit {
-			return []interval{refused}
+		if failing := c.whileOnlyKeyFailed(p); failing.Length() > c.limit {
+			return []interval{failing}
 		}
 	}
 	p = p.Intersect(c.requests.PendingIn(p).Span())
-	asked := p.Without(c.pauses(p, c.pendingTimes(c.requests, p)))
-	if c.scope.Key != "" { // no probes ask for a key, so nodes that are left out are to be expected
+	askedParts := p.Without(c.pauses(p, c.pendingTimes(c.requests, p)))
+	// Probes do not target keys, so it is normal that some node gets no request for a key. Such time
+	// is removed here, so that it is exempt rather than undecided.
+	if c.scope.Key != "" {
 		var proved []interval
-		for _, p := range asked {
+		for _, p := range askedParts {
 			unasked, _ := c.partsMissingNode(p)
 			proved = append(proved, p.Without(unasked)...)
 		}
 		return proved
 	}
-	return asked
+	return askedParts
 }
 
 // partsMissingNode returns the parts of p in which a node that might have served got no requests,
 // and the node with the longest such part.
-func (c *candidate) partsMissingNode(p interval) (all []interval, worst string) {
+func (c *candidate) partsMissingNode(p interval) (all []interval, worstNode string) {
 	var longest time.Duration
 	for _, node := range c.timeline.ServingNodes() {
-		own := c.requests.Where(func(r servicelevel.Request) bool { return r.Node == node })
-		for _, pause := range c.pauses(p, append(c.pendingTimes(own, p), c.timeline.Downtimes(node)...)) {
+		sent := c.requests.Where(func(r servicelevel.Request) bool { return r.Node == node })
+		covered := append(c.pendingTimes(sent, p), c.timeline.Downtimes(node)...)
+		for _, pause := range c.pauses(p, covered) {
 			all = append(all, pause)
 			if pause.Length() > longest {
-				longest, worst = pause.Length(), node
+				longest, worstNode = pause.Length(), node
 			}
 		}
 	}
-	return all, worst
+	return all, worstNode
 }

@@ -117,9 +117,9 @@ func noStandby(c *candidate) Exemption {
 // single node, which may depend on any other node to reach the leader or to catch up. The same
 // holds for a key, unless other keys were served for longer than the cluster may take to fail over.
 func faultActive(c *candidate) Exemption {
-	failover := c.promises.AvailabilityLimit
-	if c.scope.IsCluster() || c.scope.Key != "" && failover > 0 &&
-		c.whileOnlyKeyFailed(c.longest().interval).Length() > failover {
+	failoverLimit := c.promises.AvailabilityLimit
+	if c.scope.IsCluster() || c.scope.Key != "" && failoverLimit > 0 &&
+		c.whileOnlyKeyFailed(c.longest().interval).Length() > failoverLimit {
 		return Exemption{}
 	}
 	span := c.remove(c.gap.Without(c.Healthy(c.scope.Node)))
@@ -174,8 +174,8 @@ func fewRequests(c *candidate) Exemption {
 			if !r.Succeeded {
 				r.To = c.timeline.UpUntil(r.Node, r.Interval)
 			}
-			served, isFinal := c.firstFinalRead[servicelevel.Scope{F: r.F, Key: r.Key}]
-			if r.Succeeded || r.From <= r.To && (!isFinal || r.To < served) {
+			servedAt, isFinal := c.firstFinalRead[servicelevel.Scope{F: r.F, Key: r.Key}]
+			if r.Succeeded || r.From <= r.To && (!isFinal || r.To < servedAt) {
 				kept = append(kept, r)
 			}
 		}
@@ -186,7 +186,8 @@ func fewRequests(c *candidate) Exemption {
 }
 
 // declined splits the gap at each conditional request that the store declined, since such a
-// response shows that it was working. A gap with [servicelevel.ManyDeclined] such responses stays whole.
+// response shows that it was working. A gap with [servicelevel.ManyDeclined] such responses stays
+// whole.
 func declined(c *candidate) Exemption {
 	c.split(func(p interval) []interval {
 		var responses []interval
@@ -224,13 +225,13 @@ func unsuitableRequests(c *candidate) Exemption {
 		return Exemption{}
 	}
 	rejected := c.ignore(func(r servicelevel.Request) bool {
-		owed := r.Access == servicelevel.Writes && c.OwesFirstWrite()
-		return !c.everSucceeded[r.F] && !owed || tooLarge.MatchString(c.Completion(r).Error)
+		isRequired := r.Access == servicelevel.Writes && c.OwesFirstWrite()
+		return !c.everSucceeded[r.F] && !isRequired || tooLarge.MatchString(c.Completion(r).Error)
 	})
 	if len(rejected) == 0 {
 		return Exemption{}
 	}
-	nodeNotAsked(c) // with suitable requests
+	nodeNotAsked(c) // also remove the time in which a node got only unsuitable requests
 	atLeader := func(r servicelevel.Request) bool { return c.timeline.ServingLeader(r.From) == r.Node }
 	example := rejected[max(slices.IndexFunc(rejected, atLeader), 0)]
 	format := "the store rejected requests for their size (%.200s); lower keys or value-bytes " +

@@ -23,28 +23,29 @@ const (
 // if chance may explain the failures, or if a node that might have served the key got no request
 // for it.
 func (c *candidate) whileOnlyKeyFailed(p interval) interval {
-	own := c.requests.StartedIn(p).Where(func(r servicelevel.Request) bool {
-		return !r.Served() || r.LostConflict() // [declined] exempts a few conflicts
+	failures := c.requests.StartedIn(p).Where(func(r servicelevel.Request) bool {
+		return !r.Served() || r.LostConflict() // if conflicts are few, [declined] exempts them later
 	})
-	if len(own) < minFailures {
+	if len(failures) < minFailures {
 		return interval{}
 	}
 	index := c.index()
 	if c.promises.Sharded && slices.ContainsFunc(c.timeline.Nodes, func(node string) bool {
-		return index.succeeded(servicelevel.Scope{Node: node, F: own[0].F}, p) &&
-			!slices.ContainsFunc(own, servicelevel.Scope{Node: node}.Includes)
+		return index.succeeded(servicelevel.Scope{Node: node, F: failures[0].F}, p) &&
+			!slices.ContainsFunc(failures, servicelevel.Scope{Node: node}.Includes)
 	}) {
 		return interval{}
 	}
-	own = own.Where(func(r servicelevel.Request) bool {
+	// Keep the failures whose node served the same function shortly before and shortly after.
+	failures = failures.Where(func(r servicelevel.Request) bool {
 		return index.succeeded(byNodeAndFunction(r), interval{From: r.From - c.limit, To: r.From}) &&
 			index.succeeded(byNodeAndFunction(r), interval{From: r.From, To: r.From + c.limit})
 	})
-	others := index.controlGroup(own, p).Quality()
-	if math.Pow(max(1-others.SuccessRate, minFailureRate), float64(len(own))) > maxChance {
+	control := index.controlGroup(failures, p).Quality()
+	if math.Pow(max(1-control.SuccessRate, minFailureRate), float64(len(failures))) > maxChance {
 		return interval{}
 	}
-	return own.Span()
+	return failures.Span()
 }
 
 // requestIndex finds the requests around the gap of a key quickly. Thousands of keys may have a
@@ -76,7 +77,9 @@ func (x *requestIndex) succeeded(scope servicelevel.Scope, during interval) bool
 
 // controlGroup returns the requests that directly followed each failure on the same node, for keys
 // that succeeded at some time in p. They give the background failure rate.
-func (x *requestIndex) controlGroup(failures servicelevel.Requests, p interval) (all servicelevel.Requests) {
+func (x *requestIndex) controlGroup(
+	failures servicelevel.Requests, p interval,
+) (all servicelevel.Requests) {
 	const perFailure = 10
 	for _, f := range failures {
 		next := x.all[byNodeAndFunction(f)].StartedIn(interval{From: f.From, To: p.To})

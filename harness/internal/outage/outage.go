@@ -1,6 +1,6 @@
-// Package outage decides which gaps in a store's service are the store's fault. Package service
-// measures the gaps. Each gap above the limit then passes through one table of named exemptions, in
-// exemptions.go, and ends as proved, exempt or undecided.
+// Package outage decides which gaps in a store's service are the store's fault. Package
+// servicelevel measures the gaps. Each gap above the limit then passes through one table of named
+// exemptions, in exemptions.go, and ends as proved, exempt or undecided.
 package outage
 
 import (
@@ -183,7 +183,8 @@ func (r *Run) OfNodesAndKeys(limit time.Duration) []Outage {
 		func(req request) scope { return scope{Node: req.Node, Access: req.Access, F: req.F} },
 		func(req request) scope { return scope{Key: req.Key} },
 		byKeyAndAccess)
-	// A transaction has no key.
+	// Transactions have no key, so grouping them by key gives the scope of the cluster. Drop those
+	// outages, since [Run.OfCluster] covers that scope.
 	return slices.DeleteFunc(all, func(o Outage) bool { return o.IsCluster() })
 }
 
@@ -207,7 +208,7 @@ func byFunction(r servicelevel.Request) servicelevel.Scope {
 const Status = "status"
 
 // OfStatus returns the outages of a node that responded to no status request during an interval.
-// The history does not record such requests.
+// The history does not record status requests, so OfStatus reconstructs them.
 func (r *Run) OfStatus(node string, silent servicelevel.Interval, limit time.Duration) []Outage {
 	const pollInterval = 200 * time.Millisecond
 	var polls servicelevel.Requests
@@ -241,7 +242,8 @@ func (r *Run) ofScope(
 // find returns the outages of the scopes of each grouping. Wider groupings come first, so that an
 // outage is not listed again for each part of its scope.
 func (r *Run) find(
-	among servicelevel.Requests, limit time.Duration, groupings ...func(servicelevel.Request) servicelevel.Scope,
+	among servicelevel.Requests, limit time.Duration,
+	groupings ...func(servicelevel.Request) servicelevel.Scope,
 ) (all []Outage) {
 	listed := map[string][]Outage{} // by place
 	for _, scopeOf := range groupings {

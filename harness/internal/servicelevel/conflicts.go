@@ -6,7 +6,8 @@ import (
 )
 
 // conflictErrors are parts of the errors, in lower case, with which a store aborts a transaction in
-// favour of a concurrent one. A bare 40001 could be a port.
+// favour of a concurrent one. Error codes are listed with their surrounding text, since a bare
+// 40001 could be a port number.
 var conflictErrors = []string{
 	"error 40001:", "error 40p01:", "error 1213:", "error 1020:", // of the built-in SQL client
 	"sqlstate 40001", "(40001)", "could not serialize access", "restart transaction",

@@ -38,23 +38,23 @@ func (rs Requests) Gaps() iter.Seq[Gap] {
 			}
 		}
 		slices.Sort(successes)
-		var previous, lastEnd time.Duration
+		var prevSuccess, lastEnd time.Duration
 		first, started := 0, 0 // rs[:first] had ended at the previous success
 		for _, next := range successes {
 			for ; started < len(rs) && rs[started].From <= next; started++ {
 				lastEnd = max(lastEnd, rs[started].To)
 			}
-			for first < started && rs[first].To <= previous {
+			for first < started && rs[first].To <= prevSuccess {
 				first++
 			}
 			if first < started {
-				g := Gap{Interval{From: max(previous, rs[first].From), To: min(next, lastEnd)},
-					previous, next == history.Never, rs[first:started]}
+				g := Gap{Interval{From: max(prevSuccess, rs[first].From), To: min(next, lastEnd)},
+					prevSuccess, next == history.Never, rs[first:started]}
 				if g.Length() > 0 && !yield(g) {
 					return
 				}
 			}
-			previous = next
+			prevSuccess = next
 		}
 	}
 }
@@ -67,36 +67,36 @@ func (rs Requests) ForCluster(h *history.History) Requests {
 	if !h.Header.Attached.IsPassive() {
 		return rs
 	}
-	final, served := timeline.Phase(h, "final"), map[Scope]time.Duration{}
+	finalStart, servedAt := timeline.Phase(h, "final"), map[Scope]time.Duration{}
 	for _, r := range slices.Backward(rs) {
-		if r.From >= final && r.Succeeded {
-			served[Scope{F: r.F, Key: r.Key}] = r.To
+		if r.From >= finalStart && r.Succeeded {
+			servedAt[Scope{F: r.F, Key: r.Key}] = r.To
 		}
 	}
 	return rs.Where(func(r Request) bool {
-		first, ok := served[Scope{F: r.F, Key: r.Key}]
+		first, ok := servedAt[Scope{F: r.F, Key: r.Key}]
 		return !ok || r.Succeeded || r.To <= first
 	})
 }
 
 // LongestOutage returns the longest gap of the cluster's reads, of its writes or of both, and the
 // scope that had it.
-func (rs Requests) LongestOutage() (longest Interval, of Scope) {
-	var total Interval
+func (rs Requests) LongestOutage() (longest Interval, scope Scope) {
+	var longestOfAll Interval
 	for _, s := range []Scope{{}, {Access: Writes}, {Access: Reads}} {
 		for g := range rs.Where(s.Includes).Gaps() {
 			if g.Length() > longest.Length() {
-				longest, of = g.Interval, s
+				longest, scope = g.Interval, s
 			}
 		}
 		if s == (Scope{}) {
-			total = longest
+			longestOfAll = longest
 		}
 	}
-	if Explains(total, longest) {
-		of = Scope{}
+	if Explains(longestOfAll, longest) {
+		scope = Scope{}
 	}
-	return longest, of
+	return longest, scope
 }
 
 // Explains reports whether the gap of a wide scope covers nearly all of the gap of a narrower

@@ -27,12 +27,13 @@ func (rs Requests) Quality() Quality {
 	var latencies []time.Duration
 	var sizes []int32
 	served, successes := 0, 0
-	hasPlain := slices.ContainsFunc(rs, func(r Request) bool { return r.Succeeded && r.unconditional })
+	hasUnconditional := slices.ContainsFunc(rs,
+		func(r Request) bool { return r.Succeeded && r.unconditional })
 	for _, r := range rs {
 		if r.Succeeded {
 			successes++
 		}
-		if r.Succeeded && r.unconditional == hasPlain {
+		if r.Succeeded && r.unconditional == hasUnconditional {
 			latencies, sizes = append(latencies, r.Length()), append(sizes, r.size)
 		}
 		if r.Served() {
@@ -93,23 +94,23 @@ func (b Baseline) servesEveryKey() bool { return b.SuccessRate*SuccessRate.Suspi
 // be close to the best node's, since even a follower that refuses writes may complete a few, such
 // as a dequeue from an empty queue.
 func (b Baseline) Serving(nodes map[string]Quality) []string {
-	best := 0.0
+	bestRate := 0.0
 	for _, q := range nodes {
 		if q.Successes > 0 {
-			best = max(best, q.SuccessRate)
+			bestRate = max(bestRate, q.SuccessRate)
 		}
 	}
 	return slices.DeleteFunc(collect.SortedKeys(nodes), func(node string) bool {
 		q := nodes[node]
-		return q.Successes == 0 || !b.Everywhere && q.SuccessRate*SuccessRate.Suspicious < best
+		return q.Successes == 0 || !b.Everywhere && q.SuccessRate*SuccessRate.Suspicious < bestRate
 	})
 }
 
 // QualityByNode measures the requests of each node.
 func (rs Requests) QualityByNode() map[string]Quality {
 	nodes := map[string]Quality{}
-	for scope, own := range rs.GroupBy(func(r Request) Scope { return Scope{Node: r.Node} }) {
-		nodes[scope.Node] = own.Quality()
+	for scope, requests := range rs.GroupBy(func(r Request) Scope { return Scope{Node: r.Node} }) {
+		nodes[scope.Node] = requests.Quality()
 	}
 	return nodes
 }

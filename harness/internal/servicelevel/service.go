@@ -1,7 +1,7 @@
-// Package servicelevel measures how a store served its clients: the gaps between successes, the success
-// rate and the latency, for any selection of requests. It knows nothing about faults; package
-// outage decides which gaps they exempt. Checkers and reports use it on a history, and the harness
-// on a run in progress.
+// Package servicelevel measures how a store served its clients: the gaps between successes, the
+// success rate and the latency, for any selection of requests. It knows nothing about faults;
+// package outage decides which gaps they exempt. Checkers and reports use it on a history, and the
+// harness on a run in progress.
 package servicelevel
 
 import (
@@ -111,7 +111,8 @@ func (c *Converter) Request(done *history.Op, began time.Duration) Request {
 		a.rejection = c.conflict
 	} else if !a.Succeeded {
 		kind := c.kindOf(done.Error)
-		// Other tools may record no errors.
+		// Histories of other tools may lack error texts. An empty text does not count, since it would
+		// make all failures look alike.
 		kind.seenOnUnconditional = kind.seenOnUnconditional || a.unconditional && done.Error != ""
 		kind.seenOnPlain = kind.seenOnPlain || done.F == "write" || done.F == "read" && done.Value == nil
 		if done.Type == history.Fail {

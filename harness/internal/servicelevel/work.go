@@ -38,7 +38,9 @@ func (w *Work) Add(f, node string, outcome history.Type) {
 		w.score[f][node] -= successesPerFailure
 		return
 	}
-	if IsUnconditional(f) { // a follower may complete a conditional write that changes nothing
+	// A conditional success does not raise the score, since even a follower that refuses writes may
+	// complete a conditional write that changes nothing.
+	if IsUnconditional(f) {
 		w.score[f][node]++
 	}
 	if w.servedBy[f] == nil {
@@ -53,24 +55,24 @@ func (w *Work) IsEmpty() bool { return len(w.servedBy) == 0 }
 // ServedEverywhere returns the functions that do not need the leader: every node that served
 // anything served the function, there were several such nodes, and no node refuses it.
 func (w Work) ServedEverywhere() map[string]bool {
-	nodes, all := map[string]bool{}, map[string]bool{}
+	nodes, everywhere := map[string]bool{}, map[string]bool{}
 	for _, servers := range w.servedBy {
 		maps.Copy(nodes, servers)
 	}
 	for f, servers := range w.servedBy {
-		all[f] = len(nodes) > 1 && len(servers) == len(nodes)
+		everywhere[f] = len(nodes) > 1 && len(servers) == len(nodes)
 		for _, score := range w.score[f] {
-			all[f] = all[f] && score >= 0
+			everywhere[f] = everywhere[f] && score >= 0
 		}
 	}
-	return all
+	return everywhere
 }
 
 // UsualFunctions returns the functions that must succeed for the cluster to count as working: all
 // that have succeeded and are not rare, plus the most frequent write function. An unconditional
 // write is preferred, since a conditional write may succeed without changing anything.
 func (w *Work) UsualFunctions() (usual []string) {
-	write, best := "", 0
+	mainWrite, bestRank := "", 0
 	for _, f := range slices.Sorted(maps.Keys(w.requests)) {
 		if len(w.servedBy[f]) > 0 && rareDivisor*w.requests[f] >= w.total {
 			usual = append(usual, f)
@@ -79,12 +81,12 @@ func (w *Work) UsualFunctions() (usual []string) {
 		if IsUnconditional(f) {
 			rank += w.total
 		}
-		if !op.OnlyReads() && rank > best {
-			write, best = f, rank
+		if !op.OnlyReads() && rank > bestRank {
+			mainWrite, bestRank = f, rank
 		}
 	}
-	if write != "" && !slices.Contains(usual, write) {
-		usual = append(usual, write)
+	if mainWrite != "" && !slices.Contains(usual, mainWrite) {
+		usual = append(usual, mainWrite)
 	}
 	return usual
 }

@@ -17,8 +17,8 @@ const (
 )
 
 // ExemptsAlarm reports whether an alarm that a node logged at the given time is explained by a
-// fault, or by a restart during the boot. It applies to the kinds for which [logalarm.Kind.Timed] is
-// true.
+// fault, or by a restart during the boot. It applies to the kinds for which [logalarm.Kind.Timed]
+// is true.
 func (t *Timeline) ExemptsAlarm(node string, kind logalarm.Kind, at time.Duration) bool {
 	if restart := t.lastBootRestart(node); restart != nil && at < restart.Op.Time {
 		return true
@@ -28,7 +28,7 @@ func (t *Timeline) ExemptsAlarm(node string, kind logalarm.Kind, at time.Duratio
 		kind == logalarm.UnlessStopping && (t.attached.IsPassive() || t.wasStopping(node, at))
 }
 
-// ExemptsSignal reports whether a fault explains an [logalarm.FatalSignal]. In addition to the
+// ExemptsSignal reports whether a fault explains a [logalarm.FatalSignal]. In addition to the
 // exemptions of other alarms, a custom fault that ends processes may send any signal to a child
 // process.
 func (t *Timeline) ExemptsSignal(node string, at time.Duration) bool {
@@ -76,11 +76,11 @@ func (t *Timeline) wasStopping(node string, at time.Duration) bool {
 		if x.Op.Node != node || x.Cause == Itself || at-logSlack > x.Op.Time {
 			return false
 		}
-		asked, powerFailed := x.Op.Time-longestShutdown, false
+		askedAt, powerFailed := x.Op.Time-longestShutdown, false
 		if x.Cause >= 0 {
-			asked, powerFailed = t.Faults[x.Cause].Asked, t.Faults[x.Cause].Harms.Any(history.LosesData)
+			askedAt, powerFailed = t.Faults[x.Cause].Asked, t.Faults[x.Cause].Harms.Any(history.LosesData)
 		}
-		return at >= asked && (x.Code != killedCode || x.Terminated || x.Actions.Terminated ||
+		return at >= askedAt && (x.Code != killedCode || x.Terminated || x.Actions.Terminated ||
 			x.Provoked || powerFailed)
 	})
 }
@@ -95,11 +95,12 @@ func (t *Timeline) ExemptsCrashState(
 	if pattern != nil && pattern.Kind == logalarm.Certain {
 		return false
 	}
-	gaveUp := (pattern == nil || pattern.Kind == logalarm.UnlessStopping) && (code == nil || *code <= 1)
+	noCrash := (pattern == nil || pattern.Kind == logalarm.UnlessStopping) &&
+		(code == nil || *code <= 1)
 	wasOutside := slices.ContainsFunc(t.spans[node], func(s Span) bool {
 		return s.State == Outside && s.covers(at)
 	})
-	return gaveUp && wasOutside || slices.ContainsFunc(t.Faults, func(f history.Fault) bool {
+	return noCrash && wasOutside || slices.ContainsFunc(t.Faults, func(f history.Fault) bool {
 		return f.Harms.Any(history.Misconfigures) && slices.Contains(f.Nodes, node) &&
 			f.Asked <= at && at <= f.To
 	})

@@ -90,9 +90,9 @@ func possibleExits(exits []Exit, crashes []string, fits func(*Exit, string) bool
 	possible, end := make([][]*Exit, len(crashes)), len(exits)
 	for i, crash := range slices.Backward(crashes) {
 		latest := earliest[i]
-		for at := earliest[i]; at < end; at++ {
-			if fits(&exits[at], crash) {
-				possible[i], latest = append(possible[i], &exits[at]), at
+		for j := earliest[i]; j < end; j++ {
+			if fits(&exits[j], crash) {
+				possible[i], latest = append(possible[i], &exits[j]), j
 			}
 		}
 		end = latest
@@ -104,7 +104,7 @@ func possibleExits(exits []Exit, crashes []string, fits func(*Exit, string) bool
 // If its disk was full or had failed earlier, a deliberate panic is allowed but a Go runtime error
 // is not, since the process has read no corrupt data.
 func (t *Timeline) allowsCrash(x *Exit, crash string) bool {
-	full := x.Cause >= 0 && t.Faults[x.Cause].Harms.Any(history.FillsDisk)
+	diskFull := x.Cause >= 0 && t.Faults[x.Cause].Harms.Any(history.FillsDisk)
 	return x.Provoked ||
-		x.BadDisk && (!full && !x.diskHealed || !strings.HasPrefix(crash, logalarm.RuntimeError))
+		x.BadDisk && (!diskFull && !x.diskHealed || !strings.HasPrefix(crash, logalarm.RuntimeError))
 }

@@ -43,7 +43,8 @@ const (
 )
 
 // exitAwaitingLines returns the latest exit of a node that has no last lines yet, or nil. It
-// prefers an unexpected exit, whose lines may be recorded after the next process has ended too.
+// prefers an unexpected exit to a later requested exit, because the lines are recorded with a
+// delay, in which the next process may have been killed.
 func (t *Timeline) exitAwaitingLines(node string) (found *Exit) {
 	for i := range t.Exits {
 		x := &t.Exits[i]
@@ -65,14 +66,14 @@ func (t *Timeline) addExits(h *history.History) {
 			}
 			continue
 		}
-		i, silent := pendingExit[o.Op.Node]
-		if silent {
+		i, wasSilent := pendingExit[o.Op.Node]
+		if wasSilent {
 			t.Exits[i].Back = o.Op.Time
 			delete(pendingExit, o.Op.Node)
 		}
 		if o.Op.F == "exit" {
 			pendingExit[o.Op.Node] = len(t.Exits)
-			t.Exits = append(t.Exits, Exit{Observation: o, Booting: silent, Back: history.Never})
+			t.Exits = append(t.Exits, Exit{Observation: o, Booting: wasSilent, Back: history.Never})
 		}
 	}
 	statuses := Observed(h, "status")
@@ -81,53 +82,53 @@ func (t *Timeline) addExits(h *history.History) {
 		node, at := x.Op.Node, x.Op.Time
 		x.Booting = x.Booting || t.At(node, at-1).State == Booting
 		t.attributeExit(x)
-		state, restarted := Exited, t.HealedAll(at)
+		state, restartAt := Exited, t.HealedAll(at)
 		if x.Killed {
-			state, restarted = Stopped, at
+			state, restartAt = Stopped, at
 			if x.Cause >= 0 && !t.Faults[x.Cause].Harms.Any(history.RestartsProcess) {
-				restarted = t.Faults[x.Cause].To
+				restartAt = t.Faults[x.Cause].To
 			}
 		}
-		t.add(node, Span{State: state, From: at, To: min(restarted, x.Back), Cause: x.Cause})
+		t.add(node, Span{State: state, From: at, To: min(restartAt, x.Back), Cause: x.Cause})
 		if h.Header.Attached.Hides(node) {
-			t.addHiddenBoot(x, restarted)
+			t.addHiddenBoot(x, restartAt)
 			continue
 		}
-		t.add(node, Span{State: Booting, From: restarted, To: x.Back, Cause: x.Cause,
-			neverCameBack: x.Back == history.Never && lastServed(h)-t.rebootLimit > restarted})
-		t.addWarmUp(x, restarted, statuses)
+		t.add(node, Span{State: Booting, From: restartAt, To: x.Back, Cause: x.Cause,
+			neverCameBack: x.Back == history.Never && lastServed(h)-t.rebootLimit > restartAt})
+		t.addWarmUp(x, restartAt, statuses)
 	}
 }
 
 // addHiddenBoot gives a node behind a load balancer its whole time to boot, since its return cannot
 // be seen.
-func (t *Timeline) addHiddenBoot(x *Exit, restarted time.Duration) {
+func (t *Timeline) addHiddenBoot(x *Exit, restartAt time.Duration) {
 	x.Back = history.Never
-	if restarted != history.Never {
+	if restartAt != history.Never {
 		t.add(x.Op.Node,
-			Span{State: Unknown, From: restarted, To: restarted + t.rebootLimit, Cause: x.Cause})
+			Span{State: Unknown, From: restartAt, To: restartAt + t.rebootLimit, Cause: x.Cause})
 	}
 }
 
 // addWarmUp extends the Booting state of a restarted node past its first response, since a node may
 // respond long before it is ready. As in the first boot, it is ready once it knows a leader. A node
-// that never reports a leader gets all of [Timeline.BootTime]. That excludes the election, for
-// which the outage limits already allow.
-func (t *Timeline) addWarmUp(x *Exit, restarted time.Duration, statuses []Observation) {
-	if restarted == history.Never || x.Back == history.Never {
+// that never reports a leader gets all of [Timeline.BootTime]. BootTime excludes the election,
+// since the outage limits already allow for an election.
+func (t *Timeline) addWarmUp(x *Exit, restartAt time.Duration, statuses []Observation) {
+	if restartAt == history.Never || x.Back == history.Never {
 		return
 	}
-	ready := restarted + t.BootTime()
+	readyAt := restartAt + t.BootTime()
 	for _, o := range statuses {
 		switch {
 		case o.Op.Node != x.Op.Node || !o.KnowsLeader():
 		case o.Op.Time >= x.Back:
-			ready = min(ready, o.Op.Time)
+			readyAt = min(readyAt, o.Op.Time)
 		case t.attached != nil: // the node will say when it is ready, so it may have the boot limit
-			ready = restarted + t.rebootLimit
+			readyAt = restartAt + t.rebootLimit
 		}
 	}
-	t.add(x.Op.Node, Span{State: Booting, From: x.Back, To: ready, Cause: x.Cause})
+	t.add(x.Op.Node, Span{State: Booting, From: x.Back, To: readyAt, Cause: x.Cause})
 }
 
 // KnowsLeader reports whether a status shows that its node has joined the cluster.
@@ -174,7 +175,7 @@ func (t *Timeline) attributeExit(x *Exit) {
 		x.Cause = t.activeFault(node, at, history.LimitsMemory)
 		return
 	case t.Lost != nil && x.Code == killedCode && (t.Lost.Op.Time-at).Abs() <= agentSlack:
-		x.Cause = Raftcheck // the agent owns the node's environment
+		x.Cause = Raftcheck // the exit of an agent kills its node
 		return
 	}
 	x.Cause = Itself
@@ -186,7 +187,8 @@ func (t *Timeline) attributeExit(x *Exit) {
 		if f.Custom && f.Asked <= at && at <= f.To {
 			t.attributeToCustomFault(x, Cause(i))
 		}
-		// A launcher whose child was killed exits with a code of its own.
+		// A launcher whose child was killed exits with a code of its own, so any exit during the
+		// injection of a kill counts as killed.
 		if harms&^history.LosesData == history.EndsProcess && f.Asked <= at && at <= f.From {
 			x.Cause, x.Killed = Cause(i), true
 		}
@@ -207,8 +209,8 @@ func (t *Timeline) attributeExit(x *Exit) {
 	// A disk error may take effect after the heal: a store may fail to preallocate a file, and exit
 	// only when it needs that file.
 	deliberate := x.Cause == Itself && (x.Code < 128 || x.Code == abortedCode || x.Code == 255)
-	if healed, ok := t.OutlivedDiskError(node, at); ok && deliberate {
-		x.Cause, x.BadDisk, x.diskHealed = t.activeFault(node, healed, history.FailsDisk), true, true
+	if healedAt, ok := t.OutlivedDiskError(node, at); ok && deliberate {
+		x.Cause, x.BadDisk, x.diskHealed = t.activeFault(node, healedAt, history.FailsDisk), true, true
 	}
 }
 
@@ -250,19 +252,19 @@ func (t *Timeline) attributeToCustomFault(x *Exit, cause Cause) {
 // activeFault returns the latest fault that was active on a node at the given time, or [Raftcheck]
 // if there was none. A fault with any of the preferred harms takes precedence.
 func (t *Timeline) activeFault(node string, at time.Duration, preferred history.Harms) Cause {
-	last, likely := Raftcheck, Raftcheck
+	last, lastPreferred := Raftcheck, Raftcheck
 	for cause, f := range t.During(Interval{at, at}) {
 		if slices.Contains(f.Nodes, node) && f.Harms != 0 {
 			last = cause
 			if f.Harms.Any(preferred) {
-				likely = cause
+				lastPreferred = cause
 			}
 		}
 	}
-	if likely == Raftcheck {
+	if lastPreferred == Raftcheck {
 		return last
 	}
-	return likely
+	return lastPreferred
 }
 
 // Damage is a fault that may have caused a node's problem.
@@ -276,18 +278,18 @@ type Damage struct {
 // that does not boot, that is the last fault that lost or damaged data on its disk, no matter how
 // many faults followed, and even if it is still being healed. Otherwise it is the last fault on the
 // node that had ended by then.
-func (t *Timeline) Damage(node string, at time.Duration, booting bool) (worst Damage, ok bool) {
+func (t *Timeline) Damage(node string, at time.Duration, booting bool) (likeliest Damage, ok bool) {
 	for _, f := range t.Faults {
-		d, done := Damage{f, booting && f.Harms.Any(history.LosesData)}, f.To
+		d, damagedAt := Damage{f, booting && f.Harms.Any(history.LosesData)}, f.To
 		if d.OnDisk {
-			done = f.From
+			damagedAt = f.From
 		}
-		if !f.Installed || done >= at || !slices.Contains(f.Nodes, node) {
+		if !f.Installed || damagedAt >= at || !slices.Contains(f.Nodes, node) {
 			continue
 		}
-		if d.OnDisk == worst.OnDisk && d.To > worst.To || d.OnDisk && !worst.OnDisk {
-			worst, ok = d, true
+		if d.OnDisk == likeliest.OnDisk && d.To > likeliest.To || d.OnDisk && !likeliest.OnDisk {
+			likeliest, ok = d, true
 		}
 	}
-	return worst, ok
+	return likeliest, ok
 }

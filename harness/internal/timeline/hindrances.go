@@ -28,10 +28,10 @@ func (t *Timeline) Hindrances() (all []Hindrance) {
 	for _, r := range t.Reigns {
 		times = append(times, r.From, r.To)
 	}
-	ended := 0 // all[:ended] have their end
+	firstOpen := 0 // the hindrances before this index have their final To
 	t.sweep(t.Nodes, times, func(at time.Duration, spans map[string][]Span) {
-		for ; ended < len(all); ended++ {
-			all[ended].To = at
+		for ; firstOpen < len(all); firstOpen++ {
+			all[firstOpen].To = at
 		}
 		leader := t.reign(at)
 		mayBeDeposed := leader.To <= at || t.isDown(spans[leader.Node], at)

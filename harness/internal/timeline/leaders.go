@@ -40,19 +40,19 @@ func primaries(h *history.History) []Reign {
 
 // reignsBy returns the periods in which the role of a node was that of the leader.
 func reignsBy(h *history.History, role func(*Observation) string) (all []Reign) {
-	leads := map[string]int{} // by node, the position of its reign
+	openReigns := map[string]int{} // by node, the position of its reign
 	for _, o := range Observed(h, "status", "final_status", "exit") {
 		node := o.Op.Node
-		at, leading := leads[node]
-		if leading && topology.Leads(role(&o)) && o.Term == all[at].Term {
+		i, leading := openReigns[node]
+		if leading && topology.Leads(role(&o)) && o.Term == all[i].Term {
 			continue
 		}
 		if leading {
-			all[at].To = o.Op.Time
-			delete(leads, node)
+			all[i].To = o.Op.Time
+			delete(openReigns, node)
 		}
 		if topology.Leads(role(&o)) && node != "" {
-			leads[node] = len(all)
+			openReigns[node] = len(all)
 			all = append(all, Reign{node, o.Term, o.Op.Time, h.Ops.End()})
 		}
 	}
@@ -83,9 +83,9 @@ func (t *Timeline) ServingLeader(at time.Duration) string {
 
 // lastReign returns the reign with the highest term among those that had begun by the given time.
 func lastReign(reigns []Reign, at time.Duration) (last Reign) {
-	var seen topology.Topology[string]
+	var claims topology.Topology[string]
 	for _, r := range slices.Backward(reigns) { // within a term, the later reign counts
-		if r.From <= at && seen.Observe(r.Node, topology.Leader, r.Term) {
+		if r.From <= at && claims.Observe(r.Node, topology.Leader, r.Term) {
 			last = r
 		}
 	}

@@ -8,8 +8,8 @@ import (
 // WaitedForDisk reports whether a node waited between from and to for the file system with which
 // raftcheck injects disk faults.
 func (t *Timeline) WaitedForDisk(from, to time.Duration) bool {
-	return slices.ContainsFunc(t.waits, func(s Observation) bool {
-		return s.Disk && from < s.Op.Time && s.Op.Time-s.For < to
+	return slices.ContainsFunc(t.waits, func(o Observation) bool {
+		return o.Disk && from < o.Op.Time && o.Op.Time-o.For < to
 	})
 }
 
@@ -18,16 +18,17 @@ func (t *Timeline) WaitedForDisk(from, to time.Duration) bool {
 // counts, since a request passes through several nodes.
 func (t *Timeline) MachineWait(from, to time.Duration) (sum time.Duration) {
 	var bounds []time.Duration
-	for _, s := range t.waits {
-		bounds = append(bounds, min(max(s.Op.Time-s.For, from), to), min(max(s.Op.Time, from), to))
+	for _, o := range t.waits {
+		bounds = append(bounds, min(max(o.Op.Time-o.For, from), to), min(max(o.Op.Time, from), to))
 	}
 	slices.Sort(bounds)
 	bounds = slices.Compact(bounds)
-	maxWait := make([]time.Duration, len(bounds)) // from each cut to the next
-	for _, s := range t.waits {
-		i, _ := slices.BinarySearch(bounds, s.Op.Time-s.For)
-		for ; i+1 < len(bounds) && bounds[i+1] <= s.Op.Time; i++ {
-			share := min(float64(s.Waited)/float64(s.For), 1) // it may have waited since before
+	maxWait := make([]time.Duration, len(bounds)) // from each bound to the next
+	for _, o := range t.waits {
+		i, _ := slices.BinarySearch(bounds, o.Op.Time-o.For)
+		for ; i+1 < len(bounds) && bounds[i+1] <= o.Op.Time; i++ {
+			// Waited exceeds For if the wait began before the observed period, so cap the share at 1.
+			share := min(float64(o.Waited)/float64(o.For), 1)
 			maxWait[i] = max(maxWait[i], time.Duration(share*float64(bounds[i+1]-bounds[i])))
 		}
 	}

@@ -23,15 +23,15 @@ func (t *Timeline) Majorities() []Interval {
 // known that would keep the node from serving. A node that does not vote may depend on any member,
 // so all members must be healthy for it.
 func (t *Timeline) Healthy(node string) []Interval {
-	needs := []string{node}
+	neededNodes := []string{node}
 	if !t.kinds.Of(node).Votes {
-		needs = t.Nodes
+		neededNodes = t.Nodes
 	}
 	return t.majorityIntervals(func(at time.Duration, spans map[string][]Span) bool {
 		for range t.During(Interval{at, at}) {
-			return false
+			return false // some fault is active
 		}
-		return !t.isUndecided(node, at) && !slices.ContainsFunc(needs, func(n string) bool {
+		return !t.isUndecided(node, at) && !slices.ContainsFunc(neededNodes, func(n string) bool {
 			hasLeft := n != node && worst(spans[n]).State == Outside
 			return !hasLeft && slices.ContainsFunc(spans[n], func(s Span) bool {
 				return at < t.bootDeadline(&s) && s.State != Starved
@@ -54,7 +54,7 @@ type segment struct {
 }
 
 // majorityIntervals returns the maximal intervals in which the same majority could serve, no
-// election was needed, and extra held.
+// election was needed, and the condition extra held.
 func (t *Timeline) majorityIntervals(extra condition) (all []Interval) {
 	segments := t.segments(extra)
 	// upSince holds for each node the index of the segment since which it could serve.
@@ -102,8 +102,8 @@ func (t *Timeline) quorumSince(members []string, since map[string]int) int {
 // segments divides the run at every change of a node, of the leader or of the nemesis.
 func (t *Timeline) segments(extra condition) (all []segment) {
 	var times []time.Duration
-	for _, c := range t.nemesisStates {
-		times = append(times, c.at)
+	for _, state := range t.nemesisStates {
+		times = append(times, state.at)
 	}
 	for _, r := range slices.Concat(t.Reigns, t.primaries) {
 		times = append(times, r.From)
@@ -111,34 +111,34 @@ func (t *Timeline) segments(extra condition) (all []segment) {
 	for _, r := range t.openRequests {
 		times = append(times, r.From, r.To)
 	}
-	next := 0
+	nextState := 0
 	var last segment
 	var lastElection time.Duration // when the store last may have needed an election
 	t.sweep(t.Nodes, times, func(at time.Duration, spans map[string][]Span) {
-		before := next
-		for next < len(t.nemesisStates) && t.nemesisStates[next].at <= at {
-			next++
+		oldNextState := nextState
+		for nextState < len(t.nemesisStates) && t.nemesisStates[nextState].at <= at {
+			nextState++
 		}
-		c := t.nemesisStates[next-1]
-		seg := segment{Interval: Interval{at, history.Never}, members: c.members}
-		seg.up = slices.DeleteFunc(slices.Clone(c.members), func(n string) bool {
+		state := t.nemesisStates[nextState-1]
+		seg := segment{Interval: Interval{at, history.Never}, members: state.members}
+		seg.up = slices.DeleteFunc(slices.Clone(state.members), func(n string) bool {
 			return t.isDown(spans[n], at)
 		})
-		seg.unaffected = t.unaffectedNodes(&c, seg.up, at)
+		seg.unaffected = t.unaffectedNodes(&state, seg.up, at)
 		cluster := t.Topology(seg.members)
 		// Start from the nemesis's view of the majority, and correct it where the timeline knows more.
-		seg.canServe = c.hasMajority &&
-			(cluster.Suffice(seg.up) || !t.nemesisOvercounted(c.members, at, spans))
-		if c.stepRunning || !seg.canServe && t.nemesisIsTooStrict(at) {
-			seg.canServe = cluster.Suffice(seg.unaffected) && !c.membersUncertain
+		seg.canServe = state.hasMajority &&
+			(cluster.Suffice(seg.up) || !t.nemesisOvercounted(state.members, at, spans))
+		if state.stepRunning || !seg.canServe && t.nemesisIsTooStrict(at) {
+			seg.canServe = cluster.Suffice(seg.unaffected) && !state.membersUncertain
 		}
 		seg.canServe = seg.canServe && t.openRequestsHaveQuorum(spans, at) &&
 			at < t.unknownSince && extra(at, spans)
-		changed := next > before
-		seg.mayElect = changed &&
+		stateChanged := nextState > oldNextState
+		seg.mayElect = stateChanged &&
 			(seg.unaffected == nil || last.unaffected == nil || !slices.Equal(seg.members, last.members))
 		leaderDown := t.leaderWentDown(last.up, seg.up, at)
-		nodeReturned := changed && len(without(seg.up, last.up)) > 0
+		nodeReturned := stateChanged && len(without(seg.up, last.up)) > 0
 		if leaderDown || nodeReturned {
 			seg.mayElect = seg.mayElect || leaderDown || at-lastElection < t.electionTime
 			lastElection = at
@@ -153,17 +153,17 @@ func (t *Timeline) segments(extra condition) (all []segment) {
 
 // leaderWentDown reports whether the leader went down, or a node that counts like a leader. If no
 // leader was ever seen, any node may be the leader.
-func (t *Timeline) leaderWentDown(before, now []string, at time.Duration) bool {
+func (t *Timeline) leaderWentDown(upBefore, upNow []string, at time.Duration) bool {
 	r := t.reign(at)
-	return slices.ContainsFunc(without(before, now), func(n string) bool {
+	return slices.ContainsFunc(without(upBefore, upNow), func(n string) bool {
 		return r.Node == "" || r.Node == n && at <= r.To || t.mayBeOnEveryPath(n)
 	})
 }
 
 // unaffectedNodes returns the nodes of up that no fault is being injected into, or nil if the
 // effects of the faults are not known.
-func (t *Timeline) unaffectedNodes(c *nemesisState, up []string, at time.Duration) []string {
-	if c.targetsUnknown {
+func (t *Timeline) unaffectedNodes(state *nemesisState, up []string, at time.Duration) []string {
+	if state.targetsUnknown {
 		return nil
 	}
 	for _, f := range t.During(Interval{at, at}) {
@@ -196,7 +196,9 @@ func affectsOnlyTargets(f *history.Fault) bool {
 		return false
 	}
 	for node, e := range f.Effects {
-		if e.Repeated || e.NoClients && f.Harms.Any(history.Misconfigures) { // it may lead, unseen
+		// The first effect of a repeated fault does not describe the later effects. A misconfigured node
+		// that clients cannot reach may become the leader without being seen.
+		if e.Repeated || e.NoClients && f.Harms.Any(history.Misconfigures) {
 			return false
 		}
 		others := without(slices.Concat(e.CutFrom, e.DegradedFrom), f.Nodes)
@@ -234,7 +236,7 @@ func (t *Timeline) nemesisIsTooStrict(at time.Duration) bool {
 func (t *Timeline) nemesisOvercounted(
 	members []string, at time.Duration, spans map[string][]Span,
 ) bool {
-	leaves, hit := false, false
+	anyLeaving, anyFaulty := false, false
 	for _, node := range members {
 		for _, s := range spans[node] {
 			switch {
@@ -242,13 +244,13 @@ func (t *Timeline) nemesisOvercounted(
 			case s.State == Exited || s.State == Booting:
 				return true
 			case s.State == Outside:
-				leaves = true
+				anyLeaving = true
 			default:
-				hit = true
+				anyFaulty = true
 			}
 		}
 	}
-	return leaves && hit
+	return anyLeaving && anyFaulty
 }
 
 // bootDeadline returns the time by which a node must serve. A booting node may take as long as the

@@ -16,39 +16,39 @@ type memberStatus struct {
 }
 
 // isActive reports whether the node is a member, and has responded since it became one.
-func (p memberStatus) isActive() bool { return p.member && p.responded }
+func (s memberStatus) isActive() bool { return s.member && s.responded }
 
 // addOutsiders adds the [Outside] spans. Such a span begins with the request to remove a node, or
 // with the run for a spare node. It ends when the node first responds as a member.
 func (t *Timeline) addOutsiders(h *history.History) {
-	seen := Observed(h, "membership", "status")
+	observations := Observed(h, "membership", "status")
 	for _, node := range t.kinds.Voting(t.Nodes) {
-		first := len(h.Header.Nodes) == 0 || slices.Contains(h.Header.Nodes, node)
-		now := memberStatus{member: first, responded: first}
-		before := now // the status before the last request
-		for _, o := range seen {
-			was, member := now, slices.Contains(o.Members, node)
+		isInitialMember := len(h.Header.Nodes) == 0 || slices.Contains(h.Header.Nodes, node)
+		status := memberStatus{member: isInitialMember, responded: isInitialMember}
+		beforeRequest := status // the status before the last request
+		for _, o := range observations {
+			previous, isListed := status, slices.Contains(o.Members, node)
 			switch {
 			case o.Op.F == "status":
-				now.responded = now.responded || now.member && o.Op.Node == node
+				status.responded = status.responded || status.member && o.Op.Node == node
 			case o.Change != "set-members":
 			case o.Type == "invoke":
-				before = now
-				if member != now.member {
-					now = memberStatus{member: member, outsideSince: o.Op.Time}
-					if !was.isActive() {
-						now.outsideSince = was.outsideSince
+				beforeRequest = status
+				if isListed != status.member {
+					status = memberStatus{member: isListed, outsideSince: o.Op.Time}
+					if !previous.isActive() {
+						status.outsideSince = previous.outsideSince
 					}
 				}
-			case o.Type == "fail" && before.member != now.member:
-				now = before
+			case o.Type == "fail" && beforeRequest.member != status.member:
+				status = beforeRequest
 			}
-			if now.isActive() && !was.isActive() {
-				t.addOutside(node, was.outsideSince, o.Op.Time)
+			if status.isActive() && !previous.isActive() {
+				t.addOutside(node, previous.outsideSince, o.Op.Time)
 			}
 		}
-		if !now.isActive() {
-			t.addOutside(node, now.outsideSince, history.Never)
+		if !status.isActive() {
+			t.addOutside(node, status.outsideSince, history.Never)
 		}
 	}
 }
@@ -98,11 +98,11 @@ func (t *Timeline) isUndecided(node string, at time.Duration) bool {
 func (t *Timeline) undecidedTimes(node string) (all []Interval) {
 	for _, r := range t.openRequests {
 		until := history.Never
-		for _, c := range slices.Backward(t.nemesisStates) {
-			if s := r.Intersect(Interval{c.at, until}); s.Length() > 0 && t.isUndecided(node, s.From) {
+		for _, state := range slices.Backward(t.nemesisStates) {
+			if s := r.Intersect(Interval{state.at, until}); s.Length() > 0 && t.isUndecided(node, s.From) {
 				all = append(all, s)
 			}
-			until = c.at
+			until = state.at
 		}
 	}
 	return all
@@ -110,9 +110,9 @@ func (t *Timeline) undecidedTimes(node string) (all []Interval) {
 
 // openRequestsHaveQuorum reports whether a quorum would be up no matter which open request took
 // effect.
-func (t *Timeline) openRequestsHaveQuorum(now map[string][]Span, at time.Duration) bool {
+func (t *Timeline) openRequestsHaveQuorum(spans map[string][]Span, at time.Duration) bool {
 	isDown := func(node string) bool {
-		return t.isDown(slices.DeleteFunc(slices.Clone(now[node]), func(s Span) bool {
+		return t.isDown(slices.DeleteFunc(slices.Clone(spans[node]), func(s Span) bool {
 			return s.State == Outside
 		}), at)
 	}

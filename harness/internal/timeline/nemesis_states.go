@@ -34,63 +34,65 @@ func nemesisStates(h *history.History) []nemesisState {
 	// running maps each action in progress to the index of the state with which it began.
 	running := map[action]int{}
 	members := h.Header.Nodes
-	all := []nemesisState{{hasMajority: true, members: members}}
+	states := []nemesisState{{hasMajority: true, members: members}}
 	markTargetsUnknown := func(since int) {
-		for i := range all[since:] {
-			all[since+i].targetsUnknown = true
+		for i := range states[since:] {
+			states[since+i].targetsUnknown = true
 		}
 	}
 	for op := range h.Ops.Others() {
-		var v FaultRecord
+		var record FaultRecord
 		if op.Process != history.Nemesis || op.Value != nil &&
-			!v.Decode(op.Value, &v.Step, &v.Action, &v.Majority, &v.Members, &v.Outcome, &v.Harms) {
+			!record.Decode(op.Value, &record.Step, &record.Action, &record.Majority, &record.Members,
+				&record.Outcome, &record.Harms) {
 			continue
 		}
-		key := action{v.Step, v.Action}
-		c := nemesisState{at: op.Time, healedAll: op.F == "heal" && op.Type != history.Invoke}
-		began, known := running[key]
+		key := action{record.Step, record.Action}
+		state := nemesisState{at: op.Time, healedAll: op.F == "heal" && op.Type != history.Invoke}
+		firstState, known := running[key]
 		switch {
 		case op.Type != history.Invoke:
-			if known && v.Outcome == "skipped" && v.During != nil {
-				markTargetsUnknown(began)
+			if known && record.Outcome == "skipped" && record.During != nil {
+				markTargetsUnknown(firstState)
 			}
 			delete(running, key)
-		case v.Majority:
+		case record.Majority: // a step that preserves a majority begins no new state
 			continue
 		default:
-			running[key] = len(all)
+			running[key] = len(states)
 		}
-		if c.healedAll {
-			delete(running, action{}) // its own invocation, which has no value
-			for _, began := range running {
-				markTargetsUnknown(began)
+		if state.healedAll {
+			delete(running, action{}) // the invocation of this heal, which has no step or name
+			for _, firstState := range running {
+				markTargetsUnknown(firstState)
 			}
 			clear(running)
 		}
-		c.membersUncertain = all[len(all)-1].membersUncertain && !c.healedAll
-		if v.Harms.Any(history.ChangesMembers) {
-			c.membersUncertain = v.Outcome == "indeterminate" ||
-				c.membersUncertain && v.Outcome != "installed"
+		state.membersUncertain = states[len(states)-1].membersUncertain && !state.healedAll
+		if record.Harms.Any(history.ChangesMembers) {
+			state.membersUncertain = record.Outcome == "indeterminate" ||
+				state.membersUncertain && record.Outcome != "installed"
 		}
-		if v.Members != nil {
-			members = h.Header.Kinds.WithNonVoters(v.Members)
+		if record.Members != nil {
+			members = h.Header.Kinds.WithNonVoters(record.Members)
 		}
-		c.stepRunning = len(running) > 0
-		c.hasMajority, c.members = v.Majority && !c.stepRunning, members
-		all = append(all, c)
+		state.stepRunning = len(running) > 0
+		state.hasMajority, state.members = record.Majority && !state.stepRunning, members
+		states = append(states, state)
 	}
-	for _, began := range running {
-		markTargetsUnknown(began)
+	for _, firstState := range running {
+		markTargetsUnknown(firstState)
 	}
-	return all
+	return states
 }
 
-// HealedAll returns when the nemesis first healed everything after a time, as far as it could, and
-// started nodes that had exited; [history.Never] if it did not.
+// HealedAll returns the end of the first complete heal at or after the given time, or
+// [history.Never] if there is none. In a complete heal, the nemesis undoes all faults as far as it
+// can, and starts the nodes that have exited.
 func (t *Timeline) HealedAll(after time.Duration) time.Duration {
-	for _, c := range t.nemesisStates {
-		if c.healedAll && c.at >= after {
-			return c.at
+	for _, state := range t.nemesisStates {
+		if state.healedAll && state.at >= after {
+			return state.at
 		}
 	}
 	return history.Never
@@ -102,9 +104,9 @@ func (t *Timeline) Healed() (last time.Duration) {
 	for _, f := range t.Faults {
 		last = max(last, f.To)
 	}
-	for _, c := range t.nemesisStates {
-		if c.healedAll {
-			last = max(last, c.at)
+	for _, state := range t.nemesisStates {
+		if state.healedAll {
+			last = max(last, state.at)
 		}
 	}
 	return last

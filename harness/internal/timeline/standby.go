@@ -17,7 +17,9 @@ func (t *Timeline) WithoutStandby() (all []Interval) {
 	standby, reigns := topology.Standby[string]{CatchUp: t.standbyTime}, t.servingReigns()
 	for _, seg := range t.segments(func(time.Duration, map[string][]Span) bool { return true }) {
 		leader, unavailable := lastReign(reigns, seg.From), without(seg.members, seg.unaffected)
-		if leader.Node != "" && leader != reigns[0] { // the first was elected during the boot
+		// After an election, a standby needs time to catch up. The election during the boot does not
+		// count.
+		if leader.Node != "" && leader != reigns[0] {
 			standby.Restart(leader.From)
 		}
 		leaderDown := t.leaderWentDown(seg.members, seg.unaffected, seg.From)

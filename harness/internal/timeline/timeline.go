@@ -108,7 +108,7 @@ type Timeline struct {
 	firstBoot     time.Duration         // how long the cluster took to serve at the beginning
 	rebootLimit   time.Duration         // how long a restarted node may boot
 	attached      *history.Attached     // nil if raftcheck started the nodes
-	recoveryLimit time.Duration         // the recovery limit
+	recoveryLimit time.Duration         // see [history.Header.RecoveryLimit]
 	finalReadsAt  time.Duration         // when the final reads began
 	end           time.Duration         // of the history
 }
@@ -154,9 +154,9 @@ func New(h *history.History) *Timeline {
 }
 
 // unknownFrom returns the time from which the states of the nodes are unknown, because raftcheck
-// lost one of its own processes. That is the last successful operation before the loss, since the
-// process may have stopped working at any later time. For a failed command it is no later than the
-// start of the command's step, whose effects are unknown.
+// lost one of its own processes. The result is the end of the last successful operation before the
+// loss, since the process may have stopped working at any later time. For a failed command the
+// result is no later than the start of the command's step, whose effects are unknown.
 func (t *Timeline) unknownFrom(h *history.History) (last time.Duration) {
 	if t.Lost == nil {
 		return history.Never
@@ -167,14 +167,14 @@ func (t *Timeline) unknownFrom(h *history.History) (last time.Duration) {
 			last = max(last, c.To)
 		}
 	}
-	began := last
+	stepStart := last
 	for op := range h.Ops.Others() {
 		if t.Lost.Helper == CommandHelper && op.Process == history.Nemesis &&
 			op.Type == history.Invoke && op.Index < t.Lost.Op.Index {
-			began = op.Time
+			stepStart = op.Time
 		}
 	}
-	return min(last, began)
+	return min(last, stepStart)
 }
 
 // nodes returns all nodes that ever were members, followed by other nodes with observations.
@@ -207,7 +207,7 @@ func (t *Timeline) add(node string, s Span) {
 // sweep calls visit, in order of time, for each of the given times and whenever a span of the nodes
 // begins or ends. visit gets the current spans by node.
 func (t *Timeline) sweep(
-	nodes []string, times []time.Duration, visit func(at time.Duration, now map[string][]Span),
+	nodes []string, times []time.Duration, visit func(at time.Duration, spans map[string][]Span),
 ) {
 	for _, n := range nodes {
 		for _, s := range t.spans[n] {
@@ -215,26 +215,26 @@ func (t *Timeline) sweep(
 		}
 	}
 	slices.Sort(times)
-	now, next := map[string][]Span{}, map[string]int{}
+	spans, next := map[string][]Span{}, map[string]int{}
 	for _, at := range slices.Compact(times) {
 		if at == history.Never {
 			return
 		}
 		for _, n := range nodes {
-			now[n] = slices.DeleteFunc(now[n], func(s Span) bool { return s.To <= at })
+			spans[n] = slices.DeleteFunc(spans[n], func(s Span) bool { return s.To <= at })
 			all := t.spans[n]
 			for ; next[n] < len(all) && all[next[n]].From <= at; next[n]++ {
-				now[n] = append(now[n], all[next[n]])
+				spans[n] = append(spans[n], all[next[n]])
 			}
 		}
-		visit(at, now)
+		visit(at, spans)
 	}
 }
 
 // States returns the successive states of a node over the whole run.
 func (t *Timeline) States(node string) (states []Span) {
-	t.sweep([]string{node}, []time.Duration{0}, func(at time.Duration, now map[string][]Span) {
-		s := worst(now[node])
+	t.sweep([]string{node}, []time.Duration{0}, func(at time.Duration, spans map[string][]Span) {
+		s := worst(spans[node])
 		last := len(states) - 1
 		if at >= t.end || last >= 0 && states[last].State == s.State && states[last].Cause == s.Cause {
 			return
@@ -259,8 +259,8 @@ func worst(all []Span) Span {
 	return worst
 }
 
-// UpUntil returns the time at which a node first went down or was booting during s, which may be
-// before s begins; otherwise the end of s.
+// UpUntil returns the last instant before the node's first downtime that overlaps s. That instant
+// may precede s. If the node was up throughout s, it returns the end of s.
 func (t *Timeline) UpUntil(node string, s Interval) time.Duration {
 	up := s.To
 	for _, down := range t.downtimes[node] {
@@ -280,7 +280,9 @@ func (t *Timeline) findDowntimes(node string) (all []Interval) {
 		switch down := (Interval{s.From, t.downUntil(&s)}); s.State {
 		case Cut, BadDisk, Paused, Stopped, Exited:
 			all = append(all, down)
-		case Outside, Booting: // the end of the boot is recorded only for members
+		case Outside, Booting:
+			// These spans end with a status, which is recorded only for known members. So a node whose
+			// membership is uncertain may have been up during the span.
 			all = append(all, down.Without(t.undecidedTimes(node))...)
 		}
 	}

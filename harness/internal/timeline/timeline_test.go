@@ -340,8 +340,8 @@ func TestExitsUnderACustomFault(t *testing.T) {
 			t.Errorf("%s: the exit is excused: got %t, want %t", c.why, got, c.excused)
 		}
 		panics := slices.Repeat([]string{"panic: failpoint"}, len(tl.Exits))
-		excuses := tl.CrashExemptions(last.Op.Node, panics)
-		if got := excuses[len(panics)-1] == timeline.Exempt; got != c.excused {
+		exemptions := tl.CrashExemptions(last.Op.Node, panics)
+		if got := exemptions[len(panics)-1] == timeline.Exempt; got != c.excused {
 			t.Errorf("%s: the panic is excused: got %t, want %t", c.why, got, c.excused)
 		}
 	}

@@ -47,7 +47,7 @@ func (l *appliedLog) beginNode(node string) {
 func (l *appliedLog) restart() { l.lastIndex = 0 }
 
 // add adds an entry that a node applied, and compares it with the same entry on other nodes.
-func (l *appliedLog) add(node string, at int, e *eventLine) {
+func (l *appliedLog) add(node string, eventNumber int, e *eventLine) {
 	atLimit := len(l.findings)+len(l.disagreements) >= limit.TraceFindings.Value()
 	if atLimit && l.disagreements[e.Index] == nil {
 		return // further differences are symptoms of the first
@@ -56,21 +56,21 @@ func (l *appliedLog) add(node string, at int, e *eventLine) {
 		l.findings.add(node, class.EntryAppliedTwice,
 			"%s applied index %d when it had already applied up to index %d. Entries must be applied "+
 				"once, in order.\n"+
-				"See event %d of its trace.", node, e.Index, l.lastIndex, at)
+				"See event %d of its trace.", node, e.Index, l.lastIndex, eventNumber)
 		return
 	}
 	l.lastIndex = e.Index
-	first, same := l.entries[e.Index], uint64(1)<<(len(l.nodes)-1)
+	first, agreeing := l.entries[e.Index], uint64(1)<<(len(l.nodes)-1)
 	if first != nil {
 		l.hasOverlap = l.hasOverlap || first.Node != node
-		if l.recordDifference(first, e, at) {
+		if l.recordDifference(first, e, eventNumber) {
 			return
 		}
-		first.agreeing |= same
-		same = first.agreeing
+		first.agreeing |= agreeing
+		agreeing = first.agreeing
 	}
 	if first == nil || e.hasDetails() && !first.hasDetails() {
-		a := &appliedEntry{*e, at, same}
+		a := &appliedEntry{*e, eventNumber, agreeing}
 		a.Node, a.Ev, a.Op, a.Key = intern(a.Node), intern(a.Ev), intern(a.Op), intern(a.Key)
 		l.entries[e.Index] = a
 	}
@@ -81,16 +81,16 @@ func (l *appliedLog) indices() []uint64 { return slices.Sorted(maps.Keys(l.entri
 
 // recordDifference compares b with a, the entry that was first applied at the same index. If the
 // entries or the resulting states differ, it records the difference and returns true.
-func (l *appliedLog) recordDifference(a *appliedEntry, b *eventLine, at int) bool {
-	same := a.sameEntry(b)
-	if same && (a.Digest == "" || b.Digest == "" || a.Digest == b.Digest) {
+func (l *appliedLog) recordDifference(a *appliedEntry, b *eventLine, eventNumber int) bool {
+	sameEntry := a.sameEntry(b)
+	if sameEntry && (a.Digest == "" || b.Digest == "" || a.Digest == b.Digest) {
 		return false
 	}
 	where := fmt.Sprintf(
 		"%s applied: %s.\n%s applied: %s.\n"+
 			"See event %d in the trace of %[1]s, and event %[6]d in the trace of %[3]s.",
-		a.Node, a.describe(), b.Node, b.describe(), a.eventNumber, at)
-	if !same {
+		a.Node, a.describe(), b.Node, b.describe(), a.eventNumber, eventNumber)
+	if !sameEntry {
 		l.findings.add(strings.Clone(b.Node), class.TwoEntriesApplied,
 			"%s and %s applied different entries at index %d. All nodes must apply the same entry.\n"+
 				"%s", a.Node, b.Node, b.Index, where)
@@ -116,23 +116,23 @@ func (l *appliedLog) recordDifference(a *appliedEntry, b *eventLine, at int) boo
 func (l *appliedLog) finish(traces []nodeTrace) {
 	for _, index := range slices.Sorted(maps.Keys(l.disagreements)) {
 		d, first := l.disagreements[index], l.entries[index]
-		var same []string
+		var agreeing []string
 		for i, node := range l.nodes {
 			if first.agreeing&(1<<i) != 0 {
-				same = append(same, node)
+				agreeing = append(agreeing, node)
 			}
 		}
-		groups := AddDigest(d.others, first.Digest, same...)
+		groups := AddDigest(d.others, first.Digest, agreeing...)
 		majority := MajorityGroup(groups)
 		if majority == nil {
 			l.findings.add(d.others[0].Nodes[0], class.ReplicasDiffer, "%s", d.pairText)
 			continue
 		}
-		for _, c := range groups {
-			if c.Digest == majority.Digest {
+		for _, g := range groups {
+			if g.Digest == majority.Digest {
 				continue
 			}
-			for _, node := range c.Nodes {
+			for _, node := range g.Nodes {
 				restart := ""
 				if at := slices.IndexFunc(traces, func(t nodeTrace) bool { return t.node == node }); at >= 0 {
 					restart = traces[at].lastRestart(index)
@@ -140,7 +140,7 @@ func (l *appliedLog) finish(traces []nodeTrace) {
 				l.findings.add(node, class.ReplicasDiffer,
 					"%s had a different state from %s after applying the same entry at index %d.\n"+
 						"Its state digest was %s; theirs was %s.%s",
-					node, phrase.List(majority.Nodes), index, c.Digest, majority.Digest, restart)
+					node, phrase.List(majority.Nodes), index, g.Digest, majority.Digest, restart)
 			}
 		}
 	}

@@ -64,11 +64,11 @@ func withoutUnmarkedDamaged(events []event) []event {
 			to = starts[k+1]
 		}
 		process := events[from:to]
-		reached := newestTerm(process)
-		if to < len(events) && reached < maxTerm && events[to].Term >= maxTerm {
+		processTerm := newestTerm(process)
+		if to < len(events) && processTerm < maxTerm && events[to].Term >= maxTerm {
 			continue
 		}
-		maxTerm = max(maxTerm, reached)
+		maxTerm = max(maxTerm, processTerm)
 		kept = append(kept, process...)
 	}
 	return kept

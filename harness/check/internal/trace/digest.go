@@ -14,25 +14,25 @@ type DigestGroup struct {
 
 // AddDigest adds nodes to the group with their digest.
 func AddDigest(groups []DigestGroup, digest string, nodes ...string) []DigestGroup {
-	at := slices.IndexFunc(groups, func(c DigestGroup) bool { return c.Digest == digest })
-	if at < 0 {
-		at = len(groups)
+	i := slices.IndexFunc(groups, func(g DigestGroup) bool { return g.Digest == digest })
+	if i < 0 {
+		i = len(groups)
 		groups = append(groups, DigestGroup{Digest: digest})
 	}
-	groups[at].Nodes = append(groups[at].Nodes, nodes...)
+	groups[i].Nodes = append(groups[i].Nodes, nodes...)
 	return groups
 }
 
 // MajorityGroup returns the group of more than half of the nodes, or nil.
 func MajorityGroup(groups []DigestGroup) *DigestGroup {
-	all := 0
-	for _, c := range groups {
-		all += len(c.Nodes)
+	total := 0
+	for _, g := range groups {
+		total += len(g.Nodes)
 	}
-	needed := topology.Majority(all)
-	at := slices.IndexFunc(groups, func(c DigestGroup) bool { return len(c.Nodes) >= needed })
-	if at < 0 {
+	needed := topology.Majority(total)
+	i := slices.IndexFunc(groups, func(g DigestGroup) bool { return len(g.Nodes) >= needed })
+	if i < 0 {
 		return nil
 	}
-	return &groups[at]
+	return &groups[i]
 }

@@ -50,9 +50,9 @@ func (s *skippedLines) recordMalformed(n int, text []byte) {
 		return
 	}
 	err := json.Unmarshal(text[start:], new(eventLine))
-	if wrong, ok := errors.AsType[*json.UnmarshalTypeError](err); ok {
+	if typeErr, ok := errors.AsType[*json.UnmarshalTypeError](err); ok {
 		s.malformed = fmt.Sprintf("in line %d of its log, the field %s is a JSON %.40s, not a %v", n,
-			wrong.Field, wrong.Value, wrong.Type)
+			typeErr.Field, typeErr.Value, typeErr.Type)
 	}
 }
 

@@ -55,7 +55,8 @@ type lenientUint uint64
 // UnmarshalJSON implements [json.Unmarshaler].
 func (n *lenientUint) UnmarshalJSON(text []byte) error {
 	v, err := strconv.ParseUint(string(text), 10, 64)
-	if *n = lenientUint(v); err != nil {
+	*n = lenientUint(v)
+	if err != nil {
 		*n = 0
 	}
 	return nil
@@ -81,7 +82,8 @@ func (i *hashedID) UnmarshalJSON(text []byte) error {
 // result.
 func (l *eventLine) parse(text []byte) bool {
 	if !l.scan(bytes.TrimRight(text, "\r\n")) {
-		if *l = (eventLine{}); json.Unmarshal(text, l) != nil {
+		*l = eventLine{}
+		if json.Unmarshal(text, l) != nil {
 			return false
 		}
 	}
@@ -92,15 +94,17 @@ func (l *eventLine) parse(text []byte) bool {
 // than the format allows.
 func (l *eventLine) restorePadding() bool {
 	const maxPadding = 1 << 20 // for all values of the line together
-	left, ok := uint64(maxPadding), true
+	remaining, ok := uint64(maxPadding), true
 	spaces := func(n uint64) string {
-		if ok = ok && n <= left; !ok {
+		ok = ok && n <= remaining
+		if !ok {
 			return ""
 		}
-		left -= n
+		remaining -= n
 		return strings.Repeat(" ", int(n))
 	}
-	if l.Value += spaces(l.ValuePadding); l.Old != nil {
+	l.Value += spaces(l.ValuePadding)
+	if l.Old != nil {
 		*l.Old += spaces(l.OldPadding)
 	}
 	if bytes.Contains(l.Txn, []byte(paddingField)) {
@@ -150,7 +154,8 @@ func (l *eventLine) scan(b []byte) bool {
 			}
 		case '{':
 			n := jsonscan.Extent(b)
-			if l.Txn, b = b[:n], b[n:]; string(name) != "txn" {
+			l.Txn, b = b[:n], b[n:]
+			if string(name) != "txn" {
 				return false
 			}
 		default:

@@ -34,7 +34,8 @@ func (t *logTail) update(e *event) {
 	case "truncate":
 		// The event does not give the term of the new last entry. Unless the log is now empty, the tail
 		// is unknown until the next append.
-		if t.beforeTruncate = t.entryID; !t.known {
+		t.beforeTruncate = t.entryID
+		if !t.known {
 			t.beforeTruncate = entryID{}
 		}
 		t.entryID, t.known = entryID{index: max(e.Index, 1) - 1}, e.Index == 1
@@ -86,8 +87,8 @@ func (l lineage) termAt(e entryID, index uint64) (term uint64, known bool) {
 
 // termsAt returns the terms of the entries at index in the logs that end with a and b, if the
 // traces show both.
-func (l lineage) termsAt(a, start entryID, index uint64) (s, t uint64, known bool) {
-	s, known = l.termAt(a, index)
-	t, alsoKnown := l.termAt(start, index)
-	return s, t, known && alsoKnown
+func (l lineage) termsAt(a, b entryID, index uint64) (termA, termB uint64, known bool) {
+	termA, known = l.termAt(a, index)
+	termB, alsoKnown := l.termAt(b, index)
+	return termA, termB, known && alsoKnown
 }

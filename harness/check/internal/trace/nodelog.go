@@ -12,10 +12,10 @@ import (
 // LogPath returns the path of a node's log in a run directory.
 func LogPath(node string) string { return path.Join("nodes", node+".log") }
 
-// ReadLog calls each with the lines of a node's log and their numbers, until it returns false. The
+// ReadLog calls visit with each line of a node's log and its number, until visit returns false. The
 // line is only valid during the call. If ctx ends, the error is its cause.
 func ReadLog(
-	ctx context.Context, dir fs.FS, node string, each func(n int, line []byte) bool,
+	ctx context.Context, dir fs.FS, node string, visit func(n int, line []byte) bool,
 ) error {
 	f, err := dir.Open(LogPath(node))
 	if err != nil {
@@ -24,7 +24,7 @@ func ReadLog(
 	defer f.Close()
 	in := bufio.NewScanner(f)
 	in.Buffer(make([]byte, 1<<16), math.MaxInt)
-	for n := 1; in.Scan() && each(n, in.Bytes()); n++ {
+	for n := 1; in.Scan() && visit(n, in.Bytes()); n++ {
 		if err := context.Cause(ctx); err != nil {
 			return err
 		}

@@ -120,14 +120,14 @@ func (c *comparison) countChange(call history.Call, change Change, outcome histo
 	}
 }
 
-func (t *outcomeCounts) add(outcome history.Type) {
+func (c *outcomeCounts) add(outcome history.Type) {
 	switch outcome {
 	case history.Ok:
-		t.succeeded++
+		c.succeeded++
 	case history.Fail:
-		t.failed++
+		c.failed++
 	default:
-		t.unknown++
+		c.unknown++
 	}
 }
 
@@ -144,16 +144,16 @@ func (c *comparison) effectsOf(call history.Call) ([]Effect, bool) {
 // index that explains its response and is not below c.floor. The earliest index leaves the most
 // choice for later operations, so if this greedy search fails, no valid placement exists.
 func (c *comparison) checkCalls() {
-	begun, ended := slices.Clone(c.calls), slices.Clone(c.calls)
-	slices.SortStableFunc(begun, func(a, b history.Call) int { return cmp.Compare(a.From, b.From) })
-	slices.SortStableFunc(ended, func(a, b history.Call) int { return cmp.Compare(a.To, b.To) })
-	reached := map[int32]uint64{} // by invocation, the position of a successful operation
-	for _, call := range begun {
-		for ; ended[0].To < call.From; ended = ended[1:] {
-			if index := reached[ended[0].Invoke]; index > c.floor {
-				c.floor, c.floorCall = index, ended[0]
+	byStart, byEnd := slices.Clone(c.calls), slices.Clone(c.calls)
+	slices.SortStableFunc(byStart, func(a, b history.Call) int { return cmp.Compare(a.From, b.From) })
+	slices.SortStableFunc(byEnd, func(a, b history.Call) int { return cmp.Compare(a.To, b.To) })
+	placedAt := map[int32]uint64{} // by invocation, the position of a successful operation
+	for _, call := range byStart {
+		for ; byEnd[0].To < call.From; byEnd = byEnd[1:] {
+			if index := placedAt[byEnd[0].Invoke]; index > c.floor {
+				c.floor, c.floorCall = index, byEnd[0]
 			}
-			delete(reached, ended[0].Invoke)
+			delete(placedAt, byEnd[0].Invoke)
 		}
 		all, _ := c.effectsOf(call)
 		index, known := c.floor, true
@@ -161,7 +161,7 @@ func (c *comparison) checkCalls() {
 			index, known = c.placeEffect(call, &all[i], index)
 		}
 		if call.Outcome == history.Ok && index > c.floor {
-			reached[call.Invoke] = index
+			placedAt[call.Invoke] = index
 		}
 		if len(c.findings) >= limit.TraceFindings.Value() {
 			return
@@ -279,18 +279,18 @@ func (c *comparison) checkRead(call history.Call, effect *Effect, from uint64) (
 // may have been read at a different index.
 func (c *comparison) checkRangeRead(call history.Call, effect *Effect, from uint64) (uint64, bool) {
 	index := from
-	seen := make(map[string]bool, len(effect.Saw))
+	readKeys := make(map[string]bool, len(effect.Saw))
 	for _, t := range effect.Saw {
 		s, ok := c.findReadState(call, t, from, from)
 		if !ok {
 			return from, false
 		}
-		seen[t.Key] = true
+		readKeys[t.Key] = true
 		index = max(index, s.from)
 	}
 	i, _ := slices.BinarySearch(c.keys, effect.All)
 	for ; i < len(c.keys) && strings.HasPrefix(c.keys[i], effect.All); i++ {
-		if seen[c.keys[i]] {
+		if readKeys[c.keys[i]] {
 			continue
 		}
 		if _, ok := c.findReadState(call, Text{Key: c.keys[i]}, from, from); !ok {
@@ -341,22 +341,23 @@ func (c *comparison) checkCounts() {
 	unacked := map[string]int32{}
 	for i := range c.states {
 		s := &c.states[i]
-		t := c.counted[s.Key]
-		if t == nil || s.from == 0 || s.succeeded > 0 {
+		counts := c.counted[s.Key]
+		if counts == nil || s.from == 0 || s.succeeded > 0 {
 			continue
 		}
-		if unacked[s.Key]++; unacked[s.Key] != t.unknown+1 {
+		unacked[s.Key]++
+		if unacked[s.Key] != counts.unknown+1 { // report only the first change too many
 			continue
 		}
 		kind := class.ExecutedTwice
-		if t.failed > 0 {
+		if counts.failed > 0 {
 			kind = class.FailedButInLog
 		}
 		c.findings.add("", kind,
 			"The log changed %s %s without an acknowledged operation. Operations with an unknown "+
 				"outcome explain at most %s.\n"+
 				"These changes are at or before log index %d.",
-			describeKey(s.Key), howOften(unacked[s.Key]), phrase.Count(int(t.unknown), "change"),
+			describeKey(s.Key), howOften(unacked[s.Key]), phrase.Count(int(counts.unknown), "change"),
 			s.from).Key = s.Key
 	}
 }

@@ -147,8 +147,8 @@ func (r *replay) applyEntry(e *appliedEntry) (reason string) {
 	return r.applySteps(e.Index, steps)
 }
 
-// admit records a request of the session and reports whether it must be executed, which a duplicate
-// must not.
+// admit records a request of the session and reports whether to execute it. A duplicate is not
+// executed.
 func (s *session) admit(e *appliedEntry) bool {
 	if e.Ack > s.floor {
 		s.floor = e.Ack
@@ -190,71 +190,71 @@ func (r *replay) stage(key string) stagedKey {
 func (r *replay) applySteps(index uint64, steps []step) (reason string) {
 	r.staged = r.staged[:0]
 	for _, s := range steps {
-		i := slices.IndexFunc(r.staged, func(it stagedKey) bool { return it.key == s.Key })
+		i := slices.IndexFunc(r.staged, func(staged stagedKey) bool { return staged.key == s.Key })
 		if i < 0 {
 			i = len(r.staged)
 			r.staged = append(r.staged, r.stage(s.Key))
 		}
-		it := &r.staged[i]
+		staged := &r.staged[i]
 		switch s.Op {
 		case "get":
 		case "put":
-			it.text, it.exists, it.changed = s.Value, true, true
+			staged.text, staged.exists, staged.changed = s.Value, true, true
 		case "append":
-			it.text, it.exists, it.changed = it.text+s.Value, true, true
+			staged.text, staged.exists, staged.changed = staged.text+s.Value, true, true
 		case "delete":
-			it.changed = it.changed || it.exists
-			it.text, it.exists = "", false
+			staged.changed = staged.changed || staged.exists
+			staged.text, staged.exists = "", false
 		case "increment":
 			if s.Delta == 0 { // older builds do not print the amount
 				return "an increment whose amount is missing from the trace"
 			}
-			n, err := strconv.ParseInt(it.text, 10, 64)
-			if it.exists && err != nil {
+			n, err := strconv.ParseInt(staged.text, 10, 64)
+			if staged.exists && err != nil {
 				return ""
 			}
-			it.text, it.exists, it.changed = strconv.FormatInt(n+s.Delta, 10), true, true
+			staged.text, staged.exists, staged.changed = strconv.FormatInt(n+s.Delta, 10), true, true
 		default:
 			return "a transaction step that raftcheck cannot replay: " + s.Op
 		}
 	}
 	for i := range r.staged {
-		if it := &r.staged[i]; it.changed {
-			r.set(index, it)
+		if staged := &r.staged[i]; staged.changed {
+			r.set(index, staged)
 		}
 	}
 	return ""
 }
 
 // set changes a key.
-func (r *replay) set(index uint64, it *stagedKey) {
-	before := r.current[it.key]
+func (r *replay) set(index uint64, staged *stagedKey) {
+	before := r.current[staged.key]
 	if before == 0 { // the key was absent before
 		before = int32(len(r.states))
-		r.states = append(r.states, keyState{Text: Text{Key: it.key}})
+		r.states = append(r.states, keyState{Text: Text{Key: staged.key}})
 	}
 	r.states[before].to = index
-	r.current[it.key] = int32(len(r.states))
+	r.current[staged.key] = int32(len(r.states))
 	r.states = append(r.states, keyState{
-		Text: Text{it.key, it.text}, exists: it.exists, from: index, previous: before,
+		Text: Text{staged.key, staged.text}, exists: staged.exists, from: index, previous: before,
 	})
 }
 
-// findState returns the first state with the key and value of t that is current at index at or
-// later. If all such states were replaced by then, it returns the last of them. known is false if
-// the key never had that value.
-func (r *replay) findState(t Text, at uint64) (s *keyState, known bool) {
+// findState returns the first state with the key and value of t that is current at index or later.
+// If all such states were replaced by then, it returns the last of them. known is false if the key
+// never had that value.
+func (r *replay) findState(t Text, index uint64) (s *keyState, known bool) {
 	all := r.changes[Change{Text: t}]
 	if len(all) == 0 {
 		// A key that the log never changed was always absent.
 		return &r.states[0], t.Text == "" && r.current[t.Key] == 0
 	}
-	i := sort.Search(len(all)-1, func(i int) bool { return !r.states[all[i]].replacedBy(at) })
+	i := sort.Search(len(all)-1, func(i int) bool { return !r.states[all[i]].replacedBy(index) })
 	return &r.states[all[i]], true
 }
 
-// replacedBy reports whether the state had been replaced at index at.
-func (s *keyState) replacedBy(at uint64) bool { return s.to > 0 && s.to <= at }
+// replacedBy reports whether the state had been replaced at or before index.
+func (s *keyState) replacedBy(index uint64) bool { return s.to > 0 && s.to <= index }
 
 // findChange returns the first state that c produced, and how often the log made c. If the log
 // never made c, it returns states[0] and 0.

@@ -61,14 +61,14 @@ func checkDurability(set *Set) (string, []Finding) {
 	var found findings
 	checked := 0
 	for _, t := range set.traces {
-		p := durabilityState{node: t.node, found: &found}
+		d := durabilityState{node: t.node, found: &found}
 		for i := range t.events {
-			p.update(&t.events[i])
+			d.update(&t.events[i])
 		}
 		if t.lostAtRestart != nil {
 			found = append(found, *t.lostAtRestart)
 		}
-		checked += p.checked
+		checked += d.checked
 	}
 	return fmt.Sprintf("%d acknowledgements and votes", checked), found
 }
@@ -92,128 +92,128 @@ type durabilityState struct {
 }
 
 // update processes an event and adds a finding if it breaks a promise.
-func (p *durabilityState) update(e *event) {
-	p.checkTerm(e)
+func (d *durabilityState) update(e *event) {
+	d.checkTerm(e)
 	switch e.Ev {
 	case "start":
-		p.restart(entryID{e.Index, e.Term})
+		d.restart(entryID{e.Index, e.Term})
 	case evGap:
-		*p = durabilityState{node: p.node, found: p.found, checked: p.checked, term: p.term,
-			termAtStart: p.termAtStart}
+		*d = durabilityState{node: d.node, found: d.found, checked: d.checked, term: d.term,
+			termAtStart: d.termAtStart}
 	case "saved":
-		p.saved, p.savedKnown = entryID{e.Index, e.Term}, true
+		d.saved, d.savedKnown = entryID{e.Index, e.Term}, true
 	case "saved_vote":
-		p.vote = ballot{p.node, e.Term, e.Peer}
-		if slices.Contains(p.earlyVotes, p.vote) {
-			p.reportUnsavedVote(p.vote)
+		d.vote = ballot{d.node, e.Term, e.Peer}
+		if slices.Contains(d.earlyVotes, d.vote) {
+			d.reportUnsavedVote(d.vote)
 		}
 	case "truncate":
-		p.acked.index = min(p.acked.index, max(e.Index, 1)-1)
+		d.acked.index = min(d.acked.index, max(e.Index, 1)-1)
 	case "snapshot":
 		if e.Detail == "installed" { // it replaced the whole log
-			p.acked.index = min(p.acked.index, e.Index)
+			d.acked.index = min(d.acked.index, e.Index)
 		}
 	case "send vote", "send vote_resp":
 		if e.Detail == "" {
-			p.checkVote(e)
+			d.checkVote(e)
 		}
 	case "send append_resp":
 		if e.Detail == "" {
-			p.checkAck(e)
+			d.checkAck(e)
 		}
 	}
 }
 
 // checkTerm adds a finding if the node is in a term that is earlier than a term in which it
 // participated before its restart.
-func (p *durabilityState) checkTerm(e *event) {
+func (d *durabilityState) checkTerm(e *event) {
 	switch e.Ev {
 	case "start":
-		p.termAtStart = p.term
+		d.termAtStart = d.term
 		return
 	case "send vote_resp", "send append_resp":
 		if e.Detail != "" {
 			return
 		}
-		p.term = max(p.term, e.Term)
+		d.term = max(d.term, e.Term)
 	case "become_follower", "become_precandidate", "become_candidate":
 	default:
 		return
 	}
-	if e.Term >= p.termAtStart {
+	if e.Term >= d.termAtStart {
 		return
 	}
-	p.found.addAt(e, p.node, class.TermForgotten,
+	d.found.addAt(e, d.node, class.TermForgotten,
 		"%s was back in term %d after a restart, although it had voted or acknowledged entries in "+
-			"term %d. The current term must be persisted.", p.node, e.Term, p.termAtStart)
-	p.termAtStart = 0
+			"term %d. The current term must be persisted.", d.node, e.Term, d.termAtStart)
+	d.termAtStart = 0
 }
 
 // restart records that a new process started with a log that ends at lastEntry.
-func (p *durabilityState) restart(lastEntry entryID) {
-	if p.acked.index > p.lost.index {
-		p.lost = p.acked
+func (d *durabilityState) restart(lastEntry entryID) {
+	if d.acked.index > d.lost.index {
+		d.lost = d.acked
 	}
-	p.acked = entryID{}
+	d.acked = entryID{}
 	switch {
-	case lastEntry.index >= p.lost.index:
-		p.acked, p.lost = p.lost, entryID{}
+	case lastEntry.index >= d.lost.index:
+		d.acked, d.lost = d.lost, entryID{}
 	// A later leader overwrote the entry, and the kill kept the truncation out of the trace.
-	case lastEntry.term > p.lost.term:
-		p.lost = entryID{}
+	case lastEntry.term > d.lost.term:
+		d.lost = entryID{}
 	}
-	p.saved, p.savedKnown = lastEntry, true
-	p.vote, p.earlyVotes = ballot{}, nil
+	d.saved, d.savedKnown = lastEntry, true
+	d.vote, d.earlyVotes = ballot{}, nil
 }
 
 // checkAck checks that the entries which e acknowledges are on disk.
-func (p *durabilityState) checkAck(e *event) {
-	p.checked++
-	if e.Term < p.saved.term {
+func (d *durabilityState) checkAck(e *event) {
+	d.checked++
+	if e.Term < d.saved.term {
 		return // a late response: its entries were saved before those of the newer term
 	}
-	if p.savedKnown && e.Index > p.saved.index {
-		p.found.addAt(e, p.node, class.AcknowledgedBeforeItWasSaved,
+	if d.savedKnown && e.Index > d.saved.index {
+		d.found.addAt(e, d.node, class.AcknowledgedBeforeItWasSaved,
 			"%s acknowledged entries up to index %d, although its log was on disk only up to index %d.",
-			p.node, e.Index, p.saved.index)
+			d.node, e.Index, d.saved.index)
 		return
 	}
-	if e.Index >= p.acked.index {
-		p.acked = entryID{e.Index, e.Term}
+	if e.Index >= d.acked.index {
+		d.acked = entryID{e.Index, e.Term}
 	}
-	p.checkLost()
+	d.checkLost()
 }
 
 // checkLost adds a finding if the node participates although it lost entries that it had
 // acknowledged.
-func (p *durabilityState) checkLost() {
-	if p.lost.index == 0 {
+func (d *durabilityState) checkLost() {
+	if d.lost.index == 0 {
 		return
 	}
-	p.found.add(p.node, class.AcknowledgedEntriesLost,
+	d.found.add(d.node, class.AcknowledgedEntriesLost,
 		"%s acknowledged entries up to index %d, but restarted with a shorter log and rejoined the "+
-			"cluster. Acknowledged entries must survive a restart.", p.node, p.lost.index)
-	p.lost = entryID{}
+			"cluster. Acknowledged entries must survive a restart.", d.node, d.lost.index)
+	d.lost = entryID{}
 }
 
 // checkVote checks that the vote which e announces is on disk.
-func (p *durabilityState) checkVote(e *event) {
-	p.checked++
-	v := ballot{p.node, e.Term, e.Peer}
+func (d *durabilityState) checkVote(e *event) {
+	d.checked++
+	v := ballot{d.node, e.Term, e.Peer}
 	if e.Ev == "send vote" {
-		v.candidate = p.node // a candidate has voted for itself
+		v.candidate = d.node // a candidate has voted for itself
 	}
 	switch {
-	case p.vote == ballot{}:
-		p.earlyVotes = append(p.earlyVotes, v)
-	case p.vote != v && p.vote.term <= v.term:
-		p.reportUnsavedVote(v)
+	case d.vote == ballot{}:
+		d.earlyVotes = append(d.earlyVotes, v)
+	case d.vote != v && d.vote.term <= v.term:
+		d.reportUnsavedVote(v)
 	}
-	p.checkLost()
+	d.checkLost()
 }
 
-func (p *durabilityState) reportUnsavedVote(v ballot) {
-	p.found.add(p.node, class.VotedBeforeItWasSaved,
+func (d *durabilityState) reportUnsavedVote(v ballot) {
+	d.found.add(d.node, class.VotedBeforeItWasSaved,
 		"%s announced its vote for %s in term %d before the vote was on disk. After a crash, it could "+
-			"vote again in that term.", p.node, v.candidate, v.term)
+			"vote again in that term.", d.node, v.candidate, v.term)
 }

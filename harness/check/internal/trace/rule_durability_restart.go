@@ -22,16 +22,16 @@ const (
 // the end of its log, and drops all entries after it. The fault that damages the file also isolates
 // the node, so no leader can have truncated the log.
 func entriesLostAtRestart(node string, events []event) *Finding {
-	var saved []entryID      // the last entry of each write that has not been overwritten
-	var latest time.Duration // when the last write was reported
+	var saved []entryID           // the last entry of each write that has not been overwritten
+	var lastWriteAt time.Duration // when the last write was reported
 	for i := range events {
 		switch e := &events[i]; e.Ev {
 		case "saved":
 			saved = slices.DeleteFunc(saved, func(s entryID) bool { return s.index >= e.Index })
-			if n := len(saved); n > 0 && e.Time-latest < sameWriteWithin {
+			if n := len(saved); n > 0 && e.Time-lastWriteAt < sameWriteWithin {
 				saved = saved[:n-1]
 			}
-			saved, latest = append(saved, entryID{e.Index, e.Term}), e.Time
+			saved, lastWriteAt = append(saved, entryID{e.Index, e.Term}), e.Time
 		case "snapshot":
 			if e.Detail == "installed" {
 				saved = nil

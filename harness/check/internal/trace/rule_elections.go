@@ -83,12 +83,12 @@ func (set *Set) receivedVotes() map[ballot]bool {
 func checkVotes(set *Set) (string, []Finding) {
 	var found findings
 	logs := set.candidateLogs()
-	elected := 0
+	elections := 0
 	set.visitByNode(func(node string) visitor {
 		granted := map[ballot]bool{}
 		campaigning := false // it became a candidate, and no event is missing since
 		incomplete := false  // a gap or a kill may have removed a vote from the trace
-		first := true
+		isFirstEvent := true
 		return func(_, n *nodeState, e *event) {
 			switch e.Ev {
 			case "vote_granted":
@@ -113,9 +113,9 @@ func checkVotes(set *Set) (string, []Finding) {
 			case "become_candidate":
 				campaigning = true
 			case "start", evGap:
-				campaigning, incomplete = false, !first || e.Ev == evGap
+				campaigning, incomplete = false, !isFirstEvent || e.Ev == evGap
 			case "become_leader":
-				elected++
+				elections++
 				voters := n.members.lackingMajority(func(id string) bool {
 					return granted[ballot{id, e.Term, node}]
 				})
@@ -125,10 +125,10 @@ func checkVotes(set *Set) (string, []Finding) {
 							"%s.", node, e.Term, phrase.List(voters))
 				}
 			}
-			first = false
+			isFirstEvent = false
 		}
 	})
-	return fmt.Sprintf("%d elections", elected), append(found, checkVoteRefusals(set, logs)...)
+	return fmt.Sprintf("%d elections", elections), append(found, checkVoteRefusals(set, logs)...)
 }
 
 // describeLastEntries returns a sentence about the logs of a voter and a candidate.
@@ -148,10 +148,11 @@ func (set *Set) candidateLogs() map[ballot]entryID {
 			if e.Ev != "become_candidate" {
 				return
 			}
-			if b := (ballot{voter: node, term: e.Term}); n.log.known && !campaigned[e.Term] {
-				logs[b] = n.log.entryID
+			key := ballot{voter: node, term: e.Term}
+			if n.log.known && !campaigned[e.Term] {
+				logs[key] = n.log.entryID
 			} else {
-				delete(logs, b)
+				delete(logs, key)
 			}
 			campaigned[e.Term] = true
 		}
@@ -160,8 +161,8 @@ func (set *Set) candidateLogs() map[ballot]entryID {
 }
 
 // newerThan reports whether a log that ends with a is more up to date than a log that ends with b.
-func (a entryID) newerThan(b entryID) bool {
-	return a.term > b.term || a.term == b.term && a.index > b.index
+func (a entryID) newerThan(key entryID) bool {
+	return a.term > key.term || a.term == key.term && a.index > key.index
 }
 
 // members is the membership that a node uses.

@@ -64,7 +64,9 @@ func (set *Set) followersReportEachTerm() bool {
 // terms committed. If no trace shows how a leadership ended, there is no limit from its term on.
 func (set *Set) commitLimits() map[uint64]uint64 {
 	limits := map[uint64]uint64{}
-	last := uint64(0) // the running maximum; entries from before the trace may be committed
+	// maxIndex is the running maximum. It starts at the end of the longest initial log, since entries
+	// from before the trace may be committed.
+	maxIndex := uint64(0)
 	set.visitByNode(func(string) visitor {
 		return func(before, n *nodeState, e *event) {
 			if _, known := limits[e.Term]; !known && (e.Ev == "append" || e.Ev == "commit") {
@@ -72,15 +74,15 @@ func (set *Set) commitLimits() map[uint64]uint64 {
 			}
 			switch {
 			case e.Ev == "start" && n.incarnation == 1:
-				last = max(last, e.Index)
+				maxIndex = max(maxIndex, e.Index)
 			case e.Ev == "become_follower" && before.leaderTerm > 0:
 				limits[before.leaderTerm] = before.committed
 			}
 		}
 	})
 	for _, term := range slices.Sorted(maps.Keys(limits)) {
-		last = max(last, limits[term])
-		limits[term] = last
+		maxIndex = max(maxIndex, limits[term])
+		limits[term] = maxIndex
 	}
 	return limits
 }

@@ -16,14 +16,14 @@ func checkLeadership(set *Set) (string, []Finding) {
 	var found findings
 	leaders := 0
 	set.visitByNode(func(string) visitor {
-		r := leaderState{}
+		l := leaderState{}
 		return func(before, n *nodeState, e *event) {
 			if e.Ev == "become_leader" {
 				leaders++
 			}
 			isCheckable := before.guarantees.electionTimeout != 0 && before.leaderTerm != 0
-			if violated := isCheckable && r.checkEvent(&found, before, e); !violated {
-				r.update(before, n, e)
+			if violated := isCheckable && l.checkEvent(&found, before, e); !violated {
+				l.update(before, n, e)
 			}
 		}
 	})
@@ -52,60 +52,60 @@ type leaderState struct {
 	overdueSteps int
 }
 
-func (r *leaderState) update(before, n *nodeState, e *event) {
+func (l *leaderState) update(before, n *nodeState, e *event) {
 	if n.leaderTerm != before.leaderTerm || e.Ev == evGap {
-		*r = leaderState{since: e.Time, respondedAt: map[string]time.Duration{}}
+		*l = leaderState{since: e.Time, respondedAt: map[string]time.Duration{}}
 	}
 	switch e.Ev {
 	case "config":
-		r.configAt = e.Time
+		l.configAt = e.Time
 		for _, id := range slices.Concat(n.members.voters, n.members.learners) {
 			if n.leaderTerm > 0 && !before.members.isMember(id) {
-				r.respondedAt[id] = e.Time // a new member has had no time to respond yet
+				l.respondedAt[id] = e.Time // a new member has had no time to respond yet
 			}
 		}
 	case "transfer":
-		r.transferee, r.transferAt, r.lastOverdueAt, r.overdueSteps = e.Peer, e.Time, 0, 0
+		l.transferee, l.transferAt, l.lastOverdueAt, l.overdueSteps = e.Peer, e.Time, 0, 0
 		if e.Detail != "" {
-			r.transferee = ""
+			l.transferee = ""
 		}
 	case "recv append_resp", "recv heartbeat_resp", "recv snapshot_resp":
 		if e.Term == n.leaderTerm && n.leaderTerm > 0 {
-			r.respondedAt[e.Peer] = e.Time
+			l.respondedAt[e.Peer] = e.Time
 		}
 	}
 }
 
 // checkEvent checks an event of a leader and reports whether it added a finding.
-func (r *leaderState) checkEvent(found *findings, n *nodeState, e *event) bool {
+func (l *leaderState) checkEvent(found *findings, n *nodeState, e *event) bool {
 	switch timeout := n.guarantees.electionTimeout; e.Ev {
 	case "send heartbeat":
-		if r.transferee != "" && e.Time-r.transferAt > 2*timeout && e.Time > r.lastOverdueAt {
-			r.lastOverdueAt = e.Time
-			r.overdueSteps++
+		if l.transferee != "" && e.Time-l.transferAt > 2*timeout && e.Time > l.lastOverdueAt {
+			l.lastOverdueAt = e.Time
+			l.overdueSteps++
 		}
-		if r.overdueSteps == maxOverdueSteps {
-			r.overdueSteps++ // report it once
+		if l.overdueSteps == maxOverdueSteps {
+			l.overdueSteps++ // report it once
 			found.addAt(e, n.node, class.TransferNeverGivenUp,
 				"%s was still transferring leadership to %s after %v, which blocks writes. It should "+
 					"abort after an election timeout (%v).",
-				n.node, r.transferee, rounded(e.Time-r.transferAt), timeout)
+				n.node, l.transferee, rounded(e.Time-l.transferAt), timeout)
 			return true
 		}
-		voters := r.unresponsiveVoters(n, e.Time-2*timeout)
-		if voters == nil || e.Time-r.configAt < 2*timeout {
+		voters := l.unresponsiveVoters(n, e.Time-2*timeout)
+		if voters == nil || e.Time-l.configAt < 2*timeout {
 			return false
 		}
 		found.addAt(e, n.node, class.LeadsWithoutMajority,
 			"%s remained leader of term %d for over %v without responses from a majority of %s. It "+
 				"should step down after %v.", n.node, n.leaderTerm, 2*timeout, phrase.List(voters), timeout)
-		r.since = e.Time // report it once
+		l.since = e.Time // report it once
 	case "append":
 		switch {
-		case r.transferee != "":
+		case l.transferee != "":
 			found.addAt(e, n.node, class.WritesTakenDuringTransfer,
 				"%s appended entries up to index %d while transferring leadership to %s. It should stop "+
-					"accepting writes so that the target can catch up.", n.node, e.Index, r.transferee)
+					"accepting writes so that the target can catch up.", n.node, e.Index, l.transferee)
 		case n.isRemoved() && n.members.index > 0:
 			found.addAt(e, n.node, class.LeadsWithoutVote,
 				"%s appended index %d as leader of term %d after its own removal from the voters was "+
@@ -116,7 +116,7 @@ func (r *leaderState) checkEvent(found *findings, n *nodeState, e *event) bool {
 		}
 	case "become_follower":
 		if e.Term != n.leaderTerm || n.isRemoved() || !n.members.known ||
-			r.unresponsiveVoters(n, e.Time-timeout/2) != nil {
+			l.unresponsiveVoters(n, e.Time-timeout/2) != nil {
 			return false
 		}
 		found.addAt(e, n.node, class.WorkingLeaderSteppedDown,
@@ -130,8 +130,8 @@ func (r *leaderState) checkEvent(found *findings, n *nodeState, e *event) bool {
 
 // unresponsiveVoters returns the set of voters if no majority of them has responded since cutoff,
 // and nil otherwise.
-func (r *leaderState) unresponsiveVoters(n *nodeState, cutoff time.Duration) []string {
+func (l *leaderState) unresponsiveVoters(n *nodeState, cutoff time.Duration) []string {
 	return n.members.lackingMajority(func(id string) bool {
-		return id == n.node || max(r.respondedAt[id], r.since) >= cutoff
+		return id == n.node || max(l.respondedAt[id], l.since) >= cutoff
 	})
 }

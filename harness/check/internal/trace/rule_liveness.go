@@ -31,7 +31,7 @@ func checkVoteRefusals(set *Set, logs map[ballot]entryID) []Finding {
 					requestTerm[e.Peer] = e.Term
 				}
 			case "send vote_resp":
-				// A node may report several requests before its responses.
+				// The node may have granted another request in the meantime, so mustGrant is checked again.
 				term := requestTerm[e.Peer]
 				delete(requestTerm, e.Peer)
 				if e.Detail != "" && term == e.Term && v.mustGrant(n, e) && !reported {

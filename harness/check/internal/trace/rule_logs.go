@@ -33,13 +33,13 @@ func (set *Set) checkAppend(found *findings, n *nodeState, e *event) {
 	if !known {
 		old, known = n.log.beforeTruncate, n.log.beforeTruncate.index > 0
 	}
-	b, led := l[e.Term]
+	start, hasLeader := l[e.Term]
 	ownTerm, leaderTerm, termsKnown := l.termsAt(old, entryID{e.Index, e.Term}, e.First-1)
 	switch {
-	case led && e.Index < b.firstIndex:
+	case hasLeader && e.Index < start.firstIndex:
 		found.addAt(e, n.node, class.EntryThatNoLeaderMade,
 			"%s appended an entry from term %d at index %d, although the leader of that term created "+
-				"entries only from index %d on.", n.node, e.Term, e.Index, b.firstIndex)
+				"entries only from index %d on.", n.node, e.Term, e.Index, start.firstIndex)
 	// If the traces do not show snapshots, an unseen snapshot might have filled the hole.
 	case known && e.First > n.log.index+1 && set.hasEvent["snapshot"]:
 		found.addAt(e, n.node, class.HoleInLog,
@@ -63,22 +63,23 @@ func checkProgress(set *Set) []Finding {
 	}
 	var found findings
 	set.visitByNode(func(node string) visitor {
-		refused := map[string]refusal{}
+		refusals := map[string]refusal{}
 		return func(before, n *nodeState, e *event) {
 			if before.leaderTerm != n.leaderTerm {
-				clear(refused)
+				clear(refusals)
 			}
 			if e.Ev != "recv append_resp" || e.Term != n.leaderTerm {
 				return
 			}
-			r := refused[e.Peer]
+			r := refusals[e.Peer]
 			if e.Detail == "" || r.index != e.Index {
 				r = refusal{index: e.Index}
 			}
 			if e.Detail != "" {
 				r.times++
 			}
-			if refused[e.Peer] = r; r.times == maxRefusals {
+			refusals[e.Peer] = r
+			if r.times == maxRefusals {
 				found.addAt(e, node, class.NoProgress,
 					"%s, the leader of term %d, kept sending AppendEntries that %s rejected at index %d "+
 						"(%d times in a row). The leader should have retried with earlier entries.",
@@ -104,7 +105,7 @@ type committedEntry struct {
 // and §5.4.3).
 func checkCommits(set *Set) (string, []Finding) {
 	var found findings
-	first := map[uint64]committedEntry{}
+	firstCommits := map[uint64]committedEntry{}
 	set.visitByNode(func(node string) visitor {
 		// maxCommitted is the highest entry that the node committed, across restarts. After a kill, its
 		// commit index may be lower, since the index need not have reached the disk.
@@ -126,30 +127,30 @@ func checkCommits(set *Set) (string, []Finding) {
 				if e.Index > maxCommitted.index {
 					maxCommitted = entryID{e.Index, e.Term}
 				}
-				if d, known := first[e.Index]; known && d.term != e.Term {
-					found.addCommitConflict(d, node, e.Term)
+				if entry, known := firstCommits[e.Index]; known && entry.term != e.Term {
+					found.addCommitConflict(entry, node, e.Term)
 				} else if !known {
-					first[e.Index] = committedEntry{entryID{e.Index, e.Term}, node}
+					firstCommits[e.Index] = committedEntry{entryID{e.Index, e.Term}, node}
 				}
 			}
 		}
 	})
 	// All committed entries must belong to one log: each must have the previous one as an ancestor.
 	var last committedEntry
-	for _, index := range slices.Sorted(maps.Keys(first)) {
-		d := first[index]
-		if term, known := set.lineage.termAt(d.entryID, last.index); known && term != last.term {
-			found.addCommitConflict(last, d.node, term)
+	for _, index := range slices.Sorted(maps.Keys(firstCommits)) {
+		entry := firstCommits[index]
+		if term, known := set.lineage.termAt(entry.entryID, last.index); known && term != last.term {
+			found.addCommitConflict(last, entry.node, term)
 		}
-		last = d
+		last = entry
 	}
-	return fmt.Sprintf("%d commits", len(first)), found
+	return fmt.Sprintf("%d commits", len(firstCommits)), found
 }
 
-func (f *findings) addCommitConflict(d committedEntry, other string, term uint64) {
+func (f *findings) addCommitConflict(entry committedEntry, other string, term uint64) {
 	f.add(other, class.TwoEntriesCommitted,
 		"At index %d, %s committed an entry from term %d, but %s committed an entry from term %d. All "+
-			"nodes must commit the same entry.", d.index, d.node, d.term, other, term)
+			"nodes must commit the same entry.", entry.index, entry.node, entry.term, other, term)
 }
 
 // checkLeaderCompleteness checks that a new leader has every entry that leaders of earlier terms
@@ -164,19 +165,19 @@ func checkLeaderCompleteness(set *Set) (string, []Finding) {
 				return
 			}
 			leaders++
-			for _, m := range commits {
-				if m.term >= e.Term {
+			for _, commit := range commits {
+				if commit.term >= e.Term {
 					break
 				}
-				term, known := set.lineage.termAt(n.log.entryID, m.index)
-				if e.Index >= m.index && (!n.log.known || !known || term == m.term) {
+				term, known := set.lineage.termAt(n.log.entryID, commit.index)
+				if e.Index >= commit.index && (!n.log.known || !known || term == commit.term) {
 					continue
 				}
 				found.addAt(e, node, class.CommittedEntryMissing,
 					"%s became leader of term %d without the entry at index %d that %s had committed in "+
 						"term %d. A leader must have every committed entry.\n"+
 						"The new leader's log ended at index %d.",
-					node, e.Term, m.index, m.node, m.term, e.Index)
+					node, e.Term, commit.index, commit.node, commit.term, e.Index)
 			}
 		}
 	})
@@ -191,18 +192,18 @@ func (set *Set) lastCommits() []committedEntry {
 	set.visitByNode(func(node string) visitor {
 		return func(_, n *nodeState, e *event) {
 			if e.Ev == "commit" && n.leaderTerm > 0 && e.Term == n.leaderTerm {
-				d := committedEntry{entryID{term: n.leaderTerm}, node}
-				lastIndex[d] = max(lastIndex[d], e.Index)
+				entry := committedEntry{entryID{term: n.leaderTerm}, node}
+				lastIndex[entry] = max(lastIndex[entry], e.Index)
 			}
 		}
 	})
 	var commits []committedEntry
-	for d, index := range lastIndex {
-		d.index = index
-		commits = append(commits, d)
+	for entry, index := range lastIndex {
+		entry.index = index
+		commits = append(commits, entry)
 	}
-	slices.SortFunc(commits, func(a, b committedEntry) int {
-		return cmp.Or(cmp.Compare(a.term, b.term), cmp.Compare(a.node, b.node))
+	slices.SortFunc(commits, func(a, start committedEntry) int {
+		return cmp.Or(cmp.Compare(a.term, start.term), cmp.Compare(a.node, start.node))
 	})
 	return commits
 }
@@ -213,17 +214,17 @@ func checkLeaderAppends(set *Set) (string, []Finding) {
 	var found findings
 	leaders := 0
 	set.visitByNode(func(node string) visitor {
-		var led uint64 // the highest term in which the node led
+		var maxLeaderTerm uint64 // the highest term in which the node led
 		return func(_, n *nodeState, e *event) {
 			switch {
 			case e.Ev == "become_leader":
-				if e.Term < led {
+				if e.Term < maxLeaderTerm {
 					found.addAt(e, node, class.TermWentBack,
 						"%s became leader of term %d after it had been leader of term %d. A node's term must "+
-							"never decrease.", node, e.Term, led)
+							"never decrease.", node, e.Term, maxLeaderTerm)
 				}
 				leaders++
-				led = max(led, e.Term)
+				maxLeaderTerm = max(maxLeaderTerm, e.Term)
 			case e.Ev == "truncate" && n.leaderTerm > 0:
 				found.addAt(e, node, class.LeaderDiscardedEntries,
 					"%s deleted its log entries from index %d on while it was leader of term %d. A leader "+

@@ -45,7 +45,7 @@ func checkMemberships(set *Set) (string, []Finding) {
 		var staleIndex uint64         // the index of a membership that was discarded and is still used
 		hasAcked := map[string]bool{} // nodes that have acknowledged something to this leader
 		return func(before, n *nodeState, e *event) {
-			was, now := &before.members, &n.members
+			prev, next := &before.members, &n.members
 			switch e.Ev {
 			case "start", evGap:
 				staleIndex = 0
@@ -54,8 +54,8 @@ func checkMemberships(set *Set) (string, []Finding) {
 			case "recv append_resp", "recv snapshot_resp":
 				hasAcked[e.Peer] = hasAcked[e.Peer] || e.Detail == ""
 			case "truncate":
-				if now.known && now.index >= e.Index {
-					staleIndex = now.index
+				if next.known && next.index >= e.Index {
+					staleIndex = next.index
 				}
 			case "append":
 				if staleIndex > 0 {
@@ -66,28 +66,28 @@ func checkMemberships(set *Set) (string, []Finding) {
 				staleIndex = 0
 			case "config":
 				staleIndex = 0
-				if n.leaderTerm == 0 || !was.known || !now.known || was.sameVoters(now) {
+				if n.leaderTerm == 0 || !prev.known || !next.known || prev.sameVoters(next) {
 					return
 				}
 				changes++
-				for _, id := range was.learners {
-					if set.hasEvent["recv append_resp"] && now.isVoter(id) && !hasAcked[id] {
+				for _, id := range prev.learners {
+					if set.hasEvent["recv append_resp"] && next.isVoter(id) && !hasAcked[id] {
 						found.addAt(e, node, class.VoterThatHasNothing,
 							"%s promoted the learner %s to voter before %[2]s had acknowledged any entry to it. "+
 								"A learner should catch up first.\n"+
 								"The promotion is at index %d (term %d).", node, id, e.Index, n.leaderTerm)
 					}
 				}
-				if was.index > n.committed {
+				if prev.index > n.committed {
 					found.addAt(e, node, class.ChangeBeforeLastWasCommitted,
 						"%s, the leader of term %d, appended a configuration at index %d before the previous "+
-							"configuration, at index %d, was committed.", node, n.leaderTerm, e.Index, was.index)
+							"configuration, at index %d, was committed.", node, n.leaderTerm, e.Index, prev.index)
 				}
-				if !majoritiesOverlap(was, now) {
+				if !majoritiesOverlap(prev, next) {
 					found.addAt(e, node, class.MajoritiesWithoutCommonNode,
 						"%s changed the voters from %s to %s in one step. Their majorities need not overlap, "+
 							"so each could elect a leader.\n"+
-							"The change is at index %d (term %d).", node, was, now, e.Index, n.leaderTerm)
+							"The change is at index %d (term %d).", node, prev, next, e.Index, n.leaderTerm)
 				}
 			}
 		}

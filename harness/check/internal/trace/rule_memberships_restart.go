@@ -15,11 +15,11 @@ func checkRestoredMembers(set *Set) []Finding {
 	changes := map[uint64]members{} // committed memberships, by index
 	complete := true                // the traces show every membership change
 	for _, t := range set.traces {
-		k := memberLog{}
+		l := memberLog{}
 		for i := range t.events {
 			e := &t.events[i]
 			if e.Ev == "start" && i > 0 {
-				if want, differs := k.restart(e); differs && k.matchesStart(e) {
+				if want, differs := l.restart(e); differs && l.matchesStart(e) {
 					found.add(t.node, class.MembershipForgottenByRestart,
 						"%s restarted with the voters %s, although its latest configuration was %s.%s",
 						t.node, new(parseMembers(e.Detail)), &want, want.describeIndex())
@@ -27,9 +27,9 @@ func checkRestoredMembers(set *Set) []Finding {
 					complete = false
 				}
 			}
-			k.update(e)
+			l.update(e)
 			if e.Ev == "commit" {
-				k.collectCommitted(changes)
+				l.collectCommitted(changes)
 			}
 		}
 		complete = complete && t.gaps == 0
@@ -78,50 +78,50 @@ type memberLog struct {
 	upToDate bool
 }
 
-func (k *memberLog) update(e *event) {
-	k.tail.update(e)
+func (l *memberLog) update(e *event) {
+	l.tail.update(e)
 	switch e.Ev {
 	case "start":
-		m, log := parseMembers(e.Detail), k.log
-		*k = memberLog{tail: k.tail, upToDate: true}
+		m, log := parseMembers(e.Detail), l.log
+		*l = memberLog{tail: l.tail, upToDate: true}
 		if n := len(log); n > 0 && log[n-1].sameVoters(&m) {
-			k.log = log // keep the earlier records, which have log indices
+			l.log = log // keep the earlier records, which have log indices
 		} else if m.known {
-			k.log = append(k.log, m)
+			l.log = append(l.log, m)
 		}
 	case evGap:
-		*k = memberLog{}
+		*l = memberLog{}
 	case "append":
-		k.upToDate = false
+		l.upToDate = false
 	case "truncate":
-		k.truncate(e.Index)
+		l.truncate(e.Index)
 	case "config":
-		k.truncate(e.Index)
+		l.truncate(e.Index)
 		m := parseMembers(e.Detail)
-		if len(k.log) > 0 {
+		if len(l.log) > 0 {
 			m.index = e.Index
 		}
-		k.log = append(k.log, m)
+		l.log = append(l.log, m)
 	case "snapshot":
 		if e.Detail == "installed" {
-			k.log, k.tail = nil, logTail{} // the snapshot may not be on disk yet
+			l.log, l.tail = nil, logTail{} // the snapshot may not be on disk yet
 		}
 	case "commit":
-		k.committed, k.upToDate = max(k.committed, e.Index), true
+		l.committed, l.upToDate = max(l.committed, e.Index), true
 	default:
-		k.upToDate = true
+		l.upToDate = true
 	}
 }
 
 // truncate discards the memberships from index on.
-func (k *memberLog) truncate(index uint64) {
-	k.log = slices.DeleteFunc(k.log, func(m members) bool { return m.index > 0 && m.index >= index })
+func (l *memberLog) truncate(index uint64) {
+	l.log = slices.DeleteFunc(l.log, func(m members) bool { return m.index > 0 && m.index >= index })
 }
 
 // collectCommitted adds the committed memberships to changes, by index.
-func (k *memberLog) collectCommitted(changes map[uint64]members) {
-	for _, m := range k.log {
-		if m.index > 0 && m.index <= k.committed {
+func (l *memberLog) collectCommitted(changes map[uint64]members) {
+	for _, m := range l.log {
+		if m.index > 0 && m.index <= l.committed {
 			changes[m.index] = m
 		}
 	}
@@ -129,18 +129,18 @@ func (k *memberLog) collectCommitted(changes map[uint64]members) {
 
 // restart processes the start event e. It returns the last membership in the node's log, and
 // whether the node started with a different membership.
-func (k *memberLog) restart(e *event) (want members, differs bool) {
-	k.truncate(e.Index + 1) // later entries did not reach the disk
-	now := parseMembers(e.Detail)
-	if len(k.log) == 0 || !now.known {
+func (l *memberLog) restart(e *event) (want members, differs bool) {
+	l.truncate(e.Index + 1) // later entries did not reach the disk
+	restored := parseMembers(e.Detail)
+	if len(l.log) == 0 || !restored.known {
 		return want, false
 	}
-	want = k.log[len(k.log)-1]
-	return want, want.known && !want.sameVoters(&now)
+	want = l.log[len(l.log)-1]
+	return want, want.known && !want.sameVoters(&restored)
 }
 
-// matchesStart reports whether k describes exactly the log with which the node starts in e. It
+// matchesStart reports whether l describes exactly the log with which the node starts in e. It
 // compares only the last entries, since logs with the same last entry are equal.
-func (k *memberLog) matchesStart(e *event) bool {
-	return k.upToDate && k.tail.known && k.tail.entryID == entryID{index: e.Index, term: e.Term}
+func (l *memberLog) matchesStart(e *event) bool {
+	return l.upToDate && l.tail.known && l.tail.entryID == entryID{index: e.Index, term: e.Term}
 }

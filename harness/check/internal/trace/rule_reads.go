@@ -21,7 +21,8 @@ func checkReads(set *Set) (string, []Finding) {
 		c.nodes = append(c.nodes, readState{pending: map[uint64]pendingRead{}})
 		for k := range t.events {
 			var m members
-			if m.update(&t.events[k]); m.known && !slices.ContainsFunc(c.memberships,
+			m.update(&t.events[k])
+			if m.known && !slices.ContainsFunc(c.memberships,
 				func(o members) bool { return m.sameVoters(&o) }) {
 				c.memberships = append(c.memberships, m)
 			}
@@ -84,27 +85,27 @@ func (c *readChecker) update(before, n *nodeState, e *event) {
 	case "ask_read":
 		r.pending[e.ID] = pendingRead{c.causality.eventCount[i], n.members}
 	case "read":
-		if q, ok := r.pending[e.ID]; ok {
+		if read, ok := r.pending[e.ID]; ok {
 			delete(r.pending, e.ID)
-			c.checkRead(i, n, e, &q)
+			c.checkRead(i, n, e, &read)
 		}
 	}
 }
 
-// checkRead checks e, in which node i serves the read q. It skips a read with the same time as the
-// node's last role change, since events with the same time may be printed in any order.
-func (c *readChecker) checkRead(i int, n *nodeState, e *event, q *pendingRead) {
+// checkRead checks e, in which node i serves a pending read. It skips a read with the same time as
+// the node's last role change, since events with the same time may be printed in any order.
+func (c *readChecker) checkRead(i int, n *nodeState, e *event, read *pendingRead) {
 	r, isLeader := &c.nodes[i], n.leaderTerm > 0
 	if !isLeader && (n.followerTerm == 0 || !c.tracesReadIndex) || r.times[r.roleStart-1] >= e.Time {
 		return
 	}
 	c.reads++
-	if b, led := c.set.lineage[n.term]; led && e.Index < b.firstIndex {
+	if start, hasLeader := c.set.lineage[n.term]; hasLeader && e.Index < start.firstIndex {
 		c.findings.addAt(e, n.node, class.ReadBeforeEntryOfTerm,
 			"%s served a read at index %d instead of waiting until the leader of term %d had committed "+
 				"its first entry (index %d).\n"+
 				"Until then, the leader's commit index may be out of date.",
-			n.node, e.Index, n.term, b.firstIndex)
+			n.node, e.Index, n.term, start.firstIndex)
 		return
 	}
 	if n.guarantees.lease > 0 && !isLeader {
@@ -115,7 +116,7 @@ func (c *readChecker) checkRead(i int, n *nodeState, e *event, q *pendingRead) {
 	}
 	// A majority of any membership that may have applied to the read suffices. For a follower's read,
 	// the leader's membership is not known, so all are tried.
-	memberships := []members{q.members, n.members}
+	memberships := []members{read.members, n.members}
 	if r.prevMembers.known {
 		memberships = append(memberships, r.prevMembers)
 	}
@@ -125,7 +126,7 @@ func (c *readChecker) checkRead(i int, n *nodeState, e *event, q *pendingRead) {
 	var voters []string
 	for k := range memberships {
 		voters = memberships[k].lackingMajority(func(id string) bool {
-			return c.lastConfirmed(i, id) >= q.arrival
+			return c.lastConfirmed(i, id) >= read.arrival
 		})
 		if voters == nil {
 			return
@@ -141,7 +142,7 @@ func (c *readChecker) checkRead(i int, n *nodeState, e *event, q *pendingRead) {
 			"%s, the leader of term %d, served a read from its lease after sending TimeoutNow. Another "+
 				"node could already have been leader.", n.node, n.term)
 	default:
-		c.checkLease(i, n, r.times[q.arrival-1], memberships)
+		c.checkLease(i, n, r.times[read.arrival-1], memberships)
 	}
 }
 
@@ -154,8 +155,8 @@ func (c *readChecker) checkLease(
 	var voters []string
 	for k := range memberships {
 		voters = memberships[k].lackingMajority(func(id string) bool {
-			at := c.lastConfirmed(i, id)
-			return at >= r.roleStart && arrived-r.times[at-1] < n.guarantees.lease
+			number := c.lastConfirmed(i, id)
+			return number >= r.roleStart && arrived-r.times[number-1] < n.guarantees.lease
 		})
 		if voters == nil {
 			return

@@ -16,13 +16,13 @@ func checkSnapshots(set *Set) (string, []Finding) {
 	commits := set.committedEntries()
 	snapshots := 0
 	set.visitByNode(func(node string) visitor {
-		var committed uint64 // the highest index that this node knows to be committed
-		var last uint64      // the index of its latest snapshot since its start
-		hadGap := false      // a commit may be among missing events
+		var committed uint64    // the highest index that this node knows to be committed
+		var lastSnapshot uint64 // the index of its latest snapshot since its start
+		hadGap := false         // a commit may be among missing events
 		return func(before, _ *nodeState, e *event) {
 			switch e.Ev {
 			case "start", evGap:
-				last, hadGap = 0, hadGap || e.Ev == evGap
+				lastSnapshot, hadGap = 0, hadGap || e.Ev == evGap
 			case "commit":
 				committed = max(committed, e.Index)
 			}
@@ -44,12 +44,12 @@ func checkSnapshots(set *Set) (string, []Finding) {
 						"snapshot matched its log, so it should have kept the later entries.",
 					node, e.Index, log.index)
 			}
-			if e.Index < last {
+			if e.Index < lastSnapshot {
 				found.addAt(e, node, class.SnapshotWentBack,
 					"%s replaced its snapshot up to index %d with an older snapshot up to index %d.",
-					node, last, e.Index)
+					node, lastSnapshot, e.Index)
 			}
-			last, committed = max(last, e.Index), max(committed, e.Index)
+			lastSnapshot, committed = max(lastSnapshot, e.Index), max(committed, e.Index)
 			// The first commit at or after the snapshot's index determines which term belongs there.
 			i, _ := slices.BinarySearchFunc(commits, entryID{index: e.Index}, byIndex)
 			if i == len(commits) {
@@ -79,7 +79,7 @@ func (set *Set) committedEntries() []entryID {
 	return slices.Compact(entries)
 }
 
-func byIndex(a, b entryID) int { return cmp.Compare(a.index, b.index) }
+func byIndex(entry, b entryID) int { return cmp.Compare(entry.index, b.index) }
 
 // checkSessions checks that a request of a session changes the state once, even if it is in the log
 // several times; repetitions get the first response (thesis, §6.3).
@@ -89,21 +89,22 @@ func checkSessions(set *Set) (string, []Finding) {
 	first := map[request]*appliedEntry{}
 	retries := 0
 	for _, index := range set.applied.indices() {
-		a := set.applied.entries[index]
-		if a.Session == 0 || a.Request == 0 {
+		entry := set.applied.entries[index]
+		if entry.Session == 0 || entry.Request == 0 {
 			continue
 		}
-		r := request{a.Session, a.Request}
-		f := first[r]
-		if f == nil {
-			first[r] = a
+		r := request{entry.Session, entry.Request}
+		original := first[r]
+		if original == nil {
+			first[r] = entry
 			continue
 		}
 		retries++
-		if f.changedState() && a.changedState() {
-			found.add(a.Node, class.RequestCarriedOutTwice,
+		if original.changedState() && entry.changedState() {
+			found.add(entry.Node, class.RequestCarriedOutTwice,
 				"Request %d of client session %d changed the state twice, at log indices %d and %d. A "+
-					"retry should only return the first response.", a.Request, a.Session, f.Index, a.Index)
+					"retry should only return the first response.",
+				entry.Request, entry.Session, original.Index, entry.Index)
 		}
 	}
 	return fmt.Sprintf("%s in client sessions, %d of them retried",
@@ -113,4 +114,4 @@ func checkSessions(set *Set) (string, []Finding) {
 
 // changedState reports whether the entry is known to have changed the state. A version is the index
 // of the last change, so such an entry reports its own index as the version.
-func (a *appliedEntry) changedState() bool { return a.Version == a.Index }
+func (entry *appliedEntry) changedState() bool { return entry.Version == entry.Index }

@@ -98,6 +98,7 @@ func (f *follower) checkPreVote(n *nodeState, e *event) {
 func (f *follower) checkCandidacy(n *nodeState, e *event) {
 	switch {
 	case n.guarantees.electionTimeout == 0, f.hadGap, e.Detail == "transfer" && !f.tracesTimeoutNow:
+		// The trace shows too little to check the candidacy.
 	case e.Detail == "transfer" && f.timeoutNowTerm+1 != e.Term:
 		last := "it had received no TimeoutNow"
 		if f.timeoutNowTerm > 0 {
