@@ -2,8 +2,8 @@
 // [Cluster], which consists of [Host]s. There is one folder per runtime, and clustertest contains
 // the tests that every runtime must pass.
 //
-// Custom faults, see package nemesis, act on nodes through [Host], its optional interfaces and
-// their parameters. Other programs may use these names.
+// Custom faults (see package nemesis) act on nodes through [Host], its optional interfaces and
+// their parameters. Other programs may use these names, as an exception to the next paragraph.
 //
 // This package is a part of raftcheck itself. Its exported names are kept for compatibility, and
 // new programs should not use them.
@@ -53,8 +53,8 @@ type Spec struct {
 	Lines func(id sut.NodeID, line []byte)
 	// Hide removes secrets from what nodes write, before it is stored or passed on; nil for none.
 	Hide func(text []byte) []byte
-	// Keep leaves everything running when the cluster is taken down, marked so that only an explicit
-	// cleanup of everything removes it.
+	// Keep leaves the nodes running when the cluster is taken down. Automatic cleanups skip them: the
+	// user must ask for their removal.
 	Keep bool
 }
 

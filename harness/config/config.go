@@ -86,8 +86,8 @@ type Config struct {
 	// Paced allows the times above to be scaled up for a slow cluster; see [Config.Stretch].
 	Paced bool `json:"-"`
 	// OnEvents is the share of the faults, from 0 to 1, that wait for an event and hit the node where
-	// it happened. Event is the name of the event, or several names joined by "+", of which the first
-	// event to happen counts. If Event is empty, each fault chooses an event at random.
+	// it happened. Event is the name of the event. With several names joined by "+", a fault waits
+	// for whichever event happens first. If Event is empty, each fault chooses an event at random.
 	OnEvents float64 `json:"on_events,omitempty"`
 	Event    string  `json:"event,omitempty"`
 	// CrashStates selects the crash states from which the nodes are restarted after the run: "all",
@@ -102,7 +102,7 @@ type Config struct {
 	// RecoveryLimit bounds the time without success on each node and key while no fault is active.
 	// AvailabilityLimit bounds the time without any success while a majority of the nodes was
 	// connected. The defaults adapt to the election timeout of the store; other values are used
-	// exactly. Zero turns the check off.
+	// exactly. RecoveryLimit must be positive. An AvailabilityLimit of zero turns its check off.
 	RecoveryLimit     time.Duration `json:"recovery_limit_ns"`
 	AvailabilityLimit time.Duration `json:"availability_limit_ns"`
 	// RecoveryLimitFixed and AvailabilityLimitFixed are true if the user explicitly set the limit to
@@ -229,13 +229,14 @@ func (c Config) Validate() error {
 		"recovery limit %v: want a positive duration", c.RecoveryLimit)
 	reject("node_log_limit", c.NodeLogLimit < 0, "node log limit %d: want 0 or more", c.NodeLogLimit)
 	reject("check_limit", c.CheckLimit <= 0, "check limit %v: want a positive duration", c.CheckLimit)
-	given := 0
+	buildSources := 0
 	for _, s := range []string{c.Image, c.Binary, c.Dockerfile} {
 		if s != "" {
-			given++
+			buildSources++
 		}
 	}
-	reject("image", given > 1, "image, binary and dockerfile cannot be combined: set only one of them")
+	reject("image", buildSources > 1,
+		"image, binary and dockerfile cannot be combined: set only one of them")
 	reject("store", c.Store == "", "runs dir: want a directory")
 	return errors.Join(errs...)
 }

@@ -19,7 +19,7 @@ func ReadFile(path string) ([]Setting, error) {
 // ReadSaved reads the config.json of a run.
 func ReadSaved(path string) (Config, error) {
 	cfg := Default()
-	cfg.Load = Load{} // the file omits zero fields
+	cfg.Load = Load{} // the file omits zero fields, which must not get the defaults
 	file, err := yamldoc.Read(path)
 	if err == nil {
 		err = file.Decode(&cfg)

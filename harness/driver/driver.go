@@ -97,25 +97,25 @@ func (l *Local) Do(ctx context.Context, op history.Op) Done {
 	opCtx, cancel := context.WithTimeout(ctx, l.timeout)
 	defer cancel()
 	opCtx, origin := exchange.WithOrigin(opCtx, op.Node)
-	done := l.do(opCtx, conn.Conn, op)
-	done.Start, done.Time = start, l.now()
+	completion := l.do(opCtx, conn.Conn, op)
+	completion.Start, completion.Time = start, l.now()
 	for _, r := range origin.Redirects {
-		done.Redirects = append(done.Redirects, history.Redirect(r))
+		completion.Redirects = append(completion.Redirects, history.Redirect(r))
 	}
-	if done.Type == history.Ok {
-		done.ServedBy, done.FromRead = origin.Node, origin.Read
+	if completion.Type == history.Ok {
+		completion.ServedBy, completion.FromRead = origin.Node, origin.Read
 	}
-	d := Done{Op: done}
+	result := Done{Op: completion}
 	if hint, ok := conn.Conn.(LeaderHint); ok {
-		d.Leader = hint.Leader()
+		result.Leader = hint.Leader()
 	}
-	if done.Type == history.Fail && l.capabilities.Balancer != "" {
+	if completion.Type == history.Fail && l.capabilities.Balancer != "" {
 		conn.failures++
 	}
-	if done.Type == history.Info || conn.failures == failuresPerConn {
+	if completion.Type == history.Info || conn.failures == failuresPerConn {
 		l.closeConn(op.Process)
 	}
-	return d
+	return result
 }
 
 // LeaderHint is a connection that remembers the leader that its node named in the last response, or

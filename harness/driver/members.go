@@ -60,8 +60,8 @@ func (f changeFunc) Transfer(ctx context.Context, via, to sut.NodeID) error {
 }
 
 // Maintain runs a maintenance task on a node, see [sut.Maintained].
-func (f changeFunc) Maintain(ctx context.Context, id sut.NodeID, work string) error {
-	_, err := f(ctx, change{Node: id, Maintain: work})
+func (f changeFunc) Maintain(ctx context.Context, id sut.NodeID, task string) error {
+	_, err := f(ctx, change{Node: id, Maintain: task})
 	return err
 }
 

@@ -22,7 +22,7 @@ const maxObservedText = 64 << 10
 // and their responses) that took place during the call.
 func respondWithExchanges(ctx context.Context, respond func(context.Context) reply) reply {
 	var mu sync.Mutex // guards seen
-	var seen []observedExchange
+	var exchanges []observedExchange
 	rep := respond(exchange.WithObserver(ctx, func(e exchange.Exchange) {
 		e.Request = e.Request[:min(len(e.Request), maxObservedText)]
 		e.Answer = e.Answer[:min(len(e.Answer), maxObservedText)]
@@ -32,11 +32,11 @@ func respondWithExchanges(ctx context.Context, respond func(context.Context) rep
 		}
 		mu.Lock()
 		defer mu.Unlock()
-		seen = append(seen, o)
+		exchanges = append(exchanges, o)
 	}))
 	mu.Lock()
 	defer mu.Unlock()
-	rep.Exchanges = seen
+	rep.Exchanges = exchanges
 	return rep
 }
 

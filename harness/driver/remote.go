@@ -66,8 +66,9 @@ func NewRemote(ctx context.Context, stream io.ReadWriteCloser, cfg Config) (*Rem
 		waiting: map[uint64]chan reply{}, gone: make(chan struct{}),
 	}
 	r.changeFunc = r.change
-	hi := make(chan reply, 1)
-	r.waiting[0] = hi
+	helloReply := make(chan reply, 1)
+	// The reply to the hello has the ID 0.
+	r.waiting[0] = helloReply
 	go r.read()
 	err := r.out.write(hello{
 		Version: protocolVersion, System: cfg.System, Workload: cfg.Workload,
@@ -76,7 +77,7 @@ func NewRemote(ctx context.Context, stream io.ReadWriteCloser, cfg Config) (*Rem
 	if err != nil {
 		return nil, errors.Join(fmt.Errorf("start the client driver: %w", err), stream.Close())
 	}
-	first, err := r.await(ctx, hi, r.limit)
+	first, err := r.await(ctx, helloReply, r.limit)
 	if err == nil && first.Error != "" {
 		err = errors.New(first.Error)
 	}
@@ -93,7 +94,7 @@ func NewRemote(ctx context.Context, stream io.ReadWriteCloser, cfg Config) (*Rem
 // and the arrival of the reply, so the shortest round trip gives the tightest bounds. offset is the
 // upper bound.
 func (r *Remote) compareClocks(ctx context.Context) error {
-	best := time.Duration(1<<63 - 1)
+	shortestTrip := time.Duration(1<<63 - 1)
 	for range pings {
 		sent := r.now()
 		rep, err := r.call(ctx, request{})
@@ -101,8 +102,8 @@ func (r *Remote) compareClocks(ctx context.Context) error {
 			return err
 		}
 		arrived := r.now()
-		if trip := arrived - sent; trip < best {
-			best, r.offset = trip, arrived-rep.Now
+		if trip := arrived - sent; trip < shortestTrip {
+			shortestTrip, r.offset = trip, arrived-rep.Now
 		}
 	}
 	return nil
@@ -111,7 +112,7 @@ func (r *Remote) compareClocks(ctx context.Context) error {
 // Do runs op on op.Node. If the outcome is unknown because of the driver, the error of the
 // operation says so.
 func (r *Remote) Do(ctx context.Context, op history.Op) Done {
-	invoked := r.now()
+	invokedAt := r.now()
 	rep, err := r.call(ctx, request{Op: &op})
 	if err != nil || rep.Op == nil {
 		if err == nil {
@@ -121,13 +122,13 @@ func (r *Remote) Do(ctx context.Context, op history.Op) Done {
 		if sut.Definite(err) {
 			op.Type = history.Fail
 		}
-		op.Start, op.Time = invoked, r.now()
+		op.Start, op.Time = invokedAt, r.now()
 		return Done{Op: op}
 	}
-	done := *rep.Op
-	done.Start = max(done.Start+r.offset, invoked)
-	done.Time = max(done.Time+r.offset, done.Start)
-	return Done{Op: done, Leader: rep.Leader}
+	completion := *rep.Op
+	completion.Start = max(completion.Start+r.offset, invokedAt)
+	completion.Time = max(completion.Time+r.offset, completion.Start)
+	return Done{Op: completion, Leader: rep.Leader}
 }
 
 // Status returns the status of a node.

@@ -225,16 +225,17 @@ func (e *eachUntilOk) Next(now time.Duration, worker int) (history.Op, State) {
 		e.running[identity(op)], e.lastNode[worker] = attempt{op, worker}, node
 		return op, Ready
 	}
-	first, left := e.end, len(e.running)
+	nextDue, opsLeft := e.end, len(e.running)
 	for _, queue := range e.todo {
-		if left += len(queue); len(queue) > 0 {
-			first = min(first, queue[0].Time)
+		opsLeft += len(queue)
+		if len(queue) > 0 {
+			nextDue = min(nextDue, queue[0].Time)
 		}
 	}
-	if left == 0 {
+	if opsLeft == 0 {
 		return history.Op{}, Done
 	}
-	return history.Op{Time: first}, Wait
+	return history.Op{Time: nextDue}, Wait
 }
 
 // nodeFor returns a node with an operation that is due: the worker's node, or the next in turn.
@@ -259,8 +260,8 @@ func (e *eachUntilOk) Update(done history.Op) {
 	}
 	delete(e.running, identity(done))
 	switch {
-	case done.IsLast():
-	case done.Type == history.Ok:
+	case done.IsLast(): // the operation is finished
+	case done.Type == history.Ok: // a dequeue, which is repeated until the queue is empty
 		e.todo[op.Node] = append(e.todo[op.Node], op.Op)
 	default:
 		op.Time = e.now + e.pause

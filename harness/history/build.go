@@ -22,12 +22,13 @@ type Build struct {
 	// Digest is "sha256:" with the digest of the executable, or the ID of an image that raftcheck did
 	// not build. Two builds with the same digest are the same program.
 	Digest string `json:"digest,omitempty"`
-	// Content is the digest of an image's layers and configuration. It is set if Digest is an image
-	// ID, because equal images can have different IDs: with the containerd image store, even a cached
-	// build gets a new ID.
+	// Content is a second digest, which covers an image's layers and configuration. It is set only if
+	// Digest is an image ID. [Build.Same] needs it because equal images can have different IDs: with
+	// the containerd image store, even a cached build gets a new ID.
 	Content string `json:"content,omitempty"`
-	// Kept locates a saved copy of the build on the machine of the run: a file path or an image. That
-	// location is never reused for another build.
+	// Kept says where a copy of the build is kept on the machine of the run. It is a file path, an
+	// image reference or an image ID. Unlike the path or tag that the user gave, it never refers to
+	// another build later.
 	Kept string `json:"kept,omitempty"`
 }
 
@@ -58,7 +59,8 @@ func (b *Build) setFromBuildInfo(info *buildinfo.BuildInfo) {
 	}
 }
 
-// ImageBuild identifies an image by its reference, whose tag is the version, and its ID.
+// ImageBuild returns the Build of an image. The tag in ref serves as the version. The ID serves as
+// the digest, and also as Kept, since the engine can find the image by its ID.
 func ImageBuild(ref, id string) Build {
 	ref, _, _ = strings.Cut(ref, "@")
 	_, tag, _ := strings.Cut(path.Base(ref), ":")
@@ -71,7 +73,8 @@ const shortHashLen = 12
 // String returns the build in one line, with shortened hashes; "" if nothing is known.
 func (b Build) String() string {
 	var parts []string
-	// An image may be tagged with the beginning of its digest.
+	// An image may be tagged with the beginning of its digest. Omit such a version, since the digest
+	// is printed below.
 	isDigest := len(b.Version) >= shortHashLen && strings.Contains(b.Digest, ":"+b.Version)
 	if b.Version != "" && !isDigest {
 		parts = append(parts, b.Version)

@@ -93,16 +93,16 @@ func (h *History) ByKey() ([]KeyCalls, error) {
 		return nil, err
 	}
 	var keys []KeyCalls
-	known := map[string]int{}
+	positionOfKey := map[string]int{}
 	for i := range calls {
 		key := h.Invocation(&calls[i]).Key
-		at, ok := known[key]
+		position, ok := positionOfKey[key]
 		if !ok {
-			at = len(keys)
-			known[key] = at
+			position = len(keys)
+			positionOfKey[key] = position
 			keys = append(keys, KeyCalls{Key: key})
 		}
-		keys[at].Calls = append(keys[at].Calls, int32(i))
+		keys[position].Calls = append(keys[position].Calls, int32(i))
 	}
 	return keys, nil
 }
@@ -119,11 +119,11 @@ func (h *History) pairCalls() ([]Call, error) {
 			continue
 		}
 		line := int(op.Index) + firstOpLine
-		at, busy := pending[op.Process]
+		position, busy := pending[op.Process]
 		if op.Type == Invoke {
 			if busy {
 				return nil, errCorrupt(line, "process %v begins while its operation %d is under way",
-					op.Process, calls[at].Invoke)
+					op.Process, calls[position].Invoke)
 			}
 			pending[op.Process] = len(calls)
 			calls = append(calls, Call{
@@ -135,7 +135,7 @@ func (h *History) pairCalls() ([]Call, error) {
 				op.Process)
 		}
 		delete(pending, op.Process)
-		if err := h.completeCall(&calls[at], &op); err != nil {
+		if err := h.completeCall(&calls[position], &op); err != nil {
 			return nil, err
 		}
 	}

@@ -48,7 +48,7 @@ func (d *decoder) decodeGeneral(line []byte) (op Op, err error) {
 	if t, err := in.Token(); err != nil || t != json.Delim('{') {
 		return op, errors.New("it is not a JSON object")
 	}
-	seen := map[string]bool{}
+	seenFields := map[string]bool{}
 	for in.More() {
 		t, err := in.Token()
 		name, _ := t.(string)
@@ -59,10 +59,10 @@ func (d *decoder) decodeGeneral(line []byte) (op Op, err error) {
 		if err != nil {
 			return op, fmt.Errorf("it is not JSON: %w", err)
 		}
-		if seen[name] {
+		if seenFields[name] {
 			return op, fmt.Errorf("it has the field %q twice", name)
 		}
-		seen[name] = true
+		seenFields[name] = true
 		if err := d.decodeField(&op, name, raw); err != nil {
 			return op, fmt.Errorf("field %q: %w", name, err)
 		}
@@ -74,7 +74,7 @@ func (d *decoder) decodeGeneral(line []byte) (op Op, err error) {
 		return op, errors.New("there is data after the JSON object")
 	}
 	for _, name := range []string{"index", "process", "type", "f", "time_ns"} {
-		if !seen[name] {
+		if !seenFields[name] {
 			return op, errors.New("it lacks one of the fields index, process, type, f and time_ns")
 		}
 	}

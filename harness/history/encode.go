@@ -99,10 +99,10 @@ func isOpField(name string) bool {
 
 // appendExtra appends fields that this version does not know, in order of their names.
 func appendExtra(
-	b []byte, extra map[string]json.RawMessage, known func(string) bool,
+	b []byte, extra map[string]json.RawMessage, isReserved func(string) bool,
 ) ([]byte, error) {
 	for _, name := range slices.Sorted(maps.Keys(extra)) {
-		if known(name) {
+		if isReserved(name) {
 			return b, fmt.Errorf("its extra field %q is reserved by the format", name)
 		}
 		b = appendString(append(b, ','), name)

@@ -57,52 +57,52 @@ func fileSystemIn(evidence json.RawMessage) string {
 // Faults returns the faults that were active, in order of injection. It omits skipped faults, and
 // operations of the nemesis that it cannot read.
 func (h *History) Faults() []Fault {
-	var fs []Fault
+	var faults []Fault
 	active := map[int]int{} // by step, position in fs
 	injectionStart := map[int]time.Duration{}
 	for op := range h.Ops.Others() {
 		if op.Process != Nemesis {
 			continue
 		}
-		var v faultRecord
-		if !v.Decode(op.Value, &v.Step, &v.Action, &v.Outcome, &v.Nodes, &v.Effects, &v.Harms,
-			&v.Custom) {
+		var record faultRecord
+		if !record.Decode(op.Value, &record.Step, &record.Action, &record.Outcome, &record.Nodes,
+			&record.Effects, &record.Harms, &record.Custom) {
 			continue
 		}
 		if op.Type == Invoke {
-			if v.Action == "inject" {
-				injectionStart[v.Step] = op.Time
+			if record.Action == "inject" {
+				injectionStart[record.Step] = op.Time
 			}
 			continue
 		}
 		switch {
 		// The function "heal" heals all faults at once. The action "heal" heals a single fault.
-		case op.F == "heal" && v.Outcome == "healed":
-			for _, at := range active {
-				fs[at].To = op.Time
+		case op.F == "heal" && record.Outcome == "healed":
+			for _, position := range active {
+				faults[position].To = op.Time
 			}
 			clear(active)
 		case op.F == "heal":
-		case v.Action == "inject" && v.Outcome != "skipped":
-			active[v.Step] = len(fs)
-			began, ok := injectionStart[v.Step]
+		case record.Action == "inject" && record.Outcome != "skipped":
+			active[record.Step] = len(faults)
+			began, ok := injectionStart[record.Step]
 			if !ok {
 				began = op.Time
 			}
-			fs = append(fs, Fault{
-				Name: op.F, Step: v.Step, Nodes: slices.Clone(v.Nodes),
-				Installed: v.Outcome == "installed", Asked: began, From: op.Time, To: Never,
-				Harms: v.Harms, Custom: v.Custom,
-				Effects: v.Effects, FileSystem: fileSystemIn(v.Evidence), Index: op.Index,
+			faults = append(faults, Fault{
+				Name: op.F, Step: record.Step, Nodes: slices.Clone(record.Nodes),
+				Installed: record.Outcome == "installed", Asked: began, From: op.Time, To: Never,
+				Harms: record.Harms, Custom: record.Custom,
+				Effects: record.Effects, FileSystem: fileSystemIn(record.Evidence), Index: op.Index,
 			})
-		case v.Action == "heal" && v.Outcome == "healed":
-			if at, ok := active[v.Step]; ok {
-				fs[at].To = op.Time
-				delete(active, v.Step)
+		case record.Action == "heal" && record.Outcome == "healed":
+			if position, ok := active[record.Step]; ok {
+				faults[position].To = op.Time
+				delete(active, record.Step)
 			}
 		}
 	}
-	return fs
+	return faults
 }
 
 // Members returns the members at the end, and all nodes that ever were members, in order of
@@ -113,11 +113,11 @@ func (h *History) Members() (last, ever []string) {
 		if op.Process != Nemesis || op.Type == Invoke {
 			continue
 		}
-		var v faultRecord
-		if !v.Decode(op.Value, &v.Members) || v.Members == nil {
+		var record faultRecord
+		if !record.Decode(op.Value, &record.Members) || record.Members == nil {
 			continue
 		}
-		last = h.Header.Kinds.WithNonVoters(v.Members)
+		last = h.Header.Kinds.WithNonVoters(record.Members)
 		for _, m := range last {
 			if !slices.Contains(ever, m) {
 				ever = append(ever, m)

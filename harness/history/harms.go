@@ -103,7 +103,8 @@ func (h *Harms) UnmarshalJSON(data []byte) error {
 	if err := json.Unmarshal(data, &names); err != nil || names == nil {
 		return err
 	}
-	if *h = 0; len(names) == 0 {
+	*h = 0
+	if len(names) == 0 {
 		*h = HarmsNothing
 	}
 	for _, name := range names {

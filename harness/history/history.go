@@ -81,8 +81,8 @@ type Header struct {
 	// Drawn lists the Faults that were sampled from a group instead of being requested by name. The
 	// run injects only as many of them as it has time for.
 	Drawn []string `json:"drawn_faults,omitempty"`
-	// Optional lists the Faults that need not take effect if another fault does, since the run is one
-	// of many in a search.
+	// Optional lists the Faults that need not take effect, provided that some other fault does. A
+	// search can allow that because it has many runs.
 	Optional []string `json:"optional_faults,omitempty"`
 	// Restart and LeaderChange say that the faults must cause a restart and a leader change.
 	Restart      bool `json:"restart,omitempty"`

@@ -170,7 +170,8 @@ type Redirect struct {
 func (op *Op) OnlyReads() bool { return op.F == "read" || op.F == "list" || op.F == "watch" }
 
 // IsLast reports whether op, the completion of a final read, is the last read that its key needs.
-// Any successful read is, but dequeues must be repeated until the queue is empty.
+// That is true of any successful read, except that dequeues must be repeated until the queue is
+// empty.
 func (op *Op) IsLast() bool {
 	return op.Type == Ok && (op.F != "dequeue" || string(op.Value) == "null")
 }

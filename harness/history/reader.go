@@ -279,7 +279,7 @@ func ReadFile(path string) (*History, error) {
 // readAllAndClose reads the remaining operations and closes r.
 func (r *Reader) readAllAndClose() (*History, error) {
 	h := &History{Header: r.Header()}
-	r.dec.noCopy = true
+	r.dec.noCopy = true // Ops.Append copies each value
 	for op, err := range r.All() {
 		if err == nil && h.Ops.Len() == maxOps {
 			err = errCorrupt(r.line, "there are more than %d operations", maxOps)

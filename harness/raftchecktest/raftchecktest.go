@@ -221,7 +221,8 @@ func (r *Report) explain(runErr error) string {
 
 // artifactsHint returns a line that says how to keep the runs, or "" if they are kept.
 func artifactsHint() string {
-	if kept := flag.Lookup("test.artifacts"); kept != nil && kept.Value.String() == "false" {
+	artifactsFlag := flag.Lookup("test.artifacts")
+	if artifactsFlag != nil && artifactsFlag.Value.String() == "false" {
 		return "\nhint:  run go test -artifacts to keep the HTML report"
 	}
 	return ""
@@ -237,8 +238,8 @@ type lineLogger struct {
 func (l *lineLogger) Write(b []byte) (int, error) {
 	l.partialLine = append(l.partialLine, b...)
 	for {
-		line, rest, whole := bytes.Cut(l.partialLine, []byte("\n"))
-		if !whole {
+		line, rest, hasNewline := bytes.Cut(l.partialLine, []byte("\n"))
+		if !hasNewline {
 			return len(b), nil
 		}
 		l.log(string(line))

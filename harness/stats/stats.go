@@ -16,13 +16,14 @@ import (
 // runs, and the second build in k2 of n2 runs. The result is the probability that the second build
 // gets at least k2 of the k1+k2 failures if both builds are equally likely to fail.
 func Fisher(k1, n1, k2, n2 int) float64 {
-	failed, all := k1+k2, n1+n2
+	totalFailures, totalRuns := k1+k2, n1+n2
 	p := 0.0
-	for k := k2; k <= min(failed, n2); k++ {
-		if failed-k > n1 {
+	for k := k2; k <= min(totalFailures, n2); k++ {
+		if totalFailures-k > n1 {
 			continue
 		}
-		p += math.Exp(logBinomial(n2, k) + logBinomial(n1, failed-k) - logBinomial(all, failed))
+		p += math.Exp(logBinomial(n2, k) + logBinomial(n1, totalFailures-k) -
+			logBinomial(totalRuns, totalFailures))
 	}
 	return min(p, 1)
 }
@@ -51,7 +52,8 @@ func SignedRank(diffs []float64) float64 {
 			j++
 		}
 		for k := i; k < j; k++ {
-			if ranks[k] = i + 1 + j; ds[k] > 0 {
+			ranks[k] = i + 1 + j
+			if ds[k] > 0 {
 				positiveRankSum += ranks[k]
 			}
 		}
@@ -101,11 +103,12 @@ func Shift(diffs []float64, confidence float64) (middle, low, high float64) {
 	middle = (means[half] + means[(len(means)-1)/2]) / 2
 	low, high = math.Inf(-1), math.Inf(1)
 	tail := 0.0
-	for cut, probability := range rankSumDistribution(ranks) {
-		if tail += probability; tail > (1-confidence)/2 || cut >= half {
+	for trimCount, probability := range rankSumDistribution(ranks) {
+		tail += probability
+		if tail > (1-confidence)/2 || trimCount >= half {
 			break
 		}
-		low, high = means[cut], means[len(means)-1-cut]
+		low, high = means[trimCount], means[len(means)-1-trimCount]
 	}
 	return middle, low, high
 }
@@ -137,7 +140,8 @@ func PairsToTell(diffs []float64, p float64) int {
 	positiveSums, allSums := 0.0, 0.0
 	for i, a := range diffs {
 		for _, b := range diffs[i+1:] {
-			if allSums++; a+b > 0 {
+			allSums++
+			if a+b > 0 {
 				positiveSums++
 			}
 		}

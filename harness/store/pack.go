@@ -100,7 +100,8 @@ func openArchive(file string) (*Run, error) {
 }
 
 // belongsToRun reports whether an entry marks its archive as a packed run, as opposed to a zipped
-// history of another tool. Such a history has only valid paths, and its file names have extensions.
+// history of another tool. A run's history or configuration does. So does an invalid path or a file
+// name without an extension, since a zipped history has neither.
 func belongsToRun(f *zip.File) bool {
 	name := strings.TrimSuffix(f.Name, "/")
 	base := path.Base(name)
@@ -112,7 +113,8 @@ func belongsToRun(f *zip.File) bool {
 func unpack(z *zip.Reader, dir string) (id string, err error) {
 	size := uint64(0)
 	for _, f := range z.File {
-		if size += f.UncompressedSize64; size > unpackLimit || size < f.UncompressedSize64 {
+		size += f.UncompressedSize64
+		if size > unpackLimit || size < f.UncompressedSize64 { // too large, or an overflow
 			return "", fmt.Errorf("it holds more than %d bytes", unpackLimit)
 		}
 	}
@@ -192,12 +194,12 @@ func (r *Run) compress(name string) error {
 type decompressingFS struct{ fs.FS }
 
 // Open implements [fs.FS].
-func (u decompressingFS) Open(name string) (fs.File, error) {
-	f, err := u.FS.Open(name)
+func (d decompressingFS) Open(name string) (fs.File, error) {
+	f, err := d.FS.Open(name)
 	if !errors.Is(err, fs.ErrNotExist) {
 		return f, err
 	}
-	in, compressedErr := u.FS.Open(name + compressedExt)
+	in, compressedErr := d.FS.Open(name + compressedExt)
 	if compressedErr != nil {
 		return nil, err // this error names the file that the caller asked for
 	}

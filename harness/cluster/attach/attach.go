@@ -66,8 +66,8 @@ type attachedCluster struct {
 	hosts       map[sut.NodeID]*host
 	exits       *pod.Exits
 
-	// failureCtx is cancelled, by calling fail, when a command fails or the run ends. Its cause is
-	// the first error.
+	// fail cancels failureCtx when a command fails or the run ends. The cause of failureCtx is the
+	// first error.
 	failureCtx context.Context
 	fail       context.CancelCauseFunc
 
@@ -97,7 +97,7 @@ func (c *attachedCluster) ReportExit(x cluster.Exit) {
 	}
 }
 
-// Gone returns a channel that is closed when a command has failed, which ends the run.
+// Gone returns a channel that is closed when a command has failed or the run has ended.
 func (c *attachedCluster) Gone() <-chan struct{} { return c.failureCtx.Done() }
 
 // Err returns why the channel of Gone was closed, or nil while the channel is open.

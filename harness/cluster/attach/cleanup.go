@@ -62,9 +62,9 @@ func (p *runningCommand) isAlive() bool {
 	if p.PID <= 1 {
 		return false
 	}
-	found := ps.Process{Pid: int32(p.PID)}
-	created, err := found.CreateTime()
-	status, _ := found.Status() // Windows has no zombies, and reports no status
+	osProcess := ps.Process{Pid: int32(p.PID)}
+	created, err := osProcess.CreateTime()
+	status, _ := osProcess.Status() // Windows has no zombies, and reports no status
 	return err == nil && time.UnixMilli(created).Sub(p.Started).Abs() < precision &&
 		!slices.Contains(status, ps.Zombie)
 }

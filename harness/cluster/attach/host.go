@@ -90,6 +90,7 @@ func (h *host) SkewClocks(ctx context.Context, wall, monotonic *cluster.Skew) er
 	}
 	h.mu.Lock()
 	defer h.mu.Unlock()
+	// Remove an earlier shift first, since inject does nothing while a shift is active.
 	if wall == nil || wall.Offset != h.offset {
 		if err := h.heal(attachspec.RestoreClock, ""); err != nil || wall == nil {
 			return err

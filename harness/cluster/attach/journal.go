@@ -120,7 +120,8 @@ func (j *journal) healAll(onHealed func(undo)) error {
 			for _, u := range undos {
 				err := j.heal(u)
 				mu.Lock()
-				if healErr = errors.Join(healErr, err); err == nil {
+				healErr = errors.Join(healErr, err)
+				if err == nil {
 					onHealed(u)
 				}
 				mu.Unlock()

@@ -41,10 +41,10 @@ type logStream struct {
 
 	mu           sync.Mutex // guards the fields below
 	seed         maphash.Seed
-	seen         map[uint64]bool // hashes of the lines received so far
+	seenHashes   map[uint64]bool // hashes of the lines received so far
 	isBacklog    bool            // the command is still printing lines from before the run
 	isReplaying  bool            // since its start, the command has only repeated known lines
-	started      time.Time       // when the current command started; zero if none is running
+	startedAt    time.Time       // when the current command started; zero if none is running
 	lastErr      error           // the error of the last command that ended
 	lastDuration time.Duration   // how long that command ran
 }
@@ -58,22 +58,22 @@ func (h *host) streamLog(ctx context.Context, spec cluster.Spec) error {
 	if err != nil {
 		return err
 	}
-	s := &logStream{seed: maphash.MakeSeed(), seen: map[uint64]bool{}, isBacklog: true}
+	s := &logStream{seed: maphash.MakeSeed(), seenHashes: map[uint64]bool{}, isBacklog: true}
 	if s.log, err = pod.OpenLog(spec, h.id); err != nil {
 		return err
 	}
 	streamCtx, cancel := context.WithCancel(context.WithoutCancel(ctx))
-	var following sync.WaitGroup
-	following.Go(func() {
+	var follower sync.WaitGroup
+	follower.Go(func() {
 		for ; streamCtx.Err() == nil; wait.Sleep(streamCtx, reconnectPause) {
 			if h.state() != cluster.Gone {
 				s.runCommand(streamCtx, c.journal, command)
 			}
 		}
 	})
-	h.stream, s.stop = s, func() { cancel(); following.Wait() }
-	ctx, done := context.WithTimeout(ctx, c.description.Timeout)
-	defer done()
+	h.stream, s.stop = s, func() { cancel(); follower.Wait() }
+	ctx, cancelTimeout := context.WithTimeout(ctx, c.description.Timeout)
+	defer cancelTimeout()
 	return s.skipBacklog(ctx)
 }
 
@@ -81,11 +81,11 @@ func (h *host) streamLog(ctx context.Context, spec cluster.Spec) error {
 // output slows to at most backlogLines per connectTime. It returns the command's error, if the
 // command has failed.
 func (s *logStream) skipBacklog(ctx context.Context) (err error) {
-	for lines, flooding := 0, true; flooding; {
+	for lineCount, flooding := 0, true; flooding; {
 		wait.Sleep(ctx, connectTime)
 		s.mu.Lock()
-		flooding = len(s.seen)-lines > backlogLines
-		lines, s.isBacklog, err = len(s.seen), flooding, s.lastErr
+		flooding = len(s.seenHashes)-lineCount > backlogLines
+		lineCount, s.isBacklog, err = len(s.seenHashes), flooding, s.lastErr
 		s.mu.Unlock()
 	}
 	return err
@@ -94,14 +94,15 @@ func (s *logStream) skipBacklog(ctx context.Context) (err error) {
 // runCommand runs the command once.
 func (s *logStream) runCommand(ctx context.Context, j *journal, command []string) {
 	s.mu.Lock()
-	s.started, s.isReplaying = time.Now(), true
+	s.startedAt, s.isReplaying = time.Now(), true
 	s.mu.Unlock()
-	lines, last := &pod.Lines{Log: s}, &tail.Buffer{Size: maxQuotedBytes}
-	err := errors.Join(j.execute(ctx, command, 0, io.MultiWriter(lines, last)), lines.End())
+	lines, outputTail := &pod.Lines{Log: s}, &tail.Buffer{Size: maxQuotedBytes}
+	// With a limit of 0, a later cleanup kills the command without waiting for it.
+	err := errors.Join(j.execute(ctx, command, 0, io.MultiWriter(lines, outputTail)), lines.End())
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.lastDuration = time.Since(s.started)
-	s.started, s.lastErr = time.Time{}, commandError(command, err, last.String())
+	s.lastDuration = time.Since(s.startedAt)
+	s.startedAt, s.lastErr = time.Time{}, commandError(command, err, outputTail.String())
 }
 
 // Write takes complete lines, drops the old lines at their beginning, and writes the rest to the
@@ -112,11 +113,12 @@ func (s *logStream) Write(lines []byte) (int, error) {
 	oldBytes := 0
 	for line := range bytes.Lines(lines) {
 		hash := maphash.Bytes(s.seed, line)
-		if s.isReplaying = s.isReplaying && s.seen[hash]; s.isReplaying || s.isBacklog {
+		s.isReplaying = s.isReplaying && s.seenHashes[hash]
+		if s.isReplaying || s.isBacklog {
 			oldBytes += len(line)
 		}
-		if len(s.seen) < maxSeenLines {
-			s.seen[hash] = true
+		if len(s.seenHashes) < maxSeenLines {
+			s.seenHashes[hash] = true
 		}
 	}
 	if oldBytes == len(lines) {
@@ -134,7 +136,8 @@ func (s *logStream) awaitConnection(ctx context.Context) (lastErr error) {
 		s.mu.Lock()
 		defer s.mu.Unlock()
 		minUptime := min(2*s.lastDuration+3*connectTime, maxFailureDelay)
-		if lastErr = s.lastErr; !s.started.IsZero() && time.Since(s.started) > minUptime {
+		lastErr = s.lastErr
+		if !s.startedAt.IsZero() && time.Since(s.startedAt) > minUptime {
 			lastErr = nil
 		}
 		return lastErr == nil
@@ -156,14 +159,14 @@ func (c *attachedCluster) forEachLog(do func(*host) error) error {
 		return nil
 	}
 	errs := make([]error, len(c.description.Nodes))
-	var all sync.WaitGroup
+	var wg sync.WaitGroup
 	for i, n := range c.description.Nodes {
-		all.Go(func() {
+		wg.Go(func() {
 			if err := do(c.hosts[n.ID]); err != nil {
 				errs[i] = fmt.Errorf("read the log of %s: %w", n.ID, err)
 			}
 		})
 	}
-	all.Wait()
+	wg.Wait()
 	return errors.Join(errs...)
 }

@@ -20,7 +20,7 @@ func TestLogHasOnlyTheLinesOfTheRun(t *testing.T) {
 	log, err := pod.OpenLog(cluster.Spec{LogDir: s.Dir}, "n1")
 	must(t, err)
 	defer log.Close()
-	stream := &logStream{log: log, seed: maphash.MakeSeed(), seen: map[uint64]bool{}}
+	stream := &logStream{log: log, seed: maphash.MakeSeed(), seenHashes: map[uint64]bool{}}
 	for i, output := range []string{"panic\n", "panic\na\n", "panic\na\nb\npanic\n", "c"} {
 		stream.isBacklog = i == 0
 		stream.runCommand(t.Context(), j, []string{"printf", output})
@@ -47,7 +47,7 @@ func TestLogCommandIsRestartedAndMustWorkAtTheEnd(t *testing.T) {
 
 func TestLogCommandThatFailsSlowlyDoesNotCountAsConnected(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s := &logStream{lastErr: errTimeout, lastDuration: 10 * time.Second, started: time.Now()}
+		s := &logStream{lastErr: errTimeout, lastDuration: 10 * time.Second, startedAt: time.Now()}
 		ctx, cancel := context.WithTimeout(t.Context(), 11*time.Second)
 		defer cancel()
 		wantError(t, s.awaitConnection(ctx), "timed out")

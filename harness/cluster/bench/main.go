@@ -18,16 +18,16 @@ import (
 
 func main() {
 	program := flag.String("raftcheck", "bin/raftcheck", "the program to measure")
-	search := flag.Duration("search", 3*time.Minute, "the length of each search")
+	searchBudget := flag.Duration("search", 3*time.Minute, "the length of each search")
 	seeds := flag.String("seeds", "6 7 8", "the seeds of the searches")
 	flag.Parse()
-	if err := compare(*program, *search, strings.Fields(*seeds)); err != nil {
+	if err := compare(*program, *searchBudget, strings.Fields(*seeds)); err != nil {
 		fmt.Fprintln(os.Stderr, "bench:", err)
 		os.Exit(1)
 	}
 }
 
-func compare(program string, search time.Duration, seeds []string) error {
+func compare(program string, searchBudget time.Duration, seeds []string) error {
 	dir, err := os.MkdirTemp("", "raftcheck-bench-")
 	if err != nil {
 		return err
@@ -35,7 +35,8 @@ func compare(program string, search time.Duration, seeds []string) error {
 	var results [2][]result
 	for _, seed := range seeds {
 		for i, runtime := range []string{"docker", "local"} {
-			r, err := benchmark{program, runtime, filepath.Join(dir, runtime+"-"+seed)}.measure(search, seed)
+			b := benchmark{program, runtime, filepath.Join(dir, runtime+"-"+seed)}
+			r, err := b.measure(searchBudget, seed)
 			if err != nil {
 				return errors.Join(err, fmt.Errorf("the runs are in %s", dir))
 			}

@@ -22,15 +22,15 @@ type result struct {
 }
 
 // measure runs one search of the given duration, and returns its metrics.
-func (s benchmark) measure(search time.Duration, seed string) (r result, err error) {
+func (b benchmark) measure(search time.Duration, seed string) (r result, err error) {
 	// Warm up with a short run, so that building the images is not measured.
-	if _, err := s.execute("test", "--time-limit=2s", "--nodes=3", "--faults=none"); err != nil {
+	if _, err := b.execute("test", "--time-limit=2s", "--nodes=3", "--faults=none"); err != nil {
 		return r, err
 	}
-	if r.Cost, err = s.execute("explore", "--seed="+seed, "--budget="+search.String()); err != nil {
+	if r.Cost, err = b.execute("explore", "--seed="+seed, "--budget="+search.String()); err != nil {
 		return r, err
 	}
-	text, err := os.ReadFile(filepath.Join(s.dir, "explore", "suite.json"))
+	text, err := os.ReadFile(filepath.Join(b.dir, "explore", "suite.json"))
 	if err != nil {
 		return r, err
 	}
@@ -45,8 +45,8 @@ func (s benchmark) measure(search time.Duration, seed string) (r result, err err
 }
 
 // execute runs a command of raftcheck, and returns its cost.
-func (s benchmark) execute(args ...string) (cpucost.Cost, error) {
-	cmd := exec.Command(s.program, append(args, "--runtime="+s.runtime, "--runs-dir="+s.dir)...)
+func (b benchmark) execute(args ...string) (cpucost.Cost, error) {
+	cmd := exec.Command(b.program, append(args, "--runtime="+b.runtime, "--runs-dir="+b.dir)...)
 	fmt.Fprintln(os.Stderr, cmd)
 	var out bytes.Buffer
 	cmd.Stdout, cmd.Stderr = &out, &out

@@ -40,8 +40,8 @@ type Host struct {
 	cutsMu sync.Mutex // guards cuts, and serializes changes
 	cuts   cuts
 
-	// clocksMu guards skew. It is also held while the agent is attached to a process of the node to
-	// read or change its clocks; see [Host.Freeze].
+	// clocksMu guards skew. It is also held while the agent is attached with ptrace to a process of
+	// the node to read or change its clocks; see [Host.Freeze].
 	clocksMu sync.Mutex
 	skew     *wire.SkewArgs // nil if the node's clocks are not skewed
 

@@ -48,8 +48,8 @@ func (h *Host) SkewClocks(ctx context.Context, wall, monotonic *cluster.Skew) er
 
 // Launch calls start to start a node that has no process. If the node's clocks are skewed, Launch
 // calls start with skewed set to true, and makes the agent apply the skew to the new process.
-// startsStopped tells the agent that, in this case, start leaves the process stopped before its
-// first instruction. After an error the node may still be running, with clocks that are not skewed.
+// startsStopped says whether start(true) leaves the process stopped before its first instruction.
+// After an error the node may still be running, with clocks that are not skewed.
 func (h *Host) Launch(
 	ctx context.Context, startsStopped bool, start func(skewed bool) error,
 ) error {
@@ -61,17 +61,17 @@ func (h *Host) Launch(
 	defer h.clocksMu.Unlock()
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	booted := make(chan error, 1)
+	bootResult := make(chan error, 1)
 	go func() {
 		_, err := h.Agent.Boot(ctx, wire.BootArgs{SkewArgs: *h.skew, Held: startsStopped})
-		booted <- err
+		bootResult <- err
 	}()
 	if err := start(true); err != nil {
 		cancel()
-		_ = <-booted // the error of the cancelled call
+		_ = <-bootResult // wait for the cancelled call, whose error is expected
 		return err
 	}
-	return h.wrapError("set the initial clock skew of", <-booted)
+	return h.wrapError("set the initial clock skew of", <-bootResult)
 }
 
 // ReadClocks implements a method of [cluster.ClockSkewer]. It waits while the node is being

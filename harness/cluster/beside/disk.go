@@ -77,7 +77,8 @@ const KilledCode = 128 + 9
 func (h *Host) BreakDisk(
 	ctx context.Context, faults cluster.DiskFaults,
 ) (cluster.DiskCounts, error) {
-	// Keep only the faults that can make a correct node exit.
+	// All faults are injected, but only the severe faults are recorded: they can make a correct node
+	// exit.
 	severe := faults
 	severe.IgnoresSync = false // the node cannot notice an ignored sync
 

@@ -19,13 +19,13 @@ func (h *Host) Reset(ctx context.Context, peers []sut.NodeID) (int, error) {
 	if err != nil {
 		return 0, h.wrapError("reset connections of", err)
 	}
-	broken := 0
+	resetCount := 0
 	res, err := h.Agent.Reset(ctx, addrs)
 	for _, n := range res.Broken {
-		broken += n
+		resetCount += n
 	}
 	if err != nil {
-		return broken, h.wrapError("reset connections of", err)
+		return resetCount, h.wrapError("reset connections of", err)
 	}
 	g, ctx := errgroup.WithContext(ctx)
 	for _, id := range peers {
@@ -35,7 +35,7 @@ func (h *Host) Reset(ctx context.Context, peers []sut.NodeID) (int, error) {
 			return peer.wrapError(fmt.Sprintf("reset the connections between %s and", h.Node.ID), err)
 		})
 	}
-	return broken, g.Wait()
+	return resetCount, g.Wait()
 }
 
 // Shape implements [cluster.Shaper].

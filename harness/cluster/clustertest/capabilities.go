@@ -141,7 +141,7 @@ func testShape(t *testing.T, cfg Config) {
 		mustOrSkip(t, h.Shape(t.Context(), map[sut.NodeID]cluster.Link{"n2": l}, 7))
 	}
 	const delay = 200 * time.Millisecond
-	rtt := func(to sut.NodeID, ok func(time.Duration) bool, what string) {
+	awaitRTT := func(to sut.NodeID, ok func(time.Duration) bool, what string) {
 		t.Helper()
 		acked := lastLook(t, spec, "n1").Acked[to]
 		eventually(t, what, func() error {
@@ -153,11 +153,11 @@ func testShape(t *testing.T, cfg Config) {
 			return nil
 		})
 	}
-	slow := func(d time.Duration) bool { return d >= delay && d < 10*delay }
-	quick := func(d time.Duration) bool { return d < delay/2 }
+	isSlow := func(d time.Duration) bool { return d >= delay && d < 10*delay }
+	isQuick := func(d time.Duration) bool { return d < delay/2 }
 	shape(cluster.Link{Delay: delay})
-	rtt("n2", slow, "n1 to n2, slow")
-	rtt("n3", quick, "n1 to n3, not slow")
+	awaitRTT("n2", isSlow, "n1 to n2, slow")
+	awaitRTT("n3", isQuick, "n1 to n3, not slow")
 	counts, err := h.Shaped(t.Context())
 	must(t, err)
 	if counts["n2"].Packets == 0 || len(counts) != 1 {
@@ -176,7 +176,7 @@ func testShape(t *testing.T, cfg Config) {
 	}
 	must(t, h.Shape(t.Context(), nil, 0))
 	awaitPings(t, spec, "n1", "n2")
-	rtt("n2", quick, "n1 to n2, quick again")
+	awaitRTT("n2", isQuick, "n1 to n2, quick again")
 	if counts, err = h.Shaped(t.Context()); err != nil || counts["n2"].Waiting != 0 {
 		t.Errorf("healed: got %+v, %v, want none waiting", counts, err)
 	}

@@ -33,8 +33,8 @@ func testClocks(t *testing.T, cfg Config) {
 	leadBefore := monotonicLead(t, spec)
 	must(t, h.SkewClocks(t.Context(), nil, &cluster.Skew{Rate: 3}))
 	eventually(t, "its monotonic clock runs ahead", func() error {
-		if g := monotonicLead(t, spec) - leadBefore; g < 5*time.Second {
-			return fmt.Errorf("by %v", g)
+		if gain := monotonicLead(t, spec) - leadBefore; gain < 5*time.Second {
+			return fmt.Errorf("by %v", gain)
 		}
 		return nil
 	})
@@ -48,8 +48,8 @@ func testClocks(t *testing.T, cfg Config) {
 		return nil
 	})
 	// At the previous rate it would have gained two seconds.
-	if g := monotonicLead(t, spec) - leadBefore; g.Abs() > time.Second {
-		t.Errorf("healed: in a second it gained %v", g)
+	if gain := monotonicLead(t, spec) - leadBefore; gain.Abs() > time.Second {
+		t.Errorf("healed: in a second it gained %v", gain)
 	}
 	if f, ok := c.Host("n1").(cluster.Freezer); ok { // a frozen process can be healed
 		must(t, h.SkewClocks(t.Context(), &cluster.Skew{Offset: time.Hour}, &cluster.Skew{Rate: 2}))
@@ -144,10 +144,10 @@ func awaitWallOffset(t *testing.T, spec cluster.Spec, id sut.NodeID, offset time
 func monotonicLead(t *testing.T, spec cluster.Spec) time.Duration {
 	t.Helper()
 	var l Look
-	asked := time.Now().UnixNano()
+	requestTime := time.Now().UnixNano()
 	eventually(t, "a new line from n1", func() error {
-		if l = lastLook(t, spec, "n1"); l.Wall < asked {
-			return fmt.Errorf("the last is %v older", time.Duration(asked-l.Wall))
+		if l = lastLook(t, spec, "n1"); l.Wall < requestTime {
+			return fmt.Errorf("the last is %v older", time.Duration(requestTime-l.Wall))
 		}
 		return nil
 	})

@@ -38,8 +38,8 @@ type Config struct {
 	Next string
 	// System is the system to start if Image is empty. Otherwise the suite starts testnodes.
 	System sut.System
-	// Quick skips long tests, like -short, and runs the short tests in parallel. These tests show that
-	// clusters start, break, heal and stop.
+	// Quick skips the long tests, as -short does, and runs the remaining tests in parallel. They
+	// still show that clusters start, break, heal and stop.
 	Quick bool
 	// Left lists the resources of a run that still exist, to detect leaks. It is nil if the runtime
 	// cannot leak any.

@@ -17,9 +17,9 @@ func testCutOneWay(t *testing.T, cfg Config) {
 	awaitPings(t, spec, "n2", "n1")
 	awaitPings(t, spec, "n3", "n1")
 	dials := func() uint64 { return lastLook(t, spec, "n2").Dials["n1"] }
-	var before uint64
+	var dialsBefore uint64
 	if cfg.runsPrograms() {
-		before = dials()
+		dialsBefore = dials()
 	}
 	for range 2 {
 		must(t, h.Cut(t.Context(), []sut.NodeID{"n2"}))
@@ -38,16 +38,16 @@ func testCutOneWay(t *testing.T, cfg Config) {
 	if !cfg.runsPrograms() {
 		return
 	}
-	healed := awaitDrops(t, h, "n2", 1)["n2"]
+	dropsAtHeal := awaitDrops(t, h, "n2", 1)["n2"]
 	awaitPings(t, spec, "n2", "n1")
-	if got := dials(); got != before {
-		t.Errorf("n2 has dialled n1 %d times, want %d: the old connection must survive", got, before)
+	if got := dials(); got != dialsBefore {
+		t.Errorf("n2 has dialled n1 %d times, want %d: the old connection must survive", got, dialsBefore)
 	}
-	if got := awaitDrops(t, h, "n2", 1)["n2"]; got != healed {
-		t.Errorf("dropped: %d when it healed, %d later", healed, got)
+	if got := awaitDrops(t, h, "n2", 1)["n2"]; got != dropsAtHeal {
+		t.Errorf("dropped: %d when it healed, %d later", dropsAtHeal, got)
 	}
 	must(t, h.Cut(t.Context(), []sut.NodeID{"n2", "n3"})) // the count continues
-	awaitDrops(t, h, "n2", healed+1)
+	awaitDrops(t, h, "n2", dropsAtHeal+1)
 	awaitDrops(t, h, "n3", 1)
 }
 

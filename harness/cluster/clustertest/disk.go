@@ -53,18 +53,18 @@ func testPower(t *testing.T, cfg Config) {
 			t.Errorf("read %s: got %q, want %q", name, got, want)
 		}
 	}
-	failed := make(chan error, 1)
+	powerResult := make(chan error, 1)
 	go func() {
 		var err error
 		lost, err = d.FailPower(t.Context(), cluster.PowerFailure{Torn: true, Patience: waitTimeout})
-		failed <- err
+		powerResult <- err
 	}()
 	name, response := "", "written"
 	for i := 0; response == "written"; i++ { // until a write is torn
 		name = fmt.Sprint("long", i)
 		response = send("write " + name + " " + strings.Repeat("x", 5000))
 	}
-	must(t, <-failed)
+	must(t, <-powerResult)
 	if lost.Torn == 0 || lost.Torn%512 != 0 || lost.Torn >= 5000 {
 		t.Errorf("torn after %d bytes of 5000, want the end of a sector", lost.Torn)
 	}
@@ -205,9 +205,9 @@ func testReplacedDisk(t *testing.T, cfg Config) {
 	// A node may respond before it has written its first line.
 	eventually(t, "its log shows where it ran on the old files", func() error {
 		log := logText(t, spec, "n1")
-		_, marked, _ := strings.Cut(log, `"ev":"damaged"`)
-		old, own, _ := strings.Cut(marked, `"ev":"repaired"`)
-		if !strings.Contains(old, `"testnode"`) || !strings.Contains(own, `"testnode"`) {
+		_, afterDamage, _ := strings.Cut(log, `"ev":"damaged"`)
+		whileDamaged, afterRepair, _ := strings.Cut(afterDamage, `"ev":"repaired"`)
+		if !strings.Contains(whileDamaged, `"testnode"`) || !strings.Contains(afterRepair, `"testnode"`) {
 			return fmt.Errorf("it is:\n%s", log)
 		}
 		return nil

@@ -33,8 +33,8 @@ func testLimits(t *testing.T, cfg Config) {
 	}
 	checkUnthrottled := func() error {
 		// On a busy machine every node gets little CPU time.
-		if one, other := cpuShare("n1"), cpuShare("n2"); one < min(2*cpu, other/2) {
-			return fmt.Errorf("it computes %.3f of the time, and n2 %.3f", one, other)
+		if n1Share, n2Share := cpuShare("n1"), cpuShare("n2"); n1Share < min(2*cpu, n2Share/2) {
+			return fmt.Errorf("it computes %.3f of the time, and n2 %.3f", n1Share, n2Share)
 		}
 		return nil
 	}

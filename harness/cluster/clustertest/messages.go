@@ -11,7 +11,8 @@ import (
 )
 
 // Framing implements [sut.Framed]. A testnode sends its name, which has two letters, and then
-// repeatedly the time in nanoseconds since 1970, which has 19 digits until the year 2286.
+// repeatedly the time in nanoseconds since 1970, which has 19 digits until the year 2286. Each size
+// below includes a newline.
 func (System) Framing() sut.Framing {
 	return sut.Framing{Port: port, Opening: "n", OpeningSize: 3, HeaderSize: 20}
 }
@@ -31,9 +32,9 @@ func testMessageFaults(t *testing.T, cfg Config) {
 	before := lastLook(t, spec, "n2")
 	eventually(t, "n2 receives every message twice", func() error {
 		now := lastLook(t, spec, "n2")
-		doubled, once := now.Recv["n1"]-before.Recv["n1"], now.Recv["n3"]-before.Recv["n3"]
-		if doubled < 50 || doubled*2 < once*3 {
-			return fmt.Errorf("%d pings from n1, %d from n3", doubled, once)
+		fromN1, fromN3 := now.Recv["n1"]-before.Recv["n1"], now.Recv["n3"]-before.Recv["n3"]
+		if fromN1 < 50 || fromN1*2 < fromN3*3 {
+			return fmt.Errorf("%d pings from n1, %d from n3", fromN1, fromN3)
 		}
 		return nil
 	})
@@ -54,11 +55,11 @@ func testMessageFaults(t *testing.T, cfg Config) {
 	testOtherFramings(t, h, spec)
 	must(t, h.Mail(t.Context(), sut.Framing{}, nil, 0))
 	awaitPings(t, spec, "n1", "n2")
-	healed, err := h.Mailed(t.Context())
+	countsAtHeal, err := h.Mailed(t.Context())
 	must(t, err)
 	awaitPings(t, spec, "n1", "n2")
-	if now, err := h.Mailed(t.Context()); err != nil || now["n2"] != healed["n2"] {
-		t.Errorf("healed: got %+v, %v, want no more than %+v", now, err, healed)
+	if now, err := h.Mailed(t.Context()); err != nil || now["n2"] != countsAtHeal["n2"] {
+		t.Errorf("healed: got %+v, %v, want no more than %+v", now, err, countsAtHeal)
 	}
 	portless := sut.Framing{HeaderSize: 20}
 	err = h.Mail(t.Context(), portless, map[sut.NodeID]cluster.MessageFaults{"n2": {}}, 0)

@@ -145,14 +145,14 @@ func testLeftover(t *testing.T, cfg Config) {
 	awaitBoot(t, spec, "n1", 2)
 }
 
-// killRepeatedly repeatedly kills n1 by calling end and restarts it. Every exit must be attributed
-// to the harness.
-func killRepeatedly(t *testing.T, c cluster.Cluster, spec cluster.Spec, end func() error) {
+// killRepeatedly calls kill to kill n1 and then restarts the node, several times. Every exit must
+// be attributed to the harness.
+func killRepeatedly(t *testing.T, c cluster.Cluster, spec cluster.Spec, kill func() error) {
 	t.Helper()
 	h := c.Host("n1")
 	for boot := range 12 { // enough restarts for the PIDs to gain a digit
 		awaitBoot(t, spec, "n1", boot+1)
-		must(t, end())
+		must(t, kill())
 		if x := nextExit(t, c, "killed"); !x.Asked || !x.Actions.Killed {
 			t.Errorf("kill %d: got %+v, want it asked for", boot+1, x)
 		}

@@ -80,7 +80,8 @@ func readLooks(spec cluster.Spec, id sut.NodeID, n int) (all []Look, err error) 
 		if json.Unmarshal(line, &l) != nil || l.ID != id {
 			continue
 		}
-		if all = append(all, l); len(all) == n {
+		all = append(all, l)
+		if len(all) == n {
 			break
 		}
 	}
@@ -104,8 +105,8 @@ func lastLook(t *testing.T, spec cluster.Spec, id sut.NodeID) Look {
 // runsPrograms reports whether the nodes are testnodes. Other nodes log no status lines, so
 // [awaitPings], [awaitSilence] and [awaitBoot] return at once for them.
 func runsPrograms(spec cluster.Spec) bool {
-	_, is := spec.System.(System)
-	return is
+	_, isTestnode := spec.System.(System)
+	return isTestnode
 }
 
 // awaitPings waits until pings from one node arrive at another.
@@ -138,8 +139,8 @@ func awaitSilence(t *testing.T, spec cluster.Spec, from, to sut.NodeID) {
 			start = now
 			return fmt.Errorf("pings still arrive: %d", now.Recv[from])
 		}
-		if beats := now.Recv[clock] - start.Recv[clock]; beats < 60 {
-			return fmt.Errorf("only %d pings from %s meanwhile", beats, clock)
+		if referencePings := now.Recv[clock] - start.Recv[clock]; referencePings < 60 {
+			return fmt.Errorf("only %d pings from %s meanwhile", referencePings, clock)
 		}
 		return nil
 	})

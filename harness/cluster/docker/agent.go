@@ -40,8 +40,8 @@ func (n *node) createAgent(ctx context.Context, mounts ...mount.Mount,
 			n.c.restoreRequest(cfg, n.c.cfg.ToolImage)
 			cfg.Hostname, cfg.Domainname = n.service.Hostname, n.service.Domain
 			if n.c.isPooled() {
-				// The launcher's file is the same program as in the image. Executing that file keeps a
-				// single copy in memory for all pods.
+				// Run the agent from the mounted launcher binary, which is the same program as the binary
+				// in the image. All pods then share one copy of it in memory.
 				cfg.Entrypoint = wire.GateCommand("/", n.c.libraries)
 			}
 			cfg.OpenStdin = true // not StdinOnce: detaching must not end the agent's input

@@ -33,7 +33,8 @@ func (e *Engine) attach(ctx context.Context, id string) (*attachment, error) {
 		Stream: true, Stdin: true, Stdout: true, Stderr: true})
 	if err != nil {
 		if ctx.Err() == nil {
-			// Podman prepares the container here, but returns the reason for a failure only on start.
+			// Podman prepares the container here, but returns the reason for a failure only on start. Try
+			// to start the container, to add that reason to the error.
 			err = errors.Join(err, e.startContainer(ctx, id))
 		}
 		return nil, fmt.Errorf("attach to container %.12s: %w", id, err)

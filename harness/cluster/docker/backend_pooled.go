@@ -69,7 +69,7 @@ func (b *pooledBackend) createPod(ctx context.Context) (err error) {
 }
 
 // provideContainer makes the command of s the node's next program. It replaces the node's container
-// if that has another image, other files or other settings.
+// if the container has another image, other files or other settings.
 func (b *pooledBackend) provideContainer(ctx context.Context, s deploy.Service, image string,
 ) error {
 	info, err := b.node.c.inspectImage(ctx, image)
@@ -79,7 +79,8 @@ func (b *pooledBackend) provideContainer(ctx context.Context, s deploy.Service, 
 	b.program = launcher.Program{Args: info.commandOf(s), Env: maps.Clone(s.Env)}
 	preload := preloadOf(s, info.env)
 	s = withoutProgram(s)
-	if preload != "" { // the launcher may not work with these libraries
+	if preload != "" {
+		// The launcher may not work with these libraries, so preload them only for the program.
 		s.Env = map[string]string{launcher.PreloadEnv: ""}
 		b.program.Env[launcher.PreloadEnv] = preload
 	}
@@ -109,7 +110,7 @@ func (b *pooledBackend) replaceContainer(ctx context.Context, s deploy.Service, 
 	if err != nil || ctx.Err() != nil {
 		return errors.Join(err, context.Cause(ctx))
 	}
-	p.state.apply(baselineLost) // in case a step below fails
+	p.state.apply(baselineLost) // so that the container is discarded if a step below fails
 	p.sharedPaths, svc.ownVolumes = n.c.sharedPaths(s), p.volumes
 	s.Entrypoint = wire.GateCommand("/", n.c.libraries)
 	s.Command = []string{"gate", launcher.ResidentFlag}
@@ -157,7 +158,9 @@ func (b *pooledBackend) clearVolatileState(ctx context.Context) error {
 		return err
 	}
 	n.c.log.Debug("restarting the container", "node", n.ID(), "reason", err)
-	p.state.apply(baselineLost) // the agent will record the files again, with those of this run
+	// After the restart the agent records the files again. That record includes files of this run, so
+	// it is no baseline for later runs.
+	p.state.apply(baselineLost)
 	p.closeLauncher()
 	waitCtx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
@@ -178,7 +181,7 @@ func (b *pooledBackend) launch(s pod.Start, streams map[byte]*os.File) error {
 		b.pod.state.apply(baselineLost)
 		return err
 	}
-	ended := n.trackProcess(s)
+	onEnd := n.trackProcess(s)
 	go func() { // it ends at the latest when the launcher is closed
 		x, err := client.Wait()
 		end := pod.End(x)
@@ -187,7 +190,7 @@ func (b *pooledBackend) launch(s pod.Start, streams map[byte]*os.File) error {
 				end = pod.End{At: time.Now(), Code: -1}
 			}
 		}
-		ended(end)
+		onEnd(end)
 	}()
 	return nil
 }
@@ -215,7 +218,8 @@ func (b *pooledBackend) sendKill(ctx context.Context) error {
 	return b.node.Agent.Call(ctx, launcher.OpKill, nil, nil)
 }
 
-// setLimits adds the launcher's own memory to a memory limit, so that the node gets all of l.
+// setLimits sets the limits on the node's container. The launcher runs in the same container, so
+// its memory is added to a memory limit.
 func (b *pooledBackend) setLimits(ctx context.Context, l cluster.Limits) error {
 	n := b.node
 	if n.container == nil || n.process == nil { // the container may be that of an earlier run
@@ -241,9 +245,9 @@ func (b *pooledBackend) deleteData(ctx context.Context) error {
 	if !p.state.isUsed() {
 		return nil
 	}
-	keep := slices.DeleteFunc(slices.Clone(p.sharedPaths),
-		func(at string) bool { return at == path.Clean(n.dataDir) })
-	args := launcher.RestoreArgs{All: true, Except: keep}
+	keptPaths := slices.DeleteFunc(slices.Clone(p.sharedPaths),
+		func(mountPath string) bool { return mountPath == path.Clean(n.dataDir) })
+	args := launcher.RestoreArgs{All: true, Except: keptPaths}
 	if !p.state.isTainted() && b.restore(ctx, args) == nil {
 		p.state.apply(filesRestored)
 		return n.openDisk(ctx, false)

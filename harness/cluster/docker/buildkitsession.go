@@ -20,8 +20,8 @@ import (
 // The requests of BuildKit that a session handles. BuildKit checks the health every few seconds,
 // and aborts the build if there is no response.
 //
-// BuildKit's own client would add 150 packages for these two requests, a third of all that is
-// compiled.
+// This file implements the two requests itself, because BuildKit's client library would add 150
+// packages, a third of all that is compiled.
 const (
 	methodCredentials = "/moby.filesync.v1.Auth/Credentials"
 	methodHealth      = "/grpc.health.v1.Health/Check"
@@ -40,14 +40,14 @@ func serveSession(conn net.Conn) (done func()) {
 	protocols.SetUnencryptedHTTP2(true)
 	server := &http.Server{Protocols: &protocols, Handler: http.HandlerFunc(handleBuildKit)}
 	listener := &singleConnListener{conn: conn, closed: make(chan struct{})}
-	ended := make(chan struct{})
+	serverDone := make(chan struct{})
 	go func() {
-		defer close(ended)
+		defer close(serverDone)
 		_ = server.Serve(listener) // until it is closed
 	}()
 	return func() {
 		_ = server.Close() // the build is over
-		<-ended
+		<-serverDone
 	}
 }
 
@@ -60,7 +60,8 @@ type singleConnListener struct {
 
 // Accept implements [net.Listener].
 func (l *singleConnListener) Accept() (conn net.Conn, err error) {
-	if conn, l.conn = l.conn, nil; conn != nil {
+	conn, l.conn = l.conn, nil
+	if conn != nil {
 		return conn, nil
 	}
 	<-l.closed
@@ -141,11 +142,11 @@ func credentials(request io.Reader) ([]byte, error) {
 // the first invalid field.
 func eachField(message []byte, each func(n protowire.Number, value []byte)) {
 	for len(message) > 0 {
-		n, kind, tag := protowire.ConsumeTag(message)
-		if tag < 0 {
+		n, kind, tagSize := protowire.ConsumeTag(message)
+		if tagSize < 0 {
 			return
 		}
-		message = message[tag:]
+		message = message[tagSize:]
 		size := protowire.ConsumeFieldValue(n, kind, message)
 		if size < 0 {
 			return

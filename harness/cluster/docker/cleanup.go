@@ -38,8 +38,9 @@ type Run struct {
 	Owner string
 	// Created is when the first of its items was created.
 	Created time.Time
-	// Alive and Dead are set only if that is certain. Both are false if the run has no reaper on
-	// the engine and was started on another machine or in another container.
+	// Alive says that the run's harness certainly still runs, and Dead that it certainly has ended.
+	// Both are false if the run has no reaper on the engine and was started on another machine or in
+	// another container.
 	Alive, Dead bool
 	// Keep says that the run must be kept.
 	Keep bool
@@ -49,37 +50,37 @@ type Run struct {
 
 // Runs returns all runs with objects on the engine, oldest first.
 func (e *Engine) Runs(ctx context.Context) ([]Run, error) {
-	found, err := e.list(ctx, "")
-	return runsOf(found), err
+	items, err := e.list(ctx, "")
+	return runsOf(items), err
 }
 
 // runsOf groups objects by run.
-func runsOf(found []labelledItem) []Run {
-	byID, guarded := map[string]*Run{}, map[string]bool{}
-	for _, f := range found {
-		id := f.labels[LabelRun]
+func runsOf(items []labelledItem) []Run {
+	byID, hadReaper := map[string]*Run{}, map[string]bool{}
+	for _, item := range items {
+		id := item.labels[LabelRun]
 		r := byID[id]
 		if r == nil {
-			r = &Run{ID: id, Owner: f.labels[LabelOwner]}
+			r = &Run{ID: id, Owner: item.labels[LabelOwner]}
 			byID[id] = r
 		}
-		if o, ok := parseOwner(f.labels[LabelOwner], f.labels[LabelBoot]); ok {
+		if o, ok := parseOwner(item.labels[LabelOwner], item.labels[LabelBoot]); ok {
 			r.Alive, r.Dead = r.Alive || o.liveness() == alive, r.Dead || o.liveness() == dead
 		}
-		r.Alive = r.Alive || f.endsWithHarness() && f.isRunning
-		guarded[id] = guarded[id] || f.labels[LabelGuarded] == "true"
-		if sec, err := strconv.ParseInt(f.labels[LabelCreated], 10, 64); err == nil {
+		r.Alive = r.Alive || item.endsWithHarness() && item.isRunning
+		hadReaper[id] = hadReaper[id] || item.labels[LabelGuarded] == "true"
+		if sec, err := strconv.ParseInt(item.labels[LabelCreated], 10, 64); err == nil {
 			if at := time.Unix(sec, 0); r.Created.IsZero() || at.Before(r.Created) {
 				r.Created = at
 			}
 		}
-		r.Keep = r.Keep || f.labels[LabelKeep] == "true"
-		r.Items = append(r.Items, f.Item)
+		r.Keep = r.Keep || item.labels[LabelKeep] == "true"
+		r.Items = append(r.Items, item.Item)
 	}
 	runs := make([]Run, 0, len(byID))
 	for id, r := range byID {
 		// A run that had a reaper container is dead if nothing shows that it is alive.
-		r.Dead = !r.Alive && (r.Dead || guarded[id])
+		r.Dead = !r.Alive && (r.Dead || hadReaper[id])
 		runs = append(runs, *r)
 	}
 	slices.SortFunc(runs, func(a, b Run) int {
@@ -88,8 +89,8 @@ func runsOf(found []labelledItem) []Run {
 	return runs
 }
 
-// ReapDead removes the runs that are certainly dead and must not be kept. It returns the removed
-// runs.
+// ReapDead removes the runs that are certainly dead and are not marked to be kept. It returns the
+// removed runs.
 func (e *Engine) ReapDead(ctx context.Context) ([]Run, error) {
 	runs, err := e.Runs(ctx)
 	if err != nil {
@@ -121,12 +122,12 @@ func (e *Engine) reap(ctx context.Context, run string, skip func(labelledItem) b
 	if run == "" {
 		return nil, errors.New("reap: no run was specified")
 	}
-	found, err := e.list(ctx, run)
+	items, err := e.list(ctx, run)
 	if err != nil {
 		return nil, err
 	}
 	var removed []Item
-	for _, group := range removalOrder(slices.DeleteFunc(found, skip)) {
+	for _, group := range removalOrder(slices.DeleteFunc(items, skip)) {
 		done, err := e.removeAll(ctx, group)
 		removed = append(removed, done...)
 		if err != nil {
@@ -139,39 +140,39 @@ func (e *Engine) reap(ctx context.Context, run string, skip func(labelledItem) b
 // removalOrder sorts items into groups in the order in which they must be removed: the items of
 // each group may use items of later groups. Podman does not remove an agent while a node still
 // shares its namespaces.
-func removalOrder(found []labelledItem) [4][]labelledItem {
+func removalOrder(items []labelledItem) [4][]labelledItem {
 	var groups [4][]labelledItem
-	for _, f := range found {
+	for _, item := range items {
 		i := 0
 		switch {
-		case f.Kind == "volume":
+		case item.Kind == "volume":
 			i = 3
-		case f.Kind == "network":
+		case item.Kind == "network":
 			i = 2
-		case f.labels[LabelRole] != "node":
+		case item.labels[LabelRole] != "node":
 			i = 1
 		}
-		groups[i] = append(groups[i], f)
+		groups[i] = append(groups[i], item)
 	}
 	return groups
 }
 
 // removeAll removes the items concurrently.
-func (e *Engine) removeAll(ctx context.Context, found []labelledItem) ([]Item, error) {
+func (e *Engine) removeAll(ctx context.Context, items []labelledItem) ([]Item, error) {
 	var mu sync.Mutex // guards removed and errs
 	var removed []Item
 	var errs []error
 	var wg sync.WaitGroup
-	for _, f := range found {
+	for _, item := range items {
 		wg.Go(func() {
-			err := e.remove(ctx, f.Item)
+			err := e.remove(ctx, item.Item)
 			mu.Lock()
 			defer mu.Unlock()
 			if err != nil {
-				errs = append(errs, fmt.Errorf("remove %s: %w", f.Item, err))
+				errs = append(errs, fmt.Errorf("remove %s: %w", item.Item, err))
 				return
 			}
-			removed = append(removed, f.Item)
+			removed = append(removed, item.Item)
 		})
 	}
 	wg.Wait()
@@ -234,8 +235,9 @@ func (l labelledItem) endsWithHarness() bool {
 // maxStartDelay is the longest time between the creation and the start of a container.
 const maxStartDelay = 2 * callTimeout
 
-// isOurs reports whether raftcheck has created a container with the label of a run. The label does
-// not show that: containers inherit it from an image that the user has committed from a node.
+// isOurs reports whether raftcheck created a container that has the label of a run. It checks the
+// name, because the label is no proof: if a user commits a node's container as an image, containers
+// of that image inherit the label.
 func isOurs(c container.Summary) bool {
 	run := c.Labels[LabelRun]
 	return run == doctorRun || slices.ContainsFunc(c.Names, func(name string) bool {
@@ -243,7 +245,8 @@ func isOurs(c container.Summary) bool {
 	})
 }
 
-// doctorRun is the run of the doctor's containers, which have no names.
+// doctorRun is the run ID in the labels of probe containers, such as those of `raftcheck doctor`.
+// raftcheck does not name these containers.
 const doctorRun = "doctor"
 
 // runName returns the name of a run's network, with which the names of its other objects begin.
@@ -253,7 +256,7 @@ func runName(run string) string { return "raftcheck-" + run }
 func (e *Engine) list(ctx context.Context, run string) ([]labelledItem, error) {
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
-	var found []labelledItem
+	var items []labelledItem
 	containers, err := e.cli.ContainerList(ctx, container.ListOptions{All: true,
 		Filters: withLabel(LabelRun, run)})
 	if err != nil {
@@ -267,25 +270,25 @@ func (e *Engine) list(ctx context.Context, run string) ([]labelledItem, error) {
 		if len(c.Names) > 0 {
 			name = c.Names[0][1:] // they begin with a slash
 		}
-		runs := c.State == container.StateRunning || c.State == container.StatePaused ||
+		isRunning := c.State == container.StateRunning || c.State == container.StatePaused ||
 			c.State == container.StateCreated && time.Since(time.Unix(c.Created, 0)) < maxStartDelay
-		found = append(found, labelledItem{Item{"container", name, c.ID}, c.Labels, runs})
+		items = append(items, labelledItem{Item{"container", name, c.ID}, c.Labels, isRunning})
 	}
 	networks, err := e.cli.NetworkList(ctx, network.ListOptions{Filters: withLabel(LabelRun, run)})
 	if err != nil {
 		return nil, fmt.Errorf("list networks: %w", err)
 	}
 	for _, n := range networks {
-		found = append(found, labelledItem{Item: Item{"network", n.Name, n.ID}, labels: n.Labels})
+		items = append(items, labelledItem{Item: Item{"network", n.Name, n.ID}, labels: n.Labels})
 	}
 	volumes, err := e.cli.VolumeList(ctx, volume.ListOptions{Filters: withLabel(LabelRun, run)})
 	if err != nil {
 		return nil, fmt.Errorf("list volumes: %w", err)
 	}
 	for _, v := range volumes.Volumes {
-		found = append(found, labelledItem{Item: Item{"volume", v.Name, v.Name}, labels: v.Labels})
+		items = append(items, labelledItem{Item: Item{"volume", v.Name, v.Name}, labels: v.Labels})
 	}
-	return found, nil
+	return items, nil
 }
 
 // RemoveImages removes the images that raftcheck has built and that no container uses. It keeps

@@ -29,8 +29,8 @@ type dockerCluster struct {
 	*pod.Set // nil before the network exists
 	*testbed
 
-	// engine and log hide the testbed's fields of the same names, which in a pool may still log to an
-	// earlier run.
+	// engine and log shadow the testbed's fields on purpose. In a pool, the testbed's fields may
+	// still write to the log of the earlier run that created the testbed.
 	engine *Engine
 	log    *slog.Logger
 
@@ -102,11 +102,11 @@ func (c *dockerCluster) assignNodes(ctx context.Context) error {
 func (c *dockerCluster) start(ctx context.Context, up func(context.Context, *node) error) error {
 	g, startCtx := errgroup.WithContext(ctx)
 	g.Go(func() error { return eachNode(startCtx, c.nodes, up) })
-	for _, m := range c.services {
-		if m.node == nil {
+	for _, svc := range c.services {
+		if svc.node == nil {
 			g.Go(func() error {
-				if err := c.startService(startCtx, m); err != nil {
-					return fmt.Errorf("service %s: %w", m.Name, err)
+				if err := c.startService(startCtx, svc); err != nil {
+					return fmt.Errorf("service %s: %w", svc.Name, err)
 				}
 				return nil
 			})
@@ -118,7 +118,8 @@ func (c *dockerCluster) start(ctx context.Context, up func(context.Context, *nod
 	// A program that cannot run, for example because a flag is missing, needs some time to exit.
 	// Reporting that exit here, with the last output of the program, saves users the wait for a node
 	// that never becomes ready.
-	if wait.Sleep(ctx, bootGrace); ctx.Err() != nil {
+	wait.Sleep(ctx, bootGrace)
+	if ctx.Err() != nil {
 		return context.Cause(ctx)
 	}
 	return eachNode(ctx, c.nodes[:c.spec.Nodes], func(ctx context.Context, n *node) error {

@@ -105,7 +105,8 @@ func (c *dockerCluster) createContainer(
 	if err != nil {
 		return nil, err
 	}
-	// The engine copies files only into a container that is not read-only.
+	// The engine copies files only into a container that is not read-only, so needsCopy overrides
+	// s.ReadOnly below. Changing the owner of a volume is a copy too.
 	needsCopy := len(s.Files) > 0 || !isRoot(s.User) && len(mounts) > 0
 	req.Cmd, req.Env = s.Command, s.Env
 	req.ConfigModifier = func(cfg *container.Config) {
@@ -118,7 +119,7 @@ func (c *dockerCluster) createContainer(
 			cfg.Hostname, cfg.Domainname = s.Hostname, s.Domain
 		}
 		cfg.OpenStdin = s.OpenStdin
-		// The processes of a health check would count as processes of the node.
+		// Disable the health check, since its processes would count as processes of the node.
 		cfg.Healthcheck = &container.HealthConfig{Test: []string{"NONE"}}
 	}
 	req.HostConfigModifier = func(h *container.HostConfig) {
@@ -193,8 +194,9 @@ func (e *Engine) populate(ctx context.Context, id string, s deploy.Service, moun
 	return e.cli.CopyToContainer(ctx, id, "/", &buf, dockercontainer.CopyToContainerOptions{})
 }
 
-// idsOf returns the numeric IDs of a user, given as USER or USER:GROUP, in a container. Only the
-// owner matters, so GROUP counts only if both are numbers.
+// idsOf returns the numeric IDs of a user, given as USER or USER:GROUP, in a container. GROUP is
+// ignored unless USER and GROUP are both numbers. That is enough, since the user can access its own
+// files whatever their group.
 func (e *Engine) idsOf(ctx context.Context, id, user string) (uid, gid int, err error) {
 	name, group, _ := strings.Cut(user, ":")
 	if name == "" || name == "root" {

@@ -22,8 +22,8 @@ import (
 // supports faults over the volume, in the node's mount namespace, and lets the launcher execute the
 // node's program. So the mount exists only in that namespace, and disappears with its last process.
 
-// mayHaveDisks reports whether agents mount the volumes of their nodes. In a pool, a later run may
-// need that.
+// mayHaveDisks reports whether agents mount the volumes of their nodes, as disk faults require. In
+// a pool they always do, since a later run may have disk faults.
 func (c *dockerCluster) mayHaveDisks() bool { return c.spec.Disk || c.isPooled() }
 
 // diskPrivileges gives an agent the privileges to mount file systems for its node.

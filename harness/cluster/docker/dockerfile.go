@@ -114,7 +114,7 @@ func builtID(m jsonmessage.JSONMessage, fallback string) string {
 		return fallback
 	}
 	if _, id, found := bytes.Cut(*m.Aux, []byte(`"ID":"`)); found {
-		if hash, _, ended := bytes.Cut(id, []byte(`"`)); ended {
+		if hash, _, hasClosingQuote := bytes.Cut(id, []byte(`"`)); hasClosingQuote {
 			return string(hash)
 		}
 	}

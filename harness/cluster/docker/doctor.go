@@ -94,8 +94,8 @@ func canLimit(info system.Info) bool { return info.CPUCfsQuota && info.MemoryLim
 
 // failedFinding returns the finding for an error. The hint of the error, if any, replaces hint.
 func failedFinding(name string, err error, hint string) Finding {
-	if own, ok := errors.AsType[*Error](err); ok && own.Advice != "" {
-		hint = own.Advice
+	if engineErr, ok := errors.AsType[*Error](err); ok && engineErr.Advice != "" {
+		hint = engineErr.Advice
 	}
 	return Finding{Name: name, Detail: err.Error(), Hint: hint}
 }

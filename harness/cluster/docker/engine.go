@@ -9,10 +9,10 @@
 //
 // Since the agent owns the namespaces, its faults stay in effect when the node exits, connections
 // to a killed node are refused at once, as by a real machine, and a restart needs no network
-// set-up. testcontainers-go creates and starts containers, which are therefore described with the
-// types of its client, github.com/moby/moby; the client of github.com/docker/docker does the rest.
-// Everything has the labels of labels.go, by which the run itself, its reaper or a later run finds
-// and removes it. A [Pool] keeps pods for later clusters.
+// set-up. testcontainers-go creates and starts containers. Containers are therefore described with
+// the types of its client library, github.com/moby/moby. All other calls use the client of
+// github.com/docker/docker. Everything has the labels of labels.go, by which the run itself, its
+// reaper or a later run finds and removes it. A [Pool] keeps pods for later clusters.
 //
 // This package is a part of raftcheck itself. Its exported names are kept for compatibility, and
 // new programs should not use them.
@@ -166,7 +166,7 @@ func (e *Engine) checkSupported() error {
 	return nil
 }
 
-// Close ends the connections to the engine.
+// Close ends the connections to the engine, unless they belong to a [Pool].
 func (e *Engine) Close() error {
 	if e.pooled {
 		return nil

@@ -15,12 +15,12 @@ import (
 // container is not started again before that, so its state always describes this process, however
 // late we read it. The engine's event stream would be less reliable: its events would have to be
 // matched with processes, and the engine keeps only the latest events.
-func (c *dockerCluster) watchExit(id string, ended func(pod.End)) {
+func (c *dockerCluster) watchExit(id string, onEnd func(pod.End)) {
 	c.exitWatchers.Go(func() {
 		for c.watchCtx.Err() == nil {
 			end, err := c.engine.awaitExit(c.watchCtx, id)
 			if err == nil {
-				ended(end)
+				onEnd(end)
 				return
 			}
 			if c.watchCtx.Err() == nil {
@@ -33,11 +33,11 @@ func (c *dockerCluster) watchExit(id string, ended func(pod.End)) {
 
 // awaitExit waits until a container has stopped, and returns how its process ended.
 func (e *Engine) awaitExit(ctx context.Context, id string) (pod.End, error) {
-	stopped, failed := e.cli.ContainerWait(ctx, id, container.WaitConditionNotRunning)
+	stopped, waitErr := e.cli.ContainerWait(ctx, id, container.WaitConditionNotRunning)
 	var err error
 	select {
 	case <-stopped:
-	case err = <-failed:
+	case err = <-waitErr:
 	}
 	var info container.InspectResponse
 	if err == nil {
@@ -49,6 +49,6 @@ func (e *Engine) awaitExit(ctx context.Context, id string) (pod.End, error) {
 	case err != nil:
 		return pod.End{}, err
 	}
-	at, err := time.Parse(time.RFC3339Nano, info.State.FinishedAt)
-	return pod.End{At: at, Code: info.State.ExitCode, OOM: info.State.OOMKilled}, err
+	finishedAt, err := time.Parse(time.RFC3339Nano, info.State.FinishedAt)
+	return pod.End{At: finishedAt, Code: info.State.ExitCode, OOM: info.State.OOMKilled}, err
 }

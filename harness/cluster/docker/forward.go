@@ -23,13 +23,16 @@ func (e *Engine) needsProxy() bool {
 		e.Context != "" && !strings.HasPrefix(e.Host, "unix://")
 }
 
-// dockerHostMu is locked while DOCKER_HOST differs from the user's value. The variable is shared by
-// the whole process, and several runs may start at the same time.
+// dockerHostMu is held while DOCKER_HOST is read or has a temporary value. The variable is shared
+// by the whole process, and several runs may start at the same time.
 var dockerHostMu = new(sync.Mutex)
 
-// asDockerHost calls use while DOCKER_HOST is set to the engine: testcontainers searches for an
-// engine itself, and supports neither ssh nor contexts. Programs that are started later, above all
-// the reaper, find the same engine even if the user changes the current context meanwhile.
+// asDockerHost points DOCKER_HOST at the engine, or at a proxy for the engine, and calls use. That
+// is needed because testcontainers searches for an engine itself, and supports neither ssh nor
+// Docker contexts.
+//
+// Afterwards the environment deliberately still names this engine. Child processes, above all the
+// reaper, then find the same engine even if the user switches to another context.
 func (e *Engine) asDockerHost(use func() error) error {
 	dockerHostMu.Lock()
 	defer dockerHostMu.Unlock()
@@ -42,25 +45,25 @@ func (e *Engine) asDockerHost(use func() error) error {
 		defer stop()
 		host = "unix://" + socket
 	}
-	before, wasSet := os.LookupEnv(client.EnvOverrideHost)
+	originalHost, wasSet := os.LookupEnv(client.EnvOverrideHost)
 	if err := os.Setenv(client.EnvOverrideHost, host); err != nil {
 		return err
 	}
 	err := use()
 	switch {
-	case wasSet:
-		return errors.Join(err, os.Setenv(client.EnvOverrideHost, before))
-	case e.needsProxy():
+	case wasSet: // the original value names this engine
+		return errors.Join(err, os.Setenv(client.EnvOverrideHost, originalHost))
+	case e.needsProxy(): // the proxy is about to stop, so name the engine's context instead
 		return errors.Join(err, os.Unsetenv(client.EnvOverrideHost),
 			os.Setenv(envDockerContext, e.Context))
 	}
-	return err
+	return err // DOCKER_HOST stays set to the engine's address
 }
 
 // startProxy opens a socket that forwards to the engine until stop is called. Only this user can
 // open it.
 func (e *Engine) startProxy() (path string, stop func(), err error) {
-	dir, remove, err := scratch.Dir("engine") // which others cannot enter
+	dir, remove, err := scratch.Dir("engine") // other users cannot enter it
 	if err != nil {
 		return "", nil, err
 	}
@@ -71,20 +74,20 @@ func (e *Engine) startProxy() (path string, stop func(), err error) {
 		return "", nil, err
 	}
 	ctx, cancel := context.WithCancel(context.Background())
-	var ended sync.WaitGroup
-	ended.Go(func() {
+	var goroutines sync.WaitGroup
+	goroutines.Go(func() {
 		for {
 			conn, err := l.Accept()
 			if err != nil {
-				return // by stop
+				return // stop has closed the listener
 			}
-			ended.Go(func() { e.proxy(ctx, conn) })
+			goroutines.Go(func() { e.proxy(ctx, conn) })
 		}
 	})
 	return path, func() {
 		cancel()
 		l.Close()
-		ended.Wait()
+		goroutines.Wait()
 		remove()
 	}, nil
 }

@@ -29,12 +29,12 @@ func FindCheckout(dir string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	for at := dir; ; at = filepath.Dir(at) {
-		mod, err := os.ReadFile(filepath.Join(at, "go.mod"))
+	for candidate := dir; ; candidate = filepath.Dir(candidate) {
+		mod, err := os.ReadFile(filepath.Join(candidate, "go.mod"))
 		if err == nil && moduleOf(mod) == ModulePath {
-			return at, nil
+			return candidate, nil
 		}
-		if at == filepath.Dir(at) {
+		if candidate == filepath.Dir(candidate) {
 			return "", &Error{Problem: dir + " is not within a checkout of " + ModulePath,
 				Advice: "run raftcheck in its checkout, or name an image with --image"}
 		}
@@ -88,8 +88,8 @@ func (b GoBuild) Run(ctx context.Context, arch string, use func(binary string) e
 	if err == nil && info.Mode().IsRegular() && info.ModTime().After(processStart) {
 		return use(binary)
 	}
-	// Settings that change how packages are compiled, such as -trimpath or CGO_ENABLED, would
-	// recompile all packages that `go run` and `go test` have already compiled.
+	// Do not add settings that change how packages are compiled, such as -trimpath or CGO_ENABLED.
+	// They would recompile all packages that `go run` and `go test` have already compiled.
 	args := []string{"build", "-ldflags=-s -w", "-o", binary}
 	if b.Overlay != "" {
 		overlay, err := filepath.Abs(b.Overlay)
@@ -107,7 +107,8 @@ func (b GoBuild) Run(ctx context.Context, arch string, use func(binary string) e
 			bytes.TrimSpace(out)),
 			Advice: "see whether `go build " + b.Package + "` works in the checkout"}
 	}
-	now := time.Now() // go does not touch a binary that is up to date
+	// go does not touch a binary that is up to date. Touch it, so that the next call skips the build.
+	now := time.Now()
 	if err := os.Chtimes(binary, now, now); err != nil {
 		return fmt.Errorf("compile %s: %w", b.Package, err)
 	}
@@ -116,7 +117,7 @@ func (b GoBuild) Run(ctx context.Context, arch string, use func(binary string) e
 
 // dir creates the directory for the binary of b, and locks it until release is called.
 func (b GoBuild) dir(arch string) (dir string, release func(), err error) {
-	if b.Overlay != "" { // modified sources are compiled only once
+	if b.Overlay != "" { // such a binary is not needed again, so it is not cached
 		return scratch.Dir("build")
 	}
 	cache, err := os.UserCacheDir()

@@ -77,7 +77,7 @@ func (e *Engine) BuildImage(ctx context.Context, spec ImageSpec) (string, error)
 		return "", err
 	}
 	sum := sha256.New()
-	// The lines contain the digest of the binary.
+	// The binary need not be hashed again, since the lines contain its digest.
 	_, _ = io.WriteString(sum, strings.Join(slices.Concat(base, lines), "\n"))
 	for _, name := range sortedKeys(libs.files) {
 		_, _ = sum.Write(libs.files[name])
@@ -110,7 +110,8 @@ func (e *Engine) BuildOf(ctx context.Context, ref string) (b history.Build, err 
 	if err != nil {
 		return b, fmt.Errorf("look for image %s: %w", ref, err)
 	}
-	// Images that users build from ours inherit the label.
+	// Images that users build from ours inherit the label, so trust the label only if the image also
+	// has one of our tags.
 	if info.Config != nil && len(ownTags(info.RepoTags)) > 0 && info.Config.Labels[LabelBuild] != "" {
 		err := json.Unmarshal([]byte(info.Config.Labels[LabelBuild]), &b)
 		b.Kept = ref
@@ -129,7 +130,8 @@ func contentOf(info *image.InspectResponse) string {
 	}
 	parts := []any{info.Os, info.Architecture, info.RootFS.Layers}
 	if c := info.Config; c != nil {
-		// Engines differ in whether they report an empty list or none.
+		// Engines differ in whether they report an empty list or none. Unlike JSON, %q prints both in
+		// the same way.
 		parts = append(parts, fmt.Sprintf("%q", []any{c.Entrypoint, c.Cmd, c.Env, c.User, c.WorkingDir,
 			c.StopSignal, slices.Sorted(maps.Keys(c.Volumes)), slices.Sorted(maps.Keys(c.ExposedPorts))}),
 			c.Healthcheck)
@@ -244,7 +246,7 @@ func (e *Engine) makeImage(
 	if err != nil {
 		return err
 	}
-	// BuildKit would need a session.
+	// Use the classic builder, since BuildKit would need a session.
 	resp, err := e.cli.ImageBuild(ctx, content, build.ImageBuildOptions{Tags: []string{ref},
 		Version: build.BuilderV1, Remove: true, ForceRemove: true})
 	if err != nil {

@@ -19,13 +19,14 @@ const (
 	LabelRun = "io.raftcheck.run"
 	// LabelNode is the node, if the object belongs to one.
 	LabelNode = "io.raftcheck.node"
-	// LabelRole is "agent", "node", "service", "driver", "guardian" (the reaper), "network" or
-	// "volume".
+	// LabelRole is "agent", "node", "service", "driver", "copy" (a container that fills a volume),
+	// "guardian" (the reaper), "network" or "volume".
 	LabelRole = "io.raftcheck.role"
 	// LabelOwner is the process that created it, <host>:<pid>:<start time of the pid>.
 	LabelOwner = "io.raftcheck.owner"
 	// LabelBoot identifies the boot of the kernel and the process namespace in which that pid is
-	// valid. Two machines may have the same name and use the same engine.
+	// valid. The host name is not enough, since two machines may have the same name and use the same
+	// engine.
 	LabelBoot = "io.raftcheck.boot"
 	// LabelGuarded is "true" if the run has a reaper on the engine: the run is dead if the reaper
 	// has ended.

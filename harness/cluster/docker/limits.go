@@ -31,14 +31,14 @@ func (n *node) Freeze(ctx context.Context, freeze, wasFrozen bool) (frozen bool,
 	if freeze {
 		change = n.c.engine.cli.ContainerPause
 	}
-	begun, requested := time.Now(), false
+	startedAt, requested := time.Now(), false
 	var firstErr error
 	for {
 		info, err := n.c.engine.cli.ContainerInspect(ctx, id)
 		if err != nil {
 			return wasFrozen, err
 		}
-		state, lagElapsed := info.State, time.Since(begun) > engineLag
+		state, lagElapsed := info.State, time.Since(startedAt) > engineLag
 		isCurrent := requested || wasFrozen == freeze || lagElapsed
 		done := state.Paused == freeze && isCurrent
 		if !state.Running || done {
@@ -110,7 +110,7 @@ func (n *node) limitContainer(ctx context.Context, l cluster.Limits) error {
 			return err
 		}
 		// The engine does not pass an unlimited swap (-1) to the kernel, which then refuses the new
-		// limit.
+		// limit. So set a large swap limit instead.
 		want.Memory = info.MemTotal &^ (pageSize - 1)
 		want.MemorySwap = 2 * want.Memory
 	}

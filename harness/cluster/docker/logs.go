@@ -33,20 +33,20 @@ type follower struct {
 	engine    *Engine
 	container string
 
-	started chan struct{} // has a token if a start has not been handled yet
-	ctx     context.Context
-	cancel  context.CancelFunc
-	ended   sync.WaitGroup
+	startSignal chan struct{} // has a token if a start has not been handled yet
+	ctx         context.Context
+	cancel      context.CancelFunc
+	copier      sync.WaitGroup
 
-	mu     sync.Mutex      // guards the fields below; several streams may be copied at once
-	copied [3]linePosition // by stream
-	lines  [3]pod.Lines    // by stream
+	mu         sync.Mutex      // guards the fields below; several streams may be copied at once
+	copiedUpTo [3]linePosition // by stream
+	lines      [3]pod.Lines    // by stream
 }
 
 // linePosition is the position of a line in a stream.
 type linePosition struct {
-	at time.Time
-	n  int // number among the lines with this stamp, from 1
+	timestamp time.Time
+	ordinal   int // number among the lines with this stamp, from 1
 	// firstText is the first line with this stamp, or the first chunk of that line. It detects
 	// repeats: if the same text arrives again with the same nanosecond stamp, the engine has rewound
 	// the stream. Podman's stamps have only whole seconds, but Podman never rewinds.
@@ -59,18 +59,18 @@ const resumeSlack = 2 * time.Second
 
 // newFollower returns a follower that copies the output of a container to log. It must be stopped.
 func newFollower(e *Engine, container string, log io.Writer) *follower {
-	f := &follower{engine: e, container: container, started: make(chan struct{}, 1)}
+	f := &follower{engine: e, container: container, startSignal: make(chan struct{}, 1)}
 	for stream := range f.lines {
 		f.lines[stream].Log = log
 	}
 	f.ctx, f.cancel = context.WithCancel(context.Background())
-	f.ended.Go(f.run)
+	f.copier.Go(f.run)
 	return f
 }
 
 func (f *follower) follow(<-chan struct{}) error {
 	select {
-	case f.started <- struct{}{}:
+	case f.startSignal <- struct{}{}:
 	default: // there is already a token
 	}
 	return nil
@@ -80,7 +80,7 @@ func (f *follower) drain(ctx context.Context) error { return f.copy(ctx, false) 
 
 func (f *follower) stop() {
 	f.cancel()
-	f.ended.Wait()
+	f.copier.Wait()
 }
 
 func (f *follower) run() {
@@ -88,7 +88,7 @@ func (f *follower) run() {
 		select {
 		case <-f.ctx.Done():
 			return
-		case <-f.started:
+		case <-f.startSignal:
 		}
 		for f.ctx.Err() == nil {
 			err := f.copy(f.ctx, true)
@@ -109,8 +109,8 @@ func (f *follower) copy(ctx context.Context, follow bool) error {
 	opts := container.LogsOptions{ShowStdout: true, ShowStderr: true, Timestamps: true,
 		Follow: follow}
 	f.mu.Lock()
-	latest := f.copied[stdcopy.Stdout].at
-	if t := f.copied[stdcopy.Stderr].at; t.After(latest) {
+	latest := f.copiedUpTo[stdcopy.Stdout].timestamp
+	if t := f.copiedUpTo[stdcopy.Stderr].timestamp; t.After(latest) {
 		latest = t
 	}
 	f.mu.Unlock()
@@ -151,14 +151,14 @@ func (f *follower) copyLine(stream stdcopy.StdType, payload []byte, pos *linePos
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	rewound := at.Nanosecond() != 0 && !pos.incomplete && pos.firstText == string(text)
-	if at.Equal(pos.at) && !rewound {
-		pos.n++
+	if at.Equal(pos.timestamp) && !rewound {
+		pos.ordinal++
 	} else {
-		*pos = linePosition{at: at, n: 1, firstText: string(text)}
+		*pos = linePosition{timestamp: at, ordinal: 1, firstText: string(text)}
 	}
 	pos.incomplete = !bytes.HasSuffix(text, []byte("\n"))
-	copied := &f.copied[stream]
-	if at.Before(copied.at) || at.Equal(copied.at) && pos.n <= copied.n {
+	copied := &f.copiedUpTo[stream]
+	if at.Before(copied.timestamp) || at.Equal(copied.timestamp) && pos.ordinal <= copied.ordinal {
 		return nil
 	}
 	*copied = *pos

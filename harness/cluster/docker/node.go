@@ -163,7 +163,8 @@ func (n *node) prepare(ctx context.Context, cmd sut.Command, image string) error
 		return nil
 	}
 	s := n.c.remapAddresses(withCommand(n.service, cmd))
-	n.image, n.command, n.dataDir = "", cmd, s.Data // without an image, a failed call is repeated
+	// n.image is set only on success, so that after an error the next call does not return early.
+	n.image, n.command, n.dataDir = "", cmd, s.Data
 	n.SetDirs(n.c.ownDirs(s))
 	if err := n.backend.provideContainer(ctx, s, image); err != nil {
 		return err

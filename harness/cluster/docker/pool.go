@@ -79,12 +79,12 @@ func (p *Pool) Size() (clusters int, cost time.Duration) {
 	return p.peakInUse, 2 * p.totalWait / time.Duration(p.peakInUse)
 }
 
-// recordUsage adds clusters, which may be negative, to the number of clusters that are up, and adds
-// waited to the total wait for containers.
-func (p *Pool) recordUsage(clusters int, waited time.Duration) {
+// recordUsage changes the number of clusters that are up by clusterDelta, and adds waited to the
+// total wait for containers.
+func (p *Pool) recordUsage(clusterDelta int, waited time.Duration) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.inUse += clusters
+	p.inUse += clusterDelta
 	p.peakInUse, p.totalWait = max(p.peakInUse, p.inUse), p.totalWait+waited
 }
 
@@ -118,7 +118,7 @@ func (p *Pool) borrow(ctx context.Context, r *Runtime, key string, nodes int,
 	}
 	removeCtx, cancel := context.WithTimeout(context.WithoutCancel(ctx), downTimeout)
 	defer cancel()
-	if tb != nil {
+	if tb != nil { // it has another key, and was evicted to make space
 		if err := tb.remove(removeCtx); err != nil {
 			return nil, false, err
 		}
@@ -142,22 +142,23 @@ func (p *Pool) takeIdle(key string, nodes int) (*testbed, error) {
 	if p.disabled {
 		return nil, errNoPool
 	}
-	var best *testbed
+	var chosen *testbed
 	// A run needs one pod for each node, and one for the client driver.
 	missingPods := func(tb *testbed) int { return max(nodes+1-len(tb.pods), 0) }
 	for _, tb := range p.idle {
 		if tb.poolKey != key {
 			continue
 		}
-		if best == nil || cmp.Or(missingPods(tb)-missingPods(best), len(tb.pods)-len(best.pods)) < 0 {
-			best = tb
+		if chosen == nil ||
+			cmp.Or(missingPods(tb)-missingPods(chosen), len(tb.pods)-len(chosen.pods)) < 0 {
+			chosen = tb
 		}
 	}
-	if best == nil && len(p.idle) >= maxIdle {
-		best = p.idle[0]
+	if chosen == nil && len(p.idle) >= maxIdle {
+		chosen = p.idle[0]
 	}
-	p.idle = slices.DeleteFunc(p.idle, func(tb *testbed) bool { return tb == best })
-	return best, nil
+	p.idle = slices.DeleteFunc(p.idle, func(tb *testbed) bool { return tb == chosen })
+	return chosen, nil
 }
 
 // giveBack makes a testbed idle, and reports whether the pool has taken it.

@@ -24,8 +24,8 @@ type pooledCluster struct {
 	recordDown func() // tells the pool that the cluster is down
 
 	nodesAndDriver []*node // all nodes, and last the client driver
-	// isPrepared is set from when the initial containers exist until Down. Processes of the run can
-	// have started only in that time, and only a prepared testbed goes back to the pool.
+	// isPrepared is set once the initial containers exist, and Down clears it. No process of the run
+	// starts before it is set. Only a prepared testbed goes back to the pool.
 	isPrepared atomic.Bool
 }
 
@@ -39,6 +39,7 @@ func (r *Runtime) upInPool(ctx context.Context, spec cluster.Spec) (cluster.Clus
 		return nil, errNoPool
 	}
 	if r.cfg.ToolBinary == "" {
+		// After this, borrow returns errNoPool.
 		p.disable(errors.New("the engine cannot mount files of this machine"))
 	}
 	began := time.Now()
@@ -80,8 +81,9 @@ type borrowInfo struct {
 }
 
 // Borrowed reports whether an earlier cluster has run in the containers, and how long it took to
-// get them. That time says nothing about how fast a node restarts.
-func (l borrowInfo) Borrowed() (isReused bool, took time.Duration) { return l.isReused, l.took }
+// get them. That time is reported separately because it says nothing about how fast a node
+// restarts.
+func (b borrowInfo) Borrowed() (isReused bool, took time.Duration) { return b.isReused, b.took }
 
 // startError says why a cluster did not start in the containers of a pool.
 type startError struct {

@@ -55,14 +55,14 @@ func (p *pooledPod) startLauncher(ctx context.Context, e *Engine, save []string)
 	}
 	id := p.container.GetContainerID()
 	watchCtx, cancel := context.WithCancel(ctx)
-	ended := make(chan struct{})
+	containerExited := make(chan struct{})
 	go func() {
-		defer close(ended)
+		defer close(containerExited)
 		_, _ = e.awaitExit(watchCtx, id) // an error ends the wait too
 	}()
-	conn, err := p.launcherSocket.accept(ended)
+	conn, err := p.launcherSocket.accept(containerExited)
 	cancel()
-	<-ended
+	<-containerExited
 	if err == nil {
 		p.launcher, err = launcher.NewClient(conn)
 	}

@@ -44,8 +44,8 @@ func (e *Engine) isLocal() bool {
 }
 
 func (e *Engine) hasThisKernel() bool {
-	mine, err := os.ReadFile("/proc/sys/kernel/osrelease")
-	return err == nil && strings.TrimSpace(string(mine)) == e.Kernel
+	localKernel, err := os.ReadFile("/proc/sys/kernel/osrelease")
+	return err == nil && strings.TrimSpace(string(localKernel)) == e.Kernel
 }
 
 // RemoteCPUs returns the number of CPUs of the engine if it runs on another machine, and otherwise
@@ -74,16 +74,17 @@ func (e *Engine) RemoteCPUs(ctx context.Context) (int, error) {
 // sysctls returns the settings of the pod's network namespace.
 func (e *Engine) sysctls() map[string]string {
 	s := map[string]string{
-		// Replies may arrive on another device than the requests left by, because of slow links.
+		// With a slow link, requests leave through one device and replies arrive on another. So reverse
+		// path filtering must be loose.
 		"net.ipv4.conf.all.rp_filter": "2",
 	}
-	k := versionNumbers(e.Kernel)
-	if k[0] > 4 || k[0] == 4 && k[1] >= 15 {
-		// With saved metrics, the next run in a container would start with the timeouts of a link that
-		// was slow. Only the host's root could delete them.
+	kernel := versionNumbers(e.Kernel)
+	if kernel[0] > 4 || kernel[0] == 4 && kernel[1] >= 15 {
+		// Do not save TCP metrics. The next run in the container would start with the timeouts of a
+		// slow link of this run, and only the host's root could delete the metrics.
 		s["net.ipv4.tcp_no_metrics_save"] = "1"
 	}
-	if k[0] > 6 || k[0] == 6 && k[1] >= 15 {
+	if kernel[0] > 6 || kernel[0] == 6 && kernel[1] >= 15 {
 		// By default TCP may wait up to two minutes after a cut link is healed before it retries.
 		s["net.ipv4.tcp_rto_max_ms"] = "1000"
 		// Allow more retries to make up for that, or TCP would give up after seconds, not minutes.

@@ -38,11 +38,12 @@ type earlyExitError struct {
 }
 
 func (e earlyExitError) Error() string {
-	ended := fmt.Errorf("its process exited %s immediately after it started", e.code)
-	return beside.WithLastWords(ended, e.lastOutput).Error()
+	err := fmt.Errorf("its process exited %s immediately after it started", e.code)
+	return beside.WithLastWords(err, e.lastOutput).Error()
 }
 
-// EndedAtOnce tells the harness that the store is at fault, and not the engine.
+// EndedAtOnce returns the details of the exit. The presence of this method tells the harness that
+// the store is at fault, and not the engine.
 func (e earlyExitError) EndedAtOnce() (node sut.NodeID, code, lastOutput string) {
 	return e.node, e.code, e.lastOutput
 }
@@ -51,7 +52,7 @@ func (e earlyExitError) EndedAtOnce() (node sut.NodeID, code, lastOutput string)
 // restart policy, and otherwise err. The harness still receives the exit, and starts the node
 // again.
 func (n *node) ignoreExitIfRestartable(err error) error {
-	if _, ended := errors.AsType[earlyExitError](err); ended && n.service.Restarts {
+	if _, isEarlyExit := errors.AsType[earlyExitError](err); isEarlyExit && n.service.Restarts {
 		return nil
 	}
 	return err

@@ -22,9 +22,9 @@ import (
 	"github.com/raftcheck/raftcheck/internal/stdext/wait"
 )
 
-// A reaper, which labels, subcommands and [Config] call the guardian, removes everything that a run
-// has created after its harness has exited for whatever reason. It is a container on the engine, so
-// that it outlives the harness's machine or container, and reads a stream from the harness. The
+// A reaper removes everything that a run has created after the harness has exited, for whatever
+// reason. Labels, subcommands and [Config] call it the guardian. It is a container on the engine,
+// so that it outlives the harness's machine or container. It reads a stream from the harness. The
 // line "done" ends the reaper; if the stream ends without that line, the harness has died or lost
 // its connection to the engine. A harness that is paused, or whose machine sleeps, keeps the stream
 // open.
@@ -177,7 +177,8 @@ func Watch(ctx context.Context, run string, in io.Reader, out io.Writer, log *sl
 	}
 	for pass := range reapPasses {
 		if pass > 0 {
-			if wait.Sleep(ctx, reapInterval); ctx.Err() != nil {
+			wait.Sleep(ctx, reapInterval)
+			if ctx.Err() != nil {
 				return context.Cause(ctx)
 			}
 		}

@@ -64,8 +64,8 @@ func (c *dockerCluster) assignServices() error {
 	add := func(s deploy.Service, n *node, addr netip.Addr) {
 		c.services[s.Name] = &serviceInstance{Service: s, node: n, addr: addr,
 			started: make(chan struct{})}
-		for _, fixed := range s.Addrs {
-			c.addresses[fixed] = addr
+		for _, composeAddr := range s.Addrs {
+			c.addresses[composeAddr] = addr
 		}
 	}
 	for i, n := range c.nodes {
@@ -73,9 +73,10 @@ func (c *dockerCluster) assignServices() error {
 		if d != nil && i < len(d.Nodes) {
 			n.service = d.Nodes[i]
 		} else if d != nil {
-			n.service, _ = d.Spare(i+1, n.Node.Addr) // the join command sets ambiguous values
-			taken := func(s deploy.Service) bool { return slices.Contains(s.Aliases, n.service.Name) }
-			if slices.ContainsFunc(slices.Concat(d.Nodes, d.Others), taken) {
+			// Ignore the settings that Spare finds ambiguous: the system's join command sets them.
+			n.service, _ = d.Spare(i+1, n.Node.Addr)
+			hasSameName := func(s deploy.Service) bool { return slices.Contains(s.Aliases, n.service.Name) }
+			if slices.ContainsFunc(slices.Concat(d.Nodes, d.Others), hasSameName) {
 				return fmt.Errorf("the name %s is reserved for a new member; rename the Compose service "+
 					"that has this name", n.service.Name)
 			}
@@ -165,24 +166,24 @@ func (c *dockerCluster) serviceName(svc *serviceInstance) string {
 // prepareImages builds or pulls the images of the services. It skips services that have the same
 // image as the first node, since these run the build under test instead.
 func (c *dockerCluster) prepareImages(ctx context.Context) (err error) {
-	var done []*serviceInstance
+	var prepared []*serviceInstance
 	for _, name := range sortedKeys(c.services) {
 		svc := c.services[name]
-		same := slices.IndexFunc(done, func(other *serviceInstance) bool {
+		sameBuildIndex := slices.IndexFunc(prepared, func(other *serviceInstance) bool {
 			return svc.SameBuild(other.Service)
 		})
 		switch {
 		case svc.node != nil && c.spec.Images[svc.node.ID()] != "":
 			svc.image, err = c.engine.HaveImage(ctx, c.spec.Images[svc.node.ID()])
-		case svc.SameBuild(c.nodes[0].service):
-		case same >= 0:
-			svc.image = done[same].image
+		case svc.SameBuild(c.nodes[0].service): // svc.image stays empty
+		case sameBuildIndex >= 0:
+			svc.image = prepared[sameBuildIndex].image
 		case svc.Build != nil:
 			svc.image, err = c.engine.BuildContext(ctx, *svc.Build)
 		default:
 			svc.image, err = c.engine.HaveImage(ctx, svc.Image)
 		}
-		done = append(done, svc)
+		prepared = append(prepared, svc)
 		if err != nil {
 			return fmt.Errorf("service %s: %w", name, err)
 		}
@@ -207,11 +208,11 @@ func (c *dockerCluster) awaitDependencies(ctx context.Context, svc *serviceInsta
 			err = c.awaitCompletion(ctx, other)
 		}
 		if err != nil {
-			words, _ := c.engine.lastLines(ctx, other.containerID, 10) // the error is useful without them
-			if other.node != nil {                                     // its output may bypass the engine
-				words = other.node.lastOutput(ctx)
+			output, _ := c.engine.lastLines(ctx, other.containerID, 10) // the error is useful without them
+			if other.node != nil {                                      // its output may bypass the engine
+				output = other.node.lastOutput(ctx)
 			}
-			return beside.WithLastWords(fmt.Errorf("wait for the dependency %s: %w", name, err), words)
+			return beside.WithLastWords(fmt.Errorf("wait for the dependency %s: %w", name, err), output)
 		}
 	}
 	return nil
@@ -314,19 +315,19 @@ func (e *Engine) exec(ctx context.Context, id string, command []string, env map[
 	for name, value := range env {
 		options.Env = append(options.Env, name+"="+value)
 	}
-	made, err := e.cli.ContainerExecCreate(ctx, id, options)
+	execution, err := e.cli.ContainerExecCreate(ctx, id, options)
 	if err == nil {
-		err = e.cli.ContainerExecStart(ctx, made.ID, dockercontainer.ExecStartOptions{Detach: true})
+		err = e.cli.ContainerExecStart(ctx, execution.ID, dockercontainer.ExecStartOptions{Detach: true})
 	}
 	if err != nil {
 		return 0, err
 	}
 	var state dockercontainer.ExecInspect
-	ended := wait.Until(ctx, wait.Interval, func() bool {
-		state, err = e.cli.ContainerExecInspect(ctx, made.ID)
+	waitErr := wait.Until(ctx, wait.Interval, func() bool {
+		state, err = e.cli.ContainerExecInspect(ctx, execution.ID)
 		return err != nil || !state.Running && (state.Pid != 0 || state.ExitCode != 0)
 	})
-	return state.ExitCode, errors.Join(err, ended)
+	return state.ExitCode, errors.Join(err, waitErr)
 }
 
 // saveServiceLogs writes the end of the log of each service that is not a node to

@@ -24,9 +24,8 @@ import (
 
 // sharedDir is a temporary directory whose files are mounted into the containers of a cluster: the
 // launcher, and the sockets of package [launcher]. With them nodes and the client driver write to
-// pipes of the harness. That saves CPU time: an engine needs more of it to forward the nodes'
-// traces than the nodes need for their work. Other users of this machine cannot enter the
-// directory.
+// pipes of the harness. That saves CPU time: an engine that forwards the nodes' output uses more
+// CPU than the nodes themselves. Other users of this machine cannot enter the directory.
 type sharedDir struct {
 	path   string
 	remove func()
@@ -184,7 +183,8 @@ func (e *Engine) CanShare(ctx context.Context, toolImage, binary string) error {
 		return err
 	}
 	defer dir.remove()
-	socket, err := dir.listen("longer-than-any-name") // the length of a socket's path is limited
+	// The length of a socket's path is limited, so test with a longer name than runs use.
+	socket, err := dir.listen("longer-than-any-name")
 	if err != nil {
 		return err
 	}

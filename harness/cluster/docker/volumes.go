@@ -23,8 +23,9 @@ import (
 )
 
 // volumesOf returns the volumes of a container, apart from its data. They include the volumes that
-// its image declares, since the engine would give each new container of a node empty volumes.
-func volumesOf(s deploy.Service, declared []string) []deploy.Volume {
+// its image declares. Otherwise the engine would create those anew for each container, and a node
+// would lose their files when its container is replaced.
+func volumesOf(s deploy.Service, imageVolumes []string) []deploy.Volume {
 	all := slices.Clone(s.Volumes)
 	for i, v := range all {
 		isInVolume := func(f deploy.File) bool {
@@ -37,7 +38,7 @@ func volumesOf(s deploy.Service, declared []string) []deploy.Volume {
 			all[i].Name, all[i].ReadOnly = s.Name+":"+v.Path, false
 		}
 	}
-	for _, at := range declared {
+	for _, at := range imageVolumes {
 		at = path.Join("/", at)
 		if _, isTmpfs := s.Tmpfs[at]; !isTmpfs && at != path.Clean(s.Data) &&
 			!slices.ContainsFunc(all, func(v deploy.Volume) bool { return path.Clean(v.Path) == at }) {
@@ -122,16 +123,16 @@ func (c *dockerCluster) servicesMounting(name string) (all []*serviceInstance) {
 	return all
 }
 
-// sharedPaths returns where a service mounts volumes that other services mount too, unless none of
-// them can write.
+// sharedPaths returns the paths at which a service mounts volumes that other services mount too. It
+// omits volumes that all services mount read-only.
 func (c *dockerCluster) sharedPaths(s deploy.Service) (paths []string) {
 	for _, v := range append(volumesOf(s, nil), deploy.Volume{Name: s.DataVolume, Path: s.Data}) {
-		writes := func(svc *serviceInstance) bool {
+		canWrite := func(svc *serviceInstance) bool {
 			return svc.DataVolume == v.Name || slices.ContainsFunc(svc.Volumes,
-				func(own deploy.Volume) bool { return own.Name == v.Name && !own.ReadOnly })
+				func(mounted deploy.Volume) bool { return mounted.Name == v.Name && !mounted.ReadOnly })
 		}
 		all := c.servicesMounting(v.Name)
-		if v.Name != "" && len(all) > 1 && slices.ContainsFunc(all, writes) {
+		if v.Name != "" && len(all) > 1 && slices.ContainsFunc(all, canWrite) {
 			paths = append(paths, path.Clean(v.Path))
 		}
 	}
@@ -160,7 +161,7 @@ func (c *dockerCluster) fillVolume(
 	if err != nil {
 		return err
 	}
-	made, err := c.engine.cli.ContainerCreate(ctx,
+	copyContainer, err := c.engine.cli.ContainerCreate(ctx,
 		&dockercontainer.Config{Image: image, Cmd: []string{"none"}, Labels: c.labels("", "copy")},
 		&dockercontainer.HostConfig{NetworkMode: "none", Mounts: []dockermount.Mount{
 			{Type: dockermount.TypeVolume, Source: name, Target: at}}}, nil, nil, "")
@@ -168,7 +169,8 @@ func (c *dockerCluster) fillVolume(
 		return err
 	}
 	s := c.remapAddresses(deploy.Service{User: user, Files: deploy.FilesAt(at, v.Files)})
-	return errors.Join(c.engine.populate(ctx, made.ID, s, nil), c.engine.removeContainer(ctx, made.ID))
+	return errors.Join(c.engine.populate(ctx, copyContainer.ID, s, nil),
+		c.engine.removeContainer(ctx, copyContainer.ID))
 }
 
 // volumeOwner chooses the owner of the files in a volume that the given services mount. It returns

@@ -50,8 +50,8 @@ func Of(path string) (Needs, error) {
 	}
 	out, err := exec.Command(loader, "--list", path).Output()
 	if err != nil {
-		if failed, ok := errors.AsType[*exec.ExitError](err); ok {
-			err = errors.New(strings.TrimSpace(string(failed.Stderr)))
+		if exitErr, ok := errors.AsType[*exec.ExitError](err); ok {
+			err = errors.New(strings.TrimSpace(string(exitErr.Stderr)))
 		}
 		return Needs{}, fmt.Errorf("%s is not static, and its libraries cannot be determined: %w", path,
 			err)
@@ -123,12 +123,12 @@ func resolverLibraries(libs []string) []string {
 	if i < 0 {
 		return nil
 	}
-	var late []string
+	var resolvers []string
 	for _, name := range []string{"libnss_files.so.2", "libnss_dns.so.2", "libresolv.so.2"} {
 		path := filepath.Join(filepath.Dir(libs[i]), name)
 		if _, err := os.Stat(path); err == nil && !slices.Contains(libs, path) {
-			late = append(late, path)
+			resolvers = append(resolvers, path)
 		}
 	}
-	return late
+	return resolvers
 }

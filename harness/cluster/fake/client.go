@@ -173,8 +173,8 @@ func (s *Store) serve(ctx context.Context, id sut.NodeID, do func(*node) error) 
 			s.mu.Unlock()
 			return sut.Failed(errors.New("connection refused"))
 		}
-		n.waiting++
-		resumed, position := n.resumed, n.waiting
+		n.waitingRequests++
+		resumed, position := n.resumed, n.waitingRequests
 		s.mu.Unlock()
 		select {
 		case <-resumed:
@@ -193,8 +193,8 @@ func (c *conn) request(ctx context.Context, do func(*node) error) error {
 		if n.ID == "n1" {
 			c.store.n1Requests++
 		}
-		crash := c.store.behaviour.Crash
-		if n.ID == "n1" && crash > 0 && c.store.n1Requests == crash {
+		crashAtRequest := c.store.behaviour.Crash
+		if n.ID == "n1" && crashAtRequest > 0 && c.store.n1Requests == crashAtRequest {
 			n.log(n.ID, "panic: runtime error: index out of range [3] with length 3")
 			n.exit(2, "")
 			n.elect()

@@ -82,37 +82,37 @@ func (*Store) Check(context.Context) error { return nil }
 
 // Up implements [cluster.Runtime].
 func (s *Store) Up(_ context.Context, spec cluster.Spec) (cluster.Cluster, error) {
-	m := &fakeCluster{store: s, exits: make(chan cluster.Exit, 1024), term: 1, logDir: spec.LogDir,
+	c := &fakeCluster{store: s, exits: make(chan cluster.Exit, 1024), term: 1, logDir: spec.LogDir,
 		onLine: spec.Lines, responses: map[[2]uint64]any{},
 		previous: map[string]entry{}}
 	for i := range spec.Nodes + spec.Spares {
 		id := sut.NodeID(fmt.Sprintf("n%d", i+1))
 		addr := netip.AddrFrom4([4]byte{127, 0, 0, byte(i + 1)})
 		n := &node{
-			fakeCluster: m, Node: sut.Node{ID: id, Addr: addr}, member: true,
+			fakeCluster: c, Node: sut.Node{ID: id, Addr: addr}, member: true,
 			state: cluster.Running, cut: map[sut.NodeID]bool{}, dataCut: map[sut.NodeID]bool{},
 			dropped: map[sut.NodeID]uint64{}, data: map[string]entry{},
 		}
-		m.nodes = append(m.nodes, n)
+		c.nodes = append(c.nodes, n)
 		if i >= spec.Nodes {
 			n.member, n.state = false, cluster.Gone
-			m.spares = append(m.spares, n.Node)
+			c.spares = append(c.spares, n.Node)
 			continue
 		}
-		m.log(id, "started")
+		c.log(id, "started")
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.current != nil {
 		return nil, errors.New("the fake store is up already")
 	}
-	s.current = m
-	m.elect()
+	s.current = c
+	c.elect()
 	if s.behaviour.DieAtBoot {
-		m.log("n1", "panic: no configuration")
-		m.nodes[0].exit(2, "")
+		c.log("n1", "panic: no configuration")
+		c.nodes[0].exit(2, "")
 	}
-	return m, nil
+	return c, nil
 }
 
 // fakeCluster implements [cluster.Cluster]. The mutex of the Store guards the cluster and its
@@ -145,11 +145,11 @@ type entry struct {
 type node struct {
 	*fakeCluster
 	sut.Node
-	member   bool
-	state    cluster.State
-	upgraded bool          // Upgrade was called
-	resumed  chan struct{} // closed when the node resumes; nil unless it is stopped
-	waiting  int           // requests that arrived since the node was stopped
+	member          bool
+	state           cluster.State
+	upgraded        bool          // Upgrade was called
+	resumed         chan struct{} // closed when the node resumes; nil unless it is stopped
+	waitingRequests int           // requests that arrived since the node was stopped
 
 	// The state of network and clock faults.
 	cut           map[sut.NodeID]bool // senders passed to Cut
@@ -170,17 +170,17 @@ type node struct {
 }
 
 // Nodes implements [cluster.Cluster].
-func (m *fakeCluster) Nodes() []sut.Node {
+func (c *fakeCluster) Nodes() []sut.Node {
 	var all []sut.Node
-	for _, n := range m.nodes[:len(m.nodes)-len(m.spares)] {
+	for _, n := range c.nodes[:len(c.nodes)-len(c.spares)] {
 		all = append(all, n.Node)
 	}
 	return all
 }
 
 // Host implements [cluster.Cluster].
-func (m *fakeCluster) Host(id sut.NodeID) cluster.Host {
-	for _, n := range m.nodes {
+func (c *fakeCluster) Host(id sut.NodeID) cluster.Host {
+	for _, n := range c.nodes {
 		if n.ID == id {
 			return n
 		}
@@ -189,37 +189,37 @@ func (m *fakeCluster) Host(id sut.NodeID) cluster.Host {
 }
 
 // Exits implements [cluster.Cluster].
-func (m *fakeCluster) Exits() <-chan cluster.Exit { return m.exits }
+func (c *fakeCluster) Exits() <-chan cluster.Exit { return c.exits }
 
 // Collect implements [cluster.Cluster]. The logs are always complete.
-func (m *fakeCluster) Collect(context.Context, string) error { return nil }
+func (c *fakeCluster) Collect(context.Context, string) error { return nil }
 
 // Down implements [cluster.Cluster].
-func (m *fakeCluster) Down(context.Context) error {
-	m.store.mu.Lock()
-	defer m.store.mu.Unlock()
-	if m.down {
+func (c *fakeCluster) Down(context.Context) error {
+	c.store.mu.Lock()
+	defer c.store.mu.Unlock()
+	if c.down {
 		return nil
 	}
-	m.down = true
-	for _, n := range m.nodes {
+	c.down = true
+	for _, n := range c.nodes {
 		n.resume()
 		n.state = cluster.Gone
 	}
-	close(m.exits)
-	m.store.current = nil
+	close(c.exits)
+	c.store.current = nil
 	return nil
 }
 
 // log appends a line to a node's log.
-func (m *fakeCluster) log(id sut.NodeID, line string) {
-	if m.onLine != nil {
-		m.onLine(id, []byte(line+"\n"))
+func (c *fakeCluster) log(id sut.NodeID, line string) {
+	if c.onLine != nil {
+		c.onLine(id, []byte(line+"\n"))
 	}
-	if m.logDir == "" {
+	if c.logDir == "" {
 		return
 	}
-	name := filepath.Join(m.logDir, string(id)+".log")
+	name := filepath.Join(c.logDir, string(id)+".log")
 	f, err := os.OpenFile(name, os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o644)
 	if err != nil {
 		return // a run that needs the log will report that it is missing
@@ -240,21 +240,21 @@ func connected(a, b *node) bool {
 }
 
 // hasQuorum reports whether n is a member that can talk to a majority.
-func (m *fakeCluster) hasQuorum(n *node) bool {
-	return m.reachesMajority(n, func(*node) bool { return true })
+func (c *fakeCluster) hasQuorum(n *node) bool {
+	return c.reachesMajority(n, func(*node) bool { return true })
 }
 
 // electable reports whether n is a member that can talk to a majority of nodes that have no newer
 // writes. A node with newer writes would not vote for n.
-func (m *fakeCluster) electable(n *node) bool {
-	return m.reachesMajority(n, func(o *node) bool { return o.applied <= n.applied })
+func (c *fakeCluster) electable(n *node) bool {
+	return c.reachesMajority(n, func(o *node) bool { return o.applied <= n.applied })
 }
 
 // reachesMajority reports whether n is a member and is connected to a majority of the members,
 // counting only the members for which accept returns true.
-func (m *fakeCluster) reachesMajority(n *node, accept func(*node) bool) bool {
+func (c *fakeCluster) reachesMajority(n *node, accept func(*node) bool) bool {
 	reachable, members := 0, 0
-	for _, o := range m.nodes {
+	for _, o := range c.nodes {
 		if o.member {
 			members++
 			if connected(n, o) && accept(o) {
@@ -267,63 +267,64 @@ func (m *fakeCluster) reachesMajority(n *node, accept func(*node) bool) bool {
 
 // elect updates the leader after a change: a leader without a majority is replaced by the electable
 // node with the most writes, and all nodes that can talk to the leader catch up.
-func (m *fakeCluster) elect() {
-	if m.store.behaviour.NeverReady {
+func (c *fakeCluster) elect() {
+	if c.store.behaviour.NeverReady {
 		return
 	}
-	if m.leader == nil || !m.hasQuorum(m.leader) {
-		old := m.leader
-		m.leader = nil
-		for _, n := range m.nodes {
-			if m.electable(n) && (m.leader == nil || n.applied > m.leader.applied) {
-				m.leader = n
+	if c.leader == nil || !c.hasQuorum(c.leader) {
+		old := c.leader
+		c.leader = nil
+		for _, n := range c.nodes {
+			if c.electable(n) && (c.leader == nil || n.applied > c.leader.applied) {
+				c.leader = n
 			}
 		}
-		if m.leader != nil && m.leader != old {
-			m.makeLeader(m.leader)
+		if c.leader != nil && c.leader != old {
+			c.makeLeader(c.leader)
 		}
 	}
-	for _, n := range m.nodes {
-		leaderUnreachable := m.leader == nil || !connected(n, m.leader)
+	for _, n := range c.nodes {
+		leaderUnreachable := c.leader == nil || !connected(n, c.leader)
 		// A deposed leader considers itself the leader until it can reach the new leader.
-		n.claimsLead = n == m.leader || leaderUnreachable && n.claimsLead && n.state != cluster.Gone
+		n.claimsLead = n == c.leader || leaderUnreachable && n.claimsLead && n.state != cluster.Gone
 		if !leaderUnreachable {
-			n.knownTerm = m.term
+			n.knownTerm = c.term
 		}
 	}
-	m.replicate()
+	c.replicate()
 }
 
 // makeLeader makes n the leader of the next term.
-func (m *fakeCluster) makeLeader(n *node) {
-	m.leader = n
-	m.term++
-	if m.store.behaviour.ForgetsRequests {
-		clear(m.responses)
+func (c *fakeCluster) makeLeader(n *node) {
+	c.leader = n
+	c.term++
+	if c.store.behaviour.ForgetsRequests {
+		clear(c.responses)
 	}
-	m.log(n.ID, fmt.Sprintf(`{"ev":"vote_granted","term":%d}`, m.term))
-	m.log(n.ID, fmt.Sprintf(`{"ev":"become_leader","term":%d}`, m.term))
-	m.log(n.ID, fmt.Sprintf(`{"ev":"commit","term":%d}`, m.term))
+	c.log(n.ID, fmt.Sprintf(`{"ev":"vote_granted","term":%d}`, c.term))
+	c.log(n.ID, fmt.Sprintf(`{"ev":"become_leader","term":%d}`, c.term))
+	c.log(n.ID, fmt.Sprintf(`{"ev":"commit","term":%d}`, c.term))
 }
 
 // replicate copies the leader's data to all nodes that it can talk to.
-func (m *fakeCluster) replicate() {
-	if m.leader == nil {
+func (c *fakeCluster) replicate() {
+	if c.leader == nil {
 		return
 	}
-	for _, n := range m.nodes {
-		upToDate := n.applied == m.leader.applied && !n.mayHaveDiverged()
-		if n == m.leader || !connected(n, m.leader) || upToDate {
+	for _, n := range c.nodes {
+		upToDate := n.applied == c.leader.applied && !n.mayHaveDiverged()
+		if n == c.leader || !connected(n, c.leader) || upToDate {
 			continue
 		}
 		clear(n.data)
-		maps.Copy(n.data, m.leader.data)
-		n.applied = m.leader.applied
+		maps.Copy(n.data, c.leader.data)
+		n.applied = c.leader.applied
 	}
 }
 
-// mayHaveDiverged reports whether n may have data that the leader does not have, because it
-// accepted writes alone.
+// mayHaveDiverged reports whether n may have data that the leader does not have, even if both have
+// applied the same number of writes. That needs EarlyAck, with which a deposed leader accepts
+// writes alone.
 func (n *node) mayHaveDiverged() bool { return n.store.behaviour.EarlyAck }
 
 // Cut implements [cluster.Host].
@@ -397,7 +398,7 @@ func (n *node) Crash(ctx context.Context) error {
 func (n *node) resume() {
 	if n.resumed != nil {
 		close(n.resumed)
-		n.resumed, n.waiting = nil, 0
+		n.resumed, n.waitingRequests = nil, 0
 	}
 }
 

@@ -24,7 +24,8 @@ func (*Store) Abilities() []sut.Ability {
 // AtomicRanges implements [sut.AtomicRanger].
 func (*Store) AtomicRanges() bool { return true }
 
-// read calls do with the leader's data, or with the node's own data if stale or LocalReads is set.
+// read calls do with the leader's data, or with the node's own data if stale is set or the
+// [Behaviour] allows a local read.
 func (c *conn) read(ctx context.Context, stale bool, do func(map[string]entry)) error {
 	return c.request(ctx, func(n *node) error {
 		lags := c.store.behaviour.LaggingReads && time.Since(n.lastWriteAt) < time.Second/2
@@ -103,7 +104,7 @@ func write[T any](
 			return err
 		}
 		id := [2]uint64{c.sessionID, c.requestSeq}
-		if old, known := n.responses[id]; known && !c.store.behaviour.TwiceApplied {
+		if old, isRetry := n.responses[id]; isRetry && !c.store.behaviour.TwiceApplied {
 			response = old.(T)
 			return nil
 		}
@@ -251,11 +252,12 @@ func (c *conn) Increment(ctx context.Context, key string, delta int64) (int64, e
 func (c *conn) Txn(ctx context.Context, t sut.Txn) (sut.TxnResult, error) {
 	return write(ctx, c, func(b *batch) (res sut.TxnResult, err error) {
 		res.Succeeded = true
-		for _, w := range t.If {
-			v := b.get(w.Key)
-			res.Succeeded = res.Succeeded && (w.Value == nil || v.Present && v.Data == *w.Value) &&
-				(w.Version == nil || v.Version == *w.Version) &&
-				(w.Exists == nil || v.Present == *w.Exists)
+		for _, condition := range t.If {
+			v := b.get(condition.Key)
+			res.Succeeded = res.Succeeded &&
+				(condition.Value == nil || v.Present && v.Data == *condition.Value) &&
+				(condition.Version == nil || v.Version == *condition.Version) &&
+				(condition.Exists == nil || v.Present == *condition.Exists)
 		}
 		steps := t.Then
 		if !res.Succeeded {
@@ -293,7 +295,8 @@ func (c *conn) step(b *batch, s sut.Step, i int) (v sut.Value) {
 
 // Once implements [sut.Retrier].
 func (c *conn) Once(context.Context) (sut.Conn, error) {
-	if c.lastSeq++; c.sessionID == 0 {
+	c.lastSeq++
+	if c.sessionID == 0 {
 		c.sessionID = c.store.sessions.Add(1)
 	}
 	view := *c

@@ -19,7 +19,7 @@ var (
 )
 
 // Spares implements [cluster.Reserve].
-func (m *fakeCluster) Spares() []sut.Node { return slices.Clone(m.spares) }
+func (c *fakeCluster) Spares() []sut.Node { return slices.Clone(c.spares) }
 
 // Join implements [cluster.Joiner]: the node starts without data.
 func (n *node) Join(ctx context.Context, _ sut.Command) error {

@@ -42,11 +42,11 @@ func makeGroup(run, node string) controlGroup {
 	name := filepath.Join("raftcheck-"+run, node)
 	var g controlGroup
 	var errs []error
-	own := cgroup.Own()
+	ownGroups := cgroup.Own()
 	if hasVersion1() {
 		for controller, dir := range map[string]*string{"freezer": &g.Freezer, "cpu": &g.CPU,
 			"memory": &g.Memory} {
-			path := filepath.Join(groupRoot, controller, own[controller])
+			path := filepath.Join(groupRoot, controller, ownGroups[controller])
 			if _, err := os.Stat(path); err != nil {
 				// In a container, the path of this process's group may exist only on the host.
 				path = filepath.Join(groupRoot, controller)
@@ -59,7 +59,7 @@ func makeGroup(run, node string) controlGroup {
 			*dir = path
 		}
 	} else {
-		errs = append(errs, g.makeUnified(own[""], name))
+		errs = append(errs, g.makeUnified(ownGroups[""], name))
 	}
 	if err := errors.Join(errs...); err != nil {
 		g.Missing, _, _ = strings.Cut(err.Error(), "\n") // the other errors have the same cause
@@ -77,18 +77,18 @@ func hasVersion1() bool {
 
 // makeUnified creates a control group of version 2, next to the group of this process: a group with
 // processes cannot enable controllers for groups below it.
-func (g *controlGroup) makeUnified(own, name string) error {
+func (g *controlGroup) makeUnified(ownGroup, name string) error {
 	base := groupRoot
 	if _, err := os.Stat(filepath.Join(base, "cgroup.controllers")); err != nil {
 		base = filepath.Join(groupRoot, "unified")
 	}
-	path := filepath.Join(base, filepath.Dir(own), name)
+	path := filepath.Join(base, filepath.Dir(ownGroup), name)
 	if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
 		return err
 	}
 	for _, c := range []string{"cpu", "memory"} {
-		for _, dir := range []string{filepath.Join(base, filepath.Dir(own)), filepath.Dir(path)} {
-			// The files checked below show whether that worked.
+		for _, dir := range []string{filepath.Join(base, filepath.Dir(ownGroup)), filepath.Dir(path)} {
+			// Enable the controller. Errors are ignored, since the files checked below show the result.
 			_ = os.WriteFile(filepath.Join(dir, "cgroup.subtree_control"), []byte("+"+c), 0)
 		}
 	}
@@ -237,7 +237,7 @@ func (g controlGroup) limit(l cluster.Limits) error {
 }
 
 // limitMemory limits the memory and, if supported, the sum of memory and swap. The limit of the sum
-// must never be below the limit of the memory.
+// must never be below the limit of the memory, so it is set last and removed first.
 func (g controlGroup) limitMemory(value string) error {
 	files := []string{"memory.limit_in_bytes", "memory.memsw.limit_in_bytes"}
 	if value == "-1" {
@@ -260,7 +260,8 @@ func writeIfExists(file, value string) error {
 	return writeVerified(file, value)
 }
 
-// writeVerified writes a value and reads it back; "-1" reads as a very large number.
+// writeVerified writes a value and checks that it reads back the same. It does not check "-1",
+// which may read back as a very large number.
 func writeVerified(file, value string) error {
 	if err := os.WriteFile(file, []byte(value), 0); err != nil {
 		return err

@@ -187,7 +187,7 @@ func (c *localCluster) tearDown() error {
 		errs = append(errs, s.Close())
 	}
 	for _, n := range c.nodes {
-		// Frozen processes cannot be killed.
+		// Thaw the node, since frozen processes cannot be killed.
 		errs = append(errs, n.group.freeze(context.Background(), false))
 		if n.agentStreams != nil {
 			errs = append(errs, n.agentStreams.Close())

@@ -63,7 +63,7 @@ func (n *node) startAgent(ctx context.Context) error {
 func (n *node) program() string { return cmp.Or(n.c.spec.Images[n.ID()], n.c.spec.Image) }
 
 // Start implements [pod.Runner].
-func (n *node) Start(ctx context.Context, s pod.Start) (running bool, err error) {
+func (n *node) Start(ctx context.Context, s pod.Start) (started bool, err error) {
 	data, err := n.mountDisk(ctx)
 	if err != nil {
 		return false, err

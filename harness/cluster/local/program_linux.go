@@ -36,11 +36,11 @@ func KeepProgramAs(path, name string) (string, error) {
 	if err := lockPrograms(unix.LOCK_SH); err != nil {
 		return "", &Error{Problem: "lock the copies of programs", Err: err, Advice: otherDiskAdvice}
 	}
-	kept, err := storeCopy(from, dir, name)
+	copyPath, err := storeCopy(from, dir, name)
 	if err != nil {
 		return "", &Error{Problem: "copy the node's program", Err: err, Advice: otherDiskAdvice}
 	}
-	return kept, nil
+	return copyPath, nil
 }
 
 // otherDiskAdvice is the advice for when the copies cannot be stored.
@@ -59,14 +59,14 @@ func storeCopy(from io.Reader, dir, name string) (string, error) {
 	if err := errors.Join(err, to.Chmod(0o755), to.Close()); err != nil {
 		return "", err
 	}
-	kept := filepath.Join(dir, digestDirName(sum), name)
-	if err := os.MkdirAll(filepath.Dir(kept), 0o755); err != nil {
+	copyPath := filepath.Join(dir, digestDirName(sum), name)
+	if err := os.MkdirAll(filepath.Dir(copyPath), 0o755); err != nil {
 		return "", err
 	}
-	if exists(kept) {
-		return kept, nil
+	if exists(copyPath) {
+		return copyPath, nil
 	}
-	return kept, os.Rename(to.Name(), kept)
+	return copyPath, os.Rename(to.Name(), copyPath)
 }
 
 // digestDirName returns the name of the folder for the copies of a program with that digest.
@@ -121,11 +121,12 @@ var partialCopy = regexp.MustCompile(`^new-\d+$`)
 // removeCopies removes the files in dir whose digest is the name of dir, then dir if it is empty.
 func removeCopies(dir string) error {
 	entries, err := os.ReadDir(dir)
-	errs, left := []error{err}, len(entries)
+	errs, entriesLeft := []error{err}, len(entries)
 	for _, e := range entries {
 		if path := filepath.Join(dir, e.Name()); e.Type().IsRegular() && isCopy(path) {
 			errs = append(errs, os.Remove(path))
-			if left--; left == 0 {
+			entriesLeft--
+			if entriesLeft == 0 {
 				errs = append(errs, os.Remove(dir))
 			}
 		}

@@ -35,8 +35,8 @@ const (
 	groupsName = "groups.json"
 )
 
-// runsDir returns the directory that contains the directories of all runs. It is not a temporary
-// directory, since that may be in memory, where syncs take no time.
+// runsDir returns the directory that contains the directories of all runs. It prefers the user's
+// cache to the temporary directory, which may be in memory, where syncs take no time.
 func runsDir(dir string) string {
 	if dir != "" {
 		return dir

@@ -54,8 +54,8 @@ func namespaceAdvice() string {
 		{"kernel/unprivileged_userns_clone", "0", "1"},
 		{"user/max_user_namespaces", "0", "10000"},
 	} {
-		now, err := os.ReadFile("/proc/sys/" + s.path)
-		if err == nil && strings.TrimSpace(string(now)) == s.forbids {
+		value, err := os.ReadFile("/proc/sys/" + s.path)
+		if err == nil && strings.TrimSpace(string(value)) == s.forbids {
 			return "run it as root, or allow user namespaces: sysctl " +
 				strings.ReplaceAll(s.path, "/", ".") + "=" + s.allows
 		}

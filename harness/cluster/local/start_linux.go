@@ -160,12 +160,12 @@ func mountData(dir, data string) error {
 			return err
 		}
 	}
-	for _, at := range []string{podDisk, podFaultFS} {
-		err := unix.Unmount(at, unix.MNT_DETACH)
+	for _, mountPoint := range []string{podDisk, podFaultFS} {
+		err := unix.Unmount(mountPoint, unix.MNT_DETACH)
 		// podFaultFS is mounted only if the disk supports faults.
-		isUnused := at == podFaultFS && (err == unix.EINVAL || err == unix.ENOENT)
+		isUnused := mountPoint == podFaultFS && (err == unix.EINVAL || err == unix.ENOENT)
 		if err != nil && !isUnused {
-			return fmt.Errorf("unmount %s: %w", at, err)
+			return fmt.Errorf("unmount %s: %w", mountPoint, err)
 		}
 	}
 	err := unix.Mount("", "/", "", unix.MS_REMOUNT|unix.MS_BIND|unix.MS_RDONLY, "")

@@ -10,23 +10,24 @@ import (
 )
 
 // watchChildren waits for the agent to report crashes of the node's child processes, and passes
-// each crash as a line to the log's line callback. It does nothing unless the run looks for fatal
-// signals. It returns at the agent's first error, at the latest when the connection is closed.
+// each crash to the harness as if the node had logged it. The line is not saved in the node's log
+// file. It does nothing unless the run looks for fatal signals. It returns at the agent's first
+// error, at the latest when the connection is closed.
 func (p *Pod) watchChildren(agent *wire.Client, log *Log) {
 	for log != nil && log.patterns.Named(logalarm.FatalSignal) != nil {
 		var crashes []childcrash.Crash
 		if err := agent.Call(context.Background(), childcrash.Op, nil, &crashes); err != nil {
-			why := err.Error()
+			reason := err.Error()
 			if e, ok := errors.AsType[*wire.Error](err); ok {
-				why = e.Text
+				reason = e.Text
 			}
 			p.mu.Lock()
-			p.unwatchedReason = why
+			p.unwatchedReason = reason
 			p.mu.Unlock()
 			return
 		}
 		for _, c := range crashes {
-			log.dispatchOnly(c.String())
+			log.notifyWithoutSaving(c.String())
 		}
 	}
 }

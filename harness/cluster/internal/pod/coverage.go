@@ -17,8 +17,9 @@ const pollInterval, maxPollInterval = 100 * time.Millisecond, 5 * time.Second
 // pollTimeout bounds a poll.
 const pollTimeout = 2 * time.Second
 
-// pollCoverage polls until an incarnation has ended, or the agent does not respond. Polling is
-// necessary because a process that crashes loses what it has counted since the last poll.
+// pollCoverage polls until an incarnation has ended, or the connection to the agent has closed.
+// Polling is necessary because a process that crashes loses what it has counted since the last
+// poll.
 func (p *Pod) pollCoverage(inc *incarnation) {
 	for wait := pollInterval; ; {
 		select {

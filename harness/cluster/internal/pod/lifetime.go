@@ -30,8 +30,8 @@ type incarnation struct {
 // code.
 func (inc *incarnation) describeExit(p *Pod, e End) cluster.Exit {
 	actions := inc.actions
-	byKill := e.Code == beside.KilledCode || e.Code == -1 // -1: unknown
-	if inc.killedSoleProcess && !byKill {
+	endedByKill := e.Code == beside.KilledCode || e.Code == -1 // -1: unknown
+	if inc.killedSoleProcess && !endedByKill {
 		actions.Killed, actions.PowerFailed = false, false
 	}
 	actions.DiskBroken = p.DiskExcuses(e.At)
@@ -39,7 +39,8 @@ func (inc *incarnation) describeExit(p *Pod, e End) cluster.Exit {
 		BadDisk:    actions.DiskBroken,
 		Asked:      actions.Killed || actions.Terminated || actions.DiskBroken,
 		Terminated: actions.Terminated && e.Code != beside.KilledCode}
-	// Some engines do not report out-of-memory kills. If the memory was limited, the kernel did it.
+	// Some engines do not report out-of-memory kills. So if the memory was limited, a SIGKILL that
+	// the harness did not send counts as such a kill.
 	x.OOM = !x.Asked && (e.OOM || e.Code == beside.KilledCode && actions.MemoryLimited)
 	x.Actions.MemoryLimited = actions.MemoryLimited && x.OOM // a limit explains only OOM kills
 	return x
@@ -114,8 +115,8 @@ func (p *Pod) Signal(ctx context.Context, sig cluster.Signal) error {
 	})
 }
 
-// Crash kills the node's processes without a record of that, so that its exit is reported like the
-// exit of a node that died by itself.
+// Crash kills the node's processes without recording the kill, so that the exit is reported like
+// the exit of a node that died by itself.
 func (p *Pod) Crash(ctx context.Context) error {
 	return p.change("crash", func() error {
 		_, err := p.Agent.Signal(ctx, string(cluster.Kill))
@@ -137,8 +138,8 @@ func (p *Pod) kill(ctx context.Context) error {
 			}
 			p.frozen = false
 		}
-		n, err := p.Agent.Signal(ctx, string(cluster.Kill))
-		return len(n.Processes), err
+		status, err := p.Agent.Signal(ctx, string(cluster.Kill))
+		return len(status.Processes), err
 	})
 }
 
@@ -149,10 +150,10 @@ func (p *Pod) killWith(ctx context.Context, how cluster.Actions, killAll func() 
 ) error {
 	p.mu.Lock()
 	wasFrozen := p.frozen
-	killed, err := killAll()
-	if inc := p.current; inc != nil && (killed > 0 || wasFrozen || err != nil) {
+	killedCount, err := killAll()
+	if inc := p.current; inc != nil && (killedCount > 0 || wasFrozen || err != nil) {
 		inc.actions.Killed, inc.actions.PowerFailed = true, how.PowerFailed
-		inc.killedSoleProcess = killed == 1 && !wasFrozen && err == nil
+		inc.killedSoleProcess = killedCount == 1 && !wasFrozen && err == nil
 	}
 	p.mu.Unlock()
 	if err != nil {
@@ -167,11 +168,11 @@ func (p *Pod) terminate(ctx context.Context, gracePeriod time.Duration) error {
 	if p.isFrozen() { // frozen processes do not handle signals
 		return p.kill(ctx)
 	}
-	n, err := p.Agent.State(ctx)
+	status, err := p.Agent.State(ctx)
 	if err != nil {
 		return err
 	}
-	if n.State != wire.Gone {
+	if status.State != wire.Gone {
 		p.mu.Lock()
 		if p.current != nil {
 			p.current.actions.Terminated = true

@@ -21,7 +21,8 @@ func (l *Lines) Add(chunk []byte) error {
 	if end > 0 {
 		err = l.write(chunk[:end])
 	}
-	if l.partial = append(l.partial, chunk[end:]...); err == nil && len(l.partial) >= maxLineBytes {
+	l.partial = append(l.partial, chunk[end:]...)
+	if err == nil && len(l.partial) >= maxLineBytes {
 		err = l.End()
 	}
 	return err

@@ -92,10 +92,10 @@ func (l *Log) Write(lines []byte) (int, error) {
 	return len(lines), nil
 }
 
-// dispatchOnly passes a line of the harness to the line callback, but does not write it to the
-// file. The file must end with the node's own last line, because that line identifies the cause of
-// an exit.
-func (l *Log) dispatchOnly(line string) {
+// notifyWithoutSaving passes a line of the harness to the line callback, but does not write it to
+// the file. The file must end with the node's own last line, because that line identifies the cause
+// of an exit.
+func (l *Log) notifyWithoutSaving(line string) {
 	text := []byte(line)
 	if l.hideSecrets != nil {
 		text = l.hideSecrets(text)
@@ -167,25 +167,25 @@ func (l *Log) shorten() (err error) {
 	if err := l.keepAlarms(removed); err != nil {
 		return err
 	}
-	kept := "," + logalarm.Kept
+	alarmsKeptField := "," + logalarm.Kept
 	if l.lostAlarms {
-		kept = ""
+		alarmsKeptField = ""
 	}
 	// The notice is an event of the node's trace, so that readers of the trace know about the gap.
 	notice := fmt.Sprintf("%s{\"seq\":1,\"node\":%q,\"ev\":\"cut\",\"detail\":\"raftcheck cut %d "+
 		"bytes here: this log had grown beyond the %d of --node-log-limit\"%s}\n",
-		l.alarms, l.id, l.cutBytes, l.limit, kept)
-	next, err := os.OpenFile(l.path+".new", os.O_CREATE|os.O_TRUNC|os.O_RDWR|os.O_APPEND, 0o644)
+		l.alarms, l.id, l.cutBytes, l.limit, alarmsKeptField)
+	newFile, err := os.OpenFile(l.path+".new", os.O_CREATE|os.O_TRUNC|os.O_RDWR|os.O_APPEND, 0o644)
 	if err != nil {
 		return err
 	}
-	size, err := io.Copy(next, io.MultiReader(io.NewSectionReader(l.file, 0, l.headSize),
+	size, err := io.Copy(newFile, io.MultiReader(io.NewSectionReader(l.file, 0, l.headSize),
 		strings.NewReader(notice), io.NewSectionReader(l.file, tailStart, l.size-tailStart)))
-	if err = errors.Join(err, next.Close()); err == nil {
-		err = l.replaceFile(next.Name())
+	if err = errors.Join(err, newFile.Close()); err == nil {
+		err = l.replaceFile(newFile.Name())
 	}
 	if err != nil {
-		return errors.Join(fmt.Errorf("shorten %s: %w", l.path, err), os.Remove(next.Name()))
+		return errors.Join(fmt.Errorf("shorten %s: %w", l.path, err), os.Remove(newFile.Name()))
 	}
 	l.size, l.tailOffset = size, l.headSize+int64(len(notice))
 	return l.times.Cut(l.headSize, tailStart, l.tailOffset)
@@ -209,7 +209,7 @@ func (l *Log) keepAlarms(part io.Reader) error {
 	for lines.Scan() {
 		line := lines.Bytes()
 		switch p := l.patterns.Find(line).Pattern; {
-		case p == nil || p.Kind.Timed():
+		case p == nil || p.Kind.Timed(): // a timed alarm is already in the history
 		case int64(len(l.alarms)+len(line)) >= l.limit/8:
 			l.lostAlarms = true
 		default:

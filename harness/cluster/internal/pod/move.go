@@ -17,14 +17,14 @@ import (
 var _ cluster.Mover = (*Pod)(nil)
 
 // Move implements [cluster.Mover].
-func (p *Pod) Move(ctx context.Context, away bool) (at netip.Addr, err error) {
-	other, ok := secondAddress(p.Node.Addr)
+func (p *Pod) Move(ctx context.Context, away bool) (newAddr netip.Addr, err error) {
+	second, ok := secondAddress(p.Node.Addr)
 	if !ok {
-		return at, cluster.Unable{Err: errors.New("the network has no free address for this node")}
+		return newAddr, cluster.Unable{Err: errors.New("the network has no free address for this node")}
 	}
-	args := wire.MoveArgs{From: other, To: p.Node.Addr}
+	args := wire.MoveArgs{From: second, To: p.Node.Addr}
 	if away {
-		args = wire.MoveArgs{From: p.Node.Addr, To: other}
+		args = wire.MoveArgs{From: p.Node.Addr, To: second}
 	}
 	return args.To, p.change("move", func() error {
 		err := p.Agent.Move(ctx, args)
@@ -38,8 +38,8 @@ func (p *Pod) Move(ctx context.Context, away bool) (at netip.Addr, err error) {
 // MoveBack gives the pod its original address again if [Pod.Move] has changed it. It does not
 // update the address in the node's command, so call it only at the end of a run.
 func (p *Pod) MoveBack(ctx context.Context) error {
-	if other, ok := secondAddress(p.Node.Addr); ok {
-		return p.Agent.Move(ctx, wire.MoveArgs{From: other, To: p.Node.Addr})
+	if second, ok := secondAddress(p.Node.Addr); ok {
+		return p.Agent.Move(ctx, wire.MoveArgs{From: second, To: p.Node.Addr})
 	}
 	return nil
 }
@@ -47,7 +47,7 @@ func (p *Pod) MoveBack(ctx context.Context) error {
 // secondAddress returns the address to which [Pod.Move] moves a node. These addresses come after
 // the original addresses of all possible nodes. ok is false if the address does not fit into the
 // subnet.
-func secondAddress(first netip.Addr) (other netip.Addr, ok bool) {
+func secondAddress(first netip.Addr) (second netip.Addr, ok bool) {
 	n := int(first.As4()[3]) + maxNodes
 	return Address(netip.PrefixFrom(first, 24), n), n < math.MaxUint8
 }

@@ -20,7 +20,7 @@ type Pipes struct {
 	pipes map[*os.File]*Lines
 	buf   []byte
 
-	copying sync.WaitGroup
+	copiers sync.WaitGroup
 }
 
 // NewPipes returns Pipes that write complete lines to log. They must be closed.
@@ -38,7 +38,7 @@ func (p *Pipes) Open() (*os.File, error) {
 	p.mu.Lock()
 	p.pipes[r] = &Lines{Log: p.log}
 	p.mu.Unlock()
-	p.copying.Go(func() { p.copy(r) })
+	p.copiers.Go(func() { p.copy(r) })
 	return w, nil
 }
 
@@ -108,5 +108,5 @@ func (p *Pipes) Close() {
 		_ = r.SetReadDeadline(time.Now()) // pipes support deadlines
 	}
 	p.mu.Unlock()
-	p.copying.Wait()
+	p.copiers.Wait()
 }

@@ -126,16 +126,17 @@ func (p *Pod) wipe(ctx context.Context) error {
 }
 
 // Upgrade implements [cluster.Upgrader].
-func (p *Pod) Upgrade() (isNew bool) {
+func (p *Pod) Upgrade() (willUpgrade bool) {
 	if p.hasOwnBuild {
 		return false
 	}
 	_ = p.WithLock(func() error {
 		next := p.set.spec.Next
-		if isNew = p.upgrade == originalBuild && next != "" && next != p.set.spec.Image; isNew {
+		willUpgrade = p.upgrade == originalBuild && next != "" && next != p.set.spec.Image
+		if willUpgrade {
 			p.upgrade = upgradePending
 		}
 		return nil
 	})
-	return isNew
+	return willUpgrade
 }
