@@ -18,7 +18,8 @@ var directWriters = map[string]string{
 		harness/cluster/docker/services.go harness/internal/crashphase/save.go`,
 	"it writes no text of a real store": `harness/cluster/docker/lock_unix.go harness/cluster/fake
 		harness/cluster/local harness/internal/logtimes harness/scratch internal/observe/coverage/files.go
-		internal/files/yamldoc/text.go internal/testkit/findingtest internal/files/owned internal/host/process internal/files/runsdir
+		internal/files/yamldoc/text.go internal/testkit/findingtest internal/files/owned
+		internal/host/process internal/files/runsdir
 		internal/testkit/sqltest linearizability/simulate harness/cluster/attach/command.go`,
 	"it writes sources, builds and their logs, or unpacks a run": `cmd/raftcheck/internal/command/bisect
 		cmd/raftcheck/internal/setup/provision/sources.go harness/store/pack.go`,

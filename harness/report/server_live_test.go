@@ -17,19 +17,19 @@ import (
 var growing string
 
 func TestSiteShowsARunInProgress(t *testing.T) {
-	alive := map[string]bool{"working": true, "judged": true}
+	alive := map[string]bool{"working": true, "checking": true}
 	done := growing[:strings.LastIndex(growing, "\n")+1] + `{"complete":true,"ops":5}`
 	site := report.Site{Log: slog.New(slog.DiscardHandler), Store: fstest.MapFS{
 		"working/history.jsonl":  {Data: []byte(growing)},
 		"working/raftcheck.log":  {Data: []byte("<script>said</script>\n")},
-		"judged/history.jsonl":   {Data: []byte(done)},
+		"checking/history.jsonl": {Data: []byte(done)},
 		"finished/history.jsonl": {Data: []byte(done)},
 		"begun/history.jsonl":    {},
 	}, Running: func(id string) bool { return alive[id] }}
 	for id, want := range map[string][]string{
 		"working": {"<h1>RUNNING</h1>", "1.500 s", "1 ok, 0 fail, 0 info", "n2 in term 4", "pause n1",
 			`http-equiv="refresh"`, "&lt;script&gt;said"},
-		"judged":   {"<h1>JUDGING</h1>", `http-equiv="refresh"`},
+		"checking": {"<h1>JUDGING</h1>", `http-equiv="refresh"`},
 		"finished": {"<h1>KILLED</h1>", "raftcheck check finished"},
 		"begun":    {"<h1>KILLED</h1>", "Nothing has happened yet"},
 	} {

@@ -72,7 +72,7 @@ func controlsCmd() *cobra.Command {
 	})
 	f.DurationVar(&budget, "budget", 0, fmt.Sprintf(
 		"time limit for the whole command (default: %.0fm for each system)", controlsBudget.Minutes()))
-	// Each control has a plan of its own.
+	// Each control has a plan of its own, so these flags do not apply.
 	hideFlags(f, "keep", "upgrade-to", "long-fault", "max-concurrent-faults", "on-events", "event",
 		"crash-states", "crash-points")
 	f.Lookup("time-limit").Usage = "the time limit of your usual test; most controls run for " +
@@ -100,13 +100,13 @@ func runControls(cmd *cobra.Command, opts *testOptions, budget time.Duration, ar
 	end := began.Add(cmp.Or(budget, controlsBudget*time.Duration(len(setups))))
 	terminal.ProgressOf(ctx).SetDeadline(end)
 	for i, setup := range setups {
-		share := max(time.Until(end), 0) / time.Duration(len(setups)-i)
+		timeShare := max(time.Until(end), 0) / time.Duration(len(setups)-i)
 		fmt.Fprintf(env.Stderr, "running the controls of %s for at most %v\n",
-			report.Printable(setup.System), share.Round(time.Second))
-		done, runErr := controls.Run(ctx, env, setup, controls.Names(),
+			report.Printable(setup.System), timeShare.Round(time.Second))
+		results, runErr := controls.Run(ctx, env, setup, controls.Names(),
 			controls.Options{Jobs: campaign.MaxClusters(explore.Nodes), Out: out,
-				Until: time.Now().Add(share)})
-		all, err = append(all, done...), errors.Join(err, runErr)
+				Until: time.Now().Add(timeShare)})
+		all, err = append(all, results...), errors.Join(err, runErr)
 	}
 	for i := range all {
 		all[i].Accepted = slices.Contains(accepted, all[i].Name)
@@ -132,14 +132,14 @@ func controlSetups(
 		if !flags.Changed("seed") {
 			opts.cfg.Seed = newSeed()
 		}
-		return suite.ControlSetups(envOf(cmd), args[0], suite.Options{Known: opts.known,
+		return suite.ControlSetups(envOf(cmd), args[0], suite.Options{Known: opts.knownFile,
 			Seed: opts.cfg.Seed, Overrides: flags, Fake: opts.cfg.Fake})
 	}
 	q, err := opts.request(cmd, flags)
 	if err != nil {
 		return nil, nil, err
 	}
-	issues, err := knownissue.Read(opts.known, time.Now())
+	issues, err := knownissue.Read(opts.knownFile, time.Now())
 	if err != nil {
 		return nil, nil, exit.Usagef("docs/CI.md shows such a file", "%w", err)
 	}

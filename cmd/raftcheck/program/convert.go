@@ -70,7 +70,9 @@ func convertCmd() *cobra.Command {
 			}
 			terminal.PrintNotes(cmd.ErrOrStderr(), reading.Notes)
 			for _, q := range reading.Questions {
-				if !q.Valid { // the new file could record only one interpretation
+				if !q.Valid {
+					// The wrong interpretation could cause a false INVALID verdict, and the new file can
+					// record only one interpretation. The user must therefore choose.
 					return exit.Usagef(q.Hint, "%s", q.Text)
 				}
 				terminal.PrintNotes(cmd.ErrOrStderr(), []string{q.Text})

@@ -29,9 +29,9 @@ import (
 
 func doctorCmd() *cobra.Command {
 	var (
-		opts     doctor.MeasureOptions
-		names    []string
-		testOpts testOptions
+		opts       doctor.MeasureOptions
+		faultNames []string
+		testOpts   testOptions
 	)
 	testOpts.mayAttach = true
 	testFlags := testOpts.flags()
@@ -63,7 +63,7 @@ func doctorCmd() *cobra.Command {
 				return doctor.Examine(cmd.Context(), cmd.OutOrStdout(), log)
 			}
 			var err error
-			if opts.Faults, err = nemesis.Select(names, config.Default().Nodes); err != nil {
+			if opts.Faults, err = nemesis.Select(faultNames, config.Default().Nodes); err != nil {
 				return exit.Usagef("raftcheck list", "--faults: %v", err)
 			}
 			opts.Watch = func(limit time.Duration) (run.Watch, func()) {
@@ -79,7 +79,7 @@ func doctorCmd() *cobra.Command {
 		"with --measure, time limit for each fault on each runtime")
 	f.StringSliceVar(&opts.Runtimes, "runtime", []string{"docker", "local"},
 		"where nodes run, with --system or --measure")
-	f.StringSliceVar(&names, "faults", []string{"all"}, "with --measure, the faults to try")
+	f.StringSliceVar(&faultNames, "faults", []string{"all"}, "with --measure, the faults to try")
 	f.BoolVar(&opts.Markdown, "markdown", false, "with --measure, print Markdown")
 	for _, name := range []string{"system", "system-option", "binary", "image", "dockerfile",
 		"workload", "runs-dir", "boot-limit"} {
@@ -111,23 +111,23 @@ func trySystem(
 	}
 	faults, searchCfg := doctor.AdminFaults(system), explore.Defaults(opts.cfg)
 	opts.cfg.Nodes = 3 // unless a Compose file sets the number
-	set := map[string]string{
+	flagValues := map[string]string{
 		"faults":     cmp.Or(strings.Join(faults, ","), "none"),
 		"time-limit": fmt.Sprintf("%ds", 3+3*len(faults)), "fault-interval": "2s",
 		"runs-dir": filepath.Join(opts.cfg.Store, "doctor"), // so that its run is not the latest
 	}
 	if cmd.Flags().Changed("runtime") && len(runtimes) > 0 {
-		set["runtime"] = runtimes[0]
+		flagValues["runtime"] = runtimes[0]
 	}
-	if running := attachspec.Of(system); running != nil {
-		if err := doctor.CheckCommands(cmd.Context(), running); err != nil {
+	if attachedCluster := attachspec.Of(system); attachedCluster != nil {
+		if err := doctor.CheckCommands(cmd.Context(), attachedCluster); err != nil {
 			return err
 		}
 		if !flags.Changed("boot-limit") {
-			set["boot-limit"] = idleBootTimeout.String()
+			flagValues["boot-limit"] = idleBootTimeout.String()
 		}
 	}
-	for name, value := range set {
+	for name, value := range flagValues {
 		if err := flags.Set(name, value); err != nil {
 			return err
 		}

@@ -30,8 +30,9 @@ func hiddenCmds() []*cobra.Command {
 		cobra.MinimumNArgs(1), func(_ *cobra.Command, args []string) error { return agent.Gate(args) })
 	launcher.DisableFlagParsing = true // the flags are those of the program
 
-	// The reaper waits during a run, and removes everything that the run created once its harness
-	// has exited. The harness keeps its standard input open.
+	// The reaper waits during a run, and removes everything that the run created once its harness has
+	// exited. The harness holds the reaper's standard input open, so the end of that input signals
+	// the exit.
 	inNamespaces := false
 	reaper := hidden("guardian RUN", "clean up after a raftcheck that died", cobra.ExactArgs(1),
 		func(cmd *cobra.Command, args []string) error {
@@ -65,10 +66,11 @@ func hiddenCmds() []*cobra.Command {
 const driverGCPercent = 400
 
 // runAgent runs the agent beside a node. As process 1 of a pod it does not exit when its input
-// ends, since the namespaces of the node exist only as long as it does.
+// ends, because the node's namespaces would disappear with it.
 func runAgent(cmd *cobra.Command, _ []string) error {
-	// An agent's heap is tiny, unless it holds crash states. The ballast keeps collections of a tiny
-	// heap rare without multiplying a large heap. It is never touched, so it takes no memory.
+	// An agent that holds crash states has a large heap, which needs a low GOGC. Other agents have a
+	// tiny heap, which a low GOGC would collect too often. An unused allocation, the ballast, makes
+	// those collections rare. It is never touched, so it takes no physical memory.
 	const ballastBytes, gcPercent = 24 << 20, 50
 	defer runtime.KeepAlive(make([]byte, ballastBytes))
 	debug.SetGCPercent(gcPercent)

@@ -65,13 +65,13 @@ func initCmd() *cobra.Command {
 			return nil
 		},
 	}
-	f, all := cmd.Flags(), settings.Flags(&cfg)
+	f, runFlags := cmd.Flags(), settings.Flags(&cfg)
 	f.BoolVar(&wantSuite, "suite", false, "print a suite file, for raftcheck suite")
 	f.BoolVar(&wantSettings, "settings", false,
 		"print a file for --config, with all settings and their meaning")
-	all.DurationVar(&budget, "budget", 0, "time limit for the night (default: 1h)")
+	runFlags.DurationVar(&budget, "budget", 0, "time limit for the night (default: 1h)")
 	for _, name := range suiteFlags {
-		flag := all.Lookup(name)
+		flag := runFlags.Lookup(name)
 		flag.Usage = "with --suite, " + flag.Usage
 		f.AddFlag(flag)
 	}

@@ -69,22 +69,22 @@ func openSystem(c catalog.Catalog, cfg config.Config) (catalog.Catalog, sut.Syst
 
 // summaryOf describes a system. It starts no node.
 func summaryOf(c catalog.Catalog, s sut.System) *systemSummary {
-	sum := &systemSummary{Name: s.Name(), Abilities: sut.Abilities(s),
+	summary := &systemSummary{Name: s.Name(), Abilities: sut.Abilities(s),
 		Capabilities: catalog.Capabilities(s), Warnings: c.AdapterWarnings(s)}
 	caps := capability.Of(s)
-	sum.isFile, sum.lacksCAS = caps.Described, caps.Lacks("cas")
-	sum.Kinds, sum.Sharded = caps.Kinds, caps.Sharded
+	summary.isFile, summary.lacksCAS = caps.Described, caps.Lacks("cas")
+	summary.Kinds, summary.Sharded = caps.Kinds, caps.Sharded
 	for _, w := range c.Workloads() {
 		unsupported := cmp.Or(workloads.Fits(w, s), workloads.CanJudge(w, caps.Promises))
-		sum.Workloads = append(sum.Workloads, supportOf(w.Name(), unsupported))
+		summary.Workloads = append(summary.Workloads, supportOf(w.Name(), unsupported))
 	}
 	for _, f := range c.Faults().Faults() {
-		sum.Faults = append(sum.Faults, supportOf(f.Name(), nemesis.Suits(f, s)))
+		summary.Faults = append(summary.Faults, supportOf(f.Name(), nemesis.Suits(f, s)))
 		if slices.Contains(caps.Without, f.Name()) && nemesis.Suits(f, s) == nil {
-			sum.LeftOut = append(sum.LeftOut, f.Name())
+			summary.LeftOut = append(summary.LeftOut, f.Name())
 		}
 	}
-	return sum
+	return summary
 }
 
 func (s *systemSummary) writeText(out io.Writer) error {
@@ -154,7 +154,7 @@ func writeInterfaces(out io.Writer, all []catalog.Capability) error {
 // writeSupport lists the supported names, and then the other names grouped by what they need.
 func (s *systemSummary) writeSupport(out io.Writer, kind string, all []support) {
 	var supported, reasons []string
-	lacking := map[string][]string{} // by reason, the names
+	namesByReason := map[string][]string{}
 	for _, item := range all {
 		if item.Supported {
 			supported = append(supported, item.Name)
@@ -164,7 +164,8 @@ func (s *systemSummary) writeSupport(out io.Writer, kind string, all []support) 
 		if at := strings.Index(reason, " needs "); at >= 0 { // the name comes before that
 			reason = reason[at+1:]
 		}
-		if lacking[reason] = append(lacking[reason], item.Name); len(lacking[reason]) == 1 {
+		namesByReason[reason] = append(namesByReason[reason], item.Name)
+		if len(namesByReason[reason]) == 1 {
 			reasons = append(reasons, reason)
 		}
 	}
@@ -179,7 +180,7 @@ func (s *systemSummary) writeSupport(out io.Writer, kind string, all []support) 
 		fmt.Fprintf(out, "\n%s that it does not support\n", kind)
 	}
 	for _, reason := range reasons {
-		writeWrapped(out, "  ", lacking[reason])
+		writeWrapped(out, "  ", namesByReason[reason])
 		writeWrapped(out, "      ", strings.Fields(reason))
 	}
 }

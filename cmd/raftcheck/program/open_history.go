@@ -99,7 +99,8 @@ func findHistory(dir string, opts *run.CheckOptions) (err error) {
 	if runs, _ := store.List(dir); err == nil || len(runs) > 0 {
 		return nil
 	}
-	if opts.Files, err = importer.FindFiles(dir); len(opts.Files) == 1 {
+	opts.Files, err = importer.FindFiles(dir)
+	if len(opts.Files) == 1 {
 		opts.ChosenFile, opts.Files = opts.Files[0], nil
 	}
 	return err
@@ -144,8 +145,8 @@ func openAndCheck(
 	return checked, err
 }
 
-// untilInterrupted returns the results of work, or an error as soon as ctx is done, even if work
-// does not notice that, as when it checks a long history.
+// untilInterrupted returns the results of work, or an error as soon as ctx is done. It does not
+// wait for work to stop, because the check of a long history may not notice ctx for some time.
 func untilInterrupted[T any](ctx context.Context, work func() (T, error)) (result T, err error) {
 	type results struct {
 		result T

@@ -128,7 +128,8 @@ func runReplay(cmd *cobra.Command, args []string, opts reproduce.ReplayOptions) 
 	env := envOf(cmd)
 	env.Catalog, opts.Jobs = env.Catalog.WithNamed(opts.System, nil), jobs
 	if isRun(args[0]) {
-		if opts.UntilProved = !changed("runs"); changed("runs") && !changed("search-budget") {
+		opts.UntilProved = !changed("runs")
+		if changed("runs") && !changed("search-budget") {
 			opts.Search = 0
 		}
 		return reproduce.Replay(cmd.Context(), env, args[0], opts)

@@ -95,14 +95,15 @@ func (w With) execute(
 		}
 	}()
 	ctx = context.WithValue(ctx, envKey{}, run.Env{Catalog: c, Machine: machine})
-	root, parsed := newRoot(), false
+	root, argsParsed := newRoot(), false
 	root.SetArgs(args)
 	root.SetIn(stdin)
 	root.SetOut(stdout)
 	root.SetErr(stderr)
 	stopProgress := func() {}
 	root.PersistentPreRun = func(cmd *cobra.Command, _ []string) {
-		if parsed = true; !cmd.Hidden { // helper processes set their own timers
+		argsParsed = true
+		if !cmd.Hidden { // helper processes set their own timers
 			process.RelaxAllTimers()
 			progress := terminal.NewProgress(stdout, stderr)
 			stderr = progress.Guard(stderr)
@@ -116,7 +117,7 @@ func (w With) execute(
 	err = root.ExecuteContext(ctx)
 	stopProgress()
 	if _, hasExitCode := errors.AsType[exit.Error](err); err != nil && !hasExitCode {
-		if !parsed {
+		if !argsParsed {
 			err = exit.With(exit.Usage, exit.WithHint(err, "raftcheck --help"))
 		} else if ctx.Err() != nil && errors.Is(err, context.Canceled) {
 			err = exit.With(exit.Interrupted, nil)
@@ -207,8 +208,8 @@ func noSuchCommand(cmd *cobra.Command, args []string) error {
 		return nil
 	}
 	advice := "raftcheck --help lists the commands"
-	if near := cmd.SuggestionsFor(args[0]); len(near) > 0 {
-		advice = "did you mean " + strings.Join(near, " or ") + "?"
+	if suggestions := cmd.SuggestionsFor(args[0]); len(suggestions) > 0 {
+		advice = "did you mean " + strings.Join(suggestions, " or ") + "?"
 	}
 	if cmd.Flags().Lookup(args[0]) != nil {
 		advice = "did you mean --" + args[0] + "?"
@@ -221,7 +222,7 @@ func runsDirFlag(f *pflag.FlagSet, dir *string) {
 	f.StringVar(dir, "runs-dir", config.Default().Store, "directory in which runs are saved")
 }
 
-// fakeFlag adds the hidden flag --fake, see [config.Config].
+// fakeFlag adds the hidden flag --fake, which enables bugs in the store of the fake runtime.
 func fakeFlag(f *pflag.FlagSet, bugs *string) {
 	f.StringVar(bugs, "fake", "", "bugs to enable in the store of the fake runtime")
 	hideFlags(f, "fake")

@@ -50,6 +50,7 @@ func suiteCmd() *cobra.Command {
 					"suite does not take --%s",
 					suiteSystemFlags[i])
 			}
+			// With --init there must be no argument, and otherwise exactly one.
 			if printFile == (len(args) == 0) && len(args) <= 1 {
 				return nil
 			}
@@ -72,15 +73,15 @@ func suiteCmd() *cobra.Command {
 			return suite.Run(cmd.Context(), envOf(cmd), args[0], opts)
 		},
 	}
-	f, all := cmd.Flags(), settings.Flags(&cfg)
+	f, runFlags := cmd.Flags(), settings.Flags(&cfg)
 	f.BoolVar(&printFile, "init", false, "the former name of raftcheck init --suite")
 	for _, name := range suiteSystemFlags {
-		f.AddFlag(all.Lookup(name))
+		f.AddFlag(runFlags.Lookup(name))
 	}
 	hideFlags(f, append([]string{"init"}, suiteSystemFlags...)...)
 	opts.Overrides = pflag.NewFlagSet("over", pflag.ContinueOnError)
 	for _, name := range []string{"runs-dir", "runtime", "time-limit"} {
-		opts.Overrides.AddFlag(all.Lookup(name))
+		opts.Overrides.AddFlag(runFlags.Lookup(name))
 	}
 	addSuiteFlags(f, &opts)
 	cmd.AddCommand(suiteMergeCmd(), suiteCloseCmd())

@@ -25,13 +25,13 @@ import (
 
 // testOptions are the options of `raftcheck test`.
 type testOptions struct {
-	cfg                  config.Config
-	configFile, known    string
-	json, quiet, verbose bool
-	failFast             bool
-	digests              []string
-	positions            settings.Positions // set by [testOptions.request]
-	mayAttach            bool               // the command works on a running cluster
+	cfg                   config.Config
+	configFile, knownFile string
+	json, quiet, verbose  bool
+	failFast              bool
+	digests               []string
+	positions             settings.Positions // set by [testOptions.request]
+	mayAttach             bool               // the command works on a running cluster
 }
 
 // flags returns the flags of `raftcheck test`.
@@ -43,7 +43,7 @@ func (o *testOptions) flags() *pflag.FlagSet {
 	f.AddFlagSet(settings.Flags(&o.cfg))
 	describeDefault(f, fmt.Sprint(o.cfg.Nodes, ", or what the system file says"), "nodes")
 	f.StringVar(&o.configFile, "config", "", "a settings file (YAML); flags take precedence")
-	f.StringVar(&o.known, "known", "", knownUsage)
+	f.StringVar(&o.knownFile, "known", "", knownUsage)
 	f.BoolVar(&o.failFast, "fail-fast", false, "end the run at the first anomaly (registers only)")
 	f.StringSliceVar(&o.digests, run.DigestFlag, nil,
 		"run only if the build's digest (shown in reports) has this prefix")
@@ -57,6 +57,8 @@ func (o *testOptions) flags() *pflag.FlagSet {
 
 // request returns the requested run once flags have been parsed. Every error is a usage error.
 func (o *testOptions) request(cmd *cobra.Command, flags *pflag.FlagSet) (q run.Request, err error) {
+	// system and options hold only what the user has given, in flags or in a settings file. A run may
+	// attach to a running cluster only with these values, never with those of a saved run.
 	system, options := "", maps.Clone(o.cfg.SystemOptions)
 	if flags.Changed("system") {
 		system = o.cfg.System
@@ -167,7 +169,7 @@ func newSeed() uint64 {
 
 // runTest is `raftcheck test` with parsed arguments.
 func runTest(cmd *cobra.Command, q run.Request, opts testOptions) error {
-	issues, err := knownissue.Read(opts.known, time.Now())
+	issues, err := knownissue.Read(opts.knownFile, time.Now())
 	if err != nil {
 		return exit.Usagef("docs/CI.md describes such a file", "%w", err)
 	}
@@ -199,7 +201,7 @@ func runTest(cmd *cobra.Command, q run.Request, opts testOptions) error {
 	for _, line := range res.Coverage.Lines(res.Dir) {
 		fmt.Fprintf(cmd.ErrOrStderr(), "coverage: %s\n", terminal.Sanitize(line))
 	}
-	if opts.known == "" || res.Outcome() != report.RunInvalid || res.Failure != nil {
+	if opts.knownFile == "" || res.Outcome() != report.RunInvalid || res.Failure != nil {
 		return exitErrorFor(res)
 	}
 	outcome, names := issues.OutcomeOf(res.Report)

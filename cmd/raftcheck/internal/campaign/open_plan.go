@@ -117,7 +117,7 @@ func OpenPlan(
 		return nil, fmt.Errorf("%s: %w", saved.ID(), err)
 	}
 	v, err := p.savedVerdict(ctx, env, saved)
-	p.Evidence, p.Until = run.EvidenceIn(h, v), firstViolation(v)
+	p.Evidence, p.Until = run.EvidenceFromHistory(h, v), firstViolation(v)
 	if names := p.Evidence.Failures(); names != nil {
 		p.Target = failure.TargetOf(p.Evidence, names...)
 		p.Target.RestrictFaults(KindsOf(p.Schedule.Steps))

@@ -34,15 +34,15 @@ func (r *activeRun) harnessTest(ctx context.Context, h history.Header) *harness.
 	c := r.Config
 	events := &nemesis.Events{}
 	ops := r.Workload.Operations(newRand(c.Seed, "operations"), r.load())
-	supported := generator.Without(func(op history.Op) bool { return r.lacksFunction(op.F) }, ops)
-	rateLimited := generator.Waves(c.Rate, c.Load.Burst, c.Load.BurstEvery, newRand(c.Seed, "pace"),
-		supported)
+	supportedOps := generator.Without(func(op history.Op) bool { return r.lacksFunction(op.F) }, ops)
+	rateLimitedOps := generator.Waves(c.Rate, c.Load.Burst, c.Load.BurstEvery, newRand(c.Seed, "pace"),
+		supportedOps)
 	clients, _ := c.Clients() // Resolve has checked this
 	test := &harness.Test{
 		Runtime: r.nodes.Runtime,
 		Spec: cluster.Spec{
-			// Runs of different stores may begin in the same second with the same seed, and must not use
-			// each other's cluster.
+			// Runs in different runs directories have the same ID if they begin in the same second with
+			// the same workload and seed. The process ID keeps their clusters apart.
 			Run:    r.dir.ID() + "-" + strconv.Itoa(os.Getpid()),
 			System: r.System, Image: r.nodes.Image, Next: r.nodes.Next,
 			Images: r.nodes.Images, Nodes: r.AllNodes(), Spares: max(r.spares(), r.sparesForSavedStates()),
@@ -52,23 +52,23 @@ func (r *activeRun) harnessTest(ctx context.Context, h history.Header) *harness.
 			Hide: r.secrets.Bytes, CrashStates: r.crashStateOptions(),
 		},
 		Operations: generator.Unless(
-			func() bool { return r.FailFast && r.liveCheck.violation != nil }, rateLimited),
-		Unpaced: supported, MustWrite: r.MustServe,
+			func() bool { return r.FailFast && r.liveCheck.violation != nil }, rateLimitedOps),
+		Unpaced: supportedOps, MustWrite: r.MustServe,
 		Final:  ops.Final,
 		Timing: func() timing.Timing { return r.timing }, Stopwatch: &r.stopwatch,
 		Concurrency: clients, Roaming: harness.Roaming(c.Load.Clients), Lull: c.Load.Lull,
 		Readers:   r.readers(),
 		BootLimit: r.startLimit(), Inspect: r.inspector(ctx),
-		Usage: r.usage, Progress: r.Watch.Progress, Log: r.log,
+		Usage: r.usageFile, Progress: r.Watch.Progress, Log: r.log,
 		Booted: func(onlyOne bool) { r.onlyOneServes = onlyOne },
 	}
 	began, clock := time.Now(), func() time.Duration { return 0 }
-	var started time.Time // when the runtime had started the nodes and the clients
+	var nodesStartedAt time.Time // when the runtime had started the nodes and the clients
 	test.Clients = func(ctx context.Context, c cluster.Cluster, now func() time.Duration,
 	) (harness.Clients, error) {
-		began = began.Add(r.recordContainerReuse(c))
+		began = began.Add(r.recordContainerReuse(c)) // waiting for a pool is not startup time
 		clients, err := r.clients(ctx, c, now)
-		clock, started = now, time.Now()
+		clock, nodesStartedAt = now, time.Now()
 		if err != nil {
 			return nil, err
 		}
@@ -78,7 +78,7 @@ func (r *activeRun) harnessTest(ctx context.Context, h history.Header) *harness.
 		return plant.Wrap(clients, &r.Config, now, r.dir.WriteJSON), nil
 	}
 	test.Begin = func(nodes []sut.Node) (harness.Recorder, error) {
-		h, err := r.setTiming(h, timing.Store{Start: time.Since(began), Boot: time.Since(started)})
+		h, err := r.setTiming(h, timing.Store{Start: time.Since(began), Boot: time.Since(nodesStartedAt)})
 		if err != nil {
 			return nil, err
 		}
@@ -116,12 +116,13 @@ func (r *activeRun) recordContainerReuse(c cluster.Cluster) (took time.Duration)
 	return took
 }
 
-// optionalFaults returns the faults that need not take effect for the run to be valid. Only plans
-// from a search have such faults, even when they are replayed; these plans are recognized by their
-// [timing.Ending] steps. An upgrade is never optional, since it is the purpose of its run.
+// optionalFaults returns the faults that need not take effect for the run to be valid. Only a plan
+// that a search generated has such faults. The plan may be replayed outside the search, so it is
+// recognized by its [timing.Ending] steps. An upgrade is never optional, since it is the purpose of
+// its run.
 func (r *activeRun) optionalFaults() (names []string) {
-	ends := func(s nemesis.Step) bool { return s.Scenario == timing.Ending }
-	if !slices.ContainsFunc(r.Plan.Steps, ends) {
+	isEndingStep := func(s nemesis.Step) bool { return s.Scenario == timing.Ending }
+	if !slices.ContainsFunc(r.Plan.Steps, isEndingStep) {
 		return nil
 	}
 	for _, f := range r.Faults {
@@ -161,14 +162,15 @@ func (r *activeRun) addFaults(test *harness.Test, events *nemesis.Events) {
 	if r.hasExternalFaults() {
 		test.FaultsAtOnce = config.MaxNodes
 	}
-	test.Nemesis = func(at harness.Site) (harness.Nemesis, error) {
-		env := &nemesis.Env{Cluster: at.Cluster, System: r.System, Admin: at.Clients,
-			Events: events, Note: at.Note, Pace: cluster.Pace(r.timing.Pace), AllWritable: r.isAllWritable()}
-		n, err := nemesis.New(env, *r.Plan, at.Start, r.log)
+	test.Nemesis = func(runEnv harness.Site) (harness.Nemesis, error) {
+		env := &nemesis.Env{Cluster: runEnv.Cluster, System: r.System, Admin: runEnv.Clients,
+			Events: events, Note: runEnv.Note, Pace: cluster.Pace(r.timing.Pace),
+			AllWritable: r.isAllWritable()}
+		n, err := nemesis.New(env, *r.Plan, runEnv.Start, r.log)
 		if err != nil {
 			return nil, err
 		}
-		n.Follow(r.timing.Faults, at.Works, at.Recovered)
+		n.Follow(r.timing.Faults, runEnv.Works, runEnv.Recovered)
 		if r.hasExternalFaults() {
 			n.Drive(r.Commands, r.Responses)
 		}
@@ -188,17 +190,18 @@ const (
 // readers configures the clients that only read. Together they make at most half as many operations
 // as the others.
 func (s *Spec) readers() harness.Readers {
-	cfg, serving := s.Config, s.AllNodes()
+	cfg, servingNodes := s.Config, s.AllNodes()
 	for _, k := range s.Capabilities.Kinds {
 		if !k.Serves {
-			serving -= len(k.Nodes)
+			servingNodes -= len(k.Nodes)
 		}
 	}
 	if cfg.Load.Readers != config.ReadEach {
 		return harness.Readers{}
 	}
 	return harness.Readers{
-		Rate: min(maxReadsPerSecond, cfg.Rate/2/float64(serving)), Rand: newRand(cfg.Seed, "readers"),
+		Rate: min(maxReadsPerSecond, cfg.Rate/2/float64(servingNodes)),
+		Rand: newRand(cfg.Seed, "readers"),
 	}
 }
 
@@ -218,7 +221,7 @@ func (s *Spec) header() (history.Header, error) {
 	if h.Plan, err = json.Marshal(s.Plan); err != nil {
 		return history.Header{}, fmt.Errorf("save the plan: %w", err)
 	}
-	if len(h.Plan) > history.MaxLine/4 { // a replay finds the faults in the other lines
+	if len(h.Plan) > history.MaxLine/4 { // a replay then reads the faults from the operations
 		h.Plan = nil
 	}
 	if s.Promises.Reads.MayBeStale() {

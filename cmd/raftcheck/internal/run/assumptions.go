@@ -23,23 +23,23 @@ func reviewAssumptions(
 	ctx context.Context, v *check.Verdict, r *importer.Reading, opts *CheckOptions,
 ) (err error) {
 	header := &r.History.Header
-	strict := opts.modelOf(header)
-	promises := []workloads.Promise{{Model: strict}}
-	for _, p := range workloads.Weaker(strict) {
+	strictModel := opts.modelOf(header)
+	promises := []workloads.Promise{{Model: strictModel}}
+	for _, p := range workloads.Weaker(strictModel) {
 		if opts.modelInferred && opts.modelForReads(p.Model) == p.Model {
 			promises = append(promises, p)
 		}
 	}
-	weakest, recordedByRaftcheck := v, header.Workload != "" || header.Checker != ""
+	modelVerdict, recordedByRaftcheck := v, header.Workload != "" || header.Checker != ""
 	var guess *initialValueGuess
 	for i, p := range promises {
 		if i > 0 {
-			if weakest, err = checkHistory(ctx, r.History, p.Model, nil, opts); err != nil {
+			if modelVerdict, err = checkHistory(ctx, r.History, p.Model, nil, opts); err != nil {
 				return err
 			}
 		}
 		initial, verdictText := "", ""
-		if weakest.Validity == check.Invalid && opts.Initial == "" && !recordedByRaftcheck {
+		if modelVerdict.Validity == check.Invalid && opts.Initial == "" && !recordedByRaftcheck {
 			if initial, verdictText, guess, err = findInitialValues(ctx, r, p.Model, opts); err != nil {
 				return err
 			}
@@ -51,17 +51,18 @@ func reviewAssumptions(
 		case initial != "":
 			markUnknownWithCode(v, unknownInitialValuesAndPromise(verdictText, initial, p))
 			return nil
-		case weakest.Validity != check.Invalid:
-			markUnknownWithCode(v, unknownPromise(p, strict))
+		case modelVerdict.Validity != check.Invalid:
+			markUnknownWithCode(v, unknownPromise(p, strictModel))
 			return nil
 		}
 	}
 	if p := promises[len(promises)-1]; len(promises) > 1 {
 		r.Notes = append(r.Notes, fmt.Sprintf(invalidEvenIfPrefix+" %s (%s)", p.If, p.Model))
-		*v, opts.Model = *weakest, p.Model
+		*v, opts.Model = *modelVerdict, p.Model
 	}
 	if guess != nil {
-		// A violation despite initial values is stronger proof than a read of an unwritten value.
+		// Report the violation that remains with the guessed initial values. It is stronger proof than
+		// the original finding, which may only be a read of a value that no client wrote.
 		*v, r.History = *guess.verdict, guess.history
 		markGuessedInitialValues(v, r.History)
 	}
@@ -138,7 +139,8 @@ func findInitialValues(
 				}
 			}
 		}
-		if unexplainedKeys = stillUnexplained; len(stillUnexplained) == 0 {
+		unexplainedKeys = stillUnexplained
+		if len(stillUnexplained) == 0 {
 			return initial, "perhaps valid, with different values for different keys,", nil, nil
 		}
 	}

@@ -19,23 +19,23 @@ func (r *activeRun) choosePrefix(abort context.CancelCauseFunc) error {
 	if c == nil {
 		return nil
 	}
-	fresh, err := c.ForRun(func(err error) { abort(&harness.OwnError{Text: err.Error()}) })
+	prefixedSystem, err := c.ForRun(func(err error) { abort(&harness.OwnError{Text: err.Error()}) })
 	if err != nil {
 		return err
 	}
-	r.System = fresh
-	r.sayAlways("this run uses only %s", attachspec.Of(fresh).OwnData)
+	r.System = prefixedSystem
+	r.sayAlways("this run uses only %s", attachspec.Of(prefixedSystem).OwnData)
 	return nil
 }
 
 // removeDataTimeout limits the removal of a run's data from a running cluster.
 const removeDataTimeout = 2 * time.Minute
 
-// removeData removes the data of the run from a running cluster, even after an interrupt, or says
-// what remains. That never changes the verdict.
+// removeData removes the data of the run from a running cluster, even after an interrupt. If it
+// cannot, it tells the user which data remains. A failed removal never changes the verdict.
 func (r *activeRun) removeData(ctx context.Context) {
 	c := attachspec.Of(r.System)
-	if c == nil || r.healErr != nil { // the user must learn of a failed heal at once
+	if c == nil || r.healErr != nil { // a removal would delay the report of the failed heal
 		return
 	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), removeDataTimeout)

@@ -36,7 +36,8 @@ func (r *activeRun) withinBudget(
 	case <-graceCtx.Done():
 		res = Result{Cut: true, Failure: r.cutError()}
 	}
-	if res.Took = time.Since(r.began); res.Cut {
+	res.Took = time.Since(r.began)
+	if res.Cut {
 		res.CutWhile = *r.activity.Load()
 	}
 	return res

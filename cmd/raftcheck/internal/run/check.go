@@ -167,19 +167,21 @@ func checkersOf(c catalog.Catalog, h history.Header, model string) ([]check.Chec
 	if err != nil {
 		return nil, err
 	}
-	all := workloads.CheckersFor(w, sut.Reads(h.Reads))
-	all = slices.Insert(all, len(all)-1, slices.Concat(check.Stock(), check.Traces())...)
+	checkers := workloads.CheckersFor(w, sut.Reads(h.Reads))
+	// The last checker is the re-execution of the Raft log. The others are inserted before it.
+	checkers = slices.Insert(checkers, len(checkers)-1,
+		slices.Concat(check.Stock(), check.Traces())...)
 	if h.CrashStates {
-		all = slices.Insert(all, len(all)-1, check.Checker(check.CrashStates{}))
+		checkers = slices.Insert(checkers, len(checkers)-1, check.Checker(check.CrashStates{}))
 	}
 	if h.Checker == "" {
-		return all, nil
+		return checkers, nil
 	}
-	at := slices.IndexFunc(all, func(c check.Checker) bool { return c.Name() == h.Checker })
-	if at < 0 {
+	index := slices.IndexFunc(checkers, func(c check.Checker) bool { return c.Name() == h.Checker })
+	if index < 0 {
 		return nil, fmt.Errorf("the history requires the checker %q, which does not exist", h.Checker)
 	}
-	return all[at : at+1], nil
+	return checkers[index : index+1], nil
 }
 
 // checkHistory checks a history, by its own model unless another one is named. It uses only the

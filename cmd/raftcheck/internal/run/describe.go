@@ -79,14 +79,14 @@ func (opts *CheckOptions) checkCommand(path string) string {
 // buildName returns the binary, image or Dockerfile that the user named, or "" if the system chose
 // it.
 func buildName(cfg config.Config) string {
-	named := cmp.Or(cfg.Image, cfg.Binary, cfg.Dockerfile)
-	if named != "" {
-		named = filepath.Base(named)
+	name := cmp.Or(cfg.Image, cfg.Binary, cfg.Dockerfile)
+	if name != "" {
+		name = filepath.Base(name)
 	}
 	if cfg.UpgradeTo != "" {
-		named = cmp.Or(named, filepath.Base(cfg.System)) + ", upgraded to " + filepath.Base(cfg.UpgradeTo)
+		name = cmp.Or(name, filepath.Base(cfg.System)) + ", upgraded to " + filepath.Base(cfg.UpgradeTo)
 	}
-	return named
+	return name
 }
 
 // withChosenFaults returns cfg with each group of faults replaced by the faults that the run took
@@ -141,25 +141,25 @@ func ciTestIDOf(cfg config.Config, began time.Time) ciTestID {
 // among the runs of one job in a runs directory: if the job repeats the same settings, the later
 // runs get the suffixes ".2", ".3" and so on.
 func (c *CheckedRun) testName(cfg config.Config) string {
-	var own ciTestID
-	if err := c.Run.ReadJSON(jobFile, &own); err != nil || own.Job == "" {
-		return ciTestIDOf(cfg, own.Began).Test
+	var thisRun ciTestID
+	if err := c.Run.ReadJSON(jobFile, &thisRun); err != nil || thisRun.Job == "" {
+		return ciTestIDOf(cfg, thisRun.Began).Test
 	}
 	dir, number := filepath.Dir(c.Run.Dir()), 1
 	runs, _ := store.List(dir) // if the list cannot be read, the run counts as the first
 	for _, r := range runs {
-		var other ciTestID
+		var otherRun ciTestID
 		raw, err := os.ReadFile(filepath.Join(dir, r.ID, jobFile))
-		if err == nil && json.Unmarshal(raw, &other) == nil && other.Job == own.Job &&
-			other.Test == own.Test &&
-			cmp.Or(other.Began.Compare(own.Began), cmp.Compare(r.ID, c.Run.ID())) < 0 {
+		if err == nil && json.Unmarshal(raw, &otherRun) == nil && otherRun.Job == thisRun.Job &&
+			otherRun.Test == thisRun.Test &&
+			cmp.Or(otherRun.Began.Compare(thisRun.Began), cmp.Compare(r.ID, c.Run.ID())) < 0 {
 			number++
 		}
 	}
 	if number == 1 {
-		return own.Test
+		return thisRun.Test
 	}
-	return fmt.Sprintf("%s.%d", own.Test, number)
+	return fmt.Sprintf("%s.%d", thisRun.Test, number)
 }
 
 // ReplayCommand returns the command that replays the saved run or the regression file at path.
@@ -180,9 +180,9 @@ func replayCommandFor(path string, cfg config.Config) string {
 // DigestFlag is the flag of raftcheck test that sets [Request.Digests].
 const DigestFlag = "expect-build"
 
-// repeatCommand returns the command that generates the plan of a run again. It has the digests of
-// the builds, since a path or a tag may soon mean another build. A control has no such command,
-// since no flag plants its misbehaviour.
+// repeatCommand returns the command that generates the plan of a run again. The command includes
+// the digests of the builds, since a path or a tag may soon mean another build. It returns "" for a
+// control run, since no flag enables the control's simulated bug.
 func repeatCommand(cfg config.Config, h history.Header) string {
 	if cfg.Control != "" {
 		return ""

@@ -13,9 +13,9 @@ const (
 	// firstInterimCheck is how long clients work before the first interim check, which is a check of
 	// the unfinished history. Shorter runs would gain little from ending early, so they skip the cost.
 	firstInterimCheck = 15 * time.Second
-	// interimPause is the minimum time between two checks. It is long enough for late events that
-	// exempt a finding to reach the history, such as the exit that follows an alarm, or a sample of
-	// the machine's load.
+	// interimPause is the minimum time between two checks. Some events that exempt a finding reach
+	// the history late, such as the exit that follows an alarm, or a sample of the machine's load.
+	// The pause gives them time to arrive.
 	interimPause = 3 * time.Second
 	// pausePerCheckTime is the minimum ratio of a pause to the time spent on the checks before it. It
 	// keeps the checks of a run below 2 % of one CPU.
@@ -26,8 +26,9 @@ const (
 )
 
 // failureWatch decides when the failure of a run in progress is certain: when two checks in a row
-// have the same finding. The second check waits for the steps of the nemesis that were in progress
-// at the first, since only the result of a step says which exits and outages it exempts.
+// have the same finding. If steps of the nemesis were in progress during the first check, the
+// second check waits until they end. Only the result of a step says which exits and outages the
+// step exempts.
 //
 // The checks run in the background. One goroutine at a time calls the methods.
 type failureWatch struct {
@@ -35,13 +36,13 @@ type failureWatch struct {
 	// the findings that would end the run.
 	snapshot func() func(context.Context) []findingID
 
-	began       time.Time          // of the first poll
-	nextCheck   time.Time          // earliest start of the next check
-	lastCheck   time.Time          // when the latest check began
-	unconfirmed []findingID        // the findings that the next check is to confirm
-	checkTime   time.Duration      // time spent on checks since the last long pause
-	pending     chan interimResult // receives one value; nil unless a check has begun
-	checks      sync.WaitGroup
+	began         time.Time          // of the first poll
+	nextCheck     time.Time          // earliest start of the next check
+	lastCheck     time.Time          // when the latest check began
+	unconfirmed   []findingID        // the findings that the next check is to confirm
+	checkTime     time.Duration      // time spent on checks since the last long pause
+	pendingResult chan interimResult // receives one value; nil unless a check has begun
+	checks        sync.WaitGroup
 }
 
 // findingID identifies a finding across checks.
@@ -52,8 +53,8 @@ type findingID struct {
 
 // interimResult is the result of a check of a run in progress.
 type interimResult struct {
-	found []findingID
-	took  time.Duration
+	findings []findingID
+	took     time.Duration
 }
 
 // poll returns the name of a failure that is certain, or "". It starts a check if one is due, and
@@ -65,14 +66,14 @@ func (w *failureWatch) poll(ctx context.Context, recordedUntil time.Time) string
 		w.began, w.nextCheck = now, now.Add(firstInterimCheck)
 	}
 	mayBeExempted := len(w.unconfirmed) > 0 && recordedUntil.Before(w.lastCheck)
-	if w.pending == nil && !now.Before(w.nextCheck) && !mayBeExempted {
+	if w.pendingResult == nil && !now.Before(w.nextCheck) && !mayBeExempted {
 		find, done := w.snapshot(), make(chan interimResult, 1)
-		w.pending, w.lastCheck = done, now
+		w.pendingResult, w.lastCheck = done, now
 		w.checks.Go(func() { done <- interimResult{find(ctx), time.Since(now)} })
 	}
 	select {
-	case res := <-w.pending:
-		w.pending = nil
+	case res := <-w.pendingResult:
+		w.pendingResult = nil
 		return w.confirm(res, now)
 	default:
 		return ""
@@ -82,20 +83,20 @@ func (w *failureWatch) poll(ctx context.Context, recordedUntil time.Time) string
 // confirm returns a failure that the previous check has shown too. If there is none, it schedules
 // the next check and returns "".
 func (w *failureWatch) confirm(res interimResult, now time.Time) string {
-	for _, s := range res.found {
-		if slices.Contains(w.unconfirmed, s) {
-			return s.failure
+	for _, finding := range res.findings {
+		if slices.Contains(w.unconfirmed, finding) {
+			return finding.failure
 		}
 	}
 	w.checkTime += res.took
 	pause := interimPause
 	// A first finding is checked again soon. Otherwise back off, to limit the cost.
-	isFirstFinding := len(res.found) > 0 && len(w.unconfirmed) == 0
+	isFirstFinding := len(res.findings) > 0 && len(w.unconfirmed) == 0
 	if !isFirstFinding {
 		pause = max(pause, w.checkTime*pausePerCheckTime, now.Sub(w.began)/elapsedPerPause)
 		w.checkTime = 0
 	}
-	w.unconfirmed, w.nextCheck = res.found, now.Add(pause)
+	w.unconfirmed, w.nextCheck = res.findings, now.Add(pause)
 	return ""
 }
 
@@ -107,10 +108,11 @@ func (r *activeRun) watchForFailure(ctx context.Context, test *harness.Test) (st
 	ctx, cancel := context.WithCancel(ctx)
 	w := &failureWatch{snapshot: r.snapshot}
 	test.CertainFailure = func(recordedUntil time.Time) string {
-		if r.endedBy = w.poll(ctx, recordedUntil); r.endedBy != "" && r.Watch.Failing != nil {
-			r.Watch.Failing(r.endedBy, r.dir.Dir())
+		r.earlyFailure = w.poll(ctx, recordedUntil)
+		if r.earlyFailure != "" && r.Watch.Failing != nil {
+			r.Watch.Failing(r.earlyFailure, r.dir.Dir())
 		}
-		return r.endedBy
+		return r.earlyFailure
 	}
 	return func() {
 		cancel()

@@ -115,7 +115,7 @@ func TestFailureWatch(t *testing.T) {
 					return found
 				}
 			}}
-			for got == "" && (len(began) < len(c.checks) || w.pending != nil) {
+			for got == "" && (len(began) < len(c.checks) || w.pendingResult != nil) {
 				got = w.poll(t.Context(), time.Now().Add(-c.step))
 				time.Sleep(10 * time.Millisecond)
 			}

@@ -17,8 +17,8 @@ const (
 
 // announceEstimate says how long the run should take, if the cluster serves after one election.
 func (r *activeRun) announceEstimate() {
-	start := usualOverhead + r.Capabilities.ElectionTimeout
-	r.estimate = time.Since(r.began) + start + r.expectedRemainingTime(0)
+	startupTime := usualOverhead + r.Capabilities.ElectionTimeout
+	r.estimate = time.Since(r.began) + startupTime + r.expectedRemainingTime(0)
 	r.say("the run should take about %s", timing.RoundUp(r.estimate))
 }
 
@@ -34,19 +34,20 @@ func (r *activeRun) correctEstimate(boot time.Duration) {
 // expectedRemainingTime returns how long a correct store needs from the start of the work to the
 // verdict. Faults outlast the time limit if they wait for slow elections and restarts.
 func (s *Spec) expectedRemainingTime(boot time.Duration) time.Duration {
-	var faults time.Duration
+	var faultTime time.Duration
 	for _, step := range s.Plan.Steps {
-		if faults += step.For; deposesLeader(step) {
-			faults += max(s.Capabilities.ElectionTimeout-step.For, 0)
+		faultTime += step.For
+		if deposesLeader(step) {
+			faultTime += max(s.Capabilities.ElectionTimeout-step.For, 0)
 		}
 		if s.slowElections {
-			faults += s.Capabilities.StandbyTime()
+			faultTime += s.Capabilities.StandbyTime()
 		}
 		if step.Fault == faultname.Kill {
-			faults += boot
+			faultTime += boot
 		}
 	}
-	return max(s.Config.TimeLimit, faults/time.Duration(max(s.Plan.AtOnce(), 1))) + usualOverhead
+	return max(s.Config.TimeLimit, faultTime/time.Duration(max(s.Plan.AtOnce(), 1))) + usualOverhead
 }
 
 // deposesLeader reports whether a step causes an election if it lasts long enough.

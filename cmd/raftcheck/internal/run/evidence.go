@@ -16,42 +16,45 @@ import (
 // Evidence summarizes the run for package failure, which decides whether a failure is new,
 // reproduced or fixed.
 func (r Result) Evidence() failure.Run {
-	var e failure.Run
+	var evidence failure.Run
 	if r.Report != nil {
-		e = evidenceOf(r.Report, r.header)
+		evidence = evidenceFromReport(r.Report, r.header)
 	}
-	if e.Outcome, e.Cut = r.Outcome(), r.Cut; e.Outcome == failure.Failed {
-		e.Problems = []failure.Problem{failure.HarnessProblem(r.Failure.Error())}
+	evidence.Outcome, evidence.Cut = r.Outcome(), r.Cut
+	if evidence.Outcome == failure.Failed {
+		evidence.Problems = []failure.Problem{failure.HarnessProblem(r.Failure.Error())}
 	}
-	return e
+	return evidence
 }
 
-// evidenceOf is [Result.Evidence] for a report and the header of its history.
-func evidenceOf(rep *report.Report, h history.Header) failure.Run {
-	e := failure.NewRun(rep.Verdict, rep.Properties, rep.Run.Nodes, rep.Failure)
-	e.ReusedContainers = rep.Run.ReusedContainers
+// evidenceFromReport extracts the problems, limits and faults of a run from its report and the
+// header of its history.
+func evidenceFromReport(rep *report.Report, h history.Header) failure.Run {
+	evidence := failure.NewRun(rep.Verdict, rep.Properties, rep.Run.Nodes, rep.Failure)
+	evidence.ReusedContainers = rep.Run.ReusedContainers
 	if t := rep.Tested; t != nil {
-		e.Promised = failure.Promised(t.Reads, t.Consistency)
+		evidence.Promised = failure.Promised(t.Reads, t.Consistency)
 	}
 	var cfg config.Config
 	_ = json.Unmarshal(h.Config, &cfg) // not every history has settings and alarms
-	_ = json.Unmarshal(h.Alarms, &e.Alarms)
-	e.Limits = failure.Limits{Boot: cfg.BootLimit, Recovery: h.RecoveryLimit,
+	_ = json.Unmarshal(h.Alarms, &evidence.Alarms)
+	evidence.Limits = failure.Limits{Boot: cfg.BootLimit, Recovery: h.RecoveryLimit,
 		Availability: h.AvailabilityLimit}
-	e.Faults = map[string]time.Duration{}
-	for _, f := range slices.Backward(rep.Faults) { // backward, so that the first of each kind wins
+	evidence.Faults = map[string]time.Duration{}
+	for _, f := range slices.Backward(rep.Faults) { // so that the earliest fault overwrites later ones
 		if f.Outcome == report.Installed {
-			e.Faults[f.Name] = f.From
+			evidence.Faults[f.Name] = f.From
 		}
 		if f.Name == nemesis.UpgradeFault { // even a step that failed may have started the new build
-			e.Upgrade = &failure.UpgradeStep{From: f.From, Op: f.Op}
+			evidence.Upgrade = &failure.UpgradeStep{From: f.From, Op: f.Op}
 		}
 	}
-	return e
+	return evidence
 }
 
-// EvidenceIn is [Result.Evidence] for a saved history and its verdict.
-func EvidenceIn(h *history.History, v check.Verdict) failure.Run {
+// EvidenceFromHistory is like [Result.Evidence], for a run of which only the history and the
+// verdict are available. It builds a report from them.
+func EvidenceFromHistory(h *history.History, v check.Verdict) failure.Run {
 	rep := report.Build(report.Input{History: h, Verdict: v.Validity, Results: v.Results})
-	return evidenceOf(rep, h.Header)
+	return evidenceFromReport(rep, h.Header)
 }

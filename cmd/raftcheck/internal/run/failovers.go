@@ -31,11 +31,13 @@ func (s *Spec) PlanFromElections() {
 // plan.
 func (s *Spec) fitFailovers() error {
 	cfg, election := &s.Config, s.Capabilities.ElectionTimeout
-	// A fault lasts at least three quarters of FaultDuration.
+	// A fault must outlast an election, but the planner may shorten it to 3/4 of FaultDuration.
+	// FaultDuration is therefore 4/3 of the election timeout, rounded up to a second.
 	cfg.Quiet, cfg.FaultInterval = election/4, 2*election
 	cfg.FaultDuration = (election*4/3 + time.Second - 1).Truncate(time.Second)
 	s.Faults = s.topFaults(max(int(failoverBudget/cfg.FaultInterval), len(failoverFaults)))
-	// Each further kind of node gets a step, and a plan leaves an eighth of its time for retries.
+	// The plan needs a step for each fault, and an extra step for each kind of node after the first.
+	// The factor 8/7 compensates for the eighth of its time that a plan reserves for retries.
 	steps := max(len(s.Faults), len(failoverFaults)) + max(len(s.Capabilities.Kinds)-1, 0)
 	work := time.Duration(steps)*cfg.FaultInterval*8/7 + 2*cfg.Quiet
 	cfg.TimeLimit = work.Truncate(time.Second) + time.Second

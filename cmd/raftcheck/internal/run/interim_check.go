@@ -56,12 +56,13 @@ func (r *activeRun) findingsThatEndRun(
 	if v.Validity != check.Invalid {
 		return nil, nil
 	}
-	// A trace may show that the failure is a symptom of a known issue.
+	// Traces never end a run, but they may show that the failure is a symptom of a known issue. Add
+	// their results, so that EndsEarlyFor can recognize the issue.
 	v.Results = append(v.Results, applyInterimCheckers(ctx, in, checkers, readsTraces).Results...)
 	checked := &CheckedRun{Run: r.dir, History: h, Verdict: v, catalog: r.catalog}
 	soFar := report.Build(report.Input{Run: checked.describe(), History: h, Verdict: v.Validity,
 		Results: v.Results})
-	evidence := evidenceOf(soFar, h.Header)
+	evidence := evidenceFromReport(soFar, h.Header)
 	for _, p := range r.EndsEarlyFor(soFar) {
 		if canTriggerEarlyEnd(p.Checker) {
 			for _, f := range evidence.FindingsOf(p) {

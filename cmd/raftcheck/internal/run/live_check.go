@@ -33,41 +33,43 @@ func CanFailFast(w workloads.Workload) bool { return workloads.TraitsOf(w).Live 
 func newCheckingRecorder(
 	rec harness.Recorder, workload workloads.Workload, onViolation func(*check.Finding),
 ) *checkingRecorder {
-	w := &checkingRecorder{Recorder: rec, canCheck: workloads.TraitsOf(workload).Live,
+	recorder := &checkingRecorder{Recorder: rec, canCheck: workloads.TraitsOf(workload).Live,
 		onViolation: onViolation}
-	if w.canCheck != nil {
-		w.checker = linearizability.NewLive()
+	if recorder.canCheck != nil {
+		recorder.checker = linearizability.NewLive()
 	}
-	return w
+	return recorder
 }
 
 // Append implements the harness's Recorder.
-func (w *checkingRecorder) Append(op history.Op) error {
-	if err := w.Recorder.Append(op); err != nil {
+func (r *checkingRecorder) Append(op history.Op) error {
+	if err := r.Recorder.Append(op); err != nil {
 		return err
 	}
-	op.Index = w.nextIndex
-	w.nextIndex++
-	if w.checker == nil || w.violation != nil || op.Process.IsClient() && !w.canCheck(&op) {
+	op.Index = r.nextIndex
+	r.nextIndex++
+	if r.checker == nil || r.violation != nil || op.Process.IsClient() && !r.canCheck(&op) {
 		return nil
 	}
-	if w.staleReads && op.F == "read" {
+	if r.staleReads && op.F == "read" {
 		return nil
 	}
 	op.Node = cmp.Or(op.ServedBy, op.Node)
 	if op.FromRead {
 		// The result came from a read, so the operation changed nothing. Only the final check knows
-		// whether that read may be stale.
+		// whether that read may be stale. Mark the operation as failed, so that the live checker
+		// ignores its result.
 		op.Type = history.Fail
 	}
-	if w.violation = w.checker.Append(op); w.violation == nil {
+	if r.violation = r.checker.Append(op); r.violation == nil {
 		return nil
 	}
-	if w.staleReads && w.violation.Class == string(class.StaleRead) { // only a cas can have read it
-		w.violation.Class = string(class.LostUpdate)
+	if r.staleReads && r.violation.Class == string(class.StaleRead) {
+		// Reads were skipped above, so a compare-and-set saw the old value. That is a lost update.
+		r.violation.Class = string(class.LostUpdate)
 	}
-	if w.onViolation != nil {
-		w.onViolation(w.violation)
+	if r.onViolation != nil {
+		r.onViolation(r.violation)
 	}
 	return nil
 }

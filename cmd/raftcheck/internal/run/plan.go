@@ -19,7 +19,8 @@ import (
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
 
-// MissingCapabilities maps each capability that a machine lacks to the reason.
+// MissingCapabilities maps a capability to the reason why a machine lacks it. An empty reason means
+// that the capability is not missing.
 type MissingCapabilities map[string]string
 
 // whyUnsupported returns "capability: reason" for the first capability that f needs and the machine
@@ -75,16 +76,17 @@ func (s *Spec) GeneratePlan(missing MissingCapabilities) (dropped DroppedFaults,
 	}
 	s.Faults = slices.DeleteFunc(slices.Clone(s.Faults),
 		func(f nemesis.Fault) bool { return s.Drops(f, missing, &dropped) })
-	supported := len(s.Faults)
+	supportedCount := len(s.Faults)
 	if s.slowElections {
 		if err := s.fitFailovers(); err != nil {
 			return dropped, err
 		}
 	}
-	if short, ok := errors.AsType[*nemesis.TooShortError](s.planConstraints(s.Faults).Check()); ok {
-		s.Faults = s.topFaults(short.Fit)
+	constraintErr := s.planConstraints(s.Faults).Check()
+	if tooShortErr, ok := errors.AsType[*nemesis.TooShortError](constraintErr); ok {
+		s.Faults = s.topFaults(tooShortErr.Fit)
 	}
-	dropped.NoTime = supported - len(s.Faults)
+	dropped.NoTime = supportedCount - len(s.Faults)
 	cfg := &s.Config
 	plan, err := nemesis.Plan(s.planConstraints(s.Faults), newRand(cfg.Seed, "faults"))
 	if err != nil {
@@ -103,7 +105,7 @@ func (s *Spec) GeneratePlan(missing MissingCapabilities) (dropped DroppedFaults,
 			s.groupFaults = append(s.groupFaults, f.Name())
 		}
 	}
-	cfg.Faults = names // a later release may have other faults in the group
+	cfg.Faults = names // replaces the groups, whose members may change in a later release
 	if len(s.Faults) == 0 {
 		cfg.Faults = []string{"none"}
 	}
@@ -114,12 +116,12 @@ func (s *Spec) GeneratePlan(missing MissingCapabilities) (dropped DroppedFaults,
 // such as the disk faults of "default:target=one-gateway". If that would leave no fault, it drops
 // nothing, so that validation reports the error.
 func (s *Spec) dropFaultsWithWrongTarget() {
-	left := slices.DeleteFunc(slices.Clone(s.Faults), func(f nemesis.Fault) bool {
+	applicableFaults := slices.DeleteFunc(slices.Clone(s.Faults), func(f nemesis.Fault) bool {
 		err := s.planConstraints([]nemesis.Fault{f}).Check()
 		return !s.isNamed(f) && errors.Is(err, nemesis.ErrWrongKind)
 	})
-	if len(left) > 0 {
-		s.Faults = left
+	if len(applicableFaults) > 0 {
+		s.Faults = applicableFaults
 	}
 }
 
@@ -222,8 +224,8 @@ func Probe(ctx context.Context, q Request) MissingCapabilities {
 	return r.missingCapabilities()
 }
 
-// missingCapabilities returns the capabilities that this machine lacks. It returns nil if the
-// machine was not probed, because no fault that may be dropped depends on it.
+// missingCapabilities returns the capabilities that this machine lacks. It returns nil if the probe
+// failed or was not needed; see [activeRun.needsProbe].
 func (r *activeRun) missingCapabilities() MissingCapabilities {
 	if r.nodes.Capabilities == nil {
 		return nil

@@ -108,7 +108,8 @@ func strongestReadsKept(
 			checkers[i] = struct{ check.Checker }{c}
 		}
 		in := &check.Input{History: h, Promises: check.PromisesOf(h), Dir: dir}
-		if in.Promises.Reads = string(reads); check.Judge(ctx, in, checkers).Validity == check.Valid {
+		in.Promises.Reads = string(reads)
+		if check.Judge(ctx, in, checkers).Validity == check.Valid {
 			return reads
 		}
 	}
@@ -124,14 +125,16 @@ func withoutEarlyFinalReads(h *history.History) (*history.History, error) {
 	if err != nil {
 		return nil, err
 	}
-	var lastWrite time.Duration
-	written := map[string]time.Duration{}
+	var lastWriteStart time.Duration
+	lastWriteEnd := map[string]time.Duration{}
 	for i := range calls {
 		if op := h.Invocation(&calls[i]); !op.OnlyReads() {
-			lastWrite, written[op.Key] = max(lastWrite, op.Time), max(written[op.Key], h.Ended(&calls[i]))
+			lastWriteStart = max(lastWriteStart, op.Time)
+			lastWriteEnd[op.Key] = max(lastWriteEnd[op.Key], h.Ended(&calls[i]))
 		}
 	}
 	return h.Part(func(op *history.Op) bool {
-		return !op.OnlyReads() || op.Time < lastWrite || in.HadTimeToConverge(written[op.Key], op.Time)
+		return !op.OnlyReads() || op.Time < lastWriteStart ||
+			in.HadTimeToConverge(lastWriteEnd[op.Key], op.Time)
 	})
 }

@@ -19,42 +19,45 @@ import (
 
 // checkAlternatives checks the history again under the other interpretation of each ambiguity in
 // its file. If that changes the verdict, the verdict becomes UNKNOWN. INVALID must also hold when
-// all the more lenient interpretations are combined. It returns the interpretation on which the
-// final verdict is based, and the ambiguities that affect the verdict.
+// all the more lenient interpretations are combined. It updates v in place, and returns the
+// interpretation on which v is based and the ambiguities that affect v. triedOptions holds the
+// interpretations that have already been checked.
 func checkAlternatives(
 	ctx context.Context, v *check.Verdict, r *importer.Reading, opts CheckOptions, run *store.Run,
-	tried map[importer.Options]bool,
+	triedOptions map[importer.Options]bool,
 ) (basis *importer.Reading, ambiguities []string, err error) {
 	basis = r
 	for _, q := range r.Questions {
 		if v.Validity == check.Unknown {
 			return r, nil, nil
 		}
-		if !canChangeVerdict(q, v) || tried[q.Else] {
+		if !canChangeVerdict(q, v) || triedOptions[q.Else] {
 			continue
 		}
-		tried[q.Else] = true
+		triedOptions[q.Else] = true
 		other, err := opts.read(run.HistoryPath(), q.Else)
 		if err != nil {
 			continue // the file cannot be read with this interpretation
 		}
 		opts := opts
 		otherVerdict, err := checkReading(ctx, other, &opts, run.FS())
-		var nested []string
+		var nestedAmbiguities []string
 		if err == nil && otherVerdict.Validity == check.Invalid && (q.Weaker || q.Invalid) {
-			other, nested, err = checkAlternatives(ctx, otherVerdict, other, opts, run, tried)
+			other, nestedAmbiguities, err = checkAlternatives(ctx, otherVerdict, other, opts, run,
+				triedOptions)
 		}
 		if err != nil {
 			return nil, nil, err
 		}
 		switch {
 		case otherVerdict.Validity != v.Validity:
-			for _, text := range append([]string{q.Text + "; " + q.Hint}, nested...) {
+			for _, text := range append([]string{q.Text + "; " + q.Hint}, nestedAmbiguities...) {
 				if !slices.Contains(ambiguities, text) {
 					ambiguities = append(ambiguities, text)
 				}
 			}
 		case q.Weaker && otherVerdict.Validity == check.Invalid && basis == r:
+			// A violation under the more lenient interpretation is stronger proof, so report that one.
 			*v, basis = *otherVerdict, other
 		}
 	}
@@ -65,6 +68,8 @@ func checkAlternatives(
 }
 
 // canChangeVerdict reports whether the other interpretation of the ambiguity q could change v.
+// q.Invalid means that q matters only for an INVALID verdict, and q.Valid that it matters only for
+// a VALID verdict.
 func canChangeVerdict(q importer.Question, v *check.Verdict) bool {
 	return v.Validity == check.Valid && !q.Invalid || v.Validity == check.Invalid && !q.Valid
 }
@@ -128,12 +133,12 @@ func Explain(path string, opts CheckOptions) error {
 	for _, d := range r.Doubts {
 		fmt.Fprintf(w, "not understood: %s\n", d)
 	}
-	last := ""
+	previousText := ""
 	for _, q := range r.Questions { // a question may be listed once for each other interpretation
-		if q.Text != last {
+		if q.Text != previousText {
 			fmt.Fprintf(w, "open: %s; %s\n", q.Text, q.Hint)
 		}
-		last = q.Text
+		previousText = q.Text
 	}
 	return nil
 }

@@ -14,10 +14,12 @@ type recording struct {
 	position func(int64) int64
 }
 
-// translateResults converts results about the history checked, so that their findings refer to the
-// recorded operations. It does not modify all.
-func (r recording) translateResults(checked *history.History, all []check.Result) []check.Result {
-	if checked == r.history {
+// translateResults takes results whose findings refer to operations in checkedHistory, and returns
+// results that refer to the recorded operations. It does not modify its arguments.
+func (r recording) translateResults(
+	checkedHistory *history.History, all []check.Result,
+) []check.Result {
+	if checkedHistory == r.history {
 		return all
 	}
 	all = slices.Clone(all)
@@ -30,8 +32,8 @@ func (r recording) translateResults(checked *history.History, all []check.Result
 	return all
 }
 
-// translateFinding returns f with the recorded operations, such as one drain in place of its
-// dequeues.
+// translateFinding returns f with the indexes of the recorded operations. Several indexes may merge
+// into one: a recorded drain of a queue, for example, is checked as many dequeues.
 func (r recording) translateFinding(f check.Finding) check.Finding {
 	var ops []int64
 	for _, index := range f.Ops {

@@ -51,12 +51,13 @@ type Request struct {
 	// faults only as long as faults keep taking effect, and uses more clients for the final reads.
 	InSearch bool
 	// MustServe makes it a failure of the store if the cluster does not start, or never accepts a
-	// write. Commands that make many runs set it. A single run does not, because there the likely
-	// cause is an error in a new system file.
+	// write. Commands that make many runs set it. A single run leaves it unset, because the likely
+	// cause in such a run is an error in a new system file.
 	MustServe bool
 	// RequiredFaults lists the kinds of fault that must take effect even in a run of a search.
 	RequiredFaults []string
-	// TriedCrashStates and SavedCrashStates are as in [crashstate.Options].
+	// TriedCrashStates holds the crash states that earlier runs have tested. If SavedCrashStates is
+	// not empty, only those states are tested. See [crashstate.Options].
 	TriedCrashStates crashstate.Tried
 	SavedCrashStates []crashstate.Saved
 	// Digests are the prefixes of the digests that the builds must have, in order; nil for any.
@@ -169,14 +170,14 @@ type activeRun struct {
 	dir              *store.Run
 	log              *slog.Logger // writes to logFile, and perhaps elsewhere
 	logFile          *os.File
-	usage            *os.File // samples of each node's resource usage
+	usageFile        *os.File // samples of each node's resource usage
 	nodes            *provision.Ready
 	inputs           []runfacts.Input
 	bootErr          *harness.BootError // why the cluster did not start
 	reusedContainers bool               // an earlier run has used its containers
 
 	printedGoals printedGoals
-	endedBy      string // see [Result.EndedBy]
+	earlyFailure string // see [Result.EndedBy]
 	coverage     *coverage.Summary
 
 	activity     atomic.Pointer[string] // what the run is doing, or was doing when it was cut
@@ -207,10 +208,10 @@ func Do(ctx context.Context, q Request) Result {
 
 func (r *activeRun) do(ctx context.Context) (res Result) {
 	defer func() { res.Inputs, res.Boot, res.Coverage = r.inputs, r.bootErr, r.coverage }()
-	share := cputime.NewShare()
-	defer share.Close()
+	cpuShare := cputime.NewShare()
+	defer cpuShare.Close()
 	defer func() { res.Phases = r.stopwatch.Phases() }()
-	r.stopwatch.OwnCPU = share.Times
+	r.stopwatch.OwnCPU = cpuShare.Times
 	r.stopwatch.Begin("prepare")
 	if err := r.openDir(); err != nil {
 		return Result{Failure: err}
@@ -238,7 +239,8 @@ func (r *activeRun) execute(ctx context.Context) (err error) {
 	if err != nil {
 		return err
 	}
-	if r.nodes = nodes; nodes.RemoteCPUs > 0 && r.Watch.RemoteEngine != nil {
+	r.nodes = nodes
+	if nodes.RemoteCPUs > 0 && r.Watch.RemoteEngine != nil {
 		r.Watch.RemoteEngine(nodes.RemoteCPUs)
 	}
 	if err := r.checkDigests(); err != nil {
@@ -282,7 +284,8 @@ func (r *activeRun) execute(ctx context.Context) (err error) {
 		r.reusedContainers, _ = pooled.Borrowed()
 	}
 	err = explainUnhealthy(err, header.Attached)
-	if r.bootErr, _ = errors.AsType[*harness.BootError](err); r.bootErr != nil && r.MustServe &&
+	r.bootErr, _ = errors.AsType[*harness.BootError](err)
+	if r.bootErr != nil && r.MustServe &&
 		ctx.Err() == nil {
 		err = r.recordFailedBoot(header)
 	}
@@ -304,7 +307,7 @@ func (r *activeRun) close(ctx context.Context) {
 		r.nodes.Close()
 	}
 	// At worst the end of a log is missing.
-	_ = errors.Join(r.logFile.Close(), r.usage.Close())
+	_ = errors.Join(r.logFile.Close(), r.usageFile.Close())
 	if removed && !r.Config.Keep { // otherwise the logs may still grow
 		_ = runsdir.Seal(r.dir.Dir()) // the run is complete without it
 	}
@@ -329,24 +332,25 @@ func (r *activeRun) openDir() (err error) {
 	if r.dir, err = store.Create(r.Config.Store, id); err != nil {
 		return err
 	}
-	// A user who chose another directory may want to commit or publish its runs.
+	// Hide only the default directory from git. A user who chose another directory may want to commit
+	// or publish its runs.
 	if top, _, _ := strings.Cut(filepath.ToSlash(r.Config.Store), "/"); top == config.Default().Store {
 		_ = runsdir.HideResults(top) // the run does not depend on it
 	}
 	r.logFile, err = r.dir.Append("raftcheck.log")
 	if err == nil {
-		r.usage, err = r.dir.Append("usage.jsonl")
+		r.usageFile, err = r.dir.Append("usage.jsonl")
 	}
 	err = errors.Join(err, r.dir.Hold(), r.dir.WriteJSON(jobFile, ciTestIDOf(r.Config, r.began)))
 	if err != nil {
 		return errors.Join(err, r.dir.Close())
 	}
-	all := []slog.Handler{slog.NewJSONHandler(r.secrets.wrapWriter(r.logFile),
+	handlers := []slog.Handler{slog.NewJSONHandler(r.secrets.wrapWriter(r.logFile),
 		&slog.HandlerOptions{Level: slog.LevelDebug})}
 	if r.Watch.Log != nil {
-		all = append(all, r.Watch.handler(r.secrets))
+		handlers = append(handlers, r.Watch.handler(r.secrets))
 	}
-	r.log = slog.New(slog.NewMultiHandler(all...))
+	r.log = slog.New(slog.NewMultiHandler(handlers...))
 	return nil
 }
 
@@ -400,7 +404,7 @@ func (r *activeRun) imageOf(index int, id sut.NodeID) string {
 // or nil.
 func (r *activeRun) checkAndReport(ctx context.Context, runErr error) Result {
 	res := Result{Dir: r.dir.Dir(), Interrupted: isInterrupted(ctx), Failure: runErr}
-	res.EndedBy = r.endedBy
+	res.EndedBy = r.earlyFailure
 	if isBudgetError(ctx, runErr) {
 		r.log.Info("the budget ran out during a step of the run", "error", runErr)
 		res.Failure, runErr = r.healErr, r.healErr
@@ -442,7 +446,8 @@ func (r *activeRun) checkAndReport(ctx context.Context, runErr error) Result {
 // nodes.
 func (r *activeRun) endWithoutHistory(ctx context.Context, runErr error) Result {
 	res := Result{Dir: r.dir.Dir(), Interrupted: isInterrupted(ctx), Failure: runErr}
-	if res.Cut = timing.IsCut(ctx); res.Cut {
+	res.Cut = timing.IsCut(ctx)
+	if res.Cut {
 		res.Failure = r.cutError()
 	} else if timing.IsStalled(ctx) {
 		res.Interrupted = false

@@ -56,13 +56,14 @@ func (s *Spec) AllNodes() int { return s.Config.Nodes + len(s.Capabilities.Kinds
 
 // CheckVoters returns an error if the user has asked for a number of nodes that the kinds of the
 // system contradict.
-func (s *Spec) CheckVoters(asked int) error {
-	if len(s.Capabilities.Kinds) == 0 || asked == s.Config.Nodes {
+func (s *Spec) CheckVoters(requestedNodes int) error {
+	if len(s.Capabilities.Kinds) == 0 || requestedNodes == s.Config.Nodes {
 		return nil
 	}
 	return settingError("nodes", exit.WithHint(fmt.Errorf("--nodes %d contradicts the system %s, "+
 		"whose kinds of node add up to %d voters",
-		asked, s.System.Name(), s.Config.Nodes), "omit --nodes, or change the kinds of the system"))
+		requestedNodes, s.System.Name(), s.Config.Nodes),
+		"omit --nodes, or change the kinds of the system"))
 }
 
 // ExternalFaults is the value of --faults for faults that another program controls.
@@ -74,8 +75,9 @@ func (s *Spec) hasExternalFaults() bool {
 }
 
 // Resolve looks up the names in cfg, and rejects settings that contradict each other; every error
-// is a usage error. It uses the given plan of an earlier run as it is; if that is nil, the plan is
-// generated later, or read from the file that cfg names. A fake runtime serves one run.
+// is a usage error. If plan is not nil, it is used unchanged. Otherwise the plan is read from the
+// file that cfg names, or generated later. A Spec with the fake runtime holds the store's state, so
+// it can be used for only one run.
 func Resolve(c catalog.Catalog, cfg config.Config, plan *nemesis.Schedule) (s Spec, err error) {
 	s = Spec{Config: cfg, Plan: plan, catalog: c}
 	if s.Workload, err = c.Workload(cfg.Workload); err != nil {
@@ -253,7 +255,7 @@ func (s *Spec) ReadSteps(steps config.Setting) error {
 	if err != nil {
 		return exit.WithHint(err, "raftcheck list shows the faults")
 	}
-	s.Config.Plan = steps.Position() // the user has chosen these faults
+	s.Config.Plan = steps.Position() // makes Allows treat the faults as the user's own choice
 	if err := s.usePlanFromFile(plan, "the plan"); err != nil {
 		return steps.Wrong(err)
 	}
@@ -315,7 +317,7 @@ func isNamed(faults []string, name string) bool {
 // parseFakeBehaviour parses the value of --fake, a comma-separated list of bugs for the fake store.
 // With an empty list the store is correct.
 func parseFakeBehaviour(names string) (b fake.Behaviour, err error) {
-	all := map[string]func(){
+	enablers := map[string]func(){
 		"local-reads": func() { b.LocalReads = true }, "early-ack": func() { b.EarlyAck = true },
 		"diverge": func() { b.Diverge = true }, "crash": func() { b.Crash = 100 },
 		"twice-applied": func() { b.TwiceApplied = true }, "torn-reads": func() { b.TornReads = true },
@@ -325,12 +327,12 @@ func parseFakeBehaviour(names string) (b fake.Behaviour, err error) {
 		"lagging-reads":    func() { b.LaggingReads = true },
 	}
 	for name := range strings.FieldsFuncSeq(names, func(r rune) bool { return r == ',' }) {
-		set, ok := all[name]
+		enable, ok := enablers[name]
 		if !ok {
 			return b, fmt.Errorf("unknown behaviour %q: want one of %s", name,
-				strings.Join(slices.Sorted(maps.Keys(all)), ", "))
+				strings.Join(slices.Sorted(maps.Keys(enablers)), ", "))
 		}
-		set()
+		enable()
 	}
 	return b, nil
 }

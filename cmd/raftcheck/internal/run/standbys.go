@@ -24,7 +24,8 @@ func (r *activeRun) withStandbys(h history.Header) history.Header {
 		h.Serves = check.OnlyLeader
 		return h
 	}
-	if h.AllWritable = r.isAllWritable(); h.AllWritable && r.AllNodes() > 1 {
+	h.AllWritable = r.isAllWritable()
+	if h.AllWritable && r.AllNodes() > 1 {
 		r.say("no node is a read-only standby, so each has to serve")
 	}
 	if r.Capabilities.RolesByAccess { // there will be no elections to see or to react to

@@ -44,7 +44,7 @@ func TestScaledPlanMatchesItsSettings(t *testing.T) {
 		got := plan(cfg)
 		near := cmp.Comparer(func(a, b time.Duration) bool { return (a - b).Abs() <= time.Microsecond })
 		if diff := cmp.Diff(want, got, near); diff != "" {
-			t.Errorf("seed %d (-stretched +drawn):\n%s", seed, diff)
+			t.Errorf("seed %d (-scaled +generated):\n%s", seed, diff)
 		}
 	}
 }

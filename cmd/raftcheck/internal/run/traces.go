@@ -12,17 +12,19 @@ import (
 	"github.com/raftcheck/raftcheck/internal/system/deploy"
 )
 
-// declaresTrace reports whether the file of a system says that its nodes print a trace. An adapter
-// cannot promise that for every build that speaks its protocol.
+// declaresTrace reports whether the file of a system says that its nodes print a trace. The same
+// claim by a Go adapter does not count, because the adapter also works with builds that print no
+// trace.
 func declaresTrace(c capability.Set) bool { return c.Described && c.Traced }
 
 // refuseMisnamedNodes returns an error if the traces of the boot show that the store has other IDs
 // for its nodes than raftcheck. The run could not be valid, and faults would hit the wrong nodes.
 func (r *activeRun) refuseMisnamedNodes(nodes []string) error {
-	// The empty history declares no trace, since a trace may begin after the boot.
+	// Use an empty history, whose header declares no trace. A trace that has not begun yet then does
+	// not count as missing.
 	in := &check.Input{History: &history.History{}, Promises: check.Promises{Nodes: nodes},
 		Dir: r.dir.FS()}
-	res := check.Traces()[0].Check(context.Background(), in) // each rule reports dropped traces
+	res := check.Traces()[0].Check(context.Background(), in) // any trace checker detects wrong IDs
 	if res.Validity != check.Unknown || len(res.Findings) == 0 {
 		return nil
 	}

@@ -78,7 +78,8 @@ func (r *activeRun) cleanupContext(
 }
 
 // protectHeal asks the user to wait for the heal after an interrupt, until stop is called. It also
-// keeps the process alive if the interrupt ends a program that reads its output, such as tee.
+// catches SIGPIPE. The interrupt may end a program that reads raftcheck's output, such as tee, and
+// the next write would otherwise kill raftcheck during the heal.
 func (r *activeRun) protectHeal(ctx context.Context) (stop func()) {
 	if !r.Attaches() || len(r.Faults) == 0 && !r.hasExternalFaults() {
 		return func() {}

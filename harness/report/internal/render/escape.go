@@ -22,8 +22,8 @@ func ForTerminal(s string) string {
 	return s
 }
 
-// Copyable returns a command or a path unchanged, so that users can copy it, unless it has
-// unprintable characters.
+// Copyable returns a command or a path unchanged, so that users can copy it. Only a text with
+// unprintable characters is escaped with [ForTerminal].
 func Copyable(command string) string {
 	if strings.ContainsFunc(command, func(r rune) bool { return !unicode.IsPrint(r) }) {
 		return ForTerminal(command)
@@ -42,12 +42,12 @@ var autolinkedWord = regexp.MustCompile(
 func MarkdownCell(s string) string {
 	s = OneLine(s)
 	var b strings.Builder
-	done := 0
-	for _, at := range autolinkedWord.FindAllStringIndex(s, -1) {
-		b.WriteString(MarkdownWithLinks(s[done:at[0]]) + CodeSpan(s[at[0]:at[1]]))
-		done = at[1]
+	offset := 0
+	for _, match := range autolinkedWord.FindAllStringIndex(s, -1) {
+		b.WriteString(MarkdownWithLinks(s[offset:match[0]]) + CodeSpan(s[match[0]:match[1]]))
+		offset = match[1]
 	}
-	return b.String() + MarkdownWithLinks(s[done:])
+	return b.String() + MarkdownWithLinks(s[offset:])
 }
 
 // MarkdownWithLinks escapes a text that the user wrote. Its URLs and references stay active.

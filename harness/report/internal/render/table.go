@@ -73,16 +73,16 @@ func (t *Table) Text() string {
 			widths[i] = -widths[i] // fmt aligns a negative width to the left
 		}
 	}
-	for at, cells := range lines {
+	for rowIndex, cells := range lines {
 		var line []string
 		for i, w := range widths {
 			line = append(line, fmt.Sprintf("%*s", w, Printable(cells[i])))
 		}
 		b.WriteString(strings.TrimRight(strings.Join(line, "  "), " ") + "\n")
-		if !t.Below || at == 0 || cells[remarkColumn] == "" {
+		if !t.Below || rowIndex == 0 || cells[remarkColumn] == "" {
 			continue
 		}
-		if at+1 == len(lines) || lines[at+1][remarkColumn] != cells[remarkColumn] {
+		if rowIndex+1 == len(lines) || lines[rowIndex+1][remarkColumn] != cells[remarkColumn] {
 			b.WriteString(strings.Repeat(" ", RemarkIndent) + Printable(cells[remarkColumn]) + "\n")
 		}
 	}

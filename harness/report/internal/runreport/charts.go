@@ -79,7 +79,8 @@ func newCharts(r *Report, bars []bar) *charts {
 	var all []seriesChart
 	for i, s := range slices.Concat(r.series, r.outageSeries) {
 		chart := seriesChart{Name: s.name, Functions: render.List(s.functions), Index: i}
-		// The series after the first of r.outageSeries has the operations that the outage spared.
+		// r.outageSeries starts at index len(r.series), with the operations that the outage affected.
+		// The next series has the other operations, so its chart shows no outages.
 		unaffected := i > len(r.series)
 		chart.Bands = slices.DeleteFunc(slices.Clone(c.Bands), func(b band) bool {
 			return b.affects != nil && (unaffected || !slices.ContainsFunc(s.functions, b.affects))

@@ -36,8 +36,8 @@ func (r *Report) evidenceOf(f finding) (e evidence) {
 	for _, c := range proof {
 		e.Operations = append(e.Operations, c.describe(r.Figures.Times == ""))
 	}
-	if m := r.excerptOf(f); m != nil && len(m.proof()) > len(proof) {
-		e.Operations = append(e.Operations, fmt.Sprintf("and %d more", len(m.proof())-len(proof)))
+	if excerpt := r.excerptOf(f); excerpt != nil && len(excerpt.proof()) > len(proof) {
+		e.Operations = append(e.Operations, fmt.Sprintf("and %d more", len(excerpt.proof())-len(proof)))
 	}
 	if at, known := r.timeOf(f); known && f.breaksPromise && !r.Imported {
 		e.Faults = r.describeFaults(at)
@@ -48,11 +48,11 @@ func (r *Report) evidenceOf(f finding) (e evidence) {
 // proofOf returns up to [maxEvidenceCalls] operations that prove a finding. If there are more, it
 // keeps the earliest operations, the operation with the wrong result, and the last operation.
 func (r *Report) proofOf(f finding) []Call {
-	m := r.excerptOf(f)
-	if m == nil {
+	excerpt := r.excerptOf(f)
+	if excerpt == nil {
 		return nil
 	}
-	proof := m.proof()
+	proof := excerpt.proof()
 	if len(proof) > maxEvidenceCalls {
 		if i := slices.IndexFunc(proof[:len(proof)-1], f.isWrongCall); i >= maxEvidenceCalls-1 {
 			proof[maxEvidenceCalls-2] = proof[i] // move it out of the range that is deleted
@@ -125,13 +125,13 @@ func (r *Report) describeFaults(at timeline.Interval) (lines []string) {
 	if len(all) == 0 {
 		return []string{"none so far"}
 	}
-	earlier := 0
+	healedCount := 0
 	for _, f := range slices.Backward(all) {
 		state := "active"
 		if f.Healed && f.To <= at.From {
 			state = "already healed"
-			earlier++
-			if earlier > maxHealedFaults {
+			healedCount++
+			if healedCount > maxHealedFaults {
 				continue
 			}
 		}
@@ -146,8 +146,8 @@ func (r *Report) describeFaults(at timeline.Interval) (lines []string) {
 
 // redirectAdvice returns a hint if the proof of the first finding has a write that was sent twice.
 func (r *Report) redirectAdvice() string {
-	fs := r.findings()
-	if len(fs) == 0 || !slices.ContainsFunc(r.proofOf(fs[0]), func(c Call) bool {
+	findings := r.findings()
+	if len(findings) == 0 || !slices.ContainsFunc(r.proofOf(findings[0]), func(c Call) bool {
 		f, _, _ := strings.Cut(c.Text, " ")
 		return c.Redirects != "" && !(&history.Op{F: f}).OnlyReads()
 	}) {

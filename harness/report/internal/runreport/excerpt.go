@@ -128,10 +128,10 @@ func newExcerpt(h *history.History, calls []history.Call, f finding) Moment {
 	}
 	pad := max(excerptPadding, (m.To-m.From)/2)
 	m.From, m.To = max(m.From-pad, 0), min(m.To+pad, max(h.Ops.End(), m.To))
-	var near []history.Call
+	var nearbyCalls []history.Call
 	for _, c := range calls {
 		if endOf(h, &c) >= m.From && c.From <= m.To || isEvidence(c) {
-			near = append(near, c)
+			nearbyCalls = append(nearbyCalls, c)
 		}
 	}
 	middle := (m.From + m.To) / 2
@@ -146,8 +146,8 @@ func newExcerpt(h *history.History, calls []history.Call, f finding) Moment {
 		}
 		return 2, distance
 	}
-	shown := mostRelevant(near, maxExcerptCalls, relevance)
-	m.Cut = len(near) - len(shown)
+	shown := mostRelevant(nearbyCalls, maxExcerptCalls, relevance)
+	m.Cut = len(nearbyCalls) - len(shown)
 	for _, c := range shown {
 		m.Calls = append(m.Calls, newCall(h, c, isEvidence(c)))
 	}
@@ -224,8 +224,7 @@ func callText(f string, arg, response json.RawMessage) string {
 	return f
 }
 
-// valueText formats a JSON value for people: without quotes around a word, or braces around a
-// single field.
+// valueText formats a JSON value for people: without quotes or braces, and with "nothing" for null.
 func valueText(raw json.RawMessage) string {
 	s := string(raw)
 	if s == "null" {

@@ -72,7 +72,8 @@ func setWriteOutages(faults []Fault, requests servicelevel.Requests) {
 		}
 		for i := 0; i < len(faults) && faults[i].From < gap.To; i++ {
 			// A gap that the next fault causes starts at the last success, slightly before that fault's
-			// injection. Compare with the middle of the gap, so that it is not attributed to this fault.
+			// injection. Compare with the middle of the gap, so that such a gap is not attributed to
+			// faults[i].
 			if i+1 == len(faults) || faults[i+1].From > gap.From+gap.Length()/2 {
 				faults[i].WriteOutage = max(faults[i].WriteOutage, gap.Length())
 			}
@@ -82,12 +83,12 @@ func setWriteOutages(faults []Fault, requests servicelevel.Requests) {
 
 // overtime returns how long a run went on after its time limit because faults began late.
 func overtime(h *history.History, faults []Fault, limit time.Duration) time.Duration {
-	began, ended := timeline.Phase(h, "work"), timeline.Phase(h, "heal")
-	late := func(f Fault) bool { return f.From-began > limit }
-	if limit == 0 || ended == history.Never || !slices.ContainsFunc(faults, late) {
+	workStart, workEnd := timeline.Phase(h, "work"), timeline.Phase(h, "heal")
+	isLate := func(f Fault) bool { return f.From-workStart > limit }
+	if limit == 0 || workEnd == history.Never || !slices.ContainsFunc(faults, isLate) {
 		return 0
 	}
-	return ended - began - limit
+	return workEnd - workStart - limit
 }
 
 // FaultCount counts the outcomes of the faults with one name.
@@ -167,7 +168,7 @@ const healAll = "heal"
 // is indeterminate, and a fault that was never healed lasts until the end of the history.
 func Faults(h *history.History) []Fault {
 	var faults []Fault
-	steps := map[int]int{} // maps a step of the plan to its index in faults
+	indexOfStep := map[int]int{} // maps a step of the plan to its index in faults
 	for op := range h.Ops.Others() {
 		var record timeline.FaultRecord
 		if op.Process != history.Nemesis || len(op.Value) > 0 && !decodeFault(&record, op.Value) {
@@ -176,11 +177,11 @@ func Faults(h *history.History) []Fault {
 		if h.Header.Imported && record.Action == "" {
 			continue // the nemesis of another tool does not say whether a fault begins or ends
 		}
-		at, isKnownStep := steps[record.Step]
+		faultIndex, isKnownStep := indexOfStep[record.Step]
 		isCompletion := op.Type != history.Invoke
 		if op.F == healAll || record.Action == "heal" {
 			for i := range faults {
-				if isCompletion && (op.F == healAll || isKnownStep && i == at) {
+				if isCompletion && (op.F == healAll || isKnownStep && i == faultIndex) {
 					faults[i].recordHeal(record, op.Time)
 				}
 			}
@@ -189,8 +190,8 @@ func Faults(h *history.History) []Fault {
 		// An invocation starts a new fault. So does a completion without an invocation, which occurs if
 		// h is only the tail of a history.
 		if !isCompletion || !isKnownStep {
-			at = len(faults)
-			steps[record.Step] = at
+			faultIndex = len(faults)
+			indexOfStep[record.Step] = faultIndex
 			faults = append(faults, Fault{
 				Name: op.F, Target: shownTarget(&h.Header, record.Target),
 				Nodes: []string{}, Outcome: Indeterminate,
@@ -198,7 +199,7 @@ func Faults(h *history.History) []Fault {
 				Scenario: record.Scenario, Window: record.Window,
 			})
 		}
-		if f := &faults[at]; isCompletion {
+		if f := &faults[faultIndex]; isCompletion {
 			f.Outcome, f.Reason = cmp.Or(record.Outcome, Indeterminate), cmp.Or(record.Reason, op.Error)
 			f.Nodes, f.Op = nonNil(record.Nodes), op.Index
 			f.Event, f.Missed = triggerIn(record.Evidence)
@@ -227,11 +228,11 @@ func shownTarget(h *history.Header, target string) string {
 }
 
 // recordHeal records the result of an attempt to heal f.
-func (f *Fault) recordHeal(v timeline.FaultRecord, at time.Duration) {
+func (f *Fault) recordHeal(v timeline.FaultRecord, healTime time.Duration) {
 	switch {
 	case f.Healed || f.Outcome == Skipped:
 	case v.Outcome == "healed":
-		f.Healed, f.To = true, at
+		f.Healed, f.To = true, healTime
 	case v.Reason != "":
 		f.HealFailed = v.Reason
 	}

@@ -35,26 +35,26 @@ type finding struct {
 func (r *Report) findings() (all []finding) {
 	for _, v := range []check.Validity{check.Invalid, check.Unknown, check.Valid,
 		check.NotObservable} {
-		start := len(all)
+		verdictStart := len(all)
 		for _, row := range r.Properties {
 			if row.Validity != v || row.Checker == coverageChecker ||
 				v == check.NotObservable && row.Waived == "" {
 				continue
 			}
-			first := len(all)
+			checkerStart := len(all)
 			for i, f := range row.Findings {
 				all = append(all, finding{Finding: f, checker: row.Checker, breaksPromise: v == check.Invalid,
 					property: row.Property, index: i})
 			}
-			slices.SortStableFunc(all[first:], compareFindings)
-			seen := map[string]int{}
-			for i := range all[first:] {
-				f := &all[first+i]
-				f.rankInClass = seen[f.Class]
-				seen[f.Class]++
+			slices.SortStableFunc(all[checkerStart:], compareFindings)
+			countByClass := map[string]int{}
+			for i := range all[checkerStart:] {
+				f := &all[checkerStart+i]
+				f.rankInClass = countByClass[f.Class]
+				countByClass[f.Class]++
 			}
 		}
-		slices.SortStableFunc(all[start:], func(a, b finding) int {
+		slices.SortStableFunc(all[verdictStart:], func(a, b finding) int {
 			return cmp.Or(cmp.Compare(a.rankInClass, b.rankInClass), compareFindings(a, b))
 		})
 	}
@@ -139,7 +139,7 @@ func (r *Report) firstFindingPerFailure() (leading []finding) {
 // sortedByCause returns a copy of rows in which likely root causes come before their symptoms. A
 // row is ranked by the smallest [failure.Distance] of its findings.
 func sortedByCause(rows []check.Result) []check.Result {
-	nearest := func(row check.Result) int {
+	minDistance := func(row check.Result) int {
 		least := failure.Distance("")
 		for i, f := range row.Findings {
 			if d := failure.Distance(f.Class); i == 0 || d < least {
@@ -149,7 +149,7 @@ func sortedByCause(rows []check.Result) []check.Result {
 		return least
 	}
 	rows = slices.Clone(rows)
-	slices.SortStableFunc(rows, func(a, b check.Result) int { return nearest(a) - nearest(b) })
+	slices.SortStableFunc(rows, func(a, b check.Result) int { return minDistance(a) - minDistance(b) })
 	return rows
 }
 

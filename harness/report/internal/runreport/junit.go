@@ -27,8 +27,8 @@ func (r *Report) WriteJUnit(w io.Writer) error {
 			{"faults", strings.Join(r.Run.Faults, ",")}, {"image", r.Run.Image}, {"repeat", r.Run.Repeat},
 		}),
 	}
-	// The run of a positive control, whose misbehaviour raftcheck injected on purpose, says so in its
-	// messages, because CI servers rarely show the properties.
+	// In a positive control, raftcheck injected the misbehaviour on purpose. CI servers rarely show
+	// the property "planted", so the messages repeat the notice.
 	notice := ""
 	if r.Planted != "" {
 		s.Name, notice = "control."+s.Name, r.Planted+". "

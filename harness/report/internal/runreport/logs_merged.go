@@ -75,25 +75,25 @@ func (r *Report) mergeLogs(dir fs.FS, h *history.History) *mergedLog {
 		nodes = r.Run.Nodes
 	}
 	firstFinding := r.findings()[0]
-	c := &lineSelector{period: m.Interval, baselineEnd: m.From, alarmPatterns: patterns,
+	selector := &lineSelector{period: m.Interval, baselineEnd: m.From, alarmPatterns: patterns,
 		citedNumbers:   r.numbersOf(firstFinding),
 		quotedLine:     map[string]int{firstFinding.Node: quoteOf(firstFinding).Number},
 		baselineShapes: map[uint64]bool{}}
 	if faults := r.faultsBefore(at.To); len(faults) > 0 {
-		c.baselineEnd = max(m.From, faults[0].From)
+		selector.baselineEnd = max(m.From, faults[0].From)
 	} else if work := timeline.Phase(h, "work"); work < at.To {
-		c.baselineEnd = max(m.From, work)
+		selector.baselineEnd = max(m.From, work)
 	}
 	for _, node := range nodes {
 		_, err := fs.Stat(dir, timesPath(node))
 		m.Estimated = m.Estimated || err != nil
-		c.add(node, r.timedLines(dir, node))
+		selector.add(node, r.timedLines(dir, node))
 	}
 	// A cause precedes its evidence, so measure distances from the start of the evidence.
 	compareDistance := func(a, b logLine) int {
 		return cmp.Compare((a.Time - at.From).Abs(), (b.Time - at.From).Abs())
 	}
-	m.lines, m.totalLines = c.selectLines(compareDistance), c.total
+	m.lines, m.totalLines = selector.selectLines(compareDistance), selector.total
 	m.events = r.events(h, m.From, m.To)
 	slices.SortStableFunc(m.events, compareDistance)
 	if i := slices.IndexFunc(m.lines, func(l logLine) bool { return l.quoted }); i >= 0 {

@@ -94,31 +94,31 @@ func (r *Report) numbersOf(f finding) (numbers []string) {
 
 // add reads the log of a node. It records the shapes of the baseline, and adds the lines within the
 // period to the candidates.
-func (c *lineSelector) add(node string, lines iter.Seq2[time.Duration, []byte]) {
-	type kept struct{ count, last int } // last is a position in c.lines
-	groups, alarms, sinceAlarm := map[lineKind]kept{}, c.alarmPatterns.Stream(), alarmLines
+func (s *lineSelector) add(node string, lines iter.Seq2[time.Duration, []byte]) {
+	type kept struct{ count, last int } // last is a position in s.lines
+	groups, alarms, sinceAlarm := map[lineKind]kept{}, s.alarmPatterns.Stream(), alarmLines
 	lineNumber := 0
 	for at, line := range lines {
 		lineNumber++
-		if at > c.period.To {
+		if at > s.period.To {
 			return
 		}
 		shape := shapeOf(line)
-		if at < c.baselineEnd && len(c.baselineShapes) < maxShapes {
-			c.baselineShapes[shape] = true
+		if at < s.baselineEnd && len(s.baselineShapes) < maxShapes {
+			s.baselineShapes[shape] = true
 		}
-		if at < c.period.From || len(bytes.TrimSpace(line)) == 0 {
+		if at < s.period.From || len(bytes.TrimSpace(line)) == 0 {
 			continue
 		}
-		c.total++
-		key := lineKind{shape, c.citedNumberIn(line)}
-		g, quoted := groups[key], lineNumber == c.quotedLine[node]
+		s.total++
+		key := lineKind{shape, s.citedNumberIn(line)}
+		g, quoted := groups[key], lineNumber == s.quotedLine[node]
 		sinceAlarm++
 		isNewAlarm := alarms.Next(line).Pattern != nil && g.count == 0
 		if isNewAlarm || quoted {
 			sinceAlarm = 0
 		}
-		l := logLine{Time: at, Node: node, lineKind: key, position: c.total, rank: rankRoutine,
+		l := logLine{Time: at, Node: node, lineKind: key, position: s.total, rank: rankRoutine,
 			Text: string(logalarm.WithoutTime(line[:min(len(line), 8*maxLogLine)])), sinceAlarm: sinceAlarm,
 			quoted: quoted}
 		if sinceAlarm < alarmLines {
@@ -127,12 +127,12 @@ func (c *lineSelector) add(node string, lines iter.Seq2[time.Duration, []byte]) 
 			l.rank = rankCitedNumber
 		}
 		switch {
-		case g.count >= 2 && l.rank != rankAlarm && c.lines[g.last].rank != rankAlarm:
+		case g.count >= 2 && l.rank != rankAlarm && s.lines[g.last].rank != rankAlarm:
 			// The group already has a first and a last line. This line replaces the last line.
-			l.Similar = c.lines[g.last].Similar + 1
-			c.lines[g.last] = l
-		case len(c.lines) < maxShapes:
-			g.last, c.lines = len(c.lines), append(c.lines, l)
+			l.Similar = s.lines[g.last].Similar + 1
+			s.lines[g.last] = l
+		case len(s.lines) < maxShapes:
+			g.last, s.lines = len(s.lines), append(s.lines, l)
 		default:
 			continue
 		}
@@ -140,13 +140,13 @@ func (c *lineSelector) add(node string, lines iter.Seq2[time.Duration, []byte]) 
 	}
 }
 
-// citedNumberIn returns the index of the first of c.citedNumbers that occurs in line, or -1.
-func (c *lineSelector) citedNumberIn(line []byte) int {
+// citedNumberIn returns the index of the first of s.citedNumbers that occurs in line, or -1.
+func (s *lineSelector) citedNumberIn(line []byte) int {
 	// Skip the sequence number of a trace event, which could equal a cited number by chance.
 	if bytes.HasPrefix(line, []byte(tracePrefix)) {
 		_, line, _ = bytes.Cut(line, []byte(","))
 	}
-	return slices.IndexFunc(c.citedNumbers, func(number string) bool {
+	return slices.IndexFunc(s.citedNumbers, func(number string) bool {
 		return bytes.Contains(line, []byte(number)) &&
 			slices.ContainsFunc(wholeNumber.FindAllSubmatch(line, -1), func(m [][]byte) bool {
 				return string(m[1]) == number
@@ -156,24 +156,24 @@ func (c *lineSelector) citedNumberIn(line []byte) int {
 
 // selectLines returns the candidates, sorted by rank and limited by [maxCommonLines].
 // compareDistance orders the lines of one rank by their distance in time from the finding.
-func (c *lineSelector) selectLines(compareDistance func(a, b logLine) int) []logLine {
-	for i := range c.lines {
-		switch l := &c.lines[i]; {
+func (s *lineSelector) selectLines(compareDistance func(a, b logLine) int) []logLine {
+	for i := range s.lines {
+		switch l := &s.lines[i]; {
 		case l.rank != rankRoutine:
-		case warningPattern.MatchString(l.Text) && !c.baselineShapes[l.shape]:
+		case warningPattern.MatchString(l.Text) && !s.baselineShapes[l.shape]:
 			l.rank = rankNewWarning
-		case warningPattern.MatchString(l.Text) && l.Time >= c.baselineEnd || !c.baselineShapes[l.shape]:
+		case warningPattern.MatchString(l.Text) && l.Time >= s.baselineEnd || !s.baselineShapes[l.shape]:
 			l.rank = rankNewOrWarning
 		}
 	}
-	slices.SortStableFunc(c.lines, func(a, b logLine) int {
+	slices.SortStableFunc(s.lines, func(a, b logLine) int {
 		if a.rank == rankAlarm && b.rank == rankAlarm {
 			return cmp.Compare(a.sinceAlarm, b.sinceAlarm)
 		}
 		return cmp.Or(cmp.Compare(a.rank, b.rank), compareDistance(a, b))
 	})
 	kept := map[int]int{} // lines per citedIndex, which is -1 for routine lines
-	return slices.DeleteFunc(c.lines, func(l logLine) bool {
+	return slices.DeleteFunc(s.lines, func(l logLine) bool {
 		if l.rank != rankCitedNumber && l.rank != rankRoutine {
 			return false
 		}

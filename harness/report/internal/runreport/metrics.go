@@ -144,18 +144,18 @@ type opCounter struct {
 	latencies []time.Duration
 }
 
-func (t *opCounter) add(c *history.Call) {
-	CountOutcome(&t.Count, c.Outcome)
+func (oc *opCounter) add(c *history.Call) {
+	CountOutcome(&oc.Count, c.Outcome)
 	if c.Outcome == history.Ok {
-		t.latencies = append(t.latencies, c.To-c.From)
+		oc.latencies = append(oc.latencies, c.To-c.From)
 	}
 }
 
 // result returns the counts and the latency quantiles, labelled with function.
-func (t *opCounter) result(function string) Count {
-	slices.Sort(t.latencies)
-	q := func(share float64) time.Duration { return stats.Quantile(t.latencies, share) }
-	return Count{function, t.Ok, t.Fail, t.Info, q(0.50), q(0.95), q(0.99), q(1)}
+func (oc *opCounter) result(function string) Count {
+	slices.Sort(oc.latencies)
+	q := func(share float64) time.Duration { return stats.Quantile(oc.latencies, share) }
+	return Count{function, oc.Ok, oc.Fail, oc.Info, q(0.50), q(0.95), q(0.99), q(1)}
 }
 
 // okRate returns the successful operations per second, rounded to two decimals; see [Figures.Rate].

@@ -133,8 +133,8 @@ func (p *page) addFindings(r *Report) {
 		if f.rankInClass == 0 {
 			pf.ID = failure.Anchor(f.checker, f.Class)
 		}
-		if m := r.excerptOf(f); m != nil {
-			pf.Excerpt = newPageExcerpt(r, m, f, fmt.Sprintf("m%d", i))
+		if excerpt := r.excerptOf(f); excerpt != nil {
+			pf.Excerpt = newPageExcerpt(r, excerpt, f, fmt.Sprintf("m%d", i))
 		}
 		for _, op := range f.Ops[:min(len(f.Ops), maxOpLinks)] {
 			pf.OpLinks = append(pf.OpLinks, opLink{op, pf.Excerpt.href(op)})
@@ -147,8 +147,8 @@ func (p *page) addFindings(r *Report) {
 // that exited, and the text quotes no log, it appends the last lines that the process logged.
 func paragraphsOf(f finding) []paragraph {
 	all := paragraphs(strings.TrimPrefix(f.Text, f.Summary()))
-	quotes := slices.ContainsFunc(all, func(p paragraph) bool { return p.Quoted })
-	if !quotes && f.Exit != nil && len(f.Exit.Lines) > 0 {
+	hasQuote := slices.ContainsFunc(all, func(p paragraph) bool { return p.Quoted })
+	if !hasQuote && f.Exit != nil && len(f.Exit.Lines) > 0 {
 		all = append(all, paragraph{strings.Join(f.Exit.Lines, "\n"), true})
 	}
 	return all

@@ -60,7 +60,7 @@ type opBar struct {
 	Wrong     *check.WrongResult // nil unless the result of this operation shows the violation
 }
 
-func newPageExcerpt(r *Report, m *Moment, found finding, id string) *pageExcerpt {
+func newPageExcerpt(r *Report, m *Moment, violation finding, id string) *pageExcerpt {
 	from, to := m.initialView()
 	p := &pageExcerpt{
 		Moment: m, ID: id,
@@ -85,7 +85,7 @@ func newPageExcerpt(r *Report, m *Moment, found finding, id string) *pageExcerpt
 		}
 	}
 	p.Faults, p.Leaderships = packIntoRows(bars), packIntoRows(leaderBars)
-	p.addLanes(m, r.proofOf(found), found.Wrong)
+	p.addLanes(m, r.proofOf(violation), violation.Wrong)
 	p.sortLanes()
 	return p
 }

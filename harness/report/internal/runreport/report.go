@@ -29,7 +29,7 @@ const Schema = 1
 // Run describes how a run was made. Empty fields are filled from the header of the history; fields
 // that are still empty are not shown.
 type Run struct {
-	// ID is the name of the run in the store.
+	// ID is the name of the run in the runs directory.
 	ID string `json:"id"`
 	// Started is the time at which the run started.
 	Started time.Time `json:"started,omitzero"`

@@ -86,10 +86,10 @@ func splitSeries(
 			counters[i*n+min(int(max(h.Ended(&c), 0)/width), n-1)].add(&c)
 		}
 	}
-	working := min(int(max(timeline.Phase(h, "final"), 0)/width), n)
+	workBuckets := min(int(max(timeline.Phase(h, "final"), 0)/width), n)
 	for i := range all {
 		s := &all[i]
-		s.name, s.width, s.workBuckets = names[i], width, working
+		s.name, s.width, s.workBuckets = names[i], width, workBuckets
 		slices.Sort(s.functions)
 		for j := range n {
 			s.buckets = append(s.buckets, counters[i*n+j].result(""))
@@ -108,17 +108,17 @@ func bucketWidth(end time.Duration) time.Duration {
 // ignores bursts, which would distort the scale of a chart: the final reads, and buckets with more
 // than twice the 90th percentile.
 func (s series) peaks() (usual, highest int) {
-	var served []int
+	var opCounts []int
 	for i, b := range s.buckets {
 		highest = max(highest, b.All())
 		if i < s.workBuckets && b.Ok > 0 {
-			served = append(served, b.All())
+			opCounts = append(opCounts, b.All())
 		}
 	}
-	if len(served) == 0 {
+	if len(opCounts) == 0 {
 		return highest, highest
 	}
-	slices.Sort(served)
-	firstBurst, _ := slices.BinarySearch(served, 2*served[len(served)*9/10]+1)
-	return served[firstBurst-1], highest
+	slices.Sort(opCounts)
+	firstBurst, _ := slices.BinarySearch(opCounts, 2*opCounts[len(opCounts)*9/10]+1)
+	return opCounts[firstBurst-1], highest
 }

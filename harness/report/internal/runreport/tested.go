@@ -55,15 +55,16 @@ func countTestedEvents(
 
 // countMemberChanges counts how often a verified step of the nemesis changed the members.
 func countMemberChanges(h *history.History) (n int) {
-	last := slices.Sorted(slices.Values(h.Header.Kinds.Voting(h.Header.Nodes)))
+	lastMembers := slices.Sorted(slices.Values(h.Header.Kinds.Voting(h.Header.Nodes)))
 	for op := range h.Ops.Others() {
-		var v timeline.FaultRecord
-		if op.Process != history.Nemesis || !v.Decode(op.Value, &v.Outcome, &v.Members) ||
-			v.Members == nil || v.Outcome != Installed && v.Outcome != "healed" {
+		var record timeline.FaultRecord
+		if op.Process != history.Nemesis || !record.Decode(op.Value, &record.Outcome, &record.Members) ||
+			record.Members == nil || record.Outcome != Installed && record.Outcome != "healed" {
 			continue
 		}
-		if slices.Sort(v.Members); !slices.Equal(v.Members, last) {
-			n, last = n+1, v.Members
+		slices.Sort(record.Members)
+		if !slices.Equal(record.Members, lastMembers) {
+			n, lastMembers = n+1, record.Members
 		}
 	}
 	return n
@@ -73,11 +74,11 @@ func countMemberChanges(h *history.History) (n int) {
 // tore unsynced data.
 func countPowerFailures(h *history.History) (all, lossy int) {
 	for op := range h.Ops.Others() {
-		var v timeline.FaultRecord
-		if op.Process != history.Nemesis || !decodeFault(&v, op.Value) {
+		var record timeline.FaultRecord
+		if op.Process != history.Nemesis || !decodeFault(&record, op.Value) {
 			continue
 		}
-		losses := lossesIn(v.Evidence)
+		losses := lossesIn(record.Evidence)
 		if len(losses) > 0 {
 			all++
 		}

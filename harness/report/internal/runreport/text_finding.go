@@ -17,8 +17,8 @@ func (t *textWriter) findings(r *Report, opt Options) {
 	}
 	for i, f := range fs[:shown] {
 		t.finding(r, f)
-		if m := r.excerptOf(f); m != nil && opt.Timeline {
-			t.timeline(m, f, r, timelineRows)
+		if excerpt := r.excerptOf(f); excerpt != nil && opt.Timeline {
+			t.timeline(excerpt, f, r, timelineRows)
 		}
 		if i == 0 {
 			t.mergedLog(r.mergedLog, textLogLines)
@@ -91,12 +91,12 @@ func (t *textWriter) list(title string, items []string) {
 	}
 	for _, item := range items {
 		indent := "    - "
-		item, expected, wrong := strings.Cut(item, "\n"+wrongMark)
+		item, expected, isWrong := strings.Cut(item, "\n"+wrongMark)
 		for _, l := range wrap(render.ForTerminal(item), t.proseWidth-len(indent)) {
 			t.line(indent + render.EscapeCICommands(l))
 			indent = "      "
 		}
-		if wrong {
+		if isWrong {
 			expected = render.EscapeCICommands(render.ForTerminal(expected))
 			t.line(indent + t.colorize(failure.Invalid, wrongMark+expected))
 		}

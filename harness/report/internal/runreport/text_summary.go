@@ -95,9 +95,9 @@ func (r *Report) advice() string {
 		"linearizable reads. If it promises only %s reads, %s.", r.KeptReads, advice)
 }
 
-// describeLongestOutage describes the longest time without any success. It returns "" if a checker
-// found an outage, since one function or one node may have been unavailable for much longer while
-// others worked.
+// describeLongestOutage describes the longest outage of the whole cluster. It returns "" if a
+// checker found an outage. That finding may be about a much longer outage of one function or one
+// node, and the two durations would seem to contradict each other.
 func (r *Report) describeLongestOutage() string {
 	u := r.Figures.Unavailable
 	if u.Length() == 0 || slices.ContainsFunc(r.findings(), func(f finding) bool {
@@ -132,8 +132,8 @@ func (t *textWriter) failures(r *Report, findings []finding) {
 	t.finding(r, f)
 	if cause.IsOutage(f.Class) { // logs explain an outage better than failed operations do
 		t.mergedLog(r.mergedLog, summaryRows)
-	} else if m := r.excerptOf(f); m != nil {
-		t.timeline(m, f, r, summaryRows)
+	} else if excerpt := r.excerptOf(f); excerpt != nil {
+		t.timeline(excerpt, f, r, summaryRows)
 	}
 	t.line("")
 	var others []string

@@ -79,8 +79,9 @@ func (t *textWriter) timeline(m *Moment, violation finding, r *Report, limit int
 	}
 }
 
-// rows returns the operations to draw, in the order in which they started: all evidence, then the
-// nearest operations on the same key. omitted is the number of operations left out.
+// rows returns the operations to draw, in the order in which they started. It selects the evidence
+// first, and then the nearest operations on the same key, up to limit. omitted is the number of
+// operations left out.
 func (m *Moment) rows(from, to time.Duration, limit int) (rows []Call, omitted int) {
 	omitted = m.Cut
 	for _, c := range m.Calls {

@@ -111,7 +111,7 @@ func newUsageCharts(
 ) (all []usageChart, data usageData) {
 	width := max(bucketWidth(end), time.Second)
 	data.Width = micros(width)
-	for _, m := range []struct {
+	for _, metric := range []struct {
 		name    string
 		minTop  float64 // the vertical axis extends at least to this value
 		valueOf func(a, b nodeusage.Sample) float64
@@ -132,27 +132,28 @@ func newUsageCharts(
 			return perSecond(b.Received+b.Sent-a.Received-a.Sent, b.Time-a.Time)
 		}, func(v float64) string { return render.Size(int64(v)) + "/s" }, false},
 	} {
-		if m.disk && !slices.ContainsFunc(nodes, func(n NodeUsage) bool { return n.Written != nil }) {
+		if metric.disk &&
+			!slices.ContainsFunc(nodes, func(n NodeUsage) bool { return n.Written != nil }) {
 			continue
 		}
-		highest := m.minTop
+		highest := metric.minTop
 		points := make([][]usagePoint, len(nodes))
 		texts := make([]string, (end+width-1)/width)
 		for i, n := range nodes {
-			points[i] = resample(n.samples, width, end, m.valueOf)
+			points[i] = resample(n.samples, width, end, metric.valueOf)
 			for _, p := range points[i] {
 				highest = max(highest, p.value)
 				if at := int(p.from / width); at < len(texts) {
-					texts[at] += ", " + n.Node + " " + m.format(p.value)
+					texts[at] += ", " + n.Node + " " + metric.format(p.value)
 				}
 			}
 		}
 		top := roundAxisMax(highest*1000) / 1000
-		c := usageChart{Name: m.name}
+		c := usageChart{Name: metric.name}
 		for i := range 3 {
 			v := top * float64(i) / 2
 			c.Ticks = append(c.Ticks, yTick{percentOfHeight(chartHeight * (1 - v/top)),
-				strings.TrimSuffix(m.format(v), "/s")})
+				strings.TrimSuffix(metric.format(v), "/s")})
 		}
 		for i, n := range nodes {
 			var p strings.Builder

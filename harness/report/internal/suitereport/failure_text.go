@@ -23,9 +23,9 @@ type section struct {
 
 // sections sorts the failures into the sections of the summary.
 func (s *Suite) sections() []section {
-	last := ""
+	lastNightSuffix := ""
 	if len(s.Nights) > 0 {
-		last = " (" + s.Nights[0].Began.UTC().Format("2006-01-02 15:04") + " UTC)"
+		lastNightSuffix = " (" + s.Nights[0].Began.UTC().Format("2006-01-02 15:04") + " UTC)"
 	}
 	const (
 		firstNight = iota
@@ -39,7 +39,7 @@ func (s *Suite) sections() []section {
 	)
 	all := []section{
 		firstNight:     {Title: "Failing; no earlier night to compare with"},
-		newFailure:     {Title: "New since last night" + last},
+		newFailure:     {Title: "New since last night" + lastNightSuffix},
 		newSymptom:     {Title: "Still failing, with a new symptom"},
 		stillFailing:   {Title: "Still failing"},
 		fixed:          {Title: "Fixed"},
@@ -48,17 +48,17 @@ func (s *Suite) sections() []section {
 		harnessFailure: {Title: "Runs that raftcheck could not complete"},
 	}
 	for _, f := range s.Sum() {
-		at := map[night.State]int{"": firstNight, night.New: newFailure, night.Still: stillFailing,
-			night.Fixed: fixed, night.Unseen: notSeen}[f.State]
+		sectionIndex := map[night.State]int{"": firstNight, night.New: newFailure,
+			night.Still: stillFailing, night.Fixed: fixed, night.Unseen: notSeen}[f.State]
 		switch {
 		case f.Outcome == failure.Failed:
-			at = harnessFailure
+			sectionIndex = harnessFailure
 		case f.isUnresolved():
-			at = unresolved
+			sectionIndex = unresolved
 		case len(f.tracking().NewSymptoms) > 0:
-			at = newSymptom
+			sectionIndex = newSymptom
 		}
-		all[at].Failures = append(all[at].Failures, f)
+		all[sectionIndex].Failures = append(all[sectionIndex].Failures, f)
 	}
 	return slices.DeleteFunc(all, func(c section) bool { return len(c.Failures) == 0 })
 }
@@ -113,15 +113,15 @@ func (s *Suite) NewsLine() string {
 	if len(s.Nights) == 0 {
 		return ""
 	}
-	count, changed := map[night.State]int{}, 0
+	count, withNewSymptom := map[night.State]int{}, 0
 	for _, f := range s.Sum() {
 		count[f.State]++
-		changed += min(len(f.tracking().NewSymptoms), 1)
+		withNewSymptom += min(len(f.tracking().NewSymptoms), 1)
 	}
 	text := fmt.Sprintf("%d new since last night, %d still failing", count[night.New],
 		count[night.Still])
-	if changed > 0 {
-		text += fmt.Sprintf(" (%d with a new symptom)", changed)
+	if withNewSymptom > 0 {
+		text += fmt.Sprintf(" (%d with a new symptom)", withNewSymptom)
 	}
 	text += fmt.Sprintf(", %d fixed", count[night.Fixed])
 	if n := count[night.Unseen]; n > 0 {
@@ -219,12 +219,12 @@ func (f *Failure) Label() string {
 // Examples returns the names of up to five runs that showed the failure, in addition to its example
 // run. Further runs, and runs whose directories were deleted, are counted in a final "and N more".
 func (f *Failure) Examples() []string {
-	kept := len(f.Runs) - f.tracking().Removed
-	if kept < 2 {
+	savedRuns := len(f.Runs) - f.tracking().Removed
+	if savedRuns < 2 {
 		return nil
 	}
 	rest := f.Runs[1:]
-	limit := min(kept-1, 5)
+	limit := min(savedRuns-1, 5)
 	if len(rest) <= limit {
 		return rest
 	}

@@ -9,17 +9,18 @@ import (
 )
 
 // splitFindingSets divides the failure's finding sets, which are the combinations of findings that
-// its runs had. Every report format shows listed: the most frequent sets, and each further set that
-// adds a new finding. Only the HTML page shows rest.
+// its runs had. The first result has the most frequent sets, and each further set that adds a new
+// finding. Every report format shows these. The second result has the other sets, which only the
+// HTML page shows.
 func (f *Failure) splitFindingSets() (listed, rest []night.FindingSet) {
-	const frequent = 6
-	seen := map[string]bool{}
+	const alwaysListedSets = 6
+	seenFindings := map[string]bool{}
 	for i, set := range f.tracking().Sets {
-		before := len(seen)
+		countBefore := len(seenFindings)
 		for _, name := range set.Findings {
-			seen[name] = true
+			seenFindings[name] = true
 		}
-		if i < frequent || len(seen) > before {
+		if i < alwaysListedSets || len(seenFindings) > countBefore {
 			listed = append(listed, set)
 		} else {
 			rest = append(rest, set)

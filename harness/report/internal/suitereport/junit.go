@@ -29,7 +29,7 @@ import (
 // so it is a property and not a part of the name. Each suite has its own class name, because one
 // job may run several suites.
 func (s *Suite) WriteJUnit(w io.Writer) error {
-	x := render.JUnitSuite{
+	testSuite := render.JUnitSuite{
 		Name: "raftcheck suite", Time: render.Seconds(s.Took),
 		Timestamp:  s.Began.UTC().Format("2006-01-02T15:04:05"),
 		Properties: []render.Fact{{"file", s.File}, {"seed", fmt.Sprint(s.Seed)}},
@@ -37,31 +37,31 @@ func (s *Suite) WriteJUnit(w io.Writer) error {
 	class := s.junitClass()
 	for _, l := range s.Results().Lines() {
 		if l.IsFolded() {
-			x.Add(aggregateCase(class, l))
+			testSuite.Add(aggregateCase(class, l))
 		} else {
-			x.Add(s.junitCase(class, (*SuiteRun)(&l.Run)))
+			testSuite.Add(s.junitCase(class, (*SuiteRun)(&l.Run)))
 		}
 	}
 	for _, f := range s.Sum() {
-		x.Add(f.junitCase(class + ".failures"))
+		testSuite.Add(f.junitCase(class + ".failures"))
 		for _, n := range f.tracking().NewSymptoms { // CI marks only cases with new names as new
-			x.Add(render.TextCase(class+".failures", f.Name()+", new symptom: "+n.Name, f.junitOutcome(),
-				f.Label(), withEvidence(f.describeSymptom(n), n.Text)+
+			testSuite.Add(render.TextCase(class+".failures", f.Name()+", new symptom: "+n.Name,
+				f.junitOutcome(), f.Label(), withEvidence(f.describeSymptom(n), n.Text)+
 					render.Prefixed("\ndirectory: ", n.Dir)))
 		}
 	}
 	for _, c := range s.Controls {
-		x.Add(controlCase(class+".controls", c))
+		testSuite.Add(controlCase(class+".controls", c))
 	}
 	if s.Lost != "" {
-		x.Add(render.TextCase(class, "open failures", failure.Unknown, "UNKNOWN", s.Lost))
+		testSuite.Add(render.TextCase(class, "open failures", failure.Unknown, "UNKNOWN", s.Lost))
 	}
 	for _, shard := range s.Missing {
 		// The name of the case says "part", as it did in earlier releases.
-		x.Add(render.NewCase(class, "part "+shard, failure.NotRun, "MISSING", "shard "+shard+
+		testSuite.Add(render.NewCase(class, "part "+shard, failure.NotRun, "MISSING", "shard "+shard+
 			" of the suite is missing, so the results of its runs are not known", ""))
 	}
-	return render.WriteJUnit(w, x)
+	return render.WriteJUnit(w, testSuite)
 }
 
 // junitClass returns the class of the cases. It names the file of the suite, and the directory of
@@ -121,7 +121,7 @@ func withEvidence(headline, text string) string {
 func aggregateCase(class string, l *night.Line) render.JUnitCase {
 	outcome := l.Outcome
 	if l.IsInconclusive() {
-		outcome = failure.Known
+		outcome = failure.Known // a skipped case
 	}
 	text := strings.Join(append([]string{describeResult(l)}, l.Undecided()...), "\n")
 	c := render.NewCase(class, l.Name, outcome, l.Outcome.String(), text, "")
@@ -136,7 +136,7 @@ func aggregateCase(class string, l *night.Line) render.JUnitCase {
 func (s *Suite) junitCase(class string, r *SuiteRun) render.JUnitCase {
 	outcome := r.Outcome
 	if r.OutOfBudget && s.BudgetOK {
-		outcome = failure.Known
+		outcome = failure.Known // a skipped case
 	}
 	c := render.NewCase(class, r.Title(), outcome, r.Outcome.String(),
 		strings.Join(r.run().Reasons(), "; "),

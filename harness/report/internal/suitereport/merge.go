@@ -95,8 +95,9 @@ func (s *Suite) mergeStarted(shard *Suite) {
 	}
 }
 
-// mergeScenarios adds the scenarios of a shard. Its counts include earlier searches, which the
-// shards may share, so a scenario gets the highest counts and not their sum.
+// mergeScenarios adds the scenarios of a shard. The counts of each shard include the searches of
+// earlier nights. A sum could count those searches several times, so a scenario gets the highest
+// counts.
 func (s *Suite) mergeScenarios(shard *Suite) {
 	index := map[string]int{}
 	for i, c := range s.Scenarios {

@@ -15,14 +15,14 @@ import (
 // headline says in one sentence what the night found.
 func (s *Suite) headline(verdict failure.Outcome) string {
 	var failures, newFailures, unresolved int
-	found := "No failure"
+	opening := "No failure"
 	for _, f := range s.openFailures() {
 		switch {
 		case f.isUnresolved():
 			unresolved++
 		case f.Outcome != failure.Invalid:
 		case f.Known != "":
-			found = "Only known issues"
+			opening = "Only known issues"
 		default:
 			failures++
 			if f.State == night.New {
@@ -30,8 +30,8 @@ func (s *Suite) headline(verdict failure.Outcome) string {
 			}
 		}
 	}
-	decided := s.Results().Tally().Decided()
-	runs := " in " + phrase.Count(decided, "run")
+	decidedRuns := s.Results().Tally().Decided()
+	runs := " in " + phrase.Count(decidedRuns, "run")
 	switch {
 	case failures > 0 && newFailures == failures:
 		return "Found " + phrase.Count(newFailures, "new failure") + runs + "."
@@ -40,14 +40,14 @@ func (s *Suite) headline(verdict failure.Outcome) string {
 	case verdict == failure.Failed:
 		return "raftcheck itself failed in " + phrase.Count(s.Count(failure.Failed), "run") + "."
 	case verdict == failure.Valid:
-		return found + runs + "."
-	case decided == 0:
+		return opening + runs + "."
+	case decidedRuns == 0:
 		return "No run had a verdict, so this night says nothing about the store."
 	case unresolved > 0:
-		return found + runs + ", but " + phrase.Count(unresolved, "earlier failure") +
+		return opening + runs + ", but " + phrase.Count(unresolved, "earlier failure") +
 			" may not be fixed."
 	}
-	return found + runs + ", but the test is incomplete."
+	return opening + runs + ", but the test is incomplete."
 }
 
 // actionableFailures returns the failures that somebody must act on, the worst first.
@@ -89,17 +89,17 @@ type setupChange struct {
 func (s *Suite) setupChanges() (all []setupChange) {
 	uncertainties := append(s.Results().Doubts(), s.missingRuns()...)
 	for _, isBudget := range []bool{false, true} {
-		for _, d := range uncertainties {
-			if (d.ToDo == night.RaiseBudget) != isBudget {
+		for _, uncertainty := range uncertainties {
+			if (uncertainty.ToDo == night.RaiseBudget) != isBudget {
 				continue
 			}
-			c := collect.FindOrAdd(&all, setupChange{ToDo: d.ToDo},
-				func(c setupChange) bool { return c.ToDo == d.ToDo })
-			for _, why := range append([]string{d.Text}, d.Details...) {
+			c := collect.FindOrAdd(&all, setupChange{ToDo: uncertainty.ToDo},
+				func(c setupChange) bool { return c.ToDo == uncertainty.ToDo })
+			for _, why := range append([]string{uncertainty.Text}, uncertainty.Details...) {
 				c.Why = collect.AppendUnique(c.Why, why)
 			}
-			if d.Accept != "" {
-				c.Accept = append(c.Accept, d.Accept)
+			if uncertainty.Accept != "" {
+				c.Accept = append(c.Accept, uncertainty.Accept)
 			}
 		}
 	}
@@ -117,7 +117,8 @@ func (s *Suite) missingRuns() (all []night.Uncertainty) {
 	for _, l := range s.Results().Lines() {
 		if l.Outcome == failure.NotRun && !l.IsFolded() {
 			why := strings.Join(l.Reasons(), "; ")
-			if reasons = render.AddReason(reasons, why, l.Name); l.OutOfBudget {
+			reasons = render.AddReason(reasons, why, l.Name)
+			if l.OutOfBudget {
 				toDo[why] = night.RaiseBudget
 			}
 		}

@@ -36,7 +36,7 @@ type Suite struct {
 	Dir string `json:"-"`
 	// Missing names the missing shards of a merged suite.
 	Missing []string `json:"missing,omitempty"`
-	// Seed is the seed from which the new seeds were generated.
+	// Seed is the seed of the suite, from which the seeds of its runs were generated.
 	Seed  uint64        `json:"seed"`
 	Began time.Time     `json:"began"`
 	Took  time.Duration `json:"took_ns"`

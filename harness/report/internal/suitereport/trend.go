@@ -34,7 +34,7 @@ const notableChange = 0.2
 // tested the system.
 func trendsOf(system string, nights []night.Night) []trend {
 	nightsByGroup := map[string]int{}
-	var tested []night.Night
+	var testedNights []night.Night
 	for _, n := range nights {
 		hasRate := false
 		for _, g := range n.Groups {
@@ -44,22 +44,22 @@ func trendsOf(system string, nights []night.Night) []trend {
 			}
 		}
 		if hasRate {
-			tested = append(tested, n)
+			testedNights = append(testedNights, n)
 		}
 	}
 	var days []string
 	var rates, p99s []float64
-	for _, n := range tested {
-		var rate, p99 []float64
+	for _, n := range testedNights {
+		var groupRates, groupP99s []float64
 		for _, g := range n.Groups {
-			if nightsByGroup[g.Group] == len(tested) {
-				rate, p99 = append(rate, g.Rate), append(p99, g.P99.Seconds())
+			if nightsByGroup[g.Group] == len(testedNights) {
+				groupRates, groupP99s = append(groupRates, g.Rate), append(groupP99s, g.P99.Seconds())
 			}
 		}
 		days = append(days, n.Began.UTC().Format(time.DateOnly))
-		rates, p99s = append(rates, stats.Median(rate)), append(p99s, stats.Median(p99))
+		rates, p99s = append(rates, stats.Median(groupRates)), append(p99s, stats.Median(groupP99s))
 	}
-	if len(tested) < 2 || rates[0] == 0 {
+	if len(testedNights) < 2 || rates[0] == 0 {
 		return nil
 	}
 	return []trend{

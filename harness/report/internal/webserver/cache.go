@@ -33,10 +33,10 @@ func (c *reportCache) read(dir fs.FS, name string) (*runreport.Report, error) {
 	if err != nil {
 		return nil, err
 	}
-	last, _ := c.reports.Load(name)
-	old, ok := last.(cachedReport)
-	if ok && old.modTime.Equal(info.ModTime()) && old.size == info.Size() {
-		return old.report, nil
+	entry, _ := c.reports.Load(name)
+	cached, ok := entry.(cachedReport)
+	if ok && cached.modTime.Equal(info.ModTime()) && cached.size == info.Size() {
+		return cached.report, nil
 	}
 	f, err := dir.Open(name)
 	if err != nil {
@@ -64,8 +64,8 @@ func readHead(r io.Reader) (*runreport.Report, error) {
 	if t, err := dec.Token(); err != nil || t != json.Delim('{') {
 		return nil, fmt.Errorf("not a report: %w", cmp.Or(err, io.ErrUnexpectedEOF))
 	}
-	needed := map[string]bool{"verdict": true, "run": true, "properties": true, "figures": true}
-	for len(needed) > 0 && dec.More() {
+	missingKeys := map[string]bool{"verdict": true, "run": true, "properties": true, "figures": true}
+	for len(missingKeys) > 0 && dec.More() {
 		key, err := dec.Token()
 		if err != nil {
 			return nil, err
@@ -78,7 +78,7 @@ func readHead(r io.Reader) (*runreport.Report, error) {
 		if err := dec.Decode(target); err != nil {
 			return nil, fmt.Errorf("%s: %w", name, err)
 		}
-		delete(needed, name)
+		delete(missingKeys, name)
 	}
 	// The list shows neither the plan nor the evidence, only the headline and the names of failures.
 	rep.Headline = runreport.InvalidHeadline(rep) // earlier releases did not store it
@@ -91,16 +91,16 @@ func readHead(r io.Reader) (*runreport.Report, error) {
 	}
 	for i := range rep.Properties {
 		row := &rep.Properties[i]
-		all, seen := row.Findings, map[string]bool{}
+		all, seenClasses := row.Findings, map[string]bool{}
 		row.Findings, row.Details = nil, nil
 		for _, f := range all {
 			if needsMessages[row.Checker] {
 				f.Ops, f.Source = nil, nil
 				row.Findings = append(row.Findings, f)
-			} else if !seen[f.Class] {
+			} else if !seenClasses[f.Class] {
 				row.Findings = append(row.Findings, check.Finding{Class: f.Class})
 			}
-			seen[f.Class] = true
+			seenClasses[f.Class] = true
 		}
 	}
 	return rep, nil

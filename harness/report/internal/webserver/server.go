@@ -54,7 +54,7 @@ func (s Site) Handler() http.Handler {
 	mux.HandleFunc("GET /{$}", s.serveList)
 	mux.HandleFunc("GET /beside", s.serveComparison)
 	mux.HandleFunc("GET /run/{id}/{file...}", s.serveFile)
-	mux.HandleFunc("GET /{id}/{file...}", s.serveFile) // as the pages of suites link to runs
+	mux.HandleFunc("GET /{id}/{file...}", s.serveFile) // for the links from suite pages to runs
 	return http.HandlerFunc(func(w http.ResponseWriter, req *http.Request) {
 		if !s.Public && !isLocalHost(req.Host) {
 			http.Error(w, "only this machine may open this page; raftcheck serve --listen allows others",
@@ -198,8 +198,8 @@ func (p *listPage) matches(r runRow) bool {
 // setTrend sets the bars for the throughput of the runs, the earliest on the left, coloured by
 // verdict.
 func (p *listPage) setTrend(runs []runRow) {
-	const most = 120
-	shown := runs[:min(len(runs), most)]
+	const maxBars = 120
+	shown := runs[:min(len(runs), maxBars)]
 	for _, r := range shown {
 		p.MaxRate = max(p.MaxRate, r.Figures.Rate)
 	}
@@ -232,9 +232,9 @@ func (s Site) readRuns() ([]runRow, error) {
 		return nil, fmt.Errorf("list the runs: %w", err)
 	}
 	runs, n := make([]runRow, len(entries)), runtime.GOMAXPROCS(0)
-	var reading sync.WaitGroup
+	var readers sync.WaitGroup
 	for first := range n {
-		reading.Go(func() {
+		readers.Go(func() {
 			for i := first; i < len(entries); i += n {
 				if e := entries[i]; e.IsDir() && !strings.HasPrefix(e.Name(), ".") {
 					runs[i] = s.readRun(e.Name())
@@ -242,7 +242,7 @@ func (s Site) readRuns() ([]runRow, error) {
 			}
 		})
 	}
-	reading.Wait()
+	readers.Wait()
 	runs = slices.DeleteFunc(runs, func(r runRow) bool { return r.ID == "" })
 	slices.SortFunc(runs, func(a, b runRow) int {
 		return cmp.Or(b.Run.Started.Compare(a.Run.Started), cmp.Compare(b.ID, a.ID))

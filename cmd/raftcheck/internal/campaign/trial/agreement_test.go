@@ -105,7 +105,7 @@ func (s *script) simulate(ctx context.Context, q run.Request) run.Result {
 		s.made++
 		s.mu.Unlock()
 	}
-	return r.Make(ctx, q)
+	return r.Simulate(ctx, q)
 }
 
 func write(t *testing.T, path, text string) {

@@ -22,7 +22,7 @@ const (
 // a deadline or a task. Calls may overlap. The zero value counts, but never prints.
 type Progress struct {
 	out   io.Writer
-	width func() int // of the terminal; 0 for a log
+	width func() int // returns the width of the terminal, or 0 if out is a log
 
 	mu sync.Mutex // guards the fields below, and all output
 	status
@@ -34,7 +34,8 @@ type Progress struct {
 // must go through [Progress.Guard].
 func NewProgress(stdout, stderr io.Writer) *Progress {
 	p := &Progress{out: stderr, width: func() int { return 0 }, status: status{began: time.Now()}}
-	// A program that reads stdout, such as tee, may write to the terminal at any time.
+	// If stdout is a pipe, its reader (such as tee) may write to the terminal at any time. That would
+	// garble a bar, so plain lines are printed instead.
 	if Is(stderr) && !isPipe(stdout) {
 		p.width = func() int { return Width(stderr) }
 	}
@@ -46,7 +47,7 @@ type progressKey struct{}
 // Start shows the progress until ctx ends or stop is called. When stop returns, the bar is gone.
 // [ProgressOf] finds p in the returned context.
 func (p *Progress) Start(ctx context.Context) (_ context.Context, stop func()) {
-	showing, cancel := context.WithCancel(ctx)
+	printerCtx, cancel := context.WithCancel(ctx)
 	interval, show := logInterval, p.log
 	if p.width() > 0 {
 		interval, show = barInterval, p.draw
@@ -55,7 +56,7 @@ func (p *Progress) Start(ctx context.Context) (_ context.Context, stop func()) {
 	printer.Go(func() {
 		for tick := time.Tick(interval); ; {
 			select {
-			case <-showing.Done():
+			case <-printerCtx.Done():
 				p.locked(p.erase)
 				return
 			case <-tick:

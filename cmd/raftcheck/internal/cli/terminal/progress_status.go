@@ -17,11 +17,11 @@ type status struct {
 	began, deadline time.Time
 	tasks           []*Task // in progress, the oldest first
 
-	runs, invalid, noVerdict int
-	failures                 *int // see [Progress.SetFailures]
+	finishedRuns, invalidRuns, undecidedRuns int
+	failures                                 *int // see [Progress.SetFailures]
 
 	expectedRuns int           // runs that have yet to end
-	running      int           // runs in progress
+	activeRuns   int           // runs in progress
 	parallelism  int           // runs that were in progress when the latest run began
 	runTime      time.Duration // of all runs that have ended
 	lastEnd      time.Time     // when the latest run ended
@@ -60,8 +60,8 @@ func (p *Progress) BeginRun() *Task {
 	t := &Task{progress: p, isRun: true, began: time.Now(), activity: "starting"}
 	p.locked(func() {
 		t.add()
-		p.running++
-		p.parallelism = p.running
+		p.activeRuns++
+		p.parallelism = p.activeRuns
 	})
 	return t
 }
@@ -75,16 +75,16 @@ func (t *Task) End(outcome failure.Outcome) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	t.remove()
-	p.running--
+	p.activeRuns--
 	switch {
 	case outcome == failure.NotRun:
 		return
 	case outcome == failure.Invalid:
-		p.invalid++
+		p.invalidRuns++
 	case !outcome.HasVerdict():
-		p.noVerdict++
+		p.undecidedRuns++
 	}
-	p.runs++
+	p.finishedRuns++
 	p.expectedRuns--
 	p.runTime += time.Since(t.began)
 	p.lastEnd = time.Now()
@@ -108,10 +108,12 @@ func (s *status) remaining() (left time.Duration, text string) {
 		}
 		return left, shortDuration(left) + " left"
 	}
-	if s.expectedRuns <= 0 || s.runs == 0 {
+	if s.expectedRuns <= 0 || s.finishedRuns == 0 {
 		return 0, ""
 	}
-	mean := s.runTime / time.Duration(s.runs)
+	// The remaining runs are made in rounds of s.parallelism runs. Assume that the current round
+	// began when the latest run ended.
+	mean := s.runTime / time.Duration(s.finishedRuns)
 	rounds := time.Duration((s.expectedRuns + s.parallelism - 1) / s.parallelism)
 	if left = rounds*mean - min(time.Since(s.lastEnd), mean); left == 0 {
 		return 0, "" // the last runs take longer than usual
@@ -124,12 +126,12 @@ func (s *status) parts() []string {
 	_, left := s.remaining()
 	parts := []string{shortDuration(time.Since(s.began)) + " elapsed", left}
 	if s.failures != nil {
-		parts = append(parts, phrase.Count(s.runs, "run"), phrase.Count(*s.failures, "failure"))
-	} else if s.runs+s.running > 0 {
-		parts = append(parts, phrase.Count(s.runs, "run"), fmt.Sprint(s.invalid, " invalid"))
+		parts = append(parts, phrase.Count(s.finishedRuns, "run"), phrase.Count(*s.failures, "failure"))
+	} else if s.finishedRuns+s.activeRuns > 0 {
+		parts = append(parts, phrase.Count(s.finishedRuns, "run"), fmt.Sprint(s.invalidRuns, " invalid"))
 	}
-	if s.noVerdict > 0 {
-		parts = append(parts, fmt.Sprint(s.noVerdict, " without a verdict"))
+	if s.undecidedRuns > 0 {
+		parts = append(parts, fmt.Sprint(s.undecidedRuns, " without a verdict"))
 	}
 	return slices.DeleteFunc(append(parts, s.activity()), func(s string) bool { return s == "" })
 }

@@ -52,7 +52,7 @@ func (s *simulation) env() run.Env {
 			side = oldSide
 		}
 		s.made[side]++
-		return s.builds(side, q).Make(ctx, q)
+		return s.builds(side, q).Simulate(ctx, q)
 	}}
 }
 

@@ -42,7 +42,7 @@ func TestCoverageOfANight(t *testing.T) {
 			env := run.Env{Stdout: io.Discard, Stderr: io.Discard,
 				Simulate: func(ctx context.Context, q run.Request) run.Result {
 					each(q, interrupt)
-					return runtest.Run{}.Make(ctx, q)
+					return runtest.Run{}.Simulate(ctx, q)
 				}}
 			err := Run(ctx, env, "nightly.yaml", Options{Store: "store", Out: out, Jobs: 1, Shard: part,
 				Resume: resume, BudgetExhausted: "unknown", Overrides: pflag.NewFlagSet("", 0)})

@@ -62,12 +62,13 @@ type plantingClients struct {
 	mu        sync.Mutex
 	began     time.Duration // when the first operation succeeded
 	succeeded int           // number of successful operations
-	slotsUsed int           // how often misbehaviour was due
+	slotsUsed int           // see [plantingClients.claimSlot]
 	planted   []Op
 }
 
 // Wrap returns clients that plant cfg.Control, or inner if that control does not act on operations.
-// They read the time limit while they work, since the boot may extend it. Close saves [OpsFile].
+// The clients keep the pointer cfg, because a slow boot may extend cfg.TimeLimit after Wrap has
+// returned. Close saves [OpsFile].
 func Wrap(
 	inner Driver, cfg *config.Config, now func() time.Duration, save func(name string, v any) error,
 ) Driver {
@@ -93,7 +94,8 @@ func (c *plantingClients) Do(ctx context.Context, op history.Op) driver.Done {
 	defer c.mu.Unlock()
 	done := c.do(ctx, op)
 	if done.Op.Type == history.Ok {
-		if c.succeeded++; c.succeeded == 1 {
+		c.succeeded++
+		if c.succeeded == 1 {
 			c.began = c.now()
 		}
 	}

@@ -30,9 +30,9 @@ const IncidentFile = "planted-incident.json"
 
 // Incident is what a control did to the nodes.
 type Incident struct {
-	// Nodes are the nodes that it has hit; empty if the run ended before that.
+	// Nodes are the nodes that the control affected; empty if the run ended before the incident.
 	Nodes []sut.NodeID `json:"nodes"`
-	// From is when it began. To is when an outage ended, or when the power failure began.
+	// From is when the incident began. To is when an outage ended, or when the power failure began.
 	From time.Duration `json:"from_ns"`
 	To   time.Duration `json:"to_ns,omitempty"`
 	// Writes and Syncs count the calls to all disks between From and the power failure.
@@ -56,23 +56,23 @@ func Run(
 		return harness.Run(ctx, test)
 	}
 	p := &nodePlanter{control: cfg.Control, seed: cfg.Seed, test: test}
-	planted := *test
-	planted.Timing = p.timing
-	planted.Spec.Disk = test.Spec.Disk || cfg.Control == MissingFsync
-	planted.Clients = func(ctx context.Context, c cluster.Cluster, now func() time.Duration,
+	wrappedTest := *test
+	wrappedTest.Timing = p.timing
+	wrappedTest.Spec.Disk = test.Spec.Disk || cfg.Control == MissingFsync
+	wrappedTest.Clients = func(ctx context.Context, c cluster.Cluster, now func() time.Duration,
 	) (harness.Clients, error) {
 		p.cluster, p.now = c, now
 		return test.Clients(ctx, c, now)
 	}
-	planting, cancel := context.WithCancel(ctx)
-	planted.Begin = func(nodes []sut.Node) (harness.Recorder, error) {
+	plantCtx, cancel := context.WithCancel(ctx)
+	wrappedTest.Begin = func(nodes []sut.Node) (harness.Recorder, error) {
 		rec, err := test.Begin(nodes)
 		if err != nil {
 			return nil, err
 		}
-		return p.begin(planting, rec)
+		return p.begin(plantCtx, rec)
 	}
-	outcome, err := harness.Run(ctx, &planted)
+	outcome, err := harness.Run(ctx, &wrappedTest)
 	cancel()
 	p.background.Wait()
 	return outcome, errors.Join(err, p.err, save(IncidentFile, p.incident))
@@ -101,7 +101,8 @@ func (p *nodePlanter) begin(ctx context.Context, rec harness.Recorder) (harness.
 		inject = p.suspend
 	}
 	p.background.Go(func() {
-		if wait.Sleep(ctx, incidentMargin); ctx.Err() != nil {
+		wait.Sleep(ctx, incidentMargin)
+		if ctx.Err() != nil {
 			return
 		}
 		p.incident.From = p.now()
@@ -129,7 +130,7 @@ func WorkFor(control string, s sut.System) time.Duration {
 }
 
 // outageLength returns a time that clearly exceeds the default limit of outages for this store. It
-// does not depend on the user's limit, which the control tests.
+// ignores the user's limit, because the control must reveal a limit that is too lax.
 func outageLength(s sut.System) time.Duration {
 	auto := timing.Limit{Value: config.Default().AvailabilityLimit, Auto: true}
 	limit := max(auto.Value, auto.For(capability.Of(s).ElectionTimeout))
@@ -192,7 +193,8 @@ func (p *nodePlanter) ignoreSyncs(
 		if ctx.Err() != nil {
 			return
 		}
-		if p.err = err; err != nil {
+		p.err = err
+		if err != nil {
 			return
 		}
 		p.incident.Writes, p.incident.Syncs = after.Writes-before.Writes, after.Syncs-before.Syncs

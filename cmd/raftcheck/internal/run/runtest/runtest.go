@@ -15,9 +15,9 @@ import (
 	"github.com/raftcheck/raftcheck/nemesis"
 )
 
-// Took is the virtual time that each run takes under [testing/synctest]. It is slightly less than a
-// whole number of seconds, so that no run ends exactly at a deadline.
-const Took = 14*time.Second - time.Microsecond
+// RunDuration is the virtual time that a run takes under [testing/synctest]. It is slightly less
+// than a whole number of seconds, so that no run ends exactly at a deadline.
+const RunDuration = 14*time.Second - time.Microsecond
 
 // Checker is the checker that finds the failures of a [Run].
 const Checker = "linearizability"
@@ -26,7 +26,7 @@ const Checker = "linearizability"
 type Run struct {
 	// Findings are the classes of the findings of [Checker], such as "stale read".
 	Findings []string
-	// Undecided is why that checker has no verdict, if it found nothing.
+	// Undecided is the reason for an UNKNOWN verdict of [Checker], or "". Findings take precedence.
 	Undecided string
 	// FaultsMissed reports that no fault took effect.
 	FaultsMissed bool
@@ -37,10 +37,11 @@ type Run struct {
 	Outage func(nemesis.Step) time.Duration
 }
 
-// Make waits until the run is over or cut, and returns its result.
-func (r Run) Make(ctx context.Context, q run.Request) run.Result {
+// Simulate waits for [RunDuration], and returns the result that r describes. If ctx ends first, it
+// returns the result of a run that its budget cut short.
+func (r Run) Simulate(ctx context.Context, q run.Request) run.Result {
 	select {
-	case <-time.After(Took):
+	case <-time.After(RunDuration):
 	case <-ctx.Done():
 		return run.Result{Cut: true}
 	}
@@ -54,21 +55,21 @@ func (r Run) Make(ctx context.Context, q run.Request) run.Result {
 	total := &rep.Figures.Total
 	total.P50, total.P99 = cmp.Or(r.Latency, time.Millisecond), cmp.Or(r.SlowLatency, time.Millisecond)
 	rep.Figures.Rate = 1 / total.P50.Seconds()
-	return run.Result{Verdict: rep.Verdict, Report: rep, Took: Took}
+	return run.Result{Verdict: rep.Verdict, Report: rep, Took: RunDuration}
 }
 
 func (r Run) results() []check.Result {
-	own := check.Result{Checker: Checker, Property: "operations are linearizable",
+	result := check.Result{Checker: Checker, Property: "operations are linearizable",
 		Validity: check.Valid}
 	if r.Undecided != "" {
-		own.Validity, own.Reason = check.Unknown, r.Undecided
+		result.Validity, result.Reason = check.Unknown, r.Undecided
 	}
 	for _, class := range r.Findings {
-		own.Validity, own.Findings = check.Invalid, append(own.Findings, check.Finding{Class: class,
-			Text: class})
+		result.Validity = check.Invalid
+		result.Findings = append(result.Findings, check.Finding{Class: class, Text: class})
 	}
 	versions := check.Result{Checker: "versions", Property: "versions grow", Validity: check.Valid}
-	return []check.Result{own, versions}
+	return []check.Result{result, versions}
 }
 
 func (r Run) faults(q run.Request) (all []report.Fault) {

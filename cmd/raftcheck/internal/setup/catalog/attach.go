@@ -21,7 +21,8 @@ type namedSystem struct {
 // or plan; system is empty if the user has named none. Commands that need fresh nodes do not call
 // WithNamed.
 func (c Catalog) WithNamed(system string, options map[string]string) Catalog {
-	c.named = append(slices.Clip(c.named), namedSystem{system, textOf(system), maps.Clone(options)})
+	c.namedSystems = append(slices.Clip(c.namedSystems),
+		namedSystem{system, textOf(system), maps.Clone(options)})
 	return c
 }
 
@@ -29,21 +30,21 @@ func (c Catalog) WithNamed(system string, options map[string]string) Catalog {
 // must have named this very system file, and every option must come from the user or the file. cfg
 // must have passed through [Catalog.ChooseSystem]. No other code makes this decision.
 func (c Catalog) CheckNamed(cfg config.Config) error {
-	if c.named == nil {
+	if c.namedSystems == nil {
 		return NeedsFreshNodes("this command", cfg.System)
 	}
-	var given []map[string]string
-	for _, n := range c.named {
+	var userOptions []map[string]string
+	for _, n := range c.namedSystems {
 		if n.path == cfg.System && n.text == cfg.SystemSpec {
-			given = append(given, n.options)
+			userOptions = append(userOptions, n.options)
 		}
 	}
-	if given == nil {
+	if userOptions == nil {
 		return exit.WithHint(fmt.Errorf("%s describes a running cluster, and raftcheck takes "+
 			"endpoints and commands only from a system file that you name", cfg.System),
 			"pass --system FILE")
 	}
-	if name := UnlistedOption(cfg, given...); name != "" {
+	if name := UnlistedOption(cfg, userOptions...); name != "" {
 		return exit.WithHint(fmt.Errorf("%s does not list the saved option %s=%q, which could "+
 			"change the commands for the running cluster", cfg.System, name, cfg.SystemOptions[name]),
 			"if the value is safe, add it to options."+name+" in that file")
@@ -53,24 +54,24 @@ func (c Catalog) CheckNamed(cfg config.Config) error {
 
 // UnlistedOption returns the name of an option in cfg whose value is neither in the system file nor
 // among the given options, or "".
-func UnlistedOption(cfg config.Config, given ...map[string]string) string {
+func UnlistedOption(cfg config.Config, userOptions ...map[string]string) string {
 	file, _ := yamldoc.Parse(cfg.System, cfg.SystemSpec) // a damaged file lists nothing
 	var secrets []string
 	_ = file.At("secret").Decode(&secrets) // the key is optional
 	for _, name := range slices.Sorted(maps.Keys(cfg.SystemOptions)) {
-		var listed []string
-		if file.At("options").At(name).Decode(&listed) == nil && len(listed) == 0 {
-			listed = []string{""}
+		var allowedValues []string
+		if file.At("options").At(name).Decode(&allowedValues) == nil && len(allowedValues) == 0 {
+			allowedValues = []string{""}
 		}
 		if slices.Contains(secrets, name) {
-			listed = append(listed, "env:"+secretEnvVar(name))
+			allowedValues = append(allowedValues, "env:"+secretEnvVar(name))
 		}
-		for _, options := range given {
+		for _, options := range userOptions {
 			if value, ok := options[name]; ok {
-				listed = append(listed, value)
+				allowedValues = append(allowedValues, value)
 			}
 		}
-		if !slices.Contains(listed, cfg.SystemOptions[name]) {
+		if !slices.Contains(allowedValues, cfg.SystemOptions[name]) {
 			return name
 		}
 	}

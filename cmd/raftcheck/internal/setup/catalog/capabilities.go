@@ -140,30 +140,30 @@ type allClientInterfaces struct {
 // nearMisses returns a warning for each interface that t seems meant to implement, but does not.
 // The sign is a stray method: it serves no interface that t implements, and its name equals or
 // resembles the name of a method in the missing interface.
-func nearMisses(t reflect.Type, interfaces []reflect.Type) (all []string) {
-	used := map[string]bool{}
+func nearMisses(t reflect.Type, interfaces []reflect.Type) (warnings []string) {
+	usedMethods := map[string]bool{}
 	for _, iface := range interfaces {
 		for m := range iface.Methods() {
-			used[m.Name] = used[m.Name] || t.Implements(iface)
+			usedMethods[m.Name] = usedMethods[m.Name] || t.Implements(iface)
 		}
 	}
-	methods := t
+	pointerType := t
 	if t.Kind() != reflect.Pointer {
-		methods = reflect.PointerTo(t) // with the methods that a value of t lacks
+		pointerType = reflect.PointerTo(t) // with the methods that a value of t lacks
 	}
 	for _, iface := range interfaces {
 		if t.Implements(iface) {
 			continue
 		}
-		for m := range methods.Methods() {
-			if !used[m.Name] && resembles(m.Name, iface) {
-				all = append(all, fmt.Sprintf("%v has a method %s, but does not implement %v: %s", t, m.Name,
-					iface, whyNotImplemented(t, iface)))
+		for m := range pointerType.Methods() {
+			if !usedMethods[m.Name] && resembles(m.Name, iface) {
+				warnings = append(warnings, fmt.Sprintf("%v has a method %s, but does not implement %v: %s",
+					t, m.Name, iface, whyNotImplemented(t, iface)))
 				break
 			}
 		}
 	}
-	return all
+	return warnings
 }
 
 // resembles reports whether a method of an interface has a name, or nearly that name.

@@ -17,18 +17,18 @@ import (
 // Catalog has the systems, workloads and faults of a program. The zero value has the built-in ones.
 // A Catalog is immutable.
 type Catalog struct {
-	systems   []System
-	workloads []workloads.Workload
-	faults    nemesis.Catalog
-	custom    []nemesis.Fault // the faults that are not built in
-	named     []namedSystem   // see [Catalog.WithNamed]
+	systems      []System
+	workloads    []workloads.Workload
+	faults       nemesis.Catalog
+	customFaults []nemesis.Fault // the faults that are not built in
+	namedSystems []namedSystem   // see [Catalog.WithNamed]
 }
 
 // New returns a catalog with more systems, workloads and faults. The error names each of them that
 // cannot be used.
 func New(systems []System, more []workloads.Workload, faults []nemesis.Fault) (Catalog, error) {
 	withFaults, err := nemesis.NewCatalog(faults...)
-	c, errs := Catalog{faults: withFaults, custom: slices.Clone(faults)}, []error{err}
+	c, errs := Catalog{faults: withFaults, customFaults: slices.Clone(faults)}, []error{err}
 	for _, s := range systems {
 		taken := slices.ContainsFunc(c.Systems(), func(o System) bool { return o.Name == s.Name })
 		errs = append(errs, checkName("system", s.Name, taken))

@@ -29,8 +29,8 @@ func (c Catalog) For(s sut.System) (Catalog, error) {
 	for _, spec := range file.Faults() {
 		harms, err := parseHarms(spec.Harms)
 		if err == nil {
-			c.custom = append(slices.Clip(c.custom), fileFault{spec, harms})
-			c.faults, err = nemesis.NewCatalog(c.custom...)
+			c.customFaults = append(slices.Clip(c.customFaults), fileFault{spec, harms})
+			c.faults, err = nemesis.NewCatalog(c.customFaults...)
 		}
 		if err != nil {
 			return Catalog{}, spec.Wrong(err)
@@ -42,17 +42,17 @@ func (c Catalog) For(s sut.System) (Catalog, error) {
 // parseHarms parses the "harms" of a fault: the effects that it may have on a correct store. The
 // names are the same as in a history.
 func parseHarms(names []string) (harms history.Harms, err error) {
-	known := (history.HarmsNothing - 1) &^ history.ChangesMembers
+	allowedHarms := (history.HarmsNothing - 1) &^ history.ChangesMembers
 	if names == nil {
 		return 0, fmt.Errorf("the fault needs the key \"harms\": use [] if the store must work as "+
-			"usual during the fault, or list any of %v", known)
+			"usual during the fault, or list any of %v", allowedHarms)
 	}
 	raw, err := json.Marshal(names)
 	if err == nil {
 		err = json.Unmarshal(raw, &harms)
 	}
 	if err == nil && harms > history.HarmsNothing {
-		err = fmt.Errorf("invalid harms %q: want any of %v", names, known)
+		err = fmt.Errorf("invalid harms %q: want any of %v", names, allowedHarms)
 	}
 	return harms, err
 }
@@ -161,7 +161,8 @@ type injection struct {
 	fileFault
 	env   *nemesis.Env
 	admin nemesis.Maintainer
-	// injector injects and undoes the fault: admin, or a running cluster, which saves each undo.
+	// injector injects and undoes the fault. It is normally admin. For a cluster that was already
+	// running it is the cluster itself, which records each undo action in a journal.
 	injector nemesis.Maintainer
 	nodes    []sut.NodeID // the nodes on which the fault has not been undone
 }
@@ -198,7 +199,8 @@ func (in *injection) undo(ctx context.Context) (any, error) {
 			remaining, errs = append(remaining, id), append(errs, fmt.Errorf("undo on %s: %w", id, err))
 		}
 	}
-	if in.nodes = remaining; len(remaining) > 0 {
+	in.nodes = remaining
+	if len(remaining) > 0 {
 		return nil, errors.Join(errs...)
 	}
 	return map[string]any{"succeeded": in.spec.Undo}, nil

@@ -70,7 +70,7 @@ func TestAFaultOfAFile(t *testing.T) {
 					return map[string]error{"inject": tc.inject, "verify": tc.verify}[action]
 				}
 				env := &nemesis.Env{Cluster: nodes, System: store, Admin: actor{act: act}}
-				eff, err := c.custom[0].Inject(ctx, env, nemesis.Step{Target: "n2"})
+				eff, err := c.customFaults[0].Inject(ctx, env, nemesis.Step{Target: "n2"})
 				got := "unknown"
 				if nemesis.Skipped(err) {
 					got = "skipped"

@@ -74,7 +74,7 @@ func (c Catalog) ChooseSystem(cfg *config.Config) (sut.Ref, sut.System, error) {
 			return ref, nil, err
 		}
 		ref.Name = path
-		if ref.Spec == "" { // a replayed run has it
+		if ref.Spec == "" { // a replay uses the text that its run saved
 			text, err := config.ReadText(path)
 			if errors.Is(err, fs.ErrNotExist) {
 				err = exit.WithHint(fmt.Errorf("the system file %s does not exist", cfg.System),
@@ -90,7 +90,7 @@ func (c Catalog) ChooseSystem(cfg *config.Config) (sut.Ref, sut.System, error) {
 			ref.Spec = text
 		}
 	}
-	cfg.SystemSpec = ref.Spec // the file may change
+	cfg.SystemSpec = ref.Spec // saved with the run, since the file may change later
 	s, err := c.OpenSystem(ref)
 	if fromFile, ok := s.(*custom.System); ok && err == nil {
 		ref.Files = fromFile.Files()
@@ -112,8 +112,9 @@ func (c Catalog) ChooseSystem(cfg *config.Config) (sut.Ref, sut.System, error) {
 			ref.Aliases, ref.Hosts, ref.Counts = d.NodeAliases(), d.NodeNames(), d.Counts
 		}
 	}
-	if running := attachspec.Of(s); running != nil {
-		cfg.Runtime, cfg.Nodes, ref.Nodes = attachspec.Runtime, len(running.Nodes), len(running.Nodes)
+	if attachedCluster := attachspec.Of(s); attachedCluster != nil {
+		cfg.Runtime = attachspec.Runtime
+		cfg.Nodes, ref.Nodes = len(attachedCluster.Nodes), len(attachedCluster.Nodes)
 	}
 	if err == nil {
 		err = countNodesOfKinds(cfg, &ref, s)
@@ -133,7 +134,8 @@ func countNodesOfKinds(cfg *config.Config, ref *sut.Ref, s sut.System) error {
 	}
 	cfg.Nodes, ref.Nodes = 0, 0
 	for _, k := range kinds {
-		if ref.Nodes += k.Count; k.Votes {
+		ref.Nodes += k.Count
+		if k.Votes {
 			cfg.Nodes += k.Count
 		}
 	}
@@ -196,20 +198,20 @@ func separateSecrets(cfg *config.Config, s withSecrets) (map[string]string, erro
 	maps.Copy(secrets, cfg.Secrets)
 	cfg.SystemOptions, cfg.Secrets = maps.Clone(cfg.SystemOptions), secrets
 	for name, source := range s.Secrets() {
-		kind, where, _ := strings.Cut(source, ":")
+		kind, location, _ := strings.Cut(source, ":")
 		value, found := secrets[source]
 		switch _, given := options[name]; {
 		case found:
 		case kind == "env":
-			text, set := os.LookupEnv(where)
+			text, set := os.LookupEnv(location)
 			if !set {
 				return nil, exit.WithHint(fmt.Errorf("the option %s is secret and must be read from the "+
-					"environment variable %s, but that variable is not set", name, where),
-					"export "+where+"=…")
+					"environment variable %s, but that variable is not set", name, location),
+					"export "+location+"=…")
 			}
 			value = config.Secret(text)
 		case kind == "file":
-			text, err := config.ReadText(where)
+			text, err := config.ReadText(location)
 			if err != nil {
 				return nil, fmt.Errorf("read the secret option %s: %w", name, err)
 			}

@@ -67,8 +67,8 @@ func (q Request) openDocker(ctx context.Context) (_ *Ready, err error) {
 		return nil, err
 	}
 	r.Capabilities, r.engine = capabilities, engine
-	if own, err := os.Executable(); err == nil { // otherwise there is no reaper process
-		cfg.Guardian = []string{own, "guardian"}
+	if executable, err := os.Executable(); err == nil { // otherwise there is no reaper process
+		cfg.Guardian = []string{executable, "guardian"}
 	}
 	if q.Machine != nil && !q.NewContainers {
 		cfg.Pool = q.Machine.pool
@@ -90,10 +90,12 @@ func (q Request) reapDead(ctx context.Context, engine *docker.Engine) {
 
 // toolBinary returns the path of this executable if containers can share it with the host, and
 // otherwise "". Sharing it lets logs and operations bypass the Docker engine.
-func (q Request) toolBinary(ctx context.Context, e *docker.Engine, tools string) (string, error) {
+func (q Request) toolBinary(
+	ctx context.Context, e *docker.Engine, toolImage string,
+) (string, error) {
 	const self = "/proc/self/exe" // still this program after its file was replaced
 	return cached(q.Machine.cache(), "tool binary", func() (string, error) {
-		if err := e.CanShare(ctx, tools, self); err != nil {
+		if err := e.CanShare(ctx, toolImage, self); err != nil {
 			q.Log.Info("logs and operations are sent through the Docker engine, which is slower than "+
 				"direct access", "reason", err)
 			return "", nil
@@ -111,10 +113,12 @@ type withClientProgram interface {
 
 // driverImage returns the image of the client driver: the tool image plus the system's client
 // program.
-func (q Request) driverImage(ctx context.Context, e *docker.Engine, tools string) (string, error) {
+func (q Request) driverImage(
+	ctx context.Context, e *docker.Engine, toolImage string,
+) (string, error) {
 	p, ok := q.System.(withClientProgram)
 	if !ok {
-		return tools, nil
+		return toolImage, nil
 	}
 	src := p.Program()
 	if src.Binary != "" {
@@ -127,13 +131,13 @@ func (q Request) driverImage(ctx context.Context, e *docker.Engine, tools string
 	}
 	var err error
 	if src.Image != "" {
-		tools, err = ToolImage(ctx, e, src.Image)
+		toolImage, err = ToolImage(ctx, e, src.Image)
 	}
 	if err != nil || src.Binary == "" {
-		return tools, err
+		return toolImage, err
 	}
 	return e.BuildImage(ctx, docker.ImageSpec{
-		Name: "raftcheck-driver", Binary: src.Binary, Label: "driver", From: tools, KeepEntry: true,
+		Name: "raftcheck-driver", Binary: src.Binary, Label: "driver", From: toolImage, KeepEntry: true,
 		Program: strings.TrimPrefix(custom.ProgramPath, "/"), Verbatim: src.Image != "",
 	})
 }
@@ -146,18 +150,18 @@ func ToolImage(ctx context.Context, e *docker.Engine, from string) (string, erro
 		docker.ImageSpec{Name: "raftcheck-tools", Program: "raftcheck", Label: "tools", From: from})
 }
 
-// imageOfSelf returns an image with this program. If the engine cannot run it, since it has another
-// system or CPU architecture, the main package is compiled.
+// imageOfSelf returns an image with this program. If the engine has another operating system or CPU
+// architecture, mainPackage is compiled for the engine instead.
 func imageOfSelf(
 	ctx context.Context, e *docker.Engine, mainPackage string, spec docker.ImageSpec,
 ) (string, error) {
-	own, err := os.Executable()
+	executable, err := os.Executable()
 	if err == nil {
-		err = e.CanRun(own)
+		err = e.CanRun(executable)
 	}
 	switch {
 	case err == nil:
-		spec.Binary = own
+		spec.Binary = executable
 		return e.BuildImage(ctx, spec)
 	case version.IsExtended() && mainPackage != nodePackage: // raftcheck's sources lack the extensions
 		return "", exit.WithHint(fmt.Errorf("cannot use this executable to run the clients in a "+

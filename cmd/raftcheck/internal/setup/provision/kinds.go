@@ -18,8 +18,8 @@ type kindBuild struct {
 }
 
 // prepareKinds prepares a build for each kind of node that has its own source, and adds it to r.
-func (q Request) prepareKinds(ctx context.Context, m nodeBuilder, r *Ready) error {
-	type key struct{ buildKey }
+func (q Request) prepareKinds(ctx context.Context, builder nodeBuilder, r *Ready) error {
+	type key struct{ buildKey } // a separate type, since a plain buildKey caches only an image name
 	caps := capability.Of(q.System)
 	r.Images = map[sut.NodeID]string{}
 	for i, k := range capability.KindsOf(q.System) {
@@ -27,11 +27,11 @@ func (q Request) prepareKinds(ctx context.Context, m nodeBuilder, r *Ready) erro
 			continue
 		}
 		b, err := cached(q.BuildCache, key{q.keyOf(k.Source)}, func() (kindBuild, error) {
-			image, err := q.buildNode(ctx, m, k.Source)
+			image, err := q.buildNode(ctx, builder, k.Source)
 			if err != nil {
 				return kindBuild{}, err
 			}
-			build, err := m.BuildOf(ctx, image)
+			build, err := builder.BuildOf(ctx, image)
 			return kindBuild{image: image, build: build}, err
 		})
 		if err != nil {

@@ -41,11 +41,11 @@ type nodeBuilder interface {
 }
 
 // prepare prepares the builds that the request names, and identifies them.
-func (q Request) prepare(ctx context.Context, m nodeBuilder) (r *Ready, err error) {
+func (q Request) prepare(ctx context.Context, builder nodeBuilder) (r *Ready, err error) {
 	r = &Ready{}
 	node := func(src sut.Source) (string, error) {
 		return cached(q.BuildCache, q.keyOf(src),
-			func() (string, error) { return q.buildNode(ctx, m, src) })
+			func() (string, error) { return q.buildNode(ctx, builder, src) })
 	}
 	if r.Image, err = node(q.source()); err != nil {
 		return nil, err
@@ -63,7 +63,7 @@ func (q Request) prepare(ctx context.Context, m nodeBuilder) (r *Ready, err erro
 		if node == "" {
 			continue
 		}
-		b, err := m.BuildOf(ctx, node)
+		b, err := builder.BuildOf(ctx, node)
 		if err != nil {
 			return nil, err
 		}
@@ -73,25 +73,27 @@ func (q Request) prepare(ctx context.Context, m nodeBuilder) (r *Ready, err erro
 }
 
 // buildNode prepares a node from its source, or from the checkout if that is empty.
-func (q Request) buildNode(ctx context.Context, m nodeBuilder, src sut.Source) (string, error) {
+func (q Request) buildNode(
+	ctx context.Context, builder nodeBuilder, src sut.Source,
+) (string, error) {
 	switch {
 	case src.Image != "":
-		return m.HaveImage(ctx, src.Image)
+		return builder.HaveImage(ctx, src.Image)
 	case src.Binary != "":
-		return m.BuildNodeImage(ctx, src.Binary)
+		return builder.BuildNodeImage(ctx, src.Binary)
 	case src.Dockerfile != "":
 		q.Say("building the node from %s", src.Dockerfile)
-		return m.BuildDockerfile(ctx, src.Dockerfile)
+		return builder.BuildDockerfile(ctx, src.Dockerfile)
 	}
 	if d := deploy.Of(q.System); d != nil {
 		node := d.Nodes[0]
 		if node.Build != nil {
 			q.Say("building the service %s", node.Name)
 		}
-		return serviceImage(ctx, m, node)
+		return serviceImage(ctx, builder, node)
 	}
-	builder := capability.Of(q.System).Builder
-	if builder == nil {
+	goSource := capability.Of(q.System).Builder
+	if goSource == nil {
 		return "", exit.WithHint(fmt.Errorf("no executable or image is set for the system %s",
 			q.System.Name()),
 			"pass --binary FILE; with Docker, --image NAME and --dockerfile FILE also work; "+
@@ -100,19 +102,19 @@ func (q Request) buildNode(ctx context.Context, m nodeBuilder, src sut.Source) (
 	// The node in this program is used, unless the current directory is in a checkout whose node
 	// sources differ. In that case the checkout is tested.
 	checkout, err := FindCheckout()
-	if builder.MainPackage() == nodePackage && (err != nil || raftcheck.ContainsNodeOf(checkout)) {
-		return m.selfAsNode(ctx)
+	if goSource.MainPackage() == nodePackage && (err != nil || raftcheck.ContainsNodeOf(checkout)) {
+		return builder.selfAsNode(ctx)
 	}
 	q.Say("building the node from the checkout %s", checkout)
-	return m.compile(ctx, builder.MainPackage(), "")
+	return builder.compile(ctx, goSource.MainPackage(), "")
 }
 
 // serviceImage prepares the image of a service in a Compose file.
-func serviceImage(ctx context.Context, m nodeBuilder, s deploy.Service) (string, error) {
+func serviceImage(ctx context.Context, builder nodeBuilder, s deploy.Service) (string, error) {
 	if s.Build == nil {
-		return m.HaveImage(ctx, s.Image)
+		return builder.HaveImage(ctx, s.Image)
 	}
-	return m.BuildContext(ctx, *s.Build)
+	return builder.BuildContext(ctx, *s.Build)
 }
 
 // dockerBuilder is the [nodeBuilder] of the Docker runtime.
@@ -166,11 +168,11 @@ func (localBuilder) BuildOf(_ context.Context, path string) (b history.Build, er
 }
 
 func (localBuilder) selfAsNode(context.Context) (string, error) {
-	own, err := os.Executable()
+	executable, err := os.Executable()
 	if err != nil {
 		return "", fmt.Errorf("find raftcheck's own executable, to run it as a node: %w", err)
 	}
-	return local.KeepProgramAs(own, NodeName)
+	return local.KeepProgramAs(executable, NodeName)
 }
 
 func (localBuilder) compile(

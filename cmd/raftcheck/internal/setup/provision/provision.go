@@ -1,5 +1,5 @@
-// Package provision prepares the runtime of a run, and the program or image of its nodes, which it
-// builds unless one is named.
+// Package provision prepares the runtime of a run, and the program or image of its nodes. If
+// neither the user nor the system names a program or image, it builds one.
 package provision
 
 import (
@@ -165,8 +165,8 @@ func SourceOf(named sut.Source, system sut.System) sut.Source {
 // DockerProblem returns the reason why Docker does not work, without the details of the failed
 // request.
 func DockerProblem(err error) string {
-	if own, ok := errors.AsType[*docker.Error](err); ok {
-		return own.Problem
+	if dockerErr, ok := errors.AsType[*docker.Error](err); ok {
+		return dockerErr.Problem
 	}
 	return err.Error()
 }
@@ -201,9 +201,9 @@ func (q Request) openLocal(ctx context.Context) (*Ready, error) {
 
 // LocalConfig says how the runtime starts this program as agent, client driver and so on.
 func LocalConfig(log *slog.Logger) local.Config {
-	own := func(args ...string) []string { return append([]string{"raftcheck"}, args...) }
+	selfCommand := func(args ...string) []string { return append([]string{"raftcheck"}, args...) }
 	return local.Config{
-		Fabric: own("fabric"), Pod: own("pod"), Driver: own("driver"),
-		Guardian: own("guardian", "--local"), Log: log,
+		Fabric: selfCommand("fabric"), Pod: selfCommand("pod"), Driver: selfCommand("driver"),
+		Guardian: selfCommand("guardian", "--local"), Log: log,
 	}
 }

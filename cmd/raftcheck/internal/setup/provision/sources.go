@@ -37,11 +37,11 @@ func Sources(ctx context.Context) (string, error) {
 			Problem: checkoutErr.Error() + ", and the sources of this raftcheck are not available",
 			Advice:  "install Go, and run raftcheck in a checkout of its repository"}
 	}
-	built, ok := version.Module()
-	if ok && filepath.IsAbs(built.Path) { // a program that replaces raftcheck by a checkout
-		return docker.FindCheckout(built.Path)
+	ownModule, ok := version.Module()
+	if ok && filepath.IsAbs(ownModule.Path) { // a program that replaces raftcheck by a checkout
+		return docker.FindCheckout(ownModule.Path)
 	}
-	if !ok || !strings.HasPrefix(built.Version, "v") || strings.Contains(built.Version, "+") {
+	if !ok || !strings.HasPrefix(ownModule.Version, "v") || strings.Contains(ownModule.Version, "+") {
 		return "", unavailable(errors.New("raftcheck was built from a checkout, so it has no " +
 			"version to download"))
 	}
@@ -49,18 +49,18 @@ func Sources(ctx context.Context) (string, error) {
 	if err != nil {
 		return "", unavailable(errors.New("the go command is not installed"))
 	}
-	module := built.Path + "@" + built.Version
+	module := ownModule.Path + "@" + ownModule.Version
 	cmd := exec.CommandContext(ctx, goTool, "mod", "download", "-json", module)
 	cmd.Dir = os.TempDir() // outside of any module, whose settings could interfere
 	var stderr bytes.Buffer
 	cmd.Stderr = &stderr
 	out, err := cmd.Output()
-	var got struct{ Dir, Error string }
-	if jsonErr := json.Unmarshal(out, &got); jsonErr != nil || got.Dir == "" {
+	var download struct{ Dir, Error string }
+	if jsonErr := json.Unmarshal(out, &download); jsonErr != nil || download.Dir == "" {
 		return "", unavailable(fmt.Errorf("go mod download %s: %w %s%s", module,
-			errors.Join(err, jsonErr), got.Error, bytes.TrimSpace(stderr.Bytes())))
+			errors.Join(err, jsonErr), download.Error, bytes.TrimSpace(stderr.Bytes())))
 	}
-	if dir, err = copyModule(got.Dir); err != nil {
+	if dir, err = copyModule(download.Dir); err != nil {
 		return "", fmt.Errorf("copy the sources of %s: %w", module, err)
 	}
 	return dir, nil
@@ -74,24 +74,24 @@ func copyModule(dir string) (string, error) {
 		return "", err
 	}
 	parent := filepath.Join(cache, "raftcheck", "sources")
-	kept := filepath.Join(parent, filepath.Base(dir)) // the name includes the version
-	if _, err := os.Stat(kept); err == nil {
-		return kept, nil
+	copyDir := filepath.Join(parent, filepath.Base(dir)) // the name includes the version
+	if _, err := os.Stat(copyDir); err == nil {
+		return copyDir, nil
 	}
 	if err := os.MkdirAll(parent, 0o755); err != nil {
 		return "", err
 	}
-	partial, err := os.MkdirTemp(parent, "partial-")
+	tempDir, err := os.MkdirTemp(parent, "partial-")
 	if err != nil {
 		return "", err
 	}
-	defer func() { _ = os.RemoveAll(partial) }() // it is gone after the rename
-	if err := os.CopyFS(partial, os.DirFS(dir)); err != nil {
+	defer func() { _ = os.RemoveAll(tempDir) }() // it is gone after the rename
+	if err := os.CopyFS(tempDir, os.DirFS(dir)); err != nil {
 		return "", err
 	}
 	// Another process may have made the same copy meanwhile.
-	if err := os.Rename(partial, kept); err != nil && !errors.Is(err, os.ErrExist) {
+	if err := os.Rename(tempDir, copyDir); err != nil && !errors.Is(err, os.ErrExist) {
 		return "", err
 	}
-	return kept, nil
+	return copyDir, nil
 }

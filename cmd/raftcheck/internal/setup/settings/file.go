@@ -49,8 +49,8 @@ func (p Positions) Locate(err error) error {
 		}
 		return errors.Join(errs...)
 	}
-	if m, ok := errors.AsType[*config.Mistake](err); ok {
-		if s, ok := p[string(CurrentName(nil, strings.ReplaceAll(m.Setting, "_", "-")))]; ok {
+	if settingErr, ok := errors.AsType[*config.Mistake](err); ok {
+		if s, ok := p[string(CurrentName(nil, strings.ReplaceAll(settingErr.Setting, "_", "-")))]; ok {
 			return s.Wrong(err)
 		}
 	}
@@ -67,36 +67,38 @@ func Read(path string, flags *pflag.FlagSet) (Positions, error) {
 	if path == "" {
 		return nil, nil
 	}
-	all, err := config.ReadFile(path)
+	fileSettings, err := config.ReadFile(path)
 	if err != nil {
 		return nil, err
 	}
-	given := map[string]bool{}
-	flags.Visit(func(f *pflag.Flag) { given[f.Name] = true })
+	overridden := map[string]bool{}
+	flags.Visit(func(f *pflag.Flag) { overridden[f.Name] = true })
 	for _, group := range alternatives {
 		for _, name := range group {
 			if flags.Changed(name) {
 				for _, other := range group {
-					given[other] = true
+					overridden[other] = true
 				}
 			}
 		}
 	}
-	if slices.ContainsFunc(all, func(s config.Setting) bool { return s.Key == "time_limit_ns" }) {
-		return nil, readSaved(path, flags, given)
+	// Only the config.json of a run has the key time_limit_ns.
+	marksSavedRun := func(s config.Setting) bool { return s.Key == "time_limit_ns" }
+	if slices.ContainsFunc(fileSettings, marksSavedRun) {
+		return nil, readSaved(path, flags, overridden)
 	}
 	positions := Positions{}
 	var errs []error
-	known := Flags(new(config.Default()))
-	for _, s := range all {
+	allFlags := Flags(new(config.Default()))
+	for _, s := range fileSettings {
 		switch {
 		case s.Key == "seeds" || s.Key == "systems" || s.Key == "workloads":
 			errs = append(errs, s.Wrong(errors.New("it is only valid in a file for raftcheck suite")))
-		case Lookup(known, s.Key) == nil:
-			errs = append(errs, Unknown(s, known))
+		case Lookup(allFlags, s.Key) == nil:
+			errs = append(errs, Unknown(s, allFlags))
 		case Lookup(flags, s.Key) == nil:
 			errs = append(errs, s.Wrong(errors.New("this command does not take the setting; remove it")))
-		case !given[Lookup(known, s.Key).Name]:
+		case !overridden[Lookup(allFlags, s.Key).Name]:
 			flag := Lookup(flags, s.Key)
 			if _, twice := positions[flag.Name]; twice {
 				errs = append(errs, s.Wrong(errors.New("it is set twice, under different names")))
@@ -185,12 +187,12 @@ func Set(flag *pflag.Flag, s config.Setting) error {
 // explainType replaces the error from parsing the argument of a flag with an error that says which
 // type of value the flag takes.
 func explainType(flag *pflag.Flag, text string, err error) error {
-	what := map[string]string{
+	wantedType := map[string]string{
 		"int": "a whole number", "uint64": "a non-negative whole number", "float64": "a number",
 		"duration": "a duration such as 30s or 2m", "bool": "true or false",
 	}[flag.Value.Type()]
-	if what == "" {
+	if wantedType == "" {
 		return err
 	}
-	return fmt.Errorf("%q: want %s", text, what)
+	return fmt.Errorf("%q: want %s", text, wantedType)
 }

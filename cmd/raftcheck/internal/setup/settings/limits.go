@@ -96,5 +96,6 @@ func (f limitFlag) Set(text string) error {
 	return nil
 }
 
-// setExplicit sets a limit that is used exactly.
+// setExplicit sets a limit that is used exactly. Only the default duration could be confused with
+// "auto", so isExplicit is set only for that duration.
 func (f limitFlag) setExplicit(d time.Duration) { *f.value, *f.isExplicit = d, d == f.defaultValue }

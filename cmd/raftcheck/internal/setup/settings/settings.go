@@ -46,7 +46,7 @@ func Flags(cfg *config.Config) *pflag.FlagSet {
 		"let the first fault last this long, while other faults start and end")
 	f.StringVar(&cfg.System, "system", cfg.System,
 		"system under test: a name from raftcheck list, or a YAML file that describes it")
-	f.Var(&optionsFlag{all: &cfg.SystemOptions}, "system-option",
+	f.Var(&optionsFlag{options: &cfg.SystemOptions}, "system-option",
 		"an option of the system, NAME=VALUE; may be given more than once")
 	addPromiseFlags(f, cfg)
 	f.IntVar(&cfg.Overlap, "max-concurrent-faults", max(cfg.Overlap, 1),

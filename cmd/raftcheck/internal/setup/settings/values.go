@@ -13,23 +13,23 @@ import (
 // optionsFlag is the flag --system-option. Its argument is NAME=VALUE, or several such options with
 // commas between them. An option whose value has commas is quoted as in CSV.
 type optionsFlag struct {
-	all   *map[string]string
-	given bool // the flag was set before; its first use replaces the default options
+	options *map[string]string
+	wasSet  bool // the flag was set before; its first use replaces the default options
 }
 
 // String implements pflag.Value.
 func (f *optionsFlag) String() string { return strings.Join(f.texts(), ",") }
 
 // Options formats the options of a system as an argument of --system-option.
-func Options(all map[string]string) string { return (&optionsFlag{all: &all}).String() }
+func Options(all map[string]string) string { return (&optionsFlag{options: &all}).String() }
 
 // texts returns all options as arguments of the flag.
 func (f *optionsFlag) texts() (texts []string) {
-	if f.all == nil {
+	if f.options == nil {
 		return nil
 	}
-	for _, name := range slices.Sorted(maps.Keys(*f.all)) {
-		texts = append(texts, joinCSV([]string{name + "=" + (*f.all)[name]}))
+	for _, name := range slices.Sorted(maps.Keys(*f.options)) {
+		texts = append(texts, joinCSV([]string{name + "=" + (*f.options)[name]}))
 	}
 	return texts
 }
@@ -47,8 +47,8 @@ func (f *optionsFlag) Set(text string) error {
 		}
 	}
 	options := map[string]string{}
-	if f.given {
-		maps.Copy(options, *f.all)
+	if f.wasSet {
+		maps.Copy(options, *f.options)
 	}
 	for _, item := range items {
 		name, value, ok := strings.Cut(item, "=")
@@ -57,7 +57,7 @@ func (f *optionsFlag) Set(text string) error {
 		}
 		options[name] = value
 	}
-	*f.all, f.given = options, true
+	*f.options, f.wasSet = options, true
 	return nil
 }
 

@@ -3,8 +3,9 @@
 //	asowner PROGRAM ARG...
 //
 // It executes the program as the owner of the current directory, with the group of Docker's socket.
-// That directory is the user's folder, where files of root could be deleted only with sudo. Compose
-// cannot set the user itself, since it knows neither the owner nor the group.
+// That directory is mounted from the host, and the user would need sudo to delete files that root
+// created in it. Compose cannot set the user itself, since it knows neither the owner nor the
+// group.
 package main
 
 import (
@@ -32,7 +33,8 @@ func main() {
 	os.Exit(exitFailure)
 }
 
-// becomeOwner changes the user and the groups of this process, if it should.
+// becomeOwner switches this process to the owner of the current directory. It does nothing if the
+// process is not root, if root owns the directory, or if the owner could not open the socket.
 func becomeOwner() error {
 	var dir, engine syscall.Stat_t
 	if err := syscall.Stat(".", &dir); err != nil {
