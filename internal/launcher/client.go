@@ -19,8 +19,8 @@ type Client struct {
 	replies *json.Decoder
 }
 
-// replyTimeout bounds the wait for the replies that a launcher sends immediately, which are all but
-// [Exit].
+// replyTimeout bounds the wait for every reply except [Exit]. A launcher sends the other replies
+// immediately.
 const replyTimeout = 30 * time.Second
 
 // NewClient reads the first message of a launcher that has connected. It takes over conn.

@@ -89,7 +89,8 @@ func (m *series) addTo(phases []Phase) {
 		default:
 		}
 		used := increase(counted, now)
-		if counted.Add(used); hasStart {
+		counted.Add(used)
+		if hasStart {
 			phases[m.first+i].CPU.Add(used)
 		}
 		hasStart = now != nil

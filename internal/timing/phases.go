@@ -37,8 +37,8 @@ type Stopwatch struct {
 	// OwnCPU returns the CPU time that the run has used in this process. It may be nil.
 	OwnCPU func() cputime.Times
 
-	phases []Phase   // without the CPU time of the meters
-	since  time.Time // the beginning of the last phase
+	phases     []Phase   // without the CPU time of the meters
+	phaseStart time.Time // the beginning of the last phase
 
 	series        []*series
 	metersStopped bool
@@ -49,7 +49,7 @@ func (s *Stopwatch) Begin(name string) {
 	if s != nil {
 		s.update()
 		s.readMeters()
-		s.phases, s.since = append(s.phases, Phase{Name: name}), time.Now()
+		s.phases, s.phaseStart = append(s.phases, Phase{Name: name}), time.Now()
 		s.Doing(activities[name])
 	}
 }
@@ -97,7 +97,7 @@ func (s *Stopwatch) update() {
 		return
 	}
 	current := &s.phases[len(s.phases)-1]
-	current.Took = time.Since(s.since)
+	current.Took = time.Since(s.phaseStart)
 	if s.OwnCPU != nil {
 		current.CPU.Add(increase(CPU(s.phases), s.OwnCPU()))
 	}

@@ -71,8 +71,8 @@ type Timing struct {
 	Deadline time.Duration `json:"deadline_ns"`
 }
 
-// Ending is the name of the liveness phase, the scenario with which a search ends its plans. Its
-// steps wait for all earlier steps, and for the cluster.
+// Ending is the name of the last scenario in each plan of a search, which tests liveness. The steps
+// of that scenario wait for all earlier steps, and for the cluster.
 const Ending = "ending"
 
 // Faults says what the nemesis does when it is behind its plan. Zero durations mean no limit.
@@ -108,7 +108,7 @@ const (
 	maxFaultDelay = 5 * time.Minute
 	// lastFaultTime suffices to inject, verify and heal a fault that began at the last moment.
 	lastFaultTime = time.Minute
-	// retryTime suffices to try a fault again that did not take effect, and to heal it.
+	// retryTime suffices to retry a fault that did not take effect, and to heal it.
 	retryTime = 10 * time.Second
 	// minFinalReadTime is the least time that the deadline leaves for the final reads.
 	minFinalReadTime = 5 * time.Minute
@@ -182,8 +182,8 @@ func (l Limit) Explicit() time.Duration {
 	return l.Value
 }
 
-// afterBoot adds the time that a restarted node may need to boot to a wait, since limits do not
-// include that time. Zero stays zero.
+// afterBoot returns wait plus the startup time. The limits from which waits are derived do not
+// include the time that a restarted node needs to boot. A wait of zero stays zero.
 func (t Timing) afterBoot(wait time.Duration) time.Duration {
 	if wait == 0 {
 		return 0

@@ -102,32 +102,33 @@ func (c *Chooser[T]) Offer(x Candidate, capture func() (state T, ok bool)) {
 	if x.Preferred {
 		x.Fine += Key(c.rng.IntN(preferredVariants))
 	}
-	at, next := c.evictionIndex(x), keptState[T]{Candidate: x, score: c.score(x), offers: 1}
+	evictIndex, next := c.evictionIndex(x), keptState[T]{Candidate: x, score: c.score(x), offers: 1}
 	switch {
-	case at < 0:
-	case c.kept[at].Fine == x.Fine:
-		c.kept[at].offers++
-		if next.offers = c.kept[at].offers; c.rng.IntN(next.offers) > 0 {
+	case evictIndex < 0:
+	case c.kept[evictIndex].Fine == x.Fine:
+		c.kept[evictIndex].offers++
+		if next.offers = c.kept[evictIndex].offers; c.rng.IntN(next.offers) > 0 {
 			return
 		}
-	case c.kept[at].score <= next.score:
+	case c.kept[evictIndex].score <= next.score:
 		return
 	}
 	state, ok := capture()
 	if !ok {
 		return
 	}
-	if next.state = state; at < 0 {
+	next.state = state
+	if evictIndex < 0 {
 		c.kept = append(c.kept, new(next))
 	} else {
-		c.kept[at] = new(next)
+		c.kept[evictIndex] = new(next)
 	}
 }
 
 // evictionIndex returns the index of the state that x would have to replace, or -1 if x can be
 // added without replacing one.
 func (c *Chooser[T]) evictionIndex(x Candidate) int {
-	worst, worstAlike, alike := -1, -1, 0
+	worst, worstSameCoarse, sameCoarseCount := -1, -1, 0
 	for i, k := range c.kept {
 		if k.Fine == x.Fine {
 			return i
@@ -136,14 +137,15 @@ func (c *Chooser[T]) evictionIndex(x Candidate) int {
 			worst = i
 		}
 		if k.Coarse == x.Coarse && !x.Preferred {
-			if alike++; worstAlike < 0 || k.score > c.kept[worstAlike].score {
-				worstAlike = i
+			sameCoarseCount++
+			if worstSameCoarse < 0 || k.score > c.kept[worstSameCoarse].score {
+				worstSameCoarse = i
 			}
 		}
 	}
 	switch {
-	case alike >= maxPerCoarseKey:
-		return worstAlike
+	case sameCoarseCount >= maxPerCoarseKey:
+		return worstSameCoarse
 	case len(c.kept) >= maxKept:
 		return worst
 	}

@@ -29,10 +29,11 @@ type Trap struct {
 	Action Action `json:"action,omitempty"`
 	// NoSpace makes a call that may need space fail with ENOSPC. Other calls fail with EIO.
 	NoSpace bool `json:"no_space,omitempty"`
-	// Point is the only point at which the failpoint fires. If it is empty, rare and untried points
-	// are eligible at once, and more common points become eligible as Wait passes.
+	// Point, if it is set, is the only point at which the failpoint fires. If Point is empty, rare
+	// and untried points are eligible at once, and more common points become eligible as Wait passes.
 	Point string `json:"point,omitempty"`
-	// Wait is the time from arming until Point is eligible, or all points if Point is empty.
+	// Wait is the time from arming until Point is eligible. If Point is empty, Wait is the time until
+	// all points are eligible.
 	Wait time.Duration `json:"wait_ns,omitempty"`
 	// Tried says how often earlier runs have tried each point.
 	Tried map[string]int `json:"tried,omitempty"`

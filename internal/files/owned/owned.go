@@ -61,14 +61,15 @@ func Remove(dir string) error {
 	return err
 }
 
-// remove removes the entry name of parent. If that is a directory, the file named last in it is
-// removed only after all other entries are gone. The error is about the first entry that remains.
-func remove(parent *os.Root, name, last string) error {
+// remove removes the entry name of parent. If the entry is a directory, its file markFile is
+// removed only after all its other entries are gone. markFile may be empty. The error is about the
+// first entry that remains.
+func remove(parent *os.Root, name, markFile string) error {
 	err := parent.Remove(name)
 	// Descend only if the error is "not empty", which matches fs.ErrExist. A mount point fails with
 	// "busy" instead, and so is never entered.
 	if errors.Is(err, fs.ErrExist) {
-		if err := removeContents(parent, name, last); err != nil {
+		if err := removeContents(parent, name, markFile); err != nil {
 			return err
 		}
 		err = parent.Remove(name)
@@ -77,7 +78,7 @@ func remove(parent *os.Root, name, last string) error {
 }
 
 // removeContents removes the content of a directory for [remove].
-func removeContents(parent *os.Root, name, last string) (firstErr error) {
+func removeContents(parent *os.Root, name, markFile string) (firstErr error) {
 	if info, err := parent.Lstat(name); err == nil && info.Mode().Perm()&0o700 != 0o700 {
 		_ = parent.Chmod(name, 0o700) // if Chmod fails, the removal below reports the problem
 	}
@@ -91,17 +92,17 @@ func removeContents(parent *os.Root, name, last string) (firstErr error) {
 		return removeError(parent, name, err)
 	}
 	for _, e := range entries {
-		if e.Name() == last {
+		if e.Name() == markFile {
 			continue
 		}
 		if err := remove(dir, e.Name(), ""); firstErr == nil {
 			firstErr = err
 		}
 	}
-	if firstErr != nil || last == "" {
+	if firstErr != nil || markFile == "" {
 		return firstErr
 	}
-	return remove(dir, last, "")
+	return remove(dir, markFile, "")
 }
 
 // removeError adds the whole path to an error about an entry of parent. It returns nil if the entry

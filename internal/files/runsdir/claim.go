@@ -12,8 +12,10 @@ import (
 	"github.com/raftcheck/raftcheck/internal/observe/coverage"
 )
 
-// ListFile lists what raftcheck has written into a directory. After listHeader, each line is a
-// pattern of [path.Match], relative to that directory and at most maxDepth path elements long.
+// ListFile is the name of a manifest in which raftcheck records the files that it writes into a
+// directory, so that builds can leave those files out. The manifest begins with listHeader. Each
+// further line is a pattern for [path.Match], relative to the directory, with at most maxDepth path
+// elements.
 const ListFile = ".raftcheck-files"
 
 const (
@@ -43,8 +45,8 @@ func Claim(dir string, patterns ...string) error {
 	return appendText(filepath.Join(dir, ListFile), text)
 }
 
-// ClaimFile claims a file that is about to be written, if [Claim] was called for its directory.
-// Elsewhere the user has asked for the file, and may want it in a build.
+// ClaimFile claims a file that is about to be written, but only if its directory already has a
+// [ListFile]. In any other directory the user has asked for the file, and may want it in a build.
 func ClaimFile(file string) error {
 	if dir := filepath.Dir(file); hasAny(dir, ListFile) {
 		return Claim(dir, Quote(filepath.Base(file)))
@@ -81,7 +83,9 @@ func readList(dir string) (patterns []string, found bool) {
 	return strings.Split(string(text), "\n"), err == nil
 }
 
-// IsResults reports whether raftcheck wrote a file, or everything in a directory.
+// IsResults reports whether a path holds only output of raftcheck, and no sources of the user. The
+// path may name a file or a directory. A directory qualifies if it is claimed, if it is recognized
+// as a run or as a folder of reports or coverage, or if it has entries and all of them qualify.
 func IsResults(file string) bool {
 	info, err := os.Lstat(file)
 	switch {

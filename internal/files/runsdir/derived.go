@@ -20,13 +20,13 @@ var (
 )
 
 // owns reports whether raftcheck may treat a file as its own. A file with a checksum must be
-// unchanged. A file without a checksum, which an earlier release may have written, must have a name
-// that matches exact.
-func (s sums) owns(name string, exact *regexp.Regexp) bool {
+// unchanged. Earlier releases wrote no checksums, so a file without a checksum only has to match
+// namePattern.
+func (s sums) owns(name string, namePattern *regexp.Regexp) bool {
 	if s.has(name) {
 		return s.matches(name)
 	}
-	return exact.MatchString(name) || isUnfinished(name, exact)
+	return namePattern.MatchString(name) || isUnfinished(name, namePattern)
 }
 
 // IsOriginalRate reports whether a file has a failure rate as raftcheck saved it.

@@ -72,7 +72,7 @@ func (v Value) decodeStruct(into reflect.Value) error {
 	if err != nil {
 		return err
 	}
-	known, keys := map[string]reflect.Value{}, []string(nil)
+	fieldByKey, keys := map[string]reflect.Value{}, []string(nil)
 	for _, f := range reflect.VisibleFields(into.Type()) {
 		name, _, _ := strings.Cut(f.Tag.Get("json"), ",")
 		field := into.FieldByIndex(f.Index)
@@ -82,17 +82,17 @@ func (v Value) decodeStruct(into reflect.Value) error {
 		case name == "" || name == "-":
 			continue
 		case f.Type == reflect.TypeFor[time.Duration]():
-			known[name] = field
+			fieldByKey[name] = field
 			name = strings.TrimSuffix(name, "_ns")
 			fallthrough
 		default:
-			known[name] = field
+			fieldByKey[name] = field
 			keys = append(keys, name)
 		}
 	}
 	var errs []error
 	for _, f := range fields {
-		if field, ok := known[f.Key]; ok {
+		if field, ok := fieldByKey[f.Key]; ok {
 			errs = append(errs, f.decode(field))
 		} else {
 			errs = append(errs, f.Unknown("there is no such key", f.Key, keys))

@@ -58,13 +58,13 @@ func ParseAll(file, text string) (all []Value, err error) {
 	if err != nil {
 		return nil, syntaxError(file, text, err)
 	}
-	p := converter{file: file, anchors: map[string]anchor{}}
+	c := converter{file: file, anchors: map[string]anchor{}}
 	for _, doc := range tree.Docs {
 		if doc.Body != nil && doc.Body.Type() != ast.DirectiveType {
-			all = append(all, p.value("", nil, doc.Body))
+			all = append(all, c.value("", nil, doc.Body))
 		}
 	}
-	return all, errors.Join(p.errs...)
+	return all, errors.Join(c.errs...)
 }
 
 // syntaxError returns an error of the parser with its position.
@@ -73,10 +73,10 @@ func syntaxError(file, text string, err error) error {
 	if !ok || e.GetToken() == nil {
 		return fmt.Errorf("%s: %w", file, err)
 	}
-	at, message := e.GetToken().Position, e.GetMessage()
+	pos, message := e.GetToken().Position, e.GetMessage()
 	lines := strings.SplitAfter(text, "\n")
 	switch {
-	case strings.Contains(lines[min(at.Line, len(lines))-1], "\u00a0"):
+	case strings.Contains(lines[min(pos.Line, len(lines))-1], "\u00a0"):
 		message = "this line has a non-breaking space (U+00A0), often copied from a web page; " +
 			"replace it with a normal space"
 	case strings.Contains(message, "\t"), strings.Contains(message, " tab "):
@@ -84,7 +84,7 @@ func syntaxError(file, text string, err error) error {
 	case strings.Contains(message, " end token "):
 		message = fmt.Sprintf("the %s that begins here is not closed", e.GetToken().Value)
 	}
-	return fmt.Errorf("%s:%d:%d: %s", file, at.Line, at.Column, message)
+	return fmt.Errorf("%s:%d:%d: %s", file, pos.Line, pos.Column, message)
 }
 
 // converter turns the parser's tree into values.
@@ -101,31 +101,31 @@ type anchor struct {
 	size int
 }
 
-// value returns the value of a node. at is the position of its key, or nil if the node has no key.
-func (p *converter) value(key string, at *token.Position, node ast.Node) Value {
-	if at == nil {
-		at = startPosition(node)
+// value returns the value of a node. pos is the position of its key, or nil if the node has no key.
+func (c *converter) value(key string, pos *token.Position, node ast.Node) Value {
+	if pos == nil {
+		pos = startPosition(node)
 	}
-	v := Value{Key: key, file: p.file, pos: at}
-	p.size++
+	v := Value{Key: key, file: c.file, pos: pos}
+	c.size++
 	switch node := node.(type) {
 	case *ast.AnchorNode:
-		before := p.size
-		v = p.value(key, at, node.Value)
-		p.anchors[node.Name.GetToken().Value] = anchor{v, p.size - before}
+		before := c.size
+		v = c.value(key, pos, node.Value)
+		c.anchors[node.Name.GetToken().Value] = anchor{v, c.size - before}
 	case *ast.AliasNode:
-		v = p.expandAlias(v, node.Value.GetToken().Value)
+		v = c.expandAlias(v, node.Value.GetToken().Value)
 	case *ast.TagNode:
-		return p.value(key, at, node.Value)
+		return c.value(key, pos, node.Value)
 	case *ast.NullNode, nil:
 	case *ast.MappingNode:
-		v.kind, v.children = kindMap, p.fields(node.Values)
+		v.kind, v.children = kindMap, c.fields(node.Values)
 	case *ast.MappingValueNode:
-		v.kind, v.children = kindMap, p.fields([]*ast.MappingValueNode{node})
+		v.kind, v.children = kindMap, c.fields([]*ast.MappingValueNode{node})
 	case *ast.SequenceNode:
 		v.kind = kindList
 		for _, e := range node.Values {
-			v.children = append(v.children, p.value(key, nil, e))
+			v.children = append(v.children, c.value(key, nil, e))
 		}
 	case *ast.StringNode:
 		v.kind, v.text = kindQuoted, node.Value
@@ -155,22 +155,22 @@ func startPosition(node ast.Node) *token.Position {
 
 // expandAlias returns v with the content of the named anchor. To bound memory, aliases may not
 // expand a file to more than maxFileBytes values, which no file can reach without aliases.
-func (p *converter) expandAlias(v Value, name string) Value {
-	old, ok := p.anchors[name]
-	p.size += old.size
+func (c *converter) expandAlias(v Value, name string) Value {
+	target, ok := c.anchors[name]
+	c.size += target.size
 	switch {
 	case !ok:
-		p.errs = append(p.errs, v.Errorf("no anchor &%s is defined before the alias *%s", name, name))
-	case p.size > maxFileBytes && p.size-old.size <= maxFileBytes:
-		p.errs = append(p.errs, v.Errorf("YAML aliases expand to more than %d values", maxFileBytes))
-	case p.size <= maxFileBytes:
-		v.kind, v.text, v.children = old.kind, old.text, old.children
+		c.errs = append(c.errs, v.Errorf("no anchor &%s is defined before the alias *%s", name, name))
+	case c.size > maxFileBytes && c.size-target.size <= maxFileBytes:
+		c.errs = append(c.errs, v.Errorf("YAML aliases expand to more than %d values", maxFileBytes))
+	case c.size <= maxFileBytes:
+		v.kind, v.text, v.children = target.kind, target.text, target.children
 	}
 	return v
 }
 
 // fields returns the values of a map. Its own keys take precedence over merged keys.
-func (p *converter) fields(nodes []*ast.MappingValueNode) (all []Value) {
+func (c *converter) fields(nodes []*ast.MappingValueNode) (all []Value) {
 	var merged []Value
 	lines := map[string]int{} // by key
 	for _, node := range nodes {
@@ -178,20 +178,20 @@ func (p *converter) fields(nodes []*ast.MappingValueNode) (all []Value) {
 		if k, ok := name.(*ast.MappingKeyNode); ok { // ? key
 			name = k.Value
 		}
-		v := p.value(name.GetToken().Value, name.GetToken().Position, node.Value)
+		v := c.value(name.GetToken().Value, name.GetToken().Position, node.Value)
 		if node.Key.IsMergeKey() {
 			merged = append(merged, v.List()...)
 			continue
 		}
 		if lines[v.Key] > 0 {
-			p.errs = append(p.errs, v.Errorf("it is set twice, first in line %d", lines[v.Key]))
+			c.errs = append(c.errs, v.Errorf("it is set twice, first in line %d", lines[v.Key]))
 		}
 		all, lines[v.Key] = append(all, v), v.pos.Line
 	}
 	for _, from := range merged {
 		fields, err := from.Map()
 		if err != nil {
-			p.errs = append(p.errs, err)
+			c.errs = append(c.errs, err)
 		}
 		for _, v := range fields {
 			if lines[v.Key] == 0 {

@@ -167,12 +167,12 @@ func Of(name string) (failure string, distance int) {
 		_, distance = Of(kind)
 		return name, distance
 	}
-	for i, s := range symptomGroups {
-		if at := slices.Index(s.classes, class.Class(name)); at >= 0 {
-			if s.failure == "" {
-				return name, i*groupStride + at
+	for i, group := range symptomGroups {
+		if index := slices.Index(group.classes, class.Class(name)); index >= 0 {
+			if group.failure == "" {
+				return name, i*groupStride + index
 			}
-			return s.failure, i * groupStride
+			return group.failure, i * groupStride
 		}
 	}
 	return name, unlistedRank * groupStride
@@ -183,9 +183,9 @@ func Classes(failure string) (all []string) {
 	if failure = Kind(failure); failure == wrongMajority {
 		return class.Names(wrongMajoritySymptoms...)
 	}
-	for _, s := range symptomGroups {
-		if s.failure == failure {
-			all = append(all, class.Names(s.classes...)...)
+	for _, group := range symptomGroups {
+		if group.failure == failure {
+			all = append(all, class.Names(group.classes...)...)
 		}
 	}
 	if failure != tornTransaction && !slices.Contains(all, failure) {

@@ -193,13 +193,14 @@ var (
 // findings cut a line at a place that depends on the length of these words. The message of a
 // structured line is followed by its error.
 func Stable(line string, nodes ...string) string {
-	var why string
+	var errorSuffix string
 	if m := structuredMessage.FindStringSubmatch(line); m != nil {
-		line, why = m[1], stableError(errorField(line), m[1], nodes)
+		line, errorSuffix = m[1], stableError(errorField(line), m[1], nodes)
 	}
 	line = maskedFraming.ReplaceAllString(mask(line, nodes), "")
-	where := functionSuffix.FindString(line)
-	return strings.TrimSpace(fmt.Sprintf("%.100s", strings.TrimSuffix(line, where))) + where + why
+	function := functionSuffix.FindString(line)
+	message := fmt.Sprintf("%.100s", strings.TrimSuffix(line, function))
+	return strings.TrimSpace(message) + function + errorSuffix
 }
 
 // mask returns a line with # for the words that differ from run to run.

@@ -24,19 +24,19 @@ var (
 // Readable returns the message of a log line for display. Unlike [Stable], it does not mask the
 // words that vary between runs. It shortens a long message at a word boundary.
 func Readable(line string) string {
-	var why string
+	var errorSuffix string
 	isCut := utf8.RuneCountInString(line) >= excerptLength
 	if at := structuredMessage.FindStringSubmatchIndex(line); at != nil {
 		message := line[at[2]:at[3]]
 		if text := errorField(line); text != "" && text != message {
-			why = errorSeparator + shorten(oneLine(unescape(text)), false)
+			errorSuffix = errorSeparator + shorten(oneLine(unescape(text)), false)
 		}
 		line, isCut = unescape(message), !strings.HasPrefix(line[at[3]:], `"`)
 	}
 	line = oneLine(line)
 	line = cmp.Or(unmaskedFraming.ReplaceAllString(timestamps.ReplaceAllString(line, ""), ""), line)
-	where := functionSuffix.FindString(line)
-	return shorten(strings.TrimSuffix(line, where), isCut) + where + why
+	function := functionSuffix.FindString(line)
+	return shorten(strings.TrimSuffix(line, function), isCut) + function + errorSuffix
 }
 
 // PatternOf converts a [Message.Quote] to a [Message.Pattern]. If the quote was shortened, the

@@ -12,8 +12,8 @@ import (
 // If that class has its own display name, it takes precedence over the failure's.
 func KindDisplayName(name string) string {
 	name = Kind(name)
-	if own := class.Class(name).DisplayName(); own != name {
-		return own
+	if displayName := class.Class(name).DisplayName(); displayName != name {
+		return displayName
 	}
 	failure, _ := Of(name)
 	return class.Class(failure).DisplayName()

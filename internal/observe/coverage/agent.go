@@ -95,16 +95,16 @@ const collectTimeout = 10 * time.Second
 // the nodes' logs. An agent that does not respond is a problem only if the store is known to be
 // instrumented. If ctx ends, the run was cut short and the result is empty.
 func Collect(ctx context.Context, system string, agents []Agent, logged Goals) *Set {
-	limited, cancel := context.WithTimeout(ctx, collectTimeout)
+	fetchCtx, cancel := context.WithTimeout(ctx, collectTimeout)
 	defer cancel()
 	s := &Set{}
 	s.Goals.add(logged)
 	someAreMissing := false
 	for _, agent := range agents {
 		var r Report
-		if agent.CallAgent(limited, OpReport, nil, &r) != nil {
+		if agent.CallAgent(fetchCtx, OpReport, nil, &r) != nil {
 			someAreMissing = true
-		} else if err := s.addReport(limited, agent, r); err != nil {
+		} else if err := s.addReport(fetchCtx, agent, r); err != nil {
 			s.addProblems("the coverage of a node could not be fetched: " + err.Error())
 		}
 	}
@@ -159,7 +159,8 @@ func fetch(ctx context.Context, agent Agent, name string) (data []byte, _ error)
 		if err := agent.CallAgent(ctx, OpRead, ReadArgs{name, int64(len(data))}, &chunk); err != nil {
 			return nil, err
 		}
-		if data = append(data, chunk...); len(chunk) < ChunkBytes {
+		data = append(data, chunk...)
+		if len(chunk) < ChunkBytes {
 			return data, nil
 		}
 	}

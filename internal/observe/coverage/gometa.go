@@ -61,7 +61,7 @@ func (d *decoder) goHeader(magic string) error {
 	return nil
 }
 
-// ParseMeta parses a metadata file, and keeps data.
+// ParseMeta parses a metadata file. The result refers to data, so the caller must not change data.
 func ParseMeta(data []byte) (*Meta, error) {
 	m := &Meta{data: data}
 	if err := m.parse(); err != nil {

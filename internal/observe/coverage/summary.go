@@ -117,7 +117,8 @@ func (p *Program) summary(profile string) ProgramSummary {
 }
 
 func (c *Count) add(b Block, ran bool) {
-	if c.Statements += b.Statements; ran {
+	c.Statements += b.Statements
+	if ran {
 		c.Covered += b.Statements
 	}
 }
@@ -146,15 +147,15 @@ func (p *Program) NeverRan(others ...*Program) (all []FunctionSummary) {
 // have several init functions. If p has more functions of a name than the others, their files and
 // sizes decide.
 func (p *Program) newFunctions(others []*Program) func(pkg string, f Function) bool {
-	own, old := p.countFunctions(), map[string]int{}
+	counts, otherCounts := p.countFunctions(), map[string]int{}
 	for _, o := range others {
 		for key, n := range o.countFunctions() {
-			old[key] = max(old[key], n)
+			otherCounts[key] = max(otherCounts[key], n)
 		}
 	}
 	return func(pkg string, f Function) bool {
 		name, shape := f.keys(pkg)
-		return own[name] > old[name] && own[shape] > old[shape]
+		return counts[name] > otherCounts[name] && counts[shape] > otherCounts[shape]
 	}
 }
 

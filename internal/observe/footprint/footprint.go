@@ -102,27 +102,29 @@ func (s *scanner) scan(ctx context.Context, dir string) (found []Directory, shar
 		return nil, true
 	}
 	shared = slices.Contains(standardDirs, dir)
-	own := Directory{Path: dir, Shared: true}
+	thisDir := Directory{Path: dir, Shared: true}
 	for _, e := range entries {
 		name := path.Join(dir, e.Name())
 		switch {
 		case name == s.dataDir, slices.Contains(ignoredPaths, name),
 			strings.HasPrefix(e.Name(), ".raftcheck"):
 		case e.IsDir():
-			below, isShared := s.scan(ctx, name)
-			found, shared = append(found, below...), shared || isShared
+			subdirs, isShared := s.scan(ctx, name)
+			found, shared = append(found, subdirs...), shared || isShared
 		default:
 			switch info, err := e.Info(); {
 			case err != nil: // the node has removed it
 			case info.ModTime().Before(s.since), info.ModTime().Nanosecond() == 0:
 				shared = true // files that were copied into a container have times in whole seconds
 			case info.Mode().IsRegular():
-				own.Files, own.Bytes, own.Example = own.Files+1, own.Bytes+info.Size(), e.Name()
+				thisDir.Files++
+				thisDir.Bytes += info.Size()
+				thisDir.Example = e.Name()
 			}
 		}
 	}
-	if own.Files > 0 {
-		found = append(found, own)
+	if thisDir.Files > 0 {
+		found = append(found, thisDir)
 	}
 	if !shared {
 		found = merge(dir, found)

@@ -52,7 +52,7 @@ type Patterns map[string]*regexp.Regexp
 // Compile returns the patterns of a library, which may be "", together with a system's own
 // expressions by event, which replace those of the library. The error lists all invalid events and
 // expressions.
-func Compile(library string, own map[string]string) (Patterns, error) {
+func Compile(library string, overrides map[string]string) (Patterns, error) {
 	texts, known := libraries()[library]
 	if !known && library != "" {
 		return nil, fmt.Errorf("%q is not a known library: want %s", library,
@@ -60,7 +60,7 @@ func Compile(library string, own map[string]string) (Patterns, error) {
 	}
 	all := map[string]string{}
 	maps.Copy(all, texts)
-	maps.Copy(all, own)
+	maps.Copy(all, overrides)
 	patterns := Patterns{}
 	var errs []error
 	for _, event := range slices.Sorted(maps.Keys(all)) {
@@ -81,8 +81,8 @@ func Compile(library string, own map[string]string) (Patterns, error) {
 }
 
 // Reports reports whether a library or a system's own expressions have a pattern for an event.
-func Reports(library string, own map[string]string, event string) bool {
-	return own[event] != "" || libraries()[library][event] != ""
+func Reports(library string, overrides map[string]string, event string) bool {
+	return overrides[event] != "" || libraries()[library][event] != ""
 }
 
 // Match returns the events that a line reports, in no particular order.

@@ -197,16 +197,16 @@ type Health struct {
 // addresses matches IPv4 addresses in text.
 var addresses = regexp.MustCompile(`\d+\.\d+\.\d+\.\d+`)
 
-// ReplaceAddrs replaces the IPv4 addresses in text according to the map with. Docker gives a subnet
-// to only one network at a time, so concurrent runs cannot use the fixed addresses of a Compose
-// file.
-func ReplaceAddrs(text string, with map[netip.Addr]netip.Addr) string {
-	if len(with) == 0 {
+// ReplaceAddrs replaces each IPv4 address in text that is a key of replacements. Docker gives a
+// subnet to only one network at a time, so concurrent runs cannot use the fixed addresses of a
+// Compose file.
+func ReplaceAddrs(text string, replacements map[netip.Addr]netip.Addr) string {
+	if len(replacements) == 0 {
 		return text
 	}
 	return addresses.ReplaceAllStringFunc(text, func(found string) string {
-		if old, err := netip.ParseAddr(found); err == nil && with[old].IsValid() {
-			return with[old].String()
+		if old, err := netip.ParseAddr(found); err == nil && replacements[old].IsValid() {
+			return replacements[old].String()
 		}
 		return found
 	})
@@ -216,13 +216,13 @@ func ReplaceAddrs(text string, with map[netip.Addr]netip.Addr) string {
 var subnets = regexp.MustCompile(addresses.String() + `/\d+`)
 
 // ReplaceSubnets returns text with another subnet in place of the old subnets.
-func ReplaceSubnets(text string, old []netip.Prefix, with netip.Prefix) string {
+func ReplaceSubnets(text string, old []netip.Prefix, replacement netip.Prefix) string {
 	if len(old) == 0 {
 		return text
 	}
 	return subnets.ReplaceAllStringFunc(text, func(found string) string {
 		if p, err := netip.ParsePrefix(found); err == nil && slices.Contains(old, p) {
-			return with.String()
+			return replacement.String()
 		}
 		return found
 	})

@@ -105,7 +105,8 @@ func replaceDiffering(
 	earlier, derived := part.FindAllString(before, -1), true
 	next := part.ReplaceAllStringFunc(last, func(found string) string {
 		other := earlier[0]
-		if earlier = earlier[1:]; other == found {
+		earlier = earlier[1:]
+		if other == found {
 			return found
 		}
 		replaced, ok := replace(other, found)

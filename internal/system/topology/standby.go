@@ -16,25 +16,25 @@ type Standby[ID ~string] struct {
 
 	catchUpStart time.Duration // when CatchUp last began
 	// These fields describe the current outage. They start afresh once all nodes are back in service.
-	lost       []ID
+	lostNodes  []ID
 	leaderLost bool
 	tooSoon    bool // the first node was lost before the standby was ready
 }
 
-// Update records that the nodes in out are out of service from the time at. includesLeader says
-// whether the leader may be among them.
-func (s *Standby[ID]) Update(at time.Duration, out []ID, includesLeader bool) {
-	if len(out) == 0 {
-		if len(s.lost) > 0 {
+// Update records which nodes are out of service from the given time on. includesLeader says whether
+// the leader may be among them.
+func (s *Standby[ID]) Update(at time.Duration, downNodes []ID, includesLeader bool) {
+	if len(downNodes) == 0 {
+		if len(s.lostNodes) > 0 {
 			s.Restart(at)
 		}
-		s.lost, s.leaderLost = nil, false
+		s.lostNodes, s.leaderLost = nil, false
 		return
 	}
-	if len(s.lost) == 0 {
+	if len(s.lostNodes) == 0 {
 		s.tooSoon = !s.IsReady(at)
 	}
-	s.lost = slices.Compact(slices.Sorted(slices.Values(append(s.lost, out...))))
+	s.lostNodes = slices.Compact(slices.Sorted(slices.Values(append(s.lostNodes, downNodes...))))
 	s.leaderLost = s.leaderLost || includesLeader
 }
 
@@ -49,5 +49,5 @@ func (s *Standby[ID]) IsReady(at time.Duration) bool {
 // MayBeMissing reports whether the cluster may have lost its leader while it had no standby. It
 // need not be available then until all nodes are back in service.
 func (s *Standby[ID]) MayBeMissing() bool {
-	return s.CatchUp > 0 && s.leaderLost && (s.tooSoon || len(s.lost) > 1)
+	return s.CatchUp > 0 && s.leaderLost && (s.tooSoon || len(s.lostNodes) > 1)
 }

@@ -61,9 +61,10 @@ type process struct {
 	alreadyCounted float64
 }
 
-// account adds the CPU time used between two samples to by. Time that sampling misses, because a
-// process exited after its last sample or was never sampled, is taken from the parent's childTime.
-func account(by map[Kind]float64, last, now map[string]*process) {
+// account adds the CPU time used between two samples to secondsByKind. Sampling misses the time
+// that a process uses between its last sample and its exit, so that time is taken from the parent's
+// childTime.
+func account(secondsByKind map[Kind]float64, last, now map[string]*process) {
 	for id, p := range last {
 		if now[id] != nil {
 			continue
@@ -81,10 +82,10 @@ func account(by map[Kind]float64, last, now map[string]*process) {
 		if last[id] != nil {
 			before = *last[id]
 		}
-		exited := max(0, p.childTime-before.childTime-before.alreadyCounted)
-		by[p.kind] += max(0, p.ownTime-before.ownTime)
-		by[p.childKind] += max(0, exited-p.alreadyCounted)
-		p.alreadyCounted = max(0, p.alreadyCounted-exited)
+		reapedTime := max(0, p.childTime-before.childTime-before.alreadyCounted)
+		secondsByKind[p.kind] += max(0, p.ownTime-before.ownTime)
+		secondsByKind[p.childKind] += max(0, reapedTime-p.alreadyCounted)
+		p.alreadyCounted = max(0, p.alreadyCounted-reapedTime)
 	}
 }
 

@@ -34,7 +34,7 @@ func NewFilter(values ...string) (f Filter) {
 		case len(value) < shortestSecret:
 		case IsBinary(value):
 			exact = append(exact, binaryForms(value)...)
-			if len(value) <= longestKey {
+			if len(value) <= maxPatternBytes {
 				forms = append(forms, base64Forms(value)...)
 			}
 		default:
@@ -115,14 +115,14 @@ func hide(b []byte, matches []match) (out []byte) {
 		return b
 	}
 	slices.SortFunc(matches, func(a, b match) int { return a.start - b.start })
-	done := 0
+	consumed := 0
 	for _, m := range matches {
-		if m.start >= done {
-			out = append(append(out, b[done:m.start]...), placeholder...)
+		if m.start >= consumed {
+			out = append(append(out, b[consumed:m.start]...), placeholder...)
 		}
-		done = max(done, m.end)
+		consumed = max(consumed, m.end)
 	}
-	return append(out, b[done:]...)
+	return append(out, b[consumed:]...)
 }
 
 // jsonString finds the strings in JSON, and the colon after those that are keys.

@@ -36,9 +36,11 @@ func base64Forms(data string) (forms []string) {
 	return forms
 }
 
-// longestKey is the size in bytes up to which the Base64 of a binary secret is found even if it is
-// escaped or cut. The pattern of a whole key store would be too large.
-const longestKey = 256
+// maxPatternBytes is the size of the largest binary secret whose Base64 forms get a regular
+// expression. The expression also finds a form that is escaped or truncated. For a larger secret,
+// such as a whole key store, the expression would be too large, so only exact occurrences are
+// found.
+const maxPatternBytes = 256
 
 // binaryForms returns binary data as it is and as programs print it. Zero bytes at its ends are
 // left out, since they cannot be told from padding.

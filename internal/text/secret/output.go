@@ -91,8 +91,8 @@ func (r *registry) add(s Sources) {
 	}
 }
 
-// shortestPassphrase is the length from which a declared secret is not expected among raftcheck's
-// own words.
+// shortestPassphrase is the length from which a declared secret is hidden even if it does not look
+// random. A text of that length is unlikely to occur among raftcheck's own words.
 const shortestPassphrase = 16
 
 func (r *registry) addValue(value string, isDeclared bool) {

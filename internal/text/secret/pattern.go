@@ -28,17 +28,17 @@ type charPattern struct{ atStart, atEnd *regexp.Regexp }
 // newPattern returns the pattern of a form. compiled caches the patterns of characters.
 func newPattern(form string, compiled map[rune]charPattern) *Pattern {
 	p := &Pattern{form: form}
-	var each []string
+	var charExprs []string
 	for _, r := range form {
 		spelled := spellings(r)
 		if _, found := compiled[r]; !found {
 			compiled[r] = charPattern{regexp.MustCompile("^" + spelled), regexp.MustCompile(spelled + "$")}
 		}
-		each, p.chars = append(each, spelled), append(p.chars, compiled[r])
+		charExprs, p.chars = append(charExprs, spelled), append(p.chars, compiled[r])
 	}
 	join := func(parts []string) *regexp.Regexp { return regexp.MustCompile(strings.Join(parts, "")) }
-	n := min(shortestSecret, len(each))
-	p.whole, p.first, p.last = join(each), join(each[:n]), join(each[len(each)-n:])
+	n := min(shortestSecret, len(charExprs))
+	p.whole, p.first, p.last = join(charExprs), join(charExprs[:n]), join(charExprs[len(charExprs)-n:])
 	return p
 }
 

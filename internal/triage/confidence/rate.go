@@ -85,25 +85,25 @@ func (r Rate) PassesAfterRelapse() int {
 // in 10 runs, it would accept a single pass. So the probability that the next run passes follows
 // Laplace's rule of succession, which also counts the runs that have passed since.
 func (r Rate) passesFor(probability float64) (n int) {
-	for miss := 1.0; r.Failed > 0 && miss >= probability && n < MaxRuns; n++ {
-		miss *= float64(r.Runs-r.Failed+n+1) / float64(r.Runs+n+2)
+	for pAllPass := 1.0; r.Failed > 0 && pAllPass >= probability && n < MaxRuns; n++ {
+		pAllPass *= float64(r.Runs-r.Failed+n+1) / float64(r.Runs+n+2)
 	}
 	return n
 }
 
-// Recurs reports whether runs end without a verdict for the same reason too often to be chance.
-// Here r.Failed counts those runs. It is a one-sided binomial test against a share of 5 %, since
-// even a correct store has a few such runs in a hundred.
+// Recurs reports whether runs end without a verdict for the same reason too often to be chance. For
+// this method, r.Failed must count those runs. Even a correct store has a few such runs in a
+// hundred, so Recurs is a one-sided binomial test against a share of 5 %.
 func (r Rate) Recurs() bool {
 	const usualShare, fewestRuns = 0.05, 3
 	return r.Failed >= fewestRuns && 1-binomialCDF(r.Failed-1, r.Runs, usualShare) < 0.025
 }
 
-// boundary returns the point between 0 and 1 at which below turns from true to false.
-func boundary(below func(float64) bool) float64 {
+// boundary returns the point between 0 and 1 at which isBelow turns from true to false.
+func boundary(isBelow func(float64) bool) float64 {
 	low, high := 0.0, 1.0
 	for range 60 {
-		if mid := (low + high) / 2; below(mid) {
+		if mid := (low + high) / 2; isBelow(mid) {
 			low = mid
 		} else {
 			high = mid

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// The figures are those of published tables of the Clopper-Pearson interval.
+// The expected values are from published tables of the Clopper-Pearson interval.
 func TestIntervalsAreThePublishedOnes(t *testing.T) {
 	for _, c := range []struct {
 		k, n      int

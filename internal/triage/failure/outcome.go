@@ -56,7 +56,8 @@ func (o Outcome) MarshalText() ([]byte, error) {
 // UnmarshalText implements [encoding.TextUnmarshaler]. The empty text is [NotRun] as the key of an
 // object: encoding/json writes such keys without MarshalText.
 func (o *Outcome) UnmarshalText(b []byte) error {
-	if *o = Outcome(b); string(b) == "not run" {
+	*o = Outcome(b)
+	if string(b) == "not run" {
 		*o = NotRun
 	}
 	if Rank(*o) < 0 {

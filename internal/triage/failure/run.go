@@ -78,14 +78,16 @@ func (r *Run) Failures() (names []string) {
 	return names
 }
 
-// IsUnfinishedLoss reports whether the run's only failure may be a lost update that it had no time
-// to prove: the budget ended the run, it shows a stale read, and earlier, the names of the failures
-// seen before, includes a lost update. Without final reads the two look the same, so such a run is
-// not evidence of a second failure.
-func (r *Run) IsUnfinishedLoss(earlier []string) bool {
+// IsUnfinishedLoss reports whether the run's only failure may be a lost update that the run had no
+// time to prove. That is the case if the budget ended the run, the run shows a stale read, and
+// earlierFailures includes a lost update. Without final reads the two failures look the same, so
+// such a run is not evidence of a second failure.
+func (r *Run) IsUnfinishedLoss(earlierFailures []string) bool {
 	shown := r.Failures()
 	return r.Cut && len(shown) == 1 &&
-		slices.ContainsFunc(earlier, func(name string) bool { return cause.MayAppearAs(name, shown[0]) })
+		slices.ContainsFunc(earlierFailures, func(name string) bool {
+			return cause.MayAppearAs(name, shown[0])
+		})
 }
 
 // BriefWithTime returns [check.Finding.Headline], followed by the time of the finding if it has
@@ -114,13 +116,13 @@ func (r *Run) FindingsOf(p Problem) (found []check.Finding) {
 }
 
 // resultsOf returns the results behind a problem of this run.
-func (r *Run) resultsOf(p *Problem) (rows []check.Result) {
+func (r *Run) resultsOf(p *Problem) (results []check.Result) {
 	for _, result := range r.Results {
 		if result.Checker == p.Checker && result.Property == p.Property && result.Validity == r.verdict {
-			rows = append(rows, result)
+			results = append(results, result)
 		}
 	}
-	return rows
+	return results
 }
 
 // ReleasedText returns [Problem.Text] as earlier releases worded it: the code of its reason, if

@@ -13,33 +13,37 @@ import (
 const MinRuns = 10
 
 // Shortfall says why the runs of a search are too few for a green result, or returns "". A green
-// result requires that at least needed runs, and at least half of all runs, have a verdict. If a
-// longer search would be enough, Shortfall names a budget, given the budget that made these runs.
-func (t Tally) Shortfall(needed int, budget time.Duration) string {
+// result requires a verdict from at least minRuns runs, and from at least half of all runs. budget
+// is the time that these runs had. If a longer search would be enough, the text suggests a larger
+// budget.
+func (t Tally) Shortfall(minRuns int, budget time.Duration) string {
 	switch decided := t.Decided(); {
 	case t.Made() > 0 && decided == 0:
 		return "no run had a verdict"
 	case 2*decided < t.Made():
 		return "most runs had no verdict"
-	case decided < needed:
+	case decided < minRuns:
 		return fmt.Sprintf("%s had a verdict, but the search needs %d (%s)", phrase.Count(decided, "run"),
-			needed, BudgetAdvice(budget, decided, needed))
+			minRuns, BudgetAdvice(budget, decided, minRuns))
 	}
 	return ""
 }
 
-// BudgetAdvice names a budget in which needed runs should end, if done runs ended in budget.
-func BudgetAdvice(budget time.Duration, done, needed int) string {
-	if done == 0 || budget <= 0 {
+// BudgetAdvice suggests a budget for runsNeeded runs, given that runsDone runs fitted into budget.
+func BudgetAdvice(budget time.Duration, runsDone, runsNeeded int) string {
+	if runsDone == 0 || budget <= 0 {
 		return "use a larger --budget"
 	}
-	return fmt.Sprintf("--budget %.0fm should be enough", BudgetFor(budget, done, needed).Minutes())
+	return fmt.Sprintf("--budget %.0fm should be enough",
+		BudgetFor(budget, runsDone, runsNeeded).Minutes())
 }
 
-// BudgetFor returns the budget that [BudgetAdvice] names, in whole minutes. done must be positive.
-func BudgetFor(budget time.Duration, done, needed int) time.Duration {
+// BudgetFor returns the budget that [BudgetAdvice] suggests, in whole minutes. runsDone must be
+// positive.
+func BudgetFor(budget time.Duration, runsDone, runsNeeded int) time.Duration {
 	const margin = 1.25
-	minutes := math.Ceil(budget.Minutes() * margin * float64(max(needed, done)) / float64(done))
+	minutes := math.Ceil(
+		budget.Minutes() * margin * float64(max(runsNeeded, runsDone)) / float64(runsDone))
 	return time.Duration(minutes) * time.Minute
 }
 
@@ -65,8 +69,8 @@ func roundedUp(percent float64) string {
 	return strconv.FormatFloat(math.Ceil(percent*scale)/scale, 'f', -1, 64)
 }
 
-// Reason returns the name under which the reason for no verdict is tracked, given the problems of a
-// run. It returns "" for other runs.
+// Reason returns the name under which nights track why a run has no verdict, given the run's
+// problems. It returns "" unless the outcome of the first problem is [Unknown].
 func Reason(problems []Problem) string {
 	if len(problems) == 0 || problems[0].Outcome != Unknown {
 		return ""

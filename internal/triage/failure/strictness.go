@@ -65,7 +65,7 @@ func (t *Target) WhyWeaker(r Run) string {
 			r.Promised)
 	}
 	for _, name := range t.Checkers {
-		if row := r.resultOf(name); row == nil || row.Waived != "" {
+		if result := r.resultOf(name); result == nil || result.Waived != "" {
 			return "these settings do not check " + name
 		}
 	}

@@ -28,8 +28,8 @@ type Target struct {
 	// Promised is [Run.Promised] of the run that showed the failure, if a weaker promise would allow
 	// the failure. It is empty otherwise, or if that is not known.
 	Promised string
-	// Limits and Alarms are also those of that run, as far as the failure depends on them. Alarms is
-	// nil if it does not, or if that is not known.
+	// Limits and Alarms are the settings of the run that showed the failure, as far as the failure
+	// depends on them. Alarms is nil unless the failure is known to depend on the alarms.
 	Limits Limits
 	Alarms *sut.Alarms
 }
@@ -156,9 +156,9 @@ func whyIncomplete(r Run) string {
 
 // whyUntested says what the run lacked to provoke the failure, or returns "".
 func (t *Target) whyUntested(r Run) string {
-	for _, row := range r.Results {
-		if row.Checker == (check.Coverage{}).Name() && row.Validity == check.Unknown {
-			return row.Checker + ": " + row.Reason
+	for _, result := range r.Results {
+		if result.Checker == (check.Coverage{}).Name() && result.Validity == check.Unknown {
+			return result.Checker + ": " + result.Reason
 		}
 	}
 	for _, kind := range t.Faults {
@@ -178,16 +178,16 @@ func (t *Target) whyUnchecked(r, paired Run) string {
 		return whyNoEvidence(&r.Problems[0])
 	}
 	for _, name := range t.Checkers {
-		switch row := r.resultOf(name); {
-		case row == nil: // see [Target.WhyWeaker]
-		case row.Validity == check.Invalid:
+		switch result := r.resultOf(name); {
+		case result == nil: // see [Target.WhyWeaker]
+		case result.Validity == check.Invalid:
 			for _, p := range r.Problems {
 				if p.Checker == name && t.mayBeHiddenBy(&p) && !new(Named(p.Failure())).ShowsIn(paired) {
 					return name + " found another failure, which may hide this one: " + DisplayName(&p)
 				}
 			}
-		case row.Validity != check.Valid:
-			return fmt.Sprintf("%s is %v: %s", name, row.Validity, row.Reason)
+		case result.Validity != check.Valid:
+			return fmt.Sprintf("%s is %v: %s", name, result.Validity, result.Reason)
 		}
 	}
 	return ""

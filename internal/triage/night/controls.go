@@ -50,40 +50,40 @@ const ControlNeedsTime = "raise --budget"
 // returns "". This applies to missed controls, and also to undecided controls, since they have not
 // shown that the setup can detect the bug.
 func ControlUncertainty(c Control) string {
-	d := uncertaintyAbout(c)
-	if d.Text != "" && c.Advice != "" {
-		d.Text += ". To do: " + d.ToDo
+	u := uncertaintyAbout(c)
+	if u.Text != "" && c.Advice != "" {
+		u.Text += ". To do: " + u.ToDo
 	}
-	if d.Accept != "" {
-		d.Text += ". " + d.Accept
+	if u.Accept != "" {
+		u.Text += ". " + u.Accept
 	}
-	return d.Text
+	return u.Text
 }
 
 func uncertaintyAbout(c Control) Uncertainty {
-	d := Uncertainty{Text: "control " + c.Name,
+	u := Uncertainty{Text: "control " + c.Name,
 		ToDo: cmp.Or(strings.TrimSuffix(c.Advice, "."), "find out why the control was missed")}
 	switch {
 	case c.Accepted:
 		return Uncertainty{}
 	case c.Result == ControlMissed:
-		d.Text += " was missed"
-		d.Accept = "To accept the miss, set controls: {accept: [" + c.Name + "]} in the suite file"
+		u.Text += " was missed"
+		u.Accept = "To accept the miss, set controls: {accept: [" + c.Name + "]} in the suite file"
 	case c.Result == ControlUndecided:
-		d.Text += " is undecided"
+		u.Text += " is undecided"
 		if c.Advice == "" {
-			d.ToDo = "find out why a control (an injected bug that the setup must detect) had no result"
+			u.ToDo = "find out why a control (an injected bug that the setup must detect) had no result"
 		}
 	default:
 		return Uncertainty{}
 	}
 	if c.System != "" {
-		d.Text += " on " + c.System
+		u.Text += " on " + c.System
 	}
 	if c.Text != "" {
-		d.Text += ": " + strings.TrimSuffix(c.Text, ".")
+		u.Text += ": " + strings.TrimSuffix(c.Text, ".")
 	}
-	return d
+	return u
 }
 
 // controlUncertainties describes the controls that leave the night unknown. Controls that only
@@ -91,15 +91,15 @@ func uncertaintyAbout(c Control) Uncertainty {
 func (s *Results) controlUncertainties() (all []Uncertainty) {
 	var undecided []string
 	for _, c := range s.Controls {
-		switch d := uncertaintyAbout(c); {
-		case d.Text == "":
+		switch u := uncertaintyAbout(c); {
+		case u.Text == "":
 		case c.Result == ControlUndecided && (c.Ran.IsZero() || c.Advice == ControlNeedsTime):
 			undecided = collect.AppendUnique(undecided, c.Name)
 		case c.Result == ControlUndecided:
-			all = append(all, d)
+			all = append(all, u)
 		default:
-			d.Text = "this setup did not detect a bug that raftcheck injected; " + d.Text
-			all = append(all, d)
+			u.Text = "this setup did not detect a bug that raftcheck injected; " + u.Text
+			all = append(all, u)
 		}
 	}
 	if undecided != nil {

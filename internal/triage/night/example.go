@@ -84,7 +84,8 @@ func (f *Failure) chooseExample(nights []Night) {
 	e := f.latestExample(nights)
 	if len(f.Runs) > 0 {
 		tonight := ExampleOf(&f.Problem)
-		if e.Headline = tonight.Headline; f.Failure() == f.Title {
+		e.Headline = tonight.Headline
+		if f.Failure() == f.Title {
 			e.Name = tonight.Name
 		}
 	}
@@ -116,18 +117,20 @@ type Variant struct{ Run, Headline, Dir, Page string }
 // findVariants adds a [Variant] to f.details for each kept run with errors that neither the main
 // example nor an earlier variant had.
 func (f *Failure) findVariants() {
-	var seen []string
+	var listedVariants []string
 	for _, o := range f.occurrences {
 		if o.run.Name == f.Runs[0] {
-			seen = slices.Clone(o.run.Variants[f.Failure()])
+			listedVariants = slices.Clone(o.run.Variants[f.Failure()])
 		}
 	}
 	for _, o := range f.occurrences {
 		p := &o.problems[o.symptom]
-		own := o.run.Variants[p.Failure()]
+		runVariants := o.run.Variants[p.Failure()]
 		if o.run.Dir != "" &&
-			slices.ContainsFunc(own, func(v string) bool { return !slices.Contains(seen, v) }) {
-			seen = append(seen, own...)
+			slices.ContainsFunc(runVariants, func(v string) bool {
+				return !slices.Contains(listedVariants, v)
+			}) {
+			listedVariants = append(listedVariants, runVariants...)
 			f.details.Variants = append(f.details.Variants, Variant{o.run.Name, ExampleOf(p).Headline,
 				o.run.Dir, failure.PageOfProblem(p, o.run.Link)})
 		}

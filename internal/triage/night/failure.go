@@ -47,8 +47,9 @@ type Failure struct {
 	Owner string `json:"owner,omitempty"`
 	// Known names the known issue that explains every run with the failure, or is empty.
 	Known string `json:"known,omitempty"`
-	// Shown counts tonight's runs in which the failure occurred. Ran counts tonight's runs in which it
-	// could have occurred. Both leave out runs of saved plans, unless only these showed the failure.
+	// Shown counts tonight's runs in which the failure occurred. Ran counts tonight's runs in which
+	// it could have occurred. Both leave out replays of saved plans, unless only replays showed the
+	// failure.
 	Shown int `json:"shown"`
 	Ran   int `json:"ran"`
 	// First is the night on which the failure began, and Last is the latest earlier night on which it
@@ -267,70 +268,71 @@ func (f *Failure) addRun(r *Run, p *failure.Problem) {
 // setState sets the state of the failure from all nights, tonight first, and reports whether the
 // failure belongs in tonight's report.
 func (f *Failure) setState(nights []Night) bool {
-	all := f.details.Nights
-	f.Shown, f.Ran, f.Build = all[0].Shown, all[0].Ran, runfacts.Describe(all[0].builds)
+	counts := f.details.Nights
+	f.Shown, f.Ran, f.Build = counts[0].Shown, counts[0].Ran, runfacts.Describe(counts[0].builds)
 	if f.Outcome == failure.Failed { // a failure of raftcheck is neither new nor fixed in a build
 		return f.Shown > 0
 	}
-	// Only the matrix counts here: a search may miss a failure for many nights.
-	rate := func(a, b int) (shown, ran int) { return sumOf(all[a:b+1], (*Count).Grid) }
+	// A random search may miss a failure for many nights, so the rate uses only the runs of the
+	// suite's matrix, which are the same each night.
+	rate := func(a, b int) (shown, ran int) { return sumOf(counts[a:b+1], (*Count).Grid) }
 	// cleanRuns counts the runs from night a to night b that did not show the failure. Runs of a build
 	// that showed the failure on any night do not count: that build has the bug, and the runs only
 	// missed it.
 	cleanRuns := func(a, b int) (ran int) {
 		for i := a; i <= b; i++ {
-			if !slices.ContainsFunc(all, func(n Count) bool {
-				return n.Shown > 0 && sameBuilds(n.builds, all[i].builds)
+			if !slices.ContainsFunc(counts, func(n Count) bool {
+				return n.Shown > 0 && sameBuilds(n.builds, counts[i].builds)
 			}) {
-				ran += all[i].Grid().Ran
+				ran += counts[i].Grid().Ran
 			}
 		}
 		return ran
 	}
-	// Higher indexes are older nights. last is the latest night before tonight with the failure, or
-	// len(all) if there is none.
-	last := 1
-	for last < len(all) && !all[last].MayHaveOccurred() {
-		last++
+	// Higher indexes are older nights. lastNight is the latest night before tonight with the failure,
+	// or len(counts) if there is none.
+	lastNight := 1
+	for lastNight < len(counts) && !counts[lastNight].MayHaveOccurred() {
+		lastNight++
 	}
-	// first is the night on which the failure began: since then, chance explains every gap between its
-	// occurrences.
-	first := last
-	for i := last + 1; i < len(all) && !all[i].fixed; i++ {
-		if !all[i].MayHaveOccurred() {
+	// firstNight is the night on which the failure began: since then, chance explains every gap
+	// between its occurrences.
+	firstNight := lastNight
+	for i := lastNight + 1; i < len(counts) && !counts[i].fixed; i++ {
+		if !counts[i].MayHaveOccurred() {
 			continue
 		}
-		shown, ran := rate(last, first)
-		if stats.Fisher(0, cleanRuns(first+1, i-1), shown, ran) < ChanceLimit {
+		shown, ran := rate(lastNight, firstNight)
+		if stats.Fisher(0, cleanRuns(firstNight+1, i-1), shown, ran) < ChanceLimit {
 			break
 		}
-		first = i
+		firstNight = i
 	}
 	// chance returns the probability that this number of runs all miss the failure although the bug is
 	// still there, given how often the failure occurred from its first night to its last.
 	chance := func(runs int) float64 {
-		shown, ran := rate(last, first)
+		shown, ran := rate(lastNight, firstNight)
 		return stats.Fisher(0, runs, shown, ran)
 	}
-	seen := last < len(all)
-	if seen {
-		f.First, f.Last = nights[first].Began, nights[last].Began
-		f.LastBuild = runfacts.Describe(all[last].builds)
+	occurredBefore := lastNight < len(counts)
+	if occurredBefore {
+		f.First, f.Last = nights[firstNight].Began, nights[lastNight].Began
+		f.LastBuild = runfacts.Describe(counts[lastNight].builds)
 	}
-	wasFixed := seen && (chance(cleanRuns(1, last-1)) < ChanceLimit ||
-		slices.ContainsFunc(all[:last], func(n Count) bool { return n.fixed }))
+	wasFixed := occurredBefore && (chance(cleanRuns(1, lastNight-1)) < ChanceLimit ||
+		slices.ContainsFunc(counts[:lastNight], func(n Count) bool { return n.fixed }))
 	switch {
 	case len(nights) == 1:
-	case f.Shown > 0 && (!seen || wasFixed):
-		f.State, first = New, 0
+	case f.Shown > 0 && (!occurredBefore || wasFixed):
+		f.State, firstNight = New, 0
 	case f.Shown > 0:
 		f.State = Still
-	case !seen || !f.plannedTonight || wasFixed:
+	case !occurredBefore || !f.plannedTonight || wasFixed:
 		return false // the failure could not occur, or was reported as fixed before
-	case sameBuilds(all[0].builds, all[last].builds):
-		f.State, f.Chance = Unseen, chance(all[0].Grid().Ran)
+	case sameBuilds(counts[0].builds, counts[lastNight].builds):
+		f.State, f.Chance = Unseen, chance(counts[0].Grid().Ran)
 	default:
-		f.State, f.Chance = Unseen, chance(cleanRuns(0, last-1))
+		f.State, f.Chance = Unseen, chance(cleanRuns(0, lastNight-1))
 		if f.Chance < ChanceLimit {
 			f.State = Fixed
 		}
@@ -338,41 +340,41 @@ func (f *Failure) setState(nights []Night) bool {
 	if f.Known != "" && f.State == New {
 		f.State = Still // a known issue is not news
 	}
-	f.setFirstBuild(first)
+	f.setFirstBuild(firstNight)
 	return true
 }
 
-// setFirstBuild sets SinceBuild to the build of night first, on which the failure began, and sets
+// setFirstBuild sets SinceBuild to the build of firstNight, on which the failure began. It sets
 // GoodBuild or SameBuild from the nights before.
-func (f *Failure) setFirstBuild(first int) {
-	all := f.details.Nights
-	rate := func(a, b int) (shown, ran int) { return sumOf(all[a:b+1], (*Count).withoutReplays) }
-	if first >= len(all) {
+func (f *Failure) setFirstBuild(firstNight int) {
+	counts := f.details.Nights
+	rate := func(a, b int) (shown, ran int) { return sumOf(counts[a:b+1], (*Count).withoutReplays) }
+	if firstNight >= len(counts) {
 		return
 	}
-	f.SinceBuild = runfacts.Describe(all[first].builds)
-	before := first + 1
-	for before < len(all) && (all[before].Ran == 0 || all[before].MayHaveOccurred()) {
+	f.SinceBuild = runfacts.Describe(counts[firstNight].builds)
+	before := firstNight + 1
+	for before < len(counts) && (counts[before].Ran == 0 || counts[before].MayHaveOccurred()) {
 		before++
 	}
-	if before == len(all) || runfacts.Describe(all[before].builds) == "" {
+	if before == len(counts) || runfacts.Describe(counts[before].builds) == "" {
 		return
 	}
-	if f.SameBuild = sameBuilds(all[before].builds, all[first].builds); f.SameBuild {
+	if f.SameBuild = sameBuilds(counts[before].builds, counts[firstNight].builds); f.SameBuild {
 		return
 	}
 	end := before // the earliest of the nights with the last good build
-	for end+1 < len(all) && !all[end+1].MayHaveOccurred() &&
-		sameBuilds(all[end+1].builds, all[before].builds) {
+	for end+1 < len(counts) && !counts[end+1].MayHaveOccurred() &&
+		sameBuilds(counts[end+1].builds, counts[before].builds) {
 		end++
 	}
 	_, cleanRuns := rate(before, end)
 	from := 0
-	for from < first && all[from].Shown == 0 {
+	for from < firstNight && counts[from].Shown == 0 {
 		from++
 	}
-	if shown, ran := rate(from, first); stats.Fisher(0, cleanRuns, shown, ran) < ChanceLimit {
-		f.GoodBuild = runfacts.Describe(all[before].builds)
+	if shown, ran := rate(from, firstNight); stats.Fisher(0, cleanRuns, shown, ran) < ChanceLimit {
+		f.GoodBuild = runfacts.Describe(counts[before].builds)
 	}
 }
 

@@ -19,12 +19,12 @@ func mergeConfusable(all []*Failure, nights []Night) []*Failure {
 			cmp.Compare(failure.Distance(a.Title), failure.Distance(b.Title)))
 	})
 	for i, f := range oldestFirst {
-		at := slices.IndexFunc(oldestFirst[:i],
+		index := slices.IndexFunc(oldestFirst[:i],
 			func(o *Failure) bool { return f.isIndistinguishableFrom(o, nights) })
-		if at >= 0 {
-			into := oldestFirst[at]
-			into.names = append(into.names, f.names...)
-			into.countNights(nights, false)
+		if index >= 0 {
+			older := oldestFirst[index]
+			older.names = append(older.names, f.names...)
+			older.countNights(nights, false)
 			all = slices.DeleteFunc(all, func(o *Failure) bool { return o == f })
 		}
 	}
@@ -34,8 +34,9 @@ func mergeConfusable(all []*Failure, nights []Night) []*Failure {
 // mayMerge reports whether two failures may be listed as one. Failures with different messages,
 // such as two panics, stay separate. So do a known issue and a failure that is not a known issue.
 func (f *Failure) mayMerge(o *Failure) bool {
-	bothPanic := slices.ContainsFunc(f.names, hasMessage) && slices.ContainsFunc(o.names, hasMessage)
-	return f.System == o.System && f.Outcome == o.Outcome && !bothPanic &&
+	bothHaveMessages := slices.ContainsFunc(f.names, hasMessage) &&
+		slices.ContainsFunc(o.names, hasMessage)
+	return f.System == o.System && f.Outcome == o.Outcome && !bothHaveMessages &&
 		!f.isKnownUnlike(o) && !o.isKnownUnlike(f)
 }
 

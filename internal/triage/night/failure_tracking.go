@@ -134,11 +134,11 @@ func distinctFailures(
 	for _, f := range kept {
 		f.countNights(nights, true)
 		// Once the failure has occurred by itself, ambiguous runs count as occurrences.
-		began := len(f.details.Nights) - 1
-		for f.totalShown() > 0 && f.details.Nights[began].Shown == 0 {
-			began--
+		firstNight := len(f.details.Nights) - 1
+		for f.totalShown() > 0 && f.details.Nights[firstNight].Shown == 0 {
+			firstNight--
 		}
-		for i := range f.details.Nights[:began+1] {
+		for i := range f.details.Nights[:firstNight+1] {
 			n := &f.details.Nights[i]
 			n.Shown, n.Ran, n.ambiguous = n.Shown+n.ambiguous, n.Ran+n.ambiguous, 0
 		}
@@ -216,17 +216,17 @@ func (n *Count) add(f *Failure, g *NightGroup) {
 		if !f.includes(p.Outcome, p.Failure) && (p.Failure != "" || p.Outcome != f.Outcome) {
 			continue
 		}
-		alone, others := p.unexplainedRuns(), 0
-		for by, runs := range p.explainedBy() {
-			if !slices.Contains(f.names, by) {
-				others += runs
+		alone, explainedRuns := p.unexplainedRuns(), 0
+		for causeName, runs := range p.explainedBy() {
+			if !slices.Contains(f.names, causeName) {
+				explainedRuns += runs
 				if n.explainedBy == nil {
 					n.explainedBy = map[string]int{}
 				}
-				n.explainedBy[by] += runs
+				n.explainedBy[causeName] += runs
 			}
 		}
-		shown, ambiguous = shown+alone, max(ambiguous, others)
+		shown, ambiguous = shown+alone, max(ambiguous, explainedRuns)
 		n.known, n.notKnown = n.known || p.Known > 0, n.notKnown || p.Known < p.Runs
 		if n.Link == "" || p.Failure == f.Title && p.Link != "" {
 			n.Link = p.Link
@@ -251,16 +251,16 @@ const effectRatio = 4
 // requires that f nearly always occurs in the same runs as the cause, and that on no night f
 // occurred alone more often than chance explains.
 func (f *Failure) effectOf(causes []*Failure) (root *Failure) {
-	most := 0
+	maxSharedRuns := 0
 	for _, c := range causes {
 		if !f.mayMerge(c) {
 			continue
 		}
-		if together := f.runsExplainedBy(c); together > most {
-			root, most = c, together
+		if sharedRuns := f.runsExplainedBy(c); sharedRuns > maxSharedRuns {
+			root, maxSharedRuns = c, sharedRuns
 		}
 	}
-	if root == nil || f.totalShown()*effectRatio > most || f.spikesWithout(root) {
+	if root == nil || f.totalShown()*effectRatio > maxSharedRuns || f.spikesWithout(root) {
 		return nil
 	}
 	return root

@@ -59,7 +59,8 @@ func (f *Failure) countSets() {
 			f.details.Sets = append(f.details.Sets, FindingSet{Findings: findings})
 		}
 		set := &f.details.Sets[index[key]]
-		if set.Runs++; set.Dir == "" {
+		set.Runs++
+		if set.Dir == "" {
 			set.Names = findingsOf(o.problems,
 				func(p *failure.Problem) string { return ExampleOf(p).Name })
 			set.Run, set.Dir, set.Page = o.run.Name, o.run.Dir, failure.PageOf(o.run.Link)

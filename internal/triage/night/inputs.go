@@ -14,7 +14,8 @@ func (r *Run) testedInputs() (all []runfacts.Input) {
 		return nil
 	}
 	for _, in := range r.Inputs {
-		if in.Group = ""; in.Digest != "" {
+		in.Group = ""
+		if in.Digest != "" {
 			all = append(all, in)
 		}
 	}
@@ -50,8 +51,9 @@ func (set inputSet) add(in runfacts.Input) bool {
 	return isNew
 }
 
-// covers reports whether a run with these inputs is known to have tested nothing new: the set has
-// at least one of their kinds, and contains every input of the kinds that it has.
+// covers reports whether a run with these inputs is known to have tested nothing new. It ignores
+// the inputs whose kind is not in the set. At least one input must remain, and the set must contain
+// all that remain.
 func (set inputSet) covers(inputs []runfacts.Input) (same bool) {
 	for _, in := range inputs {
 		if ids := set[in.Kind]; ids != nil {

@@ -46,68 +46,68 @@ func (c renameCandidate) isExitOrOutage() bool {
 	return cause.IsOutage(kind) || strings.HasPrefix(message, cause.ExitPrefix)
 }
 
-// updateFormerNames returns the nights, tonight first, with today's names for the crashes and
-// outages that an earlier release recorded without an error or a message. renamed has the names
-// that were given.
-func updateFormerNames(nights []Night) (named []Night, renamed map[formerName]string) {
-	named, renamed = slices.Clone(nights), map[formerName]string{}
-	extendNames(named, cause.WithoutError, renamed)
-	extendNames(named, cause.Kind, renamed)
-	return named, renamed
+// updateFormerNames gives today's names to the crashes and outages that an earlier release recorded
+// without an error or a message. nights must begin with tonight, and is not modified. renamed maps
+// each replaced name to the new name.
+func updateFormerNames(nights []Night) (updated []Night, renamed map[formerName]string) {
+	updated, renamed = slices.Clone(nights), map[formerName]string{}
+	extendNames(updated, cause.WithoutError, renamed)
+	extendNames(updated, cause.Kind, renamed)
+	return updated, renamed
 }
 
 // extendNames replaces the short failure names in older nights with the full names from
-// [renameCandidates], and records each replacement in renamed. A short name stays if it still
-// occurs on the first night with the full name, since those are then two failures. former shortens
-// a full name as the earlier release did.
-func extendNames(named []Night, former func(string) string, renamed map[formerName]string) {
-	for kind, first := range renameCandidates(named, former) {
-		if slices.ContainsFunc(named[first.night].Groups, kind.occursIn) {
+// [renameCandidates], and records each replacement in renamed. If the first night with the full
+// name also has the short name, the names belong to two failures, and the short name stays. shorten
+// converts a full name to the name of the earlier release.
+func extendNames(nights []Night, shorten func(string) string, renamed map[formerName]string) {
+	for oldName, candidate := range renameCandidates(nights, shorten) {
+		if slices.ContainsFunc(nights[candidate.night].Groups, oldName.occursIn) {
 			continue
 		}
-		if first.inPlan { // the nights with the former name may be forgotten
-			renamed[kind] = first.name
+		if candidate.inPlan { // the nights with the former name may be forgotten
+			renamed[oldName] = candidate.name
 		}
-		for i := first.night + 1; i < len(named); i++ {
-			groups := slices.Clone(named[i].Groups)
+		for i := candidate.night + 1; i < len(nights); i++ {
+			groups := slices.Clone(nights[i].Groups)
 			if slices.ContainsFunc(groups, func(g NightGroup) bool { return g.Search || g.PlanOf != "" }) &&
-				!first.isExitOrOutage() && !hasMessage(kind.name) {
+				!candidate.isExitOrOutage() && !hasMessage(oldName.name) {
 				continue // releases with searches omitted the message only for exits and outages
 			}
 			for j := range groups {
-				if kind.occursIn(groups[j]) {
-					groups[j].rename(kind.name, first.name)
-					renamed[kind] = first.name
+				if oldName.occursIn(groups[j]) {
+					groups[j].rename(oldName.name, candidate.name)
+					renamed[oldName] = candidate.name
 				}
 			}
-			named[i].Groups = groups
+			nights[i].Groups = groups
 		}
 	}
 }
 
-// occursIn reports whether a group has the crash without a message.
-func (k formerName) occursIn(g NightGroup) bool {
-	return g.System == k.system &&
-		slices.ContainsFunc(g.Problems, func(p NightProblem) bool { return p.Failure == k.name })
+// occursIn reports whether a group has a problem under the former name.
+func (n formerName) occursIn(g NightGroup) bool {
+	return g.System == n.system &&
+		slices.ContainsFunc(g.Problems, func(p NightProblem) bool { return p.Failure == n.name })
 }
 
 // renameCandidates returns the best candidate for each former name. It comes from the earliest
 // night with full names, and is the failure that the former name's saved plan showed, or else the
 // most frequent failure.
-func renameCandidates(nights []Night, former func(string) string) map[formerName]renameCandidate {
-	first := map[formerName]renameCandidate{}
+func renameCandidates(nights []Night, shorten func(string) string) map[formerName]renameCandidate {
+	best := map[formerName]renameCandidate{}
 	for i := range nights {
 		for _, g := range nights[i].Groups {
 			for _, p := range g.Problems {
-				kind := formerName{g.System, former(p.Failure)}
-				c := renameCandidate{p.Failure, i, p.Runs, g.PlanOf == kind.name}
-				if kind.name != c.name && c.isBetterThan(first[kind]) {
-					first[kind] = c
+				oldName := formerName{g.System, shorten(p.Failure)}
+				c := renameCandidate{p.Failure, i, p.Runs, g.PlanOf == oldName.name}
+				if oldName.name != c.name && c.isBetterThan(best[oldName]) {
+					best[oldName] = c
 				}
 			}
 		}
 	}
-	return first
+	return best
 }
 
 // rename renames a failure in a copy of the group's problems.
@@ -120,11 +120,11 @@ func (g *NightGroup) rename(from, to string) {
 	}
 	g.Problems = slices.Clone(g.Problems)
 	for i := range g.Problems {
-		p, under := &g.Problems[i], map[string]int{}
-		for by, runs := range p.explainedBy() {
-			under[newName(by)] = runs
+		p, runsByCause := &g.Problems[i], map[string]int{}
+		for causeName, runs := range p.explainedBy() {
+			runsByCause[newName(causeName)] = runs
 		}
-		p.Failure, p.Under = newName(p.Failure), &under
+		p.Failure, p.Under = newName(p.Failure), &runsByCause
 	}
 }
 

@@ -78,8 +78,8 @@ func (s *Results) fold(runs []*Run) *Line {
 	}
 	l.Dir, l.Outcome = "", outcomeOfLine(l.Outcomes, l.uncertainties != nil)
 	l.Why = []string{phrase.Count(l.Outcomes.Made(), "run") + ": " + l.Outcomes.String()}
-	for _, d := range l.uncertainties {
-		l.Why = append(l.Why, d.Text)
+	for _, u := range l.uncertainties {
+		l.Why = append(l.Why, u.Text)
 	}
 	return l
 }
@@ -95,11 +95,11 @@ func (l *Line) DisplayName() string {
 // ShownOutcome returns the outcome that tables display. It is unknown instead of valid if no replay
 // of a saved plan could have shown the plan's failure.
 func (l *Line) ShownOutcome() failure.Outcome {
-	evidence := l.Outcomes.Made()
+	conclusiveRuns := l.Outcomes.Made()
 	for _, n := range l.undecided {
-		evidence -= n
+		conclusiveRuns -= n
 	}
-	if l.IsFolded() && l.Outcome == failure.Valid && evidence == 0 {
+	if l.IsFolded() && l.Outcome == failure.Valid && conclusiveRuns == 0 {
 		return failure.Unknown
 	}
 	return l.Outcome
@@ -140,15 +140,15 @@ func (s *Results) searchUncertainties(l *Line, runs []*Run) (all []Uncertainty) 
 	}
 	const removeCause = "find out why runs end without a verdict"
 	if why := l.Outcomes.Shortfall(needed, s.Took); why != "" {
-		d := Uncertainty{Text: why, ToDo: RaiseBudget}
+		u := Uncertainty{Text: why, ToDo: RaiseBudget}
 		if issue := blockingIssue(runs); issue != "" {
-			d.Text += fmt.Sprintf(" (no budget helps, since the known issue %q prevents the other "+
+			u.Text += fmt.Sprintf(" (no budget helps, since the known issue %q prevents the other "+
 				"checks)", issue)
-			d.ToDo = "fix the known issue, or leave out the faults or settings that cause it"
+			u.ToDo = "fix the known issue, or leave out the faults or settings that cause it"
 		} else if l.Outcomes.Shortfall(0, 0) != "" { // no number of such runs is enough
-			d.ToDo, d.Details = removeCause, l.Undecided()
+			u.ToDo, u.Details = removeCause, l.Undecided()
 		}
-		return []Uncertainty{d}
+		return []Uncertainty{u}
 	}
 	for _, reason := range recurringReasons(runs) {
 		if !reason.known {
@@ -170,7 +170,8 @@ func blockingIssue(runs []*Run) string {
 			continue
 		}
 		issue := r.Problems[0].Known
-		if counts[issue]++; counts[issue] >= fewestRuns && 2*counts[issue] > len(runs) {
+		counts[issue]++
+		if counts[issue] >= fewestRuns && 2*counts[issue] > len(runs) {
 			return issue
 		}
 	}
@@ -186,10 +187,10 @@ type recurringReason struct {
 
 // recurringReasons returns the reasons for no verdict that keep recurring in the runs of a search.
 func recurringReasons(runs []*Run) (all []recurringReason) {
-	made := 0
+	runsMade := 0
 	for _, r := range runs {
 		if r.Outcome != failure.NotRun {
-			made++
+			runsMade++
 		}
 		if name := failure.Reason(r.Problems); name != "" && r.Search {
 			reason := collect.FindOrAdd(&all, recurringReason{name: name, known: true},
@@ -199,7 +200,7 @@ func recurringReasons(runs []*Run) (all []recurringReason) {
 		}
 	}
 	for i := range all {
-		all[i].rate.Runs = made
+		all[i].rate.Runs = runsMade
 	}
 	return slices.DeleteFunc(all, func(r recurringReason) bool { return !r.rate.Recurs() })
 }

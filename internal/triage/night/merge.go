@@ -13,14 +13,14 @@ import (
 // shard that ended last defines the current inputs, such as the build; a run that passed with
 // different inputs counts as not run.
 func JoinRuns(shards []*Results) (all []Run) {
-	latest, most := latestInputs(shards), 0
-	for _, p := range shards {
-		most = max(most, len(p.Runs))
+	latest, maxRuns := latestInputs(shards), 0
+	for _, shard := range shards {
+		maxRuns = max(maxRuns, len(shard.Runs))
 	}
-	for j := range most { // shard i has every N-th run
-		for _, p := range shards {
-			if j < len(p.Runs) {
-				all = append(all, p.Runs[j].invalidateIfOutdated(latest))
+	for j := range maxRuns { // shard i has every N-th run
+		for _, shard := range shards {
+			if j < len(shard.Runs) {
+				all = append(all, shard.Runs[j].invalidateIfOutdated(latest))
 			}
 		}
 	}
@@ -66,12 +66,12 @@ type inputKey struct {
 // latestInputs returns each input as the shard that ended last has tested it.
 func latestInputs(shards []*Results) map[inputKey]shardInput {
 	latest := map[inputKey]shardInput{}
-	for _, p := range slices.SortedStableFunc(slices.Values(shards), func(a, b *Results) int {
+	for _, shard := range slices.SortedStableFunc(slices.Values(shards), func(a, b *Results) int {
 		return a.Began.Add(a.Took).Compare(b.Began.Add(b.Took))
 	}) {
-		for i := range p.Runs {
-			for _, in := range p.Runs[i].inputs() {
-				latest[inputKey{in.Kind, in.Group}] = shardInput{in, p.Shard}
+		for i := range shard.Runs {
+			for _, in := range shard.Runs[i].inputs() {
+				latest[inputKey{in.Kind, in.Group}] = shardInput{in, shard.Shard}
 			}
 		}
 	}

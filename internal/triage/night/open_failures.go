@@ -32,13 +32,13 @@ const closuresKept = 100
 // Record updates the list with the results of a night, which may still be in progress. It is
 // idempotent. Failures that the night did not track stay open.
 func (l *OpenFailures) Record(s *Results) {
-	ended := s.Began.Add(s.Took)
+	nightEnd := s.Began.Add(s.Took)
 	l.Open = slices.DeleteFunc(l.Open, func(p SavedPlan) bool {
 		// Remove the entries that the night tracks; those that are still open are added again below. A
 		// failure first seen tonight counts as tracked even without a plan in s: the night drops the plan
 		// if the failure turns out to be a symptom of another failure.
 		tracked := slices.ContainsFunc(s.Plans, p.isFor) || !p.First.Before(s.Began)
-		return tracked && s.hasRunsOf(p.System) && !p.Last.After(ended)
+		return tracked && s.hasRunsOf(p.System) && !p.Last.After(nightEnd)
 	})
 	for _, p := range s.plansToCarry(new(s.Tonight())) {
 		l.Add(p)

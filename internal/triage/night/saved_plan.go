@@ -91,9 +91,9 @@ func (s *Results) RunsWanted(plan SavedPlan) int {
 	return proof.RunsWanted()
 }
 
-// NeedsBetterPlan reports whether a failure that showed tonight has a plan that may not show it:
-// the plan is blocked, no replay failed when it was saved, or it has just passed as often as it
-// would after a fix.
+// NeedsBetterPlan reports whether the failure occurred tonight, but its saved plan may be unable to
+// reproduce it. That is the case if the plan is blocked, if no replay failed when the plan was
+// saved, or if the plan has passed often enough to suggest a fix.
 func (f *Failure) NeedsBetterPlan() bool {
 	p := f.details.Plan
 	return p != nil && len(f.Runs) > 0 && f.Known == "" &&
@@ -115,8 +115,9 @@ func (p *SavedPlan) isPlanOf(r *Run) bool {
 	return r.System == p.System && r.PlanOf == p.Failure
 }
 
-// knownAs returns the name of the issue that exempts the failure although no run showed it, or "".
-// That is the issue which explained it last, or the issue of its entry, unless it has expired.
+// knownAs returns the name of the known issue that exempts the failure on a night on which no run
+// showed it, or "". An issue qualifies if it explained the last occurrence, or if the user created
+// it from p.Entry. Expired issues do not qualify.
 func (p *SavedPlan) knownAs(issues []KnownIssue) string {
 	for _, k := range issues {
 		if k.Ended.IsZero() && (k.Name == p.Known || !p.NameTaken && p.isEntryOf(k)) {
@@ -205,8 +206,9 @@ func (p *SavedPlan) recordRelapse(tonight Progress) {
 	p.addToRate(tonight.Shown, p.Passed+tonight.Changed+tonight.Unchanged)
 }
 
-// recordFailure records that f showed tonight. The inputs of the system's search count even if only
-// the matrix showed the failure, since the runs of the plan will have them.
+// recordFailure records that f showed tonight, and adds tonight's inputs to p.FailedOn. It adds the
+// inputs of the system's search even if only the matrix showed the failure. Replays of the plan use
+// those inputs, so their passes would otherwise count towards a fix.
 func (p *SavedPlan) recordFailure(s *Results, f *Failure) {
 	p.Passed, p.Known, p.Last, p.LastBuild = 0, f.Known, s.Began, f.Build
 	p.Evidence, p.Example = cmp.Or(f.Link, p.Evidence), f.details.Example

@@ -155,13 +155,13 @@ func (s *Results) Tonight() Night {
 // summarize summarizes the runs of the combination.
 func (g *NightGroup) summarize(runs []*Run) {
 	g.Runs = map[failure.Outcome]int{}
-	var beside, p99 []time.Duration
+	var overheads, p99 []time.Duration
 	var rate []float64
 	recurring := recurringReasons(runs)
 	for _, r := range runs {
 		g.Runs[r.Outcome]++
 		if d := r.Beside(); d > 0 && !r.First && !r.IsFolded() {
-			beside = append(beside, d)
+			overheads = append(overheads, d)
 		}
 		if r.Rate > 0 && r.Outcome.HasVerdict() && !r.IsFolded() {
 			rate, p99 = append(rate, r.Rate), append(p99, r.P99)
@@ -184,30 +184,31 @@ func (g *NightGroup) summarize(runs []*Run) {
 			g.addChecker(&all[i])
 		}
 	}
-	g.Beside, g.Rate, g.P99 = stats.Median(beside), stats.Median(rate), stats.Median(p99)
+	g.Beside, g.Rate, g.P99 = stats.Median(overheads), stats.Median(rate), stats.Median(p99)
 }
 
-// addProblem counts a run with the problem p. nearest names the failure that explains p, which may
-// be p's own failure.
-func (g *NightGroup) addProblem(p *failure.Problem, nearest, link string) {
+// addProblem counts a run with the problem p. rootFailure names the failure that explains p, which
+// may be p's own failure.
+func (g *NightGroup) addProblem(p *failure.Problem, rootFailure, link string) {
 	name := p.Failure()
 	n := collect.FindOrAdd(&g.Problems, NightProblem{Failure: name, Checker: p.Checker,
 		Property: p.Property,
 		Class:    p.Class, Outcome: p.Outcome}, func(o NightProblem) bool {
 		return o.Failure == name && o.Outcome == p.Outcome
 	})
-	if n.Runs++; n.Runs == 1 {
+	n.Runs++
+	if n.Runs == 1 {
 		n.Example = ExampleOf(p)
 	}
 	if p.Known != "" {
 		n.Known++
 	}
 	n.Link = cmp.Or(n.Link, failure.PageOfProblem(p, link))
-	if name != nearest {
+	if name != rootFailure {
 		if n.Under == nil {
 			n.Under = &map[string]int{}
 		}
-		(*n.Under)[nearest]++
+		(*n.Under)[rootFailure]++
 	}
 }
 
@@ -252,7 +253,7 @@ func GroupOf(n *Night, name string) *NightGroup {
 	return &n.Groups[i]
 }
 
-// Worst returns the worst outcome of the runs, and [NotRun] only if no run was made.
+// Worst returns the worst outcome of the runs, and [failure.NotRun] only if no run was made.
 func (g *NightGroup) Worst() failure.Outcome { return failure.Tally(g.Runs).Worst() }
 
 // runsThatCouldShow counts the runs in which a problem with that outcome could have been seen.

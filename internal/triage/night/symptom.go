@@ -26,23 +26,24 @@ type NewSymptom struct {
 // describeSymptoms sets Also and NewSymptoms from tonight's runs. It leaves out the problems that
 // count for another of the listed failures.
 func (f *Failure) describeSymptoms(earlier []Night, listed []Failure) {
-	before := f.symptomsOn(earlier)
+	seenSymptoms := f.symptomsOn(earlier)
 	for _, occurred := range f.occurrences {
-		r, all, at := occurred.run, occurred.problems, occurred.symptom
+		r, all, firstSymptom := occurred.run, occurred.problems, occurred.symptom
 		for j := range all {
 			p, name := &all[j], all[j].Failure()
-			own := f.includes(p.Outcome, name)
-			if !own && slices.ContainsFunc(listed, func(o Failure) bool {
+			isOwnSymptom := f.includes(p.Outcome, name)
+			if !isOwnSymptom && slices.ContainsFunc(listed, func(o Failure) bool {
 				return o.System == r.System && o.groups[r.Group] && o.includes(p.Outcome, name)
 			}) {
 				continue
 			}
-			if j != at {
+			if j != firstSymptom {
 				f.Also = collect.AppendUnique(f.Also, describeProblem(p))
 			}
-			if f.State == Still && len(before) > 0 && !before[name] && p.Outcome == failure.Invalid &&
-				(own || slices.Contains(f.names, failure.ExplainedBy(all, j))) {
-				before[name] = true
+			if f.State == Still && len(seenSymptoms) > 0 && !seenSymptoms[name] &&
+				p.Outcome == failure.Invalid &&
+				(isOwnSymptom || slices.Contains(f.names, failure.ExplainedBy(all, j))) {
+				seenSymptoms[name] = true
 				f.details.NewSymptoms = append(f.details.NewSymptoms,
 					NewSymptom{Name: name, Example: ExampleOf(p), Run: r.Name, Text: p.Text,
 						Dir: r.Dir, Page: failure.PageOfProblem(p, r.Link)})

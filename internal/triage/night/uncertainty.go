@@ -33,16 +33,16 @@ func (s *Results) Doubts() (all []Uncertainty) {
 	for _, l := range s.Lines() {
 		switch {
 		case l.Search && l.Outcome == failure.NotRun:
-			d := Uncertainty{Text: "the " + l.Name + " made no run: " + strings.Join(l.Why, "; "),
+			u := Uncertainty{Text: "the " + l.Name + " made no run: " + strings.Join(l.Why, "; "),
 				ToDo: RaiseBudget}
 			if len(l.whyMissing) > 0 {
-				d.ToDo = s.adviceToFinish()
+				u.ToDo = s.adviceToFinish()
 			}
-			all = append(all, d)
+			all = append(all, u)
 		case l.Search && l.Outcome == failure.Unknown:
-			for _, d := range l.uncertainties {
-				d.Text = "the " + l.Name + " tested too little: " + d.Text
-				all = append(all, d)
+			for _, u := range l.uncertainties {
+				u.Text = "the " + l.Name + " tested too little: " + u.Text
+				all = append(all, u)
 			}
 		}
 	}

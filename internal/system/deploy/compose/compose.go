@@ -93,9 +93,9 @@ type reader struct {
 
 	hostDataDirs map[string]bool          // the directories of the host in which nodes keep their data
 	copies       map[string][]deploy.File // by their paths on the host
-	// inherited lists the writable host directories that are copied into a run, and emptied lists the
-	// directories that start empty.
-	inherited, emptied []string
+	// copiedDirs lists the writable host directories that are copied into a run, and emptiedDirs
+	// lists the host directories that start empty.
+	copiedDirs, emptiedDirs []string
 }
 
 // addError records the error of a service, unless it is nil or another replica had the same error.
@@ -114,7 +114,8 @@ func (r *reader) addKind(k Kind) {
 	var all []replica
 	for _, name := range k.Services {
 		replicas := replicasOf(r.project.Services[name])
-		if all = append(all, replicas...); len(replicas) == 0 {
+		all = append(all, replicas...)
+		if len(replicas) == 0 {
 			r.addError(name, errors.New("it has no replicas; remove it from the nodes"))
 		}
 	}
@@ -136,7 +137,8 @@ func (r *reader) addKind(k Kind) {
 			r.addNote("%s has no volume and no node.data, so disk faults skip this service", c.Name)
 		}
 		n := r.convert(c, data)
-		if r.Nodes = append(r.Nodes, n); !n.SameBuild(r.Nodes[first]) {
+		r.Nodes = append(r.Nodes, n)
+		if !n.SameBuild(r.Nodes[first]) {
 			r.errs = append(r.errs, fmt.Errorf("the nodes %s and %s differ in image or build: "+
 				"give them the same build, or name them under different kinds", r.Nodes[first].Name, n.Name))
 		}

@@ -67,7 +67,8 @@ func readFile(name string, limit int64) (f deploy.File, err error) {
 	if err != nil {
 		return f, err
 	}
-	switch f = (deploy.File{Mode: info.Mode(), Copied: true}); {
+	f = deploy.File{Mode: info.Mode(), Copied: true}
+	switch {
 	case info.Size() > limit:
 		err = errTooLarge
 	case f.Mode.IsRegular():
@@ -83,27 +84,27 @@ func readFile(name string, limit int64) (f deploy.File, err error) {
 }
 
 // addCopy adds a file or directory of the host to the files of a service.
-func (r *reader) addCopy(s *deploy.Service, source, at string) error {
+func (r *reader) addCopy(s *deploy.Service, source, target string) error {
 	files, err := r.copyOf(source)
-	s.Copies, s.Files = append(s.Copies, source), append(s.Files, deploy.FilesAt(at, files)...)
+	s.Copies, s.Files = append(s.Copies, source), append(s.Files, deploy.FilesAt(target, files)...)
 	return err
 }
 
 // addConfigs adds the configs and secrets of a service as files.
-func (r *reader) addConfigs(s *deploy.Service, from types.ServiceConfig) error {
+func (r *reader) addConfigs(s *deploy.Service, config types.ServiceConfig) error {
 	var errs []error
 	add := func(ref types.FileReferenceConfig, object types.FileObjectConfig, key, dir string) {
-		at := cmp.Or(ref.Target, ref.Source)
-		if !path.IsAbs(at) {
-			at = path.Join(dir, at)
+		target := cmp.Or(ref.Target, ref.Source)
+		if !path.IsAbs(target) {
+			target = path.Join(dir, target)
 		}
 		err := unsupportedError(displayKeys(keysIn(reflect.ValueOf(object), key, refused)))
 		switch {
 		case err != nil:
 		case object.File != "":
-			err = r.addCopy(s, object.File, at)
+			err = r.addCopy(s, object.File, target)
 		default:
-			s.Files = append(s.Files, deploy.File{Path: at,
+			s.Files = append(s.Files, deploy.File{Path: target,
 				Mode:    fs.FileMode(*cmp.Or(ref.Mode, new(types.FileMode(0o444)))).Perm(),
 				Content: cmp.Or(object.Content, r.project.Environment[object.Environment])})
 		}
@@ -111,12 +112,12 @@ func (r *reader) addConfigs(s *deploy.Service, from types.ServiceConfig) error {
 			errs = append(errs, fmt.Errorf("%s: %w", ref.Source, err))
 		}
 	}
-	for _, c := range from.Configs {
+	for _, c := range config.Configs {
 		add(types.FileReferenceConfig(c), types.FileObjectConfig(r.project.Configs[c.Source]),
 			"/configs", "/")
 	}
 	files, copies := len(s.Files), len(s.Copies)
-	for _, c := range from.Secrets {
+	for _, c := range config.Secrets {
 		add(types.FileReferenceConfig(c), types.FileObjectConfig(r.project.Secrets[c.Source]),
 			"/secrets", "/run/secrets")
 	}

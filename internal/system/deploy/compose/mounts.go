@@ -61,29 +61,29 @@ func (r *reader) addAllMounts() {
 	r.separateData()
 	for _, all := range [][]deploy.Service{r.Nodes, r.Others} {
 		for i := range all {
-			s, from := &all[i], r.project.Services[all[i].Origin]
-			r.addError(s.Origin, errors.Join(r.addMounts(s, from), r.addConfigs(s, from)))
+			s, config := &all[i], r.project.Services[all[i].Origin]
+			r.addError(s.Origin, errors.Join(r.addMounts(s, config), r.addConfigs(s, config)))
 		}
 	}
 	r.addListNote("each run starts with copies of the writable directories %s, which may hold "+
-		"data of an earlier cluster; empty them, or mount them with :ro", r.inherited)
+		"data of an earlier cluster; empty them, or mount them with :ro", r.copiedDirs)
 	r.addListNote("these directories are below node.data and begin empty: %s; mount them with :ro to "+
-		"have them copied", r.emptied)
+		"have them copied", r.emptiedDirs)
 }
 
 // findData records where Compose would keep the data of a node.
 func (r *reader) findData(n *deploy.Service) {
 	for _, v := range r.project.Services[n.Origin].Volumes {
-		at := path.Clean(v.Target)
-		if at != n.Data && !deploy.IsBelow(n.Data, at) {
+		target := path.Clean(v.Target)
+		if target != n.Data && !deploy.IsBelow(n.Data, target) {
 			continue
 		}
 		n.DataHidesImage = n.DataHidesImage || hidesImage(v)
-		source := filepath.Join(v.Source, n.Data[len(at):])
+		source := filepath.Join(v.Source, n.Data[len(target):])
 		if r.holdsProject(source) {
 			continue
 		}
-		if at == n.Data {
+		if target == n.Data {
 			n.DataVolume = r.volumeName(v)
 		}
 		if v.Type == types.VolumeTypeBind {
@@ -125,34 +125,34 @@ func (r *reader) volumeName(v types.ServiceVolumeConfig) string {
 }
 
 // addMounts adds the volumes of a service.
-func (r *reader) addMounts(s *deploy.Service, from types.ServiceConfig) (err error) {
+func (r *reader) addMounts(s *deploy.Service, config types.ServiceConfig) (err error) {
 	s.Tmpfs = map[string]string{}
-	for _, t := range from.Tmpfs {
-		at, options, _ := strings.Cut(t, ":")
-		s.Tmpfs[path.Clean(at)] = options
+	for _, t := range config.Tmpfs {
+		target, options, _ := strings.Cut(t, ":")
+		s.Tmpfs[path.Clean(target)] = options
 	}
-	for _, v := range from.Volumes {
-		at := path.Clean(v.Target)
-		to := deploy.Volume{Name: cmp.Or(r.volumeName(v), s.Name+":"+at), Path: at,
+	for _, v := range config.Volumes {
+		target := path.Clean(v.Target)
+		volume := deploy.Volume{Name: cmp.Or(r.volumeName(v), s.Name+":"+target), Path: target,
 			ReadOnly: v.ReadOnly, HidesImage: hidesImage(v)}
 		r.checkNestedMount(s, v)
 		switch {
-		case at == s.Data:
+		case target == s.Data:
 		case isFile(v.Source):
-			err = r.addCopy(s, v.Source, at)
-		case v.Type == types.VolumeTypeBind && !beginsEmpty(v) && !r.hostDataDirs[to.Name]:
-			err = r.addDirectory(s, to)
-		case deploy.IsBelow(at, s.Data) && !v.ReadOnly: // a part of the data, which is on one disk
-			if v.Source != "" && r.countMounts(to.Name) > 1 {
+			err = r.addCopy(s, v.Source, target)
+		case v.Type == types.VolumeTypeBind && !beginsEmpty(v) && !r.hostDataDirs[volume.Name]:
+			err = r.addDirectory(s, volume)
+		case deploy.IsBelow(target, s.Data) && !v.ReadOnly: // a part of the data, which is on one disk
+			if v.Source != "" && r.countMounts(volume.Name) > 1 {
 				r.addNote("%s is below node.data, so nodes do not share it", r.displayPath(v.Source))
 			}
 		case v.Type == types.VolumeTypeTmpfs:
-			s.Tmpfs[at] = tmpfsOptions(v)
+			s.Tmpfs[target] = tmpfsOptions(v)
 		default:
-			if deploy.IsBelow(at, s.Data) {
-				r.addNote("in a run with disk faults, the disk at node.data hides the volume at %s", at)
+			if deploy.IsBelow(target, s.Data) {
+				r.addNote("in a run with disk faults, the disk at node.data hides the volume at %s", target)
 			}
-			s.Volumes = append(s.Volumes, to)
+			s.Volumes = append(s.Volumes, volume)
 		}
 		if err != nil {
 			return fmt.Errorf("volumes: %s: %w", r.displayPath(v.Source), err)
@@ -176,7 +176,8 @@ func tmpfsOptions(v types.ServiceVolumeConfig) string {
 	return strings.Join(options, ",")
 }
 
-// checkNestedMount records that s mounts a part of a directory to which another service may write.
+// checkNestedMount adds a note if s mounts a path inside a directory to which another service may
+// write. In a run the two mounts are separate copies, so s does not see those writes.
 func (r *reader) checkNestedMount(s *deploy.Service, part types.ServiceVolumeConfig) {
 	for _, name := range r.project.ServiceNames() {
 		for _, v := range r.project.Services[name].Volumes {
@@ -213,13 +214,13 @@ func (r *reader) addDirectory(s *deploy.Service, v deploy.Volume) (err error) {
 	switch {
 	case v.ReadOnly || err == nil && !hasContent:
 	case inData && (private || hasState || err != nil):
-		r.emptied = append(r.emptied, r.displayPath(v.Name))
+		r.emptiedDirs = append(r.emptiedDirs, r.displayPath(v.Name))
 		return nil //nolint:nilerr // old data is not copied, so it may be unreadable or too large
 	case isNode && private && !r.holdsProject(v.Name) && (hasState || r.lacksDataVolume(s)):
 		return fmt.Errorf("it seems to hold the data of a former cluster; set node.data to %s (a list "+
 			"gives each node its path), or mount a volume there; if the node only reads it, add :ro", v.Path)
 	default:
-		r.inherited = append(r.inherited, r.displayPath(v.Name))
+		r.copiedDirs = append(r.copiedDirs, r.displayPath(v.Name))
 	}
 	if inData {
 		return r.addCopy(s, v.Name, v.Path)

@@ -40,46 +40,46 @@ func (c replica) name() string {
 
 // convert returns the container of a replica, without its mounts. data is [deploy.Service.Data].
 func (r *reader) convert(c replica, data string) deploy.Service {
-	p, from := r.project, c.ServiceConfig
+	p, config := r.project, c.ServiceConfig
 	s := deploy.Service{
-		Name: c.name(), Origin: from.Name, Data: data,
-		Image: from.Image, Entrypoint: from.Entrypoint, Command: from.Command,
-		Env: map[string]string{}, User: from.User, WorkDir: from.WorkingDir,
-		Hostname: cmp.Or(from.Hostname, c.name()), Hosts: from.ExtraHosts.AsList(":"),
-		ReadOnly: from.ReadOnly, CapAdd: from.CapAdd, CapDrop: from.CapDrop,
-		Needs: map[string]deploy.Condition{}, Health: healthOf(from.HealthCheck),
-		Restarts: restarts(from), Domain: from.DomainName, Ports: portsOf(from),
-		Process: deploy.Process{Groups: from.GroupAdd, OpenStdin: from.StdinOpen,
-			ShmBytes: int64(from.ShmSize)},
+		Name: c.name(), Origin: config.Name, Data: data,
+		Image: config.Image, Entrypoint: config.Entrypoint, Command: config.Command,
+		Env: map[string]string{}, User: config.User, WorkDir: config.WorkingDir,
+		Hostname: cmp.Or(config.Hostname, c.name()), Hosts: config.ExtraHosts.AsList(":"),
+		ReadOnly: config.ReadOnly, CapAdd: config.CapAdd, CapDrop: config.CapDrop,
+		Needs: map[string]deploy.Condition{}, Health: healthOf(config.HealthCheck),
+		Restarts: restarts(config), Domain: config.DomainName, Ports: portsOf(config),
+		Process: deploy.Process{Groups: config.GroupAdd, OpenStdin: config.StdinOpen,
+			ShmBytes: int64(config.ShmSize)},
 	}
-	for _, name := range slices.Sorted(maps.Keys(from.Ulimits)) {
-		u := from.Ulimits[name]
+	for _, name := range slices.Sorted(maps.Keys(config.Ulimits)) {
+		u := config.Ulimits[name]
 		s.Ulimits = append(s.Ulimits, deploy.Ulimit{Name: name, Soft: int64(cmp.Or(u.Single, u.Soft)),
 			Hard: int64(cmp.Or(u.Single, u.Hard))})
 	}
-	if b := from.Build; b != nil {
+	if b := config.Build; b != nil {
 		s.Image = "" // it only names the result
 		s.Build = &deploy.Build{Context: b.Context, Dockerfile: b.Dockerfile, Target: b.Target,
 			Args: b.Args}
 	}
-	for name, value := range from.Environment {
+	for name, value := range config.Environment {
 		if value != nil {
 			s.Env[name] = *value
 		}
 	}
-	for name, d := range from.DependsOn {
+	for name, d := range config.DependsOn {
 		for _, other := range replicasOf(p.Services[name]) {
 			s.Needs[other.name()] = deploy.Condition(d.Condition)
 		}
 	}
 	s.Aliases, s.Addrs = namesOf(p, c)
 	s.FromEnvFile = fromEnvFile(r.unresolved, s)
-	err := checkSupported(from)
+	err := checkSupported(config)
 	if _, taken := p.Services[s.Name]; taken && s.Name != s.Origin {
 		err = fmt.Errorf("a replica would have the name of the service %s; rename one of the "+
 			"services", s.Name)
 	}
-	r.addError(from.Name, err)
+	r.addError(config.Name, err)
 	return s
 }
 

@@ -227,7 +227,7 @@ func guessVotes(g group, nodes []group) Guess {
 		return Guess{"true", cmp.Or(strings.Join(reasons, "; "), "no other service is a better "+
 			"candidate")}
 	}
-	if word := cmp.Or(learnerWords.find(g[0].label()), outerWords.find(g[0].Name)); word != "" {
+	if word := cmp.Or(learnerWords.find(g[0].label()), nonMemberWords.find(g[0].Name)); word != "" {
 		return Guess{"false", "the name or command has the word " + word}
 	}
 	return Guess{"false", "the first kind of node looks more like a Raft group"}

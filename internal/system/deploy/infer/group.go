@@ -40,7 +40,7 @@ func differOnlyByNumber(a, b group) bool {
 // arePeers reports whether two groups run the same program in the same way, as a node that forms a
 // cluster and the nodes that join it do.
 func arePeers(a, b group) bool {
-	const distinct = learnerWords + " " + outerWords + " " + toolWords
+	const distinct = learnerWords + " " + nonMemberWords + " " + toolWords
 	x, y := a[0], b[0]
 	if x.Program != y.Program || distinct.find(x.label()) != distinct.find(y.label()) ||
 		a.isJobOf(b) || b.isJobOf(a) {
@@ -134,7 +134,7 @@ func (g group) voteScore(all []group) (score int, reasons []string) {
 	add(slices.ContainsFunc(all, func(o group) bool { return o.size() > 1 && o.isInFrontOf(g) }), 3,
 		"other nodes depend on them")
 	add(len(g[0].Directories) > 0, 1, "")
-	add(learnerWords.occursIn(label) || outerWords.occursIn(g[0].Name) ||
+	add(learnerWords.occursIn(label) || nonMemberWords.occursIn(g[0].Name) ||
 		toolWords.occursIn(g[0].Name), -4, "")
 	add(g.size() == 1 && slices.ContainsFunc(all, g.isDatabaseOf), -8, "")
 	add(g.size() == 1 && g.speaksSQL(), 2, "it is a SQL server")

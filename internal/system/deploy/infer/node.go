@@ -37,7 +37,8 @@ func (b *scoreboard) add(value string, weight int, reason string) {
 	if b.scores == nil {
 		b.scores = map[string]int{}
 	}
-	if b.scores[value] += weight; weight > 0 {
+	b.scores[value] += weight
+	if weight > 0 {
 		b.values = append(b.values, Guess{value, reason})
 	}
 }
@@ -53,8 +54,8 @@ func (b *scoreboard) winner() (best Guess) {
 }
 
 const (
-	dataWords  vocabulary = "data datadir pgdata storage store db dbpath state wal raft persistence"
-	otherFiles vocabulary = "conf config configuration etc cert certificate tls ssl secret script " +
+	dataWords    vocabulary = "data datadir pgdata storage store db dbpath state wal raft persistence"
+	nonDataWords vocabulary = "conf config configuration etc cert certificate tls ssl secret script " +
 		"src plugin backup bin initdb"
 )
 
@@ -68,7 +69,7 @@ func guessData(s *service) Guess {
 			dir = path.Join(s.WorkDir, dir)
 		}
 		if !path.IsAbs(dir) || !plainScalar.MatchString(dir) || dir == "/" ||
-			otherFiles.occursIn(set.key+" "+dir) ||
+			nonDataWords.occursIn(set.key+" "+dir) ||
 			!dataWords.occursIn(set.key) && (!isDir || !dataWords.occursIn(dir)) {
 			continue
 		}
@@ -85,11 +86,11 @@ func guessData(s *service) Guess {
 	for _, d := range s.Directories {
 		const reason = "a volume is mounted there; doctor shows whether the store uses it"
 		switch label := path.Base(d.Source) + " " + d.Path; {
-		case d.HasSources, (otherFiles + " log").occursIn(path.Base(d.Path)) && !dataWords.occursIn(
+		case d.HasSources, (nonDataWords + " log").occursIn(path.Base(d.Path)) && !dataWords.occursIn(
 			path.Base(d.Path)):
 		case dataWords.occursIn(label):
 			b.add(Quote(d.Path), 3, reason)
-		case !otherFiles.occursIn(label):
+		case !nonDataWords.occursIn(label):
 			b.add(Quote(d.Path), 1, reason)
 		}
 	}
@@ -97,8 +98,8 @@ func guessData(s *service) Guess {
 }
 
 const (
-	clientWords vocabulary = "client http api rest"
-	otherPorts  vocabulary = "raft peer cluster gossip join metrics debug pprof monitor admin " +
+	clientWords    vocabulary = "client http api rest"
+	nonClientWords vocabulary = "raft peer cluster gossip join metrics debug pprof monitor admin " +
 		"internal controller quorum election jmx peering"
 )
 
@@ -120,7 +121,7 @@ func guessPort(s *service) Guess {
 		switch {
 		case clientWords.occursIn(set.key):
 			b.add(value, 2, reason)
-		case otherPorts.occursIn(set.key):
+		case nonClientWords.occursIn(set.key):
 			b.add(value, -1, "")
 		case vocabulary("port listen listener bind").occursIn(set.key):
 			b.add(value, 1, reason)

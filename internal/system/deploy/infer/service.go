@@ -17,17 +17,20 @@ import (
 type vocabulary string
 
 const (
-	// firstWords mark the node that bootstraps a cluster, and joinWords the nodes that join it.
-	firstWords vocabulary = "seed bootstrap boot leader primary init initial main first"
-	joinWords  vocabulary = "follower join joiner peer replica secondary slave member node new " +
+	// bootstrapWords mark the node that bootstraps a cluster, and joinWords the nodes that join it.
+	bootstrapWords vocabulary = "seed bootstrap boot leader primary init initial main first"
+	joinWords      vocabulary = "follower join joiner peer replica secondary slave member node new " +
 		"existing candidate"
-	countWords vocabulary = "one two three four five six seven second third"
-	// voterWords mark the nodes that run Raft for others.
+	// numberWords are numbers that are spelled out, as in "node-two".
+	numberWords vocabulary = "one two three four five six seven second third"
+	// voterWords mark the members of the Raft group in a cluster that also has other kinds of node,
+	// such as the controllers of Kafka.
 	voterWords vocabulary = "raft controller master meta metadata keeper coordinator quorum " +
 		"consensus manager voter"
-	// learnerWords mark members without a vote, and outerWords other nodes without a vote.
-	learnerWords vocabulary = "observer learner nonvoter nonvoting readonly standby"
-	outerWords   vocabulary = "client agent proxy gateway gw router worker frontend lb balancer leaf"
+	// learnerWords mark members of the Raft group that have no vote. nonMemberWords mark nodes
+	// outside the group.
+	learnerWords   vocabulary = "observer learner nonvoter nonvoting readonly standby"
+	nonMemberWords vocabulary = "client agent proxy gateway gw router worker frontend lb balancer leaf"
 	// jobWords mark services that prepare a cluster, and toolWords services that look at it or use it.
 	jobWords  vocabulary = "init initializer setup bootstrap job migrate migration join create wait"
 	toolWords vocabulary = "ui webui gui dashboard console studio explorer viewer exporter monitor " +
@@ -60,16 +63,19 @@ func (v vocabulary) occursIn(text string) bool { return v.find(text) != "" }
 type service struct {
 	compose.Outline
 	settings []setting
-	// stem is the name without the words that distinguish otherwise equal nodes.
+	// stem is the part of the name that equal nodes share: "db" for "db-seed" and "db-2".
 	stem string
-	// role has the words of the command and the settings that select what the program does.
+	// role says what the program does, such as "consul agent server". It tells apart services that
+	// run the same image; see [roleOf].
 	role string
-	// mentioned has the words of the settings and configuration files that can be host names.
+	// mentioned is the set of possible host names in the settings and configuration files. It shows
+	// which other services this service connects to.
 	mentioned map[string]bool
 	sql       server
 }
 
-// setting is a flag, a variable, a line of a configuration file, or an argument, which has no key.
+// setting is a flag, a variable, a line of a configuration file, or a positional argument. A
+// positional argument has no key.
 type setting struct{ key, value string }
 
 var (
@@ -80,8 +86,8 @@ var (
 	number     = regexp.MustCompile(`\d+`)
 )
 
-// newService reads an outline. names has the names of all services.
-func newService(o compose.Outline, names []string) *service {
+// newService analyzes an outline. serviceNames has the names of all services.
+func newService(o compose.Outline, serviceNames []string) *service {
 	s := &service{Outline: o, stem: stemOf(o.Name), mentioned: map[string]bool{}}
 	args := strings.Fields(strings.NewReplacer(`"`, "", "'", "", `\`, "").
 		Replace(strings.Join(o.Args, " ")))
@@ -89,7 +95,7 @@ func newService(o compose.Outline, names []string) *service {
 	for _, key := range slices.Sorted(maps.Keys(o.Env)) {
 		s.settings = append(s.settings, setting{key, o.Env[key]})
 	}
-	s.role = roleOf(o.Args, s.settings, names)
+	s.role = roleOf(o.Args, s.settings, serviceNames)
 	text := []string{comment.ReplaceAllString(o.Config, "")}
 	for _, set := range s.settings {
 		text = append(text, set.value)
@@ -123,7 +129,8 @@ func flagsOf(args []string) (all []setting) {
 // stemOf returns a name without numbers, and without the words for forming and joining a cluster.
 func stemOf(name string) string {
 	return strings.Join(slices.DeleteFunc(wordsOf(name), func(w string) bool {
-		return len(w) == 1 || firstWords.occursIn(w) || joinWords.occursIn(w) || countWords.occursIn(w)
+		return len(w) == 1 || bootstrapWords.occursIn(w) || joinWords.occursIn(w) ||
+			numberWords.occursIn(w)
 	}), "-")
 }
 
@@ -133,7 +140,7 @@ var (
 )
 
 // roleOf returns the program and the subcommand, and the values of the settings that select a role.
-func roleOf(args []string, settings []setting, names []string) string {
+func roleOf(args []string, settings []setting, serviceNames []string) string {
 	line := strings.Join(args, " ")
 	if m := shell.FindStringSubmatch(line); m != nil { // a script starts its program last
 		commands := separator.Split(strings.TrimSpace(strings.ReplaceAll(m[1], "\\\n", " ")), -1)
@@ -144,7 +151,7 @@ func roleOf(args []string, settings []setting, names []string) string {
 		if strings.HasPrefix(arg, "-") && strings.Contains(arg, "=") && words == nil {
 			continue
 		}
-		if !bareWord.MatchString(arg) || slices.Contains(names, arg) || len(words) == 2 {
+		if !bareWord.MatchString(arg) || slices.Contains(serviceNames, arg) || len(words) == 2 {
 			break
 		}
 		words = append(words, stemOf(path.Base(arg)))
@@ -190,7 +197,8 @@ func (s *service) id() string {
 func sortNodes(all []*service) {
 	haveIDs := !slices.ContainsFunc(all, func(s *service) bool { return s.id() == "" })
 	key := func(s *service) string {
-		key := strconv.FormatBool(!firstWords.occursIn(s.Name)) + s.Name
+		// "false" sorts before "true", which puts the bootstrap node first.
+		key := strconv.FormatBool(!bootstrapWords.occursIn(s.Name)) + s.Name
 		if haveIDs {
 			key = s.id() + " " + key
 		}
