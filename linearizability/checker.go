@@ -6,8 +6,9 @@
 // one of the [Models] or for a custom [Model]. [DecideModel] accepts a model written for porcupine.
 //
 // An indeterminate operation may take effect at any later time, or never. Failed reads, and
-// operations that certainly did not happen, constrain nothing. Absent is a value. A compare-and-set
-// that found another value has succeeded with that response.
+// operations that certainly did not happen, constrain nothing. The absence of a key is treated like
+// any other value. A compare-and-set that reports a mismatch counts as a completed operation, since
+// its response says something about the state.
 //
 // # What a proof is
 //
@@ -89,11 +90,11 @@ const property = "linearizable reads and writes"
 
 // Check implements [check.Checker].
 func (c *Checker) Check(ctx context.Context, in *check.Input) check.Result {
-	subjects, what, err := c.subjects(ctx, in.History)
+	subjects, noun, err := c.subjects(ctx, in.History)
 	if err != nil {
 		return check.Result{Property: property, Reason: err.Error()}
 	}
-	return conclude(ctx, subjects, decideAll(ctx, subjects, c.budget), what)
+	return conclude(ctx, subjects, decideAll(ctx, subjects, c.budget), noun)
 }
 
 // subjects returns the keys or objects that are decided separately. noun is "keys" or "objects",
@@ -122,19 +123,19 @@ func (c *Checker) subjects(
 func (s *explainer) registers(ctx context.Context) ([]subject, error) {
 	keys, err := s.h.ByKey()
 	subjects := make([]subject, len(keys))
-	for i, on := range keys {
+	for i, keyCalls := range keys {
 		// Decode one key at a time: all keys at once would take much memory.
 		subjects[i] = subject{
-			key: on.Key, operations: len(on.Calls),
+			key: keyCalls.Key, operations: len(keyCalls.Calls),
 			decide: func(budget register.Budget) subjectDecision {
-				k, err := decode(s.h, s.calls, on)
+				k, err := decode(s.h, s.calls, keyCalls)
 				if err != nil {
 					return subjectDecision{err: err}
 				}
 				return subjectDecision{Decide(ctx, k.ops, budget), len(k.ops), nil}
 			},
 			explain: func(ctx context.Context) (check.Finding, bool) {
-				k, err := decode(s.h, s.calls, on)
+				k, err := decode(s.h, s.calls, keyCalls)
 				if err != nil {
 					panic("linearizability: cannot decode operations that were already checked: " +
 						err.Error())
@@ -216,12 +217,12 @@ func decideAll(ctx context.Context, subjects []subject, budget register.Budget) 
 
 // decideSome decides the subjects at the given indexes, in parallel on all CPUs.
 func decideSome(
-	ctx context.Context, subjects []subject, at []int, decisions []subjectDecision,
+	ctx context.Context, subjects []subject, indexes []int, decisions []subjectDecision,
 	budget register.Budget,
 ) {
 	next := make(chan int)
 	var wg sync.WaitGroup
-	for range min(runtime.GOMAXPROCS(0), len(at)) {
+	for range min(runtime.GOMAXPROCS(0), len(indexes)) {
 		wg.Go(func() {
 			for i := range next {
 				if ctx.Err() != nil {
@@ -234,7 +235,7 @@ func decideSome(
 			}
 		})
 	}
-	for _, i := range at {
+	for _, i := range indexes {
 		next <- i
 	}
 	close(next)
@@ -268,7 +269,7 @@ func conclude(
 	ctx context.Context, subjects []subject, decisions []subjectDecision, noun string,
 ) check.Result {
 	res := check.Result{Property: property, Validity: check.Valid}
-	f := details{Keys: len(subjects), Engines: map[string]int{}}
+	stats := details{Keys: len(subjects), Engines: map[string]int{}}
 	illegal, confirmed := 0, true
 	for _, d := range decisions {
 		if d.Answer == register.Illegal {
@@ -281,33 +282,33 @@ func conclude(
 		if d.err != nil {
 			return check.Result{Property: property, Reason: d.err.Error()}
 		}
-		f.Operations += d.operations
-		f.Steps += d.Steps
+		stats.Operations += d.operations
+		stats.Steps += d.Steps
 		switch d.Answer {
 		case register.Legal:
-			f.Engines[d.Engine]++
+			stats.Engines[d.Engine]++
 		case register.Illegal:
-			f.Engines[d.Engine]++
+			stats.Engines[d.Engine]++
 			if toExplain > 0 {
-				finding, sure := s.explainInTimeShare(ctx, toExplain)
-				confirmed = confirmed && sure
+				finding, isConfirmed := s.explainInTimeShare(ctx, toExplain)
+				confirmed = confirmed && isConfirmed
 				res.Findings = append(res.Findings, finding)
 				toExplain--
 			}
 		default:
-			f.Undecided = append(f.Undecided,
+			stats.Undecided = append(stats.Undecided,
 				undecidedKey{s.key, d.operations, d.Upto, d.Engine, d.Reason})
 		}
 	}
 	slices.SortStableFunc(res.Findings, func(a, b check.Finding) int {
 		return cmp.Compare(a.Time, b.Time)
 	})
-	res.Summary = fmt.Sprintf("%d operations on %d %s; %s", f.Operations, f.Keys, noun,
-		engineCounts(f.Engines))
+	res.Summary = fmt.Sprintf("%d operations on %d %s; %s", stats.Operations, stats.Keys, noun,
+		engineCounts(stats.Engines))
 	if illegal > 0 {
-		f.Confirmed = &confirmed
+		stats.Confirmed = &confirmed
 	}
-	raw, err := json.Marshal(f)
+	raw, err := json.Marshal(stats)
 	if err != nil {
 		panic("linearizability: details that cannot be encoded as JSON: " + err.Error())
 	}
@@ -319,10 +320,10 @@ func conclude(
 		if len(subjects) > 1 {
 			res.Reason += fmt.Sprintf(" (violations on %d of %d %s)", illegal, len(subjects), noun)
 		}
-	case len(f.Undecided) > 0:
+	case len(stats.Undecided) > 0:
 		res.Validity = check.Unknown
-		res.Reason, res.Code = unfinished(ctx, &f, noun)
-	case f.Operations == 0:
+		res.Reason, res.Code = unfinished(ctx, &stats, noun)
+	case stats.Operations == 0:
 		res.Validity = check.Unknown
 		res.Reason, res.Code = nothingToCheck()
 	}

@@ -52,9 +52,9 @@ func formerNames(kind class.Class) []string {
 // write that a single reader missed, so classify searches all operations on the key for what
 // happened to the value. failed holds the writes that were reported as failed.
 func classify(all, failed []register.Op, p *provenCore, converged convergence) classification {
-	v := determineClass(all, failed, p, converged)
-	v.formerly = append(v.formerly, formerNames(v.class)...)
-	return v
+	c := determineClass(all, failed, p, converged)
+	c.formerly = append(c.formerly, formerNames(c.class)...)
+	return c
 }
 
 // convergence reports whether the cluster had time to converge between a change and a read.
@@ -64,62 +64,62 @@ type convergence func(changed, read int64) bool
 func determineClass(
 	all, failed []register.Op, p *provenCore, converged convergence,
 ) classification {
-	v := classification{class: class.NotLinearizable, contradictedBy: -1, failedWrite: -1, witness: -1}
-	x := &all[p.step]
-	switch x.Kind {
+	c := classification{class: class.NotLinearizable, contradictedBy: -1, failedWrite: -1, witness: -1}
+	step := &all[p.step]
+	switch step.Kind {
 	case register.Impossible, register.Miss:
-		v.class = class.SpuriousCASFailure
-		return v
+		c.class = class.SpuriousCASFailure
+		return c
 	case register.Write:
-		return v
+		return c
 	}
-	if v.failedWrite = abortedWrite(all, failed, p); v.failedWrite >= 0 {
-		v.class = class.AbortedRead
-		return v
+	if c.failedWrite = abortedWrite(all, failed, p); c.failedWrite >= 0 {
+		c.class = class.AbortedRead
+		return c
 	}
 	if !hasWriter(all, p.step) {
-		v.class = class.PhantomValue
-		return v
+		c.class = class.PhantomValue
+		return c
 	}
-	if v.contradictedBy = conflictingCAS(all, p); v.contradictedBy >= 0 {
-		v.class = class.ConflictingCAS
-		return v
+	if c.contradictedBy = conflictingCAS(all, p); c.contradictedBy >= 0 {
+		c.class = class.ConflictingCAS
+		return c
 	}
-	if v.contradictedBy = supersededBy(all, p); v.contradictedBy < 0 {
-		if v.contradictedBy = disagreeingRead(all, p); v.contradictedBy >= 0 {
-			v.class, v.formerly = class.StaleRead, class.Names(class.NotLinearizable)
+	if c.contradictedBy = supersededBy(all, p); c.contradictedBy < 0 {
+		if c.contradictedBy = disagreeingRead(all, p); c.contradictedBy >= 0 {
+			c.class, c.formerly = class.StaleRead, class.Names(class.NotLinearizable)
 		}
-		return v
+		return c
 	}
-	newer := all[v.contradictedBy].B
-	if !all[v.contradictedBy].Mutates() {
-		newer = all[v.contradictedBy].A
+	newer := all[c.contradictedBy].B
+	if !all[c.contradictedBy].Mutates() {
+		newer = all[c.contradictedBy].A
 	}
-	v.class, v.witness = classOfStale(all, x, newer, converged)
-	return v
+	c.class, c.witness = classOfStale(all, step, newer, converged)
+	return c
 }
 
 // abortedWrite returns the index of a write that was reported as failed and wrote what the step
 // found. Either no other operation had begun to write that value, or the proof no longer holds if
 // the failed write took effect while it was under way. It returns -1 if there is no such write.
 func abortedWrite(all, failed []register.Op, p *provenCore) int32 {
-	x := &all[p.step]
-	best := int32(-1) // the last failed write called before the step returned
+	step := &all[p.step]
+	chosen := int32(-1) // the last failed write called before the step returned
 	for i := range failed {
-		if f := &failed[i]; f.Mutates() && f.B == x.A && f.Call <= x.Ret &&
-			(best < 0 || f.Call > failed[best].Call) {
-			best = int32(i)
+		if f := &failed[i]; f.Mutates() && f.B == step.A && f.Call <= step.Ret &&
+			(chosen < 0 || f.Call > failed[chosen].Call) {
+			chosen = int32(i)
 		}
 	}
-	if best < 0 || !hasWriter(all, p.step) {
-		return best
+	if chosen < 0 || !hasWriter(all, p.step) {
+		return chosen
 	}
 	if !proves(all, p.core) {
 		return -1
 	}
-	happened := failed[best]
+	happened := failed[chosen]
 	if slices.ContainsFunc(all, func(o register.Op) bool {
-		return o.Mutates() && !o.Maybe && o.B != x.A && o.Call > happened.Ret && o.Ret < x.Call
+		return o.Mutates() && !o.Maybe && o.B != step.A && o.Call > happened.Ret && o.Ret < step.Call
 	}) {
 		return -1 // even if the failed write had happened, a later write would have replaced its value
 	}
@@ -127,24 +127,25 @@ func abortedWrite(all, failed []register.Op, p *provenCore) int32 {
 	if proves(append(slices.Clone(all), happened), p.core) {
 		return -1
 	}
-	return best
+	return chosen
 }
 
 // hasWriter reports whether a write of the value that operation i found had begun before i
 // returned.
 func hasWriter(all []register.Op, i int32) bool {
-	x := &all[i]
-	return x.A == register.Absent || slices.ContainsFunc(all, func(o register.Op) bool {
-		return o.Mutates() && o.B == x.A && o.Call <= x.Ret && o.ID != x.ID
+	step := &all[i]
+	return step.A == register.Absent || slices.ContainsFunc(all, func(o register.Op) bool {
+		return o.Mutates() && o.B == step.A && o.Call <= step.Ret && o.ID != step.ID
 	})
 }
 
 // conflictingCAS returns another cas that replaced the same value as the step, or -1.
 func conflictingCAS(all []register.Op, p *provenCore) int32 {
-	x := &all[p.step]
+	step := &all[p.step]
 	for _, i := range p.pivots {
 		o := &all[i]
-		if x.Kind == register.CAS && o.Kind == register.CAS && !o.Maybe && i != p.step && o.A == x.A {
+		if step.Kind == register.CAS && o.Kind == register.CAS && !o.Maybe && i != p.step &&
+			o.A == step.A {
 			return i
 		}
 	}
@@ -155,12 +156,12 @@ func conflictingCAS(all []register.Op, p *provenCore) int32 {
 // different value, although every write of the core had ended before the later of the two reads
 // began. One of the two reads is then stale. It returns -1 if there is no such read.
 func disagreeingRead(all []register.Op, p *provenCore) int32 {
-	x := &all[p.step]
+	step := &all[p.step]
 	for _, i := range p.core {
 		o := &all[i]
-		if x.Kind == register.Read && o.Kind == register.Read && o.A != x.A &&
+		if step.Kind == register.Read && o.Kind == register.Read && o.A != step.A &&
 			!slices.ContainsFunc(p.core, func(j int32) bool {
-				return all[j].Mutates() && (all[j].Maybe || all[j].Ret >= max(o.Call, x.Call))
+				return all[j].Mutates() && (all[j].Maybe || all[j].Ret >= max(o.Call, step.Call))
 			}) {
 			return i
 		}
@@ -171,95 +172,95 @@ func disagreeingRead(all []register.Op, p *provenCore) int32 {
 // supersededBy returns the first operation of the core that had replaced the step's value before
 // the step was called, or else an operation that had already found another value.
 func supersededBy(all []register.Op, p *provenCore) int32 {
-	x := &all[p.step]
+	step := &all[p.step]
 	shows := func(o *register.Op) bool {
 		v, observes := o.Observes()
-		return !o.Maybe && (observes && v == x.A || o.Mutates() && o.B == x.A)
+		return !o.Maybe && (observes && v == step.A || o.Mutates() && o.B == step.A)
 	}
-	known := int64(math.MaxInt64) // from then on the value that the step found was certainly there
-	if x.A == register.Absent {
-		known = math.MinInt64
+	presentSince := int64(math.MaxInt64) // by then the step's value had certainly been written
+	if step.A == register.Absent {
+		presentSince = math.MinInt64
 	}
 	for _, i := range p.core {
 		if o := &all[i]; i != p.step && shows(o) {
-			known = min(known, o.Ret)
+			presentSince = min(presentSince, o.Ret)
 		}
 	}
-	return firstReplacing(all, x, p.pivots, known)
+	return firstReplacing(all, step, p.pivots, presentSince)
 }
 
-// firstReplacing returns the first operation in among that overwrote the value that x found,
-// between the time since and the call of x. Failing that, it returns the first read that had found
-// another value before x was called, or -1.
-func firstReplacing(all []register.Op, x *register.Op, among []int32, since int64) int32 {
-	best := int32(-1)
+// firstReplacing returns the first operation in among that overwrote the value that step found,
+// between the time since and the call of step. Failing that, it returns the first read that had
+// found another value before step was called, or -1.
+func firstReplacing(all []register.Op, step *register.Op, among []int32, since int64) int32 {
+	chosen := int32(-1)
 	for _, i := range among {
 		o := &all[i]
-		if o.Maybe || o.Ret >= x.Call {
+		if o.Maybe || o.Ret >= step.Call {
 			continue
 		}
-		writes := o.Mutates() && o.B != x.A && o.Call > since
-		if !writes && (o.Kind != register.Read || o.A == x.A) {
+		writes := o.Mutates() && o.B != step.A && o.Call > since
+		if !writes && (o.Kind != register.Read || o.A == step.A) {
 			continue
 		}
-		if best < 0 || writes && !all[best].Mutates() ||
-			writes == all[best].Mutates() && o.Ret < all[best].Ret {
-			best = i
+		if chosen < 0 || writes && !all[chosen].Mutates() ||
+			writes == all[chosen].Mutates() && o.Ret < all[chosen].Ret {
+			chosen = i
 		}
 	}
-	return best
+	return chosen
 }
 
-// classOfStale returns the class of the operation late, a read or cas that found an old value
-// although the value newer had been there before late was called. The class depends on what
-// happened to newer; witness is the operation that shows what happened, or -1.
+// classOfStale returns the class of staleOp, a read or cas that found an old value although the
+// value newer had been there before staleOp was called. The class depends on what happened to
+// newer; witness is the operation that shows what happened, or -1.
 //
-//   - If newer was seen after late was called, only late was behind.
-//   - If late is a cas, it has overwritten newer as if that had never existed.
+//   - If newer was seen after staleOp was called, only staleOp was behind.
+//   - If staleOp is a cas, it has overwritten newer as if that had never existed.
 //   - If the old value was still found after the cluster had time to converge, newer is lost.
 //   - Otherwise the replica may only have been behind.
 func classOfStale(
-	all []register.Op, late *register.Op, newer register.Value, converged convergence,
+	all []register.Op, staleOp *register.Op, newer register.Value, converged convergence,
 ) (kind class.Class, witness int32) {
-	written := acknowledgedAt(all, late, newer)
-	if written == register.Never {
+	ackedAt := acknowledgedAt(all, staleOp, newer)
+	if ackedAt == register.Never {
 		return class.NonMonotonicRead, -1
 	}
-	if w := newerStaysVisible(all, late); w >= 0 {
+	if w := newerStaysVisible(all, staleOp); w >= 0 {
 		return class.StaleRead, w
 	}
-	if late.Kind == register.CAS {
+	if staleOp.Kind == register.CAS {
 		return class.LostUpdate, -1
 	}
-	after := func(o *register.Op) bool { return o.Call > late.Ret }
+	after := func(o *register.Op) bool { return o.Call > staleOp.Ret }
 	for _, rule := range []struct {
 		class class.Class
 		like  func(o *register.Op) bool
 	}{
-		{class.StaleRead, func(o *register.Op) bool { return o.A == newer && o.Call > late.Call }},
+		{class.StaleRead, func(o *register.Op) bool { return o.A == newer && o.Call > staleOp.Call }},
 		{class.LostWrite, func(o *register.Op) bool {
-			return after(o) && o.A == late.A && converged(written, o.Call)
+			return after(o) && o.A == staleOp.A && converged(ackedAt, o.Call)
 		}},
 		{class.StaleRead, func(o *register.Op) bool { return o.A == newer }},
-		{class.StaleRead, func(o *register.Op) bool { return after(o) && o.A != late.A }},
+		{class.StaleRead, func(o *register.Op) bool { return after(o) && o.A != staleOp.A }},
 	} {
 		if w := firstObserver(all, rule.like); w >= 0 {
 			return rule.class, w
 		}
 	}
-	if converged(written, late.Call) {
+	if converged(ackedAt, staleOp.Call) {
 		return class.LostWrite, -1
 	}
 	return class.StaleRead, -1
 }
 
-// acknowledgedAt returns when the last write of newer was acknowledged before late was called, or
-// [register.Never].
-func acknowledgedAt(all []register.Op, late *register.Op, newer register.Value) int64 {
+// acknowledgedAt returns when the last write of newer was acknowledged before staleOp was called,
+// or [register.Never].
+func acknowledgedAt(all []register.Op, staleOp *register.Op, newer register.Value) int64 {
 	last := register.Never
 	for i := range all {
 		o := &all[i]
-		if o.Mutates() && !o.Maybe && o.B == newer && o.Ret < late.Call &&
+		if o.Mutates() && !o.Maybe && o.B == newer && o.Ret < staleOp.Call &&
 			(last == register.Never || o.Ret > last) {
 			last = o.Ret
 		}
@@ -267,12 +268,12 @@ func acknowledgedAt(all []register.Op, late *register.Op, newer register.Value) 
 	return last
 }
 
-// firstObserver returns the first operation that observes a value and satisfies like, or -1.
-func firstObserver(all []register.Op, like func(*register.Op) bool) int32 {
+// firstObserver returns the first operation that observes a value and satisfies matches, or -1.
+func firstObserver(all []register.Op, matches func(*register.Op) bool) int32 {
 	first := int32(-1)
 	for i := range all {
 		o := &all[i]
-		if _, observes := o.Observes(); observes && !o.Maybe && like(o) &&
+		if _, observes := o.Observes(); observes && !o.Maybe && matches(o) &&
 			(first < 0 || o.Call < all[first].Call) {
 			first = int32(i)
 		}
@@ -280,39 +281,39 @@ func firstObserver(all []register.Op, like func(*register.Op) bool) int32 {
 	return first
 }
 
-// newerStaysVisible looks for evidence that the write which the stale operation late missed was not
-// lost. It returns an operation, called after late, that found a newer value which already existed
-// before late was called. It returns -1 if there is none.
-func newerStaysVisible(all []register.Op, late *register.Op) int32 {
-	known := register.Never // from then on the value that late found was certainly there
-	if late.A == register.Absent {
-		known = math.MinInt64
+// newerStaysVisible looks for evidence that the write which staleOp missed was not lost. It returns
+// an operation, called after staleOp, that found a newer value which already existed before staleOp
+// was called. It returns -1 if there is none.
+func newerStaysVisible(all []register.Op, staleOp *register.Op) int32 {
+	presentSince := register.Never // by then staleOp's value had certainly been written
+	if staleOp.A == register.Absent {
+		presentSince = math.MinInt64
 	}
 	for i := range all {
 		o := &all[i]
 		v, observes := o.Observes()
-		if !o.Maybe && (observes && v == late.A || o.Mutates() && o.B == late.A) {
-			known = min(known, o.Ret)
+		if !o.Maybe && (observes && v == staleOp.A || o.Mutates() && o.B == staleOp.A) {
+			presentSince = min(presentSince, o.Ret)
 		}
 	}
-	newer, before := map[register.Value]bool{}, map[register.Value]bool{}
+	newer, existedBefore := map[register.Value]bool{}, map[register.Value]bool{}
 	for i := range all {
 		o := &all[i]
-		if o.Mutates() && o.B != late.A && o.Call > known {
+		if o.Mutates() && o.B != staleOp.A && o.Call > presentSince {
 			newer[o.B] = true
 		}
-		if o.Maybe || o.Ret >= late.Call {
+		if o.Maybe || o.Ret >= staleOp.Call {
 			continue
 		}
 		if v, observes := o.Observes(); observes {
-			before[v] = true
+			existedBefore[v] = true
 		}
 		if o.Mutates() {
-			before[o.B] = true
+			existedBefore[o.B] = true
 		}
 	}
 	return firstObserver(all, func(o *register.Op) bool {
-		return o.Call > late.Call && newer[o.A] && before[o.A]
+		return o.Call > staleOp.Call && newer[o.A] && existedBefore[o.A]
 	})
 }
 
@@ -323,11 +324,11 @@ func proves(ops []register.Op, core []int32) bool {
 
 // coreWithWitness returns the core together with the witness and the operations that it depends on,
 // so that the core alone is given the same class as the whole history.
-func (v *classification) coreWithWitness(ops []register.Op, core []int32) []int32 {
-	if v.witness < 0 {
+func (c *classification) coreWithWitness(ops []register.Op, core []int32) []int32 {
+	if c.witness < 0 {
 		return core
 	}
-	all := append(proof.NewVerifier(ops, decisionSteps()).Closure([]int32{v.witness}), core...)
+	all := append(proof.NewVerifier(ops, decisionSteps()).Closure([]int32{c.witness}), core...)
 	slices.Sort(all)
 	return slices.Compact(all)
 }

@@ -117,10 +117,10 @@ func (s *explainer) lostOrMissing(ops []objectOp, enqueue *objectOp) class.Class
 	return kind
 }
 
-// maybeDequeued reports whether a dequeue that began by then may have returned element.
-func maybeDequeued(ops []objectOp, element string, then int64) bool {
+// maybeDequeued reports whether a dequeue that began by the deadline may have returned element.
+func maybeDequeued(ops []objectOp, element string, deadline int64) bool {
 	return slices.ContainsFunc(ops, func(o objectOp) bool {
-		return o.F == "dequeue" && (!o.Answered || o.Answer == element) && o.call <= then
+		return o.F == "dequeue" && (!o.Answered || o.Answer == element) && o.call <= deadline
 	})
 }
 
@@ -155,23 +155,23 @@ func counterBounds(ops []objectOp, x *objectOp) (least, most int64, excluded boo
 		if o.observer || o.call > x.ret {
 			continue
 		}
-		by := int64(1)
+		delta := int64(1)
 		if o.Arg != "null" {
 			n, err := strconv.ParseInt(o.Arg, 10, 64)
 			if err != nil {
 				return 0, 0, false
 			}
-			by = n
+			delta = n
 		}
 		if o.F == "decrement" {
-			by = -by
+			delta = -delta
 		}
-		sure := o.ret != register.Never && o.ret < x.call
-		if sure || by < 0 {
-			least += by
+		certain := o.ret != register.Never && o.ret < x.call
+		if certain || delta < 0 {
+			least += delta
 		}
-		if sure || by > 0 {
-			most += by
+		if certain || delta > 0 {
+			most += delta
 		}
 	}
 	got, err := strconv.ParseInt(x.Answer, 10, 64)

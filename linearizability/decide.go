@@ -48,12 +48,12 @@ func Decide(ctx context.Context, ops []register.Op, budget register.Budget) Deci
 	if d.Answer != register.Undecided {
 		return d.certified(ops)
 	}
-	left, kept := ops, []int32(nil)
+	normalized, kept := ops, []int32(nil)
 	if !register.HasMiss(ops) {
-		left, kept = register.Normalize(ops)
+		normalized, kept = register.Normalize(ops)
 	}
 	steps := d.Steps
-	d = decideBySearch(ctx, left, budget)
+	d = decideBySearch(ctx, normalized, budget)
 	d.restoreIndexes(kept)
 	d.Steps += steps
 	return d.certified(ops)

@@ -31,14 +31,15 @@ type keyOps struct {
 //	cas     [old,new]  ok: {"swapped":true}, {"swapped":false} or {"swapped":false,"found":v}
 //
 // Values are compared as JSON texts. A null in a response is absent.
-func decode(h *history.History, calls []history.Call, on history.KeyCalls) (*keyOps, error) {
-	n := len(on.Calls)
+func decode(h *history.History, calls []history.Call, keyCalls history.KeyCalls) (*keyOps, error) {
+	n := len(keyCalls.Calls)
 	k := &keyOps{
-		key: on.Key, ops: make([]register.Op, 0, n), values: append(make([]string, 0, n/2+1), "null"),
+		key: keyCalls.Key, ops: make([]register.Op, 0, n),
+		values:   append(make([]string, 0, n/2+1), "null"),
 		numberOf: map[string]register.Value{"null": register.Absent},
 		integers: make(map[uint64]register.Value, n/2),
 	}
-	for _, i := range on.Calls {
+	for _, i := range keyCalls.Calls {
 		if err := k.add(h, &calls[i], i); err != nil {
 			return nil, fmt.Errorf("operation %d: %w", calls[i].Invoke, err)
 		}
@@ -52,9 +53,9 @@ func (k *keyOps) add(h *history.History, c *history.Call, id int32) error {
 	op := register.Op{
 		Call: int64(c.From), Ret: int64(c.To), ID: id, Maybe: c.Outcome == history.Info,
 	}
-	var answer json.RawMessage
+	var response json.RawMessage
 	if c.Outcome == history.Ok {
-		answer = h.Completion(c).Value
+		response = h.Completion(c).Value
 	}
 	var err error
 	switch begin.F {
@@ -63,18 +64,18 @@ func (k *keyOps) add(h *history.History, c *history.Call, id int32) error {
 		if c.Outcome != history.Ok {
 			return nil
 		}
-		op.A, err = k.intern(answer)
+		op.A, err = k.intern(response)
 	case "write", "put":
 		op.Kind = register.Write
 		op.B, err = k.intern(begin.Value)
 	case "delete":
 		op.Kind = register.Write
-		if string(answer) == "false" { // there was nothing to delete
+		if string(response) == "false" { // there was nothing to delete
 			op.Kind = register.Read
 			op.A, err = k.intern(json.RawMessage("null"))
 		}
 	case "cas":
-		err = k.decodeCAS(&op, begin.Value, answer)
+		err = k.decodeCAS(&op, begin.Value, response)
 	default:
 		return fmt.Errorf("a register has no function %q", begin.F)
 	}
@@ -91,7 +92,7 @@ func (k *keyOps) add(h *history.History, c *history.Call, id int32) error {
 }
 
 // decodeCAS fills in op from the argument of a compare-and-set and its response, which may be nil.
-func (k *keyOps) decodeCAS(op *register.Op, arg, answer json.RawMessage) error {
+func (k *keyOps) decodeCAS(op *register.Op, arg, response json.RawMessage) error {
 	op.Kind = register.CAS
 	var pair []json.RawMessage
 	err := json.Unmarshal(arg, &pair)
@@ -104,15 +105,15 @@ func (k *keyOps) decodeCAS(op *register.Op, arg, answer json.RawMessage) error {
 	if op.B, err = k.intern(pair[1]); err != nil {
 		return err
 	}
-	if answer == nil {
+	if response == nil {
 		return nil
 	}
 	var res struct {
 		Swapped *bool           `json:"swapped"`
 		Found   json.RawMessage `json:"found"`
 	}
-	if err := json.Unmarshal(answer, &res); err != nil || res.Swapped == nil {
-		return fmt.Errorf("answer %.40s: want {\"swapped\":…}", answer)
+	if err := json.Unmarshal(response, &res); err != nil || res.Swapped == nil {
+		return fmt.Errorf("answer %.40s: want {\"swapped\":…}", response)
 	}
 	if *res.Swapped {
 		return nil
@@ -137,8 +138,8 @@ func (k *keyOps) decodeCAS(op *register.Op, arg, answer json.RawMessage) error {
 
 // intern returns the number of a value, and assigns a number if the value is new.
 func (k *keyOps) intern(raw json.RawMessage) (register.Value, error) {
-	n, isWhole := parseInteger(raw)
-	if isWhole {
+	n, isInteger := parseInteger(raw)
+	if isInteger {
 		if v, ok := k.integers[n]; ok {
 			return v, nil
 		}

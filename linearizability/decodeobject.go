@@ -52,21 +52,21 @@ func decodeModel(m *Model, h *history.History, calls []history.Call) ([]*objectO
 		}
 		op := objectOp{call: int64(c.From), ret: int64(c.To), id: i}
 		op.F, op.observer, op.Answered = begin.F, observer, c.Outcome == history.Ok
-		answer := begin.Value
-		if got := h.Completion(c).Value; op.Answered && (len(got) > 0 || !isList(answer)) {
-			answer = got
+		response := begin.Value
+		if got := h.Completion(c).Value; op.Answered && (len(got) > 0 || !isList(response)) {
+			response = got
 		} else if op.Answered {
 			op.Answered = false // it succeeded, but what it read is unknown
 		}
 		var err error
 		if op.Arg, err = canonical(begin.Value); err == nil {
-			op.Answer, err = canonical(answer)
+			op.Answer, err = canonical(response)
 		}
 		if err != nil {
 			return nil, fmt.Errorf("operation %d: %w", begin.Index, err)
 		}
-		if isList(answer) {
-			if err := json.Unmarshal(answer, &op.Parts); err != nil {
+		if isList(response) {
+			if err := json.Unmarshal(response, &op.Parts); err != nil {
 				return nil, fmt.Errorf("operation %d: %w", begin.Index, err)
 			}
 		}

@@ -31,42 +31,42 @@ type explanation struct {
 
 // finding describes a violation for a reader who did not see the run: the summary, the evidence and
 // the faults. The finding has the time of p.step, the operation that cannot be linearized, and
-// lists every operation of the counterexample, p.core. Reports show these operations, so the text
-// describes the most important ones, the highlights, only if the summary does not explain them or
-// if they are hard to find among the others. call maps an index in this object's history to an
-// index in s.calls.
+// lists every operation of the counterexample, p.core. Reports already show these operations. So
+// the text describes the most important ones (highlights) in only two cases: the summary does not
+// explain them, or the core has further operations among which they are hard to find. call maps an
+// index in this object's history to an index in s.calls.
 func (s *explainer) finding(
-	a explanation, p *provenCore, highlights []int32, call func(i int32) int,
+	ex explanation, p *provenCore, highlights []int32, call func(i int32) int,
 ) check.Finding {
 	step := &s.calls[call(p.step)]
-	f := a.Finding
-	f.Class, f.Time, f.Node = string(a.class), step.From, s.h.Served(step).Node
+	f := ex.Finding
+	f.Class, f.Time, f.Node = string(ex.class), step.From, s.h.Served(step).Node
 	if step.Outcome == history.Ok {
-		f.Wrong = &check.WrongResult{Op: int64(step.Invoke), Expected: a.expected}
+		f.Wrong = &check.WrongResult{Op: int64(step.Invoke), Expected: ex.expected}
 	}
-	for _, i := range a.ops {
+	for _, i := range ex.ops {
 		f.Ops = append(f.Ops, int64(s.calls[call(i)].Invoke))
 	}
 	slices.Sort(f.Ops)
-	text := []string{a.summary}
+	text := []string{ex.summary}
 	highlights = highlights[max(0, len(highlights)-maxDescribed):]
-	if others := len(p.core) - len(highlights); others > 0 || a.class == class.NotLinearizable {
+	if others := len(p.core) - len(highlights); others > 0 || ex.class == class.NotLinearizable {
 		for _, i := range highlights {
-			text = append(text, a.sentence(i))
+			text = append(text, ex.sentence(i))
 		}
 		if others > 0 {
 			text = append(text, "The full proof has "+phrase.Count(others, "more operation")+".")
 		}
 	}
-	changed := step.From // the start of the last change that the step should reflect
+	changedAt := step.From // the start of the last change that the step should reflect
 	for _, i := range slices.Backward(highlights) {
 		c := &s.calls[call(i)]
 		if op := s.h.Invocation(c); i != p.step && c.From < step.From && !op.OnlyReads() {
-			changed = c.From
+			changedAt = c.From
 			break
 		}
 	}
-	f.Text = strings.Join(slices.Concat(text, a.evidence, s.faultsDuring(step, changed)), "\n")
+	f.Text = strings.Join(slices.Concat(text, ex.evidence, s.faultsDuring(step, changedAt)), "\n")
 	return f
 }
 
@@ -81,28 +81,28 @@ func (s *explainer) explain(
 			p, v = worse, w
 		}
 	}
-	words, step := registerExplainer{s, k}, &k.ops[p.step]
-	a := explanation{
+	describer, step := registerExplainer{s, k}, &k.ops[p.step]
+	ex := explanation{
 		Finding:       check.Finding{Formerly: v.formerly, Key: k.key},
-		contradiction: words.contradiction(step, v),
+		contradiction: describer.contradiction(step, v),
 		ops:           v.coreWithWitness(k.ops, p.core),
-		sentence:      func(i int32) string { return words.sentence(&k.ops[i]) },
-		evidence:      words.evidence(step, v),
+		sentence:      func(i int32) string { return describer.sentence(&k.ops[i]) },
+		evidence:      describer.evidence(step, v),
 	}
 	if v.failedWrite >= 0 {
-		a.Ops = append(a.Ops, int64(s.calls[k.failed[v.failedWrite].ID].Invoke))
+		ex.Ops = append(ex.Ops, int64(s.calls[k.failed[v.failedWrite].ID].Invoke))
 	}
-	return s.finding(a, &p, r.highlights(&p), func(i int32) int { return int(k.ops[i].ID) })
+	return s.finding(ex, &p, r.highlights(&p), func(i int32) int { return int(k.ops[i].ID) })
 }
 
 // converged calls [check.Input.HadTimeToConverge] with times in nanoseconds.
-func (s *explainer) converged(changed, read int64) bool {
-	return s.in.HadTimeToConverge(time.Duration(changed), time.Duration(read))
+func (s *explainer) converged(changedAt, read int64) bool {
+	return s.in.HadTimeToConverge(time.Duration(changedAt), time.Duration(read))
 }
 
 // faultsDuring describes the faults that were active during c or shortly before, and names the
 // earlier faults since the object was last changed.
-func (s *explainer) faultsDuring(c *history.Call, changed time.Duration) []string {
+func (s *explainer) faultsDuring(c *history.Call, changedAt time.Duration) []string {
 	const before = 2 * time.Second
 	end := s.h.Ended(c)
 	var text, earlier []string
@@ -114,7 +114,7 @@ func (s *explainer) faultsDuring(c *history.Call, changed time.Duration) []strin
 		until := "the end"
 		if f.To != history.Never {
 			if f.To < c.From-before {
-				if f.To >= changed {
+				if f.To >= changedAt {
 					earlier = append(earlier, f.Name+where)
 				}
 				continue

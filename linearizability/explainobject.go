@@ -12,19 +12,19 @@ import (
 
 // explainObject returns the finding for the core of an object.
 func (s *explainer) explainObject(o *objectOps, r *invalidObject, p provenCore) check.Finding {
-	a := explanation{
+	ex := explanation{
 		Finding:       check.Finding{Key: o.key},
 		contradiction: s.objectContradiction(o, &p),
 		ops:           p.core,
 		sentence:      func(i int32) string { return s.objectSentence(&o.ops[i]) },
 	}
-	if a.class != class.NotLinearizable {
-		a.Formerly = class.Names(class.NotLinearizable)
+	if ex.class != class.NotLinearizable {
+		ex.Formerly = class.Names(class.NotLinearizable)
 	}
-	if a.class == class.MissingElement && o.ops[p.step].F == "dequeue" {
-		a.Formerly = append(a.Formerly, string(class.LostElement))
+	if ex.class == class.MissingElement && o.ops[p.step].F == "dequeue" {
+		ex.Formerly = append(ex.Formerly, string(class.LostElement))
 	}
-	return s.finding(a, &p, r.highlights(&p), func(i int32) int { return o.ops[i].id })
+	return s.finding(ex, &p, r.highlights(&p), func(i int32) int { return o.ops[i].id })
 }
 
 // objectContradiction returns the contradiction between two operations: the impossible step of the
@@ -74,7 +74,8 @@ func describeResult(o *objectOp, where string, shorten func(string) string) stri
 	if o.Arg != "null" && !isLock && (!isInformative(o) || !strings.HasPrefix(o.Arg, "[")) {
 		subject += " of " + shorten(o.Arg)
 	}
-	switch subject += where; {
+	subject += where
+	switch {
 	case o.ret == register.Never:
 		return subject + unknownOutcome
 	case !isInformative(o):

@@ -28,8 +28,8 @@ func Minimize(ctx context.Context, ops []register.Op, core []int32) []register.O
 	if core = slices.Sorted(slices.Values(core)); m.illegal(core) {
 		known = core
 	}
-	few, _ := s.weakened(m.base, m.minimalSubset(m.shortestPrefix(known)))
-	return few
+	minimal, _ := s.weakened(m.base, m.minimalSubset(m.shortestPrefix(known)))
+	return minimal
 }
 
 // invalidHistory is a non-linearizable history of one object, as the search for a proof sees it.
@@ -77,7 +77,8 @@ const (
 	blameRefusal           // a refused compare-and-set
 )
 
-// minimizer checks whether a history stays impossible if fewer of its operations are known.
+// minimizer checks whether a history stays impossible if fewer of its operations are known. A known
+// operation is taken as recorded; any other operation may not have happened.
 type minimizer struct {
 	invalidHistory
 	ctx       context.Context

@@ -20,18 +20,18 @@ func stepCounter(state string, op *Operation) []string {
 		}
 		return []string{state}
 	}
-	by := int64(1)
+	delta := int64(1)
 	if op.Arg != "null" {
-		if by, err = strconv.ParseInt(op.Arg, 10, 64); err != nil {
+		if delta, err = strconv.ParseInt(op.Arg, 10, 64); err != nil {
 			return nil
 		}
 	}
 	if strings.HasPrefix(op.F, "decr") {
-		by = -by
+		delta = -delta
 	}
-	next := strconv.FormatInt(n+by, 10)
-	sum, marked := strings.CutPrefix(op.Answer, `{"sum":`)
-	if op.Answered && (marked || op.Arg == "null" && sum != "null") &&
+	next := strconv.FormatInt(n+delta, 10)
+	sum, hasSumField := strings.CutPrefix(op.Answer, `{"sum":`)
+	if op.Answered && (hasSumField || op.Arg == "null" && sum != "null") &&
 		strings.TrimSuffix(sum, "}") != next {
 		return nil
 	}

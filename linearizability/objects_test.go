@@ -120,8 +120,8 @@ func randomAnswer(rng *rand.Rand, m *Model, o *objectOp) (string, []json.RawMess
 	return o.Arg, nil
 }
 
-// answerCorrectly applies ops to a correct object at moments inside their times. An operation that
-// cannot happen there keeps its response, which is then usually wrong.
+// answerCorrectly applies ops to a correct object at points within their intervals. An operation
+// that cannot happen there keeps its response, which is then usually wrong.
 func answerCorrectly(rng *rand.Rand, m *Model, ops []objectOp, span int64) {
 	at := make([]float64, len(ops))
 	order := make([]int, len(ops))

@@ -72,7 +72,8 @@ type picture struct {
 func newPicture(core []history.Call) *picture {
 	p := &picture{from: core[0].From, to: core[0].From, y: 10}
 	for _, c := range core {
-		if p.to = max(p.to, c.From); c.Outcome != history.Info {
+		p.to = max(p.to, c.From)
+		if c.Outcome != history.Info {
 			p.to = max(p.to, c.To)
 		}
 	}

@@ -28,11 +28,11 @@ func DecideModel(
 	if model.Partition != nil {
 		parts = model.Partition(indexed)
 	}
-	all := Decision{Decision: register.Decision{Answer: register.Legal}}
+	result := Decision{Decision: register.Decision{Answer: register.Legal}}
 	for _, part := range parts {
-		at := make([]int32, len(part))
+		indexes := make([]int32, len(part))
 		for i := range part {
-			at[i] = int32(part[i].Metadata.(int))
+			indexes[i] = int32(part[i].Metadata.(int))
 		}
 		m, in := convertPorcupine(model, part)
 		d := decideObject(ctx, m, in, budget)
@@ -43,17 +43,17 @@ func DecideModel(
 				d.Core[i] = int32(in[p].id)
 			}
 		}
-		d.restoreIndexes(at)
-		d.Steps += all.Steps
+		d.restoreIndexes(indexes)
+		d.Steps += result.Steps
 		if d.Answer != register.Legal {
 			return d
 		}
 		if len(parts) > 1 {
 			d.Order = nil
 		}
-		all = d
+		result = d
 	}
-	return all
+	return result
 }
 
 // convertPorcupine converts a porcupine model and its operations. It numbers the states and

@@ -35,9 +35,9 @@ func prove(ctx context.Context, s invalidHistory) (p provenCore, found bool) {
 	end := s.at(known[len(known)-1]).ret
 	pivots := s.quickProof(end)
 	for n := 8; pivots == nil; n *= 4 {
-		few := known[max(0, len(known)-n):]
-		if s.proves(few) {
-			pivots = slices.Clone(few)
+		lastReturned := known[max(0, len(known)-n):]
+		if s.proves(lastReturned) {
+			pivots = slices.Clone(lastReturned)
 		} else if n >= len(known) {
 			break
 		}

@@ -74,13 +74,13 @@ func (s *invalidObject) decide(
 		}
 		ops, kept = append(ops, o), append(kept, i)
 	}
-	ops, seen := s.model.dropUnobserved(ops)
+	ops, observedIndexes := s.model.dropUnobserved(ops)
 	budget.Steps = max(budget.Steps/s.stepCost, 1)
 	d := s.model.decide(ctx, ops, budget)
 	if d.Engine != "rules" {
 		d.Steps *= s.stepCost
 	}
-	return d.Decision, positions(kept, seen)
+	return d.Decision, positions(kept, observedIndexes)
 }
 
 func (s *invalidObject) quickProof(int64) []int32 { return nil }
@@ -111,17 +111,17 @@ func (s *invalidObject) extend(
 	if len(core) >= certify.MaxIllegal/2 {
 		return core
 	}
-	with := func(more []int32) []int32 {
+	coreWith := func(more []int32) []int32 {
 		return slices.Compact(slices.Sorted(slices.Values(slices.Concat(core, more, s.sources(more)))))
 	}
-	holds := func(more []int32) bool { return ordered(with(more)) }
-	var near []int32
-	for i := len(s.ops) - 1; i >= 0 && len(near) < certify.MaxIllegal/2; i-- {
+	hasOrder := func(more []int32) bool { return ordered(coreWith(more)) }
+	var candidates []int32
+	for i := len(s.ops) - 1; i >= 0 && len(candidates) < certify.MaxIllegal/2; i-- {
 		if o := &s.ops[i]; o.call > s.ops[step].ret || o.observer || slices.Contains(core, int32(i)) {
 			continue
 		}
-		if near = append(near, int32(i)); holds(near) {
-			return with(check.Fewest(near, holds))
+		if candidates = append(candidates, int32(i)); hasOrder(candidates) {
+			return coreWith(check.Fewest(candidates, hasOrder))
 		}
 	}
 	return core
@@ -142,18 +142,18 @@ func (s *invalidObject) sources(takers []int32) (all []int32) {
 }
 
 func (s *invalidObject) impossible(known, maybe []int32) bool {
-	var few []objectOp
+	var subset []objectOp
 	for _, i := range known {
-		few = append(few, s.ops[i])
+		subset = append(subset, s.ops[i])
 	}
 	for _, i := range maybe {
-		few = append(few, s.ops[i].indeterminate())
+		subset = append(subset, s.ops[i].indeterminate())
 	}
 	if s.stepCost > 1 && len(maybe) > 0 { // porcupine takes seconds for dequeues without responses
 		budget := register.Budget{Steps: decisionSteps() / s.stepCost, Bytes: 256 << 20}
-		return s.model.decide(context.Background(), few, budget).Answer == register.Illegal
+		return s.model.decide(context.Background(), subset, budget).Answer == register.Illegal
 	}
-	k, in := newMachine(s.model, few)
+	k, in := newMachine(s.model, subset)
 	return k.confirmIllegal(in)
 }
 
@@ -201,17 +201,17 @@ func (f *objectFrontier) proves(core []int32) bool {
 		first = min(first, f.ops[i].Call)
 	}
 	var others []int32
-	past := map[int32]bool{} // the classes of operations that had returned before the core began
+	pastClasses := map[int32]bool{} // of the operations that had returned before the core began
 	for i := range f.ops {
 		switch o := &f.ops[i]; {
 		case inCore[int32(i)] || o.Observer:
 		case o.Ret < first:
-			past[o.Class] = true
+			pastClasses[o.Class] = true
 		default:
 			others = append(others, int32(i))
 		}
 	}
-	return f.object.Proves(core, others, f.reachable(past), &f.steps)
+	return f.object.Proves(core, others, f.reachable(pastClasses), &f.steps)
 }
 
 // reachable returns the states that operations of the given classes can lead to. If there are too

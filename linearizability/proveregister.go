@@ -63,17 +63,17 @@ func (s *invalidRegister) weakened(base, known []int32) (ops []register.Op, kept
 	if register.HasMiss(ops) {
 		return ops, kept
 	}
-	left, at := register.Normalize(ops)
-	return left, positions(kept, at)
+	left, indexes := register.Normalize(ops)
+	return left, positions(kept, indexes)
 }
 
-// positions returns the elements of kept at the given indexes, or all of them if at is nil.
-func positions(kept, at []int32) []int32 {
-	if at == nil {
+// positions returns the elements of kept at the given indexes, or all of them if indexes is nil.
+func positions(kept, indexes []int32) []int32 {
+	if indexes == nil {
 		return kept
 	}
-	out := make([]int32, len(at))
-	for n, i := range at {
+	out := make([]int32, len(indexes))
+	for n, i := range indexes {
 		out[n] = kept[i]
 	}
 	return out
@@ -84,7 +84,8 @@ func (s *invalidRegister) decide(
 ) (register.Decision, []int32) {
 	ops, kept := s.weakened(base, known)
 	d := zone.Decide(ops)
-	if d.Steps = 0; d.Answer == register.Undecided {
+	d.Steps = 0
+	if d.Answer == register.Undecided {
 		d = search.Decide(ctx, ops, budget)
 	}
 	return d, kept
@@ -105,16 +106,16 @@ func (s *invalidRegister) extend(core, pivots []int32, _ int32, _ func([]int32) 
 }
 
 func (s *invalidRegister) impossible(known, maybe []int32) bool {
-	var few []register.Op
+	var subset []register.Op
 	for _, i := range known {
-		few = append(few, s.ops[i])
+		subset = append(subset, s.ops[i])
 	}
 	for _, i := range maybe {
 		o := s.ops[i]
 		o.Maybe, o.Ret = true, register.Never
-		few = append(few, o)
+		subset = append(subset, o)
 	}
-	illegal, decided := certify.Illegal(few, limit.RegisterConfirmSteps.Value())
+	illegal, decided := certify.Illegal(subset, limit.RegisterConfirmSteps.Value())
 	return illegal && decided
 }
 
@@ -132,14 +133,14 @@ func (s *invalidRegister) quickProof(end int64) []int32 {
 		if o.Kind == register.Write {
 			continue
 		}
-		for _, few := range [][]int32{{int32(i)}, {int32(i), s.overwriterOf(int32(i))}} {
-			if few[len(few)-1] >= 0 && s.proves(few) {
-				return few
+		for _, subset := range [][]int32{{int32(i)}, {int32(i), s.overwriterOf(int32(i))}} {
+			if subset[len(subset)-1] >= 0 && s.proves(subset) {
+				return subset
 			}
 		}
 	}
-	if few := s.byZones(end, last); s.proves(few) {
-		return few
+	if subset := s.byZones(end, last); s.proves(subset) {
+		return subset
 	}
 	return nil
 }
@@ -149,15 +150,15 @@ func (s *invalidRegister) quickProof(end int64) []int32 {
 // had ended, and returns -1 if there is none.
 func (s *invalidRegister) overwriterOf(i int32) int32 {
 	x := &s.ops[i]
-	gone := int64(math.MinInt64) // after that, no operation writes what x found
+	writtenUntil := int64(math.MinInt64) // after that, no operation writes what x found
 	for w := range s.ops {
 		if o := &s.ops[w]; int32(w) != i && o.Mutates() && o.B == x.A && o.Call <= x.Ret {
-			gone = max(gone, o.Ret)
+			writtenUntil = max(writtenUntil, o.Ret)
 		}
 	}
 	var later []int32
 	for k := range s.ops {
-		if s.ops[k].Call > gone {
+		if s.ops[k].Call > writtenUntil {
 			later = append(later, int32(k))
 		}
 	}
@@ -178,9 +179,9 @@ func (s *invalidRegister) byZones(end int64, last []int32) []int32 {
 	if d.Answer != register.Illegal || d.Core == nil {
 		return nil
 	}
-	few := append(positions(kept, d.Core), last...)
-	slices.Sort(few)
-	return slices.Compact(few)
+	subset := append(positions(kept, d.Core), last...)
+	slices.Sort(subset)
+	return slices.Compact(subset)
 }
 
 // highlights returns the pivots of a core and the operations that they directly depend on, in order
@@ -218,8 +219,8 @@ func (s *invalidRegister) lostUpdate(
 	if first < 0 || x.Kind != register.Read {
 		return p
 	}
-	if few := []int32{overwriter, first}; s.proves(few) {
-		return coreOf(ctx, s, few, nil, s.ops[first].Ret)
+	if subset := []int32{overwriter, first}; s.proves(subset) {
+		return coreOf(ctx, s, subset, nil, s.ops[first].Ret)
 	}
 	return p
 }

@@ -163,15 +163,15 @@ func (p *prefixes) newValue() register.Value {
 
 // read returns the value number of a get's response, or false if the response can be split in
 // several ways.
-func (p *prefixes) read(answer string) (register.Value, bool) {
-	if v, known := p.known[answer]; known {
+func (p *prefixes) read(response string) (register.Value, bool) {
+	if v, known := p.known[response]; known {
 		return v, true
 	}
-	if answer == `""` { // no client wrote that
-		p.known[answer] = p.newValue()
-		return p.known[answer], true
+	if response == `""` { // no client wrote that
+		p.known[response] = p.newValue()
+		return p.known[response], true
 	}
-	text := textOf(answer)
+	text := textOf(response)
 	if text == "" {
 		return 0, false
 	}
@@ -193,7 +193,7 @@ func (p *prefixes) read(answer string) (register.Value, bool) {
 		}
 		v = t.value
 	}
-	p.known[answer] = v
+	p.known[response] = v
 	return v, true
 }
 
@@ -204,15 +204,15 @@ func (p *prefixes) split(text string) (parts []*token, ways int) {
 		last *token
 		ways int
 	}
-	at := make([]step, len(text)+1)
-	at[0].ways = 1
+	splitsAt := make([]step, len(text)+1)
+	splitsAt[0].ways = 1
 	for _, t := range p.puts {
 		if strings.HasPrefix(text, t.text) {
-			at[len(t.text)] = step{t, at[len(t.text)].ways + 1}
+			splitsAt[len(t.text)] = step{t, splitsAt[len(t.text)].ways + 1}
 		}
 	}
 	for i := range text {
-		if at[i].ways == 0 {
+		if splitsAt[i].ways == 0 {
 			continue
 		}
 		for _, n := range p.lengths {
@@ -220,15 +220,15 @@ func (p *prefixes) split(text string) (parts []*token, ways int) {
 				continue
 			}
 			if t := p.tokens[text[i:i+n]]; t != nil && !t.put {
-				at[i+n] = step{t, min(2, at[i+n].ways+at[i].ways)}
+				splitsAt[i+n] = step{t, min(2, splitsAt[i+n].ways+splitsAt[i].ways)}
 			}
 		}
 	}
-	if ways = min(2, at[len(text)].ways); ways != 1 {
+	if ways = min(2, splitsAt[len(text)].ways); ways != 1 {
 		return nil, ways
 	}
 	for i := len(text); i > 0; {
-		t := at[i].last
+		t := splitsAt[i].last
 		parts = append(parts, t)
 		if t.put {
 			break // a put starts the text

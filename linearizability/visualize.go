@@ -48,14 +48,14 @@ func Visualize(ctx context.Context, h *history.History, key string, w io.Writer)
 	// Porcupine itself can only be stopped by a time limit. So the model rejects every operation once
 	// ctx is done or porcupine has kept too many states. The limit allows about 1 GiB: each state
 	// takes a bit per operation and about 100 bytes.
-	states := 1 << 30 / (len(k.ops)/8 + 100)
+	statesLeft := 1 << 30 / (len(k.ops)/8 + 100)
 	model := porcupine.Model{
 		Init: func() any { return initial },
 		Step: func(state, in, _ any) (bool, any) {
-			if states <= 0 || ctx.Err() != nil {
+			if statesLeft <= 0 || ctx.Err() != nil {
 				return false, state
 			}
-			states--
+			statesLeft--
 			o := in.(*register.Op)
 			next, ok := o.Step(state.(register.Value))
 			if !ok && o.Maybe {
@@ -78,7 +78,7 @@ func Visualize(ctx context.Context, h *history.History, key string, w io.Writer)
 	_, info := porcupine.CheckOperationsVerbose(model, ops, 0)
 	// Rendering replays the steps that the search found, and porcupine panics if one of them now
 	// fails. So lift both limits.
-	states, ctx = math.MaxInt, context.WithoutCancel(ctx)
+	statesLeft, ctx = math.MaxInt, context.WithoutCancel(ctx)
 	info.AddAnnotations(faultBands(h, last))
 	return porcupine.Visualize(model, info, w)
 }

@@ -29,11 +29,11 @@ const (
 // of steps, ["append",key,v], ["r",key,null] and ["w",key,v]; in the response, the value read
 // replaces the null of an r. A register is always read before it is written.
 //
-// If the system supports appends, transactions are sent as they are. Otherwise, and also for every
-// fourth transaction, the client reads the keys and then writes on the condition that nothing has
-// changed; if something has changed, the transaction fails. A system with [sut.AblePlainTxn] gets
-// all transactions as they are. If the system has sessions, another quarter of the transactions is
-// sent in a session, and repeated after the response.
+// A transaction is sent in one of three ways. Usually the client sends its steps as one request. If
+// the system cannot append, and for a quarter of the transactions if it can, the client instead
+// reads the keys and then writes them on the condition that nothing has changed. A system that has
+// only [sut.AblePlainTxn] cannot check conditions, so it never gets this form. If the system
+// deduplicates retries, another quarter of the transactions is sent twice in a session.
 type Append struct{}
 
 // Name implements [Workload].
@@ -119,15 +119,15 @@ func (g *appendOps) Next(time.Duration, int) (history.Op, generator.State) {
 	}
 	var steps []payload.Step
 	for range 1 + g.rng.IntN(4) {
-		read := g.rng.Float64() < g.readShare
-		switch register := g.rng.IntN(4) == 0; {
-		case register:
+		isRead := g.rng.Float64() < g.readShare
+		switch onRegister := g.rng.IntN(4) == 0; {
+		case onRegister:
 			key := g.registers.key(g.registers.pick())
 			steps = append(steps, payload.Step{F: "r", Key: key})
-			if !read {
+			if !isRead {
 				steps = append(steps, payload.Step{F: "w", Key: key, Value: g.nextValue()})
 			}
-		case read:
+		case isRead:
 			steps = append(steps, payload.Step{F: "r", Key: g.randomListKey()})
 		default:
 			key, v := g.newElement()
@@ -173,10 +173,10 @@ func (g *appendOps) Final() []history.Op {
 
 // Do implements [Workload].
 func (Append) Do(ctx context.Context, conn sut.Conn, op history.Op) history.Op {
-	_, native := doerOf(conn, "append")
+	_, isNative := doerOf(conn, "append")
 	switch op.F {
 	case "read":
-		if native {
+		if isNative {
 			response, err := txnByClient(ctx, conn, []payload.Step{{F: "r", Key: op.Key}})
 			if err != nil {
 				return Complete(op, true, nil, err)
@@ -186,16 +186,16 @@ func (Append) Do(ctx context.Context, conn sut.Conn, op history.Op) history.Op {
 		v, err := conn.(sut.KV).Get(ctx, op.Key)
 		return Complete(op, true, storedJSON(op.Key, v), err)
 	case "append":
-		if a, ok := asCapability[sut.Appender](conn, sut.AbleAppend); ok && !native {
+		if a, ok := asCapability[sut.Appender](conn, sut.AbleAppend); ok && !isNative {
 			return Complete(op, false, nil, a.Append(ctx, op.Key, string(op.Value)+" "))
 		}
-		do := compareAndWrite
-		if native {
-			do = txnByClient
+		execute := compareAndWrite
+		if isNative {
+			execute = txnByClient
 		} else if hasOnlyPlainTxns(conn) {
-			do = sendAsTxn
+			execute = sendAsTxn
 		}
-		_, err := do(ctx, conn, []payload.Step{{F: "append", Key: op.Key, Value: op.Value}})
+		_, err := execute(ctx, conn, []payload.Step{{F: "append", Key: op.Key, Value: op.Value}})
 		return Complete(op, false, nil, err)
 	case "txn":
 		return transact(ctx, conn, op)
@@ -217,21 +217,21 @@ func transact(ctx context.Context, conn sut.Conn, op history.Op) history.Op {
 		n, _ := strconv.ParseInt(string(s.Value), 10, 64) // null counts as 0
 		sum += n
 	}
-	do := sendAsTxn
+	execute := sendAsTxn
 	send := func(conn sut.Conn) history.Op {
-		response, err := do(ctx, conn, steps)
+		response, err := execute(ctx, conn, steps)
 		return Complete(op, readOnly, response, err)
 	}
-	_, native := doerOf(conn, "append")
-	appends := sut.Can(conn, sut.AbleAppend)
-	retries := sut.Can(conn, sut.AbleRetry)
+	_, isNative := doerOf(conn, "append")
+	canAppend := sut.Can(conn, sut.AbleAppend)
+	canRetry := sut.Can(conn, sut.AbleRetry)
 	prefersConditional := sum%4 == 1 && !payload.MustFail(steps)
 	switch {
-	case native:
-		do = txnByClient
-	case !hasOnlyPlainTxns(conn) && (!appends || prefersConditional):
-		do = compareAndWrite
-	case retries && sum%4 == 2:
+	case isNative:
+		execute = txnByClient
+	case !hasOnlyPlainTxns(conn) && (!canAppend || prefersConditional):
+		execute = compareAndWrite
+	case canRetry && sum%4 == 2:
 		return sendTwice(ctx, conn, op, send)
 	}
 	return send(conn)

@@ -23,7 +23,7 @@ var bankOrderChecker = opcheck.Checker{ID: "snapshots", Evidence: check.FinalRea
 
 func checkTransfers(_ context.Context, ev *opcheck.Evaluation) (untested string, err error) {
 	txns := make([]txn.Txn, 0, len(ev.Calls))
-	byID := map[string]int{} // transfers whose writes are not in the history
+	unrecordedByID := map[string]int{} // transfers whose writes are not in the history
 	for c := range ev.All() {
 		t := models.TxnDuring(&c.Call)
 		value := c.Begin.Value
@@ -46,25 +46,25 @@ func checkTransfers(_ context.Context, ev *opcheck.Evaluation) (untested string,
 			if err := json.Unmarshal(value, &tr); err != nil || t.Fate == txn.Committed {
 				return "", c.Errorf("a bank has no %s of %.60s", c.Begin.F, value)
 			}
-			byID[strconv.Itoa(tr.ID)] = len(txns)
+			unrecordedByID[strconv.Itoa(tr.ID)] = len(txns)
 		}
 		txns = append(txns, t)
 	}
-	inferWrites(txns, byID)
+	inferWrites(txns, unrecordedByID)
 	promised := txn.Consistency(ev.Promises.Consistency)
 	if !promised.IsStrict() {
 		ev.Result.Property = "transfers and snapshots of all accounts are " + string(promised)
-		ev.Result.Term = ev.Result.Property // the term for the name of the checker is the strict promise
+		ev.Result.Term = ev.Result.Property // the default term would claim the strict guarantee
 	}
 	return models.CheckDependencies(ev, promised, ev.Calls, txns), nil
 }
 
 // inferWrites adds the writes of transfers that left no record of them, taken from the reads that
 // returned these writes. It also marks a transfer without a response as committed if a read
-// returned what it wrote and its own reads are known. byID maps the ID of each transfer without
-// recorded writes to its index in txns.
-func inferWrites(txns []txn.Txn, byID map[string]int) {
-	writer := map[[2]string]int{}
+// returned what it wrote and its own reads are known. unrecordedByID maps the ID of each transfer
+// without recorded writes to its index in txns.
+func inferWrites(txns []txn.Txn, unrecordedByID map[string]int) {
+	writerOf := map[[2]string]int{}
 	var readers []int
 	for i := range txns {
 		if txns[i].Fate != txn.Aborted {
@@ -72,7 +72,7 @@ func inferWrites(txns []txn.Txn, byID map[string]int) {
 		}
 		for _, s := range txns[i].Steps {
 			if s.Kind == txn.Write {
-				writer[[2]string{s.Key, s.Value}] = i
+				writerOf[[2]string{s.Key, s.Value}] = i
 			}
 		}
 	}
@@ -81,15 +81,15 @@ func inferWrites(txns []txn.Txn, byID map[string]int) {
 			if s.Kind != txn.Read || len(s.Values) == 0 {
 				continue
 			}
-			at, known := writer[[2]string{s.Key, s.Values[0]}]
+			writerIndex, hasWriter := writerOf[[2]string{s.Key, s.Values[0]}]
 			// A stored value has the form "balance:id", or "token:holder" for the lock workload.
 			id := strings.Split(strings.Trim(s.Values[0], `"`)+":", ":")[1]
-			if unrecorded, isUnrecorded := byID[id]; !known && isUnrecorded {
+			if unrecorded, isUnrecorded := unrecordedByID[id]; !hasWriter && isUnrecorded {
 				write := txn.Step{Kind: txn.Write, Key: s.Key, Value: s.Values[0]}
 				txns[unrecorded].Steps = append(txns[unrecorded].Steps, write)
-				writer[[2]string{s.Key, s.Values[0]}] = unrecorded
-			} else if known && txns[at].Fate == txn.Open && hasKnownReads(&txns[at]) {
-				txns[at].Fate = txn.Committed
+				writerOf[[2]string{s.Key, s.Values[0]}] = unrecorded
+			} else if hasWriter && txns[writerIndex].Fate == txn.Open && hasKnownReads(&txns[writerIndex]) {
+				txns[writerIndex].Fate = txn.Committed
 			}
 		}
 	}

@@ -143,13 +143,13 @@ const attemptTimeout = 500 * time.Millisecond
 // addOnce sends an increment until it is answered, and then once more. The first response stays
 // valid whatever happens to the second request.
 func addOnce(ctx context.Context, conn sut.Conn, op history.Op) (any, error) {
-	var view sut.Conn
+	var retryConn sut.Conn
 	var request string
 	var err error
 	if r, ok := conn.(sut.Repeater); ok && string(op.Value) == lateRetryArg {
-		view, request, err = r.Lasting(ctx)
+		retryConn, request, err = r.Lasting(ctx)
 	} else {
-		view, err = conn.(sut.Retrier).Once(ctx)
+		retryConn, err = conn.(sut.Retrier).Once(ctx)
 	}
 	if err != nil {
 		return nil, sut.Failed(err)
@@ -157,7 +157,7 @@ func addOnce(ctx context.Context, conn sut.Conn, op history.Op) (any, error) {
 	send := func() (int64, error) {
 		ctx, cancel := context.WithTimeout(ctx, attemptTimeout)
 		defer cancel()
-		return view.(sut.Incrementer).Increment(ctx, op.Key, 1)
+		return retryConn.(sut.Incrementer).Increment(ctx, op.Key, 1)
 	}
 	maybeApplied := false // an attempt may have had an effect
 	for {
@@ -191,11 +191,11 @@ func addAgain(ctx context.Context, conn sut.Conn, op history.Op) (any, error) {
 	if err := json.Unmarshal(op.Value, &first); err != nil {
 		return nil, err
 	}
-	view, err := conn.(sut.Repeater).Repeat(first.Request)
+	retryConn, err := conn.(sut.Repeater).Repeat(first.Request)
 	if err != nil {
 		return nil, err
 	}
-	return view.(sut.Incrementer).Increment(ctx, op.Key, 1)
+	return retryConn.(sut.Incrementer).Increment(ctx, op.Key, 1)
 }
 
 // Retry is the counter with requests that are sent more than once.
@@ -233,8 +233,8 @@ type counterOps struct {
 	workingSet
 	addFunction string // "add" or "add-once"
 
-	// retryRNG decides when increments are repeated; it is nil for [Counter]. It is separate from rng
-	// because its use depends on when operations end.
+	// retryRNG decides when increments are repeated; it is nil for [Counter]. Its use depends on when
+	// operations end, so sharing rng would make the other random choices depend on timing.
 	retryRNG *rand.Rand
 	lastNode string // the node that carried out the latest increment
 	repeats  []pendingRepeat
@@ -283,8 +283,8 @@ func (g *counterOps) Update(done history.Op) {
 // dueRepeat returns an increment that is due to be sent again. The operation names no node, because
 // a client that switches nodes loses its connection and its session.
 func (g *counterOps) dueRepeat(now time.Duration) (history.Op, bool) {
-	i := slices.IndexFunc(g.repeats, func(a pendingRepeat) bool {
-		return now >= a.due && (a.Node != g.lastNode || now >= a.due+otherNodeLimit)
+	i := slices.IndexFunc(g.repeats, func(r pendingRepeat) bool {
+		return now >= r.due && (r.Node != g.lastNode || now >= r.due+otherNodeLimit)
 	})
 	if i < 0 {
 		return history.Op{}, false

@@ -61,80 +61,81 @@ type counterStats struct {
 }
 
 func checkCounters(_ context.Context, ev *opcheck.Evaluation) (untested string, err error) {
-	f := counterStats{Classes: ev.Classes}
+	stats := counterStats{Classes: ev.Classes}
 	var counters opcheck.ByKey[counter]
 	for c := range ev.All() {
-		if err := counters.Of(c.Begin.Key).add(ev, c, &f); err != nil {
+		if err := counters.Of(c.Begin.Key).add(ev, c, &stats); err != nil {
 			return "", c.Errorf("%w", err)
 		}
 	}
-	for _, k := range counters.All {
-		k.check(ev, &f)
+	for _, ctr := range counters.All {
+		ctr.check(ev, &stats)
 	}
 	slices.SortStableFunc(ev.Result.Findings, func(a, b check.Finding) int {
 		return cmp.Compare(a.Time, b.Time)
 	})
-	f.Operations, f.Counters = len(ev.Calls), len(counters.All)
+	stats.Operations, stats.Counters = len(ev.Calls), len(counters.All)
 	ev.Result.Summary = fmt.Sprintf("%s on %s; %s, %d retried, %d without a response (%d of those "+
-		"were seen to take effect)", phrase.Count(f.Operations, "operation"),
-		phrase.Count(f.Counters, "counter"), phrase.Count(f.Increments, "increment"), f.Retries,
-		f.Indeterminate, f.Applied)
-	ev.Result.Details = payload.JSON(f)
-	if f.Increments == 0 {
+		"were seen to take effect)", phrase.Count(stats.Operations, "operation"),
+		phrase.Count(stats.Counters, "counter"), phrase.Count(stats.Increments, "increment"),
+		stats.Retries,
+		stats.Indeterminate, stats.Applied)
+	ev.Result.Details = payload.JSON(stats)
+	if stats.Increments == 0 {
 		untested = ev.Untested(errNoIncrement)
 	}
 	return untested, nil
 }
 
 // add records an operation, and reports the violations that its response shows on its own.
-func (k *counter) add(ev *opcheck.Evaluation, c *opcheck.Operation, f *counterStats) error {
-	s := observation{Operation: c, isIncrement: c.Begin.F != "read"}
+func (ctr *counter) add(ev *opcheck.Evaluation, c *opcheck.Operation, stats *counterStats) error {
+	obs := observation{Operation: c, isIncrement: c.Begin.F != "read"}
 	switch {
 	case c.Begin.F == "add-again":
 		if c.Outcome != history.Ok {
 			return nil
 		}
-		f.LateRetries++
+		stats.LateRetries++
 		return checkLateRetry(ev, c)
 	case c.Begin.F != "read" && c.Begin.F != "add" && c.Begin.F != "add-once":
 		return fmt.Errorf("a counter has no function %q", c.Begin.F)
-	case c.Outcome != history.Ok && !s.isIncrement:
+	case c.Outcome != history.Ok && !obs.isIncrement:
 		return nil
 	case c.Outcome == history.Fail:
-		k.refused = append(k.refused, c)
+		ctr.refused = append(ctr.refused, c)
 		return nil
 	case c.Outcome == history.Info:
-		k.indeterminate = append(k.indeterminate, c)
-		f.Indeterminate++
+		ctr.indeterminate = append(ctr.indeterminate, c)
+		stats.Indeterminate++
 		return nil
 	}
 	var response addOnceResult
 	into := any(&response.Value)
 	if c.Begin.F == "add-once" {
 		into = &response
-		f.Retries++
+		stats.Retries++
 	}
 	if json.Unmarshal(c.Response, into) != nil {
 		ev.ReportWrong(class.Garbage, c, nil, "a number", "%s returned %s instead of a number.",
-			s.subject(),
+			obs.subject(),
 			opcheck.Short(c.Response))
 		return nil //nolint:nilerr // it is a finding
 	}
 	if response.Again != nil {
 		ev.ReportWrong(class.AppliedTwice, c, nil, fmt.Sprint(response.Value, " both times"),
 			"%s returned %d, but a retry of the same request returned %d instead of %[2]d again.",
-			s.subject(), response.Value, *response.Again)
+			obs.subject(), response.Value, *response.Again)
 	}
 	if response.Garbage != "" {
 		ev.ReportWrong(class.Garbage, c, nil, fmt.Sprint(response.Value, " both times"),
 			"%s returned %d, but a retry of the same request got an unreadable response.\n  %.100q",
-			s.subject(), response.Value, response.Garbage)
+			obs.subject(), response.Value, response.Garbage)
 	}
-	if s.isIncrement {
-		f.Increments++
+	if obs.isIncrement {
+		stats.Increments++
 	}
-	s.value = response.Value
-	k.observed = append(k.observed, s)
+	obs.value = response.Value
+	ctr.observed = append(ctr.observed, obs)
 	return nil
 }
 
@@ -155,65 +156,65 @@ func checkLateRetry(ev *opcheck.Evaluation, c *opcheck.Operation) error {
 }
 
 // check checks one counter, see [counterChecker].
-func (k *counter) check(ev *opcheck.Evaluation, f *counterStats) {
+func (ctr *counter) check(ev *opcheck.Evaluation, stats *counterStats) {
 	// This is the only possible order; at equal values the increment comes first.
-	slices.SortStableFunc(k.observed, func(a, b observation) int {
+	slices.SortStableFunc(ctr.observed, func(a, b observation) int {
 		return cmp.Or(cmp.Compare(a.value, b.value), cmp.Compare(incrementsFirst(a), incrementsFirst(b)),
 			cmp.Compare(a.To, b.To))
 	})
 	incrementByValue := map[int64]*opcheck.Operation{} // by value, the increment that returned it
 	// of the previous observations, the last to begin
-	var latest *observation
-	for i := range k.observed {
-		s := &k.observed[i]
-		if s.value < 0 || s.isIncrement && s.value < 1 {
-			ev.ReportWrong(class.PhantomValue, s.Operation, nil, s.expectedAfter(0),
-				"%s returned %d, although the counter starts at 0 and each increment adds 1.", s.subject(),
-				s.value)
+	var lastBegun *observation
+	for i := range ctr.observed {
+		obs := &ctr.observed[i]
+		if obs.value < 0 || obs.isIncrement && obs.value < 1 {
+			ev.ReportWrong(class.PhantomValue, obs.Operation, nil, obs.expectedAfter(0),
+				"%s returned %d, although the counter starts at 0 and each increment adds 1.", obs.subject(),
+				obs.value)
 			continue
 		}
-		if other := incrementByValue[s.value]; s.isIncrement && other != nil {
-			ev.ReportWrong(class.AppliedOver, s.Operation, []*opcheck.Operation{s.Operation, other},
-				fmt.Sprint("a value other than ", s.value),
+		if other := incrementByValue[obs.value]; obs.isIncrement && other != nil {
+			ev.ReportWrong(class.AppliedOver, obs.Operation, []*opcheck.Operation{obs.Operation, other},
+				fmt.Sprint("a value other than ", obs.value),
 				"Two increments%s both returned %d instead of different counts, so an increment was lost.",
-				s.KeyPhrase("of"),
-				s.value)
-		} else if s.isIncrement {
-			incrementByValue[s.value] = s.Operation
+				obs.KeyPhrase("of"),
+				obs.value)
+		} else if obs.isIncrement {
+			incrementByValue[obs.value] = obs.Operation
 		}
-		if latest != nil && s.To < latest.From {
-			ev.ReportWrong(class.OutOfOrder, latest.Operation,
-				[]*opcheck.Operation{latest.Operation, s.Operation},
-				latest.expectedAfter(s.value),
+		if lastBegun != nil && obs.To < lastBegun.From {
+			ev.ReportWrong(class.OutOfOrder, lastBegun.Operation,
+				[]*opcheck.Operation{lastBegun.Operation, obs.Operation},
+				lastBegun.expectedAfter(obs.value),
 				"%s returned %d, although %s had reported a count of %d before this request began.",
-				latest.subject(), latest.value, s.Server(), s.value)
+				lastBegun.subject(), lastBegun.value, obs.Server(), obs.value)
 		}
-		if latest == nil || s.From > latest.From {
-			latest = s
+		if lastBegun == nil || obs.From > lastBegun.From {
+			lastBegun = obs
 		}
 	}
-	k.assignGaps(incrementByValue, ev, f)
+	ctr.assignGaps(incrementByValue, ev, stats)
 }
 
 // incrementsFirst sorts increments before reads.
-func incrementsFirst(s observation) int {
-	if s.isIncrement {
+func incrementsFirst(obs observation) int {
+	if obs.isIncrement {
 		return 0
 	}
 	return 1
 }
 
 // subject names the operation at the beginning of a sentence.
-func (s *observation) subject() string {
-	if s.isIncrement {
-		return "An increment" + s.KeyPhrase("of")
+func (obs *observation) subject() string {
+	if obs.isIncrement {
+		return "An increment" + obs.KeyPhrase("of")
 	}
-	return "A read" + s.KeyPhrase("of")
+	return "A read" + obs.KeyPhrase("of")
 }
 
 // expectedAfter says what the operation must return once the counter has reached count.
-func (s *observation) expectedAfter(count int64) string {
-	if s.isIncrement {
+func (obs *observation) expectedAfter(count int64) string {
+	if obs.isIncrement {
 		count++
 	}
 	return fmt.Sprint(count, " or more")
@@ -222,76 +223,76 @@ func (s *observation) expectedAfter(count int64) string {
 // assignGaps accounts for the counts that no acknowledged increment returned. Each such count must
 // come from an increment without a response, so the smallest count is assigned to the increment
 // that began first, and so on. incrementByValue holds the acknowledged increments.
-func (k *counter) assignGaps(
-	incrementByValue map[int64]*opcheck.Operation, ev *opcheck.Evaluation, f *counterStats,
+func (ctr *counter) assignGaps(
+	incrementByValue map[int64]*opcheck.Operation, ev *opcheck.Evaluation, stats *counterStats,
 ) {
-	slices.SortFunc(k.indeterminate,
+	slices.SortFunc(ctr.indeterminate,
 		func(a, b *opcheck.Operation) int { return cmp.Compare(a.From, b.From) })
-	used := 0
+	assigned := 0
 	// A sighting is the first time at which a value or a larger value was seen, and the operation that
 	// saw it.
 	type sighting struct {
 		at time.Duration
 		by *observation
 	}
-	first := make([]sighting, len(k.observed))
-	for i := len(k.observed) - 1; i >= 0; i-- {
-		first[i] = sighting{k.observed[i].To, &k.observed[i]}
-		if i+1 < len(k.observed) && first[i+1].at < first[i].at {
-			first[i] = first[i+1]
+	sightings := make([]sighting, len(ctr.observed))
+	for i := len(ctr.observed) - 1; i >= 0; i-- {
+		sightings[i] = sighting{ctr.observed[i].To, &ctr.observed[i]}
+		if i+1 < len(ctr.observed) && sightings[i+1].at < sightings[i].at {
+			sightings[i] = sightings[i+1]
 		}
 	}
 	value := int64(0)
-	for i := range k.observed {
-		for ; value < k.observed[i].value; value++ {
+	for i := range ctr.observed {
+		for ; value < ctr.observed[i].value; value++ {
 			if incrementByValue[value+1] != nil {
 				continue
 			}
-			s := first[i]
-			if used == len(k.indeterminate) || k.indeterminate[used].From > s.at {
-				k.reportExcess(ev, i, value+1, s.by)
+			obs := sightings[i]
+			if assigned == len(ctr.indeterminate) || ctr.indeterminate[assigned].From > obs.at {
+				ctr.reportExcess(ev, i, value+1, obs.by)
 				return
 			}
-			used++
+			assigned++
 		}
 	}
-	f.Applied += used
+	stats.Applied += assigned
 }
 
 // maxSuspects is the number of increments that a finding of an excess cites.
 const maxSuspects = 3
 
-// reportExcess reports that the counter reached the value unexplained, although no increment is
-// left that could have produced it. seen is the first observation of that value or a larger one.
-// k.observed[:next] are the observations of lower values. An increment that was in progress must
-// have been applied twice, or applied despite being refused. The finding cites the slowest of these
-// increments, since a request that is sent again takes longer.
-func (k *counter) reportExcess(
-	ev *opcheck.Evaluation, next int, unexplained int64, seen *observation,
+// reportExcess reports a count, unexplained, that no remaining increment can have produced. witness
+// is the first observation of that value or a larger one. k.observed[:next] are the observations of
+// lower values. An increment that was in progress must have been applied twice, or applied despite
+// being refused. The finding cites the slowest of these increments, since a request that is sent
+// again takes longer.
+func (ctr *counter) reportExcess(
+	ev *opcheck.Evaluation, next int, unexplained int64, witness *observation,
 ) {
-	since := time.Duration(0) // the counter was lower until then, at least
-	for _, s := range k.observed[:next] {
-		since = max(since, s.From)
+	lowerUntil := time.Duration(0) // the counter was lower until then, at least
+	for _, obs := range ctr.observed[:next] {
+		lowerUntil = max(lowerUntil, obs.From)
 	}
-	suspects := slices.Concat(k.indeterminate, k.refused)
-	for _, s := range k.observed {
-		if s.isIncrement {
-			suspects = append(suspects, s.Operation)
+	suspects := slices.Concat(ctr.indeterminate, ctr.refused)
+	for _, obs := range ctr.observed {
+		if obs.isIncrement {
+			suspects = append(suspects, obs.Operation)
 		}
 	}
-	ended := func(c *opcheck.Operation) time.Duration { return ev.History.Ended(&c.Call) }
+	endOf := func(c *opcheck.Operation) time.Duration { return ev.History.Ended(&c.Call) }
 	suspects = slices.DeleteFunc(suspects, func(c *opcheck.Operation) bool {
-		return c.From > seen.To || ended(c) < since && c.Outcome != history.Info
+		return c.From > witness.To || endOf(c) < lowerUntil && c.Outcome != history.Info
 	})
 	slices.SortStableFunc(suspects, func(a, b *opcheck.Operation) int {
-		return cmp.Or(cmp.Compare(min(ended(b), since), min(ended(a), since)),
-			cmp.Compare(ended(b)-b.From, ended(a)-a.From))
+		return cmp.Or(cmp.Compare(min(endOf(b), lowerUntil), min(endOf(a), lowerUntil)),
+			cmp.Compare(endOf(b)-b.From, endOf(a)-a.From))
 	})
 	text := fmt.Sprintf("%s returned %d, although no increment accounts for the step from %d to "+
 		"%d.\nThe counter reached %d, which is %d more than the increments can explain.",
-		seen.subject(),
-		seen.value, unexplained-1, unexplained, k.observed[next].value,
-		k.observed[next].value-unexplained+1)
+		witness.subject(),
+		witness.value, unexplained-1, unexplained, ctr.observed[next].value,
+		ctr.observed[next].value-unexplained+1)
 	if len(suspects) > 0 {
 		text += fmt.Sprintf("\nProbably an increment was applied twice, or a rejected increment was "+
 			"applied. The store was handling %s around that time.", phrase.Count(len(suspects),
@@ -301,12 +302,12 @@ func (k *counter) reportExcess(
 		text += fmt.Sprintf(" The %d slowest are listed.", maxSuspects)
 	}
 	proof := suspects[:min(len(suspects), maxSuspects)]
-	if !slices.Contains(proof, seen.Operation) {
-		proof = append(proof, seen.Operation)
+	if !slices.Contains(proof, witness.Operation) {
+		proof = append(proof, witness.Operation)
 	}
 	expected := "" // unknown if other operations returned values in between
-	if seen.value == k.observed[next].value {
-		expected = fmt.Sprint("less than ", seen.value)
+	if witness.value == ctr.observed[next].value {
+		expected = fmt.Sprint("less than ", witness.value)
 	}
-	ev.ReportWrong(class.AppliedTwiceOrFromNowhere, seen.Operation, proof, expected, "%s", text)
+	ev.ReportWrong(class.AppliedTwiceOrFromNowhere, witness.Operation, proof, expected, "%s", text)
 }

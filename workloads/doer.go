@@ -70,7 +70,8 @@ func txnByClient(
 		if s.F == "r" {
 			s.Value = response[i].Value
 		}
-		if response[i] = s; isList(s.Key) && string(s.Value) == "null" {
+		response[i] = s
+		if isList(s.Key) && string(s.Value) == "null" {
 			response[i].Value = json.RawMessage("[]")
 		}
 	}

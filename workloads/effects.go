@@ -31,9 +31,9 @@ func txnEffect(steps []payload.Step, outcome history.Type) []check.Effect {
 		outcome = history.Fail
 	}
 	effect := check.Effect{Outcome: outcome}
-	at := map[string]int{} // the index of the change in d.Made, by key
+	changeIndex := map[string]int{} // the index of the change in effect.Made, by key
 	for _, s := range steps {
-		i, written := at[s.Key]
+		i, written := changeIndex[s.Key]
 		switch {
 		case s.F == "r" && !written && outcome == history.Ok:
 			effect.Saw = append(effect.Saw, check.Text{Key: s.Key, Text: storedAs(s.Key, s.Value)})
@@ -43,11 +43,11 @@ func txnEffect(steps []payload.Step, outcome history.Type) []check.Effect {
 		case written:
 			effect.Made[i].Text.Text += string(s.Value) + " "
 		case s.F == "w":
-			at[s.Key] = len(effect.Made)
+			changeIndex[s.Key] = len(effect.Made)
 			effect.Made = append(effect.Made,
 				writeEffect(s.Key, storedText(s.Value), check.Wrote, outcome)[0].Made...)
 		default:
-			at[s.Key] = len(effect.Made)
+			changeIndex[s.Key] = len(effect.Made)
 			effect.Made = append(effect.Made,
 				writeEffect(s.Key, string(s.Value)+" ", check.Added, outcome)[0].Made...)
 		}

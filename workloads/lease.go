@@ -113,8 +113,8 @@ func (g *leaseOps) Next(now time.Duration, _ int) (history.Op, generator.State) 
 	}
 	// Read one of the newest keys: the keys of the held leases, and as many keys whose leases have
 	// ended.
-	back := g.rng.IntN(min(2*g.n, int(g.lastNumber)))
-	return history.Op{F: "read", Key: g.key(int(g.lastNumber) - 1 - back)}, generator.Ready
+	age := g.rng.IntN(min(2*g.n, int(g.lastNumber)))
+	return history.Op{F: "read", Key: g.key(int(g.lastNumber) - 1 - age)}, generator.Ready
 }
 
 // probeOp returns a grant, or an operation on the first lease. A caller that needs a certain

@@ -33,8 +33,8 @@ var leaseChecker = opcheck.Checker{ID: "lease", Evidence: check.FinalReads,
 type leaseHistory struct {
 	grant *opcheck.Operation
 	ttl   time.Duration // 0 if the grant got no response
-	// found are the operations that found the lease or its key. missed are the operations that did not
-	// find it, or that revoked it.
+	// sawLease holds the operations that found the lease or its key. sawEnd holds the operations that
+	// did not find it, or that revoked it.
 	sawLease, sawEnd []*opcheck.Operation
 	// renewals and revokes are the operations of these kinds that may have happened.
 	renewals, revokes []*opcheck.Operation
@@ -88,7 +88,8 @@ func (l *leaseHistory) add(c *opcheck.Operation) error {
 		if l.grant != nil {
 			return fmt.Errorf("%s gets a second lease", c.Begin.Key)
 		}
-		if l.grant = c; c.Outcome != history.Ok {
+		l.grant = c
+		if c.Outcome != history.Ok {
 			return nil
 		}
 		var g grant
@@ -124,12 +125,12 @@ func (l *leaseHistory) add(c *opcheck.Operation) error {
 // endWitness returns the earliest-ending operation that proves that the lease had ended, or nil.
 // Such an operation missed or revoked the lease after another operation had found it.
 func (l *leaseHistory) endWitness() (first *opcheck.Operation) {
-	exists := history.Never
+	existedBy := history.Never
 	for _, c := range l.sawLease {
-		exists = min(exists, c.To)
+		existedBy = min(existedBy, c.To)
 	}
 	for _, c := range l.sawEnd {
-		if c.From > exists && (first == nil || c.To < first.To) {
+		if c.From > existedBy && (first == nil || c.To < first.To) {
 			first = c
 		}
 	}

@@ -128,12 +128,12 @@ var lockKeyPrefixes = [...]string{lockPrefix, fencedPrefix, unfencedPrefix}
 
 // Next implements [generator.Generator].
 func (g *lockOps) Next(time.Duration, int) (history.Op, generator.State) {
-	i := strings.TrimPrefix(g.key(g.pick()), g.prefix)
+	suffix := strings.TrimPrefix(g.key(g.pick()), g.prefix)
 	if g.rng.Float64() < g.readShare {
-		key := lockKeyPrefixes[g.rng.IntN(len(lockKeyPrefixes))] + i
+		key := lockKeyPrefixes[g.rng.IntN(len(lockKeyPrefixes))] + suffix
 		return history.Op{F: "read", Key: key}, generator.Ready
 	}
-	return history.Op{F: "hold", Key: lockPrefix + i, Value: g.nextValue()}, generator.Ready
+	return history.Op{F: "hold", Key: lockPrefix + suffix, Value: g.nextValue()}, generator.Ready
 }
 
 // Final implements [Operations].
@@ -213,10 +213,10 @@ func hold(ctx context.Context, conn sut.Conn, op history.Op) history.Op {
 	if time.Now().UnixNano() < end {
 		return Complete(op, false, nil, sut.Failed(errors.New("the lock is held")))
 	}
-	until := time.Now().Add(lockLease)
+	leaseEnd := time.Now().Add(lockLease)
 	h := holdResult{Token: token + 1}
 	h.Lock = replaceIfUnchanged(ctx, conn, lock, v,
-		fmt.Sprintf("%d:%d:%d", h.Token, id, until.UnixNano()))
+		fmt.Sprintf("%d:%d:%d", h.Token, id, leaseEnd.UnixNano()))
 	switch h.Lock.Outcome {
 	case "refused":
 		return Complete(op, false, nil, sut.Failed(errChanged))
@@ -228,7 +228,7 @@ func hold(ctx context.Context, conn sut.Conn, op history.Op) history.Op {
 		wait.Sleep(ctx, holderPause)
 	}
 	h.writeGuardedKeys(ctx, conn, suffix, id)
-	h.Lapsed = time.Now().After(until)
+	h.Lapsed = time.Now().After(leaseEnd)
 	heldValue := sut.Value{Data: h.Lock.Wrote, Present: true}
 	release := replaceIfUnchanged(ctx, conn, lock, heldValue, fmt.Sprintf("%d:%d:0", h.Token, id))
 	h.Released = &release
@@ -237,18 +237,18 @@ func hold(ctx context.Context, conn sut.Conn, op history.Op) history.Op {
 
 // writeGuardedKeys writes to the two guarded keys: to the first key only if the token there is
 // older, to the second key without a check.
-func (h *holdResult) writeGuardedKeys(ctx context.Context, conn sut.Conn, key string, id int) {
+func (h *holdResult) writeGuardedKeys(ctx context.Context, conn sut.Conn, suffix string, id int) {
 	text := fmt.Sprintf("%d:%d", h.Token, id)
-	if v, err := conn.(sut.KV).Get(ctx, fencedPrefix+key); err == nil {
+	if v, err := conn.(sut.KV).Get(ctx, fencedPrefix+suffix); err == nil {
 		c := keyChange{Found: textOf(v), Outcome: "refused"}
 		if token, _ := parseLockValue(c.Found); token < h.Token {
-			c = replaceIfUnchanged(ctx, conn, fencedPrefix+key, v, text)
+			c = replaceIfUnchanged(ctx, conn, fencedPrefix+suffix, v, text)
 		}
 		h.Fenced = &c
 	}
-	if v, err := conn.(sut.KV).Get(ctx, unfencedPrefix+key); err == nil {
+	if v, err := conn.(sut.KV).Get(ctx, unfencedPrefix+suffix); err == nil {
 		c := keyChange{Found: textOf(v), Wrote: text, Outcome: "written"}
-		if err := conn.(sut.KV).Put(ctx, unfencedPrefix+key, text); err != nil {
+		if err := conn.(sut.KV).Put(ctx, unfencedPrefix+suffix, text); err != nil {
 			c.Outcome = "unknown"
 		}
 		h.Unfenced = &c

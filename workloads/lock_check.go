@@ -34,8 +34,8 @@ type lockEvaluation struct {
 	txnCalls []history.Call // the call of the transaction at the same index
 	txns     []txn.Txn
 	// by holder, the index in txns of a hold without a response
-	byID   map[string]int
-	tokens map[[2]string]*opcheck.Operation // by lock and token, the hold that got the token
+	unrecordedByID map[string]int
+	tokens         map[[2]string]*opcheck.Operation // by lock and token, the hold that got the token
 
 	holds              int // successful holds
 	lapsedHolds        int // holds that outlasted their lease
@@ -43,15 +43,15 @@ type lockEvaluation struct {
 	unfencedOverwrites int // writes to the unfenced key that replaced a newer write
 }
 
-func checkLocks(_ context.Context, all *opcheck.Evaluation) (untested string, err error) {
-	ev := &lockEvaluation{Evaluation: all, byID: map[string]int{},
+func checkLocks(_ context.Context, base *opcheck.Evaluation) (untested string, err error) {
+	ev := &lockEvaluation{Evaluation: base, unrecordedByID: map[string]int{},
 		tokens: map[[2]string]*opcheck.Operation{}}
 	for c := range ev.All() {
 		if err := ev.decode(c); err != nil {
 			return "", c.Errorf("%w", err)
 		}
 	}
-	inferWrites(ev.txns, ev.byID)
+	inferWrites(ev.txns, ev.unrecordedByID)
 	untested = models.CheckDependencies(ev.Evaluation, txn.StrictSerializable, ev.txnCalls, ev.txns)
 	ev.Result.Summary = fmt.Sprintf("locks were held %s, %d of them past the lease; fencing "+
 		"tokens blocked %s; on the unfenced key, %s overwrote a newer write",
@@ -85,7 +85,7 @@ func (ev *lockEvaluation) decode(c *opcheck.Operation) error {
 		if c.Outcome == history.Ok {
 			return fmt.Errorf("%.60s is not an answer to a hold", c.Response)
 		}
-		ev.byID[string(c.Begin.Value)] = len(ev.txns)
+		ev.unrecordedByID[string(c.Begin.Value)] = len(ev.txns)
 		ev.addTxn(c, history.Info)
 		return nil
 	}
@@ -121,36 +121,36 @@ func (ev *lockEvaluation) addChange(c *opcheck.Operation, key string, ch *keyCha
 }
 
 // checkHold records the writes of a successful hold, and checks its fencing token.
-func (ev *lockEvaluation) checkHold(c *opcheck.Operation, a *holdResult) {
+func (ev *lockEvaluation) checkHold(c *opcheck.Operation, result *holdResult) {
 	ev.holds++
-	ev.addChange(c, fencedPrefix+strings.TrimPrefix(c.Begin.Key, lockPrefix), a.Fenced)
-	ev.addChange(c, c.Begin.Key, a.Released)
-	if a.Lapsed {
+	ev.addChange(c, fencedPrefix+strings.TrimPrefix(c.Begin.Key, lockPrefix), result.Fenced)
+	ev.addChange(c, c.Begin.Key, result.Released)
+	if result.Lapsed {
 		ev.lapsedHolds++
 	}
-	token := [2]string{c.Begin.Key, fmt.Sprint(a.Token)}
+	token := [2]string{c.Begin.Key, fmt.Sprint(result.Token)}
 	if other, twice := ev.tokens[token]; twice {
 		f := opcheck.FindingOf(class.OneTokenForTwo, c, []*opcheck.Operation{c, other},
 			"Two holders%s both got the fencing token %d, although each must get a new token.",
-			c.KeyPhrase("of"), a.Token)
+			c.KeyPhrase("of"), result.Token)
 		ev.Result.Findings = append(ev.Result.Findings, c.MarkWrong(f, "a new token"))
 	}
 	ev.tokens[token] = c
-	if a.Fenced != nil {
-		found, _ := parseLockValue(a.Fenced.Found)
+	if result.Fenced != nil {
+		foundToken, _ := parseLockValue(result.Fenced.Found)
 		switch {
-		case a.Fenced.Outcome == "written" && found > a.Token:
+		case result.Fenced.Outcome == "written" && foundToken > result.Token:
 			f := opcheck.FindingOf(class.OldTokenAccepted, c, nil, "A holder%s with fencing token %d "+
 				"overwrote a write with the newer token %d, instead of being rejected.", c.KeyPhrase("of"),
-				a.Token,
-				found)
+				result.Token,
+				foundToken)
 			ev.Result.Findings = append(ev.Result.Findings, c.MarkWrong(f, "a rejected write"))
-		case a.Fenced.Outcome == "refused" && found > a.Token:
+		case result.Fenced.Outcome == "refused" && foundToken > result.Token:
 			ev.blockedWrites++
 		}
 	}
-	if a.Unfenced != nil && a.Unfenced.Outcome == "written" {
-		if found, _ := parseLockValue(a.Unfenced.Found); found > a.Token {
+	if result.Unfenced != nil && result.Unfenced.Outcome == "written" {
+		if foundToken, _ := parseLockValue(result.Unfenced.Found); foundToken > result.Token {
 			ev.unfencedOverwrites++
 		}
 	}

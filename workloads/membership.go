@@ -76,24 +76,24 @@ func measureChanges(_ context.Context, ev *opcheck.Evaluation) (untested string,
 	if len(windows) == 0 {
 		untested = ev.Untested(noMemberChange(ev.History.Header.Faults))
 	}
-	var all []changeCost
-	var words []string
+	var costs []changeCost
+	var summaries []string
 	for _, name := range slices.Sorted(maps.Keys(windows)) {
 		c := costOf(name, windows[name], ev.Calls)
-		all = append(all, c)
-		words = append(words, fmt.Sprintf("%s %s: longest outage %.3f s, p99 %.1f ms",
+		costs = append(costs, c)
+		summaries = append(summaries, fmt.Sprintf("%s %s: longest outage %.3f s, p99 %.1f ms",
 			name, phrase.Count(c.Times, "time"), c.Gap.Seconds(), float64(c.P99)/1e6))
 		if c.Ok == 0 {
 			untested = ev.Untested(noSuccessDuring(name))
 		}
 	}
-	if rest := costOf("at other times", windowsWithoutChange(windows, ev.Calls),
-		ev.Calls); rest.Ok > 0 {
-		all = append(all, rest)
-		words = append(words, fmt.Sprintf("at other times: p99 %.1f ms", float64(rest.P99)/1e6))
+	rest := costOf("at other times", windowsWithoutChange(windows, ev.Calls), ev.Calls)
+	if rest.Ok > 0 {
+		costs = append(costs, rest)
+		summaries = append(summaries, fmt.Sprintf("at other times: p99 %.1f ms", float64(rest.P99)/1e6))
 	}
-	ev.Result.Summary, ev.Result.Details = strings.Join(words, "; "),
-		payload.JSON(map[string]any{"changes": all})
+	ev.Result.Summary, ev.Result.Details = strings.Join(summaries, "; "),
+		payload.JSON(map[string]any{"changes": costs})
 	return untested, nil
 }
 
@@ -139,15 +139,15 @@ func windowsWithoutChange(windows map[string][]window, calls []history.Call) (fr
 		all = append(all, w...)
 	}
 	slices.SortFunc(all, func(a, b window) int { return cmp.Compare(a.from, b.from) })
-	var end, at time.Duration
+	var end, freeFrom time.Duration
 	for _, c := range calls {
 		end = max(end, c.From)
 	}
 	for _, w := range all {
-		if w.from > at {
-			free = append(free, window{at, w.from - 1})
+		if w.from > freeFrom {
+			free = append(free, window{freeFrom, w.from - 1})
 		}
-		at = max(at, w.to+1)
+		freeFrom = max(freeFrom, w.to+1)
 	}
-	return append(free, window{at, max(at, end)})
+	return append(free, window{freeFrom, max(freeFrom, end)})
 }

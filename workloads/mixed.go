@@ -38,8 +38,8 @@ type part struct {
 }
 
 // parts returns the workloads that the system supports.
-// add appends the first of the given workloads that the system supports, if any.
 func (m Mixed) parts() (all []part) {
+	// add appends the first of the given workloads that the system supports, if any.
 	add := func(letters string, share int, first Workload, others ...Workload) {
 		for _, w := range append([]Workload{first}, others...) {
 			if m.system == nil || Fits(w, m.system) == nil {
@@ -177,7 +177,8 @@ func (g *mixedOps) HasRequired() bool {
 func (g *mixedOps) Next(now time.Duration, idle int) (history.Op, generator.State) {
 	for range g.generators {
 		ops := g.generators[g.next]
-		if g.next = (g.next + 1) % len(g.generators); ops.isDue(now) {
+		g.next = (g.next + 1) % len(g.generators)
+		if ops.isDue(now) {
 			return ops.Next(now, idle)
 		}
 	}
@@ -186,9 +187,9 @@ func (g *mixedOps) Next(now time.Duration, idle int) (history.Op, generator.Stat
 
 // Update implements [generator.Generator].
 func (g *mixedOps) Update(done history.Op) {
-	own := partOf(g.parts, &done)
+	opPart := partOf(g.parts, &done)
 	for i := range g.parts {
-		if own == &g.parts[i] {
+		if opPart == &g.parts[i] {
 			g.generators[i].Update(done)
 		}
 	}

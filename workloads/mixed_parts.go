@@ -108,7 +108,7 @@ func (r retriedRegister) Do(ctx context.Context, conn sut.Conn, op history.Op) h
 		return r.deletedRegister.Do(ctx, conn, op)
 	}
 	return sendTwice(ctx, conn, op,
-		func(view sut.Conn) history.Op { return r.deletedRegister.Do(ctx, view, op) })
+		func(retryConn sut.Conn) history.Op { return r.deletedRegister.Do(ctx, retryConn, op) })
 }
 
 // sendTwice executes op with send, which must make a single request, and sends that request again
@@ -116,14 +116,14 @@ func (r retriedRegister) Do(ctx context.Context, conn sut.Conn, op history.Op) h
 func sendTwice(
 	ctx context.Context, conn sut.Conn, op history.Op, send func(sut.Conn) history.Op,
 ) history.Op {
-	view, err := conn.(sut.Retrier).Once(ctx)
+	retryConn, err := conn.(sut.Retrier).Once(ctx)
 	if err != nil {
 		return Complete(op, false, nil, sut.Failed(err))
 	}
-	done := send(view)
+	done := send(retryConn)
 	if done.Type == history.Ok {
 		wait.Sleep(ctx, attemptTimeout/20) // gives other clients time to change the keys
-		send(view)
+		send(retryConn)
 	}
 	return done
 }

@@ -126,6 +126,7 @@ func (Queue) Do(ctx context.Context, conn sut.Conn, op history.Op) history.Op {
 		return dequeue(ctx, conn.(sut.KV), op)
 	case "list":
 		v, err := conn.(sut.KV).Get(ctx, op.Key)
+		// A queue is stored like a list of [Append], and "a" is the key prefix of such lists.
 		return Complete(op, true, storedJSON("a", v), err)
 	}
 	return Complete(op, false, nil, unknownFunction(op))

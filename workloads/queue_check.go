@@ -45,14 +45,14 @@ type queueElement struct {
 
 // timeInQueue returns when the element was in the queue. A dequeue without a response may have
 // taken it.
-func (it *queueElement) timeInQueue() unique.Stay {
-	s := unique.Stay{AddCall: int64(it.enqueue.From), AddRet: int64(it.enqueue.To),
+func (elem *queueElement) timeInQueue() unique.Stay {
+	s := unique.Stay{AddCall: int64(elem.enqueue.From), AddRet: int64(elem.enqueue.To),
 		TakeCall: int64(history.Never), TakeRet: int64(history.Never)}
-	if it.dequeue != nil {
-		s.TakeCall = int64(it.dequeue.From)
+	if elem.dequeue != nil {
+		s.TakeCall = int64(elem.dequeue.From)
 	}
-	if it.dequeueAcked {
-		s.TakeRet = int64(it.dequeue.To)
+	if elem.dequeueAcked {
+		s.TakeRet = int64(elem.dequeue.To)
 	}
 	return s
 }
@@ -73,8 +73,8 @@ type queueList struct {
 	values []string
 }
 
-func checkQueues(_ context.Context, all *opcheck.Evaluation) (untested string, err error) {
-	ev := &queueEvaluation{Evaluation: all}
+func checkQueues(_ context.Context, base *opcheck.Evaluation) (untested string, err error) {
+	ev := &queueEvaluation{Evaluation: base}
 	queues, err := ev.decode()
 	if err != nil {
 		return "", err
@@ -110,10 +110,10 @@ type queueEvaluation struct {
 // elements.
 func (ev *queueEvaluation) decode() ([]*queueHistory, error) {
 	var queues opcheck.ByKey[queueHistory]
-	for _, adding := range []bool{true, false} {
+	for _, enqueuePass := range []bool{true, false} {
 		for c := range ev.All() {
 			ev.queueHistory = queues.Of(c.Begin.Key)
-			if (c.Begin.F == "enqueue") != adding {
+			if (c.Begin.F == "enqueue") != enqueuePass {
 				continue
 			}
 			if err := ev.record(c); err != nil {
@@ -138,8 +138,8 @@ func (ev *queueEvaluation) record(c *opcheck.Operation) error {
 		if ev.byValue == nil {
 			ev.byValue = map[string]*queueElement{}
 		}
-		it := &queueElement{value: value, enqueue: c}
-		ev.items, ev.byValue[value] = append(ev.items, it), it
+		elem := &queueElement{value: value, enqueue: c}
+		ev.items, ev.byValue[value] = append(ev.items, elem), elem
 		if c.Outcome == history.Ok {
 			ev.enqueueCount++
 		}
@@ -172,38 +172,40 @@ func (ev *queueEvaluation) recordDequeue(c *opcheck.Operation, value string) {
 	if acked {
 		ev.dequeueCount++
 	}
-	it := ev.byValue[value]
+	elem := ev.byValue[value]
 	switch {
-	case it == nil && !acked:
+	case elem == nil && !acked:
 		return
-	case it == nil, it.enqueue.From > c.To, it.enqueue.Outcome == history.Fail && acked:
-		ev.ReportWrong(class.Phantom, c, it.withEnqueue(c), "an enqueued element",
+	case elem == nil, elem.enqueue.From > c.To, elem.enqueue.Outcome == history.Fail && acked:
+		ev.ReportWrong(class.Phantom, c, elem.withEnqueue(c), "an enqueued element",
 			"A dequeue%s returned %s, although %s.", c.KeyPhrase("from"), opcheck.Short(value),
-			it.whyAbsent())
+			elem.whyAbsent())
 		return
-	case acked && it.dequeueAcked:
-		ev.ReportWrong(class.DequeuedTwice, c, it.withEnqueue(it.dequeue, c), "another element, or none",
+	case acked && elem.dequeueAcked:
+		ev.ReportWrong(class.DequeuedTwice, c, elem.withEnqueue(elem.dequeue, c),
+			"another element, or none",
 			"Two dequeues%s both returned %s, although it was enqueued only once.", c.KeyPhrase("from"),
 			opcheck.Short(value))
 		return
-	case it.dequeueAcked, it.dequeue != nil && !acked && it.dequeue.From <= c.From:
+	case elem.dequeueAcked, elem.dequeue != nil && !acked && elem.dequeue.From <= c.From:
 		return // keep the recorded dequeue: it was acknowledged, or began no later
 	}
-	it.dequeue, it.dequeueAcked = c, acked
+	elem.dequeue, elem.dequeueAcked = c, acked
 }
 
 // wasEnqueued reports whether the element is known to have been enqueued.
-func (it *queueElement) wasEnqueued() bool {
-	return it.enqueue.Outcome == history.Ok || it.enqueue.Outcome == history.Info && it.dequeueAcked
+func (elem *queueElement) wasEnqueued() bool {
+	return elem.enqueue.Outcome == history.Ok ||
+		elem.enqueue.Outcome == history.Info && elem.dequeueAcked
 }
 
 // whyAbsent says why an element that a client received cannot have been in the queue. The receiver
 // is nil if no client enqueued the element.
-func (it *queueElement) whyAbsent() string {
+func (elem *queueElement) whyAbsent() string {
 	switch {
-	case it == nil:
+	case elem == nil:
 		return "no client ever enqueued it"
-	case it.enqueue.Outcome == history.Fail:
+	case elem.enqueue.Outcome == history.Fail:
 		return "its enqueue was rejected"
 	}
 	return "no client had begun to enqueue it yet"

@@ -19,14 +19,15 @@ func (ev *queueEvaluation) checkQueue() {
 	for _, r := range ev.lists {
 		ev.checkList(r)
 	}
-	ev.items = slices.DeleteFunc(ev.items, func(it *queueElement) bool { return !it.wasEnqueued() })
+	ev.items = slices.DeleteFunc(ev.items,
+		func(elem *queueElement) bool { return !elem.wasEnqueued() })
 	stays := make([]unique.Stay, len(ev.items))
-	for i, it := range ev.items {
-		if it.dequeueAcked { // it was enqueued before it was dequeued
-			it.enqueue.To = min(it.enqueue.To, it.dequeue.To)
-			it.dequeue.From = max(it.dequeue.From, it.enqueue.From)
+	for i, elem := range ev.items {
+		if elem.dequeueAcked { // it was enqueued before it was dequeued
+			elem.enqueue.To = min(elem.enqueue.To, elem.dequeue.To)
+			elem.dequeue.From = max(elem.dequeue.From, elem.enqueue.From)
 		}
-		stays[i] = it.timeInQueue()
+		stays[i] = elem.timeInQueue()
 	}
 	for first, second := range unique.Overtaken(stays) {
 		ev.reportOvertaken(ev.items[first], ev.items[second])
@@ -47,10 +48,10 @@ func (ev *queueEvaluation) checkQueue() {
 func (ev *queueEvaluation) assignUnnamedDequeues() {
 	slices.SortStableFunc(ev.unnamedDequeues,
 		func(a, b *opcheck.Operation) int { return cmp.Compare(a.From, b.From) })
-	missing := slices.DeleteFunc(slices.Clone(ev.items), func(it *queueElement) bool {
-		lists := func(r queueList) bool { return slices.Contains(r.values, it.value) }
-		return it.dequeue != nil || it.enqueue.Outcome != history.Ok ||
-			slices.ContainsFunc(ev.lists, lists)
+	missing := slices.DeleteFunc(slices.Clone(ev.items), func(elem *queueElement) bool {
+		hasElement := func(r queueList) bool { return slices.Contains(r.values, elem.value) }
+		return elem.dequeue != nil || elem.enqueue.Outcome != history.Ok ||
+			slices.ContainsFunc(ev.lists, hasElement)
 	})
 	slices.SortStableFunc(missing,
 		func(a, b *queueElement) int { return cmp.Compare(a.enqueue.To, b.enqueue.To) })
@@ -80,15 +81,17 @@ func (ev *queueEvaluation) reportOvertaken(a, b *queueElement) {
 // reportMissing adds a finding about an element that c should have found. If the element never
 // shows up afterwards, not even when the cluster has had time to converge, the class is "lost
 // element".
-func (ev *queueEvaluation) reportMissing(f check.Finding, it *queueElement, c *opcheck.Operation) {
-	latest, showsUp := c.From, it.dequeueAcked
+func (ev *queueEvaluation) reportMissing(
+	f check.Finding, elem *queueElement, c *opcheck.Operation,
+) {
+	latest, showsUp := c.From, elem.dequeueAcked
 	for _, r := range ev.lists {
 		if r.To >= c.From {
-			latest, showsUp = max(latest, r.From), showsUp || slices.Contains(r.values, it.value)
+			latest, showsUp = max(latest, r.From), showsUp || slices.Contains(r.values, elem.value)
 		}
 	}
 	f.Formerly = class.Names(class.LostElement)
-	if !showsUp && ev.HadTimeToConverge(it.enqueue.To, latest) {
+	if !showsUp && ev.HadTimeToConverge(elem.enqueue.To, latest) {
 		f.Class, f.Formerly = string(class.LostElement), nil
 		f.Text += fmt.Sprintf("\nIt was still missing at %s, after the cluster had time to converge.",
 			phrase.Time(latest))
@@ -98,46 +101,46 @@ func (ev *queueEvaluation) reportMissing(f check.Finding, it *queueElement, c *o
 
 // withEnqueue returns the operations that a finding cites: the enqueue of the element, unless the
 // receiver is nil, followed by others.
-func (it *queueElement) withEnqueue(others ...*opcheck.Operation) []*opcheck.Operation {
-	if it == nil {
+func (elem *queueElement) withEnqueue(others ...*opcheck.Operation) []*opcheck.Operation {
+	if elem == nil {
 		return others
 	}
-	return append([]*opcheck.Operation{it.enqueue}, others...)
+	return append([]*opcheck.Operation{elem.enqueue}, others...)
 }
 
 // checkList checks the elements that a list operation returned.
 func (ev *queueEvaluation) checkList(r queueList) {
 	listed := map[string]bool{}
 	for _, v := range r.values {
-		it := ev.byValue[v]
+		elem := ev.byValue[v]
 		switch {
-		case it == nil, it.enqueue.From > r.To, it.enqueue.Outcome == history.Fail:
-			ev.ReportWrong(class.Phantom, r.Operation, it.withEnqueue(r.Operation),
+		case elem == nil, elem.enqueue.From > r.To, elem.enqueue.Outcome == history.Fail:
+			ev.ReportWrong(class.Phantom, r.Operation, elem.withEnqueue(r.Operation),
 				"a list without "+opcheck.Short(v),
-				"A read%s listed %s, although %s.", r.KeyPhrase("of queue"), opcheck.Short(v), it.whyAbsent())
+				"A read%s listed %s, although %s.", r.KeyPhrase("of queue"), opcheck.Short(v), elem.whyAbsent())
 			continue
 		case listed[v]:
-			ev.ReportWrong(class.Duplicated, r.Operation, it.withEnqueue(r.Operation),
+			ev.ReportWrong(class.Duplicated, r.Operation, elem.withEnqueue(r.Operation),
 				opcheck.Short(v)+" only once",
 				"A read%s listed %s twice, although it was enqueued only once.", r.KeyPhrase("of queue"),
 				opcheck.Short(v))
-		case it.dequeueAcked && it.dequeue.To < r.From:
-			ev.ReportWrong(class.NotGone, r.Operation, it.withEnqueue(it.dequeue, r.Operation),
+		case elem.dequeueAcked && elem.dequeue.To < r.From:
+			ev.ReportWrong(class.NotGone, r.Operation, elem.withEnqueue(elem.dequeue, r.Operation),
 				"a list without "+opcheck.Short(v),
 				"A read%s still listed %s, although %s had dequeued it before the read began.",
-				r.KeyPhrase("of queue"), opcheck.Short(v), it.dequeue.Server())
+				r.KeyPhrase("of queue"), opcheck.Short(v), elem.dequeue.Server())
 		}
 		listed[v] = true
-		it.enqueue.To = min(it.enqueue.To, r.To)
+		elem.enqueue.To = min(elem.enqueue.To, r.To)
 	}
-	for _, it := range ev.items {
-		if it.enqueue.Outcome == history.Ok && it.enqueue.To < r.From && !listed[it.value] &&
-			(it.dequeue == nil || it.dequeue.From > r.To) {
+	for _, elem := range ev.items {
+		if elem.enqueue.Outcome == history.Ok && elem.enqueue.To < r.From && !listed[elem.value] &&
+			(elem.dequeue == nil || elem.dequeue.From > r.To) {
 			f := opcheck.FindingOf(class.StaleRead, r.Operation,
-				[]*opcheck.Operation{r.Operation, it.enqueue},
+				[]*opcheck.Operation{r.Operation, elem.enqueue},
 				"A read%s did not list %s, although it had been enqueued before the read began and no "+
-					"client had dequeued it.", r.KeyPhrase("of queue"), opcheck.Short(it.value))
-			ev.reportMissing(r.MarkWrong(f, "a list with "+opcheck.Short(it.value)), it, r.Operation)
+					"client had dequeued it.", r.KeyPhrase("of queue"), opcheck.Short(elem.value))
+			ev.reportMissing(r.MarkWrong(f, "a list with "+opcheck.Short(elem.value)), elem, r.Operation)
 		}
 	}
 	ev.checkListOrder(r)
@@ -147,20 +150,20 @@ func (ev *queueEvaluation) checkList(r queueList) {
 func (ev *queueEvaluation) checkListOrder(r queueList) {
 	var first *queueElement // of the later elements, the first enqueued
 	for _, v := range slices.Backward(r.values) {
-		it := ev.byValue[v]
-		if it == nil {
+		elem := ev.byValue[v]
+		if elem == nil {
 			continue
 		}
-		if first != nil && first.enqueue.To < it.enqueue.From {
+		if first != nil && first.enqueue.To < elem.enqueue.From {
 			early, late := opcheck.Short(first.value), opcheck.Short(v)
 			ev.ReportWrong(class.OutOfOrder, r.Operation,
-				[]*opcheck.Operation{r.Operation, it.enqueue, first.enqueue}, early+" before "+late,
+				[]*opcheck.Operation{r.Operation, elem.enqueue, first.enqueue}, early+" before "+late,
 				"A read%s listed %s before %s, although they had been enqueued in the opposite order.",
 				r.KeyPhrase("of queue"), late, early)
 			return
 		}
-		if first == nil || it.enqueue.To < first.enqueue.To {
-			first = it
+		if first == nil || elem.enqueue.To < first.enqueue.To {
+			first = elem
 		}
 	}
 }

@@ -158,15 +158,16 @@ func (g *registerOps) Next(time.Duration, int) (history.Op, generator.State) {
 }
 
 // write returns a write of a new value, either to key or to a new write-once key; see
-// [writeOnceKeys]. Write-once keys get short values, since the store has to keep them all. They are
-// not used if the load has a single key, which may be all that the store has, or if only versions
-// are checked.
+// [writeOnceKeys]. Write-once keys get short values, since the store has to keep them all. There
+// are no write-once keys if the load asks for a single key, since the store may have only that key.
+// There are none with g.rewrites either, since only versions are checked then.
 func (g *registerOps) write(key string) history.Op {
 	i, once := g.writeOnce.next()
 	if !once || g.n == 1 || g.rewrites {
 		return history.Op{F: "write", Key: key, Value: strconv.AppendInt(nil, g.newValue(key), 10)}
 	}
-	if key = g.key(g.n + i); i%2 == 0 {
+	key = g.key(g.n + i)
+	if i%2 == 0 {
 		g.toDelete = key
 	}
 	return history.Op{F: "write", Key: key, Value: g.nextValue()}

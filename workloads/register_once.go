@@ -12,16 +12,16 @@ const (
 // ordinary register, the next write erases the evidence that a write was lost; on a write-once key,
 // the final reads reveal the loss.
 type writeOnceKeys struct {
-	count   int // how many such keys there are
-	skipped int // the writes since the last such key
+	count       int // how many such keys there are
+	writesSince int // the writes since the last such key
 }
 
 // next is called for each write. It reports whether the write gets a key of its own, and numbers
 // these keys from 0.
 func (o *writeOnceKeys) next() (number int, ok bool) {
-	if o.skipped++; o.skipped < writeOnceEvery<<(o.count/keysPerHalving) {
+	if o.writesSince++; o.writesSince < writeOnceEvery<<(o.count/keysPerHalving) {
 		return 0, false
 	}
-	o.count, o.skipped = o.count+1, 0
+	o.count, o.writesSince = o.count+1, 0
 	return o.count - 1, true
 }

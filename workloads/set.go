@@ -89,11 +89,11 @@ func (Set) Deeds(begin, end *history.Op, outcome history.Type) ([]check.Effect, 
 	if json.Unmarshal(end.Value, &elements) != nil {
 		return nil, false
 	}
-	d := check.Effect{All: prefix}
+	effect := check.Effect{All: prefix}
 	for _, e := range elements {
-		d.Saw = append(d.Saw, check.Text{Key: prefix + string(e), Text: storedText(e)})
+		effect.Saw = append(effect.Saw, check.Text{Key: prefix + string(e), Text: storedText(e)})
 	}
-	return []check.Effect{d}, true
+	return []check.Effect{effect}, true
 }
 
 func (g *setOps) Next(time.Duration, int) (history.Op, generator.State) {

@@ -97,7 +97,7 @@ func TestSetReadsAreSnapshots(t *testing.T) {
 		{name: "a lost element is reported once", want: check.Invalid,
 			classes: []string{"lost element"}, promises: atomic,
 			ops: []testOp{add("1", 1, 2), add("2", 3, 4), read("2", 2005, 2006)}},
-		{name: "each key is read at a moment of its own", want: check.Valid, ops: missed},
+		{name: "each key is read at a different time", want: check.Valid, ops: missed},
 		{name: "non-atomic reads need not contain each other", want: check.Valid, ops: crossed},
 	})
 }

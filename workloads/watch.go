@@ -274,6 +274,7 @@ func readAt(ctx context.Context, conn sut.Conn, op history.Op) (sut.Value, error
 }
 
 // listen collects events for a while. ready reports whether the system confirmed the watch.
+// If the requested version was compacted, listen watches again from the compacted version.
 func (w *watchPayload) listen(
 	ctx context.Context, watcher sut.Watcher, prefix string,
 ) (ready bool, err error) {
@@ -289,10 +290,10 @@ func (w *watchPayload) listen(
 		err = watcher.Watch(ctx, prefix, w.After, func() { ready = true }, func(e sut.Event) {
 			w.Events = append(w.Events, event{e.Key, registerValue(e.Value), e.Version})
 		})
-		gone, ok := errors.AsType[sut.CompactedError](err)
-		if !ok || len(w.Events) > 0 || gone.Version <= w.After {
+		compaction, ok := errors.AsType[sut.CompactedError](err)
+		if !ok || len(w.Events) > 0 || compaction.Version <= w.After {
 			return ready, err
 		}
-		w.After, w.Compacted = gone.Version, gone.Version
+		w.After, w.Compacted = compaction.Version, compaction.Version
 	}
 }

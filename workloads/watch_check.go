@@ -51,8 +51,8 @@ type watchEvaluation struct {
 	eventCount int                    // how many events all watchers received
 }
 
-func checkWatches(_ context.Context, all *opcheck.Evaluation) (untested string, err error) {
-	ev := &watchEvaluation{Evaluation: all, byValue: map[string]*keyWrite{},
+func checkWatches(_ context.Context, base *opcheck.Evaluation) (untested string, err error) {
+	ev := &watchEvaluation{Evaluation: base, byValue: map[string]*keyWrite{},
 		byVersion: map[uint64]event{}}
 	if err := ev.decode(); err != nil {
 		return "", err
@@ -61,29 +61,29 @@ func checkWatches(_ context.Context, all *opcheck.Evaluation) (untested string, 
 	for _, w := range ev.writes {
 		ev.byKey[w.Begin.Key] = append(ev.byKey[w.Begin.Key], w)
 	}
-	for _, s := range ev.watches {
-		ev.checkEvents(s)
+	for _, res := range ev.watches {
+		ev.checkEvents(res)
 	}
-	for _, s := range ev.reads {
-		ev.checkRead(s)
+	for _, res := range ev.reads {
+		ev.checkRead(res)
 	}
 	versions := make([]uint64, 0, len(ev.byVersion))
 	for v := range ev.byVersion {
 		versions = append(versions, v)
 	}
 	slices.Sort(versions)
-	newest := uint64(0)
-	for _, s := range ev.watches {
-		ev.checkGaps(s, versions)
-		newest = max(newest, s.Compacted) // compacted changes cannot be delivered
-		if n := len(s.Events); n > 0 {
-			newest = max(newest, s.Events[n-1].version)
+	deliveredUpTo := uint64(0)
+	for _, res := range ev.watches {
+		ev.checkGaps(res, versions)
+		deliveredUpTo = max(deliveredUpTo, res.Compacted) // compacted changes cannot be delivered
+		if n := len(res.Events); n > 0 {
+			deliveredUpTo = max(deliveredUpTo, res.Events[n-1].version)
 		}
 	}
 	ev.checkVersionOrder()
 	undelivered := 0
 	for _, w := range ev.writes {
-		if w.version > newest {
+		if w.version > deliveredUpTo {
 			undelivered++
 		}
 	}
@@ -136,29 +136,29 @@ func (ev *watchEvaluation) decode() error {
 				ev.writes = append(ev.writes, w)
 			}
 		case "read":
-			s := &watchResult{Operation: c, watchPayload: watchPayload{Events: make([]event, 1)}}
+			res := &watchResult{Operation: c, watchPayload: watchPayload{Events: make([]event, 1)}}
 			if !ok || string(c.Response) == jsonText(compacted) {
 				continue
 			}
-			err := json.Unmarshal(c.Response, &s.Events[0])
+			err := json.Unmarshal(c.Response, &res.Events[0])
 			if err == nil && c.Begin.Value != nil {
-				err = json.Unmarshal(c.Begin.Value, &s.oldRead)
+				err = json.Unmarshal(c.Begin.Value, &res.oldRead)
 			}
 			if err != nil {
 				return c.Errorf("%w", err)
 			}
-			ev.reads = append(ev.reads, s)
+			ev.reads = append(ev.reads, res)
 		case "watch":
-			s := &watchResult{Operation: c}
+			res := &watchResult{Operation: c}
 			if !ok {
 				continue
 			}
-			if err := json.Unmarshal(c.Response, &s.watchPayload); err != nil {
+			if err := json.Unmarshal(c.Response, &res.watchPayload); err != nil {
 				return c.Errorf("%w", err)
 			}
-			if s.After != impossibleVersion {
-				ev.watches = append(ev.watches, s)
-				ev.eventCount += len(s.Events)
+			if res.After != impossibleVersion {
+				ev.watches = append(ev.watches, res)
+				ev.eventCount += len(res.Events)
 			}
 		default:
 			return c.Errorf("the watch workload has no function %q", c.Begin.F)
@@ -168,67 +168,68 @@ func (ev *watchEvaluation) decode() error {
 }
 
 // checkEvents checks each event of a watcher, and the order of the events.
-func (ev *watchEvaluation) checkEvents(s *watchResult) {
-	last := s.After
-	for _, e := range s.Events {
+func (ev *watchEvaluation) checkEvents(res *watchResult) {
+	maxVersion := res.After
+	for _, e := range res.Events {
 		switch {
-		case e.version == last && last != s.After:
-			ev.report(class.ToldTwice, s, e.key, "each event once",
+		case e.version == maxVersion && maxVersion != res.After:
+			ev.report(class.ToldTwice, res, e.key, "each event once",
 				"A watcher received the %s (version %d) twice instead of once.", e.describe(), e.version)
-		case e.version <= s.After:
-			ev.report(class.TooOld, s, e.key, fmt.Sprint("versions above ", s.After),
+		case e.version <= res.After:
+			ev.report(class.TooOld, res, e.key, fmt.Sprint("versions above ", res.After),
 				"A watcher received the %s (version %d), although it had asked only for changes after "+
-					"version %d.", e.describe(), e.version, s.After)
-		case e.version < last:
-			ev.report(class.OutOfOrder, s, e.key, fmt.Sprintf("version %d before %d", e.version, last),
+					"version %d.", e.describe(), e.version, res.After)
+		case e.version < maxVersion:
+			ev.report(class.OutOfOrder, res, e.key,
+				fmt.Sprintf("version %d before %d", e.version, maxVersion),
 				"A watcher received events out of order: version %d (the %s) arrived after version %d.",
-				e.version, e.describe(), last)
+				e.version, e.describe(), maxVersion)
 		}
-		last = max(last, e.version)
-		ev.checkChange(s, e)
+		maxVersion = max(maxVersion, e.version)
+		ev.checkChange(res, e)
 	}
 }
 
-// mustReflect reports whether the read s must reflect the change w.
-func (s *watchResult) mustReflect(w *keyWrite) bool {
-	if s.At > 0 {
-		return 0 < w.version && w.version <= s.At
+// mustReflect reports whether the read res must reflect the change w.
+func (res *watchResult) mustReflect(w *keyWrite) bool {
+	if res.At > 0 {
+		return 0 < w.version && w.version <= res.At
 	}
-	return w.To < s.From
+	return w.To < res.From
 }
 
 // checkRead checks that a read returned a real change. That change must not be older than a change
 // that the read must reflect, or newer than the version that the read asked for.
-func (ev *watchEvaluation) checkRead(s *watchResult) {
-	e := s.Events[0]
+func (ev *watchEvaluation) checkRead(res *watchResult) {
+	e := res.Events[0]
 	var newest *keyWrite // of the changes that the read must reflect
 	for _, w := range ev.byKey[e.key] {
-		if s.mustReflect(w) && (newest == nil || w.version > newest.version) {
+		if res.mustReflect(w) && (newest == nil || w.version > newest.version) {
 			newest = w
 		}
 	}
 	// explainsAbsence reports whether w is a delete that may have come between newest and the read.
 	explainsAbsence := func(w *keyWrite) bool {
-		inRange := w.version >= newest.version && (s.At == 0 || w.version <= s.At)
-		return w.isDelete() && w.From < s.To && (w.version == 0 || inRange)
+		inRange := w.version >= newest.version && (res.At == 0 || w.version <= res.At)
+		return w.isDelete() && w.From < res.To && (w.version == 0 || inRange)
 	}
 	if string(e.value) != "null" {
-		ev.checkChange(s, e)
+		ev.checkChange(res, e)
 	} else if newest == nil || slices.ContainsFunc(ev.byKey[e.key], explainsAbsence) {
 		return
 	}
 	switch stale := newest != nil && newest.version > e.version; {
-	case s.At > 0 && e.version > s.At:
-		ev.report(class.WrongOldVersion, s, e.key, fmt.Sprintf("version %d or older", s.At),
+	case res.At > 0 && e.version > res.At:
+		ev.report(class.WrongOldVersion, res, e.key, fmt.Sprintf("version %d or older", res.At),
 			"A read of %s as of version %d returned %s, which was not written until version %d.",
-			opcheck.Short(e.key), s.At, e.valueText(), e.version)
-	case s.At > 0 && stale:
-		ev.report(class.WrongOldVersion, s, e.key, newest.event().valueText(),
+			opcheck.Short(e.key), res.At, e.valueText(), e.version)
+	case res.At > 0 && stale:
+		ev.report(class.WrongOldVersion, res, e.key, newest.event().valueText(),
 			"A read of %s as of version %d returned %s, although it should have seen the %s "+
 				"(version %d).",
-			opcheck.Short(e.key), s.At, e.valueText(), newest.event().describe(), newest.version)
+			opcheck.Short(e.key), res.At, e.valueText(), newest.event().describe(), newest.version)
 	case stale:
-		ev.report(class.StaleRead, s, e.key, fmt.Sprintf("version %d or newer", newest.version),
+		ev.report(class.StaleRead, res, e.key, fmt.Sprintf("version %d or newer", newest.version),
 			"A read of %s returned %s, although %s had acknowledged a newer %s before the read began.\n"+
 				"The read returned version %d. Version %d was acknowledged at %s.", opcheck.Short(e.key),
 			e.valueText(), newest.Server(), newest.event().describe(), e.version, newest.version,
@@ -242,43 +243,43 @@ func (ev *watchEvaluation) causeOf(e event) *keyWrite {
 	if string(e.value) != "null" {
 		return ev.byValue[e.key+"\n"+string(e.value)]
 	}
-	var open *keyWrite
+	var indeterminate *keyWrite
 	for _, w := range ev.byKey[e.key] {
 		switch {
 		case !w.isDelete():
 		case w.version == e.version:
 			return w
-		case w.version == 0 && open == nil:
-			open = w // the first to begin
+		case w.version == 0 && indeterminate == nil:
+			indeterminate = w // the first to begin
 		}
 	}
-	return open
+	return indeterminate
 }
 
 // checkChange compares an event with the write that caused it and with the events of other
 // watchers.
-func (ev *watchEvaluation) checkChange(s *watchResult, e event) {
+func (ev *watchEvaluation) checkChange(res *watchResult, e event) {
 	w := ev.causeOf(e)
 	switch {
-	case w == nil || w.From > s.To:
-		ev.report(class.Phantom, s, e.key, "no such change",
-			"%s saw a %s, although no client had made that change.", s.subject(), e.describe())
+	case w == nil || w.From > res.To:
+		ev.report(class.Phantom, res, e.key, "no such change",
+			"%s saw a %s, although no client had made that change.", res.subject(), e.describe())
 		return
 	case w.Outcome == history.Fail:
-		ev.report(class.Phantom, s, e.key, "no such change",
-			"%s saw the %s, although that write was rejected.", s.subject(), e.describe())
+		ev.report(class.Phantom, res, e.key, "no such change",
+			"%s saw the %s, although that write was rejected.", res.subject(), e.describe())
 		return
 	case w.version == 0 && !w.isDelete():
 		w.version = e.version // the write got no response, but it took effect
 	case w.version != e.version && !w.isDelete():
-		ev.report(class.TwoVersions, s, e.key, fmt.Sprint("version ", w.version),
+		ev.report(class.TwoVersions, res, e.key, fmt.Sprint("version ", w.version),
 			"%s saw the %s as version %d, although the store also reported that write as version %d.",
-			s.subject(), e.describe(), e.version, w.version)
+			res.subject(), e.describe(), e.version, w.version)
 	}
 	old, known := ev.byVersion[e.version]
 	if known && (old.key != e.key || string(old.value) != string(e.value)) {
-		ev.report(class.TwoChanges, s, e.key, "the "+old.describe(),
-			"%s saw the %s as version %d, although that version belonged to the %s.", s.subject(),
+		ev.report(class.TwoChanges, res, e.key, "the "+old.describe(),
+			"%s saw the %s as version %d, although that version belonged to the %s.", res.subject(),
 			e.describe(), e.version, old.describe())
 		return
 	}
@@ -287,27 +288,27 @@ func (ev *watchEvaluation) checkChange(s *watchResult, e event) {
 
 // checkGaps reports the first change that a watcher missed between the version it asked for and the
 // last version it received.
-func (ev *watchEvaluation) checkGaps(s *watchResult, versions []uint64) {
-	if len(s.Events) == 0 {
+func (ev *watchEvaluation) checkGaps(res *watchResult, versions []uint64) {
+	if len(res.Events) == 0 {
 		return
 	}
-	received := make(map[uint64]bool, len(s.Events))
-	last := uint64(0)
-	for _, e := range s.Events {
+	received := make(map[uint64]bool, len(res.Events))
+	maxVersion := uint64(0)
+	for _, e := range res.Events {
 		received[e.version] = true
-		last = max(last, e.version)
+		maxVersion = max(maxVersion, e.version)
 	}
-	from, _ := slices.BinarySearch(versions, s.After+1)
+	from, _ := slices.BinarySearch(versions, res.After+1)
 	for _, v := range versions[from:] {
-		if v > last {
+		if v > maxVersion {
 			return
 		}
 		if !received[v] {
 			e := ev.byVersion[v]
-			ev.report(class.Gap, s, e.key, fmt.Sprint("an event for version ", v),
+			ev.report(class.Gap, res, e.key, fmt.Sprint("an event for version ", v),
 				"A watcher never received the %s (version %d), although it received the later version "+
-					"%d.\nThe watcher had asked for all changes after version %d.", e.describe(), v, last,
-				s.After)
+					"%d.\nThe watcher had asked for all changes after version %d.", e.describe(), v, maxVersion,
+				res.After)
 			return
 		}
 	}
@@ -320,18 +321,19 @@ func (ev *watchEvaluation) checkVersionOrder() {
 		return w.version == 0 || w.Outcome == history.Fail
 	})
 	slices.SortFunc(known, func(a, b *keyWrite) int { return cmp.Compare(a.version, b.version) })
-	var latest *keyWrite // of the writes with smaller versions, the last to begin
+	var lastBegun *keyWrite // of the writes with smaller versions, the last to begin
 	for _, w := range known {
-		if latest != nil && w.To < latest.From {
-			ev.report(class.VersionsOutOfOrder, &watchResult{Operation: latest.Operation}, latest.Begin.Key,
+		if lastBegun != nil && w.To < lastBegun.From {
+			ev.report(class.VersionsOutOfOrder, &watchResult{Operation: lastBegun.Operation},
+				lastBegun.Begin.Key,
 				fmt.Sprint("a version above ", w.version),
 				"The %s was given version %d, although %s had acknowledged version %d before that "+
 					"change began.\n"+
-					"Version %[4]d was the %s (%s).", latest.event().describe(), latest.version, w.Server(),
+					"Version %[4]d was the %s (%s).", lastBegun.event().describe(), lastBegun.version, w.Server(),
 				w.version, w.event().describe(), opcheck.Span(w.Call))
 		}
-		if latest == nil || w.From > latest.From {
-			latest = w
+		if lastBegun == nil || w.From > lastBegun.From {
+			lastBegun = w
 		}
 	}
 }

@@ -7,19 +7,19 @@ import (
 	"github.com/raftcheck/raftcheck/workloads/internal/opcheck"
 )
 
-// report adds a finding that the result of s is wrong for key. expected says what a correct store
+// report adds a finding that the result res is wrong for key. expected says what a correct store
 // would have returned.
 func (ev *watchEvaluation) report(
-	kind class.Class, s *watchResult, key, expected, format string, args ...any,
+	kind class.Class, res *watchResult, key, expected, format string, args ...any,
 ) {
-	f := opcheck.FindingOf(kind, s.Operation, nil, format, args...)
+	f := opcheck.FindingOf(kind, res.Operation, nil, format, args...)
 	f.Key = key
-	ev.Add(s.MarkWrong(f, expected))
+	ev.Add(res.MarkWrong(f, expected))
 }
 
 // subject names the operation at the beginning of a sentence.
-func (s *watchResult) subject() string {
-	if s.Begin.F == "read" {
+func (res *watchResult) subject() string {
+	if res.Begin.F == "read" {
 		return "A read"
 	}
 	return "A watcher"

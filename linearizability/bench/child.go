@@ -24,7 +24,7 @@ import (
 // measurement is the result of a child process.
 type measurement struct {
 	Answer string        `json:"answer"`
-	Time   time.Duration `json:"time_ns"` // processor time
+	Time   time.Duration `json:"time_ns"` // CPU time
 	Wall   time.Duration `json:"wall_ns"`
 	Memory int64         `json:"memory_bytes"`
 }
@@ -40,13 +40,13 @@ func runChild(name, params string, limit time.Duration, memory int64) error {
 		return err
 	}
 	byKey := simulate.Run(p)
-	var do func() string
+	var measured func() string
 	switch name {
 	case "ours":
-		do = func() string { return decideWithEngines(byKey) }
+		measured = func() string { return decideWithEngines(byKey) }
 	case "porcupine":
 		in := flatten(byKey)
-		do = func() string { return decideWithPorcupine(in) }
+		measured = func() string { return decideWithPorcupine(in) }
 	case "file":
 		path, err := save(byKey)
 		if err != nil {
@@ -54,12 +54,12 @@ func runChild(name, params string, limit time.Duration, memory int64) error {
 		}
 		defer func() { _ = os.Remove(path) }() // it is in the temporary directory
 		byKey = nil
-		do = func() string { return fromFile(path) }
+		measured = func() string { return fromFile(path) }
 	case "minimize":
-		do = func() string { return minimize(byKey) }
+		measured = func() string { return minimize(byKey) }
 	case "online":
 		events := eventsOf(byKey[0])
-		do = func() string { return checkOnline(byKey[0], events) }
+		measured = func() string { return checkOnline(byKey[0], events) }
 	default:
 		return errors.New("there is no measurement of that name")
 	}
@@ -71,9 +71,9 @@ func runChild(name, params string, limit time.Duration, memory int64) error {
 	if err != nil {
 		return err
 	}
-	begin, now := cpuTime(), time.Now()
+	cpuStart, wallStart := cpuTime(), time.Now()
 	answers := make(chan string, 1)
-	go func() { answers <- do() }()
+	go func() { answers <- measured() }()
 	tick := time.NewTicker(100 * time.Millisecond)
 	defer tick.Stop()
 	var m measurement
@@ -86,7 +86,7 @@ func runChild(name, params string, limit time.Duration, memory int64) error {
 		if err != nil {
 			return err
 		}
-		m.Time, m.Wall, m.Memory = cpuTime()-begin, time.Since(now), after-before
+		m.Time, m.Wall, m.Memory = cpuTime()-cpuStart, time.Since(wallStart), after-before
 		switch {
 		case m.Answer != "" || limit == 0:
 		case m.Time > limit:
@@ -201,15 +201,15 @@ func eventsOf(ops []register.Op) []event {
 func checkOnline(ops []register.Op, events []event) string {
 	c := online.New()
 	open := make([]*online.Op, len(ops))
-	for _, m := range events {
-		o := &ops[m.op]
+	for _, e := range events {
+		o := &ops[e.op]
 		switch {
-		case !m.isReturn:
-			open[m.op] = c.Begin(o.Kind, online.Value(o.A), online.Value(o.B), o.Call, 0)
+		case !e.isReturn:
+			open[e.op] = c.Begin(o.Kind, online.Value(o.A), online.Value(o.B), o.Call, 0)
 		case o.Maybe:
-			c.Info(open[m.op], o.Call)
+			c.Info(open[e.op], o.Call)
 		default:
-			c.Ok(open[m.op], online.Value(o.A), o.Call, o.Ret)
+			c.Ok(open[e.op], online.Value(o.A), o.Call, o.Ret)
 		}
 		if c.Violation() != nil {
 			return register.Illegal.String()

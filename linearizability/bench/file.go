@@ -27,8 +27,8 @@ func save(byKey [][]register.Op) (path string, err error) {
 	}
 	var lines []line
 	for k, ops := range byKey {
-		for _, m := range eventsOf(ops) {
-			lines = append(lines, line{m.at, k, m.op, m.isReturn})
+		for _, e := range eventsOf(ops) {
+			lines = append(lines, line{e.at, k, e.op, e.isReturn})
 		}
 	}
 	slices.SortStableFunc(lines, func(a, b line) int { return int(a.at - b.at) })
@@ -67,7 +67,8 @@ func historyOp(o *register.Op, key int, end bool, at time.Duration) history.Op {
 	if !end {
 		return op
 	}
-	switch op.Type = history.Ok; {
+	op.Type = history.Ok
+	switch {
 	case o.Maybe:
 		op.Type, op.Value, op.Error = history.Info, nil, "timeout"
 	case o.Kind == register.Read && o.A == register.Absent:

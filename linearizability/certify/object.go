@@ -16,11 +16,11 @@ type Timed struct {
 
 // Replay checks that order is a linearization of n operations: it contains each operation once,
 // except that a Maybe can be missing, and no operation comes after one that was called only after
-// it had returned. Replay calls happen for each operation in order; happen reports whether the
+// it had returned. Replay calls apply for each operation in order; apply reports whether the
 // operation is possible at that point.
-func Replay(n int, timed func(i int32) Timed, order []int32, happen func(i int32) bool) error {
+func Replay(n int, timed func(i int32) Timed, order []int32, apply func(i int32) bool) error {
 	placed := make([]bool, n)
-	latest := int64(0) // the latest call so far
+	latestCall := int64(0) // the latest call so far
 	for at, i := range order {
 		if i < 0 || int(i) >= n {
 			return fmt.Errorf("place %d: there is no operation %d", at, i)
@@ -29,15 +29,15 @@ func Replay(n int, timed func(i int32) Timed, order []int32, happen func(i int32
 		switch {
 		case placed[i]:
 			return fmt.Errorf("place %d: operation %d happens twice", at, i)
-		case at > 0 && op.Ret < latest:
+		case at > 0 && op.Ret < latestCall:
 			return fmt.Errorf("place %d: operation %d had returned before one ahead of it "+
 				"was called", at, i)
-		case !happen(i):
+		case !apply(i):
 			return fmt.Errorf("place %d: operation %d cannot happen there", at, i)
 		}
 		placed[i] = true
-		if at == 0 || op.Call > latest {
-			latest = op.Call
+		if at == 0 || op.Call > latestCall {
+			latestCall = op.Call
 		}
 	}
 	for i := range placed {

@@ -66,11 +66,11 @@ func write(
 }
 
 // casOutcome returns the outcome of a compare-and-set with the given response.
-func casOutcome(answer json.RawMessage) history.Type {
+func casOutcome(response json.RawMessage) history.Type {
 	var res struct {
 		Swapped bool `json:"swapped"`
 	}
-	if json.Unmarshal(answer, &res) == nil && !res.Swapped {
+	if json.Unmarshal(response, &res) == nil && !res.Swapped {
 		return history.Fail
 	}
 	return history.Ok

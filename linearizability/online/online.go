@@ -238,6 +238,8 @@ func (c *Checker) remove(o *Op) {
 	}
 }
 
+// fail records the first violation. After [Checker.GiveUp] it records nothing, since the
+// unsupported operation may explain what was found.
 func (c *Checker) fail(kind class.Class, v Value, at int64) {
 	if c.violation == nil && !c.gaveUp {
 		c.violation = &Violation{Class: string(kind), Value: v, At: at}

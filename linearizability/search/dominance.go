@@ -15,7 +15,7 @@ type antichains struct {
 	width int               // the number of classes that are compared
 	heads map[hash128]int32 // by state, the first node of its linked list
 	next  []int32           // by node; -1 at the end of a chain
-	used  []uint16          // for each node, width counts of used operations
+	used  []uint16          // width entries per node: the operations used of each class
 }
 
 // newAntichains returns an empty set. If the classes are too many or too large to compare cheaply,

@@ -95,7 +95,7 @@ func (k Kubernetes) Write(dir string) error {
 		r.clientIDs[c] = c + 1
 		heap.Push(&r.events, event{int64(c+1) * 1000, callEvent, int32(c)})
 	}
-	next := k.Clients + 1
+	nextClientID := k.Clients + 1
 	logs := make([][]byte, k.Clients)
 	for r.events.Len() > 0 {
 		switch e := heap.Pop(&r.events).(event); e.kind {
@@ -115,8 +115,8 @@ func (k Kubernetes) Write(dir string) error {
 			}
 			logs[o.client] = append(append(logs[o.client], line...), '\n')
 			if o.write && o.output["Error"] != nil { // it may still take effect
-				r.clientIDs[o.client] = next
-				next++
+				r.clientIDs[o.client] = nextClientID
+				nextClientID++
 			}
 			heap.Push(&r.events, event{e.at + 1 + r.rng.Int64N(6*millisecond), callEvent, int32(o.client)})
 			r.ops[e.op] = nil
@@ -191,19 +191,19 @@ func (r *kubeRun) watch(node int) (log []byte, err error) {
 // begin chooses the next operation of a client. The first half of the clients list, the others
 // change pods.
 func (r *kubeRun) begin(client int, now int64) {
-	took := millisecond + r.rng.Int64N(5*millisecond)
-	o := &kubeOp{client: client, call: now, ret: now + took, output: object{}}
+	latency := millisecond + r.rng.Int64N(5*millisecond)
+	o := &kubeOp{client: client, call: now, ret: now + latency, output: object{}}
 	o.write = client >= r.Clients/2 && len(r.ops) > 0
 	if o.write {
 		r.chooseChange(o)
 	} else {
-		find := object{"Start": prefix, "End": "/registry/pods0", "Limit": pageSize}
+		request := object{"Start": prefix, "End": "/registry/pods0", "Limit": pageSize}
 		if o.listing = r.listings[client]; o.listing != nil {
-			find["Start"], find["Revision"] = o.listing.pods[0].Key, o.listing.revision
+			request["Start"], request["Revision"] = o.listing.pods[0].Key, o.listing.revision
 		}
-		o.input = object{"Type": "range", "Range": find}
+		o.input = object{"Type": "range", "Range": request}
 	}
-	happens := now + r.rng.Int64N(took)
+	effectTime := now + r.rng.Int64N(latency)
 	if now/(1000*millisecond)%5 == 4 {
 		o.output["Error"] = "context deadline exceeded"
 		o.ret = now + 200*millisecond
@@ -211,7 +211,7 @@ func (r *kubeRun) begin(client int, now int64) {
 	}
 	r.ops = append(r.ops, o)
 	at := int32(len(r.ops) - 1)
-	heap.Push(&r.events, event{happens, effectEvent, at})
+	heap.Push(&r.events, event{effectTime, effectEvent, at})
 	heap.Push(&r.events, event{o.ret, returnEvent, at})
 }
 
@@ -221,24 +221,24 @@ func (r *kubeRun) chooseChange(o *kubeOp) {
 	names := slices.Sorted(maps.Keys(r.seen))
 	choice := r.rng.IntN(20)
 	o.value = strconv.Itoa(len(r.ops))
-	var otherwise []object
+	var onFailure []object
 	if len(names) < podCount/2 || choice == 0 {
 		r.created++
 		o.key = fmt.Sprintf("%sdefault/%d", prefix, r.created)
 	} else {
 		o.key = names[r.rng.IntN(len(names))]
 		o.expected = r.seen[o.key].ModRevision
-		otherwise = []object{{"Type": "range-operation", "Range": object{"Start": o.key}}}
+		onFailure = []object{{"Type": "range-operation", "Range": object{"Start": o.key}}}
 	}
-	do := object{"Type": "put-operation",
+	onSuccess := object{"Type": "put-operation",
 		"Put": object{"Key": o.key, "Value": object{"Value": o.value}}}
 	if o.expected > 0 && (choice == 1 || len(names) > podCount*3/2) {
 		o.value = ""
-		do = object{"Type": "delete-operation", "Delete": object{"Key": o.key}}
+		onSuccess = object{"Type": "delete-operation", "Delete": object{"Key": o.key}}
 	}
 	o.input = object{"Type": "txn", "Txn": object{
 		"Conditions":          []object{{"Key": o.key, "ExpectedRevision": o.expected}},
-		"OperationsOnSuccess": []object{do}, "OperationsOnFailure": otherwise,
+		"OperationsOnSuccess": []object{onSuccess}, "OperationsOnFailure": onFailure,
 	}}
 }
 
@@ -247,15 +247,15 @@ func (r *kubeRun) apply(o *kubeOp, now int64) {
 	if o.dropped {
 		return
 	}
-	lost := o.output["Error"] != nil
-	respond := func(kind string, what object) {
-		if !lost {
-			o.output[kind], o.output["Revision"] = what, r.revision
+	unanswered := o.output["Error"] != nil
+	respond := func(kind string, body object) {
+		if !unanswered {
+			o.output[kind], o.output["Revision"] = body, r.revision
 		}
 	}
 	if !o.write {
 		from := r.pods
-		if r.Stale && !r.staleInjected && !lost && o.listing == nil && len(r.ops) > r.Ops*9/10 {
+		if r.Stale && !r.staleInjected && !unanswered && o.listing == nil && len(r.ops) > r.Ops*9/10 {
 			from, r.staleInjected = r.snapshots[0], true
 		}
 		l := o.listing
@@ -263,7 +263,8 @@ func (r *kubeRun) apply(o *kubeOp, now int64) {
 			l = &listing{slices.SortedFunc(maps.Values(from), byName), r.revision}
 		}
 		respond("Range", firstPage(l.pods))
-		if r.listings[o.client] = nil; len(l.pods) > pageSize && !lost {
+		r.listings[o.client] = nil
+		if len(l.pods) > pageSize && !unanswered {
 			r.listings[o.client] = &listing{l.pods[pageSize:], l.revision}
 		}
 		return

@@ -15,8 +15,8 @@ import (
 
 // Params are the parameters of a simulation. Each client runs one operation after the other. An
 // operation takes 0.1 ms plus an exponentially distributed time with a mean of 1 ms, and takes
-// effect at a uniformly distributed time in that time. The next operation of the client begins 1
-// ns after the last one returned.
+// effect at a uniformly distributed point in that interval. The next operation of the client begins
+// 1 ns after the last one returned.
 type Params struct {
 	// Ops is the total number of operations, Clients the number of concurrent clients, and Keys the
 	// number of keys, which are used uniformly.

@@ -24,12 +24,12 @@ func unrepeatableRead(i int, s Step, want []string) Anomaly {
 }
 
 // ownAppendsMissed describes a read s that does not end with the appends of its own transaction, i.
-func ownAppendsMissed(i int, s Step, own []string) Anomaly {
+func ownAppendsMissed(i int, s Step, ownAppends []string) Anomaly {
 	return Anomaly{Name: string(class.Internal), Key: s.Key, Txns: []int{i},
 		Text: fmt.Sprintf("A transaction appended %s to %s and then read %s, although the list should "+
-			"have ended with its own append.", phrase.InlineValues(own), phrase.InlineKey(s.Key),
+			"have ended with its own append.", phrase.InlineValues(ownAppends), phrase.InlineKey(s.Key),
 			phrase.InlineValues(s.Values)),
-		Expected: "a list that ends with " + phrase.InlineValues(own)}
+		Expected: "a list that ends with " + phrase.InlineValues(ownAppends)}
 }
 
 // duplicate describes a read that has an element twice.

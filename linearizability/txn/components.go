@@ -51,8 +51,8 @@ func (g *graph) components(ks kinds, within []int) components {
 			}
 			calls = calls[:len(calls)-1]
 			if len(calls) > 0 {
-				up := calls[len(calls)-1].node
-				low[up] = min(low[up], low[v])
+				parent := calls[len(calls)-1].node
+				low[parent] = min(low[parent], low[v])
 			}
 			if low[v] == index[v] {
 				stack = c.pop(stack, onStack, v)

@@ -20,8 +20,8 @@ func kindsOf(all ...EdgeKind) (s kinds) {
 
 func (s kinds) has(k EdgeKind) bool { return s&(1<<k) != 0 }
 
-// stages are the anomalies, the most severe first, each with the kinds of edges in its cycles. With
-// rw edges, the name depends on whether the cycle has one rw edge or several.
+// stages are the anomalies, the most severe first, each with the kinds of edges in its cycles. A
+// cycle with at most one rw edge gets the class name, and a cycle with several gets the class many.
 var stages = [...]struct {
 	name, many class.Class
 	kinds      kinds
@@ -55,7 +55,8 @@ func (a *analysis) checkCycles() {
 		for _, members := range parts.members {
 			c := search{g: &a.graph, kinds: s.kinds, within: parts.of, comp: parts.of[members[0]]}
 			if x, ok := c.shortest(members, componentOf); ok {
-				if x.Name = string(s.name); countRW(x.Edges) > 1 {
+				x.Name = string(s.name)
+				if countRW(x.Edges) > 1 {
 					x.Name = string(many)
 				}
 				x.Shown = a.orderWitnesses(&x)
@@ -106,16 +107,16 @@ type search struct {
 // Only the search for a single rw edge and the search for a shorter cycle are bounded by
 // [limit.CycleWork], so a cycle is never missed.
 func (s *search) shortest(members, componentOf []int) (Anomaly, bool) {
-	starts := func(int, *link) bool { return true }
+	canStart := func(int, *link) bool { return true }
 	if componentOf != nil {
-		starts = func(from int, l *link) bool {
+		canStart = func(from int, l *link) bool {
 			component := componentOf[position{from, false}.id()]
 			return l.Kind == RW && component >= 0 && component == componentOf[position{l.to, true}.id()]
 		}
 	}
 	if s.kinds.has(RW) {
 		x, ok := s.shortestFrom(members, s.kinds&^kindsOf(RW), func(from int, l *link) bool {
-			return l.Kind == RW && starts(from, l) && s.work <= limit.CycleWork.Value()
+			return l.Kind == RW && canStart(from, l) && s.work <= limit.CycleWork.Value()
 		})
 		if ok {
 			return x, true
@@ -124,13 +125,13 @@ func (s *search) shortest(members, componentOf []int) (Anomaly, bool) {
 	if componentOf != nil {
 		s.noAdjacentRW, s.work = true, 0
 	}
-	return s.shortestFrom(members, s.kinds, starts)
+	return s.shortestFrom(members, s.kinds, canStart)
 }
 
-// shortestFrom returns a short cycle that begins with an edge for which starts returns true, and
+// shortestFrom returns a short cycle that begins with an edge for which canStart returns true, and
 // continues over edges of the given kinds.
 func (s *search) shortestFrom(
-	members []int, ks kinds, starts func(from int, l *link) bool,
+	members []int, ks kinds, canStart func(from int, l *link) bool,
 ) (best Anomaly, found bool) {
 	for _, v := range members {
 		if v >= s.g.txnCount || found && s.work > limit.CycleWork.Value() {
@@ -138,7 +139,7 @@ func (s *search) shortestFrom(
 		}
 		for i := range s.g.out[v] {
 			l := &s.g.out[v][i]
-			if !s.allowed(l, s.kinds) || !starts(v, l) {
+			if !s.allowed(l, s.kinds) || !canStart(v, l) {
 				continue
 			}
 			x, ok := s.cycle(v, l, ks)
@@ -155,7 +156,8 @@ func (s *search) allowed(l *link, ks kinds) bool {
 }
 
 // cycle returns the shortest cycle that starts with the edge first from the node from and continues
-// over edges of the given kinds. Steps that leave a helper cost nothing.
+// over edges of the given kinds. Edges that leave a helper node (see [graph]) do not count towards
+// the length.
 func (s *search) cycle(from int, first *link, ks kinds) (Anomaly, bool) {
 	type came struct {
 		from position
@@ -163,7 +165,7 @@ func (s *search) cycle(from int, first *link, ks kinds) (Anomaly, bool) {
 	}
 	begin, end := position{first.to, s.noAdjacentRW}, position{from, false}
 	cost := map[position]int{begin: 0}
-	back := map[position]came{}
+	reachedBy := map[position]came{}
 	var layer, next []position
 	layer = append(layer, begin)
 	for len(layer) > 0 {
@@ -187,7 +189,7 @@ func (s *search) cycle(from int, first *link, ks kinds) (Anomaly, bool) {
 				if !ok || !s.allowed(l, ks) || cost[v]+step >= old {
 					continue
 				}
-				cost[to], back[to] = cost[v]+step, came{v, l}
+				cost[to], reachedBy[to] = cost[v]+step, came{v, l}
 				if step == 0 {
 					layer = append(layer, to)
 				} else {
@@ -195,17 +197,17 @@ func (s *search) cycle(from int, first *link, ks kinds) (Anomaly, bool) {
 				}
 			}
 		}
-		if _, arrived := back[end]; arrived {
+		if _, arrived := reachedBy[end]; arrived {
 			break
 		}
 		layer, next = next, layer[:0]
 	}
-	if _, arrived := back[end]; !arrived {
+	if _, arrived := reachedBy[end]; !arrived {
 		return Anomaly{}, false
 	}
 	var links []*link
-	for v := end; v != begin; v = back[v].from {
-		links = append(links, back[v].link)
+	for v := end; v != begin; v = reachedBy[v].from {
+		links = append(links, reachedBy[v].link)
 	}
 	links = append(links, first)
 	slices.Reverse(links)

@@ -13,7 +13,8 @@ type graph struct {
 }
 
 // link is an edge to a node. Edges that leave a helper are marked as ww, so that they are always
-// followed; the edge that leads to the helper has the kind of the dependency.
+// followed (or as rt in the real-time chain); the edge that leads to the helper has the kind of the
+// dependency.
 type link struct {
 	to int
 	Edge
@@ -45,7 +46,7 @@ func (a *analysis) buildGraph() {
 
 // happened reports whether a transaction is known to have taken effect.
 func (a *analysis) happened(i int) bool {
-	return a.txns[i].Fate == Committed || a.txns[i].Fate == Open && a.seen[i]
+	return a.txns[i].Fate == Committed || a.txns[i].Fate == Open && a.wasRead[i]
 }
 
 // addListEdges adds the dependencies that follow from the order of a list. Elements that were never
@@ -55,11 +56,11 @@ func (a *analysis) addListEdges(o *object) {
 	for i := 1; i < len(order); i++ {
 		a.graph.add(o.writers[order[i-1]].txn, o.writers[order[i]].txn, Edge{WW, o.key, order[i]})
 	}
-	var last []int // the transactions that come before all unread elements
+	var earlier []int // the transactions that come before all unread elements
 	kind := map[int]EdgeKind{}
 	if n := len(order); n > 0 {
 		w := o.writers[order[n-1]].txn
-		last, kind[w] = append(last, w), WW
+		earlier, kind[w] = append(earlier, w), WW
 	}
 	for _, r := range o.reads {
 		n := len(r.values)
@@ -72,15 +73,15 @@ func (a *analysis) addListEdges(o *object) {
 			continue
 		}
 		if _, twice := kind[r.txn]; !twice {
-			last, kind[r.txn] = append(last, r.txn), RW
+			earlier, kind[r.txn] = append(earlier, r.txn), RW
 		}
 	}
-	a.addUnreadEdges(o, order, last, kind)
+	a.addUnreadEdges(o, order, earlier, kind)
 }
 
-// addUnreadEdges adds edges from the transactions in last to the transactions that appended
+// addUnreadEdges adds edges from the transactions in earlier to the transactions that appended
 // elements which no read returned.
-func (a *analysis) addUnreadEdges(o *object, order []string, last []int, kind map[int]EdgeKind) {
+func (a *analysis) addUnreadEdges(o *object, order []string, earlier []int, kind map[int]EdgeKind) {
 	inOrder := make(map[string]bool, len(order))
 	for _, v := range order {
 		inOrder[v] = true
@@ -91,13 +92,13 @@ func (a *analysis) addUnreadEdges(o *object, order []string, last []int, kind ma
 			later = append(later, txnWrite{w.txn, v})
 		}
 	}
-	if len(later) == 0 || len(last) == 0 {
+	if len(later) == 0 || len(earlier) == 0 {
 		return
 	}
 	slices.SortFunc(later, func(x, y txnWrite) int {
 		return cmp.Or(cmp.Compare(x.txn, y.txn), cmp.Compare(x.value, y.value))
 	})
-	a.connectAll(o.key, last, kind, later)
+	a.connectAll(o.key, earlier, kind, later)
 }
 
 // txnWrite is a value and the transaction that wrote it.
@@ -106,23 +107,23 @@ type txnWrite struct {
 	value string
 }
 
-// connectAll orders each transaction in last before each writer in later, through a helper node.
-// kind gives the kind of edge for each transaction in last. A transaction that is in both lists
+// connectAll orders each transaction in earlier before each writer in later, through a helper node.
+// kind gives the kind of edge for each transaction in earlier. A transaction that is in both lists
 // gets direct edges instead, so that it does not come before itself.
-func (a *analysis) connectAll(key string, last []int, kind map[int]EdgeKind, later []txnWrite) {
+func (a *analysis) connectAll(key string, earlier []int, kind map[int]EdgeKind, later []txnWrite) {
 	isLater := map[int]bool{}
 	for _, p := range later {
 		isLater[p.txn] = true
 	}
-	through := a.graph.addHelper()
+	helper := a.graph.addHelper()
 	for _, p := range later {
 		if _, both := kind[p.txn]; !both {
-			a.graph.add(through, p.txn, Edge{WW, key, p.value})
+			a.graph.add(helper, p.txn, Edge{WW, key, p.value})
 		}
 	}
 	var both []int
-	for _, i := range last {
-		a.graph.add(i, through, Edge{kind[i], key, ""})
+	for _, i := range earlier {
+		a.graph.add(i, helper, Edge{kind[i], key, ""})
 		if isLater[i] {
 			both = append(both, i)
 		}
@@ -132,7 +133,7 @@ func (a *analysis) connectAll(key string, last []int, kind map[int]EdgeKind, lat
 		if len(both) == 0 || p.txn != both[0] && (len(both) < 2 || p.txn != both[1]) {
 			continue
 		}
-		for _, i := range last {
+		for _, i := range earlier {
 			a.graph.add(i, p.txn, Edge{kind[i], key, p.value})
 		}
 	}
@@ -160,18 +161,18 @@ func (a *analysis) addRegisterEdges(o *object) {
 		}
 	}
 	slices.SortFunc(blind, func(x, y txnWrite) int { return cmp.Compare(x.txn, y.txn) })
-	through := -1
+	helper := -1
 	if len(blind) > 0 {
-		through = a.graph.addHelper()
+		helper = a.graph.addHelper()
 		for _, p := range blind {
-			a.graph.add(through, p.txn, Edge{WW, o.key, p.value})
+			a.graph.add(helper, p.txn, Edge{WW, o.key, p.value})
 		}
 	}
 	for _, r := range o.reads {
 		if len(r.values) > 0 {
 			a.graph.add(o.writers[r.values[0]].txn, r.txn, Edge{WR, o.key, r.values[0]})
-		} else if through >= 0 {
-			a.graph.add(r.txn, through, Edge{RW, o.key, ""})
+		} else if helper >= 0 {
+			a.graph.add(r.txn, helper, Edge{RW, o.key, ""})
 		}
 		n, known := next[version(r.values)]
 		if !known {

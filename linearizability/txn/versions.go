@@ -36,14 +36,14 @@ type analysis struct {
 	keys        []*object // in order of first use
 	anomalies   []Anomaly
 	count       map[string]int // how many anomalies of each name were found
-	seen        []bool         // by transaction, whether its writes were read
+	wasRead     []bool         // by transaction, whether its writes were read
 	graph       graph
 }
 
 func newAnalysis(txns []Txn) *analysis {
 	return &analysis{
 		txns: txns, objects: map[string]*object{}, count: map[string]int{},
-		seen: make([]bool, len(txns)),
+		wasRead: make([]bool, len(txns)),
 	}
 }
 
@@ -96,18 +96,18 @@ func (a *analysis) checkInternal() {
 		if a.txns[i].Fate != Committed {
 			continue
 		}
-		known := map[string][]string{} // by key, what the next read must find
-		own := map[string][]string{}   // by key, what it appended so far
+		expected := map[string][]string{}   // by key, what the next read must find
+		ownAppends := map[string][]string{} // by key, what it appended so far
 		for _, s := range a.txns[i].Steps {
-			before, readBefore := known[s.Key]
+			before, readBefore := expected[s.Key]
 			switch {
 			case s.Kind == Append:
-				own[s.Key] = append(own[s.Key], s.Value)
+				ownAppends[s.Key] = append(ownAppends[s.Key], s.Value)
 				if readBefore {
-					known[s.Key] = append(slices.Clone(before), s.Value)
+					expected[s.Key] = append(slices.Clone(before), s.Value)
 				}
 			case s.Kind == Write:
-				known[s.Key] = []string{s.Value}
+				expected[s.Key] = []string{s.Value}
 			case readBefore && (a.isolated() || slices.Equal(before, s.Values)):
 				if !slices.Equal(before, s.Values) {
 					a.report(unrepeatableRead(i, s, before))
@@ -115,20 +115,20 @@ func (a *analysis) checkInternal() {
 					a.updateLongest(o, i, s.Values)
 				}
 			default:
-				a.recordFirstRead(i, s, own[s.Key])
-				known[s.Key] = s.Values
+				a.recordFirstRead(i, s, ownAppends[s.Key])
+				expected[s.Key] = s.Values
 			}
 		}
 	}
 }
 
-// recordFirstRead records s, the first read of a key by transaction i. own holds the elements that
-// the transaction had already appended to the key. If other transactions can write between its
-// steps, a later read that finds something new also counts as a first read.
-func (a *analysis) recordFirstRead(i int, s Step, own []string) {
-	n := len(s.Values) - len(own)
-	if n < 0 || !slices.Equal(s.Values[n:], own) {
-		a.report(ownAppendsMissed(i, s, own))
+// recordFirstRead records s, the first read of a key by transaction i. ownAppends holds the
+// elements that the transaction had already appended to the key. If other transactions can write
+// between its steps, a later read that finds something new also counts as a first read.
+func (a *analysis) recordFirstRead(i int, s Step, ownAppends []string) {
+	n := len(s.Values) - len(ownAppends)
+	if n < 0 || !slices.Equal(s.Values[n:], ownAppends) {
+		a.report(ownAppendsMissed(i, s, ownAppends))
 		return
 	}
 	o := a.object(s.Key)
@@ -144,9 +144,9 @@ func (a *analysis) recordFirstRead(i int, s Step, own []string) {
 	}
 }
 
-// isolated reports whether writes of other transactions cannot come between the steps of a
-// transaction. Otherwise they may append an element between the earlier state and the transaction's
-// own appends, which it does not see.
+// isolated reports whether the consistency model hides concurrent writes from a transaction. If it
+// does not, another transaction may append an element between the list that this transaction read
+// and the elements that it appends.
 func (a *analysis) isolated() bool { return a.consistency.promises(SnapshotIsolation) }
 
 // updateLongest records that transaction i saw a list as values, the last of which it may have
@@ -165,7 +165,7 @@ func (a *analysis) checkWritten(o *object, r read) bool {
 		func(v string) bool { return o.writers[v].txn == r.txn }) {
 		return a.checkLast(o, r) // the values were checked as part of the longest read
 	}
-	good := true
+	valid := true
 	times := make(map[string]int, len(r.values))
 	for _, v := range r.values {
 		w, written := o.writers[v]
@@ -175,24 +175,24 @@ func (a *analysis) checkWritten(o *object, r read) bool {
 				twice.Shown = []int{w.txn}
 			}
 			a.report(twice)
-			good = false
+			valid = false
 		}
 		switch {
 		case !written:
 			a.report(o.forbiddenValue(class.Phantom, v, "no transaction wrote that value", r.txn))
-			good = false
+			valid = false
 		case w.txn == r.txn:
 			a.report(o.forbiddenValue(class.FutureRead, v, "it wrote that value only in a later step",
 				r.txn))
-			good = false
+			valid = false
 		case a.txns[w.txn].Fate == Aborted:
 			a.report(o.forbiddenValue(class.G1a, v, "the transaction that wrote it failed", r.txn, w.txn))
-			good = false
+			valid = false
 		default:
-			a.seen[w.txn] = true
+			a.wasRead[w.txn] = true
 		}
 	}
-	return good && a.checkLast(o, r)
+	return valid && a.checkLast(o, r)
 }
 
 // checkLast reports whether the version that was read is the last one that its transaction wrote.

@@ -45,9 +45,9 @@ func FIFO(ops []Op) register.Decision {
 			return illegal(core...)
 		}
 	}
-	both := slices.Concat(taken, remaining)
-	for first, second := range Overtaken(staysOf(both)) {
-		a, b := both[first], both[second]
+	elements := slices.Concat(taken, remaining)
+	for first, second := range Overtaken(staysOf(elements)) {
+		a, b := elements[first], elements[second]
 		if hasUnknownTake && a.take < 0 {
 			return undecided("what a dequeue took is unknown")
 		}
@@ -57,7 +57,7 @@ func FIFO(ops []Op) register.Decision {
 		}
 		return illegal(core...)
 	}
-	neverEmpty := NeverEmpty(staysOf(both))
+	neverEmpty := NeverEmpty(staysOf(elements))
 	var empty []int32 // dequeues that found the queue empty
 	for i, o := range ops {
 		if !o.Takes || o.Maybe || o.Element != "" {
@@ -141,7 +141,7 @@ func inOrder(all []timedItem) ([]timedItem, bool) {
 	n := len(all)
 	byAdd, byTake := indexesBy(all, func(s *timedItem) int64 { return s.AddRet }),
 		indexesBy(all, func(s *timedItem) int64 { return s.TakeRet })
-	begun := indexesBy(all, func(s *timedItem) int64 { return s.AddCall })
+	byAddCall := indexesBy(all, func(s *timedItem) int64 { return s.AddCall })
 	done := make([]bool, n)
 	ready := &indexHeap{key: func(i int) int64 { return all[i].TakeCall }}
 	var order []timedItem
@@ -152,8 +152,8 @@ func inOrder(all []timedItem) ([]timedItem, bool) {
 		for done[byTake[0]] {
 			byTake = byTake[1:]
 		}
-		for ; next < n && all[begun[next]].AddCall <= all[byAdd[0]].AddRet; next++ {
-			heap.Push(ready, begun[next])
+		for ; next < n && all[byAddCall[next]].AddCall <= all[byAdd[0]].AddRet; next++ {
+			heap.Push(ready, byAddCall[next])
 		}
 		i := ready.at[0]
 		if all[i].TakeCall > all[byTake[0]].TakeRet {
@@ -194,18 +194,19 @@ func schedule(ops []Op, order []timedItem, empty []int32) register.Decision {
 		rank     int
 	}
 	var gaps []gap
-	took := int64(math.MinInt64)
+	lastTake := int64(math.MinInt64)
 	for i, s := range order {
-		if took <= added[i] {
-			gaps = append(gaps, gap{took, added[i], 2*i - 1})
+		if lastTake <= added[i] {
+			gaps = append(gaps, gap{lastTake, added[i], 2*i - 1})
 		}
 		p.add(added[i], 2*i, s.add)
-		if took = max(took, added[i], s.TakeCall); s.take >= 0 {
-			p.add(took, 2*i+1, s.take)
+		lastTake = max(lastTake, added[i], s.TakeCall)
+		if s.take >= 0 {
+			p.add(lastTake, 2*i+1, s.take)
 		}
 	}
-	if took < register.Never {
-		gaps = append(gaps, gap{took, register.Never, 2*len(order) - 1})
+	if lastTake < register.Never {
+		gaps = append(gaps, gap{lastTake, register.Never, 2*len(order) - 1})
 	}
 	for _, op := range empty {
 		o := &ops[op]

@@ -28,19 +28,19 @@ func Set(ops []Op) register.Decision {
 		return cmp.Or(cmp.Compare(len(ops[a].Seen), len(ops[b].Seen)),
 			cmp.Compare(ops[a].Call, ops[b].Call))
 	})
-	w := &orderBuilder{ops: ops, last: -1}
-	var before []string
+	builder := &orderBuilder{ops: ops, last: -1}
+	var previous []string
 	for n, r := range reads {
-		now := ops[r].Seen
-		if !slices.IsSorted(now) {
-			now = slices.Sorted(slices.Values(now))
+		current := ops[r].Seen
+		if !slices.IsSorted(current) {
+			current = slices.Sorted(slices.Values(current))
 		}
-		fresh, grown := subtract(now, before)
-		if !grown {
+		fresh, isSuperset := subtract(current, previous)
+		if !isSuperset {
 			return illegal(r, reads[n-1])
 		}
-		for i := range now {
-			if i > 0 && now[i] == now[i-1] {
+		for i := range current {
+			if i > 0 && current[i] == current[i-1] {
 				return illegal(r)
 			}
 		}
@@ -53,13 +53,13 @@ func Set(ops []Op) register.Decision {
 			adds = append(adds, a)
 			delete(added, e)
 		}
-		if d := w.place(adds...); d != nil {
+		if d := builder.place(adds...); d != nil {
 			return *d
 		}
-		if d := w.place(r); d != nil {
+		if d := builder.place(r); d != nil {
 			return *d
 		}
-		before = now
+		previous = current
 	}
 	var rest []int32
 	for _, a := range added {
@@ -67,15 +67,15 @@ func Set(ops []Op) register.Decision {
 			rest = append(rest, a)
 		}
 	}
-	if d := w.place(rest...); d != nil {
+	if d := builder.place(rest...); d != nil {
 		return *d
 	}
-	return register.Decision{Answer: register.Legal, Order: w.order, Steps: int64(len(ops))}
+	return register.Decision{Answer: register.Legal, Order: builder.order, Steps: int64(len(ops))}
 }
 
 // subtract returns the elements of a that are not in b, and whether a contains all of b. Both are
 // sorted.
-func subtract(a, b []string) (fresh []string, holds bool) {
+func subtract(a, b []string) (fresh []string, isSuperset bool) {
 	for _, e := range a {
 		if len(b) > 0 && b[0] == e {
 			b = b[1:]
@@ -95,18 +95,18 @@ type orderBuilder struct {
 
 // place places some operations in the order of their calls. It returns an Illegal if one of them
 // had returned before an operation placed earlier was called, and nil otherwise.
-func (w *orderBuilder) place(at ...int32) *register.Decision {
-	slices.SortFunc(at, func(a, b int32) int {
-		return cmp.Or(cmp.Compare(w.ops[a].Call, w.ops[b].Call), cmp.Compare(a, b))
+func (builder *orderBuilder) place(indexes ...int32) *register.Decision {
+	slices.SortFunc(indexes, func(a, b int32) int {
+		return cmp.Or(cmp.Compare(builder.ops[a].Call, builder.ops[b].Call), cmp.Compare(a, b))
 	})
-	for _, i := range at {
-		if w.last >= 0 && w.ops[i].Ret < w.ops[w.last].Call {
+	for _, i := range indexes {
+		if builder.last >= 0 && builder.ops[i].Ret < builder.ops[builder.last].Call {
 			return new(illegal())
 		}
-		if w.last < 0 || w.ops[i].Call > w.ops[w.last].Call {
-			w.last = i
+		if builder.last < 0 || builder.ops[i].Call > builder.ops[builder.last].Call {
+			builder.last = i
 		}
-		w.order = append(w.order, i)
+		builder.order = append(builder.order, i)
 	}
 	return nil
 }

@@ -184,7 +184,8 @@ func emptyFrom(full []interval, t int64) int64 {
 func holders(held []interval, t int64) (core []int32) {
 	for _, s := range held {
 		if s.from < t && t < s.to {
-			if t = s.to; s.take >= 0 {
+			t = s.to
+			if s.take >= 0 {
 				core = append(core, s.take)
 			}
 			core = append(core, s.add)

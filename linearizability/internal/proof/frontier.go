@@ -97,7 +97,8 @@ func (x *Object) span(core []int32) (first, last int64) {
 	first, last = math.MaxInt64, math.MinInt64
 	for _, i := range core {
 		call, ret := x.Times(i)
-		if first = min(first, call); ret != register.Never {
+		first = min(first, call)
+		if ret != register.Never {
 			last = max(last, ret)
 		}
 	}
@@ -188,6 +189,7 @@ func (f *frontier) call(i int32) bool {
 	f.open[slot] = i
 	f.used |= 1 << slot
 	if f.Observes(i) {
+		// Adding every state again lets the new observer take effect wherever it can.
 		f.filter(func(state) bool { return true })
 		f.expand(0)
 		return true

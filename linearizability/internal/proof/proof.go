@@ -34,12 +34,13 @@ type Verifier struct {
 
 // NewVerifier returns a Verifier that gives up after this many steps in total.
 func NewVerifier(ops []register.Op, steps int64) *Verifier {
-	top := register.Absent
+	maxValue := register.Absent
 	for i := range ops {
-		top = max(top, ops[i].A, ops[i].B)
+		maxValue = max(maxValue, ops[i].A, ops[i].B)
 	}
 	vf := &Verifier{
-		ops: ops, lastWriter: make([]int32, top+1), previousWriter: make([]int32, len(ops)), steps: steps,
+		ops: ops, lastWriter: make([]int32, maxValue+1), previousWriter: make([]int32, len(ops)),
+		steps: steps,
 	}
 	for v := range vf.lastWriter {
 		vf.lastWriter[v] = none
@@ -107,7 +108,8 @@ func TransitiveClosure(core []int32, dependencies func(i int32, add func(int32))
 	add := func(i int32) { todo = append(todo, i) }
 	for len(todo) > 0 {
 		i := todo[len(todo)-1]
-		if todo = todo[:len(todo)-1]; !all[i] {
+		todo = todo[:len(todo)-1]
+		if !all[i] {
 			all[i] = true
 			dependencies(i, add)
 		}
@@ -177,15 +179,15 @@ func (vf *Verifier) visitWriters(
 			todo = append(todo, v)
 		}
 	}
-	missed := false
+	hasMiss := false
 	for _, i := range core {
 		if o := &vf.ops[i]; o.Kind != register.Write {
 			need(o.A)
-			missed = missed || o.Kind == register.Miss
+			hasMiss = hasMiss || o.Kind == register.Miss
 		}
 	}
 	for i := range vf.ops {
-		if o := &vf.ops[i]; missed && o.Kind == register.CAS {
+		if o := &vf.ops[i]; hasMiss && o.Kind == register.CAS {
 			need(o.A)
 		}
 	}
@@ -200,7 +202,7 @@ func (vf *Verifier) visitWriters(
 			visit(w, v)
 		}
 	}
-	if missed {
+	if hasMiss {
 		for i := range vf.ops {
 			if o := &vf.ops[i]; o.Mutates() && !needed[o.B] {
 				visit(int32(i), otherValue)

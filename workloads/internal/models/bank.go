@@ -37,12 +37,12 @@ func checkSums(ev *opcheck.Evaluation, overdraft bool) (untested string, err err
 		if c.Begin.F != "read" || c.Outcome != history.Ok || c.Begin.Process == history.Initial {
 			continue
 		}
-		held, err := parseBalances(c.Response)
+		accounts, err := parseBalances(c.Response)
 		if err != nil {
 			return "", c.Errorf("%w", err)
 		}
 		reads++
-		held.check(ev, c, total, overdraft)
+		accounts.check(ev, c, total, overdraft)
 	}
 	ev.Result.Summary = phrase.Count(reads, "read") + " of all accounts, checked individually"
 	if total.assumption != "" {
@@ -64,7 +64,7 @@ type expectedSum struct {
 
 // trueSum returns the sum of the accounts. If the history does not state it, trueSum trusts the
 // first read that overlaps no transfer, or else the sum that most reads show.
-func trueSum(ev *opcheck.Evaluation) (common expectedSum, err error) {
+func trueSum(ev *opcheck.Evaluation) (mostRead expectedSum, err error) {
 	var candidate expectedSum // the first read that no transfer has overlapped so far
 	votes, busyUntil := map[int64]int{}, time.Duration(-1)
 	for c := range ev.All() {
@@ -77,22 +77,22 @@ func trueSum(ev *opcheck.Evaluation) (common expectedSum, err error) {
 		if c.Begin.F != "read" || c.Outcome != history.Ok {
 			continue
 		}
-		held, err := parseBalances(c.Response)
+		accounts, err := parseBalances(c.Response)
 		switch {
 		case err != nil:
-			return common, c.Errorf("%w", err)
-		case held.initial > 0:
-			return expectedSum{sum: held.initial}, nil
+			return mostRead, c.Errorf("%w", err)
+		case accounts.initial > 0:
+			return expectedSum{sum: accounts.initial}, nil
 		case c.Begin.Process == history.Initial:
-			return expectedSum{sum: held.sum, read: c}, nil
+			return expectedSum{sum: accounts.sum, read: c}, nil
 		case busyUntil < c.From && (candidate.read == nil || c.To < candidate.read.To):
-			candidate = expectedSum{held.sum, c, "it is from the first read that overlaps no transfer"}
+			candidate = expectedSum{accounts.sum, c, "it is from the first read that overlaps no transfer"}
 		}
-		if votes[held.sum]++; common.read == nil || votes[held.sum] > votes[common.sum] {
-			common = expectedSum{held.sum, c, "no other sum was read more often"}
+		if votes[accounts.sum]++; mostRead.read == nil || votes[accounts.sum] > votes[mostRead.sum] {
+			mostRead = expectedSum{accounts.sum, c, "no other sum was read more often"}
 		}
 	}
-	return cmp.Or(candidate, common), nil
+	return cmp.Or(candidate, mostRead), nil
 }
 
 // balances is the result of a read of all accounts.
@@ -105,51 +105,51 @@ type balances struct {
 
 // parseBalances parses a read of all accounts in one of three forms: {"a":1,"b":2}, [1,2] for
 // accounts that are numbered from 0, or the transaction steps that the bank workload returns.
-func parseBalances(raw json.RawMessage) (l balances, err error) {
-	l.byAccount = map[string]int64{}
+func parseBalances(raw json.RawMessage) (b balances, err error) {
+	b.byAccount = map[string]int64{}
 	var list []int64
 	var steps []payload.Step
 	switch {
 	case json.Unmarshal(raw, &list) == nil && list != nil:
 		for i, n := range list {
-			l.byAccount[strconv.Itoa(i)] = n
+			b.byAccount[strconv.Itoa(i)] = n
 		}
 	case json.Unmarshal(raw, &steps) == nil && steps != nil:
 		for _, s := range steps {
 			n, err := payload.Balance(s.Value)
 			if err != nil {
-				l.garbage = opcheck.Short(s.Value) + " for account " + opcheck.Short(s.Key)
+				b.garbage = opcheck.Short(s.Value) + " for account " + opcheck.Short(s.Key)
 			}
-			l.byAccount[s.Key] = int64(n)
-			l.initial += payload.InitialBalance
+			b.byAccount[s.Key] = int64(n)
+			b.initial += payload.InitialBalance
 		}
-	case json.Unmarshal(raw, &l.byAccount) != nil || l.byAccount == nil:
-		return l, fmt.Errorf("%.60s does not give the balance of each account", raw)
+	case json.Unmarshal(raw, &b.byAccount) != nil || b.byAccount == nil:
+		return b, fmt.Errorf("%.60s does not give the balance of each account", raw)
 	}
-	for _, n := range l.byAccount {
-		l.sum += n
+	for _, n := range b.byAccount {
+		b.sum += n
 	}
-	return l, nil
+	return b, nil
 }
 
-// check reports what is wrong with the read c, which returned l.
-func (l *balances) check(
+// check reports what is wrong with the read c, which returned b.
+func (b *balances) check(
 	ev *opcheck.Evaluation, c *opcheck.Operation, total expectedSum, overdraft bool,
 ) {
-	if l.garbage != "" {
+	if b.garbage != "" {
 		ev.ReportWrong(class.Garbage, c, nil, "a balance", "A read returned %s instead of a balance.",
-			l.garbage)
+			b.garbage)
 		return
 	}
-	for _, name := range slices.Sorted(maps.Keys(l.byAccount)) {
-		if n := l.byAccount[name]; n < 0 && !overdraft {
+	for _, name := range slices.Sorted(maps.Keys(b.byAccount)) {
+		if n := b.byAccount[name]; n < 0 && !overdraft {
 			ev.ReportWrong(class.Overdrawn, c, nil, "balances of 0 or more",
 				"A read returned a balance of %d "+
 					"for account %s, although no transfer may overdraw an account.", n, opcheck.Short(name))
 			return
 		}
 	}
-	if l.sum == total.sum {
+	if b.sum == total.sum {
 		return
 	}
 	proof := []*opcheck.Operation{c}
@@ -164,5 +164,5 @@ func (l *balances) check(
 			total.assumption)
 	}
 	ev.ReportWrong(class.WrongSum, c, proof, fmt.Sprint("a total of ", total.sum),
-		"A read of all accounts returned a total of %d, although %s", l.sum, why)
+		"A read of all accounts returned a total of %d, although %s", b.sum, why)
 }

@@ -143,8 +143,8 @@ func impossibleCount(h *history.History, calls []history.Call) (f check.Finding,
 		case isRead(op.F) || op.Type != history.Invoke || refused[int32(op.Index)]:
 			continue
 		}
-		by := counterDelta(&op)
-		b.least, b.most = b.least+min(by, 0), b.most+max(by, 0)
+		delta := counterDelta(&op)
+		b.least, b.most = b.least+min(delta, 0), b.most+max(delta, 0)
 	}
 	return f, false
 }
@@ -160,14 +160,14 @@ func invocations(calls []history.Call) map[int64]int64 {
 
 // counterDelta returns the amount by which an operation changes a counter. The default amount is 1.
 func counterDelta(op *history.Op) int64 {
-	by, err := strconv.ParseInt(string(op.Value), 10, 64)
+	delta, err := strconv.ParseInt(string(op.Value), 10, 64)
 	if err != nil {
-		by = 1
+		delta = 1
 	}
 	if op.F == "decrement" {
-		return -by
+		return -delta
 	}
-	return by
+	return delta
 }
 
 func isRead(f string) bool { return f == "read" || f == "get" }
@@ -181,20 +181,20 @@ func finalReads(h *history.History, calls []history.Call) map[string][]int32 {
 			lastChange[op.Key] = max(lastChange[op.Key], int64(calls[i].To))
 		}
 	}
-	finals, last := map[string][]int32{}, map[string]int64{}
-	marked := marksFinalReads(h, calls)
+	finals, lastStart := map[string][]int32{}, map[string]int64{}
+	hasFinalMarks := marksFinalReads(h, calls)
 	for i := range calls {
 		c := &calls[i]
 		op := h.Invocation(c)
 		if !isRead(op.F) || c.Outcome != history.Ok || int64(c.From) < lastChange[op.Key] ||
-			marked && !isMarkedFinal(h, &op) {
+			hasFinalMarks && !isMarkedFinal(h, &op) {
 			continue
 		}
 		switch {
-		case marked:
+		case hasFinalMarks:
 			finals[op.Key] = append(finals[op.Key], c.Done)
-		case finals[op.Key] == nil || int64(c.From) >= last[op.Key]:
-			finals[op.Key], last[op.Key] = []int32{c.Done}, int64(c.From)
+		case finals[op.Key] == nil || int64(c.From) >= lastStart[op.Key]:
+			finals[op.Key], lastStart[op.Key] = []int32{c.Done}, int64(c.From)
 		}
 	}
 	return finals

@@ -26,13 +26,13 @@ func WithInitial(h *history.History, model, initial string) (*history.History, e
 	if err != nil {
 		return nil, err
 	}
-	first, err := m.initialOps(json.RawMessage(initial), keysOf(h))
+	setupOps, err := m.initialOps(json.RawMessage(initial), keysOf(h))
 	if err != nil {
 		return nil, err
 	}
 	out := &history.History{Header: h.Header, Complete: h.Complete}
 	now := time.Duration(0)
-	for _, op := range first {
+	for _, op := range setupOps {
 		response := op.Value
 		op.Process, op.Type = history.Initial, history.Invoke
 		if op.F == "read" {
@@ -90,14 +90,14 @@ func (m Model) initialOps(initial json.RawMessage, keys []string) (ops []history
 			byKey[k] = initial
 		}
 	}
-	known := 0
+	matchedKeys := 0
 	for _, k := range slices.Sorted(maps.Keys(byKey)) {
 		key := k
 		if slices.Contains(keys, ":"+k) {
 			key = ":" + k // Jepsen writes keywords this way
 		}
 		if slices.Contains(keys, key) {
-			known++
+			matchedKeys++
 		}
 		more, err := m.initialOpsOfKey(key, byKey[k])
 		if err != nil {
@@ -105,7 +105,7 @@ func (m Model) initialOps(initial json.RawMessage, keys []string) (ops []history
 		}
 		ops = append(ops, more...)
 	}
-	if known == 0 && len(byKey) > 0 && len(keys) > 0 {
+	if matchedKeys == 0 && len(byKey) > 0 && len(keys) > 0 {
 		return nil, fmt.Errorf("the history has none of the keys of %.60s", initial)
 	}
 	return ops, nil

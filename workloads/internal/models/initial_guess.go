@@ -40,18 +40,18 @@ func Initials(h *history.History, model string) []string {
 // combineInitials turns the candidate values of each key into initial states. State i has the i-th
 // candidate of each key, or its last candidate if the key has fewer.
 func combineInitials(byKey map[string][]json.RawMessage) (all []string) {
-	most := 0
+	stateCount := 0
 	for _, values := range byKey {
-		most = max(most, len(values))
+		stateCount = max(stateCount, len(values))
 	}
-	for i := range most {
-		one := map[string]json.RawMessage{}
+	for i := range stateCount {
+		state := map[string]json.RawMessage{}
 		for key, values := range byKey {
-			one[key] = values[min(i, len(values)-1)]
+			state[key] = values[min(i, len(values)-1)]
 		}
-		value, alone := one[""]
-		if !alone || len(one) > 1 {
-			value = payload.JSON(one)
+		value, hasEmptyKey := state[""]
+		if !hasEmptyKey || len(state) > 1 {
+			value = payload.JSON(state)
 		}
 		all = append(all, string(value))
 	}
@@ -70,7 +70,7 @@ func Unwritten(h *history.History, model string) string {
 // write of them began. lists is true if reads return lists of values.
 func readBeforeWritten(h *history.History, lists bool) map[string][]json.RawMessage {
 	type value struct{ key, value string }
-	known, found := map[value]bool{}, map[string][]json.RawMessage{}
+	visited, found := map[value]bool{}, map[string][]json.RawMessage{}
 	args := map[history.Process]json.RawMessage{}
 	for op := range h.Ops.All() {
 		if op.Type == history.Invoke {
@@ -84,12 +84,13 @@ func readBeforeWritten(h *history.History, lists bool) map[string][]json.RawMess
 				values = []json.RawMessage{s.Value}
 			}
 			for _, v := range values {
-				at := value{s.Key, string(v)}
-				if known[at] || s.F == "r" && (op.Type == history.Invoke || len(v) == 0 ||
+				keyValue := value{s.Key, string(v)}
+				if visited[keyValue] || s.F == "r" && (op.Type == history.Invoke || len(v) == 0 ||
 					string(v) == "null") {
 					continue
 				}
-				if known[at] = true; s.F == "r" {
+				visited[keyValue] = true
+				if s.F == "r" {
 					found[s.Key] = append(found[s.Key], v)
 				}
 			}
@@ -132,13 +133,13 @@ func writesAndReads(op *history.Op, arg json.RawMessage) (steps []payload.Step) 
 // initial value plus all adds that had completed when it began, and at most the initial value plus
 // all adds that had begun when it ended.
 func initialCounts(h *history.History) map[string][]json.RawMessage {
-	most := limit.InitialCounts.Value()
+	maxCandidates := limit.InitialCounts.Value()
 	type sums struct{ up, down int64 }
 	type counts struct {
 		begun, ended sums
 		least, most  int64 // of the initial value
 	}
-	byKey, args, before := map[string]*counts{}, map[history.Process]int64{},
+	byKey, pendingDelta, endedAtInvoke := map[string]*counts{}, map[history.Process]int64{},
 		map[history.Process]sums{}
 	for op := range h.Ops.All() {
 		if !op.Process.IsClient() {
@@ -152,23 +153,23 @@ func initialCounts(h *history.History) map[string][]json.RawMessage {
 		n, err := strconv.ParseInt(string(op.Value), 10, 64)
 		switch {
 		case isRead(op.F) && op.Type == history.Invoke:
-			before[op.Process] = c.ended
+			endedAtInvoke[op.Process] = c.ended
 		case isRead(op.F) && op.Type == history.Ok && err == nil:
-			c.least = max(c.least, n-c.begun.up-before[op.Process].down)
-			c.most = min(c.most, n-c.begun.down-before[op.Process].up)
+			c.least = max(c.least, n-c.begun.up-endedAtInvoke[op.Process].down)
+			c.most = min(c.most, n-c.begun.down-endedAtInvoke[op.Process].up)
 		case isRead(op.F):
 		case op.Type == history.Invoke:
-			by := counterDelta(&op)
-			args[op.Process] = by
-			c.begun = sums{c.begun.up + max(by, 0), c.begun.down + min(by, 0)}
+			delta := counterDelta(&op)
+			pendingDelta[op.Process] = delta
+			c.begun = sums{c.begun.up + max(delta, 0), c.begun.down + min(delta, 0)}
 		case op.Type == history.Ok:
-			by := args[op.Process]
-			c.ended = sums{c.ended.up + max(by, 0), c.ended.down + min(by, 0)}
+			delta := pendingDelta[op.Process]
+			c.ended = sums{c.ended.up + max(delta, 0), c.ended.down + min(delta, 0)}
 		}
 	}
 	all := map[string][]json.RawMessage{}
 	for key, c := range byKey {
-		for n := c.least; n <= c.most && c.most < math.MaxInt64 && len(all[key]) < most; n++ {
+		for n := c.least; n <= c.most && c.most < math.MaxInt64 && len(all[key]) < maxCandidates; n++ {
 			all[key] = append(all[key], strconv.AppendInt(nil, n, 10))
 		}
 	}
@@ -178,15 +179,15 @@ func initialCounts(h *history.History) map[string][]json.RawMessage {
 // initialTexts returns the possible initial texts of each key: the first text that was read, and
 // that text without each suffix that a client may have appended.
 func initialTexts(h *history.History) map[string][]json.RawMessage {
-	written, all, known := map[string][]string{}, map[string][]json.RawMessage{}, map[string]bool{}
+	written, all, visited := map[string][]string{}, map[string][]json.RawMessage{}, map[string]bool{}
 	for op := range h.Ops.All() {
 		var text string
 		switch {
 		case !op.Process.IsClient() || json.Unmarshal(op.Value, &text) != nil || text == "":
 		case op.Type == history.Invoke && op.F != "get":
 			written[op.Key] = append(written[op.Key], text)
-		case op.Type == history.Ok && op.F == "get" && !known[op.Key]:
-			known[op.Key] = true
+		case op.Type == history.Ok && op.F == "get" && !visited[op.Key]:
+			visited[op.Key] = true
 			var prefixes []json.RawMessage
 			for at := 0; text != "" && at >= 0; {
 				prefixes = append(prefixes, payload.JSON(text))
@@ -208,12 +209,13 @@ func initialTexts(h *history.History) map[string][]json.RawMessage {
 
 // initiallyHeld returns "held" for the locks that were released before they were acquired.
 func initiallyHeld(h *history.History) map[string][]json.RawMessage {
-	all, known := map[string][]json.RawMessage{}, map[string]bool{}
+	all, visited := map[string][]json.RawMessage{}, map[string]bool{}
 	for op := range h.Ops.All() {
-		if !op.Process.IsClient() || op.Type != history.Ok || known[op.Key] {
+		if !op.Process.IsClient() || op.Type != history.Ok || visited[op.Key] {
 			continue
 		}
-		if known[op.Key] = true; op.F == "release" || op.F == "unlock" {
+		visited[op.Key] = true
+		if op.F == "release" || op.F == "unlock" {
 			all[op.Key] = []json.RawMessage{json.RawMessage(`"held"`)}
 		}
 	}

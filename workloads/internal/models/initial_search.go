@@ -35,11 +35,11 @@ const zero = "0"
 
 // allowsInitial reports whether h is valid or undecided if it starts from the given state.
 func (m Model) allowsInitial(ctx context.Context, h *history.History, initial string) bool {
-	with, err := WithInitial(h, m.Name, initial)
+	initialized, err := WithInitial(h, m.Name, initial)
 	if err != nil {
 		return false
 	}
-	in := &check.Input{History: with, Promises: check.PromisesOf(with)}
+	in := &check.Input{History: initialized, Promises: check.PromisesOf(initialized)}
 	return check.Judge(ctx, in, m.Checkers()).Validity != check.Invalid
 }
 

@@ -60,7 +60,7 @@ func newReentrant() *linearizability.Model {
 func stepReentrant(state string, op *linearizability.Operation) []string {
 	owner, times, held := strings.Cut(state, " ")
 	depth, _ := strconv.Atoi(times)
-	next := func(by int) []string { return []string{op.Arg + " " + strconv.Itoa(depth+by)} }
+	next := func(delta int) []string { return []string{op.Arg + " " + strconv.Itoa(depth+delta)} }
 	client := strings.Trim(op.Arg, `"`)
 	switch vanished := client != op.Arg; {
 	case vanished && owner == client:
@@ -85,20 +85,20 @@ func (r reentrantMutex) Check(ctx context.Context, in *check.Input) check.Result
 		process history.Process
 		key     string
 	}
-	h, last := normalizeLockNames(in.History), map[owner]int32{}
+	h, lastInvoke := normalizeLockNames(in.History), map[owner]int32{}
 	calls, err := h.Calls()
 	if err != nil {
 		return check.Result{Property: "one client at a time holds a lock", Reason: err.Error()}
 	}
 	for i := range calls {
 		op := h.Invocation(&calls[i])
-		last[owner{op.Process, op.Key}] = calls[i].Invoke
+		lastInvoke[owner{op.Process, op.Key}] = calls[i].Invoke
 	}
 	vanished := map[int32]bool{}
 	for i := range calls {
 		c := &calls[i]
 		op := h.Invocation(c)
-		if c.Outcome == history.Info && last[owner{op.Process, op.Key}] == c.Invoke {
+		if c.Outcome == history.Info && lastInvoke[owner{op.Process, op.Key}] == c.Invoke {
 			vanished[c.Invoke], vanished[c.Done] = true, true
 		}
 	}
@@ -114,7 +114,7 @@ func (r reentrantMutex) Check(ctx context.Context, in *check.Input) check.Result
 		})})
 }
 
-// semaphore checks locks that admit several clients, if their number is known.
+// semaphore checks locks that admit several clients, if the number of permits is known.
 type semaphore struct{ check.Checker }
 
 // newSemaphore returns the model. A state is the number of free permits, or "" if the number of
@@ -154,8 +154,8 @@ func (s semaphore) Check(ctx context.Context, in *check.Input) check.Result {
 	limits, allKnown := inferPermits(in.History, calls)
 	if len(limits) > 0 {
 		raw, err := json.Marshal(limits)
-		if one, alone := limits[""]; alone && len(limits) == 1 {
-			raw = strconv.AppendInt(nil, int64(one), 10) // there are no keys
+		if permits, hasEmptyKey := limits[""]; hasEmptyKey && len(limits) == 1 {
+			raw = strconv.AppendInt(nil, int64(permits), 10) // there are no keys
 		}
 		if err == nil {
 			h, err = WithInitial(h, "semaphore", string(raw))
@@ -172,14 +172,14 @@ func (s semaphore) Check(ctx context.Context, in *check.Input) check.Result {
 	}
 	// The findings index h, which has extra operations at its start that set the permits. Convert them
 	// to indexes of the original history.
-	added := int64(h.Ops.Len() - in.History.Ops.Len())
+	extraOps := int64(h.Ops.Len() - in.History.Ops.Len())
 	for i := range res.Findings {
 		f := &res.Findings[i]
 		for k := range f.Ops {
-			f.Ops[k] -= added
+			f.Ops[k] -= extraOps
 		}
 		if f.Wrong != nil {
-			f.Wrong.Op -= added
+			f.Wrong.Op -= extraOps
 		}
 		f.Ops = slices.DeleteFunc(f.Ops, func(op int64) bool { return op < 0 })
 	}
@@ -193,22 +193,22 @@ var lockHeldErrors = map[string]bool{"": true, "fail": true, "already-held": tru
 
 // inferPermits returns the maximum number of holders for each key whose history shows it. A key
 // used with lock and unlock has one permit, and an acquire that was refused without an error shows
-// that all permits were taken. all reports whether the number is known for every key.
-func inferPermits(h *history.History, calls []history.Call) (limits map[string]int, all bool) {
+// that all permits were taken. allKnown reports whether the number is known for every key.
+func inferPermits(h *history.History, calls []history.Call) (limits map[string]int, allKnown bool) {
 	type hold struct{ from, to time.Duration }
-	holds, open := map[string][]hold{}, map[string]map[history.Process]int{}
+	holds, openHolds := map[string][]hold{}, map[string]map[history.Process]int{}
 	declared, keys := map[string]bool{}, map[string]bool{}
 	limits = map[string]int{}
 	for i := range calls {
 		c := &calls[i]
 		op := h.Invocation(c)
 		keys[op.Key] = true
-		holdByProcess := open[op.Key]
+		holdByProcess := openHolds[op.Key]
 		if holdByProcess == nil {
 			holdByProcess = map[history.Process]int{}
-			open[op.Key] = holdByProcess
+			openHolds[op.Key] = holdByProcess
 		}
-		switch at, held := holdByProcess[op.Process]; {
+		switch holdIndex, held := holdByProcess[op.Process]; {
 		case op.F == "permit":
 			declared[op.Key] = true
 		case op.F == "lock":
@@ -217,7 +217,7 @@ func inferPermits(h *history.History, calls []history.Call) (limits map[string]i
 			holdByProcess[op.Process] = len(holds[op.Key])
 			holds[op.Key] = append(holds[op.Key], hold{c.From, history.Never})
 		case op.F == "release" && c.Outcome == history.Ok && held:
-			holds[op.Key][at].to = c.To
+			holds[op.Key][holdIndex].to = c.To
 			delete(holdByProcess, op.Process)
 		}
 	}
@@ -238,13 +238,13 @@ func inferPermits(h *history.History, calls []history.Call) (limits map[string]i
 			limits[op.Key] = holders
 		}
 	}
-	all = true
+	allKnown = true
 	for key := range keys {
 		if declared[key] {
 			delete(limits, key)
 		} else if _, known := limits[key]; !known {
-			all = false
+			allKnown = false
 		}
 	}
-	return limits, all
+	return limits, allKnown
 }

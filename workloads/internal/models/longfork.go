@@ -25,13 +25,13 @@ var longForkChecker = opcheck.Checker{ID: "long fork",
 // keysRead is a read of several keys.
 type keysRead struct {
 	*opcheck.Operation
-	steps []payload.Step // sorted by key
-	seen  int            // how many of the keys had been written
+	steps      []payload.Step // sorted by key
+	writesSeen int            // how many of the keys had been written
 }
 
-func (s *keysRead) describe() string {
+func (read *keysRead) describe() string {
 	var parts []string
-	for _, st := range s.steps {
+	for _, st := range read.steps {
 		parts = append(parts, opcheck.Short(st.Key)+"="+opcheck.Short(st.Value))
 	}
 	return strings.Join(parts, ", ")
@@ -44,28 +44,29 @@ func checkLongForks(_ context.Context, ev *opcheck.Evaluation) (untested string,
 		if c.Outcome != history.Ok {
 			continue
 		}
-		s := &keysRead{Operation: c}
-		if err := json.Unmarshal(c.Response, &s.steps); err != nil {
+		read := &keysRead{Operation: c}
+		if err := json.Unmarshal(c.Response, &read.steps); err != nil {
 			return "", c.Errorf("%.60s is not a transaction", c.Response)
 		}
-		if len(s.steps) < 2 || s.steps[0].F != "r" {
+		if len(read.steps) < 2 || read.steps[0].F != "r" {
 			continue
 		}
-		slices.SortFunc(s.steps, func(a, b payload.Step) int { return cmp.Compare(a.Key, b.Key) })
+		slices.SortFunc(read.steps, func(a, b payload.Step) int { return cmp.Compare(a.Key, b.Key) })
 		name := ""
-		for _, st := range s.steps {
+		for _, st := range read.steps {
 			name += st.Key + "\n"
 			if string(st.Value) != "null" {
-				s.seen++
+				read.writesSeen++
 			}
 		}
 		all := groups.Of(name)
-		*all = append(*all, s)
+		*all = append(*all, read)
 		reads++
 	}
 	for _, group := range groups.All {
 		all := *group
-		slices.SortStableFunc(all, func(a, b *keysRead) int { return cmp.Compare(a.seen, b.seen) })
+		slices.SortStableFunc(all,
+			func(a, b *keysRead) int { return cmp.Compare(a.writesSeen, b.writesSeen) })
 		for i := 1; i < len(all); i++ {
 			a, b := all[i-1], all[i]
 			key, other := missedBy(a, b)

@@ -104,28 +104,29 @@ func (m Model) withConsistency(name string) (Model, error) {
 // Unknown.
 func (m Model) Checkers() []check.Checker {
 	all := []check.Checker{wrap(m.checker, m.Name)}
-	if both, ok := m.checker.(staleCheckers); ok && both.reads != nil {
-		all = append(all, both.reads)
+	if checkers, ok := m.checker.(staleCheckers); ok && checkers.readChecker != nil {
+		all = append(all, checkers.readChecker)
 	}
 	return all
 }
 
 // Suggest returns the name of the model that fits the functions of a history, or "".
 func Suggest(h *history.History) string {
-	// applies only to transactions, since a set may be read only at the end
+	// Transactions are decoded only up to this index, to save time. The loop still visits all
+	// operations, since a set may be read only at the end.
 	const maxDecodedIndex = 10_000
 	used, steps := map[string]bool{}, ""
-	lists, accounts, finals := false, false, false
+	readsLists, readsAccounts, hasFinalReads := false, false, false
 	for op := range h.Ops.All() {
 		if !op.Process.IsClient() {
 			continue
 		}
 		used[op.F] = true
-		finals = finals || isMarkedFinal(h, &op)
-		lists = lists || op.F == "read" && op.Type == history.Ok && len(op.Value) > 0 &&
+		hasFinalReads = hasFinalReads || isMarkedFinal(h, &op)
+		readsLists = readsLists || op.F == "read" && op.Type == history.Ok && len(op.Value) > 0 &&
 			op.Value[0] == '['
 		var balances map[string]float64
-		accounts = accounts || op.F == "read" && op.Type == history.Ok && len(op.Value) > 2 &&
+		readsAccounts = readsAccounts || op.F == "read" && op.Type == history.Ok && len(op.Value) > 2 &&
 			op.Value[0] == '{' && json.Unmarshal(op.Value, &balances) == nil
 		var all []payload.Step
 		if op.F == "txn" && op.Index <= maxDecodedIndex && json.Unmarshal(op.Value, &all) == nil {
@@ -141,17 +142,18 @@ func Suggest(h *history.History) string {
 		return "list-append"
 	case steps != "" && !used["transfer"]:
 		return "rw-register"
-	case used["transfer"], accounts && len(used) == 1: // the balances were read but never written
+	case used["transfer"], readsAccounts && len(used) == 1: // the balances were read but never written
 		return "bank"
 	case used["acquire"], used["lock"]:
 		return "mutex"
 	case used["append"]:
 		return "kv"
-	case used["add"] && lists && finals: // as Maelstrom records an eventually consistent store
+	case used["add"] && readsLists && hasFinalReads:
+		// Maelstrom marks the final reads when it tests an eventually consistent store.
 		return "eventual-set"
-	case used["add"] && lists:
+	case used["add"] && readsLists:
 		return "set"
-	case (used["add"] || used["increment"]) && finals:
+	case (used["add"] || used["increment"]) && hasFinalReads:
 		return "eventual-counter"
 	case used["add"], used["increment"]:
 		return "counter"

@@ -39,7 +39,7 @@ type element struct {
 	add          *opcheck.Operation
 	presentSince time.Duration // every read after this time must return it; Never if unknown
 	value        string
-	seen         bool // some read returned it
+	wasRead      bool // some read returned it
 }
 
 // setRead is a read that succeeded.
@@ -71,10 +71,10 @@ func checkSets(
 		if ctx.Err() != nil {
 			return "", errors.New(check.OutOfTime(context.Cause(ctx)))
 		}
-		before := len(ev.Result.Findings)
+		findingsBefore := len(ev.Result.Findings)
 		s.check(&t)
 		inPages := pagedPrefix != "" && strings.HasPrefix(s.key, pagedPrefix)
-		if ev.Promises.AtomicRanges && !inPages && len(ev.Result.Findings) == before {
+		if ev.Promises.AtomicRanges && !inPages && len(ev.Result.Findings) == findingsBefore {
 			s.checkSnapshots(&t)
 		}
 	}
@@ -160,7 +160,7 @@ func (s *setHistory) checkPresent(r *setRead, t *setTally) {
 		case e.add.Outcome == history.Fail:
 			r.reportExtra(t.ev, class.RefusedButDone, value, e, "the request to add it was rejected")
 		default:
-			e.presentSince, e.seen = min(e.presentSince, r.To), true
+			e.presentSince, e.wasRead = min(e.presentSince, r.To), true
 		}
 		if times > 1 {
 			t.ev.ReportWrong(class.Duplicated, r.Operation, r.withAdd(e), opcheck.Short(value)+" only once",
@@ -195,20 +195,21 @@ func (s *setHistory) checkLaterReads(e *element, t *setTally) {
 			}
 			return -1
 		})
-	after := s.reads[first:]
+	laterReads := s.reads[first:]
 	var missing []*setRead
-	last := map[string]*setRead{} // by node
-	for _, r := range after {
-		if last[r.Begin.Node] = r; r.elements[e.value] == 0 {
+	lastByNode := map[string]*setRead{} // by node
+	for _, r := range laterReads {
+		lastByNode[r.Begin.Node] = r
+		if r.elements[e.value] == 0 {
 			missing = append(missing, r)
 		}
 	}
 	switch {
-	case len(after) == 0 && !e.seen:
+	case len(laterReads) == 0 && !e.wasRead:
 		t.NeverRead++
 		t.unread = e
 	case len(missing) > 0:
-		t.ev.Add(e.missingFinding(t.ev.Input, missing, last))
+		t.ev.Add(e.missingFinding(t.ev.Input, missing, lastByNode))
 	default:
 		t.Stable++
 	}
@@ -222,11 +223,11 @@ func (e *element) whyPresent() string {
 	return e.add.Server() + " had acknowledged adding it before the read began"
 }
 
-// missingFinding describes the reads that began after e was in the set and did not return it. last
-// has, for each node, the last read that began after e was in the set. e is lost on a node if that
-// read lacks e although the cluster had time to converge.
+// missingFinding describes the reads that began after e was in the set and did not return it.
+// lastByNode has, for each node, the last read that began after e was in the set. e is lost on a
+// node if that read lacks e although the cluster had time to converge.
 func (e *element) missingFinding(
-	in *check.Input, missing []*setRead, last map[string]*setRead,
+	in *check.Input, missing []*setRead, lastByNode map[string]*setRead,
 ) check.Finding {
 	first, why, evidence := missing[0], e.whyPresent(), ""
 	if e.add.Outcome != history.Ok || e.add.To >= first.From {
@@ -236,29 +237,29 @@ func (e *element) missingFinding(
 	}
 	text := fmt.Sprintf("A read%s did not return element %s, although %s.", first.KeyPhrase("of"),
 		opcheck.Short(e.value), why)
-	var with, lost, behind []string
-	for _, node := range slices.Sorted(maps.Keys(last)) {
-		switch r := last[node]; {
+	var presentOn, lostOn, behindOn []string
+	for _, node := range slices.Sorted(maps.Keys(lastByNode)) {
+		switch r := lastByNode[node]; {
 		case r.elements[e.value] > 0:
-			with = append(with, node)
+			presentOn = append(presentOn, node)
 		case in.HadTimeToConverge(e.presentSince, r.From):
-			lost = append(lost, node)
+			lostOn = append(lostOn, node)
 		default:
-			behind = append(behind, node)
+			behindOn = append(behindOn, node)
 		}
 	}
 	kind, formerly := class.StaleRead, []string(nil)
 	switch {
-	case len(lost) > 0 && len(with) == 0:
+	case len(lostOn) > 0 && len(presentOn) == 0:
 		kind = class.LostElement
 		text += fmt.Sprintf(" It was still missing at the end.\nThe cluster had time to converge "+
 			"before the last read, at %s.",
-			phrase.Time(last[lost[0]].From))
-	case len(lost) > 0:
+			phrase.Time(lastByNode[lostOn[0]].From))
+	case len(lostOn) > 0:
 		kind = class.LostOnNode
 		text += fmt.Sprintf(" It stayed missing on %s.\nThe last read on %s had it, and %[1]s had "+
-			"time to catch up.", phrase.List(lost), phrase.List(with))
-	case len(behind) > 0:
+			"time to catch up.", phrase.List(lostOn), phrase.List(presentOn))
+	case len(behindOn) > 0:
 		formerly = class.Names(class.LostElement, class.LostOnNode)
 		text += "\nThe last reads came too early to tell whether the element was lost for good."
 	default:

@@ -38,24 +38,25 @@ func (s *setHistory) checkSnapshots(t *setTally) {
 // checkOlderElements reports a read that returned an element but missed an older element, which was
 // already in the set when the add of the newer element began.
 func (s *setHistory) checkOlderElements(r *setRead, t *setTally) {
-	var last *element
+	var newest *element
 	for _, e := range s.elements {
-		if r.elements[e.value] > 0 && (last == nil || e.add.From > last.add.From) {
-			last = e
+		if r.elements[e.value] > 0 && (newest == nil || e.add.From > newest.add.From) {
+			newest = e
 		}
 	}
-	if last == nil {
+	if newest == nil {
 		return
 	}
 	for _, e := range s.elements {
-		if e.presentSince < last.add.From && r.elements[e.value] == 0 {
-			t.ev.ReportWrong(class.TornRead, r.Operation, []*opcheck.Operation{r.Operation, e.add, last.add},
+		if e.presentSince < newest.add.From && r.elements[e.value] == 0 {
+			t.ev.ReportWrong(class.TornRead, r.Operation,
+				[]*opcheck.Operation{r.Operation, e.add, newest.add},
 				"a set with "+opcheck.Short(e.value),
 				"A read%s returned element %s but not the older element %s, so it was not a snapshot.\n"+
 					"Element %[3]s was there by %s, before the add of %[2]s began at %[5]s.", r.KeyPhrase("of"),
-				opcheck.Short(last.value), opcheck.Short(e.value),
-				phrase.TimeApart(e.presentSince, last.add.From),
-				phrase.TimeApart(last.add.From, e.presentSince))
+				opcheck.Short(newest.value), opcheck.Short(e.value),
+				phrase.TimeApart(e.presentSince, newest.add.From),
+				phrase.TimeApart(newest.add.From, e.presentSince))
 			return
 		}
 	}

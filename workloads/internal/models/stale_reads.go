@@ -18,37 +18,39 @@ import (
 
 // withReads returns the model for a store whose reads may be stale. As in a run, one checker checks
 // the changes and the final reads, and another checker checks all reads.
-func (m Model) withReads(reads sut.Reads) (Model, error) {
-	var both staleCheckers
+func (m Model) withReads(promise sut.Reads) (Model, error) {
+	var checkers staleCheckers
 	switch m.Name {
 	case "register", "cas-register":
-		both = staleCheckers{convergedRegisters{m.checker},
-			newStaleReads(stale.Register, reads, "write", "put", "cas", "delete")}
+		checkers = staleCheckers{convergedRegisters{m.checker},
+			newStaleReads(stale.Register, promise, "write", "put", "cas", "delete")}
 	case "set", "set-full", "eventual-set":
-		both = staleCheckers{eventualSet, newStaleReads(stale.Set, reads, "add")}
+		checkers = staleCheckers{eventualSet, newStaleReads(stale.Set, promise, "add")}
 	case "counter", "eventual-counter":
-		if both.Checker = m.checker; m.Name == "counter" {
-			both.Checker = eventualCounter{m.checker}
+		checkers.Checker = m.checker
+		if m.Name == "counter" {
+			checkers.Checker = eventualCounter{m.checker}
 		}
-		if reads == sut.Sequential {
-			both.reads = sequentialCounts
+		if promise == sut.Sequential {
+			checkers.readChecker = sequentialCounts
 		}
 	default:
 		return m, fmt.Errorf("the model %s cannot check %s reads: --reads is for registers, sets and "+
-			"counters, and --consistency for transactions", m.Name, reads)
+			"counters, and --consistency for transactions", m.Name, promise)
 	}
-	m.Name, m.checker = m.Name+"/"+string(reads), both
+	m.Name, m.checker = m.Name+"/"+string(promise), checkers
 	return m, nil
 }
 
 // staleCheckers is the checker of changes and final reads, together with the checker of all reads.
-// reads is nil if the first checker does both.
+// readChecker is nil if the embedded Checker does both.
 type staleCheckers struct {
 	check.Checker
-	reads check.Checker
+	readChecker check.Checker
 }
 
-// staleReads applies [stale.Checker] to a history that any tool may have recorded.
+// staleReads applies [stale.Checker] to a history that any tool may have recorded. It first
+// converts the operations to the form that the built-in workloads record.
 type staleReads struct {
 	check.Checker
 	promise   sut.Reads
@@ -60,31 +62,35 @@ func newStaleReads(kind stale.Kind, promise sut.Reads, functions ...string) *sta
 }
 
 // Check implements [check.Checker].
-func (s *staleReads) Check(ctx context.Context, in *check.Input) check.Result {
-	unknown := ""
+func (bound *staleReads) Check(ctx context.Context, in *check.Input) check.Result {
+	unknownFunction := ""
 	h := editOps(in.History, func(_ int32, op *history.Op) {
 		switch {
 		case isRead(op.F):
 			op.F = "read"
-		case !slices.Contains(s.functions, op.F):
-			unknown = op.F
+		case !slices.Contains(bound.functions, op.F):
+			unknownFunction = op.F
 		case op.F == "cas" && op.Type == history.Fail && op.Error == "":
-			// The store has answered, so the client still has its connection.
+			// Jepsen records a cas that found another value as a failure without an error. The checker
+			// assumes that a failure may break the connection, and so forgets what the client has seen. Here
+			// the store did respond, so rewrite the cas as a success that did not swap.
 			op.Type, op.Value = history.Ok, json.RawMessage(`{"swapped":false}`)
 		}
 	})
-	if unknown != "" {
-		return check.Result{Property: string(s.promise) + " reads",
-			Reason: fmt.Sprintf("the model has no function %q", unknown)}
+	if unknownFunction != "" {
+		return check.Result{Property: string(bound.promise) + " reads",
+			Reason: fmt.Sprintf("the model has no function %q", unknownFunction)}
 	}
 	promises := in.Promises
-	promises.Reads = string(s.promise)
-	return s.Checker.Check(ctx, &check.Input{History: h, Promises: promises})
+	promises.Reads = string(bound.promise)
+	return bound.Checker.Check(ctx, &check.Input{History: h, Promises: promises})
 }
 
 // sequentialCounts checks that a read of a counter includes what its client has read and added
-// before. [stale.Checker] needs increments by one that return the new count, which other tools do
-// not record. The check is sound: it allows for every decrement that had begun.
+// before. It replaces [stale.Checker] for counters of other tools, because that checker needs every
+// increment to add one and to return the new count. A decrement by any client may lower the
+// counter, so every decrement that began before a read ended is subtracted from the lowest count
+// that the read may return.
 var sequentialCounts = opcheck.Checker{ID: "reads", Property: "no client sees a counter go back",
 	Evaluate: checkSequentialCounts}
 
@@ -93,34 +99,36 @@ func checkSequentialCounts(_ context.Context, ev *opcheck.Evaluation) (untested 
 		process   history.Process
 		node, key string
 	}
-	type seen struct {
+	// lowerBound is a session's last read plus its later increments.
+	type lowerBound struct {
 		count int64
-		by    []*opcheck.Operation
+		proof []*opcheck.Operation // that read and those increments
 	}
-	sessions, decrements, reads := map[session]seen{}, decrementsByRead(ev.History), 0
+	bounds, decrements, readCount := map[session]lowerBound{}, decrementsByRead(ev.History), 0
 	for c := range ev.All() {
-		at := session{c.Begin.Process, c.Begin.Node, c.Begin.Key}
-		s := sessions[at]
+		id := session{c.Begin.Process, c.Begin.Node, c.Begin.Key}
+		bound := bounds[id]
 		switch {
 		case c.Outcome != history.Ok:
-			delete(sessions, at)
+			delete(bounds, id) // the client may reconnect, which begins a new session
 		case !isRead(c.Begin.F):
-			sessions[at] = seen{s.count + max(counterDelta(&c.Begin), 0), append(s.by, c)}
+			bounds[id] = lowerBound{bound.count + max(counterDelta(&c.Begin), 0), append(bound.proof, c)}
 		default:
 			n, err := strconv.ParseInt(string(c.Response), 10, 64)
 			if err != nil && string(c.Response) != "null" {
 				return "", c.Errorf("%.60s is not a count", c.Response)
 			}
-			if least := s.count + decrements[c.Done]; n < least && s.by != nil {
-				ev.ReportWrong(class.NonMonotonicRead, c, append(s.by, c), fmt.Sprint(least, " or more"),
+			if least := bound.count + decrements[c.Done]; n < least && bound.proof != nil {
+				ev.ReportWrong(class.NonMonotonicRead, c, append(bound.proof, c), fmt.Sprint(least, " or more"),
 					"A read%s returned %d, although the same client's earlier reads and adds put the "+
 						"counter at %d or more.", c.KeyPhrase("of"), n, least)
 			}
-			sessions[at] = seen{n, []*opcheck.Operation{c}}
-			reads++
+			bounds[id] = lowerBound{n, []*opcheck.Operation{c}}
+			readCount++
 		}
 	}
-	if ev.Result.Summary = phrase.Count(reads, "read") + ", by client"; reads == 0 {
+	ev.Result.Summary = phrase.Count(readCount, "read") + ", by client"
+	if readCount == 0 {
 		untested = ev.Untested(stale.ErrNoRead)
 	}
 	return untested, nil

@@ -85,19 +85,19 @@ func showsAnyWrite(h *history.History, calls []history.Call) bool {
 // lateReads returns the invocations of the reads that may have been meant as final: the last read
 // of each key, if the nodes had time to converge after the last change of the key.
 func lateReads(in *check.Input, calls []history.Call) map[int64]bool {
-	changed, last := map[string]time.Duration{}, map[string]history.Call{}
+	lastChange, lastRead := map[string]time.Duration{}, map[string]history.Call{}
 	for _, c := range calls {
 		switch op := in.History.Invocation(&c); {
 		case c.Outcome != history.Ok:
 		case isRead(op.F):
-			last[op.Key] = c
+			lastRead[op.Key] = c
 		default:
-			changed[op.Key] = max(changed[op.Key], c.To)
+			lastChange[op.Key] = max(lastChange[op.Key], c.To)
 		}
 	}
 	late := map[int64]bool{}
-	for key, read := range last {
-		if in.HadTimeToConverge(changed[key], read.From) {
+	for key, read := range lastRead {
+		if in.HadTimeToConverge(lastChange[key], read.From) {
 			late[int64(read.Invoke)] = true
 		}
 	}

@@ -44,7 +44,7 @@ func (c Transactions) Check(ctx context.Context, in *check.Input) check.Result {
 	}
 	res := opcheck.Checker{ID: c.Name(), Property: property, Evaluate: c.evaluate}.Check(ctx, in)
 	if in.Promises.Consistency != "" {
-		res.Term = property // the term for the name of the checker is the strict promise
+		res.Term = property // the default term for this checker would claim strict serializability
 	}
 	return res
 }
@@ -53,14 +53,14 @@ func (c Transactions) evaluate(
 	ctx context.Context, ev *opcheck.Evaluation,
 ) (untested string, err error) {
 	var txns []txn.Txn
-	var impossible []int
+	var impossibleCommits []int
 	for op := range ev.All() {
 		t, err := transaction(op)
 		if err != nil {
 			return "", op.Errorf("%w", err)
 		}
 		if t.Fate == txn.Aborted && op.Outcome == history.Ok {
-			impossible = append(impossible, len(txns))
+			impossibleCommits = append(impossibleCommits, len(txns))
 		}
 		txns = append(txns, t)
 	}
@@ -79,9 +79,9 @@ func (c Transactions) evaluate(
 		exact.Property, untested = ev.Result.Property, exact.Reason
 		ev.Result = exact
 	}
-	if len(impossible) > 0 {
+	if len(impossibleCommits) > 0 {
 		ev.Result.Reason = ""
-		x := txn.Anomaly{Name: string(class.ImpossibleCommit), Txns: impossible[:1],
+		x := txn.Anomaly{Name: string(class.ImpossibleCommit), Txns: impossibleCommits[:1],
 			Text: "A transaction committed, although it tried to increment a list. That deliberately " +
 				"invalid step should have aborted the transaction.",
 			Expected: "an error"}

@@ -23,11 +23,12 @@ func (c txnCycle) previous(i int) int { return (i + len(c.edges) - 1) % len(c.ed
 // summary returns what the cycle means for clients. If a single read is to blame, wrong is the
 // position of its transaction, and expected says what it should have returned.
 func (c txnCycle) summary() (text string, wrong int, expected string) {
-	at := map[txn.EdgeKind][]int{}
+	edgesByKind := map[txn.EdgeKind][]int{}
 	for i, e := range c.edges {
-		at[e.Kind] = append(at[e.Kind], i)
+		edgesByKind[e.Kind] = append(edgesByKind[e.Kind], i)
 	}
-	missed, seen, written, realTime := at[txn.RW], at[txn.WR], at[txn.WW], len(at[txn.RT]) > 0
+	missed, seen, written := edgesByKind[txn.RW], edgesByKind[txn.WR], edgesByKind[txn.WW]
+	realTime := len(edgesByKind[txn.RT]) > 0
 	switch {
 	case len(missed) == 1:
 		text, expected = c.describeMissedWrite(missed[0])

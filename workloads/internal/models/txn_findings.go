@@ -15,19 +15,20 @@ import (
 // describeAnomaly returns the finding for an anomaly. Its time is that of the transaction that
 // ended last, since only its response completes the contradiction.
 func describeAnomaly(
-	ev *opcheck.Evaluation, calls []history.Call, txns []txn.Txn, x txn.Anomaly,
+	ev *opcheck.Evaluation, calls []history.Call, txns []txn.Txn, anomaly txn.Anomaly,
 ) check.Finding {
-	f := check.Finding{Class: x.Name, Key: x.Key, Formerly: formerAnomalyNames(class.Class(x.Name))}
-	keys := map[string]bool{x.Key: true}
-	for _, e := range x.Edges {
+	f := check.Finding{Class: anomaly.Name, Key: anomaly.Key,
+		Formerly: formerAnomalyNames(class.Class(anomaly.Name))}
+	keys := map[string]bool{anomaly.Key: true}
+	for _, e := range anomaly.Edges {
 		keys[e.Key] = true
 	}
 	if len(keys) > 1 {
 		delete(keys, "")
 	}
 	var evidence []string
-	cycle, last := txnCycle{edges: x.Edges}, -1
-	for n, i := range x.Txns {
+	cycle, last := txnCycle{edges: anomaly.Edges}, -1
+	for n, i := range anomaly.Txns {
 		c := &calls[i]
 		op := ev.History.Served(c)
 		f.Ops = append(f.Ops, op.Index)
@@ -42,22 +43,23 @@ func describeAnomaly(
 			describeSteps(&txns[i], keys), describeOutcome(&txns[i], c.Outcome)))
 		cycle.txns, cycle.begins = append(cycle.txns, &txns[i]), append(cycle.begins, op)
 	}
-	for _, i := range x.Shown {
+	for _, i := range anomaly.Shown {
 		f.Ops = append(f.Ops, int64(calls[i].Invoke))
 	}
-	if len(x.Edges) > 0 {
-		f.Key = x.Edges[0].Key
-		x.Text, x.Wrong, x.Expected = cycle.summary()
+	if len(anomaly.Edges) > 0 {
+		f.Key = anomaly.Edges[0].Key
+		anomaly.Text, anomaly.Wrong, anomaly.Expected = cycle.summary()
 		evidence = append(evidence, cycle.evidence()...)
 	}
-	if x.Expected != "" {
-		f.Wrong = &check.WrongResult{Op: f.Ops[x.Wrong], Expected: x.Expected}
+	if anomaly.Expected != "" {
+		f.Wrong = &check.WrongResult{Op: f.Ops[anomaly.Wrong], Expected: anomaly.Expected}
 		f.Node = ev.History.Ops.At(int(f.Wrong.Op)).Node // the title names it
 	}
-	if kind := class.Class(x.Name); len(x.Edges) > 0 || kind == class.G1a || kind == class.G1b {
-		evidence = append(evidence, "In the literature, this anomaly is called "+x.Name+".")
+	kind := class.Class(anomaly.Name)
+	if len(anomaly.Edges) > 0 || kind == class.G1a || kind == class.G1b {
+		evidence = append(evidence, "In the literature, this anomaly is called "+anomaly.Name+".")
 	}
-	f.Text = x.Text + "\n" + strings.Join(evidence, "\n")
+	f.Text = anomaly.Text + "\n" + strings.Join(evidence, "\n")
 	return f
 }
 

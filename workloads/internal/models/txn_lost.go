@@ -24,15 +24,15 @@ func lostWrites(
 	if promised.IsStrict() || ev.History.Header.Workload == "" {
 		return nil, ""
 	}
-	final := stale.FinalRound(ev.History)
+	finalStart := stale.FinalRound(ev.History)
 	hadTime, advice := ev.HadTimeToConverge, "a run with --reads eventual waits for that"
 	if sut.Reads(ev.Promises.Reads).MayBeStale() {
 		waited := !stale.EndedEarly(ev.Input)
 		hadTime, advice = func(_, _ time.Duration) bool { return waited }, "the run ended too early"
 	}
-	acknowledged, reported := acknowledgedBy(int64(final), promised, txns), map[string]bool{}
+	acknowledged, reported := acknowledgedBy(int64(finalStart), promised, txns), map[string]bool{}
 	for i, t := range txns {
-		if t.Fate != txn.Committed || calls[i].From < final || len(t.Steps) != 1 {
+		if t.Fate != txn.Committed || calls[i].From < finalStart || len(t.Steps) != 1 {
 			continue
 		}
 		read := t.Steps[0]

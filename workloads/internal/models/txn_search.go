@@ -20,8 +20,8 @@ import (
 func (c Transactions) whyInconclusive(
 	calls []history.Call, txns []txn.Txn,
 ) (why *reason.Error, cyclesUnsound bool) {
-	if key, value, by, twice := txn.Repeated(txns); twice {
-		return repeatedWrite(key, value, calls[by[0]].Invoke, calls[by[1]].Invoke), true
+	if key, value, writers, twice := txn.Repeated(txns); twice {
+		return repeatedWrite(key, value, calls[writers[0]].Invoke, calls[writers[1]].Invoke), true
 	}
 	if !c.registers || !c.consistency.DependsOnOrder() {
 		return nil, false

@@ -16,7 +16,7 @@ var uniqueIDChecker = opcheck.Checker{ID: "unique ids", Property: "no id is gene
 	Evaluate: checkUniqueIDs}
 
 func checkUniqueIDs(_ context.Context, ev *opcheck.Evaluation) (untested string, err error) {
-	first, invoked := map[string]int64{}, invocations(ev.Calls)
+	firstByID, invoked := map[string]int64{}, invocations(ev.Calls)
 	for op := range ev.History.Ops.All() {
 		if !op.Process.IsClient() || op.Type != history.Ok {
 			continue
@@ -25,9 +25,9 @@ func checkUniqueIDs(_ context.Context, ev *opcheck.Evaluation) (untested string,
 			return "", fmt.Errorf("the model unique-ids has no function %q", op.F)
 		}
 		id := op.Key + "\n" + string(op.Value)
-		earlier, again := first[id]
-		if !again {
-			first[id] = op.Index
+		earlier, isDuplicate := firstByID[id]
+		if !isDuplicate {
+			firstByID[id] = op.Index
 			continue
 		}
 		ev.Add(check.Finding{Class: string(class.DuplicateID), Key: op.Key,
@@ -36,6 +36,6 @@ func checkUniqueIDs(_ context.Context, ev *opcheck.Evaluation) (untested string,
 			Text: fmt.Sprintf("Two requests both got the ID %s, although every ID must be unique.",
 				opcheck.Short(op.Value))})
 	}
-	ev.Result.Summary = phrase.Count(len(first), "different id")
+	ev.Result.Summary = phrase.Count(len(firstByID), "different id")
 	return "", nil
 }

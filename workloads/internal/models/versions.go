@@ -56,12 +56,12 @@ func (s *versionSeen) describe() string {
 		s.version)
 }
 
-func checkVersions(_ context.Context, all *opcheck.Evaluation) (untested string, err error) {
-	keys, err := all.History.ByKey()
+func checkVersions(_ context.Context, base *opcheck.Evaluation) (untested string, err error) {
+	keys, err := base.History.ByKey()
 	if err != nil {
 		return "", err
 	}
-	ev := versionsEvaluation{Evaluation: all}
+	ev := versionsEvaluation{Evaluation: base}
 	for _, key := range keys {
 		if err := ev.checkKey(key.Calls); err != nil {
 			return "", err
@@ -124,45 +124,45 @@ func (ev *versionsEvaluation) checkKey(calls []int32) error {
 	if !slices.ContainsFunc(calls, hasVersion) {
 		return nil
 	}
-	var seen []*versionSeen
-	written := map[string]int{} // how many operations write each value
+	var versions []*versionSeen
+	writeCount := map[string]int{} // how many operations write each value
 	for _, i := range calls {
 		c := ev.Operation(i)
-		s, wrote, err := versionOf(c, ev.History.Completion(&c.Call).Version)
+		s, writtenValue, err := versionOf(c, ev.History.Completion(&c.Call).Version)
 		if err != nil {
 			return c.Errorf("%w", err)
 		}
-		written[wrote]++
+		writeCount[writtenValue]++
 		if s.version > 0 {
-			seen = append(seen, new(s))
+			versions = append(versions, new(s))
 		}
 	}
-	ev.count += len(seen)
-	ev.checkTime(seen)
-	slices.SortStableFunc(seen, func(a, b *versionSeen) int {
+	ev.count += len(versions)
+	ev.checkTime(versions)
+	slices.SortStableFunc(versions, func(a, b *versionSeen) int {
 		return cmp.Compare(a.version, b.version)
 	})
-	first := map[string]*versionSeen{} // by value
-	for i, s := range seen {
-		if i > 0 && seen[i-1].version == s.version && seen[i-1].value != s.value {
-			ev.report(class.OneVersionForTwoValues, seen[i-1], s, "",
+	firstByValue := map[string]*versionSeen{} // by value
+	for i, s := range versions {
+		if i > 0 && versions[i-1].version == s.version && versions[i-1].value != s.value {
+			ev.report(class.OneVersionForTwoValues, versions[i-1], s, "",
 				"Version %d%s had two values, %s and %s, although each write must get its own version.",
-				s.version, s.KeyPhrase("of"), opcheck.Short(seen[i-1].value), opcheck.Short(s.value))
+				s.version, s.KeyPhrase("of"), opcheck.Short(versions[i-1].value), opcheck.Short(s.value))
 		}
-		switch f := first[s.value]; {
+		switch f := firstByValue[s.value]; {
 		case f == nil:
-			first[s.value] = s
-		case f.version != s.version && written[s.value] < 2:
+			firstByValue[s.value] = s
+		case f.version != s.version && writeCount[s.value] < 2:
 			ev.report(class.WrittenTwice, f, s, fmt.Sprint("version ", f.version),
 				"The value %s%s appeared as version %d and again as version %d, although no client "+
 					"wrote it a second time.", opcheck.Short(s.value), s.KeyPhrase("of"), f.version, s.version)
-			written[s.value]++ // report it only once
+			writeCount[s.value]++ // report it only once
 		}
 	}
-	for i, s := range seen {
-		if old := first[s.replaced]; s.wrote && s.replaced != "" && old != nil &&
-			written[s.replaced] < 2 {
-			ev.checkCAS(seen[:i], old, s)
+	for i, s := range versions {
+		if old := firstByValue[s.replaced]; s.wrote && s.replaced != "" && old != nil &&
+			writeCount[s.replaced] < 2 {
+			ev.checkCAS(versions[:i], old, s)
 		}
 	}
 	return nil
@@ -170,22 +170,22 @@ func (ev *versionsEvaluation) checkKey(calls []int32) error {
 
 // checkTime reports versions that go back in time: an operation that begins after a response must
 // find at least the version of that response, and a write must create a later version.
-func (ev *versionsEvaluation) checkTime(seen []*versionSeen) {
-	ended := slices.Clone(seen)
-	slices.SortStableFunc(ended, func(a, b *versionSeen) int {
+func (ev *versionsEvaluation) checkTime(versions []*versionSeen) {
+	byEnd := slices.Clone(versions)
+	slices.SortStableFunc(byEnd, func(a, b *versionSeen) int {
 		return cmp.Compare(a.To, b.To)
 	})
-	begun := slices.Clone(seen)
-	slices.SortStableFunc(begun, func(a, b *versionSeen) int {
+	byStart := slices.Clone(versions)
+	slices.SortStableFunc(byStart, func(a, b *versionSeen) int {
 		return cmp.Compare(a.From, b.From)
 	})
 	var newest *versionSeen // among the operations that had ended
-	for _, s := range begun {
-		for len(ended) > 0 && ended[0].To < s.From {
-			if newest == nil || ended[0].version > newest.version {
-				newest = ended[0]
+	for _, s := range byStart {
+		for len(byEnd) > 0 && byEnd[0].To < s.From {
+			if newest == nil || byEnd[0].version > newest.version {
+				newest = byEnd[0]
 			}
-			ended = ended[1:]
+			byEnd = byEnd[1:]
 		}
 		switch {
 		case newest == nil || newest.version < s.version:
@@ -218,23 +218,25 @@ func (ev *versionsEvaluation) checkCAS(before []*versionSeen, old, s *versionSee
 	}
 }
 
-// versionOf returns the version in the response to a call, or a version of 0 if it has none. wrote
-// is the value that the call writes, even if it is unknown whether it did.
-func versionOf(c *opcheck.Operation, version uint64) (s versionSeen, wrote string, err error) {
+// versionOf returns the version in the response to a call, or a version of 0 if it has none.
+// writtenValue is the value that the call writes, even if it is unknown whether it did.
+func versionOf(
+	c *opcheck.Operation, version uint64,
+) (s versionSeen, writtenValue string, err error) {
 	s.Operation = c
 	if c.Outcome == history.Ok {
 		s.version = version
 	}
 	switch c.Begin.F {
 	case "write":
-		wrote = string(c.Begin.Value)
-		s.value, s.wrote = wrote, true
+		writtenValue = string(c.Begin.Value)
+		s.value, s.wrote = writtenValue, true
 	case "cas":
 		var pair [2]json.RawMessage
 		if err := json.Unmarshal(c.Begin.Value, &pair); err != nil {
 			return s, "", fmt.Errorf("cas of %.40s: want [old,new]", c.Begin.Value)
 		}
-		wrote = string(pair[1])
+		writtenValue = string(pair[1])
 		if s.version == 0 {
 			break
 		}
@@ -244,7 +246,7 @@ func versionOf(c *opcheck.Operation, version uint64) (s versionSeen, wrote strin
 		}
 		switch {
 		case response.Swapped:
-			s.value, s.replaced, s.wrote = wrote, string(pair[0]), true
+			s.value, s.replaced, s.wrote = writtenValue, string(pair[0]), true
 		case response.Found != nil:
 			s.value = string(*response.Found)
 		default:
@@ -255,5 +257,5 @@ func versionOf(c *opcheck.Operation, version uint64) (s versionSeen, wrote strin
 			s.value = string(c.Response)
 		}
 	}
-	return s, wrote, nil
+	return s, writtenValue, nil
 }

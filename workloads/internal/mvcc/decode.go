@@ -104,29 +104,29 @@ type decodedHistory struct {
 	watches     []watch
 }
 
-// intern returns the index of p in l.observed, adding it if needed. Most pairs occur many times.
-func (l *decodedHistory) intern(p pair) int32 {
-	id, known := l.ids[p]
+// intern returns the index of p in d.observed, adding it if needed. Most pairs occur many times.
+func (d *decodedHistory) intern(p pair) int32 {
+	id, known := d.ids[p]
 	if !known {
-		id = int32(len(l.observed))
-		l.ids[p], l.observed = id, append(l.observed, p)
+		id = int32(len(d.observed))
+		d.ids[p], d.observed = id, append(d.observed, p)
 	}
 	return id
 }
 
 // decode decodes all requests. It skips unanswered requests that cannot have changed anything.
 func decode(h *history.History, calls []history.Call) (*decodedHistory, error) {
-	l := &decodedHistory{ids: map[pair]int32{}, grants: map[int64]int64{}, revokes: map[int64]int64{}}
+	d := &decodedHistory{ids: map[pair]int32{}, grants: map[int64]int64{}, revokes: map[int64]int64{}}
 	for i := range calls {
-		if err := l.add(h, &calls[i], int32(i)); err != nil {
+		if err := d.add(h, &calls[i], int32(i)); err != nil {
 			return nil, fmt.Errorf("operation %d: %w", calls[i].Invoke, err)
 		}
 	}
-	return l, nil
+	return d, nil
 }
 
 // add decodes the call c, whose index among all calls is id.
-func (l *decodedHistory) add(h *history.History, c *history.Call, id int32) error {
+func (d *decodedHistory) add(h *history.History, c *history.Call, id int32) error {
 	begin := h.Invocation(c)
 	if begin.F != Function {
 		return fmt.Errorf("the model etcd has no function %q", begin.F)
@@ -148,9 +148,9 @@ func (l *decodedHistory) add(h *history.History, c *history.Call, id int32) erro
 	o.revision, o.revisionOnly = res.Revision, res.Persisted
 	switch {
 	case req.Watch != nil:
-		return l.addWatch(req.Watch, res.Watch, id)
+		return d.addWatch(req.Watch, res.Watch, id)
 	case req.Compact != nil:
-		l.compactions = append(l.compactions, compaction{id, o.call, o.ret, req.Compact.Revision,
+		d.compactions = append(d.compactions, compaction{id, o.call, o.ret, req.Compact.Revision,
 			o.indeterminate, res.ClientError})
 		return nil
 	case req.Range != nil:
@@ -159,15 +159,15 @@ func (l *decodedHistory) add(h *history.History, c *history.Call, id int32) erro
 		}
 		o.readRevision = req.Range.Revision
 		o.steps[0] = []step{rangeStep(&req.Range.jsonRange)}
-		o.results = l.decodeResults([]jsonResult{*cmp.Or(res.Range, &jsonResult{})})
+		o.results = d.decodeResults([]jsonResult{*cmp.Or(res.Range, &jsonResult{})})
 	case req.LeaseGrant != nil:
 		if !o.indeterminate {
-			l.grants[req.LeaseGrant.LeaseID] = res.Revision
+			d.grants[req.LeaseGrant.LeaseID] = res.Revision
 		}
 	case req.LeaseRevoke != nil:
 		o.revokedLease = req.LeaseRevoke.LeaseID
 		if !o.indeterminate {
-			l.revokes[o.revokedLease] = res.Revision
+			d.revokes[o.revokedLease] = res.Revision
 		}
 	case req.Txn != nil:
 		for _, c := range req.Txn.Conditions {
@@ -176,7 +176,7 @@ func (l *decodedHistory) add(h *history.History, c *history.Call, id int32) erro
 		o.steps = [2][]step{decodeSteps(req.Txn.OperationsOnSuccess),
 			decodeSteps(req.Txn.OperationsOnFailure)}
 		if res.Txn != nil {
-			o.conditionsFailed, o.results = res.Txn.Failure, l.decodeResults(res.Txn.Results)
+			o.conditionsFailed, o.results = res.Txn.Failure, d.decodeResults(res.Txn.Results)
 		}
 	default:
 		return fmt.Errorf("the type of request %.40q is not known", req.Type)
@@ -190,7 +190,7 @@ func (l *decodedHistory) add(h *history.History, c *history.Call, id int32) erro
 		}
 		o.text = string(begin.Value)
 	}
-	l.ops = append(l.ops, o)
+	d.ops = append(d.ops, o)
 	return nil
 }
 
@@ -228,12 +228,12 @@ func decodeSteps(all []jsonStep) []step {
 	return out
 }
 
-func (l *decodedHistory) decodeResults(all []jsonResult) []result {
+func (d *decodedHistory) decodeResults(all []jsonResult) []result {
 	out := make([]result, len(all))
 	for i, r := range all {
 		out[i] = result{count: r.Count, deleted: r.Deleted, found: make([]int32, len(r.KVs))}
 		for k, kv := range r.KVs {
-			out[i].found[k] = l.intern(pair{kv.Key, kv.Value.text(), kv.ModRevision, kv.Version})
+			out[i].found[k] = d.intern(pair{kv.Key, kv.Value.text(), kv.ModRevision, kv.Version})
 		}
 	}
 	return out

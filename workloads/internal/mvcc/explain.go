@@ -47,74 +47,74 @@ func (o *op) name() string {
 
 // reportImpossibleChange reports an operation whose response is right except for its revision.
 func (s *search) reportImpossibleChange(o *op, changed bool) {
-	switch by := s.creatorOf(o.revision); {
+	switch creator := s.creatorOf(o.revision); {
 	case !changed:
 		s.report(o.revision, class.WrongRevision, []int32{o.id}, "an existing revision",
 			"%s returned revision %d, although it changed nothing and no other request created that "+
 				"revision.", o.name(), o.revision)
-	case by == nil:
+	case creator == nil:
 		s.report(o.revision, class.WrongRevision, []int32{o.id}, "a new revision",
 			"%s returned the empty store's revision %d, although every change must raise the revision.",
 			o.name(), o.revision)
 	default:
-		s.report(o.revision, class.OneRevisionForTwoChanges, []int32{o.id, by.id}, "a new revision",
+		s.report(o.revision, class.OneRevisionForTwoChanges, []int32{o.id, creator.id}, "a new revision",
 			"%s and %s both created revision %d, although each change must get its own revision.",
-			by.name(), o.name(), o.revision)
+			creator.name(), o.name(), o.revision)
 	}
 }
 
 // reportMismatch reports that the response to an operation is impossible.
-func (s *search) reportMismatch(o *op, w mismatch, changed bool) {
+func (s *search) reportMismatch(o *op, diff mismatch, changed bool) {
 	revision := max(o.revision, o.readRevision)
 	if o.indeterminate || revision <= s.problem.revision {
 		return
 	}
-	if w.kind == noDiff {
+	if diff.kind == noDiff {
 		s.reportImpossibleChange(o, changed)
 		return
 	}
-	at := s.revision
-	if o.readRevision == 0 && o.revision > at {
-		at = o.revision - 1 // o created its revision, so it saw the previous revision
+	seenRevision := s.revision
+	if o.readRevision == 0 && o.revision > seenRevision {
+		seenRevision = o.revision - 1 // o created its revision, so it saw the previous revision
 	}
 	evidence := fmt.Sprintf("The response had revision %d.", o.revision)
 	if o.readRevision != 0 {
 		evidence = fmt.Sprintf("The request asked for revision %d.", o.readRevision)
 	}
 	kind, ops := class.WrongAnswer, []int32{o.id}
-	if w.key == "" {
+	if diff.key == "" {
 		s.report(revision, kind, ops, "another number of keys", "%s returned a number of keys that "+
-			"did not match the store at revision %d.\n%s", o.name(), at, evidence)
+			"did not match the store at revision %d.\n%s", o.name(), seenRevision, evidence)
 		return
 	}
-	held := s.cells[w.key]
+	held := s.cells[diff.key]
 	for _, c := range s.changes { // if o changed the key, use the content before that change
-		if c.key == w.key && c.after.revision == o.revision && o.readRevision == 0 &&
-			w.kind == branchDiff {
+		if c.key == diff.key && c.after.revision == o.revision && o.readRevision == 0 &&
+			diff.kind == branchDiff {
 			held = c.before
 		}
 	}
-	if by := s.creatorOf(held.revision); by != nil && by != o {
-		ops = append(ops, by.id)
+	if creator := s.creatorOf(held.revision); creator != nil && creator != o {
+		ops = append(ops, creator.id)
 	}
-	did, expected := "returned nothing for "+opcheck.Short(w.key), s.describeCell(held)
+	did, expected := "returned nothing for "+opcheck.Short(diff.key), s.describeCell(held)
 	switch {
-	case w.kind == branchDiff && o.conditionsFailed:
+	case diff.kind == branchDiff && o.conditionsFailed:
 		did, expected = "reported that its conditions failed", "conditions that hold"
-	case w.kind == branchDiff:
+	case diff.kind == branchDiff:
 		did, expected = "reported that its conditions held", "conditions that fail"
-	case w.observed != nil:
-		did = "returned " + s.describeCell(cell{w.observed.value, w.observed.revision,
-			w.observed.version, 0})
-		if w.observed.revision < held.revision {
+	case diff.observed != nil:
+		did = "returned " + s.describeCell(cell{diff.observed.value, diff.observed.revision,
+			diff.observed.version, 0})
+		if diff.observed.revision < held.revision {
 			kind = class.StaleRead
 		}
-	case w.kind == countDiff:
+	case diff.kind == countDiff:
 		did, expected = "miscounted its keys", "another number of keys"
 	}
 	s.report(revision, kind, ops, expected, "%s %s, although %s held %s at revision %d.\n%s",
 		o.name(),
-		did, opcheck.Short(w.key), s.describeCell(held), at, evidence)
+		did, opcheck.Short(diff.key), s.describeCell(held), seenRevision, evidence)
 }
 
 // describeCell returns the content of a key for use in a finding.
@@ -148,9 +148,9 @@ func (s *search) reportSkipped(revision int64) {
 		ops = append(ops, o.id)
 		text = fmt.Sprintf("%s returned revision %d, although %s", o.name(), o.revision, text)
 	}
-	if by := s.creatorOf(revision - 1); by != nil {
-		ops = append(ops, by.id)
-		text += fmt.Sprintf("\nRevision %d was created by %s.", revision-1, by.name())
+	if creator := s.creatorOf(revision - 1); creator != nil {
+		ops = append(ops, creator.id)
+		text += fmt.Sprintf("\nRevision %d was created by %s.", revision-1, creator.name())
 	}
 	s.report(revision, class.SkippedRevision, ops, "", "%s", text)
 }

@@ -40,12 +40,12 @@ func (Checker) Check(ctx context.Context, in *check.Input) check.Result {
 		res.Reason = err.Error()
 		return res
 	}
-	l, err := decode(in.History, calls)
+	decoded, err := decode(in.History, calls)
 	if err != nil {
 		res.Reason = err.Error()
 		return res
 	}
-	s := newSearch(l)
+	s := newSearch(decoded)
 	ok, err := s.run(ctx)
 	if err != nil {
 		res.Reason, res.Code = err.Error(), reason.CodeOf(err)
@@ -54,9 +54,10 @@ func (Checker) Check(ctx context.Context, in *check.Input) check.Result {
 	if ok {
 		ok = s.checkCompactions() && s.checkWatches()
 	}
-	res.Summary = fmt.Sprintf("%s and %s up to revision %d", phrase.Count(len(l.ops), "request"),
-		phrase.Count(len(l.watches), "watcher"), s.maxRevision)
-	if res.Validity = check.Valid; ok {
+	res.Summary = fmt.Sprintf("%s and %s up to revision %d", phrase.Count(len(decoded.ops), "request"),
+		phrase.Count(len(decoded.watches), "watcher"), s.maxRevision)
+	res.Validity = check.Valid
+	if ok {
 		return res
 	}
 	p := &s.problem
@@ -81,8 +82,8 @@ func (s *search) checkWatches() bool {
 			continue
 		}
 		ops := []int32{w.id}
-		if by := s.creatorOf(revision); by != nil {
-			ops = append(ops, by.id)
+		if creator := s.creatorOf(revision); creator != nil {
+			ops = append(ops, creator.id)
 		}
 		s.problem = problem{revision, class.WrongEvent,
 			fmt.Sprintf("A watcher %s.\nThe watch of %q started at revision %d. Its events were "+
@@ -117,29 +118,29 @@ func (s *search) checkCompactions() bool {
 			continue
 		}
 		first := s.earliest(c.revision)
-		maker := s.creatorOf(c.revision)
+		creator := s.creatorOf(c.revision)
 		switch {
-		case c.err == "" && maker != nil && maker.call > c.ret:
-			return fail(c.id, maker.id, "an error", "A compaction at revision %d succeeded, although "+
-				"that revision did not exist yet: %s created it later.", c.revision, maker.name())
+		case c.err == "" && creator != nil && creator.call > c.ret:
+			return fail(c.id, creator.id, "an error", "A compaction at revision %d succeeded, although "+
+				"that revision did not exist yet: %s created it later.", c.revision, creator.name())
 		case c.err != "" && isFuture(c.err) && s.endOf(first) < c.call:
 			return fail(c.id, s.ops[first].id, "no future-revision error",
 				"A compaction at revision %d was rejected as a future revision, although %s had already "+
 					"returned revision %d.", c.revision, s.ops[first].name(), s.ops[first].revision)
 		}
-		refused := c.err != "" && !isFuture(c.err)
+		wronglyRefused := c.err != "" && !isFuture(c.err)
 		for k := range s.compactions {
 			o := &s.compactions[k]
 			if o.err == "" && o.revision >= c.revision && o.call <= c.ret {
-				refused = false
+				wronglyRefused = false
 			}
-			before := o.ret < c.call && !o.indeterminate && o.err == ""
-			if k != i && c.err == "" && before && o.revision >= c.revision {
+			succeededEarlier := o.ret < c.call && !o.indeterminate && o.err == ""
+			if k != i && c.err == "" && succeededEarlier && o.revision >= c.revision {
 				return fail(c.id, o.id, "an error", "A compaction at revision %d succeeded, although the "+
 					"store had already been compacted at revision %d.", c.revision, o.revision)
 			}
 		}
-		if refused {
+		if wronglyRefused {
 			return fail(c.id, c.id, "success", "A compaction at revision %d was rejected as already "+
 				"compacted, although no earlier compaction covered that revision.", c.revision)
 		}

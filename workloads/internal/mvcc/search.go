@@ -53,11 +53,11 @@ type problem struct {
 	expected string
 }
 
-func newSearch(l *decodedHistory) *search {
-	s := &search{store: newStore(l), placed: make([]bool, len(l.ops)),
-		deadEnds: map[[3]uint64]bool{}, writtenAt: writtenAt(l)}
-	for i := range l.ops {
-		switch o := &l.ops[i]; {
+func newSearch(d *decodedHistory) *search {
+	s := &search{store: newStore(d), placed: make([]bool, len(d.ops)),
+		deadEnds: map[[3]uint64]bool{}, writtenAt: writtenAt(d)}
+	for i := range d.ops {
+		switch o := &d.ops[i]; {
 		case o.indeterminate:
 			s.indeterminate = append(s.indeterminate, int32(i))
 		default:
@@ -70,7 +70,7 @@ func newSearch(l *decodedHistory) *search {
 	}
 	sortBy := func(all []int32, key func(*op) int64) {
 		slices.SortStableFunc(all, func(a, b int32) int {
-			return cmp.Compare(key(&l.ops[a]), key(&l.ops[b]))
+			return cmp.Compare(key(&d.ops[a]), key(&d.ops[b]))
 		})
 	}
 	sortBy(s.indeterminate, func(o *op) int64 { return o.call })
@@ -78,16 +78,16 @@ func newSearch(l *decodedHistory) *search {
 	sortBy(s.oldReads, func(o *op) int64 { return o.readRevision })
 	s.firstToEnd = slices.Clone(s.byRevision)
 	for i := len(s.firstToEnd) - 2; i >= 0; i-- {
-		if l.ops[s.firstToEnd[i+1]].ret < l.ops[s.firstToEnd[i]].ret {
+		if d.ops[s.firstToEnd[i+1]].ret < d.ops[s.firstToEnd[i]].ret {
 			s.firstToEnd[i] = s.firstToEnd[i+1]
 		}
 	}
-	for i := range l.observed {
+	for i := range d.observed {
 		s.pairsByRevision = append(s.pairsByRevision, int32(i))
-		s.maxRevision = max(s.maxRevision, l.observed[i].revision)
+		s.maxRevision = max(s.maxRevision, d.observed[i].revision)
 	}
 	slices.SortFunc(s.pairsByRevision, func(a, b int32) int {
-		return cmp.Compare(l.observed[a].revision, l.observed[b].revision)
+		return cmp.Compare(d.observed[a].revision, d.observed[b].revision)
 	})
 	return s
 }
@@ -125,9 +125,9 @@ func (s *search) endOf(i int32) int64 {
 
 // run reports whether there is an order. If not, s.problem says why.
 func (s *search) run(ctx context.Context) (bool, error) {
-	seen := s.maxRevision
+	lowestSeen := s.maxRevision
 	if len(s.byRevision) > 0 {
-		seen = s.ops[s.byRevision[0]].revision
+		lowestSeen = s.ops[s.byRevision[0]].revision
 	}
 	ok := s.checkReads()
 	for {
@@ -145,7 +145,8 @@ func (s *search) run(ctx context.Context) (bool, error) {
 		}
 		for !ok {
 			if len(s.levels) == 0 {
-				if s.problem.class == class.SkippedRevision && s.problem.revision <= seen && seen > 1 {
+				if s.problem.class == class.SkippedRevision && s.problem.revision <= lowestSeen &&
+					lowestSeen > 1 {
 					return false, errNotEmpty
 				}
 				return false, nil
@@ -207,12 +208,12 @@ func (s *search) place(i int32) bool {
 	s.steps++
 	s.placed[i] = true
 	s.togglePlaced(i)
-	changed, w := s.apply(o)
+	changed, diff := s.apply(o)
 	if o.indeterminate && o.revokedLease != 0 {
 		s.revokedLeases[o.revokedLease] = true
 	}
-	if w.kind != noDiff || !changed {
-		s.reportMismatch(o, w, changed)
+	if diff.kind != noDiff || !changed {
+		s.reportMismatch(o, diff, changed)
 		return false
 	}
 	if o.indeterminate {
@@ -239,9 +240,9 @@ func (s *search) unplace() {
 	s.undo(l.firstChange)
 }
 
-// togglePlaced adds operation i to the hash of the state, or removes it, if it had no response. An
-// operation that is conditional on a revision cannot take effect twice, so the hash does not need
-// it.
+// togglePlaced adds operation i to the hash of the state, or removes it. The hash covers only
+// operations without a response. An operation that is conditional on a revision cannot take effect
+// twice, so the hash does not need it.
 func (s *search) togglePlaced(i int32) {
 	o := &s.ops[i]
 	if o.indeterminate && !slices.ContainsFunc(o.conditions,
@@ -254,8 +255,8 @@ func (s *search) togglePlaced(i int32) {
 func (s *search) matchesObserved() bool {
 	for _, n := range s.seenAt(s.revision + 1) {
 		observed := &s.observed[n]
-		if now := s.cells[observed.key]; observed.value == deletedValue && now.revision != 0 ||
-			observed.value != deletedValue && !now.matches(observed, observed.value == omittedValue) {
+		if content := s.cells[observed.key]; observed.value == deletedValue && content.revision != 0 ||
+			observed.value != deletedValue && !content.matches(observed, observed.value == omittedValue) {
 			return false
 		}
 	}
@@ -285,17 +286,17 @@ func (s *search) candidates(revision int64) (all []int32) {
 		}
 	}
 	limit := s.endOf(s.earliest(revision))
-	seen := s.seenAt(revision)
-	same := map[string]bool{} // identical requests are interchangeable
+	pairs := s.seenAt(revision)
+	listed := map[string]bool{} // identical requests are interchangeable
 	for _, i := range s.indeterminate {
 		o := &s.ops[i]
 		if o.call > limit {
 			break
 		}
-		if s.placed[i] || same[o.text] || !s.canChange(o, revision, seen) {
+		if s.placed[i] || listed[o.text] || !s.canChange(o, revision, pairs) {
 			continue
 		}
-		same[o.text] = true
+		listed[o.text] = true
 		all = append(all, i)
 	}
 	if len(all) == 0 {
@@ -306,13 +307,13 @@ func (s *search) candidates(revision int64) (all []int32) {
 
 // canChange reports whether an unanswered operation could change the store now and produce the
 // observed pairs. revision is the revision that it would create.
-func (s *search) canChange(o *op, revision int64, seen []int32) bool {
+func (s *search) canChange(o *op, revision int64, pairs []int32) bool {
 	failed := false
 	for _, c := range o.conditions {
 		failed = failed || !c.holds(s.cells[c.key])
 	}
 	steps := o.branch(failed)
-	for _, n := range seen {
+	for _, n := range pairs {
 		observed := &s.observed[n]
 		if observed.value != deletedValue && observed.value != omittedValue &&
 			!slices.ContainsFunc(steps, func(t step) bool {
@@ -336,15 +337,15 @@ func (s *search) canChange(o *op, revision int64, seen []int32) bool {
 // checkReads reports whether the operations that saw the current revision without creating it agree
 // with the store.
 func (s *search) checkReads() bool {
-	by := int32(-1)
+	creator := int32(-1)
 	if len(s.levels) > 0 {
-		by = s.levels[len(s.levels)-1].creator
+		creator = s.levels[len(s.levels)-1].creator
 	}
-	before := len(s.changes)
+	changesBefore := len(s.changes)
 	later := s.earliest(s.revision + 1)
 	for _, i := range s.opsAt(s.revision) {
 		o := &s.ops[i]
-		if i == by {
+		if i == creator {
 			continue
 		}
 		s.steps++
@@ -361,10 +362,10 @@ func (s *search) checkReads() bool {
 		if o.readRevision != 0 {
 			continue
 		}
-		changed, w := s.apply(o)
-		s.undo(before)
-		if w.kind != noDiff || changed {
-			s.reportMismatch(o, w, changed)
+		changed, diff := s.apply(o)
+		s.undo(changesBefore)
+		if diff.kind != noDiff || changed {
+			s.reportMismatch(o, diff, changed)
 			return false
 		}
 	}
@@ -376,8 +377,8 @@ func (s *search) checkReads() bool {
 		if o.readRevision != s.revision {
 			break
 		}
-		if _, w := s.apply(o); w.kind != noDiff {
-			s.reportMismatch(o, w, false)
+		if _, diff := s.apply(o); diff.kind != noDiff {
+			s.reportMismatch(o, diff, false)
 			return false
 		}
 	}
@@ -385,10 +386,10 @@ func (s *search) checkReads() bool {
 }
 
 // writtenAt returns the revisions of observed values that only one operation writes.
-func writtenAt(l *decodedHistory) map[[2]string]int64 {
+func writtenAt(d *decodedHistory) map[[2]string]int64 {
 	writers := map[[2]string]int{}
-	for i := range l.ops {
-		for _, steps := range l.ops[i].steps {
+	for i := range d.ops {
+		for _, steps := range d.ops[i].steps {
 			for _, t := range steps {
 				if t.kind == stepPut {
 					writers[[2]string{t.key, t.value}]++
@@ -397,7 +398,7 @@ func writtenAt(l *decodedHistory) map[[2]string]int64 {
 		}
 	}
 	at := map[[2]string]int64{}
-	for _, p := range l.observed {
+	for _, p := range d.observed {
 		if what := [2]string{p.key, p.value}; writers[what] == 1 && p.value != omittedValue {
 			at[what] = p.revision
 		}

@@ -123,31 +123,31 @@ type store struct {
 	seeds [2]maphash.Seed
 }
 
-func newStore(l *decodedHistory) *store {
-	return &store{decodedHistory: l, revision: 1, cells: map[string]cell{},
+func newStore(d *decodedHistory) *store {
+	return &store{decodedHistory: d, revision: 1, cells: map[string]cell{},
 		revokedLeases: map[int64]bool{},
 		seeds:         [2]maphash.Seed{maphash.MakeSeed(), maphash.MakeSeed()}}
 }
 
 // set changes a key and records the change.
-func (s *store) set(key string, now cell) {
-	s.changes = append(s.changes, change{key, s.cells[key], now})
-	s.put(key, now)
+func (s *store) set(key string, content cell) {
+	s.changes = append(s.changes, change{key, s.cells[key], content})
+	s.put(key, content)
 }
 
 // put changes a key, and updates liveKeys and the hash, without recording the change.
-func (s *store) put(key string, now cell) {
+func (s *store) put(key string, content cell) {
 	old := s.cells[key]
-	s.cells[key] = now
+	s.cells[key] = content
 	at, _ := slices.BinarySearch(s.liveKeys, key)
 	switch {
-	case old.revision == 0 && now.revision != 0:
+	case old.revision == 0 && content.revision != 0:
 		s.liveKeys = slices.Insert(s.liveKeys, at, key)
-	case old.revision != 0 && now.revision == 0:
+	case old.revision != 0 && content.revision == 0:
 		s.liveKeys = slices.Delete(s.liveKeys, at, at+1)
 	}
 	toggleHash(s, change{key: key, after: old})
-	toggleHash(s, change{key: key, after: now})
+	toggleHash(s, change{key: key, after: content})
 }
 
 // toggleHash adds x to the hash or removes it.
@@ -169,8 +169,9 @@ func (s *store) undo(n int) {
 // hasLease reports whether a lease exists when the next change is made.
 func (s *store) hasLease(id int64) bool {
 	granted, known := s.grants[id]
-	revoked, over := s.revokes[id]
-	return known && granted <= s.revision && (!over || revoked > s.revision) && !s.revokedLeases[id]
+	revoked, isRevoked := s.revokes[id]
+	return known && granted <= s.revision && (!isRevoked || revoked > s.revision) &&
+		!s.revokedLeases[id]
 }
 
 // mismatch describes how a response differs from the store. key is "" if no single key is involved.
@@ -189,22 +190,23 @@ const (
 	countDiff              // more or fewer keys were found or deleted
 )
 
-// apply executes an operation and compares the response. A change increments the revision. The
-// caller undoes the changes if it does not want them.
-func (s *store) apply(o *op) (changed bool, w mismatch) {
-	before := len(s.changes)
+// apply executes an operation and compares the response. Changed keys get the next revision, but
+// the caller must increment s.revision. The caller undoes the changes if it does not want them.
+func (s *store) apply(o *op) (changed bool, diff mismatch) {
+	changesBefore := len(s.changes)
 	if o.revokedLease != 0 {
 		for _, key := range slices.Clone(s.liveKeys) {
 			if s.cells[key].lease == o.revokedLease {
 				s.set(key, cell{})
 			}
 		}
-		return len(s.changes) > before, mismatch{}
+		return len(s.changes) > changesBefore, mismatch{}
 	}
 	answered := !o.indeterminate && !o.revisionOnly
-	failed, decidingKey := false, "" // the key that decides
+	failed, decidingKey := false, "" // the key of the last condition evaluated
 	for _, c := range o.conditions {
-		if decidingKey = c.key; !c.holds(s.cells[c.key]) {
+		decidingKey = c.key
+		if !c.holds(s.cells[c.key]) {
 			failed = true
 			break
 		}
@@ -220,7 +222,7 @@ func (s *store) apply(o *op) (changed bool, w mismatch) {
 		if i < len(o.results) {
 			r = o.results[i]
 		}
-		w := mismatch{}
+		diff := mismatch{}
 		switch t.kind {
 		case stepPut:
 			if t.lease != 0 && !s.hasLease(t.lease) {
@@ -234,16 +236,16 @@ func (s *store) apply(o *op) (changed bool, w mismatch) {
 				s.set(t.key, cell{})
 			}
 			if r.deleted != deleted {
-				w = mismatch{kind: countDiff, key: t.key}
+				diff = mismatch{kind: countDiff, key: t.key}
 			}
 		default:
-			w = s.compare(&t, &r)
+			diff = s.compare(&t, &r)
 		}
-		if answered && w.kind != noDiff {
-			return false, w
+		if answered && diff.kind != noDiff {
+			return false, diff
 		}
 	}
-	return len(s.changes) > before, mismatch{}
+	return len(s.changes) > changesBefore, mismatch{}
 }
 
 // compare compares the result of a range read with the store.

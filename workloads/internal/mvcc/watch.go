@@ -50,7 +50,7 @@ type event struct {
 	previous int32 // the index of the pair that it replaced; -1 if not given
 }
 
-func (l *decodedHistory) addWatch(req *watchRequest, all []watchResponse, id int32) error {
+func (d *decodedHistory) addWatch(req *watchRequest, all []watchResponse, id int32) error {
 	w := watch{id: id, key: req.Key, prefix: req.WithPrefix, from: req.Revision}
 	for _, r := range all {
 		var got delivery
@@ -66,9 +66,9 @@ func (l *decodedHistory) addWatch(req *watchRequest, all []watchResponse, id int
 			default:
 				return fmt.Errorf("the type of event %.40q is not known", e.Type)
 			}
-			l.intern(out.pair)
+			d.intern(out.pair)
 			if p := e.PrevValue; p != nil {
-				out.previous = l.intern(pair{out.key, p.Value.text(), p.ModRevision, p.Version})
+				out.previous = d.intern(pair{out.key, p.Value.text(), p.ModRevision, p.Version})
 			}
 			got.events = append(got.events, out)
 		}
@@ -76,7 +76,7 @@ func (l *decodedHistory) addWatch(req *watchRequest, all []watchResponse, id int
 			w.responses = append(w.responses, got)
 		}
 	}
-	l.watches = append(l.watches, w)
+	d.watches = append(d.watches, w)
 	return nil
 }
 
@@ -94,7 +94,7 @@ func (w *watch) check(s *search) (text string, revision int64) {
 	if w.from > 0 {
 		start(w.from)
 	}
-	skip := func() {
+	skipUnwatched := func() {
 		for next < len(s.changes) && !w.covers(s.changes[next].key) {
 			next++
 		}
@@ -105,42 +105,45 @@ func (w *watch) check(s *search) (text string, revision int64) {
 			if next < 0 {
 				start(e.revision)
 			}
-			if skip(); next == len(s.changes) {
+			skipUnwatched()
+			if next == len(s.changes) {
 				return e.describeReceipt() + ", although no further change had been made", e.revision
 			}
-			c, at := s.changes[next], s.revisionOf(next)
+			c, wantRevision := s.changes[next], s.revisionOf(next)
 			switch {
 			case e.revision <= notifiedUpTo:
 				return fmt.Sprintf("%s, although a progress notification had already covered revision %d",
 					e.describeReceipt(), notifiedUpTo), e.revision
-			case e.revision > at:
+			case e.revision > wantRevision:
 				return fmt.Sprintf("%s without first receiving the event for %s at revision %d",
-					e.describeReceipt(), opcheck.Short(c.key), at), at
-			case e.key != c.key || e.revision != at:
+					e.describeReceipt(), opcheck.Short(c.key), wantRevision), wantRevision
+			case e.key != c.key || e.revision != wantRevision:
 				return fmt.Sprintf("%s, although the next event should have been for %s at revision "+
 					"%d", e.describeReceipt(),
-					opcheck.Short(c.key), at), e.revision
+					opcheck.Short(c.key), wantRevision), e.revision
 			case (e.value == deletedValue) != (c.after.revision == 0) ||
 				e.value != deletedValue && e.value != c.after.value:
 				return fmt.Sprintf("%s with %s, although the key then held %s", e.describeReceipt(),
-					valueOf(e.value), s.describeCell(c.after)), at
+					valueOf(e.value), s.describeCell(c.after)), wantRevision
 			case e.create != (c.before.revision == 0 && e.value != deletedValue):
 				return fmt.Sprintf("%s with IsCreate %t instead of %t", e.describeReceipt(), e.create,
-					!e.create), at
+					!e.create), wantRevision
 			case e.previous >= 0 && !c.before.matches(&s.observed[e.previous], false):
-				return e.describeReceipt() + " with a previous value other than " + s.describeCell(c.before), at
+				return e.describeReceipt() + " with a previous value other than " +
+					s.describeCell(c.before), wantRevision
 			}
 			next++
-			if skip(); i == len(r.events)-1 && next < len(s.changes) && s.revisionOf(next) == at {
+			skipUnwatched()
+			if i == len(r.events)-1 && next < len(s.changes) && s.revisionOf(next) == wantRevision {
 				return fmt.Sprintf("received only some of the events of revision %d in one response, "+
-					"although they must arrive together", at), at
+					"although they must arrive together", wantRevision), wantRevision
 			}
 		}
 		if r.progress == 0 {
 			continue
 		}
 		if next >= 0 {
-			skip()
+			skipUnwatched()
 		}
 		if next >= 0 && next < len(s.changes) && s.revisionOf(next) <= r.progress {
 			return fmt.Sprintf("received a progress notification for revision %d, although an event "+
@@ -177,8 +180,8 @@ func (s *search) changesFrom(revision int64) int {
 
 // revisionOf returns the revision of the n-th change.
 func (s *search) revisionOf(n int) int64 {
-	at, found := slices.BinarySearchFunc(s.levels, n, func(l level, n int) int {
-		return l.firstChange - n
+	at, found := slices.BinarySearchFunc(s.levels, n, func(d level, n int) int {
+		return d.firstChange - n
 	})
 	if !found {
 		at--

@@ -69,7 +69,8 @@ func (o *object) add(op *opcheck.Operation) error {
 		return nil
 	case o.kind == Counter:
 		var once struct{ Value json.RawMessage }
-		if value = string(op.Response); json.Unmarshal(op.Response, &once) == nil {
+		value = string(op.Response)
+		if json.Unmarshal(op.Response, &once) == nil {
 			value = string(once.Value)
 		}
 		if !ok {
@@ -84,7 +85,8 @@ func (o *object) add(op *opcheck.Operation) error {
 			ok && json.Unmarshal(op.Response, &response) != nil {
 			return fmt.Errorf("cas of %.40s with the answer %.40s", op.Begin.Value, op.Response)
 		}
-		if value, happened = string(pair[1]), happened && (!ok || response.Swapped); ok {
+		value, happened = string(pair[1]), happened && (!ok || response.Swapped)
+		if ok {
 			o.replaced[op] = string(pair[0])
 		}
 	}

@@ -50,7 +50,7 @@ func checkReads(
 			continue
 		}
 		if op.Begin.F != "read" {
-			if _, changes := o.valueOf[op]; changes {
+			if _, isChange := o.valueOf[op]; isChange {
 				s.recordSighting(op, op)
 			}
 			continue
@@ -67,7 +67,8 @@ func checkReads(
 			continue
 		}
 		missed := o.oldestMissed(v, op)
-		if ages = append(ages, 0); missed != nil {
+		ages = append(ages, 0)
+		if missed != nil {
 			ages[len(ages)-1] = op.From - missed.To
 		}
 		if checkedPromise(ev) == sut.Sequential {
@@ -127,7 +128,8 @@ func summarize(ev *opcheck.Evaluation, ages []time.Duration) (untested string) {
 	ages = slices.DeleteFunc(ages, func(age time.Duration) bool { return age == 0 })
 	slices.Sort(ages)
 	checked := string(checkedPromise(ev))
-	if ev.Result.Term = checked + " reads"; checked != ev.Promises.Reads {
+	ev.Result.Term = checked + " reads"
+	if checked != ev.Promises.Reads {
 		ev.Result.Notes = append(ev.Result.Notes, "sequential reads are not observable, and were "+
 			"checked as eventual: a load balancer may spread a connection over several nodes")
 	}

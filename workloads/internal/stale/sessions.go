@@ -20,8 +20,8 @@ type session struct {
 
 // sighting is a change, and the operation by which a session learned of it.
 type sighting struct {
-	change *change
-	by     *opcheck.Operation
+	change  *change
+	witness *opcheck.Operation
 }
 
 // sessionTracker tracks the current session of each client.
@@ -46,29 +46,30 @@ const exitTimeTolerance = time.Second
 // sessionOf returns the session of the next operation of a client. A session ends when the client
 // may have got another connection: it asks another node, another node serves it, an operation
 // fails, or the node exits.
-func (all sessionTracker) sessionOf(op *opcheck.Operation, asked string) *session {
-	s, node := all.byProcess[op.Begin.Process], op.Begin.Node
-	if s == nil || s.requestedNode != asked || s.servingNode != node || op.Outcome != history.Ok ||
-		slices.ContainsFunc(all.exits[node], func(at time.Duration) bool {
+func (t sessionTracker) sessionOf(op *opcheck.Operation, requestedNode string) *session {
+	s, node := t.byProcess[op.Begin.Process], op.Begin.Node
+	if s == nil || s.requestedNode != requestedNode || s.servingNode != node ||
+		op.Outcome != history.Ok ||
+		slices.ContainsFunc(t.exits[node], func(at time.Duration) bool {
 			return s.lastInvocation-exitTimeTolerance <= at && at <= op.To+exitTimeTolerance
 		}) {
-		s = &session{requestedNode: asked, servingNode: node, byKey: map[string]sighting{}}
-		all.byProcess[op.Begin.Process] = s
+		s = &session{requestedNode: requestedNode, servingNode: node, byKey: map[string]sighting{}}
+		t.byProcess[op.Begin.Process] = s
 	}
 	s.lastInvocation = op.From
 	return s
 }
 
-// recordSighting records that the session learned of the change c through the operation by. It does
-// nothing if c is nil.
-func (s *session) recordSighting(c *change, by *opcheck.Operation) {
+// recordSighting records that the session learned of the change c through the operation witness. It
+// does nothing if c is nil.
+func (s *session) recordSighting(c *change, witness *opcheck.Operation) {
 	if c == nil {
 		return
 	}
 	if s.newest.change == nil || c.From > s.newest.change.From {
-		s.newest = sighting{c, by}
+		s.newest = sighting{c, witness}
 	}
-	s.byKey[c.Begin.Key] = sighting{c, by}
+	s.byKey[c.Begin.Key] = sighting{c, witness}
 }
 
 // check reports a read that returns an older state than the session has seen. Writes are
@@ -89,7 +90,7 @@ func (s *session) check(ev *opcheck.Evaluation, read *opcheck.Operation, v view,
 		known = "the later " + describe(seen.change)
 	}
 	ev.ReportWrong(class.NonMonotonicRead, read,
-		slices.Compact([]*opcheck.Operation{missed, seen.change, seen.by, read}),
+		slices.Compact([]*opcheck.Operation{missed, seen.change, seen.witness, read}),
 		"a result that reflects the "+describe(missed),
 		"A read%s returned %s and missed the %s, although the same client had already seen %s.\n"+
 			"The client had kept the same connection, so its reads must not go back.",

@@ -50,21 +50,21 @@ func HideStaleReads(c check.Checker) check.Checker { return staleReadFilter{c} }
 type staleReadFilter struct{ check.Checker }
 
 // Needs returns the checker's [check.Evidence].
-func (w staleReadFilter) Needs() check.Evidence { return check.EvidenceOf(w.Checker) }
+func (filter staleReadFilter) Needs() check.Evidence { return check.EvidenceOf(filter.Checker) }
 
 // Check implements [check.Checker].
-func (w staleReadFilter) Check(ctx context.Context, in *check.Input) check.Result {
-	res := w.checkWithReadsFrom(ctx, in, FinalRound(in.History))
+func (filter staleReadFilter) Check(ctx context.Context, in *check.Input) check.Result {
+	res := filter.checkWithReadsFrom(ctx, in, FinalRound(in.History))
 	if res.Validity == check.Invalid && EndedEarly(in) {
 		// The run ended before its last round, so the final reads may only be stale.
-		if res = w.checkWithReadsFrom(ctx, in, history.Never); res.Validity != check.Invalid {
+		if res = filter.checkWithReadsFrom(ctx, in, history.Never); res.Validity != check.Invalid {
 			res.Validity, res.Reason, res.Code = check.Unknown, errEndedEarly.Text, errEndedEarly.Code
 			if in.Promises.Attached.IsPassive() {
 				res.Reason += "; --recovery-limit sets that time"
 			}
 		}
 	}
-	if w.Name() == "linearizability" {
+	if filter.Name() == "linearizability" {
 		res.Property = "linearizable writes and final reads"
 		res.Term = res.Property
 	}
@@ -81,7 +81,7 @@ func (w staleReadFilter) Check(ctx context.Context, in *check.Input) check.Resul
 }
 
 // checkWithReadsFrom checks the history without the reads that began before the time from.
-func (w staleReadFilter) checkWithReadsFrom(
+func (filter staleReadFilter) checkWithReadsFrom(
 	ctx context.Context, in *check.Input, from time.Duration,
 ) check.Result {
 	calls, err := in.History.Calls()
@@ -99,7 +99,7 @@ func (w staleReadFilter) checkWithReadsFrom(
 	if err != nil {
 		return check.Result{Reason: err.Error()}
 	}
-	return w.Checker.Check(ctx, &check.Input{History: part, Promises: in.Promises, Dir: in.Dir})
+	return filter.Checker.Check(ctx, &check.Input{History: part, Promises: in.Promises, Dir: in.Dir})
 }
 
 // isRead reports whether an operation is a read, or has a response that was derived from a read. A
