@@ -103,14 +103,14 @@ type stepState struct {
 	deposesLeader bool
 }
 
-// coverageKey identifies what p tests: its fault, and the kind of node if it targets a kind. A run
+// coverageKey identifies what s tests: its fault, and the kind of node if it targets a kind. A run
 // that is behind its plan drops steps whose key is already tested. The kind is in the key so that
 // killing a gateway does not count as killing a voter, or the reverse.
-func (p *stepState) coverageKey() string {
-	if name := p.step.Target.kindName(); name != "" {
-		return p.step.Fault + " " + name
+func (s *stepState) coverageKey() string {
+	if name := s.step.Target.kindName(); name != "" {
+		return s.step.Fault + " " + name
 	}
-	return p.step.Fault
+	return s.step.Fault
 }
 
 // add schedules a step to be injected at the time at, and healed at the time until.
@@ -121,38 +121,38 @@ func (a *agenda) add(step Step, f fault, at, until time.Duration) {
 
 // isDone reports whether all steps are finished.
 func (a *agenda) isDone() bool {
-	return !slices.ContainsFunc(a.steps, func(p *stepState) bool { return !p.finished })
+	return !slices.ContainsFunc(a.steps, func(s *stepState) bool { return !s.finished })
 }
 
 // next returns the step to act on now. If there is none, wake is when to call next again; 0 means
 // after the next operation has ended.
 func (a *agenda) next(now time.Duration) (due *stepState, wake time.Duration) {
 	a.blocked, a.upcoming = blockedStep{}, nil
-	for _, p := range a.steps {
-		if !p.open && a.isTooLate(p, now) {
-			p.finished = true
+	for _, s := range a.steps {
+		if !s.open && a.isTooLate(s, now) {
+			s.finished = true
 		}
 		block := func(condition string, limit time.Duration) {
-			wake, a.blocked = now+recheckInterval, cmp.Or(a.blocked, blockedStep{p, condition, limit})
+			wake, a.blocked = now+recheckInterval, cmp.Or(a.blocked, blockedStep{s, condition, limit})
 		}
-		switch at := a.timeOf(p); {
-		case p.finished || p.inFlight:
+		switch at := a.timeOf(s); {
+		case s.finished || s.inFlight:
 		case at > now:
 			if at < onRequest && (wake == 0 || at < wake) {
-				wake, a.upcoming = at, p
+				wake, a.upcoming = at, s
 			}
-		case !p.healNext && a.waitsForOtherSteps(p):
-		case a.waitsForScenario(p), a.waitsForMainPlan(p):
+		case !s.healNext && a.waitsForOtherSteps(s):
+		case a.waitsForScenario(s), a.waitsForMainPlan(s):
 			wake = now + recheckInterval
-		case !p.healNext && a.waitsForStandby(p, now):
+		case !s.healNext && a.waitsForStandby(s, now):
 			block("a standby to catch up", a.standby.CatchUp)
-		case p.healNext && a.waitsForService(p, max(at, a.lastHeal), now),
-			!p.healNext && a.times.FollowStore && !p.inScenario() && a.waitsForService(p, a.lastHeal, now):
+		case s.healNext && a.waitsForService(s, max(at, a.lastHeal), now),
+			!s.healNext && a.times.FollowStore && !s.inScenario() && a.waitsForService(s, a.lastHeal, now):
 			block("the cluster to serve", a.times.Hold)
-		case !p.healNext && a.waitsForRecovery(p, now):
+		case !s.healNext && a.waitsForRecovery(s, now):
 			block("every node to serve", a.times.Hold)
-		case due == nil || p.at < due.at:
-			due = p
+		case due == nil || s.at < due.at:
+			due = s
 		}
 	}
 	if due == nil {
@@ -173,22 +173,22 @@ func (a *agenda) next(now time.Duration) (due *stepState, wake time.Duration) {
 	return due, 0
 }
 
-// waitsForService reports whether p has to wait until the cluster serves clients. It waits only if
+// waitsForService reports whether s has to wait until the cluster serves clients. It waits only if
 // no other fault is in effect, and at most until since+times.Hold. If that time has passed, the
-// outage is proven: waitsForService sets a.gaveUp, and lets p proceed only if it is a heal.
-func (a *agenda) waitsForService(p *stepState, since, now time.Duration) bool {
-	if a.isServing == nil || !a.isAlone(p) || a.standby.MayBeMissing() || a.isServing() {
+// outage is proven: waitsForService sets a.gaveUp, and lets s proceed only if it is a heal.
+func (a *agenda) waitsForService(s *stepState, since, now time.Duration) bool {
+	if a.isServing == nil || !a.isAlone(s) || a.standby.MayBeMissing() || a.isServing() {
 		return false
 	}
 	if now >= since+a.times.Hold {
 		a.isServing, a.gaveUp = nil, true
-		return !p.healNext
+		return !s.healNext
 	}
 	return true
 }
 
-// waitsForRecovery reports whether p has to wait, for at most times.Hold after the last heal, until
-// every node has recovered. Otherwise p might restart a stuck node, and so hide the failure. These
+// waitsForRecovery reports whether s has to wait, for at most times.Hold after the last heal, until
+// every node has recovered. Otherwise s might restart a stuck node, and so hide the failure. These
 // steps wait:
 //   - a step with when=last;
 //   - a step of a scenario, if all other faults are healed;
@@ -197,97 +197,99 @@ func (a *agenda) waitsForService(p *stepState, since, now time.Duration) bool {
 // The last two cases exclude steps that wait for a window. In searchMode a timeout sets a.gaveUp,
 // so that the final checks see the stuck node. A step with when=last does not give up, and begins
 // after the timeout.
-func (a *agenda) waitsForRecovery(p *stepState, now time.Duration) bool {
-	overdue := now >= a.lastHeal+a.times.Hold/overdueDivisor && !p.inScenario() && a.mode == searchMode
-	// Every node must be available only if the cluster has no fault.
-	healed := a.isAlone(p) &&
-		!slices.ContainsFunc(a.steps, func(q *stepState) bool { return q.open && q.isBackground() })
-	waits := p.fault.when == whenLast || (p.inScenario() || overdue) && p.step.During == "" && healed
+func (a *agenda) waitsForRecovery(s *stepState, now time.Duration) bool {
+	overdue := now >= a.lastHeal+a.times.Hold/overdueDivisor && !s.inScenario() && a.mode == searchMode
+	// Even a background fault may keep a node from serving, so wait only if no fault is in effect.
+	allHealed := a.isAlone(s) && !slices.ContainsFunc(a.steps, func(other *stepState) bool {
+		return other.open && other.isBackground()
+	})
+	waits := s.fault.when == whenLast ||
+		(s.inScenario() || overdue) && s.step.During == "" && allHealed
 	if !waits || a.hasRecovered == nil || a.times.Hold == 0 || a.hasRecovered() {
 		return false
 	}
 	if now < a.lastHeal+a.times.Hold {
 		return true
 	}
-	a.gaveUp = a.gaveUp || p.fault.when != whenLast && a.mode == searchMode
+	a.gaveUp = a.gaveUp || s.fault.when != whenLast && a.mode == searchMode
 	return a.gaveUp
 }
 
-// isTooLate reports whether a step that is not open should no longer begin. Faults that could not
-// be healed by then are healed at the end of the run. A step with when=last begins however long the
-// other steps took.
-func (a *agenda) isTooLate(p *stepState, now time.Duration) bool {
+// isTooLate reports whether a step that is not open should no longer begin. That includes the retry
+// of a failed heal, which is then left to the end of the run. A step with when=last begins however
+// long the other steps took.
+func (a *agenda) isTooLate(s *stepState, now time.Duration) bool {
 	switch {
 	case a.gaveUp:
 		return true
-	case p.isRetry && !p.healNext && len(a.tested) > 0 && a.mode == searchMode:
+	case s.isRetry && !s.healNext && len(a.tested) > 0 && a.mode == searchMode:
 		return true // other runs of the search will test this fault
-	case p.fault.when == whenLast:
+	case s.fault.when == whenLast:
 		return false
-	case a.times.LastStart > 0 && now >= a.times.LastStart, a.isStalled(p, now):
+	case a.times.LastStart > 0 && now >= a.times.LastStart, a.isStalled(s, now):
 		return true
 	}
-	if p.fault.when == whenInTurn { // such a step is retried only if the run would lack its fault
-		return p.isRetry && a.tested[p.coverageKey()]
+	if s.fault.when == whenInTurn { // such a step is retried only if the run would lack its fault
+		return s.isRetry && a.tested[s.coverageKey()]
 	}
-	return a.isHurried(p, now) && a.tested[p.coverageKey()] && (a.leaderDeposed || !p.deposesLeader)
+	return a.isHurried(s, now) && a.tested[s.coverageKey()] && (a.leaderDeposed || !s.deposesLeader)
 }
 
-// isStalled reports whether p should be dropped because the run is behind its plan and no fault has
+// isStalled reports whether s should be dropped because the run is behind its plan and no fault has
 // made progress for times.Stall. It is false while another fault is open, since that fault may
 // still make progress.
-func (a *agenda) isStalled(p *stepState, now time.Duration) bool {
+func (a *agenda) isStalled(s *stepState, now time.Duration) bool {
 	return a.times.Stall > 0 && now >= max(a.times.HurryAfter, a.lastProgress)+a.times.Stall &&
-		a.isAlone(p) && !p.step.inLivenessPhase()
+		a.isAlone(s) && !s.step.inLivenessPhase()
 }
 
-// isHurried reports whether the run is so far behind its plan that p should run only if it tests
+// isHurried reports whether the run is so far behind its plan that s should run only if it tests
 // something new. That never applies to scenarios and upgrades, whose later steps continue the
 // earlier steps instead of repeating them.
-func (a *agenda) isHurried(p *stepState, now time.Duration) bool {
-	return a.times.HurryAfter > 0 && now > a.times.HurryAfter && !p.inScenario() && !p.fault.twoPhase
+func (a *agenda) isHurried(s *stepState, now time.Duration) bool {
+	return a.times.HurryAfter > 0 && now > a.times.HurryAfter && !s.inScenario() && !s.fault.twoPhase
 }
 
-// waitsForOtherSteps reports whether other steps keep p from being injected although it is due:
+// waitsForOtherSteps reports whether other steps keep s from being injected although it is due:
 //   - No more steps are open than overlap in the plan, so that each can be healed in time even if
 //     others hang.
 //   - A retry waits until no other step is open or yet to start, since another fault may have made
 //     the first attempt fail.
 //   - An exclusive fault overlaps no other fault.
 //   - A step with when=last waits until all other steps are finished.
-func (a *agenda) waitsForOtherSteps(p *stepState) bool {
-	if a.followsUnfinished(p) {
+func (a *agenda) waitsForOtherSteps(s *stepState) bool {
+	if a.followsUnfinished(s) {
 		return true
 	}
 	open := 0
-	for _, q := range a.steps {
-		unstarted := !q.finished && !q.open && !q.healNext && !q.isRetry // not started yet
+	for _, other := range a.steps {
+		unstarted := !other.finished && !other.open && !other.healNext && !other.isRetry
 		switch {
-		case q == p, q.fault.when == whenLast && p.fault.when != whenLast:
-		case p.fault.when == whenLast && q.fault.when != whenLast && !q.finished,
-			p.isRetry && (q.open || unstarted),
-			q.open && (q.excludes(p) || p.excludes(q)),
-			!p.isRetry && unstarted && q.excludes(p) && q.at < p.at:
+		case other == s, other.fault.when == whenLast && s.fault.when != whenLast:
+		case s.fault.when == whenLast && other.fault.when != whenLast && !other.finished,
+			s.isRetry && (other.open || unstarted),
+			other.open && (other.excludes(s) || s.excludes(other)),
+			!s.isRetry && unstarted && other.excludes(s) && other.at < s.at:
 			return true
-		case q.open:
+		case other.open:
 			open++
 		}
 	}
 	// A step that waits for a window is exempt from maxOpen. A heal may open the window, and the
 	// healed step may stay open until the window has closed.
-	return a.maxOpen > 0 && open >= a.maxOpen && p.step.During == ""
+	return a.maxOpen > 0 && open >= a.maxOpen && s.step.During == ""
 }
 
-// excludes reports whether p is exclusive, and so must not be in effect together with q. Built-in
-// exclusive faults tolerate background faults.
-func (p *stepState) excludes(q *stepState) bool {
-	return p.fault.exclusive && (!q.isBackground() || p.fault.custom != nil)
+// excludes reports whether s is exclusive, and so must not be in effect together with other.
+// Built-in exclusive faults tolerate background faults.
+func (s *stepState) excludes(other *stepState) bool {
+	return s.fault.exclusive && (!other.isBackground() || s.fault.custom != nil)
 }
 
-// isBackground reports whether p lasts for the whole run, and does no more harm than slowing a
+// isBackground reports whether s lasts for the whole run, and does no more harm than slowing a
 // disk.
-func (p *stepState) isBackground() bool {
-	f := &p.fault
+func (s *stepState) isBackground() bool {
+	f := &s.fault
 	return f.when == whenThroughout && !f.exclusive && !f.changesMembers &&
 		(f.harms == history.HarmsNothing || f.harms == history.SlowsDisk)
 }
@@ -296,54 +298,56 @@ func (p *stepState) isBackground() bool {
 // repeated soon, and a fault that has never taken effect is injected again after all other steps.
 // Otherwise the run would test less than requested.
 func (a *agenda) recordResult(v Value, now time.Duration, retry bool) {
-	at := slices.IndexFunc(a.steps, func(p *stepState) bool { return p.step.ID == v.Step })
-	if at < 0 {
+	i := slices.IndexFunc(a.steps, func(s *stepState) bool { return s.step.ID == v.Step })
+	if i < 0 {
 		return
 	}
-	p := a.steps[at]
+	s := a.steps[i]
 	a.blocked, a.upcoming, a.lastAction = blockedStep{}, nil, now
-	p.inFlight, p.injected = false, v.Action == "inject" && v.Outcome != SkippedFault
-	a.updateStandby(p, v, now)
-	if p.step.inLivenessPhase() {
-		a.livenessDelay = max(a.livenessDelay, now-p.at)
-	} else if p.inScenario() {
-		a.scenarioDelay = max(a.scenarioDelay, now-p.at)
+	s.inFlight, s.injected = false, v.Action == "inject" && v.Outcome != SkippedFault
+	a.updateStandby(s, v, now)
+	if s.step.inLivenessPhase() {
+		a.livenessDelay = max(a.livenessDelay, now-s.at)
+	} else if s.inScenario() {
+		a.scenarioDelay = max(a.scenarioDelay, now-s.at)
 	}
 	if v.Action == "inject" {
-		if p.healNext, p.at = true, p.healTime; !p.inScenario() {
-			p.at = max(p.healTime, now+min(minDuration, p.step.For/2))
+		s.healNext, s.at = true, s.healTime
+		if !s.inScenario() {
+			s.at = max(s.healTime, now+min(minDuration, s.step.For/2))
 		}
-		if p.installed = v.Outcome == Installed; p.installed {
-			a.tested[p.coverageKey()], a.lastProgress = true, now
-			a.leaderDeposed = a.leaderDeposed || p.deposesLeader
+		s.installed = v.Outcome == Installed
+		if s.installed {
+			a.tested[s.coverageKey()], a.lastProgress = true, now
+			a.leaderDeposed = a.leaderDeposed || s.deposesLeader
 		}
 		return
 	}
-	p.open, p.finished, a.lastHeal = false, true, now
-	if p.installed {
+	s.open, s.finished, a.lastHeal = false, true, now
+	if s.installed {
 		a.lastProgress = now
 	}
-	if !retry || p.retries >= maxRetries {
+	if !retry || s.retries >= maxRetries {
 		return
 	}
 	switch {
 	case v.Outcome == Indeterminate:
-		p.at = now + healRetryInterval
-	case !a.tested[p.coverageKey()]:
-		p.healNext, p.at, p.healTime = false, now, now+p.step.For
+		s.at = now + healRetryInterval
+	case !a.tested[s.coverageKey()]:
+		s.healNext, s.at, s.healTime = false, now, now+s.step.For
 	default:
 		return
 	}
-	p.finished, p.isRetry = false, true
-	a.leaveScenario(p)
-	p.retries++
+	s.finished, s.isRetry = false, true
+	a.leaveScenario(s)
+	s.retries++
 }
 
 // keepUntil delays the healing of a step that is being injected until t at least.
 func (a *agenda) keepUntil(step int, t time.Duration) {
-	for _, p := range a.steps {
-		if p.step.ID == step {
-			p.healTime = max(p.healTime, t)
+	for _, s := range a.steps {
+		if s.step.ID == step {
+			s.healTime = max(s.healTime, t)
 		}
 	}
 }
@@ -351,12 +355,13 @@ func (a *agenda) keepUntil(step int, t time.Duration) {
 // healAt schedules the healing of a step for now, or for right after its injection if that has not
 // finished.
 func (a *agenda) healAt(step int, now time.Duration) {
-	for _, p := range a.steps {
-		if p.step.ID != step {
+	for _, s := range a.steps {
+		if s.step.ID != step {
 			continue
 		}
-		if p.healTime = now; p.healNext || p.finished {
-			p.healNext, p.finished, p.at = true, false, now
+		s.healTime = now
+		if s.healNext || s.finished {
+			s.healNext, s.finished, s.at = true, false, now
 		}
 	}
 }

@@ -10,32 +10,34 @@ import "github.com/raftcheck/raftcheck/internal/timing"
 // inLivenessPhase reports whether s is a step of the liveness phase.
 func (s Step) inLivenessPhase() bool { return s.Scenario == timing.Ending }
 
-// waitsForMainPlan reports whether p is a step of the liveness phase whose next action has to wait
+// waitsForMainPlan reports whether s is a step of the liveness phase whose next action has to wait
 // for earlier steps outside scenarios.
 //
 // Every action waits until all earlier steps are injected. It also waits for the heals that are
 // planned before it, with one exception: an injection that is planned to overlap an earlier fault
-// waits for no heal, so that the healed nodes return to a cluster that needs them.
-func (a *agenda) waitsForMainPlan(p *stepState) bool {
-	if !p.step.inLivenessPhase() {
+// waits for no heal. Its fault is then already in effect when the earlier faults are healed, so the
+// cluster depends on the returning nodes.
+func (a *agenda) waitsForMainPlan(s *stepState) bool {
+	if !s.step.inLivenessPhase() {
 		return false
 	}
-	at := p.step.At
-	if p.healNext {
-		at += p.step.For
+	at := s.step.At
+	if s.healNext {
+		at += s.step.For
 	}
-	injected, healed, overlaps := true, true, false
-	for _, q := range a.steps {
-		comesAfter := q.step.At >= p.step.At || q.fault.when == whenLast || q.isRetry && !q.healNext
-		if q.finished || q.inScenario() || comesAfter {
+	allInjected, allHealed, overlaps := true, true, false
+	for _, other := range a.steps {
+		comesAfter := other.step.At >= s.step.At || other.fault.when == whenLast ||
+			other.isRetry && !other.healNext
+		if other.finished || other.inScenario() || comesAfter {
 			continue
 		}
-		injected = injected && q.healNext
-		if q.step.At+q.step.For > at {
+		allInjected = allInjected && other.healNext
+		if other.step.At+other.step.For > at {
 			overlaps = true
 		} else {
-			healed = false
+			allHealed = false
 		}
 	}
-	return !injected || !healed && (p.healNext || !overlaps)
+	return !allInjected || !allHealed && (s.healNext || !overlaps)
 }

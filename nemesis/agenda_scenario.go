@@ -13,60 +13,61 @@ import (
 // sameTimeTolerance is the largest difference between the times of two actions that begin together.
 const sameTimeTolerance = 10 * time.Millisecond
 
-// inScenario reports whether p belongs to a scenario: a sequence of steps that sets up a situation,
+// inScenario reports whether s belongs to a scenario: a sequence of steps that sets up a situation,
 // such as a node catching up, and injects a fault in it.
-func (p *stepState) inScenario() bool { return p.step.Scenario != "" }
+func (s *stepState) inScenario() bool { return s.step.Scenario != "" }
 
-// leaveScenario makes p an ordinary step, for another attempt after its scenario has ended.
-func (a *agenda) leaveScenario(p *stepState) {
-	if !p.inScenario() {
+// leaveScenario makes s an ordinary step, for another attempt after its scenario has ended.
+func (a *agenda) leaveScenario(s *stepState) {
+	if !s.inScenario() {
 		return
 	}
-	p.step.Scenario, p.step.During, p.step.Target = "", "", Follower
-	if targets := p.fault.Targets(); !slices.Contains(targets, Follower) {
-		p.step.Target = targets[0]
+	s.step.Scenario, s.step.During, s.step.Target = "", "", Follower
+	if targets := s.fault.Targets(); !slices.Contains(targets, Follower) {
+		s.step.Target = targets[0]
 	}
-	// If p was the only step left in the liveness phase, the rest of the plan runs in testMode. Saved
+	// If s was the only step left in the liveness phase, the rest of the plan runs in testMode. Saved
 	// plans rely on this.
-	if !slices.ContainsFunc(a.steps, func(q *stepState) bool { return q.step.inLivenessPhase() }) {
+	inLivenessPhase := func(other *stepState) bool { return other.step.inLivenessPhase() }
+	if !slices.ContainsFunc(a.steps, inLivenessPhase) {
 		a.mode = testMode
 	}
 }
 
-// timeOf returns the time of the next action of p.
-func (a *agenda) timeOf(p *stepState) time.Duration {
-	if p.step.inLivenessPhase() {
-		return p.at + a.livenessDelay
+// timeOf returns the time of the next action of s.
+func (a *agenda) timeOf(s *stepState) time.Duration {
+	if s.step.inLivenessPhase() {
+		return s.at + a.livenessDelay
 	}
-	if p.inScenario() {
-		return p.at + a.scenarioDelay
+	if s.inScenario() {
+		return s.at + a.scenarioDelay
 	}
-	return p.at
+	return s.at
 }
 
-// waitsForScenario reports whether p belongs to a scenario and has to wait for an earlier action of
+// waitsForScenario reports whether s belongs to a scenario and has to wait for an earlier action of
 // a scenario to end.
 //
 // A heal does not wait for a membership change or leader change that has begun, since the change
 // may be waiting for the very node that the heal brings back.
-func (a *agenda) waitsForScenario(p *stepState) bool {
-	return p.inScenario() && slices.ContainsFunc(a.steps, func(q *stepState) bool {
-		if q.step.inLivenessPhase() && !p.step.inLivenessPhase() && p.step.At <= q.step.At {
-			return false // the liveness phase may be waiting for a step that waits for p
+func (a *agenda) waitsForScenario(s *stepState) bool {
+	return s.inScenario() && slices.ContainsFunc(a.steps, func(other *stepState) bool {
+		if other.step.inLivenessPhase() && !s.step.inLivenessPhase() && s.step.At <= other.step.At {
+			return false // the liveness phase may be waiting for a step that waits for s
 		}
-		changing := q.fault.changesMembers && q.inFlight && !q.healNext &&
-			(q.step.During == "" || a.windowWaitEnded(q.step.ID))
-		return q.inScenario() && !q.finished && q.at < p.at-sameTimeTolerance &&
-			(!p.healNext || !changing)
+		changing := other.fault.changesMembers && other.inFlight && !other.healNext &&
+			(other.step.During == "" || a.windowWaitEnded(other.step.ID))
+		return other.inScenario() && !other.finished && other.at < s.at-sameTimeTolerance &&
+			(!s.healNext || !changing)
 	})
 }
 
-// isAlone reports whether p is the only step that may be open, apart from background faults. If p
+// isAlone reports whether s is the only step that may be open, apart from background faults. If s
 // belongs to a scenario, completed membership changes are ignored too, since the new members have
 // to serve like the old members.
-func (a *agenda) isAlone(p *stepState) bool {
-	return !slices.ContainsFunc(a.steps, func(q *stepState) bool {
-		changed := p.inScenario() && q.fault.changesMembers && q.healNext && !q.inFlight
-		return q != p && q.open && !changed && !q.isBackground()
+func (a *agenda) isAlone(s *stepState) bool {
+	return !slices.ContainsFunc(a.steps, func(other *stepState) bool {
+		changed := s.inScenario() && other.fault.changesMembers && other.healNext && !other.inFlight
+		return other != s && other.open && !changed && !other.isBackground()
 	})
 }

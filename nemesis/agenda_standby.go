@@ -14,20 +14,21 @@ import (
 // exempt an outage of such a store while it may have no standby, so the agenda tracks that state
 // too, and delays failover tests until they can be checked.
 
-// updateStandby tells a.standby that p was injected or healed, with the result v.
-func (a *agenda) updateStandby(p *stepState, v Value, now time.Duration) {
-	if p.harmedNodes = nil; p.injected && v.Harms != history.HarmsNothing {
-		p.harmedNodes = v.Nodes
+// updateStandby tells a.standby that s was injected or healed, with the result v.
+func (a *agenda) updateStandby(s *stepState, v Value, now time.Duration) {
+	s.harmedNodes = nil
+	if s.injected && v.Harms != history.HarmsNothing {
+		s.harmedNodes = v.Nodes
 	}
 	var harmed []sut.NodeID
-	for _, q := range a.steps {
-		harmed = append(harmed, q.harmedNodes...)
+	for _, other := range a.steps {
+		harmed = append(harmed, other.harmedNodes...)
 	}
 	if a.standby.MayBeMissing() { // the cluster may have to elect a leader first
 		a.standby.Restart(now + a.standby.CatchUp)
 	}
-	sparesLeader := len(p.harmedNodes) == 0 || len(p.harmedNodes) == 1 && p.step.Target == Follower ||
-		a.leader != "" && !slices.Contains(p.harmedNodes, a.leader)
+	sparesLeader := len(s.harmedNodes) == 0 || len(s.harmedNodes) == 1 && s.step.Target == Follower ||
+		a.leader != "" && !slices.Contains(s.harmedNodes, a.leader)
 	a.standby.Update(now, harmed, !sparesLeader)
 }
 
@@ -44,19 +45,19 @@ func (e *Env) leaderBefore(ctx context.Context, step Step) sut.NodeID {
 	return e.currentLeader(ctx)
 }
 
-// waitsForStandby reports whether p has to wait for a standby to catch up. It does if no other
-// fault is open, and p or an earlier step that is not injected yet tests a failover.
-func (a *agenda) waitsForStandby(p *stepState, now time.Duration) bool {
-	return !a.standby.IsReady(now) && a.isAlone(p) &&
-		slices.ContainsFunc(a.steps, func(q *stepState) bool {
-			return a.testsFailover(q) && !q.healNext && !q.finished && q.at <= p.at
+// waitsForStandby reports whether s has to wait for a standby to catch up. It does if no other
+// fault is open, and s or an earlier step that is not injected yet tests a failover.
+func (a *agenda) waitsForStandby(s *stepState, now time.Duration) bool {
+	return !a.standby.IsReady(now) && a.isAlone(s) &&
+		slices.ContainsFunc(a.steps, func(other *stepState) bool {
+			return a.testsFailover(other) && !other.healNext && !other.finished && other.at <= s.at
 		})
 }
 
-// testsFailover reports whether p takes out the leader of a cluster that is meant to be healthy.
+// testsFailover reports whether s takes out the leader of a cluster that is meant to be healthy.
 // Scenarios and the random faults of a search do not: they are meant to hit a cluster that is still
 // recovering. The result depends only on the plan, so that a replay waits as the original run did.
-func (a *agenda) testsFailover(p *stepState) bool {
-	return (p.step.Target == Leader || p.step.Target == Primary) &&
-		(p.step.inLivenessPhase() || a.mode != searchMode && !p.inScenario())
+func (a *agenda) testsFailover(s *stepState) bool {
+	return (s.step.Target == Leader || s.step.Target == Primary) &&
+		(s.step.inLivenessPhase() || a.mode != searchMode && !s.inScenario())
 }

@@ -6,11 +6,11 @@ import "slices"
 // order of the plan.
 func (s Step) takesTurns() bool { return s.Params["when"] == whenInTurn }
 
-// followsUnfinished reports whether p has when=in-turn, and an earlier step with that parameter has
+// followsUnfinished reports whether s has when=in-turn, and an earlier step with that parameter has
 // not finished its first attempt.
-func (a *agenda) followsUnfinished(p *stepState) bool {
-	return p.step.takesTurns() && slices.ContainsFunc(a.steps, func(q *stepState) bool {
-		earlier := q.step.At < p.step.At || q.step.At == p.step.At && q.step.ID < p.step.ID
-		return q.step.takesTurns() && earlier && !q.finished && !q.isRetry
+func (a *agenda) followsUnfinished(s *stepState) bool {
+	return s.step.takesTurns() && slices.ContainsFunc(a.steps, func(other *stepState) bool {
+		earlier := other.step.At < s.step.At || other.step.At == s.step.At && other.step.ID < s.step.ID
+		return other.step.takesTurns() && earlier && !other.finished && !other.isRetry
 	})
 }

@@ -17,7 +17,7 @@ import (
 type commandUse struct {
 	// actions lists the commands that inject the fault.
 	actions []attachspec.Action
-	// onlyNamed keeps the fault out of groups. It is set for three sorts of fault:
+	// onlyNamed keeps the fault out of groups such as "all". It is set for three sorts of fault:
 	//   - requests to the store, since a compaction, for example, affects other users' data;
 	//   - repeated faults, which run commands without a break;
 	//   - faults that change the links of a killed node, where "docker exec" and the like fail.

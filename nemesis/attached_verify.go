@@ -44,10 +44,10 @@ func watchSilence(
 		err := inParallel(states.nodes(), func(id sut.NodeID) error {
 			return env.awaitSilence(ctx, c, id)
 		})
-		isOpen := func(id sut.NodeID) bool {
+		hasOpenPort := func(id sut.NodeID) bool {
 			return isProbedByPort(c, id) && env.respondsWithin(ctx, id, minSilence)
 		}
-		if err == nil && slices.ContainsFunc(states.nodes(), isOpen) {
+		if err == nil && slices.ContainsFunc(states.nodes(), hasOpenPort) {
 			return unverified("a node has no status request, and its port stayed open")(ctx)
 		}
 		if err == nil && len(before) < len(states) {
@@ -105,8 +105,8 @@ func (e *Env) watchExits(
 }
 
 // awaitSilence waits until a node has not responded for minSilence. If the node keeps responding,
-// the run ends as after a failed command: the command may have hit another node, and the checkers
-// would blame the store for that.
+// awaitSilence fails the run. The fault's command may have hit another node, and the checkers would
+// blame the store for that node's outage.
 func (e *Env) awaitSilence(ctx context.Context, c *attachspec.Cluster, id sut.NodeID) error {
 	// Keep other faults away from the process: one might resume it in order to kill it.
 	defer e.faults.lock(lockKey{id, processMechanismName})()

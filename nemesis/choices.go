@@ -40,7 +40,7 @@ func choose[T any](c *chooser, name string, generate func(rng *rand.Rand) T) T {
 // choiceLog holds the choices of steps until they are written to the history.
 type choiceLog struct {
 	mu     sync.Mutex
-	byStep map[int]Choices // by step, guarded by mu
+	byStep map[int]Choices // guarded by mu
 }
 
 func (l *choiceLog) add(step int, key string, v any) {
@@ -63,9 +63,9 @@ func (l *choiceLog) add(step int, key string, v any) {
 func (l *choiceLog) take(step int) Choices {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	made := l.byStep[step]
+	choices := l.byStep[step]
 	delete(l.byStep, step)
-	return made
+	return choices
 }
 
 // nodesChoice is the key in [Choices] of the nodes that a target was resolved to.
@@ -76,10 +76,10 @@ const nodesChoice = "nodes"
 // their steps derive them from their seeds again.
 func (s Schedule) Repeat(h *history.History) Schedule { return s.repeat(h, false) }
 
-// Exactly is [Schedule.Repeat] with the same nodes, whatever their roles are now. If the history of
-// an older version contains no choices, the targets are written as leader=n3 or minority=n1+n4.
-// Steps of scenarios, and faults that wait for something or change members, resolve their nodes
-// again in any case.
+// Exactly is [Schedule.Repeat] with the same nodes, whatever their roles are now. The histories of
+// older versions contain no choices, so for them Exactly pins the targets to the recorded nodes, as
+// in leader=n3 or minority=n1+n4. Steps of scenarios, and faults that wait for something or change
+// members, resolve their nodes again in any case.
 func (s Schedule) Exactly(h *history.History) Schedule { return s.repeat(h, true) }
 
 func (s Schedule) repeat(h *history.History, exactly bool) Schedule {

@@ -36,7 +36,7 @@ type Env struct {
 	// make a node the leader or the primary. Any node then stands in for that role.
 	AllWritable bool
 
-	faults         faultTable
+	faults         activeFaults
 	members        members
 	choices        choiceLog
 	waits          waitList
@@ -161,7 +161,8 @@ func (e *Env) queryStatuses(ctx context.Context, ids []sut.NodeID) <-chan sut.St
 			ctx, cancel := context.WithTimeout(ctx, statusTimeout)
 			defer cancel()
 			st, err := admin.Status(ctx, id)
-			if st.ID = id; err != nil {
+			st.ID = id
+			if err != nil {
 				st = sut.Status{}
 			}
 			responses <- st
@@ -278,8 +279,9 @@ func (e *Env) resolveRole(ctx context.Context, t Target, rng *rand.Rand) ([]sut.
 }
 
 // faultTolerance returns how many of its voters the cluster can lose. With several Raft groups that
-// is at most one, since any two voters may be the majority of a group. A request for fewer voters
-// whose outcome is unknown lowers the result, but not to zero, so that faults still have a target.
+// is at most one, since any two voters may be the majority of a group. If a request to shrink the
+// cluster has an unknown outcome, the smaller cluster counts. Such a request never lowers the
+// result to zero, so that faults still have a target.
 func (e *Env) faultTolerance(voters int) int {
 	tolerated := topology.Minority(voters)
 	for _, r := range e.members.listIndeterminate() {

@@ -86,17 +86,17 @@ type traceLine struct {
 }
 
 // eventsOf returns the events that a line reports. The caller holds mu.
-func (e *Events) eventsOf(id sut.NodeID, s traceLine) []string {
-	if s.Ev == "upgraded" || s.Ev == "damaged" || s.Ev == "repaired" {
+func (e *Events) eventsOf(id sut.NodeID, line traceLine) []string {
+	if line.Ev == "upgraded" || line.Ev == "damaged" || line.Ev == "repaired" {
 		return nil // written by raftcheck, also if the node has no trace
 	}
 	if e.leaderTerm == nil {
 		e.leaderTerm, e.awaitsCommit = map[sut.NodeID]uint64{}, map[sut.NodeID]bool{}
 	}
-	names := []string{s.Ev}
-	switch s.Ev {
+	names := []string{line.Ev}
+	switch line.Ev {
 	case "become_leader":
-		e.leaderTerm[id], e.awaitsCommit[id] = s.Term, true
+		e.leaderTerm[id], e.awaitsCommit[id] = line.Term, true
 	case "become_follower":
 		if e.leaderTerm[id] > 0 {
 			names = append(names, "stepped_down")
@@ -105,16 +105,16 @@ func (e *Events) eventsOf(id sut.NodeID, s traceLine) []string {
 	case "start":
 		e.leaderTerm[id], e.awaitsCommit[id] = 0, false
 	case "commit":
-		if e.awaitsCommit[id] && s.Term == e.leaderTerm[id] {
+		if e.awaitsCommit[id] && line.Term == e.leaderTerm[id] {
 			names = append(names, "first_commit")
 			e.awaitsCommit[id] = false
 		}
 	case "config":
-		if strings.Contains(s.Detail, "(old ") {
+		if strings.Contains(line.Detail, "(old ") {
 			names = append(names, "joint")
 		}
 	case "recv":
-		if s.Detail == "snapshot" {
+		if line.Detail == "snapshot" {
 			names = append(names, "installing")
 		}
 	}
@@ -147,7 +147,7 @@ func (e *Events) listen(ctx context.Context, names ...string) <-chan Event {
 	return ch
 }
 
-// receiveEvent waits for an event from heard; ok is false if ctx ended first.
+// receiveEvent waits for the next event on the channel; ok is false if ctx ended first.
 func receiveEvent(ctx context.Context, events <-chan Event) (ev Event, ok bool) {
 	select {
 	case ev = <-events:
@@ -178,28 +178,29 @@ func (e *Env) eventTrigger(
 	return trigger{name: names, condition: &eventCondition{next: events}, timeout: limit}, err
 }
 
-// eventCondition is the [condition] that an event has happened. await stores that event in seen.
+// eventCondition is the [condition] that an event has happened. await stores the event for the
+// other methods.
 type eventCondition struct {
-	next eventSource
-	seen Event
+	next  eventSource
+	event Event
 }
 
-func (m *eventCondition) await(ctx context.Context) (met bool) {
-	m.seen, met = m.next(ctx)
+func (c *eventCondition) await(ctx context.Context) (met bool) {
+	c.event, met = c.next(ctx)
 	return met
 }
 
-func (m *eventCondition) target(step Step) (Target, error) {
+func (c *eventCondition) target(step Step) (Target, error) {
 	if step.Target == Struck {
-		return Target(m.seen.Node), nil
+		return Target(c.event.Node), nil
 	}
 	return step.Target, nil
 }
 
 // evidence says how soon after the event the fault began and was in effect. For an event seen by
 // polling it adds how long before that the event may have happened.
-func (m *eventCondition) evidence(began time.Time, eff Effect) any {
-	ev := m.seen
+func (c *eventCondition) evidence(began time.Time, eff Effect) any {
+	ev := c.event
 	all := map[string]any{
 		"event": ev.Name, "said_by": ev.Node, "struck": eff.Evidence,
 		"begun_after_us": began.Sub(ev.At).Microseconds(),

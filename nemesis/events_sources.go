@@ -71,15 +71,17 @@ func (e *Env) listen(ctx context.Context, names ...string) (eventSource, error) 
 		})
 	}
 	if len(polled) > 0 {
-		r, polledNodes := &poller{env: e, names: polled}, without(e.allIDs(), e.nonVoters())
-		if len(sources) == 0 { // other events must not wait for a node that hangs
-			r.initial, _ = gather(polledNodes, func(id sut.NodeID) (nodeView, error) { // skip silent nodes
-				return r.fetchView(ctx, id)
+		p, polledNodes := &poller{env: e, names: polled}, without(e.allIDs(), e.nonVoters())
+		if len(sources) == 0 {
+			// Fetch the initial views only if there is no other source. A node that hangs blocks this
+			// call, which would delay the events of the other sources.
+			p.initial, _ = gather(polledNodes, func(id sut.NodeID) (nodeView, error) { // skip silent nodes
+				return p.fetchView(ctx, id)
 			})
 		}
 		for _, id := range polledNodes {
 			sources = append(sources, func(ctx context.Context) (Event, bool) {
-				return r.awaitEvent(ctx, id)
+				return p.awaitEvent(ctx, id)
 			})
 		}
 	}
@@ -104,11 +106,11 @@ func firstOf(sources []eventSource) eventSource {
 	return func(ctx context.Context) (Event, bool) {
 		ctx, cancel := context.WithCancel(ctx)
 		seen := make(chan Event, len(sources))
-		var following sync.WaitGroup
-		defer following.Wait()
+		var waiters sync.WaitGroup
+		defer waiters.Wait()
 		defer cancel()
 		for _, wait := range sources {
-			following.Go(func() {
+			waiters.Go(func() {
 				if ev, ok := wait(ctx); ok {
 					seen <- ev
 				}
@@ -126,20 +128,20 @@ type poller struct {
 }
 
 // awaitEvent polls a node until it sees one of the events, or ctx ends.
-func (r *poller) awaitEvent(ctx context.Context, id sut.NodeID) (ev Event, ok bool) {
-	was, known := r.initial[id]
+func (p *poller) awaitEvent(ctx context.Context, id sut.NodeID) (ev Event, ok bool) {
+	previous, known := p.initial[id]
 	err := poll(ctx, func() bool {
-		now, err := r.fetchView(ctx, id)
+		now, err := p.fetchView(ctx, id)
 		if err != nil {
 			return false
 		}
-		for _, name := range r.names {
-			if where := eventNode(name, id, was, now); known && where != "" {
-				ev = Event{Node: where, Name: name, At: time.Now(), Polled: time.Since(was.requestedAt)}
+		for _, name := range p.names {
+			if where := eventNode(name, id, previous, now); known && where != "" {
+				ev = Event{Node: where, Name: name, At: time.Now(), Polled: time.Since(previous.requestedAt)}
 				return true
 			}
 		}
-		was, known = now, true
+		previous, known = now, true
 		return false
 	})
 	return ev, err == nil
@@ -152,15 +154,15 @@ type nodeView struct {
 	requestedAt time.Time
 }
 
-func (r *poller) fetchView(ctx context.Context, id sut.NodeID) (nodeView, error) {
+func (p *poller) fetchView(ctx context.Context, id sut.NodeID) (nodeView, error) {
 	ctx, cancel := context.WithTimeout(ctx, statusTimeout)
 	defer cancel()
 	now := nodeView{requestedAt: time.Now()}
 	var err error
-	now.Status, err = r.env.Admin.Status(ctx, id)
-	if err == nil && slices.Contains(r.names, "members_changed") {
+	now.Status, err = p.env.Admin.Status(ctx, id)
+	if err == nil && slices.Contains(p.names, "members_changed") {
 		var members []sut.NodeID
-		members, err = r.env.Admin.Members(ctx, id)
+		members, err = p.env.Admin.Members(ctx, id)
 		slices.Sort(members)
 		now.members = fmt.Sprint(members)
 	}
@@ -169,16 +171,16 @@ func (r *poller) fetchView(ctx context.Context, id sut.NodeID) (nodeView, error)
 
 // eventNode returns the node in which an event happened between two responses of node id, or "" if
 // it did not happen.
-func eventNode(event string, id sut.NodeID, was, is nodeView) sut.NodeID {
-	led, leads := topology.Leads(was.Role), topology.Leads(is.Role)
+func eventNode(event string, id sut.NodeID, previous, current nodeView) sut.NodeID {
+	led, leads := topology.Leads(previous.Role), topology.Leads(current.Role)
 	switch {
-	case event == "become_leader" && leads && (!led || is.Term > was.Term),
+	case event == "become_leader" && leads && (!led || current.Term > previous.Term),
 		event == "stepped_down" && led && !leads,
-		event == "term_changed" && is.Term > was.Term,
-		event == "members_changed" && is.members != was.members:
+		event == "term_changed" && current.Term > previous.Term,
+		event == "members_changed" && current.members != previous.members:
 		return id
-	case event == "leader_changed" && is.Leader != "" && is.Leader != was.Leader:
-		return is.Leader
+	case event == "leader_changed" && current.Leader != "" && current.Leader != previous.Leader:
+		return current.Leader
 	}
 	return ""
 }

@@ -41,10 +41,10 @@ type reply struct {
 // externalConn is the connection of a [Nemesis] to the program that drives it.
 type externalConn struct {
 	lines     chan []byte // closed when there are no more
-	numVoters int         // the number of nodes
+	numVoters int         // at the start of the run
 
-	steps map[string]int // by the sender's ID; used only by Next
-	names map[int]string // the reverse of steps
+	stepIDs    map[string]int // the step ID for each [Command.ID]; used only by Next
+	commandIDs map[int]string // the [Command.ID] for each step ID
 
 	mu  sync.Mutex // guards out
 	out io.Writer
@@ -58,12 +58,12 @@ const (
 )
 
 // Drive lets another program inject and heal faults: it reads commands from in, and writes a reply
-// to each to out, one JSON object per line: {"external": …}. It returns at once, and reads in until
-// its end in the background. Such a Nemesis has no other plan; its Next returns Done when in has
-// ended.
+// to each to out, one JSON object per line: {"external": …}. It returns at once, and reads the
+// commands in the background. Such a Nemesis has no other plan; its Next returns Done when the
+// input has ended.
 func (n *Nemesis) Drive(in io.Reader, out io.Writer) {
 	x := &externalConn{lines: make(chan []byte), numVoters: len(n.env.voters()), out: out,
-		steps: map[string]int{}, names: map[int]string{}}
+		stepIDs: map[string]int{}, commandIDs: map[int]string{}}
 	n.external = x
 	go func() { // a read cannot be cancelled, so this may run until the program exits
 		defer close(x.lines)
@@ -79,11 +79,11 @@ func (n *Nemesis) Drive(in io.Reader, out io.Writer) {
 	x.send(reply{State: "ready", Nodes: n.env.activeNodes()})
 }
 
-func (x *externalConn) send(a reply) {
+func (x *externalConn) send(r reply) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	// The other program may have exited; the run continues.
-	_ = json.NewEncoder(x.out).Encode(map[string]reply{"external": a})
+	_ = json.NewEncoder(x.out).Encode(map[string]reply{"external": r})
 }
 
 // drainCommands handles the lines that have arrived, and reports whether there may be more.
@@ -95,12 +95,12 @@ func (n *Nemesis) drainCommands(now time.Duration) bool {
 				return false
 			}
 			if err := n.handleCommand(line, now); err != nil {
-				a := reply{At: now, Error: err.Error()}
+				r := reply{At: now, Error: err.Error()}
 				var c Command
 				if json.Unmarshal(line, &c) == nil {
-					a.ID = c.ID
+					r.ID = c.ID
 				}
-				n.external.send(a)
+				n.external.send(r)
 			}
 		default:
 			return true
@@ -119,7 +119,7 @@ func (n *Nemesis) handleCommand(line []byte, now time.Duration) error {
 	if c.ID == "" {
 		return fmt.Errorf(`"id" is missing`)
 	}
-	id, known := n.external.steps[c.ID]
+	id, known := n.external.stepIDs[c.ID]
 	switch {
 	case c.Do == "heal" && !known:
 		return fmt.Errorf("nothing was injected under the id %q", c.ID)
@@ -131,7 +131,7 @@ func (n *Nemesis) handleCommand(line []byte, now time.Duration) error {
 	case known:
 		return fmt.Errorf("the id %q was used before", c.ID)
 	}
-	step, err := c.step(n.catalog, len(n.external.steps)+1, n.external.numVoters)
+	step, err := c.step(n.catalog, len(n.external.stepIDs)+1, n.external.numVoters)
 	if err != nil {
 		return err
 	}
@@ -146,7 +146,7 @@ func (n *Nemesis) handleCommand(line []byte, now time.Duration) error {
 		return err
 	}
 	f.exclusive = false // the sender decides which faults overlap
-	n.external.steps[c.ID], n.external.names[step.ID] = step.ID, c.ID
+	n.external.stepIDs[c.ID], n.external.commandIDs[step.ID] = step.ID, c.ID
 	n.agenda.add(step, f, now, onRequest)
 	return nil
 }
@@ -174,7 +174,7 @@ func (c Command) step(catalog Catalog, id, nodes int) (Step, error) {
 
 // sendResult replies to a command that has finished.
 func (x *externalConn) sendResult(v Value, done history.Op) {
-	if name, ok := x.names[v.Step]; ok {
+	if name, ok := x.commandIDs[v.Step]; ok {
 		x.send(reply{ID: name, At: done.Time, Value: &v})
 	}
 }

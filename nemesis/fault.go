@@ -6,8 +6,9 @@
 // exported names serve raftcheck itself.
 //
 // Every fault is planned from the seed of the run, injected, verified, healed, and verified again.
-// While a fault is injected it has an entry in a table, which holds the state of its nodes. The
-// table adds up faults that overlap, and one function, Env.apply, applies the sum to the nodes.
+// The nemesis records each active fault with the state in which the fault puts its nodes. The
+// states of overlapping faults are added up, and one function, Env.apply, applies the sum to the
+// nodes.
 package nemesis
 
 import (
@@ -220,8 +221,8 @@ func (f fault) Inject(ctx context.Context, env *Env, step Step) (Effect, error) 
 	return inject(ctx, env, step)
 }
 
-// injector returns the function that injects the fault with its parameters. The error is one of
-// [Skip] if the system does not support the fault.
+// injector returns the function that injects the fault with its parameters. It returns a [Skip]
+// error if the system does not support the fault.
 func (f fault) injector(s sut.System) (injector, error) {
 	if err := Suits(f, s); err != nil {
 		return nil, Skip("%v", err)
@@ -236,8 +237,8 @@ func noParams(inject injector) configureFunc {
 
 // definitionOf returns the definition of a built-in or custom fault, or the zero value if f is nil.
 func definitionOf(f Fault) fault {
-	if own, ok := f.(fault); ok || f == nil {
-		return own
+	if def, ok := f.(fault); ok || f == nil {
+		return def
 	}
 	return adaptCustom(f)
 }

@@ -28,8 +28,8 @@ func clockFaults() []fault {
 	) fault {
 		return fault{name: name, family: "clock", doc: doc, harms: harms,
 			targets: []Target{Leader, Follower, Minority}, needs: append(needs, wire.SkewClocks),
-			configure: func(s *paramReader) injector {
-				return skewClocks(generate, clockSetting(s, key, false))
+			configure: func(params *paramReader) injector {
+				return skewClocks(generate, clockSetting(params, key, false))
 			}}
 	}
 	jumps := newFault("clock-jump", "the wall clock jumps forward or back by 0.1 s to an hour",
@@ -38,14 +38,14 @@ func clockFaults() []fault {
 	boot := newFault("clock-boot",
 		"the process is restarted, and its wall clock is wrong from the start",
 		"offset", history.SetsWallClock|history.RestartsProcess, randomJump)
-	boot.configure = func(s *paramReader) injector {
-		return bootWithWrongClock(clockSetting(s, "offset", false))
+	boot.configure = func(params *paramReader) injector {
+		return bootWithWrongClock(clockSetting(params, "offset", false))
 	}
 	ahead := newFault(faultname.ClockLeap,
 		"the monotonic clock permanently jumps ahead by 0.1 to 10 s", "offset",
 		history.SetsMonotonicClock, randomLeap, wire.SkewMonotonic)
-	ahead.configure = func(s *paramReader) injector {
-		return skewClocks(randomLeap, clockSetting(s, "offset", true))
+	ahead.configure = func(params *paramReader) injector {
+		return skewClocks(randomLeap, clockSetting(params, "offset", true))
 	}
 	return []fault{
 		jumps, boot,
@@ -95,49 +95,49 @@ func randomLeap(rng *rand.Rand) clockSkews {
 // clockSetting reads the parameter key, which is "offset" or "rate". It returns a function that
 // overrides that field of a skew if the parameter is set. If monotonic is set, it rejects a
 // negative offset, since a monotonic clock cannot go back.
-func clockSetting(s *paramReader, key string, monotonic bool) func(*cluster.Skew) {
+func clockSetting(params *paramReader, key string, monotonic bool) func(*cluster.Skew) {
 	if key == "rate" {
-		rate, ok := s.number(key, "the speed of the clock", 0.1, 10)
-		return func(k *cluster.Skew) {
+		rate, ok := params.number(key, "the speed of the clock", 0.1, 10)
+		return func(skew *cluster.Skew) {
 			if ok {
-				k.Rate = rate
+				skew.Rate = rate
 			}
 		}
 	}
-	d, ok := s.duration(key, "how far the clock is ahead", -24*time.Hour, 24*time.Hour)
+	d, ok := params.duration(key, "how far the clock is ahead", -24*time.Hour, 24*time.Hour)
 	if ok && (d == 0 || d < 0 && monotonic) {
-		s.errorf(key, "%v: want %s", d, "a non-zero offset, which must be positive "+
+		params.errorf(key, "%v: want %s", d, "a non-zero offset, which must be positive "+
 			"for a monotonic clock")
 	}
-	return func(k *cluster.Skew) {
+	return func(skew *cluster.Skew) {
 		if ok {
-			k.Offset = d
+			skew.Offset = d
 		}
 	}
 }
 
-// chooseSkews returns a state with random skews from generate. set, if not nil, overrides each skew
-// with the fault's parameters.
+// chooseSkews returns a state with random skews from generate. override, if not nil, applies the
+// fault's parameters to each skew.
 func chooseSkews(
-	c *chooser, generate func(*rand.Rand) clockSkews, set func(*cluster.Skew),
+	c *chooser, generate func(*rand.Rand) clockSkews, override func(*cluster.Skew),
 ) faultState {
 	skews := choose(c, "clocks", generate)
 	for _, skew := range []*cluster.Skew{skews.Wall, skews.Monotonic} {
-		if skew != nil && set != nil {
-			set(skew)
+		if skew != nil && override != nil {
+			override(skew)
 		}
 	}
 	return faultState{wall: skews.Wall, monotonic: skews.Monotonic}
 }
 
 // skewClocks returns an injector that skews the clocks that processes read.
-func skewClocks(generate func(*rand.Rand) clockSkews, set func(*cluster.Skew)) injector {
-	return onTarget(func(c *chooser) faultState { return chooseSkews(c, generate, set) })
+func skewClocks(generate func(*rand.Rand) clockSkews, override func(*cluster.Skew)) injector {
+	return onTarget(func(c *chooser) faultState { return chooseSkews(c, generate, override) })
 }
 
 // bootWithWrongClock returns an injector that restarts processes with a wall clock that is wrong
 // from their first instruction on.
-func bootWithWrongClock(set func(*cluster.Skew)) injector {
+func bootWithWrongClock(override func(*cluster.Skew)) injector {
 	return targeted(func(
 		ctx context.Context, env *Env, c *chooser, nodes []sut.NodeID,
 	) (Effect, error) {
@@ -146,7 +146,7 @@ func bootWithWrongClock(set func(*cluster.Skew)) injector {
 		if err != nil {
 			return Effect{}, err
 		}
-		states := sameState(nodes, chooseSkews(c, randomJump, set))
+		states := sameState(nodes, chooseSkews(c, randomJump, override))
 		err = env.restart(ctx, step.part(0), nodes, func() error {
 			return env.apply(ctx, step.partID(), states)
 		})
@@ -183,8 +183,8 @@ func watchClocks(_ context.Context, env *Env, states faultStates) (verifier, err
 	return func(ctx context.Context) (map[string]any, error) {
 		evidenceKey := "wall_clock_ahead"
 		ahead, err := gather(states.nodes(), func(id sut.NodeID) (string, error) {
-			seen, err := awaitSkew(ctx, env, id, states[id])
-			return seen.Round(time.Millisecond).String(), err
+			offset, err := awaitSkew(ctx, env, id, states[id])
+			return offset.Round(time.Millisecond).String(), err
 		})
 		if states[states.nodes()[0]].wall == nil {
 			evidenceKey = "monotonic_clock_ahead"
@@ -209,15 +209,16 @@ func awaitSkew(
 	var lastErr error
 	err := poll(ctx, func() bool {
 		var monotonic time.Duration
-		if ahead, monotonic, lastErr = host.ReadClocks(ctx); state.wall == nil {
+		ahead, monotonic, lastErr = host.ReadClocks(ctx)
+		if state.wall == nil {
 			ahead = monotonic
 		}
 		expected := want.Offset
 		if want.Rate != 0 {
 			expected += time.Duration((want.Rate - 1) * float64(time.Since(began)))
 		}
-		least := max(expected/2, -expected/2) // half of the expected skew
-		return lastErr == nil && least > time.Millisecond && max(ahead, -ahead) >= least
+		minSkew := max(expected/2, -expected/2) // half of the expected skew
+		return lastErr == nil && minSkew > time.Millisecond && max(ahead, -ahead) >= minSkew
 	})
 	if err != nil {
 		return ahead, errors.Join(fmt.Errorf("the clock is only %v ahead", ahead), lastErr)

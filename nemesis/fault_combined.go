@@ -30,9 +30,9 @@ func combineEffects(first, last Effect) Effect {
 			if eff.Undo == nil {
 				continue
 			}
-			seen, err := eff.Undo(ctx)
-			if seen != nil {
-				evidence = seen
+			undoEvidence, err := eff.Undo(ctx)
+			if undoEvidence != nil {
+				evidence = undoEvidence
 			}
 			errs = append(errs, err)
 		}
@@ -185,12 +185,12 @@ func leaderReturns() fault {
 //  3. The first leader is reconnected, and its entries are overwritten. The follower stays cut off.
 //  4. Leadership is transferred back. After the heal, the leader must repair the follower's log.
 func replaceLeaderForAWhile(
-	ctx context.Context, env *Env, c *chooser, found []sut.NodeID,
+	ctx context.Context, env *Env, c *chooser, target []sut.NodeID,
 ) (Effect, error) {
-	first, step := found[0], c.step
+	first, step := target[0], c.step
 	follower := choose(env.chooser(step.part(0)), nodesChoice, func(rng *rand.Rand) []sut.NodeID {
 		// This cannot fail, since there are at least five nodes.
-		ids, _ := sampleNodes(without(env.voters(), found), 1, rng, Follower)
+		ids, _ := sampleNodes(without(env.voters(), target), 1, rng, Follower)
 		return ids
 	})
 	if len(follower) == 0 {

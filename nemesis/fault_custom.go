@@ -83,8 +83,8 @@ func adaptCustom(custom Fault) fault {
 	if f.harms.Any(mayCutClients) {
 		f.majority = neverKept
 	}
-	// The fault table cannot combine what a custom fault does to a host with what other faults do to
-	// it, so healing either fault could undo the other.
+	// A custom fault changes its hosts directly, so [Env.apply] cannot combine it with other faults.
+	// If it overlapped another fault, healing either fault could undo the other.
 	f.exclusive = f.harms != history.HarmsNothing
 	if withSolitary, ok := custom.(interface{ Solitary() bool }); ok && withSolitary.Solitary() {
 		f.exclusive = true
@@ -93,8 +93,8 @@ func adaptCustom(custom Fault) fault {
 	return f
 }
 
-// injectCustom returns an injector that injects a custom fault. The declared harms are in the
-// fault table from before the injection until the fault is healed.
+// injectCustom returns an injector that injects a custom fault. The declared harms are recorded in
+// [activeFaults] from before the injection until the fault is healed.
 func injectCustom(custom Fault, declared history.Harms) targetedInjector {
 	return func(ctx context.Context, env *Env, c *chooser, target []sut.NodeID) (Effect, error) {
 		step, state := c.step, faultState{declaredHarms: declared}

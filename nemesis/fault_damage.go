@@ -67,12 +67,12 @@ func damage(do fileDamager) injector {
 		if err != nil {
 			return eff, asSkip(err)
 		}
-		seen := map[sut.NodeID]any{}
+		evidenceByNode := map[sut.NodeID]any{}
 		for _, id := range nodes {
-			seen[id] = map[string]any{"file": damages[id].File, "offset": damages[id].Offset,
+			evidenceByNode[id] = map[string]any{"file": damages[id].File, "offset": damages[id].Offset,
 				"size_bytes": damages[id].Size, "node": tryStart(ctx, env, id)}
 		}
-		eff.Evidence = map[string]any{"damaged": seen}
+		eff.Evidence = map[string]any{"damaged": evidenceByNode}
 		return eff, nil
 	})
 }
@@ -92,7 +92,8 @@ func tryStart(ctx context.Context, env *Env, id sut.NodeID) string {
 	if err != nil {
 		return "refuses to start"
 	}
-	switch err = env.awaitResponse(ctx, id, verifyTimeout); {
+	err = env.awaitResponse(ctx, id, verifyTimeout)
+	switch {
 	case err == nil:
 		return "starts on it"
 	case errors.Is(err, errExited):
@@ -132,8 +133,8 @@ func swapFiles(
 // restoreOldBackup returns an injector that gives nodes an old copy of their own files. The copy is
 // an atomic snapshot of a running node's disk. It equals what a kill at that time would leave, so
 // the node must be able to start on it.
-func restoreOldBackup(s *paramReader) injector {
-	age, set := s.duration("age", "how old the files are", time.Millisecond, time.Hour)
+func restoreOldBackup(params *paramReader) injector {
+	age, hasAge := params.duration("age", "how old the files are", time.Millisecond, time.Hour)
 	return swapFiles(func(
 		ctx context.Context, env *Env, c *chooser, nodes []sut.NodeID,
 	) (diskCopies, error) {
@@ -142,7 +143,7 @@ func restoreOldBackup(s *paramReader) injector {
 			return nil, err
 		}
 		wait.Sleep(ctx, choose(c, "age", func(rng *rand.Rand) time.Duration {
-			if set {
+			if hasAge {
 				return age
 			}
 			return randomDuration(rng, time.Second, 4*time.Second)

@@ -47,21 +47,22 @@ func diskFaults() []fault {
 			history.EndsProcess|history.LosesData, powerFailure(true), upToAll...),
 		disk(faultname.DiskEIO, "writes or fsync fail with EIO",
 			history.FailsDisk|history.LosesData,
-			func(s *paramReader) injector {
-				fs, _ := s.choice("fs", "the file system whose errors are simulated", wire.FileSystems()...)
+			func(params *paramReader) injector {
+				fs, _ := params.choice("fs", "the file system whose errors are simulated",
+					wire.FileSystems()...)
 				return breakDisk(badDisk{generate: randomIOErrors, returnsErrors: true,
-					reverts: fs == wire.Btrfs, restartSurvivor: s.restartsSurvivor()})
+					reverts: fs == wire.Btrfs, restartSurvivor: params.restartsSurvivor()})
 			}, upToMinority...),
 		disk("disk-read", "the node is restarted on a disk whose reads fail with EIO",
-			history.FailsDisk, func(s *paramReader) injector {
+			history.FailsDisk, func(params *paramReader) injector {
 				return breakDisk(badDisk{generate: readErrors, returnsErrors: true, restartFirst: true,
-					restartSurvivor: s.restartsSurvivor()})
+					restartSurvivor: params.restartsSurvivor()})
 			}, upToMinority...),
 		disk("disk-full", "writes fail with ENOSPC",
 			history.FailsDisk|history.LosesData|history.FillsDisk,
-			func(s *paramReader) injector {
+			func(params *paramReader) injector {
 				return breakDisk(badDisk{generate: randomFullDisk, returnsErrors: true,
-					restartSurvivor: s.restartsSurvivor()})
+					restartSurvivor: params.restartsSurvivor()})
 			}, upToMinority...),
 		disk(faultname.DiskSlow,
 			"each fsync takes 20 to 300 ms longer", history.SlowsDisk, slowDisk, upToMinority...),
@@ -94,7 +95,8 @@ type diskCounts map[sut.NodeID]cluster.DiskCounts
 // not supported, reading the counters fails before anything is changed.
 //
 // If none of the nodes uses its disk, the injector returns errUnusedDisk, so that the fault does
-// not count as tested. It still calls do, since the fault exposes a store that should have written.
+// not count as tested. It still calls do: if the store wrongly keeps its data only in memory, the
+// fault exposes that bug.
 func onDisks(state faultState, do func(
 	ctx context.Context, env *Env, c *chooser, nodes []sut.NodeID, before diskCounts,
 ) (Effect, error)) injector {
@@ -130,19 +132,20 @@ var errUnusedDisk = errors.New("the store writes no data to the disk under test;
 	"--faults without disk faults")
 
 // awaitDiskUse reports whether any of the nodes keeps data on its disk: it has written and synced,
-// or it writes soon. An earlier write alone proves nothing, since it may be that of a PID file.
+// or it writes soon. An earlier write alone proves nothing, since the node may have written only a
+// PID file.
 func (e *Env) awaitDiskUse(
 	ctx context.Context, nodes []sut.NodeID, before diskCounts,
 ) (used bool, err error) {
-	limited, cancel := e.withTimeout(ctx, verifyTimeout)
+	waitCtx, cancel := e.withTimeout(ctx, verifyTimeout)
 	defer cancel()
-	now := before
-	_ = poll(limited, func() bool { // a timeout is not an error here
-		for id, n := range now {
+	counts := before
+	_ = poll(waitCtx, func() bool { // a timeout is not an error here
+		for id, n := range counts {
 			used = used || n.Writes > 0 && n.Syncs > 0 || n.Writes > before[id].Writes
 		}
 		if !used {
-			now, err = e.readDisks(ctx, nodes)
+			counts, err = e.readDisks(ctx, nodes)
 		}
 		return used || err != nil
 	})
@@ -177,8 +180,8 @@ const (
 
 // powerFailure reads the parameters of [failPower].
 func powerFailure(torn bool) configureFunc {
-	return func(s *paramReader) injector {
-		fs, _ := s.choice("fs", "the file system to simulate", wire.FileSystems()...)
+	return func(params *paramReader) injector {
+		fs, _ := params.choice("fs", "the file system to simulate", wire.FileSystems()...)
 		return failPower(torn, fs)
 	}
 }
@@ -239,7 +242,7 @@ func (e *Env) cutPower(
 	})
 }
 
-// hasDiskFault describes a disk that returns errors or responds late.
+// badDisk describes a disk that returns errors or responds late.
 type badDisk struct {
 	generate        func(*rand.Rand) cluster.DiskFaults
 	returnsErrors   bool // the disk returns errors to the node, see [Env.repairDisks]
@@ -260,8 +263,8 @@ func randomFullDisk(rng *rand.Rand) cluster.DiskFaults {
 }
 
 // slowDisk reads the parameters of a slow disk.
-func slowDisk(s *paramReader) injector {
-	delay, _ := s.duration("delay", "the delay of each fsync", time.Millisecond, time.Second)
+func slowDisk(params *paramReader) injector {
+	delay, _ := params.duration("delay", "the delay of each fsync", time.Millisecond, time.Second)
 	return breakDisk(badDisk{generate: func(rng *rand.Rand) cluster.DiskFaults {
 		random := time.Duration(20+rng.IntN(281)) * time.Millisecond
 		return cluster.DiskFaults{SyncDelay: cmp.Or(delay, random)}
@@ -338,13 +341,13 @@ func killAndStart(ctx context.Context, host cluster.Host) error {
 func (e *Env) awaitDiskErrors(
 	ctx context.Context, nodes []sut.NodeID, before diskCounts, limit time.Duration,
 ) (hits map[sut.NodeID]uint64, err error) {
-	limited, cancel := e.withTimeout(ctx, limit)
+	waitCtx, cancel := e.withTimeout(ctx, limit)
 	defer cancel()
-	_ = poll(limited, func() bool { // a timeout is not an error here
-		var now diskCounts
-		now, err = e.readDisks(ctx, nodes)
+	_ = poll(waitCtx, func() bool { // a timeout is not an error here
+		var counts diskCounts
+		counts, err = e.readDisks(ctx, nodes)
 		hits = map[sut.NodeID]uint64{}
-		for id, n := range now {
+		for id, n := range counts {
 			if hit := n.Errors + n.Delayed - before[id].Errors - before[id].Delayed; hit > 0 {
 				hits[id] = hit
 			}
@@ -377,17 +380,17 @@ func failSyncs(ctx context.Context, env *Env, c *chooser, nodes []sut.NodeID) (E
 		return broken, fmt.Errorf("let fsync succeed again: %w", err)
 	}
 	pause("works", 200*time.Millisecond, time.Second) // clients are told that their writes are durable
-	again := sameState(nodes, faultState{disk: cluster.DiskFaults{Sync: true}})
-	if err := env.apply(ctx, step.part(0).partID(), again); err != nil {
+	failingStates := sameState(nodes, faultState{disk: cluster.DiskFaults{Sync: true}})
+	if err := env.apply(ctx, step.part(0).partID(), failingStates); err != nil {
 		return broken, err
 	}
 	pause("fails again", 300*time.Millisecond, time.Second)
 	fileSystem := choose(c, "file system", func(rng *rand.Rand) string {
 		return []string{wire.Ext4, wire.XFS}[rng.IntN(2)] // Btrfs drops such data from the cache, too
 	})
-	off, err := failPower(false, fileSystem)(ctx, env, step.part(1))
-	both := combineEffects(broken, off)
+	powerCut, err := failPower(false, fileSystem)(ctx, env, step.part(1))
+	both := combineEffects(broken, powerCut)
 	both.Nodes = nodes
-	both.Evidence = map[string]any{"fsync": broken.Evidence, "power": off.Evidence}
+	both.Evidence = map[string]any{"fsync": broken.Evidence, "power": powerCut.Evidence}
 	return both, errors.Join(err, env.apply(ctx, step.part(0).partID(), nil))
 }

@@ -20,43 +20,46 @@ import (
 
 // diskFailpoints returns the faults that hit one call to the disk, see package [failpoint].
 func diskFailpoints() []fault {
-	at := func(name, doc string, action failpoint.Action, harms history.Harms, more ...Target) fault {
+	newFault := func(
+		name, doc string, action failpoint.Action, harms history.Harms, more ...Target,
+	) fault {
 		return fault{name: name, family: "disk", doc: doc, harms: harms,
 			targets: append([]Target{Leader, Follower}, more...), needs: []string{wire.BreakDisks},
 			nodeTrait: keepsData,
-			configure: func(s *paramReader) injector {
-				return atFailpoint(action, s.point(), action == failpoint.Fail && s.restartsSurvivor())
+			configure: func(params *paramReader) injector {
+				return atFailpoint(action, params.point(),
+					action == failpoint.Fail && params.restartsSurvivor())
 			}}
 	}
 	return []fault{
-		at(faultname.DiskPointCrash,
+		newFault(faultname.DiskPointCrash,
 			"the process is killed, or the power fails, at a rarely tested disk failpoint",
 			failpoint.Halt, history.EndsProcess|history.LosesData, All),
 		// FillsDisk is declared because, as on a full disk, the node never reads wrong data. The checkers
 		// then allow it to exit, but not to crash with a runtime error.
-		at(faultname.DiskPointFail,
+		newFault(faultname.DiskPointFail,
 			"the call at a rarely tested disk failpoint fails once, with EIO or ENOSPC",
 			failpoint.Fail, history.FailsDisk|history.FillsDisk),
-		at(faultname.DiskPointHang,
+		newFault(faultname.DiskPointHang,
 			"the call at a rarely tested disk failpoint hangs until the fault is healed",
 			failpoint.Hang, history.SlowsDisk),
 	}
 }
 
 // point reads the failpoint parameter; "" if it is not set.
-func (s *paramReader) point() string {
-	text, ok := s.text("point",
+func (r *paramReader) point() string {
+	text, ok := r.text("point",
 		`the failpoint: a call and a path in the data directory, as in "sync wal/*.log"`)
 	point, err := failpoint.Parse(text)
 	if ok && err != nil {
-		s.errorf("point", "%v", err)
+		r.errorf("point", "%v", err)
 	}
 	return point
 }
 
 // failpointHost is a host on whose disk failpoints can be armed.
 type failpointHost interface {
-	TrapDisk(ctx context.Context, t failpoint.Trap) (failpoint.Hit, error)
+	TrapDisk(ctx context.Context, spec failpoint.Trap) (failpoint.Hit, error)
 }
 
 const (
@@ -91,23 +94,23 @@ func atFailpoint(action failpoint.Action, point string, restartSurvivor bool) in
 		_ diskCounts,
 	) (Effect, error) {
 		wait := min(max(c.step.For/2, minPointWait), maxPointWait)
-		p := &failpointInjection{env: env, c: c, nodes: nodes,
+		inj := &failpointInjection{env: env, c: c, nodes: nodes,
 			disk: badDisk{restartSurvivor: restartSurvivor},
 			spec: chooseFailpoint(c, action, point, env.Pace.Extend(wait))}
 		restart := action != failpoint.Hang && choose(c, "restart", func(rng *rand.Rand) bool {
 			return rng.IntN(restartOneIn) == 0 && point == ""
 		})
-		eff := Effect{Nodes: nodes, Undo: p.heal}
-		if err := p.arm(ctx, restart); err != nil {
+		eff := Effect{Nodes: nodes, Undo: inj.heal}
+		if err := inj.arm(ctx, restart); err != nil {
 			return eff, asSkip(err)
 		}
 		limit := wait + verifyTimeout
-		node, hit, err := p.awaitHit(ctx, limit)
+		node, hit, err := inj.awaitHit(ctx, limit)
 		if err != nil {
 			return eff, err
 		}
 		if node == "" {
-			return eff, p.handleMiss(ctx, limit, restart)
+			return eff, inj.handleMiss(ctx, limit, restart)
 		}
 		env.choices.add(c.step.ID, hitChoice, failpoint.Hit{Point: hit.Point, Wait: hit.Wait})
 		evidence := map[string]any{"point": hit.Point, "reached_by": node}
@@ -115,10 +118,10 @@ func atFailpoint(action failpoint.Action, point string, restartSurvivor bool) in
 			evidence["error"] = hit.Error
 		}
 		if action == failpoint.Halt {
-			err = p.crash(ctx, evidence)
+			err = inj.crash(ctx, evidence)
 		} else {
-			p.spec.Point = hit.Point // for the other nodes
-			_, _, err = p.send(ctx, p.spec)
+			inj.spec.Point = hit.Point // for the other nodes
+			_, _, err = inj.send(ctx, inj.spec)
 		}
 		if err == nil {
 			eff.Evidence = evidence
@@ -133,50 +136,51 @@ func atFailpoint(action failpoint.Action, point string, restartSurvivor bool) in
 func chooseFailpoint(
 	c *chooser, action failpoint.Action, point string, wait time.Duration,
 ) failpoint.Trap {
-	t := failpoint.Trap{ID: fmt.Sprint(c.step.partID()), Action: action, Point: point}
-	t.NoSpace = action == failpoint.Fail &&
+	spec := failpoint.Trap{ID: fmt.Sprint(c.step.partID()), Action: action, Point: point}
+	spec.NoSpace = action == failpoint.Fail &&
 		choose(c, "no space", func(rng *rand.Rand) bool { return rng.IntN(2) == 0 })
 	var earlier failpoint.Hit
 	switch {
 	case point != "":
 	case json.Unmarshal(c.step.Chosen[hitChoice], &earlier) == nil:
-		t.Point, t.Wait = earlier.Point, earlier.Wait
+		spec.Point, spec.Wait = earlier.Point, earlier.Wait
 		c.log.add(c.step.ID, hitChoice, earlier) // a replay of this run needs it even after a miss
 	default:
-		t.Wait = wait
-		_ = json.Unmarshal(c.step.Chosen[failpoint.TriedChoice], &t.Tried) // absent if nothing was tried
+		spec.Wait = wait
+		_ = json.Unmarshal(c.step.Chosen[failpoint.TriedChoice], &spec.Tried) // absent if none was tried
 	}
-	return t
+	return spec
 }
 
 // arm arms the failpoint on all nodes. If restart is set, it kills the nodes first and starts them
 // afterwards, so that their recovery code can hit the failpoint.
-func (p *failpointInjection) arm(ctx context.Context, restart bool) error {
-	p.env.faults.set(p.c.step.partID(), sameState(p.nodes, failpointArmed))
-	set := func() error {
-		_, _, err := p.send(ctx, p.spec)
+func (inj *failpointInjection) arm(ctx context.Context, restart bool) error {
+	inj.env.faults.set(inj.c.step.partID(), sameState(inj.nodes, failpointArmed))
+	sendSpec := func() error {
+		_, _, err := inj.send(ctx, inj.spec)
 		return err
 	}
 	if !restart {
-		return set()
+		return sendSpec()
 	}
-	if _, _, err := p.disarm(ctx); err != nil { // check for failpoint support before the kill
+	if _, _, err := inj.disarm(ctx); err != nil { // check for failpoint support before the kill
 		return err
 	}
-	return p.env.restart(ctx, p.c.step.part(0), p.nodes, set)
+	return inj.env.restart(ctx, inj.c.step.part(0), inj.nodes, sendSpec)
 }
 
-// send sends t to all nodes, and returns a node that has hit the failpoint; "" if none has. Sending
-// the same t again only polls for a hit.
-func (p *failpointInjection) send(
-	ctx context.Context, t failpoint.Trap,
+// send sends spec to all nodes, and returns a node that has hit the failpoint; "" if none has.
+// Sending the same spec again only polls for a hit.
+func (inj *failpointInjection) send(
+	ctx context.Context, spec failpoint.Trap,
 ) (sut.NodeID, failpoint.Hit, error) {
-	hits, err := onHosts(p.env, p.nodes, func(_ sut.NodeID, h failpointHost) (failpoint.Hit, error) {
-		return h.TrapDisk(ctx, t)
-	})
-	for _, id := range p.nodes {
+	hits, err := onHosts(inj.env, inj.nodes,
+		func(_ sut.NodeID, h failpointHost) (failpoint.Hit, error) {
+			return h.TrapDisk(ctx, spec)
+		})
+	for _, id := range inj.nodes {
 		if hits[id].Point != "" {
-			p.disk.returnsErrors = hits[id].Error != ""
+			inj.disk.returnsErrors = hits[id].Error != ""
 			return id, hits[id], err
 		}
 	}
@@ -184,20 +188,20 @@ func (p *failpointInjection) send(
 }
 
 // disarm removes the failpoint from all nodes. Its results are those of send.
-func (p *failpointInjection) disarm(ctx context.Context) (sut.NodeID, failpoint.Hit, error) {
-	return p.send(ctx, failpoint.Trap{ID: p.spec.ID})
+func (inj *failpointInjection) disarm(ctx context.Context) (sut.NodeID, failpoint.Hit, error) {
+	return inj.send(ctx, failpoint.Trap{ID: inj.spec.ID})
 }
 
 // awaitHit waits until a node has hit the failpoint. node is empty if none did within limit.
-func (p *failpointInjection) awaitHit(
+func (inj *failpointInjection) awaitHit(
 	ctx context.Context, limit time.Duration,
 ) (node sut.NodeID, hit failpoint.Hit, err error) {
-	limited, cancel := p.env.withTimeout(ctx, limit)
+	waitCtx, cancel := inj.env.withTimeout(ctx, limit)
 	defer cancel()
-	p.spec.Tried = nil // already sent by arm
+	inj.spec.Tried = nil // already sent by arm
 
-	_ = poll(limited, func() bool { // a timeout is not an error here
-		node, hit, err = p.send(ctx, p.spec)
+	_ = poll(waitCtx, func() bool { // a timeout is not an error here
+		node, hit, err = inj.send(ctx, inj.spec)
 		return err != nil || node != ""
 	})
 	return node, hit, err
@@ -205,48 +209,48 @@ func (p *failpointInjection) awaitHit(
 
 // handleMiss disarms a failpoint that no node hit in time, and returns the error of the step. The
 // step counts as skipped only if it has done nothing to its nodes.
-func (p *failpointInjection) handleMiss(
+func (inj *failpointInjection) handleMiss(
 	ctx context.Context, limit time.Duration, restarted bool,
 ) error {
-	miss := fmt.Errorf("no node reached %s within %v", cmp.Or(p.spec.Point, "a point"),
-		p.env.Pace.Extend(limit).Round(time.Millisecond))
-	if lateNode, _, err := p.disarm(ctx); err != nil || lateNode != "" || restarted {
+	miss := fmt.Errorf("no node reached %s within %v", cmp.Or(inj.spec.Point, "a point"),
+		inj.env.Pace.Extend(limit).Round(time.Millisecond))
+	if lateNode, _, err := inj.disarm(ctx); err != nil || lateNode != "" || restarted {
 		return errors.Join(miss, err)
 	}
 	return Skip("%v", miss)
 }
 
 // crash kills the nodes, or cuts their power, while the failpoint blocks the node that hit it.
-func (p *failpointInjection) crash(ctx context.Context, evidence map[string]any) (err error) {
-	fileSystem := choose(p.c, "file system", func(rng *rand.Rand) string {
+func (inj *failpointInjection) crash(ctx context.Context, evidence map[string]any) (err error) {
+	fileSystem := choose(inj.c, "file system", func(rng *rand.Rand) string {
 		all := append(wire.FileSystems(), "", "") // "" means a kill instead of a power failure
 		return all[rng.IntN(len(all))]
 	})
 	// Meanwhile another fault may have damaged a node's files. Only that fault may stop and start the
 	// node.
-	nodes := slices.DeleteFunc(slices.Clone(p.nodes),
-		func(id sut.NodeID) bool { return p.env.faults.stateOf(id).damaged })
+	nodes := slices.DeleteFunc(slices.Clone(inj.nodes),
+		func(id sut.NodeID) bool { return inj.env.faults.stateOf(id).damaged })
 	if len(nodes) == 0 {
 		return errors.New("another fault has damaged the disk")
 	}
-	part, dead := p.c.step.part(0).partID(), sameState(nodes, faultState{process: cluster.Kill})
+	part, dead := inj.c.step.part(0).partID(), sameState(nodes, faultState{process: cluster.Kill})
 	if fileSystem == "" {
-		err = p.env.apply(ctx, part, dead)
+		err = inj.env.apply(ctx, part, dead)
 	} else {
-		p.env.faults.set(part, dead) // the power failure kills them
+		inj.env.faults.set(part, dead) // the power failure kills them
 		evidence["file_system"] = fileSystem
-		evidence["lost"], err = p.env.cutPower(ctx, nodes, cluster.PowerFailure{FileSystem: fileSystem})
+		evidence["lost"], err = inj.env.cutPower(ctx, nodes, cluster.PowerFailure{FileSystem: fileSystem})
 	}
-	_, _, disarmErr := p.disarm(ctx)
+	_, _, disarmErr := inj.disarm(ctx)
 	return errors.Join(err, disarmErr)
 }
 
 // heal disarms the failpoint, and starts the nodes that have no process.
-func (p *failpointInjection) heal(ctx context.Context) (any, error) {
-	if _, _, err := p.disarm(ctx); err != nil && !Skipped(asSkip(err)) {
+func (inj *failpointInjection) heal(ctx context.Context) (any, error) {
+	if _, _, err := inj.disarm(ctx); err != nil && !Skipped(asSkip(err)) {
 		return nil, err
 	}
-	step := p.c.step
-	return nil, errors.Join(p.env.apply(ctx, step.part(0).partID(), nil),
-		p.env.repairDisks(ctx, step, p.nodes, p.disk))
+	step := inj.c.step
+	return nil, errors.Join(inj.env.apply(ctx, step.part(0).partID(), nil),
+		inj.env.repairDisks(ctx, step, inj.nodes, inj.disk))
 }

@@ -14,20 +14,22 @@ import (
 )
 
 // runBeforeRestart is how long a node that survived a broken disk runs on the healed disk before it
-// is restarted. It may have lost the data that it could not write, and continue without it.
+// is restarted. The node may have dropped the data that it could not write. This time lets it write
+// more data after the gap, which the restart then exposes.
 const runBeforeRestart = 300 * time.Millisecond
 
 // shutdownWait is how long a heal waits for a node to exit because of the errors of its disk. The
-// runtimes treat an exit in that time as requested, so the run expects the node to come back.
+// runtimes attribute an exit in that time to the fault, so the heal has to notice the exit and
+// start the node again.
 const shutdownWait = 2 * time.Second
 
 // restartsSurvivor reads the parameter "survivor", and reports whether a node that is still running
 // after disk errors is restarted. The default is true, since saved plans and regression files rely
 // on that. New random plans override it; see [randomStepParams].
-func (s *paramReader) restartsSurvivor() bool {
-	what, _ := s.choice("survivor", "whether a node that survives the disk errors is restarted "+
+func (r *paramReader) restartsSurvivor() bool {
+	treatment, _ := r.choice("survivor", "whether a node that survives the disk errors is restarted "+
 		"when the fault is healed", "leave", "restart")
-	return what != "leave"
+	return treatment != "leave"
 }
 
 // randomStepParams returns the parameters for a randomly generated step of f: the user's
@@ -72,9 +74,9 @@ func (e *Env) leaveRunning(ctx context.Context, id sut.NodeID) error {
 		if e.Note != nil {
 			e.Note("left_running", id, struct{}{})
 		}
-		limited, cancel := context.WithTimeout(ctx, shutdownWait)
+		waitCtx, cancel := context.WithTimeout(ctx, shutdownWait)
 		defer cancel()
-		_ = wait.Until(limited, wait.Interval, isGone) // a timeout is not an error here
+		_ = wait.Until(waitCtx, wait.Interval, isGone) // a timeout is not an error here
 	}
 	return e.StartExited(ctx, []sut.NodeID{id})
 }

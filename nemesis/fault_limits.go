@@ -19,14 +19,14 @@ func resourceFaults() []fault {
 	) fault {
 		return fault{name: name, family: "resources", doc: doc, harms: harms,
 			targets: []Target{Leader, Follower, Minority}, needs: []string{wire.LimitNodes},
-			configure: func(s *paramReader) injector { return limitResources(configure(s)) }}
+			configure: func(params *paramReader) injector { return limitResources(configure(params)) }}
 	}
 	return []fault{
 		newFault("cpu", "the node gets 2 to 20 % of a CPU", history.SlowsNode,
-			func(s *paramReader) func(*rand.Rand) cluster.Limits {
-				share, set := s.number("share", "the share of one CPU", 0.01, 64)
+			func(params *paramReader) func(*rand.Rand) cluster.Limits {
+				share, isGiven := params.number("share", "the share of one CPU", 0.01, 64)
 				return func(rng *rand.Rand) cluster.Limits {
-					if !set {
+					if !isGiven {
 						share = 0.02 + 0.18*rng.Float64()
 					}
 					return cluster.Limits{CPU: share}
@@ -34,10 +34,10 @@ func resourceFaults() []fault {
 			}),
 		newFault("memory", "the node gets 24 to 64 MiB of memory; the kernel may kill it",
 			history.LimitsMemory,
-			func(s *paramReader) func(*rand.Rand) cluster.Limits {
-				mib, set := s.number("mib", "MiB of memory", 6, 1<<20)
+			func(params *paramReader) func(*rand.Rand) cluster.Limits {
+				mib, isGiven := params.number("mib", "MiB of memory", 6, 1<<20)
 				return func(rng *rand.Rand) cluster.Limits {
-					if !set {
+					if !isGiven {
 						mib = float64(24 + rng.Int64N(41))
 					}
 					return cluster.Limits{Memory: int64(mib * (1 << 20))}

@@ -23,10 +23,10 @@ func maintenanceFaults() []fault {
 			"compaction, defragmentation or snapshots",
 		targets: []Target{Leader, Follower, All}, missingFeature: needsMaintenance, prefersVoters: true,
 		commands: usesIfNamed(),
-		configure: func(s *paramReader) injector {
-			work, _ := s.text("work", "the name of the maintenance work, as the system defines it")
-			r := dutyCycle{on: time.Millisecond, minPhase: 20 * time.Millisecond}
-			return targeted(maintain(work, r.withParams(s)))
+		configure: func(params *paramReader) injector {
+			work, _ := params.text("work", "the name of the maintenance work, as the system defines it")
+			cycle := dutyCycle{on: time.Millisecond, minPhase: 20 * time.Millisecond}
+			return targeted(maintain(work, cycle.withParams(params)))
 		}}}
 }
 
@@ -44,10 +44,11 @@ type Maintainer interface {
 	Maintain(ctx context.Context, id sut.NodeID, work string) error
 }
 
-// maintain returns an injector that makes nodes do maintenance work until the fault is healed, see
-// [sut.Maintained], so that other faults happen in the middle of it. If work is empty, each request
-// chooses the work at random. It harms nothing, and so has no entry in the fault table.
-func maintain(work string, r dutyCycle) targetedInjector {
+// maintain returns an injector that makes nodes repeat maintenance work until the fault is healed;
+// see [sut.Maintained]. The aim is that other faults hit a node in the middle of such work. If work
+// is empty, each request names a random kind of work. Maintenance harms no node, so the injector
+// records no state in [activeFaults].
+func maintain(work string, cycle dutyCycle) targetedInjector {
 	return func(ctx context.Context, env *Env, c *chooser, nodes []sut.NodeID) (Effect, error) {
 		admin, ok := env.Admin.(Maintainer)
 		if !ok {
@@ -56,8 +57,10 @@ func maintain(work string, r dutyCycle) targetedInjector {
 		if c.step.Target == All { // nodes that do not vote may not support the requests
 			nodes = without(nodes, env.nonVoters())
 		}
+		// The store decides how long the work takes, so both phases of the cycle become the pause
+		// between two requests.
 		m := &maintenance{env: env, admin: admin, workNames: capability.Of(env.System).Maintenance,
-			extraPause: r.on, pauses: []time.Duration{r.off}, lastErrs: map[sut.NodeID]error{}}
+			extraPause: cycle.on, pauses: []time.Duration{cycle.off}, lastErrs: map[sut.NodeID]error{}}
 		if work != "" {
 			if !slices.Contains(m.workNames, work) {
 				return Effect{}, Skip("unknown maintenance work %q; the system defines: %s", work,
@@ -65,17 +68,18 @@ func maintain(work string, r dutyCycle) targetedInjector {
 			}
 			m.workNames = []string{work}
 		}
-		if r.off == 0 {
-			if pauses := choose(c, "phases", r.randomPhases); len(pauses) > 0 {
+		if cycle.off == 0 {
+			if pauses := choose(c, "phases", cycle.randomPhases); len(pauses) > 0 {
 				m.pauses = pauses
 			}
 		}
-		requests, abort := context.WithCancel(context.WithoutCancel(ctx))
-		inForce, stop := context.WithCancel(requests)
+		// The workers run until the heal, so they must outlive ctx, which covers only the injection.
+		requestCtx, abort := context.WithCancel(context.WithoutCancel(ctx))
+		faultCtx, stop := context.WithCancel(requestCtx)
 		m.stop, m.abort = stop, abort
 		for i, id := range nodes {
 			nodeChooser := env.chooser(c.step.part(i * repeatStride))
-			m.workers.Go(func() { m.keepBusy(requests, inForce, nodeChooser, id) })
+			m.workers.Go(func() { m.keepBusy(requestCtx, faultCtx, nodeChooser, id) })
 		}
 		evidence, err := m.awaitWork(ctx, nodes)
 		return Effect{Nodes: nodes, Evidence: evidence, Undo: m.end}, err
@@ -88,53 +92,55 @@ type maintenance struct {
 	env        *Env
 	admin      Maintainer
 	workNames  []string
-	extraPause time.Duration // the parameter "on"; it is added to each pause
-	pauses     []time.Duration
+	extraPause time.Duration   // the parameter "on"; it is added to each pause
+	pauses     []time.Duration // the pauses between requests, used in rotation
 
 	workers     sync.WaitGroup
 	stop, abort func() // stop prevents further requests; abort cancels the open ones, too
 
-	mu        sync.Mutex           // guards the fields below
-	completed int                  // how often some work was done
-	lastWork  string               // the latest such work
-	lastErrs  map[sut.NodeID]error // the latest error of each node
+	mu           sync.Mutex           // guards the fields below
+	numCompleted int                  // how often some work was done
+	lastWork     string               // the latest such work
+	lastErrs     map[sut.NodeID]error // the latest error of each node
 }
 
-// keepBusy sends maintenance requests to a node, one after the other, until inForce ends. Only ctx
+// keepBusy sends maintenance requests to a node, one after the other, until faultCtx ends. Only ctx
 // cancels a request that is in flight.
-func (m *maintenance) keepBusy(ctx, inForce context.Context, c *chooser, id sut.NodeID) {
+func (m *maintenance) keepBusy(ctx, faultCtx context.Context, c *chooser, id sut.NodeID) {
 	generate := func(rng *rand.Rand) string { return m.workNames[rng.IntN(len(m.workNames))] }
 	work, rng := choose(c, "work", generate), c.step.part(0).rng()
-	for i := 0; inForce.Err() == nil; i, work = i+1, generate(rng) {
-		limited, cancel := m.env.withTimeout(ctx, baseStepTimeout)
+	for i := 0; faultCtx.Err() == nil; i, work = i+1, generate(rng) {
+		requestCtx, cancel := m.env.withTimeout(ctx, baseStepTimeout)
 		err := m.env.activity.send(request{maintenanceRequest, id},
-			func() error { return m.admin.Maintain(limited, id, work) })
+			func() error { return m.admin.Maintain(requestCtx, id, work) })
 		cancel()
 		m.mu.Lock()
 		if err == nil {
-			m.completed, m.lastWork = m.completed+1, work
+			m.numCompleted, m.lastWork = m.numCompleted+1, work
 		} else {
 			m.lastErrs[id] = fmt.Errorf("start maintenance work %s on %s: %w", work, id, err)
 		}
 		m.mu.Unlock()
-		wait.Sleep(inForce, m.extraPause+m.pauses[i%len(m.pauses)])
+		wait.Sleep(faultCtx, m.extraPause+m.pauses[i%len(m.pauses)])
 	}
 }
 
-// awaitWork returns evidence as soon as some node has done its work. If all nodes fail for
-// verifyTimeout, it returns an error, which is a skip only if further requests are useless.
+// awaitWork returns evidence as soon as some node has done its work. It returns a [Skip] error if
+// every node has failed and the store does not support the work. If all nodes fail for other
+// reasons until verifyTimeout has passed, it returns an ordinary error, since a later request may
+// still succeed.
 func (m *maintenance) awaitWork(ctx context.Context, nodes []sut.NodeID) (evidence any, err error) {
-	giveUp := time.Now().Add(m.env.Pace.Extend(verifyTimeout))
+	deadline := time.Now().Add(m.env.Pace.Extend(verifyTimeout))
 	timeoutErr := poll(ctx, func() bool {
 		m.mu.Lock()
 		defer m.mu.Unlock()
 		switch failure := m.firstError(); {
-		case m.completed > 0:
+		case m.numCompleted > 0:
 			evidence = map[string]any{"done": m.lastWork}
 		case len(m.lastErrs) < len(nodes):
 		case errors.Is(failure, errors.ErrUnsupported):
 			err = Skip("%v", failure)
-		case time.Now().After(giveUp):
+		case time.Now().After(deadline):
 			err = failure
 		}
 		return evidence != nil || err != nil
@@ -164,7 +170,7 @@ func (m *maintenance) end(context.Context) (any, error) {
 	m.workers.Wait()
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	evidence := map[string]any{"times": m.completed}
+	evidence := map[string]any{"times": m.numCompleted}
 	if err := m.firstError(); err != nil {
 		evidence["failed"] = err.Error()
 	}

@@ -18,8 +18,8 @@ import (
 )
 
 func membershipFaults() []fault {
-	change := func(name, doc string, min int, inject injector, targets ...Target) fault {
-		return fault{name: name, family: "membership", doc: doc, minNodes: min,
+	change := func(name, doc string, minNodes int, inject injector, targets ...Target) fault {
+		return fault{name: name, family: "membership", doc: doc, minNodes: minNodes,
 			harms:   history.ChangesMembers,
 			targets: targets, needs: []string{wire.SignalProcesses}, missingFeature: needsMembership,
 			majority: alwaysKept, staysAvailable: true, changesMembers: true, configure: noParams(inject)}
@@ -38,8 +38,8 @@ func membershipFaults() []fault {
 	rotate := change(faultname.MembershipRotate,
 		"each member in turn is permanently replaced by another node", 1, nil, All)
 	rotate.spares = oneSpare
-	rotate.configure = func(s *paramReader) injector {
-		as, _ := s.choice("as", "the role in which new nodes join", "member", "learner")
+	rotate.configure = func(params *paramReader) injector {
+		as, _ := params.choice("as", "the role in which new nodes join", "member", "learner")
 		return onMembers(rotateMembers(as))
 	}
 	swap := change(faultname.MembershipSwap,
@@ -103,7 +103,7 @@ func needsLearners(s sut.System) string {
 // needsDemotion requires that a voter can become a learner. A system file declares that explicitly.
 // Any other system can demote a voter if it has learners and joint changes.
 func needsDemotion(s sut.System) string {
-	if _, described := s.(sut.Described); described { // there, demotion implies learners
+	if _, described := s.(sut.Described); described { // in a system file, demotion implies learners
 		return missingUnless(sut.Offers[sut.Learning](s, sut.FeatureDemotion), sut.FeatureDemotion)
 	}
 	return cmp.Or(needsLearners(s), missingUnless(needsJointChange(s) == "", sut.FeatureDemotion))
@@ -189,9 +189,9 @@ func removeMember(asLearner bool) targetedInjector {
 	return func(
 		ctx context.Context, env *Env, _ *chooser, target []sut.NodeID,
 	) (Effect, error) {
-		held := env.members.tryReserve(target)
+		reserved := env.members.tryReserve(target)
 		eff := Effect{Nodes: target, Undo: func(ctx context.Context) (any, error) {
-			return env.restoreMembers(ctx, env.removedMembers(held), nil, held)
+			return env.restoreMembers(ctx, env.removedMembers(reserved), nil, reserved)
 		}}
 		var err error
 		if asLearner {
@@ -200,7 +200,7 @@ func removeMember(asLearner bool) targetedInjector {
 			err = env.changeVoters(ctx, nil, target)
 		}
 		if Skipped(err) { // healing must not add it again
-			env.members.setReserved(held, false)
+			env.members.setReserved(reserved, false)
 		}
 		return eff, err
 	}
@@ -261,7 +261,8 @@ func replaceMember(
 		}
 	}
 	err = env.changeVotersLocked(ctx, joining, target, defaultRetry)
-	if env.members.setReserved(joining, err != nil); err != nil {
+	env.members.setReserved(joining, err != nil)
+	if err != nil {
 		return eff, err
 	}
 	reserved = nil // from now on other faults may use them
@@ -350,15 +351,15 @@ func swapMembers(ctx context.Context, env *Env, _ *chooser, target []sut.NodeID)
 	if err != nil {
 		return Effect{}, err
 	}
-	held := joining
+	reserved := joining
 	eff := Effect{Nodes: slices.Concat(target, joining)}
 	eff.Undo = func(ctx context.Context) (any, error) {
-		return env.release(ctx, held, target)
+		return env.release(ctx, reserved, target)
 	}
 	if err := env.admit(ctx, joining, target); err != nil {
 		return eff, err
 	}
-	held = nil // from now on other faults may use them
+	reserved = nil // from now on other faults may use them
 	return eff, nil
 }
 
@@ -371,39 +372,39 @@ func exchangeMembers(
 	if err != nil {
 		return Effect{}, err
 	}
-	held := slices.Concat(joining, env.members.tryReserve(target))
+	reserved := slices.Concat(joining, env.members.tryReserve(target))
 	eff := Effect{Nodes: slices.Concat(target, joining)}
 	eff.Undo = func(ctx context.Context) (any, error) {
 		// Other faults may have changed the members meanwhile; keep the number of members.
-		back, leaving := env.removedMembers(target), stillMembers(env, joining, nil)
-		n := min(len(back), len(leaving))
-		return env.restoreMembers(ctx, back[:n], leaving[:n], held)
+		returning, leaving := env.removedMembers(target), stillMembers(env, joining, nil)
+		n := min(len(returning), len(leaving))
+		return env.restoreMembers(ctx, returning[:n], leaving[:n], reserved)
 	}
 	err = env.changeVoters(ctx, joining, target)
 	if Skipped(err) { // other faults use these nodes
-		env.members.setReserved(held, false)
+		env.members.setReserved(reserved, false)
 	}
 	return eff, err
 }
 
 // restoreMembers heals a temporary membership change: it adds the nodes in returning and removes
-// the nodes in leaving. Then it releases the nodes in held.
+// the nodes in leaving. Then it ends the reservation of the nodes in reserved.
 func (e *Env) restoreMembers(
-	ctx context.Context, returning, leaving, held []sut.NodeID,
+	ctx context.Context, returning, leaving, reserved []sut.NodeID,
 ) (any, error) {
 	if len(returning)+len(leaving) > 0 {
 		if err := e.changeVoters(ctx, returning, leaving); err != nil {
 			return nil, err
 		}
 	}
-	return e.release(ctx, held, leaving)
+	return e.release(ctx, reserved, leaving)
 }
 
-// release ends the processes of the nodes in held and gone that are not members, and lets other
-// faults use the nodes in held. It returns the members as evidence.
-func (e *Env) release(ctx context.Context, held, gone []sut.NodeID) (any, error) {
-	err := e.killRemoved(ctx, union(held, gone))
-	e.members.setReserved(held, false)
+// release kills the nodes in reserved and leaving that are not members, and lets other faults use
+// the nodes in reserved. It returns the members as evidence.
+func (e *Env) release(ctx context.Context, reserved, leaving []sut.NodeID) (any, error) {
+	err := e.killRemoved(ctx, union(reserved, leaving))
+	e.members.setReserved(reserved, false)
 	return map[string]any{"members": e.voters()}, err
 }
 

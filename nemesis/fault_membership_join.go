@@ -124,8 +124,9 @@ func (j *joinAttempt) restartAndAdd(ctx context.Context) error {
 	return errors.Join(<-started, err)
 }
 
-// addAnother kills the joining node and adds another node instead, after a leadership transfer to
-// successor, which knows the change only from its log.
+// addAnother kills the joining node during its addition, and adds another node instead. In between
+// it transfers leadership to successor, so that the leader knows the first change only from its
+// log.
 func (j *joinAttempt) addAnother(ctx context.Context, other, successor sut.NodeID) error {
 	if err := j.killAndAdd(ctx); err != nil {
 		return err

@@ -16,7 +16,7 @@ func raceAdmins(ctx context.Context, env *Env, _ *chooser, target []sut.NodeID) 
 	if err != nil {
 		return Effect{}, err
 	}
-	held := slices.Concat(joining, env.members.tryReserve(target))
+	reserved := slices.Concat(joining, env.members.tryReserve(target))
 	eff := Effect{Nodes: slices.Concat(target, joining)}
 	eff.Undo = func(ctx context.Context) (any, error) {
 		env.members.changeMu.Lock()
@@ -26,13 +26,13 @@ func raceAdmins(ctx context.Context, env *Env, _ *chooser, target []sut.NodeID) 
 			return nil, err
 		}
 		leaving := stillMembers(env, joining, nil)
-		return env.restoreMembers(ctx, env.removedMembers(target), leaving, held)
+		return env.restoreMembers(ctx, env.removedMembers(target), leaving, reserved)
 	}
 	env.members.changeMu.Lock()
 	defer env.members.changeMu.Unlock()
 	if env.members.openChange != nil {
 		return Effect{Undo: func(ctx context.Context) (any, error) {
-			return env.release(ctx, held, nil)
+			return env.release(ctx, reserved, nil)
 		}}, errOpenChange
 	}
 	voters := env.voters()
@@ -44,13 +44,13 @@ func raceAdmins(ctx context.Context, env *Env, _ *chooser, target []sut.NodeID) 
 	if err != nil {
 		return eff, err
 	}
-	added, removed := sorted(union(voters, joining)), without(voters, target)
-	for _, possible := range [][]sut.NodeID{added, removed, without(added, target)} {
+	afterAdd, afterRemove := sorted(union(voters, joining)), without(voters, target)
+	for _, possible := range [][]sut.NodeID{afterAdd, afterRemove, without(afterAdd, target)} {
 		env.members.addPending(possible)
 	}
 	var both sync.WaitGroup
 	var unknown [2]bool
-	for i, want := range [][]sut.NodeID{added, removed} {
+	for i, want := range [][]sut.NodeID{afterAdd, afterRemove} {
 		both.Go(func() { // either may be refused
 			_, unknown[i], _ = env.requestMembers(ctx, want, env.topology().Learners,
 				retryPolicy{defaultRetry.perAttempt, defaultRetry.perAttempt})

@@ -22,12 +22,12 @@ func memberStep() fault {
 		harms: history.ChangesMembers, targets: []Target{Leader, Follower},
 		needs: []string{wire.SignalProcesses}, missingFeature: needsMembership,
 		majority: alwaysKept, changesMembers: true,
-		configure: func(s *paramReader) injector {
+		configure: func(params *paramReader) injector {
 			var names []string
-			for _, m := range transitions() {
-				names = append(names, m.name)
+			for _, tr := range transitions() {
+				names = append(names, tr.name)
 			}
-			do, _ := s.choice("do", "the membership change", names...)
+			do, _ := params.choice("do", "the membership change", names...)
 			return withMemberEvidence(changeOneMember(do))
 		}}
 }
@@ -61,9 +61,9 @@ func transitions() []transition {
 
 // transitionNamed returns the transition with the given name, and whether there is one.
 func transitionNamed(name string) (transition, bool) {
-	for _, m := range transitions() {
-		if m.name == name {
-			return m, true
+	for _, tr := range transitions() {
+		if tr.name == name {
+			return tr, true
 		}
 	}
 	return transition{}, false
@@ -75,14 +75,14 @@ func (s Schedule) maxAddedMembers() (most int) {
 	added := 0
 	byTime := func(a, b Step) int { return cmp.Compare(a.At, b.At) }
 	for _, step := range slices.SortedStableFunc(slices.Values(s.Steps), byTime) {
-		switch m, known := transitionNamed(step.Params["do"]); {
+		switch tr, known := transitionNamed(step.Params["do"]); {
 		case step.Fault != faultname.MembershipStep:
 		case !known:
 			most = max(most, added+1)
-		case m.from == stateNonMember:
+		case tr.from == stateNonMember:
 			added++
 			most = max(most, added)
-		case m.to == stateNonMember:
+		case tr.to == stateNonMember:
 			added--
 		}
 	}
@@ -90,16 +90,16 @@ func (s Schedule) maxAddedMembers() (most int) {
 }
 
 // check returns a [Skip] error if the transition is not possible now.
-func (m transition) check(e *Env) error {
+func (tr transition) check(e *Env) error {
 	switch t := e.topology(); {
-	case m.missingFeature(e.System) != "":
-		return skipError{reason: m.name + " needs " + m.missingFeature(e.System), permanent: true}
-	case m.from == stateLearner && len(t.Learners) == 0:
+	case tr.missingFeature(e.System) != "":
+		return skipError{reason: tr.name + " needs " + tr.missingFeature(e.System), permanent: true}
+	case tr.from == stateLearner && len(t.Learners) == 0:
 		return Skip("there is no learner")
-	case m.from == stateNonMember &&
+	case tr.from == stateNonMember &&
 		len(t.Voters)+len(t.Learners)+len(e.nonVoters()) == len(e.allIDs()):
 		return Skip("all nodes are members")
-	case m.from == stateVoter && len(t.Voters) <= 2:
+	case tr.from == stateVoter && len(t.Voters) <= 2:
 		// Going from two voters to one is unsafe: if a store applies a change only when it is committed,
 		// the remaining voter may never learn of the commit.
 		return Skip("too few voters would remain: the only voters are %v", t.Voters)
@@ -110,24 +110,25 @@ func (m transition) check(e *Env) error {
 // chooseTransition returns the transition with the given name, or a random possible transition if
 // name is empty.
 func (e *Env) chooseTransition(c *chooser, name string) (transition, error) {
-	possible := slices.DeleteFunc(transitions(), func(m transition) bool { return m.check(e) != nil })
+	possible := slices.DeleteFunc(transitions(),
+		func(tr transition) bool { return tr.check(e) != nil })
 	if name == "" && len(possible) > 0 {
 		name = choose(c, "do", func(rng *rand.Rand) string {
 			return possible[rng.IntN(len(possible))].name
 		})
 	}
-	m, known := transitionNamed(name)
+	tr, known := transitionNamed(name)
 	if !known {
-		return m, Skip("no membership change is possible")
+		return tr, Skip("no membership change is possible")
 	}
-	return m, m.check(e)
+	return tr, tr.check(e)
 }
 
 // reserveFor reserves and returns one node for a transition: a spare node, a learner, or a voter of
 // the step's target.
-func (e *Env) reserveFor(ctx context.Context, c *chooser, m transition) ([]sut.NodeID, error) {
+func (e *Env) reserveFor(ctx context.Context, c *chooser, tr transition) ([]sut.NodeID, error) {
 	ids := e.topology().Learners
-	switch m.from {
+	switch tr.from {
 	case stateNonMember:
 		return e.reserveSpares(1, true)
 	case stateVoter:
@@ -138,8 +139,8 @@ func (e *Env) reserveFor(ctx context.Context, c *chooser, m transition) ([]sut.N
 		ids = stillMembers(e, target, nil)
 	}
 	for _, i := range c.rng.Perm(len(ids)) {
-		if held := e.members.tryReserve(ids[i : i+1]); held != nil {
-			return held, nil
+		if reserved := e.members.tryReserve(ids[i : i+1]); reserved != nil {
+			return reserved, nil
 		}
 	}
 	return nil, Skip("the target is not a member, or another fault is changing it")
@@ -158,18 +159,18 @@ func changeOneMember(name string) injector {
 			return Effect{}, Skip("%v", err)
 		}
 		c := env.chooser(step)
-		m, err := env.chooseTransition(c, name)
+		tr, err := env.chooseTransition(c, name)
 		if err != nil {
 			return Effect{}, err
 		}
-		node, err := env.reserveFor(ctx, c, m)
+		node, err := env.reserveFor(ctx, c, tr)
 		if err != nil {
 			return Effect{}, err
 		}
 		defer env.members.setReserved(node, false)
 		return Effect{Nodes: node, Undo: func(ctx context.Context) (any, error) {
 			return env.release(ctx, env.members.tryReserve(node), nil)
-		}}, env.applyTransition(ctx, step, m, node[0])
+		}}, env.applyTransition(ctx, step, tr, node[0])
 	}
 }
 
@@ -186,7 +187,8 @@ func (e *Env) prepareStep(ctx context.Context) error {
 		return errors.New("the outcome of an earlier change is unknown")
 	}
 	e.adoptLateChange(ctx)
-	if t = e.topology(); e.members.strayLearner {
+	t = e.topology()
+	if e.members.strayLearner {
 		if err := e.requestOnce(ctx, t.Voters, t.Learners); err != nil {
 			return err
 		}
@@ -195,42 +197,44 @@ func (e *Env) prepareStep(ctx context.Context) error {
 	return nil
 }
 
-// applyTransition requests the transition m for the node id, and waits until it has completed. The
+// applyTransition requests the transition tr for the node id, and waits until it has completed. The
 // caller holds members.changeMu.
-func (e *Env) applyTransition(ctx context.Context, step Step, m transition, id sut.NodeID) error {
+func (e *Env) applyTransition(ctx context.Context, step Step, tr transition, id sut.NodeID) error {
 	t, node := e.topology(), []sut.NodeID{id}
-	o := &openChange{transition: m, id: id, before: t.Voters, after: without(t.Voters, node)}
+	change := &openChange{transition: tr, id: id, before: t.Voters, after: without(t.Voters, node)}
 	learners := without(t.Learners, node)
-	switch m.to {
+	switch tr.to {
 	case stateVoter:
-		o.after = sorted(union(o.after, node))
+		change.after = sorted(union(change.after, node))
 	case stateLearner:
 		learners = union(learners, node)
 	}
-	if o.addFirst = m.from == stateNonMember && e.mustAddFirst(node); o.addFirst {
+	change.addFirst = tr.from == stateNonMember && e.mustAddFirst(node)
+	if change.addFirst {
 		e.members.setUnstarted(id)
-	} else if m.from == stateNonMember {
-		if err := e.startJoining(ctx, id, o.before); err != nil {
+	} else if tr.from == stateNonMember {
+		if err := e.startJoining(ctx, id, change.before); err != nil {
 			return Skip("%v", err)
 		}
 		_ = e.awaitResponse(ctx, id, verifyTimeout) // in some stores only members respond
 	}
-	rollback := e.members.addPending(o.after)
+	rollback := e.members.addPending(change.after)
 	err := e.checkMajority(step, nil)
 	if err == nil {
-		err = e.requestOnce(ctx, o.after, learners)
+		err = e.requestOnce(ctx, change.after, learners)
 	}
 	if Skipped(err) {
 		rollback()
 		return err
 	}
-	if e.members.openChange = o; err == nil {
-		e.markApplied(o)
-	} else if !o.changesVoters() {
+	e.members.openChange = change
+	if err == nil {
+		e.markApplied(change)
+	} else if !change.changesVoters() {
 		e.members.setLearner(id, false)
 		e.members.strayLearner = true
 	}
-	if awaitErr := e.awaitOpenChange(ctx); o.applied {
+	if awaitErr := e.awaitOpenChange(ctx); change.applied {
 		return awaitErr
 	}
 	return err

@@ -639,7 +639,7 @@ func TestJoiningNodeJoinsTheOtherMembers(t *testing.T) {
 	})
 }
 
-// silentOnce is an Admin whose first leadership transfer is never answered.
+// silentOnce is an Admin whose first leadership transfer gets no response.
 type silentOnce struct {
 	Admin
 	asked int

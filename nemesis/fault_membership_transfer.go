@@ -12,8 +12,8 @@ import (
 )
 
 // configureTransfer returns an injector that asks the leader to transfer leadership to the target.
-func configureTransfer(s *paramReader) injector {
-	race, _ := s.choice("race", "whether additional leadership transfers between random members "+
+func configureTransfer(params *paramReader) injector {
+	race, _ := params.choice("race", "whether additional leadership transfers between random members "+
 		"are requested at the same time", "no", "yes")
 	return onMembers(func(
 		ctx context.Context, env *Env, c *chooser, target []sut.NodeID,

@@ -26,8 +26,8 @@ func messageFaults() []fault {
 			doc: "some messages between nodes " + doc, minNodes: 2, targets: []Target{All, Leader, Follower},
 			needs: []string{wire.RelayMessages}, tentative: hasNoFraming,
 			prefersVoters: true, // the framing is that of Raft's messages
-			configure: func(s *paramReader) injector {
-				return degradeLinks("", "messages", generate, messageSettings(s, keys), toState)
+			configure: func(params *paramReader) injector {
+				return degradeLinks("", "messages", generate, messageSettings(params, keys), toState)
 			}}
 	}
 	duplicate := newFault("duplicate", "arrive twice, at once or seconds apart", randomDuplication,
@@ -80,23 +80,23 @@ func randomMessageLoss(rng *rand.Rand) cluster.MessageFaults {
 }
 
 // messageSettings reads the parameters named in keys, and returns a function that applies them.
-func messageSettings(s *paramReader, keys []string) func(*cluster.MessageFaults) {
-	var sets []func(*cluster.MessageFaults)
+func messageSettings(params *paramReader, keys []string) func(*cluster.MessageFaults) {
+	var overrides []func(*cluster.MessageFaults)
 	for _, key := range keys {
 		if key == "delay" {
-			if d, ok := s.duration(key, "the longest delay", 0, time.Minute); ok {
-				sets = append(sets, func(m *cluster.MessageFaults) { m.Delay = d })
+			if d, ok := params.duration(key, "the longest delay", 0, time.Minute); ok {
+				overrides = append(overrides, func(m *cluster.MessageFaults) { m.Delay = d })
 			}
 			continue
 		}
-		if part, ok := s.number(key, "fraction of messages", 0.001, 1); ok {
-			sets = append(sets, func(m *cluster.MessageFaults) {
+		if fraction, ok := params.number(key, "fraction of messages", 0.001, 1); ok {
+			overrides = append(overrides, func(m *cluster.MessageFaults) {
 				*map[string]*float64{"duplicate": &m.Duplicate, "late": &m.Late,
-					"loss": &m.Loss}[key] = part
+					"loss": &m.Loss}[key] = fraction
 			})
 		}
 	}
-	return applyAll(sets)
+	return applyAll(overrides)
 }
 
 // disturbedState returns the fault state that duplicates, delays or drops messages.
@@ -147,18 +147,18 @@ func watchMessages(ctx context.Context, env *Env, states faultStates) (verifier,
 	hasPort := framingOf(env.System).Port != 0
 	before, err := count(ctx, cluster.MessageCount{})
 	return func(ctx context.Context) (map[string]any, error) {
-		waiting, cancel := env.withTimeout(ctx, messageTimeout)
+		waitCtx, cancel := env.withTimeout(ctx, messageTimeout)
 		defer cancel()
 		var n cluster.MessageCount
 		var lastErr error
-		_ = poll(waiting, func() bool {
-			n, lastErr = count(waiting, before)
+		_ = poll(waitCtx, func() bool {
+			n, lastErr = count(waitCtx, before)
 			return lastErr == nil && (isDisturbed(n, reorders) || hasPort && n.Secret > 0 && n.Messages == 0)
 		})
 		if lastErr != nil { // the limit may have interrupted the count
-			final, cancel := env.withTimeout(ctx, messageTimeout)
+			retryCtx, cancel := env.withTimeout(ctx, messageTimeout)
 			defer cancel()
-			n, lastErr = count(final, before)
+			n, lastErr = count(retryCtx, before)
 		}
 		if err := errors.Join(lastErr, ctx.Err()); err != nil {
 			return nil, fmt.Errorf("count the affected messages: %w", err)

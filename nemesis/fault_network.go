@@ -19,9 +19,9 @@ func networkFaults() []fault {
 		targets ...Target,
 	) fault {
 		return fault{name: name, family: "network", doc: doc, minNodes: 2, targets: targets,
-			harms: harms, needs: []string{wire.ShapeLinks}, configure: func(s *paramReader) injector {
-				set := linkSettings(s, keys)
-				way, _ := s.choice("way", "affect only the packets that the target receives or sends",
+			harms: harms, needs: []string{wire.ShapeLinks}, configure: func(params *paramReader) injector {
+				set := linkSettings(params, keys)
+				way, _ := params.choice("way", "affect only the packets that the target receives or sends",
 					"hear", "speak")
 				return degradeLinks(way, "link", generate, set, shapedState)
 			}}
@@ -91,37 +91,37 @@ func linksOf(ids, target []sut.NodeID, role Target, way string) []link {
 }
 
 // linkSettings reads the parameters named in keys, and returns a function that applies them.
-func linkSettings(s *paramReader, keys []string) func(*cluster.Link) {
-	var sets []func(*cluster.Link)
+func linkSettings(params *paramReader, keys []string) func(*cluster.Link) {
+	var overrides []func(*cluster.Link)
 	for _, key := range keys {
 		switch key {
 		case "delay", "jitter":
-			d, ok := s.duration(key, "the "+key+" of each packet", 0, time.Minute)
+			d, ok := params.duration(key, "the "+key+" of each packet", 0, time.Minute)
 			if ok && key == "delay" {
-				sets = append(sets, func(l *cluster.Link) { l.Delay, l.Jitter = d, min(l.Jitter, d) })
+				overrides = append(overrides, func(l *cluster.Link) { l.Delay, l.Jitter = d, min(l.Jitter, d) })
 			} else if ok {
-				sets = append(sets, func(l *cluster.Link) { l.Jitter = d })
+				overrides = append(overrides, func(l *cluster.Link) { l.Jitter = d })
 			}
 		case "rate":
-			if rate, ok := s.number(key, "the bandwidth in bits per second", 1000, 1e12); ok {
-				sets = append(sets, func(l *cluster.Link) { l.Rate = uint64(rate) })
+			if rate, ok := params.number(key, "the bandwidth in bits per second", 1000, 1e12); ok {
+				overrides = append(overrides, func(l *cluster.Link) { l.Rate = uint64(rate) })
 			}
 		default:
-			if part, ok := s.number(key, "fraction of packets", 0, 1); ok {
-				sets = append(sets, func(l *cluster.Link) {
+			if fraction, ok := params.number(key, "fraction of packets", 0, 1); ok {
+				overrides = append(overrides, func(l *cluster.Link) {
 					*map[string]*float64{"loss": &l.Loss, "duplicate": &l.Duplicate,
-						"reorder": &l.Reorder}[key] = part
+						"reorder": &l.Reorder}[key] = fraction
 				})
 			}
 		}
 	}
-	return applyAll(sets)
+	return applyAll(overrides)
 }
 
 // applyAll returns a function that applies all settings.
-func applyAll[T any](sets []func(*T)) func(*T) {
+func applyAll[T any](overrides []func(*T)) func(*T) {
 	return func(v *T) {
-		for _, set := range sets {
+		for _, set := range overrides {
 			set(v)
 		}
 	}
@@ -177,14 +177,14 @@ const connectTimeout = 2 * time.Second
 // reset resets the connections between nodes; data in transit is lost. Nodes can reconnect at once,
 // so there is nothing to heal.
 func reset(ctx context.Context, env *Env, _ *chooser, target []sut.NodeID) (Effect, error) {
-	eff, broken := Effect{Nodes: target}, 0
+	eff, numReset := Effect{Nodes: target}, 0
 	// Soon after another fault there may be no connections yet.
-	waiting, cancel := env.withTimeout(ctx, connectTimeout)
+	waitCtx, cancel := env.withTimeout(ctx, connectTimeout)
 	defer cancel()
 	var err error
-	timeoutErr := poll(waiting, func() bool {
-		broken, err = resetAll(ctx, env, target)
-		return err != nil || broken > 0
+	timeoutErr := poll(waitCtx, func() bool {
+		numReset, err = resetAll(ctx, env, target)
+		return err != nil || numReset > 0
 	})
 	switch {
 	case err != nil:
@@ -192,17 +192,17 @@ func reset(ctx context.Context, env *Env, _ *chooser, target []sut.NodeID) (Effe
 	case timeoutErr != nil:
 		return eff, errors.New("there was no connection to reset")
 	}
-	eff.Evidence = map[string]any{"broken_connections": broken}
+	eff.Evidence = map[string]any{"broken_connections": numReset}
 	return eff, nil
 }
 
 // resetAll resets the connections between target and all other nodes, and returns their number.
-func resetAll(ctx context.Context, env *Env, target []sut.NodeID) (broken int, err error) {
+func resetAll(ctx context.Context, env *Env, target []sut.NodeID) (numReset int, err error) {
 	counts, err := onHosts(env, target, func(id sut.NodeID, host cluster.Resetter) (int, error) {
 		return host.Reset(ctx, without(env.allIDs(), []sut.NodeID{id}))
 	})
 	for _, n := range counts {
-		broken += n
+		numReset += n
 	}
-	return broken, err
+	return numReset, err
 }

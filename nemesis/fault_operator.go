@@ -60,11 +60,11 @@ func startElsewhere(
 		}
 		return nil, env.apply(ctx, part, nil)
 	}}
-	at, err := move(ctx, true)
+	addresses, err := move(ctx, true)
 	if err != nil {
 		return eff, asSkip(err)
 	}
-	eff.Evidence = map[string]any{"address": at}
+	eff.Evidence = map[string]any{"address": addresses}
 	err = env.apply(ctx, part, sameState(nodes, faultState{addressChanged: true}))
 	for _, id := range nodes {
 		_ = env.Cluster.Host(id).Start(ctx) // it may refuse to start

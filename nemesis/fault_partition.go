@@ -18,8 +18,8 @@ import (
 )
 
 func partitionFaults() []fault {
-	newFault := func(name, doc string, min int, inject injector, targets ...Target) fault {
-		return fault{name: name, family: "partition", doc: doc, minNodes: min,
+	newFault := func(name, doc string, minNodes int, inject injector, targets ...Target) fault {
+		return fault{name: name, family: "partition", doc: doc, minNodes: minNodes,
 			harms: history.CutsLinks, commands: uses(attachspec.CutLink),
 			targets: targets, needs: []string{wire.CutLinks}, configure: noParams(inject)}
 	}
@@ -89,11 +89,11 @@ var isolate = stateInjector(func(env *Env, c *chooser, target []sut.NodeID,
 ) ([]sut.NodeID, faultStates, error) {
 	placed := chooseSides(env, c, target)
 	inside := slices.Concat(target, placed.Inside)
-	h := dropPackets(linksAround(without(env.allIDs(), placed.Both), inside))
-	if env.checkMajority(c.step, h) != nil {
+	states := dropPackets(linksAround(without(env.allIDs(), placed.Both), inside))
+	if env.checkMajority(c.step, states) != nil {
 		return target, dropPackets(linksAround(env.allIDs(), target)), nil
 	}
-	return inside, h, nil
+	return inside, states, nil
 })
 
 // sides says where the nodes that do not vote are during a partition. The nodes in neither list are
@@ -143,10 +143,11 @@ func cut(
 	})
 }
 
-func cutOneWay(s *paramReader) injector {
-	way, set := s.choice("way", "whether the target cannot receive or cannot send", "hear", "speak")
+func cutOneWay(params *paramReader) injector {
+	way, hasWay := params.choice("way", "whether the target cannot receive or cannot send",
+		"hear", "speak")
 	return cut(dropPackets, func(env *Env, c *chooser, target []sut.NodeID) []link {
-		if set {
+		if hasWay {
 			return oneWay(env.allIDs(), target, way == "hear")
 		}
 		return oneWay(env.allIDs(), target, choose(c, "deaf", func(rng *rand.Rand) bool {
@@ -275,23 +276,23 @@ func watchLinks[T, Count any](
 	return func(ctx context.Context) (map[string]any, error) {
 		ctx, cancel := env.withTimeout(ctx, verifyTimeout)
 		defer cancel()
-		grown := map[string]uint64{}
+		increases := map[string]uint64{}
 		var lastErr error
 		err := poll(ctx, func() bool {
 			var now map[link]Count
 			now, lastErr = count(ctx)
 			for l, n := range now {
 				if is, was := packets(n), packets(before[l]); is > was {
-					grown[string(l.from+"→"+l.to)] = is - was
+					increases[string(l.from+"→"+l.to)] = is - was
 				}
 			}
-			return len(grown) > 0
+			return len(increases) > 0
 		})
 		if err != nil {
 			timeout := env.Pace.Extend(verifyTimeout)
 			return nil, errors.Join(fmt.Errorf("no %s within %v", evidenceKey, timeout), lastErr)
 		}
-		return map[string]any{evidenceKey: grown}, nil
+		return map[string]any{evidenceKey: increases}, nil
 	}, err
 }
 

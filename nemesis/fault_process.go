@@ -16,10 +16,11 @@ import (
 
 func processFaults() []fault {
 	process := func(
-		name, doc string, harms history.Harms, inject injector, by attachspec.Action, targets ...Target,
+		name, doc string, harms history.Harms, inject injector, command attachspec.Action,
+		targets ...Target,
 	) fault {
 		return fault{name: name, family: "process", doc: doc, harms: harms, targets: targets,
-			needs: []string{wire.SignalProcesses}, commands: uses(by), configure: noParams(inject)}
+			needs: []string{wire.SignalProcesses}, commands: uses(command), configure: noParams(inject)}
 	}
 	usualTargets := []Target{Leader, Leader, Follower, Minority}
 	paused := process(faultname.Pause, "the process is suspended without noticing it",

@@ -48,20 +48,23 @@ func strobe() fault {
 		configure: repeated(skewClocks(randomJump, nil), dutyCycle{minPhase: 5 * time.Millisecond})}
 }
 
-// repeated returns a [fault.configure] function that repeats inject. r is the default duty cycle.
-func repeated(inject injector, r dutyCycle) configureFunc {
-	return func(s *paramReader) injector { return repeat(inject, r.withParams(s)) }
+// repeated returns a [fault.configure] function that repeats inject. The user's parameters override
+// the given cycle.
+func repeated(inject injector, cycle dutyCycle) configureFunc {
+	return func(params *paramReader) injector { return repeat(inject, cycle.withParams(params)) }
 }
 
-// withParams returns r, overridden by the parameters "on" and "off".
-func (r dutyCycle) withParams(s *paramReader) dutyCycle {
-	if d, ok := s.duration("on", "the length of each repetition", time.Millisecond, time.Hour); ok {
-		r.on = d
+// withParams returns the cycle, overridden by the parameters "on" and "off".
+func (cycle dutyCycle) withParams(params *paramReader) dutyCycle {
+	on, ok := params.duration("on", "the length of each repetition", time.Millisecond, time.Hour)
+	if ok {
+		cycle.on = on
 	}
-	if d, ok := s.duration("off", "the pause between repetitions", time.Millisecond, time.Hour); ok {
-		r.off = d
+	off, ok := params.duration("off", "the pause between repetitions", time.Millisecond, time.Hour)
+	if ok {
+		cycle.off = off
 	}
-	return r
+	return cycle
 }
 
 const (
@@ -72,16 +75,17 @@ const (
 )
 
 // randomPhases returns the lengths of successive phases.
-func (r dutyCycle) randomPhases(rng *rand.Rand) (phases []time.Duration) {
+func (cycle dutyCycle) randomPhases(rng *rand.Rand) (phases []time.Duration) {
 	for range numRandomPhases {
-		phases = append(phases, r.minPhase+time.Duration(rng.Int64N(int64(phaseSpread*r.minPhase))))
+		extra := time.Duration(rng.Int64N(int64(phaseSpread * cycle.minPhase)))
+		phases = append(phases, cycle.minPhase+extra)
 	}
 	return phases
 }
 
 // repeat returns an injector that injects and heals another fault again and again, until it is
 // healed itself.
-func repeat(inject injector, r dutyCycle) injector {
+func repeat(inject injector, cycle dutyCycle) injector {
 	return targeted(func(
 		ctx context.Context, env *Env, c *chooser, nodes []sut.NodeID,
 	) (Effect, error) {
@@ -90,10 +94,10 @@ func repeat(inject injector, r dutyCycle) injector {
 		if err := env.awaitMajority(ctx, step, marker); err != nil {
 			return Effect{Nodes: nodes}, err
 		}
-		l := &loop{dutyCycle: r, inject: inject, env: env, step: step, nodes: nodes, chooser: c,
+		l := &loop{dutyCycle: cycle, inject: inject, env: env, step: step, nodes: nodes, chooser: c,
 			stop: make(chan struct{}), done: make(chan struct{})}
-		if r.on == 0 || r.off == 0 {
-			l.phases = choose(c, "phases", r.randomPhases)
+		if cycle.on == 0 || cycle.off == 0 {
+			l.phases = choose(c, "phases", cycle.randomPhases)
 		}
 		l.step.KeepMajority, c.step.Chosen = false, nil
 		env.faults.set(step.partID(), marker)
@@ -143,7 +147,8 @@ func (l *loop) injectOnce(ctx context.Context) (all Effect, err error) {
 			eff.Evidence = all.Evidence
 		}
 		all = combineEffects(all, eff)
-		if all.Evidence = eff.Evidence; err != nil {
+		all.Evidence = eff.Evidence
+		if err != nil {
 			return all, err
 		}
 	}
@@ -167,19 +172,19 @@ func (l *loop) heal(ctx context.Context) error {
 func (l *loop) run(ctx context.Context) {
 	defer close(l.done)
 	for {
-		more := l.wait(l.on)
-		limited, cancel := context.WithTimeout(ctx, l.env.stepTimeout())
-		err := l.heal(limited)
-		if err == nil && more && l.wait(l.off) {
-			_, err = l.injectOnce(limited)
+		keepGoing := l.wait(l.on)
+		stepCtx, cancel := context.WithTimeout(ctx, l.env.stepTimeout())
+		err := l.heal(stepCtx)
+		if err == nil && keepGoing && l.wait(l.off) {
+			_, err = l.injectOnce(stepCtx)
 		} else {
-			more = false
+			keepGoing = false
 		}
 		cancel()
 		if err != nil && l.firstErr == nil {
 			l.firstErr = fmt.Errorf("injection %d: %w", l.injections, err)
 		}
-		if !more {
+		if !keepGoing {
 			return
 		}
 	}

@@ -47,12 +47,12 @@ func useNewBuild(host cluster.Host) bool {
 	return ok && u.Upgrade()
 }
 
-// restartInTurn returns an injector that restarts nodes one after the other. If change is not
-// nil, it is called before each restart, and the node is skipped if it returns false. There is
-// nothing to heal.
+// restartInTurn returns an injector that restarts nodes one after the other. change, if not nil, is
+// called before each restart. If change returns false, the node is skipped. There is nothing to
+// heal.
 func restartInTurn(evidenceKey string, change func(cluster.Host) bool) targetedInjector {
 	return func(ctx context.Context, env *Env, c *chooser, nodes []sut.NodeID) (Effect, error) {
-		var done []sut.NodeID
+		var doneNodes []sut.NodeID
 		evidence := map[string]any{}
 		for i, id := range nodes {
 			if change != nil && !change(env.Cluster.Host(id)) || !env.shouldRun(id) {
@@ -61,11 +61,11 @@ func restartInTurn(evidenceKey string, change func(cluster.Host) bool) targetedI
 			stopped, err := terminate(ctx, env, c.step.part(i).withTarget(Target(id)))
 			if Skipped(err) { // another fault has stopped it
 				if change != nil { // it starts with the change when that fault is healed
-					done = append(done, id)
+					doneNodes = append(doneNodes, id)
 				}
 				continue
 			}
-			done = append(done, id)
+			doneNodes = append(doneNodes, id)
 			if reason := faultrecord.UnverifiedIn(stopped.Evidence); reason != "" {
 				evidence[faultrecord.UnverifiedKey] = reason
 			}
@@ -76,14 +76,14 @@ func restartInTurn(evidenceKey string, change func(cluster.Host) bool) targetedI
 				err = env.awaitResponse(ctx, id, max(readyTimeout, env.bootLimit))
 			}
 			if err != nil {
-				return Effect{Nodes: done, Undo: stopped.Undo}, err
+				return Effect{Nodes: doneNodes, Undo: stopped.Undo}, err
 			}
 		}
-		if len(done) == 0 {
+		if len(doneNodes) == 0 {
 			return Effect{}, Skip("none of the nodes %v could be %s", nodes, evidenceKey)
 		}
-		evidence[evidenceKey] = done
-		return Effect{Nodes: done, Evidence: evidence}, nil
+		evidence[evidenceKey] = doneNodes
+		return Effect{Nodes: doneNodes, Evidence: evidence}, nil
 	}
 }
 

@@ -26,7 +26,7 @@ type members struct {
 	upgrading atomic.Bool
 
 	// These fields do not change after [members.init].
-	initialVoters []sut.NodeID // the first voters
+	initialVoters []sut.NodeID // the voters at the start of the run
 	kinds         topology.Kinds[sut.NodeID]
 	nodeKinds     []nodeKind
 	sharded       bool
@@ -146,14 +146,15 @@ func (m *members) addPending(next []sut.NodeID) (rollback func()) {
 
 // changedMembers returns the members, or nil if they have never changed.
 func (e *Env) changedMembers() []sut.NodeID {
-	now := e.voters()
+	voters := e.voters()
 	first := e.members.initialVoters
 	e.members.mu.Lock()
 	defer e.members.mu.Unlock()
-	if e.members.changed = e.members.changed || !slices.Equal(now, first); !e.members.changed {
+	e.members.changed = e.members.changed || !slices.Equal(voters, first)
+	if !e.members.changed {
 		return nil
 	}
-	return now
+	return voters
 }
 
 // setReserved reserves ids if reserved is set, and releases them otherwise.
@@ -167,16 +168,16 @@ func (m *members) setReserved(ids []sut.NodeID, reserved bool) {
 
 // tryReserve reserves the nodes of ids that are not reserved yet, and returns them. The caller must
 // release them with [members.setReserved].
-func (m *members) tryReserve(ids []sut.NodeID) (held []sut.NodeID) {
+func (m *members) tryReserve(ids []sut.NodeID) (reserved []sut.NodeID) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	for _, id := range ids {
 		if !m.reserved[id] {
 			m.reserved[id] = true
-			held = append(held, id)
+			reserved = append(reserved, id)
 		}
 	}
-	return held
+	return reserved
 }
 
 func (m *members) isReserved(id sut.NodeID) bool {
@@ -234,10 +235,10 @@ func (e *Env) startProcess(ctx context.Context, id sut.NodeID, config sut.Joinin
 		useNewBuild(host)
 	}
 	e.members.mu.Lock()
-	known := e.members.joined[id]
+	joinedBefore := e.members.joined[id]
 	e.members.unstarted = without(e.members.unstarted, []sut.NodeID{id})
 	e.members.mu.Unlock()
-	if known && !config.Wipe {
+	if joinedBefore && !config.Wipe {
 		if err := host.Start(ctx); err != nil {
 			return fmt.Errorf("start %s: %w", id, err)
 		}

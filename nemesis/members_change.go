@@ -21,9 +21,9 @@ func (e *Env) admit(ctx context.Context, joining, leaving []sut.NodeID) error {
 	return err
 }
 
-// changeVoters makes the nodes in joining voters, and removes the nodes in leaving. That takes one
-// membership change. It takes two, with the removal first, if the system must add a node before its
-// process starts, or changes only one member at a time.
+// changeVoters makes the nodes in joining voters, and removes the nodes in leaving. Usually that is
+// one membership change. The removal is a separate, earlier change if the system must add a node
+// before its process starts, or changes only one member at a time.
 func (e *Env) changeVoters(ctx context.Context, joining, leaving []sut.NodeID) error {
 	e.members.changeMu.Lock()
 	defer e.members.changeMu.Unlock()
@@ -227,8 +227,8 @@ func (e *Env) setMembers(ctx context.Context, want []sut.NodeID, policy retryPol
 }
 
 // requestMembers asks the leader to make want the voting members and learners the non-voting
-// members, and retries within the limits of p. It returns the leader that made the change. After an
-// error, unknown says that a request may still take effect.
+// members, and retries within the limits of policy. It returns the leader that made the change.
+// After an error, unknown says that a request may still take effect.
 func (e *Env) requestMembers(
 	ctx context.Context, want, learners []sut.NodeID, policy retryPolicy,
 ) (via sut.NodeID, unknown bool, err error) {

@@ -113,15 +113,15 @@ func (e *Env) advanceChange(
 			return false
 		}
 		e.markApplied(o)
-		defer func() { _ = e.killRemoved(ctx, node) }() // a removed node may as well keep running
+		defer func() { _ = e.killRemoved(ctx, node) }() // a failed kill of a removed node is harmless
 	}
 	e.closeChange(o.after)
 	return false
 }
 
 // bringUp starts a joining node that has been added, and reports whether it responds within limit.
-// A joining node may exit if it cannot reach the members, so it is started again when no fault hits
-// them.
+// A joining node may exit if it cannot reach the members, so bringUp starts it again once no fault
+// affects the members.
 func (e *Env) bringUp(ctx context.Context, o *openChange, limit time.Duration) bool {
 	switch {
 	case e.faults.stateOf(o.id).mayBeDown():

@@ -143,15 +143,15 @@ func (n *Nemesis) Next(now time.Duration, _ int) (history.Op, generator.State) {
 	return history.Op{Time: wake}, generator.Wait
 }
 
-// invocation returns the value of the history's invoke entry for the next action of p. Its Majority
-// is set only if a majority is sure to keep working during the action.
-func (n *Nemesis) invocation(p *stepState) Value {
-	v := Value{Step: p.step.ID, Target: p.step.Target, Action: "inject", Harms: p.fault.harms,
-		Custom: p.fault.custom != nil, Scenario: p.step.Scenario, Window: p.step.During}
-	if p.healNext {
+// invocation returns the value of the history's invoke entry for the next action of s.
+// [Value.Majority] is set only if a majority is sure to keep working during the action.
+func (n *Nemesis) invocation(s *stepState) Value {
+	v := Value{Step: s.step.ID, Target: s.step.Target, Action: "inject", Harms: s.fault.harms,
+		Custom: s.fault.custom != nil, Scenario: s.step.Scenario, Window: s.step.During}
+	if s.healNext {
 		v.Action = "heal"
 	}
-	if p.fault.staysAvailable && n.env.majorityWorks() {
+	if s.fault.staysAvailable && n.env.majorityWorks() {
 		v.Majority = new(true)
 	}
 	return v
@@ -185,9 +185,9 @@ func (n *Nemesis) Update(done history.Op) {
 // Active lists the faults that are in effect now. It includes those that are being injected, since
 // that can take minutes, as for a rolling restart.
 func (n *Nemesis) Active() (names []string) {
-	for _, p := range n.agenda.steps {
-		if p.open && (p.injected || !p.healNext && p.step.On == "" && p.step.During == "") {
-			names = append(names, fmt.Sprintf("%s %s", p.step.Fault, p.step.Target))
+	for _, s := range n.agenda.steps {
+		if s.open && (s.injected || !s.healNext && s.step.On == "" && s.step.During == "") {
+			names = append(names, fmt.Sprintf("%s %s", s.step.Fault, s.step.Target))
 		}
 	}
 	return names
@@ -275,7 +275,7 @@ func (n *Nemesis) Do(ctx context.Context, op history.Op) history.Op {
 // states since the operation began.
 func (v *Value) setEffects(now, past faultStates) {
 	for _, state := range now {
-		if state.repeated { // the fault is on or off by chance, so report all that it has done
+		if state.repeated { // it may be between two injections just now, so report all its states
 			now = past
 		}
 	}
@@ -334,7 +334,7 @@ func (n *Nemesis) inject(ctx context.Context, v *Value) {
 	default:
 		eff, err = inject(ctx, n.env, t.step)
 	}
-	s, skipped := errors.AsType[skipError](err)
+	skipErr, skipped := errors.AsType[skipError](err)
 	if !skipped && t.fault.harms != history.HarmsNothing {
 		n.env.subjects.recordHit(eff.Nodes)
 	}
@@ -350,9 +350,9 @@ func (n *Nemesis) inject(ctx context.Context, v *Value) {
 	n.mu.Lock()
 	if errors.Is(err, errUnusedDisk) {
 		n.unusedDisks++
-		s.permanent = n.unusedDisks >= maxUnusedDisks
+		skipErr.permanent = n.unusedDisks >= maxUnusedDisks
 	}
-	n.tasks[v.Step].effect, n.tasks[v.Step].noRetry = eff, s.permanent
+	n.tasks[v.Step].effect, n.tasks[v.Step].noRetry = eff, skipErr.permanent
 	n.tasks[v.Step].leader = leader
 	n.mu.Unlock()
 	switch {
@@ -374,7 +374,7 @@ func (n *Nemesis) heal(ctx context.Context, v *Value) {
 	if eff.Undo == nil {
 		return
 	}
-	started := slices.DeleteFunc(slices.Clone(eff.Nodes), func(id sut.NodeID) bool {
+	downNodes := slices.DeleteFunc(slices.Clone(eff.Nodes), func(id sut.NodeID) bool {
 		return !n.env.faults.stateOf(id).hasNoProcess()
 	})
 	evidence, err := eff.Undo(ctx)
@@ -382,11 +382,12 @@ func (n *Nemesis) heal(ctx context.Context, v *Value) {
 	// Wait until the restarted nodes respond, so that the next fault hits working nodes; only combined
 	// faults are meant to hit booting nodes. Errors are ignored, since the checkers report a node that
 	// never responds.
-	_ = inParallel(started, func(id sut.NodeID) error { return n.env.awaitReadyUnlessDown(ctx, id) })
+	_ = inParallel(downNodes, func(id sut.NodeID) error { return n.env.awaitReadyUnlessDown(ctx, id) })
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	t := n.tasks[v.Step]
-	if t.healFailed = err != nil; t.healFailed {
+	t.healFailed = err != nil
+	if t.healFailed {
 		v.Outcome, v.Reason = Indeterminate, err.Error()
 		return
 	}
@@ -420,9 +421,9 @@ func (n *Nemesis) Heal(ctx context.Context) history.Op {
 	tasks := n.tasks // nothing else uses them now
 	n.mu.Unlock()
 	n.agenda = agenda{}
-	heal := func(members bool) (errs []error) {
+	heal := func(changesMembers bool) (errs []error) {
 		for _, step := range slices.Backward(slices.Sorted(maps.Keys(tasks))) {
-			if t := tasks[step]; t.effect.Undo != nil && t.fault.changesMembers == members {
+			if t := tasks[step]; t.effect.Undo != nil && t.fault.changesMembers == changesMembers {
 				_, err := t.effect.Undo(ctx)
 				errs, t.effect = append(errs, err), Effect{}
 			}

@@ -136,12 +136,12 @@ func (e *Env) shouldRun(id sut.NodeID) bool {
 
 // ofKind returns the [Env.activeNodes] of the named kind.
 func (e *Env) ofKind(name string) []sut.NodeID {
-	known := e.topology().Kinds
+	kinds := e.topology().Kinds
 	return slices.DeleteFunc(e.activeNodes(),
-		func(id sut.NodeID) bool { return known.Of(id).Name != name })
+		func(id sut.NodeID) bool { return kinds.Of(id).Name != name })
 }
 
-// resolveKind returns the nodes of a target that targets a kind.
+// resolveKind returns the nodes of a target such as "one-gateway" or "all-gateway".
 func (e *Env) resolveKind(t Target, rng *rand.Rand) ([]sut.NodeID, error) {
 	ids := e.ofKind(t.kindName())
 	switch {
@@ -184,7 +184,7 @@ func checkKinds(f Fault, t Target, s sut.System) error {
 	return nil
 }
 
-// rolesOf returns the roles, followed by the targets that target the kinds of node of s.
+// rolesOf returns the roles, followed by the targets for each kind of node of s.
 func rolesOf(s sut.System) []Target {
 	all := roles()
 	if capability.Of(s).HasPrimary() {

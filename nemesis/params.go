@@ -52,24 +52,24 @@ func configure(f Fault, params Params) (Fault, error) {
 	if len(params) == 0 {
 		return f, nil
 	}
-	s := &paramReader{fault: f.Name(), given: params}
-	t := s.read(definitionOf(f))
-	t.params = maps.Clone(params)
+	reader := &paramReader{fault: f.Name(), given: params}
+	configured := reader.read(definitionOf(f))
+	configured.params = maps.Clone(params)
 	for key := range params {
-		has := func(p Param) bool { return p.Key == key }
-		if !slices.ContainsFunc(s.known, has) {
-			s.errorf(key, "there is no such parameter%s", phrase.Suggest(key, keysOf(s.known)))
+		hasKey := func(p Param) bool { return p.Key == key }
+		if !slices.ContainsFunc(reader.declared, hasKey) {
+			reader.errorf(key, "there is no such parameter%s", phrase.Suggest(key, keysOf(reader.declared)))
 		}
 	}
-	slices.SortFunc(s.errs, func(a, b error) int { return strings.Compare(a.Error(), b.Error()) })
-	return t, errors.Join(s.errs...)
+	slices.SortFunc(reader.errs, func(a, b error) int { return strings.Compare(a.Error(), b.Error()) })
+	return configured, errors.Join(reader.errs...)
 }
 
 // ParamsOf lists the parameters of f.
 func ParamsOf(f Fault) []Param {
-	s := &paramReader{fault: f.Name()}
-	s.read(definitionOf(f))
-	return s.known
+	reader := &paramReader{fault: f.Name()}
+	reader.read(definitionOf(f))
+	return reader.declared
 }
 
 func keysOf(params []Param) (keys []string) {
@@ -115,33 +115,33 @@ func parseSpec(text string) (name string, params Params, err error) {
 // code yields the values and the documentation. The methods text, duration, number and choice each
 // return a value, and whether the parameter is set and valid.
 type paramReader struct {
-	fault string  // the name of the fault
-	given Params  // the values that the user has set
-	known []Param // the parameters that have been read
-	errs  []error
+	fault    string  // the name of the fault
+	given    Params  // the values that the user has set
+	declared []Param // the parameters that have been read
+	errs     []error
 }
 
 // read reads the parameters of f, starting with the parameters that every fault has.
-func (s *paramReader) read(f fault) fault {
-	text, ok := s.text("target", "roles or nodes, joined by \"+\"; each step hits one of them "+
+func (r *paramReader) read(f fault) fault {
+	text, ok := r.text("target", "roles or nodes, joined by \"+\"; each step hits one of them "+
 		"at random")
 	if ok {
 		for name := range strings.SplitSeq(text, "+") {
 			if !Target(name).isAnyRole() && !isNode(name) {
-				s.errorf("target", "%q is not a role or a node; the roles are %s, and one-KIND "+
+				r.errorf("target", "%q is not a role or a node; the roles are %s, and one-KIND "+
 					"and all-KIND for a kind of node", name, joinTargets(append(roles(), Primary)))
 			}
 			f.userTargets = append(f.userTargets, Target(name))
 		}
 	}
-	f.duration, _ = s.duration("for", "how long the fault lasts", time.Millisecond, time.Hour)
-	f.when, _ = s.choice("when", "inject the fault only once: during all other faults, after them, "+
+	f.duration, _ = r.duration("for", "how long the fault lasts", time.Millisecond, time.Hour)
+	f.when, _ = r.choice("when", "inject the fault only once: during all other faults, after them, "+
 		"or after the earlier in-turn steps", whenThroughout, whenLast, whenInTurn)
 	if f.custom != nil && f.when == whenThroughout {
 		f.exclusive = false // otherwise no other fault would ever begin
 	}
 	if f.configure != nil {
-		f.configure(s)
+		f.configure(r)
 	}
 	return f
 }
@@ -168,46 +168,46 @@ func joinTargets(targets []Target) string {
 }
 
 // errorf records that the parameter key is invalid.
-func (s *paramReader) errorf(key, format string, args ...any) {
-	s.errs = append(s.errs, &ParamError{s.fault, key, fmt.Sprintf(format, args...)})
+func (r *paramReader) errorf(key, format string, args ...any) {
+	r.errs = append(r.errs, &ParamError{r.fault, key, fmt.Sprintf(format, args...)})
 }
 
-func (s *paramReader) text(key, doc string) (string, bool) {
-	s.known = append(s.known, Param{key, doc})
-	text, ok := s.given[key]
+func (r *paramReader) text(key, doc string) (string, bool) {
+	r.declared = append(r.declared, Param{key, doc})
+	text, ok := r.given[key]
 	return text, ok
 }
 
-func (s *paramReader) duration(key, doc string, low, high time.Duration) (time.Duration, bool) {
-	text, ok := s.text(key, fmt.Sprintf("%s, %v to %v", doc, low, high))
+func (r *paramReader) duration(key, doc string, low, high time.Duration) (time.Duration, bool) {
+	text, ok := r.text(key, fmt.Sprintf("%s, %v to %v", doc, low, high))
 	if !ok {
 		return 0, false
 	}
 	d, err := time.ParseDuration(text)
 	if err != nil || d < low || d > high {
-		s.errorf(key, "%q: want a duration from %v to %v", text, low, high)
+		r.errorf(key, "%q: want a duration from %v to %v", text, low, high)
 		return 0, false
 	}
 	return d, true
 }
 
-func (s *paramReader) number(key, doc string, low, high float64) (float64, bool) {
-	text, ok := s.text(key, fmt.Sprintf("%s, %v to %v", doc, low, high))
+func (r *paramReader) number(key, doc string, low, high float64) (float64, bool) {
+	text, ok := r.text(key, fmt.Sprintf("%s, %v to %v", doc, low, high))
 	if !ok {
 		return 0, false
 	}
 	x, err := strconv.ParseFloat(text, 64)
 	if err != nil || !(x >= low && x <= high) {
-		s.errorf(key, "%q: want a number from %v to %v", text, low, high)
+		r.errorf(key, "%q: want a number from %v to %v", text, low, high)
 		return 0, false
 	}
 	return x, true
 }
 
-func (s *paramReader) choice(key, doc string, options ...string) (string, bool) {
-	text, ok := s.text(key, doc+": "+strings.Join(options, ", "))
+func (r *paramReader) choice(key, doc string, options ...string) (string, bool) {
+	text, ok := r.text(key, doc+": "+strings.Join(options, ", "))
 	if ok && !slices.Contains(options, text) {
-		s.errorf(key, "%q: want one of %s", text, strings.Join(options, ", "))
+		r.errorf(key, "%q: want one of %s", text, strings.Join(options, ", "))
 		return "", false
 	}
 	return text, ok

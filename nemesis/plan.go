@@ -56,7 +56,7 @@ type Step struct {
 	Custom Fault `json:"-"`
 }
 
-// partID identifies a step, or a part of one, in the fault table.
+// partID identifies a step, or a part of one, in [activeFaults].
 type partID struct {
 	step int
 	part string
@@ -185,7 +185,8 @@ func (w Wishes) slots() (period, interval time.Duration, err error) {
 	if period*overlap/(n+overlap-1) < minSlot {
 		period = whole
 	}
-	if interval = min(w.Interval, period*overlap/(n+overlap-1)); interval >= minSlot {
+	interval = min(w.Interval, period*overlap/(n+overlap-1))
+	if interval >= minSlot {
 		n += time.Duration(len(w.kindSlots(faults))) // these extra slots shorten all slots
 		return period, min(interval, period*overlap/(n+overlap-1)), nil
 	}
@@ -198,9 +199,9 @@ func (w Wishes) slots() (period, interval time.Duration, err error) {
 // quiet returns the time without faults at the start and at the end.
 func (w Wishes) quiet() time.Duration { return min(w.Quiet, w.TimeLimit/8) }
 
-// Plan generates a random schedule of rounds. Each round contains, in random order, every fault
-// once, and one more step for each kind of node that targets such as [Leader] and [Follower] may
-// never select. Faults with the parameter "when" are in no round.
+// Plan generates a random schedule of rounds. Each round contains every fault once, in random
+// order. It also has one step for each kind of node that roles such as [Leader] and [Follower]
+// might never select. Faults with the parameter "when" are in no round.
 func Plan(w Wishes, rng *rand.Rand) (Schedule, error) {
 	if err := w.Check(); err != nil {
 		return Schedule{}, err
@@ -252,10 +253,10 @@ func (w Wishes) rounds(rng *rand.Rand) (s Schedule) {
 			if len(round) == 0 {
 				round, roundNumber = rng.Perm(len(faults)+len(extra)), roundNumber+1
 			}
-			if lasts := min(w.Duration, interval*2/3); round[0] < len(faults) {
-				step = w.step(faults[round[0]], lasts, rng)
+			if duration := min(w.Duration, interval*2/3); round[0] < len(faults) {
+				step = w.step(faults[round[0]], duration, rng)
 			} else {
-				step = extra[round[0]-len(faults)].step(w, roundNumber == 1, lasts, rng)
+				step = extra[round[0]-len(faults)].step(w, roundNumber == 1, duration, rng)
 			}
 			round = round[1:]
 		}
@@ -294,9 +295,9 @@ func (w Wishes) Step(f Fault, duration time.Duration, rng *rand.Rand) Step {
 	return step
 }
 
-// targets returns the targets among which a step of f chooses. These are the fault's own targets,
-// unless they could resolve to voters that f does not apply to; then they are the kinds of node
-// that f applies to.
+// targets returns the targets among which a step of f chooses. Usually these are the fault's own
+// targets. If f does not apply to some voters, a role such as [Leader] could select one of them, so
+// the result then targets the suitable kinds of node instead.
 func (w Wishes) targets(f Fault) []Target {
 	if targets := w.kindTargets(f); len(targets) > 0 && w.excludesSomeVoters(f) {
 		return targets
@@ -308,7 +309,8 @@ func (w Wishes) targets(f Fault) []Target {
 func (w Wishes) step(f Fault, duration time.Duration, rng *rand.Rand) Step {
 	targets := w.targets(f)
 	if w.Leaderless {
-		if targets = prefer(targets, needsNoLeader); !needsNoLeader(targets[0]) && w.Nodes < 3 {
+		targets = prefer(targets, needsNoLeader)
+		if !needsNoLeader(targets[0]) && w.Nodes < 3 {
 			targets = []Target{"n1", "n2"}[:w.Nodes] // so small a cluster has no minority
 		}
 	}
@@ -335,13 +337,13 @@ func prefer[T any](all []T, fit func(T) bool) []T {
 
 // Stretch returns the schedule with its times scaled by a factor, for a slow cluster. Durations
 // that were set as parameters do not change.
-func (s Schedule) Stretch(by float64) Schedule {
+func (s Schedule) Stretch(factor float64) Schedule {
 	s.Steps = slices.Clone(s.Steps)
 	for i := range s.Steps {
 		step := &s.Steps[i]
-		step.At = time.Duration(float64(step.At) * by)
+		step.At = time.Duration(float64(step.At) * factor)
 		if step.Params["for"] == "" {
-			step.For = time.Duration(float64(step.For) * by)
+			step.For = time.Duration(float64(step.For) * factor)
 		}
 	}
 	return s
@@ -351,8 +353,8 @@ func (s Schedule) Stretch(by float64) Schedule {
 // must be elected, if an election takes no longer than limit.
 func (s Schedule) DeposesLeader(limit time.Duration) bool {
 	return slices.ContainsFunc(s.Steps, func(step Step) bool {
-		aimed := step.Target == Leader || step.Target == LeaderMinority
-		return aimed && step.For >= 2*limit &&
+		targetsLeader := step.Target == Leader || step.Target == LeaderMinority
+		return targetsLeader && step.For >= 2*limit &&
 			definitionOf(step.catalog().lookup(step.Fault)).deposesLeader
 	})
 }

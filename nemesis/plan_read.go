@@ -21,12 +21,13 @@ import (
 //	  - {at: 12s, for: 2s, fault: network-slow, params: {delay: 200ms, jitter: 50ms}}
 //
 // A step has the fields of a [Step], so that the schedule.json of a run is a plan, too. A step with
-// on: waits for this event in any node (become_leader, config, …), starting at the time at and for
-// at most within. Without a target it affects the node of the event, which is the target "event".
-// A step with during: waits for a window instead, and its default target is "subject".
+// the key "on" waits for the named event, such as become_leader, in any node. The wait begins at
+// the time "at", and lasts for at most "within". The default target of such a step is "event": the
+// node in which the event happened. A step with the key "during" waits for a window instead, and
+// its default target is "subject".
 //
-// The default target is the first target of the fault. Steps may overlap. keep_majority: true, for
-// the file or for a step, skips faults that would leave no healthy quorum.
+// For other steps, the default target is the first target of the fault. Steps may overlap.
+// keep_majority: true, for the file or for a step, skips faults that would leave no healthy quorum.
 type planFile struct {
 	// KeepMajority is the default for all steps.
 	KeepMajority bool            `json:"keep_majority"`
@@ -65,8 +66,8 @@ func ReadPlan(r io.Reader, limit time.Duration, n int, system sut.System) (Sched
 	return Catalog{}.ReadPlan(r, limit, n, system)
 }
 
-// ReadPlanFile reads a schedule from a YAML file, for a run with the time limit limit on n voters
-// of a system. system is nil if it is not known yet. Errors name the line and the valid values.
+// ReadPlanFile reads a schedule from a YAML file, for a run with the given time limit and n voters.
+// system is nil if it is not known yet. Errors name the line and the valid values.
 func (c Catalog) ReadPlanFile(
 	path string, limit time.Duration, n int, system sut.System,
 ) (Schedule, error) {
@@ -147,7 +148,8 @@ func (s *Step) validateAndFill(
 	if err != nil {
 		return v.At("fault").Wrong(err)
 	}
-	if s.Fault = name; params != nil {
+	s.Fault = name
+	if params != nil {
 		maps.Copy(params, s.Params)
 		s.Params = params
 	}

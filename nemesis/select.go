@@ -25,8 +25,8 @@ func Suits(f Fault, s sut.System) error {
 	if def.missingFeature != nil {
 		missing = def.missingFeature(s)
 	}
-	has := capability.Of(s)
-	if missing == "" && has.Leaderless &&
+	caps := capability.Of(s)
+	if missing == "" && caps.Leaderless &&
 		(def.reactive || !slices.ContainsFunc(f.Targets(), needsNoLeader)) {
 		missing = string(sut.FeatureLeader)
 	}
@@ -37,7 +37,7 @@ func Suits(f Fault, s sut.System) error {
 	if why := whyUnobservable(s, event); forEvent && why != "" {
 		return fmt.Errorf("the fault %s needs the event %s; %s", f.Name(), event, why)
 	}
-	if keys := has.KeysFor(sut.Feature(feature)); keys != "" {
+	if keys := caps.KeysFor(sut.Feature(feature)); keys != "" {
 		return fmt.Errorf("the fault %s needs %s; to support that, the system file of %s needs %s",
 			f.Name(), missing, s.Name(), keys)
 	}
@@ -45,8 +45,8 @@ func Suits(f Fault, s sut.System) error {
 }
 
 // IsTentative reports whether only a run can show if f works with s. Such a fault should be used
-// only on request: if it is always skipped, the verdict is unknown. On a running cluster, faults
-// that may do more than the user expects are tentative too.
+// only on request: if it is always skipped, the verdict is unknown. On a cluster that raftcheck
+// attaches to, faults that may do more than the user expects are tentative too.
 func IsTentative(f Fault, s sut.System) bool {
 	def, attached := definitionOf(f), attachspec.Of(s) != nil
 	return def.tentative != nil && def.tentative(s) || def.commands.onlyNamed && attached

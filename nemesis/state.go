@@ -41,7 +41,8 @@ type faultState struct {
 	secondProcess bool
 	// repeated is set for the whole duration of a repeated fault, even between two injections.
 	repeated bool
-	// declaredHarms is what custom faults may do to the node. The faults apply these harms themselves.
+	// declaredHarms is what custom faults and armed failpoints may do to the node. These faults cause
+	// the harms themselves, without a [mechanism].
 	declaredHarms history.Harms
 }
 
@@ -60,26 +61,26 @@ func sameState(nodes []sut.NodeID, state faultState) faultStates {
 	return all
 }
 
-// plus combines s with the state o of a fault that began later. This is the only place that decides
-// what happens when faults overlap.
-func (s faultState) plus(o faultState) faultState {
-	if severity(o.process) > severity(s.process) {
-		s.process = o.process
+// plus combines s with the state of a later fault. This is the only place that decides what happens
+// when faults overlap.
+func (s faultState) plus(later faultState) faultState {
+	if severity(later.process) > severity(s.process) {
+		s.process = later.process
 	}
-	s.cutFrom, s.cutDataFrom = union(s.cutFrom, o.cutFrom), union(s.cutDataFrom, o.cutDataFrom)
-	s.links = merge(s.links, o.links, worseLink)
-	s.messages = merge(s.messages, o.messages, worseMessages)
-	s.seed = cmp.Or(o.seed, s.seed)
-	s.wall, s.monotonic = cmp.Or(o.wall, s.wall), cmp.Or(o.monotonic, s.monotonic)
-	s.limits.CPU = tighter(s.limits.CPU, o.limits.CPU)
-	s.limits.Memory = tighter(s.limits.Memory, o.limits.Memory)
-	s.disk = worseDisk(s.disk, o.disk)
-	s.noClients = s.noClients || o.noClients
-	s.damaged = s.damaged || o.damaged
-	s.addressChanged = s.addressChanged || o.addressChanged
-	s.secondProcess = s.secondProcess || o.secondProcess
-	s.repeated = s.repeated || o.repeated
-	s.declaredHarms |= o.declaredHarms
+	s.cutFrom, s.cutDataFrom = union(s.cutFrom, later.cutFrom), union(s.cutDataFrom, later.cutDataFrom)
+	s.links = merge(s.links, later.links, worseLink)
+	s.messages = merge(s.messages, later.messages, worseMessages)
+	s.seed = cmp.Or(later.seed, s.seed)
+	s.wall, s.monotonic = cmp.Or(later.wall, s.wall), cmp.Or(later.monotonic, s.monotonic)
+	s.limits.CPU = tighter(s.limits.CPU, later.limits.CPU)
+	s.limits.Memory = tighter(s.limits.Memory, later.limits.Memory)
+	s.disk = worseDisk(s.disk, later.disk)
+	s.noClients = s.noClients || later.noClients
+	s.damaged = s.damaged || later.damaged
+	s.addressChanged = s.addressChanged || later.addressChanged
+	s.secondProcess = s.secondProcess || later.secondProcess
+	s.repeated = s.repeated || later.repeated
+	s.declaredHarms |= later.declaredHarms
 	return s
 }
 
@@ -158,10 +159,10 @@ func (s faultState) isUnreliable() bool {
 		s.hasDiskFault() || s.repeated || s.declaredHarms != 0
 }
 
-// faultTable records the faults in effect: the state in which each part of each step puts each
+// activeFaults records the faults in effect: the state in which each part of each step puts each
 // node. It only keeps the records; [Env.apply] changes the nodes. Its methods may be called
 // concurrently.
-type faultTable struct {
+type activeFaults struct {
 	mu         sync.Mutex
 	entries    []faultEntry        // in the order in which they began, guarded by mu
 	recordings map[int]faultStates // by step, guarded by mu; see startRecording
@@ -181,39 +182,40 @@ type lockKey struct {
 }
 
 // lock keeps other goroutines from applying the same mechanism to the same node.
-func (l *faultTable) lock(key lockKey) (unlock func()) {
-	mu, _ := l.locks.LoadOrStore(key, &longMutex{})
+func (a *activeFaults) lock(key lockKey) (unlock func()) {
+	mu, _ := a.locks.LoadOrStore(key, &longMutex{})
 	mu.(*longMutex).Lock()
 	return mu.(*longMutex).Unlock
 }
 
 // set replaces the entry of a part of a fault, and returns the old entry. nil removes the entry.
-func (l *faultTable) set(part partID, states faultStates) (old faultStates) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	at := slices.IndexFunc(l.entries, func(e faultEntry) bool { return e.part == part })
+func (a *activeFaults) set(part partID, states faultStates) (old faultStates) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	i := slices.IndexFunc(a.entries, func(e faultEntry) bool { return e.part == part })
 	switch {
-	case at < 0 && states != nil:
-		l.entries = append(l.entries, faultEntry{part, states})
-	case at >= 0:
-		old = l.entries[at].states
-		if l.entries[at].states = states; states == nil {
-			l.entries = slices.Delete(l.entries, at, at+1)
+	case i < 0 && states != nil:
+		a.entries = append(a.entries, faultEntry{part, states})
+	case i >= 0:
+		old = a.entries[i].states
+		a.entries[i].states = states
+		if states == nil {
+			a.entries = slices.Delete(a.entries, i, i+1)
 		}
 	}
 	for id, state := range states {
-		if l.recordings[part.step] != nil {
-			l.recordings[part.step][id] = l.recordings[part.step][id].plus(state)
+		if a.recordings[part.step] != nil {
+			a.recordings[part.step][id] = a.recordings[part.step][id].plus(state)
 		}
 	}
 	return old
 }
 
 // stateOf returns the combined state of all faults on a node.
-func (l *faultTable) stateOf(id sut.NodeID) (sum faultState) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	for _, e := range l.entries {
+func (a *activeFaults) stateOf(id sut.NodeID) (sum faultState) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	for _, e := range a.entries {
 		sum = sum.plus(e.states[id])
 	}
 	return sum
@@ -221,23 +223,23 @@ func (l *faultTable) stateOf(id sut.NodeID) (sum faultState) {
 
 // startRecording starts to accumulate every state that a step sets, including states that it
 // removes again.
-func (l *faultTable) startRecording(step int) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	if l.recordings == nil {
-		l.recordings = map[int]faultStates{}
+func (a *activeFaults) startRecording(step int) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	if a.recordings == nil {
+		a.recordings = map[int]faultStates{}
 	}
-	l.recordings[step] = faultStates{}
+	a.recordings[step] = faultStates{}
 }
 
 // stopRecording returns the current states of a step, and the sum of all states that it has set
-// since [faultTable.startRecording].
-func (l *faultTable) stopRecording(step int) (now, past faultStates) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	now, past = faultStates{}, l.recordings[step]
-	delete(l.recordings, step)
-	for _, e := range l.entries {
+// since [activeFaults.startRecording].
+func (a *activeFaults) stopRecording(step int) (now, past faultStates) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	now, past = faultStates{}, a.recordings[step]
+	delete(a.recordings, step)
+	for _, e := range a.entries {
 		for id, state := range e.states {
 			if e.part.step == step {
 				now[id] = now[id].plus(state)

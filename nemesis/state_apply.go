@@ -61,9 +61,10 @@ func mechanisms() []mechanism {
 	}
 }
 
-// apply sets the entry of part in the fault table to states; nil heals the part. Then it brings the
-// affected nodes into the state that the whole table describes, through each mechanism that the old
-// or the new entry uses. If healing fails, the old entry stays in the table.
+// apply records in [activeFaults] that part puts its nodes in the given states; nil heals the part.
+// Then it brings each affected node into the combined state of all active faults. It calls only the
+// mechanisms that the old or the new states of part use. If healing fails, the old states stay
+// recorded.
 func (e *Env) apply(ctx context.Context, part partID, states faultStates) error {
 	old := e.faults.set(part, states)
 	err := inParallel(union(old.nodes(), states.nodes()), func(id sut.NodeID) error {
@@ -99,8 +100,8 @@ func (e *Env) applyAndVerify(
 	}
 	var verifiers []verifier
 	for _, m := range mechanisms() {
-		has := func(id sut.NodeID) bool { return m.usedBy(states[id]) }
-		if m.watch == nil || !slices.ContainsFunc(states.nodes(), has) {
+		usesMechanism := func(id sut.NodeID) bool { return m.usedBy(states[id]) }
+		if m.watch == nil || !slices.ContainsFunc(states.nodes(), usesMechanism) {
 			continue
 		}
 		verify, err := m.watch(ctx, e, states)
@@ -116,9 +117,9 @@ func (e *Env) applyAndVerify(
 		if err != nil {
 			break
 		}
-		var seen map[string]any
-		seen, err = verify(ctx)
-		maps.Copy(evidence, seen)
+		var newEvidence map[string]any
+		newEvidence, err = verify(ctx)
+		maps.Copy(evidence, newEvidence)
 	}
 	if err = asSkip(err); Skipped(err) && e.apply(ctx, step.partID(), nil) == nil {
 		return eff, err

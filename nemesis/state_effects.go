@@ -69,7 +69,8 @@ func (s faultStates) pureDelay() (longest time.Duration) {
 			longest = max(longest, l.Delay+l.Jitter)
 		}
 		longest = max(longest, rest.disk.SyncDelay)
-		if rest.links, rest.seed, rest.disk.SyncDelay = nil, 0, 0; !reflect.ValueOf(rest).IsZero() {
+		rest.links, rest.seed, rest.disk.SyncDelay = nil, 0, 0
+		if !reflect.ValueOf(rest).IsZero() {
 			return 0
 		}
 	}

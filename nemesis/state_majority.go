@@ -25,9 +25,9 @@ func (e *Env) checkMajority(step Step, states faultStates) error {
 	return nil
 }
 
-// awaitMajority is like [Env.checkMajority], but also waits until that majority responds: a node
-// may still be starting or rejoining after an earlier fault. Only one step waits at a time, or they
-// would all begin at once when that node responds.
+// awaitMajority is like [Env.checkMajority], but also waits until the remaining majority responds,
+// since a node may still be starting or rejoining after an earlier fault. Only one step may wait at
+// a time. Otherwise all waiting steps would begin together as soon as the node responds.
 func (e *Env) awaitMajority(ctx context.Context, step Step, states faultStates) error {
 	if !step.KeepMajority {
 		return nil
@@ -36,9 +36,9 @@ func (e *Env) awaitMajority(ctx context.Context, step Step, states faultStates) 
 	ok := decided()
 	if !ok && e.awaitingMajority.TryLock() {
 		defer e.awaitingMajority.Unlock()
-		waiting, cancel := e.waits.begin(ctx, e.Pace.Extend(readyTimeout), "a quorum to respond")
+		waitCtx, cancel := e.waits.begin(ctx, e.Pace.Extend(readyTimeout), "a quorum to respond")
 		defer cancel()
-		ok = poll(waiting, decided) == nil
+		ok = poll(waitCtx, decided) == nil
 	}
 	if !ok {
 		return Skip("the plan requires a healthy quorum, and too few other nodes respond")
@@ -47,12 +47,12 @@ func (e *Env) awaitMajority(ctx context.Context, step Step, states faultStates) 
 }
 
 // majorityResponds is like [Env.majorityWith], but counts only the nodes that report their status.
-func (e *Env) majorityResponds(ctx context.Context, more faultStates) bool {
+func (e *Env) majorityResponds(ctx context.Context, extraStates faultStates) bool {
 	ids := e.activeNodes()
 	responses, silent := e.queryStatuses(ctx, ids), ids
 	for range ids {
 		st := <-responses
-		if silent = without(silent, []sut.NodeID{st.ID}); e.majorityWith(more, silent...) {
+		if silent = without(silent, []sut.NodeID{st.ID}); e.majorityWith(extraStates, silent...) {
 			return true
 		}
 	}
@@ -65,13 +65,13 @@ func (e *Env) majorityResponds(ctx context.Context, more faultStates) bool {
 // must work, too.
 func (e *Env) majorityWorks() bool { return e.majorityWith(nil) }
 
-// majorityWith is majorityWorks with more added to the fault table. A node that is slow or has a
-// wrong clock counts as down, and a link that is slow or loses packets as cut: Raft guarantees
-// nothing for them. The silent nodes count as down too.
-func (e *Env) majorityWith(more faultStates, silent ...sut.NodeID) bool {
+// majorityWith reports what [Env.majorityWorks] would report if extraStates were added to the
+// active faults. A node that is slow or has a wrong clock counts as down, and a link that is slow
+// or loses packets as cut: Raft guarantees nothing for them. The silent nodes count as down too.
+func (e *Env) majorityWith(extraStates faultStates, silent ...sut.NodeID) bool {
 	down, cut := map[sut.NodeID]bool{}, map[link]bool{}
 	for _, id := range e.allIDs() {
-		state := e.faults.stateOf(id).plus(more[id])
+		state := e.faults.stateOf(id).plus(extraStates[id])
 		if state.noClients || state.addressChanged || state.declaredHarms.Any(mayCutClients) {
 			return false // clients may need this node
 		}

@@ -10,7 +10,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/sut"
 )
 
-func TestFaultTableAddsOverlappingFaults(t *testing.T) {
+func TestActiveFaultsAddsOverlappingFaults(t *testing.T) {
 	early, late := &cluster.Skew{Rate: 2}, &cluster.Skew{Offset: time.Hour}
 	to := func(l cluster.Link) map[sut.NodeID]cluster.Link {
 		return map[sut.NodeID]cluster.Link{"n2": l}
@@ -42,7 +42,7 @@ func TestFaultTableAddsOverlappingFaults(t *testing.T) {
 			faultState{disk: cluster.DiskFaults{Full: true, SyncDelay: 5}}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			var l faultTable
+			var l activeFaults
 			l.set(partID{step: 1}, faultStates{"n1": c.first})
 			l.set(partID{step: 2}, faultStates{"n1": c.second})
 			both := cmp.AllowUnexported(faultState{})

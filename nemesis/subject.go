@@ -31,44 +31,44 @@ type subjectTracker struct {
 	lastHit []sut.NodeID
 }
 
-func (f *subjectTracker) recordHit(ids []sut.NodeID) {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	f.lastHit = ids
+func (t *subjectTracker) recordHit(ids []sut.NodeID) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.lastHit = ids
 }
 
 // chooseLastHit chooses the subject among the members that the latest harmful fault hit, or else
 // among all members. It needs no leader.
-func (f *subjectTracker) chooseLastHit(members []sut.NodeID, rng *rand.Rand) {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	if lastHit := without(members, without(members, f.lastHit)); len(lastHit) > 0 {
+func (t *subjectTracker) chooseLastHit(members []sut.NodeID, rng *rand.Rand) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if lastHit := without(members, without(members, t.lastHit)); len(lastHit) > 0 {
 		members = lastHit
 	}
-	f.id = members[rng.IntN(len(members))]
+	t.id = members[rng.IntN(len(members))]
 }
 
-func (f *subjectTracker) set(id sut.NodeID) {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	f.id = id
+func (t *subjectTracker) set(id sut.NodeID) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.id = id
 }
 
 // update makes the first node of hit the subject, if step belongs to a scenario and targets the
 // leader, a follower or the subject. Pinned targets such as "leader=n3" count too. A step that
 // waits for a window does not change the subject here.
-func (f *subjectTracker) update(step Step, hit []sut.NodeID) {
+func (t *subjectTracker) update(step Step, hit []sut.NodeID) {
 	role, _, _ := strings.Cut(string(step.Target), "=")
 	if step.Scenario != "" && step.During == "" && len(hit) > 0 &&
 		slices.Contains([]Target{Leader, Follower, subject}, Target(role)) {
-		f.set(hit[0])
+		t.set(hit[0])
 	}
 }
 
-func (f *subjectTracker) get() sut.NodeID {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	return f.id
+func (t *subjectTracker) get() sut.NodeID {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return t.id
 }
 
 // subject returns the node with the role [subject].

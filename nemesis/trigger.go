@@ -50,19 +50,19 @@ func (t trigger) fire(ctx context.Context, env *Env, step Step, inject injector)
 	if !met && !t.evenIfMissed {
 		return t.resultOfMiss(env, awaitCause)
 	}
-	hit, err := t.injectNow(ctx, env, step, inject)
+	reaction, err := t.injectNow(ctx, env, step, inject)
 	if awaitCause == nil {
-		return hit, err
+		return reaction, err
 	}
 	cause, causeErr := awaitCause()
-	both := combineEffects(cause, hit)
+	both := combineEffects(cause, reaction)
 	switch {
 	case err != nil:
 		return both, fmt.Errorf("inject a fault after %s: %w", t.name, err)
 	case causeErr != nil && !t.provokeMayFail:
 		return both, causeErr
 	}
-	both.Evidence = map[string]any{"provoked": cause.Evidence, "reaction": hit.Evidence}
+	both.Evidence = map[string]any{"provoked": cause.Evidence, "reaction": reaction.Evidence}
 	return both, nil
 }
 
@@ -72,11 +72,11 @@ func (t trigger) fire(ctx context.Context, env *Env, step Step, inject injector)
 func (t trigger) wait(ctx context.Context, env *Env) (met bool, awaitCause func() (Effect, error)) {
 	limit, what := env.scaleTimeout(t.timeout), t.name+", which triggers a fault"
 	if t.provoke == nil {
-		waiting, cancel := env.waits.begin(ctx, limit, what)
+		waitCtx, cancel := env.waits.begin(ctx, limit, what)
 		defer cancel()
-		return t.condition.await(waiting), nil
+		return t.condition.await(waitCtx), nil
 	}
-	waiting, giveUp := context.WithCancel(ctx)
+	waitCtx, giveUp := context.WithCancel(ctx)
 	defer giveUp()
 	var provoking sync.WaitGroup
 	var cause Effect
@@ -84,12 +84,12 @@ func (t trigger) wait(ctx context.Context, env *Env) (met bool, awaitCause func(
 	provoking.Go(func() {
 		defer giveUp()
 		if cause, err = t.provoke(); !Skipped(err) {
-			limited, cancel := env.waits.begin(waiting, limit, what)
+			timeoutCtx, cancel := env.waits.begin(waitCtx, limit, what)
 			defer cancel()
-			<-limited.Done()
+			<-timeoutCtx.Done()
 		}
 	})
-	return t.condition.await(waiting), func() (Effect, error) {
+	return t.condition.await(waitCtx), func() (Effect, error) {
 		provoking.Wait()
 		return cause, err
 	}

@@ -20,21 +20,21 @@ func (n *Nemesis) Activity() (text string, planned bool) {
 		return text, false
 	}
 	a := &n.agenda
-	if p := a.blocked.step; p != nil {
-		return timing.Waiting(a.blocked.limit, a.blocked.condition+" before "+n.action(p)), false
+	if s := a.blocked.step; s != nil {
+		return timing.Waiting(a.blocked.limit, a.blocked.condition+" before "+n.action(s)), false
 	}
-	if p := a.upcoming; p != nil {
-		return timing.Waiting(a.timeOf(p)-a.lastAction, "the planned time of "+n.action(p)), true
+	if s := a.upcoming; s != nil {
+		return timing.Waiting(a.timeOf(s)-a.lastAction, "the planned time of "+n.action(s)), true
 	}
 	return timing.Working, true
 }
 
-// action describes the next action of p, such as "healing kill on n1".
-func (n *Nemesis) action(p *stepState) string {
-	if p.healNext {
-		return "healing " + n.describe(p.step.ID)
+// action describes the next action of s, such as "healing kill on n1".
+func (n *Nemesis) action(s *stepState) string {
+	if s.healNext {
+		return "healing " + n.describe(s.step.ID)
 	}
-	return "injecting " + n.describe(p.step.ID)
+	return "injecting " + n.describe(s.step.ID)
 }
 
 // describe names the fault of a step and its nodes, or its target until the nodes are known.

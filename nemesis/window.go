@@ -47,7 +47,8 @@ const (
 	// probeInterval is the pause between two probes.
 	probeInterval = 10 * time.Millisecond
 	// A fault counts as inside a window if it is active within windowSlack of the last probe that saw
-	// the window open. A later probe cannot ask a node that was killed.
+	// the window open. The slack is needed because the fault may kill the node, so that no later probe
+	// can confirm the window.
 	windowSlack = 50 * time.Millisecond
 )
 
@@ -55,24 +56,24 @@ const (
 type probeResults struct {
 	mu sync.Mutex // guards the fields below
 	// firstOpen and lastOpen are the start times of the first and the last probe that saw the window
-	// open. closed is the start time of the probe that saw it closed. Each is zero if there was no
+	// open. closedAt is the start time of the probe that saw it closed. Each is zero if there was no
 	// such probe.
-	firstOpen, lastOpen, closed time.Time
-	node                        sut.NodeID // in which the window was seen open
+	firstOpen, lastOpen, closedAt time.Time
+	node                          sut.NodeID // in which the window was seen open
 }
 
-// probeUntilClosed probes a window until it closes or ctx ends. It calls due to signal that the
-// fault should be injected: once the window has been open for lag, and at the latest on return. due
+// probeUntilClosed probes a window until it closes or ctx ends. It calls markDue when the fault
+// should be injected: once the window has been open for lag, and at the latest on return. markDue
 // may be called several times.
-func (s *probeResults) probeUntilClosed(
-	ctx context.Context, runProbe probe, lag time.Duration, due func(),
+func (r *probeResults) probeUntilClosed(
+	ctx context.Context, runProbe probe, lag time.Duration, markDue func(),
 ) {
-	defer due()
+	defer markDue()
 	for ctx.Err() == nil {
 		probedAt := time.Now()
 		state, node := runProbe(ctx)
-		if s.add(state, node, probedAt) >= lag {
-			due()
+		if r.add(state, node, probedAt) >= lag {
+			markDue()
 		}
 		if state == windowClosed {
 			return
@@ -83,28 +84,28 @@ func (s *probeResults) probeUntilClosed(
 
 // add records the result of a probe. It returns for how long the window has been open, or a
 // negative time if the probe did not see it open.
-func (s *probeResults) add(state windowState, node sut.NodeID, probedAt time.Time) time.Duration {
-	s.mu.Lock()
-	defer s.mu.Unlock()
+func (r *probeResults) add(state windowState, node sut.NodeID, probedAt time.Time) time.Duration {
+	r.mu.Lock()
+	defer r.mu.Unlock()
 	switch state {
 	case windowOpen:
-		if s.firstOpen.IsZero() {
-			s.firstOpen = probedAt
+		if r.firstOpen.IsZero() {
+			r.firstOpen = probedAt
 		}
-		s.lastOpen, s.node = probedAt, node
-		return probedAt.Sub(s.firstOpen)
+		r.lastOpen, r.node = probedAt, node
+		return probedAt.Sub(r.firstOpen)
 	case windowClosed:
-		s.closed = probedAt
+		r.closedAt = probedAt
 	case windowUnseen:
 	}
 	return -1
 }
 
 // openNode returns the node in which the window was seen open, or "".
-func (s *probeResults) openNode() sut.NodeID {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return s.node
+func (r *probeResults) openNode() sut.NodeID {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.node
 }
 
 // windowEvidence is the evidence of a step that waited for a window.
@@ -120,22 +121,22 @@ type windowEvidence struct {
 }
 
 // evidenceFor returns the evidence for a fault that began and became active at the given times.
-func (s *probeResults) evidenceFor(began, inForce time.Time, slack time.Duration) windowEvidence {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if s.firstOpen.IsZero() || s.firstOpen.After(began) {
+func (r *probeResults) evidenceFor(began, activeAt time.Time, slack time.Duration) windowEvidence {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.firstOpen.IsZero() || r.firstOpen.After(began) {
 		return windowEvidence{Missed: "the window was never observed to be open"}
 	}
-	age := max(inForce.Sub(s.lastOpen), 0)
-	seen := windowEvidence{Node: s.node, SeenOpen: new(age.Microseconds())}
+	age := max(activeAt.Sub(r.lastOpen), 0)
+	evidence := windowEvidence{Node: r.node, SeenOpen: new(age.Microseconds())}
 	switch {
-	case !s.closed.IsZero() && s.closed.Before(inForce):
-		seen.Missed = "the window closed before the fault was active"
+	case !r.closedAt.IsZero() && r.closedAt.Before(activeAt):
+		evidence.Missed = "the window closed before the fault was active"
 	case age > slack:
-		seen.Missed = fmt.Sprintf("the window was last seen open more than %v before the fault",
+		evidence.Missed = fmt.Sprintf("the window was last seen open more than %v before the fault",
 			slack.Round(time.Millisecond))
 	}
-	return seen
+	return evidence
 }
 
 // injectDuring waits until the window of step is open, and then calls inject. If the window closes
@@ -146,9 +147,9 @@ func (e *Env) injectDuring(ctx context.Context, t task, inject injector) (Effect
 	defer e.endedWindowWaits.Store(step.ID, true)
 	var watching sync.WaitGroup
 	defer watching.Wait()
-	watch, stop := context.WithCancel(ctx)
+	watchCtx, stop := context.WithCancel(ctx)
 	defer stop()
-	runProbe, err := w.watch(watch, e, e.subjects.get())
+	runProbe, err := w.watch(watchCtx, e, e.subjects.get())
 	if err != nil {
 		return Effect{}, err
 	}
@@ -156,12 +157,12 @@ func (e *Env) injectDuring(ctx context.Context, t task, inject injector) (Effect
 		// A third of the faults come as soon as the window opens.
 		return max(randomDuration(rng, -w.length/2, w.length), 0).Round(time.Millisecond)
 	})
-	ready, due := context.WithCancel(watch)
-	defer due()
-	m := &windowCondition{env: e, due: ready.Done(), activeOnRequest: t.fault.changesMembers,
+	dueCtx, markDue := context.WithCancel(watchCtx)
+	defer markDue()
+	c := &windowCondition{env: e, due: dueCtx.Done(), activeOnRequest: t.fault.changesMembers,
 		findLeader: func() sut.NodeID { return e.currentLeader(ctx) }}
-	watching.Go(func() { m.probes.probeUntilClosed(watch, runProbe, lag, due) })
-	during := trigger{name: windowDisplayName(w.name), condition: m, timeout: step.Within,
+	watching.Go(func() { c.probes.probeUntilClosed(watchCtx, runProbe, lag, markDue) })
+	during := trigger{name: windowDisplayName(w.name), condition: c, timeout: step.Within,
 		evenIfMissed: true}
 	return during.fire(ctx, e, step, inject)
 }
@@ -177,19 +178,19 @@ type windowCondition struct {
 	activeOnRequest bool
 }
 
-func (m *windowCondition) await(ctx context.Context) bool {
-	m.leader = m.findLeader() // there is no time to ask once the window is open
+func (c *windowCondition) await(ctx context.Context) bool {
+	c.leader = c.findLeader() // there is no time to ask once the window is open
 	select {
-	case <-m.due:
+	case <-c.due:
 	case <-ctx.Done():
 	}
-	return m.probes.openNode() != ""
+	return c.probes.openNode() != ""
 }
 
 // target implements [condition]. It also makes the node of the open window the scenario's
 // [subject], and marks the wait as ended, which unblocks later steps of the scenario.
-func (m *windowCondition) target(step Step) (Target, error) {
-	e, open, leader := m.env, m.probes.openNode(), m.leader
+func (c *windowCondition) target(step Step) (Target, error) {
+	e, open, leader := c.env, c.probes.openNode(), c.leader
 	defer e.endedWindowWaits.Store(step.ID, true)
 	if open != "" {
 		e.subjects.set(open)
@@ -209,14 +210,14 @@ func (m *windowCondition) target(step Step) (Target, error) {
 	return step.Target, nil
 }
 
-func (m *windowCondition) evidence(began time.Time, eff Effect) any {
-	inForce := eff.InForce
-	if m.activeOnRequest {
-		inForce = began
-	} else if inForce.IsZero() {
-		inForce = time.Now()
+func (c *windowCondition) evidence(began time.Time, eff Effect) any {
+	activeAt := eff.InForce
+	if c.activeOnRequest {
+		activeAt = began
+	} else if activeAt.IsZero() {
+		activeAt = time.Now()
 	}
-	evidence := m.probes.evidenceFor(began, inForce, windowSlack)
+	evidence := c.probes.evidenceFor(began, activeAt, windowSlack)
 	evidence.Fault = eff.Evidence
 	return evidence
 }

@@ -62,9 +62,9 @@ func windowDisplayName(name string) string {
 
 // windowStoredName converts any name of a window to its stored name.
 func windowStoredName(name string) string {
-	for saved, names := range scenarioNames {
+	for stored, names := range scenarioNames {
 		if slices.Contains(names, name) {
-			return saved
+			return stored
 		}
 	}
 	return name
@@ -102,7 +102,7 @@ func (e *Env) statuses(ctx context.Context, ids []sut.NodeID) map[sut.NodeID]sut
 }
 
 // highestApplied returns the highest index that a member has applied. It does not ask the nodes in
-// except: a node that is starting may hold a request until its window has closed.
+// except: a node that is starting may respond so late that the caller would miss the window.
 func (e *Env) highestApplied(ctx context.Context, except ...sut.NodeID) (index uint64) {
 	for _, st := range e.statuses(ctx, without(e.voters(), except)) {
 		index = max(index, st.Applied)
@@ -122,7 +122,8 @@ func watchCatchUp(ctx context.Context, e *Env, id sut.NodeID) (probe, error) {
 	goal, rejoined := e.highestApplied(ctx, id), false
 	return func(ctx context.Context) (windowState, sut.NodeID) {
 		st, ok := e.status(ctx, id)
-		if rejoined = rejoined || ok && st.Leader != "" && !e.isCutOff(id); !rejoined || !ok {
+		rejoined = rejoined || ok && st.Leader != "" && !e.isCutOff(id)
+		if !rejoined || !ok {
 			return windowUnseen, id
 		}
 		return openIf(st.Applied < goal), id
@@ -151,7 +152,8 @@ func watchSnapshot(ctx context.Context, e *Env, id sut.NodeID) (probe, error) {
 		defer markSent()
 		for ctx.Err() == nil {
 			if ev, ok := events(ctx); ok && (ev.Node == id || ev.Name == raftevent.SnapshotSent) {
-				if installed.Store(ev.Name == "snapshot"); !installed.Load() {
+				installed.Store(ev.Name == "snapshot")
+				if !installed.Load() {
 					markSent()
 				}
 			}
@@ -168,9 +170,9 @@ func watchSnapshot(ctx context.Context, e *Env, id sut.NodeID) (probe, error) {
 		case !logsInstall || installed.Load() || e.faults.stateOf(id).process != "" || e.isCutOff(id):
 			return catchUp(ctx)
 		}
-		brief, cancel := context.WithTimeout(ctx, probeInterval)
+		probeCtx, cancel := context.WithTimeout(ctx, probeInterval)
 		defer cancel()
-		state, _ := catchUp(brief)
+		state, _ := catchUp(probeCtx)
 		return openIf(state != windowClosed), id
 	}, err
 }
@@ -263,10 +265,11 @@ func watchRecovery(_ context.Context, e *Env, id sut.NodeID) (probe, error) {
 // kind is in flight for the node.
 func watchRequest(kind string) func(context.Context, *Env, sut.NodeID) (probe, error) {
 	return func(_ context.Context, e *Env, id sut.NodeID) (probe, error) {
-		seen := false // until the window opens, windowClosed stems from an earlier request
+		hasOpened := false // until the window opens, windowClosed stems from an earlier request
 		return func(context.Context) (windowState, sut.NodeID) {
 			state := e.activity.stateOf(request{kind, id})
-			if seen = seen || state == windowOpen; !seen {
+			hasOpened = hasOpened || state == windowOpen
+			if !hasOpened {
 				return windowUnseen, id
 			}
 			return state, id
@@ -288,26 +291,26 @@ const (
 
 // activity records the restarts and requests of the nemesis, so that probes can see them.
 type activity struct {
-	mu       sync.Mutex // guards the fields below
-	started  map[sut.NodeID]time.Time
-	requests map[request]windowState
+	mu        sync.Mutex // guards the fields below
+	startedAt map[sut.NodeID]time.Time
+	requests  map[request]windowState
 }
 
 // recordRestart records that the process of a node was started again.
 func (a *activity) recordRestart(id sut.NodeID) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	if a.started == nil {
-		a.started = map[sut.NodeID]time.Time{}
+	if a.startedAt == nil {
+		a.startedAt = map[sut.NodeID]time.Time{}
 	}
-	a.started[id] = time.Now()
+	a.startedAt[id] = time.Now()
 }
 
 // startOf returns when a node was last started again; zero if it never was.
 func (a *activity) startOf(id sut.NodeID) time.Time {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	return a.started[id]
+	return a.startedAt[id]
 }
 
 // send calls do, which makes the request r. The window of r is open meanwhile, and closed after a

@@ -93,12 +93,12 @@ func (d *disks) loadState(r *crashfs.Recorder, source crashstate.Source) (any, e
 		loaded.Outside = d.outside.changedAfter(loaded.State.At)
 	}
 	for err == nil && loaded.Found && source == crashstate.Next && isOfThisRun {
-		changed, skipped := d.outside.changedAfter(loaded.State.First().At), loaded.Skipped
-		if changed == "" {
+		changedPath, skipped := d.outside.changedAfter(loaded.State.First().At), loaded.Skipped
+		if changedPath == "" {
 			break
 		}
 		loaded, err = r.Load(source)
-		loaded.Skipped, loaded.Outside = skipped+1, changed
+		loaded.Skipped, loaded.Outside = skipped+1, changedPath
 	}
 	d.callsAtLoad.Store(int64(r.Calls()))
 	if syncfs := d.syncfs.Load(); len(loaded.State.Lost) > 0 && syncfs != nil {

@@ -155,7 +155,8 @@ func (d *disks) open(_ context.Context, args wire.DiskArgs) (any, error) {
 		return struct{}{}, nil
 	}
 	disk, err := crashfs.Open(args.Backing)
-	if d.disk = disk; err != nil {
+	d.disk = disk
+	if err != nil {
 		return nil, fmt.Errorf("open %s as a disk: %w", args.Backing, err)
 	}
 	d.addRecorder()

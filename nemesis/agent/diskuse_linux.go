@@ -75,7 +75,8 @@ func (w *diskWalk) addDir(dir string, inLogs bool) error {
 		} else if err != nil {
 			return err
 		}
-		if w.entries += len(batch); w.entries > maxEntries || time.Now().After(w.deadline) {
+		w.entries += len(batch)
+		if w.entries > maxEntries || time.Now().After(w.deadline) {
 			return errors.New("too many files")
 		}
 		for _, info := range batch {

@@ -144,18 +144,19 @@ func releaseLauncher(
 func (d *disks) unmount() error {
 	d.mountMu.Lock()
 	defer d.mountMu.Unlock()
-	at := d.mountedAt
-	if d.mountedAt = ""; at == "" {
+	mountPoint := d.mountedAt
+	d.mountedAt = ""
+	if mountPoint == "" {
 		return nil
 	}
 	err := thread.Discard(func() error {
 		if err := thread.Enter(d.processes.Launcher(), "mnt"); err != nil {
 			return err
 		}
-		return unix.Unmount(at, unix.MNT_DETACH)
+		return unix.Unmount(mountPoint, unix.MNT_DETACH)
 	})
 	if err != nil && !procfs.Gone(err) { // if the launcher has exited, the mount is gone too
-		return fmt.Errorf("unmount %s: %w", at, err)
+		return fmt.Errorf("unmount %s: %w", mountPoint, err)
 	}
 	return nil
 }

@@ -160,8 +160,8 @@ func (s *dataScan) addDir(dir string, info fs.FileInfo, inVolume bool) error {
 	return err
 }
 
-// isWritten reports whether a process has changed a file. Files that were copied into a container
-// have times in whole seconds.
+// isWritten reports whether a process has changed a file. It ignores a modification time in whole
+// seconds, which marks a file that was copied into the container.
 func (s *dataScan) isWritten(info fs.FileInfo) bool {
 	return info.ModTime().After(s.since) && info.ModTime().Nanosecond() != 0
 }
@@ -169,12 +169,12 @@ func (s *dataScan) isWritten(info fs.FileInfo) bool {
 // isScratch reports whether a file is not data. A text log is data once it is read, since it may be
 // a write-ahead log.
 func (s *dataScan) isScratch(name string, info fs.FileInfo) bool {
-	at := s.root + name
-	if target, err := os.Readlink(at); err == nil {
+	fullPath := s.root + name
+	if target, err := os.Readlink(fullPath); err == nil {
 		return logName.MatchString(target)
 	}
 	return !info.Mode().IsRegular() || scratchName.MatchString(name) ||
-		logName.MatchString(name) && !wasRead(at) && (path.Ext(name) == ".gz" || isText(at))
+		logName.MatchString(name) && !wasRead(fullPath) && (path.Ext(name) == ".gz" || isText(fullPath))
 }
 
 // wasRead reports whether a file is known to have been read since it was created.

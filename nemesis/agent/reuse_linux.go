@@ -52,9 +52,9 @@ func serveRuns(ctx context.Context, log *slog.Logger) error {
 func (p *reusedPod) serveRun(ctx context.Context, conn net.Conn, log *slog.Logger) {
 	d := &disks{processes: p.processes}
 	s := newServer(conn, log, append(familiesOf(d), p.family(d)))
-	requests, cancel := context.WithCancel(ctx)
+	requestCtx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	if err := s.serve(requests, cancelAtEnd{conn, cancel}); !errors.Is(err, unix.ECONNRESET) {
+	if err := s.serve(requestCtx, cancelAtEnd{conn, cancel}); !errors.Is(err, unix.ECONNRESET) {
 		p.undoErr = errors.Join(p.undoErr, err)
 	}
 	// The order matters. A killed process may be unable to exit until close has healed its disk, and

@@ -54,22 +54,22 @@ func (m *meter) usage(_ context.Context, raw json.RawMessage) (any, error) {
 	m.cpu.saveRoots()
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	now, err := m.sample()
+	current, err := m.sample()
 	if err != nil {
 		return nil, err
 	}
-	for key, s := range m.lastSample {
-		if _, lives := now[key]; !lives {
-			m.exitedCPU += s.cpu
+	for key, used := range m.lastSample {
+		if _, lives := current[key]; !lives {
+			m.exitedCPU += used.cpu
 		}
 	}
-	m.waited += longestWait(m.lastSample, now)
-	m.lastSample = now
+	m.waited += longestWait(m.lastSample, current)
+	m.lastSample = current
 	res := wire.UsageResult{CPU: m.exitedCPU, Waited: m.waited, Processors: runtime.NumCPU()}
-	for _, s := range now {
-		res.CPU += s.cpu
-		res.Memory += s.memory
-		res.Allocated += s.allocated
+	for _, used := range current {
+		res.CPU += used.cpu
+		res.Memory += used.memory
+		res.Allocated += used.allocated
 	}
 	if living, _ := m.disks.processes.Living(); len(living) > 0 { // sample has reported any error
 		res.Disk, res.Descriptors = m.diskUse(living[0].PID, args), countDescriptors(living)
@@ -90,7 +90,7 @@ func (m *meter) sample() (map[procfs.Key]processUsage, error) {
 	if err != nil {
 		return nil, err
 	}
-	now := map[procfs.Key]processUsage{}
+	current := map[procfs.Key]processUsage{}
 	for _, st := range all {
 		memory, allocated, err := memoryOf(fmt.Sprintf("/proc/%d/", st.PID))
 		if procfs.Gone(err) {
@@ -99,17 +99,17 @@ func (m *meter) sample() (map[procfs.Key]processUsage, error) {
 		if err != nil {
 			return nil, fmt.Errorf("read the memory of process %d: %w", st.PID, err)
 		}
-		now[st.Key()] = processUsage{st.CPU, cpuWaitByThread(st.PID), memory, allocated}
+		current[st.Key()] = processUsage{st.CPU, cpuWaitByThread(st.PID), memory, allocated}
 	}
-	return now, nil
+	return current, nil
 }
 
 // longestWait returns the longest time that any one thread waited for a CPU between two
 // measurements. The threads' times are not added up: they wait at the same time, while the node
 // makes progress in the threads that run.
-func longestWait(before, now map[procfs.Key]processUsage) (longest time.Duration) {
-	for key, s := range now {
-		for thread, waited := range s.waited {
+func longestWait(before, current map[procfs.Key]processUsage) (longest time.Duration) {
+	for key, used := range current {
+		for thread, waited := range used.waited {
 			longest = max(longest, waited-before[key].waited[thread])
 		}
 	}

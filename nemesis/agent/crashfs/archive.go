@@ -141,7 +141,8 @@ func (e *entry) readFrom(in io.Reader, size int64, kept *int64) error {
 		if data := trimZeros(buf[:n]); len(data) > 0 {
 			e.Parts, *kept = append(e.Parts, extent{e.Size, bytes.Clone(data)}), *kept+int64(len(data))
 		}
-		if e.Size += int64(n); *kept > maxCopied {
+		e.Size += int64(n)
+		if *kept > maxCopied {
 			return errTooLarge
 		}
 	}

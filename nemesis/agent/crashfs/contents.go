@@ -64,7 +64,8 @@ func (c contentCache) read(
 			if err != nil {
 				return nil, err
 			}
-			if data = trimZeros(data); len(data) > 0 {
+			data = trimZeros(data)
+			if len(data) > 0 {
 				keep(int64(len(data)))
 				f.parts = append(f.parts, extent{next.from, bytes.Clone(data)})
 			}

@@ -97,7 +97,8 @@ func (d *Disk) copyAtMost(limit int) ([]byte, error) {
 				return err
 			}
 			data := trimZeros(buf)
-			if copied += len(data); copied > limit {
+			copied += len(data)
+			if copied > limit {
 				return wire.Errorf(wire.Unable,
 					"the node's files are too large to copy: they have more than %d MiB of data", limit>>20)
 			}

@@ -290,11 +290,13 @@ func (d *Disk) afterCall(kind callKind) {
 			d.cutPower()
 		}
 	case c.begun:
-		if c.After--; c.After <= 0 {
+		c.After--
+		if c.After <= 0 {
 			d.cutPower()
 		}
 	case kind == nameChangeCall:
-		if c.begun = true; c.After == 0 {
+		c.begun = true
+		if c.After == 0 {
 			d.cutPower()
 		}
 	}
@@ -361,10 +363,11 @@ func isAllocated(f *os.File, from, to int64) bool {
 	return err == nil && hole >= to
 }
 
-// tearWrite writes data, the part of a torn write that reaches the disk, cuts the power, and waits.
+// tearWrite writes data, the part of a torn write that reaches the disk, cuts the power, and waits
+// for [Disk.Release]. The caller holds mu; tearWrite unlocks it.
 func (d *Disk) tearWrite(ino uint64, f *os.File, data []byte, offset int64) syscall.Errno {
 	n, err := f.WriteAt(data, offset)
-	// Everything written to the file before has reached the disk.
+	// Only this write is torn, so make its prefix and all earlier writes to the file durable.
 	err = errors.Join(err, d.undo.markSynced(ino, false))
 	d.cutPower()
 	if err == nil {

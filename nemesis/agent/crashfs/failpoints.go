@@ -54,19 +54,20 @@ func (d *Disk) Trap(want failpoint.Trap) failpoint.Hit {
 	fp := &d.failpoints
 	fp.mu.Lock()
 	defer fp.mu.Unlock()
-	at := slices.IndexFunc(fp.armed, func(t *armedFailpoint) bool { return t.ID == want.ID })
-	if at < 0 {
+	i := slices.IndexFunc(fp.armed, func(armed *armedFailpoint) bool { return armed.ID == want.ID })
+	if i < 0 {
 		if want.Action != "" {
 			fp.armed = append(fp.armed, newArmedFailpoint(want, fp.pastHits[want.Action]))
 		}
 		return failpoint.Hit{}
 	}
-	t := fp.armed[at]
-	if t.Point = want.Point; want.Action == "" {
-		close(t.disarmed)
-		fp.armed = slices.Delete(fp.armed, at, at+1)
+	armed := fp.armed[i]
+	armed.Point = want.Point
+	if want.Action == "" {
+		close(armed.disarmed)
+		fp.armed = slices.Delete(fp.armed, i, i+1)
 	}
-	return t.hit
+	return armed.hit
 }
 
 func newArmedFailpoint(want failpoint.Trap, pastHits []string) *armedFailpoint {
@@ -85,13 +86,13 @@ func newArmedFailpoint(want failpoint.Trap, pastHits []string) *armedFailpoint {
 // check is called before each call on a path with the given pattern. It blocks if an armed
 // failpoint says so. If it returns an error, the call must fail without any effect.
 func (fp *failpoints) check(ctx context.Context, call, pattern string) syscall.Errno {
-	switch t := fp.match(call, pattern); {
-	case t == nil:
+	switch armed := fp.match(call, pattern); {
+	case armed == nil:
 		return 0
-	case t.Action == failpoint.Fail:
-		return t.errno(call)
+	case armed.Action == failpoint.Fail:
+		return armed.errno(call)
 	default:
-		return blockCall(ctx, t.disarmed, nil)
+		return blockCall(ctx, armed.disarmed, nil)
 	}
 }
 
@@ -111,48 +112,48 @@ func (fp *failpoints) match(call, pattern string) *armedFailpoint {
 	fp.calls[point]++
 	fp.totalCalls++
 	fp.maxCalls = max(fp.maxCalls, fp.calls[point])
-	for _, t := range fp.armed {
-		if t.Action == failpoint.Halt && t.hit.Point != "" {
-			return t
+	for _, armed := range fp.armed {
+		if armed.Action == failpoint.Halt && armed.hit.Point != "" {
+			return armed
 		}
 	}
-	for _, t := range fp.armed {
-		if t.hit.Point != "" || t.Point != "" && t.Point != point && t.Point != exact {
+	for _, armed := range fp.armed {
+		if armed.hit.Point != "" || armed.Point != "" && armed.Point != point && armed.Point != exact {
 			continue
 		}
-		hit := failpoint.Hit{Point: t.Point, Wait: t.Wait}
-		if t.Point == "" {
-			hit = failpoint.Hit{Point: point, Wait: fp.delayFor(t, point)}
+		hit := failpoint.Hit{Point: armed.Point, Wait: armed.Wait}
+		if armed.Point == "" {
+			hit = failpoint.Hit{Point: point, Wait: fp.delayFor(armed, point)}
 		}
-		if time.Since(t.armedAt) < hit.Wait {
+		if time.Since(armed.armedAt) < hit.Wait {
 			continue
 		}
-		if t.Action == failpoint.Fail {
-			hit.Error = unix.ErrnoName(t.errno(call))
+		if armed.Action == failpoint.Fail {
+			hit.Error = unix.ErrnoName(armed.errno(call))
 		}
-		t.hit, fp.pastHits[t.Action] = hit, append(fp.pastHits[t.Action], hit.Point)
-		return t
+		armed.hit, fp.pastHits[armed.Action] = hit, append(fp.pastHits[armed.Action], hit.Point)
+		return armed
 	}
 	return nil
 }
 
-// delayFor returns how long t, which names no point, must have been armed before a call at point
-// can hit it. The delay favours points that were tried less often: it is 0 for untried points, half
-// of t.Wait for the least tried, three quarters for the next level, and so on. A point with many
-// calls is delayed by up to one more level, or it would always be hit before the rare points of its
-// level.
-func (fp *failpoints) delayFor(t *armedFailpoint, point string) time.Duration {
-	level, _ := slices.BinarySearch(t.levels, t.Tried[point])
+// delayFor returns how long after its arming a failpoint ignores the calls at point. It applies
+// only if armed.Point is empty, so that any point can be hit. The delay favours points that were
+// tried less often: it is 0 for untried points, half of armed.Wait for the least tried, three
+// quarters for the next level, and so on. A point with many calls is delayed by up to one more
+// level, or it would always be hit before the rare points of its level.
+func (fp *failpoints) delayFor(armed *armedFailpoint, point string) time.Duration {
+	level, _ := slices.BinarySearch(armed.levels, armed.Tried[point])
 	frequency := math.Log1p(float64(fp.calls[point]/rareCalls)) /
 		math.Log1p(float64(fp.maxCalls/rareCalls+1))
 	share := 1 - math.Exp2(-float64(level)-frequency)
-	return time.Duration(share * float64(t.Wait)).Truncate(time.Millisecond)
+	return time.Duration(share * float64(armed.Wait)).Truncate(time.Millisecond)
 }
 
-// errno returns the error with which t fails a call.
-func (t *armedFailpoint) errno(call string) syscall.Errno {
+// errno returns the error with which the failpoint fails a call.
+func (armed *armedFailpoint) errno(call string) syscall.Errno {
 	needsSpace := []string{failpoint.Create, failpoint.Write, failpoint.Allocate, failpoint.Rename}
-	if t.NoSpace && slices.Contains(needsSpace, call) {
+	if armed.NoSpace && slices.Contains(needsSpace, call) {
 		return syscall.ENOSPC
 	}
 	return syscall.EIO

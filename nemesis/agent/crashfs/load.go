@@ -40,7 +40,8 @@ func (r *Recorder) Load(source crashstate.Source) (loaded crashstate.Loaded, err
 		}
 		return loaded, nil
 	}
-	if loaded.Found, loaded.State = true, c.State; source == crashstate.AsItIs {
+	loaded.Found, loaded.State = true, c.State
+	if source == crashstate.AsItIs {
 		return loaded, nil
 	}
 	return loaded, r.disk.overwrite(c.files)
@@ -50,17 +51,18 @@ func (r *Recorder) Load(source crashstate.Source) (loaded crashstate.Loaded, err
 // keys. It returns nil if no state is left.
 func (r *Recorder) takeNext() (*capturedState, []crashstate.Key) {
 	for {
-		c, x, ok := r.chooser.Take()
+		c, candidate, ok := r.chooser.Take()
 		if !ok {
 			return nil, nil
 		}
 		if c.Crash == crashstate.Kill && !r.imported && r.hasMappedFiles.Load() {
 			continue
 		}
-		if r.current = c; c.Earlier == nil && !r.imported {
+		r.current = c
+		if c.Earlier == nil && !r.imported {
 			r.recoveringFrom = c
 		}
-		return c, []crashstate.Key{x.Coarse, x.Fine}
+		return c, []crashstate.Key{candidate.Coarse, candidate.Fine}
 	}
 }
 

@@ -62,7 +62,8 @@ type journal struct {
 type refCounts map[uint64]int
 
 func (c refCounts) add(ino uint64, n int) {
-	if c[ino] += n; c[ino] == 0 {
+	c[ino] += n
+	if c[ino] == 0 {
 		delete(c, ino)
 	}
 }
@@ -190,7 +191,8 @@ func (j *journal) recordChange(ino uint64, dir, name string, oldIno, newIno uint
 	}
 	j.newRefs.add(c.newIno, -1)
 	j.newRefs.add(newIno, 1)
-	if c.newIno = newIno; c.newIno == c.oldIno {
+	c.newIno = newIno
+	if c.newIno == c.oldIno {
 		j.forget(ino, name)
 	}
 	return nil
@@ -209,7 +211,8 @@ func (j *journal) adjustRefs(c *nameChange, n int) {
 func (j *journal) forget(ino uint64, name string) {
 	d := j.dirs[ino]
 	j.adjustRefs(d.byName[name], -1)
-	if delete(d.byName, name); len(d.byName) == 0 {
+	delete(d.byName, name)
+	if len(d.byName) == 0 {
 		_ = d.dir.Close()
 		delete(j.dirs, ino)
 	}

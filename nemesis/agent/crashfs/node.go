@@ -55,12 +55,12 @@ func (n *fuseNode) isHidden(name string) bool { return name == Hidden && n.IsRoo
 // pattern.
 func (n *fuseNode) patternOf(name string) *pathPattern {
 	path := filepath.Join(n.Path(n.Root()), name)
-	known := n.lastPattern.Load()
-	if known == nil || known.path != path {
-		known = &pathPattern{path, failpoint.Pattern(path)}
-		n.lastPattern.Store(known)
+	cached := n.lastPattern.Load()
+	if cached == nil || cached.path != path {
+		cached = &pathPattern{path, failpoint.Pattern(path)}
+		n.lastPattern.Store(cached)
 	}
-	return known
+	return cached
 }
 
 // checkFailpoint calls [failpoints.check] for a call on the entry name, or on n itself if name is
@@ -109,7 +109,7 @@ func (n *fuseNode) Lookup(ctx context.Context, name string, out *fuse.EntryOut,
 // createEntry calls do, which creates the entry name, and records the new name.
 func (n *fuseNode) createEntry(
 	ctx context.Context, name string, do func() (*fs.Inode, syscall.Errno),
-) (made *fs.Inode, _ syscall.Errno) {
+) (child *fs.Inode, _ syscall.Errno) {
 	if n.isHidden(name) {
 		return nil, syscall.EPERM
 	}
@@ -121,7 +121,7 @@ func (n *fuseNode) createEntry(
 			return e
 		}
 		defer n.disk.mu.Unlock()
-		if made, e = do(); e != 0 {
+		if child, e = do(); e != 0 {
 			return e
 		}
 		if cache := n.disk.undo.cache; len(cache) > 0 { // the inode may have been another file's
@@ -130,7 +130,7 @@ func (n *fuseNode) createEntry(
 		defer n.disk.afterCall(nameChangeCall)
 		return errno(n.disk.undo.recordCreate(n.path(), name))
 	})
-	return made, e
+	return child, e
 }
 
 func (n *fuseNode) Mkdir(ctx context.Context, name string, mode uint32, out *fuse.EntryOut,
@@ -166,7 +166,7 @@ func (n *fuseNode) Create(ctx context.Context, name string, flags, mode uint32, 
 ) (inode *fs.Inode, fh fs.FileHandle, fuseFlags uint32, e syscall.Errno) {
 	var f *os.File
 	inode, e = n.createEntry(ctx, name, func() (*fs.Inode, syscall.Errno) {
-		made, h, _, e := n.LoopbackNode.Create(ctx, name, syscall.O_RDWR|syscall.O_EXCL, mode, out)
+		child, h, _, e := n.LoopbackNode.Create(ctx, name, syscall.O_RDWR|syscall.O_EXCL, mode, out)
 		if e != 0 {
 			return nil, e
 		}
@@ -175,7 +175,7 @@ func (n *fuseNode) Create(ctx context.Context, name string, flags, mode uint32, 
 		}
 		var err error
 		f, err = openFile(filepath.Join(n.path(), name), os.O_RDWR)
-		return made, errno(err)
+		return child, errno(err)
 	})
 	if e != 0 {
 		return nil, nil, 0, e

@@ -109,15 +109,16 @@ func (r *Recorder) Calls() int {
 // Mark implements [crashstate.OpMark]. It schedules a capture at a random time soon after the
 // event. It also captures the baseline if there is none yet and the node is a member of the
 // cluster.
-func (r *Recorder) Mark(cp crashstate.Mark) {
-	const longestDelay, maxEvents = time.Second, 8
+func (r *Recorder) Mark(mark crashstate.Mark) {
+	const longestDelay, maxMarks = time.Second, 8
 	r.disk.mu.Lock()
 	defer r.disk.mu.Unlock()
-	if len(r.marks) < maxEvents {
+	if len(r.marks) < maxMarks {
 		delay := time.Duration(r.rng.Int64N(int64(longestDelay)))
-		r.marks = append(r.marks, pendingMark{cp.Event, r.lastMark, time.Now().Add(delay)})
+		r.marks = append(r.marks, pendingMark{mark.Event, r.lastMark, time.Now().Add(delay)})
 	}
-	if r.lastMark = cp.Event; r.baseline != nil || !cp.IsMember || !r.disk.isIntact() {
+	r.lastMark = mark.Event
+	if r.baseline != nil || !mark.IsMember || !r.disk.isIntact() {
 		return
 	}
 	// No state can be tested without a baseline, so it is worth a longer wait.
@@ -131,7 +132,8 @@ func (r *Recorder) Mark(cp crashstate.Mark) {
 // caller holds mu.
 func (d *Disk) isIntact() bool {
 	faults := d.Ills()
-	if faults.SyncDelay = 0; faults != (Faults{}) || d.powerOff != nil || d.undo.keepAll {
+	faults.SyncDelay = 0
+	if faults != (Faults{}) || d.powerOff != nil || d.undo.keepAll {
 		return false
 	}
 	for _, f := range d.undo.files {
@@ -171,9 +173,10 @@ func (r *Recorder) beforeWrite(file *pathPattern, ino uint64, write extent) {
 	if write.Offset == 0 { // the shape changes if the file was empty
 		defer func() { r.shape = "" }()
 	}
-	if left := r.tear(write.Offset, len(write.Data)); left > 0 && r.options.Power && r.mayCapture() {
+	prefixLen := r.tear(write.Offset, len(write.Data))
+	if prefixLen > 0 && r.options.Power && r.mayCapture() {
 		cp := newCrashPoint(failpoint.Write, file)
-		cp.torn = &tornWrite{ino, extent{write.Offset, write.Data[:left]}, len(write.Data)}
+		cp.torn = &tornWrite{ino, extent{write.Offset, write.Data[:prefixLen]}, len(write.Data)}
 		r.offer(cp, wire.Ext4, string(crashstate.Torn), nil)
 	}
 }
@@ -219,14 +222,14 @@ func (r *Recorder) offerAll(cp *crashPoint) {
 	}
 	var offered []int
 	for _, fileSystem := range wire.FileSystems() {
-		names := 0
+		lostNames := 0
 		for _, dir := range u.journals[fileSystem].dirs {
-			names += len(dir.byName)
+			lostNames += len(dir.byName)
 		}
-		if (names > 0 || len(u.files) > 0 || isMapped) && !slices.Contains(offered, names) {
+		if (lostNames > 0 || len(u.files) > 0 || isMapped) && !slices.Contains(offered, lostNames) {
 			const many = 3
-			offered = append(offered, names)
-			r.offer(cp, fileSystem, "power, names lost: "+strconv.Itoa(min(names, many)), due)
+			offered = append(offered, lostNames)
+			r.offer(cp, fileSystem, "power, names lost: "+strconv.Itoa(min(lostNames, many)), due)
 		}
 	}
 }
@@ -262,7 +265,8 @@ func (r *Recorder) offer(cp *crashPoint, fileSystem, crash string, mark *pending
 func (r *Recorder) timed(do func() error) bool {
 	began := time.Now()
 	err := do()
-	if r.timeSpent += time.Since(began); err != nil {
+	r.timeSpent += time.Since(began)
+	if err != nil {
 		r.captureErr = err
 	}
 	return err == nil
@@ -340,7 +344,8 @@ func (r *Recorder) captureAtMost(
 		return nil, err
 	}
 	const maxLost = 6
-	if c.files, c.Lost = v.files, v.lost; len(c.Lost) > maxLost {
+	c.files, c.Lost = v.files, v.lost
+	if len(c.Lost) > maxLost {
 		c.Lost = append(c.Lost[:maxLost], fmt.Sprintf("and %d more", len(v.lost)-maxLost))
 	}
 	if r.recoveringFrom != nil {

@@ -36,17 +36,19 @@ func (d *Disk) FollowSyncfs(count func() uint64) {
 // Changes made between that call and this check become durable too, which is safe: a real disk may
 // write them at any time. Unless force is set, the check may be skipped. The caller holds mu.
 func (d *Disk) applySyncfs(force bool) {
-	w := &d.syncfs
-	if w.count == nil ||
-		!force && w.lastCall.IsZero() && time.Since(w.lastCheck) < syncfsPollInterval {
+	t := &d.syncfs
+	if t.count == nil ||
+		!force && t.lastCall.IsZero() && time.Since(t.lastCheck) < syncfsPollInterval {
 		return
 	}
-	calls := w.count()
-	if w.lastCheck = time.Now(); calls == w.lastCount {
+	calls := t.count()
+	t.lastCheck = time.Now()
+	if calls == t.lastCount {
 		return
 	}
 	d.syncs.Add(1)
-	if w.lastCount, w.lastCall = calls, w.lastCheck; d.honoursSyncs() {
+	t.lastCount, t.lastCall = calls, t.lastCheck
+	if d.honoursSyncs() {
 		d.undo.markAllSynced()
 	}
 }
@@ -62,7 +64,7 @@ func (d *Disk) writeForSyncfs(ino uint64, f *os.File, data []byte, offset int64)
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.applySyncfs(true)
-	if w := d.syncfs; w.lastCall.IsZero() || w.lastCheck.Sub(w.lastCall) > synccalls.WritebackTime ||
+	if t := d.syncfs; t.lastCall.IsZero() || t.lastCheck.Sub(t.lastCall) > synccalls.WritebackTime ||
 		!d.honoursSyncs() {
 		return false, nil
 	}
@@ -70,7 +72,8 @@ func (d *Disk) writeForSyncfs(ino uint64, f *os.File, data []byte, offset int64)
 		return true, err
 	}
 	n, err := f.WriteAt(data, offset)
-	if d.bytes.Add(uint64(n)); err != nil {
+	d.bytes.Add(uint64(n))
+	if err != nil {
 		return true, err
 	}
 	return true, d.undo.markSynced(ino, false)

@@ -73,7 +73,8 @@ func (u *undoLog) markDirty(ino uint64, f *os.File) (_ *dirtyFile, err error) {
 		u.files[ino] = d
 	}
 	if len(d.flushingOn) > 0 {
-		// A flush that has already started must not include this change, so complete it now.
+		// A flush that has already started must not include this change, so complete the flush now: the
+		// zero time makes writeBack treat the earlier changes as expired.
 		d.modifiedAt = time.Time{}
 	}
 	err = u.writeBack(d)
@@ -88,12 +89,12 @@ func (u *undoLog) newDirtyFile(f *os.File) (*dirtyFile, error) {
 	if err != nil {
 		return nil, &fs.PathError{Op: "dup", Path: f.Name(), Err: err}
 	}
-	own := os.NewFile(uintptr(fd), f.Name())
-	st, err := own.Stat()
+	dup := os.NewFile(uintptr(fd), f.Name())
+	st, err := dup.Stat()
 	if err != nil {
-		return nil, errors.Join(err, own.Close())
+		return nil, errors.Join(err, dup.Close())
 	}
-	return &dirtyFile{f: own, syncedSize: st.Size(), syncedBlocks: allocatedBlocks(st),
+	return &dirtyFile{f: dup, syncedSize: st.Size(), syncedBlocks: allocatedBlocks(st),
 		backup: backup{space: &u.space}}, nil
 }
 
@@ -186,8 +187,9 @@ func (u *undoLog) commitExpired() {
 func (d *dirtyFile) revert() error {
 	err := errors.Join(d.f.Truncate(d.syncedSize), d.backup.restore(d.f, d.syncedSize))
 	if d.syncedBlocks*statBlock >= d.syncedSize {
-		// The file had no holes, so a full disk must not keep the node from writing to it. If the file
-		// system cannot preallocate space, the backup has had no holes either.
+		// The file had no holes, but the restore may have made some. Allocate them again, so that the
+		// node can still overwrite the file on a full disk. An error is ignored: on a file system that
+		// cannot preallocate space, the backup had no holes either.
 		_ = unix.Fallocate(int(d.f.Fd()), 0, 0, d.syncedSize)
 	}
 	return err
@@ -244,7 +246,8 @@ func (u *undoLog) markSyncFailed(ino uint64, reverts bool) (hadChanges bool, err
 	if d == nil || !d.modified {
 		return u.hasUnsyncedName(ino), nil
 	}
-	if d.markSyncFailed(); reverts {
+	d.markSyncFailed()
+	if reverts {
 		err = d.revert()
 		delete(u.cache, ino)
 	}
@@ -261,7 +264,8 @@ func (u *undoLog) rollBack(fileSystem string) (lost Lost, err error) {
 		if !u.keepAll && d.survivesWithoutSync(ino, u.journals[fileSystem], fileSystem) {
 			continue
 		}
-		if lost.Bytes += d.unsyncedBytes; d.modified || len(d.backup.saved) > 0 {
+		lost.Bytes += d.unsyncedBytes
+		if d.modified || len(d.backup.saved) > 0 {
 			lost.Files++
 		}
 		errs = append(errs, u.discardUnsynced(d, fileSystem))

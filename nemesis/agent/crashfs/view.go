@@ -28,24 +28,25 @@ type tree map[uint64]*inode
 
 // add adds the inode at a path and everything below it, and returns its number. It returns 0 for
 // sockets and the like.
-func (t tree) add(at string) (uint64, error) {
-	info, err := os.Lstat(at)
+func (t tree) add(filePath string) (uint64, error) {
+	info, err := os.Lstat(filePath)
 	if err != nil {
 		return 0, err
 	}
-	e, ok, err := entryOf(at, info)
+	e, ok, err := entryOf(filePath, info)
 	if !ok {
 		return 0, err
 	}
-	ino, n := info.Sys().(*syscall.Stat_t).Ino, &inode{entry: e, path: at}
-	if t[ino] = n; !info.IsDir() {
+	ino, n := info.Sys().(*syscall.Stat_t).Ino, &inode{entry: e, path: filePath}
+	t[ino] = n
+	if !info.IsDir() {
 		return ino, nil
 	}
-	children, err := os.ReadDir(at)
+	children, err := os.ReadDir(filePath)
 	n.names = make(map[string]uint64, len(children))
 	for _, child := range children {
 		if err == nil && child.Name() != Hidden {
-			n.names[child.Name()], err = t.add(filepath.Join(at, child.Name()))
+			n.names[child.Name()], err = t.add(filepath.Join(filePath, child.Name()))
 		}
 	}
 	return ino, err
@@ -119,13 +120,15 @@ func (c *nameChange) noun() string {
 // listInode lists an inode under a name, with everything below it.
 func (v *crashView) listInode(ino uint64, name string) (err error) {
 	if v.tree[ino] == nil { // it has lost its name, or is a socket
-		if ino, err = v.tree.add(v.undo.stashPath(ino)); ino == 0 {
+		ino, err = v.tree.add(v.undo.stashPath(ino))
+		if ino == 0 {
 			return err
 		}
 	}
 	e := v.tree[ino].entry
 	first, isListed := v.listed[ino]
-	switch e.Name = name; {
+	e.Name = name
+	switch {
 	case isListed && e.Mode.IsDir():
 		return fmt.Errorf("one directory would have two paths, %s and %s", first, name)
 	case isListed && e.Mode.IsRegular():
@@ -133,7 +136,8 @@ func (v *crashView) listInode(ino uint64, name string) (err error) {
 	case e.Mode.IsRegular():
 		err = v.setContents(ino, &e)
 	}
-	if v.files = append(v.files, e); !isListed {
+	v.files = append(v.files, e)
+	if !isListed {
 		v.listed[ino] = name
 	}
 	if e.Mode.IsDir() {

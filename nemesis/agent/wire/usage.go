@@ -10,8 +10,8 @@ type UsageArgs struct {
 	Volumes []string `json:"volumes,omitempty"`
 }
 
-// UsageResult is the total of the resources that the node's processes have used since the agent
-// started, including processes that have ended. The times and counts only grow.
+// UsageResult is the total of the resources that the node's processes have used since the run
+// began, including processes that have ended. The times and counts only grow.
 type UsageResult struct {
 	// CPU is the CPU time.
 	CPU time.Duration `json:"cpu_ns"`

@@ -35,7 +35,8 @@ func Record(pid int, data string, save []string) (*Container, error) {
 	err = c.enter(func(mounts []*mountinfo.Info) (err error) {
 		var all, changeable []string
 		for _, m := range mounts {
-			if all = append(all, m.Mountpoint); dataMount == "" && isSameFile(m.Mountpoint, dataInfo) {
+			all = append(all, m.Mountpoint)
+			if dataMount == "" && isSameFile(m.Mountpoint, dataInfo) {
 				dataMount = m.Mountpoint
 			} else if canChange(m) {
 				changeable = append(changeable, m.Mountpoint)
@@ -91,8 +92,8 @@ func canChange(m *mountinfo.Info) bool {
 }
 
 // isTemporary reports whether a restart of the container would undo changes to a mount. A volume on
-// a tmpfs is not temporary; it is recognized by mounting a subdirectory and not the file system's
-// root.
+// a tmpfs is not temporary. Such a volume mounts a subdirectory of its file system, so its Root is
+// not "/".
 func isTemporary(m *mountinfo.Info) bool {
 	return (m.FSType == "tmpfs" || m.FSType == "mqueue") && m.Root == "/" ||
 		slices.Contains(NameFiles(), m.Mountpoint)
@@ -103,22 +104,22 @@ func isTemporary(m *mountinfo.Info) bool {
 func NameFiles() []string { return []string{"/etc/hosts", "/etc/hostname", "/etc/resolv.conf"} }
 
 // Restore resets the state that a restart of the container would reset: temporary mounts and IPC
-// objects. If all is set, it also restores the root file system and the volumes, apart from the
-// mount points in except. It returns the paths that it could not restore. No process may use the
-// container meanwhile.
-func (c *Container) Restore(all bool, except []string) (unrestored []string, err error) {
+// objects. If includeStorage is set, it also restores the root file system and the volumes, apart
+// from the mount points in except. It returns the paths that it could not restore. No process may
+// use the container meanwhile.
+func (c *Container) Restore(includeStorage bool, except []string) (unrestored []string, err error) {
 	err = c.enter(func(mounts []*mountinfo.Info) error {
 		if !slices.EqualFunc(mounts, c.mounts, func(a, b *mountinfo.Info) bool { return *a == *b }) {
 			return errors.New("its mounts have changed")
 		}
 		for _, m := range mounts {
-			if isTemporary(m) || all && !slices.Contains(except, m.Mountpoint) {
+			if isTemporary(m) || includeStorage && !slices.Contains(except, m.Mountpoint) {
 				unrestored = append(unrestored, c.trees.restore(m.Mountpoint)...)
 			}
 		}
 		return removeIPC()
 	})
-	if err == nil && all && c.data != nil && !slices.Contains(except, c.data.mountPoint) {
+	if err == nil && includeStorage && c.data != nil && !slices.Contains(except, c.data.mountPoint) {
 		unrestored = append(unrestored, c.data.restore()...)
 	}
 	return unrestored, err

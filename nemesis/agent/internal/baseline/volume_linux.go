@@ -20,11 +20,11 @@ func recordVolume(dir, mountPoint string, save []string) (*volume, error) {
 // restore restores the volume, and returns the paths in the node's container for which that failed.
 func (v *volume) restore() []string { return rebase(v.trees.restore(v.dir), v.dir, v.mountPoint) }
 
-// rebase replaces the directory prefix from with to in each path. It drops paths outside from.
-func rebase(paths []string, from, to string) (moved []string) {
+// rebase replaces the prefix oldDir with newDir in each path. It drops paths outside oldDir.
+func rebase(paths []string, oldDir, newDir string) (moved []string) {
 	for _, p := range paths {
-		if strings.HasPrefix(p+"/", from+"/") {
-			moved = append(moved, to+p[len(from):])
+		if strings.HasPrefix(p+"/", oldDir+"/") {
+			moved = append(moved, newDir+p[len(oldDir):])
 		}
 	}
 	return moved

@@ -27,23 +27,23 @@ func (c *clocks) boot(ctx context.Context, args wire.BootArgs) (any, error) {
 	ctx, cancel := context.WithTimeout(ctx, procfs.StartTimeout)
 	defer cancel()
 	c.replaceBoot(cancel)
-	pr, err := c.firstProcess(ctx, args.Held)
+	process, err := c.firstProcess(ctx, args.Held)
 	if err != nil {
 		return nil, err
 	}
-	result := wire.Clocks{PID: pr.PID}
+	result := wire.Clocks{PID: process.PID}
 	toProgram := func(t *tracee) error { return t.runUntilProgram(ctx) }
 	if args.Held { // the signal takes effect when the process is released
-		toProgram = func(*tracee) error { return unix.Kill(pr.PID, unix.SIGCONT) }
+		toProgram = func(*tracee) error { return unix.Kill(process.PID, unix.SIGCONT) }
 	}
-	result.Held, err = withTracee(ctx, pr.PID, false, toProgram, func(t *tracee) error {
-		return c.skewAtStart(t, pr, args.SkewArgs, &result)
+	result.Held, err = withTracee(ctx, process.PID, false, toProgram, func(t *tracee) error {
+		return c.skewAtStart(t, process, args.SkewArgs, &result)
 	})
 	if args.Held && err != nil { // do not leave it stopped
-		err = errors.Join(err, unix.Kill(pr.PID, unix.SIGCONT))
+		err = errors.Join(err, unix.Kill(process.PID, unix.SIGCONT))
 	}
 	if err != nil {
-		return nil, fmt.Errorf("clocks of process %d, which was just started: %w", pr.PID, err)
+		return nil, fmt.Errorf("clocks of process %d, which was just started: %w", process.PID, err)
 	}
 	return wire.ClocksResult{Processes: []wire.Clocks{result}}, nil
 }
@@ -80,13 +80,13 @@ func (c *clocks) firstProcess(ctx context.Context, stopped bool) (procfs.Stat, e
 
 // skewAtStart skews the clocks of a process that has not run any instruction of its program.
 func (c *clocks) skewAtStart(
-	t *tracee, pr procfs.Stat, args wire.SkewArgs, result *wire.Clocks,
+	t *tracee, process procfs.Stat, args wire.SkewArgs, result *wire.Clocks,
 ) error {
 	c.processes.Mu.Lock()
 	defer c.processes.Mu.Unlock()
-	key := pr.Key()
-	if args.Monotonic != nil && !isGo(pr.PID) { // it may start a Go program later
-		c.skip(key, programID(pr.PID))
+	key := process.Key()
+	if args.Monotonic != nil && !isGo(process.PID) { // it may start a Go program later
+		c.setLastTried(key, programID(process.PID))
 		c.follow(args)
 		return nil
 	}

@@ -32,10 +32,10 @@ import (
 type clocks struct {
 	processes *procfs.Table // its mutex guards the fields below, and delays signals during a change
 	patches   map[procfs.Key]*patch
-	// skipped records the processes whose clocks are left unskewed. The value is the [programID] at
-	// that time, so that an exec leads to a new attempt. It is "" if an exec has removed the process's
-	// patch.
-	skipped       map[procfs.Key]string
+	// lastTried holds, for a process without a skew, the [programID] of the program that could not be
+	// skewed. [clocks.skewNewPrograms] tries again when the process runs any other program. The value
+	// is noProgram if an exec has removed the patch, and the new program has not been tried yet.
+	lastTried     map[procfs.Key]string
 	stopFollowing context.CancelFunc // stops follow; nil if it never started
 	follower      sync.WaitGroup
 
@@ -135,16 +135,16 @@ func (c *clocks) apply(ctx context.Context, args wire.SkewArgs) (wire.ClocksResu
 	if err != nil {
 		return res, err
 	}
-	for _, pr := range alive {
-		if args.Monotonic != nil && hasChild(pr, alive) && !isGo(pr.PID) {
+	for _, process := range alive {
+		if args.Monotonic != nil && hasChild(process, alive) && !isGo(process.PID) {
 			continue // a wrapper such as a shell; only its child's clocks matter
 		}
-		result, err := c.applyTo(ctx, pr.Process, args)
-		if err != nil && endsSoon(ctx, pr.Process) {
+		result, err := c.applyTo(ctx, process.Process, args)
+		if err != nil && endsSoon(ctx, process.Process) {
 			continue // a process that is exiting cannot be traced
 		}
 		if err != nil {
-			return res, fmt.Errorf("clocks of process %d (%s): %w", pr.PID, pr.Name, err)
+			return res, fmt.Errorf("clocks of process %d (%s): %w", process.PID, process.Name, err)
 		}
 		res.Processes = append(res.Processes, result)
 	}
@@ -152,18 +152,18 @@ func (c *clocks) apply(ctx context.Context, args wire.SkewArgs) (wire.ClocksResu
 }
 
 // endsSoon reports whether a process exits within 100 ms.
-func endsSoon(ctx context.Context, pr wire.Process) bool {
+func endsSoon(ctx context.Context, process wire.Process) bool {
 	ctx, cancel := context.WithTimeout(ctx, 100*time.Millisecond)
 	defer cancel()
 	for {
-		st, err := procfs.ReadProcess(fmt.Sprintf("/proc/%d", pr.PID))
+		st, err := procfs.ReadProcess(fmt.Sprintf("/proc/%d", process.PID))
 		if procfs.Gone(err) {
 			return true
 		}
 		if err != nil {
 			return false
 		}
-		if st.Started != pr.Started || st.Dead() {
+		if st.Started != process.Started || st.Dead() {
 			return true
 		}
 		if !procfs.Sleep(ctx, time.Millisecond) {
@@ -176,13 +176,13 @@ var errMonotonic = wire.Errorf(wire.Refused, "its monotonic clock cannot be skew
 	"pure Go programs support this fault, because other programs may pass deadlines on that "+
 	"clock to the kernel")
 
-func (c *clocks) applyTo(ctx context.Context, pr wire.Process, args wire.SkewArgs,
+func (c *clocks) applyTo(ctx context.Context, process wire.Process, args wire.SkewArgs,
 ) (wire.Clocks, error) {
-	result := wire.Clocks{PID: pr.PID, Name: pr.Name}
-	if args.Monotonic != nil && !isGo(pr.PID) {
+	result := wire.Clocks{PID: process.PID, Name: process.Name}
+	if args.Monotonic != nil && !isGo(process.PID) {
 		return result, errMonotonic
 	}
-	key := procfs.Key{PID: pr.PID, Started: pr.Started}
+	key := procfs.Key{PID: process.PID, Started: process.Started}
 	err := c.retryAfterExec(key, func() error { return c.set(ctx, key, args, &result) })
 	if err != nil {
 		return result, err
@@ -372,13 +372,13 @@ func (c *clocks) read(ctx context.Context, _ json.RawMessage) (any, error) {
 		return nil, err
 	}
 	res := wire.ClocksResult{Processes: []wire.Clocks{}}
-	for _, pr := range alive {
-		result := wire.Clocks{PID: pr.PID, Name: pr.Name}
-		key := pr.Key()
+	for _, process := range alive {
+		result := wire.Clocks{PID: process.PID, Name: process.Name}
+		key := process.Key()
 		if p := c.patches[key]; p != nil && p.diverted {
 			err := c.retryAfterExec(key, func() error { return c.readOne(ctx, key, &result) })
 			if err != nil {
-				return res, fmt.Errorf("clocks of process %d (%s): %w", pr.PID, pr.Name, err)
+				return res, fmt.Errorf("clocks of process %d (%s): %w", process.PID, process.Name, err)
 			}
 		}
 		res.Processes = append(res.Processes, result)
@@ -388,7 +388,8 @@ func (c *clocks) read(ctx context.Context, _ json.RawMessage) (any, error) {
 
 func (c *clocks) readOne(ctx context.Context, key procfs.Key, result *wire.Clocks) error {
 	p := c.patches[key]
-	if result.Patched = p != nil && p.diverted; !result.Patched {
+	result.Patched = p != nil && p.diverted
+	if !result.Patched {
 		return nil
 	}
 	err := c.checkRunning(key.PID)

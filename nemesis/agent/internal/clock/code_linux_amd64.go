@@ -46,7 +46,8 @@ func findJumpSlot(code []byte) (jumpSlot, error) {
 		s.skip = len(endbr)
 	}
 	whole, movable, err := firstInstructions(code[s.skip:])
-	if s.size = len(whole); movable {
+	s.size = len(whole)
+	if movable {
 		s.displaced = whole
 	}
 	return s, err

@@ -51,35 +51,40 @@ func (c *clocks) skewNewPrograms(ctx context.Context, args wire.SkewArgs) {
 	if err != nil || ctx.Err() != nil {
 		return // the next call may succeed
 	}
-	ctx, cancel := context.WithTimeout(ctx, 10*followInterval) // signals are delayed meanwhile
+	ctx, cancel := context.WithTimeout(ctx, 10*followInterval) // short: the lock delays signals
 	defer cancel()
-	for _, pr := range alive {
-		key := pr.Key()
-		skipped, known := c.skipped[key]
-		p, program := c.patches[key], programID(pr.PID)
-		isSkewed := p != nil && p.diverted
-		isBooting := p == nil && !known && pr.Parent == 0
-		isSkipped := known && program == skipped
-		if isSkewed || isBooting || isSkipped {
+	for _, process := range alive {
+		key := process.Key()
+		triedProgram, isTracked := c.lastTried[key]
+		vdsoPatch := c.patches[key]
+		currentProgram := programID(process.PID)
+		isSkewed := vdsoPatch != nil && vdsoPatch.diverted
+		isBooting := vdsoPatch == nil && !isTracked && process.Parent == 0
+		alreadyFailed := isTracked && currentProgram == triedProgram
+		if isSkewed || isBooting || alreadyFailed {
 			continue
 		}
-		if stopped, err := procfs.AllThreadsStopped(pr.PID); err != nil || stopped {
+		if stopped, err := procfs.AllThreadsStopped(process.PID); err != nil || stopped {
 			continue
 		}
 		// On a busy machine the threads may need longer to stop: the next call tries again.
-		_, err := c.applyTo(ctx, pr.Process, args)
+		_, err := c.applyTo(ctx, process.Process, args)
 		if err != nil && !errors.Is(err, errNotStopping) {
-			c.skip(key, program) // retried after the process has called exec
+			c.setLastTried(key, currentProgram) // retried after the process has called exec
 		}
 	}
 }
 
-// skip records that the clocks of a program are left unchanged.
-func (c *clocks) skip(key procfs.Key, program string) {
-	if c.skipped == nil {
-		c.skipped = map[procfs.Key]string{}
+// noProgram is a value of clocks.lastTried that differs from the ID of every running program.
+const noProgram = ""
+
+// setLastTried makes [clocks.skewNewPrograms] leave a process alone while it runs the given
+// program, and skew the process as soon as it runs another program.
+func (c *clocks) setLastTried(key procfs.Key, program string) {
+	if c.lastTried == nil {
+		c.lastTried = map[procfs.Key]string{}
 	}
-	c.skipped[key] = program
+	c.lastTried[key] = program
 }
 
 // refreshProcesses returns the node's processes, those without children first. It also updates
@@ -90,8 +95,8 @@ func (c *clocks) refreshProcesses() ([]procfs.Stat, error) {
 		return nil, err
 	}
 	isAlive := map[procfs.Key]bool{}
-	for _, pr := range alive {
-		key := pr.Key()
+	for _, process := range alive {
+		key := process.Key()
 		isAlive[key] = true
 		c.refreshPatch(key)
 	}
@@ -100,13 +105,13 @@ func (c *clocks) refreshProcesses() ([]procfs.Stat, error) {
 			delete(c.patches, key)
 		}
 	}
-	for key := range c.skipped {
+	for key := range c.lastTried {
 		if !isAlive[key] {
-			delete(c.skipped, key)
+			delete(c.lastTried, key)
 		}
 	}
-	rank := func(pr procfs.Stat) int {
-		if hasChild(pr, alive) {
+	rank := func(process procfs.Stat) int {
+		if hasChild(process, alive) {
 			return 1
 		}
 		return 0
@@ -117,8 +122,8 @@ func (c *clocks) refreshProcesses() ([]procfs.Stat, error) {
 }
 
 // hasChild reports whether a process has started another, like a shell that waits for the server.
-func hasChild(pr procfs.Stat, alive []procfs.Stat) bool {
-	return slices.ContainsFunc(alive, func(o procfs.Stat) bool { return o.Parent == pr.PID })
+func hasChild(process procfs.Stat, alive []procfs.Stat) bool {
+	return slices.ContainsFunc(alive, func(o procfs.Stat) bool { return o.Parent == process.PID })
 }
 
 // programID returns an identifier that changes when the process calls exec: its auxiliary vector,
@@ -180,12 +185,14 @@ func (c *clocks) refreshPatch(key procfs.Key) {
 	}
 	if p != nil {
 		delete(c.patches, key)
-		c.skip(key, "") // it runs another program now
+		// Have the new program skewed. Without this entry, skewNewPrograms would take the node's first
+		// process for a booting node, and ignore it.
+		c.setLastTried(key, noProgram)
 	}
 	for _, other := range c.patches {
 		if other.isMappedIn(mem) {
-			if own, err := other.inherited(mem); err == nil {
-				c.patches[key] = own
+			if childPatch, err := other.inherited(mem); err == nil {
+				c.patches[key] = childPatch
 			}
 			return
 		}
@@ -201,7 +208,7 @@ func (p *patch) isMappedIn(mem io.ReaderAt) bool {
 
 // inherited returns the patch of a child process whose memory was copied from a process with p.
 func (p *patch) inherited(mem io.ReaderAt) (*patch, error) {
-	own := *p
+	childPatch := *p
 	gen, code := make([]byte, 1), make([]byte, jumpSize)
 	if _, err := mem.ReadAt(gen, int64(p.base+pageSize)); err != nil {
 		return nil, err
@@ -214,7 +221,7 @@ func (p *patch) inherited(mem io.ReaderAt) (*patch, error) {
 	if _, err := mem.ReadAt(encoded, int64(block)); err != nil {
 		return nil, err
 	}
-	own.gen, own.transforms = gen[0], decodeTransforms(encoded)
-	own.diverted = string(code) != string(p.entries[0].old)
-	return &own, nil
+	childPatch.gen, childPatch.transforms = gen[0], decodeTransforms(encoded)
+	childPatch.diverted = string(code) != string(p.entries[0].old)
+	return &childPatch, nil
 }

@@ -32,24 +32,24 @@ type tracee struct {
 const stopTimeout = 2 * time.Second
 
 // stepTimeout bounds the calls that are then made in the process. A thread must not be released in
-// the middle of a step: the SIGTRAP at the end of the step would kill the process. The timeout is
-// long because a step always ends, however busy the machine is.
+// the middle of a single step: the SIGTRAP at the end of the step would kill the process. The
+// timeout is long because a step always ends, however busy the machine is.
 const stepTimeout = time.Minute
 
 // withTracee stops all threads of a process, calls do, resumes the threads, and returns how long
 // that took. If oneThread is set, it stops a single thread, which is enough to make a call in the
-// process. before, if not nil, is called first, and may let the process run through an exec.
+// process. prepare, if not nil, is called before do, and may let the process run through an exec.
 func withTracee(
-	ctx context.Context, pid int, oneThread bool, before, do func(*tracee) error,
+	ctx context.Context, pid int, oneThread bool, prepare, do func(*tracee) error,
 ) (time.Duration, error) {
 	begin := time.Now()
 	// The kernel releases whatever the thread still traces when it ends.
-	err := thread.Discard(func() error { return traceOnThisThread(ctx, pid, oneThread, before, do) })
+	err := thread.Discard(func() error { return traceOnThisThread(ctx, pid, oneThread, prepare, do) })
 	return time.Since(begin), err
 }
 
 func traceOnThisThread(
-	ctx context.Context, pid int, oneThread bool, before, do func(*tracee) error,
+	ctx context.Context, pid int, oneThread bool, prepare, do func(*tracee) error,
 ) error {
 	t := &tracee{pid: pid, signals: map[int]unix.Signal{}, deadline: time.Now().Add(stopTimeout)}
 	if deadline, ok := ctx.Deadline(); ok && deadline.Before(t.deadline) {
@@ -59,8 +59,8 @@ func traceOnThisThread(
 	if err := t.stopAll(oneThread); err != nil {
 		return err
 	}
-	if before != nil {
-		if err := before(t); err != nil {
+	if prepare != nil {
+		if err := prepare(t); err != nil {
 			return err
 		}
 	}

@@ -126,7 +126,8 @@ func parseVDSO(base uint64, image []byte) (*vdso, error) {
 		return nil, err
 	}
 	for _, s := range symbols {
-		if s.Value -= linked; s.Value < uint64(len(image)) {
+		s.Value -= linked
+		if s.Value < uint64(len(image)) {
 			v.symbols[s.Name] = s
 		}
 	}
@@ -225,7 +226,8 @@ func (v *vdso) entries() ([]entryPoint, []byte, error) {
 		}
 		start, code := v.base+symbol.Value, v.image[symbol.Value:][s.skip:]
 		if i == 0 {
-			if displaced = s.displaced; displaced == nil {
+			displaced = s.displaced
+			if displaced == nil {
 				return nil, nil, fmt.Errorf(
 					"cannot patch %s: its first instructions (% x) are position-dependent",
 					f.name, code[:s.size])
@@ -245,11 +247,11 @@ func (t *tracee) divert(p *patch, transforms func() (clockTransforms, error)) er
 			return err
 		}
 	}
-	now, err := transforms()
+	initial, err := transforms()
 	if err != nil {
 		return err
 	}
-	if err := p.setTransforms(t.mem, now); err != nil {
+	if err := p.setTransforms(t.mem, initial); err != nil {
 		return err
 	}
 	for _, e := range p.entries {

@@ -73,7 +73,8 @@ func (a *assertions) read() error {
 	if err != nil {
 		return err
 	}
-	if a.sawFile = true; info.Size() < a.offset {
+	a.sawFile = true
+	if info.Size() < a.offset {
 		a.offset = 0
 		a.addProblem(warnOverwritten)
 	}
@@ -105,7 +106,8 @@ func (a *assertions) record(line []byte) {
 		a.addProblem(warnOverwritten)
 	}
 	assertion := antithesis.Parse(line)
-	if a.goals.Record(assertion); assertion.Failed() && len(a.failed) < maxFailedBytes {
+	a.goals.Record(assertion)
+	if assertion.Failed() && len(a.failed) < maxFailedBytes {
 		a.failed = append(append(a.failed, line...), '\n')
 	}
 }

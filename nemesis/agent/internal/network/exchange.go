@@ -36,9 +36,9 @@ type exchange struct {
 
 	duplicates sync.WaitGroup // the goroutines that send duplicate requests
 
-	mu       sync.Mutex // guards the fields below
-	pending  int        // the number of these goroutines
-	finished bool       // set when no more may start
+	mu            sync.Mutex // guards the fields below
+	numDuplicates int        // the number of these goroutines
+	finished      bool       // set when no more may start
 }
 
 const (
@@ -121,10 +121,10 @@ func (x *exchange) scheduleDuplicate(
 ) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
-	if len(deliv.delays) < 2 || x.finished || x.pending == maxDuplicates {
+	if len(deliv.delays) < 2 || x.finished || x.numDuplicates == maxDuplicates {
 		return
 	}
-	x.pending++
+	x.numDuplicates++
 	x.duplicates.Go(func() {
 		if sleep(ctx, deliv.delays[1]) {
 			ctx, cancel := context.WithTimeout(ctx, orphanTimeout)
@@ -135,7 +135,7 @@ func (x *exchange) scheduleDuplicate(
 		}
 		x.mu.Lock()
 		defer x.mu.Unlock()
-		x.pending--
+		x.numDuplicates--
 	})
 }
 

@@ -120,7 +120,8 @@ func (c call) forward(connCtx context.Context) {
 func (c call) passThrough() {
 	c.count(func(n *wire.MessageCount) { n.Unsplit++ })
 	req := c.request(c.r.Context(), c.r.Body)
-	if req.Trailer = c.r.Trailer; req.ContentLength == 0 {
+	req.Trailer = c.r.Trailer
+	if req.ContentLength == 0 {
 		req.Body = nil
 	}
 	res, err := c.roundTrip(req)
@@ -149,7 +150,8 @@ func (c call) request(ctx context.Context, body io.ReadCloser) *http.Request {
 	return req
 }
 
-// roundTrip sends a request. If the peer accepts no more calls, the node has to connect again.
+// roundTrip sends a request. If the connection to the peer accepts no more calls, roundTrip aborts
+// the exchange, so that the node connects again.
 func (c call) roundTrip(req *http.Request) (*http.Response, error) {
 	res, err := c.client.RoundTrip(req)
 	if err != nil && req.Context().Err() == nil && c.client.Available() == 0 {

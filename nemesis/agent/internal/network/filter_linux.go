@@ -71,7 +71,8 @@ func (f *filter) readSet(set *nftables.Set, want []netip.Addr) ([]netip.Addr, er
 		}
 	}
 	got = distinct(got)
-	if want = distinct(want); !slices.Equal(got, want) {
+	want = distinct(want)
+	if !slices.Equal(got, want) {
 		return got, wire.Errorf(wire.Unverified, "wrote %v to the nftables set %s, but the set "+
 			"contains %v", want, set.Name, got)
 	}

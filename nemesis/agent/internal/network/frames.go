@@ -123,7 +123,8 @@ const maxLine = 64 << 20
 func (f frameReader) readLine() (text []byte, err error) {
 	for len(text) <= maxLine {
 		part, err := f.r.ReadSlice('\n')
-		if text = append(text, part...); len(text) == 0 {
+		text = append(text, part...)
+		if len(text) == 0 {
 			return nil, err
 		}
 		if !errors.Is(err, bufio.ErrBufferFull) {

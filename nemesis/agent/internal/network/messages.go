@@ -42,51 +42,51 @@ type flow struct {
 }
 
 // nextSeq returns the sequence number for a new request or response.
-func (p *messageRelay) nextSeq(peer netip.Addr, d direction) uint64 {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	if p.lastSent == nil {
-		p.lastSent, p.lastArrived = map[flow]uint64{}, map[flow]uint64{}
+func (r *messageRelay) nextSeq(peer netip.Addr, d direction) uint64 {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.lastSent == nil {
+		r.lastSent, r.lastArrived = map[flow]uint64{}, map[flow]uint64{}
 	}
-	p.lastSent[flow{peer, d}]++
-	return p.lastSent[flow{peer, d}]
+	r.lastSent[flow{peer, d}]++
+	return r.lastSent[flow{peer, d}]
 }
 
 // recordArrival records the delivery of the message with sequence number n, and reports whether a
 // later message has overtaken it.
-func (p *messageRelay) recordArrival(peer netip.Addr, d direction, n uint64) (overtaken bool) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	newest := p.lastArrived[flow{peer, d}]
-	p.lastArrived[flow{peer, d}] = max(newest, n)
+func (r *messageRelay) recordArrival(peer netip.Addr, d direction, n uint64) (overtaken bool) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	newest := r.lastArrived[flow{peer, d}]
+	r.lastArrived[flow{peer, d}] = max(newest, n)
 	return n < newest
 }
 
 // setFaults replaces the faults of all addresses.
-func (p *messageRelay) setFaults(to map[netip.Addr]wire.MessageFaults, seed uint64) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	p.faults, p.rng = to, rand.New(rand.NewPCG(seed, 0))
+func (r *messageRelay) setFaults(to map[netip.Addr]wire.MessageFaults, seed uint64) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.faults, r.rng = to, rand.New(rand.NewPCG(seed, 0))
 }
 
 // count applies change to the counts of an address.
-func (p *messageRelay) count(to netip.Addr, change func(*wire.MessageCount)) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	if p.counts == nil {
-		p.counts = map[netip.Addr]*wire.MessageCount{}
+func (r *messageRelay) count(to netip.Addr, change func(*wire.MessageCount)) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.counts == nil {
+		r.counts = map[netip.Addr]*wire.MessageCount{}
 	}
-	if p.counts[to] == nil {
-		p.counts[to] = &wire.MessageCount{}
+	if r.counts[to] == nil {
+		r.counts[to] = &wire.MessageCount{}
 	}
-	change(p.counts[to])
+	change(r.counts[to])
 }
 
-func (p *messageRelay) copyCounts() map[netip.Addr]wire.MessageCount {
-	p.mu.Lock()
-	defer p.mu.Unlock()
+func (r *messageRelay) copyCounts() map[netip.Addr]wire.MessageCount {
+	r.mu.Lock()
+	defer r.mu.Unlock()
 	all := map[netip.Addr]wire.MessageCount{}
-	for a, c := range p.counts {
+	for a, c := range r.counts {
 		all[a] = *c
 	}
 	return all
@@ -94,22 +94,22 @@ func (p *messageRelay) copyCounts() map[netip.Addr]wire.MessageCount {
 
 // chooseDelays returns the delays after which a message is delivered, one for each copy: usually a
 // single zero, and none if the message is lost.
-func (p *messageRelay) chooseDelays(to netip.Addr) []time.Duration {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	m, ok := p.faults[to]
+func (r *messageRelay) chooseDelays(to netip.Addr) []time.Duration {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	m, ok := r.faults[to]
 	if !ok {
 		return []time.Duration{0}
 	}
-	late := func() time.Duration { return time.Duration(p.rng.Int64N(int64(m.Delay) + 1)) }
-	if p.rng.Float64() < m.Loss {
+	late := func() time.Duration { return time.Duration(r.rng.Int64N(int64(m.Delay) + 1)) }
+	if r.rng.Float64() < m.Loss {
 		return nil
 	}
 	delays := []time.Duration{0}
-	if p.rng.Float64() < m.Late {
+	if r.rng.Float64() < m.Late {
 		delays[0] = late()
 	}
-	if p.rng.Float64() < m.Duplicate {
+	if r.rng.Float64() < m.Duplicate {
 		delays = append(delays, delays[0]+late())
 	}
 	return delays
@@ -123,12 +123,12 @@ type tolerance struct {
 }
 
 // admit counts a new message, and returns its delays like [messageRelay.chooseDelays].
-func (p *messageRelay) admit(to netip.Addr, t tolerance) []time.Duration {
-	delays := p.chooseDelays(to)
+func (r *messageRelay) admit(to netip.Addr, t tolerance) []time.Duration {
+	delays := r.chooseDelays(to)
 	if !t.duplicates {
 		delays = delays[:min(1, len(delays))]
 	}
-	p.count(to, func(c *wire.MessageCount) {
+	r.count(to, func(c *wire.MessageCount) {
 		c.Messages++
 		if len(delays) == 0 {
 			c.Lost++
@@ -152,15 +152,15 @@ type queuedMessage struct {
 
 // forward forwards messages from in to out, each when it is due. It returns when in is closed and
 // no message is queued, or when stop is closed. Unless t allows reordering, a late message holds up
-// the following messages, and carry returns [errLost] at the first lost message.
-func (p *messageRelay) forward(
+// the following messages, and forward returns [errLost] at the first lost message.
+func (r *messageRelay) forward(
 	to netip.Addr, t tolerance, in <-chan []byte, out io.Writer, stop <-chan struct{},
 ) error {
 	w := bufio.NewWriterSize(out, 16<<10)
 	var waiting []queuedMessage // in the order of delivery
 	var n, newest uint64        // messages received, and the latest one delivered
 	deliver := func(m queuedMessage) error {
-		p.count(to, func(c *wire.MessageCount) {
+		r.count(to, func(c *wire.MessageCount) {
 			switch {
 			case m.isDuplicate:
 				c.Duplicated++
@@ -190,7 +190,7 @@ func (p *messageRelay) forward(
 				break
 			}
 			n++
-			delays := p.admit(to, t)
+			delays := r.admit(to, t)
 			if len(delays) == 0 && !t.reordering {
 				return errors.Join(errLost, w.Flush())
 			}

@@ -12,26 +12,26 @@ import (
 // did not exist at the first call.
 func NewConnection(peers []netip.Addr) func() (bool, error) {
 	var known map[[2]uint32]bool
-	var listedAt string
+	var lastOpens string
 	return func() (bool, error) {
 		// Listing connections is slow, because the kernel searches the sockets of the whole machine. Skip
 		// it if no connection has been opened since the last listing.
 		opens := tcpOpens()
-		if opens != "" && opens == listedAt {
+		if opens != "" && opens == lastOpens {
 			return false, nil
 		}
-		listedAt = opens
-		now, err := connections(peers)
+		lastOpens = opens
+		conns, err := connections(peers)
 		if err != nil {
 			return false, err
 		}
 		if known == nil {
 			known = map[[2]uint32]bool{}
-			for _, c := range now {
+			for _, c := range conns {
 				known[c.cookie] = true
 			}
 		}
-		for _, c := range now {
+		for _, c := range conns {
 			if !known[c.cookie] {
 				return true, nil
 			}
@@ -63,7 +63,8 @@ func Bytes() (received, sent uint64, err error) {
 	for line := range strings.Lines(text) {
 		name, counts, ok := strings.Cut(line, ":")
 		// Packets on the device for shaped links are counted again on the device they leave by.
-		if name = strings.TrimSpace(name); !ok || name == "lo" || name == shapeDevice {
+		name = strings.TrimSpace(name)
+		if !ok || name == "lo" || name == shapeDevice {
 			continue
 		}
 		var in, out, skip uint64 // the first and the ninth of its counts

@@ -44,7 +44,7 @@ func (c *relayedConn) abort() {
 }
 
 // serve accepts and relays connections until lis is closed.
-func (cs *relayedConns) serve(lis *net.TCPListener, f wire.Framing, p *messageRelay) {
+func (cs *relayedConns) serve(lis *net.TCPListener, f wire.Framing, r *messageRelay) {
 	cs.running.Go(func() {
 		for {
 			conn, err := lis.AcceptTCP()
@@ -63,7 +63,7 @@ func (cs *relayedConns) serve(lis *net.TCPListener, f wire.Framing, p *messageRe
 				cs.setOpen(c, true)
 				defer cs.setOpen(c, false)
 				defer c.abort()
-				c.run(ctx, f, p)
+				c.run(ctx, f, r)
 			})
 		}
 	})
@@ -157,9 +157,9 @@ func originalDestination(conn *net.TCPConn) (to netip.AddrPort, err error) {
 }
 
 // run relays data in both directions until both sides have finished or one connection breaks.
-func (c *relayedConn) run(ctx context.Context, f wire.Framing, p *messageRelay) {
+func (c *relayedConn) run(ctx context.Context, f wire.Framing, r *messageRelay) {
 	if !hasFrames(f) {
-		x := &exchange{relay: p, framing: f, to: c.to, node: c.node, peer: c.peer, abort: c.abort,
+		x := &exchange{relay: r, framing: f, to: c.to, node: c.node, peer: c.peer, abort: c.abort,
 			dial: func(ctx context.Context) (net.Conn, error) { return dialPeer(ctx, c.to) }}
 		x.run(ctx)
 		return
@@ -167,23 +167,23 @@ func (c *relayedConn) run(ctx context.Context, f wire.Framing, p *messageRelay) 
 	var both sync.WaitGroup
 	both.Go(func() { passThrough(c.node, c.peer, c.abort) })
 	in := frameReader{f, bufio.NewReaderSize(c.node, 64<<10)}
-	if messages, err := in.hasOpening(); err != nil {
+	if hasMessages, err := in.hasOpening(); err != nil {
 		c.abort()
-	} else if !messages {
+	} else if !hasMessages {
 		if in.isTLS() {
-			p.count(c.to.Addr(), func(n *wire.MessageCount) { n.Secret++ })
+			r.count(c.to.Addr(), func(n *wire.MessageCount) { n.Secret++ })
 		} else {
-			p.count(c.to.Addr(), func(n *wire.MessageCount) { n.Unsplit++ })
+			r.count(c.to.Addr(), func(n *wire.MessageCount) { n.Unsplit++ })
 		}
 		passThrough(c.peer, in.r, c.abort)
 	} else {
-		c.forwardMessages(ctx, in, p)
+		c.forwardMessages(ctx, in, r)
 	}
 	both.Wait()
 }
 
-// forwardMessages reads messages from the node and lets p forward them.
-func (c *relayedConn) forwardMessages(ctx context.Context, in frameReader, p *messageRelay) {
+// forwardMessages reads messages from the node and lets r forward them.
+func (c *relayedConn) forwardMessages(ctx context.Context, in frameReader, r *messageRelay) {
 	head, err := in.readOpening()
 	if err == nil {
 		_, err = c.peer.Write(head)
@@ -209,7 +209,7 @@ func (c *relayedConn) forwardMessages(ctx context.Context, in frameReader, p *me
 		}
 	})
 	all := tolerance{duplicates: true, reordering: true}
-	if err := p.forward(c.to.Addr(), all, messages, c.peer, ctx.Done()); err != nil {
+	if err := r.forward(c.to.Addr(), all, messages, c.peer, ctx.Done()); err != nil {
 		c.abort()
 	}
 	_ = c.peer.CloseWrite()

@@ -125,16 +125,16 @@ func (r *resetter) reset(ctx context.Context, args wire.ResetArgs) (any, error) 
 
 // abortAndVerify aborts each connection repeatedly until the kernel no longer finds it. Verifying
 // that by listing all connections would take a hundred times as long.
-func abortAndVerify(ctx context.Context, aborted []connection) error {
+func abortAndVerify(ctx context.Context, conns []connection) error {
 	ctx, cancel := context.WithTimeout(ctx, resetTimeout)
 	defer cancel()
-	for _, c := range aborted {
+	for _, c := range conns {
 		for {
-			still, err := c.abort()
+			existed, err := c.abort()
 			if err != nil {
 				return err
 			}
-			if !still {
+			if !existed {
 				break
 			}
 			if !procfs.Sleep(ctx, 100*time.Microsecond) {

@@ -112,17 +112,18 @@ func (s *shaper) apply(args wire.ShapeArgs) error {
 	return nil
 }
 
-// route returns a route that sends packets for a to the device, with the source address that they
-// would have had anyway.
-func (s *shaper) route(a netip.Addr) (*netlink.Route, error) {
-	now, err := netlink.RouteGetWithOptions(a.AsSlice(), &netlink.RouteGetOptions{Mark: shapeMark})
+// route returns a route that sends packets for addr to the device, with the source address that
+// they would have had anyway.
+func (s *shaper) route(addr netip.Addr) (*netlink.Route, error) {
+	routes, err := netlink.RouteGetWithOptions(addr.AsSlice(),
+		&netlink.RouteGetOptions{Mark: shapeMark})
 	if err != nil {
 		return nil, err
 	}
-	if len(now) == 0 || now[0].Src == nil {
-		return nil, fmt.Errorf("there is no route to %v", a)
+	if len(routes) == 0 || routes[0].Src == nil {
+		return nil, fmt.Errorf("there is no route to %v", addr)
 	}
-	return &netlink.Route{Dst: hostNet(a), Table: shapeTable, Src: now[0].Src,
+	return &netlink.Route{Dst: hostNet(addr), Table: shapeTable, Src: routes[0].Src,
 		LinkIndex: s.device.Attrs().Index, Scope: netlink.SCOPE_LINK}, nil
 }
 

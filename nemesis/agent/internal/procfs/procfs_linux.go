@@ -116,8 +116,9 @@ func (st Stat) Dead() bool {
 	return st.State == "X" || st.State == "Z" && st.Threads <= 1
 }
 
-// ReadProcess is [readStat] for a whole process. When another thread than the main thread calls
-// exec, the main thread looks dead for a moment, until the other thread has taken its place.
+// ReadProcess is [readStat] for a whole process. It reads the state of a dead process twice: when a
+// thread other than the main thread calls exec, the main thread briefly looks dead, until the
+// calling thread has taken its place.
 func ReadProcess(dir string) (Stat, error) {
 	st, err := readStat(dir)
 	if err == nil && st.Dead() {

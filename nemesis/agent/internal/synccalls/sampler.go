@@ -74,7 +74,8 @@ func (s *sampler) watchThread(tid int) error {
 
 // add makes an event write to the ring of its CPU.
 func (s *sampler) add(fd, cpu int) error {
-	if s.events = append(s.events, fd); cpu < len(s.rings) {
+	s.events = append(s.events, fd)
+	if cpu < len(s.rings) {
 		return unix.IoctlSetInt(fd, unix.PERF_EVENT_IOC_SET_OUTPUT, s.rings[cpu].fd)
 	}
 	const pages = 1 + 4 // the header, and a power of two
