@@ -6,11 +6,11 @@
 //
 //	id: A07                               letter and number, unique; it begins the file's name
 //	title: a vote is granted to a shorter log
-//	source: paper §5.4.1                  where such a mistake was made or is described
+//	source: paper §5.4.1                  where such a bug occurred or is described
 //	fault: partition or crash             what triggers it
 //	symptom: committed writes vanish      what a client sees
 //	killed: seed 7, leader completeness   what finds it: "seed N, invariant" or "test Name"
-//	rate: 57 of 200 seeds                 how often the simulator does
+//	rate: 57 of 200 seeds                 how often the simulator finds it
 //	note: …                               why nothing finds it, if nothing does
 //
 // The node's own code has no trace of them: they are built with "go build -overlay".
@@ -35,10 +35,12 @@ import (
 // Mutant is one planted bug.
 type Mutant struct {
 	ID, Title, Source, Fault, Symptom string
-	Killed                            string // "seed 7, leader completeness", "test TestX", or empty
-	Rate                              string
-	Note                              string
-	Path                              string // of the patch
+	// Killed names the check that detects the bug: "seed 7, leader completeness" or "test TestX".
+	// It is empty if no check does.
+	Killed string
+	Rate   string // how often the simulator finds the bug
+	Note   string // why no check detects the bug, if none does
+	Path   string // the patch file
 
 	patch string
 	files []*gitdiff.File

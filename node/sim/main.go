@@ -71,7 +71,7 @@ func run(args []string, stdout, stderr io.Writer) int {
 // simulation is a function that runs a seed, and the command line that calls it.
 type simulation struct {
 	command string
-	of      func(seed uint64, log io.Writer) simulator.Result
+	runSeed func(seed uint64, log io.Writer) simulator.Result
 }
 
 // repeat runs one seed and prints its result.
@@ -80,7 +80,7 @@ func (run simulation) repeat(out io.Writer, seed uint64, verbose bool) int {
 	if verbose {
 		log = out
 	}
-	res := run.of(seed, log)
+	res := run.runSeed(seed, log)
 	fmt.Fprintf(out, "seed %d: %s\n%+v\ndigest %016x\n", seed, res.Plan, res.Stats, res.Digest)
 	if res.Violation != nil {
 		fmt.Fprintf(out, "VIOLATED %s\n", res.Violation)
@@ -92,16 +92,16 @@ func (run simulation) repeat(out io.Writer, seed uint64, verbose bool) int {
 
 // search says which seeds to explore, and when to stop.
 type search struct {
-	run         simulation
+	sim         simulation
 	from, count uint64
 	workers     int
 	budget      time.Duration
-	all         bool // do not stop at a violation
+	keepGoing   bool // do not stop at a violation
 }
 
-// over reports whether the search should stop.
-func (s *search) over(start time.Time, failed uint64) bool {
-	return !s.all && failed > 0 || s.budget > 0 && time.Since(start) > s.budget
+// shouldStop reports whether the search should stop.
+func (s *search) shouldStop(start time.Time, failed uint64) bool {
+	return !s.keepGoing && failed > 0 || s.budget > 0 && time.Since(start) > s.budget
 }
 
 // explore runs seeds from … from+count-1. If it is interrupted, it reports how far it got.
@@ -118,12 +118,12 @@ func explore(ctx context.Context, out io.Writer, s search) int {
 	)
 	for range s.workers {
 		wg.Go(func() {
-			for ctx.Err() == nil && !s.over(start, failed.Load()) {
+			for ctx.Err() == nil && !s.shouldStop(start, failed.Load()) {
 				i := next.Add(1) - 1
 				if i >= s.count {
 					return
 				}
-				res := s.run.of(s.from+i, nil)
+				res := s.sim.runSeed(s.from+i, nil)
 				virt.Add(int64(res.Plan.Duration + res.Plan.Settle))
 				mu.Lock()
 				ran++
@@ -131,7 +131,7 @@ func explore(ctx context.Context, out io.Writer, s search) int {
 				if res.Violation != nil {
 					failed.Add(1)
 					fmt.Fprintf(out, "VIOLATED seed %d: %s\n    repeat it: %s -seed %d -v\n",
-						s.from+i, res.Violation, s.run.command, s.from+i)
+						s.from+i, res.Violation, s.sim.command, s.from+i)
 				}
 				mu.Unlock()
 			}

@@ -41,9 +41,9 @@ func writeTrace(dir string, seed uint64) (simulator.Result, error) {
 		}
 		return logs[node]
 	})
-	failed := os.MkdirAll(dir, 0o755)
+	err := os.MkdirAll(dir, 0o755)
 	for node, log := range logs {
-		failed = errors.Join(failed, os.WriteFile(filepath.Join(dir, node+".log"), log.Bytes(), 0o644))
+		err = errors.Join(err, os.WriteFile(filepath.Join(dir, node+".log"), log.Bytes(), 0o644))
 	}
-	return res, failed
+	return res, err
 }

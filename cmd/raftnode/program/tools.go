@@ -16,8 +16,8 @@ import (
 	"github.com/raftcheck/raftcheck/node/wal"
 )
 
-// health asks a node whether it serves. Images built from scratch contain no other program that
-// could ask.
+// health queries a node's health endpoint and returns the exit code. It exists because
+// images built from scratch contain no other HTTP client.
 func health(args []string, stdout, stderr io.Writer) int {
 	url := "http://127.0.0.1:" + cmp.Or(os.Getenv("RAFTNODE_CLIENT_PORT"),
 		fmt.Sprint(server.DefaultClientPort)) + "/healthz"
@@ -40,16 +40,18 @@ func health(args []string, stdout, stderr io.Writer) int {
 
 // dumpLine is one record of the log, as dump --json prints it.
 type dumpLine struct {
-	File   string             `json:"file"`
-	Offset int64              `json:"offset"`
-	Seq    uint64             `json:"seq"`
-	Type   string             `json:"type"`
-	Index  raft.Index         `json:"index,omitempty"`
-	Term   raft.Term          `json:"term,omitempty"`
-	Vote   string             `json:"vote,omitempty"`
-	Kind   string             `json:"kind,omitempty"`
-	Data   []byte             `json:"data,omitempty"`
-	Mark   *raft.SnapshotMeta `json:"mark,omitempty"`
+	File   string     `json:"file"`
+	Offset int64      `json:"offset"`
+	Seq    uint64     `json:"seq"`
+	Type   string     `json:"type"`
+	Index  raft.Index `json:"index,omitempty"`
+	Term   raft.Term  `json:"term,omitempty"`
+	Vote   string     `json:"vote,omitempty"`
+	Kind   string     `json:"kind,omitempty"`
+	Data   []byte     `json:"data,omitempty"`
+	// Mark identifies the snapshot that a "snapshot" or "reset" record refers to. It is nil for
+	// other records.
+	Mark *raft.SnapshotMeta `json:"mark,omitempty"`
 }
 
 // dump prints a data directory, record by record, without changing it.
@@ -88,6 +90,8 @@ func dump(args []string, stdout, stderr io.Writer) int {
 	return exitOK
 }
 
+// describe returns the lines for a record: one per log entry, or a single line if the record
+// holds no entries.
 func describe(p wal.Position, r wal.Record) []dumpLine {
 	line := dumpLine{File: p.File, Offset: p.Offset, Seq: p.Seq}
 	switch {
@@ -128,6 +132,7 @@ func printLine(w io.Writer, l dumpLine) {
 	if l.Term > 0 {
 		fmt.Fprintf(w, " term %d", l.Term)
 	}
+	// Node IDs start at 1, so "n0", the text of the zero ID, means that no vote was cast.
 	if l.Vote != "" && l.Vote != "n0" {
 		fmt.Fprintf(w, " vote %s", l.Vote)
 	}

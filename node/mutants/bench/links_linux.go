@@ -17,21 +17,22 @@ var wantedFile = regexp.MustCompile(
 	`^[^/]+/((config|schedule|timing)\.json|nodes/n\d+\.(log|crash-\d+\.txt))$`)
 
 // linker makes hard links to the files of runs, because a search removes most runs when they end.
-// It uses inotify, since timing.json exists only for a moment.
+// It uses inotify, since timing.json exists only briefly.
 type linker struct {
-	from, to string
-	inotify  int
-	watched  map[int]string // directories relative to from, by watch descriptor
+	srcDir, dstDir string
+	inotify        int
+	watched        map[int]string // directories relative to srcDir, by watch descriptor
 }
 
-// linkRuns links the files that appear in the runs directory from into to, until stop is called.
-func linkRuns(from, to string) (stop func() error, _ error) {
+// linkRuns hard-links the wanted files that appear in srcDir into dstDir, until stop is
+// called.
+func linkRuns(srcDir, dstDir string) (stop func() error, _ error) {
 	fd, err := syscall.InotifyInit1(syscall.IN_CLOEXEC | syscall.IN_NONBLOCK)
 	if err != nil {
-		return nil, fmt.Errorf("watch %s: %w", from, err)
+		return nil, fmt.Errorf("watch %s: %w", srcDir, err)
 	}
 	events := os.NewFile(uintptr(fd), "inotify")
-	l := &linker{from, to, fd, map[int]string{}}
+	l := &linker{srcDir, dstDir, fd, map[int]string{}}
 	if err := l.add("."); err != nil {
 		return nil, errors.Join(err, events.Close())
 	}
@@ -50,7 +51,7 @@ func (l *linker) follow(events *os.File) error {
 		for rest := buf[:n]; len(rest) > 0 && err == nil; {
 			// An overflow has no watch and no name, so it adds the whole directory again.
 			dir := l.watched[int(binary.NativeEndian.Uint32(rest))]
-			end := syscall.SizeofInotifyEvent + binary.NativeEndian.Uint32(rest[12:])
+			end := syscall.SizeofInotifyEvent + binary.NativeEndian.Uint32(rest[12:]) // InotifyEvent.Len
 			name := strings.TrimRight(string(rest[syscall.SizeofInotifyEvent:end]), "\x00")
 			rest, err = rest[end:], l.add(filepath.Join(".", dir, name))
 		}
@@ -58,16 +59,16 @@ func (l *linker) follow(events *os.File) error {
 			return nil
 		}
 		if err != nil {
-			return fmt.Errorf("watch %s: %w", l.from, err)
+			return fmt.Errorf("watch %s: %w", l.srcDir, err)
 		}
 	}
 }
 
 // add watches the directories and links the wanted files at and below a path.
 func (l *linker) add(top string) error {
-	return filepath.WalkDir(filepath.Join(l.from, top), func(path string, e fs.DirEntry, err error,
+	return filepath.WalkDir(filepath.Join(l.srcDir, top), func(path string, e fs.DirEntry, err error,
 	) error {
-		name, _ := filepath.Rel(l.from, path) // it is below l.from
+		name, _ := filepath.Rel(l.srcDir, path) // it is below l.srcDir
 		switch {
 		case err != nil:
 		case e.IsDir():
@@ -77,7 +78,7 @@ func (l *linker) add(top string) error {
 				l.watched[watch] = name
 			}
 		case wantedFile.MatchString(name):
-			err = replaceLink(path, filepath.Join(l.to, name))
+			err = replaceLink(path, filepath.Join(l.dstDir, name))
 		}
 		if errors.Is(err, fs.ErrNotExist) {
 			return nil // the tables count the runs with missing files
@@ -86,14 +87,14 @@ func (l *linker) add(top string) error {
 	})
 }
 
-// replaceLink makes to a link to from. It keeps an earlier link if from is gone.
-func replaceLink(from, to string) error {
-	if err := os.MkdirAll(filepath.Dir(to), 0o755); err != nil {
+// replaceLink makes dst a hard link to src. It keeps an existing dst if src is gone.
+func replaceLink(src, dst string) error {
+	if err := os.MkdirAll(filepath.Dir(dst), 0o755); err != nil {
 		return err
 	}
-	if err := os.Link(from, to+".new"); err != nil {
+	if err := os.Link(src, dst+".new"); err != nil {
 		return err
 	}
 	// Rename leaves both names if they are links to the same file.
-	return errors.Join(os.Rename(to+".new", to), os.RemoveAll(to+".new"))
+	return errors.Join(os.Rename(dst+".new", dst), os.RemoveAll(dst+".new"))
 }

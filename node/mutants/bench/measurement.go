@@ -11,7 +11,7 @@ import (
 	"github.com/raftcheck/raftcheck/internal/testkit/cpucost"
 )
 
-// measurement is the result of one night.
+// measurement is the result of one night: one invocation of raftcheck suite or explore.
 type measurement struct {
 	Command  string       `json:"command"`
 	Settings []string     `json:"settings,omitempty"`
@@ -21,12 +21,13 @@ type measurement struct {
 	Runs []run `json:"runs"`
 }
 
-// run is a part of a row of suite.json, and what the files of that run say.
+// run describes one test run. The first group of fields comes from its row in suite.json,
+// and the second from the files in its directory.
 type run struct {
 	Search   bool      `json:"search"`
 	Seed     uint64    `json:"seed"`
 	Outcome  string    `json:"outcome"`
-	Cut      bool      `json:"cut,omitempty"`
+	Cut      bool      `json:"cut,omitempty"` // the time budget ended the run early
 	Ops      int       `json:"ops"`
 	Faults   int       `json:"faults"`
 	Problems []problem `json:"problems,omitempty"`
@@ -80,7 +81,7 @@ func readRuns(dir string) ([]run, error) {
 	return runs, nil
 }
 
-// readFiles fills in what the files in dir say. Any of them may be missing.
+// readFiles fills in r from the run's files in dir. Missing files are ignored.
 func (r *run) readFiles(dir string) error {
 	r.Config, _ = os.ReadFile(filepath.Join(dir, "config.json"))
 	r.Schedule, _ = os.ReadFile(filepath.Join(dir, "schedule.json"))
@@ -117,8 +118,8 @@ func (m *measurement) count(matches func(run) bool) (n float64) {
 	return n
 }
 
-// fired returns the number of runs in which a probe fired.
-func (m *measurement) fired(probe string) float64 {
+// runsWithProbe returns the number of runs in which a probe fired.
+func (m *measurement) runsWithProbe(probe string) float64 {
 	return m.count(func(r run) bool {
 		return slices.Contains(r.Probes, probe) || slices.Contains(r.HeldOut, probe)
 	})

@@ -26,7 +26,8 @@ const (
 	linksDir   = "links"
 )
 
-// measure runs a night in a new directory, and saves the measurement beside that.
+// measure runs a night (raftcheck suite or explore) in a new directory DIR, and saves the
+// measurement as DIR.json.
 func (o *options) measure(program string, flags []string) (*measurement, error) {
 	dir, err := filepath.Abs(filepath.Join(o.out, time.Now().Format("20060102-150405.000")))
 	if err != nil {
@@ -122,7 +123,8 @@ func withSettings(yaml string, lines ...string) string {
 	return yaml
 }
 
-// runNight runs cmd, and keeps links to the files of its runs. No exit code is an error.
+// runNight runs cmd, keeps hard links to the files of its runs, and returns its CPU cost. A
+// nonzero exit code is not an error.
 func runNight(cmd *exec.Cmd) (cpucost.Cost, error) {
 	out, err := os.Create(filepath.Join(cmd.Dir, outputFile))
 	if err != nil {

@@ -21,12 +21,14 @@ var probesPatch string
 
 var (
 	probeCall = regexp.MustCompile(`probe\.If\("(\w+)"`)
-	// markerName matches the names that all mutants with a marker declare, and the name of their file.
+	// markerName matches the identifiers and the file name of a marker: the code with which a
+	// mutant logs that its bug was triggered. All markers use the same names.
 	markerName = regexp.MustCompile(`\b(triggered|triggerOnce)\b`)
 )
 
-// probes returns the sorted names of the probes. The first third in the order of their SHA-256 is
-// held out.
+// probes returns the sorted names of the probes, which log when the node reaches a rare
+// condition. A third of them, chosen by the hash of the name, are held out: they are not
+// used to tune the search, so they show whether an improvement generalizes.
 func probes() (tuning, heldOut []string) {
 	all := captures(probeCall, probesPatch)
 	slices.SortFunc(all, func(a, b string) int {
@@ -73,8 +75,9 @@ func buildNode(checkout, selection, to string) (err error) {
 	return err
 }
 
-// mutantPatches returns the patches of the selected mutants, each with its own names for its
-// marker. The selection is a list of prefixes of IDs; a prefix after "-" is left out.
+// mutantPatches returns the patches of the selected mutants. It appends each mutant's ID to
+// the names of its marker, so that the patches can be combined. The selection is a
+// comma-separated list of ID prefixes; a leading "-" excludes the matching mutants.
 func mutantPatches(checkout, selection string) (patches []string, _ error) {
 	all, err := mutants.Load(filepath.Join(checkout, "node", "mutants"))
 	if err != nil {

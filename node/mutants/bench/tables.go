@@ -61,19 +61,19 @@ func (t table) row(name string, cell func(*measurement) (string, float64)) {
 	fmt.Fprintln(t.w)
 }
 
-func (t table) number(name, format string, value func(*measurement) float64) {
+func (t table) numberRow(name, format string, value func(*measurement) float64) {
 	t.row(name, func(m *measurement) (string, float64) {
 		return fmt.Sprintf(format, value(m)), value(m)
 	})
 }
 
-func (t table) count(name string, matches func(run) bool) {
-	t.number(name, "%.0f", func(m *measurement) float64 { return m.count(matches) })
+func (t table) countRow(name string, matches func(run) bool) {
+	t.numberRow(name, "%.0f", func(m *measurement) float64 { return m.count(matches) })
 }
 
 func (t table) writeRuns() {
 	t.heading("runs of the search")
-	t.count("all", func(run) bool { return true })
+	t.countRow("all", func(run) bool { return true })
 	var outcomes []string
 	for _, m := range t.columns {
 		for _, r := range m.Runs {
@@ -81,19 +81,19 @@ func (t table) writeRuns() {
 		}
 	}
 	for _, outcome := range sortedSet(outcomes) {
-		t.count(outcome, func(r run) bool { return r.Outcome == outcome })
+		t.countRow(outcome, func(r run) bool { return r.Outcome == outcome })
 	}
-	t.count("cut by the budget", func(r run) bool { return r.Cut })
-	t.count("node logs not seen", func(r run) bool { return r.Logs == 0 })
-	t.count("timing.json not seen", func(r run) bool { return r.Timing == nil })
+	t.countRow("cut by the budget", func(r run) bool { return r.Cut })
+	t.countRow("node logs not seen", func(r run) bool { return r.Logs == 0 })
+	t.countRow("timing.json not seen", func(r run) bool { return r.Timing == nil })
 }
 
 func (t table) writeCPU() {
 	t.heading("seconds")
-	t.number("elapsed", "%.0f", func(m *measurement) float64 { return m.Cost.Took.Seconds() })
-	t.number("idle CPU", "%.0f", func(m *measurement) float64 { return m.Cost.Idle })
-	t.number("busy CPU", "%.0f", func(m *measurement) float64 { return m.Cost.Busy })
-	t.number("busy CPU per run", "%.1f", func(m *measurement) float64 {
+	t.numberRow("elapsed", "%.0f", func(m *measurement) float64 { return m.Cost.Took.Seconds() })
+	t.numberRow("idle CPU", "%.0f", func(m *measurement) float64 { return m.Cost.Idle })
+	t.numberRow("busy CPU", "%.0f", func(m *measurement) float64 { return m.Cost.Busy })
+	t.numberRow("busy CPU per run", "%.1f", func(m *measurement) float64 {
 		return m.Cost.Busy / float64(len(m.Runs))
 	})
 	for _, kind := range cpucost.Kinds() {
@@ -108,21 +108,23 @@ func (t table) writeProbes(title string, names []string) {
 	t.heading(title + ": runs (per CPU minute)")
 	var fired, silent []string
 	for _, name := range names {
-		if !slices.ContainsFunc(t.columns, func(m *measurement) bool { return m.fired(name) > 0 }) {
+		if !slices.ContainsFunc(t.columns,
+			func(m *measurement) bool { return m.runsWithProbe(name) > 0 }) {
 			silent = append(silent, name)
 			continue
 		}
 		fired = append(fired, name)
 		t.row(name, func(m *measurement) (string, float64) {
-			rate := m.perCPUMinute(m.fired(name))
-			return fmt.Sprintf("%.0f (%.2f)", m.fired(name), rate), rate
+			rate := m.perCPUMinute(m.runsWithProbe(name))
+			return fmt.Sprintf("%.0f (%.2f)", m.runsWithProbe(name), rate), rate
 		})
 	}
 	if len(fired) > 0 {
-		t.number("geometric mean", "%.3f", func(m *measurement) float64 {
+		t.numberRow("geometric mean", "%.3f", func(m *measurement) float64 {
 			var sum float64
 			for _, name := range fired {
-				sum += math.Log(m.perCPUMinute(m.fired(name) + 0.5))
+				// Adding 0.5 keeps the logarithm finite for a count of zero.
+				sum += math.Log(m.perCPUMinute(m.runsWithProbe(name) + 0.5))
 			}
 			return math.Exp(sum / float64(len(fired)))
 		})

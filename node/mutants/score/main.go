@@ -44,10 +44,10 @@ func main() {
 
 // scorer runs mutants.
 type scorer struct {
-	root  string
-	seeds int
-	write bool
-	dir   string
+	root    string
+	seeds   int
+	write   bool
+	tempDir string
 }
 
 func run(ctx context.Context, args []string, out io.Writer) (ok bool, err error) {
@@ -68,10 +68,10 @@ func run(ctx context.Context, args []string, out io.Writer) (ok bool, err error)
 		printTable(out, all)
 		return true, nil
 	}
-	if s.dir, err = os.MkdirTemp("", "mutants"); err != nil {
+	if s.tempDir, err = os.MkdirTemp("", "mutants"); err != nil {
 		return false, err
 	}
-	defer func() { err = cmp.Or(err, os.RemoveAll(s.dir)) }()
+	defer func() { err = cmp.Or(err, os.RemoveAll(s.tempDir)) }()
 	ok = true
 	for _, m := range all {
 		if flags.NArg() > 0 && !slices.Contains(flags.Args(), m.ID) {
@@ -82,11 +82,11 @@ func run(ctx context.Context, args []string, out io.Writer) (ok bool, err error)
 			return false, fmt.Errorf("%s: %w", m.ID, err)
 		}
 		fmt.Fprintf(out, "%s %-45.45s %s\n", m.ID, m.Title, r)
-		if r.found == 0 && m.Note == "" && !strings.HasPrefix(m.Killed, "test ") {
+		if r.failedSeeds == 0 && m.Note == "" && !strings.HasPrefix(m.Killed, "test ") {
 			ok = false
 		}
-		if s.write && r.found > 0 {
-			if err := keep(m.Path, r); err != nil {
+		if s.write && r.failedSeeds > 0 {
+			if err := updateHeader(m.Path, r); err != nil {
 				return false, err
 			}
 		}
@@ -106,28 +106,28 @@ func printTable(out io.Writer, all []*mutants.Mutant) {
 
 // result is what the simulator found.
 type result struct {
-	ran, found, first int
-	invariant         string // that the first seed violated
-	others            []string
+	seeds, failedSeeds, firstFailedSeed int
+	invariant                           string   // the invariant that firstFailedSeed violated
+	invariantCounts                     []string // "NAME COUNT" for each violated invariant, sorted
 }
 
 func (r result) String() string {
-	if r.found == 0 {
-		return fmt.Sprintf("not found in %d seeds", r.ran)
+	if r.failedSeeds == 0 {
+		return fmt.Sprintf("not found in %d seeds", r.seeds)
 	}
 	return fmt.Sprintf("%d of %d seeds, first %d: %s; %s",
-		r.found, r.ran, r.first, r.invariant, strings.Join(r.others, ", "))
+		r.failedSeeds, r.seeds, r.firstFailedSeed, r.invariant, strings.Join(r.invariantCounts, ", "))
 }
 
-var violated = regexp.MustCompile(`^VIOLATED seed (\d+): ([^,]+), at`)
+var violationLine = regexp.MustCompile(`^VIOLATED seed (\d+): ([^,]+), at`)
 
 // score builds the simulator with the mutant and runs the seeds.
 func (s *scorer) score(ctx context.Context, m *mutants.Mutant) (result, error) {
-	overlay, err := m.Overlay(s.root, s.dir)
+	overlay, err := m.Overlay(s.root, s.tempDir)
 	if err != nil {
 		return result{}, err
 	}
-	bin := filepath.Join(s.dir, m.ID+".sim") // m.ID itself is the overlay's directory
+	bin := filepath.Join(s.tempDir, m.ID+".sim") // m.ID itself is the overlay's directory
 	build := exec.CommandContext(ctx, "go", "build", "-overlay", overlay, "-o", bin, "./node/sim")
 	build.Dir = s.root
 	if text, err := build.CombinedOutput(); err != nil {
@@ -139,34 +139,35 @@ func (s *scorer) score(ctx context.Context, m *mutants.Mutant) (result, error) {
 			return result{}, fmt.Errorf("run: %w\n%s", err, text)
 		}
 	}
-	return tally(text, s.seeds), os.Remove(bin)
+	return countViolations(text, s.seeds), os.Remove(bin)
 }
 
-func tally(text []byte, seeds int) result {
-	r := result{ran: seeds}
+// countViolations counts the violations in the simulator's output.
+func countViolations(text []byte, seeds int) result {
+	r := result{seeds: seeds}
 	counts := map[string]int{}
 	lines := bufio.NewScanner(bytes.NewReader(text))
 	lines.Buffer(nil, 1<<20)
 	for lines.Scan() {
-		f := violated.FindStringSubmatch(lines.Text())
+		f := violationLine.FindStringSubmatch(lines.Text())
 		if f == nil {
 			continue
 		}
-		if r.found++; r.found == 1 {
-			r.first, _ = strconv.Atoi(f[1])
+		if r.failedSeeds++; r.failedSeeds == 1 {
+			r.firstFailedSeed, _ = strconv.Atoi(f[1])
 			r.invariant = f[2]
 		}
 		counts[f[2]]++
 	}
 	for name, n := range counts {
-		r.others = append(r.others, fmt.Sprintf("%s %d", name, n))
+		r.invariantCounts = append(r.invariantCounts, fmt.Sprintf("%s %d", name, n))
 	}
-	slices.Sort(r.others)
+	slices.Sort(r.invariantCounts)
 	return r
 }
 
-// keep writes the result into a patch's header.
-func keep(path string, r result) error {
+// updateHeader writes the result into a patch's header.
+func updateHeader(path string, r result) error {
 	text, err := os.ReadFile(path)
 	if err != nil {
 		return err
@@ -179,7 +180,8 @@ func keep(path string, r result) error {
 			lines = append(lines, l)
 		}
 	}
-	lines = append(lines, fmt.Sprintf("killed: seed %d, %s", r.first, r.invariant),
-		fmt.Sprintf("rate: %d of %d seeds (%s)", r.found, r.ran, strings.Join(r.others, ", ")))
+	lines = append(lines, fmt.Sprintf("killed: seed %d, %s", r.firstFailedSeed, r.invariant),
+		fmt.Sprintf("rate: %d of %d seeds (%s)",
+			r.failedSeeds, r.seeds, strings.Join(r.invariantCounts, ", ")))
 	return os.WriteFile(path, []byte(strings.Join(lines, "\n")+"\n\ndiff "+diff), 0o644)
 }

@@ -14,16 +14,16 @@ import (
 // performed in order; those that arrive during a sync are synced together by the next one.
 type disk struct {
 	hard    raft.HardState
-	base    raft.Index // the log holds base+1 …
+	base    raft.Index // the index before the first entry
 	entries []raft.Entry
 	snap    raft.SnapshotMeta
 	state   machine // the snapshot's contents
 
 	queue   []pendingWrite
-	syncing int // how many of queue are being synced now
+	syncing int // the number of writes at the front of queue that are being synced now
 
-	// cutOff is what was being written when the node crashed, if it has a real log.
-	cutOff []pendingWrite
+	// interrupted holds the writes in progress when the node crashed, if it has a real log.
+	interrupted []pendingWrite
 }
 
 type pendingWrite struct {
@@ -106,30 +106,30 @@ func (d *disk) crash(rng *rand.Rand, tear bool) {
 	d.queue, d.syncing = d.queue[:0], 0
 }
 
-// recovered checks and adopts what the real log returned after a crash. That must be everything
-// that was durable, and optionally the whole frame that was being written.
-func (d *disk) recovered(found *wal.Recovered) error {
-	if !d.agrees(found) {
-		with := *d
-		with.entries = slices.Clone(d.entries)
-		for i := range d.cutOff {
-			with.perform(&d.cutOff[i])
+// adoptRecovered checks the contents of the real log after a crash and copies them into d. The
+// log must hold every durable write, and either all or none of the interrupted writes.
+func (d *disk) adoptRecovered(found *wal.Recovered) error {
+	if !d.matchesLog(found) {
+		completed := *d
+		completed.entries = slices.Clone(d.entries)
+		for i := range d.interrupted {
+			completed.perform(&d.interrupted[i])
 		}
-		if !with.agrees(found) {
+		if !completed.matchesLog(found) {
 			return fmt.Errorf("the log holds %+v and ends at %d after mark %v, but %+v, and end %d, "+
 				"was durable; with what was being written: %+v, and end %d", found.HardState,
-				lastOf(found), found.Snapshot, d.hard, d.last(), with.hard, with.last())
+				lastIndex(found), found.Snapshot, d.hard, d.last(), completed.hard, completed.last())
 		}
 	}
-	d.cutOff = nil
+	d.interrupted = nil
 	d.hard, d.entries = found.HardState, slices.Clone(found.Entries)
-	d.base = markOf(found)
+	d.base = snapshotIndex(found)
 	return nil
 }
 
-// agrees reports whether the real log equals this one, except for a compacted prefix.
-func (d *disk) agrees(found *wal.Recovered) bool {
-	if d.hard != found.HardState || d.last() != lastOf(found) {
+// matchesLog reports whether the real log equals this one, except for a compacted prefix.
+func (d *disk) matchesLog(found *wal.Recovered) bool {
+	if d.hard != found.HardState || d.last() != lastIndex(found) {
 		return false
 	}
 	for i := range found.Entries {
@@ -145,15 +145,16 @@ func (d *disk) agrees(found *wal.Recovered) bool {
 	return true
 }
 
-func markOf(found *wal.Recovered) raft.Index {
+// snapshotIndex returns the index of the snapshot after which the recovered log begins, or 0.
+func snapshotIndex(found *wal.Recovered) raft.Index {
 	if found.Snapshot == nil {
 		return 0
 	}
 	return found.Snapshot.Index
 }
 
-func lastOf(found *wal.Recovered) raft.Index {
-	return markOf(found) + raft.Index(len(found.Entries))
+func lastIndex(found *wal.Recovered) raft.Index {
+	return snapshotIndex(found) + raft.Index(len(found.Entries))
 }
 
 // saveSnapshot makes a snapshot durable. The log stays as it is: if the snapshot is another node's,
@@ -173,10 +174,10 @@ func (d *disk) compact(keep raft.Index) {
 }
 
 // restored returns the state that a process finds when it starts.
-func (d *disk) restored(first raft.Config) raft.Restored {
+func (d *disk) restored(initialConfig raft.Config) raft.Restored {
 	r := raft.Restored{HardState: d.hard, Snapshot: d.snap, Entries: slices.Clone(d.entries)}
 	if d.snap.Index == 0 {
-		r.Snapshot.Config = first
+		r.Snapshot.Config = initialConfig
 	}
 	return r
 }

@@ -7,37 +7,37 @@ import (
 	"github.com/raftcheck/raftcheck/node/snapshot"
 )
 
-// line is a connection between two snapshot stores that needs no goroutine: the server runs at the
-// first Read. The connection is cut after limit bytes of the response.
-type line struct {
-	serve  func(snapshot.Conn) error
-	asked  bytes.Buffer
-	answer bytes.Buffer
-	limit  int
-	served bool
+// fakeConn is a connection between two snapshot stores that needs no goroutine: the server runs
+// at the first Read. The connection is cut after limit bytes of the response.
+type fakeConn struct {
+	serve    func(snapshot.Conn) error
+	request  bytes.Buffer
+	response bytes.Buffer
+	limit    int
+	served   bool
 }
 
 // Write buffers the request.
-func (l *line) Write(p []byte) (int, error) { return l.asked.Write(p) }
+func (c *fakeConn) Write(p []byte) (int, error) { return c.request.Write(p) }
 
-// Read returns the answer, up to the limit.
-func (l *line) Read(p []byte) (int, error) {
-	if !l.served {
-		l.served = true
-		if err := l.serve(farEnd{l}); err != nil {
+// Read returns the response, up to the limit.
+func (c *fakeConn) Read(p []byte) (int, error) {
+	if !c.served {
+		c.served = true
+		if err := c.serve(serverConn{c}); err != nil {
 			return 0, err
 		}
-		l.answer.Truncate(min(l.limit, l.answer.Len()))
+		c.response.Truncate(min(c.limit, c.response.Len()))
 	}
-	return l.answer.Read(p)
+	return c.response.Read(p)
 }
 
 // SetDeadline does nothing: in virtual time a transfer is instantaneous.
-func (l *line) SetDeadline(time.Time) error { return nil }
+func (c *fakeConn) SetDeadline(time.Time) error { return nil }
 
-// farEnd is the line as the serving side sees it.
-type farEnd struct{ l *line }
+// serverConn is the connection as the serving side sees it.
+type serverConn struct{ conn *fakeConn }
 
-func (f farEnd) Read(p []byte) (int, error)  { return f.l.asked.Read(p) }
-func (f farEnd) Write(p []byte) (int, error) { return f.l.answer.Write(p) }
-func (f farEnd) SetDeadline(time.Time) error { return nil }
+func (s serverConn) Read(p []byte) (int, error)  { return s.conn.request.Read(p) }
+func (s serverConn) Write(p []byte) (int, error) { return s.conn.response.Write(p) }
+func (s serverConn) SetDeadline(time.Time) error { return nil }

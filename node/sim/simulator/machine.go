@@ -11,8 +11,8 @@ const (
 	maxClients = 16
 )
 
-// command is what clients propose: write value to key. Each client has one command at a time and
-// numbers them, so that a command which was retried is applied once.
+// command is a client's write to a key. A client has one command in progress at a time and
+// numbers its commands, so that a retried command is applied only once.
 type command struct {
 	client uint32
 	seq    uint32
@@ -41,7 +41,7 @@ func decodeCommand(b []byte) command {
 // occurs twice; its version is the log index.
 type machine struct {
 	applied raft.Index
-	digest  uint64 // over the whole history
+	digest  uint64 // a hash of all entries applied so far
 	keys    [maxKeys]cell
 	clients [maxClients]session
 }
@@ -53,7 +53,7 @@ type cell struct {
 
 type session struct {
 	seq     uint32
-	version raft.Index // where it was applied first
+	version raft.Index // the index at which command seq was first applied
 }
 
 // apply applies one entry and returns the version of the command's effect.

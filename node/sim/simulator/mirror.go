@@ -5,13 +5,13 @@ import "github.com/raftcheck/raftcheck/node/raft"
 // mirror is a node's log reconstructed from the effects of its core, with a hash over each prefix:
 // two logs that have the same hash at an index are equal up to there.
 type mirror struct {
-	base    raft.Index
-	terms   []raft.Term
-	chains  []uint64
-	configs []placedConfig // the newest is in effect
+	base    raft.Index    // the index before the first entry
+	terms   []raft.Term   // the term of each entry
+	chains  []uint64      // the hash of the log up to and including each entry
+	configs []configEntry // the newest is in effect
 }
 
-type placedConfig struct {
+type configEntry struct {
 	index  raft.Index
 	config raft.Config
 }
@@ -46,8 +46,8 @@ func (m *mirror) config() *raft.Config { return &m.configs[len(m.configs)-1].con
 
 // restore sets the mirror to what a process starts with.
 func (m *mirror) restore(w *World, d *disk, from raft.Restored) {
-	*m = mirror{configs: []placedConfig{{from.Snapshot.Index, from.Snapshot.Config}}}
-	if !d.contradicted() {
+	*m = mirror{configs: []configEntry{{from.Snapshot.Index, from.Snapshot.Config}}}
+	if !d.logMissesSnapshot() {
 		m.base = d.base
 		m.append(w, d.entries)
 		return
@@ -55,9 +55,9 @@ func (m *mirror) restore(w *World, d *disk, from raft.Restored) {
 	m.base = from.Snapshot.Index
 }
 
-// contradicted reports whether the log does not contain the snapshot's end, so that the core will
-// discard it.
-func (d *disk) contradicted() bool {
+// logMissesSnapshot reports whether the log does not contain the snapshot's end, so that the core
+// will discard it.
+func (d *disk) logMissesSnapshot() bool {
 	if d.snap.Index == d.base || len(d.entries) == 0 {
 		return d.snap.Index > d.base
 	}
@@ -67,12 +67,12 @@ func (d *disk) contradicted() bool {
 	return d.entries[d.snap.Index-d.base-1].Term != d.snap.Term
 }
 
-// follow applies the changes in one Output.
-func (m *mirror) follow(p *process, o *raft.Output) {
+// applyOutput applies the changes in one Output.
+func (m *mirror) applyOutput(p *process, o *raft.Output) {
 	switch {
 	case o.Reset != nil:
 		*m = mirror{base: o.Reset.Index}
-		m.configs = []placedConfig{{o.Reset.Index, o.Reset.Config}}
+		m.configs = []configEntry{{o.Reset.Index, o.Reset.Config}}
 	case o.Truncate != 0:
 		if o.Truncate <= m.base {
 			p.w.fail("log", "%s truncates %d, below its log's beginning %d", p.id, o.Truncate, m.base)
@@ -99,18 +99,18 @@ func (m *mirror) append(w *World, entries []raft.Entry) {
 		if k := len(m.chains); k > 0 {
 			prev = m.chains[k-1]
 		} else {
-			prev = w.truth.chainBefore(e.Index)
+			prev = w.global.chainBefore(e.Index)
 		}
 		chain := mix(mix(prev, uint64(e.Index)<<20^uint64(e.Term)<<2^uint64(e.Kind)), hash(e.Data))
 		m.terms = append(m.terms, e.Term)
-		m.chains = append(m.chains, w.truth.match(w, e, chain))
+		m.chains = append(m.chains, w.global.checkLogMatching(w, e, chain))
 		if e.Kind == raft.EntryConfig && e.Index > m.configs[len(m.configs)-1].index {
 			c, err := raft.DecodeConfig(e.Data)
 			if err != nil {
 				w.fail("config", "entry %d: %v", e.Index, err)
 				return
 			}
-			m.configs = append(m.configs, placedConfig{e.Index, c})
+			m.configs = append(m.configs, configEntry{e.Index, c})
 		}
 	}
 }
@@ -123,17 +123,17 @@ func voters(c *raft.Config) [][]raft.ID {
 	return [][]raft.ID{c.Voters}
 }
 
-// quorum reports whether more than half of each half satisfy ok. It is independent of the core's
-// implementation, so that it does not share the core's bugs.
+// quorum reports whether a majority of each voter set satisfies ok. It is independent of the
+// core's implementation, so that it does not share the core's bugs.
 func quorum(c *raft.Config, ok func(raft.ID) bool) bool {
-	for _, half := range voters(c) {
+	for _, voterSet := range voters(c) {
 		n := 0
-		for _, id := range half {
+		for _, id := range voterSet {
 			if ok(id) {
 				n++
 			}
 		}
-		if n*2 <= len(half) {
+		if n*2 <= len(voterSet) {
 			return false
 		}
 	}

@@ -14,7 +14,7 @@ type fault struct {
 
 // nextFault injects a random fault and schedules the next one.
 func (w *World) nextFault() {
-	if w.calm {
+	if w.faultsEnded {
 		return
 	}
 	w.after(1+upTo(w.rng, 2*w.plan.FaultEvery), event{kind: evFault})
@@ -46,11 +46,11 @@ func (w *World) nextFault() {
 	}
 }
 
-// react injects a fault when the protocol is most vulnerable: right after an election, a vote, a
-// commit or a snapshot. Figure 8 of the paper needs leaders to crash right after their elections,
-// several times in a row, which random timing hardly ever produces.
-func (w *World) react(p *process, events []raft.Event) {
-	if w.plan.React == 0 || w.calm {
+// injectAfterEvents injects a fault when the protocol is most vulnerable: right after an
+// election, a vote, a commit or a snapshot. Figure 8 of the paper needs leaders to crash right
+// after their elections, several times in a row, which random timing hardly ever produces.
+func (w *World) injectAfterEvents(p *process, events []raft.Event) {
+	if w.plan.React == 0 || w.faultsEnded {
 		return
 	}
 	for i := range events {
@@ -58,7 +58,7 @@ func (w *World) react(p *process, events []raft.Event) {
 		switch e.Kind {
 		case raft.EventLeader, raft.EventVote, raft.EventSnapshot, raft.EventConfig:
 		case raft.EventCommit:
-			if p.leads == 0 || w.rng.IntN(8) > 0 {
+			if p.leaderTerm == 0 || w.rng.IntN(8) > 0 {
 				continue
 			}
 		default:
@@ -70,6 +70,7 @@ func (w *World) react(p *process, events []raft.Event) {
 	}
 }
 
+// forceElection crashes, pauses or partitions p, at random.
 func (w *World) forceElection(p *process) {
 	soon := upTo(w.rng, pick(w.rng, 400*microsecond, 6*millisecond))
 	switch w.rng.IntN(6) {
@@ -78,7 +79,7 @@ func (w *World) forceElection(p *process) {
 	case 2:
 		w.isolate(p)
 	case 3:
-		w.leaveOne(p)
+		w.isolateExceptOne(p)
 	case 4:
 		w.cutOneWay(p)
 	case 5:
@@ -97,7 +98,7 @@ func (w *World) leader() *process {
 
 // crash ends a process and starts it again later.
 func (w *World) crash(p *process) {
-	if p.core == nil || w.calm {
+	if p.core == nil || w.faultsEnded {
 		return
 	}
 	w.trace(p, "crash", "")
@@ -126,8 +127,8 @@ func (w *World) isolate(p *process) {
 	w.partition(func(from, to raft.ID) bool { return (from == p.id) != (to == p.id) })
 }
 
-// leaveOne cuts a node off from all others but one.
-func (w *World) leaveOne(p *process) {
+// isolateExceptOne cuts a node off from all others but one.
+func (w *World) isolateExceptOne(p *process) {
 	friend := w.anyNode()
 	w.partition(func(from, to raft.ID) bool {
 		return (from == p.id) != (to == p.id) && from != friend && to != friend
@@ -159,8 +160,8 @@ func (w *World) replaceLeader() {
 	case 1:
 		w.pause(l)
 	case 2: // cut it off just after it has told another node to campaign
-		_ = l.core.Transfer(l.local(), w.anyNode())
-		l.input()
+		_ = l.core.Transfer(l.localTime(), w.anyNode())
+		l.afterInput()
 		w.schedule(l, evIsolate, 2*w.plan.Delay+upTo(w.rng, w.plan.Jitter+millisecond), 0)
 		return
 	}
@@ -191,7 +192,7 @@ func (w *World) partition(cuts func(from, to raft.ID) bool) {
 		w.net.cuts[l]++
 	}
 	if w.log != nil {
-		fmt.Fprintf(w.log, "%12s cut %d: links %v\n", show(w.now), len(w.faults), f.links)
+		fmt.Fprintf(w.log, "%12s cut %d: links %v\n", millis(w.now), len(w.faults), f.links)
 	}
 	w.stats.Partitions++
 	w.faults = append(w.faults, f)
@@ -204,13 +205,13 @@ func (w *World) heal(i int) {
 	}
 	w.faults[i].links = nil
 	if w.log != nil {
-		fmt.Fprintf(w.log, "%12s heal %d\n", show(w.now), i)
+		fmt.Fprintf(w.log, "%12s heal %d\n", millis(w.now), i)
 	}
 }
 
 // admin acts as an operator: it changes the membership or transfers leadership.
 func (w *World) admin() {
-	if w.calm {
+	if w.faultsEnded {
 		return
 	}
 	w.after(1+upTo(w.rng, 2*w.plan.AdminEvery), event{kind: evAdmin})
@@ -221,17 +222,17 @@ func (w *World) admin() {
 	if w.rng.IntN(3) == 0 {
 		to := w.anyNode()
 		w.trace(p, "asked to transfer", to.String())
-		_ = p.core.Transfer(p.local(), to)
+		_ = p.core.Transfer(p.localTime(), to)
 	} else {
-		target := w.drawMembers()
+		target := w.randomMembership()
 		w.trace(p, "asked to change to", target.String())
-		_ = p.core.ChangeTo(p.local(), target)
+		_ = p.core.ChangeTo(p.localTime(), target)
 	}
-	p.input()
+	p.afterInput()
 }
 
-// drawMembers draws a membership from all nodes.
-func (w *World) drawMembers() raft.Config {
+// randomMembership chooses a random membership from all nodes.
+func (w *World) randomMembership() raft.Config {
 	var c raft.Config
 	for _, i := range w.rng.Perm(len(w.nodes)) {
 		id := raft.ID(i + 1)

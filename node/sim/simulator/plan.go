@@ -13,90 +13,101 @@ const (
 	second      raft.Time = 1e9
 )
 
-// Plan is what a seed draws before the run begins: how large the cluster is, how it is tuned, how
-// bad its network, disks and clocks are, and how often something breaks. Probabilities are per
-// mille.
+// Plan holds the settings of a run, chosen at random from its seed: the cluster's size and
+// tuning, how unreliable its network, disks and clocks are, and how often faults occur.
+// Probabilities are per mille, unless the name ends in Pct.
 type Plan struct {
-	Nodes    int // the first members
-	Spares   int // more nodes, for membership changes
-	Duration raft.Time
+	Nodes    int       // the initial number of members
+	Spares   int       // the number of additional nodes, which membership changes can add
+	Duration raft.Time // how long faults are injected
 	Settle   raft.Time // time without faults afterwards, in which the cluster must recover
 
 	Raft raft.Options // ID and Rand are set per node
 
-	// Network: each message takes Delay plus up to Jitter; LongPerMille of them up to LongDelay.
+	// Network: a message takes Delay plus up to Jitter. Of 1000 messages, LongPerMille take Delay
+	// plus up to LongDelay instead, LossPerMille are lost and DupPerMille are duplicated.
 	Delay, Jitter, LongDelay                raft.Time
 	LongPerMille, LossPerMille, DupPerMille int
 	FIFO                                    bool // a link never reorders, as TCP
 
-	// Disk: each write takes Sync plus up to SyncJitter; StallPerMille of them up to Stall.
+	// Disk: a sync takes Sync plus up to SyncJitter. Of 1000 syncs, StallPerMille take up to
+	// Stall longer.
 	Sync, SyncJitter, Stall raft.Time
 	StallPerMille           int
-	TearPerMille            int // a crash keeps part of what was being written, instead of none
+	TearPerMille            int // the probability that a crash keeps part of the unsynced writes
 
-	Real            bool // nodes keep their data with raftnode's own log, snapshots and state machine
-	DiskErrPerMille int  // writes that fail, and end the process; with Real only
+	// Real makes the nodes run raftnode's own write-ahead log, snapshot store and state machine,
+	// which are compared with the simulator's models of them.
+	Real bool
+	// DiskErrPerMille is the probability that a write fails, which ends the process. It applies
+	// only if Real is set.
+	DiskErrPerMille int
 
 	DriftPPM   int       // clocks run fast or slow by up to this many parts per million
-	ApplyDelay raft.Time // the state machine lags by up to this
-	Coalesce   raft.Time // inputs within up to this travel together
+	ApplyDelay raft.Time // the longest time that committed entries wait to be applied
+	Coalesce   raft.Time // the longest time that a node collects inputs to handle as one batch
 	SnapEvery  int       // entries between snapshots; 0 for none
 
 	Clients     int
-	Think       raft.Time // between a client's operations
-	ReadPct     int
-	FollowerPct int // reads that go to any node instead of the supposed leader
-	Timeout     raft.Time
+	Think       raft.Time // the mean time between a client's operations
+	ReadPct     int       // the share of operations that are reads
+	FollowerPct int       // the share of reads that go to a random node, not the presumed leader
+	Timeout     raft.Time // how long a client waits for a response
 
 	FaultEvery  raft.Time // mean time between faults; 0 for none
-	FaultLength raft.Time // their longest duration
-	React       int       // how often a protocol event provokes a fault at once
-	Usurp       int       // how often, per mille, a fault replaces the leader (for stale reads)
+	FaultLength raft.Time // the longest duration of a fault
+	// React is the probability that a protocol event, such as a vote or an election, triggers an
+	// immediate fault on the node where it happened.
+	React int
+	// Usurp is the probability that a scheduled fault isolates the leader so that another node
+	// replaces it, which provokes stale reads.
+	Usurp       int
 	FastRestart bool      // crashed nodes are back within 20 ms
 	StayDown    bool      // some nodes that no quorum needs stay down permanently
 	DeadSpares  bool      // the nodes that are to be added never run
-	LateArrival bool      // what was sent before a cut still arrives
+	LateArrival bool      // messages in flight still arrive when their link is cut
 	AdminEvery  raft.Time // mean time between membership changes and transfers; 0 for none
 }
 
-// Draw makes the plan of a seed. About half of the seeds mix everything; the others favor the
+// Draw generates a random plan. About half of the seeds mix everything; the others favor the
 // conditions that particular bugs need.
 func Draw(rng *rand.Rand) Plan {
 	p := Plan{Duration: 12 * second, Settle: 15 * second}
 	p.Nodes = pick(rng, 3, 3, 3, 3, 5, 5, 5, 4, 2, 1)
-	p.drawRaft(rng)
-	p.drawWorld(rng)
-	p.drawLoad(rng)
+	p.chooseRaftOptions(rng)
+	p.chooseEnvironment(rng)
+	p.chooseLoad(rng)
 	p.FaultEvery = pick[raft.Time](rng, 150, 400, 1000, 3000) * millisecond
 	p.FaultLength = pick[raft.Time](rng, 100, 500, 1500, 4000) * millisecond
 	p.React = pick(rng, 0, 0, 50, 200, 500)
 	p.FastRestart = chance(rng, 300)
 	p.StayDown = chance(rng, 400)
 	if chance(rng, 450) {
-		p.drawMembership(rng)
+		p.chooseMembership(rng)
 	}
 	if chance(rng, 250) {
-		p.leanToReads(rng)
+		p.favorStaleReads(rng)
 	}
 	if chance(rng, 200) {
-		p.leanToElections(rng)
+		p.favorElections(rng)
 	}
 	if chance(rng, 200) {
-		p.leanToMembership(rng)
+		p.favorMemberChanges(rng)
 	}
 	p.Raft.MaxDriftPPM = max(1, p.DriftPPM) // the actual drift of the clocks
 	if p.AdminEvery > 0 {
 		p.StayDown = false // a change in progress may need every node
 		p.DeadSpares = chance(rng, 250)
 	}
-	p.keepTimely()
+	p.ensureRecoverable()
 	return p
 }
 
-// keepTimely ensures that the cluster can work at all once faults end: elections need a round trip
-// and two disk writes well within a timeout (paper, §5.6), and where an append carries one entry
-// only, clients must be throttled so that the backlog does not outlast the run.
-func (p *Plan) keepTimely() {
+// ensureRecoverable limits the settings so that the cluster can recover once faults end. An
+// election needs a round trip and two disk writes well within the election timeout (Raft
+// paper, §5.6). If batches are small, the backlog is limited too, so that it is replicated
+// before the run ends.
+func (p *Plan) ensureRecoverable() {
 	limit := p.Raft.ElectionTimeout / 8
 	p.Jitter, p.SyncJitter = min(p.Jitter, limit), min(p.SyncJitter, limit)
 	if p.Raft.MaxBatchBytes < 1000 {
@@ -104,14 +115,14 @@ func (p *Plan) keepTimely() {
 	}
 }
 
-// drawStorage sets whether the nodes use raftnode's own storage, and how often that fails.
-func (p *Plan) drawStorage(real bool, rng *rand.Rand) {
+// chooseStorage sets whether the nodes use raftnode's own storage, and how often that fails.
+func (p *Plan) chooseStorage(real bool, rng *rand.Rand) {
 	if p.Real = real; real {
 		p.DiskErrPerMille = pick(rng, 0, 2, 20)
 	}
 }
 
-func (p *Plan) drawLoad(rng *rand.Rand) {
+func (p *Plan) chooseLoad(rng *rand.Rand) {
 	p.Clients = pick(rng, 1, 2, 4, 8, 16)
 	p.Think = pick[raft.Time](rng, 2, 10, 30, 100) * millisecond
 	p.ReadPct = pick(rng, 10, 40, 60)
@@ -119,21 +130,21 @@ func (p *Plan) drawLoad(rng *rand.Rand) {
 	p.Timeout = pick[raft.Time](rng, 50, 200, 1000) * millisecond
 }
 
-func (p *Plan) drawMembership(rng *rand.Rand) {
+func (p *Plan) chooseMembership(rng *rand.Rand) {
 	p.AdminEvery = pick[raft.Time](rng, 200, 500, 2000) * millisecond
 	p.Spares = rng.IntN(4)
 }
 
-// leanToReads favors stale reads. They need a leader that was replaced without noticing, a client
-// that still asks it, and another client that has written meanwhile.
-func (p *Plan) leanToReads(rng *rand.Rand) {
+// favorStaleReads favors stale reads. They need a leader that was replaced without noticing, a
+// client that still asks it, and another client that has written meanwhile.
+func (p *Plan) favorStaleReads(rng *rand.Rand) {
 	p.Clients, p.ReadPct, p.FollowerPct = 16, 70, 60
 	p.Think = pick[raft.Time](rng, 2, 10) * millisecond
 	p.Timeout = pick[raft.Time](rng, 50, 1000) * millisecond
 	p.LongPerMille = pick(rng, 30, 300)
 	p.FaultEvery = pick[raft.Time](rng, 150, 400) * millisecond
 	p.FaultLength = pick[raft.Time](rng, 150, 400) * millisecond
-	p.Usurp = 700
+	p.Usurp = 700 // most faults replace the leader
 	p.DriftPPM = pick(rng, 0, 400_000)
 	p.FastRestart = chance(rng, 600)
 	p.Raft.NoCheckQuorum = chance(rng, 600)
@@ -143,9 +154,9 @@ func (p *Plan) leanToReads(rng *rand.Rand) {
 	p.Raft.ElectionTimeout = pick[raft.Time](rng, 20, 60) * millisecond
 }
 
-// leanToElections favors many short terms and quick restarts, so that vote requests and grants from
+// favorElections favors many short terms and quick restarts, so that vote requests and grants from
 // one term arrive in the next.
-func (p *Plan) leanToElections(rng *rand.Rand) {
+func (p *Plan) favorElections(rng *rand.Rand) {
 	p.Raft.NoPreVote = true
 	p.Raft.Heartbeat = 10 * millisecond
 	p.Raft.ElectionTimeout = 20 * millisecond
@@ -156,20 +167,20 @@ func (p *Plan) leanToElections(rng *rand.Rand) {
 	p.FastRestart = true
 }
 
-// leanToMembership favors frequent membership changes among many nodes.
-func (p *Plan) leanToMembership(rng *rand.Rand) {
+// favorMemberChanges favors frequent membership changes among many nodes.
+func (p *Plan) favorMemberChanges(rng *rand.Rand) {
 	p.AdminEvery = pick[raft.Time](rng, 50, 200) * millisecond
 	p.Spares = 2 + rng.IntN(3)
 	p.FaultEvery = pick[raft.Time](rng, 400, 1000) * millisecond
 	p.SnapEvery = pick(rng, 0, 5, 20)
 }
 
-// One seed in denseEvery gets a dense plan.
+// One seed in denseEvery gets a plan adjusted by favorDenseFaults.
 const denseEvery = 8
 
-// leanToDensity makes a cluster elect and take snapshots as quickly as it can, with faults in quick
-// succession, so that new faults hit it before it has recovered.
-func (p *Plan) leanToDensity(rng *rand.Rand) {
+// favorDenseFaults makes a cluster elect and take snapshots as quickly as it can, with faults in
+// quick succession, so that new faults hit it before it has recovered.
+func (p *Plan) favorDenseFaults(rng *rand.Rand) {
 	p.Raft.Heartbeat = 10 * millisecond
 	p.Raft.ElectionTimeout = 50 * millisecond
 	p.Raft.KeepTail = 5
@@ -178,7 +189,7 @@ func (p *Plan) leanToDensity(rng *rand.Rand) {
 	p.FaultLength = pick[raft.Time](rng, 100, 200, 500) * millisecond
 }
 
-func (p *Plan) drawRaft(rng *rand.Rand) {
+func (p *Plan) chooseRaftOptions(rng *rand.Rand) {
 	o := &p.Raft
 	o.Heartbeat = pick[raft.Time](rng, 10, 30, 50) * millisecond
 	o.ElectionTimeout = o.Heartbeat * pick(rng, raft.Time(2), 3, 6)
@@ -192,7 +203,7 @@ func (p *Plan) drawRaft(rng *rand.Rand) {
 	o.LeaseReads = chance(rng, 300)
 }
 
-func (p *Plan) drawWorld(rng *rand.Rand) {
+func (p *Plan) chooseEnvironment(rng *rand.Rand) {
 	p.Delay = pick[raft.Time](rng, 50, 200, 1000) * microsecond
 	p.Jitter = pick[raft.Time](rng, 50, 500, 5000) * microsecond
 	p.LongDelay = pick[raft.Time](rng, 20, 200, 800) * millisecond
@@ -230,16 +241,16 @@ func (p Plan) String() string {
 		"window %d, delay %s+%s, loss %d‰, dup %d‰, long %d‰ ≤ %s, sync %s+%s, stall %d‰, drift %d ppm, "+
 		"snapshots every %d, %d clients, faults every %s, reactive %d‰, admin every %s, "+
 		"pre-vote %t, check-quorum %t, lease reads %t, fast restarts %t",
-		p.Nodes, p.Spares, p.Real, show(p.Raft.Heartbeat), show(p.Raft.ElectionTimeout),
-		p.Raft.MaxBatchBytes, p.Raft.MaxInflightMsgs, show(p.Delay), show(p.Jitter),
-		p.LossPerMille, p.DupPerMille, p.LongPerMille, show(p.LongDelay), show(p.Sync),
-		show(p.SyncJitter), p.StallPerMille, p.DriftPPM, p.SnapEvery, p.Clients,
-		show(p.FaultEvery), p.React, show(p.AdminEvery), !p.Raft.NoPreVote,
+		p.Nodes, p.Spares, p.Real, millis(p.Raft.Heartbeat), millis(p.Raft.ElectionTimeout),
+		p.Raft.MaxBatchBytes, p.Raft.MaxInflightMsgs, millis(p.Delay), millis(p.Jitter),
+		p.LossPerMille, p.DupPerMille, p.LongPerMille, millis(p.LongDelay), millis(p.Sync),
+		millis(p.SyncJitter), p.StallPerMille, p.DriftPPM, p.SnapEvery, p.Clients,
+		millis(p.FaultEvery), p.React, millis(p.AdminEvery), !p.Raft.NoPreVote,
 		!p.Raft.NoCheckQuorum, p.Raft.LeaseReads, p.FastRestart)
 }
 
-// show prints virtual time in milliseconds.
-func show(t raft.Time) string { return fmt.Sprintf("%.3fms", float64(t)/1e6) }
+// millis formats virtual time in milliseconds.
+func millis(t raft.Time) string { return fmt.Sprintf("%.3fms", float64(t)/1e6) }
 
 func pick[T any](rng *rand.Rand, from ...T) T { return from[rng.IntN(len(from))] }
 

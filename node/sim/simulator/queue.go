@@ -8,7 +8,7 @@ type eventKind uint8
 const (
 	evDeliver eventKind = iota + 1 // a message arrives: arg is its index in the slab
 	evTimer                        // a node's deadline
-	evTurn                         // a node drains its effects (when inputs are coalesced)
+	evDrain                        // a node drains its effects (when inputs are coalesced)
 	evDisk                         // a node's disk finished what it was writing
 	evApply                        // a node's state machine applies its backlog
 	evFetched                      // a node has fetched a snapshot, or gave up
@@ -17,22 +17,22 @@ const (
 	evCrash                        // a node's process crashes
 	evResume                       // a paused process resumes
 	evClient                       // a client's next step
-	evInvoke                       // a request waits for a paused process: life is its seq
+	evInvoke                       // a request waits for a paused process: generation is client.seq
 	evFault                        // the nemesis injects its next fault
 	evHeal                         // a fault ends: arg is its index
 	evIsolate                      // a node is cut off from all others
 	evAdmin                        // the operator changes the membership or the leader
 )
 
-// event is scheduled for a node (or client) at a given time. It is dropped if the node's process
-// has ended by then, in which case life differs.
+// event is scheduled for a node or client at a given time. Most events of a node are dropped
+// if the node has crashed or restarted since they were scheduled.
 type event struct {
-	at   raft.Time
-	seq  uint64 // ties are resolved in the order of scheduling
-	arg  uint32
-	life uint32
-	node int16
-	kind eventKind
+	at         raft.Time
+	seq        uint64 // ties are resolved in the order of scheduling
+	arg        uint32 // depends on kind
+	generation uint32 // process.generation when the event was scheduled
+	node       int16  // the node's ID, or the client's index for evClient
+	kind       eventKind
 }
 
 func (e *event) before(o *event) bool { return e.at < o.at || e.at == o.at && e.seq < o.seq }

@@ -17,32 +17,32 @@ import (
 // cost several times as much as their models.
 const realEvery = 8
 
-// realSegment is small, so that segments are rolled and dropped all the time.
-const realSegment = 4 << 10
+// realSegmentSize is small, so that segments are rolled and dropped all the time.
+const realSegmentSize = 4 << 10
 
-// real holds raftnode's components around the core: node/wal and node/snapshot on a simulated disk,
-// and node/kv. The models (disk, machine) define what each of them must hold:
+// realStorage holds raftnode's components around the core: node/wal and node/snapshot on a
+// simulated disk, and node/kv. The models (disk, machine) define what each of them must hold:
 //
 //	core ─ pendingWrite ─► wal.Log ── crash, Open ──► must be what the disk model kept
-//	core ─ Apply ────────► kv.Machine ──────────────► must answer as the machine model does
+//	core ─ Apply ────────► kv.Machine ──────────────► must respond as the machine model does
 //	snapshots ───────────► snapshot.Store ──────────► must load as the machine model was
-type real struct {
+type realStorage struct {
 	fs    *wal.Memory
 	log   *wal.Log
 	store *snapshot.Store
 	kv    *kv.Machine
 	// saving is the snapshot being written; its view shares nothing with what is applied later.
-	saving *savedState
+	saving *pendingSnapshot
 }
 
-type savedState struct {
+type pendingSnapshot struct {
 	meta  raft.SnapshotMeta
 	view  kv.View
 	model machine
 }
 
 // open recovers the node's data as node/server does, and compares it with what the models kept.
-func (r *real) open(p *process, first raft.Config) (raft.Restored, error) {
+func (r *realStorage) open(p *process, initialConfig raft.Config) (raft.Restored, error) {
 	r.store = snapshot.NewStore(r.fs)
 	if err := r.store.Clean(); err != nil {
 		return raft.Restored{}, err
@@ -52,23 +52,23 @@ func (r *real) open(p *process, first raft.Config) (raft.Restored, error) {
 		return raft.Restored{}, err
 	}
 	if meta.Index == 0 {
-		meta.Config = first
+		meta.Config = initialConfig
 	}
 	log, found, err := wal.Open(r.fs, wal.Options{
-		Owner: wal.Owner{ID: p.id}, SegmentSize: realSegment,
+		Owner: wal.Owner{ID: p.id}, SegmentSize: realSegmentSize,
 	})
 	if err != nil {
 		return raft.Restored{}, err
 	}
 	r.log = log
-	if err := p.disk.recovered(&found); err != nil {
+	if err := p.disk.adoptRecovered(&found); err != nil {
 		return raft.Restored{}, err
 	}
 	return raft.Restored{HardState: found.HardState, Snapshot: meta, Entries: found.Entries}, nil
 }
 
 // load reads the state from the newest snapshot, which must be the one that the disk model has.
-func (r *real) load(p *process) (raft.SnapshotMeta, error) {
+func (r *realStorage) load(p *process) (raft.SnapshotMeta, error) {
 	r.kv = kv.New()
 	var meta raft.SnapshotMeta
 	switch name, err := r.store.Newest(); {
@@ -90,23 +90,23 @@ func (r *real) load(p *process) (raft.SnapshotMeta, error) {
 		return meta, fmt.Errorf("the newest snapshot is (%d, term %d), not (%d, term %d)",
 			meta.Index, meta.Term, p.disk.snap.Index, p.disk.snap.Term)
 	}
-	return meta, r.equals(&p.disk.state)
+	return meta, r.checkState(&p.disk.state)
 }
 
-// equals compares the state with the model's.
-func (r *real) equals(m *machine) error {
+// checkState returns an error if the real state machine differs from the model m.
+func (r *realStorage) checkState(m *machine) error {
 	if raft.Index(r.kv.Applied()) != m.applied {
 		return fmt.Errorf("the state is that of %d, not %d", r.kv.Applied(), m.applied)
 	}
 	for key := range m.keys {
-		if err := r.sameKey(m, uint32(key)); err != nil {
+		if err := r.checkKey(m, uint32(key)); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-func (r *real) sameKey(m *machine, key uint32) error {
+func (r *realStorage) checkKey(m *machine, key uint32) error {
 	c := m.keys[key]
 	item, found := r.kv.Get(keyName(key))
 	if found != (c.version > 0) || raft.Index(item.Version) != c.version ||
@@ -130,8 +130,8 @@ func (c command) encodeReal(session uint64) []byte {
 	}).Encode()
 }
 
-// apply applies an entry to both machines, which must agree on the answer.
-func (r *real) apply(m *machine, e *raft.Entry) (version raft.Index, err error) {
+// apply applies an entry to both machines, which must agree on the response.
+func (r *realStorage) apply(m *machine, e *raft.Entry) (version raft.Index, err error) {
 	if e.Kind != raft.EntryCommand {
 		r.kv.Skip(uint64(e.Index))
 		return m.apply(e), nil
@@ -153,11 +153,11 @@ func (r *real) apply(m *machine, e *raft.Entry) (version raft.Index, err error) 
 		return 0, fmt.Errorf("entry %d is answered with %+v, not with version %d",
 			e.Index, got, version)
 	}
-	return version, r.sameKey(m, decodeCommand(plain.Data).key)
+	return version, r.checkKey(m, decodeCommand(plain.Data).key)
 }
 
 // save makes writes durable, as one frame.
-func (r *real) save(writes []pendingWrite) error {
+func (r *realStorage) save(writes []pendingWrite) error {
 	batches := make([]wal.Batch, 0, len(writes))
 	for i := range writes {
 		w := &writes[i]
@@ -172,7 +172,7 @@ func (r *real) save(writes []pendingWrite) error {
 // crash kills the process in the middle of a write, or cuts the power, which loses any part of the
 // unsynced data. If the machine keeps running, the next process reads what was written, whether or
 // not it is on disk.
-func (r *real) crash(rng *rand.Rand, writing []pendingWrite) {
+func (r *realStorage) crash(rng *rand.Rand, writing []pendingWrite) {
 	if len(writing) > 0 {
 		r.fs.Fail(rng.IntN(2)) // the write is cut off, or its sync
 		_ = r.save(writing)
@@ -189,7 +189,7 @@ func (r *real) crash(rng *rand.Rand, writing []pendingWrite) {
 	r.log, r.store, r.kv = nil, nil, nil
 }
 
-func (s *savedState) write(to *snapshot.Store) error {
+func (s *pendingSnapshot) write(to *snapshot.Store) error {
 	w, err := to.Create(s.meta)
 	if err != nil {
 		return err
@@ -201,14 +201,16 @@ func (s *savedState) write(to *snapshot.Store) error {
 	return err
 }
 
-// fetch gets the newest snapshot of another node, over a line that is cut after limit bytes.
-func (r *real) fetch(from *real, least raft.Index, limit int) (raft.SnapshotMeta, error) {
-	l := &line{serve: from.store.Serve, limit: limit}
-	meta, err := r.store.Fetch(l, least)
+// fetch gets the newest snapshot of another node, over a connection that is cut after limit bytes.
+func (r *realStorage) fetch(
+	from *realStorage, minIndex raft.Index, limit int,
+) (raft.SnapshotMeta, error) {
+	l := &fakeConn{serve: from.store.Serve, limit: limit}
+	meta, err := r.store.Fetch(l, minIndex)
 	if errors.Is(err, io.ErrUnexpectedEOF) || errors.Is(err, io.EOF) {
-		return meta, errLineCut
+		return meta, errConnCut
 	}
 	return meta, err
 }
 
-var errLineCut = errors.New("the line was cut")
+var errConnCut = errors.New("the line was cut")

@@ -8,7 +8,7 @@ const recovery = "recovery"
 // endFaults ends all faults. From here on the cluster must recover, possibly with some nodes
 // staying down that no quorum needs.
 func (w *World) endFaults() {
-	w.calm = true
+	w.faultsEnded = true
 	for i := range w.faults {
 		if w.faults[i].links != nil {
 			w.heal(i)
@@ -47,51 +47,52 @@ func (w *World) maybeRetire(p *process) {
 	w.trace(p, "stays down", "")
 }
 
-// checkRecovered checks liveness after a period without faults: every client is served, no node
-// leaves a read unanswered, and every member has applied up to last, the commit index of a second
-// ago.
-func (w *World) checkRecovered(last raft.Index) {
-	if w.failed() || !w.calm {
+// checkRecovered checks liveness after a period without faults: every client was served, no
+// node has a pending read, and every member has applied the log up to lastCommitted, which
+// was the commit index one second ago.
+func (w *World) checkRecovered(lastCommitted raft.Index) {
+	if w.failed() || !w.faultsEnded {
 		return
 	}
 	for _, p := range w.nodes {
-		if p.asking > 0 {
+		if p.readsInCore > 0 {
 			w.fail(recovery, "%s has not answered %d reads, the last of them asked %s ago or earlier",
-				p.id, p.asking, show(w.plan.Settle/3))
+				p.id, p.readsInCore, millis(w.plan.Settle/3))
 			return
 		}
 	}
 	for i := range w.clients {
-		if w.clients[i].done == 0 {
-			w.fail(recovery, "client %d got no answer in %s of calm", i, show(w.plan.Settle))
+		if w.clients[i].completedOps == 0 {
+			w.fail(recovery, "client %d got no answer in %s of calm", i, millis(w.plan.Settle))
 			return
 		}
 	}
-	// Where clocks drift wildly a leader may lose its followers at any time, even a moment ago.
+	// With large clock drift, a leader can lose its followers even without faults. In case that
+	// has just happened, allow a second for an election.
 	for end := w.now + second; w.leader() == nil && w.now < end && !w.failed(); {
 		w.runUntil(w.now + second/10)
 	}
 	l := w.leader()
 	if l == nil {
-		w.fail(recovery, "nobody leads after %s of calm", show(w.plan.Settle))
+		w.fail(recovery, "nobody leads after %s of calm", millis(w.plan.Settle))
 		return
 	}
 	config := l.mirror.config()
 	if config.Joint() {
 		w.fail(recovery, "the change to %s is not finished after %s of calm",
-			config, show(w.plan.Settle))
+			config, millis(w.plan.Settle))
 	}
 	for _, id := range config.Members() {
 		p := w.process(id)
 		if p.retired {
 			continue
 		}
-		if w.plan.Raft.MaxBatchBytes < 1000 && p.machine.applied > p.atQuiet {
+		if w.plan.Raft.MaxBatchBytes < 1000 && p.machine.applied > p.appliedAtStop {
 			continue // one entry per message, with reordering: slow, but making progress
 		}
-		if p.machine.applied < last {
+		if p.machine.applied < lastCommitted {
 			w.fail(recovery, "%s has applied %d of %d after %s of calm",
-				id, p.machine.applied, last, show(w.plan.Settle))
+				id, p.machine.applied, lastCommitted, millis(w.plan.Settle))
 		}
 	}
 }

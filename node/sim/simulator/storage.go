@@ -28,14 +28,14 @@ func (p *process) sync() {
 	}
 	d.syncing = len(d.queue)
 	took := plan.Sync + upTo(p.w.rng, plan.SyncJitter)
-	if !p.w.calm && chance(p.w.rng, plan.StallPerMille) {
+	if !p.w.faultsEnded && chance(p.w.rng, plan.StallPerMille) {
 		took += upTo(p.w.rng, plan.Stall)
 	}
 	p.w.schedule(p, evDisk, took, 0)
 }
 
-// synced reports the completed writes to the core and sends the messages that waited for them.
-func (p *process) synced() {
+// finishSync reports the completed writes to the core and sends the messages that waited for them.
+func (p *process) finishSync() {
 	if p.real != nil && !p.saveReal() {
 		return
 	}
@@ -46,25 +46,26 @@ func (p *process) synced() {
 		p.core.Persisted(t)
 	}
 	k := 0
-	for k < len(p.held) && p.held[k].After <= t {
-		p.w.transmit(p, &p.held[k].Message)
+	for k < len(p.unsent) && p.unsent[k].After <= t {
+		p.w.transmit(p, &p.unsent[k].Message)
 		k++
 	}
-	p.held = slices.Delete(p.held, 0, k)
-	p.input()
+	p.unsent = slices.Delete(p.unsent, 0, k)
+	p.afterInput()
 }
 
-// saveReal writes to the real log what is being synced. When the disk fails, the process ends.
+// saveReal saves the writes being synced to the real log, and reports whether it succeeded.
+// If the disk fails, the process crashes.
 func (p *process) saveReal() bool {
 	w := p.w
-	if !w.calm && chance(w.rng, w.plan.DiskErrPerMille) {
+	if !w.faultsEnded && chance(w.rng, w.plan.DiskErrPerMille) {
 		p.real.fs.Fail(w.rng.IntN(2))
 	}
 	err := p.real.save(p.disk.queue[:p.disk.syncing])
 	if err == nil {
 		return true
 	}
-	if w.calm {
+	if w.faultsEnded {
 		w.fail("storage", "%s: %v", p.id, err)
 		return false
 	}
@@ -88,13 +89,14 @@ func (p *process) maybeSnapshot() {
 		p.disk.compact(raft.Index(p.w.plan.Raft.KeepTail))
 		p.core.Snapshotted(meta)
 	case p.real.saving == nil:
-		p.real.saving = &savedState{meta, p.real.kv.View(), p.machine}
+		p.real.saving = &pendingSnapshot{meta, p.real.kv.View(), p.machine}
 		p.w.schedule(p, evSaved, upTo(p.w.rng, 30*millisecond), 0)
 	}
 }
 
-// saved writes the snapshot that was started earlier. Another node's may have been installed since.
-func (p *process) saved() {
+// finishSnapshot writes the snapshot that maybeSnapshot started. A snapshot from another node may
+// have been installed in the meantime.
+func (p *process) finishSnapshot() {
 	s := p.real.saving
 	p.real.saving = nil
 	if err := s.write(p.real.store); err != nil {
@@ -109,24 +111,25 @@ func (p *process) saved() {
 	if err := p.real.store.DropBefore(p.disk.snap.Index); err != nil {
 		p.w.fail("storage", "%s: %v", p.id, err)
 	}
-	p.input()
+	p.afterInput()
 }
 
-// startFetch begins to fetch a snapshot; a later one replaces it.
+// startFetch begins to fetch a snapshot, and replaces any fetch in progress.
 func (p *process) startFetch(meta raft.SnapshotMeta, from raft.ID) {
-	p.fetch, p.from = meta, from
+	p.fetch, p.fetchFrom = meta, from
 	took := p.w.latency() + p.w.latency() + upTo(p.w.rng, 50*millisecond)
 	p.w.schedule(p, evFetched, took, uint32(meta.Index))
 }
 
-// fetched installs the other node's current snapshot, if that node is reachable.
-func (p *process) fetched(index uint32) {
+// finishFetch installs the other node's current snapshot, if that node is reachable.
+func (p *process) finishFetch(index uint32) {
 	if p.fetch.Index != raft.Index(index) {
 		return
 	}
-	meta, from := p.fetch, p.w.process(p.from)
+	meta, from := p.fetch, p.w.process(p.fetchFrom)
 	p.fetch = raft.SnapshotMeta{}
-	ok := from.core != nil && !from.paused && !p.w.cut(p.id, p.from) && !p.w.cut(p.from, p.id) &&
+	ok := from.core != nil && !from.paused &&
+		!p.w.isCut(p.id, p.fetchFrom) && !p.w.isCut(p.fetchFrom, p.id) &&
 		from.disk.snap.Index >= meta.Index
 	if ok && p.real != nil {
 		ok = p.fetchReal(from, meta.Index)
@@ -136,20 +139,20 @@ func (p *process) fetched(index uint32) {
 		p.disk.saveSnapshot(meta, &from.disk.state)
 	}
 	p.core.Installed(meta, ok)
-	p.input()
+	p.afterInput()
 }
 
-// fetchReal fetches the snapshot file. The connection may be cut, and the next attempt resumes
-// there.
-func (p *process) fetchReal(from *process, least raft.Index) bool {
+// fetchReal fetches the snapshot file and reports whether it succeeded. The connection is
+// sometimes cut, in which case the next attempt resumes the download.
+func (p *process) fetchReal(from *process, minIndex raft.Index) bool {
 	limit := 1 << 30
-	if !p.w.calm && p.w.rng.IntN(3) == 0 {
+	if !p.w.faultsEnded && p.w.rng.IntN(3) == 0 {
 		limit = p.w.rng.IntN(2000)
 	}
-	meta, err := p.real.fetch(from.real, least, limit)
+	meta, err := p.real.fetch(from.real, minIndex, limit)
 	_, damaged := errors.AsType[*snapshot.DamagedError](err)
 	switch {
-	case errors.Is(err, errLineCut), damaged:
+	case errors.Is(err, errConnCut), damaged:
 		// A part that was not synced may be torn by a crash; it was dropped, and the next attempt starts
 		// over. If it never succeeds, the cluster does not recover, which is checked too.
 		return false
@@ -186,13 +189,13 @@ func (p *process) apply(e *raft.Entry) raft.Index {
 	return version
 }
 
-// crashReal discards what the real disk had not synced. What it kept is checked when it is opened.
+// crashReal crashes the real storage. The data that survives is checked at the next start.
 func (p *process) crashReal(tear bool) {
 	d := &p.disk
-	d.cutOff = nil
+	d.interrupted = nil
 	if tear || p.real.fs.Failing() {
-		d.cutOff = slices.Clone(d.queue[:d.syncing])
+		d.interrupted = slices.Clone(d.queue[:d.syncing])
 	}
-	p.real.crash(p.w.rng, d.cutOff)
+	p.real.crash(p.w.rng, d.interrupted)
 	d.queue, d.syncing = d.queue[:0], 0
 }

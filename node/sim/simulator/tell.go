@@ -8,28 +8,28 @@ import (
 	"github.com/raftcheck/raftcheck/node/raft"
 )
 
-// Tell simulates a shorter run than [Run] and writes each node's trace to the writer that to
-// returns for it. The traces are those of raftnode with --trace-entries, without the apply events.
-// As in raftnode, the nodes use pre-vote and process inputs that arrive together as one batch.
+// Tell simulates a shorter run than [Run] and writes each node's trace to to(node). The
+// traces are those of raftnode with --trace-entries, without the apply events. As in
+// raftnode, the nodes use pre-vote and process inputs that arrive together as one batch.
 func Tell(seed uint64, to func(node string) io.Writer) Result {
 	rng := rand.New(rand.NewPCG(seed, 0x7e11))
-	plan := drawFor(seed, rng)
+	plan := planForSeed(seed, rng)
 	plan.Duration, plan.Settle = plan.Duration/3, 10*second
 	plan.Raft.NoPreVote, plan.Raft.NoCheckQuorum = false, false
 	w := newWorld(plan, rng)
-	w.tracer = &traceWriter{to: to, mids: map[uint32]uint64{}}
+	w.tracer = &traceWriter{writerFor: to, idBySlot: map[uint32]uint64{}}
 	return w.run()
 }
 
 // traceWriter writes the traces of all nodes. A nil traceWriter writes nothing.
 type traceWriter struct {
-	to   func(node string) io.Writer
-	mid  uint64            // of the last message
-	mids map[uint32]uint64 // of the messages in flight, by their index in the slab
+	writerFor func(node string) io.Writer
+	lastID    uint64            // the ID of the last message sent
+	idBySlot  map[uint32]uint64 // the IDs of messages in flight, by their index in the slab
 }
 
-// arrived is a message that a node has not processed yet.
-type arrived struct {
+// inboxMessage is a message that a node has not processed yet.
+type inboxMessage struct {
 	raft.Message
 	mid uint64
 }
@@ -40,12 +40,12 @@ func (p *process) processInbox() {
 	for i := range p.inbox {
 		m := &p.inbox[i]
 		p.w.tracer.message(p, "recv", &m.Message, m.From, m.mid)
-		p.heard[m.From] = p.local()
-		p.core.Step(p.local(), m.Message)
+		p.lastHeard[m.From] = p.localTime()
+		p.core.Step(p.localTime(), m.Message)
 	}
 	p.inbox = p.inbox[:0]
-	if p.local() >= p.core.Deadline() {
-		p.core.Tick(p.local())
+	if p.localTime() >= p.core.Deadline() {
+		p.core.Tick(p.localTime())
 	}
 }
 
@@ -59,10 +59,10 @@ type traceLine struct {
 	Index    uint64 `json:"index,omitempty"`
 	First    uint64 `json:"first,omitempty"`
 	Peer     string `json:"peer,omitempty"`
-	Mid      uint64 `json:"mid,omitempty"`
+	Mid      uint64 `json:"mid,omitempty"` // the ID of a message or read
 	Detail   string `json:"detail,omitempty"`
-	Patience uint64 `json:"patience,omitempty"`
-	Lease    uint64 `json:"lease,omitempty"`
+	Patience uint64 `json:"patience,omitempty"` // the election timeout in ns, in start events
+	Lease    uint64 `json:"lease,omitempty"`    // the read lease in ns, in start events
 }
 
 // event writes an event of p. mid identifies a message or read.
@@ -70,7 +70,8 @@ func (t *traceWriter) event(p *process, e raft.Event, mid uint64) {
 	if t == nil {
 		return
 	}
-	line := traceLine{Time: uint64(p.local()), Node: p.id.String(), Ev: e.Kind, Term: uint64(e.Term),
+	line := traceLine{Time: uint64(p.localTime()), Node: p.id.String(), Ev: e.Kind,
+		Term:  uint64(e.Term),
 		Index: uint64(e.Index), First: uint64(e.First), Mid: mid, Detail: e.Detail}
 	if e.Peer != 0 {
 		line.Peer = e.Peer.String()
@@ -86,7 +87,7 @@ func (t *traceWriter) event(p *process, e raft.Event, mid uint64) {
 	}
 	p.traceSeq++
 	line.Seq = p.traceSeq
-	if err := json.NewEncoder(t.to(line.Node)).Encode(line); err != nil {
+	if err := json.NewEncoder(t.writerFor(line.Node)).Encode(line); err != nil {
 		p.w.fail("trace", "%s: %v", p.id, err)
 	}
 }

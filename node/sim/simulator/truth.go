@@ -7,40 +7,41 @@ import (
 	"github.com/raftcheck/raftcheck/node/raft"
 )
 
-// truth is the global state of the cluster, as an outside observer sees it. Every step is checked
-// against it.
-type truth struct {
+// globalState is the global state of the cluster, as an outside observer sees it. Every step is
+// checked against it.
+type globalState struct {
 	leaders   []raft.ID        // by term: its leader
 	votes     [][]raft.ID      // by node, by term: the vote that it sent
 	committed []committedEntry // by index, from 1: the committed entries, which never change
 	logs      [][]seenEntry    // by index: every entry that any log has held, one for each term
 	digests   []uint64         // by index: the state machine's digest there
-	known     [maxKeys]raft.Index
+	// newestSeen holds, by key, the newest version that any client has seen in a response.
+	newestSeen [maxKeys]raft.Index
 }
 
 type committedEntry struct {
-	term  raft.Term
-	in    raft.Term // the term in which its commit was first seen
-	chain uint64
+	term       raft.Term
+	commitTerm raft.Term // the term in which its commit was first seen
+	chain      uint64    // the hash of the log up to and including this entry
 }
 
 type seenEntry struct {
 	term  raft.Term
-	chain uint64
+	chain uint64 // the hash of the log up to and including this entry
 }
 
 // chainBefore returns the hash of the committed log before index i. Only committed entries are ever
 // compacted, so a log whose prefix is missing continues from that hash.
-func (t *truth) chainBefore(i raft.Index) uint64 {
+func (t *globalState) chainBefore(i raft.Index) uint64 {
 	if i <= 1 || int(i-1) >= len(t.committed) {
 		return 0
 	}
 	return t.committed[i-1].chain
 }
 
-// match checks the Log Matching Property: entries with the same index and term are equal, and so
-// are the logs before them (paper, §5.3).
-func (t *truth) match(w *World, e *raft.Entry, chain uint64) uint64 {
+// checkLogMatching checks the Log Matching Property: entries with the same index and term are
+// equal, and so are the logs before them (paper, §5.3).
+func (t *globalState) checkLogMatching(w *World, e *raft.Entry, chain uint64) uint64 {
 	for int(e.Index) >= len(t.logs) {
 		t.logs = append(t.logs, nil)
 	}
@@ -60,15 +61,15 @@ func (t *truth) match(w *World, e *raft.Entry, chain uint64) uint64 {
 func (w *World) observe(p *process, o *raft.Output) {
 	for i := range o.Events {
 		e := &o.Events[i]
-		w.note(p, e)
+		w.recordEvent(p, e)
 		switch e.Kind {
 		case raft.EventLeader:
-			p.leads, p.ledFrom = e.Term, p.local()
+			p.leaderTerm, p.leaderSince = e.Term, p.localTime()
 			w.checkLeader(p, e)
 		case raft.EventFollower:
-			p.leads = 0
+			p.leaderTerm = 0
 		case raft.EventCommit:
-			p.commits = e.Index
+			p.commitIndex = e.Index
 			w.checkCommit(p, e)
 		case raft.EventSnapshot:
 			w.stats.Snapshots++
@@ -77,22 +78,22 @@ func (w *World) observe(p *process, o *raft.Output) {
 			}
 		case raft.EventConfig:
 			w.checkConfig(p, e)
-			p.inForce = *p.mirror.configAt(e.Index)
+			p.activeConfig = *p.mirror.configAt(e.Index)
 		}
 	}
 	config := p.mirror.config()
-	p.inForce = *config
+	p.activeConfig = *config
 	// Entries handed out to be applied are committed. Check them here, before any client or node
 	// learns of them.
 	for i := range o.Apply {
-		w.decide(p, &o.Apply[i])
+		w.recordCommitted(p, &o.Apply[i])
 	}
 }
 
 // checkLeader checks election safety (one leader per term), leader completeness (it has every entry
 // committed in earlier terms), and that a quorum voted for it.
 func (w *World) checkLeader(p *process, e *raft.Event) {
-	t := &w.truth
+	t := &w.global
 	for int(e.Term) >= len(t.leaders) {
 		t.leaders = append(t.leaders, 0)
 	}
@@ -104,9 +105,9 @@ func (w *World) checkLeader(p *process, e *raft.Event) {
 	w.stats.Elections++
 	for i := len(t.committed) - 1; i > int(p.mirror.base); i-- {
 		d := &t.committed[i]
-		if have, ok := p.mirror.term(raft.Index(i)); d.in < e.Term && (!ok || have != d.term) {
+		if have, ok := p.mirror.term(raft.Index(i)); d.commitTerm < e.Term && (!ok || have != d.term) {
 			w.fail("leader completeness", "%s leads term %d without (%d, term %d), decided in term %d",
-				p.id, e.Term, i, d.term, d.in)
+				p.id, e.Term, i, d.term, d.commitTerm)
 			return
 		}
 	}
@@ -116,41 +117,43 @@ func (w *World) checkLeader(p *process, e *raft.Event) {
 		}
 		return w.votedFor(id, e.Term) == p.id
 	}
-	if !quorum(&p.inForce, voted) {
+	if !quorum(&p.activeConfig, voted) {
 		w.fail("vote quorum", "%s leads term %d without the votes of a quorum of %s",
-			p.id, e.Term, p.inForce)
+			p.id, e.Term, p.activeConfig)
 	}
 }
 
 // checkQuorumHeard checks that a leader steps down when it no longer hears from a quorum; otherwise
 // its clients would wait forever. The check allows three election timeouts; the core needs one.
 func (w *World) checkQuorumHeard(p *process) {
-	if p.leads == 0 || p.core.Role() != raft.Leader || w.plan.Raft.NoCheckQuorum {
+	if p.leaderTerm == 0 || p.core.Role() != raft.Leader || w.plan.Raft.NoCheckQuorum {
 		return
 	}
-	since := p.local() - 3*w.plan.Raft.ElectionTimeout - w.plan.Coalesce
-	heard := func(id raft.ID) bool { return id == p.id || p.heard[id] >= since || p.ledFrom >= since }
-	if !quorum(&p.inForce, heard) {
+	since := p.localTime() - 3*w.plan.Raft.ElectionTimeout - w.plan.Coalesce
+	heard := func(id raft.ID) bool {
+		return id == p.id || p.lastHeard[id] >= since || p.leaderSince >= since
+	}
+	if !quorum(&p.activeConfig, heard) {
 		w.fail("check quorum", "%s still leads term %d, and has heard of no quorum of %s since %s",
-			p.id, p.leads, p.inForce, show(since))
+			p.id, p.leaderTerm, p.activeConfig, millis(since))
 	}
 }
 
 // checkCommit checks a commit by a leader: an entry of its own term that is on the disks of a
 // quorum. A follower's commit is checked by what it applies.
 func (w *World) checkCommit(p *process, e *raft.Event) {
-	if p.leads == 0 {
+	if p.leaderTerm == 0 {
 		return
 	}
-	if e.Term != p.leads {
+	if e.Term != p.leaderTerm {
 		w.fail("commit by counting", "%s commits (%d, term %d) as leader of term %d",
-			p.id, e.Index, e.Term, p.leads)
+			p.id, e.Index, e.Term, p.leaderTerm)
 		return
 	}
 	onDisk := func(id raft.ID) bool { return w.process(id).disk.holds(e.Index, e.Term) }
-	if !quorum(&p.inForce, onDisk) {
+	if !quorum(&p.activeConfig, onDisk) {
 		w.fail("commit quorum", "%s commits (%d, term %d), which is not on the disks of a quorum of %s",
-			p.id, e.Index, e.Term, p.inForce)
+			p.id, e.Index, e.Term, p.activeConfig)
 	}
 }
 
@@ -158,40 +161,40 @@ func (w *World) checkCommit(p *process, e *raft.Event) {
 // the previous one is committed, and from one set of voters to another only through their joint
 // configuration.
 func (w *World) checkConfig(p *process, e *raft.Event) {
-	if p.leads == 0 || len(p.mirror.configs) < 2 {
+	if p.leaderTerm == 0 || len(p.mirror.configs) < 2 {
 		return
 	}
 	k := len(p.mirror.configs)
-	now, was := &p.mirror.configs[k-1], &p.mirror.configs[k-2]
-	if now.index != e.Index {
+	next, prev := &p.mirror.configs[k-1], &p.mirror.configs[k-2]
+	if next.index != e.Index {
 		return
 	}
 	w.stats.Configs++
-	if was.index > p.commits {
+	if prev.index > p.commitIndex {
 		w.fail("config", "%s appends %s at %d while %s at %d is not committed",
-			p.id, now.config, now.index, was.config, was.index)
+			p.id, next.config, next.index, prev.config, prev.index)
 	}
-	if !validTransition(&was.config, &now.config) {
-		w.fail("config", "%s goes from %s to %s", p.id, was.config, now.config)
+	if !validTransition(&prev.config, &next.config) {
+		w.fail("config", "%s goes from %s to %s", p.id, prev.config, next.config)
 	}
 }
 
 // validTransition reports whether one membership may follow another: every quorum of one must share
 // a member with every quorum of the other.
-func validTransition(was, now *raft.Config) bool {
+func validTransition(prev, next *raft.Config) bool {
 	switch {
-	case len(was.Old) > 0:
-		return len(now.Old) == 0 && slices.Equal(was.Voters, now.Voters)
-	case len(now.Old) > 0:
-		return slices.Equal(now.Old, was.Voters)
+	case len(prev.Old) > 0:
+		return len(next.Old) == 0 && slices.Equal(prev.Voters, next.Voters)
+	case len(next.Old) > 0:
+		return slices.Equal(next.Old, prev.Voters)
 	}
-	return slices.Equal(was.Voters, now.Voters)
+	return slices.Equal(prev.Voters, next.Voters)
 }
 
-// decide checks state machine safety: once a node commits an entry, no node ever commits a
+// recordCommitted checks state machine safety: once a node commits an entry, no node ever commits a
 // different one at that index.
-func (w *World) decide(p *process, e *raft.Entry) {
-	t := &w.truth
+func (w *World) recordCommitted(p *process, e *raft.Entry) {
+	t := &w.global
 	chain, ok := p.mirror.chain(e.Index)
 	if !ok {
 		w.fail("commit", "%s commits %d, which is not in its log", p.id, e.Index)
@@ -211,9 +214,9 @@ func (w *World) decide(p *process, e *raft.Entry) {
 	}
 }
 
-// applied checks that all state machines are equal after the same entry.
-func (w *World) applied(p *process, e *raft.Entry) {
-	t := &w.truth
+// checkStateDigest checks that all state machines are equal after the same entry.
+func (w *World) checkStateDigest(p *process, e *raft.Entry) {
+	t := &w.global
 	for int(e.Index) >= len(t.digests) {
 		t.digests = append(t.digests, 0)
 	}
@@ -225,41 +228,41 @@ func (w *World) applied(p *process, e *raft.Entry) {
 	}
 }
 
-// checkPromise checks a message as it is sent: the state that it reports must be on disk, unless a
-// higher term has since replaced it.
-func (w *World) checkPromise(p *process, m *raft.Message) {
+// checkPersisted checks a message as it is sent: the state that it reports must be on disk,
+// unless a higher term has since replaced that state.
+func (w *World) checkPersisted(p *process, m *raft.Message) {
 	d := &p.disk
 	if d.hard.Term > m.Term {
 		return
 	}
-	kept := true
+	durable := true
 	switch m.Kind {
 	case raft.MsgVoteResp:
-		kept = m.Reject || d.hard == raft.HardState{Term: m.Term, Vote: m.To}
+		durable = m.Reject || d.hard == raft.HardState{Term: m.Term, Vote: m.To}
 	case raft.MsgVote:
-		kept = d.hard == raft.HardState{Term: m.Term, Vote: p.id} &&
+		durable = d.hard == raft.HardState{Term: m.Term, Vote: p.id} &&
 			(p.core.Role() != raft.Candidate || p.core.Term() != m.Term || d.holds(m.Index, m.LogTerm) ||
 				d.snap.Term > m.LogTerm) // a snapshot replaced the log and is newer than advertised
 	case raft.MsgAppendResp, raft.MsgSnapshotResp:
-		kept = m.Reject || p.kept(m)
+		durable = m.Reject || p.isAckDurable(m)
 	}
-	if !kept {
+	if !durable {
 		w.fail("persistence", "%s tells %s what is not on its disk: %s", p.id, m.To, describe(m))
 	}
 }
 
-// kept reports whether what m acknowledges is on the disk.
-func (p *process) kept(m *raft.Message) bool {
+// isAckDurable reports whether the entries that m acknowledges are on p's disk.
+func (p *process) isAckDurable(m *raft.Message) bool {
 	if t, ok := p.mirror.term(m.Index); ok && p.core.Term() == m.Term {
 		return p.disk.holds(m.Index, t)
 	}
 	return m.Index <= max(p.disk.snap.Index, p.disk.last())
 }
 
-// noteVote checks that no node votes for two candidates in a term, even across restarts. A vote
+// recordVote checks that no node votes for two candidates in a term, even across restarts. A vote
 // counts as cast when it is sent.
-func (w *World) noteVote(p *process, term raft.Term, candidate raft.ID) {
-	v := &w.truth.votes[p.id-1]
+func (w *World) recordVote(p *process, term raft.Term, candidate raft.ID) {
+	v := &w.global.votes[p.id-1]
 	for int(term) >= len(*v) {
 		*v = append(*v, 0)
 	}
@@ -270,7 +273,7 @@ func (w *World) noteVote(p *process, term raft.Term, candidate raft.ID) {
 }
 
 func (w *World) votedFor(id raft.ID, term raft.Term) raft.ID {
-	if v := w.truth.votes[id-1]; int(term) < len(v) {
+	if v := w.global.votes[id-1]; int(term) < len(v) {
 		return v[term]
 	}
 	return 0

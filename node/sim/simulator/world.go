@@ -7,7 +7,7 @@
 //	            ▼                                               │
 //	process: core.Step/Tick/Persisted… ─Drain─► disk, network, state machine
 //	            │                                               │
-//	            └── every effect ─► truth: the invariants ◄── clients: every answer
+//	            └── every effect ─► invariant checks ◄── clients: every response
 //
 // After every step the simulator checks the invariants against the global state: there is one
 // leader per term, logs match, committed entries are never lost, a node votes once per term even
@@ -32,7 +32,7 @@ import (
 // window of single-entry appends, on links that reorder them, needs only a few million.
 const maxEvents = 10_000_000
 
-// World is one run.
+// World holds the state of one simulated run.
 type World struct {
 	plan   Plan
 	rng    *rand.Rand
@@ -42,18 +42,18 @@ type World struct {
 	log    io.Writer    // nil for no log
 	tracer *traceWriter // nil for no traces
 
-	nodes   []*process
-	first   raft.Config
-	clients []client
-	truth   truth
-	net     network
-	calm    bool // faults have ended
-	quiet   bool // clients start no new operations
+	nodes          []*process
+	initialConfig  raft.Config // the initial membership
+	clients        []client
+	global         globalState
+	net            network
+	faultsEnded    bool // set after Plan.Duration
+	clientsStopped bool // clients start no new operations
 
-	faults []fault
-	stats  Stats
-	digest uint64
-	broken *Violation
+	faults    []fault // every partition so far, including healed ones
+	stats     Stats
+	digest    uint64     // a running hash of all events
+	violation *Violation // the first violation, or nil
 }
 
 // Violation is an invariant that did not hold.
@@ -64,13 +64,13 @@ type Violation struct {
 }
 
 func (v *Violation) String() string {
-	return fmt.Sprintf("%s, at %s: %s", v.Invariant, show(v.At), v.Detail)
+	return fmt.Sprintf("%s, at %s: %s", v.Invariant, millis(v.At), v.Detail)
 }
 
 // Stats counts what happened in a run, so that a run that tested nothing can be recognized.
 type Stats struct {
 	Events, Messages, Elections, Commits int
-	Writes, Reads, Undecided             int
+	Writes, Reads, Undecided             int // Undecided counts attempts that ended without a result
 	Crashes, Partitions, Pauses          int
 	Snapshots, Installs, Configs         int
 	Real, DiskErrors                     int // runs with real storage, and its failures
@@ -99,23 +99,23 @@ func (s *Stats) Add(o *Stats) {
 type Result struct {
 	Plan      Plan
 	Stats     Stats
-	Digest    uint64     // of everything that happened, in order
+	Digest    uint64     // a hash of everything that happened, in order
 	Violation *Violation // nil if all invariants held
 }
 
 // Run simulates the run of a seed. If log is not nil, everything that happens is written there.
 func Run(seed uint64, log io.Writer) Result {
 	rng := rand.New(rand.NewPCG(seed, 0x5eed))
-	plan := drawFor(seed, rng)
-	plan.drawStorage(seed%realEvery == 0, rng)
+	plan := planForSeed(seed, rng)
+	plan.chooseStorage(seed%realEvery == 0, rng)
 	return RunPlan(plan, rng, log)
 }
 
-// drawFor makes the plan of a seed. Every eighth is dense.
-func drawFor(seed uint64, rng *rand.Rand) Plan {
+// planForSeed generates the plan of a seed.
+func planForSeed(seed uint64, rng *rand.Rand) Plan {
 	plan := Draw(rng)
 	if seed%denseEvery == denseEvery-1 {
-		plan.leanToDensity(rng)
+		plan.favorDenseFaults(rng)
 	}
 	return plan
 }
@@ -133,13 +133,13 @@ func Brief(seed uint64, log io.Writer) Result {
 
 func brief(seed uint64, settle raft.Time, log io.Writer) Result {
 	rng := rand.New(rand.NewPCG(seed, 0xb41ef))
-	plan := drawFor(seed, rng)
+	plan := planForSeed(seed, rng)
 	plan.Duration, plan.Settle = plan.Duration/3, settle
-	plan.drawStorage(seed%(4*realEvery) == 0, rng)
+	plan.chooseStorage(seed%(4*realEvery) == 0, rng)
 	return RunPlan(plan, rng, log)
 }
 
-// RunPlan simulates a plan with all further choices drawn from rng.
+// RunPlan simulates a plan with all further choices taken from rng.
 func RunPlan(plan Plan, rng *rand.Rand, log io.Writer) Result {
 	w := newWorld(plan, rng)
 	w.log = log
@@ -148,8 +148,8 @@ func RunPlan(plan Plan, rng *rand.Rand, log io.Writer) Result {
 
 func newWorld(plan Plan, rng *rand.Rand) *World {
 	w := &World{plan: plan, rng: rng, digest: 1}
-	w.truth.committed = make([]committedEntry, 1)
-	w.truth.votes = make([][]raft.ID, plan.Nodes+plan.Spares)
+	w.global.committed = make([]committedEntry, 1)
+	w.global.votes = make([][]raft.ID, plan.Nodes+plan.Spares)
 	return w
 }
 
@@ -159,18 +159,18 @@ func (w *World) run() (res Result) {
 		if r := recover(); r != nil {
 			w.fail("assertion", "%v", r)
 		}
-		res = Result{w.plan, w.stats, w.digest, w.broken}
+		res = Result{w.plan, w.stats, w.digest, w.violation}
 	}()
 	w.setUp()
 	w.runUntil(plan.Duration)
 	w.endFaults()
 	w.runUntil(plan.Duration + plan.Settle*2/3)
-	w.quiet = true
+	w.clientsStopped = true
 	for _, p := range w.nodes {
-		p.atQuiet = p.machine.applied
+		p.appliedAtStop = p.machine.applied
 	}
 	w.runUntil(plan.Duration + plan.Settle - second)
-	last := raft.Index(len(w.truth.committed) - 1)
+	last := raft.Index(len(w.global.committed) - 1)
 	w.runUntil(plan.Duration + plan.Settle)
 	w.checkRecovered(last)
 	return res
@@ -178,16 +178,16 @@ func (w *World) run() (res Result) {
 
 func (w *World) setUp() {
 	for i := range w.plan.Nodes {
-		w.first.Voters = append(w.first.Voters, raft.ID(i+1))
+		w.initialConfig.Voters = append(w.initialConfig.Voters, raft.ID(i+1))
 	}
 	total := w.plan.Nodes + w.plan.Spares
 	w.net.init(total)
 	for i := range total {
-		p := &process{w: w, id: raft.ID(i + 1), joined: i < w.plan.Nodes}
-		p.retired = w.plan.DeadSpares && !p.joined
+		p := &process{w: w, id: raft.ID(i + 1), initialMember: i < w.plan.Nodes}
+		p.retired = w.plan.DeadSpares && !p.initialMember
 		if w.plan.Real {
 			w.stats.Real = 1
-			p.real = &real{fs: wal.NewMemory()}
+			p.real = &realStorage{fs: wal.NewMemory()}
 		}
 		w.nodes = append(w.nodes, p)
 	}
@@ -210,12 +210,12 @@ func (w *World) setUp() {
 
 func (w *World) process(id raft.ID) *process { return w.nodes[id-1] }
 
-func (w *World) failed() bool { return w.broken != nil }
+func (w *World) failed() bool { return w.violation != nil }
 
 // fail records the first violation; the run ends there.
 func (w *World) fail(invariant, format string, args ...any) {
-	if w.broken == nil {
-		w.broken = &Violation{invariant, fmt.Sprintf(format, args...), w.now}
+	if w.violation == nil {
+		w.violation = &Violation{invariant, fmt.Sprintf(format, args...), w.now}
 	}
 }
 
@@ -226,7 +226,7 @@ func (w *World) schedule(p *process, kind eventKind, in raft.Time, arg uint32) {
 }
 
 func (w *World) scheduleAt(p *process, kind eventKind, at raft.Time, arg uint32) {
-	w.queue.push(event{at: at, kind: kind, node: int16(p.id), life: p.life, arg: arg})
+	w.queue.push(event{at: at, kind: kind, node: int16(p.id), generation: p.generation, arg: arg})
 }
 
 func (w *World) after(in raft.Time, e event) {
@@ -239,7 +239,7 @@ func (w *World) runUntil(end raft.Time) {
 		e := w.queue.pop()
 		w.now = e.at
 		if w.stats.Events++; w.stats.Events > maxEvents {
-			w.fail("storm", "%d events in %s: messages breed messages", w.stats.Events, show(w.now))
+			w.fail("storm", "%d events in %s: messages breed messages", w.stats.Events, millis(w.now))
 		}
 		w.digest = mix(w.digest, uint64(e.at)<<8^uint64(e.kind)<<56^uint64(e.node)<<48^uint64(e.arg))
 		w.handle(&e)
@@ -260,12 +260,12 @@ func (w *World) handle(e *event) {
 	case evDeliver:
 		w.deliver(e)
 	case evStart:
-		if p := w.nodes[e.node-1]; p.core == nil && p.life == e.life && !p.retired {
+		if p := w.nodes[e.node-1]; p.core == nil && p.generation == e.generation && !p.retired {
 			w.trace(p, "restart", "")
 			p.start()
 		}
 	default:
-		if p := w.nodes[e.node-1]; p.core != nil && p.life == e.life {
+		if p := w.nodes[e.node-1]; p.core != nil && p.generation == e.generation {
 			p.handle(e)
 		}
 	}
@@ -280,19 +280,19 @@ func (p *process) handle(e *event) {
 	switch e.kind {
 	case evTimer:
 		p.timer(e.at)
-	case evTurn:
-		p.turn()
+	case evDrain:
+		p.drain()
 	case evDisk:
-		p.synced()
+		p.finishSync()
 	case evApply:
 		p.applyAll()
 		if p.core != nil {
-			p.input()
+			p.afterInput()
 		}
 	case evFetched:
-		p.fetched(e.arg)
+		p.finishFetch(e.arg)
 	case evSaved:
-		p.saved()
+		p.finishSnapshot()
 	case evCrash:
 		p.w.crash(p)
 	case evIsolate:
@@ -319,17 +319,17 @@ func (p *process) resume() {
 		case evDeliver:
 			p.w.deliver(e)
 		case evInvoke:
-			p.w.request(p, int(e.arg), e.life)
+			p.w.request(p, int(e.arg), e.generation)
 		default:
-			if e.life == p.life {
+			if e.generation == p.generation {
 				p.handle(e)
 			}
 		}
 	}
 }
 
-// note adds an event of the core to the digest and the log.
-func (w *World) note(p *process, e *raft.Event) {
+// recordEvent adds an event of the core to the digest and the log.
+func (w *World) recordEvent(p *process, e *raft.Event) {
 	w.digest = mix(w.digest, uint64(p.id)<<56^uint64(e.Term)<<32^uint64(e.Index)^hash([]byte(e.Kind)))
 	if w.log != nil {
 		w.trace(p, e.Kind, fmt.Sprintf("term %d index %d peer %d %s", e.Term, e.Index, e.Peer, e.Detail))
@@ -338,6 +338,6 @@ func (w *World) note(p *process, e *raft.Event) {
 
 func (w *World) trace(p *process, what, detail string) {
 	if w.log != nil {
-		fmt.Fprintf(w.log, "%12s %s %s %s\n", show(w.now), p.id, what, detail)
+		fmt.Fprintf(w.log, "%12s %s %s %s\n", millis(w.now), p.id, what, detail)
 	}
 }

@@ -13,14 +13,14 @@ import (
 	"github.com/bluekeyes/go-gitdiff/gitdiff"
 )
 
-// Write applies patches in order to copies of the files in root. It writes the copies into the
-// directory tree, and the overlay file beside it, whose path it returns.
-func Write(root, tree string, patches ...string) (string, error) {
+// Write applies patches in order to copies of the files in root. It writes the copies into
+// outDir and the overlay file to outDir+".json", and returns the path of the overlay file.
+func Write(root, outDir string, patches ...string) (string, error) {
 	root, err := filepath.Abs(root)
 	if err != nil {
 		return "", err
 	}
-	if tree, err = filepath.Abs(tree); err != nil {
+	if outDir, err = filepath.Abs(outDir); err != nil {
 		return "", err
 	}
 	replace := map[string]string{}
@@ -30,7 +30,7 @@ func Write(root, tree string, patches ...string) (string, error) {
 			return "", err
 		}
 		for _, f := range files {
-			from, to := filepath.Join(root, f.NewName), filepath.Join(tree, f.NewName)
+			from, to := filepath.Join(root, f.NewName), filepath.Join(outDir, f.NewName)
 			if !f.IsNew && replace[from] == "" {
 				if err := copyFile(to, from); err != nil {
 					return "", err
@@ -38,7 +38,7 @@ func Write(root, tree string, patches ...string) (string, error) {
 			}
 			replace[from] = to
 		}
-		if err := apply(tree, patch); err != nil {
+		if err := apply(outDir, patch); err != nil {
 			return "", err
 		}
 	}
@@ -46,14 +46,14 @@ func Write(root, tree string, patches ...string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	return tree + ".json", os.WriteFile(tree+".json", text, 0o644)
+	return outDir + ".json", os.WriteFile(outDir+".json", text, 0o644)
 }
 
-// apply changes the copies in tree. It uses git, which finds code that has moved.
-func apply(tree, patch string) error {
+// apply patches the copies in outDir. It uses git, which tolerates changed line numbers.
+func apply(outDir, patch string) error {
 	cmd := exec.Command("git", "apply", "--whitespace=nowarn")
-	cmd.Dir, cmd.Stdin = tree, strings.NewReader(patch)
-	cmd.Env = append(os.Environ(), "GIT_CEILING_DIRECTORIES="+filepath.Dir(tree))
+	cmd.Dir, cmd.Stdin = outDir, strings.NewReader(patch)
+	cmd.Env = append(os.Environ(), "GIT_CEILING_DIRECTORIES="+filepath.Dir(outDir))
 	if out, err := cmd.CombinedOutput(); err != nil {
 		return fmt.Errorf("git apply: %w: %s", err, bytes.TrimSpace(out))
 	}
