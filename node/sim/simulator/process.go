@@ -36,7 +36,7 @@ type process struct {
 	timerAt      raft.Time // when the next evTimer is due; 0 for none
 	drainPending bool      // an evDrain is scheduled
 
-	clockBase raft.Time // local time = clockBase + now + now*drift/1e6
+	clockBase raft.Time // local time = clockBase + now + now*driftPPM/1e6
 	driftPPM  int64
 
 	lastHeard     map[raft.ID]raft.Time // by peer: the local time of its last message
