@@ -15,7 +15,7 @@ import (
 // goFiles matches the files that Go compiles in a directory, and their tests.
 const goFiles = "[^._]*.go"
 
-// nodeSources are the sources that raftnode was compiled from when this program was.
+// nodeSources are the sources of raftnode as they were when this program was built.
 //
 //go:embed go.mod go.sum cmd/raftnode/[^._]*.go cmd/raftnode/program/[^._]*.go
 //go:embed node/kv/[^._]*.go node/peer/[^._]*.go node/raft/[^._]*.go node/server/[^._]*.go

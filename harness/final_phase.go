@@ -37,6 +37,7 @@ func (r *run) finishRequired(ctx context.Context, in *interpreter) error {
 	}
 	end := r.now() + min(r.times().Work, in.finalWaitLimit(r.times().Work))
 	ops := generator.Unless(in.tooManyCrashed, generator.Until(end, r.Operations))
+	// HasRequired reports whether a required operation is still waiting to be sent.
 	for i := 0; i < maxLateOperations && r.HasRequired(); i++ {
 		if err := in.run(ctx, generator.Limit(1, ops), false); err != nil {
 			return err
@@ -106,7 +107,7 @@ func (u *untilStalled) Next(now time.Duration, worker int) (history.Op, generato
 
 // Update implements [generator.Generator].
 func (u *untilStalled) Update(done history.Op) {
-	if done.IsLast() {
+	if done.IsLast() { // the key needs no further final read, which counts as progress
 		u.deadline = 0
 	}
 	u.Generator.Update(done)

@@ -84,16 +84,16 @@ type blockedStep struct {
 
 // stepState tracks the progress of one step through injection, heal and retries.
 type stepState struct {
-	step     Step
-	fault    fault
-	healNext bool          // heal next, otherwise inject
-	at       time.Duration // time of the next action
-	healTime time.Duration // earliest time to heal it
-	inFlight bool          // the action is running
-	open     bool          // started and not healed yet
-	finished bool          // no action is left
-	isRetry  bool          // this is another attempt
-	retries  int
+	step       Step
+	fault      fault
+	nextIsHeal bool          // false while the next or running action is the injection
+	at         time.Duration // time of the next action
+	healTime   time.Duration // earliest time to heal it
+	inFlight   bool          // the action is running
+	open       bool          // started and not healed yet
+	finished   bool          // no action is left
+	isRetry    bool          // this is another attempt
+	retries    int
 	// injected is set while the fault may be in effect: its injection has ended, and was not skipped.
 	// installed is set if the latest injection was also verified.
 	injected, installed bool
@@ -141,15 +141,15 @@ func (a *agenda) next(now time.Duration) (due *stepState, wake time.Duration) {
 			if at < onRequest && (wake == 0 || at < wake) {
 				wake, a.upcoming = at, s
 			}
-		case !s.healNext && a.waitsForOtherSteps(s):
+		case !s.nextIsHeal && a.waitsForOtherSteps(s):
 		case a.waitsForScenario(s), a.waitsForMainPlan(s):
 			wake = now + recheckInterval
-		case !s.healNext && a.waitsForStandby(s, now):
+		case !s.nextIsHeal && a.waitsForStandby(s, now):
 			block("a standby to catch up", a.standby.CatchUp)
-		case s.healNext && a.waitsForService(s, max(at, a.lastHeal), now),
-			!s.healNext && a.times.FollowStore && !s.inScenario() && a.waitsForService(s, a.lastHeal, now):
+		case s.nextIsHeal && a.waitsForService(s, max(at, a.lastHeal), now),
+			!s.nextIsHeal && a.times.FollowStore && !s.inScenario() && a.waitsForService(s, a.lastHeal, now):
 			block("the cluster to serve", a.times.Hold)
-		case !s.healNext && a.waitsForRecovery(s, now):
+		case !s.nextIsHeal && a.waitsForRecovery(s, now):
 			block("every node to serve", a.times.Hold)
 		case due == nil || s.at < due.at:
 			due = s
@@ -159,10 +159,10 @@ func (a *agenda) next(now time.Duration) (due *stepState, wake time.Duration) {
 		return nil, wake
 	}
 	due.inFlight, due.open = true, true
-	if !due.healNext && a.times.FollowStore && !due.inScenario() {
+	if !due.nextIsHeal && a.times.FollowStore && !due.inScenario() {
 		due.healTime = now + due.step.For
 	}
-	if !due.healNext && due.step.On != "" && a.times.HurryAfter > 0 &&
+	if !due.nextIsHeal && due.step.On != "" && a.times.HurryAfter > 0 &&
 		(a.isHurried(due, now) || due.isRetry) {
 		due.step.On = "" // there is no time to wait for an event
 		if due.step.Target == Struck {
@@ -182,7 +182,7 @@ func (a *agenda) waitsForService(s *stepState, since, now time.Duration) bool {
 	}
 	if now >= since+a.times.Hold {
 		a.isServing, a.gaveUp = nil, true
-		return !s.healNext
+		return !s.nextIsHeal
 	}
 	return true
 }
@@ -222,7 +222,7 @@ func (a *agenda) isTooLate(s *stepState, now time.Duration) bool {
 	switch {
 	case a.gaveUp:
 		return true
-	case s.isRetry && !s.healNext && len(a.tested) > 0 && a.mode == searchMode:
+	case s.isRetry && !s.nextIsHeal && len(a.tested) > 0 && a.mode == searchMode:
 		return true // other runs of the search will test this fault
 	case s.fault.when == whenLast:
 		return false
@@ -263,7 +263,7 @@ func (a *agenda) waitsForOtherSteps(s *stepState) bool {
 	}
 	open := 0
 	for _, other := range a.steps {
-		unstarted := !other.finished && !other.open && !other.healNext && !other.isRetry
+		unstarted := !other.finished && !other.open && !other.nextIsHeal && !other.isRetry
 		switch {
 		case other == s, other.fault.when == whenLast && s.fault.when != whenLast:
 		case s.fault.when == whenLast && other.fault.when != whenLast && !other.finished,
@@ -290,7 +290,7 @@ func (s *stepState) excludes(other *stepState) bool {
 // disk.
 func (s *stepState) isBackground() bool {
 	f := &s.fault
-	return f.when == whenThroughout && !f.exclusive && !f.changesMembers &&
+	return f.when == whenThroughout && !f.exclusive && !f.changesMembersOrLeader &&
 		(f.harms == history.HarmsNothing || f.harms == history.SlowsDisk)
 }
 
@@ -312,7 +312,7 @@ func (a *agenda) recordResult(v Value, now time.Duration, retry bool) {
 		a.scenarioDelay = max(a.scenarioDelay, now-s.at)
 	}
 	if v.Action == "inject" {
-		s.healNext, s.at = true, s.healTime
+		s.nextIsHeal, s.at = true, s.healTime
 		if !s.inScenario() {
 			s.at = max(s.healTime, now+min(minDuration, s.step.For/2))
 		}
@@ -334,7 +334,7 @@ func (a *agenda) recordResult(v Value, now time.Duration, retry bool) {
 	case v.Outcome == Indeterminate:
 		s.at = now + healRetryInterval
 	case !a.tested[s.coverageKey()]:
-		s.healNext, s.at, s.healTime = false, now, now+s.step.For
+		s.nextIsHeal, s.at, s.healTime = false, now, now+s.step.For
 	default:
 		return
 	}
@@ -360,8 +360,8 @@ func (a *agenda) healAt(step int, now time.Duration) {
 			continue
 		}
 		s.healTime = now
-		if s.healNext || s.finished {
-			s.healNext, s.finished, s.at = true, false, now
+		if s.nextIsHeal || s.finished {
+			s.nextIsHeal, s.finished, s.at = true, false, now
 		}
 	}
 }

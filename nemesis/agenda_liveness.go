@@ -22,22 +22,22 @@ func (a *agenda) waitsForMainPlan(s *stepState) bool {
 		return false
 	}
 	at := s.step.At
-	if s.healNext {
+	if s.nextIsHeal {
 		at += s.step.For
 	}
 	allInjected, allHealed, overlaps := true, true, false
 	for _, other := range a.steps {
 		comesAfter := other.step.At >= s.step.At || other.fault.when == whenLast ||
-			other.isRetry && !other.healNext
+			other.isRetry && !other.nextIsHeal
 		if other.finished || other.inScenario() || comesAfter {
 			continue
 		}
-		allInjected = allInjected && other.healNext
+		allInjected = allInjected && other.nextIsHeal
 		if other.step.At+other.step.For > at {
 			overlaps = true
 		} else {
 			allHealed = false
 		}
 	}
-	return !allInjected || !allHealed && (s.healNext || !overlaps)
+	return !allInjected || !allHealed && (s.nextIsHeal || !overlaps)
 }

@@ -42,7 +42,7 @@ func orderOf(t *testing.T, a agenda, took time.Duration, steps ...Step) string {
 		}
 		for p, _ := a.next(now); p != nil; p, _ = a.next(now) {
 			v, sign := Value{Step: p.step.ID, Action: "inject", Outcome: Installed}, "+"
-			if p.healNext {
+			if p.nextIsHeal {
 				v.Action, v.Outcome, sign = "heal", Healed, "-"
 			} else if p.step.Fault == "freeze" {
 				v.Outcome = SkippedFault
@@ -103,7 +103,7 @@ func TestTheOrderOfThePlanOfASearch(t *testing.T) {
 
 func TestASavedPlanKeepsItsMode(t *testing.T) {
 	for scenario, want := range map[string]mode{
-		"": testMode, ", scenario: catch-up/kill/subject": testMode, ", scenario: ending": searchMode,
+		"": normalMode, ", scenario: catch-up/kill/subject": normalMode, ", scenario: ending": searchMode,
 	} {
 		env := up(t, 3)
 		text := "steps:\n  - {at: 0s, for: 1s, fault: kill" + scenario + "}"

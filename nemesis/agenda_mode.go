@@ -7,9 +7,9 @@ import "slices"
 type mode int
 
 const (
-	// testMode is for a run that must test every fault of its plan. A fault that never took effect
+	// normalMode is for a run that must test every fault of its plan. A fault that never took effect
 	// is retried, and steps begin even if the cluster has not recovered in time.
-	testMode mode = iota
+	normalMode mode = iota
 	// searchMode is for a run that is one of many. A fault is retried only if no fault has taken
 	// effect. Steps wait for an overdue recovery, and the plan stops if the cluster does not recover,
 	// since a restart could hide the failure.
@@ -23,5 +23,5 @@ func (s Schedule) mode() mode {
 	if slices.ContainsFunc(s.Steps, Step.inLivenessPhase) {
 		return searchMode
 	}
-	return testMode
+	return normalMode
 }

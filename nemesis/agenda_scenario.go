@@ -26,11 +26,11 @@ func (a *agenda) leaveScenario(s *stepState) {
 	if targets := s.fault.Targets(); !slices.Contains(targets, Follower) {
 		s.step.Target = targets[0]
 	}
-	// If s was the only step left in the liveness phase, the rest of the plan runs in testMode. Saved
-	// plans rely on this.
+	// If s was the only step left in the liveness phase, the rest of the plan runs in normalMode,
+	// like any plan without that phase, so that saved plans replay as recorded.
 	inLivenessPhase := func(other *stepState) bool { return other.step.inLivenessPhase() }
 	if !slices.ContainsFunc(a.steps, inLivenessPhase) {
-		a.mode = testMode
+		a.mode = normalMode
 	}
 }
 
@@ -53,21 +53,24 @@ func (a *agenda) timeOf(s *stepState) time.Duration {
 func (a *agenda) waitsForScenario(s *stepState) bool {
 	return s.inScenario() && slices.ContainsFunc(a.steps, func(other *stepState) bool {
 		if other.step.inLivenessPhase() && !s.step.inLivenessPhase() && s.step.At <= other.step.At {
-			return false // the liveness phase may be waiting for a step that waits for s
+			// Avoid a deadlock: the liveness phase waits for earlier steps, which can be waiting for s.
+			return false
 		}
-		changing := other.fault.changesMembers && other.inFlight && !other.healNext &&
+		memberChangeRunning := other.fault.changesMembersOrLeader &&
+			other.inFlight && !other.nextIsHeal &&
 			(other.step.During == "" || a.windowWaitEnded(other.step.ID))
 		return other.inScenario() && !other.finished && other.at < s.at-sameTimeTolerance &&
-			(!s.healNext || !changing)
+			(!s.nextIsHeal || !memberChangeRunning)
 	})
 }
 
-// isAlone reports whether s is the only step that may be open, apart from background faults. If s
-// belongs to a scenario, completed membership changes are ignored too, since the new members have
-// to serve like the old members.
+// isAlone reports whether no other step's fault can still be active, apart from background faults.
+// If s belongs to a scenario, completed changes of the members or the leader are ignored too, since
+// the new members have to serve like the old members.
 func (a *agenda) isAlone(s *stepState) bool {
 	return !slices.ContainsFunc(a.steps, func(other *stepState) bool {
-		changed := s.inScenario() && other.fault.changesMembers && other.healNext && !other.inFlight
-		return other != s && other.open && !changed && !other.isBackground()
+		memberChangeDone := s.inScenario() && other.fault.changesMembersOrLeader &&
+			other.nextIsHeal && !other.inFlight
+		return other != s && other.open && !memberChangeDone && !other.isBackground()
 	})
 }

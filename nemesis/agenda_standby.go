@@ -50,7 +50,7 @@ func (e *Env) leaderBefore(ctx context.Context, step Step) sut.NodeID {
 func (a *agenda) waitsForStandby(s *stepState, now time.Duration) bool {
 	return !a.standby.IsReady(now) && a.isAlone(s) &&
 		slices.ContainsFunc(a.steps, func(other *stepState) bool {
-			return a.testsFailover(other) && !other.healNext && !other.finished && other.at <= s.at
+			return a.testsFailover(other) && !other.nextIsHeal && !other.finished && other.at <= s.at
 		})
 }
 

@@ -271,7 +271,7 @@ func TestAPlanFollowsASlowCluster(t *testing.T) {
 		t.Helper()
 		got := "nothing"
 		if p, _ := a.next(at); p != nil {
-			got = map[bool]string{false: "inject", true: "heal"}[p.healNext]
+			got = map[bool]string{false: "inject", true: "heal"}[p.nextIsHeal]
 			a.recordResult(Value{Step: p.step.ID, Action: got, Outcome: Installed}, end, false)
 		}
 		if got != want {

@@ -97,7 +97,7 @@ func (s Schedule) repeat(h *history.History, exactly bool) Schedule {
 		f, err := step.configuredFault()
 		def := definitionOf(f)
 		sameNodes := exactly && err == nil && step.On == "" && step.During == "" && step.Scenario == "" &&
-			!def.reactive && !def.changesMembers
+			!def.reactive && !def.changesMembersOrLeader
 		step.Chosen = recorded.Chosen.clone(!sameNodes)
 		if sameNodes && recorded.Chosen == nil && isVariableRole(step.Target) && len(recorded.Nodes) > 0 {
 			step.Target = step.Target.pinnedTo(recorded.Nodes)

@@ -138,9 +138,10 @@ type fault struct {
 	tentative func(sut.System) bool
 
 	// These fields decide which groups of --faults select the fault, see [fault.isInGroup]. A standard
-	// fault is in the groups "standard" and "usual", and a usual fault only in "usual". An optional
-	// fault is in no group, because it needs another option, or a promise that not every store makes.
-	standard, usual, optional bool
+	// fault is in the groups "standard" and "usual". inUsualGroup puts a fault only in "usual". An
+	// optional fault is in no group, because it needs another option, or a promise that not every
+	// store makes.
+	standard, inUsualGroup, optional bool
 	// The group "default" has the essential faults, and the faults of the group "usual" that are not
 	// lengthy. A lengthy fault starts a new node or several in turn, which takes seconds on Docker.
 	essential, lengthy bool
@@ -155,9 +156,9 @@ type fault struct {
 	exclusive bool
 	// twoPhase is set if a plan injects the fault at two fixed times, see [UpgradeFault].
 	twoPhase bool
-	// changesMembers is set if the fault changes the members or the leader. It is healed after all
-	// other faults, since members can change only when the cluster works.
-	changesMembers bool
+	// changesMembersOrLeader is set if the fault changes the members or the leader. It is healed
+	// after all other faults, since members can change only when the cluster works.
+	changesMembersOrLeader bool
 	// reactive is set if the fault provokes a situation such as an election, and then affects the
 	// nodes that have a certain role in that situation.
 	reactive bool

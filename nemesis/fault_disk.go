@@ -40,7 +40,7 @@ func diskFaults() []fault {
 	}
 	power := disk(faultname.DiskPower, "the power fails, and unsynced data is lost",
 		history.EndsProcess|history.LosesData, powerFailure(false), upToAll...)
-	power.usual = true
+	power.inUsualGroup = true
 	return []fault{
 		power,
 		disk(faultname.DiskTorn, "the power fails during a write, which leaves a torn write",
@@ -163,8 +163,10 @@ func (e *Env) readDisks(ctx context.Context, nodes []sut.NodeID) (diskCounts, er
 func diskMechanism() mechanism {
 	return mechanism{name: "disk",
 		usedBy: func(s faultState) bool { return s.disk != cluster.DiskFaults{} },
-		apply: withHost(func(ctx context.Context, host cluster.DiskBreaker, sum, _ faultState) error {
-			_, err := host.BreakDisk(ctx, sum.disk)
+		apply: withHost(func(
+			ctx context.Context, host cluster.DiskBreaker, combined, _ faultState,
+		) error {
+			_, err := host.BreakDisk(ctx, combined.disk)
 			return err
 		})}
 }
@@ -195,6 +197,7 @@ func failPower(torn bool, fileSystem string) injector {
 		_ diskCounts,
 	) (Effect, error) {
 		failure := choose(c, "moment", func(rng *rand.Rand) cluster.PowerFailure {
+			// Patience is the longest wait for the disk activity that triggers the power failure.
 			failure := cluster.PowerFailure{Patience: powerWait, Torn: torn, Seed: rng.Uint64()}
 			// Without torn, half of the power failures wait for a directory change, and a quarter
 			// wait for an fsync to interrupt.
@@ -202,9 +205,10 @@ func failPower(torn bool, fileSystem string) injector {
 			case torn:
 				failure.Patience = env.Pace.Extend(verifyTimeout)
 			case kind < 2:
+				// Wait for a directory change (Names), and then for a number of further calls (After).
 				failure.Names, failure.After, failure.Patience = true, rng.IntN(maxReplaceCalls), renameWait
 			case kind == 2:
-				// The fsync takes as long as on a busy disk.
+				// Sync is the duration of the interrupted fsync, which is as long as on a busy disk.
 				failure.Sync = randomDuration(rng, 5*time.Millisecond, 100*time.Millisecond)
 			}
 			all := wire.FileSystems()
@@ -248,7 +252,7 @@ type badDisk struct {
 	returnsErrors   bool // the disk returns errors to the node, see [Env.repairDisks]
 	restartSurvivor bool // restart a node that survives the errors
 	restartFirst    bool // restart the node on the broken disk, so that it has to read
-	reverts         bool // data that could not be written cannot be read either
+	reverts         bool // after a failed fsync, reads return the old data, as on Btrfs
 }
 
 func randomIOErrors(rng *rand.Rand) cluster.DiskFaults {
@@ -258,6 +262,8 @@ func randomIOErrors(rng *rand.Rand) cluster.DiskFaults {
 
 func readErrors(*rand.Rand) cluster.DiskFaults { return cluster.DiskFaults{Read: true} }
 
+// randomFullDisk returns a full disk. Half of these disks are copy-on-write (Copies), so that even
+// overwriting allocated space fails.
 func randomFullDisk(rng *rand.Rand) cluster.DiskFaults {
 	return cluster.DiskFaults{Full: true, Copies: rng.IntN(2) == 0}
 }
@@ -287,6 +293,8 @@ const preallocationWait = time.Second
 
 // breakDisk returns an injector for a bad disk.
 func breakDisk(bad badDisk) injector {
+	// failingDisk stands in for any bad disk, even a slow disk. It is never applied, and serves only
+	// to choose eligible nodes and to wait until a majority would be left.
 	failingDisk := faultState{disk: cluster.DiskFaults{Write: true}}
 	return onDisks(failingDisk, func(ctx context.Context, env *Env, c *chooser, nodes []sut.NodeID,
 		before diskCounts,
@@ -302,11 +310,13 @@ func breakDisk(bad badDisk) injector {
 				return killAndStart(ctx, env.Cluster.Host(id))
 			})
 		}
-		eff.InForce = time.Now()
+		eff.InForce = time.Now() // the fault is active from now on; its evidence comes later
 		hits := map[sut.NodeID]uint64{}
 		if err == nil && state.disk.Full && !state.disk.Copies {
 			hits, err = env.awaitDiskErrors(ctx, nodes, before, preallocationWait)
 			if err == nil && len(hits) == 0 {
+				// No call failed, so the store seems to write into preallocated space. Simulate
+				// copy-on-write, which makes those writes fail too.
 				state.disk.Copies = true
 				err = env.apply(ctx, step.partID(), sameState(nodes, state))
 			}

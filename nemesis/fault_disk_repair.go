@@ -45,8 +45,9 @@ func randomStepParams(f Fault) Params {
 }
 
 // repairDisks heals the disks of a step, and starts the nodes that have exited. Nodes that survived
-// disk errors are normally left running, since a restart would hide that a node is stuck. They are
-// restarted only if the store requires that, or if the step wants them to read their files again.
+// disk errors are restarted, so that they read their files again, unless the step has
+// survivor=leave. Random plans set that, since a restart would hide that a node is stuck. Survivors
+// are always restarted if the store requires that, or if the disk has reverted their writes.
 func (e *Env) repairDisks(ctx context.Context, step Step, nodes []sut.NodeID, bad badDisk) error {
 	err := e.apply(ctx, step.partID(), nil)
 	switch {
@@ -58,14 +59,14 @@ func (e *Env) repairDisks(ctx context.Context, step Step, nodes []sut.NodeID, ba
 			err = e.apply(ctx, step.partID(), nil)
 		}
 	default:
-		return inParallel(nodes, func(id sut.NodeID) error { return e.leaveRunning(ctx, id) })
+		return inParallel(nodes, func(id sut.NodeID) error { return e.restartIfExits(ctx, id) })
 	}
 	return errors.Join(err, e.StartExited(ctx, nodes))
 }
 
-// leaveRunning records that the process of a node has outlived the errors of its disk. It gives the
-// process time to shut down, and starts the node again if it does.
-func (e *Env) leaveRunning(ctx context.Context, id sut.NodeID) error {
+// restartIfExits records that the process of a node has outlived the errors of its disk. It gives
+// the process time to shut down, and starts the node again if it does.
+func (e *Env) restartIfExits(ctx context.Context, id sut.NodeID) error {
 	isGone := func() bool {
 		st, err := e.Cluster.Host(id).State(ctx)
 		return err == nil && st == cluster.Gone

@@ -22,16 +22,17 @@ func membershipFaults() []fault {
 		return fault{name: name, family: "membership", doc: doc, minNodes: minNodes,
 			harms:   history.ChangesMembers,
 			targets: targets, needs: []string{wire.SignalProcesses}, missingFeature: needsMembership,
-			majority: alwaysKept, staysAvailable: true, changesMembers: true, configure: noParams(inject)}
+			majority: alwaysKept, staysAvailable: true, changesMembersOrLeader: true,
+			configure: noParams(inject)}
 	}
 	oneSpare := func(int) int { return 1 }
 	add := change(faultname.MembershipAdd, "another node joins as a member, and later leaves", 1,
 		withMemberEvidence(addMember(false)), All)
-	add.spares, add.usual, add.lengthy = oneSpare, true, true
+	add.spares, add.inUsualGroup, add.lengthy = oneSpare, true, true
 	remove := change(faultname.MembershipRemove,
 		"a member is removed while its process runs, and is added again", 3,
 		onMembers(removeMember(false)), Leader, Follower)
-	remove.usual = true
+	remove.inUsualGroup = true
 	replace := change("membership-replace", "a member is killed and its disk is lost; another node "+
 		"replaces it permanently", 3, onMembers(replaceMember), Leader, Follower)
 	replace.losesNode, replace.staysAvailable = true, false
@@ -49,7 +50,8 @@ func membershipFaults() []fault {
 		"the leader transfers leadership to a follower", 2, nil, Follower)
 	transfer.configure = configureTransfer
 	transfer.harms = history.HarmsNothing // the members stay
-	transfer.missingFeature, transfer.usual, transfer.commands = needsTransfer, true, usesIfNamed()
+	transfer.missingFeature, transfer.commands = needsTransfer, usesIfNamed()
+	transfer.inUsualGroup = true
 	exchange := change("membership-exchange",
 		"a minority of the members is replaced by other nodes in one change, and later changed back",
 		5, onMembers(exchangeMembers), LeaderMinority, FollowerMinority)
@@ -58,7 +60,7 @@ func membershipFaults() []fault {
 		"a joining node crashes, and is then restarted, abandoned or replaced; "+
 			"a node also joins while a member is down", 3, onMembers(crashJoiningNode), Follower)
 	crash.missingFeature, crash.spares = needsJointChange, func(int) int { return 2 }
-	crash.usual, crash.lengthy, crash.exclusive, crash.staysAvailable = true, true, true, false
+	crash.inUsualGroup, crash.lengthy, crash.exclusive, crash.staysAvailable = true, true, true, false
 	withMemberDown := change("membership-beside-dead",
 		"another node joins while a member is down, and later leaves",
 		5, onMembers(addWithMemberDown), Follower)

@@ -21,7 +21,7 @@ func memberStep() fault {
 		doc:   "one node is permanently added, promoted, demoted or removed",
 		harms: history.ChangesMembers, targets: []Target{Leader, Follower},
 		needs: []string{wire.SignalProcesses}, missingFeature: needsMembership,
-		majority: alwaysKept, changesMembers: true,
+		majority: alwaysKept, changesMembersOrLeader: true,
 		configure: func(params *paramReader) injector {
 			var names []string
 			for _, tr := range transitions() {

@@ -148,7 +148,7 @@ func (n *Nemesis) Next(now time.Duration, _ int) (history.Op, generator.State) {
 func (n *Nemesis) invocation(s *stepState) Value {
 	v := Value{Step: s.step.ID, Target: s.step.Target, Action: "inject", Harms: s.fault.harms,
 		Custom: s.fault.custom != nil, Scenario: s.step.Scenario, Window: s.step.During}
-	if s.healNext {
+	if s.nextIsHeal {
 		v.Action = "heal"
 	}
 	if s.fault.staysAvailable && n.env.majorityWorks() {
@@ -186,7 +186,7 @@ func (n *Nemesis) Update(done history.Op) {
 // that can take minutes, as for a rolling restart.
 func (n *Nemesis) Active() (names []string) {
 	for _, s := range n.agenda.steps {
-		if s.open && (s.injected || !s.healNext && s.step.On == "" && s.step.During == "") {
+		if s.open && (s.injected || !s.nextIsHeal && s.step.On == "" && s.step.During == "") {
 			names = append(names, fmt.Sprintf("%s %s", s.step.Fault, s.step.Target))
 		}
 	}
@@ -421,9 +421,10 @@ func (n *Nemesis) Heal(ctx context.Context) history.Op {
 	tasks := n.tasks // nothing else uses them now
 	n.mu.Unlock()
 	n.agenda = agenda{}
-	heal := func(changesMembers bool) (errs []error) {
+	heal := func(changesMembersOrLeader bool) (errs []error) {
 		for _, step := range slices.Backward(slices.Sorted(maps.Keys(tasks))) {
-			if t := tasks[step]; t.effect.Undo != nil && t.fault.changesMembers == changesMembers {
+			t := tasks[step]
+			if t.effect.Undo != nil && t.fault.changesMembersOrLeader == changesMembersOrLeader {
 				_, err := t.effect.Undo(ctx)
 				errs, t.effect = append(errs, err), Effect{}
 			}

@@ -90,7 +90,7 @@ func (k nodeKind) has(t trait) bool {
 
 // requiredTrait returns what f requires of the nodes of its target.
 func (f fault) requiredTrait() trait {
-	if f.changesMembers || f.reactive {
+	if f.changesMembersOrLeader || f.reactive {
 		return votes
 	}
 	return f.nodeTrait

@@ -314,7 +314,7 @@ func (w Wishes) step(f Fault, duration time.Duration, rng *rand.Rand) Step {
 			targets = []Target{"n1", "n2"}[:w.Nodes] // so small a cluster has no minority
 		}
 	}
-	if w.KeepMajority && !definitionOf(f).changesMembers {
+	if w.KeepMajority && !definitionOf(f).changesMembersOrLeader {
 		targets = prefer(targets, leavesMajority)
 	}
 	def := definitionOf(f)

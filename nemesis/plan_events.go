@@ -48,7 +48,7 @@ func (s Schedule) On(events []string, share float64, rng *rand.Rand) Schedule {
 		step := &s.Steps[i]
 		f, err := step.configuredFault()
 		def := definitionOf(f)
-		if err != nil || rng.Float64() >= share || def.reactive || def.changesMembers ||
+		if err != nil || rng.Float64() >= share || def.reactive || def.changesMembersOrLeader ||
 			def.when != "" || step.Scenario != "" || step.During != "" {
 			continue
 		}

@@ -88,7 +88,7 @@ func targetsOf(f Fault, n int) []Target {
 }
 
 // IsUsual reports whether the fault is of the group "usual".
-func IsUsual(f Fault) bool { return definitionOf(f).standard || definitionOf(f).usual }
+func IsUsual(f Fault) bool { return definitionOf(f).standard || definitionOf(f).inUsualGroup }
 
 // IsEssential reports whether a run of the group "default" keeps the fault when it has no time for
 // the whole group. A partition, a pause and a clock skew are essential.

@@ -31,7 +31,7 @@ func (n *Nemesis) Activity() (text string, planned bool) {
 
 // action describes the next action of s, such as "healing kill on n1".
 func (n *Nemesis) action(s *stepState) string {
-	if s.healNext {
+	if s.nextIsHeal {
 		return "healing " + n.describe(s.step.ID)
 	}
 	return "injecting " + n.describe(s.step.ID)

@@ -159,7 +159,7 @@ func (e *Env) injectDuring(ctx context.Context, t task, inject injector) (Effect
 	})
 	dueCtx, markDue := context.WithCancel(watchCtx)
 	defer markDue()
-	c := &windowCondition{env: e, due: dueCtx.Done(), activeOnRequest: t.fault.changesMembers,
+	c := &windowCondition{env: e, due: dueCtx.Done(), activeOnRequest: t.fault.changesMembersOrLeader,
 		findLeader: func() sut.NodeID { return e.currentLeader(ctx) }}
 	watching.Go(func() { c.probes.probeUntilClosed(watchCtx, runProbe, lag, markDue) })
 	during := trigger{name: windowDisplayName(w.name), condition: c, timeout: step.Within,

@@ -172,7 +172,8 @@ func TestErrorsInAStepWithAWindow(t *testing.T) {
 
 func TestAStepWatchesItsWindowWhileTheHealThatOpensItGoesOn(t *testing.T) {
 	waiting := &stepState{step: Step{During: snapshotWindow}}
-	a := agenda{maxOpen: 1, steps: []*stepState{{open: true, healNext: true, inFlight: true}, waiting}}
+	a := agenda{maxOpen: 1,
+		steps: []*stepState{{open: true, nextIsHeal: true, inFlight: true}, waiting}}
 	if a.waitsForOtherSteps(waiting) {
 		t.Error("the step waits until the heal has ended")
 	}

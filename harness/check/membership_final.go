@@ -48,7 +48,7 @@ func undecidedVoters(in *Input) (nodes []string) {
 			nodes = append(nodes, symmetricDifference(o.Members, in.finalVoters())...)
 		}
 	}
-	for op := range in.History.Ops.Others() {
+	for op := range in.History.Ops.Others() { // all operations but those of clients
 		var v timeline.FaultRecord
 		if op.Process == history.Nemesis && op.F == "heal" && v.Decode(op.Value, &v.Undecided) {
 			nodes = append(nodes, v.Undecided...)

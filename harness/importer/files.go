@@ -20,7 +20,7 @@ type sourceFile struct {
 	path string
 	// name is the name in messages, or "" if the history has only one file.
 	name string
-	// fieldsRule is the rule of the map that finds the fields of operations.
+	// fieldsRule is the rule of --map that finds the fields of operations.
 	fieldsRule string
 	// linesBefore counts the lines of the files before it.
 	linesBefore int
@@ -263,6 +263,7 @@ func (r *reader) checkSharedClients() {
 			if !known {
 				firstLine[client] = c.line
 			} else if line < calls[0].line && client != "" && client != "nemesis" {
+				// Valid and Invalid select the verdicts that the ambiguity makes unreliable: here both.
 				r.out.addDoubt(Doubt{Line: c.line, Valid: true, Invalid: true,
 					Text: fmt.Sprintf("the client %.40q is also in %s, so the files may be separate tests",
 						client, r.out.where(line)),

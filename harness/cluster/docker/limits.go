@@ -27,9 +27,9 @@ func (n *node) Freeze(ctx context.Context, freeze, wasFrozen bool) (frozen bool,
 	if id == "" {
 		return false, nil // without a container there is no process
 	}
-	change := n.c.engine.cli.ContainerUnpause
+	pauseOrUnpause := n.c.engine.cli.ContainerUnpause
 	if freeze {
-		change = n.c.engine.cli.ContainerPause
+		pauseOrUnpause = n.c.engine.cli.ContainerPause
 	}
 	startedAt, requested := time.Now(), false
 	var firstErr error
@@ -48,7 +48,7 @@ func (n *node) Freeze(ctx context.Context, freeze, wasFrozen bool) (frozen bool,
 			return wasFrozen, fmt.Errorf("the engine still reports the container as %s", state.Status)
 		}
 		if state.Paused != freeze && !requested {
-			err := change(ctx, id)
+			err := pauseOrUnpause(ctx, id)
 			if err == nil {
 				requested = true
 				continue

@@ -16,6 +16,7 @@ type FaultRecord = faultrecord.Record[history.Harms, history.Effect]
 func (t *Timeline) During(s Interval) iter.Seq2[Cause, history.Fault] {
 	return func(yield func(Cause, history.Fault) bool) {
 		for i, f := range t.Faults {
+			// A fault can be active from the time when its injection was requested (Asked).
 			if f.Asked <= s.To && s.From < f.To && !yield(Cause(i), f) {
 				return
 			}
@@ -48,12 +49,13 @@ func (t *Timeline) stateOf(f *history.Fault, node string) (State, []string) {
 		}
 		return Serving, nil
 	}
-	// affectedPeers returns the peers whose link to the node is in list, in either direction. For a
-	// node that the fault does not target, it returns nil unless the node is left without a majority.
-	affectedPeers := func(list func(history.Effect) []string) []string {
-		peers := slices.Clone(list(e))
+	// affectedPeers returns the peers that peersOf lists for the node, and those for which it lists
+	// the node. For a node that the fault does not target, it returns nil unless the node is left
+	// without a majority.
+	affectedPeers := func(peersOf func(history.Effect) []string) []string {
+		peers := slices.Clone(peersOf(e))
 		for other, eff := range f.Effects {
-			if slices.Contains(list(eff), node) && !slices.Contains(peers, other) {
+			if slices.Contains(peersOf(eff), node) && !slices.Contains(peers, other) {
 				peers = append(peers, other)
 			}
 		}

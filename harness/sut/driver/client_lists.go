@@ -21,9 +21,9 @@ func (c *client) Range(ctx context.Context, prefix string) ([]sut.Item, error) {
 
 // Pages implements [sut.Pager]. Unless the responses say whether more keys follow, an empty page is
 // the last page.
-func (c *client) Pages(ctx context.Context, prefix string, keys int) (all []sut.Item, _ error) {
+func (c *client) Pages(ctx context.Context, prefix string, pageSize int) (all []sut.Item, _ error) {
 	args := prefixArguments(prefix)
-	args.Start, args.Limit = prefix, keys
+	args.Start, args.Limit = prefix, pageSize
 	for {
 		items, more, err := c.list(ctx, "page", args)
 		if err != nil {

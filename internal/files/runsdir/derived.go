@@ -29,8 +29,8 @@ func (s sums) owns(name string, namePattern *regexp.Regexp) bool {
 	return namePattern.MatchString(name) || isUnfinished(name, namePattern)
 }
 
-// IsOriginalRate reports whether a file has a failure rate as raftcheck saved it.
-func IsOriginalRate(file string) bool {
+// IsUnmodifiedRateFile reports whether a file has a failure rate as raftcheck saved it.
+func IsUnmodifiedRateFile(file string) bool {
 	return readSums(filepath.Dir(file)).owns(filepath.Base(file), rateFile)
 }
 

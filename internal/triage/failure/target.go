@@ -25,8 +25,8 @@ type Target struct {
 	// Faults are the kinds of fault that may be needed to trigger the failure. A run passes only if
 	// all of them took effect.
 	Faults []string
-	// Promised is [Run.Promised] of the run that showed the failure, if a weaker promise would allow
-	// the failure. It is empty otherwise, or if that is not known.
+	// Promised is the consistency of reads and transactions that the store promised in the run that
+	// showed the failure. It is set only if it is known and a weaker promise would allow the failure.
 	Promised string
 	// Limits and Alarms are the settings of the run that showed the failure, as far as the failure
 	// depends on them. Alarms is nil unless the failure is known to depend on the alarms.
@@ -67,8 +67,9 @@ func (t *Target) Narrow(r Run) {
 	if !t.ShowsIn(r) {
 		return
 	}
-	var firstSeen time.Duration // findings without operations have no time, or the start of a period
+	var firstSeen time.Duration
 	for _, p := range r.Problems {
+		// Skip findings without operations as evidence: they have no time, or only the start of a period.
 		if t.matches(&p) && p.Evidence > 0 && p.Time > 0 {
 			firstSeen = min(cmp.Or(firstSeen, p.Time), p.Time)
 		}
@@ -123,17 +124,18 @@ const (
 // found nothing that may hide it.
 func (t *Target) Observe(r Run) (o Observation, why string) { return t.ObserveBeside(r, Run{}) }
 
-// ObserveBeside is [Target.Observe] for a comparison, in which other ran the same plan on another
+// ObserveBeside is [Target.Observe] for a comparison, in which paired ran the same plan on another
 // build. Normally a different failure in r may hide the target, and makes r inconclusive. That does
-// not apply if other shows both that failure and the target.
-func (t *Target) ObserveBeside(r, other Run) (o Observation, why string) {
+// not apply if paired shows both that failure and the target.
+func (t *Target) ObserveBeside(r, paired Run) (o Observation, why string) {
 	if t.ShowsIn(r) {
 		return Shown, ""
 	}
-	if !t.ShowsIn(other) {
-		other = Run{}
+	if !t.ShowsIn(paired) {
+		paired = Run{}
 	}
-	why = cmp.Or(whyIncomplete(r), t.WhyWeaker(r), t.whyUntested(r), t.whyUnchecked(r, other))
+	why = cmp.Or(whyIncomplete(r), t.WhyWeaker(r),
+		t.whyNotProvoked(r), t.whyCheckerUndecided(r, paired))
 	if why != "" {
 		return Inconclusive, why
 	}
@@ -154,8 +156,8 @@ func whyIncomplete(r Run) string {
 	return ""
 }
 
-// whyUntested says what the run lacked to provoke the failure, or returns "".
-func (t *Target) whyUntested(r Run) string {
+// whyNotProvoked says what the run lacked to provoke the failure, or returns "".
+func (t *Target) whyNotProvoked(r Run) string {
 	for _, result := range r.Results {
 		if result.Checker == (check.Coverage{}).Name() && result.Validity == check.Unknown {
 			return result.Checker + ": " + result.Reason
@@ -169,8 +171,8 @@ func (t *Target) whyUntested(r Run) string {
 	return ""
 }
 
-// whyUnchecked says which checker could not rule out the failure, or returns "".
-func (t *Target) whyUnchecked(r, paired Run) string {
+// whyCheckerUndecided says which checker could not rule out the failure, or returns "".
+func (t *Target) whyCheckerUndecided(r, paired Run) string {
 	if len(t.Checkers) == 0 && r.Outcome != Valid && r.Outcome != Known {
 		if len(r.Problems) == 0 {
 			return "the run has no verdict"

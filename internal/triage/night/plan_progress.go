@@ -9,10 +9,13 @@ import (
 // Progress counts tonight's replays of a saved plan, which decide whether its failure is fixed.
 type Progress struct {
 	SavedPlan
-	// Shown counts the runs that showed the failure. Changed and Unchanged count the runs that passed.
-	// Unchanged runs tested inputs (the build and its setup) that are known to have the bug, so only
-	// Changed runs count towards a fix.
-	Shown, Changed, Unchanged int
+	// Shown counts the runs that showed the failure.
+	Shown int
+	// PassesOnBuggyInputs counts the runs that passed on inputs (the build and its setup) that are
+	// known to have the bug. They do not count towards a fix.
+	PassesOnBuggyInputs int
+	// PassesOnNewInputs counts the runs that passed on any other inputs.
+	PassesOnNewInputs int
 	// Inconclusive counts the runs that could not have shown the failure, and Why is the reason of the
 	// last such run, or why the plan cannot run.
 	Inconclusive int
@@ -35,21 +38,23 @@ func (f *Failure) progressOf(s *Results, plan SavedPlan) Progress {
 			p.Inconclusive++
 			_, p.Why = r.whyUndecided()
 		case failedOn.covers(r.testedInputs()):
-			p.Unchanged++
+			p.PassesOnBuggyInputs++
 		default:
-			p.Changed++
+			p.PassesOnNewInputs++
 		}
 	}
 	return p
 }
 
-// Passes returns the passes of all nights that count towards a fix, or 0 if a run of the plan
-// showed the failure tonight.
-func (p *Progress) Passes() int {
+// TotalPasses returns the passes of all nights that count towards a fix, or 0 if a run of the plan
+// showed the failure tonight. A shard counts only its own passes, since the other shards might not
+// have the plan.
+func (p *Progress) TotalPasses() int {
 	if p.Shown > 0 {
 		return 0
 	}
-	return p.Passed + p.Changed
+	earlierPasses := p.Passed
+	return earlierPasses + p.PassesOnNewInputs
 }
 
 // trackPlans sets f.details.Plan. Failures that were merged may have a plan each; then the plan
@@ -60,7 +65,8 @@ func (f *Failure) trackPlans(s *Results, plans []SavedPlan) {
 			continue
 		}
 		p := f.progressOf(s, plans[i])
-		if f.details.Plan == nil || p.Needed-p.Passes() > f.details.Plan.Needed-f.details.Plan.Passes() {
+		if f.details.Plan == nil ||
+			p.Needed-p.TotalPasses() > f.details.Plan.Needed-f.details.Plan.TotalPasses() {
 			f.details.Plan = &p
 		}
 	}
@@ -70,14 +76,20 @@ func (f *Failure) trackPlans(s *Results, plans []SavedPlan) {
 // can show a fix.
 func (f *Failure) setStateByPlan(issues []KnownIssue) {
 	p := f.details.Plan
-	f.State, f.Chance, f.Last, f.LastBuild = Still, 0, p.Last, p.LastBuild
-	if !f.First.Equal(p.First) { // the night on which it began may be forgotten
+	f.State = Still // still failing, unless the switch below decides otherwise
+	// The replays decide, so the probability that the failure was absent by luck does not apply.
+	f.Chance = 0
+	// First and Last are the nights on which the failure was first and last seen.
+	f.Last, f.LastBuild = p.Last, p.LastBuild
+	if !f.First.Equal(p.First) {
+		// The saved results do not have the plan's first night as the start of the failure, for example
+		// because that night has been dropped. So the last good build is unknown.
 		f.GoodBuild, f.SameBuild = "", false
 	}
 	f.First, f.SinceBuild = p.First, p.SinceBuild
 	switch {
 	case len(f.Runs) > 0:
-	case p.Passes() >= p.Needed:
+	case p.TotalPasses() >= p.Needed:
 		f.State = Fixed
 	default:
 		f.State, f.Known = Unseen, p.knownAs(issues)
@@ -85,8 +97,7 @@ func (f *Failure) setStateByPlan(issues []KnownIssue) {
 }
 
 // IsUnresolved reports whether the failure makes the night's verdict unknown: it did not occur
-// tonight, but is neither a known issue nor proven fixed. A shard counts only its own passes, since
-// the other shards may not have the plan.
+// tonight, but is neither a known issue nor proven fixed.
 func (f *Failure) IsUnresolved() bool {
 	return f.details.Plan != nil && f.State == Unseen && f.Known == ""
 }

@@ -45,7 +45,7 @@ func (r *activeRun) harnessTest(ctx context.Context, h history.Header) *harness.
 			// the same workload and seed. The process ID keeps their clusters apart.
 			Run:    r.dir.ID() + "-" + strconv.Itoa(os.Getpid()),
 			System: r.System, Image: r.nodes.Image, Next: r.nodes.Next,
-			Images: r.nodes.Images, Nodes: r.AllNodes(), Spares: max(r.spares(), r.sparesForSavedStates()),
+			Images: r.nodes.Images, Nodes: r.NodeCount(), Spares: max(r.spares(), r.sparesForSavedStates()),
 			LogDir: r.dir.Path("nodes"), LogLimit: int64(c.NodeLogLimit) << 20,
 			Lines: r.printedGoals.intercept(events.Feed),
 			Keep:  c.Keep, Disk: r.NeedsDisks() || r.countsSyncs(),
@@ -190,7 +190,7 @@ const (
 // readers configures the clients that only read. Together they make at most half as many operations
 // as the others.
 func (s *Spec) readers() harness.Readers {
-	cfg, servingNodes := s.Config, s.AllNodes()
+	cfg, servingNodes := s.Config, s.NodeCount()
 	for _, k := range s.Capabilities.Kinds {
 		if !k.Serves {
 			servingNodes -= len(k.Nodes)

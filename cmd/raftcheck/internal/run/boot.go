@@ -13,7 +13,7 @@ import (
 // recordFailedBoot writes the history of a cluster that did not start. The run is then checked,
 // reported and replayed like any other run that broke a promise.
 func (r *activeRun) recordFailedBoot(h history.Header) error {
-	nodes := make([]sut.Node, r.AllNodes())
+	nodes := make([]sut.Node, r.NodeCount())
 	for i := range nodes {
 		nodes[i].ID = sut.NodeID(fmt.Sprintf("n%d", i+1))
 	}

@@ -35,7 +35,8 @@ func (r *activeRun) crashStateOptions() *crashstate.Options {
 	if !TestsCrashStates(r.Config) {
 		return nil
 	}
-	o := &crashstate.Options{Power: r.Config.CrashStates == "all", Seed: r.Config.Seed,
+	includePowerLoss := r.Config.CrashStates == "all"
+	o := &crashstate.Options{Power: includePowerLoss, Seed: r.Config.Seed,
 		Tried: r.TriedCrashStates, Saved: r.SavedCrashStates}
 	for _, text := range r.Config.CrashPoints {
 		point, _ := failpoint.Parse(text) // the settings are valid
@@ -49,7 +50,7 @@ func (r *activeRun) crashStateOptions() *crashstate.Options {
 func (q *Request) sparesForSavedStates() (spares int) {
 	for _, saved := range q.SavedCrashStates {
 		n, _ := strconv.Atoi(strings.TrimPrefix(saved.Node, "n")) // an unknown node is not tested
-		spares = max(spares, n-q.AllNodes())
+		spares = max(spares, n-q.NodeCount())
 	}
 	return spares
 }

@@ -275,7 +275,7 @@ func (r *activeRun) execute(ctx context.Context) (err error) {
 	if header.Attached != nil {
 		r.say("connecting to the running cluster")
 	} else {
-		r.say("bringing up %d nodes (%s)", r.AllNodes(), r.nodes.Runtime.Name())
+		r.say("bringing up %d nodes (%s)", r.NodeCount(), r.nodes.Runtime.Name())
 	}
 	test := r.harnessTest(ctx, header)
 	defer r.watchForFailure(ctx, test)()

@@ -50,9 +50,9 @@ type Spec struct {
 // InMemory reports whether the nodes are simulated in this process, by the fake runtime.
 func (s *Spec) InMemory() bool { return s.runtime != nil }
 
-// AllNodes returns the number of nodes with which the cluster starts. Config.Nodes counts only the
+// NodeCount returns the number of nodes with which the cluster starts. Config.Nodes counts only the
 // voters.
-func (s *Spec) AllNodes() int { return s.Config.Nodes + len(s.Capabilities.Kinds.NonVoters()) }
+func (s *Spec) NodeCount() int { return s.Config.Nodes + len(s.Capabilities.Kinds.NonVoters()) }
 
 // CheckVoters returns an error if the user has asked for a number of nodes that the kinds of the
 // system contradict.

@@ -25,7 +25,7 @@ func (r *activeRun) withStandbys(h history.Header) history.Header {
 		return h
 	}
 	h.AllWritable = r.isAllWritable()
-	if h.AllWritable && r.AllNodes() > 1 {
+	if h.AllWritable && r.NodeCount() > 1 {
 		r.say("no node is a read-only standby, so each has to serve")
 	}
 	if r.Capabilities.RolesByAccess { // there will be no elections to see or to react to

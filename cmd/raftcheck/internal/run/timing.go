@@ -19,7 +19,7 @@ func (r *activeRun) setTiming(h history.Header, store timing.Store) (_ history.H
 	store.Election = r.Capabilities.ElectionTimeout
 	store.Commands = attachspec.Of(r.System).StepTime()
 	requested := timing.Settings{
-		Work: r.Config.TimeLimit, Nodes: r.AllNodes(), Planned: len(r.Plan.Steps) > 0,
+		Work: r.Config.TimeLimit, Nodes: r.NodeCount(), Planned: len(r.Plan.Steps) > 0,
 		Adjustable: r.Config.Paced, Fitted: r.slowElections, Search: r.InSearch,
 	}
 	requested.Recovery, requested.Availability = settings.Limits(&r.Config)

@@ -116,7 +116,8 @@ func (c *comparison) countChange(call history.Call, change Change, outcome histo
 		c.lastLoggedStart = max(c.lastLoggedStart, call.From)
 	} else if outcome != history.Fail {
 		c.unloggedChange[change.Key] = true
-		c.maybeRemoved[change.Key] = c.maybeRemoved[change.Key] || change.How == Took
+		isDequeue := change.How == Took
+		c.maybeRemoved[change.Key] = c.maybeRemoved[change.Key] || isDequeue
 	}
 }
 
@@ -170,25 +171,29 @@ func (c *comparison) checkCalls() {
 	c.checkCounts()
 }
 
-// placeEffect returns the log index at which an effect happened. from is the lowest index allowed.
+// placeEffect returns the log index at which an effect happened, which must be at least minIndex.
 // It returns false if no index fits or the index is not known; then the later effects of the
 // operation cannot be checked.
-func (c *comparison) placeEffect(call history.Call, effect *Effect, from uint64) (uint64, bool) {
+func (c *comparison) placeEffect(
+	call history.Call, effect *Effect, minIndex uint64,
+) (uint64, bool) {
 	switch {
 	case len(effect.Made) > 0:
-		return c.checkChanges(call, effect, from)
-	case effect.All != "":
-		return c.checkRangeRead(call, effect, from)
+		return c.checkChanges(call, effect, minIndex)
+	case effect.All != "": // All is the key prefix of a range read
+		return c.checkRangeRead(call, effect, minIndex)
 	}
-	return c.checkRead(call, effect, from)
+	return c.checkRead(call, effect, minIndex)
 }
 
 // checkChanges implements [comparison.placeEffect] for an effect with changes. It compares how
 // often the log made the first change with how often clients requested it.
-func (c *comparison) checkChanges(call history.Call, effect *Effect, from uint64) (uint64, bool) {
+func (c *comparison) checkChanges(
+	call history.Call, effect *Effect, minIndex uint64,
+) (uint64, bool) {
 	change := effect.Made[0]
 	if change.How == Removed {
-		return from, true
+		return minIndex, true
 	}
 	s, times := c.findChange(change)
 	acked := effect.Outcome == history.Ok
@@ -199,35 +204,35 @@ func (c *comparison) checkChanges(call history.Call, effect *Effect, from uint64
 				"The store acknowledged %v, but no applied log entry made that change.", change)
 			f.Expected = "an error, since the write was not applied"
 		}
-		return from, !acked
+		return minIndex, !acked
 	case effect.Outcome == history.Fail:
 		if times > s.succeeded+s.unknown {
 			f := c.addFinding(class.FailedButInLog, call,
 				"The store reported that %v had failed, but applied it at log index %d.", change, s.from)
 			f.Expected = "success, or an unknown outcome"
 		}
-		return from, true
+		return minIndex, true
 	case times > s.succeeded+s.unknown && s.failed == 0:
 		c.addFinding(class.ExecutedTwice, call,
 			"Clients requested %v %s, but the store applied it %s.\n"+
 				"It was first applied at log index %d.",
 			change, howOften(s.succeeded+s.unknown), howOften(times), s.from)
-		return from, false
+		return minIndex, false
 	case acked && s.succeeded > times:
 		c.addFinding(class.AnsweredTwice, call,
 			"The store acknowledged %d separate requests for %v, but applied that change only %s.\n"+
 				"It was first applied at index %d.", s.succeeded, change, howOften(times), s.from)
-		return from, false
+		return minIndex, false
 	case s.succeeded+s.unknown > 1 || times > 1: // the entries cannot be matched to the operations
-		return from, !acked
-	case s.from <= from:
+		return minIndex, !acked
+	case s.from <= minIndex:
 		c.addFinding(class.AgainstRealTime, call,
 			"The store put %v at log index %d, although index %d had already been applied before the "+
 				"request was sent.\n"+
-				"%s", change, s.from, from, c.describeWitness(from))
-		return from, false
+				"%s", change, s.from, minIndex, c.describeWitness(minIndex))
+		return minIndex, false
 	case !acked:
-		return from, true
+		return minIndex, true
 	}
 	c.checkAtomicity(call, effect, s.from)
 	return s.from, true
@@ -258,14 +263,16 @@ func (c *comparison) checkAtomicity(call history.Call, effect *Effect, index uin
 
 // checkRead implements [comparison.placeEffect] for an effect that only reads. There must be one
 // index at which all keys had the values that were read.
-func (c *comparison) checkRead(call history.Call, effect *Effect, from uint64) (uint64, bool) {
-	index := from
+func (c *comparison) checkRead(
+	call history.Call, effect *Effect, minIndex uint64,
+) (uint64, bool) {
+	index := minIndex
 	for advanced := true; advanced; {
 		advanced = false
 		for _, t := range effect.Saw {
-			s, ok := c.findReadState(call, t, from, index)
+			s, ok := c.findReadState(call, t, minIndex, index)
 			if !ok {
-				return from, false
+				return minIndex, false
 			}
 			if s.from > index {
 				index, advanced = s.from, true
@@ -277,13 +284,15 @@ func (c *comparison) checkRead(call history.Call, effect *Effect, from uint64) (
 
 // checkRangeRead implements [comparison.placeEffect] for a read of all keys with a prefix. Each key
 // may have been read at a different index.
-func (c *comparison) checkRangeRead(call history.Call, effect *Effect, from uint64) (uint64, bool) {
-	index := from
+func (c *comparison) checkRangeRead(
+	call history.Call, effect *Effect, minIndex uint64,
+) (uint64, bool) {
+	index := minIndex
 	readKeys := make(map[string]bool, len(effect.Saw))
 	for _, t := range effect.Saw {
-		s, ok := c.findReadState(call, t, from, from)
+		s, ok := c.findReadState(call, t, minIndex, minIndex)
 		if !ok {
-			return from, false
+			return minIndex, false
 		}
 		readKeys[t.Key] = true
 		index = max(index, s.from)
@@ -293,18 +302,19 @@ func (c *comparison) checkRangeRead(call history.Call, effect *Effect, from uint
 		if readKeys[c.keys[i]] {
 			continue
 		}
-		if _, ok := c.findReadState(call, Text{Key: c.keys[i]}, from, from); !ok {
-			return from, false
+		// The read omitted this key, so check it as a key-value pair ([Text]) with an empty value.
+		if _, ok := c.findReadState(call, Text{Key: c.keys[i]}, minIndex, minIndex); !ok {
+			return minIndex, false
 		}
 	}
 	return index, true
 }
 
 // findReadState returns the first state, current at index or later, in which a key had the value
-// that call read. from is the lowest index that real-time order allows. If there is no such state,
+// that call read. minIndex is the lowest index that real time allows. If there is no such state,
 // it returns false, and adds a finding unless an incomplete trace may explain the value.
 func (c *comparison) findReadState(
-	call history.Call, t Text, from, index uint64,
+	call history.Call, t Text, minIndex, index uint64,
 ) (*keyState, bool) {
 	s, known := c.findState(t, index)
 	afterTrace := call.To >= c.lastLoggedStart // it may have seen changes that the trace lacks
@@ -317,13 +327,13 @@ func (c *comparison) findReadState(
 		f := c.addFinding(class.PhantomValue, call,
 			"A read found %v, although no applied log entry gave the key that value.", t)
 		f.Expected = "a value from the log"
-	case s.replacedBy(from):
-		want := c.valueAt(t.Key, from)
+	case s.replacedBy(minIndex):
+		want := c.valueAt(t.Key, minIndex)
 		f := c.addFinding(class.StaleRead, call,
 			"A read found %v, although a committed write had replaced that with %s before the read "+
 				"began.\n"+
 				"The result was out of date from log index %d on.\n"+
-				"%s", t, want, s.to, c.describeWitness(from))
+				"%s", t, want, s.to, c.describeWitness(minIndex))
 		f.Expected = want + " or newer"
 	default:
 		want := c.valueAt(t.Key, index)

@@ -35,7 +35,8 @@ const maxListedRuns = 200
 // and files of each run. It reads the runs directory at every request, so that new runs appear, and
 // writes nothing. It caches the report of each run until the file changes.
 type Site struct {
-	// Store is the runs directory. The FS of an [os.Root] prevents links from leading out of it.
+	// Store is the directory in which runs are stored, not the store under test. The FS of an
+	// [os.Root] prevents links from leading out of it.
 	Store fs.FS
 	// Public allows requests to any host name. Otherwise only names of this machine are accepted, so
 	// that no web page can read the runs through the user's browser.

@@ -47,7 +47,10 @@ func (r *relay) family() op.Family {
 	return op.Family{Capability: wire.RelayMessages,
 		Needs: "nf_tables with nat and redirect, INET_DIAG_DESTROY, CAP_NET_ADMIN",
 		Probe: r.probe, Close: r.close,
-		Ops: map[string]op.Handler{wire.OpMail: op.WithArgs(r.setFaults), wire.OpMailed: r.counts}}
+		Ops: map[string]op.Handler{
+			wire.OpMail:   op.WithArgs(r.setFaults), // sets the message faults
+			wire.OpMailed: r.counts,                 // returns the message counts
+		}}
 }
 
 // probe creates the table. Its empty set redirects nothing.
@@ -103,7 +106,7 @@ func (r *relay) redirect(
 	}
 	r.to = peers
 	r.conns.abortMatching(func(to netip.Addr) bool { return !slices.Contains(peers, to) })
-	if err := r.resetTo(ctx, added); err != nil {
+	if err := r.resetConnectionsTo(ctx, added); err != nil {
 		return res, err
 	}
 	res.Counts = r.messages.copyCounts()
@@ -111,9 +114,9 @@ func (r *relay) redirect(
 	return res, err
 }
 
-// resetTo resets the node's connections to the ports on which the peers listen. If the port
-// is not known, it resets all connections with the peers.
-func (r *relay) resetTo(ctx context.Context, peers []netip.Addr) error {
+// resetConnectionsTo resets the node's connections to the ports on which the peers listen. If the
+// port is not known, it resets all connections with the peers.
+func (r *relay) resetConnectionsTo(ctx context.Context, peers []netip.Addr) error {
 	found, err := connections(peers)
 	if err != nil {
 		return err

@@ -148,7 +148,7 @@ func (r *comparison) objectIfWorse(claim string, metrics []metricChange) {
 		if m.Worse {
 			r.addObjection(objection{proven: true, pages: m.worstPair(),
 				reason: fmt.Sprintf("%s: the %s went from %s to %s (%+.0f %%; the tolerance is %.4g %%)",
-					claim, m.label, m.format(m.Old), m.format(m.Paired), 100*m.Change, 100*r.Tolerance),
+					claim, m.label, m.format(m.Old), m.format(m.EstimatedNew), 100*m.Change, 100*r.Tolerance),
 				advice: "Find the cause of the slowdown, or accept it with a larger --tolerance. Replay " +
 					"the run in which NEW was furthest behind with:",
 				command: run.ReplayCommand(m.Runs[newSide])})

@@ -86,8 +86,8 @@ func (f *failoverPairs) result(opts Options) *failoverResult {
 			continue
 		}
 		if len(samples) > 0 {
-			outage := metric{name: d.metricName, label: d.label, format: formatOutage, limit: d.limit}
-			change = outage.compare(samples, opts.Tolerance, d.limit.margin(opts.Margin), level)
+			outage := metric{name: d.metricName, label: d.label, format: formatOutage, marginRule: d.limit}
+			change = outage.compare(samples, opts.Tolerance, d.limit.allowedSlowdown(opts.Margin), level)
 			if len(samples) < minSamples {
 				change.Worse, change.Undecided = false, d.limit != unbounded
 			}

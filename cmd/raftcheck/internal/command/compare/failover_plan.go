@@ -38,7 +38,7 @@ type disruption struct {
 	targets []nemesis.Target
 	// forcesFailover says that the other nodes must take over while the fault lasts.
 	forcesFailover bool
-	limit          slowdownLimit
+	limit          marginRule
 	// skipReason says why the cluster cannot have this disruption, or is "".
 	skipReason string
 }
@@ -84,7 +84,7 @@ func disruptionsOf(s *run.Spec) []disruption {
 
 // voters returns a target for each node that votes.
 func voters(s *run.Spec) (all []nemesis.Target) {
-	for n := range s.AllNodes() {
+	for n := range s.NodeCount() {
 		id := sut.NodeID(fmt.Sprintf("n%d", n+1))
 		if !slices.Contains(s.Capabilities.Kinds.NonVoters(), id) {
 			all = append(all, nemesis.Target(id))

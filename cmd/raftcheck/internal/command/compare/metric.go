@@ -21,26 +21,31 @@ type metric struct {
 	higherIsBetter bool
 	measure        func(*report.Report) float64 // returns 0 if the run has no such metric
 	format         func(float64) string
-	limit          slowdownLimit
+	marginRule     marginRule
 }
 
-// slowdownLimit says how small the slowdown of a metric must be proved to be for NEW to pass.
-// Whatever its limit, a metric rejects NEW if the slowdown is proved to exceed the tolerance.
-type slowdownLimit int
+// marginRule selects the margin of a metric. Two thresholds apply to a slowdown: NEW fails if it is
+// provably slower by more than the tolerance. If it does not fail, it passes once its slowdown is
+// provably within the margin. Until then the metric is undecided.
+type marginRule int
 
 const (
 	// unbounded is for metrics that come from a single event of a run, and so vary too much for a
-	// limit.
-	unbounded slowdownLimit = iota
-	// withinMargin is [Options.Margin].
+	// margin.
+	unbounded marginRule = iota
+	// withinMargin allows a slowdown of [Options.Margin].
 	withinMargin
-	// withinDouble is twice the value of OLD, or the margin if that is larger.
+	// withinDouble allows twice the value of OLD, or [Options.Margin] if that is larger.
 	withinDouble
 )
 
-// margin returns the largest slowdown that NEW may have, given [Options.Margin].
-func (l slowdownLimit) margin(margin float64) float64 {
-	return [...]float64{unbounded: math.Inf(1), withinMargin: margin, withinDouble: max(margin, 1)}[l]
+// allowedSlowdown returns the largest slowdown that NEW may have, given [Options.Margin].
+func (r marginRule) allowedSlowdown(userMargin float64) float64 {
+	return [...]float64{
+		unbounded:    math.Inf(1),
+		withinMargin: userMargin,
+		withinDouble: max(userMargin, 1),
+	}[r]
 }
 
 // speedMetrics returns the metrics of speed, for runs with or without faults.
@@ -96,9 +101,9 @@ type metricChange struct {
 	Old    float64 `json:"old_median"`
 	New    float64 `json:"new_median"`
 	Change float64 `json:"change"`
-	// Paired is the median of OLD with the change of the pairs applied. The median of NEW may differ
-	// from Paired, since the two medians can come from different plans.
-	Paired float64 `json:"new_paired"`
+	// EstimatedNew is Old * (1 + Change). It can differ from New, since Change is estimated pair by
+	// pair, while the two medians can come from different plans.
+	EstimatedNew float64 `json:"new_paired"`
 	// Low and High are the 95 % confidence interval of the change; nil if there are too few pairs.
 	Low  *float64 `json:"low,omitempty"`
 	High *float64 `json:"high,omitempty"`
@@ -119,7 +124,7 @@ type metricChange struct {
 
 	metric
 	measurements []sample
-	margin       float64 // see [slowdownLimit.margin]
+	margin       float64 // see [marginRule.allowedSlowdown]
 }
 
 func (m *metricChange) hasMargin() bool { return !math.IsInf(m.margin, 0) }
@@ -152,26 +157,27 @@ func (m metric) samples(pairs [][2]*report.Report) (all []sample) {
 // the pairs, so that slow and fast plans have equal weight. levelPerMetric is the significance
 // level of this test.
 func (m metric) compare(samples []sample, tolerance, margin, levelPerMetric float64) metricChange {
-	var olds, news, changes, logExcess []float64
+	var olds, news, logRatios, logExcess []float64
 	var worst []string
 	for _, s := range samples {
 		onOld, onNew := s.onOld, s.onNew
 		olds, news = append(olds, onOld), append(news, onNew)
-		change := math.Log(onNew / onOld)
-		changes = append(changes, change)
+		logRatio := math.Log(onNew / onOld)
+		logRatios = append(logRatios, logRatio)
+		logSlowdown := logRatio
 		if m.higherIsBetter {
-			change = -change
+			logSlowdown = -logRatio
 		}
-		if len(logExcess) == 0 || change-math.Log1p(tolerance) > slices.Max(logExcess) {
+		if len(logExcess) == 0 || logSlowdown-math.Log1p(tolerance) > slices.Max(logExcess) {
 			worst = s.runs
 		}
-		logExcess = append(logExcess, change-math.Log1p(tolerance))
+		logExcess = append(logExcess, logSlowdown-math.Log1p(tolerance))
 	}
-	shift, low, high := stats.Shift(changes, 0.95)
+	shift, low, high := stats.Shift(logRatios, 0.95)
 	c := metricChange{Name: m.name, Old: median(olds), New: median(news), Change: math.Expm1(shift),
 		PValue: stats.SignedRank(logExcess), Runs: worst, metric: m, measurements: samples,
 		margin: margin}
-	c.Paired = c.Old * (1 + c.Change)
+	c.EstimatedNew = c.Old * (1 + c.Change)
 	if !math.IsInf(low, 0) {
 		c.Low, c.High = new(math.Expm1(low)), new(math.Expm1(high))
 	}
@@ -184,12 +190,12 @@ func (m metric) compare(samples []sample, tolerance, margin, levelPerMetric floa
 }
 
 // marginFor returns the largest slowdown that NEW may have for the metric, or infinity if there is
-// no limit. In runs with random faults, tail latency depends on where a fault happens to hit.
-func (m metric) marginFor(underFaults bool, margin float64) float64 {
-	if m.limit == withinDouble && underFaults {
+// no margin. In runs with random faults, tail latency depends on where a fault happens to hit.
+func (m metric) marginFor(underFaults bool, userMargin float64) float64 {
+	if m.marginRule == withinDouble && underFaults {
 		return math.Inf(1)
 	}
-	return m.limit.margin(margin)
+	return m.marginRule.allowedSlowdown(userMargin)
 }
 
 // setUpperBound sets SlowerAtMost and Undecided. For each pair, logExcess has the logarithm of the

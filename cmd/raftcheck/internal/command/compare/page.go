@@ -202,7 +202,8 @@ func (r *comparison) failoverSection() metricSection {
 // card returns the metric with its plots. A metric without enough samples cannot pass.
 func (m *metricChange) card(tolerance float64, hasEnoughSamples bool) metricCard {
 	c := metricCard{Title: m.label, Pairs: plotPairs(m), Ratio: plotRatio(m, tolerance),
-		Summary: fmt.Sprintf("%s → %s (%+.1f %%)", m.format(m.Old), m.format(m.Paired), 100*m.Change)}
+		Summary: fmt.Sprintf("%s → %s (%+.1f %%)", m.format(m.Old),
+			m.format(m.EstimatedNew), 100*m.Change)}
 	switch {
 	case m.Worse:
 		c.Badge, c.Links = badge{red, "worse"}, m.worstPair()

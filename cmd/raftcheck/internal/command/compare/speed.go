@@ -151,7 +151,7 @@ func (m *metricChange) whyUndecided() string {
 func (r *comparison) speedText() string {
 	slowdown := 0.0
 	for _, m := range r.Metrics {
-		if m.limit == withinMargin && m.SlowerAtMost != nil {
+		if m.marginRule == withinMargin && m.SlowerAtMost != nil {
 			slowdown = max(slowdown, *m.SlowerAtMost)
 		}
 	}

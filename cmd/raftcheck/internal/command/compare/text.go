@@ -68,7 +68,7 @@ func (r *comparison) metricRows() (rows [][]string) {
 				runs += " " + filepath.Join(dir, "report.html")
 			}
 		}
-		rows = append(rows, []string{m.label, m.format(m.Old), m.format(m.Paired),
+		rows = append(rows, []string{m.label, m.format(m.Old), m.format(m.EstimatedNew),
 			fmt.Sprintf("%+.1f %%", 100*m.Change), m.remark(r.Tolerance), runs})
 	}
 	return rows
@@ -139,7 +139,7 @@ func (r *comparison) whatIsWorse() string {
 	for _, f := range r.Metrics {
 		if f.Worse {
 			all = append(all, fmt.Sprintf("%s from %s to %s (%+.0f %%)", f.label, f.format(f.Old),
-				f.format(f.Paired), 100*f.Change))
+				f.format(f.EstimatedNew), 100*f.Change))
 		}
 	}
 	return strings.Join(all, "; ")
@@ -183,8 +183,8 @@ func (r *comparison) writeJUnit(w io.Writer) error {
 			p.OldBroken, p.OldChecked, p.NewBroken, p.NewChecked))
 	}
 	for _, m := range r.Metrics {
-		add(m.Name, m.Worse, fmt.Sprintf("%s, then %s: %+.1f %%", m.format(m.Old), m.format(m.Paired),
-			100*m.Change))
+		add(m.Name, m.Worse, fmt.Sprintf("%s, then %s: %+.1f %%", m.format(m.Old),
+			m.format(m.EstimatedNew), 100*m.Change))
 	}
 	add("NEW is no worse than OLD", r.Verdict == worse, r.conclusion())
 	if r.OutOfBudget {

@@ -121,7 +121,7 @@ func (a *attempt) cutsPowerOfMajority() bool {
 
 // dataDir names the directories that disk faults affect, or returns "" if there are none.
 func (a *attempt) dataDir() string {
-	nodes := make([]sut.Node, a.userSpec.AllNodes())
+	nodes := make([]sut.Node, a.userSpec.NodeCount())
 	for i := range nodes {
 		nodes[i] = sut.Node{ID: sut.NodeID(fmt.Sprint("n", i+1)), Addr: netip.IPv4Unspecified()}
 	}
@@ -143,7 +143,7 @@ func (a *attempt) dataAdvice() string {
 		": set node.data to the directory in which the store keeps its data"
 }
 
-func examineFsync(_ context.Context, a *attempt) (injectedBug, error) {
+func examineFsync(_ context.Context, a *attempt) (controlCriteria, error) {
 	var incident plant.Incident
 	if err := a.readJSON(plant.IncidentFile, &incident); err != nil || len(incident.Nodes) == 0 {
 		return noIncident(), err
@@ -155,7 +155,7 @@ func examineFsync(_ context.Context, a *attempt) (injectedBug, error) {
 	}
 	h, err := history.ReadFile(filepath.Join(a.res.Dir, store.HistoryFile))
 	if err != nil {
-		return injectedBug{}, err
+		return controlCriteria{}, err
 	}
 	faults := h.Faults()
 	powerIndex := slices.IndexFunc(faults, func(f history.Fault) bool { return f.Installed })
@@ -174,7 +174,7 @@ func examineFsync(_ context.Context, a *attempt) (injectedBug, error) {
 		o.advice += "; if the directory is correct, choose a workload that reads its writes (" +
 			a.placeOf("workload") + ")"
 	}
-	return injectedBug{ifUnnoticed: tryAgain(o),
+	return controlCriteria{ifUnnoticed: tryAgain(o),
 		concerns: func(row check.Result, f check.Finding) bool {
 			return check.KindOf(row.Checker) == check.Safety && showsLoss(f, faults[powerIndex])
 		}}, nil

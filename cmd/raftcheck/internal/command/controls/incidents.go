@@ -44,12 +44,12 @@ func (a *attempt) setPlan(limit time.Duration, fault string, steps ...nemesis.St
 	a.plan, a.cfg.Paced = new(nemesis.Schedule{Steps: steps}.Number()), false
 }
 
-func examineCrash(_ context.Context, a *attempt) (injectedBug, error) {
+func examineCrash(_ context.Context, a *attempt) (controlCriteria, error) {
 	var incident plant.Incident
 	if err := a.readJSON(plant.IncidentFile, &incident); err != nil || len(incident.Nodes) == 0 {
 		return noIncident(), err
 	}
-	return injectedBug{
+	return controlCriteria{
 		concerns: func(_ check.Result, f check.Finding) bool {
 			return f.Class == string(class.NodeDied) && f.Time >= incident.From &&
 				slices.Contains(incident.Nodes, sut.NodeID(f.Node))
@@ -60,16 +60,16 @@ func examineCrash(_ context.Context, a *attempt) (injectedBug, error) {
 	}, nil
 }
 
-func examineOutage(_ context.Context, a *attempt) (injectedBug, error) {
+func examineOutage(_ context.Context, a *attempt) (controlCriteria, error) {
 	var incident plant.Incident
 	if err := a.readJSON(plant.IncidentFile, &incident); err != nil || len(incident.Nodes) == 0 {
 		return noIncident(), err
 	}
 	var times timing.Saved
 	if err := a.readJSON(timing.File, &times); err != nil {
-		return injectedBug{}, err
+		return controlCriteria{}, err
 	}
-	return injectedBug{
+	return controlCriteria{
 		concerns: func(_ check.Result, f check.Finding) bool {
 			return f.Class == string(class.Unavailable) && f.Time < incident.To && f.Until > incident.From
 		},
@@ -109,14 +109,14 @@ func (a *attempt) whyOutagePassed(length, limit time.Duration) outcome {
 }
 
 // noIncident describes a run that ended before anything was injected.
-func noIncident() injectedBug {
+func noIncident() controlCriteria {
 	return withFixedOutcome(
 		tryAgain(undecided("the nodes exited or the run ended before the injection")))
 }
 
 // withFixedOutcome describes a run whose outcome is o, whatever the checkers have found.
-func withFixedOutcome(o outcome) injectedBug {
-	return injectedBug{concerns: concernsNothing, ifUnnoticed: o}
+func withFixedOutcome(o outcome) controlCriteria {
+	return controlCriteria{concerns: concernsNothing, ifUnnoticed: o}
 }
 
 func tryAgain(o outcome) outcome {

@@ -28,12 +28,12 @@ const (
 )
 
 // operationControl returns a control that [plant.Wrap] injects.
-func operationControl(name string, examine func(*opsRun, context.Context) injectedBug) control {
+func operationControl(name string, examine func(*opsRun, context.Context) controlCriteria) control {
 	return control{name: name, maxRuns: maxOpsRuns, prepare: prepareOperations,
-		examine: func(ctx context.Context, a *attempt) (injectedBug, error) {
+		examine: func(ctx context.Context, a *attempt) (controlCriteria, error) {
 			r, err := readOpsRun(a)
 			if err != nil {
-				return injectedBug{}, fmt.Errorf("read the injected operations: %w", err)
+				return controlCriteria{}, fmt.Errorf("read the injected operations: %w", err)
 			}
 			return examine(r, ctx), nil
 		}}

@@ -16,19 +16,19 @@ import (
 )
 
 // examineLostWrite examines a run in which some acknowledged writes never reached the store.
-func (r *opsRun) examineLostWrite(context.Context) injectedBug {
-	return injectedBug{r.concerns,
+func (r *opsRun) examineLostWrite(context.Context) controlCriteria {
+	return controlCriteria{r.concerns,
 		r.whyUnnoticed("write whose response can be faked without the store")}
 }
 
 // examineStaleRead examines a run in which some reads returned old values. The result is "allowed"
 // if the store declares that its reads may be stale.
-func (r *opsRun) examineStaleRead(ctx context.Context) injectedBug {
+func (r *opsRun) examineStaleRead(ctx context.Context) controlCriteria {
 	reads, level := r.userSpec.Promises.Reads, txn.Consistency(r.userSpec.Promises.Consistency)
 	switch r.workload.(type) {
 	case workloads.Append, workloads.Bank:
 		if !level.IsStrict() {
-			return injectedBug{concernsNothing, outcome{result: report.ControlAllowed,
+			return controlCriteria{concernsNothing, outcome{result: report.ControlAllowed,
 				text: fmt.Sprintf("transactions are declared %s, so the reads of the workload %s may be "+
 					"stale", level, r.workload.Name()),
 				advice: "set consistency to strict-serializable if the store promises that",
@@ -36,7 +36,7 @@ func (r *opsRun) examineStaleRead(ctx context.Context) injectedBug {
 		}
 	}
 	if !reads.MayBeStale() {
-		return injectedBug{r.concerns, r.whyUnnoticed("read whose result changes")}
+		return controlCriteria{r.concerns, r.whyUnnoticed("read whose result changes")}
 	}
 	place := r.placeOf("reads")
 	if r.setup.Config.Reads == "" {
@@ -56,7 +56,7 @@ func (r *opsRun) examineStaleRead(ctx context.Context) injectedBug {
 	}
 	// No finding counts as noticing the bug. Even sequential reads forbid a few stale responses, but
 	// finding these does not show that the setup would find stale reads in general.
-	return injectedBug{concernsNothing, o}
+	return controlCriteria{concernsNothing, o}
 }
 
 func concernsNothing(check.Result, check.Finding) bool { return false }
@@ -78,7 +78,7 @@ func (r *opsRun) checkRealReads(ctx context.Context) check.Validity {
 }
 
 // examineAppliedTwice examines a run in which some writes were applied a second time.
-func (r *opsRun) examineAppliedTwice(context.Context) injectedBug {
+func (r *opsRun) examineAppliedTwice(context.Context) controlCriteria {
 	o := r.whyUnnoticed("write that the store would apply again")
 	onlyOverwrites := !slices.ContainsFunc(r.injected, func(call injectedCall) bool {
 		addsElement := call.begin.F == "add" && len(call.begin.Value) > 0
@@ -93,7 +93,7 @@ func (r *opsRun) examineAppliedTwice(context.Context) injectedBug {
 			"may return anyway", reads))
 		o.retry = o.retry || !r.userSpec.Capabilities.Lacks("cas") // a cas may reveal the old value
 	}
-	return injectedBug{r.concerns, o}
+	return controlCriteria{r.concerns, o}
 }
 
 // impossible returns the outcome for a bug that this workload cannot show. Another workload may

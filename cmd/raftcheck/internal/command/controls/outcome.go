@@ -20,14 +20,14 @@ func (c control) outcomeOfRun(ctx context.Context, a *attempt) (outcome, error) 
 	if a.res.Report == nil {
 		return outcome{}, cmp.Or(a.res.Failure, errors.New("the run was not checked"))
 	}
-	bug, err := c.examine(ctx, a)
+	criteria, err := c.examine(ctx, a)
 	if err != nil {
 		return outcome{}, cmp.Or(a.res.Failure, err)
 	}
 	var exempted outcome
 	for _, row := range a.res.Report.Properties {
 		for _, f := range row.Findings {
-			if !isBroken(row) || !bug.concerns(row, f) {
+			if !isBroken(row) || !criteria.concerns(row, f) {
 				continue
 			}
 			o := a.outcomeOfFinding(row, f)
@@ -42,7 +42,7 @@ func (c control) outcomeOfRun(ctx context.Context, a *attempt) (outcome, error) 
 	if a.res.Cut {
 		return outOfTime(), a.res.Failure
 	}
-	return cmp.Or(exempted, bug.ifUnnoticed), a.res.Failure
+	return cmp.Or(exempted, criteria.ifUnnoticed), a.res.Failure
 }
 
 // isBroken reports whether a checker found a violation, even if the promise is waived.

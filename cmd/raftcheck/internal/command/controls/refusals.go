@@ -32,26 +32,31 @@ func ReadsLikeRefusal(response string) bool {
 // examineRefusedButDone examines a run in which some writes took effect but were reported as
 // refused. The injected refusals bypass the error rules of the system file. So a finding counts
 // only if those rules would also treat a real refusal as a definite failure, and not as unknown.
-func (r *opsRun) examineRefusedButDone(context.Context) injectedBug {
+// It returns which findings count as noticing the bug, and the outcome if there is no such finding.
+func (r *opsRun) examineRefusedButDone(context.Context) controlCriteria {
 	cfg := r.userSpec.Config
 	cfg.System = r.setup.Config.System
 	rules := plant.RefusalRulesOf(cfg)
-	anyFailed, unknown := r.errorsOfWrites()
-	refusalIndex := slices.IndexFunc(unknown, ReadsLikeRefusal)
+	anyDefiniteFailure, unknownResponses := r.errorsOfWrites()
+	refusalIndex := slices.IndexFunc(unknownResponses, ReadsLikeRefusal)
 	const fix = `: use "is: fail" for responses that prove that a request had no effect`
 	o := outcome{result: report.ControlMissed}
+	builtIn := cfg.SystemSpec == ""
+	refusalsCountAsFailed := builtIn ||
+		rules.HasFailRule && (anyDefiniteFailure || refusalIndex < 0)
 	switch {
-	case cfg.SystemSpec != "" && rules.CanFail && !anyFailed && r.postponesFaults():
+	case !builtIn && rules.HasFailRule && !anyDefiniteFailure && r.postponesFaults():
 		o = tryAgain(undecided("no write failed in a run without faults"))
-	case cfg.SystemSpec == "" || rules.CanFail && (anyFailed || refusalIndex < 0):
-		return injectedBug{r.concerns, r.whyUnnoticed("write that changes the store")}
+	case refusalsCountAsFailed:
+		return controlCriteria{concerns: r.concerns,
+			ifUnnoticed: r.whyUnnoticed("write that changes the store")}
 	case rules.CatchAll != "":
 		o.text = "a rule maps every error to \"unknown\", so a refused write never counts as failed"
 		o.advice = rules.CatchAll + fix + ", and remove this rule"
 	case refusalIndex >= 0:
 		o.text = "a refused write never counts as failed: every error response to a write is treated " +
-			"as \"unknown\", even " + phrase.FirstLine(unknown[refusalIndex])
-		o.advice, o.retry = r.placeOfRules()+fix, rules.CanFail
+			"as \"unknown\", even " + phrase.FirstLine(unknownResponses[refusalIndex])
+		o.advice, o.retry = r.placeOfRules()+fix, rules.HasFailRule
 		if r.systemDocument().At("program").IsMap() {
 			o.advice = r.placeInSystem("program") +
 				`: make the program report refusals with "definite": true`
@@ -62,7 +67,7 @@ func (r *opsRun) examineRefusedButDone(context.Context) injectedBug {
 			"and no response to a write looks like a refusal"
 		o.advice = r.placeOfRules() + fix + ", if there are any"
 	}
-	return injectedBug{concernsNothing, o}
+	return withFixedOutcome(o)
 }
 
 // placeOfRules returns where the system file says what the errors of writes mean.
@@ -75,17 +80,17 @@ func (r *opsRun) placeOfRules() (place string) {
 
 // errorsOfWrites reports whether a response to a write counted as a failure, and returns the
 // responses that counted as unknown.
-func (r *opsRun) errorsOfWrites() (anyFailed bool, unknown []string) {
+func (r *opsRun) errorsOfWrites() (anyDefiniteFailure bool, unknownResponses []string) {
 	for _, c := range r.calls {
 		switch end := r.history.Completion(&c); {
 		case end.OnlyReads() || !storeResponse.MatchString(end.Error):
 		case c.Outcome == history.Info:
-			unknown = append(unknown, end.Error)
+			unknownResponses = append(unknownResponses, end.Error)
 		case r.workload.Name() != "mixed" || end.F == "write" && strings.HasPrefix(end.Key, "k"):
-			// In the workload mixed, only writes of registers (keys k...) count. Its other writes may fail
-			// in a request that prepares them, whatever the rules say.
-			anyFailed = true
+			// In the "mixed" workload, only writes of registers (keys k...) count. Its other writes can
+			// fail in a request that prepares them, whatever the rules say.
+			anyDefiniteFailure = true
 		}
 	}
-	return anyFailed, unknown
+	return anyDefiniteFailure, unknownResponses
 }

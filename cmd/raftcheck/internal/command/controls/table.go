@@ -23,7 +23,7 @@ type control struct {
 	// the control if that needs no run.
 	prepare func(ctx context.Context, a *attempt) (outcome, error)
 	// examine reads what was injected into a checked run.
-	examine func(ctx context.Context, a *attempt) (injectedBug, error)
+	examine func(ctx context.Context, a *attempt) (controlCriteria, error)
 }
 
 // allControls returns all controls, in the order of their rows.
@@ -53,8 +53,8 @@ type attempt struct {
 	outcome outcome
 }
 
-// injectedBug describes the bug that was injected into a run.
-type injectedBug struct {
+// controlCriteria says how to decide whether the checkers noticed the bug injected into a run.
+type controlCriteria struct {
 	// concerns reports whether f, a finding of row, concerns the injected bug.
 	concerns func(row check.Result, f check.Finding) bool
 	// ifUnnoticed is the outcome if no finding concerns the bug.

@@ -9,7 +9,7 @@ import (
 // The prefixes of the items of [Space.Started].
 const nodesSetting, optionSetting = "nodes ", "option "
 
-// Started lists the random sizes and values of options with which a cluster has started.
+// Started lists the random cluster sizes and option values with which a cluster has started.
 func (s *Space) Started() (all []string) {
 	for n, size := range s.sizes {
 		if size.started {

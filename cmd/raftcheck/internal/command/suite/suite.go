@@ -37,7 +37,7 @@ type suite struct {
 	allRuns, todo []*suiteRun
 	// searches has the search of each system that is still to be made.
 	searches []*search
-	// replayers has an entry for each already running cluster. These use the type search only to
+	// replayers has an entry for each already running cluster. These use a [search] only to
 	// replay saved plans, and make no random runs.
 	replayers []*search
 	// controlSetups has the setups whose controls this shard runs.
@@ -64,7 +64,8 @@ func Run(ctx context.Context, env run.Env, path string, opts Options) error {
 	s.env.Coverage = s.coverage.add
 	file, usageErr := s.read(path, &opts)
 	if _, err := os.Stat(opts.Out); usageErr != nil && err != nil {
-		return usageErr // there are no results to retract
+		// There is no output directory, so no earlier results can be mistaken for those of this night.
+		return usageErr
 	}
 	var err error
 	if s.dir, err = openDirectory(path, &opts); err != nil {
@@ -184,10 +185,12 @@ func (s *suite) addNote(format string, args ...any) {
 func (s *suite) runAll(ctx context.Context) (err error) {
 	s.announce()
 	s.startProgress(ctx)
-	matrix := slices.DeleteFunc(slices.Clone(s.todo), func(r *suiteRun) bool { return r.test != nil })
+	// Regression files are left to runRegressionsAndPlans. All other runs form the matrix.
+	isRegression := func(r *suiteRun) bool { return r.test != nil }
+	matrix := slices.DeleteFunc(slices.Clone(s.todo), isRegression)
 	if len(s.searches) == 0 {
 		until := s.deadline()
-		err = errors.Join(s.runControls(ctx), s.runTrials(ctx, s.opts.Jobs, until))
+		err = errors.Join(s.runControls(ctx), s.runRegressionsAndPlans(ctx, s.opts.Jobs, until))
 		if !campaign.IsFatal(err) {
 			err = errors.Join(err, s.runMatrix(ctx, matrix, until))
 		}
@@ -214,7 +217,8 @@ func (s *suite) runBeforeSearch(ctx context.Context, matrix []*suiteRun, until t
 	for _, r := range matrix {
 		matrixTime += 2 * s.expectedDuration(r) / time.Duration(s.opts.Jobs) // estimates are rough
 	}
-	err := s.runTrials(ctx, s.opts.SearchJobs, until.Add(-min(matrixTime, time.Until(until)/2)))
+	err := s.runRegressionsAndPlans(ctx, s.opts.SearchJobs,
+		until.Add(-min(matrixTime, time.Until(until)/2)))
 	if err == nil {
 		err = s.runMatrix(ctx, matrix, until)
 	}
@@ -283,7 +287,8 @@ func (s *suite) announce() {
 		(work / time.Duration(s.opts.Jobs)).Round(time.Second), s.opts.Jobs)
 	const maxListed = 10
 	for _, r := range s.todo[:min(len(s.todo), maxListed)] {
-		fmt.Fprintf(out, "  %s: %s\n", report.Printable(r.Name), report.Printable(r.Place))
+		orderReason := report.Printable(r.Place)
+		fmt.Fprintf(out, "  %s: %s\n", report.Printable(r.Name), orderReason)
 	}
 	if more := len(s.todo) - maxListed; more > 0 {
 		fmt.Fprintf(out, "  and %d more; suite.json explains the order of all runs\n", more)

@@ -8,10 +8,10 @@ import (
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign/trial"
 )
 
-// runTrials runs the regression files and the plans of the open failures until a deadline. They
-// take turns, and the file that has waited longest comes first. It returns only fatal errors, see
-// [campaign.IsFatal].
-func (s *suite) runTrials(ctx context.Context, atOnce int, until time.Time) error {
+// runRegressionsAndPlans runs the regression files and the plans of the open failures until a
+// deadline. They take turns, and the file that has waited longest comes first. It returns only
+// fatal errors, see [campaign.IsFatal].
+func (s *suite) runRegressionsAndPlans(ctx context.Context, atOnce int, until time.Time) error {
 	files := s.fileTrials()
 	var all []*trial.Trial
 	for _, f := range files {

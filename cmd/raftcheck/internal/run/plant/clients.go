@@ -79,7 +79,7 @@ func Wrap(
 	case StaleRead:
 		c.do = c.serveStaleReads()
 	case RefusedButDone:
-		c.do = c.refuseWrites(RefusalRulesOf(*cfg).CanFail)
+		c.do = c.refuseWrites(RefusalRulesOf(*cfg).HasFailRule)
 	case AppliedTwice:
 		c.do = c.repeatWrites()
 	default:

@@ -10,9 +10,9 @@ import (
 
 // RefusalRules describes how a system file classifies a write that the store refuses.
 type RefusalRules struct {
-	// CanFail is set if some response counts as a definite failure. It is always set for Go adapters
-	// and client programs, whose rules cannot be inspected.
-	CanFail bool
+	// HasFailRule is set if some response counts as a definite failure. It is always set for Go
+	// adapters and client programs, whose rules cannot be inspected.
+	HasFailRule bool
 	// CatchAll is the "file:line" of a rule that makes every error unknown, or "".
 	CatchAll string
 }
@@ -21,13 +21,13 @@ type RefusalRules struct {
 func RefusalRulesOf(cfg config.Config) (r RefusalRules) {
 	file, err := yamldoc.Parse(cfg.System, cfg.SystemSpec)
 	if err != nil || len(file.At("put").List()) == 0 {
-		return RefusalRules{CanFail: true}
+		return RefusalRules{HasFailRule: true}
 	}
 	for _, request := range file.At("put").List() {
 		for _, rule := range slices.Concat(request.At("answers").List(), file.At("errors").List()) {
 			is, _ := rule.At("is").Text() // the adapter has checked the file
 			if is == "fail" {
-				return RefusalRules{CanFail: true}
+				return RefusalRules{HasFailRule: true}
 			}
 			if is == "unknown" && len(rule.At("status").List())+len(rule.At("when").List()) == 0 {
 				r.CatchAll = cmp.Or(r.CatchAll, rule.Position())

@@ -123,7 +123,7 @@ func itemsOf(runsDir string) (all []item) {
 		}
 	}
 	for _, path := range glob(runsDir, "replays/*.json") {
-		if runsdir.IsOriginalRate(path) {
+		if runsdir.IsUnmodifiedRateFile(path) {
 			add(path, strings.TrimSuffix(filepath.Base(path), ".json"), os.Remove)
 		}
 	}
