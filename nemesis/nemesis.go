@@ -121,7 +121,7 @@ func (n *Nemesis) Follow(times timing.Faults, works, recovered func() bool) {
 // deposesLeader reports whether another leader must be elected because of a step.
 func (n *Nemesis) deposesLeader(step Step) bool {
 	caps := capability.Of(n.env.System)
-	return caps.Timed && !n.env.lacksLeader() &&
+	return caps.HasElectionTimeout && !n.env.lacksLeader() &&
 		Schedule{Steps: []Step{step}}.DeposesLeader(caps.ElectionTimeout)
 }
 

@@ -101,7 +101,7 @@ func (Coverage) lostTooManyNodes(in *Input) bool {
 	members := in.finalMembers()
 	survivors := slices.DeleteFunc(slices.Clone(members), func(node string) bool {
 		x := in.timeline().LastExit(node)
-		return x != nil && x.Back == history.Never && !in.Promises.Attached.Hides(node)
+		return x != nil && x.BackAt == history.Never && !in.Promises.Attached.Hides(node)
 	})
 	return len(members) > 0 && !in.timeline().Topology(members).Suffice(survivors)
 }
@@ -200,7 +200,7 @@ func (Coverage) checkResponses(in *Input, calls []history.Call, missing *finding
 // intended.
 func (Coverage) checkRestartAndElection(in *Input, missing *findings) {
 	if in.Promises.Restart && !in.seesOnlyBalancer() && !slices.ContainsFunc(in.timeline().Exits,
-		func(x timeline.Exit) bool { return x.Back != history.Never }) {
+		func(x timeline.Exit) bool { return x.BackAt != history.Never }) {
 		missing.add("", class.NoRestart,
 			"The faults should have restarted a node, but no node was seen to exit and come back. Check "+
 				"the node logs, or raise --time-limit.")

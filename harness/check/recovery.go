@@ -226,7 +226,7 @@ func (r *recoveryCheck) statusRecoveryTime(node string) recoveryTime {
 // if that is later. It returns [history.Never] if the node did not come back.
 func (r *recoveryCheck) respondingSince(node string) time.Duration {
 	if x := r.in.timeline().LastExit(node); x != nil {
-		return max(r.healedAt, x.Back)
+		return max(r.healedAt, x.BackAt)
 	}
 	return r.healedAt
 }

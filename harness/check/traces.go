@@ -59,8 +59,8 @@ func (c traceChecker) Check(_ context.Context, in *Input) Result {
 	case len(traces.Dropped) > 0 && len(traced.Findings) == 0:
 		dropped := fromTraces(traces.Dropped)
 		return Result{Property: c.property, Reason: dropped[0].Summary(), Findings: dropped}
-	case len(traces.Cut) > 0 && len(traced.Findings) == 0:
-		return unknown(c.property, "%s", cutLogsReason(traces.Cut))
+	case len(traces.TruncatedNodes) > 0 && len(traced.Findings) == 0:
+		return unknown(c.property, "%s", cutLogsReason(traces.TruncatedNodes))
 	case err != nil:
 		return Result{Property: c.property, Reason: err.Error(), Code: reason.CodeOf(err)}
 	}

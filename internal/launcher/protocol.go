@@ -27,17 +27,18 @@ const (
 type AdoptArgs struct {
 	// PID is the launcher's process ID; see [Hello].
 	PID int `json:"pid"`
-	// Save lists files whose content the agent keeps, so that it can undo changes to them.
-	Save []string `json:"save,omitempty"`
+	// FilesToSave lists files whose content the agent keeps, so that it can undo changes to them.
+	FilesToSave []string `json:"save,omitempty"`
 }
 
 // RestoreArgs are the arguments of OpRestore.
 type RestoreArgs struct {
-	// All restores every writable file system. Otherwise only what a restart of the container would
-	// lose is restored: temporary file systems, files such as /etc/hosts, and System V IPC.
-	All bool `json:"all,omitempty"`
-	// Except lists mount points that stay as they are.
-	Except []string `json:"except,omitempty"`
+	// AllFileSystems restores every writable file system. Otherwise only what a restart of the
+	// container would lose is restored: temporary file systems, files such as /etc/hosts, and System
+	// V IPC.
+	AllFileSystems bool `json:"all,omitempty"`
+	// ExceptMounts lists mount points that stay as they are.
+	ExceptMounts []string `json:"except,omitempty"`
 }
 
 // RestoreResult is the result of OpRestore.
@@ -52,8 +53,8 @@ type Program struct {
 	Args []string `json:"args"`
 	// Env is added to the environment of the container.
 	Env map[string]string `json:"env,omitempty"`
-	// Held leaves the process stopped before its first instruction.
-	Held bool `json:"held,omitempty"`
+	// StartStopped leaves the process stopped before its first instruction.
+	StartStopped bool `json:"held,omitempty"`
 }
 
 // Exit describes how a process ended. OOM says that the kernel killed a process of the container

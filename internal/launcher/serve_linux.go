@@ -116,8 +116,8 @@ func (s *server) start(p Program, streams map[byte]*os.File) (*os.Process, error
 		files[fd] = f
 	}
 	child, err := os.StartProcess(path, p.Args, &os.ProcAttr{Files: files,
-		Sys: &syscall.SysProcAttr{Setsid: true, Ptrace: p.Held}})
-	if err != nil || !p.Held {
+		Sys: &syscall.SysProcAttr{Setsid: true, Ptrace: p.StartStopped}})
+	if err != nil || !p.StartStopped {
 		return child, err
 	}
 	if err := process.LeaveStopped(child.Pid); err != nil {

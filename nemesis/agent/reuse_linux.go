@@ -104,7 +104,7 @@ func (p *reusedPod) adopt(d *disks, args launcher.AdoptArgs) (err error) {
 		return err
 	}
 	p.processes.SetLauncher(args.PID)
-	p.container, err = baseline.Record(args.PID, launcher.DataVolume, args.Save)
+	p.container, err = baseline.Record(args.PID, launcher.DataVolume, args.FilesToSave)
 	return err
 }
 
@@ -125,14 +125,14 @@ func (p *reusedPod) restore(d *disks, args launcher.RestoreArgs) (any, error) {
 		return nil, wire.Errorf(wire.Refused, "the node was not started through raftcheck's launcher")
 	}
 	err := errors.Join(d.checkNodeExited(), d.unmount())
-	if err == nil && args.All {
+	if err == nil && args.AllFileSystems {
 		err = d.remove()
 	}
 	if err != nil {
 		return nil, err
 	}
 	reapZombies() // to a script that checks a PID file, a zombie looks alive
-	changed, err := p.container.Restore(args.All, args.Except)
+	changed, err := p.container.Restore(args.AllFileSystems, args.ExceptMounts)
 	// A reply has a size limit, and a container with more changed paths is hardly worth reusing.
 	const maxPaths = 100
 	return launcher.RestoreResult{Changed: changed[:min(len(changed), maxPaths)]}, err

@@ -124,7 +124,7 @@ func (s *secondProcess) start() error {
 		return err
 	}
 	defer in.Close()
-	s.output, s.exited = &tail.Buffer{Size: 500}, make(chan struct{})
+	s.output, s.exited = &tail.Buffer{MaxBytes: 500}, make(chan struct{})
 	s.cmd = &exec.Cmd{Path: procFDPath(program), Args: args, Env: env, Dir: cwd, Stdin: in,
 		Stdout: s.output, Stderr: s.output, WaitDelay: time.Second,
 		SysProcAttr: &syscall.SysProcAttr{Setsid: true, Chroot: procFDPath(root)}}

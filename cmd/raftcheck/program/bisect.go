@@ -29,12 +29,12 @@ func bisectCmd() *cobra.Command {
 	f := cmd.Flags()
 	f.StringVar(&opts.Good, "good", "", "a revision without the failure")
 	f.StringVar(&opts.Bad, "bad", "HEAD", "a revision with the failure")
-	f.StringVar(&opts.Build, "build", "", "the shell command that builds the store")
+	f.StringVar(&opts.BuildCommand, "build", "", "the shell command that builds the store")
 	f.StringVar(&opts.Binary, "binary", "",
 		"path of the built executable in the repository (default: as in the run)")
 	f.IntVarP(&opts.Runs, "runs", "n", 1000, "maximum number of runs")
 	savedPlanFlags(f, &opts.Options)
-	f.StringVar(&opts.Out, "out", "", "directory of the builds (default: bisect/RUN in --runs-dir)")
+	f.StringVar(&opts.OutDir, "out", "", "directory of the builds (default: bisect/RUN in --runs-dir)")
 	mainFlags(cmd, "good bad build binary runs jobs")
 	return cmd
 }
@@ -43,7 +43,7 @@ func runBisect(cmd *cobra.Command, ref string, opts bisect.Options) error {
 	switch {
 	case opts.Good == "":
 		return exit.Usagef("--good v1.4", "bisect requires a revision without the failure")
-	case opts.Build == "":
+	case opts.BuildCommand == "":
 		return exit.Usagef("--build 'make store'", "bisect requires the command that builds the store")
 	case opts.Runs < 1 || opts.Jobs < 0:
 		return exit.Usagef("raftcheck bisect --help", "-n %d, --jobs %d: want at least 1 run, and 0 or "+

@@ -80,10 +80,10 @@ func compareCmd() *cobra.Command {
 	}
 	f := cmd.Flags()
 	f.BoolVar(&opts.Search, "search", false, "search NEW for failures, and replay them on both builds")
-	f.StringVar(&opts.Known, "known", "", "with --search, a file of known issues (YAML)")
+	f.StringVar(&opts.KnownIssuesFile, "known", "", "with --search, a file of known issues (YAML)")
 	f.StringArrayVar(&opts.Regressions, "regressions", nil,
 		"with --search, the `path` of a regression file or a directory; may be given more than once")
-	f.IntVarP(&opts.Pairs, "pairs", "n", compare.DefaultPairs,
+	f.IntVarP(&opts.MaxPairs, "pairs", "n", compare.DefaultPairs,
 		"number of plans, each run on both builds; without\nthis flag, compare stops early if the "+
 			"result is clear")
 	f.DurationVar(&opts.Budget, "budget", 0,
@@ -98,7 +98,7 @@ func compareCmd() *cobra.Command {
 			f.AddFlag(flag)
 		}
 	})
-	fakeFlag(f, &opts.Fake)
+	fakeFlag(f, &opts.FakeBugs)
 	describeSearchDefaults(f)
 	describeDefault(f, fmt.Sprintf("NEW fails if over %v slower, and passes only if under %v slower",
 		(*percent)(&opts.Tolerance), (*percent)(&opts.Margin)), "tolerance")
@@ -138,7 +138,7 @@ func useSearchDefaults(cfg *config.Config, flags *pflag.FlagSet) {
 
 // completeCompare sets the options that depend on which flags were given, and checks all options.
 func completeCompare(opts *compare.Options, flags *pflag.FlagSet) error {
-	opts.AllPairs, opts.Changed = flags.Changed("pairs"), flags.Changed
+	opts.AllPairs, opts.FlagChanged = flags.Changed("pairs"), flags.Changed
 	if flags.Changed("tolerance") {
 		opts.Margin = opts.Tolerance
 	}
@@ -146,14 +146,14 @@ func completeCompare(opts *compare.Options, flags *pflag.FlagSet) error {
 		opts.Budget = time.Hour
 	}
 	switch {
-	case opts.Pairs < 1 || opts.Pairs > compare.MaxPairs:
-		return exit.Usagef("--pairs 8", "--pairs %d: want 1 to %d", opts.Pairs, compare.MaxPairs)
+	case opts.MaxPairs < 1 || opts.MaxPairs > compare.MaxPairs:
+		return exit.Usagef("--pairs 8", "--pairs %d: want 1 to %d", opts.MaxPairs, compare.MaxPairs)
 	case opts.Search && opts.Budget <= 0:
 		return exit.Usagef("--budget 1h", "--budget %v: want a positive duration", opts.Budget)
 	case opts.Budget < 0:
 		return exit.Usagef("--budget 30m", "--budget %v: want a positive duration, or 0 for no limit",
 			opts.Budget)
-	case !opts.Search && (opts.Known != "" || opts.Regressions != nil):
+	case !opts.Search && (opts.KnownIssuesFile != "" || opts.Regressions != nil):
 		return exit.Usagef("add --search", "--known and --regressions require --search")
 	}
 	return nil

@@ -104,7 +104,7 @@ func runControls(cmd *cobra.Command, opts *testOptions, budget time.Duration, ar
 		fmt.Fprintf(env.Stderr, "running the controls of %s for at most %v\n",
 			report.Printable(setup.System), timeShare.Round(time.Second))
 		results, runErr := controls.Run(ctx, env, setup, controls.Names(),
-			controls.Options{Jobs: campaign.MaxClusters(explore.Nodes), Out: out,
+			controls.Options{Jobs: campaign.MaxClusters(explore.Nodes), OutDir: out,
 				Until: time.Now().Add(timeShare)})
 		all, err = append(all, results...), errors.Join(err, runErr)
 	}
@@ -143,6 +143,6 @@ func controlSetups(
 	if err != nil {
 		return nil, nil, exit.Usagef("docs/CI.md shows such a file", "%w", err)
 	}
-	return []controls.Setup{{System: q.System.Name(), Config: opts.cfg, Given: flags.Changed,
-		Places: opts.positions, Known: issues}}, nil, nil
+	return []controls.Setup{{System: q.System.Name(), Config: opts.cfg, FlagGiven: flags.Changed,
+		FlagPositions: opts.positions, Known: issues}}, nil, nil
 }

@@ -40,7 +40,7 @@ func TestCoresOfRuns(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		j, err := run.Check(t.Context(), saved, run.CheckOptions{Limit: config.Default().CheckLimit})
+		j, err := run.Check(t.Context(), saved, run.CheckOptions{Timeout: config.Default().CheckLimit})
 		if err != nil {
 			t.Errorf("%s: %v", e.ID, err)
 		} else if j.Verdict.Validity == check.Invalid {

@@ -24,7 +24,7 @@ import (
 
 // readingFlags adds the flags of all commands that read histories.
 func readingFlags(cmd *cobra.Command, opts *run.CheckOptions) {
-	opts.Limit = config.Default().CheckLimit
+	opts.Timeout = config.Default().CheckLimit
 	var levels []string
 	for _, c := range txn.Consistencies() {
 		levels = append(levels, string(c))
@@ -35,12 +35,12 @@ func readingFlags(cmd *cobra.Command, opts *run.CheckOptions) {
 		"isolation level of transactions: "+strings.Join(levels, ", "))
 	cmd.Flags().StringVar(&opts.Keyed, "keyed", "auto",
 		"whether values in an imported history are [key value] pairs: auto, yes or no")
-	cmd.Flags().Var((*mapFlag)(&opts.Map), "map",
+	cmd.Flags().Var((*mapFlag)(&opts.FieldMap), "map",
 		"what the fields of the history mean, as jq expressions or a file of such expressions:\n"+
 			`'f=.op key=.k value=.val ok=.status=="done"'`)
-	cmd.Flags().StringVar(&opts.Initial, "initial", "",
+	cmd.Flags().StringVar(&opts.InitialValues, "initial", "",
 		"initial value of all objects, in JSON; a JSON object gives a value for each key")
-	cmd.Flags().BoolVar(&opts.Refused, "refused", opts.Refused,
+	cmd.Flags().BoolVar(&opts.FailedCASIsMismatch, "refused", opts.FailedCASIsMismatch,
 		"in a Jepsen history, treat a failed cas without an error as a value mismatch")
 }
 
@@ -49,7 +49,7 @@ func checkingFlags(cmd *cobra.Command, opts *run.CheckOptions) {
 	readingFlags(cmd, opts)
 	cmd.Flags().StringVar((*string)(&opts.Reads), "reads", "",
 		"what the store promises about reads: linearizable, sequential or eventual")
-	cmd.Flags().DurationVar(&opts.Limit, "check-limit", opts.Limit,
+	cmd.Flags().DurationVar(&opts.Timeout, "check-limit", opts.Timeout,
 		"time limit for checking the history")
 }
 

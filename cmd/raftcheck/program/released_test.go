@@ -53,7 +53,7 @@ func openReleased(t *testing.T, name string) *store.Run {
 
 func checkReleased(t *testing.T, saved *store.Run) *run.CheckedRun {
 	t.Helper()
-	j, err := run.Check(t.Context(), saved, run.CheckOptions{Limit: time.Minute})
+	j, err := run.Check(t.Context(), saved, run.CheckOptions{Timeout: time.Minute})
 	if err != nil {
 		t.Fatal(err)
 	}

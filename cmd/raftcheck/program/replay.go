@@ -57,16 +57,16 @@ func replayCmd() *cobra.Command {
 	}
 	f := cmd.Flags()
 	f.IntVarP(&opts.Runs, "runs", "n", 20, "maximum number of runs")
-	f.DurationVar(&opts.Search, "search-budget", 5*time.Minute,
+	f.DurationVar(&opts.SearchBudget, "search-budget", 5*time.Minute,
 		"how long to try variations of the plan if the failure does not recur")
 	f.BoolVar(&opts.ExactTargets, "exact-targets", false,
 		"hit the same nodes as before, whatever their roles are now")
-	f.BoolVar(&opts.All, "all", false, "do not stop early")
+	f.BoolVar(&opts.NoEarlyStop, "all", false, "do not stop early")
 	buildFlags(f, &opts.Options)
 	savedPlanFlags(f, &opts.Options)
 	describeDefault(f, f.Lookup("runs").DefValue+", or as many as are needed to confirm a fix",
 		"runs")
-	describeDefault(f, opts.Search.String()+"; no search if -n is set", "search-budget")
+	describeDefault(f, opts.SearchBudget.String()+"; no search if -n is set", "search-budget")
 	mainFlags(cmd, "image binary runs all search-budget exact-targets jobs")
 	return cmd
 }
@@ -87,11 +87,11 @@ func savedPlanFlags(f *pflag.FlagSet, opts *campaign.Options) {
 	f.StringVar(&opts.System, "system", "",
 		"the system file on this machine (default: the copy in the run)")
 	f.StringVar(&opts.Runtime, "runtime", "", "where nodes run (default: as in the run)")
-	f.BoolVar(&opts.Trust, "trust", false,
+	f.BoolVar(&opts.TrustPrograms, "trust", false,
 		"start the programs and images that a history file names, without asking")
 	f.IntVar(&opts.Jobs, "jobs", 0, "clusters at once (default: as many as the CPUs allow)")
 	runsDirFlag(f, &opts.Store)
-	fakeFlag(f, &opts.Fake)
+	fakeFlag(f, &opts.FakeBugs)
 }
 
 // checkBuildFlags returns an error if the flags name two builds, or an executable that is missing.
@@ -111,15 +111,15 @@ func runReplay(cmd *cobra.Command, args []string, opts reproduce.ReplayOptions) 
 	switch {
 	case opts.Runs < 1 || opts.Runs > campaign.MaxRuns:
 		return exit.Usagef("-n 20", "-n %d: want 1 to %d", opts.Runs, campaign.MaxRuns)
-	case opts.Search < 0 || opts.Jobs < 0:
+	case opts.SearchBudget < 0 || opts.Jobs < 0:
 		return exit.Usagef("raftcheck replay --help", "--search-budget %v, --jobs %d: want 0 or more",
-			opts.Search, opts.Jobs)
+			opts.SearchBudget, opts.Jobs)
 	}
 	if err := checkBuildFlags(opts.Options); err != nil {
 		return err
 	}
 	jobs, err := campaign.JobsFor(opts.System, opts.Jobs)
-	if changed("search-budget") && opts.Search > 0 && catalog.Attaches(opts.System) {
+	if changed("search-budget") && opts.SearchBudget > 0 && catalog.Attaches(opts.System) {
 		err = catalog.NeedsFreshNodes("--search-budget", opts.System)
 	}
 	if err != nil {
@@ -130,7 +130,7 @@ func runReplay(cmd *cobra.Command, args []string, opts reproduce.ReplayOptions) 
 	if isRun(args[0]) {
 		opts.UntilProved = !changed("runs")
 		if changed("runs") && !changed("search-budget") {
-			opts.Search = 0
+			opts.SearchBudget = 0
 		}
 		return reproduce.Replay(cmd.Context(), env, args[0], opts)
 	}

@@ -50,8 +50,8 @@ func (d *runDisplay) watch(level slog.Level) run.Watch {
 		d.idleTimer = time.AfterFunc(maxIdleTime, d.printActivity)
 	}
 	return run.Watch{
-		Say: func(text string) { d.say("%s", text) }, Progress: d.progress, Anomaly: d.anomaly,
-		Activity: d.setActivity, Log: d, Level: level,
+		OnPhase: func(text string) { d.say("%s", text) }, Progress: d.progress, OnAnomaly: d.anomaly,
+		OnActivity: d.setActivity, Log: d, Level: level,
 	}
 }
 

@@ -41,7 +41,7 @@ func TestASilentPhaseSaysWhatItWaitsFor(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var out bytes.Buffer
 		l := newRunDisplay(&out, false, time.Second)
-		l.watch(0).Activity("waiting for n1 to serve")
+		l.watch(0).OnActivity("waiting for n1 to serve")
 		time.Sleep(40 * time.Second)
 		l.stop()
 		time.Sleep(time.Minute)

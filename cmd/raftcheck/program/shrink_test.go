@@ -51,7 +51,7 @@ func compareWithCore(t *testing.T, path string) {
 		t.Fatal(err)
 	}
 	defer saved.Close()
-	j, err := run.Check(t.Context(), saved, run.CheckOptions{Limit: 10 * time.Minute})
+	j, err := run.Check(t.Context(), saved, run.CheckOptions{Timeout: 10 * time.Minute})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -172,7 +172,7 @@ func suiteCloseCmd() *cobra.Command {
 func addSuiteBisectFlags(f *pflag.FlagSet, bisect *suite.Bisect) {
 	f.StringVar(&bisect.Good, "bisect-from", "", "a known good revision; the remaining budget is "+
 		"used to bisect\nnew failures, starting from this revision")
-	f.StringVar(&bisect.Build, "bisect-build", "", "the shell command that builds a revision")
+	f.StringVar(&bisect.BuildCommand, "bisect-build", "", "the shell command that builds a revision")
 	f.StringVar(&bisect.Binary, "bisect-binary", "",
 		"path of the built executable in the repository (default: as in the run)")
 }

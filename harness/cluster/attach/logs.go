@@ -96,7 +96,7 @@ func (s *logStream) runCommand(ctx context.Context, j *journal, command []string
 	s.mu.Lock()
 	s.startedAt, s.isReplaying = time.Now(), true
 	s.mu.Unlock()
-	lines, outputTail := &pod.Lines{Log: s}, &tail.Buffer{Size: maxQuotedBytes}
+	lines, outputTail := &pod.Lines{Log: s}, &tail.Buffer{MaxBytes: maxQuotedBytes}
 	// With a limit of 0, a later cleanup kills the command without waiting for it.
 	err := errors.Join(j.execute(ctx, command, 0, io.MultiWriter(lines, outputTail)), lines.End())
 	s.mu.Lock()

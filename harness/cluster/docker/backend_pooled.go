@@ -175,7 +175,7 @@ func (b *pooledBackend) clearVolatileState(ctx context.Context) error {
 func (b *pooledBackend) launch(s pod.Start, streams map[byte]*os.File) error {
 	n := b.node
 	client, id, program := b.pod.launcher, n.containerID(), b.program
-	program.Held = s.Stopped
+	program.StartStopped = s.Stopped
 	b.pod.state.apply(processStarted)
 	if err := client.Start(program, streams); err != nil {
 		b.pod.state.apply(baselineLost)
@@ -247,7 +247,7 @@ func (b *pooledBackend) deleteData(ctx context.Context) error {
 	}
 	keptPaths := slices.DeleteFunc(slices.Clone(p.sharedPaths),
 		func(mountPath string) bool { return mountPath == path.Clean(n.dataDir) })
-	args := launcher.RestoreArgs{All: true, Except: keptPaths}
+	args := launcher.RestoreArgs{AllFileSystems: true, ExceptMounts: keptPaths}
 	if !p.state.isTainted() && b.restore(ctx, args) == nil {
 		p.state.apply(filesRestored)
 		return n.openDisk(ctx, false)

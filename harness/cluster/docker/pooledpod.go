@@ -72,7 +72,7 @@ func (p *pooledPod) startLauncher(ctx context.Context, e *Engine, save []string)
 			fmt.Errorf("wait for the node's launcher: %w", errors.Join(ctx.Err(), err)), output)
 	}
 	p.savedFiles = save
-	args := launcher.AdoptArgs{PID: p.launcher.PID, Save: save}
+	args := launcher.AdoptArgs{PID: p.launcher.PID, FilesToSave: save}
 	return p.agent.Call(ctx, launcher.OpAdopt, args, nil)
 }
 

@@ -131,7 +131,7 @@ func (b *pooledBackend) endRun(ctx context.Context) error {
 func (b *pooledBackend) restoreAll(ctx context.Context) error {
 	p, pool := b.pod, b.cluster.pool
 	if p.launcher != nil && !p.state.isTainted() {
-		err := b.restore(ctx, launcher.RestoreArgs{All: true})
+		err := b.restore(ctx, launcher.RestoreArgs{AllFileSystems: true})
 		if err == nil {
 			p.state.apply(filesRestored)
 		} else {

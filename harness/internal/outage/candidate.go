@@ -37,7 +37,7 @@ func (r *Run) applyExemptions(
 	o := Outage{Scope: scope, Gap: gap.Interval, Limit: limit, Verdict: Proved,
 		LastSuccess: history.Never}
 	if gap.Open {
-		o.LastSuccess = gap.Previous
+		o.LastSuccess = gap.PreviousSuccess
 	}
 	for _, rule := range exemptions {
 		before, requests := c.longest(), c.requests

@@ -13,8 +13,8 @@ import (
 // with the next request. It ends with the next success, or with the end of the last request.
 type Gap struct {
 	Interval
-	// Previous is when the success before the gap ended; 0 if there was none.
-	Previous time.Duration
+	// PreviousSuccess is when the success before the gap ended; 0 if there was none.
+	PreviousSuccess time.Duration
 	// Open says that no request succeeded after the gap.
 	Open bool
 

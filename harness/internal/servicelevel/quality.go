@@ -60,8 +60,8 @@ const MinSample = 5
 // run, so each metric is the worst value of any serving node before the first fault.
 type Baseline struct {
 	Quality
-	// Everywhere says that several nodes were asked, and all of them served every key.
-	Everywhere bool
+	// AllNodesServed says that several nodes were asked, and all of them served every key.
+	AllNodesServed bool
 }
 
 // Baselines measures the requests before the first fault. The result lacks a kind of access with
@@ -77,7 +77,7 @@ func Baselines(beforeFaults Requests) map[Access]Baseline {
 				min(b.SuccessRate, q.SuccessRate), max(b.Latency, q.Latency),
 				max(b.MeanLatency, q.MeanLatency), max(b.size, q.size)}
 		}
-		b.Everywhere = len(nodes) > 1 && len(serving) == len(nodes) && b.servesEveryKey()
+		b.AllNodesServed = len(nodes) > 1 && len(serving) == len(nodes) && b.servesEveryKey()
 		if b.Successes >= MinSample {
 			all[access] = b
 		}
@@ -102,7 +102,7 @@ func (b Baseline) Serving(nodes map[string]Quality) []string {
 	}
 	return slices.DeleteFunc(collect.SortedKeys(nodes), func(node string) bool {
 		q := nodes[node]
-		return q.Successes == 0 || !b.Everywhere && q.SuccessRate*SuccessRate.Suspicious < bestRate
+		return q.Successes == 0 || !b.AllNodesServed && q.SuccessRate*SuccessRate.Suspicious < bestRate
 	})
 }
 

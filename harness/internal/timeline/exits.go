@@ -24,8 +24,8 @@ type Exit struct {
 	Provoked bool
 	// Booting says that it had not responded since its start.
 	Booting bool
-	// Back is when the next process of the node responded, or ended; [history.Never] if none did.
-	Back time.Duration
+	// BackAt is when the next process of the node responded, or ended; [history.Never] if none did.
+	BackAt time.Duration
 
 	// diskHealed qualifies BadDisk: the disk had already been healed when the process exited.
 	diskHealed bool
@@ -68,12 +68,12 @@ func (t *Timeline) addExits(h *history.History) {
 		}
 		i, wasSilent := pendingExit[o.Op.Node]
 		if wasSilent {
-			t.Exits[i].Back = o.Op.Time
+			t.Exits[i].BackAt = o.Op.Time
 			delete(pendingExit, o.Op.Node)
 		}
 		if o.Op.F == "exit" {
 			pendingExit[o.Op.Node] = len(t.Exits)
-			t.Exits = append(t.Exits, Exit{Observation: o, Booting: wasSilent, Back: history.Never})
+			t.Exits = append(t.Exits, Exit{Observation: o, Booting: wasSilent, BackAt: history.Never})
 		}
 	}
 	statuses := Observed(h, "status")
@@ -89,13 +89,13 @@ func (t *Timeline) addExits(h *history.History) {
 				restartAt = t.Faults[x.Cause].To
 			}
 		}
-		t.add(node, Span{State: state, From: at, To: min(restartAt, x.Back), Cause: x.Cause})
+		t.add(node, Span{State: state, From: at, To: min(restartAt, x.BackAt), Cause: x.Cause})
 		if h.Header.Attached.Hides(node) {
 			t.addHiddenBoot(x, restartAt)
 			continue
 		}
-		t.add(node, Span{State: Booting, From: restartAt, To: x.Back, Cause: x.Cause,
-			neverCameBack: x.Back == history.Never && lastServed(h)-t.rebootLimit > restartAt})
+		t.add(node, Span{State: Booting, From: restartAt, To: x.BackAt, Cause: x.Cause,
+			neverCameBack: x.BackAt == history.Never && lastServed(h)-t.rebootLimit > restartAt})
 		t.addWarmUp(x, restartAt, statuses)
 	}
 }
@@ -103,7 +103,7 @@ func (t *Timeline) addExits(h *history.History) {
 // addHiddenBoot gives a node behind a load balancer its whole time to boot, since its return cannot
 // be seen.
 func (t *Timeline) addHiddenBoot(x *Exit, restartAt time.Duration) {
-	x.Back = history.Never
+	x.BackAt = history.Never
 	if restartAt != history.Never {
 		t.add(x.Op.Node,
 			Span{State: Unknown, From: restartAt, To: restartAt + t.rebootLimit, Cause: x.Cause})
@@ -115,20 +115,20 @@ func (t *Timeline) addHiddenBoot(x *Exit, restartAt time.Duration) {
 // that never reports a leader gets all of [Timeline.BootTime]. BootTime excludes the election,
 // since the outage limits already allow for an election.
 func (t *Timeline) addWarmUp(x *Exit, restartAt time.Duration, statuses []Observation) {
-	if restartAt == history.Never || x.Back == history.Never {
+	if restartAt == history.Never || x.BackAt == history.Never {
 		return
 	}
 	readyAt := restartAt + t.BootTime()
 	for _, o := range statuses {
 		switch {
 		case o.Op.Node != x.Op.Node || !o.KnowsLeader():
-		case o.Op.Time >= x.Back:
+		case o.Op.Time >= x.BackAt:
 			readyAt = min(readyAt, o.Op.Time)
 		case t.attached != nil: // the node will say when it is ready, so it may have the boot limit
 			readyAt = restartAt + t.rebootLimit
 		}
 	}
-	t.add(x.Op.Node, Span{State: Booting, From: x.Back, To: readyAt, Cause: x.Cause})
+	t.add(x.Op.Node, Span{State: Booting, From: x.BackAt, To: readyAt, Cause: x.Cause})
 }
 
 // KnowsLeader reports whether a status shows that its node has joined the cluster.

@@ -68,7 +68,7 @@ type Observation struct {
 
 	// Of "exit".
 	Code       int     `json:"code"`
-	Asked      bool    `json:"asked"`
+	Asked      bool    `json:"asked"` // the harness caused or expected the exit
 	OOM        bool    `json:"oom"`
 	BadDisk    bool    `json:"bad_disk"` // older histories do not say so
 	Terminated bool    `json:"terminated"`
@@ -78,7 +78,7 @@ type Observation struct {
 	Change  string   `json:"op"`
 	Type    string   `json:"type"`
 	Members []string `json:"members"`
-	Deposed bool     `json:"deposed"`
+	Deposed bool     `json:"deposed"` // the node lost its leadership during the request
 
 	Lag  // of [Behind]
 	Wait // of [GaveUp]

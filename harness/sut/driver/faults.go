@@ -108,7 +108,7 @@ func (s *System) runAction(ctx context.Context, n sut.Node, a *actionSpec) error
 	if err != nil {
 		return sut.Failed(sut.Own(fmt.Errorf("fill in the command: %w", err)))
 	}
-	output := &tail.Buffer{Size: 200}
+	output := &tail.Buffer{MaxBytes: 200}
 	cmd := s.newCommand(ctx, argv)
 	cmd.Stdout, cmd.Stderr = output, output
 	if err := cmd.Start(); err != nil {

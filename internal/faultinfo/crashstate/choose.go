@@ -43,9 +43,9 @@ func (t Tried) Add(other Tried) {
 
 // Candidate is a state that could be captured.
 type Candidate struct {
-	// Coarse identifies the last disk call and the kind of crash. Fine also covers the context, such
-	// as the calls before it.
-	Coarse, Fine Key
+	// CoarseKey identifies the last disk call and the kind of crash. FineKey also covers the context,
+	// such as the calls before it.
+	CoarseKey, FineKey Key
 	// Preferred puts the state before all others.
 	Preferred bool
 }
@@ -89,23 +89,24 @@ func NewChooser[T any](tried Tried, seed uint64) *Chooser[T] {
 // untested fine keys, and would crowd out rare calls. A random term orders the candidates that were
 // tested about equally often.
 func (c *Chooser[T]) score(x Candidate) float64 {
-	tieBreaker := float64(rand.NewPCG(c.seed, uint64(x.Fine)).Uint64()) / math.MaxUint64
+	tieBreaker := float64(rand.NewPCG(c.seed, uint64(x.FineKey)).Uint64()) / math.MaxUint64
 	if x.Preferred {
 		return tieBreaker - 1
 	}
-	return math.Log2(float64(1+c.tried[x.Coarse])) + math.Log2(float64(1+c.tried[x.Fine])) + tieBreaker
+	return math.Log2(float64(1+c.tried[x.CoarseKey])) + math.Log2(float64(1+c.tried[x.FineKey])) +
+		tieBreaker
 }
 
 // Offer calls capture if the candidate is worth keeping, and keeps the result unless ok is false.
 // Of candidates with the same fine key, each is equally likely to be kept in the end.
 func (c *Chooser[T]) Offer(x Candidate, capture func() (state T, ok bool)) {
 	if x.Preferred {
-		x.Fine += Key(c.rng.IntN(preferredVariants))
+		x.FineKey += Key(c.rng.IntN(preferredVariants))
 	}
 	evictIndex, next := c.evictionIndex(x), keptState[T]{Candidate: x, score: c.score(x), offers: 1}
 	switch {
 	case evictIndex < 0:
-	case c.kept[evictIndex].Fine == x.Fine:
+	case c.kept[evictIndex].FineKey == x.FineKey:
 		c.kept[evictIndex].offers++
 		if next.offers = c.kept[evictIndex].offers; c.rng.IntN(next.offers) > 0 {
 			return
@@ -130,13 +131,13 @@ func (c *Chooser[T]) Offer(x Candidate, capture func() (state T, ok bool)) {
 func (c *Chooser[T]) evictionIndex(x Candidate) int {
 	worst, worstSameCoarse, sameCoarseCount := -1, -1, 0
 	for i, k := range c.kept {
-		if k.Fine == x.Fine {
+		if k.FineKey == x.FineKey {
 			return i
 		}
 		if worst < 0 || k.score > c.kept[worst].score {
 			worst = i
 		}
-		if k.Coarse == x.Coarse && !x.Preferred {
+		if k.CoarseKey == x.CoarseKey && !x.Preferred {
 			sameCoarseCount++
 			if worstSameCoarse < 0 || k.score > c.kept[worstSameCoarse].score {
 				worstSameCoarse = i
@@ -164,8 +165,8 @@ func (c *Chooser[T]) Take() (state T, x Candidate, ok bool) {
 		}
 	}
 	c.kept = slices.DeleteFunc(c.kept, func(k *keptState[T]) bool { return k == best })
-	c.tried[best.Coarse]++
-	c.tried[best.Fine]++
+	c.tried[best.CoarseKey]++
+	c.tried[best.FineKey]++
 	for _, k := range c.kept {
 		k.score = c.score(k.Candidate)
 	}

@@ -24,9 +24,9 @@ func TestARarePointComesBeforeNewCircumstancesOfAUsualPoint(t *testing.T) {
 	const usual, rare = 1, 2
 	c := NewChooser[int](Tried{usual: 50}, 1)
 	for i := range 1000 {
-		offer(c, Candidate{Coarse: usual, Fine: Key(100 + i)}, usual)
+		offer(c, Candidate{CoarseKey: usual, FineKey: Key(100 + i)}, usual)
 	}
-	offer(c, Candidate{Coarse: rare, Fine: 3}, rare)
+	offer(c, Candidate{CoarseKey: rare, FineKey: 3}, rare)
 	if got, want := takeAll(c), []int{rare, usual, usual}; !slices.Equal(got, want) {
 		t.Errorf("got %v, want %v", got, want)
 	}
@@ -35,8 +35,8 @@ func TestARarePointComesBeforeNewCircumstancesOfAUsualPoint(t *testing.T) {
 func TestPreferredStatesComeFirstHoweverOftenTheyWereTried(t *testing.T) {
 	c := NewChooser[int](Tried{1: 1000, 2: 1000}, 1)
 	for i := range 100 {
-		offer(c, Candidate{Coarse: Key(100 + i), Fine: Key(200 + i)}, 0)
-		offer(c, Candidate{Coarse: 1, Fine: 2, Preferred: true}, 1)
+		offer(c, Candidate{CoarseKey: Key(100 + i), FineKey: Key(200 + i)}, 0)
+		offer(c, Candidate{CoarseKey: 1, FineKey: 2, Preferred: true}, 1)
 	}
 	got := takeAll(c)
 	if len(got) != maxKept || slices.Index(got, 0) != preferredVariants {
@@ -50,7 +50,7 @@ func TestFewOfManyEqualCallsAreCapturedAndLateCallsHaveAChance(t *testing.T) {
 	for seed := range uint64(seeds) {
 		c := NewChooser[int](nil, seed)
 		for i := range calls {
-			if offer(c, Candidate{Coarse: 1, Fine: 2}, i) {
+			if offer(c, Candidate{CoarseKey: 1, FineKey: 2}, i) {
 				captures++
 			}
 		}

@@ -86,8 +86,8 @@ type Import struct {
 
 // Activity is what a node has done since its start.
 type Activity struct {
-	Gone     bool          `json:"gone,omitempty"`
-	Idle     bool          `json:"idle,omitempty"`
+	Gone     bool          `json:"gone,omitempty"` // the node has no process
+	Idle     bool          `json:"idle,omitempty"` // it makes no disk calls and uses almost no CPU
 	UsedDisk bool          `json:"used_disk,omitempty"`
 	CPU      time.Duration `json:"cpu_ns"`
 }

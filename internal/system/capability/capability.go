@@ -39,16 +39,16 @@ type Set struct {
 	MaxValueBytes int                 // 0 if it is unknown
 	OptionValues  map[string][]string // the values that a search chooses from, by option
 
-	Timed           bool // ElectionTimeout is known
-	ElectionTimeout time.Duration
+	HasElectionTimeout bool // ElectionTimeout is known
+	ElectionTimeout    time.Duration
 
-	Promises    sut.Promises
-	Without     []string          // the faults under which the system promises less
-	Quick       map[string]string // the options for short runs
-	Maintenance []string          // the names of the work that Maintained starts
-	Alarms      sut.Alarms
-	LogEvents   sut.LogEvents
-	Framing     sut.Framing
+	Promises     sut.Promises
+	Without      []string          // the faults under which the system promises less
+	QuickOptions map[string]string // the options for short runs
+	Maintenance  []string          // the names of the work that Maintained starts
+	Alarms       sut.Alarms
+	LogEvents    sut.LogEvents
+	Framing      sut.Framing
 
 	// An interface is nil if the system does not implement it, or leaves its feature out.
 	Builder      sut.Builder
@@ -87,7 +87,7 @@ func Of(s sut.System) Set {
 		ElectionTimeout: valueOf(s, sut.Timing.ElectionTimeout),
 		Promises:        valueOf(s, sut.Promising.Promises),
 		Without:         valueOf(s, sut.Conditional.Without),
-		Quick:           valueOf(s, sut.Quick.Quick),
+		QuickOptions:    valueOf(s, sut.Quick.Quick),
 		Maintenance:     valueOf(s, sut.Maintained.Maintenance),
 		Alarms:          valueOf(s, sut.Alarming.Alarms),
 		LogEvents:       valueOf(s, sut.Logging.LogEvents),
@@ -101,7 +101,7 @@ func Of(s sut.System) Set {
 		c.FindsStandbys, c.RolesByAccess = finder.FindsStandbys()
 	}
 	c.addBalancer(attachspec.Of(s))
-	_, c.Timed = s.(sut.Timing)
+	_, c.HasElectionTimeout = s.(sut.Timing)
 	c.Builder, _ = s.(sut.Builder)
 	c.Acquainted, _ = s.(sut.Acquainted)
 	c.Maintained, _ = s.(sut.Maintained)

@@ -9,8 +9,8 @@ import (
 // Buffer is a writer that keeps the end of what was written. The zero value is ready to use.
 // Several goroutines may use it.
 type Buffer struct {
-	// Size is how much is kept, in bytes; 0 means 4096.
-	Size int
+	// MaxBytes is how much is kept, in bytes; 0 means 4096.
+	MaxBytes int
 
 	mu   sync.Mutex // guards text
 	text []byte
@@ -20,7 +20,7 @@ type Buffer struct {
 func (b *Buffer) Write(p []byte) (int, error) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	size := b.Size
+	size := b.MaxBytes
 	if size == 0 {
 		size = 4096
 	}

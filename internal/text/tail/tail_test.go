@@ -16,7 +16,7 @@ func TestABufferKeepsTheEnd(t *testing.T) {
 	if got := b.String(); len(got) != 4095 || !strings.HasSuffix(got, "aé the end") {
 		t.Errorf("got %d bytes, …%q", len(got), got[len(got)-20:])
 	}
-	small := Buffer{Size: 4}
+	small := Buffer{MaxBytes: 4}
 	_, _ = small.Write([]byte("aé end"))
 	_, _ = small.Write([]byte("ing"))
 	if got := small.String(); got != "ding" {

@@ -11,8 +11,8 @@ import "math"
 // a probability of at most 1/x. So the caller may evaluate the tests after every pair, and may
 // switch plans, without raising the error rate.
 type Pairs struct {
-	// Number is the position of the failure among all that are compared, from 1.
-	Number int
+	// FailureNumber is the position of the failure among all that are compared, from 1.
+	FailureNumber int
 
 	// These fields count the pairs by the builds that showed the failure.
 	onlyOld, onlyNew, both, neither int
@@ -59,7 +59,7 @@ func (p *Pairs) New() Rate { return Rate{p.onlyNew + p.both, p.Count()} }
 // IsWorse reports whether the new build is shown to have the failure more often. Failure k gets
 // 1/(k(k+1)) of the error limit; these shares add up to 1, however many failures there are.
 func (p *Pairs) IsWorse() bool {
-	k := float64(max(p.Number, 1))
+	k := float64(max(p.FailureNumber, 1))
 	return p.stakeOnWorse() >= k*(k+1)/errorLimit
 }
 

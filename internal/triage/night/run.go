@@ -33,7 +33,8 @@ type Run struct {
 	// WhyInconclusive the reason if it says nothing.
 	Observed        failure.Observation `json:"observed,omitempty"`
 	WhyInconclusive string              `json:"why_inconclusive,omitempty"`
-	// Place explains the run's position in the order of execution.
+	// Place is the reason for the run's position in the order of execution, such as "this combination
+	// was not run last night".
 	Place   string          `json:"place,omitempty"`
 	Outcome failure.Outcome `json:"outcome"`
 	// OutOfBudget reports that the budget left no time for the run.

@@ -62,7 +62,7 @@ func (r *Recorder) takeNext() (*capturedState, []crashstate.Key) {
 		if c.Earlier == nil && !r.imported {
 			r.recoveringFrom = c
 		}
-		return c, []crashstate.Key{candidate.Coarse, candidate.Fine}
+		return c, []crashstate.Key{candidate.CoarseKey, candidate.FineKey}
 	}
 }
 

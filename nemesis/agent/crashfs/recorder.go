@@ -256,8 +256,8 @@ func (r *Recorder) offer(cp *crashPoint, fileSystem, crash string, mark *pending
 	if r.recoveringFrom != nil {
 		coarse = append(coarse, "in recovery")
 	}
-	candidate.Coarse = crashstate.KeyOf(coarse...)
-	candidate.Fine = crashstate.KeyOf(append(coarse, detail...)...)
+	candidate.CoarseKey = crashstate.KeyOf(coarse...)
+	candidate.FineKey = crashstate.KeyOf(append(coarse, detail...)...)
 	r.chooser.Offer(candidate, func() (*capturedState, bool) { return r.capture(cp, fileSystem) })
 }
 

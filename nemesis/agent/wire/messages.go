@@ -65,7 +65,7 @@ type MessageArgs struct {
 type MessageCount struct {
 	Messages   uint64 `json:"messages"`
 	Duplicated uint64 `json:"duplicated,omitempty"`
-	Overtaken  uint64 `json:"overtaken,omitempty"`
+	Overtaken  uint64 `json:"overtaken,omitempty"` // delivered after a later message
 	Lost       uint64 `json:"lost,omitempty"`
 	// Secret counts encrypted connections, on which single messages cannot be found.
 	Secret uint64 `json:"secret,omitempty"`

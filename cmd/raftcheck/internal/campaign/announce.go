@@ -29,7 +29,7 @@ func (p *Plan) Announce(ctx context.Context, env run.Env) error {
 			fromFileOnly = append(fromFileOnly, s.label)
 		}
 	}
-	untrusted := !p.Trusted && !p.Options.Trust && fromFileOnly != nil
+	untrusted := !p.Trusted && !p.Options.TrustPrograms && fromFileOnly != nil
 	warning := "only the history file specifies the " + strings.Join(fromFileOnly, " and the ") +
 		", and such a file can make raftcheck run any program"
 	fmt.Fprintln(env.Stderr, "the runs will start:")

@@ -35,7 +35,7 @@ func TestOnlyAHistoryNeedsTrust(t *testing.T) {
 		{"an image", config.Config{Image: "x:1"}, Options{}, true, []string{"x:1"}},
 		{"a Dockerfile", config.Config{Dockerfile: "d"}, Options{}, true, []string{"Dockerfile"}},
 		{"the user's executable", binary, Options{Binary: "bin/x"}, false, []string{"bin/x"}},
-		{"a trusted history", file, Options{Trust: true}, false, []string{"bin/x", "--evil"}},
+		{"a trusted history", file, Options{TrustPrograms: true}, false, []string{"bin/x", "--evil"}},
 		{"an upgrade", config.Config{UpgradeTo: "y"}, Options{}, true, []string{"upgrade"}},
 		{"options, which may be arguments and variables",
 			config.Config{SystemOptions: map[string]string{"env": "LD_PRELOAD=x"}},

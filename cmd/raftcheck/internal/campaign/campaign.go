@@ -144,7 +144,7 @@ func (c *Campaign) Run(ctx context.Context, next func() (*Job, error)) (err erro
 				break
 			}
 			n, q := begun, job.Request
-			gauge.pool, q.Watch.Failing = q.Machine, failing.add
+			gauge.pool, q.Watch.OnFailure = q.Machine, failing.add
 			begun++
 			running++
 			if !job.Request.InMemory() {

@@ -18,7 +18,7 @@ type failingRuns struct {
 }
 
 // add queues a line for a failure that the run in runDir shows, unless a failure with this name has
-// been seen before. It implements [run.Watch.Failing].
+// been seen before. It implements [run.Watch.OnFailure].
 func (f *failingRuns) add(failureName, runDir string) {
 	f.mu.Lock()
 	defer f.mu.Unlock()

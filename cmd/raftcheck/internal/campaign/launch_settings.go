@@ -92,7 +92,7 @@ func (p *Plan) launchSettings() (all []launchSetting, err error) {
 // checkMaintenance refuses maintenance on a running cluster, unless the user has asked for it: with
 // --trust, or in a trusted run that tested a running cluster too.
 func (p *Plan) checkMaintenance() error {
-	if !p.Schedule.Uses(faultname.Maintenance) || p.Options.Trust ||
+	if !p.Schedule.Uses(faultname.Maintenance) || p.Options.TrustPrograms ||
 		p.Trusted && p.History.Header.Attached != nil {
 		return nil
 	}

@@ -11,7 +11,7 @@ import (
 
 func TestMaintenanceOfARunningClusterNeedsTrust(t *testing.T) {
 	for _, trust := range []bool{false, true} {
-		p := &Plan{Options: Options{Trust: trust}, Trusted: true, History: &history.History{},
+		p := &Plan{Options: Options{TrustPrograms: trust}, Trusted: true, History: &history.History{},
 			Config:   config.Config{Runtime: attachspec.Runtime},
 			Schedule: nemesis.Schedule{Steps: []nemesis.Step{{Fault: "maintenance"}}}}
 		if _, err := p.launchSettings(); (err == nil) != trust {

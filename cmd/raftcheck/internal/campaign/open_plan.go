@@ -36,9 +36,9 @@ type Options struct {
 	// System names the system, or its file on this machine.
 	System  string
 	Runtime string
-	// Trust allows programs to start that only a history file names, see [Plan.Announce].
-	Trust bool
-	Fake  string // bugs to enable in the fake runtime
+	// TrustPrograms allows programs to start that only a history file names, see [Plan.Announce].
+	TrustPrograms bool
+	FakeBugs      string // bugs to enable in the fake runtime
 }
 
 // namesBuild reports whether the user has chosen the build of the nodes.
@@ -47,7 +47,7 @@ func (o Options) namesBuild() bool { return cmp.Or(o.Image, o.Binary, o.Dockerfi
 // OptionsFor returns the options with which a plan runs on the build and the machine of cfg.
 func OptionsFor(cfg config.Config) Options {
 	return Options{Store: cfg.Store, System: cfg.System, Image: cfg.Image, Binary: cfg.Binary,
-		Dockerfile: cfg.Dockerfile, UpgradeTo: cfg.UpgradeTo, Runtime: cfg.Runtime, Fake: cfg.Fake}
+		Dockerfile: cfg.Dockerfile, UpgradeTo: cfg.UpgradeTo, Runtime: cfg.Runtime, FakeBugs: cfg.Fake}
 }
 
 // Apply replaces the settings in cfg that the options name.
@@ -58,7 +58,7 @@ func (o Options) Apply(cfg *config.Config) {
 	} else if o.System != "" && cfg.Runtime == attachspec.Runtime {
 		cfg.Runtime = ""
 	}
-	cfg.Store, cfg.Fake, cfg.Runtime = o.Store, o.Fake, cmp.Or(o.Runtime, cfg.Runtime)
+	cfg.Store, cfg.Fake, cfg.Runtime = o.Store, o.FakeBugs, cmp.Or(o.Runtime, cfg.Runtime)
 	if o.namesBuild() {
 		cfg.Image, cfg.Binary, cfg.Dockerfile = o.Image, o.Binary, o.Dockerfile
 	}
@@ -237,7 +237,7 @@ func (p *Plan) savedVerdict(
 		return v, err
 	}
 	checkedRun, err := run.Check(ctx, saved,
-		run.CheckOptions{Catalog: env.Catalog, Limit: config.Default().CheckLimit})
+		run.CheckOptions{Catalog: env.Catalog, Timeout: config.Default().CheckLimit})
 	if err != nil {
 		return v, err
 	}

@@ -44,7 +44,7 @@ func (r *activeRun) harnessTest(ctx context.Context, h history.Header) *harness.
 			// Runs in different runs directories have the same ID if they begin in the same second with
 			// the same workload and seed. The process ID keeps their clusters apart.
 			Run:    r.dir.ID() + "-" + strconv.Itoa(os.Getpid()),
-			System: r.System, Image: r.nodes.Image, Next: r.nodes.Next,
+			System: r.System, Image: r.nodes.Image, Next: r.nodes.UpgradeImage,
 			Images: r.nodes.Images, Nodes: r.NodeCount(), Spares: max(r.spares(), r.sparesForSavedStates()),
 			LogDir: r.dir.Path("nodes"), LogLimit: int64(c.NodeLogLimit) << 20,
 			Lines: r.printedGoals.intercept(events.Feed),
@@ -246,7 +246,7 @@ func (s *Spec) header() (history.Header, error) {
 			return history.Header{}, fmt.Errorf("save the alarms: %w", err)
 		}
 	}
-	if election := caps.ElectionTimeout; caps.Timed {
+	if election := caps.ElectionTimeout; caps.HasElectionTimeout {
 		if s.slowElections {
 			// The faults are planned to last only one election timeout, but they are extended until clients
 			// are served, so shorter faults depose the leader too.

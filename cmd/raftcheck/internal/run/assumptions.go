@@ -39,7 +39,7 @@ func reviewAssumptions(
 			}
 		}
 		initial, verdictText := "", ""
-		if modelVerdict.Validity == check.Invalid && opts.Initial == "" && !recordedByRaftcheck {
+		if modelVerdict.Validity == check.Invalid && opts.InitialValues == "" && !recordedByRaftcheck {
 			if initial, verdictText, guess, err = findInitialValues(ctx, r, p.Model, opts); err != nil {
 				return err
 			}
@@ -102,7 +102,7 @@ const invalidEvenIfPrefix = "it is invalid even if"
 func findInitialValues(
 	ctx context.Context, r *importer.Reading, model string, opts *CheckOptions,
 ) (initial, verdictText string, onlyGuess *initialValueGuess, err error) {
-	ctx, cancel := context.WithTimeout(ctx, opts.Limit)
+	ctx, cancel := context.WithTimeout(ctx, opts.Timeout)
 	defer cancel()
 	m, err := workloads.ModelNamed(model)
 	if err != nil {

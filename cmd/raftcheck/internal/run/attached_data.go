@@ -50,13 +50,13 @@ func (r *activeRun) removeData(ctx context.Context) {
 	}
 }
 
-// sayAlways is like [activeRun.say], but falls back to [Watch.Log] if [Watch.Say] is nil, as it is
-// in commands that make many runs.
+// sayAlways is like [activeRun.say], but falls back to [Watch.Log] if [Watch.OnPhase] is nil, as it
+// is in commands that make many runs.
 func (r *activeRun) sayAlways(format string, args ...any) {
 	text := r.secrets.Text(fmt.Sprintf(format, args...))
 	r.log.Debug(text)
 	r.say("%s", text)
-	if r.Watch.Say == nil && r.Watch.Log != nil {
+	if r.Watch.OnPhase == nil && r.Watch.Log != nil {
 		fmt.Fprintln(r.Watch.Log, terminal.Sanitize(text))
 	}
 }

@@ -36,7 +36,7 @@ func doModified(t *testing.T, modify func(s *Spec, interrupt func())) (res Resul
 		ctx, interrupt := context.WithCancel(t.Context())
 		defer interrupt()
 		modify(&spec, interrupt)
-		res = Do(ctx, Request{Spec: spec, Watch: Watch{Say: func(string) {}}})
+		res = Do(ctx, Request{Spec: spec, Watch: Watch{OnPhase: func(string) {}}})
 	})
 	return res
 }

@@ -24,8 +24,8 @@ func (r *activeRun) withinBudget(
 		if !timing.IsCut(ctx) {
 			r.activity.Store(&activity)
 		}
-		if r.Watch.Activity != nil {
-			r.Watch.Activity(activity)
+		if r.Watch.OnActivity != nil {
+			r.Watch.OnActivity(activity)
 		}
 	}
 	done := make(chan Result, 1)

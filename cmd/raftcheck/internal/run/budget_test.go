@@ -42,7 +42,7 @@ func doWithin(t *testing.T, s Spec, budget time.Duration) (Result, map[string]ti
 		start := time.Now()
 		ctx, cancel := timing.WithBudget(t.Context(), start.Add(budget))
 		defer cancel()
-		res = Do(ctx, Request{Spec: s, Watch: Watch{Activity: func(text string) {
+		res = Do(ctx, Request{Spec: s, Watch: Watch{OnActivity: func(text string) {
 			if _, seen := began[text]; !seen {
 				began[text] = time.Since(start)
 			}
@@ -87,7 +87,7 @@ func checkAgain(t *testing.T, res Result) *check.Verdict {
 		t.Fatal(err)
 	}
 	defer saved.Close()
-	j, err := Check(t.Context(), saved, CheckOptions{Limit: time.Hour})
+	j, err := Check(t.Context(), saved, CheckOptions{Timeout: time.Hour})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -194,7 +194,7 @@ func checkHistory(
 		return nil, err
 	}
 	in := &check.Input{History: h, Promises: check.PromisesOf(h), Dir: dir}
-	ctx, cancel := context.WithTimeout(ctx, opts.Limit)
+	ctx, cancel := context.WithTimeout(ctx, opts.Timeout)
 	defer cancel()
 	return check.Judge(ctx, in, checkers), nil
 }

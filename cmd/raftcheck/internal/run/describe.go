@@ -61,16 +61,17 @@ func (opts *CheckOptions) checkCommand(path string) string {
 	}
 	for _, flag := range []struct{ name, value string }{
 		{"model", opts.Model}, {"consistency", opts.Consistency}, {"reads", string(opts.Reads)},
-		{"keyed", strings.TrimPrefix(opts.Keyed, "auto")}, {"initial", opts.Initial}, {"map", opts.Map},
+		{"keyed", strings.TrimPrefix(opts.Keyed, "auto")}, {"initial", opts.InitialValues},
+		{"map", opts.FieldMap},
 	} {
 		if flag.value != "" {
 			command += " --" + flag.name + " " + shell.Quote(flag.value)
 		}
 	}
-	if opts.Limit != 0 && opts.Limit != config.Default().CheckLimit {
-		command += " --check-limit " + opts.Limit.String()
+	if opts.Timeout != 0 && opts.Timeout != config.Default().CheckLimit {
+		command += " --check-limit " + opts.Timeout.String()
 	}
-	if opts.Refused {
+	if opts.FailedCASIsMismatch {
 		command += " --refused"
 	}
 	return command

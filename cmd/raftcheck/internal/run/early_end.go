@@ -109,8 +109,8 @@ func (r *activeRun) watchForFailure(ctx context.Context, test *harness.Test) (st
 	w := &failureWatch{snapshot: r.snapshot}
 	test.CertainFailure = func(recordedUntil time.Time) string {
 		r.earlyFailure = w.poll(ctx, recordedUntil)
-		if r.earlyFailure != "" && r.Watch.Failing != nil {
-			r.Watch.Failing(r.earlyFailure, r.dir.Dir())
+		if r.earlyFailure != "" && r.Watch.OnFailure != nil {
+			r.Watch.OnFailure(r.earlyFailure, r.dir.Dir())
 		}
 		return r.earlyFailure
 	}

@@ -30,7 +30,7 @@ func electing(t *testing.T, election time.Duration, args string) Spec {
 	if err != nil {
 		t.Fatal(err)
 	}
-	s.Capabilities.ElectionTimeout, s.Capabilities.Timed = election, election > 0
+	s.Capabilities.ElectionTimeout, s.Capabilities.HasElectionTimeout = election, election > 0
 	s.PlanFromElections()
 	return s
 }
@@ -90,7 +90,7 @@ func TestSlowElectionsKeepTheNamedFaults(t *testing.T) {
 func doAndListen(ctx context.Context, s Spec) (Result, string) {
 	var lines []string
 	add := func(text string) { lines = append(lines, text) }
-	res := Do(ctx, Request{Spec: s, Watch: Watch{Say: add, Activity: add}})
+	res := Do(ctx, Request{Spec: s, Watch: Watch{OnPhase: add, OnActivity: add}})
 	return res, strings.Join(slices.Compact(lines), "\n")
 }
 

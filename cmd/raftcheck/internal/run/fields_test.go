@@ -33,7 +33,7 @@ func checkText(t *testing.T, text string, opts CheckOptions) *CheckedRun {
 		t.Fatal(err)
 	}
 	defer saved.Close()
-	opts.Limit = time.Minute
+	opts.Timeout = time.Minute
 	j, err := Check(t.Context(), saved, opts)
 	if err != nil {
 		t.Fatal(err)
@@ -121,7 +121,7 @@ func TestEveryFieldIsCheckedOrNamed(t *testing.T) {
 				":ok :debug {:term 4} :f :read")},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
-			j := checkText(t, tc.file, CheckOptions{Model: tc.model, Map: tc.rules})
+			j := checkText(t, tc.file, CheckOptions{Model: tc.model, FieldMap: tc.rules})
 			said := j.Verdict.Reason + "\n" + strings.Join(j.Notes, "\n")
 			if j.Verdict.Validity != tc.want || !strings.Contains(said, tc.says) {
 				t.Errorf("got %v, want %v with %q:\n%s", j.Verdict.Validity, tc.want, tc.says, said)

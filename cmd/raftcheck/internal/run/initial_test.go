@@ -27,7 +27,7 @@ func TestUndecidedIsNotCalledValid(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer saved.Close()
-	j, err := Check(t.Context(), saved, CheckOptions{Limit: time.Hour, Model: "set-full"})
+	j, err := Check(t.Context(), saved, CheckOptions{Timeout: time.Hour, Model: "set-full"})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -176,7 +176,7 @@ func newRand(seed uint64, purpose string) *rand.Rand {
 func (r *activeRun) provisionNodes(ctx context.Context) (*provision.Ready, error) {
 	c := &r.Config
 	if r.runtime != nil {
-		ready := &provision.Ready{Runtime: r.runtime, Image: c.Image, Next: c.UpgradeTo}
+		ready := &provision.Ready{Runtime: r.runtime, Image: c.Image, UpgradeImage: c.UpgradeTo}
 		for _, src := range []sut.Source{{Binary: c.Binary, Image: c.Image}, {Image: c.UpgradeTo}} {
 			if b, err := provision.FindBuild(ctx, src, c.Runtime); src != (sut.Source{}) && err == nil {
 				ready.Builds = append(ready.Builds, b)
@@ -195,9 +195,9 @@ func (r *activeRun) provisionNodes(ctx context.Context) (*provision.Ready, error
 		r.log.Debug(note)
 	}
 	return provision.Open(ctx, provision.Request{
-		Runtime: c.Runtime, System: r.System, Log: r.log, Say: r.say,
-		Source: sut.Source{Image: c.Image, Binary: c.Binary, Dockerfile: c.Dockerfile},
-		Next:   c.UpgradeTo, BuildCache: r.BuildCache, Probe: r.needsProbe() || r.Inspect != nil,
+		Runtime: c.Runtime, System: r.System, Log: r.log, Progressf: r.say,
+		Source:       sut.Source{Image: c.Image, Binary: c.Binary, Dockerfile: c.Dockerfile},
+		UpgradeBuild: c.UpgradeTo, BuildCache: r.BuildCache, Probe: r.needsProbe() || r.Inspect != nil,
 		Machine: r.Machine, NewContainers: r.NewContainers,
 	})
 }

@@ -91,7 +91,7 @@ func strongestReadsKept(
 	if h, err = withoutEarlyFinalReads(h); err != nil {
 		return ""
 	}
-	ctx, cancel := context.WithTimeout(ctx, opts.Limit)
+	ctx, cancel := context.WithTimeout(ctx, opts.Timeout)
 	defer cancel()
 	weaker := []sut.Reads{sut.Sequential, sut.Eventual}
 	for _, reads := range weaker[slices.Index(weaker, sut.Reads(h.Header.Reads))+1:] {

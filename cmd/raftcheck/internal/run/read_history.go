@@ -143,13 +143,13 @@ func Explain(path string, opts CheckOptions) error {
 	return nil
 }
 
-// CheckOptions controls how a history is read and checked. If only Catalog and Limit are set, the
+// CheckOptions controls how a history is read and checked. If only Catalog and Timeout are set, the
 // history gets the same checks as in its run.
 type CheckOptions struct {
 	// Catalog has the workload whose checkers check the history.
 	Catalog catalog.Catalog
-	// Limit is the time for the checkers.
-	Limit time.Duration
+	// Timeout is the time for the checkers.
+	Timeout time.Duration
 	// Model names a model whose checkers replace those of the workload.
 	Model string
 	// Consistency is the isolation level for a model of transactions; empty for strict
@@ -157,15 +157,16 @@ type CheckOptions struct {
 	Consistency string
 	// Reads is what the store promises about reads; empty for what the history says.
 	Reads sut.Reads
-	// Refused treats a cas of Jepsen that is :fail without an :error as having found a value other
-	// than the expected value.
-	Refused bool
+	// FailedCASIsMismatch treats a cas of Jepsen that is :fail without an :error as having found a
+	// value other than the expected value.
+	FailedCASIsMismatch bool
 	// Keyed says whether the values of another tool's history are [key value].
 	Keyed string // "auto" (or empty), "yes" or "no"
-	// Initial has the initial values of objects, in JSON; empty if objects start absent or empty.
-	Initial string
-	// Map says what the fields of the file mean, see [importer.Options].
-	Map string
+	// InitialValues has the initial values of objects, in JSON; empty if objects start absent or
+	// empty.
+	InitialValues string
+	// FieldMap says what the fields of the file mean, see [importer.Options].
+	FieldMap string
 	// ChosenFile is the file that was chosen because the user named a directory.
 	ChosenFile string
 	// Files are the files of a history that has several. They replace the file of the run.
@@ -193,8 +194,9 @@ func ReadHistory(path string, opts CheckOptions) (*importer.Reading, error) {
 		return nil, fmt.Errorf("--reads %w", err)
 	}
 	r, err := opts.read(path, importer.Options{Model: opts.Model, Keyed: keyed,
-		Reads: opts.staleReads(), Refused: opts.Refused, Map: opts.Map, Paced: opts.spreadTimes,
-		Initial: opts.Initial})
+		Reads: opts.staleReads(), Refused: opts.FailedCASIsMismatch, Map: opts.FieldMap,
+		Paced:   opts.spreadTimes,
+		Initial: opts.InitialValues})
 	if err != nil {
 		return nil, err
 	}
@@ -223,12 +225,13 @@ func (opts CheckOptions) name(first string) string {
 	return first
 }
 
-// addInitialValues gives the objects of a history the initial values in opts.Initial.
+// addInitialValues gives the objects of a history the initial values in opts.InitialValues.
 func addInitialValues(r *importer.Reading, opts CheckOptions) error {
-	if opts.Initial == "" {
+	if opts.InitialValues == "" {
 		return nil
 	}
-	initialized, err := workloads.WithInitial(r.History, opts.modelOf(&r.History.Header), opts.Initial)
+	initialized, err := workloads.WithInitial(r.History, opts.modelOf(&r.History.Header),
+		opts.InitialValues)
 	if err != nil {
 		return exit.WithHint(err, `--initial 0, or --initial '{"x":0,"y":1}' for single keys`)
 	}

@@ -90,16 +90,16 @@ type Request struct {
 
 // Watch holds the callbacks through which a run reports its progress. Any of them may be nil.
 type Watch struct {
-	// Say receives a sentence at the start of each phase.
-	Say func(text string)
-	// Activity receives what the run does or waits for, in words that follow "the run is".
-	Activity func(text string)
+	// OnPhase receives a sentence at the start of each phase.
+	OnPhase func(text string)
+	// OnActivity receives what the run does or waits for, in words that follow "the run is".
+	OnActivity func(text string)
 	// Progress receives the state of the clients' work, several times a second.
 	Progress func(harness.Progress)
-	// Anomaly receives the first violation that is found during the run.
-	Anomaly func(*check.Finding)
-	// Failing receives [Result.EndedBy] and the directory of the run, before the run is healed.
-	Failing func(name, dir string)
+	// OnAnomaly receives the first violation that is found during the run.
+	OnAnomaly func(*check.Finding)
+	// OnFailure receives [Result.EndedBy] and the directory of the run, before the run is healed.
+	OnFailure func(name, dir string)
 	// RemoteEngine receives the number of CPUs of the engine, if that runs on another machine.
 	RemoteEngine func(cpus int)
 	// Log receives log messages at Level or above.
@@ -386,7 +386,7 @@ func (r *activeRun) openHistory(
 		return nil, err
 	}
 	r.say("running the workload for %v%s", r.Config.TimeLimit.Round(time.Millisecond), startup)
-	r.liveCheck = newCheckingRecorder(r.recorder, r.Workload, r.Watch.Anomaly)
+	r.liveCheck = newCheckingRecorder(r.recorder, r.Workload, r.Watch.OnAnomaly)
 	r.liveCheck.staleReads = r.Promises.Reads.MayBeStale()
 	return r.secrets.wrapRecorder(r.liveCheck), nil
 }
@@ -413,7 +413,7 @@ func (r *activeRun) checkAndReport(ctx context.Context, runErr error) Result {
 	defer cancel()
 	r.stopwatch.Begin("judge")
 	r.say("checking %d lines of history", r.recorder.Len())
-	checked, err := Check(ctx, r.dir, CheckOptions{Catalog: r.catalog, Limit: r.Config.CheckLimit})
+	checked, err := Check(ctx, r.dir, CheckOptions{Catalog: r.catalog, Timeout: r.Config.CheckLimit})
 	if err != nil {
 		res.Failure = errors.Join(runErr, err)
 		return res
@@ -481,9 +481,9 @@ func hasNonEmptyFile(dir string) bool {
 	})
 }
 
-// say passes a progress message, without secrets, to [Watch.Say].
+// say passes a progress message, without secrets, to [Watch.OnPhase].
 func (r *activeRun) say(format string, args ...any) {
-	if r.Watch.Say != nil {
-		r.Watch.Say(r.secrets.Text(fmt.Sprintf(format, args...)))
+	if r.Watch.OnPhase != nil {
+		r.Watch.OnPhase(r.secrets.Text(fmt.Sprintf(format, args...)))
 	}
 }

@@ -84,7 +84,7 @@ func strongestReadsKeptByImport(
 	if v.Validity != check.Invalid || addInitialValues(r, opts) != nil {
 		return ""
 	}
-	ctx, cancel := context.WithTimeout(ctx, opts.Limit)
+	ctx, cancel := context.WithTimeout(ctx, opts.Timeout)
 	defer cancel()
 	base, _, _ := strings.Cut(opts.modelOf(&h.Header), "/")
 	for _, reads := range []sut.Reads{sut.Sequential, sut.Eventual} {

@@ -9,7 +9,7 @@ import (
 	"github.com/raftcheck/raftcheck/internal/timing"
 )
 
-// Working is the [Watch.Activity] of a run whose clients and faults proceed as planned.
+// Working is the [Watch.OnActivity] of a run whose clients and faults proceed as planned.
 const Working = timing.Working
 
 // setTiming computes the times of the run once the cluster serves, and returns h with these times.

@@ -97,7 +97,7 @@ func TestOnlyASlowStoreGetsMoreTime(t *testing.T) {
 				spec.runtime = slowRuntime{spec.runtime, c.runtime}
 				spec.System = slowStore{spec.System.(*fake.Store), time.Now().Add(c.runtime + c.store)}
 				told := false
-				res := Do(t.Context(), Request{Spec: spec, Watch: Watch{Say: func(text string) {
+				res := Do(t.Context(), Request{Spec: spec, Watch: Watch{OnPhase: func(text string) {
 					told = told || strings.Contains(text, "1.5 times as long")
 				}}})
 				if res.Report == nil {

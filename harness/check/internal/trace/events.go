@@ -86,8 +86,8 @@ type Set struct {
 	// upgraded, it holds only the events that both builds printed.
 	hasEvent map[string]bool
 	upgraded bool // a node was upgraded to another build
-	// Cut lists the nodes whose logs were so large that raftcheck left out the middle.
-	Cut []string
+	// TruncatedNodes lists the nodes whose logs were so large that raftcheck left out the middle.
+	TruncatedNodes []string
 	// Dropped has a finding with the cause for each node whose trace is partly or wholly unusable.
 	Dropped []Finding
 	// runLength is the duration of the run, against which [checkTimeouts] compares the nodes' timers.
@@ -198,7 +198,7 @@ func (r *traceReader) read(dir fs.FS, id string, declared bool) error {
 		t.events = withoutDamaged(t.events)
 		r.set.traces = append(r.set.traces, t)
 		if t.cut {
-			r.set.Cut = append(r.set.Cut, id)
+			r.set.TruncatedNodes = append(r.set.TruncatedNodes, id)
 		}
 	}
 	return nil

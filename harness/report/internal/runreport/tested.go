@@ -35,7 +35,7 @@ func countTestedEvents(
 	counts := map[string]int{Successes: successes, Restarts: 0, MemberChanges: countMemberChanges(h)}
 	counts[PowerFailures], counts[LossyPowerFailures] = countPowerFailures(h)
 	for _, exit := range t.Exits {
-		if exit.Back != history.Never {
+		if exit.BackAt != history.Never {
 			counts[Restarts]++
 		}
 	}

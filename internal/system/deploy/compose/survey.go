@@ -32,17 +32,17 @@ type Outline struct {
 	Env                 map[string]string
 	Config              string
 	WorkDir, HealthTest string
-	// Shown names the variables whose values are written in the Compose files themselves.
-	Shown []string
+	// InlineVariables names the variables whose values are written in the Compose files themselves.
+	InlineVariables []string
 	// CopiedFrom maps a variable to NAME if its whole value is written as ${NAME}.
 	CopiedFrom map[string]string
 	// Ports are the TCP ports in the container that are published or exposed.
 	Ports       []int
 	Directories []Directory
-	// Needs are the services that this service depends on. Awaited is set if another service waits
+	// DependsOn lists the services that this service needs. Awaited is set if another service waits
 	// for this one to complete.
-	Needs   []string
-	Awaited bool
+	DependsOn []string
+	Awaited   bool
 	// Refused says what a run cannot honour; it is nil if a run can honour everything.
 	Refused error
 }
@@ -84,7 +84,7 @@ func Survey(ctx context.Context, q Request) (all []Outline, err error) {
 	for _, name := range p.ServiceNames() {
 		if s := p.Services[name]; !slices.Contains(q.Services, name) {
 			o := outlineOf(p, s)
-			o.HasProfile, o.Shown = !s.HasProfile(q.Profiles), shownIn(text.String(), o.Env)
+			o.HasProfile, o.InlineVariables = !s.HasProfile(q.Profiles), shownIn(text.String(), o.Env)
 			o.CopiedFrom = copiedIn(text.String(), o.Env, p.Environment)
 			all = append(all, o)
 		}
@@ -125,7 +125,7 @@ func outlineOf(p *types.Project, s types.ServiceConfig) Outline {
 	o := Outline{Name: s.Name, Builds: s.Build != nil, Program: programOf(s),
 		Replicas: len(replicasOf(s)), Args: slices.Concat(s.Entrypoint, s.Command),
 		Env: s.Environment.ToMapping(), WorkDir: s.WorkingDir, Ports: portsOf(s),
-		Needs: s.GetDependencies(), Refused: checkSupported(s)}
+		DependsOn: s.GetDependencies(), Refused: checkSupported(s)}
 	for _, r := range replicasOf(s) {
 		names, addrs := namesOf(p, r)
 		for _, a := range addrs {

@@ -86,7 +86,7 @@ func (g group) variable(names string) variable {
 	for name := range strings.FieldsSeq(names) {
 		for _, s := range g {
 			value, set := s.Env[name]
-			shown := slices.Contains(s.Shown, name)
+			shown := slices.Contains(s.InlineVariables, name)
 			if set && (value != "" || !shown) || s.Env[name+"_FILE"] != "" {
 				return variable{cmp.Or(s.CopiedFrom[name], name), value, shown}
 			}

@@ -177,7 +177,7 @@ func (s *service) mentions(other *service) bool {
 
 // uses reports whether s names another service or depends on it.
 func (s *service) uses(other *service) bool {
-	return s.mentions(other) || slices.Contains(s.Needs, other.Name)
+	return s.mentions(other) || slices.Contains(s.DependsOn, other.Name)
 }
 
 // id returns the value of the setting that numbers the node, or "".

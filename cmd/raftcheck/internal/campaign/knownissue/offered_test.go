@@ -69,7 +69,7 @@ func checked(t *testing.T, path string) *report.Report {
 		t.Fatal(err)
 	}
 	defer saved.Close()
-	checked, err := run.Check(t.Context(), saved, run.CheckOptions{Limit: time.Hour})
+	checked, err := run.Check(t.Context(), saved, run.CheckOptions{Timeout: time.Hour})
 	if err != nil {
 		t.Fatal(err)
 	}

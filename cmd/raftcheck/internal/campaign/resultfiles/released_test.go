@@ -61,7 +61,7 @@ func forEachRelease(t *testing.T, test func(*testing.T, release, *report.Report)
 				t.Fatal(err)
 			}
 			defer saved.Close()
-			checked, err := run.Check(t.Context(), saved, run.CheckOptions{Limit: time.Hour})
+			checked, err := run.Check(t.Context(), saved, run.CheckOptions{Timeout: time.Hour})
 			if err != nil {
 				t.Fatal(err)
 			}

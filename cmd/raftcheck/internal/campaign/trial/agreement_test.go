@@ -176,6 +176,6 @@ func gate(t *testing.T, env run.Env, dir string) error {
 	write(t, "build.yaml", "nodes: 3\n")
 	return compare.Run(t.Context(), env, []string{"build.yaml", "build.yaml"}, cfg, compare.Options{
 		Search: true, Budget: 30 * time.Minute, Regressions: []string{"plan.yaml"},
-		Pairs: compare.DefaultPairs, Margin: compare.DefaultMargin,
-		Changed: func(string) bool { return false }})
+		MaxPairs: compare.DefaultPairs, Margin: compare.DefaultMargin,
+		FlagChanged: func(string) bool { return false }})
 }

@@ -24,17 +24,17 @@ import (
 // Trial repeats one plan until its [confidence.Proof] is decided.
 type Trial struct {
 	confidence.Proof
-	// Measure makes the trial continue after a run has shown the failure, until Needed runs count as
-	// evidence.
-	Measure bool
+	// MeasureRate makes the trial continue after a run has shown the failure, until Needed runs count
+	// as evidence.
+	MeasureRate bool
 	// Request returns the nth run, counted from 1. Its clients work for TimeLimit.
 	Request   func(n int) (run.Request, error)
 	TimeLimit time.Duration
-	// Row is the template for the report row of each run. Known and Out are passed to
+	// Row is the template for the report row of each run. Known and OutDir are passed to
 	// [resultfiles.FillRow].
-	Row   report.SuiteRun
-	Known knownissue.Issues
-	Out   string
+	Row    report.SuiteRun
+	Known  knownissue.Issues
+	OutDir string
 	// Ended receives each run after it was counted. A run that ended early and proves nothing goes to
 	// Interrupted instead, and is then removed. Interrupted may be nil.
 	Ended       func(Run)
@@ -65,7 +65,7 @@ func (t *Trial) remainingRuns() int {
 	switch {
 	case t.stopped || t.Err != nil:
 		return 0
-	case t.Measure && !t.IsFutile():
+	case t.MeasureRate && !t.IsFutile():
 		return max(t.Needed-t.Rate.Runs, 0)
 	}
 	return t.RunsWanted()
@@ -127,7 +127,7 @@ func (t *Trial) recordRun(q run.Request, res run.Result) {
 	t.runsInProgress--
 	r := Run{Result: res, Request: q, Row: t.Row}
 	r.Row.Workload, r.Row.Seed, r.Row.TimeLimit = q.Config.Workload, q.Config.Seed, q.Config.TimeLimit
-	r.Evidence = resultfiles.FillRow(&r.Row, res, t.Out, t.Known)
+	r.Evidence = resultfiles.FillRow(&r.Row, res, t.OutDir, t.Known)
 	if r.Row.Observed = t.Add(r.Evidence); r.Row.Observed == failure.Inconclusive {
 		r.Row.WhyInconclusive = t.Why
 	}

@@ -17,12 +17,13 @@ import (
 
 // Options are the options of [Run].
 type Options struct {
-	// Options.Binary is the executable that Build creates; by default the executable of the saved run.
+	// Options.Binary is the executable that BuildCommand creates; by default the executable of the
+	// saved run.
 	campaign.Options
-	Good, Bad string // a revision without the failure, and a later revision with it
-	Build     string // the shell command that builds the store
-	Runs      int    // maximum number of runs
-	Out       string // directory of the builds; by default bisect/RUN in Store
+	Good, Bad    string // a revision without the failure, and a later revision with it
+	BuildCommand string // the shell command that builds the store
+	Runs         int    // maximum number of runs
+	OutDir       string // directory of the builds; by default bisect/RUN in Store
 }
 
 // Result is the result of a search.

@@ -46,11 +46,11 @@ type commitSearch struct {
 // open reads the commits and the results of an earlier search. If open succeeds, the caller must
 // call close.
 func (s *commitSearch) open(ctx context.Context, opts Options, id string) error {
-	dir, err := filepath.Abs(cmp.Or(opts.Out, filepath.Join(opts.Store, "bisect", id)))
+	dir, err := filepath.Abs(cmp.Or(opts.OutDir, filepath.Join(opts.Store, "bisect", id)))
 	if err != nil {
 		return err
 	}
-	s.builds = Builds{Command: opts.Build}
+	s.builds = Builds{Command: opts.BuildCommand}
 	if s.builds.Repo, err = Find(ctx, "."); err != nil {
 		return err
 	}
@@ -59,7 +59,7 @@ func (s *commitSearch) open(ctx context.Context, opts Options, id string) error 
 		return err
 	}
 	// Another build command may produce different programs, so each command has its own directory.
-	checksum := crc32.ChecksumIEEE([]byte(opts.Build + "\x00" + s.builds.Binary))
+	checksum := crc32.ChecksumIEEE([]byte(opts.BuildCommand + "\x00" + s.builds.Binary))
 	dir = filepath.Join(dir, fmt.Sprintf("%08x", checksum))
 	s.builds.Dir = dir
 	s.commits, err = s.builds.Repo.CommitsToSearch(ctx, s.env.Stderr, opts.Good, opts.Bad)
@@ -125,7 +125,7 @@ func (r *Repository) BinaryPath(given, saved string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	rel, err := filepath.Rel(r.Top, path)
+	rel, err := filepath.Rel(r.RootDir, path)
 	if given+saved == "" || err != nil || !filepath.IsLocal(rel) {
 		return "", fmt.Errorf("%s is not in this repository: set --binary to the executable that the "+
 			"build command creates", cmp.Or(given, "the run's build"))

@@ -20,10 +20,10 @@ func (c Commit) Short() string { return fmt.Sprintf("%.10s %s", c.Hash, c.Subjec
 
 // Repository is a git repository of the user. This package never changes it.
 type Repository struct {
-	// Top is the root directory of the work tree.
-	Top    string
-	gitDir string
-	env    []string // the environment, without the variables that select a repository
+	// RootDir is the root directory of the work tree.
+	RootDir string
+	gitDir  string
+	env     []string // the environment, without the variables that select a repository
 }
 
 // Find returns the repository that git would use in dir.
@@ -42,7 +42,7 @@ func Find(ctx context.Context, dir string) (*Repository, error) {
 	for _, name := range lines[2:] {
 		selectsRepo[name] = name != "GIT_CONFIG_COUNT" && name != "GIT_CONFIG_PARAMETERS"
 	}
-	r := &Repository{Top: lines[0], gitDir: lines[1]}
+	r := &Repository{RootDir: lines[0], gitDir: lines[1]}
 	for _, v := range cmd.Environ() {
 		if name, _, _ := strings.Cut(v, "="); !selectsRepo[name] && name != "PWD" {
 			r.env = append(r.env, v)
@@ -63,7 +63,7 @@ func (r *Repository) Between(ctx context.Context, good, bad string) ([]Commit, e
 		var err error
 		if hashes[i], err = r.resolve(ctx, rev); err != nil {
 			return nil, r.explainShallow(ctx,
-				fmt.Errorf("%q is not a commit of the repository in %s", rev, r.Top))
+				fmt.Errorf("%q is not a commit of the repository in %s", rev, r.RootDir))
 		}
 	}
 	if _, err := r.read(ctx, "merge-base", "--is-ancestor", hashes[0], hashes[1]); err != nil {
@@ -136,7 +136,7 @@ func (r *Repository) path(ctx context.Context, name string) (string, error) {
 func (r *Repository) read(ctx context.Context, args ...string) (string, error) {
 	cmd := exec.CommandContext(ctx, "git", append([]string{"--git-dir=" + r.gitDir,
 		"--work-tree=" + r.gitDir, "--literal-pathspecs"}, args...)...)
-	cmd.Dir, cmd.Env = r.gitDir, r.env // not Top, which a removed submodule no longer has
+	cmd.Dir, cmd.Env = r.gitDir, r.env // not RootDir, which a removed submodule no longer has
 	return runGit(cmd, args[0])
 }
 

@@ -42,9 +42,9 @@ func (r *Repository) submodules(ctx context.Context, commit string) (all []submo
 
 // missingCommitError returns the error for a submodule that lacks the commit that parent needs.
 func (s submodule) missingCommitError(ctx context.Context, parent string) error {
-	advice := "run git fetch origin " + s.hash + " in " + s.repo.Top
+	advice := "run git fetch origin " + s.hash + " in " + s.repo.RootDir
 	if s.repo.isShallow(ctx) {
-		advice = "run git fetch --unshallow in " + s.repo.Top +
+		advice = "run git fetch --unshallow in " + s.repo.RootDir +
 			"; on GitHub set fetch-depth: 0 for actions/checkout, on GitLab GIT_DEPTH: 0"
 	}
 	return exit.WithHint(fmt.Errorf("the submodule %s lacks the commit %.10s, which %.10s needs",
@@ -54,7 +54,7 @@ func (s submodule) missingCommitError(ctx context.Context, parent string) error 
 // findSubmodule returns the user's repository for the submodule at a path of a commit, or nil. It
 // looks the submodule up by name first, since a later commit may have moved or removed it.
 func (r *Repository) findSubmodule(ctx context.Context, commit, path string) *Repository {
-	top := filepath.Join(r.Top, path)
+	top := filepath.Join(r.RootDir, path)
 	var places []string
 	paths, _ := r.read(ctx, "config", "-z", "--blob", commit+":.gitmodules", "--get-regexp",
 		`^submodule\..*\.path$`) // without that file there are no names
@@ -69,7 +69,7 @@ func (r *Repository) findSubmodule(ctx context.Context, commit, path string) *Re
 			continue
 		}
 		if gitDir, err := r.read(ctx, "rev-parse", "--resolve-git-dir", place); err == nil {
-			return &Repository{Top: top, gitDir: gitDir, env: r.env}
+			return &Repository{RootDir: top, gitDir: gitDir, env: r.env}
 		}
 	}
 	return nil

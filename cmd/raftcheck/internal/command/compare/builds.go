@@ -32,7 +32,7 @@ type build struct {
 }
 
 // readBuilds parses the arguments that name OLD and NEW. common has the settings that they share,
-// and fake is [Options.Fake].
+// and fake is [Options.FakeBugs].
 func readBuilds(names []string, common config.Config, fake string) (sides [2]build, err error) {
 	if sides[oldSide], err = readBuild(names[0], common); err == nil {
 		common.Fake = fake

@@ -32,8 +32,8 @@ import (
 
 // Options are the flags of `raftcheck compare` that are not settings of a run.
 type Options struct {
-	// Pairs is the maximum number of random plans, each of which runs on both builds.
-	Pairs int
+	// MaxPairs is the maximum number of random plans, each of which runs on both builds.
+	MaxPairs int
 	// AllPairs runs all pairs, even if speed is decided earlier.
 	AllPairs bool
 	// Budget is the time after which runs are cut; 0 means no limit.
@@ -43,8 +43,8 @@ type Options struct {
 	Tolerance, Margin float64
 	// JSON prints the comparison as JSON instead of text.
 	JSON bool
-	// Fake lists the bugs to enable in NEW, see [config.Config].
-	Fake string
+	// FakeBugs lists the bugs to enable in NEW, see [config.Config].
+	FakeBugs string
 	// Arguments are the flags of the command line as words for a shell, except for --budget, --pairs
 	// and --system-option. SystemOptions has the values of --system-option, which may be secret.
 	Arguments     []string
@@ -53,11 +53,12 @@ type Options struct {
 	// Search searches NEW for failures, which requires a Budget. The fields below apply only to a
 	// search.
 	Search bool
-	// Known is the file of known issues, or "". Regressions are regression files or their directories.
-	Known       string
-	Regressions []string
-	// Changed reports whether the user has set a flag, which the search then does not vary.
-	Changed func(flag string) bool
+	// KnownIssuesFile is the file of known issues, or "". Regressions are regression files or their
+	// directories.
+	KnownIssuesFile string
+	Regressions     []string
+	// FlagChanged reports whether the user has set a flag, which the search then does not vary.
+	FlagChanged func(flag string) bool
 }
 
 // The defaults of [Options]. With the usual noise between runs, an hour cannot show that equal
@@ -67,7 +68,7 @@ const (
 	DefaultTolerance, DefaultMargin = 0.1, 0.25
 )
 
-// MaxPairs is the largest value of [Options.Pairs].
+// MaxPairs is the largest value of [Options.MaxPairs].
 const MaxPairs = 200
 
 // resultsDir is the folder of the runs directory that has the results of the last comparison.
@@ -123,7 +124,7 @@ func isComplete(r run.Result) bool {
 // Run compares the two builds, OLD first, prints the result, and writes it to the runs directory.
 // Its error has the exit code.
 func Run(ctx context.Context, env run.Env, builds []string, cfg config.Config, opts Options) error {
-	sides, err := readBuilds(builds, cfg, opts.Fake)
+	sides, err := readBuilds(builds, cfg, opts.FakeBugs)
 	if err != nil {
 		return exit.With(exit.Usage, err)
 	}
@@ -141,8 +142,8 @@ func Run(ctx context.Context, env run.Env, builds []string, cfg config.Config, o
 		within = fmt.Sprintf(" within %v", opts.Budget)
 	}
 	fmt.Fprintf(env.Stderr, "up to %d pairs of runs%s, from seed %d on; clients work for %v in "+
-		"each run\n", opts.Pairs, within, cfg.Seed, cfg.TimeLimit)
-	terminal.ProgressOf(ctx).ExpectRuns(len(sides) * opts.Pairs)
+		"each run\n", opts.MaxPairs, within, cfg.Seed, cfg.TimeLimit)
+	terminal.ProgressOf(ctx).ExpectRuns(len(sides) * opts.MaxPairs)
 	if err := c.run(ctx); err != nil {
 		return err
 	}

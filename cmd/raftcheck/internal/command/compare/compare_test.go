@@ -50,7 +50,7 @@ func TestComparisonWithoutSearch(t *testing.T) {
 		s := simulationOf(c.builds)
 		s.cluster = func(spec *run.Spec) { spec.Faults = nil } // count no runs for failover
 		if s.opts.Budget = c.budget; c.pairs > 0 {
-			s.opts.Pairs, s.opts.AllPairs = c.pairs, true
+			s.opts.MaxPairs, s.opts.AllPairs = c.pairs, true
 		}
 		r := s.plain(t)
 		if r.exitCode() != c.want || s.made[newSide] != c.runs || !strings.Contains(textOf(r), c.says) {
@@ -68,7 +68,7 @@ func TestComparisonMetricsAreConsistent(t *testing.T) {
 	s := simulationOf(func(side int, q run.Request) runtest.Run {
 		return runtest.Run{Latency: pairs[q.Config.Seed%7][side] * time.Millisecond}
 	})
-	s.opts.Pairs, s.opts.AllPairs = len(pairs), true
+	s.opts.MaxPairs, s.opts.AllPairs = len(pairs), true
 	text := textOf(s.plain(t))
 	line := regexp.MustCompile(`median latency +835ms +(\S+) +(\S+) %`).FindStringSubmatch(text)
 	if line == nil {

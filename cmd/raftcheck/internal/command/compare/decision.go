@@ -73,7 +73,7 @@ func (o Options) twiceTheBudget() effort {
 // interruptObjection returns the objection to a comparison that the user has ended.
 func interruptObjection(opts Options) objection {
 	return objection{reason: "The comparison was interrupted",
-		requiredEffort: effort{opts.Budget, opts.Pairs}}
+		requiredEffort: effort{opts.Budget, opts.MaxPairs}}
 }
 
 // objection returns the objection of a failure that is worse in NEW, or undecided.
@@ -176,7 +176,7 @@ func (r *comparison) nextStep(opts Options) (advice, command string) {
 	if len(all) == 0 {
 		return "", ""
 	}
-	largest := effort{opts.Budget, opts.Pairs}
+	largest := effort{opts.Budget, opts.MaxPairs}
 	for _, o := range all {
 		largest = effort{max(largest.budget, o.requiredEffort.budget),
 			max(largest.pairs, o.requiredEffort.pairs)}
@@ -190,7 +190,7 @@ func (r *comparison) nextStep(opts Options) (advice, command string) {
 	} else if largest.budget > 0 {
 		command += fmt.Sprintf(" --budget %.0fm", largest.budget.Minutes())
 	}
-	if opts.AllPairs || largest.pairs > opts.Pairs {
+	if opts.AllPairs || largest.pairs > opts.MaxPairs {
 		command += fmt.Sprintf(" --pairs %d", largest.pairs)
 	}
 	advice = "There is too little evidence to clear or to reject NEW. Rerun the comparison"
@@ -199,7 +199,7 @@ func (r *comparison) nextStep(opts Options) (advice, command string) {
 	}
 	if largest.budget > opts.Budget {
 		advice += fmt.Sprintf(" with a larger budget than %v", opts.Budget)
-	} else if largest.pairs > opts.Pairs {
+	} else if largest.pairs > opts.MaxPairs {
 		advice += " with more pairs of runs"
 	}
 	return advice + ":", command

@@ -48,7 +48,7 @@ type failoverResult struct {
 // or there is no time.
 func (c *comparer) nextForFailover() *campaign.Job {
 	f := &c.failover
-	if c.startErr != nil || f.pairsBegun >= c.opts.Pairs || !c.fitsBudget(f.length) {
+	if c.startErr != nil || f.pairsBegun >= c.opts.MaxPairs || !c.fitsBudget(f.length) {
 		return nil
 	}
 	if r := f.result(c.opts); r.Verdict != tooFew || r.futile {
@@ -127,7 +127,7 @@ func (r *failoverResult) remedy(opts Options) string {
 	case r.futile:
 		return "the fault took no effect, or a build was down while it lasted; check " +
 			"election_timeout and --op-timeout, or leave the fault out of --faults"
-	case r.Pairs >= opts.Pairs:
+	case r.Pairs >= opts.MaxPairs:
 		return "use more --pairs"
 	}
 	return "use a larger --budget"
@@ -139,7 +139,7 @@ func (r *failoverResult) requiredEffort(opts Options) effort {
 	switch {
 	case r.futile, r.Pairs >= MaxPairs:
 		return effort{}
-	case r.Pairs >= opts.Pairs:
+	case r.Pairs >= opts.MaxPairs:
 		return effort{pairs: min(max(2*r.Pairs, minFailoverPairs), MaxPairs)}
 	}
 	return opts.twiceTheBudget()

@@ -232,7 +232,7 @@ type findings []*finding
 // findOrAdd returns the finding with this name, which it adds if needed. evidence is a run that
 // shows the finding.
 func (fs *findings) findOrAdd(name string, evidence failure.Run) *finding {
-	fresh := &finding{name: name, pairs: confidence.Pairs{Number: len(*fs) + 1},
+	fresh := &finding{name: name, pairs: confidence.Pairs{FailureNumber: len(*fs) + 1},
 		displayName: failure.DisplayName(new(problemOf(evidence, failure.Named(name))))}
 	return *collect.FindOrAdd((*[]*finding)(fs), fresh,
 		func(f *finding) bool { return f.name == name })

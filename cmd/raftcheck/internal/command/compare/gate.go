@@ -96,7 +96,7 @@ func newGate(env run.Env, sides [2]build, opts Options) *gate {
 		upgrades: upgrades{Skipped: whyNoUpgrade(sides[oldSide], sides[newSide])}}
 	g.coverage.newBuild, env.Coverage = sides[newSide].cfg, g.coverage.add
 	g.search = &explore.Search{Request: explore.Requests(env), Ended: g.searchEnded,
-		Interrupted: g.discardCutRun, Scenarios: explore.Scenarios{Share: explore.ScenarioShare},
+		Interrupted: g.discardCutRun, Scenarios: explore.Scenarios{TimeShare: explore.ScenarioShare},
 		Campaign: campaign.Campaign{AtOnce: campaign.MaxClusters(explore.Nodes), Progress: env.Stderr,
 			Until: time.Now().Add(opts.Budget)}}
 	g.comparer = comparer{env: env, opts: opts, sides: sides, evaluate: g.evidenceOf,
@@ -121,7 +121,7 @@ func (g *gate) neededRuns() int { return failure.MinRuns + g.search.EndedEarly }
 func (g *gate) isSetByUser(flag string) bool {
 	_, inOld := g.sides[oldSide].positions[flag]
 	_, inNew := g.sides[newSide].positions[flag]
-	return inOld || inNew || g.opts.Changed(flag)
+	return inOld || inNew || g.opts.FlagChanged(flag)
 }
 
 // prepare reads the known issues and the regression files, and finds what the search can vary.
@@ -140,7 +140,7 @@ func (g *gate) prepare(ctx context.Context) (err error) {
 		return err
 	}
 	s.System, s.Space.Budget = s.Space.Base.System, g.opts.Budget
-	s.Known, err = knownissue.Read(g.opts.Known, time.Now())
+	s.Known, err = knownissue.Read(g.opts.KnownIssuesFile, time.Now())
 	if err = errors.Join(err, g.readRegressions()); err != nil {
 		return err
 	}
@@ -182,8 +182,8 @@ func usualNodes(space explore.Space) int {
 
 // searchEnded records a random run.
 func (g *gate) searchEnded(r explore.Run) {
-	if r.Refused != "" { // a failure, unless OLD does not start with these settings either
-		g.addNote("NEW did not start with " + r.Refused)
+	if r.RefusedSettings != "" { // a failure, unless OLD does not start with these settings either
+		g.addNote("NEW did not start with " + r.RefusedSettings)
 	}
 	if overhead := 2 * (r.Took - r.Config.TimeLimit); isComplete(r.Result) && overhead > 0 {
 		g.pairOverhead = min(cmp.Or(g.pairOverhead, overhead), overhead)

@@ -136,7 +136,7 @@ func (g *gate) compareSpeed(ctx context.Context) error {
 	if !g.hasBegunSpeed {
 		g.hasBegunSpeed = true
 		g.printProgress("comparing speed and failover, each in at most %s of runs",
-			phrase.Count(g.opts.Pairs, "pair"))
+			phrase.Count(g.opts.MaxPairs, "pair"))
 		cfg := g.search.Space.Base
 		cfg.Faults, cfg.OnEvents, cfg.Event, cfg.LongFault = []string{"none"}, 0, "", 0
 		cfg.TimeLimit, cfg.Paced = speedRunTime(g.opts.Budget), false

@@ -86,7 +86,7 @@ func (c *plainComparer) next() (*campaign.Job, error) {
 // recordPair keeps a pair that has ended, and prints a line for each of its runs.
 func (c *plainComparer) recordPair(p *pair) {
 	c.endedPairs = append(c.endedPairs, p)
-	label := fmt.Sprintf("%3d of %d", len(c.randomPairs), c.opts.Pairs)
+	label := fmt.Sprintf("%3d of %d", len(c.randomPairs), c.opts.MaxPairs)
 	if p.replayedPlan != nil {
 		label = fmt.Sprintf("%*s", len(label), "replay")
 	} else if c.failover.isFailoverPlan(p.plan) {
@@ -113,7 +113,7 @@ func (c *plainComparer) result(interrupted bool) *comparison {
 	if interrupted {
 		r.addObjection(interruptObjection(c.opts))
 	}
-	r.EndedEarly = !r.OutOfBudget && c.randomPairsBegun < c.opts.Pairs &&
+	r.EndedEarly = !r.OutOfBudget && c.randomPairsBegun < c.opts.MaxPairs &&
 		(r.Verdict != tooFew || c.findings.isWorse())
 	r.Promises = c.promises()
 	var broken []string

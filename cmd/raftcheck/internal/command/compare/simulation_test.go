@@ -40,8 +40,9 @@ type simulation struct {
 }
 
 func simulationOf(b builds) *simulation {
-	return &simulation{builds: b, opts: Options{Budget: time.Hour, Pairs: DefaultPairs,
-		Tolerance: DefaultTolerance, Margin: DefaultMargin, Changed: func(string) bool { return false }}}
+	return &simulation{builds: b, opts: Options{Budget: time.Hour, MaxPairs: DefaultPairs,
+		Tolerance: DefaultTolerance, Margin: DefaultMargin,
+		FlagChanged: func(string) bool { return false }}}
 }
 
 func (s *simulation) env() run.Env {
@@ -106,7 +107,7 @@ func (s *simulation) gate(t *testing.T) (a *gateResult) {
 		}
 		g.search.Space, g.search.Request, g.search.Known = space, s.request, s.known
 		s.coverage = g.env.Coverage
-		g.search.Scenarios.Share, g.campaign.AtOnce = 0, 1
+		g.search.Scenarios.TimeShare, g.campaign.AtOnce = 0, 1
 		g.planFailover(s.specs(t))
 		if err := g.run(t.Context()); err != nil {
 			t.Fatal(err)

@@ -32,7 +32,7 @@ func (c *comparer) needsSpeedPair() bool {
 	case c.startErr != nil, c.outOfBudget,
 		confidence.IsFutile(undecided, len(c.randomPairs)-undecided):
 		return false
-	case c.randomPairsBegun-undecided >= c.opts.Pairs: // a pair without a verdict is replaced
+	case c.randomPairsBegun-undecided >= c.opts.MaxPairs: // a pair without a verdict is replaced
 		return false
 	}
 	return c.opts.AllPairs || len(c.randomPairs) < failure.MinRuns ||
@@ -82,15 +82,15 @@ func (c *comparer) speedComparison() *comparison {
 	r := &comparison{Schema: 1, Old: c.sides[oldSide].name, New: c.sides[newSide].name,
 		Pairs: len(pairs), Undecided: len(c.randomPairs) - len(pairs), Tolerance: c.opts.Tolerance,
 		Margin: c.opts.Margin, Promises: []promiseChange{}, Metrics: []metricChange{},
-		PairsPlanned: c.opts.Pairs, Budget: c.opts.Budget, command: c.command,
+		PairsPlanned: c.opts.MaxPairs, Budget: c.opts.Budget, command: c.command,
 		OldBuild: c.sides[oldSide].identity, NewBuild: c.sides[newSide].identity,
-		OutOfBudget: c.outOfBudget || !c.fitsBudget(0) && len(c.randomPairs) < c.opts.Pairs}
+		OutOfBudget: c.outOfBudget || !c.fitsBudget(0) && len(c.randomPairs) < c.opts.MaxPairs}
 	r.underFaults = slices.ContainsFunc(pairs,
 		func(p [2]*report.Report) bool { return len(p[newSide].Faults) > 0 })
 	measured := slices.DeleteFunc(speedMetrics(r.underFaults),
 		func(m metric) bool { return m.samples(pairs) == nil })
 	level := significanceLevel / float64(max(len(measured), 1))
-	r.PairsNeeded = max(stats.PairsFor(level), min(failure.MinRuns, c.opts.Pairs))
+	r.PairsNeeded = max(stats.PairsFor(level), min(failure.MinRuns, c.opts.MaxPairs))
 	if !c.opts.AllPairs {
 		const fullLevelPairs = 8
 		level = repeatedTestLevel(level, fullLevelPairs, len(pairs))

@@ -28,10 +28,10 @@ type Setup struct {
 	// System is the name of the system in its suite.
 	System string
 	Config config.Config
-	// Given reports whether the user has set a flag. It may be nil.
-	Given func(flag string) bool
-	// Places has the file and the line of each flag that was set in a file.
-	Places settings.Positions
+	// FlagGiven reports whether the user has set a flag. It may be nil.
+	FlagGiven func(flag string) bool
+	// FlagPositions has the file and the line of each flag that was set in a file.
+	FlagPositions settings.Positions
 	// Workloads and Faults name all workloads and kinds of fault of the user's night. They are nil if
 	// the settings are those of a single test.
 	Workloads, Faults []string
@@ -44,9 +44,9 @@ type Options struct {
 	Until time.Time
 	// Jobs is the number of clusters at once; 0 means as many as the machine can run.
 	Jobs int
-	// Out is the directory to which the links to runs are relative. If it is empty, there are no
+	// OutDir is the directory to which the links to runs are relative. If it is empty, there are no
 	// links.
-	Out string
+	OutDir string
 }
 
 // Names returns the names of all controls.
@@ -63,14 +63,14 @@ func Names() (names []string) {
 func Run(
 	ctx context.Context, env run.Env, setup Setup, names []string, opts Options,
 ) ([]report.Control, error) {
-	if setup.Given == nil {
-		setup.Given = func(string) bool { return false }
+	if setup.FlagGiven == nil {
+		setup.FlagGiven = func(string) bool { return false }
 	}
 	userSpec, err := run.Resolve(env.Catalog, setup.Config, nil)
 	if err != nil {
-		return nil, setup.Places.Locate(err)
+		return nil, setup.FlagPositions.Locate(err)
 	}
-	r := &runner{env: env, setup: setup, userSpec: userSpec, out: opts.Out, total: len(names),
+	r := &runner{env: env, setup: setup, userSpec: userSpec, out: opts.OutDir, total: len(names),
 		store:    filepath.Join(setup.Config.Store, "controls"),
 		campaign: campaign.Options{Jobs: opts.Jobs}.Campaign(userSpec.Config.Nodes, opts.Until)}
 	r.campaign.Progress, r.campaign.MaxErrors, r.campaign.InOrder = env.Stderr, 0, false
@@ -104,7 +104,7 @@ type runner struct {
 	setup           Setup
 	userSpec        run.Spec // the user's settings, resolved
 	store           string   // the directory for the runs of controls
-	out             string   // see [Options.Out]
+	out             string   // see [Options.OutDir]
 	campaign        campaign.Campaign
 	buildCache      provision.Cache
 	waiting         []*controlSeries // the controls that need another run, in order

@@ -87,7 +87,7 @@ func (a *attempt) outcomeOfFinding(row check.Result, f check.Finding) outcome {
 
 // placeOf returns the "file:line" at which the user has set a flag, or else the flag itself.
 func (a *attempt) placeOf(flag string) string {
-	return cmp.Or(a.setup.Places[flag].Position(), "--"+flag)
+	return cmp.Or(a.setup.FlagPositions[flag].Position(), "--"+flag)
 }
 
 // placeInSystem returns the "file:line" of a key of the system file, or else the system's name.

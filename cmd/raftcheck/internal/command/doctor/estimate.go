@@ -105,7 +105,7 @@ func (sc *SystemCheck) adviceForMoreRuns(e estimate) (all []string) {
 				"%.1f s; lower it if a failover is also faster", capabilities.ElectionTimeout,
 				e.boot.Seconds()))
 		}
-		if len(capabilities.Quick) == 0 && capabilities.ElectionTimeout >= time.Second {
+		if len(capabilities.QuickOptions) == 0 && capabilities.ElectionTimeout >= time.Second {
 			all = append(all, `if the store's timeouts can be shorter, set those options under "quick"; `+
 				"runs with them have shorter faults")
 		}

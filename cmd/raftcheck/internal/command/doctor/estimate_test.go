@@ -52,7 +52,8 @@ func TestAdviceForMoreRunsFitsTheFile(t *testing.T) {
 	} {
 		check := &SystemCheck{hasSystemFile: true}
 		check.spec.Config.SystemSpec = c.file
-		check.spec.Capabilities.ElectionTimeout, check.spec.Capabilities.Quick = c.election, c.quick
+		check.spec.Capabilities.ElectionTimeout, check.spec.Capabilities.QuickOptions =
+			c.election, c.quick
 		e := estimate{boot: 5 * time.Second, plan: time.Minute, bottleneck: "memory"}
 		if got := check.adviceForMoreRuns(e); !strings.Contains(got[0], c.want) {
 			t.Errorf("%+v: got %q", c, got)

@@ -52,8 +52,8 @@ func OptionsOf(spec run.Spec, given map[string]string) Options {
 		}
 		return true
 	}
-	if keepsGiven(c.Quick) {
-		o.quick = c.Quick
+	if keepsGiven(c.QuickOptions) {
+		o.quick = c.QuickOptions
 	}
 	for _, v := range c.Variants() {
 		if !keepsGiven(v.Quick) {

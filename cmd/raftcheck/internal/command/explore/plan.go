@@ -46,7 +46,8 @@ func (b *runBuilder) generatePlan(n int, covered *EventCoverage) nemesis.Schedul
 	upgrades := b.cfg.UpgradeTo != ""
 	hasWalk := upgrades || oneIn(b.rng, 2)
 	if hasWalk {
-		cluster := walk.Cluster{Nodes: b.cfg.Nodes, System: b.System, Has: b.hasFault, Upgrade: upgrades}
+		cluster := walk.Cluster{Nodes: b.cfg.Nodes, System: b.System, HasFault: b.hasFault,
+			CanUpgrade: upgrades}
 		steps = append(steps, walk.Generate(cluster, t.from, t.to, b.rng)...)
 	}
 	var laneFaults []nemesis.Fault

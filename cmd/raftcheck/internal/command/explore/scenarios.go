@@ -20,8 +20,8 @@ const ScenarioShare = 0.35
 // Scenarios decides which runs of a search consist of scenarios, and records how they went.
 type Scenarios struct {
 	scenario.Progress
-	// Share is the share of the time that these runs get. The other runs are random.
-	Share float64
+	// TimeShare is the share of the time that these runs get. The other runs are random.
+	TimeShare float64
 
 	generated int // counts the calls of generate, and seeds each call
 	// scenarioTime and randomTime add up the durations of the runs with scenarios and of the random
@@ -31,7 +31,8 @@ type Scenarios struct {
 
 // isDue reports whether the next run should consist of scenarios.
 func (s *Scenarios) isDue() bool {
-	return s.Share == 1 || s.scenarioTime.Seconds()*(1-s.Share) < s.randomTime.Seconds()*s.Share
+	return s.TimeShare == 1 ||
+		s.scenarioTime.Seconds()*(1-s.TimeShare) < s.randomTime.Seconds()*s.TimeShare
 }
 
 // trackRun records the start of a run, and returns the function that records its end. r is nil for
@@ -88,9 +89,10 @@ var timingSettings = []string{"fault-interval", "fault-duration", "max-concurren
 
 // cluster describes the cluster of the run.
 func (b *runBuilder) cluster() scenario.Cluster {
-	return scenario.Cluster{Nodes: b.cfg.Nodes, Quick: b.quick, ElectionTimeout: b.electionTimeout(),
-		KeepMajority: b.cfg.KeepMajority, Leaderless: capability.Of(b.System).Leaderless,
-		Snapshots: slices.Contains(b.Events, "installing") ||
+	return scenario.Cluster{Nodes: b.cfg.Nodes, ShortTimeouts: b.quick,
+		ElectionTimeout: b.electionTimeout(),
+		KeepMajority:    b.cfg.KeepMajority, Leaderless: capability.Of(b.System).Leaderless,
+		ReportsSnapshots: slices.Contains(b.Events, "installing") ||
 			slices.Contains(b.Events, "snapshot_sent"),
 		NonVoters:   b.nonVoters,
 		ShortEnding: b.omitted[leaderRotation] || b.runTime() < fullEndingElections*b.electionTimeout(),

@@ -13,7 +13,7 @@ import (
 
 func TestScenariosGetTheirShareOfTheTime(t *testing.T) {
 	for _, share := range []float64{0, 0.25, 1} {
-		s, inScenarios, all := Scenarios{Share: share}, time.Duration(0), time.Duration(0)
+		s, inScenarios, all := Scenarios{TimeShare: share}, time.Duration(0), time.Duration(0)
 		for range 200 {
 			var r *scenario.Run
 			took := 6 * time.Second

@@ -33,10 +33,10 @@ type Search struct {
 	Generate func(n int) (config.Config, *nemesis.Schedule)
 	// Scenarios gives a share of the runs that are generated from Space a plan of scenarios.
 	Scenarios Scenarios
-	// Only, unless it is nil, is the single failure to look for. Each plan that shows it is then
-	// repeated, and the search ends when a plan has failed a second time: a plan that fails once may
-	// never fail again, and then does not help to find the cause.
-	Only *failure.Target
+	// OnlyFailure, unless it is nil, is the single failure to look for. Each plan that shows it is
+	// then repeated, and the search ends when a plan has failed a second time: a plan that fails once
+	// may never fail again, and then does not help to find the cause.
+	OnlyFailure *failure.Target
 	// Campaign makes the runs, and has the time limit of the whole search.
 	Campaign campaign.Campaign
 	// Request returns the run for some settings and a plan or nil; the same arguments give the same
@@ -45,15 +45,15 @@ type Search struct {
 	Request func(config.Config, *nemesis.Schedule) (run.Request, error)
 	// Known are the failures that are neither listed in Failures nor repeated.
 	Known knownissue.Issues
-	// System names the system in the rows of the runs. Their links start from the directory Out.
-	System, Out string
+	// System names the system in the rows of the runs. Their links start from the directory OutDir.
+	System, OutDir string
 	// Replays is how often the first run of each failure is repeated.
 	Replays int
 	// FailFast starts no new run after a failure. Without Replays it also interrupts the current
 	// runs.
 	FailFast bool
-	// Reserve is the time that is left unused at the end. The function Ended may change it.
-	Reserve time.Duration
+	// ReservedTime is the time that is left unused at the end. The function Ended may change it.
+	ReservedTime time.Duration
 	// Ended is called with each run after it was counted.
 	Ended func(Run)
 	// Interrupted is called with each run that was interrupted; it may be nil.
@@ -88,16 +88,16 @@ type Search struct {
 type FoundFailure struct {
 	// Problem is how the failure first showed.
 	Problem report.Problem
-	// First is the first run that showed the failure. Number is the position of that run among the
+	// FirstRun is the first run that showed the failure. Number is the position of that run among the
 	// generated runs, and Config and Plan are its settings and its plan.
-	First  run.Result
-	Number int
-	Config config.Config
-	Plan   *nemesis.Schedule
-	// Tried counts the replays of First. Rate counts only the replays that could have shown the
-	// failure.
-	Tried int
-	Rate  confidence.Rate
+	FirstRun run.Result
+	Number   int
+	Config   config.Config
+	Plan     *nemesis.Schedule
+	// ReplayCount counts the replays of FirstRun. Rate counts only the replays that could have shown
+	// the failure.
+	ReplayCount int
+	Rate        confidence.Rate
 	// Reuse has separate rates for the replays in reused containers and in new containers.
 	Reuse confidence.ReuseCheck
 
@@ -120,14 +120,15 @@ type Run struct {
 	Evidence failure.Run
 	// Keep reports that the run is worth keeping, see [exampleRuns.IsExample].
 	Keep bool
-	// Find is the failure that the run showed, or nil. New reports that the run was the first to show
-	// the failure. Replay reports that the run repeated Find.First, whatever the run showed.
-	Find        *FoundFailure
-	New, Replay bool
-	// Refused names the random options or the random size with which the cluster did not start. No
-	// cluster has ever started with them, so the build may not know them. Such a run does not count,
-	// and the search stops choosing settings that never start.
-	Refused string
+	// FoundFailure is the failure that the run showed, or nil. New reports that the run was the first
+	// to show the failure. Replay reports that the run repeated FoundFailure.FirstRun, whatever the
+	// run showed.
+	FoundFailure *FoundFailure
+	New, Replay  bool
+	// RefusedSettings names the random options or the random size with which the cluster did not
+	// start. No cluster has ever started with them, so the build may not know them. Such a run does
+	// not count, and the search stops choosing settings that never start.
+	RefusedSettings string
 }
 
 // Load reads what earlier searches of the system have tried from the runs directory.
@@ -199,7 +200,8 @@ const maxFailedBoots = 10
 // hasTime reports whether there is time for another run. Without a reserve, runs start until the
 // deadline, since a run that is cut is still checked for safety.
 func (s *Search) hasTime() bool {
-	return s.Generated == 0 || s.Reserve == 0 || s.Campaign.Fits(s.Space.Base.TimeLimit+s.Reserve)
+	return s.Generated == 0 || s.ReservedTime == 0 ||
+		s.Campaign.Fits(s.Space.Base.TimeLimit+s.ReservedTime)
 }
 
 // maxUnusableSettings bounds how many random settings in a row may be unusable.
@@ -228,7 +230,7 @@ func (s *Search) randomRequest() (q run.Request, err error) {
 		s.Generated++
 		s.randomRuns++
 		cfg, plan := s.nthRandomRun(s.randomRuns, try >= maxUnusableSettings/2)
-		if cfg.TimeLimit > s.Space.Base.TimeLimit && !s.Campaign.Fits(2*cfg.TimeLimit+s.Reserve) {
+		if cfg.TimeLimit > s.Space.Base.TimeLimit && !s.Campaign.Fits(2*cfg.TimeLimit+s.ReservedTime) {
 			continue // with its waits for recovery, the run might outlast the budget
 		}
 		if q, err = s.request(cfg, plan); err == nil {
@@ -295,7 +297,7 @@ func (s *Search) learnFromStart(cfg config.Config, res run.Result) (refused stri
 // s.Failures.
 func (s *Search) recordRun(f FoundFailure, r Run) {
 	res := r.Result
-	if r.Refused = s.learnFromStart(f.Config, res); r.Refused != "" {
+	if r.RefusedSettings = s.learnFromStart(f.Config, res); r.RefusedSettings != "" {
 		r.Evidence = res.Evidence()
 		s.Ended(r)
 		return
@@ -305,20 +307,22 @@ func (s *Search) recordRun(f FoundFailure, r Run) {
 	}
 	r.Row = report.SuiteRun{Search: true, System: s.System, Workload: f.Config.Workload,
 		Seed: f.Config.Seed}
-	r.Evidence = resultfiles.FillRow(&r.Row, res, s.Out, s.Known)
+	r.Evidence = resultfiles.FillRow(&r.Row, res, s.OutDir, s.Known)
 	s.Outcomes[r.Row.Outcome]++
 	s.recordEarlyEnd(&r)
 	r.Keep = s.IsExample(&r.Row, r.Evidence)
 	s.countFaults(res.Report)
-	if cause, ok := s.causeOf(&r.Row); ok && (s.Only == nil || s.Only.ShowsIn(r.Evidence)) {
-		if r.Find = s.lookUpFailure(cause); r.Find == nil || s.Only != nil {
-			f.Problem, f.First, f.target = cause, res, failure.TargetOf(r.Evidence, cause.Failure())
-			if s.Only != nil {
-				f.target = failure.TargetOf(r.Evidence, s.Only.Names...)
+	if cause, ok := s.causeOf(&r.Row); ok &&
+		(s.OnlyFailure == nil || s.OnlyFailure.ShowsIn(r.Evidence)) {
+		if r.FoundFailure = s.lookUpFailure(cause); r.FoundFailure == nil || s.OnlyFailure != nil {
+			f.Problem, f.FirstRun, f.target = cause, res, failure.TargetOf(r.Evidence, cause.Failure())
+			if s.OnlyFailure != nil {
+				f.target = failure.TargetOf(r.Evidence, s.OnlyFailure.Names...)
 			}
-			r.Find, r.New, r.Keep = &f, true, true
-			s.Failures = append(s.Failures, r.Find)
-			s.replayQueue = append(s.replayQueue, slices.Repeat([]*FoundFailure{r.Find}, s.Replays)...)
+			r.FoundFailure, r.New, r.Keep = &f, true, true
+			s.Failures = append(s.Failures, r.FoundFailure)
+			s.replayQueue = append(s.replayQueue,
+				slices.Repeat([]*FoundFailure{r.FoundFailure}, s.Replays)...)
 			if s.FailFast && s.Replays == 0 {
 				s.stop()
 			}
@@ -329,13 +333,13 @@ func (s *Search) recordRun(f FoundFailure, r Run) {
 
 // recordReplay records the result of a repeated run.
 func (s *Search) recordReplay(f *FoundFailure, res run.Result) {
-	f.Tried++
+	f.ReplayCount++
 	evidence := res.Evidence()
 	observed, _ := f.target.Observe(evidence)
 	f.Rate.Add(observed)
 	f.Reuse.Add(evidence, observed)
-	s.Ended(Run{Result: res, Config: f.Config, Plan: f.Plan, Find: f, Replay: true})
-	if s.Only != nil && f.Rate.Failed > 0 && f.Tried == s.Replays {
+	s.Ended(Run{Result: res, Config: f.Config, Plan: f.Plan, FoundFailure: f, Replay: true})
+	if s.OnlyFailure != nil && f.Rate.Failed > 0 && f.ReplayCount == s.Replays {
 		s.stop()
 	}
 }

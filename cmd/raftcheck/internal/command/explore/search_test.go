@@ -29,7 +29,7 @@ func TestFailuresAreGroupedByCause(t *testing.T) {
 	s := Search{Replays: 2, Outcomes: map[report.Outcome]int{},
 		Ended: func(r Run) {
 			if r.New {
-				fresh = append(fresh, r.Find.Name())
+				fresh = append(fresh, r.FoundFailure.Name())
 			}
 		}}
 	for _, res := range []run.Result{invalidRun("linearizability", "stale read"),
@@ -48,8 +48,9 @@ func TestFailuresAreGroupedByCause(t *testing.T) {
 		invalidRun("linearizability", "phantom value")} {
 		s.recordReplay(s.Failures[0], res)
 	}
-	if f := s.Failures[0]; f.Tried != 2 || f.Rate != (confidence.Rate{Failed: 1, Runs: 1}) {
-		t.Errorf("%d runs had the rate %v, want 1 of 1: another failure is no evidence", f.Tried, f.Rate)
+	if f := s.Failures[0]; f.ReplayCount != 2 || f.Rate != (confidence.Rate{Failed: 1, Runs: 1}) {
+		t.Errorf("%d runs had the rate %v, want 1 of 1: another failure is no evidence",
+			f.ReplayCount, f.Rate)
 	}
 }
 
@@ -121,7 +122,7 @@ func TestFailFastWithoutReplaysInterruptsTheOtherRuns(t *testing.T) {
 
 func TestSettingsThatPreventBootAreDropped(t *testing.T) {
 	var refused string
-	s := Search{Space: testSpace(), Ended: func(r Run) { refused = r.Refused }}
+	s := Search{Space: testSpace(), Ended: func(r Run) { refused = r.RefusedSettings }}
 	fast := map[string]string{"args": "--fast"}
 	exited, silent := &harness.BootError{Ended: true}, &harness.BootError{}
 	for i, c := range []struct {
@@ -176,7 +177,7 @@ func TestRunsStartUntilTheDeadlineUnlessTimeIsReserved(t *testing.T) {
 		if !s.hasTime() {
 			t.Error("no run starts that would be cut")
 		}
-		if s.Reserve = time.Second; s.hasTime() {
+		if s.ReservedTime = time.Second; s.hasTime() {
 			t.Error("a run starts that would take the reserve")
 		}
 	})

@@ -27,7 +27,7 @@ type SimilarPlans struct {
 // original plan with other seeds, and may have more frequent faults. For an even n, it is a new
 // plan with faults of the same kinds.
 func (s SimilarPlans) Generate(n int) (config.Config, *nemesis.Schedule) {
-	options := Options{base: s.Config.SystemOptions, quick: capability.Of(s.System).Quick}
+	options := Options{base: s.Config.SystemOptions, quick: capability.Of(s.System).QuickOptions}
 	if n%2 == 0 {
 		space := Space{Base: s.Config, Faults: s.Plan.Faults(), System: s.System, Options: options,
 			Events: nemesis.EventsOf(s.System)}

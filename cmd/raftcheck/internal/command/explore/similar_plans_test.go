@@ -18,8 +18,8 @@ func TestSearchContinuesUntilAFailureReproduces(t *testing.T) {
 	var made []uint64
 	over := false
 	s := Search{Replays: 2, Ended: func(Run) {}, stop: func() { over = true },
-		Outcomes: map[report.Outcome]int{},
-		Only:     &failure.Target{},
+		Outcomes:    map[report.Outcome]int{},
+		OnlyFailure: &failure.Target{},
 		Generate: func(n int) (config.Config, *nemesis.Schedule) {
 			return config.Config{Seed: uint64(n)}, nil
 		},

@@ -212,7 +212,7 @@ func (h *hunter) search(ctx context.Context, s *searchResult) error {
 	}
 	space.Budget = h.Budget
 	search := &explore.Search{Space: space, Request: explore.Requests(h.env),
-		Scenarios: explore.Scenarios{Share: explore.ScenarioShare}}
+		Scenarios: explore.Scenarios{TimeShare: explore.ScenarioShare}}
 	ctx, stop := context.WithCancel(ctx)
 	defer stop()
 	began := time.Now()
@@ -227,7 +227,7 @@ func (h *hunter) search(ctx context.Context, s *searchResult) error {
 		Progress: h.env.Stderr}
 	search.Ended = func(r explore.Run) {
 		if r.New {
-			recordFind(r.Find.Problem.Failure())
+			recordFind(r.FoundFailure.Problem.Failure())
 		}
 		_ = runsdir.Remove(r.Dir) // what stays is removed with the scratch directory
 	}

@@ -52,7 +52,7 @@ func Check(
 		runsLeft -= t.Runs
 		fmt.Fprintf(env.Stdout, "%s: %s\n", shell.Quote(t.Path), phrase.Count(t.Runs, "run"))
 		plan := campaign.Plan{Config: t.Config, System: t.system, Trusted: trusted,
-			Options: campaign.Options{Trust: opts.Trust}}
+			Options: campaign.Options{TrustPrograms: opts.TrustPrograms}}
 		if err := plan.Announce(ctx, env); err != nil {
 			return err
 		}

@@ -91,7 +91,7 @@ func (s *planShrinker) saveCore(ctx context.Context, saved *store.Run) {
 	ctx, cancel := context.WithTimeout(ctx, s.budget/10)
 	defer cancel()
 	checked, err := run.Check(ctx, saved,
-		run.CheckOptions{Catalog: s.env.Catalog, Limit: s.replay.Config.CheckLimit})
+		run.CheckOptions{Catalog: s.env.Catalog, Timeout: s.replay.Config.CheckLimit})
 	if err != nil {
 		return
 	}

@@ -55,7 +55,7 @@ func keepStaleRead(t *testing.T, bug string, budget time.Duration) Kept {
 		t.Fatal(err)
 	}
 	dir := run.Do(t.Context(), q).Dir
-	opts := KeepOptions{Options: campaign.Options{Store: cfg.Store, Fake: bug, Jobs: 1},
+	opts := KeepOptions{Options: campaign.Options{Store: cfg.Store, FakeBugs: bug, Jobs: 1},
 		Failure: "stale read", Path: filepath.Join(t.TempDir(), "a.yaml"), Until: time.Now().Add(budget)}
 	kept, err := Keep(t.Context(), env, dir, opts)
 	if late := time.Since(opts.Until); err != nil || late > time.Second {

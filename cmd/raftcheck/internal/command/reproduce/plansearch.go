@@ -36,7 +36,7 @@ func (r *replay) search(ctx context.Context, budget time.Duration, notFound erro
 	if len(s.Failures) == 0 {
 		fmt.Fprintf(out, "none of %d plans reproduced the failure\n", s.Generated)
 	} else {
-		latest = s.Failures[0].First.Dir
+		latest = s.Failures[0].FirstRun.Dir
 		r.printFound(s.Failures[0])
 	}
 	if err := campaign.MarkLatest(r.Config.Store, latest); err != nil {
@@ -60,8 +60,8 @@ func (r *replay) printFound(best *explore.FoundFailure) {
 		fmt.Fprintf(out, ", and failed again in %v runs (rate between %.1f and %.1f %%)", best.Rate,
 			100*low, 100*high)
 	}
-	fmt.Fprintf(out, "\n  %s\n", run.ReplayCommand(best.First.Dir))
-	if saved, err := store.Open(r.Config.Store, best.First.Dir); err == nil {
+	fmt.Fprintf(out, "\n  %s\n", run.ReplayCommand(best.FirstRun.Dir))
+	if saved, err := store.Open(r.Config.Store, best.FirstRun.Dir); err == nil {
 		_ = saved.WriteJSON(ratesFile, rateOf(best.Rate))
 		_ = saved.Close()
 	}
@@ -76,7 +76,7 @@ func (r *replay) searchPlans(
 		ShortTimeLimit: explore.TimeLimit,
 		System:         r.System}
 	out := r.env.Stdout
-	s := &explore.Search{Only: &target, Replays: foundPlanRuns, Campaign: r.Campaign(until),
+	s := &explore.Search{OnlyFailure: &target, Replays: foundPlanRuns, Campaign: r.Campaign(until),
 		Generate: similar.Generate, Space: explore.Space{Base: r.Config}, Interrupted: campaign.RemoveRun,
 		Request: func(cfg config.Config, plan *nemesis.Schedule) (run.Request, error) {
 			q, err := r.env.Request(cfg, plan)

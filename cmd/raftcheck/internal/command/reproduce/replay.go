@@ -31,11 +31,11 @@ type ReplayOptions struct {
 	// UntilProved applies to a build other than that of the saved run. It replaces Runs by the number
 	// of passes that prove a fix, if that number is known.
 	UntilProved bool
-	// Search is the time limit of the search for another plan, if the saved plan does not fail again.
-	// Zero means no search.
-	Search       time.Duration
+	// SearchBudget is the time limit of the search for another plan, if the saved plan does not fail
+	// again. Zero means no search.
+	SearchBudget time.Duration
 	ExactTargets bool // faults hit the same nodes as in the saved run
-	All          bool // do not end early
+	NoEarlyStop  bool
 }
 
 // Replay runs the plan of the saved run that ref names, and prints its failure rate. The error
@@ -54,7 +54,7 @@ func Replay(ctx context.Context, env run.Env, ref string, opts ReplayOptions) er
 	if opts.ExactTargets {
 		r.Schedule = r.Schedule.Exactly(r.History)
 	}
-	r.runAll = opts.All
+	r.runAll = opts.NoEarlyStop
 	if r.Config.Control != "" {
 		// There is no fix to prove and no plan to search for. The plan is not cut, since a shorter run
 		// may end before the misbehaviour is injected.
@@ -74,7 +74,7 @@ func Replay(ctx context.Context, env run.Env, ref string, opts ReplayOptions) er
 		return exit.With(exit.Usage, err)
 	}
 	until := r.useBaseline(baseline)
-	if r.OtherBuild && opts.UntilProved && !opts.All {
+	if r.OtherBuild && opts.UntilProved && !opts.NoEarlyStop {
 		opts.Runs = cmp.Or(r.baseline.PassesNeeded(), opts.Runs)
 	}
 	runs, err := r.run(ctx, opts.Runs)
@@ -93,12 +93,12 @@ func Replay(ctx context.Context, env run.Env, ref string, opts ReplayOptions) er
 	case r.OtherBuild || runs.outcomes[failure.Invalid] > 0 || measured.Runs == 0 || !r.Failed() ||
 		ctx.Err() != nil || r.Attaches():
 		return err
-	case opts.Search == 0:
+	case opts.SearchBudget == 0:
 		fmt.Fprintln(env.Stdout, "add --search-budget 5m to look for another plan that reproduces the "+
 			"failure")
 		return err
 	}
-	return r.search(ctx, opts.Search, err)
+	return r.search(ctx, opts.SearchBudget, err)
 }
 
 // replay is a saved run whose plan runs again.
@@ -108,8 +108,8 @@ type replay struct {
 	// originalConfig names the builds as the user did. In Config, saved copies of the builds may have
 	// replaced these names.
 	originalConfig config.Config
-	lastDir        string          // directory of the run that ended last
-	runAll         bool            // do not end early
+	lastDir        string // directory of the run that ended last
+	runAll         bool
 	baseline       confidence.Rate // failure rate of the saved run's build, from its longest replay
 }
 
@@ -193,7 +193,7 @@ func (r *replayResults) outcome() failure.Outcome {
 func (r *replay) run(ctx context.Context, n int) (*replayResults, error) {
 	out, stopReason := r.env.Stdout, ""
 	var reuse confidence.ReuseCheck
-	t := &trial.Trial{Proof: confidence.Proof{Target: r.Target, Needed: n}, Measure: true,
+	t := &trial.Trial{Proof: confidence.Proof{Target: r.Target, Needed: n}, MeasureRate: true,
 		Request: func(int) (run.Request, error) {
 			q, err := r.env.Request(r.Config, &r.Schedule)
 			q.NewContainers = q.NewContainers || reuse.WantsNewContainers()

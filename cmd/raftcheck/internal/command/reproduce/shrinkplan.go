@@ -138,7 +138,7 @@ func (s *planShrinker) findOtherPlan(ctx context.Context) bool {
 	if s.err != nil || len(search.Failures) == 0 {
 		return false
 	}
-	saved, err := store.Open(s.opts.Store, search.Failures[0].First.Dir)
+	saved, err := store.Open(s.opts.Store, search.Failures[0].FirstRun.Dir)
 	if err != nil {
 		s.err = err
 		return false

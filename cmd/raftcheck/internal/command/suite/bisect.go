@@ -19,8 +19,8 @@ import (
 type Bisect struct {
 	// Good is a revision without failures. If it is empty, the suite does not search.
 	Good string
-	// Build and Binary are as in [bisect.Options].
-	Build, Binary string
+	// BuildCommand and Binary are as in [bisect.Options].
+	BuildCommand, Binary string
 }
 
 // check returns an error if the repository does not allow the search. Without this check, the error
@@ -55,7 +55,8 @@ func (s *suite) bisectNewFailures(ctx context.Context, all []report.Failure, unt
 	if b.Good == "" || ctx.Err() != nil {
 		return
 	}
-	opts := bisect.Options{Good: b.Good, Bad: "HEAD", Build: b.Build, Runs: campaign.MaxRuns,
+	opts := bisect.Options{Good: b.Good, Bad: "HEAD", BuildCommand: b.BuildCommand,
+		Runs:    campaign.MaxRuns,
 		Options: campaign.Options{Binary: b.Binary, Store: s.opts.Store}}
 	ctx, cancel := campaign.WithBudget(ctx, until)
 	defer cancel()
@@ -87,7 +88,7 @@ func (s *suite) bisectNewFailures(ctx context.Context, all []report.Failure, unt
 			why = err.Error()
 		case ctx.Err() != nil:
 			why = fmt.Sprintf("the budget ran out; raftcheck bisect %s --good %s --build %s",
-				shell.Quote(f.Dir), shell.Quote(b.Good), shell.Quote(b.Build))
+				shell.Quote(f.Dir), shell.Quote(b.Good), shell.Quote(b.BuildCommand))
 			if b.Binary != "" {
 				why += " --binary " + shell.Quote(b.Binary)
 			}

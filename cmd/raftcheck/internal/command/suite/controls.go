@@ -82,14 +82,14 @@ func (s *suite) setupsOf(file *suiteFile) (all []controlSetup, err error) {
 		if c.Workloads == nil || c.spec.Attaches() {
 			continue
 		}
-		if c.Config, c.Places, err = file.settingsOf(config.Default(), s.opts.Overrides,
+		if c.Config, c.FlagPositions, err = file.settingsOf(config.Default(), s.opts.Overrides,
 			entries...); err != nil {
 			return nil, err
 		}
 		slices.Sort(c.Workloads)
 		slices.Sort(c.Faults)
 		c.Workloads, c.Faults = slices.Compact(c.Workloads), slices.Compact(c.Faults)
-		c.Config.Seed, c.Given = s.opts.Seed, s.isSetByUser(c.Places)
+		c.Config.Seed, c.FlagGiven = s.opts.Seed, s.isSetByUser(c.FlagPositions)
 		c.Config.Nodes = min(c.Config.Nodes, c.spec.Config.Nodes) // a system may allow only fewer
 		all = append(all, c)
 	}
@@ -207,7 +207,7 @@ func (s *suite) runControlsOf(
 		return fmt.Errorf("the controls of %s: %w", c.System, err)
 	}
 	results, err := controls.Run(ctx, s.env, c.Setup, dueControls(rows, digest),
-		controls.Options{Until: until, Jobs: s.opts.SearchJobs, Out: s.opts.Out})
+		controls.Options{Until: until, Jobs: s.opts.SearchJobs, OutDir: s.opts.Out})
 	for _, result := range results {
 		row := &rows[slices.Index(controls.Names(), result.Name)]
 		if result.Result == report.ControlUndecided && row.Result != report.ControlUndecided &&

@@ -41,7 +41,7 @@ func Explore(ctx context.Context, env run.Env, space explore.Space, opts Explore
 	if err != nil {
 		return exit.With(exit.Usage, err)
 	}
-	x.Scenarios.Share, x.Replays = opts.Scenarios, opts.Replays
+	x.Scenarios.TimeShare, x.Replays = opts.Scenarios, opts.Replays
 	x.noShrinking = opts.FailFast && opts.Replays == 0
 	if err := s.planRuns(ctx, exploreFile, nil, nil); err != nil {
 		return err
@@ -53,7 +53,7 @@ func Explore(ctx context.Context, env run.Env, space explore.Space, opts Explore
 			repeated = fmt.Sprintf("its plan failed again in %v", f.Rate)
 		}
 		fmt.Fprintf(env.Stdout, "%s\n  %s\n  %s\n", report.Printable(night.ExampleOf(&f.Problem).Name),
-			repeated, run.ReplayCommand(f.First.Dir))
+			repeated, run.ReplayCommand(f.FirstRun.Dir))
 	}
 	return s.finish(ctx, err)
 }

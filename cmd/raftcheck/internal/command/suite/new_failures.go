@@ -106,9 +106,9 @@ func (s *suite) dropSurplusPlans() {
 // setReserve keeps a third of the search's time for shrinking new failures, if there are any, and
 // another third for bisecting them.
 func (x *search) setReserve() {
-	x.Reserve = 0
+	x.ReservedTime = 0
 	if len(x.newFailures()) > 0 {
-		x.Reserve = x.Campaign.Until.Sub(x.began) / 3 * time.Duration(x.followUpSteps())
+		x.ReservedTime = x.Campaign.Until.Sub(x.began) / 3 * time.Duration(x.followUpSteps())
 	}
 }
 
@@ -148,8 +148,8 @@ func (x *search) improvePlan(ctx context.Context, f report.Failure, until time.T
 	s, opts := x.night, reproduce.KeepOptions{Until: until}
 	p := s.planOf(f)
 	for _, found := range x.Failures {
-		if found.Name() == f.Failure() && found.Tried > 0 {
-			f.Dir, opts.Replayed, opts.Reuse = found.First.Dir, found.Rate, found.Reuse
+		if found.Name() == f.Failure() && found.ReplayCount > 0 {
+			f.Dir, opts.Replayed, opts.Reuse = found.FirstRun.Dir, found.Rate, found.Reuse
 		}
 	}
 	if left := time.Until(until).Round(time.Second); left > 0 {
@@ -167,7 +167,8 @@ func (x *search) improvePlan(ctx context.Context, f report.Failure, until time.T
 func (s *suite) savePlan(
 	ctx context.Context, p *report.SavedPlan, f report.Failure, opts reproduce.KeepOptions,
 ) {
-	opts.Options = campaign.Options{Store: s.opts.Store, Jobs: s.opts.SearchJobs, Fake: s.opts.Fake}
+	opts.Options = campaign.Options{Store: s.opts.Store, Jobs: s.opts.SearchJobs,
+		FakeBugs: s.opts.Fake}
 	opts.Failure, opts.Path = f.Failure(), s.planPath(f.System, f.Title, f.Dir)
 	opts.OneIn = f.Ran / max(f.Shown, 1)
 	kept, err := reproduce.Keep(ctx, s.env, f.Dir, opts)

@@ -53,7 +53,7 @@ func (opts *Options) check() error {
 		return exit.Usagef("--budget 1h", "--budget %v: want a positive duration", opts.Budget)
 	case opts.BudgetExhausted != "ok" && opts.BudgetExhausted != "unknown":
 		return exit.Usagef("", "--budget-exhausted %q: want ok or unknown", opts.BudgetExhausted)
-	case (b.Good == "") != (b.Build == "") || b.Good != "" && opts.Budget == 0:
+	case (b.Good == "") != (b.BuildCommand == "") || b.Good != "" && opts.Budget == 0:
 		return exit.Usagef("--budget 2h --bisect-from v1.4 --bisect-build 'make store'",
 			"--bisect-from and --bisect-build require each other, and a --budget")
 	}

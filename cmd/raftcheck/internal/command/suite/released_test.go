@@ -61,7 +61,7 @@ func TestReleasedKnownIssuesAreFound(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer saved.Close()
-	checked, err := run.Check(t.Context(), saved, run.CheckOptions{Limit: time.Minute})
+	checked, err := run.Check(t.Context(), saved, run.CheckOptions{Timeout: time.Minute})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -87,21 +87,21 @@ func (s *suite) applyRetention() {
 		s.addNote("retention removed nothing, because the open failures are not known")
 		return
 	}
-	limits := retention.Limits{Tonight: s.summary.Began, SizeBytes: rule.sizeBytes}
+	limits := retention.Limits{NightStart: s.summary.Began, SizeBytes: rule.sizeBytes}
 	for _, shard := range s.shardsInDirectory() {
-		if shard.Began.Before(limits.Tonight) {
-			limits.Tonight = shard.Began
+		if shard.Began.Before(limits.NightStart) {
+			limits.NightStart = shard.Began
 		}
 	}
 	if earlier := rule.nights - 1; earlier == 0 {
-		limits.Oldest = limits.Tonight
+		limits.OldestNightStart = limits.NightStart
 	} else if earlier > 0 && earlier <= len(s.summary.Nights) {
-		limits.Oldest = s.summary.Nights[earlier-1].Began
+		limits.OldestNightStart = s.summary.Nights[earlier-1].Began
 	}
 	protected := s.protectedPaths()
 	res, err := retention.Prune(s.opts.Store, s.opts.Out, limits, protected)
 	if s.file.search != nil { // without a search, the suite does not know its saved plans
-		err = errors.Join(err, retention.PrunePlans(s.opts.Out, limits.Tonight, protected))
+		err = errors.Join(err, retention.PrunePlans(s.opts.Out, limits.NightStart, protected))
 	}
 	dropDeadLinks(s.summary, s.opts.Out)
 	if res.Removed > 0 {

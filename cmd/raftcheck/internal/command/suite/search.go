@@ -99,8 +99,8 @@ func (s *suite) addSearch(system string, space explore.Space) (*search, error) {
 	group := system + " search"
 	x := &search{night: s, placeholder: &suiteRun{spec: spec, SuiteRun: report.SuiteRun{Search: true,
 		Name: strings.TrimSpace(group + " " + s.opts.Shard.String()), Group: group, System: system}}}
-	x.Search = explore.Search{Space: space, System: system, Out: s.opts.Out, Known: s.known,
-		FailFast: s.opts.FailFast, Scenarios: explore.Scenarios{Share: explore.ScenarioShare},
+	x.Search = explore.Search{Space: space, System: system, OutDir: s.opts.Out, Known: s.known,
+		FailFast: s.opts.FailFast, Scenarios: explore.Scenarios{TimeShare: explore.ScenarioShare},
 		Request: explore.Requests(s.env), Ended: x.recordRun, Interrupted: x.discardRun}
 	s.searches, s.allRuns = append(s.searches, x), append(s.allRuns, x.placeholder)
 	return x, x.Load()
@@ -192,7 +192,7 @@ func (x *search) run(ctx context.Context, until time.Time) (err error) {
 		s.summary.Runs = slices.DeleteFunc(s.summary.Runs,
 			func(r report.SuiteRun) bool { return r.Name == x.placeholder.Name })
 	}
-	if x.Scenarios.Share > 0 && len(s.searches) == 1 { // a page has one table
+	if x.Scenarios.TimeShare > 0 && len(s.searches) == 1 { // a page has one table
 		s.summary.Scenarios = x.Scenarios.Table(x.Space.Cluster())
 	}
 	return errors.Join(err, x.Save())
@@ -205,13 +205,13 @@ const saveInterval = 30 * time.Second
 func (x *search) recordRun(r explore.Run) {
 	x.addPhases(r.Result)
 	stderr := x.night.env.Stderr
-	if r.Refused != "" && !slices.Contains(x.refusedOptions, r.Refused) {
-		x.refusedOptions = append(x.refusedOptions, r.Refused)
-		fmt.Fprintf(stderr, "not counted: a cluster did not start with %s\n", r.Refused)
-		x.night.addNote("a cluster of %s did not start with %s", x.System, r.Refused)
+	if r.RefusedSettings != "" && !slices.Contains(x.refusedOptions, r.RefusedSettings) {
+		x.refusedOptions = append(x.refusedOptions, r.RefusedSettings)
+		fmt.Fprintf(stderr, "not counted: a cluster did not start with %s\n", r.RefusedSettings)
+		x.night.addNote("a cluster of %s did not start with %s", x.System, r.RefusedSettings)
 	}
 	switch {
-	case r.Refused != "", r.Replay:
+	case r.RefusedSettings != "", r.Replay:
 		campaign.RemoveRun(r.Result)
 		return
 	case r.Failure != nil:

@@ -23,7 +23,7 @@ func (s *suite) runRegressionsAndPlans(ctx context.Context, atOnce int, until ti
 	}
 	for _, t := range all {
 		onEnd := t.Ended
-		t.Known, t.Out = s.known, s.opts.Out
+		t.Known, t.OutDir = s.known, s.opts.Out
 		t.Ended = func(r trial.Run) {
 			onEnd(r)
 			if s.failedFast() {

@@ -49,7 +49,7 @@ func lowerLimits(t *testing.T, path string) {
 		t.Fatal(err)
 	}
 	defer saved.Close()
-	j, err := run.Check(t.Context(), saved, run.CheckOptions{Limit: checkLimit})
+	j, err := run.Check(t.Context(), saved, run.CheckOptions{Timeout: checkLimit})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -80,7 +80,7 @@ func lowerLimits(t *testing.T, path string) {
 	}
 	cut := cutLogs(t, saved.FS(), check.PromisesOf(j.History).Nodes)
 	mustNotPass("--node-log-limit", check.Judge(t.Context(), input(cut), broken))
-	hurried, err := run.Check(t.Context(), saved, run.CheckOptions{Limit: time.Nanosecond})
+	hurried, err := run.Check(t.Context(), saved, run.CheckOptions{Timeout: time.Nanosecond})
 	if err != nil {
 		t.Fatal(err)
 	}

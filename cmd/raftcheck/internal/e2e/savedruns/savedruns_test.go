@@ -70,7 +70,7 @@ func verdicts(t *testing.T, path string) (want, got string) {
 		t.Fatal(err)
 	}
 	defer saved.Close()
-	j, err := run.Check(t.Context(), saved, run.CheckOptions{Limit: checkLimit})
+	j, err := run.Check(t.Context(), saved, run.CheckOptions{Timeout: checkLimit})
 	if err != nil {
 		t.Fatal(err)
 	}

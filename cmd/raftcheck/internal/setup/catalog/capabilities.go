@@ -57,7 +57,7 @@ func optionalInterfaces(c capability.Set) []optionalInterface {
 			len(c.Maintenance) > 0),
 		optionalOf[sut.Membership]("membership faults", c.Membership != nil),
 		optionalOf[sut.Promising]("makes weaker promises than the default", promisesLess),
-		optionalOf[sut.Quick]("has short timeouts for searches to use", len(c.Quick) > 0),
+		optionalOf[sut.Quick]("has short timeouts for searches to use", len(c.QuickOptions) > 0),
 		optionalOf[sut.Serving]("only the leader serves clients", c.OnlyLeader),
 		optionalOf[sut.Sharded]("several Raft groups", c.Sharded),
 		optionalOf[sut.Sized]("declares the maximum size of a value", c.MaxValueBytes > 0),

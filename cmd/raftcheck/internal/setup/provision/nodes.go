@@ -50,16 +50,16 @@ func (q Request) prepare(ctx context.Context, builder nodeBuilder) (r *Ready, er
 	if r.Image, err = node(q.source()); err != nil {
 		return nil, err
 	}
-	if q.Next != "" {
-		src, err := ResolveBuild(q.Next, q.Runtime)
+	if q.UpgradeBuild != "" {
+		src, err := ResolveBuild(q.UpgradeBuild, q.Runtime)
 		if err == nil {
-			r.Next, err = node(src)
+			r.UpgradeImage, err = node(src)
 		}
 		if err != nil {
 			return nil, err
 		}
 	}
-	for _, node := range []string{r.Image, r.Next} {
+	for _, node := range []string{r.Image, r.UpgradeImage} {
 		if node == "" {
 			continue
 		}
@@ -82,13 +82,13 @@ func (q Request) buildNode(
 	case src.Binary != "":
 		return builder.BuildNodeImage(ctx, src.Binary)
 	case src.Dockerfile != "":
-		q.Say("building the node from %s", src.Dockerfile)
+		q.Progressf("building the node from %s", src.Dockerfile)
 		return builder.BuildDockerfile(ctx, src.Dockerfile)
 	}
 	if d := deploy.Of(q.System); d != nil {
 		node := d.Nodes[0]
 		if node.Build != nil {
-			q.Say("building the service %s", node.Name)
+			q.Progressf("building the service %s", node.Name)
 		}
 		return serviceImage(ctx, builder, node)
 	}
@@ -105,7 +105,7 @@ func (q Request) buildNode(
 	if goSource.MainPackage() == nodePackage && (err != nil || raftcheck.ContainsNodeOf(checkout)) {
 		return builder.selfAsNode(ctx)
 	}
-	q.Say("building the node from the checkout %s", checkout)
+	q.Progressf("building the node from the checkout %s", checkout)
 	return builder.compile(ctx, goSource.MainPackage(), "")
 }
 

@@ -32,8 +32,8 @@ type Request struct {
 	// Source says where nodes come from. If it is empty, the system provides the source, or they are
 	// built from the checkout.
 	Source sut.Source
-	// Next is the build that nodes can be upgraded to, see [ResolveBuild]; empty for none.
-	Next string
+	// UpgradeBuild is the build that nodes can be upgraded to, see [ResolveBuild]; empty for none.
+	UpgradeBuild string
 	// BuildCache is shared with other runs of the same builds; nil for none.
 	BuildCache *Cache
 	// Machine is shared with all other runs of the command; nil for none. With NewContainers the run
@@ -43,8 +43,8 @@ type Request struct {
 	// With Probe, [Open] finds out which faults work, see [Ready].
 	Probe bool
 	Log   *slog.Logger
-	// Say receives a sentence at the start of each step.
-	Say func(format string, args ...any)
+	// Progressf receives a sentence at the start of each step.
+	Progressf func(format string, args ...any)
 }
 
 // Ready is the prepared runtime. The caller closes it.
@@ -52,11 +52,11 @@ type Ready struct {
 	Runtime cluster.Runtime
 	// Image is the image of the nodes, or the path of their program.
 	Image string
-	// Next is like Image, for the build to which nodes can be upgraded; empty for none.
-	Next string
+	// UpgradeImage is like Image, for the build to which nodes can be upgraded; empty for none.
+	UpgradeImage string
 	// Images overrides Image for the nodes whose kind has its own source.
 	Images map[sut.NodeID]string
-	// Builds identify Image and Next.
+	// Builds identify Image and UpgradeImage.
 	Builds []history.Build
 	// Engine names the Docker version or the local runtime, for reports.
 	Engine string
@@ -181,7 +181,7 @@ func (q Request) openLocal(ctx context.Context) (*Ready, error) {
 		q.Log.Warn("could not remove all leftovers of dead runs", "error", err)
 	}
 	rt := local.New(LocalConfig(q.Log))
-	key := [2]buildKey{q.keyOf(q.source()), q.keyOf(sut.Source{Binary: q.Next})}
+	key := [2]buildKey{q.keyOf(q.source()), q.keyOf(sut.Source{Binary: q.UpgradeBuild})}
 	r, err := cached(q.BuildCache, key, func() (*Ready, error) {
 		if err := rt.Check(ctx); err != nil { // clusters cannot be created here
 			return nil, err
@@ -191,7 +191,7 @@ func (q Request) openLocal(ctx context.Context) (*Ready, error) {
 	if err != nil {
 		return nil, err
 	}
-	r = &Ready{Runtime: rt, Image: r.Image, Next: r.Next, Builds: r.Builds,
+	r = &Ready{Runtime: rt, Image: r.Image, UpgradeImage: r.UpgradeImage, Builds: r.Builds,
 		Engine: "Linux namespaces", Capabilities: q.probe(ctx, rt)}
 	if err := q.prepareKinds(ctx, localBuilder{}, r); err != nil {
 		return nil, err

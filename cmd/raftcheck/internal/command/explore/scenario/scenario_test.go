@@ -20,7 +20,7 @@ const limit = 5 * time.Second
 
 // clusterWith returns a cluster that has the given faults, or all faults if none is given.
 func clusterWith(faults ...string) Cluster {
-	return Cluster{Nodes: 3, Snapshots: true, ElectionTimeout: time.Second,
+	return Cluster{Nodes: 3, ReportsSnapshots: true, ElectionTimeout: time.Second,
 		WhyUnsupported: func(fault string) string {
 			if len(faults) > 0 && !slices.Contains(faults, fault) {
 				return "no " + fault

@@ -87,10 +87,10 @@ type Cluster struct {
 	WhyUnsupported func(fault string) string
 	// Leaderless says that the nodes do not report the leader.
 	Leaderless bool
-	// Snapshots says that the nodes report when a follower gets a snapshot.
-	Snapshots bool
-	// Quick says that the nodes have short timeouts.
-	Quick bool
+	// ReportsSnapshots says that the nodes report when a follower gets a snapshot.
+	ReportsSnapshots bool
+	// ShortTimeouts says that the nodes have short timeouts.
+	ShortTimeouts bool
 	// ElectionTimeout is the election timeout of the store. It is never 0.
 	ElectionTimeout time.Duration
 	// KeepMajority says that a majority must keep working.
@@ -115,7 +115,7 @@ func (c Cell) Obstacle(cluster Cluster) string {
 		return "a scenario needs at least three nodes"
 	case cluster.Leaderless:
 		return "the nodes do not report the leader"
-	case c.window.needsSnapshots && !cluster.Snapshots:
+	case c.window.needsSnapshots && !cluster.ReportsSnapshots:
 		return "the nodes do not report snapshots: the system has no log pattern for the event " +
 			"installing or snapshot_sent"
 	}

@@ -126,7 +126,7 @@ func (b *builder) depose() opening {
 	away := b.begin(fault, nemesis.Leader)
 	holds := b.delayIncoming(subject)
 	b.waitForOutage(min(b.ElectionTimeout*3/2, b.maxOutage))
-	if b.Snapshots && b.rng.IntN(2) == 0 {
+	if b.ReportsSnapshots && b.rng.IntN(2) == 0 {
 		b.outgrowLog()
 	}
 	b.end(away)
@@ -184,7 +184,7 @@ func (b *builder) delayIncoming(target nemesis.Target) []step {
 // slowCommits delays the packets of the target so little that elections still succeed.
 func (b *builder) slowCommits(target nemesis.Target) []step {
 	delay := "40ms"
-	if b.Quick {
+	if b.ShortTimeouts {
 		delay = "10ms"
 	}
 	return b.beginIfSupported(slowLinks, target, "delay", delay, "jitter", "0s")

@@ -78,7 +78,7 @@ func (c Cluster) allows(m move, faults []nemesis.Fault, without []string) bool {
 	return nemesis.Fits(named(m.fault), c.Nodes) &&
 		nemesis.Suits(named(m.requiredFault), c.System) == nil &&
 		!slices.Contains(without, m.requiredFault) && !slices.Contains(without, m.fault) &&
-		(c.Has(m.fault) || m.fault == change && c.Has(add))
+		(c.HasFault(m.fault) || m.fault == change && c.HasFault(add))
 }
 
 // step returns a step that makes the move, without its times and its seed.

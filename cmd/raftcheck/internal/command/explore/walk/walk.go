@@ -18,11 +18,12 @@ import (
 type Cluster struct {
 	Nodes  int // the number of voters
 	System sut.System
-	// Has reports whether the run may inject a fault. The steps of a walk use membership-step, which
-	// no group of faults includes, so they are also allowed if the run may inject membership-add.
-	Has func(fault string) bool
-	// Upgrade says that the run has a build to upgrade to.
-	Upgrade bool
+	// HasFault reports whether the run may inject a fault. The steps of a walk use membership-step,
+	// which no group of faults includes, so they are also allowed if the run may inject
+	// membership-add.
+	HasFault func(fault string) bool
+	// CanUpgrade says that the run has a build to upgrade to.
+	CanUpgrade bool
 }
 
 // A walk has minSteps to maxSteps steps, not counting upgrades.
@@ -30,7 +31,7 @@ const minSteps, maxSteps = 3, 12
 
 // Generate returns the steps of a walk between from and to, in order and without IDs, or nil if the
 // cluster allows no step. Each step is possible if the earlier steps succeed, and waits for them if
-// they are late. With cluster.Upgrade, the walk upgrades every member.
+// they are late. With cluster.CanUpgrade, the walk upgrades every member.
 func Generate(cluster Cluster, from, to time.Duration, rng *rand.Rand) []nemesis.Step {
 	var steps []nemesis.Step
 	moves, counts := cluster.moves(rng), members{voters: cluster.Nodes}
@@ -41,7 +42,7 @@ func Generate(cluster Cluster, from, to time.Duration, rng *rand.Rand) []nemesis
 		}
 		steps, counts = append(steps, m.step(rng)), counts.after(m)
 	}
-	if cluster.Upgrade {
+	if cluster.CanUpgrade {
 		steps = cluster.withUpgrades(steps, rng)
 	}
 	times := []time.Duration{max(from, to)}

@@ -22,7 +22,8 @@ func generateWith(k Cluster, seed int) []nemesis.Step {
 
 func TestEachStepIsPossible(t *testing.T) {
 	for seed := range 280 {
-		k := Cluster{Nodes: 1 + seed%7, System: raftkv.System{}, Has: anyFault, Upgrade: seed%2 == 0}
+		k := Cluster{Nodes: 1 + seed%7, System: raftkv.System{}, HasFault: anyFault,
+			CanUpgrade: seed%2 == 0}
 		steps, did, at, upgraded := generateWith(k, seed), map[string]int{}, time.Second, false
 		for _, s := range steps {
 			did[s.Params["do"]]++
@@ -36,7 +37,7 @@ func TestEachStepIsPossible(t *testing.T) {
 			at, upgraded = s.At, upgraded || s.Fault == nemesis.UpgradeFault && s.Target == nemesis.All
 		}
 		spares := nemesis.Schedule{Steps: steps}.Spares(k.Nodes)
-		if len(steps) < minSteps || spares > maxSpares || upgraded != k.Upgrade {
+		if len(steps) < minSteps || spares > maxSpares || upgraded != k.CanUpgrade {
 			t.Fatalf("seed %d: %d steps, %d spares, all upgraded: %v", seed, len(steps), spares, upgraded)
 		}
 	}
@@ -44,20 +45,21 @@ func TestEachStepIsPossible(t *testing.T) {
 
 func TestAClusterWithoutStepsIsOnlyUpgraded(t *testing.T) {
 	for _, k := range []Cluster{
-		{Nodes: 3, System: struct{ sut.System }{raftkv.System{}}, Has: anyFault},
-		{Nodes: 3, System: raftkv.System{}, Has: func(string) bool { return false }},
+		{Nodes: 3, System: struct{ sut.System }{raftkv.System{}}, HasFault: anyFault},
+		{Nodes: 3, System: raftkv.System{}, HasFault: func(string) bool { return false }},
 	} {
 		if got := generateWith(k, 1); got != nil {
 			t.Errorf("got %v, want no walk", got)
 		}
-		if k.Upgrade = true; len(generateWith(k, 1)) != 3 {
+		if k.CanUpgrade = true; len(generateWith(k, 1)) != 3 {
 			t.Errorf("got %v, want three upgrades", generateWith(k, 1))
 		}
 	}
 }
 
 func TestWalksReachLongSequences(t *testing.T) {
-	k := Cluster{Nodes: 3, System: etcd.Changing{System: &etcd.System{}}, Has: anyFault, Upgrade: true}
+	k := Cluster{Nodes: 3, System: etcd.Changing{System: &etcd.System{}}, HasFault: anyFault,
+		CanUpgrade: true}
 	var walks strings.Builder
 	for seed := range 1000 {
 		for _, s := range generateWith(k, seed) {

@@ -21,10 +21,10 @@ import (
 
 // Limits say what stays in a runs directory.
 type Limits struct {
-	// Tonight is the start of the night. Nothing that began since then is removed.
-	Tonight time.Time
-	// Oldest is the start of the oldest night that stays; zero for no limit.
-	Oldest time.Time
+	// NightStart is the start of the night. Nothing that began since then is removed.
+	NightStart time.Time
+	// OldestNightStart is the start of the oldest night that stays; zero for no limit.
+	OldestNightStart time.Time
 	// SizeBytes is the size down to which the oldest runs are removed; 0 for no limit.
 	SizeBytes int64
 }
@@ -52,9 +52,10 @@ func Prune(runsDir, out string, limits Limits, protected []string) (res Result, 
 		res.LeftBytes += it.sizeBytes
 	}
 	for _, it := range all {
-		tooOld := it.began.Before(limits.Oldest.Truncate(time.Second)) // names have whole seconds
+		// Names have whole seconds.
+		tooOld := it.began.Before(limits.OldestNightStart.Truncate(time.Second))
 		tooLarge := limits.SizeBytes > 0 && res.LeftBytes > limits.SizeBytes
-		if !tooOld && !tooLarge || !it.began.Before(limits.Tonight.Truncate(time.Second)) ||
+		if !tooOld && !tooLarge || !it.began.Before(limits.NightStart.Truncate(time.Second)) ||
 			keep.has(it.path) || inOtherReports[filepath.Base(it.path)] {
 			continue
 		}

@@ -52,13 +52,13 @@ func TestTheOldestGoFirst(t *testing.T) {
 		limits  Limits
 		removed int
 	}{
-		{"within the limits", Limits{Oldest: day(1), SizeBytes: 5000}, 0},
-		{"by age", Limits{Oldest: day(3).Add(time.Millisecond)}, 2},
+		{"within the limits", Limits{OldestNightStart: day(1), SizeBytes: 5000}, 0},
+		{"by age", Limits{OldestNightStart: day(3).Add(time.Millisecond)}, 2},
 		{"by size", Limits{SizeBytes: 2500}, 3},
 		{"tonight stays in any case", Limits{SizeBytes: 1}, 4},
 	} {
 		root := withRuns(t, fstest.MapFS{}, runs...)
-		c.limits.Tonight = day(5).Add(time.Millisecond)
+		c.limits.NightStart = day(5).Add(time.Millisecond)
 		res, err := Prune(root, filepath.Join(root, "suite"), c.limits, nil)
 		d := cmp.Diff(existing(root, runs), runs[c.removed:])
 		if d != "" || err != nil || res.Removed != c.removed {
@@ -92,7 +92,7 @@ func TestOnlyUnusedRunsOfRaftcheckGo(t *testing.T) {
 	}
 	defer lock.Close()
 	t.Chdir(root)
-	_, err = Prune(root, "suite", Limits{Tonight: day(9), Oldest: day(9)},
+	_, err = Prune(root, "suite", Limits{NightStart: day(9), OldestNightStart: day(9)},
 		[]string{"suite/../" + runOf(3) + "/report.html"})
 	stay = append(stay, runOf(6))
 	if d := cmp.Diff(existing(root, append(stay, runOf(1))), stay); d != "" || err != nil {
@@ -117,7 +117,7 @@ func TestBisectionsAndRatesGoOnlyIfUnchanged(t *testing.T) {
 		recordAndEdit(t, filepath.Dir(path), filepath.Base(path))
 	}
 	later := time.Now().AddDate(10, 0, 0)
-	_, err := Prune(root, "suite", Limits{Tonight: later, Oldest: later}, nil)
+	_, err := Prune(root, "suite", Limits{NightStart: later, OldestNightStart: later}, nil)
 	if d := cmp.Diff(existing(root, all), stay); d != "" || err != nil {
 		t.Errorf("error %v; left (-got +want):\n%s", err, d)
 	}
