@@ -168,8 +168,8 @@ func TestOnlyMainPackagesEndTheProgram(t *testing.T) {
 
 func TestOnlyTestsTakeATestingT(t *testing.T) {
 	for _, s := range sources(t) {
-		if strings.HasSuffix(s.pkg.Name, "test") {
-			continue // a test suite for other packages
+		if strings.HasSuffix(s.pkg.Name, "test") || within(s.pkg.path(), "internal/testkit") {
+			continue // it serves the tests of other packages
 		}
 		if slices.Contains(s.pkg.Imports, "testing") {
 			t.Errorf("%s imports testing outside of its tests", s.pkg.path())

@@ -12,15 +12,15 @@ import (
 // streams by itself, under the reason why no secret gets out that way.
 var directWriters = map[string]string{
 	"it applies the filter of all output": `cmd/raftcheck/internal/cli/output
-		cmd/raftcheck/internal/campaign/resultfiles/github.go cmd/raftcheck/program/program.go harness/store/run.go`,
+		cmd/raftcheck/internal/campaign/resultfiles/github.go cmd/raftcheck/program/program.go
+		harness/store/run.go`,
 	"it writes what the filter of the run has passed": `harness/history/recorder.go
 		harness/cluster/internal/pod/log.go harness/cluster/internal/pod/set.go
 		harness/cluster/docker/services.go harness/internal/crashphase/save.go`,
-	"it writes no text of a real store": `harness/cluster/docker/lock_unix.go harness/cluster/fake
-		harness/cluster/local harness/internal/logtimes harness/scratch internal/observe/coverage/files.go
-		internal/files/yamldoc/text.go internal/testkit/findingtest internal/files/owned
-		internal/host/process internal/files/runsdir
-		internal/testkit/sqltest linearizability/simulate harness/cluster/attach/command.go`,
+	"it writes no text of a real store": `harness/cluster/fake harness/cluster/local
+		harness/cluster/attach/command.go harness/internal/logtimes linearizability/simulate
+		internal/files/owned internal/files/runsdir internal/files/yamldoc/text.go
+		internal/host/process internal/observe/coverage/files.go internal/testkit`,
 	"it writes sources, builds and their logs, or unpacks a run": `cmd/raftcheck/internal/command/bisect
 		cmd/raftcheck/internal/setup/provision/sources.go harness/store/pack.go`,
 	"it runs inside the cluster": `node nemesis/agent internal/launcher

@@ -27,7 +27,7 @@ const (
 	reconnectPause = 500 * time.Millisecond
 	// maxFailureDelay is how long a log command may take to notice that its host is unreachable.
 	maxFailureDelay = 20 * time.Second
-	// maxSeenLines bounds the size of logStream.seen.
+	// maxSeenLines bounds the size of logStream.seenHashes.
 	maxSeenLines = 1 << 22
 )
 

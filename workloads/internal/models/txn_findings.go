@@ -79,7 +79,7 @@ func formerAnomalyNames(kind class.Class) []string {
 // describeSteps says in a few words what a transaction did to some keys; the empty key stands for
 // all.
 func describeSteps(t *txn.Txn, keys map[string]bool) string {
-	const maxSteps = 8
+	const maxDescribedSteps = 8
 	var clauses []string
 	for _, s := range t.Steps {
 		switch key := phrase.InlineKey(s.Key); {
@@ -94,8 +94,8 @@ func describeSteps(t *txn.Txn, keys map[string]bool) string {
 			clauses = append(clauses, fmt.Sprintf("read %s from %s", phrase.InlineValues(s.Values), key))
 		}
 	}
-	if n := len(clauses) - maxSteps; n > 0 {
-		clauses = append(clauses[:maxSteps], "took "+phrase.Count(n, "more step"))
+	if n := len(clauses) - maxDescribedSteps; n > 0 {
+		clauses = append(clauses[:maxDescribedSteps], "took "+phrase.Count(n, "more step"))
 	}
 	return phrase.List(clauses)
 }

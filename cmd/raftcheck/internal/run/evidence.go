@@ -13,8 +13,8 @@ import (
 	"github.com/raftcheck/raftcheck/nemesis"
 )
 
-// Evidence summarizes the run for package failure, which decides whether a failure is new,
-// reproduced or fixed.
+// Evidence summarizes the run for the packages of internal/triage, which decide whether a failure
+// is new, reproduced or fixed.
 func (r Result) Evidence() failure.Run {
 	var evidence failure.Run
 	if r.Report != nil {

@@ -189,8 +189,8 @@ func TestDocumentedKnownIssuesStillMatch(t *testing.T) {
 }
 
 // TestQuotedFindingsStillMatch quotes each finding of a release, as a user does who copies a
-// pattern from a report: up to the colon, as the manual says. Package known tests the sentences
-// that releases quoted in the entries that they offered.
+// pattern from a report: up to the colon, as the manual says. Package knownissue tests the
+// sentences that releases quoted in the entries that they offered.
 func TestQuotedFindingsStillMatch(t *testing.T) {
 	finding := regexp.MustCompile(`(?m)^([^:;\n]+ on n\d+: )(.*)$`)
 	forEachRelease(t, func(t *testing.T, r release, rep *report.Report) {
