@@ -13,7 +13,7 @@ import (
 //
 //	predicate              decides for               also accepts
 //	HasName                a known issue's finding   the problem's own class
-//	Run.IsFailureOrEffect  a known issue's failure   a failure that caused the problem in this run
+//	Run.IsSymptom          a known issue's failure   a failure that caused the problem in this run
 //	Problem.reproduces     replays and saved plans   a checker's name; a stale read for a lost update
 //
 // Two related predicates take no name. check.Finding.Like compares the classes of two findings, and
@@ -23,10 +23,10 @@ import (
 // HasName reports whether name is the current name of the problem's class or of its failure.
 func HasName(p *Problem, name string) bool { return name == p.Class || p.matchesName(name) }
 
-// IsFailureOrEffect reports whether a problem of this run is a symptom of the named failure, or a
+// IsSymptom reports whether a problem of this run is a symptom of the named failure, or a
 // secondary effect of it, such as the outage after a crash. name may also be a class of findings,
 // which stands for the failure of that class.
-func (r *Run) IsFailureOrEffect(p *Problem, name string) bool {
+func (r *Run) IsSymptom(p *Problem, name string) bool {
 	name = NameOf(name)
 	if p.matchesName(name) || p.Text == name || r.ReleasedText(p) == name {
 		return true

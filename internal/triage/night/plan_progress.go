@@ -11,11 +11,11 @@ type Progress struct {
 	SavedPlan
 	// Shown counts the runs that showed the failure.
 	Shown int
-	// PassesOnBuggyInputs counts the runs that passed on inputs (the build and its setup) that are
+	// Unchanged counts the runs that passed on inputs (the build and its setup) that are
 	// known to have the bug. They do not count towards a fix.
-	PassesOnBuggyInputs int
-	// PassesOnNewInputs counts the runs that passed on any other inputs.
-	PassesOnNewInputs int
+	Unchanged int
+	// Changed counts the runs that passed on any other inputs.
+	Changed int
 	// Inconclusive counts the runs that could not have shown the failure, and Why is the reason of the
 	// last such run, or why the plan cannot run.
 	Inconclusive int
@@ -38,23 +38,23 @@ func (f *Failure) progressOf(s *Results, plan SavedPlan) Progress {
 			p.Inconclusive++
 			_, p.Why = r.whyUndecided()
 		case failedOn.covers(r.testedInputs()):
-			p.PassesOnBuggyInputs++
+			p.Unchanged++
 		default:
-			p.PassesOnNewInputs++
+			p.Changed++
 		}
 	}
 	return p
 }
 
-// TotalPasses returns the passes of all nights that count towards a fix, or 0 if a run of the plan
+// Passes returns the passes of all nights that count towards a fix, or 0 if a run of the plan
 // showed the failure tonight. A shard counts only its own passes, since the other shards might not
 // have the plan.
-func (p *Progress) TotalPasses() int {
+func (p *Progress) Passes() int {
 	if p.Shown > 0 {
 		return 0
 	}
 	earlierPasses := p.Passed
-	return earlierPasses + p.PassesOnNewInputs
+	return earlierPasses + p.Changed
 }
 
 // trackPlans sets f.details.Plan. Failures that were merged may have a plan each; then the plan
@@ -66,7 +66,7 @@ func (f *Failure) trackPlans(s *Results, plans []SavedPlan) {
 		}
 		p := f.progressOf(s, plans[i])
 		if f.details.Plan == nil ||
-			p.Needed-p.TotalPasses() > f.details.Plan.Needed-f.details.Plan.TotalPasses() {
+			p.Needed-p.Passes() > f.details.Plan.Needed-f.details.Plan.Passes() {
 			f.details.Plan = &p
 		}
 	}
@@ -89,7 +89,7 @@ func (f *Failure) setStateByPlan(issues []KnownIssue) {
 	f.First, f.SinceBuild = p.First, p.SinceBuild
 	switch {
 	case len(f.Runs) > 0:
-	case p.TotalPasses() >= p.Needed:
+	case p.Passes() >= p.Needed:
 		f.State = Fixed
 	default:
 		f.State, f.Known = Unseen, p.knownAs(issues)

@@ -85,7 +85,7 @@ func (s *Results) RunsWanted(plan SavedPlan) int {
 		return 0
 	}
 	p := f.details.Plan
-	passes := p.PassesOnNewInputs + p.PassesOnBuggyInputs
+	passes := p.Changed + p.Unchanged
 	proof := confidence.Proof{Needed: p.Needed - p.Passed, Inconclusive: p.Inconclusive,
 		Rate: confidence.Rate{Failed: p.Shown, Runs: p.Shown + passes}}
 	return proof.RunsWanted()
@@ -98,7 +98,7 @@ func (f *Failure) NeedsBetterPlan() bool {
 	p := f.details.Plan
 	return p != nil && len(f.Runs) > 0 && f.Known == "" &&
 		(p.Blocked != "" || p.ReplaysFailed == 0 ||
-			p.Shown == 0 && p.TotalPasses()+p.PassesOnBuggyInputs >= p.Needed)
+			p.Shown == 0 && p.Passes()+p.Unchanged >= p.Needed)
 }
 
 // owns reports whether the plan was saved for the failure, under any of its names.
@@ -176,8 +176,8 @@ func (s *Results) plansToCarry(tonight *Night) (open []SavedPlan) {
 			p.recordRelapse(progress)
 			p.recordFailure(s, f)
 		default:
-			p.Passed += progress.PassesOnNewInputs
-			p.addToRate(0, progress.PassesOnBuggyInputs)
+			p.Passed += progress.Changed
+			p.addToRate(0, progress.Unchanged)
 		}
 		open = append(open, p)
 	}
@@ -203,8 +203,8 @@ func PassesNeeded(p *SavedPlan) int {
 // recordRelapse records that the failure showed again. The passes since it last showed were then
 // runs of builds with the bug, which tell how rare it is.
 func (p *SavedPlan) recordRelapse(tonight Progress) {
-	p.Relapsed = p.Relapsed || p.Passed+tonight.PassesOnNewInputs > 0
-	p.addToRate(tonight.Shown, p.Passed+tonight.PassesOnNewInputs+tonight.PassesOnBuggyInputs)
+	p.Relapsed = p.Relapsed || p.Passed+tonight.Changed > 0
+	p.addToRate(tonight.Shown, p.Passed+tonight.Changed+tonight.Unchanged)
 }
 
 // recordFailure records that f showed tonight, and adds tonight's inputs to p.FailedOn. It adds the

@@ -19,14 +19,14 @@ type planProgress night.Progress
 // a fix. It is used for failures that did not occur tonight.
 func describePasses(p *night.Progress) string {
 	text := fmt.Sprintf("its saved plan has passed %d of the %s needed to prove a fix",
-		p.TotalPasses(), phrase.Count(p.Needed, "replay"))
+		p.Passes(), phrase.Count(p.Needed, "replay"))
 	switch {
 	case p.Blocked != "":
 		return "its saved plan cannot show a fix: " + p.Blocked
-	case p.TotalPasses() >= p.Needed:
-		text = "its saved plan passed " + phrase.Count(p.TotalPasses(), "replay") + ", which proves a fix"
-	case p.PassesOnBuggyInputs > 0 && p.PassesOnNewInputs == 0:
-		text = "its saved plan passed " + phrase.Count(p.PassesOnBuggyInputs, "replay") +
+	case p.Passes() >= p.Needed:
+		text = "its saved plan passed " + phrase.Count(p.Passes(), "replay") + ", which proves a fix"
+	case p.Unchanged > 0 && p.Changed == 0:
+		text = "its saved plan passed " + phrase.Count(p.Unchanged, "replay") +
 			", but with the same build and setup that failed before"
 	}
 	switch {
@@ -37,7 +37,7 @@ func describePasses(p *night.Progress) string {
 			phrase.Count(p.Inconclusive, "replay"), phrase.FirstLine(p.Why))
 	case p.Why != "":
 		return text + "; " + phrase.FirstLine(p.Why)
-	case p.PassesOnNewInputs+p.PassesOnBuggyInputs == 0:
+	case p.Changed+p.Unchanged == 0:
 		return text + "; no replay finished tonight"
 	}
 	return text
@@ -66,15 +66,15 @@ func (f *Failure) advice() string {
 	switch {
 	case p.Blocked != "":
 		return "restore the setup in which it failed" + noBudget
-	case p.PassesOnBuggyInputs > 0 && p.PassesOnNewInputs == 0:
+	case p.Unchanged > 0 && p.Changed == 0:
 		return "fix the bug, and test the new build" + noBudget
-	case confidence.IsFutile(p.Inconclusive, p.PassesOnNewInputs+p.PassesOnBuggyInputs):
+	case confidence.IsFutile(p.Inconclusive, p.Changed+p.Unchanged):
 		return unblock + noBudget
-	case p.Why != "" && p.Inconclusive >= p.PassesOnNewInputs:
+	case p.Why != "" && p.Inconclusive >= p.Changed:
 		return unblock
 	}
 	return "run the night again, or raise the budget: " +
-		phrase.Count(p.Needed-p.TotalPasses(), "more replay") + " must pass"
+		phrase.Count(p.Needed-p.Passes(), "more replay") + " must pass"
 }
 
 // closeCommand returns the command that closes an unresolved failure without proof of a fix. It

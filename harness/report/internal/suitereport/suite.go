@@ -197,7 +197,7 @@ func (s *Suite) WriteJSON(w io.Writer) error {
 		if f.tracking().Plan != nil {
 			j.Plan = f.tracking().Plan.Failure
 			if len(f.Runs) == 0 {
-				j.PlanPassed = f.tracking().Plan.TotalPasses()
+				j.PlanPassed = f.tracking().Plan.Passes()
 			}
 		}
 		whole.Failures = append(whole.Failures, j)

@@ -100,7 +100,7 @@ func (e *entry) addRun(run *failure.Run, name string) bool {
 		}
 		it := item{p.Failure(), p.Failure()}
 		for _, c := range slices.Concat(all[index:index+1], all) {
-			if run.IsFailureOrEffect(&p, c.Failure()) {
+			if run.IsSymptom(&p, c.Failure()) {
 				it.failure = c.Failure()
 				break
 			}

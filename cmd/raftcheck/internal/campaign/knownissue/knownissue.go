@@ -190,7 +190,7 @@ func (k Issues) explain(run *failure.Run, row check.Result, p *failure.Problem) 
 func (k Issues) candidatesFor(run *failure.Run, row check.Result, p *failure.Problem) Issues {
 	return slices.DeleteFunc(slices.Clone(k), func(i *issue) bool {
 		return !i.matchesPromise(row) || i.Finding != "" && !failure.HasName(p, run.Resolve(i.Finding)) ||
-			i.Failure != "" && (!run.IsFailureOrEffect(p, run.Resolve(i.Failure)) || i.wouldHideLoss(run, p))
+			i.Failure != "" && (!run.IsSymptom(p, run.Resolve(i.Failure)) || i.wouldHideLoss(run, p))
 	})
 }
 
