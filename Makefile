@@ -29,7 +29,7 @@ fmt: ## write every file as gofmt would
 
 .PHONY: vet
 vet: ## go vet
-	$(GO) vet ./...
+	$(GO) vet ./... ./cmd/raftcheck/internal/campaign/knownissue/testdata/offer
 
 .PHONY: vet-bench
 vet-bench: ## go vet of the benchmarks that are modules of their own; minutes the first time

@@ -23,7 +23,7 @@ func main() {
 		if err != nil {
 			log.Fatal(err)
 		}
-		checked, err := run.Check(context.Background(), saved, run.CheckOptions{Limit: time.Hour})
+		checked, err := run.Check(context.Background(), saved, run.CheckOptions{Timeout: time.Hour})
 		if err != nil {
 			log.Fatal(err)
 		}
