@@ -20,7 +20,8 @@ var directWriters = map[string]string{
 	"it writes no text of a real store": `harness/cluster/fake harness/cluster/local
 		harness/cluster/attach/command.go harness/internal/logtimes linearizability/simulate
 		internal/files/owned internal/files/runsdir internal/files/yamldoc/text.go
-		internal/host/process internal/observe/coverage/files.go internal/testkit`,
+		internal/host/process internal/observe/coverage/files.go
+		internal/testkit/findingtest internal/testkit/sqltest`,
 	"it writes sources, builds and their logs, or unpacks a run": `cmd/raftcheck/internal/command/bisect
 		cmd/raftcheck/internal/setup/provision/sources.go harness/store/pack.go`,
 	"it runs inside the cluster": `node nemesis/agent internal/launcher
