@@ -5,6 +5,7 @@ package attach
 import (
 	"context"
 	"errors"
+	"fmt"
 	"os"
 	"os/exec"
 	"strings"
@@ -59,6 +60,18 @@ func TestDamagedJournalBlocksRuns(t *testing.T) {
 		must(t, os.WriteFile(path, []byte(text), 0o600))
 		wantError(t, Runtime{}.Check(t.Context()), path)
 	}
+}
+
+// releasedJournal has the format that 1ddec42 writes. Its argument is a directory.
+const releasedJournal = `{"version":1,"system":"scripted","own_data":"","dir":%q,"timeout_ns":60000000000,
+"undos":[{"action":"start","node":"n1","command":["sh","-c","echo released >>calls"]}],"processes":[]}`
+
+func TestCleanupHealsWhatAReleaseLeft(t *testing.T) {
+	s := newScripted(t)
+	must(t, os.WriteFile(leaveFault(t, s), fmt.Appendf(nil, releasedJournal, s.Dir), 0o600))
+	_, err := Cleanup(t.Context())
+	must(t, err)
+	s.wantCalls(t, "released")
 }
 
 func TestCleanupWaitsForTheCommandOfAKilledRun(t *testing.T) {

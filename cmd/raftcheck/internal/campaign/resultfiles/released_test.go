@@ -54,7 +54,7 @@ func (r release) read(t *testing.T, name string) []byte {
 func forEachRelease(t *testing.T, test func(*testing.T, release, *report.Report)) {
 	t.Helper()
 	for _, r := range []release{{"5cfc7cf", true}, {"678b775", true}, {"543aed5", false},
-		{"28754d0", false}, {"c25ebf3", false}, {"84ca2f6", false}} {
+		{"28754d0", false}, {"c25ebf3", false}, {"84ca2f6", false}, {"1ddec42", false}} {
 		t.Run(r.commit, func(t *testing.T) {
 			saved, err := store.Open("", r.path("run.zip"))
 			if err != nil {
