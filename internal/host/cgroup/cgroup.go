@@ -10,6 +10,7 @@ import (
 	"runtime"
 	"strconv"
 	"strings"
+	"sync"
 	"time"
 )
 
@@ -86,14 +87,14 @@ func (q Quota) Used() time.Duration {
 	return time.Duration(n) * unit
 }
 
-// CPUs returns how many CPUs this process can keep busy.
-func CPUs() float64 {
+// CPUs returns how many CPUs this process can keep busy. Only the first call reads the quotas.
+var CPUs = sync.OnceValue(func() float64 {
 	n := float64(runtime.NumCPU())
 	for _, q := range Quotas() {
 		n = math.Min(n, q.CPUs)
 	}
 	return n
-}
+})
 
 // OOMKills returns how many processes the kernel has killed for lack of memory, in the group with
 // this directory. In a container the directory may also be [Root].
