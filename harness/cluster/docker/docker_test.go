@@ -7,6 +7,7 @@ import (
 	"os"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -76,10 +77,14 @@ func testConformance(t *testing.T, open func(*Engine) (*Runtime, string), skip .
 	testenv.SkipUnlessLong(t)
 	e := testEngine(t)
 	rt, image := open(e)
+	var parallel sync.Map // tests that have called Parallel; a test may ask for several runtimes
 	clustertest.Run(t, clustertest.Config{
 		New: func(t *testing.T) cluster.Runtime {
 			if slices.Contains(skip, strings.Split(t.Name(), "/")[1]) {
 				t.Skip("TestSharingRuntime runs it")
+			}
+			if _, called := parallel.LoadOrStore(t, true); !called {
+				t.Parallel() // most of the time a test waits for the engine
 			}
 			return rt
 		},
