@@ -14,9 +14,11 @@
 package program
 
 import (
+	"context"
 	"os"
 	"path/filepath"
 
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/setup/catalog"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/setup/provision"
 	raftnode "github.com/raftcheck/raftcheck/cmd/raftnode/program"
@@ -35,6 +37,8 @@ type With struct {
 	// Faults are more values for --faults and for plans. Each must declare its harms, see
 	// [nemesis.Fault].
 	Faults []nemesis.Fault
+
+	simulate func(context.Context, run.Request) run.Result // for tests; see [run.Env.Simulate]
 }
 
 // System is a kind of store that --system can name.

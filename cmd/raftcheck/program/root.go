@@ -94,7 +94,7 @@ func (w With) execute(
 			note(err.Error() + `; run "raftcheck cleanup" to remove the rest`)
 		}
 	}()
-	ctx = context.WithValue(ctx, envKey{}, run.Env{Catalog: c, Machine: machine})
+	ctx = context.WithValue(ctx, envKey{}, run.Env{Catalog: c, Machine: machine, Simulate: w.simulate})
 	root, argsParsed := newRoot(), false
 	root.SetArgs(args)
 	root.SetIn(stdin)

@@ -80,6 +80,13 @@ func serveMarked(t *testing.T) *atomic.Int64 {
 	return &requests
 }
 
+func addFile(t *testing.T, path, text string) {
+	t.Helper()
+	if err := os.WriteFile(path, []byte(text), 0o644); err != nil {
+		t.Fatal(err)
+	}
+}
+
 // transcript has stdout and stderr in the order in which they were written.
 type transcript struct {
 	mu   sync.Mutex

@@ -2,16 +2,11 @@ package program
 
 import (
 	"errors"
-	"flag"
 	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
-	"runtime"
-	"runtime/debug"
-	"slices"
 	"strconv"
-	"sync"
 	"testing"
 
 	"github.com/rogpeppe/go-internal/testscript"
@@ -21,49 +16,9 @@ import (
 )
 
 func TestMain(m *testing.M) {
-	// Scripts mostly wait, so run more of them at once. With many more than this and the race
-	// detector, nodes lack the processor, and runs are unknown. A flag of go test takes precedence.
-	if err := flag.Set("test.parallel", strconv.Itoa(4*runtime.GOMAXPROCS(0))); err != nil {
-		panic(err)
-	}
 	// The test binary is raftcheck, its node or a container's launcher, depending on its name.
 	testscript.Main(m, map[string]func(){"raftcheck": mainOfTests, provision.NodeName: mainOfTests,
 		"gate": mainOfTests})
-}
-
-// programs returns the directory of raftcheck and its node for tests that start clusters. Both are
-// the test binary, unless it contains the race detector, which does not work in containers: then
-// they are compiled, once for all tests.
-var programs = sync.OnceValues(func() (string, error) {
-	own, err := exec.LookPath("raftcheck")
-	if err != nil || !hasRaceDetector() {
-		return filepath.Dir(own), err
-	}
-	dir := filepath.Join(filepath.Dir(own), "programs") // testscript removes it
-	if err := os.Mkdir(dir, 0o755); err != nil {
-		return "", err
-	}
-	out, err := exec.Command("go", "build", "-o", dir, "..", "../../raftnode").CombinedOutput()
-	if err != nil {
-		err = fmt.Errorf("build: %w\n%s", err, out)
-	}
-	return dir, err
-})
-
-// hasRaceDetector reports whether the test binary was built with -race.
-func hasRaceDetector() bool {
-	info, ok := debug.ReadBuildInfo()
-	return ok && slices.Contains(info.Settings, debug.BuildSetting{Key: "-race", Value: "true"})
-}
-
-// testProgram returns the path of the compiled raftcheck or of its node.
-func testProgram(t *testing.T, name string) string {
-	t.Helper()
-	dir, err := programs()
-	if err != nil {
-		t.Fatal(err)
-	}
-	return filepath.Join(dir, name)
 }
 
 // TestScripts runs the real command as a person would, in testdata/script.

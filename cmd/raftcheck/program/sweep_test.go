@@ -98,7 +98,7 @@ func sweepOnce(t *testing.T, runtime string, args []string) (run sweptRun, accep
 	args = append(args, "--quiet", "--json", "--store", t.ArtifactDir())
 	cmd := virtualCommand(t, t.TempDir(), args...)
 	if runtime != "fake" {
-		cmd = exec.CommandContext(t.Context(), testProgram(t, "raftcheck"), args...)
+		cmd = exec.CommandContext(t.Context(), "raftcheck", args...)
 	}
 	var stderr bytes.Buffer
 	cmd.Stderr = &stderr

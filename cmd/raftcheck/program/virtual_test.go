@@ -16,7 +16,9 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/exit"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run/runtest"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/setup/provision"
+	"github.com/raftcheck/raftcheck/nemesis"
 )
 
 // The environment variables with which a test runs raftcheck in virtual time. There a run on the
@@ -26,6 +28,9 @@ const (
 	clockVariable = "VIRTUAL_CLOCK"
 	// interruptVariable is a duration after which the command is interrupted, as by a signal.
 	interruptVariable = "VIRTUAL_INTERRUPT"
+	// scriptedVariable replaces each run by a valid [runtest.Run] if it is not empty. Such a run costs
+	// almost no CPU time and saves no files, so use it to test what a command decides.
+	scriptedVariable = "SCRIPTED_RUNS"
 )
 
 // virtualEnv returns the variables of a raftcheck in virtual time, whose clock is in dir.
@@ -35,6 +40,8 @@ func virtualEnv(dir string) []string {
 		// Tests start hundreds of short commands. Each would collect its small heap many times, and
 		// testcontainers-go would read all processes of the machine before main begins.
 		"GOGC=400", "HOST_PROC=" + filepath.Join(dir, "no-proc"),
+		// By default the race detector waits a second at the end, and changes only the exit code 0.
+		"GORACE=atexit_sleep_ms=0 halt_on_error=1",
 	}
 }
 
@@ -81,13 +88,18 @@ func mainOfTests() {
 	// prints a result.
 	args := os.Args[1:]
 	os.Args = os.Args[:1]
+	var with With
+	if os.Getenv(scriptedVariable) != "" {
+		outage := func(nemesis.Step) time.Duration { return 500 * time.Millisecond }
+		with.simulate = runtest.Run{Outage: outage}.Simulate
+	}
 	all := func(_, _ string) (bool, error) { return true, nil }
 	testing.Main(all, []testing.InternalTest{{Name: "raftcheck", F: func(t *testing.T) {
 		start := readClock(t, clock)
 		cryptotest.SetGlobalRandom(t, uint64(start.UnixNano()))
 		synctest.Test(t, func(t *testing.T) {
 			time.Sleep(time.Until(start))
-			code := With{}.execute(untilVirtualInterrupt(t), args, os.Stdin, os.Stdout, os.Stderr)
+			code := with.execute(untilVirtualInterrupt(t), args, os.Stdin, os.Stdout, os.Stderr)
 			writeClock(t, clock, time.Now().Add(time.Minute).Truncate(time.Minute))
 			os.Exit(code) //nolint:revive // this is the main function of the process
 		})

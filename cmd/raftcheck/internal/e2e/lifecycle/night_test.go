@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/exit"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/e2e"
 )
 
 // nightResult is what a user's script reads of suite.json.
@@ -22,16 +23,13 @@ type nightResult struct {
 
 type nightFailure struct{ Title, State, Known, Dir string }
 
-// decide runs a command with a budget, and requires an exit code. A busy machine may make too few
-// runs for a verdict, so UNKNOWN gets a larger budget, as raftcheck advises. Any other wrong result
-// fails at once, and so does a dead end, which no budget resolves.
+// decide runs a command with a budget that grows while the result is UNKNOWN, and requires an exit
+// code. A dead end, which no budget resolves, fails the test too.
 func decide(t *testing.T, want int, budget time.Duration, command func(budgetFlag string) int) {
 	t.Helper()
-	got := exit.Unknown
-	for limit := 8 * budget; got == exit.Unknown && budget <= limit; budget *= 2 {
-		got = command("--budget=" + budget.String())
-	}
-	if got != want {
+	if got := e2e.UntilDecided(budget, func(limit time.Duration) int {
+		return command("--budget=" + limit.String())
+	}); got != want {
 		t.Fatalf("exit code %d, want %d", got, want)
 	}
 }

@@ -21,21 +21,22 @@ const release, fix = "release", "fix"
 func compile(t *testing.T) string {
 	t.Helper()
 	dir := t.TempDir()
-	build := func(name string, args ...string) {
+	build := func(name string, env []string, args ...string) {
 		cmd := exec.CommandContext(t.Context(), "go",
 			append([]string{"build", "-o", filepath.Join(dir, name)}, args...)...)
-		cmd.Env = append(os.Environ(), "CGO_ENABLED=0")
+		cmd.Env = append(os.Environ(), env...)
 		if out, err := cmd.CombinedOutput(); err != nil {
 			t.Fatalf("build %s: %v\n%s", name, err, out)
 		}
 	}
-	build("raftcheck", "../../..")
+	build("raftcheck", nil, "-ldflags=-s", "../../..")
 	names := []string{release, fix}
 	for _, k := range kinds {
 		names = append(names, k.bug)
 	}
 	for _, name := range names {
-		build(name, "-ldflags", "-s -X main.build="+name, "./testdata/store")
+		static := []string{"CGO_ENABLED=0"} // for an empty image
+		build(name, static, "-ldflags", "-s -X main.build="+name, "./testdata/store")
 	}
 	return dir
 }

@@ -1,4 +1,4 @@
-package program
+package clusters
 
 import (
 	"bytes"
@@ -27,17 +27,15 @@ import (
 func TestAttachWithDockerCommands(t *testing.T) {
 	testenv.SkipUnlessLong(t)
 	t.Setenv("XDG_STATE_HOME", t.TempDir())
-	a := attachTest{raftcheck: command{path: testProgram(t, "raftcheck")},
-		cluster: startComposeCluster(t)}
+	a := attachTest{cluster: startComposeCluster(t)}
 	a.system = a.cluster.systemFile(t)
 	t.Run("a run is valid, and leaves the data as it was", a.validRun)
 	t.Run("after kill -9, runs are refused until cleanup heals the faults", a.killedRun)
 }
 
 type attachTest struct {
-	raftcheck command
-	cluster   composeCluster
-	system    string
+	cluster composeCluster
+	system  string
 }
 
 // args returns the arguments of a run with a plan. Its limits allow for a busy machine.
@@ -45,9 +43,9 @@ func (a attachTest) args(t *testing.T, runs, timeLimit, plan string) []string {
 	t.Helper()
 	file := filepath.Join(t.TempDir(), "plan.yaml")
 	addFile(t, file, plan)
-	return []string{"test", "--system", a.system, "--plan", file, "--time-limit", timeLimit,
-		"--runs-dir", runs, "--seed", "1", "--rate", "100", "--quiet",
-		"--recovery-limit", "2m", "--availability-limit", "0"}
+	return []string{"test", "--system", a.system, "--plan", file, "--runs-dir", runs, "--seed", "1",
+		"--rate", "100", "--quiet", "--recovery-limit", "2m", "--availability-limit", "0",
+		"--time-limit", timeLimit}
 }
 
 const consecutiveFaults = `steps:
@@ -73,10 +71,7 @@ func (a attachTest) validRun(t *testing.T) {
 		t.Fatalf("the store has %v, want the keys %v", before, unrelated)
 	}
 
-	code, _, _ := a.raftcheck.run(t, a.args(t, runs, "14s", consecutiveFaults)...)
-	if code != exit.Valid {
-		t.Fatalf("exit code %d, want %d", code, exit.Valid)
-	}
+	raftcheck.requireValid(t, a.args(t, runs, "14s", consecutiveFaults)...)
 	want := []string{"kill", "partition-leader", "pause"}
 	got := injectedFaults(t, filepath.Join(runs, "latest/history.jsonl"))
 	if !slices.Equal(got, want) {
@@ -104,7 +99,7 @@ func (a attachTest) killedRun(t *testing.T) {
 	active := append(slices.Repeat([]string{"cut"}, 6), "exited", "paused")
 	a.killDuring(t, active, a.args(t, t.TempDir(), "1h", lastingFaults))
 
-	code, _, stderr := a.raftcheck.run(t, a.args(t, t.TempDir(), "14s", consecutiveFaults)...)
+	code, _, stderr := raftcheck.run(t, a.args(t, t.TempDir(), "14s", consecutiveFaults)...)
 	if code != exit.Failure {
 		t.Errorf("the next run: exit code %d, want %d", code, exit.Failure)
 	}
@@ -118,17 +113,15 @@ func (a attachTest) killedRun(t *testing.T) {
 	state, copied := os.Getenv("XDG_STATE_HOME"), filepath.Join(t.TempDir(), "state")
 	runTool(t, "cp", "-a", state, copied)
 	for _, dir := range []string{state, copied} {
-		c := command{path: a.raftcheck.path, env: []string{"XDG_STATE_HOME=" + dir}}
+		c := command{path: raftcheck.path, env: []string{"XDG_STATE_HOME=" + dir}}
 		if code, out, _ := c.run(t, "cleanup"); code != 0 || !strings.Contains(out, start) {
 			t.Errorf("cleanup: exit code %d, want 0 and %q", code, start)
 		}
 		a.expectFaults(t)
 	}
-	if code, _, _ := a.raftcheck.run(t, "test", "--system", a.system, "--runs-dir", t.TempDir(),
-		"--faults", "none", "--workload", "register", "--time-limit", "5s", "--recovery-limit", "2m",
-		"--availability-limit", "0", "--quiet"); code != exit.Valid {
-		t.Errorf("after cleanup: exit code %d, want %d", code, exit.Valid)
-	}
+	raftcheck.requireValid(t, "test", "--system", a.system, "--runs-dir", t.TempDir(),
+		"--faults", "none", "--workload", "register", "--recovery-limit", "2m",
+		"--availability-limit", "0", "--quiet", "--time-limit", "5s")
 }
 
 // killDuring starts raftcheck, and sends it SIGKILL as soon as the cluster has the faults.
@@ -138,7 +131,7 @@ func (a attachTest) killDuring(t *testing.T, faults, args []string) {
 	defer kill()
 	output := make(chan []byte, 1)
 	go func() {
-		out, _ := exec.CommandContext(ctx, a.raftcheck.path, args...).CombinedOutput() // it is killed
+		out, _ := exec.CommandContext(ctx, raftcheck.path, args...).CombinedOutput() // it is killed
 		output <- out
 		kill() // ends the wait if raftcheck exits by itself
 	}()

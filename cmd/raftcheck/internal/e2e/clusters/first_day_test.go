@@ -1,4 +1,4 @@
-package program
+package clusters
 
 import (
 	"bufio"
@@ -15,13 +15,16 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/exit"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/e2e"
 	"github.com/raftcheck/raftcheck/harness/cluster/docker"
 	"github.com/raftcheck/raftcheck/internal/testkit/testenv"
 )
 
 // userCommand is a line that a user types into a shell, and what it must do.
 type userCommand struct {
-	line string // RUN stands for the directory of the last "raftcheck test"
+	// line may have RUN, the directory of the last "raftcheck test", and {DURATION}, a time that
+	// grows while the verdict is UNKNOWN; see [e2e.UntilDecided].
+	line string
 	// codes are the exit codes that it may have. On a busy machine, a short run may be unknown.
 	codes []int
 	says  string // a regular expression for its output
@@ -42,14 +45,16 @@ func firstDay() []userCommand {
 		{doctor, notRed, `request +POST /v1/put.*\n(.*\n)? +response +200`},
 		{test + " --faults none --time-limit 2s", notRed, `raftnode-compose`},
 		{test + " --time-limit 6s --seed 1", notRed, `raftnode-compose`},
-		// Followers serve a share of all reads with old values, with or without faults.
-		{test + " --system-option mode=stale --time-limit 6s --faults pause --seed 1", red, `stale read`},
+		// Followers serve a share of all reads with old values, with or without faults. The run ends at
+		// the first stale read, however long a busy machine takes to show it.
+		{test + " --system-option mode=stale --workload register --faults pause --seed 1" +
+			" --time-limit 1m --fail-fast", red, `stale read`},
 		{"bin/raftcheck show latest", ok, `stale read`},
 		{"bin/raftcheck shrink latest", ok, `operations prove it`},
 		{"bin/raftcheck serve --listen 127.0.0.1:0", ok, `raftnode-compose`},
 		{"bin/raftcheck replay RUN -n 6", red, `runs broke a promise`},
 		{"bin/raftcheck replay RUN -n 20 --binary bin/fixed --jobs 1", red, `(?m)^not fixed`},
-		{"bin/raftcheck shrink RUN --keep-as regressions/stale-read.yaml --budget 2m", ok,
+		{"bin/raftcheck shrink RUN --keep-as regressions/stale-read.yaml --budget {1m}", ok,
 			`regressions/stale-read.yaml`},
 		{"bin/raftcheck replay regressions/ --jobs 1 -n 20", red, `is back`},
 		{"bin/raftcheck init --suite --system mystore.yaml > nightly.yaml", ok, ``},
@@ -59,16 +64,15 @@ func firstDay() []userCommand {
 	}
 }
 
-// TestFirstDay types the commands of a new user into a shell. It is not parallel, since they start
-// as many clusters as the machine can run.
+// TestFirstDay types the commands of a new user into a shell.
 func TestFirstDay(t *testing.T) {
 	testenv.SkipUnlessLong(t)
 	testenv.NeedDocker(t, docker.Connect)
+	t.Parallel()
 	dir, run := firstDayCheckout(t), ""
 	for _, step := range firstDay() {
-		line, began := strings.ReplaceAll(step.line, "RUN", run), time.Now()
-		code, out := typeCommand(t, dir, line)
-		t.Logf("%s: exit code %d after %v\n%s", line, code, time.Since(began).Round(time.Second), out)
+		line := strings.ReplaceAll(step.line, "RUN", run)
+		code, out := typeUntilDecided(t, dir, line)
 		if !slices.Contains(step.codes, code) || !regexp.MustCompile(step.says).MatchString(out) {
 			t.Fatalf("want an exit code of %v, and output that matches %q", step.codes, step.says)
 		}
@@ -83,27 +87,36 @@ func TestFirstDay(t *testing.T) {
 func firstDayCheckout(t *testing.T) string {
 	t.Helper()
 	_, dir := copyCompose(t)
-	for name, from := range map[string]string{"Makefile": "../../../Makefile",
-		".dockerignore": "../../../.dockerignore", "bin/fixed": filepath.Join(dir, "bin/raftnode")} {
-		content, err := os.ReadFile(from)
-		if err == nil {
-			err = os.WriteFile(filepath.Join(dir, name), append(content, '\n'), 0o755)
-		}
-		if err != nil {
-			t.Fatal(err)
-		}
+	for _, name := range []string{"Makefile", ".dockerignore"} {
+		addFile(t, filepath.Join(dir, name), readFile(t, checkout, name))
 	}
-	err := os.Symlink(testProgram(t, "raftcheck"), filepath.Join(dir, "bin/raftcheck"))
-	if err != nil {
-		t.Fatal(err)
-	}
+	addFile(t, filepath.Join(dir, "bin/fixed"), readFile(t, raftnode)+"\n")
+	must(t, os.Symlink(raftcheck.path, filepath.Join(dir, "bin/raftcheck")))
 	return dir
+}
+
+// typeUntilDecided is like [typeCommand], but gives a line with a {DURATION} more time if needed.
+func typeUntilDecided(t *testing.T, dir, line string) (code int, output string) {
+	t.Helper()
+	before, rest, canGrow := strings.Cut(line, "{")
+	if !canGrow {
+		return typeCommand(t, dir, line)
+	}
+	duration, after, _ := strings.Cut(rest, "}")
+	first, err := time.ParseDuration(duration)
+	must(t, err)
+	code = e2e.UntilDecided(first, func(limit time.Duration) int {
+		code, output = typeCommand(t, dir, before+limit.String()+after)
+		return code
+	})
+	return code, output
 }
 
 // typeCommand runs a line of the shell in dir, and returns its exit code and output. If the command
 // prints the address of its server, the output includes that page, and the command gets a Ctrl-C.
 func typeCommand(t *testing.T, dir, line string) (code int, output string) {
 	t.Helper()
+	began := time.Now()
 	ctx, interrupt := context.WithCancel(t.Context())
 	defer interrupt()
 	cmd := exec.CommandContext(ctx, "sh", "-c", "exec 2>&1 "+line)
@@ -126,7 +139,9 @@ func typeCommand(t *testing.T, dir, line string) (code int, output string) {
 		}
 	}
 	_ = cmd.Wait() // the caller checks the exit code
-	return cmd.ProcessState.ExitCode(), out.String()
+	code = cmd.ProcessState.ExitCode()
+	t.Logf("%s: exit code %d after %v\n%s", line, code, time.Since(began).Round(time.Second), &out)
+	return code, out.String()
 }
 
 func download(ctx context.Context, w io.Writer, url string) error {

@@ -1,9 +1,8 @@
-package program
+package clusters
 
 import (
 	"bytes"
 	"encoding/json"
-	"errors"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -18,52 +17,37 @@ import (
 	"github.com/raftcheck/raftcheck/nemesis"
 )
 
-// command is the compiled program, run from the checkout.
-type command struct {
-	path string
-	env  []string // in addition to the environment
-}
-
-// run runs the program and returns its exit code and output.
-func (c command) run(t *testing.T, args ...string) (code int, stdout, stderr string) {
-	t.Helper()
-	var out, errs bytes.Buffer
-	cmd := exec.CommandContext(t.Context(), c.path, args...)
-	cmd.Stdout, cmd.Stderr, cmd.Env = &out, &errs, append(os.Environ(), c.env...)
-	err := cmd.Run()
-	if e, ok := errors.AsType[*exec.ExitError](err); ok {
-		code = e.ExitCode()
-	} else if err != nil {
-		t.Fatal(err)
-	}
-	t.Logf("raftcheck %s: exit code %d\n%s%s", strings.Join(args, " "), code, &errs, &out)
-	return code, out.String(), errs.String()
-}
-
 // TestDocker tests the compiled program with containers.
 func TestDocker(t *testing.T) {
 	testenv.NeedDocker(t, docker.Connect)
 	t.Parallel()
-	c := command{path: testProgram(t, "raftcheck")}
-	t.Run("a clean node is valid and checked the same again", c.clean)
-	testenv.SkipUnlessLong(t)
-	t.Run("a planted bug is found and explained", c.planted)
-	t.Run("a crash state fails without any fault, and again in a replay", c.crashState)
-	t.Run("a store that a file describes is checked like any other", c.byFile)
-	t.Run("the coverage of killed nodes is collected", c.coverage)
-	t.Run("the cluster of a Compose file is valid", c.byCompose)
-	t.Run("the lines that doctor prints correct a draft", c.correctDraft)
-	t.Run("no node is blamed when one of our containers dies", c.killContainer)
-	t.Run("a search reuses containers, which kill -9 does not leave behind", c.killSearch)
-	t.Run("an image that is missing or dies at boot is reported with a hint", c.badImage)
+	run := func(name string, test func(*testing.T)) {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			test(t)
+		})
+	}
+	c := raftcheck
+	run("a clean node is valid and checked the same again", c.clean)
+	if !testenv.Long() {
+		return
+	}
+	run("the cluster of a Compose file is valid", c.byCompose)
+	run("the lines that doctor prints correct a draft", c.correctDraft)
+	run("a planted bug is found and explained", c.planted)
+	run("a crash state fails without any fault, and again in a replay", c.crashState)
+	run("a store that a file describes is checked like any other", c.byFile)
+	run("the coverage of killed nodes is collected", c.coverage)
+	run("no node is blamed when one of our containers dies", c.killContainer)
+	run("an image that is missing or dies at boot is reported with a hint", c.badImage)
 }
 
 func (c command) clean(t *testing.T) {
 	store := t.TempDir()
-	code, _, stderr := c.run(t, "test", "--nodes", "3", "--time-limit", "14s", "--store", store,
-		"--seed", "1", "--faults", "partition-leader,pause,kill", "--quiet")
-	if code != exit.Valid || stderr != "" {
-		t.Fatalf("exit code %d, want %d; with --quiet it wrote %q to stderr", code, exit.Valid, stderr)
+	_, stderr := c.requireValid(t, "test", "--nodes", "3", "--store", store, "--seed", "1",
+		"--faults", "partition-leader,pause,kill", "--quiet", "--time-limit", "14s")
+	if stderr != "" {
+		t.Errorf("with --quiet it wrote %q to stderr", stderr)
 	}
 	h, err := history.ReadFile(filepath.Join(store, "latest", "history.jsonl"))
 	if err != nil {
@@ -93,19 +77,9 @@ func (c command) clean(t *testing.T) {
 
 // byFile tests raftnode as an unknown system: described by a file, and from a binary.
 func (c command) byFile(t *testing.T) {
-	node := filepath.Join(t.TempDir(), "raftnode")
-	build := exec.CommandContext(t.Context(), "go", "build", "-o", node, "../../raftnode")
-	build.Env = append(os.Environ(), "CGO_ENABLED=0")
-	if out, err := build.CombinedOutput(); err != nil {
-		t.Fatalf("build: %v\n%s", err, out)
-	}
 	store := t.TempDir()
-	code, _, _ := c.run(t, "test", "--nodes", "3", "--time-limit", "8s", "--store", store,
-		"--seed", "1", "--faults", "kill", "--quiet",
-		"--system", "testdata/raftkv.yaml", "--binary", node)
-	if code != exit.Valid {
-		t.Fatalf("exit code %d, want %d", code, exit.Valid)
-	}
+	c.requireValid(t, "test", "--nodes", "3", "--store", store, "--seed", "1", "--faults", "kill",
+		"--quiet", "--system", "testdata/raftkv.yaml", "--binary", raftnode, "--time-limit", "8s")
 	h, err := history.ReadFile(filepath.Join(store, "latest", "history.jsonl"))
 	if err != nil {
 		t.Fatal(err)
@@ -124,17 +98,12 @@ func (c command) byFile(t *testing.T) {
 
 func (c command) coverage(t *testing.T) {
 	node := filepath.Join(t.TempDir(), "raftnode")
-	build := exec.CommandContext(t.Context(), "go", "build", "-ldflags=-s", "-o", node,
-		"-coverpkg=../../raftnode,../../../node/raft", "../../raftnode")
-	build.Env = append(os.Environ(), "CGO_ENABLED=0")
-	if out, err := build.CombinedOutput(); err != nil {
-		t.Fatalf("build: %v\n%s", err, out)
-	}
+	must(t, compile("cmd/raftnode", node, static(), "-coverpkg=.,../../node/raft"))
 	store := t.TempDir()
-	code, _, stderr := c.run(t, "test", "--nodes", "3", "--time-limit", "8s", "--store", store,
-		"--seed", "1", "--faults", "kill", "--quiet", "--binary", node)
-	if code != exit.Valid || !strings.Contains(stderr, "statements ran") {
-		t.Fatalf("exit code %d, want %d and a line on coverage", code, exit.Valid)
+	_, stderr := c.requireValid(t, "test", "--nodes", "3", "--store", store, "--seed", "1",
+		"--faults", "kill", "--quiet", "--binary", node, "--time-limit", "8s")
+	if !strings.Contains(stderr, "statements ran") {
+		t.Fatal("there is no line on coverage")
 	}
 	out, err := exec.CommandContext(t.Context(), "go", "tool", "cover", "-func",
 		filepath.Join(store, "latest", "coverage", "coverage.out")).CombinedOutput()

@@ -1,4 +1,4 @@
-package program
+package clusters
 
 import (
 	"cmp"
@@ -6,21 +6,16 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
-	"runtime"
 	"slices"
 	"strconv"
 	"strings"
 	"testing"
-
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/setup/provision"
 )
 
 // TestDoctorShowsTheRequestsOfASystem describes raftnode by a file that puts a secret into each
 // write.
 func TestDoctorShowsTheRequestsOfASystem(t *testing.T) {
-	if runtime.GOOS != "linux" || os.Geteuid() != 0 {
-		t.Skip("needs Linux and root for the local runtime")
-	}
+	needLocalRuntime(t)
 	t.Parallel()
 	text, err := os.ReadFile("testdata/raftkv.yaml")
 	if err != nil {
@@ -34,9 +29,9 @@ func TestDoctorShowsTheRequestsOfASystem(t *testing.T) {
 		t.Fatal(err)
 	}
 	// On a busy machine the short run may be unknown, so the exit code is not checked.
-	out, _ := exec.CommandContext(t.Context(), testProgram(t, "raftcheck"), "doctor", "--system", file,
+	out, _ := exec.CommandContext(t.Context(), raftcheck.path, "doctor", "--system", file,
 		"--system-option", "token=opensesame", "--runtime", "local", "--store", dir,
-		"--binary", testProgram(t, provision.NodeName)).CombinedOutput()
+		"--binary", raftnode).CombinedOutput()
 	for _, want := range []string{
 		`status on n\d\n  request  GET /v1/status\n  response 200 .*\n` +
 			`  means    ok, by the rule at .*store.yaml:\d+`,

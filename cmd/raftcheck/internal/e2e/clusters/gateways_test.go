@@ -1,15 +1,12 @@
-package program
+package clusters
 
 import (
 	"os"
-	"os/exec"
 	"path/filepath"
-	"runtime"
 	"strings"
 	"testing"
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/exit"
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/setup/provision"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/internal/testkit/testenv"
 )
@@ -29,31 +26,20 @@ kinds:
 
 func TestClientsReachAStoreThroughItsGateways(t *testing.T) {
 	testenv.SkipUnlessLong(t)
-	if runtime.GOOS != "linux" || os.Geteuid() != 0 {
-		t.Skip("needs Linux and root, for the runtime local")
-	}
+	needLocalRuntime(t)
 	t.Parallel()
 	dir := t.TempDir()
-	build := exec.CommandContext(t.Context(), "go", "build", "-o", dir, "./testdata/gateway")
-	if out, err := build.CombinedOutput(); err != nil {
-		t.Fatalf("build: %v\n%s", err, out)
-	}
-	text, err := os.ReadFile("../../../examples/raftnode.yaml")
-	if err != nil {
-		t.Fatal(err)
-	}
-	system, c := filepath.Join(dir, "system.yaml"), command{path: testProgram(t, "raftcheck")}
-	addFile(t, system, string(text)+behindGateways)
+	must(t, compile("cmd/raftcheck/internal/e2e/clusters/testdata/gateway",
+		filepath.Join(dir, "gateway"), nil))
+	system, c := filepath.Join(dir, "system.yaml"), raftcheck
+	addFile(t, system, readFile(t, checkout, "examples/raftnode.yaml")+behindGateways)
 	if code, _, said := c.run(t, "test", "--system", system, "--nodes", "5"); code != exit.Usage ||
 		!strings.Contains(said, "3 voters") {
 		t.Errorf("--nodes 5: exit code %d, want a refusal", code)
 	}
-	code, _, _ := c.run(t, "test", "--system", system, "--runtime", "local", "--store", dir,
-		"--binary", testProgram(t, provision.NodeName), "--workload", "register", "--seed", "1",
-		"--faults", "kill:target=one-gateway,membership-add", "--time-limit", "10s", "--quiet")
-	if code != exit.Valid {
-		t.Fatalf("exit code %d, want %d", code, exit.Valid)
-	}
+	c.requireValid(t, "test", "--system", system, "--runtime", "local", "--store", dir,
+		"--binary", raftnode, "--workload", "register", "--seed", "1", "--quiet",
+		"--faults", "kill:target=one-gateway,membership-add", "--time-limit", "10s")
 	h, err := history.ReadFile(filepath.Join(dir, "latest", "history.jsonl"))
 	if err != nil {
 		t.Fatal(err)

@@ -1,4 +1,4 @@
-package program
+package clusters
 
 import (
 	"context"
@@ -13,18 +13,18 @@ import (
 	"github.com/raftcheck/raftcheck/harness/cluster/docker"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/internal/stdext/wait"
+	"github.com/raftcheck/raftcheck/internal/testkit/testenv"
 )
 
-// killSearch kills a search once it has a run in reused containers.
-func (c command) killSearch(t *testing.T) {
-	engine, err := docker.Connect(t.Context(), nil)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer engine.Close()
+// TestAKilledSearchLeavesNoContainers kills a search once it has a run in reused containers. It is
+// not parallel, since another raftcheck that starts would remove them too.
+func TestAKilledSearchLeavesNoContainers(t *testing.T) {
+	testenv.SkipUnlessLong(t)
+	engine := testenv.NeedDocker(t, docker.Connect)
 	store := t.TempDir()
-	cmd := exec.CommandContext(t.Context(), c.path, "explore", "--runtime", "docker", "--jobs", "1",
-		"--nodes", "1", "--faults", "kill", "--time-limit", "2s", "--budget", "1h", "--runs-dir", store)
+	cmd := exec.CommandContext(t.Context(), raftcheck.path, "explore", "--runtime", "docker",
+		"--jobs", "1", "--nodes", "1", "--faults", "kill", "--time-limit", "2s", "--budget", "1h",
+		"--runs-dir", store)
 	cmd.Stdout, cmd.Stderr = t.Output(), t.Output()
 	if err := cmd.Start(); err != nil {
 		t.Fatal(err)
@@ -41,7 +41,7 @@ func (c command) killSearch(t *testing.T) {
 			return strings.Contains(r.Owner, fmt.Sprintf(":%d:", cmd.Process.Pid))
 		})
 	}
-	err = wait.Until(ctx, wait.Interval, func() bool {
+	err := wait.Until(ctx, wait.Interval, func() bool {
 		found, _ := filepath.Glob(filepath.Join(store, "2*", "history.jsonl"))
 		return slices.ContainsFunc(found, isReused)
 	})

@@ -1,4 +1,4 @@
-package program
+package clusters
 
 import (
 	"bytes"
@@ -6,7 +6,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"runtime"
 	"slices"
 	"strconv"
 	"strings"
@@ -14,16 +13,13 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/exit"
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/setup/provision"
 	"github.com/raftcheck/raftcheck/harness/history"
 )
 
 // TestNoNodeIsBlamedForAKilledHelper kills one of raftcheck's own processes during a run: the one
 // that holds the run, the agent of a node, or the client driver.
 func TestNoNodeIsBlamedForAKilledHelper(t *testing.T) {
-	if runtime.GOOS != "linux" || os.Geteuid() != 0 {
-		t.Skip("needs Linux and root: the processes of the run are not ours to kill otherwise")
-	}
+	needLocalRuntime(t) // the processes of the run are not ours to kill otherwise
 	t.Parallel()
 	for _, helper := range []string{"fabric", "pod", "driver"} {
 		t.Run(helper, func(t *testing.T) {
@@ -34,8 +30,8 @@ func TestNoNodeIsBlamedForAKilledHelper(t *testing.T) {
 }
 
 func killHelper(t *testing.T, helper string) {
-	loseHelper(t, exec.CommandContext(t.Context(), testProgram(t, "raftcheck"), "test", "--runtime",
-		"local", "--image", testProgram(t, provision.NodeName)), func(pid int, _ string) {
+	loseHelper(t, exec.CommandContext(t.Context(), raftcheck.path, "test", "--runtime",
+		"local", "--image", raftnode), func(pid int, _ string) {
 		victims := slices.DeleteFunc(descendants(pid), func(pid int) bool {
 			line, _ := os.ReadFile(fmt.Sprintf("/proc/%d/cmdline", pid)) // the process may be gone
 			return !strings.HasPrefix(string(line), "raftcheck\x00"+helper+"\x00")

@@ -1,23 +1,19 @@
-package program
+package clusters
 
 import (
-	"os"
 	"os/exec"
 	"regexp"
-	"runtime"
 	"testing"
 )
 
 // Only the monotonic clock of a Go program can be skewed.
 func TestExploreLeavesOutFaultsThatCannotWork(t *testing.T) {
-	if runtime.GOOS != "linux" || os.Geteuid() != 0 {
-		t.Skip("needs Linux and root for the local runtime")
-	}
+	needLocalRuntime(t)
 	t.Parallel()
 	leftOut := regexp.MustCompile("(?m)^skipped faults.*clock-leap")
 	gaveUp := regexp.MustCompile("(?s)searching for .*INVALID +raftkv: cluster did not start")
 	for faults, want := range map[string]bool{"clock": true, "clock-leap": false} {
-		cmd := exec.CommandContext(t.Context(), testProgram(t, "raftcheck"), "explore", "--runtime",
+		cmd := exec.CommandContext(t.Context(), raftcheck.path, "explore", "--runtime",
 			"local", "--binary", "/bin/false", "--faults", faults, "--budget", "10m", "--fail-fast",
 			"--replays", "0", "--store", t.TempDir())
 		out, err := cmd.CombinedOutput()

@@ -1,9 +1,8 @@
-package program
+package clusters
 
 import (
-	"os"
 	"path/filepath"
-	"runtime"
+	"slices"
 	"strings"
 	"testing"
 
@@ -33,11 +32,10 @@ election_timeout: 1s
 
 func TestOnePostgresNodeKeepsThePromiseOfItsIsolationLevel(t *testing.T) {
 	testenv.SkipUnlessLong(t)
-	if runtime.GOOS != "linux" || os.Geteuid() != 0 {
-		t.Skip("needs Linux and root, for the runtime local")
-	}
+	needLocalRuntime(t)
+	t.Parallel()
 	bin, dir := sqltest.NeedPostgres(t), t.TempDir()
-	system, c := filepath.Join(dir, "system.yaml"), command{path: testProgram(t, "raftcheck")}
+	system := filepath.Join(dir, "system.yaml")
 	addFile(t, system, onePostgres)
 	for _, run := range []struct {
 		isolation, flags string
@@ -48,10 +46,11 @@ func TestOnePostgresNodeKeepsThePromiseOfItsIsolationLevel(t *testing.T) {
 		{"read committed", "--workload append", exit.Valid},
 		{"read committed", "--workload append --consistency serializable", exit.Invalid},
 	} {
-		code, _, _ := c.run(t, append([]string{"test", "--system", system, "--runtime", "local",
-			"--nodes", "1", "--concurrency", "8", "--rate", "400", "--faults", "none", "--seed", "1",
-			"--time-limit", "4s", "--quiet", "--store", dir, "--system-option", "bin=" + bin,
-			"--system-option", "isolation=" + run.isolation}, strings.Fields(run.flags)...)...)
+		code, _, _ := raftcheck.runUntilDecided(t, slices.Concat([]string{"test", "--system", system,
+			"--runtime", "local", "--nodes", "1", "--concurrency", "8", "--rate", "400", "--seed", "1",
+			"--faults", "none", "--quiet", "--store", dir, "--system-option", "bin=" + bin,
+			"--system-option", "isolation=" + run.isolation},
+			strings.Fields(run.flags), []string{"--time-limit", "4s"})...)
 		if code != run.want {
 			t.Errorf("%s with %s: exit code %d, want %d", run.isolation, run.flags, code, run.want)
 		}

@@ -1,45 +1,23 @@
-package program
+package clusters
 
 import (
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
-
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/exit"
 )
 
-// copyCompose copies the repository's Compose file and its example into a new directory, and builds
-// the node there. It returns the path of the example, and the directory.
+// copyCompose copies the repository's Compose file, its example and the node into a new directory.
+// It returns the path of the example, and the directory.
 func copyCompose(t *testing.T) (system, dir string) {
 	t.Helper()
 	dir = t.TempDir()
 	for _, name := range []string{"docker-compose.yml", "Dockerfile", "LICENSE",
 		"examples/compose.yaml"} {
-		text, err := os.ReadFile(filepath.Join("../../..", name))
-		if err != nil {
-			t.Fatal(err)
-		}
-		addFile(t, filepath.Join(dir, name), string(text))
+		addFile(t, filepath.Join(dir, name), readFile(t, checkout, name))
 	}
-	build := exec.CommandContext(t.Context(), "go", "build", "-o", filepath.Join(dir, "bin/raftnode"),
-		"../../raftnode")
-	build.Env = append(os.Environ(), "CGO_ENABLED=0")
-	if out, err := build.CombinedOutput(); err != nil {
-		t.Fatalf("build: %v\n%s", err, out)
-	}
+	addFile(t, filepath.Join(dir, "bin/raftnode"), readFile(t, raftnode))
 	return filepath.Join(dir, "examples/compose.yaml"), dir
-}
-
-func addFile(t *testing.T, path, text string) {
-	t.Helper()
-	if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
-		t.Fatal(err)
-	}
-	if err := os.WriteFile(path, []byte(text), 0o644); err != nil {
-		t.Fatal(err)
-	}
 }
 
 // moreServices makes the nodes another user, orders their start, and adds a job.
@@ -65,16 +43,11 @@ func (c command) byCompose(t *testing.T) {
 		"file: [../docker-compose.yml, ../more.yml]", 1))
 	store := t.TempDir()
 	for _, system := range []string{system, more} {
-		code, _, _ := c.run(t, "test", "--system", system, "--time-limit", "6s", "--store", store,
-			"--seed", "1", "--faults", "partition-leader,kill", "--quiet")
-		if code != exit.Valid {
-			t.Errorf("%s: exit code %d, want %d", filepath.Base(system), code, exit.Valid)
-		}
+		c.requireValid(t, "test", "--system", system, "--store", store, "--seed", "1",
+			"--faults", "partition-leader,kill", "--quiet", "--time-limit", "6s")
 	}
-	if code, _, _ := c.run(t, "test", "--system", system, "--time-limit", "6s", "--store",
-		t.TempDir(), "--seed", "1", "--faults", "membership-add", "--quiet"); code != exit.Valid {
-		t.Errorf("with a new member: exit code %d, want %d", code, exit.Valid)
-	}
+	c.requireValid(t, "test", "--system", system, "--store", t.TempDir(), "--seed", "1",
+		"--faults", "membership-add", "--quiet", "--time-limit", "6s")
 	if log, err := os.ReadFile(filepath.Join(store, "latest/nodes/job.service.log")); len(log) < 2 {
 		t.Errorf("the log of the job is %q: %v", log, err)
 	}

@@ -1,4 +1,4 @@
-package program
+package clusters
 
 import (
 	"context"
@@ -73,8 +73,7 @@ func buildImageWithNft(t *testing.T, name string) {
 	dir, nft := t.TempDir(), needTool(t, "/usr/sbin/nft")
 	libraries := regexp.MustCompile(`/\S+`).FindAllString(runTool(t, "ldd", nft), -1)
 	runTool(t, append([]string{"cp", "--parents", "-t", dir}, libraries...)...)
-	runTool(t, "cp", nft, dir)
-	runTool(t, "env", "CGO_ENABLED=0", "go", "build", "-o", dir, "../../raftnode")
+	runTool(t, "cp", nft, raftnode, dir)
 	addFile(t, filepath.Join(dir, "Dockerfile"), "FROM scratch\nCOPY . /\nENV PATH=/\n")
 	runTool(t, "docker", "build", "-t", name, dir)
 	t.Cleanup(func() { runTool(t, "docker", "rmi", name) })
@@ -85,7 +84,7 @@ func buildImageWithNft(t *testing.T, name string) {
 func (c composeCluster) systemFile(t *testing.T) string {
 	t.Helper()
 	excerpt := func(example, from, until string) string {
-		text, err := os.ReadFile(filepath.Join("../../../examples", example))
+		text, err := os.ReadFile(filepath.Join(checkout, "examples", example))
 		_, rest, _ := strings.Cut(string(text), "\n"+from)
 		lines, _, found := strings.Cut(rest, "\n"+until)
 		if !found {
