@@ -4,7 +4,11 @@ description: Test a Raft cluster under faults for a night, or decide whether a b
 
 inputs:
   suite:
-    description: The suite file of a night. Give either this, or old and new.
+    description: The suite file of a night. Give either this, or merge, or old and new.
+  shard:
+    description: The shard of the night to run, such as 1/4. A later job must merge the shards.
+  merge:
+    description: Merges the shards with this name, which is the ID of their job unless they set name.
   old:
     description: For the release gate, the last good build (an executable, an image or a settings file).
   new:
@@ -31,7 +35,7 @@ inputs:
 
 outputs:
   exit-code:
-    description: The exit code of raftcheck. The step fails unless it is 0.
+    description: The exit code of raftcheck. The step fails unless it is 0, or 2 for a shard.
     value: ${{ steps.run.outputs.exit-code }}
 
 runs:
@@ -44,18 +48,30 @@ runs:
       run: exec "$GITHUB_ACTION_PATH/.ci/action" install
 
     - name: Restore earlier nights
-      if: inputs.suite != ''
+      id: restore
+      if: inputs.old == ''
       uses: actions/cache/restore@v5
       with:
         path: ${{ inputs.runs-dir }}
-        key: "raftcheck:${{ inputs.name }}:${{ github.run_id }}-${{ github.run_attempt }}"
-        restore-keys: "raftcheck:${{ inputs.name }}:"
+        key: "raftcheck:${{ inputs.merge || inputs.name }}:${{ github.run_id }}-${{ github.run_attempt }}"
+        restore-keys: "raftcheck:${{ inputs.merge || inputs.name }}:"
+        lookup-only: ${{ inputs.merge != '' }} # the shards bring the files
+
+    - name: Download the shards
+      if: inputs.merge != ''
+      uses: actions/download-artifact@v8
+      with:
+        pattern: raftcheck-${{ inputs.merge }}.shard-*
+        path: ${{ runner.temp }}/raftcheck-shards/${{ inputs.merge }}
+        merge-multiple: true
 
     - name: Run raftcheck
       id: run
       shell: bash
       env:
         INPUT_SUITE: ${{ inputs.suite }}
+        INPUT_SHARD: ${{ inputs.shard }}
+        INPUT_MERGE: ${{ inputs.merge }}
         INPUT_OLD: ${{ inputs.old }}
         INPUT_NEW: ${{ inputs.new }}
         INPUT_SYSTEM: ${{ inputs.system }}
@@ -64,15 +80,16 @@ runs:
         INPUT_RUNS_DIR: ${{ inputs.runs-dir }}
         INPUT_CLOSE: ${{ inputs.close }}
         INPUT_REASON: ${{ inputs.reason }}
+        RESTORED_KEY: ${{ steps.restore.outputs.cache-matched-key }}
       run: exec "$GITHUB_ACTION_PATH/.ci/action" run
 
     # actions/cache alone would forget a red night, and with it the plans of its failures.
     - name: Save this night
-      if: always() && steps.run.outputs.started && inputs.suite != ''
+      if: always() && steps.run.outputs.started && inputs.old == '' && inputs.shard == ''
       uses: actions/cache/save@v5
       with:
         path: ${{ inputs.runs-dir }}
-        key: "raftcheck:${{ inputs.name }}:${{ github.run_id }}-${{ github.run_attempt }}"
+        key: "raftcheck:${{ inputs.merge || inputs.name }}:${{ github.run_id }}-${{ github.run_attempt }}"
 
     # After a mistake in the arguments, the directory may still have the reports of the last night.
     - name: Collect tonight's reports
@@ -80,7 +97,8 @@ runs:
       if: always() && steps.run.outputs.started && steps.run.outputs.exit-code != '254'
       shell: bash
       env:
-        INPUT_SUITE: ${{ inputs.suite }}
+        INPUT_OLD: ${{ inputs.old }}
+        INPUT_SHARD: ${{ inputs.shard }}
         INPUT_ARGS: ${{ inputs.args }}
         INPUT_RUNS_DIR: ${{ inputs.runs-dir }}
       run: exec "$GITHUB_ACTION_PATH/.ci/action" collect
@@ -89,6 +107,6 @@ runs:
       if: always() && steps.collect.outputs.path
       uses: actions/upload-artifact@v7
       with:
-        name: raftcheck-${{ inputs.name }}-${{ github.run_attempt }}
+        name: raftcheck-${{ inputs.merge || inputs.name }}${{ steps.collect.outputs.suffix }}-${{ github.run_attempt }}
         path: ${{ steps.collect.outputs.path }}
         retention-days: ${{ inputs.retention-days }}

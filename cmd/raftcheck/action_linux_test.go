@@ -54,7 +54,7 @@ func actionStepWithID(t *testing.T, id, program string, inputs map[string]string
 	cmd.Dir = t.TempDir()
 	cmd.Env = []string{"PATH=" + os.Getenv("PATH"), "GITHUB_ACTION_PATH=" + root(t),
 		"GITHUB_OUTPUT=outputs", "GITHUB_STEP_SUMMARY=summary", "PROGRAM=" + program,
-		"RUNNER_TEMP=" + t.TempDir()}
+		"RUNNER_TEMP=" + t.TempDir(), "GITHUB_RUN_ID=7", "GITHUB_RUN_ATTEMPT=2"}
 	for _, step := range action.Runs.Steps {
 		if strings.Contains(step.Run, "${{") {
 			t.Errorf("an expression becomes shell code: %s", step.Run)
@@ -114,7 +114,9 @@ func TestActionKeepsExitCodes(t *testing.T) {
 func TestActionNeedsEitherANightOrAGate(t *testing.T) {
 	for _, inputs := range []map[string]string{
 		{}, {"old": "a"}, {"suite": "a", "system": "b"}, {"suite": "a", "old": "b", "new": "c"},
-		{"old": "a", "new": "b", "close": "c"},
+		{"old": "a", "new": "b", "close": "c"}, {"old": "a", "new": "b", "shard": "1/2"},
+		{"suite": "a", "merge": "b"}, {"merge": "a", "close": "b"},
+		{"suite": "a", "shard": "1/2", "args": "--out=b"},
 	} {
 		step := actionStep(t, "exit 0", inputs)
 		_ = step.Run() // the exit code is checked
@@ -165,6 +167,87 @@ func TestActionClosesAFailureWhereTheNightKeepsIt(t *testing.T) {
 	}
 }
 
+func TestRepeatedActionDoesNotCloseAFailureAgain(t *testing.T) {
+	for key, want := range map[string]bool{"raftcheck:a:7-1": false, "raftcheck:a:17-1": true} {
+		step := actionStep(t, `echo "$2"`, map[string]string{"suite": "a", "close": "b"})
+		step.Env = append(step.Env, "RESTORED_KEY="+key)
+		if out, err := step.Output(); strings.HasPrefix(string(out), "close") != want || err != nil {
+			t.Errorf("cache %s: got %q and the error %v, want closing to be %v", key, out, err, want)
+		}
+	}
+}
+
+func TestActionRunsAShardWithoutASummary(t *testing.T) {
+	step := actionStep(t, `echo "$GITHUB_ACTIONS$*"`, map[string]string{"suite": "a", "shard": "1/2"})
+	step.Env = append(step.Env, "GITHUB_ACTIONS=true")
+	const want = "suite --keep-last=50 --shard=1/2 --seed=7 --out=raftcheck-runs/suite " +
+		"--runs-dir=raftcheck-runs/1-of-2 -- a\n"
+	if out, err := step.Output(); string(out) != want || err != nil {
+		t.Errorf("got %q and the error %v, want %q", out, err, want)
+	}
+}
+
+func TestActionLeavesAnUnknownShardToTheMerge(t *testing.T) {
+	for code, want := range map[int]int{0: 0, 1: 1, 2: 0, 255: 255} {
+		step := actionStep(t, fmt.Sprint("exit ", code),
+			map[string]string{"suite": "a", "shard": "1/2"})
+		_ = step.Run() // the exit code is checked
+		if got := step.ProcessState.ExitCode(); got != want {
+			t.Errorf("raftcheck exited with %d: got exit code %d, want %d", code, got, want)
+		}
+	}
+}
+
+func TestOnlyARepeatedActionJoinsTheRestoredShards(t *testing.T) {
+	files := fstest.MapFS{"r/suite/open/a": {}, "r/suite/parts/2-of-2": {}, "r/suite/plans/a.yaml": {}}
+	for key, want := range map[string]string{
+		"raftcheck:a:6-1": "r/suite/open/a\n",
+		"raftcheck:a:7-1": "r/suite/open/a r/suite/parts/2-of-2 r/suite/plans/a.yaml\n",
+	} {
+		step := actionStep(t, "echo r/suite/*/*",
+			map[string]string{"suite": "a", "shard": "1/2", "runs-dir": "r"})
+		step.Env = append(step.Env, "RESTORED_KEY="+key)
+		if err := os.CopyFS(step.Dir, files); err != nil {
+			t.Fatal(err)
+		}
+		if out, err := step.Output(); string(out) != want || err != nil {
+			t.Errorf("cache %s: got the files %q and the error %v, want %q", key, out, err, want)
+		}
+	}
+}
+
+func TestActionMergesTheLastAttemptOfEachShard(t *testing.T) {
+	for _, c := range []struct {
+		name, key    string
+		shards       fstest.MapFS
+		out, outputs string
+	}{
+		{"a later attempt replaces an earlier one", "raftcheck:a:7-1", fstest.MapFS{
+			"001-1-of-2/suite/parts/1": {Data: []byte("old ")},
+			"001-2-of-2/suite/parts/2": {Data: []byte("other ")},
+			"003-1-of-2/suite/parts/1": {Data: []byte("new ")},
+		}, "new other suite merge --runs-dir=r -- r", "started=true\nexit-code=0\n"},
+		{"nothing is saved without a shard", "", nil, "::error::no shard", "exit-code=2\n"},
+		{"nothing is saved without results", "", fstest.MapFS{"001-1-of-2/suite/open/a": {}},
+			"::error::no shard", "exit-code=2\n"},
+		{"nothing is saved after a later night", "raftcheck:a:10-1",
+			fstest.MapFS{"001-1-of-2/suite/parts/1": {}}, "::error::a later night", "exit-code=254\n"},
+	} {
+		step := actionStep(t, `cat r/suite/parts/*; echo "$*"`,
+			map[string]string{"merge": "a", "runs-dir": "r"})
+		step.Env = append(step.Env, "RUNNER_TEMP=temp", "RESTORED_KEY="+c.key)
+		if err := os.CopyFS(filepath.Join(step.Dir, "temp/raftcheck-shards/a"), c.shards); err != nil {
+			t.Fatal(err)
+		}
+		out, _ := step.Output() // the outputs have the exit code
+		outputs, err := os.ReadFile(filepath.Join(step.Dir, "outputs"))
+		if !strings.HasPrefix(string(out), c.out) || string(outputs) != c.outputs {
+			t.Errorf("%s: got %q and the outputs %q (%v), want %q and %q",
+				c.name, out, outputs, err, c.out, c.outputs)
+		}
+	}
+}
+
 func TestActionUploadsOnlyTheReportsAndTheirRuns(t *testing.T) {
 	const linked, old = "20260302T030000Z-set-01/report.html", "20260301T030000Z-set-01/report.html"
 	files := fstest.MapFS{"r/" + linked: {}, "r/controls/" + linked: {}, "r/" + old: {},
@@ -172,7 +255,10 @@ func TestActionUploadsOnlyTheReportsAndTheirRuns(t *testing.T) {
 		"r/suite/index.html":     {Data: []byte(`"../` + linked + `#a" "../controls/` + linked)},
 		"r/compare/compare.json": {Data: []byte(old)}, "r/compare/index.html": {},
 		"my site/index.html": {Data: []byte(linked)}, "my site/own.css": {},
-		"my site/coverage/own.out": {}, "r/compare/coverage/raftcheck-coverage.json": {}}
+		"my site/coverage/own.out": {}, "r/compare/coverage/raftcheck-coverage.json": {},
+		"s/suite/index.html": {Data: []byte("../1-of-2/" + linked)}, "s/1-of-2/" + linked: {},
+		"s/1-of-2/" + old: {}, "s/1-of-2/scenarios.json": {}, "s/2-of-2/scenarios.json": {},
+		"s/suite/parts/1-of-2/suite.json": {}, "s/suite/parts/2-of-2/suite.json": {}}
 	for _, c := range []struct {
 		inputs map[string]string
 		want   []string
@@ -184,8 +270,15 @@ func TestActionUploadsOnlyTheReportsAndTheirRuns(t *testing.T) {
 		{map[string]string{"suite": "a", "args": "--out\nmy site"},
 			[]string{"my site/index.html", "r/" + linked}},
 		{map[string]string{"suite": "a", "args": "--out=none"}, nil},
+		{map[string]string{"merge": "a", "runs-dir": "s"},
+			[]string{"1-of-2/" + linked, "suite/index.html"}},
+		{map[string]string{"suite": "a", "shard": "1/2", "runs-dir": "s"},
+			[]string{"002-1-of-2/1-of-2/" + linked, "002-1-of-2/1-of-2/scenarios.json",
+				"002-1-of-2/suite/index.html", "002-1-of-2/suite/parts/1-of-2/suite.json"}},
 	} {
-		c.inputs["runs-dir"] = "r"
+		if c.inputs["runs-dir"] == "" {
+			c.inputs["runs-dir"] = "r"
+		}
 		step := actionStepWithID(t, "collect", "", c.inputs)
 		if err := os.CopyFS(step.Dir, files); err != nil {
 			t.Fatal(err)
@@ -195,7 +288,7 @@ func TestActionUploadsOnlyTheReportsAndTheirRuns(t *testing.T) {
 		}
 		var got []string
 		if outputs, err := os.ReadFile(filepath.Join(step.Dir, "outputs")); err == nil {
-			dir := strings.TrimPrefix(strings.TrimSpace(string(outputs)), "path=")
+			dir, _, _ := strings.Cut(strings.TrimPrefix(string(outputs), "path="), "\n")
 			_ = fs.WalkDir(os.DirFS(dir), ".", func(name string, e fs.DirEntry, err error) error {
 				if err == nil && !e.IsDir() { // an error shows as a missing file
 					got = append(got, name)
