@@ -27,6 +27,7 @@ raftcheck:
   script:
     - raftcheck suite nightly.yaml --keep-last 50
       --seed $CI_PIPELINE_ID --shard $CI_NODE_INDEX/$CI_NODE_TOTAL
+      --runs-dir store/$CI_NODE_INDEX --out store/suite   # runs of two shards may have the same name
   artifacts: {when: always, expire_in: 1 day, paths: [store/]}   # the next job keeps them
 
 raftcheck merge:
