@@ -90,6 +90,7 @@ func testReset(t *testing.T, cfg Config) {
 	h := needCapability[cluster.Resetter](t, cfg, c)
 	awaitPings(t, spec, "n1", "n2")
 	awaitPings(t, spec, "n2", "n1")
+	awaitPings(t, spec, "n1", "n3")
 	before1, before2 := lastLook(t, spec, "n1").Dials, lastLook(t, spec, "n2").Dials
 	n, err := h.Reset(t.Context(), []sut.NodeID{"n2"})
 	mustOrSkip(t, err)

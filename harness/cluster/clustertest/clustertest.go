@@ -24,7 +24,7 @@ import (
 
 // waitTimeout is how long a test waits for a condition before it fails. It is long, so that tests
 // do not fail because a machine is busy.
-const waitTimeout = 30 * time.Second
+const waitTimeout = 2 * time.Minute
 
 // Config describes the runtime under test.
 type Config struct {
@@ -142,7 +142,7 @@ func eventually(t *testing.T, description string, check func() error) {
 		if time.Now().After(deadline) {
 			t.Fatalf("%s: %v", description, err)
 		}
-		time.Sleep(5 * time.Millisecond)
+		time.Sleep(20 * time.Millisecond) // a testnode writes a line in this time
 	}
 }
 

@@ -109,7 +109,7 @@ func runsPrograms(spec cluster.Spec) bool {
 	return isTestnode
 }
 
-// awaitPings waits until pings from one node arrive at another.
+// awaitPings waits until pings from one node arrive at another, and the logs of both show it.
 func awaitPings(t *testing.T, spec cluster.Spec, from, to sut.NodeID) {
 	t.Helper()
 	if !runsPrograms(spec) {
@@ -119,6 +119,9 @@ func awaitPings(t *testing.T, spec cluster.Spec, from, to sut.NodeID) {
 	eventually(t, fmt.Sprintf("pings from %s at %s", from, to), func() error {
 		if n := lastLook(t, spec, to).Recv[from]; n < before+10 {
 			return fmt.Errorf("%d arrived before and %d now", before, n)
+		}
+		if lastLook(t, spec, from).Dials[to] == 0 {
+			return errors.New("the sender has not logged its connection")
 		}
 		return nil
 	})

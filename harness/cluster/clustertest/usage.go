@@ -46,8 +46,17 @@ func testUsage(t *testing.T, cfg Config) {
 	})
 	must(t, h.(cluster.Host).Signal(t.Context(), cluster.Stop))
 	stopped := readUsage()
-	if again := readUsage(); again.CPU != stopped.CPU {
-		t.Errorf("the processor time of a stopped node grew from %v to %v", stopped.CPU, again.CPU)
+	const tick = 10 * time.Millisecond // the unit in which the kernel reports CPU time
+	until := lastLook(t, spec, "n2").CPU + 10*tick
+	eventually(t, "n2 computes", func() error {
+		if used := lastLook(t, spec, "n2").CPU; used < until {
+			return fmt.Errorf("it has used %v of %v", used, until)
+		}
+		return nil
+	})
+	// A thread needs a moment to stop, which can complete a tick of its user and of its system time.
+	if again := readUsage(); again.CPU > stopped.CPU+2*tick {
+		t.Errorf("the CPU time of a stopped node grew from %v to %v", stopped.CPU, again.CPU)
 	}
 	must(t, h.(cluster.Host).Signal(t.Context(), cluster.Kill))
 	if gone := readUsage(); gone.Memory != 0 || gone.CPU < stopped.CPU {
