@@ -30,6 +30,7 @@ fmt: ## write every file as gofmt would
 .PHONY: vet
 vet: ## go vet
 	$(GO) vet ./... ./cmd/raftcheck/internal/campaign/knownissue/testdata/offer
+	$(GO) vet -C examples/ownstore .
 
 .PHONY: vet-bench
 vet-bench: ## go vet of the benchmarks that are modules of their own; minutes the first time
@@ -57,7 +58,7 @@ lint: ## golangci-lint; see .golangci.yml
 
 .PHONY: lint-ci
 lint-ci: ## actionlint for the workflows, shellcheck for their scripts; needs shellcheck
-	$(GO) run github.com/rhysd/actionlint/cmd/actionlint@v1.7.12 .github/workflows/*.yml examples/ci/github.yml
+	$(GO) run github.com/rhysd/actionlint/cmd/actionlint@v1.7.12 .github/workflows/*.yml examples/ci/github*.yml
 	shellcheck .ci/*
 
 .PHONY: tools
@@ -65,8 +66,8 @@ tools: ## install the linter
 	$(GO) install github.com/golangci/golangci-lint/v2/cmd/golangci-lint@$(GOLANGCI_VERSION)
 
 .PHONY: test
-test: ## everything; Docker tests run where an engine answers
-	$(GO) test -race -p 1 -timeout 35m ./...
+test: ## the usual tests, with the race detector; Docker tests run where an engine responds
+	$(GO) test -race -timeout 35m ./...
 
 .PHONY: test-trace
 test-trace: ## vet and test the module trace, which is for stores on Raft libraries
@@ -297,17 +298,13 @@ compose-up: node ## five nodes to try by hand, at localhost:7101 to 7105
 compose-down: ## remove them and their disks
 	$(COMPOSE) --profile five down -v
 
-.PHONY: ownstore
-ownstore: ## build examples/ownstore and run it; RUNTIMES='local docker'
-	.ci/ownstore $(RUNTIMES)
-
 .PHONY: arm64
 arm64: ## prove clock faults on an arm64 kernel under qemu; takes minutes; KERNEL=FILE.deb for another
 	.ci/arm64 $(KERNEL)
 
 .PHONY: ci
-ci: ## what CI runs
-	.ci/run
+ci: ## what CI runs; STAGES='lint race'
+	.ci/run $(STAGES)
 
 .PHONY: clean
 clean: ## remove what was built; runs stay

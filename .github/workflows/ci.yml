@@ -13,22 +13,14 @@ concurrency:
   cancel-in-progress: true
 
 jobs:
-  test:
-    runs-on: ubuntu-latest
-    timeout-minutes: 90
-    steps:
-      - uses: actions/checkout@v5
-      - uses: actions/setup-go@v6
-        with:
-          go-version-file: go.mod
-          cache: false # root has its own
-      - name: provide file systems and user namespaces
-        run: |
-          sudo apt-get update
-          sudo apt-get install -y --no-install-recommends xfsprogs btrfs-progs
-          sudo sysctl --ignore --write kernel.apparmor_restrict_unprivileged_userns=0
-      - name: test as root, for namespaces, mounts and real file systems
-        run: sudo --set-home env "PATH=$PATH" .ci/run
+  stages:
+    strategy:
+      fail-fast: false
+      matrix:
+        stage: [lint, platforms, api, test, slow, race, runtimes, clusters, lifecycle]
+    uses: ./.github/workflows/stage.yml
+    with:
+      stage: ${{ matrix.stage }}
 
   workflows:
     runs-on: ubuntu-latest

@@ -1,4 +1,5 @@
-# What takes longer than a push may: fuzzing, planted bugs, a night of our own node, and real stores.
+# What takes longer than a push may: the nightly stages of .ci/run, fuzzing, planted bugs, a night of
+# our own node, and real stores.
 name: nightly
 
 on:
@@ -7,13 +8,24 @@ on:
   workflow_dispatch:
     inputs:
       budget:
-        description: how long each part of the suite may take
+        description: how long each shard of the suite may take
         default: 1h
 
 permissions:
   contents: read
 
+concurrency: nightly-${{ github.ref }}
+
 jobs:
+  stages:
+    strategy:
+      fail-fast: false
+      matrix:
+        stage: [nightly-race, nightly-lifecycle]
+    uses: ./.github/workflows/stage.yml
+    with:
+      stage: ${{ matrix.stage }}
+
   fuzz:
     runs-on: ubuntu-latest
     timeout-minutes: 60
@@ -66,7 +78,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        part: [1, 2, 3, 4]
+        shard: [1/4, 2/4, 3/4, 4/4]
     steps:
       - uses: actions/checkout@v5
       - uses: actions/setup-go@v6
@@ -77,10 +89,21 @@ jobs:
         with:
           suite: .github/suite.yaml
           budget: ${{ inputs.budget || '1h' }}
-          name: part-${{ matrix.part }}
-          args: |
-            --seed=${{ github.run_id }}
-            --shard=${{ matrix.part }}/4
+          shard: ${{ matrix.shard }}
+
+  merge:
+    needs: suite
+    if: always()
+    runs-on: ubuntu-latest
+    timeout-minutes: 15
+    steps:
+      - uses: actions/checkout@v5
+      - uses: actions/setup-go@v6
+        with:
+          go-version-file: go.mod
+      - uses: ./
+        with:
+          merge: suite
 
   systems:
     runs-on: ubuntu-latest
