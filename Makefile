@@ -303,8 +303,8 @@ arm64: ## prove clock faults on an arm64 kernel under qemu; takes minutes; KERNE
 	.ci/arm64 $(KERNEL)
 
 .PHONY: ci
-ci: ## what CI runs; STAGES='lint race'
-	.ci/run $(STAGES)
+ci: ## what CI runs
+	.ci/run
 
 .PHONY: clean
 clean: ## remove what was built; runs stay

@@ -59,7 +59,7 @@ func firstDay() []userCommand {
 		{"bin/raftcheck replay regressions/ --jobs 1 -n 20", red, `is back`},
 		{"bin/raftcheck init --suite --system mystore.yaml > nightly.yaml", ok, ``},
 		{"bin/raftcheck controls nightly.yaml", notRed, `lost-write`},
-		{"bin/raftcheck suite nightly.yaml --budget 45s --fail-fast", []int{exit.Invalid, exit.Unknown},
+		{"bin/raftcheck suite nightly.yaml --budget {45s} --fail-fast", red,
 			`regressions/stale-read.yaml run 1`},
 	}
 }
