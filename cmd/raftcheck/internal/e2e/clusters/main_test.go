@@ -91,8 +91,8 @@ func (c command) run(t *testing.T, args ...string) (code int, stdout, stderr str
 	return code, out.String(), errs.String()
 }
 
-// runUntilDecided is like [command.run] for arguments that end with a duration, such as the value of
-// --time-limit. After UNKNOWN, it tries again with more time; see [e2e.UntilDecided].
+// runUntilDecided is like [command.run] for arguments that end with a duration, such as the value
+// of --time-limit. After UNKNOWN, it tries again with more time; see [e2e.UntilDecided].
 func (c command) runUntilDecided(t *testing.T, args ...string) (code int, stdout, stderr string) {
 	t.Helper()
 	last := len(args) - 1
