@@ -21,25 +21,17 @@ import (
 func TestDocker(t *testing.T) {
 	testenv.NeedDocker(t, docker.Connect)
 	t.Parallel()
-	run := func(name string, test func(*testing.T)) {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-			test(t)
-		})
-	}
 	c := raftcheck
-	run("a clean node is valid and checked the same again", c.clean)
-	if !testenv.Long() {
-		return
-	}
-	run("the cluster of a Compose file is valid", c.byCompose)
-	run("the lines that doctor prints correct a draft", c.correctDraft)
-	run("a planted bug is found and explained", c.planted)
-	run("a crash state fails without any fault, and again in a replay", c.crashState)
-	run("a store that a file describes is checked like any other", c.byFile)
-	run("the coverage of killed nodes is collected", c.coverage)
-	run("no node is blamed when one of our containers dies", c.killContainer)
-	run("an image that is missing or dies at boot is reported with a hint", c.badImage)
+	t.Run("a clean node is valid and checked the same again", c.clean)
+	testenv.SkipUnlessLong(t)
+	t.Run("the cluster of a Compose file is valid", c.byCompose)
+	t.Run("the lines that doctor prints correct a draft", c.correctDraft)
+	t.Run("a planted bug is found and explained", c.planted)
+	t.Run("a crash state fails without any fault, and again in a replay", c.crashState)
+	t.Run("a store that a file describes is checked like any other", c.byFile)
+	t.Run("the coverage of killed nodes is collected", c.coverage)
+	t.Run("no node is blamed when one of our containers dies", c.killContainer)
+	t.Run("an image that is missing or dies at boot is reported with a hint", c.badImage)
 }
 
 func (c command) clean(t *testing.T) {

@@ -21,21 +21,15 @@ type ownStore struct{ command }
 func TestOwnStore(t *testing.T) {
 	testenv.SkipUnlessLong(t)
 	t.Parallel()
-	path := filepath.Join(t.TempDir(), "raftcheck")
-	must(t, compile("examples/ownstore", path, nil))
-	for name, test := range map[string]func(ownStore, *testing.T){
-		"it is short":                        ownStore.isShort,
-		"without a cluster":                  ownStore.withoutCluster,
-		"a run and its replay in containers": ownStore.inContainers,
-		"a run in namespaces":                ownStore.inNamespaces,
-		"a suite":                            ownStore.suite,
-		"a search":                           ownStore.search,
-	} {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-			test(ownStore{command{path: path, dir: t.TempDir()}}, t)
-		})
-	}
+	dir := t.TempDir()
+	o := ownStore{command{path: filepath.Join(dir, "raftcheck"), dir: dir}}
+	must(t, compile("examples/ownstore", o.path, nil))
+	t.Run("it is short", o.isShort)
+	t.Run("without a cluster", o.withoutCluster)
+	t.Run("a run in namespaces", o.inNamespaces)
+	t.Run("a run and its replay in containers", o.inContainers)
+	t.Run("a suite", o.suite)
+	t.Run("a search", o.search)
 }
 
 func (ownStore) isShort(t *testing.T) {
