@@ -161,6 +161,9 @@ func TestWholeRunsGetTheRightVerdict(t *testing.T) {
 		{"a node that panics is seen", fake.Behaviour{Crash: 100}, check.Invalid,
 			check.NodeHealth{}.Name()},
 	} {
+		if testing.Short() && c.want != check.Valid {
+			continue // these runs differ from the first only in what the checkers find
+		}
 		for seed := range uint64(testenv.SampleSize(1, 2)) {
 			t.Run(c.name, func(t *testing.T) {
 				t.Parallel()

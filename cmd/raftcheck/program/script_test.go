@@ -7,7 +7,6 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strconv"
-	"strings"
 	"testing"
 
 	"github.com/rogpeppe/go-internal/testscript"
@@ -32,8 +31,12 @@ func TestScripts(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	dir, files := "testdata/script", []string(nil)
+	if testing.Short() {
+		dir, files = "", []string{"testdata/script/concurrency.txt"}
+	}
 	testscript.Run(t, testscript.Params{
-		Files: scripts(t),
+		Dir: dir, Files: files,
 		Setup: func(env *testscript.Env) error {
 			env.Setenv("FIRST", first)
 			env.Setenv("RELEASED", filepath.Join(first, "..", "released"))
@@ -51,24 +54,6 @@ func TestScripts(t *testing.T) {
 			"cutoff": cutoff,
 		},
 	})
-}
-
-// scripts returns the files of the scripts. With -short, it returns a script for each command that
-// works concurrently: the race detector makes scripts five times as slow, so CI uses it on these.
-func scripts(t *testing.T) (files []string) {
-	t.Helper()
-	patterns := "*"
-	if testing.Short() {
-		patterns = "compare compare_search controls explore fake replay shrink signals suite"
-	}
-	for pattern := range strings.FieldsSeq(patterns) {
-		found, err := filepath.Glob(filepath.Join("testdata", "script", pattern+".txt"))
-		if len(found) == 0 {
-			t.Fatalf("there is no script %s: %v", pattern, err)
-		}
-		files = append(files, found...)
-	}
-	return files
 }
 
 // exits runs a command and compares its exit code: exits 254 raftcheck test --nodes 0.

@@ -49,6 +49,9 @@ func virtualEnv(dir string) []string {
 // last such command in dir has ended.
 func virtualCommand(t *testing.T, dir string, args ...string) *exec.Cmd {
 	t.Helper()
+	if testing.Short() {
+		t.Skip("with -short, the script concurrency.txt stands for all commands")
+	}
 	cmd := exec.CommandContext(t.Context(), "raftcheck", args...)
 	cmd.Dir, cmd.Env = dir, append(os.Environ(), virtualEnv(dir)...)
 	return cmd
