@@ -32,6 +32,9 @@ type release struct {
 	// early reports that a later release changed the classes in JUnit files. Only the names of the
 	// cases must then match.
 	early bool
+	// headlines reports that the release prints headlines in place of the labels of findings. Its
+	// known.yaml then has a label.
+	headlines bool
 }
 
 // beforeExpiry is a day on which the documented known issues have not expired.
@@ -53,8 +56,11 @@ func (r release) read(t *testing.T, name string) []byte {
 // forEachRelease calls test with the report that today's checkers give for each release's run.
 func forEachRelease(t *testing.T, test func(*testing.T, release, *report.Report)) {
 	t.Helper()
-	for _, r := range []release{{"5cfc7cf", true}, {"678b775", true}, {"543aed5", false},
-		{"28754d0", false}, {"c25ebf3", false}, {"84ca2f6", false}, {"1ddec42", false}} {
+	for _, r := range []release{
+		{commit: "5cfc7cf", early: true}, {commit: "678b775", early: true}, {commit: "543aed5"},
+		{commit: "28754d0"}, {commit: "c25ebf3"}, {commit: "84ca2f6"},
+		{commit: "1ddec42", headlines: true},
+	} {
 		t.Run(r.commit, func(t *testing.T) {
 			saved, err := store.Open("", r.path("run.zip"))
 			if err != nil {
@@ -194,6 +200,9 @@ func TestDocumentedKnownIssuesStillMatch(t *testing.T) {
 func TestQuotedFindingsStillMatch(t *testing.T) {
 	finding := regexp.MustCompile(`(?m)^([^:;\n]+ on n\d+: )(.*)$`)
 	forEachRelease(t, func(t *testing.T, r release, rep *report.Report) {
+		if r.headlines {
+			t.Skip("its reports have no label to quote")
+		}
 		path, quoted := filepath.Join(t.TempDir(), "known.yaml"), 0
 		for _, c := range parseJUnit(t, r.read(t, "run.xml")).Cases {
 			for _, m := range finding.FindAllStringSubmatch(c.Failure, -1) {

@@ -132,11 +132,12 @@ func TestOwnKeysAreThoseOfTheReaders(t *testing.T) {
 
 func TestFilesOfTheRepositoryAreValid(t *testing.T) {
 	const testdata = "cmd/raftcheck/program/testdata/"
+	const clusters = "cmd/raftcheck/internal/e2e/clusters/testdata/"
 	schemas := compileAll(t)
 	for pattern, kind := range map[string]string{
 		"examples/*.yaml":                   "system",
 		"harness/sut/driver/systems/*.yaml": "system",
-		testdata + "*.yaml":                 "system",
+		clusters + "*.yaml":                 "system",
 		"examples/plans/*.yaml":             "plan",
 		"examples/suites/*.yaml":            "suite",
 		".github/suite.yaml":                "suite",
