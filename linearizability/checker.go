@@ -295,7 +295,7 @@ func conclude(
 				confirmed = confirmed && isConfirmed
 				res.Findings = append(res.Findings, finding)
 				toExplain--
-			} else if len(further) < limit.FurtherKeys.Value() {
+			} else {
 				further = append(further, s)
 			}
 		default:
@@ -303,7 +303,7 @@ func conclude(
 				undecidedKey{s.key, d.operations, d.Upto, d.Engine, d.Reason})
 		}
 	}
-	res.Findings = addOtherFailures(ctx, res.Findings, further)
+	unexamined := len(stats.Undecided) + addOtherFailures(ctx, &res, further)
 	slices.SortStableFunc(res.Findings, func(a, b check.Finding) int {
 		return cmp.Compare(a.Time, b.Time)
 	})
@@ -324,6 +324,9 @@ func conclude(
 		if len(subjects) > 1 {
 			res.Reason += fmt.Sprintf(" (violations on %d of %d %s)", illegal, len(subjects), noun)
 		}
+		if unexamined > 0 {
+			res.Unexamined = fmt.Sprintf("%d of %d %s", unexamined, len(subjects), noun)
+		}
 	case len(stats.Undecided) > 0:
 		res.Validity = check.Unknown
 		res.Reason, res.Code = unfinished(ctx, &stats, noun)
@@ -335,18 +338,22 @@ func conclude(
 }
 
 // addOtherFailures adds a finding for each failure that only the further subjects show, so that a
-// bug that affects many keys does not hide a bug that affects one. It leaves out the violations
-// that it cannot classify in time.
-func addOtherFailures(
-	ctx context.Context, found []check.Finding, further []subject,
-) []check.Finding {
-	for _, s := range further {
-		f, confirmed := s.explainInTimeShare(ctx, limit.FurtherKeys.Value())
-		if confirmed && f.Class != string(class.NotLinearizable) && !slices.ContainsFunc(found, f.Like) {
-			found = append(found, f)
+// bug that affects many keys does not hide a bug that affects one. It returns the number of subjects
+// whose violation it could not classify.
+func addOtherFailures(ctx context.Context, res *check.Result, further []subject) int {
+	unclassified := len(further)
+	further = further[:min(len(further), limit.FurtherKeys.Value())]
+	for i, s := range further {
+		f, confirmed := s.explainInTimeShare(ctx, len(further)-i)
+		switch {
+		case slices.ContainsFunc(res.Findings, f.Like):
+			unclassified--
+		case confirmed && f.Class != string(class.NotLinearizable):
+			res.Findings = append(res.Findings, f)
+			unclassified--
 		}
 	}
-	return found
+	return unclassified
 }
 
 // engineCounts lists how many keys each engine decided: "search 2, zones 18".

@@ -226,3 +226,13 @@ func TestAFrequentFailureDoesNotHideARareFailure(t *testing.T) {
 		t.Errorf("got %+v, want ten stale reads and a phantom value", found)
 	}
 }
+
+func TestKeysBeyondTheLimitAreReportedAsUnexamined(t *testing.T) {
+	var lines []string
+	for i := range 1002 {
+		lines = append(lines, fmt.Sprintf("%d 1-2 ok read k%[1]d 1", i))
+	}
+	if got, want := checkHistory(t, script(t, lines...)).Unexamined, "2 of 1002 keys"; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}

@@ -161,6 +161,9 @@ type Result struct {
 	Code string `json:"code,omitempty"`
 	// Findings is the evidence, the most important first.
 	Findings []Finding `json:"findings,omitempty"`
+	// Unexamined says what a checker left out after it had found a violation. Other violations may be
+	// hidden there, so the run is unknown if all findings are known issues.
+	Unexamined string `json:"unexamined,omitempty"`
 	// Notes say what the checker saw but does not blame the store for, and why. Summaries show them.
 	Notes []string `json:"notes,omitempty"`
 	// Details holds the checker's metrics, as JSON. The same history must give the same bytes.

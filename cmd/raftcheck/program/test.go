@@ -241,6 +241,9 @@ func exitErrorWithKnown(
 		if outcome == report.RunUnknown && row.Validity == check.Unknown {
 			fmt.Fprintf(cmd.ErrOrStderr(), "undecided: %s\n",
 				terminal.SanitizedFirstLine(row.Checker+": "+row.Reason))
+		} else if outcome == report.RunUnknown && row.Unexamined != "" {
+			fmt.Fprintf(cmd.ErrOrStderr(), "undecided: %s\n",
+				terminal.Sanitize(row.Checker+" did not examine "+row.Unexamined))
 		}
 	}
 	return exit.With(exit.CodeFor(outcome), nil)

@@ -67,7 +67,7 @@ var (
 	// IllegalKeys is the number of keys that get a finding of the linearizability checker.
 	IllegalKeys = define(10, 1)
 	// FurtherKeys is the number of further illegal keys that are searched for other failures.
-	FurtherKeys = define(90, 1)
+	FurtherKeys = define(990, 1)
 	// TraceFindings is the number of findings of a checker of traces.
 	TraceFindings = define(10, 1)
 	// LogAlarms is the number of lines of one node's log that become findings.

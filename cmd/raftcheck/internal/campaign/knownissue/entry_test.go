@@ -286,3 +286,21 @@ func TestDifferentErrorsAreDifferentFailures(t *testing.T) {
 		}
 	}
 }
+
+func TestAKnownIssueDoesNotCoverUnexaminedKeys(t *testing.T) {
+	r := stored(t, finding("stale read", "n1", "old"))
+	k := paste(t, entryOf(r), today)
+	for unexamined, want := range map[string]failure.Outcome{
+		"": failure.Known, "2 of 9 keys": failure.Unknown,
+	} {
+		for i := range r.Properties {
+			r.Properties[i].Unexamined = unexamined
+		}
+		var row report.SuiteRun
+		k.Apply(&row, r)
+		if last := row.Problems[len(row.Problems)-1]; row.Outcome != want ||
+			!strings.Contains(last.Text, unexamined) {
+			t.Errorf("%q: got %v, %q; want %v", unexamined, row.Outcome, last.Text, want)
+		}
+	}
+}

@@ -154,6 +154,7 @@ func (k Issues) matchAndCount(run *failure.Run) (failure.Outcome, []failure.Prob
 func (k Issues) match(run *failure.Run) (failure.Outcome, []failure.Problem, Issues) {
 	var matchedIssues Issues
 	var validities []check.Validity
+	var unexamined []check.Result
 	problems := slices.Clone(run.Problems)
 	for _, row := range run.Results {
 		exempt := row.Validity == check.Invalid && run.Outcome == failure.Invalid
@@ -164,8 +165,13 @@ func (k Issues) match(run *failure.Run) (failure.Outcome, []failure.Problem, Iss
 				exempt = exempt && p.Known != ""
 			}
 		}
-		if !exempt {
+		switch {
+		case !exempt:
 			validities = append(validities, row.Validity)
+		case row.Unexamined != "":
+			validities = append(validities, check.Unknown)
+			unexamined = append(unexamined, check.Result{Checker: row.Checker, Property: row.Property,
+				Reason: "the violations are known issues, but " + row.Unexamined + " were not examined"})
 		}
 	}
 	switch check.Merge(validities...) {
@@ -174,6 +180,7 @@ func (k Issues) match(run *failure.Run) (failure.Outcome, []failure.Problem, Iss
 	case check.Invalid:
 		return failure.Invalid, problems, matchedIssues
 	}
+	problems = append(problems, failure.NewRun(check.Unknown, unexamined, run.Nodes, "").Problems...)
 	return failure.Unknown, problems, matchedIssues
 }
 
@@ -323,5 +330,6 @@ func (k Issues) OutcomeOf(r *report.Report, cfg config.Config) (report.Outcome, 
 // not change, so it may be called concurrently with other methods.
 func (k Issues) Mark(r *report.Report, cfg config.Config) []failure.Problem {
 	_, problems, _ := k.active(r, cfg.SuiteSystem, cfg.SuiteWorkload).match(evidenceOf(r))
-	return problems
+	return slices.DeleteFunc(problems,
+		func(p failure.Problem) bool { return p.Outcome != failure.Invalid })
 }
