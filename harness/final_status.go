@@ -52,11 +52,20 @@ func (r *run) finalStatus(ctx context.Context, in *interpreter, w *watcher) erro
 			return err
 		}
 	}
-	w.stop()
-	if err := in.recordObservations(); err != nil {
+	if err := in.stopWatching(w); err != nil {
 		return err
 	}
 	return in.beginPhase("done")
+}
+
+// stopWatching stops the watcher, and records its remaining observations. It does nothing once the
+// run is done.
+func (in *interpreter) stopWatching(w *watcher) error {
+	if in.state.Phase == "done" {
+		return nil
+	}
+	w.stop()
+	return in.recordObservations()
 }
 
 // awaitQuiescence waits until all nodes have applied the same entries, and returns their last

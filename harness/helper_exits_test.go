@@ -173,6 +173,38 @@ func TestCrashedNodeIsReportedWithItsLastLogLines(t *testing.T) {
 	})
 }
 
+// interrupter interrupts a run when it records the crash of a node.
+type interrupter struct {
+	interrupt func()
+	hasLines  bool
+}
+
+func (r *interrupter) Append(op history.Op) error {
+	if op.F == "exit" && strings.Contains(string(op.Value), `"asked":false`) {
+		r.interrupt()
+	}
+	r.hasLines = r.hasLines || op.F == history.LastWords
+	return nil
+}
+
+func (*interrupter) Flush() error { return nil }
+
+func TestAnInterruptedRunKeepsTheLastLogLinesOfACrash(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		ctx, cancel := context.WithCancel(t.Context())
+		defer cancel()
+		rec := &interrupter{interrupt: cancel}
+		test, _ := newTest(t, t.TempDir(), fake.Behaviour{Crash: 100}, 1)
+		test.Nemesis, test.Spec.LogDir = nil, t.TempDir()
+		test.Begin = func([]sut.Node) (harness.Recorder, error) { return rec, nil }
+		outcome, err := harness.Run(ctx, test)
+		<-outcome.TornDown
+		if err != nil || !outcome.Interrupted || !rec.hasLines {
+			t.Errorf("error %v, interrupted %v, last lines %v", err, outcome.Interrupted, rec.hasLines)
+		}
+	})
+}
+
 // starvedClients cannot open files any more once starved is closed.
 type starvedClients struct {
 	harness.Clients

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/raftcheck/raftcheck/harness/cluster"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/internal/logexcerpt"
 	"github.com/raftcheck/raftcheck/harness/sut"
@@ -21,6 +22,18 @@ func (r *run) lastLogLines(id sut.NodeID) []string {
 	return logexcerpt.ReadLastLines(r.logPath(id))
 }
 
+// lastLinesOf returns the last lines that a process logged before an exit, without any lines of the
+// node's next process.
+func (r *run) lastLinesOf(x cluster.Exit) []string {
+	lines := r.lastLogLines(x.Node) // first, since the node may restart at any time
+	if host, ok := r.cluster.Host(x.Node).(logexcerpt.Keeper); ok {
+		if kept, restarted := host.LinesBeforeRestart(x.At); restarted {
+			return kept
+		}
+	}
+	return lines
+}
+
 // logExcerpt returns the beginning and the end of a node's log, for an error message.
 func (r *run) logExcerpt(id sut.NodeID) string { return logexcerpt.Read(r.logPath(id)) }
 
@@ -32,18 +45,18 @@ const (
 
 // recordLastLogLines records the last lines that a node logged before it exited, once its log is
 // complete. It waits even if ctx ends, since the exit of a node is often what ends the run.
-func (w *watcher) recordLastLogLines(ctx context.Context, id sut.NodeID) {
-	lines := w.lastLogLines(id)
+func (w *watcher) recordLastLogLines(ctx context.Context, x cluster.Exit) {
+	lines := w.lastLogLines(x)
 	for waited := time.Duration(0); waited < logWaitLimit; waited += logStableFor {
 		time.Sleep(logStableFor)
-		newLines := w.lastLogLines(id)
+		newLines := w.lastLogLines(x)
 		if len(newLines) > 0 && strings.Join(newLines, "\n") == strings.Join(lines, "\n") {
 			break
 		}
 		lines = newLines
 	}
 	if len(lines) > 0 {
-		w.send(ctx, observation(w.now(), history.LastWords, string(id), map[string][]string{
+		w.send(ctx, observation(w.now(), history.LastWords, string(x.Node), map[string][]string{
 			"lines": lines}))
 	}
 }

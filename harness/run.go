@@ -137,7 +137,7 @@ func (r *run) drive(ctx context.Context) error {
 	defer abort(nil)
 	defer r.watchHelpers(ctx, clients, abort)()
 	w := newWatcher(clients, r.system.Reachable(nodes), r.now)
-	w.system, w.lastLogLines, w.alarms = r.system, r.lastLogLines, r.alarms.found
+	w.system, w.lastLogLines, w.alarms = r.system, r.lastLinesOf, r.alarms.found
 	if r.isAttached() {
 		w.host = r.cluster.Host
 	}
@@ -171,7 +171,8 @@ func (r *run) drive(ctx context.Context) error {
 		w.send(ctx, observation(b.Time, f, string(id), nodeusage.WaitBetween(a, b)))
 	}
 	stopMeter := meter.start(ctx)
-	err = r.phasesUntilDeadline(ctx, in, w)
+	// A run that ends early still needs the last log lines of its exits, since they name the failure.
+	err = errors.Join(r.phasesUntilDeadline(ctx, in, w), in.stopWatching(w))
 	r.Stopwatch.Begin("idle")
 	stopMeter()
 	if err == nil && ctx.Err() == nil {

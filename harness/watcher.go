@@ -27,8 +27,8 @@ type watcher struct {
 	system       capability.Set
 	now          func() time.Duration
 	out          chan history.Op
-	lastLogLines func(sut.NodeID) []string // the last lines of a node's log; may be nil
-	alarms       <-chan timedAlarm         // may be nil
+	lastLogLines func(cluster.Exit) []string // the last lines that the process logged; may be nil
+	alarms       <-chan timedAlarm           // may be nil
 	// host is set only for a cluster that was already running; see [watcher.awaitsStart].
 	host func(sut.NodeID) cluster.Host
 	// extraTimeout is added to the timeout of status requests while the cluster boots. The client
@@ -87,7 +87,7 @@ func (w *watcher) run(ctx context.Context, exits <-chan cluster.Exit, began time
 				inFlight[e.Node] = false
 			}
 			if !e.Asked && w.lastLogLines != nil {
-				wg.Go(func() { w.recordLastLogLines(ctx, e.Node) })
+				wg.Go(func() { w.recordLastLogLines(ctx, e) })
 			}
 		case a := <-w.alarms:
 			w.send(ctx, observation(max(0, a.at.Sub(began)), logalarm.Observation, string(a.node), a))

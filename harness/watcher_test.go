@@ -67,7 +67,7 @@ func TestWatcherKeepsErrorsOfSilentNodes(t *testing.T) {
 func TestLastWordsOutlastTheWatcher(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWatcher(refusing{}, nil, func() time.Duration { return 0 })
-		w.lastLogLines = func(sut.NodeID) []string { return []string{"the log is damaged"} }
+		w.lastLogLines = func(cluster.Exit) []string { return []string{"the log is damaged"} }
 		exits := make(chan cluster.Exit)
 		w.start(t.Context(), exits, time.Now())
 		exits <- cluster.Exit{Node: "n1", Code: 1}

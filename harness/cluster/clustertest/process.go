@@ -3,10 +3,13 @@ package clustertest
 import (
 	"context"
 	"fmt"
+	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
 	"github.com/raftcheck/raftcheck/harness/cluster"
+	"github.com/raftcheck/raftcheck/harness/internal/logexcerpt"
 )
 
 func testPause(t *testing.T, cfg Config) {
@@ -137,12 +140,20 @@ func testLeftover(t *testing.T, cfg Config) {
 	}
 	awaitBoot(t, spec, "n1", 1)
 	sendCommand(t, c, c.Nodes()[0], "exit 3")
-	if x := nextExit(t, c, "it exits"); x.Asked || x.Code != 3 {
+	x := nextExit(t, c, "it exits")
+	if x.Asked || x.Code != 3 {
 		t.Errorf("it exits: got %+v, want code 3, not asked for", x)
 	}
 	mustState(t, c.Host("n1"), cluster.Gone)
 	must(t, c.Host("n1").Start(t.Context()))
 	awaitBoot(t, spec, "n1", 2)
+	if host, ok := c.Host("n1").(logexcerpt.Keeper); ok {
+		lines, _ := host.LinesBeforeRestart(x.At)
+		latest := logexcerpt.ReadLastLines(filepath.Join(spec.LogDir, "n1.log"))
+		if len(lines) == 0 || slices.Equal(lines, latest) {
+			t.Errorf("got the last lines %q, want only those of the first process", lines)
+		}
+	}
 }
 
 // killRepeatedly calls kill to kill n1 and then restarts the node, several times. Every exit must

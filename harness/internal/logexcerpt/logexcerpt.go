@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 	"unicode"
 
 	"github.com/raftcheck/raftcheck/internal/finding/cause"
@@ -30,6 +31,13 @@ const (
 func ReadLastLines(path string) []string {
 	_, last := readEnds(path)
 	return lastLinesOf(last)
+}
+
+// Keeper is a node that keeps the last lines of its log when it restarts after a crash.
+type Keeper interface {
+	// LinesBeforeRestart returns the last lines of the process that crashed at the given time, and
+	// whether the node has been started again since then.
+	LinesBeforeRestart(exitedAt time.Time) (lines []string, restarted bool)
 }
 
 // LastLines is like [ReadLastLines], for output that is in memory.

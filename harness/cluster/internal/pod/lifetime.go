@@ -20,6 +20,9 @@ type incarnation struct {
 	killedSoleProcess bool
 	ended             chan struct{} // closed when its end was reported
 	reportedExit      cluster.Exit  // set before ended is closed
+	// lastLines is the end of the log when the node restarted, if the exit was unexpected.
+	lastLines []string
+	previous  *incarnation // nil for the first
 }
 
 // describeExit returns the exit that ended an incarnation, and whether the harness caused it.

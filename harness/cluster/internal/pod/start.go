@@ -2,9 +2,11 @@ package pod
 
 import (
 	"context"
+	"time"
 
 	"github.com/raftcheck/raftcheck/harness/cluster"
 	"github.com/raftcheck/raftcheck/harness/cluster/beside"
+	"github.com/raftcheck/raftcheck/harness/internal/logexcerpt"
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/internal/faultinfo/crashstate"
 	"github.com/raftcheck/raftcheck/internal/observe/coverage"
@@ -96,9 +98,24 @@ func (p *Pod) beginIncarnation() (previous, next *incarnation) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	previous = p.current
+	if previous != nil && !previous.reportedExit.Asked {
+		previous.lastLines = logexcerpt.ReadLastLines(p.Log.path)
+	}
 	p.current = &incarnation{actions: cluster.Actions{MemoryLimited: p.memoryLimited},
-		ended: make(chan struct{})}
+		ended: make(chan struct{}), previous: previous}
 	return previous, p.current
+}
+
+// LinesBeforeRestart implements [logexcerpt.Keeper].
+func (p *Pod) LinesBeforeRestart(exitedAt time.Time) (lines []string, restarted bool) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	for inc := p.current; inc != nil && inc.previous != nil; inc = inc.previous {
+		if inc.previous.reportedExit.At.Equal(exitedAt) {
+			return inc.previous.lastLines, true
+		}
+	}
+	return nil, false
 }
 
 // Join implements [cluster.Joiner]. The agent keeps running, so network faults stay in effect.
