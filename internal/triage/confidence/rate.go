@@ -67,15 +67,23 @@ const MaxRuns = 10000
 
 // PassesNeeded returns how many passes in a row show that a failure with this rate is fixed, or 0
 // if no run failed. A build with the bug makes that many passes less than once in 200 times.
-func (r Rate) PassesNeeded() int { return r.passesFor(1.0 / 200) }
+func (r Rate) PassesNeeded() int { return r.PassesGiven(1, false) }
 
 // PassesAfterRelapse is [Rate.PassesNeeded] for a failure that recurred after some passes had
 // counted towards a fix. Its plan is repeated every night, and each night is another chance to pass
 // by luck, so the accepted probability is far lower. The increase is capped at the runs of about
 // three nights, so that a real fix is still confirmed soon.
-func (r Rate) PassesAfterRelapse() int {
+func (r Rate) PassesAfterRelapse() int { return r.PassesGiven(1, true) }
+
+// PassesGiven is [Rate.PassesNeeded] or [Rate.PassesAfterRelapse] for a build that has also passed
+// an independent test, which a build with the bug passes with the probability chance.
+func (r Rate) PassesGiven(chance float64, relapsed bool) int {
 	const threeNights = 250
-	return max(r.PassesNeeded(), min(r.passesFor(1e-5), threeNights))
+	passes := r.passesFor(1.0 / 200 / chance)
+	if relapsed {
+		return max(passes, min(r.passesFor(1e-5/chance), threeNights))
+	}
+	return passes
 }
 
 // passesFor returns the number of passes in a row that a build with the bug makes with less than

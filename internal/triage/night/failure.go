@@ -23,7 +23,7 @@ const (
 	// Still is a failure that also occurred on an earlier night, though maybe not on every night.
 	Still State = "still failing"
 	// Fixed failures have been absent from so many runs of another build that chance is an unlikely
-	// explanation. If the failure has a saved plan, only the runs of that plan count.
+	// explanation. If the failure has a saved plan, its [Progress] decides.
 	Fixed State = "fixed"
 	// Unseen failures did not occur tonight, which may be chance.
 	Unseen State = "not seen"

@@ -8,6 +8,7 @@ import (
 
 // Progress counts tonight's replays of a saved plan, which decide whether its failure is fixed.
 type Progress struct {
+	// SavedPlan is a copy whose Search includes tonight's runs, and whose Needed allows for Search.
 	SavedPlan
 	// Shown counts the runs that showed the failure.
 	Shown int
@@ -45,6 +46,12 @@ func (f *Failure) progressOf(s *Results, plan SavedPlan) Progress {
 			p.Changed++
 		}
 	}
+	if len(f.Runs) > 0 || p.Shown > 0 {
+		p.Search = SearchEvidence{}
+	} else if s.hasRunsOf(p.System) {
+		p.Search.addNight(s.searchRuns(p.System, p.Search.Setup), failedOn)
+	}
+	p.Needed = p.replaysNeeded(p.Search)
 	return p
 }
 
@@ -74,8 +81,8 @@ func (f *Failure) trackPlans(s *Results, plans []SavedPlan) {
 	}
 }
 
-// setStateByPlan sets the state of a failure whose plan is from an earlier night. Only that plan
-// can show a fix.
+// setStateByPlan sets the state of a failure whose plan is from an earlier night. There is no fix
+// without passes of that plan.
 func (f *Failure) setStateByPlan(issues []KnownIssue) {
 	p := f.details.Plan
 	f.State = Still // still failing, unless the switch below decides otherwise

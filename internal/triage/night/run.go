@@ -25,6 +25,8 @@ type Run struct {
 	// Search reports that a search generated the run. Most such runs have no Dir, since it was
 	// removed.
 	Search bool `json:"search,omitempty"`
+	// SearchSetup is zero unless the run is a fair sample of its search.
+	SearchSetup SearchSetup `json:"search_setup,omitzero"`
 	// Attached reports that the run tests a cluster that was already running.
 	Attached bool `json:"attached,omitempty"`
 	// PlanOf is the [SavedPlan.Failure] of the plan that the run repeated, if any.

@@ -56,6 +56,8 @@ type SavedPlan struct {
 	Example Example `json:"example,omitzero"`
 	// Passed counts the passes since the failure last showed, with other inputs than FailedOn.
 	Passed int `json:"passed,omitempty"`
+	// Search is what the search says about a fix.
+	Search SearchEvidence `json:"search,omitzero"`
 	// FailedOn has the inputs with which the failure showed.
 	FailedOn []runfacts.Input `json:"failed_on,omitempty"`
 	// First, Last, SinceBuild, LastBuild and Known are as in [Failure].
@@ -78,15 +80,17 @@ func (s *Results) NeedsPlan(f Failure) bool {
 
 // RunsWanted returns how many more runs of a plan would be useful tonight. It is 0 once the failure
 // has occurred, or the plan has passed often enough. Passes on a build that is known to have the
-// bug count towards this limit, although they prove no fix.
+// bug count towards this limit, although they prove no fix. So do the passes that are expected of
+// tonight's search.
 func (s *Results) RunsWanted(plan SavedPlan) int {
 	f := ownerOf(&plan, s.failuresWith([]SavedPlan{plan}))
 	if len(f.Runs) > 0 {
 		return 0
 	}
 	p := f.details.Plan
-	passes := p.Changed + p.Unchanged
-	proof := confidence.Proof{Needed: p.Needed - p.Passed, Inconclusive: p.Inconclusive,
+	passes, search := p.Changed+p.Unchanged, p.Search
+	search.Passed += s.expectedSearchPasses(&plan)
+	proof := confidence.Proof{Needed: p.replaysNeeded(search) - p.Passed, Inconclusive: p.Inconclusive,
 		Rate: confidence.Rate{Failed: p.Shown, Runs: p.Shown + passes}}
 	return proof.RunsWanted()
 }
@@ -176,7 +180,7 @@ func (s *Results) plansToCarry(tonight *Night) (open []SavedPlan) {
 			p.recordRelapse(progress)
 			p.recordFailure(s, f)
 		default:
-			p.Passed += progress.Changed
+			p.Passed, p.Search = p.Passed+progress.Changed, progress.Search
 			p.addToRate(0, progress.Unchanged)
 		}
 		open = append(open, p)
@@ -203,7 +207,7 @@ func PassesNeeded(p *SavedPlan) int {
 // recordRelapse records that the failure showed again. The passes since it last showed were then
 // runs of builds with the bug, which tell how rare it is.
 func (p *SavedPlan) recordRelapse(tonight Progress) {
-	p.Relapsed = p.Relapsed || p.Passed+tonight.Changed > 0
+	p.Relapsed = p.Relapsed || p.Passed+p.Search.Passed+tonight.Changed > 0
 	p.addToRate(tonight.Shown, p.Passed+tonight.Changed+tonight.Unchanged)
 }
 
@@ -212,6 +216,7 @@ func (p *SavedPlan) recordRelapse(tonight Progress) {
 // those inputs, so their passes would otherwise count towards a fix.
 func (p *SavedPlan) recordFailure(s *Results, f *Failure) {
 	p.Passed, p.Known, p.Last, p.LastBuild = 0, f.Known, s.Began, f.Build
+	p.Search = f.measureSearch(s)
 	p.Evidence, p.Example = cmp.Or(f.Link, p.Evidence), f.details.Example
 	if failure.NameCovers(p.Failure, f.Title) { // an earlier release knew no message
 		p.Failure = f.Title

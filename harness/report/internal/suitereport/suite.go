@@ -181,6 +181,8 @@ type failureJSON struct {
 	Plan       string `json:"plan,omitempty"`
 	PlanPassed int    `json:"plan_passed,omitempty"`
 	ToDo       string `json:"to_do,omitempty"`
+	// Search includes tonight's runs.
+	Search night.SearchEvidence `json:"search,omitzero"`
 }
 
 // WriteJSON writes suite.json.
@@ -197,7 +199,7 @@ func (s *Suite) WriteJSON(w io.Writer) error {
 		if f.tracking().Plan != nil {
 			j.Plan = f.tracking().Plan.Failure
 			if len(f.Runs) == 0 {
-				j.PlanPassed = f.tracking().Plan.Passes()
+				j.PlanPassed, j.Search = f.tracking().Plan.Passes(), f.tracking().Plan.Search
 			}
 		}
 		whole.Failures = append(whole.Failures, j)

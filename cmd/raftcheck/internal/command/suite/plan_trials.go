@@ -58,6 +58,7 @@ func (x *search) planTrial(ctx context.Context, p *report.SavedPlan) (*planTrial
 	if err := x.identifyInputs(buildCtx); err != nil {
 		return nil, err
 	}
+	x.announceSetup(buildCtx)
 	t := &planTrial{Trial: test.Trial(x.Request), search: x, plan: *p}
 	// A shard makes all the runs, since it may be the only shard that has the plan.
 	t.Needed, t.Ended = s.summary.RunsWanted(*p), t.recordRun

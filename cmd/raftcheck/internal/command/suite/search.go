@@ -20,6 +20,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/report"
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
 	"github.com/raftcheck/raftcheck/internal/timing"
+	"github.com/raftcheck/raftcheck/internal/triage/night"
 	"github.com/raftcheck/raftcheck/internal/triage/runfacts"
 )
 
@@ -32,6 +33,8 @@ type search struct {
 	// night that is killed does not pass.
 	placeholder *suiteRun
 	inputs      []runfacts.Input // see [search.identifyInputs]
+	// setup is zero during a follow-up, whose adopted runs would inflate the rate of a failure.
+	setup night.SearchSetup
 	// rowCount counts the rows of random runs and of saved plans, also from before a resumption.
 	rowCount int
 	// followedUp has the titles of the failures that [search.followUp] has dealt with.
@@ -176,7 +179,9 @@ func (x *search) run(ctx context.Context, until time.Time) (err error) {
 		phrase.Count(s.opts.SearchJobs, "cluster"), x.Space.Base.Seed)
 	for more := true; more; { // search again if time is left after shrinking and bisecting
 		x.setReserve()
+		x.setup = s.searchSetup(x.Space)
 		err = x.Run(ctx)
+		x.setup = night.SearchSetup{}
 		more = !campaign.DiskFull(err) && x.followUp(ctx, until) && err == nil && !s.failedFast()
 	}
 	for _, text := range x.Effects.Missing() {
@@ -219,6 +224,9 @@ func (x *search) recordRun(r explore.Run) {
 	}
 	if r.Keep {
 		r.Row.Variants = variantsOf(r.Result.Evidence())
+	}
+	if r.EndedBy == "" || r.Row.Outcome != report.RunValid { // a pass must run to its end
+		r.Row.SearchSetup = x.setup
 	}
 	x.addRow(x.placeholder.Group, r.Row, r.Keep)
 	x.recordStartedSettings()
