@@ -3,6 +3,7 @@ package confidence
 import (
 	"fmt"
 
+	"github.com/raftcheck/raftcheck/harness/stats"
 	"github.com/raftcheck/raftcheck/internal/triage/failure"
 )
 
@@ -36,10 +37,11 @@ func (c *ReuseCheck) Add(r failure.Run, o failure.Observation) {
 	}
 }
 
-// Warning returns a sentence if the failure has shown again only in reused containers, and
-// otherwise "".
+// Warning returns a sentence if the failure has shown again only in reused containers, and so
+// often that chance is an unlikely explanation. Otherwise it returns "".
 func (c *ReuseCheck) Warning() string {
-	if c.Reused.Failed == 0 || c.New.Failed > 0 || c.New.Runs == 0 {
+	const limit = 0.025
+	if c.New.Failed > 0 || stats.Fisher(0, c.New.Runs, c.Reused.Failed, c.Reused.Runs) >= limit {
 		return ""
 	}
 	return fmt.Sprintf("the failure occurred only in reused containers (in %v replays, compared "+

@@ -14,10 +14,12 @@ func TestReplaysGetNewContainersUntilTheFailureShowsThere(t *testing.T) {
 	}{
 		"everywhere": {failure.Shown, failure.Shown, "NRRRRR", ""},
 		"nowhere":    {failure.Passed, failure.Passed, "NRRRRR", ""},
-		"only in reused containers": {failure.Passed, failure.Shown, "NRNRNR",
+		"only in reused containers": {failure.Passed, failure.Shown, "NRNRNRNR",
 			"the failure occurred only in reused " +
-				"containers (in 3 of 3 replays, compared with 0 of 3 in new containers); confirm the " +
+				"containers (in 4 of 4 replays, compared with 0 of 4 in new containers); confirm the " +
 				"failure with raftcheck replay --new-containers"},
+		"one run against one":             {failure.Passed, failure.Shown, "NR", ""},
+		"three runs against three":        {failure.Passed, failure.Shown, "NRNRNR", ""},
 		"no evidence from new containers": {failure.Inconclusive, failure.Shown, "NRNRNR", ""},
 	} {
 		var check ReuseCheck

@@ -117,7 +117,7 @@ func (p *planProgress) DescribeReplays() string {
 	text := fmt.Sprintf("when it was saved, its plan failed in %d of %s", p.ReplaysFailed,
 		phrase.Count(p.Replays, "replay"))
 	if p.Reuse != nil {
-		text += "; " + p.Reuse.Warning()
+		text += render.Prefixed("; ", p.Reuse.Warning())
 	}
 	return text
 }
