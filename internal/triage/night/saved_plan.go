@@ -49,6 +49,8 @@ type SavedPlan struct {
 	// command that closes the failure. Each night sets both anew.
 	Blocked string `json:"blocked,omitempty"`
 	Close   string `json:"close,omitempty"`
+	// ReplayFlags give raftcheck replay the settings of tonight that File lacks.
+	ReplayFlags []string `json:"replay_flags,omitempty"`
 
 	// [Results.HandOn] sets the other fields. They describe the nights before tonight.
 
@@ -165,7 +167,7 @@ func (s *Results) TracksPlans() bool {
 func (s *Results) plansToCarry(tonight *Night) (open []SavedPlan) {
 	failures := s.failuresWith(s.Plans)
 	for _, p := range s.Plans {
-		p.Blocked, p.Close = "", ""
+		p.Blocked, p.Close, p.ReplayFlags = "", "", nil
 		f := ownerOf(&p, failures)
 		switch progress := f.progressOf(s, p); {
 		case len(s.Runs) == 0 && p.Last.IsZero():

@@ -87,7 +87,11 @@ func (f *Failure) Page() string { return failure.PageOfProblem(&f.Problem, f.Lin
 // be empty.
 func (f *Failure) reproduceCommand() render.Fact {
 	if p := f.tracking().Plan; f.isUnresolved() && p.File != "" && p.Blocked == "" {
-		return render.Fact{"replay", "raftcheck replay " + shell.Quote(p.File)}
+		command := "raftcheck replay " + shell.Quote(p.File)
+		for _, arg := range p.ReplayFlags {
+			command += " " + shell.Quote(arg)
+		}
+		return render.Fact{"replay", command}
 	}
 	if f.Replay != "" && f.Outcome == failure.Invalid { // the run may have other failures too
 		return render.Fact{"replay", f.Replay + " --failure " + shell.Quote(f.Failure())}

@@ -53,6 +53,7 @@ func (x *search) planTrial(ctx context.Context, p *report.SavedPlan) (*planTrial
 		p.Blocked, _, _ = strings.Cut(err.Error(), "\n")
 		return nil, err
 	}
+	p.ReplayFlags = x.replayFlags(p.Group)
 	buildCtx, cancel := campaign.WithBudget(ctx, s.deadline())
 	defer cancel()
 	if err := x.identifyInputs(buildCtx); err != nil {
@@ -64,6 +65,18 @@ func (x *search) planTrial(ctx context.Context, p *report.SavedPlan) (*planTrial
 	t.Needed, t.Ended = s.summary.RunsWanted(*p), t.recordRun
 	t.Row = report.SuiteRun{System: p.System, PlanOf: p.Failure, Attached: x.placeholder.Attached}
 	return t, nil
+}
+
+// replayFlags returns [night.SavedPlan.ReplayFlags] for a failure of a combination.
+func (x *search) replayFlags(group string) (args []string) {
+	cfg := x.specOf(group).Config
+	for _, flag := range [][]string{{"--binary", cfg.Binary}, {"--image", cfg.Image},
+		{"--runtime", cfg.Runtime}, {"--known", x.night.opts.Known}} {
+		if flag[1] != "" {
+			args = append(args, flag...)
+		}
+	}
+	return args
 }
 
 // groupOfPlan returns the group of the runs of a plan.
