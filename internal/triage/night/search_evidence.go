@@ -93,19 +93,29 @@ func (e *SearchEvidence) addNight(runs []*Run, failedOn inputSet) {
 // every suspect run had the failure. One failed run is left out, since only a failure that has been
 // seen is tracked at all. A pass counts half, since a search prefers what it has tried least, and
 // so may favor a bug on one night and not on the next.
+//
+// A result that is not significant by itself is no evidence, and gives 1. It usually belongs to a
+// very rare bug, for which the rate of the plan is an overestimate already.
 func (e *SearchEvidence) chance() float64 {
 	if e.Rate.Failed < 2 {
 		return 1
 	}
-	return stats.Fisher(e.Suspect, e.Suspect+e.Passed/2, e.Rate.Failed-1, e.Rate.Runs-1)
+	chance := stats.Fisher(e.Suspect, e.Suspect+e.Passed/2, e.Rate.Failed-1, e.Rate.Runs-1)
+	if chance >= ChanceLimit {
+		return 1
+	}
+	return chance
 }
+
+// Counts reports whether the search is evidence of a fix.
+func (e *SearchEvidence) Counts() bool { return e.chance() < 1 }
 
 // replaysNeeded returns how many passes of the plan prove a fix together with the search. Some are
 // always needed, one of them tonight: only replays show that the necessary faults still take
 // effect, and that the fix covers the case of the plan.
 func (p *SavedPlan) replaysNeeded(search SearchEvidence) int {
 	const minReplays = 10
-	if search.Passed == 0 || p.Rate.Failed == 0 || p.Blocked != "" {
+	if !search.Counts() || p.Rate.Failed == 0 || p.Blocked != "" {
 		return p.Needed
 	}
 	return min(p.Needed, max(p.Rate.PassesGiven(search.chance(), p.Relapsed), minReplays, p.Passed+1))

@@ -70,6 +70,9 @@ func TestSearchAloneProvesNoFix(t *testing.T) {
 	if foundBySearch(1).closesAfter(250, 5000) {
 		t.Error("the search counts for a failure that it has shown once")
 	}
+	if foundBySearch(2).closesAfter(250, 300) {
+		t.Error("a search that may have missed the failure by chance counts")
+	}
 	if foundBySearch(11).closesAfter(9, 300) {
 		t.Error("nine replays suffice")
 	}

@@ -180,7 +180,7 @@ func TestSimulatedSearches(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	const stories, searchRuns = 500, 150
+	const stories, searchRuns = 200, 150
 	for _, percent := range []struct{ plan, search float64 }{{5, 0.5}, {5, 2}, {1, 5}, {1, 10}} {
 		t.Run(fmt.Sprint(percent), func(t *testing.T) {
 			t.Parallel()

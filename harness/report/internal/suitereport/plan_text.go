@@ -29,7 +29,7 @@ func describePasses(p *night.Progress) string {
 		text = "its saved plan passed " + phrase.Count(p.Unchanged, "replay") +
 			", but with the same build and setup that failed before"
 	}
-	if e := p.Search; e.Passed > 0 && e.Rate.Failed > 1 && p.Unchanged == 0 {
+	if e := p.Search; e.Counts() && p.Unchanged == 0 {
 		text += fmt.Sprintf(" together with the search (the failure showed in %v complete runs, and "+
 			"%d passed since%s)", e.Rate, e.Passed,
 			render.FormatNonZero(e.Suspect, "; %d more had a new problem that may hide it"))
