@@ -92,8 +92,8 @@ func (s *Results) RunsWanted(plan SavedPlan) int {
 	p := f.details.Plan
 	passes, search := p.Changed+p.Unchanged, p.Search
 	search.Passed += s.expectedSearchPasses(&plan)
-	proof := confidence.Proof{Needed: p.replaysNeeded(search) - p.Passed, Inconclusive: p.Inconclusive,
-		Rate: confidence.Rate{Failed: p.Shown, Runs: p.Shown + passes}}
+	proof := confidence.Proof{Needed: p.replaysNeeded(search) - p.Passed,
+		Inconclusive: p.Inconclusive, Rate: confidence.Rate{Failed: p.Shown, Runs: p.Shown + passes}}
 	return proof.RunsWanted()
 }
 
