@@ -3,6 +3,7 @@ package harness
 import (
 	"context"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
@@ -28,7 +29,18 @@ func (r *run) lastLinesOf(x cluster.Exit) []string {
 	lines := r.lastLogLines(x.Node) // first, since the node may restart at any time
 	if host, ok := r.cluster.Host(x.Node).(logexcerpt.Keeper); ok {
 		if kept, restarted := host.LinesBeforeRestart(x.At); restarted {
-			return kept
+			lines = kept
+		}
+	}
+	return withoutTrailingTrace(lines)
+}
+
+// withoutTrailingTrace removes the trace events that follow the last other line. They may go to
+// another stream than the reason for an exit, and so arrive before or after it by chance.
+func withoutTrailingTrace(lines []string) []string {
+	for i, line := range slices.Backward(lines) {
+		if !strings.HasPrefix(line, `{"seq":`) {
+			return lines[:i+1]
 		}
 	}
 	return lines

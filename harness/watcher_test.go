@@ -82,6 +82,13 @@ func TestLastWordsOutlastTheWatcher(t *testing.T) {
 	})
 }
 
+func TestLastWordsEndWithTheReasonAndNotWithTheTrace(t *testing.T) {
+	lines := []string{`{"seq":1,"ev":"start"}`, "no leader was found", `{"seq":2,"ev":"stop"}`}
+	if got := withoutTrailingTrace(lines); !slices.Equal(got, lines[:2]) {
+		t.Errorf("got %q, want %q", got, lines[:2])
+	}
+}
+
 // delayedClients is a Clients whose nodes each respond after their own delay.
 type delayedClients struct {
 	Clients
