@@ -1,6 +1,10 @@
 package nemesis
 
-import "slices"
+import (
+	"slices"
+
+	"github.com/raftcheck/raftcheck/internal/timing"
+)
 
 // mode says what an [agenda] does when a fault does not take effect, or when the cluster does not
 // recover.
@@ -18,10 +22,14 @@ const (
 
 // mode returns the mode in which s runs. The mode belongs to the plan and not to the command, so
 // that a replay behaves like the original run. Plan files and regression files have no key for it:
-// a plan runs in searchMode if it has a liveness phase, which a search adds to each of its plans.
+// the names of the scenarios decide it.
 func (s Schedule) mode() mode {
-	if slices.ContainsFunc(s.Steps, Step.inLivenessPhase) {
+	if slices.ContainsFunc(s.Steps, Step.needsSearchMode) {
 		return searchMode
 	}
 	return normalMode
 }
+
+// needsSearchMode reports whether s belongs to the liveness phase, which a search adds to each of
+// its plans, or to a focused scenario, each of whose rounds would wait for a stuck node again.
+func (s Step) needsSearchMode() bool { return s.inLivenessPhase() || s.Scenario == timing.Focused }

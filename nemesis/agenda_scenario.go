@@ -28,8 +28,8 @@ func (a *agenda) leaveScenario(s *stepState) {
 	}
 	// If s was the only step left in the liveness phase, the rest of the plan runs in normalMode,
 	// like any plan without that phase, so that saved plans replay as recorded.
-	inLivenessPhase := func(other *stepState) bool { return other.step.inLivenessPhase() }
-	if !slices.ContainsFunc(a.steps, inLivenessPhase) {
+	needsSearchMode := func(other *stepState) bool { return other.step.needsSearchMode() }
+	if !slices.ContainsFunc(a.steps, needsSearchMode) {
 		a.mode = normalMode
 	}
 }

@@ -28,6 +28,8 @@ type Load struct {
 	Volume int
 	// AllParts adds watches and leases to [Mixed]. They need linearizable reads.
 	AllParts bool
+	// Focus is the first letter of the keys to which [Mixed] sends most operations, or empty.
+	Focus string
 }
 
 // picker returns a function that picks a random index below n.

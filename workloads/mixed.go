@@ -153,12 +153,18 @@ func (m Mixed) Operations(rng *rand.Rand, load Load) Operations {
 	}
 	for i := range g.parts {
 		g.generators = append(g.generators, g.parts[i].Operations(rng, load).(*requiredFirst))
+		if load.Focus != "" && strings.Contains(g.parts[i].letters, load.Focus) {
+			g.parts[i].share = focusShare
+		}
 		for range g.parts[i].share {
 			g.weightedParts = append(g.weightedParts, i)
 		}
 	}
 	return g
 }
+
+// focusShare is the weight of the part with [Load.Focus]. It gets about four operations in five.
+const focusShare = 100
 
 // mixedOps interleaves the operations of the parts of [Mixed].
 type mixedOps struct {

@@ -79,3 +79,16 @@ func TestSkippedRequiredOperationComesLater(t *testing.T) {
 		}
 	}
 }
+
+func TestMixedSendsMostOperationsToItsFocus(t *testing.T) {
+	ops, counts := Mixed{}.Operations(rand.New(rand.NewPCG(1, 2)), Load{Focus: "c"}), map[string]int{}
+	for range 1000 {
+		op, _ := ops.Next(0, 0)
+		op.Type = history.Ok
+		ops.Update(op)
+		counts[letterOf(&op)]++
+	}
+	if counts["c"] < 700 || counts["k"] == 0 {
+		t.Errorf("got %v, want mostly counters, but also the other parts", counts)
+	}
+}

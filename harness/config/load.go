@@ -43,6 +43,8 @@ type Load struct {
 	// Parts says whether the workload mixed includes watches and leases ("all") or not ("basic").
 	// Empty means all in a search, and basic otherwise.
 	Parts string `json:"parts,omitempty"`
+	// Focus is the first letter of the keys to which the workload mixed sends most operations.
+	Focus string `json:"focus,omitempty"`
 }
 
 // The values of Readers in a [Load].
@@ -61,7 +63,7 @@ func (l *Load) properties() []property {
 	return []property{{"keys", &l.Keys}, {"skew", &l.Skew}, {"reads", &l.Reads},
 		{"value-bytes", &l.ValueBytes}, {"volume", &l.Volume}, {"burst", &l.Burst},
 		{"burst-every", &l.BurstEvery}, {"lull", &l.Lull}, {"clients", &l.Clients},
-		{"readers", &l.Readers}, {"parts", &l.Parts}}
+		{"readers", &l.Readers}, {"parts", &l.Parts}, {"focus", &l.Focus}}
 }
 
 // LoadNames returns the names that [Load.Set] accepts.
@@ -161,5 +163,6 @@ func (l Load) validate() error {
 	}
 	reject(l.Parts != "" && l.Parts != "all" && l.Parts != "basic",
 		"parts %q: want all or basic", l.Parts)
+	reject(len(l.Focus) > 1, "focus %q: want the first letter of a key, such as k", l.Focus)
 	return errors.Join(errs...)
 }

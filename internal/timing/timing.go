@@ -75,6 +75,10 @@ type Timing struct {
 // of that scenario wait for all earlier steps, and for the cluster.
 const Ending = "ending"
 
+// Focused is the name of a scenario that repeats a few faults many times. Like a plan with an
+// [Ending], it stops if the cluster does not recover.
+const Focused = "focused"
+
 // Faults says what the nemesis does when it is behind its plan. Zero durations mean no limit.
 type Faults struct {
 	// After HurryAfter, the nemesis skips the faults that the run does not need. After LastStart, it

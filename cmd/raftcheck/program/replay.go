@@ -34,8 +34,8 @@ func replayCmd() *cobra.Command {
 			"change the conclusion; on another build (--image, --binary), that is \"fixed\" or\n" +
 			"\"not fixed\". Other failures are listed separately.\n\n" +
 			"If a node failed on a crash state, replay first starts it on the saved state.\n\n" +
-			"If the plan of a failed run does not fail again, replay tries variations of the plan:\n" +
-			"more frequent faults, other seeds, and short timeouts in the store. With -n, it does so\n" +
+			"If the plan of a failed run does not fail again, replay tries focused plans, which\n" +
+			"repeat the faults that preceded the failure many times. With -n, it does so\n" +
 			"only if --search-budget is set.\n\n" + deadlineHelp("--search-budget") + "\n\n" +
 			"To run regression files, which shrink --keep-as writes, pass their paths or their\n" +
 			"directory. Each file is replayed until its failure shows or enough runs have passed.\n\n" +

@@ -47,9 +47,9 @@ func shrinkCmd() *cobra.Command {
 		Short: "Reduce a failure to a few operations and faults",
 		Long: "Reduce the history of a run that broke a promise to a minimal counterexample, and\n" +
 			"write it to a file. raftcheck check finds the same violation in that file.\n\n" +
-			"--with-plan also reduces the plan. Shrink tries parts of the plan, each repeated\n" +
-			"several times in a run, until one part reproduces the failure often. It then removes\n" +
-			"and shortens the faults of that part. The result and its failure rate are written to\n" +
+			"--with-plan also reduces the plan. Shrink repeats the faults that preceded the\n" +
+			"failure many times in a run, until some of them reproduce it often. It then removes\n" +
+			"and shortens the faults of that plan. The result and its failure rate are written to\n" +
 			"a file for raftcheck test --plan.\n\n" +
 			"--keep-as reduces the plan in the same way, and writes a regression file to commit\n" +
 			"to the store's repository. You can run that file with raftcheck replay, in a suite,\n" +

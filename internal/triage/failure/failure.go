@@ -81,7 +81,7 @@ func (r *Run) Restore(saved []Failure) {
 	if len(saved) == 0 {
 		return
 	}
-	r.Problems = nil
+	r.Problems, r.failures = nil, saved
 	for _, f := range saved {
 		r.Problems = append(r.Problems, f.Problems...)
 	}

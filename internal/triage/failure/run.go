@@ -40,6 +40,8 @@ type Run struct {
 	// verdict is the checkers' combined verdict. Unlike Outcome, it ignores known issues and errors of
 	// the harness.
 	verdict check.Validity
+	// failures is the list that [Run.Restore] was given.
+	failures []Failure
 }
 
 // NewRun returns the run for the results of the checkers. harnessError is the error of raftcheck

@@ -87,6 +87,19 @@ func (t *Target) FirstSeen(r Run) (first time.Duration) {
 	return first
 }
 
+// FirstSighting returns the earliest evidence of the failure in r, if its time is known.
+func (t *Target) FirstSighting(r Run) (first cause.Sighting, ok bool) {
+	for _, f := range r.failures {
+		isTarget := slices.ContainsFunc(f.Problems, func(p Problem) bool { return t.matches(&p) })
+		for _, s := range f.Sightings {
+			if isTarget && (!ok || s.To < first.To) {
+				first, ok = s, true
+			}
+		}
+	}
+	return first, ok
+}
+
 // AddOthers extends t.Others from a run of the build that has the failure.
 func (t *Target) AddOthers(r Run) {
 	for _, p := range r.Problems {

@@ -2,15 +2,19 @@ package campaign
 
 import (
 	"cmp"
-	"maps"
+	"path/filepath"
 	"slices"
 	"time"
 
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/harness/store"
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/internal/stdext/collect"
 	"github.com/raftcheck/raftcheck/internal/system/attachspec"
+	"github.com/raftcheck/raftcheck/internal/system/capability"
+	"github.com/raftcheck/raftcheck/internal/triage/failure"
 	"github.com/raftcheck/raftcheck/nemesis"
 )
 
@@ -35,6 +39,13 @@ type Plan struct {
 	replacedBuilds []string // the builds in the settings that [Plan.FindBuild] has replaced by copies
 }
 
+// ReadRun completes the plan of a run that this command has made, and that showed target.
+func (p *Plan) ReadRun(res run.Result, target failure.Target) (err error) {
+	p.Followed = Followed{Evidence: res.Evidence(), Target: target}
+	p.History, err = history.ReadFile(filepath.Join(res.Dir, store.HistoryFile))
+	return err
+}
+
 // Attaches reports whether the plan runs on a cluster that is already running.
 func (p *Plan) Attaches() bool { return p.Config.Runtime == attachspec.Runtime }
 
@@ -55,20 +66,15 @@ func End(steps []nemesis.Step) (end time.Duration) {
 	return end
 }
 
-// Repeated returns a plan that has the steps n times, each time a period later.
-func Repeated(steps []nemesis.Step, n int, period time.Duration) (plan nemesis.Schedule) {
-	for round := range n {
-		for _, step := range steps {
-			step.At += time.Duration(round) * period
-			if round < n-1 {
-				// "when" delays a step until all others are over, so only the last round keeps it
-				step.Params = maps.Clone(step.Params)
-				delete(step.Params, "when")
-			}
-			plan.Steps = append(plan.Steps, step)
-		}
+// ElectionTimeout returns the election timeout of a system, which is the unit of the times in
+// generated plans. A system does not say how much its quick options shorten it; they are taken to
+// halve it.
+func ElectionTimeout(system sut.System, hasQuickOptions bool) time.Duration {
+	timeout := cmp.Or(capability.Of(system).ElectionTimeout, time.Second)
+	if hasQuickOptions {
+		return timeout / 2
 	}
-	return plan.Number()
+	return timeout
 }
 
 // AfterFaults is how long clients continue after the last fault.

@@ -116,17 +116,17 @@ func (r *activeRun) recordContainerReuse(c cluster.Cluster) (took time.Duration)
 	return took
 }
 
-// optionalFaults returns the faults that need not take effect for the run to be valid. Only a plan
-// that a search generated has such faults. The plan may be replayed outside the search, so it is
-// recognized by its [timing.Ending] steps. An upgrade is never optional, since it is the purpose of
-// its run.
+// optionalFaults returns the faults that need not take effect for the run to be valid:
+// r.OptionalFaults, and those of a plan that a search generated. Such a plan may be replayed
+// outside the search, so it is recognized by its [timing.Ending] steps. An upgrade is never
+// optional, since it is the purpose of its run.
 func (r *activeRun) optionalFaults() (names []string) {
-	isEndingStep := func(s nemesis.Step) bool { return s.Scenario == timing.Ending }
-	if !slices.ContainsFunc(r.Plan.Steps, isEndingStep) {
-		return nil
-	}
+	isFromSearch := slices.ContainsFunc(r.Plan.Steps,
+		func(s nemesis.Step) bool { return s.Scenario == timing.Ending })
 	for _, f := range r.Faults {
-		if name := f.Name(); name != nemesis.UpgradeFault && !slices.Contains(r.RequiredFaults, name) {
+		name := f.Name()
+		isOptional := isFromSearch || slices.Contains(r.OptionalFaults, name)
+		if isOptional && name != nemesis.UpgradeFault && !slices.Contains(r.RequiredFaults, name) {
 			names = append(names, name)
 		}
 	}
@@ -139,7 +139,7 @@ func (r *activeRun) load() workloads.Load {
 	load := workloads.Load{
 		Keys: c.Load.Keys, Skew: c.Load.Skew, Reads: c.Load.Reads, ValueBytes: c.Load.ValueBytes,
 		Volume:   c.Load.Volume,
-		AllParts: c.Load.Parts == "all" && !r.Promises.Reads.MayBeStale(),
+		AllParts: c.Load.Parts == "all" && !r.Promises.Reads.MayBeStale(), Focus: c.Load.Focus,
 	}
 	if load.ValueBytes > 0 && len(sut.Missing(r.System, []sut.Ability{sut.AbleText})) > 0 {
 		r.log.Warn("value-bytes is ignored, because the system file does not say \"values: text\"",

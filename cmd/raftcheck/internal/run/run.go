@@ -58,6 +58,9 @@ type Request struct {
 	MustServe bool
 	// RequiredFaults lists the kinds of fault that must take effect even in a run of a search.
 	RequiredFaults []string
+	// OptionalFaults need not take effect, in any plan. Callers that follow a failure know best which
+	// faults it needs.
+	OptionalFaults []string
 	// TriedCrashStates holds the crash states that earlier runs have tested. If SavedCrashStates is
 	// not empty, only those states are tested. See [crashstate.Options].
 	TriedCrashStates crashstate.Tried

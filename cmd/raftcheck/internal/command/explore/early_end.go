@@ -38,9 +38,6 @@ func (e *earlyEnds) recordEarlyEnd(r *Run) {
 // has ended a run ends only a random half of the later runs. Otherwise a frequent failure would
 // hide every bug that needs the rest of the plan.
 func (s *Search) endsEarlyFor(seed uint64) func(*report.Report) []report.Problem {
-	if s.OnlyFailure != nil { // the wanted failure may follow another one
-		return nil
-	}
 	ignored := slices.Clone(s.refuted)
 	if seed%2 == 0 {
 		ignored = append(ignored, s.confirmed...)

@@ -76,11 +76,18 @@ func (b *runBuilder) generatePlan(n int, covered *EventCoverage) nemesis.Schedul
 // tenth of an election timeout to [runBuilder.longestWait]. Half of the runs are dense instead,
 // with faults of at most two election timeouts, since races need many tries.
 func (b *runBuilder) chooseFaultTiming() faultTiming {
-	c, election := &b.cfg, b.electionTimeout()
+	election := b.electionTimeout()
 	t, span := faultTiming{shortest: election / 10, longest: b.longestWait()}, b.longestWait()*5/4
 	if oneIn(b.rng, 2) {
 		t.longest, span = 2*election, min(span, 10*election)
 	}
+	return b.fitFaults(t, span)
+}
+
+// fitFaults chooses a time limit that leaves the faults about the time span, and returns t with
+// their period.
+func (b *runBuilder) fitFaults(t faultTiming, span time.Duration) faultTiming {
+	c := &b.cfg
 	if !b.isFixed("time-limit") {
 		span = min(logUniform(b.rng, span*2/3, span), b.planTime()).Round(100 * time.Millisecond)
 		c.TimeLimit = max(c.TimeLimit, span+scenario.EndingTime)

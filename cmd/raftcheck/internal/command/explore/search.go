@@ -33,10 +33,6 @@ type Search struct {
 	Generate func(n int) (config.Config, *nemesis.Schedule)
 	// Scenarios gives a share of the runs that are generated from Space a plan of scenarios.
 	Scenarios Scenarios
-	// OnlyFailure, unless it is nil, is the single failure to look for. Each plan that shows it is
-	// then repeated, and the search ends when a plan has failed a second time: a plan that fails once
-	// may never fail again, and then does not help to find the cause.
-	OnlyFailure *failure.Target
 	// Campaign makes the runs, and has the time limit of the whole search.
 	Campaign campaign.Campaign
 	// Request returns the run for some settings and a plan or nil; the same arguments give the same
@@ -75,7 +71,8 @@ type Search struct {
 	CrashStates CrashStates
 
 	exampleRuns
-	costs costTracker
+	costs   costTracker
+	focused focusedRuns
 	earlyEnds
 	randomRuns   int             // how many settings of random runs were generated
 	replayQueue  []*FoundFailure // a queue with an entry for each pending replay
@@ -199,11 +196,10 @@ func (s *Search) job(q run.Request, record func(run.Result)) *campaign.Job {
 
 // showsUnseenFailure reports whether the search would lose a failure if it discarded the run.
 func (s *Search) showsUnseenFailure(res run.Result) bool {
-	return s.OnlyFailure == nil &&
-		slices.ContainsFunc(failure.Causes(res.Evidence().Problems), func(p report.Problem) bool {
-			return p.Outcome == report.RunInvalid && p.Known == "" &&
-				!slices.Contains(s.seenFailures, p.Failure())
-		})
+	return slices.ContainsFunc(failure.Causes(res.Evidence().Problems), func(p report.Problem) bool {
+		return p.Outcome == report.RunInvalid && p.Known == "" &&
+			!slices.Contains(s.seenFailures, p.Failure())
+	})
 }
 
 // maxFailedBoots is the number of clusters in a row that do not start, after which a search ends.
@@ -254,7 +250,7 @@ func (s *Search) randomRequest() (q run.Request, err error) {
 
 // nthRandomRun returns the nth random run. If short is set, the run keeps the time limit of the
 // base settings, even if the store is slow.
-func (s *Search) nthRandomRun(n int, short bool) (config.Config, *nemesis.Schedule) {
+func (s *Search) nthRandomRun(n int, short bool) (cfg config.Config, plan *nemesis.Schedule) {
 	if s.Generate != nil {
 		return s.Generate(n)
 	}
@@ -262,7 +258,11 @@ func (s *Search) nthRandomRun(n int, short bool) (config.Config, *nemesis.Schedu
 	space.Fixed = func(setting string) bool {
 		return short && setting == "time-limit" || s.Space.isFixed(setting)
 	}
-	cfg, plan := space.generate(n, &s.EventCoverage)
+	if n%focusedOneIn == 0 && space.allowsFocusedRuns() {
+		cfg, plan = s.focused.generate(space, n)
+	} else {
+		cfg, plan = space.generate(n, &s.EventCoverage)
+	}
 	s.FailpointCoverage.preferUntried(plan)
 	return cfg, plan
 }
@@ -296,8 +296,7 @@ func (s *Search) learnFromStart(cfg config.Config, res run.Result) (refused stri
 	case failed && s.hasUnprovenSize(cfg):
 		s.Space.sizes[cfg.Nodes].failedStarts++
 		return "--nodes " + strconv.Itoa(cfg.Nodes)
-	case failed && boot.Ended && s.Generate == nil &&
-		s.Space.Options.blameForFailedStart(cfg.SystemOptions):
+	case failed && boot.Ended && s.Space.Options.blameForFailedStart(cfg.SystemOptions):
 		return "the options " + settings.Options(cfg.SystemOptions)
 	case failed:
 		s.failedBoots++
@@ -327,13 +326,9 @@ func (s *Search) recordRun(f FoundFailure, r Run) {
 	s.recordEarlyEnd(&r)
 	r.Keep = s.IsExample(&r.Row, r.Evidence)
 	s.countFaults(res.Report)
-	if cause, ok := s.causeOf(&r.Row); ok &&
-		(s.OnlyFailure == nil || s.OnlyFailure.ShowsIn(r.Evidence)) {
+	if cause, ok := s.causeOf(&r.Row); ok {
 		f.Problem, f.FirstRun, f.target = cause, res, failure.TargetOf(r.Evidence, cause.Failure())
-		if r.FoundFailure = s.lookUpFailure(cause); r.FoundFailure == nil || s.OnlyFailure != nil {
-			if s.OnlyFailure != nil {
-				f.target = failure.TargetOf(r.Evidence, s.OnlyFailure.Name)
-			}
+		if r.FoundFailure = s.lookUpFailure(cause); r.FoundFailure == nil {
 			r.FoundFailure, r.New, r.Keep = &f, true, true
 			s.Failures = append(s.Failures, r.FoundFailure)
 			s.replayQueue = append(s.replayQueue,
@@ -379,9 +374,6 @@ func (s *Search) recordReplay(f *FoundFailure, res run.Result) {
 		return
 	}
 	s.Ended(Run{Result: res, Config: f.Config, Plan: f.Plan, FoundFailure: f, Replay: true})
-	if s.OnlyFailure != nil && f.Rate.Failed > 0 && f.ReplayCount == s.Replays {
-		s.stop()
-	}
 }
 
 // lookUpFailure returns the failure that the search has found for a problem, or nil.

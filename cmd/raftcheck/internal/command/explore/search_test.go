@@ -200,8 +200,8 @@ func TestFirstReplayOfAFailureGetsNewContainers(t *testing.T) {
 		}
 		job.Ended(res)
 	}
-	if reuse := s.Failures[0].Reuse; reuse.Warning() == "" {
-		t.Errorf("no warning after %+v", reuse)
+	if reuse := s.Failures[0].Reuse; reuse.New.Runs != 1 || reuse.Reused.Failed != 1 {
+		t.Errorf("got %+v, want a pass in new containers and a failure in reused containers", reuse)
 	}
 }
 

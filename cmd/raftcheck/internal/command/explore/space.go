@@ -2,9 +2,9 @@
 // the plan of each run, and [Search] groups the failures that the runs find. Nights, the command
 // explore and the release gate all search with it.
 //
-// Some runs go through a table of [Scenarios]. The other runs are random: earlier runs decide only
-// which events and failpoints their faults wait for, see [EventCoverage] and [FailpointCoverage],
-// and which costly features they go without.
+// Some runs go through a table of [Scenarios], and some repeat a few faults densely. The other runs
+// are random: earlier runs decide only which events and failpoints their faults wait for, see
+// [EventCoverage] and [FailpointCoverage], and which costly features they go without.
 package explore
 
 import (
@@ -14,6 +14,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/setup/catalog"
 	"github.com/raftcheck/raftcheck/harness/config"
@@ -164,14 +165,8 @@ func (b *runBuilder) completeSettings(
 	return b.cfg
 }
 
-// electionTimeout returns the election timeout of the nodes, which is the unit of all random times.
-// A system does not say how much its quick options shorten it; they are taken to halve it.
 func (b *runBuilder) electionTimeout() time.Duration {
-	timeout := cmp.Or(capability.Of(b.System).ElectionTimeout, time.Second)
-	if b.quick {
-		return timeout / 2
-	}
-	return timeout
+	return campaign.ElectionTimeout(b.System, b.quick)
 }
 
 // DropFaults removes the faults for which drop reports that the machine cannot inject them.

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign/focus"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign/trial"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/setup/catalog"
@@ -39,11 +40,8 @@ type Test struct {
 	Runs int
 
 	Config config.Config
-	// Steps is played Repeat times; repetitions start Period apart. Without Steps the settings give
-	// the plan.
-	Steps  []nemesis.Step
-	Repeat int
-	Period time.Duration
+	// Loop is the plan. Without steps, the settings give the plan.
+	focus.Loop
 
 	system sut.System // set by [Test.Prepare]
 	// stepsSetting and repeatSetting are the entries of the file, for decoding and for the positions
@@ -58,7 +56,7 @@ type Test struct {
 
 // OwnKeys are the keys of a regression file that are not settings of a run.
 var OwnKeys = []string{"failure", "checkers", "promised", "alarms", "optional_faults",
-	"other_failures", "failure_rate", "runs", "steps", "repeat", "repeat_every"}
+	"other_failures", "failure_rate", "runs", "steps", "repeat", "repeat_every", "focused"}
 
 const (
 	// defaultRuns is the number of runs for a file that has neither runs nor a failure rate.
@@ -74,7 +72,8 @@ func Read(path string) (*Test, error) {
 	if err != nil {
 		return nil, err
 	}
-	t := &Test{Path: path, Config: config.Default(), Repeat: 1, positions: settings.Positions{}}
+	t := &Test{Path: path, Config: config.Default(), Loop: focus.Loop{Repeat: 1},
+		positions: settings.Positions{}}
 	flags := settings.Flags(&t.Config)
 	var errs []error
 	for _, s := range all {
@@ -134,6 +133,8 @@ func (t *Test) readOwnKey(s config.Setting) (err error) {
 		if err = s.Decode(&t.Period); err == nil && (t.Period <= 0 || t.Period > maxTime) {
 			err = s.Errorf("%v: want a positive duration of at most %v", t.Period, maxTime)
 		}
+	case "focused":
+		t.repeatSetting, err = s, s.Decode(&t.Focused)
 	case "steps":
 		t.stepsSetting = s
 		if len(s.List()) == 0 {
@@ -266,7 +267,11 @@ func (t *Test) Trial(
 ) *trial.Trial {
 	return &trial.Trial{Proof: confidence.Proof{Target: t.Target, Needed: t.Runs},
 		TimeLimit: t.Config.TimeLimit,
-		Request:   func(n int) (run.Request, error) { return request(t.NthRun(n)) }}
+		Request: func(n int) (run.Request, error) {
+			q, err := request(t.NthRun(n))
+			q.OptionalFaults = t.optionalFaults
+			return q, err
+		}}
 }
 
 // readSteps reads the steps for a run, and gives them enough time unless the file has a limit.
@@ -279,15 +284,14 @@ func (t *Test) readSteps(spec run.Spec) error {
 	}
 	t.Steps = spec.Plan.Steps
 	t.Period = cmp.Or(t.Period, campaign.End(t.Steps))
-	lastRoundStart := time.Duration(t.Repeat-1) * t.Period
 	for _, step := range t.Steps {
-		if end := lastRoundStart + step.At + step.For; end > spec.Config.TimeLimit {
+		if end := t.LastStart(step) + step.For; end > spec.Config.TimeLimit {
 			return t.repeatSetting.Errorf("the last fault ends at %v, after the time limit of %v", end,
 				spec.Config.TimeLimit)
 		}
 	}
 	if !t.hasSetting("time-limit") {
-		t.Config.TimeLimit = lastRoundStart + campaign.End(t.Steps) + campaign.AfterFaults
+		t.Config.TimeLimit = t.End() + campaign.AfterFaults
 	}
 	return nil
 }
@@ -310,5 +314,5 @@ func (t *Test) NthRun(n int) (config.Config, *nemesis.Schedule) {
 	if t.Steps == nil {
 		return cfg, nil
 	}
-	return cfg, new(campaign.Repeated(t.Steps, t.Repeat, t.Period))
+	return cfg, new(t.Plan(uint64(n)))
 }

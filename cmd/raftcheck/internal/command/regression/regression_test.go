@@ -10,6 +10,7 @@ import (
 	"github.com/google/go-cmp/cmp/cmpopts"
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign/focus"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/setup/catalog"
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/internal/triage/confidence"
@@ -43,13 +44,14 @@ func TestAWrittenFileHasTheRunWithoutItsBuild(t *testing.T) {
 		Others: []string{"stale read"}}
 	rate := confidence.Rate{Failed: 7, Runs: 10}
 	written := Test{Path: filepath.Join(t.TempDir(), "new", "a.yaml"), Target: target,
-		Rate: rate, Runs: 6, Config: cfg, Steps: plan.Steps, Repeat: 3, Period: 3 * time.Second}
+		Rate: rate, Runs: 6, Config: cfg,
+		Loop: focus.Loop{Steps: plan.Steps, Repeat: 3, Period: 3 * time.Second, Focused: true}}
 	if _, err := written.Write("a comment"); err != nil {
 		t.Fatal(err)
 	}
 	got := prepared(t, written.Path, campaign.Options{})
 	gotConfig, gotPlan := got.NthRun(1)
-	want.Overlap, plan = 1, campaign.Repeated(plan.Steps, 3, 3*time.Second)
+	want.Overlap, plan = 1, written.Plan(1)
 	if d := cmp.Diff([]any{want, &plan, target, rate, 6},
 		[]any{gotConfig, gotPlan, got.Target, got.Rate, got.Runs}, cmpopts.EquateEmpty()); d != "" {
 		t.Errorf("(-want +got)\n%s", d)

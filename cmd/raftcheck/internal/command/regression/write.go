@@ -87,6 +87,9 @@ func (t *Test) Write(comments ...string) (restored string, err error) {
 		}
 		text := fmt.Sprintf("%sfailure_rate: %v\nruns: %d\n%s", t.targetKeys(), t.Rate, t.Runs,
 			settings.File(cfg))
+		if t.Focused {
+			text += "focused: true\n"
+		}
 		if t.Repeat > 1 {
 			text += fmt.Sprintf("repeat: %d\nrepeat_every: %v\n", t.Repeat, t.Period)
 		}

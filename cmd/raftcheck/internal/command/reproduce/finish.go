@@ -7,8 +7,10 @@ import (
 	"io"
 	"reflect"
 
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign/focus"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/output"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/terminal"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/command/explore"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/command/regression"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/setup/catalog"
@@ -24,10 +26,10 @@ import (
 // that won the [tournament], and reduced is the result of shrinking it. If reduced fails much less
 // often than winner did, finish measures winner too, and keeps the plan that fails more often. The
 // files are written even if s.err is set, since the failure has been reproduced.
-func (s *planShrinker) finish(ctx context.Context, winner *entrant, reduced candidate) error {
+func (s *planShrinker) finish(ctx context.Context, winner *entrant, reduced focus.Candidate) error {
 	chosen := s.measure(ctx, s.newMeasurement(reduced))
-	unreduced := s.newMeasurement(winner.candidate)
-	if reflect.DeepEqual(reduced, winner.candidate) {
+	unreduced := s.newMeasurement(winner.Candidate)
+	if reflect.DeepEqual(reduced, winner.Candidate) {
 		unreduced = chosen
 	} else if chosen.Runs > 0 && chosen.Share() < winner.cautiousRate()/2 {
 		fmt.Fprintln(s.env.Stdout, "the smallest plan fails rarely; measuring a larger plan")
@@ -65,7 +67,7 @@ func (s *planShrinker) finish(ctx context.Context, winner *entrant, reduced cand
 // It is used if none of the runs that should measure the rate has failed.
 func (t *tournament) fallback() measurement {
 	e := t.best()
-	m := measurement{candidate: e.candidate, sample: e.sample, Rate: e.sample.Rate(), biased: true}
+	m := measurement{Candidate: e.Candidate, sample: e.sample, Rate: e.sample.Rate(), biased: true}
 	if m.Failed == 0 { // its only failure was in a run that the budget cut
 		m.Failed, m.Runs = 1, m.Runs+1
 	}
@@ -75,7 +77,7 @@ func (t *tournament) fallback() measurement {
 // measurement is a candidate with its failure rate. The rate comes from new runs, since the runs
 // that selected the candidate would overstate it.
 type measurement struct {
-	candidate
+	focus.Candidate
 	confidence.Rate
 	// sample has the runs that the shrinker made. Rate may count more runs, since [Keep] starts it
 	// from the replays that the search has already made.
@@ -91,16 +93,18 @@ const biasedRate = "The failure rate includes the runs that were used to select 
 	"may be too high."
 
 // newMeasurement returns a measurement of c that has no runs yet.
-func (s *planShrinker) newMeasurement(c candidate) measurement {
-	return measurement{candidate: c, sample: s.newSample(c)}
+func (s *planShrinker) newMeasurement(c focus.Candidate) measurement {
+	return measurement{Candidate: c, sample: s.newSample(c)}
 }
 
 const (
 	// planRuns is the number of runs that measure the failure rate of a plan file, if there is time.
 	planRuns = 5
 	// While there is time, a regression file gets minRuns runs, and then up to maxRuns runs, until
-	// wantedFailures of them have failed.
+	// wantedFailures of them have failed. A plan gets at most maxFruitlessRuns runs for each failure.
 	minRuns, maxRuns, wantedFailures = 10, 100, 6
+	// A failure that does not come back is given up after maxFruitlessRuns runs.
+	maxFruitlessRuns = 20
 )
 
 // measure returns m with as many further runs as its file needs, and as the time allows.
@@ -109,7 +113,8 @@ func (s *planShrinker) measure(ctx context.Context, m measurement) measurement {
 		if s.opts.KeepAs == "" {
 			return runsBegun < planRuns
 		}
-		return runsBegun < minRuns || runsBegun < maxRuns && m.Failed < wantedFailures
+		limit := min(maxFruitlessRuns*(m.Failed+1), maxRuns)
+		return runsBegun < minRuns || runsBegun < limit && m.Failed < wantedFailures
 	})
 	return m
 }
@@ -120,13 +125,14 @@ func (s *planShrinker) addRuns(
 	ctx context.Context, m *measurement, needsMore func(runsBegun int) bool,
 ) {
 	runsBegun := m.Runs
-	cfg, _ := m.plan(s.replay.Config)
-	s.runAll(ctx, &s.reuse, func() (*candidate, func(run.Result)) {
+	cfg := m.Settings()
+	s.runAll(ctx, &s.reuse, func() (*focus.Candidate, func(explore.Run)) {
 		if !needsMore(runsBegun) || !s.campaign.Fits(cfg.TimeLimit) {
 			return nil, nil
 		}
 		runsBegun++
-		return &m.candidate, func(res run.Result) {
+		return &m.Candidate, func(r explore.Run) {
+			res := r.Result
 			before, others := m.sample.Rate(), len(m.sample.Target.Others)
 			evidence := res.Evidence()
 			m.sample.Add(evidence)
@@ -149,21 +155,21 @@ func (s *planShrinker) addRuns(
 }
 
 // describe says what is left of the plan.
-func (s *planShrinker) describe(c candidate) string {
-	text := fmt.Sprintf("%d of %d faults are left after %s", len(c.steps),
+func (s *planShrinker) describe(c focus.Candidate) string {
+	text := fmt.Sprintf("%d of %d faults are left after %s", len(c.Steps),
 		len(s.replay.Schedule.Steps), phrase.Count(s.runs, "run"))
-	switch n := s.roundsOf(c); {
-	case len(c.steps) == 0:
+	switch n := c.Loop().Repeat; {
+	case len(c.Steps) == 0:
 		return "the failure occurs without faults; shrinking took " + phrase.Count(s.runs, "run")
 	case n > 1:
-		return fmt.Sprintf("%s; these faults repeat %d times in each run", text, n)
+		return text + ": " + report.Printable(c.String())
 	}
 	return text
 }
 
 // writePlan writes the plan to a file for raftcheck test --plan, and prints that command.
 func (s *planShrinker) writePlan(m measurement) error {
-	cfg, plan := m.plan(s.replay.Config)
+	cfg, plan := m.Settings(), m.Loop().Plan(s.seed)
 	low, high := m.Interval()
 	rateText := fmt.Sprintf("it broke the promise in %v runs (rate between %.0f and %.0f %%)",
 		m.Rate, 100*low, 100*high)
@@ -180,13 +186,13 @@ func (s *planShrinker) writePlan(m measurement) error {
 			return err
 		}
 	}
-	fmt.Fprintf(s.env.Stdout, "\n%s; %s:\n  %s\n", s.describe(m.candidate), rateText, command)
+	fmt.Fprintf(s.env.Stdout, "\n%s; %s:\n  %s\n", s.describe(m.Candidate), rateText, command)
 	return nil
 }
 
 // writeRegression writes the regression file, and prints how to use it.
 func (s *planShrinker) writeRegression(m measurement) error {
-	cfg, _ := m.plan(s.replay.Config)
+	cfg := m.Settings()
 	// The file must name the user's builds, and not their copies.
 	if original := s.replay.originalConfig; cfg.UpgradeTo != "" {
 		cfg.Image, cfg.Binary, cfg.Dockerfile = original.Image, original.Binary, original.Dockerfile
@@ -194,17 +200,19 @@ func (s *planShrinker) writeRegression(m measurement) error {
 	}
 	cfg.SystemOptions = catalog.EffectiveOptions(cfg, s.replay.System) // defaults may change
 	t := regression.Test{Path: s.opts.KeepAs, Target: m.sample.Target, Rate: m.Rate,
-		Runs: m.PassesNeeded(), Config: cfg, Steps: m.firstRound(s.replay.Config), Movable: s.movable}
-	t.Repeat, t.Period = m.rounds(s.replay.Config)
+		Runs: m.PassesNeeded(), Config: cfg, Loop: m.Loop(), Movable: s.movable}
 	command := run.ReplayCommand(t.Path) + " --binary FILE"
 	if s.replay.Attaches() {
 		command = run.ReplayCommand(t.Path) + " --system " + shell.Quote(cfg.System)
+	}
+	if cfg.Runtime == "local" { // the file does not name its runtime
+		command += " --runtime local"
 	}
 	origin := "The failure rate was measured with " + cmp.Or(m.build, "the original build") + "."
 	if m.biased {
 		origin = biasedRate
 	}
-	restored, err := t.Write(command, origin)
+	restored, err := t.Write(command, "The plan: "+report.Printable(m.Candidate.String())+".", origin)
 	if err != nil {
 		return err
 	}
@@ -215,6 +223,6 @@ func (s *planShrinker) writeRegression(m measurement) error {
 	}
 	fmt.Fprintf(s.env.Stdout, "\n%s\n%q occurred in %v runs of %v each; the chance that %d runs "+
 		"all miss it is below 1 in 200:\n  %s\n",
-		s.describe(m.candidate), t.DisplayName(), t.Rate, cfg.TimeLimit, t.Runs, command)
+		s.describe(m.Candidate), t.DisplayName(), t.Rate, cfg.TimeLimit, t.Runs, command)
 	return nil
 }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign/focus"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/terminal"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/command/explore"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
@@ -22,6 +23,8 @@ type KeepOptions struct {
 	// separately for reused and for new containers.
 	Replayed confidence.Rate
 	Reuse    confidence.ReuseCheck
+	// OtherRuns are the directories of further runs that showed the failure.
+	OtherRuns []string
 	// OneIn says that one in this many runs of the search showed the failure. If no replay fails, the
 	// estimated failure rate of the plan is no higher than that.
 	OneIn int
@@ -40,7 +43,7 @@ type Kept struct {
 	// Reuse counts the runs of the saved plan and of the written plan separately for reused and for
 	// new containers.
 	Reuse confidence.ReuseCheck
-	// Shrunk reports that the plan has fewer faults than the saved run.
+	// Shrunk reports that a smaller or focused plan has replaced the plan of the saved run.
 	Shrunk bool
 }
 
@@ -64,11 +67,12 @@ func Keep(ctx context.Context, env run.Env, runDir string, opts KeepOptions) (Ke
 	s := newPlanShrinker(&replay{Plan: plan, env: env, originalConfig: plan.Config}, opts.Until,
 		ShrinkOptions{Options: opts.Options, KeepAs: opts.Path, OutPlan: saved.Path(corePlanFile)})
 	s.movable, s.reuse, s.made = true, opts.Reuse, opts.Made
-	m := s.newMeasurement(candidate{steps: plan.Schedule.Steps, asSaved: true})
+	m := s.newMeasurement(
+		focus.Candidate{Config: plan.Config, Steps: plan.Schedule.Steps, AsSaved: true})
 	m.Rate = opts.Replayed
 	if time.Until(opts.Until) > plan.Config.TimeLimit {
 		s.saveCore(ctx, saved)
-		if m, err = s.measureAndShrink(ctx, m); err != nil && ctx.Err() == nil {
+		if m, err = s.measureAndShrink(ctx, m, opts.OtherRuns); err != nil && ctx.Err() == nil {
 			terminal.PrintNotes(env.Stderr, []string{terminal.Sanitize(
 				fmt.Sprintf("the replays of %s ended early: %v", runDir, err))})
 		}
@@ -78,7 +82,7 @@ func Keep(ctx context.Context, env run.Env, runDir string, opts KeepOptions) (Ke
 			return Kept{}, err
 		}
 	}
-	kept := Kept{Replayed: m.Rate, Reuse: s.reuse, Shrunk: !m.asSaved}
+	kept := Kept{Replayed: m.Rate, Reuse: s.reuse, Shrunk: !m.AsSaved}
 	if m.Failed == 0 {
 		m.Rate, m.biased = confidence.Rate{Failed: 1, Runs: max(m.Runs+1, min(opts.OneIn, maxRuns))}, true
 	}
@@ -107,26 +111,45 @@ const firstReplays = 3
 // measureAndShrink returns the saved plan with its rate, or a smaller plan whose rate is not much
 // lower. The result is usable even with an error.
 func (s *planShrinker) measureAndShrink(
-	ctx context.Context, original measurement,
+	ctx context.Context, original measurement, otherRuns []string,
 ) (measurement, error) {
 	budgetCtx, cancel := campaign.WithBudget(ctx, s.campaign.Until)
 	defer cancel()
 	if err := s.replay.FindBuild(budgetCtx, io.Discard); err != nil {
 		return original, err
 	}
+	original.Config = s.replay.Config // with the copy of the build
 	s.addRuns(ctx, &original, func(begun int) bool { return begun < firstReplays })
-	// A few runs are unlikely to shrink a rare failure, and are better spent on its rate.
+	// The reserve must suffice for a run even if the last run of the tournament ends late.
 	limit := s.replay.Config.TimeLimit
-	if len(original.steps) > 0 && (original.Failed > 0 || s.campaign.Fits(minRuns*limit)) {
-		// The reserve must suffice for a run even if the last run of the tournament ends late.
-		s.reserve = max(s.reserve, 2*limit)
-		if winner := s.findBestPart(ctx); winner != nil {
+	s.reserve = max(s.reserve, 2*limit+campaign.AfterFaults)
+	if len(original.Steps) > 0 && s.campaign.Fits(limit+s.reserve) {
+		t := s.newTournament()
+		t.maxFruitlessRuns = maxFruitlessRuns
+		s.addFailedRuns(budgetCtx, t, otherRuns)
+		if winner := s.runTournament(ctx, t); winner != nil {
 			reduced := s.measure(ctx, s.newMeasurement(s.reduce(ctx, winner)))
-			if reduced.Failed > 0 && reduced.Share() >= original.Share()/2 {
+			if reduced.Share() >= original.Share()/2 {
 				return reduced, s.err
 			}
+		} else if original.Failed == 0 {
+			return original, s.err // the search makes better use of the time
 		}
 	}
 	original = s.measure(ctx, original)
 	return original, s.err
+}
+
+// addFailedRuns calls [tournament.addFailedRun] for each of the runs that can still be read.
+func (s *planShrinker) addFailedRuns(ctx context.Context, t *tournament, dirs []string) {
+	for _, dir := range dirs {
+		saved, err := store.Open(s.opts.Store, dir)
+		if err != nil {
+			continue
+		}
+		if plan, err := campaign.OpenPlan(ctx, s.env, saved, dir, s.opts.Options); err == nil {
+			t.addFailedRun(focus.SuspectsOf(plan))
+		}
+		_ = saved.Close() // it was only read
+	}
 }

@@ -1,6 +1,7 @@
 package reproduce
 
 import (
+	"context"
 	"io"
 	"path/filepath"
 	"testing"
@@ -11,6 +12,7 @@ import (
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/command/explore"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/command/regression"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run/runtest"
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/store"
 	"github.com/raftcheck/raftcheck/internal/triage/confidence"
@@ -29,7 +31,7 @@ func TestKeepWritesAFileWithinAnyDeadline(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				kept := keepStaleRead(t, c.bug, c.budget)
+				kept := keepStaleRead(t, c.bug, c.budget, nil)
 				want := kept.Replayed
 				if !c.fail {
 					want = confidence.Rate{Failed: 1, Runs: want.Runs + 1}
@@ -42,9 +44,36 @@ func TestKeepWritesAFileWithinAnyDeadline(t *testing.T) {
 	}
 }
 
+func TestAFailureThatNeedsManyTriesComesBack(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		kept := keepStaleRead(t, "", time.Hour, func(ctx context.Context, q run.Request) run.Result {
+			var r runtest.Run
+			if len(q.Plan.Steps) >= 8 {
+				r.Findings = []string{"stale read"}
+			}
+			return r.Simulate(ctx, q)
+		})
+		if want := (confidence.Rate{Failed: 10, Runs: 10}); kept.Replayed != want || !kept.Shrunk {
+			t.Errorf("got %+v, want a shrunk plan that always fails", kept)
+		}
+	})
+}
+
+func TestAFailureThatDoesNotComeBackIsGivenUp(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		began := time.Now()
+		keepStaleRead(t, "", time.Hour, runtest.Run{}.Simulate)
+		if took := time.Since(began); took > 25*runtest.RunDuration {
+			t.Errorf("it took %v of an hour", took)
+		}
+	})
+}
+
 // keepStaleRead makes a run with stale reads, keeps it with replays that have the given bug, and
-// checks what Keep always promises.
-func keepStaleRead(t *testing.T, bug string, budget time.Duration) Kept {
+// checks what Keep always promises. simulate replaces the replays, unless it is nil.
+func keepStaleRead(t *testing.T, bug string, budget time.Duration,
+	simulate func(context.Context, run.Request) run.Result,
+) Kept {
 	t.Helper()
 	env, cfg := run.Env{Stderr: io.Discard}, config.Default()
 	cfg.Runtime, cfg.Fake, cfg.Store, cfg.Workload = "fake", "local-reads", t.TempDir(), "register"
@@ -59,6 +88,7 @@ func keepStaleRead(t *testing.T, bug string, budget time.Duration) Kept {
 	opts := KeepOptions{Options: campaign.Options{Store: cfg.Store, FakeBugs: bug, Jobs: 1,
 		Failure: "stale read"}, Path: filepath.Join(t.TempDir(), "a.yaml"), Until: time.Now().Add(budget)}
 	opts.Made = func(r explore.Run) { campaign.RemoveRun(r.Result) }
+	env.Simulate = simulate
 	kept, err := Keep(t.Context(), env, dir, opts)
 	if late := time.Since(opts.Until); err != nil || late > time.Second {
 		t.Fatalf("got the error %v, %v after the deadline", err, late)

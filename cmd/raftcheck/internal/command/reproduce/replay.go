@@ -97,8 +97,8 @@ func Replay(ctx context.Context, env run.Env, ref string, opts ReplayOptions) er
 		ctx.Err() != nil || r.Attaches():
 		return err
 	case opts.SearchBudget == 0:
-		fmt.Fprintln(env.Stdout, "add --search-budget 5m to look for another plan that reproduces the "+
-			"failure")
+		fmt.Fprintln(env.Stdout, "the failure did not come back; add --search-budget 5m to repeat the "+
+			"faults that preceded it")
 		return err
 	}
 	return r.search(ctx, opts.SearchBudget, err)

@@ -309,6 +309,7 @@ Load:
   burst_every: The time between the starts of two bursts.
   lull: The length of write pauses, in which clients only read.
   clients: "Which clients change their node after a failure: half, roaming (all) or pinned (none)."
+  focus: The first letter of the keys to which the workload mixed sends most operations.
   readers: "Additional clients that only read: each (a client for each node) or none."
   parts: Whether the workload mixed has watches and leases (all) or not (basic).
 
@@ -382,3 +383,4 @@ regressionFile:
   steps: *steps
   repeat: How many times the steps are played in a run.
   repeat_every: The time between the starts of two repetitions.
+  focused: Vary the timing of the repetitions in each run, and inject steps with when=throughout only once.

@@ -103,6 +103,7 @@ type (
 		Steps          []nemesis.Step `json:"steps"`
 		Repeat         int            `json:"repeat"`
 		RepeatEvery    time.Duration  `json:"repeat_every"`
+		Focused        bool           `json:"focused"`
 	}
 	suiteFile struct {
 		Seeds       []uint64          `json:"seeds"`

@@ -15,6 +15,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	validator "github.com/santhosh-tekuri/jsonschema/v6"
 
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign/focus"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/command/regression"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/command/scaffold"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/command/suite"
@@ -188,10 +189,10 @@ func TestWrittenFilesNameTheirSchemaAndAreValid(t *testing.T) {
 	file := regression.Test{Path: filepath.Join(t.TempDir(), "r.yaml"),
 		Target: failure.Target{Name: "stale read", Checkers: []string{"linearizability"}},
 		Rate:   confidence.Rate{Failed: 7, Runs: 10}, Runs: 5, Config: config.Default(),
-		Repeat: 2, Period: time.Minute, Steps: []nemesis.Step{{
+		Loop: focus.Loop{Focused: true, Repeat: 2, Period: time.Minute, Steps: []nemesis.Step{{
 			Fault: "network-slow", Target: "n1+n2", For: time.Second, Seed: 1<<64 - 1, On: "config",
 			Params: nemesis.Params{"delay": "1s"}, Chosen: nemesis.Choices{"nodes": []byte(`["n1"]`)},
-		}}}
+		}}}}
 	file.Config.SystemOptions, file.Config.Load.Keys = map[string]string{"a": "1", "b": "x,y"}, 3
 	_, err := file.Write("a comment")
 	check(t, err)

@@ -58,12 +58,13 @@ func (f *fileTrial) setUp(request func(config.Config, *nemesis.Schedule) (run.Re
 	test, planned := f.first.test, slices.Clone(f.unfilled)
 	f.Trial = test.Trial(request)
 	f.Needed, f.Row, f.Ended = len(planned), f.first.SuiteRun, f.recordRun
+	nthRequest := f.Request
 	f.Request = func(n int) (run.Request, error) {
 		number := test.Runs + f.night.opts.Shard.runNumber(n)
 		if n <= len(planned) {
 			number = planned[n-1].Number
 		}
-		q, err := request(test.NthRun(number))
+		q, err := nthRequest(number)
 		q.Identify = true
 		return q, err
 	}

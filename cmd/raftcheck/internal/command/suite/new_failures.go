@@ -144,6 +144,13 @@ func (x *search) improvePlan(ctx context.Context, f report.Failure, until time.T
 		fmt.Fprintf(s.env.Stderr, "replaying and shrinking for up to %v: %s\n", left,
 			report.Printable(displayName(f)))
 	}
+	for _, r := range s.summary.Runs {
+		showsFailure := slices.ContainsFunc(r.Causes(),
+			func(p report.Problem) bool { return p.Failure() == f.Failure() })
+		if showsFailure && r.System == f.System && r.Dir != f.Dir && s.hasMade(r.Dir) {
+			opts.OtherRuns = append(opts.OtherRuns, r.Dir)
+		}
+	}
 	var made []explore.Run
 	opts.Made = func(r explore.Run) { made = append(made, r) }
 	s.savePlan(ctx, p, f, opts)

@@ -5,6 +5,7 @@ package runtest
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"slices"
 	"time"
 
@@ -88,4 +89,21 @@ func (r Run) faults(q run.Request) (all []report.Fault) {
 		all = []report.Fault{{Name: faultname.Kill, Outcome: report.Installed}}
 	}
 	return all
+}
+
+// History returns a history file in which the steps of a plan ran on time, one after the other.
+func History(plan nemesis.Schedule) []byte {
+	const line = `{"index":%d,"time_ns":%d,"process":"nemesis","type":%q,"f":%q,` +
+		`"value":{"step":%d,"action":%q,"target":%q}}` + "\n"
+	text, index := []byte(`{"format":"raftcheck-history","version":1}`+"\n"), 0
+	for _, s := range plan.Steps {
+		for i, action := range []string{"inject", "heal"} {
+			for _, kind := range []string{"invoke", "info"} {
+				at := s.At + time.Duration(i)*s.For
+				text = fmt.Appendf(text, line, index, at, kind, s.Fault, s.ID, action, s.Target)
+				index++
+			}
+		}
+	}
+	return text
 }

@@ -1,0 +1,50 @@
+package explore
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign"
+	"github.com/raftcheck/raftcheck/internal/timing"
+	"github.com/raftcheck/raftcheck/nemesis"
+)
+
+func generateFocusedRuns(s Space, n int) (runs []generatedRun) {
+	if !s.allowsFocusedRuns() {
+		return nil
+	}
+	var focused focusedRuns
+	for i := range n {
+		cfg, plan := focused.generate(s, i)
+		runs = append(runs, generatedRun{cfg, plan.Steps})
+	}
+	return runs
+}
+
+func TestFocusedRunsRepeatFewFaultsInNewCombinations(t *testing.T) {
+	const runs = 100
+	combinations, rounds := map[string]bool{}, 0
+	for _, r := range generateFocusedRuns(defaultSpace(t, "raftkv", false), runs) {
+		repeated := slices.DeleteFunc(r.steps, func(s nemesis.Step) bool {
+			return s.Scenario == timing.Ending || s.Params["when"] == "throughout"
+		})
+		kinds := campaign.KindsOf(repeated)
+		if len(kinds) == 0 || len(kinds) > 3 {
+			t.Fatalf("a run repeats %v", kinds)
+		}
+		combinations[fmt.Sprint(kinds)] = true
+		rounds += len(repeated) / len(kinds)
+	}
+	if len(combinations) < 96 || rounds < 10*runs {
+		t.Errorf("%d runs have %d combinations and %d rounds", runs, len(combinations), rounds)
+	}
+}
+
+func TestFixedTimingRulesOutFocusedRuns(t *testing.T) {
+	for setting, want := range map[string]bool{"nodes": true, "fault-interval": false} {
+		if got := (Space{Fixed: fixing(setting)}).allowsFocusedRuns(); got != want {
+			t.Errorf("with --%s: got %v, want %v", setting, got, want)
+		}
+	}
+}
