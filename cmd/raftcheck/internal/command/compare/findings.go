@@ -147,6 +147,7 @@ type plan struct {
 	cfg            config.Config
 	schedule       *nemesis.Schedule
 	requiredFaults []string // see [run.Request.RequiredFaults]
+	optionalFaults []string // see [run.Request.OptionalFaults]
 }
 
 // failingPlan is a plan with which NEW has shown a finding.

@@ -211,7 +211,7 @@ func (g *gate) searchEnded(r explore.Run) {
 	if overhead := 2 * (r.Took - r.Config.TimeLimit); isComplete(r.Result) && overhead > 0 {
 		g.pairOverhead = min(cmp.Or(g.pairOverhead, overhead), overhead)
 	}
-	p := plan{r.Config, r.Plan, r.RequiredFaults}
+	p := plan{cfg: r.Config, schedule: r.Plan, requiredFaults: r.RequiredFaults}
 	g.recordIdentity(newSide, p, r.Result)
 	if !g.recordNoVerdict(p, r.Result, r.Evidence) {
 		g.recordSingleRun(p, r.Result, r.Evidence)

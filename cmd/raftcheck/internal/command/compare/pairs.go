@@ -121,7 +121,7 @@ func (g *gate) requestOn(side int, p plan) (run.Request, error) {
 		}
 	}
 	q, err := g.search.Request(p.cfg, p.schedule)
-	q.RequiredFaults = p.requiredFaults
+	q.RequiredFaults, q.OptionalFaults = p.requiredFaults, p.optionalFaults
 	return q, err
 }
 
@@ -173,6 +173,9 @@ func (g *gate) countPairs() {
 			if f.origin() != before {
 				g.printProgress("%s: %s", f.status(), f.displayName)
 			}
+		}
+		if p.replayedPlan != nil {
+			g.addFocusedPlans(p.owner, p.replayedPlan)
 		}
 		g.endPair(p)
 	}

@@ -37,6 +37,8 @@ type simulation struct {
 	cluster func(*run.Spec)
 	// firstDelay is added to the duration that the first run reports.
 	firstDelay time.Duration
+	// firstDir is the directory that the first run reports.
+	firstDir string
 	// made counts the runs of each build.
 	made [2]int
 }
@@ -58,6 +60,7 @@ func (s *simulation) env() run.Env {
 		res := s.builds(side, q).Simulate(ctx, q)
 		if s.made[oldSide]+s.made[newSide] == 1 {
 			res.Took += s.firstDelay
+			res.Dir = s.firstDir
 		}
 		return res
 	}}

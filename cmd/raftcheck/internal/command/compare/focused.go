@@ -1,0 +1,39 @@
+package compare
+
+import (
+	"slices"
+
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign/focus"
+)
+
+const (
+	// A plan gets focused plans once passesBeforeFocus of its replays have not shown the failure.
+	passesBeforeFocus = 2
+	// maxFocusedPlans bounds the focused plans that are derived from one run.
+	maxFocusedPlans = 6
+)
+
+// addFocusedPlans adds plans that repeat the faults which preceded a failure, if the plan that has
+// just been replayed does not bring that failure back. They compete with its other plans.
+func (g *gate) addFocusedPlans(f *finding, p *failingPlan) {
+	comesBack := slices.ContainsFunc(f.plans, func(o *failingPlan) bool {
+		return 2*max(o.failuresOnOld, o.failuresOnNew) >= max(o.replaysBegun, 1)
+	})
+	if comesBack || f.isNoVerdictReason || p.replaysBegun-p.inProgress != passesBeforeFocus ||
+		p.example.Dir == "" || p.schedule == nil || g.isUpgrade(p.plan) {
+		return
+	}
+	failed := &campaign.Plan{Config: p.cfg, Schedule: *p.schedule, System: g.search.Space.System}
+	if err := failed.ReadRun(p.example, p.target); err != nil {
+		g.printProgress("cannot repeat the faults of %s: %v", p.example.Dir, err)
+		return
+	}
+	suspects := focus.SuspectsOf(failed)
+	all := focus.Runnable(suspects.Candidates(suspects.RepeatTime()), g.search.Request)
+	for _, c := range all[:min(len(all), maxFocusedPlans)] {
+		f.plans = append(f.plans, &failingPlan{target: c.Target(p.target), problem: p.problem,
+			plan: plan{cfg: c.Settings(), schedule: new(c.Loop().Plan(p.cfg.Seed)),
+				optionalFaults: campaign.KindsOf(c.Steps)}})
+	}
+}
