@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"reflect"
 	"slices"
 	"time"
 
@@ -125,7 +126,9 @@ func (s *planShrinker) reduce(ctx context.Context, winner *entrant) focus.Candid
 		for c.Steps[i].For/2 >= minDuration {
 			shorter := slices.Clone(c.Steps)
 			shorter[i].For = (shorter[i].For / 2).Round(10 * time.Millisecond)
-			if !s.stillFails(ctx, c.WithSteps(shorter), twice) {
+			// A background fault lasts as long as all rounds, whatever its step says.
+			isSamePlan := reflect.DeepEqual(c.WithSteps(shorter).Loop(), c.Loop())
+			if isSamePlan || !s.stillFails(ctx, c.WithSteps(shorter), twice) {
 				break
 			}
 			c.Steps = shorter
