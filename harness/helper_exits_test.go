@@ -198,7 +198,7 @@ func TestAnInterruptedRunKeepsTheLastLogLinesOfACrash(t *testing.T) {
 		test.Nemesis, test.Spec.LogDir = nil, t.TempDir()
 		test.Begin = func([]sut.Node) (harness.Recorder, error) { return rec, nil }
 		outcome, err := harness.Run(ctx, test)
-		<-outcome.TornDown
+		err = errors.Join(err, <-outcome.TornDown)
 		if err != nil || !outcome.Interrupted || !rec.hasLines {
 			t.Errorf("error %v, interrupted %v, last lines %v", err, outcome.Interrupted, rec.hasLines)
 		}

@@ -338,8 +338,8 @@ func conclude(
 }
 
 // addOtherFailures adds a finding for each failure that only the further subjects show, so that a
-// bug that affects many keys does not hide a bug that affects one. It returns the number of subjects
-// whose violation it could not classify.
+// bug that affects many keys does not hide a bug that affects one. It returns the number of
+// subjects whose violation it could not classify.
 func addOtherFailures(ctx context.Context, res *check.Result, further []subject) int {
 	unclassified := len(further)
 	further = further[:min(len(further), limit.FurtherKeys.Value())]
