@@ -27,6 +27,10 @@ const (
 	shortestOutage = 20 * time.Second
 )
 
+// hasOutage reports whether the nth random run has an outage. The first outage comes early enough
+// for a short search.
+func hasOutage(n int) bool { return n%outagePeriod == outagePeriod/4 }
+
 // faultTiming says when the faults of a random plan may occur, and how long they last.
 type faultTiming struct {
 	// from is when the first fault begins, and to is when the liveness phase begins.
@@ -62,7 +66,7 @@ func (b *runBuilder) generatePlan(n int, covered *EventCoverage) nemesis.Schedul
 		}
 	}
 	steps = append(steps, b.generateLanes(b.chooseFaultClasses(laneFaults), t, covered)...)
-	if n%outagePeriod == outagePeriod/4 { // early enough for a short search
+	if hasOutage(n) {
 		steps = append(steps, b.generateOutage(t)...)
 	}
 	for i := range steps {

@@ -258,7 +258,7 @@ func (s *Search) nthRandomRun(n int, short bool) (cfg config.Config, plan *nemes
 	space.Fixed = func(setting string) bool {
 		return short && setting == "time-limit" || s.Space.isFixed(setting)
 	}
-	if n%focusedOneIn == 0 && space.allowsFocusedRuns() {
+	if n%focusedOneIn == 0 && !hasOutage(n) && space.allowsFocusedRuns() {
 		cfg, plan = s.focused.generate(space, n)
 	} else {
 		cfg, plan = space.generate(n, &s.EventCoverage)
