@@ -33,6 +33,7 @@ type scriptedHost struct {
 	cluster.Host
 	script func(files string, starts int) behaviour
 	output *outputReader
+	wiped  bool
 
 	files, current string
 	starts         map[string]int
@@ -97,6 +98,7 @@ func (h *scriptedHost) Status(context.Context, sut.NodeID) (sut.Status, error) {
 
 func (*scriptedHost) Divert(context.Context, func([]byte)) error { return nil }
 func (*scriptedHost) Launched() crashstate.Launch                { return crashstate.Launch{} }
+func (h *scriptedHost) IsWiped() bool                            { return h.wiped }
 
 func TestOnlyTheStateIsBlamedOnTheStore(t *testing.T) {
 	exits := func(text string) behaviour {

@@ -115,7 +115,7 @@ func (p *Phase) isolateNodes(ctx context.Context) (checks []*nodeCheck, _ error)
 			return nil, err
 		}
 		n.output.take() // discard the output of the process that was just killed
-		if p.hasStatesToTest(n.id) {
+		if p.hasStatesToTest(n.id, n.host) {
 			checks = append(checks, &nodeCheck{isolatedNode: n, phase: p,
 				startLimit: max(minStartLimit, time.Duration(p.Timing.Pace)),
 				hangLimit:  p.Timing.ServiceWait()})
@@ -126,12 +126,13 @@ func (p *Phase) isolateNodes(ctx context.Context) (checks []*nodeCheck, _ error)
 
 // hasStatesToTest reports whether a node takes part in the phase. If states of an earlier run are
 // replayed, the node must own one of them. Otherwise it must have a data directory and be a member,
-// since a removed node may rightly refuse to start.
-func (p *Phase) hasStatesToTest(id sut.NodeID) bool {
+// since a removed node may rightly refuse to start. A member has no data if a fault began to
+// replace it, and the cluster never completed the change.
+func (p *Phase) hasStatesToTest(id sut.NodeID, host nodeHost) bool {
 	if saved := p.Spec.CrashStates.Saved; len(saved) > 0 {
 		return slices.ContainsFunc(saved, func(s crashstate.Saved) bool { return s.Node == string(id) })
 	}
-	return slices.ContainsFunc(p.Members, func(n sut.Node) bool {
+	return !host.IsWiped() && slices.ContainsFunc(p.Members, func(n sut.Node) bool {
 		return n.ID == id && p.Spec.System.Command(n, p.Cluster.Nodes()).DataDir != ""
 	})
 }

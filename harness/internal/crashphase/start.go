@@ -27,6 +27,8 @@ type nodeHost interface {
 	Finish(ctx context.Context) (cluster.Exit, error)
 	// Launched returns the build and the kind of command with which the node currently starts.
 	Launched() crashstate.Launch
+	// IsWiped reports whether the node has no data, and so cannot start until it joins the cluster.
+	IsWiped() bool
 }
 
 // isolatedNode is a node that is cut off from all others.

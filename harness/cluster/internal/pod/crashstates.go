@@ -55,3 +55,12 @@ func (p *Pod) Launched() (launch crashstate.Launch) {
 	})
 	return launch
 }
+
+// IsWiped reports whether the node has no data, and so cannot start until it joins the cluster.
+func (p *Pod) IsWiped() (isWiped bool) {
+	_ = p.WithLock(func() error {
+		isWiped = p.command == nil
+		return nil
+	})
+	return isWiped
+}
