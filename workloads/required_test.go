@@ -3,9 +3,11 @@ package workloads
 import (
 	"math/rand/v2"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
+	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/history"
 )
 
@@ -90,5 +92,16 @@ func TestMixedSendsMostOperationsToItsFocus(t *testing.T) {
 	}
 	if counts["c"] < 700 || counts["k"] == 0 {
 		t.Errorf("got %v, want mostly counters, but also the other parts", counts)
+	}
+}
+
+func TestSettingsAcceptOnlyAFocusThatMixedHas(t *testing.T) {
+	cfg := config.Default()
+	for letter := 'a'; letter <= 'z'; letter++ {
+		cfg.Load.Focus = string(letter)
+		hasLetter := func(p part) bool { return strings.ContainsRune(p.letters, letter) }
+		if err := cfg.Validate(); (err == nil) != slices.ContainsFunc(Mixed{}.parts(), hasLetter) {
+			t.Errorf("focus %c: got the error %v", letter, err)
+		}
 	}
 }

@@ -163,6 +163,8 @@ func (l Load) validate() error {
 	}
 	reject(l.Parts != "" && l.Parts != "all" && l.Parts != "basic",
 		"parts %q: want all or basic", l.Parts)
-	reject(len(l.Focus) > 1, "focus %q: want the first letter of a key, such as k", l.Focus)
+	const keyLetters = "acdeklprsvw" // of the workload mixed
+	reject(len(l.Focus) > 1 || !strings.Contains(keyLetters, l.Focus),
+		"focus %q: want the first letter of a key, which is one of %q", l.Focus, keyLetters)
 	return errors.Join(errs...)
 }
