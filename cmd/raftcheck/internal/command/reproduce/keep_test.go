@@ -75,16 +75,7 @@ func keepStaleRead(t *testing.T, bug string, budget time.Duration,
 	simulate func(context.Context, run.Request) run.Result,
 ) Kept {
 	t.Helper()
-	env, cfg := run.Env{Stderr: io.Discard}, config.Default()
-	cfg.Runtime, cfg.Fake, cfg.Store, cfg.Workload = "fake", "local-reads", t.TempDir(), "register"
-	cfg.Faults, cfg.Seed, cfg.Rate = []string{"partition-leader"}, 1, 100
-	cfg.TimeLimit, cfg.Quiet = 6*time.Second, time.Second/2
-	cfg.FaultInterval, cfg.FaultDuration = 1500*time.Millisecond, time.Second
-	q, err := env.Request(cfg, nil)
-	if err != nil {
-		t.Fatal(err)
-	}
-	dir := run.Do(t.Context(), q).Dir
+	env, cfg, dir := staleReadRun(t)
 	opts := KeepOptions{Options: campaign.Options{Store: cfg.Store, FakeBugs: bug, Jobs: 1,
 		Failure: "stale read"}, Path: filepath.Join(t.TempDir(), "a.yaml"), Until: time.Now().Add(budget)}
 	opts.Made = func(r explore.Run) { campaign.RemoveRun(r.Result) }
@@ -104,4 +95,19 @@ func keepStaleRead(t *testing.T, bug string, budget time.Duration,
 		t.Errorf("the store has %d runs (%v), want only the saved run", len(runs), err)
 	}
 	return kept
+}
+
+// staleReadRun makes a run with stale reads.
+func staleReadRun(t *testing.T) (env run.Env, cfg config.Config, dir string) {
+	t.Helper()
+	env, cfg = run.Env{Stderr: io.Discard}, config.Default()
+	cfg.Runtime, cfg.Fake, cfg.Store, cfg.Workload = "fake", "local-reads", t.TempDir(), "register"
+	cfg.Faults, cfg.Seed, cfg.Rate = []string{"partition-leader"}, 1, 100
+	cfg.TimeLimit, cfg.Quiet = 6*time.Second, time.Second/2
+	cfg.FaultInterval, cfg.FaultDuration = 1500*time.Millisecond, time.Second
+	q, err := env.Request(cfg, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return env, cfg, run.Do(t.Context(), q).Dir
 }

@@ -16,8 +16,8 @@ import (
 	"github.com/raftcheck/raftcheck/internal/text/shell"
 )
 
-// search looks for a focused plan that shows the failure, and prints how to keep it. If it finds no
-// such plan, it returns notFound.
+// search looks for a focused plan that shows the failure, and prints how to keep it. If no run shows
+// any failure, it returns notFound.
 func (r *replay) search(ctx context.Context, budget time.Duration, notFound error) error {
 	out, until := r.env.Stdout, time.Now().Add(budget)
 	fmt.Fprintf(out, "\nrepeating the faults that preceded the failure, for up to %v\n", budget)
@@ -34,6 +34,10 @@ func (r *replay) search(ctx context.Context, budget time.Duration, notFound erro
 	} else {
 		fmt.Fprintf(out, "\nthe failure did not come back in %s; use a larger --search-budget\n",
 			phrase.Count(s.runs, "further run"))
+		if s.lastOther != "" {
+			latest, result = s.lastOther, exit.With(exit.Invalid, nil)
+			fmt.Fprintf(out, "another failure occurred in %s\n", latest)
+		}
 	}
 	return cmp.Or(campaign.MarkLatest(r.Config.Store, latest), s.err, result)
 }

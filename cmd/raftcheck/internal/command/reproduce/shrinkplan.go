@@ -40,6 +40,7 @@ type planShrinker struct {
 	outOfTime      bool              // the budget ended before a smaller plan was decided
 	tries          int               // maximum number of runs for a smaller plan
 	lastFailure    string            // directory of the latest run that showed the failure
+	lastOther      string            // the same for any other failure that is not a known issue
 	runs           int               // number of runs so far
 	seed           uint64            // varied the timing of the latest run
 	lastTournament *tournament       // the tournament that chose the plan
@@ -223,6 +224,7 @@ func (s *planShrinker) recordRun(c *focus.Candidate, res run.Result, count func(
 		word, where, s.lastFailure = "fails", res.Dir, res.Dir
 	case len(others) > 0:
 		word, where = "other", res.Dir+"  "+report.Printable(failure.DisplayName(&others[0]))
+		s.lastOther = res.Dir
 	case res.Failure != nil:
 		word = "error"
 	case evidence.Outcome == failure.Unknown:
