@@ -54,9 +54,9 @@ func independent(steps ...nemesis.Step) (copies []nemesis.Step) {
 	return copies
 }
 
-// InOrder returns the steps as a scenario. They then keep their order however slow the cluster is,
-// and each round waits until all nodes serve, so that it cannot cure a node that is stuck.
-func InOrder(steps []nemesis.Step) []nemesis.Step {
+// asScenario returns the steps as a scenario. They then keep their order however slow the cluster
+// is, and each round waits until all nodes serve, so that it cannot cure a node that is stuck.
+func asScenario(steps []nemesis.Step) []nemesis.Step {
 	steps = slices.Clone(steps)
 	for i, step := range steps {
 		if step.On != "" { // it would hold up the step that causes its event

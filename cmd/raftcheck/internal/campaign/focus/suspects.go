@@ -99,7 +99,7 @@ func (s *Suspects) Candidates(repeatFor time.Duration) (all []Candidate) {
 	for _, round := range s.parts() {
 		inScenario := func(step nemesis.Step) bool { return step.Scenario != "" }
 		if s.isOutage() || slices.ContainsFunc(round, inScenario) {
-			round = InOrder(round)
+			round = asScenario(round)
 		}
 		if !s.run.Attaches() {
 			add(dense, shortened(round, dense.Pause, true))

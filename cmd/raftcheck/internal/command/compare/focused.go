@@ -20,8 +20,9 @@ func (g *gate) addFocusedPlans(f *finding, p *failingPlan) {
 	comesBack := slices.ContainsFunc(f.plans, func(o *failingPlan) bool {
 		return 2*max(o.failuresOnOld, o.failuresOnNew) >= max(o.replaysBegun, 1)
 	})
-	if comesBack || f.isNoVerdictReason || p.replaysBegun-p.inProgress != passesBeforeFocus ||
-		p.example.Dir == "" || p.schedule == nil || g.isUpgrade(p.plan) {
+	isDue := p.replaysBegun-p.inProgress == passesBeforeFocus
+	hasSuspects := p.example.Dir != "" && p.schedule != nil && !g.isUpgrade(p.plan)
+	if comesBack || f.isNoVerdictReason || !isDue || !hasSuspects {
 		return
 	}
 	failed := &campaign.Plan{Config: p.cfg, Schedule: *p.schedule, System: g.search.Space.System}

@@ -46,9 +46,8 @@ type tournament struct {
 }
 
 const (
-	// maxEntrants bounds the entrants from the original run, and maxOffspring the entrants that the
-	// first failure of an entrant adds.
-	maxEntrants, maxOffspring = 30, 4
+	// maxOffspring bounds the entrants that the first failure of an entrant adds.
+	maxOffspring = 4
 	// winningRate is the [entrant.cautiousRate] that ends a tournament. Four failures in five runs
 	// reach it.
 	winningRate = 0.57
@@ -90,11 +89,11 @@ func (t *tournament) score(e *entrant) float64 {
 	return float64(e.failures) / took.Seconds() / penalty
 }
 
-// promise is an optimistic estimate of the share of runs that fail, and is highest for the entrant
+// priority is an optimistic estimate of the share of runs that fail, and is highest for the entrant
 // that should run next. An entrant without runs counts as failing in up to 3 of 10: less if it has
 // a late rank, or if the failed runs do not share its faults. Runs in progress count as passed, so
 // that the clusters try different entrants.
-func (t *tournament) promise(e *entrant) float64 {
+func (t *tournament) priority(e *entrant) float64 {
 	hope := 0.2 + 0.1*t.suspicion(e) + 0.3/(1+float64(e.rank)/6)
 	return (float64(e.failures) + hope) / float64(e.runsBegun+2)
 }
@@ -115,7 +114,7 @@ func (t *tournament) next() *entrant {
 		return nil
 	}
 	e := slices.MaxFunc(t.entrants,
-		func(a, b *entrant) int { return cmp.Compare(t.promise(a), t.promise(b)) })
+		func(a, b *entrant) int { return cmp.Compare(t.priority(a), t.priority(b)) })
 	if t.runsBegun < min(seededEntrants, len(t.entrants)) {
 		e = t.entrants[t.runsBegun]
 	}
@@ -142,8 +141,9 @@ func (s *planShrinker) newTournament(first ...focus.Candidate) *tournament {
 	t := &tournament{repeatFor: min(suspects.RepeatTime(), affordable), recentFaults: map[string]int{}}
 	t.addFailedRun(suspects)
 	withoutFaults := []focus.Candidate{{Config: cfg}}
-	t.add(maxEntrants, slices.Concat(first,
-		focus.Runnable(suspects.Candidates(t.repeatFor), s.request), withoutFaults)...)
+	all := slices.Concat(first, focus.Runnable(suspects.Candidates(t.repeatFor), s.request),
+		withoutFaults)
+	t.add(len(all), all...)
 	return t
 }
 
