@@ -48,3 +48,17 @@ func TestFixedTimingRulesOutFocusedRuns(t *testing.T) {
 		}
 	}
 }
+
+func TestFocusedRunsDisplaceNoOutage(t *testing.T) {
+	s, outages := Search{Space: defaultSpace(t, "raftkv", false)}, 0
+	s.Space.Fixed = fixing("nodes") // a single node has no partitions
+	isOutage := func(step nemesis.Step) bool { return step.For >= shortestOutage }
+	for n := range focusedOneIn * outagePeriod {
+		if _, plan := s.nthRandomRun(n, false); slices.ContainsFunc(plan.Steps, isOutage) {
+			outages++
+		}
+	}
+	if outages != focusedOneIn {
+		t.Errorf("got %d outages, want %d", outages, focusedOneIn)
+	}
+}
