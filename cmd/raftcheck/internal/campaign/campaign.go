@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"math"
 	"slices"
 	"syscall"
 	"time"
@@ -45,6 +46,8 @@ type Campaign struct {
 	measure func(runs int) int
 	// overheads are the times that runs took in addition to their clients' work, the shortest first.
 	overheads []time.Duration
+	// elapsed is the time spent in [Campaign.Run], and runTime the total duration of the runs.
+	elapsed, runTime time.Duration
 }
 
 // CleanupTime is how long after its budget a command may take to remove its clusters, check the
@@ -124,6 +127,8 @@ type finishedJob struct {
 func (c *Campaign) Run(ctx context.Context, next func() (*Job, error)) (err error) {
 	ctx, cancel := WithBudget(ctx, c.Until)
 	defer cancel()
+	began := time.Now()
+	defer func() { c.elapsed += time.Since(began) }()
 	do, failing := c.do, &failingRuns{}
 	if do == nil {
 		do = run.Do
@@ -166,6 +171,7 @@ func (c *Campaign) Run(ctx context.Context, next func() (*Job, error)) (err erro
 			continue
 		}
 		running--
+		c.runTime += finished.res.Took
 		failing.printNew(c.Progress)
 		if !finished.job.Request.InMemory() {
 			processRuns--
@@ -223,4 +229,10 @@ func (c *Campaign) Fits(limit time.Duration) bool {
 		limit += c.overheads[n*9/10]
 	}
 	return c.Until.IsZero() || !time.Now().Add(limit).After(c.Until)
+}
+
+// MeanAtOnce returns the average number of concurrent runs so far, and at least 1.
+func (c *Campaign) MeanAtOnce() int {
+	mean := float64(c.runTime) / float64(max(c.elapsed, 1))
+	return max(min(int(math.Round(mean)), c.AtOnce), 1)
 }

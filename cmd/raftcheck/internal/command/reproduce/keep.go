@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"sync"
 	"time"
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign"
@@ -37,6 +38,7 @@ type KeepOptions struct {
 
 // Kept describes the regression file that [Keep] wrote.
 type Kept struct {
+	Path string
 	// Replayed counts the new runs of the written plan; there may be none. Rate is the rate in the
 	// file. It equals Replayed, or is an estimate if no new run failed.
 	Replayed, Rate confidence.Rate
@@ -46,6 +48,10 @@ type Kept struct {
 	// Shrunk reports that a smaller or focused plan has replaced the plan of the saved run.
 	Shrunk bool
 }
+
+// writeMu serializes the writes of concurrent calls of [Keep]. Two failures may share a run, and a
+// file of a run counts as edited by the user until its writer has recorded the checksum.
+var writeMu sync.Mutex
 
 // Keep writes a regression file for a failure of a run that this command has made. It first replays
 // the plan of the run, and then looks for a smaller plan while there is time. It writes the file
@@ -77,12 +83,14 @@ func Keep(ctx context.Context, env run.Env, runDir string, opts KeepOptions) (Ke
 				fmt.Sprintf("the replays of %s ended early: %v", runDir, err))})
 		}
 	}
+	writeMu.Lock()
+	defer writeMu.Unlock()
 	if m.Runs > 0 {
 		if err := s.writePlan(m); err != nil {
 			return Kept{}, err
 		}
 	}
-	kept := Kept{Replayed: m.Rate, Reuse: s.reuse, Shrunk: !m.AsSaved}
+	kept := Kept{Path: opts.Path, Replayed: m.Rate, Reuse: s.reuse, Shrunk: !m.AsSaved}
 	if m.Failed == 0 {
 		m.Rate, m.biased = confidence.Rate{Failed: 1, Runs: max(m.Runs+1, min(opts.OneIn, maxRuns))}, true
 	}
@@ -101,6 +109,8 @@ func (s *planShrinker) saveCore(ctx context.Context, saved *store.Run) {
 		return
 	}
 	if core, row, err := Core(ctx, onlyFollowed(checked, s.replay.Followed)); err == nil {
+		writeMu.Lock()
+		defer writeMu.Unlock()
 		_ = writeCore(io.Discard, checked, core, row, saved.Path(coreFile))
 	}
 }

@@ -7,12 +7,10 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"time"
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign/knownissue"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign/resultfiles"
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/command/explore"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/command/regression"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/command/reproduce"
 	"github.com/raftcheck/raftcheck/harness/report"
@@ -62,23 +60,15 @@ func (s *suite) openNewFailures() {
 			s.summary.Plans = append(s.summary.Plans,
 				report.SavedPlan{System: f.System, Failure: f.Title, Evidence: f.Link})
 			p := &s.summary.Plans[len(s.summary.Plans)-1]
-			s.savePlan(context.Background(), p, f, reproduce.KeepOptions{})
+			ctx := context.Background()
+			kept, err := reproduce.Keep(ctx, s.env, f.Dir, s.keepOptions(f))
+			s.savePlan(ctx, p, f, kept, err)
 		}
 	}
 }
 
 // hasMade reports whether this process has made the run in dir.
 func (s *suite) hasMade(dir string) bool { return dir != "" && slices.Contains(s.ownRunDirs, dir) }
-
-// newFailures returns the failures of the system that [search.followUp] has yet to replay and
-// shrink.
-func (x *search) newFailures() []report.Failure {
-	x.night.openNewFailures()
-	return slices.DeleteFunc(x.night.summary.Sum(), func(f report.Failure) bool {
-		return f.System != x.System || !(*night.Failure)(&f).NeedsBetterPlan() ||
-			!x.night.hasMade(f.Dir) || slices.Contains(x.followedUp, f.Title)
-	})
-}
 
 // planOf returns the saved plan of a failure, or nil.
 func (s *suite) planOf(f report.Failure) *report.SavedPlan {
@@ -92,89 +82,21 @@ func (s *suite) planOf(f report.Failure) *report.SavedPlan {
 	return nil
 }
 
-// setReserve keeps a third of the search's time for shrinking new failures, if there are any, and
-// another third for bisecting them.
-func (x *search) setReserve() {
-	x.ReservedTime = 0
-	if len(x.newFailures()) > 0 {
-		x.ReservedTime = x.Campaign.Until.Sub(x.began) / 3 * time.Duration(x.followUpSteps())
-	}
+// keepOptions returns the options that write the regression file of a failure without any run.
+func (s *suite) keepOptions(f report.Failure) reproduce.KeepOptions {
+	return reproduce.KeepOptions{
+		Options: campaign.Options{Store: s.opts.Store, FakeBugs: s.opts.Fake, Failure: f.Failure()},
+		Path:    s.planPath(f.System, f.Title, f.Dir), OneIn: f.Ran / max(f.Shown, 1)}
 }
 
-// followUpSteps returns 2 if new failures are shrunk and bisected, and 1 if they are only shrunk.
-func (x *search) followUpSteps() int {
-	if x.night.opts.Bisect.Good != "" {
-		return 2
-	}
-	return 1
-}
-
-// followUp replays and shrinks the plan of each new failure of the system, and looks for the
-// commits that introduced the failures. It reports whether there were any.
-func (x *search) followUp(ctx context.Context, until time.Time) bool {
-	s := x.night
-	all := x.newFailures()
-	shrinkUntil := splitDeadline(until, x.followUpSteps())
-	if x.noShrinking {
-		shrinkUntil = time.Now()
-	}
-	for i, f := range all {
-		x.followedUp = append(x.followedUp, f.Title)
-		x.improvePlan(ctx, f, splitDeadline(shrinkUntil, len(all)-i))
-		if ctx.Err() != nil {
-			return false
-		}
-		s.saveProgress()
-	}
-	s.bisectNewFailures(ctx, all, until)
-	return len(all) > 0
-}
-
-// improvePlan replaces the plan of a failure by a plan that has been replayed, and shrunk if there
-// is time.
-func (x *search) improvePlan(ctx context.Context, f report.Failure, until time.Time) {
-	s, opts := x.night, reproduce.KeepOptions{Until: until}
-	p := s.planOf(f)
-	for _, found := range x.Failures {
-		if found.Name() == f.Failure() && found.ReplayCount > 0 {
-			f.Dir, opts.Replayed, opts.Reuse = found.FirstRun.Dir, found.Rate, found.Reuse
-		}
-	}
-	if left := time.Until(until).Round(time.Second); left > 0 {
-		fmt.Fprintf(s.env.Stderr, "replaying and shrinking for up to %v: %s\n", left,
-			report.Printable(displayName(f)))
-	}
-	for _, r := range s.summary.Runs {
-		showsFailure := slices.ContainsFunc(r.Causes(),
-			func(p report.Problem) bool { return p.Failure() == f.Failure() })
-		if showsFailure && r.System == f.System && r.Dir != f.Dir && s.hasMade(r.Dir) {
-			opts.OtherRuns = append(opts.OtherRuns, r.Dir)
-		}
-	}
-	var made []explore.Run
-	opts.Made = func(r explore.Run) { made = append(made, r) }
-	s.savePlan(ctx, p, f, opts)
-	isUnseen := func(p report.Problem) bool { return s.isUnseen(x.System, p) }
-	for _, r := range made { // only now, since a new failure adds a plan, which may move p
-		if !slices.ContainsFunc(failure.Causes(r.Result.Evidence().Problems), isUnseen) || !x.Adopt(r) {
-			campaign.RemoveRun(r.Result)
-		}
-	}
-}
-
-// savePlan writes the regression file of a failure, and makes it the plan p. After an error the
-// failure stays open with the plan that it had, if any.
+// savePlan makes the result of [reproduce.Keep] the plan p of a failure. After an error the failure
+// stays open with the plan that it had, if any.
 func (s *suite) savePlan(
-	ctx context.Context, p *report.SavedPlan, f report.Failure, opts reproduce.KeepOptions,
+	ctx context.Context, p *report.SavedPlan, f report.Failure, kept reproduce.Kept, err error,
 ) {
-	opts.Options = campaign.Options{Store: s.opts.Store, Jobs: s.opts.SearchJobs,
-		FakeBugs: s.opts.Fake}
-	opts.Failure, opts.Path = f.Failure(), s.planPath(f.System, f.Title, f.Dir)
-	opts.OneIn = f.Ran / max(f.Shown, 1)
-	kept, err := reproduce.Keep(ctx, s.env, f.Dir, opts)
 	var text []byte
 	if err == nil {
-		text, err = os.ReadFile(opts.Path)
+		text, err = os.ReadFile(kept.Path)
 	}
 	if err != nil {
 		if ctx.Err() == nil {
@@ -182,11 +104,11 @@ func (s *suite) savePlan(
 		}
 		return
 	}
-	s.recordPlanFile(opts.Path)
-	if filepath.Base(p.File) != filepath.Base(opts.Path) {
+	s.recordPlanFile(kept.Path)
+	if filepath.Base(p.File) != filepath.Base(kept.Path) {
 		s.removePlanFile(p.File)
 	}
-	p.Text, p.File, p.Link = string(text), opts.Path, resultfiles.RelativeLink(s.opts.Out, opts.Path)
+	p.Text, p.File, p.Link = string(text), kept.Path, resultfiles.RelativeLink(s.opts.Out, kept.Path)
 	p.Group, p.Shrunk = s.groupOf(f.Dir, p.Group), kept.Shrunk
 	p.Rate, p.Blocked = kept.Rate, ""
 	p.Needed = night.PassesNeeded(p)
