@@ -11,10 +11,15 @@
   head: [mutants, found]
   records:
     - what: series W, in one hour on Docker, without traces
-      commit: 5ec7ca3
-      count: 12
+      commit: c4094e1
+      count: 10
       of: 20
-      note: W03, W05, W11, W13, W15 and W20 were triggered without a finding of their own; W06 and W16 were never triggered
+      note: W01, W02, W04, W07, W08, W09, W10, W12, W18 and W19, as 15 failures in 296 runs
+    - what: the same with release 1ddec42
+      commit: 1ddec42
+      count: 10
+      of: 20
+      note: the same bugs, in 286 runs; the machine had other work after the search, while the night shrank plans
 
 - block: mutants
   head: [mutants and search, found]
@@ -86,11 +91,6 @@
       commit: up to a081bef
       count: 8
       of: 8
-    - what: rare failures for which `shrink --keep-as FILE --budget 2m` wrote a regression file
-      commit: up to 28754d0
-      count: 5
-      of: 6
-      note: each file caught its bug in all three replays
     - what: histories of other tools for which `raftcheck check` gave the right verdict
       commit: before 46cbec8
       count: 15

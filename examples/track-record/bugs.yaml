@@ -408,8 +408,8 @@
   affected: {1.7.3: 3 of 3}
   control: {1.7.3: 0 of 3}
   but: {--plan examples/plans/hashicorp-696.yaml: "--faults membership-transfer,pause:target=follower"}
-  search: missed
-  searcher: up to 28754d0
+  search: found by a night of 25 minutes, as a variant of another outage
+  searcher: "0f6d475"
 
 - bug: etcd-io/etcd#13119
   about: members do not start again after another member has left
