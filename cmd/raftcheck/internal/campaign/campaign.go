@@ -171,15 +171,11 @@ func (c *Campaign) Run(ctx context.Context, next func() (*Job, error)) (err erro
 			continue
 		}
 		running--
-		c.runTime += finished.res.Took
 		failing.printNew(c.Progress)
 		if !finished.job.Request.InMemory() {
 			processRuns--
 		}
-		// A failed run may have waited for a timeout, so its overhead would distort the estimate.
-		if finished.res.Failure == nil && !finished.res.Cut && finished.res.EndedBy == "" {
-			c.recordOverhead(finished.res.Took - finished.job.Request.Config.TimeLimit)
-		}
+		c.recordDuration(finished)
 		finished.res.PrintUnhealed(finished.job.Request.Watch.Log)
 		if IsFatal(finished.res.Failure) {
 			err = cmp.Or(err, finished.res.Failure)
@@ -214,6 +210,15 @@ func (j *Job) deliver(res run.Result) {
 		j.Ended(res)
 	} else if j.Interrupted != nil {
 		j.Interrupted(res)
+	}
+}
+
+func (c *Campaign) recordDuration(finished finishedJob) {
+	res := finished.res
+	c.runTime += res.Took
+	// A failed run may have waited for a timeout, so its overhead would distort the estimate.
+	if res.Failure == nil && !res.Cut && res.EndedBy == "" {
+		c.recordOverhead(res.Took - finished.job.Request.Config.TimeLimit)
 	}
 }
 

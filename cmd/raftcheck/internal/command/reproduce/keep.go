@@ -1,6 +1,7 @@
 package reproduce
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"io"
@@ -34,6 +35,9 @@ type KeepOptions struct {
 	// Made receives each run whose directory is left, and must remove or keep that directory. It may
 	// be nil only if no run is made.
 	Made func(explore.Run)
+	// WriteMu must be shared by concurrent calls, and may otherwise be nil. Two failures may have the
+	// same run, whose files count as edited by the user until their writer has recorded the checksum.
+	WriteMu *sync.Mutex
 }
 
 // Kept describes the regression file that [Keep] wrote.
@@ -48,10 +52,6 @@ type Kept struct {
 	// Shrunk reports that a smaller or focused plan has replaced the plan of the saved run.
 	Shrunk bool
 }
-
-// writeMu serializes the writes of concurrent calls of [Keep]. Two failures may share a run, and a
-// file of a run counts as edited by the user until its writer has recorded the checksum.
-var writeMu sync.Mutex
 
 // Keep writes a regression file for a failure of a run that this command has made. It first replays
 // the plan of the run, and then looks for a smaller plan while there is time. It writes the file
@@ -76,8 +76,9 @@ func Keep(ctx context.Context, env run.Env, runDir string, opts KeepOptions) (Ke
 	m := s.newMeasurement(
 		focus.Candidate{Config: plan.Config, Steps: plan.Schedule.Steps, AsSaved: true})
 	m.Rate = opts.Replayed
+	writeMu := cmp.Or(opts.WriteMu, new(sync.Mutex))
 	if time.Until(opts.Until) > plan.Config.TimeLimit {
-		s.saveCore(ctx, saved)
+		s.saveCore(ctx, saved, writeMu)
 		if m, err = s.measureAndShrink(ctx, m, opts.OtherRuns); err != nil && ctx.Err() == nil {
 			terminal.PrintNotes(env.Stderr, []string{terminal.Sanitize(
 				fmt.Sprintf("the replays of %s ended early: %v", runDir, err))})
@@ -100,7 +101,7 @@ func Keep(ctx context.Context, env run.Env, runDir string, opts KeepOptions) (Ke
 
 // saveCore writes the minimal counterexample of the history into the run, as [Shrink] does, if that
 // is quick. Many failures have no counterexample, and the regression file needs none.
-func (s *planShrinker) saveCore(ctx context.Context, saved *store.Run) {
+func (s *planShrinker) saveCore(ctx context.Context, saved *store.Run, writeMu *sync.Mutex) {
 	ctx, cancel := context.WithTimeout(ctx, s.budget/10)
 	defer cancel()
 	checked, err := run.Check(ctx, saved,

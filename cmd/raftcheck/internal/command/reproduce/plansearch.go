@@ -16,8 +16,8 @@ import (
 	"github.com/raftcheck/raftcheck/internal/text/shell"
 )
 
-// search looks for a focused plan that shows the failure, and prints how to keep it. If no run shows
-// any failure, it returns notFound.
+// search looks for a focused plan that shows the failure, and prints how to keep it. If no run
+// shows any failure, it returns notFound.
 func (r *replay) search(ctx context.Context, budget time.Duration, notFound error) error {
 	out, until := r.env.Stdout, time.Now().Add(budget)
 	fmt.Fprintf(out, "\nrepeating the faults that preceded the failure, for up to %v\n", budget)

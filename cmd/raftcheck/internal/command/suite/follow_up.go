@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign"
@@ -72,12 +73,13 @@ type improvement struct {
 // its time.
 func (x *search) improvePlans(ctx context.Context, queue []report.Failure, until time.Time) {
 	atOnce, env := min(len(queue), x.Campaign.MeanAtOnce()), x.night.env
-	done := make(chan *improvement)
+	done, writeMu := make(chan *improvement), new(sync.Mutex)
 	for running := 0; ; running-- {
 		for ; running < atOnce && len(queue) > 0 && ctx.Err() == nil; running++ {
 			rounds := (len(queue) + atOnce - 1) / atOnce
 			imp := x.beginImprovement(queue[0], splitDeadline(until, rounds))
-			imp.opts.Jobs, queue = x.night.opts.SearchJobs/atOnce, queue[1:]
+			imp.opts.Jobs, imp.opts.WriteMu = x.night.opts.SearchJobs/atOnce, writeMu
+			queue = queue[1:]
 			go func() {
 				imp.kept, imp.err = reproduce.Keep(ctx, env, imp.failure.Dir, imp.opts)
 				done <- imp
