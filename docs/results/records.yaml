@@ -57,7 +57,12 @@
       count: 0
       of: 202
       note: 4 of 150 runs on a busy machine were UNKNOWN, and none of 52 on an idle machine
-    - what: raftnode on Docker
+    - what: raftnode on Docker, without traces; a build of raftcheck that focused 98 of the runs
+      commit: up to 2b77d2f
+      count: 0
+      of: 201
+      note: one run on a busy machine was UNKNOWN
+    - what: raftnode on Docker, with traces
       commit: up to 2db6a6f
       count: 1
       of: 116
