@@ -111,7 +111,7 @@ func (e *Engine) ReapDead(ctx context.Context) ([]Run, error) {
 }
 
 // Reap removes all objects of a run, and returns the objects that it removed. It ignores objects
-// that are already gone.
+// that are already gone, and goes on after an object that cannot be removed.
 func (e *Engine) Reap(ctx context.Context, run string) ([]Item, error) {
 	return e.reap(ctx, run, func(labelledItem) bool { return false })
 }
@@ -127,12 +127,13 @@ func (e *Engine) reap(ctx context.Context, run string, skip func(labelledItem) b
 		return nil, err
 	}
 	var removed []Item
+	var firstErr error // later errors mostly follow from it
 	for _, group := range removalOrder(slices.DeleteFunc(items, skip)) {
 		done, err := e.removeAll(ctx, group)
-		removed = append(removed, done...)
-		if err != nil {
-			return removed, fmt.Errorf("reap run %s: %w", run, err)
-		}
+		removed, firstErr = append(removed, done...), cmp.Or(firstErr, err)
+	}
+	if firstErr != nil {
+		return removed, fmt.Errorf("reap run %s: %w", run, firstErr)
 	}
 	return removed, nil
 }

@@ -2,6 +2,10 @@ package docker
 
 import (
 	"context"
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"path"
 	"testing"
 	"time"
 
@@ -58,5 +62,25 @@ func TestCleanupWouldFindEveryContainerOfARun(t *testing.T) {
 				t.Errorf("cleanup would miss the container %v", labels)
 			}
 		}
+	}
+}
+
+func TestReapGoesOnAfterANetworkThatCannotBeRemoved(t *testing.T) {
+	srv := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		switch path.Base(r.URL.Path) {
+		case "json":
+			fmt.Fprint(w, `[]`)
+		case "networks":
+			fmt.Fprint(w, `[{"Name":"stuck","Id":"stuck"}]`)
+		case "volumes":
+			fmt.Fprint(w, `{"Volumes":[{"Name":"data"}]}`)
+		case "stuck":
+			http.Error(w, "has active endpoints", http.StatusForbidden)
+		}
+	}))
+	defer srv.Close()
+	removed, err := engineAt(t, "tcp://"+srv.Listener.Addr().String()).Reap(t.Context(), "run")
+	if fmt.Sprint(removed) != "[volume data]" || err == nil {
+		t.Errorf("removed %v with the error %v, want the volume and an error", removed, err)
 	}
 }
