@@ -218,13 +218,10 @@ func (c *Campaign) recordDuration(finished finishedJob) {
 	c.runTime += res.Took
 	// A failed run may have waited for a timeout, so its overhead would distort the estimate.
 	if res.Failure == nil && !res.Cut && res.EndedBy == "" {
-		c.recordOverhead(res.Took - finished.job.Request.Config.TimeLimit)
+		overhead := res.Took - finished.job.Request.Config.TimeLimit
+		i, _ := slices.BinarySearch(c.overheads, overhead)
+		c.overheads = slices.Insert(c.overheads, i, overhead)
 	}
-}
-
-func (c *Campaign) recordOverhead(overhead time.Duration) {
-	i, _ := slices.BinarySearch(c.overheads, overhead)
-	c.overheads = slices.Insert(c.overheads, i, overhead)
 }
 
 // Fits reports whether a run whose clients work for limit would end before c.Until. It estimates
