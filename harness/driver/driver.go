@@ -21,6 +21,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/internal/observe/exchange"
+	"github.com/raftcheck/raftcheck/internal/observe/standby"
 	"github.com/raftcheck/raftcheck/internal/system/capability"
 )
 
@@ -97,6 +98,7 @@ func (l *Local) Do(ctx context.Context, op history.Op) Done {
 	opCtx, cancel := context.WithTimeout(ctx, l.timeout)
 	defer cancel()
 	opCtx, origin := exchange.WithOrigin(opCtx, op.Node)
+	opCtx, usedStandby := standby.Allow(opCtx, &op)
 	completion := l.do(opCtx, conn.Conn, op)
 	completion.Start, completion.Time = start, l.now()
 	for _, r := range origin.Redirects {
@@ -104,6 +106,9 @@ func (l *Local) Do(ctx context.Context, op history.Op) Done {
 	}
 	if completion.Type == history.Ok {
 		completion.ServedBy, completion.FromRead = origin.Node, origin.Read
+		if *usedStandby {
+			standby.MarkRead(&completion)
+		}
 	}
 	result := Done{Op: completion}
 	if hint, ok := conn.Conn.(LeaderHint); ok {

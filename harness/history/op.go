@@ -151,6 +151,7 @@ type Op struct {
 	Redirects []Redirect `json:"redirects,omitempty"`
 	// FromRead, on an Ok, says that a read decided the response and nothing was changed, as when a cas
 	// first reads and finds another value. The response is only as strong as the store's reads.
+	// On a Fail, it says that a read-only standby responded, and that Value is its result.
 	FromRead bool `json:"from_read,omitempty"`
 	// Error says why the operation ended in Fail or Info.
 	Error string `json:"error,omitempty"`

@@ -11,9 +11,11 @@ import (
 	"testing"
 	"time"
 
+	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/harness/sut/driver/internal/sqlclient"
 	"github.com/raftcheck/raftcheck/internal/observe/exchange"
+	"github.com/raftcheck/raftcheck/internal/observe/standby"
 	"github.com/raftcheck/raftcheck/internal/system/topology"
 	"github.com/raftcheck/raftcheck/internal/testkit/sqltest"
 )
@@ -247,6 +249,7 @@ func (s sqlServer) testStandby(t *testing.T) {
 	admin, c := n.client(t), n.client(t)
 	setting := map[string]string{"mysql": "SET GLOBAL read_only = ",
 		"postgres": "ALTER DATABASE postgres SET default_transaction_read_only = "}[s.key]
+	wantMeaning(t, admin.Put(t.Context(), "standby", "0"), meansOK)
 	execute(t, admin, setting+"on")
 	defer execute(t, admin, setting+"off")
 	before := n.proxy.Connections()
@@ -255,6 +258,13 @@ func (s sqlServer) testStandby(t *testing.T) {
 	wantMeaning(t, err, meansFail)
 	if added := n.proxy.Connections() - before; added != 1 {
 		t.Errorf("two refused operations opened %d connections, want 1", added)
+	}
+	ctx, used := standby.Allow(t.Context(), &history.Op{F: "txn"})
+	_, err = c.Txn(ctx, sut.Txn{Then: []sut.Step{{Do: sut.StepPut, Key: "standby", Value: "2"}}})
+	wantMeaning(t, err, meansFail)
+	got, err := c.Txn(ctx, sut.Txn{Then: []sut.Step{{Do: sut.StepGet, Key: "standby"}}})
+	if err != nil || got.Values[0].Data != "0" || !*used {
+		t.Errorf("got %+v, %v, on a standby: %t; want 0 from a standby", got, err, *used)
 	}
 	n.db.statusClients.put(n.node, c) // in PostgreSQL, only new connections have the setting
 	if st, err := n.Status(t.Context(), n.node); err != nil || st.Access != topology.ReadOnly {

@@ -21,6 +21,9 @@ func (s *System) FindsStandbys() (finds, rolesByAccess bool) {
 		slices.ContainsFunc(s.spec.allKinds(), s.spec.roleFromAccess)
 }
 
+// ReadsStandbys reports whether the clients can read from a read-only standby.
+func (s *System) ReadsStandbys() bool { return s.spec.sql() != nil }
+
 // queriesAccess reports whether the nodes of a kind are asked if they accept writes.
 func (s *spec) queriesAccess(k kindSpec) bool { return s.sql() != nil && k.serves() }
 

@@ -24,6 +24,8 @@ type Set struct {
 	// standbys, if any, have been found; see [Set.AfterBoot]. RolesByAccess is set if a voter is
 	// reported as the leader whenever it accepts writes.
 	FindsStandbys, RolesByAccess bool
+	// ReadsStandbys is set if the clients can read from a read-only standby.
+	ReadsStandbys bool
 
 	Kinds   topology.Kinds[sut.NodeID]
 	Sharded bool // there are several Raft groups
@@ -78,6 +80,7 @@ func Of(s sut.System) Set {
 		Traced:          valueOf(s, sut.Traced.Traced),
 		Leaderless:      valueOf(s, sut.Leaderless.Leaderless),
 		OnlyLeader:      valueOf(s, sut.Serving.Serves) == "leader",
+		ReadsStandbys:   valueOf(s, standbyReader.ReadsStandbys),
 		AtomicRanges:    valueOf(s, sut.AtomicRanger.AtomicRanges),
 		MaxNodes:        valueOf(s, sut.Bounded.MaxNodes),
 		Kinds:           numberNodes(KindsOf(s)),

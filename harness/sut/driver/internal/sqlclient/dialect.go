@@ -36,6 +36,9 @@ type Dialect struct {
 	// isolationStatements returns the statements that set an isolation level for a session, and the
 	// statement that begins a transaction.
 	isolationStatements func(level string) (session []string, begin string)
+	// beginOnStandby begins a transaction that reads a snapshot. On a standby, PostgreSQL refuses
+	// SERIALIZABLE, and MySQL would take locks that block the replication.
+	beginOnStandby []string
 	// createsDatabase says that a missing database is created; see [Table.useDatabase].
 	createsDatabase bool
 	// checkHazards returns a [RefusalError] if a run would harm a running cluster, or cannot work

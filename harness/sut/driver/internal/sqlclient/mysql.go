@@ -35,6 +35,7 @@ func MySQL() *Dialect {
 		isolationStatements: func(level string) ([]string, string) {
 			return []string{"SET SESSION TRANSACTION ISOLATION LEVEL " + level}, "START TRANSACTION"
 		},
+		beginOnStandby:  []string{"SET TRANSACTION ISOLATION LEVEL " + repeatableRead, "BEGIN"},
 		createsDatabase: true,
 		checkHazards:    checkMySQL,
 		crowdedQuery: "SHOW GLOBAL STATUS WHERE Variable_name = 'Threads_connected' AND " +

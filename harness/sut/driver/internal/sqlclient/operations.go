@@ -42,7 +42,7 @@ func (c *Client) read(ctx context.Context, query, key string) (v sut.Value, err 
 func (c *Client) execWrite(
 	ctx context.Context, operation string, step sut.Step, statement string, args ...string,
 ) (matched bool, err error) {
-	err = c.transact(ctx, operation, func() (err error) {
+	err = c.transact(ctx, operation, false, func() (err error) {
 		matched, err = c.write(ctx, step, statement, args...)
 		return err
 	})
@@ -56,7 +56,7 @@ func (c *Client) execWrite(
 
 // Get implements [sut.KV].
 func (c *Client) Get(ctx context.Context, key string) (v sut.Value, err error) {
-	err = c.transact(ctx, "get", func() (err error) {
+	err = c.transact(ctx, "get", true, func() (err error) {
 		v, err = c.read(ctx, c.config.Dialect.get, key)
 		return err
 	})
@@ -93,7 +93,7 @@ func (c *Client) Append(ctx context.Context, key, text string) error {
 // Increment implements [sut.Incrementer].
 func (c *Client) Increment(ctx context.Context, key string, delta int64) (n int64, err error) {
 	d := c.config.Dialect
-	err = c.transact(ctx, "increment", func() error {
+	err = c.transact(ctx, "increment", false, func() error {
 		step := sut.Step{Do: sut.StepIncrement, Key: key}
 		_, err := c.write(ctx, step, d.increment, key, strconv.FormatInt(delta, 10))
 		if err != nil {
@@ -112,7 +112,7 @@ func (c *Client) Increment(ctx context.Context, key string, delta int64) (n int6
 // Range implements [sut.Ranger]. It does not depend on the collation of the table.
 func (c *Client) Range(ctx context.Context, prefix string) (items []sut.Item, err error) {
 	pattern := strings.NewReplacer(`\`, `\\`, "%", `\%`, "_", `\_`).Replace(prefix) + "%"
-	err = c.transact(ctx, "range", func() error {
+	err = c.transact(ctx, "range", true, func() error {
 		r, err := c.run(ctx, connection.query, c.config.Dialect.list, pattern)
 		for _, row := range r.Rows {
 			if len(row) != 2 {
@@ -128,7 +128,9 @@ func (c *Client) Range(ctx context.Context, prefix string) (items []sut.Item, er
 
 // Txn implements [sut.Transactor], with one statement for each condition and each step.
 func (c *Client) Txn(ctx context.Context, t sut.Txn) (res sut.TxnResult, err error) {
-	err = c.transact(ctx, "txn", func() (err error) {
+	isWrite := func(s sut.Step) bool { return s.Do != sut.StepGet }
+	onlyReads := len(t.If) == 0 && !slices.ContainsFunc(t.Then, isWrite)
+	err = c.transact(ctx, "txn", onlyReads, func() (err error) {
 		absent := map[string]bool{}
 		if res.Succeeded, err = c.conditionsHold(ctx, t.If, absent); err != nil {
 			return err

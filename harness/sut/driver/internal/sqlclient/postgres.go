@@ -32,7 +32,8 @@ func Postgres() *Dialect {
 		isolationStatements: func(level string) ([]string, string) {
 			return nil, "BEGIN ISOLATION LEVEL " + level
 		},
-		checkHazards: checkPostgres,
+		beginOnStandby: []string{"BEGIN ISOLATION LEVEL " + repeatableRead},
+		checkHazards:   checkPostgres,
 		crowdedQuery: "SELECT 1 FROM pg_stat_activity WHERE datname IS NOT NULL " +
 			"HAVING count(*) FILTER (WHERE usename = session_user AND wait_event = 'SyncRep') > " +
 			"greatest(0, current_setting('max_connections')::int - count(*) - " +

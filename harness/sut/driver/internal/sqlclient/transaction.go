@@ -7,9 +7,8 @@ import (
 	"fmt"
 
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/observe/standby"
 )
-
-var errStandby = errors.New("the node is a read-only standby")
 
 // startOnPrimary is like [Client.start], but fails on a standby, whose reads may be arbitrarily
 // stale. The connection stays open in that case, because a login costs the server far more than a
@@ -20,7 +19,7 @@ func (c *Client) startOnPrimary(ctx context.Context, operation string) error {
 	}
 	writable, err := c.writable(ctx)
 	if err == nil && !writable {
-		return sut.Failed(errStandby)
+		return sut.Failed(standby.ErrReadOnly)
 	}
 	return err
 }
@@ -28,16 +27,25 @@ func (c *Client) startOnPrimary(ctx context.Context, operation string) error {
 // transact runs statements in a transaction. Every error before COMMIT is definite, because COMMIT
 // is then never sent. A transaction that misses its own write reports that only if it commits: a
 // database may discard the writes of an aborted transaction before it tells the client.
-func (c *Client) transact(ctx context.Context, operation string, statements func() error) error {
-	if err := c.startOnPrimary(ctx, operation); err != nil {
-		return err
+//
+// A transaction that only reads also runs on a standby, if ctx comes from [standby.Allow].
+func (c *Client) transact(
+	ctx context.Context, operation string, onlyReads bool, statements func() error,
+) error {
+	_, statement := c.config.Dialect.isolationStatements(c.config.Isolation)
+	begin := []string{statement}
+	err := c.startOnPrimary(ctx, operation)
+	onStandby := errors.Is(err, standby.ErrReadOnly)
+	if allowed := standby.Record(ctx, onStandby); allowed && onStandby && onlyReads {
+		begin, err = c.config.Dialect.beginOnStandby, nil
+	} else if err == nil {
+		err = c.prepareAll(ctx)
 	}
-	if err := c.prepareAll(ctx); err != nil {
+	if err != nil {
 		return err
 	}
 	c.written, c.missed = map[string]ownWrite{}, nil
-	_, begin := c.config.Dialect.isolationStatements(c.config.Isolation)
-	_, err := c.run(ctx, connection.query, begin)
+	err = c.queryAll(ctx, begin)
 	if err == nil {
 		err = sut.Failed(statements())
 	}
@@ -53,7 +61,19 @@ func (c *Client) transact(ctx context.Context, operation string, statements func
 			_ = c.Close()
 		}
 	}
+	if onStandby {
+		return standbyError(err)
+	}
 	return cmp.Or(err, c.missed)
+}
+
+// standbyError returns the error of a read on a standby, which is always definite. A conflict with
+// the replay becomes a refusal, since checkers take a conflict as proof that the store serves.
+func standbyError(err error) error {
+	if ruleFor(err, nil).Aborted {
+		err = standby.ErrReadOnly
+	}
+	return sut.Failed(err)
 }
 
 // prepareAll prepares the statements before a transaction begins. If Galera aborts a transaction
