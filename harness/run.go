@@ -257,6 +257,9 @@ func (r *run) runPhases(ctx context.Context, in *interpreter, w *watcher) error 
 	if err := r.runFinalReads(ctx, in); err != nil || ctx.Err() != nil {
 		return errors.Join(err, r.ownFailure(ctx, in))
 	}
+	if err := r.compareStandbys(ctx, in); err != nil || ctx.Err() != nil {
+		return errors.Join(err, r.ownFailure(ctx, in))
+	}
 	return errors.Join(r.finalStatus(ctx, in, w), r.ownFailure(ctx, in))
 }
 

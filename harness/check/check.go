@@ -235,6 +235,11 @@ func (in *Input) HadWrongClock(from, to time.Duration) bool {
 	return in.timeline().HadWrongClock(timeline.Interval{From: from, To: to})
 }
 
+// HadBusyMachine reports whether the run waited for an overloaded machine for most of a period.
+func (in *Input) HadBusyMachine(from, to time.Duration) bool {
+	return in.timeline().MachineWait(from, to) > (to-from)/2
+}
+
 // HadTimeToConverge reports whether a change that was acknowledged at changedAt should have reached
 // every replica by readAt. A read that misses the change proves data loss only in that case. The
 // result is false for a history whose times show only the order of operations.

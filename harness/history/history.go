@@ -103,6 +103,8 @@ type Header struct {
 	CrashStates bool `json:"crash_states,omitempty"`
 	// Serves says which nodes serve clients: "leader", or "" for all.
 	Serves string `json:"serves,omitempty"`
+	// Standbys says that the cluster may have read-only standbys, and that their checkers apply.
+	Standbys bool `json:"standbys,omitempty"`
 	// AllWritable says that the fault plan targets a leader or a primary, but every serving node
 	// turned out to accept writes. Faults aimed at that role therefore hit any serving node.
 	AllWritable bool `json:"all_writable,omitempty"`

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run/standbycheck"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/setup/catalog"
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/history"
@@ -176,6 +177,10 @@ func checkersOf(c catalog.Catalog, h history.Header, model string) ([]check.Chec
 		slices.Concat(check.Stock(), check.Traces())...)
 	if h.CrashStates {
 		checkers = slices.Insert(checkers, len(checkers)-1, check.Checker(check.CrashStates{}))
+	}
+	if h.Standbys {
+		checkers = slices.Insert[[]check.Checker, check.Checker](checkers, len(checkers)-1,
+			standbycheck.Convergence{}, standbycheck.Reads{Workload: w})
 	}
 	if h.Checker == "" {
 		return checkers, nil

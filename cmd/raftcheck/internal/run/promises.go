@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/exit"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run/standbycheck"
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/sut"
@@ -53,7 +54,7 @@ func (s *Spec) validateWaived() error {
 		return nil
 	}
 	names := []string{string(check.Safety), string(check.Liveness), string(check.Conduct),
-		check.CrashStates{}.Name()}
+		check.CrashStates{}.Name(), standbycheck.Convergence{}.Name(), standbycheck.Reads{}.Name()}
 	for _, w := range s.catalog.Workloads() {
 		for _, c := range slices.Concat(workloads.CheckersFor(w, sut.Eventual), check.Stock(),
 			check.Traces()) {

@@ -5,6 +5,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/internal/system/topology"
 )
 
 // isAllWritable reports whether the boot has shown that no node is a read-only standby, in a system
@@ -16,6 +17,8 @@ func (r *activeRun) isAllWritable() bool {
 
 // withStandbys returns h with what the boot has shown about the nodes that serve.
 func (r *activeRun) withStandbys(h history.Header) history.Header {
+	h.Standbys = r.Capabilities.ReadsStandbys && (r.onlyOneServes || h.Attached.IsBalanced() ||
+		slices.ContainsFunc(h.Kinds, func(k topology.Kind[string]) bool { return !k.Serves }))
 	if !r.Capabilities.FindsStandbys {
 		return h
 	}

@@ -1,0 +1,78 @@
+// Package standbycheck checks the read-only standbys of a SQL database; see package [standby].
+package standbycheck
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"time"
+
+	"github.com/raftcheck/raftcheck/harness/check"
+	"github.com/raftcheck/raftcheck/internal/finding/class"
+	"github.com/raftcheck/raftcheck/internal/observe/standby"
+	"github.com/raftcheck/raftcheck/internal/text/phrase"
+	"github.com/raftcheck/raftcheck/internal/timing"
+)
+
+// Convergence checks that each standby has the primary's data at the end of a run.
+type Convergence struct{}
+
+// Name implements [check.Checker].
+func (Convergence) Name() string { return "standbys" }
+
+// Needs returns the checker's [check.Evidence]: empty tables always agree.
+func (Convergence) Needs() check.Evidence { return check.AnyWrite }
+
+// Check implements [check.Checker].
+func (Convergence) Check(_ context.Context, in *check.Input) check.Result {
+	res := check.Result{Property: "standbys converge to the primary's data"}
+	var converged, unread []string
+	for op := range in.History.Ops.Others() {
+		var c standby.Comparison
+		switch {
+		case op.F != standby.Observation:
+		case json.Unmarshal(op.Value, &c) != nil || c.Error != "":
+			res.Code = "a standby could not be compared with the primary"
+			res.Reason = fmt.Sprintf("%s (%s); check the node logs", res.Code, c.Error)
+		case c.Unmatched == 0:
+			converged = append(converged, op.Node)
+		// The standby of a running cluster may be busy with the writes of other clients.
+		case c.Unchanged < timing.StallLimit(in.Promises.RecoveryLimit) || in.Promises.Attached != nil:
+			res.Code = "a standby had not caught up when the run ended"
+			res.Reason = fmt.Sprintf("%s: %s; raise --recovery-limit to wait longer", res.Code, c.Example)
+		case in.HadBusyMachine(op.Time-c.Unchanged, op.Time):
+			res.Code = "a standby made no progress, but the machine was busy"
+			res.Reason = res.Code + "; repeat the run with less load on the machine"
+		default:
+			res.Findings = append(res.Findings, check.Finding{Class: string(class.ReplicasDiffer),
+				Node: op.Node, Time: op.Time - c.Unchanged, Ops: []int64{op.Index},
+				Text: fmt.Sprintf("The standby %s differed from the primary in %d of %s, and made no "+
+					"progress for %d s with no fault active.\nFor example, %s.", op.Node, c.Unmatched,
+					phrase.Count(c.Keys, "key"), c.Unchanged/time.Second, c.Example)})
+		}
+	}
+	for _, node := range in.Promises.Nodes {
+		if !in.Promises.Kinds.Of(node).Serves {
+			unread = append(unread, node)
+		}
+	}
+	res.Summary = phrase.Count(len(converged), "standby") + " had the primary's data at the end"
+	if len(unread) > 0 {
+		res.Summary += "; not checked, since clients do not use them: " + phrase.List(unread)
+	}
+	switch {
+	case len(res.Findings) > 0:
+		res.Validity, res.Reason, res.Code = check.Invalid, res.Findings[0].Summary(), ""
+	case in.Promises.Serves != check.OnlyLeader || len(in.Promises.Nodes)-len(unread) < 2:
+		res.Validity, res.Summary = check.NotObservable, ""
+		res.Reason = `standbys behind a load balancer or with "serves: false" are not checked`
+	case res.Reason == "" && len(converged) > 0:
+		res.Validity = check.Valid
+	case res.Reason == "":
+		res.Reason = "the run ended before the standbys could be compared with a primary"
+	}
+	if res.Validity == check.Unknown && in.Promises.RecoveryLimit == 0 {
+		res.Validity = check.NotObservable // a standby may lag for any time
+	}
+	return res
+}

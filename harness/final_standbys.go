@@ -1,0 +1,125 @@
+package harness
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/internal/observe/standby"
+	"github.com/raftcheck/raftcheck/internal/stdext/wait"
+	"github.com/raftcheck/raftcheck/internal/text/phrase"
+	"github.com/raftcheck/raftcheck/internal/timing"
+)
+
+// compareStandbys repeats the final reads on each standby until it has returned the primary's
+// results or is stuck, and records a [standby.Comparison] for it. The reads stay out of the
+// history, since they say nothing about the service.
+func (r *run) compareStandbys(ctx context.Context, in *interpreter) error {
+	if !r.system.ReadsStandbys || !r.system.OnlyLeader || in.tooManyCrashed() {
+		return nil
+	}
+	limit := in.finalWaitLimit(r.times().CatchUpWait())
+	if r.isAttached() { // a longer wait could not prove that such a standby is stuck
+		limit = min(limit, r.times().RecoveryLimit)
+	}
+	r.Stopwatch.Doing(timing.Waiting(limit, "the standbys to have the primary's data"))
+	c := standbyComparer{in: in, reads: r.Final(), processes: map[string]history.Process{},
+		stallLimit: timing.StallLimit(r.times().RecoveryLimit)}
+	end := r.now() + limit
+	for pause := retryPause; !c.round(ctx) && r.now() < end; pause = min(2*pause, time.Second) {
+		wait.Sleep(ctx, pause)
+		if err := errors.Join(in.recordObservations(), in.tick()); err != nil || ctx.Err() != nil {
+			return err
+		}
+	}
+	for _, node := range slices.Sorted(maps.Keys(c.standbys)) {
+		if err := in.observe(standby.Observation, node, c.standbys[node].Comparison); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// standbyComparer holds the state of [run.compareStandbys].
+type standbyComparer struct {
+	in         *interpreter
+	reads      []history.Op
+	stallLimit time.Duration
+	processes  map[string]history.Process // by node, so that each keeps its connection
+	primary    string
+	standbys   map[string]*standbyProgress
+}
+
+// standbyProgress is the state of the comparison of one standby.
+type standbyProgress struct {
+	standby.Comparison
+	matched   map[int]bool   // by index of the read
+	results   map[int]string // the latest results of both nodes, by index of the read
+	changedAt time.Duration  // when a result last changed, or a read last failed
+}
+
+// round compares each standby once, and reports whether all have converged or are stuck.
+func (c *standbyComparer) round(ctx context.Context) (done bool) {
+	if primary := string(c.in.servingLeader()); primary != "" && primary != c.primary {
+		c.primary, c.standbys = primary, map[string]*standbyProgress{}
+		for _, node := range namesOf(c.in.serving) {
+			c.standbys[node] = &standbyProgress{matched: map[int]bool{}, results: map[int]string{}}
+		}
+		delete(c.standbys, primary)
+	}
+	done = c.primary != ""
+	for node, s := range c.standbys {
+		began := c.in.now()
+		s.Comparison = standby.Comparison{Keys: len(c.reads)}
+		if err := c.compare(ctx, node, s); err != nil {
+			s.Error, s.changedAt = err.Error(), c.in.now()
+		}
+		s.Unmatched, s.Unchanged = s.Keys-len(s.matched), max(0, began-s.changedAt)
+		done = done && (s.Unmatched == 0 || s.Unchanged >= c.stallLimit || c.in.crashed[node])
+	}
+	return done
+}
+
+// compare repeats the unmatched reads of a standby. It reads the primary again too, since a write
+// with an unknown outcome may still take effect.
+func (c *standbyComparer) compare(ctx context.Context, node string, s *standbyProgress) error {
+	for i, op := range c.reads {
+		if s.matched[i] {
+			continue
+		}
+		want, primaryErr := c.read(ctx, c.primary, op)
+		got, err := c.read(ctx, node, op)
+		if err := cmp.Or(primaryErr, err); err != nil {
+			return err
+		}
+		if results := got + "\n" + want; results != s.results[i] {
+			s.results[i], s.changedAt = results, c.in.now()
+		}
+		if got == want {
+			s.matched[i] = true
+		} else if s.Example == "" {
+			s.Example = fmt.Sprintf("%s was %s on %s, and %s on the primary %s", op.Key,
+				phrase.Inline(got), node, phrase.Inline(want), c.primary)
+		}
+	}
+	return nil
+}
+
+// read returns the result of op on a node.
+func (c *standbyComparer) read(ctx context.Context, node string, op history.Op) (string, error) {
+	if _, ok := c.processes[node]; !ok {
+		c.processes[node] = c.in.nextProcess
+		c.in.nextProcess++
+	}
+	op.Process, op.Type, op.Node = c.processes[node], history.Invoke, node
+	op = c.in.clients.Do(ctx, op).Op
+	if op.Type == history.Ok || standby.IsRead(&op) && node != c.primary {
+		return string(op.Value), nil
+	}
+	return "", fmt.Errorf("read %s on %s: %.200s", op.Key, node, op.Error)
+}
