@@ -112,9 +112,11 @@ type Exit struct {
 	Asked bool
 	// OOM says that the kernel killed one of its processes because memory was short.
 	OOM bool
-	// BadDisk is true if the harness had injected a disk fault. The fault can explain a crash even
-	// if the harness killed the process while it was crashing.
+	// BadDisk is true if a disk fault of the harness had just hit the process. The fault can explain a
+	// crash even if the harness killed the process while it was crashing.
 	BadDisk bool
+	// DiskWorked is true if it is known that no disk fault ever hit the process.
+	DiskWorked bool
 	// Terminated says that the process exited after the harness had sent it [Term].
 	Terminated bool
 	// Actions describes what the harness had done to the processes that ended.

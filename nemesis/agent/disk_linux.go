@@ -66,7 +66,7 @@ func (d *disks) family() op.Family {
 			wire.OpDiskSet: op.WithArgs(d.setFaults), wire.OpDisk: d.status,
 			wire.OpDiskCrash: op.WithArgs(d.crash), wire.OpDiskDamage: op.WithArgs(d.damage),
 			wire.OpDiskRestore: d.restore, wire.OpDiskCopy: d.copy,
-			failpoint.Op: op.WithArgs(d.setFailpoint),
+			failpoint.Op: op.WithArgs(d.setFailpoint), failpoint.DisruptedOp: op.WithArgs(d.disrupted),
 		}}
 }
 
@@ -232,6 +232,14 @@ func (d *disks) setFailpoint(_ context.Context, args failpoint.Trap) (any, error
 		return nil, err
 	}
 	return disk.Trap(args), nil
+}
+
+func (d *disks) disrupted(_ context.Context, reset bool) (any, error) {
+	disk, err := d.currentDisk()
+	if err != nil {
+		return nil, err
+	}
+	return disk.Disrupted(reset), nil
 }
 
 func (d *disks) status(context.Context, json.RawMessage) (any, error) {

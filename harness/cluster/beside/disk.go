@@ -20,7 +20,7 @@ type diskFaultState struct {
 	healedAt   time.Time       // when a fault last ended
 }
 
-// diskGrace is how long after its disk was healed a node may still exit because of it.
+// diskGrace is how long after the heal a process that a disk fault has hit may take to exit.
 const diskGrace = 2 * time.Second
 
 // recordFault records that a fault begins or ends. flag points to s.broken or s.damaged.
@@ -59,8 +59,8 @@ func (s *diskFaultState) explainsExit(at time.Time) bool {
 	return s.broken || s.damaged || len(s.failpoints) > 0 || at.Before(s.healedAt.Add(diskGrace))
 }
 
-// DiskExcuses reports whether a node that exited at the given time may have done so because of its
-// disk.
+// DiskExcuses reports whether a disk fault was active at or shortly before an exit at the given
+// time. It does not say whether the fault reached the process.
 func (h *Host) DiskExcuses(at time.Time) bool { return h.disk.explainsExit(at) }
 
 // HasDamagedDisk reports whether the node's files are damaged.

@@ -117,16 +117,34 @@ func testDiskErrors(t *testing.T, cfg Config) {
 	}
 }
 
-// testStalledDisk makes a node exit on a slow disk, and then on a disk that hangs. Only the second
-// exit must be attributed to the disk.
+// testStalledDisk makes a node exit during disk faults. An exit must be attributed to the disk only
+// if a call of that process has failed or hung.
 func testStalledDisk(t *testing.T, cfg Config) {
 	c, d, spec, send := startNodeWithDisk(t, cfg)
-	for i, delay := range []time.Duration{time.Second, wire.Stall} {
-		_, err := d.BreakDisk(t.Context(), cluster.DiskFaults{SyncDelay: delay})
+	for i, tc := range []struct {
+		faults           cluster.DiskFaults
+		usesDisk, wasHit bool
+	}{
+		{cluster.DiskFaults{SyncDelay: time.Second}, true, false},
+		{cluster.DiskFaults{SyncDelay: wire.Stall}, true, true},
+		{cluster.DiskFaults{Sync: true}, true, true},
+		{cluster.DiskFaults{Sync: true}, false, false},
+	} {
+		before, err := d.BreakDisk(t.Context(), tc.faults)
 		must(t, err)
+		if tc.usesDisk {
+			send("stall file")
+			eventually(t, "a sync meets the fault", func() error {
+				now, err := d.DiskCounts(t.Context())
+				if err == nil && now.Errors+now.Delayed == before.Errors+before.Delayed {
+					return fmt.Errorf("the counts are %+v", now)
+				}
+				return err
+			})
+		}
 		send("exit 2")
-		if x := nextExit(t, c, "it exited"); x.BadDisk != (delay == wire.Stall) {
-			t.Errorf("exit while each fsync takes %v: got %+v", delay, x)
+		if x := nextExit(t, c, "it exited"); x.BadDisk != tc.wasHit {
+			t.Errorf("exit with %+v: got %+v", tc, x)
 		}
 		_, err = d.BreakDisk(t.Context(), cluster.DiskFaults{})
 		must(t, err)

@@ -7,6 +7,9 @@ const (
 	TriedChoice = "tried"
 	// Op is the agent's operation that takes a [Trap] and returns its [Hit].
 	Op = "disk-trap"
+	// DisruptedOp is the agent's operation that reports whether a failpoint or another disk fault has
+	// failed or blocked a call. Its argument says whether to reset that record.
+	DisruptedOp = "disk-disrupted"
 )
 
 // Action is what a failpoint does to the call that hits it, before the call has any effect.

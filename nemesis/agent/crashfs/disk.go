@@ -91,6 +91,7 @@ type Disk struct {
 	recorder   *Recorder // nil unless states are captured; set before the first mount
 
 	writes, syncs, errors, delayed, bytes atomic.Uint64
+	disrupted                             atomic.Bool // see [Disk.Disrupted]
 
 	mu     timedMutex // guards the fields below, and serializes changes of the backing directory
 	undo   undoLog
@@ -302,9 +303,18 @@ func (d *Disk) afterCall(kind callKind) {
 	}
 }
 
+// Disrupted reports whether a fault has made a call fail or hang since the last reset.
+func (d *Disk) Disrupted(reset bool) bool {
+	if reset {
+		return d.disrupted.Swap(false)
+	}
+	return d.disrupted.Load()
+}
+
 // injectError counts an injected error and returns it.
 func (d *Disk) injectError(e syscall.Errno) syscall.Errno {
 	d.errors.Add(1)
+	d.disrupted.Store(true)
 	return e
 }
 
@@ -405,6 +415,9 @@ func (d *Disk) sync(ctx context.Context, ino uint64, dir, dataOnly bool) syscall
 	d.syncs.Add(1)
 	if faults.SyncDelay > 0 {
 		d.delayed.Add(1)
+		if faults.SyncDelay >= wire.Stall {
+			d.disrupted.Store(true)
+		}
 		if e := blockCall(ctx, faults.replaced, time.After(faults.SyncDelay)); e != 0 {
 			return e
 		}

@@ -83,17 +83,18 @@ func newArmedFailpoint(want failpoint.Trap, pastHits []string) *armedFailpoint {
 		disarmed: make(chan struct{})}
 }
 
-// check is called before each call on a path with the given pattern. It blocks if an armed
+// checkFailpoint is called before each call on a path with the given pattern. It blocks if an armed
 // failpoint says so. If it returns an error, the call must fail without any effect.
-func (fp *failpoints) check(ctx context.Context, call, pattern string) syscall.Errno {
-	switch armed := fp.match(call, pattern); {
-	case armed == nil:
+func (d *Disk) checkFailpoint(ctx context.Context, call, pattern string) syscall.Errno {
+	armed := d.failpoints.match(call, pattern)
+	if armed == nil {
 		return 0
-	case armed.Action == failpoint.Fail:
-		return armed.errno(call)
-	default:
-		return blockCall(ctx, armed.disarmed, nil)
 	}
+	d.disrupted.Store(true)
+	if armed.Action == failpoint.Fail {
+		return armed.errno(call)
+	}
+	return blockCall(ctx, armed.disarmed, nil)
 }
 
 // match counts a call, and returns the armed failpoint that it hits, or nil. Each is hit only once,

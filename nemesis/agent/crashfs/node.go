@@ -63,13 +63,13 @@ func (n *fuseNode) patternOf(name string) *pathPattern {
 	return cached
 }
 
-// checkFailpoint calls [failpoints.check] for a call on the entry name, or on n itself if name is
-// empty. The kernel's own requests do not come from the store's code, so they have no failpoints.
+// checkFailpoint calls [Disk.checkFailpoint] for a call on the entry name, or on n itself if name
+// is empty. The kernel's own requests do not come from the store, so they have no failpoints.
 func (n *fuseNode) checkFailpoint(ctx context.Context, call, name string) syscall.Errno {
 	if callerOf(ctx) == 0 {
 		return 0
 	}
-	return n.disk.failpoints.check(ctx, call, n.patternOf(name).pattern)
+	return n.disk.checkFailpoint(ctx, call, n.patternOf(name).pattern)
 }
 
 // intercept wraps do, a call that changes or syncs a file. It checks the call's failpoint first. If

@@ -19,6 +19,7 @@ import (
 //	use MIB           uses MIB megabytes of memory
 //	write NAME TEXT   writes the text to a file
 //	sync NAME TEXT    does the same, and syncs it
+//	stall NAME        begins to write and sync a file, and does not wait for that
 //	read NAME         returns the file's text
 func (n *node) runCommand(command []string) string {
 	if len(command) < 2 {
@@ -42,6 +43,8 @@ func (n *node) runCommand(command []string) string {
 		return "used"
 	case "write", "sync":
 		err = n.write(command[1], strings.Join(command[2:], " "), command[0] == "sync")
+	case "stall":
+		go func() { _ = n.write(argument, "x", true) }() // the test ends the process first
 	case "read":
 		var text []byte
 		text, err = os.ReadFile(filepath.Join(n.dataDir, argument))

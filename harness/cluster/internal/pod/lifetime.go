@@ -8,6 +8,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/cluster"
 	"github.com/raftcheck/raftcheck/harness/cluster/beside"
+	"github.com/raftcheck/raftcheck/internal/faultinfo/failpoint"
 	"github.com/raftcheck/raftcheck/internal/observe/coverage"
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
@@ -18,9 +19,10 @@ type incarnation struct {
 	actions cluster.Actions // what the harness did to the processes
 	// killedSoleProcess says that the node had exactly one process when the harness killed it.
 	killedSoleProcess bool
+	onDamagedFiles    bool          // it started on them
 	ended             chan struct{} // closed when its end was reported
 	reportedExit      cluster.Exit  // set before ended is closed
-	// lastLines is the end of the log when the node restarted, if the exit was unexpected.
+	// lastLines is the end of the log when the node restarted, unless the harness killed it.
 	lastLines []string
 	previous  *incarnation // nil for the first
 }
@@ -31,14 +33,14 @@ type incarnation struct {
 // but has another exit code, it had exited before. If there were other processes, it may have
 // exited because the other processes were killed: a wrapper script does that, with its own exit
 // code.
-func (inc *incarnation) describeExit(p *Pod, e End) cluster.Exit {
+func (inc *incarnation) describeExit(p *Pod, e End, diskWorked bool) cluster.Exit {
 	actions := inc.actions
 	endedByKill := e.Code == beside.KilledCode || e.Code == -1 // -1: unknown
 	if inc.killedSoleProcess && !endedByKill {
 		actions.Killed, actions.PowerFailed = false, false
 	}
-	actions.DiskBroken = p.DiskExcuses(e.At)
-	x := cluster.Exit{Node: p.ID(), At: e.At, Code: e.Code, Actions: actions,
+	actions.DiskBroken = !diskWorked && p.DiskExcuses(e.At)
+	x := cluster.Exit{Node: p.ID(), At: e.At, Code: e.Code, Actions: actions, DiskWorked: diskWorked,
 		BadDisk:    actions.DiskBroken,
 		Asked:      actions.Killed || actions.Terminated || actions.DiskBroken,
 		Terminated: actions.Terminated && e.Code != beside.KilledCode}
@@ -49,20 +51,37 @@ func (inc *incarnation) describeExit(p *Pod, e End) cluster.Exit {
 	return x
 }
 
-// leftoverTimeout bounds the time to kill what a node has left behind.
-const leftoverTimeout = 5 * time.Second
+// diskWorked reports whether the incarnation started on intact files, and the agent confirms that
+// no fault has failed or blocked any of its calls. A disk that supports no faults confirms nothing.
+func (inc *incarnation) diskWorked(p *Pod, hasEnded bool) bool {
+	ctx, cancel := context.WithTimeout(context.Background(), exitCallTimeout)
+	defer cancel()
+	var disrupted bool
+	err := p.Agent.Call(ctx, failpoint.DisruptedOp, hasEnded, &disrupted)
+	return err == nil && !disrupted && !inc.onDamagedFiles
+}
+
+// DiskWorked is [cluster.Exit.DiskWorked] for the process that is running.
+func (p *Pod) DiskWorked() bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.current != nil && p.current.diskWorked(p, false)
+}
+
+// exitCallTimeout bounds each call to the agent that delays the report of an exit.
+const exitCallTimeout = 5 * time.Second
 
 // reportExit reports the end of an incarnation. It waits for a running kill to finish, so that the
 // cause is known. Processes that the node's first process has left behind are killed, as when a
 // container ends: a daemon that it started would look like a node that still runs.
 func (p *Pod) reportExit(inc *incarnation, e End) {
 	p.mu.Lock()
-	x := inc.describeExit(p, e)
+	x := inc.describeExit(p, e, inc.diskWorked(p, true))
 	if p.current == inc {
 		p.frozen = false
 	}
 	p.mu.Unlock()
-	ctx, cancel := context.WithTimeout(context.Background(), leftoverTimeout)
+	ctx, cancel := context.WithTimeout(context.Background(), exitCallTimeout)
 	defer cancel()
 	_, _ = p.Agent.Signal(ctx, string(cluster.Kill)) // it fails if the whole pod has ended
 	p.poll(coverage.PollArgs{Ended: true})

@@ -49,7 +49,7 @@ func TestLifeExit(t *testing.T) {
 			p := &Pod{Host: beside.Host{Node: sut.Node{ID: "n1"}}}
 			now := time.Now()
 			inc := &incarnation{actions: c.did, killedSoleProcess: c.alone}
-			got := inc.describeExit(p, End{At: now, Code: c.code, OOM: c.oom})
+			got := inc.describeExit(p, End{At: now, Code: c.code, OOM: c.oom}, false)
 			c.want.Node, c.want.At = "n1", now
 			if d := cmp.Diff(got, c.want); d != "" {
 				t.Errorf("(-got +want)\n%s", d)

@@ -98,11 +98,11 @@ func (p *Pod) beginIncarnation() (previous, next *incarnation) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	previous = p.current
-	if previous != nil && !previous.reportedExit.Asked {
+	if previous != nil && !previous.reportedExit.Actions.Killed {
 		previous.lastLines = logexcerpt.ReadLastLines(p.Log.path)
 	}
 	p.current = &incarnation{actions: cluster.Actions{MemoryLimited: p.memoryLimited},
-		ended: make(chan struct{}), previous: previous}
+		ended: make(chan struct{}), previous: previous, onDamagedFiles: p.HasDamagedDisk()}
 	return previous, p.current
 }
 
