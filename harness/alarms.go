@@ -2,11 +2,13 @@ package harness
 
 import (
 	"cmp"
+	"errors"
 	"maps"
 	"sync"
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/internal/logalarm"
+	"github.com/raftcheck/raftcheck/harness/internal/timeline"
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/internal/finding/cause"
 	"github.com/raftcheck/raftcheck/internal/observe/childcrash"
@@ -115,4 +117,15 @@ func (r *run) recordChildWatch(in *interpreter) error {
 		watch.Unwatched = cmp.Or(watch.Unwatched, host.WhyChildrenUnwatched())
 	}
 	return in.observe(childcrash.Observation, "", watch)
+}
+
+// recordWorkingDisks records the running processes that no disk fault has hit, so that their alarms
+// are not exempt. For earlier processes, the exit says that.
+func (r *run) recordWorkingDisks(in *interpreter) (err error) {
+	for _, n := range r.allNodes() {
+		if host, ok := r.cluster.Host(n.ID).(interface{ DiskWorked() bool }); ok && host.DiskWorked() {
+			err = errors.Join(err, in.observe(timeline.DiskWorked, string(n.ID), struct{}{}))
+		}
+	}
+	return err
 }

@@ -244,7 +244,8 @@ func (r *run) runPhases(ctx context.Context, in *interpreter, w *watcher) error 
 		func() bool { return in.tooManyCrashed() || in.faultsOver && r.now() >= end },
 		generator.Until(end+r.times().Overtime, r.Operations)), true)
 	in.workEnds, in.activity, in.endsEarly = 0, nil, in.endsEarly || in.tooManyCrashed()
-	err = errors.Join(err, r.ownFailure(ctx, in), r.heal(ctx, in), r.recordChildWatch(in))
+	err = errors.Join(err, r.ownFailure(ctx, in), r.heal(ctx, in), r.recordChildWatch(in),
+		r.recordWorkingDisks(in))
 	if err != nil {
 		return err
 	}

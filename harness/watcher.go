@@ -86,7 +86,8 @@ func (w *watcher) run(ctx context.Context, exits <-chan cluster.Exit, began time
 			if _, pending := inFlight[e.Node]; pending {
 				inFlight[e.Node] = false
 			}
-			if !e.Asked && w.lastLogLines != nil {
+			byDisk := e.BadDisk && !e.Actions.Killed && !e.Actions.Terminated
+			if (!e.Asked || byDisk) && w.lastLogLines != nil {
 				wg.Go(func() { w.recordLastLogLines(ctx, e) })
 			}
 		case a := <-w.alarms:
@@ -188,9 +189,10 @@ func exitValue(e cluster.Exit) any {
 		Asked      bool            `json:"asked"`
 		OOM        bool            `json:"oom"`
 		BadDisk    bool            `json:"bad_disk,omitempty"`
+		DiskWorked bool            `json:"disk_worked,omitempty"`
 		Terminated bool            `json:"terminated,omitempty"`
 		Actions    cluster.Actions `json:"actions,omitzero"`
-	}{e.Code, e.Asked, e.OOM, e.BadDisk, e.Terminated, e.Actions}
+	}{e.Code, e.Asked, e.OOM, e.BadDisk, e.DiskWorked, e.Terminated, e.Actions}
 }
 
 // send passes on an observation. It drops the observation only if ctx ends while the channel is
@@ -207,9 +209,9 @@ func (w *watcher) send(ctx context.Context, op history.Op) {
 }
 
 // updateStatus stores st and reports whether it belongs in the history, because the term, role,
-// leader or access mode has changed. Indexes are ignored, since they change all the time. A
-// possible member is recorded only once it has been the leader, since checkers take a status to
-// mean that the node has joined.
+// leader or access mode has changed. An index counts only if it has decreased. A possible member
+// is recorded only once it has been the leader, since checkers take a status to mean that the node
+// has joined.
 func (w *watcher) updateStatus(id sut.NodeID, st sut.Status) bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -221,7 +223,7 @@ func (w *watcher) updateStatus(id sut.NodeID, st sut.Status) bool {
 	w.statuses[id] = st
 	if known && old.Term == st.Term && old.Role == st.Role && old.Leader == st.Leader &&
 		old.Access == st.Access {
-		return false
+		return st.Commit < old.Commit || st.Applied < old.Applied
 	}
 	others := slices.DeleteFunc(w.byChange, func(n sut.NodeID) bool { return n == id })
 	w.byChange = slices.Insert(others, 0, id)

@@ -268,7 +268,7 @@ type Checker interface {
 // run, whatever its workload.
 func Stock() []Checker {
 	return []Checker{
-		Coverage{}, OneLeader{}, ReplicasAgree{}, NodeHealth{}, Availability{}, Recovery{},
-		degradation{}, stableLeader{}, Changes{}, Rest{}, SlowMinority{}, RoundTrips{},
+		Coverage{}, OneLeader{}, monotonicTerms{}, ReplicasAgree{}, NodeHealth{}, Availability{},
+		Recovery{}, degradation{}, stableLeader{}, Changes{}, Rest{}, SlowMinority{}, RoundTrips{},
 	}
 }

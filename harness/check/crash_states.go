@@ -36,10 +36,12 @@ func (CrashStates) Check(_ context.Context, in *Input) Result {
 	}
 	results := crashresult.Read(in.History)
 	var found findings
-	failed := 0
+	failed, exempt := 0, exemptCrashes{nodes: in.Promises.Nodes}
 	for _, f := range results.Failures {
 		pattern := patterns.Named(f.Pattern)
-		if f.Time > 0 && in.timeline().ExemptsCrashState(f.Node, f.Time, pattern, f.Code) {
+		exemption := in.timeline().CrashStateExemption(f.Node, f.Time, pattern, f.Code)
+		if f.Time > 0 && exemption != "" {
+			exempt.add(exemption, crashStateFinding(f, pattern))
 			results.Undecided++
 			continue
 		}
@@ -65,7 +67,9 @@ func (CrashStates) Check(_ context.Context, in *Input) Result {
 		summary += "; " + why
 	}
 	summarizeExits(found, in.Promises.Nodes)
-	return resultOf(property, summary, found)
+	res := resultOf(property, summary, found)
+	res.Details = exempt.details()
+	return res
 }
 
 // whyUntestable says why a node could not be tested, or returns "".

@@ -34,11 +34,12 @@ func (NodeHealth) Check(ctx context.Context, in *Input) Result {
 		patterns.RecordWritten(&op)
 	}
 	exits, nodes := in.visibleExits(), in.nodesWithLogs()
+	exempt := &exemptCrashes{nodes: in.Promises.Nodes}
 	res.Findings = bootFindings(in)
 	if in.Dir == nil {
 		for _, node := range nodes {
-			found := timedAlarms(in, patterns, node, nil)
-			res.Findings = slices.Concat(res.Findings, found, childCrashes(in, patterns, node, found))
+			found, _ := alarmFindings(in, patterns, node, scannedLog{}, exempt)
+			res.Findings = append(res.Findings, found...)
 		}
 		if len(exits) == 0 && len(res.Findings) == 0 {
 			return notObservable(res.Property, "there are no node logs, and no node was seen to exit")
@@ -51,15 +52,8 @@ func (NodeHealth) Check(ctx context.Context, in *Input) Result {
 	logsRead := 0
 	for _, node := range nodes {
 		log, err := scanLog(ctx, in.Dir, patterns, node)
-		found, undecided := nonExemptAlarms(in, node, log.alarms)
-		found = append(found, timedAlarms(in, patterns, node, log.messages)...)
-		found = append(found, childCrashes(in, patterns, node, found)...)
-		var quota alarmQuota
-		for _, f := range found {
-			if quota.admit(f) {
-				res.Findings = append(res.Findings, f)
-			}
-		}
+		found, undecided := alarmFindings(in, patterns, node, log, exempt)
+		res.Findings = append(res.Findings, found...)
 		if undecided.Text != "" {
 			undecidedReasons = append(undecidedReasons, undecided)
 		}
@@ -74,6 +68,8 @@ func (NodeHealth) Check(ctx context.Context, in *Input) Result {
 			logsRead++
 		}
 	}
+	exempt.addExits(in)
+	res.Details = exempt.details()
 	summarizeExits(res.Findings, in.Promises.Nodes)
 	describeHealthCheck(&res, in, patterns, logsRead)
 	switch {
@@ -93,6 +89,18 @@ func (NodeHealth) Check(ctx context.Context, in *Input) Result {
 		markUnknownIfAlarmed(&res, in)
 	}
 	return res
+}
+
+// alarmFindings returns the findings for the alarms of a node, from its log and from the history.
+// undecided is as for [nonExemptAlarms].
+func alarmFindings(
+	in *Input, patterns *logalarm.Set, node string, log scannedLog, exempt *exemptCrashes,
+) (found []Finding, undecided reason.Error) {
+	found, undecided = nonExemptAlarms(in, node, log.alarms, exempt)
+	found = append(found, timedAlarms(in, patterns, node, log.messages, exempt)...)
+	found = append(found, childCrashes(in, patterns, node, found, exempt)...)
+	var quota alarmQuota
+	return slices.DeleteFunc(found, func(f Finding) bool { return !quota.admit(f) }), undecided
 }
 
 // deathFindings returns a finding for each exit that no fault explains.
@@ -130,7 +138,7 @@ func describeHealthCheck(res *Result, in *Input, patterns *logalarm.Set, logs in
 // nonExemptAlarms returns the findings for the alarms of a node that no injected fault explains. If
 // a fault may or may not explain an alarm, undecided holds the reason for an Unknown verdict.
 func nonExemptAlarms(
-	in *Input, node string, alarms []logAlarm,
+	in *Input, node string, alarms []logAlarm, exempt *exemptCrashes,
 ) (found []Finding, undecided reason.Error) {
 	var crashes []string
 	for _, a := range alarms {
@@ -140,15 +148,21 @@ func nonExemptAlarms(
 	}
 	exemptions := in.timeline().CrashExemptions(node, crashes)
 	for _, a := range alarms {
-		exemption := timeline.NotExempt
+		var e timeline.CrashExemption
 		if a.isCrash {
-			exemption, exemptions = exemptions[0], exemptions[1:]
+			e, exemptions = exemptions[0], exemptions[1:]
 		}
-		switch exemption {
-		case timeline.NotExempt:
+		withTime := a.Finding
+		if e.Exit != nil {
+			exempt.loggedExits, withTime.Time = append(exempt.loggedExits, e.Exit.Op.Index), e.Exit.Op.Time
+		}
+		switch {
+		case e.Name == "":
 			found = append(found, a.Finding)
-		case timeline.PossiblyExempt:
+		case e.Uncertain:
 			undecided = cmp.Or(undecided, crashPossiblyExempt(node, a.Log))
+		default:
+			exempt.add(e.Name, withTime)
 		}
 	}
 	return found, undecided

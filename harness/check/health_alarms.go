@@ -36,17 +36,21 @@ func (q *alarmQuota) admit(f Finding) bool {
 // second line. Fatal signals are left to [childCrashes].
 func timedAlarms(
 	in *Input, patterns *logalarm.Set, node string, messages map[string]alarmMessage,
+	exempt *exemptCrashes,
 ) (found []Finding) {
 	var quota alarmQuota
 	for _, o := range timeline.Observed(in.History, logalarm.Observation) {
 		p, at := patterns.Named(o.Pattern), o.Op.Time
-		if o.Op.Node != node || p == nil || p.Name == logalarm.FatalSignal ||
-			in.timeline().ExemptsAlarm(node, p.Kind, at) {
+		if o.Op.Node != node || p == nil || p.Name == logalarm.FatalSignal {
 			continue
 		}
 		f := Finding{
 			Class: string(p.Class), Node: node, Ops: []int64{o.Op.Index}, Time: at,
 			Log: &LogQuote{Line: o.Line + messages[o.Line].text},
+		}
+		if name := in.timeline().AlarmExemption(node, at, p, f.Log.Line); name != "" {
+			exempt.add(name, f)
+			continue
 		}
 		f.Text = alarmSummary(f) + timedEvidence(in, f, p)
 		if messages[o.Line].varies {

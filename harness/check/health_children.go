@@ -19,7 +19,7 @@ const sameCrashWithin = 5 * time.Second
 // explains. It omits a crash that is already reported, as the node's exit or by a finding in
 // others.
 func childCrashes(
-	in *Input, patterns *logalarm.Set, node string, others []Finding,
+	in *Input, patterns *logalarm.Set, node string, others []Finding, exempt *exemptCrashes,
 ) (found []Finding) {
 	p := patterns.Named(logalarm.FatalSignal)
 	if p == nil {
@@ -33,14 +33,17 @@ func childCrashes(
 		}
 		at := o.Op.Time
 		signal, _ := childcrash.Find([]byte(o.Line))
-		if at < duplicateUntil[signal] || in.timeline().ExemptsSignal(node, at) ||
-			diedAround(in, node, at) ||
+		if at < duplicateUntil[signal] || diedAround(in, node, at) ||
 			slices.ContainsFunc(others, func(f Finding) bool { return reportsCrash(f, signal, at) }) {
 			continue
 		}
-		duplicateUntil[signal] = at + sameCrashWithin
 		f := Finding{Class: string(p.Class), Node: node, Ops: []int64{o.Op.Index}, Time: at,
 			Log: &LogQuote{Line: o.Line, Signal: signal}}
+		if name := in.timeline().AlarmExemption(node, at, p, signal); name != "" {
+			exempt.add(name, f)
+			continue
+		}
+		duplicateUntil[signal] = at + sameCrashWithin
 		f.Text = fmt.Sprintf("A process of %s died of %s, and no injected fault explains that.", node,
 			signal) + timedEvidence(in, f, p)
 		found = append(found, f)

@@ -56,8 +56,8 @@ func (OneLeader) Check(_ context.Context, in *Input) Result {
 	return resultOf(property, summary, found)
 }
 
-// describeTermRegression names the nodes whose term went back after an observation. That alone is
-// not a finding: a node may report a term that it has not saved yet, and then be killed.
+// describeTermRegression names the nodes whose term went back after an observation. Whether that
+// alone is a finding is up to [monotonicTerms].
 func describeTermRegression(regressions []observation, after observation) string {
 	var nodes []string
 	for _, s := range regressions {

@@ -12,7 +12,7 @@ import (
 func TestProcessThatOutlivedADiskErrorMayGiveUp(t *testing.T) {
 	exits := func(node string, codes ...int) func(*run) {
 		return func(r *run) {
-			r.see("left_running", "n1", "{}")
+			r.harm("fails_disk", func() { r.see("left_running", "n1", "{}") })
 			for _, code := range codes {
 				r.wait(9000).see("exit", node, fmt.Sprintf(`{"code":%d}`, code))
 			}

@@ -169,11 +169,15 @@ func (s *Set) findInText(line []byte) Alarm {
 
 // unlessIgnored returns a, unless the system ignores its line or a client wrote its text.
 func (s *Set) unlessIgnored(a Alarm, line []byte) Alarm {
-	if a.Pattern == nil || s.written.contain(a.Text) ||
-		slices.ContainsFunc(s.ignore, func(expr *regexp.Regexp) bool { return expr.Match(line) }) {
+	if a.Pattern == nil || s.written.contain(a.Text) || s.Ignores(line) {
 		return Alarm{}
 	}
 	return a
+}
+
+// Ignores reports whether the system ignores a line.
+func (s *Set) Ignores(line []byte) bool {
+	return slices.ContainsFunc(s.ignore, func(expr *regexp.Regexp) bool { return expr.Match(line) })
 }
 
 // Named returns the pattern with a name, or nil.

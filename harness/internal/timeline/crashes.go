@@ -1,25 +1,20 @@
 package timeline
 
 import (
+	"cmp"
 	"slices"
 	"strings"
-
-	"github.com/raftcheck/raftcheck/harness/history"
-	"github.com/raftcheck/raftcheck/harness/internal/logalarm"
 )
 
 // CrashExemption says whether a crash report in a log is exempt, because a fault explains it.
-type CrashExemption uint8
-
-const (
-	// NotExempt: none of the processes that may have printed the report was allowed to crash.
-	NotExempt CrashExemption = iota
-	// PossiblyExempt: several processes may have printed it, and only some were allowed to crash.
-	PossiblyExempt
-	// Exempt: the process had a broken disk, a custom fault made it crash, or it was allowed to exit
-	// during the boot.
-	Exempt
-)
+type CrashExemption struct {
+	// Name is empty unless a process that may have printed the report was allowed to crash.
+	Name string
+	// Uncertain says that other processes may have printed it, which were not allowed to crash.
+	Uncertain bool
+	// Exit is the first exit to which the report may belong, or nil.
+	Exit *Exit
+}
 
 // crashCode is the exit code of a Go program after a panic or a fatal error.
 const crashCode = 2
@@ -31,7 +26,7 @@ func (t *Timeline) CrashExemptions(node string, crashes []string) []CrashExempti
 	if restart := t.lastBootRestart(node); restart != nil {
 		atBoot = min(max(restart.Crashes, 0), len(crashes))
 	}
-	return append(slices.Repeat([]CrashExemption{Exempt}, atBoot),
+	return append(slices.Repeat([]CrashExemption{{Name: bootRestartName}}, atBoot),
 		t.exemptionsByExits(node, crashes[atBoot:])...)
 }
 
@@ -63,13 +58,13 @@ func (t *Timeline) exemptionsByExits(node string, crashes []string) []CrashExemp
 		copy(exemptions, t.exemptionsByExits(node, crashes[:len(exits)]))
 	}
 	for i, possible := range candidates {
-		isExempt := func(x *Exit) bool { return t.allowsCrash(x, crashes[i]) }
-		switch {
-		case !slices.ContainsFunc(possible, func(x *Exit) bool { return !isExempt(x) }):
-			exemptions[i] = Exempt
-		case slices.ContainsFunc(possible, isExempt):
-			exemptions[i] = PossiblyExempt
+		e, allExempt := &exemptions[i], true
+		for _, x := range possible {
+			c := crash{Timeline: t, form: fatalReport, node: node, at: x.Op.Time, exit: x, text: crashes[i]}
+			name, _ := c.exemption()
+			e.Name, allExempt = cmp.Or(e.Name, name), allExempt && name != ""
 		}
+		e.Exit, e.Uncertain = possible[0], e.Name != "" && !allExempt
 	}
 	return exemptions
 }
@@ -98,13 +93,4 @@ func possibleExits(exits []Exit, crashes []string, fits func(*Exit, string) bool
 		end = latest
 	}
 	return possible
-}
-
-// allowsCrash reports whether the process that ended with x was allowed to print this crash report.
-// If its disk was full or had failed earlier, a deliberate panic is allowed but a Go runtime error
-// is not, since the process has read no corrupt data.
-func (t *Timeline) allowsCrash(x *Exit, crash string) bool {
-	diskFull := x.Cause >= 0 && t.Faults[x.Cause].Harms.Any(history.FillsDisk)
-	return x.Provoked ||
-		x.BadDisk && (!diskFull && !x.diskHealed || !strings.HasPrefix(crash, logalarm.RuntimeError))
 }

@@ -40,11 +40,17 @@ func (t *Timeline) MustChangeMembers(s Interval) bool {
 	})
 }
 
+// IsUndisturbed reports whether a node had no cause for errors during s: it was a member, no fault
+// was active, and no member was down or booting.
+func (t *Timeline) IsUndisturbed(node string, s Interval) bool {
+	isMember := func(node string) bool { return t.At(node, s.From).State < Outside }
+	return !t.mayHaveHarm(^history.Harms(0), s) && isMember(node) &&
+		!slices.ContainsFunc(t.Affected(s), isMember)
+}
+
 // EndedSince reports whether a process of the node ended at the given time or later.
 func (t *Timeline) EndedSince(node string, at time.Duration) bool {
-	return slices.ContainsFunc(t.Exits, func(x Exit) bool {
-		return x.Op.Node == node && x.Op.Time >= at
-	})
+	return t.exitAfter(node, at) != nil
 }
 
 // SlowMinorities returns the faults that should not slow down a cluster of n voters. Such a fault

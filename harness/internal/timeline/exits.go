@@ -2,9 +2,11 @@ package timeline
 
 import (
 	"slices"
+	"strconv"
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/internal/observe/childcrash"
 	"github.com/raftcheck/raftcheck/internal/system/topology"
 )
 
@@ -14,6 +16,9 @@ type Exit struct {
 	Observation
 	// Cause is the cause of the exit. It is [Itself] if neither a fault nor raftcheck explains it.
 	Cause Cause
+	// Exemption names the reason why the exit is no finding. It is empty for a finding, and if the
+	// process just obeyed a signal of raftcheck.
+	Exemption string
 	// Killed says that raftcheck ended the process, or some of the node's processes. Otherwise it
 	// exited by itself, possibly because of a fault.
 	Killed bool
@@ -26,9 +31,6 @@ type Exit struct {
 	Booting bool
 	// BackAt is when the next process of the node responded, or ended; [history.Never] if none did.
 	BackAt time.Duration
-
-	// diskHealed qualifies BadDisk: the disk had already been healed when the process exited.
-	diskHealed bool
 }
 
 // The exit codes of processes that SIGABRT and SIGKILL ended.
@@ -48,7 +50,7 @@ const (
 func (t *Timeline) exitAwaitingLines(node string) (found *Exit) {
 	for i := range t.Exits {
 		x := &t.Exits[i]
-		if x.Op.Node == node && x.Lines == nil && (found == nil || found.Asked || !x.Asked) {
+		if x.Op.Node == node && x.Lines == nil && (found == nil || found.Killed || !x.Killed) {
 			found = x
 		}
 	}
@@ -73,7 +75,11 @@ func (t *Timeline) addExits(h *history.History) {
 		}
 		if o.Op.F == "exit" {
 			pendingExit[o.Op.Node] = len(t.Exits)
-			t.Exits = append(t.Exits, Exit{Observation: o, Booting: wasSilent, BackAt: history.Never})
+			x := Exit{Observation: o, Booting: wasSilent, BackAt: history.Never}
+			x.Killed = o.Actions.Killed || o.Actions.Terminated ||
+				o.Asked && (o.Terminated || o.Code == killedCode)
+			x.BadDisk = o.Actions.DiskBroken || o.BadDisk || o.Asked && !x.Killed
+			t.Exits = append(t.Exits, x)
 		}
 	}
 	statuses := Observed(h, "status")
@@ -157,61 +163,35 @@ func (t *Timeline) LastExit(node string) *Exit {
 	return nil
 }
 
-// attributeExit sets the cause of x, and the flags that describe the cause.
+// exitAfter returns the exit of the process that a node had at a time, or nil.
+func (t *Timeline) exitAfter(node string, at time.Duration) *Exit {
+	for i := range t.Exits {
+		if x := &t.Exits[i]; x.Op.Node == node && x.Op.Time >= at {
+			return x
+		}
+	}
+	return nil
+}
+
+// ProcessEnd returns when the process that a node had at a time ended, or [history.Never].
+func (t *Timeline) ProcessEnd(node string, at time.Duration) time.Duration {
+	if x := t.exitAfter(node, at); x != nil {
+		return x.Op.Time
+	}
+	return history.Never
+}
+
+// attributeExit sets the cause and the exemption of x.
 func (t *Timeline) attributeExit(x *Exit) {
-	node, at := x.Op.Node, x.Op.Time
-	actions := x.Actions
-	x.Killed = actions.Killed || actions.Terminated ||
-		x.Asked && (x.Terminated || x.Code == killedCode)
-	x.BadDisk = actions.DiskBroken || x.Observation.BadDisk || x.Asked && !x.Killed
-	switch {
-	case x.Killed:
-		x.Cause = t.activeFault(node, at, stopsProcess|history.FailsDisk|history.LosesData)
-		return
-	case x.BadDisk:
-		x.Cause = t.activeFault(node, at, history.FailsDisk)
-		return
-	case actions.MemoryLimited:
-		x.Cause = t.activeFault(node, at, history.LimitsMemory)
-		return
-	case t.Lost != nil && x.Code == killedCode && (t.Lost.Op.Time-at).Abs() <= agentSlack:
-		x.Cause = Raftcheck // the exit of an agent kills its node
+	c := crash{Timeline: t, form: exitCode, node: x.Op.Node, at: x.Op.Time, exit: x,
+		text: childcrash.Signal(strconv.Itoa(x.Code - 128))}
+	if x.Killed && c.text == "" {
+		x.Cause = c.killer()
 		return
 	}
-	x.Cause = Itself
-	for i, f := range t.Faults {
-		harms := f.Harms
-		if !slices.Contains(f.Nodes, node) {
-			continue
-		}
-		if f.Custom && f.Asked <= at && at <= f.To {
-			t.attributeToCustomFault(x, Cause(i))
-		}
-		// A launcher whose child was killed exits with a code of its own, so any exit during the
-		// injection of a kill counts as killed.
-		if harms&^history.LosesData == history.EndsProcess && f.Asked <= at && at <= f.From {
-			x.Cause, x.Killed = Cause(i), true
-		}
-		if harms.Any(history.Misconfigures) && f.Asked <= at && at <= f.To {
-			x.Cause = Cause(i)
-		}
-		if harms == history.LimitsMemory && x.OOM &&
-			f.From-memorySlack <= at && at-memorySlack <= f.To {
-			x.Cause = Cause(i)
-		}
-	}
-	// Some stores exit when they are not members, and rely on being started again.
-	for _, s := range t.spans[node] {
-		if s.State == Outside && s.covers(at) && x.Code <= 1 && x.Cause == Itself {
-			x.Cause = s.Cause
-		}
-	}
-	// A disk error may take effect after the heal: a store may fail to preallocate a file, and exit
-	// only when it needs that file.
-	deliberate := x.Cause == Itself && (x.Code < 128 || x.Code == abortedCode || x.Code == 255)
-	if healedAt, ok := t.OutlivedDiskError(node, at); ok && deliberate {
-		x.Cause, x.BadDisk, x.diskHealed = t.activeFault(node, healedAt, history.FailsDisk), true, true
-	}
+	x.Exemption, x.Cause = c.exemption()
+	x.Provoked = x.Exemption == customFaultName
+	x.Killed = x.Killed || x.Provoked || x.Exemption == killName
 }
 
 // OutlivedDiskError reports whether the process that a node had at a time was left running after
@@ -225,28 +205,6 @@ func (t *Timeline) OutlivedDiskError(node string, at time.Duration) (time.Durati
 		}
 	}
 	return 0, false
-}
-
-// attributeToCustomFault attributes an exit that raftcheck did not ask for to a custom fault that
-// was active on the node, if the harms of the fault explain the exit. Such a fault may act in ways
-// that raftcheck does not see, for example through a failpoint of the store.
-func (t *Timeline) attributeToCustomFault(x *Exit, cause Cause) {
-	f := &t.Faults[cause]
-	switch {
-	case f.Harms.Any(breaksDisk):
-		x.Cause, x.BadDisk = cause, true
-	case f.Harms.Any(history.LimitsMemory) && (x.OOM || x.Code == killedCode):
-		x.Cause = cause
-	case f.Harms.Any(stopsProcess):
-		// The first exit is attributed to the fault. A later exit is attributed to it only if the first
-		// was provoked too, rather than caused by a signal, and the node had finished booting.
-		first := slices.IndexFunc(t.Exits, func(earlier Exit) bool {
-			return earlier.Op.Node == x.Op.Node && earlier.Op.Index < x.Op.Index && earlier.Cause == cause
-		})
-		if first < 0 || t.Exits[first].Provoked && !x.Booting {
-			x.Cause, x.Killed, x.Provoked = cause, true, true
-		}
-	}
 }
 
 // activeFault returns the latest fault that was active on a node at the given time, or [Raftcheck]

@@ -23,6 +23,10 @@ const Deadline = "deadline"
 // EndedEarly is the observation that the rest of the plan was skipped because of a failure.
 const EndedEarly = "ended_early"
 
+// DiskWorked is the observation, after the final heal, that no disk fault has hit the running
+// process of a node.
+const DiskWorked = "disk_worked"
+
 // CommandHelper is [Observation.Helper] if a command for a running cluster failed.
 const CommandHelper = "command"
 
@@ -61,6 +65,7 @@ type Observation struct {
 	Term    uint64 `json:"term"`
 	Role    string `json:"role"`
 	Leader  string `json:"leader"`
+	Commit  uint64 `json:"commit"`
 	Applied uint64 `json:"applied"`
 	Digest  string `json:"digest"`
 	Version string `json:"version"`
@@ -71,6 +76,7 @@ type Observation struct {
 	Asked      bool    `json:"asked"` // the harness caused or expected the exit
 	OOM        bool    `json:"oom"`
 	BadDisk    bool    `json:"bad_disk"` // older histories do not say so
+	DiskWorked bool    `json:"disk_worked"`
 	Terminated bool    `json:"terminated"`
 	Actions    actions `json:"actions"` // older histories have none
 

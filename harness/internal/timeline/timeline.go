@@ -97,6 +97,7 @@ type Timeline struct {
 	waits        []Observation // see [machineWaits]
 	// leftRunning records the processes that were not restarted after errors of their disks.
 	leftRunning   []Observation
+	workingDisks  []Observation // see [DiskWorked]
 	nemesisStates []nemesisState
 	openRequests  []openRequest
 	busy          []Observation
@@ -118,7 +119,7 @@ func New(h *history.History) *Timeline {
 	t := &Timeline{Faults: faultsOf(h), spans: map[string][]Span{}, end: h.Ops.End(),
 		nemesisStates: nemesisStates(h), Reigns: reigns(h), primaries: primaries(h)}
 	t.kinds, t.sharded, t.standbyTime = h.Header.Kinds, h.Header.Sharded, h.Header.StandbyTime
-	t.leftRunning = Observed(h, "left_running")
+	t.leftRunning, t.workingDisks = Observed(h, "left_running"), Observed(h, DiskWorked)
 	t.bootRestarts = Observed(h, logalarm.BootRestart)
 	t.Nodes, t.finalReadsAt = t.nodes(h), Phase(h, "final")
 	if t.firstBoot = Phase(h, "work"); t.firstBoot == history.Never {

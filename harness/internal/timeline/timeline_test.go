@@ -341,7 +341,8 @@ func TestExitsUnderACustomFault(t *testing.T) {
 		}
 		panics := slices.Repeat([]string{"panic: failpoint"}, len(tl.Exits))
 		exemptions := tl.CrashExemptions(last.Op.Node, panics)
-		if got := exemptions[len(panics)-1] == timeline.Exempt; got != c.excused {
+		e := exemptions[len(panics)-1]
+		if got := e.Name != "" && !e.Uncertain; got != c.excused {
 			t.Errorf("%s: the panic is excused: got %t, want %t", c.why, got, c.excused)
 		}
 	}

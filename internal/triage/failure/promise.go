@@ -19,6 +19,7 @@ type Promise struct {
 var promises = map[string]Promise{
 	"linearizability":      {"linearizability", true},
 	"one-leader-per-term":  {"election safety", false},
+	"monotonic-terms":      {"monotonic terms", false},
 	"trace-elections":      {"election safety", false},
 	"trace-votes":          {"election restriction", false},
 	"trace-logs":           {"log matching", false},

@@ -1,0 +1,120 @@
+package check
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/harness/internal/timeline"
+	"github.com/raftcheck/raftcheck/internal/finding/class"
+	"github.com/raftcheck/raftcheck/internal/system/topology"
+	"github.com/raftcheck/raftcheck/internal/text/phrase"
+)
+
+// monotonicTerms checks that the terms in the statuses of a node never decrease. A follower may
+// report a term before it has synced it, so only a term in which the node led must survive a
+// restart. Statuses without a leader do not count: the node may still be loading its state, or
+// report the term of a pre-vote.
+type monotonicTerms struct{}
+
+// Name implements [Checker].
+func (monotonicTerms) Name() string { return "monotonic-terms" }
+
+// Needs returns the checker's [Evidence].
+func (monotonicTerms) Needs() Evidence { return AnyAnswer }
+
+// settledAfter is how long a lower term must last. The fields of a status need not be read
+// atomically, so a single poll proves nothing.
+const settledAfter = 500 * time.Millisecond
+
+// Check implements [Checker].
+func (monotonicTerms) Check(_ context.Context, in *Input) Result {
+	const property = "the term of a node never decreases"
+	if in.Promises.Sharded {
+		return notObservable(property, errSharded.Error())
+	}
+	if in.Promises.Attached != nil {
+		return notObservable(property, "other tools may restart or replace the nodes of a running cluster")
+	}
+	all := timeline.Observed(in.History, "status", "exit")
+	var found findings
+	var notes []string
+	for _, node := range in.timeline().Nodes {
+		own := slices.DeleteFunc(slices.Clone(all), func(o observation) bool { return o.Op.Node != node })
+		found, notes = append(found, lowerTerm(in, own)...), append(notes, lowerIndex(in, own)...)
+	}
+	res := notObservable(property, "no leader reported its term")
+	if slices.ContainsFunc(all, func(o observation) bool { return o.Term > 0 && o.KnowsLeader() }) {
+		res = resultOf(property, "", found)
+	}
+	res.Notes = notes
+	return res
+}
+
+// lowerTerm returns a finding for the first decrease of a node's term, given the statuses and exits
+// of that node.
+func lowerTerm(in *Input, observed []observation) (found findings) {
+	var highest, led observation // the highest term that the node must know, and in which it led
+	for i, o := range observed {
+		until := in.History.Ops.End()
+		if i+1 < len(observed) {
+			until = observed[i+1].Op.Time
+		}
+		switch {
+		case o.Op.F == "exit":
+			highest = led
+		case o.Term == 0 || !o.KnowsLeader():
+		case o.Term >= highest.Term || mayHaveLostState(in, highest, o):
+			highest = o
+			if topology.Leads(o.Role) {
+				led = o
+			}
+		case until-o.Op.Time >= settledAfter:
+			kind, when := class.TermWentBack, "without a restart"
+			if slices.ContainsFunc(observed[:i], func(x observation) bool {
+				return x.Op.F == "exit" && x.Op.Index > highest.Op.Index
+			}) {
+				kind, when = class.TermForgotten, "after a restart, although it had led the higher term"
+			}
+			found.addPair(highest, o, kind, "The term of %s fell from %d to %d %s.\n"+
+				"It reported these terms at %s and at %s. A node that forgets a term may vote twice in it.%s",
+				o.Op.Node, highest.Term, o.Term, when, phrase.Time(highest.Op.Time), phrase.Time(o.Op.Time),
+				describeLastFault(in, o.Op.Node, o.Op.Time, false))
+			return found
+		}
+	}
+	return nil
+}
+
+// lowerIndex returns a note on the first decrease of the commit or applied index within one process.
+// Raft forbids that too, but a store may report another number in its place, such as the end of its
+// log, or restart a child process unnoticed.
+func lowerIndex(in *Input, observed []observation) (notes []string) {
+	for i := 1; i < len(observed); i++ {
+		a, b := observed[i-1], observed[i]
+		name, from, to := "commit", a.Commit, b.Commit
+		if to >= from {
+			name, from, to = "applied", a.Applied, b.Applied
+		}
+		if 0 < to && to < from && !mayHaveLostState(in, a, b) {
+			return []string{fmt.Sprintf("The %s index of %s fell from %d to %d at %s, without a restart.",
+				name, b.Op.Node, from, to, phrase.Time(b.Op.Time))}
+		}
+	}
+	return nil
+}
+
+// mayHaveLostState reports whether a node may have lost what it had synced between two of its
+// statuses, because a fault broke, replaced or wiped its disk.
+func mayHaveLostState(in *Input, before, after observation) bool {
+	const onDisk = history.FailsDisk | history.ShortensFiles | history.Misconfigures
+	for _, f := range in.timeline().During(interval{From: before.Op.Time, To: after.Op.Time}) {
+		if f.Harms.Any(history.ChangesMembers) ||
+			slices.Contains(f.Nodes, after.Op.Node) && (f.Custom || f.Harms.Any(onDisk)) {
+			return true
+		}
+	}
+	return false
+}

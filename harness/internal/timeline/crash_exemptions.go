@@ -1,0 +1,184 @@
+package timeline
+
+import (
+	"slices"
+	"time"
+
+	"github.com/raftcheck/raftcheck/harness/history"
+)
+
+// crashForm is a set of the ways in which a crash shows.
+type crashForm uint8
+
+const (
+	exitCode       crashForm = 1 << iota // the node's process ended
+	fatalReport                          // an alarm of the kind logalarm.Crash
+	assertion                            // an alarm of the kind logalarm.UnlessDamaged
+	threadCrash                          // an alarm of the kind logalarm.UnlessStopping
+	childSignal                          // the alarm logalarm.FatalSignal
+	refusedState                         // the node shut down when it was started on a crash state
+	crashedOnState                       // the node crashed there
+
+	timedAlarm = assertion | threadCrash | childSignal
+	duringRun  = exitCode | fatalReport | timedAlarm
+)
+
+// crash is an exit or an alarm that may be exempt.
+type crash struct {
+	*Timeline
+	form crashForm
+	node string
+	// at is when raftcheck saw the crash, which happened up to slack earlier.
+	at, slack time.Duration
+	exit      *Exit  // set for exitCode and fatalReport
+	text      string // what the node logged, or the signal of which it died
+}
+
+// The exemptions that other code refers to.
+const bootRestartName, customFaultName, killName = "boot restart", "custom fault", "kill"
+
+// crashExemptions is the table of all reasons not to blame a store for an exit or an alarm. The
+// first row that applies names the exemption. docs/PROMISES.md shows the same table.
+var crashExemptions = []struct {
+	name  string
+	forms crashForm
+	apply func(*crash) (Cause, bool)
+}{
+	{"raftcheck failed", exitCode | timedAlarm, (*crash).helperLost},
+	{bootRestartName, timedAlarm, (*crash).restartedDuringBoot},
+	{"damaged files", duringRun, (*crash).hadDamagedFiles},
+	{"disk error", duringRun, (*crash).hadDiskError},
+	{"memory limit", exitCode | timedAlarm, (*crash).hadMemoryLimit},
+	{"wrong settings", exitCode | timedAlarm | refusedState | crashedOnState,
+		(*crash).hadWrongSettings},
+	{customFaultName, exitCode | fatalReport | childSignal, (*crash).endedByCustomFault},
+	{"shutdown", exitCode | threadCrash | childSignal, (*crash).wasShuttingDown},
+	{killName, exitCode, (*crash).wasBeingKilled},
+	{"not a member", exitCode | threadCrash | childSignal | refusedState, (*crash).wasOutside},
+}
+
+// exemption returns the name of the crash's exemption and what caused the crash, or else "" and
+// [Itself].
+func (c *crash) exemption() (string, Cause) {
+	for _, row := range crashExemptions {
+		if row.forms&c.form == 0 {
+			continue
+		}
+		if cause, ok := row.apply(c); ok {
+			return row.name, cause
+		}
+	}
+	return "", Itself
+}
+
+// lastFault returns the latest matching fault that began on the node before the crash.
+func (c *crash) lastFault(matches func(*history.Fault) bool) (Cause, bool) {
+	for i := range slices.Backward(c.Faults) {
+		if f := &c.Faults[i]; f.Asked <= c.at && slices.Contains(f.Nodes, c.node) && matches(f) {
+			return Cause(i), true
+		}
+	}
+	return Itself, false
+}
+
+// isDuring reports whether f has one of the harms, and had not been healed at the crash.
+func (c *crash) isDuring(f *history.Fault, harms history.Harms) bool {
+	return f.Harms.Any(harms) && c.at-c.slack <= f.To
+}
+
+// killer returns the fault for which raftcheck ended the process.
+func (c *crash) killer() Cause {
+	return c.activeFault(c.node, c.at, stopsProcess|history.FailsDisk|history.LosesData)
+}
+
+// helperLost applies after the exit of an agent, which also kills its node.
+func (c *crash) helperLost() (Cause, bool) {
+	return Raftcheck, c.Lost != nil && c.at >= c.Lost.Op.Time-agentSlack &&
+		(c.exit == nil || c.exit.Code == killedCode && c.at <= c.Lost.Op.Time+agentSlack)
+}
+
+func (c *crash) restartedDuringBoot() (Cause, bool) {
+	restart := c.lastBootRestart(c.node)
+	return Raftcheck, restart != nil && c.at < restart.Op.Time
+}
+
+// hadMemoryLimit applies to an exit only if the kernel killed the process.
+func (c *crash) hadMemoryLimit() (Cause, bool) {
+	x := c.exit
+	if x != nil && x.Actions.MemoryLimited {
+		return c.activeFault(c.node, c.at, history.LimitsMemory), true
+	}
+	return c.lastFault(func(f *history.Fault) bool {
+		if x != nil && x.OOM {
+			return f.Harms.Any(history.LimitsMemory) && c.at-memorySlack <= f.To
+		}
+		return c.isDuring(f, history.LimitsMemory) && (x == nil || f.Custom && x.Code == killedCode)
+	})
+}
+
+func (c *crash) hadWrongSettings() (Cause, bool) {
+	return c.lastFault(func(f *history.Fault) bool { return c.isDuring(f, history.Misconfigures) })
+}
+
+// endedByCustomFault applies to a fault that may end processes in ways that raftcheck does not see,
+// for example through a failpoint of the store. The fault explains the first exit. It explains a
+// later exit only if it provoked the first without a signal, and the node had finished booting.
+func (c *crash) endedByCustomFault() (Cause, bool) {
+	cause, ok := c.lastFault(func(f *history.Fault) bool {
+		return f.Custom && c.isDuring(f, stopsProcess)
+	})
+	switch {
+	case !ok || c.exit == nil:
+		return cause, ok
+	case c.exit.Killed:
+		return cause, c.exit.Provoked
+	}
+	first := slices.IndexFunc(c.Exits, func(x Exit) bool {
+		return x.Op.Node == c.node && x.Op.Index < c.exit.Op.Index && x.Cause == cause
+	})
+	return cause, first < 0 || c.Exits[first].Provoked && !c.exit.Booting
+}
+
+// wasShuttingDown applies from a stop request or a power failure until the exit. A plain SIGKILL
+// does not count, since the process cannot print anything in reaction to it.
+func (c *crash) wasShuttingDown() (Cause, bool) {
+	if c.exit != nil {
+		return c.killer(), c.exit.Terminated || c.exit.Actions.Terminated
+	}
+	// In a passive run, other tools may stop a node at any time.
+	return Raftcheck, c.attached.IsPassive() || slices.ContainsFunc(c.Exits, func(x Exit) bool {
+		if x.Op.Node != c.node || !x.Killed || c.at-c.slack > x.Op.Time {
+			return false
+		}
+		askedAt, powerFailed := x.Op.Time-longestShutdown, false
+		if x.Cause >= 0 {
+			f := &c.Faults[x.Cause]
+			askedAt, powerFailed = f.Asked, f.Harms.Any(history.LosesData) && !f.Harms.Any(breaksDisk)
+		}
+		return c.at >= askedAt && (x.Code != killedCode || x.Terminated || x.Actions.Terminated ||
+			x.Provoked || powerFailed)
+	})
+}
+
+// wasBeingKilled applies to a process that may have exited because raftcheck killed its children.
+// Old histories do not say whether a kill reached any process, so there it applies to any exit
+// during the injection.
+func (c *crash) wasBeingKilled() (Cause, bool) {
+	if slices.ContainsFunc(c.Exits, func(x Exit) bool { return x.Actions != actions{} }) {
+		return c.killer(), c.exit.Killed
+	}
+	return c.lastFault(func(f *history.Fault) bool {
+		return f.Harms&^history.LosesData == history.EndsProcess && c.at <= f.From
+	})
+}
+
+// wasOutside applies because some stores shut down when they are not members, and rely on being
+// started again.
+func (c *crash) wasOutside() (Cause, bool) {
+	for _, s := range c.spans[c.node] {
+		if s.State == Outside && s.From <= c.at && c.at-c.slack < s.To {
+			return s.Cause, c.exit == nil || c.exit.Code <= 1
+		}
+	}
+	return Itself, false
+}

@@ -1,0 +1,78 @@
+package timeline
+
+import (
+	"cmp"
+	"regexp"
+	"slices"
+	"time"
+
+	"github.com/raftcheck/raftcheck/harness/history"
+)
+
+// invalidAccess matches how the runtimes of Go, Java and Rust, sanitizers and the kernel report the
+// use of a nil pointer or of an index out of range. It leaves out SIGBUS, which is how a mapped file
+// reports an I/O error.
+var invalidAccess = regexp.MustCompile(`\bruntime error: |NullPointerException|` +
+	`IndexOutOfBoundsException|index out of bounds|out of range for slice|\b(SIG)?SEGV\b`)
+
+// hadDamagedFiles applies to any crash, since a store without checksums follows the pointers in its
+// files. A custom disk fault may have damaged files too.
+func (c *crash) hadDamagedFiles() (Cause, bool) {
+	return c.diskFault(func(f *history.Fault) bool {
+		// The built-in faults that damage files also cut the node off.
+		return f.Harms.Any(history.ShortensFiles) ||
+			f.Harms.Any(history.FailsDisk) && (f.Custom || f.Harms.Any(history.CutsLinks)) &&
+				!f.Harms.Any(history.FillsDisk)
+	})
+}
+
+// hadDiskError applies to a deliberate crash. An invalid access shows that the error was mishandled.
+func (c *crash) hadDiskError() (Cause, bool) {
+	if invalidAccess.MatchString(c.text) {
+		return Itself, false
+	}
+	if cause, ok := c.diskFault(func(f *history.Fault) bool { return f.Harms.Any(breaksDisk) }); ok {
+		return cause, true
+	}
+	// A disk that hangs is a disk error only for a process that gave up on it.
+	x := cmp.Or(c.exit, c.exitAfter(c.node, c.at-c.slack))
+	if x == nil || !x.BadDisk {
+		return Itself, false
+	}
+	cause := c.activeFault(c.node, x.Op.Time, history.FailsDisk|history.SlowsDisk)
+	return cause, c.exit != nil || !x.Killed && (cause < 0 || c.Faults[cause].Asked <= c.at)
+}
+
+// diskFault returns the latest matching fault that hit the process.
+func (c *crash) diskFault(matches func(*history.Fault) bool) (Cause, bool) {
+	wasHit := c.wasHitByDiskFault()
+	return c.lastFault(func(f *history.Fault) bool {
+		restartedSince := slices.ContainsFunc(c.Exits, func(x Exit) bool {
+			return x.Op.Node == c.node && f.To <= x.Op.Time && x.Op.Time < c.at-c.slack
+		})
+		// raftcheck cannot see which calls a custom fault hits.
+		return matches(f) && !restartedSince && (wasHit || f.Custom && (c.exit == nil || c.at <= f.To))
+	})
+}
+
+// wasHitByDiskFault reports whether the crash may follow from a failed call or a damaged file. That
+// can take long: a store may fail to preallocate a file, and exit only when it needs that file.
+func (c *crash) wasHitByDiskFault() bool {
+	x := c.exit
+	if x == nil {
+		return !c.diskWorked(c.at) || slices.ContainsFunc(c.Exits, func(x Exit) bool {
+			return x.Op.Node == c.node && !x.DiskWorked && c.at-c.slack <= x.Op.Time && x.Op.Time <= c.at
+		})
+	}
+	_, outlived := c.OutlivedDiskError(c.node, c.at)
+	isDeliberate := x.Code < 128 || x.Code == abortedCode || x.Code == 255
+	return x.BadDisk || outlived && isDeliberate && !x.DiskWorked
+}
+
+// diskWorked reports whether it is known that no disk fault hit the process that ran at a time.
+func (c *crash) diskWorked(at time.Duration) bool {
+	if x := c.exitAfter(c.node, at); x != nil {
+		return x.DiskWorked
+	}
+	return slices.ContainsFunc(c.workingDisks, func(o Observation) bool { return o.Op.Node == c.node })
+}
