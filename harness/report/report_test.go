@@ -372,12 +372,12 @@ func (o opened) Open(name string) (fs.File, error) {
 }
 
 // A log may be long, and a valid run has no excerpts to show: its log is opened only to show its
-// end and to count snapshots.
+// end, to count snapshots and to find persistent errors.
 func TestLogsAreSearchedForExcerptsOnlyIfThereAreAny(t *testing.T) {
 	for _, c := range []struct {
 		in   report.Input
 		want int
-	}{{validRun(t), 2}, {staleRun(t, 1), 3}} {
+	}{{validRun(t), 3}, {staleRun(t, 1), 4}} {
 		dir := opened{fstest.MapFS{"nodes/n1.log": {Data: []byte("a line\n")}}, map[string]int{}}
 		c.in.Dir = dir
 		report.Build(c.in)

@@ -59,6 +59,8 @@ type Run struct {
 	Faults int `json:"faults,omitempty"`
 	// Tested says what happened in the run. It is nil in the rows of earlier releases.
 	Tested *runfacts.Tested `json:"tested,omitempty"`
+	// Notices lists the persistent errors and the exempt crashes.
+	Notices runfacts.Notices `json:"notices,omitempty"`
 	// Rate is the number of successful operations per second, and P99 is the 99th percentile of their
 	// latency.
 	Rate float64       `json:"rate_hz,omitempty"`

@@ -48,6 +48,8 @@ type NightGroup struct {
 	// Problems counts the problems of the runs, with an entry for each failure that they are symptoms
 	// of.
 	Problems []NightProblem `json:"problems,omitempty"`
+	// Notices has the key of each notice of the runs.
+	Notices []string `json:"notices,omitempty"`
 }
 
 // NightProblem is a symptom of a failure, and the number of runs that had the symptom.
@@ -170,6 +172,9 @@ func (g *NightGroup) summarize(runs []*Run) {
 		}
 		if len(r.Builds) > 0 {
 			g.Builds = r.Builds
+		}
+		for _, n := range r.Notices {
+			g.Notices = collect.AppendUnique(g.Notices, n.Key())
 		}
 		recurs := func(o recurringReason) bool { return o.name == failure.Reason(r.Problems) }
 		if r.IsFolded() && !r.Outcome.HasVerdict() && r.Outcome != failure.Failed &&

@@ -26,7 +26,7 @@ func groupOf(checker string) promiseGroup {
 		"degradation", "stable-leader",
 		"round-trips", "rotation", "membership", crashresult.Checker, coverageChecker:
 		return serviceGroup
-	case "one-leader-per-term", "replicas-agree", "re-execution", "traces":
+	case "one-leader-per-term", "monotonic-terms", "replicas-agree", "re-execution", "traces":
 		return raftGroup
 	}
 	if strings.HasPrefix(checker, "trace-") {

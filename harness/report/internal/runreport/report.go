@@ -145,6 +145,8 @@ type Report struct {
 	// Tested counts the events that the run exercised, such as elections. It is nil if they are not
 	// known.
 	Tested *runfacts.Tested `json:"tested,omitempty"`
+	// Notices lists the persistent errors and the exempt crashes.
+	Notices runfacts.Notices `json:"notices,omitempty"`
 	// Faults lists the faults of the run in order of time.
 	Faults []Fault `json:"faults"`
 	// Leaders lists the observed leader of each term.
@@ -236,6 +238,7 @@ func Build(in Input) *Report {
 	if r.Tested != nil {
 		r.Tested.Service = serviceFacts(r)
 	}
+	r.Notices = append(r.persistentErrors(in.Dir, h, nodes), r.exemptCrashes()...)
 	r.Headline = InvalidHeadline(r)
 	r.mergedLog = r.mergeLogs(in.Dir, h)
 	return r

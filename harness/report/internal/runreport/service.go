@@ -2,9 +2,11 @@ package runreport
 
 import (
 	"encoding/json"
+	"fmt"
 	"slices"
 
 	"github.com/raftcheck/raftcheck/harness/check"
+	"github.com/raftcheck/raftcheck/internal/text/phrase"
 	"github.com/raftcheck/raftcheck/internal/triage/runfacts"
 )
 
@@ -31,7 +33,32 @@ func availabilitySummary(r *Report) string {
 }
 
 // serviceNotes returns the notes about unusual behaviour that does not affect the verdict.
-func serviceNotes(r *Report) []string { return slices.Concat(splitNotes(r)) }
+func serviceNotes(r *Report) []string {
+	notes := slices.Concat(splitNotes(r))
+	for _, n := range r.Notices {
+		text := fmt.Sprintf("%s on %s", phrase.Capitalize(n.Kind()), n.Node)
+		if n.Time > 0 {
+			text += " at " + phrase.Time(n.Time)
+		}
+		if n.Count > 1 {
+			text += fmt.Sprintf(", %d times in all", n.Count)
+		}
+		notes = append(notes, text+": "+n.Example)
+	}
+	return notes
+}
+
+// exemptCrashes returns the exits and alarms that the checkers have exempted.
+func (r *Report) exemptCrashes() (all runfacts.Notices) {
+	for _, c := range []check.Checker{check.NodeHealth{}, check.CrashStates{}} {
+		var details runfacts.ExemptCrashes
+		_ = json.Unmarshal(resultOf(r, c.Name()).Details, &details) // most results have no details
+		for _, n := range details.Exempt {
+			all.Add(n)
+		}
+	}
+	return all
+}
 
 // splitNotes returns the notes of the run in two lists. suspicions has the notes about unverified
 // faults, degraded service and resource usage; outages has the notes about outages.

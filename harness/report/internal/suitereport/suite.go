@@ -88,7 +88,7 @@ func (r *SuiteRun) Tell(rep *runreport.Report) {
 	r.Why, r.Ops, r.Repeat = runreport.VerdictReasons(rep), rep.Figures.Total.All(), rep.Run.Repeat
 	r.Rate, r.P99, r.Replay = rep.Figures.Rate, rep.Figures.Total.P99, rep.Run.Replay
 	r.Problems, r.Faults, r.Builds = runreport.ProblemsOf(rep), 0, rep.Run.Builds
-	r.Tested = rep.Tested
+	r.Tested, r.Notices = rep.Tested, rep.Notices
 	for _, f := range rep.Figures.Faults {
 		r.Faults += f.Installed
 	}

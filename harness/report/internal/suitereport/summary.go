@@ -34,6 +34,7 @@ func (s *Suite) WriteMarkdown(w io.Writer) error {
 			b.failure(&c.Failures[i])
 		}
 	}
+	b.notices(s.Results().Notices())
 	facts := s.testedFacts(verdict, false)
 	for _, line := range s.Coverage.Lines(filepath.ToSlash(s.Dir)) {
 		facts = append(facts, render.Fact{"coverage", line})

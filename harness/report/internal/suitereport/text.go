@@ -58,6 +58,7 @@ func (b *textWriter) suite(s *Suite) {
 	b.line("")
 	b.indent = len(labelNotObservable + "  ")
 	b.tested(s.testedFacts(verdict, true), verdict)
+	b.notices(s.Results().Notices())
 	b.list("coverage", s.Coverage.Lines(filepath.ToSlash(s.Dir)))
 	b.indent = len("note: ")
 	b.list("note:", slices.Concat(s.AllNotes(), s.undecidedRuns(reasons)))

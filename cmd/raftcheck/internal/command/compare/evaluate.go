@@ -19,7 +19,7 @@ import (
 func (g *gate) evaluate(interrupted bool) *comparison {
 	r := g.speedComparison()
 	r.Failover, r.Promises = g.failover.result(g.opts), g.promises()
-	r.Notes = append(g.findings.notesOnOld(), g.notes...)
+	r.Notes = slices.Concat(g.notesOnErrors(), g.findings.notesOnOld(), g.notes)
 	if interrupted {
 		r.add(result{name: "completion", outcome: undecided, text: "the comparison was interrupted",
 			reason: "The comparison was interrupted",

@@ -46,6 +46,7 @@ type gate struct {
 	endedPairs                     []*pair // all counted pairs; only without a search
 	findings                       findings
 	failover                       failoverPairs
+	persistentErrors               []*persistentError
 
 	startErr    error    // set if a build cannot run at all; no further pair is measured
 	outOfBudget bool     // a random pair did not fit into the budget
@@ -59,6 +60,7 @@ type gate struct {
 	// searchRunsBegun counts the runs of the search that have begun, and otherRunsBegun the replays
 	// and the runs of regression files.
 	searchRunsBegun, otherRunsBegun int
+	errorChecksBegun                int // see [gate.nextErrorCheck]
 	upgrades                        upgrades
 	noVerdictCounts                 map[string]int // runs without a verdict, by reason
 
@@ -248,6 +250,7 @@ func (g *gate) recurs(reason string) bool {
 // example of a failure or an error.
 func (g *gate) recordSingleRun(p plan, res run.Result, evidence failure.Run) {
 	keep := g.recordError(res)
+	keep = g.recordNotices(newSide, p, res) || keep
 	for _, name := range evidence.Failures() {
 		keep = g.recordOccurrence(g.findings.findOrAdd(name, evidence), p, res, evidence) || keep
 	}

@@ -121,9 +121,12 @@ func (g *gate) nextRequiredRun() (*campaign.Job, error) {
 	return g.nextReplayOrRegression(), nil
 }
 
-// nextOfSearch returns an upgrade if one is due, or else a random run, or nil.
+// nextOfSearch returns an upgrade or a check of OLD if one is due, or else a random run, or nil.
 func (g *gate) nextOfSearch() (*campaign.Job, error) {
 	if job := g.nextUpgrade(); job != nil {
+		return job, nil
+	}
+	if job := g.nextErrorCheck(); job != nil {
 		return job, nil
 	}
 	job, err := g.search.Next()

@@ -129,6 +129,7 @@ func (g *gate) requestOn(side int, p plan) (run.Request, error) {
 func (g *gate) runEnded(p *pair, side int, res run.Result) {
 	p.runs[side], p.evidence[side] = res, g.evidenceOf(res)
 	g.recordIdentity(side, p.plan, res)
+	p.keepNewRun = g.recordNotices(side, p.plan, res) || p.keepNewRun
 	if side == oldSide && p.cfg.UpgradeTo != "" {
 		countRestartsAsUpgrade(p.evidence[side])
 	}

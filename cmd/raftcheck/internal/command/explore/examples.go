@@ -13,6 +13,8 @@ const (
 	maxExamples = 3
 	// maxVariants bounds the runs that are kept for the variants of one failure.
 	maxVariants = 10
+	// maxNotices bounds the runs that are kept for one kind of notice.
+	maxNotices = 20
 )
 
 // exampleRuns chooses the runs that are kept. The zero value has seen no run.
@@ -20,24 +22,37 @@ type exampleRuns struct {
 	runsPerSet map[string]int      // how many runs had each set of failures
 	variants   map[string][]string // by failure, the variants of the kept runs
 	keptRuns   map[string]int      // by failure, the runs that had a new variant
+	notices    map[string][]string // by kind, the messages in the notices of the kept runs
 }
 
 // IsExample counts a run, and reports whether to keep it: the run is among the first with its set
-// of failures, or the first with a variant of a failure (see [failure.Run.Variants]).
+// of failures, or the first with a notice or a variant of a failure (see [failure.Run.Variants]).
 //
 // The whole set matters, and not only the failure that is nearest to the cause. The other failures
 // of a run may be mere effects, but they may also be the only sign of a rare bug.
 func (e *exampleRuns) IsExample(row *report.SuiteRun, evidence failure.Run) bool {
 	if e.runsPerSet == nil {
-		*e = exampleRuns{map[string]int{}, map[string][]string{}, map[string]int{}}
+		*e = exampleRuns{map[string]int{}, map[string][]string{}, map[string]int{},
+			map[string][]string{}}
 	}
 	set := row.Outcome.String() + row.FailureSet() + failure.Reason(row.Problems)
 	for _, p := range row.Causes() { // the same failures may be effects in one run, and not in another
 		set = fmt.Sprintf("%s\n%s", set, p.Failure())
 	}
 	e.runsPerSet[set]++
-	return e.addVariants(evidence) ||
+	hasNewNotice := e.addNotices(row)
+	return e.addVariants(evidence) || hasNewNotice ||
 		row.Outcome != report.RunValid && e.runsPerSet[set] <= maxExamples
+}
+
+// addNotices records the notices of a run, and reports whether any is new.
+func (e *exampleRuns) addNotices(row *report.SuiteRun) (isNew bool) {
+	for _, n := range row.Notices {
+		if seen := e.notices[n.Kind()]; len(seen) < maxNotices && !slices.Contains(seen, n.Message) {
+			e.notices[n.Kind()], isNew = append(seen, n.Message), true
+		}
+	}
+	return isNew
 }
 
 // addVariants records the variants of a run's failures, and reports whether any is new. It ignores

@@ -5,6 +5,10 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/raftcheck/raftcheck/harness/report"
+	"github.com/raftcheck/raftcheck/internal/triage/failure"
+	"github.com/raftcheck/raftcheck/internal/triage/runfacts"
 )
 
 func TestEachVariantOfAFailureKeepsARun(t *testing.T) {
@@ -34,5 +38,17 @@ func TestEachVariantOfAFailureKeepsARun(t *testing.T) {
 		if kept[len(kept)-1] {
 			t.Errorf("%s: more than %d variants were kept", class, maxVariants)
 		}
+	}
+}
+
+func TestAValidRunIsKeptForANewNotice(t *testing.T) {
+	var examples exampleRuns
+	var kept []bool
+	for _, message := range []string{"take snapshot", "take snapshot", "drop segment"} {
+		row := report.SuiteRun{Outcome: report.RunValid, Notices: runfacts.Notices{{Message: message}}}
+		kept = append(kept, examples.IsExample(&row, failure.Run{}))
+	}
+	if want := []bool{true, false, true}; !slices.Equal(kept, want) {
+		t.Errorf("kept %v, want %v", kept, want)
 	}
 }

@@ -1,0 +1,125 @@
+package runreport
+
+import (
+	"bytes"
+	"cmp"
+	"fmt"
+	"io/fs"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/harness/internal/logalarm"
+	"github.com/raftcheck/raftcheck/harness/internal/timeline"
+	"github.com/raftcheck/raftcheck/internal/finding/cause"
+	"github.com/raftcheck/raftcheck/internal/stdext/collect"
+	"github.com/raftcheck/raftcheck/internal/text/tail"
+	"github.com/raftcheck/raftcheck/internal/triage/runfacts"
+)
+
+const (
+	// errorsSettle is how long a node may go on logging errors after a heal or a restart. An error is
+	// persistent if the node logs it after that time, and again after as much more.
+	errorsSettle = 500 * time.Millisecond
+	// An error has stopped if its process does not log it for errorsStop, and for twice the longest
+	// time between its lines.
+	errorsStop = 2 * time.Second
+	// maxErrorMessages bounds the distinct messages that are followed in a log.
+	maxErrorMessages = 1000
+)
+
+// errorSeries is the lines with one message that a process logged while the cluster was undisturbed.
+type errorSeries struct {
+	runfacts.Notice
+	firstLine        string
+	last, longestGap time.Duration
+	processEnd       time.Duration
+}
+
+func (s *errorSeries) isPersistent() bool {
+	return s.last-s.Time >= errorsSettle && s.processEnd-s.last <= max(errorsStop, 2*s.longestGap)
+}
+
+// persistentErrors returns the errors that no node logged before the first fault, and that some
+// process kept logging after a heal.
+func (r *Report) persistentErrors(
+	dir fs.FS, h *history.History, t *timeline.Timeline,
+) (found runfacts.Notices) {
+	patterns, err := logalarm.Parse(h.Header.Alarms)
+	if dir == nil || len(t.Faults) == 0 || err != nil { // the checker of node health reports err
+		return nil
+	}
+	// Many errors need load, so lines count only until the final reads.
+	workEnd := min(timeline.Phase(h, "final"), h.Ops.End())
+	usual, series := map[string]bool{}, map[string]*errorSeries{}
+	for _, node := range t.Nodes {
+		for at, raw := range r.timedLines(dir, node) {
+			isBeforeFaults := at < t.Faults[0].Asked
+			if bytes.HasPrefix(raw, []byte(tracePrefix)) || at > workEnd ||
+				!isBeforeFaults && !t.IsUndisturbed(node, timeline.Interval{From: at - errorsSettle, To: at}) {
+				continue
+			}
+			line := errorLine(raw, patterns)
+			if line == "" {
+				continue
+			}
+			message, end := cause.Stable(line, t.Nodes...), min(t.ProcessEnd(node, at), workEnd)
+			key := fmt.Sprint(node, end, message)
+			switch s := series[key]; {
+			case s != nil:
+				s.Count, s.last, s.longestGap = s.Count+1, at, max(s.longestGap, at-s.last)
+			case len(series)+len(usual) >= maxErrorMessages:
+			case isBeforeFaults:
+				usual[message] = true
+			default:
+				series[key] = &errorSeries{firstLine: line, last: at, processEnd: end,
+					Notice: runfacts.Notice{Message: message, Node: node, Time: at, Count: 1}}
+			}
+		}
+	}
+	for _, key := range collect.SortedKeys(series) {
+		if s := series[key]; s.isPersistent() && !usual[s.Message] {
+			s.Example, s.Alarm = cause.Readable(s.firstLine), alarmFor(s.firstLine, s.Message)
+			found.Add(s.Notice)
+		}
+	}
+	slices.SortStableFunc(found, func(a, b runfacts.Notice) int { return cmp.Compare(a.Time, b.Time) })
+	return found
+}
+
+// errorLine returns the text of a line that has the level of a warning or above; stores such as etcd
+// log most errors as warnings. It returns "" for any other line, for an alarm, and for a line that
+// the system file ignores.
+func errorLine(raw []byte, patterns *logalarm.Set) string {
+	line := tail.WithoutColour(string(raw))
+	if !slices.Contains([]string{"warn", "error", "fatal"}, parseLogLine(line).Level) ||
+		patterns.Ignores(raw) || patterns.Find(raw).Pattern != nil {
+		return ""
+	}
+	return line
+}
+
+// phraseOfWords matches words that need no escaping in a log, a regular expression or YAML.
+var phraseOfWords = regexp.MustCompile(`\pL{2,}( \pL+)*`)
+
+// alarmFor returns the setting that makes a line an alarm, or "" if the line has no words. Its
+// pattern consists of the phrases of the masked message.
+func alarmFor(line, message string) string {
+	var phrases []string
+	longest := ""
+	for _, phrase := range phraseOfWords.FindAllString(message, -1) {
+		if _, rest, ok := strings.Cut(line, phrase); ok {
+			phrases, line = append(phrases, phrase), rest
+			if len(phrase) > len(longest) {
+				longest = phrase
+			}
+		}
+	}
+	if longest == "" {
+		return ""
+	}
+	return fmt.Sprintf("alarms: {patterns: [{name: '%s', match: '%s', excusable: true}]}",
+		strings.ToLower(longest), strings.Join(phrases, ".*"))
+}
