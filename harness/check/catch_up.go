@@ -30,7 +30,7 @@ func stuckMembers(ctx context.Context, in *Input) (found []Finding, undecided re
 		case to-from < limit:
 			undecided = stillCatchingUp(o)
 		// A node that mostly waited for an overloaded machine had no chance to catch up.
-		case t.MachineWait(from, to) > (to-from)/2:
+		case in.HadBusyMachine(from, to):
 			undecided = stalledOnBusyMachine(t, node, interval{From: from, To: to})
 		default:
 			f := Finding{Class: string(class.NoProgress), Node: node, Time: o.Since, Until: to,

@@ -43,6 +43,9 @@ func (e *exemptCrashes) details() json.RawMessage {
 func (e *exemptCrashes) addExits(in *Input) {
 	for _, x := range in.visibleExits() {
 		if x.Exemption != "" && !slices.Contains(e.loggedExits, x.Op.Index) {
+			if x.Code == 0 {
+				x.Lines = nil // the last line of an orderly shutdown depends on chance
+			}
 			e.add(x.Exemption, deathFinding(in, x))
 		}
 	}

@@ -26,7 +26,7 @@ const (
 	// An error has stopped if its process does not log it for errorsStop, and for twice the longest
 	// time between its lines.
 	errorsStop = 2 * time.Second
-	// maxErrorMessages bounds the distinct messages that are followed in a log.
+	// maxErrorMessages bounds the distinct messages that are followed in a run.
 	maxErrorMessages = 1000
 )
 
@@ -38,8 +38,12 @@ type errorSeries struct {
 	processEnd       time.Duration
 }
 
-func (s *errorSeries) isPersistent() bool {
-	return s.last-s.Time >= errorsSettle && s.processEnd-s.last <= max(errorsStop, 2*s.longestGap)
+func (s *errorSeries) isPersistent(t *timeline.Timeline) bool {
+	span := timeline.Interval{From: s.Time, To: s.last}
+	// Correct stores warn about slow requests and late heartbeats for as long as they lack CPU time.
+	mayBeLoad := parseLogLine(s.firstLine).Level == "warn" && t.BusyTime(span) > span.Length()/3
+	return span.Length() >= errorsSettle && !mayBeLoad &&
+		s.processEnd-s.last <= max(errorsStop, 2*s.longestGap)
 }
 
 // persistentErrors returns the errors that no node logged before the first fault, and that some
@@ -80,7 +84,7 @@ func (r *Report) persistentErrors(
 		}
 	}
 	for _, key := range collect.SortedKeys(series) {
-		if s := series[key]; s.isPersistent() && !usual[s.Message] {
+		if s := series[key]; s.isPersistent(t) && !usual[s.Message] {
 			s.Example, s.Alarm = cause.Readable(s.firstLine), alarmFor(s.firstLine, s.Message)
 			found.Add(s.Notice)
 		}

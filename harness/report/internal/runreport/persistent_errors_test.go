@@ -16,7 +16,8 @@ import (
 	"github.com/raftcheck/raftcheck/internal/finding/cause"
 )
 
-// historyWithPartition returns a run of 20 s in which n1 is cut off from 2 s to 5 s.
+// historyWithPartition returns a run of 20 s in which n1 is cut off from 2 s to 5 s, and waits
+// for a CPU from 15 s to 18 s.
 func historyWithPartition() *history.History {
 	h := &history.History{Header: history.Header{Nodes: []string{"n1"},
 		Alarms: []byte(`{"ignore":["metrics"]}`)}}
@@ -27,6 +28,8 @@ func historyWithPartition() *history.History {
 				Value: []byte(`{"step":1,"nodes":["n1"],"action":` + step + "}")})
 		}
 	}
+	h.Ops.Append(history.Op{Process: history.Observer, Type: history.Info, F: history.Starved,
+		Node: "n1", Value: []byte(`{"for_ns":3000000000}`), Time: 18 * time.Second})
 	h.Ops.Append(history.Op{Process: history.Observer, Type: history.Info, F: "phase",
 		Value: []byte(`"final"`), Time: 20 * time.Second})
 	return h
@@ -41,6 +44,8 @@ func TestPersistentErrors(t *testing.T) {
 	}{
 		{"it never stops", snapshot, []int{3, 8, 13, 18}, "3: take snapshot; error: no entry #"},
 		{"a plain warning", "[WARN] entry @ is bad", []int{18, 19}, "2: [WARN] entry # is bad"},
+		{"a warning on a busy machine", "[WARN] slow", []int{16, 18}, ""},
+		{"an error on a busy machine", "[ERROR] bad", []int{16, 18}, "2: [ERROR] bad"},
 		{"it preceded the fault", snapshot, []int{1, 8, 13, 18}, ""},
 		{"it ends with the fault", snapshot, []int{3, 4, 5}, ""},
 		{"it stops soon after the heal", snapshot, []int{4, 5, 6, 7, 8}, ""},

@@ -38,6 +38,8 @@ func (t *textWriter) summary(r *Report, opt Options) {
 			t.wrappedFact("waived", promiseName(row)+strings.TrimPrefix(withoutQuote(row.Reason), "waived"))
 		case row.Checker == check.CrashStates{}.Name():
 			t.wrappedFact("disks", cmp.Or(row.Summary, "crash states were not checked: "+row.Reason))
+		case row.Checker == "standbys", row.Checker == "standby-reads":
+			t.wrappedFact("standbys", cmp.Or(row.Summary, row.Reason))
 		case row.Checker == staleReadsChecker:
 			t.fact("reads", render.ForTerminal(row.Summary))
 		}
