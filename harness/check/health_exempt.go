@@ -6,14 +6,16 @@ import (
 	"regexp"
 	"slices"
 
+	"github.com/raftcheck/raftcheck/harness/internal/logalarm"
+	"github.com/raftcheck/raftcheck/harness/internal/timeline"
 	"github.com/raftcheck/raftcheck/internal/finding/cause"
-	"github.com/raftcheck/raftcheck/internal/triage/runfacts"
+	"github.com/raftcheck/raftcheck/internal/finding/notice"
 )
 
 // exemptCrashes collects the exits and alarms that would be findings without their exemptions.
 type exemptCrashes struct {
 	nodes   []string // their names are masked in messages
-	notices runfacts.Notices
+	notices notice.List
 	// loggedExits has the history indices of the exits whose crash reports are in a log.
 	loggedExits []int64
 }
@@ -23,10 +25,10 @@ var injectedError = regexp.MustCompile(`(?i)input/output error|no space left on 
 
 func (e *exemptCrashes) add(exemption string, f Finding) {
 	m := cause.Messages([]cause.Finding{f.causeFinding()}, e.nodes)[0]
-	if injectedError.MatchString(m.Pattern) { // a store has a variant for each of its calls to the disk
+	if injectedError.MatchString(m.Pattern) { // a store has a variant for each call to the disk
 		m.Pattern = cause.WithoutError(m.Pattern)
 	}
-	e.notices.Add(runfacts.Notice{Exemption: exemption, Node: f.Node, Time: f.Time, Count: 1,
+	e.notices.Add(notice.Notice{Exemption: exemption, Node: f.Node, Time: f.Time, Count: 1,
 		Message: cmp.Or(m.Pattern, f.Class), Example: cmp.Or(m.Quote, f.Class)})
 }
 
@@ -35,12 +37,17 @@ func (e *exemptCrashes) details() json.RawMessage {
 	if len(e.notices) == 0 {
 		return nil
 	}
-	return encodeDetails(runfacts.ExemptCrashes{Exempt: e.notices})
+	return encodeDetails(notice.ExemptCrashes{Exempt: e.notices})
 }
 
 // addExits adds the exempt exits, unless a crash report describes them better. Call it after the
 // logs have been read.
 func (e *exemptCrashes) addExits(in *Input) {
+	for _, o := range timeline.Observed(in.History, logalarm.BootRestart) {
+		if o.Crashes == 0 {
+			e.add(timeline.BootRestart, deathFinding(in, timeline.Exit{Observation: o}))
+		}
+	}
 	for _, x := range in.visibleExits() {
 		if x.Exemption != "" && !slices.Contains(e.loggedExits, x.Op.Index) {
 			if x.Code == 0 {

@@ -6,7 +6,7 @@ import (
 	"testing"
 	"testing/fstest"
 
-	"github.com/raftcheck/raftcheck/internal/triage/runfacts"
+	"github.com/raftcheck/raftcheck/internal/finding/notice"
 )
 
 func TestACrashIsAFindingOrIsListedWithItsExemption(t *testing.T) {
@@ -22,7 +22,8 @@ func TestACrashIsAFindingOrIsListedWithItsExemption(t *testing.T) {
 		during, after   observed
 		exempt          string // "" for a finding
 	}{
-		{name: "an exit after a disk error", harm: "fails_disk", exempt: "disk error: exit code 4: sync #",
+		{name: "an exit after a disk error", harm: "fails_disk",
+			exempt: "disk error: exit code 4: sync #",
 			during: observed{{"exit", `{"code":4` + onBadDisk}, {"last_words", `{"lines":["sync 12"]}`}}},
 		{name: "a deliberate panic", harm: "fails_disk", log: "panic: no sync\n",
 			during: observed{{"exit", `{"code":2` + onBadDisk}}, exempt: "disk error: no sync"},
@@ -31,6 +32,10 @@ func TestACrashIsAFindingOrIsListedWithItsExemption(t *testing.T) {
 		{name: "a nil pointer on damaged files", harm: "shortens_files", log: nilPointer,
 			during: observed{{"exit", `{"code":2` + onBadDisk}},
 			exempt: "damaged files: runtime error: nil pointer dereference"},
+		{name: "a nil pointer after the files were repaired", harm: "shortens_files", log: nilPointer,
+			after: observed{{"exit", `{"code":2` + onBadDisk}}},
+		{name: "an exit during the boot", harm: "cuts_links",
+			after: observed{{"boot_restart", `{"code":3}`}}, exempt: "boot restart: exit code 3"},
 		{name: "SIGSEGV after a disk error", harm: "fails_disk",
 			during: observed{{"exit", `{"code":139` + onBadDisk}}},
 		{name: "SIGBUS after a disk error", harm: "fails_disk",
@@ -63,7 +68,7 @@ func TestACrashIsAFindingOrIsListedWithItsExemption(t *testing.T) {
 			res := NodeHealth{}.Check(t.Context(), &Input{History: &r.h,
 				Promises: Promises{Nodes: []string{"n1"}},
 				Dir:      fstest.MapFS{"nodes/n1.log": {Data: []byte(c.log)}}})
-			var details runfacts.ExemptCrashes
+			var details notice.ExemptCrashes
 			_ = json.Unmarshal(res.Details, &details) // there are none without an exemption
 			var got, want []string
 			for _, n := range details.Exempt {

@@ -36,7 +36,7 @@ func (monotonicTerms) Check(_ context.Context, in *Input) Result {
 		return notObservable(property, errSharded.Error())
 	}
 	if in.Promises.Attached != nil {
-		return notObservable(property, "other tools may restart or replace the nodes of a running cluster")
+		return notObservable(property, "other tools may replace the nodes of a running cluster")
 	}
 	all := timeline.Observed(in.History, "status", "exit")
 	var found findings
@@ -88,7 +88,7 @@ func lowerTerm(in *Input, observed []observation) (found findings) {
 	return nil
 }
 
-// lowerIndex returns a note on the first decrease of the commit or applied index within one process.
+// lowerIndex returns a note on the first decrease of the commit or applied index in one process.
 // Raft forbids that too, but a store may report another number in its place, such as the end of its
 // log, or restart a child process unnoticed.
 func lowerIndex(in *Input, observed []observation) (notes []string) {

@@ -34,8 +34,11 @@ type crash struct {
 	text      string // what the node logged, or the signal of which it died
 }
 
-// The exemptions that other code refers to.
-const bootRestartName, customFaultName, killName = "boot restart", "custom fault", "kill"
+// BootRestart names the exemption of a process that exited while the cluster booted.
+const BootRestart = "boot restart"
+
+// The exemptions for which an exit counts as [Exit.Killed].
+const customFaultName, killName = "custom fault", "kill"
 
 // crashExemptions is the table of all reasons not to blame a store for an exit or an alarm. The
 // first row that applies names the exemption. docs/PROMISES.md shows the same table.
@@ -45,7 +48,7 @@ var crashExemptions = []struct {
 	apply func(*crash) (Cause, bool)
 }{
 	{"raftcheck failed", exitCode | timedAlarm, (*crash).helperLost},
-	{bootRestartName, timedAlarm, (*crash).restartedDuringBoot},
+	{BootRestart, timedAlarm, (*crash).restartedDuringBoot},
 	{"damaged files", duringRun, (*crash).hadDamagedFiles},
 	{"disk error", duringRun, (*crash).hadDiskError},
 	{"memory limit", exitCode | timedAlarm, (*crash).hadMemoryLimit},

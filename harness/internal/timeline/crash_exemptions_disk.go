@@ -10,8 +10,8 @@ import (
 )
 
 // invalidAccess matches how the runtimes of Go, Java and Rust, sanitizers and the kernel report the
-// use of a nil pointer or of an index out of range. It leaves out SIGBUS, which is how a mapped file
-// reports an I/O error.
+// use of a nil pointer or of an index out of range. It leaves out SIGBUS, which is how a mapped
+// file reports an I/O error.
 var invalidAccess = regexp.MustCompile(`\bruntime error: |NullPointerException|` +
 	`IndexOutOfBoundsException|index out of bounds|out of range for slice|\b(SIG)?SEGV\b`)
 
@@ -19,14 +19,16 @@ var invalidAccess = regexp.MustCompile(`\bruntime error: |NullPointerException|`
 // files. A custom disk fault may have damaged files too.
 func (c *crash) hadDamagedFiles() (Cause, bool) {
 	return c.diskFault(func(f *history.Fault) bool {
-		// The built-in faults that damage files also cut the node off.
-		return f.Harms.Any(history.ShortensFiles) ||
-			f.Harms.Any(history.FailsDisk) && (f.Custom || f.Harms.Any(history.CutsLinks)) &&
-				!f.Harms.Any(history.FillsDisk)
+		if f.Custom {
+			return f.Harms.Any(history.FailsDisk|history.ShortensFiles) && !f.Harms.Any(history.FillsDisk)
+		}
+		// The built-in faults that damage files also cut the node off, and end its process at the heal.
+		return c.isDuring(f, history.ShortensFiles) ||
+			c.isDuring(f, history.FailsDisk) && f.Harms.Any(history.CutsLinks)
 	})
 }
 
-// hadDiskError applies to a deliberate crash. An invalid access shows that the error was mishandled.
+// hadDiskError applies to a deliberate crash. An invalid access shows a mishandled error.
 func (c *crash) hadDiskError() (Cause, bool) {
 	if invalidAccess.MatchString(c.text) {
 		return Itself, false

@@ -26,7 +26,7 @@ func (t *Timeline) CrashExemptions(node string, crashes []string) []CrashExempti
 	if restart := t.lastBootRestart(node); restart != nil {
 		atBoot = min(max(restart.Crashes, 0), len(crashes))
 	}
-	return append(slices.Repeat([]CrashExemption{{Name: bootRestartName}}, atBoot),
+	return append(slices.Repeat([]CrashExemption{{Name: BootRestart}}, atBoot),
 		t.exemptionsByExits(node, crashes[atBoot:])...)
 }
 

@@ -4,13 +4,13 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/raftcheck/raftcheck/internal/finding/notice"
 	"github.com/raftcheck/raftcheck/internal/stdext/collect"
-	"github.com/raftcheck/raftcheck/internal/triage/runfacts"
 )
 
 // Notice is a persistent error or an exempt crash that tonight's runs of a system have shown.
 type Notice struct {
-	runfacts.Notice
+	notice.Notice
 	System string
 	Runs   int
 	// New says that the system ran on earlier nights, and showed it on none of them.

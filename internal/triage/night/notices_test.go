@@ -5,14 +5,14 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/raftcheck/raftcheck/internal/finding/notice"
 	"github.com/raftcheck/raftcheck/internal/triage/failure"
-	"github.com/raftcheck/raftcheck/internal/triage/runfacts"
 )
 
 func TestNoticesAreCountedAndNewOnlyOnce(t *testing.T) {
 	run := func(dir, message string) *Run {
 		return &Run{System: "kv", Group: "kv search", Outcome: failure.Valid, Dir: dir,
-			Notices: runfacts.Notices{{Message: message}}}
+			Notices: notice.List{{Message: message}}}
 	}
 	var results Results
 	for i, night := range []struct {

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/internal/finding/notice"
 	"github.com/raftcheck/raftcheck/internal/triage/failure"
 	"github.com/raftcheck/raftcheck/internal/triage/runfacts"
 )
@@ -60,7 +61,7 @@ type Run struct {
 	// Tested says what happened in the run. It is nil in the rows of earlier releases.
 	Tested *runfacts.Tested `json:"tested,omitempty"`
 	// Notices lists the persistent errors and the exempt crashes.
-	Notices runfacts.Notices `json:"notices,omitempty"`
+	Notices notice.List `json:"notices,omitempty"`
 	// Rate is the number of successful operations per second, and P99 is the 99th percentile of their
 	// latency.
 	Rate float64       `json:"rate_hz,omitempty"`

@@ -14,9 +14,9 @@ import (
 	"github.com/raftcheck/raftcheck/harness/internal/logalarm"
 	"github.com/raftcheck/raftcheck/harness/internal/timeline"
 	"github.com/raftcheck/raftcheck/internal/finding/cause"
+	"github.com/raftcheck/raftcheck/internal/finding/notice"
 	"github.com/raftcheck/raftcheck/internal/stdext/collect"
 	"github.com/raftcheck/raftcheck/internal/text/tail"
-	"github.com/raftcheck/raftcheck/internal/triage/runfacts"
 )
 
 const (
@@ -30,9 +30,9 @@ const (
 	maxErrorMessages = 1000
 )
 
-// errorSeries is the lines with one message that a process logged while the cluster was undisturbed.
+// errorSeries is the lines with one message that a process logged in an undisturbed cluster.
 type errorSeries struct {
-	runfacts.Notice
+	notice.Notice
 	firstLine        string
 	last, longestGap time.Duration
 	processEnd       time.Duration
@@ -50,7 +50,7 @@ func (s *errorSeries) isPersistent(t *timeline.Timeline) bool {
 // process kept logging after a heal.
 func (r *Report) persistentErrors(
 	dir fs.FS, h *history.History, t *timeline.Timeline,
-) (found runfacts.Notices) {
+) (found notice.List) {
 	patterns, err := logalarm.Parse(h.Header.Alarms)
 	if dir == nil || len(t.Faults) == 0 || err != nil { // the checker of node health reports err
 		return nil
@@ -79,7 +79,7 @@ func (r *Report) persistentErrors(
 				usual[message] = true
 			default:
 				series[key] = &errorSeries{firstLine: line, last: at, processEnd: end,
-					Notice: runfacts.Notice{Message: message, Node: node, Time: at, Count: 1}}
+					Notice: notice.Notice{Message: message, Node: node, Time: at, Count: 1}}
 			}
 		}
 	}
@@ -89,13 +89,13 @@ func (r *Report) persistentErrors(
 			found.Add(s.Notice)
 		}
 	}
-	slices.SortStableFunc(found, func(a, b runfacts.Notice) int { return cmp.Compare(a.Time, b.Time) })
+	slices.SortStableFunc(found, func(a, b notice.Notice) int { return cmp.Compare(a.Time, b.Time) })
 	return found
 }
 
-// errorLine returns the text of a line that has the level of a warning or above; stores such as etcd
-// log most errors as warnings. It returns "" for any other line, for an alarm, and for a line that
-// the system file ignores.
+// errorLine returns the text of a line that has the level of a warning or above; stores such as
+// etcd log most errors as warnings. It returns "" for any other line, for an alarm, and for a line
+// that the system file ignores.
 func errorLine(raw []byte, patterns *logalarm.Set) string {
 	line := tail.WithoutColour(string(raw))
 	if !slices.Contains([]string{"warn", "error", "fatal"}, parseLogLine(line).Level) ||

@@ -15,6 +15,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/internal/servicelevel"
 	"github.com/raftcheck/raftcheck/harness/internal/timeline"
+	"github.com/raftcheck/raftcheck/internal/finding/notice"
 	"github.com/raftcheck/raftcheck/internal/stdext/collect"
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
 	"github.com/raftcheck/raftcheck/internal/timing"
@@ -146,7 +147,7 @@ type Report struct {
 	// known.
 	Tested *runfacts.Tested `json:"tested,omitempty"`
 	// Notices lists the persistent errors and the exempt crashes.
-	Notices runfacts.Notices `json:"notices,omitempty"`
+	Notices notice.List `json:"notices,omitempty"`
 	// Faults lists the faults of the run in order of time.
 	Faults []Fault `json:"faults"`
 	// Leaders lists the observed leader of each term.

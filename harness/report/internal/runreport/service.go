@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/raftcheck/raftcheck/harness/check"
+	"github.com/raftcheck/raftcheck/internal/finding/notice"
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
 	"github.com/raftcheck/raftcheck/internal/triage/runfacts"
 )
@@ -49,9 +50,9 @@ func serviceNotes(r *Report) []string {
 }
 
 // exemptCrashes returns the exits and alarms that the checkers have exempted.
-func (r *Report) exemptCrashes() (all runfacts.Notices) {
+func (r *Report) exemptCrashes() (all notice.List) {
 	for _, c := range []check.Checker{check.NodeHealth{}, check.CrashStates{}} {
-		var details runfacts.ExemptCrashes
+		var details notice.ExemptCrashes
 		_ = json.Unmarshal(resultOf(r, c.Name()).Details, &details) // most results have no details
 		for _, n := range details.Exempt {
 			all.Add(n)

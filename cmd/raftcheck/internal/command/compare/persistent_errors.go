@@ -6,9 +6,9 @@ import (
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
+	"github.com/raftcheck/raftcheck/internal/finding/notice"
 	"github.com/raftcheck/raftcheck/internal/stdext/collect"
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
-	"github.com/raftcheck/raftcheck/internal/triage/runfacts"
 )
 
 const (
@@ -20,7 +20,7 @@ const (
 
 // persistentError is an error that nodes kept logging after a heal.
 type persistentError struct {
-	runfacts.Notice
+	notice.Notice
 	runs [2]int // the runs that showed it, by side
 	dir  string // the first run of NEW that showed it
 	// untried are plans that showed it on NEW, and wait for a run on OLD. checks counts the runs
@@ -58,7 +58,8 @@ func (g *gate) recordNotices(side int, p plan, res run.Result) (keep bool) {
 // nextErrorCheck returns a run that shows whether OLD has a persistent error of NEW too, or nil.
 // The search itself runs only NEW.
 func (g *gate) nextErrorCheck() *campaign.Job {
-	i := slices.IndexFunc(g.persistentErrors, func(e *persistentError) bool { return len(e.untried) > 0 })
+	i := slices.IndexFunc(g.persistentErrors,
+		func(e *persistentError) bool { return len(e.untried) > 0 })
 	if i < 0 || g.errorChecksBegun*searchRunsPerErrorCheck > g.searchRunsBegun {
 		return nil
 	}

@@ -7,7 +7,7 @@ import (
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/report"
-	"github.com/raftcheck/raftcheck/internal/triage/runfacts"
+	"github.com/raftcheck/raftcheck/internal/finding/notice"
 	"github.com/raftcheck/raftcheck/nemesis"
 )
 
@@ -15,7 +15,7 @@ func TestTheGateNotesTheErrorsThatOnlyNewKeepsLogging(t *testing.T) {
 	logs := func(messages ...string) run.Result {
 		res := run.Result{Report: new(report.Report)}
 		for _, m := range messages {
-			res.Report.Notices.Add(runfacts.Notice{Message: m, Example: m})
+			res.Report.Notices.Add(notice.Notice{Message: m, Example: m})
 		}
 		return res
 	}

@@ -7,8 +7,8 @@ import (
 	"testing"
 
 	"github.com/raftcheck/raftcheck/harness/report"
+	"github.com/raftcheck/raftcheck/internal/finding/notice"
 	"github.com/raftcheck/raftcheck/internal/triage/failure"
-	"github.com/raftcheck/raftcheck/internal/triage/runfacts"
 )
 
 func TestEachVariantOfAFailureKeepsARun(t *testing.T) {
@@ -45,7 +45,7 @@ func TestAValidRunIsKeptForANewNotice(t *testing.T) {
 	var examples exampleRuns
 	var kept []bool
 	for _, message := range []string{"take snapshot", "take snapshot", "drop segment"} {
-		row := report.SuiteRun{Outcome: report.RunValid, Notices: runfacts.Notices{{Message: message}}}
+		row := report.SuiteRun{Outcome: report.RunValid, Notices: notice.List{{Message: message}}}
 		kept = append(kept, examples.IsExample(&row, failure.Run{}))
 	}
 	if want := []bool{true, false, true}; !slices.Equal(kept, want) {

@@ -1,4 +1,5 @@
-package runfacts
+// Package notice defines what reports list beside their findings.
+package notice
 
 import (
 	"fmt"
@@ -33,11 +34,11 @@ func (n Notice) Kind() string {
 // Key identifies the notice across runs.
 func (n Notice) Key() string { return n.Exemption + ": " + n.Message }
 
-// Notices lists the notices of a run, each key once.
-type Notices []Notice
+// List has the notices of a run, each key once.
+type List []Notice
 
 // Add adds n, or adds its count to the notice with the same key.
-func (all *Notices) Add(n Notice) {
+func (all *List) Add(n Notice) {
 	for i := range *all {
 		if earlier := &(*all)[i]; earlier.Key() == n.Key() {
 			earlier.Count += n.Count
@@ -49,5 +50,5 @@ func (all *Notices) Add(n Notice) {
 
 // ExemptCrashes is the Details of the checkers that exempt crashes.
 type ExemptCrashes struct {
-	Exempt Notices `json:"exempt"`
+	Exempt List `json:"exempt"`
 }
