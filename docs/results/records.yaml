@@ -52,11 +52,11 @@
 - block: false-alarms
   head: [store and flags, runs with a false alarm]
   records:
-    - what: raftnode, `--runtime local`; 44 min with seeds 3 to 5
-      commit: up to e85b87f
+    - what: raftnode, `--runtime local --nodes 3 --seed 7`, without traces
+      commit: up to c95536b
       count: 0
-      of: 202
-      note: 4 of 150 runs on a busy machine were UNKNOWN, and none of 52 on an idle machine
+      of: 205
+      note: one run on a busy machine was UNKNOWN. No persistent error was listed
     - what: raftnode on Docker, without traces; a build of raftcheck that focused 98 of the runs
       commit: up to 2b77d2f
       count: 0
@@ -67,13 +67,21 @@
       count: 1
       of: 116
       note: the false alarm came from a trace rule for leases
-    - what: etcd 3.7.4, `--system etcd --runtime local`; seeds 1 to 5
-      commit: up to e85b87f
-      count: 1
-      of: 83
+    - what: etcd 3.7.4, `--system etcd --runtime local --seed 1`, on a busy machine
+      commit: up to c95536b
+      count: 0
+      of: 71
       note: >-
-        the probable false alarm was an outage that the exemption `busy machine` covers. 10 runs were UNKNOWN. The other INVALID
-        runs show etcd #21966, a torn first write of the database, or a damaged log after a failed `fsync`
+        5 runs were UNKNOWN. The INVALID runs show etcd #21966 (13), a torn first write of the database (2), a lease that expired
+        early (2), and a follower that got no messages from its leader for 18 s after a partition, for an unknown reason (1).
+        About ten persistent errors were listed, most of them from that run
+    - what: "`--system examples/zookeeper.yaml --runtime local --nodes 3 --crash-states none --seed 1`"
+      commit: up to c95536b
+      count: 0
+      of: 23
+      note: >-
+        in the INVALID runs a node lacked its snapshot or its epoch after a power failure (4), replicas diverged (1), or the
+        election backed off for 25 s after a long partition (1). One persistent error was listed
     - what: "`--system examples/ovsdb.yaml --runtime local --nodes 3 --crash-states all`"
       commit: 70e74a5
       count: 0
