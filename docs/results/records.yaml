@@ -56,7 +56,7 @@
       commit: up to c95536b
       count: 0
       of: 205
-      note: one run on a busy machine was UNKNOWN. No persistent error was listed
+      note: one run was UNKNOWN, since two unfinished replacements of members left no quorum. No persistent error was listed
     - what: raftnode on Docker, without traces; a build of raftcheck that focused 98 of the runs
       commit: up to 2b77d2f
       count: 0
