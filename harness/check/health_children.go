@@ -26,7 +26,8 @@ func childCrashes(
 		return nil
 	}
 	// duplicateUntil holds, by signal, the time until which further lines belong to the last crash.
-	duplicateUntil := map[string]time.Duration{}
+	// Exempt crashes have their own times, so that they never hide a finding.
+	duplicateUntil, exemptUntil := map[string]time.Duration{}, map[string]time.Duration{}
 	for _, o := range timeline.Observed(in.History, logalarm.Observation) {
 		if o.Op.Node != node || o.Pattern != p.Name {
 			continue
@@ -40,7 +41,10 @@ func childCrashes(
 		f := Finding{Class: string(p.Class), Node: node, Ops: []int64{o.Op.Index}, Time: at,
 			Log: &LogQuote{Line: o.Line, Signal: signal}}
 		if name := in.timeline().AlarmExemption(node, at, p, signal); name != "" {
-			exempt.add(name, f)
+			if at >= exemptUntil[signal] {
+				exempt.add(name, f)
+				exemptUntil[signal] = at + sameCrashWithin
+			}
 			continue
 		}
 		duplicateUntil[signal] = at + sameCrashWithin

@@ -62,3 +62,16 @@ func TestChildCrashes(t *testing.T) {
 		})
 	}
 }
+
+func TestAnExemptChildCrashCountsOnce(t *testing.T) {
+	r := &run{}
+	r.harm("fails_disk", func() {
+		r.see("alarm", "n1", `{"pattern":"fatal-signal","line":"process 9 (db) died of SIGABRT"}`)
+		r.see("alarm", "n1", `{"pattern":"fatal-signal","line":"process 9 (db) died of SIGABRT"}`)
+	})
+	res := NodeHealth{}.Check(t.Context(), &Input{History: &r.h,
+		Promises: Promises{Nodes: []string{"n1"}}, Dir: fstest.MapFS{"nodes/n1.log": {}}})
+	if !strings.Contains(string(res.Details), `"count":1`) {
+		t.Errorf("got %s, want one exempt crash", res.Details)
+	}
+}

@@ -53,6 +53,9 @@ func (e *exemptCrashes) addExits(in *Input) {
 			if x.Code == 0 {
 				x.Lines = nil // the last line of an orderly shutdown depends on chance
 			}
+			if i := slices.IndexFunc(x.Lines, injectedError.MatchString); i >= 0 {
+				x.Lines = x.Lines[:i+1] // later lines are about the shutdown
+			}
 			e.add(x.Exemption, deathFinding(in, x))
 		}
 	}

@@ -39,6 +39,8 @@ var promises = map[string]Promise{
 	"trace-sessions":       {"exactly-once sessions", false},
 	"re-execution":         {"log replay", false},
 	"replicas-agree":       {"replica consistency", false},
+	"standbys":             {"replica consistency", false},
+	"standby-reads":        {"reads from standbys", false},
 	"availability":         {"availability", true},
 	"recovery":             {"recovery after heal", true},
 	"degradation":          {"normal service after heal", true},
