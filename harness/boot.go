@@ -25,8 +25,7 @@ func (r *run) boot(ctx context.Context, w *watcher) error {
 	w.extraTimeout = timing.StatusTimeout / 2
 	defer func() { w.extraTimeout = 0 }()
 	var bootErr error
-	ownErrors := bootErrorWatch{run: r, began: r.now(), lastBusy: r.now(),
-		warned: map[sut.NodeID]bool{}}
+	ownErrors := newBootErrorWatch(r)
 	exits := newBootExits(r)
 	warnAt := r.now() + bootWarningAfter
 	statuses, ok := w.await(ctx, func(statuses map[sut.NodeID]sut.Status) bool {
@@ -69,7 +68,8 @@ func (r *run) boot(ctx context.Context, w *watcher) error {
 	case ok:
 		return nil
 	case errors.Is(ctx.Err(), context.DeadlineExceeded):
-		return exits.withExits(r.notReadyError(statuses, w.statusErrors(), r.BootLimit))
+		return ownErrors.unlessStarved(
+			exits.withExits(r.notReadyError(statuses, w.statusErrors(), r.BootLimit)))
 	case timing.IsStalled(ctx):
 		waited := (r.now() - ownErrors.began).Round(time.Second)
 		return exits.withExits(r.notReadyError(statuses, w.statusErrors(), waited))

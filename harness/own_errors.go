@@ -36,7 +36,7 @@ func (e *OwnError) Hint() string {
 }
 
 // bootErrorWatch finds nodes that cannot be asked for their status during boot because of an error
-// of raftcheck itself, of a client program, or in the system file.
+// of raftcheck itself, of a client program, or in the system file, or because the machine is busy.
 type bootErrorWatch struct {
 	run   *run
 	began time.Duration
@@ -49,6 +49,25 @@ type bootErrorWatch struct {
 	// lastBusy is the latest time at which there was a reason to keep waiting: a node was using
 	// resources, or none of the errors came from raftcheck.
 	lastBusy time.Duration
+	// starvedFor is the time during which other programs starved some node.
+	starvedFor time.Duration
+}
+
+func newBootErrorWatch(r *run) *bootErrorWatch {
+	meter := r.newUsageMeter()
+	meter.enc, meter.load = json.NewEncoder(io.Discard), nodeusage.Load{} // samples are not saved
+	return &bootErrorWatch{run: r, began: r.now(), lastBusy: r.now(), measuredAt: r.now(),
+		meter: meter, warned: map[sut.NodeID]bool{}}
+}
+
+// unlessStarved returns the error of a boot that has reached its limit. If nodes were starved for
+// half of that time, the result is no [BootError], so that the store is not blamed.
+func (w *bootErrorWatch) unlessStarved(err error) error {
+	if w.starvedFor <= w.run.BootLimit/2 {
+		return err
+	}
+	return fmt.Errorf("the machine is too busy to start the cluster; reduce its load, or raise "+
+		"--boot-limit: %s", err.Error())
 }
 
 // check returns an [OwnError] if an error on raftcheck's side keeps it from querying a node. A
@@ -59,7 +78,7 @@ type bootErrorWatch struct {
 func (w *bootErrorWatch) check(ctx context.Context, statusErrs map[sut.NodeID]error) error {
 	r, ids := w.run, slices.Sorted(maps.Keys(statusErrs))
 	ids = slices.DeleteFunc(ids, func(id sut.NodeID) bool { return !sut.IsOwn(statusErrs[id]) })
-	if len(ids) == 0 || r.isAttached() || w.nodesAreBusy(ctx) {
+	if w.nodesAreBusy(ctx) || len(ids) == 0 || r.isAttached() {
 		w.lastBusy = r.now()
 	}
 	for _, id := range ids {
@@ -86,18 +105,18 @@ func (w *bootErrorWatch) check(ctx context.Context, statusErrs map[sut.NodeID]er
 // nodesAreBusy measures the nodes once in usageInterval, and reports whether any node has worked
 // since the last measurement.
 func (w *bootErrorWatch) nodesAreBusy(ctx context.Context) (busy bool) {
-	if w.meter == nil {
-		w.meter = w.run.newUsageMeter()
-		w.meter.enc = json.NewEncoder(io.Discard) // samples from the boot are not saved
-	}
 	if w.run.now()-w.measuredAt < usageInterval {
 		return false
 	}
-	oldSamples := w.samples
+	oldSamples, since, isStarved := w.samples, w.measuredAt, false
 	w.samples, w.measuredAt = w.meter.measureAll(ctx, false), w.run.now()
 	for id, sample := range w.samples {
 		last, known := oldSamples[id]
 		busy = busy || known && (nodeusage.Busy(last, sample) || nodeusage.Starved(last, sample))
+		isStarved = w.meter.isStarved(last, sample) || isStarved
+	}
+	if isStarved {
+		w.starvedFor += w.measuredAt - since
 	}
 	return busy
 }

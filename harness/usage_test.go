@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
+	"errors"
 	"io"
 	"log/slog"
 	"testing"
@@ -142,4 +143,23 @@ func TestRaftcheckThatWakesUpLateIsStarved(t *testing.T) {
 			t.Errorf("pauses of %v: starved is %v, want %v", pauses, got, want)
 		}
 	}
+}
+
+func TestOnlyAStarvedBootIsNotBlamedOnTheStore(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		for host, wantBlame := range map[cluster.Metered]bool{
+			waiter{time.Now()}: false, burner{began: time.Now(), enough: time.Hour}: true, burner{}: true,
+		} {
+			w := newBootErrorWatch(&run{Test: &Test{BootLimit: time.Minute}, began: time.Now()})
+			w.meter.hosts["n1"] = host
+			for range time.Minute / usageInterval {
+				time.Sleep(usageInterval)
+				w.nodesAreBusy(t.Context())
+			}
+			err := w.unlessStarved(&BootError{})
+			if _, blames := errors.AsType[*BootError](err); blames != wantBlame {
+				t.Errorf("%T: got %v, want a BootError: %v", host, err, wantBlame)
+			}
+		}
+	})
 }
