@@ -82,6 +82,13 @@
       note: >-
         in the INVALID runs a node lacked its snapshot or its epoch after a power failure (4), replicas diverged (1), or the
         election backed off for 25 s after a long partition (1). One persistent error was listed
+    - what: "`--system examples/patroni.yaml --crash-states none`, partly on a busy machine"
+      commit: 512a7e0
+      count: 0
+      of: 20
+      note: >-
+        in the 3 INVALID runs a paused primary took the leader lock back, and in one of them a standby was then stuck. In the
+        UNKNOWN run, the primary did not start again after a power failure of all nodes
     - what: "`--system examples/ovsdb.yaml --runtime local --nodes 3 --crash-states all`"
       commit: 70e74a5
       count: 0
