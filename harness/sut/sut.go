@@ -33,11 +33,12 @@ type Command struct {
 	User string
 	// Files has the contents of files that exist when the process starts, by their absolute paths.
 	Files map[string]string
-	// Writable lists further directories that the process may write to. They survive kill and restart,
-	// and disk faults do not affect them.
+	// Writable lists further directories that get volumes, which belong to the user of the process.
+	// They survive an upgrade, and disk faults do not affect them.
 	Writable []string
-	// Unconfined gives the process what "docker run" gives it: a writable root file system, and the
-	// capabilities that a start script needs to change owners and to drop its privileges.
+	// Unconfined says that the process needs what "docker run" gives it: a writable root file system,
+	// and the capabilities to change owners and to drop its privileges. On Docker it has both anyway,
+	// unless a Compose file removes them.
 	Unconfined bool
 }
 

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/internal/observe/footprint"
+	"github.com/raftcheck/raftcheck/nemesis/agent/internal/baseline"
 	"github.com/raftcheck/raftcheck/nemesis/agent/internal/network"
 )
 
@@ -25,6 +26,11 @@ func (m *meter) footprint(ctx context.Context, args footprint.Args) (any, error)
 	var f footprint.Footprint
 	if f.Listens, f.Remotes, err = network.Sockets(); err != nil {
 		return nil, err
+	}
+	if args.Elsewhere {
+		if args.ReadOnly, err = baseline.ReadOnlyMounts(living[0].PID); err != nil {
+			return nil, err
+		}
 	}
 	ctx, cancel := context.WithTimeout(ctx, scanTimeout)
 	defer cancel()

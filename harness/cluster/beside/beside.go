@@ -27,8 +27,8 @@ type Host struct {
 	Node sut.Node
 	// Agent is the connection to the node's fault agent.
 	Agent *wire.Client
-	// Peers holds the hosts of all nodes of the cluster, including this one. The map is shared and
-	// must not change any more.
+	// Peers holds the hosts of all nodes of the cluster, including this one, and the addresses of its
+	// other services. The map is shared and must not change any more.
 	Peers map[sut.NodeID]*Host
 	// Clients lists the addresses of clients.
 	Clients []netip.Addr

@@ -3,6 +3,7 @@ package docker
 import (
 	"cmp"
 	"context"
+	"crypto/sha256"
 	"errors"
 	"fmt"
 	"slices"
@@ -242,7 +243,8 @@ const maxStartDelay = 2 * callTimeout
 func isOurs(c container.Summary) bool {
 	run := c.Labels[LabelRun]
 	return run == doctorRun || slices.ContainsFunc(c.Names, func(name string) bool {
-		return strings.HasPrefix(name, "/"+runName(run)+"-")
+		return strings.HasPrefix(name, "/"+runName(run)+"-") ||
+			strings.HasPrefix(name, "/raftcheck-"+run+"-") // as earlier releases named it
 	})
 }
 
@@ -250,8 +252,12 @@ func isOurs(c container.Summary) bool {
 // raftcheck does not name these containers.
 const doctorRun = "doctor"
 
-// runName returns the name of a run's network, with which the names of its other objects begin.
-func runName(run string) string { return "raftcheck-" + run }
+// runName returns the name of a run's network, with which the names of its other objects begin. It
+// is short, since the engine responds to a reverse lookup with CONTAINER.NETWORK, and not at all if
+// either name exceeds the 63 bytes of a DNS label.
+func runName(run string) string {
+	return fmt.Sprintf("raftcheck-%.6x", sha256.Sum256([]byte(run)))
+}
 
 // list returns the objects of a run, or of all runs if run is empty.
 func (e *Engine) list(ctx context.Context, run string) ([]labelledItem, error) {

@@ -173,6 +173,9 @@ func (e *Engine) populate(ctx context.Context, id string, s deploy.Service, moun
 	for _, f := range slices.Concat(dirs, s.Files) {
 		h := &tar.Header{Name: strings.TrimPrefix(f.Path, "/"), Mode: int64(f.Mode.Perm()), Uid: uid,
 			Gid: gid, ModTime: time.Now()}
+		if f.Mode&fs.ModeSticky != 0 { // a directory of all users
+			h.Mode, h.Uid, h.Gid = h.Mode|0o1000, 0, 0
+		}
 		switch f.Mode.Type() {
 		case fs.ModeDir:
 			h.Typeflag = tar.TypeDir

@@ -3,6 +3,7 @@ package docker
 import (
 	"context"
 	"crypto/rand"
+	"errors"
 	"fmt"
 	"io/fs"
 	"os"
@@ -15,10 +16,12 @@ import (
 	"testing/fstest"
 	"time"
 
+	"github.com/docker/docker/api/types/container"
 	"github.com/google/go-cmp/cmp"
 	"github.com/rogpeppe/go-internal/txtar"
 
 	"github.com/raftcheck/raftcheck/harness/cluster"
+	"github.com/raftcheck/raftcheck/harness/cluster/internal/pod"
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/internal/stdext/wait"
 	"github.com/raftcheck/raftcheck/internal/system/deploy"
@@ -97,58 +100,124 @@ func seen(t *testing.T, starts int, log func() string) []string {
 	return regexp.MustCompile(`sees .*`).FindAllString(reports[starts-1], -1)
 }
 
+// plainServiceName is the service of testdata/oracle.txt that has the defaults of docker run.
+const plainServiceName = "a-service-with-a-name-of-forty-characters"
+
+// reports is what testdata/witness sees at its first start, and after SIGTERM and a restart.
+type reports [2][]string
+
+// reportsOf restarts the containers of a Compose service in turn, and returns their reports.
+func reportsOf(t *testing.T, e *Engine, ids []string) []reports {
+	t.Helper()
+	all := make([]reports, len(ids))
+	for start := range 2 {
+		for i, id := range ids {
+			if start > 0 {
+				must(t, e.cli.ContainerRestart(t.Context(), id, container.StopOptions{}))
+			}
+			all[i][start] = seen(t, start+1, func() string {
+				text, _ := e.lastLines(t.Context(), id, 1000)
+				return text
+			})
+		}
+	}
+	return all
+}
+
+// mustReport starts a cluster of witnesses, and compares their reports with want.
+func mustReport(t *testing.T, rt *Runtime, spec cluster.Spec, want []reports) {
+	t.Helper()
+	ctx := t.Context()
+	spec.Run, spec.Nodes, spec.LogDir = newRun(t)+strings.Repeat("-long", 10), len(want), t.TempDir()
+	c, err := rt.Up(ctx, spec)
+	must(t, err)
+	defer func() { must(t, c.Down(ctx)) }()
+	compare := func(id sut.NodeID, starts int, want []string) {
+		got := seen(t, starts, func() string {
+			text, _ := os.ReadFile(fmt.Sprintf("%s/%s.log", spec.LogDir, id))
+			return string(text)
+		})
+		if diff := cmp.Diff(got, want); diff != "" {
+			t.Errorf("%s of %d, start %d (-raftcheck +Compose):\n%s", id, spec.Nodes, starts, diff)
+		}
+	}
+	for start := range 2 {
+		for i, n := range c.Nodes() {
+			if start > 0 {
+				must(t, errors.Join(c.Host(n.ID).Signal(ctx, cluster.Term), c.Host(n.ID).Start(ctx)))
+			}
+			compare(n.ID, start+1, want[i][start])
+		}
+	}
+	for _, service := range deploy.OtherIDs[sut.NodeID](deploy.Of(spec.System)) {
+		if strings.HasSuffix(string(service), plainServiceName) {
+			mustCutOff(t, c.Host("n1"), service)
+		}
+	}
+	// A wiped node gets its copies again, and keeps what the job wrote to the shared directory.
+	n := c.Host("n1").(*pod.Pod)
+	must(t, n.Signal(ctx, cluster.Kill))
+	must(t, n.WithLock(func() error { return n.Runner.Wipe(ctx) }))
+	must(t, n.Start(ctx))
+	compare("n1", 3, want[0][0])
+}
+
+// mustCutOff checks that a partition drops the packets of a service that is not a node.
+func mustCutOff(t *testing.T, h cluster.Host, service sut.NodeID) {
+	t.Helper()
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	defer cancel()
+	must(t, h.Cut(ctx, []sut.NodeID{service}))
+	must(t, wait.Until(ctx, wait.Interval, func() bool {
+		dropped, _ := h.Dropped(ctx)
+		return dropped[service] > 0
+	}))
+	must(t, h.Cut(ctx, nil))
+}
+
+// TestContainersAreAsComposeStartsThem compares what a program sees under Compose and as a node.
+// docs/RUNTIMES.md lists the differences, which testdata/witness does not look at.
 func TestContainersAreAsComposeStartsThem(t *testing.T) {
 	testenv.SkipUnlessLong(t)
 	t.Parallel()
-	e, ctx, dir, logs := testEngine(t), t.Context(), t.TempDir(), t.TempDir()
+	e, ctx, dir, ownDir := testEngine(t), t.Context(), t.TempDir(), t.TempDir()
 	oracle, name := composeIn(t, dir), "oracle"+strings.ToLower(rand.Text()[:8])
 	writeProject(t, dir, name)
+	writeProject(t, ownDir, name)
 	d, err := compose.Read(ctx, compose.Request{
-		Files: []string{dir + "/docker-compose.yml", dir + "/docker-compose.override.yml"},
+		Files: []string{ownDir + "/docker-compose.yml", ownDir + "/docker-compose.override.yml"},
 		Kinds: []compose.Kind{{Services: []string{"store"}}, {Services: []string{"gateway"}}}})
 	must(t, err)
 	image, err := e.BuildContext(ctx, *d.Nodes[0].Build)
 	must(t, err)
-	c, err := testRuntime(t, e, testImage(t, e)).Up(ctx, cluster.Spec{Run: name, Image: image,
-		System: composed{cluster: d}, Nodes: len(d.Nodes), LogDir: logs})
-	must(t, err)
-	t.Cleanup(func() { must(t, c.Down(ctx)) })
-	if text, _ := os.ReadFile(dir + "/shared/file"); string(text) != "before the job\n" {
-		t.Errorf("the run changed a file of the user to %q", text)
-	}
 
 	t.Cleanup(func() { oracle("down", "--volumes", "--rmi", "all", "--timeout", "0") })
 	oracle("build")
 	oracle("up", "--detach")
 	ids := strings.Fields(oracle("ps", "-q", "store") + oracle("ps", "-q", "gateway"))
-	if len(ids) != len(d.Nodes) {
-		t.Fatalf("raftcheck has %d nodes, and Compose %d", len(d.Nodes), len(ids))
-	}
-	compare := func(i, starts int) {
-		got := seen(t, starts, func() string {
-			text, _ := os.ReadFile(fmt.Sprintf("%s/n%d.log", logs, i+1))
-			return string(text)
-		})
-		want := seen(t, 1, func() string {
-			text, _ := e.lastLines(ctx, ids[i], 1000)
-			return text
-		})
-		if diff := cmp.Diff(got, want); diff != "" {
-			t.Errorf("%s, start %d (-raftcheck +Compose):\n%s", d.Nodes[i].Name, starts, diff)
-		}
-	}
-	for i, id := range ids {
-		compare(i, 1)
+	for _, id := range ids {
 		info, err := e.cli.ContainerInspect(ctx, id)
 		must(t, err)
 		if !slices.Contains(slices.Concat(d.NodeAliases()...), info.Name[1:]) {
 			t.Errorf("no node has the name of the container %s", info.Name)
 		}
 	}
-	// A wiped node gets its copies again, and keeps what the job wrote to the shared directory.
-	n := c.(*dockerCluster).nodes[0]
-	must(t, c.Host("n1").Signal(ctx, cluster.Kill))
-	must(t, n.WithLock(func() error { return n.Wipe(ctx) }))
-	must(t, c.Host("n1").Start(ctx))
-	compare(0, 2)
+	wantComposed := reportsOf(t, e, ids)
+	wantPlain := reportsOf(t, e, strings.Fields(oracle("ps", "-q", plainServiceName)))
+	compare := func(t *testing.T, rt *Runtime, withDisk bool) {
+		spec := cluster.Spec{Image: image, System: composed{cluster: d}, Disk: withDisk}
+		mustReport(t, rt, spec, wantComposed)
+		spec.System = litterer{command: sut.Command{Args: []string{"plain"}, DataDir: "/m/data"}}
+		mustReport(t, rt, spec, wantPlain)
+	}
+	compare(t, testRuntime(t, e, testImage(t, e)), false)
+	t.Run("pooled", func(t *testing.T) {
+		rt, _ := pooledRuntime(t, e)
+		rt.cfg.Pool.notify = func(text string) { t.Log(text) } // it cannot undo the job's write
+		compare(t, rt, false)
+		compare(t, rt, true)
+	})
+	if text, _ := os.ReadFile(ownDir + "/shared/file"); string(text) != "before the job\n" {
+		t.Errorf("a run changed a file of the user to %q", text)
+	}
 }

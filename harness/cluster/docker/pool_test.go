@@ -203,7 +203,7 @@ func TestRestartKeepsWhatContainerRestartKeeps(t *testing.T) {
 	must(t, errors.Join(l.host.Signal(t.Context(), cluster.Kill), l.host.Start(t.Context())))
 	second := strings.Join(l.survey(t, 2), "\n")
 	for what, kept := range map[string]bool{"\n/litter ": true, "/data/litter ": true,
-		"/cache/litter ": true, "/tmp/litter": false, "/dev/litter": false, "/dev/shm/litter": false,
+		"/cache/litter ": true, "/tmp/litter": true, "/dev/litter": false, "/dev/shm/litter": false,
 		"/dev/mqueue/litter": false, "2 lines in sysvipc/shm": false, "4 processes": false,
 		"localhost": true} {
 		if strings.Contains(second, what) != kept {

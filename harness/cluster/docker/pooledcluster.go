@@ -13,6 +13,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/cluster/beside"
 	"github.com/raftcheck/raftcheck/harness/cluster/internal/pod"
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/system/deploy"
 )
 
 // pooledCluster is a cluster on a testbed of a [Pool]. Its first client driver has a pod, as a node
@@ -100,8 +101,10 @@ func pooledBackendOf(n *node) *pooledBackend { return n.backend.(*pooledBackend)
 // the store, so what the agents record does not contain files of this run.
 func (c *pooledCluster) createMissingContainers(ctx context.Context) error {
 	driver := &node{Pod: &pod.Pod{Host: beside.Host{Node: c.driverNode(0)}}, c: c.dockerCluster}
-	driver.service = confinedService(driver.ID())
-	driver.service.Name = "client driver" // no service of a Compose file has such a name
+	driver.service = deploy.Service{
+		Name:     "client driver", // no service of a Compose file has such a name
+		Hostname: string(driver.ID()), Aliases: []string{string(driver.ID())},
+		ReadOnly: true, CapDrop: []string{"ALL"}, Tmpfs: map[string]string{"/tmp": ""}}
 	c.services[driver.service.Name] = &serviceInstance{Service: driver.service, node: driver,
 		image: c.cfg.DriverImage}
 	c.nodesAndDriver = append(slices.Clone(c.nodes), driver)

@@ -42,8 +42,8 @@ func (c *pooledCluster) reset(ctx context.Context) error {
 func (c *pooledCluster) removeServices(ctx context.Context) (removedAny bool, err error) {
 	var all []labelledItem
 	for _, svc := range c.services {
-		name := c.serviceName(svc)
 		if svc.node == nil {
+			name := c.serviceName(svc)
 			all = append(all, labelledItem{Item: Item{"container", name, name}})
 		}
 	}

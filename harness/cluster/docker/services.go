@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io/fs"
 	"maps"
 	"net/netip"
 	"os"
@@ -24,8 +25,6 @@ import (
 )
 
 const (
-	// firstService is the number of the first address for services that are not nodes.
-	firstService = 100
 	// dependencyTimeout bounds the wait for a service that another service depends on, unless its
 	// health check has a limit.
 	dependencyTimeout = 5 * time.Minute
@@ -53,7 +52,7 @@ type serviceInstance struct {
 }
 
 // assignServices gives each node its service, and each other service an address. A node that no
-// Compose file describes gets a [confinedService].
+// Compose file describes gets a [plainService].
 func (c *dockerCluster) assignServices() error {
 	d := deploy.Of(c.spec.System)
 	if d != nil && len(d.Nodes) != c.spec.Nodes {
@@ -69,7 +68,7 @@ func (c *dockerCluster) assignServices() error {
 		}
 	}
 	for i, n := range c.nodes {
-		n.service = confinedService(n.ID())
+		n.service = plainService(n.ID())
 		if d != nil && i < len(d.Nodes) {
 			n.service = d.Nodes[i]
 		} else if d != nil {
@@ -85,17 +84,18 @@ func (c *dockerCluster) assignServices() error {
 	}
 	if d != nil {
 		for i, s := range d.Others {
-			add(s, nil, pod.Address(c.subnet, firstService+i))
+			add(s, nil, pod.Address(c.subnet, pod.FirstService+i))
 		}
 	}
 	return nil
 }
 
-// confinedService returns a service without privileges that can write only to /tmp.
-func confinedService(name sut.NodeID) deploy.Service {
+// plainService returns a service as "docker run" would start it. It also gets the directory /tmp,
+// which the image of a single binary lacks.
+func plainService(name sut.NodeID) deploy.Service {
 	id := string(name)
-	return deploy.Service{Name: id, Hostname: id, Aliases: []string{id}, ReadOnly: true,
-		CapDrop: []string{"ALL"}, Tmpfs: map[string]string{"/tmp": ""}}
+	return deploy.Service{Name: id, Hostname: id, Aliases: []string{id},
+		Files: []deploy.File{{Path: "/tmp", Mode: fs.ModeDir | fs.ModeSticky | fs.ModePerm}}}
 }
 
 // remapAddresses returns a service with the run's addresses in place of the fixed addresses of the
@@ -158,9 +158,10 @@ func (c *dockerCluster) startService(ctx context.Context, svc *serviceInstance) 
 	return nil
 }
 
-// serviceName returns the name of the container of a service that is not a node.
+// serviceName returns the name of the container of a service that is not a node. The name fits a
+// DNS label; see [runName].
 func (c *dockerCluster) serviceName(svc *serviceInstance) string {
-	return c.network + "-service-" + svc.Name
+	return fmt.Sprintf("%s-%d-%.30s", c.network, svc.addr.As4()[3], svc.Name)
 }
 
 // prepareImages builds or pulls the images of the services. It skips services that have the same

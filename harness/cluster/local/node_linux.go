@@ -96,7 +96,7 @@ func (n *node) Start(ctx context.Context, s pod.Start) (started bool, err error)
 	err = n.c.supervisor.startProcess(ctx, request{Op: opNode, Name: string(n.ID()), Program: program,
 		Argv: append([]string{name}, s.Command.Args...), Env: env,
 		DataDir: s.Command.DataDir, Data: data, Tasks: n.group.taskFiles(), Group: n.group.Unified,
-		StartStopped: s.Stopped,
+		WorkDir: s.Command.WorkDir, StartStopped: s.Stopped,
 	}, func(ev event) {
 		s.Ended(pod.End{At: ev.At, Code: ev.Code, OOM: n.group.oomKills() > oomKillsBefore})
 	}, stdout, stderr)

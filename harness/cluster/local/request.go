@@ -33,6 +33,8 @@ type request struct {
 	Program string `json:"program,omitempty"`
 	// Pod describes the pod to set up. It is nil unless Op is opPod.
 	Pod *podSpec `json:"pod,omitempty"`
+	// WorkDir is the working directory of a node; empty for the root.
+	WorkDir string `json:"work_dir,omitempty"`
 	// DataDir is the path at which a node expects its data; it may be empty. Data is the directory
 	// in the pod that is mounted at DataDir.
 	DataDir string `json:"data_dir,omitempty"`

@@ -1,6 +1,7 @@
 package local
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -84,7 +85,8 @@ func (s *supervisor) startNode(req request, stdout, stderr *os.File) (*exec.Cmd,
 		return nil, fmt.Errorf("start node %s: it has no agent", req.Name)
 	}
 	cmd := &exec.Cmd{
-		Path: req.Program, Args: req.Argv, Env: req.Env, Dir: "/", Stdout: stdout, Stderr: stderr,
+		Path: req.Program, Args: req.Argv, Env: req.Env, Dir: cmp.Or(req.WorkDir, "/"),
+		Stdout: stdout, Stderr: stderr,
 		SysProcAttr: &syscall.SysProcAttr{Setsid: true, Ptrace: req.StartStopped},
 	}
 	err := thread.Discard(func() error {
@@ -96,7 +98,7 @@ func (s *supervisor) startNode(req request, stdout, stderr *os.File) (*exec.Cmd,
 		if err := enterPod(agentPID); err != nil {
 			return err
 		}
-		if err := mountData(req.DataDir, req.Data); err != nil {
+		if err := mountData(req.DataDir, req.Data, cmd.Dir); err != nil {
 			return err
 		}
 		if err := dropPrivileges(); err != nil {
@@ -149,9 +151,9 @@ func enterPod(agentPID int) error {
 }
 
 // mountData prepares the mounts of the process that this thread starts next. It mounts the
-// directory data at dir, unless dir is empty, hides the rest of the disk, and makes the root
-// read-only.
-func mountData(dir, data string) error {
+// directory data at dir, unless dir is empty, creates workDir, hides the rest of the disk, and
+// makes the root read-only.
+func mountData(dir, data, workDir string) error {
 	if dir != "" {
 		if err := os.MkdirAll(dir, 0o755); err != nil {
 			return fmt.Errorf("create the data directory: %w", err)
@@ -159,6 +161,9 @@ func mountData(dir, data string) error {
 		if err := bind(data, dir); err != nil {
 			return err
 		}
+	}
+	if err := os.MkdirAll(workDir, 0o755); err != nil {
+		return fmt.Errorf("create the working directory: %w", err)
 	}
 	for _, mountPoint := range []string{podDisk, podFaultFS} {
 		err := unix.Unmount(mountPoint, unix.MNT_DETACH)

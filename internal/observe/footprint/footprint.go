@@ -24,6 +24,8 @@ type Args struct {
 	Data string `json:"data,omitempty"`
 	// Elsewhere also asks for all other directories.
 	Elsewhere bool `json:"elsewhere,omitempty"`
+	// ReadOnly lists the read-only mounts, which need no scan. The agent sets it.
+	ReadOnly []string `json:"-"`
 }
 
 // Footprint is what a node uses.
@@ -61,7 +63,8 @@ const maxDirectories = 100
 // directory becomes one entry. Other files are grouped under the topmost directory that contains
 // nothing but modified files.
 func (f *Footprint) Scan(ctx context.Context, root fs.FS, since time.Time, args Args) {
-	s := scanner{root: root, since: since, dataDir: path.Clean(args.Data)}
+	s := scanner{root: root, since: since, dataDir: path.Clean(args.Data),
+		ignored: slices.Concat(ignoredPaths, args.ReadOnly)}
 	if args.Data != "" {
 		found, _ := s.scan(ctx, s.dataDir)
 		f.Written = merge(s.dataDir, found)
@@ -80,6 +83,7 @@ type scanner struct {
 	root    fs.FS
 	since   time.Time
 	dataDir string
+	ignored []string
 	err     error // the first reason for which a directory was not read
 }
 
@@ -106,7 +110,7 @@ func (s *scanner) scan(ctx context.Context, dir string) (found []Directory, shar
 	for _, e := range entries {
 		name := path.Join(dir, e.Name())
 		switch {
-		case name == s.dataDir, slices.Contains(ignoredPaths, name),
+		case name == s.dataDir, slices.Contains(s.ignored, name),
 			strings.HasPrefix(e.Name(), ".raftcheck"):
 		case e.IsDir():
 			subdirs, isShared := s.scan(ctx, name)

@@ -23,7 +23,7 @@ type Cluster struct {
 	Nodes []Service
 	// Counts has the number of nodes of each kind. The nodes of a kind have the same image or build.
 	Counts []int
-	// Others are the services that are started, but never get faults.
+	// Others are the services that are started, but that no fault targets.
 	Others []Service
 	// Subnets are the subnets that the file gives its networks; see [ReplaceSubnets].
 	Subnets []netip.Prefix
@@ -50,6 +50,16 @@ func (c *Cluster) NodeNames() (names []string) {
 		names = append(names, n.Name)
 	}
 	return names
+}
+
+// OtherIDs returns the names by which a partition refers to [Cluster.Others]. c may be nil.
+func OtherIDs[ID ~string](c *Cluster) (ids []ID) {
+	if c != nil {
+		for _, s := range c.Others {
+			ids = append(ids, ID("service "+s.Name))
+		}
+	}
+	return ids
 }
 
 // NodeAliases returns [Service.Aliases] for each node.

@@ -20,11 +20,12 @@ import (
 // The addresses in the /24 network of a run: 1 is the bridge or gateway, 2 to 9 are drivers, and
 // nodes start at 11.
 const (
-	Gateway     = 1
-	FirstDriver = 2
-	MaxDrivers  = 8
-	FirstNode   = 11
-	maxNodes    = 200
+	Gateway      = 1
+	FirstDriver  = 2
+	MaxDrivers   = 8
+	FirstNode    = 11
+	FirstService = 100 // of a Compose file, if it is not a node
+	maxNodes     = 200
 )
 
 // Address returns the nth address of a /24 network.
@@ -77,6 +78,9 @@ func NewSet(spec cluster.Spec, subnet netip.Prefix) *Set {
 		p := &Pod{set: s, Host: beside.Host{Node: n, Peers: hosts, Clients: clients}}
 		p.hasOwnBuild = spec.Images[n.ID] != "" || services != nil && services.HasOwnBuild(i)
 		s.pods[n.ID], hosts[n.ID] = p, &p.Host
+	}
+	for i, id := range deploy.OtherIDs[sut.NodeID](services) {
+		hosts[id] = &beside.Host{Node: sut.Node{ID: id, Addr: Address(subnet, FirstService+i)}}
 	}
 	return s
 }

@@ -72,6 +72,26 @@ func Storage(pid int, data string) (storage, all []string, err error) {
 	return storage, all, err
 }
 
+// ReadOnlyMounts returns the read-only mount points of a process.
+func ReadOnlyMounts(pid int) (paths []string, err error) {
+	mounts, err := mountsOf(pid)
+	for _, m := range mounts {
+		if isReadOnly(m) {
+			paths = append(paths, m.Mountpoint)
+		}
+	}
+	return paths, err
+}
+
+func mountsOf(pid int) ([]*mountinfo.Info, error) {
+	list, err := os.Open(fmt.Sprintf("/proc/%d/mountinfo", pid))
+	if err != nil {
+		return nil, err
+	}
+	defer list.Close()
+	return mountinfo.GetMountsFromReader(list, nil)
+}
+
 func isSameFile(name string, other os.FileInfo) bool {
 	info, err := os.Stat(name)
 	return err == nil && os.SameFile(info, other)
@@ -128,12 +148,7 @@ func (c *Container) Restore(includeStorage bool, except []string) (unrestored []
 // enter calls do with the container's mounts, on a thread in its mount and IPC namespaces. So no
 // symbolic link leads out of the container.
 func (c *Container) enter(do func([]*mountinfo.Info) error) error {
-	list, err := os.Open(fmt.Sprintf("/proc/%d/mountinfo", c.pid))
-	if err != nil {
-		return err
-	}
-	defer list.Close()
-	mounts, err := mountinfo.GetMountsFromReader(list, nil)
+	mounts, err := mountsOf(c.pid)
 	if err != nil {
 		return err
 	}

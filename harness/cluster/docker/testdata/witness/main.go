@@ -7,7 +7,11 @@ import (
 	"io/fs"
 	"net"
 	"os"
+	"os/exec"
+	"os/signal"
 	"path/filepath"
+	"regexp"
+	"runtime"
 	"slices"
 	"strings"
 	"syscall"
@@ -48,16 +52,65 @@ func main() {
 	for _, name := range strings.Fields(os.Getenv("NAMES")) {
 		see(name, "is its name:", isOwn(name))
 	}
-	for line := range strings.Lines(read("/proc/self/limits") + read("/proc/self/status")) {
-		if strings.HasPrefix(line, "Max") || strings.HasPrefix(line, "CapBnd") {
-			see(strings.Fields(line))
-		}
+	see("its host name resolves:", isOwn(host))
+	for _, name := range append(strings.Fields(os.Getenv("PEERS")), host) {
+		see("a reverse lookup leads back:", resolvesBack(name))
 	}
+	seeProcess()
 	seeFiles("/m")
 	seeFiles("/run/secrets")
 	seeFiles("/dev/shm")
+	// Not /m/tmp: some versions of runc change the mode of a tmpfs when its container restarts.
+	for _, dir := range []string{".", "/", "/etc", "/tmp", "/dev/shm", "/m/data"} {
+		seeWrite(dir)
+	}
+	signals := make(chan os.Signal, 1)
+	signal.Notify(signals, syscall.SIGTERM)
 	see("no more")
-	time.Sleep(10 * time.Minute)
+	select {
+	case s := <-signals:
+		see("the signal", s) // this becomes a part of the next report
+	case <-time.After(10 * time.Minute):
+	}
+}
+
+// seeProcess prints the limits, privileges and signal masks of a child that is stopped before its
+// first instruction. The Go runtime has changed some of them in this process.
+func seeProcess() {
+	runtime.LockOSThread()
+	child := exec.Command("/proc/self/exe", "job")
+	child.SysProcAttr = &syscall.SysProcAttr{Ptrace: true}
+	if err := child.Start(); err != nil {
+		panic(err)
+	}
+	syscall.Wait4(child.Process.Pid, nil, 0, nil)
+	dir := fmt.Sprint("/proc/", child.Process.Pid)
+	inherited := regexp.MustCompile(`(?m)^(Max|Cap|Sig(Blk|Ign)|Umask|NoNewPrivs|Seccomp:).*`)
+	for _, line := range inherited.FindAllString(read(dir+"/limits")+read(dir+"/status"), -1) {
+		see(strings.Fields(line))
+	}
+	child.Process.Kill()
+	child.Wait()
+}
+
+// resolvesBack reports whether the address of a host has a name that resolves to that address.
+func resolvesBack(host string) bool {
+	addrs, _ := net.LookupHost(host)
+	return slices.ContainsFunc(addrs, func(addr string) bool {
+		names, _ := net.LookupAddr(addr)
+		return slices.ContainsFunc(names, func(name string) bool {
+			back, _ := net.LookupHost(strings.TrimSuffix(name, "."))
+			return slices.Contains(back, addr)
+		})
+	})
+}
+
+// seeWrite prints what an earlier start has left in dir, and whether a program can be saved there.
+func seeWrite(dir string) {
+	const executable = 1
+	name := dir + "/written"
+	see(name, "has", read(name), "write:", os.WriteFile(name, []byte("survived"), 0o755),
+		"execute:", syscall.Access(name, executable))
 }
 
 func isOwn(name string) bool {
