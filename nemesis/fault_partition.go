@@ -13,6 +13,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/internal/faultinfo/faultname"
 	"github.com/raftcheck/raftcheck/internal/system/attachspec"
+	"github.com/raftcheck/raftcheck/internal/system/deploy"
 	"github.com/raftcheck/raftcheck/internal/system/topology"
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
@@ -91,10 +92,24 @@ var isolate = stateInjector(func(env *Env, c *chooser, target []sut.NodeID,
 	inside := slices.Concat(target, placed.Inside)
 	states := dropPackets(linksAround(without(env.allIDs(), placed.Both), inside))
 	if env.checkMajority(c.step, states) != nil {
-		return target, dropPackets(linksAround(env.allIDs(), target)), nil
+		inside, states = target, dropPackets(linksAround(env.allIDs(), target))
 	}
+	env.cutFromServices(states, inside)
 	return inside, states, nil
 })
+
+// cutFromServices adds to a partition that the services which are not nodes, such as a monitor that
+// decides the failover, cannot reach the nodes inside, or the other voters if these are a minority.
+func (e *Env) cutFromServices(states faultStates, inside []sut.NodeID) {
+	if e.topology().IsMajority(inside) {
+		inside = without(e.voters(), inside)
+	}
+	for _, id := range inside {
+		state := states[id]
+		state.cutServices = deploy.OtherIDs[sut.NodeID](deploy.Of(e.System))
+		states[id] = state
+	}
+}
 
 // sides says where the nodes that do not vote are during a partition. The nodes in neither list are
 // cut off from the target.
@@ -238,7 +253,7 @@ func cutMechanism() mechanism {
 	return mechanism{name: "cut",
 		usedBy: func(s faultState) bool { return len(s.cutFrom) > 0 }, watch: watchDropped,
 		apply: func(ctx context.Context, env *Env, id sut.NodeID, sum, _ faultState) error {
-			return env.Cluster.Host(id).Cut(ctx, sum.cutFrom)
+			return env.Cluster.Host(id).Cut(ctx, slices.Concat(sum.cutFrom, sum.cutServices))
 		}}
 }
 

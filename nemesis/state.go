@@ -21,6 +21,8 @@ type faultState struct {
 	// cutFrom lists the nodes whose packets are all dropped on arrival. cutDataFrom lists the nodes
 	// whose packets are dropped only if they carry data: acknowledgements pass.
 	cutFrom, cutDataFrom []sut.NodeID
+	// cutServices is like cutFrom, for the services that are not nodes. It is set only with cutFrom.
+	cutServices []sut.NodeID
 	// links and messages hold the faults of packets and messages to other nodes; seed decides which
 	// packets and messages are affected.
 	links    map[sut.NodeID]cluster.Link
@@ -68,6 +70,7 @@ func (s faultState) plus(later faultState) faultState {
 		s.process = later.process
 	}
 	s.cutFrom, s.cutDataFrom = union(s.cutFrom, later.cutFrom), union(s.cutDataFrom, later.cutDataFrom)
+	s.cutServices = union(s.cutServices, later.cutServices)
 	s.links = merge(s.links, later.links, worseLink)
 	s.messages = merge(s.messages, later.messages, worseMessages)
 	s.seed = cmp.Or(later.seed, s.seed)

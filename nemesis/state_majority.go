@@ -87,7 +87,7 @@ func (e *Env) majorityWith(extraStates faultStates, silent ...sut.NodeID) bool {
 
 // cutLinks returns the links to a node that s cuts, for all packets or only for data.
 func (s faultState) cutLinks(id sut.NodeID) (links []link) {
-	for _, from := range slices.Concat(s.cutFrom, s.cutDataFrom) {
+	for _, from := range slices.Concat(s.cutFrom, s.cutDataFrom, s.cutServices) {
 		links = append(links, link{from, id})
 	}
 	if s.noClients {

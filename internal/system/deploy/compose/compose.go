@@ -63,13 +63,17 @@ func Read(ctx context.Context, q Request) (*deploy.Cluster, error) {
 	for _, k := range q.Kinds {
 		r.addKind(k)
 	}
+	var others []string
 	for _, name := range project.ServiceNames() {
 		if !slices.Contains(q.nodes(), name) {
+			others = append(others, name)
 			for _, c := range replicasOf(project.Services[name]) {
 				r.Others = append(r.Others, r.convert(c, ""))
 			}
 		}
 	}
+	r.addListNote("these services stay with the majority in a partition, and get no other faults: %s",
+		others)
 	if len(r.errs) == 0 {
 		r.addAllMounts()
 	}
