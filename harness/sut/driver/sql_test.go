@@ -38,6 +38,7 @@ func (s sqlServer) open(t *testing.T, keys, lines string) sqlNode {
 	t.Helper()
 	system := open(t, fmt.Sprintf("%s: {user: %q, password: %q, %s}\n%s", s.key, s.User, s.Password,
 		keys, lines), nil)
+	system.db.config.Plaintext = true // so that the proxy can read the statements
 	proxy := sqltest.NewProxy(t, s.Addr)
 	return sqlNode{system, nodeAt(system, net.TCPAddrFromAddrPort(proxy.Addr)), proxy}
 }
@@ -96,6 +97,7 @@ func TestSQLOnRealServers(t *testing.T) {
 			t.Run("status", s.testStatus)
 			t.Run("role", s.testRoleFollowsFromAccess)
 			t.Run("login", s.testLogin)
+			t.Run("TLS", s.testTLSIsPreferred)
 			t.Run("standby", s.testStandby)
 			t.Run("lost table", s.testLostTable)
 			t.Run("configuration errors", s.testConfigErrors) // it needs a database without the table
@@ -241,6 +243,26 @@ func (s sqlServer) testLogin(t *testing.T) {
 	n.db.config.Password = ""
 	if _, err := n.Status(t.Context(), n.node); !sut.IsOwn(err) {
 		t.Errorf("no password: got %v, want an error that does not blame the node", err)
+	}
+}
+
+func (s sqlServer) testTLSIsPreferred(t *testing.T) {
+	versionAt := func(s sqlServer) string {
+		n := s.open(t, "", "")
+		n.db.config.Plaintext = false
+		r, err := n.client(t).Query(t.Context(), map[string]string{
+			"mysql":    "SHOW STATUS LIKE 'Ssl_version'",
+			"postgres": "SELECT version FROM pg_stat_ssl WHERE pid = pg_backend_pid()"}[s.key])
+		if err != nil {
+			t.Fatal(err)
+		}
+		return r.String()
+	}
+	if got := versionAt(s); !strings.Contains(got, "TLSv1") {
+		t.Errorf("got %s, want a version of TLS", got)
+	}
+	if s.key == "postgres" { // this pooler offers no TLS
+		versionAt(sqlServer{sqltest.PgBouncer(t, s.Server, "transaction"), s.key})
 	}
 }
 

@@ -119,3 +119,7 @@ func hasCode(err error, codes ...string) bool {
 
 // hostBlocked is the error with which MySQL refuses a host after many logins that timed out.
 const hostBlocked = "1129"
+
+// noHBAEntry is the error with which PostgreSQL refuses a login that pg_hba.conf does not allow,
+// for example because it uses TLS or does not.
+const noHBAEntry = "28000"

@@ -82,7 +82,8 @@ func connectMySQL(ctx context.Context, socket net.Conn, c *Config) (connection, 
 	config := mysql.NewConfig()
 	config.User, config.Passwd, config.DBName = c.User, c.Password, c.Database
 	config.Addr, config.TLS = c.Addr, c.TLSConfig()
-	config.ClientFoundRows = true // a swap counts even if the value stays the same
+	config.AllowFallbackToPlaintext = c.tlsIsOptional // a server blocks hosts that break off logins
+	config.ClientFoundRows = true                     // a swap counts even if the value stays the same
 	config.Logger = &mysql.NopLogger{}
 	config.DialFunc = func(context.Context, string, string) (net.Conn, error) { return socket, nil }
 	connector, err := mysql.NewConnector(config)

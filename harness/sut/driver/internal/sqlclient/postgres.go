@@ -4,7 +4,10 @@ import (
 	"context"
 	"errors"
 	"net"
+	"os"
 	"strconv"
+	"strings"
+	"sync"
 	"sync/atomic"
 
 	"github.com/jackc/pgx/v5/pgconn"
@@ -15,6 +18,7 @@ import (
 
 // Postgres returns the dialect of PostgreSQL.
 func Postgres() *Dialect {
+	_, _ = postgresDefaults() // before any command can start, which may need the variables
 	const insert = "INSERT INTO raftcheck (k, v) VALUES ($1, $2)"
 	const upsert = insert + " ON CONFLICT (k) DO UPDATE SET v = "
 	return &Dialect{
@@ -65,13 +69,26 @@ type postgresConnection struct {
 	warning string // of the current statement
 }
 
+var postgresDefaults = sync.OnceValues(parsePostgresDefaults)
+
+// parsePostgresDefaults returns pgconn's defaults, without the variables such as PGSERVICE, which
+// are meant for psql. pgconn has no option to ignore them, so they are unset for a moment.
+func parsePostgresDefaults() (*pgconn.Config, error) {
+	for _, variable := range os.Environ() {
+		if name, value, _ := strings.Cut(variable, "="); strings.HasPrefix(name, "PG") {
+			_ = os.Unsetenv(name) // both calls fail only for an invalid name
+			defer func() { _ = os.Setenv(name, value) }()
+		}
+	}
+	return pgconn.ParseConfig("host=unset user=unset password=unset sslmode=disable sslrootcert=''")
+}
+
 func connectPostgres(ctx context.Context, socket net.Conn, c *Config) (connection, error) {
-	// These settings override PGHOST and similar variables of the environment.
-	config, err := pgconn.ParseConfig("host=unset port=5432 user=unset password=unset " +
-		"sslmode=disable sslnegotiation=postgres target_session_attrs=any channel_binding=prefer")
+	defaults, err := postgresDefaults()
 	if err != nil {
 		return nil, sut.Hopeless(err)
 	}
+	config := defaults.Copy()
 	config.User, config.Password, config.Database = c.User, c.Password, c.Database
 	config.TLSConfig = c.TLSConfig()
 	// The socket is already connected, so pgconn needs the address only for its errors.

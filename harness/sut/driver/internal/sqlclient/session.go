@@ -19,6 +19,8 @@ type Config struct {
 	Dialect *Dialect
 	Node    string // its ID
 	transport.Endpoint
+	// Plaintext says that TLS is not even tried, unless the endpoint requires it.
+	Plaintext bool
 
 	User, Password, Database string
 	// Isolation is a key of [Dialect.Promises].
@@ -28,7 +30,8 @@ type Config struct {
 	Session, Table []string
 	Rules          []Rule
 
-	attached bool // the cluster was already running, and has other users
+	attached      bool // the cluster was already running, and has other users
+	tlsIsOptional bool
 }
 
 // ForSetup returns a configuration that works before [Table.Ensure]. In MySQL it selects no
@@ -78,7 +81,7 @@ func (r Result) first() string {
 // connection, and ends if its connection is lost.
 type Client struct {
 	config    Config
-	socket    net.Conn
+	socket    net.Conn   // nil if the last dial failed
 	conn      connection // nil before the first operation, and after the connection was lost
 	operation string     // the name of the current operation
 
@@ -137,17 +140,47 @@ func (c *Client) start(ctx context.Context, operation string) error {
 	return err
 }
 
-func (c *Client) logIn(ctx context.Context) (err error) {
+// connect opens a connection with exactly the given configuration.
+func (c *Client) connect(ctx context.Context, config Config) (err error) {
+	if c.socket, err = exchange.Dial(ctx, config.Addr, config.DialTimeout); err != nil {
+		c.socket = nil
+		return err
+	}
+	if c.conn, err = config.Dialect.connect(ctx, c.socket, &config); err != nil {
+		_ = c.socket.Close()
+	}
+	return err
+}
+
+// connectPreferringTLS connects as psql and mysql do by default: with TLS and any certificate, or
+// without TLS if the server does not allow that.
+func (c *Client) connectPreferringTLS(ctx context.Context) error {
+	config := c.config
+	if config.TLS || config.Plaintext {
+		return c.connect(ctx, config)
+	}
+	config.TLS, config.SkipVerify, config.tlsIsOptional = true, true, true
+	tlsErr := c.connect(ctx, config)
+	_, refused := errors.AsType[*Error](tlsErr)
+	if tlsErr == nil || c.socket == nil || ctx.Err() != nil || refused && !hasCode(tlsErr, noHBAEntry) {
+		return tlsErr
+	}
+	err := c.connect(ctx, c.config)
+	c.config.Plaintext = err == nil
+	if refused && hasCode(err, noHBAEntry) {
+		return tlsErr
+	}
+	return err
+}
+
+func (c *Client) logIn(ctx context.Context) error {
 	if err := c.config.checkSession(); err != nil {
 		return err
 	}
-	if c.socket, err = exchange.Dial(ctx, c.config.Addr, c.config.DialTimeout); err != nil {
+	err := c.connectPreferringTLS(ctx)
+	if err == nil || c.socket == nil {
 		return err
 	}
-	if c.conn, err = c.config.Dialect.connect(ctx, c.socket, &c.config); err == nil {
-		return nil
-	}
-	_ = c.socket.Close()
 	switch e, refused := errors.AsType[*Error](err); {
 	case !refused:
 		return HandshakeError{transport.MarkRejectedCertificate(err)}
