@@ -27,7 +27,7 @@ func TestNameAndNodesHaveDefaults(t *testing.T) {
 			"shop [a1 a2] 2"},
 		{"two kinds", pair + "b: {image: t, scale: 2, depends_on: [a1]}", "", `"nodes: [b]"`},
 		{"a primary and its standby", "db: {image: postgres}, " +
-			"standby: {image: postgres, command: follow db}", "", `"nodes: [db, standby]"`},
+			"standby: {image: postgres, command: follow db}", "", "shop [db standby] 0"},
 		{"two single services", "a: {image: s}, b: {image: t}", "", "[a] or [b]"},
 	} {
 		t.Run(c.name, func(t *testing.T) {

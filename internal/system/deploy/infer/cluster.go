@@ -92,20 +92,7 @@ func (c *Cluster) Nodes() ([]string, error) {
 	}
 	return nil, fmt.Errorf("cannot tell which services are the nodes: %s. Add a key such as "+
 		"\"nodes: %s\". For several kinds of node, write \"kinds\" instead; `raftcheck init` drafts "+
-		"them from the Compose file", strings.Join(choices, " or "), List(c.likeliestNodes()))
-}
-
-// likeliestNodes returns the services of the last kind, which is the closest to clients. If they
-// are SQL servers, it includes the other servers of the same program, since a primary and its
-// standbys are all nodes.
-func (c *Cluster) likeliestNodes() (names []string) {
-	last := c.nodes[len(c.nodes)-1]
-	for _, g := range c.nodes {
-		if g[0] == last[0] || g.speaksSQL() && last.speaksSQL() && g[0].Program == last[0].Program {
-			names = append(names, g.names()...)
-		}
-	}
-	return names
+		"them from the Compose file", strings.Join(choices, " or "), choices[len(c.nodes)-1])
 }
 
 // candidates returns the services that Compose starts, and adds the others to c.Omitted. Services
@@ -152,6 +139,14 @@ func (c *Cluster) selectNodes(voters group, groups []group) []group {
 		nodes = append(nodes, rest[i])
 		rest = slices.Delete(rest, i, i+1)
 	}
+	connected := slices.Clone(nodes)
+	nodes = slices.DeleteFunc(nodes, func(g group) bool {
+		if !g.isBystanderOf(connected) {
+			return false
+		}
+		c.Omitted = append(c.Omitted, Guess{strings.Join(g.names(), ", "), "the database does not use it"})
+		return true
+	})
 	for _, g := range rest {
 		reason := whyNotNode(g, nodes)
 		if reason != reasonJob && !strings.HasPrefix(reason, reasonToolPrefix) && !g[0].Awaited &&
@@ -194,6 +189,10 @@ func whyNotNode(g group, nodes []group) string {
 	case len(s.Ports)+len(s.Directories)+len(s.Config) == 0 && !all.uses(g) && !g.mentions(all),
 		s.Program != all[0].Program && vocabulary("client app web frontend").occursIn(s.Name):
 		return "seems to be a client"
+	case s.Program != all[0].Program && !all.uses(g) && !g.speaksSQL() && !s.isCompanion() &&
+		len(s.Directories) == 0 && !nonMemberWords.occursIn(label) &&
+		slices.ContainsFunc(all, func(n *service) bool { return len(n.Ports) > 0 }):
+		return "a single container of another program, without data, that no node uses"
 	}
 	return ""
 }
@@ -230,7 +229,7 @@ func guessVotes(g group, nodes []group) Guess {
 	if word := cmp.Or(learnerWords.find(g[0].label()), nonMemberWords.find(g[0].Name)); word != "" {
 		return Guess{"false", "the name or command has the word " + word}
 	}
-	return Guess{"false", "the first kind of node looks more like a Raft group"}
+	return Guess{"false", "the first kind of node seems to hold the elections"}
 }
 
 // guessServes guesses whether the nodes of g serve clients. They do unless another kind seems to be

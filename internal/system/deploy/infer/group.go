@@ -15,7 +15,7 @@ func groupsOf(all []*service) (groups []group) {
 	for _, s := range all {
 		groups = append(groups, group{s})
 	}
-	for _, belong := range []func(a, b group) bool{differOnlyByNumber, arePeers} {
+	for _, belong := range []func(a, b group) bool{differOnlyByNumber, arePeers, areReplicas} {
 		for i := 0; i < len(groups); i++ {
 			for j := i + 1; j < len(groups); j++ {
 				if groups[i][0].Awaited == groups[j][0].Awaited && belong(groups[i], groups[j]) {

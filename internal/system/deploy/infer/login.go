@@ -14,8 +14,8 @@ type SQL struct {
 	// PasswordVariable is the variable that sets the password, if any. Password is its value, but
 	// only if the Compose file itself shows the value.
 	PasswordVariable, Password string
-	// Patroni says that Patroni manages the servers.
-	Patroni bool
+	// HasStandbys says that the servers seem to be a primary and its standbys.
+	HasStandbys bool
 }
 
 // account lists the environment variables that database images take the name and the password of a
@@ -35,24 +35,25 @@ var accounts = map[string][]account{
 			password: "PATRONI_SUPERUSER_PASSWORD PGPASSWORD_SUPERUSER"},
 		{user: "POSTGRES_USER POSTGRESQL_USERNAME YSQL_USER COCKROACH_USER",
 			password: "POSTGRES_PASSWORD POSTGRESQL_PASSWORD YSQL_PASSWORD COCKROACH_PASSWORD"},
+		{user: "PGUSER", password: "PGPASSWORD"},
 	},
 	"mysql": {
 		{user: "MARIADB_USER MYSQL_USER", password: "MARIADB_PASSWORD MYSQL_PASSWORD",
 			unprivileged: true},
 		{user: "MARIADB_ROOT_USER MYSQL_ROOT_USER",
-			password: "MARIADB_ROOT_PASSWORD MYSQL_ROOT_PASSWORD"},
+			password: "MARIADB_ROOT_PASSWORD MYSQL_ROOT_PASSWORD MYSQL_PWD"},
 	},
 }
 
 const databaseVariables = "POSTGRES_DB POSTGRESQL_DATABASE YSQL_DB COCKROACH_DATABASE " +
-	"MARIADB_DATABASE MYSQL_DATABASE"
+	"MARIADB_DATABASE MYSQL_DATABASE PGDATABASE"
 
 // guessLogin guesses the login for g, which speaks SQL.
 func guessLogin(g group) *SQL {
 	server := g.server()
 	sql := &SQL{Protocol: Guess{server.protocol, server.reason}, User: server.user,
-		Database: cmp.Or(g.variable(databaseVariables).value, server.database),
-		Patroni:  slices.ContainsFunc(g, (*service).runsPatroni)}
+		Database:    cmp.Or(g.variable(databaseVariables).value, server.database),
+		HasStandbys: g.size() > 1 && (server.hasOneWriter || slices.ContainsFunc(g, (*service).isStandby))}
 	for _, a := range accounts[server.protocol] {
 		user, password := g.variable(a.user).value, g.variable(a.password)
 		if user+password.name == "" || a.unprivileged && (user == "" || sql.Database == "") {
@@ -65,12 +66,6 @@ func guessLogin(g group) *SQL {
 		break
 	}
 	return sql
-}
-
-func (s *service) runsPatroni() bool {
-	const words vocabulary = "patroni spilo"
-	return words.occursIn(s.label()+" "+s.image()) ||
-		slices.ContainsFunc(s.settings, func(set setting) bool { return words.occursIn(set.key) })
 }
 
 // variable is a variable of a service. shown says that the Compose file has its value.

@@ -34,7 +34,8 @@ const (
 	// jobWords mark services that prepare a cluster, and toolWords services that look at it or use it.
 	jobWords  vocabulary = "init initializer setup bootstrap job migrate migration join create wait"
 	toolWords vocabulary = "ui webui gui dashboard console studio explorer viewer exporter monitor " +
-		"monitoring metrics test tester bench benchmark cli ctl tool shell backup standalone single"
+		"monitoring metrics test tester bench benchmark cli ctl tool shell backup standalone single " +
+		"admin browser insight visualizer"
 )
 
 var letters = regexp.MustCompile(`[A-Z]?[a-z]+|[A-Z]+`)

@@ -19,7 +19,9 @@ type product struct {
 	variables *regexp.Regexp
 	port      int
 	// commonPort says that other programs often use the port too.
-	commonPort           bool
+	commonPort bool
+	// hasOneWriter says that several servers are always a primary and its standbys.
+	hasOneWriter         bool
 	user, database, data string
 }
 
@@ -33,8 +35,9 @@ var products = []product{
 	{protocol: "mysql", programs: "tidb", port: 4000, commonPort: true,
 		user: "root", database: "test"},
 	{protocol: "postgres", port: 5432, user: "postgres", data: "/var/lib/postgresql/data",
-		programs:  "postgres postgresql patroni spilo postgis timescaledb citus psql isready",
-		variables: regexp.MustCompile(`^(PGDATA|PATRONI_\w+|POSTGRES(QL)?_(PASSWORD|INITDB_ARGS))$`)},
+		hasOneWriter: true,
+		programs:     "postgres postgresql patroni spilo postgis timescaledb citus psql isready",
+		variables:    regexp.MustCompile(`^(PGDATA|PATRONI_\w+|POSTGRES(QL)?_(PASSWORD|INITDB_ARGS))$`)},
 	{protocol: "mysql", port: 3306, user: "root", data: "/var/lib/mysql",
 		programs:  "mysql mysqld mysqladmin mariadb mariadbd galera percona xtradb",
 		variables: regexp.MustCompile(`^(MYSQL|MARIADB)_(ROOT_PASSWORD|ALLOW_EMPTY)|^WSREP_`)},
@@ -65,7 +68,8 @@ func (s *service) isCompanion() bool {
 
 // findServers marks the services that are SQL servers. An application often has the variables, the
 // health check or even the name of its database. So a service that uses another SQL server counts
-// as a server only if it exposes the SQL port itself.
+// as a server only if it exposes the SQL port itself. So does a service with other ports, such as a
+// dashboard, if another program exposes the SQL port.
 func findServers(all []*service) {
 	guesses := map[*service]server{}
 	for _, s := range all {
@@ -75,7 +79,8 @@ func findServers(all []*service) {
 	}
 	for s, guess := range guesses {
 		isClient := slices.ContainsFunc(all, func(o *service) bool {
-			return guesses[o].product != nil && o.Program != s.Program && o.stem != s.stem && s.uses(o)
+			return guesses[o].product != nil && o.Program != s.Program && o.stem != s.stem &&
+				(s.uses(o) || len(s.Ports) > 0 && slices.Contains(o.Ports, guesses[o].port))
 		})
 		if guess.product != nil && (!isClient || slices.Contains(s.Ports, guess.port)) {
 			s.sql = guess
@@ -135,6 +140,32 @@ func (g group) server() (first server) {
 }
 
 func (g group) speaksSQL() bool { return g.server().product != nil }
+
+func (s *service) isStandby() bool {
+	return vocabulary("standby replica slave secondary").occursIn(s.label())
+}
+
+// areReplicas reports whether two groups are SQL servers, of which some are named as standbys. Any
+// of them may become the primary.
+func areReplicas(a, b group) bool {
+	both := slices.Concat(a, b)
+	return a.speaksSQL() && b.speaksSQL() && a.sharesOrigin(b) && !a.isJobOf(b) && !b.isJobOf(a) &&
+		slices.ContainsFunc(both, (*service).isStandby) &&
+		!(toolWords + " witness " + nonMemberWords).occursIn(a[0].label()+" "+b[0].label())
+}
+
+// isBystanderOf reports whether g is no part of the SQL database among nodes: it is another
+// program, which no part of the database uses. An application of the database does not count, since
+// it may be the store under test.
+func (g group) isBystanderOf(nodes []group) bool {
+	servers := sqlNodes(nodes)
+	isPart := func(o group) bool {
+		return o.speaksSQL() || o[0].isCompanion() || o[0].Program == servers[0].Program ||
+			o[0] == nodes[0][0]
+	}
+	return servers != nil && !isPart(g) &&
+		!slices.ContainsFunc(nodes, func(o group) bool { return isPart(o) && o.uses(g) })
+}
 
 // isDatabaseOf reports whether g is a SQL server in which the application app keeps its data.
 func (g group) isDatabaseOf(app group) bool {

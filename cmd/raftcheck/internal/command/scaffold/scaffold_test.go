@@ -60,6 +60,10 @@ cy: {image: s, command: --id 2}`,
 		{name: "a member without a vote serves beside the voters",
 			services: three(`n#: {image: s}`) + `n4: {image: s, command: --non-voter --join n1}`,
 			want:     `[n1, n2, n3] true true ? ? [n4] false true ?`},
+		{name: "a page of the same publisher is no node",
+			services: three(`n#: {image: acme/s, expose: [70]}`) +
+				`lens: {image: acme/lens, command: --to n1, ports: [80]}`,
+			want: `[n1, n2, n3] ? 70`},
 		{name: "a container that only idles is no node",
 			services: three(`n#: {image: s}`) +
 				`box: {image: s, command: sleep infinity, volumes: [/keys], depends_on: [n1]}`,

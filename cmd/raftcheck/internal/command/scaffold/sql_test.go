@@ -38,7 +38,7 @@ var sqlCases = []struct{ name, services, want string }{
 		"5432 " + asPostgres + asOption},
 	{"etcd in the image of Patroni", three(`e#: {image: patroni, command: etcd, expose: [2379]}
 pg#: {image: patroni, expose: [8008], depends_on: [e1]}`),
-		"true false 2379 false true 5432 " + asPostgres},
+		"true false 2379 false true 5432 " + asPostgres + " failover: standby"},
 	{"CockroachDB", three(`r#: {image: cockroachdb/cockroach, ports: [8080],
   command: "start --listen-addr=:26357 --sql-addr=:2600#"}`),
 		"[26001, 26002, 26003] postgres: user: root database: defaultdb"},
@@ -48,6 +48,17 @@ t#: {image: yugabytedb/yugabyte, command: bin/yb-tserver --to=m1, expose: [9000]
 	{"TiDB", three(`pd#: {image: pingcap/pd, expose: [2379]}
 kv#: {image: pingcap/tikv, command: --pd=pd1}`) + `db: {image: pingcap/tidb, command: --path=pd1}`,
 		"true false 2379 false true 4000 false false mysql: user: root database: test"},
+	{"bystanders", three(`pd#: {image: pingcap/pd, expose: [2379]}`) + `
+db: {image: pingcap/tidb, command: --path=pd1, ports: [4000]}
+page: {image: pingcap/tidb-vision, command: --pd=pd1, ports: [8010]}
+spark: {image: pingcap/tispark, scale: 2, depends_on: [pd1]}`,
+		"true false 2379 false true 4000 mysql: user: root database: test"},
+	{"the variables of psql", `a: {image: postgres, environment: [PGUSER=u, PGDATABASE=d]}`,
+		"5432 postgres: user: u database: d"},
+	{"a primary with standbys", `master: {image: mysql}
+standby: {image: mysql, scale: 2, command: follow master}`,
+		"3306 mysql: user: root failover: standby"},
+	{"Galera has no standbys", `a: {image: galera, scale: 3}`, "3306 mysql: user: root"},
 	{"Percona's MySQL", `a: {image: percona/percona-xtradb-cluster}`, "3306 mysql: user: root"},
 	{"Percona's MongoDB", `a: {image: percona/percona-server-mongodb}`, "8080 " + asHTTP},
 	{"a common port", `a: {image: s, expose: [4000]}`, "4000 " + asHTTP},
@@ -65,7 +76,7 @@ s: {image: s, scale: 3, ports: [80], depends_on: [db]}`, "true false 3306 false 
 
 func TestSQLGuesses(t *testing.T) {
 	keys := regexp.MustCompile(`(?m)^ *(?:(?:votes|serves|port): |` +
-		`((?:postgres|mysql|user|database|password|get):))([^#\n]*)`)
+		`((?:postgres|mysql|user|database|password|failover|get):))([^#\n]*)`)
 	for _, c := range sqlCases {
 		t.Run(c.name, func(t *testing.T) {
 			out := draftOf(t, c.services,
@@ -79,6 +90,9 @@ func TestSQLGuesses(t *testing.T) {
 			}
 			if strings.Contains(out, "program:") != strings.HasSuffix(c.want, asHTTP) {
 				t.Errorf("want a client program only for an unknown protocol in\n%s", out)
+			}
+			if strings.Contains(out, "\nfailover:") && strings.Contains(out, "Raft") {
+				t.Errorf("the draft for standbys speaks of Raft:\n%s", out)
 			}
 			if _, err := driver.New(sut.Ref{Name: "store.yaml", Spec: out}); err != nil {
 				t.Errorf("open the draft: %v", err)
