@@ -32,7 +32,7 @@ func (c *requestConn) doAt(
 ) classifiedResponse {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	req.nodeData = c.nodeData
+	req.nodeData, req.RequestID = c.nodeData, c.system.lastRequestID.Add(1)
 	paths := map[*opSpec]string{} // the paths that redirects have named
 	for redirects := 0; ; redirects++ {
 		resp := c.sendAndRepair(ctx, op, req, target, paths)

@@ -98,8 +98,9 @@ func checkPort(ctx context.Context, n node, port uint16) error {
 // its leader, it is assumed to follow the node that last reported being the leader. The caller
 // holds s.mu.
 func (s *System) completeStatus(st sut.Status, from *statusSpec) sut.Status {
+	st.Role = strings.ToLower(st.Role)
 	if from.reportsOnlyRole() {
-		st.Role = cmp.Or(strings.ToLower(st.Role), topology.Follower)
+		st.Role = cmp.Or(st.Role, topology.Follower)
 	}
 	st.Role = cmp.Or(st.Role, topology.RoleOf(st.ID, st.Leader))
 	switch {
@@ -161,7 +162,8 @@ func (s *System) ignoreFollowerRefusal(err error) error {
 	defer s.mu.Unlock()
 	_, noResponse := errors.AsType[preparationError](err)
 	_, unreachable := errors.AsType[*net.OpError](err)
-	refused := sut.Definite(err) && !sut.IsOwn(err) && !unreachable && !noResponse
+	_, responded := errors.AsType[responseError](err)
+	refused := (sut.Definite(err) || responded) && !sut.IsOwn(err) && !unreachable && !noResponse
 	if !refused || s.spec.Serves != onlyLeader || len(s.passedProbe) == 0 {
 		return err
 	}

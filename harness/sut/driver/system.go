@@ -51,6 +51,7 @@ type System struct {
 	created  sync.Map            // the set of items for [System.removeData] to remove
 
 	programReplied atomic.Bool // set by the first reply of any client program
+	lastRequestID  atomic.Int64
 
 	mu            sync.Mutex                  // guards the fields below
 	nodes         []sut.Node                  // all nodes, after a call of Acquaint
@@ -82,6 +83,7 @@ func New(ref sut.Ref) (*System, error) {
 		everReady: map[sut.NodeID]bool{},
 		spares:    map[string][]*clientProcess{}, lastServed: map[string]time.Time{},
 	}
+	s.lastRequestID.Store(time.Now().UnixMicro()) // above the IDs of earlier runs
 	if err := spec.checkOptions(ref.Options); err != nil {
 		return nil, err
 	}

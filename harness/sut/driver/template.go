@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"math/big"
 	"net/url"
 	"regexp"
 	"strconv"
@@ -41,6 +42,8 @@ type requestData struct {
 	arguments
 	// Kept holds the values saved by "keep" in init and in the earlier requests of the operation.
 	Kept map[string]string
+	// RequestID is unique to the operation. All its requests have the same ID.
+	RequestID int64
 
 	Key, Value, Old, New string
 	To                   node // the new leader, in a transfer of leadership
@@ -72,6 +75,9 @@ func templateFuncs() template.FuncMap {
 	return template.FuncMap{
 		"eq": equality(), "ne": comparison("ne"), "lt": comparison("lt"), "le": comparison("le"),
 		"gt": comparison("gt"), "ge": comparison("ge"),
+		"add": arithmetic((*big.Int).Add), "sub": arithmetic((*big.Int).Sub),
+		"mul": arithmetic((*big.Int).Mul), "div": arithmetic((*big.Int).Div),
+		"mod": arithmetic((*big.Int).Mod),
 		"b64": onText(func(s string) string { return base64.StdEncoding.EncodeToString([]byte(s)) }),
 		"unb64": func(s any) (string, error) {
 			raw, err := base64.StdEncoding.DecodeString(fmt.Sprint(s))
@@ -93,6 +99,27 @@ func templateFuncs() template.FuncMap {
 		},
 		"hasPrefix": func(s any, prefix string) bool { return strings.HasPrefix(fmt.Sprint(s), prefix) },
 		"contains":  func(s any, part string) bool { return strings.Contains(fmt.Sprint(s), part) },
+	}
+}
+
+// arithmetic returns a template function for two integers, which may be written as text. Package
+// template turns the panic of a division by zero into an error.
+func arithmetic(op func(result, a, b *big.Int) *big.Int) func(a, b any) (any, error) {
+	return func(a, b any) (any, error) {
+		if a == nil || b == nil {
+			return nil, errMissing
+		}
+		var operands [2]big.Int
+		for i, v := range []string{fmt.Sprint(a), fmt.Sprint(b)} {
+			if _, ok := operands[i].SetString(v[:min(len(v), maxDigits)], 10); !ok || len(v) > maxDigits {
+				return nil, fmt.Errorf("%.40q is not an integer", v)
+			}
+		}
+		result := op(new(big.Int), &operands[0], &operands[1])
+		if result.IsInt64() {
+			return result.Int64(), nil // which index and if accept
+		}
+		return result, nil
 	}
 }
 
