@@ -151,5 +151,6 @@ func (r *run) awaitRecovery(ctx context.Context, in *interpreter) error {
 	if err != nil || ctx.Err() != nil || !in.sawOutage {
 		return err
 	}
-	return in.recordTimeout(began, "every node to serve the same operations as before the faults")
+	return in.recordTimeout(began, "every node to serve the same operations as before the faults",
+		timing.RestartKeys)
 }

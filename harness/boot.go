@@ -49,13 +49,13 @@ func (r *run) boot(ctx context.Context, w *watcher) error {
 		if agree {
 			r.system, w.system = system, system
 		} else {
-			r.Stopwatch.Doing(timing.Waiting(r.BootLimit, r.bootCondition(statuses)))
+			r.Stopwatch.Doing(ownErrors.activity(r.bootCondition(statuses)))
 		}
 		if !agree && r.now() > warnAt && ctx.Err() == nil {
 			warnAt = history.Never // warn only once
 			why := r.notReadyError(statuses, w.statusErrors(), bootWarningAfter)
 			r.Log.Warn("the nodes are not serving yet",
-				"reason", strings.ReplaceAll(why.Text, "\n", ". "), "limit", r.BootLimit)
+				"reason", strings.ReplaceAll(why.Text, "\n", ". "))
 		}
 		return agree
 	})
@@ -166,6 +166,10 @@ func (r *run) notReadyError(
 				n.ID, limit, errs[n.ID])
 		case st.Leader == "" && !r.system.Leaderless && r.system.Kinds.Of(n.ID).Votes:
 			text = fmt.Sprintf("node %s was running, but still had no leader after %v", n.ID, limit)
+			if r.system.Described {
+				text += "\nIf its log shows a leader, correct status.leader or status.role in the system " +
+					`file; the role of the leader must be "leader"`
+			}
 		default:
 			continue
 		}

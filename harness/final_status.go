@@ -130,7 +130,7 @@ func (r *run) recordQuiescenceTimeout(
 		}
 	}
 	return in.recordTimeout(began, "all nodes to agree on their leader and their state ("+
-		strings.Join(states, "; ")+")")
+		strings.Join(states, "; ")+")", "the templates of status")
 }
 
 // describeStatus returns the fields of a status that decide about quiescence.
@@ -181,7 +181,8 @@ func recordFinalMembers(ctx context.Context, in *interpreter, limit time.Duratio
 		case errors.Is(err, errors.ErrUnsupported):
 			continue
 		case err != nil:
-			err = in.recordTimeout(began, fmt.Sprintf("%s to list the members (%.200s)", node, err))
+			err = in.recordTimeout(began, fmt.Sprintf("%s to list the members (%.200s)", node, err),
+				"members.list")
 		default:
 			err = in.observe(history.FinalMembers, node, map[string][]string{"members": have})
 		}

@@ -35,6 +35,8 @@ type interpreter struct {
 	clients  Clients
 	progress func(Progress)
 
+	hasSystemFile bool
+
 	stopwatch *timing.Stopwatch
 	activity  func() string // says what the run is doing; nil if that does not change
 	workEnds  time.Duration // when the time limit is reached; 0 outside of the work
@@ -131,7 +133,8 @@ func newInterpreter(
 	}
 	in.restarts = newRestartWatch(t.times().Faults, in.works)
 	in.writePauses = writePauses{length: t.Lull, hasRequired: t.HasRequired}
-	in.kinds = capability.Of(t.Spec.System).Kinds.Strings()
+	system := capability.Of(t.Spec.System)
+	in.kinds, in.hasSystemFile = system.Kinds.Strings(), system.Described
 	in.certainFailure = t.CertainFailure
 	in.setNodes(nodes)
 	ordinals := map[bool]int{} // the next ordinal of roaming and of pinned workers
@@ -354,9 +357,14 @@ func (in *interpreter) observe(f, node string, value any) error {
 }
 
 // recordTimeout records that a wait, which started at the time began, has timed out. what completes
-// the sentence "raftcheck waited for ...".
-func (in *interpreter) recordTimeout(began time.Duration, what string) error {
-	return in.observe(timeline.GaveUp, "", timeline.Wait{What: what, Length: in.now() - began})
+// the sentence "raftcheck waited for ...", and keys are the keys of a system file to check.
+func (in *interpreter) recordTimeout(began time.Duration, what, keys string) error {
+	wait := timeline.Wait{What: what, Length: in.now() - began}
+	if in.hasSystemFile {
+		wait.Advice = timing.CheckKeys(keys)
+		in.log.Warn("gave up waiting for " + what + "; " + wait.Advice)
+	}
+	return in.observe(timeline.GaveUp, "", wait)
 }
 
 func observation(at time.Duration, f, node string, value any) history.Op {

@@ -13,6 +13,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/internal/nodeusage"
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/timing"
 )
 
 // OwnError reports that raftcheck itself, or the client program that it was given, could not work.
@@ -49,6 +50,8 @@ type bootErrorWatch struct {
 	// lastBusy is the latest time at which there was a reason to keep waiting: a node was using
 	// resources, or none of the errors came from raftcheck.
 	lastBusy time.Duration
+	// hasOwnError says that the latest check found such an error.
+	hasOwnError bool
 	// starvedFor is the time during which other programs starved some node.
 	starvedFor time.Duration
 }
@@ -73,17 +76,17 @@ func (w *bootErrorWatch) unlessStarved(err error) error {
 // check returns an [OwnError] if an error on raftcheck's side keeps it from querying a node. A
 // permanent error is returned at once. Other errors may go away, since a client program may be
 // waiting for its node, and a booting node may send unexpected responses. These errors are returned
-// after all nodes have been idle for 1/20 of the boot limit, and at the latest after 1/3 of the
-// limit.
+// after all nodes have been idle for w.idleLimit, and at the latest after w.limit.
 func (w *bootErrorWatch) check(ctx context.Context, statusErrs map[sut.NodeID]error) error {
 	r, ids := w.run, slices.Sorted(maps.Keys(statusErrs))
 	ids = slices.DeleteFunc(ids, func(id sut.NodeID) bool { return !sut.IsOwn(statusErrs[id]) })
-	if w.nodesAreBusy(ctx) || len(ids) == 0 || r.isAttached() {
+	w.hasOwnError = len(ids) > 0
+	if w.nodesAreBusy(ctx) || !w.hasOwnError || r.isAttached() {
 		w.lastBusy = r.now()
 	}
 	for _, id := range ids {
 		err, idleTime := statusErrs[id], r.now()-w.lastBusy
-		if sut.IsHopeless(err) || idleTime >= r.BootLimit/20 || r.now()-w.began >= r.BootLimit/3 {
+		if sut.IsHopeless(err) || idleTime >= w.idleLimit() || r.now()-w.began >= w.limit() {
 			text := fmt.Sprintf("raftcheck could not query node %s, through no fault of the node: %v",
 				id, err)
 			if others := r.otherResponses(id, statusErrs); others != "" {
@@ -100,6 +103,20 @@ func (w *bootErrorWatch) check(ctx context.Context, statusErrs map[sut.NodeID]er
 		}
 	}
 	return nil
+}
+
+func (w *bootErrorWatch) limit() time.Duration     { return w.run.BootLimit / 3 }
+func (w *bootErrorWatch) idleLimit() time.Duration { return w.run.BootLimit / 20 }
+
+// activity describes the wait for a condition, with the limits that apply now.
+func (w *bootErrorWatch) activity(condition string) string {
+	switch {
+	case !w.hasOwnError:
+		return timing.Waiting(w.run.BootLimit, condition)
+	case w.run.isAttached():
+		return timing.Waiting(w.limit(), condition)
+	}
+	return timing.OrIdle(timing.Waiting(w.limit(), condition), w.idleLimit())
 }
 
 // nodesAreBusy measures the nodes once in usageInterval, and reports whether any node has worked

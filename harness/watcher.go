@@ -321,7 +321,9 @@ func agreement(
 			first = &st
 		}
 		agree = agree && st.Leader == first.Leader && st.Term == first.Term
-		sameState := st.Applied == first.Applied && st.Applied == st.Commit
+		hasOneIndex := system.Described && min(st.Applied, st.Commit) == 0
+		sameState := st.Applied == first.Applied && st.Commit == first.Commit &&
+			(st.Applied == st.Commit || hasOneIndex)
 		// A digest such as "4f1b at revision 12" includes its position, so it replaces the indexes.
 		if strings.Contains(st.Digest, " at ") {
 			sameState = st.Digest == first.Digest

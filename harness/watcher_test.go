@@ -125,3 +125,21 @@ func TestSlowAndPausedNodesDoNotDelayOthers(t *testing.T) {
 		}
 	})
 }
+
+func TestOneIndexOfASystemFileShowsQuiescence(t *testing.T) {
+	for _, c := range []struct {
+		a, b sut.Status
+		want bool
+	}{
+		{sut.Status{Applied: 5}, sut.Status{Applied: 5}, true},
+		{sut.Status{Commit: 5}, sut.Status{Commit: 5}, true},
+		{sut.Status{Commit: 5}, sut.Status{Commit: 6}, false},
+		{sut.Status{Applied: 5, Commit: 6}, sut.Status{Applied: 5, Commit: 6}, false},
+	} {
+		_, got := agreement(map[sut.NodeID]sut.Status{"n1": c.a, "n2": c.b}, 2,
+			&capability.Set{Described: true, Leaderless: true})
+		if got != c.want {
+			t.Errorf("%+v and %+v: got %v", c.a, c.b, got)
+		}
+	}
+}

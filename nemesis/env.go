@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/cluster"
@@ -40,7 +41,8 @@ type Env struct {
 	members        members
 	choices        choiceLog
 	waits          waitList
-	awaitingLeader sync.Mutex // see leaderDuringFault
+	awaitingLeader sync.Mutex  // see leaderDuringFault
+	foundLeader    atomic.Bool // awaitLeader has succeeded
 
 	awaitingMajority sync.Mutex // see awaitMajority
 
@@ -100,8 +102,11 @@ func (e *Env) withTimeout(
 func (e *Env) awaitLeader(ctx context.Context) (sut.NodeID, error) {
 	id, limit := e.awaitRole(ctx, Leader, e.currentLeader)
 	if id == "" {
-		return "", Skip("there was no leader for %v%s", limit, e.describeUnknownLeader(ctx))
+		unknown := e.describeUnknownLeader(ctx)
+		return "", skipError{reason: fmt.Sprintf("there was no leader for %v%s", limit, unknown),
+			lacksRole: true, permanent: unknown != "" && !e.foundLeader.Load()}
 	}
+	e.foundLeader.Store(true)
 	return id, nil
 }
 

@@ -262,6 +262,7 @@ type Effect struct {
 type skipError struct {
 	reason    string
 	permanent bool // another attempt would be skipped, too
+	lacksRole bool // no node was the leader or the primary
 }
 
 func (s skipError) Error() string { return s.reason }

@@ -128,7 +128,12 @@ func (n *Nemesis) deposesLeader(step Step) bool {
 // Next implements [generator.Generator].
 func (n *Nemesis) Next(now time.Duration, _ int) (history.Op, generator.State) {
 	moreCommands := n.external != nil && n.drainCommands(now)
+	hadGivenUp, condition := n.agenda.gaveUp, n.agenda.blocked.condition
 	next, wake := n.agenda.next(now)
+	if n.agenda.gaveUp && !hadGivenUp {
+		n.warnAboutSetup("gave up waiting for "+cmp.Or(condition, "the cluster"),
+			"failover, "+timing.RestartKeys)
+	}
 	switch {
 	case next != nil:
 		n.mu.Lock()
@@ -335,6 +340,10 @@ func (n *Nemesis) inject(ctx context.Context, v *Value) {
 		eff, err = inject(ctx, n.env, t.step)
 	}
 	skipErr, skipped := errors.AsType[skipError](err)
+	if skipErr.lacksRole && n.env.majorityWorks() {
+		n.warnAboutSetup(t.step.Fault+" could not be aimed: "+err.Error(),
+			"status.role and election_timeout")
+	}
 	if !skipped && t.fault.harms != history.HarmsNothing {
 		n.env.subjects.recordHit(eff.Nodes)
 	}
@@ -380,9 +389,13 @@ func (n *Nemesis) heal(ctx context.Context, v *Value) {
 	evidence, err := eff.Undo(ctx)
 	v.Evidence = evidence
 	// Wait until the restarted nodes respond, so that the next fault hits working nodes; only combined
-	// faults are meant to hit booting nodes. Errors are ignored, since the checkers report a node that
-	// never responds.
-	_ = inParallel(downNodes, func(id sut.NodeID) error { return n.env.awaitReadyUnlessDown(ctx, id) })
+	// faults are meant to hit booting nodes. The checkers report a node that never responds.
+	readyErr := inParallel(downNodes,
+		func(id sut.NodeID) error { return n.env.awaitReadyUnlessDown(ctx, id) })
+	if errors.Is(readyErr, context.DeadlineExceeded) && n.env.majorityWorks() {
+		n.warnAboutSetup("gave up waiting for a response after healing "+n.describe(v.Step),
+			timing.RestartKeys)
+	}
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	t := n.tasks[v.Step]

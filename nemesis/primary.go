@@ -27,7 +27,7 @@ func (e *Env) awaitPrimary(ctx context.Context, rng *rand.Rand) ([]sut.NodeID, e
 	}
 	id, limit := e.awaitRole(ctx, Primary, e.currentPrimary)
 	if id == "" {
-		return nil, Skip("there was no primary for %v", limit)
+		return nil, skipError{reason: "there was no primary for " + limit.String(), lacksRole: true}
 	}
 	return []sut.NodeID{id}, nil
 }

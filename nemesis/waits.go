@@ -29,6 +29,13 @@ func (n *Nemesis) Activity() (text string, planned bool) {
 	return timing.Working, true
 }
 
+// warnAboutSetup tells the author of a system file about a problem that some keys may explain.
+func (n *Nemesis) warnAboutSetup(problem, keys string) {
+	if capability.Of(n.env.System).Described {
+		n.log.Warn(problem + "; " + timing.CheckKeys(keys))
+	}
+}
+
 // action describes the next action of s, such as "healing kill on n1".
 func (n *Nemesis) action(s *stepState) string {
 	if s.nextIsHeal {
@@ -61,6 +68,9 @@ type waitList struct {
 func (l *waitList) begin(
 	ctx context.Context, limit time.Duration, what string,
 ) (context.Context, context.CancelFunc) {
+	if deadline, ok := ctx.Deadline(); ok {
+		limit = min(limit, time.Until(deadline))
+	}
 	text := timing.Waiting(limit, what)
 	l.mu.Lock()
 	defer l.mu.Unlock()

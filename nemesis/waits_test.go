@@ -37,3 +37,16 @@ func TestAFaultWaitsTwoElectionsAndOneBootForALeader(t *testing.T) {
 		})
 	}
 }
+
+func TestAWaitAnnouncesNoMoreTimeThanItsStepHas(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var l waitList
+		ctx, endStep := l.begin(t.Context(), time.Minute, "the step")
+		defer endStep()
+		_, end := l.begin(ctx, time.Hour, "a node")
+		defer end()
+		if got := l.latest(); got != "waiting up to 1m for a node" {
+			t.Errorf("got %q", got)
+		}
+	})
+}

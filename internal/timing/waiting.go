@@ -14,6 +14,16 @@ func Waiting(limit time.Duration, what string) string {
 	return "waiting up to " + RoundUp(limit) + " for " + what
 }
 
+// OrIdle adds to a result of [Waiting] that the wait also ends when the nodes are idle for a time,
+// unless the activity says so already.
+func OrIdle(activity string, idle time.Duration) string {
+	const clause = ", or until all nodes are idle for "
+	if !strings.HasPrefix(activity, "waiting") || strings.Contains(activity, clause) {
+		return activity
+	}
+	return activity + clause + RoundUp(idle)
+}
+
 // RoundUp formats d as a round duration that is not shorter, so that runs whose nodes booted at
 // slightly different speeds print the same text.
 func RoundUp(d time.Duration) string {
@@ -26,3 +36,11 @@ func RoundUp(d time.Duration) string {
 	}
 	return strings.Replace((d + unit - 1).Truncate(unit).String(), "m0s", "m", 1)
 }
+
+// CheckKeys returns the advice that follows a timeout, for the author of a system file.
+func CheckKeys(keys string) string {
+	return "unless the store has a bug, check " + keys + " in the system file"
+}
+
+// RestartKeys is the argument of [CheckKeys] for a node that does not come back.
+const RestartKeys = "election_timeout and init.repeat_if"

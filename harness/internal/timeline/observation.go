@@ -53,6 +53,8 @@ type Wait struct {
 	// What completes the sentence "raftcheck waited for ...", and Length says how long.
 	What   string        `json:"what"`
 	Length time.Duration `json:"length_ns"`
+	// Advice names the keys of the system file that may explain the timeout, or is empty.
+	Advice string `json:"advice,omitempty"`
 }
 
 // Observation is an event that raftcheck itself recorded, such as the status or the exit of a node.

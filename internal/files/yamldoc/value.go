@@ -99,6 +99,9 @@ func (v Value) At(key string) Value {
 	return Value{Key: key, file: v.file, pos: v.pos}
 }
 
+// Has reports whether a map has a value for a key.
+func (v Value) Has(key string) bool { return v.At(key).kind != kindNull }
+
 // List returns the elements of a list. Any other value is a list of one element; a key without a
 // value has no elements.
 func (v Value) List() []Value {

@@ -15,6 +15,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/internal/servicelevel"
 	"github.com/raftcheck/raftcheck/harness/internal/timeline"
+	"github.com/raftcheck/raftcheck/harness/report/internal/render"
 	"github.com/raftcheck/raftcheck/internal/finding/notice"
 	"github.com/raftcheck/raftcheck/internal/stdext/collect"
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
@@ -91,6 +92,8 @@ type Input struct {
 	// KeptReads is set if stale reads are the only violation. It names a weaker read consistency that
 	// the run does satisfy.
 	KeptReads string
+	// UnsetKeys is [Report.UnsetKeys].
+	UnsetKeys []string
 	// Interrupted reports that the user ended the run early.
 	Interrupted bool
 	// Failure describes a failure of the harness itself, or is empty. Such a failure is neither a
@@ -124,6 +127,8 @@ type Report struct {
 	// KeptReads is set if stale reads are the only violation. It names a weaker read consistency that
 	// the run does satisfy.
 	KeptReads string `json:"kept_reads,omitempty"`
+	// UnsetKeys has a sentence for each key that the system file lacks, and that may explain a finding.
+	UnsetKeys []string `json:"unset_keys,omitempty"`
 	// Failure describes a failure of the harness itself.
 	Failure string `json:"failure,omitempty"`
 	// Interrupted reports that the user ended the run early, Complete that the history has its final
@@ -187,6 +192,7 @@ func Build(in Input) *Report {
 		Interrupted: in.Interrupted, Complete: h.Complete, Run: in.Run.withDefaultsFrom(h.Header),
 		Properties: []check.Result{}, Imported: h.Header.Imported, Notes: in.Notes,
 		KeptReads: in.KeptReads, Planted: h.Header.Planted, Unhealed: in.Unhealed,
+		UnsetKeys: in.UnsetKeys,
 	}
 	for _, res := range in.Results {
 		res.Term = cmp.Or(res.Term, failure.PromiseOf(res.Checker).Term)
@@ -200,7 +206,7 @@ func Build(in Input) *Report {
 	}
 	for _, o := range timeline.Observed(h, timeline.GaveUp) {
 		r.Timeouts = append(r.Timeouts, fmt.Sprintf("At %s, raftcheck gave up after %.0f s of waiting "+
-			"for %s.", phrase.Time(o.Op.Time), o.Length.Seconds(), o.What))
+			"for %s%s.", phrase.Time(o.Op.Time), o.Length.Seconds(), o.What, render.Prefixed("; ", o.Advice)))
 	}
 	r.Run.Builds = withVersions(r.Run.Builds, h)
 	calls, _ := h.Calls() // empty if the history is malformed; checkers say why

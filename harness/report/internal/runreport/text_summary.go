@@ -87,7 +87,7 @@ func (r *Report) advice() string {
 			"finding is not a bug in the store."
 	}
 	if r.KeptReads == "" || r.Planted != "" { // the stale reads of a control are deliberate
-		return ""
+		return strings.Join(r.UnsetKeys, " ")
 	}
 	advice := "pass --reads " + r.KeptReads
 	if !r.Imported {
