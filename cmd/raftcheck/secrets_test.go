@@ -24,6 +24,7 @@ var directWriters = map[string]string{
 		internal/testkit/findingtest internal/testkit/sqltest`,
 	"it writes sources, builds and their logs, or unpacks a run": `cmd/raftcheck/internal/command/bisect
 		cmd/raftcheck/internal/setup/provision/sources.go harness/store/pack.go`,
+	"it saves the user's own file": `cmd/raftcheck/internal/command/doctor/corrections.go`,
 	"it runs inside the cluster": `node nemesis/agent internal/launcher
 		harness/sut/driver/process.go`,
 }

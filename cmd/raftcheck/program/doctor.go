@@ -6,7 +6,6 @@ import (
 	"log/slog"
 	"path/filepath"
 	"runtime"
-	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -42,10 +41,11 @@ func doctorCmd() *cobra.Command {
 			"raftcheck's own store, which takes minutes.\n\n" +
 			"With --system, start one small cluster of that system. Show each request, its response\n" +
 			"and how raftcheck interpreted the response. Then list the workloads, faults and promises\n" +
-			"that apply to the system. Compare the file with the ports, data directories and IDs that\n" +
-			"the nodes use, and print corrected lines. Estimate the runs per hour of a night on\n" +
-			"this machine. The exit code reflects the verdict of this short run.",
-		Example: "  raftcheck doctor\n  raftcheck doctor --system store.yaml\n" +
+			"that apply to the system. Kill and isolate the leader once, unless the cluster was\n" +
+			"already running. Compare the file with what the nodes do, and print the corrected file.\n" +
+			"Estimate the runs per hour of a night on this machine. The exit code reflects the\n" +
+			"verdict of this short run, and is 2 if the setup has a problem.",
+		Example: "  raftcheck doctor\n  raftcheck doctor --system store.yaml --write\n" +
 			"  raftcheck doctor --measure 20 --faults disk",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			log := slog.New(slog.DiscardHandler)
@@ -59,6 +59,9 @@ func doctorCmd() *cobra.Command {
 			if cmd.Flags().Changed("system") {
 				return trySystem(cmd, &testOpts, testFlags, opts.Runtimes)
 			}
+			if cmd.Flags().Changed("write") {
+				return exit.Usagef("raftcheck doctor --system FILE --write", "--write needs --system")
+			}
 			if opts.Attempts == 0 {
 				return doctor.Examine(cmd.Context(), cmd.OutOrStdout(), log)
 			}
@@ -66,14 +69,12 @@ func doctorCmd() *cobra.Command {
 			if opts.Faults, err = nemesis.Select(faultNames, config.Default().Nodes); err != nil {
 				return exit.Usagef("raftcheck list", "--faults: %v", err)
 			}
-			opts.Watch = func(limit time.Duration) (run.Watch, func()) {
-				display := newRunDisplay(cmd.ErrOrStderr(), false, limit)
-				return display.watch(slog.LevelError), display.stop
-			}
+			opts.Watch = watchRuns(cmd, slog.LevelError)
 			return doctor.Measure(cmd.Context(), envOf(cmd), opts)
 		},
 	}
 	f := cmd.Flags()
+	f.Bool("write", false, "save the corrections in the system file")
 	f.IntVar(&opts.Attempts, "measure", 0, "try every fault this many times")
 	f.DurationVar(&opts.Budget, "budget", 4*time.Second,
 		"with --measure, time limit for each fault on each runtime")
@@ -89,8 +90,17 @@ func doctorCmd() *cobra.Command {
 	describeDefault(f, "docker, or local if no Docker engine responds; both with --measure", "runtime")
 	describeDefault(f, fmt.Sprintf("%v, or %v if the nodes are idle", testOpts.cfg.BootLimit,
 		idleBootTimeout), "boot-limit")
-	mainFlags(cmd, "system system-option image binary dockerfile workload runtime boot-limit runs-dir")
+	mainFlags(cmd,
+		"system write system-option image binary dockerfile workload runtime boot-limit runs-dir")
 	return cmd
+}
+
+// watchRuns returns a function that shows the progress of a run, and its log from a level on.
+func watchRuns(cmd *cobra.Command, level slog.Level) func(time.Duration) (run.Watch, func()) {
+	return func(limit time.Duration) (run.Watch, func()) {
+		display := newRunDisplay(cmd.ErrOrStderr(), false, limit)
+		return display.watch(level), display.stop
+	}
 }
 
 // idleBootTimeout is how long `raftcheck doctor --system` waits for idle nodes to serve. A wrong
@@ -109,11 +119,10 @@ func trySystem(
 	if err != nil {
 		return err
 	}
-	faults, searchCfg := doctor.AdminFaults(system), explore.Defaults(opts.cfg)
+	searchCfg := explore.Defaults(opts.cfg)
 	opts.cfg.Nodes = 3 // unless a Compose file sets the number
 	flagValues := map[string]string{
-		"faults":     cmp.Or(strings.Join(faults, ","), "none"),
-		"time-limit": fmt.Sprintf("%ds", 3+3*len(faults)), "fault-interval": "2s",
+		"faults": "none", "time-limit": doctor.FaultFreeTime.String(), // doctor adds its own plan
 		"runs-dir": filepath.Join(opts.cfg.Store, "doctor"), // so that its run is not the latest
 	}
 	if cmd.Flags().Changed("runtime") && len(runtimes) > 0 {
@@ -144,14 +153,11 @@ func trySystem(
 func probeSystem(
 	cmd *cobra.Command, q run.Request, userCfg, searchCfg config.Config, summary *systemSummary,
 ) error {
-	display, out := newRunDisplay(cmd.ErrOrStderr(), false, q.Config.TimeLimit), cmd.OutOrStdout()
-	q.Watch = display.watch(slog.LevelWarn)
-	idleTimeout := idleBootTimeout
-	if cmd.Flags().Changed("boot-limit") {
-		idleTimeout = 0
+	opts := doctor.Options{Config: userCfg, Watch: watchRuns(cmd, slog.LevelWarn)}
+	if !cmd.Flags().Changed("boot-limit") {
+		opts.StallTimeout = idleBootTimeout
 	}
-	probe := doctor.CheckSystem(cmd.Context(), q, idleTimeout)
-	display.stop()
+	probe, out := doctor.CheckSystem(cmd.Context(), envOf(cmd), q, opts), cmd.OutOrStdout()
 	if probe.Report == nil {
 		return explainFailure(cmd, probe)
 	}
@@ -165,22 +171,30 @@ func probeSystem(
 	if !q.Attaches() {
 		writeEstimate(cmd, probe, searchCfg)
 	}
-	needsCorrection := probe.WriteNodes(out)
-	probe.WriteAdvice(out)
+	hasProblems, err := writeFindings(cmd, probe)
+	if err != nil {
+		return err
+	}
 	fmt.Fprintf(out, "\nthe short run was %s: raftcheck show %s\n", report.Word(probe.Verdict),
 		shell.Quote(probe.Dir))
-	if needsCorrection {
-		fmt.Fprintln(out, "correct the file as shown above, and run doctor again")
-	} else if probe.Outcome() == report.RunValid {
+	switch {
+	case probe.Outcome() != report.RunValid:
+		fmt.Fprintf(out, "  %.400s\n", report.Printable(cmp.Or(probe.Report.Headline, probe.Report.Why)))
+	case hasProblems:
+		fmt.Fprintln(out, "solve the problems of the setup, and run doctor again")
+		return exit.With(exit.Unknown, nil)
+	default:
 		next := config.Default()
 		next.System, next.Runtime = userCfg.System, userCfg.Runtime
 		next.SystemOptions = q.Config.SystemOptions // without secrets
 		next.Binary, next.Image, next.Dockerfile = userCfg.Binary, userCfg.Image, userCfg.Dockerfile
-		advice := "finally, check that this setup would detect a bug: raftcheck controls"
 		if q.Attaches() {
-			advice = "doctor injected no fault; to test with the faults above: raftcheck test"
+			fmt.Fprintln(out, "doctor injected no fault; to test with the faults above: raftcheck test",
+				settings.Arguments(next))
+			break
 		}
-		fmt.Fprintln(out, advice, settings.Arguments(next))
+		fmt.Fprintf(out, "next, test the store: raftcheck test %s\nfinally, check that this setup would "+
+			"detect a bug: raftcheck controls %[1]s\n", settings.Arguments(next))
 	}
 	return exitErrorFor(probe.Result)
 }
@@ -190,9 +204,18 @@ func explainFailure(cmd *cobra.Command, probe *doctor.SystemCheck) error {
 	code, out := printError(exitErrorFor(probe.Result), cmd.ErrOrStderr()), cmd.OutOrStdout()
 	fmt.Fprintln(out)
 	probe.WriteRequests(out)
+	_, err := writeFindings(cmd, probe)
+	return exit.With(code, err)
+}
+
+// writeFindings prints what doctor has found out about the cluster, and corrects the system file.
+func writeFindings(cmd *cobra.Command, probe *doctor.SystemCheck) (hasProblems bool, err error) {
+	out := cmd.OutOrStdout()
 	probe.WriteNodes(out)
 	probe.WriteAdvice(out)
-	return exit.With(code, nil)
+	hasProblems = probe.WriteDiagnosis(out)
+	save, _ := cmd.Flags().GetBool("write") // the flag exists
+	return hasProblems, probe.WriteCorrections(out, save)
 }
 
 // writeEstimate prints the runs per hour of a night with these settings, if the short run was

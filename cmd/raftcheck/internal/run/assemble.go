@@ -323,7 +323,7 @@ func (r *activeRun) inspector(ctx context.Context) func(cluster.Cluster) func() 
 	return func(c cluster.Cluster) func() {
 		finish := func() {}
 		if r.Inspect != nil {
-			finish = r.Inspect(c, r.nodes.Runtime.Name())
+			finish = r.Inspect(c)
 		}
 		return func() {
 			finish()

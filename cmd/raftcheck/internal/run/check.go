@@ -38,6 +38,7 @@ type CheckedRun struct {
 	catalog        catalog.Catalog
 	// keptReads is a weaker promise about reads that an invalid history does keep, or "".
 	keptReads sut.Reads
+	unsetKeys []string // see [explainByUnsetKeys]
 	recorded  recording
 
 	// The remaining fields are set only for a run that this process has just made.
@@ -85,6 +86,7 @@ func Check(ctx context.Context, run *store.Run, opts CheckOptions) (*CheckedRun,
 		v.Notes, checked.keptReads = r.Notes, strongestReadsKeptByImport(ctx, original, v, opts)
 	} else {
 		checked.keptReads = strongestReadsKept(ctx, r.History, v, run.FS(), opts)
+		checked.unsetKeys = explainByUnsetKeys(ctx, r.History, v)
 	}
 	checked.recorded.history, checked.recorded.position, err = r.Recorded()
 	return checked, err
@@ -145,7 +147,7 @@ func (c *CheckedRun) Report() *report.Report {
 		Run: c.describe(), History: c.recorded.history,
 		Verdict: c.Verdict.Validity, Why: c.Verdict.Reason,
 		Results: c.recorded.translateResults(c.History, c.Verdict.Results),
-		Notes:   c.Verdict.Notes, KeptReads: string(c.keptReads),
+		Notes:   c.Verdict.Notes, KeptReads: string(c.keptReads), UnsetKeys: c.unsetKeys,
 		Interrupted: c.interrupted, Failure: c.failure, Unhealed: c.unhealed, Dir: c.Run.FS(),
 		MarkKnown: markKnown(c.known, c.History.Header),
 	})

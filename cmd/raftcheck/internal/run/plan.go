@@ -190,10 +190,7 @@ func (r *activeRun) provisionNodes(ctx context.Context) (*provision.Ready, error
 			r.say("%s: the nodes run in Linux namespaces (--runtime local)", provision.DockerProblem(why))
 		}
 	}
-	for _, note := range r.ComposeNotes() {
-		r.say("%s", note)
-		r.log.Debug(note)
-	}
+	r.announceDifferences()
 	return provision.Open(ctx, provision.Request{
 		Runtime: c.Runtime, System: r.System, Log: r.log, Progressf: r.say,
 		Source:       sut.Source{Image: c.Image, Binary: c.Binary, Dockerfile: c.Dockerfile},

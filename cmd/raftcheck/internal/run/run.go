@@ -80,9 +80,9 @@ type Request struct {
 	// Responses receives the response to each line.
 	Commands  io.Reader
 	Responses io.Writer
-	// Inspect is [harness.Test.Inspect], with the name of the runtime. If it is set, nodes get disks
-	// that count syncs, where the machine supports them.
-	Inspect func(c cluster.Cluster, runtime string) (last func())
+	// Inspect is [harness.Test.Inspect]. If it is set, nodes get disks that count syncs, where the
+	// machine supports them.
+	Inspect func(cluster.Cluster) (last func())
 	// Coverage receives the coverage of the store's code. If it is nil, the coverage is saved with the
 	// run.
 	Coverage CoverageFunc

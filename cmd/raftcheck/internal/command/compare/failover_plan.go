@@ -82,6 +82,20 @@ func disruptionsOf(s *run.Spec) []disruption {
 	return []disruption{kill, isolate, restart}
 }
 
+// Failovers returns the faults and targets that make a cluster fail over. If there are none, whyNot
+// gives the reason.
+func Failovers(s *run.Spec) (steps []nemesis.Step, whyNot string) {
+	all := disruptionsOf(s)
+	for _, d := range all {
+		for _, target := range d.targets {
+			if d.forcesFailover && d.skipReason == "" {
+				steps = append(steps, nemesis.Step{Fault: d.fault, Target: target})
+			}
+		}
+	}
+	return steps, all[0].skipReason
+}
+
 // voters returns a target for each node that votes.
 func voters(s *run.Spec) (all []nemesis.Target) {
 	for n := range s.NodeCount() {

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
 	"github.com/raftcheck/raftcheck/internal/observe/exchange"
 )
 
@@ -19,7 +20,7 @@ func TestDoctorAdvisesOnResponses(t *testing.T) {
 		{err: `malformed HTTP status code "number"`, want: "resp:"},
 		{err: "connection refused"},
 	} {
-		check := &SystemCheck{}
+		check := newSystemCheck(run.Spec{})
 		check.observe(exchange.Exchange{Operation: "put", Meaning: "unknown", Answer: c.response,
 			Rule: c.rule, Err: errors.New(c.err)})
 		var out strings.Builder

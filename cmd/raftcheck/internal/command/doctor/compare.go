@@ -87,7 +87,7 @@ func (c *comparison) suggestEdit(
 	if len(slices.Compact(slices.Clone(want))) == 1 {
 		value = yamlText(want[0])
 	}
-	c.edits = append(c.edits, edit{slices.Concat(c.keys, keys), value})
+	c.edits = append(c.edits, edit{keys: slices.Concat(c.keys, keys), value: value})
 }
 
 // compareIDs returns the indexes of the nodes in the order that the file should have. This is
@@ -117,7 +117,7 @@ func (c *comparison) compareIDs() []int {
 	if c.keys != nil {
 		keys = slices.Concat(c.keys, []string{"services"})
 	}
-	c.edits = append(c.edits, edit{keys, yamlList(services)})
+	c.edits = append(c.edits, edit{keys: keys, value: yamlList(services)})
 	return order
 }
 
@@ -150,8 +150,7 @@ func (c *comparison) compareData(i int) (current, want string) {
 		}
 		if outside.Files > 0 {
 			c.addRemark("Disk faults do not affect %s. If it holds data, make the store keep that data "+
-				"under %s.",
-				outside.Path, n.dataDir)
+				"under %s; for its working directory, set node.workdir.", outside.Path, n.dataDir)
 		}
 	case n.Unseen != "", n.dataDir == "" && !c.kind.Votes && (outside.Files == 0 || outside.Shared):
 	case outside.Files == 0:

@@ -9,8 +9,6 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/google/go-cmp/cmp"
-
 	"github.com/raftcheck/raftcheck/harness/cluster"
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/internal/files/yamldoc"
@@ -32,7 +30,7 @@ func TestCompare(t *testing.T) {
 		{"a right file stays", func(int, *node) {}, "[]", "correct the requests"},
 		{"the port of the peers is not for clients", func(_ int, n *node) {
 			n.Listens, n.Remotes = listen("[::]:70", "[::]:90", "127.0.0.11:5"), listen("10.0.0.1:70")
-		}, "[{[port] 90}]", "Nothing listens on port 80"},
+		}, "[port: 90]", "Nothing listens on port 80"},
 		{"a loopback address is no wrong port", func(_ int, n *node) {
 			n.Listens = listen("[::]:70", "127.0.0.1:80")
 		}, "[]", "loopback"},
@@ -45,7 +43,7 @@ func TestCompare(t *testing.T) {
 		{"logs are no data", func(i int, n *node) {
 			n.Written = []footprint.Directory{{Path: "/var/log/s", Files: 9, Bytes: 9},
 				{Path: fmt.Sprint("/s", i), Files: 1}}
-		}, "[{[node data] [/s0, /s1]}]", "outside of node.data"},
+		}, "[node.data: [/s0, /s1]]", "outside of node.data"},
 		{"a volume must not hide the program", func(_ int, n *node) {
 			n.Written = []footprint.Directory{{Path: "/app", Files: 1, Shared: true}}
 		}, "[]", "make the store write to /data"},
@@ -55,7 +53,7 @@ func TestCompare(t *testing.T) {
 		{"the paths move with their nodes", func(i int, n *node) {
 			n.storeID, n.dataDir = fmt.Sprint("n", 2-i), "/"+n.service
 			n.Written[0].Path = n.dataDir
-		}, "[{[compose nodes] [b, a]} {[node data] [/b, /a]}]", "different order"},
+		}, "[compose.nodes: [b, a] node.data: [/b, /a]]", "different order"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			nodes := []node{{service: "a"}, {service: "b"}}
@@ -79,26 +77,6 @@ func TestCompare(t *testing.T) {
 				t.Errorf("got %v and %q, want %s and %q", got.edits, got.remarks, c.edits, c.remark)
 			}
 		})
-	}
-}
-
-func TestCorrectionsKeepTheStyleOfTheFile(t *testing.T) {
-	for _, c := range []struct{ text, keys, want string }{
-		{"a: b\r\nport: 1 # TODO: where?\r\n", "port", "replace line 2 with:\nport: 7"},
-		{"port: [1,\n  2] # mine", "port", "replace lines 1 to 2 with:\nport: 7 # mine"},
-		{"port:\n  - 1 # a\n  - 2\nb: c\n", "port", "replace lines 1 to 3 with:\nport: 7"},
-		{"node: {é: b, data: /x}\n", "node data", "replace line 1 with:\nnode: {é: b, data: 7}"},
-		{"node:\n  data: /{{ .Node.ID }}/x\n", "node data", "replace line 2 with:\n  data: 7"},
-		{"k:\n- port:\n  - 1\n- a: b\n", "k 0 port", "replace lines 2 to 3 with:\n- port: 7"},
-		{"k:\n- a: b\n- {a: c}\n", "k 1 port", "replace line 3 with:\n- {port: 7, a: c}"},
-		{"k:\n- a: b\n  c: d\n", "k 0 node data", "replace line 3 with:\n  node: {data: 7}\n  c: d"},
-		{"x-n: &n {data: /x}\nnode: *n\n", "node data", "set node.data to 7"},
-	} {
-		var got strings.Builder
-		writeCorrections(&got, "f", c.text, []edit{{strings.Fields(c.keys), "7"}})
-		if diff := cmp.Diff(got.String(), "\nin f, "+c.want+"\n"); diff != "" {
-			t.Errorf("%q: -got +want:\n%s", c.text, diff)
-		}
 	}
 }
 
@@ -136,11 +114,16 @@ func (singleNode) Nodes() []sut.Node              { return []sut.Node{{ID: "n1"}
 func (s singleNode) Host(sut.NodeID) cluster.Host { return s.host }
 
 func TestABootStallsOnlyWhenTheNodesIdle(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		began := time.Now()
-		stalled := awaitStall(t.Context(), singleNode{host: slowStarter{began: began}}, 20*time.Second)
-		if took := time.Since(began); !stalled || took != 80*time.Second {
-			t.Errorf("got %v after %v, want true after 80s", stalled, took)
-		}
-	})
+	for lateUntil, want := range map[time.Duration]time.Duration{
+		0: 80 * time.Second, 3 * time.Minute: 200 * time.Second,
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			began := time.Now()
+			stalled := awaitStall(t.Context(), singleNode{host: slowStarter{began: began}},
+				20*time.Second, func() bool { return time.Since(began) <= lateUntil })
+			if took := time.Since(began); !stalled || took != want {
+				t.Errorf("got %v after %v, want true after %v", stalled, took, want)
+			}
+		})
+	}
 }

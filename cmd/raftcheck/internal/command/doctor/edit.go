@@ -17,6 +17,34 @@ import (
 type edit struct {
 	keys  []string // from the top of the file; an index stands for an element of a list
 	value string   // as YAML
+	// reason may be empty. If the edit adds a top-level key, it becomes a comment.
+	reason string
+	// isQuestion says that the new value would weaken a promise, so the edit only adds a comment.
+	isQuestion bool
+}
+
+func (e edit) String() string {
+	line, reason := strings.Join(e.keys, ".")+": "+e.value, e.reason
+	if e.isQuestion {
+		reason = "TODO: " + reason
+	}
+	return strings.TrimSuffix(line+" # "+reason, " # ")
+}
+
+// addLine returns text with a new top-level line for e. The line replaces a comment that offers the
+// same key. Otherwise it follows the line with that key, or the end of the file.
+func (e edit) addLine(text string) string {
+	line := e.String() + "\n"
+	if e.isQuestion {
+		line = "# " + line
+	}
+	text = strings.TrimSuffix(text, "\n") + "\n"
+	if at := regexp.MustCompile(`(?m)^# ` + e.keys[0] + `: \S+ # TODO: .*\n`).
+		FindStringIndex(text); at != nil {
+		return text[:at[0]] + line + text[at[1]:]
+	}
+	end := regexp.MustCompile(`(?m)^` + e.keys[0] + `: \w.*\n|\z`).FindStringIndex(text)[1]
+	return text[:end] + line + text[end:]
 }
 
 // plainText matches the strings that need no quotes in YAML.
@@ -57,6 +85,15 @@ func (e edit) apply(text string) (string, bool) {
 	}
 	entry := strings.Join(keys, ": {") + ": " + e.value + strings.Repeat("}", len(keys)-1)
 	i := indexOfKey(m, keys[0])
+	if e.isQuestion || i < 0 && len(e.keys) == 1 {
+		added := e.addLine(text)
+		if doc, err := yamldoc.Parse("", added); err == nil && (e.isQuestion || doc.Has(keys[0])) {
+			return added, true
+		}
+		if e.isQuestion {
+			return text, false
+		}
+	}
 	keyIndex := i
 	if i < 0 {
 		keyIndex = len(m.Values) - 1
@@ -106,40 +143,4 @@ func indexOfKey(m *ast.MappingNode, key string) int {
 	return slices.IndexFunc(m.Values, func(v *ast.MappingValueNode) bool {
 		return v.Key.GetToken().Value == key
 	})
-}
-
-// replacement has the new text for the lines from first to last, inclusive. Lines count from 1.
-type replacement struct {
-	first, last int
-	lines       []string
-}
-
-// replacements returns the edits that turn old into corrected. They are in reverse order, so that
-// no replacement moves the lines of a later replacement.
-func replacements(old, corrected string) (all []replacement) {
-	a, b := strings.Split(old, "\n"), strings.Split(corrected, "\n")
-	for i, j := 0, 0; i < len(a) && j < len(b); {
-		if a[i] == b[j] && (i+1 < len(a)) == (j+1 < len(b)) {
-			i, j = i+1, j+1
-			continue
-		}
-		removed, added := nextCommonLine(a[i:], b[j:])
-		all = append(all, replacement{i + 1, i + removed, b[j : j+added]})
-		i, j = i+removed, j+added
-	}
-	slices.Reverse(all)
-	return all
-}
-
-// nextCommonLine returns the nearest indexes i, j > 0 with a[i] == b[j], or the lengths of a and b
-// if there are none.
-func nextCommonLine(a, b []string) (i, j int) {
-	for sum := 2; sum < len(a)+len(b); sum++ {
-		for i := max(1, sum-len(b)+1); i < min(sum, len(a)); i++ {
-			if a[i] == b[sum-i] {
-				return i, sum - i
-			}
-		}
-	}
-	return len(a), len(b)
 }

@@ -1,7 +1,6 @@
 package doctor
 
 import (
-	"fmt"
 	"io"
 	"math"
 	"slices"
@@ -9,7 +8,6 @@ import (
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/command/explore"
-	"github.com/raftcheck/raftcheck/internal/files/yamldoc"
 )
 
 // sampledRuns is the number of a search's runs over which an estimate averages.
@@ -66,8 +64,7 @@ func (sc *SystemCheck) estimate(space explore.Space) (e estimate) {
 	boot, bootCPU := sc.costOf("boot")
 	work, workCPU := sc.costOf("work")
 	end, endCPU := sc.costOf("final reads", "final status", "idle", "collect", "judge")
-	// Unlike doctor's short run, a run of a search has to recover from a restart or an election, while
-	// clients work.
+	// A run of a search ends with a restart or an election, while clients work.
 	recovery := max(boot, sc.spec.Capabilities.ElectionTimeout)
 	e.boot, e.ending = boot, recovery+end
 	cpu := (bootCPU + endCPU).Seconds() + (e.plan+recovery).Seconds()*workCPU.Seconds()/work.Seconds()
@@ -97,22 +94,10 @@ func (sc *SystemCheck) costOf(phases ...string) (took, cpu time.Duration) {
 
 // adviceForMoreRuns returns the changes that fit this system and this machine.
 func (sc *SystemCheck) adviceForMoreRuns(e estimate) (all []string) {
-	capabilities, cfg := sc.spec.Capabilities, sc.spec.Config
-	if sc.hasSystemFile {
-		file, _ := yamldoc.Parse(cfg.System, cfg.SystemSpec) // the system was opened from this text
-		switch {
-		case len(file.At("election_timeout").List()) == 0:
-			all = append(all, fmt.Sprintf("set election_timeout, which determines the length of faults; "+
-				"raftcheck assumes %v", capabilities.ElectionTimeout))
-		case capabilities.ElectionTimeout > max(2*e.boot, time.Second):
-			all = append(all, fmt.Sprintf("election_timeout is %v, but the new cluster served after "+
-				"%.1f s; lower it if a failover is also faster", capabilities.ElectionTimeout,
-				e.boot.Seconds()))
-		}
-		if len(capabilities.QuickOptions) == 0 && capabilities.ElectionTimeout >= time.Second {
-			all = append(all, `if the store's timeouts can be shorter, set those options under "quick"; `+
-				"runs with them have shorter faults")
-		}
+	caps := sc.spec.Capabilities
+	if sc.hasSystemFile && len(caps.QuickOptions) == 0 && caps.ElectionTimeout >= time.Second {
+		all = append(all, `if the store's timeouts can be shorter, set those options under "quick"; `+
+			"runs with them have shorter faults")
 	}
 	if 2*e.boot > e.plan {
 		all = append(all, "starts take much of each run; move one-time setup into the image")

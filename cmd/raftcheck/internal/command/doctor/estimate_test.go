@@ -45,8 +45,6 @@ func TestAdviceForMoreRunsFitsTheFile(t *testing.T) {
 		quick    map[string]string
 		want     string // the first advice
 	}{
-		{"name: a", time.Second, quick, "set election_timeout"},
-		{"election_timeout: 1m", time.Minute, quick, "lower it"},
 		{"election_timeout: 5s", 5 * time.Second, nil, `"quick"`},
 		{"election_timeout: 5s", 5 * time.Second, quick, "more memory"},
 		{"election_timeout: 100ms", time.Second / 10, nil, "more memory"},

@@ -11,19 +11,20 @@ import (
 	"strings"
 
 	"github.com/raftcheck/raftcheck/harness/store"
+	"github.com/raftcheck/raftcheck/internal/stdext/collect"
 )
 
 // idField matches a field of JSON in which a node may give its own ID.
 var idField = regexp.MustCompile(`(?i)"((?:node|member|server|raft)?_?id)":\s*"?([^",}\s]+)`)
 
-// withoutEchoedIDs removes the IDs that a response repeats from its request, such as the request
+// withoutEchoedIDs renames the IDs that a response repeats from its request, such as the request
 // numbers of client programs and of JSON-RPC.
 func withoutEchoedIDs(request, response string) string {
 	compact := strings.Join(strings.Fields(request), "")
 	sent := idField.FindAllString(compact, -1)
 	return idField.ReplaceAllStringFunc(response, func(field string) string {
 		if slices.Contains(sent, strings.Join(strings.Fields(field), "")) {
-			return ""
+			return `"echoed ` + field[1:]
 		}
 		return field
 	})
@@ -42,7 +43,7 @@ func findStoreIDs(nodes []node, dir string, responses map[string]string) {
 	}
 	for i, n := range nodes {
 		if dir != "" {
-			nodes[i].storeID = idInTrace(filepath.Join(dir, store.NodesDir, string(n.ID)+".log"))
+			nodes[i].readLog(filepath.Join(dir, store.NodesDir, string(n.ID)+".log"))
 		}
 		for _, m := range idField.FindAllStringSubmatch(responses[string(n.ID)], -1) {
 			if nodes[i].storeID == "" && len(responses) > 1 && count[m[0]] == 1 {
@@ -52,21 +53,27 @@ func findStoreIDs(nodes []node, dir string, responses map[string]string) {
 	}
 }
 
-// idInTrace returns the node of the first event near the beginning of a log, or "".
-func idInTrace(log string) string {
-	f, err := os.Open(log)
+// refusal matches the errors of a write that the node's environment does not allow.
+var refusal = regexp.MustCompile(`(?i)read-only file ?system|permission denied|\bE(ROFS|ACCES)\b`)
+
+// readLog takes the node's ID from the first event of its trace, and the refusals from its log.
+func (n *node) readLog(path string) {
+	const maxBytes, maxRefusals = 4 << 20, 3
+	f, err := os.Open(path)
 	if err != nil {
-		return ""
+		return
 	}
 	defer f.Close()
-	for lines := bufio.NewScanner(io.LimitReader(f, 4<<20)); lines.Scan(); {
+	for lines := bufio.NewScanner(io.LimitReader(f, maxBytes)); lines.Scan(); {
 		var e struct {
 			Node, Ev string
 			Seq      int
 		}
-		if json.Unmarshal(lines.Bytes(), &e) == nil && e.Ev != "" && e.Seq > 0 {
-			return e.Node
+		if n.storeID == "" && json.Unmarshal(lines.Bytes(), &e) == nil && e.Ev != "" && e.Seq > 0 {
+			n.storeID = e.Node
+		}
+		if len(n.refusals) < maxRefusals && refusal.Match(lines.Bytes()) {
+			n.refusals = collect.AppendUnique(n.refusals, lines.Text())
 		}
 	}
-	return ""
 }

@@ -21,11 +21,12 @@ const inspectLimit = 30 * time.Second
 type node struct {
 	sut.Node
 	footprint.Footprint
-	service      string  // in the Compose file, or ""
-	exposedPorts []int   // the ports that the Compose file names
-	dataDir      string  // the directory that disk faults affect, or ""
-	syncs        *uint64 // the number of fsyncs in dataDir; nil if they cannot be counted
-	storeID      string  // what the node calls itself, or ""
+	service      string   // in the Compose file, or ""
+	exposedPorts []int    // the ports that the Compose file names
+	dataDir      string   // the directory that disk faults affect, or ""
+	syncs        *uint64  // the number of fsyncs in dataDir; nil if they cannot be counted
+	storeID      string   // what the node calls itself, or ""
+	refusals     []string // the first lines of its log about files that it could not use
 }
 
 // ports returns, in order, the ports that other containers can reach.
@@ -39,11 +40,8 @@ func (n node) ports() (ports []uint16) {
 	return slices.Compact(ports)
 }
 
-// inspect returns the ports and the written files of all nodes. With searchElsewhere it also looks
-// for files outside the data directories, which requires a separate file system for each node.
-func inspect(
-	ctx context.Context, c cluster.Cluster, system sut.System, searchElsewhere bool,
-) []node {
+// inspect returns the ports and the written files of all nodes.
+func inspect(ctx context.Context, c cluster.Cluster, system sut.System) []node {
 	ctx, cancel := context.WithTimeout(ctx, inspectLimit)
 	defer cancel()
 	all := c.Nodes()
@@ -57,7 +55,7 @@ func inspect(
 		}
 		wg.Go(func() {
 			n.syncs = n.readFootprint(ctx, c.Host(n.ID),
-				footprint.Args{Data: n.dataDir, Elsewhere: searchElsewhere}).Syncs
+				footprint.Args{Data: n.dataDir, Elsewhere: true}).Syncs
 		})
 	}
 	wg.Wait()
@@ -88,8 +86,10 @@ func (n *node) readFootprint(
 }
 
 // awaitStall waits until the boot has stalled: some node listens on a port, and for a whole period
-// no port has changed and no node was busy. It returns false if ctx ends first.
-func awaitStall(ctx context.Context, c cluster.Cluster, period time.Duration) bool {
+// no port has changed, no node was busy, and mayIdle was false. It returns false if ctx ends first.
+func awaitStall(
+	ctx context.Context, c cluster.Cluster, period time.Duration, mayIdle func() bool,
+) bool {
 	var (
 		idleSince time.Time
 		ports     string                           // the open ports at idleSince
@@ -104,7 +104,7 @@ func awaitStall(ctx context.Context, c cluster.Cluster, period time.Duration) bo
 			listens = listens || len(n.ports()) > 0
 			busy = busy || hasWorked(used[self.ID], usedNow[self.ID], period)
 		}
-		if !listens || busy || portsNow != ports {
+		if !listens || busy || portsNow != ports || mayIdle() {
 			idleSince, ports, used = time.Now(), portsNow, usedNow
 		} else if time.Since(idleSince) >= period {
 			return ctx.Err() == nil

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
 	"github.com/raftcheck/raftcheck/internal/observe/exchange"
 )
 
@@ -50,7 +51,7 @@ txn on n1
 }
 
 func TestARequestNumberIsNoNodeID(t *testing.T) {
-	check := &SystemCheck{statuses: map[string]string{}}
+	check := newSystemCheck(run.Spec{})
 	for _, e := range []exchange.Exchange{
 		{Node: "n1", Request: `{"id":178}`, Answer: `{"id": 178, "status": {}}`},
 		{Node: "n2", Request: `{"id":7}`, Answer: `{"id": 7, "status": {"id": "7"}}`},
@@ -60,7 +61,7 @@ func TestARequestNumberIsNoNodeID(t *testing.T) {
 	}
 	nodes := make([]node, 2)
 	nodes[0].ID, nodes[1].ID = "n1", "n2"
-	if findStoreIDs(nodes, "", check.statuses); nodes[0].storeID != "" || nodes[1].storeID != "7" {
+	if findStoreIDs(nodes, "", check.responses); nodes[0].storeID != "" || nodes[1].storeID != "7" {
 		t.Errorf("got the IDs %q and %q, want none and 7", nodes[0].storeID, nodes[1].storeID)
 	}
 }

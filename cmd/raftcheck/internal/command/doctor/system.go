@@ -6,6 +6,8 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -16,87 +18,149 @@ import (
 	"github.com/raftcheck/raftcheck/harness"
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/cluster"
-	"github.com/raftcheck/raftcheck/harness/sut"
-	"github.com/raftcheck/raftcheck/internal/faultinfo/faultname"
+	"github.com/raftcheck/raftcheck/harness/config"
+	"github.com/raftcheck/raftcheck/internal/files/yamldoc"
 	"github.com/raftcheck/raftcheck/internal/observe/exchange"
-	"github.com/raftcheck/raftcheck/internal/system/attachspec"
 	"github.com/raftcheck/raftcheck/internal/timing"
 	"github.com/raftcheck/raftcheck/nemesis"
 )
 
-// AdminFaults returns the faults that a system supports and that send it requests other than those
-// of clients. A [SystemCheck] includes them, so that these requests are shown too.
-func AdminFaults(s sut.System) (names []string) {
-	if attachspec.Of(s) != nil { // doctor does not disturb a running cluster
-		return nil
-	}
-	for _, name := range []string{faultname.Maintenance, faultname.MembershipTransfer,
-		faultname.MembershipAdd} {
-		if f, err := nemesis.Configure(name, nil); err == nil && nemesis.Suits(f, s) == nil {
-			names = append(names, name)
-		}
-	}
-	return names
-}
-
 // SystemCheck is a short run of a system, with samples of its requests.
 type SystemCheck struct {
 	run.Result
+	behaviour
+	diagnosis
 	hasSystemFile bool // the system is described by a file
+	file          yamldoc.Value
 	spec          run.Spec
 	nodes         []node // at the end of the run, if hasSystemFile
 
-	mu sync.Mutex // guards the fields below
-	// statuses has, by node, the latest response to status.
-	statuses map[string]string
-	samples  samples
+	mu sync.Mutex // guards the fields below, and behaviour, during the run
+	// responses has, by node, the latest response to status.
+	responses map[string]string
+	// hasResponded has an entry for each node that was sent a request.
+	hasResponded map[string]bool
+	samples      samples
 	// advice is the latest result of [adviceOn] that was not empty.
 	advice string
 }
 
-// CheckSystem makes a run, samples the requests that the system sends to its nodes, and, for a
-// system file, inspects the nodes. Unless stallTimeout is 0, it aborts a boot in which the nodes
-// idle for that long.
-func CheckSystem(ctx context.Context, q run.Request, stallTimeout time.Duration) *SystemCheck {
-	sc := &SystemCheck{hasSystemFile: q.Config.SystemSpec != "", spec: q.Spec,
-		statuses: map[string]string{}}
-	runCtx, abortRun := context.WithCancelCause(ctx)
-	defer abortRun(nil)
-	bootCtx, endBoot := context.WithCancel(ctx)
-	defer endBoot()
-	progress := q.Watch.Progress
-	q.Watch.Progress = func(p harness.Progress) {
-		endBoot() // progress is reported only after the boot
-		if progress != nil {
-			progress(p)
+func newSystemCheck(s run.Spec) *SystemCheck {
+	file, _ := yamldoc.Parse(s.Config.System, s.Config.SystemSpec) // the system was opened from it
+	return &SystemCheck{hasSystemFile: s.Config.SystemSpec != "", file: file, spec: s,
+		behaviour: behaviour{reads: map[string]bool{}, writes: map[string]bool{}},
+		responses: map[string]string{}, hasResponded: map[string]bool{}}
+}
+
+// Options are the options of [CheckSystem].
+type Options struct {
+	// Config has the settings of the request, with their secrets.
+	Config config.Config
+	// StallTimeout aborts a boot in which the nodes idle for that long, unless it is 0.
+	StallTimeout time.Duration
+	// Watch is as in [MeasureOptions].
+	Watch func(limit time.Duration) (w run.Watch, stop func())
+}
+
+// CheckSystem makes a short run of the system of q, and diagnoses it. Unless the cluster was
+// already running, the run kills and isolates the leader.
+func CheckSystem(ctx context.Context, env run.Env, q run.Request, opts Options) *SystemCheck {
+	runWith := func(steps []nemesis.Step) *SystemCheck {
+		q, err := env.Request(plan(opts.Config, &q.Spec, steps))
+		if err != nil {
+			return &SystemCheck{Result: run.Result{Failure: err}}
+		}
+		q.EndsEarlyFor = crashes
+		return opts.run(ctx, q)
+	}
+	var sc *SystemCheck
+	if q.Attaches() {
+		sc = opts.run(ctx, q)
+	} else {
+		sc = runWith(append(failoverSteps(q.Spec, false), adminSteps(&q.Spec)...))
+		if name := sc.unknownLeader(); name != "" && ctx.Err() == nil {
+			writeLine(env.Stderr, "killing each node in turn, to find out which is the leader %.80q", name)
+			sc = runWith(failoverSteps(q.Spec, true))
 		}
 	}
+	if !sc.Interrupted {
+		sc.diagnose()
+	}
+	return sc
+}
+
+// run makes a run, samples the requests that the system sends to its nodes, and, for a system file,
+// inspects the nodes.
+func (opts Options) run(ctx context.Context, q run.Request) *SystemCheck {
+	sc := newSystemCheck(q.Spec)
+	var stopWatch func()
+	q.Watch, stopWatch = opts.Watch(q.Config.TimeLimit)
+	defer stopWatch()
+	runCtx, abortRun := context.WithCancelCause(ctx)
+	defer abortRun(nil)
 	if sc.hasSystemFile && !q.Attaches() {
-		q.Inspect = func(c cluster.Cluster, runtime string) func() {
-			var watch sync.WaitGroup
-			watch.Go(func() {
-				if stallTimeout > 0 && awaitStall(bootCtx, c, stallTimeout) {
-					abortRun(timing.ErrStalled)
-				}
-			})
-			return func() {
-				endBoot()
-				watch.Wait()
-				if ctx.Err() == nil {
-					sc.nodes = inspect(ctx, c, q.System, runtime == "docker")
-				}
-			}
-		}
+		sc.watchNodes(ctx, &q, opts.StallTimeout, abortRun)
 	}
 	sc.Result = run.Do(exchange.WithObserver(runCtx, sc.observe), q)
 	if timing.IsStalled(runCtx) && sc.Failure != nil {
-		sc.Failure = exit.WithHint(sc.Failure, strings.TrimSuffix(
-			"if the store only needs more time, pass --boot-limit 5m; "+exit.HintOf(sc.Failure), "; "))
+		sc.Failure = exit.WithHint(sc.Failure, strings.TrimSuffix(fmt.Sprintf(
+			"doctor gave up because all nodes were idle for %v, which --boot-limit turns off; %s",
+			opts.StallTimeout, exit.HintOf(sc.Failure)), "; "))
 	}
 	sc.mu.Lock()
 	defer sc.mu.Unlock()
-	findStoreIDs(sc.nodes, sc.Dir, sc.statuses)
+	findStoreIDs(sc.nodes, sc.Dir, sc.responses)
+	if sc.Report != nil {
+		var err error
+		sc.behaviour, err = readBehaviour(sc.Dir)
+		sc.Failure = cmp.Or(sc.Failure, err)
+	}
 	return sc
+}
+
+// watchNodes makes q inspect the nodes at its end, and call abort if their boot stalls.
+func (sc *SystemCheck) watchNodes(
+	ctx context.Context, q *run.Request, stallTimeout time.Duration, abort func(error),
+) {
+	bootCtx, endBoot := context.WithCancel(ctx)
+	if stallTimeout == 0 {
+		endBoot()
+	}
+	display := q.Watch
+	q.Watch.Progress = func(p harness.Progress) {
+		endBoot() // progress is reported only after the boot
+		display.Progress(p)
+	}
+	q.Watch.OnActivity = func(text string) {
+		if bootCtx.Err() == nil && !sc.awaitsLateNodes() {
+			text = timing.OrIdle(text, stallTimeout)
+		}
+		display.OnActivity(text)
+	}
+	q.Inspect = func(c cluster.Cluster) func() {
+		var watch sync.WaitGroup
+		watch.Go(func() {
+			if awaitStall(bootCtx, c, stallTimeout, sc.awaitsLateNodes) {
+				abort(timing.ErrStalled)
+			}
+		})
+		return func() {
+			endBoot()
+			watch.Wait()
+			if ctx.Err() == nil {
+				sc.nodes = inspect(ctx, c, q.System)
+			}
+		}
+	}
+}
+
+// awaitsLateNodes reports whether only some nodes have responded. The port is then right, and the
+// others may be idle for a good reason: a standby waits for a checkpoint of its primary.
+func (sc *SystemCheck) awaitsLateNodes() bool {
+	sc.mu.Lock()
+	defer sc.mu.Unlock()
+	all := slices.Collect(maps.Values(sc.hasResponded))
+	return slices.Contains(all, true) && slices.Contains(all, false)
 }
 
 // NodesExited reports whether the boot failed after nodes had exited.
@@ -108,8 +172,14 @@ func (sc *SystemCheck) NodesExited() bool {
 func (sc *SystemCheck) observe(e exchange.Exchange) {
 	sc.mu.Lock()
 	defer sc.mu.Unlock()
-	if e.Operation == "status" && e.Meaning == "ok" {
-		sc.statuses[e.Node] = withoutEchoedIDs(e.Request, e.Answer)
+	sc.hasResponded[e.Node] = sc.hasResponded[e.Node] || e.Answer != ""
+	switch { // if the cluster boots, its history replaces the reads and writes
+	case e.Operation == "status" && e.Meaning == "ok":
+		sc.responses[e.Node] = withoutEchoedIDs(e.Request, e.Answer)
+	case e.Operation == "get" && e.Answer != "":
+		sc.reads[e.Node] = e.Err == nil
+	case e.Operation == "put" && e.Err == nil:
+		sc.writes[e.Node] = true
 	}
 	sc.advice = cmp.Or(adviceOn(e), sc.advice)
 	sc.samples.add(e)
@@ -135,6 +205,9 @@ func (sc *SystemCheck) WritePromises(w io.Writer) {
 	unchecked := map[string][]string{} // by reason, the checkers
 	fmt.Fprintln(w, "\npromises that were checked")
 	for _, row := range sc.Report.Properties {
+		if slices.Contains(outageCheckers, row.Checker) && !sc.spec.Attaches() {
+			row.Validity, row.Reason = check.NotObservable, "doctor only measures outages"
+		}
 		if row.Validity != check.NotObservable {
 			fmt.Fprintln(w, terminal.Sanitize(fmt.Sprintf("  %-8s %s", row.Validity, row.Property)))
 			continue
@@ -151,21 +224,10 @@ func (sc *SystemCheck) WritePromises(w io.Writer) {
 			checkers += fmt.Sprintf(" and %d more", more)
 		}
 		fmt.Fprintln(w, terminal.Sanitize("  "+checkers+": "+reason))
-		for _, checker := range unchecked[reason] {
-			if remedy := remedies[checker]; remedy != "" && sc.hasSystemFile &&
-				(checker != "trace-elections" || !sc.spec.Attaches()) {
-				fmt.Fprintln(w, "    "+remedy)
-			}
+		if slices.Contains(unchecked[reason], "trace-elections") && sc.hasSystemFile &&
+			!sc.spec.Attaches() {
+			fmt.Fprintln(w, "    make the nodes print the events that docs/TRACE.md describes, and add:  "+
+				"trace: true")
 		}
 	}
-}
-
-// remedies maps each checker to the addition to a system file that enables it.
-var remedies = map[string]string{
-	"one-leader-per-term": `status needs a role and a term, as in  role: "{{.JSON.role}}"  and  ` +
-		`term: "{{.JSON.term}}"`,
-	"replicas-agree": `status needs an index and a digest, as in  ` +
-		`applied: "{{.JSON.applied}}"  and  digest: "{{.JSON.digest}}"`,
-	"trace-elections": "make the nodes print the events that docs/TRACE.md describes, and add:  " +
-		"trace: true",
 }

@@ -22,7 +22,7 @@ spec:
   values: Which values the store keeps.
   protos: The .proto files of the gRPC requests. Without them, raftcheck uses server reflection.
   proto_paths: The directories of the .proto files and of their imports.
-  tls: Makes requests use TLS.
+  tls: Makes requests use TLS. Without it, SQL clients use TLS only if the server allows it.
   port: The port of all requests, or a list with a port for each node.
   headers: The headers of all requests. A header whose template yields nothing is not sent.
   init: The requests that form the cluster.
@@ -112,7 +112,7 @@ spec.variants:
 composeSpec:
   file: The Compose file, or a list of files that override each other.
   nodes: The services that faults are injected into. The default is the choice of raftcheck init, if no other choice is plausible.
-  services: Further services to start. No fault touches them.
+  services: Further services to start. In a partition they stay with the majority, and no other fault touches them.
   profiles: The profiles whose services also start.
   env: Variables for interpolation; templates that can use .Options.
 nodeSpec:
@@ -123,8 +123,8 @@ nodeSpec:
   workdir: The working directory of a node.
   user: The user that a node runs as.
   files: Files to create for a node, by path; their contents are templates.
-  writable: Further directories that a node may write to. They survive kills, and disk faults do not affect them.
-  unconfined: Whether a node gets the privileges that docker run gives, for example because its start script runs chown.
+  writable: Further directories that get volumes, which belong to the node's user. Disk faults do not affect them.
+  unconfined: Whether a node gets the privileges that docker run gives, even if its Compose file has read_only or cap_drop.
 kindSpec:
   name: The name of the kind in reports and in targets.
   services: With compose, the services of the kind. Each replica is a node.

@@ -1,15 +1,14 @@
 package clusters
 
 import (
-	"cmp"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"regexp"
-	"slices"
-	"strconv"
 	"strings"
 	"testing"
+
+	"github.com/raftcheck/raftcheck/internal/testkit/testenv"
 )
 
 // TestDoctorShowsTheRequestsOfASystem describes raftnode by a file that puts a secret into each
@@ -48,6 +47,30 @@ func TestDoctorShowsTheRequestsOfASystem(t *testing.T) {
 	}
 }
 
+// TestDoctorFindsOutWhichNodeLeads has a status that counts the nodes from 0, and a store that
+// keeps its data in its working directory.
+func TestDoctorFindsOutWhichNodeLeads(t *testing.T) {
+	testenv.SkipUnlessLong(t)
+	needLocalRuntime(t)
+	t.Parallel()
+	dir := t.TempDir()
+	file := filepath.Join(dir, "store.yaml")
+	addFile(t, file, strings.NewReplacer(`role: "{{.JSON.role}}"`, "",
+		"- --data=/data", "- --data=state\n  workdir: /data",
+		".JSON.leader", "and .JSON.leader (sub (find `[0-9]+` .JSON.leader) 1)",
+	).Replace(readFile(t, "testdata/raftkv.yaml")))
+	for _, want := range []string{
+		`(?s)kill could not be aimed.*check status.role.*counted from 0.*that were saved`,
+		`(?s)n\d was killed: .* led after .* came back.*n\d was isolated`,
+	} {
+		_, out, progress := raftcheck.run(t, "doctor", "--system", file, "--write", "--runtime", "local",
+			"--store", dir, "--binary", raftnode)
+		if !regexp.MustCompile(want).MatchString(progress + out) {
+			t.Fatalf("the output does not match %q", want)
+		}
+	}
+}
+
 // misleadingCompose has volumes that the nodes do not use, and no ports.
 const misleadingCompose = `
 x-node: &node {build: {context: ., target: prebuilt}, volumes: [/db], user: "0"}
@@ -57,37 +80,31 @@ services:
   c: {<<: *node, command: "--id=n3 --peers=n1=b,n2=a,n3=c --data=/var/c"}
 `
 
-// correctDraft pastes doctor's lines into a draft whose data, port and order of nodes are wrong.
+// correctDraft lets doctor correct a draft whose data, port and order of nodes are wrong.
 func (c command) correctDraft(t *testing.T) {
 	example, dir := copyCompose(t)
 	addFile(t, filepath.Join(dir, "compose.yaml"), misleadingCompose)
 	_, draft, _ := c.run(t, "init", dir)
 	draft = strings.NewReplacer("[b, a, c]", "[a, b, c]", "[/var/b, /var/a, /var/c]", "/db").
 		Replace(draft)
+	file := filepath.Join(dir, "store.yaml")
 	doctor := func(text string) string {
-		file := filepath.Join(dir, "store.yaml")
 		addFile(t, file, text)
-		_, out, _ := c.run(t, "doctor", "--system", file, "--store", t.TempDir())
+		_, out, _ := c.run(t, "doctor", "--system", file, "--store", t.TempDir(), "--write")
 		return out
 	}
-	correction := regexp.MustCompile(`replace lines? (\d+)(?: to (\d+))? with:\n((?:.+\n)+)`)
-	lines := strings.SplitAfter(draft, "\n")
-	for _, m := range correction.FindAllStringSubmatch(doctor(draft), -1) {
-		first, _ := strconv.Atoi(m[1])
-		last, _ := strconv.Atoi(cmp.Or(m[2], m[1]))
-		lines = slices.Replace(lines, first-1, last, m[3])
-	}
+	doctor(draft)
 	text, err := os.ReadFile(example)
 	if err != nil {
 		t.Fatal(err)
 	}
-	nodes, _, _ := strings.Cut(strings.Join(lines, ""), "\nget:")
+	nodes, _, _ := strings.Cut(readFile(t, file), "\nget:")
 	_, requests, _ := strings.Cut(string(text), "\nget:")
 	requests, _, _ = strings.Cut(requests, "\nmembers:")
 	out := doctor(nodes + "\noptions: {mode: ''}\nget:" + requests)
 	want := regexp.MustCompile(`n1, service b, reports the ID n1\n.*\n +wrote +/var/b: .*syncs: [1-9]`)
 	if !want.MatchString(out) || !strings.Contains(out, "the short run was") ||
-		correction.MatchString(out) {
+		regexp.MustCompile(`\n  (port|node.data|compose.nodes): `).MatchString(out) {
 		t.Error("the corrected file does not describe the cluster")
 	}
 }

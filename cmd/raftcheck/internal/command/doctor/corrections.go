@@ -1,0 +1,94 @@
+package doctor
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"github.com/raftcheck/raftcheck/internal/files/yamldoc"
+)
+
+// set adds a correction of a top-level key.
+func (d *diagnosis) set(key, value, reason string) {
+	d.edits = append(d.edits, edit{keys: []string{key}, value: value, reason: reason})
+}
+
+// ask is like set, but leaves the decision to the user.
+func (d *diagnosis) ask(key, value, reason string) {
+	d.edits = append(d.edits, edit{[]string{key}, value, reason, true})
+}
+
+// WriteCorrections prints the corrected system file, or with save writes it, and lists the changes.
+// Call it after [SystemCheck.WriteNodes].
+func (sc *SystemCheck) WriteCorrections(w io.Writer, save bool) error {
+	if !sc.hasSystemFile {
+		return nil
+	}
+	name, original := sc.spec.Config.System, sc.spec.Config.SystemSpec
+	before := strings.ReplaceAll(original, "\r\n", "\n")
+	text := before
+	var changes, questions, byHand []string
+	for _, e := range sc.edits {
+		var ok bool
+		switch text, ok = e.apply(text); {
+		case e.isQuestion:
+			questions = append(questions, e.String())
+		case ok:
+			changes = append(changes, e.String())
+		default:
+			byHand = append(byHand, e.String())
+		}
+	}
+	title := "corrections, which --write saves"
+	var err error
+	if text != before && save {
+		if err = replaceText(name, original, text); err == nil {
+			title = "corrections that were saved"
+		}
+	}
+	if text != before && (!save || err != nil) {
+		fmt.Fprintln(w)
+		writeLine(w, "# ---- the corrected %s ----", name)
+		for line := range strings.Lines(text) {
+			writeLine(w, "%s", strings.TrimSuffix(line, "\n"))
+		}
+		writeLine(w, "# ---- end of %s ----", name)
+	}
+	writeList(w, title, changes)
+	writeList(w, "corrections to make by hand", byHand)
+	writeList(w, "you decide: these lines weaken a promise, so doctor adds them only as comments",
+		questions)
+	return err
+}
+
+// replaceText replaces the text of a user's file atomically. The file keeps its mode and its line
+// endings.
+func replaceText(name, old, text string) error {
+	path, err := filepath.EvalSymlinks(name)
+	if err != nil {
+		return err
+	}
+	info, err := os.Stat(path)
+	if err != nil {
+		return err
+	}
+	if current, _ := yamldoc.ReadText(path); current != old || !info.Mode().IsRegular() {
+		return fmt.Errorf("%s has changed since doctor read it, so it was not corrected", name)
+	}
+	if strings.Contains(old, "\r\n") {
+		text = strings.ReplaceAll(text, "\n", "\r\n")
+	}
+	tmp, err := os.CreateTemp(filepath.Dir(path), "."+filepath.Base(path)+"-")
+	if err != nil {
+		return fmt.Errorf("correct %s: %w", name, err)
+	}
+	defer os.Remove(tmp.Name())
+	_, err = tmp.WriteString(text)
+	if err = errors.Join(err, tmp.Chmod(info.Mode()), tmp.Close()); err != nil {
+		return fmt.Errorf("correct %s: %w", name, err)
+	}
+	return os.Rename(tmp.Name(), path)
+}

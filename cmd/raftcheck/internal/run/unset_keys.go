@@ -1,0 +1,73 @@
+package run
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/setup/settings"
+	"github.com/raftcheck/raftcheck/harness/check"
+	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/internal/files/yamldoc"
+	"github.com/raftcheck/raftcheck/internal/stdext/collect"
+	"github.com/raftcheck/raftcheck/internal/text/phrase"
+)
+
+// explainByUnsetKeys returns advice on each key that the system file of a run lacks, and that may
+// explain an outage for which the run is invalid.
+func explainByUnsetKeys(
+	ctx context.Context, h *history.History, v *check.Verdict,
+) (advice []string) {
+	isBroken := func(c check.Checker) bool {
+		return slices.ContainsFunc(v.Results, func(res check.Result) bool {
+			return res.Checker == c.Name() && res.Validity == check.Invalid
+		})
+	}
+	cfg := SettingsOf(h.Header)
+	if cfg.SystemSpec == "" || h.Header.Planted != "" ||
+		!isBroken(check.Availability{}) && !isBroken(check.Recovery{}) {
+		return nil
+	}
+	file, _ := yamldoc.Parse(cfg.System, cfg.SystemSpec) // the system was opened from this text
+	runsOnce := func(step yamldoc.Value) bool { return !step.Has("repeat_if") }
+	nodes := lostAfterRestart(h)
+	if len(nodes) > 0 && slices.ContainsFunc(file.At("init").List(), runsOnce) {
+		advice = append(advice, fmt.Sprintf(`%s served no client after a restart. If a node needs a `+
+			`step of "init" again after each start, give that step "repeat_if".`, phrase.List(nodes)))
+	}
+	if !file.Has("failover") && isBroken(check.Availability{}) && isAvailableWithStandby(ctx, h) {
+		advice = append(advice, "The primary was lost when it may have had no up-to-date standby. If "+
+			`the store promotes only such a standby, add "failover: standby" to the system file.`)
+	}
+	if _, limit := settings.Limits(&cfg); limit.Auto && !file.Has("election_timeout") {
+		advice = append(advice, "The limits for outages are defaults, since the system file has no "+
+			`"election_timeout". If the store may take longer, set that key; doctor measures it.`)
+	}
+	return advice
+}
+
+// lostAfterRestart returns the nodes that served clients, but not after their last exit.
+func lostAfterRestart(h *history.History) []string {
+	isLost := map[string]bool{}
+	for op := range h.Ops.All() {
+		_, hasServed := isLost[op.Node]
+		if op.Process == history.Observer && op.F == "exit" && hasServed {
+			isLost[op.Node] = true
+		} else if op.Type == history.Ok {
+			isLost[op.Node] = false
+		}
+	}
+	return slices.DeleteFunc(collect.SortedKeys(isLost), func(n string) bool { return !isLost[n] })
+}
+
+// isAvailableWithStandby reports whether "failover: standby" would exempt all outages of a cluster
+// that has a primary.
+func isAvailableWithStandby(ctx context.Context, h *history.History) bool {
+	if h.Header.Serves != check.OnlyLeader || !h.Header.Standbys && h.Header.Kinds.VotersServe() {
+		return false
+	}
+	withKey := &history.History{Header: h.Header, Ops: h.Ops, Complete: h.Complete}
+	withKey.Header.StandbyTime = h.Header.AvailabilityLimit / 4 // the election timeout of a slow store
+	in := &check.Input{History: withKey, Promises: check.PromisesOf(withKey)}
+	return check.Availability{}.Check(ctx, in).Validity != check.Invalid
+}
