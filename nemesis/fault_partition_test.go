@@ -46,8 +46,8 @@ func TestServicesStayWithTheMajority(t *testing.T) {
 			env.System, env.Cluster = m, m
 			cutOff := func() []sut.NodeID {
 				return slices.DeleteFunc(env.allIDs(), func(id sut.NodeID) bool {
-					cut, _ := m.isCutOff.Load(id)
-					return cut != true
+					cut, ok := m.isCutOff.Load(id)
+					return !ok || !cut.(bool)
 				})
 			}
 			eff, err := isolate(t.Context(), env, Step{Target: target})

@@ -5,8 +5,6 @@ import (
 	"net/http/httptest"
 	"testing"
 	"text/template"
-
-	"github.com/raftcheck/raftcheck/harness/sut"
 )
 
 func TestArithmetic(t *testing.T) {
@@ -44,7 +42,7 @@ headers: {Id: "{{.RequestID}}"}
 get: &get {path: /, answers: [{is: ok}]}
 put: {before: [*get], method: PUT, path: /, answers: [{is: ok}]}`, nil)
 	for range 2 {
-		c := dial(t, s, nodeAt(s, server.Listener.Addr())).(sut.KV)
+		c := dial(t, s, nodeAt(s, server.Listener.Addr()))
 		if err := c.Put(t.Context(), "k", "1"); err != nil {
 			t.Fatal(err)
 		}

@@ -20,8 +20,8 @@ func (s *Spec) ComposeNotes() (notes []string) {
 // TestContainersAreAsComposeStartsThem shows that there are no other differences on Docker.
 var runtimeDifferences = map[string]string{
 	"docker": "the store is not process 1, and reverse lookups return the run's own container names",
-	"local": "the store has no privileges, and can write only to node.data, /tmp and /dev/shm; if it " +
-		"writes to its working directory, set node.workdir to node.data",
+	"local": "the store has no privileges, and can write only to node.data, /tmp and /dev/shm; " +
+		"if it writes to its working directory, set node.workdir to node.data",
 }
 
 // announceDifferences tells the author of a system file what the nodes see that they would not see

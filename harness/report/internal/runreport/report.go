@@ -127,7 +127,7 @@ type Report struct {
 	// KeptReads is set if stale reads are the only violation. It names a weaker read consistency that
 	// the run does satisfy.
 	KeptReads string `json:"kept_reads,omitempty"`
-	// UnsetKeys has a sentence for each key that the system file lacks, and that may explain a finding.
+	// UnsetKeys has advice on each key that the system file lacks, and that may explain a finding.
 	UnsetKeys []string `json:"unset_keys,omitempty"`
 	// Failure describes a failure of the harness itself.
 	Failure string `json:"failure,omitempty"`
@@ -206,7 +206,8 @@ func Build(in Input) *Report {
 	}
 	for _, o := range timeline.Observed(h, timeline.GaveUp) {
 		r.Timeouts = append(r.Timeouts, fmt.Sprintf("At %s, raftcheck gave up after %.0f s of waiting "+
-			"for %s%s.", phrase.Time(o.Op.Time), o.Length.Seconds(), o.What, render.Prefixed("; ", o.Advice)))
+			"for %s%s.", phrase.Time(o.Op.Time), o.Length.Seconds(), o.What,
+			render.Prefixed("; ", o.Advice)))
 	}
 	r.Run.Builds = withVersions(r.Run.Builds, h)
 	calls, _ := h.Calls() // empty if the history is malformed; checkers say why

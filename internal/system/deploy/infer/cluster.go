@@ -144,7 +144,7 @@ func (c *Cluster) selectNodes(voters group, groups []group) []group {
 		if !g.isBystanderOf(connected) {
 			return false
 		}
-		c.Omitted = append(c.Omitted, Guess{strings.Join(g.names(), ", "), "the database does not use it"})
+		c.Omitted = append(c.Omitted, Guess{strings.Join(g.names(), ", "), "no part of the database"})
 		return true
 	})
 	for _, g := range rest {

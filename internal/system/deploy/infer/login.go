@@ -52,8 +52,9 @@ const databaseVariables = "POSTGRES_DB POSTGRESQL_DATABASE YSQL_DB COCKROACH_DAT
 func guessLogin(g group) *SQL {
 	server := g.server()
 	sql := &SQL{Protocol: Guess{server.protocol, server.reason}, User: server.user,
-		Database:    cmp.Or(g.variable(databaseVariables).value, server.database),
-		HasStandbys: g.size() > 1 && (server.hasOneWriter || slices.ContainsFunc(g, (*service).isStandby))}
+		Database: cmp.Or(g.variable(databaseVariables).value, server.database),
+		HasStandbys: g.size() > 1 &&
+			(server.hasOneWriter || slices.ContainsFunc(g, (*service).isStandby))}
 	for _, a := range accounts[server.protocol] {
 		user, password := g.variable(a.user).value, g.variable(a.password)
 		if user+password.name == "" || a.unprivileged && (user == "" || sql.Database == "") {

@@ -85,7 +85,7 @@ func replaceText(name, old, text string) error {
 	if err != nil {
 		return fmt.Errorf("correct %s: %w", name, err)
 	}
-	defer os.Remove(tmp.Name())
+	defer func() { _ = os.Remove(tmp.Name()) }() // it is gone after the rename
 	_, err = tmp.WriteString(text)
 	if err = errors.Join(err, tmp.Chmod(info.Mode()), tmp.Close()); err != nil {
 		return fmt.Errorf("correct %s: %w", name, err)

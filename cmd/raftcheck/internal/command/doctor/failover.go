@@ -100,6 +100,7 @@ func (sc *SystemCheck) suggestElectionTimeout(f failover) {
 	case !sc.file.Has(key):
 		sc.set(key, measured.String(), effect)
 	case 2*measured < current:
-		sc.addFact("failover", "%s is %v; %v would make runs shorter and stricter", key, current, measured)
+		sc.addFact("failover", "%s is %v; %v would make runs shorter and stricter",
+			key, current, measured)
 	}
 }

@@ -55,6 +55,9 @@ var (
 func (sc *SystemCheck) diagnoseLeaderName() {
 	name := sc.unknownLeader()
 	if name == "" {
+		if st, ok := sc.firstStatus(0, func(s sut.Status) bool { return topology.Leads(s.Role) }); ok {
+			sc.addFact("status", "it identifies the leader, which was %s at first", st.ID)
+		}
 		return
 	}
 	keys, status := []string{"status", "role"}, sc.file.At("status")
@@ -148,7 +151,7 @@ var statusFields = []struct {
 	key, words, use string
 	isIn            func(sut.Status) bool
 }{
-	{"role", "role|state", "aim faults at the leader", func(s sut.Status) bool { return s.Role != "" }},
+	{"role", "role|state", "target the leader", func(s sut.Status) bool { return s.Role != "" }},
 	{"term", "term", "check elections", func(s sut.Status) bool { return s.Term > 0 }},
 	{"applied", "applied", "find stuck nodes", func(s sut.Status) bool { return s.Applied > 0 }},
 	{"commit", "commit", "hit a new leader early", func(s sut.Status) bool { return s.Commit > 0 }},

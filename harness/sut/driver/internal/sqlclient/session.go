@@ -162,7 +162,8 @@ func (c *Client) connectPreferringTLS(ctx context.Context) error {
 	config.TLS, config.SkipVerify, config.tlsIsOptional = true, true, true
 	tlsErr := c.connect(ctx, config)
 	_, refused := errors.AsType[*Error](tlsErr)
-	if tlsErr == nil || c.socket == nil || ctx.Err() != nil || refused && !hasCode(tlsErr, noHBAEntry) {
+	mayBeTLS := c.socket != nil && ctx.Err() == nil && (!refused || hasCode(tlsErr, noHBAEntry))
+	if tlsErr == nil || !mayBeTLS {
 		return tlsErr
 	}
 	err := c.connect(ctx, c.config)
