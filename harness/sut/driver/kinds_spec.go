@@ -106,6 +106,11 @@ func (s *spec) statuses() []*statusSpec {
 	return slices.DeleteFunc(all, func(st *statusSpec) bool { return st == nil })
 }
 
+// isStatus reports whether op is one of the status requests.
+func (s *spec) isStatus(op *opSpec) bool {
+	return slices.ContainsFunc(s.statuses(), func(st *statusSpec) bool { return &st.opSpec == op })
+}
+
 // hasPort reports whether the file or one of its kinds has a port.
 func (s *spec) hasPort() bool {
 	return s.Attach != nil || slices.ContainsFunc(s.allKinds(), kindSpec.hasPort)

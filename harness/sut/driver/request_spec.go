@@ -89,7 +89,7 @@ func (s *spec) validateRequests(errs *validationErrors) {
 			s.validateTemplates(errs, responseData{}, rule.Redirect)
 		}
 	}
-	statusRules := s.Errors
+	var statusRules []rule
 	for _, st := range s.statuses() {
 		for _, r := range append(slices.Clip(st.Before), &st.opSpec) {
 			if r != nil {
@@ -99,8 +99,7 @@ func (s *spec) validateRequests(errs *validationErrors) {
 	}
 	for _, rule := range statusRules {
 		errs.addIf(rule.Redirect.Template != nil, rule.From.At("redirect"),
-			"this rule would redirect status requests, but a node must report its own status; move the "+
-				"rule to the \"answers\" of the other requests")
+			"this rule would redirect status requests, but a node must report its own status")
 	}
 	if t := s.TLS; t != nil {
 		s.validateTemplates(errs, nodeData{}, t.ServerName)

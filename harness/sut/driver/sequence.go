@@ -26,7 +26,7 @@ func (c *requestConn) do(
 }
 
 // doAt is like do, but starts at the given node. After a redirect, it restarts the operation at the
-// node that the redirect names.
+// node that the redirect names, except for a status, which a node must report itself.
 func (c *requestConn) doAt(
 	ctx context.Context, op *opSpec, req requestData, target node,
 ) classifiedResponse {
@@ -39,7 +39,7 @@ func (c *requestConn) doAt(
 		if resp.err == nil {
 			exchange.RecordOrigin(ctx, exchange.Origin{Node: target.ID, Read: resp.request != op})
 		}
-		if resp.meaning != meansFail || resp.rule.Redirect.Template == nil {
+		if resp.meaning != meansFail || resp.rule.Redirect.Template == nil || c.system.spec.isStatus(op) {
 			return resp
 		}
 		to, err := c.system.redirectTarget(resp, target, c.nodeData.all)

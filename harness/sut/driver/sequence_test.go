@@ -154,6 +154,25 @@ func TestRedirectsStayInTheCluster(t *testing.T) {
 	}
 }
 
+func TestSharedRedirectRuleDoesNotApplyToTheStatus(t *testing.T) {
+	s := open(t, `
+node: {args: [x]}
+port: 1
+get: {path: /get, value: "{{.Body}}", answers: [{status: [200], is: ok}]}
+put: {method: PUT, path: /put, answers: [{status: [200], is: ok}]}
+status: {path: /status, role: "{{.Body}}", answers: [{status: [200], is: ok}]}
+errors: [{status: [421], is: fail, redirect: n2}]`, nil)
+	nodes := serveNodes(t, s, func(w http.ResponseWriter, _ *http.Request) {
+		w.WriteHeader(http.StatusMisdirectedRequest)
+	})
+	var status, put []string
+	_, err := s.Status(record(t, &status), nodes[0])
+	_ = dial(t, s, nodes[0]).Put(record(t, &put), "k", "1") // only its requests matter
+	if err == nil || len(status) != 1 || len(put) != 1+maxRedirects {
+		t.Errorf("the status returned %v after %q; the put sent %q", err, status, put)
+	}
+}
+
 // An [http.Transport] repeats a GET if a connection that it has used before is closed.
 func TestHTTPRequestIsNeverSentTwice(t *testing.T) {
 	s := open(t, file, nil)

@@ -98,6 +98,7 @@ func templateFuncs() template.FuncMap {
 			return strings.Join(parts, sep)
 		},
 		"hasPrefix": func(s any, prefix string) bool { return strings.HasPrefix(fmt.Sprint(s), prefix) },
+		"trim":      onText(strings.TrimSpace),
 		"contains":  func(s any, part string) bool { return strings.Contains(fmt.Sprint(s), part) },
 	}
 }

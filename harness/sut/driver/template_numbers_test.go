@@ -12,6 +12,7 @@ func TestArithmetic(t *testing.T) {
 		"list":["a","b"]}`))}
 	for text, want := range map[string]string{
 		"{{add .JSON.zero 1}} {{sub .JSON.text 8}}": "1 -1",
+		`{{add (trim " 1\n") 1}}`:                   "2",
 		"{{mul 2 3}} {{div 7 2}} {{mod -1 3}}":      "6 3 2",
 		"{{sub .JSON.id 1}}":                        "18446744073709551614",
 		"{{index .JSON.list (sub 2 1)}}":            "b",
