@@ -77,37 +77,47 @@ func (c *standbyComparer) round(ctx context.Context) (done bool) {
 		began := c.in.now()
 		s.Comparison = standby.Comparison{Keys: len(c.reads)}
 		if err := c.compare(ctx, node, s); err != nil {
-			s.Error, s.changedAt = err.Error(), c.in.now()
+			s.Error, s.Unmatched, s.changedAt = err.Error(), s.Keys-len(s.matched), c.in.now()
 		}
-		s.Unmatched, s.Unchanged = s.Keys-len(s.matched), max(0, began-s.changedAt)
+		s.Unchanged = max(0, began-s.changedAt)
 		done = done && (s.Unmatched == 0 || s.Unchanged >= c.stallLimit || c.in.crashed[node])
 	}
 	return done
 }
 
 // compare repeats the unmatched reads of a standby. It reads the primary again too, since a write
-// with an unknown outcome may still take effect.
+// with an unknown outcome may still take effect. It skips keys whose reads are refused, and
+// returns that error only if no other key differs.
 func (c *standbyComparer) compare(ctx context.Context, node string, s *standbyProgress) error {
+	var refusal error
 	for i, op := range c.reads {
 		if s.matched[i] {
 			continue
 		}
+		began := c.in.now()
 		want, primaryErr := c.read(ctx, c.primary, op)
 		got, err := c.read(ctx, node, op)
 		if err := cmp.Or(primaryErr, err); err != nil {
-			return err
+			if c.in.now()-began > time.Second/2 { // a timeout, which each further key would repeat
+				return err
+			}
+			refusal = cmp.Or(refusal, err)
+			continue
 		}
 		if results := got + "\n" + want; results != s.results[i] {
 			s.results[i], s.changedAt = results, c.in.now()
 		}
 		if got == want {
 			s.matched[i] = true
-		} else if s.Example == "" {
+		} else if s.Unmatched++; s.Example == "" {
 			s.Example = fmt.Sprintf("%s was %s on %s, and %s on the primary %s", op.Key,
 				phrase.Inline(got), node, phrase.Inline(want), c.primary)
 		}
 	}
-	return nil
+	if s.Unmatched > 0 {
+		return nil
+	}
+	return refusal
 }
 
 // read returns the result of op on a node.
@@ -118,6 +128,9 @@ func (c *standbyComparer) read(ctx context.Context, node string, op history.Op) 
 	}
 	op.Process, op.Type, op.Node = c.processes[node], history.Invoke, node
 	op = c.in.clients.Do(ctx, op).Op
+	if node != c.primary && op.Type == history.Ok {
+		c.standbys[node].Writable = true
+	}
 	if op.Type == history.Ok || standby.IsRead(&op) && node != c.primary {
 		return string(op.Value), nil
 	}

@@ -27,8 +27,8 @@ func (withStandbys) Serves() string      { return "leader" }
 func (withStandbys) ReadsStandbys() bool { return true }
 
 // standbyRun returns a run in which the primary n1 always reads 1. A read on a standby returns
-// valueAt of the time, or fails if that is negative.
-func standbyRun(t *testing.T, valueAt func(seconds int) int) *history.History {
+// valueAt of the time, or fails if that is negative. It always fails for refusedKey.
+func standbyRun(t *testing.T, valueAt func(seconds int) int, refusedKey string) *history.History {
 	t.Helper()
 	dir := t.TempDir()
 	test, closeHistory := newTest(t, dir, fake.Behaviour{}, 1)
@@ -41,7 +41,8 @@ func standbyRun(t *testing.T, valueAt func(seconds int) int) *history.History {
 			if op.Node == "n1" {
 				return workloads.Complete(op, true, 1, nil)
 			}
-			if value := valueAt(int(now().Seconds())); standby.Record(ctx, true) && value >= 0 {
+			value := valueAt(int(now().Seconds()))
+			if standby.Record(ctx, true) && value >= 0 && op.Key != refusedKey {
 				return workloads.Complete(op, true, value, nil)
 			}
 			return workloads.Complete(op, true, nil, standby.ErrReadOnly)
@@ -62,18 +63,21 @@ func TestStandbysAreComparedWithThePrimary(t *testing.T) {
 	}
 	type outcome struct{ Differs, Stuck, Unreadable bool }
 	for name, c := range map[string]struct {
-		valueAt func(int) int
-		want    outcome
+		valueAt    func(int) int
+		refusedKey string
+		want       outcome
 	}{
-		"it lags":              {switchAt(15, 0, 1), outcome{}},
-		"it is cloned again":   {switchAt(45, -1, 1), outcome{}},
-		"it advances slowly":   {func(s int) int { return 5 - s/10 }, outcome{}},
-		"it stopped replaying": {switchAt(0, 0, 0), outcome{Differs: true, Stuck: true}},
-		"it still advances":    {func(s int) int { return 2 + s/10 }, outcome{Differs: true}},
-		"it goes down":         {switchAt(10, 0, -1), outcome{Differs: true, Unreadable: true}},
+		"it lags":              {switchAt(15, 0, 1), "", outcome{}},
+		"it is cloned again":   {switchAt(45, -1, 1), "", outcome{}},
+		"it advances slowly":   {func(s int) int { return 5 - s/10 }, "", outcome{}},
+		"it stopped replaying": {switchAt(0, 0, 0), "", outcome{Differs: true, Stuck: true}},
+		"it still advances":    {func(s int) int { return 2 + s/10 }, "", outcome{Differs: true}},
+		"it goes down":         {switchAt(10, 0, -1), "", outcome{Differs: true, Unreadable: true}},
+		"it refuses a key":     {switchAt(0, 1, 1), "k0", outcome{Differs: true, Unreadable: true}},
+		"other keys differ":    {switchAt(0, 0, 0), "k0", outcome{Differs: true, Stuck: true}},
 	} {
 		synctest.Test(t, func(t *testing.T) {
-			h := standbyRun(t, c.valueAt)
+			h := standbyRun(t, c.valueAt, c.refusedKey)
 			got, want := map[string]outcome{}, map[string]outcome{}
 			for i := 2; i <= 5; i++ {
 				want[fmt.Sprint("n", i)] = c.want

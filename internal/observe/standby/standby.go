@@ -57,6 +57,8 @@ type Comparison struct {
 	Example string `json:"example,omitempty"`
 	// Unchanged is how long all unmatched reads kept returning the same results.
 	Unchanged time.Duration `json:"unchanged_ns,omitempty"`
+	// Writable says that the node served a read as a primary: the cluster has two primaries.
+	Writable bool `json:"writable,omitempty"`
 	// Error says why the last attempt to compare the nodes failed.
 	Error string `json:"error,omitempty"`
 }

@@ -44,10 +44,14 @@ func (Convergence) Check(_ context.Context, in *check.Input) check.Result {
 			res.Code = "a standby made no progress, but the machine was busy"
 			res.Reason = res.Code + "; repeat the run with less load on the machine"
 		default:
+			subject := "The standby " + op.Node
+			if c.Writable {
+				subject = "The cluster has two primaries: " + op.Node + " also accepts writes. It"
+			}
 			res.Findings = append(res.Findings, check.Finding{Class: string(class.ReplicasDiffer),
 				Node: op.Node, Time: op.Time - c.Unchanged, Ops: []int64{op.Index},
-				Text: fmt.Sprintf("The standby %s differed from the primary in %d of %s, and made no "+
-					"progress for %d s with no fault active.\nFor example, %s.", op.Node, c.Unmatched,
+				Text: fmt.Sprintf("%s differed from the primary in %d of %s, and made no "+
+					"progress for %d s with no fault active.\nFor example, %s.", subject, c.Unmatched,
 					phrase.Count(c.Keys, "key"), c.Unchanged/time.Second, c.Example)})
 		}
 	}
