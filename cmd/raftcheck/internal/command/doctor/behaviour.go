@@ -96,6 +96,9 @@ func (sc *SystemCheck) diagnose() {
 	sc.diagnoseFailover()
 	sc.diagnoseLeaderName()
 	sc.diagnoseStatusFields()
+	if len(crashes(sc.Report)) > 0 { // they explain skipped faults and timeouts
+		return
+	}
 	for _, f := range sc.Report.Faults {
 		if f.Outcome != report.Installed {
 			keys := "status.role"
@@ -143,6 +146,11 @@ func (sc *SystemCheck) diagnoseReads() {
 			return
 		}
 		for _, f := range res.Findings {
+			if f.Class == string(class.PhantomValue) && sc.hasSystemFile && !sc.followsFault(f.Time) {
+				sc.addProblem("without any fault, a read returned a value that was never written; check " +
+					"get.value, and the rule in get.answers for an absent key")
+				return
+			}
 			if res.Validity == check.Invalid &&
 				(f.Class == string(class.StaleRead) || sc.Report.KeptReads != "") {
 				firstStaleRead = min(firstStaleRead, f.Time)
@@ -150,7 +158,7 @@ func (sc *SystemCheck) diagnoseReads() {
 		}
 	}
 	switch {
-	case firstStaleRead < sc.firstFault:
+	case firstStaleRead != history.Never && !sc.followsFault(firstStaleRead):
 		sc.addFact("reads", "some were stale without any fault")
 		sc.ask("reads", "eventual", "reads were stale without any fault; that is a bug, unless the "+
 			"store promises only eventual or sequential reads")
@@ -159,6 +167,13 @@ func (sc *SystemCheck) diagnoseReads() {
 	case sc.Verdict == check.Valid:
 		sc.addFact("reads", "none was stale")
 	}
+}
+
+// followsFault reports whether any fault was injected before a time.
+func (sc *SystemCheck) followsFault(at time.Duration) bool {
+	return slices.ContainsFunc(sc.Report.Faults, func(f report.Fault) bool {
+		return f.Outcome != report.Skipped && f.From <= at
+	})
 }
 
 // WriteDiagnosis writes what the cluster did, and reports whether the setup has problems.

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/report"
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/internal/files/yamldoc"
@@ -51,6 +52,28 @@ func TestElectionTimeout(t *testing.T) {
 		sc.diagnoseFailover()
 		if got := fmt.Sprint(sc.edits, sc.problems); !strings.HasPrefix(got, c.want) {
 			t.Errorf("%s: got %s, want %s", c.name, got, c.want)
+		}
+	}
+}
+
+func TestWrongReadsBeforeAndAfterAFault(t *testing.T) {
+	for _, c := range []struct {
+		class string
+		fault report.Fault
+		want  string
+	}{
+		{"stale read", report.Fault{Outcome: report.Skipped}, "stale without any fault"},
+		{"stale read", report.Fault{Outcome: report.Installed}, "only after a fault"},
+		{"phantom value", report.Fault{Outcome: report.Skipped}, "check get.value"},
+		{"phantom value", report.Fault{Outcome: report.Installed}, "[] []"},
+	} {
+		sc := checkOf(t, "a: b")
+		sc.Report.Faults = []report.Fault{c.fault}
+		sc.Report.Properties = []check.Result{{Validity: check.Invalid,
+			Findings: []check.Finding{{Class: c.class, Time: time.Second}}}}
+		sc.diagnoseReads()
+		if got := fmt.Sprint(sc.facts, sc.problems); !strings.Contains(got, c.want) {
+			t.Errorf("%s, fault %s: got %s, want %s", c.class, c.fault.Outcome, got, c.want)
 		}
 	}
 }

@@ -190,6 +190,10 @@ func (c *comparison) comparePort(i int, boot bootResult) (current, want string) 
 	case boot == nodesExited && slices.Contains(n.ports(), port):
 	case slices.Contains(ports, port):
 		c.addRemark("The port is open. If the nodes did not respond as expected, correct the requests.")
+		if len(n.ports()) > 1 {
+			c.addRemark("Their protocol may also be served on another of the ports %s.",
+				joinPorts(n.ports()))
+		}
 	case slices.Contains(n.ports(), port):
 		c.addRemark("The nodes use port %d to talk to each other. If clients use a different "+
 			"port, try %s.", port,

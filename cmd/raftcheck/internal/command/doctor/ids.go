@@ -53,8 +53,10 @@ func findStoreIDs(nodes []node, dir string, responses map[string]string) {
 	}
 }
 
-// refusal matches the errors of a write that the node's environment does not allow.
-var refusal = regexp.MustCompile(`(?i)read-only file ?system|permission denied|\bE(ROFS|ACCES)\b`)
+// refusal matches the errors of a write that the node's environment does not allow. It leaves out
+// the errors of SQL privileges, such as "permission denied for table".
+var refusal = regexp.MustCompile(
+	`(?i)read-only file ?system|permission denied($|[^ ]| [^a-z])|\bE(ROFS|ACCES)\b`)
 
 // readLog takes the node's ID from the first event of its trace, and the refusals from its log.
 func (n *node) readLog(path string) {

@@ -123,4 +123,7 @@ func writeField(w io.Writer, label, text string) {
 		writeLine(w, "  %-8s %s", label, strings.TrimRight(line, "\r\n"))
 		label = ""
 	}
+	if strings.HasSuffix(text, "\n") && !strings.HasSuffix(text, "}\n") { // JSON ignores it
+		writeLine(w, "  %-8s (ends with a line break, which trim removes)", "")
+	}
 }

@@ -41,6 +41,7 @@ txn on n1
   request  SELECT 2
   response a  b
            c
+           (ends with a line break, which trim removes)
   request  COMMIT
   means    ok
 `
