@@ -17,6 +17,9 @@ type activityReporter interface {
 // workActivity returns the progress text for the work phase, which lasts until the final heal.
 func (in *interpreter) workActivity() string {
 	overtime := in.now() > in.workEnds || in.endsEarly
+	if in.faultsOver && overtime && in.readOnly.until > in.now() {
+		return timing.Waiting(in.readOnly.limit, "reads to succeed as before the faults")
+	}
 	if in.faultsOver && overtime {
 		return "waiting for the last requests to complete or time out"
 	}

@@ -82,14 +82,14 @@ func TestARemovedMemberThatExitsIsASurvivor(t *testing.T) {
 	}
 }
 
-func TestReadersDoNotWaitForNodesThatHaveAllCrashed(t *testing.T) {
-	in := &interpreter{crashed: map[string]bool{}, runningSteps: 1}
-	in.setNodes([]sut.Node{{ID: "n1"}})
+func TestReadersDoNotWaitAfterAMajorityHasCrashed(t *testing.T) {
+	in := &interpreter{crashed: map[string]bool{"n2": true}, runningSteps: 1}
+	in.setNodes([]sut.Node{{ID: "n1"}, {ID: "n2"}, {ID: "n3"}})
 	in.readOnly.until, in.readers.ops = history.Never, []history.Op{{F: "read"}}
 	if !in.isReadOnly(0) {
 		t.Fatal("the read-only period ended during the heal")
 	}
 	if in.crashed["n1"] = true; in.isReadOnly(0) {
-		t.Error("the read-only period goes on although no node is left")
+		t.Error("the read-only period goes on although no majority is left")
 	}
 }

@@ -129,8 +129,12 @@ func (r *run) recordQuiescenceTimeout(
 			states = append(states, string(n.ID)+": "+st.Access)
 		}
 	}
+	keys := "the templates of status"
+	if r.system.RolesByAccess {
+		keys = ""
+	}
 	return in.recordTimeout(began, "all nodes to agree on their leader and their state ("+
-		strings.Join(states, "; ")+")", "the templates of status")
+		strings.Join(states, "; ")+")", keys)
 }
 
 // describeStatus returns the fields of a status that decide about quiescence.

@@ -162,6 +162,8 @@ type Site struct {
 	// since a fault was last injected or healed. Recovered reports whether that holds on each node
 	// too. [Nemesis.Next] may call both.
 	Works, Recovered func() bool
+	// Crashed returns the members that have crashed and are still down. [Nemesis.Next] may call it.
+	Crashed func() []sut.NodeID
 }
 
 // Progress is the current state of a run.

@@ -357,10 +357,10 @@ func (in *interpreter) observe(f, node string, value any) error {
 }
 
 // recordTimeout records that a wait, which started at the time began, has timed out. what completes
-// the sentence "raftcheck waited for ...", and keys are the keys of a system file to check.
+// the sentence "raftcheck waited for ...", and keys are the keys of a system file to check, if any.
 func (in *interpreter) recordTimeout(began time.Duration, what, keys string) error {
 	wait := timeline.Wait{What: what, Length: in.now() - began}
-	if in.hasSystemFile {
+	if in.hasSystemFile && keys != "" && len(in.crashedMembers()) == 0 {
 		wait.Advice = timing.CheckKeys(keys)
 		in.log.Warn("gave up waiting for " + what + "; " + wait.Advice)
 	}

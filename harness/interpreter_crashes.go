@@ -44,6 +44,16 @@ func (in *interpreter) trackStepsAllowingExits(op *history.Op) {
 	}
 }
 
+// crashedMembers implements [Site.Crashed].
+func (in *interpreter) crashedMembers() (ids []sut.NodeID) {
+	for _, n := range in.members {
+		if in.crashed[string(n.ID)] {
+			ids = append(ids, n.ID)
+		}
+	}
+	return ids
+}
+
 // survivors returns the nodes that have not crashed. Nothing restarts a crashed node after the
 // final heal, so the end of a run does not wait for it.
 func (in *interpreter) survivors(nodes []sut.Node) []string {
@@ -57,6 +67,11 @@ func (in *interpreter) tooManyCrashed() bool {
 	if !in.healed {
 		return len(in.survivors(in.serving)) == 0
 	}
+	return !in.survivorsSuffice()
+}
+
+// survivorsSuffice reports whether enough members to serve have not crashed.
+func (in *interpreter) survivorsSuffice() bool {
 	t := topology.Topology[string]{Voters: in.voterNames(), Kinds: in.kinds}
-	return !t.Suffice(in.survivors(in.members))
+	return t.Suffice(in.survivors(in.members))
 }

@@ -54,10 +54,11 @@ func (in *interpreter) isReadOnly(now time.Duration) bool {
 	}
 	var nodes []string
 	if len(in.state.Broken) == 0 {
-		nodes = namesOf(in.serving)
+		nodes = in.survivors(in.serving)
 	}
 	readsRecovered := in.service.sinceFault.Reads().Includes(in.service.baseline.Reads(), nodes)
-	if in.runningSteps == 0 && readsRecovered || now >= in.readOnly.until || in.tooManyCrashed() {
+	cannotRecover := in.tooManyCrashed() || len(in.crashedMembers()) > 0 && !in.survivorsSuffice()
+	if in.runningSteps == 0 && readsRecovered || now >= in.readOnly.until || cannotRecover {
 		in.readOnly.until = 0
 	}
 	return in.readOnly.until > 0

@@ -227,7 +227,7 @@ func (r *run) runPhases(ctx context.Context, in *interpreter, w *watcher) error 
 	if r.Nemesis != nil {
 		nemesis, err := r.Nemesis(Site{
 			Cluster: r.cluster, Clients: in.clients, Start: start, Works: in.works,
-			Recovered: in.hasRecovered,
+			Recovered: in.hasRecovered, Crashed: in.crashedMembers,
 			Note: func(f string, node sut.NodeID, value any) {
 				w.send(ctx, observation(r.now(), f, string(node), value))
 			},

@@ -145,7 +145,7 @@ func (a *agenda) next(now time.Duration) (due *stepState, wake time.Duration) {
 		case a.waitsForScenario(s), a.waitsForMainPlan(s):
 			wake = now + recheckInterval
 		case !s.nextIsHeal && a.waitsForStandby(s, now):
-			block("a standby to catch up", a.standby.CatchUp)
+			block("a standby to catch up", a.standby.ReadyAt()-a.lastHeal)
 		case s.nextIsHeal && a.waitsForService(s, max(at, a.lastHeal), now),
 			!s.nextIsHeal && a.times.FollowStore && !s.inScenario() && a.waitsForService(s, a.lastHeal, now):
 			block("the cluster to serve", a.times.Hold)

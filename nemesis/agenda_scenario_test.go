@@ -13,6 +13,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/generator"
 	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/harness/sut"
 )
 
 // scenarioOf returns a nemesis for steps in YAML, all of which are part of a scenario.
@@ -97,6 +98,21 @@ func TestScenarioKeepsItsOrderOnASlowCluster(t *testing.T) {
 			t.Errorf("(-want +got)\n%s", diff)
 		}
 	})
+}
+
+func TestAHealWaitsForServiceOnlyIfCrashesLeftAMajority(t *testing.T) {
+	for nodes, wantWait := range map[int]bool{3: false, 5: true} {
+		synctest.Test(t, func(t *testing.T) {
+			n := scenarioOf(t, up(t, nodes), "at: 0s, for: 20ms, fault: pause, target: n1")
+			n.env.Crashed = func() []sut.NodeID { return []sut.NodeID{"n2"} }
+			n.HoldUntil(func() bool { return false }, func() bool { return true }, 10*time.Second)
+			began := time.Now()
+			actConcurrently(t, n, 0)
+			if took := time.Since(began); (took >= 10*time.Second) != wantWait {
+				t.Errorf("with %d nodes, the plan took %v", nodes, took)
+			}
+		})
+	}
 }
 
 func TestScenarioWaitsForRecoveryBeforeItRestartsANode(t *testing.T) {

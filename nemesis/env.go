@@ -36,6 +36,9 @@ type Env struct {
 	// AllWritable says that the booted cluster has no standbys, so that accepting writes does not
 	// make a node the leader or the primary. Any node then stands in for that role.
 	AllWritable bool
+	// Crashed returns the nodes that are down although no fault stopped them. It may be nil. Only
+	// [Nemesis.Next] calls it.
+	Crashed func() []sut.NodeID
 
 	faults         activeFaults
 	members        members
@@ -43,6 +46,7 @@ type Env struct {
 	waits          waitList
 	awaitingLeader sync.Mutex  // see leaderDuringFault
 	foundLeader    atomic.Bool // awaitLeader has succeeded
+	sawCrash       atomic.Bool // Crashed has returned a node
 
 	awaitingMajority sync.Mutex // see awaitMajority
 

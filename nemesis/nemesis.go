@@ -83,7 +83,8 @@ func New(env *Env, s Schedule, start time.Duration, log *slog.Logger) (*Nemesis,
 		deposesLeader: n.deposesLeader, lastHeal: start, lastAction: start,
 		windowWaitEnded: env.windowWaitEnded}
 	n.agenda.standby.CatchUp = capability.Of(env.System).StandbyTime()
-	n.agenda.standby.Restart(start)
+	// A store that is slow to boot is still setting up its standbys when they first respond.
+	n.agenda.standby.Restart(start + time.Duration(env.Pace)/4)
 	for _, step := range s.Steps {
 		f, err := n.add(step)
 		if err != nil {
@@ -128,6 +129,9 @@ func (n *Nemesis) deposesLeader(step Step) bool {
 // Next implements [generator.Generator].
 func (n *Nemesis) Next(now time.Duration, _ int) (history.Op, generator.State) {
 	moreCommands := n.external != nil && n.drainCommands(now)
+	if n.env.Crashed != nil && len(n.env.Crashed()) > 0 {
+		n.env.sawCrash.Store(true)
+	}
 	hadGivenUp, condition := n.agenda.gaveUp, n.agenda.blocked.condition
 	next, wake := n.agenda.next(now)
 	if n.agenda.gaveUp && !hadGivenUp {

@@ -14,8 +14,13 @@ func (n *Nemesis) EndAt(t time.Duration) { n.agenda.times.LastStart = t }
 // its nodes. A fault with when=last begins only when recovered returns true, or after the same
 // limit.
 func (n *Nemesis) HoldUntil(works, recovered func() bool, limit time.Duration) {
-	n.agenda.times.Hold, n.agenda.hasRecovered = limit, recovered
-	n.agenda.isServing = func() bool { return !n.env.majorityWorks() || works() }
+	n.agenda.times.Hold = limit
+	if recovered != nil {
+		n.agenda.hasRecovered = func() bool { return recovered() || n.env.lostMajorityToCrashes() }
+	}
+	n.agenda.isServing = func() bool {
+		return !n.env.majorityWorks() || works() || n.env.lostMajorityToCrashes()
+	}
 }
 
 // FollowPace delays the plan for a cluster that is slower than planned. After a heal, the next

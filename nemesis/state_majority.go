@@ -65,6 +65,15 @@ func (e *Env) majorityResponds(ctx context.Context, extraStates faultStates) boo
 // must work, too.
 func (e *Env) majorityWorks() bool { return e.majorityWith(nil) }
 
+// lostMajorityToCrashes reports whether nodes have crashed, and no majority works without them.
+func (e *Env) lostMajorityToCrashes() bool {
+	if !e.sawCrash.Load() {
+		return false
+	}
+	crashed := e.Crashed()
+	return len(crashed) > 0 && !e.majorityWith(nil, crashed...)
+}
+
 // majorityWith reports what [Env.majorityWorks] would report if extraStates were added to the
 // active faults. A node that is slow or has a wrong clock counts as down, and a link that is slow
 // or loses packets as cut: Raft guarantees nothing for them. The silent nodes count as down too.

@@ -29,9 +29,10 @@ func (n *Nemesis) Activity() (text string, planned bool) {
 	return timing.Working, true
 }
 
-// warnAboutSetup tells the author of a system file about a problem that some keys may explain.
+// warnAboutSetup tells the author of a system file about a problem that some keys may explain,
+// unless a crash is the likelier cause.
 func (n *Nemesis) warnAboutSetup(problem, keys string) {
-	if capability.Of(n.env.System).Described {
+	if capability.Of(n.env.System).Described && !n.env.sawCrash.Load() {
 		n.log.Warn(problem + "; " + timing.CheckKeys(keys))
 	}
 }

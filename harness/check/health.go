@@ -201,5 +201,9 @@ func describeLastFault(in *Input, node string, t time.Duration, booting bool) st
 	if f.To >= t {
 		when = "had been active since " + phrase.Time(f.From)
 	}
-	return fmt.Sprintf("\nThe last fault %s, %s, %s.", what, f.Name, when) + dataLoss
+	text := fmt.Sprintf("\nThe last fault %s, %s, %s.", what, f.Name, when) + dataLoss
+	if later, ok := in.timeline().Damage(node, t, false); ok && f.OnDisk && later.From > f.To {
+		text += fmt.Sprintf(" The cause may also be a later fault; the last was %s.", later.Name)
+	}
+	return text
 }

@@ -41,9 +41,12 @@ func (s *Standby[ID]) Update(at time.Duration, downNodes []ID, includesLeader bo
 // Restart restarts the CatchUp period at the given time, for example after an election.
 func (s *Standby[ID]) Restart(at time.Duration) { s.catchUpStart = max(s.catchUpStart, at) }
 
+// ReadyAt returns the end of the CatchUp period.
+func (s *Standby[ID]) ReadyAt() time.Duration { return s.catchUpStart + s.CatchUp }
+
 // IsReady reports whether a healthy cluster must have an up-to-date standby at the given time.
 func (s *Standby[ID]) IsReady(at time.Duration) bool {
-	return s.CatchUp == 0 || at-s.catchUpStart >= s.CatchUp
+	return s.CatchUp == 0 || at >= s.ReadyAt()
 }
 
 // MayBeMissing reports whether the cluster may have lost its leader while it had no standby. It

@@ -165,7 +165,7 @@ func (r *activeRun) addFaults(test *harness.Test, events *nemesis.Events) {
 	test.Nemesis = func(runEnv harness.Site) (harness.Nemesis, error) {
 		env := &nemesis.Env{Cluster: runEnv.Cluster, System: r.System, Admin: runEnv.Clients,
 			Events: events, Note: runEnv.Note, Pace: cluster.Pace(r.timing.Pace),
-			AllWritable: r.isAllWritable()}
+			AllWritable: r.isAllWritable(), Crashed: runEnv.Crashed}
 		n, err := nemesis.New(env, *r.Plan, runEnv.Start, r.log)
 		if err != nil {
 			return nil, err

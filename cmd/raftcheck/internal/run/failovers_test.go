@@ -135,7 +135,7 @@ func TestEachFailoverWaitsForTheStandby(t *testing.T) {
 		s := electing(t, slowElection, "")
 		s.System = standbyStore{s.System.(*fake.Store)}
 		_, said := doAndListen(t.Context(), s)
-		if got := strings.Count(said, "waiting up to 20s for a standby"); got != 3 {
+		if got := strings.Count(said, "for a standby to catch up"); got != 3 {
 			t.Errorf("%d faults waited for a standby, want 3:\n%s", got, said)
 		}
 	})
