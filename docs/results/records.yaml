@@ -103,6 +103,13 @@
       count: 12
       of: 15
       note: the drafts for Nebula, Neo4j and MongoDB were wrong
+    - what: untried public stores that a reader of the manual took to a true verdict in at most five commands
+      commit: 56e7bb5
+      count: 5
+      of: 5
+      note: >-
+        at the first try, model-labelled; HTTP, RESP, gRPC and PostgreSQL. One run of `doctor` was a false INVALID,
+        since the reader's `get` kept a final line break. The split brain of repmgr is a limit that it documents
     - what: deliberately weakened setups that `raftcheck controls` exposed
       commit: before 335e9a4
       count: 4
