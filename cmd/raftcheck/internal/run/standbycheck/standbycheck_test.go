@@ -27,6 +27,7 @@ func TestConvergence(t *testing.T) {
 	}{
 		{"both converge", same + " " + same, nil, check.Valid, "2 standbys"},
 		{"one is stuck", stuck + " " + same, nil, check.Invalid, "4 of 9 keys"},
+		{"one is a primary", `{"writable":true,` + stuck[1:], nil, check.Invalid, "two primaries"},
 		{"one advances", `{"unmatched":4} ` + same, nil, check.Unknown, "not caught up"},
 		{"one is down", `{"error":"refused"} ` + same, nil, check.Unknown, "refused"},
 		{"the run was cut", "", nil, check.Unknown, "ended before"},
