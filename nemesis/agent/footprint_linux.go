@@ -27,13 +27,15 @@ func (m *meter) footprint(ctx context.Context, args footprint.Args) (any, error)
 	if f.Listens, f.Remotes, err = network.Sockets(); err != nil {
 		return nil, err
 	}
+	var readOnly []string
 	if args.Elsewhere {
-		if args.ReadOnly, err = baseline.ReadOnlyMounts(living[0].PID); err != nil {
+		if readOnly, err = baseline.ReadOnlyMounts(living[0].PID); err != nil {
 			return nil, err
 		}
 	}
 	ctx, cancel := context.WithTimeout(ctx, scanTimeout)
 	defer cancel()
-	f.Scan(ctx, os.DirFS(fmt.Sprintf("/proc/%d/root", living[0].PID)), m.began, args)
+	root := os.DirFS(fmt.Sprintf("/proc/%d/root", living[0].PID))
+	footprint.ScanExcept(ctx, &f, root, m.began, args, readOnly)
 	return f, nil
 }

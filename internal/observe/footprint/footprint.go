@@ -24,8 +24,6 @@ type Args struct {
 	Data string `json:"data,omitempty"`
 	// Elsewhere also asks for all other directories.
 	Elsewhere bool `json:"elsewhere,omitempty"`
-	// ReadOnly lists the read-only mounts, which need no scan. The agent sets it.
-	ReadOnly []string `json:"-"`
 }
 
 // Footprint is what a node uses.
@@ -63,8 +61,15 @@ const maxDirectories = 100
 // directory becomes one entry. Other files are grouped under the topmost directory that contains
 // nothing but modified files.
 func (f *Footprint) Scan(ctx context.Context, root fs.FS, since time.Time, args Args) {
+	ScanExcept(ctx, f, root, since, args, nil)
+}
+
+// ScanExcept is like [Footprint.Scan], but skips some paths, such as read-only mounts.
+func ScanExcept(
+	ctx context.Context, f *Footprint, root fs.FS, since time.Time, args Args, skipped []string,
+) {
 	s := scanner{root: root, since: since, dataDir: path.Clean(args.Data),
-		ignored: slices.Concat(ignoredPaths, args.ReadOnly)}
+		ignored: slices.Concat(ignoredPaths, skipped)}
 	if args.Data != "" {
 		found, _ := s.scan(ctx, s.dataDir)
 		f.Written = merge(s.dataDir, found)
