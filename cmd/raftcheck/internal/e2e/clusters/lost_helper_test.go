@@ -57,9 +57,13 @@ func (c command) killContainer(t *testing.T) {
 	for _, role := range []string{"n2-agent", "driver1"} {
 		cmd := exec.CommandContext(t.Context(), c.path, "test", "--runtime", "docker")
 		loseHelper(t, cmd, func(pid int, run string) {
-			name := fmt.Sprintf("raftcheck-%s-%d-%s", run, pid, role)
-			if out, err := exec.CommandContext(t.Context(), "docker", "kill", name).CombinedOutput(); err !=
-				nil {
+			id, err := exec.CommandContext(t.Context(), "docker", "ps", "-q", "--filter", "name="+role+"$",
+				"--filter", fmt.Sprintf("label=io.raftcheck.run=%s-%d", run, pid)).Output()
+			if err != nil {
+				t.Fatal(err)
+			}
+			kill := exec.CommandContext(t.Context(), "docker", "kill", strings.TrimSpace(string(id)))
+			if out, err := kill.CombinedOutput(); err != nil {
 				t.Fatalf("%v: %s", err, out)
 			}
 		})
