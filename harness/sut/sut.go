@@ -96,6 +96,9 @@ type Status struct {
 	// Access is "read-write" if the node accepts writes, and "read-only" if it is a standby. It shows
 	// which node is the primary if the nodes that serve do not vote; see [Serving].
 	Access string `json:"access,omitempty"`
+	// Members has the IDs of the voters of one group of a [Grouped] system, separated by spaces. Only
+	// the leader has to report them.
+	Members string `json:"members,omitempty"`
 }
 
 // Conn is a client of one node, for one request at a time. Its operations are methods of further
