@@ -13,16 +13,22 @@ const (
 	lostAfterReads = 5
 )
 
-// lossDetector tracks the nodes that say that the bucket does not exist. The zero value is ready to
+// lossDetector tracks the nodes that say that a bucket does not exist. The zero value is ready to
 // use, and its methods may be called concurrently.
 type lossDetector struct {
 	mu sync.Mutex
-	// byNode is a pointer because a map field would make [System] incomparable, which would break the
+	// streaks is a pointer because a map field would make [System] incomparable, which would break the
 	// released API.
-	byNode *map[string]notFoundStreak
+	streaks *map[readTarget]notFoundStreak
 }
 
-// notFoundStreak is a series of consecutive "stream not found" responses from one node.
+// readTarget is a bucket as seen through one node.
+type readTarget struct {
+	node   string
+	bucket bucket
+}
+
+// notFoundStreak is a series of consecutive "stream not found" responses from one target.
 type notFoundStreak struct {
 	since time.Time
 	count int
@@ -30,22 +36,22 @@ type notFoundStreak struct {
 
 // recordRead records err, the result of a read on a node, and reports whether the bucket already
 // counted as lost when the read was sent.
-func (d *lossDetector) recordRead(node string, sentAt time.Time, err error) bool {
+func (d *lossDetector) recordRead(target readTarget, sentAt time.Time, err error) bool {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if d.byNode == nil {
-		d.byNode = &map[string]notFoundStreak{}
+	if d.streaks == nil {
+		d.streaks = &map[readTarget]notFoundStreak{}
 	}
-	byNode := *d.byNode
+	streaks := *d.streaks
 	if !hasCode(err, noStream) {
-		delete(byNode, node)
+		delete(streaks, target)
 		return false
 	}
-	streak, ok := byNode[node]
+	streak, ok := streaks[target]
 	if !ok {
 		streak.since = time.Now()
 	}
 	streak.count++
-	byNode[node] = streak
+	streaks[target] = streak
 	return streak.count >= lostAfterReads && sentAt.Sub(streak.since) >= lostAfter
 }

@@ -15,8 +15,6 @@ import (
 )
 
 const (
-	bucket            = "KV_raftcheck"
-	keyPrefix         = "$KV.raftcheck."
 	apiPrefix         = "$JS.API."
 	expectedSeqHeader = "Nats-Expected-Last-Subject-Sequence"
 )
@@ -75,7 +73,8 @@ func (c *Conn) Get(ctx context.Context, key string) (sut.Value, error) {
 	if c.directReads {
 		return c.getDirect(ctx, key)
 	}
-	body, err := json.Marshal(map[string]string{"last_by_subj": keyPrefix + key})
+	b := bucketOf(key, c.buckets)
+	body, err := json.Marshal(map[string]string{"last_by_subj": b.subject(key)})
 	if err != nil {
 		return sut.Value{}, sut.Failed(err)
 	}
@@ -86,10 +85,11 @@ func (c *Conn) Get(ctx context.Context, key string) (sut.Value, error) {
 		} `json:"message"`
 	}
 	sentAt := time.Now()
-	err = c.call(ctx, &nats.Msg{Subject: apiPrefix + "STREAM.MSG.GET." + bucket, Data: body}, &resp)
+	m := &nats.Msg{Subject: apiPrefix + "STREAM.MSG.GET." + b.stream(), Data: body}
+	err = c.call(ctx, m, &resp)
 	// Report the keys of a lost bucket as absent, so that the checker sees the data loss. An error
 	// would only look like a slow cluster.
-	if c.lossDetector.recordRead(c.url, sentAt, err) || hasCode(err, noMessage) {
+	if c.lossDetector.recordRead(readTarget{c.url, b}, sentAt, err) || hasCode(err, noMessage) {
 		return sut.Value{}, nil
 	}
 	if err != nil {
@@ -102,7 +102,8 @@ func (c *Conn) Get(ctx context.Context, key string) (sut.Value, error) {
 
 // getDirect reads from any replica. The response has its metadata in headers.
 func (c *Conn) getDirect(ctx context.Context, key string) (sut.Value, error) {
-	subject := apiPrefix + "DIRECT.GET." + bucket + "." + keyPrefix + key
+	b := bucketOf(key, c.buckets)
+	subject := apiPrefix + "DIRECT.GET." + b.stream() + "." + b.subject(key)
 	m, err := c.request(ctx, &nats.Msg{Subject: subject})
 	if err != nil {
 		return sut.Value{}, err
@@ -128,8 +129,10 @@ func (c *Conn) Put(ctx context.Context, key, value string) error {
 
 // PutVersioned implements [sut.VersionedWriter].
 func (c *Conn) PutVersioned(ctx context.Context, key, value string) (uint64, error) {
-	return c.publish(ctx, &nats.Msg{Subject: keyPrefix + key, Data: []byte(value)})
+	return c.publish(ctx, &nats.Msg{Subject: c.subject(key), Data: []byte(value)})
 }
+
+func (c *Conn) subject(key string) string { return bucketOf(key, c.buckets).subject(key) }
 
 // publish appends a message to the bucket, and returns its sequence number. The error is definite
 // if the last message of the key was not the expected message; for other errors JetStream does not
@@ -168,7 +171,7 @@ func (c *Conn) CASVersioned(
 		exchange.RecordOrigin(ctx, exchange.Origin{Read: true})
 		return sut.CASResult{Found: &found}, 0, nil
 	}
-	m := &nats.Msg{Subject: keyPrefix + key, Data: []byte(new), Header: nats.Header{}}
+	m := &nats.Msg{Subject: c.subject(key), Data: []byte(new), Header: nats.Header{}}
 	m.Header.Set(expectedSeqHeader, strconv.FormatUint(found.Version, 10))
 	version, err := c.publish(ctx, m)
 	return sut.CASResult{Swapped: err == nil}, version, err

@@ -17,5 +17,10 @@ func (*System) Maintenance() []string { return []string{"step-down"} }
 func (*System) Maintain(ctx context.Context, n sut.Node, _ string) error {
 	c := &Conn{url: url(n, clientPort)}
 	defer c.Close()
-	return c.call(ctx, &nats.Msg{Subject: apiPrefix + "STREAM.LEADER.STEPDOWN." + bucket}, &struct{}{})
+	return c.stepDown(ctx)
+}
+
+func (c *Conn) stepDown(ctx context.Context) error {
+	subject := apiPrefix + "STREAM.LEADER.STEPDOWN." + bucket(sut.GroupFrom(ctx)).stream()
+	return c.call(ctx, &nats.Msg{Subject: subject}, &struct{}{})
 }

@@ -1,4 +1,4 @@
-// Package nats is the adapter for NATS JetStream as a key-value store: a bucket that is replicated
+// Package nats is the adapter for NATS JetStream as a key-value store: buckets that are replicated
 // by NATS's own Raft. It sends plain requests without retries, since the key-value store of the
 // client library retries.
 //
@@ -34,21 +34,24 @@ const (
 
 // Options describes the options of [New] for users.
 const Options = "reads=leader|direct (any replica responds, as with NATS's own clients), " +
-	"replicas=1|3|5"
+	"replicas=1|3|5, buckets=1..16 (each is a Raft group)"
 
 // System is NATS JetStream. Use [New] to make one.
 type System struct {
 	directReads  bool
 	replicas     int
+	buckets      int
 	lossDetector lossDetector
 
-	mu            sync.Mutex // guards bucketCreated
-	bucketCreated bool       // the bucket has been created, which happens only once
+	mu sync.Mutex // guards created
+	// created has the buckets that have been created, which happens only once. It is a pointer for
+	// the same reason as [lossDetector.streaks].
+	created *map[bucket]bool
 }
 
 // New returns the system with some options, see [Options].
 func New(options map[string]string) (*System, error) {
-	s := &System{replicas: 3}
+	s := &System{replicas: 3, buckets: 1, created: &map[bucket]bool{}}
 	for name, value := range options {
 		var ok bool
 		switch name {
@@ -59,6 +62,10 @@ func New(options map[string]string) (*System, error) {
 			var err error
 			s.replicas, err = strconv.Atoi(value)
 			ok = err == nil && (s.replicas == 1 || s.replicas == 3 || s.replicas == 5)
+		case "buckets":
+			var err error
+			s.buckets, err = strconv.Atoi(value)
+			ok = err == nil && 1 <= s.buckets && s.buckets <= maxBuckets
 		default:
 			return nil, fmt.Errorf("nats has no option %q; it has %s", name, Options)
 		}
@@ -98,13 +105,17 @@ func url(n sut.Node, port uint16) string {
 
 // Abilities implements [sut.Able].
 func (s *System) Abilities() []sut.Ability {
+	if s.buckets > 1 { // versions must increase across all keys, but each bucket counts by itself
+		return []sut.Ability{sut.AbleKV, sut.AbleText}
+	}
 	return []sut.Ability{sut.AbleKV, sut.AbleText, sut.AbleVersions}
 }
 
 // Dial implements [sut.System]. The first operation connects.
 func (s *System) Dial(_ context.Context, n sut.Node) (sut.Conn, error) {
 	return &Conn{
-		url: url(n, clientPort), directReads: s.directReads, lossDetector: &s.lossDetector,
+		url: url(n, clientPort), directReads: s.directReads, buckets: s.buckets,
+		lossDetector: &s.lossDetector,
 	}, nil
 }
 
@@ -112,6 +123,7 @@ func (s *System) Dial(_ context.Context, n sut.Node) (sut.Conn, error) {
 type Conn struct {
 	url         string
 	directReads bool
+	buckets     int
 	nc          *nats.Conn
 
 	lossDetector *lossDetector // shared by all clients; only reads need it

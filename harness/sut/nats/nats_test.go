@@ -115,6 +115,8 @@ func (s *server) conn(t *testing.T, direct bool) *Conn {
 	return c
 }
 
+const keyPrefix = "$KV.raftcheck."
+
 const noResponders = "NATS/1.0 503\r\n\r\n"
 
 func failed(code int) string {
@@ -214,9 +216,9 @@ func TestBucketIsGoneIfItStaysMissing(t *testing.T) {
 			got := false
 			for _, err := range c.answers {
 				time.Sleep(c.apart)
-				got = a.recordRead("n1", time.Now(), err)
+				got = a.recordRead(readTarget{node: "n1"}, time.Now(), err)
 			}
-			if got != c.want || a.recordRead("n2", time.Now(), missing) {
+			if got != c.want || a.recordRead(readTarget{node: "n2"}, time.Now(), missing) {
 				t.Errorf("%s: got %v, want %v, and only on that node", c.name, got, c.want)
 			}
 		})
@@ -288,7 +290,9 @@ func TestNATSsClientsCanDoWhatTheSystemClaims(t *testing.T) {
 }
 
 func TestOptionsOfNATSAreChecked(t *testing.T) {
-	for _, wrong := range []map[string]string{{"reads": "x"}, {"replicas": "2"}, {"speed": "1"}} {
+	for _, wrong := range []map[string]string{
+		{"reads": "x"}, {"replicas": "2"}, {"speed": "1"}, {"buckets": "0"}, {"buckets": "17"},
+	} {
 		if _, err := New(wrong); err == nil {
 			t.Errorf("%v is taken", wrong)
 		}
