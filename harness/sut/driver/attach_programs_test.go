@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/harness/sut/driver/internal/sysfile"
 )
 
 // refusingScript refuses all requests. It and its child keep the pipe "alive" open.
@@ -41,7 +42,7 @@ func TestProgramsOfARunningClusterEndWithTheRun(t *testing.T) {
 			t.Errorf("%s: got %v, want a refusal", program, err)
 		}
 		client := dial(t, s, sut.Node{ID: "n2"})
-		wantMeaning(t, client.Put(t.Context(), "k", "1"), meansFail)
+		wantMeaning(t, client.Put(t.Context(), "k", "1"), sysfile.MeansFail)
 		_ = client.Close() // its program becomes a spare
 		s.CloseIdle()
 		_ = alive.SetReadDeadline(time.Now().Add(20 * time.Second))

@@ -16,6 +16,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/harness/sut/driver/internal/sysfile"
 )
 
 // exceptions lists, with reasons, the capabilities and interfaces of package sut that a file or a
@@ -66,31 +67,31 @@ func declared(t *testing.T) (all []sut.Ability, interfaces map[string][]string) 
 }
 
 // requestFor returns the shortest request for op that is valid in a file with versions.
-func requestFor(op operation) string {
+func requestFor(op sysfile.Operation) string {
 	text, item := "method: POST, path: /, answers: [{is: ok}", ""
-	if op.negativeMeaning != "" {
-		text += ", {is: " + string(op.negativeMeaning) + "}"
+	if op.NegativeMeaning != "" {
+		text += ", {is: " + string(op.NegativeMeaning) + "}"
 	}
 	text += "]"
-	for _, name := range slices.Concat(op.requiredResults, op.optionalResults) {
+	for _, name := range slices.Concat(op.RequiredResults, op.OptionalResults) {
 		if inner, ok := strings.CutPrefix(name, "item."); ok {
 			item += inner + ": x, "
 		} else {
 			text += ", " + name + ": x"
 		}
 	}
-	return fmt.Sprintf("%s: {%s, item: {%s}}, ", op.name, text, item)
+	return fmt.Sprintf("%s: {%s, item: {%s}}, ", op.Name, text, item)
 }
 
 // everything returns a file with all that the declarations offer to a file or to a program.
 func everything(program bool) string {
 	var features, requests []string
-	for _, a := range capabilities() {
-		if a.feature != "" {
-			features = append(features, a.feature)
+	for _, a := range sysfile.Capabilities() {
+		if a.Feature != "" {
+			features = append(features, a.Feature)
 		}
-		for _, op := range a.operations {
-			if !op.needsProgram {
+		for _, op := range a.Operations {
+			if !op.NeedsProgram {
 				requests = append(requests, requestFor(op))
 			}
 		}
@@ -98,7 +99,7 @@ func everything(program bool) string {
 	text := "values: text\nfeatures: [" + strings.Join(features, ", ") + "]\n"
 	if program {
 		return text + "name: p\nprogram: {command: [x], maintenance: [compact], transfer: true, " +
-			"operations: [" + strings.Join(operationNames(extraOperations()), ", ") + "]}\n"
+			"operations: [" + strings.Join(sysfile.OperationNames(sysfile.ExtraOperations()), ", ") + "]}\n"
 	}
 	const request = "{method: POST, path: /, answers: [{is: ok}]}"
 	text += "maintenance: {compact: " + request + "}\ntransfer: " + request
@@ -141,7 +142,7 @@ func TestFilesAndProgramsProvideAllThatGoCan(t *testing.T) {
 }
 
 func TestFilesAndProgramsServeWholeWorkloads(t *testing.T) {
-	for name, ops := range nativeOperations() {
+	for name, ops := range sysfile.NativeOperations() {
 		requests := ""
 		for _, op := range ops {
 			requests += requestFor(op)
@@ -161,7 +162,7 @@ func TestFilesAndProgramsServeWholeWorkloads(t *testing.T) {
 func TestAConnectionOffersOnlyWhatTheFileHas(t *testing.T) {
 	all, _ := declared(t)
 	for _, text := range []string{
-		file, file + "operations: {" + requestFor(operation{name: "append"}) + "}",
+		file, file + "operations: {" + requestFor(sysfile.Operation{Name: "append"}) + "}",
 		"name: p\nprogram: {command: [x], operations: [delete]}",
 	} {
 		s := open(t, text+"\nvalues: text", nil)

@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/harness/sut/driver/internal/sysfile"
+	"github.com/raftcheck/raftcheck/harness/sut/driver/internal/tmpl"
 	"github.com/raftcheck/raftcheck/internal/observe/exchange"
 )
 
@@ -19,9 +21,8 @@ import (
 // [client.Once].
 type client struct {
 	backend
-	spec         *spec
+	spec         *sysfile.Spec
 	capabilities []sut.Ability
-	operations   map[string]operation
 
 	leader   *sut.NodeID // named by the latest response; set by the backend
 	sessions *sessions   // shared with views
@@ -36,7 +37,7 @@ type client struct {
 type backend interface {
 	sut.Conn
 	sut.Doer
-	call(ctx context.Context, op operation, req requestData) (outcome, error)
+	call(ctx context.Context, op sysfile.Operation, req tmpl.RequestData) (outcome, error)
 }
 
 // outcome is the response to an operation, or an element of a list in that response.
@@ -65,18 +66,10 @@ func (s *System) programClient(program *programConn) *client {
 }
 
 func (s *System) newClient(b backend, leader *sut.NodeID) *client {
-	c := &client{backend: b, spec: s.spec, capabilities: s.Abilities(),
-		operations: map[string]operation{}, leader: leader, sessions: &sessions{}}
+	c := &client{backend: b, spec: s.spec, capabilities: s.Abilities(), leader: leader,
+		sessions: &sessions{}}
 	if s.prefix != "" {
 		c.backend = prefixBackend{b, s, c.capabilities}
-	}
-	// [System.probe] sends get and put even to a program whose workloads have no keys.
-	hasGetPut := s.spec.isKeyValue() || s.spec.Program != nil
-	basic := map[string]bool{"get": hasGetPut, "put": hasGetPut, "cas": !s.Lacks("cas")}
-	for _, op := range slices.Concat(basicOperations(), extraOperations()) {
-		if basic[op.name] || s.spec.supports(op.name) {
-			c.operations[op.name] = op
-		}
 	}
 	return c
 }
@@ -89,8 +82,10 @@ func (c *client) Offers(a sut.Ability) bool { return slices.Contains(c.capabilit
 func (c *client) Leader() sut.NodeID { return *c.leader }
 
 // invoke carries out an operation, and returns its outcome and whether the outcome is positive.
-func (c *client) invoke(ctx context.Context, name string, req requestData) (outcome, bool, error) {
-	op, ok := c.operations[name]
+func (c *client) invoke(
+	ctx context.Context, name string, req tmpl.RequestData,
+) (outcome, bool, error) {
+	op, ok := c.spec.Client.Operations[name]
 	if !ok {
 		return nil, false, sut.Failed(fmt.Errorf("the system %s has no %s: %w", c.spec.Name, name,
 			errors.ErrUnsupported))
@@ -138,14 +133,14 @@ func parseUint(s string) (uint64, error) { return strconv.ParseUint(s, 10, 64) }
 // parseID accepts any ID of a lease or a session, except an empty ID.
 func parseID(s string) (string, error) {
 	if s == "" {
-		return "", errMissing
+		return "", tmpl.ErrMissing
 	}
 	return s, nil
 }
 
 // version returns the version in an outcome, or zero if the system has no versions.
 func (c *client) version(o outcome) (uint64, error) {
-	if !c.spec.supports(featureVersions) {
+	if !c.spec.Supports(sysfile.FeatureVersions) {
 		return 0, nil
 	}
 	return parseResult(o, "version", parseUint)
@@ -161,7 +156,7 @@ func (c *client) value(o outcome, needsVersion bool) (v sut.Value, err error) {
 	return v, err
 }
 
-func (c *client) read(ctx context.Context, name string, req requestData) (sut.Value, error) {
+func (c *client) read(ctx context.Context, name string, req tmpl.RequestData) (sut.Value, error) {
 	o, found, err := c.invoke(ctx, name, req)
 	if err != nil || !found {
 		return sut.Value{}, err
@@ -171,28 +166,29 @@ func (c *client) read(ctx context.Context, name string, req requestData) (sut.Va
 
 // Get implements [sut.KV].
 func (c *client) Get(ctx context.Context, key string) (sut.Value, error) {
-	return c.read(ctx, "get", requestData{Key: key})
+	return c.read(ctx, "get", tmpl.RequestData{Key: key})
 }
 
 // GetStale implements [sut.StaleReader].
 func (c *client) GetStale(ctx context.Context, key string) (sut.Value, error) {
-	return c.read(ctx, "get_stale", requestData{Key: key})
+	return c.read(ctx, "get_stale", tmpl.RequestData{Key: key})
 }
 
 // GetAt implements [sut.OldReader].
 func (c *client) GetAt(ctx context.Context, key string, version uint64) (sut.Value, error) {
-	return c.read(ctx, "get_at", requestData{Key: key, arguments: arguments{Version: version}})
+	return c.read(ctx, "get_at", tmpl.RequestData{Key: key,
+		Arguments: tmpl.Arguments{Version: version}})
 }
 
 // Put implements [sut.KV].
 func (c *client) Put(ctx context.Context, key, value string) error {
-	_, _, err := c.invoke(ctx, "put", requestData{Key: key, Value: value})
+	_, _, err := c.invoke(ctx, "put", tmpl.RequestData{Key: key, Value: value})
 	return err
 }
 
 // PutVersioned implements [sut.VersionedWriter].
 func (c *client) PutVersioned(ctx context.Context, key, value string) (uint64, error) {
-	o, _, err := c.invoke(ctx, "put", requestData{Key: key, Value: value})
+	o, _, err := c.invoke(ctx, "put", tmpl.RequestData{Key: key, Value: value})
 	if err != nil {
 		return 0, err
 	}
@@ -209,7 +205,7 @@ func (c *client) CAS(ctx context.Context, key, old, new string) (sut.CASResult, 
 func (c *client) CASVersioned(
 	ctx context.Context, key, old, new string,
 ) (sut.CASResult, uint64, error) {
-	o, swapped, err := c.invoke(ctx, "cas", requestData{Key: key, Old: old, New: new})
+	o, swapped, err := c.invoke(ctx, "cas", tmpl.RequestData{Key: key, Old: old, New: new})
 	switch {
 	case err != nil:
 		return sut.CASResult{}, 0, err
@@ -230,18 +226,18 @@ type absentKey struct{}
 
 func (absentKey) positive() (bool, error)       { return false, nil }
 func (absentKey) has(string) bool               { return false }
-func (absentKey) result(string) (string, error) { return "", errMissing }
+func (absentKey) result(string) (string, error) { return "", tmpl.ErrMissing }
 func (absentKey) items() ([]outcome, error)     { return nil, nil }
 
 // Delete implements [sut.Deleter].
 func (c *client) Delete(ctx context.Context, key string) (bool, error) {
-	_, existed, err := c.invoke(ctx, "delete", requestData{Key: key})
+	_, existed, err := c.invoke(ctx, "delete", tmpl.RequestData{Key: key})
 	return existed, err
 }
 
 // DeleteVersioned implements [sut.VersionedDeleter].
 func (c *client) DeleteVersioned(ctx context.Context, key string) (uint64, error) {
-	o, existed, err := c.invoke(ctx, "delete", requestData{Key: key})
+	o, existed, err := c.invoke(ctx, "delete", tmpl.RequestData{Key: key})
 	if err != nil || !existed {
 		return 0, err
 	}
@@ -250,13 +246,14 @@ func (c *client) DeleteVersioned(ctx context.Context, key string) (uint64, error
 
 // Append implements [sut.Appender].
 func (c *client) Append(ctx context.Context, key, text string) error {
-	_, _, err := c.invoke(ctx, "append", requestData{Key: key, Value: text})
+	_, _, err := c.invoke(ctx, "append", tmpl.RequestData{Key: key, Value: text})
 	return err
 }
 
 // Increment implements [sut.Incrementer].
 func (c *client) Increment(ctx context.Context, key string, delta int64) (int64, error) {
-	o, _, err := c.invoke(ctx, "increment", requestData{Key: key, arguments: arguments{Delta: delta}})
+	o, _, err := c.invoke(ctx, "increment",
+		tmpl.RequestData{Key: key, Arguments: tmpl.Arguments{Delta: delta}})
 	if err != nil {
 		return 0, err
 	}
@@ -266,17 +263,17 @@ func (c *client) Increment(ctx context.Context, key string, delta int64) (int64,
 // PutGuarded implements [sut.Guarder].
 func (c *client) PutGuarded(ctx context.Context, prefix, key, value string) (bool, error) {
 	_, applied, err := c.invoke(ctx, "put_guarded",
-		requestData{Key: key, Value: value, arguments: prefixArguments(prefix)})
+		tmpl.RequestData{Key: key, Value: value, Arguments: tmpl.PrefixArguments(prefix)})
 	return applied, err
 }
 
 // Txn implements [sut.Transactor].
 func (c *client) Txn(ctx context.Context, t sut.Txn) (sut.TxnResult, error) {
-	name, args := "txn", arguments{Txn: txnOf(t)}
+	name, args := "txn", tmpl.Arguments{Txn: tmpl.TxnOf(t)}
 	if !c.Offers(sut.AbleTxn) && len(t.If) == 0 {
-		name, args = "plain_txn", arguments{Steps: stepsOf(t.Then)}
+		name, args = "plain_txn", tmpl.Arguments{Steps: tmpl.StepsOf(t.Then)}
 	}
-	o, succeeded, err := c.invoke(ctx, name, requestData{arguments: args})
+	o, succeeded, err := c.invoke(ctx, name, tmpl.RequestData{Arguments: args})
 	if err != nil {
 		return sut.TxnResult{}, err
 	}
@@ -311,7 +308,7 @@ func (c *client) valueIfFound(item outcome) (sut.Value, error) {
 func (c *client) Grant(
 	ctx context.Context, key string, ttl time.Duration,
 ) (string, time.Duration, error) {
-	o, _, err := c.invoke(ctx, "grant", requestData{Key: key, arguments: ttlArguments(ttl)})
+	o, _, err := c.invoke(ctx, "grant", tmpl.RequestData{Key: key, Arguments: tmpl.TTLArguments(ttl)})
 	if err != nil {
 		return "", 0, err
 	}
@@ -334,12 +331,12 @@ func grantOf(o outcome) (g grant, err error) {
 
 // Renew implements [sut.Leaser].
 func (c *client) Renew(ctx context.Context, id string) (bool, error) {
-	_, existed, err := c.invoke(ctx, "renew", requestData{arguments: arguments{Lease: id}})
+	_, existed, err := c.invoke(ctx, "renew", tmpl.RequestData{Arguments: tmpl.Arguments{Lease: id}})
 	return existed, err
 }
 
 // Revoke implements [sut.Leaser].
 func (c *client) Revoke(ctx context.Context, id string) (bool, error) {
-	_, existed, err := c.invoke(ctx, "revoke", requestData{arguments: arguments{Lease: id}})
+	_, existed, err := c.invoke(ctx, "revoke", tmpl.RequestData{Arguments: tmpl.Arguments{Lease: id}})
 	return existed, err
 }

@@ -8,11 +8,12 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/harness/sut/driver/internal/tmpl"
 )
 
 // Range implements [sut.Ranger] with a single request.
 func (c *client) Range(ctx context.Context, prefix string) ([]sut.Item, error) {
-	items, more, err := c.list(ctx, "range", prefixArguments(prefix))
+	items, more, err := c.list(ctx, "range", tmpl.PrefixArguments(prefix))
 	if err == nil && more != nil && *more {
 		return nil, errors.New("the answer to range is incomplete: ask for more keys")
 	}
@@ -22,7 +23,7 @@ func (c *client) Range(ctx context.Context, prefix string) ([]sut.Item, error) {
 // Pages implements [sut.Pager]. Unless the responses say whether more keys follow, an empty page is
 // the last page.
 func (c *client) Pages(ctx context.Context, prefix string, pageSize int) (all []sut.Item, _ error) {
-	args := prefixArguments(prefix)
+	args := tmpl.PrefixArguments(prefix)
 	args.Start, args.Limit = prefix, pageSize
 	for {
 		items, more, err := c.list(ctx, "page", args)
@@ -44,9 +45,9 @@ func (c *client) Pages(ctx context.Context, prefix string, pageSize int) (all []
 // list sends the operation "range" or "page", and returns the items of the response. more is nil if
 // the response does not say whether more keys follow.
 func (c *client) list(
-	ctx context.Context, name string, args arguments,
+	ctx context.Context, name string, args tmpl.Arguments,
 ) (all []sut.Item, more *bool, _ error) {
-	o, _, err := c.invoke(ctx, name, requestData{arguments: args})
+	o, _, err := c.invoke(ctx, name, tmpl.RequestData{Arguments: args})
 	if err != nil {
 		return nil, nil, err
 	}
@@ -83,14 +84,14 @@ func (c *client) Watch(
 	graceCtx, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	defer cancel()
 	defer context.AfterFunc(ctx, func() { time.AfterFunc(watchGrace, cancel) })()
-	args := prefixArguments(prefix)
+	args := tmpl.PrefixArguments(prefix)
 	args.Version = after
-	if _, _, err := c.invoke(ctx, "watch", requestData{arguments: args}); err != nil {
+	if _, _, err := c.invoke(ctx, "watch", tmpl.RequestData{Arguments: args}); err != nil {
 		return err
 	}
 	ready()
 	// An error does not matter: the next watch replaces this watch.
-	defer func() { _, _, _ = c.invoke(graceCtx, "unwatch", requestData{}) }()
+	defer func() { _, _, _ = c.invoke(graceCtx, "unwatch", tmpl.RequestData{}) }()
 	for ctx.Err() == nil {
 		select {
 		case <-ctx.Done():
@@ -105,7 +106,7 @@ func (c *client) Watch(
 
 // pollEvents calls each for the events that the program has received since the last call.
 func (c *client) pollEvents(ctx context.Context, each func(sut.Event)) error {
-	o, _, err := c.invoke(ctx, "events", requestData{})
+	o, _, err := c.invoke(ctx, "events", tmpl.RequestData{})
 	if err != nil {
 		return err
 	}

@@ -8,6 +8,8 @@ import (
 	"strconv"
 
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/harness/sut/driver/internal/sysfile"
+	"github.com/raftcheck/raftcheck/harness/sut/driver/internal/tmpl"
 )
 
 // programBackend is the [backend] that sends operations as messages to a client program.
@@ -36,9 +38,11 @@ func (b programBackend) Do(
 	return r.Value, err
 }
 
-func (b programBackend) call(ctx context.Context, op operation, req requestData) (outcome, error) {
-	message := request{Function: op.name, Key: req.Key, arguments: req.arguments}
-	switch op.name {
+func (b programBackend) call(
+	ctx context.Context, op sysfile.Operation, req tmpl.RequestData,
+) (outcome, error) {
+	message := request{Function: op.Name, Key: req.Key, Arguments: req.Arguments}
+	switch op.Name {
 	case "cas":
 		message.Old, message.New = &req.Old, &req.New
 	case "put", "append", "put_guarded":
@@ -46,14 +50,15 @@ func (b programBackend) call(ctx context.Context, op operation, req requestData)
 	}
 	r, err := b.doWithHint(ctx, message)
 	switch {
-	case hasCode(err, codeKeyAbsent) && (op.negativeMeaning == meansAbsent || op.name == "cas"):
+	case hasCode(err, codeKeyAbsent) &&
+		(op.NegativeMeaning == sysfile.MeansAbsent || op.Name == "cas"):
 		return absentKey{}, nil
-	case hasCode(err, codePreconditionFailed) && op.name == "cas":
-		return replyOutcome{op: op, fields: replyFields{op.successField: json.RawMessage("false")}}, nil
+	case hasCode(err, codePreconditionFailed) && op.Name == "cas":
+		return replyOutcome{op: op, fields: replyFields{op.SuccessField: json.RawMessage("false")}}, nil
 	case err != nil:
 		return nil, err
 	}
-	o := replyOutcome{op: op, onlyStrings: b.system.spec.wantsStringValues()}
+	o := replyOutcome{op: op, onlyStrings: b.system.spec.WantsStringValues()}
 	if err := json.Unmarshal(r.line, &o.fields); err != nil {
 		return nil, sut.Unreadable(err)
 	}
@@ -63,14 +68,14 @@ func (b programBackend) call(ctx context.Context, op operation, req requestData)
 	if r.Swapped != nil {
 		o.fields["swapped"] = strconv.AppendBool(nil, *r.Swapped)
 	}
-	if op.mayBeCompacted && o.has("compacted") {
+	if op.MayBeCompacted && o.has("compacted") {
 		version, err := parseResult(o, "compacted", parseUint)
 		if err != nil {
 			return nil, err
 		}
 		return nil, sut.CompactedError{Version: version}
 	}
-	if op.name == "cas" && string(o.fields[op.successField]) == "false" && o.isNull("value") {
+	if op.Name == "cas" && string(o.fields[op.SuccessField]) == "false" && o.isNull("value") {
 		return absentKey{}, nil
 	}
 	return o, nil
@@ -86,7 +91,7 @@ func (s *System) callProgramOnce(ctx context.Context, n sut.Node, message reques
 
 // replyOutcome is an [outcome] whose results are the fields of a program's reply.
 type replyOutcome struct {
-	op          operation
+	op          sysfile.Operation
 	fields      replyFields
 	onlyStrings bool // a value must be a string
 }
@@ -96,8 +101,8 @@ type replyFields = map[string]json.RawMessage
 func (o replyOutcome) isNull(name string) bool { return string(o.fields[name]) == "null" }
 
 func (o replyOutcome) positive() (bool, error) {
-	if o.op.successField != "" {
-		return parseResult(o, o.op.successField, strconv.ParseBool)
+	if o.op.SuccessField != "" {
+		return parseResult(o, o.op.SuccessField, strconv.ParseBool)
 	}
 	return !o.isNull("value"), nil
 }
@@ -127,7 +132,7 @@ func (o replyOutcome) items() (all []outcome, _ error) {
 	var list []replyFields
 	if json.Unmarshal(o.fields["items"], &list) != nil || list == nil {
 		return nil, fmt.Errorf("the client program answered %s without a list of objects as items",
-			o.op.name)
+			o.op.Name)
 	}
 	for _, fields := range list {
 		all = append(all, replyOutcome{fields: fields})

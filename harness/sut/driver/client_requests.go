@@ -11,6 +11,8 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/harness/sut/driver/internal/sysfile"
+	"github.com/raftcheck/raftcheck/harness/sut/driver/internal/tmpl"
 )
 
 // requestBackend is the [backend] that sends the requests which a system file describes.
@@ -20,48 +22,45 @@ type requestBackend struct {
 	leader *sut.NodeID
 }
 
-func (b requestBackend) call(ctx context.Context, op operation, req requestData) (outcome, error) {
-	request, isExtra := b.spec.Operations[op.name]
-	if !isExtra {
-		basic := map[string]*opSpec{"get": b.spec.Get, "put": b.spec.Put, "cas": b.spec.CAS}
-		request = operationSpec{opSpec: *basic[op.name], Version: b.spec.Versions[op.name]}
-	}
-	req.readOnly, req.dataArguments = op.readOnly, dataArguments("", op.name)
-	return b.callRequest(ctx, op.name, &request, req)
+func (b requestBackend) call(
+	ctx context.Context, op sysfile.Operation, req tmpl.RequestData,
+) (outcome, error) {
+	req.ReadOnly, req.DataArguments = op.ReadOnly, dataArguments("", op.Name)
+	return b.callRequest(ctx, op.Name, op.Request, req)
 }
 
 // callRequest sends op, the request of the named operation, and returns its outcome.
 func (b requestBackend) callRequest(
-	ctx context.Context, name string, op *operationSpec, req requestData,
+	ctx context.Context, name string, op *sysfile.OperationSpec, req tmpl.RequestData,
 ) (outcome, error) {
-	resp, class, err := b.do(ctx, &op.opSpec, req)
+	resp, class, err := b.do(ctx, &op.OpSpec, req)
 	*b.leader = ""
 	switch {
 	case err != nil:
-		hint, _ := b.spec.LeaderHint.render(resp) // most errors name no leader
-		*b.leader = b.system.leaderID(hint, b.nodeData.all)
+		hint, _ := b.spec.LeaderHint.Render(resp) // most errors name no leader
+		*b.leader = b.system.leaderID(hint, b.nodeData.All)
 		return nil, err
-	case class == meansAbsent:
+	case class == sysfile.MeansAbsent:
 		return absentKey{}, nil
-	case class == meansMismatch && name == "cas":
+	case class == sysfile.MeansMismatch && name == "cas":
 		return failedCAS(op, resp), nil
-	case class == meansCompacted:
+	case class == sysfile.MeansCompacted:
 		return nil, sut.CompactedError{Version: req.Version}
 	}
-	return templateOutcome{response: resp, meaning: class, templates: op.templates()}, nil
+	return templateOutcome{response: resp, meaning: class, templates: op.Templates()}, nil
 }
 
 // failedCAS returns the outcome of a cas that found an unexpected value. resp may be the response
 // to the cas itself, or to a request under "before". The template of whichever request was answered
 // extracts the value, if resp has a value.
-func failedCAS(cas *operationSpec, resp responseData) outcome {
-	o := templateOutcome{response: resp, meaning: meansMismatch}
+func failedCAS(cas *sysfile.OperationSpec, resp response) outcome {
+	o := templateOutcome{response: resp, meaning: sysfile.MeansMismatch}
 	switch {
 	case resp.valueErr != nil:
-	case resp.request == &cas.opSpec:
-		o.templates = cas.templates()
+	case resp.request == &cas.OpSpec:
+		o.templates = cas.Templates()
 	default:
-		o.templates = map[string]fileTemplate{"value": resp.request.Value}
+		o.templates = map[string]tmpl.Text{"value": resp.request.Value}
 	}
 	return o
 }
@@ -75,31 +74,31 @@ func (b requestBackend) Do(
 		return nil, sut.Failed(fmt.Errorf("the system %s has no %s in the workload %s: %w",
 			b.spec.Name, f, workload, errors.ErrUnsupported))
 	}
-	known := nativeOperations()[workload]
-	op := known[slices.Index(operationNames(known), f)]
-	req := requestData{Key: key, Value: string(value), readOnly: op.readOnly,
-		dataArguments: dataArguments(workload, f)}
+	known := sysfile.NativeOperations()[workload]
+	op := known[slices.Index(sysfile.OperationNames(known), f)]
+	req := tmpl.RequestData{Key: key, Value: string(value), ReadOnly: op.ReadOnly,
+		DataArguments: dataArguments(workload, f)}
 	// The argument of a lease operation is either a grant or the ID of a lease.
 	var g grant
 	switch {
 	case workload != "lease":
 	case json.Unmarshal(value, &g) == nil:
-		req.arguments = ttlArguments(time.Duration(g.Millis) * time.Millisecond)
+		req.Arguments = tmpl.TTLArguments(time.Duration(g.Millis) * time.Millisecond)
 	case json.Unmarshal(value, &g.ID) == nil:
 		req.Lease = g.ID
 	}
-	o, err := b.callRequest(ctx, op.name, &request, req)
+	o, err := b.callRequest(ctx, op.Name, &request, req)
 	switch {
 	case err != nil:
 		return nil, err
 	case o == absentKey{}:
-		return json.RawMessage(op.negativeResult), nil
-	case slices.Contains(op.requiredResults, "lease"):
+		return json.RawMessage(op.NegativeResult), nil
+	case slices.Contains(op.RequiredResults, "lease"):
 		if g, err = grantOf(o); err != nil {
 			return nil, err
 		}
 		return json.Marshal(g)
-	case slices.Contains(op.optionalResults, "value"):
+	case slices.Contains(op.OptionalResults, "value"):
 		return parseResult(o, "value", parseJSON)
 	}
 	return json.RawMessage("true"), nil
@@ -110,16 +109,16 @@ func (b requestBackend) Do(
 func parseJSON(s string) (json.RawMessage, error) {
 	s = strings.TrimSpace(s)
 	if s == "null" || !json.Valid([]byte(s)) {
-		return nil, errMissing
+		return nil, tmpl.ErrMissing
 	}
 	return json.RawMessage(s), nil
 }
 
 // templateOutcome is an [outcome] that extracts results from a response with the file's templates.
 type templateOutcome struct {
-	response  responseData
-	meaning   meaning
-	templates map[string]fileTemplate
+	response  response
+	meaning   sysfile.Meaning
+	templates map[string]tmpl.Text
 	// namePrefix precedes the name of a result in the keys of templates. It is "item." for an element
 	// of a list, and otherwise empty.
 	namePrefix string
@@ -129,7 +128,7 @@ func (o templateOutcome) positive() (bool, error) {
 	if o.namePrefix != "" {
 		return parseResult(o, "found", strconv.ParseBool)
 	}
-	return o.meaning == meansOK, nil
+	return o.meaning == sysfile.MeansOK, nil
 }
 
 func (o templateOutcome) has(name string) bool {
@@ -143,7 +142,7 @@ func (o templateOutcome) result(name string) (string, error) {
 	if name == "value" && !o.has(name) {
 		return o.response.Body, nil
 	}
-	s, err := o.templates[o.namePrefix+name].renderResult(o.response)
+	s, err := o.templates[o.namePrefix+name].RenderResult(o.response.ResponseData)
 	if err != nil {
 		return "", fmt.Errorf("find the %s in %.100q: %w", o.namePrefix+name, o.response.Body, err)
 	}
@@ -152,9 +151,9 @@ func (o templateOutcome) result(name string) (string, error) {
 
 func (o templateOutcome) items() (all []outcome, _ error) {
 	list, err := parseResult(o, "items", func(s string) ([]any, error) {
-		list, ok := decodeJSON([]byte(s)).([]any)
+		list, ok := tmpl.DecodeJSON([]byte(s)).([]any)
 		if !ok {
-			return nil, errMissing
+			return nil, tmpl.ErrMissing
 		}
 		return list, nil
 	})

@@ -7,6 +7,8 @@ import (
 	"strings"
 
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/harness/sut/driver/internal/sysfile"
+	"github.com/raftcheck/raftcheck/harness/sut/driver/internal/tmpl"
 	"github.com/raftcheck/raftcheck/internal/observe/exchange"
 )
 
@@ -42,7 +44,7 @@ func (c *client) Once(ctx context.Context) (sut.Conn, error) {
 // separate session that acknowledges nothing. Without the feature late_retry, Lasting acts like
 // Once and returns an empty request name.
 func (c *client) Lasting(ctx context.Context) (sut.Conn, string, error) {
-	if !c.spec.supports(featureLateRetry) {
+	if !c.spec.Supports(sysfile.FeatureLateRetry) {
 		view, err := c.Once(ctx)
 		return view, "", err
 	}
@@ -75,11 +77,12 @@ func (c *client) nextRequestID(ctx context.Context, id *requestID, limit uint64)
 	ctx, _ = exchange.WithOrigin(ctx, "") // keep session requests out of the operation's record
 	if id.seq >= limit {
 		// A session that stays open does no harm, so the response does not matter.
-		_, _, _ = c.invoke(ctx, "close_session", requestData{arguments: arguments{Session: id.session}})
+		_, _, _ = c.invoke(ctx, "close_session",
+			tmpl.RequestData{Arguments: tmpl.Arguments{Session: id.session}})
 		*id = requestID{}
 	}
 	if id.session == "" {
-		o, _, err := c.invoke(ctx, "open_session", requestData{})
+		o, _, err := c.invoke(ctx, "open_session", tmpl.RequestData{})
 		if err == nil {
 			id.session, err = parseResult(o, "session", parseID)
 		}

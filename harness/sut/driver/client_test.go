@@ -15,6 +15,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/harness/sut/driver/internal/sysfile"
 )
 
 // ableFile has requests for the answers that a program gives in [ableProgram].
@@ -72,7 +73,7 @@ func ableProgram(t *testing.T, fields string) (*client, func() []string) {
 	s := open(t, fmt.Sprintf("name: p\nfeatures: [versions, delete_version, late_retry]\n"+
 		"program: {command: %s, operations: [%s], maintenance: [compact], transfer: true, "+
 		"leader_hint: true}",
-		command, strings.Join(operationNames(extraOperations()), ", ")), nil)
+		command, strings.Join(sysfile.OperationNames(sysfile.ExtraOperations()), ", ")), nil)
 	return dial(t, s, sut.Node{ID: "n1"}).(*client), func() []string {
 		text, _ := os.ReadFile(log) // without the file, no request matches
 		return strings.Split(strings.TrimSpace(string(text)), "\n")

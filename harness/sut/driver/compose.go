@@ -2,36 +2,15 @@ package driver
 
 import (
 	"context"
-	"maps"
 	"slices"
 	"strings"
 
-	"github.com/raftcheck/raftcheck/internal/files/yamldoc"
+	"github.com/raftcheck/raftcheck/harness/sut/driver/internal/sysfile"
+	"github.com/raftcheck/raftcheck/harness/sut/driver/internal/tmpl"
 	"github.com/raftcheck/raftcheck/internal/system/deploy"
 	"github.com/raftcheck/raftcheck/internal/system/deploy/compose"
 	"github.com/raftcheck/raftcheck/internal/system/deploy/infer"
 )
-
-// composeSpec names a Compose file and the services in it that form the cluster.
-type composeSpec struct {
-	From     yamldoc.Value
-	File     []string                `json:"file"`
-	Nodes    []string                `json:"nodes"`
-	Services []string                `json:"services"`
-	Profiles []string                `json:"profiles"`
-	Env      map[string]fileTemplate `json:"env"`
-}
-
-func (s *spec) validateCompose(errs *validationErrors) {
-	c := s.Compose
-	if c == nil {
-		return
-	}
-	errs.addIf(len(c.File) == 0, c.From, "want the key \"file\" with the path of the Compose file")
-	errs.addIf(len(c.Nodes) > 0 && len(s.Kinds) > 0, c.From.At("nodes"),
-		"remove this key: the kinds name their services")
-	s.validateTemplates(errs, optionData{}, slices.Collect(maps.Values(c.Env))...)
-}
 
 // ReadCompose reads the Compose file that the system names, if it names one. Only the process that
 // starts the nodes calls it: clients get the names of the nodes from [sut.Ref.Aliases].
@@ -44,12 +23,12 @@ func (s *System) ReadCompose(ctx context.Context) (err error) {
 	for _, file := range c.File {
 		req.Files = append(req.Files, s.resolvePath(file))
 	}
-	if req.Env, err = renderMap(c.Env, optionData{s.options}); err != nil {
+	if req.Env, err = tmpl.RenderMap(c.Env, tmpl.OptionData{Options: s.options}); err != nil {
 		return err
 	}
 	infersNodes := len(c.Nodes)+len(s.spec.Kinds) == 0
 	if infersNodes {
-		if err := c.inferNodes(ctx, req); err != nil {
+		if err := inferNodes(ctx, c, req); err != nil {
 			return c.From.Wrong(err)
 		}
 		s.counts, s.hosts = []int{len(c.Nodes)}, c.Nodes
@@ -72,7 +51,7 @@ func (s *System) ReadCompose(ctx context.Context) (err error) {
 
 // inferNodes sets c.Nodes to the services that "raftcheck init" would choose. If c.Services is
 // unset, it becomes the list of services that those nodes need.
-func (c *composeSpec) inferNodes(ctx context.Context, req compose.Request) error {
+func inferNodes(ctx context.Context, c *sysfile.ComposeSpec, req compose.Request) error {
 	outlines, err := compose.Survey(ctx, req)
 	if err != nil {
 		return err
@@ -81,7 +60,7 @@ func (c *composeSpec) inferNodes(ctx context.Context, req compose.Request) error
 	if err != nil {
 		return err
 	}
-	c.Services = listOr(c.Services, cluster.Needed)
+	c.Services = sysfile.ListOr(c.Services, cluster.Needed)
 	c.Nodes, err = cluster.Nodes()
 	return err
 }
@@ -90,15 +69,15 @@ func (c *composeSpec) inferNodes(ctx context.Context, req compose.Request) error
 // of replicas is not known yet, so the directory is rendered once for each service.
 func (s *System) composeKinds() (kinds []compose.Kind, err error) {
 	all, first := s.placeholderNodes(0), 0
-	for _, k := range s.spec.allKinds() {
+	for _, k := range s.spec.AllKinds() {
 		kind, paths := compose.Kind{Services: k.Services}, k.Node.Data
 		if len(paths) == 1 {
 			paths = slices.Repeat(paths, len(k.Services))
 		}
 		for i, t := range paths {
-			path, err := t.render(s.nodeDataIn(all[first+min(i, len(k.Services)-1)], all))
+			path, err := t.Render(s.nodeDataIn(all[first+min(i, len(k.Services)-1)], all))
 			if err != nil {
-				return nil, t.from.Wrong(err)
+				return nil, t.From.Wrong(err)
 			}
 			kind.Data = append(kind.Data, path)
 		}

@@ -13,6 +13,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/harness/sut/driver/internal/tmpl"
 )
 
 // twoNodes are n1 and n2 at addresses without a server.
@@ -30,7 +31,7 @@ program:
 	all := twoNodes()
 	s.Acquaint(all)
 	c := s.newProgramConn(all[1])
-	got, err := renderArgs(c.spec.Command, c.nodeData)
+	got, err := tmpl.RenderArgs(c.spec.Command, c.nodeData)
 	want := []string{"client", "--me=2", "--all=10.0.0.1,10.0.0.2"}
 	if diff := cmp.Diff(want, got); err != nil || diff != "" {
 		t.Errorf("%v\n%s", err, diff)

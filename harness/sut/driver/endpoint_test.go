@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/harness/sut/driver/internal/sysfile"
 )
 
 // redirectedRequests are the requests of a store that may redirect a read.
@@ -59,7 +60,7 @@ func TestResponsesIdentifyTheNodesOfARunningCluster(t *testing.T) {
 	} {
 		s := open(t, "attach: {"+attach+"}"+redirectedRequests, nil)
 		for name, want := range names {
-			if got := s.findNode(name, s.nodeDataOf(sut.Node{ID: "n1"}).all); got != want {
+			if got := s.findNode(name, s.nodeDataOf(sut.Node{ID: "n1"}).All); got != want {
 				t.Errorf("%s: %q has the index %d, want %d", attach, name, got, want)
 			}
 		}
@@ -69,7 +70,7 @@ func TestResponsesIdentifyTheNodesOfARunningCluster(t *testing.T) {
 func TestAnUnknownHostIsOurTrouble(t *testing.T) {
 	host := strings.Repeat("x", 64) // too long for DNS, so no server is asked
 	s, n := open(t, "attach: {endpoints: '"+host+":1'}"+redirectedRequests, nil), sut.Node{ID: "n1"}
-	wantMeaning(t, dial(t, s, n).Put(t.Context(), "k", "1"), meansFail)
+	wantMeaning(t, dial(t, s, n).Put(t.Context(), "k", "1"), sysfile.MeansFail)
 	if _, err := s.Status(t.Context(), n); !sut.IsOwn(err) {
 		t.Errorf("got %v, want an error in the file", err)
 	}

@@ -102,7 +102,7 @@ func (s *System) loadSchema(read func(name string) (string, error)) (err error) 
 			return s.spec.From.At("protos").Wrong(err)
 		}
 	}
-	for _, r := range s.spec.allRequests() {
+	for _, r := range s.spec.AllRequests() {
 		if r.GRPC == "" {
 			continue
 		}

@@ -19,6 +19,7 @@ import (
 	"google.golang.org/protobuf/reflect/protodesc"
 
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/harness/sut/driver/internal/sysfile"
 )
 
 const grpcFile = `
@@ -243,7 +244,7 @@ func TestGRPCRequestIsNeverSentTwice(t *testing.T) {
 		})))
 		for sent := int32(1); sent <= 2; sent++ {
 			err := kv.Put(t.Context(), "k", "1")
-			if meaningOfError(err) != meansUnknown || requests.Load() != sent {
+			if meaningOfError(err) != sysfile.MeansUnknown || requests.Load() != sent {
 				t.Errorf("%s: %v after %d requests, want unknown after %d", name, err, requests.Load(), sent)
 			}
 		}

@@ -1,12 +1,13 @@
 package driver
 
 import (
-	"cmp"
 	"errors"
 	"slices"
 	"strconv"
 
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/harness/sut/driver/internal/sysfile"
+	"github.com/raftcheck/raftcheck/harness/sut/driver/internal/tmpl"
 	"github.com/raftcheck/raftcheck/internal/system/capability"
 	"github.com/raftcheck/raftcheck/internal/system/deploy"
 )
@@ -19,7 +20,7 @@ var (
 // Kinds implements [sut.Heterogeneous].
 func (s *System) Kinds() (all []sut.Kind) {
 	for i, k := range s.spec.Kinds {
-		kind := sut.Kind{Name: k.Name, Count: s.counts[i], Votes: k.votes(), Serves: k.serves(),
+		kind := sut.Kind{Name: k.Name, Count: s.counts[i], Votes: k.IsVoter(), Serves: k.ServesClients(),
 			Source: sut.Source{
 				Image: k.Image, Binary: s.resolvePath(k.Binary), Dockerfile: s.resolvePath(k.Dockerfile)}}
 		if k.Needed != nil {
@@ -27,7 +28,7 @@ func (s *System) Kinds() (all []sut.Kind) {
 		} else if !kind.Votes && !kind.Serves {
 			kind.Needed = max(kind.Count, 0)
 		} else if !kind.Votes && s.Promises().NeedsStandby &&
-			(s.spec.includesPrimary(k) || s.spec.queriesAccess(k)) {
+			(s.spec.IncludesPrimary(k) || s.spec.QueriesAccess(k)) {
 			kind.Needed = min(kind.Count, 2) // the primary and its standby
 		}
 		all = append(all, kind)
@@ -41,7 +42,7 @@ func (s *System) Sharded() bool { return s.spec.Sharded }
 // countNodes sets s.counts and s.hosts, from ref if it has them. Until the Compose file has been
 // read, each service counts as one node.
 func (s *System) countNodes(ref sut.Ref) {
-	for _, k := range s.spec.allKinds() {
+	for _, k := range s.spec.AllKinds() {
 		s.counts, s.hosts = append(s.counts, k.Count+len(k.Services)), append(s.hosts, k.Services...)
 	}
 	if len(ref.Counts) == len(s.counts) {
@@ -50,65 +51,36 @@ func (s *System) countNodes(ref sut.Ref) {
 }
 
 // nodeOf returns the template data of n. Its position in all determines its number and its kind.
-func (s *System) nodeOf(n sut.Node, all []sut.Node) node {
+func (s *System) nodeOf(n sut.Node, all []sut.Node) tmpl.Node {
 	number := 1 + slices.IndexFunc(all, func(m sut.Node) bool { return m.ID == n.ID })
-	data := node{ID: string(n.ID), Addr: n.Addr.String(), Name: string(n.ID), Number: number,
+	data := tmpl.Node{ID: string(n.ID), Addr: n.Addr.String(), Name: string(n.ID), Number: number,
 		NumberInKind: number}
 	if number >= 1 && number <= len(s.hosts) {
 		data.Name = s.hosts[number-1]
 	} else if number >= 1 && len(s.hosts) > 0 {
 		data.Name = deploy.SpareName(s.hosts[:s.counts[0]], number)
 	}
-	s.spec.Attach.setAddress(&data)
+	s.spec.Attach.SetAddress(&data)
 	// Nodes are numbered kind by kind, so skip the kinds that come before this node.
-	for data.kindIndex < len(s.counts) && data.NumberInKind > s.counts[data.kindIndex] {
-		data.NumberInKind -= s.counts[data.kindIndex]
-		data.kindIndex++
+	for data.KindIndex < len(s.counts) && data.NumberInKind > s.counts[data.KindIndex] {
+		data.NumberInKind -= s.counts[data.KindIndex]
+		data.KindIndex++
 	}
-	if data.kindIndex == len(s.counts) { // a node that joins later is of the first kind
-		data.kindIndex, data.NumberInKind = 0, s.counts[0]+data.NumberInKind
+	if data.KindIndex == len(s.counts) { // a node that joins later is of the first kind
+		data.KindIndex, data.NumberInKind = 0, s.counts[0]+data.NumberInKind
 	}
 	if len(s.spec.Kinds) > 0 {
-		data.Kind = s.spec.Kinds[data.kindIndex].Name
+		data.Kind = s.spec.Kinds[data.KindIndex].Name
 	}
 	return data
 }
 
-func (s *System) nodesOf(subset, all []sut.Node) []node {
-	nodes := []node{}
+func (s *System) nodesOf(subset, all []sut.Node) []tmpl.Node {
+	nodes := []tmpl.Node{}
 	for _, n := range subset {
 		nodes = append(nodes, s.nodeOf(n, all))
 	}
 	return nodes
-}
-
-// kindOf returns the kind of n, including the settings inherited from the top level of the file.
-func (s *spec) kindOf(n node) kindSpec { return s.allKinds()[n.kindIndex] }
-
-// votes reports whether the kind of n votes.
-func (s *spec) votes(n node) bool { return len(s.Kinds) == 0 || s.Kinds[n.kindIndex].votes() }
-
-// portOf returns the port on which a node serves clients; 0 if it has none.
-func (s *spec) portOf(n node) uint16 {
-	ports := s.kindOf(n).Ports
-	// If the Compose nodes have consecutive ports, a joining node continues the sequence.
-	if count := len(ports); count > 1 && n.NumberInKind > count && s.Compose != nil &&
-		ports[count-1] == ports[count-2]+1 { // as in [deploy.Cluster.Spare]
-		return ports[count-1] + uint16(n.Number-count)
-	}
-	return cmp.Or(n.Port, valueFor(n, ports))
-}
-
-// valueFor returns the element of list that applies to n. The list is empty, has one element for
-// all nodes of the kind, or has one for each node. A node that joins later gets the last element.
-func valueFor[T any](n node, list []T) (zeroValue T) {
-	switch {
-	case len(list) == 0:
-		return zeroValue
-	case n.NumberInKind >= 1 && n.NumberInKind <= len(list):
-		return list[n.NumberInKind-1]
-	}
-	return list[len(list)-1]
 }
 
 // placeholderNodes returns nodes without addresses, for rendering templates before a cluster
@@ -133,15 +105,15 @@ func (s *System) checkNodes() error {
 		}
 		return s.spec.Kinds[i].From.At(key).Wrong(err)
 	}
-	errs := validationErrors{capability.CheckKinds(s.Kinds(), withPosition)}
-	for i, k := range s.spec.allKinds() {
+	errs := sysfile.Errors{capability.CheckKinds(s.Kinds(), withPosition)}
+	for i, k := range s.spec.AllKinds() {
 		each := "each of the " + strconv.Itoa(s.counts[i]) + " nodes"
 		if s.counts[i] == 0 {
 			each = "each service in compose.nodes"
 		}
-		errs.addIf(len(k.Ports) > 1 && len(k.Ports) != s.counts[i], k.From.At("port"),
+		errs.AddIf(len(k.Ports) > 1 && len(k.Ports) != s.counts[i], k.From.At("port"),
 			"want one port, or one for %s", each)
-		errs.addIf(len(k.Node.Data) > 1 && len(k.Node.Data) != s.counts[i],
+		errs.AddIf(len(k.Node.Data) > 1 && len(k.Node.Data) != s.counts[i],
 			k.From.At("node").At("data"), "want one path, or one for %s", each)
 	}
 	if err := errors.Join(errs...); err != nil {

@@ -121,7 +121,7 @@ kinds:
 	}
 	all, got := s.placeholderNodes(1), ""
 	for _, n := range s.nodesOf(all, all) {
-		got += fmt.Sprintf("%s:%d ", n.Name, s.spec.portOf(n))
+		got += fmt.Sprintf("%s:%d ", n.Name, s.spec.PortOf(n))
 	}
 	if want := "a-1:80 a-2:80 a-3:80 b:81 a-5:80 "; got != want {
 		t.Errorf("got %q, want %q", got, want)

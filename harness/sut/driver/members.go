@@ -9,7 +9,8 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/sut"
-	"github.com/raftcheck/raftcheck/internal/faultinfo/faultname"
+	"github.com/raftcheck/raftcheck/harness/sut/driver/internal/sysfile"
+	"github.com/raftcheck/raftcheck/harness/sut/driver/internal/tmpl"
 	"github.com/raftcheck/raftcheck/internal/stdext/wait"
 )
 
@@ -18,15 +19,6 @@ var (
 	_ sut.Learning    = (*System)(nil)
 	_ sut.Conditional = (*System)(nil)
 )
-
-// faultsNeedingSet returns the faults that cannot run because the file changes members only one at
-// a time: they need the request "set", which replaces all members at once.
-func (s *spec) faultsNeedingSet() []string {
-	if m := s.Members; m == nil || m.supports(setMembers) {
-		return nil
-	}
-	return []string{faultname.MembershipSwap, faultname.ReactiveConfigKill}
-}
 
 // Members implements [sut.Membership].
 func (s *System) Members(ctx context.Context, n sut.Node) (ids []sut.NodeID, err error) {
@@ -58,10 +50,10 @@ func (s *System) ChangeMembers(ctx context.Context, n sut.Node, voters, learners
 		return s.unsupported("has no learners")
 	}
 	all := s.knownNodes()
-	change := memberChange{Voters: s.nodesOf(voters, all),
+	change := tmpl.MemberChange{Voters: s.nodesOf(voters, all),
 		Learners: s.nodesOf(learners, all)}
-	if m.supports(setMembers) {
-		return s.sendChange(ctx, n, setMembers, change)
+	if m.Supports(sysfile.SetMembers) {
+		return s.sendChange(ctx, n, sysfile.SetMembers, change)
 	}
 	list, err := s.listMembers(ctx, n)
 	if err != nil {
@@ -73,7 +65,7 @@ func (s *System) ChangeMembers(ctx context.Context, n sut.Node, voters, learners
 		return s.unsupported("changes one member at a time")
 	case len(steps) == 0:
 		return nil
-	case steps[0].change == demoteVoter && !m.supports(demoteVoter):
+	case steps[0].change == sysfile.DemoteVoter && !m.Supports(sysfile.DemoteVoter):
 		return s.unsupported("cannot make a voting member a learner")
 	}
 	step := steps[0]
@@ -81,7 +73,7 @@ func (s *System) ChangeMembers(ctx context.Context, n sut.Node, voters, learners
 	if err := s.sendChange(ctx, n, step.change, change); err != nil {
 		return err
 	}
-	if m.AddFirst && (step.change == addVoter || step.change == addLearner) {
+	if m.AddFirst && (step.change == sysfile.AddVoter || step.change == sysfile.AddLearner) {
 		s.awaitMember(ctx, list, step.ID)
 	}
 	return nil
@@ -110,35 +102,37 @@ func stepsTo(list []member, voters, learners []sut.Node) (steps []memberStep) {
 		votes, isLearner := slices.Contains(voters, m.Node), slices.Contains(learners, m.Node)
 		switch {
 		case !votes && !isLearner:
-			steps = append(steps, memberStep{removeMember, m})
+			steps = append(steps, memberStep{sysfile.RemoveMember, m})
 		case votes && m.learner:
-			steps = append(steps, memberStep{promoteLearner, m})
+			steps = append(steps, memberStep{sysfile.PromoteLearner, m})
 		case isLearner && !m.learner:
-			steps = append(steps, memberStep{demoteVoter, m})
+			steps = append(steps, memberStep{sysfile.DemoteVoter, m})
 		}
 	}
 	for _, n := range slices.Concat(voters, learners) {
 		switch {
 		case indexOf(list, n.ID) >= 0:
 		case slices.Contains(learners, n):
-			steps = append(steps, memberStep{addLearner, member{Node: n}})
+			steps = append(steps, memberStep{sysfile.AddLearner, member{Node: n}})
 		default:
-			steps = append(steps, memberStep{addVoter, member{Node: n}})
+			steps = append(steps, memberStep{sysfile.AddVoter, member{Node: n}})
 		}
 	}
 	return steps
 }
 
 // sendChange sends a change to n, as a request or through the client program.
-func (s *System) sendChange(ctx context.Context, n sut.Node, name string, c memberChange) error {
+func (s *System) sendChange(
+	ctx context.Context, n sut.Node, name string, c tmpl.MemberChange,
+) error {
 	var err error
 	if s.spec.Program != nil {
-		_, err = s.callMembersFunction(ctx, n, name, c.forProgram())
+		_, err = s.callMembersFunction(ctx, n, name, forProgram(c))
 	} else {
 		conn := s.requestConn(n)
 		defer conn.Close()
-		op, req := s.spec.Members.requests()[name], requestData{memberChange: c}
-		if name == transferLeader {
+		op, req := s.spec.Members.Requests()[name], tmpl.RequestData{MemberChange: c}
+		if name == sysfile.TransferLeader {
 			op, req.To = s.spec.Transfer, c.Member
 		}
 		_, _, err = conn.do(ctx, op, req)
@@ -159,8 +153,8 @@ func (s *System) transferToMember(ctx context.Context, n, to sut.Node) error {
 	if i < 0 {
 		return sut.Failed(fmt.Errorf("%s is not a member", to.ID))
 	}
-	return s.sendChange(ctx, n, transferLeader,
-		memberChange{Member: s.nodeDataOf(to).Node, MemberID: list[i].storeID})
+	return s.sendChange(ctx, n, sysfile.TransferLeader,
+		tmpl.MemberChange{Member: s.nodeDataOf(to).Node, MemberID: list[i].storeID})
 }
 
 const (

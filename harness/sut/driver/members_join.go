@@ -6,21 +6,10 @@ import (
 	"slices"
 
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/harness/sut/driver/internal/sysfile"
+	"github.com/raftcheck/raftcheck/harness/sut/driver/internal/tmpl"
 	"github.com/raftcheck/raftcheck/internal/system/deploy"
 )
-
-// joinSpec says how the command of a joining node differs from the command of an initial node.
-type joinSpec struct {
-	Entrypoint []fileTemplate          `json:"entrypoint"`
-	Args       []fileTemplate          `json:"args"`
-	MoreArgs   []fileTemplate          `json:"more_args"` // follow the other arguments
-	Env        map[string]fileTemplate `json:"env"`
-	Files      map[string]fileTemplate `json:"files"`
-}
-
-func (j joinSpec) node() nodeSpec {
-	return nodeSpec{Entrypoint: j.Entrypoint, Args: j.Args, Env: j.Env, Files: j.Files}
-}
 
 // Joining implements [sut.Membership].
 func (s *System) Joining(self sut.Node, members, all []sut.Node) sut.Joining {
@@ -33,14 +22,14 @@ func (s *System) Joining(self sut.Node, members, all []sut.Node) sut.Joining {
 }
 
 func (s *System) joinCommand(self sut.Node, members, all []sut.Node) (sut.Command, error) {
-	var join joinSpec
+	var join sysfile.JoinSpec
 	if m := s.spec.Members; m != nil {
 		join = m.Join
 	}
 	data := s.nodeDataIn(self, all)
-	data.joinData = joinData{Joining: true, Members: s.nodesOf(members, all)}
-	c, err := s.commandAt(data, join.node().withDefaults(s.spec.kindOf(data.Node).Node))
-	more, moreErr := renderArgs(join.MoreArgs, data)
+	data.JoinData = tmpl.JoinData{Joining: true, Members: s.nodesOf(members, all)}
+	c, err := s.commandAt(data, join.Node().WithDefaults(s.spec.KindOf(data.Node).Node))
+	more, moreErr := tmpl.RenderArgs(join.MoreArgs, data)
 	if service, ok := s.serviceOf(data.Node); ok && len(c.Args) == 0 && len(more) > 0 {
 		c.Args = service.Command
 	}
@@ -50,7 +39,7 @@ func (s *System) joinCommand(self sut.Node, members, all []sut.Node) (sut.Comman
 
 // serviceOf returns the Compose service of n. For a joining node, it derives a service from the
 // existing ones. ok is false if there is no service, for example without a Compose file.
-func (s *System) serviceOf(n node) (service deploy.Service, ok bool) {
+func (s *System) serviceOf(n tmpl.Node) (service deploy.Service, ok bool) {
 	switch d := s.deployment; {
 	case d == nil || n.Number < 1:
 	case n.Number <= len(d.Nodes):
@@ -78,14 +67,14 @@ func (s *System) checkJoining() error {
 	if err != nil || d == nil {
 		return err
 	}
-	var errs validationErrors
+	var errs sysfile.Errors
 	requireKey := func(missing bool, what, key string) {
-		errs.addIf(missing, from, "cannot derive a new node from %s and %s: they differ in %s by more "+
+		errs.AddIf(missing, from, "cannot derive a new node from %s and %s: they differ in %s by more "+
 			"than their names and numbers; set members.join.%s", d.Nodes[d.Counts[0]-2].Name,
 			d.Nodes[d.Counts[0]-1].Name, what, key)
 	}
 	_, ambiguous := d.Spare(len(all), netip.Addr{})
-	overrides := s.spec.Members.Join.node().withDefaults(s.spec.allKinds()[0].Node)
+	overrides := s.spec.Members.Join.Node().WithDefaults(s.spec.AllKinds()[0].Node)
 	requireKey(ambiguous.Entrypoint && len(overrides.Entrypoint) == 0, "the entry point", "entrypoint")
 	requireKey(ambiguous.Command && len(overrides.Args) == 0, "the command", "args")
 	for _, name := range ambiguous.Env {

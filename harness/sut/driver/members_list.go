@@ -10,6 +10,8 @@ import (
 	"strings"
 
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/harness/sut/driver/internal/sysfile"
+	"github.com/raftcheck/raftcheck/harness/sut/driver/internal/tmpl"
 )
 
 // member is an entry in the list of the members.
@@ -47,7 +49,7 @@ func (s *System) listMembers(ctx context.Context, n sut.Node) (list []member, er
 			return nil, fmt.Errorf("list the members on %s: %.100q is not the ID, number or address "+
 				"of a node", n.ID, entry)
 		}
-		if !s.spec.votes(s.nodeOf(m.Node, s.knownNodes())) {
+		if !s.spec.Votes(s.nodeOf(m.Node, s.knownNodes())) {
 			continue // a store may list its observers, which never join or leave
 		}
 		m.learner = i >= len(entries.Voters)
@@ -68,12 +70,12 @@ func (s *System) fetchMembers(ctx context.Context, n sut.Node) (entries memberEn
 	}
 	c, spec := s.requestConn(n), s.spec.Members.List
 	defer c.Close()
-	resp, _, err := c.do(ctx, &spec.opSpec, requestData{})
+	resp, _, err := c.do(ctx, &spec.OpSpec, tmpl.RequestData{})
 	if err != nil {
 		return entries, err
 	}
-	voters, votersErr := spec.Voters.render(resp)
-	learners, learnersErr := spec.Learners.render(resp)
+	voters, votersErr := spec.Voters.Render(resp)
+	learners, learnersErr := spec.Learners.Render(resp)
 	return memberEntries{strings.Fields(voters), strings.Fields(learners)},
 		errors.Join(votersErr, learnersErr)
 }
@@ -86,8 +88,8 @@ func (s *System) parseMember(entry string) (m member, known bool) {
 	nodes := s.nodesOf(all, all)
 	i := s.findNode(name, nodes)
 	if i < 0 {
-		number := parseAddress(name).host
-		i = slices.IndexFunc(nodes, func(n node) bool { return strconv.Itoa(n.Number) == number })
+		number := sysfile.ParseAddress(name).Host
+		i = slices.IndexFunc(nodes, func(n tmpl.Node) bool { return strconv.Itoa(n.Number) == number })
 	}
 	if i >= 0 {
 		return member{Node: all[i], storeID: storeID}, true
@@ -111,8 +113,8 @@ func (s *System) callMembersFunction(
 }
 
 // forProgram returns c as the field "value" of a request to a client program.
-func (c memberChange) forProgram() map[string]any {
-	object := func(n node) map[string]any {
+func forProgram(c tmpl.MemberChange) map[string]any {
+	object := func(n tmpl.Node) map[string]any {
 		return map[string]any{"id": n.ID, "addr": n.Addr, "number": n.Number}
 	}
 	if c.Member.ID != "" {
@@ -122,7 +124,7 @@ func (c memberChange) forProgram() map[string]any {
 		}
 		return value
 	}
-	objects := func(nodes []node) []map[string]any {
+	objects := func(nodes []tmpl.Node) []map[string]any {
 		all := []map[string]any{}
 		for _, n := range nodes {
 			all = append(all, object(n))

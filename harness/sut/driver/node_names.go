@@ -4,11 +4,13 @@ import (
 	"slices"
 
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/harness/sut/driver/internal/sysfile"
+	"github.com/raftcheck/raftcheck/harness/sut/driver/internal/tmpl"
 	"github.com/raftcheck/raftcheck/internal/system/topology"
 )
 
 // topologyOf returns a topology that has the nodes in the given order, each with all of its names.
-func (s *System) topologyOf(nodes []node) *topology.Topology[sut.NodeID] {
+func (s *System) topologyOf(nodes []tmpl.Node) *topology.Topology[sut.NodeID] {
 	var t topology.Topology[sut.NodeID]
 	for _, n := range nodes {
 		names := topology.Node[sut.NodeID]{ID: sut.NodeID(n.ID), Service: n.Name, Addr: n.Addr}
@@ -21,7 +23,7 @@ func (s *System) topologyOf(nodes []node) *topology.Topology[sut.NodeID] {
 }
 
 // findNode returns the index of the node that a response names, or -1.
-func (s *System) findNode(name string, nodes []node) int {
+func (s *System) findNode(name string, nodes []tmpl.Node) int {
 	if s.spec.Attach != nil {
 		return findAttached(name, nodes)
 	}
@@ -34,22 +36,23 @@ func (s *System) findNode(name string, nodes []node) int {
 //
 // The rules are tried from the most specific to the least. The first rule that matches decides, and
 // the result is -1 if it matches several nodes.
-func findAttached(name string, nodes []node) int {
-	want := parseAddress(name)
-	if want.host == "" {
+func findAttached(name string, nodes []tmpl.Node) int {
+	want := sysfile.ParseAddress(name)
+	if want.Host == "" {
 		return -1
 	}
-	for _, matches := range []func(n node, known address) bool{
-		func(n node, _ address) bool { return n.Name == name && n.Name != n.Addr },
-		func(_ node, known address) bool { return want.port != "" && known == want },
-		func(_ node, known address) bool { return known.host == want.host },
-		func(n node, _ address) bool { return n.ID == name },
-		func(_ node, known address) bool {
-			return known.isQualifiedFormOf(want) || want.isQualifiedFormOf(known)
+	for _, matches := range []func(n tmpl.Node, known sysfile.Address) bool{
+		func(n tmpl.Node, _ sysfile.Address) bool { return n.Name == name && n.Name != n.Addr },
+		func(_ tmpl.Node, known sysfile.Address) bool { return want.Port != "" && known == want },
+		func(_ tmpl.Node, known sysfile.Address) bool { return known.Host == want.Host },
+		func(n tmpl.Node, _ sysfile.Address) bool { return n.ID == name },
+		func(_ tmpl.Node, known sysfile.Address) bool {
+			return known.IsQualifiedFormOf(want) || want.IsQualifiedFormOf(known)
 		},
 	} {
-		isNamed := func(n node) bool {
-			return matches(n, parseAddress(n.Name)) || matches(n, parseAddress(n.hostPort(n.Port)))
+		isNamed := func(n tmpl.Node) bool {
+			return matches(n, sysfile.ParseAddress(n.Name)) ||
+				matches(n, sysfile.ParseAddress(n.HostPort(n.Port)))
 		}
 		if i := slices.IndexFunc(nodes, isNamed); i >= 0 {
 			if slices.ContainsFunc(nodes[i+1:], isNamed) {
@@ -63,7 +66,7 @@ func findAttached(name string, nodes []node) int {
 
 // leaderID returns the ID of the node that a response names as the leader. It returns an unknown
 // name unchanged, so that messages can show it.
-func (s *System) leaderID(name string, nodes []node) sut.NodeID {
+func (s *System) leaderID(name string, nodes []tmpl.Node) sut.NodeID {
 	if i := s.findNode(name, nodes); i >= 0 {
 		return sut.NodeID(nodes[i].ID)
 	}

@@ -9,6 +9,8 @@ import (
 	"strings"
 
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/harness/sut/driver/internal/sysfile"
+	"github.com/raftcheck/raftcheck/harness/sut/driver/internal/tmpl"
 )
 
 // A prefix is prefixStart, prefixLetters random characters of five bits each, and an underscore.
@@ -22,7 +24,7 @@ const (
 // identifiers. It is random, so that no user input can make it match existing data.
 func (s *System) choosePrefix() {
 	s.prefix = prefixStart + strings.ToLower(rand.Text()[:prefixLetters]) + "_"
-	if s.spec.sql() != nil {
+	if s.spec.SQL() != nil {
 		s.db.config = s.db.config.WithTable(s.runTable())
 	}
 }
@@ -41,7 +43,7 @@ func (s *System) forRun(abort func(error)) (sut.System, error) {
 
 // describeRunData describes the data of this run to users; see [attachspec.Cluster.OwnData].
 func (s *System) describeRunData() string {
-	if s.spec.sql() != nil {
+	if s.spec.SQL() != nil {
 		return "the table " + s.runTable()
 	}
 	return "the keys that begin with " + s.prefix
@@ -55,13 +57,13 @@ type prefixBackend struct {
 	capabilities []sut.Ability
 }
 
-// Do implements [sut.Doer]. It refuses operations that are not in [nativeOperations], such as those
-// of a user's workload in Go, since their values may contain keys that it cannot prefix.
+// Do implements [sut.Doer]. It refuses operations that are not in [sysfile.NativeOperations], such
+// as those of a user's workload in Go, since their values may contain keys that it cannot prefix.
 func (b prefixBackend) Do(
 	ctx context.Context, workload, f, key string, value json.RawMessage,
 ) (_ json.RawMessage, err error) {
-	operations := nativeOperations()[workload]
-	i := slices.Index(operationNames(operations), f)
+	operations := sysfile.NativeOperations()[workload]
+	i := slices.Index(sysfile.OperationNames(operations), f)
 	if i < 0 || !slices.Contains(b.capabilities, sut.AbleAll(workload)) {
 		return nil, sut.Failed(b.system.abortUnsafeRun(fmt.Errorf("the operation %s of the workload %s "+
 			"could touch other data in the running cluster; choose another workload", f, workload)))
@@ -75,7 +77,7 @@ func (b prefixBackend) Do(
 		}
 	case workload == "lease":
 	// The store deletes the key when its lease expires, so there is nothing to remove.
-	case !operations[i].readOnly:
+	case !operations[i].ReadOnly:
 		written = []string{key}
 	}
 	result, err := b.backend.Do(ctx, workload, f, b.system.prefix+key, value)
@@ -108,10 +110,12 @@ func prefixSteps(prefix string, txn json.RawMessage) (_ []byte, written []string
 	return txn, written, err
 }
 
-func (b prefixBackend) call(ctx context.Context, op operation, req requestData) (outcome, error) {
-	written := req.addPrefix(b.system.prefix, op)
+func (b prefixBackend) call(
+	ctx context.Context, op sysfile.Operation, req tmpl.RequestData,
+) (outcome, error) {
+	written := addPrefix(&req, b.system.prefix, op)
 	o, err := b.backend.call(ctx, op, req)
-	if !op.readOnly && !sut.Definite(err) {
+	if !op.ReadOnly && !sut.Definite(err) {
 		for _, key := range written {
 			b.system.created.Store(createdKey(key), nil)
 		}
@@ -119,7 +123,7 @@ func (b prefixBackend) call(ctx context.Context, op operation, req requestData) 
 	if err != nil || o == (absentKey{}) {
 		return o, err
 	}
-	switch op.name {
+	switch op.Name {
 	case "open_session":
 		if id, err := parseResult(o, "session", parseID); err == nil {
 			b.system.created.Store(createdSession(id), nil)
@@ -127,38 +131,32 @@ func (b prefixBackend) call(ctx context.Context, op operation, req requestData) 
 	case "close_session":
 		b.system.created.Delete(createdSession(req.Session))
 	}
-	return prefixOutcome{o, b.system, op.name}, nil
+	return prefixOutcome{o, b.system, op.Name}, nil
 }
 
 // addPrefix puts a prefix before every key of req. It copies slices before it changes them. It
 // returns the keys that op may write, without the prefix; the caller must ignore them if op is
 // read-only.
-func (req *requestData) addPrefix(prefix string, op operation) (written []string) {
-	arguments := dataArguments("", op.name)
+func addPrefix(req *tmpl.RequestData, prefix string, op sysfile.Operation) (written []string) {
+	arguments := dataArguments("", op.Name)
 	if slices.Contains(arguments, argKey) || req.Key != "" {
 		written, req.Key = append(written, req.Key), prefix+req.Key
 	}
 	if slices.Contains(arguments, argPrefix) || req.Prefix != "" { // an empty prefix means all keys
 		req.Prefix = prefix + req.Prefix
-		req.PrefixEnd = prefixArguments(req.Prefix).PrefixEnd
+		req.PrefixEnd = tmpl.PrefixArguments(req.Prefix).PrefixEnd
 	}
-	if op.name == "page" || req.Start != "" {
+	if op.Name == "page" || req.Start != "" {
 		req.Start = prefix + req.Start
 	}
 	for _, s := range slices.Concat(req.Steps, req.Txn.Then, req.Txn.Else) {
 		written = append(written, s.Key)
 	}
-	req.cloneSteps()
-	for _, key := range req.fieldsOf(argTxn) {
+	req.CloneSteps()
+	for _, key := range keysOf(req, argTxn) {
 		*key = prefix + *key
 	}
 	return written
-}
-
-// cloneSteps gives req its own copies of the conditions and the steps of a transaction.
-func (req *requestData) cloneSteps() {
-	req.Steps = slices.Clone(req.Steps)
-	req.Txn = txn{slices.Clone(req.Txn.If), slices.Clone(req.Txn.Then), slices.Clone(req.Txn.Else)}
 }
 
 // prefixOutcome is an [outcome] that strips the run's prefix from keys. A key without the prefix
@@ -184,10 +182,7 @@ func (o prefixOutcome) result(name string) (string, error) {
 	}
 	key, hasPrefix := strings.CutPrefix(s, o.system.prefix)
 	if !hasPrefix { // leave the key out of the error: it is user data, and the history records errors
-		at := o.system.spec.Operations[o.operation].From
-		if program := o.system.spec.Program; program != nil {
-			at = program.From
-		}
+		at := o.system.spec.Client.Operations[o.operation].Source
 		return "", o.system.abortUnsafeRun(at.Errorf("the response to %s has a key that does "+
 			"not belong to this run; ask the store only for keys with the given prefix", o.operation))
 	}

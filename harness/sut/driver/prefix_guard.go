@@ -8,6 +8,8 @@ import (
 	"strings"
 	"unicode"
 
+	"github.com/raftcheck/raftcheck/harness/sut/driver/internal/sysfile"
+	"github.com/raftcheck/raftcheck/harness/sut/driver/internal/tmpl"
 	"github.com/raftcheck/raftcheck/internal/text/secret"
 )
 
@@ -16,12 +18,12 @@ import (
 // a key goes, it fills in each request a second time, with that key altered.
 type prefixGuard struct {
 	system    *System
-	op        *opSpec
+	op        *sysfile.OpSpec
 	arguments []string        // see [dataArguments]
 	sent      map[string]bool // the arguments that the requests so far have carried
 }
 
-func (s *System) newPrefixGuard(op *opSpec, arguments []string) prefixGuard {
+func (s *System) newPrefixGuard(op *sysfile.OpSpec, arguments []string) prefixGuard {
 	return prefixGuard{s, op, arguments, map[string]bool{}}
 }
 
@@ -36,7 +38,7 @@ func (g prefixGuard) check(r outgoingRequest) error {
 	if g.system.prefix == "" || len(g.arguments) == 0 {
 		return nil
 	}
-	parts, ok := g.system.spec.renderParts(r)
+	parts, ok := renderParts(g.system.spec, r)
 	if !ok { // the request cannot be sent, and its sender says why
 		return nil
 	}
@@ -52,14 +54,14 @@ func (g prefixGuard) check(r outgoingRequest) error {
 		case unprefixed:
 			return r.From.Errorf("the request uses a part of %s without the run's prefix; it must "+
 				"send whole keys, %s", argument, danger)
-		case r.opSpec == g.op && !g.sent[argument]:
+		case r.OpSpec == g.op && !g.sent[argument]:
 			return r.From.Errorf("the request must use %s, %s", argument, danger)
-		case r.opSpec != g.op && i == 0 && !carried && !r.Prepares:
+		case r.OpSpec != g.op && i == 0 && !carried && !r.Prepares:
 			return r.From.Errorf(`the request must use %s (or "prepares: true", if it changes no `+
 				"data), %s", argument, danger)
 		}
 	}
-	path, _ := r.Path.render(r.data) // renderParts has succeeded
+	path, _ := r.Path.Render(r.data) // renderParts has succeeded
 	if r.redirectPath != "" && g.countPrefixes(path) > 0 && g.countPrefixes(r.redirectPath) == 0 {
 		return r.From.Errorf("the redirect to %.100q must keep the key in the path, %s",
 			r.redirectPath, danger)
@@ -76,11 +78,11 @@ var changesServer = regexp.MustCompile(
 func (g prefixGuard) trace(
 	r outgoingRequest, parts []string, argument string,
 ) (carried, unprefixed bool) {
-	r.data.cloneSteps()
-	for _, field := range r.data.fieldsOf(argument) {
+	r.data.CloneSteps()
+	for _, field := range keysOf(&r.data, argument) {
 		value := *field
 		*field = alterText(value)
-		altered, _ := g.system.spec.renderParts(r) // a part that fails is empty, and so differs
+		altered, _ := renderParts(g.system.spec, r) // a part that fails is empty, and so differs
 		*field = value
 		for i, part := range parts {
 			if part != altered[i] {
@@ -124,10 +126,10 @@ func alterText(text string) string {
 // renderParts fills in a request, and returns its parts in the order in which they usually select
 // data: the path, the query, the body or the arguments, and the headers. ok is false if a template
 // has failed.
-func (s *spec) renderParts(r outgoingRequest) (parts []string, ok bool) {
-	templates := append([]fileTemplate{r.Path, r.Body}, r.RESP...)
-	if r.protocol() != (respProtocol{}) {
-		all := headers{}
+func renderParts(s *sysfile.Spec, r outgoingRequest) (parts []string, ok bool) {
+	templates := append([]tmpl.Text{r.Path, r.Body}, r.RESP...)
+	if r.Protocol() != sysfile.RESP {
+		all := sysfile.Headers{}
 		maps.Copy(all, s.Headers)
 		maps.Copy(all, r.Headers)
 		for _, name := range slices.Sorted(maps.Keys(all)) {
@@ -136,7 +138,7 @@ func (s *spec) renderParts(r outgoingRequest) (parts []string, ok bool) {
 	}
 	ok = true
 	for _, t := range templates {
-		part, err := t.render(r.data)
+		part, err := t.Render(r.data)
 		parts, ok = append(parts, part), ok && err == nil
 	}
 	path, query, _ := strings.Cut(parts[0], "?")

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/harness/sut/driver/internal/tmpl"
 	"github.com/raftcheck/raftcheck/internal/stdext/wait"
 )
 
@@ -33,7 +34,7 @@ const (
 // removeData implements [attachspec.Cluster.RemoveData]. It deletes only keys that clients have
 // tried to write, and never relies on a listing from the store. Leases expire by themselves.
 func (s *System) removeData(ctx context.Context) error {
-	if s.spec.sql() != nil {
+	if s.spec.SQL() != nil {
 		return s.dropTable(ctx)
 	}
 	var all []any
@@ -81,14 +82,14 @@ func (s *System) removeAll(ctx context.Context, items []any) (leftoverErr error)
 			closeSession(ctx, clients, string(id))
 			continue
 		}
-		if !s.spec.supports("delete") {
+		if _, ok := s.spec.Client.Operations["delete"]; !ok {
 			leftoverErr = errors.New(`the system file does not have the operation "delete"`)
 			continue
 		}
 		var existed bool
 		err := s.tryNodes(ctx, nodes, func(ctx context.Context, n sut.Node) (err error) {
 			existed, err = clients[n].Delete(ctx, fmt.Sprint(item))
-			if err != nil && n.ID == s.spec.Attach.balancerID() {
+			if err != nil && n.ID == s.spec.Attach.BalancerID() {
 				_ = clients[n].Close() // the next connection may reach the leader
 			}
 			return err
@@ -109,7 +110,8 @@ func closeSession(ctx context.Context, clients map[sut.Node]*client, id string) 
 	ctx, cancel := context.WithTimeout(ctx, time.Second)
 	defer cancel()
 	for _, c := range clients {
-		_, _, err := c.invoke(ctx, "close_session", requestData{arguments: arguments{Session: id}})
+		_, _, err := c.invoke(ctx, "close_session",
+			tmpl.RequestData{Arguments: tmpl.Arguments{Session: id}})
 		if err == nil {
 			return
 		}
@@ -121,7 +123,7 @@ func (s *System) servingNodes() []sut.Node {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return slices.DeleteFunc(slices.Clone(s.nodes), func(n sut.Node) bool {
-		return !s.spec.kindOf(s.nodeOf(n, s.nodes)).serves()
+		return !s.spec.KindOf(s.nodeOf(n, s.nodes)).ServesClients()
 	})
 }
 

@@ -6,6 +6,8 @@ import (
 	"slices"
 
 	"github.com/raftcheck/raftcheck/harness/sut/driver/internal/sqlclient"
+	"github.com/raftcheck/raftcheck/harness/sut/driver/internal/sysfile"
+	"github.com/raftcheck/raftcheck/harness/sut/driver/internal/tmpl"
 )
 
 // The template arguments that select the data on which an operation acts. In a running cluster they
@@ -21,7 +23,7 @@ const (
 )
 
 // dataArguments returns the arguments that an operation must use to stay within the run's data.
-// workload is empty unless the operation is in [nativeOperations].
+// workload is empty unless the operation is in [sysfile.NativeOperations].
 func dataArguments(workload, operation string) []string {
 	if workload == "append" {
 		return []string{argValue}
@@ -45,8 +47,8 @@ func dataArguments(workload, operation string) []string {
 	return []string{argKey}
 }
 
-// fieldsOf returns the fields of req that hold the keys or IDs of an argument.
-func (req *requestData) fieldsOf(argument string) (fields []*string) {
+// keysOf returns the fields of req that hold the keys or IDs of an argument.
+func keysOf(req *tmpl.RequestData, argument string) (fields []*string) {
 	switch argument {
 	case argKey:
 		return []*string{&req.Key}
@@ -62,7 +64,7 @@ func (req *requestData) fieldsOf(argument string) (fields []*string) {
 	for i := range req.Txn.If {
 		fields = append(fields, &req.Txn.If[i].Key)
 	}
-	for _, steps := range [][]step{req.Steps, req.Txn.Then, req.Txn.Else} {
+	for _, steps := range [][]tmpl.Step{req.Steps, req.Txn.Then, req.Txn.Else} {
 		for i := range steps {
 			fields = append(fields, &steps[i].Key)
 		}
@@ -74,25 +76,22 @@ func (req *requestData) fieldsOf(argument string) (fields []*string) {
 // running cluster. Requests under "workloads" are not checked here: an unsafe workload is disabled
 // instead; see [System.checkWorkloadUsesPrefix].
 func (s *System) checkUsesPrefix() error {
-	var errs validationErrors
-	requests := map[string]*opSpec{"get": s.spec.Get, "put": s.spec.Put, "cas": s.spec.CAS}
-	for name, op := range s.spec.Operations {
-		requests[name] = &op.opSpec
-	}
-	for _, name := range slices.Sorted(maps.Keys(requests)) {
-		if op := requests[name]; op != nil {
-			errs = append(errs, s.checkSample(op, dataArguments("", name)))
+	var errs sysfile.Errors
+	operations := s.spec.Client.Operations
+	for _, name := range slices.Sorted(maps.Keys(operations)) {
+		if r := operations[name].Request; r != nil {
+			errs = append(errs, s.checkSample(&r.OpSpec, dataArguments("", name)))
 		}
 	}
 	for _, step := range s.spec.Init {
-		errs.addIf(len(step.keptNames()) == 0 || len(step.symptoms()) == 0, step.From,
+		errs.AddIf(len(step.KeptNames()) == 0 || len(step.Symptoms()) == 0, step.From,
 			`a running cluster is never initialised: remove this step, or, if it is a login, give it `+
 				`"keep" and "repeat_if"`)
 	}
-	if db := s.spec.sql(); db != nil {
+	if db := s.spec.SQL(); db != nil {
 		for _, t := range db.Table {
-			statement, _ := t.render(optionData{s.options}) // New has reported errors
-			errs.addIf(statement != "" && !sqlclient.NamesTable(statement), t.from,
+			statement, _ := t.Render(tmpl.OptionData{Options: s.options}) // New has reported errors
+			errs.AddIf(statement != "" && !sqlclient.NamesTable(statement), t.From,
 				"in a running cluster, each statement must name the table raftcheck, which every run "+
 					"renames; run other statements by hand")
 		}
@@ -107,7 +106,7 @@ func (s *System) checkWorkloadUsesPrefix(workload string) error {
 		return nil
 	}
 	for _, name := range slices.Sorted(maps.Keys(s.spec.Workloads[workload])) {
-		op := s.spec.Workloads[workload][name].opSpec
+		op := s.spec.Workloads[workload][name].OpSpec
 		if err := s.checkSample(&op, dataArguments(workload, name)); err != nil {
 			return err
 		}
@@ -117,28 +116,29 @@ func (s *System) checkWorkloadUsesPrefix(workload string) error {
 
 // checkSample passes an example of an operation through a [prefixGuard], so that most unsafe files
 // are refused before anything is sent.
-func (s *System) checkSample(op *opSpec, arguments []string) error {
+func (s *System) checkSample(op *sysfile.OpSpec, arguments []string) error {
 	const value = "1234" // valid as a number, as JSON and as Base64
 	nodes := s.placeholderNodes(0)
-	req := requestData{nodeData: s.nodeDataIn(nodes[0], nodes), Kept: map[string]string{},
+	req := tmpl.RequestData{NodeData: s.nodeDataIn(nodes[0], nodes), Kept: map[string]string{},
 		Value: value, Old: value, New: value}
-	req.Steps = []step{{Op: "get"}, {Op: "put", Value: value}}
-	req.Txn = txn{If: []condition{{Is: "value", Value: value}}, Then: req.Steps, Else: req.Steps}
+	req.Steps = []tmpl.Step{{Op: "get"}, {Op: "put", Value: value}}
+	req.Txn = tmpl.Txn{If: []tmpl.Condition{{Is: "value", Value: value}}, Then: req.Steps,
+		Else: req.Steps}
 	for _, argument := range arguments {
-		for _, field := range req.fieldsOf(argument) {
+		for _, field := range keysOf(&req, argument) {
 			*field = s.prefix + "k1"
 		}
 	}
 	req.Lease, req.Session = value, value
-	for _, r := range s.spec.allRequests() {
+	for _, r := range s.spec.AllRequests() {
 		for name := range r.Keep {
 			req.Kept[name] = value
 		}
 	}
 	guard := s.newPrefixGuard(op, arguments)
 	for _, r := range append(slices.Clip(op.Before), op) {
-		sample := outgoingRequest{opSpec: r, data: req}
-		if _, ok := s.spec.renderParts(sample); !ok {
+		sample := outgoingRequest{OpSpec: r, data: req}
+		if _, ok := renderParts(s.spec, sample); !ok {
 			break // the request needs real responses, so it is checked only when it is sent
 		}
 		if err := guard.check(sample); err != nil {

@@ -18,6 +18,8 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/harness/sut/driver/internal/sqlclient"
+	"github.com/raftcheck/raftcheck/harness/sut/driver/internal/sysfile"
+	"github.com/raftcheck/raftcheck/harness/sut/driver/internal/tmpl"
 	"github.com/raftcheck/raftcheck/internal/testkit/sqltest"
 )
 
@@ -146,7 +148,7 @@ func TestKeysThatRemainAreReported(t *testing.T) {
 	if err := s.removeData(ended); !strings.Contains(fmt.Sprint(err), s.prefix+"k0") {
 		t.Errorf("without time: got %v", err)
 	}
-	delete(s.spec.Operations, "delete")
+	delete(s.spec.Client.Operations, "delete")
 	if err := s.removeData(t.Context()); !strings.Contains(fmt.Sprint(err), `"delete"`) {
 		t.Errorf("without delete: got %v", err)
 	}
@@ -166,10 +168,12 @@ func TestAForeignKeyEndsTheRunAndIsNotQuoted(t *testing.T) {
 // recordingBackend keeps the latest request.
 type recordingBackend struct {
 	backend
-	question requestData
+	question tmpl.RequestData
 }
 
-func (b *recordingBackend) call(_ context.Context, _ operation, q requestData) (outcome, error) {
+func (b *recordingBackend) call(
+	_ context.Context, _ sysfile.Operation, q tmpl.RequestData,
+) (outcome, error) {
 	b.question = q
 	return absentKey{}, nil
 }
@@ -177,7 +181,7 @@ func (b *recordingBackend) call(_ context.Context, _ operation, q requestData) (
 func (b *recordingBackend) Do(
 	_ context.Context, _, _, key string, value json.RawMessage,
 ) (json.RawMessage, error) {
-	b.question = requestData{Key: key, Value: string(value)}
+	b.question = tmpl.RequestData{Key: key, Value: string(value)}
 	return nil, nil
 }
 
@@ -204,34 +208,34 @@ func TestEveryKeyOfEveryOperationGetsThePrefix(t *testing.T) {
 		"plain_txn"}
 	var sent recordingBackend
 	b := prefixBackend{backend: &sent, system: &System{prefix: "own_"}}
-	for _, op := range slices.Concat(basicOperations(), extraOperations()) {
-		var q requestData
+	for _, op := range slices.Concat(sysfile.BasicOperations(), sysfile.ExtraOperations()) {
+		var q tmpl.RequestData
 		_, _ = b.call(t.Context(), op, q)
-		if (sent.question.Key+sent.question.Prefix == "") != slices.Contains(keyless, op.name) {
-			t.Errorf("%s with empty arguments: sent %+v", op.name, sent.question)
+		if (sent.question.Key+sent.question.Prefix == "") != slices.Contains(keyless, op.Name) {
+			t.Errorf("%s with empty arguments: sent %+v", op.Name, sent.question)
 		}
-		eachText("", reflect.ValueOf(&q.arguments).Elem(), func(_ string, text reflect.Value) {
+		eachText("", reflect.ValueOf(&q.Arguments).Elem(), func(_ string, text reflect.Value) {
 			text.SetString("x")
 		})
 		_, _ = b.call(t.Context(), op, q)
-		sentArguments := reflect.ValueOf(&sent.question.arguments).Elem()
+		sentArguments := reflect.ValueOf(&sent.question.Arguments).Elem()
 		eachText("", sentArguments, func(name string, v reflect.Value) {
 			if strings.HasPrefix(v.String(), "own_") == slices.Contains(noKeys, name) {
-				t.Errorf("%s: sent %q as %s", op.name, v, name)
+				t.Errorf("%s: sent %q as %s", op.Name, v, name)
 			}
 		})
 	}
 	const steps = `[["append","a1",5],["r","a2",null]]`
-	for workload, all := range nativeOperations() {
+	for workload, all := range sysfile.NativeOperations() {
 		b.capabilities = []sut.Ability{sut.AbleAll(workload)}
 		want := steps
 		if workload == "append" {
 			want = `[["append","own_a1",5],["r","own_a2",null]]`
 		}
 		for _, op := range all {
-			_, err := b.Do(t.Context(), workload, op.name, "k", []byte(steps))
+			_, err := b.Do(t.Context(), workload, op.Name, "k", []byte(steps))
 			if q := sent.question; err != nil || q.Key != "own_k" || q.Value != want {
-				t.Errorf("%s of %s: sent %s and %s, %v", op.name, workload, q.Key, q.Value, err)
+				t.Errorf("%s of %s: sent %s and %s, %v", op.Name, workload, q.Key, q.Value, err)
 			}
 		}
 		if _, err := b.Do(t.Context(), workload, "purge", "k", nil); !sut.IsOwn(err) {

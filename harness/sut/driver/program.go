@@ -13,6 +13,8 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/harness/sut/driver/internal/sysfile"
+	"github.com/raftcheck/raftcheck/harness/sut/driver/internal/tmpl"
 	"github.com/raftcheck/raftcheck/internal/observe/exchange"
 )
 
@@ -24,9 +26,9 @@ const ProgramPath = "/raftcheck-client"
 // restarts the program; see [System.mayReplace].
 type programConn struct {
 	system   *System
-	spec     *programSpec
+	spec     *sysfile.ProgramSpec
 	program  string // the executable, or empty
-	nodeData nodeData
+	nodeData tmpl.NodeData
 	// private is set if the client shares no process with other clients; see
 	// [programConn.leaveSpare].
 	private bool
@@ -64,7 +66,7 @@ type (
 		New      *string         `json:"new,omitempty"`
 		Task     string          `json:"task,omitempty"`
 		To       sut.Node        `json:"to,omitzero"`
-		arguments
+		tmpl.Arguments
 	}
 	reply struct {
 		ID uint64 `json:"id"`
@@ -169,7 +171,7 @@ func (c *programConn) ensureStarted() error {
 	if c.proc != nil {
 		return nil
 	}
-	argv, err := renderArgs(c.spec.Command, c.nodeData)
+	argv, err := tmpl.RenderArgs(c.spec.Command, c.nodeData)
 	if err != nil {
 		return err
 	}

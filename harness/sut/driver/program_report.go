@@ -6,6 +6,7 @@ import (
 	"errors"
 	"strings"
 
+	"github.com/raftcheck/raftcheck/harness/sut/driver/internal/sysfile"
 	"github.com/raftcheck/raftcheck/internal/observe/exchange"
 )
 
@@ -22,17 +23,17 @@ func (c *programConn) report(ctx context.Context, req request, resp reply, err e
 	line, _ := json.Marshal(req) // it was built from valid JSON
 	record.Request, record.Answer = string(line), strings.TrimRight(string(resp.line), "\r\n")
 	class := meaningOfError(err)
-	op, ok := record.Operation, class == meansOK
+	op, ok := record.Operation, class == sysfile.MeansOK
 	notSwapped := ok && resp.Swapped != nil && !*resp.Swapped
 	lacksResult := op == "get" && resp.Value == nil || op == "cas" && resp.Swapped == nil ||
 		op == "status" && resp.Status == nil
 	switch {
 	case op == "get" && (hasCode(err, codeKeyAbsent) || ok && string(resp.Value) == "null"):
-		class = meansAbsent
+		class = sysfile.MeansAbsent
 	case op == "cas" && (hasCode(err, codeKeyAbsent, codePreconditionFailed) || notSwapped):
-		class = meansMismatch
+		class = sysfile.MeansMismatch
 	case ok && lacksResult:
-		class, record.Err = meansUnknown, errors.New("the answer lacks the field with the result")
+		class, record.Err = sysfile.MeansUnknown, errors.New("the answer lacks the field with the result")
 	default:
 		record.Err = err
 	}

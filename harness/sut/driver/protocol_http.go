@@ -8,17 +8,15 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/raftcheck/raftcheck/harness/sut/driver/internal/sysfile"
+	"github.com/raftcheck/raftcheck/harness/sut/driver/internal/tmpl"
 	"github.com/raftcheck/raftcheck/harness/sut/driver/internal/transport"
 )
 
 // httpProtocol is the [protocol] HTTP/1.1.
 type httpProtocol struct{}
 
-func (httpProtocol) key() string                                { return "path" }
-func (httpProtocol) selectedBy(r *opSpec) bool                  { return r.Path.Template != nil }
-func (httpProtocol) validate(*spec, *validationErrors, *opSpec) {}
-
-func (httpProtocol) newSender(s *System, _ node, endpoint transport.Endpoint) sender {
+func (httpProtocol) newSender(s *System, _ tmpl.Node, endpoint transport.Endpoint) sender {
 	return httpSender{transport.NewHTTP(endpoint), s.spec.Headers}
 }
 
@@ -30,15 +28,15 @@ func (httpProtocol) isBadRequest(status int) bool {
 
 type httpSender struct {
 	*transport.HTTP
-	commonHeaders headers
+	commonHeaders sysfile.Headers
 }
 
 func (c httpSender) send(
 	ctx context.Context, r outgoingRequest,
 ) (transport.Response, string, error) {
-	path, pathErr := r.Path.render(r.data)
-	body, bodyErr := r.Body.render(r.data)
-	headers, headersErr := c.commonHeaders.render(r.Headers, r.data)
+	path, pathErr := r.Path.Render(r.data)
+	body, bodyErr := r.Body.Render(r.data)
+	headers, headersErr := c.commonHeaders.Render(r.Headers, r.data)
 	if err := errors.Join(pathErr, bodyErr, headersErr); err != nil {
 		return transport.Response{}, "", renderError(err)
 	}

@@ -6,25 +6,16 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/raftcheck/raftcheck/harness/sut/driver/internal/tmpl"
 	"github.com/raftcheck/raftcheck/harness/sut/driver/internal/transport"
 )
 
 // respProtocol is the [protocol] of Redis.
 type respProtocol struct{}
 
-func (respProtocol) key() string               { return "resp" }
-func (respProtocol) selectedBy(r *opSpec) bool { return len(r.RESP) > 0 }
-func (respProtocol) isBadRequest(int) bool     { return false }
+func (respProtocol) isBadRequest(int) bool { return false }
 
-func (respProtocol) validate(s *spec, errs *validationErrors, r *opSpec) {
-	errs.addIf(r.Body.Template != nil || r.Headers != nil, r.From,
-		"RESP has no body and no headers; put the arguments into resp")
-	s.validateTemplates(errs, requestData{}, r.RESP...)
-	validateStatusRange(errs, r, transport.RESPNestedError, 0,
-		"0 for a reply, -1 for an error, or -2 for an array with an error")
-}
-
-func (respProtocol) newSender(_ *System, _ node, endpoint transport.Endpoint) sender {
+func (respProtocol) newSender(_ *System, _ tmpl.Node, endpoint transport.Endpoint) sender {
 	return respSender{transport.NewRESP(endpoint)}
 }
 
@@ -37,7 +28,7 @@ func (c respSender) send(
 	args := make([]string, len(r.RESP))
 	for i, t := range r.RESP { // unlike in a command line, an empty argument stays
 		var err error
-		if args[i], err = t.render(r.data); err != nil {
+		if args[i], err = t.Render(r.data); err != nil {
 			return transport.Response{}, "", renderError(err)
 		}
 	}

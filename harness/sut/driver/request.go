@@ -8,22 +8,32 @@ import (
 	"slices"
 
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/harness/sut/driver/internal/sysfile"
+	"github.com/raftcheck/raftcheck/harness/sut/driver/internal/tmpl"
 	"github.com/raftcheck/raftcheck/harness/sut/driver/internal/transport"
 	"github.com/raftcheck/raftcheck/internal/observe/exchange"
 )
 
 // destination is where a request goes.
 type destination struct {
-	node node
+	node tmpl.Node
 	path string // replaces the path of an HTTP request, unless it is empty
+}
+
+// response is the response to one request.
+type response struct {
+	tmpl.ResponseData
+	isError  bool            // gRPC or RESP marks the response as an error
+	valueErr error           // why no value can be taken from the response, or nil
+	request  *sysfile.OpSpec // the request that was answered; nil if there was no response
 }
 
 // classifiedResponse is the response to one request, with the meaning that the file's rules give
 // it.
 type classifiedResponse struct {
-	responseData
-	rule    rule // the rule that matched, if any
-	meaning meaning
+	response
+	rule    sysfile.Rule // the rule that matched, if any
+	meaning sysfile.Meaning
 	kept    map[string]string // the values that the key "keep" extracts from an ok response
 	err     error
 	// conditionErr is set if a rule's condition could not be evaluated, even if a later rule matched.
@@ -32,16 +42,19 @@ type classifiedResponse struct {
 
 // sendAndClassify sends one request, classifies its response, and tells the observer of ctx.
 func (c *requestConn) sendAndClassify(
-	ctx context.Context, name string, r *opSpec, req requestData, to destination,
+	ctx context.Context, name string, r *sysfile.OpSpec, req tmpl.RequestData, to destination,
 ) (resp classifiedResponse) {
 	got, request, err := c.roundTrip(ctx, r, req, to)
 	if err != nil {
 		resp = classifiedResponse{meaning: meaningOfError(err), err: err}
 	} else {
-		resp = c.spec.classify(r, responseData{
-			requestData: req, Status: got.Status, Headers: got.Headers, Body: string(got.Body),
-			JSON: markQuotedZeros(decodeJSON(got.JSON), decodeJSON(got.Sparse)), Null: got.Null,
-			isError: got.Error, valueErr: c.spec.checkHasValue(r, got), request: r,
+		data := tmpl.ResponseData{
+			RequestData: req, Status: got.Status, Headers: got.Headers, Body: string(got.Body),
+			JSON: tmpl.MarkQuotedZeros(tmpl.DecodeJSON(got.JSON), tmpl.DecodeJSON(got.Sparse)),
+			Null: got.Null,
+		}
+		resp = classify(c.spec, r, response{
+			ResponseData: data, isError: got.Error, valueErr: checkHasValue(c.spec, r, got), request: r,
 		})
 	}
 	if observe := exchange.Observer(ctx); observe != nil {
@@ -65,13 +78,13 @@ func (c *requestConn) sendAndClassify(
 
 // roundTrip fills in a request and sends it. It also returns the request as text.
 func (c *requestConn) roundTrip(
-	ctx context.Context, r *opSpec, req requestData, to destination,
+	ctx context.Context, r *sysfile.OpSpec, req tmpl.RequestData, to destination,
 ) (_ transport.Response, request string, _ error) {
 	endpoint, err := c.endpoint(r, to.node)
 	if err != nil {
 		return transport.Response{}, "", renderError(err)
 	}
-	via := route{r.protocol(), endpoint}
+	via := route{protocols[r.Protocol()], endpoint}
 	if c.senders[via] == nil {
 		c.senders[via] = via.protocol.newSender(c.system, to.node, endpoint)
 	}
@@ -79,38 +92,41 @@ func (c *requestConn) roundTrip(
 }
 
 // endpoint returns the port of n that serves a request.
-func (c *requestConn) endpoint(r *opSpec, n node) (endpoint transport.Endpoint, err error) {
-	endpoint.Addr = n.hostPort(cmp.Or(r.Port, c.spec.portOf(n)))
-	endpoint.DialTimeout = c.spec.dialTimeout()
+func (c *requestConn) endpoint(
+	r *sysfile.OpSpec, n tmpl.Node,
+) (endpoint transport.Endpoint, err error) {
+	endpoint.Addr = n.HostPort(cmp.Or(r.Port, c.spec.PortOf(n)))
+	endpoint.DialTimeout = c.spec.DialTimeout()
 	if c.spec.TLS != nil && !r.Plaintext {
 		data := c.nodeData
 		data.Node = n
-		endpoint.TLS, endpoint.CA, endpoint.SkipVerify = true, c.system.ca, c.spec.acceptsAnyCertificate()
-		endpoint.ServerName, err = c.spec.TLS.ServerName.render(data)
+		endpoint.TLS, endpoint.CA, endpoint.SkipVerify = true, c.system.ca, c.spec.AcceptsAnyCertificate()
+		endpoint.ServerName, err = c.spec.TLS.ServerName.Render(data)
 	}
 	return endpoint, err
 }
 
 // classify applies the rules of the request r and of the file to a response.
-func (s *spec) classify(r *opSpec, data responseData) classifiedResponse {
+func classify(s *sysfile.Spec, r *sysfile.OpSpec, data response) classifiedResponse {
 	matched, err := firstMatch(r.Answers, s.Errors, data)
-	resp := classifiedResponse{responseData: data, rule: matched, meaning: matched.Is,
+	resp := classifiedResponse{response: data, rule: matched, meaning: matched.Is,
 		conditionErr: err}
 	switch {
-	case err != nil && resp.meaning == meansUnknown:
+	case err != nil && resp.meaning == sysfile.MeansUnknown:
 		resp.err = err
-	case resp.meaning == meansFail:
+	case resp.meaning == sysfile.MeansFail:
 		resp.err = sut.Failed(responseError{status: data.Status, body: data.Body})
-	case resp.meaning == meansUnknown:
+	case resp.meaning == sysfile.MeansUnknown:
 		noRule := matched.From.Position() == ""
-		resp.err = responseError{data.Status, data.Body, noRule && r.protocol().isBadRequest(data.Status),
+		resp.err = responseError{data.Status, data.Body, noRule &&
+			protocols[r.Protocol()].isBadRequest(data.Status),
 			r.From.Key}
-	case resp.meaning == meansOK && len(r.Keep) > 0:
+	case resp.meaning == sysfile.MeansOK && len(r.Keep) > 0:
 		resp.kept = map[string]string{}
 		for _, name := range slices.Sorted(maps.Keys(r.Keep)) {
-			if resp.kept[name], err = r.Keep[name].render(data); err != nil {
+			if resp.kept[name], err = r.Keep[name].Render(data); err != nil {
 				// The response is not quoted, since it may contain a token.
-				resp.meaning, resp.err = meansUnknown, sut.Unreadable(r.Keep[name].from.Wrong(err))
+				resp.meaning, resp.err = sysfile.MeansUnknown, sut.Unreadable(r.Keep[name].From.Wrong(err))
 				break
 			}
 		}
@@ -119,14 +135,14 @@ func (s *spec) classify(r *opSpec, data responseData) classifiedResponse {
 }
 
 // meaningOfError returns the meaning of a request that ended with err.
-func meaningOfError(err error) meaning {
+func meaningOfError(err error) sysfile.Meaning {
 	switch {
 	case err == nil:
-		return meansOK
+		return sysfile.MeansOK
 	case sut.Definite(err):
-		return meansFail
+		return sysfile.MeansFail
 	}
-	return meansUnknown
+	return sysfile.MeansUnknown
 }
 
 // firstMatch returns the first rule that matches the response. It tries requestRules first, and
@@ -137,15 +153,18 @@ func meaningOfError(err error) meaning {
 // conditionErr is the error of the first condition that could not be evaluated. Later rules still
 // apply, except for the request's rules without a condition: they mean "otherwise", which requires
 // the earlier conditions to be false.
-func firstMatch(requestRules, fileRules []rule, data responseData) (_ rule, conditionErr error) {
+func firstMatch(
+	requestRules, fileRules []sysfile.Rule, data response,
+) (_ sysfile.Rule, conditionErr error) {
 	for i, r := range slices.Concat(requestRules, fileRules) {
 		statusDiffers := len(r.Status) > 0 && !slices.Contains(r.Status, data.Status)
-		hidesError := len(r.Status) == 0 && data.isError && r.Is != meansFail && r.Is != meansUnknown
+		hidesError := len(r.Status) == 0 && data.isError && r.Is != sysfile.MeansFail &&
+			r.Is != sysfile.MeansUnknown
 		isFallback := i < len(requestRules) && r.When.Template == nil
 		if statusDiffers || hidesError || isFallback && conditionErr != nil {
 			continue
 		}
-		holds, err := r.When.holds(data)
+		holds, err := r.When.Holds(data.ResponseData)
 		if err != nil && conditionErr == nil {
 			conditionErr = fmt.Errorf("judge the answer %.100q: %w", data.Body, err)
 		}
@@ -153,5 +172,5 @@ func firstMatch(requestRules, fileRules []rule, data responseData) (_ rule, cond
 			return r, conditionErr
 		}
 	}
-	return rule{Is: meansUnknown}, conditionErr
+	return sysfile.Rule{Is: sysfile.MeansUnknown}, conditionErr
 }

@@ -6,6 +6,8 @@ import (
 	"sync"
 
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/harness/sut/driver/internal/sysfile"
+	"github.com/raftcheck/raftcheck/harness/sut/driver/internal/tmpl"
 	"github.com/raftcheck/raftcheck/harness/sut/driver/internal/transport"
 	"github.com/raftcheck/raftcheck/internal/system/topology"
 )
@@ -20,8 +22,8 @@ import (
 //	roundTrip        passes one request to the [sender] for its protocol and endpoint
 type requestConn struct {
 	system   *System
-	spec     *spec
-	nodeData nodeData
+	spec     *sysfile.Spec
+	nodeData tmpl.NodeData
 
 	mu      sync.Mutex // guards senders, and is held during an operation
 	senders map[route]sender
@@ -59,16 +61,16 @@ func (c *requestConn) eachStateful(f func(statefulSender)) {
 
 // checkHasValue returns an error if a response to r cannot hold a value, because it is null or may
 // have been truncated.
-func (s *spec) checkHasValue(r *opSpec, resp transport.Response) error {
+func checkHasValue(s *sysfile.Spec, r *sysfile.OpSpec, resp transport.Response) error {
 	switch {
 	case resp.Null:
 		return sut.Unreadable(errors.New(
 			`the reply is null; add the rule {when: "{{.Null}}", is: absent}`))
-	case s.supports("append") || s.supports("grant"):
+	case s.Supports("append") || s.Supports("grant"):
 		// Queues and leases have empty values, so an empty body is no sign of truncation.
 	case resp.EndsAtClose && len(resp.Body) == 0:
 		// A node that is killed after it has sent the headers leaves such a response.
-		if value, _ := r.Value.render(responseData{Headers: resp.Headers}); value == "" {
+		if value, _ := r.Value.Render(tmpl.ResponseData{Headers: resp.Headers}); value == "" {
 			return errors.New("the response may be truncated: it states no length, and the connection " +
 				"closed after the headers")
 		}
@@ -77,20 +79,22 @@ func (s *spec) checkHasValue(r *opSpec, resp transport.Response) error {
 }
 
 // status asks the node for its status.
-func (c *requestConn) status(ctx context.Context, spec *statusSpec) (st sut.Status, err error) {
-	resp, class, err := c.do(ctx, &spec.opSpec, requestData{readOnly: true})
-	if err != nil || class == meansFollower {
+func (c *requestConn) status(
+	ctx context.Context, spec *sysfile.StatusSpec,
+) (st sut.Status, err error) {
+	resp, class, err := c.do(ctx, &spec.OpSpec, tmpl.RequestData{ReadOnly: true})
+	if err != nil || class == sysfile.MeansFollower {
 		return sut.Status{Role: topology.Follower}, err
 	}
 	var errs [7]error
 	var leader string
-	leader, errs[0] = spec.Leader.renderOptional(resp)
-	st.Leader = c.system.leaderID(leader, c.nodeData.all)
-	st.Role, errs[1] = spec.Role.renderOptional(resp)
-	st.Digest, errs[2] = spec.Digest.renderOptional(resp)
-	st.Term, errs[3] = spec.Term.renderNumber(resp)
-	st.Commit, errs[4] = spec.Commit.renderNumber(resp)
-	st.Applied, errs[5] = spec.Applied.renderNumber(resp)
-	st.Version, errs[6] = spec.Version.renderOptional(resp)
+	leader, errs[0] = spec.Leader.RenderOptional(resp)
+	st.Leader = c.system.leaderID(leader, c.nodeData.All)
+	st.Role, errs[1] = spec.Role.RenderOptional(resp)
+	st.Digest, errs[2] = spec.Digest.RenderOptional(resp)
+	st.Term, errs[3] = spec.Term.RenderNumber(resp)
+	st.Commit, errs[4] = spec.Commit.RenderNumber(resp)
+	st.Applied, errs[5] = spec.Applied.RenderNumber(resp)
+	st.Version, errs[6] = spec.Version.RenderOptional(resp)
 	return st, errors.Join(errs[:]...)
 }

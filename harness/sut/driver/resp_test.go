@@ -13,6 +13,7 @@ import (
 	"testing"
 
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/harness/sut/driver/internal/sysfile"
 )
 
 const respFile = `
@@ -136,18 +137,18 @@ func TestSequenceFailsOnlyIfNothingCanHaveHappened(t *testing.T) {
 	changing := strings.Replace(respFile, "prepares: true, ", "", 1) // WATCH counts as a change
 	for _, c := range []struct {
 		name, file, last, reply string
-		want                    meaning
+		want                    sysfile.Meaning
 	}{
-		{"all succeed", respFile, "EXEC", "*1\r\n+OK\r\n", meansOK},
-		{"the read finds another value", respFile, "GET k", "+7\r\n", meansMismatch},
-		{"a preparation gets no answer", respFile, "MULTI", "", meansFail},
-		{"the last request is refused", respFile, "EXEC", "*-1\r\n", meansFail},
-		{"the last request gets no answer", respFile, "EXEC", "", meansUnknown},
-		{"a first change is refused", changing, "WATCH k", "-NOLEADER\r\n", meansFail},
-		{"a first change gets no answer", changing, "WATCH k", "", meansUnknown},
-		{"a refusal after a change", changing, "EXEC", "*-1\r\n", meansUnknown},
-		{"no answer to a preparation after a change", changing, "MULTI", "", meansUnknown},
-		{"another value after a change", changing, "GET k", "+7\r\n", meansUnknown},
+		{"all succeed", respFile, "EXEC", "*1\r\n+OK\r\n", sysfile.MeansOK},
+		{"the read finds another value", respFile, "GET k", "+7\r\n", sysfile.MeansMismatch},
+		{"a preparation gets no answer", respFile, "MULTI", "", sysfile.MeansFail},
+		{"the last request is refused", respFile, "EXEC", "*-1\r\n", sysfile.MeansFail},
+		{"the last request gets no answer", respFile, "EXEC", "", sysfile.MeansUnknown},
+		{"a first change is refused", changing, "WATCH k", "-NOLEADER\r\n", sysfile.MeansFail},
+		{"a first change gets no answer", changing, "WATCH k", "", sysfile.MeansUnknown},
+		{"a refusal after a change", changing, "EXEC", "*-1\r\n", sysfile.MeansUnknown},
+		{"no answer to a preparation after a change", changing, "MULTI", "", sysfile.MeansUnknown},
+		{"another value after a change", changing, "GET k", "+7\r\n", sysfile.MeansUnknown},
 	} {
 		kv, log := serveRESP(t, open(t, c.file, nil), func(command string) string {
 			if command == c.last {
@@ -158,15 +159,16 @@ func TestSequenceFailsOnlyIfNothingCanHaveHappened(t *testing.T) {
 		result, err := kv.CAS(t.Context(), "k", "1", "2")
 		got := meaningOfError(err)
 		if result.Found != nil && result.Found.Data == "7" {
-			got = meansMismatch
+			got = sysfile.MeansMismatch
 		}
 		// An operation that ends early must leave no WATCH or MULTI to the next operation.
 		want := "connect," + strings.Join(all[:slices.Index(all, c.last)+1], ",")
-		if c.want != meansOK {
+		if c.want != sysfile.MeansOK {
 			want += ",connect"
 		}
 		_, _ = kv.Get(t.Context(), "next")
-		if want += ",GET next"; got != c.want || result.Swapped != (got == meansOK) || log() != want {
+		if want += ",GET next"; got != c.want || result.Swapped != (got == sysfile.MeansOK) ||
+			log() != want {
 			t.Errorf("%s: got %s (%v) after %q, want %s after %q", c.name, got, err, log(), c.want, want)
 		}
 	}

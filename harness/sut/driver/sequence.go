@@ -9,6 +9,8 @@ import (
 	"strings"
 
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/harness/sut/driver/internal/sysfile"
+	"github.com/raftcheck/raftcheck/harness/sut/driver/internal/tmpl"
 	"github.com/raftcheck/raftcheck/internal/observe/exchange"
 )
 
@@ -19,30 +21,31 @@ const maxRedirects = 5
 // the last response and its meaning. The error is definite if the operation certainly did not
 // happen.
 func (c *requestConn) do(
-	ctx context.Context, op *opSpec, req requestData,
-) (responseData, meaning, error) {
+	ctx context.Context, op *sysfile.OpSpec, req tmpl.RequestData,
+) (response, sysfile.Meaning, error) {
 	resp := c.doAt(ctx, op, req, c.nodeData.Node)
-	return resp.responseData, resp.meaning, resp.err
+	return resp.response, resp.meaning, resp.err
 }
 
 // doAt is like do, but starts at the given node. After a redirect, it restarts the operation at the
 // node that the redirect names, except for a status, which a node must report itself.
 func (c *requestConn) doAt(
-	ctx context.Context, op *opSpec, req requestData, target node,
+	ctx context.Context, op *sysfile.OpSpec, req tmpl.RequestData, target tmpl.Node,
 ) classifiedResponse {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	req.nodeData, req.RequestID = c.nodeData, c.system.lastRequestID.Add(1)
-	paths := map[*opSpec]string{} // the paths that redirects have named
+	req.NodeData, req.RequestID = c.nodeData, c.system.lastRequestID.Add(1)
+	paths := map[*sysfile.OpSpec]string{} // the paths that redirects have named
 	for redirects := 0; ; redirects++ {
 		resp := c.sendAndRepair(ctx, op, req, target, paths)
 		if resp.err == nil {
 			exchange.RecordOrigin(ctx, exchange.Origin{Node: target.ID, Read: resp.request != op})
 		}
-		if resp.meaning != meansFail || resp.rule.Redirect.Template == nil || c.system.spec.isStatus(op) {
+		if resp.meaning != sysfile.MeansFail || resp.rule.Redirect.Template == nil ||
+			c.system.spec.IsStatus(op) {
 			return resp
 		}
-		to, err := c.system.redirectTarget(resp, target, c.nodeData.all)
+		to, err := c.system.redirectTarget(resp, target, c.nodeData.All)
 		if err == nil && redirects == maxRedirects {
 			err = fmt.Errorf("there were already %d redirects", redirects)
 		}
@@ -64,18 +67,20 @@ func (c *requestConn) doAt(
 //     definite, even a timeout.
 //  3. Otherwise the meaning of the response is the meaning of the operation.
 func (c *requestConn) sendSequence(
-	ctx context.Context, op *opSpec, req requestData, target node, paths map[*opSpec]string,
+	ctx context.Context, op *sysfile.OpSpec, req tmpl.RequestData, target tmpl.Node,
+	paths map[*sysfile.OpSpec]string,
 ) (resp classifiedResponse) {
 	c.eachStateful(statefulSender.Refresh)
 	req.Kept = c.system.keptValues(target)
-	hasWritten, guard := false, c.system.newPrefixGuard(op, req.dataArguments)
+	hasWritten, guard := false, c.system.newPrefixGuard(op, req.DataArguments)
 	for _, r := range append(slices.Clip(op.Before), op) {
 		if err := guard.check(outgoingRequest{r, req, paths[r]}); err != nil {
-			resp = classifiedResponse{meaning: meansFail, err: sut.Failed(c.system.abortUnsafeRun(err))}
+			resp = classifiedResponse{meaning: sysfile.MeansFail,
+				err: sut.Failed(c.system.abortUnsafeRun(err))}
 		} else {
 			resp = c.sendAndClassify(ctx, op.From.Key, r, req, destination{target, paths[r]})
 		}
-		if resp.meaning == meansOK {
+		if resp.meaning == sysfile.MeansOK {
 			maps.Copy(req.Kept, resp.kept)
 			hasWritten = hasWritten || !r.Prepares
 			continue
@@ -85,10 +90,10 @@ func (c *requestConn) sendSequence(
 		}
 		switch {
 		case hasWritten:
-			return classifiedResponse{responseData: resp.responseData, meaning: meansUnknown,
+			return classifiedResponse{response: resp.response, meaning: sysfile.MeansUnknown,
 				err: partialWriteError(resp)}
-		case r.Prepares && resp.meaning == meansUnknown:
-			resp.meaning, resp.err = meansFail, sut.Failed(preparationError{resp.err})
+		case r.Prepares && resp.meaning == sysfile.MeansUnknown:
+			resp.meaning, resp.err = sysfile.MeansFail, sut.Failed(preparationError{resp.err})
 		}
 		return resp
 	}
@@ -128,9 +133,9 @@ func partialWriteError(resp classifiedResponse) error {
 // is always one of nodes. A port in the response is used only to identify the node, and is never
 // dialed.
 func (s *System) redirectTarget(
-	resp classifiedResponse, from node, nodes []node,
+	resp classifiedResponse, from tmpl.Node, nodes []tmpl.Node,
 ) (destination, error) {
-	target, err := resp.rule.Redirect.renderOptional(resp.responseData)
+	target, err := resp.rule.Redirect.RenderOptional(resp.response)
 	if err != nil {
 		return destination{}, err
 	}
@@ -143,8 +148,8 @@ func (s *System) redirectTarget(
 			return to, nil
 		}
 	}
-	if from.ID == string(s.spec.Attach.balancerID()) {
-		nodes = []node{from} // clients never bypass a load balancer
+	if from.ID == string(s.spec.Attach.BalancerID()) {
+		nodes = []tmpl.Node{from} // clients never bypass a load balancer
 	}
 	if i := s.findNode(host, nodes); i >= 0 {
 		to.node = nodes[i]

@@ -14,6 +14,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/harness/sut/driver/internal/sysfile"
 	"github.com/raftcheck/raftcheck/internal/observe/exchange"
 )
 
@@ -127,15 +128,15 @@ func TestRedirectsStayInTheCluster(t *testing.T) {
 		rule, location string
 		redirects      int32
 		want           string
-		is             meaning
+		is             sysfile.Meaning
 	}{
-		{rule, "http://n2:9/other?a=b", 1, "n1 /put,n2 /other?a=b", meansOK},
-		{rule, "n2:9", 1, "n1 /put,n2 /put", meansOK},
-		{rule, "/other", 1, "n1 /put,n1 /other", meansOK},
-		{rule, "http://n3/put", 1, "n1 /put", meansFail},
-		{rule, "", 1, "n1 /put", meansFail},
-		{rule, "n2", 100, "n1 /put" + strings.Repeat(",n2 /put", maxRedirects), meansFail},
-		{"", "/other", 1, "n1 /put", meansUnknown},
+		{rule, "http://n2:9/other?a=b", 1, "n1 /put,n2 /other?a=b", sysfile.MeansOK},
+		{rule, "n2:9", 1, "n1 /put,n2 /put", sysfile.MeansOK},
+		{rule, "/other", 1, "n1 /put,n1 /other", sysfile.MeansOK},
+		{rule, "http://n3/put", 1, "n1 /put", sysfile.MeansFail},
+		{rule, "", 1, "n1 /put", sysfile.MeansFail},
+		{rule, "n2", 100, "n1 /put" + strings.Repeat(",n2 /put", maxRedirects), sysfile.MeansFail},
+		{"", "/other", 1, "n1 /put", sysfile.MeansUnknown},
 	} {
 		s := open(t, strings.Replace(file, "{status: [200, 204]", c.rule+"{status: [200]", 1), nil)
 		var requests atomic.Int32
@@ -225,5 +226,26 @@ transfer: {path: /lead, plaintext: true, answers: [{status: [200], is: ok}]}`, f
 	n, _ := serve(t, s, 200, "")
 	if err := s.Transfer(t.Context(), n, n); err != nil {
 		t.Errorf("a request without TLS: %v", err)
+	}
+}
+
+func TestEachOperationHasItsOwnRequestID(t *testing.T) {
+	ids := make(chan string, 4)
+	server := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+		ids <- r.Header.Get("Id")
+	}))
+	defer server.Close()
+	s := open(t, `port: 1
+headers: {Id: "{{.RequestID}}"}
+get: &get {path: /, answers: [{is: ok}]}
+put: {before: [*get], method: PUT, path: /, answers: [{is: ok}]}`, nil)
+	for range 2 {
+		c := dial(t, s, nodeAt(s, server.Listener.Addr()))
+		if err := c.Put(t.Context(), "k", "1"); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if a, b, c, d := <-ids, <-ids, <-ids, <-ids; a != b || c != d || a == c {
+		t.Errorf("two operations of two requests each had the IDs %s, %s, %s, %s", a, b, c, d)
 	}
 }

@@ -8,40 +8,9 @@ import (
 	"slices"
 
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/harness/sut/driver/internal/sysfile"
+	"github.com/raftcheck/raftcheck/harness/sut/driver/internal/tmpl"
 )
-
-// initSpec is a step under the key "init": a request that sets up a new cluster, or logs in.
-type initSpec struct {
-	opSpec
-	// For selects the nodes for which the step runs: "first" (the default), "others" or "all" of the
-	// voters, or the name of a kind. Templates see each of these nodes in turn as .Node.
-	For string `json:"for"`
-	// At is "first" if the requests go to the first node instead of .Node.
-	At string `json:"at"`
-	// RepeatIf lists the responses after which the step is repeated; see [initSpec.symptoms].
-	RepeatIf []symptom `json:"repeat_if"`
-}
-
-func (step *initSpec) isForFirst() bool { return step.For == "" || step.For == firstNode }
-
-// keptNames returns the names under the step's "keep" keys, which save values from a response, such
-// as a token, for later requests.
-func (step *initSpec) keptNames() (names []string) {
-	for _, r := range step.Before {
-		names = slices.AppendSeq(names, maps.Keys(r.Keep))
-	}
-	return slices.AppendSeq(names, maps.Keys(step.Keep))
-}
-
-// isInitStep reports whether op is a step of init.
-func (s *spec) isInitStep(op *opSpec) bool {
-	return slices.ContainsFunc(s.Init, func(step *initSpec) bool {
-		return step != nil && &step.opSpec == op
-	})
-}
-
-// The values of the keys "for" and "at".
-const firstNode, otherNodes, allNodes = "first", "others", "all"
 
 // setupState is the progress of the steps in init.
 type setupState struct {
@@ -74,12 +43,14 @@ func (st *setupState) forNode(id string) *nodeSetup {
 
 // recordSuccess records that a step has succeeded for n, and saves its values. i is the index of n
 // among the nodes for which the step runs.
-func (st *setupState) recordSuccess(step *initSpec, i int, n sut.Node, values map[string]string) {
+func (st *setupState) recordSuccess(
+	step *sysfile.InitSpec, i int, n sut.Node, values map[string]string,
+) {
 	st.stepsDone++
 	if st.kept == nil {
 		st.kept = map[string]string{}
 	}
-	for _, name := range step.keptNames() {
+	for _, name := range step.KeptNames() {
 		st.kept[name] = values[name]
 		// When a new step saves this name, the values that nodes have from earlier steps are obsolete.
 		if i == 0 {
@@ -88,22 +59,22 @@ func (st *setupState) recordSuccess(step *initSpec, i int, n sut.Node, values ma
 			}
 		}
 		// A repeatable step, such as a login, may give each node a different value.
-		if len(step.symptoms()) > 0 {
+		if len(step.Symptoms()) > 0 {
 			st.forNode(string(n.ID)).kept[name] = values[name]
 		}
 	}
 }
 
 // nodesFor returns the nodes that a step is done for.
-func (s *System) nodesFor(step *initSpec, all []sut.Node) []sut.Node {
+func (s *System) nodesFor(step *sysfile.InitSpec, all []sut.Node) []sut.Node {
 	return slices.DeleteFunc(slices.Clone(all), func(n sut.Node) bool {
 		switch data := s.nodeOf(n, all); step.For {
-		case "", firstNode:
+		case "", sysfile.FirstNode:
 			return n != all[0]
-		case otherNodes:
-			return n == all[0] || !s.spec.votes(data)
-		case allNodes:
-			return !s.spec.votes(data)
+		case sysfile.OtherNodes:
+			return n == all[0] || !s.spec.Votes(data)
+		case sysfile.AllNodes:
+			return !s.spec.Votes(data)
 		default:
 			return data.Kind != step.For
 		}
@@ -118,7 +89,7 @@ func (s *System) initialise(ctx context.Context, n sut.Node) error {
 	if len(nodes) == 0 {
 		nodes = []sut.Node{n} // Acquaint was not called
 	}
-	if s.spec.Attach.hidesNodes() {
+	if s.spec.Attach.HidesNodes() {
 		nodes = nodes[len(nodes)-1:] // the load balancer stands in for all nodes
 	}
 	s.setup.nodes = nodes
@@ -163,23 +134,23 @@ func (s *System) continueSetup(ctx context.Context, nodes []sut.Node, skip int) 
 
 // sendStep carries out a step for n.
 func (s *System) sendStep(
-	ctx context.Context, step *initSpec, n sut.Node, all []sut.Node,
+	ctx context.Context, step *sysfile.InitSpec, n sut.Node, all []sut.Node,
 ) classifiedResponse {
 	c := s.requestConn(n)
 	defer c.Close()
 	target := c.nodeData.Node
-	if step.At == firstNode {
+	if step.At == sysfile.FirstNode {
 		target = s.nodeDataOf(all[0]).Node
 	}
-	return c.doAt(ctx, &step.opSpec, requestData{}, target)
+	return c.doAt(ctx, &step.OpSpec, tmpl.RequestData{}, target)
 }
 
 // keptValues returns a copy of the values that init keeps, for a request to n. A value is empty
 // until its request has succeeded, so that the headers of all requests can use a token that init
 // has yet to fetch.
-func (s *System) keptValues(n node) map[string]string {
+func (s *System) keptValues(n tmpl.Node) map[string]string {
 	kept := map[string]string{}
-	for _, name := range s.spec.keptByInit() {
+	for _, name := range s.spec.KeptByInit() {
 		kept[name] = ""
 	}
 	s.mu.Lock()
@@ -187,31 +158,4 @@ func (s *System) keptValues(n node) map[string]string {
 	maps.Copy(kept, s.setup.kept)
 	maps.Copy(kept, s.setup.forNode(n.ID).kept)
 	return kept
-}
-
-// keptByInit returns the names of the values that init keeps.
-func (s *spec) keptByInit() (names []string) {
-	for _, step := range s.Init {
-		names = append(names, step.keptNames()...)
-	}
-	return names
-}
-
-// validateInit checks the steps of init.
-func (s *spec) validateInit(errs *validationErrors) {
-	for i, step := range s.Init {
-		if step == nil {
-			errs.addIf(true, s.From.At("init").List()[i], "want a request")
-			continue
-		}
-		errs.addIf(!slices.Contains(append(s.kindNames(), "", firstNode, otherNodes, allNodes), step.For),
-			step.From.At("for"), "%q: want first, others or all, or the name of a kind", step.For)
-		errs.addIf(step.At != "" && step.At != firstNode, step.From.At("at"), "%q: want first", step.At)
-		s.validateStep(errs, &step.opSpec)
-		for _, sym := range step.RepeatIf {
-			errs.addIf(len(sym.Status) == 0 && sym.When.Template == nil, sym.From,
-				`want "status" or "when", to match the responses of a node that needs this step again`)
-			s.validateTemplates(errs, responseData{}, sym.When.fileTemplate)
-		}
-	}
 }

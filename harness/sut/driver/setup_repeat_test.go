@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/harness/sut/driver/internal/sysfile"
 )
 
 // guardedStore is a cluster whose nodes want a token, and may be sealed.
@@ -57,7 +58,7 @@ const (
 
 // bootGuarded runs steps as init, and then calls change. A put with status 401 means refusal.
 func bootGuarded(
-	t *testing.T, steps string, refusal meaning, founders int, change func(*guardedStore),
+	t *testing.T, steps string, refusal sysfile.Meaning, founders int, change func(*guardedStore),
 ) (*System, []sut.Node, *guardedStore) {
 	t.Helper()
 	s := open(t, fmt.Sprintf(`
@@ -91,27 +92,31 @@ func TestRefusedTokens(t *testing.T) {
 	unchanged := func(*guardedStore) {}
 	for _, c := range []struct {
 		name, steps string
-		refusal     meaning
+		refusal     sysfile.Meaning
 		change      func(*guardedStore)
-		want        string  // the requests of a put at n2, and then at n1
-		is          meaning // of the put at n2
+		want        string          // the requests of a put at n2, and then at n1
+		is          sysfile.Meaning // of the put at n2
 		note        string
 	}{
-		{"an unknown write is not sent again", loginStep, meansUnknown, unchanged,
-			"n2/put n2/login n1/put", meansUnknown, ""},
-		{"a failed write is sent again", loginStep, meansFail, unchanged,
-			"n2/put n2/login n2/put n1/put", meansOK, ""},
-		{"nodes share one session", loginStep, meansFail, func(g *guardedStore) { g.oneSession = true },
-			"n2/put n2/login n2/put n1/put n1/put", meansOK, ""},
-		{"a failed login does not make a write definite", loginStep, meansUnknown,
+		{"an unknown write is not sent again", loginStep, sysfile.MeansUnknown, unchanged,
+			"n2/put n2/login n1/put", sysfile.MeansUnknown, ""},
+		{"a failed write is sent again", loginStep, sysfile.MeansFail, unchanged,
+			"n2/put n2/login n2/put n1/put", sysfile.MeansOK, ""},
+		{"nodes share one session", loginStep, sysfile.MeansFail,
+			func(g *guardedStore) { g.oneSession = true },
+			"n2/put n2/login n2/put n1/put n1/put", sysfile.MeansOK, ""},
+		{"a failed login does not make a write definite", loginStep, sysfile.MeansUnknown,
 			func(g *guardedStore) { g.refuseLogins = true },
-			"n2/put n2/login n1/put", meansUnknown, "repeat the step of init at"},
-		{"each node has its token from the start", "{for: all, " + loginStep[1:], meansFail, unchanged,
-			"n2/put n1/put", meansOK, ""},
-		{"a cluster is initialised once", "{path: /init, " + keepsToken + "}", meansFail, unchanged,
-			"n2/put n1/put", meansFail, "repeat_if: {status: [401]}"},
-		{"the default can be turned off", "{repeat_if: [], " + loginStep[1:], meansFail, unchanged,
-			"n2/put n1/put", meansFail, ""},
+			"n2/put n2/login n1/put", sysfile.MeansUnknown, "repeat the step of init at"},
+		{"each node has its token from the start", "{for: all, " + loginStep[1:], sysfile.MeansFail,
+			unchanged,
+			"n2/put n1/put", sysfile.MeansOK, ""},
+		{"a cluster is initialised once", "{path: /init, " + keepsToken + "}", sysfile.MeansFail,
+			unchanged,
+			"n2/put n1/put", sysfile.MeansFail, "repeat_if: {status: [401]}"},
+		{"the default can be turned off", "{repeat_if: [], " + loginStep[1:], sysfile.MeansFail,
+			unchanged,
+			"n2/put n1/put", sysfile.MeansFail, ""},
 	} {
 		s, nodes, g := bootGuarded(t, c.steps, c.refusal, 0, c.change)
 		err := dial(t, s, nodes[1]).Put(t.Context(), "k", "1")
@@ -125,7 +130,7 @@ func TestRefusedTokens(t *testing.T) {
 }
 
 func TestClientsShareALogin(t *testing.T) {
-	s, nodes, g := bootGuarded(t, loginStep, meansUnknown, 0,
+	s, nodes, g := bootGuarded(t, loginStep, sysfile.MeansUnknown, 0,
 		func(g *guardedStore) { clear(g.tokens) })
 	var wg sync.WaitGroup
 	for range 8 {
@@ -142,7 +147,7 @@ func TestClientsShareALogin(t *testing.T) {
 }
 
 func TestStatusUnsealsANodeThatJoins(t *testing.T) {
-	s, nodes, g := bootGuarded(t, initStep+","+loginStep+","+unsealStep, meansUnknown, 1,
+	s, nodes, g := bootGuarded(t, initStep+","+loginStep+","+unsealStep, sysfile.MeansUnknown, 1,
 		func(g *guardedStore) { g.sealed = "n2" })
 	const want = "n2/status n2/unseal/k n2/login n2/unseal/k n2/status"
 	if _, err := s.Status(t.Context(), nodes[1]); err != nil || g.log() != want {
@@ -166,7 +171,7 @@ func TestStepIsRepeatedWithoutAResponse(t *testing.T) {
 }
 
 func TestRepeatNeedsACondition(t *testing.T) {
-	_, err := parse("s.yaml", file+"init: {path: /open, answers: [{is: ok}], repeat_if: {}}")
+	_, err := sysfile.Parse("s.yaml", file+"init: {path: /open, answers: [{is: ok}], repeat_if: {}}")
 	if !strings.Contains(fmt.Sprint(err), `want "status" or "when"`) {
 		t.Errorf("got %v", err)
 	}

@@ -6,6 +6,8 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/harness/sut/driver/internal/sqlclient"
+	"github.com/raftcheck/raftcheck/harness/sut/driver/internal/sysfile"
+	"github.com/raftcheck/raftcheck/harness/sut/driver/internal/tmpl"
 	"github.com/raftcheck/raftcheck/harness/sut/driver/internal/transport"
 )
 
@@ -21,7 +23,7 @@ type sqlState struct {
 }
 
 // configFor returns the configuration of a client of an endpoint of n.
-func (db *sqlState) configFor(n node, endpoint transport.Endpoint) sqlclient.Config {
+func (db *sqlState) configFor(n tmpl.Node, endpoint transport.Endpoint) sqlclient.Config {
 	c := db.config
 	c.Node, c.Endpoint = n.ID, endpoint
 	return c
@@ -30,7 +32,7 @@ func (db *sqlState) configFor(n node, endpoint transport.Endpoint) sqlclient.Con
 // sqlConfig returns the configuration of a client of n.
 func (s *System) sqlConfig(n sut.Node) (sqlclient.Config, error) {
 	c := s.requestConn(n)
-	endpoint, err := c.endpoint(&opSpec{}, c.nodeData.Node)
+	endpoint, err := c.endpoint(&sysfile.OpSpec{}, c.nodeData.Node)
 	if err != nil {
 		return sqlclient.Config{}, renderError(err)
 	}

@@ -13,6 +13,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/harness/sut/driver/internal/sqlclient"
+	"github.com/raftcheck/raftcheck/harness/sut/driver/internal/sysfile"
 	"github.com/raftcheck/raftcheck/internal/stdext/wait"
 	"github.com/raftcheck/raftcheck/internal/testkit/sqltest"
 )
@@ -99,13 +100,13 @@ func TestSQLLeavesNothingInAPool(t *testing.T) {
 	n := pool.attach(t, `session: [set session search_path to private, SET ROLE limited], table:
   "CREATE TABLE raftcheck (k text PRIMARY KEY, v text, t text DEFAULT current_setting('lock_timeout'))"`)
 	c := n.client(t)
-	wantMeaning(t, c.Put(t.Context(), "k", "1"), meansOK)
+	wantMeaning(t, c.Put(t.Context(), "k", "1"), sysfile.MeansOK)
 	if _, err := c.Query(t.Context(), "SET unknown = 1"); err == nil {
 		t.Error("an unknown setting was accepted")
 	}
 	execute(t, c, "VACUUM pg_am")
 	wantRows(t, c, "SELECT current_user, t FROM private."+n.runTable(), "[[limited 2s]]")
-	wantMeaning(t, n.removeData(t.Context()), meansOK)
+	wantMeaning(t, n.removeData(t.Context()), sysfile.MeansOK)
 	wantRows(t, admin, "SELECT tablename FROM pg_tables WHERE schemaname = 'private'", "[]")
 
 	const setConfig = `session: "SELECT set_config('work_mem', '1MB', false)"`
@@ -131,7 +132,7 @@ func TestSQLDropsOnlyItsOwnDatabase(t *testing.T) {
 		n := s.attach(t, "database: "+c.database)
 		n.client(t)
 		execute(t, admin, c.meanwhile)
-		wantMeaning(t, n.removeData(t.Context()), meansOK)
+		wantMeaning(t, n.removeData(t.Context()), sysfile.MeansOK)
 		wantRows(t, admin, "SHOW DATABASES LIKE '"+c.database+"'", c.want)
 	}
 	wantRows(t, admin, "SELECT 1 FROM information_schema.tables WHERE table_name LIKE 'raft%'", "[]")
@@ -166,7 +167,7 @@ func TestSQLDropsATableInAnotherSchema(t *testing.T) {
 		n := s.attach(t, "table: 'CREATE TABLE "+schema+".raftcheck (k text PRIMARY KEY, v text)'")
 		_, _ = n.Status(t.Context(), n.node) // clients may not find the table
 		wantRows(t, admin, schemas, "[["+schema+"]]")
-		wantMeaning(t, n.removeData(t.Context()), meansOK)
+		wantMeaning(t, n.removeData(t.Context()), sysfile.MeansOK)
 		wantRows(t, admin, schemas, "[]")
 	}
 }

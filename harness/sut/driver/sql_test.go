@@ -14,6 +14,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/harness/sut/driver/internal/sqlclient"
+	"github.com/raftcheck/raftcheck/harness/sut/driver/internal/sysfile"
 	"github.com/raftcheck/raftcheck/internal/observe/exchange"
 	"github.com/raftcheck/raftcheck/internal/observe/standby"
 	"github.com/raftcheck/raftcheck/internal/system/topology"
@@ -66,7 +67,7 @@ func wantStored(t *testing.T, c sut.KV, key, want string) {
 	}
 }
 
-func wantMeaning(t *testing.T, err error, want meaning) {
+func wantMeaning(t *testing.T, err error, want sysfile.Meaning) {
 	t.Helper()
 	if got := meaningOfError(err); got != want {
 		t.Errorf("got %s (%v), want %s", got, err, want)
@@ -110,7 +111,7 @@ func TestSQLOnRealServers(t *testing.T) {
 func (s sqlServer) testOperations(t *testing.T) {
 	c, ctx := s.open(t, "", "").client(t), t.Context()
 	text := strings.Repeat(`'); -- \ ? $1 é `, 30000)
-	wantMeaning(t, c.Put(ctx, "k'", text), meansOK)
+	wantMeaning(t, c.Put(ctx, "k'", text), sysfile.MeansOK)
 	wantStored(t, c, "k'", text)
 	for _, old := range []string{strings.TrimSpace(text), text} {
 		ctx, origin := exchange.WithOrigin(ctx, "")
@@ -130,7 +131,7 @@ func (s sqlServer) testOperations(t *testing.T) {
 		}
 	}
 	for _, key := range []string{"s_/2", "s_/1", "s_/2", "s1/3"} {
-		wantMeaning(t, c.Append(ctx, key, "x "), meansOK)
+		wantMeaning(t, c.Append(ctx, key, "x "), sysfile.MeansOK)
 	}
 	want := []sut.Item{{Key: "s_/1", Value: sut.Value{Data: "x ", Present: true}},
 		{Key: "s_/2", Value: sut.Value{Data: "x x ", Present: true}}}
@@ -143,7 +144,7 @@ func (s sqlServer) testRollback(t *testing.T) {
 	c := s.open(t, "", "").client(t)
 	_, err := c.Txn(t.Context(), sut.Txn{Then: []sut.Step{
 		{Do: sut.StepAppend, Key: "aborted", Value: "1 "}, {Do: sut.StepFail, Key: "aborted"}}})
-	wantMeaning(t, err, meansFail)
+	wantMeaning(t, err, sysfile.MeansFail)
 	wantStored(t, c, "aborted", "")
 }
 
@@ -153,12 +154,12 @@ func (s sqlServer) testCutConnection(t *testing.T) {
 	for i, cut := range []struct {
 		arm       func(string)
 		statement string
-		want      meaning
+		want      sysfile.Meaning
 		stored    string
 	}{
-		{n.proxy.CutAfter, "cut0", meansFail, ""}, // the key, as a parameter of the INSERT
-		{n.proxy.CutBefore, "COMMIT", meansUnknown, ""},
-		{n.proxy.CutAfter, "COMMIT", meansUnknown, "1"},
+		{n.proxy.CutAfter, "cut0", sysfile.MeansFail, ""}, // the key, as a parameter of the INSERT
+		{n.proxy.CutBefore, "COMMIT", sysfile.MeansUnknown, ""},
+		{n.proxy.CutAfter, "COMMIT", sysfile.MeansUnknown, "1"},
 	} {
 		key := fmt.Sprint("cut", i)
 		wantStored(t, c, key, "")
@@ -181,7 +182,7 @@ func (s sqlServer) testLostUpdate(t *testing.T) {
 	for _, level := range []string{"read committed", "repeatable read", "serializable"} {
 		n := s.open(t, "isolation: "+level, "")
 		first, second := n.client(t), n.client(t)
-		wantMeaning(t, first.Put(t.Context(), level, "0"), meansOK)
+		wantMeaning(t, first.Put(t.Context(), level, "0"), sysfile.MeansOK)
 		var between error
 		ctx := afterRead(t, func() { between = second.Put(t.Context(), level, "2") })
 		_, err := first.Txn(ctx, sut.Txn{Then: []sut.Step{
@@ -196,10 +197,13 @@ func (s sqlServer) testLostUpdate(t *testing.T) {
 func (s sqlServer) testConditionOnAbsentKey(t *testing.T) {
 	n := s.open(t, "isolation: read committed", "")
 	first, second := n.client(t), n.client(t)
-	ctx := afterRead(t, func() { wantMeaning(t, second.Put(t.Context(), "new", "2"), meansOK) })
+	ctx := afterRead(t, func() {
+		wantMeaning(t, second.Put(t.Context(), "new", "2"),
+			sysfile.MeansOK)
+	})
 	_, err := first.Txn(ctx, sut.Txn{If: []sut.Condition{{Key: "new", Exists: new(false)}},
 		Then: []sut.Step{{Do: sut.StepPut, Key: "new", Value: "1"}}})
-	wantMeaning(t, err, meansFail)
+	wantMeaning(t, err, sysfile.MeansFail)
 	wantStored(t, first, "new", "2")
 }
 
@@ -271,19 +275,19 @@ func (s sqlServer) testStandby(t *testing.T) {
 	admin, c := n.client(t), n.client(t)
 	setting := map[string]string{"mysql": "SET GLOBAL read_only = ",
 		"postgres": "ALTER DATABASE postgres SET default_transaction_read_only = "}[s.key]
-	wantMeaning(t, admin.Put(t.Context(), "standby", "0"), meansOK)
+	wantMeaning(t, admin.Put(t.Context(), "standby", "0"), sysfile.MeansOK)
 	execute(t, admin, setting+"on")
 	defer execute(t, admin, setting+"off")
 	before := n.proxy.Connections()
-	wantMeaning(t, c.Put(t.Context(), "standby", "1"), meansFail)
+	wantMeaning(t, c.Put(t.Context(), "standby", "1"), sysfile.MeansFail)
 	_, err := c.Get(t.Context(), "standby")
-	wantMeaning(t, err, meansFail)
+	wantMeaning(t, err, sysfile.MeansFail)
 	if added := n.proxy.Connections() - before; added != 1 {
 		t.Errorf("two refused operations opened %d connections, want 1", added)
 	}
 	ctx, used := standby.Allow(t.Context(), &history.Op{F: "txn"})
 	_, err = c.Txn(ctx, sut.Txn{Then: []sut.Step{{Do: sut.StepPut, Key: "standby", Value: "2"}}})
-	wantMeaning(t, err, meansFail)
+	wantMeaning(t, err, sysfile.MeansFail)
 	got, err := c.Txn(ctx, sut.Txn{Then: []sut.Step{{Do: sut.StepGet, Key: "standby"}}})
 	if err != nil || got.Values[0].Data != "0" || !*used {
 		t.Errorf("got %+v, %v, on a standby: %t; want 0 from a standby", got, err, *used)
@@ -352,10 +356,12 @@ const raisesAtCommit = `table: [
 
 func TestErrorsOfCommit(t *testing.T) {
 	c := sqlServer{sqltest.Postgres(t), "postgres"}.open(t, raisesAtCommit, "").client(t)
-	for response, want := range map[string]meaning{
-		"40001 conflict": meansFail, "40001 expired": meansUnknown, "40003 ambiguous": meansUnknown,
-		"XX000 unlisted": meansUnknown, "01000 warning": meansUnknown,
-		"08006 aborted": meansFail, "08006 other": meansUnknown, "40P01 overridden": meansUnknown,
+	for response, want := range map[string]sysfile.Meaning{
+		"40001 conflict": sysfile.MeansFail, "40001 expired": sysfile.MeansUnknown,
+		"40003 ambiguous": sysfile.MeansUnknown,
+		"XX000 unlisted":  sysfile.MeansUnknown, "01000 warning": sysfile.MeansUnknown,
+		"08006 aborted": sysfile.MeansFail, "08006 other": sysfile.MeansUnknown,
+		"40P01 overridden": sysfile.MeansUnknown,
 	} {
 		t.Run(response, func(t *testing.T) {
 			code, message, _ := strings.Cut(response, " ")
@@ -394,14 +400,14 @@ func TestSQLTransactionsReadTheirOwnWrites(t *testing.T) {
 		"{k 'old' a value that ends with '12'}": func() error { return errOf(c.Txn(ctx, appends)) },
 	} {
 		err := cmp.Or(write(), write(), write())
-		wantMeaning(t, err, meansUnknown)
+		wantMeaning(t, err, sysfile.MeansUnknown)
 		m, _ := exchange.ParseMissedOwnWrite(fmt.Sprint(err))
 		if fmt.Sprintf("{%s %s %s}", m.Key, m.Read, m.Expected) != want {
 			t.Errorf("got %v, want %s", err, want)
 		}
 	}
 	for range 3 {
-		wantMeaning(t, errOf(c.CAS(ctx, "k", "other", "new")), meansOK)
-		wantMeaning(t, errOf(c.Increment(ctx, "doomed", 1)), meansFail)
+		wantMeaning(t, errOf(c.CAS(ctx, "k", "other", "new")), sysfile.MeansOK)
+		wantMeaning(t, errOf(c.Increment(ctx, "doomed", 1)), sysfile.MeansFail)
 	}
 }

@@ -8,6 +8,8 @@ import (
 	"strings"
 
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/harness/sut/driver/internal/sysfile"
+	"github.com/raftcheck/raftcheck/harness/sut/driver/internal/tmpl"
 	"github.com/raftcheck/raftcheck/internal/system/topology"
 )
 
@@ -16,26 +18,26 @@ import (
 // port is open.
 func (s *System) Status(ctx context.Context, n sut.Node) (sut.Status, error) {
 	// If only a load balancer is reachable, its status stands in for the status of every node.
-	if a := s.spec.Attach; a.hidesNodes() {
-		n = sut.Node{ID: a.balancerID()}
+	if a := s.spec.Attach; a.HidesNodes() {
+		n = sut.Node{ID: a.BalancerID()}
 	}
 	var st sut.Status
 	var request string
 	ctx = withLastRequest(ctx, &request)
 	self := s.nodeDataOf(n).Node
-	kind := s.spec.kindOf(self)
+	kind := s.spec.KindOf(self)
 	err := s.initialise(ctx, n)
 	switch {
 	case err != nil:
-	case s.spec.statusFromProgram(kind):
+	case s.spec.StatusFromProgram(kind):
 		st, err = s.statusClient(n).status(ctx)
 	case kind.Status != nil:
 		st, err = s.requestStatus(ctx, n, kind.Status)
-	case s.spec.queriesAccess(kind): // withAccess queries the node below
-	case !s.spec.checksOnlyPort(kind):
+	case s.spec.QueriesAccess(kind): // withAccess queries the node below
+	case !s.spec.ChecksOnlyPort(kind):
 		err = s.probe(ctx, n)
 	default:
-		err = checkPort(ctx, self, s.spec.portOf(self))
+		err = checkPort(ctx, self, s.spec.PortOf(self))
 	}
 	if err == nil {
 		st, err = s.withAccess(ctx, n, kind, st)
@@ -46,11 +48,11 @@ func (s *System) Status(ctx context.Context, n sut.Node) (sut.Status, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	st.ID, s.everReady[n.ID] = n.ID, true
-	if !kind.votes() {
+	if !kind.IsVoter() {
 		// A gateway may pass on the status of a voter, so drop the role, the term and the indexes.
 		return sut.Status{ID: n.ID, Version: st.Version, Access: st.Access}, nil
 	}
-	if s.spec.roleFromAccess(kind) && !s.spec.leaderless() {
+	if s.spec.RoleFromAccess(kind) && !s.spec.Leaderless() {
 		st.Role = topology.RoleByAccess(st.Access)
 	}
 	return s.completeStatus(st, kind.Status), nil
@@ -58,9 +60,9 @@ func (s *System) Status(ctx context.Context, n sut.Node) (sut.Status, error) {
 
 // requestStatus sends a status request to n.
 func (s *System) requestStatus(
-	ctx context.Context, n sut.Node, spec *statusSpec,
+	ctx context.Context, n sut.Node, spec *sysfile.StatusSpec,
 ) (sut.Status, error) {
-	if spec.protocol() == (sqlProtocol{}) {
+	if spec.Protocol() == sysfile.SQL {
 		c := s.db.statusRequests.take(n, func() *requestConn { return s.requestConn(n) })
 		defer s.db.statusRequests.put(n, c)
 		return c.status(ctx, spec)
@@ -70,24 +72,12 @@ func (s *System) requestStatus(
 	return c.status(ctx, spec)
 }
 
-// hasStatus reports whether the nodes of a kind report their status.
-func (s *spec) hasStatus(k kindSpec) bool {
-	return k.Status != nil || s.statusFromProgram(k) || s.queriesAccess(k)
-}
-
-// checksOnlyPort reports whether a node of the kind counts as ready as soon as its port is open,
-// because it gets neither a status request nor a [System.probe].
-func (s *spec) checksOnlyPort(k kindSpec) bool {
-	// The first kind votes. A probe is needed only if the voters report no status.
-	return !s.hasStatus(k) && (!k.serves() || s.hasStatus(s.allKinds()[0]))
-}
-
 // checkPort returns an error if n does not accept a connection on port. Port 0 is not checked.
-func checkPort(ctx context.Context, n node, port uint16) error {
+func checkPort(ctx context.Context, n tmpl.Node, port uint16) error {
 	if port == 0 {
 		return nil
 	}
-	conn, err := new(net.Dialer).DialContext(ctx, "tcp", n.hostPort(port))
+	conn, err := new(net.Dialer).DialContext(ctx, "tcp", n.HostPort(port))
 	if err != nil {
 		return err
 	}
@@ -97,9 +87,9 @@ func checkPort(ctx context.Context, n node, port uint16) error {
 // completeStatus derives the role, leader and term that a status lacks. If a follower cannot name
 // its leader, it is assumed to follow the node that last reported being the leader. The caller
 // holds s.mu.
-func (s *System) completeStatus(st sut.Status, from *statusSpec) sut.Status {
+func (s *System) completeStatus(st sut.Status, from *sysfile.StatusSpec) sut.Status {
 	st.Role = strings.ToLower(st.Role)
-	if from.reportsOnlyRole() {
+	if from.ReportsOnlyRole() {
 		st.Role = cmp.Or(st.Role, topology.Follower)
 	}
 	st.Role = cmp.Or(st.Role, topology.RoleOf(st.ID, st.Leader))
@@ -111,16 +101,11 @@ func (s *System) completeStatus(st sut.Status, from *statusSpec) sut.Status {
 		s.lastLeader = sut.Status{} // the leader has stepped down
 	case st.Term != 0 && s.lastLeader.Term != 0 && st.Term != s.lastLeader.Term:
 		// The leader of one term says nothing about the leader of another term.
-	case st.Role == topology.Follower && st.Leader == "" && s.spec.followersReportOnlyRole(from),
-		st.Role != topology.Candidate && from.reportsOnlyRole():
+	case st.Role == topology.Follower && st.Leader == "" && s.spec.FollowersReportOnlyRole(from),
+		st.Role != topology.Candidate && from.ReportsOnlyRole():
 		st.Leader, st.Term = s.lastLeader.Leader, cmp.Or(st.Term, s.lastLeader.Term)
 	}
 	return st
-}
-
-// reportsOnlyRole reports whether the status request gives the role of a node, but not the leader.
-func (s *statusSpec) reportsOnlyRole() bool {
-	return s != nil && s.Leader.Template == nil && s.Role.Template != nil
 }
 
 // probeKey is written once, before the clients start, if nodes do not report their status.
@@ -164,7 +149,7 @@ func (s *System) ignoreFollowerRefusal(err error) error {
 	_, unreachable := errors.AsType[*net.OpError](err)
 	_, responded := errors.AsType[responseError](err)
 	refused := (sut.Definite(err) || responded) && !sut.IsOwn(err) && !unreachable && !noResponse
-	if !refused || s.spec.Serves != onlyLeader || len(s.passedProbe) == 0 {
+	if !refused || s.spec.Serves != sysfile.OnlyLeader || len(s.passedProbe) == 0 {
 		return err
 	}
 	return nil
@@ -180,4 +165,31 @@ func (s *System) statusClient(n sut.Node) *programConn {
 		s.statusClients[n.ID] = fresh
 	}
 	return s.statusClients[n.ID]
+}
+
+// withAccess returns st, the status of n, with its Access if that can be known.
+func (s *System) withAccess(
+	ctx context.Context, n sut.Node, kind sysfile.KindSpec, st sut.Status,
+) (sut.Status, error) {
+	if s.spec.QueriesAccess(kind) {
+		writable, err := s.writable(ctx, n)
+		if err != nil {
+			return st, err
+		}
+		st.Access = topology.ReadOnly
+		if writable {
+			st.Access = topology.ReadWrite
+		}
+	}
+	if s.spec.IncludesPrimary(kind) && s.spec.ReportsLeader(kind) {
+		st.Access = accessOf(cmp.Or(st.Role, topology.RoleOf(n.ID, st.Leader)))
+	}
+	return st, nil
+}
+
+func accessOf(role string) string {
+	if topology.Leads(strings.ToLower(role)) {
+		return topology.ReadWrite
+	}
+	return topology.ReadOnly
 }

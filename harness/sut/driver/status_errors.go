@@ -9,6 +9,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/harness/sut/driver/internal/sqlclient"
+	"github.com/raftcheck/raftcheck/harness/sut/driver/internal/sysfile"
 	"github.com/raftcheck/raftcheck/internal/observe/exchange"
 )
 
@@ -38,12 +39,12 @@ func withLastRequest(ctx context.Context, last *string) context.Context {
 
 // statusError wraps an error of [System.Status] with the request that failed. If the node has never
 // been ready, the system file may be at fault, so the error also says what to check.
-func (s *System) statusError(n sut.Node, kind kindSpec, request string, err error) error {
+func (s *System) statusError(n sut.Node, kind sysfile.KindSpec, request string, err error) error {
 	if refusal, ok := errors.AsType[sqlclient.RefusalError](err); ok {
 		return s.abortUnsafeRun(refusal)
 	}
 	what := "status"
-	if !s.spec.hasStatus(kind) {
+	if !s.spec.HasStatus(kind) {
 		what = "readiness probe"
 	}
 	if request != "" && s.spec.Program == nil {
@@ -55,17 +56,17 @@ func (s *System) statusError(n sut.Node, kind kindSpec, request string, err erro
 	if s.everReady[n.ID] {
 		return err
 	}
-	return s.spec.explainBootError(err)
+	return explainBootError(s.spec, err)
 }
 
 // explainBootError adds advice to the error of a node that has never been ready. If the error
 // suggests that the system file is wrong, it is marked with [sut.Own], so that the node is not
 // blamed.
-func (s *spec) explainBootError(err error) error {
+func explainBootError(s *sysfile.Spec, err error) error {
 	if _, ok := errors.AsType[sqlclient.HandshakeError](err); ok && !sut.IsOwn(err) {
 		// Do not blame the file, since a server may open its port long before it responds.
 		return fmt.Errorf("%w; the port is open, but the login got no proper response: check that "+
-			"the server speaks the protocol %q on this port", err, s.sql().From.Key)
+			"the server speaks the protocol %q on this port", err, s.SQL().From.Key)
 	}
 	if lookup, ok := errors.AsType[*net.DNSError](err); ok && lookup.IsNotFound {
 		return fmt.Errorf(`%w; check the hosts under "attach" in the system file`, sut.Own(err))

@@ -7,11 +7,9 @@
 package driver
 
 import (
-	"cmp"
 	"context"
 	"crypto/x509"
 	"errors"
-	"fmt"
 	"maps"
 	"path/filepath"
 	"slices"
@@ -21,16 +19,17 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/harness/sut/driver/internal/sqlclient"
+	"github.com/raftcheck/raftcheck/harness/sut/driver/internal/sysfile"
+	"github.com/raftcheck/raftcheck/harness/sut/driver/internal/tmpl"
 	"github.com/raftcheck/raftcheck/harness/sut/driver/internal/transport"
 	"github.com/raftcheck/raftcheck/harness/sut/internal/traceenv"
 	"github.com/raftcheck/raftcheck/internal/system/attachspec"
 	"github.com/raftcheck/raftcheck/internal/system/deploy"
-	"github.com/raftcheck/raftcheck/internal/text/phrase"
 )
 
 // System is a system described by a file. Use [New] to make one.
 type System struct {
-	spec    *spec
+	spec    *sysfile.Spec
 	dir     string // the directory of the file
 	options map[string]string
 	// initialNodes is the number of nodes with which the cluster starts; 0 for all nodes.
@@ -72,7 +71,7 @@ type System struct {
 // is its path; relative paths in the file start at its directory. Errors say what is wrong with the
 // file or the options.
 func New(ref sut.Ref) (*System, error) {
-	spec, err := parse(ref.Name, ref.Spec)
+	spec, err := sysfile.Parse(ref.Name, ref.Spec)
 	if err != nil {
 		return nil, err
 	}
@@ -84,14 +83,14 @@ func New(ref sut.Ref) (*System, error) {
 		spares:    map[string][]*clientProcess{}, lastServed: map[string]time.Time{},
 	}
 	s.lastRequestID.Store(time.Now().UnixMicro()) // above the IDs of earlier runs
-	if err := spec.checkOptions(ref.Options); err != nil {
+	if err := spec.CheckOptions(ref.Options); err != nil {
 		return nil, err
 	}
 	maps.Copy(s.options, ref.Options)
-	if _, err := spec.maxValueBytes(s.options); err != nil {
+	if _, err := spec.ValueLimit(s.options); err != nil {
 		return nil, spec.From.At("max_value_bytes").Wrong(err)
 	}
-	if s.db.config, err = spec.sql().config(s.options); err != nil {
+	if s.db.config, err = spec.SQL().Config(s.options); err != nil {
 		return nil, err
 	}
 	if err := s.loadFiles(ref.Files); err != nil {
@@ -116,36 +115,8 @@ func New(ref sut.Ref) (*System, error) {
 	return s, nil
 }
 
-// checkOptions returns an error if the system does not have one of the options.
-func (s *spec) checkOptions(options map[string]string) error {
-	for _, name := range slices.Sorted(maps.Keys(options)) {
-		if _, known := s.Options[name]; !known {
-			return fmt.Errorf("the system %s has no option %q%s", s.Name, name,
-				phrase.Suggest(name, slices.Sorted(maps.Keys(s.Options))))
-		}
-	}
-	return nil
-}
-
 // ClientsAreProcesses reports whether each client is a process of the file's program.
 func (s *System) ClientsAreProcesses() bool { return s.spec.Program != nil }
-
-// Quick implements [sut.Quick].
-func (s *System) Quick() map[string]string { return s.spec.Quick }
-
-// MaxNodes implements [sut.Bounded].
-func (s *System) MaxNodes() int { return s.spec.MaxNodes }
-
-// Name implements [sut.System].
-func (s *System) Name() string { return s.spec.Name }
-
-// Source implements [sut.Sourced].
-func (s *System) Source() sut.Source {
-	return sut.Source{
-		Image: s.spec.Image, Binary: s.resolvePath(s.spec.Binary),
-		Dockerfile: s.resolvePath(s.spec.Dockerfile),
-	}
-}
 
 // Program returns the image and the executable that the client driver needs for its clients;
 // the result is empty if the clients send requests.
@@ -164,80 +135,6 @@ func (s *System) resolvePath(path string) string {
 	return filepath.Join(s.dir, path)
 }
 
-// ElectionTimeout implements [sut.Timing].
-func (s *System) ElectionTimeout() time.Duration {
-	return cmp.Or(s.spec.ElectionTimeout, defaultElectionTimeout)
-}
-
-// defaultElectionTimeout is an upper bound for the election timeout in the Raft paper and in most
-// systems.
-const defaultElectionTimeout = time.Second
-
-// Leaderless implements [sut.Leaderless].
-func (s *System) Leaderless() bool { return s.spec.leaderless() }
-
-func (s *spec) leaderless() bool {
-	return slices.ContainsFunc(s.allKinds(), func(k kindSpec) bool {
-		return k.votes() && !s.reportsLeader(k) && !s.roleFromAccess(k)
-	})
-}
-
-// MissingIndexes returns those of the keys "applied" and "commit" that no status in the file has.
-func (s *System) MissingIndexes() (keys []string) {
-	var applied, commit bool
-	for _, k := range s.spec.allKinds() {
-		if s.spec.statusFromProgram(k) {
-			return nil // the program may report both
-		}
-		applied = applied || k.Status != nil && k.Status.Applied.Template != nil
-		commit = commit || k.Status != nil && k.Status.Commit.Template != nil
-	}
-	if !applied {
-		keys = append(keys, "applied")
-	}
-	if !commit {
-		keys = append(keys, "commit")
-	}
-	return keys
-}
-
-// reportsLeader reports whether the status of a node of the kind shows if the node is the leader.
-func (s *spec) reportsLeader(k kindSpec) bool {
-	if s.statusFromProgram(k) {
-		return !slices.Contains(s.Program.Lacks, "leader")
-	}
-	return k.Status != nil && (k.Status.Leader.Template != nil || k.Status.Role.Template != nil)
-}
-
-// statusFromProgram reports whether the nodes of a kind get their status from the client program.
-// Voters always need a status. Other nodes that serve clients need one if they have no port to show
-// that they are ready, or if raftcheck must find the primary among them.
-func (s *spec) statusFromProgram(k kindSpec) bool {
-	needed := k.votes() || k.serves() && (len(k.Ports) == 0 || s.Serves == onlyLeader)
-	return needed && k.Status == nil && s.Program != nil && !slices.Contains(s.Program.Lacks, "status")
-}
-
-// Traced implements [sut.Traced].
-func (s *System) Traced() bool { return s.spec.Trace }
-
-// Lacks implements [sut.Limited].
-func (s *System) Lacks(function string) bool {
-	switch function {
-	case "transfer":
-		return s.spec.Transfer == nil && (s.spec.Program == nil || !s.spec.Program.Transfer)
-	case "cas": // decided below
-	default:
-		return false
-	}
-	if s.spec.Program != nil {
-		return slices.Contains(s.spec.Program.Lacks, "cas")
-	}
-	return s.spec.CAS == nil && s.spec.sql() == nil
-}
-
-// Serves implements [sut.Serving].
-func (s *System) Serves() string { return s.spec.Serves }
-
 // Acquaint implements [sut.Acquainted].
 func (s *System) Acquaint(nodes []sut.Node) {
 	s.mu.Lock()
@@ -246,7 +143,7 @@ func (s *System) Acquaint(nodes []sut.Node) {
 }
 
 // nodeDataOf returns the template data for a client of n.
-func (s *System) nodeDataOf(n sut.Node) nodeData {
+func (s *System) nodeDataOf(n sut.Node) tmpl.NodeData {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if slices.Contains(s.nodes, n) {
@@ -255,17 +152,9 @@ func (s *System) nodeDataOf(n sut.Node) nodeData {
 	return s.nodeDataIn(n, []sut.Node{n}) // Acquaint was not called
 }
 
-// Maintenance implements [sut.Maintained].
-func (s *System) Maintenance() []string {
-	if s.spec.Program != nil {
-		return s.spec.Program.Maintenance
-	}
-	return slices.Sorted(maps.Keys(s.spec.Maintenance))
-}
-
 // Maintain implements [sut.Maintained]. It also carries out the tasks of a [Fault].
 func (s *System) Maintain(ctx context.Context, n sut.Node, task string) error {
-	if a := s.spec.actions()[task]; a != nil {
+	if a := s.spec.Actions()[task]; a != nil {
 		return s.runAction(ctx, n, a)
 	}
 	if s.spec.Program != nil {
@@ -273,13 +162,13 @@ func (s *System) Maintain(ctx context.Context, n sut.Node, task string) error {
 	}
 	c := s.requestConn(n)
 	defer c.Close()
-	_, _, err := c.do(ctx, s.spec.Maintenance[task], requestData{})
+	_, _, err := c.do(ctx, s.spec.Maintenance[task], tmpl.RequestData{})
 	return err
 }
 
 // Transfer implements [sut.Transferring].
 func (s *System) Transfer(ctx context.Context, n, to sut.Node) error {
-	if s.Lacks(transferLeader) {
+	if s.Lacks(sysfile.TransferLeader) {
 		return s.unsupported("has no transfer")
 	}
 	if s.spec.Program == nil && s.spec.Members != nil {
@@ -290,7 +179,7 @@ func (s *System) Transfer(ctx context.Context, n, to sut.Node) error {
 	}
 	c := s.requestConn(n)
 	defer c.Close()
-	_, _, err := c.do(ctx, s.spec.Transfer, requestData{To: s.nodeDataOf(to).Node})
+	_, _, err := c.do(ctx, s.spec.Transfer, tmpl.RequestData{To: s.nodeDataOf(to).Node})
 	return err
 }
 
@@ -305,46 +194,47 @@ func (s *System) Command(self sut.Node, all []sut.Node) sut.Command {
 
 func (s *System) command(self sut.Node, all []sut.Node) (sut.Command, error) {
 	at := s.nodeDataIn(self, all)
-	return s.commandAt(at, s.spec.kindOf(at.Node).Node)
+	return s.commandAt(at, s.spec.KindOf(at.Node).Node)
 }
 
-func (s *System) commandAt(data nodeData, node nodeSpec) (c sut.Command, err error) {
+func (s *System) commandAt(data tmpl.NodeData, node sysfile.NodeSpec) (c sut.Command, err error) {
 	c = sut.Command{WorkDir: node.WorkDir, User: node.User, Writable: node.Writable,
-		Unconfined: isTrue(node.Unconfined)}
+		Unconfined: sysfile.IsTrue(node.Unconfined)}
 	var errs [5]error
 	c.DataDir, errs[4] = s.dataDirOf(data)
-	c.Entrypoint, errs[0] = renderArgs(node.Entrypoint, data)
-	c.Args, errs[1] = renderArgs(node.Args, data)
-	c.Env, errs[2] = renderMap(node.Env, data)
+	c.Entrypoint, errs[0] = tmpl.RenderArgs(node.Entrypoint, data)
+	c.Args, errs[1] = tmpl.RenderArgs(node.Args, data)
+	c.Env, errs[2] = tmpl.RenderMap(node.Env, data)
 	if s.Traced() {
 		c.Env = traceenv.With(c.Env)
 	}
 	if len(node.Files) > 0 {
-		c.Files, errs[3] = renderMap(node.Files, data)
+		c.Files, errs[3] = tmpl.RenderMap(node.Files, data)
 	}
 	return c, errors.Join(errs[:]...)
 }
 
 // dataDirOf returns the data directory of a node, or "" if it has none.
-func (s *System) dataDirOf(at nodeData) (string, error) {
+func (s *System) dataDirOf(at tmpl.NodeData) (string, error) {
 	if service, ok := s.serviceOf(at.Node); ok {
 		return service.Data, nil
 	}
-	data := valueFor(at.Node, s.spec.kindOf(at.Node).Node.Data)
-	dir, err := data.render(at)
+	data := sysfile.ValueFor(at.Node, s.spec.KindOf(at.Node).Node.Data)
+	dir, err := data.Render(at)
 	if err != nil {
-		return "", data.from.Wrong(err)
+		return "", data.From.Wrong(err)
 	}
 	return dir, nil
 }
 
 // nodeDataIn returns the template data for self. all lists the nodes of its cluster.
-func (s *System) nodeDataIn(self sut.Node, all []sut.Node) nodeData {
-	data := nodeData{Node: s.nodeOf(self, all), Options: s.options, Kinds: map[string][]node{},
-		all: s.nodesOf(all, all)}
-	for _, n := range data.all {
+func (s *System) nodeDataIn(self sut.Node, all []sut.Node) tmpl.NodeData {
+	data := tmpl.NodeData{Node: s.nodeOf(self, all), Options: s.options,
+		Kinds: map[string][]tmpl.Node{},
+		All:   s.nodesOf(all, all)}
+	for _, n := range data.All {
 		data.Kinds[n.Kind] = append(data.Kinds[n.Kind], n)
-		if s.spec.votes(n) {
+		if s.spec.Votes(n) {
 			data.Nodes = append(data.Nodes, n)
 		}
 	}
@@ -357,7 +247,7 @@ func (s *System) Dial(_ context.Context, n sut.Node) (sut.Conn, error) {
 	if s.spec.Program != nil {
 		return s.programClient(s.newProgramConn(n)), nil
 	}
-	if s.spec.sql() != nil {
+	if s.spec.SQL() != nil {
 		config, err := s.sqlConfig(n)
 		if err != nil {
 			return nil, err

@@ -3,6 +3,7 @@ package schema
 import (
 	_ "embed" // for the descriptions
 	"maps"
+	"path"
 	"reflect"
 	"slices"
 	"strings"
@@ -36,7 +37,7 @@ func newBuilder() (*builder, error) {
 // the types that the struct refers to.
 func (b *builder) object(t reflect.Type) *jsonschema.Schema {
 	r := jsonschema.Reflector{Anonymous: true, RequiredFromJSONSchemaTags: true,
-		Mapper: b.customSchema}
+		Mapper: b.customSchema, Namer: definitionName}
 	root := r.ReflectFromType(t)
 	for name, s := range root.Definitions {
 		b.definitions[name] = b.toYAMLSchema(name, s)
@@ -45,6 +46,16 @@ func (b *builder) object(t reflect.Type) *jsonschema.Schema {
 	s := b.definitions[name]
 	delete(b.definitions, name)
 	return s
+}
+
+// definitionName returns the name of a type in a schema. The names in a system file's schema begin
+// in lower case, whether or not package sysfile exports their types.
+func definitionName(t reflect.Type) string {
+	if path.Base(t.PkgPath()) != "sysfile" {
+		return t.Name()
+	}
+	name := strings.Replace(t.Name(), "SQL", "sql", 1)
+	return strings.ToLower(name[:1]) + name[1:]
 }
 
 // positionType marks a field that receives the position of its struct, and is not a key.

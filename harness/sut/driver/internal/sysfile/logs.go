@@ -1,4 +1,4 @@
-package driver
+package sysfile
 
 import (
 	"maps"
@@ -16,30 +16,24 @@ type logSpec struct {
 	Events sut.LogEvents `json:"events"`
 }
 
-// Alarms implements [sut.Alarming].
-func (s *System) Alarms() sut.Alarms { return s.spec.Alarms }
-
-// LogEvents implements [sut.Logging].
-func (s *System) LogEvents() sut.LogEvents { return s.spec.Events }
-
 // validateLogs checks the patterns. It checks each entry alone, so that an error has the line of
 // the entry.
-func (s *spec) validateLogs(errs *validationErrors) {
+func (s *Spec) validateLogs(errs *Errors) {
 	s.validateAlarms(errs)
 	at := s.From.At("events")
 	_, err := raftevent.Compile(s.Events.Library, nil)
-	errs.addIf(err != nil, at.At("library"), "%w", err)
+	errs.AddIf(err != nil, at.At("library"), "%w", err)
 	for _, event := range slices.Sorted(maps.Keys(s.Events.Patterns)) {
 		_, err := raftevent.Compile("", map[string]string{event: s.Events.Patterns[event]})
-		errs.addIf(err != nil, at.At("patterns").At(event), "%w", err)
+		errs.AddIf(err != nil, at.At("patterns").At(event), "%w", err)
 	}
 }
 
-func (s *spec) validateAlarms(errs *validationErrors) {
+func (s *Spec) validateAlarms(errs *Errors) {
 	at, errorsBefore := s.From.At("alarms"), len(*errs)
 	check := func(key string, i int, entry sut.Alarms) {
 		_, err := logalarm.New(entry)
-		errs.addIf(err != nil, at.At(key).List()[i], "%w", err)
+		errs.AddIf(err != nil, at.At(key).List()[i], "%w", err)
 	}
 	for i := range s.Alarms.Patterns {
 		check("patterns", i, sut.Alarms{Patterns: s.Alarms.Patterns[i : i+1]})
@@ -53,6 +47,6 @@ func (s *spec) validateAlarms(errs *validationErrors) {
 	// If each entry is valid by itself, check the entries together.
 	if len(*errs) == errorsBefore {
 		_, err := logalarm.New(s.Alarms)
-		errs.addIf(err != nil, at, "%w", err)
+		errs.AddIf(err != nil, at, "%w", err)
 	}
 }

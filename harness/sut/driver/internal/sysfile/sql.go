@@ -1,4 +1,4 @@
-package driver
+package sysfile
 
 import (
 	"cmp"
@@ -10,25 +10,26 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/sut/driver/internal/sqlclient"
+	"github.com/raftcheck/raftcheck/harness/sut/driver/internal/tmpl"
 	"github.com/raftcheck/raftcheck/internal/files/yamldoc"
 )
 
 // sqlKeys holds the keys of a file that select the built-in SQL client.
 type sqlKeys struct {
-	Postgres *sqlSpec `json:"postgres"`
-	MySQL    *sqlSpec `json:"mysql"`
+	Postgres *SQLSpec `json:"postgres"`
+	MySQL    *SQLSpec `json:"mysql"`
 }
 
-// sqlSpec holds the settings of the SQL client; see docs/CLIENTS.md.
-type sqlSpec struct {
+// SQLSpec holds the settings of the SQL client; see docs/CLIENTS.md.
+type SQLSpec struct {
 	From      yamldoc.Value
-	User      fileTemplate   `json:"user"`
-	Password  fileTemplate   `json:"password"`
-	Database  fileTemplate   `json:"database"`
-	Isolation fileTemplate   `json:"isolation"`
-	Table     []fileTemplate `json:"table"`
-	Session   []fileTemplate `json:"session"`
-	Errors    []sqlRule      `json:"errors"`
+	User      tmpl.Text   `json:"user"`
+	Password  tmpl.Text   `json:"password"`
+	Database  tmpl.Text   `json:"database"`
+	Isolation tmpl.Text   `json:"isolation"`
+	Table     []tmpl.Text `json:"table"`
+	Session   []tmpl.Text `json:"session"`
+	Errors    []sqlRule   `json:"errors"`
 
 	dialect *sqlclient.Dialect
 }
@@ -45,26 +46,26 @@ type sqlRule struct {
 // over only after a lease of 10 to 30 s has expired.
 const defaultSQLElectionTimeout = 20 * time.Second
 
-// sql returns the settings of the SQL client, or nil if the file does not use that client.
-func (k sqlKeys) sql() *sqlSpec { return cmp.Or(k.Postgres, k.MySQL) }
+// SQL returns the settings of the SQL client, or nil if the file does not use that client.
+func (k sqlKeys) SQL() *SQLSpec { return cmp.Or(k.Postgres, k.MySQL) }
 
 // setSQLDefaults fills in the keys that a file for a SQL database may leave out.
-func (s *spec) setSQLDefaults() {
-	for _, r := range s.allRequests() {
-		if (sqlProtocol{}).selectedBy(r) && r.Answers == nil {
-			r.Answers = []rule{{From: r.From, Is: meansOK}}
+func (s *Spec) setSQLDefaults() {
+	for _, r := range s.AllRequests() {
+		if r.SQL.Template != nil && r.Answers == nil {
+			r.Answers = []Rule{{From: r.From, Is: MeansOK}}
 		}
 	}
 	keys, _ := s.From.Map() // it has been decoded
 	for _, v := range keys {
 		switch v.Key { // a key without a value selects the client too
 		case "postgres":
-			s.Postgres = cmp.Or(s.Postgres, &sqlSpec{From: v})
+			s.Postgres = cmp.Or(s.Postgres, &SQLSpec{From: v})
 		case "mysql":
-			s.MySQL = cmp.Or(s.MySQL, &sqlSpec{From: v})
+			s.MySQL = cmp.Or(s.MySQL, &SQLSpec{From: v})
 		}
 	}
-	db := s.sql()
+	db := s.SQL()
 	if db == nil {
 		return
 	}
@@ -73,16 +74,16 @@ func (s *spec) setSQLDefaults() {
 		db.dialect = sqlclient.MySQL()
 	}
 	s.ElectionTimeout = cmp.Or(s.ElectionTimeout, defaultSQLElectionTimeout)
-	ports := listOr(s.Ports, []uint16{db.dialect.Port})
+	ports := ListOr(s.Ports, []uint16{db.dialect.Port})
 	if len(s.Kinds) == 0 {
 		s.Ports = ports
 	}
 	for i, k := range s.Kinds {
-		if k.serves() {
-			s.Kinds[i].Ports = listOr(k.Ports, ports)
+		if k.ServesClients() {
+			s.Kinds[i].Ports = ListOr(k.Ports, ports)
 		}
 	}
-	for _, name := range db.Password.usedOptions() {
+	for _, name := range db.Password.UsedOptions() {
 		if _, declared := s.Options[name]; !declared {
 			s.Options[name] = ""
 		}
@@ -90,14 +91,14 @@ func (s *spec) setSQLDefaults() {
 }
 
 // validateSQL checks the keys postgres and mysql.
-func (s *spec) validateSQL(errs *validationErrors) {
-	db, at := s.sql(), s.From.At
+func (s *Spec) validateSQL(errs *Errors) {
+	db, at := s.SQL(), s.From.At
 	if db == nil {
 		return
 	}
-	errs.addIf(s.Postgres != nil && s.MySQL != nil, at("mysql"), `set either "postgres" or "mysql"`)
+	errs.AddIf(s.Postgres != nil && s.MySQL != nil, at("mysql"), `set either "postgres" or "mysql"`)
 	rejectKey := func(key string, given bool) {
-		errs.addIf(given, at(key), "remove this key: with %q, raftcheck supplies the operations",
+		errs.AddIf(given, at(key), "remove this key: with %q, raftcheck supplies the operations",
 			db.From.Key)
 	}
 	rejectKey("get", s.Get != nil)
@@ -107,32 +108,32 @@ func (s *spec) validateSQL(errs *validationErrors) {
 	rejectKey("operations", s.Operations != nil)
 	rejectKey("workloads", s.Workloads != nil)
 	rejectKey("features", s.Features != nil)
-	s.validateTemplates(errs, optionData{},
-		slices.Concat([]fileTemplate{db.User, db.Password, db.Database, db.Isolation}, db.Table,
+	s.validateTemplates(errs, tmpl.OptionData{},
+		slices.Concat([]tmpl.Text{db.User, db.Password, db.Database, db.Isolation}, db.Table,
 			db.Session)...)
 	code := regexp.MustCompile(db.dialect.CodePattern)
 	for _, r := range db.Errors {
-		errs.addIf(!code.MatchString(r.Code), r.From.At("code"), "%q: want %s", r.Code,
+		errs.AddIf(!code.MatchString(r.Code), r.From.At("code"), "%q: want %s", r.Code,
 			db.dialect.CodeExample)
-		errs.addIf(meaning(r.Is) != meansFail && meaning(r.Is) != meansUnknown, r.From.At("is"),
+		errs.AddIf(Meaning(r.Is) != MeansFail && Meaning(r.Is) != MeansUnknown, r.From.At("is"),
 			"%q: want fail or unknown", r.Is)
 	}
 }
 
-// config returns the configuration that all SQL clients share, with Node and Endpoint unset. If db
+// Config returns the configuration that all SQL clients share, with Node and Endpoint unset. If db
 // is nil, it returns the zero value.
-func (db *sqlSpec) config(options map[string]string) (c sqlclient.Config, err error) {
+func (db *SQLSpec) Config(options map[string]string) (c sqlclient.Config, err error) {
 	if db == nil {
 		return c, nil
 	}
-	render := func(t fileTemplate) string {
-		rendered, renderErr := t.render(optionData{options})
+	render := func(t tmpl.Text) string {
+		rendered, renderErr := t.Render(tmpl.OptionData{Options: options})
 		if renderErr != nil && err == nil {
-			err = t.from.Wrong(renderErr)
+			err = t.From.Wrong(renderErr)
 		}
 		return rendered
 	}
-	statements := func(all []fileTemplate) (rendered []string) {
+	statements := func(all []tmpl.Text) (rendered []string) {
 		for _, t := range all {
 			if statement := render(t); statement != "" {
 				rendered = append(rendered, statement)
@@ -146,15 +147,15 @@ func (db *sqlSpec) config(options map[string]string) (c sqlclient.Config, err er
 		Dialect: d, User: cmp.Or(render(db.User), d.User), Password: render(db.Password),
 		Database:  cmp.Or(render(db.Database), d.Database),
 		Isolation: cmp.Or(withSpaces.Replace(strings.ToUpper(level)), d.Isolation),
-		Session:   statements(db.Session), Table: listOr(statements(db.Table), []string{d.Table}),
+		Session:   statements(db.Session), Table: ListOr(statements(db.Table), []string{d.Table}),
 	}
 	for _, r := range db.Errors {
 		c.Rules = append(c.Rules, sqlclient.Rule{Code: r.Code, Message: r.Message,
-			Aborted: meaning(r.Is) == meansFail, Position: r.From.Position()})
+			Aborted: Meaning(r.Is) == MeansFail, Position: r.From.Position()})
 	}
 	if _, known := d.Promises[c.Isolation]; !known && err == nil {
 		levels := strings.ToLower(strings.Join(slices.Sorted(maps.Keys(d.Promises)), ", "))
-		err = db.Isolation.from.Wrong(fmt.Errorf("%q: want one of %s", level, levels))
+		err = db.Isolation.From.Wrong(fmt.Errorf("%q: want one of %s", level, levels))
 	}
 	return c, err
 }

@@ -1,12 +1,15 @@
-package driver
+package sysfile
 
 import (
 	"fmt"
 	"maps"
+	"net/http"
 	"slices"
 	"strconv"
 
+	"github.com/raftcheck/raftcheck/harness/sut/driver/internal/tmpl"
 	"github.com/raftcheck/raftcheck/internal/files/yamldoc"
+	"github.com/raftcheck/raftcheck/internal/text/phrase"
 )
 
 // optionSpec holds the options that a system file declares, and the limit on the size of values,
@@ -14,7 +17,7 @@ import (
 type optionSpec struct {
 	Listed        map[string]optionValues `json:"options"`
 	Options       map[string]string       `json:"-"` // the defaults, see [optionSpec.setDefaults]
-	MaxValueBytes fileTemplate            `json:"max_value_bytes"`
+	MaxValueBytes tmpl.Text               `json:"max_value_bytes"`
 }
 
 // optionValues lists the values of an option, the default first. It is nil for a key without a
@@ -45,20 +48,20 @@ func (s *optionSpec) setDefaults() {
 
 // validateOptions renders the keys that depend on options with every listed value. Otherwise an
 // error would show only in the runs that happen to choose the offending value.
-func (s *spec) validateOptions(errs *validationErrors) {
+func (s *Spec) validateOptions(errs *Errors) {
 	errorsBefore := len(*errs)
-	s.validateTemplates(errs, optionData{}, s.MaxValueBytes)
+	s.validateTemplates(errs, tmpl.OptionData{}, s.MaxValueBytes)
 	check := func(options map[string]string) {
-		_, err := s.maxValueBytes(options)
-		errs.addIf(err != nil && len(*errs) == errorsBefore, s.From.At("max_value_bytes"), "%w", err)
-		if _, err := s.sql().config(options); err != nil && len(*errs) == 0 {
+		_, err := s.ValueLimit(options)
+		errs.AddIf(err != nil && len(*errs) == errorsBefore, s.From.At("max_value_bytes"), "%w", err)
+		if _, err := s.SQL().Config(options); err != nil && len(*errs) == 0 {
 			*errs = append(*errs, err)
 		}
 	}
 	check(s.Options)
-	secret := append(s.credentialOptions(), s.Secret...)
+	secret := append(s.CredentialOptions(), s.Secret...)
 	for _, name := range slices.Sorted(maps.Keys(s.Listed)) {
-		errs.addIf(len(s.Listed[name]) > 1 && slices.Contains(secret, name),
+		errs.AddIf(len(s.Listed[name]) > 1 && slices.Contains(secret, name),
 			s.From.At("options").At(name), "a secret option must have exactly one value, because runs "+
 				"do not record it")
 		options := maps.Clone(s.Options)
@@ -69,25 +72,9 @@ func (s *spec) validateOptions(errs *validationErrors) {
 	}
 }
 
-// OptionValues implements [sut.Tunable].
-func (s *System) OptionValues() map[string][]string {
-	all := map[string][]string{}
-	for name, values := range s.spec.Listed {
-		if len(values) > 1 {
-			all[name] = values
-		}
-	}
-	return all
-}
-
-// MaxValueBytes implements [sut.Sized].
-func (s *System) MaxValueBytes() int {
-	n, _ := s.spec.maxValueBytes(s.options) // New has checked it
-	return n
-}
-
-func (s *spec) maxValueBytes(options map[string]string) (int, error) {
-	rendered, err := s.MaxValueBytes.render(optionData{options})
+// ValueLimit returns max_value_bytes for the given options, or 0 if there is no limit.
+func (s *Spec) ValueLimit(options map[string]string) (int, error) {
+	rendered, err := s.MaxValueBytes.Render(tmpl.OptionData{Options: options})
 	if err != nil || rendered == "" {
 		return 0, err
 	}
@@ -96,4 +83,33 @@ func (s *spec) maxValueBytes(options map[string]string) (int, error) {
 		return 0, fmt.Errorf("%q: want a number of bytes, such as 1048576", rendered)
 	}
 	return n, nil
+}
+
+// CredentialOptions returns the options used in a SQL password, or in headers with credentials.
+func (s *Spec) CredentialOptions() (names []string) {
+	names = s.Client.password.UsedOptions()
+	all := []Headers{s.Headers}
+	for _, r := range s.AllRequests() {
+		all = append(all, r.Headers)
+	}
+	for _, group := range all {
+		for header, t := range group {
+			switch http.CanonicalHeaderKey(header) {
+			case "Authorization", "Proxy-Authorization", "Cookie":
+				names = append(names, t.UsedOptions()...)
+			}
+		}
+	}
+	return names
+}
+
+// CheckOptions returns an error if the system does not have one of the options.
+func (s *Spec) CheckOptions(options map[string]string) error {
+	for _, name := range slices.Sorted(maps.Keys(options)) {
+		if _, known := s.Options[name]; !known {
+			return fmt.Errorf("the system %s has no option %q%s", s.Name, name,
+				phrase.Suggest(name, slices.Sorted(maps.Keys(s.Options))))
+		}
+	}
+	return nil
 }

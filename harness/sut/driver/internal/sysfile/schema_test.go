@@ -1,4 +1,4 @@
-package driver
+package sysfile
 
 import (
 	"encoding/json"
@@ -12,23 +12,23 @@ import (
 func TestSchemaHasAllOperations(t *testing.T) {
 	type object struct{ Properties map[string]object }
 	var file object
-	raw, err := os.ReadFile("../../../schemas/system.json")
+	raw, err := os.ReadFile("../../../../../schemas/system.json")
 	if err == nil {
 		err = json.Unmarshal(raw, &file)
 	}
 	if err != nil {
 		t.Fatal(err)
 	}
-	expect := func(parent object, key string, operations []operation) {
+	expect := func(parent object, key string, operations []Operation) {
 		got := slices.Sorted(maps.Keys(parent.Properties[key].Properties))
-		if want := slices.Sorted(slices.Values(operationNames(operations))); !slices.Equal(got, want) {
+		if want := slices.Sorted(slices.Values(OperationNames(operations))); !slices.Equal(got, want) {
 			t.Errorf("%s: got %v, want %v; edit cmd/raftcheck/internal/command/schema/descriptions.yaml",
 				key, got, want)
 		}
 	}
-	expect(file, "operations", extraOperations())
-	expect(file, "versions", basicOperations())
-	for name, operations := range nativeOperations() {
+	expect(file, "operations", ExtraOperations())
+	expect(file, "versions", BasicOperations())
+	for name, operations := range NativeOperations() {
 		expect(file.Properties["workloads"], name, operations)
 	}
 }

@@ -1,4 +1,4 @@
-package driver
+package tmpl
 
 import (
 	"bytes"
@@ -30,10 +30,10 @@ func (quotedZero) String() string { return "0" }
 // MarshalJSON implements [json.Marshaler].
 func (quotedZero) MarshalJSON() ([]byte, error) { return []byte(`"0"`), nil }
 
-// decodeJSON decodes a JSON body for templates, or returns nil if the body is not JSON. Trailing
+// DecodeJSON decodes a JSON body for templates, or returns nil if the body is not JSON. Trailing
 // data is allowed after an object or a list, as in JSON lines, but not after a scalar: "404 not
 // found" must not be read as a number.
-func decodeJSON(body []byte) any {
+func DecodeJSON(body []byte) any {
 	if len(body) == 0 {
 		return nil
 	}
@@ -82,20 +82,20 @@ func replaceScalars(v any, f func(any) any) any {
 	return f(v)
 }
 
-// markQuotedZeros replaces each 64-bit zero in a gRPC message with [quotedZero]. In JSON, such a
+// MarkQuotedZeros replaces each 64-bit zero in a gRPC message with [quotedZero]. In JSON, such a
 // zero looks the same as the string "0". To tell them apart, it consults sparse, the same message
 // without default values, which has the string but not the number. sparse is nil for other
 // responses.
-func markQuotedZeros(message, sparse any) any {
+func MarkQuotedZeros(message, sparse any) any {
 	switch sparse := sparse.(type) {
 	case []any:
 		for i, element := range message.([]any) {
-			markQuotedZeros(element, sparse[i])
+			MarkQuotedZeros(element, sparse[i])
 		}
 	case map[string]any:
 		fields := message.(map[string]any)
 		for name, field := range fields {
-			if markQuotedZeros(field, sparse[name]) == "0" && sparse[name] == nil {
+			if MarkQuotedZeros(field, sparse[name]) == "0" && sparse[name] == nil {
 				fields[name] = quotedZero("")
 			}
 		}
@@ -103,16 +103,16 @@ func markQuotedZeros(message, sparse any) any {
 	return message
 }
 
-// renderResult is like [fileTemplate.render] for the result of an operation. Files write {{or
+// RenderResult is like [Text.Render] for the result of an operation. Files write {{or
 // .JSON.value ""}} to allow for a missing field, but that also drops the number 0, which is false.
 // So if the output is empty, the template is executed again with all numbers converted to strings.
-func (t fileTemplate) renderResult(resp responseData) (string, error) {
-	if s, err := t.render(resp); s != "" {
+func (t Text) RenderResult(resp ResponseData) (string, error) {
+	if s, err := t.Render(resp); s != "" {
 		return s, err
 	}
 	resp.JSON = replaceScalars(resp.JSON, numberAsText)
 	resp.Item = replaceScalars(resp.Item, numberAsText)
-	return t.render(resp)
+	return t.Render(resp)
 }
 
 // numberAsText returns a number of a response as a string, and any other value as it is.

@@ -1,4 +1,4 @@
-package driver
+package tmpl
 
 import (
 	"regexp"
@@ -9,10 +9,10 @@ import (
 	"github.com/raftcheck/raftcheck/internal/files/yamldoc"
 )
 
-// predicate is the template of a condition. As in the action "if" of Go's templates, false, 0, and
+// Predicate is the template of a condition. As in the action "if" of Go's templates, false, 0, and
 // missing or empty values are false, and everything else is true.
-type predicate struct {
-	fileTemplate
+type Predicate struct {
+	Text
 	// falseLiterals lists outputs that count as false in this template. If a template has the literal
 	// "true", its other literals are false, such as "no" in {{if .Null}}true{{else}}no{{end}}.
 	falseLiterals []string
@@ -23,8 +23,8 @@ type predicate struct {
 var falseOutput = regexp.MustCompile(`^(?i:false|0|null|<nil>|<no value>|""|\{\}|(map)?\[\]|\s)*$`)
 
 // FromDocument implements [yamldoc.Decoder].
-func (p *predicate) FromDocument(v yamldoc.Value) error {
-	if err := p.fileTemplate.FromDocument(v); err != nil {
+func (p *Predicate) FromDocument(v yamldoc.Value) error {
+	if err := p.Text.FromDocument(v); err != nil {
 		return err
 	}
 	words, always := literalsOf(p.Root)
@@ -66,8 +66,8 @@ func literalsOf(list *syntax.ListNode) (words []string, always bool) {
 	return words, always
 }
 
-// holds reports whether the condition holds for a response. A condition that is not set holds.
-func (p predicate) holds(resp responseData) (bool, error) {
+// Holds reports whether the condition holds for a response. A condition that is not set holds.
+func (p Predicate) Holds(resp ResponseData) (bool, error) {
 	if p.Template == nil {
 		return true, nil
 	}

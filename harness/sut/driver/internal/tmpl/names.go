@@ -1,9 +1,9 @@
-package driver
+package tmpl
 
 import (
 	"fmt"
-	"maps"
 	"reflect"
+	"regexp"
 	"slices"
 	"strings"
 	syntax "text/template/parse"
@@ -11,10 +11,24 @@ import (
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
 )
 
-// checkNames returns an error if the template uses a field that the type of data does not have,
+// usedOption matches the options in a template.
+var usedOption = regexp.MustCompile(`\.Options(?:\.(\w+)| "([^"]+)")`)
+
+// UsedOptions returns the options that a template uses.
+func (t Text) UsedOptions() (names []string) {
+	if t.Template == nil { // a key without a value
+		return nil
+	}
+	for _, found := range usedOption.FindAllStringSubmatch(t.Root.String(), -1) {
+		names = append(names, found[1]+found[2])
+	}
+	return names
+}
+
+// CheckNames returns an error if the template uses a field that the type of data does not have,
 // such as {{.Kee}}. If options is not nil, printing an undeclared option is an error too. Go's
 // templates would detect such names only when they execute the action.
-func (t fileTemplate) checkNames(data any, options map[string]string, kinds ...string) error {
+func (t Text) CheckNames(data any, options map[string]string, kinds ...string) error {
 	if t.Template == nil || t.Tree == nil {
 		return nil
 	}
@@ -94,7 +108,7 @@ func (checker *nameChecker) checkPath(path []string) {
 			return
 		}
 		field, ok := typ.FieldByName(name)
-		if !ok || !field.IsExported() {
+		if !ok || !isVisible(field) {
 			checker.err = fmt.Errorf("there is no .%s: want one of %s", strings.Join(path[:i+1], "."),
 				strings.Join(fieldsOf(typ, path[:i]), ", "))
 			return
@@ -123,50 +137,18 @@ func (checker *nameChecker) checkPrintedOption(p *syntax.PipeNode) {
 	}
 }
 
+// isVisible reports whether templates may use a field of their data.
+func isVisible(f reflect.StructField) bool {
+	return f.IsExported() && !f.Anonymous && f.Tag.Get("template") != "-"
+}
+
 // fieldsOf lists the names that a template can use after a path.
 func fieldsOf(data reflect.Type, path []string) (all []string) {
 	for _, f := range reflect.VisibleFields(data) {
-		if f.IsExported() {
+		if isVisible(f) {
 			all = append(all, "."+strings.Join(append(slices.Clone(path), f.Name), "."))
 		}
 	}
 	slices.Sort(all)
 	return all
-}
-
-// validateTemplateNames checks the names in all templates of the file.
-func (s *spec) validateTemplateNames(errs *validationErrors) {
-	check := func(data any, all ...fileTemplate) { s.validateTemplates(errs, data, all...) }
-	request := func(op *opSpec) {
-		if op == nil {
-			return
-		}
-		check(requestData{}, op.Path, op.Body)
-		check(requestData{}, slices.Collect(maps.Values(op.Headers))...)
-		for _, r := range op.Answers {
-			check(responseData{}, r.When.fileTemplate)
-		}
-		check(responseData{}, op.Value)
-	}
-	check(requestData{}, slices.Collect(maps.Values(s.Headers))...)
-	for _, op := range []*opSpec{s.Get, s.Put, s.CAS, s.Transfer} {
-		request(op)
-	}
-	for _, op := range s.Maintenance {
-		request(op)
-	}
-	for _, r := range s.extraRequests() {
-		request(&r.opSpec)
-	}
-	check(responseData{}, s.resultTemplates()...)
-	for _, r := range s.Errors {
-		check(responseData{}, r.When.fileTemplate)
-	}
-	for _, st := range s.statuses() {
-		request(&st.opSpec)
-		check(responseData{}, st.Leader, st.Term, st.Role, st.Commit, st.Applied, st.Digest, st.Version)
-	}
-	if s.Program != nil {
-		check(nodeData{}, s.Program.Command...)
-	}
 }

@@ -1,15 +1,12 @@
-package driver
+package sysfile
 
 import (
 	"path"
 	"slices"
 	"strings"
 
-	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/internal/files/yamldoc"
 )
-
-var _ sut.Framed = (*System)(nil)
 
 // framingKeys holds the keys of a system file that describe the messages between nodes, for faults
 // that drop, delay or duplicate single messages.
@@ -37,31 +34,17 @@ type framingSpec struct {
 // bytes.
 const maxHeader, maxOpening = 1 << 10, 1 << 16
 
-// Framing implements [sut.Framed]. The result is zero if the file has no framing.
-func (s *System) Framing() sut.Framing {
-	f := s.spec.Framing
-	if f == nil {
-		return sut.Framing{}
-	}
-	return sut.Framing{
-		Port: f.Port, Opening: f.Opening, OpeningSize: max(f.OpeningSize, len(f.Opening)),
-		OpeningTexts: f.OpeningTexts, HeaderSize: f.HeaderSize, LengthAt: f.LengthAt,
-		LengthSize: f.LengthSize, BigEndian: f.BigEndian, Lines: f.Lines,
-		Repeatable: strings.Join(f.Repeatable, " "), Unordered: strings.Join(f.Unordered, " "),
-	}
-}
-
 // validateFraming checks the key framing.
-func (s *spec) validateFraming(errs *validationErrors) {
+func (s *Spec) validateFraming(errs *Errors) {
 	f := s.Framing
 	if f == nil {
 		return
 	}
 	at := f.From.At
 	checkPaths := func(key string, patterns []string) {
-		errs.addIf(slices.ContainsFunc(patterns, invalidPathPattern), at(key),
+		errs.AddIf(slices.ContainsFunc(patterns, invalidPathPattern), at(key),
 			"want paths such as /raft/*")
-		errs.addIf(len(patterns) > 0 && f.hasFrames(), at(key),
+		errs.AddIf(len(patterns) > 0 && f.hasFrames(), at(key),
 			"paths apply only to HTTP and gRPC, and cannot be combined with the keys for an opening, a "+
 				"header or line framing")
 	}
@@ -70,23 +53,23 @@ func (s *spec) validateFraming(errs *validationErrors) {
 	if !f.hasFrames() {
 		return
 	}
-	errs.addIf(f.Port == 0, at("port"), "want the port on which nodes listen for each other")
+	errs.AddIf(f.Port == 0, at("port"), "want the port on which nodes listen for each other")
 	if f.Lines {
-		errs.addIf(f.hasHeader(), at("lines"), "line framing has no header; remove \"header_size\", "+
+		errs.AddIf(f.hasHeader(), at("lines"), "line framing has no header; remove \"header_size\", "+
 			"\"length_at\", \"length_size\" and \"big_endian\"")
 	} else {
-		errs.addIf(f.HeaderSize < 1 || f.HeaderSize > maxHeader, at("header_size"),
+		errs.AddIf(f.HeaderSize < 1 || f.HeaderSize > maxHeader, at("header_size"),
 			"want the number of bytes before each message, from 1 to %d", maxHeader)
-		errs.addIf(!slices.Contains([]int{1, 2, 4, 8}, f.LengthSize), at("length_size"),
+		errs.AddIf(!slices.Contains([]int{1, 2, 4, 8}, f.LengthSize), at("length_size"),
 			"want 1, 2, 4 or 8 bytes")
-		errs.addIf(f.LengthAt < 0 || f.LengthAt > f.HeaderSize-f.LengthSize, at("length_at"),
+		errs.AddIf(f.LengthAt < 0 || f.LengthAt > f.HeaderSize-f.LengthSize, at("length_at"),
 			"a length of %d bytes at offset %d is not inside a header of %d bytes", f.LengthSize,
 			f.LengthAt, f.HeaderSize)
 	}
-	errs.addIf(f.OpeningSize != 0 && f.OpeningSize < len(f.Opening) ||
+	errs.AddIf(f.OpeningSize != 0 && f.OpeningSize < len(f.Opening) ||
 		max(f.OpeningSize, len(f.Opening)) > maxOpening, at("opening_size"),
 		"want at least %d bytes (the size of \"opening\") and at most %d", len(f.Opening), maxOpening)
-	errs.addIf(f.OpeningTexts < 0, at("opening_texts"), "want a positive number")
+	errs.AddIf(f.OpeningTexts < 0, at("opening_texts"), "want a positive number")
 }
 
 func (f *framingSpec) hasHeader() bool {

@@ -1,4 +1,4 @@
-package driver
+package tmpl
 
 import (
 	"time"
@@ -6,17 +6,17 @@ import (
 	"github.com/raftcheck/raftcheck/harness/sut"
 )
 
-// arguments holds the arguments of the operations beyond get, put and cas. It serves both as
+// Arguments holds the arguments of the operations beyond get, put and cas. It serves both as
 // template data and as part of a message to a client program.
-type arguments struct {
+type Arguments struct {
 	Prefix    string `json:"prefix,omitempty"`
 	PrefixEnd string `json:"-"`               // the first key after all keys with the prefix
 	Start     string `json:"start,omitempty"` // the smallest key that a page may have
 	Limit     int    `json:"limit,omitempty"`
 	Delta     int64  `json:"delta,omitempty"`
 	Version   uint64 `json:"version,omitempty"`
-	Txn       txn    `json:"txn,omitzero"`
-	Steps     []step `json:"steps,omitempty"` // of a plain_txn
+	Txn       Txn    `json:"txn,omitzero"`
+	Steps     []Step `json:"steps,omitempty"` // of a plain_txn
 
 	Lease      string `json:"lease,omitempty"`
 	TTLMillis  int64  `json:"ttl_ms,omitempty"`
@@ -31,32 +31,33 @@ type arguments struct {
 	Item any `json:"-"` // an element of a list in a response
 }
 
-// txn is a [sut.Txn] in a form that is easy to use in templates and in JSON.
-type txn struct {
-	If   []condition `json:"if"`
-	Then []step      `json:"then"`
-	Else []step      `json:"else"`
+// Txn is a [sut.Txn] in a form that is easy to use in templates and in JSON.
+type Txn struct {
+	If   []Condition `json:"if"`
+	Then []Step      `json:"then"`
+	Else []Step      `json:"else"`
 }
 
-// condition is a [sut.Condition] in a [txn].
-type condition struct {
+// Condition is a [sut.Condition] in a [Txn].
+type Condition struct {
 	Key     string `json:"key"`
 	Is      string `json:"is"` // "absent", "present", "value" or "version"
 	Value   string `json:"value"`
 	Version uint64 `json:"version"`
 }
 
-// step is a [sut.Step] in a [txn].
-type step struct {
+// Step is a [sut.Step] in a [Txn].
+type Step struct {
 	Op    string `json:"op"`
 	Key   string `json:"key"`
 	Value string `json:"value"`
 }
 
-func txnOf(t sut.Txn) txn {
-	out := txn{If: []condition{}, Then: stepsOf(t.Then), Else: stepsOf(t.Else)}
+// TxnOf converts a transaction.
+func TxnOf(t sut.Txn) Txn {
+	out := Txn{If: []Condition{}, Then: StepsOf(t.Then), Else: StepsOf(t.Else)}
 	for _, c := range t.If {
-		next := condition{Key: c.Key, Is: "absent"}
+		next := Condition{Key: c.Key, Is: "absent"}
 		switch {
 		case c.Value != nil:
 			next.Is, next.Value = "value", *c.Value
@@ -70,25 +71,27 @@ func txnOf(t sut.Txn) txn {
 	return out
 }
 
-func stepsOf(from []sut.Step) []step {
-	out := make([]step, len(from))
+// StepsOf converts the steps of a transaction. The result is never nil.
+func StepsOf(from []sut.Step) []Step {
+	out := make([]Step, len(from))
 	for i, s := range from {
-		out[i] = step{string(s.Do), s.Key, s.Value}
+		out[i] = Step{string(s.Do), s.Key, s.Value}
 	}
 	return out
 }
 
-// prefixArguments returns the arguments for the keys that begin with prefix, which is ASCII.
-func prefixArguments(prefix string) arguments {
+// PrefixArguments returns the arguments for the keys that begin with prefix, which is ASCII.
+func PrefixArguments(prefix string) Arguments {
 	end := []byte(prefix)
 	if len(end) > 0 {
 		end[len(end)-1]++
 	}
-	return arguments{Prefix: prefix, PrefixEnd: string(end)}
+	return Arguments{Prefix: prefix, PrefixEnd: string(end)}
 }
 
-func ttlArguments(ttl time.Duration) arguments {
-	return arguments{
+// TTLArguments returns the arguments for a lease that lasts for ttl.
+func TTLArguments(ttl time.Duration) Arguments {
+	return Arguments{
 		TTLMillis: ttl.Milliseconds(), TTLSeconds: int64((ttl + time.Second - 1) / time.Second),
 	}
 }
