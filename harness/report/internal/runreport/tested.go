@@ -21,6 +21,7 @@ const (
 	LossyPowerFailures = "lossy_power_failures"
 	Snapshots          = "snapshots"
 	MemberChanges      = "member_changes"
+	Transfers          = "transfers"
 	CrashStates        = "crash_states"
 )
 
@@ -32,7 +33,8 @@ func countTestedEvents(
 	if successes == 0 || h.Header.Imported || h.Header.Checker != "" {
 		return nil
 	}
-	counts := map[string]int{Successes: successes, Restarts: 0, MemberChanges: countMemberChanges(h)}
+	counts := map[string]int{Successes: successes, Restarts: 0, MemberChanges: countMemberChanges(h),
+		Transfers: countTransfers(h)}
 	counts[PowerFailures], counts[LossyPowerFailures] = countPowerFailures(h)
 	for _, exit := range t.Exits {
 		if exit.BackAt != history.Never {
@@ -65,6 +67,16 @@ func countMemberChanges(h *history.History) (n int) {
 		slices.Sort(record.Members)
 		if !slices.Equal(record.Members, lastMembers) {
 			n, lastMembers = n+1, record.Members
+		}
+	}
+	return n
+}
+
+// countTransfers counts the requests to transfer leadership that a node acknowledged.
+func countTransfers(h *history.History) (n int) {
+	for _, o := range timeline.Observed(h, "membership") {
+		if o.Change == "transfer" && o.Type == "ok" {
+			n++
 		}
 	}
 	return n

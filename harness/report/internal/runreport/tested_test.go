@@ -70,3 +70,15 @@ func TestALeaderThatIsSeenAgainIsNoElection(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyAcknowledgedTransfersCount(t *testing.T) {
+	var ops []history.Op
+	for _, value := range []string{`{"op":"transfer","type":"invoke"}`, `{"op":"transfer","type":"ok"}`,
+		`{"op":"transfer","type":"info"}`, `{"op":"set-members","type":"ok"}`} {
+		ops = append(ops,
+			history.Op{Process: history.Observer, Type: history.Info, F: "membership", Value: []byte(value)})
+	}
+	if got := countTransfers(&history.History{Ops: history.List(ops...)}); got != 1 {
+		t.Errorf("got %d transfers, want 1", got)
+	}
+}

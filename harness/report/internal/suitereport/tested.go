@@ -263,7 +263,8 @@ func (t *testedSum) adviceFor(faults ...string) string {
 
 // eventKinds returns the kinds of event, with the advice that fits these runs.
 func (t *testedSum) eventKinds() []eventKind {
-	moreSnapshots := "configure the store to take snapshots and compact its log sooner" +
+	moreSnapshots := "configure the store to take snapshots and compact its log sooner, in " +
+		"node.args or with a task in maintenance" +
 		render.Prefixed("; ", t.adviceToEnable(faultname.Kill))
 	power := eventKind{key: runreport.LossyPowerFailures, noun: "power failure",
 		suffix: " that dropped unsynced bytes", neverText: "no power failure was injected",
@@ -300,6 +301,9 @@ func (t *testedSum) eventKinds() []eventKind {
 			neverText: "no fault changed the membership",
 			advice: t.adviceFor(faultname.MembershipAdd, faultname.MembershipRemove,
 				faultname.MembershipSwap, faultname.MembershipRotate)},
+		{key: runreport.Transfers, noun: "leadership transfer",
+			neverText: "no fault transferred leadership",
+			advice:    t.adviceFor(faultname.MembershipTransfer)},
 		{key: runreport.CrashStates, noun: "crash state", suffix: " recovered"},
 	}
 }
