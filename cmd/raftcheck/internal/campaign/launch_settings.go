@@ -121,7 +121,8 @@ func unlistedFields(cfg any) (all []launchSetting) {
 }
 
 // launchKeys are the keys of a system file, at any depth, that say how a program is started.
-var launchKeys = []string{"compose", "options", "node", "kinds", "program", "command"}
+var launchKeys = []string{"compose", "options", "node", "kinds", "program", "command", "exec",
+	"start"}
 
 // keysIn returns all keys of a map in a system file; all but the launchKeys are marked
 // onlyInPrompt. Values are shown as they are written, since a template may give each node another
@@ -130,21 +131,26 @@ func keysIn(v yamldoc.Value, path string) (all []launchSetting) {
 	fields, _ := v.Map() // other values have no keys
 	for _, f := range fields {
 		key, isLaunchKey := path+shell.Quote(f.Key), slices.Contains(launchKeys, f.Key)
-		if !isLaunchKey && hasCommand(f) {
+		if f.IsMap() && !isLaunchKey && hasCommand(f) {
 			all = append(all, keysIn(f, key+".")...)
 			continue
 		}
 		text, _ := f.MarshalJSON() // it never fails
-		all = append(all, launchSetting{label: key, text: string(text), onlyInPrompt: !isLaunchKey})
+		all = append(all, launchSetting{label: key, text: string(text),
+			onlyInPrompt: !isLaunchKey && !hasCommand(f)})
 	}
 	return all
 }
 
-// hasCommand reports whether a map in a system file has the key command, at any depth.
+// hasCommand reports whether a value in a system file has the key command or exec, at any depth.
 func hasCommand(v yamldoc.Value) bool {
-	fields, _ := v.Map() // other values have no keys
+	var fields []yamldoc.Value
+	for _, element := range v.List() {
+		more, _ := element.Map() // other values have no keys
+		fields = append(fields, more...)
+	}
 	return slices.ContainsFunc(fields, func(f yamldoc.Value) bool {
-		return f.Key == "command" || hasCommand(f)
+		return f.Key == "command" || f.Key == "exec" || hasCommand(f)
 	})
 }
 
