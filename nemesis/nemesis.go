@@ -368,6 +368,7 @@ func (n *Nemesis) inject(ctx context.Context, v *Value) {
 	n.tasks[v.Step].effect, n.tasks[v.Step].noRetry = eff, skipErr.permanent
 	n.tasks[v.Step].leader = leader
 	n.mu.Unlock()
+	v.Harms |= harmsOfFailure(err)
 	switch {
 	case skipped:
 		v.Outcome, v.Reason = SkippedFault, err.Error()
@@ -391,7 +392,7 @@ func (n *Nemesis) heal(ctx context.Context, v *Value) {
 		return !n.env.faults.stateOf(id).hasNoProcess()
 	})
 	evidence, err := eff.Undo(ctx)
-	v.Evidence = evidence
+	v.Evidence, v.Harms = evidence, v.Harms|harmsOfFailure(err)
 	// Wait until the restarted nodes respond, so that the next fault hits working nodes; only combined
 	// faults are meant to hit booting nodes. The checkers report a node that never responds.
 	readyErr := inParallel(downNodes,

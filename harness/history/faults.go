@@ -100,6 +100,10 @@ func (h *History) Faults() []Fault {
 				faults[position].To = op.Time
 				delete(active, record.Step)
 			}
+		case record.Action == "heal" && record.Custom: // a heal that fails may add a harm
+			if position, ok := active[record.Step]; ok {
+				faults[position].Harms |= record.Harms
+			}
 		}
 	}
 	return faults

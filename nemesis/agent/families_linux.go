@@ -41,7 +41,7 @@ func familiesOf(d *disks) []op.Family {
 		m.cpu.saveRoots()
 		watcher.IgnoreCurrent()
 	}
-	return slices.Concat([]op.Family{p.family(), second.family(), watcher.Family()},
+	return slices.Concat([]op.Family{p.family(), p.actionFamily(), second.family(), watcher.Family()},
 		network.Families(), []op.Family{clock.Family(&p.Table), d.family(), d.crashStateFamily(),
 			measurements, collector.Family()})
 }

@@ -34,6 +34,9 @@ func Gate(args []string) error {
 	if !hasDisk {
 		args = args[1:]
 	}
+	if other, err := readStrings(overrideFile); err == nil {
+		args = other
+	}
 	if len(args) == 0 {
 		return errors.New("the node's launcher was given no program to start")
 	}

@@ -67,7 +67,7 @@ func Run(t *testing.T, cfg Config) {
 		// Optional capabilities of hosts.
 		{"CutData", testCutData}, {"CutClients", testCutClients}, {"Reset", testReset},
 		{"Shape", testShape}, {"MessageFaults", testMessageFaults}, {"Freeze", testFreeze},
-		{"Clocks", testClocks},
+		{"Clocks", testClocks}, {"Actions", testActions},
 		{"Limits", testLimits}, {"Usage", testUsage}, {"Join", testJoin}, {"Upgrade", testUpgrade},
 		{"Power", testPower}, {"DiskErrors", testDiskErrors}, {"DamagedDisk", testDamagedDisk},
 		{"ReplacedDisk", testReplacedDisk}, {"StalledDisk", testStalledDisk}, {"Move", testMove},

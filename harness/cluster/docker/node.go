@@ -44,6 +44,8 @@ type node struct {
 	logs    output      // copies its output
 	wiped   bool        // its data was deleted since its last start
 	process *process    // nil before its first start
+	// overridden says that its launcher may have another command; see [node.prepareAction].
+	overridden bool
 }
 
 // backend has the steps that depend on how long a node's container lives. With [dedicatedBackend]
@@ -184,6 +186,9 @@ func (n *node) prepareBoot(ctx context.Context) error {
 // Start implements [pod.Runner].
 func (n *node) Start(ctx context.Context, s pod.Start) (started bool, err error) {
 	if err := n.prepare(ctx, s.Command, n.imageOf(s.Next)); err != nil {
+		return false, err
+	}
+	if err := n.prepareAction(ctx, s); err != nil {
 		return false, err
 	}
 	if err := n.backend.clearVolatileState(ctx); err != nil {

@@ -312,20 +312,29 @@ func (c *dockerCluster) healthCheck(ctx context.Context, svc *serviceInstance,
 // exec runs a command in a container, with env added to its environment, and returns its exit code.
 func (e *Engine) exec(ctx context.Context, id string, command []string, env map[string]string,
 ) (code int, err error) {
-	options := dockercontainer.ExecOptions{Cmd: command}
-	for name, value := range env {
-		options.Env = append(options.Env, name+"="+value)
-	}
-	execution, err := e.cli.ContainerExecCreate(ctx, id, options)
+	execution, err := e.cli.ContainerExecCreate(ctx, id, execOptions(command, env))
 	if err == nil {
 		err = e.cli.ContainerExecStart(ctx, execution.ID, dockercontainer.ExecStartOptions{Detach: true})
 	}
 	if err != nil {
 		return 0, err
 	}
+	return e.awaitExec(ctx, execution.ID)
+}
+
+func execOptions(command []string, env map[string]string) dockercontainer.ExecOptions {
+	options := dockercontainer.ExecOptions{Cmd: command}
+	for name, value := range env {
+		options.Env = append(options.Env, name+"="+value)
+	}
+	return options
+}
+
+// awaitExec waits for the end of a command in a container, and returns its exit code.
+func (e *Engine) awaitExec(ctx context.Context, id string) (code int, err error) {
 	var state dockercontainer.ExecInspect
 	waitErr := wait.Until(ctx, wait.Interval, func() bool {
-		state, err = e.cli.ContainerExecInspect(ctx, execution.ID)
+		state, err = e.cli.ContainerExecInspect(ctx, id)
 		return err != nil || !state.Running && (state.Pid != 0 || state.ExitCode != 0)
 	})
 	return state.ExitCode, errors.Join(err, waitErr)

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"maps"
 	"os"
 	"path/filepath"
@@ -81,8 +82,35 @@ func (n *node) Start(ctx context.Context, s pod.Start) (started bool, err error)
 	if _, err := stdout.WriteString(s.Preface); err != nil {
 		return false, err
 	}
+	err = n.launch(ctx, s, nil, data, stdout, stderr)
+	return err == nil, err
+}
+
+// Exec implements [pod.Runner].
+func (n *node) Exec(ctx context.Context, s pod.Start, env map[string]string, output io.Writer,
+) error {
+	pipes, ended, data := pod.NewPipes(output), s.Ended, podData
+	w, err := pipes.Open()
+	if err != nil {
+		return err
+	}
+	defer w.Close()
+	s.Ended = func(e pod.End) {
+		pipes.Close()
+		ended(e)
+	}
+	if n.c.spec.Disk {
+		data = podFaultFS // the node's own mount, so that both share a page cache
+	}
+	return n.launch(ctx, s, env, data, w, w)
+}
+
+// launch starts a process in the node's pod, on the data directory data.
+func (n *node) launch(
+	ctx context.Context, s pod.Start, extraEnv map[string]string, data string, streams ...*os.File,
+) error {
 	env := append(environment(n.c.spec.Run), "HOSTNAME="+string(n.ID()))
-	for _, variables := range []map[string]string{s.Command.Env, coverage.Env()} {
+	for _, variables := range []map[string]string{s.Command.Env, coverage.Env(), extraEnv} {
 		for _, name := range slices.Sorted(maps.Keys(variables)) {
 			env = append(env, name+"="+variables[name])
 		}
@@ -91,16 +119,19 @@ func (n *node) Start(ctx context.Context, s pod.Start) (started bool, err error)
 	if s.Next {
 		program, name = podNext, filepath.Base(n.c.spec.Next)
 	}
+	argv := s.Action.CommandLine([]string{name}, s.Command.Args)
+	if argv[0] != name {
+		program = argv[0]
+	}
 	n.SetDirs(wire.UsageArgs{Data: s.Command.DataDir})
 	oomKillsBefore := n.group.oomKills()
-	err = n.c.supervisor.startProcess(ctx, request{Op: opNode, Name: string(n.ID()), Program: program,
-		Argv: append([]string{name}, s.Command.Args...), Env: env,
+	return n.c.supervisor.startProcess(ctx, request{Op: opNode, Name: string(n.ID()), Program: program,
+		Argv: argv, Env: env,
 		DataDir: s.Command.DataDir, Data: data, Tasks: n.group.taskFiles(), Group: n.group.Unified,
 		WorkDir: s.Command.WorkDir, StartStopped: s.Stopped,
 	}, func(ev event) {
 		s.Ended(pod.End{At: ev.At, Code: ev.Code, OOM: n.group.oomKills() > oomKillsBefore})
-	}, stdout, stderr)
-	return err == nil, err
+	}, streams...)
 }
 
 // DrainLog implements [pod.Runner].

@@ -7,6 +7,8 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
+	"path/filepath"
+	"strings"
 	"syscall"
 
 	"golang.org/x/sys/unix"
@@ -104,6 +106,7 @@ func (s *supervisor) startNode(req request, stdout, stderr *os.File) (*exec.Cmd,
 		if err := dropPrivileges(); err != nil {
 			return err
 		}
+		cmd.Path = lookPath(cmd)
 		if err := cmd.Start(); err != nil || !req.StartStopped {
 			return err
 		}
@@ -116,6 +119,20 @@ func (s *supervisor) startNode(req request, stdout, stderr *os.File) (*exec.Cmd,
 		return nil, fmt.Errorf("start node %s: %w", req.Name, err)
 	}
 	return cmd, nil
+}
+
+// lookPath resolves the program of cmd in the PATH of cmd, among the files that this thread sees.
+func lookPath(cmd *exec.Cmd) string {
+	for _, variable := range cmd.Environ() {
+		if dirs, ok := strings.CutPrefix(variable, "PATH="); ok && !strings.Contains(cmd.Path, "/") {
+			for _, dir := range filepath.SplitList(dirs) {
+				if path, err := exec.LookPath(dir + "/" + cmd.Path); err == nil {
+					return path
+				}
+			}
+		}
+	}
+	return cmd.Path
 }
 
 // enterGroups moves this thread into control groups, which the process that it starts inherits

@@ -4,6 +4,7 @@
 //	testnode node    pings its peers continuously, and prints which pings arrive as JSON lines
 //	testnode litter  prints the state of its container, and then leaves files and processes in it
 //	testnode once    creates a file in each given directory, and fails if the file exists
+//	testnode hang    does nothing until it is stopped
 //	testnode abort   dies of SIGABRT after a short delay
 //	testnode driver  runs the commands on its standard input, such as dial, and prints the results
 //	testnode agent   is the fault agent, so that one image serves a whole cluster
@@ -45,6 +46,9 @@ func run() error {
 		return runLitter(ctx, os.Args[2:])
 	case "once":
 		return runOnce(os.Args[2:])
+	case "hang":
+		<-ctx.Done()
+		return nil
 	case "abort":
 		time.Sleep(300 * time.Millisecond) // give the agent time to notice this process
 		debug.SetTraceback("crash")
@@ -62,7 +66,7 @@ func run() error {
 	case "gate": // the launcher, which starts a node's program in its container
 		return agent.Gate(os.Args[2:])
 	}
-	return fmt.Errorf("role %q: want node, litter, once, abort, driver or agent", role)
+	return fmt.Errorf("role %q: want node, litter, once, hang, abort, driver or agent", role)
 }
 
 func runOnce(dirs []string) error {

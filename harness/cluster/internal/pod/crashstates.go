@@ -21,9 +21,7 @@ func (p *Pod) Divert(ctx context.Context, onLine func(line []byte)) error {
 	return p.change("stop recording the log of", func() error {
 		err := p.Runner.DrainLog(ctx)
 		if err == nil {
-			p.Log.mu.Lock()
-			defer p.Log.mu.Unlock()
-			p.Log.divertTo = onLine
+			p.Log.divert(onLine)
 		}
 		return err
 	})

@@ -92,6 +92,13 @@ func (l *Log) Write(lines []byte) (int, error) {
 	return len(lines), nil
 }
 
+// divert sets l.divertTo.
+func (l *Log) divert(onLine func(line []byte)) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.divertTo = onLine
+}
+
 // notifyWithoutSaving passes a line of the harness to the line callback, but does not write it to
 // the file. The file must end with the node's own last line, because that line identifies the cause
 // of an exit.

@@ -8,6 +8,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"math"
 	"sync"
 	"sync/atomic"
@@ -16,6 +17,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/cluster"
 	"github.com/raftcheck/raftcheck/harness/cluster/beside"
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/faultinfo/action"
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
 
@@ -31,6 +33,9 @@ type Runner interface {
 	// it is true, Start calls [Start.Ended] after the program has ended, unless the cluster is taken
 	// down before.
 	Start(ctx context.Context, s Start) (started bool, err error)
+	// Exec starts the command of s.Action beside the node's processes, with env added to their
+	// environment. Unless it returns an error, it calls [Start.Ended] once output is complete.
+	Exec(ctx context.Context, s Start, env map[string]string, output io.Writer) error
 	// Freeze suspends all processes without a signal, or lets them run again, and returns when that
 	// has taken effect. wasFrozen is the previous state. frozen is the new state, also after an
 	// error.
@@ -48,6 +53,8 @@ type Runner interface {
 // Start describes what to start, and how.
 type Start struct {
 	Command sut.Command
+	// Action changes the command line of this start only; see [action.Action.CommandLine].
+	Action action.Action
 	// Next selects the build that the cluster is upgraded to, [cluster.Spec.Next].
 	Next bool
 	// Preface is written to the node's log before the output of the program.
@@ -113,6 +120,7 @@ const (
 )
 
 var (
+	_ action.Host         = (*Pod)(nil)
 	_ cluster.Host        = (*Pod)(nil)
 	_ cluster.ClockSkewer = (*Pod)(nil)
 	_ cluster.DiskBreaker = (*Pod)(nil)

@@ -8,6 +8,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/cluster/beside"
 	"github.com/raftcheck/raftcheck/harness/internal/logexcerpt"
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/faultinfo/action"
 	"github.com/raftcheck/raftcheck/internal/faultinfo/crashstate"
 	"github.com/raftcheck/raftcheck/internal/observe/coverage"
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
@@ -34,7 +35,10 @@ func (p *Pod) Boot(ctx context.Context) error {
 
 // start starts the node, which has no process. A clock skew that is in effect applies to the new
 // process from its first instruction on.
-func (p *Pod) start(ctx context.Context) error {
+func (p *Pod) start(ctx context.Context) error { return p.startFor(ctx, action.Action{}) }
+
+// startFor is [Pod.start] with the arguments that a asks for.
+func (p *Pod) startFor(ctx context.Context, a action.Action) error {
 	if p.command == nil {
 		return ErrNeverJoined
 	}
@@ -44,7 +48,7 @@ func (p *Pod) start(ctx context.Context) error {
 	if err := p.prepareAgent(ctx); err != nil {
 		return err
 	}
-	s := Start{Command: *p.command, Next: p.upgrade != originalBuild}
+	s := Start{Command: *p.command, Action: a, Next: p.upgrade != originalBuild}
 	if p.upgrade == upgradePending {
 		s.Preface = beside.UpgradeLine(p.ID(), p.set.spec.Next)
 	}

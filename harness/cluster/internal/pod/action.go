@@ -1,0 +1,145 @@
+package pod
+
+import (
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+
+	"github.com/raftcheck/raftcheck/harness/cluster"
+	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/faultinfo/action"
+	"github.com/raftcheck/raftcheck/internal/observe/antithesis"
+	"github.com/raftcheck/raftcheck/internal/stdext/wait"
+	"github.com/raftcheck/raftcheck/internal/text/tail"
+)
+
+// markVariable identifies the processes of a command among those of the node.
+const markVariable = "RAFTCHECK_ACTION"
+
+// Act implements [action.Host]. The output and the exit of a command are not the node's, so the
+// checkers see neither.
+func (p *Pod) Act(ctx context.Context, a action.Action) error {
+	finish := func() error { return nil }
+	err := p.WithLock(func() (err error) {
+		want := cluster.Running
+		if a.Offline {
+			want = cluster.Gone
+		}
+		switch state, err := p.State(ctx); {
+		case err != nil:
+			return sut.Failed(err)
+		case p.command == nil:
+			return sut.Failed(ErrNeverJoined)
+		case state != want:
+			return sut.Failed(fmt.Errorf("the process of %s is %s, not %s", p.ID(), state, want))
+		}
+		s := Start{Command: *p.command, Next: p.upgrade == upgraded, Action: a}
+		switch {
+		case a.Kind == action.Signal:
+			return p.CallAgent(ctx, action.OpSignal, a.Signal, nil)
+		case a.Kind == action.Start:
+			return p.startFor(ctx, a)
+		case a.Offline:
+			return p.execOffline(ctx, s)
+		}
+		finish, err = p.beginExec(ctx, s)
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	return finish() // without the lock, so that other faults can hit the node meanwhile
+}
+
+// beginExec starts a command beside the node's processes. finish waits for its end.
+func (p *Pod) beginExec(ctx context.Context, s Start) (finish func() error, err error) {
+	c, mark := p.newCommand(&s), rand.Text()
+	// Some Antithesis SDKs would truncate the node's file of assertions.
+	env := map[string]string{markVariable: mark, antithesis.OutputVariable: "/dev/null"}
+	startCtx, cancel := detach(ctx)
+	defer cancel()
+	kill := func(ctx context.Context) error {
+		return p.CallAgent(ctx, action.OpKillMarked, markVariable+"="+mark, nil)
+	}
+	return func() error { return c.await(ctx, kill) }, p.Runner.Exec(startCtx, s, env, &c.output)
+}
+
+// execOffline runs a command in place of the node's program, and so with the same files and disk.
+func (p *Pod) execOffline(ctx context.Context, s Start) error {
+	if err := errors.Join(p.awaitExit(ctx), p.Runner.DrainLog(ctx)); err != nil {
+		return err
+	}
+	c := p.newCommand(&s)
+	p.Log.divert(func(line []byte) { fmt.Fprintf(&c.output, "%s\n", line) })
+	defer p.Log.divert(nil)
+	startCtx, cancel := detach(ctx)
+	defer cancel()
+	if started, err := p.Runner.Start(startCtx, s); !started { // a quick exit is no error here
+		return err
+	}
+	return c.await(ctx, func(ctx context.Context) error {
+		_, err := p.Agent.Signal(ctx, string(cluster.Kill)) // leftovers would look like the node
+		return errors.Join(err, p.Runner.DrainLog(ctx))
+	})
+}
+
+// detach returns a context for a call that must not be abandoned, since a process might be left.
+func detach(ctx context.Context) (context.Context, context.CancelFunc) {
+	return context.WithTimeout(context.WithoutCancel(ctx), CallTimeout)
+}
+
+// command is the process of an [action.Exec].
+type command struct {
+	action.Action
+	hideSecrets func([]byte) []byte // may be nil
+	ended       chan struct{}
+	code        int // set before ended is closed
+	output      tail.Buffer
+}
+
+// newCommand returns the command of s, and sets s.Ended.
+func (p *Pod) newCommand(s *Start) *command {
+	c := &command{Action: s.Action, hideSecrets: p.set.spec.Hide, ended: make(chan struct{})}
+	s.Ended = func(e End) {
+		c.code = e.Code
+		close(c.ended)
+	}
+	return c
+}
+
+// await returns nil if the command exits with code 0. It calls kill if ctx ends first, and after
+// every command on a stopped node.
+func (c *command) await(ctx context.Context, kill func(context.Context) error) (err error) {
+	select {
+	case <-c.ended:
+	case <-ctx.Done():
+		err = fmt.Errorf("it did not finish in time: %w", context.Cause(ctx))
+	}
+	if err != nil || c.Offline {
+		ctx, cancel := detach(ctx)
+		defer cancel()
+		var killErr error
+		waitErr := wait.Until(ctx, wait.Interval, func() bool { // an engine may start it late
+			killErr = kill(ctx)
+			select {
+			case <-c.ended:
+				return true
+			default:
+				return killErr != nil
+			}
+		})
+		err = errors.Join(err, killErr, waitErr)
+	}
+	if err == nil && c.code == 0 {
+		return nil
+	}
+	if err == nil {
+		err = fmt.Errorf("exit status %d", c.code)
+	}
+	output := []byte(c.output.String())
+	if c.hideSecrets != nil { // first, since a part of a secret would not be recognized
+		output = c.hideSecrets(output)
+	}
+	return fmt.Errorf("run %s: %w: %q", c.Args[0], err, output[max(0, len(output)-200):])
+}

@@ -1,0 +1,72 @@
+// Package action describes the steps of a fault that a system file defines. The file's adapter
+// produces them, and the nemesis has the client driver or the node's runtime carry them out.
+package action
+
+import (
+	"context"
+	"errors"
+	"slices"
+)
+
+// Kind says what an [Action] does.
+type Kind string
+
+// The kinds of action.
+const (
+	Task   Kind = "task"   // the client driver sends a request, or runs a command beside the clients
+	Exec   Kind = "exec"   // a command runs inside the node
+	Signal Kind = "signal" // the node's first process gets a signal
+	Stop   Kind = "stop"   // the node's processes end
+	Start  Kind = "start"  // a stopped node starts, and gets time to respond
+	Revive Kind = "revive" // the node starts as usual, unless it runs or another fault holds it
+)
+
+// Action is one step of a fault on one node.
+type Action struct {
+	Kind Kind
+	// Name is the action's place in the file, and the name of a Task.
+	Name string
+	// Signal is a name such as "HUP". For Stop it is "TERM" or "KILL".
+	Signal string
+	// Args is the command of Exec, in which the program "self" is the node's own. For Start it
+	// replaces the node's arguments unless it is empty, and ExtraArgs follow them.
+	Args, ExtraArgs []string
+	// Offline says that an earlier action has stopped the node.
+	Offline bool
+}
+
+// CommandLine returns what a runs in a node whose usual command is entrypoint followed by args.
+func (a Action) CommandLine(entrypoint, args []string) []string {
+	switch {
+	case a.Kind == Exec && a.Args[0] != "self":
+		return a.Args
+	case a.Kind == Exec && len(entrypoint) == 0:
+		return slices.Concat(args[:min(1, len(args))], a.Args[1:])
+	case a.Kind == Exec:
+		args = a.Args[1:]
+	case len(a.Args) > 0:
+		args = a.Args
+	}
+	return slices.Concat(entrypoint, args, a.ExtraArgs)
+}
+
+// Host is a node that carries out the kinds Exec, Signal and Start.
+type Host interface {
+	// Act returns when a is done. It kills a command that still runs when ctx ends.
+	Act(ctx context.Context, a Action) error
+}
+
+// ErrDataInDoubt marks the failure of a command on a stopped node. The store is not to blame if it
+// cannot start on what such a command has left.
+var ErrDataInDoubt = errors.New("the node's data may be partly changed")
+
+// The ops of the agent for actions.
+const (
+	// OpSignal takes [Action.Signal], and sends it to the node's first process.
+	OpSignal = "signal-first"
+	// OpKillMarked takes NAME=VALUE, and kills the processes that have it in their environment.
+	OpKillMarked = "kill-marked"
+	// OpOverride takes a command line, which the launcher of a dedicated container runs instead of its
+	// own from now on. An empty command line ends that.
+	OpOverride = "override-command"
+)

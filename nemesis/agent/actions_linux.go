@@ -1,0 +1,57 @@
+package agent
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/raftcheck/raftcheck/internal/faultinfo/action"
+	"github.com/raftcheck/raftcheck/internal/observe/coverage"
+	"github.com/raftcheck/raftcheck/nemesis/agent/internal/op"
+	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
+)
+
+// overrideFile holds the command line of [action.OpOverride]. Its directory is the only one that
+// the containers of every agent and its node share.
+const overrideFile = coverage.Dir + "/command"
+
+// actionFamily returns the ops of package [action].
+func (p *processes) actionFamily() op.Family {
+	return op.Family{Ops: map[string]op.Handler{action.OpSignal: op.WithArgs(p.signalFirst),
+		action.OpKillMarked: op.WithArgs(p.killMarked), action.OpOverride: op.WithArgs(override)}}
+}
+
+func (p *processes) signalFirst(_ context.Context, name string) (any, error) {
+	p.Mu.Lock()
+	defer p.Mu.Unlock()
+	all, err := p.Living()
+	if err != nil {
+		return nil, err
+	}
+	if len(all) == 0 {
+		return nil, wire.Errorf(wire.Unable, "the node is not running")
+	}
+	return nil, unix.Kill(all[0].PID, unix.SignalNum("SIG"+name))
+}
+
+func (p *processes) killMarked(_ context.Context, mark string) (any, error) {
+	all, err := p.Living()
+	for _, st := range all { // an error below means that the process has ended
+		if env, _ := readStrings(fmt.Sprintf("/proc/%d/environ", st.PID)); slices.Contains(env, mark) {
+			_ = unix.Kill(-st.PID, unix.SIGKILL) // its group may have children without the mark
+			_ = unix.Kill(st.PID, unix.SIGKILL)
+		}
+	}
+	return nil, err
+}
+
+func override(_ context.Context, argv []string) (any, error) {
+	if len(argv) == 0 {
+		return nil, os.RemoveAll(overrideFile)
+	}
+	return nil, os.WriteFile(overrideFile, []byte(strings.Join(argv, "\x00")+"\x00"), 0o644)
+}

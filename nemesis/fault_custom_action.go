@@ -1,0 +1,69 @@
+package nemesis
+
+import (
+	"context"
+	"errors"
+	"strings"
+	"time"
+
+	"github.com/raftcheck/raftcheck/harness/cluster"
+	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/faultinfo/action"
+)
+
+// execTimeout bounds a command inside a node. It leaves a step time to stop and start the node.
+const execTimeout = baseStepTimeout - 10*time.Second
+
+// Act carries out an action of a system file on a node; it serves raftcheck itself. It leaves a
+// node alone that another fault has ended or suspended. The error is definite if nothing was done.
+func (e *Env) Act(ctx context.Context, id sut.NodeID, a action.Action) error {
+	if a.Kind == action.Revive {
+		defer e.faults.lock(lockKey{id, processMechanismName})()
+		if e.faults.stateOf(id).process != "" {
+			return nil
+		}
+		return e.Cluster.Host(id).Start(ctx)
+	}
+	host, err := hostOf[action.Host](e, id)
+	if err != nil {
+		return sut.Failed(err)
+	}
+	// A signal would end a booting process that has not installed its handlers yet.
+	if !a.Offline && a.Kind != action.Stop && e.faults.stateOf(id).process == "" {
+		if err := e.awaitReady(ctx, id); err != nil {
+			return sut.Failed(err)
+		}
+	}
+	err = e.actUnlessHeld(ctx, id, host, a)
+	if err == nil && a.Kind == action.Start {
+		e.activity.recordRestart(id)
+		return e.awaitReady(ctx, id)
+	}
+	return err
+}
+
+func (e *Env) actUnlessHeld(
+	ctx context.Context, id sut.NodeID, host action.Host, a action.Action,
+) error {
+	if a.Kind != action.Exec || a.Offline {
+		defer e.faults.lock(lockKey{id, processMechanismName})()
+	}
+	switch {
+	case e.faults.stateOf(id).process != "":
+		return sut.Failed(errors.New("another fault has ended or suspended the process"))
+	case a.Kind == action.Stop:
+		return e.sendSignal(ctx, e.Cluster.Host(id), cluster.Signal(strings.ToLower(a.Signal)))
+	}
+	ctx, cancel := e.withTimeout(ctx, execTimeout)
+	defer cancel()
+	return host.Act(ctx, a)
+}
+
+// harmsOfFailure returns the harms that a step has done by failing with err.
+func harmsOfFailure(err error) history.Harms {
+	if errors.Is(err, action.ErrDataInDoubt) {
+		return history.Misconfigures
+	}
+	return 0
+}
