@@ -20,6 +20,9 @@ func (s *server) dial(t *testing.T, options map[string]string) (*System, *Conn) 
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = conn.Close() })
+	if wrapper, ok := conn.(unversioned); ok {
+		conn = wrapper.KV
+	}
 	c := conn.(*Conn)
 	c.url = "nats://" + s.listener.Addr().String()
 	return system, c
@@ -99,5 +102,20 @@ func TestOtherBucketsDoNotHideALostBucket(t *testing.T) {
 	}
 	if got, err := conn.Get(t.Context(), "k0"); err != nil || got.Present {
 		t.Errorf("the lost bucket: got %v, %v, want an absent key", got, err)
+	}
+}
+
+func TestSeveralBucketsReportNoVersions(t *testing.T) {
+	node := serve(t, map[string]string{apiPrefix: found})
+	s, inner := node.dial(t, map[string]string{"buckets": "2"})
+	if conn, _ := s.Dial(t.Context(), sut.Node{}); sut.Can(conn, sut.AbleVersions) {
+		t.Error("writes return versions")
+	}
+	conn, want := unversioned{inner}, sut.Value{Data: "17", Present: true}
+	if got, err := conn.Get(t.Context(), "k"); err != nil || got != want {
+		t.Errorf("get: got %v, %v, want %v", got, err, want)
+	}
+	if got, err := conn.CAS(t.Context(), "k", "1", "2"); err != nil || *got.Found != want {
+		t.Errorf("cas: got %v, %v, want %v", got.Found, err, want)
 	}
 }

@@ -105,7 +105,7 @@ func url(n sut.Node, port uint16) string {
 
 // Abilities implements [sut.Able].
 func (s *System) Abilities() []sut.Ability {
-	if s.buckets > 1 { // versions must increase across all keys, but each bucket counts by itself
+	if s.buckets > 1 { // see [unversioned]
 		return []sut.Ability{sut.AbleKV, sut.AbleText}
 	}
 	return []sut.Ability{sut.AbleKV, sut.AbleText, sut.AbleVersions}
@@ -113,10 +113,14 @@ func (s *System) Abilities() []sut.Ability {
 
 // Dial implements [sut.System]. The first operation connects.
 func (s *System) Dial(_ context.Context, n sut.Node) (sut.Conn, error) {
-	return &Conn{
+	c := &Conn{
 		url: url(n, clientPort), directReads: s.directReads, buckets: s.buckets,
 		lossDetector: &s.lossDetector,
-	}, nil
+	}
+	if s.buckets > 1 {
+		return unversioned{c}, nil
+	}
+	return c, nil
 }
 
 // Conn is a client of one node. If the connection breaks, the next operation connects again.
