@@ -1,6 +1,7 @@
 // The program dragonboat is a small store on the library lni/dragonboat, to be put to the test by
 // raftcheck. Every node answers whatever it is asked: reads by ReadIndex, with ?read=index, or by
-// what it has, with ?read=local.
+// what it has, with ?read=local. With several shards, each path begins with the number of a shard,
+// as in /1/status.
 package main
 
 import (
@@ -11,8 +12,10 @@ import (
 	"fmt"
 	"io"
 	"log"
+	"maps"
 	"net"
 	"net/http"
+	"slices"
 	"strings"
 	"time"
 
@@ -26,7 +29,6 @@ import (
 const (
 	peerPort   = "7101"
 	clientPort = "7100"
-	shard      = 1
 	tick       = 10 * time.Millisecond
 	patience   = time.Second
 )
@@ -37,8 +39,12 @@ func main() {
 	data := flag.String("data", "", "directory")
 	election := flag.Duration("election-timeout", 300*time.Millisecond, "the shortest")
 	snapshots := flag.Uint64("snapshot-entries", 1000, "entries from one snapshot to the next")
+	shards := flag.Uint64("shards", 1, "number of Raft groups")
 	flag.Parse()
-	s := &server{names: map[uint64]string{}}
+	if *shards == 0 {
+		log.Fatal("-shards must be at least 1")
+	}
+	s := node{names: map[uint64]string{}}
 	members := map[uint64]dragonboat.Target{}
 	var host string
 	for i, field := range strings.Split(*cluster, ",") {
@@ -52,37 +58,46 @@ func main() {
 	if s.self == 0 {
 		log.Fatalf("-id %q is not in -cluster %q", *id, *cluster)
 	}
-	cfg := config.Config{
-		ReplicaID: s.self, ShardID: shard, CheckQuorum: true, PreVote: true,
-		ElectionRTT: uint64(*election / tick), HeartbeatRTT: max(1, uint64(*election/tick/10)),
-		SnapshotEntries: *snapshots, CompactionOverhead: *snapshots / 4,
-	}
-	if err := s.open(*data, members, cfg); err != nil {
-		log.Fatal(err)
-	}
-	log.Fatal(http.ListenAndServe(net.JoinHostPort(host, clientPort), kv.Handler(s)))
-}
-
-// server is a node.
-type server struct {
-	self    uint64
-	names   map[uint64]string // by replica
-	host    *dragonboat.NodeHost
-	machine machine
-}
-
-func (s *server) open(data string, members map[uint64]dragonboat.Target, cfg config.Config) error {
-	logs := config.GetTinyMemLogDBConfig()
 	var err error
 	s.host, err = dragonboat.NewNodeHost(config.NodeHostConfig{
-		NodeHostDir: data, RaftAddress: members[s.self], RTTMillisecond: uint64(tick.Milliseconds()),
-		Expert: config.ExpertConfig{LogDB: logs},
+		NodeHostDir: *data, RaftAddress: members[s.self], RTTMillisecond: uint64(tick.Milliseconds()),
+		Expert: config.ExpertConfig{LogDB: config.GetTinyMemLogDBConfig()},
 	})
 	if err != nil {
-		return err
+		log.Fatal(err)
 	}
-	create := func(_, _ uint64) statemachine.IStateMachine { return &s.machine }
-	return s.host.StartReplica(members, false, create, cfg)
+	mux := http.NewServeMux()
+	for i := range *shards {
+		r := &server{node: s, shard: i + 1}
+		create := func(_, _ uint64) statemachine.IStateMachine { return &r.machine }
+		if err := s.host.StartReplica(members, false, create, config.Config{
+			ReplicaID: s.self, ShardID: r.shard, CheckQuorum: true, PreVote: true,
+			ElectionRTT: uint64(*election / tick), HeartbeatRTT: max(1, uint64(*election/tick/10)),
+			SnapshotEntries: *snapshots, CompactionOverhead: *snapshots / 4,
+		}); err != nil {
+			log.Fatal(err)
+		}
+		prefix := ""
+		if *shards > 1 {
+			prefix = fmt.Sprint("/", r.shard)
+		}
+		mux.Handle(prefix+"/", http.StripPrefix(prefix, kv.Handler(r)))
+	}
+	log.Fatal(http.ListenAndServe(net.JoinHostPort(host, clientPort), mux))
+}
+
+// node is what the shards of a process share. Every node is a member of every shard.
+type node struct {
+	self  uint64
+	names map[uint64]string // by replica
+	host  *dragonboat.NodeHost
+}
+
+// server is a node's replica of one shard.
+type server struct {
+	node
+	shard   uint64
+	machine machine
 }
 
 // Get implements kv.Store.
@@ -93,7 +108,7 @@ func (s *server) Get(key, mode string) (kv.Result, error) {
 	case "index":
 		ctx, cancel := context.WithTimeout(context.Background(), patience)
 		defer cancel()
-		found, err := s.host.SyncRead(ctx, shard, key)
+		found, err := s.host.SyncRead(ctx, s.shard, key)
 		if err != nil {
 			return kv.Result{}, err
 		}
@@ -111,7 +126,7 @@ func (s *server) Apply(c kv.Command) (kv.Result, error) {
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), patience)
 	defer cancel()
-	answer, err := s.host.SyncPropose(ctx, s.host.GetNoOPSession(shard), raw)
+	answer, err := s.host.SyncPropose(ctx, s.host.GetNoOPSession(s.shard), raw)
 	if errors.Is(err, dragonboat.ErrSystemBusy) {
 		err = fmt.Errorf("%w: %w", kv.ErrNotProposed, err)
 	}
@@ -126,7 +141,7 @@ func (s *server) Apply(c kv.Command) (kv.Result, error) {
 func (s *server) Transfer(to string) error {
 	for replica, name := range s.names {
 		if name == to {
-			return s.host.RequestLeaderTransfer(shard, replica)
+			return s.host.RequestLeaderTransfer(s.shard, replica)
 		}
 	}
 	return fmt.Errorf("%s is not a member", to)
@@ -134,8 +149,11 @@ func (s *server) Transfer(to string) error {
 
 // Status implements kv.Store.
 func (s *server) Status() map[string]any {
-	leader, term, known, err := s.host.GetLeaderID(shard)
-	status := map[string]any{"id": s.names[s.self], "term": term, "digest": s.machine.Digest()}
+	leader, term, known, err := s.host.GetLeaderID(s.shard)
+	status := map[string]any{
+		"id": s.names[s.self], "term": term, "members": slices.Sorted(maps.Values(s.names)),
+		"applied": s.machine.Applied(), "digest": s.machine.Digest(),
+	}
 	if err == nil && known {
 		status["leader"] = s.names[leader]
 	}

@@ -151,6 +151,13 @@ func (m *Machine) Restore(r io.Reader) error {
 	return nil
 }
 
+// Applied returns the index of the last command in the state.
+func (m *Machine) Applied() uint64 {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return m.state.Index
+}
+
 // Digest sums the state up, and says of which index it is.
 func (m *Machine) Digest() string {
 	m.mu.Lock()
