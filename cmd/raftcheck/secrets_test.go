@@ -26,7 +26,7 @@ var directWriters = map[string]string{
 		cmd/raftcheck/internal/setup/provision/sources.go harness/store/pack.go`,
 	"it saves the user's own file": `cmd/raftcheck/internal/command/doctor/corrections.go`,
 	"it runs inside the cluster": `node nemesis/agent internal/launcher
-		harness/sut/driver/process.go`,
+		harness/sut/driver/internal/program/process.go`,
 }
 
 func TestNoOutputBypassesTheFilterOfSecrets(t *testing.T) {

@@ -27,11 +27,13 @@ func (s *System) Attached() *attachspec.Cluster { return s.attached }
 func (s *System) newAttachedCluster() *attachspec.Cluster {
 	a := s.spec.Attach
 	commands, undo := s.spec.AttachCommands()
-	c := &attachspec.Cluster{Undo: undo, Dir: s.dir, Timeout: cmp.Or(a.Timeout, defaultCommandTimeout),
-		Prefix: s.prefix, OwnData: s.describeRunData(), RemoveData: s.removeData, ForRun: s.forRun,
+	c := &attachspec.Cluster{Undo: undo, Dir: s.layout.dir,
+		Timeout: cmp.Or(a.Timeout, defaultCommandTimeout),
+		Prefix:  s.scope.prefix, OwnData: s.scope.description, RemoveData: s.backend.removeData,
+		ForRun:   s.forRun,
 		Commands: map[attachspec.Action]func(attachspec.Call) ([]string, error){}}
-	all := s.placeholderNodes(0)
-	for i, n := range s.nodesOf(all, all) {
+	all := s.layout.placeholderNodes(0)
+	for i, n := range s.layout.nodesOf(all, all) {
 		described := attachspec.Node{ID: all[i].ID, Name: n.Name, Endpoint: a.AllEndpoints()[i],
 			OnlyPort: s.spec.ChecksOnlyPort(s.spec.KindOf(n))}
 		if described.ID == a.BalancerID() {
@@ -44,7 +46,8 @@ func (s *System) newAttachedCluster() *attachspec.Cluster {
 	}
 	for action, command := range commands {
 		c.Commands[action] = func(call attachspec.Call) ([]string, error) {
-			data, peer := s.commandNodeData(sut.Node{ID: call.Node}), s.nodeOf(sut.Node{ID: call.Peer}, all)
+			data, peer := s.layout.commandData(sut.Node{ID: call.Node}),
+				s.layout.nodeOf(sut.Node{ID: call.Peer}, all)
 			argv, err := tmpl.RenderArgs(command, sysfile.CommandData(call, data, peer))
 			if err == nil && len(argv) == 0 {
 				err = command[0].From.Wrong(sysfile.ErrNoCommand)
@@ -122,4 +125,14 @@ func checkCalls(
 		}
 	}
 	return nil
+}
+
+// forRun implements [attachspec.Cluster.ForRun]: it returns the same system with a new prefix.
+func (s *System) forRun(abort func(error)) (sut.System, error) {
+	fresh, err := New(s.ref)
+	if err != nil {
+		return nil, err
+	}
+	fresh.scope.abort = abort
+	return fresh, nil
 }

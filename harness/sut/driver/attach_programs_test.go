@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/harness/sut/driver/internal/program"
 	"github.com/raftcheck/raftcheck/harness/sut/driver/internal/sysfile"
 )
 
@@ -25,7 +26,7 @@ wait
 `
 
 func TestProgramsOfARunningClusterEndWithTheRun(t *testing.T) {
-	for _, program := range []string{
+	for _, keys := range []string{
 		"binary: client", "command: [./client, '{{.Node.Addr}}', '{{.Node.Port}}']",
 	} {
 		dir := t.TempDir()
@@ -34,12 +35,13 @@ func TestProgramsOfARunningClusterEndWithTheRun(t *testing.T) {
 		}
 		alive := openPipe(t, filepath.Join(dir, "alive"))
 		s, err := New(sut.Ref{Name: filepath.Join(dir, "s.yaml"),
-			Spec: "attach: {endpoints: ['a:1', 'b:2']}\nprogram: {" + program + "}"})
+			Spec: "attach: {endpoints: ['a:1', 'b:2']}\nprogram: {" + keys + "}"})
 		if err != nil {
 			t.Fatal(err)
 		}
-		if _, err := s.Status(t.Context(), sut.Node{ID: "n1"}); !hasCode(err, codeUnavailable) {
-			t.Errorf("%s: got %v, want a refusal", program, err)
+		_, err = s.Status(t.Context(), sut.Node{ID: "n1"})
+		if !program.HasCode(err, program.CodeUnavailable) {
+			t.Errorf("%s: got %v, want a refusal", keys, err)
 		}
 		client := dial(t, s, sut.Node{ID: "n2"})
 		wantMeaning(t, client.Put(t.Context(), "k", "1"), sysfile.MeansFail)
@@ -47,7 +49,7 @@ func TestProgramsOfARunningClusterEndWithTheRun(t *testing.T) {
 		s.CloseIdle()
 		_ = alive.SetReadDeadline(time.Now().Add(20 * time.Second))
 		if got, err := io.ReadAll(alive); err != nil || string(got) != "a 1\nb 2\n" {
-			t.Errorf("%s: got %q, %v; want both endpoints, and no process left", program, got, err)
+			t.Errorf("%s: got %q, %v; want both endpoints, and no process left", keys, got, err)
 		}
 	}
 }

@@ -15,17 +15,16 @@ import (
 )
 
 // client is the [sut.Conn] of a system file with requests or a client program. It passes each
-// operation to its backend, and converts the [outcome] to the result types of package sut.
+// operation to its caller, and converts the [outcome] to the result types of package sut.
 //
 // A view is a copy of a client that shares the connection and sends one retryable request; see
 // [client.Once].
 type client struct {
-	backend
+	caller
 	spec         *sysfile.Spec
 	capabilities []sut.Ability
 
-	leader   *sut.NodeID // named by the latest response; set by the backend
-	sessions *sessions   // shared with views
+	sessions *sessions // shared with views
 	// requestID identifies the request of a view. It is zero in other clients.
 	requestID requestID
 	// firstOrigin records where the first response to a view's request came from. It is nil until that
@@ -33,10 +32,13 @@ type client struct {
 	firstOrigin *exchange.Origin
 }
 
-// backend sends operations to a node, as the file's requests or through a client program.
-type backend interface {
+// caller sends operations to a node, as the file's requests or through a client program.
+type caller interface {
 	sut.Conn
 	sut.Doer
+	// Leader returns the leader that the node named when it refused the latest request, or "". Clients
+	// use it to find the node that serves them.
+	Leader() sut.NodeID
 	call(ctx context.Context, op sysfile.Operation, req tmpl.RequestData) (outcome, error)
 }
 
@@ -53,33 +55,16 @@ type outcome interface {
 	items() ([]outcome, error)
 }
 
-// requestClient returns a client that sends the requests of the file to n.
-func (s *System) requestClient(n sut.Node) *client {
-	leader := new(sut.NodeID)
-	return s.newClient(requestBackend{s.requestConn(n), leader}, leader)
-}
-
-// programClient returns a client that sends messages to a program.
-func (s *System) programClient(program *programConn) *client {
-	leader := new(sut.NodeID)
-	return s.newClient(programBackend{program, leader}, leader)
-}
-
-func (s *System) newClient(b backend, leader *sut.NodeID) *client {
-	c := &client{backend: b, spec: s.spec, capabilities: s.Abilities(), leader: leader,
-		sessions: &sessions{}}
-	if s.prefix != "" {
-		c.backend = prefixBackend{b, s, c.capabilities}
+func newClient(sc *scope, via caller) *client {
+	c := &client{caller: via, spec: sc.spec, capabilities: sc.abilities(), sessions: &sessions{}}
+	if sc.prefix != "" {
+		c.caller = prefixCaller{via, sc, c.capabilities}
 	}
 	return c
 }
 
 // Offers implements [sut.Selective].
 func (c *client) Offers(a sut.Ability) bool { return slices.Contains(c.capabilities, a) }
-
-// Leader returns the leader that the node named when it refused the latest request, or "". Clients
-// use it to find the node that serves them.
-func (c *client) Leader() sut.NodeID { return *c.leader }
 
 // invoke carries out an operation, and returns its outcome and whether the outcome is positive.
 func (c *client) invoke(

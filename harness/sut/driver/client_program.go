@@ -8,58 +8,65 @@ import (
 	"strconv"
 
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/harness/sut/driver/internal/program"
 	"github.com/raftcheck/raftcheck/harness/sut/driver/internal/sysfile"
 	"github.com/raftcheck/raftcheck/harness/sut/driver/internal/tmpl"
 )
 
-// programBackend is the [backend] that sends operations as messages to a client program.
-type programBackend struct {
-	*programConn
-	leader *sut.NodeID
+// programCaller is the [caller] that sends operations as messages to a client program.
+type programCaller struct {
+	*program.Conn
+	spec   *sysfile.Spec
+	leader sut.NodeID // named by the latest response
 }
 
+func (c *programCaller) Leader() sut.NodeID { return c.leader }
+
 // doWithHint sends a message. If the reply is an error that names the leader, it stores that name
-// in b.leader; otherwise it clears b.leader.
-func (b programBackend) doWithHint(ctx context.Context, message request) (reply, error) {
-	r, err := b.do(ctx, message)
+// in c.leader; otherwise it clears c.leader.
+func (c *programCaller) doWithHint(
+	ctx context.Context, message program.Request,
+) (program.Reply, error) {
+	r, err := c.Send(ctx, message)
 	var hint struct{ Error struct{ Leader sut.NodeID } }
-	if err != nil && b.spec.LeaderHint {
-		_ = json.Unmarshal(r.line, &hint) // without a reply there is no hint
+	if err != nil && c.spec.Program.LeaderHint {
+		_ = json.Unmarshal(r.Line, &hint) // without a reply there is no hint
 	}
-	*b.leader = hint.Error.Leader
+	c.leader = hint.Error.Leader
 	return r, err
 }
 
 // Do implements [sut.Doer].
-func (b programBackend) Do(
+func (c *programCaller) Do(
 	ctx context.Context, workload, f, key string, value json.RawMessage,
 ) (json.RawMessage, error) {
-	r, err := b.doWithHint(ctx, request{Workload: workload, Function: f, Key: key, Value: value})
+	r, err := c.doWithHint(ctx, program.Request{Workload: workload, Function: f, Key: key,
+		Value: value})
 	return r.Value, err
 }
 
-func (b programBackend) call(
+func (c *programCaller) call(
 	ctx context.Context, op sysfile.Operation, req tmpl.RequestData,
 ) (outcome, error) {
-	message := request{Function: op.Name, Key: req.Key, Arguments: req.Arguments}
+	message := program.Request{Function: op.Name, Key: req.Key, Arguments: req.Arguments}
 	switch op.Name {
 	case "cas":
 		message.Old, message.New = &req.Old, &req.New
 	case "put", "append", "put_guarded":
 		message.Value, _ = json.Marshal(req.Value) // encoding a string never fails
 	}
-	r, err := b.doWithHint(ctx, message)
+	r, err := c.doWithHint(ctx, message)
 	switch {
-	case hasCode(err, codeKeyAbsent) &&
+	case program.HasCode(err, program.CodeKeyAbsent) &&
 		(op.NegativeMeaning == sysfile.MeansAbsent || op.Name == "cas"):
 		return absentKey{}, nil
-	case hasCode(err, codePreconditionFailed) && op.Name == "cas":
+	case program.HasCode(err, program.CodePreconditionFailed) && op.Name == "cas":
 		return replyOutcome{op: op, fields: replyFields{op.SuccessField: json.RawMessage("false")}}, nil
 	case err != nil:
 		return nil, err
 	}
-	o := replyOutcome{op: op, onlyStrings: b.system.spec.WantsStringValues()}
-	if err := json.Unmarshal(r.line, &o.fields); err != nil {
+	o := replyOutcome{op: op, onlyStrings: c.spec.WantsStringValues()}
+	if err := json.Unmarshal(r.Line, &o.fields); err != nil {
 		return nil, sut.Unreadable(err)
 	}
 	// A program may spell these two fields in any case, such as "Value". Decoding into a struct
@@ -79,14 +86,6 @@ func (b programBackend) call(
 		return absentKey{}, nil
 	}
 	return o, nil
-}
-
-// callProgramOnce starts a client program for n, sends it one message, and stops it.
-func (s *System) callProgramOnce(ctx context.Context, n sut.Node, message request) error {
-	c := s.newPrivateProgram(n)
-	defer c.Close()
-	_, err := c.do(ctx, message)
-	return err
 }
 
 // replyOutcome is an [outcome] whose results are the fields of a program's reply.

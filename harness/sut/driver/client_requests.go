@@ -15,30 +15,31 @@ import (
 	"github.com/raftcheck/raftcheck/harness/sut/driver/internal/tmpl"
 )
 
-// requestBackend is the [backend] that sends the requests which a system file describes.
-type requestBackend struct {
+// requestCaller is the [caller] that sends the requests which a system file describes.
+type requestCaller struct {
 	*requestConn
-	// leader receives the leader hint of each response. It is shared with the [client].
-	leader *sut.NodeID
+	leader sut.NodeID // named by the latest response
 }
 
-func (b requestBackend) call(
+func (c *requestCaller) Leader() sut.NodeID { return c.leader }
+
+func (c *requestCaller) call(
 	ctx context.Context, op sysfile.Operation, req tmpl.RequestData,
 ) (outcome, error) {
 	req.ReadOnly, req.DataArguments = op.ReadOnly, dataArguments("", op.Name)
-	return b.callRequest(ctx, op.Name, op.Request, req)
+	return c.callRequest(ctx, op.Name, op.Request, req)
 }
 
 // callRequest sends op, the request of the named operation, and returns its outcome.
-func (b requestBackend) callRequest(
+func (c *requestCaller) callRequest(
 	ctx context.Context, name string, op *sysfile.OperationSpec, req tmpl.RequestData,
 ) (outcome, error) {
-	resp, class, err := b.do(ctx, &op.OpSpec, req)
-	*b.leader = ""
+	resp, class, err := c.do(ctx, &op.OpSpec, req)
+	c.leader = ""
 	switch {
 	case err != nil:
-		hint, _ := b.spec.LeaderHint.Render(resp) // most errors name no leader
-		*b.leader = b.system.leaderID(hint, b.nodeData.All)
+		hint, _ := c.spec.LeaderHint.Render(resp) // most errors name no leader
+		c.leader = c.requests.layout.leaderID(hint, c.nodeData.All)
 		return nil, err
 	case class == sysfile.MeansAbsent:
 		return absentKey{}, nil
@@ -66,13 +67,13 @@ func failedCAS(cas *sysfile.OperationSpec, resp response) outcome {
 }
 
 // Do implements [sut.Doer].
-func (b requestBackend) Do(
+func (c *requestCaller) Do(
 	ctx context.Context, workload, f, key string, value json.RawMessage,
 ) (json.RawMessage, error) {
-	request, given := b.spec.Workloads[workload][f]
+	request, given := c.spec.Workloads[workload][f]
 	if !given {
 		return nil, sut.Failed(fmt.Errorf("the system %s has no %s in the workload %s: %w",
-			b.spec.Name, f, workload, errors.ErrUnsupported))
+			c.spec.Name, f, workload, errors.ErrUnsupported))
 	}
 	known := sysfile.NativeOperations()[workload]
 	op := known[slices.Index(sysfile.OperationNames(known), f)]
@@ -87,7 +88,7 @@ func (b requestBackend) Do(
 	case json.Unmarshal(value, &g.ID) == nil:
 		req.Lease = g.ID
 	}
-	o, err := b.callRequest(ctx, op.Name, &request, req)
+	o, err := c.callRequest(ctx, op.Name, &request, req)
 	switch {
 	case err != nil:
 		return nil, err

@@ -65,7 +65,7 @@ operations:
 
 // ableProgram returns a client whose program answers every request with the given fields, and a
 // function that returns the requests so far.
-func ableProgram(t *testing.T, fields string) (*client, func() []string) {
+func ableProgram(t *testing.T, fields string) (*System, *client, func() []string) {
 	t.Helper()
 	log := filepath.Join(t.TempDir(), "requests")
 	command, _ := json.Marshal([]string{"sh", "-c", `while read -r line; do n=$((n+1))
@@ -74,7 +74,7 @@ func ableProgram(t *testing.T, fields string) (*client, func() []string) {
 		"program: {command: %s, operations: [%s], maintenance: [compact], transfer: true, "+
 		"leader_hint: true}",
 		command, strings.Join(sysfile.OperationNames(sysfile.ExtraOperations()), ", ")), nil)
-	return dial(t, s, sut.Node{ID: "n1"}).(*client), func() []string {
+	return s, dial(t, s, sut.Node{ID: "n1"}).(*client), func() []string {
 		text, _ := os.ReadFile(log) // without the file, no request matches
 		return strings.Split(strings.TrimSpace(string(text)), "\n")
 	}
@@ -162,7 +162,7 @@ func TestFilesAndProgramsAgreeOnOperations(t *testing.T) {
 			if got != c.want || c.request != "" && *request != c.request {
 				t.Errorf("file: got %q after %q, want %q after %q", got, *request, c.want, c.request)
 			}
-			program, messages := ableProgram(t, c.answer)
+			_, program, messages := ableProgram(t, c.answer)
 			got = c.do(program)
 			if all := messages(); got != c.want || !strings.Contains(all[len(all)-1], c.message) {
 				t.Errorf("program: got %q after %s, want %q after %s", got, all, c.want, c.message)
@@ -172,7 +172,7 @@ func TestFilesAndProgramsAgreeOnOperations(t *testing.T) {
 }
 
 func TestAProgramWatches(t *testing.T) {
-	c, messages := ableProgram(t,
+	_, c, messages := ableProgram(t,
 		`"items":[{"key":"a1","value":"x","version":5},{"key":"a1","value":null,"version":6}]`)
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
@@ -195,17 +195,17 @@ func TestARefusalNamesTheLeader(t *testing.T) {
 	const refusal = `"error":{"code":11,"leader":"n2"}`
 	s := open(t, file+"leader_hint: '{{.JSON.error.leader}}'", nil)
 	n, _ := serve(t, s, 421, "{"+refusal+"}")
-	program, _ := ableProgram(t, refusal)
+	_, program, _ := ableProgram(t, refusal)
 	for _, c := range []*client{dial(t, s, n).(*client), program} {
 		if err := c.Put(t.Context(), "k", "1"); !sut.Definite(err) || c.Leader() != "n2" {
-			t.Errorf("%T: got %v and the leader %q, want a refusal and n2", c.backend, err, c.Leader())
+			t.Errorf("%T: got %v and the leader %q, want a refusal and n2", c.caller, err, c.Leader())
 		}
 	}
 }
 
 func TestAProgramMaintainsAndTransfers(t *testing.T) {
-	c, messages := ableProgram(t, `"text":"done"`)
-	s, n := c.backend.(programBackend).system, sut.Node{ID: "n1"}
+	s, _, messages := ableProgram(t, `"text":"done"`)
+	n := sut.Node{ID: "n1"}
 	err := errors.Join(s.Maintain(t.Context(), n, "compact"),
 		s.Transfer(t.Context(), n, sut.Node{ID: "n2", Addr: netip.MustParseAddr("127.0.0.2")}))
 	want := []string{`{"id":1,"f":"maintain","task":"compact"}`,

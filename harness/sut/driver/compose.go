@@ -21,9 +21,9 @@ func (s *System) ReadCompose(ctx context.Context) (err error) {
 	}
 	req := compose.Request{Services: c.Services, Profiles: c.Profiles}
 	for _, file := range c.File {
-		req.Files = append(req.Files, s.resolvePath(file))
+		req.Files = append(req.Files, s.layout.resolvePath(file))
 	}
-	if req.Env, err = tmpl.RenderMap(c.Env, tmpl.OptionData{Options: s.options}); err != nil {
+	if req.Env, err = tmpl.RenderMap(c.Env, tmpl.OptionData{Options: s.layout.options}); err != nil {
 		return err
 	}
 	infersNodes := len(c.Nodes)+len(s.spec.Kinds) == 0
@@ -31,21 +31,21 @@ func (s *System) ReadCompose(ctx context.Context) (err error) {
 		if err := inferNodes(ctx, c, req); err != nil {
 			return c.From.Wrong(err)
 		}
-		s.counts, s.hosts = []int{len(c.Nodes)}, c.Nodes
+		s.layout.counts, s.layout.hosts = []int{len(c.Nodes)}, c.Nodes
 		req.Services = c.Services
 	}
-	if req.Kinds, err = s.composeKinds(); err != nil {
+	if req.Kinds, err = s.layout.composeKinds(); err != nil {
 		return err
 	}
-	if s.deployment, err = compose.Read(ctx, req); err != nil {
+	if s.layout.deployment, err = compose.Read(ctx, req); err != nil {
 		return c.From.Wrong(err)
 	}
-	d := s.deployment
+	d := s.layout.deployment
 	if infersNodes {
 		d.Notes = slices.Insert(d.Notes, 0, "the nodes are "+strings.Join(c.Nodes, ", ")+
 			"; to choose others, set compose.nodes")
 	}
-	s.aliases, s.hosts, s.counts = d.NodeAliases(), d.NodeNames(), d.Counts
+	s.layout.aliases, s.layout.hosts, s.layout.counts = d.NodeAliases(), d.NodeNames(), d.Counts
 	return s.checkNodes()
 }
 
@@ -67,15 +67,15 @@ func inferNodes(ctx context.Context, c *sysfile.ComposeSpec, req compose.Request
 
 // composeKinds returns the services of each kind of node, with their data directories. The number
 // of replicas is not known yet, so the directory is rendered once for each service.
-func (s *System) composeKinds() (kinds []compose.Kind, err error) {
-	all, first := s.placeholderNodes(0), 0
-	for _, k := range s.spec.AllKinds() {
+func (l *layout) composeKinds() (kinds []compose.Kind, err error) {
+	all, first := l.placeholderNodes(0), 0
+	for _, k := range l.spec.AllKinds() {
 		kind, paths := compose.Kind{Services: k.Services}, k.Node.Data
 		if len(paths) == 1 {
 			paths = slices.Repeat(paths, len(k.Services))
 		}
 		for i, t := range paths {
-			path, err := t.Render(s.nodeDataIn(all[first+min(i, len(k.Services)-1)], all))
+			path, err := t.Render(l.nodeDataIn(all[first+min(i, len(k.Services)-1)], all))
 			if err != nil {
 				return nil, t.From.Wrong(err)
 			}
@@ -90,4 +90,4 @@ func (s *System) composeKinds() (kinds []compose.Kind, err error) {
 }
 
 // Deployment returns what [System.ReadCompose] has read, or nil. It is for raftcheck's runtimes.
-func (s *System) Deployment() *deploy.Cluster { return s.deployment }
+func (s *System) Deployment() *deploy.Cluster { return s.layout.deployment }

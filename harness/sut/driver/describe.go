@@ -31,7 +31,7 @@ func (s *System) OptionValues() map[string][]string {
 
 // MaxValueBytes implements [sut.Sized].
 func (s *System) MaxValueBytes() int {
-	n, _ := s.spec.ValueLimit(s.options) // New has checked it
+	n, _ := s.spec.ValueLimit(s.layout.options) // New has checked it
 	return n
 }
 
@@ -40,19 +40,19 @@ func (s *System) MaxValueBytes() int {
 func (s *System) Secrets() map[string]string {
 	secrets := map[string]string{}
 	for _, name := range append(s.spec.CredentialOptions(), s.spec.Secret...) {
-		secrets[name] = s.options[name]
+		secrets[name] = s.layout.options[name]
 	}
 	return secrets
 }
 
 // Without implements [sut.Conditional].
-func (s *System) Without() []string { return s.spec.ExcludedFaults(s.options) }
+func (s *System) Without() []string { return s.spec.ExcludedFaults(s.layout.options) }
 
 // Variants implements [sut.Varied]. A variant has only the options that it changes, so that it
 // never holds the value of a secret option.
 func (s *System) Variants() (all []sut.Variant) {
 	for _, v := range s.spec.Variants {
-		options := maps.Clone(s.options)
+		options := maps.Clone(s.layout.options)
 		maps.Copy(options, v.Options)
 		quick := maps.Clone(s.spec.Quick)
 		if quick != nil {
@@ -81,15 +81,7 @@ func (s *System) Framing() sut.Framing {
 }
 
 // Abilities implements [sut.Able].
-func (s *System) Abilities() []sut.Ability {
-	all := slices.Clone(s.spec.Client.Abilities)
-	for _, workload := range s.spec.Client.Workloads {
-		if s.checkWorkloadUsesPrefix(workload) == nil {
-			all = append(all, sut.AbleAll(workload))
-		}
-	}
-	return all
-}
+func (s *System) Abilities() []sut.Ability { return s.scope.abilities() }
 
 // AtomicRanges implements [sut.AtomicRanger].
 func (s *System) AtomicRanges() bool { return s.spec.Supports(sysfile.FeatureAtomicRange) }
@@ -104,7 +96,7 @@ func (s *System) KeysForWorkload(name string, missing []sut.Ability) string {
 	if s.spec.Client.BuiltIn {
 		return ""
 	}
-	if err := s.checkWorkloadUsesPrefix(name); err != nil {
+	if err := s.scope.checkWorkloadUsesPrefix(name); err != nil {
 		return "a safe request at " + err.Error()
 	}
 	return s.spec.KeysForWorkload(name, missing)
@@ -112,10 +104,7 @@ func (s *System) KeysForWorkload(name string, missing []sut.Ability) string {
 
 // Promises implements [sut.Promising].
 func (s *System) Promises() sut.Promises {
-	consistency := s.renderPromise(s.spec.Consistency)
-	if s.spec.SQL() != nil {
-		consistency = cmp.Or(consistency, string(s.db.config.Promise()))
-	}
+	consistency := cmp.Or(s.renderPromise(s.spec.Consistency), s.consistency)
 	return sut.Promises{Reads: s.ReadsAt(consistency), Consistency: consistency,
 		Waive: s.spec.Waive, RestartAfterDiskError: s.spec.RestartAfterDiskError,
 		NeedsStandby: s.renderPromise(s.spec.Failover) == sysfile.FailoverToStandby}
@@ -135,7 +124,7 @@ func (s *System) ReadsAt(consistency string) sut.Reads {
 // renderPromise renders a promise's template, whose names have been validated. If it fails
 // all the same, the result is "", which selects the default promise.
 func (s *System) renderPromise(t tmpl.Text) string {
-	promise, _ := t.Render(tmpl.OptionData{Options: s.options})
+	promise, _ := t.Render(tmpl.OptionData{Options: s.layout.options})
 	return promise
 }
 
@@ -145,8 +134,8 @@ func (s *System) Name() string { return s.spec.Name }
 // Source implements [sut.Sourced].
 func (s *System) Source() sut.Source {
 	return sut.Source{
-		Image: s.spec.Image, Binary: s.resolvePath(s.spec.Binary),
-		Dockerfile: s.resolvePath(s.spec.Dockerfile),
+		Image: s.spec.Image, Binary: s.layout.resolvePath(s.spec.Binary),
+		Dockerfile: s.layout.resolvePath(s.spec.Dockerfile),
 	}
 }
 
@@ -157,13 +146,7 @@ func (s *System) Quick() map[string]string { return s.spec.Quick }
 func (s *System) MaxNodes() int { return s.spec.MaxNodes }
 
 // ElectionTimeout implements [sut.Timing].
-func (s *System) ElectionTimeout() time.Duration {
-	return cmp.Or(s.spec.ElectionTimeout, defaultElectionTimeout)
-}
-
-// defaultElectionTimeout is an upper bound for the election timeout in the Raft paper and in most
-// systems.
-const defaultElectionTimeout = time.Second
+func (s *System) ElectionTimeout() time.Duration { return s.spec.ElectionTimeout }
 
 // Leaderless implements [sut.Leaderless].
 func (s *System) Leaderless() bool { return s.spec.Leaderless() }

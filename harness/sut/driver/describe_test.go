@@ -30,8 +30,7 @@ program:
 `, nil)
 	all := twoNodes()
 	s.Acquaint(all)
-	c := s.newProgramConn(all[1])
-	got, err := tmpl.RenderArgs(c.spec.Command, c.nodeData)
+	got, err := tmpl.RenderArgs(s.spec.Program.Command, s.layout.commandData(all[1]))
 	want := []string{"client", "--me=2", "--all=10.0.0.1,10.0.0.2"}
 	if diff := cmp.Diff(want, got); err != nil || diff != "" {
 		t.Errorf("%v\n%s", err, diff)

@@ -51,7 +51,8 @@ func TestRedirectsReachOnlyTheListedEndpoints(t *testing.T) {
 func TestResponsesIdentifyTheNodesOfARunningCluster(t *testing.T) {
 	for attach, names := range map[string]map[string]int{
 		`endpoints: ["localhost:1", "127.0.0.1:2"], names: [db-1, db-10]`: {
-			"db-1": 0, "n2": 1, "http://DB-10.db.svc.:2380/x": 1, "127.0.0.1:1": 0, "[::1]:2": 1,
+			"db-1": 0, "n2": 1, "http://DB-10.backend.(*sqlBackend).svc.:2380/x": 1, "127.0.0.1:1": 0,
+			"[::1]:2":   1,
 			"localhost": -1, "127.0.0.1:3": -1, "db": -1, "": -1},
 		`endpoints: ["db.east:1", "db.west:1", "[fd00::1]:1", "arbiter.east:1"]`: {
 			"db.west:2380": 1, "http://[FD00:0::1]:9": 2, "arbiter": 3, "db": -1, "db.north:1": -1},
@@ -60,7 +61,7 @@ func TestResponsesIdentifyTheNodesOfARunningCluster(t *testing.T) {
 	} {
 		s := open(t, "attach: {"+attach+"}"+redirectedRequests, nil)
 		for name, want := range names {
-			if got := s.findNode(name, s.nodeDataOf(sut.Node{ID: "n1"}).All); got != want {
+			if got := s.layout.findNode(name, s.layout.nodeDataOf(sut.Node{ID: "n1"}).All); got != want {
 				t.Errorf("%s: %q has the index %d, want %d", attach, name, got, want)
 			}
 		}
@@ -139,7 +140,7 @@ func (s sqlServer) testHostName(t *testing.T) {
 		t.Error(err)
 	}
 	system.CloseIdle()
-	for n := range system.db.statusClients.byNode.Range {
+	for n := range system.backend.(*sqlBackend).statusClients.byNode.Range {
 		t.Errorf("the status connection of %v is still kept", n)
 	}
 }

@@ -46,12 +46,9 @@ func (s *System) Faults() (all []Fault) {
 // [sut.Definite]) only if the command did not start.
 func (s *System) runAction(ctx context.Context, n sut.Node, a *sysfile.ActionSpec) error {
 	if a.Command == nil {
-		c := s.requestConn(n)
-		defer c.Close()
-		_, _, err := c.do(ctx, &a.OpSpec, tmpl.RequestData{})
-		return err
+		return s.requests.send(ctx, n, &a.OpSpec, tmpl.RequestData{}).err
 	}
-	argv, err := tmpl.RenderArgs(a.Command, s.commandNodeData(n))
+	argv, err := tmpl.RenderArgs(a.Command, s.layout.commandData(n))
 	if err == nil && len(argv) == 0 {
 		err = errors.New("it is empty")
 	}
@@ -59,7 +56,7 @@ func (s *System) runAction(ctx context.Context, n sut.Node, a *sysfile.ActionSpe
 		return sut.Failed(sut.Own(fmt.Errorf("fill in the command: %w", err)))
 	}
 	output := &tail.Buffer{MaxBytes: 200}
-	cmd := s.newCommand(ctx, argv)
+	cmd := s.launcher.Command(ctx, argv)
 	cmd.Stdout, cmd.Stderr = output, output
 	if err := cmd.Start(); err != nil {
 		return sut.Failed(sut.Own(fmt.Errorf("start the command: %w", err)))
@@ -68,12 +65,4 @@ func (s *System) runAction(ctx context.Context, n sut.Node, a *sysfile.ActionSpe
 		return fmt.Errorf("run %s: %w: %q", argv[0], err, output.String())
 	}
 	return nil
-}
-
-// commandNodeData returns the template data of a command on n, with the path of the client program.
-func (s *System) commandNodeData(n sut.Node) tmpl.NodeData {
-	if s.spec.Program != nil {
-		return s.newProgramConn(n).nodeData
-	}
-	return s.nodeDataOf(n)
 }

@@ -17,16 +17,16 @@ import (
 const maxFileBytes = 4 << 20
 
 // Files returns the .proto files and certificates that the system has read, for [sut.Ref.Files].
-func (s *System) Files() map[string]string { return s.files }
+func (s *System) Files() map[string]string { return s.requests.files }
 
 // loadFiles loads the certificates and .proto files. saved holds the copies that were stored with a
 // run, by name; if it is empty, the files are read from disk.
-func (s *System) loadFiles(saved map[string]string) error {
-	var mu sync.Mutex // guards s.files, since .proto files are read concurrently
+func (b *requestBackend) loadFiles(saved map[string]string) error {
+	var mu sync.Mutex // guards b.files, since .proto files are read concurrently
 	read := func(name string) (text string, err error) {
 		text, found := saved[name]
 		if len(saved) == 0 {
-			text, err = readSmallFile(s.resolvePath(name))
+			text, err = readSmallFile(b.layout.resolvePath(name))
 		} else if !found {
 			err = fmt.Errorf("%s was not saved with the run: %w", name, fs.ErrNotExist)
 		}
@@ -35,13 +35,13 @@ func (s *System) loadFiles(saved map[string]string) error {
 		}
 		mu.Lock()
 		defer mu.Unlock()
-		if s.files == nil {
-			s.files = map[string]string{}
+		if b.files == nil {
+			b.files = map[string]string{}
 		}
-		s.files[name] = text
+		b.files[name] = text
 		return text, nil
 	}
-	return errors.Join(s.loadCA(read), s.loadSchema(read))
+	return errors.Join(b.loadCA(read), b.loadSchema(read))
 }
 
 func readSmallFile(path string) (string, error) {
@@ -56,14 +56,14 @@ func readSmallFile(path string) (string, error) {
 	return string(raw), err
 }
 
-func (s *System) loadCA(read func(name string) (string, error)) error {
-	t := s.spec.TLS
+func (b *requestBackend) loadCA(read func(name string) (string, error)) error {
+	t := b.spec.TLS
 	if t == nil || t.CA == "" {
 		return nil
 	}
 	at := t.From.At("ca")
 	certificates, err := read(t.CA)
-	s.ca = x509.NewCertPool()
+	b.ca = x509.NewCertPool()
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
 		return at.Errorf("%w; %s", err, transport.CAHint)
@@ -72,16 +72,16 @@ func (s *System) loadCA(read func(name string) (string, error)) error {
 	case strings.Contains(certificates, "PRIVATE KEY"):
 		return at.Errorf("%s contains a private key, which would be saved with each run; "+
 			"name a file that has only certificates", t.CA)
-	case !s.ca.AppendCertsFromPEM([]byte(certificates)):
+	case !b.ca.AppendCertsFromPEM([]byte(certificates)):
 		return at.Errorf("%s: want certificates in PEM format", t.CA)
 	}
 	return nil
 }
 
 // loadSchema compiles the .proto files, if there are any, and checks the names of gRPC methods.
-func (s *System) loadSchema(read func(name string) (string, error)) (err error) {
-	s.schema = new(transport.Schema)
-	dirs := s.spec.ProtoPaths
+func (b *requestBackend) loadSchema(read func(name string) (string, error)) (err error) {
+	b.schema = new(transport.Schema)
+	dirs := b.spec.ProtoPaths
 	if len(dirs) == 0 {
 		dirs = []string{"."}
 	}
@@ -97,16 +97,16 @@ func (s *System) loadSchema(read func(name string) (string, error)) (err error) 
 		return "", fmt.Errorf("there is no file %s in %s; add its directory to proto_paths", name,
 			strings.Join(dirs, ", "))
 	}
-	if len(s.spec.Protos) > 0 {
-		if s.schema, err = transport.Compile(s.spec.Protos, find); err != nil {
-			return s.spec.From.At("protos").Wrong(err)
+	if len(b.spec.Protos) > 0 {
+		if b.schema, err = transport.Compile(b.spec.Protos, find); err != nil {
+			return b.spec.From.At("protos").Wrong(err)
 		}
 	}
-	for _, r := range s.spec.AllRequests() {
+	for _, r := range b.spec.AllRequests() {
 		if r.GRPC == "" {
 			continue
 		}
-		if methodErr := s.schema.Check(r.GRPC); methodErr != nil {
+		if methodErr := b.schema.Check(r.GRPC); methodErr != nil {
 			err = errors.Join(err, r.From.At("grpc").Wrong(methodErr))
 		}
 	}

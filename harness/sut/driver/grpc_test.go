@@ -112,7 +112,7 @@ func serveHTTP2(t *testing.T, s *System, handler http.HandlerFunc) sut.KV {
 func describeGet(v sut.Value, err error) string {
 	switch {
 	case err != nil:
-		return string(meaningOfError(err))
+		return string(sysfile.MeaningOfError(err))
 	case !v.Present:
 		return "absent"
 	}
@@ -244,7 +244,7 @@ func TestGRPCRequestIsNeverSentTwice(t *testing.T) {
 		})))
 		for sent := int32(1); sent <= 2; sent++ {
 			err := kv.Put(t.Context(), "k", "1")
-			if meaningOfError(err) != sysfile.MeansUnknown || requests.Load() != sent {
+			if sysfile.MeaningOfError(err) != sysfile.MeansUnknown || requests.Load() != sent {
 				t.Errorf("%s: %v after %d requests, want unknown after %d", name, err, requests.Load(), sent)
 			}
 		}

@@ -37,7 +37,7 @@ func TestEachKindHasItsCommand(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	all := s.placeholderNodes(1)
+	all := s.layout.placeholderNodes(1)
 	got := []sut.Command{s.Command(all[2], all[:5]), s.Command(all[3], all[:5]),
 		s.Joining(all[5], all[:3], all).Command}
 	want := []sut.Command{
@@ -56,7 +56,7 @@ func TestNodesWithoutAVoteAreNotMembersAndHaveNoRole(t *testing.T) {
 		t.Fatal(err)
 	}
 	n, asked := serve(t, s, 200, "n1 n2 n4")
-	all := s.placeholderNodes(0)
+	all := s.layout.placeholderNodes(0)
 	all[0].Addr, all[3].Addr = n.Addr, n.Addr
 	s.Acquaint(all)
 	st, err := s.Status(t.Context(), all[3])
@@ -116,11 +116,11 @@ kinds:
 	if err != nil {
 		t.Fatal(err)
 	}
-	if s, err = New(sut.Ref{Spec: text, Hosts: s.hosts, Counts: s.counts}); err != nil {
+	if s, err = New(sut.Ref{Spec: text, Hosts: s.layout.hosts, Counts: s.layout.counts}); err != nil {
 		t.Fatal(err)
 	}
-	all, got := s.placeholderNodes(1), ""
-	for _, n := range s.nodesOf(all, all) {
+	all, got := s.layout.placeholderNodes(1), ""
+	for _, n := range s.layout.nodesOf(all, all) {
 		got += fmt.Sprintf("%s:%d ", n.Name, s.spec.PortOf(n))
 	}
 	if want := "a-1:80 a-2:80 a-3:80 b:81 a-5:80 "; got != want {
@@ -155,7 +155,7 @@ services:
 	if err != nil {
 		t.Fatal(err)
 	}
-	all := s.placeholderNodes(2)
+	all := s.layout.placeholderNodes(2)
 	all[3].Addr = netip.MustParseAddr("10.9.0.14")
 	for i, want := range map[int]string{
 		0: "/db1 z [--id=00 --url=http://red:80 --bind=10.1.0.5 --peers=db1,db2 --join]",
@@ -179,7 +179,7 @@ kinds:
 	if err != nil {
 		t.Fatal(err)
 	}
-	all := s.placeholderNodes(0)
+	all := s.layout.placeholderNodes(0)
 	s.Acquaint(all)
 	if _, err := s.Status(t.Context(), all[1]); !strings.Contains(fmt.Sprint(err), "/nowhere") {
 		t.Errorf("the observer: got %v, want the error of the program", err)

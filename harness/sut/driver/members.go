@@ -25,7 +25,7 @@ func (s *System) Members(ctx context.Context, n sut.Node) (ids []sut.NodeID, err
 	if s.spec.Members == nil {
 		return nil, s.unsupported("has no membership changes")
 	}
-	list, err := s.listMembers(ctx, n)
+	list, err := s.members.list(ctx, n)
 	for _, m := range list {
 		if !m.learner {
 			ids = append(ids, m.ID)
@@ -49,13 +49,13 @@ func (s *System) ChangeMembers(ctx context.Context, n sut.Node, voters, learners
 	case len(learners) > 0 && s.KeysFor(sut.FeatureLearners) != "":
 		return s.unsupported("has no learners")
 	}
-	all := s.knownNodes()
-	change := tmpl.MemberChange{Voters: s.nodesOf(voters, all),
-		Learners: s.nodesOf(learners, all)}
+	all := s.layout.knownNodes()
+	change := tmpl.MemberChange{Voters: s.layout.nodesOf(voters, all),
+		Learners: s.layout.nodesOf(learners, all)}
 	if m.Supports(sysfile.SetMembers) {
-		return s.sendChange(ctx, n, sysfile.SetMembers, change)
+		return s.members.change(ctx, n, sysfile.SetMembers, change)
 	}
-	list, err := s.listMembers(ctx, n)
+	list, err := s.members.list(ctx, n)
 	if err != nil {
 		return sut.Failed(err) // nothing has been changed
 	}
@@ -69,25 +69,18 @@ func (s *System) ChangeMembers(ctx context.Context, n sut.Node, voters, learners
 		return s.unsupported("cannot make a voting member a learner")
 	}
 	step := steps[0]
-	change.Member, change.MemberID = s.nodeOf(step.Node, all), step.storeID
-	if err := s.sendChange(ctx, n, step.change, change); err != nil {
+	change.Member, change.MemberID = s.layout.nodeOf(step.Node, all), step.storeID
+	if err := s.members.change(ctx, n, step.change, change); err != nil {
 		return err
 	}
 	if m.AddFirst && (step.change == sysfile.AddVoter || step.change == sysfile.AddLearner) {
-		s.awaitMember(ctx, list, step.ID)
+		s.members.await(ctx, list, step.ID)
 	}
 	return nil
 }
 
 func (s *System) unsupported(why string) error {
 	return sut.Failed(fmt.Errorf("the system %s %s: %w", s.spec.Name, why, errors.ErrUnsupported))
-}
-
-// knownNodes returns the nodes that were passed to [System.Acquaint].
-func (s *System) knownNodes() []sut.Node {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return s.nodes
 }
 
 // memberStep is a change of a single member.
@@ -121,40 +114,14 @@ func stepsTo(list []member, voters, learners []sut.Node) (steps []memberStep) {
 	return steps
 }
 
-// sendChange sends a change to n, as a request or through the client program.
-func (s *System) sendChange(
+// change sends a change to n.
+func (ms membership) change(
 	ctx context.Context, n sut.Node, name string, c tmpl.MemberChange,
 ) error {
-	var err error
-	if s.spec.Program != nil {
-		_, err = s.callMembersFunction(ctx, n, name, forProgram(c))
-	} else {
-		conn := s.requestConn(n)
-		defer conn.Close()
-		op, req := s.spec.Members.Requests()[name], tmpl.RequestData{MemberChange: c}
-		if name == sysfile.TransferLeader {
-			op, req.To = s.spec.Transfer, c.Member
-		}
-		_, _, err = conn.do(ctx, op, req)
-	}
-	if err != nil {
+	if err := ms.via.changeMembers(ctx, n, name, c); err != nil {
 		return fmt.Errorf("%s on %s: %w", name, n.ID, err)
 	}
 	return nil
-}
-
-// transferToMember is [System.Transfer] for a file that can list the members.
-func (s *System) transferToMember(ctx context.Context, n, to sut.Node) error {
-	list, err := s.listMembers(ctx, n)
-	if err != nil {
-		return sut.Failed(err)
-	}
-	i := indexOf(list, to.ID)
-	if i < 0 {
-		return sut.Failed(fmt.Errorf("%s is not a member", to.ID))
-	}
-	return s.sendChange(ctx, n, sysfile.TransferLeader,
-		tmpl.MemberChange{Member: s.nodeDataOf(to).Node, MemberID: list[i].storeID})
 }
 
 const (
@@ -165,16 +132,16 @@ const (
 	listInterval = 5 * time.Millisecond
 )
 
-// awaitMember waits, for at most newMemberTimeout, until all members list the node id. A joining
+// await waits, for at most newMemberTimeout, until all members list the node id. A joining
 // node may ask any member for its own identity, and exit if that member does not know it yet.
-func (s *System) awaitMember(ctx context.Context, members []member, id sut.NodeID) {
+func (ms membership) await(ctx context.Context, members []member, id sut.NodeID) {
 	ctx, cancel := context.WithTimeout(ctx, newMemberTimeout)
 	defer cancel()
 	var wg sync.WaitGroup
 	for _, m := range members {
 		wg.Go(func() {
 			_ = wait.Until(ctx, listInterval, func() bool { // the change has taken effect in any case
-				list, _ := s.listMembers(ctx, m.Node)
+				list, _ := ms.list(ctx, m.Node)
 				return indexOf(list, id) >= 0
 			})
 		})

@@ -10,12 +10,12 @@ import (
 )
 
 // topologyOf returns a topology that has the nodes in the given order, each with all of its names.
-func (s *System) topologyOf(nodes []tmpl.Node) *topology.Topology[sut.NodeID] {
+func (l *layout) topologyOf(nodes []tmpl.Node) *topology.Topology[sut.NodeID] {
 	var t topology.Topology[sut.NodeID]
 	for _, n := range nodes {
 		names := topology.Node[sut.NodeID]{ID: sut.NodeID(n.ID), Service: n.Name, Addr: n.Addr}
-		if n.Number >= 1 && n.Number <= len(s.aliases) {
-			names.Aliases = s.aliases[n.Number-1]
+		if n.Number >= 1 && n.Number <= len(l.aliases) {
+			names.Aliases = l.aliases[n.Number-1]
 		}
 		t.Nodes = append(t.Nodes, names)
 	}
@@ -23,14 +23,14 @@ func (s *System) topologyOf(nodes []tmpl.Node) *topology.Topology[sut.NodeID] {
 }
 
 // findNode returns the index of the node that a response names, or -1.
-func (s *System) findNode(name string, nodes []tmpl.Node) int {
-	if s.spec.Attach != nil {
+func (l *layout) findNode(name string, nodes []tmpl.Node) int {
+	if l.spec.Attach != nil {
 		return findAttached(name, nodes)
 	}
-	return s.topologyOf(nodes).Find(name)
+	return l.topologyOf(nodes).Find(name)
 }
 
-// findAttached is [System.findNode] for a cluster that was already running. It cannot use
+// findAttached is [layout.findNode] for a cluster that was already running. It cannot use
 // [topology.Topology.Find], which ignores ports and compares hosts exactly: these nodes may share a
 // host, and may know each other by longer or shorter names than their endpoints.
 //
@@ -66,8 +66,8 @@ func findAttached(name string, nodes []tmpl.Node) int {
 
 // leaderID returns the ID of the node that a response names as the leader. It returns an unknown
 // name unchanged, so that messages can show it.
-func (s *System) leaderID(name string, nodes []tmpl.Node) sut.NodeID {
-	if i := s.findNode(name, nodes); i >= 0 {
+func (l *layout) leaderID(name string, nodes []tmpl.Node) sut.NodeID {
+	if i := l.findNode(name, nodes); i >= 0 {
 		return sut.NodeID(nodes[i].ID)
 	}
 	return sut.NodeID(name)

@@ -18,7 +18,7 @@ func TestTheFirstListedValueIsTheDefault(t *testing.T) {
 		t.Fatal(err)
 	}
 	diff := cmp.Diff(s.OptionValues(), map[string][]string{"limit": {"10", "10", "20"}}) +
-		cmp.Diff(s.options, map[string]string{"limit": "10", "one": "a,b", "empty": ""}) +
+		cmp.Diff(s.layout.options, map[string]string{"limit": "10", "one": "a,b", "empty": ""}) +
 		cmp.Diff(s.MaxValueBytes(), 10)
 	if diff != "" {
 		t.Error(diff)

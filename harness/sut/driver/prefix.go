@@ -7,11 +7,23 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/harness/sut/driver/internal/sysfile"
 	"github.com/raftcheck/raftcheck/harness/sut/driver/internal/tmpl"
 )
+
+// scope is the data that a run may touch. In a running cluster, these are the keys or the table
+// with the run's prefix. Otherwise the prefix is empty, and the scope limits nothing.
+type scope struct {
+	spec        *sysfile.Spec
+	layout      *layout
+	prefix      string
+	description string      // for users; see [attachspec.Cluster.OwnData]
+	abort       func(error) // ends the run; nil before [System.forRun]
+	created     sync.Map    // the set of items for [scope.removeCreated] to remove
+}
 
 // A prefix is prefixStart, prefixLetters random characters of five bits each, and an underscore.
 const (
@@ -22,68 +34,48 @@ const (
 // choosePrefix chooses a prefix for the keys or the SQL table of this run, so that clients leave
 // the other data in a running cluster alone. The prefix needs no escaping in URLs, paths and SQL
 // identifiers. It is random, so that no user input can make it match existing data.
-func (s *System) choosePrefix() {
+func (s *scope) choosePrefix() {
 	s.prefix = prefixStart + strings.ToLower(rand.Text()[:prefixLetters]) + "_"
-	if s.spec.SQL() != nil {
-		s.db.config = s.db.config.WithTable(s.runTable())
-	}
+	s.description = "the keys that begin with " + s.prefix
 }
 
-func (s *System) runTable() string { return s.prefix + "kv" }
+func (s *scope) table() string { return s.prefix + "kv" }
 
-// forRun implements [attachspec.Cluster.ForRun]: it returns the same system with a new prefix.
-func (s *System) forRun(abort func(error)) (sut.System, error) {
-	fresh, err := New(s.ref)
-	if err != nil {
-		return nil, err
-	}
-	fresh.abort = abort
-	return fresh, nil
-}
-
-// describeRunData describes the data of this run to users; see [attachspec.Cluster.OwnData].
-func (s *System) describeRunData() string {
-	if s.spec.SQL() != nil {
-		return "the table " + s.runTable()
-	}
-	return "the keys that begin with " + s.prefix
-}
-
-// prefixBackend adds the prefix of a run to the keys in requests, and removes it from the keys in
+// prefixCaller adds the prefix of a run to the keys in requests, and removes it from the keys in
 // responses, so that workloads and histories have plain keys.
-type prefixBackend struct {
-	backend
-	system       *System
+type prefixCaller struct {
+	caller
+	scope        *scope
 	capabilities []sut.Ability
 }
 
 // Do implements [sut.Doer]. It refuses operations that are not in [sysfile.NativeOperations], such
 // as those of a user's workload in Go, since their values may contain keys that it cannot prefix.
-func (b prefixBackend) Do(
+func (c prefixCaller) Do(
 	ctx context.Context, workload, f, key string, value json.RawMessage,
 ) (_ json.RawMessage, err error) {
 	operations := sysfile.NativeOperations()[workload]
 	i := slices.Index(sysfile.OperationNames(operations), f)
-	if i < 0 || !slices.Contains(b.capabilities, sut.AbleAll(workload)) {
-		return nil, sut.Failed(b.system.abortUnsafeRun(fmt.Errorf("the operation %s of the workload %s "+
+	if i < 0 || !slices.Contains(c.capabilities, sut.AbleAll(workload)) {
+		return nil, sut.Failed(c.scope.abortUnsafeRun(fmt.Errorf("the operation %s of the workload %s "+
 			"could touch other data in the running cluster; choose another workload", f, workload)))
 	}
-	// Remember the keys that the operation may create, so that [System.removeData] can remove them.
+	// Remember the keys that the operation may create, so that [scope.removeCreated] can remove them.
 	var written []string
 	switch {
 	case workload == "append":
-		if value, written, err = prefixSteps(b.system.prefix, value); err != nil {
-			return nil, sut.Failed(b.system.abortUnsafeRun(err))
+		if value, written, err = prefixSteps(c.scope.prefix, value); err != nil {
+			return nil, sut.Failed(c.scope.abortUnsafeRun(err))
 		}
 	case workload == "lease":
 	// The store deletes the key when its lease expires, so there is nothing to remove.
 	case !operations[i].ReadOnly:
 		written = []string{key}
 	}
-	result, err := b.backend.Do(ctx, workload, f, b.system.prefix+key, value)
+	result, err := c.caller.Do(ctx, workload, f, c.scope.prefix+key, value)
 	if !sut.Definite(err) {
 		for _, key := range written {
-			b.system.created.Store(createdObject(key), nil)
+			c.scope.created.Store(createdObject(key), nil)
 		}
 	}
 	return result, err
@@ -110,14 +102,14 @@ func prefixSteps(prefix string, txn json.RawMessage) (_ []byte, written []string
 	return txn, written, err
 }
 
-func (b prefixBackend) call(
+func (c prefixCaller) call(
 	ctx context.Context, op sysfile.Operation, req tmpl.RequestData,
 ) (outcome, error) {
-	written := addPrefix(&req, b.system.prefix, op)
-	o, err := b.backend.call(ctx, op, req)
+	written := addPrefix(&req, c.scope.prefix, op)
+	o, err := c.caller.call(ctx, op, req)
 	if !op.ReadOnly && !sut.Definite(err) {
 		for _, key := range written {
-			b.system.created.Store(createdKey(key), nil)
+			c.scope.created.Store(createdKey(key), nil)
 		}
 	}
 	if err != nil || o == (absentKey{}) {
@@ -126,12 +118,12 @@ func (b prefixBackend) call(
 	switch op.Name {
 	case "open_session":
 		if id, err := parseResult(o, "session", parseID); err == nil {
-			b.system.created.Store(createdSession(id), nil)
+			c.scope.created.Store(createdSession(id), nil)
 		}
 	case "close_session":
-		b.system.created.Delete(createdSession(req.Session))
+		c.scope.created.Delete(createdSession(req.Session))
 	}
-	return prefixOutcome{o, b.system, op.Name}, nil
+	return prefixOutcome{o, c.scope, op.Name}, nil
 }
 
 // addPrefix puts a prefix before every key of req. It copies slices before it changes them. It
@@ -163,14 +155,14 @@ func addPrefix(req *tmpl.RequestData, prefix string, op sysfile.Operation) (writ
 // aborts the run.
 type prefixOutcome struct {
 	outcome
-	system    *System
+	scope     *scope
 	operation string
 }
 
 func (o prefixOutcome) items() ([]outcome, error) {
 	items, err := o.outcome.items()
 	for i, item := range items {
-		items[i] = prefixOutcome{item, o.system, o.operation}
+		items[i] = prefixOutcome{item, o.scope, o.operation}
 	}
 	return items, err
 }
@@ -180,10 +172,10 @@ func (o prefixOutcome) result(name string) (string, error) {
 	if err != nil || name != "key" {
 		return s, err
 	}
-	key, hasPrefix := strings.CutPrefix(s, o.system.prefix)
+	key, hasPrefix := strings.CutPrefix(s, o.scope.prefix)
 	if !hasPrefix { // leave the key out of the error: it is user data, and the history records errors
-		at := o.system.spec.Client.Operations[o.operation].Source
-		return "", o.system.abortUnsafeRun(at.Errorf("the response to %s has a key that does "+
+		at := o.scope.spec.Client.Operations[o.operation].Source
+		return "", o.scope.abortUnsafeRun(at.Errorf("the response to %s has a key that does "+
 			"not belong to this run; ask the store only for keys with the given prefix", o.operation))
 	}
 	return key, nil
@@ -191,7 +183,7 @@ func (o prefixOutcome) result(name string) (string, error) {
 
 // abortUnsafeRun aborts the run because its clients could touch data outside the run's prefix. It
 // returns err marked as a permanent error of raftcheck, so that no node is blamed.
-func (s *System) abortUnsafeRun(err error) error {
+func (s *scope) abortUnsafeRun(err error) error {
 	if s.abort != nil {
 		s.abort(err)
 	}

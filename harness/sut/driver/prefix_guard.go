@@ -17,13 +17,13 @@ import (
 // what the templates print, since a template can use a key and still drop its prefix. To see where
 // a key goes, it fills in each request a second time, with that key altered.
 type prefixGuard struct {
-	system    *System
+	scope     *scope
 	op        *sysfile.OpSpec
 	arguments []string        // see [dataArguments]
 	sent      map[string]bool // the arguments that the requests so far have carried
 }
 
-func (s *System) newPrefixGuard(op *sysfile.OpSpec, arguments []string) prefixGuard {
+func (s *scope) newPrefixGuard(op *sysfile.OpSpec, arguments []string) prefixGuard {
 	return prefixGuard{s, op, arguments, map[string]bool{}}
 }
 
@@ -35,10 +35,10 @@ func (s *System) newPrefixGuard(op *sysfile.OpSpec, arguments []string) prefixGu
 //  4. A redirect does not take the prefix out of the path.
 //  5. r is no well-known command that changes the whole server.
 func (g prefixGuard) check(r outgoingRequest) error {
-	if g.system.prefix == "" || len(g.arguments) == 0 {
+	if g.scope.prefix == "" || len(g.arguments) == 0 {
 		return nil
 	}
-	parts, ok := renderParts(g.system.spec, r)
+	parts, ok := renderParts(g.scope.spec, r)
 	if !ok { // the request cannot be sent, and its sender says why
 		return nil
 	}
@@ -82,7 +82,7 @@ func (g prefixGuard) trace(
 	for _, field := range keysOf(&r.data, argument) {
 		value := *field
 		*field = alterText(value)
-		altered, _ := renderParts(g.system.spec, r) // a part that fails is empty, and so differs
+		altered, _ := renderParts(g.scope.spec, r) // a part that fails is empty, and so differs
 		*field = value
 		for i, part := range parts {
 			if part != altered[i] {
@@ -101,7 +101,7 @@ func (g prefixGuard) trace(
 // countPrefixes counts the random letters of the run's prefix in text, in the encodings that
 // templates can produce.
 func (g prefixGuard) countPrefixes(text string) (n int) {
-	letters := strings.Trim(strings.TrimPrefix(g.system.prefix, prefixStart), "_")
+	letters := strings.Trim(strings.TrimPrefix(g.scope.prefix, prefixStart), "_")
 	forms := append(secret.Base64Forms(letters), letters, fmt.Sprintf("%x", letters),
 		fmt.Sprintf("%X", letters))
 	for _, form := range forms {

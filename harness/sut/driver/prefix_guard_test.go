@@ -90,8 +90,8 @@ func TestTheRequestsOfTheExamplesAreSafe(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		s.choosePrefix()
-		if err := s.checkUsesPrefix(); err != nil {
+		s.scope.choosePrefix()
+		if err := s.scope.checkUsesPrefix(); err != nil {
 			t.Error(err)
 		}
 	}

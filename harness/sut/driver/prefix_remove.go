@@ -15,7 +15,7 @@ import (
 )
 
 // These types name the things that a run may have created in a running cluster. They are the key
-// types of [System.created].
+// types of [scope.created].
 type (
 	createdKey     string // without the prefix
 	createdObject  string // the name of an object of a native workload, such as a queue
@@ -31,50 +31,33 @@ const (
 	removeRetryInterval = 20 * time.Millisecond
 )
 
-// removeData implements [attachspec.Cluster.RemoveData]. It deletes only keys that clients have
-// tried to write, and never relies on a listing from the store. Leases expire by themselves.
-func (s *System) removeData(ctx context.Context) error {
-	if s.spec.SQL() != nil {
-		return s.dropTable(ctx)
-	}
+// removeCreated removes the data of the run, with several clients at a time. It deletes only keys
+// that clients have tried to write, and never relies on a listing from the store. Leases expire by
+// themselves.
+func (s *scope) removeCreated(
+	ctx context.Context, removers int, dial func(sut.Node) *client,
+) error {
 	var all []any
 	for item := range s.created.Range {
 		all = append(all, item)
 	}
-	errs := make([]error, requestRemovers)
-	if s.spec.Program != nil {
-		errs = errs[:programRemovers]
-	}
+	errs := make([]error, removers)
 	var wg sync.WaitGroup
 	for i, chunk := range slices.Collect(slices.Chunk(all, len(all)/len(errs)+1)) {
-		wg.Go(func() { errs[i] = s.removeAll(ctx, chunk) })
+		wg.Go(func() { errs[i] = s.removeAll(ctx, chunk, dial) })
 	}
 	wg.Wait()
 	return cmp.Or(errs...)
 }
 
-func (s *System) dropTable(ctx context.Context) error {
-	if !s.db.table.MayExist() {
-		return nil
-	}
-	return s.tryNodes(ctx, s.servingNodes(), func(ctx context.Context, n sut.Node) error {
-		config, err := s.sqlConfig(n)
-		if err != nil {
-			return err
-		}
-		return s.db.table.Drop(ctx, config, s.runTable())
-	})
-}
-
-// removeAll removes items, which are keys of [System.created], from the store. The error says why
+// removeAll removes items, which are keys of [scope.created], from the store. The error says why
 // some of them may remain.
-func (s *System) removeAll(ctx context.Context, items []any) (leftoverErr error) {
-	nodes, clients := s.servingNodes(), map[sut.Node]*client{}
+func (s *scope) removeAll(
+	ctx context.Context, items []any, dial func(sut.Node) *client,
+) (leftoverErr error) {
+	nodes, clients := s.layout.servingNodes(), map[sut.Node]*client{}
 	for _, n := range nodes {
-		clients[n] = s.requestClient(n)
-		if s.spec.Program != nil {
-			clients[n] = s.programClient(s.newPrivateProgram(n))
-		}
+		clients[n] = dial(n)
 		defer clients[n].Close()
 	}
 	for _, item := range items {
@@ -118,23 +101,14 @@ func closeSession(ctx context.Context, clients map[sut.Node]*client, id string) 
 	}
 }
 
-// servingNodes returns the nodes that serve clients. The caller owns the slice.
-func (s *System) servingNodes() []sut.Node {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return slices.DeleteFunc(slices.Clone(s.nodes), func(n sut.Node) bool {
-		return !s.spec.KindOf(s.nodeOf(n, s.nodes)).ServesClients()
-	})
-}
-
 // tryNodes calls do for each node in turn until a call succeeds. It moves that node to the front
 // of nodes, so that the next call tries it first. It gives up once the cluster has had time to
 // elect a leader.
-func (s *System) tryNodes(
+func (s *scope) tryNodes(
 	ctx context.Context, nodes []sut.Node, do func(context.Context, sut.Node) error,
 ) error {
 	err := errors.New("no node serves clients")
-	deadline := time.Now().Add(removeTimeout + s.ElectionTimeout())
+	deadline := time.Now().Add(removeTimeout + s.spec.ElectionTimeout)
 	_ = wait.Until(ctx, removeRetryInterval, func() bool { // err is more useful than the error of ctx
 		for i, n := range nodes {
 			attempt, cancel := context.WithTimeout(ctx, removeTimeout)

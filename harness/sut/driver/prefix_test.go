@@ -100,7 +100,7 @@ func (s *sharedStore) beginRun(t *testing.T, abort func(error)) (*System, *clien
 
 func TestEachRunHasANewPrefix(t *testing.T) {
 	s := open(t, newSharedStore(t).file, nil)
-	seen := map[string]bool{s.prefix: true}
+	seen := map[string]bool{s.scope.prefix: true}
 	for range 2 {
 		run, err := s.forRun(nil)
 		if err != nil {
@@ -132,7 +132,7 @@ func TestARunSeesAndRemovesOnlyItsOwnKeys(t *testing.T) {
 	if diff := cmp.Diff(want, got); err != nil || diff != "" {
 		t.Errorf("all keys: %v\n%s", err, diff)
 	}
-	err = s.removeData(t.Context())
+	err = s.backend.removeData(t.Context())
 	if diff := cmp.Diff(before, store.list("")); err != nil || diff != "" {
 		t.Errorf("after the removal: %v\n%s", err, diff)
 	}
@@ -145,11 +145,11 @@ func TestKeysThatRemainAreReported(t *testing.T) {
 	}
 	ended, cancel := context.WithCancel(t.Context())
 	cancel()
-	if err := s.removeData(ended); !strings.Contains(fmt.Sprint(err), s.prefix+"k0") {
+	if err := s.backend.removeData(ended); !strings.Contains(fmt.Sprint(err), s.scope.prefix+"k0") {
 		t.Errorf("without time: got %v", err)
 	}
 	delete(s.spec.Client.Operations, "delete")
-	if err := s.removeData(t.Context()); !strings.Contains(fmt.Sprint(err), `"delete"`) {
+	if err := s.backend.removeData(t.Context()); !strings.Contains(fmt.Sprint(err), `"delete"`) {
 		t.Errorf("without delete: got %v", err)
 	}
 }
@@ -165,20 +165,20 @@ func TestAForeignKeyEndsTheRunAndIsNotQuoted(t *testing.T) {
 	}
 }
 
-// recordingBackend keeps the latest request.
-type recordingBackend struct {
-	backend
+// recordingCaller keeps the latest request.
+type recordingCaller struct {
+	caller
 	question tmpl.RequestData
 }
 
-func (b *recordingBackend) call(
+func (b *recordingCaller) call(
 	_ context.Context, _ sysfile.Operation, q tmpl.RequestData,
 ) (outcome, error) {
 	b.question = q
 	return absentKey{}, nil
 }
 
-func (b *recordingBackend) Do(
+func (b *recordingCaller) Do(
 	_ context.Context, _, _, key string, value json.RawMessage,
 ) (json.RawMessage, error) {
 	b.question = tmpl.RequestData{Key: key, Value: string(value)}
@@ -206,8 +206,8 @@ func TestEveryKeyOfEveryOperationGetsThePrefix(t *testing.T) {
 	noKeys := []string{"Value", "Is", "Op", "Lease", "Session"}
 	keyless := []string{"open_session", "close_session", "renew", "revoke", "events", "unwatch", "txn",
 		"plain_txn"}
-	var sent recordingBackend
-	b := prefixBackend{backend: &sent, system: &System{prefix: "own_"}}
+	var sent recordingCaller
+	b := prefixCaller{caller: &sent, scope: &scope{prefix: "own_"}}
 	for _, op := range slices.Concat(sysfile.BasicOperations(), sysfile.ExtraOperations()) {
 		var q tmpl.RequestData
 		_, _ = b.call(t.Context(), op, q)
@@ -303,8 +303,8 @@ func TestARunHasItsOwnTable(t *testing.T) {
 	if err := c.Put(t.Context(), "k0", "own"); err != nil {
 		t.Fatal(err)
 	}
-	query("SELECT v FROM "+s.runTable(), "[[own]]")
-	if err := s.removeData(t.Context()); err != nil {
+	query("SELECT v FROM "+s.scope.table(), "[[own]]")
+	if err := s.backend.removeData(t.Context()); err != nil {
 		t.Error(err)
 	}
 	query("SELECT tablename, v FROM pg_tables, raftcheck WHERE schemaname = 'public'",

@@ -2,12 +2,9 @@ package driver
 
 import (
 	"bufio"
-	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"os"
-	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -15,7 +12,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/raftcheck/raftcheck/harness/sut"
-	"github.com/raftcheck/raftcheck/internal/stdext/wait"
+	"github.com/raftcheck/raftcheck/harness/sut/driver/internal/program"
 )
 
 // TestMain also runs the test binary as the client program.
@@ -29,17 +26,9 @@ func TestMain(m *testing.M) {
 
 // clientProgram answers depending on the key, or on the function if there is no key.
 func clientProgram() {
-	if readyFile, slow := strings.CutPrefix(os.Args[2], "after="); slow {
-		ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
-		defer cancel()
-		exists := func() bool { _, err := os.Stat(readyFile); return err == nil }
-		if wait.Until(ctx, time.Millisecond, exists) != nil {
-			return
-		}
-	}
 	in := bufio.NewScanner(os.Stdin)
 	for in.Scan() {
-		var a request
+		var a program.Request
 		if json.Unmarshal(in.Bytes(), &a) != nil {
 			return
 		}
@@ -57,7 +46,6 @@ func clientProgram() {
 			"number":    `"value":17`,
 			"capitals":  `"Swapped":false,"Value":"9"`,
 			"mute":      `"text":"done"`,
-			"pid":       fmt.Sprintf(`"value":"%d"`, os.Getpid()),
 		}
 		switch a.Key {
 		case "ends":
@@ -109,7 +97,7 @@ func TestAProgramServesReadsAndSwaps(t *testing.T) {
 	if err != nil || st.Term != 3 || st.Leader != "n1" {
 		t.Errorf("status %+v, %v", st, err)
 	}
-	_ = s.statusClient(sut.Node{ID: "n1"}).Close()
+	s.CloseIdle()
 }
 
 func TestProgramDecidesWhetherErrorIsDefinite(t *testing.T) {
@@ -143,112 +131,6 @@ func TestIncompleteResponseIsAnError(t *testing.T) {
 	}
 }
 
-func TestAProgramThatHangsIsEndedAndAnotherStarted(t *testing.T) {
-	s, c := programConnOf(t)
-	first, err := c.Get(t.Context(), "pid")
-	if err != nil {
-		t.Fatal(err)
-	}
-	if again, err := c.Get(t.Context(), "pid"); err != nil || again != first {
-		t.Errorf("asked again: process %v, %v, want %v", again, err, first)
-	}
-	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Millisecond)
-	defer cancel()
-	err = c.Put(ctx, "hangs", "v")
-	if !errors.Is(err, context.DeadlineExceeded) || sut.Definite(err) {
-		t.Errorf("got %v", err)
-	}
-	s.programStartup = time.Hour // as if it were costly
-	if next, err := c.Get(t.Context(), "pid"); err != nil || next == first {
-		t.Errorf("after that: process %v, %v, want another than %v", next, err, first)
-	}
-	hang := func() error {
-		ctx, cancel := context.WithTimeout(t.Context(), 20*time.Millisecond)
-		defer cancel()
-		return c.Put(ctx, "hangs", "v")
-	}
-	if err := hang(); sut.Definite(err) {
-		t.Errorf("got %v, want an indefinite error", err)
-	}
-	if err := hang(); !sut.Definite(err) || !errors.Is(err, context.DeadlineExceeded) {
-		t.Errorf("while the program has a request: got %v, want that nothing was sent", err)
-	}
-	other := dial(t, s, sut.Node{ID: "n1"})
-	if _, err := other.Get(t.Context(), "there"); err != nil {
-		t.Fatal(err)
-	}
-	if _, err := c.Get(t.Context(), "pid"); err != nil {
-		t.Errorf("after the node answered another client: %v", err)
-	}
-}
-
-// slowProgram returns a system whose program does not finish starting until ready is called.
-func slowProgram(t *testing.T) (s *System, ready func()) {
-	t.Helper()
-	self, err := os.Executable()
-	if err != nil {
-		t.Fatal(err)
-	}
-	readyFile := filepath.Join(t.TempDir(), "ready")
-	s = open(t, "name: p\nprogram: {command: ["+self+", client-program, 'after="+readyFile+"']}\n",
-		nil)
-	return s, func() {
-		if err := os.WriteFile(readyFile, nil, 0o600); err != nil {
-			t.Fatal(err)
-		}
-	}
-}
-
-func TestAProgramThatBeginsSlowlyIsWaitedFor(t *testing.T) {
-	s, ready := slowProgram(t)
-	c := s.newProgramConn(sut.Node{ID: "n1"})
-	t.Cleanup(func() { _ = c.Close() })
-	var started *clientProcess
-	for i := range 5 {
-		ctx, cancel := context.WithTimeout(t.Context(), time.Millisecond)
-		v, err := s.programClient(c).Get(ctx, "there")
-		cancel()
-		if !errors.Is(err, context.DeadlineExceeded) {
-			t.Fatalf("while it starts: got %v, %v", v, err)
-		}
-		if i == 0 {
-			started = c.proc
-		}
-	}
-	ready()
-	v, err := s.programClient(c).Get(t.Context(), "there")
-	if err != nil || v.Data != "17" {
-		t.Errorf("got %v, %v", v, err)
-	}
-	if c.proc != started {
-		t.Error("another program was started")
-	}
-}
-
-func TestTheNextClientGetsAProgramThatIsStillStarting(t *testing.T) {
-	s, ready := slowProgram(t)
-	n := sut.Node{ID: "n1"}
-	hasty := s.newProgramConn(n)
-	ctx, cancel := context.WithTimeout(t.Context(), time.Millisecond)
-	defer cancel()
-	_, err := s.programClient(hasty).Get(ctx, "there")
-	if !errors.Is(err, context.DeadlineExceeded) {
-		t.Fatalf("got %v, want no time to start", err)
-	}
-	started := hasty.proc
-	_ = hasty.Close()
-	ready()
-	next := s.newProgramConn(n)
-	t.Cleanup(func() { _ = next.Close() })
-	v, err := s.programClient(next).Get(t.Context(), "empty")
-	if err != nil || !v.Present || v.Data != "" {
-		t.Errorf("got %v, %v, want the answer to its own request", v, err)
-	}
-	if next.proc != started {
-		t.Error("another program was started")
-	}
-}
-
 func TestMissingProgramIsADefiniteError(t *testing.T) {
 	s := open(t, "name: p\nprogram: {command: [/nowhere/client]}\n", nil)
 	err := dial(t, s, sut.Node{ID: "n1"}).Put(t.Context(), "k", "v")
@@ -270,7 +152,7 @@ func TestAProgramSaysWhichWorkloadsItServes(t *testing.T) {
 	if st, err := s.Status(t.Context(), sut.Node{ID: "n1"}); err != nil || !s.Leaderless() {
 		t.Errorf("status %v, %v; leaderless %v", st, err, s.Leaderless())
 	}
-	_ = s.statusClient(sut.Node{ID: "n1"}).Close()
+	s.CloseIdle()
 	client := dial(t, s, sut.Node{ID: "n1"}).(sut.Doer)
 	got, err := client.Do(t.Context(), "queue", "enqueue", "echo", json.RawMessage("7"))
 	if want := `["queue","enqueue",7]`; err != nil || string(got) != want {

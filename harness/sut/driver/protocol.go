@@ -14,7 +14,7 @@ import (
 // interface, list the type in [protocols], and add a [sysfile.Protocol].
 type protocol interface {
 	// newSender returns a sender for an endpoint of n. Its first request connects.
-	newSender(s *System, n tmpl.Node, endpoint transport.Endpoint) sender
+	newSender(b *requestBackend, n tmpl.Node, endpoint transport.Endpoint) sender
 	// isBadRequest reports whether a status that no rule matches suggests that the request in the
 	// system file is wrong.
 	isBadRequest(status int) bool

@@ -15,8 +15,8 @@ type grpcProtocol struct{}
 
 func (grpcProtocol) isBadRequest(status int) bool { return status == sysfile.GRPCUnimplemented }
 
-func (grpcProtocol) newSender(s *System, _ tmpl.Node, endpoint transport.Endpoint) sender {
-	return grpcSender{transport.NewGRPC(endpoint, s.schema), s.spec.Headers}
+func (grpcProtocol) newSender(b *requestBackend, _ tmpl.Node, endpoint transport.Endpoint) sender {
+	return grpcSender{transport.NewGRPC(endpoint, b.schema), b.spec.Headers}
 }
 
 type grpcSender struct {

@@ -16,8 +16,8 @@ import (
 // httpProtocol is the [protocol] HTTP/1.1.
 type httpProtocol struct{}
 
-func (httpProtocol) newSender(s *System, _ tmpl.Node, endpoint transport.Endpoint) sender {
-	return httpSender{transport.NewHTTP(endpoint), s.spec.Headers}
+func (httpProtocol) newSender(b *requestBackend, _ tmpl.Node, endpoint transport.Endpoint) sender {
+	return httpSender{transport.NewHTTP(endpoint), b.spec.Headers}
 }
 
 func (httpProtocol) isBadRequest(status int) bool {

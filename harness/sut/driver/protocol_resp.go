@@ -15,7 +15,7 @@ type respProtocol struct{}
 
 func (respProtocol) isBadRequest(int) bool { return false }
 
-func (respProtocol) newSender(_ *System, _ tmpl.Node, endpoint transport.Endpoint) sender {
+func (respProtocol) newSender(_ *requestBackend, _ tmpl.Node, endpoint transport.Endpoint) sender {
 	return respSender{transport.NewRESP(endpoint)}
 }
 

@@ -18,8 +18,8 @@ type sqlProtocol struct{}
 
 func (sqlProtocol) isBadRequest(status int) bool { return status == sysfile.SQLBadStatement }
 
-func (sqlProtocol) newSender(s *System, n tmpl.Node, endpoint transport.Endpoint) sender {
-	return sqlSender{sqlclient.New(s.db.configFor(n, endpoint).ForSetup())}
+func (sqlProtocol) newSender(b *requestBackend, n tmpl.Node, endpoint transport.Endpoint) sender {
+	return sqlSender{sqlclient.New(b.sqlConfig(n, endpoint).ForSetup())}
 }
 
 type sqlSender struct{ client *sqlclient.Client }
@@ -55,4 +55,11 @@ func (c sqlSender) send(
 		resp.Body = resp.JSON
 	}
 	return resp, statement, nil
+}
+
+// sqlConfig returns the configuration of a client of an endpoint of n.
+func (b *requestBackend) sqlConfig(n tmpl.Node, endpoint transport.Endpoint) sqlclient.Config {
+	c := b.sql
+	c.Node, c.Endpoint = n.ID, endpoint
+	return c
 }

@@ -46,7 +46,7 @@ func (c *requestConn) sendAndClassify(
 ) (resp classifiedResponse) {
 	got, request, err := c.roundTrip(ctx, r, req, to)
 	if err != nil {
-		resp = classifiedResponse{meaning: meaningOfError(err), err: err}
+		resp = classifiedResponse{meaning: sysfile.MeaningOfError(err), err: err}
 	} else {
 		data := tmpl.ResponseData{
 			RequestData: req, Status: got.Status, Headers: got.Headers, Body: string(got.Body),
@@ -86,7 +86,7 @@ func (c *requestConn) roundTrip(
 	}
 	via := route{protocols[r.Protocol()], endpoint}
 	if c.senders[via] == nil {
-		c.senders[via] = via.protocol.newSender(c.system, to.node, endpoint)
+		c.senders[via] = via.protocol.newSender(c.requests, to.node, endpoint)
 	}
 	return c.senders[via].send(ctx, outgoingRequest{r, req, to.path})
 }
@@ -100,7 +100,8 @@ func (c *requestConn) endpoint(
 	if c.spec.TLS != nil && !r.Plaintext {
 		data := c.nodeData
 		data.Node = n
-		endpoint.TLS, endpoint.CA, endpoint.SkipVerify = true, c.system.ca, c.spec.AcceptsAnyCertificate()
+		endpoint.TLS, endpoint.CA, endpoint.SkipVerify = true, c.requests.ca,
+			c.spec.AcceptsAnyCertificate()
 		endpoint.ServerName, err = c.spec.TLS.ServerName.Render(data)
 	}
 	return endpoint, err
@@ -118,9 +119,8 @@ func classify(s *sysfile.Spec, r *sysfile.OpSpec, data response) classifiedRespo
 		resp.err = sut.Failed(responseError{status: data.Status, body: data.Body})
 	case resp.meaning == sysfile.MeansUnknown:
 		noRule := matched.From.Position() == ""
-		resp.err = responseError{data.Status, data.Body, noRule &&
-			protocols[r.Protocol()].isBadRequest(data.Status),
-			r.From.Key}
+		badRequest := noRule && protocols[r.Protocol()].isBadRequest(data.Status)
+		resp.err = responseError{data.Status, data.Body, badRequest, r.From.Key}
 	case resp.meaning == sysfile.MeansOK && len(r.Keep) > 0:
 		resp.kept = map[string]string{}
 		for _, name := range slices.Sorted(maps.Keys(r.Keep)) {
@@ -132,17 +132,6 @@ func classify(s *sysfile.Spec, r *sysfile.OpSpec, data response) classifiedRespo
 		}
 	}
 	return resp
-}
-
-// meaningOfError returns the meaning of a request that ended with err.
-func meaningOfError(err error) sysfile.Meaning {
-	switch {
-	case err == nil:
-		return sysfile.MeansOK
-	case sut.Definite(err):
-		return sysfile.MeansFail
-	}
-	return sysfile.MeansUnknown
 }
 
 // firstMatch returns the first rule that matches the response. It tries requestRules first, and

@@ -21,7 +21,7 @@ import (
 //	sendAndClassify  applies the rules to the response to one request
 //	roundTrip        passes one request to the [sender] for its protocol and endpoint
 type requestConn struct {
-	system   *System
+	requests *requestBackend
 	spec     *sysfile.Spec
 	nodeData tmpl.NodeData
 
@@ -33,11 +33,6 @@ type requestConn struct {
 type route struct {
 	protocol protocol
 	endpoint transport.Endpoint
-}
-
-func (s *System) requestConn(n sut.Node) *requestConn {
-	return &requestConn{system: s, spec: s.spec, nodeData: s.nodeDataOf(n),
-		senders: map[route]sender{}}
 }
 
 // Close implements [sut.Conn].
@@ -89,7 +84,7 @@ func (c *requestConn) status(
 	var errs [7]error
 	var leader string
 	leader, errs[0] = spec.Leader.RenderOptional(resp)
-	st.Leader = c.system.leaderID(leader, c.nodeData.All)
+	st.Leader = c.requests.layout.leaderID(leader, c.nodeData.All)
 	st.Role, errs[1] = spec.Role.RenderOptional(resp)
 	st.Digest, errs[2] = spec.Digest.RenderOptional(resp)
 	st.Term, errs[3] = spec.Term.RenderNumber(resp)

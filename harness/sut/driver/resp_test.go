@@ -157,7 +157,7 @@ func TestSequenceFailsOnlyIfNothingCanHaveHappened(t *testing.T) {
 			return "+1\r\n"
 		})
 		result, err := kv.CAS(t.Context(), "k", "1", "2")
-		got := meaningOfError(err)
+		got := sysfile.MeaningOfError(err)
 		if result.Found != nil && result.Found.Data == "7" {
 			got = sysfile.MeansMismatch
 		}
@@ -177,10 +177,10 @@ func TestSequenceFailsOnlyIfNothingCanHaveHappened(t *testing.T) {
 func TestUnansweredPreparationIsNotARefusal(t *testing.T) {
 	s := open(t, "serves: leader"+strings.Replace(respFile, "get:",
 		"get:\n  before: {resp: AUTH, prepares: true, answers: [{is: ok}]}", 1), nil)
-	s.passedProbe["n2"] = true
+	s.monitor.passedProbe["n2"] = true
 	for reply, serves := range map[string]bool{"-NOLEADER\r\n": true, "": false} {
 		kv, _ := serveRESP(t, s, func(string) string { return reply })
-		if _, err := kv.Get(t.Context(), "k"); (s.ignoreFollowerRefusal(err) == nil) != serves {
+		if _, err := kv.Get(t.Context(), "k"); (s.monitor.ignoreFollowerRefusal(err) == nil) != serves {
 			t.Errorf("%q: got %v, want it to count as a refusal: %v", reply, err, serves)
 		}
 	}

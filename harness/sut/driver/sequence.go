@@ -34,7 +34,7 @@ func (c *requestConn) doAt(
 ) classifiedResponse {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	req.NodeData, req.RequestID = c.nodeData, c.system.lastRequestID.Add(1)
+	req.NodeData, req.RequestID = c.nodeData, c.requests.lastRequestID.Add(1)
 	paths := map[*sysfile.OpSpec]string{} // the paths that redirects have named
 	for redirects := 0; ; redirects++ {
 		resp := c.sendAndRepair(ctx, op, req, target, paths)
@@ -42,10 +42,10 @@ func (c *requestConn) doAt(
 			exchange.RecordOrigin(ctx, exchange.Origin{Node: target.ID, Read: resp.request != op})
 		}
 		if resp.meaning != sysfile.MeansFail || resp.rule.Redirect.Template == nil ||
-			c.system.spec.IsStatus(op) {
+			c.spec.IsStatus(op) {
 			return resp
 		}
-		to, err := c.system.redirectTarget(resp, target, c.nodeData.All)
+		to, err := c.requests.layout.redirectTarget(resp, target, c.nodeData.All)
 		if err == nil && redirects == maxRedirects {
 			err = fmt.Errorf("there were already %d redirects", redirects)
 		}
@@ -71,12 +71,12 @@ func (c *requestConn) sendSequence(
 	paths map[*sysfile.OpSpec]string,
 ) (resp classifiedResponse) {
 	c.eachStateful(statefulSender.Refresh)
-	req.Kept = c.system.keptValues(target)
-	hasWritten, guard := false, c.system.newPrefixGuard(op, req.DataArguments)
+	req.Kept = c.requests.setup.keptValues(target)
+	hasWritten, guard := false, c.requests.scope.newPrefixGuard(op, req.DataArguments)
 	for _, r := range append(slices.Clip(op.Before), op) {
 		if err := guard.check(outgoingRequest{r, req, paths[r]}); err != nil {
 			resp = classifiedResponse{meaning: sysfile.MeansFail,
-				err: sut.Failed(c.system.abortUnsafeRun(err))}
+				err: sut.Failed(c.requests.scope.abortUnsafeRun(err))}
 		} else {
 			resp = c.sendAndClassify(ctx, op.From.Key, r, req, destination{target, paths[r]})
 		}
@@ -132,7 +132,7 @@ func partialWriteError(resp classifiedResponse) error {
 // redirectTarget returns the destination of a redirect that the node from has sent. The destination
 // is always one of nodes. A port in the response is used only to identify the node, and is never
 // dialed.
-func (s *System) redirectTarget(
+func (l *layout) redirectTarget(
 	resp classifiedResponse, from tmpl.Node, nodes []tmpl.Node,
 ) (destination, error) {
 	target, err := resp.rule.Redirect.RenderOptional(resp.response)
@@ -148,10 +148,10 @@ func (s *System) redirectTarget(
 			return to, nil
 		}
 	}
-	if from.ID == string(s.spec.Attach.BalancerID()) {
+	if from.ID == string(l.spec.Attach.BalancerID()) {
 		nodes = []tmpl.Node{from} // clients never bypass a load balancer
 	}
-	if i := s.findNode(host, nodes); i >= 0 {
+	if i := l.findNode(host, nodes); i >= 0 {
 		to.node = nodes[i]
 		return to, nil
 	}

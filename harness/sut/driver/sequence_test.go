@@ -38,7 +38,7 @@ func record(t *testing.T, lines *[]string) context.Context {
 
 func TestInitLeavesOutNodesThatJoinLater(t *testing.T) {
 	s := open(t, file+"init: [{for: all, path: /unseal, answers: [{status: [200], is: ok}]}]\n", nil)
-	s.initialNodes = 1
+	s.requests.setup.initialNodes = 1
 	nodes := serveNodes(t, s, func(w http.ResponseWriter, _ *http.Request) {
 		_, _ = io.WriteString(w, "{}")
 	})
@@ -149,7 +149,7 @@ func TestRedirectsStayInTheCluster(t *testing.T) {
 		var lines []string
 		err := dial(t, s, nodes[0]).Put(record(t, &lines), "k", "1")
 		got := strings.NewReplacer("PUT ", "", ` {"k":"k","v":"1"}`, "").Replace(strings.Join(lines, ","))
-		if got != c.want || meaningOfError(err) != c.is {
+		if got != c.want || sysfile.MeaningOfError(err) != c.is {
 			t.Errorf("%q: got %v after %q, want %s after %q", c.location, err, got, c.is, c.want)
 		}
 	}

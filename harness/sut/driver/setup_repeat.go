@@ -46,7 +46,7 @@ func (c *requestConn) sendAndRepair(
 		return c.sendSequence(ctx, op, req, target, paths)
 	}
 	for repairs := 0; ; repairs++ {
-		repairsBefore, initialised := c.system.repairCount(target)
+		repairsBefore, initialised := c.requests.setup.repairCount(target)
 		resp := c.sendSequence(ctx, op, req, target, paths)
 		if !initialised || resp.request == nil {
 			return resp
@@ -58,7 +58,7 @@ func (c *requestConn) sendAndRepair(
 		if repairs == maxRepairs {
 			return resp.withNote("repeating the steps of init did not help")
 		}
-		if err := c.system.repair(ctx, target, steps, repairsBefore); err != nil {
+		if err := c.requests.setup.repair(ctx, target, steps, repairsBefore); err != nil {
 			return resp.withNote(err.Error())
 		}
 		isWrite := func(r *sysfile.OpSpec) bool { return !r.Prepares }
@@ -92,8 +92,8 @@ func suggestRepeat(s *sysfile.Spec, resp classifiedResponse) classifiedResponse 
 // repairAfterError handles a status request that failed without a response, for example with a
 // refused connection or an error of the client program. It repeats the steps whose symptoms match
 // the text of statusErr, and returns statusErr.
-func (s *System) repairAfterError(ctx context.Context, n sut.Node, statusErr error) error {
-	at := s.nodeDataOf(n)
+func (s *setup) repairAfterError(ctx context.Context, n sut.Node, statusErr error) error {
+	at := s.layout.nodeDataOf(n)
 	repairsBefore, initialised := s.repairCount(at.Node)
 	if _, responded := errors.AsType[responseError](statusErr); responded || !initialised {
 		return statusErr
@@ -109,19 +109,19 @@ func (s *System) repairAfterError(ctx context.Context, n sut.Node, statusErr err
 }
 
 // repairCount returns the number of repairs of n, and whether init has finished.
-func (s *System) repairCount(n tmpl.Node) (repairs int, initialised bool) {
+func (s *setup) repairCount(n tmpl.Node) (repairs int, initialised bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.setup.forNode(n.ID).repairs, s.initialised
+	return s.forNode(n.ID).repairs, s.initialised
 }
 
 // repair repeats steps for n. repairsBefore is the number of repairs of n before the request that
 // showed the symptom. If another client has repaired n since then, repair does nothing.
-func (s *System) repair(
+func (s *setup) repair(
 	ctx context.Context, n tmpl.Node, steps []*sysfile.InitSpec, repairsBefore int,
 ) error {
 	s.mu.Lock()
-	state := s.setup.forNode(n.ID)
+	state := s.forNode(n.ID)
 	s.mu.Unlock()
 	select {
 	case state.repairing <- struct{}{}:
@@ -152,11 +152,11 @@ func (s *System) repair(
 }
 
 // repeatSteps repeats steps for n until a step fails, and returns the response to that step.
-func (s *System) repeatSteps(
+func (s *setup) repeatSteps(
 	ctx context.Context, n tmpl.Node, steps []*sysfile.InitSpec,
 ) classifiedResponse {
 	s.mu.Lock()
-	all := s.setup.nodes
+	all := s.nodes
 	s.mu.Unlock()
 	for _, step := range steps {
 		targets := all
@@ -183,13 +183,13 @@ func (s *System) repeatSteps(
 // adoptLatestValues gives n the latest values that step has saved for any node, such as the newest
 // token. It reports whether the values of n changed. This is tried before a new login, since only
 // the leader may accept logins, or a login may end the session that other nodes use.
-func (s *System) adoptLatestValues(n tmpl.Node, step *sysfile.InitSpec) (adopted bool) {
+func (s *setup) adoptLatestValues(n tmpl.Node, step *sysfile.InitSpec) (adopted bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	nodeValues := s.setup.forNode(n.ID).kept
+	nodeValues := s.forNode(n.ID).kept
 	for _, name := range step.KeptNames() {
-		if value, has := nodeValues[name]; has && value != s.setup.kept[name] {
-			nodeValues[name], adopted = s.setup.kept[name], true
+		if value, has := nodeValues[name]; has && value != s.kept[name] {
+			nodeValues[name], adopted = s.kept[name], true
 		}
 	}
 	return adopted
@@ -197,17 +197,17 @@ func (s *System) adoptLatestValues(n tmpl.Node, step *sysfile.InitSpec) (adopted
 
 // saveRepeatedValues saves the values of a step that was repeated for n. The other nodes keep their
 // current values, since a token may be valid only at the node that issued it.
-func (s *System) saveRepeatedValues(
+func (s *setup) saveRepeatedValues(
 	n tmpl.Node, step *sysfile.InitSpec, values map[string]string, all []sut.Node,
 ) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, other := range all {
-		state, kept := s.setup.forNode(string(other.ID)), maps.Clone(s.setup.kept)
+		state, kept := s.forNode(string(other.ID)), maps.Clone(s.kept)
 		maps.Copy(kept, state.kept)
 		state.kept = kept
 	}
 	for _, name := range step.KeptNames() {
-		s.setup.kept[name], s.setup.forNode(n.ID).kept[name] = values[name], values[name]
+		s.kept[name], s.forNode(n.ID).kept[name] = values[name], values[name]
 	}
 }

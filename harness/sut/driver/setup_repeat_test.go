@@ -69,7 +69,7 @@ get: {path: /get, answers: [{status: [200], is: ok}]}
 put: {method: PUT, path: /put, answers: [{status: [200], is: ok}, {status: [401], is: %s}]}
 status: {path: /status, answers: [{status: [200], is: ok}]}
 init: [%s]`, refusal, steps), nil)
-	s.initialNodes = founders
+	s.requests.setup.initialNodes = founders
 	g := &guardedStore{tokens: map[string]string{}}
 	nodes := serveNodes(t, s, g.ServeHTTP)
 	if _, err := s.Status(t.Context(), nodes[0]); err != nil {
@@ -120,7 +120,8 @@ func TestRefusedTokens(t *testing.T) {
 	} {
 		s, nodes, g := bootGuarded(t, c.steps, c.refusal, 0, c.change)
 		err := dial(t, s, nodes[1]).Put(t.Context(), "k", "1")
-		if meaningOfError(err) != c.is || sut.IsOwn(err) || !strings.Contains(fmt.Sprint(err), c.note) {
+		if sysfile.MeaningOfError(err) != c.is || sut.IsOwn(err) ||
+			!strings.Contains(fmt.Sprint(err), c.note) {
 			t.Errorf("%s: got %v, want %s with %q", c.name, err, c.is, c.note)
 		}
 		if err := dial(t, s, nodes[0]).Put(t.Context(), "k", "1"); err != nil || g.log() != c.want {

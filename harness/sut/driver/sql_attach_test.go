@@ -42,10 +42,10 @@ func (s sqlServer) admin(t *testing.T) *sqlclient.Client {
 func (n sqlNode) wantRefusal(t *testing.T, want string) {
 	t.Helper()
 	var aborted error
-	n.abort = func(err error) { aborted = err }
+	n.scope.abort = func(err error) { aborted = err }
 	_, err := n.Status(t.Context(), n.node)
 	if _, ok := errors.AsType[sqlclient.RefusalError](aborted); !ok || !sut.IsHopeless(err) ||
-		!strings.Contains(err.Error(), want) || n.db.table.MayExist() {
+		!strings.Contains(err.Error(), want) || n.backend.(*sqlBackend).table.MayExist() {
 		t.Errorf("got %v, want a refusal that says %q before anything is created", err, want)
 	}
 }
@@ -105,8 +105,8 @@ func TestSQLLeavesNothingInAPool(t *testing.T) {
 		t.Error("an unknown setting was accepted")
 	}
 	execute(t, c, "VACUUM pg_am")
-	wantRows(t, c, "SELECT current_user, t FROM private."+n.runTable(), "[[limited 2s]]")
-	wantMeaning(t, n.removeData(t.Context()), sysfile.MeansOK)
+	wantRows(t, c, "SELECT current_user, t FROM private."+n.scope.table(), "[[limited 2s]]")
+	wantMeaning(t, n.backend.removeData(t.Context()), sysfile.MeansOK)
 	wantRows(t, admin, "SELECT tablename FROM pg_tables WHERE schemaname = 'private'", "[]")
 
 	const setConfig = `session: "SELECT set_config('work_mem', '1MB', false)"`
@@ -132,7 +132,7 @@ func TestSQLDropsOnlyItsOwnDatabase(t *testing.T) {
 		n := s.attach(t, "database: "+c.database)
 		n.client(t)
 		execute(t, admin, c.meanwhile)
-		wantMeaning(t, n.removeData(t.Context()), sysfile.MeansOK)
+		wantMeaning(t, n.backend.removeData(t.Context()), sysfile.MeansOK)
 		wantRows(t, admin, "SHOW DATABASES LIKE '"+c.database+"'", c.want)
 	}
 	wantRows(t, admin, "SELECT 1 FROM information_schema.tables WHERE table_name LIKE 'raft%'", "[]")
@@ -167,7 +167,7 @@ func TestSQLDropsATableInAnotherSchema(t *testing.T) {
 		n := s.attach(t, "table: 'CREATE TABLE "+schema+".raftcheck (k text PRIMARY KEY, v text)'")
 		_, _ = n.Status(t.Context(), n.node) // clients may not find the table
 		wantRows(t, admin, schemas, "[["+schema+"]]")
-		wantMeaning(t, n.removeData(t.Context()), sysfile.MeansOK)
+		wantMeaning(t, n.backend.removeData(t.Context()), sysfile.MeansOK)
 		wantRows(t, admin, schemas, "[]")
 	}
 }

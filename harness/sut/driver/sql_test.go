@@ -39,7 +39,7 @@ func (s sqlServer) open(t *testing.T, keys, lines string) sqlNode {
 	t.Helper()
 	system := open(t, fmt.Sprintf("%s: {user: %q, password: %q, %s}\n%s", s.key, s.User, s.Password,
 		keys, lines), nil)
-	system.db.config.Plaintext = true // so that the proxy can read the statements
+	system.requests.sql.Plaintext = true // so that the proxy can read the statements
 	proxy := sqltest.NewProxy(t, s.Addr)
 	return sqlNode{system, nodeAt(system, net.TCPAddrFromAddrPort(proxy.Addr)), proxy}
 }
@@ -69,7 +69,7 @@ func wantStored(t *testing.T, c sut.KV, key, want string) {
 
 func wantMeaning(t *testing.T, err error, want sysfile.Meaning) {
 	t.Helper()
-	if got := meaningOfError(err); got != want {
+	if got := sysfile.MeaningOfError(err); got != want {
 		t.Errorf("got %s (%v), want %s", got, err, want)
 	}
 }
@@ -244,7 +244,7 @@ func (s sqlServer) testLogin(t *testing.T) {
 	}
 	t.Setenv("PGPASSWORD", s.Password)
 	n = s.open(t, "", "")
-	n.db.config.Password = ""
+	n.requests.sql.Password = ""
 	if _, err := n.Status(t.Context(), n.node); !sut.IsOwn(err) {
 		t.Errorf("no password: got %v, want an error that does not blame the node", err)
 	}
@@ -253,7 +253,7 @@ func (s sqlServer) testLogin(t *testing.T) {
 func (s sqlServer) testTLSIsPreferred(t *testing.T) {
 	versionAt := func(s sqlServer) string {
 		n := s.open(t, "", "")
-		n.db.config.Plaintext = false
+		n.requests.sql.Plaintext = false
 		r, err := n.client(t).Query(t.Context(), map[string]string{
 			"mysql":    "SHOW STATUS LIKE 'Ssl_version'",
 			"postgres": "SELECT version FROM pg_stat_ssl WHERE pid = pg_backend_pid()"}[s.key])
@@ -292,7 +292,8 @@ func (s sqlServer) testStandby(t *testing.T) {
 	if err != nil || got.Values[0].Data != "0" || !*used {
 		t.Errorf("got %+v, %v, on a standby: %t; want 0 from a standby", got, err, *used)
 	}
-	n.db.statusClients.put(n.node, c) // in PostgreSQL, only new connections have the setting
+	// in PostgreSQL, only new connections have the setting
+	n.backend.(*sqlBackend).statusClients.put(n.node, c)
 	if st, err := n.Status(t.Context(), n.node); err != nil || st.Access != topology.ReadOnly {
 		t.Errorf("got %+v, %v; want a read-only node", st, err)
 	}
@@ -309,7 +310,7 @@ func (s sqlServer) testLostTable(t *testing.T) {
 func (s sqlServer) testConfigErrors(t *testing.T) {
 	const columns = "must create the table raftcheck with the columns k and v"
 	stranger := s.open(t, "", "")
-	stranger.db.config.Password = "wrong"
+	stranger.requests.sql.Password = "wrong"
 	for _, c := range []struct {
 		sqlNode
 		want string
@@ -332,7 +333,7 @@ func (s sqlServer) testOtherProtocol(t *testing.T) {
 	other := map[string]string{"postgres": "mysql", "mysql": "postgres"}[s.key]
 	n := sqlServer{s.Server, other}.open(t, "", "")
 	for _, booted := range []bool{false, true} {
-		n.everReady[n.node.ID] = booted
+		n.monitor.everReady[n.node.ID] = booted
 		ctx, cancel := context.WithTimeout(t.Context(), 2*time.Second) // both sides may wait
 		_, err := n.Status(ctx, n.node)
 		cancel()

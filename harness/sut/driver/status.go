@@ -6,6 +6,7 @@ import (
 	"errors"
 	"net"
 	"strings"
+	"sync"
 
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/harness/sut/driver/internal/sysfile"
@@ -13,63 +14,70 @@ import (
 	"github.com/raftcheck/raftcheck/internal/system/topology"
 )
 
+// monitor finds out the status of nodes, and remembers what they have reported.
+type monitor struct {
+	spec   *sysfile.Spec
+	layout *layout
+	scope  *scope
+	setup  *setup
+	source statusSource
+
+	mu          sync.Mutex          // guards the fields below
+	passedProbe map[sut.NodeID]bool // nodes that returned the value of the probe
+	everReady   map[sut.NodeID]bool // nodes whose status has been returned
+	lastLeader  sut.Status          // the status of the last node that reported being the leader
+}
+
+func newMonitor(b *requestBackend, source statusSource) *monitor {
+	return &monitor{spec: b.spec, layout: b.layout, scope: b.scope, setup: b.setup, source: source,
+		passedProbe: map[sut.NodeID]bool{}, everReady: map[sut.NodeID]bool{}}
+}
+
 // Status implements [sut.System]. If voters have no status, a node that serves is ready once it
 // returns a probe value that was written before. Any other node without a status is ready once its
 // port is open.
 func (s *System) Status(ctx context.Context, n sut.Node) (sut.Status, error) {
+	return s.monitor.nodeStatus(ctx, n)
+}
+
+func (m *monitor) nodeStatus(ctx context.Context, n sut.Node) (sut.Status, error) {
 	// If only a load balancer is reachable, its status stands in for the status of every node.
-	if a := s.spec.Attach; a.HidesNodes() {
+	if a := m.spec.Attach; a.HidesNodes() {
 		n = sut.Node{ID: a.BalancerID()}
 	}
 	var st sut.Status
 	var request string
 	ctx = withLastRequest(ctx, &request)
-	self := s.nodeDataOf(n).Node
-	kind := s.spec.KindOf(self)
-	err := s.initialise(ctx, n)
+	self := m.layout.nodeDataOf(n).Node
+	kind := m.spec.KindOf(self)
+	err := m.setup.initialise(ctx, n)
 	switch {
 	case err != nil:
-	case s.spec.StatusFromProgram(kind):
-		st, err = s.statusClient(n).status(ctx)
-	case kind.Status != nil:
-		st, err = s.requestStatus(ctx, n, kind.Status)
-	case s.spec.QueriesAccess(kind): // withAccess queries the node below
-	case !s.spec.ChecksOnlyPort(kind):
-		err = s.probe(ctx, n)
+	case m.spec.HasStatus(kind):
+		st, err = m.source.status(ctx, n, kind)
+	case !m.spec.ChecksOnlyPort(kind):
+		err = m.probe(ctx, n)
 	default:
-		err = checkPort(ctx, self, s.spec.PortOf(self))
-	}
-	if err == nil {
-		st, err = s.withAccess(ctx, n, kind, st)
+		err = checkPort(ctx, self, m.spec.PortOf(self))
 	}
 	if err != nil {
-		return sut.Status{}, s.statusError(n, kind, request, s.repairAfterError(ctx, n, err))
+		return sut.Status{}, m.statusError(n, kind, request, m.setup.repairAfterError(ctx, n, err))
 	}
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	st.ID, s.everReady[n.ID] = n.ID, true
+	if m.spec.IncludesPrimary(kind) && m.spec.ReportsLeader(kind) {
+		role := cmp.Or(st.Role, topology.RoleOf(n.ID, st.Leader))
+		st.Access = accessOf(topology.Leads(strings.ToLower(role)))
+	}
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	st.ID, m.everReady[n.ID] = n.ID, true
 	if !kind.IsVoter() {
 		// A gateway may pass on the status of a voter, so drop the role, the term and the indexes.
 		return sut.Status{ID: n.ID, Version: st.Version, Access: st.Access}, nil
 	}
-	if s.spec.RoleFromAccess(kind) && !s.spec.Leaderless() {
+	if m.spec.RoleFromAccess(kind) && !m.spec.Leaderless() {
 		st.Role = topology.RoleByAccess(st.Access)
 	}
-	return s.completeStatus(st, kind.Status), nil
-}
-
-// requestStatus sends a status request to n.
-func (s *System) requestStatus(
-	ctx context.Context, n sut.Node, spec *sysfile.StatusSpec,
-) (sut.Status, error) {
-	if spec.Protocol() == sysfile.SQL {
-		c := s.db.statusRequests.take(n, func() *requestConn { return s.requestConn(n) })
-		defer s.db.statusRequests.put(n, c)
-		return c.status(ctx, spec)
-	}
-	c := s.requestConn(n)
-	defer c.Close()
-	return c.status(ctx, spec)
+	return m.completeStatus(st, kind.Status), nil
 }
 
 // checkPort returns an error if n does not accept a connection on port. Port 0 is not checked.
@@ -86,8 +94,8 @@ func checkPort(ctx context.Context, n tmpl.Node, port uint16) error {
 
 // completeStatus derives the role, leader and term that a status lacks. If a follower cannot name
 // its leader, it is assumed to follow the node that last reported being the leader. The caller
-// holds s.mu.
-func (s *System) completeStatus(st sut.Status, from *sysfile.StatusSpec) sut.Status {
+// holds m.mu.
+func (m *monitor) completeStatus(st sut.Status, from *sysfile.StatusSpec) sut.Status {
 	st.Role = strings.ToLower(st.Role)
 	if from.ReportsOnlyRole() {
 		st.Role = cmp.Or(st.Role, topology.Follower)
@@ -96,14 +104,14 @@ func (s *System) completeStatus(st sut.Status, from *sysfile.StatusSpec) sut.Sta
 	switch {
 	case topology.Leads(st.Role):
 		st.Leader = cmp.Or(st.Leader, st.ID)
-		s.lastLeader = st
-	case st.ID == s.lastLeader.ID:
-		s.lastLeader = sut.Status{} // the leader has stepped down
-	case st.Term != 0 && s.lastLeader.Term != 0 && st.Term != s.lastLeader.Term:
+		m.lastLeader = st
+	case st.ID == m.lastLeader.ID:
+		m.lastLeader = sut.Status{} // the leader has stepped down
+	case st.Term != 0 && m.lastLeader.Term != 0 && st.Term != m.lastLeader.Term:
 		// The leader of one term says nothing about the leader of another term.
-	case st.Role == topology.Follower && st.Leader == "" && s.spec.FollowersReportOnlyRole(from),
+	case st.Role == topology.Follower && st.Leader == "" && m.spec.FollowersReportOnlyRole(from),
 		st.Role != topology.Candidate && from.ReportsOnlyRole():
-		st.Leader, st.Term = s.lastLeader.Leader, cmp.Or(st.Term, s.lastLeader.Term)
+		st.Leader, st.Term = m.lastLeader.Leader, cmp.Or(st.Term, m.lastLeader.Term)
 	}
 	return st
 }
@@ -113,24 +121,19 @@ const probeKey = "raftcheck_ready"
 
 // probe checks that n serves reads. Until n has returned probeKey once, probe writes the key and
 // returns an error.
-func (s *System) probe(ctx context.Context, n sut.Node) error {
-	var kv sut.KV
-	if s.spec.Program != nil {
-		kv = s.programClient(s.statusClient(n))
-	} else {
-		kv = s.requestClient(n)
-		defer kv.Close()
-	}
+func (m *monitor) probe(ctx context.Context, n sut.Node) error {
+	kv, release := m.source.probeClient(n)
+	defer release()
 	v, err := kv.Get(ctx, probeKey)
 	if err != nil {
-		return s.ignoreFollowerRefusal(err)
+		return m.ignoreFollowerRefusal(err)
 	}
-	s.mu.Lock()
+	m.mu.Lock()
 	if v.Present {
-		s.passedProbe[n.ID] = true
+		m.passedProbe[n.ID] = true
 	}
-	ready := s.passedProbe[n.ID]
-	s.mu.Unlock()
+	ready := m.passedProbe[n.ID]
+	m.mu.Unlock()
 	if ready {
 		return nil
 	}
@@ -142,53 +145,21 @@ func (s *System) probe(ctx context.Context, n sut.Node) error {
 
 // ignoreFollowerRefusal returns nil if err is the refusal that a healthy follower sends: only the
 // leader serves clients, and some node has passed the probe. Otherwise it returns err.
-func (s *System) ignoreFollowerRefusal(err error) error {
-	s.mu.Lock()
-	defer s.mu.Unlock()
+func (m *monitor) ignoreFollowerRefusal(err error) error {
+	m.mu.Lock()
+	defer m.mu.Unlock()
 	_, noResponse := errors.AsType[preparationError](err)
 	_, unreachable := errors.AsType[*net.OpError](err)
 	_, responded := errors.AsType[responseError](err)
 	refused := (sut.Definite(err) || responded) && !sut.IsOwn(err) && !unreachable && !noResponse
-	if !refused || s.spec.Serves != sysfile.OnlyLeader || len(s.passedProbe) == 0 {
+	if !refused || m.spec.Serves != sysfile.OnlyLeader || len(m.passedProbe) == 0 {
 		return err
 	}
 	return nil
 }
 
-// statusClient returns the program that reports the status of n. The program keeps running between
-// calls.
-func (s *System) statusClient(n sut.Node) *programConn {
-	fresh := s.newProgramConn(n)
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if s.statusClients[n.ID] == nil {
-		s.statusClients[n.ID] = fresh
-	}
-	return s.statusClients[n.ID]
-}
-
-// withAccess returns st, the status of n, with its Access if that can be known.
-func (s *System) withAccess(
-	ctx context.Context, n sut.Node, kind sysfile.KindSpec, st sut.Status,
-) (sut.Status, error) {
-	if s.spec.QueriesAccess(kind) {
-		writable, err := s.writable(ctx, n)
-		if err != nil {
-			return st, err
-		}
-		st.Access = topology.ReadOnly
-		if writable {
-			st.Access = topology.ReadWrite
-		}
-	}
-	if s.spec.IncludesPrimary(kind) && s.spec.ReportsLeader(kind) {
-		st.Access = accessOf(cmp.Or(st.Role, topology.RoleOf(n.ID, st.Leader)))
-	}
-	return st, nil
-}
-
-func accessOf(role string) string {
-	if topology.Leads(strings.ToLower(role)) {
+func accessOf(writable bool) string {
+	if writable {
 		return topology.ReadWrite
 	}
 	return topology.ReadOnly

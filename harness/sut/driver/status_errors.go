@@ -39,24 +39,24 @@ func withLastRequest(ctx context.Context, last *string) context.Context {
 
 // statusError wraps an error of [System.Status] with the request that failed. If the node has never
 // been ready, the system file may be at fault, so the error also says what to check.
-func (s *System) statusError(n sut.Node, kind sysfile.KindSpec, request string, err error) error {
+func (m *monitor) statusError(n sut.Node, kind sysfile.KindSpec, request string, err error) error {
 	if refusal, ok := errors.AsType[sqlclient.RefusalError](err); ok {
-		return s.abortUnsafeRun(refusal)
+		return m.scope.abortUnsafeRun(refusal)
 	}
 	what := "status"
-	if !s.spec.HasStatus(kind) {
+	if !m.spec.HasStatus(kind) {
 		what = "readiness probe"
 	}
-	if request != "" && s.spec.Program == nil {
+	if request != "" && !m.spec.Client.Processes {
 		err = fmt.Errorf("%.100s: %w", request, err)
 	}
 	err = fmt.Errorf("%s of %s: %w", what, n.ID, err)
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if s.everReady[n.ID] {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if m.everReady[n.ID] {
 		return err
 	}
-	return explainBootError(s.spec, err)
+	return explainBootError(m.spec, err)
 }
 
 // explainBootError adds advice to the error of a node that has never been ready. If the error

@@ -13,9 +13,9 @@ import (
 	"github.com/raftcheck/raftcheck/internal/system/attachspec"
 )
 
-// AttachSpec describes a cluster that is already running. The fields from Kill on are command lines
+// attachSpec describes a cluster that is already running. The fields from Kill on are command lines
 // that run on this machine, to inject or heal a fault or to fetch a node's log.
-type AttachSpec struct {
+type attachSpec struct {
 	From      yamldoc.Value
 	Endpoints []string `json:"endpoints"`
 	Names     []string `json:"names"` // by default the hosts of the endpoints
@@ -95,7 +95,7 @@ func (s *Spec) AttachCommands() (
 
 // SetAddress sets the host, the port and the name of a node of a running cluster. It does nothing
 // if a is nil.
-func (a *AttachSpec) SetAddress(n *tmpl.Node) {
+func (a *attachSpec) SetAddress(n *tmpl.Node) {
 	if a == nil || n.Number < 1 || n.Number > len(a.AllEndpoints()) {
 		return
 	}

@@ -58,7 +58,7 @@ func (s *Spec) addBalancerKinds() {
 }
 
 // AllEndpoints returns the endpoint of each node, which is "" for a hidden node.
-func (a *AttachSpec) AllEndpoints() []string {
+func (a *attachSpec) AllEndpoints() []string {
 	if a.LoadBalancer == "" {
 		return a.Endpoints
 	}
@@ -69,16 +69,16 @@ func (a *AttachSpec) AllEndpoints() []string {
 
 // BalancerID returns the ID of the load balancer, or "". A single endpoint may be a load balancer
 // too, unless the file has commands that treat it as a node.
-func (a *AttachSpec) BalancerID() sut.NodeID {
+func (a *attachSpec) BalancerID() sut.NodeID {
 	if a == nil || a.LoadBalancer == "" && (len(a.Endpoints) != 1 || a.injectsFaults()) {
 		return ""
 	}
 	return sut.NodeID("n" + strconv.Itoa(len(a.AllEndpoints())))
 }
 
-func (a *AttachSpec) injectsFaults() bool {
+func (a *attachSpec) injectsFaults() bool {
 	return len(slices.Concat(a.Kill, a.Stop, a.Pause, a.CutLink, a.ShiftClock)) > 0
 }
 
 // HidesNodes reports whether raftcheck can reach nothing but a load balancer.
-func (a *AttachSpec) HidesNodes() bool { return a != nil && len(a.Endpoints) == 0 }
+func (a *attachSpec) HidesNodes() bool { return a != nil && len(a.Endpoints) == 0 }

@@ -116,9 +116,8 @@ func (s *Spec) validateAttachCommands(errs *Errors) {
 			heal)
 		errs.AddIf(!injects && !heals && action != attachspec.Log, from,
 			"add the command that injects the fault which this command heals, or remove this key")
-		s.validateTemplates(errs, CommandData(attachspec.Call{Action: action}, tmpl.NodeData{},
-			tmpl.Node{}),
-			commands[action]...)
+		data := CommandData(attachspec.Call{Action: action}, tmpl.NodeData{}, tmpl.Node{})
+		s.validateTemplates(errs, data, commands[action]...)
 	}
 	for _, a := range s.Actions() {
 		errs.AddIf(a.Command == nil && a.From.Key != "verify", a.From, `with "attach", want a command, `+

@@ -18,6 +18,10 @@ type Client struct {
 	Maintenance         []string             // the names of the tasks
 	HasCAS, HasTransfer bool
 
+	// Processes says that each client is a process, and Program has its image and its executable as
+	// the file names them.
+	Processes bool
+	Program   sut.Source
 	// BuiltIn says that raftcheck supplies the operations, so that no key adds any.
 	BuiltIn bool
 	// ReadsAreTxns says that a read promises only as much as a transaction.
@@ -37,7 +41,7 @@ type Client struct {
 	keys                 keyNames
 }
 
-// compile fills s.client. Validation uses the table, so the file may be invalid.
+// compile fills s.Client. Validation uses the table, so the file may be invalid.
 func (s *Spec) compile() {
 	s.compileRequests()
 	if s.Program != nil {
@@ -89,6 +93,8 @@ func (s *Spec) compileProgram(p *ProgramSpec) {
 		ownStatus:      !slices.Contains(p.Lacks, "status"),
 		ownLeader:      !slices.Contains(p.Lacks, "leader"),
 		terseFollowers: true,
+		Processes:      true,
+		Program:        sut.Source{Image: p.Image, Binary: p.Binary},
 		keys:           programKeyNames(),
 	}
 	// The readiness probe sends get and put even to a program whose workloads have no keys.

@@ -7,12 +7,12 @@ import (
 
 // faultKeys holds the keys of a system file that define custom faults.
 type faultKeys struct {
-	Faults map[string]*FaultSpec `json:"faults"`
+	Faults map[string]*faultSpec `json:"faults"`
 }
 
-// FaultSpec describes a custom fault. Targets says which nodes it may be injected on, and Harms
+// faultSpec describes a custom fault. Targets says which nodes it may be injected on, and Harms
 // which effects it is allowed to have on them.
-type FaultSpec struct {
+type faultSpec struct {
 	From    yamldoc.Value
 	Doc     string      `json:"doc"`
 	Targets []string    `json:"targets"`

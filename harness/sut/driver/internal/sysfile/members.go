@@ -20,11 +20,11 @@ func (s *Spec) faultsNeedingSet() []string {
 
 // memberKeys holds the keys of a file for membership changes.
 type memberKeys struct {
-	Members *MembersSpec `json:"members"`
+	Members *membersSpec `json:"members"`
 }
 
-// MembersSpec describes how the members are listed and changed.
-type MembersSpec struct {
+// membersSpec describes how the members are listed and changed.
+type membersSpec struct {
 	From yamldoc.Value
 
 	AddFirst bool `json:"add_first"` // see [sut.Joining]
@@ -61,11 +61,10 @@ const (
 	DemoteVoter    = "demote"
 	RemoveMember   = "remove"
 	SetMembers     = "set"
-	TransferLeader = "transfer"
 )
 
 // Requests returns the requests that change the members, by name. A missing request is nil.
-func (m *MembersSpec) Requests() map[string]*OpSpec {
+func (m *membersSpec) Requests() map[string]*OpSpec {
 	return map[string]*OpSpec{
 		AddVoter: m.Add, AddLearner: m.AddLearner, PromoteLearner: m.Promote, RemoveMember: m.Remove,
 		DemoteVoter: m.Demote, SetMembers: m.Set,
@@ -74,7 +73,7 @@ func (m *MembersSpec) Requests() map[string]*OpSpec {
 
 // Supports reports whether the file supports the named change, by a request or through its client
 // program. m may be nil.
-func (m *MembersSpec) Supports(change string) bool {
+func (m *membersSpec) Supports(change string) bool {
 	return m != nil && (m.Requests()[change] != nil || slices.Contains(m.Functions, change))
 }
 

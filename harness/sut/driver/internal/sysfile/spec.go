@@ -3,12 +3,14 @@
 package sysfile
 
 import (
+	"cmp"
 	"fmt"
 	"path/filepath"
 	"slices"
 	"strings"
 	"time"
 
+	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/harness/sut/driver/internal/tmpl"
 	"github.com/raftcheck/raftcheck/internal/files/yamldoc"
 )
@@ -27,7 +29,7 @@ type Spec struct {
 	Dockerfile string `json:"dockerfile"`
 
 	Compose *ComposeSpec `json:"compose"`
-	Attach  *AttachSpec  `json:"attach"`
+	Attach  *attachSpec  `json:"attach"`
 
 	optionSpec
 	Secret          []string          `json:"secret"` // options whose values are not shown
@@ -196,6 +198,7 @@ func Parse(name, raw string) (*Spec, error) {
 	}
 	s.setDefaults()
 	s.setSQLDefaults()
+	s.ElectionTimeout = cmp.Or(s.ElectionTimeout, defaultElectionTimeout)
 	s.compile()
 	if err := s.validate(); err != nil {
 		return &s, err
@@ -209,3 +212,18 @@ const OnlyLeader = "leader"
 
 // anyText is the value of the key "values" if the system keeps any text as written.
 const anyText = "text"
+
+// MeaningOfError returns the meaning of a request that ended with err.
+func MeaningOfError(err error) Meaning {
+	switch {
+	case err == nil:
+		return MeansOK
+	case sut.Definite(err):
+		return MeansFail
+	}
+	return MeansUnknown
+}
+
+// defaultElectionTimeout is an upper bound for the election timeout in the Raft paper and in most
+// systems.
+const defaultElectionTimeout = time.Second

@@ -1,7 +1,8 @@
-package driver
+package program
 
 import (
 	"bufio"
+	"context"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -10,7 +11,41 @@ import (
 	"path/filepath"
 	"strings"
 	"syscall"
+
+	"github.com/raftcheck/raftcheck/internal/host/process"
+	"github.com/raftcheck/raftcheck/internal/system/attachspec"
 )
+
+// Launcher says where client programs and the commands of custom faults run.
+type Launcher struct {
+	Attached bool   // the system file has the key "attach"
+	Dir      string // the directory of the system file
+}
+
+// Command prepares the process of a client program or of a custom fault's command. The process
+// is killed when ctx ends.
+//
+// With "attach", the process runs directly on the user's machine, where no sandbox cleans up after
+// it. It therefore runs in the directory of the system file, does not receive Ctrl-C, and is killed
+// together with its children.
+func (l Launcher) Command(ctx context.Context, argv []string) *exec.Cmd {
+	cmd := exec.CommandContext(ctx, l.executable(argv[0]), argv[1:]...)
+	cmd.WaitDelay = exitTimeout // its children may keep its streams open
+	if l.Attached {
+		cmd.Dir, cmd.SysProcAttr = l.Dir, process.Detached()
+		cmd.Cancel = func() error { return process.KillDetached(cmd.Process.Pid) }
+	}
+	return cmd
+}
+
+// executable resolves the program name of a command. With "attach", a relative path starts at the
+// directory of the system file.
+func (l Launcher) executable(name string) string {
+	if l.Attached {
+		return attachspec.Executable(l.Dir, name)
+	}
+	return name
+}
 
 // checkScript returns an error if the "#!" line of a program cannot work. The kernel would only say
 // that the program does not exist. name is what the system file calls the program.

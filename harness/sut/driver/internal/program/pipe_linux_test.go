@@ -1,4 +1,4 @@
-package driver
+package program
 
 import (
 	"context"
@@ -27,16 +27,17 @@ func TestIsDrained(t *testing.T) {
 
 // A request that a fault has swallowed must not make a node that serves again look unavailable.
 func TestAProgramWhoseFirstRequestHangsIsReplaced(t *testing.T) {
-	s, other := programConnOf(t)
-	if _, err := other.Get(t.Context(), "there"); err != nil {
+	pool := readyPool(t)
+	other := connect(t, pool, "n1")
+	if _, err := read(t.Context(), other, "there"); err != nil {
 		t.Fatal(err)
 	}
-	c := s.newProgramConn(sut.Node{ID: "n1"})
-	t.Cleanup(func() { _ = c.Close() })
+	c := connect(t, pool, "n1")
 	hang := func() error {
 		ctx, cancel := context.WithTimeout(t.Context(), time.Millisecond)
 		defer cancel()
-		return s.programClient(c).Put(ctx, "hangs", "v")
+		_, err := read(ctx, c, "hangs")
+		return err
 	}
 	if err := hang(); err == nil {
 		t.Fatal("the request did not hang")
@@ -47,7 +48,7 @@ func TestAProgramWhoseFirstRequestHangsIsReplaced(t *testing.T) {
 	if err != nil {
 		t.Fatalf("the program still counts as starting: %v", err)
 	}
-	if _, err := s.programClient(c).Get(ctx, "there"); err != nil {
+	if _, err := read(ctx, c, "there"); err != nil {
 		t.Errorf("the next request did not reach the node: %v", err)
 	}
 }

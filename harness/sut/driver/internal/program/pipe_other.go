@@ -1,6 +1,6 @@
 //go:build !linux
 
-package driver
+package program
 
 import "os"
 

@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/harness/sut/driver/internal/sqlclient"
 	"github.com/raftcheck/raftcheck/harness/sut/driver/internal/sysfile"
 	"github.com/raftcheck/raftcheck/harness/sut/driver/internal/tmpl"
@@ -74,8 +75,8 @@ func keysOf(req *tmpl.RequestData, argument string) (fields []*string) {
 
 // checkUsesPrefix returns an error for each part of the file that could touch the user's data in a
 // running cluster. Requests under "workloads" are not checked here: an unsafe workload is disabled
-// instead; see [System.checkWorkloadUsesPrefix].
-func (s *System) checkUsesPrefix() error {
+// instead; see [scope.checkWorkloadUsesPrefix].
+func (s *scope) checkUsesPrefix() error {
 	var errs sysfile.Errors
 	operations := s.spec.Client.Operations
 	for _, name := range slices.Sorted(maps.Keys(operations)) {
@@ -90,7 +91,7 @@ func (s *System) checkUsesPrefix() error {
 	}
 	if db := s.spec.SQL(); db != nil {
 		for _, t := range db.Table {
-			statement, _ := t.Render(tmpl.OptionData{Options: s.options}) // New has reported errors
+			statement, _ := t.Render(tmpl.OptionData{Options: s.layout.options}) // New has reported errors
 			errs.AddIf(statement != "" && !sqlclient.NamesTable(statement), t.From,
 				"in a running cluster, each statement must name the table raftcheck, which every run "+
 					"renames; run other statements by hand")
@@ -101,7 +102,7 @@ func (s *System) checkUsesPrefix() error {
 
 // checkWorkloadUsesPrefix returns an error if a request of a native workload could touch the user's
 // data in a running cluster.
-func (s *System) checkWorkloadUsesPrefix(workload string) error {
+func (s *scope) checkWorkloadUsesPrefix(workload string) error {
 	if s.prefix == "" {
 		return nil
 	}
@@ -116,10 +117,10 @@ func (s *System) checkWorkloadUsesPrefix(workload string) error {
 
 // checkSample passes an example of an operation through a [prefixGuard], so that most unsafe files
 // are refused before anything is sent.
-func (s *System) checkSample(op *sysfile.OpSpec, arguments []string) error {
+func (s *scope) checkSample(op *sysfile.OpSpec, arguments []string) error {
 	const value = "1234" // valid as a number, as JSON and as Base64
-	nodes := s.placeholderNodes(0)
-	req := tmpl.RequestData{NodeData: s.nodeDataIn(nodes[0], nodes), Kept: map[string]string{},
+	nodes := s.layout.placeholderNodes(0)
+	req := tmpl.RequestData{NodeData: s.layout.nodeDataIn(nodes[0], nodes), Kept: map[string]string{},
 		Value: value, Old: value, New: value}
 	req.Steps = []tmpl.Step{{Op: "get"}, {Op: "put", Value: value}}
 	req.Txn = tmpl.Txn{If: []tmpl.Condition{{Is: "value", Value: value}}, Then: req.Steps,
@@ -146,4 +147,15 @@ func (s *System) checkSample(op *sysfile.OpSpec, arguments []string) error {
 		}
 	}
 	return nil
+}
+
+// abilities returns what clients can do without leaving the scope.
+func (s *scope) abilities() []sut.Ability {
+	all := slices.Clone(s.spec.Client.Abilities)
+	for _, workload := range s.spec.Client.Workloads {
+		if s.checkWorkloadUsesPrefix(workload) == nil {
+			all = append(all, sut.AbleAll(workload))
+		}
+	}
+	return all
 }

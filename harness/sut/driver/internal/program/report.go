@@ -1,4 +1,4 @@
-package driver
+package program
 
 import (
 	"context"
@@ -12,7 +12,7 @@ import (
 
 // report tells the observer of ctx, if there is one, about a request to the client program, its
 // reply, and the meaning of the reply.
-func (c *programConn) report(ctx context.Context, req request, resp reply, err error) {
+func (c *Conn) report(ctx context.Context, req Request, resp Reply, err error) {
 	observe := exchange.Observer(ctx)
 	if observe == nil {
 		return
@@ -21,16 +21,16 @@ func (c *programConn) report(ctx context.Context, req request, resp reply, err e
 		Operation: strings.TrimSpace(req.Workload + " " + req.Function), Node: c.nodeData.Node.ID,
 	}
 	line, _ := json.Marshal(req) // it was built from valid JSON
-	record.Request, record.Answer = string(line), strings.TrimRight(string(resp.line), "\r\n")
-	class := meaningOfError(err)
+	record.Request, record.Answer = string(line), strings.TrimRight(string(resp.Line), "\r\n")
+	class := sysfile.MeaningOfError(err)
 	op, ok := record.Operation, class == sysfile.MeansOK
 	notSwapped := ok && resp.Swapped != nil && !*resp.Swapped
 	lacksResult := op == "get" && resp.Value == nil || op == "cas" && resp.Swapped == nil ||
 		op == "status" && resp.Status == nil
 	switch {
-	case op == "get" && (hasCode(err, codeKeyAbsent) || ok && string(resp.Value) == "null"):
+	case op == "get" && (HasCode(err, CodeKeyAbsent) || ok && string(resp.Value) == "null"):
 		class = sysfile.MeansAbsent
-	case op == "cas" && (hasCode(err, codeKeyAbsent, codePreconditionFailed) || notSwapped):
+	case op == "cas" && (HasCode(err, CodeKeyAbsent, CodePreconditionFailed) || notSwapped):
 		class = sysfile.MeansMismatch
 	case ok && lacksResult:
 		class, record.Err = sysfile.MeansUnknown, errors.New("the answer lacks the field with the result")

@@ -1,12 +1,15 @@
-package driver
+package program
 
 import (
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/harness/sut/driver/internal/sysfile"
+	"github.com/raftcheck/raftcheck/harness/sut/driver/internal/tmpl"
 )
 
 func TestAScriptThatCannotStartIsExplained(t *testing.T) {
@@ -25,12 +28,8 @@ func TestAScriptThatCannotStartIsExplained(t *testing.T) {
 		if err := os.WriteFile(filepath.Join(dir, "client"), []byte(c.text), c.mode); err != nil {
 			t.Fatal(err)
 		}
-		s, err := New(sut.Ref{Name: filepath.Join(dir, "s.yaml"),
-			Spec: "name: x\nprogram: {image: python, binary: client}\n"})
-		if err != nil {
-			t.Fatal(err)
-		}
-		_, err = s.newProgramConn(sut.Node{ID: "n1"}).status(t.Context())
+		pool := NewPool(&sysfile.ProgramSpec{Binary: "client"}, Launcher{}, time.Second)
+		_, err := pool.Conn(tmpl.NodeData{Program: filepath.Join(dir, "client")}).Status(t.Context())
 		if !sut.IsHopeless(err) || !strings.Contains(err.Error(), "client "+c.want) {
 			t.Errorf("%q: got %v, want %q", c.text, err, c.want)
 		}

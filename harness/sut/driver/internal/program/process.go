@@ -1,4 +1,4 @@
-package driver
+package program
 
 import (
 	"bufio"
@@ -13,7 +13,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/internal/text/tail"
 )
 
@@ -57,7 +56,7 @@ func (p *clientProcess) isBroken() bool {
 
 // replyOrError is a reply of the program, or the error that occurred while reading it.
 type replyOrError struct {
-	reply
+	Reply
 	err error
 }
 
@@ -69,11 +68,11 @@ const (
 	exitTimeout = 300 * time.Millisecond
 )
 
-func (s *System) startProcess(argv []string) (*clientProcess, error) {
-	p := &clientProcess{cmd: s.newCommand(context.Background(), argv),
+func (l Launcher) startProcess(argv []string) (*clientProcess, error) {
+	p := &clientProcess{cmd: l.Command(context.Background(), argv),
 		results: make(chan replyOrError), startedAt: time.Now(), alwaysRefused: true}
 	p.cmd.Stderr = &p.stderr
-	if s.spec.Attach != nil { // do not forward the output, which would reach the user's terminal
+	if l.Attached { // do not forward the output, which would reach the user's terminal
 		p.cmd.Stderr = &p.stderr.Buffer
 	}
 	p.kill = sync.OnceFunc(func() { _ = p.cmd.Cancel() }) // it fails only if the process has exited
@@ -103,8 +102,8 @@ func (p *clientProcess) readReplies(out *bufio.Reader) {
 			p.results <- replyOrError{err: p.waitForExit(line)}
 			return
 		}
-		res := replyOrError{reply: reply{line: line}}
-		if err := json.Unmarshal(line, &res.reply); err != nil {
+		res := replyOrError{Reply: Reply{Line: line}}
+		if err := json.Unmarshal(line, &res.Reply); err != nil {
 			res.err = protocolError{fmt.Errorf("it wrote %.200q, which is not an answer; other output "+
 				"belongs on its standard error%s", bytes.TrimSpace(line), p.stderr.errorSuffix())}
 			p.results <- res
@@ -182,17 +181,4 @@ func (w *outputTail) errorSuffix() string {
 		lines[i] = strings.Trim(fmt.Sprintf("%q", strings.TrimRight(line, "\r")), `"`)
 	}
 	return "; it said:\n  " + strings.Join(lines, "\n  ")
-}
-
-// programError wraps an error of a client program. As long as no client program of the system has
-// ever replied, the error is attributed to the program and not to a node.
-func (s *System) programError(err error) error {
-	err = fmt.Errorf("the client program: %w", err)
-	if s.programReplied.Load() {
-		return err
-	}
-	if _, ok := errors.AsType[protocolError](err); ok {
-		return sut.Hopeless(err)
-	}
-	return sut.Own(err)
 }
