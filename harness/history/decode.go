@@ -103,6 +103,8 @@ func (d *decoder) decodeField(op *Op, name string, raw []byte) error {
 		return json.Unmarshal(raw, &op.Type)
 	case "version":
 		return json.Unmarshal(raw, &op.Version)
+	case "raft_group":
+		return json.Unmarshal(raw, &op.Group)
 	case "served_by":
 		return json.Unmarshal(raw, &op.ServedBy)
 	case "redirects":

@@ -44,6 +44,9 @@ func (d *decoder) decodeFast(line []byte) (op Op, ok bool) {
 	if l.accept(`,"node":`) {
 		op.Node = d.intern(l.text())
 	}
+	if l.accept(`,"raft_group":`) {
+		op.Group = d.intern(l.text())
+	}
 	if l.accept(`,"error":`) {
 		op.Error = d.intern(l.text())
 	}

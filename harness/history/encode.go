@@ -55,6 +55,7 @@ func appendOp(b []byte, op *Op) ([]byte, error) {
 		b = strconv.AppendInt(b, int64(op.Start), 10)
 	}
 	b = appendField(b, `,"node":`, op.Node)
+	b = appendField(b, `,"raft_group":`, op.Group)
 	b = appendField(b, `,"served_by":`, op.ServedBy)
 	if len(op.Redirects) > 0 {
 		raw, err := json.Marshal(op.Redirects)

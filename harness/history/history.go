@@ -33,6 +33,9 @@ const (
 // Needed; see FORMAT.md.
 type Kinds = topology.Kinds[string]
 
+// Groups lists the Raft groups of a store. Each has the fields Name and Members; see FORMAT.md.
+type Groups = topology.Groups[string]
+
 // Header is the first line of a history file. It describes the run and what the run intended to
 // test, so that the file can be checked by itself. See FORMAT.md.
 type Header struct {
@@ -64,8 +67,9 @@ type Header struct {
 	Attached *Attached `json:"attached,omitempty"`
 	// Kinds divides Nodes into kinds. If it is empty, every node votes and serves.
 	Kinds Kinds `json:"kinds,omitempty"`
-	// Sharded says that the nodes form several Raft groups.
-	Sharded bool `json:"sharded,omitempty"`
+	// Sharded says that the nodes form several Raft groups. Groups lists them, if they are known.
+	Sharded bool   `json:"sharded,omitempty"`
+	Groups  Groups `json:"raft_groups,omitempty"`
 	// StandbyTime is set if only a synchronous standby can replace the leader. It is how long a
 	// healthy cluster may take to establish such a standby.
 	StandbyTime time.Duration `json:"standby_time_ns,omitempty"`

@@ -143,6 +143,9 @@ type Op struct {
 	Start time.Duration `json:"start_ns,omitempty"`
 	// Node is the node that received the request, was hit by the fault, or was observed.
 	Node string `json:"node,omitempty"`
+	// Group is the Raft group that stores Key, at which the fault was aimed, or that was observed. It
+	// is empty unless the header has [Header.Groups].
+	Group string `json:"raft_group,omitempty"`
 	// ServedBy, on an Ok, is the node that served the operation after a redirect. It is empty if Node
 	// served the operation.
 	ServedBy string `json:"served_by,omitempty"`

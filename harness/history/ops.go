@@ -43,7 +43,7 @@ const (
 	hasVersion = 0x10
 	hasError   = 0x20
 	hasValue   = 0x40
-	hasExtras  = 0x80 // Extra, ServedBy, Redirects or FromRead
+	hasExtras  = 0x80 // Extra, Group, ServedBy, Redirects or FromRead
 )
 
 // List returns a list of these operations.
@@ -107,7 +107,7 @@ func (o *Ops) pack(b []byte, op *Op) []byte {
 	if op.Error != "" {
 		flags |= hasError
 	}
-	if op.Extra != nil || op.ServedBy != "" || op.FromRead || len(op.Redirects) > 0 {
+	if op.Extra != nil || op.Group != "" || op.ServedBy != "" || op.FromRead || len(op.Redirects) > 0 {
 		flags |= hasExtras
 	}
 	b = binary.LittleEndian.AppendUint64(append(b, flags), uint64(op.Time))
@@ -125,6 +125,7 @@ func (o *Ops) pack(b []byte, op *Op) []byte {
 		b = binary.AppendUvarint(b, o.strings.idOf(op.Error))
 	}
 	if flags&hasExtras != 0 {
+		b = binary.AppendUvarint(b, o.strings.idOf(op.Group))
 		// ServedBy and FromRead share one varint, with FromRead in the lowest bit.
 		origin := o.strings.idOf(op.ServedBy) << 1
 		if op.FromRead {
@@ -180,6 +181,7 @@ func (o *Ops) unpackOptional(op *Op, flags byte, p *packedReader) {
 		op.Error = o.strings.byID[p.uvarint()]
 	}
 	if flags&hasExtras != 0 {
+		op.Group = o.strings.byID[p.uvarint()]
 		origin := p.uvarint()
 		op.ServedBy, op.FromRead = o.strings.byID[origin>>1], origin&1 != 0
 		op.Extra = o.extra[int(op.Index)]

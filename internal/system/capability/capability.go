@@ -29,6 +29,8 @@ type Set struct {
 
 	Kinds   topology.Kinds[sut.NodeID]
 	Sharded bool // there are several Raft groups
+	// Groups lists these groups if the system names them. Their members are known only after the boot.
+	Groups topology.Groups[sut.NodeID]
 
 	// Balancer is the load balancer of a running cluster, or "". hidden lists the nodes that can be
 	// reached only through the load balancer.
@@ -66,6 +68,7 @@ type Set struct {
 
 	// The methods of these interfaces take arguments or may be slow, so they are called on demand.
 	described sut.Described
+	grouped   sut.Grouped
 	limited   sut.Limited
 	sourced   sut.Sourced
 	varied    sut.Varied
@@ -103,6 +106,7 @@ func Of(s sut.System) Set {
 	if finder, ok := s.(standbyFinder); ok {
 		c.FindsStandbys, c.RolesByAccess = finder.FindsStandbys()
 	}
+	c.addGroups(s)
 	c.addBalancer(attachspec.Of(s))
 	_, c.HasElectionTimeout = s.(sut.Timing)
 	c.Builder, _ = s.(sut.Builder)

@@ -14,7 +14,9 @@ type Group[ID ~string] struct {
 }
 
 // MayInclude reports whether a voter may be a member of the group.
-func (g Group[ID]) MayInclude(id ID) bool { return g.Members == nil || slices.Contains(g.Members, id) }
+func (g Group[ID]) MayInclude(id ID) bool {
+	return g.Members == nil || slices.Contains(g.Members, id)
+}
 
 // Among returns the voters that may be members of the group.
 func (g Group[ID]) Among(voters []ID) []ID {
@@ -49,6 +51,16 @@ func (gs Groups[ID]) HaveMembers() bool {
 	return len(gs) > 0 && !slices.ContainsFunc(gs, func(g Group[ID]) bool { return g.Members == nil })
 }
 
+// Tolerance returns how many voters may fail, whichever they are, while each group keeps a majority.
+// It is at least 1, and exactly 1 if the members are not known.
+func (gs Groups[ID]) Tolerance() int {
+	if !gs.HaveMembers() {
+		return 1
+	}
+	smallest := slices.MinFunc(gs, func(a, b Group[ID]) int { return len(a.Members) - len(b.Members) })
+	return max(Minority(len(smallest.Members)), 1)
+}
+
 // ConvertGroups returns the same groups with another type for the names of nodes.
 func ConvertGroups[To, From ~string](groups Groups[From]) (converted Groups[To]) {
 	for _, g := range groups {
@@ -59,6 +71,14 @@ func ConvertGroups[To, From ~string](groups Groups[From]) (converted Groups[To])
 		converted = append(converted, Group[To]{g.Name, members})
 	}
 	return converted
+}
+
+// InGroup returns " in group a" for a message, or "" for the whole cluster.
+func InGroup(name string) string {
+	if name == "" {
+		return ""
+	}
+	return " in group " + name
 }
 
 // KeyNumber returns the first number in a key, or 0. Workloads number their objects from 0, and all

@@ -7,7 +7,7 @@ import "slices"
 // membership change, that must hold for each set of voters.
 func (t *Topology[ID]) OwesService(down func(ID) bool, cut func(from, to ID) bool) bool {
 	for _, voters := range t.VoterSets() {
-		set := Topology[ID]{Voters: voters, Kinds: t.Kinds, Sharded: t.Sharded}
+		set := Topology[ID]{Voters: voters, Kinds: t.Kinds, Sharded: t.Sharded, Groups: t.Groups}
 		up := slices.DeleteFunc(slices.Concat(voters, t.Kinds.NonVoters()), down)
 		if !hasClique(up, set.Suffice, cut) {
 			return false
@@ -35,10 +35,14 @@ func (t *Topology[ID]) Suffice(nodes []ID) bool {
 	return slices.ContainsFunc(nodes, func(id ID) bool { return t.Kinds.Of(id).Serves })
 }
 
-// coverEveryGroup reports whether nodes include a majority of every Raft group, wherever the groups
-// are. A group may consist of any three voters, or of the voters of one kind. So only one voter may
-// be missing, and it must be a minority of its kind.
+// coverEveryGroup reports whether nodes include a majority of every Raft group. If their members are
+// not known, a group may consist of any three voters, or of the voters of one kind. Then only one
+// voter may be missing, and it must be a minority of its kind.
 func (t *Topology[ID]) coverEveryGroup(nodes []ID) bool {
+	if t.Groups.HaveMembers() {
+		lacksQuorum := func(g Group[ID]) bool { return !Of(g.Members).IsMajority(nodes) }
+		return !slices.ContainsFunc(t.Groups, lacksQuorum)
+	}
 	missing := slices.DeleteFunc(slices.Clone(t.Voters), func(id ID) bool {
 		return slices.Contains(nodes, id)
 	})

@@ -21,8 +21,10 @@ type Topology[ID ~string] struct {
 	// Kinds are the kinds of node. The nodes of a kind that does not vote are not members: they are
 	// in none of the lists above.
 	Kinds Kinds[ID]
-	// Sharded says that the voters form several Raft groups, whose members are not known.
+	// Sharded says that the voters form several Raft groups. Groups lists the groups that must
+	// have a quorum, if they are known.
 	Sharded bool
+	Groups  Groups[ID]
 	// OnlyLeaderServes says that followers refuse clients.
 	OnlyLeaderServes bool
 
