@@ -7,6 +7,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/internal/logalarm"
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/system/capability"
 )
 
 func TestTimedAlarmsAreRecordedOnceASecond(t *testing.T) {
@@ -17,7 +18,7 @@ func TestTimedAlarmsAreRecordedOnceASecond(t *testing.T) {
 		}
 		passed, began := 0, time.Now()
 		r := newAlarmReader(patterns, func(sut.NodeID, []byte) { passed++ })
-		w := newWatcher(nil, nil, func() time.Duration { return time.Since(began) })
+		w := newWatcher(nil, capability.Set{}, nil, func() time.Duration { return time.Since(began) })
 		w.alarms = r.found
 		w.start(t.Context(), nil, began)
 		defer w.stop()

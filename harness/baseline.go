@@ -1,7 +1,9 @@
 package harness
 
 import (
+	"cmp"
 	"context"
+	"maps"
 	"slices"
 	"time"
 
@@ -16,14 +18,39 @@ import (
 // on each node before the first fault. The cluster has recovered when everything in the baseline
 // has succeeded again since the latest fault was injected or healed.
 type serviceTracker struct {
+	observedService // of the whole cluster
+	// byGroup has the service of each Raft group that clients use. Each group must recover.
+	byGroup           map[string]*observedService
+	faultSeen         bool          // a fault has ended the baseline
+	triedWrite, wrote bool          // some write has completed; some write has succeeded
+	lastFaultChange   time.Duration // when a fault was last injected or healed
+	first             *firstService // nil outside of [run.awaitFirstService]
+}
+
+// observedService is the service of the cluster, or of one Raft group.
+type observedService struct {
 	// baseline is the service before the first fault, and sinceFault the service since the latest
 	// injection or heal.
 	baseline, sinceFault servicelevel.Work
 	wholeRun             servicelevel.Work // the service of the whole run
-	faultSeen            bool              // a fault has ended the baseline
-	triedWrite, wrote    bool              // some write has completed; some write has succeeded
-	lastFaultChange      time.Duration     // when a fault was last injected or healed
-	first                *firstService     // nil outside of [run.awaitFirstService]
+}
+
+// all yields the service of the whole cluster, with the name "", and of each group.
+func (s *serviceTracker) all(yield func(group string, service *observedService) bool) {
+	more := yield("", &s.observedService)
+	for _, group := range slices.Sorted(maps.Keys(s.byGroup)) {
+		more = more && yield(group, s.byGroup[group])
+	}
+}
+
+// everywhere reports whether ok holds for the whole cluster and for each group.
+func (s *serviceTracker) everywhere(ok func(*observedService) bool) bool {
+	for _, service := range s.all {
+		if !ok(service) {
+			return false
+		}
+	}
+	return true
 }
 
 // recordFaultChange records that a fault is injected or healed, which ends the baseline. If the
@@ -33,22 +60,33 @@ func (s *serviceTracker) recordFaultChange(now time.Duration) {
 	if s.baseline.IsEmpty() {
 		return
 	}
-	s.faultSeen, s.lastFaultChange, s.sinceFault = true, now, servicelevel.Work{}
+	s.faultSeen, s.lastFaultChange = true, now
+	for _, service := range s.all {
+		service.sinceFault = servicelevel.Work{}
+	}
 }
 
 // add records the outcome of an operation that began at the time began. An operation that began
 // before the latest injection or heal does not count as recovery.
 func (s *serviceTracker) add(op *history.Op, began time.Duration) {
 	s.first.add(op)
-	s.wholeRun.Add(op.F, op.Node, op.Type)
 	if !op.OnlyReads() {
 		s.triedWrite, s.wrote = true, s.wrote || op.Type == history.Ok
 	}
+	s.addTo(&s.observedService, op, began)
+	if op.Group != "" {
+		s.byGroup[op.Group] = cmp.Or(s.byGroup[op.Group], &observedService{})
+		s.addTo(s.byGroup[op.Group], op, began)
+	}
+}
+
+func (s *serviceTracker) addTo(service *observedService, op *history.Op, began time.Duration) {
+	service.wholeRun.Add(op.F, op.Node, op.Type)
 	switch {
 	case !s.faultSeen:
-		s.baseline.Add(op.F, op.Node, op.Type)
+		service.baseline.Add(op.F, op.Node, op.Type)
 	case began >= s.lastFaultChange:
-		s.sinceFault.Add(op.F, op.Node, op.Type)
+		service.sinceFault.Add(op.F, op.Node, op.Type)
 	}
 }
 
@@ -57,9 +95,10 @@ func (s *serviceTracker) add(op *history.Op, began time.Duration) {
 func (in *interpreter) expectRecovery(now time.Duration) {
 	in.service.recordFaultChange(now)
 	in.prober.markOverdue(anyFunction, now)
-	usual := append(in.service.wholeRun.UsualFunctions(), in.service.baseline.UsualFunctions()...)
-	for _, f := range usual {
-		in.prober.markOverdue(f, now)
+	for group, service := range in.service.all {
+		for _, f := range append(service.wholeRun.UsualFunctions(), service.baseline.UsualFunctions()...) {
+			in.prober.markOverdue(function{f, group}, now)
+		}
 	}
 }
 
@@ -71,7 +110,9 @@ func (in *interpreter) works() bool {
 	if !in.service.faultSeen {
 		return !in.service.baseline.IsEmpty() && in.service.baseline.Includes(&in.service.wholeRun, nil)
 	}
-	return in.service.sinceFault.Includes(&in.service.wholeRun, nil)
+	return in.service.everywhere(func(s *observedService) bool {
+		return s.sinceFault.Includes(&s.wholeRun, nil)
+	})
 }
 
 // worksOnEveryNode is like [interpreter.works], but a function that succeeded on every node in the
@@ -93,15 +134,16 @@ func (in *interpreter) hasRecovered() bool {
 // served in the baseline. If the cluster has more members than clients, the last members receive
 // only reads, if anything.
 func (in *interpreter) survivorsServe() bool {
-	sinceFault, baseline := &in.service.sinceFault, &in.service.baseline
 	withoutClient := namesOf(in.serving)[min(in.coveredNodes, len(in.serving)):]
 	withClient := slices.DeleteFunc(in.survivors(in.serving), func(n string) bool {
 		return slices.Contains(withoutClient, n)
 	})
-	// Members without an ordinary client must still serve the read-only clients, if there are any.
-	expectsReads := in.readers.Rate > 0 && slices.Contains(baseline.UsualFunctions(), "read")
-	return sinceFault.Includes(baseline, withClient) &&
-		(!expectsReads || sinceFault.Includes(baseline.Reads(), in.survivors(in.serving)))
+	return in.service.everywhere(func(s *observedService) bool {
+		// Members without an ordinary client must still serve the read-only clients, if there are any.
+		expectsReads := in.readers.Rate > 0 && slices.Contains(s.baseline.UsualFunctions(), "read")
+		return s.sinceFault.Includes(&s.baseline, withClient) &&
+			(!expectsReads || s.sinceFault.Includes(s.baseline.Reads(), in.survivors(in.serving)))
+	})
 }
 
 // hasBeenDownFor reports whether the cluster or a node has failed to serve for the time d, although

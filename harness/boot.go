@@ -15,20 +15,40 @@ import (
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/internal/logalarm"
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/system/topology"
 	"github.com/raftcheck/raftcheck/internal/timing"
 )
 
-// boot waits until every node responds, and the voters agree on the leader.
+// boot waits until every node responds, and the voters agree on the leader of each group.
 func (r *run) boot(ctx context.Context, w *watcher) error {
 	ctx, cancel := context.WithTimeout(ctx, r.BootLimit)
 	defer cancel()
 	w.extraTimeout = timing.StatusTimeout / 2
 	defer func() { w.extraTimeout = 0 }()
+	ownErrors, exits := newBootErrorWatch(r), newBootExits(r)
+	for _, group := range r.system.Groups.Names() {
+		if err := r.bootGroup(ctx, w, group, ownErrors, exits); err != nil {
+			return err
+		}
+	}
+	if r.Booted != nil {
+		r.Booted(r.system.OnlyLeader)
+	}
+	if r.FoundGroups != nil {
+		r.FoundGroups(topology.ConvertGroups[string](r.system.Groups))
+	}
+	return nil
+}
+
+// bootGroup is [run.boot] for one group.
+func (r *run) bootGroup(
+	ctx context.Context, w *watcher, group string, ownErrors *bootErrorWatch, exits *bootExits,
+) error {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
 	var bootErr error
-	ownErrors := newBootErrorWatch(r)
-	exits := newBootExits(r)
 	warnAt := r.now() + bootWarningAfter
-	statuses, ok := w.await(ctx, func(statuses map[sut.NodeID]sut.Status) bool {
+	statuses, ok := w.await(ctx, group, func(statuses map[sut.NodeID]sut.Status) bool {
 		exits.recordResponses(statuses)
 		select {
 		case e, open := <-r.cluster.Exits():
@@ -41,19 +61,19 @@ func (r *run) boot(ctx context.Context, w *watcher) error {
 			}
 		default:
 		}
-		if err := ownErrors.check(ctx, w.statusErrors()); err != nil && bootErr == nil {
+		if err := ownErrors.check(ctx, w.statusErrors(group)); err != nil && bootErr == nil {
 			bootErr = err
 			cancel()
 		}
-		system, agree := bootAgreement(statuses, len(w.members()), r.system)
+		system, agree := bootAgreement(statuses, len(w.members()), r.system, group)
 		if agree {
 			r.system, w.system = system, system
 		} else {
-			r.Stopwatch.Doing(ownErrors.activity(r.bootCondition(statuses)))
+			r.Stopwatch.Doing(ownErrors.activity(r.bootCondition(statuses) + topology.InGroup(group)))
 		}
 		if !agree && r.now() > warnAt && ctx.Err() == nil {
 			warnAt = history.Never // warn only once
-			why := r.notReadyError(statuses, w.statusErrors(), bootWarningAfter)
+			why := r.notReadyError(group, statuses, w.statusErrors(group), bootWarningAfter)
 			r.Log.Warn("the nodes are not serving yet",
 				"reason", strings.ReplaceAll(why.Text, "\n", ". "))
 		}
@@ -69,10 +89,10 @@ func (r *run) boot(ctx context.Context, w *watcher) error {
 		return nil
 	case errors.Is(ctx.Err(), context.DeadlineExceeded):
 		return ownErrors.unlessStarved(
-			exits.withExits(r.notReadyError(statuses, w.statusErrors(), r.BootLimit)))
+			exits.withExits(r.notReadyError(group, statuses, w.statusErrors(group), r.BootLimit)))
 	case timing.IsStalled(ctx):
 		waited := (r.now() - ownErrors.began).Round(time.Second)
-		return exits.withExits(r.notReadyError(statuses, w.statusErrors(), waited))
+		return exits.withExits(r.notReadyError(group, statuses, w.statusErrors(group), waited))
 	}
 	return context.Cause(ctx)
 }
@@ -151,9 +171,9 @@ func asBootError(err error, spec cluster.Spec) error {
 
 // notReadyError returns an error that names a node that was not ready within limit, and the reason.
 func (r *run) notReadyError(
-	statuses map[sut.NodeID]sut.Status, errs map[sut.NodeID]error, limit time.Duration,
+	group string, statuses map[sut.NodeID]sut.Status, errs map[sut.NodeID]error, limit time.Duration,
 ) *BootError {
-	system, _ := bootAgreement(statuses, len(statuses), r.system)
+	system, _ := bootAgreement(statuses, len(statuses), r.system, group)
 	if why := accessProblem(statuses, &system); why != "" && len(statuses) == len(r.cluster.Nodes()) {
 		return &BootError{
 			Text: fmt.Sprintf("exactly one primary was expected, but after %v %s", limit, why)}
@@ -162,10 +182,16 @@ func (r *run) notReadyError(
 		var text string
 		switch st, responded := statuses[n.ID]; {
 		case !responded:
-			text = fmt.Sprintf("node %s did not report its status within %v\nThe last request failed: %v",
-				n.ID, limit, errs[n.ID])
+			text = fmt.Sprintf("node %s did not report its status%s within %v\nThe last request failed: %v",
+				n.ID, topology.InGroup(group), limit, errs[n.ID])
+		case system.IsOutside(group, n.ID):
+			continue
 		case st.Leader == "" && !r.system.Leaderless && r.system.Kinds.Of(n.ID).Votes:
-			text = fmt.Sprintf("node %s was running, but still had no leader after %v", n.ID, limit)
+			text = fmt.Sprintf("node %s was running, but still had no leader%s after %v", n.ID,
+				topology.InGroup(group), limit)
+			if group != "" && system.Groups.Named(group).Members == nil {
+				text += "\nIf it is not a member of that group, the status must report the members"
+			}
 			if r.system.Described {
 				text += "\nIf its log shows a leader, correct status.leader or status.role in the system " +
 					`file; the role of the leader must be "leader"`
@@ -178,8 +204,13 @@ func (r *run) notReadyError(
 		}
 		return &BootError{Node: n.ID, Text: text, Tail: r.logExcerpt(n.ID)}
 	}
-	return &BootError{Text: fmt.Sprintf("the nodes did not agree on a leader within %v\nIf they "+
-		`form several Raft groups, the system file needs "sharded: true"`, limit)}
+	text := fmt.Sprintf("the nodes did not agree on a leader%s within %v", topology.InGroup(group),
+		limit)
+	if group == "" {
+		text += "\n" + `If they form several Raft groups, the system file needs "groups" or ` +
+			`"sharded: true"`
+	}
+	return &BootError{Text: text}
 }
 
 // otherResponses says how the nodes besides id responded to the latest request.

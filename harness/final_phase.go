@@ -7,6 +7,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/generator"
 	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/internal/stdext/wait"
 	"github.com/raftcheck/raftcheck/internal/timing"
 )
@@ -84,7 +85,9 @@ func (r *run) finalReads(in *interpreter, reads []history.Op) generator.Generato
 	var ops []history.Op
 	for _, op := range reads {
 		for _, op.Node = range in.survivors(in.serving) {
-			ops = append(ops, op)
+			if !r.system.IsOutside(r.system.GroupOf(op.Key), sut.NodeID(op.Node)) {
+				ops = append(ops, op)
+			}
 		}
 	}
 	return generator.EachUntilOk(ops, history.Never, retryPause)
@@ -127,7 +130,7 @@ type toLeader struct {
 func (l *toLeader) Next(now time.Duration, worker int) (history.Op, generator.State) {
 	op, state := l.Generator.Next(now, worker)
 	if state == generator.Ready {
-		leader := l.in.servingLeader()
+		leader := l.in.servingLeader(l.in.system.GroupOf(op.Key))
 		if leader == "" || l.lastFailed {
 			leader = l.in.targets[l.turn%len(l.in.targets)].ID
 			l.turn++

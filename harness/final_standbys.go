@@ -65,7 +65,7 @@ type standbyProgress struct {
 
 // round compares each standby once, and reports whether all have converged or are stuck.
 func (c *standbyComparer) round(ctx context.Context) (done bool) {
-	if primary := string(c.in.servingLeader()); primary != "" && primary != c.primary {
+	if primary := string(c.in.servingLeader("")); primary != "" && primary != c.primary {
 		c.primary, c.standbys = primary, map[string]*standbyProgress{}
 		for _, node := range namesOf(c.in.serving) {
 			c.standbys[node] = &standbyProgress{matched: map[int]bool{}, results: map[int]string{}}

@@ -13,6 +13,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/internal/timeline"
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/internal/stdext/wait"
+	"github.com/raftcheck/raftcheck/internal/system/topology"
 	"github.com/raftcheck/raftcheck/internal/timing"
 )
 
@@ -31,23 +32,25 @@ func (r *run) finalStatus(ctx context.Context, in *interpreter, w *watcher) erro
 	if in.tooManyCrashed() {
 		limit = survivorsWait
 	}
-	statuses, quiescent, err := r.awaitQuiescence(ctx, in, w, limit)
-	if err != nil || ctx.Err() != nil { // the nodes did not get their time to catch up
-		return err
-	}
-	if !quiescent {
-		if err := r.recordQuiescenceTimeout(in, w, statuses, began); err != nil {
+	allQuiescent := true
+	for _, group := range r.system.Groups.Names() {
+		statuses, quiescent, err := r.awaitQuiescence(ctx, in, w, group, began, limit)
+		if err != nil || ctx.Err() != nil { // the nodes did not get their time to catch up
+			return err
+		}
+		if !quiescent {
+			allQuiescent, err = false, r.recordQuiescenceTimeout(in, w, group, statuses, began)
+		}
+		for _, n := range w.members() {
+			if st, ok := statuses[n.ID]; ok && err == nil {
+				err = in.record(replica{n.ID, group}.observation(r.now(), "final_status", st))
+			}
+		}
+		if err != nil {
 			return err
 		}
 	}
-	for _, n := range w.members() {
-		if st, ok := statuses[n.ID]; ok {
-			if err := in.observe("final_status", string(n.ID), st); err != nil {
-				return err
-			}
-		}
-	}
-	if quiescent && r.system.Membership != nil && !r.isAttached() {
+	if allQuiescent && r.system.Membership != nil && !r.isAttached() {
 		if err := recordFinalMembers(ctx, in, limit); err != nil {
 			return err
 		}
@@ -68,30 +71,31 @@ func (in *interpreter) stopWatching(w *watcher) error {
 	return in.recordObservations()
 }
 
-// awaitQuiescence waits until all nodes have applied the same entries, and returns their last
-// statuses. If a member lacks acknowledged writes, the wait goes beyond limit: it ends when the
-// member has applied nothing for [timing.StallLimit], or after [timing.Timing.CatchUpWait].
-func (r *run) awaitQuiescence(ctx context.Context, in *interpreter, w *watcher, limit time.Duration,
+// awaitQuiescence waits until all members of a group have applied the same entries, and returns the
+// last statuses. limit counts from the time began. If a member lacks acknowledged writes, the wait
+// goes on until it has applied nothing for [timing.StallLimit], or for [timing.Timing.CatchUpWait].
+func (r *run) awaitQuiescence(
+	ctx context.Context, in *interpreter, w *watcher, group string, began, limit time.Duration,
 ) (statuses map[sut.NodeID]sut.Status, quiescent bool, err error) {
-	began, stallLimit := r.now(), timing.StallLimit(r.times().RecoveryLimit)
+	stallLimit := timing.StallLimit(r.times().RecoveryLimit)
 	end, bootedAt := began+limit, in.healedAt+time.Duration(r.times().Pace)
 	// Some nodes report a digest only when idle, so the wait takes two quiescent rounds in a row.
 	quietRounds := 0
-	statuses, _ = w.await(ctx, func(statuses map[sut.NodeID]sut.Status) bool {
+	statuses, _ = w.await(ctx, group, func(statuses map[sut.NodeID]sut.Status) bool {
 		quietRounds++
 		expected := in.survivors(r.system.Reachable(in.members))
-		agree, quiescent := agreement(statuses, len(expected), &r.system)
+		agree, quiescent := agreement(statuses, len(expected), &r.system, group)
 		if !quiescent && r.isAttached() && r.now() >= began+idleWait {
 			// Other clients keep this cluster busy, so it is enough that each node has applied our
 			// writes. In a run without a nemesis, a node may even be down.
-			quiescent = r.Nemesis == nil || agree && len(w.applied.behind(statuses)) == 0
+			quiescent = r.Nemesis == nil || agree && len(w.applied[group].behind(statuses)) == 0
 		}
 		if !quiescent {
 			quietRounds = 0
 		}
 		activity := timing.Waiting(limit, "the nodes to agree on their leader and their state")
 		var behind []string
-		for id, lag := range w.applied.behind(statuses) {
+		for id, lag := range w.applied[group].behind(statuses) {
 			if !in.tooManyCrashed() {
 				end = max(end, min(max(lag.Since, bootedAt)+stallLimit, began+r.times().CatchUpWait()))
 				behind = append(behind, string(id))
@@ -101,7 +105,7 @@ func (r *run) awaitQuiescence(ctx context.Context, in *interpreter, w *watcher, 
 		if len(behind) > 0 {
 			activity = timing.Waiting(r.times().CatchUpWait(), strings.Join(behind, ", ")+" to catch up")
 		}
-		r.Stopwatch.Doing(activity)
+		r.Stopwatch.Doing(activity + topology.InGroup(group))
 		err = in.recordObservations()
 		return err != nil || quietRounds == 2 || quietRounds == 0 && r.now() > end
 	})
@@ -111,19 +115,20 @@ func (r *run) awaitQuiescence(ctx context.Context, in *interpreter, w *watcher, 
 // recordQuiescenceTimeout records why the wait for quiescence, which started at the time began,
 // timed out.
 func (r *run) recordQuiescenceTimeout(
-	in *interpreter, w *watcher, statuses map[sut.NodeID]sut.Status, began time.Duration,
+	in *interpreter, w *watcher, group string, statuses map[sut.NodeID]sut.Status, began time.Duration,
 ) error {
 	var states []string
-	lags := w.applied.behind(statuses)
+	lags := w.applied[group].behind(statuses)
 	for _, n := range w.members() {
 		if lag, behind := lags[n.ID]; behind {
-			if err := in.observe(timeline.Behind, string(n.ID), lag); err != nil {
+			op := replica{n.ID, group}.observation(r.now(), timeline.Behind, lag)
+			if err := in.record(op); err != nil {
 				return err
 			}
 		}
 		if st, responded := statuses[n.ID]; !responded {
 			states = append(states, string(n.ID)+" did not respond")
-		} else if r.system.Kinds.Of(n.ID).Votes {
+		} else if r.system.Kinds.Of(n.ID).Votes && !r.system.IsOutside(group, n.ID) {
 			states = append(states, describeStatus(n.ID, st))
 		} else if st.Access != "" {
 			states = append(states, string(n.ID)+": "+st.Access)
@@ -133,8 +138,8 @@ func (r *run) recordQuiescenceTimeout(
 	if r.system.RolesByAccess {
 		keys = ""
 	}
-	return in.recordTimeout(began, "all nodes to agree on their leader and their state ("+
-		strings.Join(states, "; ")+")", keys)
+	return in.recordTimeout(began, "all nodes to agree on their leader and their state"+
+		topology.InGroup(group)+" ("+strings.Join(states, "; ")+")", keys)
 }
 
 // describeStatus returns the fields of a status that decide about quiescence.

@@ -78,6 +78,8 @@ type Test struct {
 	// Booted is called before Begin, and may be nil. onlyLeader is true if only the leader or the
 	// primary serves clients in this run. For some systems that is known only after the boot.
 	Booted func(onlyLeader bool)
+	// FoundGroups is called before Begin with the Raft groups and their members. It may be nil.
+	FoundGroups func(history.Groups)
 	// Begin opens the recorder once the nodes are known. The caller closes it after Run.
 	Begin func(nodes []sut.Node) (Recorder, error)
 

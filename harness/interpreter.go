@@ -35,7 +35,7 @@ type interpreter struct {
 	clients  Clients
 	progress func(Progress)
 
-	hasSystemFile bool
+	system capability.Set
 
 	stopwatch *timing.Stopwatch
 	activity  func() string // says what the run is doing; nil if that does not change
@@ -62,7 +62,7 @@ type interpreter struct {
 	service      serviceTracker
 	recovery     recoveryWatch
 	restarts     restartWatch
-	applied      *appliedIndexes
+	applied      map[string]*appliedIndexes // by group
 	readOnly     readOnlyPeriod
 	nemesis      Nemesis     // nil for none
 	maxSteps     int         // how many nemesis steps may run at once
@@ -92,7 +92,7 @@ type interpreter struct {
 	onFault     func(name string)                  // called after a nemesis step; may be nil
 	// observations delivers statuses, exits and alarms from the watcher.
 	observations  <-chan history.Op
-	latestLeader  func() (leader sut.NodeID, term uint64)
+	latestLeader  func(group string) (leader sut.NodeID, term uint64)
 	latestPrimary func() sut.NodeID // nil unless a primary serves in place of the leader
 	onlyLeader    bool              // only the leader or the primary serves
 	// state is the current state of the run, as it is passed to progress.
@@ -117,8 +117,8 @@ func newInterpreter(
 		log: t.Log, rec: rec, now: now, clients: clients, progress: t.Progress,
 		free:        workerQueue{total: t.Concurrency},
 		listeners:   listeners{workers: map[string][]int{}},
+		service:     serviceTracker{byGroup: map[string]*observedService{}},
 		crashed:     map[string]bool{},
-		applied:     &appliedIndexes{},
 		results:     make(chan workerResult, numWorkers+len(nodes)),
 		maxSteps:    max(t.FaultsAtOnce, 1),
 		nemesisDone: make(chan faultResult, max(t.FaultsAtOnce, 1)),
@@ -126,15 +126,16 @@ func newInterpreter(
 		prober: prober{ops: t.Unpaced, workers: map[string][]int{},
 			interval: t.times().OutageLimit() / probesPerLimit},
 	}
-	in.recovery.limit = timing.WatchTime(t.times().RecoveryLimit)
+	in.recovery = recoveryWatch{limit: timing.WatchTime(t.times().RecoveryLimit),
+		leaders: map[string]leadership{}}
 	if t.isAttached() {
 		// Other clients may load the cluster at any time, so it always counts as busy.
 		in.recovery.busyUntil = history.Never
 	}
 	in.restarts = newRestartWatch(t.times().Faults, in.works)
 	in.writePauses = writePauses{length: t.Lull, hasRequired: t.HasRequired}
-	system := capability.Of(t.Spec.System)
-	in.kinds, in.hasSystemFile = system.Kinds.Strings(), system.Described
+	in.system = capability.Of(t.Spec.System)
+	in.kinds = in.system.Kinds.Strings()
 	in.certainFailure = t.CertainFailure
 	in.setNodes(nodes)
 	ordinals := map[bool]int{} // the next ordinal of roaming and of pinned workers
@@ -310,7 +311,7 @@ func (in *interpreter) tick() error {
 	if in.progress != nil && now-in.lastProgress >= 250*time.Millisecond {
 		in.lastProgress = now
 		in.state.At, in.state.Nodes = now, in.members
-		in.state.Leader, in.state.Term = in.latestLeader()
+		in.state.Leader, in.state.Term = in.latestLeader("")
 		if in.latestPrimary != nil {
 			in.state.HasPrimary, in.state.Primary = true, in.latestPrimary()
 		}
@@ -360,7 +361,7 @@ func (in *interpreter) observe(f, node string, value any) error {
 // the sentence "raftcheck waited for ...", and keys are the keys of a system file to check, if any.
 func (in *interpreter) recordTimeout(began time.Duration, what, keys string) error {
 	wait := timeline.Wait{What: what, Length: in.now() - began}
-	if in.hasSystemFile && keys != "" && len(in.crashedMembers()) == 0 {
+	if in.system.Described && keys != "" && len(in.crashedMembers()) == 0 {
 		wait.Advice = timing.CheckKeys(keys)
 		in.log.Warn("gave up waiting for " + what + "; " + wait.Advice)
 	}

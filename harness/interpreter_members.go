@@ -64,19 +64,20 @@ func (in *interpreter) targetIndex(id sut.NodeID) int {
 // connect wires the interpreter to the watcher. The watcher supplies observations and the current
 // leader, and the interpreter reports membership changes.
 func (in *interpreter) connect(w *watcher) {
-	in.observations, in.onMembers, in.applied = w.out, w.setNodes, &w.applied
+	in.observations, in.onMembers, in.applied = w.out, w.setNodes, w.applied
 	in.latestLeader, in.onlyLeader = w.latestLeader, w.system.OnlyLeader
 	if w.system.HasPrimary() {
 		in.latestPrimary = w.latestPrimary
 	}
 }
 
-// servingLeader returns the latest known primary or leader if clients may use it, and otherwise "".
-func (in *interpreter) servingLeader() sut.NodeID {
+// servingLeader returns the latest known primary, or leader of a group, if clients may use it.
+// Otherwise it returns "".
+func (in *interpreter) servingLeader(group string) sut.NodeID {
 	if in.latestPrimary != nil {
 		return in.latestPrimary()
 	}
-	if leader, _ := in.latestLeader(); in.targetIndex(leader) >= 0 {
+	if leader, _ := in.latestLeader(group); in.targetIndex(leader) >= 0 {
 		return leader
 	}
 	return ""

@@ -30,6 +30,9 @@ type worker struct {
 	ordinal   int
 	nodeIndex int // index of its current node in interpreter.targets
 	roams     bool
+	// nodeByGroup holds the nodeIndex of a roaming worker for each Raft group, since each group has its
+	// own leader.
+	nodeByGroup map[string]int
 	// failures counts its operations since the last one that succeeded.
 	failures int
 }
@@ -43,7 +46,7 @@ type workerResult struct {
 // addWorker gives w a process and a node, and returns its index.
 func (in *interpreter) addWorker(w *worker) int {
 	w.queue, w.process = make(chan history.Op, 1), in.nextProcess
-	w.nodeIndex = w.ordinal % len(in.serving)
+	w.nodeIndex, w.nodeByGroup = w.ordinal%len(in.serving), map[string]int{}
 	in.nextProcess++
 	in.workers = append(in.workers, w)
 	i := len(in.workers) - 1
@@ -121,6 +124,10 @@ func (in *interpreter) dispatch(i int, op history.Op, now time.Duration) error {
 	w := in.workers[i]
 	op.Process, op.Type, op.Time = w.process, history.Invoke, now
 	w.began, w.busy = now, true
+	op.Group = in.system.GroupOf(op.Key)
+	if index, known := w.nodeByGroup[op.Group]; known {
+		w.nodeIndex = index
+	}
 	if op.Node == "" {
 		op.Node = string(in.targets[w.nodeIndex].ID)
 	}
@@ -176,13 +183,17 @@ func (in *interpreter) recordResult(result workerResult, gen generator.Generator
 	}
 	in.trackLeaderHint(result.Leader)
 	in.roam(w, result.Done)
+	if w.roams && result.Op.Group != "" {
+		w.nodeByGroup[result.Op.Group] = w.nodeIndex
+	}
 	in.watchOwnErrors(&result.Op)
 	switch result.Op.Type {
 	case history.Ok:
 		in.state.Ok++
-		in.prober.clearOverdue(result.Op.F)
-		if !result.Op.OnlyReads() && !result.Op.FromRead {
-			in.applied.recordWrite(w.began, in.now())
+		in.prober.clearOverdue(function{result.Op.F, result.Op.Group})
+		changedData := !result.Op.OnlyReads() && !result.Op.FromRead
+		if applied := in.applied[result.Op.Group]; applied != nil && changedData {
+			applied.recordWrite(w.began, in.now())
 		}
 		if !w.readOnly {
 			in.readers.recordWrite(&result.Op)
@@ -207,7 +218,7 @@ func (in *interpreter) impliedLeader(w *worker, op *history.Op) sut.NodeID {
 	if !in.onlyLeader || op.Type != history.Fail || w.roams && w.failures > maxFailuresAtLeader {
 		return ""
 	}
-	if leader := in.servingLeader(); w.roams || string(leader) != op.Node {
+	if leader := in.servingLeader(op.Group); w.roams || string(leader) != op.Node {
 		return leader
 	}
 	return ""

@@ -32,7 +32,7 @@ func TestClientsStayWithNodesThatServe(t *testing.T) {
 	in := newInterpreter(test, nil, nil, nodesNamed([]sut.NodeID{"n1", "n2", "n3"}), nil)
 	var watched []string
 	in.lookupNodes, in.onMembers = nodesNamed, func(nodes, _ []sut.Node) { watched = namesOf(nodes) }
-	in.latestLeader = func() (sut.NodeID, uint64) { return "n4", 2 }
+	in.latestLeader = func(string) (sut.NodeID, uint64) { return "n4", 2 }
 	in.setMembers([]sut.NodeID{"n4"})
 	if want := []string{"n2", "n3", "n4"}; !slices.Equal(watched, want) {
 		t.Errorf("the watcher asks %v, want %v", watched, want)
@@ -43,7 +43,7 @@ func TestClientsStayWithNodesThatServe(t *testing.T) {
 			t.Errorf("worker %d is at %s, want a gateway", i, at)
 		}
 	}
-	if got := in.servingLeader(); got != "" {
+	if got := in.servingLeader(""); got != "" {
 		t.Errorf("servingLeader() = %s, which does not serve", got)
 	}
 	in.crashed["n2"], in.crashed["n3"] = true, true
@@ -70,11 +70,12 @@ func TestOnlyVotersOfOneGroupMustAgree(t *testing.T) {
 		{"gateways", capability.Of(tiered{}), true, ""},
 		{"several groups", capability.Set{Sharded: true}, true, "leader"},
 	} {
-		w := newWatcher(allLead{}, nodesNamed([]sut.NodeID{"n1", "n2", "n3"}),
+		w := newWatcher(allLead{}, capability.Set{}, nodesNamed([]sut.NodeID{"n1", "n2", "n3"}),
 			func() time.Duration { return 0 })
+
 		w.system = c.system
-		all := w.pollAll(t.Context())
-		if agree, _ := agreement(all, 3, &c.system); agree != c.agree || all["n2"].Role != c.roleOfN2 {
+		all := w.pollAll(t.Context(), "")
+		if agree, _ := agreement(all, 3, &c.system, ""); agree != c.agree || all["n2"].Role != c.roleOfN2 {
 			t.Errorf("%s: got %v and %q, want %v and %q", c.name, agree, all["n2"].Role, c.agree, c.roleOfN2)
 		}
 	}

@@ -20,12 +20,21 @@ const (
 	// large, since in a read-heavy workload a function may occur once in a thousand operations.
 	// maxSkippedWrites bounds the discarded writes, since each may use up a key.
 	maxGenerated, maxSkippedWrites = 10_000, 200
-	// anyFunction stands for an operation with any function. If no operation begins within
-	// maxIdleAfterFault of an injection or a heal, a probe is sent, so that even a short fault
-	// overlaps with an operation.
-	anyFunction       = ""
+	// If no operation begins within maxIdleAfterFault of an injection or a heal, a probe is sent, so
+	// that even a short fault overlaps with an operation.
 	maxIdleAfterFault = 100 * time.Millisecond
 )
+
+// function is a function of the workload, applied to the keys of one Raft group. An empty field
+// matches any operation.
+type function struct{ name, group string }
+
+// on returns the name of the workers that probe a node for f. Each group has its own workers, so
+// that a group that hangs does not keep the others from being probed.
+func (f function) on(node string) string { return node + "/" + f.group }
+
+// anyFunction stands for any operation.
+var anyFunction function
 
 // prober finds out whether a function that has stopped succeeding is really unavailable. The
 // clients alone may not show that: if they are few or slow, they may all be connected to followers,
@@ -37,19 +46,19 @@ type prober struct {
 	// interval is the time between two probes of a node.
 	interval time.Duration
 	overdue  []*overdueFunction // the oldest first
-	workers  map[string][]int   // by node
+	workers  map[string][]int   // by the result of [function.on]
 }
 
 // overdueFunction is a function that has not succeeded since it was called, or since a fault was
 // injected or healed.
 type overdueFunction struct {
-	f        string
+	f        function
 	since    time.Duration
 	lastSent map[string]time.Duration // by node, when the function was last sent to it
 }
 
 // markOverdue makes f overdue from now on, unless it already is.
-func (p *prober) markOverdue(f string, now time.Duration) *overdueFunction {
+func (p *prober) markOverdue(f function, now time.Duration) *overdueFunction {
 	for _, o := range p.overdue {
 		if o.f == f {
 			return o
@@ -63,23 +72,27 @@ func (p *prober) markOverdue(f string, now time.Duration) *overdueFunction {
 // recordInvocation records the invocation of an operation.
 func (p *prober) recordInvocation(op *history.Op) {
 	p.clearOverdue(anyFunction)
-	p.markOverdue(op.F, op.Time).lastSent[op.Node] = op.Time
+	p.markOverdue(function{op.F, op.Group}, op.Time).lastSent[op.Node] = op.Time
 }
 
-// clearOverdue records that f is no longer overdue.
-func (p *prober) clearOverdue(f string) {
-	p.overdue = slices.DeleteFunc(p.overdue, func(o *overdueFunction) bool { return o.f == f })
+// clearOverdue records that f is no longer overdue, in its group and in the cluster as a whole.
+func (p *prober) clearOverdue(f function) {
+	p.overdue = slices.DeleteFunc(p.overdue, func(o *overdueFunction) bool {
+		return o.f == f || o.f == function{name: f.name}
+	})
 }
 
-// generate returns the workload's next operation with the function f. It reports the operations
-// that it skips as failed, since they never happen.
-func (p *prober) generate(f string, now time.Duration, worker int) (history.Op, bool) {
+// generateProbe returns the workload's next operation with the function f. It reports the
+// operations that it skips as failed, since they never happen.
+func (in *interpreter) generateProbe(f function, now time.Duration, worker int) (history.Op, bool) {
+	p := &in.prober
 	for i, writes := 0, 0; i < maxGenerated && writes < maxSkippedWrites; i++ {
 		op, state := p.ops.Next(now, worker)
 		if state != generator.Ready {
 			break
 		}
-		if (op.F == f || f == anyFunction) && op.Node == "" {
+		hasName := f.name == "" || f.name == op.F
+		if hasName && op.Node == "" && (f.group == "" || f.group == in.system.GroupOf(op.Key)) {
 			return op, true
 		}
 		skip(p.ops, op, now)
@@ -97,7 +110,7 @@ func (in *interpreter) startProbe() (generator.State, time.Duration, error) {
 		return generator.Wait, wake, nil
 	}
 	for _, o := range p.overdue {
-		if in.readOnly.until > 0 && !(&history.Op{F: o.f}).OnlyReads() {
+		if in.readOnly.until > 0 && !(&history.Op{F: o.f.name}).OnlyReads() {
 			continue
 		}
 		for _, n := range in.targets {
@@ -106,13 +119,14 @@ func (in *interpreter) startProbe() (generator.State, time.Duration, error) {
 				wake = min(wake, due)
 				continue
 			}
-			i := in.extraWorker(p.workers, node)
+			i := in.extraWorker(p.workers, o.f.on(node))
 			op, ok := in.chooseProbe(o.f, now, i)
 			if !ok { // the workload has no use for the function now
 				p.clearOverdue(o.f)
+				delete(in.service.byGroup, o.f.group) // so the run must not wait for it
 				return generator.Ready, 0, nil
 			}
-			op.Node = node
+			op.Node, o.lastSent[node] = node, now
 			return generator.Ready, 0, in.dispatch(i, op, now)
 		}
 	}
@@ -124,7 +138,7 @@ func (in *interpreter) startProbe() (generator.State, time.Duration, error) {
 // history hard to check.
 func (in *interpreter) probeTime(o *overdueFunction, node string) time.Duration {
 	last, pending := max(o.since, o.lastSent[node]), 0
-	for _, i := range in.prober.workers[node] {
+	for _, i := range in.prober.workers[o.f.on(node)] {
 		if w := in.workers[i]; w.busy {
 			last = max(last, w.began)
 			pending++
@@ -150,10 +164,10 @@ func (in *interpreter) probeTime(o *overdueFunction, node string) time.Duration 
 // go to the leader or, if no serving leader is known, to the first node.
 func (in *interpreter) needsRapidProbes(o *overdueFunction, node string) bool {
 	if o.lastSent[node] < o.since+in.prober.interval*probesPerLimit/3 ||
-		servicelevel.IsUnconditional(o.f) {
+		servicelevel.IsUnconditional(o.f.name) {
 		return false
 	}
-	return node == string(cmp.Or(in.servingLeader(), in.serving[0].ID))
+	return node == string(cmp.Or(in.servingLeader(o.f.group), in.serving[0].ID))
 }
 
 // extraWorker returns an idle worker of a pool for a node, and adds a worker if necessary.

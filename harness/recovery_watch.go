@@ -32,9 +32,8 @@ type recoveryWatch struct {
 	beforeFaults servicelevel.Requests
 	baselines    map[servicelevel.Access]servicelevel.Baseline // nil until the first fault
 
-	period watchedPeriod
-	leader sut.NodeID
-	term   uint64
+	period  watchedPeriod
+	leaders map[string]leadership // by group
 	// lastAssessed is when [interpreter.assessService] last updated the watch.
 	lastAssessed            time.Duration
 	starvedUntil, busyUntil time.Duration // until when the machine's load explains bad service
@@ -44,6 +43,12 @@ type recoveryWatch struct {
 	totalPause time.Duration
 	// proved lists the findings that earlier periods have proved, and that need no further watch.
 	proved []class.Class
+}
+
+// leadership is a leader with its term.
+type leadership struct {
+	node sut.NodeID
+	term uint64
 }
 
 // watchedPeriod is the time since a fault was last injected or healed.
@@ -98,13 +103,13 @@ func (w *recoveryWatch) observe(op *history.Op) {
 	}
 }
 
-// recordLeader records the latest known leader.
-func (w *recoveryWatch) recordLeader(leader sut.NodeID, term uint64, now time.Duration) {
-	if leader == "" || leader == w.leader && term == w.term {
+// recordLeader records the latest known leader of a group.
+func (w *recoveryWatch) recordLeader(group string, leader leadership, now time.Duration) {
+	if leader.node == "" || leader == w.leaders[group] {
 		return
 	}
 	p := &w.period
-	w.leader, w.term = leader, term
+	w.leaders[group] = leader
 	// Statuses arrive with a delay, so a change that is seen right after the recovery was still caused
 	// by the fault.
 	if p.recoveredAt > 0 && now-p.recoveredAt > 2*watchInterval {
@@ -134,8 +139,10 @@ func (in *interpreter) assessService(now time.Duration) {
 	if w.pausesPlan() {
 		w.totalPause += now - w.lastAssessed
 	}
-	leader, term := in.latestLeader()
-	w.recordLeader(leader, term, now)
+	for _, group := range in.system.Groups.Names() {
+		leader, term := in.latestLeader(group)
+		w.recordLeader(group, leadership{leader, term}, now)
+	}
 	w.lastAssessed = now
 	if p.recoveredAt == 0 {
 		if !in.isFaultFree() || !in.worksOnEveryNode() {

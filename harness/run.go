@@ -136,8 +136,8 @@ func (r *run) drive(ctx context.Context) error {
 	defer r.pendingMarks.Wait()
 	defer abort(nil)
 	defer r.watchHelpers(ctx, clients, abort)()
-	w := newWatcher(clients, r.system.Reachable(nodes), r.now)
-	w.system, w.lastLogLines, w.alarms = r.system, r.lastLinesOf, r.alarms.found
+	w := newWatcher(clients, r.system, r.system.Reachable(nodes), r.now)
+	w.lastLogLines, w.alarms = r.lastLinesOf, r.alarms.found
 	if r.isAttached() {
 		w.host = r.cluster.Host
 	}
@@ -147,9 +147,6 @@ func (r *run) drive(ctx context.Context) error {
 			r.Log.Warn("cannot collect the logs of a failed boot", "error", collectErr)
 		}
 		return withCrashReport(err, r.Spec, r.patterns)
-	}
-	if r.Booted != nil {
-		r.Booted(r.system.OnlyLeader)
 	}
 	rec, err := r.Begin(nodes)
 	if err != nil {

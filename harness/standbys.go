@@ -13,14 +13,15 @@ import (
 // [agreement]. Some capabilities of a system depend on whether it has read-only standbys, so it
 // also returns the capabilities that follow from these statuses.
 func bootAgreement(
-	statuses map[sut.NodeID]sut.Status, n int, system capability.Set,
+	statuses map[sut.NodeID]sut.Status, n int, system capability.Set, group string,
 ) (_ capability.Set, agree bool) {
 	system = system.AfterBoot(len(withAccess(statuses, topology.ReadOnly)) > 0)
+	system.SetGroupMembers(group, reportedMembers(statuses))
 	filtered := map[sut.NodeID]sut.Status{}
 	for id, st := range statuses {
 		filtered[id] = system.FilterStatus(id, st)
 	}
-	agree, _ = agreement(filtered, n, &system)
+	agree, _ = agreement(filtered, n, &system, group)
 	return system, agree && accessProblem(statuses, &system) == ""
 }
 

@@ -48,7 +48,7 @@ func TestTheBootDecidesWhichNodesServe(t *testing.T) {
 			outcome{booted: true, leaderless: true}},
 	} {
 		var got outcome
-		if has, ok := bootAgreement(accessStatuses(c.nodes), len(c.nodes), c.system); ok {
+		if has, ok := bootAgreement(accessStatuses(c.nodes), len(c.nodes), c.system, ""); ok {
 			got = outcome{true, has.OnlyLeader, has.Leaderless, has.HasPrimary()}
 		}
 		if got != c.want {
@@ -58,19 +58,19 @@ func TestTheBootDecidesWhichNodesServe(t *testing.T) {
 }
 
 func TestTheNewestClaimWithoutATermCounts(t *testing.T) {
-	w := newWatcher(nil, nodesNamed([]sut.NodeID{"n1", "n2"}), nil)
+	w := newWatcher(nil, capability.Set{}, nodesNamed([]sut.NodeID{"n1", "n2"}), nil)
 	expect := func(want sut.NodeID) {
 		t.Helper()
-		if got, _ := w.latestLeader(); got != want || w.latestPrimary() != want {
+		if got, _ := w.latestLeader(""); got != want || w.latestPrimary() != want {
 			t.Errorf("got the leader %q and the primary %q, want %q", got, w.latestPrimary(), want)
 		}
 	}
 	all := accessStatuses("ww")
 	for _, id := range []sut.NodeID{"n1", "n2", "n1"} {
-		w.updateStatus(id, all[id])
+		w.updateStatus(replica{node: id}, all[id])
 	}
 	expect("n2")
-	w.statusErrs["n2"] = errors.New("no response")
+	w.statusErrs[replica{node: "n2"}] = errors.New("no response")
 	expect("n1")
 	w.forget("n1")
 	expect("")

@@ -4,7 +4,6 @@ import (
 	"context"
 	"maps"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
@@ -36,22 +35,41 @@ type watcher struct {
 	extraTimeout time.Duration
 	stop         func() // stops the goroutine of start, and waits for it
 
-	applied appliedIndexes
+	applied map[string]*appliedIndexes // by group
 
 	mu         sync.Mutex // guards the fields below
 	nodes      []sut.Node // the members
 	possible   []sut.Node // see [possibleMembers]
-	statuses   map[sut.NodeID]sut.Status
-	byChange   []sut.NodeID         // the nodes, beginning with the one whose status changed last
-	statusErrs map[sut.NodeID]error // why a node did not respond to the latest request
+	statuses   map[replica]sut.Status
+	byChange   []replica         // beginning with the replica whose status changed last
+	statusErrs map[replica]error // why a replica did not respond to the latest request
 }
 
-func newWatcher(clients Clients, nodes []sut.Node, now func() time.Duration) *watcher {
-	return &watcher{
-		clients: clients, nodes: nodes, now: now,
-		out:      make(chan history.Op, 256),
-		statuses: map[sut.NodeID]sut.Status{}, statusErrs: map[sut.NodeID]error{},
+// replica is the part of a node that belongs to one Raft group; see [topology.Groups].
+type replica struct {
+	node  sut.NodeID
+	group string
+}
+
+// observation returns an observation about the replica.
+func (r replica) observation(at time.Duration, f string, value any) history.Op {
+	op := observation(at, f, string(r.node), value)
+	op.Group = r.group
+	return op
+}
+
+func newWatcher(
+	clients Clients, system capability.Set, nodes []sut.Node, now func() time.Duration,
+) *watcher {
+	w := &watcher{
+		clients: clients, system: system, nodes: nodes, now: now,
+		out: make(chan history.Op, 256), applied: map[string]*appliedIndexes{},
+		statuses: map[replica]sut.Status{}, statusErrs: map[replica]error{},
 	}
+	for _, group := range system.Groups.Names() {
+		w.applied[group] = &appliedIndexes{}
+	}
+	return w
 }
 
 // start calls run in the background.
@@ -69,9 +87,9 @@ func (w *watcher) run(ctx context.Context, exits <-chan cluster.Exit, began time
 	var wg sync.WaitGroup
 	defer wg.Wait()
 	responses := make(chan statusResponse)
-	// inFlight has an entry for each node with a pending request. The entry becomes false if the node
-	// exits, since the response may then come from the old process and must be ignored.
-	inFlight := map[sut.NodeID]bool{}
+	// inFlight has an entry for each replica with a pending request. The entry becomes false if the
+	// node exits, since the response may then come from the old process and must be ignored.
+	inFlight := map[replica]bool{}
 	for {
 		select {
 		case <-ctx.Done():
@@ -83,8 +101,8 @@ func (w *watcher) run(ctx context.Context, exits <-chan cluster.Exit, began time
 			}
 			w.send(ctx, observation(e.At.Sub(began), "exit", string(e.Node), exitValue(e)))
 			w.forget(e.Node)
-			if _, pending := inFlight[e.Node]; pending {
-				inFlight[e.Node] = false
+			for r, isCurrent := range inFlight {
+				inFlight[r] = isCurrent && r.node != e.Node
 			}
 			byDisk := e.BadDisk && !e.Actions.Killed && !e.Actions.Terminated
 			if (!e.Asked || byDisk) && w.lastLogLines != nil {
@@ -93,14 +111,14 @@ func (w *watcher) run(ctx context.Context, exits <-chan cluster.Exit, began time
 		case a := <-w.alarms:
 			w.send(ctx, observation(max(0, a.at.Sub(began)), logalarm.Observation, string(a.node), a))
 		case <-ticker.C:
-			for _, n := range w.polledNodes() {
-				if _, pending := inFlight[n.ID]; pending {
-					continue // one request per node at a time
+			for _, r := range w.polledReplicas() {
+				if _, pending := inFlight[r]; pending {
+					continue // one request per replica at a time
 				}
-				inFlight[n.ID] = true
+				inFlight[r] = true
 				wg.Go(func() {
-					a := statusResponse{from: n.ID, isStale: w.awaitsStart(ctx, n.ID)}
-					a.status, a.err = w.poll(ctx, n.ID)
+					a := statusResponse{from: r, isStale: w.awaitsStart(ctx, r)}
+					a.status, a.err = w.poll(ctx, r)
 					select {
 					case responses <- a:
 					case <-ctx.Done():
@@ -111,7 +129,7 @@ func (w *watcher) run(ctx context.Context, exits <-chan cluster.Exit, began time
 			changed := inFlight[a.from] && !a.isStale && a.err == nil && w.updateStatus(a.from, a.status)
 			delete(inFlight, a.from)
 			if changed {
-				w.send(ctx, observation(w.now(), "status", string(a.from), a.status))
+				w.send(ctx, a.from.observation(w.now(), "status", a.status))
 			}
 		}
 	}
@@ -119,7 +137,7 @@ func (w *watcher) run(ctx context.Context, exits <-chan cluster.Exit, began time
 
 // statusResponse is the result of a status request.
 type statusResponse struct {
-	from   sut.NodeID
+	from   replica
 	status sut.Status
 	err    error
 	// isStale is true if the response can only come from a process whose exit is already recorded.
@@ -129,22 +147,27 @@ type statusResponse struct {
 // awaitsStart reports whether a node was stopped by a command and has not been started again. The
 // command may return before the process has exited. A status from that process must not be taken to
 // mean that the node is back.
-func (w *watcher) awaitsStart(ctx context.Context, id sut.NodeID) bool {
+func (w *watcher) awaitsStart(ctx context.Context, r replica) bool {
 	w.mu.Lock()
-	_, isBack := w.statuses[id]
+	_, isBack := w.statuses[r]
 	w.mu.Unlock()
 	if isBack || w.host == nil {
 		return false
 	}
-	state, err := w.host(id).State(ctx)
+	state, err := w.host(r.node).State(ctx)
 	return err == nil && state == cluster.Gone
 }
 
-// polledNodes returns the members and the possible members.
-func (w *watcher) polledNodes() []sut.Node {
+// polledReplicas returns the replicas of the members and of the possible members.
+func (w *watcher) polledReplicas() (all []replica) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	return slices.Concat(w.nodes, w.possible)
+	for _, n := range slices.Concat(w.nodes, w.possible) {
+		for _, group := range w.system.Groups.Names() {
+			all = append(all, replica{n.ID, group})
+		}
+	}
+	return all
 }
 
 // members returns the nodes that must respond and agree.
@@ -159,15 +182,21 @@ func (w *watcher) members() []sut.Node {
 func (w *watcher) forget(id sut.NodeID) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	delete(w.statuses, id)
+	maps.DeleteFunc(w.statuses, func(r replica, _ sut.Status) bool { return r.node == id })
 }
 
-// statusErrors returns for each node the error of its latest status request, which is nil if the
-// node responded.
-func (w *watcher) statusErrors() map[sut.NodeID]error {
+// statusErrors returns for each node the error of its latest status request for a group, which is
+// nil if the node responded.
+func (w *watcher) statusErrors(group string) map[sut.NodeID]error {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	return maps.Clone(w.statusErrs)
+	errs := map[sut.NodeID]error{}
+	for r, err := range w.statusErrs {
+		if r.group == group {
+			errs[r.node] = err
+		}
+	}
+	return errs
 }
 
 // setNodes replaces the nodes that the watcher asks.
@@ -175,11 +204,10 @@ func (w *watcher) setNodes(nodes, possible []sut.Node) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.nodes, w.possible = nodes, possible
-	for id := range w.statuses {
-		if !hasNode(nodes, id) && (!hasNode(possible, id) || !topology.Leads(w.statuses[id].Role)) {
-			delete(w.statuses, id)
-		}
-	}
+	maps.DeleteFunc(w.statuses, func(r replica, st sut.Status) bool {
+		mayLead := hasNode(possible, r.node) && topology.Leads(st.Role)
+		return !hasNode(nodes, r.node) && !mayLead
+	})
 }
 
 // exitValue returns an exit as it is written to the history.
@@ -212,26 +240,26 @@ func (w *watcher) send(ctx context.Context, op history.Op) {
 // leader or access mode has changed. An index counts only if it has decreased. A possible member
 // is recorded only once it has been the leader, since checkers take a status to mean that the node
 // has joined.
-func (w *watcher) updateStatus(id sut.NodeID, st sut.Status) bool {
+func (w *watcher) updateStatus(r replica, st sut.Status) bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	old, known := w.statuses[id]
-	hasLed := hasNode(w.possible, id) && (known || topology.Leads(st.Role))
-	if !hasNode(w.nodes, id) && !hasLed {
+	old, known := w.statuses[r]
+	hasLed := hasNode(w.possible, r.node) && (known || topology.Leads(st.Role))
+	if !hasNode(w.nodes, r.node) && !hasLed {
 		return false
 	}
-	w.statuses[id] = st
+	w.statuses[r] = st
 	if known && old.Term == st.Term && old.Role == st.Role && old.Leader == st.Leader &&
 		old.Access == st.Access {
 		return st.Commit < old.Commit || st.Applied < old.Applied
 	}
-	others := slices.DeleteFunc(w.byChange, func(n sut.NodeID) bool { return n == id })
-	w.byChange = slices.Insert(others, 0, id)
+	others := slices.DeleteFunc(w.byChange, func(other replica) bool { return other == r })
+	w.byChange = slices.Insert(others, 0, r)
 	return true
 }
 
-// pollAll asks all nodes at once. The result lacks nodes that did not respond in time.
-func (w *watcher) pollAll(ctx context.Context) map[sut.NodeID]sut.Status {
+// pollAll asks all nodes about a group. The result lacks nodes that did not respond in time.
+func (w *watcher) pollAll(ctx context.Context, group string) map[sut.NodeID]sut.Status {
 	var (
 		mu       sync.Mutex
 		wg       sync.WaitGroup
@@ -239,7 +267,7 @@ func (w *watcher) pollAll(ctx context.Context) map[sut.NodeID]sut.Status {
 	)
 	for _, n := range w.members() {
 		wg.Go(func() {
-			st, err := w.poll(ctx, n.ID)
+			st, err := w.poll(ctx, replica{n.ID, group})
 			if err != nil {
 				return
 			}
@@ -253,94 +281,61 @@ func (w *watcher) pollAll(ctx context.Context) map[sut.NodeID]sut.Status {
 }
 
 // poll asks a node for its status, and remembers why it did not respond.
-func (w *watcher) poll(ctx context.Context, id sut.NodeID) (sut.Status, error) {
+func (w *watcher) poll(ctx context.Context, r replica) (sut.Status, error) {
 	requestCtx, cancel := context.WithTimeout(ctx, timing.StatusTimeout+w.extraTimeout)
 	defer cancel()
-	st, err := w.clients.Status(requestCtx, id)
-	st = w.system.FilterStatus(id, st)
-	if err == nil && !w.system.Sharded {
-		w.applied.observe(id, st.Applied, w.now())
+	st, err := w.clients.Status(sut.WithGroup(requestCtx, r.group), r.node)
+	st = w.system.FilterStatus(r.node, st)
+	if w.system.IsOutside(r.group, r.node) {
+		st = sut.Status{ID: r.node, Version: st.Version}
+	}
+	if err == nil && !w.system.MixesGroups() {
+		w.applied[r.group].observe(r.node, st.Applied, w.now())
 	}
 	if ctx.Err() == nil { // otherwise the request was cancelled by us
 		w.mu.Lock()
-		w.statusErrs[id] = err
+		w.statusErrs[r] = err
 		w.mu.Unlock()
 	}
 	return st, err
 }
 
-// latestLeader returns the latest known leader, without asking the nodes.
-func (w *watcher) latestLeader() (sut.NodeID, uint64) {
-	if w.system.Sharded {
+// latestLeader returns the latest known leader of a group, without asking the nodes.
+func (w *watcher) latestLeader(group string) (sut.NodeID, uint64) {
+	if w.system.MixesGroups() {
 		return "", 0
 	}
-	return w.latestClaim(func(st sut.Status) string { return st.Role })
+	return w.latestClaim(group, func(st sut.Status) string { return st.Role })
 }
 
 // latestPrimary returns the latest known primary, without asking the nodes.
 func (w *watcher) latestPrimary() sut.NodeID {
-	id, _ := w.latestClaim(func(st sut.Status) string { return topology.RoleByAccess(st.Access) })
+	id, _ := w.latestClaim("", func(st sut.Status) string { return topology.RoleByAccess(st.Access) })
 	return id
 }
 
 // latestClaim returns the most credible of the nodes that claim to lead, and its term. The highest
 // term wins. In a system without terms, the newest claim of a node that still responds wins.
-func (w *watcher) latestClaim(role func(sut.Status) string) (sut.NodeID, uint64) {
+func (w *watcher) latestClaim(group string, role func(sut.Status) string) (sut.NodeID, uint64) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	var t topology.Topology[sut.NodeID]
-	for _, id := range w.byChange {
-		if st := w.statuses[id]; st.Term != 0 || w.statusErrs[id] == nil {
-			t.Observe(id, role(st), st.Term)
+	for _, r := range w.byChange {
+		if st := w.statuses[r]; r.group == group && (st.Term != 0 || w.statusErrs[r] == nil) {
+			t.Observe(r.node, role(st), st.Term)
 		}
 	}
 	return t.Leader(), t.Term()
 }
 
-// agreement examines the statuses of a cluster of n nodes. agree reports whether every node
-// responded and all voters agree on the leader, if the system names a leader. quiescent reports
-// whether, in addition, all voters have applied every committed entry. With several Raft groups it
-// is enough that each voter knows a leader.
-func agreement(
-	statuses map[sut.NodeID]sut.Status, n int, system *capability.Set,
-) (agree, quiescent bool) {
-	if len(statuses) < n {
-		return false, false
-	}
-	var first *sut.Status
-	agree, quiescent = accessProblem(statuses, system) == "", true
-	for id, st := range statuses {
-		if !system.Kinds.Of(id).Votes {
-			continue
-		}
-		agree = agree && (st.Leader != "" || system.Leaderless)
-		if system.Sharded {
-			continue
-		}
-		if first == nil {
-			first = &st
-		}
-		agree = agree && st.Leader == first.Leader && st.Term == first.Term
-		hasOneIndex := system.Described && min(st.Applied, st.Commit) == 0
-		sameState := st.Applied == first.Applied && st.Commit == first.Commit &&
-			(st.Applied == st.Commit || hasOneIndex)
-		// A digest such as "4f1b at revision 12" includes its position, so it replaces the indexes.
-		if strings.Contains(st.Digest, " at ") {
-			sameState = st.Digest == first.Digest
-		}
-		quiescent = quiescent && sameState
-	}
-	return agree, agree && quiescent
-}
-
-// await asks the nodes until done returns true. It returns the responses of the last complete
-// round, and false if ctx was done first.
+// await asks the nodes about a group until done returns true. It returns the responses of the last
+// complete round, and false if ctx was done first.
 func (w *watcher) await(
-	ctx context.Context, done func(map[sut.NodeID]sut.Status) bool,
+	ctx context.Context, group string, done func(map[sut.NodeID]sut.Status) bool,
 ) (map[sut.NodeID]sut.Status, bool) {
 	var last map[sut.NodeID]sut.Status
 	err := wait.Until(ctx, wait.Interval, func() bool {
-		statuses := w.pollAll(ctx)
+		statuses := w.pollAll(ctx, group)
 		ok := done(statuses)
 		if ok || ctx.Err() == nil { // otherwise the round was cut short
 			last = statuses

@@ -34,7 +34,7 @@ func TestSettled(t *testing.T) {
 		{"the system reports no leader, and one is silent", statuses{"n1": {}}, true, false, false},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			agree, quiescent := agreement(c.all, 2, &capability.Set{Leaderless: c.leaderless})
+			agree, quiescent := agreement(c.all, 2, &capability.Set{Leaderless: c.leaderless}, "")
 			if agree != c.agree || quiescent != c.quiescent {
 				t.Errorf("got %v %v, want %v %v", agree, quiescent, c.agree, c.quiescent)
 			}
@@ -52,21 +52,21 @@ func (refusing) Status(context.Context, sut.NodeID) (sut.Status, error) {
 }
 
 func TestWatcherKeepsErrorsOfSilentNodes(t *testing.T) {
-	w := newWatcher(refusing{}, []sut.Node{{ID: "n1"}}, nil)
+	w := newWatcher(refusing{}, capability.Set{}, []sut.Node{{ID: "n1"}}, nil)
 	ctx, cancel := context.WithCancel(t.Context())
-	if all := w.pollAll(ctx); len(all) > 0 || !errors.Is(w.statusErrs["n1"], errRefused) {
+	if all := w.pollAll(ctx, ""); len(all) > 0 || !errors.Is(w.statusErrs[replica{node: "n1"}], errRefused) {
 		t.Errorf("got %v, because of %v", all, w.statusErrs)
 	}
 	cancel()
-	delete(w.statusErrs, "n1")
-	if w.pollAll(ctx); w.statusErrs["n1"] != nil {
+	delete(w.statusErrs, replica{node: "n1"})
+	if w.pollAll(ctx, ""); w.statusErrs[replica{node: "n1"}] != nil {
 		t.Errorf("after the end: %v", w.statusErrs)
 	}
 }
 
 func TestLastWordsOutlastTheWatcher(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWatcher(refusing{}, nil, func() time.Duration { return 0 })
+		w := newWatcher(refusing{}, capability.Set{}, nil, func() time.Duration { return 0 })
 		w.lastLogLines = func(cluster.Exit) []string { return []string{"the log is damaged"} }
 		exits := make(chan cluster.Exit)
 		w.start(t.Context(), exits, time.Now())
@@ -110,8 +110,9 @@ func TestSlowAndPausedNodesDoNotDelayOthers(t *testing.T) {
 		began := time.Now()
 		clients := delayedClients{began: began, after: map[sut.NodeID]time.Duration{
 			"quick": 0, "slow": 1500 * time.Millisecond, "paused": time.Hour}}
-		w := newWatcher(clients, []sut.Node{{ID: "quick"}, {ID: "slow"}, {ID: "paused"}},
+		w := newWatcher(clients, capability.Set{}, []sut.Node{{ID: "quick"}, {ID: "slow"}, {ID: "paused"}},
 			func() time.Duration { return time.Since(began) })
+
 		ctx, cancel := context.WithTimeout(t.Context(), 9500*time.Millisecond)
 		defer cancel()
 		w.run(ctx, nil, began)
@@ -136,8 +137,8 @@ func TestOneIndexOfASystemFileShowsQuiescence(t *testing.T) {
 		{sut.Status{Commit: 5}, sut.Status{Commit: 6}, false},
 		{sut.Status{Applied: 5, Commit: 6}, sut.Status{Applied: 5, Commit: 6}, false},
 	} {
-		_, got := agreement(map[sut.NodeID]sut.Status{"n1": c.a, "n2": c.b}, 2,
-			&capability.Set{Described: true, Leaderless: true})
+		_, got := agreement(map[sut.NodeID]sut.Status{"n1": c.a, "n2": c.b}, 2, &capability.Set{Described: true, Leaderless: true}, "")
+
 		if got != c.want {
 			t.Errorf("%+v and %+v: got %v", c.a, c.b, got)
 		}

@@ -32,15 +32,15 @@ func (in *interpreter) inWritePause(now time.Duration) bool {
 	return (now-began)/p.length%2 == 1
 }
 
-// chooseProbe is like [prober.generate], but during a write pause it prefers a read for
+// chooseProbe is like [interpreter.generateProbe], but during a write pause it prefers a read for
 // [anyFunction].
-func (in *interpreter) chooseProbe(f string, now time.Duration, worker int) (history.Op, bool) {
+func (in *interpreter) chooseProbe(f function, now time.Duration, worker int) (history.Op, bool) {
 	if f == anyFunction && in.inWritePause(now) {
-		if op, ok := in.prober.generate("read", now, worker); ok {
+		if op, ok := in.generateProbe(function{name: "read"}, now, worker); ok {
 			return op, true
 		}
 	}
-	return in.prober.generate(f, now, worker)
+	return in.generateProbe(f, now, worker)
 }
 
 // skip discards op without sending it, and tells its generator that it failed.

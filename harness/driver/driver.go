@@ -170,7 +170,7 @@ func (l *Local) Status(ctx context.Context, id sut.NodeID) (sut.Status, error) {
 	if !ok {
 		return sut.Status{}, fmt.Errorf("there is no node %q", id)
 	}
-	return l.system.Status(ctx, node)
+	return l.system.Status(l.capabilities.WithDefaultGroup(ctx), node)
 }
 
 // Close closes all connections, including the idle connections of the system.

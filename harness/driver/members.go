@@ -67,7 +67,7 @@ func (f changeFunc) Maintain(ctx context.Context, id sut.NodeID, task string) er
 
 // change sends the request c, and returns the members if it asks for them.
 func (l *Local) change(ctx context.Context, c change) ([]sut.NodeID, error) {
-	ctx, cancel := context.WithTimeout(ctx, changeLimit)
+	ctx, cancel := context.WithTimeout(l.capabilities.WithDefaultGroup(ctx), changeLimit)
 	defer cancel()
 	via, err := l.lookupNode(c.Node)
 	if err != nil {

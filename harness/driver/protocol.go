@@ -28,6 +28,8 @@ type request struct {
 	Op     *history.Op `json:"op,omitempty"`
 	Status sut.NodeID  `json:"status,omitempty"`
 	Change *change     `json:"change,omitempty"`
+	// Group is the Raft group that Status or Change refers to; see [sut.Grouped].
+	Group string `json:"group,omitempty"`
 	// CPU asks the driver to report its CPU time in reply.CPU. It applies only to a ping.
 	CPU bool `json:"cpu,omitempty"`
 	// Observe asks the driver to report its requests to the store, and their responses, in

@@ -182,7 +182,7 @@ func (r *Remote) callWithin(
 	ctx context.Context, req request, limit time.Duration,
 ) (reply, error) {
 	ch, observe := make(chan reply, 1), exchange.Observer(ctx)
-	req.Observe = observe != nil
+	req.Observe, req.Group = observe != nil, sut.GroupFrom(ctx)
 	r.mu.Lock()
 	if r.waiting == nil {
 		r.mu.Unlock()
