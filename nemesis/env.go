@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/cluster"
+	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/internal/stdext/wait"
 	"github.com/raftcheck/raftcheck/internal/system/topology"
@@ -36,6 +37,8 @@ type Env struct {
 	// AllWritable says that the booted cluster has no standbys, so that accepting writes does not
 	// make a node the leader or the primary. Any node then stands in for that role.
 	AllWritable bool
+	// Groups lists the Raft groups of a [sut.Grouped] system. Each step is aimed at one group.
+	Groups history.Groups
 	// Crashed returns the nodes that are down although no fault stopped them. It may be nil. Only
 	// [Nemesis.Next] calls it.
 	Crashed func() []sut.NodeID
@@ -255,7 +258,7 @@ func (e *Env) resolveRole(ctx context.Context, t Target, rng *rand.Rand) ([]sut.
 	if t.kindName() != "" {
 		return e.resolveKind(t, rng)
 	}
-	ids := e.voters()
+	ids := e.groupVoters(ctx)
 	tolerated := e.faultTolerance(len(ids))
 	switch t {
 	case Minority:
@@ -284,20 +287,19 @@ func (e *Env) resolveRole(ctx context.Context, t Target, rng *rand.Rand) ([]sut.
 	case FollowerMinority:
 		return sampleNodes(ids, tolerated, rng, t)
 	}
-	return e.pickMemberExcept(rng, t, leader)
+	return e.pickMemberExcept(ctx, rng, t, leader)
 }
 
-// faultTolerance returns how many of its voters the cluster can lose. With several Raft groups that
-// is at most one, since any two voters may be the majority of a group. If a request to shrink the
-// cluster has an unknown outcome, the smaller cluster counts. Such a request never lowers the
-// result to zero, so that faults still have a target.
+// faultTolerance returns how many of its voters the cluster can lose, so that no Raft group loses
+// its majority. If a request to shrink the cluster has an unknown outcome, the smaller cluster
+// counts. Such a request never lowers the result to zero, so that faults still have a target.
 func (e *Env) faultTolerance(voters int) int {
 	tolerated := topology.Minority(voters)
 	for _, r := range e.members.listIndeterminate() {
 		tolerated = min(tolerated, max(topology.Minority(len(r.voters)), 1))
 	}
-	if e.topology().Sharded {
-		return min(tolerated, 1)
+	if t := e.topology(); t.Sharded {
+		return min(tolerated, t.Groups.Tolerance())
 	}
 	return tolerated
 }

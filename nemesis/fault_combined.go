@@ -190,7 +190,7 @@ func replaceLeaderForAWhile(
 	first, step := target[0], c.step
 	follower := choose(env.chooser(step.part(0)), nodesChoice, func(rng *rand.Rand) []sut.NodeID {
 		// This cannot fail, since there are at least five nodes.
-		ids, _ := sampleNodes(without(env.voters(), target), 1, rng, Follower)
+		ids, _ := sampleNodes(without(env.groupVoters(ctx), target), 1, rng, Follower)
 		return ids
 	})
 	if len(follower) == 0 {

@@ -32,7 +32,7 @@ func configureTransfer(params *paramReader) injector {
 		if race != "yes" {
 			return eff, env.transfer(ctx, leader, successor)
 		}
-		members := sorted(union(env.voters(), env.topology().Learners))
+		members := sorted(union(env.groupVoters(ctx), env.topology().Learners))
 		rng := rand.New(rand.NewPCG(choose(c, "race", (*rand.Rand).Uint64), 0))
 		return eff, env.raceTransfers(ctx, randomRacingTransfers(leader, successor, members, rng))
 	})

@@ -91,7 +91,7 @@ func (e *Env) topology() *topology.Topology[sut.NodeID] {
 		}
 	}
 	return &topology.Topology[sut.NodeID]{Voters: m.voters, Joint: joint, Learners: m.learners,
-		Kinds: m.kinds, Sharded: m.sharded}
+		Kinds: m.kinds, Sharded: m.sharded, Groups: topology.ConvertGroups[sut.NodeID](e.Groups)}
 }
 
 func hasSet(sets [][]sut.NodeID, ids []sut.NodeID) bool {

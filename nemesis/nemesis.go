@@ -46,6 +46,8 @@ type Nemesis struct {
 	mu       sync.Mutex
 	tasks    map[int]*task // by step, guarded by mu
 	riskyOps int           // calls of Do that may stop a majority, guarded by mu
+	// scenarioGroups has the Raft group of each scenario, guarded by mu.
+	scenarioGroups map[string]string
 	// unusedDisks counts the faults that found no disk in use, guarded by mu.
 	unusedDisks int
 }
@@ -58,6 +60,7 @@ const maxUnusedDisks = 3
 type task struct {
 	step   Step
 	fault  fault
+	group  string // see [Nemesis.chooseGroup]
 	effect Effect // what was injected and not yet healed
 	// noRetry says that the step did not take effect, and that another attempt would not either.
 	noRetry bool
@@ -78,7 +81,8 @@ func New(env *Env, s Schedule, start time.Duration, log *slog.Logger) (*Nemesis,
 			return nil, err
 		}
 	}
-	n := &Nemesis{env: env, catalog: catalog, log: log, start: start, tasks: map[int]*task{}}
+	n := &Nemesis{env: env, catalog: catalog, log: log, start: start, tasks: map[int]*task{},
+		scenarioGroups: map[string]string{}}
 	n.agenda = agenda{mode: s.mode(), maxOpen: s.AtOnce(), tested: map[string]bool{},
 		deposesLeader: n.deposesLeader, lastHeal: start, lastAction: start,
 		windowWaitEnded: env.windowWaitEnded}
@@ -106,7 +110,11 @@ func (n *Nemesis) add(step Step) (fault, error) {
 	}
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	n.tasks[step.ID] = &task{step: step, fault: definitionOf(f)}
+	group, err := n.chooseGroup(step)
+	if err != nil {
+		return fault{}, err
+	}
+	n.tasks[step.ID] = &task{step: step, fault: definitionOf(f), group: group}
 	return definitionOf(f), nil
 }
 
@@ -143,7 +151,7 @@ func (n *Nemesis) Next(now time.Duration, _ int) (history.Op, generator.State) {
 		n.mu.Lock()
 		n.tasks[next.step.ID].step = next.step
 		n.mu.Unlock()
-		return n.invocation(next).op(next.step.Fault), generator.Ready
+		return n.invocation(next).op(next.step.Fault, n.groupOf(next.step.ID)), generator.Ready
 	case moreCommands:
 		return history.Op{Time: now + commandPollInterval}, generator.Wait
 	case n.agenda.isDone():
@@ -240,12 +248,12 @@ type Value struct {
 	Custom bool `json:"custom,omitempty"`
 }
 
-func (v Value) op(f string) history.Op {
+func (v Value) op(f, group string) history.Op {
 	raw, err := json.Marshal(v)
 	if err != nil {
 		panic("nemesis: encode a value as JSON: " + err.Error())
 	}
-	return history.Op{F: f, Value: raw}
+	return history.Op{F: f, Group: group, Value: raw}
 }
 
 // baseStepTimeout is [Env.stepTimeout] before it is extended for a slow or attached cluster.
@@ -258,6 +266,7 @@ func (n *Nemesis) Do(ctx context.Context, op history.Op) history.Op {
 		op.Error = err.Error()
 		return op
 	}
+	ctx = sut.WithGroup(ctx, op.Group)
 	// A reactive fault waits for a leader, and then for its successor.
 	limit := n.env.stepTimeout() + 2*n.env.electionTime()
 	limit += time.Duration(len(n.env.allIDs())) * n.env.bootLimit // for a rolling restart
@@ -277,7 +286,7 @@ func (n *Nemesis) Do(ctx context.Context, op history.Op) history.Op {
 	v.Members, v.Undecided = n.env.changedMembers(), n.env.undecided()
 	n.log.Info("fault", "fault", op.F, "action", v.Action, "outcome", v.Outcome,
 		"nodes", v.Nodes, "reason", v.Reason)
-	return v.op(op.F)
+	return v.op(op.F, op.Group)
 }
 
 // setEffects sets Effects from the current fault states of a step, and During from all its fault
@@ -326,9 +335,12 @@ func (n *Nemesis) inject(ctx context.Context, v *Value) {
 	n.mu.Lock()
 	t := *n.tasks[v.Step]
 	n.mu.Unlock()
+	if t.group != "" {
+		n.env.choices.add(v.Step, groupChoice, t.group)
+	}
 	inject, err := t.fault.injector(n.env.System)
 	if t.step.inLivenessPhase() && strings.HasPrefix(string(t.step.Target), string(others)) {
-		n.env.subjects.chooseLastHit(n.env.voters(), t.step.part(0).rng())
+		n.env.subjects.chooseLastHit(n.env.groupVoters(ctx), t.step.part(0).rng())
 	}
 	leader := n.env.leaderBefore(ctx, t.step)
 	var eff Effect
@@ -443,7 +455,7 @@ func (n *Nemesis) Heal(ctx context.Context) history.Op {
 		for _, step := range slices.Backward(slices.Sorted(maps.Keys(tasks))) {
 			t := tasks[step]
 			if t.effect.Undo != nil && t.fault.changesMembersOrLeader == changesMembersOrLeader {
-				_, err := t.effect.Undo(ctx)
+				_, err := t.effect.Undo(sut.WithGroup(ctx, t.group))
 				errs, t.effect = append(errs, err), Effect{}
 			}
 		}
@@ -462,5 +474,5 @@ func (n *Nemesis) Heal(ctx context.Context) history.Op {
 		n.log.Warn("heal", "error", err)
 	}
 	v.Majority = new(err == nil && n.env.majorityWorks())
-	return v.op("heal")
+	return v.op("heal", "")
 }

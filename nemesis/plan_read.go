@@ -11,6 +11,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/internal/files/yamldoc"
+	"github.com/raftcheck/raftcheck/internal/system/capability"
 )
 
 // planFile is a fault plan as people write it:
@@ -182,6 +183,11 @@ func (s *Step) validateAndFill(
 	}
 	if s.Target == "" {
 		s.Target = Wishes{Nodes: n, System: system}.targets(fault)[0]
+	}
+	if groups := capability.Of(system).Groups; len(groups) > 0 {
+		if _, err := s.recordedGroup(groups.Names()); err != nil {
+			return v.At("chosen").Wrong(err)
+		}
 	}
 	if err := checkKinds(fault, s.Target, system); err != nil {
 		return v.At("target").Wrong(err)

@@ -92,7 +92,7 @@ func (e *Env) resolveSubjectRole(
 	if err != nil {
 		return nil, err
 	}
-	switch ids := e.voters(); t {
+	switch ids := e.groupVoters(ctx); t {
 	case others:
 		return sampleNodes(without(ids, []sut.NodeID{id}), e.faultTolerance(len(ids)), rng, t)
 	case third:
@@ -100,16 +100,16 @@ func (e *Env) resolveSubjectRole(
 		if err != nil {
 			return nil, err
 		}
-		return e.pickMemberExcept(rng, third, id, leader)
+		return e.pickMemberExcept(ctx, rng, third, id, leader)
 	}
 	return []sut.NodeID{id}, nil
 }
 
 // pickMemberExcept returns one member for the role t, see [Env.pickOne].
 func (e *Env) pickMemberExcept(
-	rng *rand.Rand, t Target, except ...sut.NodeID,
+	ctx context.Context, rng *rand.Rand, t Target, except ...sut.NodeID,
 ) ([]sut.NodeID, error) {
-	return e.pickOne(without(e.voters(), except), rng, t)
+	return e.pickOne(without(e.groupVoters(ctx), except), rng, t)
 }
 
 // pickOne returns one node of ids for the role t, preferably a node that no fault stops.

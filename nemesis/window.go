@@ -160,7 +160,8 @@ func (e *Env) injectDuring(ctx context.Context, t task, inject injector) (Effect
 	dueCtx, markDue := context.WithCancel(watchCtx)
 	defer markDue()
 	c := &windowCondition{env: e, due: dueCtx.Done(), activeOnRequest: t.fault.changesMembersOrLeader,
-		findLeader: func() sut.NodeID { return e.currentLeader(ctx) }}
+		findLeader: func() sut.NodeID { return e.currentLeader(ctx) },
+		voters:     func() []sut.NodeID { return e.groupVoters(ctx) }}
 	watching.Go(func() { c.probes.probeUntilClosed(watchCtx, runProbe, lag, markDue) })
 	during := trigger{name: windowDisplayName(w.name), condition: c, timeout: step.Within,
 		evenIfMissed: true}
@@ -173,7 +174,8 @@ type windowCondition struct {
 	probes     probeResults
 	due        <-chan struct{} // closed when the window has been open long enough, or has closed
 	findLeader func() sut.NodeID
-	leader     sut.NodeID // that led before the window opened; "" if unknown
+	voters     func() []sut.NodeID // of the Raft group of the step
+	leader     sut.NodeID          // that led before the window opened; "" if unknown
 	// activeOnRequest says that the fault is active as soon as it sends its request.
 	activeOnRequest bool
 }
@@ -201,7 +203,8 @@ func (c *windowCondition) target(step Step) (Target, error) {
 	case step.Target == Leader && leader != "":
 		return Target(leader), nil
 	case step.Target == third:
-		ids, err := e.pickMemberExcept(step.rng(), third, e.subjects.get(), leader)
+		ids, err := e.pickOne(without(c.voters(), []sut.NodeID{e.subjects.get(), leader}), step.rng(),
+			third)
 		if err != nil {
 			return "", err
 		}

@@ -60,7 +60,8 @@ func (r *activeRun) harnessTest(ctx context.Context, h history.Header) *harness.
 		Readers:   r.readers(),
 		BootLimit: r.startLimit(), Inspect: r.inspector(ctx),
 		Usage: r.usageFile, Progress: r.Watch.Progress, Log: r.log,
-		Booted: func(onlyOne bool) { r.onlyOneServes = onlyOne },
+		Booted:      func(onlyOne bool) { r.onlyOneServes = onlyOne },
+		FoundGroups: func(groups history.Groups) { r.groups = groups },
 	}
 	began, clock := time.Now(), func() time.Duration { return 0 }
 	var nodesStartedAt time.Time // when the runtime had started the nodes and the clients
@@ -82,7 +83,7 @@ func (r *activeRun) harnessTest(ctx context.Context, h history.Header) *harness.
 		if err != nil {
 			return nil, err
 		}
-		h.Optional = r.optionalFaults()
+		h.Optional, h.Groups = r.optionalFaults(), r.groups
 		h.Started = time.Now().Add(-clock()).UTC()
 		return r.openHistory(r.withStandbys(h), nodes)
 	}
@@ -165,7 +166,7 @@ func (r *activeRun) addFaults(test *harness.Test, events *nemesis.Events) {
 	test.Nemesis = func(runEnv harness.Site) (harness.Nemesis, error) {
 		env := &nemesis.Env{Cluster: runEnv.Cluster, System: r.System, Admin: runEnv.Clients,
 			Events: events, Note: runEnv.Note, Pace: cluster.Pace(r.timing.Pace),
-			AllWritable: r.isAllWritable(), Crashed: runEnv.Crashed}
+			AllWritable: r.isAllWritable(), Crashed: runEnv.Crashed, Groups: r.groups}
 		n, err := nemesis.New(env, *r.Plan, runEnv.Start, r.log)
 		if err != nil {
 			return nil, err

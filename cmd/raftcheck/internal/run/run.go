@@ -201,6 +201,8 @@ type activeRun struct {
 
 	// onlyOneServes is set if only one node accepted writes at boot.
 	onlyOneServes bool
+	// groups are the Raft groups, with the members that they had at boot.
+	groups history.Groups
 }
 
 // Do makes a run, from its directory to its reports. If ctx ends early, Do still heals, saves and

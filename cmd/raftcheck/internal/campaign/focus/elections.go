@@ -14,7 +14,7 @@ import (
 
 // elections returns the times of the plan at which another node was first seen as the leader.
 func elections(h *history.History, workStart time.Duration) (times []time.Duration) {
-	leader := ""
+	leaders := map[string]string{} // by Raft group
 	for op := range h.Ops.Others() {
 		var status sut.Status
 		if op.Process != history.Observer || op.F != "status" ||
@@ -22,10 +22,10 @@ func elections(h *history.History, workStart time.Duration) (times []time.Durati
 			!topology.Leads(topology.RoleOf(op.Node, string(status.Leader))) {
 			continue
 		}
-		if leader != "" && leader != op.Node {
+		if leader := leaders[op.Group]; leader != "" && leader != op.Node {
 			times = append(times, op.Time-workStart)
 		}
-		leader = op.Node
+		leaders[op.Group] = op.Node
 	}
 	return times
 }

@@ -48,6 +48,7 @@ func optionalInterfaces(c capability.Set) []optionalInterface {
 		optionalOf[sut.Described]("is defined by a system file", true),
 		optionalOf[sut.Framed]("supports faults that hit individual messages",
 			c.KeysFor(sut.FeatureFraming) == ""),
+		optionalOf[sut.Grouped]("each Raft group is targeted and checked", len(c.Groups) > 0),
 		optionalOf[sut.Heterogeneous]("has several kinds of node", len(c.Kinds) > 0),
 		optionalOf[sut.Leaderless]("nodes do not report the leader", c.Leaderless),
 		optionalOf[sut.Learning]("supports non-voting members", c.Learning != nil),
