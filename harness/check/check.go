@@ -76,6 +76,8 @@ type Finding struct {
 	// Key and Node are the affected key and node. Either may be empty.
 	Key  string `json:"key,omitempty"`
 	Node string `json:"node,omitempty"`
+	// Group is the affected Raft group, if the store has several and the finding is about only one.
+	Group string `json:"group,omitempty"`
 	// Text explains the finding in full sentences, for a reader who did not see the run. Its first
 	// line is the [Finding.Summary]. Further lines give the evidence, with exact times.
 	Text string `json:"text"`
@@ -187,7 +189,7 @@ func PromisesOf(hist *history.History) Promises {
 const OnlyLeader = topology.Leader
 
 // errSharded is the reason why checkers that assume a single Raft group skip a sharded store.
-var errSharded = errors.New("the store has several Raft groups, which raftcheck cannot tell apart")
+var errSharded = errors.New("the store has several Raft groups, which this check cannot tell apart")
 
 // finalVoters lists the nodes that vote when the run ends.
 func (in *Input) finalVoters() []string { return in.Promises.Kinds.Voting(in.finalMembers()) }
@@ -215,6 +217,10 @@ type Input struct {
 	outageCache struct {
 		once sync.Once
 		run  *outage.Run
+	}
+	groupCache struct {
+		once sync.Once
+		all  []*Input
 	}
 	pauseCache struct {
 		once sync.Once

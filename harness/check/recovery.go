@@ -188,7 +188,7 @@ func (r *recoveryCheck) recoveryTimes() (all []recoveryTime) {
 	cluster.OnlyLeaderServes = in.Promises.Serves == OnlyLeader
 	for _, node := range in.finalMembers() {
 		scope := servicelevel.Scope{Node: node}
-		if cluster.MustServe(node) {
+		if cluster.MustServe(node) && !in.isUnusedGroup() {
 			add(scope, r.afterHeal.Where(scope.Includes))
 		} else if !in.Promises.Attached.Hides(node) {
 			all = append(all, r.statusRecoveryTime(node))

@@ -133,7 +133,7 @@ func runChecker(ctx context.Context, in *Input, c Checker) (res Result) {
 	if err := context.Cause(ctx); err != nil {
 		return Result{Reason: OutOfTime(err)}
 	}
-	res = c.Check(ctx, in)
+	res = checkGroups(ctx, in, c)
 	// A checker that does not apply has still been run, since only its result names the property.
 	if why := in.whyNotObservable(c); why != "" {
 		return notObservable(res.Property, why)

@@ -6,6 +6,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/internal/servicelevel"
+	"github.com/raftcheck/raftcheck/harness/internal/timeline"
 )
 
 // candidate is a gap in the service that exceeds the limit, while the [exemptions] are applied to
@@ -35,7 +36,7 @@ func (r *Run) applyExemptions(
 	c := &candidate{Run: r, scope: scope, gap: gap, limit: limit,
 		parts: []part{{interval: gap.Interval}}, requests: gap.Requests()}
 	o := Outage{Scope: scope, Gap: gap.Interval, Limit: limit, Verdict: Proved,
-		LastSuccess: history.Never}
+		LastSuccess: history.Never, Group: timeline.GroupOf(r.history)}
 	if gap.Open {
 		o.LastSuccess = gap.PreviousSuccess
 	}

@@ -33,6 +33,8 @@ const (
 // Outage is a gap above the limit.
 type Outage struct {
 	servicelevel.Scope
+	// Group is the Raft group whose requests were measured, or "" for the whole cluster.
+	Group string `json:"group,omitempty"`
 	// Gap is the time without a success, as it was measured.
 	Gap     servicelevel.Interval `json:"gap"`
 	Limit   time.Duration         `json:"limit_ns"`

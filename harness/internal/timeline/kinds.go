@@ -5,7 +5,7 @@ import "github.com/raftcheck/raftcheck/internal/system/topology"
 // Topology returns the shape of the cluster while it consists of these nodes, of any kind.
 func (t *Timeline) Topology(nodes []string) *topology.Topology[string] {
 	return &topology.Topology[string]{Voters: t.kinds.Voting(nodes), Kinds: t.kinds,
-		Sharded: t.sharded}
+		Sharded: t.sharded, Groups: t.groups}
 }
 
 // ServingNodes returns the nodes of the kinds that clients use.

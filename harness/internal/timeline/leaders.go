@@ -18,10 +18,12 @@ type Reign struct {
 	// lead, or when its process or the history ended.
 	From time.Duration `json:"from_ns"`
 	To   time.Duration `json:"to_ns"`
+	// Group is the Raft group that the node led, if the store has several.
+	Group string `json:"group,omitempty"`
 }
 
 // reigns returns the reigns of the leaders, in order of first observation. It returns nil for a
-// sharded store, whose Raft groups have no common leader.
+// sharded store, whose Raft groups have no common leader; see [ByGroup].
 func reigns(h *history.History) []Reign {
 	if h.Header.Sharded {
 		return nil
@@ -53,7 +55,7 @@ func reignsBy(h *history.History, role func(*Observation) string) (all []Reign) 
 		}
 		if topology.Leads(role(&o)) && node != "" {
 			openReigns[node] = len(all)
-			all = append(all, Reign{node, o.Term, o.Op.Time, h.Ops.End()})
+			all = append(all, Reign{node, o.Term, o.Op.Time, h.Ops.End(), o.Op.Group})
 		}
 	}
 	return all

@@ -219,11 +219,12 @@ func (t *Timeline) isDown(spans []Span, at time.Duration) bool {
 }
 
 // nemesisIsTooStrict reports whether the nemesis may have recorded "no majority" although a
-// majority could serve. It does so under a short delay, and when clients are cut off from a node.
+// majority could serve. It does so under a short delay, when clients are cut off from a node, and
+// when only another Raft group has lost its majority.
 func (t *Timeline) nemesisIsTooStrict(at time.Duration) bool {
 	for _, f := range t.During(Interval{at, at}) {
 		hidden := func(node string) bool { return f.Effects[node].NoClients }
-		if t.hasShortDelay(&f) || slices.ContainsFunc(f.Nodes, hidden) {
+		if t.hasShortDelay(&f) || slices.ContainsFunc(f.Nodes, hidden) || t.groups.HaveMembers() {
 			return true
 		}
 	}

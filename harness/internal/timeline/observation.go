@@ -122,8 +122,10 @@ type actions struct {
 // cannot read.
 func Observed(h *history.History, kinds ...string) []Observation {
 	var all []Observation
+	group := GroupOf(h)
 	for op := range h.Ops.Others() {
-		if op.Process != history.Observer || !slices.Contains(kinds, op.F) {
+		ofOtherGroup := group != "" && op.Group != "" && op.Group != group
+		if op.Process != history.Observer || !slices.Contains(kinds, op.F) || ofOtherGroup {
 			continue
 		}
 		o := Observation{Op: &op}

@@ -89,6 +89,7 @@ type Timeline struct {
 
 	kinds     topology.Kinds[string]
 	sharded   bool
+	groups    history.Groups
 	primaries []Reign // see [primaries]
 	// spans holds for each node its spans in states other than Serving, ordered by From. They may
 	// overlap.
@@ -118,7 +119,8 @@ type Timeline struct {
 func New(h *history.History) *Timeline {
 	t := &Timeline{Faults: faultsOf(h), spans: map[string][]Span{}, end: h.Ops.End(),
 		nemesisStates: nemesisStates(h), Reigns: reigns(h), primaries: primaries(h)}
-	t.kinds, t.sharded, t.standbyTime = h.Header.Kinds, h.Header.Sharded, h.Header.StandbyTime
+	t.kinds, t.standbyTime = h.Header.Kinds, h.Header.StandbyTime
+	t.sharded, t.groups = h.Header.Sharded || len(h.Header.Groups) > 0, h.Header.Groups
 	t.leftRunning, t.workingDisks = Observed(h, "left_running"), Observed(h, DiskWorked)
 	t.bootRestarts = Observed(h, logalarm.BootRestart)
 	t.Nodes, t.finalReadsAt = t.nodes(h), Phase(h, "final")

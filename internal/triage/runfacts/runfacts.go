@@ -78,6 +78,8 @@ type Tested struct {
 	Consistency string   `json:"consistency,omitempty"`
 	Waived      []string `json:"waived,omitempty"`
 	Sharded     bool     `json:"sharded,omitempty"`
+	// Groups is the number of Raft groups, if each was checked by itself.
+	Groups int `json:"groups,omitempty"`
 	// NeedsStandby says that only a synchronous standby can replace the leader.
 	NeedsStandby bool `json:"needs_standby,omitempty"`
 }

@@ -114,7 +114,7 @@ func faultBar(f Fault) bar {
 		b.Class += " vague"
 	}
 	if f.Target != "" {
-		b.Hint += ", aimed at: " + f.Target
+		b.Hint += ", aimed at: " + f.aim()
 	}
 	if !f.Healed {
 		b.Hint += ", not healed"
@@ -160,12 +160,7 @@ type nodeLane struct {
 
 func nodeLanes(r *Report, t *timeline.Timeline) (lanes []nodeLane) {
 	for _, n := range t.Nodes {
-		l := nodeLane{Node: n}
-		for _, x := range r.Leaders {
-			if x.Node == n {
-				l.Leaderships = append(l.Leaderships, leaderBar(x, termLabel(x.Term)))
-			}
-		}
+		l := nodeLane{Node: n, Leaderships: r.leaderBars(n, "")}
 		for _, x := range r.primaries {
 			if x.Node == n {
 				l.Leaderships = append(l.Leaderships, primaryBar(x, "primary"))
@@ -182,7 +177,7 @@ func nodeLanes(r *Report, t *timeline.Timeline) (lanes []nodeLane) {
 }
 
 func leaderBar(l Leader, text string) bar {
-	return newBar("leads", text, l.Node+" leads"+InTerm(l.Term)+",", l.From, l.To)
+	return newBar("leads", text, l.Node+" leads"+inGroupAndTerm(l)+",", l.From, l.To)
 }
 
 func primaryBar(l Leader, text string) bar {

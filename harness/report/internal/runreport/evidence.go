@@ -136,7 +136,7 @@ func (r *Report) describeFaults(at timeline.Interval) (lines []string) {
 			}
 		}
 		lines = append(lines, fmt.Sprintf("%s s to %s s, %s: %s%s%s%s", render.Seconds(f.From),
-			render.Seconds(f.To), state, f.label(), render.Prefixed(", aimed at ", f.Target),
+			render.Seconds(f.To), state, f.label(), render.Prefixed(", aimed at ", f.aim()),
 			render.Prefixed(", triggered by the event ", f.Event), render.Prefixed(", at the failpoint ",
 				f.Point)))
 	}

@@ -29,6 +29,8 @@ type Fault struct {
 	Name   string   `json:"fault"`
 	Target string   `json:"target,omitempty"`
 	Nodes  []string `json:"nodes"`
+	// Group is the Raft group that Target refers to, if the store has several.
+	Group string `json:"group,omitempty"`
 	// Event is the event that triggered the fault, if the fault waited for an event.
 	Event string `json:"event,omitempty"`
 	// Point is the failpoint, if any: the disk call at which the fault was injected, such as "sync
@@ -193,7 +195,7 @@ func Faults(h *history.History) []Fault {
 			faultIndex = len(faults)
 			indexOfStep[record.Step] = faultIndex
 			faults = append(faults, Fault{
-				Name: op.F, Target: shownTarget(&h.Header, record.Target),
+				Name: op.F, Target: shownTarget(&h.Header, record.Target), Group: op.Group,
 				Nodes: []string{}, Outcome: Indeterminate,
 				Reason: "the history does not record the outcome", From: op.Time, To: h.Ops.End(), Op: op.Index,
 				Scenario: record.Scenario, Window: record.Window,

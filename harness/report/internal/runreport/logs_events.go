@@ -29,9 +29,9 @@ func (r *Report) events(h *history.History, from, to time.Duration) (all []logLi
 		}
 	}
 	for _, l := range r.Leaders {
-		add(l.From, "%s reports that it is the leader%s", l.Node, InTerm(l.Term))
+		add(l.From, "%s reports that it is the leader%s", l.Node, inGroupAndTerm(l))
 		if l.From < from && from <= l.To {
-			add(from, "%s has been the leader%s since %s", l.Node, InTerm(l.Term), phrase.Time(l.From))
+			add(from, "%s has been the leader%s since %s", l.Node, inGroupAndTerm(l), phrase.Time(l.From))
 		}
 	}
 	for _, o := range timeline.Observed(h, "exit", "membership") {

@@ -76,7 +76,7 @@ func newPageExcerpt(r *Report, m *Moment, violation finding, id string) *pageExc
 	}
 	for _, l := range r.Leaders {
 		if l.From <= m.To && l.To >= m.From {
-			leaderBars = append(leaderBars, leaderBar(l, l.Node+" leads"+InTerm(l.Term)))
+			leaderBars = append(leaderBars, leaderBar(l, l.Node+" leads"+inGroupAndTerm(l)))
 		}
 	}
 	for _, l := range r.primaries {

@@ -15,6 +15,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/report/internal/render"
 	"github.com/raftcheck/raftcheck/internal/finding/cause"
 	"github.com/raftcheck/raftcheck/internal/stdext/collect"
+	"github.com/raftcheck/raftcheck/internal/system/topology"
 )
 
 // maxOutageRows limits the rows of outages above the charts. Without a limit, there could be a row
@@ -67,6 +68,7 @@ func (r *Report) findingOutageBars() (bars []bar) {
 		}
 		at, _ := r.timeOf(f)
 		class, text := "outage", "outage"+render.Prefixed(" of ", cmp.Or(f.Node, f.Key))
+		text += topology.InGroup(f.Group)
 		if !f.breaksPromise {
 			class, text = "exempt", "waived "+text
 		}
@@ -107,7 +109,7 @@ func (r *Report) exemptOutageBars() (bars []bar) {
 		for _, e := range o.Exemptions {
 			names, reasons = collect.AppendUnique(names, e.Name), append(reasons, e.Reason)
 		}
-		text := fmt.Sprintf("%s: %s", o.Verdict, render.List(names))
+		text := fmt.Sprintf("%s%s: %s", o.Verdict, topology.InGroup(o.Group), render.List(names))
 		b := newBar("exempt", text, fmt.Sprintf("outage of %s (%s),", o.Scope, text), o.Gap.From,
 			o.Gap.To)
 		b.Hint += ": " + strings.Join(reasons, "; ")

@@ -217,19 +217,15 @@ func Build(in Input) *Report {
 	r.Faults = nonNil(Faults(h))
 	r.overtime = overtime(h, r.Faults, r.Run.TimeLimit)
 	nodes := timeline.New(h)
-	r.Leaders, r.primaries = nodes.Reigns, nodes.Primaries()
-	r.nodeLanes = groupByKind(nodeLanes(r, nodes), r.Run.Kinds)
 	requests := servicelevel.Of(h)
 	setWriteOutages(r.Faults, requests)
 	r.Figures = computeMetrics(h, calls, requests, r.Faults)
 	r.Figures.longestExempt = r.longestExemptOutage()
 	r.Figures.Errors, r.clientExits = countErrors(h, calls)
 	r.Tested = countTestedEvents(h, nodes, r.Figures.Total.Ok, in.Dir)
-	terms := map[uint64]bool{}
-	for _, l := range r.Leaders {
-		terms[l.Term] = true
-	}
-	r.Figures.Terms, r.Figures.LeaderChanges = len(terms), max(len(terms)-1, 0)
+	r.primaries = nodes.Primaries()
+	r.addLeaders(h, nodes)
+	r.nodeLanes = append(groupByKind(nodeLanes(r, nodes), r.Run.Kinds), groupLanes(r, h)...)
 	r.Usage, r.Phases = readUsage(in.Dir, r.Run.Concurrency), readPhases(in.Dir)
 	r.quoteTimes = r.timesOfQuotes(in.Dir)
 	r.listFailures(&in, r.locator(h, nodes.Exits))

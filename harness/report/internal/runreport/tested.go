@@ -41,9 +41,6 @@ func countTestedEvents(
 			counts[Restarts]++
 		}
 	}
-	if len(t.Reigns) > 0 {
-		counts[Elections] = len(t.Elections(Span{To: history.Never}))
-	}
 	if n, known := countSnapshots(dir, t.Nodes, h.Header.Installing); known {
 		counts[Snapshots] = n
 	}
@@ -52,7 +49,7 @@ func countTestedEvents(
 	}
 	return &runfacts.Tested{Counts: counts, Traced: h.Header.Traced, Reads: h.Header.Reads,
 		Consistency: h.Header.Consistency, Waived: h.Header.Waived, Sharded: h.Header.Sharded,
-		NeedsStandby: h.Header.StandbyTime > 0}
+		NeedsStandby: h.Header.StandbyTime > 0, Groups: len(h.Header.Groups)}
 }
 
 // countMemberChanges counts how often a verified step of the nemesis changed the members.

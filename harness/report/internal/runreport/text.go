@@ -203,7 +203,8 @@ func (t *textWriter) leaders(ls []Leader) {
 	}
 	var all []string
 	for _, l := range ls {
-		all = append(all, fmt.Sprintf("%s%s from %s s", l.Node, InTerm(l.Term), render.Seconds(l.From)))
+		all = append(all,
+			fmt.Sprintf("%s%s from %s s", l.Node, inGroupAndTerm(l), render.Seconds(l.From)))
 	}
 	t.line("")
 	t.paragraph("  ", fmt.Sprintf("leaders seen: %d; %s", len(ls), render.ListFirst(all, 12)))

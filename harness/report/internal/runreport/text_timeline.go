@@ -69,7 +69,7 @@ func (t *textWriter) timeline(m *Moment, violation finding, r *Report, limit int
 	}
 	for _, l := range r.Leaders {
 		if l.From <= to && l.To >= from {
-			writePeriod(l.Node+" leads"+InTerm(l.Term), l.From, l.To, '-')
+			writePeriod(l.Node+" leads"+inGroupAndTerm(l), l.From, l.To, '-')
 		}
 	}
 	for _, f := range r.Faults {

@@ -159,7 +159,10 @@ func (t *testedSum) add(run *runfacts.Tested) {
 		t.events[kind] += n
 		t.observingRuns[kind]++
 	}
-	if run.Sharded {
+	if run.Groups > 0 {
+		t.relaxedRuns["traces, slow-minority and round-trips, because the store has several Raft "+
+			"groups"]++
+	} else if run.Sharded {
 		t.sharded = true
 		t.relaxedRuns["leaders, replicas, traces, and availability while several voters are down, "+
 			"because of the setting sharded: true"]++

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"io/fs"
+	"maps"
 	"net/http"
 	"path"
 	"strings"
@@ -110,9 +111,13 @@ func (l *liveRun) read(text string) (complete bool) {
 		case op.Process == history.Observer:
 			var st timeline.Observation
 			if op.Node != "" && json.Unmarshal(op.Value, &st) == nil {
-				delete(leaders, op.Node)
+				// An observation without a group, such as an exit, is about all groups of its node.
+				replica := op.Node + topology.InGroup(op.Group)
+				maps.DeleteFunc(leaders, func(other, _ string) bool {
+					return other == replica || strings.HasPrefix(other, replica+" ")
+				})
 				if topology.Leads(st.Role) {
-					leaders[op.Node] = op.Node + runreport.InTerm(st.Term)
+					leaders[replica] = replica + runreport.InTerm(st.Term)
 				}
 			}
 		case op.Process.IsClient() && op.Time >= since:

@@ -1,0 +1,175 @@
+package check
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/harness/internal/outage"
+	"github.com/raftcheck/raftcheck/harness/internal/timeline"
+	"github.com/raftcheck/raftcheck/internal/stdext/collect"
+	"github.com/raftcheck/raftcheck/internal/text/phrase"
+)
+
+// checkGroups runs c. If the history has several Raft groups, a checker whose promise holds for
+// each group by itself runs once per group, and the findings of all checkers name their group.
+func checkGroups(ctx context.Context, in *Input, c Checker) (res Result) {
+	if len(in.groups()) == 0 {
+		return c.Check(ctx, in)
+	}
+	switch c.(type) {
+	case OneLeader, monotonicTerms, ReplicasAgree, stableLeader, Availability, Recovery, degradation:
+		res = checkEachGroup(ctx, in.groups(), c)
+	default:
+		res = c.Check(ctx, in)
+		for i := range res.Findings {
+			res.Findings[i].setGroup(in.groupOf(&res.Findings[i]))
+		}
+	}
+	return res
+}
+
+// groups returns an input for each Raft group. If some operations belong to no single group, such
+// as transactions, the list ends with in itself.
+func (in *Input) groups() []*Input {
+	if len(in.Promises.Groups) == 0 {
+		return nil
+	}
+	cache := &in.groupCache
+	cache.once.Do(func() {
+		for _, h := range timeline.ByGroup(in.History) {
+			p := in.Promises
+			p.Sharded, p.Groups = h.Header.Sharded, h.Header.Groups
+			p.Members = p.Kinds.WithNonVoters(p.Groups[0].Among(in.finalVoters()))
+			cache.all = append(cache.all, &Input{History: h, Promises: p, Dir: in.Dir})
+		}
+		calls, _ := in.Calls() // checkers report the error
+		hasNoGroup := func(c history.Call) bool { return in.History.Invocation(&c).Group == "" }
+		if slices.ContainsFunc(calls, hasNoGroup) {
+			cache.all = append(cache.all, in)
+		}
+	})
+	return cache.all
+}
+
+// isUnusedGroup reports whether in is the input for a Raft group that has none of the run's keys.
+func (in *Input) isUnusedGroup() bool {
+	return timeline.GroupOf(in.History) != "" && len(in.outages().Requests) == 0
+}
+
+// groupOf returns the Raft group of the client operations that prove a finding, or else of its key.
+// It returns "" unless there is exactly one such group.
+func (in *Input) groupOf(f *Finding) string {
+	var groups []string
+	for _, index := range f.Ops {
+		if op := in.History.Ops.At(int(index)); op.Process.IsClient() {
+			groups = collect.AppendUnique(groups, op.Group)
+		}
+	}
+	if len(groups) == 1 {
+		return groups[0]
+	}
+	if len(groups) == 0 && f.Key != "" {
+		for op := range in.History.Ops.All() {
+			if op.Key == f.Key {
+				return op.Group
+			}
+		}
+	}
+	return ""
+}
+
+// setGroup sets f.Group, and names the group in the summary.
+func (f *Finding) setGroup(group string) { f.Group, f.Text = group, labelGroup(group, f.Text) }
+
+// labelGroup adds the name of a group, if any, to the end of the first line of a text.
+func labelGroup(group, text string) string {
+	if group == "" || text == "" {
+		return text
+	}
+	end := len(strings.TrimSuffix(phrase.FirstLine(text), "."))
+	return text[:end] + " (group " + group + ")" + text[end:]
+}
+
+// checkEachGroup runs c on each input. The worst result decides, and gets the findings of all
+// results with the same verdict.
+func checkEachGroup(ctx context.Context, inputs []*Input, c Checker) Result {
+	var results []Result
+	var summaries, notes []string
+	for _, in := range inputs {
+		res, group := c.Check(ctx, in), timeline.GroupOf(in.History)
+		for i := range res.Findings {
+			res.Findings[i].setGroup(group)
+		}
+		for _, note := range res.Notes {
+			notes = append(notes, labelGroup(group, note))
+		}
+		if res.Validity == NotObservable {
+			res.Summary = "not checked: " + res.Reason
+		} else {
+			res.Code, res.Reason = cmp.Or(res.Code, res.Reason), labelGroup(group, res.Reason)
+		}
+		if group != "" && res.Summary != "" {
+			summaries = append(summaries, "group "+group+": "+res.Summary)
+		}
+		results = append(results, res)
+	}
+	worstFirst := []Validity{Invalid, Unknown, Valid, NotObservable}
+	slices.SortStableFunc(results, func(a, b Result) int {
+		return slices.Index(worstFirst, a.Validity) - slices.Index(worstFirst, b.Validity)
+	})
+	merged := results[0]
+	for _, res := range results[1:] {
+		if res.Validity == merged.Validity {
+			merged.Findings = append(merged.Findings, res.Findings...)
+		} else if res.Validity == Unknown { // this matters if the findings are known issues
+			merged.Unexamined = cmp.Or(merged.Unexamined, res.Reason)
+		}
+	}
+	merged.Summary, merged.Notes = strings.Join(summaries, "; "), notes
+	if merged.Details != nil {
+		merged.Details = mergeOutageDetails(results)
+	}
+	if merged.Validity == NotObservable {
+		merged.Summary = ""
+	}
+	if len(merged.Findings) > 0 {
+		merged.Code = ""
+	}
+	return merged
+}
+
+// outageDetails has the [Result.Details] of both [Availability] and [Recovery].
+type outageDetails struct {
+	Longest    time.Duration   `json:"longest_ns"`
+	From       time.Duration   `json:"from_ns"`
+	Checked    time.Duration   `json:"checked_ns"`
+	Worked     time.Duration   `json:"worked_ns"`
+	Slowest    time.Duration   `json:"slowest_ns"`
+	Exemptions map[string]int  `json:"exemptions"`
+	Examples   []outage.Outage `json:"examples"`
+}
+
+// mergeOutageDetails returns the exempt outages of all groups, their longest outage and slowest
+// recovery, and their average times.
+func mergeOutageDetails(results []Result) json.RawMessage {
+	sum := outageDetails{Exemptions: map[string]int{}, Examples: []outage.Outage{}}
+	for _, res := range results {
+		var d outageDetails
+		_ = json.Unmarshal(res.Details, &d) // a group that was not checked has no details
+		if d.Longest > sum.Longest {
+			sum.Longest, sum.From = d.Longest, d.From
+		}
+		sum.Checked += d.Checked / time.Duration(len(results))
+		sum.Worked += d.Worked / time.Duration(len(results))
+		sum.Slowest, sum.Examples = max(sum.Slowest, d.Slowest), append(sum.Examples, d.Examples...)
+		for name, n := range d.Exemptions {
+			sum.Exemptions[name] += n
+		}
+	}
+	return encodeDetails(sum)
+}
