@@ -1,7 +1,6 @@
 package nats
 
 import (
-	"context"
 	"strconv"
 
 	"github.com/raftcheck/raftcheck/harness/sut"
@@ -42,21 +41,3 @@ func (s *System) Groups() []string {
 
 // GroupOf implements [sut.Grouped].
 func (s *System) GroupOf(key string) string { return string(bucketOf(key, s.buckets)) }
-
-// unversioned is a client that reports no versions. Versions must increase across all keys, but
-// each bucket has its own sequence numbers.
-type unversioned struct{ sut.KV }
-
-func (c unversioned) Get(ctx context.Context, key string) (sut.Value, error) {
-	v, err := c.KV.Get(ctx, key)
-	v.Version = 0
-	return v, err
-}
-
-func (c unversioned) CAS(ctx context.Context, key, old, new string) (sut.CASResult, error) {
-	res, err := c.KV.CAS(ctx, key, old, new)
-	if res.Found != nil {
-		res.Found.Version = 0
-	}
-	return res, err
-}

@@ -20,9 +20,6 @@ func (s *server) dial(t *testing.T, options map[string]string) (*System, *Conn) 
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = conn.Close() })
-	if wrapper, ok := conn.(unversioned); ok {
-		conn = wrapper.KV
-	}
 	c := conn.(*Conn)
 	c.url = "nats://" + s.listener.Addr().String()
 	return system, c
@@ -54,9 +51,6 @@ func TestRequestsGoToTheBucketOfTheirKey(t *testing.T) {
 		s, conn := node.dial(t, map[string]string{"buckets": c.buckets})
 		if !slices.Equal(s.Groups(), c.groups) || s.GroupOf(c.key) != c.group {
 			t.Errorf("got %q of %q, want %+v", s.GroupOf(c.key), s.Groups(), c)
-		}
-		if got := slices.Contains(s.Abilities(), sut.AbleVersions); got != (c.groups == nil) {
-			t.Errorf("%s buckets: got versions %v, want them only with one bucket", c.buckets, got)
 		}
 		_ = conn.Put(t.Context(), c.key, "17")
 		_, _ = conn.CAS(t.Context(), c.key, "17", "18")
@@ -102,20 +96,5 @@ func TestOtherBucketsDoNotHideALostBucket(t *testing.T) {
 	}
 	if got, err := conn.Get(t.Context(), "k0"); err != nil || got.Present {
 		t.Errorf("the lost bucket: got %v, %v, want an absent key", got, err)
-	}
-}
-
-func TestSeveralBucketsReportNoVersions(t *testing.T) {
-	node := serve(t, map[string]string{apiPrefix: found})
-	s, inner := node.dial(t, map[string]string{"buckets": "2"})
-	if conn, _ := s.Dial(t.Context(), sut.Node{}); sut.Can(conn, sut.AbleVersions) {
-		t.Error("writes return versions")
-	}
-	conn, want := unversioned{inner}, sut.Value{Data: "17", Present: true}
-	if got, err := conn.Get(t.Context(), "k"); err != nil || got != want {
-		t.Errorf("get: got %v, %v, want %v", got, err, want)
-	}
-	if got, err := conn.CAS(t.Context(), "k", "1", "2"); err != nil || *got.Found != want {
-		t.Errorf("cas: got %v, %v, want %v", got.Found, err, want)
 	}
 }

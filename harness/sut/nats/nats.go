@@ -105,22 +105,15 @@ func url(n sut.Node, port uint16) string {
 
 // Abilities implements [sut.Able].
 func (s *System) Abilities() []sut.Ability {
-	if s.buckets > 1 { // see [unversioned]
-		return []sut.Ability{sut.AbleKV, sut.AbleText}
-	}
 	return []sut.Ability{sut.AbleKV, sut.AbleText, sut.AbleVersions}
 }
 
 // Dial implements [sut.System]. The first operation connects.
 func (s *System) Dial(_ context.Context, n sut.Node) (sut.Conn, error) {
-	c := &Conn{
+	return &Conn{
 		url: url(n, clientPort), directReads: s.directReads, buckets: s.buckets,
 		lossDetector: &s.lossDetector,
-	}
-	if s.buckets > 1 {
-		return unversioned{c}, nil
-	}
-	return c, nil
+	}, nil
 }
 
 // Conn is a client of one node. If the connection breaks, the next operation connects again.
