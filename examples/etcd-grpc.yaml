@@ -2,6 +2,7 @@
 #   examples/build.sh etcd 3.6.16
 #   raftcheck test --system examples/etcd-grpc.yaml
 #   raftcheck test --system examples/etcd-grpc.yaml --faults membership
+#   raftcheck test --system examples/etcd-grpc.yaml --system-option tool=etcdutl --faults defrag-offline
 name: etcd-grpc
 values: text
 binary: ../bin/etcd-3.6.16
@@ -9,6 +10,7 @@ options:
   serializable: "false" # true reads what the node has
   flag: "" # one more flag of etcd
   failpoints: "false" # true for a build with gofail, which gets the fault crash-in-compaction
+  tool: "" # etcdutl, or etcdctl before 3.5, if the nodes have it; they get the fault defrag-offline
   snapshot_count: ["", 2, 50, 50, 1000, 100000] # a search draws one; the first is the default
   catchup_entries: ["", 10, 10, 100] # a follower that has missed more gets a snapshot
 node:
@@ -107,8 +109,35 @@ members:
     grpc: etcdserverpb.Cluster/MemberRemove
     body: '{"id":"{{.MemberID}}"}'
     answers: *checked
-without: ['{{if ne .Options.failpoints "true"}}crash-in-compaction{{end}}']
+without:
+  - '{{if ne .Options.failpoints "true"}}crash-in-compaction{{end}}'
+  - "{{if not .Options.tool}}defrag-offline{{end}}"
 faults:
+  defrag-offline:
+    doc: the node is stopped, its database is defragmented, and it starts with a check of its data
+    harms: [ends_process]
+    inject:
+      - stop: TERM
+      - exec: ["{{.Options.tool}}", defrag, --data-dir=/data/etcd]
+      - start: {extra_args: [--experimental-initial-corrupt-check]} # a feature gate since 3.7
+    undo: []
+  update-member: # examples/plans/etcd-update-learner.yaml adds a learner first
+    doc: the address of a learner, or else of a voter, is set to the value that it already has
+    targets: [leader, follower]
+    harms: []
+    inject:
+      before:
+        - grpc: etcdserverpb.Cluster/MemberList
+          prepares: true
+          answers: [{is: ok}]
+          keep:
+            member: >-
+              {{$m := index .JSON.members 0}}{{range .JSON.members}}{{if .learner}}{{$m = .}}{{end}}{{end -}}
+              {"id":"{{$m.id}}","urls":["{{index $m.urls 0}}"]}
+      grpc: etcdserverpb.Cluster/MemberUpdate
+      body: "{{.Kept.member}}"
+      answers: [{is: ok}]
+    undo: []
   crash-in-compaction:
     doc: the node panics at the end of a compaction whose last revision is a delete
     harms: [ends_process]

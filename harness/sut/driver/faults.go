@@ -7,10 +7,12 @@ import (
 	"maps"
 	"os/exec"
 	"slices"
+	"strings"
 
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/harness/sut/driver/internal/sysfile"
 	"github.com/raftcheck/raftcheck/harness/sut/driver/internal/tmpl"
+	"github.com/raftcheck/raftcheck/internal/faultinfo/action"
 	"github.com/raftcheck/raftcheck/internal/text/tail"
 )
 
@@ -23,6 +25,9 @@ type Fault struct {
 	// Inject, Verify and Undo are task names to pass to [System.Maintain]. Verify is empty if the
 	// file has no such action.
 	Inject, Verify, Undo string
+	// Actions returns the steps of one of these tasks on self, which is among all. If there are
+	// several, [System.Maintain] carries out only the step that has the given name.
+	Actions func(task string, self sut.Node, all []sut.Node) ([]action.Action, error)
 	// Wrong adds the position of the fault in the file to an error.
 	Wrong func(error) error
 }
@@ -34,7 +39,11 @@ func (s *System) Faults() (all []Fault) {
 		f := Fault{Name: name, Doc: spec.Doc, Targets: spec.Targets, Harms: spec.Harms,
 			Inject: sysfile.FaultTask(name, "inject"), Undo: sysfile.FaultTask(name, "undo"),
 			Wrong: spec.From.Wrong}
-		if spec.Verify != nil {
+		f.Actions = func(task string, self sut.Node, all []sut.Node) ([]action.Action, error) {
+			key := strings.TrimPrefix(task, sysfile.FaultTask(name, ""))
+			return s.spec.RenderActions(name, key, s.layout.nodeDataIn(self, all))
+		}
+		if len(spec.Verify) > 0 {
 			f.Verify = sysfile.FaultTask(name, "verify")
 		}
 		all = append(all, f)
@@ -45,6 +54,9 @@ func (s *System) Faults() (all []Fault) {
 // runAction carries out an action on n. If the action is a command, the error is definite (see
 // [sut.Definite]) only if the command did not start.
 func (s *System) runAction(ctx context.Context, n sut.Node, a *sysfile.ActionSpec) error {
+	if a.Kind() != action.Task {
+		return sut.Failed(sut.Own(errors.New("only the node's runtime can carry out this action")))
+	}
 	if a.Command == nil {
 		return s.requests.send(ctx, n, &a.OpSpec, tmpl.RequestData{}).err
 	}

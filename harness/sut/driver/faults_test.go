@@ -43,10 +43,21 @@ func TestTheActionsOfAFault(t *testing.T) {
 }
 
 func TestErrorsInAFault(t *testing.T) {
+	const undo = "{command: [/does/not/exist]}"
 	for _, tc := range []struct{ old, new, want string }{
 		{"    undo:", "    #", `needs the keys "inject" and "undo"`},
 		{"{command: [/does", "{path: /, command: [/does", "want either a request or a command"},
 		{"/does/not/exist", `"{{.Key}}"`, "there is no .Key"},
+		{undo, "{exec: []}", "want a list of a program"},
+		{undo, `{exec: "{{.Key}}"}`, "there is no .Key"},
+		{undo, "{exec: a, signal: HUP}", "write several actions as a list"},
+		{undo, "{signal: STOP}", "want HUP, "},
+		{undo, "{stop: true}", "want TERM or KILL"},
+		{undo, "{stop: TERM}", "add ends_process"},
+		{undo, "{start: {}}", "the node is running here"},
+		{undo, "[{stop: TERM}, {signal: HUP}]", "the node is stopped here"},
+		{"verify:", "verify: {signal: HUP} #", "must not change the node"},
+		{undo, "{signal: HUP}\nattach: {endpoints: [127.0.0.1]}", "nodes that raftcheck starts itself"},
 		{"[204], is: ok}]}", "[204], is: absent}]}", "want one of ok, fail, unknown"},
 	} {
 		wantValidationError(t, strings.Replace(withFault, tc.old, tc.new, 1), tc.want)

@@ -277,12 +277,19 @@ faultSpec:
   doc: A line that describes the fault.
   targets: The roles from which plans choose a random target. The default is leader, follower and minority.
   harms: What the fault may do to its nodes, or [] for nothing. Checkers excuse nothing else.
-  inject: The action that starts the fault on a node.
-  verify: An action that succeeds while the fault is in effect. Optional.
-  undo: The action that ends the fault. It must also succeed if the fault is not in effect.
+  inject: The actions that start the fault on a node.
+  verify: Actions that succeed while the fault is in effect. Optional.
+  undo: The actions that end the fault, or [] for none. They must also succeed if the fault is not in effect.
 actionSpec:
   <<: *request
   command: A command, in place of a request; a list of templates.
+  exec: A command that runs inside the node, with its files; a list of templates. The program self is the node's own.
+  signal: A signal for the node's first process; one of HUP, INT, QUIT, TERM, USR1 and USR2.
+  stop: Ends the node's processes with TERM or KILL.
+  start: Starts the stopped node; {} for its usual arguments.
+startSpec:
+  args: Replaces the node's arguments until its next restart; a list of templates.
+  extra_args: Follows the node's arguments until its next restart; a list of templates.
 Alarms:
   patterns: Patterns of your own.
   "off": The names of built-in patterns that do not apply.

@@ -13,6 +13,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/sut"
 	custom "github.com/raftcheck/raftcheck/harness/sut/driver"
+	"github.com/raftcheck/raftcheck/internal/faultinfo/action"
 	"github.com/raftcheck/raftcheck/internal/faultinfo/faultrecord"
 	"github.com/raftcheck/raftcheck/internal/stdext/wait"
 	"github.com/raftcheck/raftcheck/internal/system/attachspec"
@@ -58,7 +59,7 @@ func parseHarms(names []string) (harms history.Harms, err error) {
 }
 
 // fileFault is a custom fault that a system file defines. The client driver carries out its
-// actions, since only the driver is in the network of the cluster.
+// requests, since only the driver is in the network of the cluster.
 type fileFault struct {
 	spec  custom.Fault
 	harms history.Harms
@@ -119,7 +120,8 @@ func (f fileFault) Inject(
 	if err != nil {
 		return eff, err
 	}
-	in := &injection{fileFault: f, env: env, admin: admin, injector: admin}
+	in := &injection{fileFault: f, env: env, admin: admin, injector: admin,
+		inDoubt: map[sut.NodeID]error{}}
 	if journaled, ok := env.Cluster.(nemesis.Maintainer); ok {
 		in.injector = journaled
 	}
@@ -129,7 +131,7 @@ func (f fileFault) Inject(
 			refusedErr = errors.Join(refusedErr, fmt.Errorf("%s is not running", id))
 			continue
 		}
-		err := in.injector.Maintain(ctx, id, f.spec.Inject)
+		err := in.run(ctx, id, f.spec.Inject)
 		if sut.Definite(err) {
 			refusedErr = errors.Join(refusedErr, fmt.Errorf("inject into %s: %w", id, err))
 			continue
@@ -140,6 +142,9 @@ func (f fileFault) Inject(
 		}
 		if err != nil {
 			uncertainErr = errors.Join(uncertainErr, fmt.Errorf("inject into %s: %w", id, err))
+		}
+		if in.inDoubt[id] != nil {
+			break // do not risk the data of another node
 		}
 	}
 	if len(in.nodes) == 0 {
@@ -165,6 +170,8 @@ type injection struct {
 	// running it is the cluster itself, which records each undo action in a journal.
 	injector nemesis.Maintainer
 	nodes    []sut.NodeID // the nodes on which the fault has not been undone
+	// inDoubt has the error of each node on which an action failed while the node was stopped.
+	inDoubt map[sut.NodeID]error
 }
 
 // verify waits until the fault is seen to be in effect on a node, if the file says how.
@@ -176,32 +183,34 @@ func (in *injection) verify(ctx context.Context, id sut.NodeID) error {
 		if in.hasExited(ctx, id) {
 			return nil
 		}
-		if err := in.admin.Maintain(ctx, id, in.spec.Verify); err != nil {
+		if err := in.run(ctx, id, in.spec.Verify); err != nil {
 			return fmt.Errorf("verify: %w", err)
 		}
 		return nil
 	})
 }
 
-// undo undoes the fault on all nodes. It first starts the processes that have exited, since the
-// fault may outlast a process.
+// undo undoes the fault on all nodes.
 func (in *injection) undo(ctx context.Context) (any, error) {
-	var errs []error
+	errs := map[sut.NodeID]error{}
+	for _, id := range in.nodes {
+		errs[id] = in.run(ctx, id, in.spec.Undo)
+	}
+	// Whatever has failed, no node stays stopped. One that does not start is reported by its exit.
+	startCtx, cancel := context.WithTimeout(context.WithoutCancel(ctx), in.env.Pace.Extend(undoLimit))
+	defer cancel()
+	_ = in.restartExited(startCtx)
+	var failure error
 	var remaining []sut.NodeID
 	for _, id := range in.nodes {
-		err := in.retry(ctx, undoLimit, func(ctx context.Context) error {
-			if err := in.restartExited(ctx); err != nil {
-				return err
-			}
-			return in.injector.Maintain(ctx, id, in.spec.Undo)
-		})
-		if err != nil {
-			remaining, errs = append(remaining, id), append(errs, fmt.Errorf("undo on %s: %w", id, err))
+		if err := cmp.Or(errs[id], in.clearDoubt(ctx, id)); err != nil {
+			remaining = append(remaining, id)
+			failure = errors.Join(failure, fmt.Errorf("undo on %s: %w", id, err))
 		}
 	}
 	in.nodes = remaining
 	if len(remaining) > 0 {
-		return nil, errors.Join(errs...)
+		return nil, failure
 	}
 	return map[string]any{"succeeded": in.spec.Undo}, nil
 }
@@ -209,14 +218,15 @@ func (in *injection) undo(ctx context.Context) (any, error) {
 // restartExited starts all processes that have exited, since a node may not respond without the
 // others. The checkers report an exit that the harms do not explain.
 func (in *injection) restartExited(ctx context.Context) error {
+	var errs []error
 	for _, id := range in.nodes {
 		if in.hasExited(ctx, id) {
-			if err := in.env.Cluster.Host(id).Start(ctx); err != nil {
-				return fmt.Errorf("start %s: %w", id, err)
+			if err := in.env.Act(ctx, id, action.Action{Kind: action.Revive}); err != nil {
+				errs = append(errs, fmt.Errorf("start %s: %w", id, err))
 			}
 		}
 	}
-	return in.env.StartExited(ctx, in.nodes)
+	return errors.Join(append(errs, in.env.StartExited(ctx, in.nodes))...)
 }
 
 // hasExited reports whether the process of a node is gone, and the fault may have caused that.

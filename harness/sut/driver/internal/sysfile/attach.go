@@ -80,10 +80,10 @@ func (s *Spec) AttachCommands() (
 	}
 	undo := attachspec.BuiltInUndo()
 	for name, f := range s.Faults {
-		if f != nil && f.Inject != nil && f.Undo != nil {
+		if f != nil && len(f.Inject) == 1 && len(f.Undo) == 1 {
 			inject := attachspec.Action(FaultTask(name, "inject"))
 			heal := attachspec.Action(FaultTask(name, "undo"))
-			commands[inject], commands[heal], undo[inject] = f.Inject.Command, f.Undo.Command, heal
+			commands[inject], commands[heal], undo[inject] = f.Inject[0].Command, f.Undo[0].Command, heal
 		}
 	}
 	maps.DeleteFunc(commands, func(_ attachspec.Action, command []tmpl.Text) bool {

@@ -120,7 +120,7 @@ func (s *Spec) validateAttachCommands(errs *Errors) {
 		s.validateTemplates(errs, data, commands[action]...)
 	}
 	for _, a := range s.Actions() {
-		errs.AddIf(a.Command == nil && a.From.Key != "verify", a.From, `with "attach", want a command, `+
+		errs.AddIf(a.kinds() == nil && a.From.Key != "verify", a.From, `with "attach", want a command, `+
 			`such as curl, instead of a request: "raftcheck cleanup" can only run commands`)
 	}
 }

@@ -1,0 +1,80 @@
+package catalog
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/raftcheck/raftcheck/harness/cluster"
+	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/faultinfo/action"
+)
+
+// run carries out the actions of a task on a node, until one fails. The error is definite only if
+// none had an effect.
+func (in *injection) run(ctx context.Context, id sut.NodeID, task string) error {
+	members := in.env.Cluster.Nodes()
+	all := members
+	if r, ok := in.env.Cluster.(cluster.Reserve); ok {
+		all = slices.Concat(members, r.Spares())
+	}
+	self := all[slices.IndexFunc(all, func(n sut.Node) bool { return n.ID == id })]
+	if slices.Contains(members, self) { // templates see the same nodes as in the node's command
+		all = members
+	}
+	actions, err := in.spec.Actions(task, self, all)
+	if err != nil {
+		return sut.Failed(err)
+	}
+	for i, a := range actions {
+		switch err := in.act(ctx, id, task, a); {
+		case err == nil:
+		case i == 0:
+			return err
+		case a.Offline && a.Kind != action.Start:
+			in.inDoubt[id] = fmt.Errorf("%s: %s; %w", a.Name, err.Error(), action.ErrDataInDoubt)
+			return in.inDoubt[id]
+		default:
+			return errors.New(a.Name + ": " + err.Error()) // err may be definite
+		}
+	}
+	return nil
+}
+
+// act carries out one action of a task. To undo a fault in a running node, it first starts the
+// processes that have exited, since the fault may outlast a process.
+func (in *injection) act(ctx context.Context, id sut.NodeID, task string, a action.Action) error {
+	try := func(ctx context.Context) error {
+		if task == in.spec.Undo && !a.Offline && a.Kind != action.Stop {
+			if err := in.restartExited(ctx); err != nil {
+				return err
+			}
+		}
+		switch {
+		case a.Kind != action.Task:
+			return in.env.Act(ctx, id, a)
+		case task == in.spec.Verify:
+			return in.admin.Maintain(ctx, id, a.Name)
+		}
+		return in.injector.Maintain(ctx, id, a.Name)
+	}
+	if task == in.spec.Undo && a.Kind == action.Task {
+		return in.retry(ctx, undoLimit, try)
+	}
+	return try(ctx)
+}
+
+// clearDoubt returns an error if a node does not respond after a failed action on its data. The
+// fault then stays unhealed, so that the checkers do not blame the store.
+func (in *injection) clearDoubt(ctx context.Context, id sut.NodeID) error {
+	if in.inDoubt[id] == nil {
+		return nil
+	}
+	return in.retry(ctx, undoLimit, func(ctx context.Context) error {
+		if _, err := in.env.Admin.Status(ctx, id); err != nil {
+			return fmt.Errorf("the node does not respond after %w", in.inDoubt[id])
+		}
+		return nil
+	})
+}

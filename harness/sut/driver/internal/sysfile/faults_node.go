@@ -1,0 +1,105 @@
+package sysfile
+
+import (
+	"slices"
+
+	"github.com/raftcheck/raftcheck/harness/sut/driver/internal/tmpl"
+	"github.com/raftcheck/raftcheck/internal/faultinfo/action"
+)
+
+// startSpec has the arguments for one start of a node.
+type startSpec struct {
+	Args      []tmpl.Text `json:"args"`
+	ExtraArgs []tmpl.Text `json:"extra_args"`
+}
+
+// kinds returns the kind of each key that a has in place of a request.
+func (a *ActionSpec) kinds() (all []action.Kind) {
+	for _, kind := range []action.Kind{action.Exec, action.Signal, action.Stop, action.Start} {
+		if a.From.Has(string(kind)) {
+			all = append(all, kind)
+		}
+	}
+	if a.Command != nil {
+		all = append(all, action.Task)
+	}
+	return all
+}
+
+// Kind returns what a does.
+func (a *ActionSpec) Kind() action.Kind { return append(a.kinds(), action.Task)[0] }
+
+// leavesStopped reports whether a node is stopped after the actions, if it ran before them.
+func leavesStopped(actions []ActionSpec) (stopped bool) {
+	for i := range actions {
+		kind := actions[i].Kind()
+		stopped = kind == action.Stop || stopped && kind != action.Start
+	}
+	return stopped
+}
+
+// isOffline reports whether the node is stopped when action i of the list key begins.
+func (f *faultSpec) isOffline(key string, i int) bool {
+	if key == "inject" {
+		return leavesStopped(f.Inject[:i])
+	}
+	return leavesStopped(slices.Concat(f.Inject, f.lists()[key][:i]))
+}
+
+// RenderActions returns the actions in the list key of a fault, for the node of data.
+func (s *Spec) RenderActions(fault, key string, data tmpl.NodeData) ([]action.Action, error) {
+	var all []action.Action
+	f := s.Faults[fault]
+	list := f.lists()[key]
+	if len(list) > 0 && f.isOffline(key, 0) { // after a failure, the node may run
+		all = append(all, action.Action{Kind: action.Stop, Signal: "TERM"})
+	}
+	for i := range list {
+		spec := &list[i]
+		a := action.Action{Kind: spec.Kind(), Name: actionTask(fault, key, i),
+			Signal: spec.Signal + spec.Stop, Offline: f.isOffline(key, i)}
+		var err error
+		if a.Args, err = tmpl.RenderArgs(slices.Concat(spec.Exec, spec.Start.Args), data); err != nil {
+			return nil, err
+		}
+		if a.ExtraArgs, err = tmpl.RenderArgs(spec.Start.ExtraArgs, data); err != nil {
+			return nil, err
+		}
+		if a.Kind == action.Exec && len(a.Args) == 0 {
+			return nil, spec.From.Errorf("the command is empty with these options")
+		}
+		all = append(all, a)
+	}
+	return all, nil
+}
+
+// validateList checks that each action in the list key of f is possible at its place.
+func (s *Spec) validateList(errs *Errors, f *faultSpec, key string) {
+	list := f.lists()[key]
+	errs.AddIf(s.Attach != nil && list != nil && (len(list) != 1 || list[0].Kind() != action.Task),
+		f.From.At(key), `with "attach", want a single "command": lists, exec, signal, stop and start `+
+			"need nodes that raftcheck starts itself")
+	errs.AddIf(key == "verify" && len(list) > 0 && leavesStopped(f.Inject), f.From.At(key),
+		`remove this key: "inject" leaves the node stopped, which verifies the fault`)
+	for i := range list {
+		a, offline := &list[i], f.isOffline(key, i)
+		kind := a.Kind()
+		errs.AddIf(key == "verify" && kind != action.Task && kind != action.Exec, a.From,
+			`"verify" is repeated, so it must not change the node; move this action to "inject"`)
+		errs.AddIf(offline && kind != action.Start && kind != action.Exec && a.Command == nil, a.From,
+			`the node is stopped here; put "start: {}" before this action`)
+		switch kind {
+		case action.Exec:
+			errs.AddIf(len(a.Exec) == 0, a.From, "want a list of a program and its arguments")
+		case action.Signal:
+			errs.AddIf(!slices.Contains([]string{"HUP", "INT", "QUIT", "TERM", "USR1", "USR2"}, a.Signal),
+				a.From, "signal %q: want HUP, INT, QUIT, TERM, USR1 or USR2", a.Signal)
+		case action.Stop:
+			errs.AddIf(a.Stop != "TERM" && a.Stop != "KILL", a.From, "stop %q: want TERM or KILL", a.Stop)
+			errs.AddIf(!slices.Contains(f.Harms, "ends_process"), a.From,
+				`this action ends the process; add ends_process to "harms"`)
+		case action.Start:
+			errs.AddIf(!offline, a.From, `the node is running here; put "stop: TERM" before this action`)
+		}
+	}
+}
