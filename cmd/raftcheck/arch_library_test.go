@@ -5,8 +5,9 @@ import "strings"
 // libraries lists the libraries that the packages in and below a directory may import, as prefixes
 // without "github.com/". Tests may import more.
 var libraries = map[string]string{
-	"cmd/raftcheck/program":  "spf13/",
-	"cmd/raftcheck/internal": "spf13/pflag gofrs/flock goccy/go-yaml invopop/jsonschema",
+	"cmd/raftcheck/program": "spf13/",
+	"cmd/raftcheck/internal": `spf13/pflag gofrs/flock goccy/go-yaml invopop/jsonschema
+		moby/sys/atomicwriter`,
 	"harness/cluster/attach": "gofrs/flock moby/sys/atomicwriter shirou/gopsutil/v4/process",
 	"harness/cluster/docker": `containerd/errdefs distribution/reference docker/ gofrs/flock
 		magiconair/properties moby/go-archive moby/moby/api/ moby/moby/client testcontainers/

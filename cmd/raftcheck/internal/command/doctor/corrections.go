@@ -1,12 +1,13 @@
 package doctor
 
 import (
-	"errors"
 	"fmt"
 	"io"
 	"os"
 	"path/filepath"
 	"strings"
+
+	"github.com/moby/sys/atomicwriter"
 
 	"github.com/raftcheck/raftcheck/internal/files/yamldoc"
 )
@@ -81,14 +82,8 @@ func replaceText(name, old, text string) error {
 	if strings.Contains(old, "\r\n") {
 		text = strings.ReplaceAll(text, "\n", "\r\n")
 	}
-	tmp, err := os.CreateTemp(filepath.Dir(path), "."+filepath.Base(path)+"-")
-	if err != nil {
+	if err := atomicwriter.WriteFile(path, []byte(text), info.Mode()); err != nil {
 		return fmt.Errorf("correct %s: %w", name, err)
 	}
-	defer func() { _ = os.Remove(tmp.Name()) }() // it is gone after the rename
-	_, err = tmp.WriteString(text)
-	if err = errors.Join(err, tmp.Chmod(info.Mode()), tmp.Close()); err != nil {
-		return fmt.Errorf("correct %s: %w", name, err)
-	}
-	return os.Rename(tmp.Name(), path)
+	return nil
 }
