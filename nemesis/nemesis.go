@@ -87,8 +87,7 @@ func New(env *Env, s Schedule, start time.Duration, log *slog.Logger) (*Nemesis,
 		deposesLeader: n.deposesLeader, lastHeal: start, lastAction: start,
 		windowWaitEnded: env.windowWaitEnded}
 	n.agenda.standby.CatchUp = capability.Of(env.System).StandbyTime()
-	// A store that is slow to boot is still setting up its standbys when they first respond.
-	n.agenda.standby.Restart(start + time.Duration(env.Pace)/4)
+	n.agenda.standby.Restart(start + timing.Pace(env.Pace).StandbySetup())
 	for _, step := range s.Steps {
 		f, err := n.add(step)
 		if err != nil {

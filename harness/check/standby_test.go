@@ -42,6 +42,13 @@ func TestOnlyAMissingStandbyExemptsAnOutage(t *testing.T) {
 		if blamed, got := (outageCase{}).reported(t, in, out); blamed != (c.want == "") || got != c.want {
 			t.Errorf("%s: blamed %t, exemption %q, want %q", c.name, blamed, got, c.want)
 		}
+		if c.name == "the cluster was whole" {
+			in = &Input{History: in.History, Promises: in.Promises}
+			in.History.Header.StandbySetup = 15 * s
+			if _, got := (outageCase{}).reported(t, in, out); got != "no standby" {
+				t.Errorf("after a slow boot: exemption %q, want no standby", got)
+			}
+		}
 	}
 }
 

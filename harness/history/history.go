@@ -73,6 +73,8 @@ type Header struct {
 	// StandbyTime is set if only a synchronous standby can replace the leader. It is how long a
 	// healthy cluster may take to establish such a standby.
 	StandbyTime time.Duration `json:"standby_time_ns,omitempty"`
+	// StandbySetup is added to StandbyTime for the first standby after the boot.
+	StandbySetup time.Duration `json:"standby_setup_ns,omitempty"`
 	// Builds are the builds of the nodes: the first build, and the build to which the nodes were
 	// upgraded, if any. Older histories have no builds.
 	Builds []Build `json:"builds,omitempty"`

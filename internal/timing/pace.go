@@ -22,6 +22,10 @@ func (p Pace) Allow(limit time.Duration) time.Duration {
 	return min(p.Extend(limit), limit+time.Duration(p))
 }
 
+// StandbySetup returns how long the cluster may still be setting up its standbys after they first
+// respond.
+func (p Pace) StandbySetup() time.Duration { return time.Duration(p) / 4 }
+
 // MaxTimeScale is the largest result of [Pace.Stretch].
 const MaxTimeScale = 4
 

@@ -15,6 +15,7 @@ func (t *Timeline) WithoutStandby() (all []Interval) {
 		return nil
 	}
 	standby, reigns := topology.Standby[string]{CatchUp: t.standbyTime}, t.servingReigns()
+	standby.Restart(t.firstBoot + t.standbySetup)
 	for _, seg := range t.segments(func(time.Duration, map[string][]Span) bool { return true }) {
 		leader, unavailable := lastReign(reigns, seg.From), without(seg.members, seg.unaffected)
 		// After an election, a standby needs time to catch up. The election during the boot does not

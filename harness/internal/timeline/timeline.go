@@ -106,6 +106,7 @@ type Timeline struct {
 	shortDelay    time.Duration         // see [Timeline.hasShortDelay]
 	electionTime  time.Duration         // how long an election may take
 	standbyTime   time.Duration         // see [history.Header.StandbyTime]
+	standbySetup  time.Duration         // see [history.Header.StandbySetup]
 	unknownSince  time.Duration         // from when on the states of the nodes are not known
 	firstBoot     time.Duration         // how long the cluster took to serve at the beginning
 	rebootLimit   time.Duration         // how long a restarted node may boot
@@ -119,7 +120,8 @@ type Timeline struct {
 func New(h *history.History) *Timeline {
 	t := &Timeline{Faults: faultsOf(h), spans: map[string][]Span{}, end: h.Ops.End(),
 		nemesisStates: nemesisStates(h), Reigns: reigns(h), primaries: primaries(h)}
-	t.kinds, t.standbyTime = h.Header.Kinds, h.Header.StandbyTime
+	t.kinds = h.Header.Kinds
+	t.standbyTime, t.standbySetup = h.Header.StandbyTime, h.Header.StandbySetup
 	t.sharded, t.groups = h.Header.Sharded || len(h.Header.Groups) > 0, h.Header.Groups
 	t.leftRunning, t.workingDisks = Observed(h, "left_running"), Observed(h, DiskWorked)
 	t.bootRestarts = Observed(h, logalarm.BootRestart)

@@ -19,6 +19,9 @@ func (r *activeRun) isAllWritable() bool {
 func (r *activeRun) withStandbys(h history.Header) history.Header {
 	h.Standbys = r.Capabilities.ReadsStandbys && (r.onlyOneServes || h.Attached.IsBalanced() ||
 		slices.ContainsFunc(h.Kinds, func(k topology.Kind[string]) bool { return !k.Serves }))
+	if h.StandbyTime > 0 {
+		h.StandbySetup = r.timing.Pace.StandbySetup()
+	}
 	if !r.Capabilities.FindsStandbys {
 		return h
 	}
