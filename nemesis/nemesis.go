@@ -19,6 +19,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/internal/system/attachspec"
 	"github.com/raftcheck/raftcheck/internal/system/capability"
+	"github.com/raftcheck/raftcheck/internal/system/topology"
 	"github.com/raftcheck/raftcheck/internal/timing"
 )
 
@@ -203,7 +204,8 @@ func (n *Nemesis) Update(done history.Op) {
 func (n *Nemesis) Active() (names []string) {
 	for _, s := range n.agenda.steps {
 		if s.open && (s.injected || !s.nextIsHeal && s.step.On == "" && s.step.During == "") {
-			names = append(names, fmt.Sprintf("%s %s", s.step.Fault, s.step.Target))
+			names = append(names, fmt.Sprintf("%s %s%s", s.step.Fault, s.step.Target,
+				topology.InGroup(n.groupOf(s.step.ID))))
 		}
 	}
 	return names

@@ -18,7 +18,8 @@ var directWriters = map[string]string{
 		harness/cluster/internal/pod/log.go harness/cluster/internal/pod/set.go
 		harness/cluster/docker/services.go harness/internal/crashphase/save.go`,
 	"it writes no text of a real store": `harness/cluster/fake harness/cluster/local
-		harness/cluster/attach/command.go harness/internal/logtimes linearizability/simulate
+		harness/cluster/attach/command.go harness/cluster/attach/journal_file.go
+		harness/internal/logtimes linearizability/simulate
 		internal/files/owned internal/files/runsdir internal/files/yamldoc/text.go
 		internal/host/process internal/observe/coverage/files.go
 		internal/testkit/findingtest internal/testkit/sqltest`,
@@ -35,7 +36,7 @@ func TestNoOutputBypassesTheFilterOfSecrets(t *testing.T) {
 		allowed = append(allowed, strings.Fields(paths)...)
 	}
 	direct := strings.Fields(`os.Create os.CreateTemp os.OpenFile os.WriteFile os.CopyFS os.Stdout
-		os.Stderr fmt.Print fmt.Printf fmt.Println`)
+		os.Stderr fmt.Print fmt.Printf fmt.Println github.com/moby/sys/atomicwriter.WriteFile`)
 	for _, s := range sources(t) {
 		if len(s.files) == 0 || s.files[0].Name.Name == "main" {
 			continue

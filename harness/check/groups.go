@@ -114,7 +114,7 @@ func checkEachGroup(ctx context.Context, inputs []*Input, c Checker) Result {
 			res.Code, res.Reason = cmp.Or(res.Code, res.Reason), labelGroup(group, res.Reason)
 		}
 		if group != "" && res.Summary != "" {
-			summaries = append(summaries, "group "+group+": "+res.Summary)
+			summaries = append(summaries, labelGroup(group, res.Summary))
 		}
 		results = append(results, res)
 	}

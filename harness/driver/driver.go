@@ -95,7 +95,7 @@ func (l *Local) Do(ctx context.Context, op history.Op) Done {
 		return Done{Op: op}
 	}
 	start := l.now()
-	opCtx, cancel := context.WithTimeout(ctx, l.timeout)
+	opCtx, cancel := context.WithTimeout(sut.WithGroup(ctx, op.Group), l.timeout)
 	defer cancel()
 	opCtx, origin := exchange.WithOrigin(opCtx, op.Node)
 	opCtx, usedStandby := standby.Allow(opCtx, &op)

@@ -98,7 +98,7 @@ type Status struct {
 	Access string `json:"access,omitempty"`
 	// Members has the IDs of the voters of one group of a [Grouped] system, separated by spaces. Only
 	// the leader has to report them.
-	Members string `json:"members,omitempty"`
+	Members string `json:"group_members,omitempty"`
 }
 
 // Conn is a client of one node, for one request at a time. Its operations are methods of further

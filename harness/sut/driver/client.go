@@ -1,6 +1,7 @@
 package driver
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -22,6 +23,7 @@ import (
 type client struct {
 	caller
 	spec         *sysfile.Spec
+	scope        *scope
 	capabilities []sut.Ability
 
 	sessions *sessions // shared with views
@@ -56,7 +58,8 @@ type outcome interface {
 }
 
 func newClient(sc *scope, via caller) *client {
-	c := &client{caller: via, spec: sc.spec, capabilities: sc.abilities(), sessions: &sessions{}}
+	c := &client{caller: via, spec: sc.spec, scope: sc, capabilities: sc.abilities(),
+		sessions: &sessions{}}
 	if sc.prefix != "" {
 		c.caller = prefixCaller{via, sc, c.capabilities}
 	}
@@ -83,6 +86,10 @@ func (c *client) invoke(
 	// send the retry.
 	if c.firstOrigin != nil && c.firstOrigin.Read {
 		return nil, false, sut.Failed(errors.New("a change that was never sent cannot be repeated"))
+	}
+	ctx, err := c.scope.withGroupOf(ctx, cmp.Or(req.Key, req.Prefix))
+	if err != nil {
+		return nil, false, err
 	}
 	attempt, origin := exchange.WithOrigin(ctx, "")
 	o, err := c.call(attempt, op, req)

@@ -60,7 +60,9 @@ func (s *System) runAction(ctx context.Context, n sut.Node, a *sysfile.ActionSpe
 	if a.Command == nil {
 		return s.requests.send(ctx, n, &a.OpSpec, tmpl.RequestData{}).err
 	}
-	argv, err := tmpl.RenderArgs(a.Command, s.layout.commandData(n))
+	data := s.layout.commandData(n)
+	data.Group = sut.GroupFrom(ctx)
+	argv, err := tmpl.RenderArgs(a.Command, data)
 	if err == nil && len(argv) == 0 {
 		err = errors.New("it is empty")
 	}

@@ -36,7 +36,7 @@ func (s *System) Kinds() (all []sut.Kind) {
 }
 
 // Sharded implements [sut.Sharded].
-func (s *System) Sharded() bool { return s.spec.Sharded }
+func (s *System) Sharded() bool { return s.spec.IsSharded() }
 
 // checkNodes checks everything that depends on the number of nodes: the kinds, the lists with a
 // value for each node, and the commands.

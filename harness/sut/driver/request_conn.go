@@ -81,7 +81,7 @@ func (c *requestConn) status(
 	if err != nil || class == sysfile.MeansFollower {
 		return sut.Status{Role: topology.Follower}, err
 	}
-	var errs [7]error
+	var errs [8]error
 	var leader string
 	leader, errs[0] = spec.Leader.RenderOptional(resp)
 	st.Leader = c.requests.layout.leaderID(leader, c.nodeData.All)
@@ -91,5 +91,6 @@ func (c *requestConn) status(
 	st.Commit, errs[4] = spec.Commit.RenderNumber(resp)
 	st.Applied, errs[5] = spec.Applied.RenderNumber(resp)
 	st.Version, errs[6] = spec.Version.RenderOptional(resp)
+	st.Members, errs[7] = spec.Members.RenderOptional(resp)
 	return st, errors.Join(errs[:]...)
 }

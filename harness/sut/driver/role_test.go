@@ -26,7 +26,7 @@ func TestARoleIsEnoughToFindTheLeader(t *testing.T) {
 		{"n1 steps down", sut.Status{ID: "n1", Role: "follower"}, ""},
 		{"n1 has stepped down", sut.Status{ID: "n2", Role: "follower"}, ""},
 	} {
-		if got := s.monitor.completeStatus(tc.status, s.spec.Status).Leader; got != tc.want {
+		if got := s.monitor.completeStatus(tc.status, s.spec.Status, "").Leader; got != tc.want {
 			t.Errorf("%s: got the leader %q, want %q", tc.why, got, tc.want)
 		}
 	}

@@ -35,6 +35,7 @@ func (c *requestConn) doAt(
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	req.NodeData, req.RequestID = c.nodeData, c.requests.lastRequestID.Add(1)
+	req.Group = sut.GroupFrom(ctx)
 	paths := map[*sysfile.OpSpec]string{} // the paths that redirects have named
 	for redirects := 0; ; redirects++ {
 		resp := c.sendAndRepair(ctx, op, req, target, paths)

@@ -25,12 +25,14 @@ type monitor struct {
 	mu          sync.Mutex          // guards the fields below
 	passedProbe map[sut.NodeID]bool // nodes that returned the value of the probe
 	everReady   map[sut.NodeID]bool // nodes whose status has been returned
-	lastLeader  sut.Status          // the status of the last node that reported being the leader
+	// lastLeader has for each group the status of the last node that reported being its leader.
+	lastLeader map[string]sut.Status
 }
 
 func newMonitor(b *requestBackend, source statusSource) *monitor {
 	return &monitor{spec: b.spec, layout: b.layout, scope: b.scope, setup: b.setup, source: source,
-		passedProbe: map[sut.NodeID]bool{}, everReady: map[sut.NodeID]bool{}}
+		passedProbe: map[sut.NodeID]bool{}, everReady: map[sut.NodeID]bool{},
+		lastLeader: map[string]sut.Status{}}
 }
 
 // Status implements [sut.System]. If voters have no status, a node that serves is ready once it
@@ -60,6 +62,9 @@ func (m *monitor) nodeStatus(ctx context.Context, n sut.Node) (sut.Status, error
 	default:
 		err = checkPort(ctx, self, m.spec.PortOf(self))
 	}
+	if err == nil {
+		st.Members, err = m.layout.groupMembers(st.Members)
+	}
 	if err != nil {
 		return sut.Status{}, m.statusError(n, kind, request, m.setup.repairAfterError(ctx, n, err))
 	}
@@ -77,7 +82,7 @@ func (m *monitor) nodeStatus(ctx context.Context, n sut.Node) (sut.Status, error
 	if m.spec.RoleFromAccess(kind) && !m.spec.Leaderless() {
 		st.Role = topology.RoleByAccess(st.Access)
 	}
-	return m.completeStatus(st, kind.Status), nil
+	return m.completeStatus(st, kind.Status, sut.GroupFrom(ctx)), nil
 }
 
 // checkPort returns an error if n does not accept a connection on port. Port 0 is not checked.
@@ -95,23 +100,23 @@ func checkPort(ctx context.Context, n tmpl.Node, port uint16) error {
 // completeStatus derives the role, leader and term that a status lacks. If a follower cannot name
 // its leader, it is assumed to follow the node that last reported being the leader. The caller
 // holds m.mu.
-func (m *monitor) completeStatus(st sut.Status, from *sysfile.StatusSpec) sut.Status {
+func (m *monitor) completeStatus(st sut.Status, from *sysfile.StatusSpec, group string) sut.Status {
 	st.Role = strings.ToLower(st.Role)
 	if from.ReportsOnlyRole() {
 		st.Role = cmp.Or(st.Role, topology.Follower)
 	}
 	st.Role = cmp.Or(st.Role, topology.RoleOf(st.ID, st.Leader))
-	switch {
+	switch last := m.lastLeader[group]; {
 	case topology.Leads(st.Role):
 		st.Leader = cmp.Or(st.Leader, st.ID)
-		m.lastLeader = st
-	case st.ID == m.lastLeader.ID:
-		m.lastLeader = sut.Status{} // the leader has stepped down
-	case st.Term != 0 && m.lastLeader.Term != 0 && st.Term != m.lastLeader.Term:
+		m.lastLeader[group] = st
+	case st.ID == last.ID:
+		delete(m.lastLeader, group) // the leader has stepped down
+	case st.Term != 0 && last.Term != 0 && st.Term != last.Term:
 		// The leader of one term says nothing about the leader of another term.
 	case st.Role == topology.Follower && st.Leader == "" && m.spec.FollowersReportOnlyRole(from),
 		st.Role != topology.Candidate && from.ReportsOnlyRole():
-		st.Leader, st.Term = m.lastLeader.Leader, cmp.Or(st.Term, m.lastLeader.Term)
+		st.Leader, st.Term = last.Leader, cmp.Or(st.Term, last.Term)
 	}
 	return st
 }

@@ -65,6 +65,9 @@ func New(ref sut.Ref) (*System, error) {
 	if s.requests, err = newRequestBackend(ref, l, s.scope); err != nil {
 		return nil, err
 	}
+	if err := s.scope.checkGroups(); err != nil {
+		return nil, err
+	}
 	s.chooseBackend()
 	s.monitor, s.members = newMonitor(s.requests, s.backend), membership{l, s.backend}
 	if spec.Compose == nil { // otherwise ReadCompose checks them

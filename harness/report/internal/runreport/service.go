@@ -27,8 +27,13 @@ func resultOf(r *Report, checker string) check.Result {
 // availabilitySummary says for what share of the time availability was checked. It returns "" if
 // that is not known, as in the verdicts of earlier releases.
 func availabilitySummary(r *Report) string {
-	if serviceFacts(r).Worked == 0 {
+	facts := serviceFacts(r)
+	if facts.Worked == 0 {
 		return ""
+	}
+	if r.Tested != nil && r.Tested.Groups > 0 {
+		return fmt.Sprintf("availability of each of %d groups checked for %d %% of the time on average",
+			r.Tested.Groups, 100*facts.Checked/facts.Worked)
 	}
 	return "availability " + availabilityRow(r).Summary
 }

@@ -45,6 +45,7 @@ func readBehaviour(dir string) (behaviour, error) {
 		switch {
 		case op.Process == history.Nemesis:
 			b.firstFault = min(b.firstFault, op.Time)
+		case op.Group != h.Header.Groups.Names()[0]: // one Raft group stands for all
 		case op.Process == history.Observer:
 			if (op.F == "status" || op.F == "final_status") && json.Unmarshal(op.Value, &st.Status) == nil {
 				st.ID = sut.NodeID(op.Node)

@@ -165,7 +165,8 @@ func (sc *SystemCheck) diagnoseStatusFields() {
 		return
 	}
 	for _, f := range statusFields {
-		if _, ok := sc.firstStatus(0, f.isIn); ok || sc.header.Sharded && f.key != "role" {
+		mixesGroups := sc.header.Sharded && len(sc.header.Groups) == 0
+		if _, ok := sc.firstStatus(0, f.isIn); ok || mixesGroups && f.key != "role" {
 			continue
 		}
 		words, advice := regexp.MustCompile(`(?i)(`+f.words+`)\w*$`), ""

@@ -37,7 +37,8 @@ spec:
   errors: Rules for the responses to all requests, tried after the request's own rules.
   program: A client program, in place of the requests.
   kinds: The kinds of node, such as voters and gateways.
-  sharded: Whether the store has several Raft groups.
+  sharded: Whether the store has several Raft groups that "groups" cannot describe.
+  groups: The fixed Raft groups of the store. Faults are aimed at single groups, and each group is checked.
   members: How members are added and removed.
   framing: How to recognize the messages between nodes, for faults that affect single messages.
   faults: Faults of your own, by name.
@@ -213,7 +214,11 @@ statusSpec:
   commit: A template for the commit index.
   applied: A template for the index of the last applied entry.
   digest: A template for a digest of the state. Nodes with equal applied must have equal digests.
+  members: A template for the voters of the Raft group .Group, as a list or separated by spaces or commas.
   version: A template for the version of the program.
+groupsSpec:
+  names: The names of the groups, which templates get as .Group.
+  of_key: A template for the name of the group that stores .Key. By default the groups take turns.
 operationSpec:
   <<: *request
   version: A template for the version in the response.

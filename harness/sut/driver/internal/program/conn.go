@@ -82,6 +82,7 @@ func (c *Conn) ensureStarted() error {
 // Send sends a request and waits for its reply until ctx is done. The error is definite if nothing
 // was sent, or if the program says so.
 func (c *Conn) Send(ctx context.Context, req Request) (resp Reply, err error) {
+	req.Group = sut.GroupFrom(ctx)
 	defer func() {
 		swapped := resp.Swapped != nil && *resp.Swapped
 		exchange.RecordOrigin(ctx, exchange.Origin{Read: resp.FromRead && !swapped})

@@ -22,6 +22,7 @@ type (
 		Value    json.RawMessage `json:"value,omitempty"`
 		Old      *string         `json:"old,omitempty"`
 		New      *string         `json:"new,omitempty"`
+		Group    string          `json:"group,omitempty"`
 		Task     string          `json:"task,omitempty"`
 		To       sut.Node        `json:"to,omitzero"`
 		tmpl.Arguments

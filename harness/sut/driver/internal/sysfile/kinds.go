@@ -43,8 +43,9 @@ func ValueFor[T any](n tmpl.Node, list []T) (zeroValue T) {
 
 // kindKeys holds the keys of a file for clusters whose nodes are not all alike.
 type kindKeys struct {
-	Kinds   []KindSpec `json:"kinds"`
-	Sharded bool       `json:"sharded"`
+	Kinds   []KindSpec  `json:"kinds"`
+	Sharded bool        `json:"sharded"`
+	Groups  *GroupsSpec `json:"groups"`
 }
 
 // KindSpec describes a kind of node; see [sut.Kind].

@@ -100,8 +100,8 @@ func (s *Spec) validateMembers(errs *Errors) {
 		"key \"role\" or \"leader\"")
 	s.validateNode(errs, m.Join.Node(), at("join"))
 	s.validateTemplates(errs, tmpl.NodeData{}, m.Join.MoreArgs...)
-	errs.AddIf(s.Sharded, m.From, "raftcheck cannot change the members of several Raft groups yet; "+
-		"leave out members")
+	errs.AddIf(s.IsSharded(), m.From,
+		"raftcheck cannot change the members of several Raft groups yet; leave out members")
 	functions := []string{
 		AddVoter, AddLearner, PromoteLearner, DemoteVoter, RemoveMember, SetMembers,
 	}

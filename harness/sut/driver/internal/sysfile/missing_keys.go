@@ -101,7 +101,7 @@ func (s *Spec) keysForMembers(f sut.Feature) string {
 	add(m != nil && m.AddFirst && (f == sut.FeatureJointChange || hasSet && f == sut.FeatureDemotion),
 		"members.add_first: false")
 	add(s.Leaderless(), s.KeysFor(sut.FeatureLeader))
-	if s.Sharded {
+	if s.IsSharded() {
 		return "to describe a single Raft group"
 	}
 	return strings.Join(parts, ", and ")

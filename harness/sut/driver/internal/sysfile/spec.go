@@ -119,6 +119,7 @@ type StatusSpec struct {
 	Commit  tmpl.Text `json:"commit"`
 	Applied tmpl.Text `json:"applied"`
 	Digest  tmpl.Text `json:"digest"`
+	Members tmpl.Text `json:"members"`
 	Version tmpl.Text `json:"version"`
 }
 

@@ -98,6 +98,7 @@ func (s *Spec) validate() error {
 	}
 	s.validateSQL(&errs)
 	s.validateKinds(&errs)
+	s.validateGroups(&errs)
 	s.validateCompose(&errs)
 	s.validateAttach(&errs)
 	s.validatePromises(&errs)
@@ -218,7 +219,7 @@ func (s *Spec) validateTemplateNames(errs *Errors) {
 	for _, st := range s.statuses() {
 		request(&st.OpSpec)
 		check(tmpl.ResponseData{}, st.Leader, st.Term, st.Role, st.Commit, st.Applied, st.Digest,
-			st.Version)
+			st.Version, st.Members)
 	}
 	if s.Program != nil {
 		check(tmpl.NodeData{}, s.Program.Command...)

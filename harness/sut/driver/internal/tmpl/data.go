@@ -44,6 +44,8 @@ type NodeData struct {
 	Options map[string]string
 	// Program is the path of the client program.
 	Program string
+	// Group is the Raft group of the key, the status or the fault that a request is about.
+	Group string
 	JoinData
 }
 
@@ -94,3 +96,9 @@ func (r ResponseData) body() string { return r.Body }
 
 // OptionData is the template data for keys that concern the whole cluster.
 type OptionData struct{ Options map[string]string }
+
+// KeyData is the template data for the rule that assigns keys to Raft groups.
+type KeyData struct {
+	Key     string
+	Options map[string]string
+}

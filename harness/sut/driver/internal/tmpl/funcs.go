@@ -4,6 +4,7 @@ import (
 	"encoding/base64"
 	"encoding/json"
 	"fmt"
+	"hash/crc32"
 	"math/big"
 	"net/url"
 	"regexp"
@@ -19,8 +20,9 @@ func templateFuncs() template.FuncMap {
 		"gt": comparison("gt"), "ge": comparison("ge"),
 		"add": arithmetic((*big.Int).Add), "sub": arithmetic((*big.Int).Sub),
 		"mul": arithmetic((*big.Int).Mul), "div": arithmetic((*big.Int).Div),
-		"mod": arithmetic((*big.Int).Mod),
-		"b64": onText(func(s string) string { return base64.StdEncoding.EncodeToString([]byte(s)) }),
+		"mod":   arithmetic((*big.Int).Mod),
+		"crc32": func(s string) int64 { return int64(crc32.ChecksumIEEE([]byte(s))) },
+		"b64":   onText(func(s string) string { return base64.StdEncoding.EncodeToString([]byte(s)) }),
 		"unb64": func(s any) (string, error) {
 			raw, err := base64.StdEncoding.DecodeString(fmt.Sprint(s))
 			return string(raw), err

@@ -1,0 +1,90 @@
+package driver
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"unicode"
+
+	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/harness/sut/driver/internal/tmpl"
+	"github.com/raftcheck/raftcheck/internal/system/topology"
+)
+
+var _ sut.Grouped = (*System)(nil)
+
+// Groups implements [sut.Grouped].
+func (s *System) Groups() []string {
+	if s.spec.Groups == nil {
+		return nil
+	}
+	return s.spec.Groups.Names
+}
+
+// GroupOf implements [sut.Grouped].
+func (s *System) GroupOf(key string) string {
+	group, _ := s.scope.groupOf(key) // the request for the key reports the error
+	return group
+}
+
+// groupOf returns the group of a key that lacks the run's prefix. The part from the first slash on
+// does not count, so that a range such as "s0/" lies in one group.
+func (s *scope) groupOf(key string) (string, error) {
+	g := s.spec.Groups
+	if g == nil {
+		return "", nil
+	}
+	key, _, _ = strings.Cut(key, "/")
+	if g.OfKey.Template == nil {
+		return g.Names[topology.KeyNumber(key)%len(g.Names)], nil
+	}
+	name, err := g.OfKey.Render(tmpl.KeyData{Key: s.prefix + key, Options: s.layout.options})
+	if err != nil {
+		return "", g.OfKey.From.Errorf("for the key %s: %w", key, err)
+	}
+	if name = strings.TrimSpace(name); !slices.Contains(g.Names, name) {
+		return "", g.OfKey.From.Errorf("it gives %.40q for the key %s; want one of %s", name, key,
+			strings.Join(g.Names, ", "))
+	}
+	return name, nil
+}
+
+// withGroupOf returns a context that names the group of a key without the run's prefix. A request
+// without a key stays in the group of its operation.
+func (s *scope) withGroupOf(ctx context.Context, key string) (context.Context, error) {
+	if key == "" {
+		return ctx, nil
+	}
+	group, err := s.groupOf(key)
+	if err != nil {
+		return ctx, renderError(err)
+	}
+	return sut.WithGroup(ctx, group), nil
+}
+
+// checkGroups tries the rule for groups on typical keys.
+func (s *scope) checkGroups() (err error) {
+	const sampleKeys = 100
+	for i := 0; i < sampleKeys && err == nil && s.spec.Groups != nil; i++ {
+		_, err = s.groupOf(fmt.Sprint("k", i))
+	}
+	return err
+}
+
+// groupMembers converts a store's list of the members of a group to [sut.Status.Members].
+func (l *layout) groupMembers(list string) (string, error) {
+	isSeparator := func(r rune) bool { return unicode.IsSpace(r) || strings.ContainsRune(`,"[]`, r) }
+	var ids []string
+	for name := range strings.FieldsFuncSeq(list, isSeparator) {
+		m, known := l.parseMember(name)
+		if !known {
+			return "", fmt.Errorf("the members of the group include %.100q, which is not the ID, number "+
+				"or address of a node", name)
+		}
+		if l.spec.Votes(l.nodeDataOf(m.Node).Node) {
+			ids = append(ids, string(m.ID))
+		}
+	}
+	return strings.Join(ids, " "), nil
+}
