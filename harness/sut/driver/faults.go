@@ -26,8 +26,9 @@ type Fault struct {
 	// file has no such action.
 	Inject, Verify, Undo string
 	// Actions returns the steps of one of these tasks on self, which is among all. If there are
-	// several, [System.Maintain] carries out only the step that has the given name.
-	Actions func(task string, self sut.Node, all []sut.Node) ([]action.Action, error)
+	// several, [System.Maintain] carries out only the step that has the given name. group is the
+	// Raft group at which the fault is aimed, if any.
+	Actions func(task, group string, self sut.Node, all []sut.Node) ([]action.Action, error)
 	// Wrong adds the position of the fault in the file to an error.
 	Wrong func(error) error
 }
@@ -39,9 +40,11 @@ func (s *System) Faults() (all []Fault) {
 		f := Fault{Name: name, Doc: spec.Doc, Targets: spec.Targets, Harms: spec.Harms,
 			Inject: sysfile.FaultTask(name, "inject"), Undo: sysfile.FaultTask(name, "undo"),
 			Wrong: spec.From.Wrong}
-		f.Actions = func(task string, self sut.Node, all []sut.Node) ([]action.Action, error) {
+		f.Actions = func(task, group string, self sut.Node, all []sut.Node) ([]action.Action, error) {
 			key := strings.TrimPrefix(task, sysfile.FaultTask(name, ""))
-			return s.spec.RenderActions(name, key, s.layout.nodeDataIn(self, all))
+			data := s.layout.nodeDataIn(self, all)
+			data.Group = group
+			return s.spec.RenderActions(name, key, data)
 		}
 		if len(spec.Verify) > 0 {
 			f.Verify = sysfile.FaultTask(name, "verify")

@@ -23,7 +23,7 @@ func (in *injection) run(ctx context.Context, id sut.NodeID, task string) error 
 	if slices.Contains(members, self) { // templates see the same nodes as in the node's command
 		all = members
 	}
-	actions, err := in.spec.Actions(task, self, all)
+	actions, err := in.spec.Actions(task, sut.GroupFrom(ctx), self, all)
 	if err != nil {
 		return sut.Failed(err)
 	}
