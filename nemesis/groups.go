@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/sut"
 )
 
@@ -17,23 +18,39 @@ const groupChoice = "group"
 // groupPart is the [Step.part] whose random numbers choose the group. No fault has that many parts.
 const groupPart = 1000
 
-// chooseGroup returns the Raft group that the roles and requests of a step refer to, or "" for a
-// system without groups. The steps of a scenario build on each other, so they share a group. The
-// caller holds n.mu.
-func (n *Nemesis) chooseGroup(step Step) (string, error) {
-	if len(n.env.Groups) == 0 {
+// groupChooser assigns Raft groups to the steps of a plan, in order. The steps with the same target
+// take the groups in turn, from a random start, so that even a short run hits the leader of each
+// group. The steps of a scenario build on each other, so they share a group.
+type groupChooser struct {
+	groups     history.Groups
+	byTarget   map[Target]int // the index of the last group
+	byScenario map[string]string
+}
+
+func newGroupChooser(groups history.Groups) groupChooser {
+	return groupChooser{groups, map[Target]int{}, map[string]string{}}
+}
+
+// choose returns the group that the roles and requests of a step refer to, or "" for a system
+// without groups.
+func (c groupChooser) choose(step Step) (string, error) {
+	if len(c.groups) == 0 {
 		return "", nil
 	}
-	names := n.env.Groups.Names()
-	group, err := step.recordedGroup(names)
+	names := c.groups.Names()
+	recorded, err := step.recordedGroup(names)
 	if err != nil {
 		return "", err
 	}
-	if step.Scenario != "" {
-		group = cmp.Or(group, n.scenarioGroups[step.Scenario])
+	last, known := c.byTarget[step.Target]
+	if !known {
+		last = step.part(groupPart).rng().IntN(len(names))
 	}
-	group = cmp.Or(group, names[step.part(groupPart).rng().IntN(len(names))])
-	n.scenarioGroups[step.Scenario] = group
+	group := cmp.Or(recorded, c.byScenario[step.Scenario], names[(last+1)%len(names)])
+	c.byTarget[step.Target] = slices.Index(names, group)
+	if step.Scenario != "" {
+		c.byScenario[step.Scenario] = group
+	}
 	return group, nil
 }
 

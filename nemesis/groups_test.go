@@ -2,7 +2,6 @@ package nemesis
 
 import (
 	"context"
-	"log/slog"
 	"slices"
 	"strings"
 	"testing"
@@ -75,20 +74,16 @@ func TestEachGroupNeedsItsMajority(t *testing.T) {
 	})
 }
 
-func TestStepsOfAScenarioShareAGroup(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		var s Schedule
+func TestGroupsTakeTurnsOutsideOfScenarios(t *testing.T) {
+	for _, scenario := range []string{"", "catch-up"} {
+		chooser, last := newGroupChooser(twoGroups), ""
 		for id := range 10 {
-			s.Steps = append(s.Steps, Step{ID: id, Fault: "kill", Target: Leader, Scenario: "catch-up"})
-		}
-		n, err := New(upWithGroups(t), s, 0, slog.New(slog.DiscardHandler))
-		if err != nil {
-			t.Fatal(err)
-		}
-		for id := range s.Steps {
-			if got, want := n.groupOf(id), n.groupOf(0); got != want {
-				t.Errorf("step %d has the group %s, want %s", id, got, want)
+			group, err := chooser.choose(Step{ID: id, Target: Leader, Scenario: scenario})
+			if err != nil || id > 0 && (group == last) != (scenario != "") {
+				t.Errorf("scenario %q: step %d has the group %q after %q, error %v", scenario, id, group,
+					last, err)
 			}
+			last = group
 		}
-	})
+	}
 }

@@ -47,8 +47,7 @@ type Nemesis struct {
 	mu       sync.Mutex
 	tasks    map[int]*task // by step, guarded by mu
 	riskyOps int           // calls of Do that may stop a majority, guarded by mu
-	// scenarioGroups has the Raft group of each scenario, guarded by mu.
-	scenarioGroups map[string]string
+	groups   groupChooser  // guarded by mu
 	// unusedDisks counts the faults that found no disk in use, guarded by mu.
 	unusedDisks int
 }
@@ -61,7 +60,7 @@ const maxUnusedDisks = 3
 type task struct {
 	step   Step
 	fault  fault
-	group  string // see [Nemesis.chooseGroup]
+	group  string // see [groupChooser]
 	effect Effect // what was injected and not yet healed
 	// noRetry says that the step did not take effect, and that another attempt would not either.
 	noRetry bool
@@ -83,7 +82,7 @@ func New(env *Env, s Schedule, start time.Duration, log *slog.Logger) (*Nemesis,
 		}
 	}
 	n := &Nemesis{env: env, catalog: catalog, log: log, start: start, tasks: map[int]*task{},
-		scenarioGroups: map[string]string{}}
+		groups: newGroupChooser(env.Groups)}
 	n.agenda = agenda{mode: s.mode(), maxOpen: s.AtOnce(), tested: map[string]bool{},
 		deposesLeader: n.deposesLeader, lastHeal: start, lastAction: start,
 		windowWaitEnded: env.windowWaitEnded}
@@ -110,7 +109,7 @@ func (n *Nemesis) add(step Step) (fault, error) {
 	}
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	group, err := n.chooseGroup(step)
+	group, err := n.groups.choose(step)
 	if err != nil {
 		return fault{}, err
 	}
