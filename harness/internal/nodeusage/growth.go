@@ -132,7 +132,7 @@ func trends(samples []Sample) (found []trend) {
 		workPoints := 0
 		for _, sample := range samples {
 			if amount := r.amountIn(sample); amount != nil && sample.Memory > 0 {
-				s = append(s, point{sample.Time, float64(*amount), float64(sample.Received),
+				s = append(s, point{sample.Time, sample.Waited, float64(*amount), float64(sample.Received),
 					float64(sample.Allocated)})
 				if !sample.Idle {
 					workPoints = len(s)
@@ -166,10 +166,11 @@ func (t trend) allowance(s series) float64 {
 	return t.harmless(t.work, s)
 }
 
-// leak returns the growth that proves a leak, if there is one.
+// leak returns the growth that proves a leak, if there is one. On a busy machine, a node needs
+// longer to finish the work that clients have left, so its waits for a CPU do not count.
 func (t trend) leak(limit time.Duration) (series, bool) {
 	s, ok := t.steadyGrowth()
-	return s, ok && s.length() > max(limit, minLeakTime) && s.growth() > t.allowance(s)
+	return s, ok && s.runnableTime() > max(limit, minLeakTime) && s.growth() > t.allowance(s)
 }
 
 // stepTimeout returns how long to wait for the next increase of the resource, or 0 if nothing

@@ -20,6 +20,7 @@ func steps(size, period, from, to float64) curve {
 type extra struct {
 	disk, memory, descriptors, received curve
 	heap                                int64 // allocated from the start
+	starved                             bool  // it waits for a CPU for half of the time
 }
 
 // watch measures a node as the harness does, and returns the samples and the idle seconds.
@@ -36,6 +37,9 @@ func (e extra) watch(limit time.Duration) (all []Sample, idle float64) {
 			Disk: new(plus(e.disk, 64*mib+data)), Memory: plus(e.memory, 20*mib+8*data),
 			Allocated:   max(e.heap, plus(e.memory, 20*mib+8*data)),
 			Descriptors: new(plus(e.descriptors, 30)), Received: plus(e.received, 3*data+2*kib*at)})
+		if e.starved {
+			all[len(all)-1].Waited = now / 2
+		}
 		return now
 	}
 	for at := 0.0; at < workSeconds; at++ {
@@ -74,6 +78,8 @@ func TestOnlyUnexplainedGrowthIsALeak(t *testing.T) {
 		{"it compacts large data", extra{received: steps(60*mib, 1, 5, 6),
 			disk: steps(mib, 1, 20, 80)}, "", 76},
 		{"a memory leak", extra{memory: steps(mib, 0.5, 6, ever)}, "memory", 21},
+		{"a leak on a busy machine", extra{memory: steps(mib, 0.5, 6, ever), starved: true}, "memory", 41},
+		{"a backlog on a busy machine", extra{memory: steps(mib, 0.5, 6, 55), starved: true}, "", 40},
 		{"a slow memory leak", extra{memory: steps(400*kib, 1, 6, ever)}, "memory", 70},
 		{"as slow as the garbage of status requests", extra{memory: steps(150*kib, 1, 6, ever)}, "", 7},
 		{"its heap doubles", extra{memory: steps(600*kib, 1, 25, 60)}, "", 47},

@@ -8,7 +8,7 @@ import (
 // point is the amount of a resource that a node holds, with [Sample.Received] and
 // [Sample.Allocated].
 type point struct {
-	time                        time.Duration
+	time, waited                time.Duration
 	amount, received, allocated float64
 }
 
@@ -56,6 +56,9 @@ func (s series) retained() series {
 	}
 	return s
 }
+
+// runnableTime returns the length of s without the time in which the node waited for a CPU.
+func (s series) runnableTime() time.Duration { return s.length() - (s.last().waited - s[0].waited) }
 
 // sinceDrop returns the end of s after it last fell by more than a quarter.
 func (s series) sinceDrop() series {
