@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -84,16 +85,24 @@ func (in *Input) groupOf(f *Finding) string {
 }
 
 // setGroup sets f.Group, and names the group in the summary.
-func (f *Finding) setGroup(group string) { f.Group, f.Text = group, labelGroup(group, f.Text) }
+func (f *Finding) setGroup(group string) {
+	if group != "" {
+		f.Group, f.Text = group, phrase.Capitalize(labelGroup(group, f.Text))
+	}
+}
 
-// labelGroup adds the name of a group, if any, to the end of the first line of a text.
+// labelGroup begins a sentence or a clause with the name of a group, if any.
 func labelGroup(group, text string) string {
 	if group == "" || text == "" {
 		return text
 	}
-	end := len(strings.TrimSuffix(phrase.FirstLine(text), "."))
-	return text[:end] + " (group " + group + ")" + text[end:]
+	if capitalizedWord.MatchString(text) {
+		text = strings.ToLower(text[:1]) + text[1:]
+	}
+	return "in group " + group + ", " + text
 }
+
+var capitalizedWord = regexp.MustCompile(`^[A-Z][a-z]* `)
 
 // checkEachGroup runs c on each input. The worst result decides, and gets the findings of all
 // results with the same verdict.

@@ -101,7 +101,7 @@ func TestEachGroupIsCheckedByItself(t *testing.T) {
 			var blamed []string
 			for _, f := range res.Findings {
 				blamed = append(blamed, f.Group)
-				if !strings.HasSuffix(f.Summary(), " (group "+f.Group+").") {
+				if !strings.HasPrefix(f.Summary(), "In group "+f.Group+", ") {
 					t.Errorf("the summary %q does not name the group", f.Summary())
 				}
 			}

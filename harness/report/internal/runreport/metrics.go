@@ -14,6 +14,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/report/internal/render"
 	"github.com/raftcheck/raftcheck/harness/stats"
 	"github.com/raftcheck/raftcheck/internal/stdext/collect"
+	"github.com/raftcheck/raftcheck/internal/system/topology"
 )
 
 // Figures holds the metrics of a run: operation counts, latencies, throughput and faults.
@@ -44,8 +45,9 @@ type Figures struct {
 
 	// began is the time of the first operation of an imported history, whose clock need not start at
 	// zero. It is zero for raftcheck's own runs.
-	began         time.Duration
-	longestExempt outage.Outage
+	began            time.Duration
+	longestExempt    outage.Outage
+	unavailableGroup string // the Raft group that had the outage Unavailable, if any
 }
 
 // Count counts the outcomes of a function's operations, and has the latency of the successful
@@ -84,15 +86,15 @@ func OverallFacts(f *Figures) []render.Fact {
 // longestOutage describes [Figures.Unavailable], or an exempt outage of one function if that was
 // longer.
 func (f *Figures) longestOutage() string {
-	longest, without := f.Unavailable, f.UnavailableFor
+	longest, without, group := f.Unavailable, f.UnavailableFor, f.unavailableGroup
 	if o := f.longestExempt; o.Gap.Length() > longest.Length() {
-		longest, without = o.Gap, "a successful "+cmp.Or(o.F, "request")
+		longest, without, group = o.Gap, "a successful "+cmp.Or(o.F, "request"), o.Group
 	}
 	text := render.Duration(longest.Length())
 	if longest.Length() == 0 {
 		return text
 	}
-	return text + render.Prefixed(" without ", without) + ", from " +
+	return text + render.Prefixed(" without ", without) + topology.InGroup(group) + ", from " +
 		render.Seconds(longest.From) + " s"
 }
 
@@ -128,10 +130,22 @@ func computeMetrics(
 	f.Total = total.result("")
 	if f.Times == "" {
 		f.Rate = okRate(h, calls, f.Total.Ok)
-		longest, scope := requests.ForCluster(h).LongestOutage()
-		f.Unavailable, f.UnavailableFor = longest, string(scope.Access)
+		f.addLongestOutage(h, requests)
+		for _, view := range timeline.ByGroup(h) {
+			f.addLongestOutage(view, servicelevel.Of(view))
+		}
 	}
 	return f
+}
+
+// addLongestOutage records the longest outage of the cluster, or of the Raft group of which h is a
+// view, unless f has a longer outage.
+func (f *Figures) addLongestOutage(h *history.History, requests servicelevel.Requests) {
+	longest, scope := requests.ForCluster(h).LongestOutage()
+	if longest.Length() > f.Unavailable.Length() {
+		f.Unavailable, f.UnavailableFor = longest, string(scope.Access)
+		f.unavailableGroup = timeline.GroupOf(h)
+	}
 }
 
 // CountOutcome adds an operation with that outcome to c.

@@ -58,4 +58,9 @@ func (r *Report) leaderBars(node, group string) (bars []bar) {
 func inGroupAndTerm(l Leader) string { return topology.InGroup(l.Group) + InTerm(l.Term) }
 
 // aim returns the target of a fault with its group, such as "leader in group a".
-func (f Fault) aim() string { return f.Target + topology.InGroup(f.Group) }
+func (f Fault) aim() string {
+	if f.Target == "all" {
+		return f.Target
+	}
+	return f.Target + topology.InGroup(f.Group)
+}
