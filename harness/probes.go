@@ -34,7 +34,7 @@ type function struct{ name, group string }
 func (f function) on(node string) string { return node + "/" + f.group }
 
 // anyFunction stands for any operation.
-var anyFunction function
+var anyFunction = function{}
 
 // prober finds out whether a function that has stopped succeeding is really unavailable. The
 // clients alone may not show that: if they are few or slow, they may all be connected to followers,
