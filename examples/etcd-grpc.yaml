@@ -72,8 +72,10 @@ status:
   before: # the status names the leader by a number, and the list of members has its name
     - grpc: etcdserverpb.Cluster/MemberList
       prepares: true
-      answers: [{is: ok}]
-      keep: {names: "{{range .JSON.members}} {{.id}}={{.name}}{{end}}"}
+      answers: # a learner refuses to list the members, so it names no leader
+        - {status: [9, 14], when: '{{contains .Body "not supported for learner"}}', is: ok}
+        - {is: ok}
+      keep: {names: "{{with .JSON}}{{range .members}} {{.id}}={{.name}}{{end}}{{end}}"}
   grpc: etcdserverpb.Maintenance/Status
   answers: [{is: ok}]
   leader: '{{find (printf ` %s=(\S*)` .JSON.leader) .Kept.names}}'

@@ -36,9 +36,15 @@ func (e *Env) Act(ctx context.Context, id sut.NodeID, a action.Action) error {
 		}
 	}
 	err = e.actUnlessHeld(ctx, id, host, a)
-	if err == nil && a.Kind == action.Start {
+	if a.Kind != action.Start {
+		return err
+	}
+	if err == nil {
 		e.activity.recordRestart(id)
-		return e.awaitReady(ctx, id)
+		err = e.awaitReady(ctx, id)
+	}
+	if errors.Is(err, errExited) && e.faults.stateOf(id).declaredHarms.Any(history.Misconfigures) {
+		return nil // the node may refuse its arguments
 	}
 	return err
 }
@@ -63,7 +69,7 @@ func (e *Env) actUnlessHeld(
 // harmsOfFailure returns the harms that a step has done by failing with err.
 func harmsOfFailure(err error) history.Harms {
 	if errors.Is(err, action.ErrDataInDoubt) {
-		return history.Misconfigures
+		return history.FailsDisk // which stands for damaged files, too
 	}
 	return 0
 }

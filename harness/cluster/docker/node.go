@@ -208,8 +208,8 @@ func (n *node) Start(ctx context.Context, s pod.Start) (started bool, err error)
 	if _, err := n.Log.Write([]byte(s.Preface)); err != nil {
 		return false, err
 	}
-	if started, err := n.backend.startProcess(ctx, s); err != nil {
-		return started, err
+	if started, err := n.backend.startProcess(ctx, s); err != nil || s.Action.Kind != "" {
+		return started, err // the process of an action may exit at once
 	}
 	return true, n.checkRunning(ctx)
 }

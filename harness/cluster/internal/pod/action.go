@@ -75,7 +75,7 @@ func (p *Pod) execOffline(ctx context.Context, s Start) error {
 	defer p.Log.divert(nil)
 	startCtx, cancel := detach(ctx)
 	defer cancel()
-	if started, err := p.Runner.Start(startCtx, s); !started { // a quick exit is no error here
+	if started, err := p.Runner.Start(startCtx, s); !started { // or else its exit code decides
 		return err
 	}
 	return c.await(ctx, func(ctx context.Context) error {
