@@ -94,6 +94,18 @@
       count: 0
       of: 27
       note: the INVALID runs show problems of OVSDB that are listed above
+    - what: "`--system examples/dragonboat-shards.yaml --runtime local --budget 20m --replays 0`, on an overloaded machine"
+      commit: 67d7e5d
+      count: 0
+      of: 16
+      note: >-
+        one run was UNKNOWN. In one INVALID run, a replica of one shard never caught up. In the other, a node sent 2 GB
+        and grew to 3 GB without clients, which fits the bug "dragonboat copies"
+    - what: NATS always-2.15.3, `--system-option buckets=3 --reads eventual`, otherwise likewise
+      commit: 67d7e5d
+      count: 0
+      of: 13
+      note: the 2 INVALID runs show the bug "nats refusal"
 
 - block: setups
   head: [held-out test, result]
