@@ -1,4 +1,4 @@
-# An etcd cluster that is already running, with docker commands as faults. See docs/RUNTIMES.md#running-clusters.
+# An etcd cluster that is already running, with docker commands as faults. See docs/reference/RUNTIMES.md#running-clusters.
 #   docker build -t attach-etcd examples/attach     # without a registry, see the Dockerfile
 #   docker compose -f examples/attach/compose.yaml up -d
 #   raftcheck test --system examples/attach-docker.yaml

@@ -1,4 +1,4 @@
-# etcd under systemd on three Debian hosts, with ssh commands as faults. See docs/RUNTIMES.md#running-clusters.
+# etcd under systemd on three Debian hosts, with ssh commands as faults. See docs/reference/RUNTIMES.md#running-clusters.
 # Fill in your endpoints and names. The hosts need nftables, chrony, and sudo without a password,
 # and their keys must be in your known_hosts. Run raftcheck on a fourth machine.
 #   raftcheck doctor --system examples/attach-ssh.yaml

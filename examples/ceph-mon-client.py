@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""A client program for raftcheck: the keys in Ceph's monitors. docs/CLIENTS.md has the protocol.
+"""A client program for raftcheck: the keys in Ceph's monitors. docs/reference/CLIENTS.md has the protocol.
 
 If it loses its monitor, Ceph's library connects again and repeats a write that may have happened.
 So the program can open no more sockets while it is connected."""

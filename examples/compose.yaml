@@ -1,4 +1,4 @@
-# The three raftnodes of this repository's docker-compose.yml. docs/SYSTEM_FILES.md explains the keys.
+# The three raftnodes of this repository's docker-compose.yml. docs/reference/SYSTEM_FILES.md explains the keys.
 #   make node
 #   raftcheck test --system examples/compose.yaml
 name: raftnode-compose

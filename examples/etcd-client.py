@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""A client program for raftcheck: etcd over its JSON gateway. docs/CLIENTS.md has the protocol.
+"""A client program for raftcheck: etcd over its JSON gateway. docs/reference/CLIENTS.md has the protocol.
 
 Each value is JSON. What depends on what is there is read, worked out here, and written if nothing has
 changed since then."""

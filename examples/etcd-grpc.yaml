@@ -1,4 +1,4 @@
-# etcd over gRPC, without a line of Go. docs/SYSTEM_FILES.md explains the fields.
+# etcd over gRPC, without a line of Go. docs/reference/SYSTEM_FILES.md explains the fields.
 #   examples/build.sh etcd 3.6.16
 #   raftcheck test --system examples/etcd-grpc.yaml
 #   raftcheck test --system examples/etcd-grpc.yaml --faults membership

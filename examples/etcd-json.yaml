@@ -1,4 +1,4 @@
-# etcd over its JSON gateway, without a line of Go. docs/SYSTEM_FILES.md explains the fields.
+# etcd over its JSON gateway, without a line of Go. docs/reference/SYSTEM_FILES.md explains the fields.
 #   examples/build.sh etcd 3.6.16
 #   raftcheck test --system examples/etcd-json.yaml
 name: etcd-json

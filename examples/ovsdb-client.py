@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""A client program for raftcheck: OVSDB (RFC 7047). docs/CLIENTS.md has the protocol."""
+"""A client program for raftcheck: OVSDB (RFC 7047). docs/reference/CLIENTS.md has the protocol."""
 import json, socket, sys
 
 node, asked = None, 0

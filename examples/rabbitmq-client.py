@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""A client program for raftcheck: quorum queues of RabbitMQ, by pika. docs/CLIENTS.md has the protocol."""
+"""A client program for raftcheck: quorum queues of RabbitMQ, by pika. docs/reference/CLIENTS.md has the protocol."""
 import json, socket, sys
 
 import pika

@@ -1,4 +1,4 @@
-# raftnode, described by a file in place of its adapter. docs/SYSTEM_FILES.md explains the fields.
+# raftnode, described by a file in place of its adapter. docs/reference/SYSTEM_FILES.md explains the fields.
 #   CGO_ENABLED=0 go build -o bin/raftnode ./cmd/raftnode
 #   raftcheck test --system examples/raftnode.yaml --faults membership
 name: raftnode

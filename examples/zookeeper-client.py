@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""A client program for raftcheck: ZooKeeper, by kazoo. docs/CLIENTS.md has the protocol."""
+"""A client program for raftcheck: ZooKeeper, by kazoo. docs/reference/CLIENTS.md has the protocol."""
 import json, logging, socket, sys
 
 from kazoo import exceptions as no

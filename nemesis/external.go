@@ -14,7 +14,8 @@ import (
 	"github.com/raftcheck/raftcheck/internal/files/yamldoc"
 )
 
-// Command is a line with which another program injects or heals a fault; see docs/FAULTS.md.
+// Command is a line with which another program injects or heals a fault; see
+// docs/reference/FAULTS.md.
 type Command struct {
 	// ID is the sender's name for a fault, for example "a1". Do is "inject" or "heal".
 	ID string `json:"id"`

@@ -6,7 +6,7 @@
 # known issues and regression files, add --known=known.yaml and --regressions=regressions/ under args.
 #
 # Nodes run in the runner's Docker. To run them in namespaces, add container: {image: golang:1.26,
-# options: …} with the options in docs/RUNTIMES.md, and args: --runtime=local. Without that flag they
+# options: …} with the options in docs/reference/RUNTIMES.md, and args: --runtime=local. Without that flag they
 # would still go to the runner's Docker, whose socket such a job has.
 on:
   schedule: [{cron: "17 3 * * *"}]

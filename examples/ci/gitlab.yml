@@ -5,7 +5,7 @@
 # The gate expects the last release as bin/last-good, and the new build as bin/candidate. Once you have
 # known issues and regression files, add --known known.yaml --regressions regressions/ to it.
 #
-# The runner needs the options in docs/RUNTIMES.md: cap_add, security_opt and devices of [runners.docker] in
+# The runner needs the options in docs/reference/RUNTIMES.md: cap_add, security_opt and devices of [runners.docker] in
 # its config.toml. The cache has only suite.json and the open failures, so the artifacts have only tonight's
 # runs. Nights run only on the default branch: passes on another branch would count towards its fixes.
 # For --bisect-from, set the variables GIT_DEPTH: 0 and, if there are submodules,

@@ -1,6 +1,6 @@
 // Command ownstore is raftcheck with an adapter, a workload, a checker and a fault of its own, as a
-// store's repository would have it. raftnode stands in for that store. docs/EXTENDING.md walks
-// through the files.
+// store's repository would have it. raftnode stands in for that store. docs/reference/EXTENDING.md
+// walks through the files.
 package main
 
 import (

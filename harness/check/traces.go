@@ -9,8 +9,8 @@ import (
 )
 
 // Traces returns the checkers of Raft's own promises, which no client can see. They read the events
-// that nodes print to their logs; docs/TRACE.md describes them. For a system that prints none,
-// these promises are not observable.
+// that nodes print to their logs; docs/reference/TRACE.md describes them. For a system that prints
+// none, these promises are not observable.
 //
 // A trace consists of JSON objects, one a line, among whatever else a node prints:
 //

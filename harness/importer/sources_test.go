@@ -5,8 +5,8 @@ import (
 	"testing"
 )
 
-// TestSources checks how the output of each tool is interpreted. docs/HISTORIES.md has a row for
-// each tool.
+// TestSources checks how the output of each tool is interpreted. docs/reference/HISTORIES.md has a
+// row for each tool.
 func TestSources(t *testing.T) {
 	for _, tc := range []struct {
 		name string

@@ -19,8 +19,8 @@ const (
 	NotObservable Verdict = "not observable"
 )
 
-// Report is the result of a run, read from report.json. docs/REPORT_JSON.md describes the whole
-// file.
+// Report is the result of a run, read from report.json. docs/reference/REPORT_JSON.md describes the
+// whole file.
 type Report struct {
 	Schema  int     `json:"schema"`
 	Verdict Verdict `json:"verdict"`

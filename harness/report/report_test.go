@@ -405,7 +405,7 @@ func BenchmarkBuildAMillionOperations(b *testing.B) {
 }
 
 func TestEveryFieldOfTheDocumentIsDocumented(t *testing.T) {
-	doc, err := os.ReadFile(filepath.Join("..", "..", "docs", "REPORT_JSON.md"))
+	doc, err := os.ReadFile(filepath.Join("..", "..", "docs", "reference", "REPORT_JSON.md"))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -122,8 +122,8 @@ func Can(c Conn, a Ability) (ok bool) {
 // Doer carries out the operations of a workload natively, so that raftcheck does not build them
 // from get and put. A store may have queues, for example, but no keys with values.
 type Doer interface {
-	// Do carries out function f of a workload on the object named key. docs/CLIENTS.md lists the
-	// functions with their values and results, which are JSON; nil for none.
+	// Do carries out function f of a workload on the object named key. docs/reference/CLIENTS.md lists
+	// the functions with their values and results, which are JSON; nil for none.
 	Do(ctx context.Context, workload, f, key string, value json.RawMessage) (json.RawMessage, error)
 }
 

@@ -1,7 +1,7 @@
 package sut
 
 // Alarming is a System that says which lines of its nodes' logs report a bug. Without Alarming,
-// raftcheck looks for its built-in patterns, which docs/PROMISES.md lists.
+// raftcheck looks for its built-in patterns, which docs/reference/PROMISES.md lists.
 type Alarming interface {
 	// Alarms returns the changes to the built-in patterns; the zero value changes nothing.
 	Alarms() Alarms
@@ -46,8 +46,9 @@ type Logging interface {
 type LogEvents struct {
 	// Library selects built-in patterns: "go.etcd.io/raft", "hashicorp/raft", or "" for none.
 	Library string `json:"library,omitempty"`
-	// Patterns has regular expressions by the name of an event, such as "truncate"; docs/FAULTS.md
-	// lists the events. A pattern replaces the library's pattern for the same event.
+	// Patterns has regular expressions by the name of an event, such as "truncate";
+	// docs/reference/FAULTS.md lists the events. A pattern replaces the library's pattern for the same
+	// event.
 	Patterns map[string]string `json:"patterns,omitempty"`
 }
 

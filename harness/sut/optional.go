@@ -54,9 +54,9 @@ type Acquainted interface {
 	Acquaint(nodes []Node)
 }
 
-// Traced is a System whose nodes write a trace of their internal events, see docs/TRACE.md, so that
-// faults can wait for any event of the trace. Without Traced, faults can wait only for events that
-// are visible from outside, such as a change of the [Status].
+// Traced is a System whose nodes write a trace of their internal events, see
+// docs/reference/TRACE.md, so that faults can wait for any event of the trace. Without Traced,
+// faults can wait only for events that are visible from outside, such as a change of the [Status].
 type Traced interface {
 	// Traced reports whether the nodes write a trace.
 	Traced() bool

@@ -9,7 +9,7 @@
 //	send(rd.Messages)
 //
 // Each call belongs next to the step that it reports, in whatever order the store takes the steps:
-// that order is what raftcheck judges. docs/TRACE.md lists the events.
+// that order is what raftcheck judges. docs/reference/TRACE.md lists the events.
 package etcdtrace
 
 import (

@@ -5,7 +5,8 @@
 //	...
 //	node, err := raft.NewRaft(cfg, fsm, t.Logs(), t.Stable(), snapshots, t.Transport())
 //
-// The LocalID of each node must be raftcheck's name for the node. docs/TRACE.md lists the events.
+// The LocalID of each node must be raftcheck's name for the node. docs/reference/TRACE.md lists the
+// events.
 package hashitrace
 
 import (

@@ -7,8 +7,8 @@
 //		}))
 //	}
 //
-// The result has all commands of raftcheck, on both runtimes. docs/EXTENDING.md walks through an
-// example.
+// The result has all commands of raftcheck, on both runtimes. docs/reference/EXTENDING.md walks
+// through an example.
 //
 // This package is for users. It contains only the command line: flags, output and exit codes.
 package program

@@ -176,7 +176,7 @@ func mustCutOff(t *testing.T, h cluster.Host, service sut.NodeID) {
 }
 
 // TestContainersAreAsComposeStartsThem compares what a program sees under Compose and as a node.
-// docs/RUNTIMES.md lists the differences, which testdata/witness does not look at.
+// docs/reference/RUNTIMES.md lists the differences, which testdata/witness does not look at.
 func TestContainersAreAsComposeStartsThem(t *testing.T) {
 	testenv.SkipUnlessLong(t)
 	t.Parallel()

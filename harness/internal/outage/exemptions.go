@@ -15,7 +15,7 @@ import (
 
 // exemptions is the table of all reasons not to blame a store for a gap. Each row takes time out of
 // the gap, or extends the limit. The row after which no part exceeds the limit gives its verdict.
-// docs/PROMISES.md shows the same table.
+// docs/reference/PROMISES.md shows the same table.
 var exemptions = []struct {
 	name    string
 	verdict Verdict

@@ -10,7 +10,7 @@ import (
 // The checkers' tests exercise the exemptions, on whole histories.
 
 func TestTheManualHasTheTable(t *testing.T) {
-	manual, err := os.ReadFile("../../../docs/PROMISES.md")
+	manual, err := os.ReadFile("../../../docs/reference/PROMISES.md")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -41,7 +41,7 @@ const BootRestart = "boot restart"
 const customFaultName, killName = "custom fault", "kill"
 
 // crashExemptions is the table of all reasons not to blame a store for an exit or an alarm. The
-// first row that applies names the exemption. docs/PROMISES.md shows the same table.
+// first row that applies names the exemption. docs/reference/PROMISES.md shows the same table.
 var crashExemptions = []struct {
 	name  string
 	forms crashForm

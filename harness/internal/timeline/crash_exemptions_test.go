@@ -11,7 +11,7 @@ import (
 // The tests of the checker node-health exercise the exemptions, on whole histories.
 
 func TestTheManualListsTheCrashExemptions(t *testing.T) {
-	manual, err := os.ReadFile("../../../docs/PROMISES.md")
+	manual, err := os.ReadFile("../../../docs/reference/PROMISES.md")
 	if err != nil {
 		t.Fatal(err)
 	}

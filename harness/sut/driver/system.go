@@ -1,6 +1,6 @@
 // Package driver is the adapter for systems that are described by a file: how to start them, and
 // how to talk to them with HTTP, gRPC or RESP requests from templates, with SQL, or through a
-// program that speaks JSON lines. docs/SYSTEM_FILES.md describes the format.
+// program that speaks JSON lines. docs/reference/SYSTEM_FILES.md describes the format.
 //
 // Package sysfile parses a file, and compiles what its clients can do into a table. A [System] then
 // passes each call to one of its parts:

@@ -141,7 +141,7 @@ func (s *story) closesWithin(nights int, share float64) bool {
 // manual.
 func TestSimulatedNights(t *testing.T) {
 	testenv.SkipUnlessLong(t)
-	manual, err := os.ReadFile("../../../docs/CI.md")
+	manual, err := os.ReadFile("../../../docs/reference/CI.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -176,7 +176,7 @@ func TestSimulatedNights(t *testing.T) {
 // the later searches show the bug as often as the first, or half as often.
 func TestSimulatedSearches(t *testing.T) {
 	testenv.SkipUnlessLong(t)
-	manual, err := os.ReadFile("../../../docs/CI.md")
+	manual, err := os.ReadFile("../../../docs/reference/CI.md")
 	if err != nil {
 		t.Fatal(err)
 	}

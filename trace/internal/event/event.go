@@ -1,4 +1,4 @@
-// Package event writes the events that docs/TRACE.md describes.
+// Package event writes the events that docs/reference/TRACE.md describes.
 package event
 
 import (

@@ -107,7 +107,7 @@ func (o *oracle) explains(t oracleTxn, states []oracleState) bool {
 }
 
 // allowsSomeInitial tries every prefix of every read as the initial state of the keys from key on.
-// If documented is set, it omits the states that docs/HISTORIES.md says are not tried.
+// If documented is set, it omits the states that docs/reference/HISTORIES.md says are not tried.
 func (o *oracle) allowsSomeInitial(state oracleState, key int, documented bool) bool {
 	if key == len(state) {
 		return o.allows(nil, state)

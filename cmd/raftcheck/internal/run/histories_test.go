@@ -30,8 +30,8 @@ func jepsen(ops string) string {
 }
 
 // TestHistoriesOfOtherTools checks a valid and an invalid history of each kind that
-// docs/HISTORIES.md lists; appending wrong to right gives the invalid one. A kind without a model
-// is unknown.
+// docs/reference/HISTORIES.md lists; appending wrong to right gives the invalid one. A kind without
+// a model is unknown.
 func TestHistoriesOfOtherTools(t *testing.T) {
 	for _, tc := range []struct{ name, right, wrong string }{
 		{"a register", "write 1\nread nil -> 1", "read nil -> nil"},

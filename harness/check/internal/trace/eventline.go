@@ -11,7 +11,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/internal/jsonscan"
 )
 
-// eventLine is an event as a node prints it. docs/TRACE.md defines the fields.
+// eventLine is an event as a node prints it. docs/reference/TRACE.md defines the fields.
 type eventLine struct {
 	Seq       uint64      `json:"seq"`
 	Node      string      `json:"node"`

@@ -1,5 +1,5 @@
 // Package trace checks Raft's internal invariants, which no client can see, using the events that
-// nodes print to their logs. docs/TRACE.md describes the events.
+// nodes print to their logs. docs/reference/TRACE.md describes the events.
 //
 // [Read] parses the traces of a run into a [Set] (events.go, eventline.go, applied.go). Each of the
 // [Rules] walks through the events while it tracks the state of each node (rule_*.go,

@@ -25,7 +25,7 @@ import (
 )
 
 // Schema is the version of report.json. New fields do not change it; it changes when a field is
-// removed or gets another meaning. See docs/REPORT_JSON.md.
+// removed or gets another meaning. See docs/reference/REPORT_JSON.md.
 const Schema = 1
 
 // Run describes how a run was made. Empty fields are filled from the header of the history; fields

@@ -1,5 +1,5 @@
 // Package traceenv tells nodes which optional forms of the trace raftcheck reads; see
-// docs/TRACE.md. It uses the environment, since nodes reject flags that they do not know.
+// docs/reference/TRACE.md. It uses the environment, since nodes reject flags that they do not know.
 package traceenv
 
 import "maps"

@@ -27,7 +27,8 @@ var verdicts = map[string]struct {
 // significanceLevel is the accepted probability of a false alarm, for all metrics together.
 const significanceLevel = 0.05
 
-// comparison is the result of comparing two builds. docs/REPORT_JSON.md describes its JSON.
+// comparison is the result of comparing two builds. docs/reference/REPORT_JSON.md describes its
+// JSON.
 type comparison struct {
 	Schema int    `json:"schema"`
 	Old    string `json:"old"`

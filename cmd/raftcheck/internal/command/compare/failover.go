@@ -29,7 +29,8 @@ type failoverPairs struct {
 	endedPairs []*pair
 }
 
-// failoverResult is the result of the [failoverPairs]. docs/REPORT_JSON.md describes its JSON.
+// failoverResult is the result of the [failoverPairs]. docs/reference/REPORT_JSON.md describes its
+// JSON.
 type failoverResult struct {
 	Verdict string `json:"verdict"`
 	Pairs   int    `json:"pairs"`

@@ -221,7 +221,7 @@ func knownStaleRead(t *testing.T) knownissue.Issues {
 // the table in the manual.
 func TestSimulatedComparisons(t *testing.T) {
 	testenv.SkipUnlessLong(t)
-	manual, err := os.ReadFile("../../../../../docs/RELEASE_GATE.md")
+	manual, err := os.ReadFile("../../../../../docs/reference/RELEASE_GATE.md")
 	if err != nil {
 		t.Fatal(err)
 	}

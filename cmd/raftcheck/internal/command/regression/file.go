@@ -1,6 +1,6 @@
 // Package regression reads, writes and runs regression files. Such a file belongs in the repository
 // of a store: it has the settings and the fault plan with which a bug showed, and says how many
-// runs it takes to notice that the bug is back. docs/REGRESSIONS.md describes the format.
+// runs it takes to notice that the bug is back. docs/reference/REGRESSIONS.md describes the format.
 package regression
 
 import (

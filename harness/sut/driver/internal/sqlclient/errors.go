@@ -31,7 +31,7 @@ type Rule struct {
 
 // commitRules returns the built-in rules. The first rule that matches applies. After an error that
 // matches no rule, the outcome is unknown. The rules without Aborted document errors that look like
-// aborts but are not. docs/CLIENTS.md gives the sources.
+// aborts but are not. docs/reference/CLIENTS.md gives the sources.
 func commitRules() []Rule {
 	return []Rule{
 		{Code: "40001", Message: "expired"}, // YugabyteDB has lost track of the transaction

@@ -15,9 +15,9 @@ import (
 	"github.com/raftcheck/raftcheck/internal/files/yamldoc"
 )
 
-// Spec is a decoded system file; docs/SYSTEM_FILES.md describes each key. Here and in the nested
-// types, the field From holds the source of the value, which gives errors their position. The names
-// of the nested types appear in schemas/system.json.
+// Spec is a decoded system file; docs/reference/SYSTEM_FILES.md describes each key. Here and in the
+// nested types, the field From holds the source of the value, which gives errors their position.
+// The names of the nested types appear in schemas/system.json.
 type Spec struct {
 	From   yamldoc.Value
 	Client Client `json:"-"`

@@ -20,7 +20,7 @@ type sqlKeys struct {
 	MySQL    *SQLSpec `json:"mysql"`
 }
 
-// SQLSpec holds the settings of the SQL client; see docs/CLIENTS.md.
+// SQLSpec holds the settings of the SQL client; see docs/reference/CLIENTS.md.
 type SQLSpec struct {
 	From      yamldoc.Value
 	User      tmpl.Text   `json:"user"`
