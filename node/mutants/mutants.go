@@ -46,9 +46,11 @@ type Mutant struct {
 	files []*gitdiff.File
 }
 
-// Load reads all patches of a directory, sorted by id.
+// Load reads all patches of a directory and of its subdirectory "patches", sorted by id.
 func Load(dir string) ([]*Mutant, error) {
 	paths, err := filepath.Glob(filepath.Join(dir, "*.patch"))
+	nested, _ := filepath.Glob(filepath.Join(dir, "patches", "*.patch")) // it fails like the first
+	paths = append(paths, nested...)
 	if err != nil {
 		return nil, fmt.Errorf("list %s: %w", dir, err)
 	}
