@@ -255,7 +255,8 @@ func TestTopLevelEntries(t *testing.T) {
 		".ci", ".dockerignore", ".github", ".gitignore", ".golangci.yml", "CHANGELOG.md",
 		"CONTRIBUTING.md", "Dockerfile", "LICENSE", "Makefile", "README.md", "action.yml", "cmd",
 		"docker-compose.yml", "docs", "examples", "go.mod", "go.sum", "harness", "internal",
-		"linearizability", "nemesis", "node", "schemas",
+		"linearizability", "nemesis", "node", "research.mk",
+		"schemas",
 		"sources.go", "sources_test.go", "trace", "workloads",
 	}
 	// Files that git ignores, and temporary files of other work.
