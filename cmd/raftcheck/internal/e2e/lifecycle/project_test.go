@@ -31,18 +31,20 @@ func compile(t *testing.T, rows []kind) string {
 		}
 	}
 	build("raftcheck", nil, "-ldflags=-s", "../../..")
-	names := []string{release, fix}
-	for _, k := range kinds {
-		names = append(names, k.bug)
-	}
+	var paths []string
 	for _, k := range rows {
+		names := []string{release, fix, k.bug}
 		if k.withEarlierBug {
-			names = append(names, k.bug, earlierBug, k.build())
+			names = append(names, earlierBug, k.build())
+		}
+		for _, name := range names {
+			paths = append(paths, filepath.Join(k.store(), name))
 		}
 	}
-	for _, name := range collect.Distinct(names) {
+	for _, path := range collect.Distinct(paths) {
+		store, name := filepath.Split(path)
 		static := []string{"CGO_ENABLED=0"} // for an empty image
-		build(name, static, "-ldflags", "-s -X main.build="+name, "./testdata/store")
+		build(path, static, "-ldflags", "-s -X main.build="+name, "./testdata/"+store)
 	}
 	return dir
 }
@@ -71,7 +73,7 @@ func newProject(t *testing.T, programs string, k kind) *project {
 	if k.needsUpgrade {
 		upgrade = fmt.Sprintf(", binary: %q, upgrade_to: %s", p.program(release), currentBuild)
 	}
-	p.write(t, "store.yaml", readFile(t, "testdata/store.yaml")+start+"\n")
+	p.write(t, "store.yaml", readFile(t, "testdata/"+k.store()+".yaml")+start+"\n")
 	suite := []string{"systems: [{name: store, system: store.yaml" + upgrade + "}]"}
 	if k.setup == retention {
 		suite = append(suite, "retention: {nights: 1}")
@@ -101,7 +103,8 @@ func (p *project) flags() (flags []string) {
 	return flags
 }
 
-func (p *project) program(name string) string { return filepath.Join(p.programs, name) }
+// program returns the path of a build of the store.
+func (p *project) program(name string) string { return filepath.Join(p.programs, p.store(), name) }
 
 // path resolves a path that raftcheck has reported.
 func (p *project) path(name string) string {
@@ -133,7 +136,7 @@ func (p *project) run(t *testing.T, args ...string) int {
 // output is [project.run], and also returns the output.
 func (p *project) output(t *testing.T, args ...string) (int, string) {
 	t.Helper()
-	cmd := exec.CommandContext(t.Context(), p.program("raftcheck"), args...)
+	cmd := exec.CommandContext(t.Context(), filepath.Join(p.programs, "raftcheck"), args...)
 	cmd.Dir, cmd.Env = p.dir, append(os.Environ(), "XDG_STATE_HOME="+p.path("state"))
 	out, err := cmd.CombinedOutput()
 	t.Logf("raftcheck %s: %v\n%s", strings.Join(args, " "), err, out)

@@ -80,6 +80,9 @@ func (p *project) requireChecker(t *testing.T, runs string) {
 		if slices.ContainsFunc(verdict.Results, func(r check.Result) bool {
 			return r.Checker == p.checker && r.Validity == check.Invalid
 		}) {
+			if p.group != "" {
+				p.requireGroup(t, filepath.Dir(path))
+			}
 			return
 		}
 	}
@@ -106,7 +109,7 @@ func (s *story) knownIssueHidesNoOtherKind(t *testing.T) {
 	var nights sync.WaitGroup
 	defer nights.Wait()
 	for _, k := range kinds {
-		if k.setup = namespaces; k.bug == s.bug {
+		if k.setup = namespaces; k.failure == s.failure {
 			continue
 		}
 		nights.Go(func() {

@@ -46,6 +46,16 @@ type kind struct {
 	slowness int
 	// withEarlierBug says that the store has [earlierBug] too. The row then has [twoBugStages].
 	withEarlierBug bool
+	// group is the only Raft group that the bug affects. The row then uses the store with groups.
+	group string
+}
+
+// store returns the name of the row's program and system file in testdata.
+func (k kind) store() string {
+	if k.group != "" {
+		return "groups"
+	}
+	return "store"
 }
 
 // build returns the name of the build with all bugs of the row.
@@ -97,6 +107,13 @@ var kinds = []kind{
 		needsUpgrade: true, unreleasable: true, fatal: true},
 }
 
+// groupKind needs three nodes for each run, so it is in the whole table, but in no sample.
+var groupKind = kind{bug: "stale-leader", group: "green", failure: "stale read", setup: namespaces,
+	checker: "linearizability", slowness: 2,
+	settings: map[string]string{"nodes": "3", "faults": "partition-leader", "time-limit": "8s",
+		"fault-interval": "2s", "fault-duration": "1500ms", "op-timeout": "300ms", "rate": "200",
+		"concurrency": "12", "load": "keys=3"}}
+
 // stage is a step in the life of a failure.
 type stage struct {
 	name string
@@ -117,12 +134,17 @@ var laterStages = [][]stage{{
 	{"the gate clears the fix", (*story).gateClearsFix},
 }}
 
-func TestLifeOfAFailure(t *testing.T) {
+func skipUnlessRunnable(t *testing.T) {
+	t.Helper()
 	testenv.SkipUnlessLong(t)
 	if runtime.GOOS != "linux" || os.Geteuid() != 0 {
 		t.Skip("needs Linux and root, for namespaces and mounts")
 	}
-	programs := compile(t, sample())
+}
+
+func TestLifeOfAFailure(t *testing.T) {
+	skipUnlessRunnable(t)
+	programs := compile(t, slices.Concat(kinds, sample()))
 	t.Run("running-cluster", func(t *testing.T) {
 		t.Parallel()
 		liveOnRunningCluster(t, programs)
@@ -159,7 +181,7 @@ func (s *story) runUntilFailure(t *testing.T, stages []stage) {
 func sample() (rows []kind) {
 	all := slices.Concat(kinds, twoBugKinds)
 	if *sampleSize == 0 {
-		return all
+		return append(all, groupKind)
 	}
 	order := rand.New(rand.NewPCG(*sampleSeed, 0)).Perm(len(all))
 	for _, i := range order[:min(*sampleSize, len(all))] {
