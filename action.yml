@@ -1,4 +1,4 @@
-# docs/CI.md describes this action. Inputs reach the shell only through the environment.
+# docs/reference/CI.md describes this action. Inputs reach the shell only through the environment.
 name: raftcheck
 description: Test a Raft cluster under faults for a night, or decide whether a build may ship.
 

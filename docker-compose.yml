@@ -1,4 +1,4 @@
-# raftcheck in a container, for macOS, Windows, and Linux without Go; see docs/RUNTIMES.md.
+# raftcheck in a container, for macOS, Windows, and Linux without Go; see docs/reference/RUNTIMES.md.
 #
 #   docker compose run --rm raftcheck test        or any other command; runs are saved in store/
 #   docker compose build raftcheck                compile it again after the sources have changed

@@ -428,7 +428,7 @@ func TestEveryFieldOfTheDocumentIsDocumented(t *testing.T) {
 		case map[string]any:
 			for key, e := range v {
 				if !bytes.Contains(doc, []byte("`"+key+"`")) {
-					t.Errorf("docs/REPORT_JSON.md does not tell of %s.%s", path, key)
+					t.Errorf("docs/reference/REPORT_JSON.md does not tell of %s.%s", path, key)
 				}
 				if !free[key] {
 					walk(path+"."+key, e)

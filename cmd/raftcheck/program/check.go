@@ -32,7 +32,7 @@ func checkCmd() *cobra.Command {
 			"Histories of other tools are checked against the model that --model names:\n  " +
 			modelNames() + "\n" +
 			"Several files, or a directory with a file for each client, are read as one history.\n" +
-			"docs/HISTORIES.md says which files can be read, and how.\n\n" +
+			"docs/reference/HISTORIES.md says which files can be read, and how.\n\n" +
 			exit.Help,
 		Example: "  raftcheck check latest\n  raftcheck check history.jsonl --json\n" +
 			"  raftcheck check history.edn --model cas-register",

@@ -91,7 +91,7 @@ func compareCmd() *cobra.Command {
 	f.IntVar(&opts.Jobs, "jobs", 0, "clusters at once (default: as many as the CPUs allow)")
 	f.Var((*percent)(&opts.Tolerance), "tolerance", "how much slower NEW may be")
 	f.BoolVar(&opts.JSON, "json", false,
-		"print the comparison as JSON, on stdout; see docs/REPORT_JSON.md")
+		"print the comparison as JSON, on stdout; see docs/reference/REPORT_JSON.md")
 	f.StringVar(&configFile, "config", "",
 		"a settings file for both builds (YAML); flags take precedence")
 	settings.Flags(&cfg).VisitAll(func(flag *pflag.Flag) {

@@ -230,7 +230,7 @@ func writeItems(out io.Writer, all []listItem) error {
 	if kind == "faults" {
 		fmt.Fprint(w, "\nParameters follow a fault's name, as in name:key=value:key=value. The keys\n"+
 			"are target, for, when, and the keys in brackets above. With raftcheck test --faults\n"+
-			"external, lines on stdin control the faults. See docs/FAULTS.md.\n")
+			"external, lines on stdin control the faults. See docs/reference/FAULTS.md.\n")
 	}
 	return w.Flush()
 }

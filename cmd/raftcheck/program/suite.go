@@ -31,7 +31,7 @@ Exit code 1 if any run was invalid, else 255 if raftcheck failed, else 2 if the 
 tested too little or ran out of time (see --budget-exhausted), else 0; 130 if
 interrupted. --resume continues an interrupted suite.`
 
-const knownUsage = "a file of known issues (YAML), which are not failures; see docs/CI.md"
+const knownUsage = "a file of known issues (YAML), which are not failures; see docs/reference/CI.md"
 
 func suiteCmd() *cobra.Command {
 	var opts suite.Options

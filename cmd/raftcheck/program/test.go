@@ -212,7 +212,7 @@ func runTest(cmd *cobra.Command, q run.Request, opts testOptions) error {
 func readKnown(path string) (knownissue.Issues, error) {
 	issues, err := knownissue.Read(path, time.Now())
 	if err != nil {
-		return nil, exit.Usagef("docs/CI.md describes such a file", "%w", err)
+		return nil, exit.Usagef("docs/reference/CI.md describes such a file", "%w", err)
 	}
 	return issues, nil
 }

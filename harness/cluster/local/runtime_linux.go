@@ -47,7 +47,7 @@ func (r *Runtime) Check(ctx context.Context) error {
 func namespaceAdvice() string {
 	if os.Geteuid() == 0 {
 		return "this may be a container without the required privileges; add the options from " +
-			"docs/RUNTIMES.md, use Docker, or run raftcheck outside a container"
+			"docs/reference/RUNTIMES.md, use Docker, or run raftcheck outside a container"
 	}
 	for _, s := range []struct{ path, forbids, allows string }{
 		{"kernel/apparmor_restrict_unprivileged_userns", "1", "0"},

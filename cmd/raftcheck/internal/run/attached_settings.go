@@ -28,7 +28,7 @@ func (s *Spec) checkAttaching(c catalog.Catalog, runtime string) error {
 	case attachspec.Of(s.System) == nil:
 		return settingError("runtime", exit.WithHint(fmt.Errorf("the runtime attach needs a system "+
 			"file with the key attach, which %s lacks", cfg.System),
-			"omit --runtime, or see docs/RUNTIMES.md"))
+			"omit --runtime, or see docs/reference/RUNTIMES.md"))
 	case cfg.Control != "":
 		return catalog.NeedsFreshNodes("a control", cfg.System)
 	}

@@ -82,9 +82,9 @@ func (r *Report) advice() string {
 	}
 	if r.Verdict == check.Invalid &&
 		slices.ContainsFunc(r.Faults, func(f Fault) bool { return f.SyncfsUnseen }) {
-		return "On this machine raftcheck cannot see calls of sync and syncfs; see docs/FAULTS.md. If " +
-			"the store relies on them, a power failure discarded data that it had synced, and the " +
-			"finding is not a bug in the store."
+		return "On this machine raftcheck cannot see calls of sync and syncfs; " +
+			"see docs/reference/FAULTS.md. If the store relies on them, a power failure discarded " +
+			"data that it had synced, and the finding is not a bug in the store."
 	}
 	if r.KeptReads == "" || r.Planted != "" { // the stale reads of a control are deliberate
 		return strings.Join(r.UnsetKeys, " ")

@@ -29,7 +29,8 @@ func adviceOn(e exchange.Exchange) string {
 	if e.Answer == "" && e.Err != nil && strings.Contains(e.Err.Error(), "malformed HTTP") {
 		return "the port responds, but not with HTTP/1.1. If it is the client port, replace " +
 			"path: with\n" +
-			`  resp: [GET, "{{.Key}}"]  for the protocol of Redis, or with grpc:; see docs/CLIENTS.md`
+			`  resp: [GET, "{{.Key}}"]  for the protocol of Redis, or with grpc:; ` +
+			"see docs/reference/CLIENTS.md"
 	}
 	if e.Operation != "put" || e.Meaning != "unknown" || e.Rule != "" || e.FailedTemplate != "" {
 		return ""

@@ -226,8 +226,8 @@ func (sc *SystemCheck) WritePromises(w io.Writer) {
 		fmt.Fprintln(w, terminal.Sanitize("  "+checkers+": "+reason))
 		if slices.Contains(unchecked[reason], "trace-elections") && sc.hasSystemFile &&
 			!sc.spec.Attaches() && !sc.spec.Capabilities.Sharded {
-			fmt.Fprintln(w, "    make the nodes print the events that docs/TRACE.md describes, and add:  "+
-				"trace: true")
+			fmt.Fprintln(w, "    make the nodes print the events that docs/reference/TRACE.md "+
+				"describes, and add:  trace: true")
 		}
 	}
 }

@@ -98,7 +98,7 @@ func prepareAll(env run.Env, paths []string, opts campaign.Options) (tests []*Te
 		tests, errs = append(tests, t), append(errs, err)
 	}
 	if err = errors.Join(errs...); err != nil && exit.HintOf(err) == "" {
-		err = exit.WithHint(err, "docs/REGRESSIONS.md describes a regression file")
+		err = exit.WithHint(err, "docs/reference/REGRESSIONS.md describes a regression file")
 	}
 	return tests, err
 }

@@ -17,7 +17,7 @@ spec:
   node: How a node starts, and where it keeps its data.
   election_timeout: How long a majority takes to notice that its leader is gone. The default is 1s.
   max_nodes: The largest cluster in which every node votes, if the store has such a limit.
-  trace: Whether nodes print the events of docs/TRACE.md.
+  trace: Whether nodes print the events of docs/reference/TRACE.md.
   serves: Which nodes serve clients.
   values: Which values the store keeps.
   protos: The .proto files of the gRPC requests. Without them, raftcheck uses server reflection.

@@ -62,7 +62,7 @@ func builtin(name string) func(map[string]string) (sut.System, error) {
 func (c Catalog) ChooseSystem(cfg *config.Config) (sut.Ref, sut.System, error) {
 	ref := sut.Ref{Name: cfg.System, Options: cfg.SystemOptions, Spec: cfg.SystemSpec,
 		Nodes: cfg.Nodes}
-	composeAdvice := "docs/COMPOSE.md lists the Compose keys that raftcheck reads"
+	composeAdvice := "docs/reference/COMPOSE.md lists the Compose keys that raftcheck reads"
 	if ref.Spec != "" {
 		ref.Files = cfg.SystemFiles
 		composeAdvice = "runs do not save the Compose file, because it may hold passwords; pass the " +

@@ -27,7 +27,7 @@ func TestOtherSystemsGetTheComposeCommand(t *testing.T) {
 }
 
 func TestComposeCommandIsDocumented(t *testing.T) {
-	for _, file := range []string{"docker-compose.yml", "docs/RUNTIMES.md"} {
+	for _, file := range []string{"docker-compose.yml", "docs/reference/RUNTIMES.md"} {
 		text, err := os.ReadFile("../../../../../" + file)
 		if err != nil || !strings.Contains(string(text), composeCommand) {
 			t.Errorf("%s does not contain %q: %v", file, composeCommand, err)

@@ -40,7 +40,7 @@ concurrency: 2n # number of clients; 2n means two for each node
 # A fault can have parameters:
 #   - {fault: network-slow, target: leader, params: {delay: 200ms, jitter: 50ms}}
 faults: [default] # on the fake runtime, a run without this setting has the group standard
-#plan: plan.yaml # the faults and their times, instead of faults; see docs/FAULTS.md
+#plan: plan.yaml # the faults and their times, instead of faults; see docs/reference/FAULTS.md
 fault_interval: 5s # time between the starts of two faults
 fault_duration: 3s # how long each lasts, plus or minus a quarter
 long_fault: 0s # how long the first fault lasts, while others start and end; 0s for fault_duration

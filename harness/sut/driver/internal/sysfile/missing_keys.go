@@ -132,7 +132,7 @@ const framingKeysToAdd = "\"framing\" with \"repeatable\", \"lines\" or \"header
 
 const programKeys = "a client program in place of the requests"
 
-const traceKeys = "trace: true, and nodes that print the events of docs/TRACE.md"
+const traceKeys = "trace: true, and nodes that print the events of docs/reference/TRACE.md"
 
 // KeysForWorkload returns the keys that let the file run a workload for which it lacks abilities.
 func (s *Spec) KeysForWorkload(name string, missing []sut.Ability) string {
