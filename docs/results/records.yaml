@@ -15,11 +15,6 @@
       count: 10
       of: 20
       note: W01, W02, W04, W07, W08, W09, W10, W12, W18 and W19, as 15 failures in 296 runs
-    - what: the same with release 1ddec42
-      commit: 1ddec42
-      count: 10
-      of: 20
-      note: the same bugs, in 286 runs; the machine had other work after the search, while the night shrank plans
 
 - block: mutants
   head: [mutants and search, found]
@@ -99,9 +94,9 @@
       count: 0
       of: 16
       note: >-
-        one run was UNKNOWN. In one INVALID run, a replica of one shard never caught up. In the other, a node sent 2 GB
+        one run was UNKNOWN. In one INVALID run, a replica of one Raft group never caught up. In the other, a node sent 2 GB
         and grew to 3 GB without clients, which fits the bug "dragonboat copies"
-    - what: NATS always-2.15.3, `--system-option buckets=3 --reads eventual`, otherwise likewise
+    - what: NATS always-2.15.3, `--system-option buckets=3 --reads eventual`, with the other flags and the machine of the row above
       commit: 67d7e5d
       count: 0
       of: 13

@@ -221,7 +221,7 @@ func knownStaleRead(t *testing.T) knownissue.Issues {
 // the table in the manual.
 func TestSimulatedComparisons(t *testing.T) {
 	testenv.SkipUnlessLong(t)
-	manual, err := os.ReadFile("../../../../../docs/reference/RELEASE_GATE.md")
+	manual, err := os.ReadFile("../../../../../docs/RESULTS.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -270,7 +270,7 @@ func TestSimulatedComparisons(t *testing.T) {
 				t.Errorf("outside the limits: %s", row)
 			}
 			if !strings.Contains(string(manual), row) {
-				t.Errorf("docs/RELEASE_GATE.md lacks the row\n%s", row)
+				t.Errorf("docs/RESULTS.md lacks the row\n%s", row)
 			}
 		})
 	}
