@@ -53,6 +53,11 @@ tidy-check: ## fail if go.mod or go.sum are not tidy, also in the example that i
 api: ## fail if a Go program that uses the released module would not compile any more
 	.ci/api
 
+.PHONY: reference
+reference: ## rewrite the schemas, and the generated tables of docs/reference
+	$(GO) test -count=1 -run TestCommittedSchemasAreCurrent ./cmd/raftcheck/internal/command/schema -update
+	$(GO) test -count=1 -run TestManualLists ./cmd/raftcheck ./internal/system/deploy/compose -update
+
 .PHONY: lint
 lint: ## golangci-lint; see .golangci.yml
 	@test -x "$(GOLANGCI)" || { echo "golangci-lint is missing; make tools"; exit 1; }

@@ -141,8 +141,7 @@ func anchorsOf(page string) map[string]bool {
 	anchors := map[string]bool{}
 	prose := codeBlock.ReplaceAllString(page, "")
 	for _, match := range pageHeading.FindAllStringSubmatch(prose, -1) {
-		words := notInAnchor.ReplaceAllString(strings.ToLower(match[1]), "")
-		base := strings.ReplaceAll(words, " ", "-")
+		base := anchorOf(match[1])
 		anchor := base
 		for n := 1; anchors[anchor]; n++ {
 			anchor = fmt.Sprintf("%s-%d", base, n)
@@ -150,6 +149,10 @@ func anchorsOf(page string) map[string]bool {
 		anchors[anchor] = true
 	}
 	return anchors
+}
+
+func anchorOf(heading string) string {
+	return strings.ReplaceAll(notInAnchor.ReplaceAllString(strings.ToLower(heading), ""), " ", "-")
 }
 
 func readText(t *testing.T, tree fs.FS, name string) string {

@@ -1,27 +1,23 @@
 package outage
 
 import (
-	"os"
-	"regexp"
 	"slices"
 	"testing"
+
+	"github.com/raftcheck/raftcheck/internal/testkit/manualtest"
 )
 
 // The checkers' tests exercise the exemptions, on whole histories.
 
-func TestTheManualHasTheTable(t *testing.T) {
-	manual, err := os.ReadFile("../../../docs/reference/PROMISES.md")
-	if err != nil {
-		t.Fatal(err)
-	}
-	var got, want []string
-	row := regexp.MustCompile("(?m)^\\| `(.*?)` \\|.*\\| (exempt|unknown) \\|$")
-	for _, m := range row.FindAllStringSubmatch(string(manual), -1) {
-		got = append(got, m[1]+": "+m[2])
-	}
-	results := map[Verdict]string{Exempt: "exempt", Undecided: "unknown"}
+func TestManualListsTheExemptions(t *testing.T) {
+	got, results := manualtest.Read(t, "../../../docs/reference/PROMISES.md", "Availability").Rows()
+	words := map[Verdict]string{Exempt: "exempt", Undecided: "unknown"}
+	var want []string
 	for _, e := range exemptions {
-		want = append(want, e.name+": "+results[e.verdict])
+		want = append(want, e.name)
+		if results[e.name] != words[e.verdict] {
+			t.Errorf("%s: the manual has %q, want %q", e.name, results[e.name], words[e.verdict])
+		}
 	}
 	if !slices.Equal(got, want) {
 		t.Errorf("the manual has %q, want %q", got, want)

@@ -1,26 +1,17 @@
 package timeline
 
 import (
-	"os"
-	"regexp"
 	"slices"
-	"strings"
 	"testing"
+
+	"github.com/raftcheck/raftcheck/internal/testkit/manualtest"
 )
 
 // The tests of the checker node-health exercise the exemptions, on whole histories.
 
-func TestTheManualListsTheCrashExemptions(t *testing.T) {
-	manual, err := os.ReadFile("../../../docs/reference/PROMISES.md")
-	if err != nil {
-		t.Fatal(err)
-	}
-	_, section, _ := strings.Cut(string(manual), "#### Exempt crashes\n")
-	section, _, _ = strings.Cut(section, "\n#")
-	var got, want []string
-	for _, m := range regexp.MustCompile("(?m)^\\| `(.*?)` ").FindAllStringSubmatch(section, -1) {
-		got = append(got, m[1])
-	}
+func TestManualListsTheCrashExemptions(t *testing.T) {
+	got, _ := manualtest.Read(t, "../../../docs/reference/PROMISES.md", "Exempt crashes").Rows()
+	var want []string
 	for _, row := range crashExemptions {
 		want = append(want, row.name)
 	}

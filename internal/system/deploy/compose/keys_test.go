@@ -64,6 +64,6 @@ func TestManualListsTheRules(t *testing.T) {
 		t.Fatal(err)
 	}
 	if !strings.Contains(string(text), head+table.String()+"\n") {
-		t.Error("the manual's list of keys is out of date; run this test with -update")
+		t.Error("the manual's list of keys is out of date; run make reference")
 	}
 }
