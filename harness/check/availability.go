@@ -21,6 +21,14 @@ type Availability struct{}
 // Name implements [Checker].
 func (Availability) Name() string { return "availability" }
 
+func (Availability) promise() Promise {
+	return Promise{Term: "availability", SelfExplanatory: true, Kind: Liveness,
+		Section: ServiceSection, Timed: true, perGroup: true}
+}
+
+// Needs returns the checker's [Evidence].
+func (Availability) Needs() Evidence { return AnyAnswer }
+
 // Check implements [Checker].
 func (Availability) Check(ctx context.Context, in *Input) Result {
 	const property = "available while a majority can talk"

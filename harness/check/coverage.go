@@ -22,6 +22,13 @@ type Coverage struct{}
 // Name implements [Checker].
 func (Coverage) Name() string { return "coverage" }
 
+func (Coverage) promise() Promise {
+	return Promise{Term: "test coverage", SelfExplanatory: true, Section: ServiceSection}
+}
+
+// Needs returns the checker's [Evidence].
+func (Coverage) Needs() Evidence { return AnyAnswer }
+
 // Check implements [Checker].
 func (c Coverage) Check(_ context.Context, in *Input) Result {
 	const property = "the run tested what it set out to test"

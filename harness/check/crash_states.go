@@ -24,6 +24,10 @@ type CrashStates struct{}
 // Name implements [Checker].
 func (CrashStates) Name() string { return crashresult.Checker }
 
+func (CrashStates) promise() Promise {
+	return Promise{Term: "crash recovery", Kind: Liveness, Section: ServiceSection}
+}
+
 // Needs returns the checker's [Evidence].
 func (CrashStates) Needs() Evidence { return AnyAnswer }
 

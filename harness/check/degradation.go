@@ -23,6 +23,11 @@ type degradation struct{}
 // Name implements [Checker].
 func (degradation) Name() string { return "degradation" }
 
+func (degradation) promise() Promise {
+	return Promise{Term: "normal service after heal", SelfExplanatory: true, Kind: Liveness,
+		Section: ServiceSection, Timed: true, perGroup: true}
+}
+
 // Needs returns the checker's [Evidence].
 func (degradation) Needs() Evidence { return AnyAnswer }
 

@@ -134,35 +134,5 @@ func (r *Result) requireEvidence(needs Evidence, h *history.History) {
 	}
 }
 
-// Needs returns the checker's [Evidence].
-func (Coverage) Needs() Evidence { return AnyAnswer }
-
-// Needs returns the checker's [Evidence].
-func (OneLeader) Needs() Evidence { return AnyAnswer }
-
-// Needs returns the checker's [Evidence]: empty replicas always agree.
-func (ReplicasAgree) Needs() Evidence { return AnyWrite }
-
-// Needs returns the checker's [Evidence].
-func (NodeHealth) Needs() Evidence { return AnyAnswer }
-
-// Needs returns the checker's [Evidence].
-func (Availability) Needs() Evidence { return AnyAnswer }
-
-// Needs returns the checker's [Evidence].
-func (Recovery) Needs() Evidence { return AnyAnswer }
-
-// Needs returns the checker's [Evidence].
-func (Changes) Needs() Evidence { return AnyAnswer }
-
-// Needs returns the checker's [Evidence].
-func (Rest) Needs() Evidence { return AnyAnswer }
-
-// Needs returns the checker's [Evidence].
-func (SlowMinority) Needs() Evidence { return AnyAnswer }
-
-// Needs returns the checker's [Evidence].
-func (RoundTrips) Needs() Evidence { return AnyAnswer }
-
 // Needs returns the checker's [Evidence]: an empty log breaks no rule.
 func (traceChecker) Needs() Evidence { return AnyWrite }

@@ -18,18 +18,16 @@ import (
 
 // checkGroups runs c. If the history has several Raft groups, a checker whose promise holds for
 // each group by itself runs once per group, and the findings of all checkers name their group.
-func checkGroups(ctx context.Context, in *Input, c Checker) (res Result) {
+func checkGroups(ctx context.Context, in *Input, c Checker) Result {
 	if len(in.groups()) == 0 {
 		return c.Check(ctx, in)
 	}
-	switch c.(type) {
-	case OneLeader, monotonicTerms, ReplicasAgree, stableLeader, Availability, Recovery, degradation:
-		res = checkEachGroup(ctx, in.groups(), c)
-	default:
-		res = c.Check(ctx, in)
-		for i := range res.Findings {
-			res.Findings[i].setGroup(in.groupOf(&res.Findings[i]))
-		}
+	if declared, ok := c.(builtIn); ok && declared.promise().perGroup {
+		return checkEachGroup(ctx, in.groups(), c)
+	}
+	res := c.Check(ctx, in)
+	for i := range res.Findings {
+		res.Findings[i].setGroup(in.groupOf(&res.Findings[i]))
 	}
 	return res
 }

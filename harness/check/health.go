@@ -22,6 +22,13 @@ type NodeHealth struct{}
 // Name implements [Checker].
 func (NodeHealth) Name() string { return "node-health" }
 
+func (NodeHealth) promise() Promise {
+	return Promise{Term: "node health", Kind: Liveness, Section: ServiceSection}
+}
+
+// Needs returns the checker's [Evidence].
+func (NodeHealth) Needs() Evidence { return AnyAnswer }
+
 // Check implements [Checker].
 func (NodeHealth) Check(ctx context.Context, in *Input) Result {
 	res := Result{Property: "no node died by itself, panicked or raced"}

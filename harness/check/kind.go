@@ -3,8 +3,6 @@ package check
 import (
 	"cmp"
 	"slices"
-
-	"github.com/raftcheck/raftcheck/internal/faultinfo/crashresult"
 )
 
 // Kind classifies a promise (a checked property) by the consequences of breaking it.
@@ -22,19 +20,7 @@ const (
 
 // KindOf returns the kind of the promise that a checker tests. Checkers of workloads, and checkers
 // that are not known, test safety. Coverage concerns the run and not the store, and has no kind.
-func KindOf(checker string) Kind {
-	switch checker {
-	case Coverage{}.Name():
-		return ""
-	case "availability", "recovery", "node-health", "membership-changes", "membership",
-		"degradation", "stable-leader", crashresult.Checker:
-		return Liveness
-	case "rest", "slow-minority", "round-trips", "trace-stickiness", "trace-leadership",
-		"trace-timeouts":
-		return Conduct
-	}
-	return Safety
-}
+func KindOf(checker string) Kind { return PromiseOf(checker).Kind }
 
 // isWaived reports whether waived lists the checker, by its name or by its [Kind].
 func isWaived(waived []string, checker string) bool {

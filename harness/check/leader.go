@@ -17,6 +17,13 @@ type OneLeader struct{}
 // Name implements [Checker].
 func (OneLeader) Name() string { return "one-leader-per-term" }
 
+func (OneLeader) promise() Promise {
+	return Promise{Term: "election safety", Kind: Safety, Section: RaftSection, perGroup: true}
+}
+
+// Needs returns the checker's [Evidence].
+func (OneLeader) Needs() Evidence { return AnyAnswer }
+
 // Check implements [Checker].
 func (OneLeader) Check(_ context.Context, in *Input) Result {
 	const property = "at most one leader per term"

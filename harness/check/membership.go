@@ -20,6 +20,13 @@ type Changes struct{}
 // Name implements [Checker].
 func (Changes) Name() string { return "membership-changes" }
 
+func (Changes) promise() Promise {
+	return Promise{Term: "membership changes", Kind: Liveness, Section: ServiceSection, Timed: true}
+}
+
+// Needs returns the checker's [Evidence].
+func (Changes) Needs() Evidence { return AnyAnswer }
+
 // Check implements [Checker].
 func (Changes) Check(_ context.Context, in *Input) Result {
 	const property = "members change as requested, and only then"

@@ -19,6 +19,13 @@ var leakClasses = map[nodeusage.Resource]class.Class{nodeusage.Disk: class.DiskL
 // Name implements [Checker].
 func (Rest) Name() string { return "rest" }
 
+func (Rest) promise() Promise {
+	return Promise{Term: "idle nodes", Kind: Conduct, Section: ServiceSection, Timed: true}
+}
+
+// Needs returns the checker's [Evidence].
+func (Rest) Needs() Evidence { return AnyAnswer }
+
 // Check implements [Checker].
 func (Rest) Check(_ context.Context, in *Input) Result {
 	const property = "nodes stop working when clients do"

@@ -29,6 +29,14 @@ type Recovery struct{}
 // Name implements [Checker].
 func (Recovery) Name() string { return "recovery" }
 
+func (Recovery) promise() Promise {
+	return Promise{Term: "recovery after heal", SelfExplanatory: true, Kind: Liveness,
+		Section: ServiceSection, Timed: true, perGroup: true}
+}
+
+// Needs returns the checker's [Evidence].
+func (Recovery) Needs() Evidence { return AnyAnswer }
+
 // Check implements [Checker].
 func (Recovery) Check(ctx context.Context, in *Input) Result {
 	if in.Promises.Attached.IsPassive() {

@@ -25,6 +25,13 @@ type ReplicasAgree struct{}
 // Name implements [Checker].
 func (ReplicasAgree) Name() string { return "replicas-agree" }
 
+func (ReplicasAgree) promise() Promise {
+	return Promise{Term: "replica consistency", Kind: Safety, Section: RaftSection, perGroup: true}
+}
+
+// Needs returns the checker's [Evidence]: empty replicas always agree.
+func (ReplicasAgree) Needs() Evidence { return AnyWrite }
+
 // stateDigests holds the digests that nodes reported for one position in the log.
 type stateDigests struct {
 	position    string          // such as "12 entries applied" or "revision 12"

@@ -19,6 +19,13 @@ type RoundTrips struct{}
 // Name implements [Checker].
 func (RoundTrips) Name() string { return "round-trips" }
 
+func (RoundTrips) promise() Promise {
+	return Promise{Kind: Conduct, Section: ServiceSection}
+}
+
+// Needs returns the checker's [Evidence].
+func (RoundTrips) Needs() Evidence { return AnyAnswer }
+
 // minWrites is the number of writes that a median needs.
 const minWrites = 20
 

@@ -21,6 +21,13 @@ type SlowMinority struct{}
 // Name implements [Checker].
 func (SlowMinority) Name() string { return "slow-minority" }
 
+func (SlowMinority) promise() Promise {
+	return Promise{Kind: Conduct, Section: ServiceSection}
+}
+
+// Needs returns the checker's [Evidence].
+func (SlowMinority) Needs() Evidence { return AnyAnswer }
+
 const (
 	// minShare is the fraction of the baseline throughput that must remain, and maxSlowdown is the
 	// factor by which the p99 latency may grow.

@@ -15,6 +15,11 @@ type stableLeader struct{}
 // Name implements [Checker].
 func (stableLeader) Name() string { return "stable-leader" }
 
+func (stableLeader) promise() Promise {
+	return Promise{Term: "stable leader", Kind: Liveness, Section: ServiceSection, Timed: true,
+		perGroup: true}
+}
+
 // Needs returns the checker's [Evidence].
 func (stableLeader) Needs() Evidence { return AnyAnswer }
 

@@ -22,6 +22,10 @@ type monotonicTerms struct{}
 // Name implements [Checker].
 func (monotonicTerms) Name() string { return "monotonic-terms" }
 
+func (monotonicTerms) promise() Promise {
+	return Promise{Term: "monotonic terms", Kind: Safety, Section: RaftSection, perGroup: true}
+}
+
 // Needs returns the checker's [Evidence].
 func (monotonicTerms) Needs() Evidence { return AnyAnswer }
 

@@ -19,7 +19,11 @@ import (
 // seq counts from 1 in each process, which shows restarts and gaps.
 func Traces() (all []Checker) {
 	for _, rule := range trace.Rules() {
-		all = append(all, traceChecker{rule.Name, rule.Property,
+		kind := Safety
+		if rule.AboutTiming {
+			kind = Conduct
+		}
+		all = append(all, traceChecker{rule.Name, rule.Property, rule.Term, kind,
 			func(_ *Input, traces *trace.Set) (trace.Result, error) { return rule.Check(traces), nil }})
 	}
 	return all
@@ -30,6 +34,7 @@ func Traces() (all []Checker) {
 // workload's operations into reads and changes of keys.
 func Reexecution(effects Effects) Checker {
 	return traceChecker{"re-execution", "the log, executed again, gives every client's answer",
+		"log replay", Safety,
 		func(in *Input, traces *trace.Set) (trace.Result, error) {
 			return traces.Replay(in.History, trace.Effects(effects))
 		}}
@@ -37,11 +42,16 @@ func Reexecution(effects Effects) Checker {
 
 // traceChecker is a [Checker] that checks the traces of the nodes.
 type traceChecker struct {
-	name, property string
+	name, property, term string
+	kind Kind
 	run            func(*Input, *trace.Set) (trace.Result, error)
 }
 
 func (c traceChecker) Name() string { return c.name }
+
+func (c traceChecker) promise() Promise {
+	return Promise{Term: c.term, Kind: c.kind, Section: RaftSection}
+}
 
 // Check implements [Checker]. If a trace is incomplete because its log was too large, or is
 // unusable, a violation may have gone unseen, so any result but Invalid becomes Unknown. Such a

@@ -8,6 +8,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/internal/finding/cause"
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
+	"github.com/raftcheck/raftcheck/harness/check"
 )
 
 // Problem is one way in which a run failed. Two runs of a system have the same problem if checker,
@@ -87,7 +88,7 @@ func PromiseAndClass(p *Problem) string {
 	if p.Outcome == Failed {
 		return "raftcheck failed: " + p.Class
 	}
-	promise := cmp.Or(PromiseOf(p.Checker).Term, p.Property, p.Checker)
+	promise := cmp.Or(check.PromiseOf(p.Checker).Term, p.Property, p.Checker)
 	if p.Class == "" {
 		return promise
 	}

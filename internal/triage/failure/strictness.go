@@ -15,10 +15,6 @@ import (
 // Limits are the effective time limits of a run. Zero means no limit.
 type Limits struct{ Boot, Recovery, Availability time.Duration }
 
-// timedCheckers are the checkers whose findings depend on the limits for outages.
-var timedCheckers = []string{"availability", "recovery", "degradation", "stable-leader", "rest",
-	"membership-changes", "lease"}
-
 // RequireLimits sets t.Limits to the limits on which the failure depends, taken from a run that
 // showed it. A later run with looser limits cannot rule the failure out.
 func (t *Target) RequireLimits(limits Limits) {
@@ -27,7 +23,7 @@ func (t *Target) RequireLimits(limits Limits) {
 		switch {
 		case cause.Kind(name) == string(class.DoesNotStart):
 			t.Limits.Boot = limits.Boot
-		case cause.IsOutage(name), name == string(class.NodeHung), slices.Contains(timedCheckers, name):
+		case cause.IsOutage(name), name == string(class.NodeHung), check.PromiseOf(name).Timed:
 			t.Limits.Recovery, t.Limits.Availability = limits.Recovery, limits.Availability
 		}
 	}

@@ -10,53 +10,73 @@ import (
 // Rules returns the rules of Raft that traces can show, in the order of reports.
 func Rules() []Rule {
 	return []Rule{
-		{"trace-elections", "one leader and one vote of each node in a term",
+		{"trace-elections", "election safety", aboutSafety,
+			"one leader and one vote of each node in a term",
 			checkElections, []string{twoTraces, "become_leader", "vote_granted"}, true},
-		{"trace-votes", "a leader is elected by a majority, of nodes whose logs are no longer",
+		{"trace-votes", "election restriction", aboutSafety,
+			"a leader is elected by a majority, of nodes whose logs are no longer",
 			checkVotes, []string{withMembers, "become_candidate", "become_leader", "vote_granted",
 				"recv vote_resp", "append"}, false},
-		{"trace-logs", "the same entry has the same past in all logs",
+		{"trace-logs", "log matching", aboutSafety, "the same entry has the same past in all logs",
 			checkLogMatching, []string{twoTraces, "become_leader", "append"}, true},
-		{"trace-quorums", "a leader commits what a majority has on its disk",
+		{"trace-quorums", "commit rule", aboutSafety,
+			"a leader commits what a majority has on its disk",
 			checkQuorums, []string{withMembers, "become_leader", "become_follower", "commit", "saved",
 				"recv append_resp"}, false},
-		{"trace-commits", "a committed entry stays, and is the same on every node",
+		{"trace-commits", "state machine safety", aboutSafety,
+			"a committed entry stays, and is the same on every node",
 			checkCommits, []string{twoTraces, "append", "commit"}, true},
-		{"trace-followers", "a follower commits what its leader has, and not before",
+		{"trace-followers", "commit rule of followers", aboutSafety,
+			"a follower commits what its leader has, and not before",
 			checkFollowers, []string{twoTraces, "become_leader", eachTerm, "append", "commit"}, false},
-		{"trace-leaders", "a new leader has all that was committed",
+		{"trace-leaders", "leader completeness", aboutSafety,
+			"a new leader has all that was committed",
 			checkLeaderCompleteness, []string{twoTraces, "become_leader", "append", "commit"}, true},
-		{"trace-leader-appends", "a leader only appends, and commits by entries of its own term",
+		{"trace-leader-appends", "leader append-only", aboutSafety,
+			"a leader only appends, and commits by entries of its own term",
 			checkLeaderAppends, []string{"become_leader", "become_follower", "append", "commit"}, false},
-		{"trace-durability", "what a node acknowledges is on its disk, and stays there",
+		{"trace-durability", "durability", aboutSafety,
+			"what a node acknowledges is on its disk, and stays there",
 			checkDurability, []string{"saved", "saved_vote", "send append_resp", "send vote_resp"}, false},
-		{"trace-memberships", "members change step by step, and majorities overlap",
+		{"trace-memberships", "joint consensus", aboutSafety,
+			"members change step by step, and majorities overlap",
 			checkMemberships, []string{withMembers, "become_leader", "become_follower", "config", "commit"},
 			false},
-		{"trace-snapshots", "a snapshot stands for committed entries",
+		{"trace-snapshots", "snapshot safety", aboutSafety, "a snapshot stands for committed entries",
 			checkSnapshots, []string{"snapshot", "commit"}, false},
-		{"trace-applied", "replicas apply the same entries, to the same states",
+		{"trace-applied", "state machine safety", aboutSafety,
+			"replicas apply the same entries, to the same states",
 			checkApplied, []string{"apply", appliedByTwo}, true},
-		{"trace-reads", "a read asks a majority, or rests on a lease",
+		{"trace-reads", "read index", aboutSafety, "a read asks a majority, or rests on a lease",
 			checkReads, []string{withMembers, "become_leader", "ask_read", "read", "send heartbeat",
 				"recv heartbeat", withReply}, false},
-		{"trace-stickiness", "a leader that is heard is left alone",
+		{"trace-stickiness", "leader stickiness", aboutTiming, "a leader that is heard is left alone",
 			checkStickiness, []string{withElectionTimeout, "recv heartbeat", "become_precandidate",
 				"send prevote_resp"}, false},
-		{"trace-timeouts", "election timeouts are drawn at random",
+		{"trace-timeouts", "randomized timeouts", aboutTiming,
+			"election timeouts are drawn at random",
 			checkTimeouts, []string{withElectionTimeout, "become_precandidate"}, false},
-		{"trace-leadership", "a leader steps down when no majority answers, and not before",
+		{"trace-leadership", "check quorum", aboutTiming,
+			"a leader steps down when no majority answers, and not before",
 			checkLeadership, []string{withElectionTimeout, withMembers, "become_leader", "recv append_resp",
 				"recv heartbeat_resp"}, false},
-		{"trace-sessions", "a request of a session is carried out once",
+		{"trace-sessions", "exactly-once sessions", aboutSafety,
+			"a request of a session is carried out once",
 			checkSessions, []string{inSession}, true},
 	}
 }
 
+// The values of [Rule.AboutTiming].
+const aboutSafety, aboutTiming = false, true
+
 // Rule is a promise of Raft that the events in the traces can show.
 type Rule struct {
-	// Name is the name of its checker. Property is the promise in words.
-	Name, Property string
+	// Name is the name of its checker, and Term the standard name of the promise.
+	Name, Term string
+	// AboutTiming says that breaking the rule only wastes time, and endangers no data.
+	AboutTiming bool
+	// Property is the promise in words.
+	Property string
 	// check returns the violations, and a summary of what it checked. The summary is "" if nothing in
 	// the traces exercised the rule.
 	check func(*Set) (summary string, found []Finding)

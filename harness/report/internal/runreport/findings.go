@@ -160,7 +160,7 @@ func promiseName(row check.Result) string {
 // term, an explanation follows it.
 func DescribePromise(row check.Result) string {
 	if row.Term == "" || row.Property == "" || row.Term == row.Property ||
-		failure.PromiseOf(row.Checker).Known {
+		check.PromiseOf(row.Checker).SelfExplanatory {
 		return promiseName(row)
 	}
 	return row.Term + ": " + row.Property

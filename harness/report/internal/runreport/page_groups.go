@@ -2,43 +2,15 @@ package runreport
 
 import (
 	"slices"
-	"strings"
 
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/report/internal/render"
-	"github.com/raftcheck/raftcheck/internal/faultinfo/crashresult"
 )
-
-// promiseGroup is the heading of related promises on the page of a run.
-type promiseGroup string
-
-const (
-	dataGroup    promiseGroup = "Data"
-	serviceGroup promiseGroup = "Service"
-	raftGroup    promiseGroup = "Raft's rules"
-)
-
-// groupOf returns the group of a checker's promise. Any checker that is not named here belongs to a
-// workload or a model, and so checks what clients read and write.
-func groupOf(checker string) promiseGroup {
-	switch checker {
-	case "availability", "recovery", "node-health", "rest", "membership-changes", "slow-minority",
-		"degradation", "stable-leader",
-		"round-trips", "rotation", "membership", crashresult.Checker, coverageChecker:
-		return serviceGroup
-	case "one-leader-per-term", "monotonic-terms", "replicas-agree", "re-execution", "traces":
-		return raftGroup
-	}
-	if strings.HasPrefix(checker, "trace-") {
-		return raftGroup
-	}
-	return dataGroup
-}
 
 // pageGroup is a group of promises on the page. The page collapses it unless it has problems or
 // waived promises.
 type pageGroup struct {
-	Name promiseGroup
+	Name string
 	// Validity is the worst verdict of the promises. It is NotObservable only if all are.
 	Validity check.Validity
 	// Partial reports that Validity is Valid, but some promises were waived or not observable.
@@ -61,9 +33,9 @@ type pageRow struct {
 
 // groups returns the groups that have promises. p.Findings must be set.
 func (p *page) groups() (all []pageGroup) {
-	for _, name := range []promiseGroup{dataGroup, serviceGroup, raftGroup} {
+	for _, name := range []string{check.DataSection, check.ServiceSection, check.RaftSection} {
 		rows := slices.DeleteFunc(slices.Clone(p.Properties), func(row check.Result) bool {
-			return groupOf(row.Checker) != name
+			return check.PromiseOf(row.Checker).Section != name
 		})
 		if len(rows) == 0 {
 			continue

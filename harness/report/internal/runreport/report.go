@@ -195,7 +195,7 @@ func Build(in Input) *Report {
 		UnsetKeys: in.UnsetKeys,
 	}
 	for _, res := range in.Results {
-		res.Term = cmp.Or(res.Term, failure.PromiseOf(res.Checker).Term)
+		res.Term = cmp.Or(res.Term, check.PromiseOf(res.Checker).Term)
 		res.Kind = check.KindOf(res.Checker)
 		r.Properties = append(r.Properties, res)
 		for _, f := range res.Findings {

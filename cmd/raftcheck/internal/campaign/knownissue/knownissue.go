@@ -299,7 +299,7 @@ func (k Issues) ApplyAs(system, workload string, runRow *report.SuiteRun, rep *r
 // It returns the name of that issue, or nil.
 func (k Issues) explainUnknown(run *failure.Run, p *failure.Problem) []string {
 	row := check.Result{Checker: p.Checker, Property: p.Property,
-		Term: failure.PromiseOf(p.Checker).Term}
+		Term: check.PromiseOf(p.Checker).Term}
 	for _, i := range k {
 		if run.Resolve(i.Failure) == p.Failure() && i.matchesPromise(row) && (i.evidence == nil ||
 			i.evidence.MatchString(p.Text) || i.evidence.MatchString(run.ReleasedText(p))) {
