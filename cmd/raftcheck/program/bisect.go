@@ -35,7 +35,7 @@ func bisectCmd() *cobra.Command {
 	f.IntVarP(&opts.Runs, "runs", "n", 1000, "maximum number of runs")
 	savedPlanFlags(f, &opts.Options)
 	f.StringVar(&opts.OutDir, "out", "", "directory of the builds (default: bisect/RUN in --runs-dir)")
-	mainFlags(cmd, "good bad build binary failure runs jobs")
+	mainFlags(cmd, "good bad build binary")
 	return cmd
 }
 

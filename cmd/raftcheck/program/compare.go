@@ -103,7 +103,7 @@ func compareCmd() *cobra.Command {
 	describeSearchDefaults(f)
 	describeDefault(f, fmt.Sprintf("NEW fails if over %v slower, and passes only if under %v slower",
 		(*percent)(&opts.Tolerance), (*percent)(&opts.Margin)), "tolerance")
-	mainFlags(cmd, "system search budget jobs known regressions pairs tolerance config json")
+	mainFlags(cmd, "system search budget known regressions")
 	return cmd
 }
 

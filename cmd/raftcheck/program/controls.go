@@ -78,7 +78,7 @@ func controlsCmd() *cobra.Command {
 		"less time"
 	f.Lookup("known").Usage = "your known issues (YAML), to check that they do not hide a " +
 		"simulated bug"
-	mainFlags(cmd, "system image binary workload faults known config budget json")
+	mainFlags(cmd, "system image binary budget")
 	return cmd
 }
 

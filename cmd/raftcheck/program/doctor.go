@@ -90,8 +90,7 @@ func doctorCmd() *cobra.Command {
 	describeDefault(f, "docker, or local if no Docker engine responds; both with --measure", "runtime")
 	describeDefault(f, fmt.Sprintf("%v, or %v if the nodes are idle", testOpts.cfg.BootLimit,
 		idleBootTimeout), "boot-limit")
-	mainFlags(cmd,
-		"system write system-option image binary dockerfile workload runtime boot-limit runs-dir")
+	mainFlags(cmd, "system write image binary")
 	return cmd
 }
 

@@ -68,7 +68,7 @@ func exploreCmd() *cobra.Command {
 	f.Lookup("time-limit").Usage = runTimeUsage
 	describeDefault(f, "random for each run", explore.RandomizedSettings()...)
 	describeDefault(f, "random for each run, to fit its faults", "crash-states")
-	mainFlags(cmd, "system image binary budget jobs workload faults known fail-fast config")
+	mainFlags(cmd, "system image binary budget known")
 	return cmd
 }
 

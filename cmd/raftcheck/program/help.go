@@ -36,7 +36,9 @@ var flagSections = []section{
 		"markdown"},
 	{"Promises", "reads consistency waive known recovery-limit availability-limit"},
 	{"Histories of other tools", "model map keyed initial refused explain-import"},
-	{"Search", "scenarios replays"},
+	{"Search", "scenarios replays resume"},
+	{"Replays", "failure runs all search-budget exact-targets"},
+	{"Comparison of speed", "pairs tolerance"},
 	{"Finding the commit", "bisect-from bisect-build bisect-binary"},
 	{"Limits", "jobs fail-fast budget-exhausted boot-limit check-limit node-log-limit"},
 	{"Files and output", "config runs-dir out out-plan keep-last json quiet verbose"},
@@ -81,6 +83,11 @@ func describeDefault(f *pflag.FlagSet, text string, names ...string) {
 func helpText(cmd *cobra.Command) string {
 	var b strings.Builder
 	about, hasExitCodes := strings.CutSuffix(cmp.Or(cmd.Long, cmd.Short+"."), exit.Help)
+	// A long description would push the main flags off the first screen, so most of it follows them.
+	var details string
+	if _, hasMainFlags := cmd.Annotations[mainFlagsKey]; hasMainFlags {
+		about, details, _ = strings.Cut(strings.TrimSpace(about), "\n\n")
+	}
 	fmt.Fprintf(&b, "%s\n\nUsage:\n", strings.TrimSpace(about))
 	if !cmd.HasSubCommands() || cmd.Use != cmd.Name() { // it does more than group commands
 		fmt.Fprintf(&b, "  %s\n", cmd.UseLine())
@@ -97,8 +104,11 @@ func helpText(cmd *cobra.Command) string {
 			fmt.Fprintf(&b, "  %-11s %s\n", sub.Name(), sub.Short)
 		}
 	}
-	for _, g := range flagGroups(cmd) {
+	for i, g := range flagGroups(cmd) {
 		fmt.Fprintf(&b, "\n%s:\n%s", g.heading, flagTable(g.members))
+		if i == 0 && details != "" {
+			fmt.Fprintf(&b, "\n%s\n", details)
+		}
 	}
 	if hasExitCodes {
 		fmt.Fprintf(&b, "\n%s\n", exit.Help)

@@ -33,7 +33,10 @@ func TestEveryCommandAndFlagHasItsPlaceInTheHelp(t *testing.T) {
 	for _, cmd := range visibleCommands(root) {
 		for i, g := range flagGroups(cmd) {
 			if i == 0 && len(g.members) > 10 {
-				t.Errorf("%s begins with %d flags; name at most ten mainFlags", cmd.Name(), len(g.members))
+				t.Errorf("%s begins with %d flags; name its mainFlags", cmd.Name(), len(g.members))
+			}
+			if g.heading == "Main flags" && len(g.members) > 5 {
+				t.Errorf("%s has %d main flags, want at most five", cmd.Name(), len(g.members))
 			}
 			if g.heading == otherFlags {
 				t.Errorf("%s: add --%s to flagSections", cmd.Name(), g.members[0].Name)

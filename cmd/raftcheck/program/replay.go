@@ -66,7 +66,7 @@ func replayCmd() *cobra.Command {
 	describeDefault(f, f.Lookup("runs").DefValue+", or as many as are needed to confirm a fix",
 		"runs")
 	describeDefault(f, opts.SearchBudget.String()+"; no search if -n is set", "search-budget")
-	mainFlags(cmd, "image binary failure known runs all search-budget exact-targets jobs")
+	mainFlags(cmd, "image binary trust failure runs")
 	return cmd
 }
 

@@ -90,6 +90,6 @@ func shrinkCmd() *cobra.Command {
 	f.StringVar(&opts.KeepAs, "keep-as", "", "shrink the plan, and write it to this regression file")
 	buildFlags(f, &opts.Options)
 	savedPlanFlags(f, &opts.Options)
-	mainFlags(cmd, "failure keep-as with-plan budget image binary jobs")
+	mainFlags(cmd, "keep-as with-plan failure budget trust")
 	return cmd
 }

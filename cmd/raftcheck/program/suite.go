@@ -88,7 +88,7 @@ func suiteCmd() *cobra.Command {
 	f.Lookup("time-limit").Usage = runTimeUsage
 	describeDefault(f, "from the suite file, or else as in raftcheck test or raftcheck explore",
 		"time-limit", "runtime")
-	mainFlags(cmd, "budget known jobs shard resume seed runs-dir out keep-last")
+	mainFlags(cmd, "budget known shard runs-dir")
 	return cmd
 }
 

@@ -158,7 +158,7 @@ func testCmd() *cobra.Command {
 	cmd.Flags().StringVar(&opts.cfg.SuiteSystem, "suite-system", "", "its name in known issues")
 	cmd.Flags().StringVar(&opts.cfg.SuiteWorkload, "suite-workload", "", "its name in known issues")
 	hideFlags(cmd.Flags(), "init", "suite-system", "suite-workload")
-	mainFlags(cmd, "system image binary nodes workload faults time-limit seed config json")
+	mainFlags(cmd, "system image binary time-limit faults")
 	return cmd
 }
 
