@@ -11,6 +11,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/internal/logexcerpt"
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/observe/raftevent"
 )
 
 // logPath returns the path of a node's log.
@@ -39,7 +40,7 @@ func (r *run) lastLinesOf(x cluster.Exit) []string {
 // another stream than the reason for an exit, and so arrive before or after it by chance.
 func withoutTrailingTrace(lines []string) []string {
 	for i, line := range slices.Backward(lines) {
-		if !strings.HasPrefix(line, `{"seq":`) {
+		if !strings.HasPrefix(line, raftevent.TracePrefix) {
 			return lines[:i+1]
 		}
 	}

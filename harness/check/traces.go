@@ -43,8 +43,8 @@ func Reexecution(effects Effects) Checker {
 // traceChecker is a [Checker] that checks the traces of the nodes.
 type traceChecker struct {
 	name, property, term string
-	kind Kind
-	run            func(*Input, *trace.Set) (trace.Result, error)
+	kind                 Kind
+	run                  func(*Input, *trace.Set) (trace.Result, error)
 }
 
 func (c traceChecker) Name() string { return c.name }

@@ -94,3 +94,6 @@ func (p Patterns) Match(line []byte) (events []string) {
 	}
 	return events
 }
+
+// TracePrefix begins each line of a trace in the log of a node.
+const TracePrefix = `{"seq":`

@@ -8,6 +8,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/internal/finding/cause"
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
+	"github.com/raftcheck/raftcheck/internal/text/shell"
 )
 
 // A failure is described in three ways:
@@ -92,3 +93,6 @@ func (r *Run) Resolve(typed string) string {
 	}
 	return typed
 }
+
+// Flag returns the flag that makes a command follow the named failure.
+func Flag(name string) string { return "--failure " + shell.Quote(name) }

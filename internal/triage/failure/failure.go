@@ -76,16 +76,21 @@ func (r *Run) Link(locate Locator) {
 	SortProblems(r.Problems)
 }
 
-// Restore replaces the problems of the run by the problems of a saved list, if there is any.
-func (r *Run) Restore(saved []Failure) {
-	if len(saved) == 0 {
-		return
+// SavedRun is [NewRun] for a report. Its saved failures, if any, replace the problems that follow
+// from the results.
+func SavedRun(
+	verdict check.Validity, results []check.Result, nodes []string, harnessError string,
+	saved []Failure,
+) *Run {
+	r := NewRun(verdict, results, nodes, harnessError)
+	if len(saved) > 0 {
+		r.Problems, r.failures = nil, saved
+		for _, f := range saved {
+			r.Problems = append(r.Problems, f.Problems...)
+		}
+		SortProblems(r.Problems)
 	}
-	r.Problems, r.failures = nil, saved
-	for _, f := range saved {
-		r.Problems = append(r.Problems, f.Problems...)
-	}
-	SortProblems(r.Problems)
+	return &r
 }
 
 // causesOf returns a problem of the failure that p follows from, then a problem of that failure's

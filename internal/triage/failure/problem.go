@@ -6,9 +6,9 @@ import (
 	"strings"
 	"time"
 
+	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/internal/finding/cause"
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
-	"github.com/raftcheck/raftcheck/harness/check"
 )
 
 // Problem is one way in which a run failed. Two runs of a system have the same problem if checker,

@@ -40,7 +40,7 @@ type Run struct {
 	// verdict is the checkers' combined verdict. Unlike Outcome, it ignores known issues and errors of
 	// the harness.
 	verdict check.Validity
-	// failures is the list that [Run.Restore] was given.
+	// failures is the list that [SavedRun] was given.
 	failures []Failure
 }
 

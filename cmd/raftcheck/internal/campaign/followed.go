@@ -14,7 +14,6 @@ import (
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/report"
 	"github.com/raftcheck/raftcheck/internal/stdext/collect"
-	"github.com/raftcheck/raftcheck/internal/text/shell"
 	"github.com/raftcheck/raftcheck/internal/triage/failure"
 )
 
@@ -70,8 +69,8 @@ func (o Options) EvidenceOf(res run.Result) failure.Run {
 	return resultfiles.FillRow(new(report.SuiteRun), res, "", o.Known)
 }
 
-// FailureFlag returns the flag that makes a command follow the named failure.
-func FailureFlag(name string) string { return "--failure " + report.Printable(shell.Quote(name)) }
+// FailureFlag is [failure.Flag] for a terminal.
+func FailureFlag(name string) string { return report.Printable(failure.Flag(name)) }
 
 // Failed reports whether the saved run broke a promise.
 func (f *Followed) Failed() bool { return f.Target.Name != "" }

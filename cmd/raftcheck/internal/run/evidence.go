@@ -31,8 +31,8 @@ func (r Result) Evidence() failure.Run {
 // evidenceFromReport extracts the problems, limits and faults of a run from its report and the
 // header of its history.
 func evidenceFromReport(rep *report.Report, h history.Header) failure.Run {
-	evidence := failure.NewRun(rep.Verdict, rep.Properties, rep.Run.Nodes, rep.Failure)
-	evidence.Restore(rep.Failures)
+	evidence := *failure.SavedRun(rep.Verdict, rep.Properties, rep.Run.Nodes, rep.Failure,
+		rep.Failures)
 	evidence.ReusedContainers = rep.Run.ReusedContainers
 	if t := rep.Tested; t != nil {
 		evidence.Promised = failure.Promised(t.Reads, t.Consistency)

@@ -4,7 +4,7 @@ import (
 	"strings"
 
 	"github.com/raftcheck/raftcheck/harness/report/internal/render"
-	"github.com/raftcheck/raftcheck/internal/text/shell"
+	"github.com/raftcheck/raftcheck/internal/triage/failure"
 )
 
 // shownFailure is an independent failure as all formats show it.
@@ -30,7 +30,7 @@ func (r *Report) shownFailures() (all []shownFailure) {
 	for i := range all {
 		f := &all[i]
 		if f.effects = effects[f.leads.Name]; len(all) > 1 && f.Replay != "" {
-			f.Replay += " --failure " + shell.Quote(f.leads.Name)
+			f.Replay += " " + failure.Flag(f.leads.Name)
 		}
 	}
 	return all

@@ -11,6 +11,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/internal/logalarm"
 	"github.com/raftcheck/raftcheck/harness/internal/timeline"
+	"github.com/raftcheck/raftcheck/internal/observe/raftevent"
 	"github.com/raftcheck/raftcheck/internal/stdext/collect"
 )
 
@@ -143,7 +144,7 @@ func (s *lineSelector) add(node string, lines iter.Seq2[time.Duration, []byte]) 
 // citedNumberIn returns the index of the first of s.citedNumbers that occurs in line, or -1.
 func (s *lineSelector) citedNumberIn(line []byte) int {
 	// Skip the sequence number of a trace event, which could equal a cited number by chance.
-	if bytes.HasPrefix(line, []byte(tracePrefix)) {
+	if bytes.HasPrefix(line, []byte(raftevent.TracePrefix)) {
 		_, line, _ = bytes.Cut(line, []byte(","))
 	}
 	return slices.IndexFunc(s.citedNumbers, func(number string) bool {

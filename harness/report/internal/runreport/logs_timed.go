@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/internal/logtimes"
+	"github.com/raftcheck/raftcheck/internal/observe/raftevent"
 )
 
 // maxLogScan bounds how much of a log is read, in bytes.
@@ -87,9 +88,6 @@ type lineClock struct {
 	processStart    time.Time // the times of trace events are relative to this time
 }
 
-// tracePrefix begins every log line that is an event of a Raft trace.
-const tracePrefix = `{"seq":`
-
 // timestamp matches a timestamp as most programs write it.
 var timestamp = regexp.MustCompile(`\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(\.\d+)?(Z|[+-]\d\d:?\d\d)`)
 
@@ -117,7 +115,7 @@ func (c *lineClock) loggedTime(line []byte) time.Time {
 		T  time.Duration `json:"t"`
 		Ev string        `json:"ev"`
 	}
-	if !bytes.HasPrefix(line, []byte(tracePrefix)) {
+	if !bytes.HasPrefix(line, []byte(raftevent.TracePrefix)) {
 		found := timestamp.Find(line[:min(len(line), 200)])
 		if t, err := time.Parse(time.RFC3339Nano, string(found)); err == nil {
 			c.lastTimestamp = t

@@ -15,6 +15,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/internal/timeline"
 	"github.com/raftcheck/raftcheck/internal/finding/cause"
 	"github.com/raftcheck/raftcheck/internal/finding/notice"
+	"github.com/raftcheck/raftcheck/internal/observe/raftevent"
 	"github.com/raftcheck/raftcheck/internal/stdext/collect"
 	"github.com/raftcheck/raftcheck/internal/text/tail"
 )
@@ -61,7 +62,7 @@ func (r *Report) persistentErrors(
 	for _, node := range t.Nodes {
 		for at, raw := range r.timedLines(dir, node) {
 			isBeforeFaults := at < t.Faults[0].Asked
-			if bytes.HasPrefix(raw, []byte(tracePrefix)) || at > workEnd ||
+			if bytes.HasPrefix(raw, []byte(raftevent.TracePrefix)) || at > workEnd ||
 				!isBeforeFaults && !t.IsUndisturbed(node, timeline.Interval{From: at - errorsSettle, To: at}) {
 				continue
 			}

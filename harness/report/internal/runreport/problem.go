@@ -8,9 +8,7 @@ import (
 // triageRun converts the report into a [failure.Run], which groups findings into failures. The
 // result does not include the run's faults.
 func (r *Report) triageRun() *failure.Run {
-	run := failure.NewRun(r.Verdict, r.Properties, r.Run.Nodes, r.Failure)
-	run.Restore(r.Failures)
-	return &run
+	return failure.SavedRun(r.Verdict, r.Properties, r.Run.Nodes, r.Failure, r.Failures)
 }
 
 // listFailures sets r.Failures.

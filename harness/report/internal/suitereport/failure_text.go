@@ -94,7 +94,7 @@ func (f *Failure) reproduceCommand() render.Fact {
 		return render.Fact{"replay", command}
 	}
 	if f.Replay != "" && f.Outcome == failure.Invalid { // the run may have other failures too
-		return render.Fact{"replay", f.Replay + " --failure " + shell.Quote(f.Failure())}
+		return render.Fact{"replay", f.Replay + " " + failure.Flag(f.Failure())}
 	}
 	return commandOf(f.Replay, f.Repeat)
 }

@@ -111,12 +111,11 @@ func (i *issue) parse(now time.Time) (err error) {
 
 // evidenceOf returns what a run has shown, before any issues are applied.
 func evidenceOf(r *report.Report) *failure.Run {
-	run := failure.NewRun(r.Verdict, r.Properties, r.Run.Nodes, r.Failure)
-	run.Restore(r.Failures)
+	run := failure.SavedRun(r.Verdict, r.Properties, r.Run.Nodes, r.Failure, r.Failures)
 	for i := range run.Problems {
 		run.Problems[i].Known = ""
 	}
-	return &run
+	return run
 }
 
 // active returns the issues that have not expired and could occur in a run. system and workload are

@@ -6,7 +6,6 @@ import (
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/exit"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
 	"github.com/raftcheck/raftcheck/harness/history"
-	"github.com/raftcheck/raftcheck/internal/text/shell"
 	"github.com/raftcheck/raftcheck/internal/triage/failure"
 )
 
@@ -140,7 +139,7 @@ func (g *gate) setExample(f *failureChange, p failure.Problem, dir string) {
 // issues. p may also be a reason for no verdict, which has no such flag.
 func (g *gate) following(command string, p failure.Problem) string {
 	if p.Outcome == failure.Invalid {
-		command += " --failure " + shell.Quote(p.Failure())
+		command += " " + failure.Flag(p.Failure())
 	}
 	return run.WithKnown(command, g.search.Known)
 }
