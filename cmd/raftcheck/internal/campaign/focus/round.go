@@ -10,14 +10,6 @@ import (
 	"github.com/raftcheck/raftcheck/nemesis"
 )
 
-// undoneChanges maps each permanent membership change to the fault that makes the same change, and
-// undoes it when it is healed.
-var undoneChanges = map[string]string{
-	"add": faultname.MembershipAdd, "remove": faultname.MembershipRemove,
-	"add-learner": faultname.MembershipLearner, "promote": faultname.MembershipLearner,
-	"remove-learner": faultname.MembershipLearner, "demote": faultname.MembershipDemote,
-}
-
 // repeatable returns a step like the given step that can occur in every round.
 func repeatable(step nemesis.Step, nodes int) nemesis.Step {
 	if !isBackground(step) && step.Fault != nemesis.UpgradeFault {
@@ -28,7 +20,7 @@ func repeatable(step nemesis.Step, nodes int) nemesis.Step {
 	if step.Fault != faultname.MembershipStep {
 		return step
 	}
-	f, err := nemesis.Configure(undoneChanges[step.Params["do"]], nil)
+	f, err := nemesis.Configure(faultname.OfChange(step.Params["do"]), nil)
 	if err == nil && nemesis.Fits(f, nodes) {
 		step.Fault, step.Params, step.Chosen = f.Name(), nil, nil
 	}

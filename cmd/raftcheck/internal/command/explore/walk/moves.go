@@ -1,6 +1,7 @@
 package walk
 
 import (
+	"cmp"
 	"maps"
 	"math/rand/v2"
 	"slices"
@@ -30,8 +31,6 @@ type move struct {
 	fault   string
 	params  nemesis.Params
 	targets []nemesis.Target
-	// requiredFault is the fault that a system must support for the move.
-	requiredFault string
 	// delta is how the move changes the numbers of members.
 	delta  members
 	weight float64 // the relative probability of the move
@@ -47,16 +46,15 @@ func (c Cluster) moves(rng *rand.Rand) (allowed []move) {
 	follower := []nemesis.Target{nemesis.Follower}
 	faults, capabilities := nemesis.Faults(), capability.Of(c.System)
 	for _, m := range []move{
-		{change, do("add"), all, add, members{1, 0}, 2},
-		{change, do("add-learner"), all, learner, members{0, 1}, 5},
-		{change, do("promote"), all, learner, members{1, -1}, 10},
-		{change, do("demote"), singleNode, demote, members{-1, 1}, 2},
-		{change, do("remove"), append(singleNode, nemesis.Follower), remove, members{-1, 0}, 3},
-		{change, do("remove-learner"), all, learner, members{0, -1}, 1},
-		{transfer, nemesis.Params{}, follower, transfer, members{}, 1},
-		{transfer, nemesis.Params{"race": "yes"}, follower, transfer, members{}, 1},
-		{maintenance, nemesis.Params{"off": "1h"}, append(singleNode, nemesis.All), maintenance,
-			members{}, 1},
+		{change, do("add"), all, members{1, 0}, 2},
+		{change, do("add-learner"), all, members{0, 1}, 5},
+		{change, do("promote"), all, members{1, -1}, 10},
+		{change, do("demote"), singleNode, members{-1, 1}, 2},
+		{change, do("remove"), append(singleNode, nemesis.Follower), members{-1, 0}, 3},
+		{change, do("remove-learner"), all, members{0, -1}, 1},
+		{transfer, nemesis.Params{}, follower, members{}, 1},
+		{transfer, nemesis.Params{"race": "yes"}, follower, members{}, 1},
+		{maintenance, nemesis.Params{"off": "1h"}, append(singleNode, nemesis.All), members{}, 1},
 	} {
 		if !c.allows(m, faults, capabilities.Without) {
 			continue
@@ -72,12 +70,13 @@ func (c Cluster) moves(rng *rand.Rand) (allowed []move) {
 
 // allows reports whether a plan for c may have m. without lists the faults that its system rejects.
 func (c Cluster) allows(m move, faults []nemesis.Fault, without []string) bool {
+	required := cmp.Or(faultname.OfChange(m.params["do"]), m.fault)
 	named := func(name string) nemesis.Fault {
 		return faults[slices.IndexFunc(faults, func(f nemesis.Fault) bool { return f.Name() == name })]
 	}
 	return nemesis.Fits(named(m.fault), c.Nodes) &&
-		nemesis.Suits(named(m.requiredFault), c.System) == nil &&
-		!slices.Contains(without, m.requiredFault) && !slices.Contains(without, m.fault) &&
+		nemesis.Suits(named(required), c.System) == nil &&
+		!slices.Contains(without, required) && !slices.Contains(without, m.fault) &&
 		(c.HasFault(m.fault) || m.fault == change && c.HasFault(add))
 }
 
