@@ -6,7 +6,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/internal/system/topology"
 	"github.com/raftcheck/raftcheck/internal/timing"
@@ -82,37 +81,6 @@ type blockedStep struct {
 	limit     time.Duration
 }
 
-// stepState tracks the progress of one step through injection, heal and retries.
-type stepState struct {
-	step       Step
-	fault      fault
-	nextIsHeal bool          // false while the next or running action is the injection
-	at         time.Duration // time of the next action
-	healTime   time.Duration // earliest time to heal it
-	inFlight   bool          // the action is running
-	open       bool          // started and not healed yet
-	finished   bool          // no action is left
-	isRetry    bool          // this is another attempt
-	retries    int
-	// injected is set while the fault may be in effect: its injection has ended, and was not skipped.
-	// installed is set if the latest injection was also verified.
-	injected, installed bool
-	// harmedNodes lists the nodes that the fault harms now.
-	harmedNodes []sut.NodeID
-	// deposesLeader is set if the step forces an election.
-	deposesLeader bool
-}
-
-// coverageKey identifies what s tests: its fault, and the kind of node if it targets a kind. A run
-// that is behind its plan drops steps whose key is already tested. The kind is in the key so that
-// killing a gateway does not count as killing a voter, or the reverse.
-func (s *stepState) coverageKey() string {
-	if name := s.step.Target.kindName(); name != "" {
-		return s.step.Fault + " " + name
-	}
-	return s.step.Fault
-}
-
 // add schedules a step to be injected at the time at, and healed at the time until.
 func (a *agenda) add(step Step, f fault, at, until time.Duration) {
 	a.steps = append(a.steps, &stepState{step: step, fault: f, at: at, healTime: until,
@@ -121,7 +89,7 @@ func (a *agenda) add(step Step, f fault, at, until time.Duration) {
 
 // isDone reports whether all steps are finished.
 func (a *agenda) isDone() bool {
-	return !slices.ContainsFunc(a.steps, func(s *stepState) bool { return !s.finished })
+	return !slices.ContainsFunc(a.steps, func(s *stepState) bool { return s.stage != finished })
 }
 
 // next returns the step to act on now. If there is none, wake is when to call next again; 0 means
@@ -129,27 +97,27 @@ func (a *agenda) isDone() bool {
 func (a *agenda) next(now time.Duration) (due *stepState, wake time.Duration) {
 	a.blocked, a.upcoming = blockedStep{}, nil
 	for _, s := range a.steps {
-		if !s.open && a.isTooLate(s, now) {
-			s.finished = true
+		if !s.isOpen() && a.isTooLate(s, now) {
+			s.stage = finished
 		}
 		block := func(condition string, limit time.Duration) {
 			wake, a.blocked = now+recheckInterval, cmp.Or(a.blocked, blockedStep{s, condition, limit})
 		}
 		switch at := a.timeOf(s); {
-		case s.finished || s.inFlight:
+		case s.stage == finished || s.inFlight():
 		case at > now:
 			if at < onRequest && (wake == 0 || at < wake) {
 				wake, a.upcoming = at, s
 			}
-		case !s.nextIsHeal && a.waitsForOtherSteps(s):
+		case s.injects() && a.waitsForOtherSteps(s):
 		case a.waitsForScenario(s), a.waitsForMainPlan(s):
 			wake = now + recheckInterval
-		case !s.nextIsHeal && a.waitsForStandby(s, now):
+		case s.injects() && a.waitsForStandby(s, now):
 			block("a standby to catch up", a.standby.ReadyAt()-a.lastHeal)
-		case s.nextIsHeal && a.waitsForService(s, max(at, a.lastHeal), now),
-			!s.nextIsHeal && a.times.FollowStore && !s.inScenario() && a.waitsForService(s, a.lastHeal, now):
+		case !s.injects() && a.waitsForService(s, max(at, a.lastHeal), now),
+			s.injects() && a.followsStore(s) && a.waitsForService(s, a.lastHeal, now):
 			block("the cluster to serve", a.times.Hold)
-		case !s.nextIsHeal && a.waitsForRecovery(s, now):
+		case s.injects() && a.waitsForRecovery(s, now):
 			block("every node to serve", a.times.Hold)
 		case due == nil || s.at < due.at:
 			due = s
@@ -158,20 +126,35 @@ func (a *agenda) next(now time.Duration) (due *stepState, wake time.Duration) {
 	if due == nil {
 		return nil, wake
 	}
-	due.inFlight, due.open = true, true
-	if !due.nextIsHeal && a.times.FollowStore && !due.inScenario() {
-		due.healTime = now + due.step.For
-	}
-	if !due.nextIsHeal && due.step.On != "" && a.times.HurryAfter > 0 &&
-		(a.isHurried(due, now) || due.isRetry) {
-		due.step.On = "" // there is no time to wait for an event
-		if due.step.Target == Struck {
-			due.step.Target = Leader
-			due.deposesLeader = a.deposesLeader(due.step)
-		}
+	switch due.stage {
+	case toInject:
+		a.beginInjection(due, now)
+	case toHeal:
+		due.stage = healing
+	case toHealAgain:
+		due.stage = healingAgain
 	}
 	return due, 0
 }
+
+// beginInjection records that s is being injected, and adapts it to a run that is behind its plan.
+func (a *agenda) beginInjection(s *stepState, now time.Duration) {
+	s.stage = injecting
+	if a.followsStore(s) {
+		s.healTime = now + s.step.For
+	}
+	noTimeForEvent := a.isHurried(s, now) || s.isRetry() && a.times.HurryAfter > 0
+	if s.step.On != "" && noTimeForEvent {
+		s.step.On = ""
+		if s.step.Target == Struck {
+			s.step.Target = Leader
+			s.deposesLeader = a.deposesLeader(s.step)
+		}
+	}
+}
+
+// followsStore reports whether [Nemesis.FollowPace] applies to s.
+func (a *agenda) followsStore(s *stepState) bool { return a.times.FollowStore && !s.inScenario() }
 
 // waitsForService reports whether s has to wait until the cluster serves clients. It waits only if
 // no other fault is in effect, and at most until since+times.Hold. If that time has passed, the
@@ -182,7 +165,7 @@ func (a *agenda) waitsForService(s *stepState, since, now time.Duration) bool {
 	}
 	if now >= since+a.times.Hold {
 		a.isServing, a.gaveUp = nil, true
-		return !s.nextIsHeal
+		return s.injects()
 	}
 	return true
 }
@@ -198,20 +181,23 @@ func (a *agenda) waitsForService(s *stepState, since, now time.Duration) bool {
 // so that the final checks see the stuck node. A step with when=last does not give up, and begins
 // after the timeout.
 func (a *agenda) waitsForRecovery(s *stepState, now time.Duration) bool {
-	overdue := now >= a.lastHeal+a.times.Hold/overdueDivisor && !s.inScenario() && a.mode == searchMode
+	overdue := a.mode == searchMode && now >= a.lastHeal+a.times.Hold/overdueDivisor
 	// Even a background fault may keep a node from serving, so wait only if no fault is in effect.
 	allHealed := a.isAlone(s) && !slices.ContainsFunc(a.steps, func(other *stepState) bool {
-		return other.open && other.isBackground()
+		return other.isOpen() && other.isBackground()
 	})
-	waits := s.fault.when == whenLast ||
-		(s.inScenario() || overdue) && s.step.During == "" && allHealed
-	if !waits || a.hasRecovered == nil || a.times.Hold == 0 || a.hasRecovered() {
+	waitsIfHealed := (s.inScenario() || overdue) && s.step.During == ""
+	waits := s.comesLast() || waitsIfHealed && allHealed
+	canWait := a.hasRecovered != nil && a.times.Hold != 0
+	if !waits || !canWait || a.hasRecovered() {
 		return false
 	}
 	if now < a.lastHeal+a.times.Hold {
 		return true
 	}
-	a.gaveUp = a.gaveUp || s.fault.when != whenLast && a.mode == searchMode
+	if a.mode == searchMode && !s.comesLast() {
+		a.gaveUp = true
+	}
 	return a.gaveUp
 }
 
@@ -219,35 +205,37 @@ func (a *agenda) waitsForRecovery(s *stepState, now time.Duration) bool {
 // of a failed heal, which is then left to the end of the run. A step with when=last begins however
 // long the other steps took.
 func (a *agenda) isTooLate(s *stepState, now time.Duration) bool {
-	switch {
+	switch injectsAgain := s.isRetry() && s.injects(); {
 	case a.gaveUp:
 		return true
-	case s.isRetry && !s.nextIsHeal && len(a.tested) > 0 && a.mode == searchMode:
+	case injectsAgain && len(a.tested) > 0 && a.mode == searchMode:
 		return true // other runs of the search will test this fault
-	case s.fault.when == whenLast:
+	case s.comesLast():
 		return false
 	case a.times.LastStart > 0 && now >= a.times.LastStart, a.isStalled(s, now):
 		return true
 	}
 	if s.fault.when == whenInTurn { // such a step is retried only if the run would lack its fault
-		return s.isRetry && a.tested[s.coverageKey()]
+		return s.isRetry() && a.tested[s.coverageKey()]
 	}
-	return a.isHurried(s, now) && a.tested[s.coverageKey()] && (a.leaderDeposed || !s.deposesLeader)
+	firstToDepose := s.deposesLeader && !a.leaderDeposed
+	return a.isHurried(s, now) && a.tested[s.coverageKey()] && !firstToDepose
 }
 
 // isStalled reports whether s should be dropped because the run is behind its plan and no fault has
 // made progress for times.Stall. It is false while another fault is open, since that fault may
 // still make progress.
 func (a *agenda) isStalled(s *stepState, now time.Duration) bool {
-	return a.times.Stall > 0 && now >= max(a.times.HurryAfter, a.lastProgress)+a.times.Stall &&
-		a.isAlone(s) && !s.step.inLivenessPhase()
+	deadline := max(a.times.HurryAfter, a.lastProgress) + a.times.Stall
+	return a.times.Stall > 0 && now >= deadline && a.isAlone(s) && !s.step.inLivenessPhase()
 }
 
 // isHurried reports whether the run is so far behind its plan that s should run only if it tests
 // something new. That never applies to scenarios and upgrades, whose later steps continue the
 // earlier steps instead of repeating them.
 func (a *agenda) isHurried(s *stepState, now time.Duration) bool {
-	return a.times.HurryAfter > 0 && now > a.times.HurryAfter && !s.inScenario() && !s.fault.twoPhase
+	isBehind := a.times.HurryAfter > 0 && now > a.times.HurryAfter
+	return isBehind && !s.inScenario() && !s.fault.twoPhase
 }
 
 // waitsForOtherSteps reports whether other steps keep s from being injected although it is due:
@@ -263,15 +251,15 @@ func (a *agenda) waitsForOtherSteps(s *stepState) bool {
 	}
 	open := 0
 	for _, other := range a.steps {
-		unstarted := !other.finished && !other.open && !other.nextIsHeal && !other.isRetry
+		unstarted := other.stage == toInject && !other.isRetry()
 		switch {
-		case other == s, other.fault.when == whenLast && s.fault.when != whenLast:
-		case s.fault.when == whenLast && other.fault.when != whenLast && !other.finished,
-			s.isRetry && (other.open || unstarted),
-			other.open && (other.excludes(s) || s.excludes(other)),
-			!s.isRetry && unstarted && other.excludes(s) && other.at < s.at:
+		case other == s, other.comesLast() && !s.comesLast():
+		case s.comesLast() && !other.comesLast() && other.stage != finished,
+			s.isRetry() && (other.isOpen() || unstarted),
+			other.isOpen() && (other.excludes(s) || s.excludes(other)),
+			unstarted && other.excludes(s) && other.at < s.at:
 			return true
-		case other.open:
+		case other.isOpen():
 			open++
 		}
 	}
@@ -280,18 +268,13 @@ func (a *agenda) waitsForOtherSteps(s *stepState) bool {
 	return a.maxOpen > 0 && open >= a.maxOpen && s.step.During == ""
 }
 
-// excludes reports whether s is exclusive, and so must not be in effect together with other.
-// Built-in exclusive faults tolerate background faults.
-func (s *stepState) excludes(other *stepState) bool {
-	return s.fault.exclusive && (!other.isBackground() || s.fault.custom != nil)
-}
-
-// isBackground reports whether s lasts for the whole run, and does no more harm than slowing a
-// disk.
-func (s *stepState) isBackground() bool {
-	f := &s.fault
-	return f.when == whenThroughout && !f.exclusive && !f.changesMembersOrLeader &&
-		(f.harms == history.HarmsNothing || f.harms == history.SlowsDisk)
+// followsUnfinished reports whether s has when=in-turn, and an earlier step with that parameter has
+// not finished its first attempt.
+func (a *agenda) followsUnfinished(s *stepState) bool {
+	return s.step.takesTurns() && slices.ContainsFunc(a.steps, func(other *stepState) bool {
+		earlier := other.step.At < s.step.At || other.step.At == s.step.At && other.step.ID < s.step.ID
+		return other.step.takesTurns() && earlier && other.stage != finished && !other.isRetry()
+	})
 }
 
 // recordResult records the result of injecting or healing a step. If retry is set, a failed heal is
@@ -304,41 +287,46 @@ func (a *agenda) recordResult(v Value, now time.Duration, retry bool) {
 	}
 	s := a.steps[i]
 	a.blocked, a.upcoming, a.lastAction = blockedStep{}, nil, now
-	s.inFlight, s.injected = false, v.Action == "inject" && v.Outcome != SkippedFault
-	a.updateStandby(s, v, now)
 	if s.step.inLivenessPhase() {
 		a.livenessDelay = max(a.livenessDelay, now-s.at)
 	} else if s.inScenario() {
 		a.scenarioDelay = max(a.scenarioDelay, now-s.at)
 	}
 	if v.Action == "inject" {
-		s.nextIsHeal, s.at = true, s.healTime
-		if !s.inScenario() {
-			s.at = max(s.healTime, now+min(minDuration, s.step.For/2))
-		}
-		s.installed = v.Outcome == Installed
-		if s.installed {
-			a.tested[s.coverageKey()], a.lastProgress = true, now
-			a.leaderDeposed = a.leaderDeposed || s.deposesLeader
-		}
-		return
+		a.endInjection(s, v.Outcome, now)
+	} else {
+		a.endHeal(s, v.Outcome, now, retry)
 	}
-	s.open, s.finished, a.lastHeal = false, true, now
-	if s.installed {
+	a.updateStandby(s, v, now)
+}
+
+func (a *agenda) endInjection(s *stepState, outcome Outcome, now time.Duration) {
+	s.stage, s.outcome, s.at = toHeal, outcome, s.healTime
+	if !s.inScenario() {
+		s.at = max(s.healTime, now+min(minDuration, s.step.For/2))
+	}
+	if outcome == Installed {
+		a.tested[s.coverageKey()], a.lastProgress = true, now
+		a.leaderDeposed = a.leaderDeposed || s.deposesLeader
+	}
+}
+
+func (a *agenda) endHeal(s *stepState, outcome Outcome, now time.Duration, retry bool) {
+	s.stage, a.lastHeal = finished, now
+	if s.outcome == Installed {
 		a.lastProgress = now
 	}
 	if !retry || s.retries >= maxRetries {
 		return
 	}
 	switch {
-	case v.Outcome == Indeterminate:
-		s.at = now + healRetryInterval
+	case outcome == Indeterminate:
+		s.stage, s.at = toHealAgain, now+healRetryInterval
 	case !a.tested[s.coverageKey()]:
-		s.nextIsHeal, s.at, s.healTime = false, now, now+s.step.For
+		s.stage, s.at, s.healTime = toInject, now, now+s.step.For
 	default:
 		return
 	}
-	s.finished, s.isRetry = false, true
 	a.leaveScenario(s)
 	s.retries++
 }
@@ -360,8 +348,11 @@ func (a *agenda) healAt(step int, now time.Duration) {
 			continue
 		}
 		s.healTime = now
-		if s.nextIsHeal || s.finished {
-			s.nextIsHeal, s.finished, s.at = true, false, now
+		if s.stage == finished {
+			s.stage = toHealAgain
+		}
+		if !s.injects() {
+			s.at = now
 		}
 	}
 }

@@ -22,22 +22,23 @@ func (a *agenda) waitsForMainPlan(s *stepState) bool {
 		return false
 	}
 	at := s.step.At
-	if s.nextIsHeal {
+	if !s.injects() {
 		at += s.step.For
 	}
 	allInjected, allHealed, overlaps := true, true, false
 	for _, other := range a.steps {
-		comesAfter := other.step.At >= s.step.At || other.fault.when == whenLast ||
-			other.isRetry && !other.nextIsHeal
-		if other.finished || other.inScenario() || comesAfter {
+		injectsAgain := other.isRetry() && other.injects()
+		comesAfter := other.step.At >= s.step.At || other.comesLast() || injectsAgain
+		if other.stage == finished || other.inScenario() || comesAfter {
 			continue
 		}
-		allInjected = allInjected && other.nextIsHeal
+		allInjected = allInjected && !other.injects()
 		if other.step.At+other.step.For > at {
 			overlaps = true
 		} else {
 			allHealed = false
 		}
 	}
-	return !allInjected || !allHealed && (s.nextIsHeal || !overlaps)
+	ignoresHeals := s.injects() && overlaps
+	return !allInjected || !allHealed && !ignoresHeals
 }

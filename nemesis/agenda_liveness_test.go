@@ -40,9 +40,9 @@ func orderOf(t *testing.T, a agenda, took time.Duration, steps ...Step) string {
 		if now > 3*time.Minute {
 			t.Fatalf("the plan hangs after %v: %+v", order, plan.Steps)
 		}
-		for p, _ := a.next(now); p != nil; p, _ = a.next(now) {
+		for p, _ := a.checkedNext(t, now); p != nil; p, _ = a.checkedNext(t, now) {
 			v, sign := Value{Step: p.step.ID, Action: "inject", Outcome: Installed}, "+"
-			if p.nextIsHeal {
+			if !p.injects() {
 				v.Action, v.Outcome, sign = "heal", Healed, "-"
 			} else if p.step.Fault == "freeze" {
 				v.Outcome = SkippedFault
@@ -50,7 +50,7 @@ func orderOf(t *testing.T, a agenda, took time.Duration, steps ...Step) string {
 			order, results[now+took] = append(order, fmt.Sprint(sign, v.Step)), append(results[now+took], v)
 		}
 		for _, v := range results[now] {
-			a.recordResult(v, now, true)
+			a.checkedResult(t, v, now, true)
 		}
 	}
 	return strings.Join(order, " ")

@@ -56,11 +56,10 @@ func (a *agenda) waitsForScenario(s *stepState) bool {
 			// Avoid a deadlock: the liveness phase waits for earlier steps, which can be waiting for s.
 			return false
 		}
-		memberChangeRunning := other.fault.changesMembersOrLeader &&
-			other.inFlight && !other.nextIsHeal &&
+		memberChangeRunning := other.fault.changesMembersOrLeader && other.stage == injecting &&
 			(other.step.During == "" || a.windowWaitEnded(other.step.ID))
-		return other.inScenario() && !other.finished && other.at < s.at-sameTimeTolerance &&
-			(!s.nextIsHeal || !memberChangeRunning)
+		isEarlier := other.stage != finished && other.at < s.at-sameTimeTolerance
+		return other.inScenario() && isEarlier && (s.injects() || !memberChangeRunning)
 	})
 }
 
@@ -69,8 +68,7 @@ func (a *agenda) waitsForScenario(s *stepState) bool {
 // the new members have to serve like the old members.
 func (a *agenda) isAlone(s *stepState) bool {
 	return !slices.ContainsFunc(a.steps, func(other *stepState) bool {
-		memberChangeDone := s.inScenario() && other.fault.changesMembersOrLeader &&
-			other.nextIsHeal && !other.inFlight
-		return other != s && other.open && !memberChangeDone && !other.isBackground()
+		memberChangeDone := s.inScenario() && other.fault.changesMembersOrLeader && other.stage == toHeal
+		return other != s && other.isOpen() && !memberChangeDone && !other.isBackground()
 	})
 }

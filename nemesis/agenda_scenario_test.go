@@ -50,7 +50,7 @@ func actConcurrently(t *testing.T, n *Nemesis, delay time.Duration) (all []Value
 		if time.Since(began) > 5*time.Minute {
 			t.Fatalf("the plan does not end: %+v", all)
 		}
-		if op, state := n.Next(time.Since(began), 0); state == generator.Ready {
+		if op, state := n.checkedNext(t, time.Since(began)); state == generator.Ready {
 			record(op)
 			go func() {
 				done := n.Do(t.Context(), op)
@@ -61,7 +61,7 @@ func actConcurrently(t *testing.T, n *Nemesis, delay time.Duration) (all []Value
 		}
 		select {
 		case done := <-results:
-			n.Update(done)
+			n.checkedUpdate(t, done)
 			record(done)
 		case <-time.After(time.Millisecond):
 		}
@@ -121,7 +121,7 @@ func TestScenarioWaitsForRecoveryBeforeItRestartsANode(t *testing.T) {
 			"at: 40ms, for: 20ms, fault: kill, target: n1")
 		began := time.Now()
 		n.HoldUntil(func() bool { return true },
-			func() bool { return !n.agenda.steps[0].finished || time.Since(began) > 9*time.Second },
+			func() bool { return n.agenda.steps[0].stage != finished || time.Since(began) > 9*time.Second },
 			time.Minute)
 		actConcurrently(t, n, 0)
 		if took := time.Since(began); took < 9*time.Second || took > 20*time.Second {

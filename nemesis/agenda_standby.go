@@ -17,7 +17,7 @@ import (
 // updateStandby tells a.standby that s was injected or healed, with the result v.
 func (a *agenda) updateStandby(s *stepState, v Value, now time.Duration) {
 	s.harmedNodes = nil
-	if s.injected && v.Harms != history.HarmsNothing {
+	if s.mayBeInEffect() && v.Harms != history.HarmsNothing {
 		s.harmedNodes = v.Nodes
 	}
 	var harmed []sut.NodeID
@@ -27,8 +27,9 @@ func (a *agenda) updateStandby(s *stepState, v Value, now time.Duration) {
 	if a.standby.MayBeMissing() { // the cluster may have to elect a leader first
 		a.standby.Restart(now + a.standby.CatchUp)
 	}
-	sparesLeader := len(s.harmedNodes) == 0 || len(s.harmedNodes) == 1 && s.step.Target == Follower ||
-		a.leader != "" && !slices.Contains(s.harmedNodes, a.leader)
+	hitsOneFollower := len(s.harmedNodes) == 1 && s.step.Target == Follower
+	missesKnownLeader := a.leader != "" && !slices.Contains(s.harmedNodes, a.leader)
+	sparesLeader := len(s.harmedNodes) == 0 || hitsOneFollower || missesKnownLeader
 	a.standby.Update(now, harmed, !sparesLeader)
 }
 
@@ -36,7 +37,7 @@ func (a *agenda) updateStandby(s *stepState, v Value, now time.Duration) {
 // injected. It returns "" if the store needs no standby, or if the step waits for an event or a
 // window, during which the leader may change.
 func (e *Env) leaderBefore(ctx context.Context, step Step) sut.NodeID {
-	if step.On != "" || step.During != "" || !capability.Of(e.System).Promises.NeedsStandby {
+	if step.hasTrigger() || !capability.Of(e.System).Promises.NeedsStandby {
 		return ""
 	}
 	if e.hasPrimary() {
@@ -50,7 +51,7 @@ func (e *Env) leaderBefore(ctx context.Context, step Step) sut.NodeID {
 func (a *agenda) waitsForStandby(s *stepState, now time.Duration) bool {
 	return !a.standby.IsReady(now) && a.isAlone(s) &&
 		slices.ContainsFunc(a.steps, func(other *stepState) bool {
-			return a.testsFailover(other) && !other.nextIsHeal && !other.finished && other.at <= s.at
+			return a.testsFailover(other) && other.injects() && other.at <= s.at
 		})
 }
 
@@ -58,6 +59,6 @@ func (a *agenda) waitsForStandby(s *stepState, now time.Duration) bool {
 // Scenarios and the random faults of a search do not: they are meant to hit a cluster that is still
 // recovering. The result depends only on the plan, so that a replay waits as the original run did.
 func (a *agenda) testsFailover(s *stepState) bool {
-	return (s.step.Target == Leader || s.step.Target == Primary) &&
-		(s.step.inLivenessPhase() || a.mode != searchMode && !s.inScenario())
+	expectsHealth := s.step.inLivenessPhase() || a.mode == normalMode && !s.inScenario()
+	return expectsHealth && (s.step.Target == Leader || s.step.Target == Primary)
 }

@@ -35,10 +35,10 @@ func TestAFaultIsHeldOnlyIfAStandbyMustTakeOver(t *testing.T) {
 		a := agendaWithStandby(timing.Faults{Hold: time.Minute})
 		a.mode, a.leader, a.isServing = searchMode, "n1", func() bool { return false }
 		a.add(Step{ID: 1, Fault: "kill", Target: c.target}, fault{}, c.at, c.at+s)
-		a.next(c.at)
-		a.recordResult(Value{Step: 1, Action: "inject", Outcome: Installed, Nodes: c.nodes,
+		a.checkedNext(t, c.at)
+		a.checkedResult(t, Value{Step: 1, Action: "inject", Outcome: Installed, Nodes: c.nodes,
 			Harms: history.EndsProcess}, c.at, false)
-		if heal, _ := a.next(c.at + 2*s); (heal == nil) != c.held {
+		if heal, _ := a.checkedNext(t, c.at+2*s); (heal == nil) != c.held {
 			t.Errorf("%s: held %t, want %t", c.name, heal == nil, c.held)
 		}
 	}
@@ -49,10 +49,10 @@ func TestAFailoverWaitsForTheStandby(t *testing.T) {
 	a := agendaWithStandby(timing.Faults{})
 	a.add(Step{ID: 1, Fault: "kill", Target: Leader}, fault{}, s, 2*s)
 	a.add(Step{ID: 2, Fault: "pause", Target: Follower}, fault{}, 3*s, 4*s)
-	if p, _ := a.next(19 * s); p != nil {
+	if p, _ := a.checkedNext(t, 19*s); p != nil {
 		t.Fatalf("at 19 s: got %s, want no fault", p.step.Fault)
 	}
-	if p, _ := a.next(20 * s); p == nil || p.step.ID != 1 {
+	if p, _ := a.checkedNext(t, 20*s); p == nil || p.step.ID != 1 {
 		t.Errorf("at 20 s: got %+v, want the kill", p)
 	}
 }
@@ -62,7 +62,7 @@ func TestASearchWaitsForTheStandbyOnlyInItsLivenessPhase(t *testing.T) {
 		a := agendaWithStandby(timing.Faults{})
 		a.mode = searchMode
 		a.add(Step{ID: 1, Fault: "kill", Target: Leader, Scenario: scenario}, fault{}, 1, 2)
-		if p, _ := a.next(time.Second); (p == nil) != waits {
+		if p, _ := a.checkedNext(t, time.Second); (p == nil) != waits {
 			t.Errorf("in scenario %q: waits %t, want %t", scenario, p == nil, waits)
 		}
 	}

@@ -107,7 +107,7 @@ func TestHangingFaultDoesNotPileUpOthers(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		hangs, st := n.Next(time.Hour, 0)
+		hangs, st := n.checkedNext(t, time.Hour)
 		if st != generator.Ready {
 			t.Fatalf("state %v, want an operation", st)
 		}
@@ -116,14 +116,14 @@ func TestHangingFaultDoesNotPileUpOthers(t *testing.T) {
 				t.Errorf("got %+v, want %s", v, want)
 			}
 		}
-		if _, st := n.Next(time.Hour, 0); st != generator.Wait {
+		if _, st := n.checkedNext(t, time.Hour); st != generator.Wait {
 			t.Errorf("state %v while a fault hangs, want to wait", st)
 		}
-		n.Update(n.Do(t.Context(), hangs))
+		n.checkedUpdate(t, n.Do(t.Context(), hangs))
 		if v := act(t, n); v.Step != 1 || v.Outcome != Healed {
 			t.Errorf("got %+v, want the first step healed", v)
 		}
-		if _, st := n.Next(time.Hour, 0); st != generator.Done {
+		if _, st := n.checkedNext(t, time.Hour); st != generator.Done {
 			t.Errorf("state %v at the end, want done", st)
 		}
 	})
@@ -142,18 +142,18 @@ func TestNoFaultStartsAfterEndAt(t *testing.T) {
 			t.Fatal(err)
 		}
 		n.EndAt(3 * time.Second)
-		op, _ := n.Next(2*time.Second, 0)
-		n.Update(n.Do(t.Context(), op))
-		if op, state := n.Next(6*time.Second, 0); state != generator.Wait {
+		op, _ := n.checkedNext(t, 2*time.Second)
+		n.checkedUpdate(t, n.Do(t.Context(), op))
+		if op, state := n.checkedNext(t, 6*time.Second); state != generator.Wait {
 			t.Fatalf("after EndAt no other fault may start: got %s %s", op.F, op.Value)
 		}
-		op, _ = n.Next(10*time.Second, 0)
+		op, _ = n.checkedNext(t, 10*time.Second)
 		if done := n.Do(t.Context(), op); op.F != "pause" {
 			t.Errorf("got %s %s, want the pause to be healed", done.F, done.Value)
 		} else {
-			n.Update(done)
+			n.checkedUpdate(t, done)
 		}
-		if _, state := n.Next(10*time.Second, 0); state != generator.Done {
+		if _, state := n.checkedNext(t, 10*time.Second); state != generator.Done {
 			t.Errorf("after the last heal: got %v, want %v", state, generator.Done)
 		}
 	})
@@ -168,12 +168,12 @@ func (timed) ElectionTimeout() time.Duration { return time.Second }
 func actAll(t *testing.T, n *Nemesis) (all []Value) {
 	t.Helper()
 	for now := time.Duration(0); !n.agenda.isDone() && now < time.Minute; now += time.Second {
-		op, state := n.Next(now, 0)
+		op, state := n.checkedNext(t, now)
 		if state != generator.Ready {
 			continue
 		}
 		done := n.Do(t.Context(), op)
-		n.Update(done)
+		n.checkedUpdate(t, done)
 		var v Value
 		if err := json.Unmarshal(done.Value, &v); err != nil {
 			t.Fatal(err)
@@ -243,15 +243,16 @@ func TestNoFaultStartsAfterTheHoldLimitExpires(t *testing.T) {
 		at     time.Duration
 		action string
 	}{{0, "inject"}, {5 * time.Second, ""}, {12 * time.Second, "heal"}} {
-		p, _ := a.next(want.at)
+		p, _ := a.checkedNext(t, want.at)
 		if got := p != nil; got != (want.action != "") {
 			t.Fatalf("at %v: got %+v, want %q of the pause", want.at, p, want.action)
 		}
 		if p != nil {
-			a.recordResult(Value{Step: p.step.ID, Action: want.action, Outcome: Installed}, want.at, true)
+			v := Value{Step: p.step.ID, Action: want.action, Outcome: Installed}
+			a.checkedResult(t, v, want.at, true)
 		}
 	}
-	if p, _ := a.next(13 * time.Second); p != nil || !a.isDone() {
+	if p, _ := a.checkedNext(t, 13*time.Second); p != nil || !a.isDone() {
 		t.Errorf("after the pause: got %+v, want no other fault", p)
 	}
 }
@@ -270,9 +271,9 @@ func TestAPlanFollowsASlowCluster(t *testing.T) {
 	do := func(at, end time.Duration, want string) {
 		t.Helper()
 		got := "nothing"
-		if p, _ := a.next(at); p != nil {
-			got = map[bool]string{false: "inject", true: "heal"}[p.nextIsHeal]
-			a.recordResult(Value{Step: p.step.ID, Action: got, Outcome: Installed}, end, false)
+		if p, _ := a.checkedNext(t, at); p != nil {
+			got = map[bool]string{true: "inject", false: "heal"}[p.injects()]
+			a.checkedResult(t, Value{Step: p.step.ID, Action: got, Outcome: Installed}, end, false)
 		}
 		if got != want {
 			t.Fatalf("at %v: %s, want %s", at, got, want)
@@ -301,12 +302,12 @@ func TestAFaultIsActiveWhileItIsInjected(t *testing.T) {
 			t.Fatal(err)
 		}
 		for _, want := range [][]string{{"rolling-restart all"}, {}} {
-			op, _ := n.Next(time.Hour, 0)
+			op, _ := n.checkedNext(t, time.Hour)
 			if got := n.Active(); !slices.Equal(got, []string{"rolling-restart all"}) {
 				t.Errorf("during %s: got %v", op.Value, got)
 			}
 			done := n.Do(t.Context(), op)
-			if n.Update(done); !slices.Equal(n.Active(), want) {
+			if n.checkedUpdate(t, done); !slices.Equal(n.Active(), want) {
 				t.Errorf("after %s: got %v, want %v", op.Value, n.Active(), want)
 			}
 		}
@@ -351,7 +352,7 @@ func TestALastFaultDoesNotHideAStuckNode(t *testing.T) {
 		a := agenda{deposesLeader: func(Step) bool { return false }, lastHeal: 2 * time.Second,
 			hasRecovered: func() bool { return c.recovered }, times: timing.Faults{Hold: 10 * time.Second}}
 		a.add(Step{ID: 1, Fault: "kill-all"}, fault{when: whenLast}, 0, time.Second)
-		if p, wake := a.next(c.now); (p != nil) != c.begins || p == nil && wake <= c.now {
+		if p, wake := a.checkedNext(t, c.now); (p != nil) != c.begins || p == nil && wake <= c.now {
 			t.Errorf("%+v: got the step %v, and the next look at %v", c, p, wake)
 		}
 	}
@@ -374,12 +375,12 @@ func TestAPlanEndsOnlyWhenItHasStalled(t *testing.T) {
 			maxOpen: 1, times: timing.Faults{HurryAfter: 5 * time.Second, Stall: 10 * time.Second}}
 		a.add(Step{ID: 1, Fault: "membership-rotate"}, fault{}, 0, time.Second)
 		a.add(Step{ID: 2, Fault: "kill"}, fault{}, 2*time.Second, 3*time.Second)
-		a.next(0)
-		a.next(20 * time.Second)
-		a.recordResult(Value{Step: 1, Action: "inject", Outcome: c.outcome}, 30*time.Second, false)
-		a.next(30 * time.Second)
-		a.recordResult(Value{Step: 1, Action: "heal", Outcome: Healed}, time.Minute, false)
-		if p, _ := a.next(time.Minute + c.idle); (p != nil) != c.begins {
+		a.checkedNext(t, 0)
+		a.checkedNext(t, 20*time.Second)
+		a.checkedResult(t, Value{Step: 1, Action: "inject", Outcome: c.outcome}, 30*time.Second, false)
+		a.checkedNext(t, 30*time.Second)
+		a.checkedResult(t, Value{Step: 1, Action: "heal", Outcome: Healed}, time.Minute, false)
+		if p, _ := a.checkedNext(t, time.Minute+c.idle); (p != nil) != c.begins {
 			t.Errorf("%s: the kill begins: %v, want %v", c.name, p != nil, c.begins)
 		}
 	}

@@ -130,11 +130,11 @@ func TestAFaultLastsAsPlannedAfterASlowCommand(t *testing.T) {
 		step := Step{ID: 1, Fault: "kill", Target: "n2", For: 3 * time.Second}
 		n := withCommands(t, "db:1", step)
 		began := time.Now()
-		op, _ := n.Next(0, 0)
+		op, _ := n.checkedNext(t, 0)
 		done := n.Do(t.Context(), op)
 		done.Time = time.Since(began)
-		n.Update(done)
-		if heal, _ := n.Next(done.Time, 0); heal.Time.Round(time.Second/10) != commandTime+step.For {
+		n.checkedUpdate(t, done)
+		if heal, _ := n.checkedNext(t, done.Time); heal.Time.Round(time.Second/10) != commandTime+step.For {
 			t.Errorf("the heal is at %v, want %v", heal.Time, commandTime+step.For)
 		}
 	})

@@ -54,7 +54,7 @@ func TestRepeatMakesTheSameChoices(t *testing.T) {
 					if err != nil {
 						t.Fatal(err)
 					}
-					op, _ := n.Next(time.Hour, 0)
+					op, _ := n.checkedNext(t, time.Hour)
 					done := n.Do(t.Context(), op)
 					done.Process, done.Type = history.Nemesis, history.Info
 					h := &history.History{}

@@ -32,7 +32,7 @@ func TestSolitaryFaultRunsAlone(t *testing.T) {
 		n.agenda.maxOpen = 5
 		var order []string
 		for now := time.Duration(0); ; now += time.Second {
-			op, state := n.Next(now, 0)
+			op, state := n.checkedNext(t, now)
 			if state == generator.Done {
 				break
 			}
@@ -44,7 +44,7 @@ func TestSolitaryFaultRunsAlone(t *testing.T) {
 			}
 			op.Time = now
 			done := n.Do(t.Context(), op)
-			n.Update(done)
+			n.checkedUpdate(t, done)
 			var v Value
 			if err := json.Unmarshal(done.Value, &v); err != nil {
 				t.Fatal(err)

@@ -167,7 +167,7 @@ func TestALateStepHoldsUpOnlyTheStepsThatTakeTurns(t *testing.T) {
 		}
 		var begun []string
 		for range s.Steps {
-			if op, st := n.Next(time.Minute, 0); st == generator.Ready {
+			if op, st := n.checkedNext(t, time.Minute); st == generator.Ready {
 				begun = append(begun, op.F)
 			}
 		}

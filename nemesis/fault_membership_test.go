@@ -322,7 +322,7 @@ func TestHealResolvesChangeWithUnknownOutcome(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			op, _ := n.Next(time.Hour, 0)
+			op, _ := n.checkedNext(t, time.Hour)
 			ctx, cancel := context.WithTimeout(t.Context(), 300*time.Millisecond)
 			defer cancel()
 			n.Do(ctx, op)
@@ -478,7 +478,7 @@ steps:
 		if err != nil {
 			t.Fatal(err)
 		}
-		waits, _ := n.Next(time.Hour, 0)
+		waits, _ := n.checkedNext(t, time.Hour)
 		done := make(chan history.Op)
 		go func() { done <- n.Do(t.Context(), waits) }()
 		synctest.Wait() // until it waits for its event

@@ -164,7 +164,7 @@ func (n *Nemesis) Next(now time.Duration, _ int) (history.Op, generator.State) {
 func (n *Nemesis) invocation(s *stepState) Value {
 	v := Value{Step: s.step.ID, Target: s.step.Target, Action: "inject", Harms: s.fault.harms,
 		Custom: s.fault.custom != nil, Scenario: s.step.Scenario, Window: s.step.During}
-	if s.nextIsHeal {
+	if !s.injects() {
 		v.Action = "heal"
 	}
 	if s.fault.staysAvailable && n.env.majorityWorks() {
@@ -202,7 +202,7 @@ func (n *Nemesis) Update(done history.Op) {
 // that can take minutes, as for a rolling restart.
 func (n *Nemesis) Active() (names []string) {
 	for _, s := range n.agenda.steps {
-		if s.open && (s.injected || !s.nextIsHeal && s.step.On == "" && s.step.During == "") {
+		if s.mayBeInEffect() || s.stage == injecting && !s.step.hasTrigger() {
 			names = append(names, fmt.Sprintf("%s %s%s", s.step.Fault, s.step.Target,
 				topology.InGroup(n.groupOf(s.step.ID))))
 		}

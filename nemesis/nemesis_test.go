@@ -263,12 +263,12 @@ func heldNow(env *Env) (held []sut.NodeID) {
 // act performs the next action of the nemesis and returns its value.
 func act(t *testing.T, n *Nemesis) Value {
 	t.Helper()
-	op, st := n.Next(time.Hour, 0)
+	op, st := n.checkedNext(t, time.Hour)
 	if st != generator.Ready {
 		t.Fatalf("state %v, want an operation", st)
 	}
 	done := n.Do(t.Context(), op)
-	n.Update(done)
+	n.checkedUpdate(t, done)
 	var v Value
 	if err := json.Unmarshal(done.Value, &v); err != nil {
 		t.Fatal(err)

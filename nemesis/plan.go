@@ -71,6 +71,9 @@ func (s Step) part(n int) Step {
 	return s
 }
 
+// hasTrigger reports whether the step waits for an event or a window.
+func (s Step) hasTrigger() bool { return s.On != "" || s.During != "" }
+
 // withTarget returns a copy of the step with the target t.
 func (s Step) withTarget(t Target) Step {
 	s.Target = t

@@ -39,10 +39,10 @@ func (n *Nemesis) warnAboutSetup(problem, keys string) {
 
 // action describes the next action of s, such as "healing kill on n1".
 func (n *Nemesis) action(s *stepState) string {
-	if s.nextIsHeal {
-		return "healing " + n.describe(s.step.ID)
+	if s.injects() {
+		return "injecting " + n.describe(s.step.ID)
 	}
-	return "injecting " + n.describe(s.step.ID)
+	return "healing " + n.describe(s.step.ID)
 }
 
 // describe names the fault of a step and its nodes, or its target until the nodes are known.

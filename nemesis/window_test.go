@@ -173,7 +173,7 @@ func TestErrorsInAStepWithAWindow(t *testing.T) {
 func TestAStepWatchesItsWindowWhileTheHealThatOpensItGoesOn(t *testing.T) {
 	waiting := &stepState{step: Step{During: snapshotWindow}}
 	a := agenda{maxOpen: 1,
-		steps: []*stepState{{open: true, nextIsHeal: true, inFlight: true}, waiting}}
+		steps: []*stepState{{stage: healing}, waiting}}
 	if a.waitsForOtherSteps(waiting) {
 		t.Error("the step waits until the heal has ended")
 	}
