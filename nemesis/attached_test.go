@@ -134,7 +134,8 @@ func TestAFaultLastsAsPlannedAfterASlowCommand(t *testing.T) {
 		done := n.Do(t.Context(), op)
 		done.Time = time.Since(began)
 		n.checkedUpdate(t, done)
-		if heal, _ := n.checkedNext(t, done.Time); heal.Time.Round(time.Second/10) != commandTime+step.For {
+		heal, _ := n.checkedNext(t, done.Time)
+		if heal.Time.Round(time.Second/10) != commandTime+step.For {
 			t.Errorf("the heal is at %v, want %v", heal.Time, commandTime+step.For)
 		}
 	})

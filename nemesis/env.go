@@ -44,7 +44,6 @@ type Env struct {
 	Crashed func() []sut.NodeID
 
 	faults         activeFaults
-	members        members
 	choices        choiceLog
 	waits          waitList
 	awaitingLeader sync.Mutex  // see leaderDuringFault
@@ -52,6 +51,9 @@ type Env struct {
 	sawCrash       atomic.Bool // Crashed has returned a node
 
 	awaitingMajority sync.Mutex // see awaitMajority
+
+	changerOnce sync.Once
+	lazyChanger *memberChanger // see changer
 
 	// The fields below are for scenarios.
 	subjects         subjectTracker
@@ -68,8 +70,19 @@ type Admin interface {
 	Transfer(ctx context.Context, via, to sut.NodeID) error
 }
 
+// changer returns the cluster's [memberChanger]. It is created on first use, since Env has no
+// constructor.
+func (e *Env) changer() *memberChanger {
+	e.changerOnce.Do(func() {
+		e.lazyChanger = &memberChanger{env: e, members: newMembers(e.System, e.initialNodes())}
+	})
+	return e.lazyChanger
+}
+
+func (e *Env) members() *members { return e.changer().members }
+
 // voters lists the voting members in order.
-func (e *Env) voters() []sut.NodeID { return e.members.list(e) }
+func (e *Env) voters() []sut.NodeID { return e.members().list() }
 
 // allIDs lists all nodes in order, members or not.
 func (e *Env) allIDs() []sut.NodeID {
@@ -295,7 +308,7 @@ func (e *Env) resolveRole(ctx context.Context, t Target, rng *rand.Rand) ([]sut.
 // counts. Such a request never lowers the result to zero, so that faults still have a target.
 func (e *Env) faultTolerance(voters int) int {
 	tolerated := topology.Minority(voters)
-	for _, r := range e.members.listIndeterminate() {
+	for _, r := range e.members().listIndeterminate() {
 		tolerated = min(tolerated, max(topology.Minority(len(r.voters)), 1))
 	}
 	if t := e.topology(); t.Sharded {

@@ -222,14 +222,14 @@ func replaceLeaderForAWhile(
 func restoreLeader(ctx context.Context, env *Env, to sut.NodeID) (from sut.NodeID, err error) {
 	ctx, cancel := env.withTimeout(ctx, changeTimeout)
 	defer cancel()
-	timeoutErr := env.retryOnLeader(ctx, func(leader sut.NodeID) bool {
+	timeoutErr := env.changer().retryOnLeader(ctx, func(leader sut.NodeID) bool {
 		if leader == to {
 			return from != ""
 		}
 		// A leader that gives up may never respond.
 		ctx, cancel := env.withTimeout(ctx, defaultRetry.perAttempt)
 		defer cancel()
-		from, err = leader, env.transfer(ctx, leader, to)
+		from, err = leader, env.changer().transfer(ctx, leader, to)
 		return Skipped(err)
 	})
 	switch {
@@ -268,7 +268,7 @@ func transferToPausedNode(ctx context.Context, env *Env, step Step) (Effect, err
 	requestCtx, cancel := context.WithTimeout(ctx, transferTimeout)
 	defer cancel()
 	response := "done"
-	if err := env.transfer(requestCtx, via, eff.Nodes[0]); Skipped(err) {
+	if err := env.changer().transfer(requestCtx, via, eff.Nodes[0]); Skipped(err) {
 		return eff, err
 	} else if err != nil {
 		response = err.Error()

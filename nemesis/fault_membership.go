@@ -150,37 +150,37 @@ func onMembers(do targetedInjector) injector {
 // Healing removes it and ends its process.
 func addMember(asLearner bool) injector {
 	return func(ctx context.Context, env *Env, _ Step) (eff Effect, err error) {
-		joining, err := env.reserveSpares(1, false)
+		joining, err := env.changer().reserveSpares(1, false)
 		if err != nil {
 			return eff, err
 		}
-		eff = Effect{Nodes: joining, Undo: env.undoJoin(joining, asLearner)}
+		eff = Effect{Nodes: joining, Undo: env.changer().undoJoin(joining, asLearner)}
 		if asLearner {
-			return eff, env.makeLearner(ctx, joining[0], true)
+			return eff, env.changer().makeLearner(ctx, joining[0], true)
 		}
-		return eff, env.admit(ctx, joining, nil)
+		return eff, env.changer().admit(ctx, joining, nil)
 	}
 }
 
 // undoJoin returns a function that removes the one node in joining from the cluster, and ends its
 // process. If asLearner is set, the node is a learner, and is promoted to a voter first.
-func (e *Env) undoJoin(
+func (mc *memberChanger) undoJoin(
 	joining []sut.NodeID, asLearner bool,
 ) func(ctx context.Context) (any, error) {
 	return func(ctx context.Context) (any, error) {
-		if asLearner && !slices.Contains(e.voters(), joining[0]) {
-			if err := e.changeVoters(ctx, joining, nil); err != nil {
+		if asLearner && !slices.Contains(mc.env.voters(), joining[0]) {
+			if err := mc.changeVoters(ctx, joining, nil); err != nil {
 				return nil, err
 			}
 		}
-		voters, leaving := e.voters(), joining
+		voters, leaving := mc.env.voters(), joining
 		if !slices.Contains(voters, joining[0]) {
 			leaving = nil
-			if len(voters) > len(e.members.initialVoters) { // another fault has replaced it
+			if len(voters) > len(mc.members.initialVoters) { // another fault has replaced it
 				leaving = voters[:1]
 			}
 		}
-		return e.restoreMembers(ctx, nil, leaving, joining)
+		return mc.restoreMembers(ctx, nil, leaving, joining)
 	}
 }
 
@@ -191,18 +191,18 @@ func removeMember(asLearner bool) targetedInjector {
 	return func(
 		ctx context.Context, env *Env, _ *chooser, target []sut.NodeID,
 	) (Effect, error) {
-		reserved := env.members.tryReserve(target)
+		reserved := env.members().tryReserve(target)
 		eff := Effect{Nodes: target, Undo: func(ctx context.Context) (any, error) {
-			return env.restoreMembers(ctx, env.removedMembers(reserved), nil, reserved)
+			return env.changer().restoreMembers(ctx, env.members().removedMembers(reserved), nil, reserved)
 		}}
 		var err error
 		if asLearner {
-			err = env.makeLearner(ctx, target[0], false)
+			err = env.changer().makeLearner(ctx, target[0], false)
 		} else {
-			err = env.changeVoters(ctx, nil, target)
+			err = env.changer().changeVoters(ctx, nil, target)
 		}
 		if Skipped(err) { // healing must not add it again
-			env.members.setReserved(reserved, false)
+			env.members().setReserved(reserved, false)
 		}
 		return eff, err
 	}
@@ -214,31 +214,31 @@ func replaceMember(
 	ctx context.Context, env *Env, c *chooser, target []sut.NodeID,
 ) (Effect, error) {
 	eff := Effect{Nodes: target}
-	wipe := env.joinConfig(target[0], env.voters()).Wipe
+	wipe := env.changer().joinConfig(target[0], env.voters()).Wipe
 	joining := target
 	if !wipe {
-		fresh, err := env.reserveSpares(len(target), true)
+		fresh, err := env.changer().reserveSpares(len(target), true)
 		if err != nil {
 			return eff, err
 		}
 		joining = fresh
 		eff.Nodes = slices.Concat(target, joining)
 	}
-	env.members.changeMu.Lock() // no other fault may remove them after they are killed
-	defer env.members.changeMu.Unlock()
+	env.changer().changeMu.Lock() // no other fault may remove them after they are killed
+	defer env.changer().changeMu.Unlock()
 	dead := sameState(target, faultState{process: cluster.Kill})
 	eligible, err := env.eligibleNodes(target, dead[target[0]])
 	if err == nil {
 		err = env.awaitMajority(ctx, c.step, dead)
 	}
-	if err == nil && env.members.openChange != nil {
+	if err == nil && env.changer().openChange != nil {
 		err = errOpenChange
 	}
 	if err == nil && (len(eligible) < len(target) || !subset(target, env.voters())) {
 		err = Skip("some of %v have left or were killed meanwhile", target)
 	}
 	if err != nil {
-		env.members.setReserved(joining, false)
+		env.members().setReserved(joining, false)
 		return eff, err
 	}
 	reserved := joining
@@ -246,9 +246,9 @@ func replaceMember(
 		// Finish the replacement: the killed nodes must not come back.
 		var err error
 		if gone := stillMembers(env, target, joining); len(gone) > 0 {
-			err = env.admit(ctx, joining, gone)
+			err = env.changer().admit(ctx, joining, gone)
 		} else {
-			env.members.setReserved(reserved, false)
+			env.members().setReserved(reserved, false)
 		}
 		err = errors.Join(err, env.apply(ctx, c.step.partID(), nil))
 		return map[string]any{"members": env.voters()}, err
@@ -257,13 +257,14 @@ func replaceMember(
 		return eff, err
 	}
 	if !wipe { // otherwise its next start deletes the disk
-		env.members.markDiskLost(target)
-		if err := inParallel(target, func(id sut.NodeID) error { return env.wipe(ctx, id) }); err != nil {
+		env.members().markDiskLost(target)
+		err := inParallel(target, func(id sut.NodeID) error { return env.changer().wipe(ctx, id) })
+		if err != nil {
 			return eff, asSkip(err)
 		}
 	}
-	err = env.changeVotersLocked(ctx, joining, target, defaultRetry)
-	env.members.setReserved(joining, err != nil)
+	err = env.changer().changeVotersLocked(ctx, joining, target, defaultRetry)
+	env.members().setReserved(joining, err != nil)
 	if err != nil {
 		return eff, err
 	}
@@ -272,8 +273,8 @@ func replaceMember(
 }
 
 // wipe deletes the data of a node.
-func (e *Env) wipe(ctx context.Context, id sut.NodeID) error {
-	joiner, err := hostOf[cluster.Joiner](e, id)
+func (mc *memberChanger) wipe(ctx context.Context, id sut.NodeID) error {
+	joiner, err := hostOf[cluster.Joiner](mc.env, id)
 	if err != nil {
 		return err
 	}
@@ -290,21 +291,6 @@ func stillMembers(env *Env, target, joining []sut.NodeID) (still []sut.NodeID) {
 	return still
 }
 
-// markDiskLost records that ids have lost their disks.
-func (m *members) markDiskLost(ids []sut.NodeID) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	for _, id := range ids {
-		m.diskLost[id] = true
-	}
-}
-
-func (m *members) hasLostDisk(id sut.NodeID) bool {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	return m.diskLost[id]
-}
-
 // rotateMembers returns an injector that replaces each member with another node, one after the
 // other. A removed node may join again in the next replacement. New nodes join in the given role,
 // "member" or "learner". If role is empty and the system has learners, it is chosen at random.
@@ -318,25 +304,25 @@ func rotateMembers(role string) targetedInjector {
 		}
 		var joining, gone []sut.NodeID
 		eff := Effect{Nodes: target, Undo: func(ctx context.Context) (any, error) {
-			return env.release(ctx, joining, gone)
+			return env.changer().release(ctx, joining, gone)
 		}}
 		for _, old := range target {
 			var err error
-			if joining, err = env.reserveSpares(1, false); err != nil {
+			if joining, err = env.changer().reserveSpares(1, false); err != nil {
 				return eff, err
 			}
 			leaving := []sut.NodeID{old}
 			gone = append(gone, old)
 			if role == "learner" {
-				err = env.makeLearner(ctx, joining[0], true)
+				err = env.changer().makeLearner(ctx, joining[0], true)
 				if err == nil {
-					err = env.admit(ctx, joining, nil)
+					err = env.changer().admit(ctx, joining, nil)
 				}
 				if err == nil {
-					err = env.changeVoters(ctx, nil, leaving)
+					err = env.changer().changeVoters(ctx, nil, leaving)
 				}
 			} else {
-				err = env.admit(ctx, joining, leaving)
+				err = env.changer().admit(ctx, joining, leaving)
 			}
 			if err != nil {
 				return eff, fmt.Errorf("replace %s by %s: %w", old, joining[0], err)
@@ -349,16 +335,16 @@ func rotateMembers(role string) targetedInjector {
 
 // swapMembers replaces all members at once.
 func swapMembers(ctx context.Context, env *Env, _ *chooser, target []sut.NodeID) (Effect, error) {
-	joining, err := env.reserveSpares(len(target), false)
+	joining, err := env.changer().reserveSpares(len(target), false)
 	if err != nil {
 		return Effect{}, err
 	}
 	reserved := joining
 	eff := Effect{Nodes: slices.Concat(target, joining)}
 	eff.Undo = func(ctx context.Context) (any, error) {
-		return env.release(ctx, reserved, target)
+		return env.changer().release(ctx, reserved, target)
 	}
-	if err := env.admit(ctx, joining, target); err != nil {
+	if err := env.changer().admit(ctx, joining, target); err != nil {
 		return eff, err
 	}
 	reserved = nil // from now on other faults may use them
@@ -370,62 +356,52 @@ func swapMembers(ctx context.Context, env *Env, _ *chooser, target []sut.NodeID)
 func exchangeMembers(
 	ctx context.Context, env *Env, _ *chooser, target []sut.NodeID,
 ) (Effect, error) {
-	joining, err := env.reserveSpares(len(target), false)
+	joining, err := env.changer().reserveSpares(len(target), false)
 	if err != nil {
 		return Effect{}, err
 	}
-	reserved := slices.Concat(joining, env.members.tryReserve(target))
+	reserved := slices.Concat(joining, env.members().tryReserve(target))
 	eff := Effect{Nodes: slices.Concat(target, joining)}
 	eff.Undo = func(ctx context.Context) (any, error) {
 		// Other faults may have changed the members meanwhile; keep the number of members.
-		returning, leaving := env.removedMembers(target), stillMembers(env, joining, nil)
+		returning, leaving := env.members().removedMembers(target), stillMembers(env, joining, nil)
 		n := min(len(returning), len(leaving))
-		return env.restoreMembers(ctx, returning[:n], leaving[:n], reserved)
+		return env.changer().restoreMembers(ctx, returning[:n], leaving[:n], reserved)
 	}
-	err = env.changeVoters(ctx, joining, target)
+	err = env.changer().changeVoters(ctx, joining, target)
 	if Skipped(err) { // other faults use these nodes
-		env.members.setReserved(reserved, false)
+		env.members().setReserved(reserved, false)
 	}
 	return eff, err
 }
 
 // restoreMembers heals a temporary membership change: it adds the nodes in returning and removes
 // the nodes in leaving. Then it ends the reservation of the nodes in reserved.
-func (e *Env) restoreMembers(
+func (mc *memberChanger) restoreMembers(
 	ctx context.Context, returning, leaving, reserved []sut.NodeID,
 ) (any, error) {
 	if len(returning)+len(leaving) > 0 {
-		if err := e.changeVoters(ctx, returning, leaving); err != nil {
+		if err := mc.changeVoters(ctx, returning, leaving); err != nil {
 			return nil, err
 		}
 	}
-	return e.release(ctx, reserved, leaving)
+	return mc.release(ctx, reserved, leaving)
 }
 
 // release kills the nodes in reserved and leaving that are not members, and lets other faults use
 // the nodes in reserved. It returns the members as evidence.
-func (e *Env) release(ctx context.Context, reserved, leaving []sut.NodeID) (any, error) {
-	err := e.killRemoved(ctx, union(reserved, leaving))
-	e.members.setReserved(reserved, false)
-	return map[string]any{"members": e.voters()}, err
-}
-
-// removedMembers returns the reserved nodes of ids that are not members and still have their disks.
-func (e *Env) removedMembers(ids []sut.NodeID) (absent []sut.NodeID) {
-	for _, id := range without(ids, e.voters()) {
-		if e.members.isReserved(id) && !e.members.hasLostDisk(id) {
-			absent = append(absent, id)
-		}
-	}
-	return absent
+func (mc *memberChanger) release(ctx context.Context, reserved, leaving []sut.NodeID) (any, error) {
+	err := mc.killRemoved(ctx, union(reserved, leaving))
+	mc.members.setReserved(reserved, false)
+	return map[string]any{"members": mc.env.voters()}, err
 }
 
 // killRemoved kills the processes of the nodes of ids that are certainly not members.
-func (e *Env) killRemoved(ctx context.Context, ids []sut.NodeID) error {
+func (mc *memberChanger) killRemoved(ctx context.Context, ids []sut.NodeID) error {
 	return inParallel(ids, func(id sut.NodeID) error {
-		if e.topology().IsMember(id) {
+		if mc.env.topology().IsMember(id) {
 			return nil
 		}
-		return e.Cluster.Host(id).Signal(ctx, cluster.Kill)
+		return mc.env.Cluster.Host(id).Signal(ctx, cluster.Kill)
 	})
 }

@@ -29,7 +29,7 @@ var (
 func crashJoiningNode(
 	ctx context.Context, env *Env, c *chooser, target []sut.NodeID,
 ) (Effect, error) {
-	joining, err := env.reserveSpares(2, false)
+	joining, err := env.changer().reserveSpares(2, false)
 	if err != nil {
 		return Effect{}, err
 	}
@@ -38,16 +38,16 @@ func crashJoiningNode(
 	eff.Undo = func(ctx context.Context) (any, error) {
 		err := env.apply(ctx, c.step.partID(), nil)
 		if leaving := stillMembers(env, joining, nil); err == nil && len(leaving) > 0 {
-			err = env.changeVoters(ctx, nil, leaving)
+			err = env.changer().changeVoters(ctx, nil, leaving)
 		}
 		if err != nil {
 			return nil, err
 		}
-		env.members.setReserved(joining, false)
-		return map[string]any{"members": env.voters()}, env.killRemoved(ctx, joining)
+		env.members().setReserved(joining, false)
+		return map[string]any{"members": env.voters()}, env.changer().killRemoved(ctx, joining)
 	}
-	env.members.changeMu.Lock()
-	defer env.members.changeMu.Unlock()
+	env.changer().changeMu.Lock()
+	defer env.changer().changeMu.Unlock()
 	j := joinAttempt{env: env, step: c.step, members: env.voters(), id: joining[0]}
 	cases := []func(context.Context) error{
 		j.restartAndAdd,
@@ -67,10 +67,10 @@ func crashJoiningNode(
 		if err := cases[n](ctx); err != nil {
 			return eff, err
 		}
-		if err := env.setMembers(ctx, j.members, longRetry); err != nil {
+		if err := env.changer().setMembers(ctx, j.members, longRetry); err != nil {
 			return eff, err
 		}
-		if err := env.killRemoved(ctx, joining); err != nil {
+		if err := env.changer().killRemoved(ctx, joining); err != nil {
 			return eff, err
 		}
 	}
@@ -82,17 +82,17 @@ func crashJoiningNode(
 func addWithMemberDown(
 	ctx context.Context, env *Env, c *chooser, target []sut.NodeID,
 ) (Effect, error) {
-	joining, err := env.reserveSpares(1, false)
+	joining, err := env.changer().reserveSpares(1, false)
 	if err != nil {
 		return Effect{}, err
 	}
-	eff := Effect{Nodes: slices.Concat(target, joining), Undo: env.undoJoin(joining, false)}
-	env.members.changeMu.Lock()
-	defer env.members.changeMu.Unlock()
+	eff := Effect{Nodes: slices.Concat(target, joining), Undo: env.changer().undoJoin(joining, false)}
+	env.changer().changeMu.Lock()
+	defer env.changer().changeMu.Unlock()
 	err = env.restart(ctx, c.step, target, func() error {
-		return env.changeVotersLocked(ctx, joining, nil, longRetry)
+		return env.changer().changeVotersLocked(ctx, joining, nil, longRetry)
 	})
-	env.members.setReserved(joining, err != nil)
+	env.members().setReserved(joining, err != nil)
 	return eff, err
 }
 
@@ -118,9 +118,9 @@ func (j *joinAttempt) restartAndAdd(ctx context.Context) error {
 	started := make(chan error, 1)
 	go func() {
 		wait.Sleep(ctx, 600*time.Millisecond)
-		started <- j.env.startJoining(ctx, j.id, j.members)
+		started <- j.env.changer().startJoining(ctx, j.id, j.members)
 	}()
-	err := j.env.setMembers(ctx, j.membersPlus(j.id), longRetry)
+	err := j.env.changer().setMembers(ctx, j.membersPlus(j.id), longRetry)
 	return errors.Join(<-started, err)
 }
 
@@ -132,28 +132,28 @@ func (j *joinAttempt) addAnother(ctx context.Context, other, successor sut.NodeI
 		return err
 	}
 	if via := j.env.currentLeader(ctx); via != "" && via != successor {
-		_ = j.env.transfer(ctx, via, successor) // it may remain the leader
+		_ = j.env.changer().transfer(ctx, via, successor) // it may remain the leader
 	}
-	if err := j.env.startJoining(ctx, other, j.members); err != nil {
+	if err := j.env.changer().startJoining(ctx, other, j.members); err != nil {
 		return err
 	}
-	return j.env.setMembers(ctx, j.membersPlus(other), longRetry)
+	return j.env.changer().setMembers(ctx, j.membersPlus(other), longRetry)
 }
 
 // addWhileDown adds the joining node while a member is down.
 func (j *joinAttempt) addWhileDown(ctx context.Context, member sut.NodeID) error {
-	if err := j.env.startJoining(ctx, j.id, j.members); err != nil {
+	if err := j.env.changer().startJoining(ctx, j.id, j.members); err != nil {
 		return err
 	}
 	return j.env.restart(ctx, j.step, []sut.NodeID{member}, func() error {
-		return j.env.setMembers(ctx, j.membersPlus(j.id), longRetry)
+		return j.env.changer().setMembers(ctx, j.membersPlus(j.id), longRetry)
 	})
 }
 
 // killAndAdd starts the joining node, kills it soon after it responds, and asks the cluster to add
 // it.
 func (j *joinAttempt) killAndAdd(ctx context.Context) error {
-	if err := j.env.startJoining(ctx, j.id, j.members); err != nil {
+	if err := j.env.changer().startJoining(ctx, j.id, j.members); err != nil {
 		return err
 	}
 	bootCtx, cancel := j.env.withTimeout(ctx, verifyTimeout)
@@ -169,7 +169,7 @@ func (j *joinAttempt) killAndAdd(ctx context.Context) error {
 	if err := j.env.Cluster.Host(j.id).Signal(ctx, cluster.Kill); err != nil {
 		return err
 	}
-	if err := j.env.setMembers(ctx, j.membersPlus(j.id), shortRetry); Skipped(err) {
+	if err := j.env.changer().setMembers(ctx, j.membersPlus(j.id), shortRetry); Skipped(err) {
 		return err
 	}
 	return nil // it may be a member or not

@@ -49,7 +49,7 @@ func withJoiningNode(t *testing.T, n int) (env *Env, come []sut.NodeID, asked *[
 	env, asked = up(t, n), new([]string)
 	env.System = restarting{env.System.(*fake.Store)}
 	env.Admin = recordingAdmin{env.Admin, asked}
-	come, err := env.reserveSpares(1, false)
+	come, err := env.changer().reserveSpares(1, false)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -62,9 +62,9 @@ func TestLearners(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		env, come, asked := withJoiningNode(t, 3)
 		for _, change := range []func() error{
-			func() error { return env.makeLearner(t.Context(), come[0], true) },
-			func() error { return env.changeVoters(t.Context(), nil, []sut.NodeID{"n1"}) },
-			func() error { return env.changeVoters(t.Context(), come, nil) },
+			func() error { return env.changer().makeLearner(t.Context(), come[0], true) },
+			func() error { return env.changer().changeVoters(t.Context(), nil, []sut.NodeID{"n1"}) },
+			func() error { return env.changer().changeVoters(t.Context(), come, nil) },
 		} {
 			if err := change(); err != nil {
 				t.Fatal(err)
@@ -101,9 +101,9 @@ func TestANodeThatIsAddedFirstIsToldOfLearners(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			env := up(t, 3)
 			env.System = listing{env.System.(*fake.Store), addFirst}
-			env.members.setLearner("n1", true)
-			env.members.setLearner("n2", true)
-			if got := env.joinConfig("n2", []sut.NodeID{"n3"}).Args; !slices.Equal(got, want) {
+			env.members().setLearner("n1", true)
+			env.members().setLearner("n2", true)
+			if got := env.changer().joinConfig("n2", []sut.NodeID{"n3"}).Args; !slices.Equal(got, want) {
 				t.Errorf("with AddFirst %v, n2 is told of %v, want %v", addFirst, got, want)
 			}
 		})
@@ -130,7 +130,7 @@ func TestAChangeLastsUntilANodeThatIsAddedFirstResponds(t *testing.T) {
 		env, come, _ := withJoiningNode(t, 3)
 		booted := time.Now().Add(5 * time.Second)
 		env.Admin = bootingAdmin{env.Admin, come[0], booted}
-		if err := env.changeVoters(t.Context(), come, nil); err != nil {
+		if err := env.changer().changeVoters(t.Context(), come, nil); err != nil {
 			t.Fatal(err)
 		}
 		if after := time.Since(booted); after < 0 || after > time.Second {
@@ -145,10 +145,10 @@ func TestTheLastMemberIsNotDemoted(t *testing.T) {
 		env := up(t, 3)
 		var asked []string
 		env.Admin = recordingAdmin{env.Admin, &asked}
-		if err := env.changeVoters(t.Context(), nil, []sut.NodeID{"n1", "n2"}); err != nil {
+		if err := env.changer().changeVoters(t.Context(), nil, []sut.NodeID{"n1", "n2"}); err != nil {
 			t.Fatal(err)
 		}
-		if err := env.makeLearner(t.Context(), "n3", false); !Skipped(err) || len(asked) != 1 {
+		if err := env.changer().makeLearner(t.Context(), "n3", false); !Skipped(err) || len(asked) != 1 {
 			t.Errorf("got %v, and the requests %v; want it skipped", err, asked)
 		}
 	})
@@ -158,7 +158,7 @@ func TestTheLastMemberIsNotDemoted(t *testing.T) {
 func TestTheOnlyMemberIsNotRemoved(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		env, come, asked := withJoiningNode(t, 1)
-		if err := env.changeVoters(t.Context(), come, []sut.NodeID{"n1"}); !Skipped(err) ||
+		if err := env.changer().changeVoters(t.Context(), come, []sut.NodeID{"n1"}); !Skipped(err) ||
 			len(*asked) > 0 {
 			t.Errorf("got %v, and the requests %v; want it skipped", err, *asked)
 		}
@@ -176,9 +176,9 @@ func TestARefusedLearnerIsNoMember(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		env, come, _ := withJoiningNode(t, 3)
 		env.Admin = withoutLearners{env.Admin}
-		if err := env.makeLearner(t.Context(), come[0], true); err == nil ||
+		if err := env.changer().makeLearner(t.Context(), come[0], true); err == nil ||
 			env.topology().IsMember(come[0]) {
-			t.Errorf("got the error %v, and the learners %v", err, env.members.learners)
+			t.Errorf("got the error %v, and the learners %v", err, env.members().learners)
 		}
 	})
 }
@@ -188,11 +188,11 @@ func TestALearnerKeepsRunning(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		env, come, _ := withJoiningNode(t, 3)
 		ctx, host := t.Context(), env.Cluster.Host(come[0])
-		if err := env.makeLearner(ctx, come[0], true); err != nil {
+		if err := env.changer().makeLearner(ctx, come[0], true); err != nil {
 			t.Fatal(err)
 		}
 		for after, heal := range map[string]func() error{
-			"removed nodes were ended": func() error { return env.killRemoved(ctx, come) },
+			"removed nodes were ended": func() error { return env.changer().killRemoved(ctx, come) },
 			"a kill was healed": func() error {
 				return errors.Join(host.Signal(ctx, cluster.Kill), ensureRunning(ctx, env, come[0]))
 			},
@@ -221,7 +221,7 @@ func TestAFileWithoutSetReplacesAMemberInTwoChanges(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		env, come, asked := withJoiningNode(t, 3)
 		env.System = singly{Store: env.System.(restarting).Store}
-		err := env.changeVoters(t.Context(), come, []sut.NodeID{"n2"})
+		err := env.changer().changeVoters(t.Context(), come, []sut.NodeID{"n2"})
 		want := "[[n1 n3] learning [] [n1 n3 n4] learning []]"
 		if got := fmt.Sprint(*asked); err != nil || got != want {
 			t.Errorf("got %s, %v, want %s", got, err, want)

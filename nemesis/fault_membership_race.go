@@ -12,47 +12,47 @@ import (
 // administrators might: the first adds a node, and the second removes the target. The system may
 // carry out both changes, one change or none, in any order. Healing restores the members.
 func raceAdmins(ctx context.Context, env *Env, _ *chooser, target []sut.NodeID) (Effect, error) {
-	joining, err := env.reserveSpares(1, false)
+	joining, err := env.changer().reserveSpares(1, false)
 	if err != nil {
 		return Effect{}, err
 	}
-	reserved := slices.Concat(joining, env.members.tryReserve(target))
+	reserved := slices.Concat(joining, env.members().tryReserve(target))
 	eff := Effect{Nodes: slices.Concat(target, joining)}
 	eff.Undo = func(ctx context.Context) (any, error) {
-		env.members.changeMu.Lock()
-		err := env.refreshMembers(ctx)
-		env.members.changeMu.Unlock()
+		env.changer().changeMu.Lock()
+		err := env.changer().refreshMembers(ctx)
+		env.changer().changeMu.Unlock()
 		if err != nil {
 			return nil, err
 		}
 		leaving := stillMembers(env, joining, nil)
-		return env.restoreMembers(ctx, env.removedMembers(target), leaving, reserved)
+		return env.changer().restoreMembers(ctx, env.members().removedMembers(target), leaving, reserved)
 	}
-	env.members.changeMu.Lock()
-	defer env.members.changeMu.Unlock()
-	if env.members.openChange != nil {
+	env.changer().changeMu.Lock()
+	defer env.changer().changeMu.Unlock()
+	if env.changer().openChange != nil {
 		return Effect{Undo: func(ctx context.Context) (any, error) {
-			return env.release(ctx, reserved, nil)
+			return env.changer().release(ctx, reserved, nil)
 		}}, errOpenChange
 	}
 	voters := env.voters()
-	addFirst := env.mustAddFirst(joining)
+	addFirst := env.changer().mustAddFirst(joining)
 	_, err = env.awaitLeader(ctx)
 	if err == nil && !addFirst {
-		err = env.startJoining(ctx, joining[0], voters)
+		err = env.changer().startJoining(ctx, joining[0], voters)
 	}
 	if err != nil {
 		return eff, err
 	}
 	afterAdd, afterRemove := sorted(union(voters, joining)), without(voters, target)
 	for _, possible := range [][]sut.NodeID{afterAdd, afterRemove, without(afterAdd, target)} {
-		env.members.addPending(possible)
+		env.members().addPending(possible)
 	}
 	var both sync.WaitGroup
 	var unknown [2]bool
 	for i, want := range [][]sut.NodeID{afterAdd, afterRemove} {
 		both.Go(func() { // either may be refused
-			_, unknown[i], _ = env.requestMembers(ctx, want, env.topology().Learners,
+			_, unknown[i], _ = env.changer().requestMembers(ctx, want, env.topology().Learners,
 				retryPolicy{defaultRetry.perAttempt, defaultRetry.perAttempt})
 		})
 	}
@@ -60,9 +60,9 @@ func raceAdmins(ctx context.Context, env *Env, _ *chooser, target []sut.NodeID) 
 	if unknown[0] || unknown[1] {
 		return eff, nil // a change may still happen; healing finds out
 	}
-	err = env.refreshMembers(ctx)
+	err = env.changer().refreshMembers(ctx)
 	if err == nil && addFirst && slices.Contains(env.voters(), joining[0]) {
-		err = env.startJoining(ctx, joining[0], env.voters())
+		err = env.changer().startJoining(ctx, joining[0], env.voters())
 	}
 	return eff, err
 }

@@ -109,9 +109,9 @@ func (tr transition) check(e *Env) error {
 
 // chooseTransition returns the transition with the given name, or a random possible transition if
 // name is empty.
-func (e *Env) chooseTransition(c *chooser, name string) (transition, error) {
+func (mc *memberChanger) chooseTransition(c *chooser, name string) (transition, error) {
 	possible := slices.DeleteFunc(transitions(),
-		func(tr transition) bool { return tr.check(e) != nil })
+		func(tr transition) bool { return tr.check(mc.env) != nil })
 	if name == "" && len(possible) > 0 {
 		name = choose(c, "do", func(rng *rand.Rand) string {
 			return possible[rng.IntN(len(possible))].name
@@ -121,25 +121,27 @@ func (e *Env) chooseTransition(c *chooser, name string) (transition, error) {
 	if !known {
 		return tr, Skip("no membership change is possible")
 	}
-	return tr, tr.check(e)
+	return tr, tr.check(mc.env)
 }
 
 // reserveFor reserves and returns one node for a transition: a spare node, a learner, or a voter of
 // the step's target.
-func (e *Env) reserveFor(ctx context.Context, c *chooser, tr transition) ([]sut.NodeID, error) {
-	ids := e.topology().Learners
+func (mc *memberChanger) reserveFor(
+	ctx context.Context, c *chooser, tr transition,
+) ([]sut.NodeID, error) {
+	ids := mc.env.topology().Learners
 	switch tr.from {
 	case stateNonMember:
-		return e.reserveSpares(1, true)
+		return mc.reserveSpares(1, true)
 	case stateVoter:
-		target, err := e.resolve(ctx, c)
+		target, err := mc.env.resolve(ctx, c)
 		if err != nil {
 			return nil, err
 		}
-		ids = stillMembers(e, target, nil)
+		ids = stillMembers(mc.env, target, nil)
 	}
 	for _, i := range c.rng.Perm(len(ids)) {
-		if reserved := e.members.tryReserve(ids[i : i+1]); reserved != nil {
+		if reserved := mc.members.tryReserve(ids[i : i+1]); reserved != nil {
 			return reserved, nil
 		}
 	}
@@ -151,56 +153,58 @@ func (e *Env) reserveFor(ctx context.Context, c *chooser, tr transition) ([]sut.
 // its step ends.
 func changeOneMember(name string) injector {
 	return func(ctx context.Context, env *Env, step Step) (Effect, error) {
-		if !env.members.changeMu.lockWithin(env.Pace.Extend(changeTimeout)) {
+		if !env.changer().changeMu.lockWithin(env.Pace.Extend(changeTimeout)) {
 			return Effect{}, Skip("another fault is changing the members")
 		}
-		defer env.members.changeMu.Unlock()
-		if err := env.prepareStep(ctx); err != nil {
+		defer env.changer().changeMu.Unlock()
+		if err := env.changer().prepareStep(ctx); err != nil {
 			return Effect{}, Skip("%v", err)
 		}
 		c := env.chooser(step)
-		tr, err := env.chooseTransition(c, name)
+		tr, err := env.changer().chooseTransition(c, name)
 		if err != nil {
 			return Effect{}, err
 		}
-		node, err := env.reserveFor(ctx, c, tr)
+		node, err := env.changer().reserveFor(ctx, c, tr)
 		if err != nil {
 			return Effect{}, err
 		}
-		defer env.members.setReserved(node, false)
+		defer env.members().setReserved(node, false)
 		return Effect{Nodes: node, Undo: func(ctx context.Context) (any, error) {
-			return env.release(ctx, env.members.tryReserve(node), nil)
-		}}, env.applyTransition(ctx, step, tr, node[0])
+			return env.changer().release(ctx, env.members().tryReserve(node), nil)
+		}}, env.changer().applyTransition(ctx, step, tr, node[0])
 	}
 }
 
 // prepareStep resolves earlier membership changes, and returns an error if the members are still
 // uncertain. A request lists all members, so one that is based on a wrong list would change several
 // nodes.
-func (e *Env) prepareStep(ctx context.Context) error {
-	t := e.topology()
-	_ = e.StartExited(ctx, union(t.Voters, t.Learners)) // a failure is reported through the exit
-	if err := e.awaitOpenChange(ctx); err != nil {
+func (mc *memberChanger) prepareStep(ctx context.Context) error {
+	t := mc.env.topology()
+	_ = mc.env.StartExited(ctx, union(t.Voters, t.Learners)) // a failure is reported through the exit
+	if err := mc.awaitOpenChange(ctx); err != nil {
 		return err
 	}
-	if e.isChanging() {
+	if mc.members.isChanging() {
 		return errors.New("the outcome of an earlier change is unknown")
 	}
-	e.adoptLateChange(ctx)
-	t = e.topology()
-	if e.members.strayLearner {
-		if err := e.requestOnce(ctx, t.Voters, t.Learners); err != nil {
+	mc.adoptLateChange(ctx)
+	t = mc.env.topology()
+	if mc.strayLearner {
+		if err := mc.requestOnce(ctx, t.Voters, t.Learners); err != nil {
 			return err
 		}
-		e.members.strayLearner = false
+		mc.strayLearner = false
 	}
 	return nil
 }
 
 // applyTransition requests the transition tr for the node id, and waits until it has completed. The
-// caller holds members.changeMu.
-func (e *Env) applyTransition(ctx context.Context, step Step, tr transition, id sut.NodeID) error {
-	t, node := e.topology(), []sut.NodeID{id}
+// caller holds changeMu.
+func (mc *memberChanger) applyTransition(
+	ctx context.Context, step Step, tr transition, id sut.NodeID,
+) error {
+	t, node := mc.env.topology(), []sut.NodeID{id}
 	change := &openChange{transition: tr, id: id, before: t.Voters, after: without(t.Voters, node)}
 	learners := without(t.Learners, node)
 	switch tr.to {
@@ -209,32 +213,32 @@ func (e *Env) applyTransition(ctx context.Context, step Step, tr transition, id 
 	case stateLearner:
 		learners = union(learners, node)
 	}
-	change.addFirst = tr.from == stateNonMember && e.mustAddFirst(node)
+	change.addFirst = tr.from == stateNonMember && mc.mustAddFirst(node)
 	if change.addFirst {
-		e.members.setUnstarted(id)
+		mc.members.setUnstarted(id)
 	} else if tr.from == stateNonMember {
-		if err := e.startJoining(ctx, id, change.before); err != nil {
+		if err := mc.startJoining(ctx, id, change.before); err != nil {
 			return Skip("%v", err)
 		}
-		_ = e.awaitResponse(ctx, id, verifyTimeout) // in some stores only members respond
+		_ = mc.env.awaitResponse(ctx, id, verifyTimeout) // in some stores only members respond
 	}
-	rollback := e.members.addPending(change.after)
-	err := e.checkMajority(step, nil)
+	rollback := mc.members.addPending(change.after)
+	err := mc.env.checkMajority(step, nil)
 	if err == nil {
-		err = e.requestOnce(ctx, change.after, learners)
+		err = mc.requestOnce(ctx, change.after, learners)
 	}
 	if Skipped(err) {
 		rollback()
 		return err
 	}
-	e.members.openChange = change
+	mc.openChange = change
 	if err == nil {
-		e.markApplied(change)
+		mc.markApplied(change)
 	} else if !change.changesVoters() {
-		e.members.setLearner(id, false)
-		e.members.strayLearner = true
+		mc.members.setLearner(id, false)
+		mc.strayLearner = true
 	}
-	if awaitErr := e.awaitOpenChange(ctx); change.applied {
+	if awaitErr := mc.awaitOpenChange(ctx); change.applied {
 		return awaitErr
 	}
 	return err
@@ -252,21 +256,21 @@ const (
 // requestOnce asks the leader for the given members. It never repeats a request that may have had
 // an effect, since that could cure a store that is stuck. The error is a [Skip] error if the
 // members have certainly not changed.
-func (e *Env) requestOnce(ctx context.Context, voters, learners []sut.NodeID) error {
-	if _, err := e.awaitLeader(ctx); err != nil {
+func (mc *memberChanger) requestOnce(ctx context.Context, voters, learners []sut.NodeID) error {
+	if _, err := mc.env.awaitLeader(ctx); err != nil {
 		return err
 	}
-	retryCtx, cancel := e.withTimeout(ctx, refusalTimeout)
+	retryCtx, cancel := mc.env.withTimeout(ctx, refusalTimeout)
 	defer cancel()
 	err := sut.Failed(errors.New("no leader reports the expected list of members"))
-	_ = e.retryOnLeader(retryCtx, func(via sut.NodeID) bool { // err has the reason
+	_ = mc.retryOnLeader(retryCtx, func(via sut.NodeID) bool { // err has the reason
 		// An adapter may compute its request from the member list of via, so wait until that list is up
 		// to date.
-		if !slices.Equal(e.votersReportedBy(retryCtx, []sut.NodeID{via})[via], e.voters()) {
+		if !slices.Equal(mc.votersReportedBy(retryCtx, []sut.NodeID{via})[via], mc.env.voters()) {
 			return false
 		}
-		if err = e.sendMembers(ctx, via, voters, learners, responseTimeout); err == nil {
-			e.recordMembers(ctx, via)
+		if err = mc.sendMembers(ctx, via, voters, learners, responseTimeout); err == nil {
+			mc.recordMembers(ctx, via)
 		}
 		return err == nil || !sut.Definite(err) || errors.Is(err, errors.ErrUnsupported)
 	})

@@ -119,7 +119,7 @@ func TestAStepStaysOpenWhileAFaultMayHoldItUp(t *testing.T) {
 		env.faults.set(slow, nil)
 		want := []sut.NodeID{"n1", "n2", "n3", "n4"}
 		err := errors.Join(store.SetMembers(t.Context(), env.currentLeader(t.Context()), want),
-			env.refreshMembers(t.Context()))
+			env.changer().refreshMembers(t.Context()))
 		if err != nil || !cmp.Equal(env.voters(), want) {
 			t.Errorf("after the request has arrived: got %v, %v, want %v", env.voters(), err, want)
 		}
@@ -203,7 +203,7 @@ func TestAJoiningNodeThatMayHaveBeenAddedIsDownUntilItStarts(t *testing.T) {
 			t.Error("two of four members count as a majority")
 		}
 		if err := errors.Join(ensureRunning(t.Context(), env, "n4"),
-			env.refreshMembers(t.Context())); err != nil {
+			env.changer().refreshMembers(t.Context())); err != nil {
 			t.Fatal(err)
 		}
 		if wantProcess(t, env, "n4", cluster.Running); !env.majorityWith(oneDown) {

@@ -105,7 +105,7 @@ func TestNodeWithLostDiskNeverRejoins(t *testing.T) {
 		if got, want := env.voters(), []sut.NodeID{"n1", "n3", "n4"}; !slices.Equal(got, want) {
 			t.Fatalf("members: got %v, want %v", got, want)
 		}
-		if _, err := env.reserveSpares(3, false); !Skipped(err) {
+		if _, err := env.changer().reserveSpares(3, false); !Skipped(err) {
 			t.Errorf("n5 and n6 are left, and three spares are found: %v", err)
 		}
 	})
@@ -115,12 +115,12 @@ func TestFormerMemberCanBeAReplacement(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		env := up(t, 3)
 		for range 3 { // n4 to n6 join, so that every node has been a member
-			come, err := env.reserveSpares(1, true)
+			come, err := env.changer().reserveSpares(1, true)
 			if err != nil {
 				t.Fatal(err)
 			}
-			if err := errors.Join(env.admit(t.Context(), come, nil),
-				env.changeVoters(t.Context(), nil, come)); err != nil {
+			if err := errors.Join(env.changer().admit(t.Context(), come, nil),
+				env.changer().changeVoters(t.Context(), nil, come)); err != nil {
 				t.Fatal(err)
 			}
 		}
@@ -161,7 +161,7 @@ func TestMemberRemovedByTwoFaultsRejoins(t *testing.T) {
 func TestLastMemberIsNotRemoved(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		env := up(t, 1)
-		if err := env.changeVoters(t.Context(), nil, env.voters()); !Skipped(err) ||
+		if err := env.changer().changeVoters(t.Context(), nil, env.voters()); !Skipped(err) ||
 			len(env.voters()) != 1 {
 			t.Errorf("got %v, and the members %v", err, env.voters())
 		}
@@ -185,7 +185,7 @@ func TestHealingRemovesAMemberForAReplacedJoiningNode(t *testing.T) {
 		env := up(t, 3)
 		n := injectAll(t, env, Step{ID: 1, Fault: "membership-add", Target: All},
 			Step{ID: 2, Fault: "membership-rotate", Target: All})
-		env.members.setVoters([]sut.NodeID{"n1", "n2", "n3", "n5"}) // n4 joined, and n5 replaced it
+		env.members().setVoters([]sut.NodeID{"n1", "n2", "n3", "n5"}) // n4 joined, and n5 replaced it
 		for range 2 {
 			v := Value{Step: 1, Action: "heal"}
 			if n.heal(t.Context(), &v); v.Outcome != Healed {
@@ -201,7 +201,8 @@ func TestHealingRemovesAMemberForAReplacedJoiningNode(t *testing.T) {
 func TestNodeThatLeftBeforeTheFaultDoesNotRejoin(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		env := up(t, 3)
-		if err := env.changeVoters(t.Context(), []sut.NodeID{"n4"}, []sut.NodeID{"n1"}); err != nil {
+		err := env.changer().changeVoters(t.Context(), []sut.NodeID{"n4"}, []sut.NodeID{"n1"})
+		if err != nil {
 			t.Fatal(err)
 		} // another change removed it first
 		eff, err := removeMember(false)(t.Context(), env, env.chooser(Step{ID: 1}), []sut.NodeID{"n1"})
@@ -240,11 +241,11 @@ func TestFaultsReserveTheirJoiningNodes(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		env := up(t, 3) // with three spares
 		for range 3 {
-			if _, err := env.reserveSpares(1, false); err != nil {
+			if _, err := env.changer().reserveSpares(1, false); err != nil {
 				t.Fatal(err)
 			}
 		}
-		if come, err := env.reserveSpares(1, false); !Skipped(err) {
+		if come, err := env.changer().reserveSpares(1, false); !Skipped(err) {
 			t.Errorf("got %v, which other faults have reserved: %v", come, err)
 		}
 	})
@@ -332,9 +333,9 @@ func TestHealResolvesChangeWithUnknownOutcome(t *testing.T) {
 			indefinite.effect, env.Admin = true, indefinite.Admin // changes return their real result again
 			n.Heal(t.Context())
 			// A request that has had no effect so far may still have one.
-			if got := env.undecided(); env.isChanging() || (len(got) == 0) != effect {
+			if got := env.members().undecided(); env.members().isChanging() || (len(got) == 0) != effect {
 				t.Errorf("effect %v: after the heal %v are undecided, and the voters are %v", effect, got,
-					env.awaitedVoters())
+					env.members().awaitedVoters())
 			}
 			want := []sut.NodeID{"n1", "n2", "n3"} // the added member was removed
 			if got := env.voters(); !slices.Equal(got, want) {
@@ -353,20 +354,21 @@ func TestFailedChangeDoesNotResolveAnEarlierOne(t *testing.T) {
 		env.Admin = &indefiniteAdmin{Admin: admin, effect: true}
 		ctx, cancel := context.WithTimeout(t.Context(), 300*time.Millisecond)
 		defer cancel()
-		if err := env.changeVoters(ctx, []sut.NodeID{"n4", "n5", "n6"}, env.voters()); err == nil {
+		err := env.changer().changeVoters(ctx, []sut.NodeID{"n4", "n5", "n6"}, env.voters())
+		if err == nil {
 			t.Fatal("a change with unknown outcome counts as done")
 		}
 		ctx, cancel = context.WithTimeout(t.Context(), 300*time.Millisecond)
 		defer cancel()
 		env.Admin = refusing{admin}
-		if err := env.changeVoters(ctx, nil, []sut.NodeID{"n1"}); err == nil {
+		if err := env.changer().changeVoters(ctx, nil, []sut.NodeID{"n1"}); err == nil {
 			t.Fatal("a refused change counts as done")
 		}
 		env.Admin = admin
 		if id := env.currentLeader(t.Context()); !slices.Contains([]sut.NodeID{"n4", "n5", "n6"}, id) {
 			t.Errorf("the leader is %q, which is not one of the members n4, n5 and n6", id)
 		}
-		if err := env.refreshMembers(t.Context()); err != nil || !slices.Equal(env.voters(),
+		if err := env.changer().refreshMembers(t.Context()); err != nil || !slices.Equal(env.voters(),
 			[]sut.NodeID{"n4", "n5", "n6"}) {
 			t.Errorf("got the members %v, %v", env.voters(), err)
 		}
@@ -538,17 +540,17 @@ func TestInvalidEventSteps(t *testing.T) {
 func TestChangeOfOutdatedMembersIsSkipped(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		env := up(t, 3)
-		come, err := env.reserveSpares(1, false)
+		come, err := env.changer().reserveSpares(1, false)
 		if err != nil {
 			t.Fatal(err)
 		}
-		if err := env.changeVoters(t.Context(), come, nil); err != nil {
+		if err := env.changer().changeVoters(t.Context(), come, nil); err != nil {
 			t.Fatal(err)
 		}
-		if err := env.changeVoters(t.Context(), come, []sut.NodeID{"n1"}); !Skipped(err) {
+		if err := env.changer().changeVoters(t.Context(), come, []sut.NodeID{"n1"}); !Skipped(err) {
 			t.Errorf("add a current member: got %v", err)
 		}
-		if err := env.changeVoters(t.Context(), nil, []sut.NodeID{"n6"}); !Skipped(err) {
+		if err := env.changer().changeVoters(t.Context(), nil, []sut.NodeID{"n6"}); !Skipped(err) {
 			t.Errorf("remove a node that is not a member: got %v", err)
 		}
 	})

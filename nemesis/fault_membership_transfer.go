@@ -30,11 +30,12 @@ func configureTransfer(params *paramReader) injector {
 		ctx, cancel := env.withTimeout(ctx, defaultRetry.perAttempt)
 		defer cancel()
 		if race != "yes" {
-			return eff, env.transfer(ctx, leader, successor)
+			return eff, env.changer().transfer(ctx, leader, successor)
 		}
 		members := sorted(union(env.groupVoters(ctx), env.topology().Learners))
 		rng := rand.New(rand.NewPCG(choose(c, "race", (*rand.Rand).Uint64), 0))
-		return eff, env.raceTransfers(ctx, randomRacingTransfers(leader, successor, members, rng))
+		requests := randomRacingTransfers(leader, successor, members, rng)
+		return eff, env.changer().raceTransfers(ctx, requests)
 	})
 }
 
@@ -70,16 +71,16 @@ func randomRacingTransfers(
 
 // raceTransfers sends the requests concurrently. The store may refuse or abort any of them, so the
 // race has taken effect if one request succeeds; otherwise the result is that of the first request.
-func (e *Env) raceTransfers(ctx context.Context, requests []racingTransfer) error {
+func (mc *memberChanger) raceTransfers(ctx context.Context, requests []racingTransfer) error {
 	// A transfer that was replaced may get no response.
-	ctx, cancel := e.withTimeout(ctx, transferTimeout)
+	ctx, cancel := mc.env.withTimeout(ctx, transferTimeout)
 	defer cancel()
 	errs := make([]error, len(requests))
 	var all sync.WaitGroup
 	for i, r := range requests {
 		all.Go(func() {
 			wait.Sleep(ctx, r.delay)
-			errs[i] = e.transfer(ctx, r.via, r.to)
+			errs[i] = mc.transfer(ctx, r.via, r.to)
 		})
 	}
 	all.Wait()

@@ -188,7 +188,7 @@ func ensureRunning(ctx context.Context, env *Env, id sut.NodeID) error {
 	timeoutErr := poll(ctx, func() bool {
 		var st cluster.State
 		st, err = host.State(ctx)
-		absent := !env.shouldRun(id) || env.members.hasLostDisk(id) || env.members.isUnstarted(id)
+		absent := !env.shouldRun(id) || env.members().hasLostDisk(id) || env.members().isUnstarted(id)
 		switch {
 		case err != nil || st == cluster.Running || st == cluster.Gone && absent:
 			return true

@@ -35,7 +35,7 @@ func upgrade() fault {
 		harms:    history.RestartsProcess, nodeTrait: underTest,
 		targets: []Target{Minority, All}, needs: []string{wire.SignalProcesses},
 		configure: noParams(withLearners(func(ctx context.Context, env *Env, step Step) (Effect, error) {
-			env.members.upgrading.Store(true)
+			env.changer().upgrading.Store(true)
 			return targetedIf(underTest, restartInTurn("upgraded", useNewBuild))(ctx, env, step)
 		}))}
 }

@@ -2,30 +2,18 @@ package nemesis
 
 import (
 	"context"
-	"fmt"
 	"slices"
 	"sync"
-	"sync/atomic"
 
-	"github.com/raftcheck/raftcheck/harness/cluster"
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/internal/system/capability"
 	"github.com/raftcheck/raftcheck/internal/system/topology"
 )
 
-// members records the members of the cluster as faults change them.
+// members records the members of the cluster as a [memberChanger] changes them. It sends no
+// requests, and its methods may be called concurrently.
 type members struct {
-	changeMu   longMutex   // one change at a time; guards openChange and strayLearner
-	openChange *openChange // the incomplete change of a membership-step fault, or nil
-	// strayLearner is set if the store may have a learner that is missing from learners. That happens
-	// when a request to add or remove a learner has an unknown outcome: nodes report only the voters,
-	// so the nemesis cannot find out, and stops tracking the learner.
-	strayLearner bool
-
-	// upgrading says that an upgrade has begun. From then on nodes join with the new build.
-	upgrading atomic.Bool
-
-	// These fields do not change after [members.init].
+	// These fields never change.
 	initialVoters []sut.NodeID // the voters at the start of the run
 	kinds         topology.Kinds[sut.NodeID]
 	nodeKinds     []nodeKind
@@ -52,38 +40,32 @@ type members struct {
 	unstarted []sut.NodeID
 }
 
-// list returns the members. The caller owns the slice.
-func (m *members) list(e *Env) []sut.NodeID {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	m.init(e)
-	return slices.Clone(m.voters)
-}
-
-// init sets the members to the voters of the cluster on first use. The caller holds mu.
-func (m *members) init(e *Env) {
-	if m.voters != nil {
-		return
-	}
-	m.joined, m.diskLost, m.reserved =
-		map[sut.NodeID]bool{}, map[sut.NodeID]bool{}, map[sut.NodeID]bool{}
-	for _, n := range e.initialNodes() {
+// newMembers returns the members of a cluster of s that starts with the given nodes.
+func newMembers(s sut.System, nodes []sut.Node) *members {
+	m := &members{kinds: kindsOf(s), nodeKinds: nodeKindsOf(s), sharded: capability.Of(s).Sharded,
+		joined: map[sut.NodeID]bool{}, diskLost: map[sut.NodeID]bool{}, reserved: map[sut.NodeID]bool{}}
+	for _, n := range nodes {
 		m.voters = append(m.voters, n.ID)
 		m.joined[n.ID] = true
 	}
-	caps := capability.Of(e.System)
-	m.kinds, m.sharded, m.nodeKinds = kindsOf(e.System), caps.Sharded, nodeKindsOf(e.System)
 	m.voters = m.kinds.Voting(m.voters)
 	m.initialVoters = m.voters
+	return m
+}
+
+// list returns the voters. The caller owns the slice.
+func (m *members) list() []sut.NodeID {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return slices.Clone(m.voters)
 }
 
 // topology returns the current members. It includes the voters of changes that are in progress or
 // whose outcome is unknown. The caller must not modify its slices.
 func (e *Env) topology() *topology.Topology[sut.NodeID] {
-	m := &e.members
+	m := e.members()
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	m.init(e)
 	joint := slices.Clip(m.pending)
 	for _, r := range m.indeterminate {
 		if !hasSet(joint, r.voters) {
@@ -99,16 +81,14 @@ func hasSet(sets [][]sut.NodeID, ids []sut.NodeID) bool {
 }
 
 // awaitedVoters returns the voters, followed by those of each change that the nemesis waits for.
-func (e *Env) awaitedVoters() [][]sut.NodeID {
-	m := &e.members
+func (m *members) awaitedVoters() [][]sut.NodeID {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	m.init(e)
 	return append([][]sut.NodeID{m.voters}, m.pending...)
 }
 
 // isChanging reports whether the nemesis waits for a membership change.
-func (e *Env) isChanging() bool { return len(e.awaitedVoters()) > 1 }
+func (m *members) isChanging() bool { return len(m.awaitedVoters()) > 1 }
 
 // setVoters records that the members are ids, and that the nemesis waits for no change.
 func (m *members) setVoters(ids []sut.NodeID) {
@@ -145,13 +125,12 @@ func (m *members) addPending(next []sut.NodeID) (rollback func()) {
 }
 
 // changedMembers returns the members, or nil if they have never changed.
-func (e *Env) changedMembers() []sut.NodeID {
-	voters := e.voters()
-	first := e.members.initialVoters
-	e.members.mu.Lock()
-	defer e.members.mu.Unlock()
-	e.members.changed = e.members.changed || !slices.Equal(voters, first)
-	if !e.members.changed {
+func (m *members) changedMembers() []sut.NodeID {
+	voters := m.list()
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.changed = m.changed || !slices.Equal(voters, m.initialVoters)
+	if !m.changed {
 		return nil
 	}
 	return voters
@@ -186,92 +165,41 @@ func (m *members) isReserved(id sut.NodeID) bool {
 	return m.reserved[id]
 }
 
-// reserveSpares reserves and returns n non-members that can join, and that no other fault has
-// stopped or reserved. The caller must release them with [members.setReserved]. It prefers nodes
-// that never were members if preferUnused is set, and former members otherwise.
-func (e *Env) reserveSpares(n int, preferUnused bool) ([]sut.NodeID, error) {
-	t := e.topology()
-	inCluster := slices.Concat(t.Voters, t.Learners, t.Kinds.NonVoters())
-	e.members.mu.Lock()
-	defer e.members.mu.Unlock()
-	var preferred, others []sut.NodeID
-	for _, id := range e.allIDs() {
-		switch {
-		case slices.Contains(inCluster, id), e.members.diskLost[id], e.members.reserved[id],
-			e.faults.stateOf(id).mayBeDown():
-		case e.members.joined[id] != preferUnused:
-			preferred = append(preferred, id)
-		default:
-			others = append(others, id)
+// markDiskLost records that ids have lost their disks.
+func (m *members) markDiskLost(ids []sut.NodeID) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	for _, id := range ids {
+		m.diskLost[id] = true
+	}
+}
+
+func (m *members) hasLostDisk(id sut.NodeID) bool {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return m.diskLost[id]
+}
+
+// removedMembers returns the reserved nodes of ids that are not members and still have their disks.
+func (m *members) removedMembers(ids []sut.NodeID) (absent []sut.NodeID) {
+	for _, id := range without(ids, m.list()) {
+		if m.isReserved(id) && !m.hasLostDisk(id) {
+			absent = append(absent, id)
 		}
 	}
-	all := append(preferred, others...)
-	if len(all) < n {
-		return nil, Skip("only %d nodes are available to join, but %d are needed", len(all), n)
-	}
-	for _, id := range all[:n] {
-		e.members.reserved[id] = true
-	}
-	return all[:n], nil
+	return absent
 }
 
-// startJoining starts the process of a node that joins the given members. If the store adds a node
-// before it starts, startJoining also waits until the node responds: the node may exit if the
-// members change again before it has seen them.
-func (e *Env) startJoining(ctx context.Context, id sut.NodeID, members []sut.NodeID) error {
-	config := e.joinConfig(id, members)
-	err := e.startProcess(ctx, id, config)
-	if err == nil && config.AddFirst {
-		_ = e.awaitReady(ctx, id) // the checkers report a node that never responds
-	}
-	return err
+func (m *members) setUnstarted(id sut.NodeID) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.unstarted = union(m.unstarted, []sut.NodeID{id})
 }
 
-// startProcess restarts a former member that keeps its disk. It starts any other node with the join
-// command in config.
-func (e *Env) startProcess(ctx context.Context, id sut.NodeID, config sut.Joining) error {
-	host := e.Cluster.Host(id)
-	if e.members.upgrading.Load() {
-		useNewBuild(host)
-	}
-	e.members.mu.Lock()
-	joinedBefore := e.members.joined[id]
-	e.members.unstarted = without(e.members.unstarted, []sut.NodeID{id})
-	e.members.mu.Unlock()
-	if joinedBefore && !config.Wipe {
-		if err := host.Start(ctx); err != nil {
-			return fmt.Errorf("start %s: %w", id, err)
-		}
-		return checkProcess(ctx, e, id, cluster.Running)
-	}
-	joiner, err := hostOf[cluster.Joiner](e, id)
-	if err != nil {
-		return asSkip(err)
-	}
-	if err := joiner.Join(ctx, config.Command); err != nil {
-		return fmt.Errorf("start %s: %w", id, err)
-	}
-	e.members.mu.Lock()
-	defer e.members.mu.Unlock()
-	e.members.joined[id] = true
-	return nil
-}
-
-// joinConfig returns how id joins a cluster whose voting members are voters. A node that is added
-// before it starts also gets the list of learners: etcd refuses to start with an incomplete list.
-func (e *Env) joinConfig(id sut.NodeID, voters []sut.NodeID) sut.Joining {
-	among := func(ids []sut.NodeID) []sut.Node {
-		return slices.DeleteFunc(slices.Clone(e.nodes()),
-			func(n sut.Node) bool { return !slices.Contains(ids, n.ID) })
-	}
-	node := []sut.NodeID{id} // it may have just become a member
-	self, members := among(node)[0], among(without(voters, node))
-	m := capability.Of(e.System).Membership // guaranteed by fault.missingFeature
-	if config := m.Joining(self, members, e.nodes()); !config.AddFirst {
-		return config
-	}
-	learners := without(e.topology().Learners, union(voters, node))
-	return m.Joining(self, append(members, among(learners)...), e.nodes())
+func (m *members) isUnstarted(id sut.NodeID) bool {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return slices.Contains(m.unstarted, id)
 }
 
 // withLearners returns an injector for which the target [All] includes the learners, and the nodes
@@ -279,7 +207,7 @@ func (e *Env) joinConfig(id sut.NodeID, voters []sut.NodeID) sut.Joining {
 func withLearners(inject injector) injector {
 	return func(ctx context.Context, env *Env, step Step) (Effect, error) {
 		if t := env.topology(); step.Target == All {
-			started := slices.DeleteFunc(env.undecided(), env.members.isUnstarted)
+			started := slices.DeleteFunc(env.members().undecided(), env.members().isUnstarted)
 			for _, id := range without(union(t.Learners, started), t.Voters) {
 				step.Target += "+" + Target(id)
 			}

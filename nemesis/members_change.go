@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/sut"
@@ -13,28 +14,44 @@ import (
 	"github.com/raftcheck/raftcheck/internal/system/topology"
 )
 
-// admit calls [Env.changeVoters] with joining nodes that the caller has reserved, and releases them
-// if the change succeeds.
-func (e *Env) admit(ctx context.Context, joining, leaving []sut.NodeID) error {
-	err := e.changeVoters(ctx, joining, leaving)
-	e.members.setReserved(joining, err != nil)
+// memberChanger changes the members and the leader of a cluster. It sends the requests, starts the
+// nodes that join, kills the nodes that have left, and keeps members up to date.
+type memberChanger struct {
+	env     *Env
+	members *members
+	// upgrading says that an upgrade has begun. From then on nodes join with the new build.
+	upgrading atomic.Bool
+
+	changeMu   longMutex   // one change at a time; guards the fields below
+	openChange *openChange // the incomplete change of a membership-step fault, or nil
+	// strayLearner is set if the store may have a learner that is missing from members. That happens
+	// when a request to add or remove a learner has an unknown outcome: nodes report only the voters,
+	// so the nemesis cannot find out, and stops tracking the learner.
+	strayLearner bool
+}
+
+// admit calls [memberChanger.changeVoters] with joining nodes that the caller has reserved, and
+// releases them if the change succeeds.
+func (mc *memberChanger) admit(ctx context.Context, joining, leaving []sut.NodeID) error {
+	err := mc.changeVoters(ctx, joining, leaving)
+	mc.members.setReserved(joining, err != nil)
 	return err
 }
 
 // changeVoters makes the nodes in joining voters, and removes the nodes in leaving. Usually that is
 // one membership change. The removal is a separate, earlier change if the system must add a node
 // before its process starts, or changes only one member at a time.
-func (e *Env) changeVoters(ctx context.Context, joining, leaving []sut.NodeID) error {
-	e.members.changeMu.Lock()
-	defer e.members.changeMu.Unlock()
-	return e.changeVotersLocked(ctx, joining, leaving, defaultRetry)
+func (mc *memberChanger) changeVoters(ctx context.Context, joining, leaving []sut.NodeID) error {
+	mc.changeMu.Lock()
+	defer mc.changeMu.Unlock()
+	return mc.changeVotersLocked(ctx, joining, leaving, defaultRetry)
 }
 
-// changeVotersLocked is [Env.changeVoters] for a caller that holds members.changeMu.
-func (e *Env) changeVotersLocked(
+// changeVotersLocked is [memberChanger.changeVoters] for a caller that holds changeMu.
+func (mc *memberChanger) changeVotersLocked(
 	ctx context.Context, joining, leaving []sut.NodeID, policy retryPolicy,
 ) error {
-	voters := e.voters()
+	voters := mc.env.voters()
 	// The nodes were chosen before the caller held the lock.
 	for _, id := range joining {
 		if slices.Contains(voters, id) && !slices.Contains(leaving, id) {
@@ -45,71 +62,42 @@ func (e *Env) changeVotersLocked(
 		return Skip("some of %v have left meanwhile", leaving)
 	}
 	want := without(voters, leaving)
-	toStart := without(joining, e.topology().Learners) // learners are running
-	if e.mustAddFirst(toStart) || len(joining) > 0 && e.changesSingly() {
+	toStart := without(joining, mc.env.topology().Learners) // learners are running
+	addsSingly := len(joining) > 0 && !capability.Of(mc.env.System).JointChange
+	if mc.mustAddFirst(toStart) || addsSingly {
 		if len(joining) > 1 {
 			return Skip("this system adds only one member at a time")
 		}
 		if len(leaving) > 0 {
-			if err := e.setMembers(ctx, want, policy); err != nil {
+			if err := mc.setMembers(ctx, want, policy); err != nil {
 				return err
 			}
 		}
 	}
-	return e.startAndAdd(ctx, toStart, func() error {
-		return e.setMembers(ctx, append(want, joining...), policy)
+	return mc.startAndAdd(ctx, toStart, func() error {
+		return mc.setMembers(ctx, append(want, joining...), policy)
 	})
-}
-
-// mustAddFirst reports whether the system must add joining nodes before their processes start.
-func (e *Env) mustAddFirst(joining []sut.NodeID) bool {
-	return len(joining) > 0 && e.joinConfig(joining[0], e.voters()).AddFirst
-}
-
-// changesSingly reports whether the system can change only one member at a time.
-func (e *Env) changesSingly() bool {
-	return !capability.Of(e.System).JointChange
-}
-
-// startAndAdd starts the processes of joining nodes and calls add, which adds them, in the order
-// that the system needs.
-func (e *Env) startAndAdd(ctx context.Context, joining []sut.NodeID, add func() error) error {
-	start := func() error {
-		voters := e.voters()
-		return inParallel(joining, func(id sut.NodeID) error { return e.startJoining(ctx, id, voters) })
-	}
-	steps := []func() error{start, add}
-	if e.mustAddFirst(joining) {
-		steps = []func() error{add, start}
-		e.members.setUnstarted(joining[0]) // such a system adds one member at a time
-	}
-	for _, step := range steps {
-		if err := step(); err != nil {
-			return err
-		}
-	}
-	return nil
 }
 
 // makeLearner makes a node a learner: a reserved joining node if joins is set, otherwise a voting
 // member.
-func (e *Env) makeLearner(ctx context.Context, id sut.NodeID, joins bool) error {
-	e.members.changeMu.Lock()
-	defer e.members.changeMu.Unlock()
-	voters, node := e.voters(), []sut.NodeID{id}
+func (mc *memberChanger) makeLearner(ctx context.Context, id sut.NodeID, joins bool) error {
+	mc.changeMu.Lock()
+	defer mc.changeMu.Unlock()
+	voters, node := mc.env.voters(), []sut.NodeID{id}
 	if slices.Contains(voters, id) == joins || len(without(voters, node)) == 0 {
 		return Skip("%s has joined or left meanwhile, or is the last member", id)
 	}
 	become := func() error {
-		e.members.setLearner(id, true)
-		err := e.setMembers(ctx, without(voters, node), defaultRetry)
-		e.members.setLearner(id, err == nil) // otherwise a joining node may never be started
+		mc.members.setLearner(id, true)
+		err := mc.setMembers(ctx, without(voters, node), defaultRetry)
+		mc.members.setLearner(id, err == nil) // otherwise a joining node may never be started
 		return err
 	}
 	if !joins {
 		return become()
 	}
-	return e.startAndAdd(ctx, node, become)
+	return mc.startAndAdd(ctx, node, become)
 }
 
 // MemberOp is an entry of the history about the members. Each request of a fault to a node has one
@@ -134,14 +122,14 @@ var errDeposed = errors.New("the node is no longer the leader")
 var errOpenChange = Skip("an earlier membership change is not known to have completed")
 
 // recordChange records op, calls do, and records the result.
-func (e *Env) recordChange(via sut.NodeID, op MemberOp, do func() error) error {
+func (mc *memberChanger) recordChange(via sut.NodeID, op MemberOp, do func() error) error {
 	record := func(kind string, err error) {
 		op.Type = kind
 		if err != nil {
 			op.Error, op.Deposed = err.Error(), errors.Is(err, errDeposed)
 		}
-		if e.Note != nil {
-			e.Note("membership", via, op)
+		if mc.env.Note != nil {
+			mc.env.Note("membership", via, op)
 		}
 	}
 	record("invoke", nil)
@@ -158,10 +146,10 @@ func (e *Env) recordChange(via sut.NodeID, op MemberOp, do func() error) error {
 }
 
 // transfer asks the leader via to transfer leadership to another node.
-func (e *Env) transfer(ctx context.Context, via, to sut.NodeID) error {
-	err := e.recordChange(via, MemberOp{Op: "transfer", To: to}, func() error {
-		return e.activity.send(request{transferRequest, to},
-			func() error { return e.Admin.Transfer(ctx, via, to) })
+func (mc *memberChanger) transfer(ctx context.Context, via, to sut.NodeID) error {
+	err := mc.recordChange(via, MemberOp{Op: "transfer", To: to}, func() error {
+		return mc.env.activity.send(request{transferRequest, to},
+			func() error { return mc.env.Admin.Transfer(ctx, via, to) })
 	})
 	if errors.Is(err, errors.ErrUnsupported) {
 		return Skip("%v", err)
@@ -190,13 +178,13 @@ type learnerAdmin interface {
 
 // askForMembers asks a node once to make want the voting members and learners the non-voting
 // members.
-func (e *Env) askForMembers(
+func (mc *memberChanger) askForMembers(
 	ctx context.Context, via sut.NodeID, want, learners []sut.NodeID,
 ) error {
 	if len(learners) == 0 {
-		return e.Admin.SetMembers(ctx, via, want)
+		return mc.env.Admin.SetMembers(ctx, via, want)
 	}
-	admin, ok := e.Admin.(learnerAdmin)
+	admin, ok := mc.env.Admin.(learnerAdmin)
 	if !ok {
 		return sut.Failed(fmt.Errorf("learners: %w", errors.ErrUnsupported))
 	}
@@ -204,22 +192,24 @@ func (e *Env) askForMembers(
 }
 
 // setMembers makes want the voting members. Learners that are not in want stay learners. The caller
-// holds members.changeMu.
-func (e *Env) setMembers(ctx context.Context, want []sut.NodeID, policy retryPolicy) error {
+// holds changeMu.
+func (mc *memberChanger) setMembers(
+	ctx context.Context, want []sut.NodeID, policy retryPolicy,
+) error {
 	if len(want) == 0 {
-		return Skip("%v are the last members", e.voters())
+		return Skip("%v are the last members", mc.env.voters())
 	}
-	if e.members.openChange != nil {
+	if mc.openChange != nil {
 		return errOpenChange
 	}
 	want = sorted(want)
-	rollback := e.members.addPending(want)
-	learners := without(e.topology().Learners, want)
-	via, unknown, err := e.requestMembers(ctx, want, learners, policy)
+	rollback := mc.members.addPending(want)
+	learners := without(mc.env.topology().Learners, want)
+	via, unknown, err := mc.requestMembers(ctx, want, learners, policy)
 	switch {
 	case err == nil:
-		e.members.setVoters(want)
-		e.recordMembers(ctx, via)
+		mc.members.setVoters(want)
+		mc.recordMembers(ctx, via)
 	case !unknown:
 		rollback()
 	}
@@ -229,22 +219,22 @@ func (e *Env) setMembers(ctx context.Context, want []sut.NodeID, policy retryPol
 // requestMembers asks the leader to make want the voting members and learners the non-voting
 // members, and retries within the limits of policy. It returns the leader that made the change.
 // After an error, unknown says that a request may still take effect.
-func (e *Env) requestMembers(
+func (mc *memberChanger) requestMembers(
 	ctx context.Context, want, learners []sut.NodeID, policy retryPolicy,
 ) (via sut.NodeID, unknown bool, err error) {
-	ctx, cancel := e.withTimeout(ctx, policy.total)
+	ctx, cancel := mc.env.withTimeout(ctx, policy.total)
 	defer cancel()
 	err = errors.New("no node leads")
-	timeoutErr := e.retryOnLeader(ctx, func(leader sut.NodeID) bool {
+	timeoutErr := mc.retryOnLeader(ctx, func(leader sut.NodeID) bool {
 		via = leader
-		err = e.sendMembers(ctx, via, want, learners, policy.perAttempt)
+		err = mc.sendMembers(ctx, via, want, learners, policy.perAttempt)
 		unknown = unknown || err != nil && !sut.Definite(err)
 		return err == nil || errors.Is(err, errors.ErrUnsupported) && !unknown
 	})
 	switch {
 	case timeoutErr != nil:
 		err = fmt.Errorf("could not change the members to %v within %v: %w",
-			want, e.Pace.Extend(policy.total), err)
+			want, mc.env.Pace.Extend(policy.total), err)
 	case err != nil:
 		err = Skip("%v", err)
 	}
@@ -252,27 +242,29 @@ func (e *Env) requestMembers(
 }
 
 // sendMembers sends and records one request for the given members, which may take as long as limit.
-func (e *Env) sendMembers(
+func (mc *memberChanger) sendMembers(
 	ctx context.Context, via sut.NodeID, want, learners []sut.NodeID, limit time.Duration,
 ) error {
 	op := MemberOp{Op: "set-members", Members: want, Learners: learners}
-	return e.recordChange(via, op, func() error {
-		ctx, cancel := e.whileLeader(ctx, via, limit)
+	return mc.recordChange(via, op, func() error {
+		ctx, cancel := mc.whileLeader(ctx, via, limit)
 		defer cancel()
-		err := e.askForMembers(ctx, via, want, learners)
+		err := mc.askForMembers(ctx, via, want, learners)
 		if err != nil && errors.Is(context.Cause(ctx), errDeposed) {
 			err = fmt.Errorf("%w: %w", errDeposed, err)
 		}
-		e.members.recordResponse(memberRequest{sorted(want), learners}, err)
+		mc.members.recordResponse(memberRequest{sorted(want), learners}, err)
 		return err
 	})
 }
 
 // retryOnLeader calls ask with the current leader until ask returns true. It returns an error if
 // ctx ends first.
-func (e *Env) retryOnLeader(ctx context.Context, ask func(leader sut.NodeID) bool) error {
+func (mc *memberChanger) retryOnLeader(
+	ctx context.Context, ask func(leader sut.NodeID,
+	) bool) error {
 	for ctx.Err() == nil {
-		if id := e.currentLeader(ctx); id != "" && ask(id) {
+		if id := mc.env.currentLeader(ctx); id != "" && ask(id) {
 			return nil
 		}
 		wait.Sleep(ctx, changeRetryInterval)
@@ -282,16 +274,16 @@ func (e *Env) retryOnLeader(ctx context.Context, ask func(leader sut.NodeID) boo
 
 // whileLeader returns a context that ends after limit, or soon after via has stopped being the
 // leader: a former leader may never respond to a request that only a leader can serve.
-func (e *Env) whileLeader(
+func (mc *memberChanger) whileLeader(
 	ctx context.Context, via sut.NodeID, limit time.Duration,
 ) (context.Context, context.CancelFunc) {
 	ctx, cancelCause := context.WithCancelCause(ctx)
-	ctx, cancel := e.withTimeout(ctx, limit)
+	ctx, cancel := mc.env.withTimeout(ctx, limit)
 	go func() {
 		defer cancelCause(nil)
 		var term uint64
 		for ctx.Err() == nil {
-			st, err := e.Admin.Status(ctx, via)
+			st, err := mc.env.Admin.Status(ctx, via)
 			if err == nil && (!topology.Leads(st.Role) || term > 0 && st.Term != term) {
 				cancelCause(errDeposed)
 			}
@@ -306,40 +298,40 @@ func (e *Env) whileLeader(
 const listMembersTimeout = 300 * time.Millisecond
 
 // recordMembers records the members according to via, which has just completed a change.
-func (e *Env) recordMembers(ctx context.Context, via sut.NodeID) {
-	if e.Note == nil {
+func (mc *memberChanger) recordMembers(ctx context.Context, via sut.NodeID) {
+	if mc.env.Note == nil {
 		return
 	}
-	ctx, cancel := e.withTimeout(ctx, listMembersTimeout)
+	ctx, cancel := mc.env.withTimeout(ctx, listMembersTimeout)
 	defer cancel()
-	if ids, err := e.Admin.Members(ctx, via); err == nil {
-		e.Note("membership", via, MemberOp{Op: "members", Members: sorted(ids), Type: "ok"})
+	if ids, err := mc.env.Admin.Members(ctx, via); err == nil {
+		mc.env.Note("membership", via, MemberOp{Op: "members", Members: sorted(ids), Type: "ok"})
 	}
 }
 
 // refreshMembers reads the members from the leader if the outcome of a change is unknown, and
 // starts a joining node that turns out to have been added. It is called when everything else is
 // healed.
-func (e *Env) refreshMembers(ctx context.Context) error {
-	if o := e.members.openChange; e.awaitOpenChange(ctx) != nil && o.applied {
-		e.closeChange(o.after) // the checkers report nodes that disagree or do not respond
+func (mc *memberChanger) refreshMembers(ctx context.Context) error {
+	if o := mc.openChange; mc.awaitOpenChange(ctx) != nil && o.applied {
+		mc.closeChange(o.after) // the checkers report nodes that disagree or do not respond
 	}
-	if !e.isChanging() {
-		e.adoptLateChange(ctx)
+	if !mc.members.isChanging() {
+		mc.adoptLateChange(ctx)
 		return nil
 	}
-	ctx, cancel := e.withTimeout(ctx, changeTimeout)
+	ctx, cancel := mc.env.withTimeout(ctx, changeTimeout)
 	defer cancel()
-	sets := e.topology().VoterSets()
+	sets := mc.env.topology().VoterSets()
 	var lastErr error
-	err := e.retryOnLeader(ctx, func(leader sut.NodeID) bool {
+	err := mc.retryOnLeader(ctx, func(leader sut.NodeID) bool {
 		var ids []sut.NodeID
-		if ids, lastErr = e.Admin.Members(ctx, leader); lastErr != nil {
+		if ids, lastErr = mc.env.Admin.Members(ctx, leader); lastErr != nil {
 			return false
 		}
 		ids = sorted(ids)
 		if hasSet(sets, ids) {
-			e.closeChange(ids)
+			mc.closeChange(ids)
 			return true
 		}
 		lastErr = fmt.Errorf("%s says that the members are %v", leader, ids)
@@ -348,10 +340,10 @@ func (e *Env) refreshMembers(ctx context.Context) error {
 	if err != nil {
 		return errors.Join(errors.New("the current members are unknown"), err, lastErr)
 	}
-	return inParallel(e.voters(), func(id sut.NodeID) error {
-		if !e.members.isUnstarted(id) {
+	return inParallel(mc.env.voters(), func(id sut.NodeID) error {
+		if !mc.members.isUnstarted(id) {
 			return nil
 		}
-		return e.startJoining(ctx, id, e.voters())
+		return mc.startJoining(ctx, id, mc.env.voters())
 	})
 }

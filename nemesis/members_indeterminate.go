@@ -39,51 +39,52 @@ func (m *members) listIndeterminate() []memberRequest {
 
 // undecided returns the nodes that a request with an unknown outcome would add to the voters or
 // remove from them.
-func (e *Env) undecided() (ids []sut.NodeID) {
-	voters := e.voters()
-	for _, r := range e.members.listIndeterminate() {
+func (m *members) undecided() (ids []sut.NodeID) {
+	voters := m.list()
+	for _, r := range m.listIndeterminate() {
 		ids = union(ids, append(without(voters, r.voters), without(r.voters, voters)...))
 	}
 	return sorted(ids)
 }
 
-// certainMembers is [Env.changedMembers] without the voters that a request with an unknown outcome
-// may remove. If that would leave no voter, it omits none, since otherwise no node would be
+// certainMembers is [members.changedMembers] without the voters that a request with an unknown
+// outcome may remove. If that would leave no voter, it omits none, since otherwise no node would be
 // checked.
-func (e *Env) certainMembers() []sut.NodeID {
-	voters := e.voters()
-	certain := without(voters, e.undecided())
+func (m *members) certainMembers() []sut.NodeID {
+	voters := m.list()
+	certain := without(voters, m.undecided())
 	if len(certain) == 0 || len(certain) == len(voters) {
-		return e.changedMembers()
+		return m.changedMembers()
 	}
-	e.members.mu.Lock()
-	defer e.members.mu.Unlock()
-	e.members.changed = true
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.changed = true
 	return certain
 }
 
 // adoptLateChange updates the members if a request with an unknown outcome has taken effect after
-// the nemesis stopped waiting for it. The caller holds members.changeMu.
-func (e *Env) adoptLateChange(ctx context.Context) {
-	if e.isChanging() {
+// the nemesis stopped waiting for it. The caller holds changeMu.
+func (mc *memberChanger) adoptLateChange(ctx context.Context) {
+	if mc.members.isChanging() {
 		return
 	}
-	for _, r := range e.members.listIndeterminate() {
-		before, reported := e.voters(), e.votersReportedBy(ctx, r.voters)
+	for _, r := range mc.members.listIndeterminate() {
+		before, reported := mc.env.voters(), mc.votersReportedBy(ctx, r.voters)
 		informed := slices.DeleteFunc(slices.Clone(r.voters),
 			func(id sut.NodeID) bool { return !slices.Equal(reported[id], r.voters) })
 		for _, id := range r.voters {
-			if len(informed) > 0 && e.members.isUnstarted(id) && !e.faults.stateOf(id).mayBeDown() {
-				_ = e.startJoining(ctx, id, before) // the checkers report a member that never responds
+			if len(informed) > 0 && mc.members.isUnstarted(id) && !mc.env.faults.stateOf(id).mayBeDown() {
+				_ = mc.startJoining(ctx, id, before) // the checkers report a member that never responds
 			}
 		}
 		// Nodes may report an uncommitted change that the next leader discards, so the leader must report
 		// it too.
-		if topology.Of(r.voters).IsMajority(informed) && slices.Contains(informed, e.currentLeader(ctx)) {
+		majorityKnows := topology.Of(r.voters).IsMajority(informed)
+		if majorityKnows && slices.Contains(informed, mc.env.currentLeader(ctx)) {
 			for _, id := range without(before, r.voters) {
-				e.members.setLearner(id, slices.Contains(r.learners, id))
+				mc.members.setLearner(id, slices.Contains(r.learners, id))
 			}
-			e.members.setVoters(r.voters)
+			mc.members.setVoters(r.voters)
 			return
 		}
 	}

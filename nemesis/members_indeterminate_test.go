@@ -19,7 +19,8 @@ func TestAnIndeterminateRemovalCountsUntilAChangeSucceeds(t *testing.T) {
 			t.Helper()
 			twoDown := faultStates{"n3": {process: cluster.Kill}, "n4": {process: cluster.Kill}}
 			got := fmt.Sprintf("certain %v, undecided %v, minority %d, survives two: %v",
-				env.certainMembers(), env.undecided(), env.faultTolerance(5), env.majorityWith(twoDown))
+				env.members().certainMembers(), env.members().undecided(),
+				env.faultTolerance(5), env.majorityWith(twoDown))
 			if got != want {
 				t.Errorf("got %s, want %s", got, want)
 			}
@@ -46,7 +47,7 @@ func TestAnIndeterminateAdditionIsAdoptedWhenItTakesEffect(t *testing.T) {
 			if err := store.SetMembers(t.Context(), env.currentLeader(t.Context()), want); err != nil {
 				t.Fatal(err)
 			}
-			env.reviewMembers(t.Context())
+			env.changer().reviewMembers(t.Context())
 			if got := fmt.Sprint(env.topology().VoterSets()); got != "[[n1 n2 n3 n4]]" {
 				t.Errorf("added before its start: %v: got the voters %s, want only %v", addFirst, got, want)
 			}

@@ -26,8 +26,8 @@ func (o *openChange) changesVoters() bool { return o.from == stateVoter || o.to 
 
 // markApplied records that the change has happened. The old voters still count, since the nodes
 // that have missed the change still use them.
-func (e *Env) markApplied(o *openChange) {
-	m := &e.members
+func (mc *memberChanger) markApplied(o *openChange) {
+	m := mc.members
 	m.setLearner(o.id, o.to == stateLearner)
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -35,9 +35,9 @@ func (e *Env) markApplied(o *openChange) {
 }
 
 // closeChange ends the open change, and records the resulting voters.
-func (e *Env) closeChange(voters []sut.NodeID) {
-	e.members.setVoters(voters)
-	e.members.openChange = nil
+func (mc *memberChanger) closeChange(voters []sut.NodeID) {
+	mc.members.setVoters(voters)
+	mc.openChange = nil
 }
 
 // awaitOpenChange polls the nodes until the open change, if any, is complete, and returns an error
@@ -45,24 +45,25 @@ func (e *Env) closeChange(voters []sut.NodeID) {
 //
 // If a cluster with a leader and without faults keeps reporting the old voters for two election
 // timeouts, the change is closed as not applied. Its request stays in members.indeterminate, since
-// it may still take effect. The caller holds members.changeMu.
-func (e *Env) awaitOpenChange(ctx context.Context) error {
-	o := e.members.openChange
+// it may still take effect. The caller holds changeMu.
+func (mc *memberChanger) awaitOpenChange(ctx context.Context) error {
+	o := mc.openChange
 	if o == nil {
 		return nil
 	}
-	quietPeriod := e.scaleTimeout(max(e.electionTime(), time.Second))
+	quietPeriod := mc.env.scaleTimeout(max(mc.env.electionTime(), time.Second))
 	quietSince := time.Now()
-	for deadline := quietSince.Add(quietPeriod + e.Pace.Extend(verifyTimeout)); ctx.Err() == nil; {
-		unchanged := e.advanceChange(ctx, o, readyTimeout)
+	deadline := quietSince.Add(quietPeriod + mc.env.Pace.Extend(verifyTimeout))
+	for ctx.Err() == nil {
+		unchanged := mc.advanceChange(ctx, o, readyTimeout)
 		switch {
-		case e.members.openChange == nil:
+		case mc.openChange == nil:
 			return nil
-		case !unchanged || e.isDisturbed(union(o.before, o.after)) || e.currentLeader(ctx) == "":
+		case !unchanged || mc.isDisturbed(union(o.before, o.after)) || mc.env.currentLeader(ctx) == "":
 			quietSince = time.Now()
 		case time.Since(quietSince) >= quietPeriod:
-			e.closeChange(o.before)
-			return e.killRemoved(ctx, []sut.NodeID{o.id})
+			mc.closeChange(o.before)
+			return mc.killRemoved(ctx, []sut.NodeID{o.id})
 		}
 		if quietSince.Add(quietPeriod).After(deadline) {
 			break
@@ -75,25 +76,25 @@ func (e *Env) awaitOpenChange(ctx context.Context) error {
 // reviewMembers checks once whether the open change or a request with an unknown outcome has
 // completed, as may happen when a fault is healed. It does nothing while another fault changes the
 // members.
-func (e *Env) reviewMembers(ctx context.Context) {
-	if !e.members.changeMu.lockWithin(0) {
+func (mc *memberChanger) reviewMembers(ctx context.Context) {
+	if !mc.changeMu.lockWithin(0) {
 		return
 	}
-	defer e.members.changeMu.Unlock()
-	if o := e.members.openChange; o != nil {
-		e.advanceChange(ctx, o, listMembersTimeout)
+	defer mc.changeMu.Unlock()
+	if o := mc.openChange; o != nil {
+		mc.advanceChange(ctx, o, listMembersTimeout)
 	}
-	e.adoptLateChange(ctx)
+	mc.adoptLateChange(ctx)
 }
 
 // advanceChange asks the nodes for the voters, and closes o if their responses show that it is
 // complete. It waits at most bootTimeout for a joining node. unchanged is true if o is not known to
 // be applied, and all old voters still report the old configuration.
-func (e *Env) advanceChange(
+func (mc *memberChanger) advanceChange(
 	ctx context.Context, o *openChange, bootTimeout time.Duration,
 ) (unchanged bool) {
 	node := []sut.NodeID{o.id}
-	reported := e.votersReportedBy(ctx, union(o.before, o.after))
+	reported := mc.votersReportedBy(ctx, union(o.before, o.after))
 	nodesReporting := func(voters []sut.NodeID) []sut.NodeID {
 		return slices.DeleteFunc(union(o.before, o.after),
 			func(id sut.NodeID) bool { return !slices.Equal(reported[id], voters) })
@@ -102,71 +103,61 @@ func (e *Env) advanceChange(
 	if !o.applied && (!o.changesVoters() || len(informed) == 0) {
 		return subset(o.before, nodesReporting(o.before))
 	}
-	if o.addFirst && !e.bringUp(ctx, o, bootTimeout) ||
+	if o.addFirst && !mc.bringUp(ctx, o, bootTimeout) ||
 		o.changesVoters() && !topology.Of(o.after).IsMajority(informed) {
 		return false
 	}
 	if !o.applied {
 		// Nodes may report an uncommitted change that the next leader discards, so the leader must report
 		// it too.
-		if !slices.Contains(informed, e.currentLeader(ctx)) {
+		if !slices.Contains(informed, mc.env.currentLeader(ctx)) {
 			return false
 		}
-		e.markApplied(o)
-		defer func() { _ = e.killRemoved(ctx, node) }() // a failed kill of a removed node is harmless
+		mc.markApplied(o)
+		defer func() { _ = mc.killRemoved(ctx, node) }() // a failed kill of a removed node is harmless
 	}
-	e.closeChange(o.after)
+	mc.closeChange(o.after)
 	return false
 }
 
 // bringUp starts a joining node that has been added, and reports whether it responds within limit.
 // A joining node may exit if it cannot reach the members, so bringUp starts it again once no fault
 // affects the members.
-func (e *Env) bringUp(ctx context.Context, o *openChange, limit time.Duration) bool {
+func (mc *memberChanger) bringUp(ctx context.Context, o *openChange, limit time.Duration) bool {
 	switch {
-	case e.faults.stateOf(o.id).mayBeDown():
+	case mc.env.faults.stateOf(o.id).mayBeDown():
 		return false
-	case e.members.isUnstarted(o.id):
-		if e.startProcess(ctx, o.id, e.joinConfig(o.id, o.before)) != nil {
+	case mc.members.isUnstarted(o.id):
+		if mc.startProcess(ctx, o.id, mc.joinConfig(o.id, o.before)) != nil {
 			return false
 		}
-	case !e.isDisturbed(o.before):
-		_ = e.StartExited(ctx, []sut.NodeID{o.id}) // after an error it does not respond
+	case !mc.isDisturbed(o.before):
+		_ = mc.env.StartExited(ctx, []sut.NodeID{o.id}) // after an error it does not respond
 	}
-	return e.awaitResponse(ctx, o.id, limit) == nil
+	return mc.env.awaitResponse(ctx, o.id, limit) == nil
 }
 
 // isDisturbed reports whether a fault may hold up a request on one of the nodes.
-func (e *Env) isDisturbed(ids []sut.NodeID) bool {
+func (mc *memberChanger) isDisturbed(ids []sut.NodeID) bool {
 	return slices.ContainsFunc(ids, func(id sut.NodeID) bool {
-		state := e.faults.stateOf(id)
+		state := mc.env.faults.stateOf(id)
 		state.repeated = false // each repetition has its own fault state
 		return state.isUnreliable() || len(state.cutLinks(id))+len(state.degradedLinks(id)) > 0
 	})
 }
 
 // votersReportedBy returns the voters according to each node that responds.
-func (e *Env) votersReportedBy(ctx context.Context, ids []sut.NodeID) map[sut.NodeID][]sut.NodeID {
-	ctx, cancel := e.withTimeout(ctx, statusTimeout)
+func (mc *memberChanger) votersReportedBy(
+	ctx context.Context, ids []sut.NodeID,
+) map[sut.NodeID][]sut.NodeID {
+	ctx, cancel := mc.env.withTimeout(ctx, statusTimeout)
 	defer cancel()
 	running := slices.DeleteFunc(slices.Clone(ids), func(id sut.NodeID) bool {
-		return e.faults.stateOf(id).process != "" || e.members.isUnstarted(id)
+		return mc.env.faults.stateOf(id).process != "" || mc.members.isUnstarted(id)
 	})
 	reported, _ := gather(running, func(id sut.NodeID) ([]sut.NodeID, error) {
-		voters, err := e.Admin.Members(ctx, id)
+		voters, err := mc.env.Admin.Members(ctx, id)
 		return sorted(voters), err
 	})
 	return reported
-}
-
-func (m *members) setUnstarted(id sut.NodeID) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	m.unstarted = union(m.unstarted, []sut.NodeID{id})
-}
-
-func (m *members) isUnstarted(id sut.NodeID) bool {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	return slices.Contains(m.unstarted, id)
 }

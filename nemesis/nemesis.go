@@ -212,7 +212,7 @@ func (n *Nemesis) Active() (names []string) {
 
 // Members lists the nodes that should serve clients from now on; nil if the members have not
 // changed. It omits nodes that a request with an unknown outcome may have added or removed.
-func (n *Nemesis) Members() []sut.NodeID { return n.env.certainMembers() }
+func (n *Nemesis) Members() []sut.NodeID { return n.env.members().certainMembers() }
 
 // Value is the value of a fault's operations in the history, see FORMAT.md of package history.
 type Value struct {
@@ -277,13 +277,13 @@ func (n *Nemesis) Do(ctx context.Context, op history.Op) history.Op {
 	n.env.faults.startRecording(v.Step)
 	if v.Action == "heal" {
 		n.heal(ctx, &v)
-		n.env.reviewMembers(ctx)
+		n.env.changer().reviewMembers(ctx)
 	} else {
 		n.inject(ctx, &v)
 	}
 	v.setEffects(n.env.faults.stopRecording(v.Step))
 	v.Majority = new(n.endOp(risky))
-	v.Members, v.Undecided = n.env.changedMembers(), n.env.undecided()
+	v.Members, v.Undecided = n.env.members().changedMembers(), n.env.members().undecided()
 	n.log.Info("fault", "fault", op.F, "action", v.Action, "outcome", v.Outcome,
 		"nodes", v.Nodes, "reason", v.Reason)
 	return v.op(op.F, op.Group)
@@ -464,10 +464,10 @@ func (n *Nemesis) Heal(ctx context.Context) history.Op {
 	errs := heal(false)
 	errs = append(errs, inParallel(n.env.allIDs(), func(id sut.NodeID) error {
 		return errors.Join(n.env.Cluster.Host(id).Cut(ctx, nil), ensureRunning(ctx, n.env, id))
-	}), n.env.refreshMembers(ctx))
+	}), n.env.changer().refreshMembers(ctx))
 	errs = append(errs, heal(true)...)
 	v := Value{Action: "heal", Target: All, Outcome: Healed, Nodes: n.env.activeNodes(),
-		Members: n.env.certainMembers(), Undecided: n.env.undecided()}
+		Members: n.env.members().certainMembers(), Undecided: n.env.members().undecided()}
 	err := errors.Join(errs...)
 	if err != nil {
 		v.Outcome, v.Reason = Indeterminate, err.Error()

@@ -99,7 +99,7 @@ func (f fault) requiredTrait() trait {
 // filterByTrait returns the nodes of ids that have a trait, or a [Skip] error if none has it.
 func (e *Env) filterByTrait(t trait, ids []sut.NodeID) ([]sut.NodeID, error) {
 	eligible, top := slices.Clone(ids), e.topology()
-	for _, k := range e.members.nodeKinds { // set by e.topology
+	for _, k := range e.members().nodeKinds {
 		eligible = slices.DeleteFunc(eligible, func(id sut.NodeID) bool {
 			return !k.has(t) && top.Kinds.Of(id).Name == k.Name
 		})

@@ -107,7 +107,7 @@ func TestNonVotersKeepOutOfDiskFaultsAndMembers(t *testing.T) {
 				t.Errorf("%s: %s (%s)", fault, v.Outcome, v.Reason)
 			}
 		}
-		if ids, err := env.reserveSpares(1, false); err != nil || ids[0] != "n8" {
+		if ids, err := env.changer().reserveSpares(1, false); err != nil || ids[0] != "n8" {
 			t.Errorf("reserveSpares = %v, %v; want n8", ids, err)
 		}
 	})

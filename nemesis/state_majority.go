@@ -84,7 +84,7 @@ func (e *Env) majorityWith(extraStates faultStates, silent ...sut.NodeID) bool {
 		if state.noClients || state.addressChanged || state.declaredHarms.Any(mayCutClients) {
 			return false // clients may need this node
 		}
-		down[id] = state.isUnreliable() || e.members.isUnstarted(id) || slices.Contains(silent, id)
+		down[id] = state.isUnreliable() || e.members().isUnstarted(id) || slices.Contains(silent, id)
 		for _, l := range slices.Concat(state.cutLinks(id), state.degradedLinks(id)) {
 			cut[l] = true
 		}

@@ -184,7 +184,7 @@ func watchJoining(ctx context.Context, e *Env, _ sut.NodeID) (probe, error) {
 	before := e.voters()
 	goal := e.highestApplied(ctx)
 	return func(ctx context.Context) (windowState, sut.NodeID) {
-		joining := without(slices.Concat(e.awaitedVoters()...), before)
+		joining := without(slices.Concat(e.members().awaitedVoters()...), before)
 		if len(joining) == 0 {
 			return windowUnseen, ""
 		}
@@ -201,7 +201,7 @@ func watchJoining(ctx context.Context, e *Env, _ sut.NodeID) (probe, error) {
 func watchLeaving(_ context.Context, e *Env, _ sut.NodeID) (probe, error) {
 	before := e.voters()
 	return func(context.Context) (windowState, sut.NodeID) {
-		for i, members := range e.awaitedVoters() {
+		for i, members := range e.members().awaitedVoters() {
 			if gone := without(before, members); len(gone) > 0 {
 				return openIf(i > 0), gone[0] // the first configuration is the current one
 			}
