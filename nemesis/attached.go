@@ -11,6 +11,10 @@ import (
 	"github.com/raftcheck/raftcheck/internal/system/attachspec"
 )
 
+// injectsByCommands reports whether faults reach the nodes of s through commands from the system
+// file. Such nodes have no agents that could observe a fault.
+func injectsByCommands(s sut.System) bool { return attachspec.Of(s) != nil }
+
 // commandUse says how a fault is injected into an attached cluster: one that is already running,
 // and that raftcheck controls only through commands from the system file. With the zero value the
 // fault is not available there, so a new fault never reaches a real cluster by accident.

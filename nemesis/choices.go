@@ -86,8 +86,8 @@ func (s Schedule) repeat(h *history.History, exactly bool) Schedule {
 	injected := map[int]Value{}
 	for op := range h.Ops.Others() {
 		var v Value
-		if op.Process == history.Nemesis && op.Type != history.Invoke && op.F != "heal" &&
-			json.Unmarshal(op.Value, &v) == nil && v.Action == "inject" {
+		endsAction := op.Process == history.Nemesis && op.Type != history.Invoke && op.F != "heal"
+		if endsAction && json.Unmarshal(op.Value, &v) == nil && v.Action == "inject" {
 			injected[v.Step] = v
 		}
 	}
@@ -96,10 +96,11 @@ func (s Schedule) repeat(h *history.History, exactly bool) Schedule {
 		recorded := injected[step.ID]
 		f, err := step.configuredFault()
 		def := definitionOf(f)
-		sameNodes := exactly && err == nil && step.On == "" && step.During == "" && step.Scenario == "" &&
-			!def.reactive && !def.changesMembersOrLeader
+		dependsOnRun := step.hasTrigger() || step.Scenario != "" || def.reactive
+		sameNodes := exactly && err == nil && !dependsOnRun && !def.changesMembersOrLeader
 		step.Chosen = recorded.Chosen.clone(!sameNodes)
-		if sameNodes && recorded.Chosen == nil && isVariableRole(step.Target) && len(recorded.Nodes) > 0 {
+		hasOnlyNodes := recorded.Chosen == nil && len(recorded.Nodes) > 0
+		if sameNodes && hasOnlyNodes && isVariableRole(step.Target) {
 			step.Target = step.Target.pinnedTo(recorded.Nodes)
 		}
 		steps[i] = step

@@ -43,6 +43,7 @@ func (e *Env) listen(ctx context.Context, names ...string) (eventSource, error) 
 	var sources []eventSource
 	var traced, polled []string
 	for _, name := range names {
+		isTraceable := !onlyPolled(name) && name != raftevent.SnapshotSent
 		switch why := whyUnobservable(e.System, name); {
 		case why != "":
 			return nil, Skip("%s: %s", name, why)
@@ -50,8 +51,7 @@ func (e *Env) listen(ctx context.Context, names ...string) (eventSource, error) 
 			for _, id := range e.allIDs() {
 				sources = append(sources, e.observe(id, name))
 			}
-		case e.Events != nil && e.Events.hasTrace() && !onlyPolled(name) &&
-			name != raftevent.SnapshotSent:
+		case e.Events != nil && e.Events.hasTrace() && isTraceable:
 			traced = append(traced, name)
 		case e.Events != nil && logsEvent(e.System, name):
 			traced = append(traced, name)

@@ -177,7 +177,7 @@ func clockMechanism() mechanism {
 
 // watchClocks returns a verifier that waits until the skews are visible to the processes.
 func watchClocks(_ context.Context, env *Env, states faultStates) (verifier, error) {
-	if attachspec.Of(env.System) != nil {
+	if injectsByCommands(env.System) {
 		return unverified("raftcheck cannot read the clocks of the nodes"), nil
 	}
 	return func(ctx context.Context) (map[string]any, error) {

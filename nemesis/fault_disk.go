@@ -142,7 +142,8 @@ func (e *Env) awaitDiskUse(
 	counts := before
 	_ = poll(waitCtx, func() bool { // a timeout is not an error here
 		for id, n := range counts {
-			used = used || n.Writes > 0 && n.Syncs > 0 || n.Writes > before[id].Writes
+			wroteAndSynced := n.Writes > 0 && n.Syncs > 0
+			used = used || wroteAndSynced || n.Writes > before[id].Writes
 		}
 		if !used {
 			counts, err = e.readDisks(ctx, nodes)

@@ -48,12 +48,13 @@ func raceAdmins(ctx context.Context, env *Env, _ *chooser, target []sut.NodeID) 
 	for _, possible := range [][]sut.NodeID{afterAdd, afterRemove, without(afterAdd, target)} {
 		env.members().addPending(possible)
 	}
+	brief := defaultRetry
+	brief.total = brief.perAttempt // a request that times out is not repeated
 	var both sync.WaitGroup
 	var unknown [2]bool
 	for i, want := range [][]sut.NodeID{afterAdd, afterRemove} {
 		both.Go(func() { // either may be refused
-			_, unknown[i], _ = env.changer().requestMembers(ctx, want, env.topology().Learners,
-				retryPolicy{defaultRetry.perAttempt, defaultRetry.perAttempt})
+			_, unknown[i], _ = env.changer().requestMembers(ctx, want, env.topology().Learners, brief)
 		})
 	}
 	both.Wait()

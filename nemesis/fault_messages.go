@@ -153,7 +153,8 @@ func watchMessages(ctx context.Context, env *Env, states faultStates) (verifier,
 		var lastErr error
 		_ = poll(waitCtx, func() bool {
 			n, lastErr = count(waitCtx, before)
-			return lastErr == nil && (isDisturbed(n, reorders) || hasPort && n.Secret > 0 && n.Messages == 0)
+			onlyEncrypted := hasPort && n.Secret > 0 && n.Messages == 0
+			return lastErr == nil && (isDisturbed(n, reorders) || onlyEncrypted)
 		})
 		if lastErr != nil { // the limit may have interrupted the count
 			retryCtx, cancel := env.withTimeout(ctx, messageTimeout)

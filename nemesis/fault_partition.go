@@ -270,7 +270,7 @@ func dataCutMechanism() mechanism {
 // watchDropped returns a verifier that waits until packets are dropped on one link. That is enough
 // evidence for all links, since the same rule cuts them.
 func watchDropped(ctx context.Context, env *Env, states faultStates) (verifier, error) {
-	if attachspec.Of(env.System) != nil {
+	if injectsByCommands(env.System) {
 		return unverified("raftcheck cannot see the packets between the nodes"), nil
 	}
 	return watchLinks(ctx, env, states, faultState.cutLinks, "dropped_packets", cluster.Host.Dropped,

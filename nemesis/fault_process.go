@@ -143,8 +143,9 @@ func checkProcess(ctx context.Context, env *Env, id sut.NodeID, want cluster.Sta
 // suspended process does not handle SIGTERM.
 func (e *Env) eligibleNodes(nodes []sut.NodeID, state faultState) ([]sut.NodeID, error) {
 	skewsClocks := state.wall != nil || state.monotonic != nil
-	if state.process == "" && !skewsClocks && !state.hasDiskFault() && !state.secondProcess {
-		return nodes, nil // the state does not need a running process
+	needsProcess := state.process != "" || skewsClocks || state.hasDiskFault() || state.secondProcess
+	if !needsProcess {
+		return nodes, nil
 	}
 	nodes = slices.DeleteFunc(slices.Clone(nodes), func(id sut.NodeID) bool {
 		switch current := e.faults.stateOf(id); {
@@ -190,7 +191,7 @@ func ensureRunning(ctx context.Context, env *Env, id sut.NodeID) error {
 		st, err = host.State(ctx)
 		absent := !env.shouldRun(id) || env.members().hasLostDisk(id) || env.members().isUnstarted(id)
 		switch {
-		case err != nil || st == cluster.Running || st == cluster.Gone && absent:
+		case err != nil, st == cluster.Running, st == cluster.Gone && absent:
 			return true
 		case st == cluster.Gone:
 			err = host.Start(ctx)

@@ -85,7 +85,8 @@ func reportsEvent(s sut.System, event string) bool {
 	if whyUnobservable(s, event) != "" {
 		return false
 	}
-	return capability.Of(s).Traced && event != raftevent.SnapshotSent || logsEvent(s, event) ||
+	isTraced := capability.Of(s).Traced && event != raftevent.SnapshotSent
+	return isTraced || logsEvent(s, event) ||
 		slices.Contains(polledEvents(), event) || slices.Contains(observedEvents(), event)
 }
 

@@ -55,7 +55,8 @@ func restartInTurn(evidenceKey string, change func(cluster.Host) bool) targetedI
 		var doneNodes []sut.NodeID
 		evidence := map[string]any{}
 		for i, id := range nodes {
-			if change != nil && !change(env.Cluster.Host(id)) || !env.shouldRun(id) {
+			unchanged := change != nil && !change(env.Cluster.Host(id))
+			if unchanged || !env.shouldRun(id) {
 				continue
 			}
 			stopped, err := terminate(ctx, env, c.step.part(i).withTarget(Target(id)))

@@ -228,8 +228,11 @@ func (mc *memberChanger) requestMembers(
 	timeoutErr := mc.retryOnLeader(ctx, func(leader sut.NodeID) bool {
 		via = leader
 		err = mc.sendMembers(ctx, via, want, learners, policy.perAttempt)
-		unknown = unknown || err != nil && !sut.Definite(err)
-		return err == nil || errors.Is(err, errors.ErrUnsupported) && !unknown
+		if err == nil {
+			return true
+		}
+		unknown = unknown || !sut.Definite(err)
+		return !unknown && errors.Is(err, errors.ErrUnsupported)
 	})
 	switch {
 	case timeoutErr != nil:
@@ -284,7 +287,8 @@ func (mc *memberChanger) whileLeader(
 		var term uint64
 		for ctx.Err() == nil {
 			st, err := mc.env.Admin.Status(ctx, via)
-			if err == nil && (!topology.Leads(st.Role) || term > 0 && st.Term != term) {
+			termChanged := term > 0 && st.Term != term
+			if err == nil && (!topology.Leads(st.Role) || termChanged) {
 				cancelCause(errDeposed)
 			}
 			term = st.Term

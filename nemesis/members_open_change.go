@@ -100,11 +100,14 @@ func (mc *memberChanger) advanceChange(
 			func(id sut.NodeID) bool { return !slices.Equal(reported[id], voters) })
 	}
 	informed := nodesReporting(o.after)
-	if !o.applied && (!o.changesVoters() || len(informed) == 0) {
+	isVisible := o.changesVoters() && len(informed) > 0 // nodes report only the voters
+	if !o.applied && !isVisible {
 		return subset(o.before, nodesReporting(o.before))
 	}
-	if o.addFirst && !mc.bringUp(ctx, o, bootTimeout) ||
-		o.changesVoters() && !topology.Of(o.after).IsMajority(informed) {
+	if o.addFirst && !mc.bringUp(ctx, o, bootTimeout) {
+		return false
+	}
+	if o.changesVoters() && !topology.Of(o.after).IsMajority(informed) {
 		return false
 	}
 	if !o.applied {

@@ -17,7 +17,6 @@ import (
 	"github.com/raftcheck/raftcheck/harness/generator"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/sut"
-	"github.com/raftcheck/raftcheck/internal/system/attachspec"
 	"github.com/raftcheck/raftcheck/internal/system/capability"
 	"github.com/raftcheck/raftcheck/internal/system/topology"
 	"github.com/raftcheck/raftcheck/internal/timing"
@@ -187,9 +186,8 @@ func (n *Nemesis) Update(done history.Op) {
 	retry := n.external == nil && t != nil && !t.noRetry
 	if t != nil {
 		n.agenda.leader = t.leader
-		if v.Outcome == Installed && n.external == nil && attachspec.Of(n.env.System) != nil {
-			// The commands of an attached cluster may be slow, so count the planned duration from the time
-			// at which the fault took effect.
+		if v.Outcome == Installed && n.external == nil && injectsByCommands(n.env.System) {
+			// Commands may be slow, so count the planned duration from when the fault took effect.
 			verifying := time.Since(cmp.Or(t.effect.InForce, time.Now()))
 			n.agenda.keepUntil(v.Step, done.Time-verifying+t.step.For)
 		}

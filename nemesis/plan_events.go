@@ -48,13 +48,13 @@ func (s Schedule) On(events []string, share float64, rng *rand.Rand) Schedule {
 		step := &s.Steps[i]
 		f, err := step.configuredFault()
 		def := definitionOf(f)
-		if err != nil || rng.Float64() >= share || def.reactive || def.changesMembersOrLeader ||
-			def.when != "" || step.Scenario != "" || step.During != "" {
+		hasOwnTiming := def.reactive || def.when != "" || step.Scenario != "" || step.During != ""
+		if err != nil || rng.Float64() >= share || hasOwnTiming || def.changesMembersOrLeader {
 			continue
 		}
 		step.On, step.Within = events[rng.IntN(len(events))], eventWait
-		if step.Target.kindName() == "" &&
-			slices.Contains(f.Targets(), Follower) && slices.Contains(f.Targets(), Leader) {
+		hitsAnyNode := slices.Contains(f.Targets(), Follower) && slices.Contains(f.Targets(), Leader)
+		if hitsAnyNode && step.Target.kindName() == "" {
 			step.Target = Struck
 		}
 	}

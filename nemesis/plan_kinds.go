@@ -50,9 +50,9 @@ func (w Wishes) targetedKinds() []nodeKind {
 // for other faults, and if the user has chosen the targets.
 func (w Wishes) targetsIn(k nodeKind, f Fault) (targets []Target) {
 	def := definitionOf(f)
-	if def.userTargets != nil || def.custom != nil || def.prefersVoters ||
-		!slices.Contains(def.targets, Follower) && !slices.Contains(def.targets, Minority) ||
-		!k.has(def.requiredTrait()) || len(k.Nodes) == 0 {
+	keepsTargets := def.userTargets != nil || def.custom != nil || def.prefersVoters
+	hitsAnyNode := slices.Contains(def.targets, Follower) || slices.Contains(def.targets, Minority)
+	if keepsTargets || !hitsAnyNode || !k.has(def.requiredTrait()) || len(k.Nodes) == 0 {
 		return nil
 	}
 	mayHit := func(ids []sut.NodeID) bool { return !w.KeepMajority || w.worksWithout(ids) }

@@ -202,7 +202,7 @@ func (s *Step) validateWait(v yamldoc.Value, system sut.System) error {
 		return v.At("during").Errorf("a step waits for an event or for a window, not for both")
 	case s.On == "" && s.Target == Struck:
 		return v.Errorf("the target %s can be used only in a step with the key \"on\"", Struck)
-	case s.On == "" && s.During == "" && s.Within != 0:
+	case !s.hasTrigger() && s.Within != 0:
 		return v.Errorf("the key \"within\" can be used only together with \"on\" or \"during\"")
 	case s.On == "" && s.During == "":
 		return nil

@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	"github.com/raftcheck/raftcheck/harness/sut"
-	"github.com/raftcheck/raftcheck/internal/system/attachspec"
 	"github.com/raftcheck/raftcheck/internal/system/capability"
 )
 
@@ -26,8 +25,8 @@ func Suits(f Fault, s sut.System) error {
 		missing = def.missingFeature(s)
 	}
 	caps := capability.Of(s)
-	if missing == "" && caps.Leaderless &&
-		(def.reactive || !slices.ContainsFunc(f.Targets(), needsNoLeader)) {
+	needsLeader := def.reactive || !slices.ContainsFunc(f.Targets(), needsNoLeader)
+	if missing == "" && caps.Leaderless && needsLeader {
 		missing = string(sut.FeatureLeader)
 	}
 	if missing == "" {
@@ -48,8 +47,9 @@ func Suits(f Fault, s sut.System) error {
 // only on request: if it is always skipped, the verdict is unknown. On a cluster that raftcheck
 // attaches to, faults that may do more than the user expects are tentative too.
 func IsTentative(f Fault, s sut.System) bool {
-	def, attached := definitionOf(f), attachspec.Of(s) != nil
-	return def.tentative != nil && def.tentative(s) || def.commands.onlyNamed && attached
+	def := definitionOf(f)
+	mustBeNamed := def.commands.onlyNamed && injectsByCommands(s)
+	return mustBeNamed || def.tentative != nil && def.tentative(s)
 }
 
 // needsNoLeader reports whether a target can be resolved without knowing the leader.
@@ -83,7 +83,8 @@ func Fits(f Fault, n int) bool {
 // targetsOf returns the targets of f that exist in a cluster of n nodes.
 func targetsOf(f Fault, n int) []Target {
 	return slices.DeleteFunc(slices.Clone(f.Targets()), func(t Target) bool {
-		return t == Follower && n < 2 || (t == Minority || t == FollowerMinority) && n < 3
+		isMinority := t == Minority || t == FollowerMinority
+		return t == Follower && n < 2 || isMinority && n < 3
 	})
 }
 

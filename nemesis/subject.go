@@ -59,8 +59,8 @@ func (t *subjectTracker) set(id sut.NodeID) {
 // waits for a window does not change the subject here.
 func (t *subjectTracker) update(step Step, hit []sut.NodeID) {
 	role, _, _ := strings.Cut(string(step.Target), "=")
-	if step.Scenario != "" && step.During == "" && len(hit) > 0 &&
-		slices.Contains([]Target{Leader, Follower, subject}, Target(role)) {
+	setsSubject := slices.Contains([]Target{Leader, Follower, subject}, Target(role))
+	if setsSubject && step.Scenario != "" && step.During == "" && len(hit) > 0 {
 		t.set(hit[0])
 	}
 }

@@ -122,7 +122,8 @@ func watchCatchUp(ctx context.Context, e *Env, id sut.NodeID) (probe, error) {
 	goal, rejoined := e.highestApplied(ctx, id), false
 	return func(ctx context.Context) (windowState, sut.NodeID) {
 		st, ok := e.status(ctx, id)
-		rejoined = rejoined || ok && st.Leader != "" && !e.isCutOff(id)
+		knowsLeader := ok && st.Leader != ""
+		rejoined = rejoined || knowsLeader && !e.isCutOff(id)
 		if !rejoined || !ok {
 			return windowUnseen, id
 		}
