@@ -289,10 +289,10 @@ func nodesAndSpares(c cluster.Cluster) []sut.Node {
 // NeedsDisks reports whether the plan breaks the disks of nodes, or waits for what happens on them,
 // or whether crash states are captured.
 func (s *Spec) NeedsDisks() bool {
-	return TestsCrashStates(s.Config) || slices.ContainsFunc(s.Faults, BreaksDisks) ||
-		s.Plan != nil && slices.ContainsFunc(s.Plan.Steps, func(step nemesis.Step) bool {
-			return slices.Contains(strings.Split(step.On, "+"), wire.DiskSync)
-		})
+	waitsForSync := s.Plan != nil && slices.ContainsFunc(s.Plan.Steps, func(step nemesis.Step) bool {
+		return slices.Contains(strings.Split(step.On, "+"), wire.DiskSync)
+	})
+	return TestsCrashStates(s.Config) || slices.ContainsFunc(s.Faults, BreaksDisks) || waitsForSync
 }
 
 // BreaksDisks reports whether f needs the data of the nodes to be on crashfs.

@@ -129,8 +129,9 @@ func (k Issues) active(r *report.Report, system, workload string) Issues {
 // appliesTo reports whether the issue could occur in a run. system and workload are the names of
 // the run's entries in a suite file, which distinguish two builds of one system, or are empty.
 func (i *issue) appliesTo(r *report.Report, system, workload string) bool {
-	return (i.Workload == "" || i.Workload == r.Run.Workload || i.Workload == workload) &&
-		(i.System == "" || i.System == r.Run.System || i.System == system)
+	inWorkload := i.Workload == "" || i.Workload == r.Run.Workload || i.Workload == workload
+	inSystem := i.System == "" || i.System == r.Run.System || i.System == system
+	return inWorkload && inSystem
 }
 
 // matchAndCount applies the issues to an invalid run, and counts each matching issue as seen. It
@@ -209,8 +210,11 @@ func (k Issues) explain(run *failure.Run, row check.Result, p *failure.Problem) 
 // yet to be compared with each finding.
 func (k Issues) candidatesFor(run *failure.Run, row check.Result, p *failure.Problem) Issues {
 	return slices.DeleteFunc(slices.Clone(k), func(i *issue) bool {
-		return !i.matchesPromise(row) || i.Finding != "" && !failure.HasName(p, run.Resolve(i.Finding)) ||
-			i.Failure != "" && !i.matchesFailure(run, p)
+		if !i.matchesPromise(row) {
+			return true
+		}
+		namesOtherFinding := i.Finding != "" && !failure.HasName(p, run.Resolve(i.Finding))
+		return namesOtherFinding || i.Failure != "" && !i.matchesFailure(run, p)
 	})
 }
 
@@ -300,8 +304,10 @@ func (k Issues) explainUnknown(run *failure.Run, p *failure.Problem) []string {
 	row := check.Result{Checker: p.Checker, Property: p.Property,
 		Term: check.PromiseOf(p.Checker).Term}
 	for _, i := range k {
-		if run.Resolve(i.Failure) == p.Failure() && i.matchesPromise(row) && (i.evidence == nil ||
-			i.evidence.MatchString(p.Text) || i.evidence.MatchString(run.ReleasedText(p))) {
+		if run.Resolve(i.Failure) != p.Failure() || !i.matchesPromise(row) {
+			continue
+		}
+		if re := i.evidence; re == nil || re.MatchString(p.Text) || re.MatchString(run.ReleasedText(p)) {
 			p.Known = i.Name
 			i.tally.Seen++
 			return []string{i.Name}

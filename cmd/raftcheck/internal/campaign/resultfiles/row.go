@@ -26,8 +26,8 @@ func FillRow(
 		row.Link = RelativeLink(out, res.Dir)
 	}
 	// If the report could not be saved, only res has the failure.
-	if res.Failure != nil && (res.Report == nil || res.Report.Failure == "" &&
-		row.Outcome == report.RunFailed) {
+	notInReport := res.Report == nil || res.Report.Failure == "" && row.Outcome == report.RunFailed
+	if res.Failure != nil && notInReport {
 		row.Link = ""
 		why := []string{res.Failure.Error()}
 		if advice := exit.HintOf(res.Failure); advice != "" {

@@ -137,8 +137,9 @@ func (t *Trial) isNew(p failure.Problem) bool {
 
 func (t *Trial) recordRun(q run.Request, res run.Result) {
 	e := res.Evidence()
-	if e.Outcome == failure.NotRun && !slices.ContainsFunc(t.Target.OthersIn(e), t.isNew) ||
-		e.IsUnfinishedLoss([]string{t.Target.Name}) && !t.Target.ShowsIn(e) {
+	showsNothing := e.Outcome == failure.NotRun && !slices.ContainsFunc(t.Target.OthersIn(e), t.isNew)
+	endedTooSoon := e.IsUnfinishedLoss([]string{t.Target.Name}) && !t.Target.ShowsIn(e)
+	if showsNothing || endedTooSoon {
 		t.discardRun(res)
 		return
 	}

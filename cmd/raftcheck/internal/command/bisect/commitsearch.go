@@ -151,7 +151,8 @@ func (s *commitSearch) find(ctx context.Context) (found Result, err error) {
 	terminal.ProgressOf(ctx).ExpectRuns(s.maxRuns)
 	err = c.Run(ctx, func() (*campaign.Job, error) {
 		_, _, p := s.search.Suspects()
-		if runsBegun >= s.maxRuns || fatalErr != nil || p >= requiredProbability && s.anyFailed() {
+		isDecided := p >= requiredProbability && s.anyFailed()
+		if runsBegun >= s.maxRuns || fatalErr != nil || isDecided {
 			return nil, fatalErr
 		}
 		runsBegun++

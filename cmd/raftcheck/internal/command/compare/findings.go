@@ -203,8 +203,8 @@ func (f *finding) addPlan(p plan, res run.Result, evidence failure.Run) (keep bo
 // not been replayed, or only NEW has failed in its replays. Such a plan matters because a new bug
 // can have the same symptom as a bug of both builds.
 func (p *failingPlan) mayShowNewBug() bool {
-	return p.inProgress == 0 &&
-		(p.replaysBegun == 0 || p.failuresOnOld == 0 && 2*p.failuresOnNew >= p.replaysBegun)
+	failsOnlyOnNew := p.failuresOnOld == 0 && 2*p.failuresOnNew >= p.replaysBegun
+	return p.inProgress == 0 && (p.replaysBegun == 0 || failsOnlyOnNew)
 }
 
 // priority is highest for the plan that should be replayed next. Plans that fail often get most

@@ -143,6 +143,8 @@ func (c *comparison) compareData(i int) (current, want string) {
 	}
 	neverSynced := n.syncs != nil && *n.syncs == 0
 	dataIsElsewhere := neverSynced && outside.Files > 0 && nonDataDir.MatchString(n.dataDir)
+	hasOwnFiles := outside.Files > 0 && !outside.Shared
+	isStateless := n.dataDir == "" && !c.kind.Votes && !hasOwnFiles
 	switch {
 	case inside.Files > 0 && !dataIsElsewhere:
 		if neverSynced {
@@ -152,7 +154,7 @@ func (c *comparison) compareData(i int) (current, want string) {
 			c.addRemark("Disk faults do not affect %s. If it holds data, make the store keep that data "+
 				"under %s; for its working directory, set node.workdir.", outside.Path, n.dataDir)
 		}
-	case n.Unseen != "", n.dataDir == "" && !c.kind.Votes && (outside.Files == 0 || outside.Shared):
+	case n.Unseen != "", isStateless: // nothing to compare
 	case outside.Files == 0:
 		c.addRemark("No data was written. Unless the store writes later, disk faults test nothing.")
 	case outside.Shared:

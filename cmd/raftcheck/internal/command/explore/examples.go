@@ -41,8 +41,8 @@ func (e *exampleRuns) IsExample(row *report.SuiteRun, evidence failure.Run) bool
 	}
 	e.runsPerSet[set]++
 	hasNewNotice := e.addNotices(row)
-	return e.addVariants(evidence) || hasNewNotice ||
-		row.Outcome != report.RunValid && e.runsPerSet[set] <= maxExamples
+	isAmongFirst := row.Outcome != report.RunValid && e.runsPerSet[set] <= maxExamples
+	return e.addVariants(evidence) || hasNewNotice || isAmongFirst
 }
 
 // addNotices records the notices of a run, and reports whether any is new.

@@ -117,8 +117,9 @@ func (s Space) newRunBuilder(rng *rand.Rand, canLoseNode bool) *runBuilder {
 		b.System = variant.system
 	}
 	b.Faults = slices.DeleteFunc(slices.Clone(s.Faults), func(f nemesis.Fault) bool {
-		return variant.system != nil && !variant.faults[f.Name()] ||
-			s.omitted[faultyDisks] && run.BreaksDisks(f) && !s.isFixed("faults")
+		unsupported := variant.system != nil && !variant.faults[f.Name()]
+		isOmitted := s.omitted[faultyDisks] && run.BreaksDisks(f) && !s.isFixed("faults")
+		return unsupported || isOmitted
 	})
 	// If no fault fits, the user has chosen faults for a larger cluster.
 	if !slices.ContainsFunc(b.Faults, b.fitsCluster) {

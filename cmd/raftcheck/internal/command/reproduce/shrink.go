@@ -169,8 +169,11 @@ var (
 // not write. flag is the flag with which the user can choose another path.
 func checkReplaceable(path string, signature *regexp.Regexp, flag string) error {
 	info, err := os.Lstat(path)
-	if err != nil || info.Size() == 0 || output.BeginsWith(path, signature) ||
-		runsdir.IsUnchanged(filepath.Dir(path), corePlanFile) && filepath.Base(path) == corePlanFile {
+	isOwnCorePlan := func() bool {
+		return runsdir.IsUnchanged(filepath.Dir(path), corePlanFile) &&
+			filepath.Base(path) == corePlanFile
+	}
+	if err != nil || info.Size() == 0 || output.BeginsWith(path, signature) || isOwnCorePlan() {
 		return output.RefuseEdited(path) // writing the file reports what else is wrong with the path
 	}
 	return exit.Usagef("name another file with "+flag+"; nothing is overwritten",

@@ -210,9 +210,10 @@ func (s *suite) runControlsOf(
 		controls.Options{Until: until, Jobs: s.opts.SearchJobs, OutDir: s.opts.Out, AcceptKnown: true})
 	for _, result := range results {
 		row := &rows[slices.Index(controls.Names(), result.Name)]
-		if result.Result == report.ControlUndecided && row.Result != report.ControlUndecided &&
-			(row.Result == report.ControlMissed && row.Known == "" || row.Setup == digest) {
-			continue // an undecided run overwrites neither a miss nor a result for this setup
+		isOpenMiss := row.Result == report.ControlMissed && row.Known == ""
+		decidedForSetup := row.Result != report.ControlUndecided && row.Setup == digest
+		if result.Result == report.ControlUndecided && (isOpenMiss || decidedForSetup) {
+			continue
 		}
 		result.Setup, result.Ran = digest, time.Now()
 		result.Accepted = result.Accepted || slices.Contains(s.file.acceptedMisses, result.Name)

@@ -108,7 +108,8 @@ func (c Catalog) AdapterWarnings(s sut.System) []string {
 	for _, a := range sut.Abilities(s) {
 		_, isDoer := conn.(sut.Doer)
 		needsDoer := strings.HasPrefix(string(a), string(sut.AbleAll("")))
-		if sut.Can(allClientInterfaces{}, a) && !sut.Can(conn, a) || needsDoer && !isDoer {
+		lacksInterface := sut.Can(allClientInterfaces{}, a) && !sut.Can(conn, a)
+		if lacksInterface || needsDoer && !isDoer {
 			all = append(all, fmt.Sprintf("the system has the ability %q, but the type %T lacks the "+
 				"methods for that ability", a,
 				conn))
