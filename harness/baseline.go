@@ -152,8 +152,11 @@ func (in *interpreter) survivorsServe() bool {
 func (in *interpreter) hasBeenDownFor(d time.Duration) bool {
 	s := &in.service
 	undisturbed := s.faultSeen && in.isFaultFree() && len(in.crashed) == 0
-	return d > 0 && undisturbed && in.now() >= max(s.lastFaultChange, in.restarts.exemptUntil)+d &&
-		(s.sinceFault.IsEmpty() || in.works() && !in.survivorsServe())
+	hadTime := d > 0 && undisturbed && in.now() >= max(s.lastFaultChange, in.restarts.exemptUntil)+d
+	if !hadTime {
+		return false
+	}
+	return s.sinceFault.IsEmpty() || in.works() && !in.survivorsServe()
 }
 
 // awaitRecovery keeps the clients working after the final heal, until every node serves as it did
@@ -185,8 +188,11 @@ func (r *run) awaitRecovery(ctx context.Context, in *interpreter) error {
 			return false
 		}
 		timedOut := r.now() >= max(began, in.restarts.exemptUntil)+limit
-		return in.tooManyCrashed() ||
-			(timedOut || isDecided() && !in.needsSample()) && !in.recovery.period.degraded
+		if in.tooManyCrashed() {
+			return true
+		}
+		waitedEnough := timedOut || isDecided() && !in.needsSample()
+		return waitedEnough && !in.recovery.period.degraded
 	}
 	err := in.run(ctx, generator.Unless(shouldStop, r.Operations), true)
 	in.activity, in.sawOutage = nil, !isDecided() && limit > 0

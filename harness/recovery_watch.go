@@ -156,7 +156,8 @@ func (in *interpreter) assessService(now time.Duration) {
 	fails, slow := p.monitor.Assess(now)
 	// High latency is ignored while nodes are starved of CPU. If they are merely busy, it is watched
 	// for one window, which is enough for a note in the report.
-	slow = slow && (now >= w.busyUntil || now >= w.starvedUntil && age < w.window()+sampleTime)
+	watchesBusyNodes := now >= w.starvedUntil && age < w.window()+sampleTime
+	slow = slow && (now >= w.busyUntil || watchesBusyNodes)
 	leaderUnstable := now < p.electionWatchUntil && now >= w.busyUntil
 	p.awaited = w.describeAwaited(fails, slow, leaderUnstable)
 	p.degraded = age < w.limit+sampleTime && p.awaited != ""

@@ -24,8 +24,8 @@ type writePauses struct {
 // is being watched, or while the checkers need an operation.
 func (in *interpreter) inWritePause(now time.Duration) bool {
 	p := &in.writePauses
-	if p.length == 0 || p.suspended || in.recovery.period.degraded || now >= in.workEnds ||
-		p.hasRequired != nil && p.hasRequired() {
+	mayPause := p.length != 0 && !p.suspended && !in.recovery.period.degraded && now < in.workEnds
+	if !mayPause || p.hasRequired != nil && p.hasRequired() {
 		return false
 	}
 	began := in.workEnds - in.state.TimeLimit

@@ -137,8 +137,9 @@ func declinesOf(
 			// Both halves must have successes. A node that stops or starts serving altogether has an
 			// outage or has changed its role, which is not a decline.
 			early, late := d.halves(d.interval)
-			if len(d.requests) >= servicelevel.MinSample && min(early.Successes, late.Successes) > 0 &&
-				(!d.recovered || d.Length() >= watchTime) {
+			hasSample := len(d.requests) >= servicelevel.MinSample
+			lasted := !d.recovered || d.Length() >= watchTime
+			if hasSample && min(early.Successes, late.Successes) > 0 && lasted {
 				all = append(all, d)
 			}
 		}

@@ -115,8 +115,8 @@ func lowerIndex(in *Input, observed []observation) (notes []string) {
 func mayHaveLostState(in *Input, before, after observation) bool {
 	const onDisk = history.FailsDisk | history.ShortensFiles | history.Misconfigures
 	for _, f := range in.timeline().During(interval{From: before.Op.Time, To: after.Op.Time}) {
-		if f.Harms.Any(history.ChangesMembers) ||
-			slices.Contains(f.Nodes, after.Op.Node) && (f.Custom || f.Harms.Any(onDisk)) {
+		mayHitDisk := slices.Contains(f.Nodes, after.Op.Node) && (f.Custom || f.Harms.Any(onDisk))
+		if mayHitDisk || f.Harms.Any(history.ChangesMembers) {
 			return true
 		}
 	}

@@ -38,8 +38,8 @@ func (r *reader) findIDs() {
 	}
 }
 
-// skipEnd counts an end record that belongs to no start. If the record names a function, an
-// operation loses its answer, so a VALID verdict is in doubt.
+// skipEnd counts an end record that belongs to no start. If the record names a function, the result
+// of some operation goes unchecked, so a VALID verdict is in doubt.
 func (r *reader) skipEnd(c *call) {
 	r.count.skip(skipNoOperation, c.line)
 	if c.facts.namesFunction() {

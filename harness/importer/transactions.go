@@ -37,8 +37,8 @@ func isTransaction(value []byte) bool {
 		return false
 	}
 	step, isList := splitList(p.items[0])
-	return isList && (step.n == 2 || step.n == 3) && step.items[0][0] == '"' &&
-		stepOf(nameOf(step.items[0])) != ""
+	hasStepLength := isList && (step.n == 2 || step.n == 3)
+	return hasStepLength && step.items[0][0] == '"' && stepOf(nameOf(step.items[0])) != ""
 }
 
 // stepsAsLists converts steps that are objects, such as {"op":"read","key":"x","value":5}, to

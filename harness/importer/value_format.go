@@ -87,10 +87,11 @@ func (r *reader) detectFormat(all []*call, l layout, e *outcomeEvidence) (valueF
 		return valueFormat{}, err
 	}
 	// Go programs write an empty string for a value that is not set.
-	d.emptyIsNull = d.emptyIsNull || d.opts.Model == "kv" ||
-		readEmptyString && !readNull && !d.isJepsen()
+	readsEmptyForNull := readEmptyString && !readNull && !d.isJepsen()
+	d.emptyIsNull = d.emptyIsNull || d.opts.Model == "kv" || readsEmptyForNull
 	model := strings.TrimPrefix(d.opts.Model, "eventual-")
-	d.readsLists = hasAdds && readsLists && model != "counter" || model == "set" || model == "set-full"
+	isSetModel := model == "set" || model == "set-full"
+	d.readsLists = isSetModel || hasAdds && readsLists && model != "counter"
 	versions := versionsIfPlain
 	if d.keyed {
 		versions = versionsIfKeyed
@@ -127,7 +128,7 @@ func (e *keyEvidence) add(c *call, value []byte) {
 		}
 	case role == roleNoArg && (isNull(list.items[1]) || string(list.items[1]) == "[null,null]"):
 		setIfNil(&e.supporting, c)
-	case role == roleSwap && isScalar(list.items[1]) || role == roleSwap && isNull(list.items[1]):
+	case role == roleSwap && (isScalar(list.items[1]) || isNull(list.items[1])):
 		setIfNil(&e.contradicting, c)
 	case role == roleSwap, isTransaction(list.items[1]):
 		setIfNil(&e.supporting, c)

@@ -106,8 +106,8 @@ func openArchive(file string) (*Run, error) {
 func belongsToRun(f *zip.File) bool {
 	name := strings.TrimSuffix(f.Name, "/")
 	base := path.Base(name)
-	return isHistory(base) || base == ConfigFile || !fs.ValidPath(name) ||
-		!f.FileInfo().IsDir() && path.Ext(base) == ""
+	lacksExtension := !f.FileInfo().IsDir() && path.Ext(base) == ""
+	return isHistory(base) || base == ConfigFile || !fs.ValidPath(name) || lacksExtension
 }
 
 // unpack writes the run in an archive to dir, and returns its name.

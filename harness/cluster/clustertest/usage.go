@@ -36,9 +36,10 @@ func testUsage(t *testing.T, cfg Config) {
 	var now cluster.Usage
 	eventually(t, "the usage grows", func() error {
 		now = readUsage()
-		if now.Memory < size<<20 || now.CPU < first.CPU+100*time.Millisecond ||
-			now.Received <= first.Received || now.Sent <= first.Sent ||
-			first.Descriptors != nil && (now.Disk == nil || *now.Disk < 10_000) ||
+		cpuGrew := now.CPU >= first.CPU+100*time.Millisecond
+		trafficGrew := now.Received > first.Received && now.Sent > first.Sent
+		diskLags := first.Descriptors != nil && (now.Disk == nil || *now.Disk < 10_000)
+		if now.Memory < size<<20 || !cpuGrew || !trafficGrew || diskLags ||
 			first.Written != nil && *now.Written < *first.Written+10_000 {
 			return fmt.Errorf("from %+v to %+v", first, now)
 		}

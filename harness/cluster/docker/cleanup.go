@@ -277,8 +277,9 @@ func (e *Engine) list(ctx context.Context, run string) ([]labelledItem, error) {
 		if len(c.Names) > 0 {
 			name = c.Names[0][1:] // they begin with a slash
 		}
-		isRunning := c.State == container.StateRunning || c.State == container.StatePaused ||
-			c.State == container.StateCreated && time.Since(time.Unix(c.Created, 0)) < maxStartDelay
+		isStarting := c.State == container.StateCreated &&
+			time.Since(time.Unix(c.Created, 0)) < maxStartDelay
+		isRunning := c.State == container.StateRunning || c.State == container.StatePaused || isStarting
 		items = append(items, labelledItem{Item{"container", name, c.ID}, c.Labels, isRunning})
 	}
 	networks, err := e.cli.NetworkList(ctx, network.ListOptions{Filters: withLabel(LabelRun, run)})

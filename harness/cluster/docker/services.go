@@ -335,7 +335,8 @@ func (e *Engine) awaitExec(ctx context.Context, id string) (code int, err error)
 	var state dockercontainer.ExecInspect
 	waitErr := wait.Until(ctx, wait.Interval, func() bool {
 		state, err = e.cli.ContainerExecInspect(ctx, id)
-		return err != nil || !state.Running && (state.Pid != 0 || state.ExitCode != 0)
+		wasStarted := state.Pid != 0 || state.ExitCode != 0
+		return err != nil || wasStarted && !state.Running
 	})
 	return state.ExitCode, errors.Join(err, waitErr)
 }

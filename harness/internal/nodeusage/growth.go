@@ -159,8 +159,10 @@ func (t trend) steadyGrowth() (series, bool) {
 
 // allowance returns the growth during s that proves nothing.
 func (t trend) allowance(s series) float64 {
-	if t.holdsData && (s.growth() <= s.received() ||
-		s.received() >= catchUpRate*s.seconds() && !outgrowsTraffic(s)) {
+	receivesBacklog := func() bool {
+		return s.received() >= catchUpRate*s.seconds() && !outgrowsTraffic(s)
+	}
+	if t.holdsData && (s.growth() <= s.received() || receivesBacklog()) {
 		return math.Inf(1) // the node may be catching up
 	}
 	return t.harmless(t.work, s)

@@ -118,8 +118,9 @@ func noStandby(c *candidate) Exemption {
 // holds for a key, unless other keys were served for longer than the cluster may take to fail over.
 func faultActive(c *candidate) Exemption {
 	failoverLimit := c.promises.AvailabilityLimit
-	if c.scope.IsCluster() || c.scope.Key != "" && failoverLimit > 0 &&
-		c.whileOnlyKeyFailed(c.longest().interval).Length() > failoverLimit {
+	keyFailedAlone := c.scope.Key != "" && failoverLimit > 0 &&
+		c.whileOnlyKeyFailed(c.longest().interval).Length() > failoverLimit
+	if c.scope.IsCluster() || keyFailedAlone {
 		return Exemption{}
 	}
 	span := c.remove(c.gap.Without(c.Healthy(c.scope.Node)))
@@ -143,8 +144,8 @@ const delaysPerRecovery, delaysPerRequest = 16, 8
 // isBounded reports whether a hindrance is a delay that at most doubles the limit, and under which
 // requests can succeed before clients give up.
 func (r *Run) isBounded(h timeline.Hindrance, limit time.Duration) bool {
-	return h.Delay > 0 && h.Delay <= limit/delaysPerRecovery &&
-		(r.opTimeout == 0 || h.Delay <= r.opTimeout/delaysPerRequest)
+	fitsTimeout := r.opTimeout == 0 || h.Delay <= r.opTimeout/delaysPerRequest
+	return h.Delay > 0 && h.Delay <= limit/delaysPerRecovery && fitsTimeout
 }
 
 // boundedDelay extends the limit by the time that a short injected delay can add to a recovery.
@@ -175,7 +176,8 @@ func fewRequests(c *candidate) Exemption {
 				r.To = c.timeline.UpUntil(r.Node, r.Interval)
 			}
 			servedAt, isFinal := c.firstFinalRead[servicelevel.Scope{F: r.F, Key: r.Key}]
-			if r.Succeeded || r.From <= r.To && (!isFinal || r.To < servedAt) {
+			servedElsewhere := isFinal && servedAt <= r.To
+			if r.Succeeded || r.From <= r.To && !servedElsewhere {
 				kept = append(kept, r)
 			}
 		}

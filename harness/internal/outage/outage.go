@@ -270,7 +270,8 @@ func (o *Outage) duplicates(other Outage) bool {
 		return o.Decisive().Name == other.Decisive().Name
 	}
 	isNarrower := other.F == "" && (other.Access == "" || other.Access == o.Access)
-	return isNarrower && other.Verdict != Exempt && (o.Verdict != Proved || other.Verdict == Proved)
+	provesMore := o.Verdict == Proved && other.Verdict != Proved
+	return isNarrower && other.Verdict != Exempt && !provesMore
 }
 
 // Checked returns the time in which the cluster had to serve both reads and writes, and the total

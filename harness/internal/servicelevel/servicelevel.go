@@ -114,7 +114,8 @@ func (c *Converter) Request(done *history.Op, began time.Duration) Request {
 		// Histories of other tools may lack error texts. An empty text does not count, since it would
 		// make all failures look alike.
 		kind.seenOnUnconditional = kind.seenOnUnconditional || a.unconditional && done.Error != ""
-		kind.seenOnPlain = kind.seenOnPlain || done.F == "write" || done.F == "read" && done.Value == nil
+		isPlain := done.F == "write" || done.F == "read" && done.Value == nil
+		kind.seenOnPlain = kind.seenOnPlain || isPlain
 		if done.Type == history.Fail {
 			a.rejection = kind
 		}

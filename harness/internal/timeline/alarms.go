@@ -52,7 +52,8 @@ func (t *Timeline) CrashStateExemption(
 		return ""
 	}
 	c := crash{Timeline: t, form: crashedOnState, node: node, at: at}
-	if (pattern == nil || pattern.Kind == logalarm.UnlessStopping) && (code == nil || *code <= 1) {
+	loggedCrash := pattern != nil && pattern.Kind != logalarm.UnlessStopping
+	if !loggedCrash && (code == nil || *code <= 1) {
 		c.form = refusedState
 	}
 	name, _ := c.exemption()

@@ -96,8 +96,10 @@ func (c *crash) killer() Cause {
 
 // helperLost applies after the exit of an agent, which also kills its node.
 func (c *crash) helperLost() (Cause, bool) {
-	return Raftcheck, c.Lost != nil && c.at >= c.Lost.Op.Time-agentSlack &&
-		(c.exit == nil || c.exit.Code == killedCode && c.at <= c.Lost.Op.Time+agentSlack)
+	if c.Lost == nil || c.at < c.Lost.Op.Time-agentSlack {
+		return Raftcheck, false
+	}
+	return Raftcheck, c.exit == nil || c.exit.Code == killedCode && c.at <= c.Lost.Op.Time+agentSlack
 }
 
 func (c *crash) restartedDuringBoot() (Cause, bool) {
@@ -158,8 +160,9 @@ func (c *crash) wasShuttingDown() (Cause, bool) {
 			f := &c.Faults[x.Cause]
 			askedAt, powerFailed = f.Asked, f.Harms.Any(history.LosesData) && !f.Harms.Any(breaksDisk)
 		}
-		return c.at >= askedAt && (x.Code != killedCode || x.Terminated || x.Actions.Terminated ||
-			x.Provoked || powerFailed)
+		wasTerminated := x.Terminated || x.Actions.Terminated
+		couldReact := x.Code != killedCode || wasTerminated || x.Provoked || powerFailed
+		return c.at >= askedAt && couldReact
 	})
 }
 

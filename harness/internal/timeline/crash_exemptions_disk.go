@@ -42,7 +42,8 @@ func (c *crash) hadDiskError() (Cause, bool) {
 		return Itself, false
 	}
 	cause := c.activeFault(c.node, x.Op.Time, history.FailsDisk|history.SlowsDisk)
-	return cause, c.exit != nil || !x.Killed && (cause < 0 || c.Faults[cause].Asked <= c.at)
+	beforeFault := cause >= 0 && c.at < c.Faults[cause].Asked
+	return cause, c.exit != nil || !x.Killed && !beforeFault
 }
 
 // diskFault returns the latest matching fault that hit the process.
@@ -53,7 +54,8 @@ func (c *crash) diskFault(matches func(*history.Fault) bool) (Cause, bool) {
 			return x.Op.Node == c.node && f.To <= x.Op.Time && x.Op.Time < c.at-c.slack
 		})
 		// raftcheck cannot see which calls a custom fault hits.
-		return matches(f) && !restartedSince && (wasHit || f.Custom && (c.exit == nil || c.at <= f.To))
+		mayHaveHit := f.Custom && (c.exit == nil || c.at <= f.To)
+		return matches(f) && !restartedSince && (wasHit || mayHaveHit)
 	})
 }
 

@@ -50,7 +50,8 @@ const (
 func (t *Timeline) exitAwaitingLines(node string) (found *Exit) {
 	for i := range t.Exits {
 		x := &t.Exits[i]
-		if x.Op.Node == node && x.Lines == nil && (found == nil || found.Killed || !x.Killed) {
+		isPreferred := found == nil || found.Killed || !x.Killed
+		if x.Op.Node == node && x.Lines == nil && isPreferred {
 			found = x
 		}
 	}
@@ -76,8 +77,8 @@ func (t *Timeline) addExits(h *history.History) {
 		if o.Op.F == "exit" {
 			pendingExit[o.Op.Node] = len(t.Exits)
 			x := Exit{Observation: o, Booting: wasSilent, BackAt: history.Never}
-			x.Killed = o.Actions.Killed || o.Actions.Terminated ||
-				o.Asked && (o.Terminated || o.Code == killedCode)
+			stoppedAsAsked := o.Asked && (o.Terminated || o.Code == killedCode)
+			x.Killed = o.Actions.Killed || o.Actions.Terminated || stoppedAsAsked
 			x.BadDisk = o.Actions.DiskBroken || o.BadDisk || o.Asked && !x.Killed
 			t.Exits = append(t.Exits, x)
 		}
@@ -245,7 +246,8 @@ func (t *Timeline) Damage(node string, at time.Duration, booting bool) (likelies
 		if !f.Installed || damagedAt >= at || !slices.Contains(f.Nodes, node) {
 			continue
 		}
-		if d.OnDisk == likeliest.OnDisk && d.To > likeliest.To || d.OnDisk && !likeliest.OnDisk {
+		isFirstOnDisk := d.OnDisk && !likeliest.OnDisk
+		if isFirstOnDisk || d.OnDisk == likeliest.OnDisk && d.To > likeliest.To {
 			likeliest, ok = d, true
 		}
 	}

@@ -191,8 +191,8 @@ func without(nodes, others []string) []string {
 // they are, and the links between them.
 func affectsOnlyTargets(f *history.Fault) bool {
 	const hitsLinks = history.CutsLinks | history.SlowsNode | history.DisturbsMessages
-	if len(f.Nodes) == 0 || f.Harms.Any(history.ChangesMembers) ||
-		f.Effects == nil && f.Harms.Any(hitsLinks) { // an old history does not name all nodes
+	mayOmitNodes := f.Effects == nil && f.Harms.Any(hitsLinks) // in an old history
+	if len(f.Nodes) == 0 || f.Harms.Any(history.ChangesMembers) || mayOmitNodes {
 		return false
 	}
 	for node, e := range f.Effects {

@@ -241,7 +241,8 @@ func (t *Timeline) States(node string) (states []Span) {
 	t.sweep([]string{node}, []time.Duration{0}, func(at time.Duration, spans map[string][]Span) {
 		s := worst(spans[node])
 		last := len(states) - 1
-		if at >= t.end || last >= 0 && states[last].State == s.State && states[last].Cause == s.Cause {
+		unchanged := last >= 0 && states[last].State == s.State && states[last].Cause == s.Cause
+		if at >= t.end || unchanged {
 			return
 		}
 		if last >= 0 {

@@ -165,11 +165,11 @@ func (l *eventLine) sameEntry(o *eventLine) bool {
 	if l.hasDetails() != o.hasDetails() {
 		return l.Term == o.Term
 	}
+	sameOld := l.Old == o.Old || l.Old != nil && o.Old != nil && *l.Old == *o.Old
+	deltasAgree := l.Delta == 0 || o.Delta == 0 || l.Delta == o.Delta
+	txnsAgree := l.Txn == nil || o.Txn == nil || bytes.Equal(l.Txn, o.Txn)
 	return l.Term == o.Term && l.Op == o.Op && l.Key == o.Key && l.Value == o.Value &&
-		l.Session == o.Session && l.Request == o.Request &&
-		(l.Old == nil) == (o.Old == nil) && (l.Old == nil || *l.Old == *o.Old) &&
-		(l.Delta == o.Delta || l.Delta == 0 || o.Delta == 0) &&
-		(l.Txn == nil || o.Txn == nil || bytes.Equal(l.Txn, o.Txn))
+		l.Session == o.Session && l.Request == o.Request && sameOld && deltasAgree && txnsAgree
 }
 
 // describe formats an applied entry for the text of a finding.

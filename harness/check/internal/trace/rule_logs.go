@@ -116,10 +116,9 @@ func checkCommits(set *Set) (string, []Finding) {
 			case "truncate":
 				ownTerm, committedTerm, termsKnown := set.lineage.termsAt(
 					before.log.entryID, maxCommitted, e.Index)
-				// The first discarded entry is committed if this process has committed its index, or if an
-				// earlier process committed an entry with the same index and term.
-				if e.Index <= before.committed ||
-					e.Index <= maxCommitted.index && before.log.known && termsKnown && ownTerm == committedTerm {
+				sameTerm := before.log.known && termsKnown && ownTerm == committedTerm
+				committedBeforeRestart := e.Index <= maxCommitted.index && sameTerm
+				if e.Index <= before.committed || committedBeforeRestart {
 					found.addAt(e, node, class.CommittedEntryDiscarded,
 						"%s deleted its log entries from index %d on, although it had committed up to index "+
 							"%d.", node, e.Index, maxCommitted.index)
@@ -173,7 +172,8 @@ func checkLeaderCompleteness(set *Set) (string, []Finding) {
 					break
 				}
 				term, known := set.lineage.termAt(n.log.entryID, commit.index)
-				if e.Index >= commit.index && (!n.log.known || !known || term == commit.term) {
+				termDiffers := n.log.known && known && term != commit.term
+				if e.Index >= commit.index && !termDiffers {
 					continue
 				}
 				found.addAt(e, node, class.CommittedEntryMissing,

@@ -96,7 +96,8 @@ func (c *readChecker) update(before, n *nodeState, e *event) {
 // the node's last role change, since events with the same time may be printed in any order.
 func (c *readChecker) checkRead(i int, n *nodeState, e *event, read *pendingRead) {
 	r, isLeader := &c.nodes[i], n.leaderTerm > 0
-	if !isLeader && (n.followerTerm == 0 || !c.tracesReadIndex) || r.times[r.roleStart-1] >= e.Time {
+	isCheckable := isLeader || n.followerTerm != 0 && c.tracesReadIndex
+	if !isCheckable || r.times[r.roleStart-1] >= e.Time {
 		return
 	}
 	c.reads++

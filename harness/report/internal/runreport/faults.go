@@ -183,7 +183,8 @@ func Faults(h *history.History) []Fault {
 		isCompletion := op.Type != history.Invoke
 		if op.F == healAll || record.Action == "heal" {
 			for i := range faults {
-				if isCompletion && (op.F == healAll || isKnownStep && i == faultIndex) {
+				isHealed := op.F == healAll || isKnownStep && i == faultIndex
+				if isCompletion && isHealed {
 					faults[i].recordHeal(record, op.Time)
 				}
 			}

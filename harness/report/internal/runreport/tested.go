@@ -57,8 +57,10 @@ func countMemberChanges(h *history.History) (n int) {
 	lastMembers := slices.Sorted(slices.Values(h.Header.Kinds.Voting(h.Header.Nodes)))
 	for op := range h.Ops.Others() {
 		var record timeline.FaultRecord
-		if op.Process != history.Nemesis || !record.Decode(op.Value, &record.Outcome, &record.Members) ||
-			record.Members == nil || record.Outcome != Installed && record.Outcome != "healed" {
+		isStep := op.Process == history.Nemesis &&
+			record.Decode(op.Value, &record.Outcome, &record.Members)
+		isVerified := record.Outcome == Installed || record.Outcome == "healed"
+		if !isStep || !isVerified || record.Members == nil {
 			continue
 		}
 		slices.Sort(record.Members)

@@ -54,8 +54,7 @@ func (s *Suite) controlFacts(system string) (facts []render.Fact) {
 // an error if the control makes the night's verdict unknown, and is skipped otherwise. It never
 // fails, because the misbehaviour is not the store's.
 func controlCase(class string, c night.Control) render.JUnitCase {
-	// The outcome failure.Known produces a skipped case.
-	outcome, text := failure.Known, controlLabel(c)+render.Prefixed(": ", c.Text)
+	outcome, text := skippedCase, controlLabel(c)+render.Prefixed(": ", c.Text)
 	switch {
 	case night.ControlUncertainty(c) != "":
 		outcome, text = failure.Unknown, night.ControlUncertainty(c)

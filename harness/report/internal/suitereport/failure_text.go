@@ -111,7 +111,8 @@ func commandOf(replay, rerun string) render.Fact {
 // example run. It returns "" unless the failure is a new violation that no known issue explains. On
 // the first night every failure counts as new.
 func (f *Failure) bugReportPath(dir string) string {
-	if f.Outcome != failure.Invalid || f.Known != "" || f.State != night.New && f.State != "" {
+	isNew := f.State == night.New || f.State == ""
+	if f.Outcome != failure.Invalid || f.Known != "" || !isNew {
 		return ""
 	}
 	return failure.BugReportOf(dir)

@@ -117,11 +117,14 @@ func withEvidence(headline, text string) string {
 	return headline + render.Prefixed("\n", text)
 }
 
+// skippedCase is the outcome for which [render.NewCase] returns a skipped case.
+const skippedCase = failure.Known
+
 // aggregateCase returns one case for a line that sums several runs, such as the runs of a search.
 func aggregateCase(class string, l *night.Line) render.JUnitCase {
 	outcome := l.Outcome
 	if l.IsInconclusive() {
-		outcome = failure.Known // a skipped case
+		outcome = skippedCase
 	}
 	text := strings.Join(append([]string{describeResult(l)}, l.Undecided()...), "\n")
 	c := render.NewCase(class, l.Name, outcome, l.Outcome.String(), text, "")
@@ -136,7 +139,7 @@ func aggregateCase(class string, l *night.Line) render.JUnitCase {
 func (s *Suite) junitCase(class string, r *SuiteRun) render.JUnitCase {
 	outcome := r.Outcome
 	if r.OutOfBudget && s.BudgetOK {
-		outcome = failure.Known // a skipped case
+		outcome = skippedCase
 	}
 	c := render.NewCase(class, r.Title(), outcome, r.Outcome.String(),
 		strings.Join(r.run().Reasons(), "; "),

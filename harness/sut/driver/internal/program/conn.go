@@ -49,8 +49,8 @@ func (c *Conn) stopProgram() {
 // caller holds mu.
 func (c *Conn) ensureStarted() error {
 	c.takeSpare()
-	if c.proc != nil && c.proc.replyPending && (c.proc.hasReplied || c.proc.stuck) &&
-		c.pool.mayReplace(c.nodeData.Node.ID, c.proc) {
+	hangs := c.proc != nil && c.proc.replyPending && (c.proc.hasReplied || c.proc.stuck)
+	if hangs && c.pool.mayReplace(c.nodeData.Node.ID, c.proc) {
 		c.stopProgram()
 	}
 	if c.proc != nil {

@@ -161,8 +161,8 @@ func (c *Conn) takeSpare() {
 // been refused for longer than an election timeout. Such a program may never reconnect, and would
 // make its node look unavailable to every client that takes it over.
 func (pool *Pool) isUselessSpare(p *clientProcess) bool {
-	return p.reused && !p.replyPending && p.alwaysRefused &&
-		(time.Since(p.startedAt) > pool.electionTimeout || p.isBroken())
+	isRefusedSpare := p.reused && !p.replyPending && p.alwaysRefused
+	return isRefusedSpare && (time.Since(p.startedAt) > pool.electionTimeout || p.isBroken())
 }
 
 // popSpare removes and returns the oldest spare program of a node, or nil.

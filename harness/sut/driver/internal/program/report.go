@@ -25,10 +25,11 @@ func (c *Conn) report(ctx context.Context, req Request, resp Reply, err error) {
 	class := sysfile.MeaningOfError(err)
 	op, ok := record.Operation, class == sysfile.MeansOK
 	notSwapped := ok && resp.Swapped != nil && !*resp.Swapped
+	readNull := ok && string(resp.Value) == "null"
 	lacksResult := op == "get" && resp.Value == nil || op == "cas" && resp.Swapped == nil ||
 		op == "status" && resp.Status == nil
 	switch {
-	case op == "get" && (HasCode(err, CodeKeyAbsent) || ok && string(resp.Value) == "null"):
+	case op == "get" && (HasCode(err, CodeKeyAbsent) || readNull):
 		class = sysfile.MeansAbsent
 	case op == "cas" && (HasCode(err, CodeKeyAbsent, CodePreconditionFailed) || notSwapped):
 		class = sysfile.MeansMismatch

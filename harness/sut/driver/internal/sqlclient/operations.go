@@ -169,8 +169,9 @@ func (c *Client) conditionsHold(
 			return false, err
 		}
 		absent[want.Key] = !v.Present
-		if want.Exists != nil && *want.Exists != v.Present ||
-			want.Value != nil && (!v.Present || *want.Value != v.Data) {
+		presenceDiffers := want.Exists != nil && *want.Exists != v.Present
+		valueDiffers := want.Value != nil && (!v.Present || *want.Value != v.Data)
+		if presenceDiffers || valueDiffers {
 			return false, nil
 		}
 	}

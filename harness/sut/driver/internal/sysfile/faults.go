@@ -96,8 +96,10 @@ func (s *Spec) validateFaults(errs *Errors) {
 			s.validateRequest(errs, &a.OpSpec)
 			continue
 		}
-		errs.AddIf(a.Command != nil && len(a.Command) == 0 || len(a.kinds()) > 1 ||
-			len(a.protocols()) > 0 || a.Answers != nil || a.Command == nil && a.Before != nil, a.From,
+		emptyCommand := a.Command != nil && len(a.Command) == 0
+		hasRequestKeys := len(a.protocols()) > 0 || a.Answers != nil
+		strayBefore := a.Command == nil && a.Before != nil
+		errs.AddIf(emptyCommand || len(a.kinds()) > 1 || hasRequestKeys || strayBefore, a.From,
 			"want either a request or a command, or one of exec, signal, stop and start; "+
 				"write several actions as a list")
 		s.validateTemplates(errs, tmpl.NodeData{},

@@ -98,8 +98,8 @@ func (s *Spec) keysForMembers(f sut.Feature) string {
 		parts = append(parts, keys)
 	}
 	add(hasSet && needsLearners && !m.Learners, "members.learners: true")
-	add(m != nil && m.AddFirst && (f == sut.FeatureJointChange || hasSet && f == sut.FeatureDemotion),
-		"members.add_first: false")
+	usesSet := f == sut.FeatureJointChange || hasSet && f == sut.FeatureDemotion
+	add(m != nil && m.AddFirst && usesSet, "members.add_first: false")
 	add(s.Leaderless(), s.KeysFor(sut.FeatureLeader))
 	if s.IsSharded() {
 		return "to describe a single Raft group"

@@ -56,8 +56,8 @@ func (s *Spec) operations() (all []*OpSpec) {
 			}
 		case reflect.Struct:
 			for f, field := range v.Fields() {
-				if key := f.Tag.Get("json"); key != "" && key != "-" || f.Anonymous &&
-					field.Kind() == reflect.Struct {
+				isEmbedded := f.Anonymous && field.Kind() == reflect.Struct
+				if key := f.Tag.Get("json"); isEmbedded || key != "" && key != "-" {
 					walk(field)
 				}
 			}

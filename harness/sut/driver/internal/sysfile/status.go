@@ -25,8 +25,9 @@ func (s *StatusSpec) ReportsOnlyRole() bool {
 
 // FollowersReportOnlyRole reports whether followers may report nothing but their role.
 func (s *Spec) FollowersReportOnlyRole(st *StatusSpec) bool {
-	return s.Serves == OnlyLeader || s.Client.terseFollowers || st != nil &&
+	hasFollowerRule := st != nil &&
 		slices.ContainsFunc(st.Answers, func(r Rule) bool { return r.Is == MeansFollower })
+	return s.Serves == OnlyLeader || s.Client.terseFollowers || hasFollowerRule
 }
 
 // QueriesAccess reports whether the nodes of a kind are asked if they accept writes.
