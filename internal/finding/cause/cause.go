@@ -112,9 +112,9 @@ var unlistedRank = slices.IndexFunc(symptomGroups,
 // with three exceptions. Two failures of the same [Kind] with different messages are two bugs. A
 // stale read is unrelated to a phantom value. A crash causes no wrong responses.
 func Explains(failure, effect string) bool {
-	return Kind(failure) != Kind(effect) &&
-		!isPair(failure, effect, class.StaleRead, class.PhantomValue) &&
-		(stageOf(Kind(failure)) != crash || stageOf(Kind(effect))&anomaly == 0)
+	crashAndAnomaly := stageOf(Kind(failure)) == crash && stageOf(Kind(effect))&anomaly != 0
+	return Kind(failure) != Kind(effect) && !crashAndAnomaly &&
+		!isPair(failure, effect, class.StaleRead, class.PhantomValue)
 }
 
 // Confusable reports whether either of two failures [MayAppearAs] the other, so that one bug may be

@@ -170,7 +170,8 @@ func (x *Exit) crashMessage(crashes []Message, exits int, nodes []string) Messag
 		}
 	}
 	// A long stack trace pushes the message out of the last lines.
-	if len(crashes) >= exits || len(crashes) > 0 && (x.Code == goPanic || x.Code == rustPanic) {
+	panicked := x.Code == goPanic || x.Code == rustPanic
+	if len(crashes) >= exits || len(crashes) > 0 && panicked {
 		return crashes[0]
 	}
 	return Message{}

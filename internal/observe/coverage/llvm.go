@@ -69,7 +69,8 @@ func parseRawProfile(data []byte) (p rawProfile, _ error) {
 		bitmapBytes, afterBitmap, functionBytes = d.fixed(8), d.fixed(8), 64
 	}
 	nameBytes := d.fixed(8)
-	d.bytes(8 * map[uint64]uint64{8: 3, 9: 4, 10: 6}[version]) // the rest of the header
+	unusedHeaderFields := map[uint64]uint64{8: 3, 9: 4, 10: 6} // by version
+	d.bytes(8 * unusedHeaderFields[version])
 	p.buildIDs = d.bytes(idBytes)
 	d.bytes(uint64(functions * functionBytes))
 	d.bytes(beforeCounters)

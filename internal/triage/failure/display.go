@@ -86,8 +86,10 @@ func (r *Run) Resolve(typed string) string {
 		if name := Resolve(typed, p.Failure(), r.Nodes...); name != typed {
 			return name
 		}
-		if p.Quote != "" && strings.EqualFold(typed, DisplayName(&p)) || p.Outcome == Unknown &&
-			strings.EqualFold(withoutNumbers(typed), withoutNumbers(DisplayName(&p))) {
+		namesQuote := p.Quote != "" && strings.EqualFold(typed, DisplayName(&p))
+		namesReason := p.Outcome == Unknown &&
+			strings.EqualFold(withoutNumbers(typed), withoutNumbers(DisplayName(&p)))
+		if namesQuote || namesReason {
 			return p.Failure()
 		}
 	}

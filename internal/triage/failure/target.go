@@ -79,8 +79,9 @@ func (t *Target) FirstSeen(r Run) (first time.Duration) {
 	hasName := func(p Problem) bool { return p.Failure() == t.Name }
 	isExact := slices.ContainsFunc(r.Problems, hasName) // then a similar failure does not count
 	for _, p := range r.Problems {
+		isTarget := hasName(p) || !isExact && t.matches(&p)
 		// Skip findings without operations as evidence: they have no time, or only the start of a period.
-		if (hasName(p) || !isExact && t.matches(&p)) && p.Evidence > 0 && p.Time > 0 {
+		if isTarget && p.Evidence > 0 && p.Time > 0 {
 			first = min(cmp.Or(first, p.Time), p.Time)
 		}
 	}

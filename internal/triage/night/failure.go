@@ -209,11 +209,11 @@ func hadFailure(nights []Night, system, build string) bool {
 
 // owner returns the first owner whose pattern matches the system or the name of the failure.
 func (s *Results) owner(f *Failure) string {
+	names := []string{f.System, f.Title, failure.DisplayNameOf(f.Title), cause.Kind(f.Title),
+		cause.WithoutError(f.Title)}
 	for _, o := range s.Owners {
 		re, err := regexp.Compile(o.Pattern)
-		if err == nil && (re.MatchString(f.System) || re.MatchString(f.Title) ||
-			re.MatchString(failure.DisplayNameOf(f.Title)) ||
-			re.MatchString(cause.Kind(f.Title)) || re.MatchString(cause.WithoutError(f.Title))) {
+		if err == nil && slices.ContainsFunc(names, re.MatchString) {
 			return o.Name
 		}
 	}
@@ -223,8 +223,8 @@ func (s *Results) owner(f *Failure) string {
 // symptomIndex returns the index of the first symptom of the failure among the problems of a run,
 // or -1 if the run does not count for the failure.
 func (f *Failure) symptomIndex(r *Run, problems []failure.Problem) int {
-	if len(problems) == 0 || r.System != f.System || !f.groups[r.Group] ||
-		r.IsFolded() && r.Outcome == failure.NotRun {
+	isSkipped := r.Outcome == failure.NotRun && r.IsFolded()
+	if len(problems) == 0 || r.System != f.System || !f.groups[r.Group] || isSkipped {
 		return -1
 	}
 	return slices.IndexFunc(problems, func(p failure.Problem) bool {

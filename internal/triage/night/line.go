@@ -218,8 +218,9 @@ func recurringReasons(runs []*Run) (all []recurringReason) {
 // outcomeOfLine returns the outcome of summed runs. A few runs without a verdict do not matter.
 func outcomeOfLine(runs failure.Tally, tooLittleEvidence bool) failure.Outcome {
 	switch worst := runs.Worst(); {
-	case worst != failure.Invalid && worst != failure.Failed && worst != failure.NotRun &&
-		(tooLittleEvidence || runs.Decided() == 0):
+	case worst == failure.Invalid, worst == failure.Failed, worst == failure.NotRun:
+		return worst
+	case tooLittleEvidence, runs.Decided() == 0:
 		return failure.Unknown
 	case worst != failure.Unknown:
 		return worst

@@ -102,9 +102,11 @@ func (s *Results) RunsWanted(plan SavedPlan) int {
 // saved, or if the plan has passed often enough to suggest a fix.
 func (f *Failure) NeedsBetterPlan() bool {
 	p := f.details.Plan
-	return p != nil && len(f.Runs) > 0 && f.Known == "" &&
-		(p.Blocked != "" || p.ReplaysFailed == 0 ||
-			p.Shown == 0 && p.Passes()+p.Unchanged >= p.Needed)
+	if p == nil || len(f.Runs) == 0 || f.Known != "" {
+		return false
+	}
+	suggestsFix := p.Shown == 0 && p.Passes()+p.Unchanged >= p.Needed
+	return p.Blocked != "" || p.ReplaysFailed == 0 || suggestsFix
 }
 
 // owns reports whether the plan was saved for the failure, under any of its names.

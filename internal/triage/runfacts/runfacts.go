@@ -40,8 +40,9 @@ type Input struct {
 // Contradicts reports whether two inputs, perhaps of different machines, should be the same but
 // are not.
 func (in Input) Contradicts(other Input) bool {
-	return in.Kind == other.Kind && in.Group == other.Group && in.Digest != other.Digest &&
-		(in.Sources == "" || in.Sources != other.Sources)
+	sameSources := in.Sources != "" && in.Sources == other.Sources
+	differs := in.Digest != other.Digest && !sameSources
+	return in.Kind == other.Kind && in.Group == other.Group && differs
 }
 
 // OfBuilds returns the inputs of a run of an earlier release, which saved only its builds.

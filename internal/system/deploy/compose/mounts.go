@@ -212,12 +212,13 @@ func (r *reader) addDirectory(s *deploy.Service, v deploy.Volume) error {
 	isNode := slices.ContainsFunc(r.Nodes, func(n deploy.Service) bool { return n.Name == s.Name })
 	hasContent := slices.ContainsFunc(v.Files, func(f deploy.File) bool { return f.Content != "" })
 	hasState := slices.ContainsFunc(v.Files, isState)
+	belongsToNode := isNode && private && !r.holdsProject(v.Name)
 	switch {
 	case v.ReadOnly || err == nil && !hasContent:
 	case inData && (private || hasState || err != nil):
 		r.emptiedDirs = append(r.emptiedDirs, r.displayPath(v.Name))
 		return nil //nolint:nilerr // old data is not copied, so it may be unreadable or too large
-	case isNode && private && !r.holdsProject(v.Name) && (hasState || r.lacksDataVolume(s)):
+	case belongsToNode && (hasState || r.lacksDataVolume(s)):
 		return fmt.Errorf("it seems to hold the data of a former cluster; set node.data to %s (a list "+
 			"gives each node its path), or mount a volume there; if the node only reads it, add :ro", v.Path)
 	default:

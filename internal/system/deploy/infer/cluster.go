@@ -149,8 +149,9 @@ func (c *Cluster) selectNodes(voters group, groups []group) []group {
 	})
 	for _, g := range rest {
 		reason := whyNotNode(g, nodes)
-		if reason != reasonJob && !strings.HasPrefix(reason, reasonToolPrefix) && !g[0].Awaited &&
-			(g.size() > 1 || voters.size() == 1 || g[0].Program == voters[0].Program) {
+		isJobOrTool := reason == reasonJob || strings.HasPrefix(reason, reasonToolPrefix) || g[0].Awaited
+		couldVote := g.size() > 1 || voters.size() == 1 || g[0].Program == voters[0].Program
+		if !isJobOrTool && couldVote {
 			c.alternatives = append(c.alternatives, g)
 		}
 		if g[0].Refused == nil && (reason == reasonJob || slices.Concat(nodes...).mentions(g)) {
@@ -173,12 +174,13 @@ func whyNotNode(g group, nodes []group) string {
 	s, all := g[0], slices.Concat(nodes...)
 	label := s.label() + " " + s.image()
 	tool, related := toolWords.find(label), slices.ContainsFunc(nodes, g.sharesOrigin)
+	resemblesNodes := related && (g.size() != 1 || s.Program == all[0].Program)
 	switch {
 	case tool != "" && !vocabulary(tool).occursIn(all[0].label()+" "+path.Base(all[0].Program)):
 		return reasonToolPrefix + tool
 	case g.isJobOf(all):
 		return reasonJob
-	case !g.uses(all) && !all.uses(g) && (!related || g.size() == 1 && s.Program != all[0].Program):
+	case !g.uses(all) && !all.uses(g) && !resemblesNodes:
 		return "does not seem to connect to the nodes"
 	case s.Awaited:
 		return reasonJob

@@ -33,8 +33,8 @@ func groupsOf(all []*service) (groups []group) {
 
 func differOnlyByNumber(a, b group) bool {
 	x, y := a[0], b[0]
-	return x.role == y.role && slices.Equal(wordsOf(x.Name), wordsOf(y.Name)) &&
-		(x.Program == y.Program || x.Builds && y.Builds)
+	sameProgram := x.Program == y.Program || x.Builds && y.Builds
+	return sameProgram && x.role == y.role && slices.Equal(wordsOf(x.Name), wordsOf(y.Name))
 }
 
 // arePeers reports whether two groups run the same program in the same way, as a node that forms a
@@ -47,7 +47,8 @@ func arePeers(a, b group) bool {
 		return false
 	}
 	if x.role != y.role { // the first node may keep the command of the image
-		return x.stem == y.stem && (len(a) == 1 && x.role == "" || len(b) == 1 && y.role == "")
+		keepsCommand := func(g group) bool { return len(g) == 1 && g[0].role == "" }
+		return x.stem == y.stem && (keepsCommand(a) || keepsCommand(b))
 	}
 	return x.stem == y.stem || min(a.size(), b.size()) == 1 || a.mentions(b) && b.mentions(a)
 }
@@ -58,12 +59,15 @@ func (s *service) label() string { return s.Name + " " + s.role }
 // isJobOf reports whether g is a single service that seems to prepare other, and then to end.
 func (g group) isJobOf(other group) bool {
 	s := g[0]
-	return g.size() == 1 && len(s.Ports) == 0 && !other.mentions(g) &&
-		(g.uses(other) || other.uses(g)) && !number.MatchString(s.Name) &&
-		(jobWords.occursIn(s.Name) || s.role != other[0].role && jobWords.occursIn(strings.Join(
-			slices.DeleteFunc(slices.Clone(s.Args), func(a string) bool {
-				return strings.HasPrefix(a, "-")
-			}), " ")))
+	if g.size() != 1 || len(s.Ports) > 0 || other.mentions(g) || number.MatchString(s.Name) {
+		return false
+	}
+	if !g.uses(other) && !other.uses(g) {
+		return false
+	}
+	isFlag := func(arg string) bool { return strings.HasPrefix(arg, "-") }
+	command := strings.Join(slices.DeleteFunc(slices.Clone(s.Args), isFlag), " ")
+	return jobWords.occursIn(s.Name) || s.role != other[0].role && jobWords.occursIn(command)
 }
 
 // size returns the number of containers.
@@ -98,8 +102,8 @@ func (g group) isInFrontOf(other group) bool { return g.uses(other) && !other.us
 // sharesOrigin reports whether two groups have the same program, or images of the same publisher.
 func (g group) sharesOrigin(other group) bool {
 	a, b := g[0], other[0]
-	return a.Program == b.Program || a.Builds && b.Builds ||
-		path.Dir(a.Program) == path.Dir(b.Program) && path.Dir(a.Program) != "."
+	samePublisher := path.Dir(a.Program) == path.Dir(b.Program) && path.Dir(a.Program) != "."
+	return a.Program == b.Program || a.Builds && b.Builds || samePublisher
 }
 
 // raftSetting returns the key of a setting that is about consensus, or "".

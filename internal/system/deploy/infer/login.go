@@ -83,7 +83,8 @@ func (g group) variable(names string) variable {
 		for _, s := range g {
 			value, set := s.Env[name]
 			shown := slices.Contains(s.InlineVariables, name)
-			if set && (value != "" || !shown) || s.Env[name+"_FILE"] != "" {
+			knownEmpty := shown && value == ""
+			if set && !knownEmpty || s.Env[name+"_FILE"] != "" {
 				return variable{cmp.Or(s.CopiedFrom[name], name), value, shown}
 			}
 		}

@@ -79,8 +79,11 @@ func findServers(all []*service) {
 	}
 	for s, guess := range guesses {
 		isClient := slices.ContainsFunc(all, func(o *service) bool {
-			return guesses[o].product != nil && o.Program != s.Program && o.stem != s.stem &&
-				(s.uses(o) || len(s.Ports) > 0 && slices.Contains(o.Ports, guesses[o].port))
+			isOtherServer := guesses[o].product != nil && o.Program != s.Program && o.stem != s.stem
+			if !isOtherServer {
+				return false
+			}
+			return s.uses(o) || len(s.Ports) > 0 && slices.Contains(o.Ports, guesses[o].port)
 		})
 		if guess.product != nil && (!isClient || slices.Contains(s.Ports, guess.port)) {
 			s.sql = guess
