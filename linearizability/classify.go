@@ -110,8 +110,9 @@ func abortedWrite(all, failed []register.Op, p *provenCore) int32 {
 	step := &all[p.step]
 	chosen := int32(-1) // the last failed write called before the step returned
 	for i := range failed {
-		if f := &failed[i]; f.Mutates() && f.B == step.A && f.Call <= step.Ret &&
-			(chosen < 0 || f.Call > failed[chosen].Call) {
+		f := &failed[i]
+		mayExplain := f.Mutates() && f.B == step.A && f.Call <= step.Ret
+		if mayExplain && (chosen < 0 || f.Call > failed[chosen].Call) {
 			chosen = int32(i)
 		}
 	}
@@ -141,8 +142,9 @@ func appliedFailure(all, failed []register.Op, step *register.Op) (write, witnes
 	write, witness = -1, -1
 	for i, f := range failed {
 		isOwn := f.ID == step.ID
-		if f.Call > step.Ret || f.B == step.A || f.Kind == register.CAS && f.A != step.A ||
-			!isOwn && (witness >= 0 || step.Kind != register.Miss) {
+		replacesValue := f.B != step.A && (f.Kind != register.CAS || f.A == step.A)
+		isCandidate := isOwn || witness < 0 && step.Kind == register.Miss
+		if f.Call > step.Ret || !replacesValue || !isCandidate {
 			continue
 		}
 		seen := firstObserver(all, func(o *register.Op) bool { return o.A == f.B && o.Ret >= step.Call })
@@ -203,20 +205,23 @@ func disagreeingRead(all []register.Op, p *provenCore) int32 {
 // the step was called, or else an operation that had already found another value.
 func supersededBy(all []register.Op, p *provenCore) int32 {
 	step := &all[p.step]
-	shows := func(o *register.Op) bool {
-		v, observes := o.Observes()
-		return !o.Maybe && (observes && v == step.A || o.Mutates() && o.B == step.A)
-	}
 	presentSince := int64(math.MaxInt64) // by then the step's value had certainly been written
 	if step.A == register.Absent {
 		presentSince = math.MinInt64
 	}
 	for _, i := range p.core {
-		if o := &all[i]; i != p.step && shows(o) {
+		if o := &all[i]; i != p.step && provesPresent(o, step.A) {
 			presentSince = min(presentSince, o.Ret)
 		}
 	}
 	return firstReplacing(all, step, p.pivots, presentSince)
+}
+
+// provesPresent reports whether o certainly found or wrote value.
+func provesPresent(o *register.Op, value register.Value) bool {
+	v, observes := o.Observes()
+	found, wrote := observes && v == value, o.Mutates() && o.B == value
+	return !o.Maybe && (found || wrote)
 }
 
 // firstReplacing returns the first operation in among that overwrote the value that step found,
@@ -233,8 +238,8 @@ func firstReplacing(all []register.Op, step *register.Op, among []int32, since i
 		if !writes && (o.Kind != register.Read || o.A == step.A) {
 			continue
 		}
-		if chosen < 0 || writes && !all[chosen].Mutates() ||
-			writes == all[chosen].Mutates() && o.Ret < all[chosen].Ret {
+		isFirstOfKind := chosen < 0 || writes && !all[chosen].Mutates()
+		if isFirstOfKind || writes == all[chosen].Mutates() && o.Ret < all[chosen].Ret {
 			chosen = i
 		}
 	}
@@ -290,8 +295,8 @@ func acknowledgedAt(all []register.Op, staleOp *register.Op, newer register.Valu
 	last := register.Never
 	for i := range all {
 		o := &all[i]
-		if o.Mutates() && !o.Maybe && o.B == newer && o.Ret < staleOp.Call &&
-			(last == register.Never || o.Ret > last) {
+		wroteBefore := o.Mutates() && !o.Maybe && o.B == newer && o.Ret < staleOp.Call
+		if wroteBefore && (last == register.Never || o.Ret > last) {
 			last = o.Ret
 		}
 	}
@@ -303,8 +308,8 @@ func firstObserver(all []register.Op, matches func(*register.Op) bool) int32 {
 	first := int32(-1)
 	for i := range all {
 		o := &all[i]
-		if _, observes := o.Observes(); observes && !o.Maybe && matches(o) &&
-			(first < 0 || o.Call < all[first].Call) {
+		isEarliest := first < 0 || o.Call < all[first].Call
+		if _, observes := o.Observes(); observes && !o.Maybe && matches(o) && isEarliest {
 			first = int32(i)
 		}
 	}
@@ -320,9 +325,7 @@ func newerStaysVisible(all []register.Op, staleOp *register.Op) int32 {
 		presentSince = math.MinInt64
 	}
 	for i := range all {
-		o := &all[i]
-		v, observes := o.Observes()
-		if !o.Maybe && (observes && v == staleOp.A || o.Mutates() && o.B == staleOp.A) {
+		if o := &all[i]; provesPresent(o, staleOp.A) {
 			presentSince = min(presentSince, o.Ret)
 		}
 	}

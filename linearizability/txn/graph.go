@@ -134,7 +134,7 @@ func (a *analysis) connectAll(key string, earlier []int, kind map[int]EdgeKind, 
 	}
 	// Two transactions that are on both sides already make a cycle; more are not needed.
 	for _, p := range later {
-		if len(both) == 0 || p.txn != both[0] && (len(both) < 2 || p.txn != both[1]) {
+		if !slices.Contains(both[:min(len(both), 2)], p.txn) {
 			continue
 		}
 		for _, i := range earlier {

@@ -71,7 +71,8 @@ func (c Transactions) evaluate(
 	if c.registers && untested == errTooManyOrders.Text {
 		why, untested = errTooManyOrders, ""
 	}
-	if cyclesUnsound || why != nil && untested == "" && len(ev.Result.Findings) == 0 {
+	mayMissAnomaly := why != nil && untested == "" && len(ev.Result.Findings) == 0
+	if cyclesUnsound || mayMissAnomaly {
 		exact := c.tryOrders(ctx, ev, txns, why)
 		if !cyclesUnsound {
 			exact.Summary, exact.Details = ev.Result.Summary, ev.Result.Details
