@@ -119,7 +119,8 @@ func (fp *failpoints) match(call, pattern string) *armedFailpoint {
 		}
 	}
 	for _, armed := range fp.armed {
-		if armed.hit.Point != "" || armed.Point != "" && armed.Point != point && armed.Point != exact {
+		applies := armed.Point == "" || armed.Point == point || armed.Point == exact
+		if armed.hit.Point != "" || !applies {
 			continue
 		}
 		hit := failpoint.Hit{Point: armed.Point, Wait: armed.Wait}

@@ -115,8 +115,8 @@ func canChange(m *mountinfo.Info) bool {
 // a tmpfs is not temporary. Such a volume mounts a subdirectory of its file system, so its Root is
 // not "/".
 func isTemporary(m *mountinfo.Info) bool {
-	return (m.FSType == "tmpfs" || m.FSType == "mqueue") && m.Root == "/" ||
-		slices.Contains(NameFiles(), m.Mountpoint)
+	inMemory := m.FSType == "tmpfs" || m.FSType == "mqueue"
+	return inMemory && m.Root == "/" || slices.Contains(NameFiles(), m.Mountpoint)
 }
 
 // NameFiles returns the name resolution files, which the container engine shares among all
