@@ -24,7 +24,7 @@ func (r *run) compareStandbys(ctx context.Context, in *interpreter) error {
 		return nil
 	}
 	limit := in.finalWaitLimit(r.times().CatchUpWait())
-	if r.isAttached() { // a longer wait could not prove that such a standby is stuck
+	if !r.rights().SoleUser { // a longer wait could not prove that such a standby is stuck
 		limit = min(limit, r.times().RecoveryLimit)
 	}
 	r.Stopwatch.Doing(timing.Waiting(limit, "the standbys to have the primary's data"))

@@ -50,7 +50,7 @@ func (r *run) finalStatus(ctx context.Context, in *interpreter, w *watcher) erro
 			return err
 		}
 	}
-	if allQuiescent && r.system.Membership != nil && !r.isAttached() {
+	if allQuiescent && r.system.Membership != nil && r.rights().SoleUser {
 		if err := recordFinalMembers(ctx, in, limit); err != nil {
 			return err
 		}
@@ -85,7 +85,7 @@ func (r *run) awaitQuiescence(
 		quietRounds++
 		expected := in.survivors(r.system.Reachable(in.members))
 		agree, quiescent := agreement(statuses, len(expected), &r.system, group)
-		if !quiescent && r.isAttached() && r.now() >= began+idleWait {
+		if !quiescent && !r.rights().SoleUser && r.now() >= began+idleWait {
 			// Other clients keep this cluster busy, so it is enough that each node has applied our
 			// writes. In a run without a nemesis, a node may even be down.
 			quiescent = r.Nemesis == nil || agree && len(w.applied[group].behind(statuses)) == 0

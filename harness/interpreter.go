@@ -128,7 +128,7 @@ func newInterpreter(
 	}
 	in.recovery = recoveryWatch{limit: timing.WatchTime(t.times().RecoveryLimit),
 		leaders: map[string]leadership{}}
-	if t.isAttached() {
+	if !t.rights().SoleUser {
 		// Other clients may load the cluster at any time, so it always counts as busy.
 		in.recovery.busyUntil = history.Never
 	}

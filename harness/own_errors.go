@@ -81,7 +81,7 @@ func (w *bootErrorWatch) check(ctx context.Context, statusErrs map[sut.NodeID]er
 	r, ids := w.run, slices.Sorted(maps.Keys(statusErrs))
 	ids = slices.DeleteFunc(ids, func(id sut.NodeID) bool { return !sut.IsOwn(statusErrs[id]) })
 	w.hasOwnError = len(ids) > 0
-	if w.nodesAreBusy(ctx) || !w.hasOwnError || r.isAttached() {
+	if w.nodesAreBusy(ctx) || !w.hasOwnError || !r.rights().SeesProcesses {
 		w.lastBusy = r.now()
 	}
 	for _, id := range ids {
@@ -113,7 +113,7 @@ func (w *bootErrorWatch) activity(condition string) string {
 	switch {
 	case !w.hasOwnError:
 		return timing.Waiting(w.run.BootLimit, condition)
-	case w.run.isAttached():
+	case !w.run.rights().SeesProcesses:
 		return timing.Waiting(w.limit(), condition)
 	}
 	return timing.OrIdle(timing.Waiting(w.limit(), condition), w.idleLimit())

@@ -18,8 +18,8 @@ import (
 	"github.com/raftcheck/raftcheck/harness/internal/nodeusage"
 	"github.com/raftcheck/raftcheck/harness/internal/timeline"
 	"github.com/raftcheck/raftcheck/harness/sut"
-	"github.com/raftcheck/raftcheck/internal/system/attachspec"
 	"github.com/raftcheck/raftcheck/internal/system/capability"
+	"github.com/raftcheck/raftcheck/internal/system/rights"
 	"github.com/raftcheck/raftcheck/internal/timing"
 )
 
@@ -43,7 +43,7 @@ func Run(ctx context.Context, t *Test) (*Outcome, error) {
 	spec, alarms := t.Spec, newAlarmReader(patterns, t.Spec.Lines)
 	spec.Lines = alarms.read
 	t.Stopwatch.Begin("start")
-	if t.isAttached() {
+	if !t.rights().CreatesNodes {
 		t.Stopwatch.Doing("connecting to the cluster")
 	}
 	var c cluster.Cluster
@@ -60,7 +60,7 @@ func Run(ctx context.Context, t *Test) (*Outcome, error) {
 	err = catchPanic(t.Log, func() error { return r.drive(ctx) })
 	r.outcome.Interrupted = ctx.Err() != nil
 	r.Stopwatch.Begin("remove")
-	if r.isAttached() {
+	if !r.rights().CreatesNodes {
 		r.Stopwatch.Doing("disconnecting from the cluster")
 	}
 	r.outcome.TornDown = r.tearDown(ctx)
@@ -99,9 +99,7 @@ type run struct {
 
 func (r *run) now() time.Duration { return time.Since(r.began) }
 
-// isAttached reports whether the cluster was already running. Other clients may use such a cluster,
-// and its load cannot be measured.
-func (t *Test) isAttached() bool { return attachspec.Of(t.Spec.System) != nil }
+func (t *Test) rights() rights.Set { return rights.Of(t.Spec.System) }
 
 // tearDown takes the cluster down in the background.
 func (r *run) tearDown(ctx context.Context) <-chan error {
@@ -138,7 +136,7 @@ func (r *run) drive(ctx context.Context) error {
 	defer r.watchHelpers(ctx, clients, abort)()
 	w := newWatcher(clients, r.system, r.system.Reachable(nodes), r.now)
 	w.lastLogLines, w.alarms = r.lastLinesOf, r.alarms.found
-	if r.isAttached() {
+	if !r.rights().SeesProcesses {
 		w.host = r.cluster.Host
 	}
 	r.Stopwatch.Begin("boot")
@@ -215,7 +213,7 @@ func (r *run) runPhases(ctx context.Context, in *interpreter, w *watcher) error 
 	if err := in.beginPhase("work"); err != nil {
 		return err
 	}
-	if r.isAttached() {
+	if !r.rights().CreatesNodes {
 		if err := r.awaitFirstService(ctx, in); err != nil {
 			return err
 		}

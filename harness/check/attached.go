@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/raftcheck/raftcheck/harness/check/internal/trace"
+	"github.com/raftcheck/raftcheck/internal/system/rights"
 )
 
 // This file decides which checkers apply to an attached cluster: a cluster that was already
@@ -15,6 +16,8 @@ import (
 // cluster to keep serving.
 const passiveRunReason = "raftcheck injected no fault, and cannot see what else " +
 	"disturbs the cluster"
+
+func (in *Input) rights() rights.Set { return rights.In(&in.Promises) }
 
 // whyNotObservable returns the reason why c cannot check an attached cluster. It returns "" if c
 // can, or if raftcheck started the cluster.

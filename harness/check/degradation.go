@@ -198,7 +198,7 @@ func (d *decline) failsFast() bool {
 // may come from other programs, from a compaction or from a larger data set.
 func whyBusy(in *Input, period interval) string {
 	switch {
-	case in.Promises.Attached != nil:
+	case !in.rights().SoleUser:
 		return "other clients may have kept the nodes busy"
 	case in.timeline().BusyTime(period) > period.Length()/3:
 		return "the nodes or the machine were busy"

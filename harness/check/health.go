@@ -120,20 +120,20 @@ func deathFindings(in *Input, exits []timeline.Exit) (found []Finding) {
 	return found
 }
 
-// visibleExits returns the exits of nodes, or nil for an attached cluster. There raftcheck cannot
-// see processes exit, and knows only that its own stop commands succeeded.
+// visibleExits returns the exits of nodes, or nil if raftcheck cannot see processes exit. It then
+// knows only that its own stop commands succeeded.
 func (in *Input) visibleExits() []timeline.Exit {
-	if in.Promises.Attached != nil {
+	if !in.rights().SeesProcesses {
 		return nil
 	}
 	return in.timeline().Exits
 }
 
-// describeHealthCheck sets the summary of res, given the number of logs that were read. For an
-// attached cluster it also narrows the property.
+// describeHealthCheck sets the summary of res, given the number of logs that were read. If exits
+// are not visible, it also narrows the property.
 func describeHealthCheck(res *Result, in *Input, patterns *logalarm.Set, logs int) {
 	logsRead := phrase.Count(logs, "log") + " read"
-	if in.Promises.Attached != nil {
+	if !in.rights().SeesProcesses {
 		res.Property = "no node printed an alarm"
 		res.Summary = logsRead + "; only alarms were checked, since exits of these nodes are not visible"
 		return

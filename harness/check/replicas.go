@@ -108,7 +108,7 @@ func (c ReplicasAgree) Check(_ context.Context, in *Input) Result {
 	default:
 		if res.Reason = c.whyIncomplete(in.finalVoters(), final); res.Reason == "" {
 			res.Validity = Valid
-		} else if in.Promises.Attached != nil {
+		} else if !in.rights().SoleUser {
 			res.Validity = NotObservable
 			res.Reason = "a running cluster need not become idle, and " + res.Reason
 		} else {

@@ -39,7 +39,7 @@ func (monotonicTerms) Check(_ context.Context, in *Input) Result {
 	if in.Promises.Sharded {
 		return notObservable(property, errSharded.Error())
 	}
-	if in.Promises.Attached != nil {
+	if !in.rights().SoleUser {
 		return notObservable(property, "other tools may replace the nodes of a running cluster")
 	}
 	all := timeline.Observed(in.History, "status", "exit")

@@ -53,7 +53,8 @@ func doctorCmd() *cobra.Command {
 				return exit.Usagef("--measure 20", "--measure %d: want 1 to %d", opts.Attempts,
 					campaign.MaxRuns)
 			}
-			if err := provision.CheckOS(runtime.GOOS); err != nil && !catalog.Attaches(testOpts.cfg.System) {
+			createsNodes := catalog.RightsOf(testOpts.cfg.System).CreatesNodes
+			if err := provision.CheckOS(runtime.GOOS); err != nil && createsNodes {
 				return err
 			}
 			if cmd.Flags().Changed("system") {
@@ -167,7 +168,7 @@ func probeSystem(
 		return err
 	}
 	probe.WritePromises(out)
-	if !q.Attaches() {
+	if q.Rights().CreatesNodes {
 		writeEstimate(cmd, probe, searchCfg)
 	}
 	hasProblems, err := writeFindings(cmd, probe)
@@ -187,7 +188,7 @@ func probeSystem(
 		next.System, next.Runtime = userCfg.System, userCfg.Runtime
 		next.SystemOptions = q.Config.SystemOptions // without secrets
 		next.Binary, next.Image, next.Dockerfile = userCfg.Binary, userCfg.Image, userCfg.Dockerfile
-		if q.Attaches() {
+		if !q.Rights().CreatesNodes {
 			fmt.Fprintln(out, "doctor injected no fault; to test with the faults above: raftcheck test",
 				settings.Arguments(next))
 			break

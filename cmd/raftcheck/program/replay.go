@@ -129,7 +129,8 @@ func runReplay(cmd *cobra.Command, args []string, opts reproduce.ReplayOptions) 
 		return err
 	}
 	jobs, err := campaign.JobsFor(opts.System, opts.Jobs)
-	if changed("search-budget") && opts.SearchBudget > 0 && catalog.Attaches(opts.System) {
+	wantsSearch := changed("search-budget") && opts.SearchBudget > 0
+	if wantsSearch && !catalog.RightsOf(opts.System).CreatesNodes {
 		err = catalog.NeedsFreshNodes("--search-budget", opts.System)
 	}
 	if err != nil {

@@ -26,9 +26,8 @@ func (p *Plan) source() sut.Source {
 // settings name, which may have changed. FindBuild writes a line to notes for each choice of a
 // build that may surprise the user.
 func (p *Plan) FindBuild(ctx context.Context, notes io.Writer) error {
-	if wasAttached := p.History.Header.Attached != nil; wasAttached || p.Attaches() {
-		// The build of a running cluster is not known.
-		p.OtherBuild = wasAttached != p.Attaches()
+	if !p.KnowsBuilds() {
+		p.OtherBuild = p.Rights() != p.savedRights() // another kind of cluster
 		return nil
 	}
 	notify := func(text string) { fmt.Fprintln(notes, terminal.Sanitize(text)) }

@@ -78,7 +78,7 @@ func MaxClusters(nodes int) int { return max(int(nodesPerCPU*cgroup.CPUs())/max(
 // one run at a time.
 func JobsFor(system string, jobs int) (int, error) {
 	switch {
-	case !catalog.Attaches(system):
+	case catalog.RightsOf(system).CreatesNodes:
 		return jobs, nil
 	case jobs > 1:
 		return 0, catalog.NeedsFreshNodes(fmt.Sprint("--jobs ", jobs), system)

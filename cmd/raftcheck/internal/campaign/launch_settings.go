@@ -47,7 +47,7 @@ func (p *Plan) launchSettings() (all []launchSetting, err error) {
 	if cfg.Runtime == "fake" { // the fake runtime starts no program
 		return nil, nil
 	}
-	if p.Attaches() { // the user has named the system, see [catalog.Catalog.CheckNamed]
+	if !p.Rights().CreatesNodes { // the user has named the system, see [catalog.Catalog.CheckNamed]
 		return nil, p.checkMaintenance()
 	}
 	file, err := p.systemFile()
@@ -93,7 +93,7 @@ func (p *Plan) launchSettings() (all []launchSetting, err error) {
 // --trust, or in a trusted run that tested a running cluster too.
 func (p *Plan) checkMaintenance() error {
 	if !p.Schedule.Uses(faultname.Maintenance) || p.Options.TrustPrograms ||
-		p.Trusted && p.History.Header.Attached != nil {
+		p.Trusted && !p.savedRights().SoleUser {
 		return nil
 	}
 	return exit.Usagef("pass --trust to allow that", "the plan runs maintenance tasks, such as a "+

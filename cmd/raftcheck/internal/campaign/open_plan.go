@@ -22,8 +22,8 @@ import (
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/store"
 	"github.com/raftcheck/raftcheck/internal/faultinfo/crashresult"
-	"github.com/raftcheck/raftcheck/internal/system/attachspec"
 	"github.com/raftcheck/raftcheck/internal/system/capability"
+	"github.com/raftcheck/raftcheck/internal/system/rights"
 	"github.com/raftcheck/raftcheck/nemesis"
 )
 
@@ -55,10 +55,10 @@ func OptionsFor(cfg config.Config) Options {
 
 // Apply replaces the settings in cfg that the options name.
 func (o Options) Apply(cfg *config.Config) {
-	if catalog.Attaches(o.System) { // the saved settings may be for nodes that raftcheck started
+	if !catalog.RightsOf(o.System).CreatesNodes { // the saved settings may be for fresh nodes
 		cfg.Runtime, cfg.Image, cfg.Binary, cfg.Dockerfile = "", "", "", ""
 		cfg.CrashStates, cfg.UpgradeTo = "", cmp.Or(o.UpgradeTo, cfg.UpgradeTo)
-	} else if o.System != "" && cfg.Runtime == attachspec.Runtime {
+	} else if o.System != "" && !rights.On(cfg.Runtime).CreatesNodes {
 		cfg.Runtime = ""
 	}
 	cfg.Store, cfg.Fake, cfg.Runtime = o.Store, o.FakeBugs, cmp.Or(o.Runtime, cfg.Runtime)
@@ -217,7 +217,7 @@ func (p *Plan) resolve(env run.Env, plan *nemesis.Schedule) error {
 	if err != nil {
 		return err
 	}
-	if spec.Attaches() && upgradeTo != "" {
+	if !spec.Rights().CreatesNodes && upgradeTo != "" {
 		return catalog.NeedsFreshNodes("an upgrade", p.Config.System)
 	}
 	if err := spec.CheckNodeCount(p.Config.Nodes); err != nil {

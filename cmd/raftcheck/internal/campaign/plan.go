@@ -12,8 +12,8 @@ import (
 	"github.com/raftcheck/raftcheck/harness/store"
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/internal/stdext/collect"
-	"github.com/raftcheck/raftcheck/internal/system/attachspec"
 	"github.com/raftcheck/raftcheck/internal/system/capability"
+	"github.com/raftcheck/raftcheck/internal/system/rights"
 	"github.com/raftcheck/raftcheck/internal/triage/failure"
 	"github.com/raftcheck/raftcheck/nemesis"
 )
@@ -46,8 +46,13 @@ func (p *Plan) ReadRun(res run.Result, target failure.Target) (err error) {
 	return err
 }
 
-// Attaches reports whether the plan runs on a cluster that is already running.
-func (p *Plan) Attaches() bool { return p.Config.Runtime == attachspec.Runtime }
+// Rights returns what raftcheck may do with the cluster on which the plan runs.
+func (p *Plan) Rights() rights.Set { return rights.On(p.Config.Runtime) }
+
+func (p *Plan) savedRights() rights.Set { return rights.In(&p.History.Header) }
+
+// KnowsBuilds reports whether the builds of both the saved run and the plan's runs are known.
+func (p *Plan) KnowsBuilds() bool { return p.Rights().KnowsBuild && p.savedRights().KnowsBuild }
 
 // KindsOf returns the kinds of fault that the steps inject, sorted.
 func KindsOf(steps []nemesis.Step) (kinds []string) {

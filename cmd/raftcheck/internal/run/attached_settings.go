@@ -9,11 +9,12 @@ import (
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/exit"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/setup/catalog"
 	"github.com/raftcheck/raftcheck/internal/system/attachspec"
+	"github.com/raftcheck/raftcheck/internal/system/rights"
 	"github.com/raftcheck/raftcheck/nemesis"
 )
 
-// Attaches reports whether the run tests a cluster that is already running.
-func (s *Spec) Attaches() bool { return s.Config.Runtime == attachspec.Runtime }
+// Rights returns what raftcheck may do with the cluster of the run.
+func (s *Spec) Rights() rights.Set { return rights.On(s.Config.Runtime) }
 
 // checkAttaching validates the settings of a run on a cluster that is already running. The user
 // must have named the cluster's system file, and no setting may need nodes that raftcheck starts
@@ -21,9 +22,9 @@ func (s *Spec) Attaches() bool { return s.Config.Runtime == attachspec.Runtime }
 func (s *Spec) checkAttaching(c catalog.Catalog, runtime string) error {
 	cfg := s.Config
 	switch {
-	case s.InMemory() && catalog.Attaches(cfg.System):
+	case s.InMemory() && !catalog.RightsOf(cfg.System).CreatesNodes:
 		return settingError("runtime", catalog.NeedsFreshNodes("--runtime fake", cfg.System))
-	case !s.Attaches():
+	case s.Rights().CreatesNodes:
 		return nil
 	case attachspec.Of(s.System) == nil:
 		return settingError("runtime", exit.WithHint(fmt.Errorf("the runtime attach needs a system "+
@@ -51,7 +52,7 @@ func (s *Spec) checkAttaching(c catalog.Catalog, runtime string) error {
 // CheckNodeCount returns an error if the run's cluster is already running, and does not have the
 // number of nodes that the user or a saved plan asks for.
 func (s *Spec) CheckNodeCount(nodes int) error {
-	if !s.Attaches() || nodes == s.Config.Nodes {
+	if s.Rights().CreatesNodes || nodes == s.Config.Nodes {
 		return nil
 	}
 	return settingError("nodes", fmt.Errorf("the run asks for %d nodes, but the running cluster "+
@@ -61,7 +62,7 @@ func (s *Spec) CheckNodeCount(nodes int) error {
 // checkSavedPlan returns an error if the plan has a fault that the running cluster does not
 // support. The plan may have been saved by a run with other attach commands or another runtime.
 func (s *Spec) checkSavedPlan() error {
-	if !s.Attaches() {
+	if s.Rights().CreatesNodes {
 		return nil
 	}
 	for _, f := range s.Faults {
@@ -77,10 +78,15 @@ func (s *Spec) checkSavedPlan() error {
 func (s *Spec) checkFamilies() (err error) {
 	for _, f := range s.catalog.Faults().Faults() {
 		inFamily := func(chosen nemesis.Fault) bool { return chosen.Family() == f.Family() }
-		if s.Attaches() && isNamed(s.Config.Faults, f.Family()) &&
+		if !s.Rights().CreatesNodes && isNamed(s.Config.Faults, f.Family()) &&
 			!slices.ContainsFunc(s.Faults, inFamily) {
 			err = cmp.Or(err, s.Allows(f))
 		}
 	}
 	return err
+}
+
+func (s *Spec) canStopButNotKill() bool {
+	c := attachspec.Of(s.System)
+	return c != nil && c.Can(attachspec.Stop) && !c.Can(attachspec.Kill)
 }

@@ -34,7 +34,7 @@ func (s *Spec) attachedHeader() *history.Attached {
 // system file has no commands for the requested groups of faults. It must be called before the plan
 // is generated.
 func (r *activeRun) announceNoFaults() {
-	if r.Attaches() && r.Plan == nil && len(r.Faults) == 0 &&
+	if !r.Rights().CreatesNodes && r.Plan == nil && len(r.Faults) == 0 &&
 		!slices.Contains(r.Config.Faults, "none") {
 		r.say("this run injects no faults, since the system file has no commands for the group %s, "+
 			"such as attach.kill and attach.start", strings.Join(r.Config.Faults, " or "))
@@ -47,7 +47,7 @@ const connectLimit = 30 * time.Second
 
 // startLimit returns how long the run waits for the cluster to serve at the start.
 func (s *Spec) startLimit() time.Duration {
-	if s.Attaches() && s.Config.BootLimit == config.Default().BootLimit {
+	if !s.Rights().CreatesNodes && s.Config.BootLimit == config.Default().BootLimit {
 		return connectLimit
 	}
 	return s.Config.BootLimit
@@ -56,13 +56,13 @@ func (s *Spec) startLimit() time.Duration {
 // explainUnhealthy turns the [harness.BootError] of a cluster that was already running into a plain
 // error with advice. The cluster was unhealthy before the test, so the error must never become a
 // finding. Other errors are returned unchanged.
-func explainUnhealthy(err error, a *history.Attached) error {
+func explainUnhealthy(err error, h *history.Header) error {
 	boot, ok := errors.AsType[*harness.BootError](err)
-	if !ok || a == nil {
+	if !ok || h.Attached == nil {
 		return err
 	}
 	where := ""
-	if endpoint := a.Endpoints[string(boot.Node)]; endpoint != "" {
+	if endpoint := h.Attached.Endpoints[string(boot.Node)]; endpoint != "" {
 		where = fmt.Sprintf(" (%s is %s)", boot.Node, endpoint)
 	}
 	return exit.WithHint(fmt.Errorf("the cluster is not ready for a test%s: %s", where, boot.Error()),

@@ -20,7 +20,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/report"
 	"github.com/raftcheck/raftcheck/harness/store"
-	"github.com/raftcheck/raftcheck/internal/system/attachspec"
+	"github.com/raftcheck/raftcheck/internal/system/rights"
 	"github.com/raftcheck/raftcheck/internal/text/shell"
 )
 
@@ -203,7 +203,7 @@ func ReplayCommand(path string) string { return "raftcheck replay " + shell.Quot
 // refuse an option of the run.
 func replayCommandFor(path string, cfg config.Config) string {
 	switch {
-	case cfg.Runtime != attachspec.Runtime:
+	case rights.On(cfg.Runtime).CreatesNodes:
 		return ReplayCommand(path)
 	case catalog.UnlistedOption(cfg) != "":
 		return ""

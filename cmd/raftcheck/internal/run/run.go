@@ -23,7 +23,6 @@ import (
 	"github.com/raftcheck/raftcheck/harness"
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/cluster"
-	"github.com/raftcheck/raftcheck/harness/cluster/attach"
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/report"
@@ -212,7 +211,7 @@ func Do(ctx context.Context, q Request) Result {
 	if q.simulate != nil {
 		return q.simulate(ctx, q)
 	}
-	q.MustServe = q.MustServe && !q.Attaches() // the network to a running cluster may be down
+	q.MustServe = q.MustServe && q.Rights().CreatesNodes // a running cluster may be unreachable
 	r := &activeRun{Request: q, secrets: newSecretFilter(q.secretValues()...), began: time.Now()}
 	return r.withinBudget(ctx, r.do)
 }
@@ -228,7 +227,7 @@ func (r *activeRun) do(ctx context.Context) (res Result) {
 		return Result{Failure: err}
 	}
 	defer r.close(ctx)
-	if r.Attaches() && r.recordUnhealed(attach.Runtime{}.Check(ctx)) {
+	if r.findsEarlierFaults(ctx) {
 		return r.endWithoutHistory(ctx, r.healErr)
 	}
 	err := r.secrets.redactError(r.execute(r.secrets.wrapObserver(ctx)))
@@ -283,7 +282,7 @@ func (r *activeRun) execute(ctx context.Context) (err error) {
 		return err
 	}
 	r.announceEstimate()
-	if header.Attached != nil {
+	if !r.Rights().CreatesNodes {
 		r.say("connecting to the running cluster")
 	} else {
 		r.say("bringing up %d nodes (%s)", r.NodeCount(), r.nodes.Runtime.Name())
@@ -294,7 +293,7 @@ func (r *activeRun) execute(ctx context.Context) (err error) {
 	if pooled := pooledCluster(nil); errors.As(err, &pooled) {
 		r.reusedContainers, _ = pooled.Borrowed()
 	}
-	err = explainUnhealthy(err, header.Attached)
+	err = explainUnhealthy(err, &header)
 	r.bootErr, _ = errors.AsType[*harness.BootError](err)
 	if r.bootErr != nil && r.MustServe &&
 		ctx.Err() == nil {
@@ -386,7 +385,7 @@ func (r *activeRun) openHistory(
 		}
 	}
 	startup := ""
-	if h.Attached == nil {
+	if r.Rights().CreatesNodes {
 		if err := r.refuseMisnamedNodes(h.Nodes); err != nil {
 			return nil, err
 		}

@@ -229,8 +229,7 @@ func (s *Spec) faultNames() []string {
 		if ok && s.Config.TimeLimit >= minTimeForUsualFaults {
 			names = append(names, "usual"+params)
 		}
-		if c := attachspec.Of(s.System); ok && c != nil && c.Can(attachspec.Stop) &&
-			!c.Can(attachspec.Kill) {
+		if ok && s.canStopButNotKill() {
 			names = append(names, "stop"+params) // in place of the kill
 		}
 	}
@@ -292,12 +291,13 @@ func (s *Spec) Allows(f nemesis.Fault) error {
 	if BreaksDisks(f) && cfg.Runtime == "fake" {
 		return fmt.Errorf("%s needs a disk that supports faults; the fake runtime has none", f.Name())
 	}
-	if cfg.Plan == "" && !s.isNamed(f) && slices.Contains(s.Capabilities.Without, f.Name()) {
+	asked := cfg.Plan != "" || s.isNamed(f)
+	if !asked && slices.Contains(s.Capabilities.Without, f.Name()) {
 		return fmt.Errorf("with these options, %s makes weaker promises under the fault %s",
 			s.System.Name(), f.Name())
 	}
-	if nemesis.IsTentative(f, s.System) && cfg.Plan == "" && !s.isNamed(f) &&
-		(!isNamed(cfg.Faults, f.Family()) || s.Attaches()) {
+	askedByFamily := isNamed(cfg.Faults, f.Family()) && s.Rights().CreatesNodes
+	if nemesis.IsTentative(f, s.System) && !asked && !askedByFamily {
 		return fmt.Errorf("the fault %s may not work with %s; name it in --faults to try it anyway",
 			f.Name(), s.System.Name())
 	}

@@ -101,7 +101,7 @@ func (s *Suspects) Candidates(repeatFor time.Duration) (all []Candidate) {
 		if s.isOutage() || slices.ContainsFunc(round, inScenario) {
 			round = asScenario(round)
 		}
-		if !s.run.Attaches() {
+		if s.run.Rights().SoleUser {
 			add(dense, shortened(round, dense.Pause, true))
 		}
 		add(recorded, shortened(round, recorded.Pause, false))

@@ -74,7 +74,7 @@ func CheckSystem(ctx context.Context, env run.Env, q run.Request, opts Options) 
 		return opts.run(ctx, q)
 	}
 	var sc *SystemCheck
-	if q.Attaches() {
+	if !q.Rights().CreatesNodes { // doctor injects faults only into its own nodes
 		sc = opts.run(ctx, q)
 	} else {
 		sc = runWith(append(failoverSteps(q.Spec, false), adminSteps(&q.Spec)...))
@@ -98,7 +98,7 @@ func (opts Options) run(ctx context.Context, q run.Request) *SystemCheck {
 	defer stopWatch()
 	runCtx, abortRun := context.WithCancelCause(ctx)
 	defer abortRun(nil)
-	if sc.hasSystemFile && !q.Attaches() {
+	if sc.hasSystemFile && q.Rights().SeesProcesses {
 		sc.watchNodes(ctx, &q, opts.StallTimeout, abortRun)
 	}
 	sc.Result = run.Do(exchange.WithObserver(runCtx, sc.observe), q)
@@ -205,7 +205,7 @@ func (sc *SystemCheck) WritePromises(w io.Writer) {
 	unchecked := map[string][]string{} // by reason, the checkers
 	fmt.Fprintln(w, "\npromises that were checked")
 	for _, row := range sc.Report.Properties {
-		if slices.Contains(outageCheckers, row.Checker) && !sc.spec.Attaches() {
+		if slices.Contains(outageCheckers, row.Checker) && sc.spec.Rights().CreatesNodes {
 			row.Validity, row.Reason = check.NotObservable, "doctor only measures outages"
 		}
 		if row.Validity != check.NotObservable {
@@ -224,8 +224,8 @@ func (sc *SystemCheck) WritePromises(w io.Writer) {
 			checkers += fmt.Sprintf(" and %d more", more)
 		}
 		fmt.Fprintln(w, terminal.Sanitize("  "+checkers+": "+reason))
-		if slices.Contains(unchecked[reason], "trace-elections") && sc.hasSystemFile &&
-			!sc.spec.Attaches() && !sc.spec.Capabilities.Sharded {
+		couldTrace := sc.hasSystemFile && sc.spec.Rights().CreatesNodes && !sc.spec.Capabilities.Sharded
+		if couldTrace && slices.Contains(unchecked[reason], "trace-elections") {
 			fmt.Fprintln(w, "    make the nodes print the events that docs/reference/TRACE.md "+
 				"describes, and add:  trace: true")
 		}

@@ -71,7 +71,7 @@ func readArchive(saved *store.Run, name string) ([]byte, error) {
 // result. It reports whether that shows the failure again. A failure on another build does not
 // count, since a fix may change what is written, and rightly refuse the old files.
 func (r *replay) runSavedStates(ctx context.Context, saved *store.Run) (shown bool, _ error) {
-	if r.Attaches() {
+	if !r.Rights().CreatesNodes {
 		return false, nil
 	}
 	states, err := r.savedStates(saved)

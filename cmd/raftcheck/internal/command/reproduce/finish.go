@@ -202,7 +202,7 @@ func (s *planShrinker) writeRegression(m measurement) error {
 	t := regression.Test{Path: s.opts.KeepAs, Target: m.sample.Target, Rate: m.Rate,
 		Runs: m.PassesNeeded(), Config: cfg, Loop: m.Loop(), Movable: s.movable}
 	command := run.ReplayCommand(t.Path) + " --binary FILE"
-	if s.replay.Attaches() {
+	if !s.replay.Rights().CreatesNodes {
 		command = run.ReplayCommand(t.Path) + " --system " + shell.Quote(cfg.System)
 	}
 	if cfg.Runtime == "local" { // the file does not name its runtime

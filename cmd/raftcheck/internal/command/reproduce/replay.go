@@ -68,8 +68,8 @@ func Replay(ctx context.Context, env run.Env, ref string, opts ReplayOptions) er
 	if err != nil {
 		return exit.With(exit.Usage, err)
 	}
-	if r.Attaches() || r.History.Header.Attached != nil {
-		baseline = r.baselineForAttached(baseline)
+	if !r.KnowsBuilds() {
+		baseline = r.baselineWithoutBuild(baseline)
 	}
 	stateFails, err := r.runSavedStates(ctx, saved)
 	if err != nil {
@@ -94,7 +94,7 @@ func Replay(ctx context.Context, env run.Env, ref string, opts ReplayOptions) er
 	case stateFails && ctx.Err() == nil:
 		return exit.With(exit.Invalid, nil)
 	case r.OtherBuild || measured.Failed > 0 || measured.Runs == 0 || !r.Failed() ||
-		ctx.Err() != nil || r.Attaches():
+		ctx.Err() != nil || !r.Rights().CreatesNodes:
 		return err
 	case opts.SearchBudget == 0:
 		fmt.Fprintln(env.Stdout, "the failure did not come back; add --search-budget 5m to repeat the "+
@@ -140,10 +140,10 @@ func (r *replay) Campaign(until time.Time) campaign.Campaign {
 	return c
 }
 
-// baselineForAttached returns the baseline for the case that the saved run or the replay attaches
-// to a running cluster. Its build is unknown, since it may be redeployed at any time. So the first
+// baselineWithoutBuild returns the baseline for the case that the saved run or the replay tests
+// a running cluster. Its build is unknown, since it may be redeployed at any time. So the first
 // replay that shows the failure measures the rate, and later replays are taken to test a fix.
-func (r *replay) baselineForAttached(saved savedRate) savedRate {
+func (r *replay) baselineWithoutBuild(saved savedRate) savedRate {
 	terminal.PrintNotes(r.env.Stderr, []string{"raftcheck cannot tell which build a running cluster " +
 		"has, so it may differ from the build of the saved run"})
 	if r.OtherBuild || saved.Invalid == 0 { // a rate from another kind of cluster proves nothing
@@ -294,7 +294,7 @@ func (r *replay) printRate(out io.Writer, results *replayResults) {
 		fmt.Fprintf(out, "proving a fix needs %d runs without a failure\n", rate.PassesNeeded())
 	case rate.Failed > 0:
 		fmt.Fprintln(out, "not fixed")
-	case needed == 0 && r.Failed() && (r.Attaches() || r.History.Header.Attached != nil):
+	case needed == 0 && r.Failed() && !r.KnowsBuilds():
 		fmt.Fprintln(out, "cannot tell whether it is fixed: the failure rate on this cluster is unknown")
 	case !r.OtherBuild:
 	case needed == 0:

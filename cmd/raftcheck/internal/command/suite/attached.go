@@ -19,7 +19,7 @@ func (s *suite) admitRunningClusters(file *suiteFile) (err error) {
 		system := file.axes[0][pick[0]]
 		cfg, _, _ := file.settingsOf(config.Default(), s.opts.Overrides, system,
 			file.axes[1][pick[1]], file.axes[2][pick[2]]) // [suite.resolve] reports errors
-		if !catalog.Attaches(cfg.System) {
+		if catalog.RightsOf(cfg.System).CreatesNodes {
 			continue
 		}
 		if s.opts.Bisect.Good != "" {
@@ -37,15 +37,15 @@ func (s *suite) admitRunningClusters(file *suiteFile) (err error) {
 	return nil
 }
 
-// attaches reports whether a system of the suite is a running cluster.
-func (s *suite) attaches(system string) bool {
-	return slices.ContainsFunc(s.allRuns,
+// canSearch reports whether a system of the suite allows a search. A running cluster does not.
+func (s *suite) canSearch(system string) bool {
+	return !slices.ContainsFunc(s.allRuns,
 		func(r *suiteRun) bool { return r.System == system && r.Attached })
 }
 
 // tracksPlansOf reports whether the suite saves and repeats the plans of a system's failures.
 func (s *suite) tracksPlansOf(system string) bool {
-	return s.attaches(system) ||
+	return !s.canSearch(system) ||
 		slices.ContainsFunc(s.allRuns, func(r *suiteRun) bool { return r.System == system && r.Search })
 }
 

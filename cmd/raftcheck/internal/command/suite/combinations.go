@@ -85,7 +85,7 @@ func (sf *suiteFile) assemble(
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", r.Group, positions.Locate(err))
 	}
-	r.Attached = r.spec.Attaches()
+	r.Attached = !r.spec.Rights().CreatesNodes
 	return r, nil
 }
 

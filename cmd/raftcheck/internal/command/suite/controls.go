@@ -79,7 +79,7 @@ func (s *suite) setupsOf(file *suiteFile) (all []controlSetup, err error) {
 				c.Workloads = append(c.Workloads, x.Space.Workloads...)
 			}
 		}
-		if c.Workloads == nil || c.spec.Attaches() {
+		if c.Workloads == nil || !c.spec.Rights().CreatesNodes {
 			continue
 		}
 		if c.Config, c.FlagPositions, err = file.settingsOf(config.Default(), s.opts.Overrides,

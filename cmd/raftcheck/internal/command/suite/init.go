@@ -41,10 +41,10 @@ func Init(env run.Env, cfg config.Config, budget time.Duration) error {
 	return template.Must(t.Parse(nightTemplate)).Execute(env.Stdout, struct {
 		config.Config
 		Name, Budget, Workloads string
-		Attaches                bool
+		CanSearch               bool
 	}{
 		Config:    cfg,
-		Attaches:  catalog.Attaches(cfg.System),
+		CanSearch: catalog.RightsOf(cfg.System).CreatesNodes,
 		Name:      space.System.Name(),
 		Budget:    zeroUnits.ReplaceAllString(cmp.Or(budget, explore.NightBudget).String(), "$1"),
 		Workloads: strings.Join(slices.Compact(space.Workloads), ", "),

@@ -112,7 +112,7 @@ func (sf *suiteFile) runsOn(
 		all = append(all, &suiteRun{spec: spec, test: &t, SuiteRun: report.SuiteRun{
 			Name: fmt.Sprintf("%s run %d", group, n), Group: group, Number: n, Place: "a regression test",
 			System: system, Workload: spec.Config.Workload, FaultSet: name, Seed: spec.Config.Seed,
-			TimeLimit: spec.Config.TimeLimit, Attached: spec.Attaches(),
+			TimeLimit: spec.Config.TimeLimit, Attached: !spec.Rights().CreatesNodes,
 		}})
 	}
 	return all, nil

@@ -53,7 +53,7 @@ func (s *suite) addSearchesOf(file *suiteFile) error {
 		return nil
 	}
 	for _, system := range file.axes[0] {
-		if s.attaches(system.name) {
+		if !s.canSearch(system.name) {
 			continue
 		}
 		cfg, positions, err := file.settingsOf(explore.Defaults(config.Default()), s.opts.Overrides,

@@ -10,6 +10,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/internal/finding/class"
 	"github.com/raftcheck/raftcheck/internal/observe/standby"
+	"github.com/raftcheck/raftcheck/internal/system/rights"
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
 	"github.com/raftcheck/raftcheck/internal/timing"
 )
@@ -37,7 +38,8 @@ func (Convergence) Check(_ context.Context, in *check.Input) check.Result {
 		case c.Unmatched == 0:
 			converged = append(converged, op.Node)
 		// The standby of a running cluster may be busy with the writes of other clients.
-		case c.Unchanged < timing.StallLimit(in.Promises.RecoveryLimit) || in.Promises.Attached != nil:
+		case c.Unchanged < timing.StallLimit(in.Promises.RecoveryLimit) ||
+			!rights.In(&in.Promises).SoleUser:
 			res.Code = "a standby had not caught up when the run ended"
 			res.Reason = fmt.Sprintf("%s: %s; raise --recovery-limit to wait longer", res.Code, c.Example)
 		case in.HadBusyMachine(op.Time-c.Unchanged, op.Time):

@@ -8,6 +8,7 @@ import (
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/exit"
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/internal/files/yamldoc"
+	"github.com/raftcheck/raftcheck/internal/system/rights"
 )
 
 // namedSystem is a system file that the user has named, with the options that the user has given.
@@ -85,10 +86,10 @@ func NeedsFreshNodes(what, system string) error {
 		"on a running cluster, doctor, test, replay and a suite's matrix work, one run at a time")
 }
 
-// Attaches reports whether system is a file that describes a running cluster.
-func Attaches(system string) bool {
+// RightsOf is [rights.Of] for the name or the file of a system that has not been loaded yet.
+func RightsOf(system string) rights.Set {
 	file, _ := yamldoc.Parse(system, textOf(system)) // ChooseSystem reports errors
-	return file.At("attach").IsMap()
+	return rights.For(!file.At("attach").IsMap())
 }
 
 // textOf returns the text of a system file, or "" if there is no such file.

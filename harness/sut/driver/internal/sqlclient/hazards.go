@@ -26,7 +26,7 @@ var outlastsSession = regexp.MustCompile(
 
 // checkSession refuses session statements that would change a running cluster permanently.
 func (c Config) checkSession() error {
-	if i := slices.IndexFunc(c.Session, outlastsSession.MatchString); c.attached && i >= 0 {
+	if i := slices.IndexFunc(c.Session, outlastsSession.MatchString); c.hasOtherUsers && i >= 0 {
 		return refuse(`the effect of %.100q would stay in the running cluster; remove that statement `+
 			`from "session", and run it by hand if you want it`, c.Session[i])
 	}
@@ -37,7 +37,7 @@ func (c Config) checkSession() error {
 // server. A COMMIT that waits for a standby keeps its session after the client has given up, so
 // clients that reconnect would soon lock out all other users.
 func (c *Client) checkFreeConnections(ctx context.Context) error {
-	if !c.config.attached {
+	if !c.config.hasOtherUsers {
 		return nil
 	}
 	switch r, err := c.send(ctx, connection.query, c.config.Dialect.crowdedQuery, nil); {

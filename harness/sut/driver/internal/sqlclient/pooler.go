@@ -24,14 +24,14 @@ func adaptToPooler(ctx context.Context, p *postgresConnection, c *Config) (conne
 	switch {
 	case err != nil && !p.usable():
 		return nil, err
-	case r.first() == fmt.Sprint(p.conn.PID()), err != nil && !c.attached:
+	case r.first() == fmt.Sprint(p.conn.PID()), err != nil && !c.hasOtherUsers:
 		return p, nil
 	}
 	i := slices.IndexFunc(c.Session, func(s string) bool { return asSetLocal(s) == "" })
 	switch {
 	case i < 0:
 		return &pooledConnection{postgresConnection: p}, nil
-	case !c.attached: // the pool has no other users
+	case !c.hasOtherUsers:
 		return p, nil
 	}
 	p.close()

@@ -15,7 +15,7 @@ var tableName = regexp.MustCompile(`\b(raftcheck\.)?raftcheck\b`)
 // must need no quotes.
 func (c Config) WithTable(name string) Config {
 	d := *c.Dialect
-	c.Dialect, c.Table, c.attached = &d, slices.Clone(c.Table), true
+	c.Dialect, c.Table, c.hasOtherUsers = &d, slices.Clone(c.Table), true
 	statements := []*string{&d.Table, &d.insert, &d.put, &d.append, &d.increment, &d.get, &d.delete,
 		&d.list, &d.swap}
 	for i := range c.Table {

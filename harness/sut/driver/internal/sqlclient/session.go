@@ -30,7 +30,7 @@ type Config struct {
 	Session, Table []string
 	Rules          []Rule
 
-	attached      bool // the cluster was already running, and has other users
+	hasOtherUsers bool // the cluster was already running
 	tlsIsOptional bool
 }
 

@@ -121,7 +121,7 @@ func (a *attempt) run(ctx context.Context, create func(context.Context) error) {
 }
 
 func (t *Table) create(ctx context.Context, c *Client, config Config, nodes []Config) error {
-	if config.attached {
+	if config.hasOtherUsers {
 		if err := config.Dialect.checkHazards(ctx, c, nodes); err != nil {
 			return err
 		}

@@ -12,6 +12,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/terminal"
 	"github.com/raftcheck/raftcheck/harness/check"
+	"github.com/raftcheck/raftcheck/harness/cluster/attach"
 	"github.com/raftcheck/raftcheck/internal/host/process"
 	"github.com/raftcheck/raftcheck/internal/system/attachspec"
 	"github.com/raftcheck/raftcheck/internal/timing"
@@ -38,6 +39,11 @@ func (r Result) PrintUnhealed(w io.Writer) {
 	if notice := UnhealedNotice(r.Failure); notice != "" && w != nil {
 		fmt.Fprintf(w, "%s\n\n", terminal.Sanitize(notice))
 	}
+}
+
+// findsEarlierFaults reports whether faults that an earlier run has left prevent this run.
+func (r *activeRun) findsEarlierFaults(ctx context.Context) bool {
+	return !r.Rights().CreatesNodes && r.recordUnhealed(attach.Runtime{}.Check(ctx))
 }
 
 // recordUnhealed reports whether err is about faults that were not healed, and if so, saves it.
@@ -78,7 +84,7 @@ func (r *activeRun) addUnhealed(res *Result) {
 func (r *activeRun) cleanupContext(
 	ctx context.Context, grace time.Duration,
 ) (context.Context, func()) {
-	if r.Attaches() {
+	if !r.Rights().CreatesNodes {
 		return context.WithoutCancel(ctx), func() {}
 	}
 	return timing.Linger(ctx, grace)
@@ -87,7 +93,7 @@ func (r *activeRun) cleanupContext(
 // protectHeal keeps signals from killing raftcheck while a running cluster has the run's faults or
 // data, until stop is called. After an interrupt, it tells the user why raftcheck goes on.
 func (r *activeRun) protectHeal(ctx context.Context) (stop func()) {
-	if !r.Attaches() {
+	if r.Rights().CreatesNodes {
 		return func() {}
 	}
 	release := process.SurviveSignals()
