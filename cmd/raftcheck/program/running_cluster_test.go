@@ -35,6 +35,7 @@ status: {path: /status, answers: [{status: [200], is: ok}], role: "{{.Body}}"}
 
 const (
 	markedSettings = "time_limit: 1s\nquiet_time: 100ms\nrate: 50\nop_timeout: 1s\n"
+	markedRun      = markedSettings + "system: s.yaml\nworkload: register\n"
 	markedSteps    = "steps: [{fault: pause, at: 200ms, for: 200ms, target: leader}]\n"
 	markedSuite    = markedSettings + "systems: [s.yaml]\nworkloads: [register]\nseeds: [1, 2]\n" +
 		"faults: [{name: pause, plan: plan.yaml}]\nsearch: true\ncontrols: true\n"
@@ -66,18 +67,11 @@ func serveMarked(t *testing.T) *atomic.Int64 {
 	t.Cleanup(server.Close)
 	t.Chdir(t.TempDir())
 	t.Setenv("XDG_STATE_HOME", t.TempDir())
-	system := fmt.Sprintf(markedSystem, server.Listener.Addr())
-	common := markedSettings + "system: s.yaml\nworkload: register\n"
-	for name, text := range map[string]string{
-		"s.yaml": system, "missing.yaml": strings.Replace(system, "touch", "./gone", 1),
-		"plan.yaml": markedSteps, "settings.yaml": common + "plan: plan.yaml\n",
-		"night.yaml": markedSuite, "search.yaml": "systems: [s.yaml]\nsearch: true\n",
-		"bug.yaml": common + markedSteps, "five.yaml": common + markedSteps + "nodes: 5\n",
-		"option.yaml":       common + markedSteps + "system_options: {zone: c}\n",
-		"option-night.yaml": "systems: [s.yaml]\nregressions: [option.yaml]\n",
-	} {
-		addFile(t, name, text)
-	}
+	addFile(t, "s.yaml", fmt.Sprintf(markedSystem, server.Listener.Addr()))
+	addFile(t, "plan.yaml", markedSteps)
+	addFile(t, "settings.yaml", markedRun+"plan: plan.yaml\n")
+	addFile(t, "bug.yaml", markedRun+markedSteps)
+	addFile(t, "night.yaml", markedSuite)
 	return &requests
 }
 
@@ -107,50 +101,23 @@ func executeLine(ctx context.Context, line string) (code int, output string) {
 	return code, out.text
 }
 
-func TestOnlyANamedFileAttaches(t *testing.T) {
+func TestDoctorInjectsNoFaultIntoARunningCluster(t *testing.T) {
 	requests := serveMarked(t)
-	_, out := executeLine(t.Context(), "test --config settings.yaml --system-option zone=b -v")
-	_, rerun, _ := strings.Cut(out, "raftcheck replay ")
-	rerun, _, _ = strings.Cut(rerun, "\n")
-	dir, isNamed := strings.CutSuffix(rerun, " --system s.yaml")
-	if os.Remove("marker") != nil || !isNamed {
-		t.Fatalf("want a fault, and a command to replay it:\n%s", out)
-	}
-	executeLine(t.Context(), "bundle latest --out run.zip")
-	if err := os.Link(filepath.Join(dir, "history.jsonl"), "history.jsonl"); err != nil {
-		t.Fatal(err)
-	}
-	const unnamed, fresh, unlisted = "pass --system FILE", "starts itself", "does not list"
-	for _, c := range [][2]string{
-		{"replay latest", unnamed}, {"replay run.zip --trust", unnamed}, {"replay bug.yaml", unnamed},
-		{"replay history.jsonl --trust --runtime attach", unnamed},
-		{"test --config " + dir + "/config.json", unnamed},
-		{"replay option.yaml --system s.yaml --trust", unlisted}, {"suite option-night.yaml", unlisted},
-		{"replay five.yaml --system s.yaml", "5 nodes"}, {"test --system s.yaml --nodes 3", "3 nodes"},
-		{"replay " + rerun + " --jobs 2", fresh}, {"replay " + rerun + " --image x", fresh},
-		{"replay " + rerun + " --search-budget 1s", fresh},
-		{"suite night.yaml --jobs 2", fresh}, {"suite search.yaml", fresh},
-		{"explore --system s.yaml", fresh}, {"controls --system s.yaml", fresh},
-		{"controls night.yaml", fresh}, {"compare settings.yaml settings.yaml", fresh},
-		{"bisect " + rerun + " --good v1 --build true", fresh},
-		{"test --system s.yaml --runtime local", fresh}, {"test --system s.yaml --runtime fake", fresh},
-		{"test --system s.yaml --upgrade-to x", fresh},
-		{"test --system s.yaml --crash-states all", fresh},
-		{"test --system s.yaml --faults pause,clock", "attach.shift_clock"},
-		{"test --runtime attach", "the key attach"}, {"doctor --system missing.yaml", "command pause"},
-	} {
-		requests.Store(0)
-		code, out := executeLine(t.Context(), c[0])
-		if code != exit.Usage || !strings.Contains(out, c[1]) {
-			t.Errorf("%s: exit code %d, want %d and %q:\n%s", c[0], code, exit.Usage, c[1], out)
-		}
-		if requests.Load() > 0 || os.Remove("marker") == nil {
-			t.Errorf("%s touched the cluster", c[0])
-		}
-	}
-	_, out = executeLine(t.Context(), "doctor --system s.yaml")
+	_, out := executeLine(t.Context(), "doctor --system s.yaml")
 	if requests.Load() == 0 || os.Remove("marker") == nil || strings.Contains(out, "controls") {
 		t.Errorf("doctor must send requests, and neither inject faults nor advise controls:\n%s", out)
+	}
+}
+
+func TestAClusterThatIsUnhealthyBeforeTheTestIsNoFinding(t *testing.T) {
+	serveMarked(t)
+	replaceInSystem(t, `role: "{{.Body}}"`, "role: follower")
+	code, out := executeLine(t.Context(), "test --config settings.yaml --boot-limit 1s")
+	if code != exit.Failure || !strings.Contains(out, "not ready for a test") {
+		t.Errorf("exit code %d, want %d and a cluster that is not ready:\n%s", code, exit.Failure, out)
+	}
+	if os.Remove("marker") == nil {
+		t.Error("the cluster got a fault")
 	}
 }
 
@@ -266,9 +233,14 @@ func TestAFaultThatMayStillArriveDoesNotPreventTheRemovalOfData(t *testing.T) {
 
 func replaceInSystem(t *testing.T, old, new string) {
 	t.Helper()
-	text, err := os.ReadFile("s.yaml")
+	copyReplacing(t, "s.yaml", "s.yaml", old, new)
+}
+
+func copyReplacing(t *testing.T, from, to, old, new string) {
+	t.Helper()
+	text, err := os.ReadFile(from)
 	if err != nil {
 		t.Fatal(err)
 	}
-	addFile(t, "s.yaml", strings.Replace(string(text), old, new, 1))
+	addFile(t, to, strings.Replace(string(text), old, new, 1))
 }

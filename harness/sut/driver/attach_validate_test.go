@@ -46,6 +46,10 @@ func TestErrorsAboutARunningClusterHaveTheirLine(t *testing.T) {
 		{two + "kinds: [{name: a, count: 3, votes: true, serves: true}]", "2", "kinds have 3 nodes"},
 		{two + "status: {path: /, port: 9, " + ok + "}", "3", "share a host"},
 		{two + "faults: {f: {inject: {command: [x]}, undo: {path: /, " + ok + "}}}", "3", "a command"},
+		{two + "faults: {f: {inject: {exec: [x]}, undo: {command: [y]}}}", "3", `a single "command"`},
+		{"  load_balancer: 'h:1'\n  names: [" + strings.Repeat("a,", 16) + "]", "3", "at most 15"},
+		{"  load_balancer: 'h:1'\n  names: [a]\nfaults: {f: {inject: {command: [x]}, " +
+			"undo: {command: [y]}, verify: {path: /, " + ok + "}}}", "4", `requires "endpoints"`},
 		{two + "tls: {ca: ca.pem, skip_verify: true}", "3", "at most one"},
 	} {
 		_, err := New(sut.Ref{Name: "s.yaml", Spec: "attach:\n" + c.lines + redirectedRequests})

@@ -92,3 +92,17 @@ func TestAFaultAtAnElectionWaitsForIt(t *testing.T) {
 		t.Error("a fault is tied to an election that was long over")
 	}
 }
+
+func TestAClusterWithOtherUsersKeepsTheRecordedLoad(t *testing.T) {
+	run := failedRun(t, "linearizability")
+	run.Config.Runtime = "attach"
+	candidates := SuspectsOf(run).Candidates(30 * time.Second)
+	if len(candidates) == 0 {
+		t.Fatal("got no candidates")
+	}
+	for _, c := range candidates {
+		if c.Config.Load != run.Config.Load {
+			t.Errorf("%v has the load %v, want %v", c, c.Config.Load, run.Config.Load)
+		}
+	}
+}
