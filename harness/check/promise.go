@@ -3,6 +3,7 @@ package check
 import (
 	"cmp"
 	"slices"
+	"strings"
 	"sync"
 )
 
@@ -35,6 +36,9 @@ func PromiseOf(checker string) Promise {
 		return p
 	}
 	p := otherPromises[checker]
+	if strings.HasPrefix(checker, "trace-") { // a rule of another version
+		p.Section = RaftSection
+	}
 	p.Kind, p.Section = cmp.Or(p.Kind, Safety), cmp.Or(p.Section, DataSection)
 	return p
 }
