@@ -96,7 +96,8 @@ func (in *interpreter) expectRecovery(now time.Duration) {
 	in.service.recordFaultChange(now)
 	in.prober.markOverdue(anyFunction, now)
 	for group, service := range in.service.all {
-		for _, f := range append(service.wholeRun.UsualFunctions(), service.baseline.UsualFunctions()...) {
+		usual := append(service.wholeRun.UsualFunctions(), service.baseline.UsualFunctions()...)
+		for _, f := range usual {
 			in.prober.markOverdue(function{f, group}, now)
 		}
 	}

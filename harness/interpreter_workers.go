@@ -30,8 +30,8 @@ type worker struct {
 	ordinal   int
 	nodeIndex int // index of its current node in interpreter.targets
 	roams     bool
-	// nodeByGroup holds the nodeIndex of a roaming worker for each Raft group, since each group has its
-	// own leader.
+	// nodeByGroup holds the nodeIndex of a roaming worker for each Raft group, since each group has
+	// its own leader.
 	nodeByGroup map[string]int
 	// failures counts its operations since the last one that succeeded.
 	failures int

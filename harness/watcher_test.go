@@ -137,7 +137,8 @@ func TestOneIndexOfASystemFileShowsQuiescence(t *testing.T) {
 		{sut.Status{Commit: 5}, sut.Status{Commit: 6}, false},
 		{sut.Status{Applied: 5, Commit: 6}, sut.Status{Applied: 5, Commit: 6}, false},
 	} {
-		_, got := agreement(map[sut.NodeID]sut.Status{"n1": c.a, "n2": c.b}, 2, &capability.Set{Described: true, Leaderless: true}, "")
+		_, got := agreement(map[sut.NodeID]sut.Status{"n1": c.a, "n2": c.b}, 2,
+			&capability.Set{Described: true, Leaderless: true}, "")
 
 		if got != c.want {
 			t.Errorf("%+v and %+v: got %v", c.a, c.b, got)

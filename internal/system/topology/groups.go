@@ -51,8 +51,8 @@ func (gs Groups[ID]) HaveMembers() bool {
 	return len(gs) > 0 && !slices.ContainsFunc(gs, func(g Group[ID]) bool { return g.Members == nil })
 }
 
-// Tolerance returns how many voters may fail, whichever they are, while each group keeps a majority.
-// It is at least 1, and exactly 1 if the members are not known.
+// Tolerance returns how many voters may fail, whichever they are, while each group keeps a
+// majority. It is at least 1, and exactly 1 if the members are not known.
 func (gs Groups[ID]) Tolerance() int {
 	if !gs.HaveMembers() {
 		return 1

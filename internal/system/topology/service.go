@@ -35,9 +35,9 @@ func (t *Topology[ID]) Suffice(nodes []ID) bool {
 	return slices.ContainsFunc(nodes, func(id ID) bool { return t.Kinds.Of(id).Serves })
 }
 
-// coverEveryGroup reports whether nodes include a majority of every Raft group. If their members are
-// not known, a group may consist of any three voters, or of the voters of one kind. Then only one
-// voter may be missing, and it must be a minority of its kind.
+// coverEveryGroup reports whether nodes include a majority of every Raft group. If their members
+// are not known, a group may consist of any three voters, or of the voters of one kind. Then only
+// one voter may be missing, and it must be a minority of its kind.
 func (t *Topology[ID]) coverEveryGroup(nodes []ID) bool {
 	if t.Groups.HaveMembers() {
 		lacksQuorum := func(g Group[ID]) bool { return !Of(g.Members).IsMajority(nodes) }

@@ -49,7 +49,7 @@ func parseLogLine(line string) logRecord {
 			r.Level = levelOf(f.Value)
 		case r.Message == "" && hasName("msg", "message", "@message", "ev"):
 			r.Message = f.Value
-		case strings.HasPrefix(line, raftevent.TracePrefix) && hasName("t"): // time since the process started
+		case strings.HasPrefix(line, raftevent.TracePrefix) && hasName("t"): // since the process began
 			ns, _ := strconv.ParseFloat(f.Value, 64)
 			r.Timestamp = fmt.Sprintf("start+%.3f", ns/1e9)
 		default:
