@@ -49,10 +49,12 @@ func (e *Env) awaitMajority(ctx context.Context, step Step, states faultStates) 
 // majorityResponds is like [Env.majorityWith], but counts only the nodes that report their status.
 func (e *Env) majorityResponds(ctx context.Context, extraStates faultStates) bool {
 	ids := e.activeNodes()
-	responses, silent := e.queryStatuses(ctx, ids), ids
+	responses := e.queryStatuses(ctx, ids)
+	silent := ids // the nodes that have not responded yet
 	for range ids {
 		st := <-responses
-		if silent = without(silent, []sut.NodeID{st.ID}); e.majorityWith(extraStates, silent...) {
+		silent = without(silent, []sut.NodeID{st.ID})
+		if e.majorityWith(extraStates, silent...) {
 			return true
 		}
 	}
@@ -107,8 +109,8 @@ func (s faultState) cutLinks(id sut.NodeID) (links []link) {
 
 // degradedLinks returns the links from a node on which s affects packets or messages.
 func (s faultState) degradedLinks(id sut.NodeID) (links []link) {
-	to := union(slices.Collect(maps.Keys(s.links)), slices.Collect(maps.Keys(s.messages)))
-	for _, to := range to {
+	peers := union(slices.Collect(maps.Keys(s.links)), slices.Collect(maps.Keys(s.messages)))
+	for _, to := range peers {
 		links = append(links, link{id, to})
 	}
 	return links

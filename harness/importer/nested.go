@@ -22,9 +22,13 @@ func pathToOperations(head []byte) []string {
 		return nil
 	}
 	entries := ednjson.EntriesOf(file)
-	top, isOnlyObject := factsIn(entries), len(bytes.TrimSpace(rest)) == 0
-	if isWatch(entries) || top.hasStartAndEnd() || top.phaseField() != nil ||
-		top.namesFunction() && !isOnlyObject {
+	top := factsIn(entries)
+	if isWatch(entries) || top.hasStartAndEnd() || top.phaseField() != nil {
+		return nil
+	}
+	// A single object that names a function may still be a wrapper around the operations.
+	hasMoreObjects := len(bytes.TrimSpace(rest)) > 0
+	if top.namesFunction() && hasMoreObjects {
 		return nil
 	}
 	if path := searchOperations([][]byte{file}, nil); path != nil || top.namesFunction() {
@@ -54,8 +58,9 @@ func hasColumns(head []byte) bool {
 	file, _ := ednjson.ParsePrefix(head)
 	columnCount := 0
 	for _, column := range ednjson.Members(file) {
-		for name, first := range ednjson.Members(column) {
-			if (string(name) == "0" || column[0] == '[') && first[0] != '{' {
+		for name, firstCell := range ednjson.Members(column) {
+			indexedByRow := string(name) == "0" || column[0] == '['
+			if indexedByRow && firstCell[0] != '{' {
 				columnCount++
 			}
 			break
@@ -77,7 +82,8 @@ func searchOperations(objects [][]byte, path []string) []string {
 					elements = append(elements, element)
 				}
 			}
-			if (value[0] == '[' || len(objects) > 1) && slices.ContainsFunc(elements, looksLikeOperation) {
+			formsList := value[0] == '[' || len(objects) > 1 // by itself, or across the objects
+			if formsList && slices.ContainsFunc(elements, looksLikeOperation) {
 				return append(path, string(name))
 			}
 			if inner[string(name)] == nil {

@@ -27,7 +27,7 @@ import (
 type reusedPod struct {
 	processes *processes
 	nameFiles string // the result of [readNameFiles] when the agent started
-	undoErr   error  // why the faults of an earlier run could not be undone
+	unfitErr  error  // errors in serving or undoing earlier runs, which rule out reuse
 
 	mu        sync.Mutex          // one op at a time; guards container
 	container *baseline.Container // nil until a launcher has started
@@ -55,14 +55,14 @@ func (p *reusedPod) serveRun(ctx context.Context, conn net.Conn, log *slog.Logge
 	requestCtx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	if err := s.serve(requestCtx, cancelAtEnd{conn, cancel}); !errors.Is(err, unix.ECONNRESET) {
-		p.undoErr = errors.Join(p.undoErr, err)
+		p.unfitErr = errors.Join(p.unfitErr, err)
 	}
 	// The order matters. A killed process may be unable to exit until close has healed its disk, and
 	// the disk can be removed only after all processes have exited.
 	_, killErr := p.kill(ctx, nil)
 	closeErr := s.close()
-	_, waitErr := p.processes.signal(ctx, wire.SignalArgs{Signal: "kill"})
-	p.undoErr = errors.Join(p.undoErr, killErr, closeErr, waitErr, d.remove())
+	_, waitErr := p.processes.signal(ctx, wire.SignalArgs{Signal: "kill"}) // waits for the exits
+	p.unfitErr = errors.Join(p.unfitErr, killErr, closeErr, waitErr, d.remove())
 }
 
 // cancelAtEnd is a reader that calls cancel when its input ends, so that pending requests stop
@@ -144,7 +144,7 @@ func (p *reusedPod) resetNetwork(context.Context, json.RawMessage) (any, error) 
 	if readNameFiles() != p.nameFiles {
 		return nil, errors.New("/etc/hosts, /etc/hostname or /etc/resolv.conf has changed")
 	}
-	return nil, errors.Join(p.undoErr, network.RemoveLeftovers())
+	return nil, errors.Join(p.unfitErr, network.RemoveLeftovers())
 }
 
 // readNameFiles returns the concatenated contents of /etc/hosts and the other [baseline.NameFiles].

@@ -14,8 +14,9 @@ func (n *Node) Drain(out *Output) bool {
 		return false
 	}
 
+	// Swap buffers: the caller gets the pending effects, and the node reuses the caller's old slices.
 	p := &n.out
-	send, reads, events := out.Send[:0], out.Reads[:0], out.Events[:0] // to be filled next time
+	recycled := pending{send: out.Send[:0], reads: out.Reads[:0], events: out.Events[:0]}
 	*out = Output{
 		Send: p.send, Reads: p.reads, Events: p.events,
 		Restore: p.restore, Install: p.install, InstallFrom: n.installFrom,
@@ -23,7 +24,7 @@ func (n *Node) Drain(out *Output) bool {
 	}
 	n.drainWrite(out)
 	n.drainApply(out)
-	n.out = pending{send: send, reads: reads, events: events}
+	n.out = recycled
 	n.check(before)
 	return true
 }

@@ -74,6 +74,8 @@ func exploreCmd() *cobra.Command {
 
 // runExplore is `raftcheck explore`, with its arguments parsed.
 func runExplore(cmd *cobra.Command, flags *exploreFlags) error {
+	// Earlier results are retracted even after a usage error, so that they cannot be mistaken for the
+	// results of this search.
 	space, usageErr := flags.space(cmd)
 	if flags.Out == "" {
 		flags.Out = filepath.Join(flags.cfg.Store, "explore")
@@ -101,7 +103,7 @@ func (f *exploreFlags) space(cmd *cobra.Command) (space explore.Space, err error
 		return space, exit.Usagef("raftcheck explore --help",
 			"--budget %v, --jobs %d, --replays %d: want a positive budget, 1 or more jobs, and 0 or "+
 				"more replays", f.Budget, f.Jobs, f.Replays)
-	case !(f.Scenarios >= 0 && f.Scenarios <= 1):
+	case !(f.Scenarios >= 0 && f.Scenarios <= 1): // this form also rejects NaN
 		return space, exit.Usagef("--scenarios 0.5", "--scenarios %v: want a share from 0 to 1",
 			f.Scenarios)
 	case err != nil:

@@ -89,23 +89,26 @@ func (n *node) Start(ctx context.Context, s pod.Start) (started bool, err error)
 // Exec implements [pod.Runner].
 func (n *node) Exec(ctx context.Context, s pod.Start, env map[string]string, output io.Writer,
 ) error {
-	pipes, ended, data := pod.NewPipes(output), s.Ended, podData
+	pipes := pod.NewPipes(output)
 	w, err := pipes.Open()
 	if err != nil {
 		return err
 	}
 	defer w.Close()
+	ended := s.Ended
 	s.Ended = func(e pod.End) {
 		pipes.Close()
 		ended(e)
 	}
+	data := podData
 	if n.c.spec.Disk {
 		data = podFaultFS // the node's own mount, so that both share a page cache
 	}
 	return n.launch(ctx, s, env, data, w, w)
 }
 
-// launch starts a process in the node's pod, on the data directory data.
+// launch starts a process in the node's pod. data is the agent's path of the directory that the
+// process sees at s.Command.DataDir.
 func (n *node) launch(
 	ctx context.Context, s pod.Start, extraEnv map[string]string, data string, streams ...*os.File,
 ) error {

@@ -74,7 +74,8 @@ func (m *monitor) nodeStatus(ctx context.Context, n sut.Node) (sut.Status, error
 	}
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	st.ID, m.everReady[n.ID] = n.ID, true
+	m.everReady[n.ID] = true
+	st.ID = n.ID
 	if !kind.IsVoter() {
 		// A gateway may pass on the status of a voter, so drop the role, the term and the indexes.
 		return sut.Status{ID: n.ID, Version: st.Version, Access: st.Access}, nil
@@ -114,11 +115,19 @@ func (m *monitor) completeStatus(st sut.Status, from *sysfile.StatusSpec, group 
 		delete(m.lastLeader, group) // the leader has stepped down
 	case st.Term != 0 && last.Term != 0 && st.Term != last.Term:
 		// The leader of one term says nothing about the leader of another term.
-	case st.Role == topology.Follower && st.Leader == "" && m.spec.FollowersReportOnlyRole(from),
-		st.Role != topology.Candidate && from.ReportsOnlyRole():
+	case m.cannotNameLeader(st, from):
 		st.Leader, st.Term = last.Leader, cmp.Or(st.Term, last.Term)
 	}
 	return st
+}
+
+// cannotNameLeader reports whether st comes from a node that follows a leader, but whose status
+// does not say which.
+func (m *monitor) cannotNameLeader(st sut.Status, from *sysfile.StatusSpec) bool {
+	if from.ReportsOnlyRole() {
+		return st.Role != topology.Candidate
+	}
+	return st.Role == topology.Follower && st.Leader == "" && m.spec.FollowersReportOnlyRole(from)
 }
 
 // probeKey is written once, before the clients start, if nodes do not report their status.
@@ -153,14 +162,15 @@ func (m *monitor) probe(ctx context.Context, n sut.Node) error {
 func (m *monitor) ignoreFollowerRefusal(err error) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	_, noResponse := errors.AsType[preparationError](err)
+	_, inPreparation := errors.AsType[preparationError](err)
 	_, unreachable := errors.AsType[*net.OpError](err)
 	_, responded := errors.AsType[responseError](err)
-	refused := (sut.Definite(err) || responded) && !sut.IsOwn(err) && !unreachable && !noResponse
-	if !refused || m.spec.Serves != sysfile.OnlyLeader || len(m.passedProbe) == 0 {
-		return err
+	hasOtherCause := sut.IsOwn(err) || unreachable || inPreparation
+	refused := (sut.Definite(err) || responded) && !hasOtherCause
+	if refused && m.spec.Serves == sysfile.OnlyLeader && len(m.passedProbe) > 0 {
+		return nil
 	}
-	return nil
+	return err
 }
 
 func accessOf(writable bool) string {

@@ -11,8 +11,8 @@ import (
 // This file recognizes results without a [ListFile]. Earlier releases wrote no list, and archives
 // often leave out hidden files.
 
-// standardPatterns name the results in a directory of runs, apart from runs and suites. They are
-// exact, since the directory and its folders may have sources too.
+// standardPatterns match the results in a directory of runs, apart from runs and suites. They are
+// narrow, since the directory and its folders may also contain the user's source files.
 var standardPatterns = []string{
 	"hunt.json", "reports.json", "scenarios.json", "crash-states.json", BisectionPattern,
 	"compare/compare.json", "compare/junit.xml", "compare/summary.md", "compare/index.html",
@@ -57,10 +57,15 @@ func isUnlistedReports(dir string) bool {
 	if hasAny(dir, ListFile) {
 		return false
 	}
-	store := filepath.Dir(dir)
-	return hasSuite(dir) ||
-		slices.Contains([]string{"suite", "explore", "bisect"}, filepath.Base(dir)) &&
-			(filepath.Base(store) == "store" || isRunsDir(store)) && containsRun(dir)
+	if hasSuite(dir) {
+		return true
+	}
+	if !slices.Contains([]string{"suite", "explore", "bisect"}, filepath.Base(dir)) {
+		return false
+	}
+	parent := filepath.Dir(dir)
+	inRunsDir := filepath.Base(parent) == "store" || isRunsDir(parent)
+	return inRunsDir && containsRun(dir)
 }
 
 // pageTitle matches the beginning of the page of a suite.

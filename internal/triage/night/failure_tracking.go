@@ -71,8 +71,7 @@ func (n *Count) Describe() string {
 // ambiguous.
 func (n *Count) MayHaveOccurred() bool { return n.Shown > 0 || n.ambiguous > 0 && n.Ran == 0 }
 
-// includes reports whether a problem with this outcome and this name of a failure is a symptom of
-// f.
+// includes reports whether a problem with the given outcome and failure name is a symptom of f.
 func (f *Failure) includes(o failure.Outcome, name string) bool {
 	return o == f.Outcome && slices.Contains(f.names, name)
 }
@@ -120,11 +119,12 @@ func distinctFailures(
 	for _, f := range all {
 		f.countNights(nights)
 		// Once the failure has occurred by itself, ambiguous runs count as occurrences.
-		firstNight := len(f.details.Nights) - 1
-		for f.totalShown() > 0 && f.details.Nights[firstNight].Shown == 0 {
-			firstNight--
+		// Nights are ordered newest first, so the search for the oldest occurrence starts at the end.
+		oldest := len(f.details.Nights) - 1
+		for f.totalShown() > 0 && f.details.Nights[oldest].Shown == 0 {
+			oldest--
 		}
-		for i := range f.details.Nights[:firstNight+1] {
+		for i := range f.details.Nights[:oldest+1] {
 			n := &f.details.Nights[i]
 			n.Shown, n.Ran, n.ambiguous = n.Shown+n.ambiguous, n.Ran+n.ambiguous, 0
 		}
@@ -180,7 +180,8 @@ func (f *Failure) countNight(night *Night) Count {
 			n.add(f, &g)
 		}
 	}
-	if n.Shown == 0 && (plans.Shown > 0 || n.ambiguous == 0 && plans.ambiguous > 0) {
+	ambiguousOnlyInPlans := n.ambiguous == 0 && plans.ambiguous > 0
+	if n.Shown == 0 && (plans.Shown > 0 || ambiguousOnlyInPlans) {
 		plans.OnlyInPlans, plans.otherRuns, plans.inSearches = true, n.Ran, n.inSearches
 		n = plans
 	}
@@ -197,7 +198,8 @@ func (n *Count) add(f *Failure, g *NightGroup) {
 	for _, p := range g.Problems {
 		// The first release did not record what failed, so any problem of its suites with the same
 		// outcome may have been this failure.
-		if !f.includes(p.Outcome, p.Failure) && (p.Failure != "" || p.Outcome != f.Outcome) {
+		unnamedMatch := p.Failure == "" && p.Outcome == f.Outcome
+		if !f.includes(p.Outcome, p.Failure) && !unnamedMatch {
 			continue
 		}
 		alone, explainedRuns := p.unexplainedRuns(), 0

@@ -33,8 +33,8 @@ var plainRoles = map[nemesis.Target]nemesis.Target{
 	nemesis.Struck: nemesis.Leader,
 }
 
-// independent returns copies of the steps that need no other steps: they wait for no event or
-// window, and belong to no scenario.
+// independent returns a copy of each step without its dependencies on other steps: the copy waits
+// for no event or window, and belongs to no scenario.
 func independent(steps ...nemesis.Step) (copies []nemesis.Step) {
 	for _, step := range steps {
 		step.On, step.During, step.Within, step.Scenario = "", "", 0, ""
@@ -47,7 +47,7 @@ func independent(steps ...nemesis.Step) (copies []nemesis.Step) {
 }
 
 // asScenario returns the steps as a scenario. They then keep their order however slow the cluster
-// is, and each round waits until all nodes serve, so that it cannot cure a node that is stuck.
+// is. Each round also waits until all nodes serve, since its faults might revive a stuck node.
 func asScenario(steps []nemesis.Step) []nemesis.Step {
 	steps = slices.Clone(steps)
 	for i, step := range steps {

@@ -24,12 +24,13 @@ func (sf *suiteFile) runs(
 	all, err = sf.regressionRuns(overrides)
 	errs := []error{err}
 	reported := map[string]bool{}
-	order, why := sf.order()
+	order, placeReasons := sf.order()
 	for i, seed := range slices.Concat(sf.seeds, newSeeds) {
 		for j, pick := range order {
 			r, err := sf.assemble(pick, seed, overrides)
 			if err == nil {
-				r.Number, r.Place = i+1, why[j]
+				r.Number = i + 1
+				r.Place = placeReasons[j]
 				if i > 0 {
 					r.Place = "the same combination with another seed"
 				}
@@ -63,18 +64,22 @@ func (sf *suiteFile) assemble(
 	r := &suiteRun{}
 	var names []string
 	var entries []entry
-	for i, index := range pick {
-		names, entries = append(names, sf.axes[i][index].name), append(entries, sf.axes[i][index])
+	for axis, index := range pick {
+		e := sf.axes[axis][index]
+		names = append(names, e.name)
+		entries = append(entries, e)
 	}
 	r.System, r.Workload, r.FaultSet = names[0], names[1], names[2]
-	r.Group, r.Seed, r.entries = strings.Join(names, " "), seed, entries
+	r.Group = strings.Join(names, " ")
+	r.Seed, r.entries = seed, entries
 	r.Name = fmt.Sprintf("%s seed %d", r.Group, seed)
 	cfg, positions, err := sf.settingsOf(config.Default(), overrides, entries...)
 	if err != nil {
 		return nil, err
 	}
 	cfg.Seed, cfg.SeedDrawn = seed, !slices.Contains(sf.seeds, seed)
-	r.TimeLimit, cfg.SuiteWorkload = cfg.TimeLimit, r.Workload
+	cfg.SuiteWorkload = r.Workload
+	r.TimeLimit = cfg.TimeLimit
 	err = cfg.Validate()
 	if err == nil {
 		r.spec, err = run.Resolve(sf.catalog, cfg, nil)
@@ -132,7 +137,7 @@ func (sf *suiteFile) order() (all [][3]int, why []string) {
 			}
 		}
 	}
-	covered := map[[3]int]bool{}         // the entries and pairs that are covered; -1 is any entry
+	covered := map[[3]int]bool{}         // the covered entries and pairs; -1 leaves out an axis
 	subsets := func(p [3]int) [][3]int { // single entries, then pairs
 		return [][3]int{{p[0], -1, -1}, {-1, p[1], -1}, {-1, -1, p[2]},
 			{p[0], p[1], -1}, {p[0], -1, p[2]}, {-1, p[1], p[2]}}
@@ -162,7 +167,7 @@ func (sf *suiteFile) order() (all [][3]int, why []string) {
 	return all, why
 }
 
-// namesOf returns the names of the entries that p has an index for; -1 is no entry.
+// namesOf returns the names of the entries that p selects; -1 leaves out an axis.
 func (sf *suiteFile) namesOf(p [3]int) string {
 	var names []string
 	for axis, index := range p {

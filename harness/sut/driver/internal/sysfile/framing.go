@@ -34,7 +34,7 @@ type framingSpec struct {
 // bytes.
 const maxHeader, maxOpening = 1 << 10, 1 << 16
 
-// validateFraming checks the key framing.
+// validateFraming checks the "framing" section of the file.
 func (s *Spec) validateFraming(errs *Errors) {
 	f := s.Framing
 	if f == nil {
@@ -66,8 +66,9 @@ func (s *Spec) validateFraming(errs *Errors) {
 			"a length of %d bytes at offset %d is not inside a header of %d bytes", f.LengthSize,
 			f.LengthAt, f.HeaderSize)
 	}
-	errs.AddIf(f.OpeningSize != 0 && f.OpeningSize < len(f.Opening) ||
-		max(f.OpeningSize, len(f.Opening)) > maxOpening, at("opening_size"),
+	tooSmall := f.OpeningSize != 0 && f.OpeningSize < len(f.Opening)
+	tooLarge := max(f.OpeningSize, len(f.Opening)) > maxOpening
+	errs.AddIf(tooSmall || tooLarge, at("opening_size"),
 		"want at least %d bytes (the size of \"opening\") and at most %d", len(f.Opening), maxOpening)
 	errs.AddIf(f.OpeningTexts < 0, at("opening_texts"), "want a positive number")
 }

@@ -62,7 +62,7 @@ func (s *Spec) validateInit(errs *Errors) {
 		errs.AddIf(!slices.Contains(append(s.kindNames(), "", FirstNode, OtherNodes, AllNodes), step.For),
 			step.From.At("for"), "%q: want first, others or all, or the name of a kind", step.For)
 		errs.AddIf(step.At != "" && step.At != FirstNode, step.From.At("at"), "%q: want first", step.At)
-		s.validateStep(errs, &step.OpSpec)
+		s.validateRequest(errs, &step.OpSpec)
 		for _, sym := range step.RepeatIf {
 			errs.AddIf(len(sym.Status) == 0 && sym.When.Template == nil, sym.From,
 				`want "status" or "when", to match the responses of a node that needs this step again`)

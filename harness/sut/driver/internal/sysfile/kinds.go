@@ -187,7 +187,7 @@ func (s *Spec) validateKinds(errs *Errors) {
 		s.validatePrimary(errs, k, from)
 		s.validateNode(errs, s.Kinds[i].Node, from.At("node"))
 		if st := s.Kinds[i].Status; st != nil && s.Program != nil { // see also validateClientRequests
-			s.validateStep(errs, &st.OpSpec, MeansFollower)
+			s.validateRequest(errs, &st.OpSpec, MeansFollower)
 		}
 	}
 }

@@ -25,11 +25,11 @@ type tlsSpec struct {
 	SkipVerify bool      `json:"skip_verify"`
 }
 
-// asRequest returns o. Types that embed an opSpec inherit the method, which is how
+// asRequest returns o. Types that embed an OpSpec inherit the method, which is how
 // [Spec.operations] finds them.
 func (o *OpSpec) asRequest() *OpSpec { return o }
 
-// operations returns every opSpec in the file, except for the requests under "before". It finds
+// operations returns every OpSpec in the file, except for the requests under "before". It finds
 // them by their type, so that no new key can escape the checks that all requests need.
 func (s *Spec) operations() (all []*OpSpec) {
 	var walk func(v reflect.Value)
@@ -133,23 +133,23 @@ func (s *Spec) validateSequence(errs *Errors, op *OpSpec) {
 		}
 		errs.AddIf(r.Before != nil, r.From.At("before"), "\"before\" cannot be nested; put all "+
 			"requests in one list, in order")
-		s.validateStep(errs, r, results...)
+		s.validateRequest(errs, r, results...)
 	}
 }
 
-// validateStep checks the rules, headers and templates of one request. results lists the meanings
-// that its rules may use besides ok, fail and unknown.
-func (s *Spec) validateStep(errs *Errors, r *OpSpec, results ...Meaning) {
-	words := []string{string(MeansOK), string(MeansFail), string(MeansUnknown)}
+// validateRequest checks the rules, headers and templates of one request. results lists the
+// meanings that its rules may use besides ok, fail and unknown.
+func (s *Spec) validateRequest(errs *Errors, r *OpSpec, results ...Meaning) {
+	allowed := []string{string(MeansOK), string(MeansFail), string(MeansUnknown)}
 	for _, m := range results {
-		if !slices.Contains(words, string(m)) {
-			words = append(words, string(m))
+		if !slices.Contains(allowed, string(m)) {
+			allowed = append(allowed, string(m))
 		}
 	}
 	errs.AddIf(len(r.Answers) == 0, r.From, "\"answers\" needs a rule with \"is: ok\"")
 	for _, rule := range r.Answers {
-		errs.AddIf(!slices.Contains(words, string(rule.Is)), rule.From.At("is"), "%q: want one of %s",
-			rule.Is, strings.Join(words, ", "))
+		errs.AddIf(!slices.Contains(allowed, string(rule.Is)), rule.From.At("is"), "%q: want one of %s",
+			rule.Is, strings.Join(allowed, ", "))
 		s.validateTemplates(errs, tmpl.ResponseData{}, rule.When.Text)
 	}
 	for header, t := range r.Headers {
@@ -180,17 +180,12 @@ func (h Headers) Render(overrides Headers, data any) (map[string]string, error) 
 	return rendered, nil
 }
 
-// validateRequest checks a request whose responses mean ok, fail or unknown. op may be nil.
-func (s *Spec) validateRequest(errs *Errors, op *OpSpec) {
-	if op != nil {
-		s.validateStep(errs, op)
-	}
-}
-
-// validateChange is like [Spec.validateRequest] for a request that changes something.
+// validateChange checks a request that changes something. op may be nil.
 func (s *Spec) validateChange(errs *Errors, op *OpSpec) {
-	s.validateRequest(errs, op)
-	validateMethod(errs, op)
+	if op != nil {
+		s.validateRequest(errs, op)
+		validateMethod(errs, op)
+	}
 }
 
 // validateMethod checks that an HTTP request which changes something names its method. A forgotten
