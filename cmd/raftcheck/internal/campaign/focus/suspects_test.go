@@ -10,6 +10,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run/runtest"
+	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/internal/finding/cause"
@@ -34,7 +35,7 @@ func failedRun(t *testing.T, checker string) *campaign.Plan {
 	if run.History, err = history.Read(bytes.NewReader(runtest.History(run.Schedule))); err != nil {
 		t.Fatal(err)
 	}
-	run.Evidence.Restore([]failure.Failure{{
+	run.Evidence = *failure.SavedRun(check.Invalid, nil, nil, "", []failure.Failure{{
 		Problems: []failure.Problem{{Class: "stale read", Outcome: failure.Invalid}},
 		Sightings: []cause.Sighting{
 			{Checker: checker, From: 20100 * ms, To: 20200 * ms, Keys: []string{"k7"}}},
