@@ -103,6 +103,7 @@ func executeLine(ctx context.Context, line string) (code int, output string) {
 
 func TestDoctorInjectsNoFaultIntoARunningCluster(t *testing.T) {
 	requests := serveMarked(t)
+	replaceInSystem(t, "  pause:", "  kill: [touch, marker]\n  start: [touch, marker]\n  pause:")
 	_, out := executeLine(t.Context(), "doctor --system s.yaml")
 	if requests.Load() == 0 || os.Remove("marker") == nil || strings.Contains(out, "controls") {
 		t.Errorf("doctor must send requests, and neither inject faults nor advise controls:\n%s", out)
