@@ -152,6 +152,11 @@ findings: ## rewrite internal/testkit/findingtest/testdata/findings.md, the word
 results: ## write the figures of docs/results and of the list of real bugs into the pages
 	$(GO) test -count=1 -run TestPagesHaveTheData ./cmd/raftcheck/internal/e2e/trackrecord -update
 
+.PHONY: guide
+guide: build ## rewrite the guide's outputs and pictures (45 min; needs Chromium); PAGE=CI for one page
+	RAFTCHECK_REQUIRE_BROWSER=1 $(GO) test -count=1 -v -timeout 1h -run 'Regenerate/$(PAGE)' \
+		./cmd/raftcheck/internal/e2e/guide -update
+
 .PHONY: lifecycle
 lifecycle: ## each kind of failure from found to fixed; needs root and Docker; KINDS='outage|alarm'
 	RAFTCHECK_LONG=1 $(GO) test -count=1 -v -timeout 2h -run 'TestLifeOfAFailure/($(KINDS))' \

@@ -19,18 +19,20 @@ func readTutorialFile(t *testing.T, name string) string {
 	return string(text)
 }
 
-func TestFlagsOfTheTutorialExist(t *testing.T) {
+func TestFlagsOfTheGuideExist(t *testing.T) {
 	t.Parallel()
-	command := regexp.MustCompile(`(?m)^ {4}raftcheck ([^>#\n]+)`)
-	lines := command.FindAllStringSubmatch(readTutorialFile(t, tutorialPage), -1)
-	if len(lines) == 0 {
-		t.Fatal("the tutorial has no commands")
-	}
-	for _, line := range lines {
-		words := strings.Fields(line[1] + " --help")
-		out, err := exec.CommandContext(t.Context(), "raftcheck", words...).CombinedOutput()
-		if err != nil || !strings.Contains(string(out), "raftcheck "+words[0]) {
-			t.Errorf("%s: %v\n%s", line[0], err, out)
+	command := regexp.MustCompile(`(?m)^(?: {4}|\$ )raftcheck ([^>#\n]+)`)
+	for _, page := range []string{"TUTORIAL", "SYSTEM_FILES", "CI", "REGRESSIONS", "RELEASE_GATE"} {
+		lines := command.FindAllStringSubmatch(readTutorialFile(t, "../../../docs/"+page+".md"), -1)
+		if len(lines) == 0 {
+			t.Errorf("%s has no commands", page)
+		}
+		for _, line := range lines {
+			words := strings.Fields(line[1] + " --help")
+			out, err := exec.CommandContext(t.Context(), "raftcheck", words...).CombinedOutput()
+			if err != nil || !strings.Contains(string(out), "raftcheck "+words[0]) {
+				t.Errorf("%s: %s: %v\n%s", page, line[0], err, out)
+			}
 		}
 	}
 }
