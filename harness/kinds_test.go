@@ -75,7 +75,8 @@ func TestOnlyVotersOfOneGroupMustAgree(t *testing.T) {
 
 		w.system = c.system
 		all := w.pollAll(t.Context(), "")
-		if agree, _ := agreement(all, 3, &c.system, ""); agree != c.agree || all["n2"].Role != c.roleOfN2 {
+		agree, _ := agreement(all, 3, &c.system, "")
+		if agree != c.agree || all["n2"].Role != c.roleOfN2 {
 			t.Errorf("%s: got %v and %q, want %v and %q", c.name, agree, all["n2"].Role, c.agree, c.roleOfN2)
 		}
 	}

@@ -54,7 +54,7 @@ func (refusing) Status(context.Context, sut.NodeID) (sut.Status, error) {
 func TestWatcherKeepsErrorsOfSilentNodes(t *testing.T) {
 	w := newWatcher(refusing{}, capability.Set{}, []sut.Node{{ID: "n1"}}, nil)
 	ctx, cancel := context.WithCancel(t.Context())
-	if all := w.pollAll(ctx, ""); len(all) > 0 || !errors.Is(w.statusErrs[replica{node: "n1"}], errRefused) {
+	if all := w.pollAll(ctx, ""); len(all) > 0 || !errors.Is(w.statusErrors("")["n1"], errRefused) {
 		t.Errorf("got %v, because of %v", all, w.statusErrs)
 	}
 	cancel()
@@ -110,7 +110,8 @@ func TestSlowAndPausedNodesDoNotDelayOthers(t *testing.T) {
 		began := time.Now()
 		clients := delayedClients{began: began, after: map[sut.NodeID]time.Duration{
 			"quick": 0, "slow": 1500 * time.Millisecond, "paused": time.Hour}}
-		w := newWatcher(clients, capability.Set{}, []sut.Node{{ID: "quick"}, {ID: "slow"}, {ID: "paused"}},
+		w := newWatcher(clients, capability.Set{},
+			[]sut.Node{{ID: "quick"}, {ID: "slow"}, {ID: "paused"}},
 			func() time.Duration { return time.Since(began) })
 
 		ctx, cancel := context.WithTimeout(t.Context(), 9500*time.Millisecond)

@@ -131,9 +131,10 @@ func checkEachGroup(ctx context.Context, inputs []*Input, c Checker) Result {
 	})
 	merged := results[0]
 	for _, res := range results[1:] {
-		if res.Validity == merged.Validity {
+		switch res.Validity {
+		case merged.Validity:
 			merged.Findings = append(merged.Findings, res.Findings...)
-		} else if res.Validity == Unknown { // this matters if the findings are known issues
+		case Unknown: // this matters if the findings are known issues
 			merged.Unexamined = cmp.Or(merged.Unexamined, res.Reason)
 		}
 	}

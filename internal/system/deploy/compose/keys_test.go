@@ -46,7 +46,8 @@ func TestEveryKeyHasOneRule(t *testing.T) {
 }
 
 func TestManualListsTheRules(t *testing.T) {
-	const page, head = "../../../../docs/reference/COMPOSE.md", "| Compose keys | in a run |\n|---|---|\n"
+	const page = "../../../../docs/reference/COMPOSE.md"
+	const head = "| Compose keys | in a run |\n|---|---|\n"
 	var table strings.Builder
 	for _, r := range rules {
 		// A key of a service and a top-level key, such as models, can look the same.
