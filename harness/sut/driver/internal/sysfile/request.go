@@ -9,6 +9,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/sut/driver/internal/tmpl"
 	"github.com/raftcheck/raftcheck/internal/files/yamldoc"
+	"github.com/raftcheck/raftcheck/internal/stdext/collect"
 )
 
 // transportKeys are the keys of a system file that say how requests are encoded and encrypted.
@@ -140,24 +141,46 @@ func (s *Spec) validateSequence(errs *Errors, op *OpSpec) {
 // validateRequest checks the rules, headers and templates of one request. results lists the
 // meanings that its rules may use besides ok, fail and unknown.
 func (s *Spec) validateRequest(errs *Errors, r *OpSpec, results ...Meaning) {
-	allowed := []string{string(MeansOK), string(MeansFail), string(MeansUnknown)}
-	for _, m := range results {
-		if !slices.Contains(allowed, string(m)) {
-			allowed = append(allowed, string(m))
-		}
+	validateRulesAndHeaders(errs, r, results...)
+	s.validateRequestTemplates(errs, r)
+}
+
+// validateRulesAndHeaders is [Spec.validateRequest] without the templates. r may be nil.
+func validateRulesAndHeaders(errs *Errors, r *OpSpec, results ...Meaning) {
+	if r == nil {
+		return
 	}
-	errs.AddIf(len(r.Answers) == 0, r.From, "\"answers\" needs a rule with \"is: ok\"")
-	for _, rule := range r.Answers {
-		errs.AddIf(!slices.Contains(allowed, string(rule.Is)), rule.From.At("is"), "%q: want one of %s",
-			rule.Is, strings.Join(allowed, ", "))
-		s.validateTemplates(errs, tmpl.ResponseData{}, rule.When.Text)
-	}
-	for header, t := range r.Headers {
+	for header := range r.Headers {
 		errs.AddIf(invalidHeaderName(header), r.From.At("headers").At(header),
 			"want a name like If-Match")
-		s.validateTemplates(errs, tmpl.RequestData{}, t)
+	}
+	errs.AddIf(len(r.Answers) == 0, r.From, "\"answers\" needs a rule with \"is: ok\"")
+	validateMeanings(errs, r.Answers, results...)
+}
+
+func validateMeanings(errs *Errors, rules []Rule, results ...Meaning) {
+	allowed := []string{string(MeansOK), string(MeansFail), string(MeansUnknown)}
+	for _, m := range results {
+		allowed = collect.AppendUnique(allowed, string(m))
+	}
+	for _, rule := range rules {
+		errs.AddIf(!slices.Contains(allowed, string(rule.Is)), rule.From.At("is"), "%q: want one of %s",
+			rule.Is, strings.Join(allowed, ", "))
+	}
+}
+
+// validateRequestTemplates checks the names in the templates of r, which may be nil.
+func (s *Spec) validateRequestTemplates(errs *Errors, r *OpSpec) {
+	if r == nil {
+		return
 	}
 	s.validateTemplates(errs, tmpl.RequestData{}, r.Path, r.Body)
+	for _, t := range r.Headers {
+		s.validateTemplates(errs, tmpl.RequestData{}, t)
+	}
+	for _, rule := range r.Answers {
+		s.validateTemplates(errs, tmpl.ResponseData{}, rule.When.Text)
+	}
 	s.validateTemplates(errs, tmpl.ResponseData{}, r.Value)
 }
 

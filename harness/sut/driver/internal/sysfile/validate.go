@@ -126,27 +126,7 @@ func (s *Spec) validateClientRequests(errs *Errors) {
 	errs.AddIf(!s.hasPort(), s.From.At("port"), "want the port on which nodes serve clients")
 	errs.AddIf(s.Client.keyValue && s.SQL() == nil && (s.Get == nil || s.Put == nil), s.From,
 		"want both \"get\" and \"put\"")
-	checkRules := func(all []Rule, extraMeanings ...Meaning) {
-		words := []string{string(MeansOK), string(MeansFail), string(MeansUnknown)}
-		for _, m := range extraMeanings {
-			words = append(words, string(m))
-		}
-		for _, r := range all {
-			errs.AddIf(!slices.Contains(words, string(r.Is)), r.From.At("is"), "%q: want one of %s", r.Is,
-				strings.Join(words, ", "))
-		}
-	}
-	check := func(op *OpSpec, extraMeanings ...Meaning) {
-		if op == nil {
-			return
-		}
-		for header := range op.Headers {
-			errs.AddIf(invalidHeaderName(header), op.From.At("headers").At(header),
-				"want a name like If-Match")
-		}
-		errs.AddIf(len(op.Answers) == 0, op.From, "\"answers\" needs a rule with \"is: ok\"")
-		checkRules(op.Answers, extraMeanings...)
-	}
+	check := func(op *OpSpec, results ...Meaning) { validateRulesAndHeaders(errs, op, results...) }
 	for _, op := range append(s.extraWrites(), s.Put, s.CAS) {
 		validateMethod(errs, op)
 	}
@@ -164,7 +144,7 @@ func (s *Spec) validateClientRequests(errs *Errors) {
 		errs.AddIf(op == nil, s.From.At("maintenance").At(name), "want a request")
 		check(op)
 	}
-	checkRules(s.Errors)
+	validateMeanings(errs, s.Errors)
 	for header := range s.Headers {
 		errs.AddIf(invalidHeaderName(header), s.From.At("headers").At(header),
 			"want a name like Authorization")
@@ -191,17 +171,7 @@ func countNonEmpty(all ...string) (n int) {
 // validateTemplateNames checks the names in all templates of the file.
 func (s *Spec) validateTemplateNames(errs *Errors) {
 	check := func(data any, all ...tmpl.Text) { s.validateTemplates(errs, data, all...) }
-	request := func(op *OpSpec) {
-		if op == nil {
-			return
-		}
-		check(tmpl.RequestData{}, op.Path, op.Body)
-		check(tmpl.RequestData{}, slices.Collect(maps.Values(op.Headers))...)
-		for _, r := range op.Answers {
-			check(tmpl.ResponseData{}, r.When.Text)
-		}
-		check(tmpl.ResponseData{}, op.Value)
-	}
+	request := func(op *OpSpec) { s.validateRequestTemplates(errs, op) }
 	check(tmpl.RequestData{}, slices.Collect(maps.Values(s.Headers))...)
 	for _, op := range []*OpSpec{s.Get, s.Put, s.CAS, s.Transfer} {
 		request(op)
