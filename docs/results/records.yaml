@@ -117,6 +117,16 @@
       note: >-
         at the first try, model-labelled; HTTP, RESP, gRPC and PostgreSQL. One run of `doctor` was a false INVALID,
         since the reader's `get` kept a final line break. The split brain of repmgr is a limit that it documents
+    - what: bugs in one of three Raft groups that a default `raftcheck test` found, and named by their group
+      commit: ee38e38
+      count: 2
+      of: 3
+      note: at the first try, on a busy machine; a search found the third, a stale leader, in its first run
+    - what: uses of the README that a reader of the guide carried out on a store with a planted bug
+      commit: 305bcd8
+      count: 3
+      of: 3
+      note: model-labelled; the reader needed the reference once
     - what: deliberately weakened setups that `raftcheck controls` exposed
       commit: before 335e9a4
       count: 4
