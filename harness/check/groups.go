@@ -13,6 +13,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/internal/outage"
 	"github.com/raftcheck/raftcheck/harness/internal/timeline"
 	"github.com/raftcheck/raftcheck/internal/stdext/collect"
+	"github.com/raftcheck/raftcheck/internal/system/topology"
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
 )
 
@@ -58,6 +59,20 @@ func (in *Input) groups() []*Input {
 // isUnusedGroup reports whether in is the input for a Raft group that has none of the run's keys.
 func (in *Input) isUnusedGroup() bool {
 	return timeline.GroupOf(in.History) != "" && len(in.outages().Requests) == 0
+}
+
+// groupHasMoved reports whether the final leader of a group lists other members than the group had
+// at boot. in is the input for that group.
+func (in *Input) groupHasMoved() bool {
+	atBoot := in.Promises.Groups[0].Members
+	for _, o := range timeline.Observed(in.History, "final_status") {
+		if atBoot != nil && o.GroupMembers != "" && topology.Leads(o.Role) {
+			members := collect.AppendUnique(strings.Fields(o.GroupMembers), o.Op.Node)
+			slices.Sort(members)
+			return !slices.Equal(slices.Compact(members), atBoot)
+		}
+	}
+	return false
 }
 
 // groupOf returns the Raft group of the client operations that prove a finding, or else of its key.
@@ -109,6 +124,12 @@ func checkEachGroup(ctx context.Context, inputs []*Input, c Checker) Result {
 	var summaries, notes []string
 	for _, in := range inputs {
 		res, group := c.Check(ctx, in), timeline.GroupOf(in.History)
+		// A broken safety rule needs no knowledge of the members. All other verdicts do.
+		isCertain := res.Validity == Invalid && KindOf(c.Name()) == Safety
+		if group != "" && !isCertain && res.Validity != NotObservable && in.groupHasMoved() {
+			res = unknown(res.Property, "the members changed after the boot, but raftcheck supports only "+
+				`fixed groups; let the status fail until all have joined, or set "sharded: true" instead`)
+		}
 		for i := range res.Findings {
 			res.Findings[i].setGroup(group)
 		}

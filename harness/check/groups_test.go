@@ -115,3 +115,15 @@ func TestEachGroupIsCheckedByItself(t *testing.T) {
 		})
 	}
 }
+
+func TestAGroupWithOtherMembersAtTheEndIsUndecided(t *testing.T) {
+	for members, want := range map[string]Validity{"n4 n3": Invalid, "n2 n3 n4 n5": Unknown} {
+		r := newGroupedRun()
+		r.work(3*time.Second, "b")
+		r.observe("final_status", "b", "n5", `{"role":"leader","term":1,"group_members":"`+members+`"}`)
+		in := &Input{History: &r.History, Promises: PromisesOf(&r.History)}
+		if v := Judge(t.Context(), in, []Checker{Availability{}}); v.Validity != want {
+			t.Errorf("with the members %s: got %v (%s), want %v", members, v.Validity, v.Reason, want)
+		}
+	}
+}

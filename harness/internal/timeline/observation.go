@@ -72,6 +72,8 @@ type Observation struct {
 	Digest  string `json:"digest"`
 	Version string `json:"version"`
 	Access  string `json:"access"`
+	// GroupMembers has the voters of the Raft group, separated by spaces.
+	GroupMembers string `json:"group_members"`
 
 	// Of "exit".
 	Code       int     `json:"code"`
