@@ -43,6 +43,22 @@ func (b *browser) firstScreen() {
 	}
 }
 
+// barLabels narrows a bar until its label no longer fits.
+func (b *browser) barLabels() {
+	b.Open(page(b.T, "stale"), 1280, false)
+	for width, want := range map[string]string{"200px": "whole", "10px": "hidden"} {
+		var got string
+		b.Eval(`(e => { e.style.width = "`+width+`";
+			const text = new Range(); text.selectNodeContents(e);
+			const label = text.getBoundingClientRect(), bar = e.getBoundingClientRect();
+			return label.top >= bar.bottom ? "hidden" : label.right <= bar.right ? "whole" : "cut";
+		})(document.querySelector(".whole .bar"))`, &got)
+		if got != want {
+			b.T.Errorf("the label of a bar of %s is %s, want %s", width, got, want)
+		}
+	}
+}
+
 // logFilters uses the filters of the merged log and of the nodes' logs.
 func (b *browser) logFilters() {
 	in := staleRun(b.T, 1)

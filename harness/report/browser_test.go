@@ -44,6 +44,7 @@ func TestInABrowser(t *testing.T) {
 		"the site lists and compares":        (*browser).site,
 		"the suite's page opens":             (*browser).suite,
 		"the first screen shows the failure": (*browser).firstScreen,
+		"no bar has a cut label":             (*browser).barLabels,
 		"logs have filters":                  (*browser).logFilters,
 		"buttons copy commands":              (*browser).copyButtons,
 		"a week of nights":                   (*browser).week,

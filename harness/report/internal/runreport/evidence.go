@@ -75,6 +75,18 @@ func (r *Report) timeOf(f finding) (at timeline.Interval, known bool) {
 	return at, f.Time > 0
 }
 
+// violationTime returns when a promise was broken: when the wrong result arrived, or else the time
+// that the finding gives, or else the end of its proof. It returns 0 if the time is not known.
+func (r *Report) violationTime(f finding) time.Duration {
+	proof := r.proofOf(f)
+	if i := slices.IndexFunc(proof, f.isWrongCall); i >= 0 {
+		_, end := spanOf(proof[i : i+1])
+		return end
+	}
+	_, end := spanOf(proof)
+	return cmp.Or(f.Time, end)
+}
+
 // firstNode returns the node to which the client sent the operation first.
 func (c *Call) firstNode() string { return cmp.Or(c.Asked, c.Node) }
 

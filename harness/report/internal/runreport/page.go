@@ -91,9 +91,10 @@ func newPage(r *Report) *page {
 			})
 		}
 	}
-	for i := range r.Moments {
-		from, to := r.Moments[i].Evidence()
-		p.ViolationTimes = append(p.ViolationTimes, micros((from+to)/2))
+	for _, f := range r.chartedFindings() {
+		if at := r.violationTime(f); at > 0 && r.excerptOf(f) != nil {
+			p.ViolationTimes = append(p.ViolationTimes, micros(at))
+		}
 	}
 	var bars []bar
 	for _, f := range p.ShownFaults() {

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/history"
@@ -62,7 +63,7 @@ func (r *Report) countUnprovedOutages() (total int) {
 
 // findingOutageBars returns a bar for each finding of an outage that broke a promise or was waived.
 func (r *Report) findingOutageBars() (bars []bar) {
-	for _, f := range r.findings() {
+	for _, f := range r.chartedFindings() {
 		if !f.isOutage() || !f.breaksPromise && resultOf(r, f.checker).Waived == "" {
 			continue
 		}
@@ -77,6 +78,31 @@ func (r *Report) findingOutageBars() (bars []bar) {
 		bars = append(bars, b)
 	}
 	return bars
+}
+
+// chartedFindings returns the findings, without the outages of nodes and keys that only repeat an
+// outage of the cluster.
+func (r *Report) chartedFindings() []finding {
+	all := r.findings()
+	return slices.DeleteFunc(slices.Clone(all), func(f finding) bool {
+		return slices.ContainsFunc(all, func(whole finding) bool { return r.repeatsOutage(f, whole) })
+	})
+}
+
+// repeatsOutage reports whether part is an outage of a node or a key, and whole is an outage of the
+// cluster that includes it. A key is served again only with its next request, so the times may
+// differ by up to the limit.
+func (r *Report) repeatsOutage(part, whole finding) bool {
+	p, w := part.Outage, whole.Outage
+	if p == nil || w == nil || p.Scope == cause.ClusterScope || w.Scope != cause.ClusterScope ||
+		part.Group != whole.Group || !whole.breaksPromise {
+		return false
+	}
+	hasOtherFunctions := len(p.Functions) == 0 && len(w.Functions) > 0 ||
+		slices.ContainsFunc(p.Functions, func(f string) bool { return !whole.affects(f) })
+	at, _ := r.timeOf(part)
+	slack := max(p.Limit, time.Second)
+	return !hasOtherFunctions && at.From >= w.From-slack && at.To-slack <= w.To
 }
 
 // affects reports whether the outage of the finding includes a function.

@@ -142,7 +142,7 @@ func (t *textWriter) failures(r *Report, all []shownFailure) {
 		t.wrappedFact(fact.Name, fact.Value)
 	}
 	for _, other := range all[1:] {
-		t.wrappedFact("also", other.titledSummary())
+		t.wrappedFact("also", other.Title+". "+other.Summary())
 		for _, fact := range other.facts() {
 			t.wrappedFact("", fact.Name+": "+fact.Value)
 		}

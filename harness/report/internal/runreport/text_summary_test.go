@@ -1,6 +1,12 @@
 package runreport
 
-import "testing"
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/raftcheck/raftcheck/harness/check"
+)
 
 func TestASummaryHasALineOfFaults(t *testing.T) {
 	few := []FaultCount{{Name: "kill", Installed: 1, Skipped: 2}, {Name: "pause", Installed: 2},
@@ -16,6 +22,24 @@ func TestASummaryHasALineOfFaults(t *testing.T) {
 	} {
 		if got := (&textWriter{proseWidth: 96}).countFaults(counts); got != want {
 			t.Errorf("got  %s\nwant %s", got, want)
+		}
+	}
+}
+
+func TestASummaryWrapsTheWholeExplanationOfEachFailure(t *testing.T) {
+	long := strings.Repeat("The store did something that takes many words to explain. ", 5)
+	first, second := long+"First end.", long+"Second end."
+	var b strings.Builder
+	err := Build(brokenBy(check.Finding{Class: "odd", Time: time.Second, Text: first},
+		check.Finding{Class: "strange", Time: 30 * time.Second, Text: second})).
+		WriteText(&b, Options{Brief: true})
+	words := strings.Join(strings.Fields(b.String()), " ")
+	if err != nil || !strings.Contains(words, first) || !strings.Contains(words, second) {
+		t.Errorf("got the error %v, and not both explanations in\n%s", err, &b)
+	}
+	for line := range strings.SplitSeq(b.String(), "\n") {
+		if len(line) > defaultWidth {
+			t.Errorf("this line is too long: %s", line)
 		}
 	}
 }
