@@ -44,7 +44,7 @@ func TestGateNamesNewFunctionsThatNeverRan(t *testing.T) {
 			q.Coverage(q.Config, &set)
 			return runtest.Run{}
 		})
-		text := textOf(s.gate(t))
+		text := wrappedTextOf(s.gate(t))
 		for _, want := range []string{"MAY SHIP", "coverage of NEW: 50.0 % of 4 statements ran", want} {
 			if !strings.Contains(text, want) {
 				t.Errorf("%q is missing in\n%s", want, text)

@@ -19,7 +19,7 @@ import (
 func (g *gate) evaluate(interrupted bool) *comparison {
 	r := g.speedComparison()
 	r.Failover, r.Promises = g.failover.result(g.opts), g.promises()
-	r.Notes = slices.Concat(g.notesOnErrors(), g.findings.notesOnOld(), g.notes)
+	r.Notes = slices.Concat(g.notesOnErrors(), g.notes)
 	if interrupted {
 		r.add(result{name: "completion", outcome: undecided, text: "the comparison was interrupted",
 			reason: "The comparison was interrupted",
@@ -134,6 +134,7 @@ func (g *gate) addSearch(r *comparison) {
 	runs, u := g.searchOutcomes(), g.upgrades.result()
 	r.searchSummary = &searchSummary{Seed: g.sides[newSide].cfg.Seed, Upgrades: u,
 		Search: runCount{runs.Made(), runs.Decided()}, Regressions: g.files}
+	r.Notes = append(r.Notes, g.findings.notesOnOld()...)
 	search := result{part: failuresPart, name: "search", outcome: passed,
 		label: "none in the search", subject: "search", text: r.Search.text()}
 	if runs.Decided() > 0 && runs[failure.Invalid] == 0 {

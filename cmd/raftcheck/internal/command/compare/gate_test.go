@@ -40,10 +40,15 @@ func firstOnNew(first runtest.Run, rest builds) builds {
 	}
 }
 
-func textOf(d *comparison) string {
+func wrappedTextOf(d *comparison) string {
 	var text strings.Builder
 	d.writeText(&text)
 	return text.String()
+}
+
+// textOf returns the text for a terminal, with each indented line joined to the line before it.
+func textOf(d *comparison) string {
+	return regexp.MustCompile(`\n +`).ReplaceAllString(wrappedTextOf(d), " ")
 }
 
 func TestGateFindsTheOriginOfAFailure(t *testing.T) {
@@ -58,6 +63,8 @@ func TestGateFindsTheOriginOfAFailure(t *testing.T) {
 		{"nothing fails", underFaults(valid, valid), exit.Valid, "is ruled out (95 % confidence)"},
 		{"only NEW fails", underFaults(valid, stale), exit.Invalid, "new in this build: stale read"},
 		{"only OLD fails", underFaults(stale, valid), exit.Valid, "MAY SHIP"},
+		{"only OLD fails, in a replay", firstOnNew(showing("odd"), underFaults(stale, valid)),
+			exit.Unknown, "Only in OLD: stale read. No run of NEW alone showed it, which does not prove"},
 		{"both fail", underFaults(stale, stale), exit.Valid, "Failing in both builds: stale read"},
 		{"an old failure hides no new failure", underFaults(stale, both), exit.Invalid,
 			"new in this build: odd"},
@@ -108,7 +115,7 @@ func TestGateBlamesTheBuildThatFailed(t *testing.T) {
 		want                    int
 		listed, says            string
 	}{
-		{"NEW fixes a bug", stale, stale, valid, exit.Valid, "", "may hide others there: stale read"},
+		{"NEW fixes a bug", stale, stale, valid, exit.Valid, "", "it may hide other failures"},
 		{"NEW keeps a bug", stale, stale, stale, exit.Valid, "stale read", "in both: stale read"},
 		{"the upgrade adds a failure", stale, showing("stale read", "odd"), valid, exit.Invalid, "odd",
 			"new in this build: odd, in an upgrade"},
@@ -144,7 +151,7 @@ func TestShortGateDoesNotListABugOfOld(t *testing.T) {
 	})
 	s.opts.Budget = 4 * time.Minute
 	if a := s.gate(t); a.exitCode() != exit.Unknown || len(a.Failures) > 0 ||
-		!strings.Contains(textOf(a), "a failure of OLD") {
+		!strings.Contains(textOf(a), "Only in OLD: stale read") {
 		t.Errorf("want no clearance and a note, got\n%s", textOf(a))
 	}
 }
@@ -244,7 +251,7 @@ func TestOldRestartsWhereNewIsUpgraded(t *testing.T) {
 func TestKnownEntriesCoverNothingNew(t *testing.T) {
 	const cause = "committed without a majority"
 	text := textOf(simulationOf(underFaults(showing(cause), showing(cause, "stale read"))).gate(t))
-	_, entries, _ := strings.Cut(text, "\nknown:\n  - ")
+	_, entries, _ := strings.Cut(text, "\nknown: - ")
 	if !strings.Contains(entries, cause) || strings.Contains(entries, "stale read") {
 		t.Errorf("want an entry only for what OLD showed, got\n%s", text)
 	}

@@ -147,8 +147,12 @@ func (r *comparison) overview(part string) overviewRow {
 	}
 	first := worst(all)[0]
 	row := overviewRow{part, first.outcome.badge(first.label), first.text}
-	if part == filesPart {
+	switch part {
+	case filesPart:
 		row.Text = r.filesText()
+	case upgradesPart: // the counts of a failure are those of its replays, not of the upgrades
+		first = all[slices.IndexFunc(all, func(res result) bool { return res.part == part })]
+		row.Text = first.text
 	}
 	for _, res := range all {
 		if res.failure != nil && res.name != first.name {

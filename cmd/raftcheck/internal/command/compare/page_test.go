@@ -2,6 +2,7 @@ package compare
 
 import (
 	"encoding/json"
+	"fmt"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -157,5 +158,40 @@ func TestLinksAreRelativeToThePage(t *testing.T) {
 	got := relativeURL(filepath.Join("a#b", "compare"), "a#b/my run/report.html#stale")
 	if want := "../my%20run/report.html#stale"; got != want {
 		t.Errorf("got %s, want %s", got, want)
+	}
+}
+
+func TestTheRowOfUpgradesCountsUpgrades(t *testing.T) {
+	r := simulationOf(always(showing(), showing("stale read"))).gate(t)
+	want := fmt.Sprintf("%s; %d showed a failure, which may hide others; new in this build: stale read",
+		r.Upgrades.text(), r.Upgrades.Runs)
+	if got := r.overview(upgradesPart).Text; got != want {
+		t.Errorf("got  %s\nwant %s", got, want)
+	}
+}
+
+func TestTextWrapsProseButNoCommand(t *testing.T) {
+	name := strings.Repeat("a long ::error:: name ", 12) + "ends"
+	s := simulationOf(underFaults(showing(), showing(name)))
+	s.firstDir = filepath.Join(t.TempDir(), "run")
+	r := s.gate(t)
+	var markdown strings.Builder
+	if err := r.writeMarkdown(&markdown); err != nil {
+		t.Fatal(err)
+	}
+	if heading, _, _ := strings.Cut(markdown.String(), "\n"); !strings.Contains(heading, r.Answer) {
+		t.Errorf("the heading is %q, want the whole answer", heading)
+	}
+	text, f := wrappedTextOf(r), r.Failures[0]
+	for _, whole := range []string{f.Replay, f.KeepCommand, f.Page} {
+		if whole == "" || !strings.Contains(text, whole+"\n") {
+			t.Errorf("want %q on one line in\n%s", whole, text)
+		}
+		text = strings.ReplaceAll(text, whole, "")
+	}
+	for line := range strings.SplitSeq(text, "\n") {
+		if len(line) > proseWidth || strings.HasPrefix(strings.TrimSpace(line), "::") {
+			t.Errorf("this line is too long, or a command for the CI server: %s", line)
+		}
 	}
 }

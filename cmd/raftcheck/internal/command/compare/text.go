@@ -28,42 +28,46 @@ func (r *comparison) answer() string {
 
 // writeText writes the comparison for a terminal.
 func (r *comparison) writeText(out io.Writer) {
-	line := func(format string, args ...any) { printLine(out, format, args...) }
-	line("%s", r.answer())
-	line("")
+	printProse(out, "", r.answer())
+	printLine(out, "")
+	r.writeDetails(out)
+}
+
+// writeDetails writes the text that follows the answer.
+func (r *comparison) writeDetails(out io.Writer) {
 	if r.hasSearch() {
-		line("Evidence: %s.", r.Evidence)
-		line("seed: %d", r.Seed)
+		printProse(out, "", "Evidence: "+r.Evidence+".")
+		printLine(out, "seed: %d", r.Seed)
 	}
 	r.writeBuilds(out)
 	for _, res := range r.results {
 		if res.failure == nil {
-			line("%s", res.line())
+			printProse(out, "", res.line())
 		}
 	}
 	for _, text := range r.Failover.skipped {
-		line("Not compared: %s.", text)
+		printProse(out, "", "Not compared: "+text+".")
 	}
 	for _, text := range r.Notes {
-		line("%s.", text)
+		printProse(out, "", text+".")
 	}
 	for _, text := range r.Coverage.lines() {
-		line("%s", text)
+		printLine(out, "%s", text)
 	}
-	r.writeFailures(line)
+	r.writeFailures(out)
 	if len(r.Metrics) > 0 {
 		t := report.Table{Head: []string{"", "OLD", "NEW", "change", "", "report"}, Rows: r.metricRows()}
 		fmt.Fprintf(out, "\n%s", t.Text())
 		if r.Pairs > 0 {
-			line("Throughput and latency are medians of %s.", r.speedRunsText())
+			printLine(out, "Throughput and latency are medians of %s.", r.speedRunsText())
 		}
 	}
 	if r.next.text != "" {
-		line("")
-		line("%s", r.next.text)
+		printLine(out, "")
+		printProse(out, "", r.next.text)
 	}
 	if r.next.command != "" {
-		line("  %s", r.next.command)
+		printLine(out, "  %s", r.next.command)
 	}
 }
 
@@ -76,32 +80,32 @@ func (r *comparison) failureResults() []result {
 }
 
 // writeFailures writes each failure with its commands, and the entries for known issues.
-func (r *comparison) writeFailures(line func(format string, args ...any)) {
+func (r *comparison) writeFailures(out io.Writer) {
 	entries := ""
 	for _, res := range r.failureResults() {
 		f := res.failure
-		line("")
-		line("%s", res.line())
+		printLine(out, "")
+		printProse(out, "", res.line())
 		if f.Headline != "" && !f.isNoVerdictReason {
-			line("  %s", f.Headline)
+			printProse(out, "  ", f.Headline)
 		}
 		if f.Page != "" {
-			line("  report:          %s", f.Page)
-			line("  replay:          %s", f.Replay)
+			printLine(out, "  report:          %s", f.Page)
+			printLine(out, "  replay:          %s", f.Replay)
 		}
 		if f.KeepCommand != "" {
-			line("  regression file: %s", f.KeepCommand)
+			printLine(out, "  regression file: %s", f.KeepCommand)
 		}
 		if !strings.Contains(entries, f.KnownEntry) {
 			entries += f.KnownEntry
 		}
 	}
 	if entries != "" {
-		line("")
-		line("To accept the failures that both builds have, and skip their replays, add this to the " +
-			"--known file:")
+		printLine(out, "")
+		printProse(out, "", "To accept the failures that both builds have, and skip their replays, "+
+			"add this to the --known file:")
 		for text := range strings.Lines("known:\n" + entries) {
-			line("%s", strings.TrimSuffix(text, "\n"))
+			printLine(out, "%s", strings.TrimSuffix(text, "\n"))
 		}
 	}
 }
@@ -212,11 +216,11 @@ func (m *metricChange) remark(tolerance float64) string {
 // writeMarkdown writes the comparison for the summary of a CI job.
 func (r *comparison) writeMarkdown(w io.Writer) error {
 	var text strings.Builder
-	r.writeText(&text)
+	r.writeDetails(&text)
 	// Both parts are formatted as code, so that names from users cannot become markup.
-	heading, rest, _ := strings.Cut(text.String(), "\n\n")
+	heading := terminal.Sanitize(strings.ReplaceAll(r.answer(), "\n", " "))
 	_, err := fmt.Fprintf(w, "### raftcheck compare: `%s`\n\n````text\n%s````\n\n",
-		strings.ReplaceAll(heading, "`", "'"), strings.ReplaceAll(rest, "````", "'''"))
+		strings.ReplaceAll(heading, "`", "'"), strings.ReplaceAll(text.String(), "````", "'''"))
 	return err
 }
 
@@ -255,6 +259,19 @@ func (r *comparison) writeJUnit(w io.Writer) error {
 // printLine prints one line that is safe for a terminal, whatever the arguments hold.
 func printLine(out io.Writer, format string, args ...any) {
 	fmt.Fprintln(out, terminal.Sanitize(strings.ReplaceAll(fmt.Sprintf(format, args...), "\n", " ")))
+}
+
+// proseWidth is the width of a paragraph, in columns.
+const proseWidth = 100
+
+// printProse prints a paragraph, and indents its further lines by two more spaces. Commands belong
+// in [printLine], so that they can be pasted.
+func printProse(out io.Writer, indent, text string) {
+	further := indent + "  "
+	for _, line := range phrase.Wrap(text, proseWidth-len(further)) {
+		printLine(out, "%s%s", indent, line)
+		indent = further
+	}
 }
 
 // withoutLog returns an error without the log that may follow it.

@@ -57,13 +57,18 @@ func (g *gate) recordBuilds(f *finding, p plan) {
 	}
 }
 
-// notesOnOld returns a note for each failure in upgrades that does not count against NEW.
+// notesOnOld returns a note for each failure in a search that does not count against NEW.
 func (fs findings) notesOnOld() (notes []string) {
 	for _, f := range fs {
-		if f.belongsToOld() {
-			notes = append(notes, "Upgrades showed a failure of OLD, which may hide others there: "+
-				f.displayName)
+		if f.isInNew() {
+			continue
 		}
+		note := "Only in OLD: " + f.displayName + ". No run of NEW alone showed it, which does not " +
+			"prove that it is fixed"
+		if f.inUpgrade {
+			note += ". In upgrades, it may hide other failures"
+		}
+		notes = append(notes, note)
 	}
 	return notes
 }
