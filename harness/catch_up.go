@@ -26,6 +26,8 @@ type appliedIndexes struct {
 type appliedIndex struct {
 	index uint64
 	since time.Duration
+	// stalledAt is when [appliedIndexes.newStall] last reported the index, or 0.
+	stalledAt time.Duration
 }
 
 // observe records the status of a node. A node that only ever reports 0 gets no entry in a.nodes,
@@ -37,7 +39,7 @@ func (a *appliedIndexes) observe(id sut.NodeID, index uint64, now time.Duration)
 		a.nodes = map[sut.NodeID]appliedIndex{}
 	}
 	if index != a.nodes[id].index {
-		a.nodes[id] = appliedIndex{index, now}
+		a.nodes[id] = appliedIndex{index: index, since: now}
 	}
 }
 
@@ -52,6 +54,20 @@ func (a *appliedIndexes) recordWrite(began, now time.Duration) {
 	for _, n := range a.nodes {
 		a.candidate.index = max(a.candidate.index, n.index)
 	}
+}
+
+// newStall returns the lag of a node that lacks an acknowledged write, and has applied nothing for
+// [timeline.StallInterval]. It reports such a node once in each interval.
+func (a *appliedIndexes) newStall(id sut.NodeID, now time.Duration) (_ timeline.Lag, ok bool) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	n, hasIndex := a.nodes[id]
+	if !hasIndex || n.index >= a.required || now-max(n.since, n.stalledAt) < timeline.StallInterval {
+		return timeline.Lag{}, false
+	}
+	n.stalledAt = now
+	a.nodes[id] = n
+	return timeline.Lag{Index: n.index, Since: n.since, AheadIndex: a.required}, true
 }
 
 // behind returns the lag of each node in statuses that lacks an acknowledged write which another

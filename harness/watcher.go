@@ -10,6 +10,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/cluster"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/internal/logalarm"
+	"github.com/raftcheck/raftcheck/harness/internal/timeline"
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/internal/stdext/wait"
 	"github.com/raftcheck/raftcheck/internal/system/capability"
@@ -126,12 +127,22 @@ func (w *watcher) run(ctx context.Context, exits <-chan cluster.Exit, began time
 				})
 			}
 		case a := <-responses:
-			changed := inFlight[a.from] && !a.isStale && a.err == nil && w.updateStatus(a.from, a.status)
-			delete(inFlight, a.from)
-			if changed {
-				w.send(ctx, a.from.observation(w.now(), "status", a.status))
+			if inFlight[a.from] && !a.isStale && a.err == nil {
+				w.recordStatus(ctx, a.from, a.status)
 			}
+			delete(inFlight, a.from)
 		}
+	}
+}
+
+// recordStatus records what a status adds to the history: a change, or that the replica has stopped
+// applying entries. From these records, checkers know each node's status during an outage.
+func (w *watcher) recordStatus(ctx context.Context, r replica, st sut.Status) {
+	if w.updateStatus(r, st) {
+		w.send(ctx, r.observation(w.now(), "status", st))
+	}
+	if lag, isStalled := w.applied[r.group].newStall(r.node, w.now()); isStalled {
+		w.send(ctx, r.observation(w.now(), timeline.Stalled, lag))
 	}
 }
 

@@ -25,7 +25,7 @@ var decisionRules = []struct {
 		"use confidence.Rate or confidence.Pairs"},
 	{regexp.MustCompile(`^math\.(Log|Pow)\(1 - `), []string{"internal/triage/confidence"},
 		"use confidence.Rate.PassesNeeded"},
-	{regexp.MustCompile(`^cause\.(Of|Explains|Together)\(`),
+	{regexp.MustCompile(`^cause\.(Of|Explains|FormerID)\(`),
 		[]string{"internal/triage/failure", "internal/triage/night", "harness/check"},
 		"use failure.Target"},
 	{regexp.MustCompile(`^\w+(\.\w+)*\.RunsWanted\(\)`),

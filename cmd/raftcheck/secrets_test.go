@@ -15,6 +15,7 @@ var directWriters = map[string]string{
 		cmd/raftcheck/internal/campaign/resultfiles/github.go cmd/raftcheck/program/program.go
 		harness/store/run.go`,
 	"it writes what the filter of the run has passed": `harness/history/recorder.go
+		cmd/raftcheck/internal/run/preserve.go
 		harness/cluster/internal/pod/log.go harness/cluster/internal/pod/set.go
 		harness/cluster/docker/services.go harness/internal/crashphase/save.go`,
 	"it writes no text of a real store": `harness/cluster/fake harness/cluster/local
@@ -36,7 +37,8 @@ func TestNoOutputBypassesTheFilterOfSecrets(t *testing.T) {
 		allowed = append(allowed, strings.Fields(paths)...)
 	}
 	direct := strings.Fields(`os.Create os.CreateTemp os.OpenFile os.WriteFile os.CopyFS os.Stdout
-		os.Stderr fmt.Print fmt.Printf fmt.Println github.com/moby/sys/atomicwriter.WriteFile`)
+		os.Stderr fmt.Print fmt.Printf fmt.Println github.com/moby/sys/atomicwriter.WriteFile
+		github.com/moby/sys/atomicwriter.New`)
 	for _, s := range sources(t) {
 		if len(s.files) == 0 || s.files[0].Name.Name == "main" {
 			continue

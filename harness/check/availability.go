@@ -88,6 +88,7 @@ func unavailableFinding(in *Input, o *outage.Outage, threads []endedThread) Find
 	f.Text = outageSummary(o, whyAvailabilityWasRequired(in)) + describeOutageTimes(o) +
 		describeUnresponsiveNodes(in, f.Until)
 	f.addAttempts(in, o.Requests, o.Counted)
+	f.addState(in.outages().Diagnose(o.Scope, o.Counted, o.Limit))
 	f.addThreads(threads)
 	f.Text += describeMissedFailover(in, o.Counted) + describeUnrestartedNodes(in, f.Until-1)
 	return f

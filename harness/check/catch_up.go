@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/raftcheck/raftcheck/harness/internal/servicelevel"
 	"github.com/raftcheck/raftcheck/harness/internal/timeline"
 	"github.com/raftcheck/raftcheck/internal/finding/cause"
 	"github.com/raftcheck/raftcheck/internal/finding/class"
@@ -39,6 +40,8 @@ func stuckMembers(ctx context.Context, in *Input) (found []Finding, undecided re
 				"fault active, while %s reached %d.\nIt applied nothing from %s to %s.", node, o.Index,
 				roundSeconds(to-from), o.Ahead, o.AheadIndex, phrase.Time(o.Since), phrase.Time(to)) +
 				describeLastFault(in, node, from+1, false) + describeUnrestartedNodes(in, from)
+			stalled := interval{From: from, To: to}
+			f.addState(in.outages().Diagnose(servicelevel.Scope{Node: node}, stalled, limit))
 			f.addThreads(endedThreads(ctx, in, node))
 			found = append(found, f)
 		}

@@ -23,7 +23,7 @@ type NodeHealth struct{}
 func (NodeHealth) Name() string { return "node-health" }
 
 func (NodeHealth) promise() Promise {
-	return Promise{Term: "node health", Kind: Liveness, Section: ServiceSection}
+	return Promise{Term: "node health", Kind: Liveness, Section: ServiceSection, readsFiles: true}
 }
 
 // Needs returns the checker's [Evidence].

@@ -26,7 +26,7 @@ var injectedError = regexp.MustCompile(`(?i)input/output error|no space left on 
 func (e *exemptCrashes) add(exemption string, f Finding) {
 	m := cause.Messages([]cause.Finding{f.causeFinding()}, e.nodes)[0]
 	if injectedError.MatchString(m.Pattern) { // a store has a variant for each call to the disk
-		m.Pattern = cause.WithoutError(m.Pattern)
+		m.Pattern = m.WithoutError()
 	}
 	e.notices.Add(notice.Notice{Exemption: exemption, Node: f.Node, Time: f.Time, Count: 1,
 		Message: cmp.Or(m.Pattern, f.Class), Example: cmp.Or(m.Quote, f.Class)})

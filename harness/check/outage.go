@@ -29,6 +29,10 @@ type Outage struct {
 	Limit time.Duration `json:"limit_ns,omitempty"`
 	// Status reports that the failed requests were those for a node's status.
 	Status bool `json:"status,omitempty"`
+	// State says what was wrong when the outage passed its limit, such as "no leader". If requests
+	// were refused, Error is a typical error. Findings of earlier releases lack both.
+	State string `json:"state,omitempty"`
+	Error string `json:"error,omitempty"`
 }
 
 // interval is a span of time on the run's clock.
@@ -55,6 +59,16 @@ func outageFinding(o *outage.Outage) Finding {
 		fields.Scope = cause.KeyScope
 	}
 	return Finding{Node: o.Node, Key: o.Key, Time: o.Counted.From, Until: o.Counted.To, Outage: fields}
+}
+
+// addState records what was wrong during the outage of f, with each node's status as evidence.
+func (f *Finding) addState(d outage.Diagnosis) {
+	f.Outage.State, f.Outage.Error = string(d.State), phrase.Truncate(d.Error, 1000)
+	var statuses []string
+	for _, n := range d.Nodes {
+		statuses = append(statuses, n.String())
+	}
+	f.Text += quoteLines(fmt.Sprintf("The state at %s (%s)", phrase.Time(d.At), d.State), statuses...)
 }
 
 // failedFunctions returns the sorted names of the functions that failed during o, or nil if the

@@ -19,7 +19,8 @@ type Promise struct {
 	// Timed says that the findings depend on the limits for outages.
 	Timed bool
 
-	perGroup bool // the promise holds for each Raft group by itself
+	perGroup   bool // the promise holds for each Raft group by itself
+	readsFiles bool // violations may show only in files other than the history; see [Preserve]
 }
 
 // The values of [Promise.Section].

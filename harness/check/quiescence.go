@@ -20,7 +20,8 @@ var leakClasses = map[nodeusage.Resource]class.Class{nodeusage.Disk: class.DiskL
 func (Rest) Name() string { return "rest" }
 
 func (Rest) promise() Promise {
-	return Promise{Term: "idle nodes", Kind: Conduct, Section: ServiceSection, Timed: true}
+	return Promise{Term: "idle nodes", Kind: Conduct, Section: ServiceSection, Timed: true,
+		readsFiles: true}
 }
 
 // Needs returns the checker's [Evidence].

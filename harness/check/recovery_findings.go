@@ -1,6 +1,7 @@
 package check
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 
@@ -65,6 +66,11 @@ func (r *recoveryCheck) neverRecoveredFinding(o *outage.Outage) Finding {
 			t.At(o.Node, r.healedAt).State == timeline.Booting)
 	}
 	r.addAttempts(&f, o, sinceHeal)
+	d := r.in.outages().Diagnose(o.Scope, cmp.Or(o.Counted, sinceHeal), r.in.Promises.RecoveryLimit)
+	if o.Verdict != outage.Proved {
+		d.Nodes = nil // the statuses would suggest an outage
+	}
+	f.addState(d)
 	return f
 }
 
@@ -104,6 +110,7 @@ func (r *recoveryCheck) slowRecoveryFinding(o *outage.Outage) Finding {
 	}
 	f.Text += describeOutageTimes(o)
 	r.addAttempts(&f, o, o.Counted)
+	f.addState(r.in.outages().Diagnose(o.Scope, o.Counted, o.Limit))
 	return f
 }
 

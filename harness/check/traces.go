@@ -50,7 +50,7 @@ type traceChecker struct {
 func (c traceChecker) Name() string { return c.name }
 
 func (c traceChecker) promise() Promise {
-	return Promise{Term: c.term, Kind: c.kind, Section: RaftSection}
+	return Promise{Term: c.term, Kind: c.kind, Section: RaftSection, readsFiles: true}
 }
 
 // Check implements [Checker]. If a trace is incomplete because its log was too large, or is

@@ -70,6 +70,10 @@ func Judge(ctx context.Context, in *Input, checkers []Checker) *Verdict {
 	done := make([]chan Result, len(checkers))
 	for i, c := range checkers {
 		done[i] = make(chan Result, 1)
+		if res, ok := in.preserved(c); ok {
+			done[i] <- res
+			continue
+		}
 		go func() { done[i] <- checkPossiblyShortened(ctx, in, c) }()
 	}
 	outOfBudget := in.ranOutOfBudget()

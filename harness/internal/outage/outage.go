@@ -94,6 +94,8 @@ type Run struct {
 	opTimeout      time.Duration // 0 if it is not known
 	latency        func() time.Duration
 	index          func() *requestIndex
+	clusterOutages func() []Outage
+	usualErrors    func() map[string]bool
 	followersServe map[string]bool // the functions that followers serve
 	everSucceeded  map[string]bool // the functions that ever succeeded
 	wrote          bool            // a write succeeded
@@ -111,6 +113,8 @@ func New(h *history.History, promises *history.Header, t *timeline.Timeline) *Ru
 	r.calls, _ = h.Calls() // without calls there are no requests
 	r.latency = sync.OnceValue(func() time.Duration { return r.Requests.Quality().Latency })
 	r.index = sync.OnceValue(func() *requestIndex { return newRequestIndex(r.Requests) })
+	r.clusterOutages = sync.OnceValue(r.provedOfCluster)
+	r.usualErrors = sync.OnceValue(r.errorsBeforeFaults)
 	var config struct {
 		Timeout time.Duration `json:"op_timeout_ns"`
 	}

@@ -34,13 +34,21 @@ const CommandHelper = "command"
 // Its value is a [Lag].
 const Behind = "behind"
 
+// Stalled is the observation that a node responds, but lacks acknowledged writes and has applied
+// nothing for StallInterval. It is repeated at that interval. Its value is a [Lag] without a node
+// that is ahead.
+const (
+	Stalled       = "stalled"
+	StallInterval = time.Second
+)
+
 // Lag says how far a member is behind.
 type Lag struct {
 	// Index is the applied index of the member, which it has reported since the time Since.
 	Index uint64        `json:"index"`
 	Since time.Duration `json:"since_ns"`
 	// Ahead is the node with the highest applied index, which is AheadIndex.
-	Ahead      string `json:"ahead"`
+	Ahead      string `json:"ahead,omitempty"`
 	AheadIndex uint64 `json:"ahead_index"`
 }
 
@@ -90,7 +98,7 @@ type Observation struct {
 	Members []string `json:"members"`
 	Deposed bool     `json:"deposed"` // the node lost its leadership during the request
 
-	Lag  // of [Behind]
+	Lag  // of [Behind] and [Stalled]
 	Wait // of [GaveUp]
 
 	childcrash.Watch // of [childcrash.Observation]

@@ -94,6 +94,7 @@ type Timeline struct {
 	// spans holds for each node its spans in states other than Serving, ordered by From. They may
 	// overlap.
 	spans        map[string][]Span
+	statuses     []Observation // with the times at which nodes were stuck
 	bootRestarts []Observation // during the boot of the cluster
 	waits        []Observation // see [machineWaits]
 	// leftRunning records the processes that were not restarted after errors of their disks.
@@ -124,6 +125,7 @@ func New(h *history.History) *Timeline {
 	t.standbyTime, t.standbySetup = h.Header.StandbyTime, h.Header.StandbySetup
 	t.sharded, t.groups = h.Header.Sharded || len(h.Header.Groups) > 0, h.Header.Groups
 	t.leftRunning, t.workingDisks = Observed(h, "left_running"), Observed(h, DiskWorked)
+	t.statuses = Observed(h, "status", Stalled, Behind)
 	t.bootRestarts = Observed(h, logalarm.BootRestart)
 	t.Nodes, t.finalReadsAt = t.nodes(h), Phase(h, "final")
 	if t.firstBoot = Phase(h, "work"); t.firstBoot == history.Never {

@@ -109,12 +109,12 @@ var unlistedRank = slices.IndexFunc(symptomGroups,
 
 // Explains reports whether a failure is assumed to cause effect, a failure that is farther from the
 // root cause, where no evidence was recorded: in the results of earlier releases. It assumes so,
-// with three exceptions. Two failures of the same [Kind] with different messages are two bugs. A
+// with three exceptions. Two failures of the same kind with different messages are two bugs. A
 // stale read is unrelated to a phantom value. A crash causes no wrong responses.
-func Explains(failure, effect string) bool {
-	crashAndAnomaly := stageOf(Kind(failure)) == crash && stageOf(Kind(effect))&anomaly != 0
-	return Kind(failure) != Kind(effect) && !crashAndAnomaly &&
-		!isPair(failure, effect, class.StaleRead, class.PhantomValue)
+func Explains(failure, effect ID) bool {
+	crashAndAnomaly := stageOf(failure.Kind) == crash && stageOf(effect.Kind)&anomaly != 0
+	return failure.Kind != effect.Kind && !crashAndAnomaly &&
+		!isPair(failure.Kind, effect.Kind, class.StaleRead, class.PhantomValue)
 }
 
 // Confusable reports whether either of two failures [MayAppearAs] the other, so that one bug may be
@@ -136,32 +136,11 @@ func isPair(a, b string, x, y class.Class) bool {
 // tornTransaction is the failure of a store whose transactions are not atomic or not isolated.
 const tornTransaction = "torn transaction"
 
-// wrongMajority is the failure of a store that both commits and serves reads without a majority.
-// The likely common cause is that it miscounts majorities, since other bugs affect only commits or
-// only reads.
-const wrongMajority = "majority counted wrongly"
-
-var wrongMajoritySymptoms = []class.Class{class.CommittedWithoutMajority, class.ReadWithoutMajority,
-	class.ReadAfterItsLease, class.ElectedWithoutMajority}
-
-// Together returns the failure that findings of these classes show in combination, or "" if they
-// show nothing beyond their individual failures. symptoms are the classes that the failure
-// explains.
-func Together(classes []string) (failure string, symptoms []string) {
-	symptoms = class.Names(wrongMajoritySymptoms...)
-	has := func(c class.Class) bool { return slices.Contains(classes, string(c)) }
-	if has(class.CommittedWithoutMajority) &&
-		(has(class.ReadWithoutMajority) || has(class.ReadAfterItsLease)) {
-		return wrongMajority, symptoms
-	}
-	return "", nil
-}
-
 // Of returns the name of the failure that a class of findings shows, and its distance from the
 // cause: of two findings in a run, the finding with the smaller distance names the failure. The
 // class is given by its name, since it may come from a stored file or from a user's checker.
 func Of(name string) (failure string, distance int) {
-	if kind := Kind(name); kind != name {
+	if kind := ParseID(name).Kind; kind != name {
 		_, distance = Of(kind)
 		return name, distance
 	}
@@ -176,11 +155,8 @@ func Of(name string) (failure string, distance int) {
 	return name, unlistedRank * groupStride
 }
 
-// Classes returns the classes of all findings that show the named failure.
+// Classes returns the classes of all findings that show a kind of failure.
 func Classes(failure string) (all []string) {
-	if failure = Kind(failure); failure == wrongMajority {
-		return class.Names(wrongMajoritySymptoms...)
-	}
 	for _, group := range symptomGroups {
 		if group.failure == failure {
 			all = append(all, class.Names(group.classes...)...)
@@ -196,7 +172,7 @@ func Classes(failure string) (all []string) {
 // unavailable.
 func IsOutage(name string) bool {
 	failure, _ := Of(name)
-	return Kind(failure) == string(class.Unavailable)
+	return ParseID(failure).Kind == string(class.Unavailable)
 }
 
 // groupStride is the distance between two successive groups. It exceeds the size of every group, so

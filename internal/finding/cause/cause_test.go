@@ -30,11 +30,11 @@ func TestSignsOfOneFailure(t *testing.T) {
 func TestACrashExplainsNoWrongResponses(t *testing.T) {
 	for effect, want := range map[string]bool{"stale read": false, "lost update": false,
 		"unavailable": true, "vote refused without a reason": true} {
-		if got := Explains("node crashed", effect); got != want {
+		if got := Explains(ParseID("node crashed"), ParseID(effect)); got != want {
 			t.Errorf("%s: %v, want %v", effect, got, want)
 		}
 	}
-	if !Explains("lost update", "stale read") {
+	if !Explains(ParseID("lost update"), ParseID("stale read")) {
 		t.Error("a lost update explains no stale read")
 	}
 }

@@ -10,13 +10,6 @@ import (
 // field in the name of a failure.
 const errorSeparator = "; error: "
 
-// WithoutError returns the name of a failure without the error field of its line. Releases up to
-// 84ca2f6 knew only these names.
-func WithoutError(failure string) string {
-	name, _, _ := strings.Cut(failure, errorSeparator)
-	return name
-}
-
 // quotedString matches a whole string of JSON or logfmt.
 const quotedString = `"(?:[^"\\]|\\.)*"`
 
@@ -56,12 +49,17 @@ func stableError(text, message string, nodes []string) string {
 	if text == "" || text == message {
 		return ""
 	}
+	return strings.TrimSpace(errorSeparator + maskError(text, nodes))
+}
+
+// maskError returns the text of an error with # for the words that differ from run to run.
+func maskError(text string, nodes []string) string {
 	text = mask(varyingOperand.ReplaceAllString(text, "#"), nodes)
 	const half = 60 // the cause of a wrapped error is at its end
 	if runes := []rune(text); len(runes) > 2*half {
 		text = string(runes[:half]) + "..." + string(runes[len(runes)-half:])
 	}
-	return strings.TrimSpace(errorSeparator + text)
+	return text
 }
 
 // excerptLength is the number of characters of a line that a finding quotes.

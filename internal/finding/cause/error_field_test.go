@@ -30,7 +30,7 @@ func TestStructuredLinesAreNamedWithTheirError(t *testing.T) {
 		for _, line := range lines {
 			for _, text := range []string{line, Excerpt(line)} {
 				got := Stable(text, "alpha")
-				if got != "cannot start"+want || WithoutError(got) != "cannot start" {
+				if got != "cannot start"+want || (Message{Pattern: got}).WithoutError() != "cannot start" {
 					t.Errorf("%s: got %q, want %q", text, got, "cannot start"+want)
 				}
 			}

@@ -128,7 +128,7 @@ func (s Sighting) follows(cause Sighting) bool {
 		return false
 	case cause.Until > 0 && s.To > cause.Until: // it outlasted the process
 		return false
-	case IsOutage(cause.Class) && IsOutage(s.Class): // one outage has one name; see [Outages]
+	case IsOutage(cause.Class) && IsOutage(s.Class): // one outage has one state; see [State]
 		return false
 	case from == wrongWrite && to == wrongWrite && s.To+clockSlack < cause.To:
 		return false // the evidence of a loss begins with the write, which may be long before the loss

@@ -111,7 +111,8 @@ func byEvidence(all []savedFailure) (names []string) {
 func byRank(all []savedFailure) (names []string) {
 	all = ranked(all)
 	for i, f := range all {
-		if !slices.ContainsFunc(all[:i], func(o savedFailure) bool { return Explains(o.Name, f.Name) }) {
+		explains := func(o savedFailure) bool { return Explains(ParseID(o.Name), ParseID(f.Name)) }
+		if !slices.ContainsFunc(all[:i], explains) {
 			names = append(names, f.Name)
 		}
 	}

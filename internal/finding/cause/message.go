@@ -12,16 +12,6 @@ import (
 	"github.com/raftcheck/raftcheck/internal/finding/class"
 )
 
-// Kind returns the name of a failure without its message: "node crashed" for every crash, and
-// "unavailable" for every outage. Earlier releases knew only these names.
-func Kind(failure string) string {
-	if kind, _, _ := strings.Cut(failure, ": "); hasMessage(kind) ||
-		kind == string(class.Unavailable) {
-		return kind
-	}
-	return failure
-}
-
 // hasMessage reports whether the findings of a class quote a line that tells bugs apart.
 func hasMessage(name string) bool {
 	return strings.HasPrefix(name, string(class.Logged(""))) || slices.Contains([]class.Class{
@@ -40,9 +30,13 @@ type Finding struct {
 	Exit         *Exit
 	Log          *LogQuote
 	ClientErrors []string
-	// Scope and Functions describe an outage, as in check.Outage.
+	// Formerly is as in check.Finding.
+	Formerly []string
+	// The remaining fields describe an outage, as in check.Outage.
 	Scope     string
 	Functions []string
+	State     State
+	Error     string
 }
 
 // Exit describes how a node's process ended. It is a copy of check.Exit, which documents the
@@ -58,17 +52,24 @@ type Exit struct {
 // the same reason as [Exit].
 type LogQuote struct {
 	Number       int
+	Time         time.Duration
 	Line, Signal string
 	Lines        []string
 }
 
-// Message is the text that distinguishes a crash, an exit or an alarm (a log line that matches an
-// error pattern) from other findings of the same class.
+// Message is the text that distinguishes a crash, an exit, an alarm (a log line that matches an
+// error pattern) or an outage from other findings of the same class.
 type Message struct {
 	// Pattern is the same in every run, see [Stable]. Quote is its real form in this run.
 	Pattern, Quote string
 	// Logged is the part of Quote that the node printed.
 	Logged string
+}
+
+// WithoutError returns the pattern without the error field of a structured line.
+func (m Message) WithoutError() string {
+	pattern, _, _ := strings.Cut(m.Pattern, errorSeparator)
+	return pattern
 }
 
 // messageIn returns the message in a line of a log.
@@ -77,10 +78,12 @@ func messageIn(line string, nodes []string) Message {
 	return Message{Stable(line, nodes...), text, text}
 }
 
-// Message returns the message of the log line that a finding quotes, or the zero value. nodes are
-// the node names to mask.
+// Message returns the state of an outage, the message of the log line that a finding quotes, or the
+// zero value. nodes are the node names to mask.
 func (f Finding) Message(nodes ...string) Message {
 	switch {
+	case f.State != "" && IsOutage(f.Class):
+		return f.outageMessage(nodes)
 	case f.Log == nil || !hasMessage(f.Class):
 		return Message{}
 	case f.Log.Signal != "":
@@ -157,7 +160,7 @@ func (x *Exit) crashMessage(crashes []Message, exits int, nodes []string) Messag
 		message := messageIn(line, nodes)
 		// A crash's message need not equal the log line: it may end with a function name or with the next
 		// line, and it may lack the error field.
-		plain := WithoutError(message.Pattern)
+		plain := message.WithoutError()
 		i := slices.IndexFunc(crashes, func(c Message) bool {
 			return c.Pattern == message.Pattern || c.Pattern == plain ||
 				strings.HasPrefix(c.Pattern, plain+", in ") || strings.HasPrefix(c.Pattern, plain+": ")

@@ -2,84 +2,38 @@ package cause
 
 import (
 	"cmp"
-
-	"github.com/raftcheck/raftcheck/internal/finding/class"
+	"regexp"
+	"strings"
 )
 
-// Outages records which operations were unavailable in one run, in the whole cluster and on each
-// node. It determines the extent of an outage, such as "no writes on a node", which becomes part of
-// the failure's name.
-//
-// Several checkers may report the same outage, for different nodes, keys and functions. Each
-// finding gets the extent of the widest outage that includes it, so that all count as one failure.
-type Outages struct {
-	cluster opKinds
-	nodes   map[string]opKinds
-}
+// State says what was wrong with a cluster during an outage. It names the failure, since one bug
+// leaves the same state however far its outage spreads. Users' files contain these words.
+type State string
 
-// opKinds is a bit set of the kinds of operation that an outage affects. It is used instead of
-// function names, which differ between workloads.
-type opKinds int
-
+// The states that the nodes' statuses show.
 const (
-	reads opKinds = 1 << iota
-	writes
-	everything = reads | writes
+	NoLeader           State = "no leader"
+	DeadLeaderFollowed State = "a dead leader is followed"
+	NodeWithoutLeader  State = "a node knows no leader"
+	ReplicaStuck       State = "a replica is stuck"
+	NodeDown           State = "a node is down"
 )
 
-func (f opKinds) String() string {
-	return [...]string{reads: "reads", writes: "writes", everything: "service"}[f]
-}
-
-// OutagesOf returns the outages of a run, given its nodes and the findings of all broken promises.
-func OutagesOf(all []Finding, nodes []string) Outages {
-	o := Outages{nodes: map[string]opKinds{}}
-	for _, f := range all {
-		switch where, kinds := f.outage(); where {
-		case inCluster:
-			o.cluster |= kinds
-		case onNode:
-			o.nodes[f.Node] |= kinds
-		}
-	}
-	if len(nodes) > 0 {
-		onAll := everything
-		for _, node := range nodes {
-			onAll &= o.nodes[node]
-		}
-		o.cluster |= onAll
-	}
-	return o
-}
-
-// Extent returns the extent of the outage that a finding of the run belongs to, such as "no writes
-// on a node", or "" if the finding describes no outage.
-func (o Outages) Extent(f Finding) string {
-	where, kinds := f.outage()
-	switch where {
-	case "":
-		return ""
-	case onNode:
-		kinds |= o.nodes[f.Node]
-	}
-	// A key may get only reads or only writes for a while, so any outage of the cluster includes it.
-	if kinds&^o.cluster == 0 || where == forKey && o.cluster != 0 {
-		where, kinds = inCluster, o.cluster
-	} else if where == onFollower {
-		where = onNode
-	}
-	return "no " + kinds.String() + " " + string(where)
-}
-
-// location is the part of a store that an outage affects.
-type location string
-
+// The states in which the statuses look healthy. A part of the store refuses requests with an
+// error, or hangs. That part is the cluster if the store has no single leader.
 const (
-	inCluster  location = "in the cluster"
-	onNode     location = "on a node"
-	onFollower location = "on a follower" // a node other than the one that the finding names
-	forKey     location = "for a key"
+	LeaderRefuses  State = "the leader refuses"
+	LeaderHangs    State = "the leader hangs"
+	ClusterRefuses State = "the cluster refuses"
+	ClusterHangs   State = "the cluster hangs"
+	NodeRefuses    State = "a node refuses"
+	NodeHangs      State = "a node hangs"
+	KeyRefused     State = "a key is refused"
+	KeyHangs       State = "a key hangs"
 )
+
+// NotAsked is the state of a node or a key that got no requests, so that its recovery is not known.
+const NotAsked State = "recovery is not confirmed"
 
 // The values of [Finding.Scope].
 const (
@@ -88,22 +42,41 @@ const (
 	KeyScope     = "key"
 )
 
-// outage returns where and for which operations this finding, taken alone, shows an outage. where
-// is empty if the finding describes no outage.
-func (f Finding) outage() (where location, kinds opKinds) {
-	if f.Class == string(class.NoProgress) {
-		return onFollower, everything
+// outageMessage returns the state of an outage, with the error of its refusals.
+func (f Finding) outageMessage(nodes []string) Message {
+	state := string(f.State)
+	if f.Error == "" {
+		return Message{Pattern: state}
 	}
-	if !IsOutage(f.Class) {
-		return "", 0
+	return Message{Pattern: state + errorSeparator + StableRefusal(f.Error, nodes),
+		Quote: state + errorSeparator + shorten(oneLine(refusalMessage(f.Error)), false)}
+}
+
+// StableRefusal returns the reason in the error of a request, with # for the words that vary. Of a
+// wrapped error such as "put k1: disk full", it keeps only the last clause with several words,
+// since the clauses before it depend on the request.
+func StableRefusal(text string, nodes []string) string {
+	clauses := strings.Split(maskError(refusalMessage(text), nodes), ": ")
+	last := len(clauses) - 1
+	for last > 0 && len(messageWord.FindAllString(clauses[last], 2)) < 2 {
+		last--
 	}
-	for _, name := range f.Functions {
-		if name == "read" || name == "list" || name == "watch" { // as in history.Op.OnlyReads
-			kinds |= reads
-		} else {
-			kinds |= writes
-		}
+	return strings.Join(clauses[last:], ": ")
+}
+
+// quotedBody matches the response that a client's error quotes at its end. It may be cut short.
+var quotedBody = regexp.MustCompile(`^[^"]*: "((?:[^"\\]|\\.)*)`)
+
+// refusalMessage returns the store's own words in the error of a request: the error or the message
+// of a JSON response, or else the whole response, or else the whole error.
+func refusalMessage(text string) string {
+	m := quotedBody.FindStringSubmatch(text)
+	if m == nil {
+		return text
 	}
-	places := map[string]location{ClusterScope: inCluster, NodeScope: onNode, KeyScope: forKey}
-	return places[f.Scope], cmp.Or(kinds, everything)
+	body := unescape(m[1])
+	if m := structuredMessage.FindStringSubmatch(body); m != nil {
+		return cmp.Or(errorField(body), m[1])
+	}
+	return cmp.Or(errorField(body), oneLine(body), text)
 }

@@ -11,7 +11,7 @@ import (
 // or "node crashed". name is the stored name of the failure, or the class of one of its findings.
 // If that class has its own display name, it takes precedence over the failure's.
 func KindDisplayName(name string) string {
-	name = Kind(name)
+	name = ParseID(name).Kind
 	if displayName := class.Class(name).DisplayName(); displayName != name {
 		return displayName
 	}

@@ -1,11 +1,9 @@
 package failure
 
 import (
-	"cmp"
 	"slices"
 	"strings"
 
-	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/internal/finding/cause"
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
 	"github.com/raftcheck/raftcheck/internal/text/shell"
@@ -18,24 +16,8 @@ import (
 //   - Its display name replaces the name in reports: "node crashed: index 7 out of range".
 //   - A headline describes one finding. It is a title, "Stale read on n1", and then a summary.
 
-// Title returns the words that begin the headline of a finding of this run, such as "Stale read on
-// n1". The rest of the headline is [check.Finding.Summary].
-func (r *Run) Title(f check.Finding) string {
-	for _, p := range r.Problems {
-		if p.Class == f.Class {
-			return p.title(f)
-		}
-	}
-	return new(Problem).title(f)
-}
-
-// title is [Run.Title] for a finding of the problem.
-func (p *Problem) title(f check.Finding) string {
-	return cause.Title(cmp.Or(p.combinedFailure, f.Class), f.Node, f.Summary())
-}
-
 // DisplayName returns the name of a problem's failure with a real example in place of a pattern:
-// "stale read", "unavailable: no writes on a node", "node crashed: index 7 out of range".
+// "stale read", "unavailable: no leader", "node crashed: index 7 out of range".
 func DisplayName(p *Problem) string {
 	switch {
 	case p.Outcome != Invalid:
@@ -43,19 +25,23 @@ func DisplayName(p *Problem) string {
 	case p.Quote != "":
 		return cause.KindDisplayName(p.Failure()) + ": " + p.Quote
 	case p.Message == "" && p.Class != "":
-		return cause.KindDisplayName(cmp.Or(p.combinedFailure, p.Class))
+		return cause.KindDisplayName(p.Class)
 	}
 	return DisplayNameOf(p.Failure())
 }
 
 // DisplayNameOf is [DisplayName] for a failure of which only the name is known. It leaves out a
-// message that is a pattern.
+// message or an error that is a pattern.
 func DisplayNameOf(name string) string {
-	message := strings.TrimPrefix(name, cause.Kind(name))
-	if strings.Contains(message, "#") {
-		message = ""
+	id := cause.ParseID(name)
+	id.Kind = cause.KindDisplayName(name)
+	switch {
+	case strings.Contains(id.Message, "#"):
+		return id.Kind
+	case strings.Contains(id.Error, "#"):
+		return id.WithoutError().String()
 	}
-	return cause.KindDisplayName(name) + message
+	return id.String()
 }
 
 // Resolve converts a display name that a user typed to the stored name, if it refers to the failure
@@ -63,7 +49,7 @@ func DisplayNameOf(name string) string {
 // message. If it does not refer to that failure, Resolve returns typed.
 func Resolve(typed, name string, nodes ...string) string {
 	shown, quote, hasQuote := strings.Cut(typed, ": ")
-	switch kind := cause.Kind(name); {
+	switch kind := cause.ParseID(name).Kind; {
 	case !strings.EqualFold(shown, cause.KindDisplayName(name)):
 	case !hasQuote:
 		return kind
@@ -77,7 +63,7 @@ func Resolve(typed, name string, nodes ...string) string {
 // failures, or of its reason for having no verdict. It returns typed if nothing matches.
 func (r *Run) Resolve(typed string) string {
 	isStoredName := slices.ContainsFunc(r.Problems, func(p Problem) bool {
-		return p.hasStoredName(typed)
+		return p.matchStored(typed) >= cause.Covers
 	})
 	if typed == "" || isStoredName {
 		return typed

@@ -2,7 +2,6 @@ package failure
 
 import (
 	"slices"
-	"strings"
 
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/internal/finding/cause"
@@ -40,7 +39,7 @@ func (r *Run) List(locate Locator) (all []Failure) {
 		}
 		name := p.Failure()
 		f := collect.FindOrAdd(&all, Failure{Name: name, Message: p.Message, Known: p.Known,
-			Kind: strings.TrimSuffix(name, ": "+p.Message)}, func(f Failure) bool { return f.Name == name })
+			Kind: p.id().Kind}, func(f Failure) bool { return f.Name == name })
 		if root := ExplainedBy(r.Problems, i); root != name && f.Problems == nil {
 			f.FollowsFrom = root
 		}

@@ -23,9 +23,9 @@ type Problem struct {
 	Class string `json:"class,omitempty"`
 	// Message is what a node printed when it crashed or raised an alarm, with # for the words that
 	// differ from run to run. For an exit without such a message, it is the exit code and the last
-	// line of the log. For an outage, it is the extent, such as "no writes on a node".
+	// line of the log. For an outage, it is the state, such as "no leader".
 	Message string `json:"message,omitempty"`
-	// Quote is the message of a crash, an alarm or an exit as it was in this run, without any #.
+	// Quote is the message as it was in this run, without any #, if its words may vary.
 	Quote string `json:"quote,omitempty"`
 	// Headline is the title and the summary of the first finding. Earlier releases did not store it.
 	Headline string `json:"headline,omitempty"`
@@ -41,26 +41,20 @@ type Problem struct {
 	// Cause names the failure from which the problem's failure follows directly, or else that failure
 	// itself. It is empty unless the outcome is invalid, and earlier releases did not store it.
 	Cause string `json:"cause,omitempty"`
-
-	// combinedFailure names the failure that this problem indicates only in combination with other
-	// problems of the run, or is empty.
-	combinedFailure string
+	// Formerly is the name that an earlier release gave to the failure, if that was another name.
+	Formerly string `json:"formerly,omitempty"`
 }
 
 // Failure returns the name of the failure that the problem is a symptom of. The name depends on
 // neither the checker nor the workload. It ends with the message, if there is one.
-func (p *Problem) Failure() string {
-	switch {
-	case p.combinedFailure != "":
-		return p.combinedFailure
-	case p.Outcome != Invalid || p.Class == "":
-		return PromiseAndClass(p)
+func (p *Problem) Failure() string { return p.id().String() }
+
+// id returns the identity of the problem's failure.
+func (p *Problem) id() cause.ID {
+	if p.Outcome != Invalid || p.Class == "" {
+		return cause.ID{Kind: PromiseAndClass(p)}
 	}
-	name, _ := cause.Of(p.Class)
-	if p.Message == "" {
-		return name
-	}
-	return name + ": " + p.Message
+	return cause.NewID(p.Class, p.Message)
 }
 
 // NameOf returns the name of the failure that a class of findings shows. Given the name of a
@@ -71,7 +65,7 @@ func NameOf(class string) string {
 }
 
 // Classes returns the classes of findings that show the problem's failure, in any workload.
-func (p *Problem) Classes() []string { return cause.Classes(p.Failure()) }
+func (p *Problem) Classes() []string { return cause.Classes(p.id().Kind) }
 
 // CompareCauses compares two problems by their distance from the root cause. Only problems of
 // invalid runs have such a distance; all other problems compare as equal.
@@ -97,22 +91,8 @@ func PromiseAndClass(p *Problem) string {
 
 // SortProblems sorts the problems of a run in place, and returns them. Problems that no known issue
 // explains come first. Within each part, independent failures precede effects, and then the
-// problems nearest to the root cause come first. If several problems indicate a failure only in
-// combination, it also gives them the name of that failure.
+// problems nearest to the root cause come first.
 func SortProblems(all []Problem) []Problem {
-	var classes []string
-	for _, p := range all {
-		classes = append(classes, p.Class)
-	}
-	failure, symptoms := cause.Together(classes)
-	for i := range all {
-		if slices.Contains(symptoms, all[i].Class) {
-			all[i].combinedFailure = failure
-			if rest, ok := strings.CutPrefix(all[i].Headline, cause.Title(all[i].Class, "", "")); ok {
-				all[i].Headline = cause.Title(failure, "", "") + rest
-			}
-		}
-	}
 	effectLast := map[string]int{}
 	compare := func(a, b Problem) int {
 		knownLast := min(len(a.Known), 1) - min(len(b.Known), 1)

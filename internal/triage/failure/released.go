@@ -81,6 +81,21 @@ func parseOutage(f check.Finding) *check.Outage {
 	return o
 }
 
+// addFormerNames sets [Problem.Formerly] for problems of a broken promise.
+func (r *Run) addFormerNames(problems []Problem) {
+	all := r.brokenPromises()
+	for i := range problems {
+		p := &problems[i]
+		for _, f := range r.FindingsOf(*p) {
+			former := cause.FormerID(causeFinding(f), all, r.Nodes)
+			if former.Kind != "" && former.Match(p.id()) < cause.Covers {
+				p.Formerly = former.String()
+				break
+			}
+		}
+	}
+}
+
 // summaryOf returns the summary of a finding of any release.
 func summaryOf(f check.Finding) string { return releasedLabel.ReplaceAllString(f.Summary(), "") }
 
@@ -97,5 +112,5 @@ func assumedCause(all []Problem, p *Problem) string {
 
 // MayCause reports whether earlier releases took a problem for the cause of another, by rank alone.
 func MayCause(p, effect *Problem) bool {
-	return CompareCauses(p, effect) <= 0 && cause.Explains(p.Failure(), effect.Failure())
+	return CompareCauses(p, effect) <= 0 && cause.Explains(p.id(), effect.id())
 }

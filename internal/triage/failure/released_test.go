@@ -5,7 +5,6 @@ import (
 	"testing"
 
 	"github.com/raftcheck/raftcheck/harness/check"
-	"github.com/raftcheck/raftcheck/internal/finding/cause"
 	"github.com/raftcheck/raftcheck/internal/finding/class"
 )
 
@@ -47,11 +46,7 @@ func TestAProblemShowsItsRealExample(t *testing.T) {
 		t.Errorf("got %+v", p)
 	}
 	f := finding(string(class.CommittedWithoutMajority), "n1", "Summary.\nIt failed.")
-	r = broken(f, finding(string(class.ReadWithoutMajority), "n2", ""))
-	want := cause.Title("majority counted wrongly", "n1", "") + ". Summary."
-	if got := SortProblems(r.Problems)[0].Headline; got != want {
-		t.Errorf("got %q, want %q", got, want)
-	}
+	r = broken(f)
 	if got := r.Variants(r.Failures()[0]); got != nil {
 		t.Errorf("the evidence became the variants %q", got)
 	}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/check"
@@ -169,21 +170,24 @@ func (r *Run) Variants(name string) (all []string) {
 func (r *Run) messages(result check.Result) []cause.Message {
 	found := causeFindings(result)
 	messages := cause.Messages(found, r.Nodes)
-	if result.Validity != check.Invalid ||
-		!slices.ContainsFunc(found, func(f cause.Finding) bool { return cause.IsOutage(f.Class) }) {
-		return messages
-	}
-	var all []cause.Finding
-	for _, other := range r.Results {
-		if other.Validity == check.Invalid {
-			all = append(all, causeFindings(other)...)
+	all := sync.OnceValue(r.brokenPromises)
+	for i, f := range found {
+		isReleasedOutage := result.Validity == check.Invalid && cause.IsOutage(f.Class) && f.State == ""
+		if isReleasedOutage {
+			messages[i].Pattern = cause.Extent(f, all(), r.Nodes)
 		}
 	}
-	outages := cause.OutagesOf(all, r.Nodes)
-	for i, f := range found {
-		messages[i].Pattern = cmp.Or(messages[i].Pattern, outages.Extent(f))
-	}
 	return messages
+}
+
+// brokenPromises returns the findings of all invalid results.
+func (r *Run) brokenPromises() (all []cause.Finding) {
+	for _, result := range r.Results {
+		if result.Validity == check.Invalid {
+			all = append(all, causeFindings(result)...)
+		}
+	}
+	return all
 }
 
 func causeFindings(result check.Result) (all []cause.Finding) {
@@ -196,9 +200,10 @@ func causeFindings(result check.Result) (all []cause.Finding) {
 func causeFinding(f check.Finding) cause.Finding {
 	f = WithFields(f)
 	found := cause.Finding{Class: f.Class, Node: f.Node, Time: f.Time, Exit: (*cause.Exit)(f.Exit),
-		Log: (*cause.LogQuote)(f.Log), ClientErrors: f.ClientErrors}
-	if f.Outage != nil {
-		found.Scope, found.Functions = f.Outage.Scope, f.Outage.Functions
+		Log: (*cause.LogQuote)(f.Log), ClientErrors: f.ClientErrors, Formerly: f.Formerly}
+	if o := f.Outage; o != nil {
+		found.Scope, found.Functions = o.Scope, o.Functions
+		found.State, found.Error = cause.State(o.State), o.Error
 	}
 	return found
 }
@@ -216,6 +221,9 @@ func (r *Run) problemsOfResult(result check.Result, outcome Outcome) (all []Prob
 			Message: message.Pattern, Outcome: outcome}
 		p.setExample(f, message)
 		all = append(all, p)
+	}
+	if outcome == Invalid {
+		r.addFormerNames(all)
 	}
 	if len(all) == 0 {
 		reason := cmp.Or(result.Reason, result.Summary)
@@ -236,7 +244,7 @@ func (r *Run) SetExample(p *Problem, f check.Finding) {
 
 func (p *Problem) setExample(f check.Finding, m cause.Message) {
 	p.Text, p.Time, p.Evidence, p.Quote = textOf(f, m.Pattern), f.Time, len(f.Ops), m.Quote
-	p.Headline = strings.TrimSpace(p.title(f) + ". " + summaryOf(f))
+	p.Headline = strings.TrimSpace(cause.Title(f.Class, f.Node, f.Summary()) + ". " + summaryOf(f))
 }
 
 // sameAs returns a function that recognizes f among the findings of its run.

@@ -7,7 +7,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/check"
 )
 
-func TestAnOutageIsNamedByItsExtent(t *testing.T) {
+func TestAReleasedOutageIsNamedByItsExtent(t *testing.T) {
 	cluster := func(what string) check.Finding {
 		return check.Finding{Class: "unavailable",
 			Text: "From 1.000 s to 9.000 s no " + what + " succeeded, although clients kept trying."}
@@ -56,7 +56,7 @@ func TestAnOutageIsNamedByItsExtent(t *testing.T) {
 		var got []string
 		for _, p := range Causes(r.Problems) {
 			got = append(got, strings.TrimPrefix(p.Failure(), "unavailable: "))
-			if !NameCovers("unavailable", p.Failure()) {
+			if !HasName(&p, "unavailable") {
 				t.Errorf("%s: the name without an extent does not cover %q", name, p.Failure())
 			}
 		}

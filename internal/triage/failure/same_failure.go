@@ -7,17 +7,35 @@ import (
 	"github.com/raftcheck/raftcheck/internal/finding/cause"
 )
 
-// HasName reports whether a name that comes from a user or a stored file refers to the problem. It
-// may be the name of the problem's class or of its failure, as files store it or as reports display
-// it. A display name that belongs to one class, such as "missed watch event", does not match the
-// other symptoms of the same failure.
-func HasName(p *Problem, name string) bool {
-	return p.hasStoredName(name) ||
-		p.Outcome == Invalid && strings.EqualFold(name, cause.KindDisplayName(p.Class))
+// match returns how well a name from a user or a stored file describes the problem's failure. A
+// display name that belongs to one class, such as "missed watch event", does not match the other
+// symptoms of the same failure.
+func (p *Problem) match(name string) cause.Match {
+	if p.Outcome == Invalid && strings.EqualFold(name, cause.KindDisplayName(p.Class)) {
+		return max(cause.Covers, p.matchStored(name))
+	}
+	return p.matchStored(name)
 }
 
-func (p *Problem) hasStoredName(name string) bool {
-	return name == p.Class || name == NameOf(p.Class) || NameCovers(name, p.Failure())
+// matchStored is [Problem.match] without display names. The problem's class, and the name that an
+// earlier release gave to its failure, cover it.
+func (p *Problem) matchStored(name string) cause.Match {
+	match := cause.ParseID(name).Match(p.id())
+	if name == p.Class || name == NameOf(p.Class) || name != "" && name == p.Formerly {
+		return max(cause.Covers, match)
+	}
+	return match
+}
+
+// HasName reports whether a name refers to the problem. It may be the name of the problem's class
+// or of its failure, as any release stored it or as reports display it.
+func HasName(p *Problem, name string) bool { return p.match(name) >= cause.Covers }
+
+// ProbablySame reports whether two different names probably belong to the same crash or alarm,
+// because one message is the other with a detail.
+func ProbablySame(a, b string) bool {
+	x, y := cause.ParseID(a), cause.ParseID(b)
+	return x.Match(y) == cause.Reworded || y.Match(x) == cause.Reworded
 }
 
 // IsSymptom reports whether a problem of this run belongs to the named failure or follows from it,
@@ -25,23 +43,25 @@ func (p *Problem) hasStoredName(name string) bool {
 func (r *Run) IsSymptom(p *Problem, name string) bool {
 	return p.Text == name || r.ReleasedText(p) == name ||
 		slices.ContainsFunc(append(causesOf(r.Problems, p), p),
-			func(p *Problem) bool { return HasName(p, NameOf(name)) })
+			func(p *Problem) bool { return r.FailureHasName(p, NameOf(name)) })
+}
+
+// FailureHasName is like [HasName], but also accepts a former name that only another problem of
+// p's failure has.
+func (r *Run) FailureHasName(p *Problem, name string) bool {
+	return HasName(p, name) || name != "" && slices.ContainsFunc(r.Problems, func(o Problem) bool {
+		return o.Formerly == name && o.id() == p.id()
+	})
 }
 
 // reproduces reports whether the problem counts as another occurrence of the named failure. name
-// may also be a class of findings or a checker.
+// may also be a class of findings or a checker. A reworded crash counts, so that a longer message
+// is never taken for a fix.
 func (p *Problem) reproduces(name string) bool {
 	if p.Outcome != Invalid {
 		return p.Failure() == name
 	}
 	name = NameOf(Resolve(name, p.Failure()))
-	return HasName(p, name) || name == p.Checker || cause.MayAppearAs(NameOf(p.Class), name)
-}
-
-// NameCovers reports whether general is the failure name specific, or a shorter form of it. A name
-// without a message, such as "node crashed", covers that failure with any message. Likewise, a
-// message without an error covers that message with any error.
-func NameCovers(general, specific string) bool {
-	return general == specific || general == cause.Kind(specific) ||
-		general == cause.WithoutError(specific)
+	return p.match(name) >= cause.Reworded || name == p.Checker ||
+		cause.MayAppearAs(NameOf(p.Class), name)
 }

@@ -21,7 +21,7 @@ func (t *Target) RequireLimits(limits Limits) {
 	t.Limits = Limits{}
 	for _, name := range append([]string{t.Name}, t.Checkers...) {
 		switch {
-		case cause.Kind(name) == string(class.DoesNotStart):
+		case cause.ParseID(name).Kind == string(class.DoesNotStart):
 			t.Limits.Boot = limits.Boot
 		case cause.IsOutage(name), name == string(class.NodeHung), check.PromiseOf(name).Timed:
 			t.Limits.Recovery, t.Limits.Availability = limits.Recovery, limits.Availability

@@ -238,8 +238,8 @@ func (t *Target) whyCheckerUndecided(r, paired Run) string {
 // only once, and overlapping outages merge. A new problem may also be the same bug with another
 // message.
 func (t *Target) mayBeHiddenBy(p *Problem) bool {
-	name, kind := NameOf(t.Name), cause.Kind(p.Failure())
-	sameKind, exited := cause.Kind(name) == kind, p.Class == string(class.NodeDied)
+	name, kind := NameOf(t.Name), p.id().Kind
+	sameKind, exited := cause.ParseID(name).Kind == kind, p.Class == string(class.NodeDied)
 	switch {
 	case slices.Contains(t.Others, p.Failure()):
 		return false

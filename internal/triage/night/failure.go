@@ -209,8 +209,9 @@ func hadFailure(nights []Night, system, build string) bool {
 
 // owner returns the first owner whose pattern matches the system or the name of the failure.
 func (s *Results) owner(f *Failure) string {
-	names := []string{f.System, f.Title, failure.DisplayNameOf(f.Title), cause.Kind(f.Title),
-		cause.WithoutError(f.Title)}
+	id := cause.ParseID(f.Title)
+	names := append([]string{f.System, failure.DisplayNameOf(f.Title), id.Kind,
+		id.WithoutError().String()}, f.names...)
 	for _, o := range s.Owners {
 		re, err := regexp.Compile(o.Pattern)
 		if err == nil && slices.ContainsFunc(names, re.MatchString) {

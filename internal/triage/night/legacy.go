@@ -1,6 +1,7 @@
 package night
 
 import (
+	"cmp"
 	"regexp"
 	"slices"
 	"strings"
@@ -14,7 +15,7 @@ import (
 // This file reads what earlier releases have stored.
 
 // hasMessage reports whether a failure is named after a message, such as that of a panic.
-func hasMessage(name string) bool { return cause.Kind(name) != name }
+func hasMessage(name string) bool { return cause.ParseID(name).Message != "" }
 
 // formerName is a failure of a system without its message or error, as earlier releases named it.
 type formerName struct{ system, name string }
@@ -42,26 +43,39 @@ func (c renameCandidate) isBetterThan(o renameCandidate) bool {
 }
 
 func (c renameCandidate) isExitOrOutage() bool {
-	kind, message, _ := strings.Cut(c.name, ": ")
-	return cause.IsOutage(kind) || strings.HasPrefix(message, cause.ExitPrefix)
+	id := cause.ParseID(c.name)
+	return cause.IsOutage(id.Kind) || strings.HasPrefix(id.Message, cause.ExitPrefix)
 }
 
-// updateFormerNames gives today's names to the crashes and outages that an earlier release recorded
-// without an error or a message. nights must begin with tonight, and is not modified. renamed maps
-// each replaced name to the new name.
+// updateFormerNames gives today's names to the failures that an earlier release recorded under
+// another name, or without an error or a message. nights must begin with tonight, and is not
+// modified. renamed maps each replaced name to the new name.
 func updateFormerNames(nights []Night) (updated []Night, renamed map[formerName]string) {
 	updated, renamed = slices.Clone(nights), map[formerName]string{}
-	extendNames(updated, cause.WithoutError, renamed)
-	extendNames(updated, cause.Kind, renamed)
+	for _, formerNames := range []func(NightProblem) []string{
+		recordedFormerNames, nameWithoutError, nameWithoutMessage,
+	} {
+		extendNames(updated, formerNames, renamed)
+	}
 	return updated, renamed
 }
 
+func recordedFormerNames(p NightProblem) []string { return *cmp.Or(p.Formerly, new([]string)) }
+
+func nameWithoutError(p NightProblem) []string {
+	return []string{cause.ParseID(p.Failure).WithoutError().String()}
+}
+
+func nameWithoutMessage(p NightProblem) []string { return []string{cause.ParseID(p.Failure).Kind} }
+
 // extendNames replaces the short failure names in older nights with the full names from
 // [renameCandidates], and records each replacement in renamed. If the first night with the full
-// name also has the short name, the names belong to two failures, and the short name stays. shorten
-// converts a full name to the name of the earlier release.
-func extendNames(nights []Night, shorten func(string) string, renamed map[formerName]string) {
-	for oldName, candidate := range renameCandidates(nights, shorten) {
+// name also has the short name, the names belong to two failures, and the short name stays.
+// formerNames returns the names that an earlier release may have given to a problem's failure.
+func extendNames(
+	nights []Night, formerNames func(NightProblem) []string, renamed map[formerName]string,
+) {
+	for oldName, candidate := range renameCandidates(nights, formerNames) {
 		if slices.ContainsFunc(nights[candidate.night].Groups, oldName.occursIn) {
 			continue
 		}
@@ -70,8 +84,11 @@ func extendNames(nights []Night, shorten func(string) string, renamed map[former
 		}
 		for i := candidate.night + 1; i < len(nights); i++ {
 			groups := slices.Clone(nights[i].Groups)
-			if slices.ContainsFunc(groups, func(g NightGroup) bool { return g.Search || g.PlanOf != "" }) &&
-				!candidate.isExitOrOutage() && !hasMessage(oldName.name) {
+			searched := slices.ContainsFunc(groups, func(g NightGroup) bool {
+				return g.Search || g.PlanOf != ""
+			})
+			omitsMessage := hasMessage(candidate.name) && !hasMessage(oldName.name)
+			if searched && omitsMessage && !candidate.isExitOrOutage() {
 				continue // releases with searches omitted the message only for exits and outages
 			}
 			for j := range groups {
@@ -94,15 +111,19 @@ func (n formerName) occursIn(g NightGroup) bool {
 // renameCandidates returns the best candidate for each former name. It comes from the earliest
 // night with full names, and is the failure that the former name's saved plan showed, or else the
 // most frequent failure.
-func renameCandidates(nights []Night, shorten func(string) string) map[formerName]renameCandidate {
+func renameCandidates(
+	nights []Night, formerNames func(NightProblem) []string,
+) map[formerName]renameCandidate {
 	best := map[formerName]renameCandidate{}
 	for i := range nights {
 		for _, g := range nights[i].Groups {
 			for _, p := range g.Problems {
-				oldName := formerName{g.System, shorten(p.Failure)}
-				c := renameCandidate{p.Failure, i, p.Runs, g.PlanOf == oldName.name}
-				if oldName.name != c.name && c.isBetterThan(best[oldName]) {
-					best[oldName] = c
+				for _, name := range formerNames(p) {
+					oldName := formerName{g.System, name}
+					c := renameCandidate{p.Failure, i, p.Runs, g.PlanOf == name}
+					if name != c.name && c.isBetterThan(best[oldName]) {
+						best[oldName] = c
+					}
 				}
 			}
 		}

@@ -222,9 +222,7 @@ func (p *SavedPlan) recordFailure(s *Results, f *Failure) {
 	p.Passed, p.Known, p.Last, p.LastBuild = 0, f.Known, s.Began, f.Build
 	p.Search = f.measureSearch(s)
 	p.Evidence, p.Example = cmp.Or(f.Link, p.Evidence), f.details.Example
-	if failure.NameCovers(p.Failure, f.Title) { // an earlier release knew no message
-		p.Failure = f.Title
-	}
+	p.Failure = f.Title // an earlier release may have saved the plan under another name
 	p.First, p.SinceBuild = f.First, cmp.Or(f.SinceBuild, f.Build)
 	if f.State == New || f.First.IsZero() {
 		p.First = s.Began

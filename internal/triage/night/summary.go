@@ -73,6 +73,8 @@ type NightProblem struct {
 	// Checkers are all checkers that reported the symptom. It is missing in suites of earlier
 	// versions, and a pointer for the same reason as Under.
 	Checkers *[]string `json:"checkers,omitempty"`
+	// Formerly has each [failure.Problem.Formerly] of these runs, or is nil.
+	Formerly *[]string `json:"formerly,omitempty"`
 	// Example is from one of these runs.
 	Example Example `json:"example,omitzero"`
 	// Link leads from the page of the suite to a run that had the symptom.
@@ -188,7 +190,7 @@ func (g *NightGroup) summarize(runs []*Run) {
 				counted[name] = true
 				g.addProblem(&all[i], failure.ExplainedBy(all, i), r)
 			}
-			g.addChecker(&all[i])
+			g.addSymptom(&all[i])
 		}
 	}
 	g.Beside, g.Rate, g.P99 = stats.Median(overheads), stats.Median(rate), stats.Median(p99)
@@ -222,11 +224,18 @@ func (g *NightGroup) addProblem(p *failure.Problem, rootFailure string, r *Run) 
 	}
 }
 
-// addChecker records the checker of a problem whose failure has been counted.
-func (g *NightGroup) addChecker(p *failure.Problem) {
+// addSymptom records the checker and the former name of a problem whose failure has been counted.
+func (g *NightGroup) addSymptom(p *failure.Problem) {
 	for i := range g.Problems {
-		if n := &g.Problems[i]; n.Failure == p.Failure() && p.Checker != "" {
+		n := &g.Problems[i]
+		if n.Failure != p.Failure() {
+			continue
+		}
+		if p.Checker != "" {
 			n.Checkers = new(collect.AppendUnique(n.checkers(), p.Checker))
+		}
+		if p.Formerly != "" {
+			n.Formerly = new(collect.AppendUnique(recordedFormerNames(*n), p.Formerly))
 		}
 	}
 }

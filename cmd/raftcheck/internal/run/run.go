@@ -443,7 +443,8 @@ func (r *activeRun) checkAndReport(ctx context.Context, runErr error) Result {
 	}
 	res.Verdict, res.Report = checked.Verdict.Validity, checked.Report()
 	res.header = checked.History.Header
-	if err := checked.save(res.Report); err != nil {
+	err = errors.Join(checked.save(res.Report), checked.PreserveFindings(res.Report, r.secrets.Filter))
+	if err != nil {
 		res.Failure = errors.Join(runErr, err)
 		return res
 	}

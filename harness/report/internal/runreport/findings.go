@@ -8,6 +8,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/report/internal/render"
+	"github.com/raftcheck/raftcheck/internal/finding/cause"
 	"github.com/raftcheck/raftcheck/internal/triage/failure"
 )
 
@@ -58,11 +59,11 @@ func (r *Report) findings() (all []finding) {
 			return cmp.Or(cmp.Compare(a.rankInClass, b.rankInClass), compareFindings(a, b))
 		})
 	}
-	run := r.triageRun()
 	for i := range all {
-		all[i].Title = run.Title(all[i].Finding)
+		f := &all[i]
+		f.Title = cause.Title(f.Class, f.Node, f.Summary())
 	}
-	return withLeadingFirst(all, run)
+	return withLeadingFirst(all, r.triageRun())
 }
 
 // compareFindings sorts likely root causes before their symptoms. It breaks ties by

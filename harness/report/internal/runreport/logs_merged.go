@@ -169,7 +169,7 @@ func (r *Report) timeOfFailure() (at timeline.Interval, broken bool) {
 			return at, true
 		}
 		broken = true
-		if at := r.quoteTimes[positionOf(f.Finding)]; at > 0 {
+		if at := quoteOf(f).Time; at > 0 {
 			return timeline.Interval{From: at, To: at}, true
 		}
 	}

@@ -173,9 +173,8 @@ type Report struct {
 	series, outageSeries []series
 	primaries            []Leader
 
-	quoteTimes map[logPosition]time.Duration // of the log lines that findings cite
-	pictures   []picture
-	mergedLog  *mergedLog // nil if no promise is broken, or there are no logs
+	pictures  []picture
+	mergedLog *mergedLog // nil if no promise is broken, or there are no logs
 }
 
 // coverageChecker is the name of the checker whose findings say what was not tested.
@@ -227,7 +226,7 @@ func Build(in Input) *Report {
 	r.addLeaders(h, nodes)
 	r.nodeLanes = append(groupByKind(nodeLanes(r, nodes), r.Run.Kinds), groupLanes(r, h)...)
 	r.Usage, r.Phases = readUsage(in.Dir, r.Run.Concurrency), readPhases(in.Dir)
-	r.quoteTimes = r.timesOfQuotes(in.Dir)
+	r.addTimesOfQuotes(in.Dir)
 	r.listFailures(&in, r.locator(h, nodes.Exits))
 	for _, f := range r.findings() {
 		if f.breaksPromise && len(r.Moments) < maxExcerpts && (len(f.Ops) > 0 || f.Time > 0) {

@@ -21,41 +21,43 @@ type logPosition struct {
 	line int
 }
 
-func positionOf(f check.Finding) logPosition {
-	return logPosition{f.Node, quoteOf(finding{Finding: f}).Number}
-}
-
-// timesOfQuotes returns the times of the log lines that findings cite, as far as they are known.
-func (r *Report) timesOfQuotes(dir fs.FS) map[logPosition]time.Duration {
-	times, lastLine := map[logPosition]time.Duration{}, map[string]int{}
-	for _, row := range r.Properties {
-		for _, f := range row.Findings {
-			if p := positionOf(f); p.line > 0 && dir != nil {
-				times[p], lastLine[p.node] = 0, max(lastLine[p.node], p.line)
+// addTimesOfQuotes sets [check.LogQuote.Time] for the log lines that findings cite, as far as the
+// logs tell. It copies the findings, which belong to the caller of [Build].
+func (r *Report) addTimesOfQuotes(dir fs.FS) {
+	quotes, lastLine := map[logPosition][]*check.LogQuote{}, map[string]int{}
+	for i := range r.Properties {
+		row := &r.Properties[i]
+		row.Findings = slices.Clone(row.Findings)
+		for k, f := range row.Findings {
+			if f.Log == nil || f.Log.Number == 0 || dir == nil {
+				continue
 			}
+			row.Findings[k].Log = new(*f.Log)
+			p := logPosition{f.Node, f.Log.Number}
+			quotes[p] = append(quotes[p], row.Findings[k].Log)
+			lastLine[p.node] = max(lastLine[p.node], p.line)
 		}
 	}
 	for node, last := range lastLine {
 		p := logPosition{node: node}
 		for at := range r.timedLines(dir, node) {
 			p.line++
-			if _, isCited := times[p]; isCited {
-				times[p] = at
+			for _, quote := range quotes[p] {
+				quote.Time = at
 			}
 			if p.line == last {
 				break
 			}
 		}
 	}
-	return times
 }
 
 // locator finds the time, the nodes and the keys of findings in the history and the logs.
 func (r *Report) locator(h *history.History, exits []timeline.Exit) failure.Locator {
 	return func(checker string, f check.Finding) (cause.Sighting, bool) {
 		s := cause.Sighting{Checker: checker, Class: f.Class, From: f.Time, To: f.Time}
-		if f.Time == 0 {
-			s.From, s.To = r.quoteTimes[positionOf(f)], r.quoteTimes[positionOf(f)]
+		if f.Time == 0 && f.Log != nil {
+			s.From, s.To = f.Log.Time, f.Log.Time
 		}
 		nodes, keys := []string{f.Node}, []string{f.Key}
 		for _, index := range f.Ops {

@@ -213,7 +213,7 @@ func (k Issues) candidatesFor(run *failure.Run, row check.Result, p *failure.Pro
 		if !i.matchesPromise(row) {
 			return true
 		}
-		namesOtherFinding := i.Finding != "" && !failure.HasName(p, run.Resolve(i.Finding))
+		namesOtherFinding := i.Finding != "" && !run.FailureHasName(p, run.Resolve(i.Finding))
 		return namesOtherFinding || i.Failure != "" && !i.matchesFailure(run, p)
 	})
 }
@@ -236,7 +236,7 @@ func (k Issues) firstMatch(
 		// Entries of earlier releases may quote a former name of the finding. That name may belong to
 		// another failure today, so it never extends an issue from its failure to an effect.
 		headlines := f.Headlines()
-		if i.Failure != "" && !failure.HasName(p, failure.NameOf(run.Resolve(i.Failure))) {
+		if i.Failure != "" && !run.FailureHasName(p, failure.NameOf(run.Resolve(i.Failure))) {
 			headlines = headlines[:1]
 		}
 		if f.Class == p.Text { // a reason in place of findings

@@ -1,0 +1,70 @@
+package check
+
+import (
+	"encoding/json"
+	"io/fs"
+	"path"
+
+	"github.com/raftcheck/raftcheck/harness/check/internal/trace"
+	"github.com/raftcheck/raftcheck/harness/history"
+)
+
+// preservedResult is the observation that a checker found violations in the other files of a run,
+// such as the nodes' logs. Its value is the [Result].
+const preservedResult = "found_in_files"
+
+// Preserve returns the observations to append to h, so that the history alone shows the violations
+// that checkers have found in the run's other files. Without those files, [Judge] returns the
+// preserved results of these checkers.
+func Preserve(h *history.History, results []Result) (ops []history.Op) {
+	for _, res := range results {
+		if res.Validity == Invalid && PromiseOf(res.Checker).readsFiles {
+			res.Term, res.Kind = "", "" // reports add them
+			ops = append(ops, history.Op{Process: history.Observer, Type: history.Info,
+				F: preservedResult, Time: h.Ops.End(), Value: encodeDetails(res)})
+		}
+	}
+	return ops
+}
+
+// preserved returns the result of c that the history has preserved, unless the nodes' logs are at
+// hand to be checked again.
+func (in *Input) preserved(c Checker) (res Result, ok bool) {
+	if in.History == nil || !PromiseOf(c.Name()).readsFiles || in.hasLogs() {
+		return res, false
+	}
+	for op := range in.History.Ops.Others() {
+		if op.Process != history.Observer || op.F != preservedResult {
+			continue
+		}
+		var res Result
+		if json.Unmarshal(op.Value, &res) == nil && res.Checker == c.Name() && in.isViolation(res) {
+			res.Notes = append(res.Notes, "the run's logs are missing; the history has recorded what "+
+				c.Name()+" found in them")
+			return res, true
+		}
+	}
+	return res, false
+}
+
+// hasLogs reports whether the run's directory with the nodes' logs is at hand.
+func (in *Input) hasLogs() bool {
+	if in.Dir == nil {
+		return false
+	}
+	_, err := fs.Stat(in.Dir, path.Dir(trace.LogPath("n1")))
+	return err == nil
+}
+
+// isViolation reports whether res has findings that cite only operations of the history. An edited
+// file may have other results.
+func (in *Input) isViolation(res Result) bool {
+	for _, f := range res.Findings {
+		for _, index := range f.Ops {
+			if index < 0 || index >= int64(in.History.Ops.Len()) {
+				return false
+			}
+		}
+	}
+	return res.Validity == Invalid && len(res.Findings) > 0
+}

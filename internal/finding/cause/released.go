@@ -1,0 +1,157 @@
+package cause
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/raftcheck/raftcheck/internal/finding/class"
+)
+
+// This file has the names that earlier releases gave to failures. Users' files contain them.
+
+// FormerID returns the identity that an earlier release gave to the failure of f, or the zero value
+// if that has not changed. all are the findings of the broken promises of its run.
+func FormerID(f Finding, all []Finding, nodes []string) ID {
+	if IsOutage(f.Class) {
+		return ID{Kind: string(class.Unavailable), Message: Extent(f, all, nodes)}
+	}
+	if isWrongMajority(f, all) {
+		return ID{Kind: wrongMajority}
+	}
+	for _, former := range f.Formerly {
+		if wasSplitOff(class.Class(f.Class), class.Class(former)) {
+			kind, _ := Of(former)
+			return ID{Kind: kind}
+		}
+	}
+	return ID{}
+}
+
+// wasSplitOff reports whether the findings of today's class had the former class in a release that
+// named failures. Other former classes are older, and name other failures today.
+func wasSplitOff(today, former class.Class) bool {
+	switch former {
+	case class.SpuriousCASFailure, class.Internal, class.NotSerializable:
+		return true
+	}
+	return former == class.NotLinearizable && today == class.StaleRead
+}
+
+// wrongMajority named the commits and the reads without a majority in a run that had both, although
+// they may be two bugs.
+const wrongMajority = "majority counted wrongly"
+
+func isWrongMajority(f Finding, all []Finding) bool {
+	has := func(c class.Class) bool {
+		return slices.ContainsFunc(all, func(o Finding) bool { return o.Class == string(c) })
+	}
+	switch class.Class(f.Class) {
+	case class.CommittedWithoutMajority, class.ElectedWithoutMajority, class.ReadWithoutMajority,
+		class.ReadAfterItsLease:
+		return has(class.CommittedWithoutMajority) &&
+			(has(class.ReadWithoutMajority) || has(class.ReadAfterItsLease))
+	}
+	return false
+}
+
+// Extent returns how far the outage of f has spread, such as "no writes on a node", or "" if f
+// describes no outage. Releases up to f4d1051 named an outage by its extent, and recorded no
+// [State]. Only the findings with the message of f count, so that the name of one outage does not
+// cover another.
+func Extent(f Finding, all []Finding, nodes []string) string {
+	message := f.Message(nodes...).Pattern
+	same := slices.DeleteFunc(slices.Clone(all), func(o Finding) bool {
+		return !IsOutage(o.Class) || o.Message(nodes...).Pattern != message
+	})
+	return extentsOf(same, nodes).of(f)
+}
+
+// extents records which operations were unavailable, in the whole cluster and on each node.
+type extents struct {
+	cluster opKinds
+	nodes   map[string]opKinds
+}
+
+// opKinds is a bit set of the kinds of operation that an outage affects. It is used instead of
+// function names, which differ between workloads.
+type opKinds int
+
+const (
+	reads opKinds = 1 << iota
+	writes
+	everything = reads | writes
+)
+
+func (f opKinds) String() string {
+	return [...]string{reads: "reads", writes: "writes", everything: "service"}[f]
+}
+
+// extentsOf returns what a list of findings says about the cluster and its nodes.
+func extentsOf(all []Finding, nodes []string) extents {
+	o := extents{nodes: map[string]opKinds{}}
+	for _, f := range all {
+		switch where, kinds := f.outage(); where {
+		case inCluster:
+			o.cluster |= kinds
+		case onNode:
+			o.nodes[f.Node] |= kinds
+		}
+	}
+	if len(nodes) > 0 {
+		onAll := everything
+		for _, node := range nodes {
+			onAll &= o.nodes[node]
+		}
+		o.cluster |= onAll
+	}
+	return o
+}
+
+// of returns the extent of the widest outage that includes a finding, such as "no writes on a
+// node", or "" if the finding describes no outage.
+func (o extents) of(f Finding) string {
+	where, kinds := f.outage()
+	switch where {
+	case "":
+		return ""
+	case onNode:
+		kinds |= o.nodes[f.Node]
+	}
+	// A key may get only reads or only writes for a while, so any outage of the cluster includes it.
+	if kinds&^o.cluster == 0 || where == forKey && o.cluster != 0 {
+		where, kinds = inCluster, o.cluster
+	} else if where == onFollower {
+		where = onNode
+	}
+	return "no " + kinds.String() + " " + string(where)
+}
+
+// location is the part of a store that an outage affects.
+type location string
+
+const (
+	inCluster  location = "in the cluster"
+	onNode     location = "on a node"
+	onFollower location = "on a follower" // a node other than the one that the finding names
+	forKey     location = "for a key"
+)
+
+// outage returns where and for which operations this finding, taken alone, shows an outage. where
+// is empty if the finding describes no outage.
+func (f Finding) outage() (where location, kinds opKinds) {
+	if f.Class == string(class.NoProgress) {
+		return onFollower, everything
+	}
+	if !IsOutage(f.Class) {
+		return "", 0
+	}
+	for _, name := range f.Functions {
+		if name == "read" || name == "list" || name == "watch" { // as in history.Op.OnlyReads
+			kinds |= reads
+		} else {
+			kinds |= writes
+		}
+	}
+	places := map[string]location{ClusterScope: inCluster, NodeScope: onNode, KeyScope: forKey}
+	return places[f.Scope], cmp.Or(kinds, everything)
+}
