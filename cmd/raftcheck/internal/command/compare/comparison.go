@@ -103,6 +103,10 @@ type failureChange struct {
 	DisplayName string `json:"display_name"`
 	Headline    string `json:"headline,omitempty"`
 	Replay      string `json:"replay,omitempty"`
+	// OldMessage and NewMessage are set if the builds have different messages for what is probably
+	// the same crash. They have the form of DisplayName.
+	OldMessage string `json:"old_message,omitempty"`
+	NewMessage string `json:"new_message,omitempty"`
 	// KnownEntry is the YAML that accepts the failure as a known issue.
 	KnownEntry string `json:"known_entry,omitempty"`
 

@@ -72,8 +72,15 @@ func (g *gate) addFailures(r *comparison) {
 func (g *gate) describe(f *finding) *failureChange {
 	c := &failureChange{Name: f.name, DisplayName: f.displayName, Worse: f.isWorse(),
 		isNoVerdictReason: f.isNoVerdictReason, whyUndecided: f.whyUndecided(), status: f.status()}
+	oldName := f.oldProblem.Failure()
+	if failure.ProbablySame(oldName, f.name) {
+		c.OldMessage, c.NewMessage = failure.DisplayName(&f.oldProblem), f.displayName
+	}
 	if f.isInNew() && f.oldReport != nil && !c.Worse && !f.pairs.LooksWorse() {
 		c.KnownEntry = knownissue.Entry(f.oldReport.Run.System, f.name, time.Now())
+		if c.OldMessage != "" && f.oldProblem.Known == "" { // upgrades and runs of OLD show it too
+			c.KnownEntry += knownissue.Entry(f.oldReport.Run.System, oldName, time.Now())
+		}
 	}
 	if !g.opts.Search {
 		g.countRuns(c)

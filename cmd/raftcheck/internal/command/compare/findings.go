@@ -31,6 +31,8 @@ const (
 type finding struct {
 	// name identifies the finding, and may be a pattern. People see displayName.
 	name, displayName string
+	// namedByNew reports that a run with only NEW showed the finding with exactly this name.
+	namedByNew bool
 	// isNoVerdictReason reports that the finding is a reason for no verdict, and not a failure.
 	isNoVerdictReason bool
 	// pairs counts on which builds the finding occurred, in the pairs that could have shown it.
@@ -44,8 +46,10 @@ type finding struct {
 	// inUpgrade reports that the finding occurred in an upgrade from OLD to NEW, and inNewAlone that
 	// it occurred in a run with only NEW.
 	inUpgrade, inNewAlone bool
-	// oldReport is the report of a run of OLD that showed the finding, or nil.
-	oldReport *report.Report
+	// oldReport is the report of a run of OLD that showed the finding, or nil. oldProblem is how
+	// OLD showed it, if possible with the same name.
+	oldReport  *report.Report
+	oldProblem failure.Problem
 	// inconclusive counts the replays in which a run could not have shown the finding, and
 	// inconclusiveReason explains the last such run.
 	inconclusive       int
@@ -256,9 +260,39 @@ func (fs *findings) findOrAdd(name string, evidence failure.Run) *finding {
 	}
 	fresh := &finding{name: name, pairs: confidence.Pairs{FailureNumber: number},
 		streak:      streak{broken: len(*fs) >= maxStreaks},
-		displayName: failure.DisplayName(new(problemOf(evidence, failure.Named(name))))}
+		displayName: displayNameIn(evidence, name)}
 	return *collect.FindOrAdd((*[]*finding)(fs), fresh,
 		func(f *finding) bool { return f.name == name })
+}
+
+// findOrAddAll returns the findings for the failures of a run. onlyNew reports that all its nodes
+// ran NEW.
+//
+// A crash that was reworded between the builds is one finding, with NEW's name. Two messages of NEW
+// stay two findings, since OLD's message may resemble only one of them.
+func (fs *findings) findOrAddAll(evidence failure.Run, onlyNew bool) (all []*finding) {
+	for _, name := range evidence.Failures() {
+		isListed := slices.ContainsFunc(*fs, func(f *finding) bool { return f.name == name })
+		i := slices.IndexFunc(*fs, func(f *finding) bool {
+			return failure.ProbablySame(f.name, name) && (!onlyNew || !f.namedByNew)
+		})
+		switch {
+		case isListed || i < 0:
+		case onlyNew:
+			(*fs)[i].name, (*fs)[i].displayName = name, displayNameIn(evidence, name)
+		default:
+			name = (*fs)[i].name
+		}
+		f := fs.findOrAdd(name, evidence)
+		f.namedByNew = f.namedByNew || onlyNew
+		all = collect.AppendUnique(all, f)
+	}
+	return all
+}
+
+// displayNameIn returns the name that people see for a failure of a run.
+func displayNameIn(evidence failure.Run, name string) string {
+	return failure.DisplayName(new(problemOf(evidence, failure.Named(name))))
 }
 
 // isWorse reports whether NEW is shown to have a failure more often than OLD.

@@ -251,8 +251,8 @@ func (g *gate) recurs(reason string) bool {
 func (g *gate) recordSingleRun(p plan, res run.Result, evidence failure.Run) {
 	keep := g.recordError(res)
 	keep = g.recordNotices(newSide, p, res) || keep
-	for _, name := range evidence.Failures() {
-		keep = g.recordOccurrence(g.findings.findOrAdd(name, evidence), p, res, evidence) || keep
+	for _, f := range g.findings.findOrAddAll(evidence, !g.isUpgrade(p)) {
+		keep = g.recordOccurrence(f, p, res, evidence) || keep
 	}
 	if !keep {
 		campaign.RemoveRun(res)

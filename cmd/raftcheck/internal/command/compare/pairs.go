@@ -3,7 +3,6 @@ package compare
 import (
 	"cmp"
 	"fmt"
-	"slices"
 	"time"
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign"
@@ -159,11 +158,8 @@ func (g *gate) countPairs() {
 		default:
 			g.randomPairs = append(g.randomPairs, p)
 		}
-		for _, evidence := range slices.Backward(p.evidence[:]) { // NEW first
-			for _, name := range evidence.Failures() {
-				g.findings.findOrAdd(name, evidence)
-			}
-		}
+		g.findings.findOrAddAll(p.evidence[newSide], !g.isUpgrade(p.plan))
+		g.findings.findOrAddAll(p.evidence[oldSide], false)
 		for _, f := range g.findings {
 			before := f.origin()
 			// Whether a pair belongs to the streak must not depend on its result.
@@ -187,8 +183,8 @@ func (g *gate) countPairs() {
 func (g *gate) countPair(p *pair, f *finding) (inOld, inNew, isConclusive bool) {
 	target, isReplay := failure.Named(f.name), p.owner == f
 	inOld, inNew = target.ShowsIn(p.evidence[oldSide]), target.ShowsIn(p.evidence[newSide])
-	if inOld {
-		f.oldReport = p.runs[oldSide].Report
+	if inOld && (f.oldReport == nil || f.oldProblem.Failure() != f.name) {
+		f.oldReport, f.oldProblem = p.runs[oldSide].Report, problemOf(p.evidence[oldSide], target)
 	}
 	if inNew {
 		g.recordBuilds(f, p.plan)

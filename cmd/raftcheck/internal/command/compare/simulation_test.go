@@ -205,9 +205,14 @@ func (s situation) percentages(t *testing.T) map[string]float64 {
 
 func knownStaleRead(t *testing.T) knownissue.Issues {
 	t.Helper()
+	return readKnown(t, "  - name: ticket 1\n    finding: stale read\n    until: 2999-01-01\n")
+}
+
+// readKnown returns the known issues of a file with these entries.
+func readKnown(t *testing.T, entries string) knownissue.Issues {
+	t.Helper()
 	path := filepath.Join(t.TempDir(), "known.yaml")
-	text := "known:\n  - name: ticket 1\n    finding: stale read\n    until: 2999-01-01\n"
-	if err := os.WriteFile(path, []byte(text), 0o644); err != nil {
+	if err := os.WriteFile(path, []byte("known:\n"+entries), 0o644); err != nil {
 		t.Fatal(err)
 	}
 	issues, err := knownissue.Read(path, time.Time{})

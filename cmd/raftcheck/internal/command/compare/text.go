@@ -89,6 +89,11 @@ func (r *comparison) writeFailures(out io.Writer) {
 		if f.Headline != "" && !f.isNoVerdictReason {
 			printProse(out, "  ", f.Headline)
 		}
+		if f.OldMessage != "" {
+			printLine(out, "  NEW's message differs, but it is probably the same crash:")
+			printProse(out, "    ", "OLD: "+f.OldMessage)
+			printProse(out, "    ", "NEW: "+f.NewMessage)
+		}
 		if f.Page != "" {
 			printLine(out, "  report:          %s", f.Page)
 			printLine(out, "  replay:          %s", f.Replay)

@@ -27,6 +27,8 @@ const Checker = "linearizability"
 type Run struct {
 	// Findings are the classes of the findings of [Checker], such as "stale read".
 	Findings []string
+	// Panics are the messages of further findings of [Checker], in which a node panicked.
+	Panics []string
 	// Undecided is the reason for an UNKNOWN verdict of [Checker], or "". Findings take precedence.
 	Undecided string
 	// FaultsMissed reports that no fault took effect.
@@ -68,6 +70,11 @@ func (r Run) results() []check.Result {
 	for _, class := range r.Findings {
 		result.Validity = check.Invalid
 		result.Findings = append(result.Findings, check.Finding{Class: class, Text: class})
+	}
+	for _, message := range r.Panics {
+		result.Validity = check.Invalid
+		result.Findings = append(result.Findings, check.Finding{Class: "node panicked", Text: message,
+			Log: &check.LogQuote{Line: "panic: " + message}})
 	}
 	versions := check.Result{Checker: "versions", Property: "versions grow", Validity: check.Valid}
 	return []check.Result{result, versions}
