@@ -94,9 +94,14 @@ func quoteLines(label string, lines ...string) string {
 	return "\n" + label + ":\n  " + strings.Join(lines, "\n  ")
 }
 
-// evidence formats the quoted line, with its number, for the text of a finding.
-func (q *LogQuote) evidence(node string) string {
-	return quoteLines(fmt.Sprintf("Line %d of %s's log", q.Number, node), q.Line)
+// evidence formats the quoted line, with its number, for the text of a finding. hasFunction
+// reports that the quote ends with a function that the line itself lacks.
+func (q *LogQuote) evidence(node string, hasFunction bool) string {
+	label := fmt.Sprintf("Line %d of %s's log", q.Number, node)
+	if hasFunction {
+		label += ", with the function from its stack trace"
+	}
+	return quoteLines(label, q.Line)
 }
 
 // logExcerpt returns the quote of several lines, or nil if there are none.

@@ -20,6 +20,8 @@ type logAlarm struct {
 	Finding
 	line    string // the beginning of the line, without a time stamp
 	isCrash bool   // a fault may explain a crash, but no other kind of alarm in this list
+	// hasFunction reports that a function from the stack trace was appended to the quoted line.
+	hasFunction bool
 }
 
 // scannedLog is what a node's log says about its health.
@@ -76,7 +78,7 @@ func scanLog(
 		case p != nil:
 			log.alarms = append(log.alarms, logAlarm{
 				Finding{Class: string(p.Class), Node: node, Log: quoteLogLine(n, line)},
-				fmt.Sprintf("%.200s", bytes.TrimSpace(text)), p.Kind == logalarm.Crash})
+				fmt.Sprintf("%.200s", bytes.TrimSpace(text)), p.Kind == logalarm.Crash, false})
 			topFrame = logalarm.TopFrameAfter(text)
 		case bytes.Contains(line, cutNotice):
 			log.incomplete = log.incomplete || !bytes.Contains(line, []byte(logalarm.Kept))
@@ -85,14 +87,15 @@ func scanLog(
 			log.assertionError = node + ": " + logalarm.Quote(line)
 		default:
 			if function := topFrame.Next(text); function != "" {
-				log.alarms[len(log.alarms)-1].Log.Line += function
+				a := &log.alarms[len(log.alarms)-1]
+				a.Log.Line, a.hasFunction = a.Log.Line+function, true
 			}
 		}
 		return true
 	})
 	for i := range log.alarms {
 		a := &log.alarms[i]
-		a.Text = alarmSummary(a.Finding) + a.Log.evidence(node)
+		a.Text = alarmSummary(a.Finding) + a.Log.evidence(node, a.hasFunction)
 	}
 	if why := context.Cause(ctx); why != nil && errors.Is(err, why) {
 		err = errors.New(OutOfTime(why))

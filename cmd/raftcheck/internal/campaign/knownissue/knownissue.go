@@ -244,6 +244,7 @@ func (k Issues) firstMatch(
 		}
 		if i.evidence == nil || slices.ContainsFunc(headlines, func(headline string) bool {
 			return i.evidence.MatchString(headline+": "+f.Text) ||
+				i.evidence.MatchString(headline+": "+withReleasedLabel(f.Text)) ||
 				i.evidence.MatchString(headline+": "+releasedText(f))
 		}) || slices.ContainsFunc(outage.formerTexts(f), i.evidence.MatchString) {
 			return i

@@ -40,6 +40,12 @@ func releasedText(f check.Finding) string {
 	return f.Summary() + prose + quoted
 }
 
+// withReleasedLabel returns a text as release f4d10517 worded it. That release did not say when it
+// had added a function to a quoted line.
+func withReleasedLabel(text string) string {
+	return strings.Replace(text, "'s log, with the function from its stack trace:", "'s log:", 1)
+}
+
 func releasedExit(f check.Finding, prose string) string {
 	x, label := f.Exit, " The last lines of its log then:"
 	text := fmt.Sprintf("The process of %s ended at %.3f s with exit code %d, and no injected fault "+
