@@ -3,6 +3,7 @@ package harness
 import (
 	"cmp"
 	"context"
+	"slices"
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/generator"
@@ -62,12 +63,11 @@ func (r *run) runFinalReads(ctx context.Context, in *interpreter) error {
 		if err := in.beginPhase("final"); err != nil {
 			return err
 		}
-		limit := in.finalWaitLimit(r.times().ServiceWait())
-		r.Stopwatch.Doing(timing.Waiting(limit, "each of the final reads"))
-		reads := generator.Unless(in.tooManyCrashed,
-			&untilStalled{Generator: r.finalReads(in, r.Final()), limit: limit})
-		if err := in.run(ctx, reads, false); err != nil || isLastRound || ctx.Err() != nil {
+		if err := r.readEverywhere(ctx, in, r.Final()); err != nil || ctx.Err() != nil {
 			return err
+		}
+		if isLastRound {
+			return r.rereadLostKeys(ctx, in)
 		}
 		if err := in.rec.Flush(); err != nil || r.Converged(ctx) {
 			return err
@@ -75,6 +75,39 @@ func (r *run) runFinalReads(ctx context.Context, in *interpreter) error {
 		r.Stopwatch.Doing(timing.Waiting(r.times().RecoveryLimit, "reads to return every write"))
 		wait.Sleep(ctx, min(pause, end-r.now()))
 	}
+}
+
+// rereads is how often each node is asked again for a key that seems to have lost a write. If half
+// of all reads are stale, one key in a million still seems lost afterwards.
+const rereads = 20
+
+// rereadLostKeys repeats the final reads of [Test.LostKeys]. Checkers report only a few findings,
+// so it goes on until they name no further key.
+func (r *run) rereadLostKeys(ctx context.Context, in *interpreter) error {
+	for unread := r.Final(); r.LostKeys != nil; {
+		if err := in.rec.Flush(); err != nil {
+			return err
+		}
+		keys := r.LostKeys(ctx)
+		isLost := func(op history.Op) bool { return slices.Contains(keys, op.Key) }
+		reads := slices.DeleteFunc(slices.Clone(unread), func(op history.Op) bool { return !isLost(op) })
+		if len(reads) == 0 {
+			break
+		}
+		if err := r.readEverywhere(ctx, in, slices.Repeat(reads, rereads)); err != nil {
+			return err
+		}
+		unread = slices.DeleteFunc(slices.Clone(unread), isLost)
+	}
+	return nil
+}
+
+// readEverywhere carries out reads on every member that serves, until they succeed or stall.
+func (r *run) readEverywhere(ctx context.Context, in *interpreter, reads []history.Op) error {
+	limit := in.finalWaitLimit(r.times().ServiceWait())
+	r.Stopwatch.Doing(timing.Waiting(limit, "each of the final reads"))
+	return in.run(ctx, generator.Unless(in.tooManyCrashed,
+		&untilStalled{Generator: r.finalReads(in, reads), limit: limit}), false)
 }
 
 // finalReads returns a generator that carries out reads on every member that serves.

@@ -99,6 +99,9 @@ type Test struct {
 	// Converged is set if reads may be stale. It reports whether the latest round of final reads,
 	// which has been flushed to the recorder, found every acknowledged write.
 	Converged func(ctx context.Context) bool
+	// LostKeys returns the keys that seem to have lost a write, according to the flushed history. They
+	// are read again, since their final reads may only have been stale. It may be nil.
+	LostKeys func(ctx context.Context) []string
 	// CertainFailure returns the name of a failure that should end the work early, or "". The
 	// goroutine that writes the history polls it until it returns a name. The history has the result
 	// of every nemesis step that began before completeUntil. CertainFailure may be nil.

@@ -11,6 +11,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"math/rand/v2"
 	"net/netip"
 	"os"
 	"path/filepath"
@@ -32,6 +33,8 @@ type Behaviour struct {
 	LocalReads bool
 	// LaggingReads: like LocalReads, but followers catch up half a second after the last change.
 	LaggingReads bool
+	// FlakyReads: one read in three, on any node, misses the last change of each key.
+	FlakyReads bool
 	// EarlyAck: a leader acknowledges a write before a majority has it, so writes that it accepts
 	// while it is cut off are lost.
 	EarlyAck bool
@@ -63,6 +66,7 @@ type Store struct {
 	mu         sync.Mutex   // guards the fields below
 	current    *fakeCluster // nil if no cluster is up
 	n1Requests int          // requests served by n1
+	flaky      rand.PCG     // chooses the stale reads of FlakyReads
 }
 
 // New returns a Store.

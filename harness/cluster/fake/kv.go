@@ -34,10 +34,12 @@ func (c *conn) read(ctx context.Context, stale bool, do func(map[string]entry)) 
 		switch {
 		case n.ID == "n1" && readLimit > 0 && c.store.n1Requests > readLimit:
 			return sut.Failed(errors.New("overloaded"))
+		case c.store.behaviour.FlakyReads && c.store.flaky.Uint64()%3 == 0:
+			do(n.dataBefore(slices.Collect(maps.Keys(n.previous))))
 		case readsLocally && n == n.leader:
 			do(n.data)
 		case readsLocally:
-			do(n.laggingData())
+			do(n.dataBefore(n.lastKeys))
 		case n.leader == nil || n != n.leader && !connected(n, n.leader):
 			return sut.Failed(errors.New("no_leader"))
 		default:
@@ -47,10 +49,10 @@ func (c *conn) read(ctx context.Context, stale bool, do func(map[string]entry)) 
 	})
 }
 
-// laggingData returns the data of a follower, which lags by one change.
-func (n *node) laggingData() map[string]entry {
+// dataBefore returns the data of the node without the last change of each of the keys.
+func (n *node) dataBefore(keys []string) map[string]entry {
 	data := maps.Clone(n.data)
-	for _, key := range n.lastKeys {
+	for _, key := range keys {
 		if old := n.previous[key]; old.version > 0 {
 			data[key] = old
 		} else {

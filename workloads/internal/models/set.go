@@ -16,6 +16,7 @@ import (
 	"github.com/raftcheck/raftcheck/internal/finding/class"
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
 	"github.com/raftcheck/raftcheck/workloads/internal/opcheck"
+	"github.com/raftcheck/raftcheck/workloads/internal/stale"
 )
 
 // Sets returns a checker that follows each element of each set through time. An element is known to
@@ -66,7 +67,7 @@ func checkSets(
 	if err != nil {
 		return "", err
 	}
-	t := setTally{ev: ev, Classes: ev.Classes}
+	t := setTally{ev: ev, Classes: ev.Classes, finalStart: stale.FinalRound(ev.History)}
 	for _, s := range sets {
 		if ctx.Err() != nil {
 			return "", errors.New(check.OutOfTime(context.Cause(ctx)))
@@ -199,7 +200,11 @@ func (s *setHistory) checkLaterReads(e *element, t *setTally) {
 	var missing []*setRead
 	lastByNode := map[string]*setRead{} // by node
 	for _, r := range laterReads {
-		lastByNode[r.Begin.Node] = r
+		// A final read that returns e shows that the node has kept it, whatever its repetitions return.
+		last := lastByNode[r.Begin.Node]
+		if last == nil || last.From < t.finalStart || last.elements[e.value] == 0 {
+			lastByNode[r.Begin.Node] = r
+		}
 		if r.elements[e.value] == 0 {
 			missing = append(missing, r)
 		}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/internal/finding/class"
@@ -24,8 +25,9 @@ type setTally struct {
 	Indeterminate int            `json:"indeterminate"`
 	Classes       map[string]int `json:"violations,omitempty"`
 
-	unread *element // an example of NeverRead
-	ev     *opcheck.Evaluation
+	unread     *element // an example of NeverRead
+	ev         *opcheck.Evaluation
+	finalStart time.Duration // when the last round of final reads began
 }
 
 // classesBySeverity lists the classes of violations, permanent losses first.

@@ -16,8 +16,9 @@ import (
 )
 
 // lostWrites returns an anomaly for each key whose final reads lack an acknowledged write. Below
-// strict serializability no cycle shows that, since the write can be ordered after all reads.
-// undecided is the reason for an Unknown result if a missing write may still have been replicating.
+// strict serializability no cycle shows that, since the write can be ordered after all reads. If
+// the node returns the write when it is asked again, the anomaly is only a stale read. undecided is
+// the reason for an Unknown result if a missing write may still have been replicating.
 func lostWrites(
 	ev *opcheck.Evaluation, promised txn.Consistency, calls []history.Call, txns []txn.Txn,
 ) (lost []txn.Anomaly, undecided string) {
@@ -30,21 +31,33 @@ func lostWrites(
 		waited := !stale.EndedEarly(ev.Input)
 		hadTime, advice = func(_, _ time.Duration) bool { return waited }, "the run ended too early"
 	}
-	acknowledged, reported := acknowledgedBy(int64(finalStart), promised, txns), map[string]bool{}
+	acknowledged := acknowledgedBy(int64(finalStart), promised, txns)
+	reported := map[class.Class][]string{} // keys
+	var finalReads []int
+	upToDate := map[[2]string]bool{} // by key and node: a final read has returned every write
+	place := func(i int) [2]string {
+		return [2]string{txns[i].Steps[0].Key, ev.History.Invocation(&calls[i]).Node}
+	}
 	for i, t := range txns {
-		if t.Fate != txn.Committed || calls[i].From < finalStart || len(t.Steps) != 1 {
-			continue
+		if t.Fate == txn.Committed && calls[i].From >= finalStart && len(t.Steps) == 1 {
+			_, missing := acknowledged.missingFrom(t.Steps[0])
+			finalReads, upToDate[place(i)] = append(finalReads, i), upToDate[place(i)] || !missing
 		}
-		read := t.Steps[0]
+	}
+	for _, i := range finalReads {
+		read, kind := txns[i].Steps[0], class.LostWrite
+		if upToDate[place(i)] {
+			kind = class.StaleRead
+		}
 		switch w, missing := acknowledged.missingFrom(read); {
-		case !missing || reported[read.Key]:
+		case !missing || slices.Contains(reported[kind], read.Key):
 		case !hadTime(calls[w.txn].To, calls[i].From):
 			undecided = fmt.Sprintf("a final read of %s lacks an acknowledged write, but the nodes had no "+
 				"time to converge; %s", read.Key, advice)
-		case len(lost) < limit.FindingsOfClass.Value():
-			reported[read.Key] = true
+		case len(reported[kind]) < limit.FindingsOfClass.Value():
+			reported[kind] = append(reported[kind], read.Key)
 			value := phrase.Inline(w.value)
-			lost = append(lost, txn.Anomaly{Name: string(class.LostWrite), Key: read.Key,
+			lost = append(lost, txn.Anomaly{Name: string(kind), Key: read.Key,
 				Txns: []int{w.txn, i}, Wrong: 1, Expected: "a state that reflects the write of " + value,
 				Text: fmt.Sprintf("The store acknowledged a write of %s to %s, but the write was missing "+
 					"from a final read, after the cluster had time to converge.", value,

@@ -89,6 +89,8 @@ func (r *activeRun) harnessTest(ctx context.Context, h history.Header) *harness.
 	}
 	if r.Promises.Reads.MayBeStale() {
 		test.Converged = r.converged
+	} else {
+		test.LostKeys = r.lostKeys
 	}
 	if required, ok := ops.(interface{ HasRequired() bool }); ok {
 		test.HasRequired = required.HasRequired

@@ -13,6 +13,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/finding/class"
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
 	"github.com/raftcheck/raftcheck/linearizability/txn"
 	"github.com/raftcheck/raftcheck/workloads"
@@ -77,6 +78,22 @@ func (s *Spec) validateWaived() error {
 func (r *activeRun) converged(ctx context.Context) bool {
 	return r.checkFlushedHistory(ctx, workloads.CheckersFor(r.Workload, r.Promises.Reads)).Validity ==
 		check.Valid
+}
+
+// lostKeys implements [harness.Test.LostKeys]. Correct stores pay for this check too, so it gives
+// up early on a history that is hard to check.
+func (r *activeRun) lostKeys(ctx context.Context) (keys []string) {
+	ctx, cancel := context.WithTimeout(ctx, max(r.Config.TimeLimit/10, 2*time.Second))
+	defer cancel()
+	losses := class.Names(class.LostWrite, class.LostElement, class.LostOnNode)
+	for _, res := range r.checkFlushedHistory(ctx, r.Workload.Checkers()).Results {
+		for _, f := range res.Findings {
+			if slices.Contains(losses, f.Class) {
+				keys = append(keys, f.Key)
+			}
+		}
+	}
+	return keys
 }
 
 // strongestReadsKept returns the strongest promise about reads that a history keeps, if nothing but

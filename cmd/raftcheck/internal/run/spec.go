@@ -325,6 +325,7 @@ func parseFakeBehaviour(names string) (b fake.Behaviour, err error) {
 		"dies-at-boot":     func() { b.DieAtBoot = true },
 		"needs-all":        func() { b.NeedsAll = true },
 		"lagging-reads":    func() { b.LaggingReads = true },
+		"flaky-reads":      func() { b.FlakyReads = true },
 	}
 	for name := range strings.FieldsFuncSeq(names, func(r rune) bool { return r == ',' }) {
 		enable, ok := enablers[name]
