@@ -3,6 +3,7 @@ package program
 import (
 	"os"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -14,6 +15,7 @@ import (
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/command/reproduce"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/setup/catalog"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/setup/settings"
 )
 
 func replayCmd() *cobra.Command {
@@ -143,6 +145,8 @@ func runReplay(cmd *cobra.Command, args []string, opts reproduce.ReplayOptions) 
 	env.Catalog, opts.Jobs = env.Catalog.WithNamed(opts.System, nil), jobs
 	if isRun(args[0]) {
 		opts.UntilProved = !changed("runs")
+		opts.Command = strings.Join(
+			append([]string{run.ReplayCommand(args[0])}, settings.Given(cmd.Flags())...), " ")
 		if changed("runs") && !changed("search-budget") {
 			opts.SearchBudget = 0
 		}

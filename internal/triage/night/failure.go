@@ -265,13 +265,17 @@ func (f *Failure) addRuns(runs []*Run, problems [][]failure.Problem) {
 }
 
 // compareExamples orders two runs with a failure, the better example first: a run in which the
-// failure is not known, then the purer run, then the symptom nearer to the root cause, then the
-// simpler proof.
+// failure is not known, then the purer run, then the symptom nearer to the root cause, then a run
+// whose replay can confirm a fix, then the simpler proof.
 func compareExamples(a, b occurrence) int {
 	p, q := &a.problems[a.symptom], &b.problems[b.symptom]
+	unmeasured := func(r *Run, p *failure.Problem) int {
+		return map[bool]int{false: 1}[slices.Contains(r.Measured, p.Failure())]
+	}
 	return cmp.Or(min(len(p.Known), 1)-min(len(q.Known), 1),
 		failure.ComparePurity(p.Failure(), a.problems, b.problems),
-		failure.CompareCauses(p, q), failure.CompareExamples(p, q))
+		failure.CompareCauses(p, q), unmeasured(a.run, p)-unmeasured(b.run, q),
+		failure.CompareExamples(p, q))
 }
 
 // setState sets the state of the failure from all nights, tonight first, and reports whether the

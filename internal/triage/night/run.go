@@ -36,6 +36,8 @@ type Run struct {
 	// WhyInconclusive the reason if it says nothing.
 	Observed        failure.Observation `json:"observed,omitempty"`
 	WhyInconclusive string              `json:"why_inconclusive,omitempty"`
+	// Measured names the failures whose rate with the plan of this run is saved in Dir.
+	Measured []string `json:"measured,omitempty"`
 	// Place is the reason for the run's position in the order of execution, such as "this combination
 	// was not run last night".
 	Place   string          `json:"place,omitempty"`

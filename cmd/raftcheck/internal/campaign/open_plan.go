@@ -90,7 +90,7 @@ func OpenPlan(
 	if p.Config, err = p.savedSettings(saved); err != nil {
 		return nil, err
 	}
-	original := p.Config
+	p.Saved = p.Config
 	opts.Apply(&p.Config)
 	plan, err := p.savedPlan(saved)
 	if err != nil && p.Config.Control != "" {
@@ -113,7 +113,7 @@ func OpenPlan(
 	}
 	p.Config = run.Result{CrashStates: crashresult.Read(h)}.WithFailedCrashPoints(p.Config)
 	p.Config.Plan, p.Config.Keep = "", false
-	if err = p.resolve(env, plan); err == nil && p.restoreDefaults(original) {
+	if err = p.resolve(env, plan); err == nil && p.restoreDefaults(p.Saved) {
 		err = p.resolve(env, plan)
 	}
 	if err != nil {

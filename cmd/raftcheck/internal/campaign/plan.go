@@ -21,6 +21,7 @@ import (
 // Plan is the fault schedule and the settings of a saved run, ready to be run again.
 type Plan struct {
 	Config   config.Config
+	Saved    config.Config // the settings of the saved run, before the options were applied
 	Schedule nemesis.Schedule
 	System   sut.System
 	History  *history.History // of the saved run

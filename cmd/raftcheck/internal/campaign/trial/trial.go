@@ -65,6 +65,8 @@ type Run struct {
 	// failure.
 	Row      report.SuiteRun
 	Evidence failure.Run
+
+	target failure.Target
 }
 
 // Stop starts no further runs of the trial.
@@ -144,7 +146,7 @@ func (t *Trial) recordRun(q run.Request, res run.Result) {
 		return
 	}
 	t.runsInProgress--
-	r := Run{Result: res, Request: q, Row: t.Row}
+	r := Run{Result: res, Request: q, Row: t.Row, target: t.Target}
 	r.Row.Workload, r.Row.Seed, r.Row.TimeLimit = q.Config.Workload, q.Config.Seed, q.Config.TimeLimit
 	r.Evidence = resultfiles.FillRow(&r.Row, res, t.OutDir, t.Known)
 	if r.Row.Observed = t.Add(r.Evidence); r.Row.Observed == failure.Inconclusive {
@@ -185,10 +187,23 @@ func (t *Trial) discardRun(res run.Result) {
 func (r *Run) Print(out io.Writer, label string) {
 	fmt.Fprintf(out, "%s  %-8s %s\n", label, r.Row.Outcome, r.Dir)
 	if r.Row.Outcome != failure.Valid {
-		fmt.Fprintf(out, "             %s\n", campaign.WhyNotValid(r.Result))
+		fmt.Fprintf(out, "             %s\n", r.whyNotValid())
 	}
 	if r.Row.Observed == failure.Inconclusive && r.Row.Outcome.HasVerdict() {
 		fmt.Fprintf(out, "             not counted: %s\n",
 			terminal.SanitizedFirstLine(r.Row.WhyInconclusive))
 	}
+}
+
+// whyNotValid describes the target if the run showed it, since the headline may be another failure.
+func (r *Run) whyNotValid() string {
+	for _, p := range r.Evidence.Problems {
+		if r.target.ShowsIn(failure.Run{Outcome: p.Outcome, Problems: []failure.Problem{p}}) {
+			return terminal.SanitizedFirstLine(cmp.Or(p.Headline, p.Text))
+		}
+	}
+	if r.target.Name != "" && len(r.target.OthersIn(r.Evidence)) > 0 {
+		return "another failure: " + campaign.WhyNotValid(r.Result)
+	}
+	return campaign.WhyNotValid(r.Result)
 }

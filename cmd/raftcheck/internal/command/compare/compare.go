@@ -106,6 +106,7 @@ func Run(ctx context.Context, env run.Env, builds []string, cfg config.Config, o
 	} else if err := g.runPlain(ctx); err != nil {
 		return err
 	}
+	g.saveRates()
 	r := g.evaluate(ctx.Err() != nil)
 	if opts.Search {
 		r.Coverage = g.coverage.save(filepath.Join(cfg.Store, resultsDir))

@@ -167,6 +167,8 @@ type failingPlan struct {
 	replaysBegun, inProgress int
 	// failuresOnOld and failuresOnNew count the replays in which that build showed the finding.
 	failuresOnOld, failuresOnNew int
+	// onNew is the rate of the finding in the replays on NEW.
+	onNew confidence.Rate
 	// inconclusive counts the replays in which a run could not have shown the finding.
 	inconclusive int
 }

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/command/reproduce"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
 	"github.com/raftcheck/raftcheck/internal/triage/failure"
 )
@@ -226,6 +227,9 @@ func (p *failingPlan) recordReplay(replay *pair, inOld, inNew bool) {
 	for _, evidence := range replay.evidence {
 		p.target.Narrow(evidence)
 	}
+	if o, _ := p.target.Observe(replay.evidence[newSide]); !replay.evidence[newSide].Cut {
+		p.onNew.Add(o)
+	}
 	if inOld {
 		p.failuresOnOld++
 	}
@@ -237,6 +241,18 @@ func (p *failingPlan) recordReplay(replay *pair, inOld, inNew bool) {
 	if inNew && p.failuresOnOld == 0 && p.failuresOnNew == failuresForExample && p.example.Dir == "" {
 		p.example, replay.keepNewRun = replay.runs[newSide], true
 		p.problem = problemOf(replay.evidence[newSide], failure.Named(replay.owner.name))
+	}
+}
+
+// saveRates saves the rate of each plan with its example, so that a replay can confirm a fix.
+func (g *gate) saveRates() {
+	for _, f := range g.findings {
+		for _, p := range f.plans {
+			if p.example.Dir != "" && p.onNew.Runs > 0 {
+				rate := reproduce.NewMeasured(p.example.Evidence(), p.target, p.onNew)
+				_ = reproduce.SaveRates(p.example.Dir, f.name, rate) // a replay can measure it again
+			}
+		}
 	}
 }
 

@@ -73,19 +73,24 @@ func Keep(ctx context.Context, env run.Env, runDir string, opts KeepOptions) (Ke
 	s := newPlanShrinker(&replay{Plan: plan, env: env, originalConfig: plan.Config}, opts.Until,
 		ShrinkOptions{Options: opts.Options, KeepAs: opts.Path, OutPlan: saved.Path(corePlanFile)})
 	s.movable, s.reuse, s.made = true, opts.Reuse, opts.Made
-	m := s.newMeasurement(
+	original := s.newMeasurement(
 		focus.Candidate{Config: plan.Config, Steps: plan.Schedule.Steps, AsSaved: true})
-	m.Rate = opts.Replayed
+	original.Rate = opts.Replayed
+	m := original
 	writeMu := cmp.Or(opts.WriteMu, new(sync.Mutex))
 	if time.Until(opts.Until) > plan.Config.TimeLimit {
 		s.saveCore(ctx, saved, writeMu)
-		if m, err = s.measureAndShrink(ctx, m, opts.OtherRuns); err != nil && ctx.Err() == nil {
+		if m, err = s.measureAndShrink(ctx, &original, opts.OtherRuns); err != nil && ctx.Err() == nil {
 			terminal.PrintNotes(env.Stderr, []string{terminal.Sanitize(
 				fmt.Sprintf("the replays of %s ended early: %v", runDir, err))})
 		}
 	}
 	writeMu.Lock()
 	defer writeMu.Unlock()
+	if original.Runs > 0 && !plan.OtherBuild {
+		rate := NewMeasured(plan.Evidence, original.sample.Target, original.Rate)
+		_ = SaveRates(runDir, plan.Target.Name, rate) // a replay can measure it again
+	}
 	if m.Runs > 0 {
 		if err := s.writePlan(m); err != nil {
 			return Kept{}, err
@@ -120,17 +125,17 @@ func (s *planShrinker) saveCore(ctx context.Context, saved *store.Run, writeMu *
 const firstReplays = 3
 
 // measureAndShrink returns the saved plan with its rate, or a smaller plan whose rate is not much
-// lower. The result is usable even with an error.
+// lower. It adds the runs of the saved plan to original. The result is usable even with an error.
 func (s *planShrinker) measureAndShrink(
-	ctx context.Context, original measurement, otherRuns []string,
+	ctx context.Context, original *measurement, otherRuns []string,
 ) (measurement, error) {
 	budgetCtx, cancel := campaign.WithBudget(ctx, s.campaign.Until)
 	defer cancel()
 	if err := s.replay.FindBuild(budgetCtx, io.Discard); err != nil {
-		return original, err
+		return *original, err
 	}
 	original.Config = s.replay.Config // with the copy of the build
-	s.addRuns(ctx, &original, func(begun int) bool { return begun < firstReplays })
+	s.addRuns(ctx, original, func(begun int) bool { return begun < firstReplays })
 	// The reserve must suffice for a run even if the last run of the tournament ends late.
 	limit := s.replay.Config.TimeLimit
 	s.reserve = max(s.reserve, 2*limit+campaign.AfterFaults)
@@ -144,11 +149,11 @@ func (s *planShrinker) measureAndShrink(
 				return reduced, s.err
 			}
 		} else if original.Failed == 0 {
-			return original, s.err // the search makes better use of the time
+			return *original, s.err // the search makes better use of the time
 		}
 	}
-	original = s.measure(ctx, original)
-	return original, s.err
+	*original = s.measure(ctx, *original)
+	return *original, s.err
 }
 
 // addFailedRuns calls [tournament.addFailedRun] for each of the runs that can still be read.

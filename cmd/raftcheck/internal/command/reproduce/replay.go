@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"strconv"
 	"time"
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign"
@@ -16,10 +17,12 @@ import (
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/exit"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/terminal"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/setup/catalog"
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/store"
 	"github.com/raftcheck/raftcheck/internal/stdext/collect"
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
+	"github.com/raftcheck/raftcheck/internal/text/shell"
 	"github.com/raftcheck/raftcheck/internal/triage/confidence"
 	"github.com/raftcheck/raftcheck/internal/triage/failure"
 )
@@ -37,6 +40,8 @@ type ReplayOptions struct {
 	SearchBudget time.Duration
 	ExactTargets bool // faults hit the same nodes as in the saved run
 	NoEarlyStop  bool
+	// Command is the user's command, for a shell.
+	Command string
 }
 
 // Replay runs the plan of the saved run that ref names, and prints its failure rate. The error
@@ -52,6 +57,7 @@ func Replay(ctx context.Context, env run.Env, ref string, opts ReplayOptions) er
 		return err
 	}
 	campaign.PrintNotice(env.Stdout, r.Notice())
+	r.noteEditedSystem(opts.Command)
 	if opts.ExactTargets {
 		r.Schedule = r.Schedule.Exactly(r.History)
 	}
@@ -64,29 +70,26 @@ func Replay(ctx context.Context, env run.Env, ref string, opts ReplayOptions) er
 		return err
 	}
 	r.PrintTarget(env.Stdout)
-	baseline, err := r.readRate(saved)
-	if err != nil {
-		return exit.With(exit.Usage, err)
+	r.measured = Measured{ExactTargets: opts.ExactTargets,
+		OtherSystem: r.Config.SystemSpec != r.Saved.SystemSpec}
+	if runtime := cmp.Or(r.Config.Runtime, "docker"); runtime != cmp.Or(r.Saved.Runtime, "docker") {
+		r.measured.Runtime = runtime
 	}
-	if !r.KnowsBuilds() {
-		baseline = r.baselineWithoutBuild(baseline)
+	if r.series, err = r.readSeries(saved); err != nil {
+		return exit.With(exit.Usage, err)
 	}
 	stateFails, err := r.runSavedStates(ctx, saved)
 	if err != nil {
 		return exit.With(exit.Usage, err)
 	}
-	until := r.useBaseline(baseline)
+	r.useBaseline()
 	if r.OtherBuild && opts.UntilProved && !opts.NoEarlyStop {
-		opts.Runs = cmp.Or(r.baseline.PassesNeeded(), opts.Runs)
+		opts.Runs = cmp.Or(r.baseline.counts().PassesNeeded(), opts.Runs)
 	}
 	runs, err := r.run(ctx, opts.Runs)
 	measured := runs.sample.Rate()
-	if !r.OtherBuild && measured.Runs >= max(r.baseline.Runs, 1) { // more runs, better estimate
-		newRate := rateOf(measured)
-		newRate.Until, newRate.Optional = until, without(r.Target.Faults, runs.sample.Target.Faults)
-		newRate.Optional = append(newRate.Optional, baseline.Optional...)
-		newRate.Others = runs.sample.Target.Others
-		if err := r.saveRate(saved, newRate); err != nil {
+	if measured.Runs > 0 && (!r.OtherBuild || len(r.measured.Builds) > 0) {
+		if err := r.saveRate(saved); err != nil {
 			terminal.PrintNotes(env.Stderr, []string{"the rate was not saved: " + err.Error()})
 		}
 	}
@@ -113,8 +116,13 @@ type replay struct {
 	originalConfig config.Config
 	lastDir        string // directory of the run that ended last
 	runAll         bool
-	rates          savedRates
-	baseline       confidence.Rate // failure rate of the saved run's build, from its longest replay
+	// series has the earlier measurements that apply, baseline the one that a fix is proved against,
+	// and measured that of this replay.
+	series             []Measured
+	baseline, measured Measured
+	// testsFix reports that one failure, or enough passes, decide the replay. Otherwise it measures a
+	// rate. hasFailed reports that another build than the saved run's is known to have the failure.
+	testsFix, hasFailed bool
 }
 
 // openReplay opens the plan of a saved run, finds its builds, and says what its runs start. The
@@ -140,33 +148,53 @@ func (r *replay) Campaign(until time.Time) campaign.Campaign {
 	return c
 }
 
-// baselineWithoutBuild returns the baseline for the case that the saved run or the replay tests
-// a running cluster. Its build is unknown, since it may be redeployed at any time. So the first
-// replay that shows the failure measures the rate, and later replays are taken to test a fix.
-func (r *replay) baselineWithoutBuild(saved savedRate) savedRate {
-	terminal.PrintNotes(r.env.Stderr, []string{"raftcheck cannot tell which build a running cluster " +
-		"has, so it may differ from the build of the saved run"})
-	if r.OtherBuild || saved.Invalid == 0 { // a rate from another kind of cluster proves nothing
-		return savedRate{}
+// noteEditedSystem says if the system file is no longer the one that the saved run used.
+func (r *replay) noteEditedSystem(command string) {
+	path := r.Config.System
+	if r.Options.System != "" || !catalog.IsFile(path) {
+		return
 	}
-	r.OtherBuild = true
-	return saved
+	if text, err := config.ReadText(path); err == nil && text != r.Config.SystemSpec {
+		fmt.Fprintln(r.env.Stderr, terminal.Sanitize(path+" has changed since the run; using the run's "+
+			"copy of this system file; to use the new file, run:"))
+		fmt.Fprintln(r.env.Stderr, terminal.Sanitize("  "+command+" --system "+shell.Quote(path)))
+	}
 }
 
-// useBaseline adopts the rate and the optional faults from the longest replay on the original
-// build. It also cuts off the end of the plan, and returns the time of the cut.
-func (r *replay) useBaseline(saved savedRate) (until time.Duration) {
-	r.baseline, until = saved.counts(), r.Target.FirstSeen(r.Evidence)
-	r.Target.Others = collect.Distinct(slices.Concat(r.Target.Others, saved.Others))
-	r.Target.Faults = without(r.Target.Faults, saved.Optional)
-	if r.OtherBuild && r.baseline.Failed == 0 {
-		terminal.PrintNotes(r.env.Stderr, []string{"the failure rate of the original build is not " +
-			"known, so valid runs will not prove a fix"})
+// useBaseline adopts the rate and the optional faults from earlier replays. It also cuts off the
+// end of the plan.
+func (r *replay) useBaseline() {
+	r.baseline = baselineOf(r.series)
+	if !r.KnowsBuilds() {
+		// A running cluster may be redeployed at any time. So the first replay that shows the failure
+		// measures the rate, and later replays are taken to test a fix.
+		terminal.PrintNotes(r.env.Stderr, []string{"raftcheck cannot tell which build a running " +
+			"cluster has, so it may differ from the build of the saved run"})
+		r.OtherBuild = r.OtherBuild || r.baseline.Invalid > 0
 	}
-	if r.OtherBuild && r.baseline.Runs > 0 { // the rate depends on the length of the plan
-		until = saved.Until
+	until := r.Target.FirstSeen(r.Evidence)
+	r.Target.Others = collect.Distinct(slices.Concat(r.Target.Others, r.baseline.Others))
+	r.Target.Faults = without(r.Target.Faults, r.baseline.Optional)
+	if r.OtherBuild && r.baseline.Invalid == 0 {
+		terminal.PrintNotes(r.env.Stderr, []string{"the failure rate is not known yet, so " +
+			"valid runs will not prove a fix"})
+	} else if r.OtherBuild { // the rate depends on the length of the plan
+		until = r.baseline.Until
 	}
-	return r.Cut(until)
+	r.testsFix = r.OtherBuild && (r.baseline.Invalid > 0 || !r.KnowsBuilds())
+	r.measured.Until, r.measured.OtherBuild = r.Cut(until), r.OtherBuild
+}
+
+// record updates r.measured after a run. Only a run identifies a build that raftcheck compiles.
+func (r *replay) record(res trial.Run, sample *confidence.Sample) {
+	m, counted := &r.measured, NewMeasured(r.Evidence, sample.Target, sample.Rate())
+	m.Invalid, m.Valid = counted.Invalid, counted.Valid
+	m.Optional, m.Others = counted.Optional, counted.Others
+	if r.OtherBuild && r.KnowsBuilds() && res.Report != nil {
+		m.Builds = res.Report.Run.Builds
+		r.hasFailed = r.hasFailedBefore(m.Builds)
+		r.testsFix = r.testsFix && !r.hasFailed
+	}
 }
 
 // without returns the names that are not among others.
@@ -218,7 +246,12 @@ func (r *replay) run(ctx context.Context, n int) (*replayResults, error) {
 		t.Target, t.Rate = results.sample.Target, results.sample.Rate()
 		t.Inconclusive = results.outcomes.Made() - t.Rate.Runs
 		res.Row.Observed, _ = t.Target.Observe(res.Evidence)
-		res.Print(out, fmt.Sprintf("%3d of %d", results.outcomes.Made(), n+t.Inconclusive))
+		r.record(res, &results.sample)
+		number := "-" // another run replaces this one
+		if res.Row.Observed != failure.Inconclusive {
+			number = strconv.Itoa(t.Rate.Runs)
+		}
+		res.Print(out, fmt.Sprintf("%3s of %d", number, n))
 		if stopReason == "" && !r.runAll {
 			if stopReason = r.reasonToStop(t.Rate); stopReason != "" {
 				t.Stop()
@@ -259,13 +292,13 @@ const decisiveRuns = 6
 
 // reasonToStop returns why more runs would not change the conclusion, or "" if they might.
 func (r *replay) reasonToStop(rate confidence.Rate) string {
-	switch needed := r.baseline.PassesNeeded(); {
-	case r.OtherBuild && rate.Failed > 0:
+	switch needed := r.baseline.counts().PassesNeeded(); {
+	case r.testsFix && rate.Failed > 0:
 		return "a run of this build showed the failure"
-	case r.OtherBuild && needed > 0 && rate.Runs >= needed:
-		return fmt.Sprintf("%d passing runs show that this build fails less often than the "+
-			"original build", rate.Runs)
-	case !r.OtherBuild && rate.Runs == decisiveRuns && rate.Failed == rate.Runs:
+	case r.testsFix && needed > 0 && rate.Runs >= needed:
+		return fmt.Sprintf("%d passing runs show that this build fails less often than %s", rate.Runs,
+			r.baseline.buildName())
+	case !r.testsFix && rate.Runs == decisiveRuns && rate.Failed == rate.Runs:
 		return "the plan shows the failure in most runs"
 	}
 	return ""
@@ -285,26 +318,31 @@ func (r *replay) printRate(out io.Writer, results *replayResults) {
 	if rate.Runs == 0 || r.Config.Control != "" {
 		return
 	}
-	if low, high := rate.Interval(); !r.OtherBuild || r.runAll && rate.Failed > 0 {
+	if low, high := rate.Interval(); !r.OtherBuild || (r.runAll || !r.testsFix) && rate.Failed > 0 {
 		fmt.Fprintf(out, "rate %.0f %%; with 95 %% confidence between %.1f and %.1f %%\n",
 			100*rate.Share(), 100*low, 100*high)
 	}
-	switch needed := r.baseline.PassesNeeded(); {
-	case !r.OtherBuild && rate.Failed > 0:
-		fmt.Fprintf(out, "proving a fix needs %d runs without a failure\n", rate.PassesNeeded())
-	case rate.Failed > 0:
+	if r.OtherBuild && rate.Failed > 0 {
 		fmt.Fprintln(out, "not fixed")
+	}
+	switch before, needed := r.baseline.counts(), r.baseline.counts().PassesNeeded(); {
+	case rate.Failed > 0 && (!r.OtherBuild || r.KnowsBuilds()):
+		fmt.Fprintf(out, "proving a fix needs %d runs without a failure\n",
+			baselineOf(append(r.series, r.measured)).counts().PassesNeeded())
+	case rate.Failed > 0:
+	case r.hasFailed:
+		fmt.Fprintln(out, "not fixed: this build has shown the failure before")
 	case needed == 0 && r.Failed() && !r.KnowsBuilds():
 		fmt.Fprintln(out, "cannot tell whether it is fixed: the failure rate on this cluster is unknown")
 	case !r.OtherBuild:
 	case needed == 0:
-		fmt.Fprintln(out, "cannot tell whether it is fixed: the failure rate of the original build is "+
-			"not\nknown; replay the run on that build first")
+		fmt.Fprintln(out, "cannot tell whether it is fixed: the failure rate is not known; first replay "+
+			"the run\non any build that has the bug")
 	case rate.Runs < needed:
-		fmt.Fprintf(out, "not proven fixed yet: the original build failed in %v, so a fix needs %d "+
-			"passes,\n%d more\n", r.baseline, needed, needed-rate.Runs)
+		fmt.Fprintf(out, "not proven fixed yet: %s failed in %v, so a fix needs %d passes,\n%d more\n",
+			r.baseline.buildName(), before, needed, needed-rate.Runs)
 	default:
-		fmt.Fprintf(out, "fixed: the original build failed in %v; the chance that it would pass this "+
-			"many runs\nis below 1 in 200\n", r.baseline)
+		fmt.Fprintf(out, "fixed: %s failed in %v; the chance that it would pass this many runs\n"+
+			"is below 1 in 200\n", r.baseline.buildName(), before)
 	}
 }

@@ -123,6 +123,11 @@ func (x *search) beginImprovement(f report.Failure, until time.Time) *improvemen
 func (x *search) endImprovement(ctx context.Context, imp *improvement) {
 	s := x.night
 	s.savePlan(ctx, s.planOf(imp.failure), imp.failure, imp.kept, imp.err)
+	for i := range s.summary.Runs {
+		if r := &s.summary.Runs[i]; r.Dir == imp.failure.Dir && imp.kept.Replayed.Runs > 0 {
+			r.Measured = append(r.Measured, imp.failure.Failure())
+		}
+	}
 	isUnseen := func(p report.Problem) bool { return s.isUnseen(x.System, p) }
 	for _, r := range imp.runs {
 		if !slices.ContainsFunc(failure.Causes(r.Result.Evidence().Problems), isUnseen) || !x.Adopt(r) {

@@ -9,6 +9,7 @@ import (
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign/trial"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/command/regression"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/command/reproduce"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
 	"github.com/raftcheck/raftcheck/harness/report"
 	"github.com/raftcheck/raftcheck/internal/triage/failure"
@@ -85,6 +86,12 @@ func groupOfPlan(p report.SavedPlan) string { return p.System + " plan of " + p.
 func (t *planTrial) recordRun(r trial.Run) {
 	x, group := t.search, groupOfPlan(t.plan)
 	r.Row.Variants = variantsOf(r.Evidence)
+	if r.Row.Observed == failure.Shown && t.plan.ReplaysFailed > 0 {
+		earlier := reproduce.NewMeasured(r.Evidence, t.Target, t.plan.Rate)
+		earlier.OtherBuild, r.Row.Measured = true, []string{t.Target.Name}
+		_ = reproduce.SaveRates(r.Dir, t.Target.Name, earlier, // a replay can measure it again
+			reproduce.NewMeasured(r.Evidence, t.Target, t.Rate))
+	}
 	x.addRow(group, r.Row, x.IsExample(&r.Row, r.Evidence))
 	label := t.plan.System + " plan of " + night.DisplayNameOfPlan(t.plan)
 	if r.Row.Outcome == failure.Invalid && r.Row.Observed != failure.Shown {
