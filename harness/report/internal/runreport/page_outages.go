@@ -85,7 +85,8 @@ func (r *Report) findingOutageBars() (bars []bar) {
 func (r *Report) chartedFindings() []finding {
 	all := r.findings()
 	return slices.DeleteFunc(slices.Clone(all), func(f finding) bool {
-		return slices.ContainsFunc(all, func(whole finding) bool { return r.repeatsOutage(f, whole) })
+		return !f.IsIndependent() &&
+			slices.ContainsFunc(all, func(whole finding) bool { return r.repeatsOutage(f, whole) })
 	})
 }
 

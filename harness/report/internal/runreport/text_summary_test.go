@@ -1,6 +1,7 @@
 package runreport
 
 import (
+	"errors"
 	"strings"
 	"testing"
 	"time"
@@ -40,6 +41,31 @@ func TestASummaryWrapsTheWholeExplanationOfEachFailure(t *testing.T) {
 	for line := range strings.SplitSeq(b.String(), "\n") {
 		if len(line) > defaultWidth {
 			t.Errorf("this line is too long: %s", line)
+		}
+	}
+}
+
+func TestTheSummaryAndTheBannerShowSeparateOutages(t *testing.T) {
+	refusal := func(from time.Duration, why string) check.Finding {
+		to := from + 5*time.Second
+		return check.Finding{Class: "unavailable", Text: "It said " + why + ".", Time: from, Until: to,
+			Outage: &check.Outage{Scope: "cluster", From: from, To: to, State: "the leader refuses",
+				Error: why}}
+	}
+	in := brokenBy(refusal(10*time.Second, "read-only"), refusal(40*time.Second, "expired"))
+	in.Run.Replay = "raftcheck replay RUN"
+	var summary, page strings.Builder
+	r := Build(in)
+	err := errors.Join(r.WriteText(&summary, Options{Brief: true}), r.WriteHTML(&page))
+	if err != nil {
+		t.Fatal(err)
+	}
+	banner, _, _ := strings.Cut(page.String(), "</header>")
+	for _, text := range []string{summary.String(), banner} {
+		for _, why := range []string{"read-only", "expired"} {
+			if !strings.Contains(text, "It said "+why) || !strings.Contains(text, "refuses; error: "+why) {
+				t.Errorf("want the outage with %q and its command in\n%s", why, text)
+			}
 		}
 	}
 }

@@ -14,7 +14,8 @@ func TestEvidenceMayQuoteALineWithItsFunction(t *testing.T) {
 	if !strings.Contains(found[0].Text, "log, with the function from its stack trace:\n") {
 		t.Errorf("the text does not say that the function is not in the line:\n%s", found[0].Text)
 	}
-	entry := "  - {name: x, until: 2999-01-01, evidence: " + quote(regexp.QuoteMeta(released)+"$") + "}"
+	pattern := regexp.QuoteMeta(released) + "$"
+	entry := "  - {name: x, until: 2999-01-01, evidence: " + quote(pattern) + "}"
 	if got := news(paste(t, entry, today), stored(t, found)); got != "" {
 		t.Errorf("%q is new, with\n%s", got, entry)
 	}

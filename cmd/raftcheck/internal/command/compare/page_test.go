@@ -163,8 +163,8 @@ func TestLinksAreRelativeToThePage(t *testing.T) {
 
 func TestTheRowOfUpgradesCountsUpgrades(t *testing.T) {
 	r := simulationOf(always(showing(), showing("stale read"))).gate(t)
-	want := fmt.Sprintf("%s; %d showed a failure, which may hide others; new in this build: stale read",
-		r.Upgrades.text(), r.Upgrades.Runs)
+	want := fmt.Sprintf("%s; %d showed a failure, which may hide others; "+
+		"new in this build: stale read", r.Upgrades.text(), r.Upgrades.Runs)
 	if got := r.overview(upgradesPart).Text; got != want {
 		t.Errorf("got  %s\nwant %s", got, want)
 	}
