@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/raftcheck/raftcheck/internal/finding/cause"
 	"github.com/raftcheck/raftcheck/internal/finding/reason"
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
 )
@@ -36,7 +37,8 @@ var (
 func undeliveredWrites(n int) *reason.Error {
 	return &reason.Error{Code: fmt.Sprintf("no watcher received the last %d writes", n),
 		Text: fmt.Sprintf("the run ended with %s that no watcher had received, so events were either "+
-			"lost or late; check whether watches stall", phrase.Count(n, "write"))}
+			"lost or late; check whether watches stall", phrase.Count(n, "write")),
+		BlockedBy: cause.BlockedByOutage}
 }
 
 func noSuccessDuring(change string) *reason.Error {

@@ -163,6 +163,10 @@ type Result struct {
 	// Code identifies the Reason of a result without findings. Unlike Reason, it is never reworded. If
 	// it is empty, Reason serves as the code.
 	Code string `json:"code,omitempty"`
+	// BlockedBy is set if the verdict is Unknown only for a reason that a failure of the store can
+	// cause. It is "outage" if the store did not serve or respond enough, and "failure" if the run
+	// ended early after a failure. A known issue for such a failure also accepts this result.
+	BlockedBy string `json:"blocked_by,omitempty"`
 	// Findings is the evidence, the most important first.
 	Findings []Finding `json:"findings,omitempty"`
 	// Unexamined says what a checker left out after it had found a violation. Other violations may be

@@ -11,6 +11,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/check/internal/trace"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/internal/timeline"
+	"github.com/raftcheck/raftcheck/internal/finding/cause"
 	"github.com/raftcheck/raftcheck/internal/finding/class"
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
 )
@@ -34,7 +35,11 @@ func (c Coverage) Check(_ context.Context, in *Input) Result {
 	const property = "the run tested what it set out to test"
 	// A shortened run explains any other missing coverage, so nothing else is reported.
 	if reason, found := in.whyShortened(); reason != "" {
-		return Result{Property: property, Reason: reason, Findings: found}
+		res := Result{Property: property, Reason: reason, Findings: found}
+		if !in.ranOutOfBudget() {
+			res.BlockedBy = cause.BlockedByFailure
+		}
+		return res
 	}
 	calls, err := in.History.Calls()
 	if err != nil {
@@ -95,11 +100,21 @@ func (c Coverage) Check(_ context.Context, in *Input) Result {
 	if len(missing) > 0 {
 		res.Validity = Unknown
 		res.Reason = missing[0].Summary()
+		if !slices.ContainsFunc(missing, isGapWithoutOutage) {
+			res.BlockedBy = cause.BlockedByOutage
+		}
 		if n := len(missing) - 1; n > 0 {
 			res.Reason += fmt.Sprintf(" The report lists %s.", phrase.Count(n, "more gap"))
 		}
 	}
 	return res
+}
+
+// isGapWithoutOutage reports whether a gap in the coverage cannot be the result of an outage.
+func isGapWithoutOutage(f Finding) bool {
+	return !slices.Contains([]class.Class{class.FunctionNotTested, class.TooFewOperations,
+		class.LastStateNotRead, class.FaultNotTested, class.NoRestart, class.NoLeaderChange,
+	}, class.Class(f.Class))
 }
 
 // lostTooManyNodes reports whether so many nodes exited permanently that the others could not

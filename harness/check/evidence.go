@@ -9,6 +9,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/internal/timeline"
+	"github.com/raftcheck/raftcheck/internal/finding/cause"
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
 )
 
@@ -125,7 +126,7 @@ func (r *Result) requireEvidence(needs Evidence, h *history.History) {
 	switch missing := needs(h); {
 	case missing == "", missing == cmp.Or(r.Code, r.Reason):
 	case r.Validity == Valid:
-		r.Validity, r.Reason = Unknown, missing
+		r.Validity, r.Reason, r.BlockedBy = Unknown, missing, cause.BlockedByOutage
 	case len(r.Findings) == 0: // findings explain the result already
 		r.Reason += "; " + missing
 		if r.Code != "" {

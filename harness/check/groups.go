@@ -155,6 +155,9 @@ func checkEachGroup(ctx context.Context, inputs []*Input, c Checker) Result {
 		switch res.Validity {
 		case merged.Validity:
 			merged.Findings = append(merged.Findings, res.Findings...)
+			if res.BlockedBy != merged.BlockedBy {
+				merged.BlockedBy = ""
+			}
 		case Unknown: // this matters if the findings are known issues
 			merged.Unexamined = cmp.Or(merged.Unexamined, res.Reason)
 		}

@@ -12,6 +12,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/internal/outage"
 	"github.com/raftcheck/raftcheck/harness/internal/servicelevel"
 	"github.com/raftcheck/raftcheck/harness/internal/timeline"
+	"github.com/raftcheck/raftcheck/internal/finding/cause"
 	"github.com/raftcheck/raftcheck/internal/finding/class"
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
 )
@@ -108,12 +109,13 @@ func checkServiceResumed(ctx context.Context, in *Input) Result {
 		return f.Class == string(class.Slow) || f.Class == string(class.Stuck)
 	}):
 		res.Validity = Invalid
-		res.Findings = slices.DeleteFunc(res.Findings, func(f Finding) bool {
-			return f.Class == string(class.BusyMachine) // it would look like a failure of the store
-		})
+		// A finding about a busy machine would look like a failure of the store.
+		res.Findings = slices.DeleteFunc(res.Findings, isAboutBusyMachine)
 		for _, group := range groupByExemption(withVerdict(outages, outage.Undecided)) {
 			res.Notes = append(res.Notes, describeGroup(group))
 		}
+	case !slices.ContainsFunc(res.Findings, isAboutBusyMachine):
+		res.BlockedBy = cause.BlockedByOutage
 	}
 	slices.SortStableFunc(res.Findings, func(a, b Finding) int {
 		// Classes sort in reverse alphabetical order, which puts the violations (Stuck, Slow) before
@@ -124,6 +126,8 @@ func checkServiceResumed(ctx context.Context, in *Input) Result {
 	res.Reason = res.Findings[0].Summary()
 	return res
 }
+
+func isAboutBusyMachine(f Finding) bool { return f.Class == string(class.BusyMachine) }
 
 // summarizeRecovery returns a result with the recovery metrics. Exempt outages get no note, since
 // every run has some: a killed node does not serve, and many followers refuse writes.

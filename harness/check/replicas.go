@@ -8,6 +8,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/check/internal/trace"
 	"github.com/raftcheck/raftcheck/harness/internal/timeline"
+	"github.com/raftcheck/raftcheck/internal/finding/cause"
 	"github.com/raftcheck/raftcheck/internal/finding/class"
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
 )
@@ -112,7 +113,7 @@ func (c ReplicasAgree) Check(_ context.Context, in *Input) Result {
 			res.Validity = NotObservable
 			res.Reason = "a running cluster need not become idle, and " + res.Reason
 		} else {
-			res.Code = res.Reason
+			res.Code, res.BlockedBy = res.Reason, cause.BlockedByOutage
 			res.Reason = "the replicas' final states could not be compared, because " + res.Code +
 				"; check the node logs, or raise --recovery-limit"
 		}

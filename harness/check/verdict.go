@@ -127,6 +127,9 @@ func runChecker(ctx context.Context, in *Input, c Checker) (res Result) {
 			}
 		}
 		res.Checker = c.Name()
+		if res.Validity != Unknown {
+			res.BlockedBy = ""
+		}
 		if res.Validity == Unknown && timing.IsCut(ctx) {
 			res.Reason, res.Code = uncheckedCode, ""
 		}

@@ -238,10 +238,13 @@ func exitErrorWithKnown(
 		fmt.Fprintf(cmd.ErrOrStderr(), "not known: %s\n", terminal.Sanitize(res.Report.Headline))
 	}
 	for _, row := range res.Report.Properties {
-		if outcome == report.RunUnknown && row.Validity == check.Unknown {
-			fmt.Fprintf(cmd.ErrOrStderr(), "undecided: %s\n",
-				terminal.SanitizedFirstLine(row.Checker+": "+row.Reason))
-		} else if outcome == report.RunUnknown && row.Unexamined != "" {
+		reason := terminal.SanitizedFirstLine(row.Checker + ": " + row.Reason)
+		switch {
+		case outcome == report.RunKnown && row.Validity == check.Unknown:
+			fmt.Fprintf(cmd.ErrOrStderr(), "not checked, because of the known issue: %s\n", reason)
+		case outcome == report.RunUnknown && row.Validity == check.Unknown:
+			fmt.Fprintf(cmd.ErrOrStderr(), "undecided: %s\n", reason)
+		case outcome == report.RunUnknown && row.Unexamined != "":
 			fmt.Fprintf(cmd.ErrOrStderr(), "undecided: %s\n",
 				terminal.Sanitize(row.Checker+" did not examine "+row.Unexamined))
 		}

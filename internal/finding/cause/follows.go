@@ -84,6 +84,19 @@ func stageOf(name string) stage {
 	return wrongWrite
 }
 
+// The values of check.Result.BlockedBy.
+const (
+	BlockedByOutage  = "outage"
+	BlockedByFailure = "failure"
+)
+
+// MayBlock reports whether findings of a class explain why another checker was blocked. Only an
+// outage or a crash keeps a store from serving.
+func MayBlock(className, blockedBy string) bool {
+	stopsService := stageOf(className)&(fatalError|crash|outage) != 0
+	return blockedBy == BlockedByFailure || blockedBy == BlockedByOutage && stopsService
+}
+
 // Links returns for each failure of a run the index of the failure that it follows from, or -1. The
 // failures are given by their sightings, the failure nearest to the root cause first. Links form no
 // cycle: if each of two failures can follow from the other, the first is the cause.

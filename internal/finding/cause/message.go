@@ -110,6 +110,7 @@ func Messages(all []Finding, nodes []string) []Message {
 			crashes[f.Node] = append(crashes[f.Node], i)
 		}
 	}
+	explained := map[string]int{} // by node, the exits so far that a crash has explained
 	for i, f := range all {
 		if f.Class != string(class.NodeDied) {
 			continue
@@ -120,8 +121,11 @@ func Messages(all []Finding, nodes []string) []Message {
 				possible = append(possible, messages[crash])
 			}
 		}
-		messages[i] = cmp.Or(f.Exit, &Exit{}).crashMessage(possible, exits[f.Node], nodes)
-		if messages[i].Pattern == "" && f.Exit != nil {
+		x := cmp.Or(f.Exit, &Exit{})
+		messages[i] = x.crashMessage(possible, explained[f.Node], exits[f.Node], nodes)
+		if slices.Contains(possible, messages[i]) {
+			explained[f.Node]++
+		} else if messages[i].Pattern == "" && f.Exit != nil {
 			messages[i] = f.Exit.message(nodes)
 		}
 	}
@@ -132,18 +136,24 @@ func Messages(all []Finding, nodes []string) []Message {
 const uncaughtException, goPanic, rustPanic = 1, 2, 101
 
 // mayEndWith reports whether the crash f may have caused an exit. A crash with a time is that of
-// a thread, which a process can survive. It explains an unusual exit code only if the node has
-// exited with that code right after it.
+// a thread, which a process can survive. It explains an exit code only if the node has exited with
+// that code soon after it, or at once if runtimes do not use that code for crashes.
 func (f Finding) mayEndWith(x *Exit, all []Finding) bool {
-	if f.Time == 0 || x == nil || x.isBySignal() ||
-		x.Code == uncaughtException || x.Code == rustPanic {
+	if f.Time == 0 || x == nil {
 		return true
 	}
+	longestDelay := clockSlack
+	if x.isBySignal() || x.Code == uncaughtException || x.Code == rustPanic {
+		longestDelay = longestExit
+	}
 	return slices.ContainsFunc(all, func(o Finding) bool {
-		return o.Node == f.Node && o.Exit != nil && o.Exit.Code == x.Code &&
-			(o.Time-f.Time).Abs() <= clockSlack
+		isSoonAfter := f.Time-clockSlack <= o.Time && o.Time <= f.Time+longestDelay
+		return o.Node == f.Node && o.Exit != nil && o.Exit.Code == x.Code && isSoonAfter
 	})
 }
+
+// longestExit is how long a crashed process may take to run its handlers or dump its core.
+const longestExit = 5 * time.Second
 
 func (x *Exit) isBySignal() bool {
 	const maxSignal = 64
@@ -151,8 +161,9 @@ func (x *Exit) isBySignal() bool {
 }
 
 // crashMessage returns the message of the crash that caused an exit, or the zero value. crashes are
-// the crash messages in the node's log, and exits is how often the node exited.
-func (x *Exit) crashMessage(crashes []Message, exits int, nodes []string) Message {
+// the crash messages in the node's log, in order. The first of them, as many as used says, have
+// explained earlier exits. exits is how often the node exited.
+func (x *Exit) crashMessage(crashes []Message, used, exits int, nodes []string) Message {
 	if x.OOM {
 		return Message{}
 	}
@@ -175,7 +186,7 @@ func (x *Exit) crashMessage(crashes []Message, exits int, nodes []string) Messag
 	// A long stack trace pushes the message out of the last lines.
 	panicked := x.Code == goPanic || x.Code == rustPanic
 	if len(crashes) >= exits || len(crashes) > 0 && panicked {
-		return crashes[0]
+		return crashes[min(used, len(crashes)-1)]
 	}
 	return Message{}
 }

@@ -18,6 +18,8 @@ type Error struct {
 	Code string
 	// Text is for people: what was observed, what was needed, and what to do.
 	Text string
+	// BlockedBy is as in check.Result.
+	BlockedBy string
 	// Err is the underlying error, or nil.
 	Err error
 }

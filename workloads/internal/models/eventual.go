@@ -77,6 +77,7 @@ func (e eventualCounter) Check(ctx context.Context, in *check.Input) check.Resul
 	finals := finalReads(in.History, calls)
 	if len(finals) == 0 {
 		res.Reason, res.Code = errNoFinalRead.Text, errNoFinalRead.Code
+		res.BlockedBy = errNoFinalRead.BlockedBy
 	} else {
 		res.Validity, res.Summary = check.Valid, describeFinals(finals)
 	}

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/raftcheck/raftcheck/internal/finding/cause"
 	"github.com/raftcheck/raftcheck/internal/finding/reason"
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
 	"github.com/raftcheck/raftcheck/workloads/internal/opcheck"
@@ -26,7 +27,8 @@ var (
 			"errors, or run the test for longer"}
 	errNoFinalRead = &reason.Error{Code: "no final read succeeded after all had been added",
 		Text: "no final read succeeded after the last add, so a lost add would not show; end the " +
-			"test with final reads"}
+			"test with final reads",
+		BlockedBy: cause.BlockedByOutage}
 )
 
 // unreadElements returns the reason for an Unknown result if n elements, such as e, were added
@@ -37,7 +39,8 @@ func unreadElements(n int, e *element) *reason.Error {
 			"the set after that", n, e.value, e.add.Begin.Key),
 		Text: fmt.Sprintf("%s had no later read, so the loss of element %s%s would go unnoticed; "+
 			"end the test with a read of each set", phrase.Count(n, "acknowledged add"),
-			opcheck.Short(e.value), e.add.KeyPhrase("from"))}
+			opcheck.Short(e.value), e.add.KeyPhrase("from")),
+		BlockedBy: cause.BlockedByOutage}
 }
 
 // unmarkedLastRead returns the reason for an Unknown result if the last read misses a write, and

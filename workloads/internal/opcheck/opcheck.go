@@ -114,7 +114,7 @@ func (c *Operation) MarkWrong(f check.Finding, expected string) check.Finding {
 
 // Untested records the code of a reason, and returns its text for [Checker.Evaluate] to return.
 func (ev *Evaluation) Untested(why *reason.Error) string {
-	ev.Result.Code = why.Code
+	ev.Result.Code, ev.Result.BlockedBy = why.Code, why.BlockedBy
 	return why.Text
 }
 

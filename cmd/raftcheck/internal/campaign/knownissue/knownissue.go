@@ -11,6 +11,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/report"
+	"github.com/raftcheck/raftcheck/internal/finding/cause"
 	"github.com/raftcheck/raftcheck/internal/triage/failure"
 )
 
@@ -166,6 +167,8 @@ func (k Issues) match(run *failure.Run) (failure.Outcome, []failure.Problem, Iss
 			}
 		}
 		switch {
+		case isBlockedByFailure(row, problems):
+			// If that failure is not known, its own promise makes the run invalid.
 		case !exempt:
 			validities = append(validities, row.Validity)
 		case row.Unexamined != "":
@@ -182,6 +185,14 @@ func (k Issues) match(run *failure.Run) (failure.Outcome, []failure.Problem, Iss
 	}
 	problems = append(problems, failure.NewRun(check.Unknown, unexamined, run.Nodes, "").Problems...)
 	return failure.Unknown, problems, matchedIssues
+}
+
+// isBlockedByFailure reports whether a failure of the run is why the promise in row is undecided.
+func isBlockedByFailure(row check.Result, problems []failure.Problem) bool {
+	return row.Validity == check.Unknown && slices.ContainsFunc(problems,
+		func(p failure.Problem) bool {
+			return p.Outcome == failure.Invalid && cause.MayBlock(p.Class, row.BlockedBy)
+		})
 }
 
 // explain returns the issues that match findings of p, a problem of the promise in row. If all its
