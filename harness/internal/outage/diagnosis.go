@@ -8,6 +8,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/internal/servicelevel"
 	"github.com/raftcheck/raftcheck/harness/internal/timeline"
 	"github.com/raftcheck/raftcheck/internal/finding/cause"
+	"github.com/raftcheck/raftcheck/internal/system/topology"
 )
 
 // Diagnosis says what was wrong with the cluster at the time At, when an outage passed its limit.
@@ -77,7 +78,7 @@ func (r *Run) diagnose(scope servicelevel.Scope, during interval, limit time.Dur
 	case scope.Key != "":
 		refuses, hangs = cause.KeyRefused, cause.KeyHangs
 	case len(d.Nodes) > 0:
-		d.State = r.stateOfCluster(leader, d)
+		d.State = stateOfCluster(leader, d)
 		refuses, hangs = cause.LeaderRefuses, cause.LeaderHangs
 	}
 	atLeader := failed.Where(func(req servicelevel.Request) bool { return req.Node == leader })
@@ -137,7 +138,7 @@ func stateOfFollower(n timeline.NodeStatus, leader string) cause.State {
 // stateOfCluster returns what the statuses say about an outage of the cluster, or "" if the leader
 // has a quorum of nodes that look healthy. If it lacks a quorum, the outage is named after the node
 // that is missing, as it would be if the others could serve without that node.
-func (r *Run) stateOfCluster(leader string, d Diagnosis) cause.State {
+func stateOfCluster(leader string, d Diagnosis) cause.State {
 	healthy := 0
 	var missing cause.State
 	for _, n := range d.Nodes {
@@ -155,7 +156,7 @@ func (r *Run) stateOfCluster(leader string, d Diagnosis) cause.State {
 	switch {
 	case leader == "" && missing != cause.DeadLeaderFollowed:
 		return cause.NoLeader
-	case leader != "" && 2*healthy > len(d.Nodes):
+	case leader != "" && healthy >= topology.Majority(len(d.Nodes)):
 		return ""
 	}
 	return missing
@@ -165,7 +166,7 @@ func (r *Run) stateOfCluster(leader string, d Diagnosis) cause.State {
 func mostlyWaited(failed servicelevel.Requests, limit time.Duration) bool {
 	long := limit / 8
 	quick := failed.Where(func(req servicelevel.Request) bool { return req.Length() < long })
-	return 2*len(quick) <= len(failed)
+	return len(quick) <= len(failed)-len(quick)
 }
 
 // typicalError returns an example of the most frequent error. It prefers an error that the store

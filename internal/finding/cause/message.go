@@ -110,7 +110,6 @@ func Messages(all []Finding, nodes []string) []Message {
 			crashes[f.Node] = append(crashes[f.Node], i)
 		}
 	}
-	explained := map[string]int{} // by node, the exits so far that a crash has explained
 	for i, f := range all {
 		if f.Class != string(class.NodeDied) {
 			continue
@@ -121,12 +120,14 @@ func Messages(all []Finding, nodes []string) []Message {
 				possible = append(possible, messages[crash])
 			}
 		}
-		x := cmp.Or(f.Exit, &Exit{})
-		messages[i] = x.crashMessage(possible, explained[f.Node], exits[f.Node], nodes)
-		if slices.Contains(possible, messages[i]) {
-			explained[f.Node]++
-		} else if messages[i].Pattern == "" && f.Exit != nil {
+		messages[i] = cmp.Or(f.Exit, &Exit{}).crashMessage(possible, exits[f.Node], nodes)
+		if messages[i].Pattern == "" && f.Exit != nil {
 			messages[i] = f.Exit.message(nodes)
+		}
+		// A crash ends only one process, so later exits try the other crashes first.
+		queue := crashes[f.Node]
+		if k := slices.IndexFunc(queue, func(c int) bool { return messages[c] == messages[i] }); k >= 0 {
+			crashes[f.Node] = slices.Concat(queue[:k], queue[k+1:], queue[k:k+1])
 		}
 	}
 	return messages
@@ -161,9 +162,8 @@ func (x *Exit) isBySignal() bool {
 }
 
 // crashMessage returns the message of the crash that caused an exit, or the zero value. crashes are
-// the crash messages in the node's log, in order. The first of them, as many as used says, have
-// explained earlier exits. exits is how often the node exited.
-func (x *Exit) crashMessage(crashes []Message, used, exits int, nodes []string) Message {
+// the crash messages in the node's log, the likeliest first, and exits is how often it exited.
+func (x *Exit) crashMessage(crashes []Message, exits int, nodes []string) Message {
 	if x.OOM {
 		return Message{}
 	}
@@ -186,7 +186,7 @@ func (x *Exit) crashMessage(crashes []Message, used, exits int, nodes []string) 
 	// A long stack trace pushes the message out of the last lines.
 	panicked := x.Code == goPanic || x.Code == rustPanic
 	if len(crashes) >= exits || len(crashes) > 0 && panicked {
-		return crashes[min(used, len(crashes)-1)]
+		return crashes[0]
 	}
 	return Message{}
 }

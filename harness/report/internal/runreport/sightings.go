@@ -29,12 +29,13 @@ func (r *Report) addTimesOfQuotes(dir fs.FS) {
 		row := &r.Properties[i]
 		row.Findings = slices.Clone(row.Findings)
 		for k, f := range row.Findings {
-			if f.Log == nil || f.Log.Number == 0 || dir == nil {
+			quote := quoteOf(finding{Finding: f})
+			if quote.Number == 0 || dir == nil {
 				continue
 			}
-			row.Findings[k].Log = new(*f.Log)
-			p := logPosition{f.Node, f.Log.Number}
-			quotes[p] = append(quotes[p], row.Findings[k].Log)
+			row.Findings[k].Log = &quote
+			p := logPosition{f.Node, quote.Number}
+			quotes[p] = append(quotes[p], &quote)
 			lastLine[p.node] = max(lastLine[p.node], p.line)
 		}
 	}

@@ -63,7 +63,12 @@ func finish(t *testing.T, path string) (r *report.Report, forms []string) {
 	must(err)
 	defer original.Close()
 	dir := filepath.Join(t.TempDir(), "run")
-	must(os.CopyFS(dir, os.DirFS(filepath.Dir(original.HistoryPath()))))
+	if original.FS() == nil {
+		must(os.Mkdir(dir, 0o700))
+		must(os.Link(path, filepath.Join(dir, store.HistoryFile)))
+	} else {
+		must(os.CopyFS(dir, os.DirFS(original.Dir())))
+	}
 	saved, err := store.Open("", dir)
 	must(err)
 	defer saved.Close()

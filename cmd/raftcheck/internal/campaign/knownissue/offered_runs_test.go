@@ -215,6 +215,7 @@ func failingRuns(t *testing.T) (paths []string) {
 	for name, m := range madeUpRuns() {
 		paths = append(paths, m.save(t, name))
 	}
+	paths = append(paths, saveFaultyRegisters(t)...)
 	slices.SortFunc(paths, func(a, b string) int {
 		return cmp.Compare(filepath.Base(a), filepath.Base(b))
 	})

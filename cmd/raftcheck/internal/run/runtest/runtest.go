@@ -13,6 +13,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/report"
 	"github.com/raftcheck/raftcheck/internal/faultinfo/faultname"
+	"github.com/raftcheck/raftcheck/internal/finding/class"
 	"github.com/raftcheck/raftcheck/nemesis"
 )
 
@@ -67,14 +68,14 @@ func (r Run) results() []check.Result {
 	if r.Undecided != "" {
 		result.Validity, result.Reason = check.Unknown, r.Undecided
 	}
-	for _, class := range r.Findings {
+	for _, name := range r.Findings {
 		result.Validity = check.Invalid
-		result.Findings = append(result.Findings, check.Finding{Class: class, Text: class})
+		result.Findings = append(result.Findings, check.Finding{Class: name, Text: name})
 	}
 	for _, message := range r.Panics {
 		result.Validity = check.Invalid
-		result.Findings = append(result.Findings, check.Finding{Class: "node panicked", Text: message,
-			Log: &check.LogQuote{Line: "panic: " + message}})
+		result.Findings = append(result.Findings, check.Finding{Class: string(class.NodePanicked),
+			Text: message, Log: &check.LogQuote{Line: "panic: " + message}})
 	}
 	versions := check.Result{Checker: "versions", Property: "versions grow", Validity: check.Valid}
 	return []check.Result{result, versions}

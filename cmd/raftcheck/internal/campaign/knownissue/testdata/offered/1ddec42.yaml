@@ -318,7 +318,175 @@
     finding: 'unavailable: no reads in the cluster'
     until: 2027-01-31
 
+# register-cas-applied-twice-0.jsonl
+  - name: 'spurious cas failure'
+    failure: 'spurious cas failure'
+    finding: 'spurious cas failure'
+    until: 2027-01-31
+
+# register-cas-applied-twice-1.jsonl
+  - name: 'spurious cas failure'
+    failure: 'spurious cas failure'
+    finding: 'spurious cas failure'
+    until: 2027-01-31
+
+# register-cas-applied-twice-2.jsonl
+  - name: 'spurious cas failure'
+    failure: 'spurious cas failure'
+    finding: 'spurious cas failure'
+    until: 2027-01-31
+
+# register-cas-applied-twice-3.jsonl
+  - name: 'spurious cas failure'
+    failure: 'spurious cas failure'
+    finding: 'spurious cas failure'
+    until: 2027-01-31
+
+# register-cas-ignores-old-value-0.jsonl
+  - name: 'lost update'
+    failure: 'lost update'
+    finding: 'lost update'
+    until: 2027-01-31
+
+# register-cas-ignores-old-value-1.jsonl
+  - name: 'lost update'
+    failure: 'lost update'
+    finding: 'lost update'
+    until: 2027-01-31
+
+# register-cas-ignores-old-value-2.jsonl
+  - name: 'lost update'
+    failure: 'lost update'
+    finding: 'lost update'
+    until: 2027-01-31
+
+# register-cas-ignores-old-value-3.jsonl
+  - name: 'lost update'
+    failure: 'lost update'
+    finding: 'lost update'
+    until: 2027-01-31
+
+# register-cas-refused-0.jsonl
+  - name: 'spurious cas failure'
+    failure: 'spurious cas failure'
+    finding: 'spurious cas failure'
+    until: 2027-01-31
+
+# register-cas-refused-1.jsonl
+  - name: 'spurious cas failure'
+    failure: 'spurious cas failure'
+    finding: 'spurious cas failure'
+    until: 2027-01-31
+
+# register-cas-refused-2.jsonl
+  - name: 'spurious cas failure'
+    failure: 'spurious cas failure'
+    finding: 'spurious cas failure'
+    until: 2027-01-31
+
+# register-cas-refused-3.jsonl
+  - name: 'spurious cas failure'
+    failure: 'spurious cas failure'
+    finding: 'spurious cas failure'
+    until: 2027-01-31
+
+# register-garbage-read-0.jsonl
+  - name: 'stale read'
+    failure: 'stale read'
+    finding: 'stale read'
+    until: 2027-01-31
+
+# register-garbage-read-1.jsonl
+  - name: 'stale read'
+    failure: 'stale read'
+    finding: 'stale read'
+    until: 2027-01-31
+
+# register-garbage-read-2.jsonl
+  - name: 'stale read'
+    failure: 'stale read'
+    finding: 'stale read'
+    until: 2027-01-31
+
+# register-garbage-read-3.jsonl
+  - name: 'stale read'
+    failure: 'stale read'
+    finding: 'stale read'
+    until: 2027-01-31
+
+# register-old-read-0.jsonl
+  - name: 'stale read'
+    failure: 'stale read'
+    finding: 'stale read'
+    until: 2027-01-31
+
+# register-old-read-1.jsonl
+  - name: 'stale read'
+    failure: 'stale read'
+    finding: 'stale read'
+    until: 2027-01-31
+
+# register-old-read-2.jsonl
+  - name: 'stale read'
+    failure: 'stale read'
+    finding: 'stale read'
+    until: 2027-01-31
+
+# register-old-read-3.jsonl
+  - name: 'stale read'
+    failure: 'stale read'
+    finding: 'stale read'
+    until: 2027-01-31
+
+# register-refused-write-applied-0.jsonl
+  - name: 'refused but done'
+    failure: 'refused but done'
+    finding: 'refused but done'
+    until: 2027-01-31
+
+# register-refused-write-applied-1.jsonl
+  - name: 'refused but done'
+    failure: 'refused but done'
+    finding: 'refused but done'
+    until: 2027-01-31
+
+# register-refused-write-applied-2.jsonl
+  - name: 'refused but done'
+    failure: 'refused but done'
+    finding: 'refused but done'
+    until: 2027-01-31
+
+# register-refused-write-applied-3.jsonl
+  - name: 'refused but done'
+    failure: 'refused but done'
+    finding: 'refused but done'
+    until: 2027-01-31
+
 # register-stale.zip
+  - name: 'stale read'
+    failure: 'stale read'
+    finding: 'stale read'
+    until: 2027-01-31
+
+# register-write-dropped-0.jsonl
+  - name: 'lost update'
+    failure: 'lost update'
+    finding: 'lost update'
+    until: 2027-01-31
+
+# register-write-dropped-1.jsonl
+  - name: 'stale read'
+    failure: 'stale read'
+    finding: 'stale read'
+    until: 2027-01-31
+
+# register-write-dropped-2.jsonl
+  - name: 'lost update'
+    failure: 'lost update'
+    finding: 'lost update'
+    until: 2027-01-31
+
+# register-write-dropped-3.jsonl
   - name: 'stale read'
     failure: 'stale read'
     finding: 'stale read'
