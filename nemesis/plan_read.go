@@ -35,8 +35,9 @@ type planFile struct {
 	Steps        []yamldoc.Value `json:"steps"`
 }
 
-// maxWithin bounds how long a step waits for its event.
-const maxWithin = 20 * time.Second
+// maxWithin bounds how long a step waits for its event, and maxWindowWait for its window. A search
+// waits several election timeouts for a window, which some stores measure in tens of seconds.
+const maxWithin, maxWindowWait = 20 * time.Second, time.Hour
 
 // FromDocument reads one target, or a list of targets of which all are affected.
 func (t *Target) FromDocument(v yamldoc.Value) error {
@@ -197,6 +198,10 @@ func (s *Step) validateAndFill(
 
 // validateWait checks the event or the window that a step waits for.
 func (s *Step) validateWait(v yamldoc.Value, system sut.System) error {
+	limit := maxWithin
+	if s.During != "" {
+		limit = maxWindowWait
+	}
 	switch {
 	case s.On != "" && s.During != "":
 		return v.At("during").Errorf("a step waits for an event or for a window, not for both")
@@ -206,8 +211,8 @@ func (s *Step) validateWait(v yamldoc.Value, system sut.System) error {
 		return v.Errorf("the key \"within\" can be used only together with \"on\" or \"during\"")
 	case s.On == "" && s.During == "":
 		return nil
-	case s.Within < 0 || s.Within > maxWithin:
-		return v.At("within").Errorf("%v: want a duration of at most %v", s.Within, maxWithin)
+	case s.Within < 0 || s.Within > limit:
+		return v.At("within").Errorf("%v: want a duration of at most %v", s.Within, limit)
 	case s.Within == 0:
 		s.Within = reactTimeout
 	}
