@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/command/explore/walk"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/setup/catalog"
 	"github.com/raftcheck/raftcheck/harness/config"
@@ -203,6 +204,15 @@ func (s Space) fault(name string) nemesis.Fault {
 }
 
 func (s Space) hasFault(fault string) bool { return s.fault(fault) != nil }
+
+// Allows reports whether a plan in the space may have a step. This includes the membership changes
+// of walks, whose faults need not be listed in s.Faults.
+func (s Space) Allows(step nemesis.Step) bool {
+	isListed := slices.ContainsFunc(s.Faults, func(f nemesis.Fault) bool {
+		return f.Name() == step.Fault
+	})
+	return isListed || walk.Cluster{System: s.System, HasFault: s.hasFault}.MayMake(step)
+}
 
 // isFixed reports whether a setting keeps its value from Base, usually because the user has set it.
 func (s Space) isFixed(setting string) bool { return s.Fixed != nil && s.Fixed(setting) }

@@ -103,17 +103,15 @@ func mayPromiseLess(cfg, other config.Config) bool {
 		slices.ContainsFunc(cfg.Waive, isNew)
 }
 
-// restrictFaults removes each step of a prepared test whose fault is not in faults. It fails if the
-// failure may need such a step.
+// restrictFaults removes each step of a prepared test that a suite with these faults does not
+// allow. It fails if the failure may need such a step.
 func (t *Test) restrictFaults(faults []nemesis.Fault) error {
-	allowed := func(kind string) bool {
-		return slices.ContainsFunc(faults, func(f nemesis.Fault) bool { return f.Name() == kind })
-	}
-	for _, kind := range t.Target.Faults {
-		if !allowed(kind) {
-			return fmt.Errorf("it needs the fault %s, which the suite no longer has", kind)
+	space := explore.Space{Faults: faults, System: t.system}
+	for _, step := range t.Steps {
+		if !space.Allows(step) && slices.Contains(t.Target.Faults, step.Fault) {
+			return fmt.Errorf("it needs the fault %s, which the suite no longer has", step.Fault)
 		}
 	}
-	t.Steps = slices.DeleteFunc(t.Steps, func(s nemesis.Step) bool { return !allowed(s.Fault) })
+	t.Steps = slices.DeleteFunc(t.Steps, func(s nemesis.Step) bool { return !space.Allows(s) })
 	return nil
 }

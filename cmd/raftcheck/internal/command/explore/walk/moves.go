@@ -1,7 +1,6 @@
 package walk
 
 import (
-	"cmp"
 	"maps"
 	"math/rand/v2"
 	"slices"
@@ -44,7 +43,6 @@ func (c Cluster) moves(rng *rand.Rand) (allowed []move) {
 	all := []nemesis.Target{nemesis.All}
 	singleNode := []nemesis.Target{nemesis.Leader, nemesis.Follower}
 	follower := []nemesis.Target{nemesis.Follower}
-	faults, capabilities := nemesis.Faults(), capability.Of(c.System)
 	for _, m := range []move{
 		{change, do("add"), all, members{1, 0}, 2},
 		{change, do("add-learner"), all, members{0, 1}, 5},
@@ -56,10 +54,10 @@ func (c Cluster) moves(rng *rand.Rand) (allowed []move) {
 		{transfer, nemesis.Params{"race": "yes"}, follower, members{}, 1},
 		{maintenance, nemesis.Params{"off": "1h"}, append(singleNode, nemesis.All), members{}, 1},
 	} {
-		if !c.allows(m, faults, capabilities.Without) {
+		if !c.allows(m) {
 			continue
 		}
-		if c.Nodes == 1 && m.fault == maintenance || capabilities.Leaderless {
+		if c.Nodes == 1 && m.fault == maintenance || capability.Of(c.System).Leaderless {
 			m.targets = all
 		}
 		m.weight *= 0.1 + rng.Float64()
@@ -68,16 +66,34 @@ func (c Cluster) moves(rng *rand.Rand) (allowed []move) {
 	return allowed
 }
 
-// allows reports whether a plan for c may have m. without lists the faults that its system rejects.
-func (c Cluster) allows(m move, faults []nemesis.Fault, without []string) bool {
-	required := cmp.Or(faultname.OfChange(m.params["do"]), m.fault)
-	named := func(name string) nemesis.Fault {
-		return faults[slices.IndexFunc(faults, func(f nemesis.Fault) bool { return f.Name() == name })]
+// allows reports whether a plan for c may have m.
+func (c Cluster) allows(m move) bool {
+	if m.fault == change {
+		return c.MayMake(nemesis.Step{Fault: change, Params: m.params})
 	}
-	return nemesis.Fits(named(m.fault), c.Nodes) &&
-		nemesis.Suits(named(required), c.System) == nil &&
-		!slices.Contains(without, required) && !slices.Contains(without, m.fault) &&
-		(c.HasFault(m.fault) || m.fault == change && c.HasFault(add))
+	return c.HasFault(m.fault) && nemesis.Fits(faultNamed(m.fault), c.Nodes) && c.supports(m.fault)
+}
+
+// MayMake reports whether a walk in c may make the membership change of a step. The step may undo
+// its change, as it does in a plan that repeats a part of a walk.
+func (c Cluster) MayMake(step nemesis.Step) bool {
+	fault := step.Fault
+	if fault == change {
+		fault = faultname.OfChange(step.Params["do"])
+	}
+	return slices.Contains([]string{add, remove, learner, demote}, fault) &&
+		(c.HasFault(change) || c.HasFault(add)) && c.supports(fault) && c.supports(change)
+}
+
+// supports reports whether the system has the features for a fault, and promises to survive it.
+func (c Cluster) supports(fault string) bool {
+	return nemesis.Suits(faultNamed(fault), c.System) == nil &&
+		!slices.Contains(capability.Of(c.System).Without, fault)
+}
+
+func faultNamed(name string) nemesis.Fault {
+	f, _ := nemesis.Configure(name, nil) // it is built in
+	return f
 }
 
 // step returns a step that makes the move, without its times and its seed.
