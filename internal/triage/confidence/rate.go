@@ -65,6 +65,9 @@ func (r Rate) Interval() (low, high float64) {
 // MaxRuns is the largest number of runs that a proof may take.
 const MaxRuns = 10000
 
+// ThreeNights is about the number of runs that three nights of an hour leave for saved plans.
+const ThreeNights = 250
+
 // PassesNeeded returns how many passes in a row show that a failure with this rate is fixed, or 0
 // if no run failed. A build with the bug makes that many passes less than once in 200 times.
 func (r Rate) PassesNeeded() int { return r.PassesGiven(1, false) }
@@ -78,10 +81,9 @@ func (r Rate) PassesAfterRelapse() int { return r.PassesGiven(1, true) }
 // PassesGiven is [Rate.PassesNeeded] or [Rate.PassesAfterRelapse] for a build that has also passed
 // an independent test, which a build with the bug passes with the probability chance.
 func (r Rate) PassesGiven(chance float64, relapsed bool) int {
-	const threeNights = 250
 	passes := r.passesFor(1.0 / 200 / chance)
 	if relapsed {
-		return max(passes, min(r.passesFor(1e-5/chance), threeNights))
+		return max(passes, min(r.passesFor(1e-5/chance), ThreeNights))
 	}
 	return passes
 }

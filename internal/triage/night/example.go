@@ -58,10 +58,21 @@ func DisplayNameOfRun(r *Run) string {
 func (f *Failure) DisplayNameOfRun(name string) string {
 	for _, o := range f.occurrences {
 		if o.run.Name == name {
-			return DisplayNameOfRun(o.run)
+			return DisplayNameOfRun(o.run) + f.caveat(o.run)
 		}
 	}
 	return name
+}
+
+// caveat returns what to add to the name of a run that is a poor example of the failure, or "".
+func (f *Failure) caveat(r *Run) string {
+	switch {
+	case r.Cut:
+		return " (cut short by the budget)"
+	case r.PlanOf != "" && !f.includes(failure.Invalid, r.PlanOf):
+		return " (a replay of another failure, which showed this one)"
+	}
+	return ""
 }
 
 // DisplayNameOfPlan returns the display name of a plan's failure, without its system.

@@ -250,7 +250,7 @@ func (f *Failure) addRuns(runs []*Run, problems [][]failure.Problem) {
 	if len(f.occurrences) == 0 {
 		return
 	}
-	best := slices.MinFunc(f.occurrences[:max(len(f.occurrences)-len(removed), 1)], compareExamples)
+	best := slices.MinFunc(f.occurrences[:max(len(f.occurrences)-len(removed), 1)], f.compareExamples)
 	r, p := best.run, best.problems[best.symptom]
 	f.Runs, f.Problem, f.Text, f.Known = []string{r.Name}, p, p.Text, p.Known
 	f.Replay, f.Repeat, f.Dir, f.Link = r.Replay, r.Repeat, r.Dir, r.Link
@@ -265,14 +265,22 @@ func (f *Failure) addRuns(runs []*Run, problems [][]failure.Problem) {
 }
 
 // compareExamples orders two runs with a failure, the better example first: a run in which the
-// failure is not known, then the purer run, then the symptom nearer to the root cause, then a run
-// whose replay can confirm a fix, then the simpler proof.
-func compareExamples(a, b occurrence) int {
+// failure is not known, then a run in which it is independent, then a run without a
+// [Failure.caveat], then the purer run, then the symptom nearer to the root cause, then a run whose
+// replay can confirm a fix, then the simpler proof.
+func (f *Failure) compareExamples(a, b occurrence) int {
 	p, q := &a.problems[a.symptom], &b.problems[b.symptom]
 	unmeasured := func(r *Run, p *failure.Problem) int {
 		return map[bool]int{false: 1}[slices.Contains(r.Measured, p.Failure())]
 	}
-	return cmp.Or(min(len(p.Known), 1)-min(len(q.Known), 1),
+	flaws := func(o occurrence) []int {
+		isEffect := 1
+		if f.symptomIndex(o.run, failure.Causes(o.problems)) >= 0 {
+			isEffect = 0
+		}
+		return []int{min(len(o.problems[o.symptom].Known), 1), isEffect, min(len(f.caveat(o.run)), 1)}
+	}
+	return cmp.Or(slices.Compare(flaws(a), flaws(b)),
 		failure.ComparePurity(p.Failure(), a.problems, b.problems),
 		failure.CompareCauses(p, q), unmeasured(a.run, p)-unmeasured(b.run, q),
 		failure.CompareExamples(p, q))

@@ -30,6 +30,8 @@ type Count struct {
 	otherRuns   int
 	// inSearches is the part of Shown and Ran that comes from random searches.
 	inSearches Share
+	// otherGroups reports that the night had further runs, in groups that never showed the failure.
+	otherGroups bool
 	// fixed reports that the saved plan showed a fix.
 	fixed bool
 }
@@ -57,14 +59,20 @@ func (n *Count) Grid() Share {
 
 // Describe says in how many runs the failure occurred.
 func (n *Count) Describe() string {
+	runs := n.withoutReplays().String()
+	if n.Grid().Ran > 0 {
+		runs += " of the affected combinations"
+	} else if n.otherGroups {
+		runs += " of its search"
+	}
 	replays := fmt.Sprintf("%d of %s", n.Plans.Shown, phrase.Count(n.Plans.Ran, "replay"))
 	switch {
 	case n.Plans.Ran == 0:
-		return n.withoutReplays().String()
+		return runs
 	case n.withoutReplays().Ran == 0:
 		return replays
 	}
-	return fmt.Sprintf("%v (and in %s)", n.withoutReplays(), replays)
+	return fmt.Sprintf("%s (and in %s)", runs, replays)
 }
 
 // MayHaveOccurred reports whether the failure occurred, or may have occurred because every run was
@@ -186,6 +194,9 @@ func (f *Failure) countNight(night *Night) Count {
 		n = plans
 	}
 	n.Plans, n.fixed = Share{plans.Shown + plans.ambiguous, plans.Ran + plans.ambiguous}, plans.fixed
+	n.otherGroups = slices.ContainsFunc(night.Groups, func(g NightGroup) bool {
+		return !f.groups[g.Group] && g.PlanOf == ""
+	})
 	if n.builds == nil {
 		n.builds = plans.builds
 	}

@@ -5,7 +5,6 @@ import (
 	"strings"
 
 	"github.com/raftcheck/raftcheck/internal/stdext/collect"
-	"github.com/raftcheck/raftcheck/internal/text/phrase"
 	"github.com/raftcheck/raftcheck/internal/triage/failure"
 )
 
@@ -15,6 +14,8 @@ type FindingSet struct {
 	// Findings holds names of failures.
 	Findings []string `json:"findings"`
 	Runs     int      `json:"runs"`
+	// replays counts those of the runs that repeated a saved plan.
+	replays int
 	// Names holds the display names of the findings.
 	Names []string `json:"-"`
 	// Run is one of the runs, Dir its directory, and Page the link to its report.
@@ -60,6 +61,9 @@ func (f *Failure) countSets() {
 		}
 		set := &f.details.Sets[index[key]]
 		set.Runs++
+		if o.run.PlanOf != "" {
+			set.replays++
+		}
 		if set.Dir == "" {
 			set.Names = findingsOf(o.problems,
 				func(p *failure.Problem) string { return ExampleOf(p).Name })
@@ -74,5 +78,7 @@ func (f *Failure) countSets() {
 
 // String returns the count and the findings.
 func (s FindingSet) String() string {
-	return phrase.Count(s.Runs, "run") + ": " + strings.Join(s.Names, " + ")
+	counts := Counts{Runs: failure.Tally{failure.Invalid: s.Runs - s.replays},
+		Replays: failure.Tally{failure.Invalid: s.replays}}
+	return strings.TrimPrefix(counts.String(), "0 runs and ") + ": " + strings.Join(s.Names, " + ")
 }

@@ -3,6 +3,7 @@ package night
 import (
 	"strings"
 
+	"github.com/raftcheck/raftcheck/internal/triage/confidence"
 	"github.com/raftcheck/raftcheck/internal/triage/failure"
 )
 
@@ -64,6 +65,19 @@ func (p *Progress) Passes() int {
 	}
 	earlierPasses := p.Passed
 	return earlierPasses + p.Changed
+}
+
+// IsLongProof reports whether a proof of a fix with so many passes takes many nights. That is
+// usual for a failure that has occurred only once.
+func IsLongProof(passes int) bool { return passes > confidence.ThreeNights }
+
+// NightsLeft returns how many more nights like tonight the proof takes, or 0 if tonight has added
+// no pass to it.
+func (p *Progress) NightsLeft() int {
+	if p.Changed == 0 {
+		return 0
+	}
+	return (p.Needed - p.Passes() + p.Changed - 1) / p.Changed
 }
 
 // trackPlans sets f.details.Plan. A renamed failure may have a plan under each name; then the plan

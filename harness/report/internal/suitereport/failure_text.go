@@ -218,9 +218,6 @@ func (f *Failure) describeOccurrences() string {
 	text := fmt.Sprintf("%d of %s", f.Shown, phrase.Count(f.Ran, "run"))
 	if len(f.tracking().Nights) > 0 { // empty if the failure was read from a file
 		text = f.tracking().Nights[0].Describe()
-		if f.tracking().Nights[0].Grid().Ran > 0 {
-			text += " of the affected combinations"
-		}
 	}
 	text = "seen in " + text
 	switch {

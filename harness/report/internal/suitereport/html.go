@@ -38,6 +38,7 @@ func (s *Suite) WriteHTML(w io.Writer) error {
 	return render.RenderPage(w, template.FuncMap{
 		"about":          (*Suite).describe,
 		"headline":       (*Suite).headline,
+		"names":          (*Suite).namesLine,
 		"changes":        (*Suite).setupChanges,
 		"actionable":     (*Suite).actionableFailures,
 		"accepted":       (*Suite).acceptedFailures,
@@ -56,12 +57,14 @@ func (s *Suite) WriteHTML(w io.Writer) error {
 		"newLabel":       (*Failure).newLabel,
 		"plan":           (*Failure).openPlan,
 		"closeCommand":   (*Failure).closeCommand,
+		"needsLongProof": (*Failure).needsLongProof,
 		"cells":          cellsOf,
 		"testedFacts":    (*Suite).testedFacts,
 		"groups":         groupTestedFacts,
 		"result":         controlLabel,
 		"cpuTable":       cpuTableOf,
 		"runName":        page.runName,
+		"exampleName":    (*Failure).runName,
 		"listedSets": func(f *Failure) []night.FindingSet {
 			listed, _ := f.splitFindingSets()
 			return listed

@@ -2,6 +2,7 @@ package suitereport
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 	"strings"
 
@@ -45,6 +46,28 @@ func (s *Suite) headline(verdict failure.Outcome) string {
 			" may not be fixed."
 	}
 	return opening + runs + ", but the test is incomplete."
+}
+
+// namesLine names tonight's new failures, or its other failures if none is new. It leaves out known
+// issues, and may be empty.
+func (s *Suite) namesLine() string {
+	const maxNamed = 5
+	var all, news []string
+	for _, found := range s.Results().Found() {
+		f := (*Failure)(&found)
+		all = append(all, f.displayName())
+		if f.State == night.New {
+			news = append(news, f.displayName())
+		}
+	}
+	label, names := "Failing: ", all
+	if len(news) > 0 {
+		label, names = "New: ", news
+	}
+	if more := len(names) - maxNamed; more > 0 {
+		names = append(names[:maxNamed], fmt.Sprintf("and %d more", more))
+	}
+	return render.Prefixed(label, strings.Join(names, "; "))
 }
 
 // actionableFailures returns the failures that somebody must act on, the worst first.

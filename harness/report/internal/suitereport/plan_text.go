@@ -78,8 +78,19 @@ func (f *Failure) advice() string {
 	case p.Why != "" && p.Inconclusive >= p.Changed:
 		return unblock
 	}
-	return "run the night again, or raise the budget: " +
-		phrase.Count(p.Needed-p.Passes(), "more replay") + " must pass"
+	work := phrase.Count(p.Needed-p.Passes(), "more replay") + " must pass"
+	if nights := p.NightsLeft(); nights > 1 {
+		work += fmt.Sprintf(", which takes about %d nights like this one", nights)
+	}
+	if f.needsLongProof() {
+		return work + "; raise the budget, or close the failure if you know that it is fixed"
+	}
+	return "run the night again, or raise the budget: " + work
+}
+
+// needsLongProof reports whether the failure will leave many nights unknown unless it is closed.
+func (f *Failure) needsLongProof() bool {
+	return f.isUnresolved() && night.IsLongProof(f.tracking().Plan.Needed)
 }
 
 // closeCommand returns the command that closes an unresolved failure without proof of a fix. It

@@ -23,8 +23,10 @@ func (s *Suite) WriteMarkdown(w io.Writer) error {
 	}
 	b.line("### ", s.title(verdict))
 	b.line("\n", s.headline(verdict))
-	if news := s.NewsLine(); news != "" {
-		b.line("\n", news)
+	for _, text := range []string{s.namesLine(), s.NewsLine()} {
+		if text != "" {
+			b.line("\n", text)
+		}
 	}
 	b.WriteString("\n")
 	b.nextSteps(s)
@@ -142,13 +144,18 @@ func (b *markdownWriter) failure(f *Failure) {
 	b.WriteString("\n")
 }
 
-// howToAccept writes, in a collapsed section, how to accept a failure without a fix.
+// howToAccept writes how to accept a failure without a fix. The section is collapsed, unless the
+// proof of a fix takes many nights.
 func (b *markdownWriter) howToAccept(f *Failure) {
 	command, entry := f.closeCommand(), f.knownIssueEntry()
 	if command == "" && len(entry) == 0 {
 		return
 	}
-	b.line("<details><summary>Accept a failure without a fix</summary>\n\n",
+	tag := "<details>"
+	if f.needsLongProof() {
+		tag = "<details open>"
+	}
+	b.line(tag+"<summary>Accept a failure without a fix</summary>\n\n",
 		"If you will not fix it now: "+f.displayName())
 	if command != "" {
 		b.WriteString("\nTo close it:\n\n" + render.Fenced(command, ""))

@@ -18,6 +18,7 @@ import (
 const (
 	screenRows    = 36
 	screenColumns = 100
+	rateColumns   = len("; seen in 100 of 100 runs")
 	unlimited     = math.MaxInt16
 )
 
@@ -71,7 +72,8 @@ func (b *textWriter) suite(s *Suite) {
 		b.line("page: " + filepath.Join(s.Dir, "index.html"))
 	}
 	b.line("")
-	for _, text := range []string{s.Summary(), s.NewsLine(), s.headline(verdict), s.title(verdict)} {
+	for _, text := range []string{s.Summary(), s.NewsLine(), s.headline(verdict), s.namesLine(),
+		s.title(verdict)} {
 		for _, line := range render.Wrap(render.ForTerminal(text), screenColumns) {
 			b.line(line)
 		}
@@ -143,15 +145,12 @@ func (b *textWriter) failures(all []Failure) {
 }
 
 func (b *textWriter) failure(f *Failure, name string) {
-	if b.detail == 1 && len(name) > screenColumns/2 { // the rate matters more than the example
-		b.heading(f, name, 2)
-	} else {
-		b.heading(f, name, b.detail)
-		b.paragraph("", f.tracking().Example.Headline, b.detail)
-	}
-	b.paragraph("", render.Prefixed("To do: ", f.advice()), b.detail+1)
+	// The name and the headline explain the failure, so they are never cut.
+	b.heading(f, name, max(b.detail, 1+(len(name)+rateColumns)/b.usableColumns()))
+	b.paragraph("", f.tracking().Example.Headline, unlimited)
+	b.paragraph("", render.Prefixed("To do: ", f.advice()), unlimited)
 	b.command(f.reproduceCommand())
-	if b.detail == unlimited || f.reproduceCommand().Value == "" {
+	if b.detail == unlimited || f.reproduceCommand().Value == "" || f.needsLongProof() {
 		b.command(render.Fact{"close", f.closeCommand()})
 	}
 	if b.detail == unlimited {
@@ -167,10 +166,12 @@ func (b *textWriter) failure(f *Failure, name string) {
 
 // heading names a failure and gives its facts. It shortens the name so that the rate still fits.
 func (b *textWriter) heading(f *Failure, name string, maxLines int) {
-	const raggedEnd, rate = 10, len("; seen in 100 of 100 runs")
-	width := maxLines*(screenColumns-b.indent-raggedEnd) - rate
+	width := maxLines*b.usableColumns() - rateColumns
 	b.paragraph(f.Label(), phrase.Truncate(name, width)+"; "+f.Facts(), maxLines)
 }
+
+// usableColumns returns how much text a wrapped line has, allowing for its ragged end.
+func (b *textWriter) usableColumns() int { return screenColumns - b.indent - 10 }
 
 func (b *textWriter) command(c render.Fact) {
 	if c.Value != "" {

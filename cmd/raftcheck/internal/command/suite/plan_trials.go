@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+	"time"
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign/trial"
@@ -24,7 +25,13 @@ type planTrial struct {
 	*trial.Trial
 	search *search // of its system
 	plan   report.SavedPlan
+	// until is when the trial begins no more runs. It is zero if the trial may take all the time.
+	until time.Time
 }
+
+// longProofShare is the share of the budget in which the plans with a [night.IsLongProof] run. They
+// would otherwise take half of the search's time for weeks.
+const longProofShare = 0.1
 
 // planTrials returns a trial for each open failure whose plan can run tonight.
 func (s *suite) planTrials(ctx context.Context) (all []*planTrial) {
@@ -42,6 +49,12 @@ func (s *suite) planTrials(ctx context.Context) (all []*planTrial) {
 			fmt.Fprintf(s.env.Stderr, "%s: running the saved plan of %s, to see whether it is fixed\n",
 				report.Printable(p.System), report.Printable(night.DisplayNameOfPlan(*p)))
 			all = append(all, t)
+		}
+	}
+	until := time.Now().Add(time.Duration(longProofShare * float64(s.opts.Budget)))
+	for _, t := range all {
+		if len(s.searches) > 0 && night.IsLongProof(t.plan.Passed+t.Needed) {
+			t.until = until
 		}
 	}
 	return all
@@ -98,7 +111,9 @@ func (t *planTrial) recordRun(r trial.Run) {
 		label += "; the run showed only another failure"
 	}
 	fmt.Fprintf(x.night.env.Stderr, "%-8s %s\n", r.Row.Outcome, report.Printable(label))
-	if x.night.summary.RunsWanted(t.plan) == 0 { // another run may have shown the failure
+	hasUsedItsShare := !t.until.IsZero() && time.Now().After(t.until)
+	isDecided := x.night.summary.RunsWanted(t.plan) == 0 // another run may have shown the failure
+	if hasUsedItsShare || isDecided {
 		t.Stop()
 	}
 	if why := t.Target.WhyWeaker(r.Evidence); why != "" {
