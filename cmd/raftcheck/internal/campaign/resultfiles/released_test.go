@@ -2,7 +2,9 @@ package resultfiles
 
 import (
 	"bytes"
+	"encoding/json"
 	"encoding/xml"
+	"errors"
 	"fmt"
 	"io"
 	"os"
@@ -27,6 +29,11 @@ import (
 // twice. The folder has the second night's suite.json and junit.xml (suite.xml), its only run
 // (run.zip) with that run's junit.xml (run.xml), and the known.yaml from the release's manual.
 // Users have such files, so never regenerate them.
+//
+// Since f4d1051, the folder search has a night with open failures, which the script
+// released_night.txt of package program continues. It was made with
+//
+//	raftcheck suite night.yaml --seed 1 --jobs 2 --budget 60s --fake local-reads,crash,needs-all
 type release struct {
 	commit string
 	// early reports that a later release changed the classes in JUnit files. Only the names of the
@@ -59,7 +66,7 @@ func forEachRelease(t *testing.T, test func(*testing.T, release, *report.Report)
 	for _, r := range []release{
 		{commit: "5cfc7cf", early: true}, {commit: "678b775", early: true}, {commit: "543aed5"},
 		{commit: "28754d0"}, {commit: "c25ebf3"}, {commit: "84ca2f6"},
-		{commit: "1ddec42", headlines: true},
+		{commit: "1ddec42", headlines: true}, {commit: "f4d1051", headlines: true},
 	} {
 		t.Run(r.commit, func(t *testing.T) {
 			saved, err := store.Open("", r.path("run.zip"))
@@ -225,4 +232,50 @@ func TestQuotedFindingsStillMatch(t *testing.T) {
 			t.Error("run.xml has no finding")
 		}
 	})
+}
+
+// lostValues returns the paths of the values in the JSON document old that are not in current.
+func lostValues(path string, old, current any) (lost []string) {
+	switch old := old.(type) {
+	case map[string]any:
+		fields, _ := current.(map[string]any)
+		for key, value := range old {
+			lost = append(lost, lostValues(path+"."+key, value, fields[key])...)
+		}
+	case []any:
+		items, _ := current.([]any)
+		if len(items) != len(old) {
+			return []string{path}
+		}
+		for i := range old {
+			lost = append(lost, lostValues(fmt.Sprint(path, ".", i), old[i], items[i])...)
+		}
+	default:
+		if old != current {
+			return []string{path}
+		}
+	}
+	return lost
+}
+
+func TestAReleasedSearchOpensWhole(t *testing.T) {
+	r := release{commit: "f4d1051"}
+	s, err := ReadSuite(r.path("search/suite.json"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	var written bytes.Buffer
+	var old, current map[string]any
+	if err := errors.Join(s.WriteJSON(&written), json.Unmarshal(written.Bytes(), &current),
+		json.Unmarshal(r.read(t, "search/suite.json"), &old)); err != nil {
+		t.Fatal(err)
+	}
+	for _, key := range []string{"runs", "plans"} { // the rest is computed from these
+		if lost := lostValues(key, old[key], current[key]); old[key] == nil || lost != nil {
+			t.Errorf("%s: these values were lost: %q", key, lost)
+		}
+	}
+	if n := len(s.Results().Found()); n != 3 {
+		t.Errorf("got %d failures, want a crash, a stale read and an outage", n)
+	}
 }
