@@ -24,7 +24,8 @@ func TestMain(m *testing.M) {
 // TestScripts runs the real command as a person would, in testdata/script.
 //
 // $FIRST is a run that was saved by the first version, and $RELEASED has other files of releases.
-// Commands run in virtual time, unless a script clears $VIRTUAL_CLOCK.
+// Commands run in virtual time, unless a script clears $VIRTUAL_CLOCK. They fail if they print a
+// command that cannot be pasted; see [printedCommands].
 func TestScripts(t *testing.T) {
 	t.Parallel()
 	first, err := filepath.Abs("testdata/first-format")
@@ -39,6 +40,7 @@ func TestScripts(t *testing.T) {
 		Dir: dir, Files: files,
 		Setup: func(env *testscript.Env) error {
 			env.Setenv("FIRST", first)
+			env.Setenv(pasteVariable, "1")
 			env.Setenv("RELEASED", filepath.Join(first, "..", "released"))
 			env.Vars = append(env.Vars, virtualEnv(filepath.Join(env.WorkDir, ".tmp"))...)
 			return nil

@@ -3,6 +3,7 @@ package program
 import (
 	"context"
 	"errors"
+	"fmt"
 	"io/fs"
 	"os"
 	"os/exec"
@@ -97,13 +98,19 @@ func mainOfTests() {
 		with.simulate = runtest.Run{Outage: outage}.Simulate
 	}
 	all := func(_, _ string) (bool, error) { return true, nil }
+	printed := watchCommands(args)
 	testing.Main(all, []testing.InternalTest{{Name: "raftcheck", F: func(t *testing.T) {
 		start := readClock(t, clock)
 		cryptotest.SetGlobalRandom(t, uint64(start.UnixNano()))
 		synctest.Test(t, func(t *testing.T) {
 			time.Sleep(time.Until(start))
-			code := with.execute(untilVirtualInterrupt(t), args, os.Stdin, os.Stdout, os.Stderr)
+			code := with.execute(untilVirtualInterrupt(t), args, os.Stdin, printed.tee(os.Stdout),
+				printed.tee(os.Stderr))
 			writeClock(t, clock, time.Now().Add(time.Minute).Truncate(time.Minute))
+			if err := printed.check(t.Context()); err != nil {
+				fmt.Fprintln(os.Stderr, err)
+				code = brokenCommandCode
+			}
 			os.Exit(code) //nolint:revive // this is the main function of the process
 		})
 	}}}, nil, nil)

@@ -9,7 +9,11 @@ import (
 )
 
 // Quote returns s as one word for a shell, on one line and without control characters.
+// It separates two number signs, which CI logs would take for a command, or have to escape.
 func Quote(s string) string {
+	if before, after, found := strings.Cut(s, "##"); found {
+		return Quote(before+"#") + Quote("#"+after)
+	}
 	special := func(r rune) bool {
 		return !unicode.IsLetter(r) && !unicode.IsDigit(r) && !strings.ContainsRune("_@%+=:,./-", r)
 	}

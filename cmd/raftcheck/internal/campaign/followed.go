@@ -69,8 +69,8 @@ func (o Options) EvidenceOf(res run.Result) failure.Run {
 	return resultfiles.FillRow(new(report.SuiteRun), res, "", o.Known)
 }
 
-// FailureFlag is [failure.Flag] for a terminal.
-func FailureFlag(name string) string { return report.Printable(failure.Flag(name)) }
+// FailureFlag is [failure.Flag], whose result is safe to print, and must be printed unchanged.
+func FailureFlag(name string) string { return failure.Flag(name) }
 
 // Failed reports whether the saved run broke a promise.
 func (f *Followed) Failed() bool { return f.Target.Name != "" }

@@ -39,6 +39,7 @@ func (s *Suite) WriteHTML(w io.Writer) error {
 		"about":          (*Suite).describe,
 		"headline":       (*Suite).headline,
 		"names":          (*Suite).namesLine,
+		"splitNote":      splitNote,
 		"changes":        (*Suite).setupChanges,
 		"actionable":     (*Suite).actionableFailures,
 		"accepted":       (*Suite).acceptedFailures,

@@ -52,8 +52,12 @@ func (s *Suite) WriteMarkdown(w io.Writer) error {
 		b.line("\n- ", text)
 	}
 	b.line("\n", s.Summary())
-	for _, note := range s.AllNotes() {
-		b.line("\nnote: ", note)
+	for _, text := range s.AllNotes() {
+		n := splitNote(text)
+		b.line("\nnote: ", n.Text)
+		if n.Command != "" {
+			b.WriteString("\n" + render.Fenced(n.Command, ""))
+		}
 	}
 	_, err := io.WriteString(w, b.String())
 	return err
@@ -135,7 +139,7 @@ func (b *markdownWriter) failure(f *Failure) {
 		switch {
 		case l.Name == "known":
 			b.WriteString(item + "known: " + render.MarkdownWithLinks(l.Value) + "\n")
-		case l == f.reproduceCommand():
+		case l == f.reproduceCommand(), l.Name == "details":
 			b.WriteString(item + l.Name + ":\n\n" + render.Fenced(l.Value, "    ") + "\n")
 		default:
 			b.line(item, l.Name+": "+l.Value)
@@ -239,4 +243,15 @@ func showCommand(dir string) string {
 		return ""
 	}
 	return "raftcheck show " + shell.Quote(dir)
+}
+
+// note is a text, and the command that follows it, if any. Reports must not reformat the command.
+type note struct{ Text, Command string }
+
+// splitNote separates the command from a text that ends in "run: raftcheck ...".
+func splitNote(text string) note {
+	if before, args, found := strings.Cut(text, " run: raftcheck "); found {
+		return note{before + " run:", "raftcheck " + args}
+	}
+	return note{Text: text}
 }

@@ -106,7 +106,9 @@ func (b *textWriter) list(label string, texts []string) {
 			b.paragraph("", fmt.Sprintf("and %d more on the page", left), 1)
 			return
 		}
-		b.paragraph(label, text, b.detail+1)
+		n := splitNote(text)
+		b.paragraph(label, n.Text, b.detail+1)
+		b.command(render.Fact{Value: n.Command})
 	}
 }
 

@@ -88,13 +88,12 @@ func (s *suite) bisectNewFailures(ctx context.Context, all []report.Failure, unt
 		case err != nil:
 			why = err.Error()
 		case ctx.Err() != nil:
-			why = fmt.Sprintf("the budget ran out; raftcheck bisect %s %s --good %s --build %s",
-				shell.Quote(f.Dir), campaign.FailureFlag(opts.Failure), shell.Quote(b.Good),
+			why = fmt.Sprintf("the budget ran out; to continue, run: raftcheck bisect %s %s --good %s "+
+				"--build %s", shell.Quote(f.Dir), campaign.FailureFlag(opts.Failure), shell.Quote(b.Good),
 				shell.Quote(b.BuildCommand))
 			if b.Binary != "" {
 				why += " --binary " + shell.Quote(b.Binary)
 			}
-			why += " continues the search"
 		}
 		s.summary.Notes = append(s.summary.Notes,
 			fmt.Sprintf("the commit that introduced %s was not found: %s", displayName(f), why))
