@@ -189,10 +189,10 @@ func valueOf(cmd *cobra.Command, flag string) string {
 	return ""
 }
 
+// checkPaths ignores builds, since a saved run may name a build that the user has since removed.
 func checkPaths(cmd *cobra.Command, args []string) (err error) {
-	for _, path := range slices.Concat(args, []string{valueOf(cmd, "known"), valueOf(cmd, "plan"),
-		valueOf(cmd, "binary")}) {
-		if _, missing := os.Stat(path); path != "" && path != "FILE" {
+	for _, path := range append([]string{valueOf(cmd, "known"), valueOf(cmd, "plan")}, args...) {
+		if _, missing := os.Stat(path); path != "" {
 			err = errors.Join(err, missing)
 		}
 	}
