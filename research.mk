@@ -28,6 +28,16 @@ RAFTCHECKS ?= bin/raftcheck
 bench-probes: build ## rare conditions per CPU minute in a NIGHT=15m of each of RAFTCHECKS; needs an idle machine
 	$(GO) run ./node/mutants/bench -budget $(NIGHT) -seed $(SEED) $(FLAGS) $(RAFTCHECKS)
 
+SEEN_OUTAGES     ?= B21 H10 T06 V03 W12 X08
+HELD_OUT_OUTAGES ?= B22 E10 H18 Q12 R01 T08
+
+.PHONY: outage-names
+outage-names: build ## how often each of RAFTCHECKS confuses the outages of twelve mutants; takes an hour
+	printf '%s\n' $(SEEN_OUTAGES) $(HELD_OUT_OUTAGES) | \
+		xargs -P 4 -n 1 sh cmd/raftcheck/internal/e2e/outagenames/testdata/collect.sh
+	$(GO) test -v -count=1 -run Names ./cmd/raftcheck/internal/e2e/outagenames -runs $(CURDIR)/bin/outages \
+		-raftchecks '$(abspath $(RAFTCHECKS))' -held-out '$(HELD_OUT_OUTAGES)'
+
 .PHONY: bench-check
 bench-check: ## the checker beside plain porcupine, on the same histories; takes minutes
 	$(GO) run ./linearizability/bench

@@ -16,7 +16,7 @@ import (
 // story is a project with what its maintainer has kept of the failure.
 type story struct {
 	*project
-	history, knownIssues string
+	name, history, knownIssues string
 	// notes is a file that the maintainer added to the first failing run, and untouchedRun is a
 	// failing run without such a file.
 	notes, untouchedRun string
@@ -29,6 +29,7 @@ func (s *story) found(t *testing.T) {
 		t.Fatalf("got %+v, want %q with a run and a plan", result, s.failure)
 	}
 	s.requireChecker(t, f.Dir)
+	s.name = f.Title
 	s.history = readFile(t, s.path(filepath.Join(f.Dir, "history.jsonl")))
 	s.notes = filepath.Join(f.Dir, "analysis.json")
 	s.write(t, s.notes, "{}")
@@ -52,7 +53,7 @@ func (s *story) stillFailing(t *testing.T) {
 func (s *story) replaysFromHistory(t *testing.T) {
 	colleague := newProject(t, s.programs, s.kind)
 	colleague.write(t, "history.jsonl", s.history)
-	colleague.replayFails(t, "history.jsonl", "--trust", "-n=3")
+	colleague.replayFails(t, "history.jsonl", "--trust", "-n=3", "--failure="+s.name)
 }
 
 func (s *story) regressionFileFails(t *testing.T) {

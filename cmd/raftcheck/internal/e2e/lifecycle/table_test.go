@@ -91,12 +91,12 @@ var kinds = []kind{
 	{bug: "crash", failure: "the index is missing", setup: compose, checker: "node-health",
 		fatal: true, slowness: 2},
 	{bug: "alarm", failure: "the cache is nil", setup: retention, checker: "node-health",
-		// These also read the logs, which a history lacks.
+		// These also read the logs, so the history has to preserve their findings.
 		similar: `re-execution trace-applied trace-commits trace-durability trace-elections
 			trace-followers trace-leader-appends trace-leaders trace-leadership trace-logs
 			trace-memberships trace-quorums trace-reads trace-sessions trace-snapshots trace-stickiness
 			trace-timeouts trace-votes`},
-	{bug: "outage", failure: "unavailable: no writes", setup: restoredCache, checker: "availability",
+	{bug: "outage", failure: "refuses; error: status", setup: restoredCache, checker: "availability",
 		similar: "recovery membership-changes", slowness: 2,
 		settings: map[string]string{"availability-limit": "2s"}},
 	{bug: "crash-state", failure: "the meta file is empty", setup: restoredCache,
