@@ -102,6 +102,8 @@ type Details struct {
 	Variants []Variant
 	// PossibleCause is the display name for [Failure.MayFollowFrom].
 	PossibleCause string
+	// ProbablySameAs is the display name of a listed crash whose message differs only in a detail.
+	ProbablySameAs string
 	// NewSymptoms are the symptoms that a failure of earlier nights showed for the first time.
 	NewSymptoms []NewSymptom
 	// GoodBuildFailed reports that [Failure.GoodBuild] had another failure.
@@ -189,6 +191,7 @@ func (s *Results) failuresWith(plans []SavedPlan) []Failure {
 	for i := range all {
 		all[i].describeSymptoms(nights[1:], all)
 		all[i].findPossibleCause(all)
+		all[i].findRewording(all)
 		if searches {
 			all[i].countSets()
 		}

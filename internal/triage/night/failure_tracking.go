@@ -250,3 +250,12 @@ func (f *Failure) findPossibleCause(listed []Failure) {
 		}
 	}
 }
+
+// findRewording points to a listed failure that is probably f with another message.
+func (f *Failure) findRewording(listed []Failure) {
+	for i := range listed {
+		if o := &listed[i]; o.System == f.System && failure.ProbablySame(o.Title, f.Title) {
+			f.details.ProbablySameAs = o.details.Example.Name
+		}
+	}
+}

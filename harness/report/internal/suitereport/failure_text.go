@@ -153,6 +153,7 @@ func (f *Failure) Facts() string {
 	}
 	return f.describeOccurrences() + render.Prefixed("; first bad commit ", f.Commit) +
 		render.Prefixed("; in some runs it follows from: ", f.tracking().PossibleCause) +
+		render.Prefixed("; probably the same as: ", f.tracking().ProbablySameAs) +
 		render.Prefixed("; owner: ", f.Owner) +
 		render.Prefixed("; new "+render.Plural(len(newSymptoms), "symptom")+": ",
 			strings.Join(newSymptoms, ", "))
