@@ -29,7 +29,7 @@ bench-probes: build ## rare conditions per CPU minute in a NIGHT=15m of each of 
 	$(GO) run ./node/mutants/bench -budget $(NIGHT) -seed $(SEED) $(FLAGS) $(RAFTCHECKS)
 
 SEEN_OUTAGES     ?= B21 H10 T06 V03 W12 X08
-HELD_OUT_OUTAGES ?= B22 E10 H18 Q12 R01 T08
+HELD_OUT_OUTAGES ?= B20 B22 E10 H18 Q12 R01
 
 .PHONY: outage-names
 outage-names: build ## how often each of RAFTCHECKS confuses the outages of twelve mutants; takes an hour

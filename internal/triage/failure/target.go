@@ -241,7 +241,7 @@ func (t *Target) mayBeHiddenBy(p *Problem) bool {
 	name, kind := NameOf(t.Name), p.id().Kind
 	sameKind, exited := cause.ParseID(name).Kind == kind, p.Class == string(class.NodeDied)
 	switch {
-	case slices.Contains(t.Others, p.Failure()):
+	case slices.Contains(t.Others, p.Failure()), slices.Contains(t.Others, p.Formerly):
 		return false
 	case p.Checker == "linearizability", cause.Confusable(name, kind):
 		return true

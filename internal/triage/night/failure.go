@@ -274,7 +274,10 @@ func (f *Failure) addRuns(runs []*Run, problems [][]failure.Problem) {
 func (f *Failure) compareExamples(a, b occurrence) int {
 	p, q := &a.problems[a.symptom], &b.problems[b.symptom]
 	unmeasured := func(r *Run, p *failure.Problem) int {
-		return map[bool]int{false: 1}[slices.Contains(r.Measured, p.Failure())]
+		if slices.Contains(r.Measured, p.Failure()) {
+			return 0
+		}
+		return 1
 	}
 	flaws := func(o occurrence) []int {
 		isEffect := 1

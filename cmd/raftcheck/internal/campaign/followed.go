@@ -57,6 +57,7 @@ func findFailure(r failure.Run, name string) (found failure.Problem, _ error) {
 	switch {
 	case all == nil:
 		return found, exit.Usagef("name a run that is INVALID", "the run has no failure to follow")
+	case found.Formerly == name: // an earlier release gave that name to all of them
 	case len(matching) != 1:
 		return found, exit.Usagef("use "+strings.Join(all, " or "),
 			"%s matches %d of the run's failures", FailureFlag(name), len(matching))
@@ -74,6 +75,16 @@ func FailureFlag(name string) string { return failure.Flag(name) }
 
 // Failed reports whether the saved run broke a promise.
 func (f *Followed) Failed() bool { return f.Target.Name != "" }
+
+// FormerName returns the name that an earlier release gave to the target, or else its name.
+func (f *Followed) FormerName() string {
+	for _, p := range f.Evidence.Problems {
+		if p.Failure() == f.Target.Name && p.Formerly != "" {
+			return p.Formerly
+		}
+	}
+	return f.Target.Name
+}
 
 // IsOnlyFailure reports whether all findings of the saved run belong to the target. Earlier
 // releases saved results for a run as a whole, which only then apply to the target.

@@ -11,6 +11,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/report/internal/render"
+	"github.com/raftcheck/raftcheck/internal/text/phrase"
 	"github.com/raftcheck/raftcheck/internal/triage/runfacts"
 )
 
@@ -104,7 +105,7 @@ func (t *textWriter) paragraph(indent, s string) {
 	if s == "" {
 		return
 	}
-	for _, l := range render.Wrap(render.ForTerminal(s), t.proseWidth-len(indent)) {
+	for _, l := range phrase.Wrap(render.ForTerminal(s), t.proseWidth-len(indent)) {
 		t.line(indent + render.EscapeCICommands(l))
 	}
 }
@@ -138,12 +139,12 @@ func (t *textWriter) promiseTable(rows []check.Result) {
 	t.linef("  %-8s  %-*s  %s", "verdict", width, "promise", "details")
 	for _, row := range rows {
 		verdict := t.colorize(row.Validity, fmt.Sprintf("%-8s", verdictLabel(row)))
-		promise := render.Wrap(render.ForTerminal(DescribePromise(row)), width)
+		promise := phrase.Wrap(render.ForTerminal(DescribePromise(row)), width)
 		text := withoutQuote(verdictDetails(row))
 		if row.Checker != "" {
 			text += " [" + row.Checker + "]" + render.Prefixed(" ", string(row.Kind))
 		}
-		details := render.Wrap(render.ForTerminal(text), t.proseWidth-14-width)
+		details := phrase.Wrap(render.ForTerminal(text), t.proseWidth-14-width)
 		n := max(len(promise), len(details), 1)
 		promise, details = append(promise, make([]string, n)...), append(details, make([]string, n)...)
 		for i := range n {
@@ -273,7 +274,7 @@ func (t *textWriter) footer(r *Report) {
 		reasons = []string{titles.String() + "broken: " + brokenPromises(r)}
 	}
 	for _, why := range reasons {
-		for _, l := range render.Wrap(render.ForTerminal(why), t.proseWidth-len(VerdictWord(r))-4) {
+		for _, l := range phrase.Wrap(render.ForTerminal(why), t.proseWidth-len(VerdictWord(r))-4) {
 			t.line(indent + l)
 			indent = strings.Repeat(" ", len(VerdictWord(r))+4)
 		}

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/raftcheck/raftcheck/harness/report/internal/render"
+	"github.com/raftcheck/raftcheck/internal/text/phrase"
 	"github.com/raftcheck/raftcheck/internal/triage/failure"
 )
 
@@ -92,7 +93,7 @@ func (t *textWriter) list(title string, items []string) {
 	for _, item := range items {
 		indent := "    - "
 		item, expected, isWrong := strings.Cut(item, "\n"+wrongMark)
-		for _, l := range render.Wrap(render.ForTerminal(item), t.proseWidth-len(indent)) {
+		for _, l := range phrase.Wrap(render.ForTerminal(item), t.proseWidth-len(indent)) {
 			t.line(indent + render.EscapeCICommands(l))
 			indent = "      "
 		}

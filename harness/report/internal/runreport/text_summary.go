@@ -11,6 +11,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/report/internal/render"
 	"github.com/raftcheck/raftcheck/internal/finding/cause"
 	"github.com/raftcheck/raftcheck/internal/stdext/collect"
+	"github.com/raftcheck/raftcheck/internal/text/phrase"
 	"github.com/raftcheck/raftcheck/internal/triage/failure"
 	"github.com/raftcheck/raftcheck/internal/triage/runfacts"
 )
@@ -122,7 +123,7 @@ func (t *textWriter) fact(label, s string) {
 
 // wrappedFact writes a fact that may need several lines.
 func (t *textWriter) wrappedFact(label, text string) {
-	for _, line := range render.Wrap(render.ForTerminal(text), t.proseWidth-factIndent) {
+	for _, line := range phrase.Wrap(render.ForTerminal(text), t.proseWidth-factIndent) {
 		t.fact(label, render.EscapeCICommands(line))
 		label = ""
 	}

@@ -74,7 +74,7 @@ func (b *textWriter) suite(s *Suite) {
 	b.line("")
 	for _, text := range []string{s.Summary(), s.NewsLine(), s.headline(verdict), s.namesLine(),
 		s.title(verdict)} {
-		for _, line := range render.Wrap(render.ForTerminal(text), screenColumns) {
+		for _, line := range phrase.Wrap(render.ForTerminal(text), screenColumns) {
 			b.line(line)
 		}
 	}
@@ -89,7 +89,7 @@ func (b *textWriter) line(text string) {
 // paragraph wraps a text, if there is one, and cuts it off after maxLines.
 func (b *textWriter) paragraph(label, text string, maxLines int) {
 	const more = " ..."
-	lines := render.Wrap(render.ForTerminal(text), screenColumns-b.indent-len(more))
+	lines := phrase.Wrap(render.ForTerminal(text), screenColumns-b.indent-len(more))
 	if len(lines) > maxLines {
 		lines = append(lines[:maxLines-1], lines[maxLines-1]+more)
 	}

@@ -198,9 +198,14 @@ func (r *Run) Print(out io.Writer, label string) {
 // whyNotValid describes the target if the run showed it, since the headline may be another failure.
 func (r *Run) whyNotValid() string {
 	for _, p := range r.Evidence.Problems {
-		if r.target.ShowsIn(failure.Run{Outcome: p.Outcome, Problems: []failure.Problem{p}}) {
-			return terminal.SanitizedFirstLine(cmp.Or(p.Headline, p.Text))
+		if !r.target.ShowsIn(failure.Run{Outcome: p.Outcome, Problems: []failure.Problem{p}}) {
+			continue
 		}
+		text := terminal.SanitizedFirstLine(cmp.Or(p.Headline, p.Text))
+		if failure.ProbablySame(r.target.Name, p.Failure()) && !failure.HasName(&p, r.target.Name) {
+			return "probably the same crash: " + text
+		}
+		return text
 	}
 	if r.target.Name != "" && len(r.target.OthersIn(r.Evidence)) > 0 {
 		return "another failure: " + campaign.WhyNotValid(r.Result)

@@ -127,7 +127,8 @@ func (r *replay) readSeries(saved *store.Run) ([]Measured, error) {
 	err = errors.Join(err, output.ReadState(r.fallbackRatePath(saved), &inStore))
 	name := r.Target.Name
 	// Earlier releases copied rates from the run to the runs directory, so only one of them counts.
-	released := []Measured{inRun.Failures[name], inStore.Failures[name]}
+	released := []Measured{inRun.Failures[name], inStore.Failures[name],
+		inRun.Failures[r.FormerName()], inStore.Failures[r.FormerName()]}
 	if r.IsOnlyFailure() {
 		released = append(released, inRun.Measured, inStore.Measured)
 	}

@@ -19,7 +19,7 @@ var (
 	heldOut    = flag.String("held-out", "", "the mutants that are also measured by themselves")
 )
 
-// bug has the sorted names of the independent failures in each failing run of a mutant.
+// bug has the sorted names of the independent outages in each failing run of a mutant.
 type bug [][]string
 
 func TestNamesOfOutages(t *testing.T) {
@@ -65,11 +65,13 @@ func namesOf(t *testing.T, program, dir string) (b bug) {
 		}
 		var names []string
 		for _, f := range report.Failures {
-			if f.FollowsFrom == "" {
+			if f.FollowsFrom == "" && strings.HasPrefix(f.Name, "unavailable") {
 				names = append(names, f.Name)
 			}
 		}
-		b = append(b, slices.Sorted(slices.Values(names)))
+		if len(names) > 0 {
+			b = append(b, slices.Sorted(slices.Values(names)))
+		}
 	}
 	return b
 }
