@@ -98,16 +98,20 @@ func (c Coverage) Check(_ context.Context, in *Input) Result {
 			phrase.Count(len(in.timeline().Faults), "fault")),
 	}
 	if len(missing) > 0 {
-		res.Validity = Unknown
-		res.Reason = missing[0].Summary()
-		if !slices.ContainsFunc(missing, isGapWithoutOutage) {
-			res.BlockedBy = cause.BlockedByOutage
-		}
-		if n := len(missing) - 1; n > 0 {
-			res.Reason += fmt.Sprintf(" The report lists %s.", phrase.Count(n, "more gap"))
-		}
+		res.markGaps()
 	}
 	return res
+}
+
+// markGaps makes the result of [Coverage] Unknown, for the gaps that its findings describe.
+func (r *Result) markGaps() {
+	r.Validity, r.Reason = Unknown, r.Findings[0].Summary()
+	if n := len(r.Findings) - 1; n > 0 {
+		r.Reason += fmt.Sprintf(" The report lists %s.", phrase.Count(n, "more gap"))
+	}
+	if !slices.ContainsFunc(r.Findings, isGapWithoutOutage) {
+		r.BlockedBy = cause.BlockedByOutage
+	}
 }
 
 // isGapWithoutOutage reports whether a gap in the coverage cannot be the result of an outage.

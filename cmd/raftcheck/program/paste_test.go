@@ -157,7 +157,7 @@ func paste(ctx context.Context, command string) error {
 	if err != nil {
 		return err
 	}
-	defer os.RemoveAll(dir)
+	defer func() { _ = os.RemoveAll(dir) }() // it is in the temporary directory
 	sh := exec.Command("bash", "--posix", "-efc", `raftcheck() { printf '%s\0' "$@"; }; `+command)
 	sh.Dir, sh.Env = dir, []string{"PATH=" + dir}
 	out, err := sh.CombinedOutput()

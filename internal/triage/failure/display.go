@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/internal/finding/cause"
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
 	"github.com/raftcheck/raftcheck/internal/text/shell"
@@ -15,6 +16,10 @@ import (
 //     runs: "node crashed: index # out of range". See Problem.Failure.
 //   - Its display name replaces the name in reports: "node crashed: index 7 out of range".
 //   - A headline describes one finding. It is a title, "Stale read on n1", and then a summary.
+
+// Title returns the words that begin the headline of a finding of this run, such as "Stale read on
+// n1". The rest of the headline is [check.Finding.Summary].
+func (r *Run) Title(f check.Finding) string { return cause.Title(f.Class, f.Node, f.Summary()) }
 
 // DisplayName returns the name of a problem's failure with a real example in place of a pattern:
 // "stale read", "unavailable: no leader", "node crashed: index 7 out of range".

@@ -8,7 +8,6 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/report/internal/render"
-	"github.com/raftcheck/raftcheck/internal/finding/cause"
 	"github.com/raftcheck/raftcheck/internal/triage/failure"
 )
 
@@ -59,11 +58,11 @@ func (r *Report) findings() (all []finding) {
 			return cmp.Or(cmp.Compare(a.rankInClass, b.rankInClass), compareFindings(a, b))
 		})
 	}
+	run := r.triageRun()
 	for i := range all {
-		f := &all[i]
-		f.Title = cause.Title(f.Class, f.Node, f.Summary())
+		all[i].Title = run.Title(all[i].Finding)
 	}
-	return withLeadingFirst(all, r.triageRun())
+	return withLeadingFirst(all, run)
 }
 
 // compareFindings sorts likely root causes before their symptoms. It breaks ties by

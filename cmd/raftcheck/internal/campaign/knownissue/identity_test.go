@@ -49,8 +49,8 @@ func runsOfEveryKind(t *testing.T) []string {
 	return paths
 }
 
-// finish copies a saved run, and does what raftcheck does at the end of a run. It returns the report
-// and the paths of the directory, its bundle, and its history in a directory of its own.
+// finish copies a saved run, and does what raftcheck does at the end of a run. It returns the
+// report, and the paths of the directory, its bundle, and its history in a directory of its own.
 func finish(t *testing.T, path string) (r *report.Report, forms []string) {
 	t.Helper()
 	must := func(err error) {
