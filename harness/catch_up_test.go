@@ -1,6 +1,7 @@
 package harness
 
 import (
+	"slices"
 	"testing"
 	"time"
 
@@ -31,5 +32,29 @@ func TestOnlyAMemberThatLacksAnAcknowledgedWriteIsBehind(t *testing.T) {
 	want := map[sut.NodeID]timeline.Lag{"n3": {Index: 28, Since: 1, Ahead: "n1", AheadIndex: 102}}
 	if diff := cmp.Diff(a.behind(all), want); diff != "" {
 		t.Errorf("members that are behind (-got +want):\n%s", diff)
+	}
+}
+
+func TestOnlyANodeThatLacksAWriteIsStalled(t *testing.T) {
+	var indexes appliedIndexes
+	var stalls []time.Duration
+	for now := time.Duration(0); now < 5*time.Second; now += watchInterval {
+		// n1 and n2 apply writes for two seconds. n3 stops after the first.
+		index := uint64(1 + min(now, 2*time.Second)/watchInterval)
+		for id, applied := range map[sut.NodeID]uint64{"n1": index, "n2": index, "n3": 1} {
+			indexes.observe(id, applied, now)
+			if lag, isStalled := indexes.newStall(id, now); isStalled && id == "n3" && lag.Index == 1 {
+				stalls = append(stalls, now)
+			} else if isStalled {
+				t.Errorf("%s is stalled at %v: %+v", id, now, lag)
+			}
+		}
+		if now < 2*time.Second {
+			indexes.recordWrite(now, now)
+		}
+	}
+	want := []time.Duration{time.Second, 2 * time.Second, 3 * time.Second, 4 * time.Second}
+	if !slices.Equal(stalls, want) {
+		t.Errorf("n3 is stalled at %v, want %v", stalls, want)
 	}
 }

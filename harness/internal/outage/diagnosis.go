@@ -27,11 +27,12 @@ type Diagnosis struct {
 // An outage of the cluster also keeps each node and key from serving, so that time is left out. If
 // too little remains, the outage of the node or key gets the diagnosis of the cluster's outage.
 func (r *Run) Diagnose(scope servicelevel.Scope, during interval, limit time.Duration) Diagnosis {
-	var including []Outage
+	var including []Diagnosis
 	var includingTimes []interval
 	for _, o := range r.clusterOutages() {
 		if o.includes(scope) && o.Gap.Overlaps(during) {
-			including, includingTimes = append(including, o), append(includingTimes, o.Gap)
+			including = append(including, o.diagnosis)
+			includingTimes = append(includingTimes, o.Gap)
 		}
 	}
 	for _, own := range during.Without(includingTimes) {
@@ -42,19 +43,28 @@ func (r *Run) Diagnose(scope servicelevel.Scope, during interval, limit time.Dur
 	if len(including) == 0 {
 		return r.diagnose(scope, during, limit)
 	}
-	o := &including[0]
-	return r.diagnose(o.Scope, o.Counted, o.Limit)
+	return including[0]
 }
 
-// provedOfCluster returns the proved outages of the cluster, the widest first.
-func (r *Run) provedOfCluster() []Outage {
-	all := r.OfCluster(cmp.Or(r.promises.AvailabilityLimit, r.promises.RecoveryLimit))
-	return slices.DeleteFunc(all, func(o Outage) bool { return o.Verdict != Proved })
+// clusterOutage is a proved outage of the cluster.
+type clusterOutage struct {
+	Outage
+	diagnosis Diagnosis
 }
 
-// includes reports whether o, an outage of the cluster, explains an outage of a scope. A node or a
-// key may get only reads or only writes for a while, so a scope without an access is included.
-func (o *Outage) includes(scope servicelevel.Scope) bool {
+// diagnoseCluster returns the proved outages of the cluster, the widest first.
+func (r *Run) diagnoseCluster() (all []clusterOutage) {
+	for _, o := range r.OfCluster(cmp.Or(r.promises.AvailabilityLimit, r.promises.RecoveryLimit)) {
+		if o.Verdict == Proved {
+			all = append(all, clusterOutage{o, r.diagnose(o.Scope, o.Counted, o.Limit)})
+		}
+	}
+	return all
+}
+
+// includes reports whether o explains an outage of a scope. A node or a key may get only reads or
+// only writes for a while, so a scope without an access is included.
+func (o *clusterOutage) includes(scope servicelevel.Scope) bool {
 	hasOtherAccess := scope.Access != "" && o.Access != "" && scope.Access != o.Access
 	isNarrower := scope.IsCluster() && scope.Access == "" && o.Access != ""
 	return !hasOtherAccess && !isNarrower
@@ -66,9 +76,7 @@ func (r *Run) diagnose(scope servicelevel.Scope, during interval, limit time.Dur
 	// The first half of the limit is left to elections and to requests that they have lost.
 	settled := interval{From: (during.From + d.At) / 2, To: d.At}
 	d.Nodes = r.timeline.Statuses(settled)
-	failed := r.Requests.PendingIn(settled).Where(func(req servicelevel.Request) bool {
-		return scope.Includes(req) && !req.Succeeded
-	})
+	failed := r.failedRequests(scope, settled, during)
 	leader := leaderAmong(d.Nodes)
 	refuses, hangs := cause.ClusterRefuses, cause.ClusterHangs
 	switch {
@@ -95,6 +103,18 @@ func (r *Run) diagnose(scope servicelevel.Scope, during interval, limit time.Dur
 		d.State, d.Error = refuses, r.typicalError(failed)
 	}
 	return d
+}
+
+// failedRequests returns the failed requests of a scope while the cluster had settled. A key gets
+// few requests, so it has those of its whole outage.
+func (r *Run) failedRequests(
+	scope servicelevel.Scope, settled, whole interval,
+) servicelevel.Requests {
+	isFailure := func(req servicelevel.Request) bool { return scope.Includes(req) && !req.Succeeded }
+	if scope.Key != "" {
+		return r.requestsByKey()[servicelevel.Scope{Key: scope.Key}].PendingIn(whole).Where(isFailure)
+	}
+	return r.Requests.PendingIn(settled).Where(isFailure)
 }
 
 // leaderAmong returns the running node that leads in the highest term, or "".
@@ -175,7 +195,7 @@ func (r *Run) typicalError(failed servicelevel.Requests) string {
 	usual := r.usualErrors()
 	counts := map[string]int{}
 	var best, bestPattern string
-	for _, req := range failed {
+	for _, req := range sample(failed) {
 		text := r.Completion(req).Error
 		pattern := cause.StableRefusal(text, r.timeline.Nodes)
 		counts[pattern]++
@@ -190,10 +210,15 @@ func (r *Run) typicalError(failed servicelevel.Requests) string {
 // errorsBeforeFaults returns the masked errors of the requests before the first fault.
 func (r *Run) errorsBeforeFaults() map[string]bool {
 	all := map[string]bool{}
-	for _, req := range r.BeforeFaults() {
-		if !req.Succeeded {
-			all[cause.StableRefusal(r.Completion(req).Error, r.timeline.Nodes)] = true
-		}
+	failed := r.BeforeFaults().Where(func(req servicelevel.Request) bool { return !req.Succeeded })
+	for _, req := range sample(failed) {
+		all[cause.StableRefusal(r.Completion(req).Error, r.timeline.Nodes)] = true
 	}
 	return all
+}
+
+// sample returns the last requests, since masking the errors of all would be slow.
+func sample(all servicelevel.Requests) servicelevel.Requests {
+	const size = 1000
+	return all[max(len(all)-size, 0):]
 }

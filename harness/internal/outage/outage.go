@@ -6,6 +6,7 @@ package outage
 import (
 	"encoding/json"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"sync"
@@ -94,7 +95,8 @@ type Run struct {
 	opTimeout      time.Duration // 0 if it is not known
 	latency        func() time.Duration
 	index          func() *requestIndex
-	clusterOutages func() []Outage
+	clusterOutages func() []clusterOutage
+	requestsByKey  func() map[servicelevel.Scope]servicelevel.Requests
 	usualErrors    func() map[string]bool
 	followersServe map[string]bool // the functions that followers serve
 	everSucceeded  map[string]bool // the functions that ever succeeded
@@ -113,7 +115,10 @@ func New(h *history.History, promises *history.Header, t *timeline.Timeline) *Ru
 	r.calls, _ = h.Calls() // without calls there are no requests
 	r.latency = sync.OnceValue(func() time.Duration { return r.Requests.Quality().Latency })
 	r.index = sync.OnceValue(func() *requestIndex { return newRequestIndex(r.Requests) })
-	r.clusterOutages = sync.OnceValue(r.provedOfCluster)
+	r.clusterOutages = sync.OnceValue(r.diagnoseCluster)
+	r.requestsByKey = sync.OnceValue(func() map[servicelevel.Scope]servicelevel.Requests {
+		return maps.Collect(r.Requests.GroupBy(byKey))
+	})
 	r.usualErrors = sync.OnceValue(r.errorsBeforeFaults)
 	var config struct {
 		Timeout time.Duration `json:"op_timeout_ns"`
@@ -187,8 +192,7 @@ func (r *Run) OfNodesAndKeys(limit time.Duration) []Outage {
 	all := r.find(r.Requests, limit,
 		func(req request) scope { return scope{Node: req.Node} },
 		func(req request) scope { return scope{Node: req.Node, Access: req.Access, F: req.F} },
-		func(req request) scope { return scope{Key: req.Key} },
-		byKeyAndAccess)
+		byKey, byKeyAndAccess)
 	// Transactions have no key, so grouping them by key gives the scope of the cluster. Drop those
 	// outages, since [Run.OfCluster] covers that scope.
 	return slices.DeleteFunc(all, func(o Outage) bool { return o.IsCluster() })
@@ -205,6 +209,8 @@ func (r *Run) LostFunctions(since, limit time.Duration) (all []Outage) {
 	}
 	return slices.DeleteFunc(all, func(o Outage) bool { return o.Verdict == Exempt })
 }
+
+func byKey(r servicelevel.Request) servicelevel.Scope { return servicelevel.Scope{Key: r.Key} }
 
 func byFunction(r servicelevel.Request) servicelevel.Scope {
 	return servicelevel.Scope{Access: r.Access, F: r.F}

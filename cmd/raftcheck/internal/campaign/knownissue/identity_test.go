@@ -67,7 +67,7 @@ func finish(t *testing.T, path string) (r *report.Report, forms []string) {
 		must(os.Mkdir(dir, 0o700))
 		must(os.Link(path, filepath.Join(dir, store.HistoryFile)))
 	} else {
-		must(os.CopyFS(dir, os.DirFS(original.Dir())))
+		must(os.CopyFS(dir, os.DirFS(filepath.Dir(original.HistoryPath()))))
 	}
 	saved, err := store.Open("", dir)
 	must(err)

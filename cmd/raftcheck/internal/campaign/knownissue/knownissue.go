@@ -175,6 +175,8 @@ func (k Issues) match(run *failure.Run) (failure.Outcome, []failure.Problem, Iss
 			validities = append(validities, check.Unknown)
 			unexamined = append(unexamined, check.Result{Checker: row.Checker, Property: row.Property,
 				Reason: "the violations are known issues, but " + row.Unexamined + " were not examined"})
+		default: // it may be the only promise that the run has checked
+			validities = append(validities, check.Valid)
 		}
 	}
 	switch check.Merge(validities...) {
