@@ -235,8 +235,8 @@ func (t *Target) whyCheckerUndecided(r, paired Run) string {
 
 // mayBeHiddenBy reports whether another problem of the same checker may hide the failure. It may if
 // the checker cannot report both: it reports only the first violation of a key, a process exits
-// only once, and an outage covers those within it. A new problem may also be the same bug with another
-// message.
+// only once, and an outage covers those within it. A new problem may also be the same bug with
+// another message.
 func (t *Target) mayBeHiddenBy(p *Problem) bool {
 	name, kind := NameOf(t.Name), p.id().Kind
 	sameKind, exited := cause.ParseID(name).Kind == kind, p.Class == string(class.NodeDied)
