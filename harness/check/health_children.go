@@ -7,13 +7,10 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/internal/logalarm"
 	"github.com/raftcheck/raftcheck/harness/internal/timeline"
+	"github.com/raftcheck/raftcheck/internal/finding/cause"
 	"github.com/raftcheck/raftcheck/internal/finding/class"
 	"github.com/raftcheck/raftcheck/internal/observe/childcrash"
 )
-
-// sameCrashWithin is the longest time between two signs of one crash. A process may print a stack
-// trace or dump its core in between.
-const sameCrashWithin = 5 * time.Second
 
 // childCrashes returns a finding for each process of a node that died of a signal which no fault
 // explains. It omits a crash that is already reported, as the node's exit or by a finding in
@@ -43,11 +40,11 @@ func childCrashes(
 		if name := in.timeline().AlarmExemption(node, at, p, signal); name != "" {
 			if at >= exemptUntil[signal] {
 				exempt.add(name, f)
-				exemptUntil[signal] = at + sameCrashWithin
+				exemptUntil[signal] = at + cause.SameCrashWithin
 			}
 			continue
 		}
-		duplicateUntil[signal] = at + sameCrashWithin
+		duplicateUntil[signal] = at + cause.SameCrashWithin
 		f.Text = fmt.Sprintf("A process of %s died of %s, and no injected fault explains that.", node,
 			signal) + timedEvidence(in, f, p)
 		found = append(found, f)
@@ -55,12 +52,12 @@ func childCrashes(
 	return found
 }
 
-// diedAround reports whether a node exited by itself within sameCrashWithin of at, as a wrapper
-// script does when its child has crashed.
+// diedAround reports whether a node exited by itself within [cause.SameCrashWithin] of at, as a
+// wrapper script does when its child has crashed.
 func diedAround(in *Input, node string, at time.Duration) bool {
 	return slices.ContainsFunc(in.timeline().Exits, func(x timeline.Exit) bool {
 		return x.Op.Node == node && x.Cause == timeline.Itself &&
-			(x.Op.Time-at).Abs() <= sameCrashWithin
+			(x.Op.Time-at).Abs() <= cause.SameCrashWithin
 	})
 }
 
@@ -68,7 +65,7 @@ func diedAround(in *Input, node string, at time.Duration) bool {
 // given signal and time. It does if its log line names the same signal. Any alarm but a data race
 // also covers SIGABRT, since a process prints the reason before it aborts.
 func reportsCrash(f Finding, signal string, at time.Duration) bool {
-	if hasTime := len(f.Ops) > 0; hasTime && (f.Time-at).Abs() > sameCrashWithin {
+	if hasTime := len(f.Ops) > 0; hasTime && (f.Time-at).Abs() > cause.SameCrashWithin {
 		return false
 	}
 	loggedSignal, _ := childcrash.Find([]byte(f.Log.Line))

@@ -206,10 +206,7 @@ func (r *recoveryCheck) recoveryTimes() (all []recoveryTime) {
 			all = append(all, r.statusRecoveryTime(node))
 		}
 	}
-	byKey := func(req servicelevel.Request) servicelevel.Scope {
-		return servicelevel.Scope{Key: req.Key}
-	}
-	for scope, requests := range in.outages().Requests.GroupBy(byKey) {
+	for scope, requests := range in.outages().Requests.GroupBy(servicelevel.ByKey) {
 		wasUsed := requests.FirstSuccess() != history.Never ||
 			requests[len(requests)-1].From >= r.healedAt
 		if scope.Key != "" && wasUsed {

@@ -117,7 +117,7 @@ func New(h *history.History, promises *history.Header, t *timeline.Timeline) *Ru
 	r.index = sync.OnceValue(func() *requestIndex { return newRequestIndex(r.Requests) })
 	r.clusterOutages = sync.OnceValue(r.diagnoseCluster)
 	r.requestsByKey = sync.OnceValue(func() map[servicelevel.Scope]servicelevel.Requests {
-		return maps.Collect(r.Requests.GroupBy(byKey))
+		return maps.Collect(r.Requests.GroupBy(servicelevel.ByKey))
 	})
 	r.usualErrors = sync.OnceValue(r.errorsBeforeFaults)
 	var config struct {
@@ -192,7 +192,7 @@ func (r *Run) OfNodesAndKeys(limit time.Duration) []Outage {
 	all := r.find(r.Requests, limit,
 		func(req request) scope { return scope{Node: req.Node} },
 		func(req request) scope { return scope{Node: req.Node, Access: req.Access, F: req.F} },
-		byKey, byKeyAndAccess)
+		servicelevel.ByKey, byKeyAndAccess)
 	// Transactions have no key, so grouping them by key gives the scope of the cluster. Drop those
 	// outages, since [Run.OfCluster] covers that scope.
 	return slices.DeleteFunc(all, func(o Outage) bool { return o.IsCluster() })
@@ -209,8 +209,6 @@ func (r *Run) LostFunctions(since, limit time.Duration) (all []Outage) {
 	}
 	return slices.DeleteFunc(all, func(o Outage) bool { return o.Verdict == Exempt })
 }
-
-func byKey(r servicelevel.Request) servicelevel.Scope { return servicelevel.Scope{Key: r.Key} }
 
 func byFunction(r servicelevel.Request) servicelevel.Scope {
 	return servicelevel.Scope{Access: r.Access, F: r.F}

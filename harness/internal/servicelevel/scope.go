@@ -66,3 +66,6 @@ func (rs Requests) GroupBy(scopeOf func(Request) Scope) iter.Seq2[Scope, Request
 
 // ByAccess separates the cluster's reads from its writes; see [Requests.GroupBy].
 func ByAccess(r Request) Scope { return Scope{Access: r.Access} }
+
+// ByKey separates the requests of each key; see [Requests.GroupBy].
+func ByKey(r Request) Scope { return Scope{Key: r.Key} }

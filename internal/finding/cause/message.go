@@ -145,7 +145,7 @@ func (f Finding) mayEndWith(x *Exit, all []Finding) bool {
 	}
 	longestDelay := clockSlack
 	if x.isBySignal() || x.Code == uncaughtException || x.Code == rustPanic {
-		longestDelay = longestExit
+		longestDelay = SameCrashWithin
 	}
 	return slices.ContainsFunc(all, func(o Finding) bool {
 		isSoonAfter := f.Time-clockSlack <= o.Time && o.Time <= f.Time+longestDelay
@@ -153,8 +153,9 @@ func (f Finding) mayEndWith(x *Exit, all []Finding) bool {
 	})
 }
 
-// longestExit is how long a crashed process may take to run its handlers or dump its core.
-const longestExit = 5 * time.Second
+// SameCrashWithin is the longest time between two signs of one crash. A process may print a stack
+// trace or dump its core in between.
+const SameCrashWithin = 5 * time.Second
 
 func (x *Exit) isBySignal() bool {
 	const maxSignal = 64
