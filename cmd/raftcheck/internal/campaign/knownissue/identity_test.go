@@ -193,3 +193,25 @@ func TestAKnownIssueAcceptsOnlyWhatItsFailureHasBlocked(t *testing.T) {
 		}
 	}
 }
+
+func TestASearchGetsNoVerdictFromARunThatAKnownIssueHasBlocked(t *testing.T) {
+	for _, c := range []struct {
+		inSearch bool
+		other    check.Result
+		want     report.Outcome
+	}{
+		{true, check.Result{Validity: check.Unknown, BlockedBy: "outage"}, report.RunUnknown},
+		{true, check.Result{Validity: check.Valid}, report.RunKnown},
+		{false, check.Result{Validity: check.Unknown, BlockedBy: "outage"}, report.RunKnown},
+	} {
+		r := report.Build(report.Input{Verdict: check.Invalid, Results: []check.Result{
+			{Checker: "a", Validity: check.Invalid, Findings: []check.Finding{{Class: "node died"}}},
+			c.other,
+		}})
+		row := report.SuiteRun{Search: c.inSearch}
+		paste(t, offeredEntries(r), today).Apply(&row, r)
+		if row.Outcome != c.want || len(row.Known) != 1 {
+			t.Errorf("%+v: got %v with the issues %q", c, row.Outcome, row.Known)
+		}
+	}
+}

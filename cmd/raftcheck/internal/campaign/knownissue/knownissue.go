@@ -307,9 +307,18 @@ func (k Issues) ApplyAs(system, workload string, runRow *report.SuiteRun, rep *r
 	switch {
 	case rep.Verdict == check.Invalid:
 		runRow.Outcome, runRow.Problems, runRow.Known = k.matchAndCount(evidenceOf(rep))
+		// A green search claims to rule out other bugs, which takes runs that checked every promise.
+		if runRow.Search && runRow.Outcome == failure.Known && hasUndecidedPromise(rep) {
+			runRow.Outcome = failure.Unknown
+		}
 	case runRow.Outcome == failure.Unknown && len(runRow.Problems) > 0:
 		runRow.Known = k.explainUnknown(evidenceOf(rep), &runRow.Problems[0])
 	}
+}
+
+func hasUndecidedPromise(r *report.Report) bool {
+	return slices.ContainsFunc(r.Properties,
+		func(row check.Result) bool { return row.Validity == check.Unknown })
 }
 
 // explainUnknown marks p, the reason why a run has no verdict, if an issue has its name as failure.
