@@ -25,7 +25,8 @@
 // write. Otherwise the core has the last write of the value that had begun, or all writes of the
 // value if the last cannot be the source. The operation that replaced the value is in the core as
 // well, since there is no contradiction without it. A value that was never written stands alone, or
-// with a write of it that was reported as failed.
+// with a write of it that was reported as failed. If indeterminate writes could have supplied the
+// value, the core also has the earlier operations that needed these writes.
 //
 // Other objects are similar: an element comes with the operation that added it, a release of a lock
 // with the acquire, and a value in a transaction with the transaction that wrote it.
@@ -110,7 +111,7 @@ func (c *Checker) subjects(
 	if err != nil {
 		return nil, "", err
 	}
-	s := &explainer{h, calls, h.Faults(), &check.Input{History: h}}
+	s := &explainer{h: h, calls: calls, faults: h.Faults(), in: &check.Input{History: h}}
 	if m.isRegister {
 		all, err = s.registers(ctx)
 		return all, "keys", err
@@ -377,4 +378,6 @@ type explainer struct {
 	calls  []history.Call
 	faults []history.Fault
 	in     *check.Input // wraps h, to ask whether the cluster had time to converge
+	// writesByValue caches the results of [explainer.writesOf].
+	writesByValue map[string][]int32
 }

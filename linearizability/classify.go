@@ -85,6 +85,7 @@ func determineClass(
 		c.class = class.PhantomValue
 		return c
 	}
+	p = p.since(all, rewrittenAt(all, step))
 	if c.contradictedBy = conflictingCAS(all, p); c.contradictedBy >= 0 {
 		c.class = class.ConflictingCAS
 		return c
@@ -103,6 +104,27 @@ func determineClass(
 	return c
 }
 
+// rewrittenAt returns the call of the last write of the step's value that was acknowledged before
+// the step was called. An operation that had returned by then is not to blame for the step. A core
+// may still need it, to show that an indeterminate write had already taken effect.
+func rewrittenAt(all []register.Op, step *register.Op) int64 {
+	last := int64(math.MinInt64)
+	for i := range all {
+		if o := &all[i]; o.Mutates() && !o.Maybe && o.B == step.A && o.Ret < step.Call {
+			last = max(last, o.Call)
+		}
+	}
+	return last
+}
+
+// since returns p without the operations that had returned before the time t.
+func (p *provenCore) since(all []register.Op, t int64) *provenCore {
+	isEarlier := func(i int32) bool { return all[i].Ret < t }
+	return &provenCore{step: p.step,
+		core:   slices.DeleteFunc(slices.Clone(p.core), isEarlier),
+		pivots: slices.DeleteFunc(slices.Clone(p.pivots), isEarlier)}
+}
+
 // abortedWrite returns the index of a write that was reported as failed and wrote what the step
 // found. Either no other operation had begun to write that value, or the proof no longer holds if
 // the failed write took effect while it was under way. It returns -1 if there is no such write.
@@ -119,7 +141,7 @@ func abortedWrite(all, failed []register.Op, p *provenCore) int32 {
 	if chosen < 0 || !hasWriter(all, p.step) {
 		return chosen
 	}
-	if !proves(all, p.core) {
+	if failed[chosen].Ret < rewrittenAt(all, step) || !proves(all, p.core) {
 		return -1
 	}
 	happened := failed[chosen]

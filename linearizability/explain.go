@@ -89,6 +89,14 @@ func (s *explainer) explain(
 		sentence:      func(i int32) string { return describer.sentence(&k.ops[i]) },
 		evidence:      describer.evidence(step, v),
 	}
+	mayHaveSupplied := func(i int32) bool { return k.ops[i].Maybe && k.ops[i].B == step.A }
+	if v.contradictedBy >= 0 && slices.ContainsFunc(p.pivots, mayHaveSupplied) {
+		ex.evidence = append(ex.evidence, "A write without a response takes effect at most once, so "+
+			"it cannot explain both this result and the earlier results in the proof.")
+	}
+	if v.class == class.PhantomValue {
+		ex.evidence = append(ex.evidence, describer.writeToAnotherKey(step)...)
+	}
 	if v.failedWrite >= 0 && k.failed[v.failedWrite].ID != step.ID {
 		ex.Ops = append(ex.Ops, int64(s.calls[k.failed[v.failedWrite].ID].Invoke))
 	}

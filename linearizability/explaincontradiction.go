@@ -3,6 +3,7 @@ package linearizability
 import (
 	"cmp"
 	"fmt"
+	"slices"
 
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/internal/finding/class"
@@ -139,6 +140,39 @@ func (e registerExplainer) evidence(x *register.Op, cls classification) (lines [
 		lines = append(lines, "Later: "+e.sentence(&e.ops[cls.witness]))
 	}
 	return lines
+}
+
+// writeToAnotherKey describes the last write that sent the value which x found to another key
+// before x returned, if there is such a write.
+func (e registerExplainer) writeToAnotherKey(x *register.Op) []string {
+	for _, i := range slices.Backward(e.writesOf(e.values[x.A])) {
+		c := &e.calls[i]
+		if key := e.h.Invocation(c).Key; key != e.key && int64(c.From) <= x.Ret {
+			return []string{fmt.Sprintf("A client had sent %s to another key, %s%s", e.literal(x.A),
+				phrase.Inline(keyName(key)), timesClause(c))}
+		}
+	}
+	return nil
+}
+
+// writesOf returns the calls that tried to write a value to any register, in order.
+func (s *explainer) writesOf(value string) []int32 {
+	if s.writesByValue == nil {
+		s.writesByValue = map[string][]int32{}
+		keys, _ := s.h.ByKey() // the check has already reported any error
+		for _, keyCalls := range keys {
+			k, err := decode(s.h, s.calls, keyCalls)
+			if err != nil {
+				continue
+			}
+			for _, o := range slices.Concat(k.ops, k.failed) {
+				if o.Mutates() {
+					s.writesByValue[k.values[o.B]] = append(s.writesByValue[k.values[o.B]], o.ID)
+				}
+			}
+		}
+	}
+	return slices.Sorted(slices.Values(s.writesByValue[value]))
 }
 
 // sentence describes one operation with its node and its times.

@@ -45,6 +45,10 @@ type invalidHistory interface {
 	// quickProof returns operations that prove that there is no order once the operations that
 	// returned at end are known, or nil if finding them takes a search.
 	quickProof(end int64) []int32
+	// indeterminateSources returns the indeterminate operations that may have written what the
+	// operations that returned at end found. Such an operation takes effect at most once, which a
+	// proof can use only if the operation is a pivot.
+	indeterminateSources(end int64) []int32
 	// proves reports whether some operations, with those that they depend on, certainly prove that the
 	// history is impossible.
 	proves(pivots []int32) bool

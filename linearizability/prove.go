@@ -3,6 +3,7 @@ package linearizability
 import (
 	"cmp"
 	"context"
+	"math"
 	"slices"
 
 	"github.com/raftcheck/raftcheck/harness/check"
@@ -33,13 +34,15 @@ func prove(ctx context.Context, s invalidHistory) (p provenCore, found bool) {
 	}
 	slices.SortStableFunc(known, func(a, b int32) int { return cmp.Compare(s.at(a).ret, s.at(b).ret) })
 	end := s.at(known[len(known)-1]).ret
+	var sources []int32
+	proves := func(pivots []int32) bool { return s.proves(slices.Concat(pivots, sources)) }
 	pivots := s.quickProof(end)
-	for n := 8; pivots == nil; n *= 4 {
-		lastReturned := known[max(0, len(known)-n):]
-		if s.proves(lastReturned) {
-			pivots = slices.Clone(lastReturned)
-		} else if n >= len(known) {
-			break
+	if pivots == nil {
+		pivots = provingSuffix(known, proves)
+	}
+	if pivots == nil {
+		if sources = s.indeterminateSources(end); len(sources) > 0 {
+			pivots = provingSuffix(known, proves)
 		}
 	}
 	if pivots == nil {
@@ -54,17 +57,33 @@ func prove(ctx context.Context, s invalidHistory) (p provenCore, found bool) {
 		}
 		return cmp.Compare(y.call, x.call)
 	})
-	return coreOf(ctx, s, check.Fewest(pivots, s.proves), nil, end), true
+	return coreOf(ctx, s, append(check.Fewest(pivots, proves), sources...), nil, end), true
+}
+
+// provingSuffix returns a copy of the last operations in known that are a proof, or nil.
+func provingSuffix(known []int32, proves func([]int32) bool) []int32 {
+	for n := 8; ; n *= 4 {
+		if last := known[max(0, len(known)-n):]; proves(last) {
+			return slices.Clone(last)
+		}
+		if n >= len(known) {
+			return nil
+		}
+	}
 }
 
 // coreOf returns the core for pivots that contradict each other. base are other operations that
 // matter, if they are known; end is the first time at which no order exists.
 func coreOf(ctx context.Context, s invalidHistory, pivots, base []int32, end int64) provenCore {
 	slices.Sort(pivots)
+	overwritten := lastOverwrite(s, end)
 	blame := func(i int32) int {
 		x := s.at(i)
-		if x.blame == blameResult && x.ret == end {
+		switch {
+		case x.blame == blameResult && x.ret == end:
 			return blameLastResult
+		case x.blame == blameRefusal && x.ret < overwritten:
+			return blameResult // what happened at end says nothing about the value that it was refused for
 		}
 		return x.blame
 	}
@@ -77,6 +96,23 @@ func coreOf(ctx context.Context, s invalidHistory, pivots, base []int32, end int
 		p.core = s.extend(p.core, pivots, p.step, ordered)
 	}
 	return p
+}
+
+// lastOverwrite returns the call of the last plain write that had returned before the operations
+// that returned at end were called.
+func lastOverwrite(s invalidHistory, end int64) int64 {
+	began, last := end, int64(math.MinInt64)
+	for i := range int32(s.size()) {
+		if x := s.at(i); x.ret == end {
+			began = min(began, x.call)
+		}
+	}
+	for i := range int32(s.size()) {
+		if x := s.at(i); x.blame == blameNone && x.ret < began {
+			last = max(last, x.call)
+		}
+	}
+	return last
 }
 
 // hasOrderBeforeStep reports whether the operations of core are linearizable up to the return of

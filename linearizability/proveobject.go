@@ -90,6 +90,8 @@ func (s *invalidObject) decide(
 
 func (s *invalidObject) quickProof(int64) []int32 { return nil }
 
+func (s *invalidObject) indeterminateSources(int64) []int32 { return nil }
+
 func (s *invalidObject) proves(pivots []int32) bool {
 	return s.frontier != nil && s.frontier.proves(pivots)
 }

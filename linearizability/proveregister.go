@@ -145,6 +145,21 @@ func (s *invalidRegister) quickProof(end int64) []int32 {
 	return nil
 }
 
+func (s *invalidRegister) indeterminateSources(end int64) (sources []int32) {
+	found := map[register.Value]bool{}
+	for i := range s.ops {
+		if v, observes := s.ops[i].Observes(); observes && s.ops[i].Ret == end {
+			found[v] = true
+		}
+	}
+	for i := range s.ops {
+		if o := &s.ops[i]; o.Maybe && o.Call <= end && found[o.B] {
+			sources = append(sources, int32(i))
+		}
+	}
+	return sources
+}
+
 // overwriterOf returns the first operation that shows that the value which operation i read was
 // gone before i was called. It considers only operations that began after all writes of that value
 // had ended, and returns -1 if there is none.

@@ -22,6 +22,8 @@ type Object struct {
 	// Other is like Step for operations that are not in the core. It may return more states than the
 	// operation can really produce.
 	Other func(next []uint32, state uint32, i int32) []uint32
+	// Twins reports whether two operations are indeterminate and have the same effect. It may be nil.
+	Twins func(i, j int32) bool
 }
 
 // Proves reports whether the operations in core certainly have no valid order, whichever of the
@@ -119,10 +121,13 @@ type frontier struct {
 	states []state
 	known  map[state]bool
 	// open holds the core's operations under way by slot; used marks the slots that are taken.
-	open   [64]int32
-	used   uint64
-	others []int32
-	next   []uint32 // scratch space for Step
+	open [64]int32
+	used uint64
+	// earlierTwins holds by slot the slots of the twins that were called earlier. Twins can take each
+	// other's place, so it is enough to try them in the order of their calls.
+	earlierTwins [64]uint64
+	others       []int32
+	next         []uint32 // scratch space for Step
 }
 
 // expand adds the states that can be reached from the states at index from and later.
@@ -163,7 +168,8 @@ func (f *frontier) applyOther(s state, i int32) {
 
 // place adds the states after a mutator of the core.
 func (f *frontier) place(s state, slot int) {
-	if i := f.open[slot]; !f.Observes(i) {
+	isNextTwin := f.earlierTwins[slot]&^s.placed == 0
+	if i := f.open[slot]; isNextTwin && !f.Observes(i) {
 		for _, v := range f.Step(nil, s.value, i) {
 			f.addState(state{s.placed | 1<<slot, v})
 		}
@@ -186,7 +192,7 @@ func (f *frontier) call(i int32) bool {
 		return false
 	}
 	slot := bits.TrailingZeros64(^f.used)
-	f.open[slot] = i
+	f.open[slot], f.earlierTwins[slot] = i, f.openTwins(i)
 	f.used |= 1 << slot
 	if f.Observes(i) {
 		// Adding every state again lets the new observer take effect wherever it can.
@@ -200,6 +206,16 @@ func (f *frontier) call(i int32) bool {
 	}
 	f.expand(n)
 	return true
+}
+
+// openTwins returns the slots of the twins of operation i.
+func (f *frontier) openTwins(i int32) (slots uint64) {
+	for rest := f.used; rest != 0 && f.Twins != nil; rest &= rest - 1 {
+		if slot := bits.TrailingZeros64(rest); f.Twins(i, f.open[slot]) {
+			slots |= 1 << slot
+		}
+	}
+	return slots
 }
 
 // finish ends an operation of the core, which must have taken effect.

@@ -135,6 +135,10 @@ func (vf *Verifier) Proves(core []int32) bool {
 			}
 			return next
 		},
+		Twins: func(i, j int32) bool {
+			a, b := &vf.ops[i], &vf.ops[j]
+			return a.Maybe && b.Maybe && a.Kind == b.Kind && a.A == b.A && a.B == b.B
+		},
 	}
 	first, last := x.span(core)
 	from := []uint32{uint32(register.Absent)}
