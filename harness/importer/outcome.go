@@ -77,7 +77,7 @@ func (r *reader) decideOutcomes(all []*call, l layout) *outcomeEvidence {
 // outcome returns the outcome of an operation from its whole reply. One word that indicates failure
 // outweighs any words that indicate success. An outcome given by the map is final, except for a
 // compare-and-set that is ok but returns false. Jepsen's outcome is final too, unless another field
-// of the record reports a failure.
+// of the record reports a failure. An error decides only if no word states the outcome.
 func (d *outcomeDecider) outcome(c *call) outcome {
 	if !c.hasEnded() {
 		return indeterminate
@@ -94,8 +94,11 @@ func (d *outcomeDecider) outcome(c *call) outcome {
 			return o
 		}
 	}
-	out := happened
+	out, isStated := happened, slices.ContainsFunc(c.facts, fact.statesOutcome)
 	for i := range c.facts {
+		if isStated && c.facts[i].isError() {
+			continue
+		}
 		if o := d.factOutcome(c, &c.facts[i]); o != happened && out != indeterminate {
 			out = o
 		}
@@ -170,6 +173,15 @@ func (d *outcomeDecider) factOutcome(c *call, f *fact) outcome {
 	}
 	return d.assumeOutcome(c, f)
 }
+
+// statesOutcome reports whether f is a word that leaves no doubt: "fail", or Jepsen's "ok".
+func (f fact) statesOutcome() bool {
+	return f.isOutcomeField() && f.part != partError && outcomeOf(f.value) == failed ||
+		f.isJepsen() && nameOf(f.value) == "ok"
+}
+
+// isError reports whether f is in a field for errors. A field named "unknown" gives an outcome.
+func (f fact) isError() bool { return f.part == partError && lastWord(f.field.path) != "unknown" }
 
 // isRefusal reports whether f is the answer false to a compare-and-set.
 func (c *call) isRefusal(f fact) bool {

@@ -3,11 +3,14 @@ package importer
 import (
 	"archive/zip"
 	"bytes"
+	"fmt"
 	"strings"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
 	"golang.org/x/text/encoding/charmap"
+
+	"github.com/raftcheck/raftcheck/harness/history"
 )
 
 // TestUnknownWordIsNotSuccess checks each rule of outcome.go on a small history. wary is the
@@ -236,5 +239,45 @@ func TestMicrosecondsSince1970(t *testing.T) {
 	}
 	if took := r.History.Ops.At(1).Time - r.History.Ops.At(0).Time; took.Milliseconds() != 1 {
 		t.Errorf("it took %v, want 1ms", took)
+	}
+}
+
+func TestAStatedOutcomeWinsOverAnError(t *testing.T) {
+	const (
+		jepsen = `{:type :%s, :f :write, :value 1, :process 0, :time 2, :error %s}`
+		invoke = "{:type :invoke, :f :write, :value 1, :process 0, :time 1}\n"
+		line   = `{"op":"write","value":1,"start":1,"end":2,"status":%q,"error":%s}`
+	)
+	for _, tc := range []struct {
+		form, format, word string
+		want               history.Type
+	}{
+		{"both ends", invoke + jepsen, "fail", history.Fail},
+		{"both ends", invoke + jepsen, "ok", history.Ok},
+		{"both ends", invoke + jepsen, "info", history.Info},
+		{"the end", jepsen, "fail", history.Fail},
+		{"the end", jepsen, "ok", history.Ok},
+		{"the end", jepsen, "info", history.Info},
+		{"a log", line, "fail", history.Fail},
+		{"a log", line, "failed", history.Info},
+		{"a log", strings.Replace(line, "{", `{"unknown":true,`, 1), "fail", history.Info},
+		{"a log in pairs", `{"op":"write","value":1,"client":0,"time":1,"event":"invoke"}
+			{"op":"write","value":1,"client":0,"time":2,"event":%q,"error":%s}`, "fail", history.Fail},
+		{"a table", "op,value,start,end,result,err\nwrite,1,1,2,%s,%s\n", "fail", history.Fail},
+	} {
+		for _, reason := range []string{`"no leader"`, `"timeout"`, `"conflict"`, "true", "11"} {
+			var opts Options
+			if tc.form == "the end" {
+				opts.Map = "start=0 end=1"
+			}
+			file := fmt.Sprintf(tc.format, tc.word, reason)
+			r, err := Read(strings.NewReader(file), opts)
+			if err != nil {
+				t.Fatalf("%s: %v", file, err)
+			}
+			if got := r.History.Ops.At(1).Type; got != tc.want {
+				t.Errorf("%s: %s: got %v, want %v", tc.form, file, got, tc.want)
+			}
+		}
 	}
 }
