@@ -1,6 +1,7 @@
 package workloads
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -14,6 +15,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/generator"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/observe/exchange"
 	"github.com/raftcheck/raftcheck/internal/stdext/wait"
 	"github.com/raftcheck/raftcheck/workloads/internal/payload"
 )
@@ -152,6 +154,8 @@ type keyChange struct {
 	Wrote string  `json:"wrote,omitempty"`
 	// Outcome is "written", "refused" or "unknown".
 	Outcome string `json:"outcome"`
+	// err is why the outcome is not "written", if the store was asked.
+	err error
 }
 
 // holdResult is the result of a hold: the fencing token, and the writes that took the lock, changed
@@ -198,7 +202,7 @@ func textOf(v sut.Value) *string {
 }
 
 // hold takes the lock, writes to the guarded keys and releases the lock. Once the lock is taken,
-// the operation is Ok even if a later step fails.
+// the operation is Ok even if a later step fails, unless that step misses its own write.
 func hold(ctx context.Context, conn sut.Conn, op history.Op) history.Op {
 	id, err := strconv.Atoi(string(op.Value))
 	if err != nil {
@@ -222,7 +226,8 @@ func hold(ctx context.Context, conn sut.Conn, op history.Op) history.Op {
 		return Complete(op, false, nil, sut.Failed(errChanged))
 	case "unknown":
 		op.Value = payload.JSON(h)
-		return Complete(op, false, nil, errors.New("it is unknown whether the lock was taken"))
+		return Complete(op, false, nil,
+			cmp.Or(h.missedOwnWrite(), errors.New("it is unknown whether the lock was taken")))
 	}
 	if id%10 == 0 {
 		wait.Sleep(ctx, holderPause)
@@ -232,7 +237,18 @@ func hold(ctx context.Context, conn sut.Conn, op history.Op) history.Op {
 	heldValue := sut.Value{Data: h.Lock.Wrote, Present: true}
 	release := replaceIfUnchanged(ctx, conn, lock, heldValue, fmt.Sprintf("%d:%d:0", h.Token, id))
 	h.Released = &release
-	return Complete(op, false, h, nil)
+	op.Value = payload.JSON(h)
+	return Complete(op, false, nil, h.missedOwnWrite())
+}
+
+// missedOwnWrite returns the first error of a write that is an [exchange.MissedOwnWrite], or nil.
+func (h *holdResult) missedOwnWrite() error {
+	for _, c := range []*keyChange{&h.Lock, h.Fenced, h.Unfenced, h.Released} {
+		if c != nil && errors.As(c.err, new(exchange.MissedOwnWrite)) {
+			return c.err
+		}
+	}
+	return nil
 }
 
 // writeGuardedKeys writes to the two guarded keys: to the first key only if the token there is
@@ -248,7 +264,7 @@ func (h *holdResult) writeGuardedKeys(ctx context.Context, conn sut.Conn, suffix
 	}
 	if v, err := conn.(sut.KV).Get(ctx, unfencedPrefix+suffix); err == nil {
 		c := keyChange{Found: textOf(v), Wrote: text, Outcome: "written"}
-		if err := conn.(sut.KV).Put(ctx, unfencedPrefix+suffix, text); err != nil {
+		if c.err = conn.(sut.KV).Put(ctx, unfencedPrefix+suffix, text); c.err != nil {
 			c.Outcome = "unknown"
 		}
 		h.Unfenced = &c
@@ -260,14 +276,14 @@ func replaceIfUnchanged(
 	ctx context.Context, conn sut.Conn, key string, found sut.Value, text string,
 ) keyChange {
 	c := keyChange{Found: textOf(found), Wrote: text, Outcome: "written"}
-	err := commit(ctx, conn, sut.Txn{
+	c.err = commit(ctx, conn, sut.Txn{
 		If:   []sut.Condition{unchangedCondition(key, found)},
 		Then: []sut.Step{{Do: sut.StepPut, Key: key, Value: text}},
 	})
 	switch {
-	case sut.Definite(err):
+	case sut.Definite(c.err):
 		c.Outcome = "refused"
-	case err != nil:
+	case c.err != nil:
 		c.Outcome = "unknown"
 	}
 	return c

@@ -90,7 +90,7 @@ func (ev *lockEvaluation) decode(c *opcheck.Operation) error {
 		return nil
 	}
 	ev.addChange(c, c.Begin.Key, &response.Lock)
-	if c.Outcome == history.Ok {
+	if c.Outcome == history.Ok || response.Released != nil { // the hold went through all its steps
 		ev.checkHold(c, &response)
 	}
 	return nil

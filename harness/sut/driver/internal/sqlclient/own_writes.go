@@ -20,13 +20,18 @@ type ownWrite struct {
 
 // write executes a statement that carries out step, and remembers what the transaction must read
 // from now on. It reports whether the statement matched a row.
+//
+// Only a statement with a WHERE clause may match no row. Any other statement that succeeds has
+// acknowledged its write, whatever number of rows it reports.
 func (c *Client) write(
 	ctx context.Context, step sut.Step, statement string, args ...string,
 ) (matched bool, err error) {
 	r, err := c.run(ctx, connection.exec, statement, args...)
-	if err != nil || r.matched == 0 {
+	isConditional := statement == c.config.Dialect.swap || statement == c.config.Dialect.delete
+	if err != nil || r.matched == 0 && isConditional {
 		return false, err
 	}
+	c.wroteNoRow = c.wroteNoRow || r.matched == 0
 	w := ownWrite{Value: sut.Value{Data: step.Value, Present: true}}
 	switch earlier, known := c.written[step.Key]; step.Do {
 	case sut.StepDelete:
@@ -37,7 +42,7 @@ func (c *Client) write(
 		w.Data, w.onlySuffix = "", true
 	}
 	c.written[step.Key] = w
-	return true, nil
+	return r.matched > 0, nil
 }
 
 // checkRead sets c.missed if a value that the transaction has read contradicts its own writes.
@@ -71,12 +76,13 @@ func (w ownWrite) String() string {
 // cause conflicts that could hide a bug in blind writes.
 const readBackEvery = 3
 
-// readBack reads the keys that the transaction has written, if it is its turn.
+// readBack reads the keys that the transaction has written, if it is its turn, or if one of its
+// writes reported no row.
 func (c *Client) readBack(ctx context.Context) error {
 	if len(c.written) == 0 {
 		return nil
 	}
-	if c.writingTxns++; c.writingTxns%readBackEvery != 0 {
+	if c.writingTxns++; c.writingTxns%readBackEvery != 0 && !c.wroteNoRow {
 		return nil
 	}
 	for _, key := range slices.Sorted(maps.Keys(c.written)) {

@@ -86,6 +86,7 @@ type Client struct {
 	operation string     // the name of the current operation
 
 	written     map[string]ownWrite // by the current transaction
+	wroteNoRow  bool                // a write in written reported that it affected no row
 	missed      error               // describes the first read that contradicts written
 	writingTxns int                 // counts the transactions that have written
 }

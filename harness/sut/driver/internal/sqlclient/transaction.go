@@ -44,7 +44,7 @@ func (c *Client) transact(
 	if err != nil {
 		return err
 	}
-	c.written, c.missed = map[string]ownWrite{}, nil
+	c.written, c.wroteNoRow, c.missed = map[string]ownWrite{}, false, nil
 	err = c.queryAll(ctx, begin)
 	if err == nil {
 		err = sut.Failed(statements())
