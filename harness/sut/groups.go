@@ -12,6 +12,7 @@ type Grouped interface {
 	// Groups returns the names of the groups, or nil if the nodes form a single group.
 	Groups() []string
 	// GroupOf returns the name of the group that stores a key. The result for a key never changes.
+	// It is "" for a key that stands for a range whose keys lie in several groups.
 	GroupOf(key string) string
 }
 

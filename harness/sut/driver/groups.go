@@ -22,20 +22,41 @@ func (s *System) Groups() []string {
 	return s.spec.Groups.Names
 }
 
-// GroupOf implements [sut.Grouped].
+// GroupOf implements [sut.Grouped]. A set belongs to no single group if the store spreads its
+// elements, since the successes of one group would otherwise count for another.
 func (s *System) GroupOf(key string) string {
-	group, _ := s.scope.groupOf(key) // the request for the key reports the error
+	groupOf := func(key string) string {
+		group, _ := s.scope.groupOf(key) // the request for the key reports the error
+		return group
+	}
+	if !s.spec.Client.SplitsRanges {
+		return groupOf(rangeOf(key))
+	}
+	if !topology.IsSet(key) {
+		return groupOf(key)
+	}
+	const sampleElements = 32
+	group := groupOf(key + "/0")
+	for i := range sampleElements {
+		if groupOf(fmt.Sprint(key, "/", i)) != group {
+			return ""
+		}
+	}
 	return group
 }
 
-// groupOf returns the group of a key that lacks the run's prefix. The part from the first slash on
-// does not count, so that a range such as "s0/" lies in one group.
+// rangeOf returns the part of a key before its first slash, which all keys of a range share.
+func rangeOf(key string) string {
+	key, _, _ = strings.Cut(key, "/")
+	return key
+}
+
+// groupOf returns the group of a key that lacks the run's prefix.
 func (s *scope) groupOf(key string) (string, error) {
 	g := s.spec.Groups
 	if g == nil {
 		return "", nil
 	}
-	key, _, _ = strings.Cut(key, "/")
 	if g.OfKey.Template == nil {
 		return g.Names[topology.KeyNumber(key)%len(g.Names)], nil
 	}
@@ -55,6 +76,10 @@ func (s *scope) groupOf(key string) (string, error) {
 func (s *scope) withGroupOf(ctx context.Context, key string) (context.Context, error) {
 	if key == "" {
 		return ctx, nil
+	}
+	// A program may send the request for a range to this group alone.
+	if c := &s.spec.Client; !c.SplitsRanges || c.Processes {
+		key = rangeOf(key)
 	}
 	group, err := s.groupOf(key)
 	if err != nil {

@@ -2,6 +2,7 @@ package driver
 
 import (
 	"fmt"
+	"hash/crc32"
 	"net/http"
 	"net/http/httptest"
 	"net/netip"
@@ -50,12 +51,40 @@ func TestRequestsNameTheirGroup(t *testing.T) {
 	}
 }
 
-func TestARuleKeepsARangeInOneGroup(t *testing.T) {
-	s := open(t, fmt.Sprintf(groupedFile, `{names: [0, 1, 2], of_key: "{{mod (crc32 .Key) 3}}"}`, 1),
-		nil)
-	for _, key := range []string{"123456789", "123456789/", "123456789/1", "123456789/2"} {
-		if got, want := s.GroupOf(key), fmt.Sprint(0xcbf43926%3); got != want {
-			t.Errorf("GroupOf(%q) = %q, want %q", key, got, want)
+func TestARuleSeesWholeKeysUnlessARangeIsSentToOneGroup(t *testing.T) {
+	const (
+		hashesKeys   = `{names: [0, 1, 2], of_key: "{{mod (crc32 .Key) 3}}"}`
+		hashesRanges = `{names: [0, 1, 2], of_key: '{{mod (crc32 (find "^[^/]*" .Key)) 3}}'}`
+		lists        = `operations: {range: {path: "%s/{{.Prefix}}", answers: [{is: ok}], ` +
+			`items: .JSON, item: {key: "{{.Item}}", value: "{{.Item}}"}}}`
+	)
+	hash := func(key string) string { return fmt.Sprint(crc32.ChecksumIEEE([]byte(key)) % 3) }
+	for _, c := range []struct {
+		name, groups, rangePath string
+		spreads                 bool
+	}{
+		{"the store hashes whole keys", hashesKeys, "", true},
+		{"the store hashes the start of keys", hashesRanges, "", false},
+		{"the request for a range names a group", hashesKeys, "/{{.Group}}", false},
+	} {
+		s := open(t, fmt.Sprintf(groupedFile, c.groups, 1)+fmt.Sprintf(lists, c.rangePath), nil)
+		want := map[string]string{"k4": hash("k4"), "s4": hash("s4")}
+		if c.spreads {
+			want["s4"] = ""
+		}
+		for i := range 20 {
+			key := fmt.Sprint("s4/", i)
+			if want[key] = hash("s4"); c.spreads {
+				want[key] = hash(key)
+			}
+			if ctx, _ := s.scope.withGroupOf(t.Context(), key); sut.GroupFrom(ctx) != want[key] {
+				t.Errorf("%s: a request for %s names %q, want %q", c.name, key, sut.GroupFrom(ctx), want[key])
+			}
+		}
+		for key, group := range want {
+			if got := s.GroupOf(key); got != group {
+				t.Errorf("%s: GroupOf(%q) = %q, want %q", c.name, key, got, group)
+			}
 		}
 	}
 }

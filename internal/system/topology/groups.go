@@ -1,6 +1,7 @@
 package topology
 
 import (
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -90,3 +91,9 @@ func KeyNumber(key string) int {
 	n, _ := strconv.Atoi(strings.TrimSuffix(key, strings.TrimLeftFunc(key, isDigit)))
 	return n
 }
+
+// IsSet reports whether the key of an operation names a set, such as "s4". The store has a key for
+// each element, such as "s4/17".
+func IsSet(key string) bool { return setKey.MatchString(key) }
+
+var setKey = regexp.MustCompile(`^[sp]\d+$`)

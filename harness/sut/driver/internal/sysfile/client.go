@@ -28,6 +28,8 @@ type Client struct {
 	ReadsAreTxns bool
 	// ReportsAccess says that a client can tell whether its node accepts writes.
 	ReportsAccess bool
+	// SplitsRanges says that the keys of a range may lie in different Raft groups.
+	SplitsRanges bool
 
 	declared []string // the features, and the operations beyond get, put and cas
 	// keyValue is false for a store that has only native workloads, such as a queue.
@@ -48,7 +50,7 @@ func (s *Spec) compile() {
 		s.compileProgram(s.Program)
 	}
 	c := &s.Client
-	c.Abilities = s.declaredAbilities()
+	c.Abilities, c.SplitsRanges = s.declaredAbilities(), s.splitsRanges()
 	if db := s.SQL(); db != nil {
 		c.Abilities, c.HasCAS, c.password = sqlclient.Capabilities(), true, db.Password
 		c.BuiltIn, c.ReadsAreTxns = true, true

@@ -1,6 +1,8 @@
 package sysfile
 
 import (
+	"bytes"
+	"encoding/json"
 	"regexp"
 	"slices"
 
@@ -22,6 +24,21 @@ var groupName = regexp.MustCompile(`^[\w.:-]{1,40}$`)
 
 // IsSharded reports whether the nodes form several Raft groups, named or not.
 func (s *Spec) IsSharded() bool { return s.Sharded || s.Groups != nil }
+
+// splitsRanges reports whether the store decides the group of each key, and no request for a range
+// is addressed to a single group.
+func (s *Spec) splitsRanges() bool {
+	if s.Groups == nil || s.Groups.OfKey.Template == nil {
+		return false
+	}
+	for _, op := range s.Operations {
+		request, _ := json.Marshal([]yamldoc.Value{op.From, s.From.At("headers")})
+		if bytes.Contains(request, []byte(".Prefix")) && bytes.Contains(request, []byte(".Group")) {
+			return false
+		}
+	}
+	return true
+}
 
 func (s *Spec) validateGroups(errs *Errors) {
 	g := s.Groups
