@@ -1,6 +1,7 @@
 package harness
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -20,19 +21,22 @@ func agreement(
 		return false, false
 	}
 	var first *sut.Status
+	var term uint64 // the first term that is reported; in some stores, only the leader reports it
 	agree, quiescent = accessProblem(statuses, system) == "", true
 	for id, st := range statuses {
 		if !system.Kinds.Of(id).Votes || system.IsOutside(group, id) {
 			continue
 		}
 		agree = agree && (st.Leader != "" || system.Leaderless)
+		quiescent = quiescent && st.Unparsed == ""
 		if system.MixesGroups() {
 			continue
 		}
 		if first == nil {
 			first = &st
 		}
-		agree = agree && st.Leader == first.Leader && st.Term == first.Term
+		term = cmp.Or(term, st.Term)
+		agree = agree && st.Leader == first.Leader && cmp.Or(st.Term, term) == term
 		hasOneIndex := system.Described && min(st.Applied, st.Commit) == 0
 		sameState := st.Applied == first.Applied && st.Commit == first.Commit &&
 			(st.Applied == st.Commit || hasOneIndex)

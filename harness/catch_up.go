@@ -31,15 +31,18 @@ type appliedIndex struct {
 }
 
 // observe records the status of a node. A node that only ever reports 0 gets no entry in a.nodes,
-// since its store does not expose an applied index.
-func (a *appliedIndexes) observe(id sut.NodeID, index uint64, now time.Duration) {
+// since its store does not expose an applied index. A node whose index cannot be parsed loses its
+// entry, since it may have made progress.
+func (a *appliedIndexes) observe(id sut.NodeID, st sut.Status, now time.Duration) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	if a.nodes == nil {
 		a.nodes = map[sut.NodeID]appliedIndex{}
 	}
-	if index != a.nodes[id].index {
-		a.nodes[id] = appliedIndex{index: index, since: now}
+	if st.Applied == 0 && st.Unparsed != "" {
+		delete(a.nodes, id)
+	} else if st.Applied != a.nodes[id].index {
+		a.nodes[id] = appliedIndex{index: st.Applied, since: now}
 	}
 }
 

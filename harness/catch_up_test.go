@@ -17,7 +17,7 @@ func TestOnlyAMemberThatLacksAnAcknowledgedWriteIsBehind(t *testing.T) {
 	report := func(at time.Duration, indexes map[sut.NodeID]uint64) {
 		for id, index := range indexes {
 			all[id] = sut.Status{Applied: index}
-			a.observe(id, index, at)
+			a.observe(id, sut.Status{Applied: index}, at)
 		}
 	}
 	report(1, map[sut.NodeID]uint64{"n1": 100, "n2": 100, "n3": 28, "witness": 0})
@@ -42,7 +42,7 @@ func TestOnlyANodeThatLacksAWriteIsStalled(t *testing.T) {
 		// n1 and n2 apply writes for two seconds. n3 stops after the first.
 		index := uint64(1 + min(now, 2*time.Second)/watchInterval)
 		for id, applied := range map[sut.NodeID]uint64{"n1": index, "n2": index, "n3": 1} {
-			indexes.observe(id, applied, now)
+			indexes.observe(id, sut.Status{Applied: applied}, now)
 			if lag, isStalled := indexes.newStall(id, now); isStalled && id == "n3" && lag.Index == 1 {
 				stalls = append(stalls, now)
 			} else if isStalled {
@@ -56,5 +56,21 @@ func TestOnlyANodeThatLacksAWriteIsStalled(t *testing.T) {
 	want := []time.Duration{time.Second, 2 * time.Second, 3 * time.Second, 4 * time.Second}
 	if !slices.Equal(stalls, want) {
 		t.Errorf("n3 is stalled at %v, want %v", stalls, want)
+	}
+}
+
+func TestANodeWhoseIndexCannotBeParsedIsNotCalledStuck(t *testing.T) {
+	for unparsed, wantLags := range map[string]int{"": 1, `applied "-1"`: 0} {
+		var a appliedIndexes
+		statuses := map[sut.NodeID]sut.Status{"n1": {Applied: 9}, "n2": {Unparsed: unparsed}}
+		a.observe("n2", sut.Status{Applied: 3}, 1)
+		for id, st := range statuses {
+			a.observe(id, st, 2)
+		}
+		a.recordWrite(3, 4)
+		a.recordWrite(5, 6)
+		if lags := a.behind(statuses); len(lags) != wantLags {
+			t.Errorf("with %q unparsed: got %v, want %d lags", unparsed, lags, wantLags)
+		}
 	}
 }

@@ -156,6 +156,9 @@ func describeStatus(id sut.NodeID, st sut.Status) string {
 	if st.Digest != "" {
 		text += ", digest " + st.Digest
 	}
+	if st.Unparsed != "" {
+		text += ", cannot parse " + st.Unparsed
+	}
 	return text
 }
 

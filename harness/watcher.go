@@ -248,9 +248,9 @@ func (w *watcher) send(ctx context.Context, op history.Op) {
 }
 
 // updateStatus stores st and reports whether it belongs in the history, because the term, role,
-// leader or access mode has changed. An index counts only if it has decreased. A possible member
-// is recorded only once it has been the leader, since checkers take a status to mean that the node
-// has joined.
+// leader or access mode has changed, or whether all fields can be parsed. An index counts only if
+// it has decreased. A possible member is recorded only once it has been the leader, since checkers
+// take a status to mean that the node has joined.
 func (w *watcher) updateStatus(r replica, st sut.Status) bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -261,7 +261,7 @@ func (w *watcher) updateStatus(r replica, st sut.Status) bool {
 	}
 	w.statuses[r] = st
 	if known && old.Term == st.Term && old.Role == st.Role && old.Leader == st.Leader &&
-		old.Access == st.Access {
+		old.Access == st.Access && (old.Unparsed == "") == (st.Unparsed == "") {
 		return st.Commit < old.Commit || st.Applied < old.Applied
 	}
 	others := slices.DeleteFunc(w.byChange, func(other replica) bool { return other == r })
@@ -301,7 +301,7 @@ func (w *watcher) poll(ctx context.Context, r replica) (sut.Status, error) {
 		st = sut.Status{ID: r.node, Version: st.Version}
 	}
 	if err == nil && !w.system.MixesGroups() {
-		w.applied[r.group].observe(r.node, st.Applied, w.now())
+		w.applied[r.group].observe(r.node, st, w.now())
 	}
 	if ctx.Err() == nil { // otherwise the request was cancelled by us
 		w.mu.Lock()

@@ -146,3 +146,22 @@ func TestOneIndexOfASystemFileShowsQuiescence(t *testing.T) {
 		}
 	}
 }
+
+func TestAgreementComparesOnlyWhatNodesReport(t *testing.T) {
+	for _, c := range []struct {
+		name             string
+		third            sut.Status
+		agree, quiescent bool
+	}{
+		{"followers report no term", sut.Status{Leader: "n1"}, true, true},
+		{"a follower reports another term", sut.Status{Leader: "n1", Term: 1}, false, false},
+		{"a field cannot be parsed yet", sut.Status{Leader: "n1", Unparsed: "term"}, true, false},
+	} {
+		all := map[sut.NodeID]sut.Status{"n1": {Leader: "n1", Term: 2}, "n2": {Leader: "n1"},
+			"n3": c.third}
+		agree, quiescent := agreement(all, 3, &capability.Set{}, "")
+		if agree != c.agree || quiescent != c.quiescent {
+			t.Errorf("%s: got %v %v, want %v %v", c.name, agree, quiescent, c.agree, c.quiescent)
+		}
+	}
+}

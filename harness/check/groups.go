@@ -121,7 +121,7 @@ var capitalizedWord = regexp.MustCompile(`^[A-Z][a-z]* `)
 // results with the same verdict.
 func checkEachGroup(ctx context.Context, inputs []*Input, c Checker) Result {
 	var results []Result
-	var summaries, notes []string
+	var summaries, notes, unused []string
 	for _, in := range inputs {
 		res, group := c.Check(ctx, in), timeline.GroupOf(in.History)
 		// A broken safety rule needs no knowledge of the members. All other verdicts do.
@@ -144,6 +144,9 @@ func checkEachGroup(ctx context.Context, inputs []*Input, c Checker) Result {
 		if group != "" && res.Summary != "" {
 			summaries = append(summaries, labelGroup(group, res.Summary))
 		}
+		if in.isUnusedGroup() {
+			unused = append(unused, group)
+		}
 		results = append(results, res)
 	}
 	worstFirst := []Validity{Invalid, Unknown, Valid, NotObservable}
@@ -164,7 +167,7 @@ func checkEachGroup(ctx context.Context, inputs []*Input, c Checker) Result {
 	}
 	merged.Summary, merged.Notes = strings.Join(summaries, "; "), notes
 	if merged.Details != nil {
-		merged.Details = mergeOutageDetails(results)
+		merged.Details = mergeOutageDetails(results, unused)
 	}
 	if merged.Validity == NotObservable {
 		merged.Summary = ""
@@ -184,12 +187,15 @@ type outageDetails struct {
 	Slowest    time.Duration   `json:"slowest_ns"`
 	Exemptions map[string]int  `json:"exemptions"`
 	Examples   []outage.Outage `json:"examples"`
+	// UnusedGroups names the Raft groups that had no requests of their own.
+	UnusedGroups []string `json:"unused_groups,omitempty"`
 }
 
 // mergeOutageDetails returns the exempt outages of all groups, their longest outage and slowest
 // recovery, and their average times.
-func mergeOutageDetails(results []Result) json.RawMessage {
-	sum := outageDetails{Exemptions: map[string]int{}, Examples: []outage.Outage{}}
+func mergeOutageDetails(results []Result, unusedGroups []string) json.RawMessage {
+	sum := outageDetails{Exemptions: map[string]int{}, Examples: []outage.Outage{},
+		UnusedGroups: unusedGroups}
 	for _, res := range results {
 		var d outageDetails
 		_ = json.Unmarshal(res.Details, &d) // a group that was not checked has no details

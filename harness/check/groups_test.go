@@ -127,3 +127,40 @@ func TestAGroupWithOtherMembersAtTheEndIsUndecided(t *testing.T) {
 		}
 	}
 }
+
+func TestAGroupWithoutRequestsNeedsALeaderAtTheEnd(t *testing.T) {
+	for role, want := range map[string]Validity{"leader": Valid, "candidate": Unknown} {
+		r := newGroupedRun()
+		r.work(time.Second, "")
+		r.Header.Groups = append(r.Header.Groups, history.Groups{{Name: "c"}}...)
+		r.observe("status", "c", "n1", `{"role":"leader","term":1}`)
+		r.observe("final_status", "c", "n1", `{"role":"`+role+`","term":9}`)
+		in := &Input{History: &r.History, Promises: PromisesOf(&r.History)}
+		v := Judge(t.Context(), in, []Checker{Availability{}, Recovery{}})
+		if v.Validity != want || want == Unknown && !strings.Contains(v.Reason, "in group c, no node") {
+			t.Errorf("with a %s: got %v (%s), want %v", role, v.Validity, v.Reason, want)
+		}
+		if details := string(v.Results[0].Details); !strings.Contains(details, `"unused_groups":["c"]`) {
+			t.Errorf("the details of availability do not name the group: %s", details)
+		}
+	}
+}
+
+func TestAFieldThatCannotBeParsedIsNamed(t *testing.T) {
+	const status = `{"role":"follower","unparsed":"applied \"-1\""}`
+	for _, atEnd := range []bool{false, true} {
+		r := newGroupedRun()
+		r.observe("status", "b", "n4", status)
+		if atEnd {
+			r.observe("final_status", "b", "n4", status)
+		}
+		in := &Input{History: &r.History, Promises: PromisesOf(&r.History)}
+		res := Judge(t.Context(), in, []Checker{Recovery{}}).Results[0]
+		if len(res.Notes) != 1 || !strings.Contains(res.Notes[0], `n4 had applied "-1"`) {
+			t.Errorf("got the notes %q, want one that names the field", res.Notes)
+		}
+		if (res.Validity == Unknown) != atEnd || strings.Contains(res.Reason, `"-1"`) != atEnd {
+			t.Errorf("in the final status: %v; got %v (%s)", atEnd, res.Validity, res.Reason)
+		}
+	}
+}

@@ -24,7 +24,8 @@ import (
 //
 // If a key never responds again, the result is Unknown, since its state cannot be checked. If a
 // node never responds again, the result is Invalid only if the node was running and failed requests
-// for the whole recovery limit while other nodes served. Otherwise it is Unknown too.
+// for the whole recovery limit while other nodes served. Otherwise it is Unknown too. So is a run
+// whose final statuses leave recovery open: see [unparsedAtEnd] and [unusedGroupLacksLeader].
 type Recovery struct{}
 
 // Name implements [Checker].
@@ -39,15 +40,24 @@ func (Recovery) promise() Promise {
 func (Recovery) Needs() Evidence { return AnyAnswer }
 
 // Check implements [Checker].
-func (Recovery) Check(ctx context.Context, in *Input) Result {
+func (Recovery) Check(ctx context.Context, in *Input) (res Result) {
 	if in.Promises.Attached.IsPassive() {
-		return passiveRecovery(in)
+		res = passiveRecovery(in)
+	} else {
+		res = checkActiveRecovery(ctx, in)
 	}
+	res.Notes = append(res.Notes, unparsedNotes(in)...)
+	return res
+}
+
+func checkActiveRecovery(ctx context.Context, in *Input) Result {
 	res := checkServiceResumed(ctx, in)
 	if in.timeline().Lost != nil || in.timeline().Healed() == history.Never {
 		return res
 	}
-	switch stuck, undecided := stuckMembers(ctx, in); {
+	stuck, undecided := stuckMembers(ctx, in)
+	undecided = cmp.Or(undecided, unparsedAtEnd(in), unusedGroupLacksLeader(in))
+	switch {
 	case len(stuck) > 0 && res.Validity == Invalid:
 		res.Findings = append(res.Findings, stuck...)
 	case len(stuck) > 0:
@@ -55,6 +65,7 @@ func (Recovery) Check(ctx context.Context, in *Input) Result {
 		res.Code = ""
 	case undecided.Text != "" && (res.Validity == Valid || res.Validity == NotObservable):
 		res.Validity, res.Reason, res.Code = Unknown, undecided.Text, undecided.Code
+		res.BlockedBy = undecided.BlockedBy
 	}
 	return res
 }

@@ -99,6 +99,9 @@ type Status struct {
 	// Members has the IDs of the voters of one group of a [Grouped] system, separated by spaces. Only
 	// the leader has to report them.
 	Members string `json:"group_members,omitempty"`
+	// Unparsed names the fields that the node reported but that could not be parsed, as in `applied
+	// "-1"`. Those fields are empty or zero.
+	Unparsed string `json:"unparsed,omitempty"`
 }
 
 // Conn is a client of one node, for one request at a time. Its operations are methods of further

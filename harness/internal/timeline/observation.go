@@ -82,6 +82,8 @@ type Observation struct {
 	Access  string `json:"access"`
 	// GroupMembers has the voters of the Raft group, separated by spaces.
 	GroupMembers string `json:"group_members"`
+	// Unparsed names the fields that could not be parsed, with their values.
+	Unparsed string `json:"unparsed"`
 
 	// Of "exit".
 	Code       int     `json:"code"`

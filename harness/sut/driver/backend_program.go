@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"strings"
 
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/harness/sut/driver/internal/program"
@@ -53,7 +54,15 @@ func (b *programBackend) status(
 	if kind.Status != nil {
 		return b.requests.status(ctx, n, kind)
 	}
-	return b.pool.Shared(b.layout.commandData(n)).Status(ctx)
+	reply, err := b.pool.Shared(b.layout.commandData(n)).Status(ctx)
+	var p statusParser
+	number := func(field string, raw json.RawMessage) uint64 {
+		return p.number(field, strings.TrimPrefix(string(raw), "null"))
+	}
+	st := reply.Status
+	st.Term, st.Commit = number("term", reply.Term), number("commit", reply.Commit)
+	st.Applied = number("applied", reply.Applied)
+	return p.finish(st), err
 }
 
 func (b *programBackend) maintain(ctx context.Context, n sut.Node, task string) error {

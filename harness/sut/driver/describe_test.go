@@ -142,7 +142,7 @@ func TestAStatusThatOnlyTheLeaderHasIsEnough(t *testing.T) {
 		t.Errorf("got %+v, %v, want %+v", st, err, want)
 	}
 	answers["/status"] = 421
-	want = sut.Status{ID: "n2", Leader: "n1", Role: "follower", Term: 3}
+	want = sut.Status{ID: "n2", Leader: "n1", Role: "follower"} // the term is not the leader's
 	if st, err := s.Status(t.Context(), other); err != nil || st != want {
 		t.Errorf("got %+v, %v, want %+v", st, err, want)
 	}

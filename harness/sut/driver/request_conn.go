@@ -1,6 +1,7 @@
 package driver
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"sync"
@@ -81,16 +82,22 @@ func (c *requestConn) status(
 	if err != nil || class == sysfile.MeansFollower {
 		return sut.Status{Role: topology.Follower}, err
 	}
-	var errs [8]error
-	var leader string
-	leader, errs[0] = spec.Leader.RenderOptional(resp)
+	var p statusParser
+	leader := p.text("leader", spec.Leader, resp)
 	st.Leader = c.requests.layout.leaderID(leader, c.nodeData.All)
-	st.Role, errs[1] = spec.Role.RenderOptional(resp)
-	st.Digest, errs[2] = spec.Digest.RenderOptional(resp)
-	st.Term, errs[3] = spec.Term.RenderNumber(resp)
-	st.Commit, errs[4] = spec.Commit.RenderNumber(resp)
-	st.Applied, errs[5] = spec.Applied.RenderNumber(resp)
-	st.Version, errs[6] = spec.Version.RenderOptional(resp)
-	st.Members, errs[7] = spec.Members.RenderOptional(resp)
-	return st, errors.Join(errs[:]...)
+	st.Role = p.text("role", spec.Role, resp)
+	if leader == "" && st.Role == "" && p.err != nil { // the node's role would be a guess
+		return st, p.err
+	}
+	st.Term = p.number("term", p.text("term", spec.Term, resp))
+	st.Commit = p.number("commit", p.text("commit", spec.Commit, resp))
+	st.Applied = p.number("applied", p.text("applied", spec.Applied, resp))
+	st.Digest = p.text("digest", spec.Digest, resp)
+	st.Version = p.text("version", spec.Version, resp)
+	// Without its members, a group would be taken to consist of all voters.
+	st.Members, err = spec.Members.RenderOptional(resp)
+	if st == (sut.Status{}) { // the response may not be a status at all
+		err = cmp.Or(p.err, err)
+	}
+	return p.finish(st), err
 }

@@ -98,9 +98,9 @@ func checkPort(ctx context.Context, n tmpl.Node, port uint16) error {
 	return conn.Close()
 }
 
-// completeStatus derives the role, leader and term that a status lacks. If a follower cannot name
-// its leader, it is assumed to follow the node that last reported being the leader. The caller
-// holds m.mu.
+// completeStatus derives the role and the leader that a status lacks. If a follower cannot name its
+// leader, it is assumed to follow the node that last reported being the leader. That node may have
+// been deposed, so its term says nothing about the follower's term. The caller holds m.mu.
 func (m *monitor) completeStatus(st sut.Status, from *sysfile.StatusSpec, group string) sut.Status {
 	st.Role = strings.ToLower(st.Role)
 	if from.ReportsOnlyRole() {
@@ -116,7 +116,7 @@ func (m *monitor) completeStatus(st sut.Status, from *sysfile.StatusSpec, group 
 	case st.Term != 0 && last.Term != 0 && st.Term != last.Term:
 		// The leader of one term says nothing about the leader of another term.
 	case m.cannotNameLeader(st, from):
-		st.Leader, st.Term = last.Leader, cmp.Or(st.Term, last.Term)
+		st.Leader = last.Leader
 	}
 	return st
 }

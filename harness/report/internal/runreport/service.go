@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/raftcheck/raftcheck/harness/check"
+	"github.com/raftcheck/raftcheck/harness/report/internal/render"
 	"github.com/raftcheck/raftcheck/internal/finding/notice"
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
 	"github.com/raftcheck/raftcheck/internal/triage/runfacts"
@@ -30,6 +31,15 @@ func availabilitySummary(r *Report) string {
 	facts := serviceFacts(r)
 	if facts.Worked == 0 {
 		return ""
+	}
+	var details struct {
+		Unused []string `json:"unused_groups"`
+	}
+	_ = json.Unmarshal(availabilityRow(r).Details, &details) // serviceFacts has decoded them
+	if n := len(details.Unused); n > 0 {
+		return fmt.Sprintf("availability checked for %d %% of the time, but not for %s %s, which got "+
+			"no separate requests", 100*facts.Checked/facts.Worked, render.Plural(n, "group"),
+			phrase.List(details.Unused))
 	}
 	if r.Tested != nil && r.Tested.Groups > 0 {
 		return fmt.Sprintf("availability of each of %d groups checked for %d %% of the time on average",

@@ -39,3 +39,13 @@ func TestAFindingHidesNoNoteAboutUsage(t *testing.T) {
 		t.Errorf("got the notes %q, want that n1 grew", got)
 	}
 }
+
+func TestAGroupWithoutRequestsIsNotCalledChecked(t *testing.T) {
+	r := &Report{Properties: []check.Result{{Checker: check.Availability{}.Name(),
+		Details: []byte(`{"checked_ns":9,"worked_ns":10,"unused_groups":["b","c"]}`)}}}
+	const want = "availability checked for 90 % of the time, but not for groups b and c, which got " +
+		"no separate requests"
+	if got := availabilitySummary(r); got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}

@@ -58,7 +58,7 @@ func (t *textWriter) summary(r *Report, opt Options) {
 			render.Plural(c.Count, "time"), render.ForTerminal(c.Example)))
 	}
 	t.fact("outage", r.describeLongestOutage())
-	t.fact("service", render.ForTerminal(availabilitySummary(r)))
+	t.wrappedFact("service", availabilitySummary(r))
 	t.briefNotes(r)
 	if VerdictWord(r) != "VALID" {
 		t.fact("build", render.ForTerminal(runfacts.Describe(r.Run.Builds)))

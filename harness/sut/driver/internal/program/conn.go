@@ -158,13 +158,13 @@ func (c *Conn) handleTimeout(ctx context.Context) error {
 }
 
 // Status asks the program for the status of its node.
-func (c *Conn) Status(ctx context.Context) (sut.Status, error) {
+func (c *Conn) Status(ctx context.Context) (Status, error) {
 	resp, err := c.Send(ctx, Request{Function: "status"})
 	if err == nil && resp.Status == nil {
 		err = errors.New("the client program answered without a status")
 	}
 	if err != nil {
-		return sut.Status{}, err
+		return Status{}, err
 	}
 	return *resp.Status, nil
 }

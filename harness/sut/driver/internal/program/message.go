@@ -33,9 +33,16 @@ type (
 		Value    json.RawMessage `json:"value,omitempty"`
 		Swapped  *bool           `json:"swapped,omitempty"`
 		FromRead bool            `json:"from_read,omitempty"` // see [exchange.Origin]
-		Status   *sut.Status     `json:"status,omitempty"`
+		Status   *Status         `json:"status,omitempty"`
 		Error    *replyError     `json:"error,omitempty"`
 		Line     []byte          `json:"-"` // the whole reply
+	}
+	// Status is the status in a reply. Its numbers are raw, since one may be invalid by itself.
+	Status struct {
+		sut.Status
+		Term    json.RawMessage `json:"term,omitempty"`
+		Commit  json.RawMessage `json:"commit,omitempty"`
+		Applied json.RawMessage `json:"applied,omitempty"`
 	}
 	replyError struct {
 		Code     int    `json:"code"`

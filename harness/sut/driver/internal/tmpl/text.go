@@ -4,7 +4,6 @@ package tmpl
 
 import (
 	"errors"
-	"strconv"
 	"strings"
 	"text/template"
 
@@ -95,13 +94,4 @@ func RenderMap(all map[string]Text, data any) (map[string]string, error) {
 		}
 	}
 	return rendered, errors.Join(errs...)
-}
-
-// RenderNumber executes a template that gives a number; an empty result is zero.
-func (t Text) RenderNumber(data any) (uint64, error) {
-	s, err := t.RenderOptional(data)
-	if err != nil || s == "" {
-		return 0, err
-	}
-	return strconv.ParseUint(s, 10, 64)
 }
