@@ -166,6 +166,8 @@ type fault struct {
 	spares func(n int) int
 	// losesNode is set if each injection destroys a node permanently.
 	losesNode bool
+	// stops is [history.Fault.Stops].
+	stops bool
 
 	// configure returns the injector for the user's parameters. It reads all parameters that the fault
 	// has, whether they are set or not.

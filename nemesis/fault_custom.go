@@ -80,6 +80,9 @@ func adaptCustom(custom Fault) fault {
 	if fileFault, ok := custom.(interface{ Commands() []attachspec.Action }); ok {
 		f.commands = uses(fileFault.Commands()...)
 	}
+	if fileFault, ok := custom.(interface{ StopsNodes() bool }); ok {
+		f.stops = fileFault.StopsNodes()
+	}
 	if f.harms.Any(mayCutClients) {
 		f.majority = neverKept
 	}

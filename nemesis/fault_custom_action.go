@@ -59,17 +59,11 @@ func (e *Env) actUnlessHeld(
 	case e.faults.stateOf(id).process != "":
 		return sut.Failed(errors.New("another fault has ended or suspended the process"))
 	case a.Kind == action.Stop:
-		return e.sendSignal(ctx, e.Cluster.Host(id), cluster.Signal(strings.ToLower(a.Signal)))
+		sig := cluster.Signal(strings.ToLower(a.Signal))
+		e.noteStop(id, sig)
+		return e.sendSignal(ctx, e.Cluster.Host(id), sig)
 	}
 	ctx, cancel := e.withTimeout(ctx, execTimeout)
 	defer cancel()
 	return host.Act(ctx, a)
-}
-
-// harmsOfFailure returns the harms that a step has done by failing with err.
-func harmsOfFailure(err error) history.Harms {
-	if errors.Is(err, action.ErrDataInDoubt) {
-		return history.FailsDisk // which stands for damaged files, too
-	}
-	return 0
 }

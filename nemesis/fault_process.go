@@ -106,6 +106,7 @@ func applyProcessState(ctx context.Context, env *Env, id sut.NodeID, sum, _ faul
 			}
 		}
 	}
+	env.noteStop(id, sum.process)
 	if err := env.sendSignal(ctx, host, sum.process); err != nil {
 		return err
 	}
@@ -124,6 +125,14 @@ func (e *Env) sendSignal(ctx context.Context, host cluster.Host, sig cluster.Sig
 		return cluster.Unable{Err: errors.New("processes cannot be frozen here")}
 	}
 	return f.Freeze(ctx)
+}
+
+// noteStop records when a shutdown begins, if sig asks for one. A fault may have begun long before,
+// and what the node logs until now is not part of the shutdown.
+func (e *Env) noteStop(id sut.NodeID, sig cluster.Signal) {
+	if sig == cluster.Term && e.Note != nil {
+		e.Note("stopping", id, struct{}{})
+	}
 }
 
 // checkProcess returns an error if the process of id is not in the state want.

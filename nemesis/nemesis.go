@@ -162,7 +162,8 @@ func (n *Nemesis) Next(now time.Duration, _ int) (history.Op, generator.State) {
 // [Value.Majority] is set only if a majority is sure to keep working during the action.
 func (n *Nemesis) invocation(s *stepState) Value {
 	v := Value{Step: s.step.ID, Target: s.step.Target, Action: "inject", Harms: s.fault.harms,
-		Custom: s.fault.custom != nil, Scenario: s.step.Scenario, Window: s.step.During}
+		Custom: s.fault.custom != nil, Stops: s.fault.stops, Scenario: s.step.Scenario,
+		Window: s.step.During}
 	if !s.injects() {
 		v.Action = "heal"
 	}
@@ -244,6 +245,8 @@ type Value struct {
 	Harms history.Harms `json:"harms,omitempty"`
 	// Custom says that the fault is not built in. It is set in the invocation, too.
 	Custom bool `json:"custom,omitempty"`
+	// Stops is [history.Fault.Stops].
+	Stops bool `json:"stops,omitempty"`
 }
 
 func (v Value) op(f, group string) history.Op {
@@ -378,7 +381,6 @@ func (n *Nemesis) inject(ctx context.Context, v *Value) {
 	n.tasks[v.Step].effect, n.tasks[v.Step].noRetry = eff, skipErr.permanent
 	n.tasks[v.Step].leader = leader
 	n.mu.Unlock()
-	v.Harms |= harmsOfFailure(err)
 	switch {
 	case skipped:
 		v.Outcome, v.Reason = SkippedFault, err.Error()
@@ -402,7 +404,7 @@ func (n *Nemesis) heal(ctx context.Context, v *Value) {
 		return !n.env.faults.stateOf(id).hasNoProcess()
 	})
 	evidence, err := eff.Undo(ctx)
-	v.Evidence, v.Harms = evidence, v.Harms|harmsOfFailure(err)
+	v.Evidence = evidence
 	// Wait until the restarted nodes respond, so that the next fault hits working nodes; only combined
 	// faults are meant to hit booting nodes. The checkers report a node that never responds.
 	readyErr := inParallel(downNodes,

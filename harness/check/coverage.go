@@ -93,7 +93,7 @@ func (c Coverage) Check(_ context.Context, in *Input) Result {
 	c.checkResponses(in, calls, &missing)
 	c.checkFinished(in, &missing)
 	res := Result{
-		Property: property, Validity: Valid, Findings: missing,
+		Property: property, Validity: Valid, Findings: missing, Notes: failedActions(in),
 		Summary: fmt.Sprintf("%s succeeded, %s injected", phrase.Count(total, "operation"),
 			phrase.Count(len(in.timeline().Faults), "fault")),
 	}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/internal/timeline"
+	"github.com/raftcheck/raftcheck/internal/stdext/collect"
 	"github.com/raftcheck/raftcheck/internal/system/topology"
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
 )
@@ -16,6 +17,11 @@ import (
 type nemesisOp struct {
 	timeline.FaultRecord
 	op history.Op
+}
+
+// briefReason returns the reason for the operation's outcome, on one line.
+func (n *nemesisOp) briefReason() string {
+	return fmt.Sprintf("%.400s", strings.ReplaceAll(n.Reason, "\n", "; "))
 }
 
 // nemesisOps returns the operations that inject or heal the named fault.
@@ -35,10 +41,30 @@ func nemesisOps(h *history.History, name string) (all []nemesisOp) {
 func whyNotInstalled(h *history.History, name string) string {
 	for _, n := range slices.Backward(nemesisOps(h, name)) {
 		if n.Action == "inject" && n.Reason != "" {
-			return fmt.Sprintf(": %.400s", strings.ReplaceAll(n.Reason, "\n", "; "))
+			return ": " + n.briefReason()
 		}
 	}
 	return ""
+}
+
+// failedActions returns a note on the first failure of each custom fault that worked at another
+// time. [Coverage.checkFaults] reports the faults that never worked.
+func failedActions(in *Input) (notes []string) {
+	var names []string
+	for _, f := range in.timeline().Faults {
+		if f.Custom && f.Installed {
+			names = collect.AppendUnique(names, f.Name)
+		}
+	}
+	for _, name := range names {
+		ops := nemesisOps(in.History, name)
+		i := slices.IndexFunc(ops, func(n nemesisOp) bool { return n.Outcome == "indeterminate" })
+		if i >= 0 {
+			notes = append(notes, fmt.Sprintf("The fault %s failed at %s: %s",
+				name, phrase.Time(ops[i].op.Time), ops[i].briefReason()))
+		}
+	}
+	return notes
 }
 
 // whyLeaderWasMissed detects that the nodes' status identifies the wrong node as the leader. The

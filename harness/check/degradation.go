@@ -69,7 +69,10 @@ func faultFreePeriods(in *Input) (periods []interval) {
 	whole := interval{From: work[0].From, To: work[len(work)-1].From + 1}
 	// The healthy intervals may overlap. Taking the complement twice merges them.
 	withFaults := whole.Without(in.outages().Healthy(""))
-	return whole.Without(withFaults)
+	for _, healthy := range whole.Without(withFaults) {
+		periods = append(periods, in.timeline().Idle(healthy)...)
+	}
+	return periods
 }
 
 // decline is an interval in which one metric of a node's reads or writes was much worse than

@@ -55,7 +55,7 @@ func (c outageCase) exemption() string {
 		return "no quorum"
 	case mayHitLeader && (c.onLeader == "everything" || c.onLeader == string(c.scope.Access)):
 		return "hindered leader"
-	case c.scope.Node != "":
+	case c.scope.Node != "" && c.name != "membership-transfer": // which is harmless
 		return "fault active"
 	}
 	return ""

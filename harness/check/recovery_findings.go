@@ -99,6 +99,9 @@ func (r *recoveryCheck) neverRecoveredSummary(o *outage.Outage, sinceHeal interv
 // heal to the end of the run.
 func (r *recoveryCheck) slowRecoveryFinding(o *outage.Outage) Finding {
 	whyRequired := "no fault was active"
+	if len(o.Counted.Without(r.in.timeline().Idle(o.Counted))) > 0 {
+		whyRequired = "only harmless faults were active"
+	}
 	if len(o.Counted.Without(r.in.outages().Healthy(""))) > 0 {
 		whyRequired = "other keys were served"
 	}

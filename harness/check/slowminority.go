@@ -156,7 +156,11 @@ func periodsToCompare(in *Input, calls []history.Call) (faultFree, slowed []peri
 		first = min(first, calls[i].From)
 		end = max(end, min(calls[i].From, workEnd))
 	}
+	var idle []interval
 	for _, s := range t.Healthy("") {
+		idle = append(idle, t.Idle(s)...)
+	}
+	for _, s := range idle {
 		// A cluster is slow right after its start, and after a heal.
 		s = timeline.Interval{From: max(s.From, first) + settleTime, To: min(s.To, end)}
 		if s.Length() > 0 {

@@ -6,7 +6,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/internal/timeline"
 	"github.com/raftcheck/raftcheck/internal/finding/class"
 	"github.com/raftcheck/raftcheck/internal/system/topology"
@@ -111,14 +110,8 @@ func lowerIndex(in *Input, observed []observation) (notes []string) {
 }
 
 // mayHaveLostState reports whether a node may have lost what it had synced between two of its
-// statuses, because a fault broke, replaced or wiped its disk.
+// statuses.
 func mayHaveLostState(in *Input, before, after observation) bool {
-	const onDisk = history.FailsDisk | history.ShortensFiles | history.Misconfigures
-	for _, f := range in.timeline().During(interval{From: before.Op.Time, To: after.Op.Time}) {
-		mayHitDisk := slices.Contains(f.Nodes, after.Op.Node) && (f.Custom || f.Harms.Any(onDisk))
-		if mayHitDisk || f.Harms.Any(history.ChangesMembers) {
-			return true
-		}
-	}
-	return false
+	return in.timeline().MayHaveLostState(after.Op.Node,
+		interval{From: before.Op.Time, To: after.Op.Time})
 }

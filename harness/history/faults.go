@@ -26,6 +26,9 @@ type Fault struct {
 	Harms Harms
 	// Custom says that the fault is not built into raftcheck, so that Effects may be incomplete.
 	Custom bool
+	// Stops says that a custom fault has raftcheck stop its nodes, so that [EndsProcess] explains no
+	// other exit.
+	Stops bool
 	// Effects holds, by node, what the fault does while it is active. It is nil in old files.
 	Effects map[string]Effect
 	// FileSystem names the file system whose behaviour a simulated power failure imitated when it
@@ -92,7 +95,7 @@ func (h *History) Faults() []Fault {
 			faults = append(faults, Fault{
 				Name: op.F, Step: record.Step, Nodes: slices.Clone(record.Nodes),
 				Installed: record.Outcome == "installed", Asked: began, From: op.Time, To: Never,
-				Harms: record.Harms, Custom: record.Custom,
+				Harms: record.Harms, Custom: record.Custom, Stops: record.Stops,
 				Effects: record.Effects, FileSystem: fileSystemIn(record.Evidence), Index: op.Index,
 			})
 		case record.Action == "heal" && record.Outcome == "healed":
@@ -100,7 +103,7 @@ func (h *History) Faults() []Fault {
 				faults[position].To = op.Time
 				delete(active, record.Step)
 			}
-		case record.Action == "heal" && record.Custom: // a heal that fails may add a harm
+		case record.Action == "heal" && record.Custom: // in old files a failure adds a harm
 			if position, ok := active[record.Step]; ok {
 				faults[position].Harms |= record.Harms
 			}

@@ -126,7 +126,7 @@ func New(h *history.History, promises *history.Header, t *timeline.Timeline) *Ru
 	if json.Unmarshal(promises.Config, &config) == nil {
 		r.opTimeout = config.Timeout
 	}
-	r.followersServe = r.BeforeFaults().Work().ServedEverywhere()
+	r.followersServe = r.servedByFollowers()
 	for _, node := range append([]string{""}, t.Nodes...) {
 		r.healthy[node] = sync.OnceValue(func() []interval { return t.Healthy(node) })
 	}
@@ -147,10 +147,28 @@ func New(h *history.History, promises *history.Header, t *timeline.Timeline) *Ru
 // BeforeFaults returns the requests that ended before the first fault or, in a run without faults,
 // in its first second.
 func (r *Run) BeforeFaults() servicelevel.Requests {
-	end := r.Requests.Span().From + time.Second
 	if len(r.timeline.Faults) > 0 {
-		end = r.timeline.Faults[0].Asked
+		return r.endedBefore(r.timeline.Faults[0].Asked)
 	}
+	return r.endedBefore(r.firstSecond())
+}
+
+// servedByFollowers returns the functions that every node served before the first fault, or in the
+// first second. That second is all that a run without faults has, so a harmless fault that comes
+// very early, or only after a node has begun to fail, must not replace it.
+func (r *Run) servedByFollowers() map[string]bool {
+	served := r.BeforeFaults().Work().ServedEverywhere()
+	start := r.endedBefore(min(r.firstSecond(), r.timeline.FirstHarm()))
+	for f, everywhere := range start.Work().ServedEverywhere() {
+		served[f] = served[f] || everywhere
+	}
+	return served
+}
+
+// firstSecond returns when the clients had worked for a second.
+func (r *Run) firstSecond() time.Duration { return r.Requests.Span().From + time.Second }
+
+func (r *Run) endedBefore(end time.Duration) servicelevel.Requests {
 	return r.Requests.Where(func(req servicelevel.Request) bool { return req.To < end })
 }
 

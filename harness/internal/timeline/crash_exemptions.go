@@ -50,6 +50,7 @@ var crashExemptions = []struct {
 	{"raftcheck failed", exitCode | timedAlarm, (*crash).helperLost},
 	{BootRestart, timedAlarm, (*crash).restartedDuringBoot},
 	{"damaged files", duringRun, (*crash).hadDamagedFiles},
+	{"failed command", duringRun, (*crash).startedOnDataInDoubt},
 	{"disk error", duringRun, (*crash).hadDiskError},
 	{"memory limit", exitCode | timedAlarm, (*crash).hadMemoryLimit},
 	{"wrong settings", exitCode | timedAlarm | refusedState | crashedOnState,
@@ -125,11 +126,22 @@ func (c *crash) hadWrongSettings() (Cause, bool) {
 	return c.lastFault(func(f *history.Fault) bool { return c.isDuring(f, history.Misconfigures) })
 }
 
+// startedOnDataInDoubt applies from the failure of a command on the stopped node until the heal,
+// which succeeds only once the node responds.
+func (c *crash) startedOnDataInDoubt() (Cause, bool) {
+	return c.lastFault(func(f *history.Fault) bool {
+		return c.at-c.slack <= f.To && c.leftInDoubt(f, c.node, c.at)
+	})
+}
+
 // endedByCustomFault applies to a fault that may end processes in ways that raftcheck does not see,
 // for example through a failpoint of the store. The fault explains the first exit. It explains a
 // later exit only if it provoked the first without a signal, and the node had finished booting.
 func (c *crash) endedByCustomFault() (Cause, bool) {
 	cause, ok := c.lastFault(func(f *history.Fault) bool {
+		if f.Stops { // it declares EndsProcess for the stop, which raftcheck does see
+			return c.isDuring(f, history.RestartsProcess)
+		}
 		return f.Custom && c.isDuring(f, stopsProcess)
 	})
 	switch {
@@ -162,8 +174,20 @@ func (c *crash) wasShuttingDown() (Cause, bool) {
 		}
 		wasTerminated := x.Terminated || x.Actions.Terminated
 		couldReact := x.Code != killedCode || wasTerminated || x.Provoked || powerFailed
-		return c.at >= askedAt && couldReact
+		return c.at >= c.stopRequest(&x, askedAt) && couldReact
 	})
+}
+
+// stopRequest returns when raftcheck first sent SIGTERM to the process that ended with x, at or
+// after the given time. It returns that time if no such signal was recorded, as in old histories.
+func (t *Timeline) stopRequest(x *Exit, earliest time.Duration) time.Duration {
+	for _, o := range t.stops {
+		at := o.Op.Time
+		if o.Op.Node == x.Op.Node && at >= earliest && t.ProcessEnd(x.Op.Node, at) == x.Op.Time {
+			return at
+		}
+	}
+	return earliest
 }
 
 // wasBeingKilled applies to a process that may have exited because raftcheck killed its children.

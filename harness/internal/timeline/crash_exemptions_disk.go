@@ -42,8 +42,14 @@ func (c *crash) hadDiskError() (Cause, bool) {
 		return Itself, false
 	}
 	cause := c.activeFault(c.node, x.Op.Time, history.FailsDisk|history.SlowsDisk)
-	beforeFault := cause >= 0 && c.at < c.Faults[cause].Asked
-	return cause, c.exit != nil || !x.Killed && !beforeFault
+	if c.exit != nil {
+		return cause, true
+	}
+	// The exit may follow the heal, so look for the fault at the time of the alarm.
+	_, hadBegun := c.lastFault(func(f *history.Fault) bool {
+		return f.Harms.Any(history.FailsDisk|history.SlowsDisk) && x.Op.Time-diskSlack <= f.To
+	})
+	return cause, hadBegun && !x.Killed
 }
 
 // diskFault returns the latest matching fault that hit the process.

@@ -26,11 +26,31 @@ func (t *Timeline) HadWrongClock(s Interval) bool {
 	return t.attached.IsPassive() || t.mayHaveHarm(history.SetsWallClock|history.SetsMonotonicClock, s)
 }
 
-// MustChangeMembers reports whether a membership change during s had to succeed: no fault other
-// than the change itself was active, and no process exited by itself.
+// MayHaveLostState reports whether a node may have lost, during s, what it had synced, because a
+// fault broke, replaced or wiped its disk.
+func (t *Timeline) MayHaveLostState(node string, s Interval) bool {
+	const onDisk = history.FailsDisk | history.ShortensFiles | history.Misconfigures
+	for _, f := range t.During(s) {
+		hitDisk := slices.Contains(f.Nodes, node) && f.Harms.Any(onDisk)
+		if hitDisk || f.Harms.Any(history.ChangesMembers) || t.leftInDoubt(&f, node, s.To) {
+			return true
+		}
+	}
+	return false
+}
+
+// leftInDoubt reports whether a command of f had failed on the data of a node by the given time.
+func (t *Timeline) leftInDoubt(f *history.Fault, node string, by time.Duration) bool {
+	return f.Stops && slices.ContainsFunc(t.doubts, func(o Observation) bool {
+		return o.Op.Node == node && f.Asked <= o.Op.Time && o.Op.Time <= min(by, f.To)
+	})
+}
+
+// MustChangeMembers reports whether a membership change during s had to succeed: no harmful fault
+// other than the change itself was active, and no process exited by itself.
 func (t *Timeline) MustChangeMembers(s Interval) bool {
 	faults := 0
-	for _, f := range t.During(s) {
+	for f := range t.harmfulDuring(s) {
 		if faults++; faults > 1 || !hasOnly(f.Harms, history.ChangesMembers) {
 			return false
 		}

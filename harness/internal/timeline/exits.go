@@ -42,6 +42,8 @@ const (
 	agentSlack = 5 * time.Second
 	// memorySlack is the longest time between an OOM kill and the memory limit that caused it.
 	memorySlack = time.Second
+	// diskSlack is how long after a heal the runtimes still attribute an exit to a disk that hung.
+	diskSlack = 2 * time.Second
 )
 
 // exitAwaitingLines returns the latest exit of a node that has no last lines yet, or nil. It

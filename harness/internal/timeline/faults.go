@@ -3,6 +3,7 @@ package timeline
 import (
 	"iter"
 	"slices"
+	"time"
 
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/internal/faultinfo/faultrecord"
@@ -22,6 +23,25 @@ func (t *Timeline) During(s Interval) iter.Seq2[Cause, history.Fault] {
 			}
 		}
 	}
+}
+
+// harmfulDuring is [Timeline.During] without the harmless faults, which exempt nothing.
+func (t *Timeline) harmfulDuring(s Interval) iter.Seq[history.Fault] {
+	return func(yield func(history.Fault) bool) {
+		for cause, f := range t.During(s) {
+			if !t.harmless[cause] && !yield(f) {
+				return
+			}
+		}
+	}
+}
+
+// FirstHarm returns when the first fault began that is not harmless, or [history.Never].
+func (t *Timeline) FirstHarm() time.Duration {
+	for f := range t.harmfulDuring(Interval{0, history.Never}) {
+		return f.Asked
+	}
+	return history.Never
 }
 
 // addFaults adds a span for each node that a fault affected.

@@ -13,23 +13,31 @@ const (
 	stopsProcess = history.EndsProcess | history.RestartsProcess
 )
 
-// faultsOf returns the faults of a history, each with its harms as [harmsOf] returns them.
-func faultsOf(h *history.History) []history.Fault {
-	faults := h.Faults()
+// faultsOf returns the faults of a history, each with its harms as [harmsOf] returns them, and for
+// each whether it is harmless.
+func faultsOf(h *history.History) (faults []history.Fault, harmless []bool) {
+	faults = h.Faults()
 	for i := range faults {
 		f := &faults[i]
+		harmless = append(harmless, isHarmless(f.Name, f.Harms))
 		f.Harms = harmsOf(f.Name, f.Harms)
 		if f.Custom {
 			f.Effects = nil // the nemesis sees only a part of what a custom fault does
 		}
 	}
-	return faults
+	return faults, harmless
 }
 
 // harmsOf returns the harms of a fault: the effects that it is permitted to have. If the history
 // declares none, they are looked up by the fault's name. The result is zero for a harmless fault.
 func harmsOf(name string, declared history.Harms) history.Harms {
 	return cmp.Or(declared, legacyHarms(name)) &^ history.HarmsNothing
+}
+
+// isHarmless reports whether a fault promises that a correct store works as usual. A fault of
+// another tool declares no harms either, but may do anything.
+func isHarmless(name string, declared history.Harms) bool {
+	return cmp.Or(declared, legacyHarms(name)) == history.HarmsNothing
 }
 
 // hasOnly reports whether h has at least one of the allowed harms, and no other harm.

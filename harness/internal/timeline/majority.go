@@ -19,16 +19,16 @@ func (t *Timeline) Majorities() []Interval {
 	return t.majorityIntervals(func(time.Duration, map[string][]Span) bool { return true })
 }
 
-// Healthy returns the parts of [Timeline.Majorities] in which no fault was active, and nothing is
-// known that would keep the node from serving. A node that does not vote may depend on any member,
-// so all members must be healthy for it.
+// Healthy returns the parts of [Timeline.Majorities] in which no harmful fault was active, and
+// nothing is known that would keep the node from serving. A node that does not vote may depend on
+// any member, so all members must be healthy for it.
 func (t *Timeline) Healthy(node string) []Interval {
 	neededNodes := []string{node}
 	if !t.kinds.Of(node).Votes {
 		neededNodes = t.Nodes
 	}
 	return t.majorityIntervals(func(at time.Duration, spans map[string][]Span) bool {
-		for range t.During(Interval{at, at}) {
+		for range t.harmfulDuring(Interval{at, at}) {
 			return false // some fault is active
 		}
 		return !t.isUndecided(node, at) && !slices.ContainsFunc(neededNodes, func(n string) bool {
@@ -38,6 +38,17 @@ func (t *Timeline) Healthy(node string) []Interval {
 			})
 		})
 	})
+}
+
+// Idle returns the parts of s in which no fault was active, not even a harmless one. Only those
+// show a store's usual speed and whether its leader is stable, since a compaction takes time and a
+// transfer changes the leader.
+func (t *Timeline) Idle(s Interval) []Interval {
+	var active []Interval
+	for _, f := range t.During(s) {
+		active = append(active, Interval{f.Asked, f.To})
+	}
+	return s.Without(active)
 }
 
 // condition is a predicate on the cluster at a given time. spans holds the current spans by node.
@@ -166,7 +177,7 @@ func (t *Timeline) unaffectedNodes(state *nemesisState, up []string, at time.Dur
 	if state.targetsUnknown {
 		return nil
 	}
-	for _, f := range t.During(Interval{at, at}) {
+	for f := range t.harmfulDuring(Interval{at, at}) {
 		if t.hasShortDelay(&f) {
 			continue
 		}

@@ -56,8 +56,8 @@ func nemesisStates(h *history.History) []nemesisState {
 				markTargetsUnknown(firstState)
 			}
 			delete(running, key)
-		case record.Majority: // a step that preserves a majority begins no new state
-			continue
+		case record.Majority, isHarmless(op.F, record.Harms):
+			continue // a step that preserves a majority begins no new state
 		default:
 			running[key] = len(states)
 		}

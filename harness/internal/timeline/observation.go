@@ -27,6 +27,9 @@ const EndedEarly = "ended_early"
 // process of a node.
 const DiskWorked = "disk_worked"
 
+// Stopping is the observation that raftcheck is about to send SIGTERM to a node.
+const Stopping = "stopping"
+
 // CommandHelper is [Observation.Helper] if a command for a running cluster failed.
 const CommandHelper = "command"
 

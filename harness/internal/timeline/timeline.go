@@ -10,6 +10,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/internal/logalarm"
+	"github.com/raftcheck/raftcheck/internal/faultinfo/action"
 	"github.com/raftcheck/raftcheck/internal/system/topology"
 )
 
@@ -87,6 +88,7 @@ type Timeline struct {
 	// observations say nothing about the nodes.
 	Lost *Observation
 
+	harmless  []bool // for each of Faults; see [isHarmless]
 	kinds     topology.Kinds[string]
 	sharded   bool
 	groups    history.Groups
@@ -100,6 +102,7 @@ type Timeline struct {
 	// leftRunning records the processes that were not restarted after errors of their disks.
 	leftRunning   []Observation
 	workingDisks  []Observation // see [DiskWorked]
+	stops, doubts []Observation // see [Stopping] and [action.DataInDoubt]
 	nemesisStates []nemesisState
 	openRequests  []openRequest
 	busy          []Observation
@@ -119,8 +122,10 @@ type Timeline struct {
 
 // New reads the timeline of a history.
 func New(h *history.History) *Timeline {
-	t := &Timeline{Faults: faultsOf(h), spans: map[string][]Span{}, end: h.Ops.End(),
+	t := &Timeline{spans: map[string][]Span{}, end: h.Ops.End(),
 		nemesisStates: nemesisStates(h), Reigns: reigns(h), primaries: primaries(h)}
+	t.Faults, t.harmless = faultsOf(h)
+	t.stops, t.doubts = Observed(h, Stopping), Observed(h, action.DataInDoubt)
 	t.kinds = h.Header.Kinds
 	t.standbyTime, t.standbySetup = h.Header.StandbyTime, h.Header.StandbySetup
 	t.sharded, t.groups = h.Header.Sharded || len(h.Header.Groups) > 0, h.Header.Groups

@@ -25,6 +25,8 @@ type Fault struct {
 	// Inject, Verify and Undo are task names to pass to [System.Maintain]. Verify is empty if the
 	// file has no such action.
 	Inject, Verify, Undo string
+	// Stops says that one of the actions is "stop".
+	Stops bool
 	// Actions returns the steps of one of these tasks on self, which is among all. If there are
 	// several, [System.Maintain] carries out only the step that has the given name. group is the
 	// Raft group at which the fault is aimed, if any.
@@ -39,7 +41,7 @@ func (s *System) Faults() (all []Fault) {
 		spec := s.spec.Faults[name]
 		f := Fault{Name: name, Doc: spec.Doc, Targets: spec.Targets, Harms: spec.Harms,
 			Inject: sysfile.FaultTask(name, "inject"), Undo: sysfile.FaultTask(name, "undo"),
-			Wrong: spec.From.Wrong}
+			Stops: spec.Stops(), Wrong: spec.From.Wrong}
 		f.Actions = func(task, group string, self sut.Node, all []sut.Node) ([]action.Action, error) {
 			key := strings.TrimPrefix(task, sysfile.FaultTask(name, ""))
 			data := s.layout.nodeDataIn(self, all)

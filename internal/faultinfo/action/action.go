@@ -4,7 +4,6 @@ package action
 
 import (
 	"context"
-	"errors"
 	"slices"
 )
 
@@ -56,9 +55,9 @@ type Host interface {
 	Act(ctx context.Context, a Action) error
 }
 
-// ErrDataInDoubt marks the failure of a command on a stopped node. The store is not to blame if it
-// cannot start on what such a command has left.
-var ErrDataInDoubt = errors.New("the node's data may be partly changed")
+// DataInDoubt is the observation that a command failed on a stopped node, and may have left its
+// data partly changed. The store is not to blame if it cannot start on that data.
+const DataInDoubt = "data_in_doubt"
 
 // The ops of the agent for actions.
 const (

@@ -29,6 +29,7 @@ type Record[Harms, Effect any] struct {
 	Effects   map[string]Effect `json:"effects"`
 	Harms     Harms             `json:"harms"`
 	Custom    bool              `json:"custom"`
+	Stops     bool              `json:"stops"`
 	// Evidence has a different form for each fault.
 	Evidence json.RawMessage `json:"evidence"`
 	// During stays undecoded, since readers only ask whether it is present.

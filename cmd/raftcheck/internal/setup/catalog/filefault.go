@@ -81,6 +81,9 @@ func (f fileFault) Harms() history.Harms { return f.harms }
 // to respond to an action.
 func (fileFault) Solitary() bool { return true }
 
+// StopsNodes reports whether one of the fault's actions is "stop".
+func (f fileFault) StopsNodes() bool { return f.spec.Stops }
+
 // Commands returns the inject and undo actions. On a running cluster both must be commands, because
 // the journal from which faults are healed can record only commands.
 func (f fileFault) Commands() []attachspec.Action {

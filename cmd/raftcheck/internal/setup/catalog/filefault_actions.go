@@ -33,7 +33,11 @@ func (in *injection) run(ctx context.Context, id sut.NodeID, task string) error 
 		case i == 0:
 			return err
 		case a.Offline && a.Kind != action.Start:
-			in.inDoubt[id] = fmt.Errorf("%s: %s; %w", a.Name, err.Error(), action.ErrDataInDoubt)
+			failure := a.Name + ": " + err.Error()
+			if in.env.Note != nil {
+				in.env.Note(action.DataInDoubt, id, map[string]string{"error": failure})
+			}
+			in.inDoubt[id] = errors.New(failure + "; the node's data may be partly changed")
 			return in.inDoubt[id]
 		default:
 			return errors.New(a.Name + ": " + err.Error()) // err may be definite

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -87,9 +88,11 @@ func TestNodesRunAgainAfterAListOfActions(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				f, env, o := operate(t, tc.inject, tc.undo)
+				noted := false
+				env.Note = func(f string, _ sut.NodeID, _ any) { noted = noted || f == action.DataInDoubt }
 				eff, err := f.Inject(t.Context(), env, nemesis.Step{Target: "n1+n2"})
-				if (err != nil) != tc.doubt || errors.Is(err, action.ErrDataInDoubt) != tc.doubt {
-					t.Fatalf("inject: got %v", err)
+				if (err != nil) != tc.doubt || noted != tc.doubt {
+					t.Fatalf("inject: got %v; the data is in doubt: %t", err, noted)
 				}
 				if _, err := eff.Undo(t.Context()); (err != nil) != tc.unhealed {
 					t.Errorf("undo: got %v", err)
@@ -103,6 +106,30 @@ func TestNodesRunAgainAfterAListOfActions(t *testing.T) {
 					}
 				}
 			})
+		})
+	}
+}
+
+func TestAFaultSaysWhetherItStopsNodes(t *testing.T) {
+	for _, tc := range []struct {
+		inject, undo string
+		want         bool
+	}{
+		{"{signal: HUP}", "", false},
+		{"{stop: KILL}", "", true},
+		{"{signal: HUP}", "{stop: TERM}, {start: {}}", true},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			f, env, _ := operate(t, tc.inject, tc.undo)
+			plan := nemesis.Schedule{Steps: []nemesis.Step{{ID: 1, Fault: "f", Target: "n1", Custom: f}}}
+			n, err := nemesis.New(env, plan, 0, slog.New(slog.DiscardHandler))
+			if err != nil {
+				t.Fatal(err)
+			}
+			op, _ := n.Next(0, 0)
+			if got := strings.Contains(string(op.Value), `"stops":true`); got != tc.want {
+				t.Errorf("inject [%s], undo [%s]: got the record %s", tc.inject, tc.undo, op.Value)
+			}
 		})
 	}
 }

@@ -38,6 +38,12 @@ func leavesStopped(actions []ActionSpec) (stopped bool) {
 	return stopped
 }
 
+// Stops reports whether one of the fault's actions stops the node.
+func (f *faultSpec) Stops() bool {
+	return slices.ContainsFunc(slices.Concat(f.Inject, f.Undo),
+		func(a ActionSpec) bool { return a.Kind() == action.Stop })
+}
+
 // isOffline reports whether the node is stopped when action i of the list key begins.
 func (f *faultSpec) isOffline(key string, i int) bool {
 	if key == "inject" {
