@@ -176,7 +176,7 @@ func (g *leaseOps) Update(done history.Op) {
 	switch {
 	case wasSkipped(done):
 		g.lastSkip = done.Time
-		if done.F == "grant" && g.lastNumber > 1 && done.Key == g.key(int(g.lastNumber)-1) {
+		if done.F == "grant" && g.lastNumber > 1 && done.Key == g.name(int(g.lastNumber)-1) {
 			g.lastNumber-- // reads go to the newest keys, which should have had a lease
 		}
 	case done.Type != history.Ok:

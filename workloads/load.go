@@ -74,8 +74,11 @@ func (w *workingSet) key(i int) string {
 		w.used = append(w.used, false)
 	}
 	w.used[i] = true
-	return w.prefix + strconv.Itoa(i)
+	return w.name(i)
 }
+
+// name returns the key of object i, which no operation need have used.
+func (w *workingSet) name(i int) string { return w.prefix + strconv.Itoa(i) }
 
 // nextNumber returns the next number. Each operation gets a unique number.
 func (w *workingSet) nextNumber() int64 {

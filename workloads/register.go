@@ -162,8 +162,11 @@ func (g *registerOps) Next(time.Duration, int) (history.Op, generator.State) {
 // are no write-once keys if the load asks for a single key, since the store may have only that key.
 // There are none with g.rewrites either, since only versions are checked then.
 func (g *registerOps) write(key string) history.Op {
-	i, once := g.writeOnce.next()
-	if !once || g.n == 1 || g.rewrites {
+	i, once := 0, false
+	if g.n > 1 && !g.rewrites {
+		i, once = g.writeOnce.next()
+	}
+	if !once {
 		return history.Op{F: "write", Key: key, Value: strconv.AppendInt(nil, g.newValue(key), 10)}
 	}
 	key = g.key(g.n + i)
@@ -190,7 +193,7 @@ func (g *registerOps) newValue(key string) int64 {
 
 func (g *registerOps) Update(done history.Op) {
 	if wasSkipped(done) {
-		if done.F == "write" && g.writeOnce.count > 0 && done.Key == g.key(g.n+g.writeOnce.count-1) {
+		if done.F == "write" && g.writeOnce.count > 0 && done.Key == g.name(g.n+g.writeOnce.count-1) {
 			// reuse the key, since each key costs final reads
 			g.writeOnce.count, g.toDelete = g.writeOnce.count-1, ""
 		}
