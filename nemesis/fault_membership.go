@@ -237,6 +237,9 @@ func replaceMember(
 	if err == nil && (len(eligible) < len(target) || !subset(target, env.voters())) {
 		err = Skip("some of %v have left or were killed meanwhile", target)
 	}
+	if err == nil {
+		err = env.changer().checkLoss(target)
+	}
 	if err != nil {
 		env.members().setReserved(joining, false)
 		return eff, err
@@ -270,6 +273,20 @@ func replaceMember(
 	}
 	reserved = nil // from now on other faults may use them
 	return eff, env.apply(ctx, c.step.partID(), nil)
+}
+
+// checkLoss returns a [Skip] error unless the cluster can lose the disks of the target, whichever of
+// the requested changes has taken effect. A node that has never started has no data either.
+func (mc *memberChanger) checkLoss(target []sut.NodeID) error {
+	for _, voters := range mc.env.topology().VoterSets() {
+		lost := slices.DeleteFunc(slices.Clone(voters), func(id sut.NodeID) bool {
+			return !slices.Contains(target, id) && !mc.members.isUnstarted(id)
+		})
+		if err := mc.members.checkDisks(voters, lost); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // wipe deletes the data of a node.

@@ -257,6 +257,9 @@ const (
 // an effect, since that could cure a store that is stuck. The error is a [Skip] error if the
 // members have certainly not changed.
 func (mc *memberChanger) requestOnce(ctx context.Context, voters, learners []sut.NodeID) error {
+	if err := mc.members.checkDisks(voters, nil); err != nil {
+		return err
+	}
 	if _, err := mc.env.awaitLeader(ctx); err != nil {
 		return err
 	}

@@ -180,6 +180,18 @@ func (m *members) hasLostDisk(id sut.NodeID) bool {
 	return m.diskLost[id]
 }
 
+// checkDisks returns a [Skip] error unless most of the voters have disks, not counting the nodes in
+// losing. No store recovers from that, and neither does a store whose log holds a change to such
+// voters.
+func (m *members) checkDisks(voters, losing []sut.NodeID) error {
+	intact := slices.DeleteFunc(without(voters, losing), m.hasLostDisk)
+	if len(voters) > 0 && !topology.Of(voters).IsMajority(intact) {
+		return Skip("that would end the quorum for good: of the voters %v, only %v would have disks",
+			voters, intact)
+	}
+	return nil
+}
+
 // removedMembers returns the reserved nodes of ids that are not members and still have their disks.
 func (m *members) removedMembers(ids []sut.NodeID) (absent []sut.NodeID) {
 	for _, id := range without(ids, m.list()) {

@@ -40,7 +40,8 @@ func (mc *memberChanger) admit(ctx context.Context, joining, leaving []sut.NodeI
 
 // changeVoters makes the nodes in joining voters, and removes the nodes in leaving. Usually that is
 // one membership change. The removal is a separate, earlier change if the system must add a node
-// before its process starts, or changes only one member at a time.
+// before its process starts, or changes only one member at a time. It also is if a node leaves and
+// joins again, since it must not vote with an empty disk.
 func (mc *memberChanger) changeVoters(ctx context.Context, joining, leaving []sut.NodeID) error {
 	mc.changeMu.Lock()
 	defer mc.changeMu.Unlock()
@@ -64,7 +65,8 @@ func (mc *memberChanger) changeVotersLocked(
 	want := without(voters, leaving)
 	toStart := without(joining, mc.env.topology().Learners) // learners are running
 	addsSingly := len(joining) > 0 && !capability.Of(mc.env.System).JointChange
-	if mc.mustAddFirst(toStart) || addsSingly {
+	rejoins := len(without(joining, leaving)) < len(joining)
+	if mc.mustAddFirst(toStart) || addsSingly || rejoins {
 		if len(joining) > 1 {
 			return Skip("this system adds only one member at a time")
 		}
@@ -222,6 +224,9 @@ func (mc *memberChanger) setMembers(
 func (mc *memberChanger) requestMembers(
 	ctx context.Context, want, learners []sut.NodeID, policy retryPolicy,
 ) (via sut.NodeID, unknown bool, err error) {
+	if err := mc.members.checkDisks(want, nil); err != nil {
+		return "", false, err
+	}
 	ctx, cancel := mc.env.withTimeout(ctx, policy.total)
 	defer cancel()
 	err = errors.New("no node leads")
