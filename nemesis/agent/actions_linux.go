@@ -12,6 +12,7 @@ import (
 	"github.com/raftcheck/raftcheck/internal/faultinfo/action"
 	"github.com/raftcheck/raftcheck/internal/observe/coverage"
 	"github.com/raftcheck/raftcheck/nemesis/agent/internal/op"
+	"github.com/raftcheck/raftcheck/nemesis/agent/internal/procfs"
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
 
@@ -35,7 +36,21 @@ func (p *processes) signalFirst(_ context.Context, name string) (any, error) {
 	if len(all) == 0 {
 		return nil, wire.Errorf(wire.Unable, "the node is not running")
 	}
-	return nil, unix.Kill(all[0].PID, unix.SignalNum("SIG"+name))
+	first, sig := all[0], unix.SignalNum("SIG"+name)
+	if len(all) > 1 && isShellWithoutTrap(first.PID, sig) {
+		return nil, wire.Errorf(wire.Refused, "the node's first process is a shell (%s), which would "+
+			"not pass the signal %s on to the store; start the store with exec, or trap the signal",
+			first.Name, name)
+	}
+	return nil, unix.Kill(first.PID, sig)
+}
+
+// isShellWithoutTrap reports whether a process is a shell that has no handler for sig. As process 1
+// of a container it would ignore sig, but here it would die. Other programs cannot be judged by
+// their handlers: an init such as tini has none, and waits for signals with sigtimedwait.
+func isShellWithoutTrap(pid int, sig unix.Signal) bool {
+	argv, _ := readStrings(fmt.Sprintf("/proc/%d/cmdline", pid)) // it may have ended
+	return len(argv) > 0 && action.IsShell(argv[0]) && !procfs.Catches(pid, sig)
 }
 
 func (p *processes) killMarked(_ context.Context, mark string) (any, error) {

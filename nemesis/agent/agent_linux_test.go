@@ -52,6 +52,8 @@ func TestMain(m *testing.M) {
 		err = unix.Exec("/bin/sh", []string{"sh", "-c", syncingScript}, os.Environ())
 	case "large":
 		err = unix.Exec("/bin/sh", []string{"sh", "-c", largeScript}, os.Environ())
+	case "wrapper":
+		err = unix.Exec("/bin/sh", []string{"sh", "-c", wrapperScript}, os.Environ())
 	case "forker":
 		err = runForker()
 	default:

@@ -16,12 +16,15 @@ import (
 // serviceFor returns the node's service with the command line of s.Action as its entry point.
 func (n *node) serviceFor(ctx context.Context, s pod.Start) (deploy.Service, error) {
 	info, err := n.c.inspectImage(ctx, n.imageOf(s.Next))
+	if err != nil {
+		return deploy.Service{}, err
+	}
 	svc := withCommand(n.service, s.Command)
 	entrypoint := svc.Entrypoint
 	if entrypoint == nil {
 		entrypoint = info.entrypoint
 	}
-	svc.Entrypoint = s.Action.CommandLine(entrypoint, info.commandOf(svc)[len(entrypoint):])
+	svc.Entrypoint, err = s.Action.CommandLine(entrypoint, info.commandOf(svc)[len(entrypoint):])
 	svc.Command = nil
 	return n.c.remapAddresses(svc), err
 }

@@ -122,7 +122,10 @@ func (n *node) launch(
 	if s.Next {
 		program, name = podNext, filepath.Base(n.c.spec.Next)
 	}
-	argv := s.Action.CommandLine([]string{name}, s.Command.Args)
+	argv, err := s.Action.CommandLine([]string{name}, s.Command.Args)
+	if err != nil {
+		return err
+	}
 	if argv[0] != name {
 		program = argv[0]
 	}

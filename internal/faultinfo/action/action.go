@@ -34,19 +34,25 @@ type Action struct {
 	Offline bool
 }
 
-// CommandLine returns what a runs in a node whose usual command is entrypoint followed by args.
-func (a Action) CommandLine(entrypoint, args []string) []string {
+// CommandLine returns what a runs in a node whose usual command is entrypoint followed by args. It
+// returns an error if a shell in that command would drop arguments of a.
+func (a Action) CommandLine(entrypoint, args []string) ([]string, error) {
 	switch {
 	case a.Kind == Exec && a.Args[0] != "self":
-		return a.Args
+		return a.Args, nil
 	case a.Kind == Exec && len(entrypoint) == 0:
-		return slices.Concat(args[:min(1, len(args))], a.Args[1:])
+		return extend(args[:min(1, len(args))], a.Args[1:], "exec")
 	case a.Kind == Exec:
-		args = a.Args[1:]
-	case len(a.Args) > 0:
-		args = a.Args
+		return extend(entrypoint, a.Args[1:], "exec")
 	}
-	return slices.Concat(entrypoint, args, a.ExtraArgs)
+	line := slices.Concat(entrypoint, args)
+	if len(a.Args) > 0 {
+		var err error
+		if line, err = extend(entrypoint, a.Args, "args"); err != nil {
+			return nil, err
+		}
+	}
+	return extend(line, a.ExtraArgs, "extra_args")
 }
 
 // Host is a node that carries out the kinds Exec, Signal and Start.

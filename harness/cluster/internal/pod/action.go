@@ -12,6 +12,7 @@ import (
 	"github.com/raftcheck/raftcheck/internal/observe/antithesis"
 	"github.com/raftcheck/raftcheck/internal/stdext/wait"
 	"github.com/raftcheck/raftcheck/internal/text/tail"
+	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
 
 // markVariable identifies the processes of a command among those of the node.
@@ -37,7 +38,7 @@ func (p *Pod) Act(ctx context.Context, a action.Action) error {
 		s := Start{Command: *p.command, Next: p.upgrade == upgraded, Action: a}
 		switch {
 		case a.Kind == action.Signal:
-			return p.CallAgent(ctx, action.OpSignal, a.Signal, nil)
+			return p.signalFirst(ctx, a.Signal)
 		case a.Kind == action.Start:
 			return p.startFor(ctx, a)
 		case a.Offline:
@@ -50,6 +51,15 @@ func (p *Pod) Act(ctx context.Context, a action.Action) error {
 		return err
 	}
 	return finish() // without the lock, so that other faults can hit the node meanwhile
+}
+
+// signalFirst sends a signal to the node's first process. A refusal is definite.
+func (p *Pod) signalFirst(ctx context.Context, signal string) error {
+	err := p.CallAgent(ctx, action.OpSignal, signal, nil)
+	if e, ok := errors.AsType[*wire.Error](err); ok && e.Kind == wire.Refused {
+		return sut.Failed(err)
+	}
+	return err
 }
 
 // beginExec starts a command beside the node's processes. finish waits for its end.

@@ -230,6 +230,12 @@ func Killed(tid int) bool {
 	return hasSignal(status, "SigPnd:", unix.SIGKILL) || hasSignal(status, "ShdPnd:", unix.SIGKILL)
 }
 
+// Catches reports whether a process has a handler for sig.
+func Catches(pid int, sig unix.Signal) bool {
+	status, _ := ReadFile(fmt.Sprintf("/proc/%d/status", pid)) // on error, it has ended
+	return hasSignal(status, "SigCgt:", sig)
+}
+
 // hasSignal reports whether the set of signals in a field of /proc/PID/status contains sig.
 func hasSignal(status, field string, sig unix.Signal) bool {
 	_, rest, _ := strings.Cut(status, field)

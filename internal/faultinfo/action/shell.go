@@ -1,0 +1,54 @@
+package action
+
+import (
+	"fmt"
+	"path"
+	"regexp"
+	"slices"
+	"strings"
+)
+
+// IsShell reports whether a program, given by its name or path, is a POSIX shell.
+func IsShell(program string) bool {
+	return slices.Contains([]string{"sh", "ash", "bash", "dash", "ksh", "zsh"}, path.Base(program))
+}
+
+// extend returns command followed by more, which comes from the given key of a system file. It
+// returns an error if command runs "sh -c SCRIPT", and more would never reach the store.
+func extend(command, more []string, key string) ([]string, error) {
+	i := scriptIndex(command)
+	if i < 0 || len(more) == 0 {
+		return slices.Concat(command, more), nil
+	}
+	// The first word after the script becomes $0, and only the following words are in "$@".
+	isFirstLost := i == len(command)-1 && !scriptName.MatchString(command[i])
+	if isFirstLost || !parameter.MatchString(command[i]) {
+		return nil, fmt.Errorf(`%s would go to the shell and not to the store; write the node's `+
+			`command as [sh, -c, 'exec STORE ... "$@"', sh], or use no shell`, key)
+	}
+	return slices.Concat(command, more), nil
+}
+
+// These match the use of $0, and of any positional parameter, in a script.
+var scriptName, parameter = regexp.MustCompile(`\$\{?0`), regexp.MustCompile(`\$\{?[@*0-9]`)
+
+// scriptIndex returns the position of the script if command runs a shell with the option -c,
+// possibly through a program such as env or tini. Otherwise it returns -1.
+func scriptIndex(command []string) int {
+	shell, hasScript := slices.IndexFunc(command, IsShell), false
+	for i := shell + 1; shell >= 0 && i < len(command); i++ {
+		switch word := command[i]; {
+		case strings.HasPrefix(word, "--"):
+		case strings.HasPrefix(word, "-") || strings.HasPrefix(word, "+"):
+			hasScript = hasScript || strings.Contains(word, "c")
+			if strings.ContainsAny(word, "oO") {
+				i++ // the name of an option, as in -o pipefail
+			}
+		case hasScript:
+			return i
+		default: // a script in a file
+			return -1
+		}
+	}
+	return -1
+}
