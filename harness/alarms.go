@@ -31,8 +31,11 @@ const (
 type timedAlarm struct {
 	Pattern string `json:"pattern"`
 	Line    string `json:"line"`
-	node    sut.NodeID
-	at      time.Time
+	// Lines and Amends are as in [logalarm.Alarm].
+	Lines  []string `json:"lines,omitempty"`
+	Amends bool     `json:"amends,omitempty"`
+	node   sut.NodeID
+	at     time.Time
 }
 
 // alarmSource is a node, the name of a pattern, and a message without the words that vary.
@@ -51,14 +54,16 @@ type alarmReader struct {
 	streams map[sut.NodeID]*logalarm.Stream
 	// lastRecorded is the time of the latest recorded alarm of each source; see alarmInterval.
 	lastRecorded map[alarmSource]time.Time
-	crashes      map[sut.NodeID]int // alarms of the kind [logalarm.Crash] so far
+	// isRecorded says for each node whether its latest alarm was recorded.
+	isRecorded map[sut.NodeID]bool
+	crashes    map[sut.NodeID]int // alarms of the kind [logalarm.Crash] so far
 }
 
 func newAlarmReader(patterns *logalarm.Set, forward func(sut.NodeID, []byte)) *alarmReader {
 	return &alarmReader{
 		patterns: patterns, forward: forward, crashes: map[sut.NodeID]int{},
-		streams: map[sut.NodeID]*logalarm.Stream{},
-		found:   make(chan timedAlarm, maxWaitingAlarms), lastRecorded: map[alarmSource]time.Time{},
+		streams: map[sut.NodeID]*logalarm.Stream{}, isRecorded: map[sut.NodeID]bool{},
+		found: make(chan timedAlarm, maxWaitingAlarms), lastRecorded: map[alarmSource]time.Time{},
 	}
 }
 
@@ -72,25 +77,32 @@ func (r *alarmReader) read(id sut.NodeID, line []byte) {
 	if r.streams[id] == nil {
 		r.streams[id] = r.patterns.Stream()
 	}
-	alarm := r.streams[id].Next(line)
-	// Certain alarms and crashes need no time, so the checkers read them from the log instead.
-	if alarm.Pattern == nil || alarm.Kind == logalarm.Certain {
-		return
+	for _, alarm := range r.streams[id].Next(line) {
+		// Certain alarms and crashes need no time, so the checkers read them from the log instead, as
+		// they do the second line of an alarm.
+		switch {
+		case alarm.Amends && alarm.Lines == nil:
+		case alarm.Kind == logalarm.Crash:
+			r.crashes[id]++
+		case alarm.Kind.Timed():
+			r.record(id, alarm)
+		}
 	}
-	if alarm.Kind == logalarm.Crash {
-		r.crashes[id]++
-		return
-	}
-	now, source := time.Now(), alarmSource{id, alarm.Name, cause.Stable(logalarm.Quote(alarm.Text))}
+}
+
+// record queues an alarm for the history, unless a similar alarm has just been queued.
+func (r *alarmReader) record(id sut.NodeID, alarm logalarm.Alarm) {
+	now, source := time.Now(), alarmSource{id, alarm.Name, cause.Stable(alarm.String())}
 	if _, seen := r.lastRecorded[source]; !seen && len(r.lastRecorded) >= maxAlarmSources {
 		source.message = ""
 	}
-	if now.Sub(r.lastRecorded[source]) < alarmInterval {
+	amends := alarm.Amends && r.isRecorded[id]
+	if r.isRecorded[id] = amends; !amends && now.Sub(r.lastRecorded[source]) < alarmInterval {
 		return
 	}
 	select {
-	case r.found <- timedAlarm{alarm.Name, logalarm.Quote(alarm.Text), id, now}:
-		r.lastRecorded[source] = now
+	case r.found <- timedAlarm{alarm.Name, alarm.String(), alarm.Lines, amends, id, now}:
+		r.lastRecorded[source], r.isRecorded[id] = now, true
 	default:
 	}
 }

@@ -260,11 +260,11 @@ func findCrashLine(path string, patterns *logalarm.Set) string {
 		return ""
 	}
 	defer f.Close()
-	for lines := bufio.NewScanner(f); lines.Scan(); {
-		alarm := patterns.Find(lines.Bytes())
-		if alarm.Pattern != nil &&
-			(alarm.Kind == logalarm.Crash || alarm.Kind == logalarm.UnlessStopping) {
-			return logalarm.Quote(alarm.Text)
+	for lines, stream := bufio.NewScanner(f), patterns.Stream(); lines.Scan(); {
+		for _, alarm := range stream.Next(lines.Bytes()) {
+			if alarm.Kind == logalarm.Crash || alarm.Kind == logalarm.UnlessStopping {
+				return alarm.String()
+			}
 		}
 	}
 	return ""

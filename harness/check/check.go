@@ -136,7 +136,8 @@ type LogQuote struct {
 	// Signal names the signal that killed a child process, such as "SIGSEGV", if the line reports
 	// such a crash. The line may then come from the kernel.
 	Signal string `json:"signal,omitempty"`
-	// Lines is set if no single line shows the failure. It is an excerpt that ends with Line.
+	// Lines is set if no single line shows the failure. It is an excerpt that ends with Line, or the
+	// report of a crash, of which Line is the message.
 	Lines []string `json:"lines,omitempty"`
 }
 

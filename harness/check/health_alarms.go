@@ -1,6 +1,7 @@
 package check
 
 import (
+	"encoding/json"
 	"fmt"
 	"slices"
 
@@ -39,14 +40,14 @@ func timedAlarms(
 	exempt *exemptCrashes,
 ) (found []Finding) {
 	var quota alarmQuota
-	for _, o := range timeline.Observed(in.History, logalarm.Observation) {
+	for _, o := range amendedAlarms(in, node) {
 		p, at := patterns.Named(o.Pattern), o.Op.Time
-		if o.Op.Node != node || p == nil || p.Name == logalarm.FatalSignal {
+		if p == nil || p.Name == logalarm.FatalSignal {
 			continue
 		}
 		f := Finding{
 			Class: string(p.Class), Node: node, Ops: []int64{o.Op.Index}, Time: at,
-			Log: &LogQuote{Line: o.Line + messages[o.Line].text},
+			Log: &LogQuote{Line: o.Line + messages[o.Line].text, Lines: o.Lines},
 		}
 		if name := in.timeline().AlarmExemption(node, at, p, f.Log.Line); name != "" {
 			exempt.add(name, f)
@@ -63,9 +64,27 @@ func timedAlarms(
 	return found
 }
 
+// amendedAlarms returns the alarms of a node in the history, each with its last description.
+func amendedAlarms(in *Input, node string) (all []timeline.Observation) {
+	for _, o := range timeline.Observed(in.History, logalarm.Observation) {
+		var alarm struct{ Amends bool }
+		switch last := len(all) - 1; {
+		case o.Op.Node != node:
+		case json.Unmarshal(o.Op.Value, &alarm) == nil && alarm.Amends && last >= 0:
+			all[last].Line, all[last].Lines = o.Line, o.Lines
+		default:
+			all = append(all, o)
+		}
+	}
+	return all
+}
+
 // timedEvidence returns the evidence of an alarm whose time is known.
 func timedEvidence(in *Input, f Finding, p *logalarm.Pattern) string {
-	return quoteLines(fmt.Sprintf("At %s, this line matched the failure pattern %q",
-		phrase.Time(f.Time),
-		p.Name), f.Log.Line) + "\n" + describeActiveFaults(in, f.Time)
+	what, lines := "this line", []string{f.Log.Line}
+	if f.Log.Lines != nil {
+		what, lines = "a report with these lines", f.Log.Lines
+	}
+	return quoteLines(fmt.Sprintf("At %s, %s matched the failure pattern %q", phrase.Time(f.Time),
+		what, p.Name), lines...) + "\n" + describeActiveFaults(in, f.Time)
 }

@@ -6,11 +6,13 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"strings"
 
 	"github.com/raftcheck/raftcheck/harness/check/internal/trace"
 	"github.com/raftcheck/raftcheck/harness/internal/logalarm"
 	"github.com/raftcheck/raftcheck/internal/finding/cause"
 	"github.com/raftcheck/raftcheck/internal/observe/antithesis"
+	"github.com/raftcheck/raftcheck/internal/text/logrecord"
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
 	"github.com/raftcheck/raftcheck/internal/text/tail"
 )
@@ -51,45 +53,20 @@ const maxMessages = 1000
 func scanLog(
 	ctx context.Context, dir fs.FS, patterns *logalarm.Set, node string,
 ) (log scannedLog, err error) {
-	var firstLine string // the previous line, if it began a two-line alarm
-	var topFrame logalarm.TopFrame
 	var quota alarmQuota
+	stream := patterns.Stream()
 	log.messages = map[string]alarmMessage{}
 	cutNotice := fmt.Appendf(nil, `{"seq":1,"node":%q,"ev":%q`, node, trace.CutEvent)
 	err = trace.ReadLog(ctx, dir, node, func(n int, line []byte) bool {
-		text, alarm := logalarm.WithoutTime(line), patterns.Find(line)
-		p := alarm.Pattern
-		if p != nil && len(alarm.Text) < len(bytes.TrimRight(text, "\r")) {
-			line = alarm.Text // skip to the match, since a finding truncates a long line
-		}
-		if firstLine != "" {
-			log.addMessage(firstLine, logalarm.Quote(text))
-			firstLine = ""
-		}
-		if p != nil && p.Kind == logalarm.Certain &&
-			!quota.admit(Finding{Class: string(p.Class), Log: quoteLogLine(n, line)}) {
-			return true // safe to drop: the alarms within the quota are always reported
+		for _, alarm := range stream.Next(line) {
+			log.add(alarm, node, n, line, &quota)
 		}
 		switch {
-		case p != nil && p.Kind.Timed():
-			if bytes.HasSuffix(text, []byte(":")) {
-				firstLine = logalarm.Quote(line)
-			}
-		case p != nil:
-			log.alarms = append(log.alarms, logAlarm{
-				Finding{Class: string(p.Class), Node: node, Log: quoteLogLine(n, line)},
-				fmt.Sprintf("%.200s", bytes.TrimSpace(text)), p.Kind == logalarm.Crash, false})
-			topFrame = logalarm.TopFrameAfter(text)
 		case bytes.Contains(line, cutNotice):
 			log.incomplete = log.incomplete || !bytes.Contains(line, []byte(logalarm.Kept))
-			topFrame = logalarm.TopFrame{}
+			stream = patterns.Stream()
 		case bytes.HasPrefix(line, []byte(antithesis.Unreadable)) && patterns.Named("antithesis") != nil:
 			log.assertionError = node + ": " + logalarm.Quote(line)
-		default:
-			if function := topFrame.Next(text); function != "" {
-				a := &log.alarms[len(log.alarms)-1]
-				a.Log.Line, a.hasFunction = a.Log.Line+function, true
-			}
 		}
 		return true
 	})
@@ -101,6 +78,30 @@ func scanLog(
 		err = errors.New(OutOfTime(why))
 	}
 	return log, err
+}
+
+// add records an alarm that line n of a node's log contains or amends.
+func (l *scannedLog) add(alarm logalarm.Alarm, node string, n int, line []byte, quota *alarmQuota) {
+	switch {
+	case alarm.Kind.Timed(): // it is in the history
+		if alarm.Amends && alarm.Lines == nil {
+			l.addMessage(logalarm.Quote(alarm.Text), strings.TrimPrefix(alarm.Rest, " "))
+		}
+	case alarm.Amends && alarm.Kind == logalarm.Crash:
+		a := &l.alarms[len(l.alarms)-1]
+		a.Log.Line, a.hasFunction = a.Log.Line+alarm.Rest, true
+	case !alarm.Amends:
+		text := logrecord.WithoutTime(line)
+		if len(alarm.Text) < len(bytes.TrimRight(text, "\r")) {
+			line = alarm.Text // skip to the match, since a finding truncates a long line
+		}
+		f := Finding{Class: string(alarm.Class), Node: node, Log: quoteLogLine(n, line)}
+		// An alarm beyond the quota is safe to drop: those within it are always reported.
+		if isCrash := alarm.Kind == logalarm.Crash; isCrash || quota.admit(f) {
+			l.alarms = append(l.alarms,
+				logAlarm{f, fmt.Sprintf("%.200s", bytes.TrimSpace(text)), isCrash, false})
+		}
+	}
 }
 
 // addMessage records message as the second line of the alarm that begins with firstLine. If

@@ -1,22 +1,16 @@
 package check
 
 import (
-	"bytes"
 	"cmp"
 	"context"
-	"regexp"
 
 	"github.com/raftcheck/raftcheck/harness/check/internal/trace"
 	"github.com/raftcheck/raftcheck/harness/internal/logalarm"
+	"github.com/raftcheck/raftcheck/internal/finding/class"
 )
 
-// threadEnded matches what Python, Java and Rust print when an exception or a panic ends a thread.
-// The process keeps running, unless it was the main thread. Even if [NodeHealth] does not report
-// the line, it often explains why a node serves no clients.
-var threadEnded = regexp.MustCompile(
-	`^(Exception in thread .+|thread '.*'( \(\d+\))? panicked at .+)$`)
-
-// endedThread is the first message in a node's log that a thread ended.
+// endedThread is the first message in a node's log that a thread ended. Even if
+// [NodeHealth] does not report it, it often explains why a node serves no clients.
 type endedThread struct {
 	node string
 	log  *LogQuote
@@ -31,31 +25,29 @@ func (f *Finding) addThreads(all []endedThread) {
 
 // endedThreads returns an element for each node whose log reports that a thread ended.
 func endedThreads(ctx context.Context, in *Input, nodes ...string) (all []endedThread) {
-	if in.Dir == nil {
+	patterns, err := logalarm.Of(nil) // a thread may explain an outage even if its alarm is off
+	if in.Dir == nil || err != nil {
 		return nil
 	}
 	for _, node := range nodes {
-		var first []byte
-		at := 0
+		var first *LogQuote
+		stream := patterns.Stream()
 		// Errors are ignored, since the quote is only additional evidence.
 		_ = trace.ReadLog(ctx, in.Dir, node, func(n int, line []byte) bool {
-			line = logalarm.WithoutTime(line)
-			if first == nil {
-				if !threadEnded.Match(line) {
-					return true
+			for _, a := range stream.Next(line) {
+				switch {
+				case first != nil && !a.Amends:
+					return false
+				case first != nil:
+					first.Line = a.String()
+				case a.Class == class.UncaughtException || a.Name == logalarm.RustPanic:
+					first = &LogQuote{Number: n, Line: a.String()}
 				}
-				first, at = bytes.Clone(line), n
-				return bytes.HasSuffix(line, []byte(":")) // read on only if the message follows
 			}
-			// Python prints the stack trace before the message, so skip the trace.
-			if len(line) == 0 || line[0] == ' ' || bytes.HasPrefix(line, []byte("Traceback ")) {
-				return true
-			}
-			first = append(append(first, ' '), line...)
-			return false
+			return true
 		})
 		if first != nil {
-			all = append(all, endedThread{node, quoteLogLine(at, first)})
+			all = append(all, endedThread{node, first})
 		}
 	}
 	return all

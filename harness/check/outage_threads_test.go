@@ -17,7 +17,7 @@ func TestOutageQuotesDeadThreads(t *testing.T) {
 			"  File \"store.py\", line 7, in add\n" +
 			"    self.file[at:] = entry\n" +
 			"IndexError: wrong size\nbye\n",
-			"Line 2 of n1's log:\n  Exception in thread Thread-1 (tick): IndexError: wrong size"},
+			"Line 2 of n1's log:\n  IndexError: wrong size, in add"},
 		{"Java: the message is in the line", "Exception in thread \"log\" java.io.IOException: closed\n" +
 			"\tat Log.write(Log.java:9)\nbye\n",
 			"Line 1 of n1's log:\n  Exception in thread \"log\" java.io.IOException: closed"},
@@ -27,11 +27,12 @@ func TestOutageQuotesDeadThreads(t *testing.T) {
 		{"with time stamps of a container engine",
 			"2026-01-02T03:04:05.000000006Z Exception in thread T:\n" +
 				"2026-01-02T03:04:05.000000007Z Traceback (most recent call last):\n" +
+				"2026-01-02T03:04:05.000000007Z   File \"a.py\", line 1, in run\n" +
 				"2026-01-02T03:04:05.000000008Z KeyError: 7\n",
-			"Line 1 of n1's log:\n  Exception in thread T: KeyError: 7"},
+			"Line 1 of n1's log:\n  KeyError: 7, in run"},
 		{"the log ends in the stack", "Exception in thread T:\nTraceback (most recent call last):\n",
 			"Line 1 of n1's log:\n  Exception in thread T:"},
-		{"a program that only mentions one", "no Exception in thread T:\n", ""},
+		{"a program that only mentions one", "no Exception in thread T so far\n", ""},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			r := &run{h: history.History{Complete: true}}

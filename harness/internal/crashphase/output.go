@@ -16,6 +16,8 @@ type processOutput struct {
 	// pattern and line describe the first alarm; pattern is nil if there was none.
 	pattern *logalarm.Pattern
 	line    string
+	// isReport says that the alarm is a report of several lines; see [logalarm.Alarm.Lines].
+	isReport bool
 }
 
 // outputReader reads the output of a node that is started alone. Its methods may be called
@@ -26,9 +28,8 @@ type outputReader struct {
 	mu     sync.Mutex // guards the fields below
 	output processOutput
 	stream *logalarm.Stream
-	// topFrame finds the function that crashed in the stack trace after the alarm.
-	topFrame      logalarm.TopFrame
-	awaitsMessage bool // the message of the alarm is on the next line
+	// alarms counts the alarms so far. Later lines may amend the first.
+	alarms int
 }
 
 // read processes one line of output. It quotes an alarm exactly as the log checker does, so that a
@@ -45,22 +46,17 @@ func (r *outputReader) read(line []byte) {
 	if r.stream == nil {
 		r.stream = r.patterns.Stream()
 	}
-	switch {
-	case r.awaitsMessage:
-		o.line, r.awaitsMessage = o.line+" "+logalarm.Quote(line), false
-	case o.pattern != nil:
-		o.line += r.topFrame.Next(logalarm.WithoutTime(line))
-	default:
-		if a := r.stream.Next(line); a.Pattern != nil {
-			o.pattern, o.line = a.Pattern, logalarm.Quote(a.Text)
-			if a.Name == logalarm.FatalSignal {
-				signal, _ := childcrash.Find(a.Text)
-				o.line = cause.SignalPrefix + signal
-			}
-			r.awaitsMessage = a.Kind.Timed() && bytes.HasSuffix(a.Text, []byte(":"))
-			if !a.Kind.Timed() {
-				r.topFrame = logalarm.TopFrameAfter(a.Text)
-			}
+	for _, a := range r.stream.Next(line) {
+		if !a.Amends {
+			r.alarms++
+		}
+		if r.alarms > 1 {
+			continue
+		}
+		o.pattern, o.line, o.isReport = a.Pattern, a.String(), a.Lines != nil
+		if a.Name == logalarm.FatalSignal {
+			signal, _ := childcrash.Find(a.Text)
+			o.line = cause.SignalPrefix + signal
 		}
 	}
 }
@@ -70,6 +66,6 @@ func (r *outputReader) take() processOutput {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	o := r.output
-	r.output, r.stream, r.topFrame, r.awaitsMessage = processOutput{}, nil, logalarm.TopFrame{}, false
+	r.output, r.stream, r.alarms = processOutput{}, nil, 0
 	return o
 }

@@ -106,7 +106,7 @@ func (n *isolatedNode) start(
 		s.exit = &exit
 	}
 	s.processOutput, s.took = n.output.take(), time.Since(began)
-	if s.exit != nil && s.pattern != nil && s.pattern.Name == logalarm.FatalSignal {
+	if s.exit != nil && s.pattern != nil && (s.pattern.Name == logalarm.FatalSignal || s.isReport) {
 		// Drop the alarm, so that the failure is named after the exit, as it would be during the run.
 		s.pattern, s.line = nil, ""
 	}

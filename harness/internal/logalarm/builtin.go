@@ -7,6 +7,7 @@ import (
 	"github.com/raftcheck/raftcheck/internal/finding/class"
 	"github.com/raftcheck/raftcheck/internal/observe/antithesis"
 	"github.com/raftcheck/raftcheck/internal/observe/childcrash"
+	"github.com/raftcheck/raftcheck/internal/text/logrecord"
 	"github.com/raftcheck/raftcheck/internal/text/tail"
 )
 
@@ -70,6 +71,9 @@ var (
 	panicFrame = regexp.MustCompile(`\\n(panic\(\{0x|runtime\.gopanic\b)`)
 )
 
+// RustPanic is the name of the pattern for a panic of Rust.
+const RustPanic = "rust-panic"
+
 // rustPanic matches the first line of a panic of Rust, which ends only its thread. A logger may
 // leave out the thread. The last two forms are those of the crates tracing-panic and tokio.
 var rustPanic = regexp.MustCompile(`^thread '.*'( \(\d+\))? panicked at |` +
@@ -85,6 +89,10 @@ var javaException = regexp.MustCompile(
 
 // FatalSignal is the name of the pattern for a signal that crashed a process of a node.
 const FatalSignal = "fatal-signal"
+
+// reportPatterns names the patterns that no single line shows, so that only a [Stream] finds them.
+var reportPatterns = map[logrecord.Kind]string{
+	logrecord.PythonThread: "python-exception", logrecord.ErlangProcess: "erlang-crash"}
 
 // builtIn returns the patterns that apply to every system.
 func builtIn() []Pattern {
@@ -103,9 +111,11 @@ func builtIn() []Pattern {
 		{"sanitizer-crash", class.NodeCrashed, UnlessStopping, wholeLine(func(line []byte) bool {
 			return matches("Sanitizer: ", sanitizerCrash)(line) && !addressError.Match(line)
 		})},
-		{"rust-panic", class.NodePanicked, UnlessStopping, startingAt("anic", rustPanic)},
+		{RustPanic, class.NodePanicked, UnlessStopping, startingAt("anic", rustPanic)},
 		{"java-exception", class.UncaughtException, UnlessStopping,
 			startingAt(" in thread ", javaException)},
+		{reportPatterns[logrecord.PythonThread], class.UncaughtException, UnlessStopping, nil},
+		{reportPatterns[logrecord.ErlangProcess], class.UncaughtException, UnlessStopping, nil},
 		// Stores assert that their writes to disk succeed.
 		{"antithesis", class.AssertionFailed, UnlessDamaged, wholeLine(func(line []byte) bool {
 			return antithesis.Parse(line).Failed()

@@ -17,6 +17,7 @@ import (
 	"github.com/raftcheck/raftcheck/internal/observe/antithesis"
 	"github.com/raftcheck/raftcheck/internal/observe/childcrash"
 	"github.com/raftcheck/raftcheck/internal/system/capability"
+	"github.com/raftcheck/raftcheck/internal/text/logrecord"
 	"github.com/raftcheck/raftcheck/internal/text/tail"
 )
 
@@ -46,7 +47,7 @@ type Pattern struct {
 	Name  string
 	Class class.Class
 	Kind  Kind
-	find  finder
+	find  finder // nil for the patterns in reportPatterns
 }
 
 // A finder returns the part of a line from where an alarm begins, or nil if the line has no alarm.
@@ -58,7 +59,16 @@ type Alarm struct {
 	// Text is the first line of the report, without the text that precedes it in the log's line, and
 	// without the JSON record around it.
 	Text []byte
+	// The remaining fields are set only by a [Stream]. Rest is what later lines add to Text.
+	Rest string
+	// Lines is set if Text is not a line, but the message of a report. They are its main lines.
+	Lines []string
+	// Amends says that this is not a new alarm, but a better description of the previous one.
+	Amends bool
 }
+
+// String returns the alarm as a finding quotes it.
+func (a Alarm) String() string { return Quote(a.Text) + a.Rest }
 
 // Set is the patterns that apply to a system. Its methods may be called concurrently.
 type Set struct {
@@ -99,7 +109,10 @@ func New(changes sut.Alarms) (*Set, error) {
 		return slices.Contains(changes.Off, p.Name)
 	})
 	for _, custom := range changes.Patterns {
-		if custom.Name == "" || slices.Contains(names, custom.Name) {
+		if p := s.Named(custom.Name); p != nil && p.find == nil {
+			// These patterns are newer than some system files, which may use their names.
+			s.patterns = slices.DeleteFunc(s.patterns, func(p Pattern) bool { return p.Name == custom.Name })
+		} else if custom.Name == "" || slices.Contains(names, custom.Name) {
 			errs = append(errs, fmt.Errorf("the pattern %q needs a name that no other pattern has",
 				custom.Match))
 		}
@@ -145,7 +158,7 @@ func compile(text string) (*regexp.Regexp, error) {
 
 // Find returns the alarm in a line. The alarm may refer to the bytes of the line.
 func (s *Set) Find(line []byte) Alarm {
-	line = bytes.TrimRight(WithoutTime(line), "\r")
+	line = bytes.TrimRight(logrecord.WithoutTime(line), "\r")
 	a := s.findInText(line)
 	// The line may be a structured log record. Prefer an alarm in one of its quoted strings, whose
 	// text is decoded and lacks the other fields.
@@ -160,8 +173,11 @@ func (s *Set) Find(line []byte) Alarm {
 // findInText returns the alarm of the first pattern that matches a line of plain text.
 func (s *Set) findInText(line []byte) Alarm {
 	for i := range s.patterns {
+		if s.patterns[i].find == nil {
+			continue
+		}
 		if text := s.patterns[i].find(line); text != nil {
-			return Alarm{&s.patterns[i], text}
+			return Alarm{Pattern: &s.patterns[i], Text: text}
 		}
 	}
 	return Alarm{}
@@ -190,7 +206,7 @@ func (s *Set) Named(name string) *Pattern {
 
 // Quote returns the part of an alarm's line that a finding shows.
 func Quote(line []byte) string {
-	line = bytes.TrimSpace(WithoutTime(line))
+	line = bytes.TrimSpace(logrecord.WithoutTime(line))
 	if a := antithesis.Parse(line); a.Failed() {
 		line = []byte(a.String())
 	}
@@ -207,12 +223,3 @@ const BootRestart = "boot_restart"
 // Kept appears in the notice that replaces the middle of a large log, if the alarm lines of the
 // removed part were preserved just before the notice. Timed alarms are in the history instead.
 const Kept = `"alarms":"kept"`
-
-// WithoutTime removes the time stamp that a container engine puts before a line.
-func WithoutTime(line []byte) []byte {
-	stamp, rest, found := bytes.Cut(line, []byte(" "))
-	if found && len(stamp) >= 20 && stamp[0] == '2' && stamp[10] == 'T' {
-		return rest
-	}
-	return line
-}

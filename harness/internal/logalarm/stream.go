@@ -2,40 +2,124 @@ package logalarm
 
 import (
 	"bytes"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/raftcheck/raftcheck/internal/text/logrecord"
 )
 
-// traceWithin is how many lines after the message of a Go panic its stack trace may begin.
-const traceWithin = 4
+// traceWithin is how many lines after the message of a Go panic its stack trace may begin, and
+// panicWithin how many lines of that trace may precede the call of panic.
+const traceWithin, panicWithin = 4, 20
+
+var panicCall = regexp.MustCompile(`\bpanic\(|runtime\.gopanic`)
 
 // Stream finds the alarms in the consecutive log lines of one node. In addition to the alarms of
-// [Set.Find], it reports any line with the word "panic" that is followed by a Go stack trace.
+// [Set.Find], it reports any line with the word "panic" that is followed by a Go stack trace,
+// and the reports that take several lines.
 type Stream struct {
-	set *Set
+	set     *Set
+	records logrecord.Reader
+	// last is the latest alarm, and record is the record that it belongs to, or nil.
+	last   Alarm
+	record *logrecord.Record
+	// awaitsMessage says that the previous line was an alarm whose message is in the next line.
+	awaitsMessage bool
 	// panicLine is the latest line that has the word "panic" but matched no pattern. It becomes an
 	// alarm if a stack trace begins within linesLeft lines.
 	panicLine []byte
 	linesLeft int
+	// inTrace says that the trace after panicLine has begun, but has not yet shown a panic.
+	inTrace bool
 }
 
 // Stream returns a new stream of lines.
 func (s *Set) Stream() *Stream { return &Stream{set: s} }
 
-// Next returns the alarm that the next line contains or completes.
-func (s *Stream) Next(line []byte) Alarm {
-	a := s.set.Find(line)
-	line = WithoutTime(line)
+// Next returns the alarms that the next line contains, completes or amends.
+func (s *Stream) Next(line []byte) (found []Alarm) {
+	text := logrecord.WithoutTime(line)
+	if s.awaitsMessage {
+		found = append(found, s.amend(" "+Quote(text)))
+	}
+	a, record := s.set.Find(line), s.nextRecord(text)
+	s.awaitsMessage = a.Pattern != nil && a.Kind.Timed() && bytes.HasSuffix(text, []byte(":"))
+	switch a = s.orPanicWithTrace(a, text); {
+	case a.Pattern != nil:
+		s.last, s.record = Alarm{Pattern: a.Pattern, Text: bytes.Clone(a.Text)}, record
+	case record == nil || record.Message == "":
+		return found
+	case record == s.record && record.Kind == logrecord.GoRuntimeError:
+		a = s.amend(record.InFrame())
+	case record == s.record && s.last.Lines == nil: // another pattern has matched its first line
+	default:
+		a = s.alarmOf(record)
+	}
+	if a.Pattern != nil {
+		found = append(found, a)
+	}
+	return found
+}
+
+// amend returns the latest alarm with the text that a later line adds to it.
+func (s *Stream) amend(rest string) Alarm {
+	return Alarm{Pattern: s.last.Pattern, Text: s.last.Text, Rest: rest, Amends: true}
+}
+
+// nextRecord returns the record that a line begins or adds to, or nil. The message of a structured
+// line may hold a whole report.
+func (s *Stream) nextRecord(line []byte) (record *logrecord.Record) {
+	if !bytes.Contains(line, []byte(`\n `)) && !bytes.Contains(line, []byte(`\n*`)) &&
+		!bytes.Contains(line, []byte(`:\n`)) {
+		return s.records.Next(line)
+	}
+	for text := range strings.Lines(logrecord.Parse(string(line)).Message) {
+		if r := s.records.Next([]byte(text)); r != nil && r.Message != "" {
+			record = r
+		}
+	}
+	return record
+}
+
+// alarmOf returns the alarm that a record reports, if any.
+func (s *Stream) alarmOf(r *logrecord.Record) Alarm {
+	a := Alarm{Pattern: s.set.Named(reportPatterns[r.Kind]), Text: []byte(r.Message),
+		Rest: r.InFrame(), Amends: r == s.record}
+	isIgnored := func(line string) bool { return s.set.Ignores([]byte(line)) }
+	if a.Pattern == nil || s.set.written.contain([]byte(r.Lines[0])) ||
+		!a.Amends && slices.ContainsFunc(r.Lines, isIgnored) {
+		return Alarm{}
+	}
+	for _, line := range r.Lines {
+		a.Lines = append(a.Lines, Quote([]byte(line)))
+	}
+	s.last, s.record = a, r
+	return a
+}
+
+// orPanicWithTrace returns a, the alarm of a line, or else the panic whose trace the line begins.
+func (s *Stream) orPanicWithTrace(a Alarm, line []byte) Alarm {
 	s.linesLeft--
+	isPanic := false
 	switch {
 	case a.Pattern != nil:
-		s.panicLine, s.linesLeft = nil, traceWithin // the next trace belongs to this alarm
+		s.panicLine, s.linesLeft, s.inTrace = nil, traceWithin, false // the next trace is this alarm's
 	case s.linesLeft >= 0 && traceStart.Match(line):
-		s.linesLeft = 0
-		if s.panicLine != nil {
-			text := s.panicLine[max(bytes.Index(s.panicLine, []byte(Panic)), 0):]
-			a = s.set.unlessIgnored(Alarm{s.set.Named(loggedPanic), text}, s.panicLine)
-		}
+		s.linesLeft, s.inTrace = 0, s.panicLine != nil
+		isPanic = bytes.Contains(s.panicLine, []byte(Panic))
+	case s.inTrace && s.linesLeft == -1:
+		// A program may print its stack at any time. While it recovers, that stack shows the panic.
+		isPanic = !bytes.Contains(line, []byte("runtime/debug.Stack("))
+	case s.inTrace && s.linesLeft > -panicWithin && panicCall.Match(line):
+		isPanic = true
 	case (s.linesLeft < 0 || s.panicLine != nil) && mentionsPanic(line) && panicWord.Match(line):
-		s.panicLine, s.linesLeft = bytes.Clone(line), traceWithin
+		s.panicLine, s.linesLeft, s.inTrace = bytes.Clone(line), traceWithin, false
 	}
-	return a
+	if !isPanic {
+		return a
+	}
+	s.inTrace = false
+	text := s.panicLine[max(bytes.Index(s.panicLine, []byte(Panic)), 0):]
+	return s.set.unlessIgnored(Alarm{Pattern: s.set.Named(loggedPanic), Text: text}, s.panicLine)
 }

@@ -14,8 +14,10 @@ import (
 func alarmsIn(s *Set, log string) (all []string) {
 	stream := s.Stream()
 	for line := range strings.SplitSeq(log, "\n") {
-		if a := stream.Next([]byte(line)); a.Pattern != nil {
-			all = append(all, a.Name+": "+Quote(a.Text))
+		for _, a := range stream.Next([]byte(line)) {
+			if !a.Amends {
+				all = append(all, a.Name+": "+Quote(a.Text))
+			}
 		}
 	}
 	return all
@@ -23,6 +25,7 @@ func alarmsIn(s *Set, log string) (all []string) {
 
 func TestAlarmsAreFoundAnywhereInALine(t *testing.T) {
 	const trace = "\ngoroutine 57 [running]:\nmain.put()\n\tmain.go:8 +0x1c"
+	const printed = "\ngoroutine 5 [running]:\nruntime/debug.Stack()\n\tstack.go:26 +0x5e\n"
 	for name, c := range map[string]struct{ log, want string }{
 		"recovered by net/http": {"2026/01/02 http: panic serving 10.0.0.2:4: no index" + trace,
 			"go-panic-logged: http: panic serving 10.0.0.2:4: no index"},
@@ -62,8 +65,12 @@ func TestAlarmsAreFoundAnywhereInALine(t *testing.T) {
 		"a race after other output": {"..WARNING: DATA RACE", "go-race: WARNING: DATA RACE"},
 		"a setting":                 {`on panic: restart` + "\n" + `{"mode":"no panic: go on"}`, ""},
 		"a trace without a panic":   {"slow request" + trace, ""},
-		"a trace long after":        {"will not panic\na\nb\nc\nd" + trace, ""},
-		"an error that is handled":  {`{"error":"fatal error: no such table, no panic"}`, ""},
+		"a stack without a panic":   {"WARN no panic so far" + printed + "main.put()", ""},
+		"a stack during a panic": {"PANIC in put" + printed + "panic({0x1, 0x2})",
+			"go-panic-logged: PANIC in put"},
+		"any other stack":          {"PANIC in put" + trace, "go-panic-logged: PANIC in put"},
+		"a trace long after":       {"will not panic\na\nb\nc\nd" + trace, ""},
+		"an error that is handled": {`{"error":"fatal error: no such table, no panic"}`, ""},
 	} {
 		s, err := Of(nil)
 		if err != nil {

@@ -14,6 +14,7 @@ import (
 	"unicode"
 
 	"github.com/raftcheck/raftcheck/internal/finding/cause"
+	"github.com/raftcheck/raftcheck/internal/text/logrecord"
 	"github.com/raftcheck/raftcheck/internal/text/tail"
 )
 
@@ -66,7 +67,20 @@ func lastLinesOf(lines []string) (last []string) {
 			last = append(last, "\t…")
 		}
 	}
-	return last[max(0, len(last)-lastLines):]
+	return withReason(last[max(0, len(last)-lastLines):], lines)
+}
+
+// withReason returns the last lines of a log. If they omit why its process may have exited, the
+// lines that say so come first, followed by [cause.Gap].
+func withReason(last, lines []string) []string {
+	for _, code := range []int{logrecord.AbortedCode, logrecord.ExceptionCode} {
+		why, _ := logrecord.WhyExited(lines, code)
+		shown, _ := logrecord.WhyExited(last, code)
+		if why != nil && (shown == nil || !slices.Equal(why.Lines, shown.Lines)) {
+			return slices.Concat(why.Lines, []string{cause.Gap}, last)
+		}
+	}
+	return last
 }
 
 // Read returns the beginning and the end of a node's log, for an error message.

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/internal/finding/class"
+	"github.com/raftcheck/raftcheck/internal/text/logrecord"
 )
 
 // hasMessage reports whether the findings of a class quote a line that tells bugs apart.
@@ -18,10 +19,6 @@ func hasMessage(name string) bool {
 		class.NodePanicked, class.NodeCrashed, class.UncaughtException, class.AssertionFailed,
 		class.MemoryError, class.UndefinedBehaviour}, class.Class(name))
 }
-
-// fatalLine matches the lines with which common libraries end a process.
-var fatalLine = regexp.MustCompile(`^(\S+Z )?(panic: |fatal error: |F\d{4,8} )|\b(FATAL|PANIC)\b|` +
-	`level"?[=:] ?"?(fatal|panic)\b|\b[Aa]ssertion\b.* failed|\bCheck failed: `)
 
 // Finding has the fields of a check.Finding that tell failures apart.
 type Finding struct {
@@ -99,6 +96,36 @@ const SignalPrefix = "a process died of "
 // Messages returns the message of each finding of a checker. The exit of a process has the message
 // of the crash that caused it, or else a message that begins with [ExitPrefix].
 func Messages(all []Finding, nodes []string) []Message {
+	return messagesBy((*Exit).reason, all, nodes)
+}
+
+// Gap is the line of [Exit.Lines] that separates the reason for an exit from the last lines.
+const Gap = "…"
+
+// reasonFinder returns the reason that a process logged for its exit, and the index of its first
+// line in [Exit.Lines]. The index is -1 if there is none.
+type reasonFinder func(*Exit) (text string, index int)
+
+// reason is today's [reasonFinder].
+func (x *Exit) reason() (text string, index int) {
+	lines, _ := x.splitLines()
+	why, index := logrecord.WhyExited(lines, x.Code)
+	if why == nil {
+		return "", -1
+	}
+	return why.Message + why.InFrame(), index
+}
+
+// splitLines returns the lines that may hold the reason for the exit, and the last lines.
+func (x *Exit) splitLines() (withReason, last []string) {
+	if i := slices.Index(x.Lines, Gap); i >= 0 {
+		return x.Lines[:i], x.Lines[i+1:]
+	}
+	return x.Lines, x.Lines
+}
+
+// messagesBy is [Messages] with a given way to find the reason for an exit.
+func messagesBy(reason reasonFinder, all []Finding, nodes []string) []Message {
 	messages := make([]Message, len(all))
 	crashes, exits := map[string][]int{}, map[string]int{}
 	for i, f := range all {
@@ -120,7 +147,7 @@ func Messages(all []Finding, nodes []string) []Message {
 				possible = append(possible, messages[crash])
 			}
 		}
-		messages[i] = cmp.Or(f.Exit, &Exit{}).crashMessage(possible, exits[f.Node], nodes)
+		messages[i] = cmp.Or(f.Exit, &Exit{}).crashMessage(reason, possible, exits[f.Node], nodes)
 		if messages[i].Pattern == "" && f.Exit != nil {
 			messages[i] = f.Exit.message(nodes)
 		}
@@ -164,11 +191,14 @@ func (x *Exit) isBySignal() bool {
 
 // crashMessage returns the message of the crash that caused an exit, or the zero value. crashes are
 // the crash messages in the node's log, the likeliest first, and exits is how often it exited.
-func (x *Exit) crashMessage(crashes []Message, exits int, nodes []string) Message {
+func (x *Exit) crashMessage(
+	reason reasonFinder, crashes []Message, exits int, nodes []string,
+) Message {
 	if x.OOM {
 		return Message{}
 	}
-	for _, line := range slices.Backward(x.Lines) {
+	why, whyAt := reason(x)
+	for at, line := range slices.Backward(x.Lines) {
 		message := messageIn(line, nodes)
 		// A crash's message need not equal the log line: it may end with a function name or with the next
 		// line, and it may lack the error field.
@@ -180,8 +210,10 @@ func (x *Exit) crashMessage(crashes []Message, exits int, nodes []string) Messag
 		switch {
 		case i >= 0 && crashes[i].Pattern != message.Pattern:
 			return crashes[i]
-		case i >= 0, exits > len(crashes) && fatalLine.MatchString(strings.TrimSpace(line)):
+		case i >= 0:
 			return message
+		case at == whyAt && exits > len(crashes):
+			return messageIn(why, nodes)
 		}
 	}
 	// A long stack trace pushes the message out of the last lines.

@@ -2,7 +2,9 @@ package cause
 
 import (
 	"cmp"
+	"regexp"
 	"slices"
+	"strings"
 
 	"github.com/raftcheck/raftcheck/internal/finding/class"
 )
@@ -25,6 +27,36 @@ func FormerID(f Finding, all []Finding, nodes []string) ID {
 		}
 	}
 	return ID{}
+}
+
+// FormerMessages returns the [Messages] as releases up to f4d1051 gave them. They saw only the last
+// lines of a process, and did not read the crash reports of Python and Erlang.
+func FormerMessages(all []Finding, nodes []string) []Message {
+	all = slices.Clone(all)
+	for i := range all {
+		switch f := &all[i]; {
+		case f.Exit != nil:
+			f.Exit = new(*f.Exit)
+			_, f.Exit.Lines = f.Exit.splitLines()
+		case f.Class == string(class.UncaughtException) && f.Log != nil && f.Log.Lines != nil:
+			f.Log = nil
+		}
+	}
+	return messagesBy(lastFatalLine, all, nodes)
+}
+
+// fatalLine matches the lines that those releases took for the reason for an exit.
+var fatalLine = regexp.MustCompile(`^(\S+Z )?(panic: |fatal error: |F\d{4,8} )|\b(FATAL|PANIC)\b|` +
+	`level"?[=:] ?"?(fatal|panic)\b|\b[Aa]ssertion\b.* failed|\bCheck failed: `)
+
+// lastFatalLine is the [reasonFinder] of those releases.
+func lastFatalLine(x *Exit) (text string, index int) {
+	for i, line := range slices.Backward(x.Lines) {
+		if fatalLine.MatchString(strings.TrimSpace(line)) {
+			return line, i
+		}
+	}
+	return "", -1
 }
 
 // wasSplitOff reports whether the findings of today's class had the former class in a release that

@@ -1,9 +1,6 @@
 package cause
 
-import "regexp"
-
-// errorLine matches a line of a log that reports trouble.
-var errorLine = regexp.MustCompile(`(?i)\b(err|fatal|panic|failed|cannot)\b|(error|exception)\b`)
+import "github.com/raftcheck/raftcheck/internal/text/logrecord"
 
 // Variant returns the errors that the store reported with a finding, or "": the most frequent
 // client error of an outage, the log line that raised an alarm, or the last two error lines of a
@@ -15,7 +12,7 @@ func (f Finding) Variant(nodes ...string) string {
 	case len(f.ClientErrors) > 0:
 		return mask(f.ClientErrors[0], nodes)
 	case f.Exit != nil:
-		lines = f.Exit.Lines
+		_, lines = f.Exit.splitLines()
 	case f.Log != nil && len(f.Log.Lines) == 0:
 		return mask(f.Log.Line, nodes)
 	case f.Log != nil:
@@ -23,7 +20,7 @@ func (f Finding) Variant(nodes ...string) string {
 	}
 	var previous, last string
 	for _, line := range lines {
-		if errorLine.MatchString(line) {
+		if logrecord.MentionsTrouble(line) {
 			previous, last = last, line
 		}
 	}

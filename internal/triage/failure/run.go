@@ -210,6 +210,7 @@ func causeFinding(f check.Finding) cause.Finding {
 
 // problemsOfResult returns the problems of one promise: one for each class and message of findings.
 func (r *Run) problemsOfResult(result check.Result, outcome Outcome) (all []Problem) {
+	former := cause.FormerMessages(causeFindings(result), r.Nodes)
 	for i, message := range r.messages(result) {
 		f := result.Findings[i]
 		if slices.ContainsFunc(all, func(p Problem) bool {
@@ -219,6 +220,9 @@ func (r *Run) problemsOfResult(result check.Result, outcome Outcome) (all []Prob
 		}
 		p := Problem{Checker: result.Checker, Property: result.Property, Class: f.Class,
 			Message: message.Pattern, Outcome: outcome}
+		if was := former[i].Pattern; f.Class == string(class.NodeDied) && was != p.Message {
+			p.Formerly = cause.NewID(f.Class, was).String()
+		}
 		p.setExample(f, message)
 		all = append(all, p)
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/internal/logalarm"
 	"github.com/raftcheck/raftcheck/harness/internal/timeline"
+	"github.com/raftcheck/raftcheck/internal/text/logrecord"
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
 	"github.com/raftcheck/raftcheck/internal/text/tail"
 	"github.com/raftcheck/raftcheck/internal/triage/failure"
@@ -107,7 +108,7 @@ func (r *Report) mergeLogs(dir fs.FS, h *history.History) *mergedLog {
 func (m *mergedLog) Lines(limit int) []logLine {
 	shown := m.untruncatedLines(limit)
 	for i := range shown {
-		shown[i].Text = phrase.Truncate(readableLogLine(shown[i].Text), maxLogLine)
+		shown[i].Text = phrase.Truncate(logrecord.Readable(shown[i].Text), maxLogLine)
 	}
 	return shown
 }

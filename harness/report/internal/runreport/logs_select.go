@@ -13,6 +13,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/internal/timeline"
 	"github.com/raftcheck/raftcheck/internal/observe/raftevent"
 	"github.com/raftcheck/raftcheck/internal/stdext/collect"
+	"github.com/raftcheck/raftcheck/internal/text/logrecord"
 )
 
 // logRank says how likely a log line is to reveal the cause of a finding. A lower rank is more
@@ -115,12 +116,13 @@ func (s *lineSelector) add(node string, lines iter.Seq2[time.Duration, []byte]) 
 		key := lineKind{shape, s.citedNumberIn(line)}
 		g, quoted := groups[key], lineNumber == s.quotedLine[node]
 		sinceAlarm++
-		isNewAlarm := alarms.Next(line).Pattern != nil && g.count == 0
+		isNewAlarm := slices.ContainsFunc(alarms.Next(line),
+			func(a logalarm.Alarm) bool { return !a.Amends }) && g.count == 0
 		if isNewAlarm || quoted {
 			sinceAlarm = 0
 		}
 		l := logLine{Time: at, Node: node, lineKind: key, position: s.total, rank: rankRoutine,
-			Text: string(logalarm.WithoutTime(line[:min(len(line), 8*maxLogLine)])), sinceAlarm: sinceAlarm,
+			Text: string(logrecord.WithoutTime(line[:min(len(line), 8*maxLogLine)])), sinceAlarm: sinceAlarm,
 			quoted: quoted}
 		if sinceAlarm < alarmLines {
 			l.rank = rankAlarm

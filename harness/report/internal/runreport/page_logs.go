@@ -5,14 +5,14 @@ import (
 	"regexp"
 	"strings"
 
-	"github.com/raftcheck/raftcheck/harness/internal/logalarm"
 	"github.com/raftcheck/raftcheck/harness/report/internal/render"
 	"github.com/raftcheck/raftcheck/internal/stdext/collect"
+	"github.com/raftcheck/raftcheck/internal/text/logrecord"
 )
 
 // logRow is a line of a log on the page, or an event if Node is empty.
 type logRow struct {
-	logRecord
+	logrecord.Line
 	Time, Node string
 	Similar    int  // the number of similar lines that were omitted before this line
 	Quoted     bool // the finding is about this line
@@ -32,12 +32,12 @@ func newPageLog(m *mergedLog, f finding) *pageLog {
 		return nil
 	}
 	p := &pageLog{Caption: m.Caption(maxPageLogLines)}
-	quote := strings.TrimSuffix(string(logalarm.WithoutTime([]byte(quoteOf(f).Line))), "…")
+	quote := strings.TrimSuffix(string(logrecord.WithoutTime([]byte(quoteOf(f).Line))), "…")
 	for _, l := range m.untruncatedLines(maxPageLogLines) {
-		row := logRow{logRecord: logRecord{Message: l.Text}, Time: render.Seconds(l.Time),
+		row := logRow{Line: logrecord.Line{Message: l.Text}, Time: render.Seconds(l.Time),
 			Node: l.Node, Similar: l.Similar}
 		if l.Node != "" {
-			row.logRecord = parseLogLine(l.Text)
+			row.Line = logrecord.Parse(l.Text)
 			// If the quoted line was not found by its line number, find it by its text.
 			row.Quoted = l.quoted ||
 				m.quoteTime == 0 && quote != "" && l.Node == f.Node && strings.Contains(l.Text, quote)
@@ -55,8 +55,8 @@ var timeOfDay = regexp.MustCompile(`\d\d:\d\d:\d\d(\.\d{1,3})?`)
 func (l nodeLog) Rows() (rows []logRow) {
 	for line := range strings.Lines(l.Text) {
 		line = strings.TrimRight(line, "\r\n")
-		text := string(logalarm.WithoutTime([]byte(line)))
-		row := logRow{logRecord: parseLogLine(text), Node: l.Node}
+		text := string(logrecord.WithoutTime([]byte(line)))
+		row := logRow{Line: logrecord.Parse(text), Node: l.Node}
 		stamp := cmp.Or(strings.TrimSuffix(line, text), row.Timestamp)
 		row.Time = cmp.Or(timeOfDay.FindString(stamp), stamp)
 		rows = append(rows, row)

@@ -17,7 +17,7 @@ import (
 	"github.com/raftcheck/raftcheck/internal/finding/notice"
 	"github.com/raftcheck/raftcheck/internal/observe/raftevent"
 	"github.com/raftcheck/raftcheck/internal/stdext/collect"
-	"github.com/raftcheck/raftcheck/internal/text/tail"
+	"github.com/raftcheck/raftcheck/internal/text/logrecord"
 )
 
 const (
@@ -35,6 +35,7 @@ const (
 type errorSeries struct {
 	notice.Notice
 	firstLine        string
+	level            logrecord.Level
 	last, longestGap time.Duration
 	processEnd       time.Duration
 }
@@ -42,7 +43,7 @@ type errorSeries struct {
 func (s *errorSeries) isPersistent(t *timeline.Timeline) bool {
 	span := timeline.Interval{From: s.Time, To: s.last}
 	// Correct stores warn about slow requests and late heartbeats for as long as they lack CPU time.
-	mayBeLoad := parseLogLine(s.firstLine).Level == "warn" && t.BusyTime(span) > span.Length()/3
+	mayBeLoad := s.level == logrecord.Warn && t.BusyTime(span) > span.Length()/3
 	return span.Length() >= errorsSettle && !mayBeLoad &&
 		s.processEnd-s.last <= max(errorsStop, 2*s.longestGap)
 }
@@ -58,20 +59,31 @@ func (r *Report) persistentErrors(
 	}
 	// Many errors need load, so lines count only until the final reads.
 	workEnd := min(timeline.Phase(h, "final"), h.Ops.End())
+	states := map[string][]timeline.Span{}
+	for _, node := range t.Nodes {
+		states[node] = t.States(node)
+	}
 	usual, series := map[string]bool{}, map[string]*errorSeries{}
 	for _, node := range t.Nodes {
+		reader := logrecord.Reader{Loggers: true}
 		for at, raw := range r.timedLines(dir, node) {
 			isBeforeFaults := at < t.Faults[0].Asked
 			if bytes.HasPrefix(raw, []byte(raftevent.TracePrefix)) || at > workEnd ||
 				!isBeforeFaults && !t.IsUndisturbed(node, timeline.Interval{From: at - errorsSettle, To: at}) {
 				continue
 			}
-			line := errorLine(raw, patterns)
-			if line == "" {
+			record := reader.Next(raw)
+			if !isError(record, raw, patterns) {
+				continue
+			}
+			line := record.Message
+			lastAbsence := absenceBehind(states, node, line, at)
+			if !isBeforeFaults && lastAbsence > 0 && at-lastAbsence < errorsStop {
 				continue
 			}
 			message, end := cause.Stable(line, t.Nodes...), min(t.ProcessEnd(node, at), workEnd)
-			key := fmt.Sprint(node, end, message)
+			// After each absence of a peer, an error about it must prove again that it persists.
+			key := fmt.Sprint(node, end, message, lastAbsence)
 			switch s := series[key]; {
 			case s != nil:
 				s.Count, s.last, s.longestGap = s.Count+1, at, max(s.longestGap, at-s.last)
@@ -79,7 +91,7 @@ func (r *Report) persistentErrors(
 			case isBeforeFaults:
 				usual[message] = true
 			default:
-				series[key] = &errorSeries{firstLine: line, last: at, processEnd: end,
+				series[key] = &errorSeries{firstLine: line, level: record.Level, last: at, processEnd: end,
 					Notice: notice.Notice{Message: message, Node: node, Time: at, Count: 1}}
 			}
 		}
@@ -94,16 +106,47 @@ func (r *Report) persistentErrors(
 	return found
 }
 
-// errorLine returns the text of a line that has the level of a warning or above; stores such as
-// etcd log most errors as warnings. It returns "" for any other line, for an alarm, and for a line
-// that the system file ignores.
-func errorLine(raw []byte, patterns *logalarm.Set) string {
-	line := tail.WithoutColour(string(raw))
-	if !slices.Contains([]string{"warn", "error", "fatal"}, parseLogLine(line).Level) ||
-		patterns.Ignores(raw) || patterns.Find(raw).Pattern != nil {
-		return ""
+// isError reports whether the record of a line has the level of a warning or above; stores such as
+// etcd log most errors as warnings. Alarms, and lines that the system file ignores, do not count.
+func isError(r *logrecord.Record, line []byte, patterns *logalarm.Set) bool {
+	return r != nil && r.Message != "" && r.Level != "" &&
+		(r.Kind == logrecord.Logged || r.Kind == logrecord.LastWords) &&
+		!patterns.Ignores(line) && patterns.Find(line).Pattern == nil
+}
+
+var (
+	// peerTrouble matches what nodes log about a peer that they cannot reach, or that asks for votes.
+	peerTrouble = regexp.MustCompile(`(?i)\bdial|connect|unreachable|no route|no such host|` +
+		`broken pipe|i/o timeout|heartbeat|failed to contact|\b(reject|den[iy]|ignor|refus).*vote|` +
+		`vote.*\b(reject|denied|not granted)`)
+	nodeName = regexp.MustCompile(`\w+`)
+)
+
+// absenceBehind returns until when a peer was last down, cut off or removed, if that may explain a
+// line that a node logged at the given time, and otherwise 0. A line that names peers is about
+// those; any other line must be about a connection or a vote.
+func absenceBehind(
+	states map[string][]timeline.Span, node, line string, at time.Duration,
+) (last time.Duration) {
+	peers := slices.DeleteFunc(nodeName.FindAllString(line, -1), func(word string) bool {
+		return word == node || states[word] == nil
+	})
+	isAboutPeers := peerTrouble.MatchString(line)
+	if isAboutPeers && len(peers) == 0 {
+		peers = collect.SortedKeys(states)
+	} else if isAboutPeers {
+		peers = append(peers, node) // either side may have been cut off
 	}
-	return line
+	for _, peer := range peers {
+		for _, s := range states[peer] {
+			isSpare := s.State == timeline.Outside && s.From <= 0
+			isRemoved := s.State == timeline.Outside && at < s.To
+			if s.From <= at && !isSpare && (isRemoved || isAboutPeers && s.State >= timeline.Cut) {
+				last = max(last, min(s.To, at))
+			}
+		}
+	}
+	return last
 }
 
 // phraseOfWords matches words that need no escaping in a log, a regular expression or YAML.

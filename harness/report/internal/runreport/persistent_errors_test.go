@@ -51,6 +51,10 @@ func TestPersistentErrors(t *testing.T) {
 		{"it stops soon after the heal", snapshot, []int{4, 5, 6, 7, 8}, ""},
 		{"a single late timeout", snapshot, []int{3, 4, 19}, ""},
 		{"it is no error", `level=info msg="dial" error=EOF`, []int{18, 19}, ""},
+		{"the level has a line of its own", "=ERROR REPORT==== @ ===\ncannot save", []int{18, 19},
+			"2: cannot save"},
+		{"a peer stays unreachable", "[ERROR] dial failed", []int{6, 8, 14, 19},
+			"3: [ERROR] dial failed"},
 		{"it is ignored", "ERROR metrics", []int{18, 19}, ""},
 	} {
 		var log, times []byte
@@ -88,6 +92,36 @@ func TestTheOfferedAlarmMatchesItsMessageInOtherRuns(t *testing.T) {
 		if patterns.Find(fmt.Appendf(nil, format, 42)).Pattern == nil ||
 			patterns.Find([]byte("ERROR send snapshot")).Pattern != nil {
 			t.Errorf("%+v does not match exactly the lines like %s", file.Alarms, line)
+		}
+	}
+}
+
+func TestAnAbsentPeerExplainsOnlyErrorsAboutIt(t *testing.T) {
+	const now = 10 * time.Second
+	during := func(state timeline.State, from, to time.Duration) map[string][]timeline.Span {
+		return map[string][]timeline.Span{"n1": {{To: time.Hour}}, "n2": {{To: time.Hour}},
+			"n3": {{State: state, From: from, To: to}}}
+	}
+	removed, spare := during(timeline.Outside, 1, time.Hour), during(timeline.Outside, 0, time.Hour)
+	wasDown := during(timeline.Stopped, 1, now/2)
+	for _, c := range []struct {
+		states map[string][]timeline.Span
+		line   string
+		want   time.Duration
+	}{
+		{removed, "dial tcp 10.0.0.13:7000: connect: connection refused", now},
+		{removed, "rejecting vote request since we have a leader", now},
+		{removed, "cannot send a snapshot to n3", now},
+		{removed, "n1 cannot dial n2", 0},
+		{removed, "cannot take a snapshot", 0},
+		{spare, "dial tcp 10.0.0.12:7000: i/o timeout", 0},
+		{wasDown, "failed to heartbeat to n3", now / 2},
+		{wasDown, "n3 sent a damaged entry", 0},
+		{during(timeline.Slowed, 1, now), "failed to heartbeat to n3", 0},
+		{during(timeline.Cut, 2*now, 3*now), "failed to heartbeat to n3", 0},
+	} {
+		if got := absenceBehind(c.states, "n1", c.line, now); got != c.want {
+			t.Errorf("%q with %v: got %v, want %v", c.line, c.states["n3"], got, c.want)
 		}
 	}
 }

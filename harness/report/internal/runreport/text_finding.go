@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/raftcheck/raftcheck/harness/report/internal/render"
+	"github.com/raftcheck/raftcheck/internal/text/logrecord"
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
 	"github.com/raftcheck/raftcheck/internal/triage/failure"
 )
@@ -60,7 +61,7 @@ func (t *textWriter) finding(r *Report, f finding) {
 func (t *textWriter) linesWithQuotes(indent string, lines []string) {
 	for _, line := range lines {
 		if quote, ok := strings.CutPrefix(line, "  "); ok {
-			t.line(indent + "  " + render.EscapeCICommands(render.ForTerminal(readableLogLine(quote))))
+			t.line(indent + "  " + render.EscapeCICommands(render.ForTerminal(logrecord.Readable(quote))))
 		} else {
 			t.paragraph(indent, line)
 		}

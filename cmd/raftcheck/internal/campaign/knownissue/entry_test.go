@@ -95,8 +95,9 @@ func stuck(node, err string) []check.Finding {
 		" succeeded after the heal at 3.1 s. Clients tried:\n  9 x read on "+node+": "+err)
 }
 
-func died(line string) []check.Finding {
-	return finding("node died", "n1", "It ended with exit code 1, and so on:\n  "+line)
+func died(lines ...string) []check.Finding {
+	return finding("node died", "n1",
+		"It ended with exit code 1, and so on:\n  "+strings.Join(lines, "\n  "))
 }
 
 func outage(of string) []check.Finding {

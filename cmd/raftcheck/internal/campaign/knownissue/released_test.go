@@ -7,6 +7,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/report"
+	"github.com/raftcheck/raftcheck/internal/finding/cause"
 )
 
 // formerly returns a finding about key k0 with former names.
@@ -68,6 +69,12 @@ func TestAnIssueMatchesWhatItNames(t *testing.T) {
 			"node crashed: exit code 1: bad term #"},
 		{"evidence: first.*second", finding("stale read", "n1", "first\nsecond"), ""},
 		{"evidence: 'n1 printed in line 1 of its log: panic: gap$'", logged(t, "panic: gap\n"), ""},
+		{"failure: 'node crashed: exit code 1: bye'", died("<Fatal> no vote", "bye"), ""},
+		{"failure: 'node crashed: FATAL see above'",
+			died("FATAL no vote", "FATAL got signal 6", "FATAL see above"), ""},
+		{"failure: 'node crashed: exit code 1: bye'", died("FATAL no vote", cause.Gap, "bye"), ""},
+		{"failure: 'node crashed: <Fatal> no log'", died("<Fatal> no vote", "bye"),
+			"node crashed: <Fatal> no vote"},
 		{"failure: node crashed", died("bad term"), ""},
 	} {
 		k := paste(t, "  - {name: x, until: 2999-01-01, "+c.keys+"}", today)

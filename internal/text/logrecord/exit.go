@@ -1,0 +1,45 @@
+package logrecord
+
+import "slices"
+
+// The exit codes after an exception of Python, and after SIGABRT.
+const (
+	ExceptionCode = 1
+	AbortedCode   = 128 + 6
+)
+
+// WhyExited returns the record at the end of a log that says why its process exited with a code,
+// and the index of its first line. The record is nil if there is none. The log may begin with the
+// output of earlier processes, so a record must be near the end, and must fit the code.
+func WhyExited(lines []string, code int) (why *Record, index int) {
+	reader := Reader{Loggers: true}
+	var all []*Record
+	for _, line := range lines {
+		if r := reader.Next([]byte(line)); r != nil && (all == nil || all[len(all)-1] != r) {
+			all = append(all, r)
+		}
+	}
+	later := 0 // the lines after a record, without stack traces and the reports of signals
+	for _, r := range slices.Backward(all) {
+		if later += r.foreign; later >= maxForeign {
+			break
+		}
+		switch isLast := later == 0; {
+		case r.Message == "":
+		case r.Kind == Signal:
+			if why == nil && (r.Level == Fatal || r.Frame != "" && code > 128) {
+				why, index = r, r.index
+			}
+		case r.Kind == LastWords, r.Kind == GoRuntimeError,
+			r.Kind == Abort && code == AbortedCode,
+			r.Kind == Logged && code == AbortedCode && isLast &&
+				(r.Level == Error || r.Level == "" && why == nil),
+			r.form.topFrameLast && code == ExceptionCode && isLast:
+			return r, r.index
+		}
+		if r.Kind != Signal {
+			later++
+		}
+	}
+	return why, index
+}

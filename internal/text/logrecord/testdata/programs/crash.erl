@@ -1,0 +1,34 @@
+%% The argument selects how this program fails.
+-module(crash).
+-export([main/1, init/1, handle_cast/2, handle_call/3, callback_mode/0, leader/3, start/0]).
+
+init(supervisor) -> {ok, {#{}, [#{id => log, start => {crash, start, []}}]}};
+init(server) -> {ok, #{term => 3}};
+init(machine) -> {ok, leader, #{}}.
+start() -> gen_server:start_link({local, log}, crash, server, []).
+handle_cast({truncate, Index}, State) -> true = Index > 7, {noreply, State};
+handle_cast(stop, State) -> {stop, {shutdown, removed}, State}.
+handle_call(get, _, State) -> {reply, maps:get(vote, State), State}.
+callback_mode() -> state_functions.
+leader(cast, {append, Term}, Data) when Term > 5 -> {keep_state, Data}.
+apply_entry(N) -> 1 / N.
+
+main([How]) -> io:format("listening on port 7000~n"), run(How), timer:sleep(3000), halt().
+
+run(server) -> supervisor:start_link(crash, supervisor), gen_server:cast(log, {truncate, 3});
+run('server-one-line') -> one_line(), run(server);
+run(call) -> supervisor:start_link(crash, supervisor), catch gen_server:call(log, get);
+run(machine) -> {ok, P} = gen_statem:start(crash, machine, []), gen_statem:cast(P, {append, 4});
+run('machine-one-line') -> one_line(), run(machine);
+run(spawn) -> spawn(fun() -> apply_entry(length(get())) end);
+run('proc-lib') -> proc_lib:spawn(fun() -> apply_entry(length(get_keys(none))) end);
+run(boot) -> error(no_cookie);
+run(harmless) ->
+    logger:set_primary_config(level, info),
+    supervisor:start_link(crash, supervisor),
+    proc_lib:spawn(fun() -> exit(shutdown) end),
+    try apply_entry(length(get())) catch C:R:S -> logger:warning("handled ~p", [{C, R, S}]) end,
+    logger:error("cannot send a snapshot"),
+    logger:notice("terminating the connection; no crash").
+
+one_line() -> logger:update_handler_config(default, formatter, {logger_formatter, #{}}).
