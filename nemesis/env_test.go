@@ -160,3 +160,22 @@ func TestSlowNodesMayTakeLongerToStop(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyTheStartOfAShutdownIsRecorded(t *testing.T) {
+	for fault, want := range map[string][]sut.NodeID{"stop": {"n2"}, "kill": nil, "pause": nil} {
+		synctest.Test(t, func(t *testing.T) {
+			env := up(t, 3)
+			var got []sut.NodeID
+			env.Note = func(f string, id sut.NodeID, _ any) {
+				state, _ := env.Cluster.Host(id).State(t.Context())
+				if f == "stopping" && state == cluster.Running {
+					got = append(got, id)
+				}
+			}
+			injectAll(t, env, Step{ID: 1, Fault: fault, Target: "n2"})
+			if !slices.Equal(got, want) {
+				t.Errorf("%s: got the stops of %v, want %v", fault, got, want)
+			}
+		})
+	}
+}

@@ -275,8 +275,8 @@ func replaceMember(
 	return eff, env.apply(ctx, c.step.partID(), nil)
 }
 
-// checkLoss returns a [Skip] error unless the cluster can lose the disks of the target, whichever of
-// the requested changes has taken effect. A node that has never started has no data either.
+// checkLoss returns a [Skip] error unless the cluster can lose the disks of the target, whichever
+// of the requested changes has taken effect. A node that has never started has no data either.
 func (mc *memberChanger) checkLoss(target []sut.NodeID) error {
 	for _, voters := range mc.env.topology().VoterSets() {
 		lost := slices.DeleteFunc(slices.Clone(voters), func(id sut.NodeID) bool {

@@ -269,3 +269,32 @@ func TestAFailedCommandExemptsOnlyTheNextStart(t *testing.T) {
 		}
 	}
 }
+
+func TestAFailedActionGetsANoteAlthoughTheFaultWasTested(t *testing.T) {
+	r := newBuggyRun(0, "n2")
+	v := timeline.FaultRecord{Harms: history.EndsProcess, Custom: true, Nodes: []string{"n2"}}
+	r.step(v, interval{From: time.Second, To: 2 * time.Second})
+	v.Step, v.Action, v.Outcome, v.Reason = 2, "inject", "indeterminate", "run fsck: exit status 1"
+	r.ops = append(r.ops, history.Op{Process: history.Nemesis, Type: history.Info, F: "added",
+		Time: 3 * time.Second, Value: encodeDetails(v)})
+	r.work(5*time.Second, func(*history.Op) {})
+	got := Coverage{}.Check(t.Context(), r.input()).Notes
+	want := []string{"The fault added failed at 3.000 s: run fsck: exit status 1"}
+	if !slices.Equal(got, want) {
+		t.Errorf("got the notes %q, want %q", got, want)
+	}
+}
+
+// A crash in reaction to SIGTERM stays exempt.
+func TestAThreadMayCrashOnceItsNodeIsStopping(t *testing.T) {
+	r := newBuggyRun(0, "n2")
+	r.step(timeline.FaultRecord{Harms: history.EndsProcess, Custom: true, Stops: true,
+		Nodes: []string{r.node}}, interval{From: r.at - time.Second, To: r.at + time.Second})
+	r.see(r.at-time.Millisecond, timeline.Stopping, r.node, "{}")
+	r.alarm("java-exception", `Exception in thread "a" java.lang.InterruptedException`)
+	r.see(r.at+time.Millisecond, "exit", r.node, terminatedExit)
+	r.respond(r.at+time.Second, r.node, 5)
+	if v := r.check(t); v.Validity != Valid {
+		t.Errorf("got %v (%s), want valid", v.Validity, v.Reason)
+	}
+}
