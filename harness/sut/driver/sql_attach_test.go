@@ -32,6 +32,24 @@ func (s sqlServer) attach(t *testing.T, keys string, others ...sqlServer) sqlNod
 	return sqlNode{System: system, node: nodes[0]}
 }
 
+// withUser returns s with a new user, who has the given privileges.
+func (s sqlServer) withUser(t *testing.T, name, privileges string) sqlServer {
+	t.Helper()
+	execute(t, s.admin(t), fmt.Sprintf("GRANT %s TO %s IDENTIFIED BY '%s'", privileges, name, s.Password))
+	server := *s.Server
+	server.User = name
+	return sqlServer{&server, s.key}
+}
+
+// ordinary returns s with a user who may use all databases, but cannot write to a read-only node.
+func (s sqlServer) ordinary(t *testing.T) sqlServer {
+	t.Helper()
+	if s.key != "mysql" {
+		return s
+	}
+	return s.withUser(t, "ordinary", "ALL ON `%`.*")
+}
+
 // admin returns a client that has created nothing.
 func (s sqlServer) admin(t *testing.T) *sqlclient.Client {
 	t.Helper()
@@ -122,6 +140,7 @@ func TestSQLLeavesNothingInAPool(t *testing.T) {
 func TestSQLDropsOnlyItsOwnDatabase(t *testing.T) {
 	s := sqlServer{sqltest.MySQL(t), "mysql"}
 	admin := s.admin(t)
+	s = s.ordinary(t)
 	for _, c := range []struct{ database, meanwhile, want string }{
 		{"missing", "DO 0", "[]"},
 		{"gone", "DROP DATABASE gone", "[]"},
@@ -143,6 +162,7 @@ func TestSQLDropsOnlyItsOwnDatabase(t *testing.T) {
 func TestSQLRefusesAWritableReplica(t *testing.T) {
 	primary, replica := sqlServer{sqltest.MySQL(t), "mysql"}, sqlServer{sqltest.MySQL(t), "mysql"}
 	admin := replica.admin(t)
+	primary, replica = primary.ordinary(t), replica.ordinary(t)
 	execute(t, admin, "SET GLOBAL server_id = 2")
 	primary.attach(t, "", replica).client(t) // like two nodes of Galera
 	execute(t, admin, fmt.Sprintf("CHANGE MASTER TO master_host = '%s', master_port = %d",
@@ -156,6 +176,39 @@ func TestSQLRefusesAWritableReplica(t *testing.T) {
 	replica.attach(t, "").client(t) // like the active node of a pair that replicates both ways
 	execute(t, admin, "SET GLOBAL read_only = on")
 	primary.attach(t, "", replica).client(t)
+}
+
+// TestSQLRefusesAUserThatIgnoresReadOnly asks the server which users can write to a read-only node.
+func TestSQLRefusesAUserThatIgnoresReadOnly(t *testing.T) {
+	s := sqlServer{sqltest.MySQL(t), "mysql"}
+	admin := s.admin(t)
+	execute(t, admin, "CREATE TABLE test.t (id int)")
+	execute(t, admin, "CREATE ROLE operator")
+	execute(t, admin, "GRANT READ_ONLY ADMIN ON *.* TO operator")
+	for i, c := range []struct{ privileges, session string }{
+		{"USAGE", "DO 0"}, {"ALL", "DO 0"}, {"RELOAD, READ_ONLY ADMIN, SLAVE MONITOR", "DO 0"},
+		{"PROCESS, CONNECTION ADMIN", "DO 0"}, {"USAGE", "SET ROLE operator"},
+	} {
+		user := s.withUser(t, fmt.Sprint("u", i), c.privileges+" ON *.*")
+		execute(t, admin, "GRANT ALL ON test.* TO "+user.User)
+		execute(t, admin, "GRANT operator TO "+user.User)
+		own := user.admin(t) // as in a cluster that raftcheck has started
+		execute(t, own, c.session)
+		execute(t, admin, "SET GLOBAL read_only = on")
+		_, writeErr := own.Query(t.Context(), "INSERT INTO test.t VALUES (1)")
+		execute(t, admin, "SET GLOBAL read_only = off")
+
+		n := user.attach(t, "database: test, session: "+c.session)
+		if writeErr != nil {
+			n.client(t)
+			continue
+		}
+		n.wantRefusal(t, "can write to a read-only node")
+		err := dial(t, n.System, n.node).(*sqlclient.Client).Put(t.Context(), "k", "v")
+		if _, refused := errors.AsType[sqlclient.RefusalError](err); !refused || !sut.Definite(err) {
+			t.Errorf("%+v: a client that skips the status got %v, want a refusal", c, err)
+		}
+	}
 }
 
 func TestSQLDropsATableInAnotherSchema(t *testing.T) {
@@ -185,7 +238,7 @@ func TestSQLCommitsThatHangLeaveConnectionsToOthers(t *testing.T) {
 			[]string{"SET GLOBAL max_connections = 20", "BACKUP STAGE START", "BACKUP STAGE BLOCK_COMMIT"},
 			"SELECT 1 FROM information_schema.processlist WHERE info = 'COMMIT'"},
 	} {
-		admin, n := c.server.admin(t), c.server.attach(t, "")
+		admin, n := c.server.admin(t), c.server.ordinary(t).attach(t, "")
 		n.client(t)
 		for _, statement := range c.block {
 			execute(t, admin, statement)

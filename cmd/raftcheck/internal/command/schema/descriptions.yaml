@@ -140,7 +140,7 @@ kindSpec:
   port: A port, a port for each node, or [] for none. The default is the file's port.
   status: The status request of this kind. Only kinds that vote inherit the file's request.
 sqlSpec:
-  user: A template for the user. The default is postgres, or root for MySQL.
+  user: A template for the user. The default is postgres, or root for MySQL, which is refused on a running cluster.
   password: A template for the password. The options that it uses are secret.
   database: A template for the database. The default is postgres, or raftcheck for MySQL.
   isolation: The isolation level, which also sets the default of consistency. The default is serializable, or repeatable read for MySQL.

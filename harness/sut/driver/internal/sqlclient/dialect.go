@@ -44,6 +44,9 @@ type Dialect struct {
 	// checkHazards returns a [RefusalError] if a run would harm a running cluster, or cannot work
 	// there. It changes nothing. c is connected to a writable node, and nodes are all that serve.
 	checkHazards func(ctx context.Context, c *Client, nodes []Config) error
+	// checkUser returns a [RefusalError] if the session of c could write to a read-only node. It is
+	// nil if no user can.
+	checkUser func(ctx context.Context, c *Client) error
 	// crowdedQuery returns a row if the user has more sessions that wait in COMMIT than the server has
 	// free connections; see [Client.checkFreeConnections].
 	crowdedQuery string

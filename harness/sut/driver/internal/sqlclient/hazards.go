@@ -103,6 +103,29 @@ func checkMySQL(ctx context.Context, _ *Client, nodes []Config) error {
 	return nil
 }
 
+// ignoresReadOnly matches a line of SHOW GRANTS with a privilege that overrides read_only in some
+// version of MySQL or MariaDB. Its group is that privilege.
+var ignoresReadOnly = regexp.MustCompile(
+	`^GRANT .*?\b(ALL PRIVILEGES|SUPER|READ_ONLY ADMIN|CONNECTION_ADMIN)\b.* ON \*\.\* `)
+
+// checkMySQLUser implements [Dialect.checkUser]. A node can become read-only after a client has
+// checked it, and a commit on a demoted primary stops the replication of that node.
+func checkMySQLUser(ctx context.Context, c *Client) error {
+	r, err := c.send(ctx, connection.query, "SHOW GRANTS", nil) // includes those of active roles
+	if err != nil {
+		return fmt.Errorf("check that the user %s cannot write to a read-only node: SHOW GRANTS: %w",
+			c.config.User, err)
+	}
+	for _, row := range r.Rows {
+		if m := ignoresReadOnly.FindStringSubmatch(row[0]); m != nil {
+			return refuse(`the user %s has %s on *.*, so it can write to a read-only node, which would `+
+				`stop replication at a switchover; set "user" to a user that has privileges only on the `+
+				"test's database, as after GRANT ALL ON raftcheck.* TO tester", c.config.User, m[1])
+		}
+	}
+	return nil
+}
+
 // inspectTimeout limits the time that an unreachable node delays the creation of the table.
 const inspectTimeout = 5 * time.Second
 

@@ -38,6 +38,7 @@ func MySQL() *Dialect {
 		beginOnStandby:  []string{"SET TRANSACTION ISOLATION LEVEL " + repeatableRead, "BEGIN"},
 		createsDatabase: true,
 		checkHazards:    checkMySQL,
+		checkUser:       checkMySQLUser,
 		crowdedQuery: "SHOW GLOBAL STATUS WHERE Variable_name = 'Threads_connected' AND " +
 			"(SELECT count(*) FROM information_schema.processlist WHERE info = 'COMMIT') > " +
 			"greatest(0, @@max_connections - Value)",

@@ -135,6 +135,10 @@ func (c *Client) start(ctx context.Context, operation string) error {
 		statements, _ := c.config.Dialect.isolationStatements(c.config.Isolation)
 		err = withKeysToCheck(c.queryAll(ctx, statements), `"isolation"`)
 	}
+	// This check comes last, since a session statement may select a role.
+	if err == nil && c.config.hasOtherUsers && c.config.Dialect.checkUser != nil {
+		err = sut.Failed(c.config.Dialect.checkUser(ctx, c))
+	}
 	if err != nil {
 		_ = c.Close()
 	}
