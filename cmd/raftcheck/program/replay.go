@@ -91,7 +91,7 @@ func savedPlanFlags(f *pflag.FlagSet, opts *campaign.Options) {
 		"the system file on this machine (default: the copy in the run)")
 	f.StringVar(&opts.Runtime, "runtime", "", "where nodes run (default: as in the run)")
 	f.BoolVar(&opts.TrustPrograms, "trust", false,
-		"start the programs and images that a history file names, without asking")
+		"start what a history file names without asking, and maintain a running cluster")
 	f.IntVar(&opts.Jobs, "jobs", 0, "clusters at once (default: as many as the CPUs allow)")
 	runsDirFlag(f, &opts.Store)
 	fakeFlag(f, &opts.FakeBugs)

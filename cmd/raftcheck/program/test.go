@@ -102,6 +102,7 @@ func (o *testOptions) request(cmd *cobra.Command, flags *pflag.FlagSet) (q run.R
 			"--fail-fast: the workload %s can only be checked after the run", spec.Workload.Name())
 	}
 	q = envOf(cmd).RequestFor(spec)
+	q.MayMaintain = true // the user has named the faults or the plan
 	q.Digests = o.digests
 	q.FailFast, q.Commands, q.Responses = o.failFast, cmd.InOrStdin(), cmd.ErrOrStderr()
 	return q, nil

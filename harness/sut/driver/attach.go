@@ -30,7 +30,7 @@ func (s *System) newAttachedCluster() *attachspec.Cluster {
 	c := &attachspec.Cluster{Undo: undo, Dir: s.layout.dir,
 		Timeout: cmp.Or(a.Timeout, defaultCommandTimeout),
 		Prefix:  s.scope.prefix, OwnData: s.scope.description, RemoveData: s.backend.removeData,
-		ForRun:   s.forRun,
+		ForRun: s.forRun, AllowMaintenance: func() { s.scope.refusesMaintenance = false },
 		Commands: map[attachspec.Action]func(attachspec.Call) ([]string, error){}}
 	all := s.layout.placeholderNodes(0)
 	for i, n := range s.layout.nodesOf(all, all) {
@@ -133,6 +133,6 @@ func (s *System) forRun(abort func(error)) (sut.System, error) {
 	if err != nil {
 		return nil, err
 	}
-	fresh.scope.abort = abort
+	fresh.scope.abort, fresh.scope.refusesMaintenance = abort, true
 	return fresh, nil
 }

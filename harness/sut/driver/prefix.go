@@ -23,6 +23,8 @@ type scope struct {
 	description string      // for users; see [attachspec.Cluster.OwnData]
 	abort       func(error) // ends the run; nil before [System.forRun]
 	created     sync.Map    // the set of items for [scope.removeCreated] to remove
+
+	refusesMaintenance bool // see [attachspec.Cluster.AllowMaintenance]
 }
 
 // A prefix is prefixStart, prefixLetters random characters of five bits each, and an underscore.

@@ -2,6 +2,7 @@ package driver
 
 import (
 	"errors"
+	"fmt"
 	"maps"
 	"slices"
 
@@ -115,9 +116,21 @@ func (s *scope) checkWorkloadUsesPrefix(workload string) error {
 	return nil
 }
 
-// checkSample passes an example of an operation through a [prefixGuard], so that most unsafe files
+// sampleKeys is the number of keys with which an operation is tried. A field such as a hash modulo
+// 2 does not show for every key that it depends on the key.
+const sampleKeys = 16
+
+// checkSample passes examples of an operation through a [prefixGuard], so that most unsafe files
 // are refused before anything is sent.
-func (s *scope) checkSample(op *sysfile.OpSpec, arguments []string) error {
+func (s *scope) checkSample(op *sysfile.OpSpec, arguments []string) (err error) {
+	for i := 1; i <= sampleKeys && err == nil; i++ {
+		err = s.checkWithKey(op, arguments, fmt.Sprint(s.prefix, "k", i))
+	}
+	return err
+}
+
+// checkWithKey is [scope.checkSample] for one key.
+func (s *scope) checkWithKey(op *sysfile.OpSpec, arguments []string, key string) error {
 	const value = "1234" // valid as a number, as JSON and as Base64
 	nodes := s.layout.placeholderNodes(0)
 	req := tmpl.RequestData{NodeData: s.layout.nodeDataIn(nodes[0], nodes), Kept: map[string]string{},
@@ -127,7 +140,7 @@ func (s *scope) checkSample(op *sysfile.OpSpec, arguments []string) error {
 		Else: req.Steps}
 	for _, argument := range arguments {
 		for _, field := range keysOf(&req, argument) {
-			*field = s.prefix + "k1"
+			*field = key
 		}
 	}
 	req.Lease, req.Session = value, value

@@ -1,8 +1,11 @@
 package driver
 
 import (
+	"bytes"
+	"encoding/base64"
 	"fmt"
 	"maps"
+	"net/url"
 	"regexp"
 	"slices"
 	"strings"
@@ -15,7 +18,7 @@ import (
 
 // prefixGuard checks that the requests of one operation stay within the run's data. It looks at
 // what the templates print, since a template can use a key and still drop its prefix. To see where
-// a key goes, it fills in each request a second time, with that key altered.
+// a key goes, it fills in each request again, with that key altered.
 type prefixGuard struct {
 	scope     *scope
 	op        *sysfile.OpSpec
@@ -29,7 +32,7 @@ func (s *scope) newPrefixGuard(op *sysfile.OpSpec, arguments []string) prefixGua
 
 // check returns an error unless r, the next request of the operation, is safe to send:
 //
-//  1. The first part of r that depends on a key has the prefix of that key.
+//  1. Each field of r that depends on a key has the prefix before anything else of that key.
 //  2. A request under "before" carries the first argument, unless it only prepares.
 //  3. By the final request, each argument has been carried. So a commit needs no key.
 //  4. A redirect does not take the prefix out of the path.
@@ -48,12 +51,12 @@ func (g prefixGuard) check(r outgoingRequest) error {
 	}
 	const danger = "or it could touch other data in the running cluster"
 	for i, argument := range g.arguments {
-		carried, unprefixed := g.trace(r, parts, argument)
+		carried, err := g.trace(r, parts, argument)
 		g.sent[argument] = g.sent[argument] || carried
 		switch {
-		case unprefixed:
-			return r.From.Errorf("the request uses a part of %s without the run's prefix; it must "+
-				"send whole keys, %s", argument, danger)
+		case err != nil:
+			return r.From.Errorf("%v; send the whole key in that field or remove the field, %s", err,
+				danger)
 		case r.OpSpec == g.op && !g.sent[argument]:
 			return r.From.Errorf("the request must use %s, %s", argument, danger)
 		case r.OpSpec != g.op && i == 0 && !carried && !r.Prepares:
@@ -73,35 +76,100 @@ func (g prefixGuard) check(r outgoingRequest) error {
 var changesServer = regexp.MustCompile(
 	`(?i)^\s*(FLUSHDB|FLUSHALL|SWAPDB|CONFIG SET|(SCRIPT|FUNCTION) FLUSH)\b`)
 
-// trace reports whether the parts of r carry an argument, and whether they have one of its keys
-// without the prefix.
+// trace reports whether the parts of r carry an argument. It returns an error if a field depends on
+// a key of the argument, but lacks the prefix.
 func (g prefixGuard) trace(
 	r outgoingRequest, parts []string, argument string,
-) (carried, unprefixed bool) {
+) (carried bool, _ error) {
 	r.data.CloneSteps()
-	for _, field := range keysOf(&r.data, argument) {
-		value := *field
-		*field = alterText(value)
-		altered, _ := renderParts(g.scope.spec, r) // a part that fails is empty, and so differs
-		*field = value
-		for i, part := range parts {
-			if part != altered[i] {
-				isKey := g.countPrefixes(value) > 0 // otherwise an ID that the store has issued
-				if isKey && g.countPrefixes(part) == g.countPrefixes(altered[i]) {
-					return false, true
-				}
-				carried = true
-				break
+	for _, key := range keysOf(&r.data, argument) {
+		value := *key
+		renderWith := func(other string) []string {
+			*key = other
+			altered, _ := renderParts(g.scope.spec, r) // a part that fails is empty, and so differs
+			*key = value
+			return altered
+		}
+		altered := renderWith(alterText(value))
+		isUsed := !slices.Equal(parts, altered)
+		carried = carried || isUsed
+		if g.countPrefixes(value) == 0 { // an ID that the store has issued
+			continue
+		}
+		if isUsed && g.countPrefixes(parts...) == g.countPrefixes(altered...) {
+			return false, fmt.Errorf("a field of the request uses a part of %s without the run's prefix",
+				argument)
+		}
+		for i, other := range renderWith(g.alterAfterPrefixes(value)) {
+			if field, found := g.findUnprefixed(parts[i], other); found {
+				return false, fmt.Errorf("for the key %.60q, the field %.40q of the request depends on %s "+
+					"but lacks the run's prefix", value, field, argument)
 			}
 		}
 	}
-	return carried, false
+	return carried, nil
 }
 
-// countPrefixes counts the random letters of the run's prefix in text, in the encodings that
+// findUnprefixed compares what a template prints for two keys that differ only after the prefix. It
+// returns the first field of text that differs before it has shown the prefix.
+func (g prefixGuard) findUnprefixed(text, other string) (field string, found bool) {
+	if text == other {
+		return "", false
+	}
+	fields, others := g.fieldsOf(text), g.fieldsOf(other)
+	for i := range max(len(fields), len(others)) {
+		fields, others = append(fields, ""), append(others, "") // so that both have the index i
+		a, b, same := fields[i], others[i], 0
+		for same < min(len(a), len(b)) && a[same] == b[same] {
+			same++
+		}
+		if a != b && g.countPrefixes(a[:same]) == 0 {
+			return strings.TrimPrefix(a, ":"), true
+		}
+	}
+	return "", false
+}
+
+// fieldsOf splits a part of a request at the punctuation of JSON, forms, XML and query languages,
+// so it need not know the format. It also looks into URL escapes and Base64.
+func (g prefixGuard) fieldsOf(text string) (fields []string) {
+	if unescaped, err := url.PathUnescape(text); err == nil {
+		text = unescaped
+	}
+	for field := range strings.FieldsFuncSeq(text, endsField) {
+		decoded, err := base64.StdEncoding.DecodeString(field)
+		if err == nil && bytes.Contains(decoded, []byte(g.letters())) {
+			fields = append(fields, g.fieldsOf(string(decoded))...)
+		} else {
+			fields = append(fields, strings.Split(field, "+")...) // a space in a query or a form
+		}
+	}
+	return fields
+}
+
+// endsField reports whether r separates fields. A path is one field, since all that follows the
+// prefix in it is below the prefix.
+func endsField(r rune) bool { return r <= ' ' || strings.ContainsRune(`"'\,;&|()[]{}<>`, r) }
+
+// alterAfterPrefixes alters each key in text, but keeps its prefix.
+func (g prefixGuard) alterAfterPrefixes(text string) string {
+	pieces := strings.Split(text, g.letters())
+	for i, piece := range pieces[1:] {
+		end := strings.IndexFunc(piece+" ", endsField)
+		pieces[i+1] = alterText(piece[:end]) + piece[end:]
+	}
+	return strings.Join(pieces, g.letters())
+}
+
+// letters returns the random letters of the run's prefix.
+func (g prefixGuard) letters() string {
+	return strings.Trim(strings.TrimPrefix(g.scope.prefix, prefixStart), "_")
+}
+
+// countPrefixes counts the random letters of the run's prefix in texts, in the encodings that
 // templates can produce.
-func (g prefixGuard) countPrefixes(text string) (n int) {
-	letters := strings.Trim(strings.TrimPrefix(g.scope.prefix, prefixStart), "_")
+func (g prefixGuard) countPrefixes(texts ...string) (n int) {
+	letters, text := g.letters(), strings.Join(texts, " ")
 	forms := append(secret.Base64Forms(letters), letters, fmt.Sprintf("%x", letters),
 		fmt.Sprintf("%X", letters))
 	for _, form := range forms {
@@ -123,9 +191,8 @@ func alterText(text string) string {
 	}, text)
 }
 
-// renderParts fills in a request, and returns its parts in the order in which they usually select
-// data: the path, the query, the body or the arguments, and the headers. ok is false if a template
-// has failed.
+// renderParts fills in a request, and returns its parts: the path, the query, the body or the
+// arguments, and the headers. ok is false if a template has failed.
 func renderParts(s *sysfile.Spec, r outgoingRequest) (parts []string, ok bool) {
 	templates := append([]tmpl.Text{r.Path, r.Body}, r.RESP...)
 	if r.Protocol() != sysfile.RESP {

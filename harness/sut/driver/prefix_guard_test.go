@@ -2,7 +2,9 @@ package driver
 
 import (
 	"fmt"
+	"math/rand/v2"
 	"os"
+	"reflect"
 	"regexp"
 	"strings"
 	"testing"
@@ -33,7 +35,10 @@ func TestWhatATemplatePrintsMustHaveThePrefix(t *testing.T) {
 		{"Base64 at the third offset", `path: /, body: '{{b64 (print "ab" .Key)}}'`, true},
 		{"hexadecimal", `path: '/{{printf "%X" .Key}}'`, true},
 		{"a header", `path: /, headers: {Key: '{{.Key}}'}`, true},
-		{"a shard after the key", `path: '/{{.Key}}', headers: {Shard: '` + number + `'}`, true},
+		{"a shard after the key", `path: '/{{.Key}}', headers: {Shard: '` + number + `'}`, false},
+		{"the number before the key in the path", `path: '/` + number + `/{{.Key}}'`, false},
+		{"a hash of the key", `path: '/{{.Key}}?shard={{mod (crc32 .Key) 7}}'`, false},
+		{"a field that only some keys have", `path: '/{{.Key}}{{if find "2$" .Key}}?all{{end}}'`, false},
 		{"a table for each run", `path: '/{{slice .Key 0 22}}/` + number + `'`, true},
 	} {
 		text := strings.Replace(fmt.Sprintf(sharedFile, `"127.0.0.1:1"`), `path: "/put/{{.Key}}"`,
@@ -42,6 +47,37 @@ func TestWhatATemplatePrintsMustHaveThePrefix(t *testing.T) {
 		refused := regexp.MustCompile(`store.yaml:3.*touch other data`).MatchString(fmt.Sprint(err))
 		if c.safe && err != nil || !c.safe && !refused {
 			t.Errorf("%s: got %v, want safe = %v", c.name, err, c.safe)
+		}
+	}
+}
+
+// TestEachFieldMustHaveThePrefix puts random fields into requests of several formats. A request is
+// safe if and only if no field has only a part of the key.
+func TestEachFieldMustHaveThePrefix(t *testing.T) {
+	safe := []string{`"7"`, `.Value`, `.Key`, `(b64 .Key)`, `(print "dir/" .Key)`, `(printf "%x" .Key)`}
+	unsafe := []string{`(find "[0-9]+$" .Key)`, `(slice .Key 23)`, `(b64 (slice .Key 23))`}
+	formats := []string{`{"a":"%s","b":%s,"c":["%s"]}`, `a=%s&b=%s&c=%s`, `<a>%s</a><b c="%s">%s</b>`,
+		`INSERT INTO t VALUES (%s, %s, "%s")`, "%s\n%s %s"}
+	places := []string{`path: /, body: '{{%s}}'`, `path: '/?q={{urlquery (%s)}}'`,
+		`path: /, headers: {A: '{{%s}}'}`, `path: /, body: '{"row":{{json (%s)}}}'`}
+	rng := rand.New(rand.NewPCG(1, 2))
+	pick := func(from []string) string { return from[rng.IntN(len(from))] }
+	for range 300 {
+		fields, wantSafe := []string{".Key", pick(safe), pick(safe)}, rng.IntN(2) == 0
+		if !wantSafe {
+			fields[1] = pick(unsafe)
+		}
+		rng.Shuffle(len(fields), reflect.Swapper(fields))
+		row := fmt.Sprintf("printf %q %s", pick(formats), strings.Join(fields, " "))
+		request := fmt.Sprintf(pick(places), row)
+		if rng.IntN(5) == 0 {
+			request = fmt.Sprintf(`path: /, body: '{"row":"{{b64 (%s)}}"}'`, row)
+		}
+		text := strings.Replace(fmt.Sprintf(sharedFile, `"127.0.0.1:1"`), `path: "/put/{{.Key}}"`,
+			request, 1)
+		_, err := New(sut.Ref{Name: "store.yaml", Spec: text})
+		if wantSafe && err != nil || !wantSafe && !strings.Contains(fmt.Sprint(err), " field ") {
+			t.Errorf("%s: got %v, want safe = %v", request, err, wantSafe)
 		}
 	}
 }
@@ -93,6 +129,23 @@ func TestTheRequestsOfTheExamplesAreSafe(t *testing.T) {
 		s.scope.choosePrefix()
 		if err := s.scope.checkUsesPrefix(); err != nil {
 			t.Error(err)
+		}
+	}
+}
+
+func TestMaintenanceIsSentOnlyIfTheRunAllowsIt(t *testing.T) {
+	for _, allowed := range []bool{false, true} {
+		store := newSharedStore(t)
+		store.file += "maintenance: {compact: {method: PUT, path: /put/compacted, answers: *ok}}"
+		var aborted error
+		system, _ := store.beginRun(t, func(err error) { aborted = err })
+		if allowed {
+			system.Attached().AllowMaintenance()
+		}
+		err := system.Maintain(t.Context(), sut.Node{ID: "n2"}, "compact")
+		if sent := len(store.list("compacted")) > 0; sent != allowed || (aborted == nil) != allowed {
+			t.Errorf("allowed = %v: got sent = %v, %v, and the run ended with %v", allowed, sent, err,
+				aborted)
 		}
 	}
 }

@@ -19,6 +19,7 @@ package driver
 import (
 	"context"
 	"errors"
+	"fmt"
 
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/harness/sut/driver/internal/program"
@@ -102,6 +103,10 @@ func (s *System) Acquaint(nodes []sut.Node) { s.layout.setNodes(nodes) }
 func (s *System) Maintain(ctx context.Context, n sut.Node, task string) error {
 	if a := s.spec.Actions()[task]; a != nil {
 		return s.runAction(ctx, n, a)
+	}
+	if s.scope.refusesMaintenance {
+		return sut.Failed(s.scope.abortUnsafeRun(fmt.Errorf("the maintenance task %s would affect "+
+			"all data in the running cluster; to allow it, name the fault maintenance", task)))
 	}
 	return s.backend.maintain(ctx, n, task)
 }

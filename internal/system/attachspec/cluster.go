@@ -38,6 +38,9 @@ type Cluster struct {
 	// ForRun returns the same system with a new prefix, and without the state of earlier runs. Its
 	// clients call abort if they find that they could touch other data.
 	ForRun func(abort func(error)) (sut.System, error)
+	// AllowMaintenance lets a system from ForRun send maintenance requests, which affect all data.
+	// Without it, such a request aborts the run. Call it before the run begins.
+	AllowMaintenance func()
 }
 
 // Node is a node of a [Cluster].

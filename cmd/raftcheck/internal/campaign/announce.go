@@ -11,7 +11,10 @@ import (
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/exit"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/terminal"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
+	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/store"
+	"github.com/raftcheck/raftcheck/internal/system/rights"
+	"github.com/raftcheck/raftcheck/nemesis"
 )
 
 // Announce prints the programs and images that the plan's runs will start, and returns nil if they
@@ -58,6 +61,33 @@ func (p *Plan) Announce(ctx context.Context, env run.Env) error {
 	}
 	return exit.Usagef("use --binary, --system or --runtime to override the values in the history",
 		"nothing was started")
+}
+
+// AllowMaintenance returns the environment for the runs of a saved plan with these settings. On a
+// running cluster, they may run maintenance tasks only with --trust, or if env already allows that.
+// The error says that the plan needs --trust. schedule is nil if the settings give the plan.
+func (o Options) AllowMaintenance(
+	env run.Env, cfg config.Config, schedule *nemesis.Schedule,
+) (run.Env, error) {
+	if rights.On(cfg.Runtime).CreatesNodes {
+		return env, nil
+	}
+	if o.TrustPrograms {
+		env.Maintainable = append(slices.Clip(env.Maintainable), cfg.System)
+	}
+	q, err := env.Request(cfg, schedule)
+	if err != nil {
+		return env, err
+	}
+	return env, q.CheckMaintenance("pass --trust to allow that")
+}
+
+// AllowMaintenance is [Options.AllowMaintenance] for the plan. A trusted run that tested a running
+// cluster too needs no --trust.
+func (p *Plan) AllowMaintenance(env run.Env) (run.Env, error) {
+	opts := p.Options
+	opts.TrustPrograms = opts.TrustPrograms || p.Trusted && !p.savedRights().SoleUser
+	return opts.AllowMaintenance(env, p.Config, &p.Schedule)
 }
 
 // isTrusted reports whether the saved run may start programs without confirmation. ref is the

@@ -7,10 +7,8 @@ import (
 	"reflect"
 	"slices"
 
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/exit"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/setup/settings"
 	"github.com/raftcheck/raftcheck/harness/sut"
-	"github.com/raftcheck/raftcheck/internal/faultinfo/faultname"
 	"github.com/raftcheck/raftcheck/internal/files/yamldoc"
 	"github.com/raftcheck/raftcheck/internal/system/capability"
 	"github.com/raftcheck/raftcheck/internal/system/deploy"
@@ -48,7 +46,7 @@ func (p *Plan) launchSettings() (all []launchSetting, err error) {
 		return nil, nil
 	}
 	if !p.Rights().CreatesNodes { // the user has named the system, see [catalog.Catalog.CheckNamed]
-		return nil, p.checkMaintenance()
+		return nil, nil
 	}
 	file, err := p.systemFile()
 	if err != nil {
@@ -87,17 +85,6 @@ func (p *Plan) launchSettings() (all []launchSetting, err error) {
 		add("file", name, opts.System == "")
 	}
 	return slices.Concat(all, keysIn(file, ""), servicesOf(p.System), unlistedFields(cfg)), nil
-}
-
-// checkMaintenance refuses maintenance on a running cluster, unless the user has asked for it: with
-// --trust, or in a trusted run that tested a running cluster too.
-func (p *Plan) checkMaintenance() error {
-	if !p.Schedule.Uses(faultname.Maintenance) || p.Options.TrustPrograms ||
-		p.Trusted && !p.savedRights().SoleUser {
-		return nil
-	}
-	return exit.Usagef("pass --trust to allow that", "the plan runs maintenance tasks, such as a "+
-		"compaction, which affect all data in the running cluster")
 }
 
 // systemFile returns the file of the system. It has no keys if the system is built in.

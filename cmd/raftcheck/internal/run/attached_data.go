@@ -28,6 +28,9 @@ func (r *activeRun) choosePrefix(abort context.CancelCauseFunc) error {
 		return err
 	}
 	r.System = prefixedSystem
+	if r.MayMaintain {
+		attachspec.Of(prefixedSystem).AllowMaintenance()
+	}
 	r.sayAlways("this run uses only %s", attachspec.Of(prefixedSystem).OwnData)
 	return nil
 }

@@ -2,12 +2,14 @@ package run
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/exit"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/setup/catalog"
+	"github.com/raftcheck/raftcheck/internal/faultinfo/faultname"
 	"github.com/raftcheck/raftcheck/internal/system/attachspec"
 	"github.com/raftcheck/raftcheck/internal/system/rights"
 	"github.com/raftcheck/raftcheck/nemesis"
@@ -71,6 +73,22 @@ func (s *Spec) checkSavedPlan() error {
 		}
 	}
 	return nil
+}
+
+// UsesMaintenance reports whether the run has the fault maintenance.
+func (s *Spec) UsesMaintenance() bool {
+	return slices.ContainsFunc(s.Faults,
+		func(f nemesis.Fault) bool { return f.Name() == faultname.Maintenance })
+}
+
+// CheckMaintenance returns an error if the run would be aborted at its first maintenance task.
+// hint says how the user can allow such tasks.
+func (q *Request) CheckMaintenance(hint string) error {
+	if q.Rights().CreatesNodes || q.MayMaintain || !q.UsesMaintenance() {
+		return nil
+	}
+	return exit.WithHint(errors.New("the plan runs maintenance tasks, such as a compaction, which "+
+		"affect all data in the running cluster"), hint)
 }
 
 // checkFamilies returns an error if the user has asked for a family of faults, such as "partition",

@@ -4,6 +4,7 @@ import (
 	"context"
 	"io"
 	"log/slog"
+	"slices"
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/setup/catalog"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/setup/provision"
@@ -26,6 +27,8 @@ type Env struct {
 	Machine       *provision.Machine
 	NewContainers bool
 	Coverage      CoverageFunc
+	// Maintainable lists the system files for which [Request.MayMaintain] is set.
+	Maintainable []string
 	// Simulate replaces real runs if it is set: [Do] returns its result, and starts no cluster. Tests
 	// use it to exercise commands that make many runs.
 	Simulate func(context.Context, Request) Result
@@ -50,5 +53,6 @@ func (e Env) Request(cfg config.Config, plan *nemesis.Schedule) (Request, error)
 func (e Env) RequestFor(spec Spec) Request {
 	return Request{Spec: spec, Version: version.String(), simulate: e.Simulate, Known: e.Known,
 		Machine: e.Machine, NewContainers: e.NewContainers, Coverage: e.Coverage,
-		Watch: Watch{Log: e.Stderr, Level: slog.LevelError}}
+		MayMaintain: slices.Contains(e.Maintainable, spec.Config.System),
+		Watch:       Watch{Log: e.Stderr, Level: slog.LevelError}}
 }

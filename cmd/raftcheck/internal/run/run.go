@@ -55,6 +55,9 @@ type Request struct {
 	// write. Commands that make many runs set it. A single run leaves it unset, because the likely
 	// cause in such a run is an error in a new system file.
 	MustServe bool
+	// MayMaintain says that the user allows maintenance tasks on a running cluster. Otherwise the
+	// first such task aborts the run; see [Request.CheckMaintenance].
+	MayMaintain bool
 	// RequiredFaults lists the kinds of fault that must take effect even in a run of a search.
 	RequiredFaults []string
 	// OptionalFaults need not take effect, in any plan. Callers that follow a failure know best which

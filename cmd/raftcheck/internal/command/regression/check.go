@@ -33,6 +33,12 @@ func Check(
 	if err != nil {
 		return exit.With(exit.Usage, err)
 	}
+	for _, t := range tests {
+		cfg, plan := t.NthRun(1)
+		if env, err = opts.AllowMaintenance(env, cfg, plan); err != nil {
+			return exit.With(exit.Usage, fmt.Errorf("%s: %w", t.Path, err))
+		}
+	}
 	// Regression files may start programs, and are trusted because the user has asked to run them. A
 	// directory that is named like a history file is not trusted: the user may have taken it for mere
 	// data.

@@ -138,6 +138,9 @@ func openReplay(
 	if err := plan.FindBuild(ctx, env.Stderr); err != nil {
 		return nil, exit.With(exit.Usage, err)
 	}
+	if r.env, err = plan.AllowMaintenance(env); err != nil {
+		return nil, exit.With(exit.Usage, err)
+	}
 	return r, plan.Announce(ctx, env)
 }
 

@@ -1,6 +1,7 @@
 package suite
 
 import (
+	"fmt"
 	"slices"
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign"
@@ -9,6 +10,7 @@ import (
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/setup/catalog"
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/report"
+	"github.com/raftcheck/raftcheck/internal/stdext/collect"
 )
 
 // admitRunningClusters allows the suite to attach to the already running clusters that its file
@@ -33,6 +35,23 @@ func (s *suite) admitRunningClusters(file *suiteFile) (err error) {
 			return err
 		}
 		s.env.Catalog = s.env.Catalog.WithNamed(cfg.System, cfg.SystemOptions)
+	}
+	return nil
+}
+
+// allowMaintenance allows maintenance tasks on each system whose faults in the suite file include
+// them. It returns an error if a regression file needs them on any other running cluster.
+func (s *suite) allowMaintenance() error {
+	for _, r := range s.allRuns {
+		if r.test == nil && r.spec.UsesMaintenance() {
+			s.env.Maintainable = collect.AppendUnique(s.env.Maintainable, r.spec.Config.System)
+		}
+	}
+	for _, r := range s.allRuns {
+		q := s.env.RequestFor(r.spec)
+		if err := q.CheckMaintenance("to allow that, add maintenance to the suite's faults"); err != nil {
+			return fmt.Errorf("%s: %w", r.Group, err)
+		}
 	}
 	return nil
 }

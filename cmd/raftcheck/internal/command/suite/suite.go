@@ -137,6 +137,9 @@ func (s *suite) resolve(file *suiteFile) (all []*suiteRun, skipped []string, err
 	all, skipped, err = file.runs(generateSeeds(s.opts.Seed, file.newSeeds), s.opts.Overrides)
 	s.allRuns = slices.Clone(all)
 	if err == nil {
+		err = s.allowMaintenance()
+	}
+	if err == nil {
 		err = s.addSearchesOf(file)
 	}
 	if err == nil && file.controls && s.opts.Shard.index <= 1 { // the first shard runs all controls
