@@ -8,6 +8,7 @@ import (
 
 	"github.com/goccy/go-yaml"
 	"github.com/goccy/go-yaml/ast"
+	"github.com/goccy/go-yaml/lexer"
 	"github.com/goccy/go-yaml/parser"
 	"github.com/goccy/go-yaml/token"
 )
@@ -54,11 +55,16 @@ func Parse(file, text string) (Value, error) {
 // ParseAll is like [Parse], but accepts any number of documents, and keeps keys that begin with
 // "x-".
 func ParseAll(file, text string) (all []Value, err error) {
-	tree, err := parser.ParseBytes([]byte(text), 0, parser.AllowDuplicateMapKey())
+	tokens := lexer.Tokenize(text)
+	if err := checkLimits(file, tokens); err != nil {
+		return nil, err
+	}
+	tree, err := parser.Parse(tokens, 0, parser.AllowDuplicateMapKey())
 	if err != nil {
 		return nil, syntaxError(file, text, err)
 	}
-	c := converter{file: file, anchors: map[string]anchor{}}
+	c := converter{file: file, anchors: map[string]anchor{},
+		maxRepeated: aliasFactor * max(maxFileBytes, len(text))}
 	for _, doc := range tree.Docs {
 		if doc.Body != nil && doc.Body.Type() != ast.DirectiveType {
 			all = append(all, c.value("", nil, doc.Body))
@@ -91,11 +97,12 @@ func syntaxError(file, text string, err error) error {
 type converter struct {
 	file    string
 	anchors map[string]anchor
-	size    int // the number of values so far, including those that aliases repeat
 	errs    []error
+	// size counts the bytes of the values so far, and repeated is the part that aliases have added.
+	size, repeated, maxRepeated int
 }
 
-// anchor is the value of a YAML anchor, with the number of values that an alias of it expands to.
+// anchor is the value of a YAML anchor, with the number of bytes that an alias of it expands to.
 type anchor struct {
 	Value
 	size int
@@ -107,14 +114,15 @@ func (c *converter) value(key string, pos *token.Position, node ast.Node) Value 
 		pos = startPosition(node)
 	}
 	v := Value{Key: key, file: c.file, pos: pos}
-	c.size++
+	c.size += valueBytes + len(key)
 	switch node := node.(type) {
 	case *ast.AnchorNode:
 		before := c.size
 		v = c.value(key, pos, node.Value)
 		c.anchors[node.Name.GetToken().Value] = anchor{v, c.size - before}
+		return v
 	case *ast.AliasNode:
-		v = c.expandAlias(v, node.Value.GetToken().Value)
+		return c.expandAlias(v, node.Value.GetToken().Value)
 	case *ast.TagNode:
 		return c.value(key, pos, node.Value)
 	case *ast.NullNode, nil:
@@ -139,6 +147,7 @@ func (c *converter) value(key string, pos *token.Position, node ast.Node) Value 
 	default:
 		v.kind, v.text = kindBare, node.GetToken().Value
 	}
+	c.size += len(v.text)
 	return v
 }
 
@@ -153,18 +162,20 @@ func startPosition(node ast.Node) *token.Position {
 	return node.GetToken().Position
 }
 
-// expandAlias returns v with the content of the named anchor. To bound memory, aliases may not
-// expand a file to more than maxFileBytes values, which no file can reach without aliases.
+// expandAlias returns v with the content of the named anchor, within the limit for aliases.
 func (c *converter) expandAlias(v Value, name string) Value {
 	target, ok := c.anchors[name]
-	c.size += target.size
 	switch {
 	case !ok:
 		c.errs = append(c.errs, v.Errorf("no anchor &%s is defined before the alias *%s", name, name))
-	case c.size > maxFileBytes && c.size-target.size <= maxFileBytes:
-		c.errs = append(c.errs, v.Errorf("YAML aliases expand to more than %d values", maxFileBytes))
-	case c.size <= maxFileBytes:
+	case c.repeated > c.maxRepeated: // the error has been recorded
+	default:
+		c.size, c.repeated = c.size+target.size, c.repeated+target.size
 		v.kind, v.text, v.parts = target.kind, target.text, target.parts
+		if c.repeated > c.maxRepeated {
+			c.errs = append(c.errs, v.Wrong(fmt.Errorf("aliases expand to more than %d MiB, which is %w",
+				c.maxRepeated>>20, ErrLimit)))
+		}
 	}
 	return v
 }

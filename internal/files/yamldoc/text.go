@@ -14,16 +14,9 @@ import (
 	"golang.org/x/text/transform"
 )
 
-const (
-	// maxFileBytes is larger than any file written by hand. Parsing that much takes about a second.
-	maxFileBytes = 1 << 20
-	// maxNesting bounds the nesting, since the parser takes quadratic time in it.
-	maxNesting = 500
-)
-
 // ReadText reads a text file written by a person, such as settings or a plan in YAML. It accepts
 // UTF-8, and UTF-16 with a byte order mark, as some editors save it, and returns UTF-8 without a
-// mark. It refuses files that would keep a parser busy for minutes. Errors start with the path.
+// mark. It refuses files above maxFileBytes. Errors start with the path.
 func ReadText(path string) (string, error) {
 	// Without O_NONBLOCK, opening a pipe that has no writer would block forever.
 	f, err := os.OpenFile(path, os.O_RDONLY|syscall.O_NONBLOCK, 0)
@@ -40,8 +33,8 @@ func ReadText(path string) (string, error) {
 		return "", err
 	}
 	if len(raw) > maxFileBytes {
-		return "", fmt.Errorf("%s: it is larger than %d MiB: want a file of settings (YAML)", path,
-			maxFileBytes>>20)
+		return "", fmt.Errorf("%s: it is larger than %d MiB, which is %w", path, maxFileBytes>>20,
+			ErrLimit)
 	}
 	if len(raw) == 0 && info.Mode()&fs.ModeNamedPipe != 0 {
 		return "", fmt.Errorf("%s: it is a pipe, and no program writes to it", path)
@@ -51,24 +44,13 @@ func ReadText(path string) (string, error) {
 		return "", fmt.Errorf("%s: %w", path, err)
 	}
 	line := 0
-	open := 0 // open brackets; brackets inside strings are paired, or few
 	for text := range strings.Lines(string(raw)) {
 		line++
 		if !utf8.ValidString(text) || strings.ContainsRune(text, 0) {
 			return "", fmt.Errorf("%s:%d: %w", path, line, errNotText)
-		}
-		open += strings.Count(text, "[") + strings.Count(text, "{") -
-			strings.Count(text, "]") - strings.Count(text, "}")
-		if open > maxNesting || leadingNesting(text) > maxNesting {
-			return "", fmt.Errorf("%s:%d: more than %d levels of nesting", path, line, maxNesting)
 		}
 	}
 	return string(raw), nil
 }
 
 var errNotText = errors.New("this is not UTF-8 text; save the file as UTF-8")
-
-// leadingNesting returns an upper bound of the nesting at the start of a line.
-func leadingNesting(line string) int {
-	return len(line) - len(strings.TrimLeft(line, " -?\t"))
-}

@@ -23,10 +23,6 @@ func TestFileEncodings(t *testing.T) {
 func TestOtherFilesAreRefused(t *testing.T) {
 	for _, c := range []struct{ text, want string }{
 		{strings.Repeat("nodes: 3\n", 200_000), "larger than 1 MiB"},
-		{"a: 1\nb: " + strings.Repeat("[", 100_000), ":2: more than 500 levels"},
-		{strings.Repeat("{a: ", 100_000), ":1: more than 500 levels"},
-		{strings.Repeat("[\n", 100_000), ":501: more than 500 levels"},
-		{strings.Repeat("- ", 100_000), ":1: more than 500 levels"},
 		{"a: 1\nn\xe4me: 1", ":2: this is not UTF-8 text"},
 		{"a\x00:\x00 \x001\x00", ":1: this is not UTF-8 text"},
 	} {

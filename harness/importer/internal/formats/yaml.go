@@ -2,6 +2,7 @@ package formats
 
 import (
 	"bytes"
+	"fmt"
 	"io"
 	"regexp"
 
@@ -23,10 +24,14 @@ func isYAML(file []byte) bool {
 
 // fromYAML converts a YAML file to JSON, keeping each object on its original line.
 func fromYAML(in io.Reader) (io.Reader, error) {
-	const maxBytes = 16 * ednjson.MaxForm
-	text, err := io.ReadAll(io.LimitReader(in, maxBytes))
+	const maxBytes = ednjson.MaxForm // the parser needs the whole text, and 150 times its size
+	text, err := io.ReadAll(io.LimitReader(in, maxBytes+1))
 	if err != nil {
 		return nil, err
+	}
+	if len(text) > maxBytes {
+		return nil, &Error{Text: fmt.Sprintf("it is larger than %d MiB, which is %v; convert the "+
+			"history to JSON Lines", maxBytes>>20, yamldoc.ErrLimit)}
 	}
 	all, err := yamldoc.ParseAll("YAML", string(text))
 	if err != nil {

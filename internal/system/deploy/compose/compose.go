@@ -159,7 +159,8 @@ func load(ctx context.Context, files []string, env map[string]string) (*types.Pr
 	}
 	options, err := cli.NewProjectOptions(files, cli.WithEnv(vars),
 		cli.WithOsEnv, cli.WithEnvFiles(), cli.WithDotEnv, cli.WithProfiles([]string{"*"}),
-		cli.WithoutEnvironmentResolution, cli.WithoutLabelsResolution)
+		cli.WithoutEnvironmentResolution, cli.WithoutLabelsResolution,
+		cli.WithResourceLoader(&limitGuard{dirs: []string{"."}}))
 	if err != nil {
 		return nil, err
 	}
