@@ -28,11 +28,21 @@ func Write(path string, write func(io.Writer) error) error {
 		return err
 	}
 	_ = runsdir.ClaimFile(path) // if this fails, so does the write below
+	if err := Replace(path, func(f *os.File) error { return secret.Output(f, write) }); err != nil {
+		return err
+	}
+	runsdir.Reseal(filepath.Dir(path), filepath.Base(path))
+	return nil
+}
+
+// Replace writes a temporary file, and renames it to path. An existing file keeps its mode and its
+// owner. If it cannot keep its owner, it is replaced only if it is one of raftcheck's results.
+func Replace(path string, write func(*os.File) error) error {
 	tmp, err := os.CreateTemp(filepath.Dir(path), "."+filepath.Base(path)+"-")
 	if err != nil {
 		return fmt.Errorf("write %s: %w", path, err)
 	}
-	err = errors.Join(secret.Output(tmp, write), tmp.Chmod(0o644), tmp.Close())
+	err = errors.Join(write(tmp), copyPermissions(tmp, path), tmp.Close())
 	if err == nil {
 		err = os.Rename(tmp.Name(), path)
 	}
@@ -42,8 +52,19 @@ func Write(path string, write func(io.Writer) error) error {
 		}
 		return errors.Join(fmt.Errorf("write %s: %w", path, err), os.Remove(tmp.Name()))
 	}
-	runsdir.Reseal(filepath.Dir(path), filepath.Base(path))
 	return nil
+}
+
+// copyPermissions gives f the owner and the mode of the file at path, or the mode of a new file.
+func copyPermissions(f *os.File, path string) error {
+	old, err := os.Stat(path)
+	if err != nil {
+		return f.Chmod(0o644)
+	}
+	if copyOwner(f, old) != nil && !runsdir.IsResults(path) {
+		return errors.New("the file would lose its owner or its group; run the command as its owner")
+	}
+	return f.Chmod(old.Mode())
 }
 
 // RefuseEdited returns an error if path is a file of a run, and the user has edited it.

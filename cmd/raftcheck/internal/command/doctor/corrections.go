@@ -1,14 +1,14 @@
 package doctor
 
 import (
+	"errors"
 	"fmt"
 	"io"
 	"os"
 	"path/filepath"
 	"strings"
 
-	"github.com/moby/sys/atomicwriter"
-
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/output"
 	"github.com/raftcheck/raftcheck/internal/files/yamldoc"
 )
 
@@ -65,8 +65,8 @@ func (sc *SystemCheck) WriteCorrections(w io.Writer, save bool) error {
 	return err
 }
 
-// replaceText replaces the text of a user's file atomically. The file keeps its mode and its line
-// endings.
+// replaceText replaces the text of a user's file atomically. The file keeps its owner, its mode and
+// its line endings, and a link to it stays a link.
 func replaceText(name, old, text string) error {
 	path, err := filepath.EvalSymlinks(name)
 	if err != nil {
@@ -82,8 +82,8 @@ func replaceText(name, old, text string) error {
 	if strings.Contains(old, "\r\n") {
 		text = strings.ReplaceAll(text, "\n", "\r\n")
 	}
-	if err := atomicwriter.WriteFile(path, []byte(text), info.Mode()); err != nil {
-		return fmt.Errorf("correct %s: %w", name, err)
-	}
-	return nil
+	return output.Replace(path, func(f *os.File) error {
+		_, err := f.WriteString(text)
+		return errors.Join(err, f.Sync())
+	})
 }
