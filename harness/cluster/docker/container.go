@@ -162,11 +162,16 @@ func (e *Engine) populate(ctx context.Context, id string, s deploy.Service, moun
 		if m.ReadOnly || uid == 0 {
 			continue
 		}
-		stat, err := e.cli.ContainerStatPath(ctx, id, m.Target)
+		dir := m.Target
+		stat, err := e.cli.ContainerStatPath(ctx, id, dir)
+		if err == nil && stat.Mode.Type() == fs.ModeSymlink { // the volume is where the link leads
+			dir = stat.LinkTarget
+			stat, err = e.cli.ContainerStatPath(ctx, id, dir)
+		}
 		if err != nil {
 			return err
 		}
-		dirs = append(dirs, deploy.File{Path: m.Target, Mode: stat.Mode})
+		dirs = append(dirs, deploy.File{Path: dir, Mode: stat.Mode})
 	}
 	var buf bytes.Buffer
 	w := tar.NewWriter(&buf)
@@ -174,6 +179,9 @@ func (e *Engine) populate(ctx context.Context, id string, s deploy.Service, moun
 		h := &tar.Header{Name: strings.TrimPrefix(f.Path, "/"), Mode: int64(f.Mode.Perm()), Uid: uid,
 			Gid: gid, ModTime: time.Now()}
 		if f.Mode&fs.ModeSticky != 0 { // a directory of all users
+			if stat, err := e.cli.ContainerStatPath(ctx, id, f.Path); err == nil && !stat.Mode.IsDir() {
+				continue // a link of the image stays, as under "docker run"
+			}
 			h.Mode, h.Uid, h.Gid = h.Mode|0o1000, 0, 0
 		}
 		switch f.Mode.Type() {
