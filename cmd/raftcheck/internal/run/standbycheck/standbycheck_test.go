@@ -33,6 +33,7 @@ func TestConvergence(t *testing.T) {
 		{"the run was cut", "", nil, check.Unknown, "ended before"},
 		{"other clients may delay it", stuck, attached, check.Unknown, "not caught up"},
 		{"no limit applies", stuck, noLimit, check.NotObservable, "not caught up"},
+		{"the summary names it", stuck + " " + same, noLimit, check.NotObservable, "n2 did not show"},
 		{"one does not serve", same, kinds, check.Valid, "do not use them: n3"},
 		{"none is visible", "", func(p *check.Promises) { p.Serves = "" }, check.NotObservable,
 			"not checked"},
@@ -49,6 +50,11 @@ func TestConvergence(t *testing.T) {
 		res := Convergence{}.Check(t.Context(), in)
 		if res.Validity != c.want || !strings.Contains(res.Summary+res.Reason, c.says) {
 			t.Errorf("%s: got %+v, want %v (%s)", c.name, res, c.want, c.says)
+		}
+		// A standby that is neither shown to have the data nor blamed must be named.
+		isOpen := c.comparisons != "" && res.Validity != check.Valid && res.Validity != check.Invalid
+		if isOpen != (len(res.Notes) == 1 && strings.Contains(res.Notes[0], "standby n2")) {
+			t.Errorf("%s: got the notes %q", c.name, res.Notes)
 		}
 	}
 }
