@@ -2,6 +2,7 @@ package main_test
 
 import (
 	"bufio"
+	"errors"
 	"fmt"
 	"io/fs"
 	"os"
@@ -199,10 +200,13 @@ func TestActionLeavesAnUnknownShardToTheMerge(t *testing.T) {
 }
 
 func TestOnlyARepeatedActionJoinsTheRestoredShards(t *testing.T) {
-	files := fstest.MapFS{"r/suite/open/a": {}, "r/suite/parts/2-of-2": {}, "r/suite/plans/a.yaml": {}}
+	files := fstest.MapFS{"r/suite/open/a": {}, "r/suite/parts/2-of-2/suite.json": {},
+		"r/suite/parts/2-of-2/coverage/coverage.out": {}, "r/suite/parts/notes": {},
+		"r/suite/plans/a.yaml": {}}
 	for key, want := range map[string]string{
-		"raftcheck:a:6-1": "r/suite/open/a\n",
-		"raftcheck:a:7-1": "r/suite/open/a r/suite/parts/2-of-2 r/suite/plans/a.yaml\n",
+		"raftcheck:a:6-1": "r/suite/open/a r/suite/parts/notes r/suite/plans/a.yaml\n",
+		"raftcheck:a:7-1": "r/suite/open/a r/suite/parts/2-of-2 r/suite/parts/notes " +
+			"r/suite/plans/a.yaml\n",
 	} {
 		step := actionStep(t, "echo r/suite/*/*",
 			map[string]string{"suite": "a", "shard": "1/2", "runs-dir": "r"})
@@ -213,6 +217,37 @@ func TestOnlyARepeatedActionJoinsTheRestoredShards(t *testing.T) {
 		if out, err := step.Output(); string(out) != want || err != nil {
 			t.Errorf("cache %s: got the files %q and the error %v, want %q", key, out, err, want)
 		}
+	}
+}
+
+func TestAShardUploadsOnlyTonightsPlans(t *testing.T) {
+	inputs := map[string]string{"suite": "a", "shard": "1/2", "runs-dir": "r"}
+	night := actionStep(t, "touch -d '+1 min' r/suite/plans/new.yaml", inputs)
+	collect := actionStepWithID(t, "collect", "", inputs)
+	collect.Dir, collect.Env = night.Dir, append(collect.Env, "RUNNER_TEMP="+night.Dir)
+	night.Env = append(night.Env, "RUNNER_TEMP="+night.Dir)
+	err := os.CopyFS(night.Dir, fstest.MapFS{"r/suite/plans/old.yaml": {}})
+	if err := errors.Join(err, night.Run(), collect.Run()); err != nil {
+		t.Fatal(err)
+	}
+	got, _ := fs.Glob(os.DirFS(night.Dir), "raftcheck-reports.*/*/suite/plans/*")
+	if len(got) != 1 || filepath.Base(got[0]) != "new.yaml" {
+		t.Errorf("got the plans %q, want only new.yaml", got)
+	}
+}
+
+func TestAMergeKeepsAnEditedPlan(t *testing.T) {
+	const shard = "temp/raftcheck-shards/a/001-1-of-2/suite/"
+	step := actionStep(t, "cat r/suite/plans/*", map[string]string{"merge": "a", "runs-dir": "r"})
+	step.Env = append(step.Env, "RUNNER_TEMP=temp")
+	if err := os.CopyFS(step.Dir, fstest.MapFS{shard + "parts/1": {},
+		shard + "plans/a.yaml": {Data: []byte("saved")},
+		"r/suite/plans/a.yaml": {Data: []byte("edited ")},
+	}); err != nil {
+		t.Fatal(err)
+	}
+	if out, err := step.Output(); string(out) != "edited saved" || err != nil {
+		t.Errorf("got the plans %q and the error %v, want both versions", out, err)
 	}
 }
 
