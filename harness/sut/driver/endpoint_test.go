@@ -127,6 +127,7 @@ put: {resp: [SET, "{{.Key}}", "{{.Value}}"], answers: [{is: ok}]}`, addr.(*net.T
 }
 
 func (s sqlServer) testHostName(t *testing.T) {
+	s = s.ordinary(t)
 	addr := listen(t, func(client net.Conn) { // the server's own address has no name
 		if server, err := net.Dial("tcp", s.Addr.String()); err == nil {
 			defer server.Close()

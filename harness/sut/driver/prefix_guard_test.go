@@ -54,7 +54,8 @@ func TestWhatATemplatePrintsMustHaveThePrefix(t *testing.T) {
 // TestEachFieldMustHaveThePrefix puts random fields into requests of several formats. A request is
 // safe if and only if no field has only a part of the key.
 func TestEachFieldMustHaveThePrefix(t *testing.T) {
-	safe := []string{`"7"`, `.Value`, `.Key`, `(b64 .Key)`, `(print "dir/" .Key)`, `(printf "%x" .Key)`}
+	safe := []string{`"7"`, `.Value`, `.Key`, `(b64 .Key)`, `(print "dir/" .Key)`,
+		`(printf "%x" .Key)`}
 	unsafe := []string{`(find "[0-9]+$" .Key)`, `(slice .Key 23)`, `(b64 (slice .Key 23))`}
 	formats := []string{`{"a":"%s","b":%s,"c":["%s"]}`, `a=%s&b=%s&c=%s`, `<a>%s</a><b c="%s">%s</b>`,
 		`INSERT INTO t VALUES (%s, %s, "%s")`, "%s\n%s %s"}

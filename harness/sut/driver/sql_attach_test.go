@@ -35,7 +35,8 @@ func (s sqlServer) attach(t *testing.T, keys string, others ...sqlServer) sqlNod
 // withUser returns s with a new user, who has the given privileges.
 func (s sqlServer) withUser(t *testing.T, name, privileges string) sqlServer {
 	t.Helper()
-	execute(t, s.admin(t), fmt.Sprintf("GRANT %s TO %s IDENTIFIED BY '%s'", privileges, name, s.Password))
+	execute(t, s.admin(t),
+		fmt.Sprintf("GRANT %s TO %s IDENTIFIED BY '%s'", privileges, name, s.Password))
 	server := *s.Server
 	server.User = name
 	return sqlServer{&server, s.key}

@@ -12,7 +12,7 @@ import (
 
 // limitGuard applies the limits of package yamldoc to each file that the library is about to read,
 // including those of "include" and "extends". The library offers every such path to its resource
-// loaders. limitGuard is a loader that accepts only files above a limit, and then fails to load them.
+// loaders. This loader accepts only files above a limit, and then fails to load them.
 type limitGuard struct {
 	// dirs has the directories that a relative path may start from, since a loader is not told.
 	dirs []string
