@@ -131,17 +131,15 @@ func absenceBehind(
 	peers := slices.DeleteFunc(nodeName.FindAllString(line, -1), func(word string) bool {
 		return word == node || states[word] == nil
 	})
-	isAboutPeers := peerTrouble.MatchString(line)
-	if isAboutPeers && len(peers) == 0 {
+	if len(peers) > 0 {
+		peers = append(peers, node) // either side may have been absent
+	} else if peerTrouble.MatchString(line) {
 		peers = collect.SortedKeys(states)
-	} else if isAboutPeers {
-		peers = append(peers, node) // either side may have been cut off
 	}
 	for _, peer := range peers {
 		for _, s := range states[peer] {
 			isSpare := s.State == timeline.Outside && s.From <= 0
-			isRemoved := s.State == timeline.Outside && at < s.To
-			if s.From <= at && !isSpare && (isRemoved || isAboutPeers && s.State >= timeline.Cut) {
+			if s.From <= at && s.State >= timeline.Cut && !isSpare {
 				last = max(last, min(s.To, at))
 			}
 		}

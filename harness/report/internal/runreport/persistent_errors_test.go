@@ -116,7 +116,8 @@ func TestAnAbsentPeerExplainsOnlyErrorsAboutIt(t *testing.T) {
 		{removed, "cannot take a snapshot", 0},
 		{spare, "dial tcp 10.0.0.12:7000: i/o timeout", 0},
 		{wasDown, "failed to heartbeat to n3", now / 2},
-		{wasDown, "n3 sent a damaged entry", 0},
+		{wasDown, "n3 has a newer term", now / 2},
+		{wasDown, "n2 has a newer term", 0},
 		{during(timeline.Slowed, 1, now), "failed to heartbeat to n3", 0},
 		{during(timeline.Cut, 2*now, 3*now), "failed to heartbeat to n3", 0},
 	} {
