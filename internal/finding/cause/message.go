@@ -119,7 +119,7 @@ func (x *Exit) reason() (text string, index int) {
 // splitLines returns the lines that may hold the reason for the exit, and the last lines.
 func (x *Exit) splitLines() (withReason, last []string) {
 	if i := slices.Index(x.Lines, Gap); i >= 0 {
-		return x.Lines[:i], x.Lines[i+1:]
+		return x.Lines[:i+1], x.Lines[i+1:]
 	}
 	return x.Lines, x.Lines
 }

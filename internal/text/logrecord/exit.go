@@ -1,12 +1,18 @@
 package logrecord
 
-import "slices"
+import (
+	"regexp"
+	"slices"
+)
 
 // The exit codes after an exception of Python, and after SIGABRT.
 const (
 	ExceptionCode = 1
 	AbortedCode   = 128 + 6
 )
+
+// noMessage matches a line of a stack trace, or the edge of a banner.
+var noMessage = regexp.MustCompile(`^(\t|  |\PL*$)`)
 
 // WhyExited returns the record at the end of a log that says why its process exited with a code,
 // and the index of its first line. The record is nil if there is none. The log may begin with the
@@ -19,6 +25,9 @@ func WhyExited(lines []string, code int) (why *Record, index int) {
 			all = append(all, r)
 		}
 	}
+	// A process that chose to exit usually says why in its last line, unless that line is no message.
+	bySignal := code < 0 || code > 128
+	needsError := !bySignal && len(lines) > 0 && noMessage.MatchString(lines[len(lines)-1])
 	later := 0 // the lines after a record, without stack traces and the reports of signals
 	for _, r := range slices.Backward(all) {
 		if later += r.foreign; later >= maxForeign {
@@ -34,8 +43,12 @@ func WhyExited(lines []string, code int) (why *Record, index int) {
 			r.Kind == Abort && code == AbortedCode,
 			r.Kind == Logged && code == AbortedCode && isLast &&
 				(r.Level == Error || r.Level == "" && why == nil),
+			r.Kind == Logged && needsError && r.Level == Error,
 			r.form.topFrameLast && code == ExceptionCode && isLast:
 			return r, r.index
+		}
+		if r.Kind != Logged && r.Message != "" { // a crash report has ended the process
+			needsError = false
 		}
 		if r.Kind != Signal {
 			later++

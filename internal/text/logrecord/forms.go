@@ -41,8 +41,8 @@ type form struct {
 	// orderly matches the details that report no failure.
 	orderly *regexp.Regexp
 	// frame matches a call in the stack trace, and library the calls that are not the program's own.
-	// Calls count only after a match of framesAfter, if that is set.
-	frame, library, framesAfter *regexp.Regexp
+	// Calls count only after a match of framesAfter, if that is set, and before a match of framesEnd.
+	frame, library, framesAfter, framesEnd *regexp.Regexp
 	// topFrameLast says that the stack trace ends with its top frame, and precedes the detail.
 	topFrameLast bool
 	// chained matches a line after which another trace and detail replace the earlier ones.
@@ -83,6 +83,8 @@ var forms = []*form{
 	erlang(form{keyword: "Error in process <", first: re(`Error in process <.* with exit value:`)}),
 	erlang(form{keyword: "crasher:", isRepeat: true,
 		first: re(` ?\bcrasher:( initial call: |$)??`)}),
+	elixir(" terminating", `\b(?:GenServer|Task|gen_statem) \S+ (?:started from \S+ )?terminating$`),
+	elixir(" raised an exception", `Process .*#PID<.* raised an exception$`),
 	{kind: LastWords, keyword: " do_boot (", first: re(`^(init terminating in do_boot) \(\{*(\w+)`),
 		frame: re(`\[\{(\w+),(\w+),\d`)},
 	{kind: LastWords, keyword: "Kernel pid ", first: re(`^(Kernel pid terminated) \(\w+\) \((.*)\)`)},
@@ -132,6 +134,20 @@ func python(kind Kind, keyword, first string) *form {
 		chained: re(`^(During handling of the above|The above exception was the direct cause)`)}
 }
 
+// orderlyExit matches the reasons with which a process of Erlang ends if it is told to, or if it is
+// linked to another node.
+var orderlyExit = re(`^(normal|shutdown|killed|no ?connection|nodedown)\b`)
+
+// elixir returns the form of a crash report of Elixir. Its detail is the type of an exception, or
+// the first words of an exit reason. If a call has failed, the reason follows the quoted call.
+func elixir(keyword, first string) *form {
+	return &form{kind: ErlangProcess, keyword: keyword, first: re(first), orderly: orderlyExit,
+		detail:    re(`\n\s*\*\* \((?:([A-Z][\w.]*[a-z])\)|\w+\) \{*:?(\w+(?: [a-z]+)*)[^(]*$)`),
+		frame:     re(`\.exs?:\d+: (?:anonymous fn/\d+ in )?([\w.?!]+)/\d`),
+		library:   re(`^(GenServer|Task|Enum|Map|Keyword|Kernel)\.`),
+		framesEnd: re(`^(Last message|Function:)`)}
+}
+
 // erlang completes the form of a crash report of Erlang. The reason for a crash may contain any
 // data, so its detail is only the tag, and the name of an error in it.
 func erlang(f form) *form {
@@ -140,8 +156,7 @@ func erlang(f form) *form {
 		`(?:error:|exit:|throw:)?|, (?:error|exit|throw): |exception (?:error|exit|throw): )[{\[]*` +
 		`(?:((?:an|bad|no|undefined)(?: [a-z]+)+?)(?: value| matching|:| *$)|` +
 		`([^\s,.{}\[\]*]+)(?:,\{error,(\w+))?)`)
-	// A process ends with these reasons if it is told to, or if it is linked to another node.
-	f.orderly = re(`^(normal|shutdown|killed|noconnection|nodedown)\b`)
+	f.orderly = orderlyExit
 	f.frame = re(`(?:\[|^\s*|\]\},)\{([a-z]\w*),([\w'/-]+),(?:\d+,)?(?:\[|$)|` +
 		`^\s*(?:in function +|in call from )?([a-z]\w*):([\w'/-]+?)(?:/\d+ |\()`)
 	f.library = re(`^(erlang|gen|gen_server|gen_statem|proc_lib|lists|maps|ets):`)

@@ -126,8 +126,9 @@ func (r *Record) includes(next *Record) bool {
 		return isPlain || r.form.frame.MatchString(text) ||
 			next.Level != "" && next.Level == r.Level && r.foreign == 0
 	}
+	hasPrefix := text != next.Lines[0]
 	return isPlain && (r.needsDetail || r.needsFrame) ||
-		text != next.Lines[0] && indented.MatchString(text)
+		(isPlain || hasPrefix) && indented.MatchString(text)
 }
 
 // indented matches the lines that continue a report, and what a shell adds to one.
@@ -172,6 +173,8 @@ func (r *Record) read(text, line string) {
 	}
 	switch {
 	case r.needsDetail || !r.needsFrame:
+	case f.framesEnd != nil && f.framesEnd.MatchString(text):
+		r.needsFrame = false
 	case r.isBeforeFrames:
 		r.isBeforeFrames = !f.framesAfter.MatchString(text)
 	default:

@@ -19,6 +19,13 @@ public class Crash {
       case "harmless-jul" -> java.util.logging.Logger.getLogger("raft").log(Level.SEVERE, "cannot send", handled);
       case "harmless-log4j" -> org.apache.logging.log4j.LogManager.getLogger("raft").error("cannot send", handled);
       case "harmless-logback" -> org.slf4j.LoggerFactory.getLogger("raft").warn("not fatal, retrying", handled);
+      case "banner" -> {
+        var stars = "*".repeat(40);
+        Runtime.getRuntime().addShutdownHook(new Thread(() ->
+            System.err.println("INFO stopping:\n/" + stars + "\nthe server has stopped\n" + stars + "/")));
+        org.slf4j.LoggerFactory.getLogger("raft").error("cannot start", new IOException("bad magic"));
+        System.exit(1);
+      }
       case "log4j-fatal" -> {
         org.apache.logging.log4j.LogManager.getLogger("raft").fatal("epoch 3 is too old", handled);
         System.exit(3);

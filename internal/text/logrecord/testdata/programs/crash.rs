@@ -10,6 +10,11 @@ fn main() {
         "assert" => assert_eq!(apply(0), 2, "logs differ"),
         "thread" => drop(std::thread::spawn(|| apply(7)).join()),
         "allocation" => drop(std::hint::black_box(Vec::<u8>::with_capacity(1 << 60))),
+        "exit" => {
+            eprintln!("Error: snapshot 7 is truncated\n\nStack backtrace:");
+            eprint!("{}", std::backtrace::Backtrace::force_capture());
+            std::process::exit(1)
+        }
         _ => eprintln!("WARN the handler would have panicked without a leader; this is not fatal"),
     }
 }

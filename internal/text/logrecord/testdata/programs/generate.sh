@@ -1,7 +1,7 @@
 #!/bin/bash
 # Writes the output of each program to ../output. The last line of a file is the exit code.
-# Needs Go, rustc, and Debian's g++, default-jdk, python3, erlang-base, libgoogle-glog-dev,
-# libspdlog-dev, liblog4j2-java and liblogback-java. The arguments are the languages.
+# Needs Go, rustc, and Debian's g++, default-jdk, python3, erlang-base, elixir,
+# libgoogle-glog-dev, libspdlog-dev, liblog4j2-java and liblogback-java. The arguments are the languages.
 set -u
 here=$(cd "$(dirname "$0")" && pwd)
 work=$(mktemp -d)
@@ -29,13 +29,13 @@ for language; do
       spdlog-critical spdlog-error harmless" ./store ;;
   rust)
     rustc -o store crash.rs
-    record rust "panic thread allocation harmless" env RUST_BACKTRACE=0 ./store
+    record rust "panic thread allocation exit harmless" env RUST_BACKTRACE=0 ./store
     record rust assert env RUST_BACKTRACE=1 ./store ;;
   java)
     jars=$(printf '/usr/share/java/%s.jar:' log4j-{api,core} logback-{classic,core} slf4j-api).
     javac -proc:none -cp "$jars" Crash.java
-    record java "main thread segv harmless-jul harmless-log4j harmless-logback log4j-fatal" \
-      java -cp "$jars" Crash ;;
+    record java "main thread segv banner harmless-jul harmless-log4j harmless-logback
+      log4j-fatal" java -cp "$jars" Crash ;;
   python)
     record python "main thread thread-chained thread-assert task process segv harmless" \
       /usr/bin/python3 crash.py ;;
@@ -43,6 +43,8 @@ for language; do
     erlc crash.erl
     record erlang "server server-one-line call machine machine-one-line spawn proc-lib boot
       harmless" erl +S 1 +sbwt none -noshell -s crash main ;;
+  elixir)
+    record elixir "server stop call task spawn harmless" elixir --erl "+S 1 +sbwt none" crash.exs ;;
   go)
     mkdir go && mv crash.go go
     (cd go && go mod init store && go get go.uber.org/zap@v1.27.1 github.com/sirupsen/logrus@v1.9.4 &&
