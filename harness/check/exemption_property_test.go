@@ -18,7 +18,7 @@ type buggyRun struct {
 	generated
 	node  string        // on which the bug shows
 	at    time.Duration // when it shows
-	log   string        // of that node
+	log   string        // what that node logs at that time
 	down  bool          // the process of that node has exited for good
 	steps int
 	// fails says which requests fail from at on, for somewhat longer than the limit. It may be nil.
@@ -29,6 +29,7 @@ const (
 	buggyRunLength = 24 * time.Second
 	killedExit     = `{"code":137,"asked":true,"actions":{"killed":true}}`
 	terminatedExit = `{"code":143,"asked":true,"terminated":true,"actions":{"terminated":true}}`
+	bootLines      = "starting\r\nready\r\n"
 	goPanic        = "panic: lost my place"
 )
 
@@ -88,8 +89,11 @@ func (r *buggyRun) check(t *testing.T) *Verdict {
 	})
 	in := r.input()
 	logs := fstest.MapFS{"nodes/n1.log": {}, "nodes/n2.log": {}, "nodes/n3.log": {}}
-	logs["nodes/"+r.node+".log"].Data = []byte(r.log)
-	in.Dir = logs
+	logs["nodes/"+r.node+".log"].Data = []byte(bootLines + r.log)
+	in.Dir, in.History.Header.Started = logs, time.Unix(1e9, 0)
+	logs["nodes/"+r.node+".times"] = &fstest.MapFile{Data: fmt.Appendf(nil, "0 %d\n%d %d\n",
+		in.History.Header.Started.UnixMicro(),
+		len(bootLines), in.History.Header.Started.Add(r.at).UnixMicro())}
 	return Judge(t.Context(), in,
 		[]Checker{OneLeader{}, monotonicTerms{}, NodeHealth{}, Availability{}, Recovery{}})
 }
@@ -109,6 +113,7 @@ func plantedCrashes() []plantedBug {
 		{"SIGKILL of unknown origin", "n2", func(r *buggyRun) { r.exit(137) }},
 		{"SIGSEGV", "n2", func(r *buggyRun) { r.exit(139) }},
 		{"a panic", "n2", func(r *buggyRun) { r.log = goPanic + "\n"; r.exit(2) }},
+		{"a panic of a child", "n2", func(r *buggyRun) { r.log = goPanic + "\n" }},
 		alarm("java-exception", `Exception in thread "a" java.lang.IllegalStateException`),
 		alarm("rust-panic", "thread 'raft' panicked at log.rs:9:5:"),
 	}
@@ -215,7 +220,7 @@ func TestALaterFaultHidesNoCrash(t *testing.T) {
 		if r.rng.IntN(3) == 0 {
 			v.Harms |= all[r.rng.IntN(len(all))]
 		}
-		from := r.at + r.between(time.Millisecond, 3*time.Second)
+		from := r.at + r.between(receiveSlack+time.Millisecond, 3*time.Second)
 		during := interval{From: from, To: from + r.between(time.Millisecond, 3*time.Second)}
 		r.step(v, during)
 		return fmt.Sprintf("%v during %v (custom: %t), and the exit %q", v.Harms, during, v.Custom,
@@ -263,6 +268,9 @@ func TestAFailedCommandExemptsOnlyTheNextStart(t *testing.T) {
 	for _, bug := range plantedCrashes() {
 		r := newBuggyRun(0, bug.node)
 		bug.plant(r)
+		if r.log != "" && !r.down {
+			continue // only a report that belongs to an exit can be exempt
+		}
 		failCommand(r, r.node, r.at+time.Millisecond)
 		if v := r.check(t); v.Validity == Invalid {
 			t.Errorf("%s on the data of a failed command: got invalid (%s)", bug.name, v.Reason)
@@ -296,5 +304,26 @@ func TestAThreadMayCrashOnceItsNodeIsStopping(t *testing.T) {
 	r.respond(r.at+time.Second, r.node, 5)
 	if v := r.check(t); v.Validity != Valid {
 		t.Errorf("got %v (%s), want valid", v.Validity, v.Reason)
+	}
+}
+
+// A process may give up on a failing disk before raftcheck kills it, or just after the heal.
+func TestACrashUnderADiskFaultStaysExempt(t *testing.T) {
+	const onBadDisk = `{"code":2,"asked":true,"bad_disk":true,"actions":{"disk_broken":true}}`
+	for _, harms := range []history.Harms{
+		history.FailsDisk, history.SlowsDisk, history.EndsProcess | history.LosesData,
+	} {
+		for _, exitAfter := range []time.Duration{time.Millisecond, 1500 * time.Millisecond} {
+			r := newBuggyRun(0, "n2")
+			r.step(timeline.FaultRecord{Harms: harms, Nodes: []string{r.node}},
+				interval{From: r.at - 4*time.Second, To: r.at + 200*time.Millisecond})
+			r.log = goPanic + "\n"
+			r.alarm("java-exception", `Exception in thread "a" java.io.IOException`)
+			r.see(r.at+exitAfter, "exit", r.node, onBadDisk)
+			r.respond(r.at+2*time.Second, r.node, 5)
+			if v := r.check(t); v.Validity != Valid {
+				t.Errorf("%v, exit after %v: got %v (%s)", harms, exitAfter, v.Validity, v.Reason)
+			}
+		}
 	}
 }

@@ -159,6 +159,9 @@ func nonExemptAlarms(
 		if a.isCrash {
 			e, exemptions = exemptions[0], exemptions[1:]
 		}
+		if e.Name != "" && e.Exit != nil && precedesItsFault(in, &a.Finding) {
+			e = timeline.CrashExemption{}
+		}
 		withTime := a.Finding
 		if e.Exit != nil {
 			exempt.loggedExits, withTime.Time = append(exempt.loggedExits, e.Exit.Op.Index), e.Exit.Op.Time

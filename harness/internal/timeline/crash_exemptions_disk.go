@@ -42,14 +42,14 @@ func (c *crash) hadDiskError() (Cause, bool) {
 		return Itself, false
 	}
 	cause := c.activeFault(c.node, x.Op.Time, history.FailsDisk|history.SlowsDisk)
-	if c.exit != nil {
-		return cause, true
+	culprit := cause
+	for i, f := range c.During(Interval{x.Op.Time - diskSlack, x.Op.Time}) {
+		if cause < 0 && f.Harms.Any(touchesDisk) && slices.Contains(f.Nodes, c.node) {
+			culprit = i // the exit followed its heal
+		}
 	}
-	// The exit may follow the heal, so look for the fault at the time of the alarm.
-	_, hadBegun := c.lastFault(func(f *history.Fault) bool {
-		return f.Harms.Any(history.FailsDisk|history.SlowsDisk) && x.Op.Time-diskSlack <= f.To
-	})
-	return cause, hadBegun && !x.Killed
+	beforeFault := culprit >= 0 && c.at < c.Faults[culprit].Asked
+	return cause, c.exit != nil || !x.Killed && !beforeFault
 }
 
 // diskFault returns the latest matching fault that hit the process.

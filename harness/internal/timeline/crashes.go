@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 	"strings"
+	"time"
 )
 
 // CrashExemption says whether a crash report in a log is exempt, because a fault explains it.
@@ -28,6 +29,28 @@ func (t *Timeline) CrashExemptions(node string, crashes []string) []CrashExempti
 	}
 	return append(slices.Repeat([]CrashExemption{{Name: BootRestart}}, atBoot),
 		t.exemptionsByExits(node, crashes[atBoot:])...)
+}
+
+// MayHaveProvokedCrash reports whether the process that a node had when raftcheck received a crash
+// report, between from and to, had met a fault that can exempt such a report.
+func (t *Timeline) MayHaveProvokedCrash(node string, from, to time.Duration) bool {
+	var start time.Duration // of that process, at the earliest
+	for _, x := range t.Exits {
+		if x.Op.Node == node && x.Op.Time < from-logSlack {
+			start = x.Op.Time
+		}
+	}
+	for _, f := range t.During(Interval{start - diskSlack, to}) {
+		mayProvoke := f.Harms.Any(touchesDisk) || f.Custom && f.Harms.Any(stopsProcess)
+		if mayProvoke && slices.Contains(f.Nodes, node) {
+			return true
+		}
+	}
+	// A fault that was skipped halfway may have hit the disk, too, and is not among the faults.
+	return t.nemesisStateAt(from-diskSlack).stepRunning ||
+		slices.ContainsFunc(t.nemesisStates, func(s nemesisState) bool {
+			return s.stepRunning && from-diskSlack <= s.at && s.at <= to
+		})
 }
 
 // exemptionsByExits matches each crash with an exit of the node, and derives its exemption from the

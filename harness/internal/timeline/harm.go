@@ -9,6 +9,8 @@ import (
 const (
 	// breaksDisk is the harms after which a disk returns errors or wrong data.
 	breaksDisk = history.FailsDisk | history.FillsDisk | history.ShortensFiles
+	// touchesDisk is the harms during which a call to a disk may fail or hang.
+	touchesDisk = breaksDisk | history.SlowsDisk | history.LosesData
 	// stopsProcess is the harms that end a process.
 	stopsProcess = history.EndsProcess | history.RestartsProcess
 )
