@@ -121,6 +121,8 @@ func (r *Record) includes(next *Record) bool {
 		return r.form.topFrameLast && r.needsDetail && r.frameLine == ""
 	case next.form.keyword != "":
 		return false
+	case r.Kind == Logged && continuesWithSameHeader(r.Lines[0], next.Lines[0]):
+		return true
 	case r.Kind == Signal:
 		// A handler may log each line of its report. After other lines, a new process may be running.
 		return isPlain || r.form.frame.MatchString(text) ||
@@ -129,6 +131,18 @@ func (r *Record) includes(next *Record) bool {
 	hasPrefix := text != next.Lines[0]
 	return isPlain && (r.needsDetail || r.needsFrame) ||
 		(isPlain || hasPrefix) && indented.MatchString(text)
+}
+
+// continuesWithSameHeader reports whether a line repeats the time and the level of a record's first
+// line, and is then empty or indented. Some loggers print the further lines of a message that way.
+func continuesWithSameHeader(first, line string) bool {
+	header := 0
+	for header < min(len(first), len(line)) && first[header] == line[header] {
+		header++
+	}
+	isIndented := header == len(line) || line[header] == ' '
+	return isIndented && strings.HasSuffix(line[:header], " ") && header < len(first) &&
+		Parse(line[:header]).Level != ""
 }
 
 // indented matches the lines that continue a report, and what a shell adds to one.
