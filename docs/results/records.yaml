@@ -47,11 +47,11 @@
 - block: false-alarms
   head: [store and flags, runs with a false alarm]
   records:
-    - what: raftnode, `--runtime local --nodes 3 --seed 7`, without traces
-      commit: up to c95536b
+    - what: raftnode, `--runtime local --nodes 3 --seed 7 --budget 9m`, without traces
+      commit: 35718fd
       count: 0
-      of: 205
-      note: one run was UNKNOWN, since two unfinished replacements of members left no quorum. No persistent error was listed
+      of: 123
+      note: all runs were VALID
     - what: raftnode on Docker, without traces; a build of raftcheck that focused 98 of the runs
       commit: up to 2b77d2f
       count: 0
@@ -62,14 +62,13 @@
       count: 1
       of: 116
       note: the false alarm came from a trace rule for leases
-    - what: etcd 3.7.4, `--system etcd --runtime local --seed 1`, on a busy machine
-      commit: up to c95536b
+    - what: etcd 3.7.4, `--system etcd --runtime local --seed 1 --budget 8m --replays 0`
+      commit: 35718fd
       count: 0
-      of: 71
+      of: 33
       note: >-
-        5 runs were UNKNOWN. The INVALID runs show etcd #21966 (13), a torn first write of the database (2), a lease that expired
-        early (2), and a follower that got no messages from its leader for 18 s after a partition, for an unknown reason (1).
-        About ten persistent errors were listed, most of them from that run
+        etcd itself crashed in the 4 INVALID runs: with etcd #21966 (3; in one of them another member dereferenced a nil pointer
+        too), and after a torn first write of the database (1). Three persistent errors were listed
     - what: "`--system examples/zookeeper.yaml --runtime local --nodes 3 --crash-states none --seed 1`"
       commit: up to c95536b
       count: 0
@@ -140,8 +139,10 @@
       count: 15
       of: 16
       note: at the first try
-    - what: logs with a panic, or with text that looks like a panic, that got the right verdict
-      commit: before a081bef
-      count: 3
-      of: 10
-      note: at the first try; a new log format may be misread
+    - what: logs in several languages, half of them harmless, that got the right verdict and name
+      commit: up to 8ce566a
+      count: 16
+      of: 20
+      note: >-
+        at the first try; model-written and model-labelled. No harmless log raised an alarm. One crash was missed, and three got
+        a poor name
