@@ -24,9 +24,9 @@ func (n *node) serviceFor(ctx context.Context, s pod.Start) (deploy.Service, err
 	if entrypoint == nil {
 		entrypoint = info.entrypoint
 	}
-	svc.Entrypoint, err = s.Action.CommandLine(entrypoint, info.commandOf(svc)[len(entrypoint):])
-	svc.Command = nil
-	return n.c.remapAddresses(svc), err
+	args := info.commandOf(svc)[len(entrypoint):]
+	svc.Entrypoint, svc.Command = s.Action.CommandLine(entrypoint, args), nil
+	return n.c.remapAddresses(svc), action.CheckShell(s.Action, entrypoint, args)
 }
 
 // prepareAction makes the container run the command line of s.Action, or the node's own again.

@@ -13,6 +13,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/cluster"
 	"github.com/raftcheck/raftcheck/harness/cluster/internal/pod"
+	"github.com/raftcheck/raftcheck/internal/faultinfo/action"
 	"github.com/raftcheck/raftcheck/internal/observe/coverage"
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
@@ -122,10 +123,10 @@ func (n *node) launch(
 	if s.Next {
 		program, name = podNext, filepath.Base(n.c.spec.Next)
 	}
-	argv, err := s.Action.CommandLine([]string{name}, s.Command.Args)
-	if err != nil {
+	if err := action.CheckShell(s.Action, []string{name}, s.Command.Args); err != nil {
 		return err
 	}
+	argv := s.Action.CommandLine([]string{name}, s.Command.Args)
 	if argv[0] != name {
 		program = argv[0]
 	}

@@ -34,25 +34,19 @@ type Action struct {
 	Offline bool
 }
 
-// CommandLine returns what a runs in a node whose usual command is entrypoint followed by args. It
-// returns an error if a shell in that command would drop arguments of a.
-func (a Action) CommandLine(entrypoint, args []string) ([]string, error) {
+// CommandLine returns what a runs in a node whose usual command is entrypoint followed by args.
+func (a Action) CommandLine(entrypoint, args []string) []string {
 	switch {
 	case a.Kind == Exec && a.Args[0] != "self":
-		return a.Args, nil
+		return a.Args
 	case a.Kind == Exec && len(entrypoint) == 0:
-		return extend(args[:min(1, len(args))], a.Args[1:], "exec")
+		return slices.Concat(args[:min(1, len(args))], a.Args[1:])
 	case a.Kind == Exec:
-		return extend(entrypoint, a.Args[1:], "exec")
+		args = a.Args[1:]
+	case len(a.Args) > 0:
+		args = a.Args
 	}
-	line := slices.Concat(entrypoint, args)
-	if len(a.Args) > 0 {
-		var err error
-		if line, err = extend(entrypoint, a.Args, "args"); err != nil {
-			return nil, err
-		}
-	}
-	return extend(line, a.ExtraArgs, "extra_args")
+	return slices.Concat(entrypoint, args, a.ExtraArgs)
 }
 
 // Host is a node that carries out the kinds Exec, Signal and Start.

@@ -1,6 +1,7 @@
 package action
 
 import (
+	"cmp"
 	"fmt"
 	"path"
 	"regexp"
@@ -13,20 +14,34 @@ func IsShell(program string) bool {
 	return slices.Contains([]string{"sh", "ash", "bash", "dash", "ksh", "zsh"}, path.Base(program))
 }
 
-// extend returns command followed by more, which comes from the given key of a system file. It
-// returns an error if command runs "sh -c SCRIPT", and more would never reach the store.
-func extend(command, more []string, key string) ([]string, error) {
+// CheckShell returns an error if a shell in [Action.CommandLine] would drop arguments of a.
+func CheckShell(a Action, entrypoint, args []string) error {
+	switch {
+	case a.Kind == Exec && a.Args[0] != "self":
+		return nil
+	case a.Kind == Exec:
+		return checkPassedOn(entrypoint, a.Args[1:], "exec")
+	case len(a.Args) > 0:
+		args = a.Args
+	}
+	return cmp.Or(checkPassedOn(entrypoint, a.Args, "args"),
+		checkPassedOn(slices.Concat(entrypoint, args), a.ExtraArgs, "extra_args"))
+}
+
+// checkPassedOn returns an error if command runs "sh -c SCRIPT", and the further arguments more
+// would never reach the store. They come from the given key of a system file.
+func checkPassedOn(command, more []string, key string) error {
 	i := scriptIndex(command)
 	if i < 0 || len(more) == 0 {
-		return slices.Concat(command, more), nil
+		return nil
 	}
 	// The first word after the script becomes $0, and only the following words are in "$@".
 	isFirstLost := i == len(command)-1 && !scriptName.MatchString(command[i])
 	if isFirstLost || !parameter.MatchString(command[i]) {
-		return nil, fmt.Errorf(`%s would go to the shell and not to the store; write the node's `+
+		return fmt.Errorf(`%s would go to the shell and not to the store; write the node's `+
 			`command as [sh, -c, 'exec STORE ... "$@"', sh], or use no shell`, key)
 	}
-	return slices.Concat(command, more), nil
+	return nil
 }
 
 // These match the use of $0, and of any positional parameter, in a script.

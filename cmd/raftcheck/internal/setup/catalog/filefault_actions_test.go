@@ -43,11 +43,7 @@ func (h operatedHost) Act(ctx context.Context, a action.Action) error {
 	if state, _ := h.State(ctx); a.Offline != (state == cluster.Gone) {
 		return fmt.Errorf("the node is %s", state)
 	}
-	line, err := a.CommandLine(nil, nil)
-	if err != nil {
-		return err
-	}
-	text := a.Signal + strings.Join(line, "")
+	text := a.Signal + strings.Join(a.CommandLine(nil, nil), "")
 	h.of.done, h.of.wrecked = append(h.of.done, text), text == "wreck"
 	switch {
 	case a.Kind == action.Start:
