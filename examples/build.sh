@@ -1,7 +1,7 @@
 #!/bin/sh
 # build.sh SYSTEM VERSION [OUTPUT]: build a real store, unmodified, from the Go module proxy, as one
 # static Linux binary for `raftcheck test --binary`. SYSTEM is etcd, raftexample, nats,
-# nats-always, hashicorp, hashicorp-traced, etcdraft, dragonboat.
+# nats-always, hashicorp, hashicorp-traced, etcdraft, dragonboat, jobboard.
 #
 #   examples/build.sh etcd 3.5.0          writes bin/etcd-3.5.0
 #   examples/build.sh nats 2.10.22        writes bin/nats-2.10.22
@@ -12,13 +12,14 @@
 #   examples/build.sh etcdraft 3.7.0      our store on go.etcd.io/raft, with a trace; 3.7.0 or later
 #   examples/build.sh dragonboat 4.0.0-20221229082114-168790480b9e    likewise; the newest that the
 #                                         proxy has of version 4
+#   examples/build.sh jobboard 1.7.3      writes bin/jobboard-1.7.3: our job board on hashicorp/raft
 #
 # `go version -m FILE` names the modules that are in it, with their checksums. The variable COVERPKG
 # names packages to instrument for coverage, such as go.etcd.io/raft/v3/...
 set -eu
 
 usage() {
-	sed -n '2,17s/^# \{0,1\}//p' "$0" >&2
+	sed -n '2,18s/^# \{0,1\}//p' "$0" >&2
 	exit 254
 }
 
@@ -100,9 +101,9 @@ func main() {
 GO
 	package=.
 	;;
-hashicorp | hashicorp-traced | etcdraft | dragonboat)
+hashicorp | hashicorp-traced | etcdraft | dragonboat | jobboard)
 	case $system in
-	hashicorp*) library=github.com/hashicorp/raft ;;
+	hashicorp* | jobboard) library=github.com/hashicorp/raft ;;
 	etcdraft) library=go.etcd.io/raft/v3 ;;
 	dragonboat) library=github.com/lni/dragonboat/v4 ;;
 	esac

@@ -1,0 +1,153 @@
+package main
+
+import (
+	"errors"
+	"fmt"
+	"log"
+	"net"
+	"net/http"
+	"os"
+	"path/filepath"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/hashicorp/raft"
+	wal "github.com/hashicorp/raft-wal"
+)
+
+// node is one member of the cluster.
+type node struct {
+	id      raft.ServerID
+	raft    *raft.Raft
+	logs    logStore
+	machine *machine
+}
+
+// openNode starts Raft on a data directory, and bootstraps the cluster if the directory is new.
+func openNode(id, addr, cluster, data string) (*node, error) {
+	dir := filepath.Join(data, "wal")
+	if err := os.MkdirAll(dir, 0o750); err != nil {
+		return nil, err
+	}
+	store, err := wal.Open(dir)
+	if err != nil {
+		return nil, fmt.Errorf("open log: %w", err)
+	}
+	snapshots, err := raft.NewFileSnapshotStore(data, 2, os.Stderr)
+	if err != nil {
+		return nil, fmt.Errorf("open snapshots: %w", err)
+	}
+	self := net.JoinHostPort(addr, peerPort)
+	transport, err := raft.NewTCPTransport(self, nil, 3, 2*time.Second, os.Stderr)
+	if err != nil {
+		return nil, fmt.Errorf("listen for peers: %w", err)
+	}
+	n := &node{id: raft.ServerID(id), logs: logStore{store}, machine: newMachine()}
+	n.raft, err = raft.NewRaft(raftConfig(n.id), n.machine, n.logs, store, snapshots, transport)
+	if err != nil {
+		return nil, fmt.Errorf("start Raft: %w", err)
+	}
+	var members raft.Configuration
+	for member := range strings.SplitSeq(cluster, ",") {
+		name, host, _ := strings.Cut(member, "=")
+		members.Servers = append(members.Servers, raft.Server{
+			ID: raft.ServerID(name), Address: raft.ServerAddress(net.JoinHostPort(host, peerPort)),
+		})
+	}
+	err = n.raft.BootstrapCluster(members).Error()
+	if err != nil && !errors.Is(err, raft.ErrCantBootstrap) {
+		return nil, fmt.Errorf("bootstrap: %w", err)
+	}
+	return n, nil
+}
+
+func raftConfig(id raft.ServerID) *raft.Config {
+	cfg := raft.DefaultConfig()
+	cfg.LocalID, cfg.LogLevel = id, "INFO"
+	cfg.HeartbeatTimeout, cfg.ElectionTimeout = 300*time.Millisecond, 300*time.Millisecond
+	cfg.LeaderLeaseTimeout, cfg.CommitTimeout = 250*time.Millisecond, 20*time.Millisecond
+	cfg.SnapshotThreshold, cfg.TrailingLogs, cfg.SnapshotInterval = 20, 5, 100*time.Millisecond
+	return cfg
+}
+
+// watchLeadership builds the plan when the node becomes the leader, and drops it afterwards.
+func (n *node) watchLeadership() {
+	for leading := range n.raft.LeaderCh() {
+		if !leading {
+			n.machine.dropPlan()
+		} else if _, err := n.takeOver(); err != nil {
+			log.Printf("take over: %v", err) // the next read of the plan tries again
+		}
+	}
+}
+
+// takeOver builds the plan unless it exists for the current term, and returns that term.
+func (n *node) takeOver() (uint64, error) {
+	term := n.raft.CurrentTerm()
+	if n.machine.hasPlan(term) {
+		return term, nil
+	}
+	// The barrier waits until everything that earlier leaders acknowledged is applied here.
+	if err := n.raft.Barrier(time.Second).Error(); err != nil {
+		return 0, err
+	}
+	if n.raft.CurrentTerm() != term {
+		return 0, raft.ErrLeadershipLost
+	}
+	n.machine.buildPlan(term)
+	return term, nil
+}
+
+// status serves GET /status.
+func (n *node) status(*http.Request) response {
+	stats := n.raft.Stats()
+	// Raft's applied index runs ahead of the state machine, whose own index misses the entries that
+	// are not commands. So start at the state machine's index, and skip only such entries.
+	snapshot, _ := strconv.ParseUint(stats["last_snapshot_index"], 10, 64)
+	applied := max(n.machine.index(), snapshot)
+	for last := n.raft.AppliedIndex(); applied < last; applied++ {
+		var entry raft.Log
+		if n.logs.GetLog(applied+1, &entry) != nil || entry.Type == raft.LogCommand {
+			break
+		}
+	}
+	_, leader := n.raft.LeaderWithID()
+	return ok(object{
+		"id": n.id, "term": stats["term"], "role": strings.ToLower(stats["state"]),
+		"leader": leader, "commit": max(n.raft.CommitIndex(), applied), "applied": applied,
+	})
+}
+
+// transfer serves POST /transfer on the leader.
+func (n *node) transfer(r *http.Request) response {
+	to := raft.ServerID(r.URL.Query().Get("to"))
+	for _, m := range n.raft.GetConfiguration().Configuration().Servers {
+		if m.ID != to {
+			continue
+		}
+		if to != n.id {
+			if err := n.raft.LeadershipTransferToServer(m.ID, m.Address).Error(); err != nil {
+				return unavailable(err)
+			}
+		}
+		return ok(object{"leader": to})
+	}
+	return invalid("%q is not a member", to)
+}
+
+// logStore hides compacted entries. The WAL can still return them, and a leader that finds them
+// sends them to a follower instead of a snapshot.
+type logStore struct{ *wal.WAL }
+
+// GetLog implements [raft.LogStore].
+func (s logStore) GetLog(index uint64, entry *raft.Log) error {
+	first, err := s.FirstIndex()
+	if err != nil {
+		return err
+	}
+	if first == 0 || index < first {
+		return raft.ErrLogNotFound
+	}
+	return s.WAL.GetLog(index, entry)
+}
