@@ -107,7 +107,11 @@ func (in *interpreter) expectRecovery(now time.Duration) {
 // latest injection or heal. Before the first fault, it reports whether they have succeeded at all.
 // The usual functions are taken from the whole run, since at a low rate the baseline has too few
 // operations.
+// While writes are held for a checkpoint, it is the checkpoint that waits for the cluster.
 func (in *interpreter) works() bool {
+	if in.checkpoints.holdsWrites {
+		return true
+	}
 	if !in.service.faultSeen {
 		return !in.service.baseline.IsEmpty() && in.service.baseline.Includes(&in.service.wholeRun, nil)
 	}

@@ -3,7 +3,6 @@ package harness
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -11,14 +10,12 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/internal/observe/standby"
-	"github.com/raftcheck/raftcheck/internal/stdext/wait"
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
 	"github.com/raftcheck/raftcheck/internal/timing"
 )
 
 // compareStandbys repeats the final reads on each standby until it has returned the primary's
-// results or is stuck, and records a [standby.Comparison] for it. The reads stay out of the
-// history, since they say nothing about the service.
+// results or is stuck, and records a [standby.Comparison] for it.
 func (r *run) compareStandbys(ctx context.Context, in *interpreter) error {
 	if !r.system.ReadsStandbys || !r.system.OnlyLeader || in.tooManyCrashed() {
 		return nil
@@ -28,14 +25,11 @@ func (r *run) compareStandbys(ctx context.Context, in *interpreter) error {
 		limit = min(limit, r.times().RecoveryLimit)
 	}
 	r.Stopwatch.Doing(timing.Waiting(limit, "the standbys to have the primary's data"))
-	c := standbyComparer{in: in, reads: r.Final(), processes: map[string]history.Process{},
+	c := standbyComparer{in: in, reads: r.Final(), reader: in.newDirectReader(),
 		stallLimit: timing.StallLimit(r.times().RecoveryLimit)}
-	end := r.now() + limit
-	for pause := retryPause; !c.round(ctx) && r.now() < end; pause = min(2*pause, time.Second) {
-		wait.Sleep(ctx, pause)
-		if err := errors.Join(in.recordObservations(), in.tick()); err != nil || ctx.Err() != nil {
-			return err
-		}
+	err := in.compareUntil(ctx, r.now()+limit, func() bool { return c.round(ctx) })
+	if err != nil || ctx.Err() != nil {
+		return err
 	}
 	for _, node := range slices.Sorted(maps.Keys(c.standbys)) {
 		if err := in.observe(standby.Observation, node, c.standbys[node].Comparison); err != nil {
@@ -50,7 +44,7 @@ type standbyComparer struct {
 	in         *interpreter
 	reads      []history.Op
 	stallLimit time.Duration
-	processes  map[string]history.Process // by node, so that each keeps its connection
+	reader     directReader
 	primary    string
 	standbys   map[string]*standbyProgress
 }
@@ -122,12 +116,7 @@ func (c *standbyComparer) compare(ctx context.Context, node string, s *standbyPr
 
 // read returns the result of op on a node.
 func (c *standbyComparer) read(ctx context.Context, node string, op history.Op) (string, error) {
-	if _, ok := c.processes[node]; !ok {
-		c.processes[node] = c.in.nextProcess
-		c.in.nextProcess++
-	}
-	op.Process, op.Type, op.Node = c.processes[node], history.Invoke, node
-	op = c.in.clients.Do(ctx, op).Op
+	op = c.reader.read(ctx, c.in.clients, node, op)
 	if node != c.primary && op.Type == history.Ok {
 		c.standbys[node].Writable = true
 	}

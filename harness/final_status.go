@@ -24,7 +24,7 @@ const survivorsWait = time.Second
 // idleWait is how long the end of a run waits for a cluster with other clients to become idle.
 const idleWait = time.Second
 
-// finalStatus waits for quiescence, and records the status of every node. Then it stops the watcher
+// finalStatus makes the last checkpoint, which records the status of every node. Then it stops the watcher
 // and records the watcher's remaining observations.
 func (r *run) finalStatus(ctx context.Context, in *interpreter, w *watcher) error {
 	r.Stopwatch.Begin("final status")
@@ -32,25 +32,14 @@ func (r *run) finalStatus(ctx context.Context, in *interpreter, w *watcher) erro
 	if in.tooManyCrashed() {
 		limit = survivorsWait
 	}
-	allQuiescent := true
-	for _, group := range r.system.Groups.Names() {
-		statuses, quiescent, err := r.awaitQuiescence(ctx, in, w, group, began, limit)
-		if err != nil || ctx.Err() != nil { // the nodes did not get their time to catch up
-			return err
-		}
-		if !quiescent {
-			allQuiescent, err = false, r.recordQuiescenceTimeout(in, w, group, statuses, began)
-		}
-		for _, n := range w.members() {
-			if st, ok := statuses[n.ID]; ok && err == nil {
-				err = in.record(replica{n.ID, group}.observation(r.now(), "final_status", st))
-			}
-		}
-		if err != nil {
-			return err
-		}
+	settled, err := r.settle(ctx, in, w, began, limit, true)
+	if err == nil && ctx.Err() == nil && r.responses != nil {
+		err = r.responses.compare(ctx, began, settled)
 	}
-	if allQuiescent && r.system.Membership != nil && r.rights().SoleUser {
+	if err != nil || ctx.Err() != nil { // the nodes did not get their time to catch up
+		return err
+	}
+	if settled && r.system.Membership != nil && r.rights().SoleUser {
 		if err := recordFinalMembers(ctx, in, limit); err != nil {
 			return err
 		}
@@ -59,6 +48,39 @@ func (r *run) finalStatus(ctx context.Context, in *interpreter, w *watcher) erro
 		return err
 	}
 	return in.beginPhase("done")
+}
+
+// settle waits for quiescence in each group, records the status of every node, and reports whether
+// all groups became quiescent. limit counts from the time began. Only the last checkpoint of a run
+// records why a group did not, since a node may still catch up after an earlier checkpoint.
+func (r *run) settle(
+	ctx context.Context, in *interpreter, w *watcher, began, limit time.Duration, isLast bool,
+) (settled bool, _ error) {
+	settled = true
+	for _, group := range r.system.Groups.Names() {
+		statuses, quiescent, err := r.awaitQuiescence(ctx, in, w, group, began, limit)
+		if err != nil || ctx.Err() != nil {
+			return false, err
+		}
+		settled = settled && quiescent
+		if !quiescent && isLast {
+			err = r.recordQuiescenceTimeout(in, w, group, statuses, began)
+		}
+		for _, n := range w.members() {
+			switch st, ok := statuses[n.ID]; {
+			case !ok || err != nil:
+			case isLast:
+				err = in.record(replica{n.ID, group}.observation(r.now(), "final_status", st))
+			case quiescent: // with its digest
+				w.updateStatus(replica{n.ID, group}, st)
+				err = in.record(replica{n.ID, group}.observation(r.now(), "status", st))
+			}
+		}
+		if err != nil {
+			return false, err
+		}
+	}
+	return settled, nil
 }
 
 // stopWatching stops the watcher, and records its remaining observations. It does nothing once the

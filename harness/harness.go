@@ -24,6 +24,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/internal/finding/class"
+	"github.com/raftcheck/raftcheck/internal/observe/api"
 	"github.com/raftcheck/raftcheck/internal/timing"
 )
 
@@ -96,6 +97,9 @@ type Test struct {
 	MustWrite bool
 	// Final returns the reads for every node once all faults are healed.
 	Final func() []history.Op
+	// API is set if Operations sends the store's own requests. The run then compares the responses of
+	// the nodes at checkpoints.
+	API *api.Generator
 	// Converged is set if reads may be stale. It reports whether the latest round of final reads,
 	// which has been flushed to the recorder, found every acknowledged write.
 	Converged func(ctx context.Context) bool
@@ -206,6 +210,8 @@ const (
 	RoamHalf Roaming = "half"
 	RoamNone Roaming = "pinned"
 	RoamAll  Roaming = "roaming"
+	// RoamInTurn makes all clients roam, and use every node in turn while no fault is active.
+	RoamInTurn Roaming = "rotating"
 )
 
 // roams reports whether client i roams. By default, groups of pinned clients alternate with groups
@@ -215,7 +221,7 @@ func (r Roaming) roams(i, clients, nodes int) bool {
 	switch r {
 	case RoamNone:
 		return false
-	case RoamAll:
+	case RoamAll, RoamInTurn:
 		return true
 	}
 	group := min(nodes, clients/2)

@@ -53,6 +53,11 @@ type interpreter struct {
 	prober       prober
 	writePauses  writePauses
 	listeners    listeners
+	checkpoints  plannedCheckpoints
+	directReader directReader
+	rotates      bool // see [RoamInTurn]
+	// lastWrite is when a client last completed a write.
+	lastWrite time.Duration
 	// nextProcess is the next unused process number.
 	nextProcess history.Process
 	// results receives the result of each operation from its worker.
@@ -78,6 +83,8 @@ type interpreter struct {
 
 	// crashed marks the nodes that exited unexpectedly and have not responded since.
 	crashed map[string]bool
+	// upgraded marks the nodes that run the build of an upgrade.
+	upgraded map[string]bool
 	// stepsAllowingExits lists the active nemesis steps that may make a process exit.
 	stepsAllowingExits []int
 	kinds              topology.Kinds[string]
@@ -119,6 +126,8 @@ func newInterpreter(
 		listeners:   listeners{workers: map[string][]int{}},
 		service:     serviceTracker{byGroup: map[string]*observedService{}},
 		crashed:     map[string]bool{},
+		upgraded:    map[string]bool{},
+		rotates:     t.Roaming == RoamInTurn,
 		results:     make(chan workerResult, numWorkers+len(nodes)),
 		maxSteps:    max(t.FaultsAtOnce, 1),
 		nemesisDone: make(chan faultResult, max(t.FaultsAtOnce, 1)),
@@ -194,6 +203,11 @@ func (in *interpreter) loop(ctx context.Context, gen generator.Generator, withFa
 		if ctx.Err() != nil || in.endsEarly && in.workEnds > 0 {
 			genDone, in.faultsOver = true, true
 		}
+		if !genDone {
+			if err := in.checkpointIfDue(ctx, gen); err != nil {
+				return err
+			}
+		}
 		wake := in.now() + time.Second
 		if !genDone && !in.isReadOnly(in.now()) {
 			state, wakeAt, err := in.startOperation(gen)
@@ -208,7 +222,7 @@ func (in *interpreter) loop(ctx context.Context, gen generator.Generator, withFa
 			wake = min(wake, wakeAt)
 		}
 		// Only the final phase runs without faults. It reads every key, so it needs no readers or probes.
-		if !genDone && withFaults {
+		if !genDone && withFaults && !in.checkpoints.holdsWrites {
 			state, wakeAt, err := in.readOrProbe()
 			if err != nil {
 				return err
@@ -220,7 +234,7 @@ func (in *interpreter) loop(ctx context.Context, gen generator.Generator, withFa
 		}
 		in.faultsOver = in.faultsOver || in.restarts.hasGivenUp()
 		if !in.faultsOver && in.runningSteps < in.maxSteps && !in.isPlanPaused() {
-			state, wakeAt, err := in.startFault(ctx)
+			state, wakeAt, err := in.startFault(ctx, gen)
 			if err != nil {
 				return err
 			}

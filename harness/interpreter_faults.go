@@ -8,6 +8,8 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/generator"
 	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/harness/internal/timeline"
+	"github.com/raftcheck/raftcheck/internal/faultinfo/faultname"
 )
 
 // faultResult is the result of a nemesis step. err is set only if the nemesis panicked.
@@ -19,15 +21,20 @@ type faultResult struct {
 
 // startFault starts the next step of the nemesis, if it is due. The duration is the time at which
 // to ask again.
-func (in *interpreter) startFault(ctx context.Context) (generator.State, time.Duration, error) {
-	now := in.now()
-	op, state := in.nemesis.Next(now-in.planDelay(), 0)
+func (in *interpreter) startFault(
+	ctx context.Context, gen generator.Generator,
+) (generator.State, time.Duration, error) {
+	op, state := in.nemesis.Next(in.now()-in.planDelay(), 0)
 	if state != generator.Ready {
 		if op.Time == 0 || op.Time == history.Never {
 			return state, history.Never, nil
 		}
 		return state, op.Time + in.planDelay(), nil
 	}
+	if err := in.checkpointBefore(ctx, gen, &op); err != nil {
+		return state, 0, err
+	}
+	now := in.now()
 	op.Process, op.Type, op.Time = history.Nemesis, history.Invoke, now
 	if err := in.record(op); err != nil {
 		return state, 0, err
@@ -57,7 +64,7 @@ func (in *interpreter) isPlanPaused() bool {
 // planDelay returns for how long the plan has been paused in total. The clock of the nemesis stops
 // during pauses, so it is behind the run's clock by that much.
 func (in *interpreter) planDelay() time.Duration {
-	return in.recovery.totalPause + in.restarts.totalPause
+	return in.recovery.totalPause + in.restarts.totalPause + in.checkpoints.totalPause
 }
 
 // callNemesis turns a panic of the nemesis into an error.
@@ -87,8 +94,22 @@ func (in *interpreter) recordFault(result faultResult) error {
 	}
 	in.expectRecovery(result.op.Time)
 	in.readOnly.stepEnds(result.op.Time)
+	in.trackUpgrade(&result.op)
+	if when, action := in.checkpointOf(&result.op); when != "" && action == "heal" {
+		in.checkpoints.due = true
+	}
 	in.state.Broken = in.nemesis.Active()
 	return in.record(result.op)
+}
+
+// trackUpgrade updates in.upgraded from the result of a nemesis step.
+func (in *interpreter) trackUpgrade(op *history.Op) {
+	var record timeline.FaultRecord
+	if op.F == faultname.Upgrade && record.Decode(op.Value, &record.Nodes) {
+		for _, node := range record.Nodes {
+			in.upgraded[node] = true
+		}
+	}
 }
 
 // healAndRecord calls heal and records observations until it returns.

@@ -33,6 +33,8 @@ type worker struct {
 	// nodeByGroup holds the nodeIndex of a roaming worker for each Raft group, since each group has
 	// its own leader.
 	nodeByGroup map[string]int
+	// turns counts the calls of [interpreter.rotate].
+	turns int
 	// failures counts its operations since the last one that succeeded.
 	failures int
 }
@@ -100,7 +102,7 @@ func (in *interpreter) startOperation(
 	}
 	// A write pause does not apply if the generator's next operation is required by the checkers. So
 	// check for a pause first: after gen.Next, the check would look at the following operation.
-	writesPaused := in.inWritePause(now)
+	writesPaused := in.inWritePause(now) || in.checkpoints.holdsWrites
 	op, state := gen.Next(now, i)
 	switch {
 	case state == generator.Done:
@@ -127,6 +129,9 @@ func (in *interpreter) dispatch(i int, op history.Op, now time.Duration) error {
 	op.Group = in.system.GroupOf(op.Key)
 	if index, known := w.nodeByGroup[op.Group]; known {
 		w.nodeIndex = index
+	}
+	if in.rotates && w.roams {
+		in.rotate(w, op.Group)
 	}
 	if op.Node == "" {
 		op.Node = string(in.targets[w.nodeIndex].ID)
@@ -180,6 +185,9 @@ func (in *interpreter) recordResult(result workerResult, gen generator.Generator
 	if result.Op.F != timeline.Watch {
 		in.service.add(&result.Op, w.began)
 		in.recovery.add(&result.Op, max(w.began, result.Op.Start))
+	}
+	if !result.Op.OnlyReads() {
+		in.lastWrite = in.now()
 	}
 	in.trackLeaderHint(result.Leader)
 	in.roam(w, result.Done)
@@ -235,4 +243,21 @@ func (in *interpreter) roam(w *worker, d driver.Done) {
 		return
 	}
 	w.nodeIndex = (w.nodeIndex + 1) % len(in.targets)
+}
+
+// rotate chooses the next node of a worker; see [RoamInTurn]. Every second operation goes to the
+// leader, so that a write which a follower has refused can be tried there at once. During a fault
+// the worker stays with the leader, so that the other nodes miss as many writes as possible.
+func (in *interpreter) rotate(w *worker, group string) {
+	leader := in.targetIndex(in.servingLeader(group))
+	w.turns++
+	usesFollowers := in.isFaultFree() && !in.onlyLeader && len(in.targets) > 1
+	switch {
+	case usesFollowers && leader < 0:
+		w.nodeIndex = w.turns % len(in.targets)
+	case usesFollowers && w.turns%2 == 1:
+		w.nodeIndex = (leader + 1 + w.turns/2%(len(in.targets)-1)) % len(in.targets)
+	case leader >= 0 && (usesFollowers || w.failures == 0): // after a failure, the worker has roamed
+		w.nodeIndex = leader
+	}
 }

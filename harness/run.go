@@ -94,7 +94,8 @@ type run struct {
 	alarms       *alarmReader
 	began        time.Time
 	outcome      Outcome
-	pendingMarks sync.WaitGroup // see [run.markCrashStates]
+	responses    *responseComparer // nil unless the run sends the store's own requests
+	pendingMarks sync.WaitGroup    // see [run.markCrashStates]
 }
 
 func (r *run) now() time.Duration { return time.Since(r.began) }
@@ -152,6 +153,7 @@ func (r *run) drive(ctx context.Context) error {
 	}
 	in := newInterpreter(r.Test, rec, clients, nodes, r.now)
 	in.connect(w)
+	r.planCheckpoints(in, w)
 	in.lookupNodes, in.abort, in.alarms = r.lookupNodes, abort, r.patterns
 	in.onFault = func(name string) { r.markCrashStates(ctx, name, in.members) }
 	in.onFault("boot")
@@ -238,6 +240,7 @@ func (r *run) runPhases(ctx context.Context, in *interpreter, w *watcher) error 
 	err := in.run(ctx, generator.Unless(
 		func() bool { return in.tooManyCrashed() || in.faultsOver && r.now() >= end },
 		generator.Until(end+r.times().Overtime, r.Operations)), true)
+	in.checkpoints.make, in.checkpoints.due, in.checkpoints.holdsWrites = nil, false, false
 	in.workEnds, in.activity, in.endsEarly = 0, nil, in.endsEarly || in.tooManyCrashed()
 	err = errors.Join(err, r.ownFailure(ctx, in), r.heal(ctx, in), r.recordChildWatch(in),
 		r.recordWorkingDisks(in))

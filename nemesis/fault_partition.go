@@ -54,7 +54,7 @@ func partitionFaults() []fault {
 			LeaderMinority), true),
 		standard(newFault(faultname.PartitionHalves,
 			"a minority and a majority cannot talk to each other", 3, isolate, Minority), false),
-		newFault("partition-majority",
+		newFault(faultname.PartitionMajority,
 			"a minority of followers is cut off from the leader's majority", 3, isolate, FollowerMinority),
 		standard(ofVoters(newFault("partition-ring",
 			"every node reaches a majority, but each reaches a different majority", 4,

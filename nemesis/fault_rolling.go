@@ -26,7 +26,7 @@ func rollingRestart() fault {
 // UpgradeFault is the name of the fault for which [Plan] has two fixed times: a minority is
 // upgraded after a third of the faults, and the other nodes after two thirds. The faults in between
 // affect a cluster with both builds.
-const UpgradeFault = "upgrade"
+const UpgradeFault = faultname.Upgrade
 
 func upgrade() fault {
 	return fault{name: UpgradeFault, family: "process", optional: true, twoPhase: true,

@@ -163,7 +163,7 @@ func (n *Nemesis) Next(now time.Duration, _ int) (history.Op, generator.State) {
 func (n *Nemesis) invocation(s *stepState) Value {
 	v := Value{Step: s.step.ID, Target: s.step.Target, Action: "inject", Harms: s.fault.harms,
 		Custom: s.fault.custom != nil, Stops: s.fault.stops, Scenario: s.step.Scenario,
-		Window: s.step.During}
+		Window: s.step.During, Checkpoint: s.step.Checkpoint}
 	if !s.injects() {
 		v.Action = "heal"
 	}
@@ -221,6 +221,8 @@ type Value struct {
 	// Scenario is [Step.Scenario], and Window is [Step.During].
 	Scenario string `json:"scenario,omitempty"`
 	Window   string `json:"window,omitempty"`
+	// Checkpoint is [Step.Checkpoint].
+	Checkpoint string `json:"checkpoint,omitempty"`
 	// The fields below are set when the operation has finished.
 	Outcome Outcome      `json:"outcome,omitempty"`
 	Reason  string       `json:"reason,omitempty"`

@@ -41,6 +41,9 @@ type Step struct {
 	// Scenario names the scenario that the step is a part of; empty for none. The injections and heals
 	// of all such steps keep the order of their times: each waits for the earlier ones.
 	Scenario string `json:"scenario,omitempty"`
+	// Checkpoint is "after" for a checkpoint when the step is healed, and "around" for one before the
+	// step too, with no writes between them. Only runs with the store's own requests have checkpoints.
+	Checkpoint string `json:"checkpoint,omitempty"`
 	// KeepMajority skips the fault if, together with the other faults, it would leave no majority of
 	// the members working.
 	KeepMajority bool `json:"keep_majority,omitempty"`

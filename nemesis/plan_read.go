@@ -11,6 +11,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/internal/files/yamldoc"
+	"github.com/raftcheck/raftcheck/internal/observe/api"
 	"github.com/raftcheck/raftcheck/internal/system/capability"
 )
 
@@ -172,6 +173,8 @@ func (s *Step) validateAndFill(
 	switch {
 	case !Fits(fault, n):
 		return v.At("fault").Errorf("the fault %s needs more than %d nodes", s.Fault, n)
+	case !slices.Contains([]api.When{"", api.After, api.Around}, api.When(s.Checkpoint)):
+		return v.At("checkpoint").Errorf("%q: want %s or %s", s.Checkpoint, api.After, api.Around)
 	case s.At < 0:
 		return v.At("at").Errorf("want a time of 0s or later")
 	case s.For <= 0:

@@ -45,6 +45,9 @@ func (s Schedule) WritePlan(w io.Writer, head ...string) error {
 		if step.Scenario != "" {
 			fields = append(fields, "scenario: "+yamlScalar(step.Scenario))
 		}
+		if step.Checkpoint != "" {
+			fields = append(fields, "checkpoint: "+step.Checkpoint)
+		}
 		if step.KeepMajority {
 			fields = append(fields, "keep_majority: true")
 		}

@@ -11,6 +11,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/generator"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/system/capability"
 	"github.com/raftcheck/raftcheck/workloads/internal/models"
 )
 
@@ -26,6 +27,7 @@ import (
 //	v      keys that are watched, with [Load.AllParts]
 //	l      keys with a lease, with [Load.AllParts]
 //	a, r   appends, and transactions over lists and registers, some of which must fail
+//	/      the store's own requests, if its system file lists them
 //
 // The zero value has all these parts; [Mixed.For] leaves out what a system does not support.
 type Mixed struct{ system sut.System }
@@ -57,9 +59,13 @@ func (m Mixed) parts() (all []part) {
 	add("p", 1, pagedSet{})
 	add("v", 5, Watch{inMixed: true, oldReads: m.system == nil || hasOldReads(m.system)})
 	add("l", 4, fewLeases{})
+	add(apiLetter, 6, wholeAPI{capability.APIOf(m.system)})
 	add("ar", 4, failingTxns{}, Append{})
 	return all
 }
+
+// apiLetter is the first letter of [api.Key].
+const apiLetter = "/"
 
 // letterOf returns the key letter of the part that an operation belongs to. Watches and
 // transactions may have no key, so they are recognized by their function.
@@ -146,11 +152,10 @@ func (m Mixed) Checkers() []check.Checker {
 // Operations implements [Workload].
 func (m Mixed) Operations(rng *rand.Rand, load Load) Operations {
 	g := &mixedOps{rng: rng, parts: m.parts()}
-	if !load.AllParts {
-		g.parts = slices.DeleteFunc(g.parts, func(p part) bool {
-			return strings.Contains("vl", p.letters)
-		})
-	}
+	g.parts = slices.DeleteFunc(g.parts, func(p part) bool {
+		lacksRequests := p.Workload == Workload(wholeAPI{})
+		return lacksRequests || !load.AllParts && strings.Contains("vl", p.letters)
+	})
 	for i := range g.parts {
 		g.generators = append(g.generators, g.parts[i].Operations(rng, load).(*requiredFirst))
 		if load.Focus != "" && strings.Contains(g.parts[i].letters, load.Focus) {

@@ -40,7 +40,7 @@ func (Mixed) kindOf(key string) stale.Kind {
 // hidden from them.
 func acceptsStaleReads(w Workload) bool {
 	switch w.(type) {
-	case readsObjects, Queue, Append, Bank:
+	case readsObjects, Queue, Append, Bank, wholeAPI:
 		return true
 	}
 	return false

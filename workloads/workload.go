@@ -73,7 +73,7 @@ type Operations interface {
 // All lists the built-in workloads in order of their names.
 func All() []Workload {
 	return []Workload{Append{}, Bank{}, Counter{}, Retry{}, Lease{}, Lock{}, Membership{}, Mixed{},
-		Queue{}, Register{}, Stale{}, Set{}, Watch{}}
+		Queue{}, Register{}, Stale{}, Set{}, Watch{}, wholeAPI{}}
 }
 
 // Fits returns an error that names what w needs and s does not support, or what the [Spec] of w

@@ -100,6 +100,17 @@ type Finding struct {
 	Log  *LogQuote `json:"log,omitempty"`
 	// ClientErrors lists common errors of the failed requests, the most frequent first.
 	ClientErrors []string `json:"client_errors,omitempty"`
+	// Request is set if the finding is about one of the store's own requests, and is its name in the
+	// system file. Responses are the responses to it that contradict each other.
+	Request   string     `json:"request,omitempty"`
+	Responses []Response `json:"responses,omitempty"`
+}
+
+// Response is a response that a report shows beside other responses.
+type Response struct {
+	// From names the nodes that gave it.
+	From string `json:"from"`
+	Text string `json:"text"`
 }
 
 // WrongResult names the operation that a report marks as wrong.

@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 	"sync"
+
+	"github.com/raftcheck/raftcheck/internal/observe/api"
 )
 
 // Promise is what a built-in checker declares about the promise that it checks.
@@ -65,6 +67,9 @@ var otherPromises = map[string]Promise{
 	"lock":            {Term: "mutual exclusion"},
 	"standbys":        {Term: "replica consistency"},
 	"standby-reads":   {Term: "reads from standbys"},
+	api.SameResponses: {Term: "same responses on all nodes", SelfExplanatory: true},
+	api.StateSurvives: {Term: "durable state"},
+	api.RequestsWork:  {Term: "working requests", Kind: Liveness, Section: ServiceSection},
 	"traces":          {Section: RaftSection},
 	"rotation":        {Section: ServiceSection},
 	"membership": {Term: "availability during membership changes", SelfExplanatory: true,

@@ -35,7 +35,8 @@ type Load struct {
 	// ordinary work of the same length. Zero means no write pauses.
 	Lull time.Duration `json:"lull_ns,omitempty"`
 	// Clients says which clients switch to another node when an operation does not succeed: half of
-	// them ("half" or empty), all ("roaming") or none ("pinned").
+	// them ("half" or empty), all ("roaming") or none ("pinned"). With "rotating", all clients also
+	// use every node in turn while no fault is active.
 	Clients string `json:"clients,omitempty"`
 	// Readers configures additional read-only clients: one for each node ("each"), or none ("none" or
 	// empty).
@@ -152,9 +153,9 @@ func (l Load) validate() error {
 	reject(l.Lull != 0 && l.Lull < time.Millisecond,
 		"lull %v: want at least 1ms, or 0 for none", l.Lull)
 	switch l.Clients {
-	case "", "half", "pinned", "roaming":
+	case "", "half", "pinned", "roaming", "rotating":
 	default:
-		reject(true, "clients %q: want half, pinned or roaming", l.Clients)
+		reject(true, "clients %q: want half, pinned, roaming or rotating", l.Clients)
 	}
 	switch l.Readers {
 	case "", ReadEach, ReadNone:

@@ -111,6 +111,9 @@ type Header struct {
 	Serves string `json:"serves,omitempty"`
 	// Standbys says that the cluster may have read-only standbys, and that their checkers apply.
 	Standbys bool `json:"standbys,omitempty"`
+	// APIWrites and APIReads name the store's own requests, if the run sends them.
+	APIWrites []string `json:"api_writes,omitempty"`
+	APIReads  []string `json:"api_reads,omitempty"`
 	// AllWritable says that the fault plan targets a leader or a primary, but every serving node
 	// turned out to accept writes. Faults aimed at that role therefore hit any serving node.
 	AllWritable bool `json:"all_writable,omitempty"`

@@ -150,6 +150,13 @@ func testCmd() *cobra.Command {
 			if err != nil {
 				return err
 			}
+			isSet := func(flag string) bool {
+				_, inFile := opts.positions[flag]
+				return inFile || cmd.Flags().Changed(flag)
+			}
+			if err := q.PlanPasts(isSet); err != nil {
+				return err
+			}
 			q.PlanFromElections()
 			return runTest(cmd, q, opts)
 		},

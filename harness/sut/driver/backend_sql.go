@@ -33,6 +33,9 @@ func (b *sqlBackend) dial(n sut.Node) (sut.Conn, error) {
 	if err != nil {
 		return nil, err
 	}
+	if b.spec.API != nil {
+		return sqlWithAPI{sqlclient.New(config), b.client(n)}, nil
+	}
 	return sqlclient.New(config), nil
 }
 

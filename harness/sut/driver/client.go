@@ -42,6 +42,7 @@ type caller interface {
 	// use it to find the node that serves them.
 	Leader() sut.NodeID
 	call(ctx context.Context, op sysfile.Operation, req tmpl.RequestData) (outcome, error)
+	callAPI(ctx context.Context, call apiCall) (apiResponse, error)
 }
 
 // outcome is the response to an operation, or an element of a list in that response.

@@ -35,11 +35,9 @@ func (c *requestCaller) callRequest(
 	ctx context.Context, name string, op *sysfile.OperationSpec, req tmpl.RequestData,
 ) (outcome, error) {
 	resp, class, err := c.do(ctx, &op.OpSpec, req)
-	c.leader = ""
+	c.recordLeaderHint(resp, err)
 	switch {
 	case err != nil:
-		hint, _ := c.spec.LeaderHint.Render(resp) // most errors name no leader
-		c.leader = c.requests.layout.leaderID(hint, c.nodeData.All)
 		return nil, err
 	case class == sysfile.MeansAbsent:
 		return absentKey{}, nil
@@ -49,6 +47,15 @@ func (c *requestCaller) callRequest(
 		return nil, sut.CompactedError{Version: req.Version}
 	}
 	return templateOutcome{response: resp, meaning: class, templates: op.Templates()}, nil
+}
+
+// recordLeaderHint sets c.leader from the response to a request that ended with err.
+func (c *requestCaller) recordLeaderHint(resp response, err error) {
+	c.leader = ""
+	if err != nil {
+		hint, _ := c.spec.LeaderHint.Render(resp) // most errors name no leader
+		c.leader = c.requests.layout.leaderID(hint, c.nodeData.All)
+	}
 }
 
 // failedCAS returns the outcome of a cas that found an unexpected value. resp may be the response

@@ -10,6 +10,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/harness/sut/driver/internal/sysfile"
 	"github.com/raftcheck/raftcheck/harness/sut/driver/internal/tmpl"
+	"github.com/raftcheck/raftcheck/internal/observe/api"
 )
 
 // Alarms implements [sut.Alarming].
@@ -93,7 +94,10 @@ func (s *System) KeysFor(f sut.Feature) string { return s.spec.KeysFor(f) }
 
 // KeysForWorkload implements [sut.Described].
 func (s *System) KeysForWorkload(name string, missing []sut.Ability) string {
-	if s.spec.Client.BuiltIn {
+	if name == api.Workload && s.spec.Attach != nil {
+		return `nodes that raftcheck starts, in place of "attach", since ` + errAPIUnsafe.Error()
+	}
+	if s.spec.Client.BuiltIn && name != api.Workload {
 		return ""
 	}
 	if err := s.scope.checkWorkloadUsesPrefix(name); err != nil {

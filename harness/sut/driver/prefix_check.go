@@ -10,6 +10,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/sut/driver/internal/sqlclient"
 	"github.com/raftcheck/raftcheck/harness/sut/driver/internal/sysfile"
 	"github.com/raftcheck/raftcheck/harness/sut/driver/internal/tmpl"
+	"github.com/raftcheck/raftcheck/internal/observe/api"
 )
 
 // The template arguments that select the data on which an operation acts. In a running cluster they
@@ -106,6 +107,9 @@ func (s *scope) checkUsesPrefix() error {
 func (s *scope) checkWorkloadUsesPrefix(workload string) error {
 	if s.prefix == "" {
 		return nil
+	}
+	if workload == api.Workload {
+		return errAPIUnsafe
 	}
 	for _, name := range slices.Sorted(maps.Keys(s.spec.Workloads[workload])) {
 		op := s.spec.Workloads[workload][name].OpSpec

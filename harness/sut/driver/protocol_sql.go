@@ -45,9 +45,11 @@ func (c sqlSender) send(
 		}
 	case err != nil:
 		return resp, statement, err
-	case len(result.Rows) > 0:
-		for i, name := range result.Columns {
-			fields[name] = result.Rows[0][i]
+	default:
+		rows := rowsOf(result)
+		resp.Rows, _ = json.Marshal(rows) // encoding strings never fails
+		if len(rows) > 0 {
+			fields = rows[0]
 		}
 	}
 	resp.JSON, _ = json.Marshal(fields) // encoding strings never fails
@@ -55,6 +57,18 @@ func (c sqlSender) send(
 		resp.Body = resp.JSON
 	}
 	return resp, statement, nil
+}
+
+// rowsOf returns each row of a result, with its values by the name of their column.
+func rowsOf(result sqlclient.Result) []map[string]string {
+	rows := make([]map[string]string, len(result.Rows))
+	for i, values := range result.Rows {
+		rows[i] = map[string]string{}
+		for column, name := range result.Columns {
+			rows[i][name] = values[column]
+		}
+	}
+	return rows
 }
 
 // sqlConfig returns the configuration of a client of an endpoint of n.

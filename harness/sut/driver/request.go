@@ -23,6 +23,7 @@ type destination struct {
 // response is the response to one request.
 type response struct {
 	tmpl.ResponseData
+	document []byte          // the whole response, as JSON if it has that form
 	isError  bool            // gRPC or RESP marks the response as an error
 	valueErr error           // why no value can be taken from the response, or nil
 	request  *sysfile.OpSpec // the request that was answered; nil if there was no response
@@ -55,6 +56,7 @@ func (c *requestConn) sendAndClassify(
 		}
 		resp = classify(c.spec, r, response{
 			ResponseData: data, isError: got.Error, valueErr: checkHasValue(c.spec, r, got), request: r,
+			document: documentOf(got),
 		})
 	}
 	if observe := exchange.Observer(ctx); observe != nil {
@@ -74,6 +76,17 @@ func (c *requestConn) sendAndClassify(
 		observe(record)
 	}
 	return resp
+}
+
+// documentOf returns the most complete form of a response.
+func documentOf(resp transport.Response) []byte {
+	switch {
+	case resp.Rows != nil:
+		return resp.Rows
+	case resp.Null:
+		return []byte("null")
+	}
+	return resp.Body
 }
 
 // roundTrip fills in a request and sends it. It also returns the request as text.
@@ -109,7 +122,7 @@ func (c *requestConn) endpoint(
 
 // classify applies the rules of the request r and of the file to a response.
 func classify(s *sysfile.Spec, r *sysfile.OpSpec, data response) classifiedResponse {
-	matched, err := firstMatch(r.Answers, s.Errors, data)
+	matched, err := firstMatch(r.Answers, slices.Concat(s.Errors, r.Otherwise), data)
 	resp := classifiedResponse{response: data, rule: matched, meaning: matched.Is,
 		conditionErr: err}
 	switch {

@@ -10,14 +10,16 @@ const (
 	Pause          = "pause"
 	RollingRestart = "rolling-restart"
 	StartElsewhere = "start-elsewhere"
+	Upgrade        = "upgrade"
 )
 
 // Faults of the network.
 const (
-	PartitionAll    = "partition-all"
-	PartitionHalves = "partition-halves"
-	PartitionLeader = "partition-leader"
-	NetworkSlow     = "network-slow"
+	PartitionAll      = "partition-all"
+	PartitionHalves   = "partition-halves"
+	PartitionLeader   = "partition-leader"
+	PartitionMajority = "partition-majority"
+	NetworkSlow       = "network-slow"
 )
 
 // Faults of clocks.

@@ -15,21 +15,22 @@ import (
 // Harms and Effect stand for history.Harms and history.Effect. They are type parameters because
 // package history imports this package.
 type Record[Harms, Effect any] struct {
-	Step      int               `json:"step"`
-	Action    string            `json:"action"`
-	Target    string            `json:"target"`
-	Scenario  string            `json:"scenario"`
-	Window    string            `json:"window"`
-	Outcome   string            `json:"outcome"`
-	Reason    string            `json:"reason"`
-	Nodes     []string          `json:"nodes"`
-	Majority  bool              `json:"majority"`
-	Members   []string          `json:"members"`
-	Undecided []string          `json:"undecided"`
-	Effects   map[string]Effect `json:"effects"`
-	Harms     Harms             `json:"harms"`
-	Custom    bool              `json:"custom"`
-	Stops     bool              `json:"stops"`
+	Step       int               `json:"step"`
+	Action     string            `json:"action"`
+	Target     string            `json:"target"`
+	Scenario   string            `json:"scenario"`
+	Window     string            `json:"window"`
+	Checkpoint string            `json:"checkpoint"`
+	Outcome    string            `json:"outcome"`
+	Reason     string            `json:"reason"`
+	Nodes      []string          `json:"nodes"`
+	Majority   bool              `json:"majority"`
+	Members    []string          `json:"members"`
+	Undecided  []string          `json:"undecided"`
+	Effects    map[string]Effect `json:"effects"`
+	Harms      Harms             `json:"harms"`
+	Custom     bool              `json:"custom"`
+	Stops      bool              `json:"stops"`
 	// Evidence has a different form for each fault.
 	Evidence json.RawMessage `json:"evidence"`
 	// During stays undecoded, since readers only ask whether it is present.

@@ -52,6 +52,7 @@ var symptomGroups = []symptomGroup{
 	{damagedLog, string(class.TwoLeadersInTerm), []class.Class{class.TwoLeaders}},
 	{damagedLog, string(class.ReplicasDiffer), []class.Class{class.TwoEntriesApplied}},
 	{damagedState, string(class.ReplicasDiffer), []class.Class{class.ReplicasDiffer}},
+	{damagedState, "", []class.Class{class.ResponsesDiffer, class.StateChanged}},
 	// A process ended by itself.
 	{alarm, "", []class.Class{class.DataRace}},
 	{fatalError, "", []class.Class{class.MemoryError, class.UndefinedBehaviour,
@@ -98,6 +99,8 @@ var symptomGroups = []symptomGroup{
 	{outage, string(class.Unavailable), []class.Class{class.Never, class.Stuck, class.Unavailable,
 		class.Slow}},
 	{outage, "", []class.Class{class.RepeatedElections, class.LowSuccessRate, class.HighLatency}},
+	// Only some of the store's own requests fail.
+	{outage, "", []class.Class{class.RequestStoppedWorking, class.RefusedByFollowers}},
 	// The store serves, but will run out of a resource. Open files hold disk space and memory.
 	{leak, "", []class.Class{class.DescriptorLeak, class.DiskLeak, class.MemoryLeak}},
 }

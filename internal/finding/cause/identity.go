@@ -13,8 +13,8 @@ import (
 type ID struct {
 	// Kind is what went wrong, such as "stale read", "node crashed" or "unavailable".
 	Kind string
-	// Message tells failures of a kind apart: the message of a crash or an alarm, or the [State] of an
-	// outage. Other kinds have none.
+	// Message tells failures of a kind apart: the message of a crash or an alarm, the [State] of an
+	// outage, or the name of one of the store's own requests. Other kinds have none.
 	Message string
 	// Error is the error that a structured log line or a refused request added to the message.
 	Error string
@@ -44,7 +44,7 @@ func (id ID) String() string {
 // text is a name: without a message, it is a kind.
 func ParseID(name string) ID {
 	kind, message, _ := strings.Cut(name, ": ")
-	if !hasMessage(kind) && kind != string(class.Unavailable) {
+	if !hasMessage(kind) && !namesRequest(kind) && kind != string(class.Unavailable) {
 		return ID{Kind: name}
 	}
 	message, errorText, _ := strings.Cut(message, errorSeparator)

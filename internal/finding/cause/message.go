@@ -13,6 +13,13 @@ import (
 	"github.com/raftcheck/raftcheck/internal/text/logrecord"
 )
 
+// namesRequest reports whether the findings of a class are about one of the store's own requests,
+// whose name tells bugs apart.
+func namesRequest(name string) bool {
+	return slices.Contains([]class.Class{class.ResponsesDiffer, class.StateChanged,
+		class.RequestStoppedWorking, class.RefusedByFollowers}, class.Class(name))
+}
+
 // hasMessage reports whether the findings of a class quote a line that tells bugs apart.
 func hasMessage(name string) bool {
 	return strings.HasPrefix(name, string(class.Logged(""))) || slices.Contains([]class.Class{
@@ -27,8 +34,9 @@ type Finding struct {
 	Exit         *Exit
 	Log          *LogQuote
 	ClientErrors []string
-	// Formerly is as in check.Finding.
+	// Formerly and Request are as in check.Finding.
 	Formerly []string
+	Request  string
 	// The remaining fields describe an outage, as in check.Outage.
 	Scope     string
 	Functions []string
@@ -81,6 +89,8 @@ func (f Finding) Message(nodes ...string) Message {
 	switch {
 	case f.State != "" && IsOutage(f.Class):
 		return f.outageMessage(nodes)
+	case namesRequest(f.Class):
+		return Message{Pattern: f.Request, Quote: f.Request}
 	case f.Log == nil || !hasMessage(f.Class):
 		return Message{}
 	case f.Log.Signal != "":

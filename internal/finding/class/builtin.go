@@ -198,6 +198,14 @@ const (
 	WritesTakenDuringTransfer         Class = "writes taken during a transfer"
 )
 
+// Wrong responses to the store's own requests.
+const (
+	RefusedByFollowers    Class = "refused by followers"
+	RequestStoppedWorking Class = "request stopped working"
+	ResponsesDiffer       Class = "responses differ"
+	StateChanged          Class = "state changed"
+)
+
 // Crashes, and alarms in the nodes' logs.
 const (
 	AssertionFailed    Class = "assertion failed"

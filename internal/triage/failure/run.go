@@ -200,7 +200,8 @@ func causeFindings(result check.Result) (all []cause.Finding) {
 func causeFinding(f check.Finding) cause.Finding {
 	f = WithFields(f)
 	found := cause.Finding{Class: f.Class, Node: f.Node, Time: f.Time, Exit: (*cause.Exit)(f.Exit),
-		Log: (*cause.LogQuote)(f.Log), ClientErrors: f.ClientErrors, Formerly: f.Formerly}
+		Log: (*cause.LogQuote)(f.Log), ClientErrors: f.ClientErrors, Formerly: f.Formerly,
+		Request: f.Request}
 	if o := f.Outage; o != nil {
 		found.Scope, found.Functions = o.Scope, o.Functions
 		found.State, found.Error = cause.State(o.State), o.Error

@@ -54,7 +54,7 @@ func (r *activeRun) harnessTest(ctx context.Context, h history.Header) *harness.
 		Operations: generator.Unless(
 			func() bool { return r.FailFast && r.liveCheck.violation != nil }, rateLimitedOps),
 		Unpaced: supportedOps, MustWrite: r.MustServe,
-		Final:  ops.Final,
+		Final: ops.Final, API: apiGenerator(ops),
 		Timing: func() timing.Timing { return r.timing }, Stopwatch: &r.stopwatch,
 		Concurrency: clients, Roaming: harness.Roaming(c.Load.Clients), Lull: c.Load.Lull,
 		Readers:   r.readers(),
@@ -243,6 +243,7 @@ func (s *Spec) header() (history.Header, error) {
 	}
 	h.Kinds, h.Sharded, h.StandbyTime = caps.Kinds.Strings(), caps.Sharded, caps.StandbyTime()
 	h.AtomicRanges = caps.AtomicRanges
+	s.addAPINames(&h)
 	h.Installing = caps.LogEvents.Patterns["installing"]
 	if !caps.Alarms.IsZero() {
 		if h.Alarms, err = json.Marshal(caps.Alarms); err != nil {

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run/apicheck"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run/standbycheck"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/setup/catalog"
 	"github.com/raftcheck/raftcheck/harness/check"
@@ -183,6 +184,9 @@ func checkersOf(c catalog.Catalog, h history.Header, model string) ([]check.Chec
 	if h.Standbys {
 		checkers = slices.Insert[[]check.Checker, check.Checker](checkers, len(checkers)-1,
 			standbycheck.Convergence{}, standbycheck.Reads{Workload: w})
+	}
+	if len(h.APIWrites) > 0 {
+		checkers = slices.Insert(checkers, len(checkers)-1, apicheck.Checkers()...)
 	}
 	if h.Checker == "" {
 		return checkers, nil

@@ -97,6 +97,7 @@ func (s *Spec) GeneratePlan(missing MissingCapabilities) (dropped DroppedFaults,
 	} else {
 		plan = plan.OnEvents(cfg.OnEvents, s.System, rng)
 	}
+	s.addCheckpoints(&plan)
 	s.Plan = &plan
 	var names []string
 	for _, f := range s.Faults {

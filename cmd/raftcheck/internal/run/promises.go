@@ -14,6 +14,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/internal/finding/class"
+	"github.com/raftcheck/raftcheck/internal/observe/api"
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
 	"github.com/raftcheck/raftcheck/linearizability/txn"
 	"github.com/raftcheck/raftcheck/workloads"
@@ -55,7 +56,8 @@ func (s *Spec) validateWaived() error {
 		return nil
 	}
 	names := []string{string(check.Safety), string(check.Liveness), string(check.Conduct),
-		check.CrashStates{}.Name(), standbycheck.Convergence{}.Name(), standbycheck.Reads{}.Name()}
+		check.CrashStates{}.Name(), standbycheck.Convergence{}.Name(), standbycheck.Reads{}.Name(),
+		api.SameResponses, api.StateSurvives, api.RequestsWork}
 	for _, w := range s.catalog.Workloads() {
 		for _, c := range slices.Concat(workloads.CheckersFor(w, sut.Eventual), check.Stock(),
 			check.Traces()) {

@@ -10,6 +10,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/report/internal/render"
 	"github.com/raftcheck/raftcheck/internal/finding/cause"
+	"github.com/raftcheck/raftcheck/internal/observe/api"
 	"github.com/raftcheck/raftcheck/internal/stdext/collect"
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
 	"github.com/raftcheck/raftcheck/internal/triage/failure"
@@ -41,6 +42,14 @@ func (t *textWriter) summary(r *Report, opt Options) {
 			t.wrappedFact("disks", cmp.Or(row.Summary, "crash states were not checked: "+row.Reason))
 		case row.Checker == "standbys", row.Checker == "standby-reads":
 			t.wrappedFact("standbys", cmp.Or(row.Summary, row.Reason))
+		case row.Checker == api.SameResponses:
+			t.wrappedFact("replicas", cmp.Or(row.Summary, row.Reason))
+		case row.Checker == api.StateSurvives && row.Validity != check.Invalid:
+			t.wrappedFact("state", cmp.Or(row.Summary, row.Reason))
+		case row.Checker == api.RequestsWork:
+			t.wrappedFact("requests", cmp.Or(row.Summary, row.Reason))
+		case row.Checker == "linearizability" && r.Run.Workload == api.Workload:
+			t.wrappedFact("model", row.Reason)
 		case row.Checker == staleReadsChecker:
 			t.fact("reads", render.ForTerminal(row.Summary))
 		}

@@ -218,6 +218,14 @@ const maxUnusableSettings = 100
 // generateRequest returns the request for a new run, and its scenarios, which are nil for a random
 // run.
 func (s *Search) generateRequest() (run.Request, *scenario.Run, error) {
+	if s.Generate == nil && s.Space.pastsAreDue(s.Generated) {
+		if cfg, plan := s.Space.generatePasts(s.Generated); plan != nil {
+			if q, err := s.request(cfg, plan); err == nil {
+				s.Generated++
+				return q, nil, nil
+			}
+		}
+	}
 	if s.Scenarios.isDue() {
 		if cfg, r := s.Scenarios.generate(s.affordableSpace()); r != nil {
 			if q, err := s.request(cfg, &r.Plan); err == nil {

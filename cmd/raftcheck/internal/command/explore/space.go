@@ -164,6 +164,7 @@ func (b *runBuilder) completeSettings(
 	// fits into the run even at the largest scale.
 	b.cfg.Paced = b.cfg.Paced && timing.MaxTimeScale*b.cfg.TimeLimit <= b.planTime()
 	b.chooseCrashStates()
+	b.addCheckpoints(plan)
 	return b.cfg
 }
 

@@ -55,7 +55,9 @@ type (
 const (
 	codeNodeNotFound       = 1
 	CodeUnavailable        = 11
+	codeMalformed          = 12
 	CodeKeyAbsent          = 20
+	codeKeyExists          = 21
 	CodePreconditionFailed = 22
 )
 
@@ -65,10 +67,10 @@ var definiteCodes = map[int]string{
 	codeNodeNotFound:       "node not found",
 	10:                     "not supported",
 	CodeUnavailable:        "temporarily unavailable",
-	12:                     "malformed request",
+	codeMalformed:          "malformed request",
 	14:                     "aborted",
 	CodeKeyAbsent:          "key does not exist",
-	21:                     "key already exists",
+	codeKeyExists:          "key already exists",
 	CodePreconditionFailed: "precondition failed",
 	30:                     "transaction conflict",
 }
@@ -102,4 +104,11 @@ type codedError struct {
 func HasCode(err error, codes ...int) bool {
 	coded, ok := errors.AsType[codedError](err)
 	return ok && slices.Contains(codes, coded.code) && sut.Definite(err)
+}
+
+// RefusalCode returns the code of an error with which the store has declined a request for a reason
+// of its own, such as a missing key.
+func RefusalCode(err error) (code int, ok bool) {
+	coded, _ := errors.AsType[codedError](err)
+	return coded.code, HasCode(err, codeMalformed, CodeKeyAbsent, codeKeyExists, CodePreconditionFailed)
 }

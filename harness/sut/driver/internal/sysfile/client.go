@@ -7,6 +7,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/harness/sut/driver/internal/sqlclient"
 	"github.com/raftcheck/raftcheck/harness/sut/driver/internal/tmpl"
+	"github.com/raftcheck/raftcheck/internal/observe/api"
 )
 
 // Client says what the clients of a system can do. It is compiled from the requests, the
@@ -59,14 +60,19 @@ func (s *Spec) compile() {
 }
 
 func (s *Spec) compileRequests() {
+	workloads := slices.Sorted(maps.Keys(s.Workloads))
+	if s.API != nil {
+		workloads = append(workloads, api.Workload)
+	}
+	hasKeys := s.Get != nil || s.Put != nil || s.CAS != nil
 	s.Client = Client{
 		Operations:  map[string]Operation{},
-		Workloads:   slices.Sorted(maps.Keys(s.Workloads)),
+		Workloads:   workloads,
 		Maintenance: slices.Sorted(maps.Keys(s.Maintenance)),
 		HasCAS:      s.CAS != nil,
 		HasTransfer: s.Transfer != nil,
 		declared:    slices.AppendSeq(slices.Clone(s.Features), maps.Keys(s.Operations)),
-		keyValue:    len(s.Workloads) == 0 || s.Get != nil || s.Put != nil || s.CAS != nil,
+		keyValue:    hasKeys || len(s.Workloads) == 0 && (s.API == nil || s.SQL() != nil),
 		voterStatus: s.Status,
 		keys:        s.requestKeyNames(),
 	}

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/observe/api"
 )
 
 // keyNames has the phrases that tell users which keys add something to their kind of client.
@@ -136,6 +137,9 @@ const traceKeys = "trace: true, and nodes that print the events of docs/referenc
 
 // KeysForWorkload returns the keys that let the file run a workload for which it lacks abilities.
 func (s *Spec) KeysForWorkload(name string, missing []sut.Ability) string {
+	if name == api.Workload {
+		return `the section "api"; see docs/reference/WHOLE_API.md`
+	}
 	nativeKeys := ""
 	if NativeOperations()[name] != nil {
 		nativeKeys = s.Client.keys.workload(name)

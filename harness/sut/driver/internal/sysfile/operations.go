@@ -6,6 +6,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/internal/files/yamldoc"
+	"github.com/raftcheck/raftcheck/internal/observe/api"
 )
 
 // CapabilityDecl declares what a system file or a client program needs in order to provide a
@@ -138,7 +139,7 @@ func NativeOperations() map[string][]Operation {
 
 // programWorkloads lists the workloads that a program can serve.
 func programWorkloads() []string {
-	all := append(slices.Collect(maps.Keys(NativeOperations())), registerWorkload)
+	all := append(slices.Collect(maps.Keys(NativeOperations())), registerWorkload, api.Workload)
 	slices.Sort(all)
 	return all
 }

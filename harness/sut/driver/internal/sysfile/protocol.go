@@ -35,9 +35,11 @@ func (o *OpSpec) protocols() (selected []Protocol) {
 // Protocol returns the protocol of a valid request.
 func (o *OpSpec) Protocol() Protocol { return o.protocols()[0] }
 
+const needsProtocol = `a request needs the key "path", "grpc", "resp" or "sql"`
+
 func (s *Spec) validateProtocol(errs *Errors, r *OpSpec) {
 	selected := r.protocols()
-	errs.AddIf(len(selected) == 0, r.From, `a request needs the key "path", "grpc", "resp" or "sql"`)
+	errs.AddIf(len(selected) == 0, r.From, needsProtocol)
 	errs.AddIf(len(selected) > 1, r.From, "path, grpc, resp, sql: set only one of them")
 	errs.AddIf(!s.hasPort() && r.Port == 0 && s.Get == nil, r.From,
 		"want \"port\" in this request or at the top level of the file")

@@ -56,6 +56,7 @@ type Spec struct {
 	Transfer    *OpSpec            `json:"transfer"` // hands leadership over to the node .To
 	Errors      []Rule             `json:"errors"`   // applied after the rules of each operation
 	Program     *ProgramSpec       `json:"program"`
+	API         *APISpec           `json:"api"`
 
 	sqlKeys
 	kindKeys
@@ -105,6 +106,9 @@ type OpSpec struct {
 	Keep map[string]tmpl.Text `json:"keep"`
 	// Prepares says that the request by itself has no effect, like a read.
 	Prepares bool `json:"prepares"`
+
+	// Otherwise has the rules for the responses that no rule of the file matches.
+	Otherwise []Rule `json:"-"`
 }
 
 // Headers are the headers of requests. A header whose template gives "" is not sent.

@@ -70,7 +70,8 @@ func (s *Spec) validate() error {
 	errs.AddIf(!slices.Contains([]string{"", "numbers", anyText}, s.Values), at("values"),
 		"%q: want text or numbers", s.Values)
 	errs.AddIf(s.ElectionTimeout < 0, at("election_timeout"), "want a duration such as 1s")
-	hasRequests := s.Get != nil || s.Put != nil || s.CAS != nil || s.Workloads != nil
+	hasRequests := s.Get != nil || s.Put != nil || s.CAS != nil || s.Workloads != nil ||
+		s.API != nil && s.Program == nil
 	errs.AddIf(hasRequests && s.Program != nil, at("program"),
 		"set either \"program\" or the requests \"get\", \"put\" and \"cas\"")
 	errs.AddIf(!hasRequests && s.Program == nil && s.SQL() == nil, s.From,
@@ -106,6 +107,7 @@ func (s *Spec) validate() error {
 	s.validateFraming(&errs)
 	s.validateFaults(&errs)
 	s.validateCapabilities(&errs)
+	s.validateAPI(&errs)
 	s.validateOptions(&errs)
 	s.validateVariants(&errs)
 	s.validateLogs(&errs)

@@ -4,6 +4,7 @@ package tmpl
 
 import (
 	"errors"
+	"strconv"
 	"strings"
 	"text/template"
 
@@ -14,7 +15,8 @@ import (
 // set.
 type Text struct {
 	*template.Template
-	From yamldoc.Value
+	From   yamldoc.Value
+	source string
 }
 
 // FromDocument implements [yamldoc.Decoder].
@@ -23,14 +25,30 @@ func (t *Text) FromDocument(v yamldoc.Value) error {
 	if err := v.Decode(&s); err != nil {
 		return err
 	}
-	parsed, err := template.New("").Funcs(templateFuncs()).Parse(s)
+	parsed, err := parse(s)
 	if err != nil {
 		why := strings.TrimPrefix(err.Error(), "template: :1: ")
 		return v.Errorf("%q: %s", s, why)
 	}
-	*t = Text{parsed, v}
+	*t = Text{parsed, v, s}
 	return nil
 }
+
+func parse(source string) (*template.Template, error) {
+	return template.New("").Funcs(templateFuncs()).Parse(source)
+}
+
+// Source returns the text of the template, or "" if it was not set.
+func (t Text) Source() string { return t.source }
+
+// WithSource returns a template at the position of t. source must be valid, like a result of
+// [Text.Source] in which [Literal] has replaced text outside of actions.
+func (t Text) WithSource(source string) Text {
+	return Text{template.Must(parse(source)), t.From, source}
+}
+
+// Literal returns the source of a template that gives s. It must not follow an opening brace.
+func Literal(s string) string { return "{{" + strconv.Quote(s) + "}}" }
 
 // ErrMissing reports that a template uses a field that the response does not have or that is null,
 // or an option that the file does not declare.

@@ -43,6 +43,8 @@ type Response struct {
 	Headers map[string]string
 	// Body is the response as text. JSON is the response as JSON, if it has that form.
 	Body, JSON []byte
+	// Rows has all rows of the result of a SQL statement as JSON. Body has only the first row.
+	Rows []byte
 	// Sparse is the JSON without the fields that have their default values. It is set only for gRPC
 	// messages that contain "0", to tell a 64-bit zero, which Sparse omits, from the string "0".
 	Sparse []byte

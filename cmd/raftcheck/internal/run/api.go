@@ -1,0 +1,75 @@
+package run
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run/pasts"
+	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/internal/observe/api"
+	"github.com/raftcheck/raftcheck/internal/system/capability"
+	"github.com/raftcheck/raftcheck/nemesis"
+	"github.com/raftcheck/raftcheck/workloads"
+)
+
+// apiGenerator returns the generator of the store's own requests among ops, or nil.
+func apiGenerator(ops workloads.Operations) *api.Generator {
+	if source, ok := ops.(interface{ APIGenerator() *api.Generator }); ok {
+		return source.APIGenerator()
+	}
+	return nil
+}
+
+// sendsAPI reports whether the workload of the run sends the store's own requests.
+func (s *Spec) sendsAPI() bool {
+	return capability.APIOf(s.System) != nil &&
+		apiGenerator(s.Workload.Operations(newRand(0, "operations"), workloads.Load{})) != nil
+}
+
+// addAPINames adds the names of the store's own requests to a header, if the run sends them.
+func (s *Spec) addAPINames(h *history.Header) {
+	if !s.sendsAPI() {
+		return
+	}
+	description := capability.APIOf(s.System)
+	for _, t := range description.Writes {
+		h.APIWrites = append(h.APIWrites, t.Name)
+	}
+	for _, t := range description.Reads {
+		h.APIReads = append(h.APIReads, t.Name)
+	}
+}
+
+// addCheckpoints asks for a checkpoint after each step of a random plan, since the next fault may
+// repair a node.
+func (s *Spec) addCheckpoints(plan *nemesis.Schedule) {
+	if !s.sendsAPI() {
+		return
+	}
+	for i := range plan.Steps {
+		plan.Steps[i].Checkpoint = string(api.After)
+	}
+}
+
+// PlanPasts gives a single run a plan of package pasts, if the run sends only the store's own
+// requests, and the user has chosen neither its faults nor its clients.
+func (s *Spec) PlanPasts(isSetByUser func(flag string) bool) error {
+	chosenByUser := slices.ContainsFunc([]string{"faults", "concurrency", "load"}, isSetByUser)
+	cluster := pasts.Cluster{Nodes: s.Config.Nodes, Leaderless: s.Capabilities.Leaderless,
+		ElectionTimeout: cmp.Or(s.Capabilities.ElectionTimeout, time.Second), Has: s.mayHave}
+	if s.Workload.Name() != api.Workload || s.Plan != nil || !s.Config.Paced || chosenByUser ||
+		!cluster.Fits() {
+		return nil
+	}
+	cfg, plan := pasts.Plan(s.Config, cluster, newRand(s.Config.Seed, "faults"))
+	pasts.SetClients(&cfg)
+	s.Config = cfg
+	return s.usePlan(plan)
+}
+
+// mayHave reports whether the run can have the fault with a name.
+func (s *Spec) mayHave(name string) bool {
+	f, err := s.catalog.Faults().Configure(name, nil)
+	return err == nil && s.Allows(f) == nil
+}

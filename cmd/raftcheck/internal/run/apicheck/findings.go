@@ -1,0 +1,94 @@
+package apicheck
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/raftcheck/raftcheck/harness/check"
+	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/internal/finding/class"
+	"github.com/raftcheck/raftcheck/internal/observe/api"
+	"github.com/raftcheck/raftcheck/internal/text/phrase"
+)
+
+const (
+	// maxValueText bounds a value in the text of a finding. The page shows whole responses.
+	maxValueText = 160
+	// maxPastFaults is how many of a node's latest faults a finding names.
+	maxPastFaults = 4
+)
+
+// newFinding returns a finding about a reading. summary is its first line.
+func (c *checkpoint) newFinding(of class.Class, r reading, summary string) check.Finding {
+	text := summary + "\nThe read was:\n  " + oneLine(r.Sent, r.ID())
+	return check.Finding{Class: string(of), Request: r.Name, Time: c.Began, Text: text}
+}
+
+// addReplies adds the replies of a reading to a finding: the value of a field to its text, and the
+// whole responses for the page. when tells replies of different checkpoints apart, or is "".
+func addReplies(f *check.Finding, replies []api.Reply, field api.Field, when string) {
+	for _, reply := range replies {
+		label := strings.TrimSpace(strings.Join(reply.Nodes, ", ") + " " + when)
+		value, whole := reply.Error, reply.Error
+		if reply.Error == "" {
+			value, whole = field.ValueIn(reply.Response), describeResponse(reply.Response)
+		}
+		f.Text += "\n  " + label + ": " + oneLine(phrase.Truncate(value, maxValueText), "")
+		f.Responses = append(f.Responses, check.Response{From: label, Text: whole})
+	}
+}
+
+// describeResponse returns a response with one field on each line.
+func describeResponse(r api.Response) string {
+	var body bytes.Buffer
+	if json.Indent(&body, r.Body, "", "  ") != nil {
+		body.WriteString("a large body with the digest " + r.Digest)
+	}
+	return fmt.Sprintf("status %d\n%s", r.Status, &body)
+}
+
+// oneLine returns text without line breaks, or fallback if text is empty.
+func oneLine(text, fallback string) string {
+	if text == "" {
+		return fallback
+	}
+	return strings.NewReplacer("\n", `\n`, "\r", `\r`).Replace(text)
+}
+
+// describePasts returns a line for each node, with what it had been through before a checkpoint.
+func (c *checkpoint) describePasts(h *history.History, nodes []string) (text string) {
+	for _, node := range nodes {
+		faults := faultsBetween(h, 0, c.Began, node)
+		past := "no fault"
+		if len(faults) > 0 {
+			past = phrase.List(faults[max(len(faults)-maxPastFaults, 0):])
+		}
+		if len(faults) > maxPastFaults {
+			past = phrase.Count(len(faults), "fault") + ", most recently " + past
+		}
+		if node == c.Leader {
+			node += ", the leader,"
+		}
+		text += fmt.Sprintf("\n%s had been through %s.", node, past)
+	}
+	return text
+}
+
+// faultsBetween describes the faults that began in a period, and hit a node. If node is empty, it
+// describes the faults of all nodes.
+func faultsBetween(h *history.History, from, to time.Duration, node string) (all []string) {
+	for _, f := range h.Faults() {
+		switch {
+		case f.Asked < from || f.Asked > to:
+		case node == "":
+			all = append(all, f.Name+" of "+phrase.List(f.Nodes))
+		case slices.Contains(f.Nodes, node):
+			all = append(all, f.Name+" at "+phrase.Time(f.Asked))
+		}
+	}
+	return all
+}

@@ -1,0 +1,183 @@
+package harness
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/internal/observe/api"
+	"github.com/raftcheck/raftcheck/internal/timing"
+)
+
+// responseComparer sends the store's own reads at checkpoints, and records the responses.
+type responseComparer struct {
+	*run
+	in       *interpreter
+	comparer api.Comparer
+	// lastWrite is the time of the latest write when the previous checkpoint was made; -1 before the
+	// first checkpoint.
+	lastWrite time.Duration
+	// abandoned has the names of the reads that an earlier checkpoint has waited for in vain. They are
+	// not sent again.
+	abandoned map[string]bool
+	// unsettled is set once the cluster has not settled. Only the last checkpoint then tries again.
+	unsettled bool
+}
+
+// planCheckpoints lets the plan ask for checkpoints, if the run sends the store's own requests.
+func (r *run) planCheckpoints(in *interpreter, w *watcher) {
+	if r.API == nil {
+		return
+	}
+	c := &responseComparer{run: r, in: in, lastWrite: -1, abandoned: map[string]bool{}}
+	r.responses = c
+	in.checkpoints.make = func(ctx context.Context) error {
+		if c.unsettled || len(in.crashedMembers()) > 0 {
+			return nil
+		}
+		began := r.now()
+		settled, err := r.settle(ctx, in, w, began, r.times().QuiescenceWait(), false)
+		if err != nil || ctx.Err() != nil {
+			return err
+		}
+		return c.compare(ctx, began, settled)
+	}
+}
+
+// compare records the responses of a checkpoint that began at the time began.
+func (c *responseComparer) compare(ctx context.Context, began time.Duration, settled bool) error {
+	in := c.in
+	record := api.Checkpoint{Began: began, NoWrites: in.lastWrite == c.lastWrite,
+		Leader: string(in.servingLeader(""))}
+	c.lastWrite, c.unsettled = in.lastWrite, !settled
+	c.comparer.Begin(record.NoWrites)
+	if !settled || in.tooManyCrashed() {
+		record.Unsettled = true
+		return in.observe(api.CheckpointObservation, "", record)
+	}
+	var reads []*repeatedRead
+	for _, request := range c.API.CheckpointReads() {
+		if !c.abandoned[request.Name] {
+			reads = append(reads, &repeatedRead{Reading: api.Reading{Request: request}})
+		}
+	}
+	if err := c.readUntilStable(ctx, reads); err != nil || ctx.Err() != nil {
+		return err
+	}
+	var errs []error
+	for _, read := range reads {
+		errs = append(errs, in.observe(api.ReadingObservation, "", read.Reading))
+		if !read.agrees {
+			c.abandoned[read.Name] = true
+		}
+	}
+	return errors.Join(append(errs, in.observe(api.CheckpointObservation, "", record))...)
+}
+
+// repeatedRead is a read that a checkpoint repeats until its result is certain.
+type repeatedRead struct {
+	api.Reading
+	changedAt time.Duration // when the replies last changed
+	agrees    bool          // two rounds in a row had the same replies, and nothing is wrong
+}
+
+// readUntilStable repeats each read until it agrees, or has been wrong in the same way for so long
+// that no replica can merely be behind.
+func (c *responseComparer) readUntilStable(ctx context.Context, reads []*repeatedRead) error {
+	in, limit := c.in, c.times().CatchUpWait()
+	if in.checkpoints.holdsWrites && c.API.Settle > 0 { // no later change may be taken for a loss
+		end := in.lastWrite + c.API.Settle
+		c.Stopwatch.Doing(timing.Waiting(c.API.Settle, "the store's background work"))
+		if err := in.compareUntil(ctx, end, func() bool { return false }); err != nil {
+			return err
+		}
+	}
+	stallLimit, pending := timing.StallLimit(c.times().RecoveryLimit), slices.Clone(reads)
+	return in.compareUntil(ctx, in.now()+limit, func() bool {
+		c.round(ctx, pending)
+		pending = slices.DeleteFunc(pending, func(read *repeatedRead) bool { return read.agrees })
+		i := slices.IndexFunc(pending, func(r *repeatedRead) bool { return r.Unchanged < stallLimit })
+		if i >= 0 {
+			c.Stopwatch.Doing(timing.Waiting(limit, "the responses to "+pending[i].Name+" to settle"))
+		}
+		return i < 0 || len(in.crashedMembers()) > 0 && !in.healed
+	})
+}
+
+// round sends each read to the nodes once, and compares the replies.
+func (c *responseComparer) round(ctx context.Context, reads []*repeatedRead) {
+	began, nodes := c.now(), c.in.survivors(c.in.serving)
+	leader := string(c.in.servingLeader(""))
+	replies := make([][]nodeReply, len(nodes)) // by node and read
+	reader := c.in.newDirectReader()
+	var running sync.WaitGroup
+	for i, node := range nodes {
+		running.Go(func() { replies[i] = c.readNode(ctx, reader, node, leader, reads) })
+	}
+	running.Wait()
+	for k, read := range reads {
+		next := api.Reading{Request: read.Request, Sent: read.Sent, Changed: read.Changed}
+		for i := range nodes {
+			if reply := replies[i][k]; reply.Nodes != nil {
+				next.Add(reply.Reply)
+				next.Sent = cmp.Or(next.Sent, reply.sent)
+			}
+		}
+		switch change := next.ChangeSince(&read.Reading); {
+		case read.changedAt == 0:
+			read.changedAt = c.now()
+		case change != "":
+			read.changedAt, next.Changed = c.now(), change
+		}
+		next.Unchanged = max(began-read.changedAt, 0)
+		read.Reading = next
+		c.comparer.Record(&read.Reading)
+	}
+	for _, read := range reads {
+		kind, _ := c.comparer.Compare(&read.Reading)
+		read.agrees = kind == api.Agrees && read.Unchanged > 0
+	}
+}
+
+// nodeReply is the reply of one node. It is zero if the node was not asked.
+type nodeReply struct {
+	api.Reply
+	sent string
+}
+
+// slowError is the time from which an error is probably a timeout.
+const slowError = time.Second
+
+// readNode sends the reads to a node. Calls for different nodes may overlap.
+func (c *responseComparer) readNode(
+	ctx context.Context, reader directReader, node, leader string, reads []*repeatedRead,
+) []nodeReply {
+	replies := make([]nodeReply, len(reads))
+	onlyLeaderServes := c.system.OnlyLeader && !c.system.ReadsStandbys
+	timeouts := map[string]history.Op{} // by name; each further argument would time out too
+	for k, read := range reads {
+		if (onlyLeaderServes || c.API.IsLeaderOnly(read.Name)) && node != leader {
+			continue
+		}
+		done, timedOut := timeouts[read.Name]
+		if !timedOut {
+			done = reader.read(ctx, c.in.clients, node, read.CheckpointOp())
+		}
+		if done.Type != history.Ok && done.Time-done.Start >= slowError {
+			timeouts[read.Name] = done
+		}
+		// After a redirect, the response is that of another node.
+		responder := cmp.Or(done.ServedBy, node)
+		reply := api.Reply{Nodes: []string{responder}, Upgraded: c.in.upgraded[responder]}
+		result, _ := api.ResultOf(&done)
+		if reply.Response = result.Response; done.Type != history.Ok {
+			reply.Error = cmp.Or(done.Error, "no response")
+		}
+		replies[k] = nodeReply{reply, result.Sent}
+	}
+	return replies
+}

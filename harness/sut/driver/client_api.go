@@ -1,0 +1,108 @@
+package driver
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"strings"
+
+	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/harness/sut/driver/internal/program"
+	"github.com/raftcheck/raftcheck/harness/sut/driver/internal/sqlclient"
+	"github.com/raftcheck/raftcheck/harness/sut/driver/internal/sysfile"
+	"github.com/raftcheck/raftcheck/harness/sut/driver/internal/tmpl"
+	"github.com/raftcheck/raftcheck/internal/observe/api"
+	"github.com/raftcheck/raftcheck/internal/text/phrase"
+)
+
+var errAPIUnsafe = errors.New("the store's own requests could change any data in a running cluster")
+
+// API returns the requests of the section "api". It returns nil if the file has none, or describes
+// a running cluster.
+func (s *System) API() *api.Description {
+	if s.spec.Attach != nil {
+		return nil
+	}
+	return s.spec.API.Description()
+}
+
+// apiCall is a request of the section "api" with its arguments.
+type apiCall struct {
+	request  *sysfile.OpSpec
+	json     json.RawMessage // the value for a client program
+	readOnly bool
+}
+
+// apiResponse is the response to an [apiCall], before it is normalized.
+type apiResponse struct {
+	sent    string
+	status  int
+	refused bool
+	body    []byte
+}
+
+// maxSentText bounds the text of a request in the history.
+const maxSentText = 500
+
+// SendRequest implements [api.Sender].
+func (c *client) SendRequest(ctx context.Context, r api.Request) (api.Result, error) {
+	if !c.Offers(sut.AbleAll(api.Workload)) {
+		return api.Result{}, sut.Failed(fmt.Errorf("the workload %s: %w", api.Workload,
+			errors.ErrUnsupported))
+	}
+	section := c.spec.API
+	spec, isRead := section.Request(r.Name)
+	if spec == nil {
+		return api.Result{}, sut.Failed(sut.Own(fmt.Errorf("the file has no request %q", r.Name)))
+	}
+	call := apiCall{readOnly: isRead}
+	call.request, call.json = section.Fill(spec, r.Args)
+	resp, err := c.callAPI(ctx, call)
+	if err != nil {
+		return api.Result{}, err
+	}
+	result := api.Result{Request: r, Sent: phrase.Truncate(resp.sent, maxSentText),
+		Captured: map[string][]json.RawMessage{}}
+	result.Response = api.Response{Status: resp.status, Refused: resp.refused,
+		Body: section.RulesOf(spec).Normalize(resp.body)}.Limit(api.MaxCheckpointBody)
+	for pool, path := range spec.Capture {
+		if ids := api.Capture(resp.body, path); ids != nil && !resp.refused {
+			result.Captured[pool] = ids
+		}
+	}
+	return result, nil
+}
+
+func (c *requestCaller) callAPI(ctx context.Context, call apiCall) (r apiResponse, _ error) {
+	ctx = withLastRequest(ctx, &r.sent)
+	resp, meaning, err := c.do(ctx, call.request, tmpl.RequestData{ReadOnly: call.readOnly})
+	c.recordLeaderHint(resp, err)
+	r.status, r.refused, r.body = resp.Status, meaning == sysfile.MeansRefused, resp.document
+	return r, err
+}
+
+func (c *programCaller) callAPI(ctx context.Context, call apiCall) (apiResponse, error) {
+	name := call.request.From.Key
+	value, err := c.Do(ctx, api.Workload, name, "", call.json)
+	r := apiResponse{sent: strings.TrimSpace(name + " " + string(call.json)), body: value}
+	if code, isRefusal := program.RefusalCode(err); isRefusal {
+		r.status, r.refused, r.body = code, true, []byte(err.Error())
+		return r, nil
+	}
+	return r, err
+}
+
+// sqlWithAPI is the connection of a SQL system whose file has the section "api".
+type sqlWithAPI struct {
+	*sqlclient.Client
+	statements *client
+}
+
+// SendRequest implements [api.Sender].
+func (c sqlWithAPI) SendRequest(ctx context.Context, r api.Request) (api.Result, error) {
+	return c.statements.SendRequest(ctx, r)
+}
+
+// Close implements [sut.Conn].
+func (c sqlWithAPI) Close() error { return errors.Join(c.Client.Close(), c.statements.Close()) }

@@ -1,0 +1,128 @@
+// Package api defines how a store's own requests are generated, recorded and compared.
+//
+// A replicated state machine makes a promise that needs no model: whatever the commands were, all
+// replicas have the same state, and keep it. So a run sends random writes from a [Description], and
+// then makes a [Checkpoint]: clients stop, the cluster settles, and every read is sent to every
+// node. docs/reference/WHOLE_API.md describes this for users.
+package api
+
+import (
+	"context"
+	"encoding/json"
+	"slices"
+	"time"
+
+	"github.com/raftcheck/raftcheck/harness/history"
+)
+
+const (
+	// Workload is the name of the workload that sends the requests.
+	Workload = "whole-api"
+	// Key is the key of all its operations. No key of another workload begins with a slash.
+	Key = "/api"
+	// Read and Write are the functions of its operations.
+	Read, Write = "read", "write"
+	// UniquePool is the built-in pool whose every value is a new number.
+	UniquePool = "unique"
+)
+
+// Description lists the requests of a store, in the order of its system file. It is immutable.
+type Description struct {
+	// Pools has the values that the file lists. A run adds the IDs that it captures.
+	Pools         map[string][]json.RawMessage
+	Writes, Reads []Template
+	// Settle is how long the state may change by itself after a write, as when an object expires.
+	Settle time.Duration
+}
+
+// IsLeaderOnly reports whether only the leader answers the read with a name.
+func (d *Description) IsLeaderOnly(name string) bool { return d.templateOf(name).LeaderOnly }
+
+// templateOf returns the write or the read with a name, or the zero value.
+func (d *Description) templateOf(name string) Template {
+	for _, all := range [][]Template{d.Writes, d.Reads} {
+		if i := slices.IndexFunc(all, func(t Template) bool { return t.Name == name }); i >= 0 {
+			return all[i]
+		}
+	}
+	return Template{}
+}
+
+// Template is a kind of request.
+type Template struct {
+	Name   string
+	Params []Param
+	// Weight is how often the request is sent, relative to the other requests.
+	Weight int
+	// LeaderOnly marks a read that only the leader answers, even if followers forward it.
+	LeaderOnly bool
+}
+
+// Param is a parameter of a request, whose arguments come from a pool.
+type Param struct {
+	Name, Pool string
+	Optional   bool
+}
+
+// Request is the value of an invocation.
+type Request struct {
+	Name string `json:"request"`
+	// Args has the arguments, by the name of their parameter. Optional arguments may be missing.
+	Args map[string]json.RawMessage `json:"args,omitempty"`
+}
+
+// Op returns the operation that sends r. f is [Read] or [Write].
+func (r Request) Op(f string) history.Op {
+	return history.Op{F: f, Key: Key, Value: encode(r)}
+}
+
+// CheckpointOp returns the operation that sends r at a checkpoint.
+func (r Request) CheckpointOp() history.Op {
+	return history.Op{F: Read, Key: Key, Value: encode(Result{Request: r, AtCheckpoint: true})}
+}
+
+// ID returns a text that is equal only for equal requests.
+func (r Request) ID() string { return string(encode(r)) }
+
+// Response is what a node responded. A refusal is a response too.
+type Response struct {
+	Status  int  `json:"status"`
+	Refused bool `json:"refused,omitempty"`
+	// Body is the result of [Rules.Normalize]. It is nil if the body was larger than the limit; Digest
+	// then stands for it.
+	Body   json.RawMessage `json:"body,omitempty"`
+	Digest string          `json:"digest,omitempty"`
+}
+
+// Result is the value of a successful operation.
+type Result struct {
+	Request
+	// AtCheckpoint, in an invocation, asks for a body of up to [MaxCheckpointBody] bytes.
+	AtCheckpoint bool `json:"at_checkpoint,omitempty"`
+	// Sent is the request as the node received it, such as "GET /jobs/7".
+	Sent string `json:"sent,omitempty"`
+	Response
+	// Captured has the IDs in the response, by the name of their pool.
+	Captured map[string][]json.RawMessage `json:"captured,omitempty"`
+}
+
+// Sender is a connection that can send the requests of a [Description].
+type Sender interface {
+	// SendRequest sends r once. An error means that there was no ordinary response.
+	SendRequest(ctx context.Context, r Request) (Result, error)
+}
+
+// ResultOf decodes the value of an invocation or a completion. ok is false if op belongs to another
+// workload. Only the Request is set unless the operation has succeeded.
+func ResultOf(op *history.Op) (r Result, ok bool) {
+	return r, op.Key == Key && json.Unmarshal(op.Value, &r) == nil
+}
+
+// encode returns v as JSON. v consists of strings, numbers and valid JSON, so that cannot fail.
+func encode(v any) json.RawMessage {
+	raw, err := json.Marshal(v)
+	if err != nil {
+		panic("api: encode a value as JSON: " + err.Error())
+	}
+	return raw
+}

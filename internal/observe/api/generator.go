@@ -1,0 +1,203 @@
+package api
+
+import (
+	"encoding/json"
+	"maps"
+	"math/rand/v2"
+	"regexp"
+	"slices"
+	"strconv"
+
+	"github.com/raftcheck/raftcheck/harness/history"
+)
+
+const (
+	// One in readOneIn operations is a read. Checkpoints make the reads that matter.
+	readOneIn = 5
+	// Most arguments are among a few captured IDs that have worked lately, so that requests collide.
+	maxWorkingIDs = 4
+	// maxReadsPerTemplate bounds the reads of one kind at a checkpoint.
+	maxReadsPerTemplate = 24
+)
+
+// Generator chooses the requests of a run. One goroutine uses it.
+type Generator struct {
+	*Description
+	rng      *rand.Rand
+	writes   []*Template                  // each as often as its weight in this run
+	captured map[string][]json.RawMessage // by pool, the oldest first
+	working  map[string][]json.RawMessage // the IDs that have been in no refused request lately
+	unique   int                          // the last value of [UniquePool]
+	// repeat is a write that a node has just not accepted. It is sent once more, since another node
+	// may accept it. repeated is the ID of the last such write.
+	repeat   *Request
+	repeated string
+}
+
+// NewGenerator returns a generator with random weights, so that some runs build up a large state,
+// and other runs keep it nearly empty.
+func NewGenerator(d *Description, rng *rand.Rand) *Generator {
+	g := &Generator{Description: d, rng: rng, captured: map[string][]json.RawMessage{},
+		working: map[string][]json.RawMessage{}}
+	for i := range d.Writes {
+		t := &d.Writes[i]
+		g.writes = append(g.writes, slices.Repeat([]*Template{t}, t.Weight<<rng.IntN(3))...)
+	}
+	return g
+}
+
+// Next returns the next operation.
+func (g *Generator) Next() history.Op {
+	if r := g.repeat; r != nil {
+		g.repeat, g.repeated = nil, r.ID()
+		return r.Op(Write)
+	}
+	if g.rng.IntN(readOneIn) == 0 {
+		if r, ok := g.fill(&g.Reads[g.rng.IntN(len(g.Reads))]); ok {
+			return r.Op(Read)
+		}
+	}
+	for { // a valid description has a write that needs no captured ID
+		if r, ok := g.fill(g.writes[g.rng.IntN(len(g.writes))]); ok {
+			return r.Op(Write)
+		}
+	}
+}
+
+// Update learns from a completed operation.
+func (g *Generator) Update(done history.Op) {
+	result, ok := ResultOf(&done)
+	if wasSent := done.Node != ""; !ok || !wasSent {
+		return
+	}
+	for pool, ids := range result.Captured {
+		for _, id := range ids {
+			if !contains(g.captured[pool], id) {
+				g.captured[pool] = append(g.captured[pool], id)
+				g.setWorking(pool, id, true)
+			}
+		}
+	}
+	accepted := done.Type == history.Ok && !result.Refused
+	for _, p := range g.templateOf(result.Name).Params {
+		if id := result.Args[p.Name]; contains(g.captured[p.Pool], id) {
+			g.setWorking(p.Pool, id, accepted)
+		}
+	}
+	if done.F == Write && !accepted && result.ID() != g.repeated && g.rng.IntN(2) == 0 {
+		g.repeat = &result.Request
+	}
+}
+
+// setWorking records whether the latest request with an ID was accepted.
+func (g *Generator) setWorking(pool string, id json.RawMessage, works bool) {
+	ids := slices.DeleteFunc(g.working[pool],
+		func(other json.RawMessage) bool { return slices.Equal(other, id) })
+	if works {
+		ids = append(ids, id)
+	}
+	g.working[pool] = ids[max(len(ids)-maxWorkingIDs, 0):]
+}
+
+func contains(all []json.RawMessage, v json.RawMessage) bool {
+	return slices.ContainsFunc(all, func(other json.RawMessage) bool { return slices.Equal(other, v) })
+}
+
+// fill chooses the arguments of a request. ok is false if it needs an ID, and none is known yet.
+func (g *Generator) fill(t *Template) (r Request, ok bool) {
+	r = Request{Name: t.Name, Args: map[string]json.RawMessage{}}
+	for _, p := range t.Params {
+		switch arg := g.draw(p.Pool); {
+		case p.Optional && (arg == nil || g.rng.IntN(2) == 0):
+		case arg == nil:
+			return r, false
+		default:
+			r.Args[p.Name] = arg
+		}
+	}
+	return r, true
+}
+
+// draw returns a value of a pool, or nil if the pool is empty. IDs stay in their pool when their
+// objects are deleted.
+func (g *Generator) draw(pool string) json.RawMessage {
+	if pool == UniquePool {
+		g.unique++
+		return encode(g.unique)
+	}
+	listed, ids := g.Pools[pool], g.captured[pool]
+	from := listed
+	switch choice := g.rng.IntN(10); {
+	case len(ids) == 0, choice < 2 && len(listed) > 0:
+	case choice == 2:
+		return successor(ids[len(ids)-1], 1+g.rng.IntN(3))
+	case choice == 3:
+		from = ids
+	case choice == 4, len(g.working[pool]) == 0:
+		from = ids[max(len(ids)-maxWorkingIDs, 0):]
+	default:
+		from = g.working[pool]
+	}
+	if len(from) == 0 {
+		return nil
+	}
+	return from[g.rng.IntN(len(from))]
+}
+
+// endsWithNumber matches an ID such as 7 or "job-7".
+var endsWithNumber = regexp.MustCompile(`^((?:".*?)?)([1-9]\d{0,8})("?)$`)
+
+// successor returns the ID that a counter would give n objects later, which probably does not exist
+// yet. It returns an ID of another form unchanged.
+func successor(id json.RawMessage, n int) json.RawMessage {
+	parts := endsWithNumber.FindStringSubmatch(string(id))
+	if parts == nil {
+		return id
+	}
+	number, _ := strconv.Atoi(parts[2]) // it has at most nine digits
+	if next := json.RawMessage(parts[1] + strconv.Itoa(number+n) + parts[3]); json.Valid(next) {
+		return next
+	}
+	return id
+}
+
+// CheckpointReads returns the reads of a checkpoint: each read with every combination of arguments,
+// or with a sample of them. The result changes only when an ID is captured.
+func (g *Generator) CheckpointReads() (all []Request) {
+	for _, t := range g.Reads {
+		// The run's own random numbers would give each checkpoint another sample.
+		rng := rand.New(rand.NewPCG(uint64(len(all)), 0))
+		reads := []Request{{Name: t.Name, Args: map[string]json.RawMessage{}}}
+		for _, p := range t.Params {
+			reads = g.withEachArgument(reads, p)
+			if len(reads) > maxReadsPerTemplate {
+				rest := reads[1:] // the first read has no optional argument, so it returns the most
+				rng.Shuffle(len(rest), func(i, j int) { rest[i], rest[j] = rest[j], rest[i] })
+				reads = reads[:maxReadsPerTemplate]
+			}
+		}
+		all = append(all, reads...)
+	}
+	return all
+}
+
+// withEachArgument returns each of the reads with each value of a further parameter.
+func (g *Generator) withEachArgument(reads []Request, p Param) (all []Request) {
+	if p.Optional {
+		all = reads
+	}
+	values := slices.Clone(g.Pools[p.Pool])
+	for _, id := range g.captured[p.Pool] {
+		if !contains(g.Pools[p.Pool], id) {
+			values = append(values, id)
+		}
+	}
+	for _, value := range values {
+		for _, r := range reads {
+			r.Args = maps.Clone(r.Args)
+			r.Args[p.Name] = value
+			all = append(all, r)
+		}
+	}
+	return all
+}

@@ -1,0 +1,131 @@
+package api
+
+import (
+	"bytes"
+	"crypto/sha256"
+	"encoding/hex"
+	"encoding/json"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+	"unicode/utf8"
+)
+
+// The history has the body of a response up to these sizes in bytes, and otherwise a digest.
+// Only the bodies of checkpoints are compared.
+const (
+	MaxCheckpointBody = 64 << 10
+	MaxOperationBody  = 1 << 10
+)
+
+// Path selects fields of a response. Its names are separated by dots, and * matches any name. A
+// list on the way stands for each of its elements. The path "." is the whole response.
+type Path string
+
+func (p Path) names() []string {
+	return strings.FieldsFunc(string(p), func(r rune) bool { return r == '.' })
+}
+
+// IsValid reports whether p has no empty name.
+func (p Path) IsValid() bool { return p == "." || !slices.Contains(strings.Split(string(p), "."), "") }
+
+// replace returns doc with each value at the path replaced by the result of f. It changes the maps
+// and the lists of doc.
+func replace(doc any, names []string, f func(any) any) any {
+	if len(names) == 0 {
+		return f(doc)
+	}
+	switch v := doc.(type) {
+	case []any:
+		for i := range v {
+			v[i] = replace(v[i], names, f)
+		}
+	case map[string]any:
+		for _, name := range slices.Sorted(maps.Keys(v)) {
+			if names[0] != name && names[0] != "*" {
+				continue
+			}
+			v[name] = replace(v[name], names[1:], f)
+			if v[name] == (removed{}) {
+				delete(v, name)
+			}
+		}
+	}
+	return doc
+}
+
+// removed is the replacement of an ignored value.
+type removed struct{}
+
+// Rules say which parts of a response may differ.
+type Rules struct {
+	// Ignore lists the fields that may differ, and Unordered the lists that have no order.
+	Ignore    []Path `json:"ignore"`
+	Unordered []Path `json:"unordered"`
+}
+
+// Normalize returns a body as JSON in which only differences of meaning remain: it has no ignored
+// fields, and its keys and its unordered lists are sorted. A body that is not JSON becomes a string.
+func (r Rules) Normalize(body []byte) json.RawMessage {
+	doc := decode(body)
+	for _, p := range r.Ignore {
+		doc = replace(doc, p.names(), func(any) any { return removed{} })
+	}
+	// The order of a list depends on its elements, so inner lists are sorted first.
+	innerFirst := func(a, b Path) int { return len(b.names()) - len(a.names()) }
+	for _, p := range slices.SortedFunc(slices.Values(r.Unordered), innerFirst) {
+		doc = replace(doc, p.names(), sortList)
+	}
+	return encode(doc)
+}
+
+func sortList(v any) any {
+	if list, ok := v.([]any); ok {
+		slices.SortFunc(list, func(a, b any) int { return bytes.Compare(encode(a), encode(b)) })
+	}
+	return v
+}
+
+// decode returns the JSON in body, or else body as a string. Numbers keep all their digits.
+func decode(body []byte) (doc any) {
+	if !utf8.Valid(body) { // encoding would replace the invalid bytes, and so hide differences
+		return strconv.Quote(string(body))
+	}
+	dec := json.NewDecoder(bytes.NewReader(body))
+	dec.UseNumber()
+	if !json.Valid(body) || dec.Decode(&doc) != nil {
+		return string(body)
+	}
+	return doc
+}
+
+// maxCaptured bounds the IDs that one path takes from a response.
+const maxCaptured = 4
+
+// Capture returns the strings and the numbers at a path of a body.
+func Capture(body []byte, p Path) (ids []json.RawMessage) {
+	replace(decode(body), p.names(), func(v any) any {
+		list, isList := v.([]any)
+		if !isList {
+			list = []any{v}
+		}
+		for _, element := range list {
+			switch element.(type) {
+			case string, json.Number:
+				ids = append(ids, encode(element))
+			}
+		}
+		return v
+	})
+	return ids[:min(len(ids), maxCaptured)]
+}
+
+// Limit returns r with a digest in place of a body of more than size bytes.
+func (r Response) Limit(size int) Response {
+	if len(r.Body) > size {
+		sum := sha256.Sum256(r.Body)
+		r.Body, r.Digest = nil, hex.EncodeToString(sum[:8])
+	}
+	return r
+}

@@ -1,0 +1,107 @@
+package workloads
+
+import (
+	"context"
+	"errors"
+	"math/rand/v2"
+	"time"
+
+	"github.com/raftcheck/raftcheck/harness/check"
+	"github.com/raftcheck/raftcheck/harness/generator"
+	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/observe/api"
+	"github.com/raftcheck/raftcheck/internal/system/capability"
+)
+
+// wholeAPI sends the store's own requests; see package [api].
+type wholeAPI struct {
+	description *api.Description // nil until [wholeAPI.For] has found it
+}
+
+// Name implements [Workload].
+func (wholeAPI) Name() string { return api.Workload }
+
+// Doc implements [Workload].
+func (wholeAPI) Doc() string {
+	return "the store's own requests; all nodes must give the same responses, and keep them"
+}
+
+// Model implements [Workload].
+func (wholeAPI) Model() string { return api.Workload }
+
+// Functions implements [Workload].
+func (wholeAPI) Functions() []string { return []string{api.Write} }
+
+// Needs implements [Workload].
+func (wholeAPI) Needs() []sut.Ability { return []sut.Ability{sut.AbleAll(api.Workload)} }
+
+// For implements [Fitted].
+func (wholeAPI) For(s sut.System) Workload { return wholeAPI{capability.APIOf(s)} }
+
+// Checkers implements [Workload]. A run adds the checkers of the store's own requests, which [Mixed]
+// may send too.
+func (wholeAPI) Checkers() []check.Checker { return []check.Checker{noModel{}} }
+
+// noModel takes the place of the linearizability checker, so that reports say that it is missing.
+type noModel struct{}
+
+// Name implements [check.Checker].
+func (noModel) Name() string { return "linearizability" }
+
+// Check implements [check.Checker].
+func (noModel) Check(context.Context, *check.Input) check.Result {
+	return check.Result{Property: "linearizable reads and writes", Validity: check.NotObservable,
+		Reason: "linearizability was not checked, since the store's own requests have no model"}
+}
+
+// Deeds implements [Workload].
+func (wholeAPI) Deeds(*history.Op, *history.Op, history.Type) ([]check.Effect, bool) {
+	return nil, false
+}
+
+// Do implements [Workload]. A refusal is a success: the store has served the request.
+func (wholeAPI) Do(ctx context.Context, conn sut.Conn, op history.Op) history.Op {
+	sender, canSend := conn.(api.Sender)
+	invocation, isRequest := api.ResultOf(&op)
+	if !canSend || !isRequest {
+		return Complete(op, true, nil, sut.Own(errors.New("the system has no such request")))
+	}
+	result, err := sender.SendRequest(ctx, invocation.Request)
+	if !invocation.AtCheckpoint {
+		result.Response = result.Limit(api.MaxOperationBody)
+	}
+	return Complete(op, op.OnlyReads(), result, err)
+}
+
+// Operations implements [Workload].
+func (w wholeAPI) Operations(rng *rand.Rand, _ Load) Operations {
+	return beginWith(apiOps{api.NewGenerator(w.description, rng)})
+}
+
+// apiOps generates the operations of [wholeAPI].
+type apiOps struct{ *api.Generator }
+
+// Next implements [generator.Generator].
+func (o apiOps) Next(time.Duration, int) (history.Op, generator.State) {
+	return o.Generator.Next(), generator.Ready
+}
+
+// Final implements [Operations]. The last checkpoint takes the place of final reads.
+func (apiOps) Final() []history.Op { return nil }
+
+// APIGenerator returns the generator of the store's own requests, or nil if r sends none.
+func (r *requiredFirst) APIGenerator() *api.Generator {
+	ops, _ := r.Operations.(apiOps)
+	return ops.Generator
+}
+
+// APIGenerator returns the generator of the store's own requests, or nil if g sends none.
+func (g *mixedOps) APIGenerator() *api.Generator {
+	for _, ops := range g.generators {
+		if found := ops.APIGenerator(); found != nil {
+			return found
+		}
+	}
+	return nil
+}
