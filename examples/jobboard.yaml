@@ -11,6 +11,7 @@ node:
   data: /data
 port: 7100
 election_timeout: 600ms
+restart_after_disk_error: true
 events: {library: hashicorp/raft}
 status:
   path: /status
@@ -36,7 +37,7 @@ api:
     change-queue: {method: PATCH, path: /queues/$queue, json: {name: $name?, capacity: $number?, paused: $flag?}}
     delete-queue: {method: DELETE, path: /queues/$queue, query: {force: $flag?}}
     submit:
-      {method: POST, path: /queues/$queue/jobs, weight: 5, capture: {job: id},
+      {method: POST, path: /queues/$queue/jobs, capture: {job: id},
        json: {title: job $unique, priority: $number?, labels: $labels?}}
     change-job: {method: PATCH, path: /jobs/$job, json: {title: $name?, priority: $number?, labels: $labels?}}
     delete-job: {method: DELETE, path: /jobs/$job}

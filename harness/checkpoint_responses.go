@@ -62,7 +62,8 @@ func (c *responseComparer) compare(ctx context.Context, began time.Duration, set
 	var reads []*repeatedRead
 	for _, request := range c.API.CheckpointReads() {
 		if !c.abandoned[request.Name] {
-			reads = append(reads, &repeatedRead{Reading: api.Reading{Request: request}})
+			reading := api.Reading{Request: request, MustBeAnswered: c.API.MustBeAnswered(request)}
+			reads = append(reads, &repeatedRead{Reading: reading})
 		}
 	}
 	if err := c.readUntilStable(ctx, reads); err != nil || ctx.Err() != nil {
@@ -120,7 +121,8 @@ func (c *responseComparer) round(ctx context.Context, reads []*repeatedRead) {
 	}
 	running.Wait()
 	for k, read := range reads {
-		next := api.Reading{Request: read.Request, Sent: read.Sent, Changed: read.Changed}
+		next := read.Reading
+		next.Replies = nil
 		for i := range nodes {
 			if reply := replies[i][k]; reply.Nodes != nil {
 				next.Add(reply.Reply)

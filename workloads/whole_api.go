@@ -87,8 +87,16 @@ func (o apiOps) Next(time.Duration, int) (history.Op, generator.State) {
 	return o.Generator.Next(), generator.Ready
 }
 
-// Final implements [Operations]. The last checkpoint takes the place of final reads.
-func (apiOps) Final() []history.Op { return nil }
+// Final implements [Operations]. The last checkpoint compares the state, so one read is enough to
+// show that each node serves.
+func (o apiOps) Final() []history.Op {
+	for _, r := range o.CheckpointReads() {
+		if len(r.Args) == 0 && !o.IsLeaderOnly(r.Name) {
+			return []history.Op{r.Op(api.Read)}
+		}
+	}
+	return nil
+}
 
 // APIGenerator returns the generator of the store's own requests, or nil if r sends none.
 func (r *requiredFirst) APIGenerator() *api.Generator {

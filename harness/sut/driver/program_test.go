@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"os"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -47,6 +48,10 @@ func clientProgram() {
 			"capitals":  `"Swapped":false,"Value":"9"`,
 			"mute":      `"text":"done"`,
 		}
+		if a.Workload == "whole-api" {
+			fmt.Printf("{\"id\":%d,%s}\n", a.ID, echoOrError(a.Value))
+			continue
+		}
 		switch a.Key {
 		case "ends":
 			return
@@ -62,6 +67,14 @@ func clientProgram() {
 			fmt.Printf("{\"id\":%d,%s}\n", a.ID, answers[a.Key])
 		}
 	}
+}
+
+// echoOrError returns a value such as {"code":11} as an error, unless its code is negative.
+func echoOrError(value []byte) string {
+	if slices.Contains(value, '-') {
+		return `"value":` + string(value)
+	}
+	return `"error":` + string(value)
 }
 
 func programConnOf(t *testing.T) (*System, sut.KV) {

@@ -91,6 +91,7 @@ func TestSQLOnRealServers(t *testing.T) {
 		t.Run(key, func(t *testing.T) {
 			s := sqlServer{start(t), key}
 			t.Run("operations", s.testOperations)
+			t.Run("own requests", s.testOwnRequests)
 			t.Run("rollback", s.testRollback)
 			t.Run("cut connection", s.testCutConnection)
 			t.Run("lost update", s.testLostUpdate)

@@ -7,8 +7,10 @@
 package api
 
 import (
+	"bytes"
 	"context"
 	"encoding/json"
+	"maps"
 	"slices"
 	"time"
 
@@ -81,6 +83,15 @@ func (r Request) CheckpointOp() history.Op {
 	return history.Op{F: Read, Key: Key, Value: encode(Result{Request: r, AtCheckpoint: true})}
 }
 
+// String returns a text such as "submit queue=q-1 priority=5".
+func (r Request) String() string {
+	text := r.Name
+	for _, name := range slices.Sorted(maps.Keys(r.Args)) {
+		text += " " + name + "=" + Text(r.Args[name])
+	}
+	return text
+}
+
 // ID returns a text that is equal only for equal requests.
 func (r Request) ID() string { return string(encode(r)) }
 
@@ -120,9 +131,11 @@ func ResultOf(op *history.Op) (r Result, ok bool) {
 
 // encode returns v as JSON. v consists of strings, numbers and valid JSON, so that cannot fail.
 func encode(v any) json.RawMessage {
-	raw, err := json.Marshal(v)
-	if err != nil {
+	var raw bytes.Buffer
+	enc := json.NewEncoder(&raw)
+	enc.SetEscapeHTML(false) // findings quote the result
+	if err := enc.Encode(v); err != nil {
 		panic("api: encode a value as JSON: " + err.Error())
 	}
-	return raw
+	return bytes.TrimSpace(raw.Bytes())
 }

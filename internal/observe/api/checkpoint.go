@@ -45,6 +45,8 @@ type Reading struct {
 	Request
 	Sent    string  `json:"sent,omitempty"` // see [Result.Sent]
 	Replies []Reply `json:"replies"`
+	// MustBeAnswered is the result of [Generator.MustBeAnswered].
+	MustBeAnswered bool `json:"must_be_answered,omitempty"`
 	// Unchanged is how long repeated reads had returned these replies. Changed names the field that
 	// changed before that, if any.
 	Unchanged time.Duration `json:"unchanged_ns"`
@@ -189,7 +191,7 @@ func (c *Comparer) Compare(r *Reading) (Kind, Field) {
 		earlier = previous.Responses()
 	}
 	switch {
-	case len(responses) == 0 && (len(earlier) > 0 || c.failsEverywhere(r.Name)):
+	case len(responses) == 0 && (r.MustBeAnswered || len(earlier) > 0 || c.failsEverywhere(r.Name)):
 		return Fails, nil
 	case len(responses) > 0 && len(responses) < len(r.Replies):
 		return Fails, nil

@@ -28,6 +28,7 @@ type Generator struct {
 	captured map[string][]json.RawMessage // by pool, the oldest first
 	working  map[string][]json.RawMessage // the IDs that have been in no refused request lately
 	unique   int                          // the last value of [UniquePool]
+	answered map[string]bool              // the names of the reads that were answered without arguments
 	// repeat is a write that a node has just not accepted. It is sent once more, since another node
 	// may accept it. repeated is the ID of the last such write.
 	repeat   *Request
@@ -38,7 +39,7 @@ type Generator struct {
 // and other runs keep it nearly empty.
 func NewGenerator(d *Description, rng *rand.Rand) *Generator {
 	g := &Generator{Description: d, rng: rng, captured: map[string][]json.RawMessage{},
-		working: map[string][]json.RawMessage{}}
+		working: map[string][]json.RawMessage{}, answered: map[string]bool{}}
 	for i := range d.Writes {
 		t := &d.Writes[i]
 		g.writes = append(g.writes, slices.Repeat([]*Template{t}, t.Weight<<rng.IntN(3))...)
@@ -84,10 +85,17 @@ func (g *Generator) Update(done history.Op) {
 			g.setWorking(p.Pool, id, accepted)
 		}
 	}
+	if done.F == Read && accepted && len(result.Args) == 0 {
+		g.answered[result.Name] = true
+	}
 	if done.F == Write && !accepted && result.ID() != g.repeated && g.rng.IntN(2) == 0 {
 		g.repeat = &result.Request
 	}
 }
+
+// MustBeAnswered reports whether a client has got a response to a read, and no missing object can
+// explain an error now, since the read has no arguments.
+func (g *Generator) MustBeAnswered(r Request) bool { return len(r.Args) == 0 && g.answered[r.Name] }
 
 // setWorking records whether the latest request with an ID was accepted.
 func (g *Generator) setWorking(pool string, id json.RawMessage, works bool) {

@@ -3,11 +3,13 @@ package runreport
 import (
 	"cmp"
 	"encoding/json"
+	"fmt"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/internal/observe/api"
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
 )
 
@@ -203,8 +205,20 @@ func newCall(h *history.History, c history.Call, evidence bool) Call {
 			response = done.Value
 		}
 	}
-	s.Text = phrase.Truncate(callText(op.F, op.Value, response), limit)
+	s.Text = callText(op.F, op.Value, response)
+	if request, ok := api.ResultOf(&op); ok {
+		s.Text = requestText(request, response)
+	}
+	s.Text = phrase.Truncate(s.Text, limit)
 	return s
+}
+
+// requestText is [callText] for one of the store's own requests.
+func requestText(r api.Result, response json.RawMessage) string {
+	if json.Unmarshal(response, &r) != nil {
+		return r.String()
+	}
+	return fmt.Sprintf("%s = %d %s", r.Request, r.Status, valueText(r.Body))
 }
 
 // callText returns a short form of an operation, such as "read = 3". It omits a response that only

@@ -11,8 +11,10 @@ import (
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run/plant"
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/harness/report"
 	"github.com/raftcheck/raftcheck/harness/store"
 	"github.com/raftcheck/raftcheck/internal/faultinfo/faultname"
+	"github.com/raftcheck/raftcheck/internal/observe/api"
 	"github.com/raftcheck/raftcheck/workloads"
 )
 
@@ -42,6 +44,10 @@ func operationControl(name string, examine func(*opsRun, context.Context) contro
 // prepareOperations shortens the user's run. Each further run has the next workload of the night
 // and is twice as long, up to the user's own time limit.
 func prepareOperations(_ context.Context, a *attempt) (outcome, error) {
+	if a.userSpec.Workload.Name() == api.Workload {
+		return outcome{result: report.ControlNotPossible,
+			text: "the store's own requests have no model, which this control needs"}, nil
+	}
 	cfg, n := &a.cfg, len(a.earlierAttempts)
 	// At a low rate, allow twice the time in which plant.MaxOps operations are expected to misbehave.
 	seconds := 2 * plant.MaxOps * plant.Rarity / cfg.Rate
@@ -75,7 +81,8 @@ func (a *attempt) nightWorkloads() []string {
 	cfg := a.setup.Config
 	names := []string{cfg.Workload}
 	for _, name := range append([]string{"mixed", "register", "counter"}, a.setup.Workloads...) {
-		if slices.Contains(names, name) || !slices.Contains(a.setup.Workloads, name) {
+		if slices.Contains(names, name) || name == api.Workload ||
+			!slices.Contains(a.setup.Workloads, name) {
 			continue
 		}
 		cfg.Workload = name

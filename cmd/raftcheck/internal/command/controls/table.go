@@ -33,7 +33,7 @@ func allControls() []control {
 		operationControl(plant.StaleRead, (*opsRun).examineStaleRead),
 		operationControl(plant.RefusedButDone, (*opsRun).examineRefusedButDone),
 		operationControl(plant.AppliedTwice, (*opsRun).examineAppliedTwice),
-		missingFsync(), crash(), outage()}
+		divergedReplica(), missingFsync(), crash(), outage()}
 }
 
 // attempt is one run of a control.

@@ -34,10 +34,8 @@ func (s Space) pastsAreDue(n int) bool {
 // generatePasts returns the settings and the plan of the nth run. The plan is nil if the cluster does
 // not allow it.
 func (s Space) generatePasts(n int) (config.Config, *nemesis.Schedule) {
+	s.omitted = featureSet{largeCluster: true} // three nodes are enough for three pasts
 	b := s.newRunBuilder(rand.New(rand.NewPCG(s.Base.Seed+1, uint64(n))), true)
-	if !s.isFixed("nodes") && s.Base.Nodes == Nodes {
-		b.cfg.Nodes = Nodes // enough for three pasts
-	}
 	cluster := pasts.Cluster{Nodes: b.cfg.Nodes, Leaderless: b.cluster().Leaderless,
 		ElectionTimeout: b.electionTimeout(), Has: b.hasFault}
 	if !cluster.Fits() {

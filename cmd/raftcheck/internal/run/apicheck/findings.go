@@ -24,7 +24,7 @@ const (
 
 // newFinding returns a finding about a reading. summary is its first line.
 func (c *checkpoint) newFinding(of class.Class, r reading, summary string) check.Finding {
-	text := summary + "\nThe read was:\n  " + oneLine(r.Sent, r.ID())
+	text := summary + "\nThe read was:\n  " + oneLine(r.Sent, r.String())
 	return check.Finding{Class: string(of), Request: r.Name, Time: c.Began, Text: text}
 }
 
@@ -45,7 +45,7 @@ func addReplies(f *check.Finding, replies []api.Reply, field api.Field, when str
 // describeResponse returns a response with one field on each line.
 func describeResponse(r api.Response) string {
 	var body bytes.Buffer
-	if json.Indent(&body, r.Body, "", "  ") != nil {
+	if r.Body == nil || json.Indent(&body, []byte(api.Field{}.ValueIn(r)), "", "  ") != nil {
 		body.WriteString("a large body with the digest " + r.Digest)
 	}
 	return fmt.Sprintf("status %d\n%s", r.Status, &body)
@@ -61,19 +61,24 @@ func oneLine(text, fallback string) string {
 
 // describePasts returns a line for each node, with what it had been through before a checkpoint.
 func (c *checkpoint) describePasts(h *history.History, nodes []string) (text string) {
+	var untouched []string
 	for _, node := range nodes {
 		faults := faultsBetween(h, 0, c.Began, node)
-		past := "no fault"
-		if len(faults) > 0 {
-			past = phrase.List(faults[max(len(faults)-maxPastFaults, 0):])
+		if node == c.Leader {
+			node += " (the leader)"
 		}
+		if len(faults) == 0 {
+			untouched = append(untouched, node)
+			continue
+		}
+		past := phrase.List(faults[max(len(faults)-maxPastFaults, 0):])
 		if len(faults) > maxPastFaults {
 			past = phrase.Count(len(faults), "fault") + ", most recently " + past
 		}
-		if node == c.Leader {
-			node += ", the leader,"
-		}
 		text += fmt.Sprintf("\n%s had been through %s.", node, past)
+	}
+	if len(untouched) > 0 {
+		text += "\nNo fault had hit " + phrase.List(untouched) + "."
 	}
 	return text
 }

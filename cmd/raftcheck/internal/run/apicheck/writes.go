@@ -168,6 +168,6 @@ func followerFinding(argument string, pairs [][2]request) check.Finding {
 		Text: fmt.Sprintf("No follower accepted the write %s, and %d times the leader accepted it "+
 			"right afterwards.\nFor example:\n  %s\n  %s: %s\n  %s: %s\n"+
 			"If only the leader serves, add \"serves: leader\" to the system file.", subject, len(pairs),
-			oneLine(accepted.Sent, accepted.ID()), refused.begin.Node, refused.describe(),
+			oneLine(accepted.Sent, accepted.String()), refused.begin.Node, refused.describe(),
 			accepted.begin.Node, accepted.describe())}
 }

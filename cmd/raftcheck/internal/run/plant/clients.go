@@ -14,6 +14,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/driver"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/observe/api"
 )
 
 // The controls that [Wrap] plants.
@@ -22,6 +23,8 @@ const (
 	StaleRead      = "stale-read"
 	RefusedButDone = "refused-but-done"
 	AppliedTwice   = "applied-twice"
+	// DivergedReplica acts only on the store's own requests, and the other controls never do.
+	DivergedReplica = "diverged-replica"
 )
 
 // OpsFile is the file of a run that lists every [Op].
@@ -82,6 +85,8 @@ func Wrap(
 		c.do = c.refuseWrites(RefusalRulesOf(*cfg).HasFailRule)
 	case AppliedTwice:
 		c.do = c.repeatWrites()
+	case DivergedReplica:
+		c.do = c.divergeReplica()
 	default:
 		return inner
 	}
@@ -90,6 +95,9 @@ func Wrap(
 
 // Do implements [harness.Clients].
 func (c *plantingClients) Do(ctx context.Context, op history.Op) driver.Done {
+	if (op.Key == api.Key) != (c.cfg.Control == DivergedReplica) {
+		return c.Driver.Do(ctx, op)
+	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	done := c.do(ctx, op)

@@ -2,11 +2,14 @@ package plant
 
 import (
 	"bytes"
+	"cmp"
 	"context"
+	"encoding/json"
 	"strconv"
 
 	"github.com/raftcheck/raftcheck/harness/driver"
 	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/internal/observe/api"
 )
 
 type doFunc = func(context.Context, history.Op) driver.Done
@@ -111,6 +114,29 @@ func (c *plantingClients) repeatWrites() doFunc {
 			if c.send(ctx, duplicate).Op.Type != history.Fail {
 				c.record(earlier)
 			}
+		}
+		return done
+	}
+}
+
+// divergeReplica changes the responses of one node to the store's own reads: those of the first node
+// that answers a read of a checkpoint.
+func (c *plantingClients) divergeReplica() doFunc {
+	diverged := ""
+	return func(ctx context.Context, op history.Op) driver.Done {
+		done := c.send(ctx, op)
+		result, _ := api.ResultOf(&done.Op)
+		if invocation, _ := api.ResultOf(&op); !invocation.AtCheckpoint || done.Op.Type != history.Ok {
+			return done
+		}
+		responder := cmp.Or(done.Op.ServedBy, op.Node)
+		if diverged == "" {
+			diverged = responder
+			c.record(op)
+		}
+		if responder == diverged {
+			result.Body, result.Digest = json.RawMessage(`"planted by a control"`), ""
+			done.Op.Value, _ = json.Marshal(result) // it was decoded from JSON
 		}
 		return done
 	}

@@ -97,7 +97,7 @@ func (a *APISpec) Description() *api.Description {
 	templates := func(key string) (all []api.Template) {
 		for _, r := range a.requests(key) {
 			all = append(all, api.Template{Name: r.From.Key, Params: r.params(pools),
-				Weight: cmp.Or(r.Weight, 1), LeaderOnly: r.Leader})
+				Weight: r.weight(), LeaderOnly: r.Leader})
 		}
 		return all
 	}
@@ -136,6 +136,15 @@ func statusRange(first, last int) (all []int) {
 
 // maxWeight bounds the weight of a write.
 const maxWeight = 100
+
+// weight returns the weight of r. By default, a write that captures IDs is more frequent than the
+// others, since it creates the objects that they need.
+func (r *APIRequest) weight() int {
+	if len(r.Capture) > 0 {
+		return cmp.Or(r.Weight, 4)
+	}
+	return cmp.Or(r.Weight, 1)
+}
 
 var (
 	validPoolName    = regexp.MustCompile(`^` + parameterName + `$`)

@@ -1,0 +1,51 @@
+package controls
+
+import (
+	"context"
+
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run/plant"
+	"github.com/raftcheck/raftcheck/harness/check"
+	"github.com/raftcheck/raftcheck/harness/report"
+	"github.com/raftcheck/raftcheck/internal/finding/class"
+	"github.com/raftcheck/raftcheck/internal/observe/api"
+	"github.com/raftcheck/raftcheck/internal/system/capability"
+)
+
+// divergedReplica is the control in which one node gives other responses to the store's own reads.
+func divergedReplica() control {
+	return control{name: plant.DivergedReplica, prepare: prepareReplica, examine: examineReplica}
+}
+
+func prepareReplica(_ context.Context, a *attempt) (outcome, error) {
+	if capability.APIOf(a.userSpec.System) == nil {
+		return outcome{result: report.ControlNotPossible,
+			text: `the system has no section "api" with its own requests`}, nil
+	}
+	a.cfg.Workload, a.cfg.Plan, a.cfg.Faults, a.cfg.Paced = api.Workload, "", []string{"none"}, true
+	a.cfg.TimeLimit = firstOpsRunTime
+	spec, err := run.Resolve(a.env.Catalog, a.cfg, nil)
+	if err == nil {
+		err = spec.PlanPasts(func(string) bool { return false })
+	}
+	a.cfg, a.plan = spec.Config, spec.Plan
+	return outcome{}, err
+}
+
+func examineReplica(_ context.Context, a *attempt) (controlCriteria, error) {
+	var planted []plant.Op
+	if err := a.readJSON(plant.OpsFile, &planted); err != nil {
+		return controlCriteria{}, err
+	}
+	criteria := controlCriteria{ifUnnoticed: undecided("no node answered a read at a checkpoint"),
+		concerns: func(_ check.Result, f check.Finding) bool {
+			// If only the leader answers, the difference shows when another node leads.
+			return f.Class == string(class.ResponsesDiffer) || f.Class == string(class.StateChanged)
+		}}
+	if len(planted) > 0 {
+		criteria.ifUnnoticed = outcome{result: report.ControlMissed,
+			text:   "one node gave other responses, but they were not compared with those of another node",
+			advice: `add a read that each node answers itself, or "transfer", so that nodes lead in turn`}
+	}
+	return criteria, nil
+}
