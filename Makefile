@@ -146,7 +146,7 @@ image: node ## the image of a raftnode; needs no registry
 .PHONY: findings
 findings: ## rewrite internal/testkit/findingtest/testdata/findings.md, the wording of every finding
 	RAFTCHECK_UPDATE_FINDINGS=1 $(GO) test -count=1 -run TestFindingExamples \
-		./harness ./harness/check/... ./linearizability/... ./workloads/...
+		./harness ./harness/check/... ./linearizability/... ./workloads/... ./cmd/raftcheck/internal/run
 
 .PHONY: results
 results: ## write the figures of docs/results and of the list of real bugs into the pages

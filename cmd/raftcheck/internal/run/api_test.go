@@ -94,7 +94,7 @@ func wrongIf(name string, holds func(*listStore, listCall) bool, body any, err e
 	}}
 }
 
-func TestBugsBehindTheStoresOwnRequestsAreFound(t *testing.T) {
+func TestFindingExamplesOfTheStoresOwnRequests(t *testing.T) {
 	empty := map[string]any{"items": []int{}}
 	restarted := func(s *listStore, c listCall) bool { return c.node == "n3" && s.had("kill n3") }
 	after := func(fault string) func(*listStore, listCall) bool {

@@ -36,6 +36,7 @@ spec:
   transfer: The request that makes the leader hand over to the node .To.
   errors: Rules for the responses to all requests, tried after the request's own rules.
   program: A client program, in place of the requests.
+  api: The store's own writes and reads, which are tested without a model.
   kinds: The kinds of node, such as voters and gateways.
   sharded: Whether the store has several Raft groups that "groups" cannot describe.
   groups: The fixed Raft groups of the store. Faults are aimed at single groups, and each group is checked.
@@ -196,8 +197,26 @@ rule.is:
   absent: The key does not exist.
   other: A cas found another value.
   follower: The node is not the leader. Only for responses to status.
+  refused: The store has declined one of its own requests, which is an ordinary response. Only in the section api.
   fail: The operation did not happen, and never will.
   unknown: The operation may have happened.
+apiSpec:
+  pools: The values of arguments, by the name of their pool. A request has $NAME in place of an argument.
+  writes: The requests that change the store, by name.
+  reads: The requests whose responses are compared between nodes, by name.
+  answers: Rules for the responses to all these requests, tried after the request's own rules.
+  settle: How long the state may change by itself after a write, as when an object expires.
+  ignore: &ignore The paths of the fields that may differ, such as header.term or jobs.*.age.
+  unordered: &unordered The paths of the lists that have no order.
+apiRequest:
+  <<: *request
+  json: The body or the gRPC message, written as YAML. $NAME? is an optional argument.
+  query: The names and values of the query of the URL. $NAME? is an optional argument.
+  capture: The path of the IDs in a successful response, by the pool to which they are added.
+  weight: How often the write is sent, from 1 to 100. The default is 4 with capture, and otherwise 1.
+  leader: Whether only the leader answers the read, even if followers forward it.
+  ignore: *ignore
+  unordered: *unordered
 initSpec:
   <<: *request
   for: "The nodes that the step is sent to in turn: first (the default), others, all, or the name of a kind."
@@ -320,7 +339,7 @@ Load:
   burst: Multiplies the rate in the last fifth of every burst_every.
   burst_every: The time between the starts of two bursts.
   lull: The length of write pauses, in which clients only read.
-  clients: "Which clients change their node after a failure: half, roaming (all) or pinned (none)."
+  clients: "Which clients change their node after a failure: half, roaming (all), pinned (none), or rotating (all, and they use every node in turn)."
   focus: The first letter of the keys to which the workload mixed sends most operations.
   readers: "Additional clients that only read: each (a client for each node) or none."
   parts: Whether the workload mixed has watches and leases (all) or not (basic).
@@ -340,6 +359,7 @@ Step:
   within: How long the fault waits for its event or window.
   during: The window that the fault waits for, such as catch-up.
   scenario: The scenario that the step is a part of. Such steps wait for the earlier steps.
+  checkpoint: "Compares the responses to the store's own reads: after the step, or around it, with no writes between."
   keep_majority: Whether to skip the fault if it would leave no healthy quorum.
   params: The parameters of the fault, by name.
   chosen: The fault's random choices in an earlier run, which it repeats.

@@ -54,7 +54,7 @@ func definitionName(t reflect.Type) string {
 	if path.Base(t.PkgPath()) != "sysfile" {
 		return t.Name()
 	}
-	name := strings.Replace(t.Name(), "SQL", "sql", 1)
+	name := strings.NewReplacer("SQL", "sql", "API", "api").Replace(t.Name())
 	return strings.ToLower(name[:1]) + name[1:]
 }
 

@@ -18,19 +18,20 @@ import (
 // APISpec is the section "api", which lists the store's own requests; see package [api].
 type APISpec struct {
 	From    yamldoc.Value
-	Pools   map[string][]yamldoc.Value `json:"pools"`
-	Writes  map[string]*APIRequest     `json:"writes"`
-	Reads   map[string]*APIRequest     `json:"reads"`
-	Answers []Rule                     `json:"answers"` // applied after the rules of each request
-	Settle  time.Duration              `json:"settle"`
+	Pools   map[string][]json.RawMessage `json:"pools"`
+	Writes  map[string]*APIRequest       `json:"writes"`
+	Reads   map[string]*APIRequest       `json:"reads"`
+	Answers []Rule                       `json:"answers"` // applied after the rules of each request
+	Settle  time.Duration                `json:"settle"`
 	api.Rules
 }
 
 // APIRequest is a write or a read of the section "api". With a client program it has no protocol.
 type APIRequest struct {
 	OpSpec
-	JSON  yamldoc.Value `json:"json"`
-	Query yamldoc.Value `json:"query"`
+	// JSON and Query only declare their keys. Their values are read from From, in the order of the file.
+	JSON  json.RawMessage            `json:"json"`
+	Query map[string]json.RawMessage `json:"query"`
 	// Capture has the path of IDs in the response, by the pool to which they are added.
 	Capture map[string]api.Path `json:"capture"`
 	Weight  int                 `json:"weight"`
@@ -87,8 +88,8 @@ func (a *APISpec) Description() *api.Description {
 		return nil
 	}
 	d := &api.Description{Pools: map[string][]json.RawMessage{}, Settle: a.Settle}
-	for name, values := range a.Pools {
-		for _, v := range values {
+	for name := range a.Pools {
+		for _, v := range a.From.At("pools").At(name).List() { // unlike a.Pools, it has null values
 			raw, _ := v.MarshalJSON() // it never fails
 			d.Pools[name] = append(d.Pools[name], raw)
 		}
@@ -205,8 +206,8 @@ func (s *Spec) validateAPIRequest(errs *Errors, r *APIRequest, pools []string) {
 		"the client program sends this request; put its arguments under \"json\"")
 	errs.AddIf(r.From.Has("json") && (r.From.Has("body") || r.From.Has("resp") || r.From.Has("sql")),
 		at("json"), "this key cannot be combined with \"body\", \"resp\" or \"sql\"")
-	errs.AddIf(r.From.Has("query") && !(r.From.Has("path") && r.Query.IsMap()), at("query"),
-		"want the names and the values of the query of an HTTP request, such as {state: $state}")
+	errs.AddIf(r.From.Has("query") && !r.From.Has("path"), at("query"),
+		"this key is for the query of an HTTP request")
 	errs.AddIf(r.From.Has("value"), at("value"), "the whole response is compared; remove this key")
 	errs.AddIf(r.Weight < 0 || r.Weight > maxWeight, at("weight"), "want 1 to %d", maxWeight)
 	for pool, path := range r.Capture {

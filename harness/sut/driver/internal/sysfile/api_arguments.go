@@ -144,7 +144,7 @@ func (f filler) request(op OpSpec) *OpSpec {
 // fill returns r as an ordinary request, and the value of its key "json", or nil.
 func (r *APIRequest) fill(f filler) (op *OpSpec, body json.RawMessage) {
 	op = f.request(r.OpSpec)
-	if query := f.query(r.Query); query != "" && op.Path.Template != nil {
+	if query := f.query(r.From.At("query")); query != "" && op.Path.Template != nil {
 		separator := "?"
 		if strings.Contains(r.Path.Source(), "?") {
 			separator = "&"
@@ -152,7 +152,7 @@ func (r *APIRequest) fill(f filler) (op *OpSpec, body json.RawMessage) {
 		op.Path = op.Path.WithSource(op.Path.Source() + separator + tmpl.Literal(query))
 	}
 	if r.From.Has("json") {
-		body = f.json(r.JSON)
+		body = f.json(r.From.At("json"))
 		op.Body = op.Body.WithSource(tmpl.Literal(string(body)))
 		if op.Path.Template != nil {
 			op.Type = cmp.Or(op.Type, "application/json")
