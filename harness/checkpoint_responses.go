@@ -113,6 +113,9 @@ func (c *responseComparer) readUntilStable(ctx context.Context, reads []*repeate
 func (c *responseComparer) round(ctx context.Context, reads []*repeatedRead) {
 	began, nodes := c.now(), c.in.survivors(c.in.serving)
 	leader := string(c.in.servingLeader(""))
+	if !slices.Contains(nodes, leader) && len(nodes) > 0 {
+		leader = nodes[0] // it has to forward the reads that only an unknown leader answers
+	}
 	replies := make([][]nodeReply, len(nodes)) // by node and read
 	reader := c.in.newDirectReader()
 	var running sync.WaitGroup

@@ -13,24 +13,23 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
-	wal "github.com/hashicorp/raft-wal"
+	raftboltdb "github.com/hashicorp/raft-boltdb/v2"
 )
 
 // node is one member of the cluster.
 type node struct {
 	id      raft.ServerID
 	raft    *raft.Raft
-	logs    logStore
+	logs    raft.LogStore
 	machine *machine
 }
 
 // openNode starts Raft on a data directory, and bootstraps the cluster if the directory is new.
 func openNode(id, addr, cluster, data string) (*node, error) {
-	dir := filepath.Join(data, "wal")
-	if err := os.MkdirAll(dir, 0o750); err != nil {
+	if err := os.MkdirAll(data, 0o750); err != nil {
 		return nil, err
 	}
-	store, err := wal.Open(dir)
+	store, err := raftboltdb.NewBoltStore(filepath.Join(data, "raft.db"))
 	if err != nil {
 		return nil, fmt.Errorf("open log: %w", err)
 	}
@@ -43,7 +42,7 @@ func openNode(id, addr, cluster, data string) (*node, error) {
 	if err != nil {
 		return nil, fmt.Errorf("listen for peers: %w", err)
 	}
-	n := &node{id: raft.ServerID(id), logs: logStore{store}, machine: newMachine()}
+	n := &node{id: raft.ServerID(id), logs: store, machine: newMachine()}
 	n.raft, err = raft.NewRaft(raftConfig(n.id), n.machine, n.logs, store, snapshots, transport)
 	if err != nil {
 		return nil, fmt.Errorf("start Raft: %w", err)
@@ -134,20 +133,4 @@ func (n *node) transfer(r *http.Request) response {
 		return ok(object{"leader": to})
 	}
 	return invalid("%q is not a member", to)
-}
-
-// logStore hides compacted entries. The WAL can still return them, and a leader that finds them
-// sends them to a follower instead of a snapshot.
-type logStore struct{ *wal.WAL }
-
-// GetLog implements [raft.LogStore].
-func (s logStore) GetLog(index uint64, entry *raft.Log) error {
-	first, err := s.FirstIndex()
-	if err != nil {
-		return err
-	}
-	if first == 0 || index < first {
-		return raft.ErrLogNotFound
-	}
-	return s.WAL.GetLog(index, entry)
 }

@@ -56,7 +56,7 @@ func (s *Spec) addCheckpoints(plan *nemesis.Schedule) {
 // requests, and the user has chosen neither its faults nor its clients.
 func (s *Spec) PlanPasts(isSetByUser func(flag string) bool) error {
 	chosenByUser := slices.ContainsFunc([]string{"faults", "concurrency", "load"}, isSetByUser)
-	cluster := pasts.Cluster{Nodes: s.Config.Nodes, Leaderless: s.Capabilities.Leaderless,
+	cluster := pasts.Cluster{Nodes: s.Config.Nodes, System: s.Capabilities,
 		ElectionTimeout: cmp.Or(s.Capabilities.ElectionTimeout, time.Second), Has: s.mayHave}
 	if s.Workload.Name() != api.Workload || s.Plan != nil || !s.Config.Paced || chosenByUser ||
 		!cluster.Fits() {

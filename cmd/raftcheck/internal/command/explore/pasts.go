@@ -7,6 +7,7 @@ import (
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run/pasts"
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/internal/observe/api"
+	"github.com/raftcheck/raftcheck/internal/system/capability"
 	"github.com/raftcheck/raftcheck/nemesis"
 )
 
@@ -36,7 +37,7 @@ func (s Space) pastsAreDue(n int) bool {
 func (s Space) generatePasts(n int) (config.Config, *nemesis.Schedule) {
 	s.omitted = featureSet{largeCluster: true} // three nodes are enough for three pasts
 	b := s.newRunBuilder(rand.New(rand.NewPCG(s.Base.Seed+1, uint64(n))), true)
-	cluster := pasts.Cluster{Nodes: b.cfg.Nodes, Leaderless: b.cluster().Leaderless,
+	cluster := pasts.Cluster{Nodes: b.cfg.Nodes, System: capability.Of(b.System),
 		ElectionTimeout: b.electionTimeout(), Has: b.hasFault}
 	if !cluster.Fits() {
 		return b.cfg, nil

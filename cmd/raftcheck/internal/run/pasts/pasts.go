@@ -16,6 +16,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/internal/faultinfo/faultname"
 	"github.com/raftcheck/raftcheck/internal/observe/api"
+	"github.com/raftcheck/raftcheck/internal/system/capability"
 	"github.com/raftcheck/raftcheck/internal/timing"
 	"github.com/raftcheck/raftcheck/nemesis"
 )
@@ -23,7 +24,7 @@ import (
 // Cluster is what a plan may rely on.
 type Cluster struct {
 	Nodes           int
-	Leaderless      bool
+	System          capability.Set
 	ElectionTimeout time.Duration
 	// Has reports whether the run may have a fault.
 	Has func(fault string) bool
@@ -98,9 +99,12 @@ func (b *builder) add(fault string, target nemesis.Target, length time.Duration,
 	b.now += length
 }
 
+// knowsLeader reports whether a step can aim at the leader of the data.
+func (b *builder) knowsLeader() bool { return !b.System.Leaderless && !b.System.MixesGroups() }
+
 // follower returns the target for one node that does not lead.
 func (b *builder) follower() nemesis.Target {
-	if b.Leaderless {
+	if !b.knowsLeader() {
 		return nemesis.Minority
 	}
 	return nemesis.Follower
@@ -136,7 +140,7 @@ func (b *builder) killAfterWrites() {
 func (b *builder) letSubjectLead() {
 	b.write(200*time.Millisecond, 600*time.Millisecond)
 	switch {
-	case b.Leaderless:
+	case !b.knowsLeader():
 	case b.Has(faultname.MembershipTransfer):
 		b.add(faultname.MembershipTransfer, subject, brief, api.Around)
 	case b.Has(faultname.Pause):
