@@ -51,7 +51,7 @@ func (r *run) planCheckpoints(in *interpreter, w *watcher) {
 // compare records the responses of a checkpoint that began at the time began.
 func (c *responseComparer) compare(ctx context.Context, began time.Duration, settled bool) error {
 	in := c.in
-	record := api.Checkpoint{Began: began, NoWrites: in.lastWrite == c.lastWrite,
+	record := api.Checkpoint{Began: began, NoWrites: in.lastWrite == c.lastWrite && !in.hasLeases,
 		Leader: string(in.servingLeader(""))}
 	c.lastWrite, c.unsettled = in.lastWrite, !settled
 	c.comparer.Begin(record.NoWrites)

@@ -33,8 +33,10 @@ type worker struct {
 	// nodeByGroup holds the nodeIndex of a roaming worker for each Raft group, since each group has
 	// its own leader.
 	nodeByGroup map[string]int
-	// turns counts the calls of [interpreter.rotate].
-	turns int
+	// turns counts the calls of [interpreter.rotate]. processByNode has the process of a rotating
+	// worker for each node, so that it keeps its connections.
+	turns         int
+	processByNode map[int]history.Process
 	// failures counts its operations since the last one that succeeded.
 	failures int
 }
@@ -49,6 +51,7 @@ type workerResult struct {
 func (in *interpreter) addWorker(w *worker) int {
 	w.queue, w.process = make(chan history.Op, 1), in.nextProcess
 	w.nodeIndex, w.nodeByGroup = w.ordinal%len(in.serving), map[string]int{}
+	w.processByNode = map[int]history.Process{}
 	in.nextProcess++
 	in.workers = append(in.workers, w)
 	i := len(in.workers) - 1
@@ -124,7 +127,6 @@ func (in *interpreter) startOperation(
 // dispatch records the invocation of op and gives it to a worker.
 func (in *interpreter) dispatch(i int, op history.Op, now time.Duration) error {
 	w := in.workers[i]
-	op.Process, op.Type, op.Time = w.process, history.Invoke, now
 	w.began, w.busy = now, true
 	op.Group = in.system.GroupOf(op.Key)
 	if index, known := w.nodeByGroup[op.Group]; known {
@@ -133,6 +135,7 @@ func (in *interpreter) dispatch(i int, op history.Op, now time.Duration) error {
 	if in.rotates && w.roams {
 		in.rotate(w, op.Group)
 	}
+	op.Process, op.Type, op.Time = w.process, history.Invoke, now
 	if op.Node == "" {
 		op.Node = string(in.targets[w.nodeIndex].ID)
 	}
@@ -180,6 +183,7 @@ func (in *interpreter) recordResult(result workerResult, gen generator.Generator
 	if result.Op.Type == history.Info {
 		w.process = in.nextProcess
 		in.nextProcess++
+		delete(w.processByNode, w.nodeIndex)
 	}
 	// A watch may succeed on a node that is cut off, so it says nothing about the service.
 	if result.Op.F != timeline.Watch {
@@ -188,6 +192,7 @@ func (in *interpreter) recordResult(result workerResult, gen generator.Generator
 	}
 	if !result.Op.OnlyReads() {
 		in.lastWrite = in.now()
+		in.hasLeases = in.hasLeases || result.Op.F == "grant"
 	}
 	in.trackLeaderHint(result.Leader)
 	in.roam(w, result.Done)
@@ -260,4 +265,9 @@ func (in *interpreter) rotate(w *worker, group string) {
 	case leader >= 0 && (usesFollowers || w.failures == 0): // after a failure, the worker has roamed
 		w.nodeIndex = leader
 	}
+	if _, ok := w.processByNode[w.nodeIndex]; !ok {
+		w.processByNode[w.nodeIndex] = in.nextProcess
+		in.nextProcess++
+	}
+	w.process = w.processByNode[w.nodeIndex]
 }

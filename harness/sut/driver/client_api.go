@@ -20,12 +20,7 @@ var errAPIUnsafe = errors.New("the store's own requests could change any data in
 
 // API returns the requests of the section "api". It returns nil if the file has none, or describes
 // a running cluster.
-func (s *System) API() *api.Description {
-	if s.spec.Attach != nil {
-		return nil
-	}
-	return s.spec.API.Description()
-}
+func (s *System) API() *api.Description { return s.api }
 
 // apiCall is a request of the section "api" with its arguments.
 type apiCall struct {

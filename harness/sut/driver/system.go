@@ -24,6 +24,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/harness/sut/driver/internal/program"
 	"github.com/raftcheck/raftcheck/harness/sut/driver/internal/sysfile"
+	"github.com/raftcheck/raftcheck/internal/observe/api"
 	"github.com/raftcheck/raftcheck/internal/system/attachspec"
 )
 
@@ -40,6 +41,7 @@ type System struct {
 	members  membership
 
 	consistency string              // what transactions promise unless the file says otherwise
+	api         *api.Description    // see [System.API]
 	attached    *attachspec.Cluster // nil if raftcheck starts the nodes
 }
 
@@ -62,6 +64,8 @@ func New(ref sut.Ref) (*System, error) {
 		launcher: program.Launcher{Attached: spec.Attach != nil, Dir: l.dir}}
 	if spec.Attach != nil {
 		s.scope.choosePrefix()
+	} else {
+		s.api = spec.API.Description()
 	}
 	if s.requests, err = newRequestBackend(ref, l, s.scope); err != nil {
 		return nil, err

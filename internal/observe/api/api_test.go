@@ -97,8 +97,8 @@ func jobs() *Description {
 	job := Param{Name: "job", Pool: "job"}
 	label := Param{Name: "label", Pool: "label", Optional: true}
 	return &Description{Pools: map[string][]json.RawMessage{"label": {[]byte(`"x"`)}},
-		Writes: []Template{{Name: "create", Weight: 1, Params: []Param{label}},
-			{Name: "delete", Weight: 1, Params: []Param{job}}},
+		Writes: []Template{{Name: "create", Weight: 2, Params: []Param{label}},
+			{Name: "delete", Weight: 2, Params: []Param{job}}},
 		Reads: []Template{{Name: "get", Params: []Param{job, label}}}}
 }
 

@@ -125,3 +125,6 @@ func Text(arg json.RawMessage) (text string) {
 	}
 	return text
 }
+
+// Quote returns a text as a JSON string.
+func Quote(text string) json.RawMessage { return encode(text) }

@@ -16,6 +16,8 @@ const (
 	readOneIn = 5
 	// Most arguments are among a few captured IDs that have worked lately, so that requests collide.
 	maxWorkingIDs = 4
+	// rareRatio is how many times less often a rare write is sent.
+	rareRatio = 8
 	// maxReadsPerTemplate bounds the reads of one kind at a checkpoint.
 	maxReadsPerTemplate = 24
 )
@@ -23,12 +25,13 @@ const (
 // Generator chooses the requests of a run. One goroutine uses it.
 type Generator struct {
 	*Description
-	rng      *rand.Rand
-	writes   []*Template                  // each as often as its weight in this run
-	captured map[string][]json.RawMessage // by pool, the oldest first
-	working  map[string][]json.RawMessage // the IDs that have been in no refused request lately
-	unique   int                          // the last value of [UniquePool]
-	answered map[string]bool              // the names of the reads that were answered without arguments
+	rng        *rand.Rand
+	writes     []*Template                  // each as often as its weight in this run
+	captured   map[string][]json.RawMessage // by pool, the oldest first
+	working    map[string][]json.RawMessage // the IDs that have been in no refused request lately
+	unique     int                          // the last value of [UniquePool]
+	answered   map[string]bool              // the names of the reads that were answered without arguments
+	hasWritten bool                         // a write has been accepted
 	// repeat is a write that a node has just not accepted. It is sent once more, since another node
 	// may accept it. repeated is the ID of the last such write.
 	repeat   *Request
@@ -36,13 +39,18 @@ type Generator struct {
 }
 
 // NewGenerator returns a generator with random weights, so that some runs build up a large state,
-// and other runs keep it nearly empty.
+// and other runs keep it nearly empty. One in three writes with the lowest weight becomes rare, so
+// that it does not always remove the damage that other writes have done.
 func NewGenerator(d *Description, rng *rand.Rand) *Generator {
 	g := &Generator{Description: d, rng: rng, captured: map[string][]json.RawMessage{},
 		working: map[string][]json.RawMessage{}, answered: map[string]bool{}}
 	for i := range d.Writes {
 		t := &d.Writes[i]
-		g.writes = append(g.writes, slices.Repeat([]*Template{t}, t.Weight<<rng.IntN(3))...)
+		weight := t.Weight * rareRatio << rng.IntN(3)
+		if t.Weight == 1 && rng.IntN(3) == 0 {
+			weight = 1
+		}
+		g.writes = append(g.writes, slices.Repeat([]*Template{t}, weight)...)
 	}
 	return g
 }
@@ -59,7 +67,11 @@ func (g *Generator) Next() history.Op {
 		}
 	}
 	for { // a valid description has a write that needs no captured ID
-		if r, ok := g.fill(g.writes[g.rng.IntN(len(g.writes))]); ok {
+		t := g.writes[g.rng.IntN(len(g.writes))]
+		if !g.hasWritten { // an empty store may accept only one of the writes, however rare
+			t = &g.Writes[g.rng.IntN(len(g.Writes))]
+		}
+		if r, ok := g.fill(t); ok {
 			return r.Op(Write)
 		}
 	}
@@ -85,6 +97,7 @@ func (g *Generator) Update(done history.Op) {
 			g.setWorking(p.Pool, id, accepted)
 		}
 	}
+	g.hasWritten = g.hasWritten || done.F == Write && accepted
 	if done.F == Read && accepted && len(result.Args) == 0 {
 		g.answered[result.Name] = true
 	}

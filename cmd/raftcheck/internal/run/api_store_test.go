@@ -49,8 +49,8 @@ func (s *listStore) API() *api.Description {
 		Pools: map[string][]json.RawMessage{"flag": {[]byte("true")}},
 		Writes: []api.Template{
 			{Name: "add", Weight: 2, Params: []api.Param{{Name: "urgent", Pool: "flag", Optional: true}}},
-			{Name: "touch", Weight: 1, Params: []api.Param{{Name: "id", Pool: "id"}}},
-			{Name: "forbidden", Weight: 1}},
+			{Name: "touch", Weight: 2, Params: []api.Param{{Name: "id", Pool: "id"}}},
+			{Name: "forbidden", Weight: 2}},
 		Reads: []api.Template{{Name: "last"}, {Name: "size", LeaderOnly: true}, {Name: "version"}}}
 }
 

@@ -41,9 +41,12 @@ func (RequestsWork) Check(_ context.Context, in *check.Input) check.Result {
 		}
 	}
 	writes, reads := readRequests(in)
-	var neverAccepted []string
+	var neverSent, neverAccepted []string
 	for _, name := range in.Promises.APIWrites {
-		if !slices.ContainsFunc(writes, func(w request) bool { return w.Name == name && w.accepted() }) {
+		sent := slices.DeleteFunc(slices.Clone(writes), func(w request) bool { return w.Name != name })
+		if len(sent) == 0 {
+			neverSent = append(neverSent, name)
+		} else if !slices.ContainsFunc(sent, request.accepted) {
 			neverAccepted = append(neverAccepted, name)
 		}
 		res.Findings = append(res.Findings, stoppedWrite(name, writes, checkpoints)...)
@@ -51,10 +54,11 @@ func (RequestsWork) Check(_ context.Context, in *check.Input) check.Result {
 			res.Findings = append(res.Findings, refusedByFollowers(name, writes)...)
 		}
 	}
-	res.Summary = describeWrites(writes) + listed("; never accepted: ", neverAccepted) +
+	res.Summary = describeWrites(writes) + listed("; never sent: ", neverSent) +
+		listed("; never accepted: ", neverAccepted) +
 		listed("; never changed: ", unchangedReads(in.Promises.APIReads, reads, checkpoints))
 	switch {
-	case len(neverAccepted) < len(in.Promises.APIWrites):
+	case slices.ContainsFunc(writes, request.accepted):
 	case len(writes) < minWrites:
 		res.Validity, res.Reason = check.NotObservable, "too few of the store's own writes were sent"
 	default:

@@ -66,7 +66,7 @@ func (f filler) json(v yamldoc.Value) json.RawMessage {
 		if parts := wholePlaceholder.FindStringSubmatch(api.Text(raw)); parts != nil {
 			return f.argument(parts[1], parts[2] == "?")
 		}
-		return quote(f.text(api.Text(raw), unescaped, unescaped))
+		return api.Quote(f.text(api.Text(raw), unescaped, unescaped))
 	}
 	var parts [][]byte
 	switch raw[0] {
@@ -74,7 +74,7 @@ func (f filler) json(v yamldoc.Value) json.RawMessage {
 		fields, _ := v.Map() // it is a map
 		for _, field := range fields {
 			if value := f.json(field); value != nil {
-				name := quote(f.text(field.Key, unescaped, unescaped))
+				name := api.Quote(f.text(field.Key, unescaped, unescaped))
 				parts = append(parts, slices.Concat(name, []byte(":"), value))
 			}
 		}
@@ -88,11 +88,6 @@ func (f filler) json(v yamldoc.Value) json.RawMessage {
 		return raw
 	}
 	return slices.Concat(raw[:1], bytes.Join(parts, []byte(",")), raw[len(raw)-1:])
-}
-
-func quote(s string) []byte {
-	raw, _ := json.Marshal(s) // encoding a string never fails
-	return raw
 }
 
 // query returns the encoded query of a URL.
