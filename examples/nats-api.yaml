@@ -1,8 +1,8 @@
 # The streams of NATS JetStream, tested with its own requests. The client program needs Python.
-#   examples/build.sh nats-always 2.15.3
+#   examples/build.sh nats 2.15.3
 #   raftcheck explore --system examples/nats-api.yaml --runtime local
 name: nats-api
-binary: ../bin/nats-always-2.15.3
+binary: ../bin/nats-2.15.3
 node:
   data: /data
   args:
@@ -17,6 +17,8 @@ node:
 election_timeout: 9s
 max_nodes: 3 # so that each node has a replica of each stream
 sharded: true # each stream has its own Raft group
+restart_after_disk_error: true
+without: [disk-power, disk-torn, disk-fsync, disk-point-crash] # by default, NATS syncs only every two minutes
 program: {binary: nats-client.py, command: ["{{.Program}}", "{{.Node.Addr}}"], workloads: [whole-api]}
 
 api:

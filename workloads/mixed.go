@@ -97,7 +97,7 @@ func (Mixed) Traits() Traits {
 // For implements [Fitted]. A system without registers gets the first workload that it supports.
 func (Mixed) For(s sut.System) Workload {
 	if len(sut.Missing(s, Mixed{}.Needs())) > 0 {
-		for _, w := range All() {
+		for _, w := range allWithAPI() {
 			if _, mixed := w.(Mixed); mixed || Fits(w, s) != nil {
 				continue
 			}

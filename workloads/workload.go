@@ -70,11 +70,16 @@ type Operations interface {
 	Final() []history.Op
 }
 
-// All lists the built-in workloads in order of their names.
+// All lists the built-in workloads in order of their names, except "whole-api", which takes its
+// operations from a system file. [Named] finds that workload too.
 func All() []Workload {
 	return []Workload{Append{}, Bank{}, Counter{}, Retry{}, Lease{}, Lock{}, Membership{}, Mixed{},
-		Queue{}, Register{}, Stale{}, Set{}, Watch{}, wholeAPI{}}
+		Queue{}, Register{}, Stale{}, Set{}, Watch{}}
 }
+
+// allWithAPI is [All] with [wholeAPI]. Programs call Operations on the results of All, which that
+// workload supports only after [Fitted.For].
+func allWithAPI() []Workload { return append(All(), wholeAPI{}) }
 
 // Fits returns an error that names what w needs and s does not support, or what the [Spec] of w
 // lacks. It returns nil if w can run on s.
@@ -127,7 +132,7 @@ func runsNatively(s sut.System, w Workload) bool {
 
 // FitFor returns the names of the built-in workloads that s supports.
 func FitFor(s sut.System) (names []string) {
-	for _, w := range All() {
+	for _, w := range allWithAPI() {
 		if Fits(w, s) == nil {
 			names = append(names, w.Name())
 		}
@@ -138,7 +143,7 @@ func FitFor(s sut.System) (names []string) {
 // Named returns a built-in workload by its name. The error suggests names that exist.
 func Named(name string) (Workload, error) {
 	var names []string
-	for _, w := range All() {
+	for _, w := range allWithAPI() {
 		if w.Name() == name {
 			return w, nil
 		}

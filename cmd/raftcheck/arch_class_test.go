@@ -163,7 +163,8 @@ func (p *project) emitted() map[types.Object]bool {
 		}
 		return true
 	}
-	checkers := []string{"harness/check", "harness/internal/logalarm", "linearizability", "workloads"}
+	checkers := []string{"harness/check", "harness/internal/logalarm", "linearizability", "workloads",
+		"cmd/raftcheck/internal/run/apicheck"}
 	for _, s := range p.sources {
 		if slices.ContainsFunc(checkers, func(dir string) bool { return within(s.pkg.path(), dir) }) {
 			for _, f := range s.files {

@@ -164,7 +164,7 @@ func TestMistakesInTheSectionAPI(t *testing.T) {
 
 func TestARunningClusterRefusesItsOwnRequests(t *testing.T) {
 	file := strings.Replace(apiFile(`{method: POST, path: /q}`), "port: 80",
-		"attach: {endpoints: {n1: '127.0.0.1:1'}}", 1)
+		"attach: {endpoints: ['127.0.0.1:1']}", 1)
 	s := open(t, file, nil)
 	w, err := workloads.Named(api.Workload)
 	if err == nil {

@@ -31,7 +31,7 @@ func TestIncidents(t *testing.T) {
 			func(s *Setup) { s.Config.Waive = []string{"liveness"} },
 			report.ControlMissed, "do not waive liveness"},
 		{"the store's own crash of n1 does not count", plant.Crash,
-			func(s *Setup) { s.Config.Fake = "crash" }, report.ControlNoticed, "node crashed on n3"},
+			func(s *Setup) { s.Config.Fake = "crash" }, report.ControlNoticed, "node crashed on n4"},
 		{"a long limit allows the outage", plant.Outage,
 			func(s *Setup) { s.Config.AvailabilityLimit = time.Minute },
 			report.ControlMissed, "allows 1m0s; --availability-limit"},

@@ -33,7 +33,7 @@ func allControls() []control {
 		operationControl(plant.StaleRead, (*opsRun).examineStaleRead),
 		operationControl(plant.RefusedButDone, (*opsRun).examineRefusedButDone),
 		operationControl(plant.AppliedTwice, (*opsRun).examineAppliedTwice),
-		divergedReplica(), missingFsync(), crash(), outage()}
+		missingFsync(), crash(), outage(), divergedReplica()}
 }
 
 // attempt is one run of a control.

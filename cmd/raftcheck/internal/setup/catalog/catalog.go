@@ -12,6 +12,7 @@ import (
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
 	"github.com/raftcheck/raftcheck/nemesis"
 	"github.com/raftcheck/raftcheck/workloads"
+	"github.com/raftcheck/raftcheck/internal/observe/api"
 )
 
 // Catalog has the systems, workloads and faults of a program. The zero value has the built-in ones.
@@ -67,7 +68,10 @@ func checkName(kind, name string, taken bool) error {
 func (c Catalog) Faults() nemesis.Catalog { return c.faults }
 
 // Workloads returns the built-in workloads, followed by those of the program.
-func (c Catalog) Workloads() []workloads.Workload { return append(workloads.All(), c.workloads...) }
+func (c Catalog) Workloads() []workloads.Workload {
+	wholeAPI, _ := workloads.Named(api.Workload) // it is built in
+	return slices.Concat(workloads.All(), []workloads.Workload{wholeAPI}, c.workloads)
+}
 
 // Workload returns a workload by its name. The error suggests a similar name.
 func (c Catalog) Workload(name string) (workloads.Workload, error) {

@@ -68,7 +68,7 @@ func TestAdviceCanBeFollowedAsItStands(t *testing.T) {
 	follow := func(advice string) sut.System {
 		advice, _, _ = strings.Cut(advice, ", or ")
 		lists := map[string]string{}
-		entries := regexp.MustCompile(`(?:needs|and) (\w+(?: and \w+)*) in ([\w.]+)`)
+		entries := regexp.MustCompile(`(?:needs|and) ([\w-]+(?: and \w+)*) in ([\w.]+)`)
 		for _, m := range entries.FindAllStringSubmatch(advice, -1) {
 			lists[m[2]] += strings.ReplaceAll(m[1], " and ", ",") + ","
 		}
@@ -77,6 +77,9 @@ func TestAdviceCanBeFollowedAsItStands(t *testing.T) {
 			lists["features"], lists["program.operations"], lists["program.workloads"])
 		if functions := lists["members.functions"]; functions != "" {
 			text += "members: {functions: [" + functions + "]}"
+		}
+		if strings.Contains(advice, `the section "api"`) {
+			text += "api: {writes: {w: {}}, reads: {r: {}}}"
 		}
 		return openFile(t, text)
 	}

@@ -138,7 +138,11 @@ const traceKeys = "trace: true, and nodes that print the events of docs/referenc
 // KeysForWorkload returns the keys that let the file run a workload for which it lacks abilities.
 func (s *Spec) KeysForWorkload(name string, missing []sut.Ability) string {
 	if name == api.Workload {
-		return `the section "api"; see docs/reference/WHOLE_API.md`
+		const section = `the section "api"; see docs/reference/WHOLE_API.md`
+		if s.Program != nil {
+			return s.Client.keys.workload(name) + ", and " + section
+		}
+		return section
 	}
 	nativeKeys := ""
 	if NativeOperations()[name] != nil {
