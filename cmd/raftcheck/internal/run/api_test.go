@@ -2,7 +2,6 @@ package run
 
 import (
 	"errors"
-	"fmt"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -246,14 +245,23 @@ func TestExpiryIsAwaitedOnlyIfDeclared(t *testing.T) {
 }
 
 func TestATimedOutWriteMayLandLate(t *testing.T) {
-	for _, timesOut := range []bool{true, false} {
+	for _, c := range []struct {
+		timesOut   bool
+		landsAfter string
+		wantExempt bool
+	}{
+		{true, "partition-leader leader", true},
+		{false, "partition-leader leader", false},
+		{true, "kill-all all", false},
+	} {
+		timesOut, landsAfter := c.timesOut, c.landsAfter
 		sent, landed := false, false
 		res := runFixedPlan(t, &listStore{respond: func(s *listStore, c listCall) (any, error) {
 			if timesOut && c.Name == "add" && s.had("kill n3") && !sent {
 				sent = true
 				return nil, errors.New("timed out")
 			}
-			if s.had("partition-leader leader") && !landed {
+			if s.had(landsAfter) && !landed {
 				landed = true
 				s.add()
 			}
@@ -261,8 +269,8 @@ func TestATimedOutWriteMayLandLate(t *testing.T) {
 		}})
 		got := resultNamed(res, api.StateSurvives)
 		isExempt := len(got.Notes) == 1 && strings.Contains(got.Notes[0], "may have taken effect late")
-		if isExempt != timesOut || (res.Verdict == check.Invalid) == timesOut {
-			t.Errorf("a write timed out: %t; got %v, %s", timesOut, res.Verdict, fmt.Sprint(got.Notes))
+		if isExempt != c.wantExempt || (res.Verdict == check.Invalid) == c.wantExempt {
+			t.Errorf("%+v: got %v, %q", c, res.Verdict, got.Notes)
 		}
 	}
 }

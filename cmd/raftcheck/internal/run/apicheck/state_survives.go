@@ -39,7 +39,7 @@ func (StateSurvives) Check(_ context.Context, in *check.Input) check.Result {
 			continue
 		}
 		wrong := c.proved(in, api.Changed, &res)
-		switch late, mayLand := lateWrite(in, c.previous.Began); {
+		switch late, mayLand := lateWrite(in, c.Began); {
 		case len(wrong) > 0 && mayLand:
 			res.Notes = append(res.Notes, fmt.Sprintf("The response to %s changed between %s and %s. "+
 				"That is exempt, since the write at %s had no known outcome, and may have taken effect "+
@@ -67,9 +67,9 @@ func (StateSurvives) Check(_ context.Context, in *check.Input) check.Result {
 // timeoutLatency is the latency from which a write without a known outcome may have timed out.
 const timeoutLatency = time.Second
 
-// lateWrite returns the time of a write that may take effect after the time at, although the
-// cluster had settled by then. Such a write is still on its way to the leader, because a fault or a
-// slow node has held it up. A restart of all nodes ends that.
+// lateWrite returns the time of a write that may have taken effect just before the time at, although
+// the cluster had settled earlier. Such a write was still on its way to the leader, because a fault
+// or a slow node had held it up. A restart of all nodes ends that.
 func lateWrite(in *check.Input, at time.Duration) (began time.Duration, ok bool) {
 	calls, _ := in.Calls() // other checkers report the error
 	faults := in.History.Faults()
