@@ -65,7 +65,8 @@ func (in *interpreter) checkpointIfDue(ctx context.Context, gen generator.Genera
 }
 
 // pauseForCheckpoint waits for the pending operations, and makes a checkpoint.
-func (in *interpreter) pauseForCheckpoint(ctx context.Context, gen generator.Generator) (err error) {
+func (in *interpreter) pauseForCheckpoint(ctx context.Context, gen generator.Generator) error {
+	var err error
 	began := in.now()
 	for in.busyWorkers > 0 && err == nil {
 		select {
@@ -91,7 +92,9 @@ func (in *interpreter) pauseForCheckpoint(ctx context.Context, gen generator.Gen
 
 // compareUntil repeats round, which compares the nodes, until it returns true or the time end has
 // come. The pauses between rounds grow up to a second.
-func (in *interpreter) compareUntil(ctx context.Context, end time.Duration, round func() bool) error {
+func (in *interpreter) compareUntil(
+	ctx context.Context, end time.Duration, round func() bool,
+) error {
 	for pause := retryPause; !round() && in.now() < end; pause = min(2*pause, time.Second) {
 		wait.Sleep(ctx, pause)
 		if err := errors.Join(in.recordObservations(), in.tick()); err != nil || ctx.Err() != nil {
@@ -102,7 +105,8 @@ func (in *interpreter) compareUntil(ctx context.Context, end time.Duration, roun
 }
 
 // directReader sends the reads of a checkpoint. They stay out of the history of operations, since
-// they say nothing about the service. It has a process for each node, so that connections stay open.
+// they say nothing about the service. It has a process for each node, so that connections stay
+// open.
 type directReader map[string]history.Process
 
 // newDirectReader returns a reader for the nodes that serve.

@@ -24,8 +24,8 @@ const survivorsWait = time.Second
 // idleWait is how long the end of a run waits for a cluster with other clients to become idle.
 const idleWait = time.Second
 
-// finalStatus makes the last checkpoint, which records the status of every node. Then it stops the watcher
-// and records the watcher's remaining observations.
+// finalStatus makes the last checkpoint, which records the status of every node. Then it stops the
+// watcher and records the watcher's remaining observations.
 func (r *run) finalStatus(ctx context.Context, in *interpreter, w *watcher) error {
 	r.Stopwatch.Begin("final status")
 	began, limit := r.now(), in.finalWaitLimit(r.times().QuiescenceWait())

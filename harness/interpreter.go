@@ -58,7 +58,8 @@ type interpreter struct {
 	rotates      bool // see [RoamInTurn]
 	// lastWrite is when a client last completed a write.
 	lastWrite time.Duration
-	// hasLeases says that a client has asked for a lease, whose expiry may change the state at any time.
+	// hasLeases says that a client has asked for a lease, whose expiry may change the state at any
+	// time.
 	hasLeases bool
 	// nextProcess is the next unused process number.
 	nextProcess history.Process

@@ -39,8 +39,8 @@ func (wholeAPI) Needs() []sut.Ability { return []sut.Ability{sut.AbleAll(api.Wor
 // For implements [Fitted].
 func (wholeAPI) For(s sut.System) Workload { return wholeAPI{capability.APIOf(s)} }
 
-// Checkers implements [Workload]. A run adds the checkers of the store's own requests, which [Mixed]
-// may send too.
+// Checkers implements [Workload]. A run adds the checkers of the store's own requests, which
+// [Mixed] may send too.
 func (wholeAPI) Checkers() []check.Checker { return []check.Checker{noModel{}} }
 
 // noModel takes the place of the linearizability checker, so that reports say that it is missing.

@@ -148,7 +148,7 @@ func (s sqlServer) testOwnRequests(t *testing.T) {
 
 func TestMistakesInTheSectionAPI(t *testing.T) {
 	for request, want := range map[string]string{
-		`{method: POST, path: /q/$nmae}`:                `store.yaml:10:5: w: there is no pool for $nmae`,
+		`{method: POST, path: /q/$colour}`:              `store.yaml:10:5: w: there is no pool for $colour`,
 		`{path: /q}`:                                    "want the HTTP method",
 		`{json: {a: 1}}`:                                "a request needs the key",
 		`{method: POST, path: /q, json: {}, body: x}`:   "cannot be combined",

@@ -68,8 +68,8 @@ func (f Field) ValueIn(r Response) string {
 }
 
 // Diff returns the first field in which two responses differ. If mayAdd is set, b comes from a
-// later build than a, and may have more fields. Digests cannot show which fields were added, so they
-// are then not compared.
+// later build than a, and may have more fields. Digests cannot show which fields were added, so
+// they are then not compared.
 func Diff(a, b Response, mayAdd bool) (_ Field, differ bool) {
 	switch {
 	case a.Status != b.Status:

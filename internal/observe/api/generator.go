@@ -30,7 +30,7 @@ type Generator struct {
 	captured   map[string][]json.RawMessage // by pool, the oldest first
 	working    map[string][]json.RawMessage // the IDs that have been in no refused request lately
 	unique     int                          // the last value of [UniquePool]
-	answered   map[string]bool              // the names of the reads that were answered without arguments
+	answered   map[string]bool              // the reads that were answered without arguments
 	hasWritten bool                         // a write has been accepted
 	// repeat is a write that a node has just not accepted. It is sent once more, since another node
 	// may accept it. repeated is the ID of the last such write.

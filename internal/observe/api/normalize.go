@@ -28,7 +28,9 @@ func (p Path) names() []string {
 }
 
 // IsValid reports whether p has no empty name.
-func (p Path) IsValid() bool { return p == "." || !slices.Contains(strings.Split(string(p), "."), "") }
+func (p Path) IsValid() bool {
+	return p == "." || !slices.Contains(strings.Split(string(p), "."), "")
+}
 
 // replace returns doc with each value at the path replaced by the result of f. It changes the maps
 // and the lists of doc.
@@ -66,7 +68,8 @@ type Rules struct {
 }
 
 // Normalize returns a body as JSON in which only differences of meaning remain: it has no ignored
-// fields, and its keys and its unordered lists are sorted. A body that is not JSON becomes a string.
+// fields, and its keys and its unordered lists are sorted. A body that is not JSON becomes a
+// string.
 func (r Rules) Normalize(body []byte) json.RawMessage {
 	doc := decode(body)
 	for _, p := range r.Ignore {

@@ -68,8 +68,9 @@ func (s *Spec) PlanPasts(isSetByUser func(flag string) bool) error {
 	return s.usePlan(plan)
 }
 
-// mayHave reports whether the run can have the fault with a name.
+// mayHave reports whether the run can have the fault with a name. Disk faults are left out, since
+// the machine has not been probed yet.
 func (s *Spec) mayHave(name string) bool {
 	f, err := s.catalog.Faults().Configure(name, nil)
-	return err == nil && s.Allows(f) == nil
+	return err == nil && !BreaksDisks(f) && s.Allows(f) == nil
 }

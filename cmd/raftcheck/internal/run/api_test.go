@@ -230,7 +230,8 @@ func TestAStoreThatNeverSettlesIsUnknown(t *testing.T) {
 
 func TestExpiryIsAwaitedOnlyIfDeclared(t *testing.T) {
 	const lifetime = 2 * time.Second
-	for settle, want := range map[time.Duration]check.Validity{lifetime: check.Valid, 0: check.Invalid} {
+	verdicts := map[time.Duration]check.Validity{lifetime: check.Valid, 0: check.Invalid}
+	for settle, want := range verdicts {
 		res := runFixedPlan(t, &listStore{settle: settle,
 			respond: func(s *listStore, c listCall) (any, error) {
 				if c.Name == "version" && len(s.items) > 0 {

@@ -19,6 +19,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/internal/faultinfo/faultname"
 	"github.com/raftcheck/raftcheck/internal/finding/class"
+	"github.com/raftcheck/raftcheck/internal/observe/api"
 	"github.com/raftcheck/raftcheck/internal/system/topology"
 	"github.com/raftcheck/raftcheck/nemesis"
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
@@ -44,8 +45,12 @@ func prepareFsync(ctx context.Context, a *attempt) (outcome, error) {
 	limit := fsyncRun << len(a.earlierAttempts)
 	// The model of XFS loses unsynced directory entries together with unsynced file contents. So each
 	// disk returns to a state that it once had, from which a node can start.
-	a.setPlan(limit, powerFault, nemesis.Step{Fault: powerFault, Target: nemesis.All,
-		At: limit / 2, For: powerOffFor, Seed: a.cfg.Seed, Params: nemesis.Params{"fs": wire.XFS}})
+	step := nemesis.Step{Fault: powerFault, Target: nemesis.All, At: limit / 2, For: powerOffFor,
+		Seed: a.cfg.Seed, Params: nemesis.Params{"fs": wire.XFS}}
+	if a.hasNoModel() { // only checkpoints can show the loss
+		step.Checkpoint = string(api.Around)
+	}
+	a.setPlan(limit, powerFault, step)
 	if len(a.earlierAttempts) > 0 {
 		return outcome{}, nil
 	}
@@ -198,7 +203,7 @@ func showsLoss(f check.Finding, power history.Fault) bool {
 	switch class.Class(f.Class) {
 	case class.SavedEntriesLost, class.AcknowledgedEntriesLost:
 		return true // traces show these at a restart, and the run has no other restart
-	case class.LostWrite, class.LostElement:
+	case class.LostWrite, class.LostElement, class.StateChanged:
 		return after && (before || len(f.Ops) < 2)
 	}
 	return before && after

@@ -44,7 +44,7 @@ func operationControl(name string, examine func(*opsRun, context.Context) contro
 // prepareOperations shortens the user's run. Each further run has the next workload of the night
 // and is twice as long, up to the user's own time limit.
 func prepareOperations(_ context.Context, a *attempt) (outcome, error) {
-	if w := a.userSpec.Workload; w != nil && w.Name() == api.Workload {
+	if a.hasNoModel() {
 		return outcome{result: report.ControlNotPossible,
 			text: "the store's own requests have no model, which this control needs"}, nil
 	}

@@ -17,6 +17,11 @@ func divergedReplica() control {
 	return control{name: plant.DivergedReplica, prepare: prepareReplica, examine: examineReplica}
 }
 
+// hasNoModel reports whether the user's runs send only the store's own requests.
+func (a *attempt) hasNoModel() bool {
+	return a.userSpec.Workload != nil && a.userSpec.Workload.Name() == api.Workload
+}
+
 func prepareReplica(_ context.Context, a *attempt) (outcome, error) {
 	if capability.APIOf(a.userSpec.System) == nil {
 		return outcome{result: report.ControlNotPossible,

@@ -15,8 +15,8 @@ import (
 // its steps, which keeps a later write from hiding the damage.
 const minPastsRate, maxPastsRate = 30.0, 300.0
 
-// pastsAreDue reports whether the nth run of a search should have a plan of package pasts. These are
-// half of the runs, and three in four if the store has no other workload.
+// pastsAreDue reports whether the nth run of a search should have a plan of package pasts. These
+// are half of the runs, and three in four if the store has no other workload.
 func (s Space) pastsAreDue(n int) bool {
 	sendsAPI := slices.Contains(s.Workloads, api.Workload)
 	onlyAPI := !slices.ContainsFunc(s.Workloads,
@@ -32,8 +32,8 @@ func (s Space) pastsAreDue(n int) bool {
 	return n%2 == 0 || onlyAPI && n%4 == 1
 }
 
-// generatePasts returns the settings and the plan of the nth run. The plan is nil if the cluster does
-// not allow it.
+// generatePasts returns the settings and the plan of the nth run. The plan is nil if the cluster
+// does not allow it.
 func (s Space) generatePasts(n int) (config.Config, *nemesis.Schedule) {
 	s.omitted = featureSet{largeCluster: true} // three nodes are enough for three pasts
 	b := s.newRunBuilder(rand.New(rand.NewPCG(s.Base.Seed+1, uint64(n))), true)

@@ -67,9 +67,9 @@ func (StateSurvives) Check(_ context.Context, in *check.Input) check.Result {
 // timeoutLatency is the latency from which a write without a known outcome may have timed out.
 const timeoutLatency = time.Second
 
-// lateWrite returns the time of a write that may have taken effect just before the time at, although
-// the cluster had settled earlier. Such a write was still on its way to the leader, because a fault
-// or a slow node had held it up. A restart of all nodes ends that.
+// lateWrite returns the time of a write that may have taken effect just before the time at,
+// although the cluster had settled earlier. Such a write was still on its way to the leader,
+// because a fault or a slow node had held it up. A restart of all nodes ends that.
 func lateWrite(in *check.Input, at time.Duration) (began time.Duration, ok bool) {
 	calls, _ := in.Calls() // other checkers report the error
 	faults := in.History.Faults()
@@ -82,7 +82,9 @@ func lateWrite(in *check.Input, at time.Duration) (began time.Duration, ok bool)
 			return f.Harms != history.HarmsNothing && f.Asked <= ended && call.From <= f.To
 		})
 		allRestarted := slices.ContainsFunc(faults, func(f history.Fault) bool {
-			return f.Name == faultname.KillAll && f.Installed && ended < f.Asked && f.Asked < at
+			endsAll := slices.Contains([]string{faultname.KillAll, faultname.DiskPower}, f.Name) &&
+				len(f.Nodes) >= len(in.Promises.Members)
+			return endsAll && f.Installed && ended < f.Asked && f.Asked < at
 		})
 		if (metFault || ended-call.From >= timeoutLatency) && !allRestarted {
 			return call.From, true

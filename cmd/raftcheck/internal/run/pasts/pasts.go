@@ -3,8 +3,8 @@
 //
 // One node stays up. Another misses writes, and catches up without a restart, perhaps by a snapshot
 // over its older state. A third is killed soon after writes. Each of the two then leads, since some
-// state exists only on a leader. Clients write between the steps, since some damage shows only after
-// further writes. The restart of all nodes comes last, since it may repair a node.
+// state exists only on a leader. Clients write between the steps, since some damage shows only
+// after further writes. The restart of all nodes comes last, since it may repair a node.
 package pasts
 
 import (
@@ -58,8 +58,12 @@ func Plan(cfg config.Config, c Cluster, rng *rand.Rand) (config.Config, nemesis.
 		b.add(nemesis.UpgradeFault, nemesis.All, brief, api.Around)
 		b.write(200*time.Millisecond, 600*time.Millisecond)
 	}
-	if c.Has(faultname.KillAll) && !cfg.KeepMajority {
-		b.add(faultname.KillAll, nemesis.All, brief, api.Around)
+	restart := faultname.KillAll
+	if c.Has(faultname.DiskPower) && rng.IntN(4) == 0 {
+		restart = faultname.DiskPower
+	}
+	if c.Has(restart) && !cfg.KeepMajority {
+		b.add(restart, nemesis.All, brief, api.Around)
 		b.write(200*time.Millisecond, 600*time.Millisecond)
 	}
 	b.steps[len(b.steps)-1].Scenario = timing.Ending // so a fault that cannot be aimed is left out

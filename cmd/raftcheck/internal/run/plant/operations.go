@@ -119,8 +119,8 @@ func (c *plantingClients) repeatWrites() doFunc {
 	}
 }
 
-// divergeReplica changes the responses of one node to the store's own reads: those of the first node
-// that answers a read of a checkpoint.
+// divergeReplica changes the responses of one node to the store's own reads: those of the first
+// node that answers a read of a checkpoint.
 func (c *plantingClients) divergeReplica() doFunc {
 	diverged := ""
 	return func(ctx context.Context, op history.Op) driver.Done {

@@ -9,10 +9,10 @@ import (
 	"slices"
 
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/observe/api"
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
 	"github.com/raftcheck/raftcheck/nemesis"
 	"github.com/raftcheck/raftcheck/workloads"
-	"github.com/raftcheck/raftcheck/internal/observe/api"
 )
 
 // Catalog has the systems, workloads and faults of a program. The zero value has the built-in ones.

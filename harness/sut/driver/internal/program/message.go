@@ -110,5 +110,6 @@ func HasCode(err error, codes ...int) bool {
 // of its own, such as a missing key.
 func RefusalCode(err error) (code int, ok bool) {
 	coded, _ := errors.AsType[codedError](err)
-	return coded.code, HasCode(err, codeMalformed, CodeKeyAbsent, codeKeyExists, CodePreconditionFailed)
+	isRefusal := HasCode(err, codeMalformed, CodeKeyAbsent, codeKeyExists, CodePreconditionFailed)
+	return coded.code, isRefusal
 }

@@ -29,7 +29,8 @@ type APISpec struct {
 // APIRequest is a write or a read of the section "api". With a client program it has no protocol.
 type APIRequest struct {
 	OpSpec
-	// JSON and Query only declare their keys. Their values are read from From, in the order of the file.
+	// JSON and Query only declare their keys. Their values are read from From, in the order of the
+	// file.
 	JSON  json.RawMessage            `json:"json"`
 	Query map[string]json.RawMessage `json:"query"`
 	// Capture has the path of IDs in the response, by the pool to which they are added.
