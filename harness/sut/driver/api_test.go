@@ -148,9 +148,9 @@ func (s sqlServer) testOwnRequests(t *testing.T) {
 
 func TestMistakesInTheSectionAPI(t *testing.T) {
 	for request, want := range map[string]string{
-		`{method: POST, path: /q/$colour}`:              `store.yaml:10:5: w: there is no pool for $colour`,
-		`{path: /q}`:                                    "want the HTTP method",
-		`{json: {a: 1}}`:                                "a request needs the key",
+		`{method: POST, path: /q/$x}`: `store.yaml:10:5: w: there is no pool for $x`,
+		`{path: /q}`:                  "want the HTTP method",
+		`{json: {a: 1}}`:              "a request needs the key",
 		`{method: POST, path: /q, json: {}, body: x}`:   "cannot be combined",
 		`{resp: [GET], query: {a: 1}}`:                  "the query of an HTTP request",
 		`{method: POST, path: /q, ignore: [a..b]}`:      "want the path of a field",

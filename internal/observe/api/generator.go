@@ -31,6 +31,7 @@ type Generator struct {
 	working    map[string][]json.RawMessage // the IDs that have been in no refused request lately
 	unique     int                          // the last value of [UniquePool]
 	answered   map[string]bool              // the reads that were answered without arguments
+	refusals   map[string]int               // by name, how often in a row a request was refused
 	hasWritten bool                         // a write has been accepted
 	// repeat is a write that a node has just not accepted. It is sent once more, since another node
 	// may accept it. repeated is the ID of the last such write.
@@ -43,7 +44,8 @@ type Generator struct {
 // that it does not always remove the damage that other writes have done.
 func NewGenerator(d *Description, rng *rand.Rand) *Generator {
 	g := &Generator{Description: d, rng: rng, captured: map[string][]json.RawMessage{},
-		working: map[string][]json.RawMessage{}, answered: map[string]bool{}}
+		working: map[string][]json.RawMessage{}, answered: map[string]bool{},
+		refusals: map[string]int{}}
 	for i := range d.Writes {
 		t := &d.Writes[i]
 		weight := t.Weight * rareRatio << rng.IntN(3)
@@ -71,6 +73,9 @@ func (g *Generator) Next() history.Op {
 		if !g.hasWritten { // an empty store may accept only one of the writes, however rare
 			t = &g.Writes[g.rng.IntN(len(g.Writes))]
 		}
+		if g.rng.IntN(1+min(g.refusals[t.Name], rareRatio)) > 0 {
+			continue // a write that keeps being refused is sent less often
+		}
 		if r, ok := g.fill(t); ok {
 			return r.Op(Write)
 		}
@@ -83,6 +88,26 @@ func (g *Generator) Update(done history.Op) {
 	if wasSent := done.Node != ""; !ok || !wasSent {
 		return
 	}
+	accepted := done.Type == history.Ok && !result.Refused
+	g.updateIDs(result, accepted)
+	g.refusals[result.Name]++
+	if !result.Refused {
+		g.refusals[result.Name] = 0
+	}
+	switch {
+	case done.F == Read:
+		if accepted && len(result.Args) == 0 {
+			g.answered[result.Name] = true
+		}
+	case accepted:
+		g.hasWritten = true
+	case result.ID() != g.repeated && g.rng.IntN(2) == 0:
+		g.repeat = &result.Request
+	}
+}
+
+// updateIDs adds the IDs that a request has captured, and records whether its own IDs have worked.
+func (g *Generator) updateIDs(result Result, accepted bool) {
 	for pool, ids := range result.Captured {
 		for _, id := range ids {
 			if !contains(g.captured[pool], id) {
@@ -91,18 +116,10 @@ func (g *Generator) Update(done history.Op) {
 			}
 		}
 	}
-	accepted := done.Type == history.Ok && !result.Refused
 	for _, p := range g.templateOf(result.Name).Params {
 		if id := result.Args[p.Name]; contains(g.captured[p.Pool], id) {
 			g.setWorking(p.Pool, id, accepted)
 		}
-	}
-	g.hasWritten = g.hasWritten || done.F == Write && accepted
-	if done.F == Read && accepted && len(result.Args) == 0 {
-		g.answered[result.Name] = true
-	}
-	if done.F == Write && !accepted && result.ID() != g.repeated && g.rng.IntN(2) == 0 {
-		g.repeat = &result.Request
 	}
 }
 
