@@ -19,8 +19,8 @@ import (
 
 // plannedCheckpoints is the state of the checkpoints that a plan asks for.
 type plannedCheckpoints struct {
-	// make makes a checkpoint while no operation is pending. It is nil if the run has none.
-	make func(context.Context) error
+	// compareNodes makes a checkpoint while no operation is pending. It is nil if the run has none.
+	compareNodes func(context.Context) error
 	// due says that a checkpoint follows as soon as no fault is active.
 	due bool
 	// holdsWrites is true from the checkpoint before a step with [api.Around] until the next one.
@@ -32,7 +32,8 @@ type plannedCheckpoints struct {
 // checkpointOf returns the checkpoints that an operation of the nemesis asks for, and its action.
 func (in *interpreter) checkpointOf(op *history.Op) (_ api.When, action string) {
 	var record timeline.FaultRecord
-	if in.checkpoints.make == nil || !record.Decode(op.Value, &record.Checkpoint, &record.Action) {
+	hasCheckpoints := in.checkpoints.compareNodes != nil
+	if !hasCheckpoints || !record.Decode(op.Value, &record.Checkpoint, &record.Action) {
 		return "", ""
 	}
 	return api.When(record.Checkpoint), record.Action
@@ -81,7 +82,7 @@ func (in *interpreter) pauseForCheckpoint(ctx context.Context, gen generator.Gen
 	}
 	activity := in.activity
 	in.activity = nil
-	err = in.checkpoints.make(ctx)
+	err = in.checkpoints.compareNodes(ctx)
 	in.activity = activity
 	in.checkpoints.totalPause += in.now() - began
 	// The clients could not show a recovery meanwhile, so the wait for it begins anew.
@@ -109,8 +110,8 @@ func (in *interpreter) compareUntil(
 // open.
 type directReader map[string]history.Process
 
-// newDirectReader returns a reader for the nodes that serve.
-func (in *interpreter) newDirectReader() directReader {
+// readerOfNodes returns the run's [directReader], with a process for each node that serves now.
+func (in *interpreter) readerOfNodes() directReader {
 	if in.directReader == nil {
 		in.directReader = directReader{}
 	}

@@ -35,7 +35,7 @@ func (r *run) planCheckpoints(in *interpreter, w *watcher) {
 	}
 	c := &responseComparer{run: r, in: in, lastWrite: -1, abandoned: map[string]bool{}}
 	r.responses = c
-	in.checkpoints.make = func(ctx context.Context) error {
+	in.checkpoints.compareNodes = func(ctx context.Context) error {
 		if c.unsettled || len(in.crashedMembers()) > 0 {
 			return nil
 		}
@@ -117,7 +117,7 @@ func (c *responseComparer) round(ctx context.Context, reads []*repeatedRead) {
 		leader = nodes[0] // it has to forward the reads that only an unknown leader answers
 	}
 	replies := make([][]nodeReply, len(nodes)) // by node and read
-	reader := c.in.newDirectReader()
+	reader := c.in.readerOfNodes()
 	var running sync.WaitGroup
 	for i, node := range nodes {
 		running.Go(func() { replies[i] = c.readNode(ctx, reader, node, leader, reads) })

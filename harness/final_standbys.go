@@ -25,7 +25,7 @@ func (r *run) compareStandbys(ctx context.Context, in *interpreter) error {
 		limit = min(limit, r.times().RecoveryLimit)
 	}
 	r.Stopwatch.Doing(timing.Waiting(limit, "the standbys to have the primary's data"))
-	c := standbyComparer{in: in, reads: r.Final(), reader: in.newDirectReader(),
+	c := standbyComparer{in: in, reads: r.Final(), reader: in.readerOfNodes(),
 		stallLimit: timing.StallLimit(r.times().RecoveryLimit)}
 	err := in.compareUntil(ctx, r.now()+limit, func() bool { return c.round(ctx) })
 	if err != nil || ctx.Err() != nil {

@@ -240,7 +240,7 @@ func (r *run) runPhases(ctx context.Context, in *interpreter, w *watcher) error 
 	err := in.run(ctx, generator.Unless(
 		func() bool { return in.tooManyCrashed() || in.faultsOver && r.now() >= end },
 		generator.Until(end+r.times().Overtime, r.Operations)), true)
-	in.checkpoints.make, in.checkpoints.due, in.checkpoints.holdsWrites = nil, false, false
+	in.checkpoints.compareNodes, in.checkpoints.due, in.checkpoints.holdsWrites = nil, false, false
 	in.workEnds, in.activity, in.endsEarly = 0, nil, in.endsEarly || in.tooManyCrashed()
 	err = errors.Join(err, r.ownFailure(ctx, in), r.heal(ctx, in), r.recordChildWatch(in),
 		r.recordWorkingDisks(in))
