@@ -29,7 +29,7 @@ func openNode(id, addr, cluster, data string) (*node, error) {
 	if err := os.MkdirAll(data, 0o750); err != nil {
 		return nil, err
 	}
-	store, err := raftboltdb.NewBoltStore(filepath.Join(data, "raft.db"))
+	store, err := openLog(data)
 	if err != nil {
 		return nil, fmt.Errorf("open log: %w", err)
 	}
@@ -59,6 +59,31 @@ func openNode(id, addr, cluster, data string) (*node, error) {
 		return nil, fmt.Errorf("bootstrap: %w", err)
 	}
 	return n, nil
+}
+
+// openLog opens the log in a data directory. A new log gets its name only when it is complete,
+// since BoltDB cannot open a file whose first write was cut short by a power failure.
+func openLog(data string) (*raftboltdb.BoltStore, error) {
+	path := filepath.Join(data, "raft.db")
+	if _, err := os.Stat(path); !errors.Is(err, os.ErrNotExist) {
+		return raftboltdb.NewBoltStore(path)
+	}
+	draft := path + ".new"
+	if err := os.RemoveAll(draft); err != nil {
+		return nil, err
+	}
+	store, err := raftboltdb.NewBoltStore(draft)
+	if err != nil {
+		return nil, err
+	}
+	if err := os.Rename(draft, path); err != nil {
+		return nil, err
+	}
+	dir, err := os.Open(data)
+	if err != nil {
+		return nil, err
+	}
+	return store, errors.Join(dir.Sync(), dir.Close())
 }
 
 func raftConfig(id raft.ServerID) *raft.Config {
