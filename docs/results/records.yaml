@@ -100,6 +100,18 @@
       count: 0
       of: 13
       note: the 2 INVALID runs show the bug "nats refusal"
+    - what: "`--system examples/jobboard.yaml --runtime local --replays 0`, with the seeds 1 to 3"
+      commit: up to 078096b
+      count: 0
+      of: 204
+      note: >-
+        the 3 INVALID runs show the candidate of hashicorp/raft that is listed above, a stuck replica that fits raft #612, and a
+        torn first write of BoltDB
+    - what: "`--system examples/etcd-api.yaml --runtime local --seed 1 --budget 9m --replays 0`, etcd 3.7.4"
+      commit: 078096b
+      count: 0
+      of: 85
+      note: in the INVALID run, etcd crashed after a torn first write of the database
 
 - block: setups
   head: [held-out test, result]
