@@ -116,12 +116,11 @@ func checkServiceResumed(ctx context.Context, in *Input) Result {
 		return harnessFailedAfterHeal(property, r.healedAt)
 	case r.anySucceeded && in.Promises.Serves != OnlyLeader && followersNeverServed(in):
 		return unknown(property, noFollowerServed)
-	case slices.ContainsFunc(res.Findings, func(f Finding) bool {
-		return f.Class == string(class.Slow) || f.Class == string(class.Stuck)
-	}):
-		res.Validity = Invalid
-		// A finding about a busy machine would look like a failure of the store.
-		res.Findings = slices.DeleteFunc(res.Findings, isAboutBusyMachine)
+	case slices.ContainsFunc(res.Findings, violatesRecovery):
+		// Every finding of an invalid result counts as a failure of the store.
+		res.Validity, res.Notes = Invalid, append(res.Notes, unconfirmedNotes(res.Findings)...)
+		res.Findings = slices.DeleteFunc(res.Findings,
+			func(f Finding) bool { return !violatesRecovery(f) })
 		for _, group := range groupByExemption(withVerdict(outages, outage.Undecided)) {
 			res.Notes = append(res.Notes, describeGroup(group))
 		}
@@ -129,13 +128,28 @@ func checkServiceResumed(ctx context.Context, in *Input) Result {
 		res.BlockedBy = cause.BlockedByOutage
 	}
 	slices.SortStableFunc(res.Findings, func(a, b Finding) int {
-		// Classes sort in reverse alphabetical order, which puts the violations (Stuck, Slow) before
-		// Never. Findings about the whole cluster have no key or node, and so come first in a class.
+		// Classes sort in reverse alphabetical order, which puts Stuck before Slow, and Never before
+		// BusyMachine. Findings about the whole cluster have no key or node, and so come first.
 		return cmp.Or(cmp.Compare(b.Class, a.Class), cmp.Compare(a.Key, b.Key),
 			cmp.Compare(a.Node, b.Node))
 	})
 	res.Reason = res.Findings[0].Summary()
 	return res
+}
+
+func violatesRecovery(f Finding) bool {
+	return f.Class == string(class.Slow) || f.Class == string(class.Stuck)
+}
+
+// unconfirmedNotes returns a note about the findings of the class [class.Never], if there are any.
+func unconfirmedNotes(found []Finding) []string {
+	found = slices.DeleteFunc(slices.Clone(found),
+		func(f Finding) bool { return f.Class != string(class.Never) })
+	if len(found) == 0 {
+		return nil
+	}
+	return []string{fmt.Sprintf("Recovery was not confirmed in %s. %s",
+		phrase.Count(len(found), "case"), found[0].Summary())}
 }
 
 func isAboutBusyMachine(f Finding) bool { return f.Class == string(class.BusyMachine) }

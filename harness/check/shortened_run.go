@@ -67,8 +67,6 @@ func checkPossiblyShortened(ctx context.Context, in *Input, c Checker) Result {
 		}
 		early := runChecker(ctx, &Input{History: h, Promises: in.Promises, Dir: in.Dir}, c)
 		if early.Validity == Invalid {
-			early.Findings = slices.DeleteFunc(early.Findings,
-				func(f Finding) bool { return f.Class == string(class.Never) })
 			return early
 		}
 	}
@@ -93,8 +91,7 @@ func (r *Result) discardIfInconclusive(in *Input) {
 }
 
 // provedBeforeEarlyEnd returns the findings of r that were already certain when the run ended
-// early: alarms, and outages that had exceeded their limit. It omits findings that a node or key
-// never recovered, which only a complete run can show.
+// early: alarms, and outages that had exceeded their limit.
 func (in *Input) provedBeforeEarlyEnd(r *Result) []Finding {
 	limit, canEndRun := map[string]time.Duration{
 		NodeHealth{}.Name():   0,
@@ -106,6 +103,6 @@ func (in *Input) provedBeforeEarlyEnd(r *Result) []Finding {
 		return nil
 	}
 	return slices.DeleteFunc(r.Findings, func(f Finding) bool {
-		return f.Time == 0 || f.Time+limit > ends[0].Op.Time || f.Class == string(class.Never)
+		return f.Time == 0 || f.Time+limit > ends[0].Op.Time
 	})
 }

@@ -2,6 +2,7 @@ package check
 
 import (
 	"math/rand/v2"
+	"strings"
 	"testing"
 	"time"
 
@@ -56,6 +57,32 @@ func TestACutAfterTheHealKeepsTheOutageOfAKey(t *testing.T) {
 		g.see(40*s, timing.CutObservation, "", "{}")
 		if got := Judge(t.Context(), g.input(), []Checker{Recovery{}}); got.Validity != want {
 			t.Errorf("with an outage from %v: got %+v, want %v", failsFrom, got, want)
+		}
+	}
+}
+
+// An interrupted run ends right after its heal, so no node or key can show that it has recovered.
+func TestAnOutageDoesNotTurnUnconfirmedRecoveryIntoAViolation(t *testing.T) {
+	const s = time.Second
+	for seed := range uint64(10) {
+		g := &generated{rng: rand.New(rand.NewPCG(seed, 1))}
+		g.elect(0, "n1", 1)
+		from := time.Duration(2+g.rng.IntN(8)) * s
+		g.work(40*s, func(op *history.Op) {
+			if op.Key == "k1" && op.Time >= from && op.Time < from+25*s {
+				op.Type, op.Error = history.Fail, "unavailable"
+			}
+		})
+		g.ops = append(g.ops,
+			history.Op{Process: history.Nemesis, Type: history.Invoke, F: "heal", Time: 41 * s},
+			history.Op{Process: history.Nemesis, Type: history.Info, F: "heal", Time: 41 * s,
+				Value: []byte(`{"action":"heal","target":"all","outcome":"healed","majority":true}`)})
+		got := Judge(t.Context(), g.input(), []Checker{Recovery{}}).Results[0]
+		if got.Validity != Invalid || len(got.Findings) != 1 || got.Findings[0].Key != "k1" {
+			t.Errorf("seed %d: got %+v, want only the outage of k1", seed, got)
+		}
+		if notes := strings.Join(got.Notes, "\n"); !strings.Contains(notes, "not confirmed") {
+			t.Errorf("seed %d: the notes do not say that recovery is not confirmed: %q", seed, notes)
 		}
 	}
 }
