@@ -114,7 +114,7 @@ func TestExploreShowsTheDefaultsOfItsRuns(t *testing.T) {
 	}
 	cmd := exploreCmd()
 	for n := range 30 {
-		cfg, _ := space.Generate(n)
+		cfg := space.Generate(n).Config
 		settings.Flags(&cfg).VisitAll(func(used *pflag.Flag) {
 			shown := cmd.Flag(used.Name)
 			// These flags say what a search chooses from.

@@ -95,7 +95,7 @@ func TestAReleasedSeedGeneratesItsPlan(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		drawn, err := run.Resolve(catalog.Catalog{}, r.Config, nil)
+		drawn, err := run.Resolve(catalog.Catalog{}, r.Config)
 		if err == nil {
 			_, err = drawn.GeneratePlan(nil)
 		}
@@ -154,7 +154,7 @@ func TestReleasedPlanKeepsItsMeaning(t *testing.T) {
 	readJSON(t, "plan.json", &want)
 	cfg := config.Default()
 	cfg.Runtime, cfg.Plan, cfg.TimeLimit = "fake", released("plan.yaml"), time.Second
-	got, err := run.Resolve(catalog.Catalog{}, cfg, nil)
+	got, err := run.Resolve(catalog.Catalog{}, cfg)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -83,7 +83,7 @@ func (o *testOptions) request(cmd *cobra.Command, flags *pflag.FlagSet) (q run.R
 	if o.mayAttach {
 		c = c.WithNamed(system, options)
 	}
-	spec, err := run.Resolve(c, o.cfg, nil)
+	spec, err := run.Resolve(c, o.cfg)
 	if err == nil && flags.Changed("nodes") {
 		err = spec.CheckNodeCount(o.cfg.Nodes)
 	}

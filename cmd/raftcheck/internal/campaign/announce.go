@@ -11,10 +11,8 @@ import (
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/exit"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/terminal"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
-	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/store"
 	"github.com/raftcheck/raftcheck/internal/system/rights"
-	"github.com/raftcheck/raftcheck/nemesis"
 )
 
 // Announce prints the programs and images that the plan's runs will start, and returns nil if they
@@ -63,19 +61,17 @@ func (p *Plan) Announce(ctx context.Context, env run.Env) error {
 		"nothing was started")
 }
 
-// AllowMaintenance returns the environment for the runs of a saved plan with these settings. On a
-// running cluster, they may run maintenance tasks only with --trust, or if env already allows that.
-// The error says that the plan needs --trust. schedule is nil if the settings give the plan.
-func (o Options) AllowMaintenance(
-	env run.Env, cfg config.Config, schedule *nemesis.Schedule,
-) (run.Env, error) {
-	if rights.On(cfg.Runtime).CreatesNodes {
+// AllowMaintenance returns the environment for the runs of a saved plan. On a running
+// cluster, they may run maintenance tasks only with --trust, or if env already allows that.
+// The error says that the plan needs --trust.
+func (o Options) AllowMaintenance(env run.Env, in run.Input) (run.Env, error) {
+	if rights.On(in.Config.Runtime).CreatesNodes {
 		return env, nil
 	}
 	if o.TrustPrograms {
-		env.Maintainable = append(slices.Clip(env.Maintainable), cfg.System)
+		env.Maintainable = append(slices.Clip(env.Maintainable), in.Config.System)
 	}
-	q, err := env.Request(cfg, schedule)
+	q, err := env.Request(in)
 	if err != nil {
 		return env, err
 	}
@@ -87,7 +83,7 @@ func (o Options) AllowMaintenance(
 func (p *Plan) AllowMaintenance(env run.Env) (run.Env, error) {
 	opts := p.Options
 	opts.TrustPrograms = opts.TrustPrograms || p.Trusted && !p.savedRights().SoleUser
-	return opts.AllowMaintenance(env, p.Config, &p.Schedule)
+	return opts.AllowMaintenance(env, p.Input())
 }
 
 // isTrusted reports whether the saved run may start programs without confirmation. ref is the

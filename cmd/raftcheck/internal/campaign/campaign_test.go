@@ -68,7 +68,7 @@ func TestABusyMachineGetsFewerRuns(t *testing.T) {
 func TestRunsInMemoryIgnoreTheLoad(t *testing.T) {
 	cfg := config.Default()
 	cfg.Runtime = "fake"
-	spec, err := run.Resolve(catalog.Catalog{}, cfg, nil)
+	spec, err := run.Resolve(catalog.Catalog{}, cfg)
 	if err != nil {
 		t.Fatal(err)
 	}

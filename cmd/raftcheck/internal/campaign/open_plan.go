@@ -196,7 +196,7 @@ func regeneratePlan(env run.Env, cfg config.Config) nemesis.Schedule {
 	if cfg.UpgradeTo != "" {
 		cfg.UpgradeTo, cfg.Runtime = "next", "docker" // any image will do, and the build may be gone
 	}
-	spec, err := run.Resolve(env.Catalog, cfg, nil)
+	spec, err := run.Resolve(env.Catalog, cfg)
 	if err == nil {
 		_, err = spec.GeneratePlan(nil)
 	}
@@ -213,7 +213,7 @@ func (p *Plan) resolve(env run.Env, plan *nemesis.Schedule) error {
 	}
 	upgradeTo := p.Config.UpgradeTo
 	p.Config.UpgradeTo = "" // FindBuild looks for that build
-	spec, err := run.Resolve(env.Catalog, p.Config, plan)
+	spec, err := run.Input{Config: p.Config, Plan: plan}.Resolve(env.Catalog)
 	if err != nil {
 		return err
 	}

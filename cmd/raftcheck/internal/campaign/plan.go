@@ -47,6 +47,9 @@ func (p *Plan) ReadRun(res run.Result, target failure.Target) (err error) {
 	return err
 }
 
+// Input returns the input of a run of the plan.
+func (p *Plan) Input() run.Input { return run.Input{Config: p.Config, Plan: &p.Schedule} }
+
 // Rights returns what raftcheck may do with the cluster on which the plan runs.
 func (p *Plan) Rights() rights.Set { return rights.On(p.Config.Runtime) }
 

@@ -72,7 +72,7 @@ func runThroughBalancer(t *testing.T, attach string, faults ...string) (history,
 	if err := os.WriteFile(cfg.System, text, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	spec, err := Resolve(catalog.Catalog{}.WithNamed(cfg.System, nil), cfg, nil)
+	spec, err := Resolve(catalog.Catalog{}.WithNamed(cfg.System, nil), cfg)
 	if err != nil {
 		t.Fatal(err)
 	}

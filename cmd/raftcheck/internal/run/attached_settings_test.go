@@ -60,7 +60,8 @@ func TestFaultsWithoutCommandsAreRefused(t *testing.T) {
 	}
 	s, err := resolveWithCommands(t, "kill start", "kill")
 	if err == nil {
-		_, err = Resolve(s.catalog, s.Config, &nemesis.Schedule{Steps: []nemesis.Step{{Fault: "stop"}}})
+		plan := &nemesis.Schedule{Steps: []nemesis.Step{{Fault: "stop"}}}
+		_, err = Input{s.Config, plan}.Resolve(s.catalog)
 	}
 	if err == nil || !strings.HasSuffix(err.Error(), "needs attach.stop") {
 		t.Errorf("saved plan: got %v, want the missing key", err)

@@ -28,7 +28,7 @@ func doModified(t *testing.T, modify func(s *Spec, interrupt func())) (res Resul
 	cfg := config.Default()
 	cfg.Runtime, cfg.Store, cfg.TimeLimit = "fake", t.TempDir(), time.Second
 	cfg.Faults = []string{"none"}
-	spec, err := Resolve(catalog.Catalog{}, cfg, nil)
+	spec, err := Resolve(catalog.Catalog{}, cfg)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -26,7 +26,7 @@ func fakeSpec(t *testing.T, set func(*config.Config)) Spec {
 	cfg.Faults, cfg.Quiet, cfg.Seed = []string{"partition-leader"}, time.Second/2, 1
 	cfg.FaultInterval, cfg.FaultDuration = 2*time.Second, time.Second
 	set(&cfg)
-	spec, err := Resolve(catalog.Catalog{}, cfg, nil)
+	spec, err := Resolve(catalog.Catalog{}, cfg)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -20,7 +20,7 @@ func planGroup(
 	t.Helper()
 	cfg := config.Default()
 	cfg.Runtime, cfg.Faults, cfg.TimeLimit, cfg.Seed = "docker", []string{group}, limit, seed
-	s, err := Resolve(catalog.Catalog{}, cfg, nil)
+	s, err := Resolve(catalog.Catalog{}, cfg)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -11,7 +11,6 @@ import (
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/version"
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/report"
-	"github.com/raftcheck/raftcheck/nemesis"
 )
 
 // Env holds the dependencies that a command passes to its runs.
@@ -42,10 +41,9 @@ type KnownIssues interface {
 	Mark(*report.Report, config.Config) []report.Problem
 }
 
-// Request returns the request for a run with this plan, or with a plan generated from the settings
-// if plan is nil. The run prints nothing but errors.
-func (e Env) Request(cfg config.Config, plan *nemesis.Schedule) (Request, error) {
-	spec, err := Resolve(e.Catalog, cfg, plan)
+// Request is a [Requester] whose runs print nothing but errors.
+func (e Env) Request(in Input) (Request, error) {
+	spec, err := in.Resolve(e.Catalog)
 	return e.RequestFor(spec), err
 }
 

@@ -26,7 +26,7 @@ func electing(t *testing.T, election time.Duration, args string) Spec {
 	args += " --runtime fake --nodes 3 --rate 10 --workload register"
 	cfg := derived(t, strings.Fields(args)...)
 	cfg.Store = t.TempDir()
-	s, err := Resolve(catalog.Catalog{}, cfg, nil)
+	s, err := Resolve(catalog.Catalog{}, cfg)
 	if err != nil {
 		t.Fatal(err)
 	}

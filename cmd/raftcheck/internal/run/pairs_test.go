@@ -119,7 +119,7 @@ func runAgainst(t *testing.T, store *mockStore) Result {
 	cfg.Workload, cfg.Faults = strings.TrimPrefix(store.workload, "native-"), []string{"none"}
 	cfg.Nodes, cfg.Seed, cfg.Rate, cfg.TimeLimit = 3, 1, 100, 2*time.Second
 	cfg.Load.Keys = 3
-	spec, err := Resolve(catalog.Catalog{}, cfg, nil)
+	spec, err := Resolve(catalog.Catalog{}, cfg)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -14,7 +14,7 @@ func TestSQLReadsFollowTheConsistencyOfTheFlag(t *testing.T) {
 		t.Fatal(err)
 	}
 	for level, stale := range map[string]bool{"serializable": true, "strict-serializable": false} {
-		s, err := Resolve(catalog.Catalog{}, derived(t, "--system", system, "--consistency", level), nil)
+		s, err := Resolve(catalog.Catalog{}, derived(t, "--system", system, "--consistency", level))
 		if err != nil || s.Promises.Reads.MayBeStale() != stale {
 			t.Errorf("%s: got reads %q and %v, want stale reads: %t", level, s.Promises.Reads, err, stale)
 		}

@@ -74,12 +74,17 @@ func (s *Spec) hasExternalFaults() bool {
 	return s.Config.Plan == "" && slices.Contains(s.Config.Faults, ExternalFaults)
 }
 
-// Resolve looks up the names in cfg, and rejects settings that contradict each other; every error
-// is a usage error. If plan is not nil, it is used unchanged. Otherwise the plan is read from the
-// file that cfg names, or generated later. A Spec with the fake runtime holds the store's state, so
-// it can be used for only one run.
-func Resolve(c catalog.Catalog, cfg config.Config, plan *nemesis.Schedule) (s Spec, err error) {
-	s = Spec{Config: cfg, Plan: plan, catalog: c}
+// Resolve is [Input.Resolve] for settings that give the plan.
+func Resolve(c catalog.Catalog, cfg config.Config) (Spec, error) {
+	return Input{Config: cfg}.Resolve(c)
+}
+
+// Resolve looks up the names in the settings, and rejects settings that contradict each other;
+// every error is a usage error. A Spec with the fake runtime holds the store's state, so it can be
+// used for only one run.
+func (in Input) Resolve(c catalog.Catalog) (s Spec, err error) {
+	cfg := in.Config
+	s = Spec{Config: cfg, Plan: in.Plan, catalog: c}
 	if s.Workload, err = c.Workload(cfg.Workload); err != nil {
 		return s, settingError("workload", exit.WithHint(err, "raftcheck list"))
 	}

@@ -17,7 +17,7 @@ import (
 
 // resolveAndPlan resolves a run for a machine that can do everything.
 func resolveAndPlan(cfg config.Config) (Spec, error) {
-	s, err := Resolve(catalog.Catalog{}.WithNamed(cfg.System, nil), cfg, nil)
+	s, err := Resolve(catalog.Catalog{}.WithNamed(cfg.System, nil), cfg)
 	if err == nil {
 		_, err = s.GeneratePlan(nil)
 	}
@@ -116,7 +116,7 @@ func TestGroupsAreTrimmedToFitTheTimeLimit(t *testing.T) {
 		cfg := config.Default()
 		cfg.Seed, cfg.Runtime, cfg.TimeLimit = seed, "docker", 10*time.Second
 		cfg.Faults = []string{"kill", "standard"}
-		p, err := Resolve(catalog.Catalog{}, cfg, nil)
+		p, err := Resolve(catalog.Catalog{}, cfg)
 		if err != nil {
 			t.Fatal(err)
 		}

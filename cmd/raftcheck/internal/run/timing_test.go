@@ -27,7 +27,7 @@ import (
 // reproduce the plan that ran.
 func TestScaledPlanMatchesItsSettings(t *testing.T) {
 	plan := func(cfg config.Config) nemesis.Schedule {
-		s, err := Resolve(catalog.Catalog{}, cfg, nil)
+		s, err := Resolve(catalog.Catalog{}, cfg)
 		if err == nil {
 			_, err = s.GeneratePlan(nil)
 		}
@@ -90,7 +90,7 @@ func TestOnlyASlowStoreGetsMoreTime(t *testing.T) {
 				cfg := config.Default()
 				cfg.Runtime, cfg.Store, cfg.TimeLimit, cfg.Paced = "fake", t.TempDir(), limit, c.paced
 				cfg.Faults = []string{"kill"}
-				spec, err := Resolve(catalog.Catalog{}, cfg, nil)
+				spec, err := Resolve(catalog.Catalog{}, cfg)
 				if err != nil {
 					t.Fatal(err)
 				}
@@ -164,7 +164,7 @@ func TestALimitThatIsSetToItsDefaultValueCounts(t *testing.T) {
 			cfg := derived(t, strings.Fields(args+" --runtime fake --faults none --time-limit 1s")...)
 			cfg = derived(t, strings.Fields(settings.Command(cfg))[2:]...) // as a report repeats the run
 			cfg.Store = t.TempDir()
-			spec, err := Resolve(catalog.Catalog{}, cfg, nil)
+			spec, err := Resolve(catalog.Catalog{}, cfg)
 			if err != nil {
 				t.Fatal(err)
 			}

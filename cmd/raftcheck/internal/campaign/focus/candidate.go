@@ -104,6 +104,11 @@ func (c Candidate) Settings() config.Config {
 	return cfg
 }
 
+// Input returns the input of a run. The seed chooses the timing of a focused plan.
+func (c Candidate) Input(seed uint64) run.Input {
+	return run.Input{Config: c.Settings(), Plan: new(c.Loop().Plan(seed))}
+}
+
 // Target returns the target for runs of the candidate, given the target of the saved run. The
 // failure may need all faults of a new plan.
 func (c Candidate) Target(t failure.Target) failure.Target {
@@ -143,11 +148,9 @@ func (c Candidate) String() string {
 
 // Runnable removes the candidates that request refuses, for example because the system excludes a
 // fault.
-func Runnable(
-	all []Candidate, request func(config.Config, *nemesis.Schedule) (run.Request, error),
-) []Candidate {
+func Runnable(all []Candidate, request run.Requester) []Candidate {
 	return slices.DeleteFunc(all, func(c Candidate) bool {
-		_, err := request(c.Settings(), new(c.Loop().Plan(0)))
+		_, err := request(c.Input(0))
 		return err != nil
 	})
 }

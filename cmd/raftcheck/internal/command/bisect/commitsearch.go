@@ -249,7 +249,7 @@ func (s *commitSearch) next(ctx context.Context) (index int, q run.Request, err 
 			}
 			cfg.Binary, cfg.Fake = "", strings.TrimSpace(string(bugs))
 		}
-		q, err = s.env.Request(cfg, &s.Schedule)
+		q, err = s.env.Request(run.Input{Config: cfg, Plan: &s.Schedule})
 		q.MustServe = true
 		return index, q, err
 	}

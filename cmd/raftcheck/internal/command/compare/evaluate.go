@@ -89,7 +89,7 @@ func (g *gate) describe(f *finding) *failureChange {
 	p, onOld, onNew := f.bestExample(), f.pairs.Old(), f.pairs.New()
 	c.OldShown, c.OldRuns, c.NewShown, c.NewRuns = onOld.Failed, onOld.Runs, onNew.Failed, onNew.Runs
 	c.Origin, c.Found, c.Undecided = f.origin(), f.timesFound, f.inconclusive
-	c.Run, c.Page, c.Upgrade = p.example.Dir, failure.PageOf(p.example.Dir), p.cfg.UpgradeTo != ""
+	c.Run, c.Page, c.Upgrade = p.example.Dir, failure.PageOf(p.example.Dir), p.Config.UpgradeTo != ""
 	g.setExample(c, p.problem, c.Run)
 	if c.Run != "" && !f.isNoVerdictReason {
 		file := filepath.Join(g.regressionsDir(), regression.NameFor(f.name)+".yaml")

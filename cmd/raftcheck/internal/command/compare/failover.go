@@ -54,8 +54,9 @@ func (g *gate) nextForFailover() *campaign.Job {
 	if r := f.result(g.opts); r.Verdict != tooFew || r.futile {
 		return nil
 	}
-	p := &pair{plan: plan{cfg: f.settings(g.randomPairSettings), schedule: f.schedule}}
-	p.cfg.Seed += uint64(f.pairsBegun)
+	in := run.Input{Config: f.settings(g.randomPairSettings), Plan: f.schedule}
+	p := &pair{plan: plan{Input: in}}
+	p.Config.Seed += uint64(f.pairsBegun)
 	f.pairsBegun++
 	g.inProgress = append(g.inProgress, p)
 	return g.job(p)
@@ -63,7 +64,7 @@ func (g *gate) nextForFailover() *campaign.Job {
 
 // isFailoverPlan reports whether p is the plan that measures failover.
 func (f *failoverPairs) isFailoverPlan(p plan) bool {
-	return p.schedule != nil && p.schedule == f.schedule
+	return p.Plan != nil && p.Plan == f.schedule
 }
 
 // result compares the outages after each disruption.

@@ -8,13 +8,11 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
-	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/report"
 	"github.com/raftcheck/raftcheck/internal/stdext/collect"
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
 	"github.com/raftcheck/raftcheck/internal/triage/confidence"
 	"github.com/raftcheck/raftcheck/internal/triage/failure"
-	"github.com/raftcheck/raftcheck/nemesis"
 )
 
 // The origins of a failure, which say which builds have it.
@@ -75,7 +73,7 @@ func (f *finding) isSuspect() bool { return !f.isNoVerdictReason && f.excessRate
 // hasPlan reports whether p is one of the finding's plans.
 func (f *finding) hasPlan(p plan) bool {
 	return slices.ContainsFunc(f.plans, func(own *failingPlan) bool {
-		return own.schedule == p.schedule && own.cfg.Seed == p.cfg.Seed
+		return own.Plan == p.Plan && own.Config.Seed == p.Config.Seed
 	})
 }
 
@@ -148,8 +146,7 @@ func headlineOf(p failure.Problem) string {
 
 // plan has everything that is needed to repeat a run. schedule is nil if the settings generate it.
 type plan struct {
-	cfg            config.Config
-	schedule       *nemesis.Schedule
+	run.Input
 	requiredFaults []string // see [run.Request.RequiredFaults]
 	optionalFaults []string // see [run.Request.OptionalFaults]
 }
@@ -232,7 +229,7 @@ func (f *finding) nextPlan(fits func(time.Duration) bool) *failingPlan {
 		fruitless := p.replaysBegun >= maxFruitlessPairs*(p.failuresOnOld+p.failuresOnNew+1) ||
 			confidence.IsFutile(p.inconclusive, p.replaysBegun-p.inconclusive-p.inProgress)
 		decided := f.pairs.IsNoWorse() && !p.mayShowNewBug()
-		return decided || fruitless || p.inProgress >= maxPairsAtOnce || !fits(p.cfg.TimeLimit)
+		return decided || fruitless || p.inProgress >= maxPairsAtOnce || !fits(p.Config.TimeLimit)
 	})
 	if len(wanted) == 0 {
 		return nil

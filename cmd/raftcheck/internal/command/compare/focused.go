@@ -21,11 +21,11 @@ func (g *gate) addFocusedPlans(f *finding, p *failingPlan) {
 		return 2*max(o.failuresOnOld, o.failuresOnNew) >= max(o.replaysBegun, 1)
 	})
 	isDue := p.replaysBegun-p.inProgress == passesBeforeFocus
-	hasSuspects := p.example.Dir != "" && p.schedule != nil && !g.isUpgrade(p.plan)
+	hasSuspects := p.example.Dir != "" && p.Plan != nil && !g.isUpgrade(p.plan)
 	if comesBack || f.isNoVerdictReason || !isDue || !hasSuspects {
 		return
 	}
-	failed := &campaign.Plan{Config: p.cfg, Schedule: *p.schedule, System: g.search.Space.System}
+	failed := &campaign.Plan{Config: p.Config, Schedule: *p.Plan, System: g.search.Space.System}
 	if err := failed.ReadRun(p.example, p.target); err != nil {
 		g.printProgress("cannot repeat the faults of %s: %v", p.example.Dir, err)
 		return
@@ -34,7 +34,6 @@ func (g *gate) addFocusedPlans(f *finding, p *failingPlan) {
 	all := focus.Runnable(suspects.Candidates(suspects.RepeatTime()), g.search.Request)
 	for _, c := range all[:min(len(all), maxFocusedPlans)] {
 		f.plans = append(f.plans, &failingPlan{target: c.Target(p.target), problem: p.problem,
-			plan: plan{cfg: c.Settings(), schedule: new(c.Loop().Plan(p.cfg.Seed)),
-				optionalFaults: campaign.KindsOf(c.Steps)}})
+			plan: plan{Input: c.Input(p.Config.Seed), optionalFaults: campaign.KindsOf(c.Steps)}})
 	}
 }

@@ -116,8 +116,8 @@ func newGate(env run.Env, sides [2]build, opts Options) *gate {
 	g.search = &explore.Search{System: sides[newSide].cfg.System, Ended: g.searchEnded,
 		Interrupted: g.discardCutRun, Scenarios: explore.Scenarios{TimeShare: explore.ScenarioShare},
 		Campaign: campaign.Campaign{AtOnce: atOnce, Progress: env.Stderr},
-		Request: func(cfg config.Config, plan *nemesis.Schedule) (run.Request, error) {
-			q, err := request(cfg, plan)
+		Request: func(in run.Input) (run.Request, error) {
+			q, err := request(in)
 			q.InSearch, q.Known = opts.Search, g.search.Known
 			return q, err
 		}}
@@ -213,7 +213,7 @@ func (g *gate) searchEnded(r explore.Run) {
 	if overhead := 2 * (r.Took - r.Config.TimeLimit); isComplete(r.Result) && overhead > 0 {
 		g.pairOverhead = min(cmp.Or(g.pairOverhead, overhead), overhead)
 	}
-	p := plan{cfg: r.Config, schedule: r.Plan, requiredFaults: r.RequiredFaults}
+	p := plan{Input: r.Input, requiredFaults: r.RequiredFaults}
 	g.recordIdentity(newSide, p, r.Result)
 	if !g.recordNoVerdict(p, r.Result, r.Evidence) {
 		g.recordSingleRun(p, r.Result, r.Evidence)

@@ -231,10 +231,11 @@ func TestOldRestartsWhereNewIsUpgraded(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	cfg, schedule := space.Generate(1)
+	in := space.Generate(1)
+	cfg, schedule := in.Config, in.Plan
 	var steps [2]string
 	for side := range steps {
-		q, err := g.requestOn(side, plan{cfg: cfg, schedule: schedule})
+		q, err := g.requestOn(side, plan{Input: run.Input{Config: cfg, Plan: schedule}})
 		if err != nil {
 			t.Fatal(err)
 		}

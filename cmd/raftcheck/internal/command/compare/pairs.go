@@ -39,8 +39,8 @@ func (g *gate) secondRun() *campaign.Job {
 
 // nextRandomPair returns the first run of the next random pair, or nil if a build cannot run it.
 func (g *gate) nextRandomPair() *campaign.Job {
-	p := &pair{plan: plan{cfg: g.randomPairSettings}}
-	p.cfg.Seed += uint64(g.randomPairsBegun)
+	p := &pair{plan: plan{Input: run.Input{Config: g.randomPairSettings}}}
+	p.Config.Seed += uint64(g.randomPairsBegun)
 	g.randomPairsBegun++
 	g.inProgress = append(g.inProgress, p)
 	return g.job(p)
@@ -112,15 +112,15 @@ func (g *gate) job(p *pair) *campaign.Job {
 // requestOn returns the run of a plan of NEW on one of the builds.
 func (g *gate) requestOn(side int, p plan) (run.Request, error) {
 	if side == oldSide {
-		if p.cfg.UpgradeTo != "" && p.schedule != nil {
+		if p.Config.UpgradeTo != "" && p.Plan != nil {
 			p = g.withoutUpgrade(p)
 		}
-		p.cfg = g.settingsForOld(p.cfg)
+		p.Config = g.settingsForOld(p.Config)
 		if g.failover.isFailoverPlan(p) {
-			p.cfg = g.failover.settings(p.cfg)
+			p.Config = g.failover.settings(p.Config)
 		}
 	}
-	q, err := g.search.Request(p.cfg, p.schedule)
+	q, err := g.search.Request(p.Input)
 	q.RequiredFaults, q.OptionalFaults = p.requiredFaults, p.optionalFaults
 	return q, err
 }
@@ -130,7 +130,7 @@ func (g *gate) runEnded(p *pair, side int, res run.Result) {
 	p.runs[side], p.evidence[side] = res, g.evidenceOf(res)
 	g.recordIdentity(side, p.plan, res)
 	p.keepNewRun = g.recordNotices(side, p.plan, res) || p.keepNewRun
-	if side == oldSide && p.cfg.UpgradeTo != "" {
+	if side == oldSide && p.Config.UpgradeTo != "" {
 		countRestartsAsUpgrade(p.evidence[side])
 	}
 	p.runsEnded++

@@ -8,7 +8,6 @@ import (
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/report"
 	"github.com/raftcheck/raftcheck/internal/finding/notice"
-	"github.com/raftcheck/raftcheck/nemesis"
 )
 
 func TestTheGateNotesTheErrorsThatOnlyNewKeepsLogging(t *testing.T) {
@@ -20,10 +19,11 @@ func TestTheGateNotesTheErrorsThatOnlyNewKeepsLogging(t *testing.T) {
 		return res
 	}
 	g := newGate(run.Env{}, testBuilds(), Options{Search: true})
-	g.search.Request = func(cfg config.Config, _ *nemesis.Schedule) (run.Request, error) {
-		return run.Request{Spec: run.Spec{Config: cfg}}, nil
+	g.search.Request = func(in run.Input) (run.Request, error) {
+		return run.Request{Spec: run.Spec{Config: in.Config}}, nil
 	}
-	if !g.recordNotices(newSide, plan{cfg: config.Config{Seed: 7}}, logs("no snapshot", "no peer")) {
+	seeded := plan{Input: run.Input{Config: config.Config{Seed: 7}}}
+	if !g.recordNotices(newSide, seeded, logs("no snapshot", "no peer")) {
 		t.Error("the first run with an error is not kept")
 	}
 	job := g.nextErrorCheck()

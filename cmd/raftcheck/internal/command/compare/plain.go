@@ -25,7 +25,7 @@ func (g *gate) preparePlain(ctx context.Context) (err error) {
 	for side := range g.sides {
 		b := &g.sides[side]
 		b.cfg.Paced = false // a slow build must not get more time than the other build
-		if specs[side], err = run.Resolve(g.env.Catalog, b.cfg, nil); err != nil {
+		if specs[side], err = run.Resolve(g.env.Catalog, b.cfg); err != nil {
 			return b.positions.Locate(err)
 		}
 	}

@@ -97,7 +97,7 @@ func (g *gate) nextRegression() *campaign.Job {
 // not about, that failure is replayed as if the search had found it.
 func (g *gate) regressionEnded(f *regressionFile, r trial.Run) {
 	f.Passed = f.trial.Passes()
-	p := plan{cfg: r.Request.Config, schedule: r.Request.Plan}
+	p := plan{Input: r.Request.Input()}
 	g.recordIdentity(newSide, p, r.Result)
 	switch shown := r.Row.Observed == failure.Shown; {
 	case shown && f.Result == fileFailed:

@@ -76,14 +76,14 @@ func testBuilds() (sides [2]build) {
 }
 
 // request skips the checks of settings, which would take most of the time of a simulation.
-func (s *simulation) request(cfg config.Config, plan *nemesis.Schedule) (run.Request, error) {
+func (s *simulation) request(in run.Input) (run.Request, error) {
 	spec, err := resolved()
-	spec.Config, spec.Plan = cfg, plan
+	spec.Config, spec.Plan = in.Config, in.Plan
 	return s.env().RequestFor(spec), err
 }
 
 var resolved = sync.OnceValues(func() (run.Spec, error) {
-	return run.Resolve(catalog.Catalog{}, testBuilds()[newSide].cfg, nil)
+	return run.Resolve(catalog.Catalog{}, testBuilds()[newSide].cfg)
 })
 
 func (s *simulation) specs(t *testing.T) [2]run.Spec {
@@ -109,10 +109,10 @@ func (s *simulation) gate(t *testing.T) (a *comparison) {
 			t.Fatal(err)
 		}
 		plan := &nemesis.Schedule{Steps: []nemesis.Step{{Fault: "kill", At: time.Second}}}
-		g.search.Generate = func(n int) (config.Config, *nemesis.Schedule) {
+		g.search.Generate = func(n int) run.Input {
 			cfg := space.Base
 			cfg.Seed = uint64(n)
-			return cfg, plan
+			return run.Input{Config: cfg, Plan: plan}
 		}
 		g.search.Space, g.search.Request, g.search.Known = space, s.request, s.known
 		s.coverage = g.env.Coverage

@@ -46,7 +46,7 @@ func (u *upgrades) result() upgrades {
 }
 
 // isUpgrade reports whether a plan for NEW begins on an earlier build.
-func (g *gate) isUpgrade(p plan) bool { return g.opts.Search && p.cfg.UpgradeTo != "" }
+func (g *gate) isUpgrade(p plan) bool { return g.opts.Search && p.Config.UpgradeTo != "" }
 
 // recordBuilds records which builds took part when a plan for NEW showed a finding.
 func (g *gate) recordBuilds(f *finding, p plan) {
@@ -133,7 +133,7 @@ func (g *gate) nextUpgrade() *campaign.Job {
 				if res.Outcome() == failure.Valid {
 					u.passed++
 				}
-				p := plan{cfg: res.WithFailedCrashPoints(q.Config), schedule: q.Plan}
+				p := plan{Input: run.Input{Config: res.WithFailedCrashPoints(q.Config), Plan: q.Plan}}
 				g.recordIdentity(oldSide, p, res)
 				g.recordSingleRun(p, res, g.evidenceOf(res))
 			}}
@@ -176,15 +176,15 @@ func countRestartsAsUpgrade(r failure.Run) {
 // withoutUpgrade returns a plan that restarts nodes at the same times as an upgrade, but
 // with the build that they had.
 func (g *gate) withoutUpgrade(p plan) plan {
-	schedule := *p.schedule
+	schedule := *p.Plan
 	schedule.Steps = slices.Clone(schedule.Steps)
 	for i, step := range schedule.Steps {
 		if step.Fault == nemesis.UpgradeFault {
 			schedule.Steps[i].Fault = restartFault
 		}
 	}
-	p.cfg.UpgradeTo, p.cfg.Faults = "", nil
-	p.cfg.Binary, p.cfg.Image = g.sides[oldSide].cfg.Binary, g.sides[oldSide].cfg.Image
-	p.schedule = &schedule
+	p.Config.UpgradeTo, p.Config.Faults = "", nil
+	p.Config.Binary, p.Config.Image = g.sides[oldSide].cfg.Binary, g.sides[oldSide].cfg.Image
+	p.Plan = &schedule
 	return p
 }

@@ -68,7 +68,7 @@ func Run(
 	if setup.FlagGiven == nil {
 		setup.FlagGiven = func(string) bool { return false }
 	}
-	userSpec, err := run.Resolve(env.Catalog, setup.Config, nil)
+	userSpec, err := run.Resolve(env.Catalog, setup.Config)
 	if err != nil {
 		return nil, setup.FlagPositions.Locate(err)
 	}
@@ -156,7 +156,7 @@ func (r *runner) job(ctx context.Context, s *controlSeries) (*campaign.Job, erro
 		// control to build the images or to recover from an outage.
 		return nil, nil
 	}
-	q, err := r.env.Request(a.cfg, a.plan)
+	q, err := r.env.Request(run.Input{Config: a.cfg, Plan: a.plan})
 	if err != nil {
 		return nil, err
 	}

@@ -58,7 +58,7 @@ func prepareFsync(ctx context.Context, a *attempt) (outcome, error) {
 	// that were selected as a group, so ask for the whole group.
 	probe := a.cfg
 	probe.Faults, probe.TimeLimit = []string{"disk"}, time.Hour
-	q, err := a.env.Request(probe, nil)
+	q, err := a.env.Request(run.Input{Config: probe})
 	if err != nil {
 		return outcome{}, err
 	}

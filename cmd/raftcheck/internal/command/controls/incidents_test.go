@@ -74,7 +74,7 @@ func TestWhyNoPowerFailure(t *testing.T) {
 		tr := attempt{setup: Setup{Config: config.Default()}}
 		tr.setup.Config.Faults = []string{run.DefaultFaults}
 		change(&tr.setup)
-		if tr.userSpec, err = run.Resolve(catalog.Catalog{}, tr.setup.Config, nil); err != nil {
+		if tr.userSpec, err = run.Resolve(catalog.Catalog{}, tr.setup.Config); err != nil {
 			t.Fatal(err)
 		}
 		got := tr.whyNoPowerFailure().text

@@ -86,7 +86,7 @@ func (a *attempt) nightWorkloads() []string {
 			continue
 		}
 		cfg.Workload = name
-		if s, err := run.Resolve(a.env.Catalog, cfg, nil); err == nil &&
+		if s, err := run.Resolve(a.env.Catalog, cfg); err == nil &&
 			workloads.TraitsOf(s.Workload).WithoutMemberChanges == nil &&
 			!workloads.TraitsOf(s.Workload).Control {
 			names = append(names, name)
@@ -120,7 +120,7 @@ func (a *attempt) lightFaults(n int) (names []string) {
 		if !slices.Contains(used, name) || len(names) >= min(n, 2) {
 			continue
 		}
-		if _, err := run.Resolve(a.env.Catalog, cfg, nil); err == nil {
+		if _, err := run.Resolve(a.env.Catalog, cfg); err == nil {
 			names = append(names, name)
 		}
 	}

@@ -29,7 +29,7 @@ func prepareReplica(_ context.Context, a *attempt) (outcome, error) {
 	}
 	a.cfg.Workload, a.cfg.Plan, a.cfg.Faults, a.cfg.Paced = api.Workload, "", []string{"none"}, true
 	a.cfg.TimeLimit = firstOpsRunTime
-	spec, err := run.Resolve(a.env.Catalog, a.cfg, nil)
+	spec, err := run.Resolve(a.env.Catalog, a.cfg)
 	if err == nil {
 		err = spec.PlanPasts(func(string) bool { return false })
 	}

@@ -53,7 +53,8 @@ func (sc *SystemCheck) WriteEstimate(w io.Writer, space explore.Space) {
 func (sc *SystemCheck) estimate(space explore.Space) (e estimate) {
 	var size float64 // relative to the cluster of the short run
 	for n := range sampledRuns {
-		cfg, plan := space.Generate(n)
+		in := space.Generate(n)
+		cfg, plan := in.Config, in.Plan
 		length := cfg.TimeLimit
 		for _, step := range plan.Steps {
 			length = max(length, step.At+step.For)

@@ -92,7 +92,7 @@ func (opts MeasureOptions) run(
 	cfg.FaultDuration, cfg.Quiet = cfg.FaultInterval/2, 0
 	// See nemesis.Plan for the time that the faults need.
 	cfg.TimeLimit = opts.Budget*time.Duration(len(opts.Faults))*8/7 + cfg.FaultInterval
-	q, err := env.Request(cfg, nil)
+	q, err := env.Request(run.Input{Config: cfg})
 	if err != nil {
 		return nil, err
 	}

@@ -76,7 +76,7 @@ func adminSteps(s *run.Spec) (steps []nemesis.Step) {
 
 // plan returns the settings and the plan of a run with these steps. The run measures outages, but
 // does not hold them against the store.
-func plan(cfg config.Config, s *run.Spec, steps []nemesis.Step) (config.Config, *nemesis.Schedule) {
+func plan(cfg config.Config, s *run.Spec, steps []nemesis.Step) run.Input {
 	caps := s.Capabilities
 	caps.Promises.NeedsStandby = caps.Promises.NeedsStandby || caps.FindsStandbys || caps.HasPrimary()
 	cfg.TimeLimit = FaultFreeTime
@@ -90,7 +90,7 @@ func plan(cfg config.Config, s *run.Spec, steps []nemesis.Step) (config.Config, 
 	limit := max(outageLimit(caps.ElectionTimeout), minOutageLimit)
 	settings.FixLimits(&cfg, limit, limit)
 	cfg.Waive = outageCheckers
-	return cfg, new(nemesis.Schedule{Steps: steps}.Number())
+	return run.Input{Config: cfg, Plan: new(nemesis.Schedule{Steps: steps}.Number())}
 }
 
 // outageLimit returns the availability limit of a default test.

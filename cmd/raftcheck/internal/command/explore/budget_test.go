@@ -48,7 +48,7 @@ func TestRunsOfASlowStoreTakeASmallShareOfTheBudget(t *testing.T) {
 func TestAShortPlanMayBeScaledForASlowBoot(t *testing.T) {
 	s := testSpace()
 	s.Base.Paced = true
-	if cfg, _ := s.Generate(1); !cfg.Paced {
+	if cfg := s.Generate(1).Config; !cfg.Paced {
 		t.Errorf("a plan of %v may not be scaled in a night of an hour", cfg.TimeLimit)
 	}
 }

@@ -4,10 +4,8 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
-	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/internal/host/cgroup"
 	"github.com/raftcheck/raftcheck/internal/timing"
-	"github.com/raftcheck/raftcheck/nemesis"
 )
 
 // costlyFeature is a property that makes a run expensive, and that only some bugs need. A search
@@ -34,7 +32,8 @@ var maxCostShare = [featureCount]float64{
 // featuresOf returns the features of a run that was generated from s. An omitted feature
 // does not count, even if the user's settings put it into the run. Otherwise --crash-states, for
 // example, would use up the share of disk faults for good.
-func (s Space) featuresOf(cfg config.Config, plan *nemesis.Schedule) featureSet {
+func (s Space) featuresOf(in run.Input) featureSet {
+	cfg, plan := in.Config, in.Plan
 	spec := run.Spec{Config: cfg, Plan: plan}
 	if plan != nil {
 		spec.Faults = plan.Faults()

@@ -66,9 +66,9 @@ func TestCrashStatesInEveryRunDoNotDisplaceDiskFaults(t *testing.T) {
 	s, withDiskFaults := Search{Space: testSpace()}, 0
 	s.Space.Base.CrashStates = "all"
 	for n := range 100 {
-		cfg, plan := s.nthRandomRun(n, false)
-		s.costs.trackRun(s.affordableSpace().featuresOf(cfg, plan))(time.Second)
-		if slices.ContainsFunc(plan.Faults(), run.BreaksDisks) {
+		in := s.nthRandomRun(n, false)
+		s.costs.trackRun(s.affordableSpace().featuresOf(in))(time.Second)
+		if slices.ContainsFunc(in.Plan.Faults(), run.BreaksDisks) {
 			withDiskFaults++
 		}
 	}
@@ -81,7 +81,7 @@ func TestARunThatWaitsForASyncPaysForItsDisks(t *testing.T) {
 	s := testSpace()
 	for event, want := range map[string]bool{"disk_sync": true, "become_leader": false} {
 		plan := &nemesis.Schedule{Steps: []nemesis.Step{{Fault: "kill", On: event}}}
-		if got := s.featuresOf(s.Base, plan)[faultyDisks]; got != want {
+		if got := s.featuresOf(run.Input{Config: s.Base, Plan: plan})[faultyDisks]; got != want {
 			t.Errorf("a kill on %s counts as faulty disks: %v, want %v", event, got, want)
 		}
 	}

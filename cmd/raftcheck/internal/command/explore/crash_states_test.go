@@ -32,7 +32,7 @@ func TestASearchTestsTheCrashesThatItsFaultsMayCause(t *testing.T) {
 	} {
 		space := defaultSpace(t, "raftkv", false)
 		c.change(&space)
-		if cfg, _ := space.Generate(1); cfg.CrashStates != c.want {
+		if cfg := space.Generate(1).Config; cfg.CrashStates != c.want {
 			t.Errorf("%s: got %q, want %q", c.name, cfg.CrashStates, c.want)
 		}
 	}

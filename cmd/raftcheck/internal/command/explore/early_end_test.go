@@ -13,7 +13,6 @@ import (
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/report"
-	"github.com/raftcheck/raftcheck/nemesis"
 )
 
 // knownFailure returns a list with one issue.
@@ -40,9 +39,9 @@ func searchCrashes(t *testing.T, issues knownissue.Issues) (runs []Run, printed 
 	var out strings.Builder
 	s := Search{Space: Space{Base: cfg}, Known: issues, Request: Requests(run.Env{}),
 		Campaign: campaign.Campaign{Progress: &out}}
-	s.Generate = func(n int) (config.Config, *nemesis.Schedule) {
+	s.Generate = func(n int) run.Input {
 		cfg.Seed = uint64(n)
-		return cfg, nil
+		return run.Input{Config: cfg}
 	}
 	s.Ended = func(r Run) {
 		if runs = append(runs, r); len(runs) == 3 {

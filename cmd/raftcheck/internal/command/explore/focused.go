@@ -9,7 +9,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign/focus"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/command/explore/scenario"
-	"github.com/raftcheck/raftcheck/harness/config"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
 	"github.com/raftcheck/raftcheck/nemesis"
 )
 
@@ -40,7 +40,7 @@ func (s Space) allowsFocusedRuns() bool {
 const minFocusedElections, focusedElections = 10, 25
 
 // generate returns the settings and the plan of the nth run.
-func (r *focusedRuns) generate(space Space, n int) (config.Config, *nemesis.Schedule) {
+func (r *focusedRuns) generate(space Space, n int) run.Input {
 	b := space.newRunBuilder(rand.New(rand.NewPCG(space.Base.Seed, uint64(n))), true)
 	election := b.electionTimeout()
 	t := b.fitFaults(faultTiming{}, focusedElections*election)
@@ -58,7 +58,7 @@ func (r *focusedRuns) generate(space Space, n int) (config.Config, *nemesis.Sche
 	plan := c.Loop().Plan(b.rng.Uint64())
 	plan.Steps = append(b.generateBackground(t), plan.Steps...)
 	plan = scenario.End(plan, b.cluster(), b.rng)
-	return b.completeSettings(&plan, b.cfg.TimeLimit), &plan
+	return run.Input{Config: b.completeSettings(&plan, b.cfg.TimeLimit), Plan: &plan}
 }
 
 // chooseFaults returns the least tried of a few random combinations of faults.

@@ -16,7 +16,8 @@ func generateFocusedRuns(s Space, n int) (runs []generatedRun) {
 	}
 	var focused focusedRuns
 	for i := range n {
-		cfg, plan := focused.generate(s, i)
+		in := focused.generate(s, i)
+		cfg, plan := in.Config, in.Plan
 		runs = append(runs, generatedRun{cfg, plan.Steps})
 	}
 	return runs
@@ -54,7 +55,7 @@ func TestFocusedRunsDisplaceNoOutage(t *testing.T) {
 	s.Space.Fixed = fixing("nodes") // a single node has no partitions
 	isOutage := func(step nemesis.Step) bool { return step.For >= shortestOutage }
 	for n := range focusedOneIn * outagePeriod {
-		if _, plan := s.nthRandomRun(n, false); slices.ContainsFunc(plan.Steps, isOutage) {
+		if plan := s.nthRandomRun(n, false).Plan; slices.ContainsFunc(plan.Steps, isOutage) {
 			outages++
 		}
 	}

@@ -4,6 +4,7 @@ import (
 	"math/rand/v2"
 	"slices"
 
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run/pasts"
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/internal/observe/api"
@@ -34,13 +35,13 @@ func (s Space) pastsAreDue(n int) bool {
 
 // generatePasts returns the settings and the plan of the nth run. The plan is nil if the cluster
 // does not allow it.
-func (s Space) generatePasts(n int) (config.Config, *nemesis.Schedule) {
+func (s Space) generatePasts(n int) run.Input {
 	s.omitted = featureSet{largeCluster: true} // three nodes are enough for three pasts
 	b := s.newRunBuilder(rand.New(rand.NewPCG(s.Base.Seed+1, uint64(n))), true)
 	cluster := pasts.Cluster{Nodes: b.cfg.Nodes, System: capability.Of(b.System),
 		ElectionTimeout: b.electionTimeout(), Has: b.hasFault}
 	if !cluster.Fits() {
-		return b.cfg, nil
+		return run.Input{Config: b.cfg}
 	}
 	cfg, plan := pasts.Plan(b.cfg, cluster, b.rng)
 	cfg.Workload, cfg.OnEvents, cfg.CrashStates = api.Workload, 0, s.Base.CrashStates
@@ -53,7 +54,7 @@ func (s Space) generatePasts(n int) (config.Config, *nemesis.Schedule) {
 	if !s.isFixed("op-timeout") {
 		cfg.OpTimeout = max(cfg.OpTimeout, 2*b.electionTimeout())
 	}
-	return cfg, &plan
+	return run.Input{Config: cfg, Plan: &plan}
 }
 
 // addCheckpoints asks for checkpoints around the last step of a plan with a liveness phase. That

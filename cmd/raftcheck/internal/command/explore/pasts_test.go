@@ -41,7 +41,8 @@ func TestRunsWithDifferentPastsHaveOneClientAndKeepFixedSettings(t *testing.T) {
 	s := Space{Base: Defaults(config.Default()), Faults: nemesis.Faults(),
 		Workloads: []string{api.Workload}, Fixed: func(setting string) bool { return setting == "rate" }}
 	for n := range 50 {
-		cfg, plan := s.generatePasts(n)
+		in := s.generatePasts(n)
+		cfg, plan := in.Config, in.Plan
 		hasCheckpoint := slices.ContainsFunc(plan.Steps,
 			func(step nemesis.Step) bool { return step.Checkpoint != "" })
 		if err := cfg.Validate(); err != nil || !hasCheckpoint || cfg.Nodes != Nodes ||

@@ -36,7 +36,8 @@ func TestKnownBugsAreWithinReach(t *testing.T) {
 			return runs < minRuns || runs < maxRuns && slices.ContainsFunc(bugs, isRare)
 		}
 		for ; needsMore(); runs++ {
-			cfg, plan := space.Generate(runs)
+			in := space.Generate(runs)
+			cfg, plan := in.Config, in.Plan
 			for _, b := range bugs {
 				if b.in(generatedRun{cfg, plan.Steps}) {
 					hits[b.bug]++

@@ -18,7 +18,6 @@ import (
 	"github.com/raftcheck/raftcheck/internal/stdext/collect"
 	"github.com/raftcheck/raftcheck/internal/triage/confidence"
 	"github.com/raftcheck/raftcheck/internal/triage/failure"
-	"github.com/raftcheck/raftcheck/nemesis"
 )
 
 // TimeLimit is the least time for which the clients of a run work. A run with long faults, or of a
@@ -30,7 +29,7 @@ type Search struct {
 	Space Space
 	// Generate returns the settings of the nth run and its plan. If Generate is nil, they are
 	// generated from Space.
-	Generate func(n int) (config.Config, *nemesis.Schedule)
+	Generate func(n int) run.Input
 	// Scenarios gives a share of the runs that are generated from Space a plan of scenarios.
 	Scenarios Scenarios
 	// Campaign makes the runs, and has the time limit of the whole search.
@@ -38,7 +37,7 @@ type Search struct {
 	// Request returns the run for some settings and a plan or nil; the same arguments give the same
 	// run. After an error the search tries other settings, since random settings may conflict with the
 	// fixed settings, or need more time.
-	Request func(config.Config, *nemesis.Schedule) (run.Request, error)
+	Request run.Requester
 	// Known are the failures that are neither listed in Failures nor repeated.
 	Known knownissue.Issues
 	// System names the system in the rows of the runs. Their links start from the directory OutDir.
@@ -86,11 +85,10 @@ type FoundFailure struct {
 	// Problem is how the failure first showed.
 	Problem report.Problem
 	// FirstRun is the first run that showed the failure; a search with replays replaces it by a purer
-	// run. Number is its position among the generated runs, and Config and Plan repeat it.
+	// run. Number is its position among the generated runs, and Input repeats it.
 	FirstRun run.Result
 	Number   int
-	Config   config.Config
-	Plan     *nemesis.Schedule
+	run.Input
 	// ReplayCount counts the replays of FirstRun. Rate counts only the replays that could have shown
 	// the failure.
 	ReplayCount int
@@ -107,9 +105,8 @@ func (f *FoundFailure) Name() string { return f.Problem.Failure() }
 // Run is a run that has ended.
 type Run struct {
 	run.Result
-	// Config and Plan are the arguments of [Search.Request] that repeat the run.
-	Config config.Config
-	Plan   *nemesis.Schedule
+	// Input is the argument of [Search.Request] that repeats the run.
+	run.Input
 	// RequiredFaults is [run.Request.RequiredFaults] of a generated run.
 	RequiredFaults []string
 	// Row and Evidence describe a generated run, with the known issues applied.
@@ -154,7 +151,7 @@ func (s *Search) Next() (*campaign.Job, error) {
 	if len(s.replayQueue) > 0 && s.Campaign.Fits(s.replayQueue[0].Config.TimeLimit) {
 		f := s.replayQueue[0]
 		s.replayQueue = s.replayQueue[1:]
-		q, err := s.Request(f.Config, f.Plan)
+		q, err := s.Request(f.Input)
 		q.NewContainers = q.NewContainers || f.Reuse.WantsNewContainers()
 		q.EndsEarlyFor = s.endOnFailures(func(name string) bool { return name == f.target.Name })
 		return s.job(q, func(res run.Result) { s.recordReplay(f, res) }), err
@@ -166,16 +163,15 @@ func (s *Search) Next() (*campaign.Job, error) {
 	q.RequiredFaults, q.TriedCrashStates = s.Effects.suspectedIneffective(), s.CrashStates.triedEver
 	q.EndsEarlyFor = s.endsEarlyFor(q.Config.Seed)
 	recordScenarios := s.Scenarios.trackRun(scenarios, q.Config.TimeLimit)
-	recordCost := s.costs.trackRun(s.affordableSpace().featuresOf(q.Config, q.Plan))
+	recordCost := s.costs.trackRun(s.affordableSpace().featuresOf(q.Input()))
 	// f is used only if the run shows a new failure.
-	f := FoundFailure{Number: s.Generated, Config: q.Config, Plan: q.Plan}
+	f := FoundFailure{Number: s.Generated, Input: q.Input()}
 	return s.job(q, func(res run.Result) {
 		recordScenarios(res)
 		recordCost(s.cost(res.Phases...))
 		s.CrashStates.add(res, s.cost)
 		f.Config = res.WithFailedCrashPoints(q.Config)
-		s.recordRun(f, Run{Result: res, Config: f.Config, Plan: q.Plan,
-			RequiredFaults: q.RequiredFaults})
+		s.recordRun(f, Run{Result: res, Input: f.Input, RequiredFaults: q.RequiredFaults})
 	}), err
 }
 
@@ -219,8 +215,8 @@ const maxUnusableSettings = 100
 // run.
 func (s *Search) generateRequest() (run.Request, *scenario.Run, error) {
 	if s.Generate == nil && s.Space.pastsAreDue(s.Generated) {
-		if cfg, plan := s.Space.generatePasts(s.Generated); plan != nil {
-			if q, err := s.request(cfg, plan); err == nil {
+		if in := s.Space.generatePasts(s.Generated); in.Plan != nil {
+			if q, err := s.request(in); err == nil {
 				s.Generated++
 				return q, nil, nil
 			}
@@ -228,7 +224,7 @@ func (s *Search) generateRequest() (run.Request, *scenario.Run, error) {
 	}
 	if s.Scenarios.isDue() {
 		if cfg, r := s.Scenarios.generate(s.affordableSpace()); r != nil {
-			if q, err := s.request(cfg, &r.Plan); err == nil {
+			if q, err := s.request(run.Input{Config: cfg, Plan: &r.Plan}); err == nil {
 				s.Generated++
 				return q, r, nil
 			}
@@ -245,11 +241,12 @@ func (s *Search) randomRequest() (q run.Request, err error) {
 	for try := range maxUnusableSettings {
 		s.Generated++
 		s.randomRuns++
-		cfg, plan := s.nthRandomRun(s.randomRuns, try >= maxUnusableSettings/2)
-		if cfg.TimeLimit > s.Space.Base.TimeLimit && !s.Campaign.Fits(2*cfg.TimeLimit+s.ReservedTime) {
+		in := s.nthRandomRun(s.randomRuns, try >= maxUnusableSettings/2)
+		limit := in.Config.TimeLimit
+		if limit > s.Space.Base.TimeLimit && !s.Campaign.Fits(2*limit+s.ReservedTime) {
 			continue // with its waits for recovery, the run might outlast the budget
 		}
-		if q, err = s.request(cfg, plan); err == nil {
+		if q, err = s.request(in); err == nil {
 			break
 		}
 	}
@@ -258,7 +255,7 @@ func (s *Search) randomRequest() (q run.Request, err error) {
 
 // nthRandomRun returns the nth random run. If short is set, the run keeps the time limit of the
 // base settings, even if the store is slow.
-func (s *Search) nthRandomRun(n int, short bool) (cfg config.Config, plan *nemesis.Schedule) {
+func (s *Search) nthRandomRun(n int, short bool) (in run.Input) {
 	if s.Generate != nil {
 		return s.Generate(n)
 	}
@@ -267,23 +264,24 @@ func (s *Search) nthRandomRun(n int, short bool) (cfg config.Config, plan *nemes
 		return short && setting == "time-limit" || s.Space.isFixed(setting)
 	}
 	if n%focusedOneIn == 0 && !hasOutage(n) && space.allowsFocusedRuns() {
-		cfg, plan = s.focused.generate(space, n)
+		in = s.focused.generate(space, n)
 	} else {
-		cfg, plan = space.generate(n, &s.EventCoverage)
+		in = space.generate(n, &s.EventCoverage)
 	}
-	s.FailpointCoverage.preferUntried(plan)
-	return cfg, plan
+	s.FailpointCoverage.preferUntried(in.Plan)
+	return in
 }
 
 // request returns the request for a generated run.
-func (s *Search) request(cfg config.Config, plan *nemesis.Schedule) (run.Request, error) {
-	if s.hasUnprovenSize(cfg) && !s.Space.isFixed("boot-limit") {
+func (s *Search) request(in run.Input) (run.Request, error) {
+	cfg := &in.Config
+	if s.hasUnprovenSize(*cfg) && !s.Space.isFixed("boot-limit") {
 		cfg.BootLimit = min(cfg.BootLimit, unprovenBootLimit)
 	}
 	if s.Space.Base.CrashStates == "" && !s.CrashStates.isDue() {
 		cfg.CrashStates = ""
 	}
-	return s.Request(cfg, plan)
+	return s.Request(in)
 }
 
 // hasUnprovenSize reports whether cfg has a random cluster size with which no cluster has started
@@ -366,7 +364,7 @@ func (s *Search) Adopt(r Run) bool {
 	isFirst := s.showsUnseenFailure(r.Result) &&
 		!new(r.Result.Evidence()).IsUnfinishedLoss(s.seenFailures)
 	if isFirst {
-		s.recordRun(FoundFailure{Number: s.Generated, Config: r.Config, Plan: r.Plan}, r)
+		s.recordRun(FoundFailure{Number: s.Generated, Input: r.Input}, r)
 	}
 	return isFirst
 }
@@ -378,10 +376,10 @@ func (s *Search) recordReplay(f *FoundFailure, res run.Result) {
 	observed, _ := f.target.Observe(evidence)
 	f.Rate.Add(observed)
 	f.Reuse.Add(evidence, observed)
-	if s.Adopt(Run{Result: res, Config: f.Config, Plan: f.Plan}) {
+	if s.Adopt(Run{Result: res, Input: f.Input}) {
 		return
 	}
-	s.Ended(Run{Result: res, Config: f.Config, Plan: f.Plan, FoundFailure: f, Replay: true})
+	s.Ended(Run{Result: res, Input: f.Input, FoundFailure: f, Replay: true})
 }
 
 // lookUpFailure returns the failure that the search has found for a problem, or nil.

@@ -14,7 +14,6 @@ import (
 	"github.com/raftcheck/raftcheck/harness/report"
 	"github.com/raftcheck/raftcheck/internal/triage/confidence"
 	"github.com/raftcheck/raftcheck/internal/triage/failure"
-	"github.com/raftcheck/raftcheck/nemesis"
 )
 
 // invalidRun returns the result of a run in which a checker reported a finding.
@@ -76,8 +75,8 @@ func TestACrashDoesNotHideAnotherFailure(t *testing.T) {
 func TestFailFastGeneratesNothingAfterAFailure(t *testing.T) {
 	s := Search{Space: testSpace(), Replays: 1, FailFast: true, Outcomes: map[report.Outcome]int{},
 		Ended: func(Run) {},
-		Request: func(cfg config.Config, _ *nemesis.Schedule) (run.Request, error) {
-			return run.Request{Spec: run.Spec{Config: cfg}}, nil
+		Request: func(in run.Input) (run.Request, error) {
+			return run.Request{Spec: run.Spec{Config: in.Config}}, nil
 		}}
 	next := func() bool {
 		t.Helper()
@@ -136,7 +135,7 @@ func TestSettingsThatPreventBootAreDropped(t *testing.T) {
 		{2, nil, silent, "--nodes 2"}, {2, nil, nil, ""}, {2, nil, silent, ""},
 		{3, fast, exited, "the options args=--fast"},
 	} {
-		s.recordRun(FoundFailure{Config: config.Config{Nodes: c.nodes, SystemOptions: c.options}},
+		s.recordRun(FoundFailure{Input: run.Input{Config: config.Config{Nodes: c.nodes, SystemOptions: c.options}}},
 			Run{Result: run.Result{Boot: c.boot}})
 		if refused != c.want {
 			t.Errorf("run %d: refused %q, want %q", i, refused, c.want)
@@ -185,7 +184,7 @@ func TestRunsStartUntilTheDeadlineUnlessTimeIsReserved(t *testing.T) {
 
 func TestFirstReplayOfAFailureGetsNewContainers(t *testing.T) {
 	s := Search{Space: testSpace(), Replays: 2, Ended: func(Run) {},
-		Request: func(config.Config, *nemesis.Schedule) (run.Request, error) {
+		Request: func(run.Input) (run.Request, error) {
 			return run.Request{}, nil
 		}}
 	failed := invalidRun("linearizability", "stale read")

@@ -69,15 +69,15 @@ type configuredSystem struct {
 
 // Generate returns the settings and the plan of the nth random run. The same space always returns
 // the same run.
-func (s Space) Generate(n int) (config.Config, *nemesis.Schedule) {
+func (s Space) Generate(n int) run.Input {
 	return s.generate(n, &EventCoverage{})
 }
 
 // generate is [Space.Generate] for a search that has covered some events.
-func (s Space) generate(n int, covered *EventCoverage) (config.Config, *nemesis.Schedule) {
+func (s Space) generate(n int, covered *EventCoverage) run.Input {
 	b := s.newRunBuilder(rand.New(rand.NewPCG(s.Base.Seed, uint64(n))), s.Base.KeepMajority)
 	plan := b.generatePlan(n, covered)
-	return b.completeSettings(&plan, b.cfg.TimeLimit), &plan
+	return run.Input{Config: b.completeSettings(&plan, b.cfg.TimeLimit), Plan: &plan}
 }
 
 // runBuilder is a run that is being generated. Its Space has only the system and the faults of this

@@ -33,7 +33,8 @@ func fixing(settings ...string) func(string) bool {
 func generateRuns(t *testing.T, s Space, n int) (runs []generatedRun) {
 	t.Helper()
 	for i := range n {
-		cfg, plan := s.Generate(i)
+		in := s.Generate(i)
+		cfg, plan := in.Config, in.Plan
 		if err := cfg.Validate(); err != nil {
 			t.Fatalf("run %d: %v", i, err)
 		}
@@ -62,7 +63,7 @@ func TestGeneratedPlansCanBeWrittenAndRead(t *testing.T) {
 			if err := os.WriteFile(r.Plan, text.Bytes(), 0o600); err != nil {
 				t.Fatal(err)
 			}
-			if _, err := run.Resolve(s.Catalog, r.Config, nil); err != nil {
+			if _, err := run.Resolve(s.Catalog, r.Config); err != nil {
 				t.Fatalf("%s, %d nodes: %v\n%s", system, r.Nodes, err, &text)
 			}
 		}

@@ -43,11 +43,11 @@ func SpaceOf(
 	cfg.Load.Parts = cmp.Or(cfg.Load.Parts, "all")
 	longCfg := cfg
 	longCfg.TimeLimit = ampleTimeLimit
-	spec, err := run.Resolve(c, longCfg, nil)
+	spec, err := run.Resolve(c, longCfg)
 	if maxNodes := spec.Capabilities.MaxNodes; maxNodes > 0 && !isSetByUser("nodes") {
 		cfg.Nodes = min(cfg.Nodes, maxNodes)
 		longCfg.Nodes = cfg.Nodes
-		spec, err = run.Resolve(c, longCfg, nil)
+		spec, err = run.Resolve(c, longCfg)
 	}
 	if err == nil && isSetByUser("nodes") {
 		err = spec.CheckVoters(cfg.Nodes)
@@ -71,7 +71,7 @@ func SpaceOf(
 	resolve := func(options map[string]string) (run.Spec, error) {
 		withOptions := longCfg
 		withOptions.SystemOptions = options
-		return run.Resolve(c, withOptions, nil)
+		return run.Resolve(c, withOptions)
 	}
 	space.configure = func(options map[string]string) (configuredSystem, error) {
 		other, err := resolve(options)
@@ -115,7 +115,7 @@ func allowedFaults(given, chosen run.Spec) map[string]bool {
 func (s *Space) Spec() (run.Spec, error) {
 	longCfg := s.Base
 	longCfg.TimeLimit = ampleTimeLimit
-	return run.Resolve(s.Catalog, longCfg, nil)
+	return run.Resolve(s.Catalog, longCfg)
 }
 
 // DropUnsupported removes the faults that this machine cannot inject into these nodes, and prints

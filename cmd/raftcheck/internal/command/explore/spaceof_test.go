@@ -29,7 +29,7 @@ func TestSearchesChooseNoWorkloadThatMustFail(t *testing.T) {
 func TestNoClusterIsLargerThanTheSystemAllows(t *testing.T) {
 	cfg := config.Default()
 	cfg.System = "../../../../../examples/dqlite.yaml"
-	_, err := run.Resolve(catalog.Catalog{}, cfg, nil)
+	_, err := run.Resolve(catalog.Catalog{}, cfg)
 	if err == nil || !strings.Contains(err.Error(), "at most 3") {
 		t.Errorf("five nodes: got %v", err)
 	}

@@ -34,8 +34,7 @@ func Check(
 		return exit.With(exit.Usage, err)
 	}
 	for _, t := range tests {
-		cfg, plan := t.NthRun(1)
-		if env, err = opts.AllowMaintenance(env, cfg, plan); err != nil {
+		if env, err = opts.AllowMaintenance(env, t.NthRun(1)); err != nil {
 			return exit.With(exit.Usage, fmt.Errorf("%s: %w", t.Path, err))
 		}
 	}

@@ -229,7 +229,7 @@ func (t *Test) Prepare(c catalog.Catalog, opts campaign.Options) error {
 	if t.stepsSetting.Key != "" {
 		plan = &nemesis.Schedule{}
 	}
-	spec, err := run.Resolve(c, t.Config, plan)
+	spec, err := run.Input{Config: t.Config, Plan: plan}.Resolve(c)
 	if err == nil && t.hasSetting("nodes") {
 		err = spec.CheckNodeCount(t.Config.Nodes)
 	}
@@ -262,9 +262,7 @@ func (t *Test) neededFaults(steps []nemesis.Step) []string {
 
 // Trial returns the series of runs that checks a prepared test. request builds the request for each
 // run.
-func (t *Test) Trial(
-	request func(config.Config, *nemesis.Schedule) (run.Request, error),
-) *trial.Trial {
+func (t *Test) Trial(request run.Requester) *trial.Trial {
 	return &trial.Trial{Proof: confidence.Proof{Target: t.Target, Needed: t.Runs},
 		TimeLimit: t.Config.TimeLimit,
 		Request: func(n int) (run.Request, error) {
@@ -306,13 +304,13 @@ func (t *Test) locate(err error) error {
 
 // NthRun returns the settings and the plan of the nth run of a prepared test. The plan is nil if
 // the settings give it. The seed is n, unless the file has a seed.
-func (t *Test) NthRun(n int) (config.Config, *nemesis.Schedule) {
+func (t *Test) NthRun(n int) run.Input {
 	cfg := t.Config
 	if !t.hasSetting("seed") {
 		cfg.Seed = uint64(n)
 	}
 	if t.Steps == nil {
-		return cfg, nil
+		return run.Input{Config: cfg}
 	}
-	return cfg, new(t.Plan(uint64(n)))
+	return run.Input{Config: cfg, Plan: new(t.Plan(uint64(n)))}
 }

@@ -50,7 +50,8 @@ func TestAWrittenFileHasTheRunWithoutItsBuild(t *testing.T) {
 		t.Fatal(err)
 	}
 	got := prepared(t, written.Path, campaign.Options{})
-	gotConfig, gotPlan := got.NthRun(1)
+	in := got.NthRun(1)
+	gotConfig, gotPlan := in.Config, in.Plan
 	want.Overlap, plan = 1, written.Plan(1)
 	if d := cmp.Diff([]any{want, &plan, target, rate, 6},
 		[]any{gotConfig, gotPlan, got.Target, got.Rate, got.Runs}, cmpopts.EquateEmpty()); d != "" {

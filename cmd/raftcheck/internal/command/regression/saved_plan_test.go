@@ -31,7 +31,7 @@ func specOf(t *testing.T, cache, flags string) run.Spec {
 	if err := settings.Flags(&cfg).Parse(strings.Fields(flags)); err != nil {
 		t.Fatal(err)
 	}
-	spec, err := run.Resolve(catalog.Catalog{}, cfg, nil)
+	spec, err := run.Resolve(catalog.Catalog{}, cfg)
 	if err != nil {
 		t.Fatal(err)
 	}

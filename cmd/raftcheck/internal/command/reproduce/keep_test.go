@@ -105,7 +105,7 @@ func staleReadRun(t *testing.T) (env run.Env, cfg config.Config, dir string) {
 	cfg.Faults, cfg.Seed, cfg.Rate = []string{"partition-leader"}, 1, 100
 	cfg.TimeLimit, cfg.Quiet = 6*time.Second, time.Second/2
 	cfg.FaultInterval, cfg.FaultDuration = 1500*time.Millisecond, time.Second
-	q, err := env.Request(cfg, nil)
+	q, err := env.Request(run.Input{Config: cfg})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -234,7 +234,7 @@ func (r *replay) run(ctx context.Context, n int) (*replayResults, error) {
 	t := &trial.Trial{Proof: confidence.Proof{Target: r.Target, Needed: n}, MeasureRate: true,
 		Known: r.Options.Known,
 		Request: func(int) (run.Request, error) {
-			q, err := r.env.Request(r.Config, &r.Schedule)
+			q, err := r.env.Request(r.Input())
 			q.NewContainers = q.NewContainers || reuse.WantsNewContainers()
 			return q, err
 		}}

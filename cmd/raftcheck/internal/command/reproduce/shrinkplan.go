@@ -15,7 +15,6 @@ import (
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/command/explore"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
 	"github.com/raftcheck/raftcheck/harness/check"
-	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/report"
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
 	"github.com/raftcheck/raftcheck/internal/triage/confidence"
@@ -29,7 +28,7 @@ type planShrinker struct {
 	opts     ShrinkOptions
 	replay   *replay
 	campaign campaign.Campaign
-	request  func(config.Config, *nemesis.Schedule) (run.Request, error)
+	request  run.Requester
 	target   failure.Target // the failure to reproduce
 	budget   time.Duration  // the time that was left at the beginning
 	reserve  time.Duration  // the part of the budget that is kept for measuring the result
@@ -180,11 +179,11 @@ func (s *planShrinker) runAll(
 			return nil, nil
 		}
 		s.seed++
-		q, err := s.request(c.Settings(), new(c.Loop().Plan(s.seed)))
+		q, err := s.request(c.Input(s.seed))
 		q.OptionalFaults = campaign.KindsOf(c.Steps) // a [confidence.Sample] learns which are needed
 		q.NewContainers = q.NewContainers || reuse != nil && reuse.WantsNewContainers()
 		ended := func(res run.Result) {
-			r := explore.Run{Result: res, Config: q.Config, Plan: q.Plan}
+			r := explore.Run{Result: res, Input: q.Input()}
 			if keep := s.recordRun(c, res, func() { onEnd(r) }); !keep {
 				campaign.RemoveRun(res)
 			} else if s.made != nil {

@@ -82,7 +82,7 @@ func (sf *suiteFile) assemble(
 	r.TimeLimit = cfg.TimeLimit
 	err = cfg.Validate()
 	if err == nil {
-		r.spec, err = run.Resolve(sf.catalog, cfg, nil)
+		r.spec, err = run.Resolve(sf.catalog, cfg)
 	}
 	if _, given := positions["nodes"]; given && err == nil {
 		err = r.spec.CheckNodeCount(cfg.Nodes)

@@ -10,13 +10,11 @@ import (
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign/trial"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/command/explore"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
-	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/report"
 	"github.com/raftcheck/raftcheck/internal/stdext/collect"
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
 	"github.com/raftcheck/raftcheck/internal/triage/failure"
 	"github.com/raftcheck/raftcheck/internal/triage/night"
-	"github.com/raftcheck/raftcheck/nemesis"
 )
 
 // fileTrial repeats a regression file on one system. The report has a row for each planned run, and
@@ -54,7 +52,7 @@ func (s *suite) fileTrials() (all []*fileTrial) {
 
 // setUp creates f.Trial. Extra runs, which replace inconclusive runs, get numbers beyond the
 // planned runs of all shards, and therefore new seeds.
-func (f *fileTrial) setUp(request func(config.Config, *nemesis.Schedule) (run.Request, error)) {
+func (f *fileTrial) setUp(request run.Requester) {
 	test, planned := f.first.test, slices.Clone(f.unfilled)
 	f.Trial = test.Trial(request)
 	f.Needed, f.Row, f.Ended = len(planned), f.first.SuiteRun, f.recordRun

@@ -11,7 +11,6 @@ import (
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign/resultfiles"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/command/regression"
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/report"
 )
@@ -104,8 +103,7 @@ func (sf *suiteFile) runsOn(
 	name := cmp.Or(resultfiles.RelativeLink(filepath.Dir(sf.path), t.Path), t.Path)
 	group := system + " " + name
 	for n := 1; n <= t.Runs; n++ {
-		cfg, plan := t.NthRun(n)
-		spec, err := run.Resolve(sf.catalog, cfg, plan)
+		spec, err := t.NthRun(n).Resolve(sf.catalog)
 		if err != nil {
 			return nil, err
 		}
