@@ -8,6 +8,8 @@ var libraries = map[string]string{
 	"cmd/raftcheck/program": "spf13/",
 	"cmd/raftcheck/internal": `spf13/pflag gofrs/flock goccy/go-yaml invopop/jsonschema
 		moby/sys/atomicwriter`,
+	"cmd/raftcheck/internal/command/scaffold/apidraft": `getkin/kin-openapi go.yaml.in/yaml
+		bufbuild/protocompile google.golang.org/protobuf/`,
 	"harness/cluster/attach": "gofrs/flock moby/sys/atomicwriter shirou/gopsutil/v4/process",
 	"harness/cluster/docker": `containerd/errdefs distribution/reference docker/ gofrs/flock
 		magiconair/properties moby/go-archive moby/moby/api/ moby/moby/client testcontainers/

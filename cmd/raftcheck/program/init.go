@@ -9,9 +9,11 @@ import (
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/exit"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/command/scaffold"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/command/scaffold/apidraft"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/command/suite"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/setup/settings"
 	"github.com/raftcheck/raftcheck/harness/config"
+	"github.com/raftcheck/raftcheck/internal/text/shell"
 )
 
 const initHelp = `Print a draft of a file. Its comments mark the parts that you must fill in.
@@ -19,10 +21,15 @@ const initHelp = `Print a draft of a file. Its comments mark the parts that you 
 With SOURCE, print a system file, which tells raftcheck how to start your store and how
 to talk to it. SOURCE is a Compose file, a Dockerfile, a directory with either, a
 binary, or the name of an image. Save the file in the current directory, because its
-paths are relative to that directory. Then try it with raftcheck doctor --system FILE.`
+paths are relative to that directory. Then try it with raftcheck doctor --system FILE.
+
+API is an OpenAPI 3 or Swagger 2 file, in JSON or YAML, or a .proto file. With SOURCE,
+the system file then lists the store's own requests. Without SOURCE, print only those,
+or add them to the file that --system names.`
 
 const (
 	initSystemExample = "raftcheck init docker-compose.yml > store.yaml"
+	initAPIExample    = "raftcheck init openapi.yaml --system store.yaml"
 	initSuiteExample  = "raftcheck init --suite --system store.yaml > nightly.yaml"
 )
 
@@ -35,17 +42,18 @@ func initCmd() *cobra.Command {
 	cfg := config.Default()
 	suiteFlags := slices.Concat(suiteSystemFlags, []string{"runtime", "budget"})
 	cmd := &cobra.Command{
-		Use:   "init SOURCE|--suite|--settings",
+		Use:   "init [SOURCE] [API...]|--suite|--settings",
 		Short: "Draft a system file, a suite file or a settings file",
 		Long:  initHelp,
-		Example: "  " + initSystemExample + "\n  " + initSuiteExample +
+		Example: "  " + initSystemExample + "\n  " + initAPIExample + "\n  " + initSuiteExample +
 			"\n  raftcheck init --settings > run.yaml",
 		Args: func(cmd *cobra.Command, args []string) error {
 			switch i := slices.IndexFunc(suiteFlags, cmd.Flags().Changed); {
+			case i == 0 && len(args) > 0 && !wantSuite && !wantSettings: // --system names the file
 			case i >= 0 && !wantSuite:
 				return exit.Usagef(initSuiteExample, "--%s requires --suite", suiteFlags[i])
 			case !wantSuite && !wantSettings:
-				return wantArgs(1, initSystemExample,
+				return wantArgs(max(len(args), 1), initSystemExample,
 					"init requires a Compose file, a Dockerfile, an image or a binary")(cmd, args)
 			case wantSuite && wantSettings || len(args) > 0:
 				return exit.Usagef(initSuiteExample, "init takes only one of SOURCE, --suite and --settings")
@@ -59,7 +67,7 @@ func initCmd() *cobra.Command {
 			case wantSettings:
 				return initSettings(cmd)
 			}
-			if err := scaffold.Write(cmd.Context(), cmd.OutOrStdout(), args[0]); err != nil {
+			if err := initSystem(cmd, args, cfg.System); err != nil {
 				return exit.Usagef("raftcheck init --help", "%w", err)
 			}
 			return nil
@@ -73,9 +81,40 @@ func initCmd() *cobra.Command {
 	for _, name := range suiteFlags {
 		flag := runFlags.Lookup(name)
 		flag.Usage = "with --suite, " + flag.Usage
+		if name == "system" {
+			flag.Usage += "; with API, the system file to extend"
+		}
 		f.AddFlag(flag)
 	}
 	return cmd
+}
+
+// initSystem is `raftcheck init` with files. system is the value of --system.
+func initSystem(cmd *cobra.Command, args []string, system string) (err error) {
+	sources := slices.DeleteFunc(slices.Clone(args), apidraft.IsDescription)
+	descriptions := slices.DeleteFunc(slices.Clone(args),
+		func(arg string) bool { return slices.Contains(sources, arg) })
+	var draft apidraft.Draft
+	switch {
+	case len(sources) > 1 || len(sources) > 0 && cmd.Flags().Changed("system"):
+		return fmt.Errorf("%s is not an OpenAPI, Swagger or .proto file", sources[len(sources)-1])
+	case cmd.Flags().Changed("system"):
+		if draft.Summary, err = scaffold.AddAPI(system, descriptions); err == nil {
+			fmt.Fprintf(cmd.OutOrStdout(), "%s\nnext, try them: raftcheck doctor --system %s --write\n",
+				draft.Summary, shell.Quote(system))
+		}
+		return err
+	case len(descriptions) > 0:
+		if draft, err = apidraft.From(descriptions, "."); err != nil {
+			return err
+		}
+		fmt.Fprintln(cmd.ErrOrStderr(), draft.Summary)
+	}
+	if len(sources) == 0 {
+		_, err = fmt.Fprint(cmd.OutOrStdout(), draft.Section)
+		return err
+	}
+	return scaffold.Write(cmd.Context(), cmd.OutOrStdout(), sources[0], draft)
 }
 
 // initSettings is `raftcheck init --settings`.

@@ -1,15 +1,11 @@
 package doctor
 
 import (
-	"errors"
 	"fmt"
 	"io"
-	"os"
-	"path/filepath"
 	"strings"
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/output"
-	"github.com/raftcheck/raftcheck/internal/files/yamldoc"
 )
 
 // set adds a correction of a top-level key.
@@ -46,7 +42,7 @@ func (sc *SystemCheck) WriteCorrections(w io.Writer, save bool) error {
 	title := "corrections, which --write saves"
 	var err error
 	if text != before && save {
-		if err = replaceText(name, original, text); err == nil {
+		if err = output.ReplaceText(name, original, text); err == nil {
 			title = "corrections that were saved"
 		}
 	}
@@ -63,27 +59,4 @@ func (sc *SystemCheck) WriteCorrections(w io.Writer, save bool) error {
 	writeList(w, "you decide: these lines weaken a promise, so doctor adds them only as comments",
 		questions)
 	return err
-}
-
-// replaceText replaces the text of a user's file atomically. The file keeps its owner, its mode and
-// its line endings, and a link to it stays a link.
-func replaceText(name, old, text string) error {
-	path, err := filepath.EvalSymlinks(name)
-	if err != nil {
-		return err
-	}
-	info, err := os.Stat(path)
-	if err != nil {
-		return err
-	}
-	if current, _ := yamldoc.ReadText(path); current != old || !info.Mode().IsRegular() {
-		return fmt.Errorf("%s has changed since doctor read it, so it was not corrected", name)
-	}
-	if strings.Contains(old, "\r\n") {
-		text = strings.ReplaceAll(text, "\n", "\r\n")
-	}
-	return output.Replace(path, func(f *os.File) error {
-		_, err := f.WriteString(text)
-		return errors.Join(err, f.Sync())
-	})
 }

@@ -16,6 +16,7 @@ import (
 	"text/template"
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/terminal"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/command/scaffold/apidraft"
 	"github.com/raftcheck/raftcheck/internal/files/yamldoc"
 	"github.com/raftcheck/raftcheck/internal/system/deploy/compose"
 	"github.com/raftcheck/raftcheck/internal/system/deploy/infer"
@@ -32,18 +33,21 @@ type draft struct {
 	// Files are the Compose files.
 	Files []string
 	infer.Cluster
+	// API is empty unless the store's API has a description.
+	API apidraft.Draft
 }
 
 // Write writes a system file for source, which is a path or the name of an image. Paths in the
-// file are relative to the current directory. Unless writing to w fails, an error means that source
-// is unusable.
-func Write(ctx context.Context, w io.Writer, source string) error {
+// file are relative to the current directory. The file has the requests of api, if there are any.
+// Unless writing to w fails, an error means that source is unusable.
+func Write(ctx context.Context, w io.Writer, source string, api apidraft.Draft) error {
 	d, err := examine(ctx, source)
 	if err != nil {
 		return err
 	}
+	d.API = api
 	t, err := template.New("").Delims("<<", ">>").Funcs(template.FuncMap{
-		"quote": infer.Quote, "list": infer.List,
+		"quote": infer.Quote, "list": infer.List, "trim": strings.TrimSpace,
 		"literal": strings.NewReplacer("{{", `{{"{{"}}`).Replace,
 		"line": func(text string) string {
 			return terminal.Sanitize(strings.Join(strings.Fields(text), " "))

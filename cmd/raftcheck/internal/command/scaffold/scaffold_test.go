@@ -7,6 +7,8 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/command/scaffold/apidraft"
 )
 
 // three returns the line of a service three times, with 1, 2 and 3 in place of #.
@@ -111,7 +113,7 @@ func draftOf(t *testing.T, services string, files map[string]string) string {
 		}
 	}
 	var out strings.Builder
-	if err := Write(t.Context(), &out, "."); err != nil {
+	if err := Write(t.Context(), &out, ".", apidraft.Draft{}); err != nil {
 		t.Fatal(err)
 	}
 	return out.String()

@@ -18,6 +18,7 @@ import (
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign/focus"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/command/regression"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/command/scaffold"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/command/scaffold/apidraft"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/command/suite"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/setup/settings"
@@ -179,7 +180,7 @@ func TestWrittenFilesNameTheirSchemaAndAreValid(t *testing.T) {
 	for _, source := range []string{"store:1", root + "Dockerfile", root + "examples/etcd-proxies",
 		root + "examples/zookeeper-observers"} {
 		var out strings.Builder
-		check(t, scaffold.Write(t.Context(), &out, source))
+		check(t, scaffold.Write(t.Context(), &out, source, apidraft.Draft{}))
 		expect("system", out.String())
 	}
 	var night strings.Builder

@@ -1,0 +1,201 @@
+package apidraft
+
+import (
+	"fmt"
+	"net/http"
+	"slices"
+	"strings"
+)
+
+const (
+	// maxPoolValues keeps a pool small, so that requests collide.
+	maxPoolValues = 6
+	// maxDepth bounds the nesting of a drafted value, and maxOptional its optional fields.
+	maxDepth, maxOptional = 4, 8
+)
+
+// pools assigns pools to the parameters of operations.
+type pools struct {
+	names    []string          // of the pools with listed values, in the order of their first use
+	values   map[string]string // by name, as YAML
+	captured map[string]bool   // the pools to which responses add IDs
+}
+
+// capture returns the pool and the path of the ID that an operation creates, or "" for both.
+func (op *operation) capture() (pool, path string) {
+	creates := hasWord(op.name, createWords) ||
+		op.method == http.MethodPost && !strings.HasSuffix(op.path, "}")
+	if op.isRead() || !creates || op.response == nil {
+		return "", ""
+	}
+	pool = op.subject()
+	if id := idField(op.response, pool); id != "" && pool != "" {
+		return pool, id
+	}
+	for _, f := range op.response.fields { // as in {"data": {"id": 7}}
+		isWrapper := nounOf(wordsOf(f.name)) == pool || hasWord(f.name, "data result")
+		if id := idField(f.shape, pool); id != "" && isWrapper && pool != "" {
+			return pool, f.name + "." + id
+		}
+	}
+	return "", ""
+}
+
+// idField returns the name of the field of s that has the ID of a kind of object, or "".
+func idField(s *shape, noun string) string {
+	for _, f := range s.fields {
+		if owner, isID := idOwner(f.name); isID && (owner == "" || owner == noun) && f.kind < boolean {
+			return f.name
+		}
+	}
+	return ""
+}
+
+// idOwner returns "queue" for a name such as "queueId", and "" for "id".
+func idOwner(name string) (noun string, isID bool) {
+	words := wordsOf(name)
+	if !endsWithWord(name, "id uuid uid") {
+		return "", false
+	}
+	return nounOf(words[:len(words)-1]), true
+}
+
+// of returns the pool for a value of a field. subject is the object that a plain "id" refers to.
+func (p *pools) of(f field, subject string) string {
+	owner, isID := idOwner(f.name)
+	if isID && owner == "" {
+		owner = subject
+		for _, noun := range wordsOf(subject) { // as in LeaseRevoke
+			if !p.captured[owner] {
+				owner = singular(noun)
+			}
+		}
+	} else if !isID {
+		owner = nounOf(wordsOf(f.name))
+	}
+	if p.captured[owner] && f.kind < boolean && f.enum == nil {
+		return owner
+	}
+	name, values := valuesOf(f, 0)
+	return p.add(name, values)
+}
+
+// add returns the pool with some values. A new pool gets the name, or a longer name if it is taken.
+func (p *pools) add(name string, values []any) string {
+	listed := flow(values[:min(len(values), maxPoolValues)])
+	if i := slices.IndexFunc(p.names, func(n string) bool { return p.values[n] == listed }); i >= 0 {
+		return p.names[i]
+	}
+	free := name
+	for n := 2; p.values[free] != "" || p.captured[free]; n++ {
+		free = fmt.Sprintf("%s_%d_values", name, n)
+	}
+	p.names, p.values[free] = append(p.names, free), listed
+	return free
+}
+
+// valuesOf returns at least one value for a field, and a name for their pool. The names that a
+// client chooses share a pool in spite of their examples, so that different requests meet.
+func valuesOf(f field, depth int) (pool string, values []any) {
+	isName := endsWithWord(f.name, nameWords) && !f.hasPattern
+	switch {
+	case len(f.enum) > 0:
+		return poolName(f.name), f.enum
+	case f.kind == boolean:
+		return "flag", []any{true, false}
+	case len(f.examples) > 0 && !isName && f.kind != number:
+		return poolName(f.name), f.examples
+	case f.kind == number, f.kind == quotedNumber:
+		return numbersOf(f)
+	case f.kind != text:
+		return poolName(f.name), []any{sample(f, 0, depth), sample(f, 1, depth)}
+	case f.format == "byte":
+		return "bytes", []any{"YWxwaGE=", "YmV0YQ==", "Z2FtbWE="}
+	case f.format == "uuid":
+		const prefix = "00000000-0000-4000-8000-00000000000"
+		return "uuid", []any{prefix + "1", prefix + "2", prefix + "3"}
+	case f.format == "date-time":
+		return "time", []any{"2001-01-01T00:00:00Z", "2099-01-01T00:00:00Z"}
+	case f.format == "date":
+		return "date", []any{"2001-01-01", "2099-01-01"}
+	}
+	return "name", []any{"alpha", "beta", "gamma"}
+}
+
+// numbersOf is [valuesOf] for a number. A lifetime is long, so that nothing expires during a run.
+func numbersOf(f field) (pool string, values []any) {
+	pool, numbers := "number", []int64{0, 1, 2, 5, -1}
+	switch {
+	case hasWord(f.name, "ttl lifetime expiry expire"):
+		pool, numbers = "lifetime", []int64{3600}
+	case f.minimum != nil:
+		least := int64(*f.minimum)
+		pool, numbers = "count", []int64{least, least + 1, least + 2, least + 5}
+	}
+	for _, n := range numbers {
+		values = append(values, n)
+		if f.kind == quotedNumber {
+			values[len(values)-1] = fmt.Sprint(n)
+		}
+	}
+	if f.kind == quotedNumber {
+		pool = "quoted_" + pool
+	}
+	return pool, values
+}
+
+// sample returns the nth of a few different values for a field.
+func sample(f field, n, depth int) any {
+	if f.kind < object || len(f.enum) > 0 {
+		_, values := valuesOf(f, depth)
+		return values[n%len(values)]
+	}
+	members := map[string]any{}
+	switch element := (field{name: singular(f.name), shape: f.element}); {
+	case f.kind == list && depth >= maxDepth:
+		return []any{}
+	case f.kind == list:
+		return []any{sample(element, n, depth+1)}
+	case depth >= maxDepth:
+	case f.kind == dictionary:
+		members[[]string{"alpha", "beta"}[n]] = sample(element, n, depth+1)
+	default:
+		for _, inner := range chooseFields(withGuesses(f.fields), n*max(2-depth, 0)) {
+			members[inner.name] = sample(inner, n, depth+1)
+		}
+	}
+	return members
+}
+
+// maxRequired bounds the required fields of an object. Recursive schemas multiply them.
+const maxRequired = 12
+
+// withGuesses returns the fields of an object. If none is required, as in protobuf, it marks those
+// that a request probably needs: names, values, and the object of a wrapper.
+func withGuesses(all []field) []field {
+	if slices.ContainsFunc(all, func(f field) bool { return f.required }) {
+		return all
+	}
+	all = slices.Clone(all)
+	for i, f := range all {
+		isKey := f.kind < boolean && len(wordsOf(f.name)) <= 2 && endsWithWord(f.name, nameWords) ||
+			f.name == "value"
+		all[i].required = isKey || f.kind == object && len(all) <= 2
+	}
+	return all
+}
+
+// chooseFields returns the required fields, and at most limit others.
+func chooseFields(all []field, limit int) (chosen []field) {
+	required := 0
+	for _, f := range all {
+		switch {
+		case f.readOnly:
+		case f.required && required < maxRequired:
+			chosen, required = append(chosen, f), required+1
+		case !f.required && limit > 0 && !hasWord(f.name, waitWords):
+			chosen, limit = append(chosen, f), limit-1
+		}
+	}
+	return chosen
+}

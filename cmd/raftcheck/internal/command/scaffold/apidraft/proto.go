@@ -1,0 +1,206 @@
+package apidraft
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"maps"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/bufbuild/protocompile/parser"
+	"github.com/bufbuild/protocompile/reporter"
+	"google.golang.org/protobuf/reflect/protodesc"
+	"google.golang.org/protobuf/reflect/protoreflect"
+	"google.golang.org/protobuf/types/descriptorpb"
+
+	"github.com/raftcheck/raftcheck/internal/files/yamldoc"
+	"github.com/raftcheck/raftcheck/internal/stdext/collect"
+)
+
+// protoReader reads .proto files. Their imports may be missing, since many only declare options.
+// The zero value is ready for use.
+type protoReader struct {
+	// names are the files that were read, dirs the directories in which they and their imports were
+	// found, and missing the imports that were not found.
+	names, dirs, missing []string
+}
+
+// read returns the methods of the services in a file.
+func (r *protoReader) read(path string) (all []*operation, err error) {
+	if path, err = filepath.Abs(path); err != nil {
+		return nil, err
+	}
+	name, files := filepath.Base(path), map[string]*descriptorpb.FileDescriptorProto{}
+	if err := r.parse(name, filepath.Dir(path), files); err != nil {
+		return nil, err
+	}
+	r.names = append(r.names, name)
+	linked, err := protodesc.FileOptions{AllowUnresolvable: true}.NewFiles(
+		&descriptorpb.FileDescriptorSet{File: slices.Collect(maps.Values(files))})
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", path, err)
+	}
+	file, _ := linked.FindFileByPath(name) // it is among files
+	shapes := messageShapes{}
+	for i := range file.Services().Len() {
+		service := file.Services().Get(i)
+		for k := range service.Methods().Len() {
+			m := service.Methods().Get(k)
+			op := &operation{name: string(m.Name()), body: shapes.of(m.Input()),
+				response: shapes.of(m.Output()), grpc: fmt.Sprintf("%s/%s", service.FullName(), m.Name())}
+			if m.IsStreamingClient() || m.IsStreamingServer() {
+				op.whyNot = reasonStream
+			}
+			all = append(all, op)
+		}
+	}
+	return all, nil
+}
+
+// parse adds the file with a name in dir to files, and the files that it imports. It looks for
+// those in dir and in the directories above it.
+func (r *protoReader) parse(
+	name, dir string, files map[string]*descriptorpb.FileDescriptorProto,
+) error {
+	path := filepath.Join(dir, name)
+	content, err := yamldoc.ReadLargeText(path, maxFileBytes)
+	if err != nil {
+		return err
+	}
+	handler := reporter.NewHandler(nil)
+	syntax, err := parser.Parse(path, strings.NewReader(content), handler)
+	if err != nil {
+		return err
+	}
+	parsed, err := parser.ResultFromAST(syntax, true, handler)
+	if err != nil {
+		return err
+	}
+	files[name], r.dirs = parsed.FileDescriptorProto(), collect.AppendUnique(r.dirs, dir)
+	files[name].Name, files[name].Extension = &name, nil // extensions declare only options
+	for _, imported := range files[name].GetDependency() {
+		if files[imported] != nil || strings.HasPrefix(imported, "google/protobuf/") {
+			continue
+		}
+		err := r.parse(imported, dir, files)
+		for above := dir; errors.Is(err, fs.ErrNotExist) && above != filepath.Dir(above); {
+			above = filepath.Dir(above)
+			err = r.parse(imported, above, files)
+		}
+		if errors.Is(err, fs.ErrNotExist) {
+			r.missing = collect.AppendUnique(r.missing, imported)
+		} else if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// keys returns the keys with which a system file in the directory from finds the files.
+func (r *protoReader) keys(from string) string {
+	if len(r.names) == 0 {
+		return ""
+	}
+	dirs := slices.Clone(r.dirs)
+	from, _ = filepath.Abs(from) // read has found the current directory
+	for i, dir := range dirs {
+		if relative, err := filepath.Rel(from, dir); err == nil {
+			dirs[i] = filepath.ToSlash(relative)
+		}
+	}
+	keys := fmt.Sprintf("protos: %s\nproto_paths: %s\n", flow(r.names), flow(dirs))
+	if len(r.missing) == 0 {
+		return keys
+	}
+	return "# TODO: unless the nodes offer reflection, use these keys, with the directories of\n" +
+		"# " + flow(r.missing) + "\n# " + strings.Replace(keys, "\n", "\n# ", 1)
+}
+
+// flow returns a value as YAML on one line.
+func flow(v any) string {
+	raw, _ := json.Marshal(v) // a value that JSON cannot express becomes null
+	return yamldoc.FromJSON(raw)
+}
+
+// messageShapes has the shape of each message that was converted, so that cycles end.
+type messageShapes map[protoreflect.FullName]*shape
+
+// of returns the shape of a message in protobuf's JSON form. Of a oneof it takes the first field.
+func (shapes messageShapes) of(m protoreflect.MessageDescriptor) *shape {
+	if s, ok := shapes[m.FullName()]; ok {
+		return s
+	}
+	if _, name, ok := strings.Cut(string(m.FullName()), "google.protobuf."); ok {
+		return wellKnownShape(name)
+	}
+	s := &shape{kind: object}
+	shapes[m.FullName()] = s
+	for i := range m.Fields().Len() {
+		f := m.Fields().Get(i)
+		if oneof := f.ContainingOneof(); oneof != nil && oneof.Fields().Get(0) != f {
+			continue
+		}
+		value := shapes.ofValue(f)
+		if f.IsMap() {
+			value = &shape{kind: dictionary, element: shapes.ofValue(f.MapValue())}
+		} else if f.IsList() {
+			value = &shape{kind: list, element: value}
+		}
+		s.fields = append(s.fields, field{name: string(f.Name()), shape: value,
+			required: f.Cardinality() == protoreflect.Required})
+	}
+	return s
+}
+
+// ofValue returns the shape of one value of a field.
+func (shapes messageShapes) ofValue(f protoreflect.FieldDescriptor) *shape {
+	switch name := f.Kind().String(); {
+	case f.Message() != nil:
+		return shapes.of(f.Message())
+	case f.Enum() != nil:
+		s := &shape{}
+		for i := range f.Enum().Values().Len() {
+			s.enum = append(s.enum, string(f.Enum().Values().Get(i).Name()))
+		}
+		return s
+	default:
+		return scalarShape(name)
+	}
+}
+
+// scalarShape returns the shape of a type such as "uint64".
+func scalarShape(name string) *shape {
+	s := &shape{kind: number}
+	switch {
+	case name == "string":
+		s.kind = text
+	case name == "bytes":
+		s.kind, s.format = text, "byte"
+	case name == "bool":
+		s.kind = boolean
+	case strings.HasSuffix(name, "64"):
+		s.kind = quotedNumber
+	}
+	if strings.HasPrefix(name, "u") || strings.HasPrefix(name, "fixed") {
+		s.minimum = new(0.0)
+	}
+	return s
+}
+
+// wellKnownShape returns the shape of a message of the package google.protobuf.
+func wellKnownShape(name string) *shape {
+	switch wrapped, isWrapper := strings.CutSuffix(name, "Value"); {
+	case name == "Timestamp":
+		return &shape{format: "date-time"}
+	case name == "Duration":
+		return &shape{enum: []any{"3600s"}}
+	case name == "FieldMask":
+		return &shape{enum: []any{""}}
+	case isWrapper && wrapped != "" && wrapped != "List":
+		return scalarShape(strings.ToLower(wrapped))
+	}
+	return &shape{kind: object}
+}

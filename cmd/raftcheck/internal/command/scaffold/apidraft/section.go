@@ -1,0 +1,205 @@
+package apidraft
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"net/http"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/raftcheck/raftcheck/internal/files/yamldoc"
+	"github.com/raftcheck/raftcheck/internal/text/phrase"
+)
+
+const heading = `
+# TODO: review these requests; raftcheck doctor --system FILE --write tries each of them. See
+# https://github.com/raftcheck/raftcheck/blob/HEAD/docs/reference/WHOLE_API.md
+api:
+`
+
+// draft returns the draft for the operations.
+func draft(operations []*operation) (Draft, error) {
+	p := &pools{values: map[string]string{}, captured: map[string]bool{}}
+	for _, op := range operations {
+		op.whyNot = cmp.Or(op.whyNot, op.risk())
+		if pool, _ := op.capture(); pool != "" && op.whyNot == "" {
+			p.captured[pool] = true
+		}
+	}
+	lines, counts := map[bool]*strings.Builder{false: {}, true: {}}, map[bool]int{} // by isRead
+	names, canBegin := map[string]bool{}, false
+	for _, op := range operations {
+		r := request{operation: op, pools: p, uses: map[string]int{}, optionalLeft: maxOptional}
+		line := uniqueName(op, names) + ": " + r.text()
+		if op.whyNot != "" {
+			line = "# " + line + " # " + op.whyNot
+		} else {
+			counts[op.isRead()]++
+			canBegin = canBegin || !op.isRead() && !r.needsID
+		}
+		lines[op.isRead()].WriteString("    " + line + "\n")
+	}
+	if !canBegin || counts[true] == 0 {
+		return Draft{}, errors.New("want at least one read, and one write that is safe to send and " +
+			"needs no ID; name further descriptions, or write the section \"api\" by hand")
+	}
+	section := heading[1:] + "  pools:\n"
+	for _, name := range p.names {
+		section += "    " + yamldoc.Scalar(name) + ": " + p.values[name] + "\n"
+	}
+	return Draft{Status: statusOf(operations),
+		Section: section + "  writes:\n" + lines[false].String() + "  reads:\n" + lines[true].String(),
+		Summary: fmt.Sprintf("drafted %s and %s, and %d more as comments",
+			phrase.Count(counts[false], "write"), phrase.Count(counts[true], "read"),
+			len(operations)-counts[false]-counts[true])}, nil
+}
+
+// statusOf returns the key "status" with the request that probably reports the state of a node.
+func statusOf(operations []*operation) string {
+	found := &operation{method: http.MethodGet, path: "/status"}
+	for _, words := range []string{"status", "health healthz ready readyz ping"} {
+		if i := slices.IndexFunc(operations, func(op *operation) bool {
+			return op.isAboutNode() && hasWord(op.title(), words) && !hasWord(op.title(), "auth")
+		}); i >= 0 {
+			found = operations[i]
+			break
+		}
+	}
+	r, answer := request{operation: found}, "{status: [200], is: ok}"
+	if found.grpc != "" {
+		answer = "{is: ok}"
+	}
+	return "status: # TODO: a guess: which request shows that a node is up?\n  " +
+		strings.Join(r.address(), "\n  ") + "\n  answers: [" + answer + "]\n" +
+		"  # role: \"{{.JSON.role}}\" # TODO: lets faults target the leader\n" +
+		"  # applied: \"{{.JSON.applied}}\" # TODO: shows when a node has caught up\n"
+}
+
+// uniqueName returns a valid name for an operation that is not among taken, and adds it.
+func uniqueName(op *operation, taken map[string]bool) string {
+	const maxLength = 54 // leaves room for a number
+	base := strings.Join(wordsOf(op.name), "-")
+	if base == "" || base[0] < 'a' {
+		base = strings.Join(wordsOf(cmp.Or(op.method, "call")+" "+op.path+" "+op.name), "-")
+	}
+	base = base[:min(len(base), maxLength)]
+	name := base
+	for n := 2; taken[name]; n++ {
+		name = base + "-" + strconv.Itoa(n)
+	}
+	taken[name] = true
+	return yamldoc.Scalar(name)
+}
+
+// request writes an operation as YAML.
+type request struct {
+	*operation
+	pools        *pools
+	uses         map[string]int // by pool, the number of its parameters
+	optionalLeft int
+	needsID      bool // a required argument has to be captured first
+}
+
+// text returns the request on one line.
+func (r *request) text() string {
+	keys := r.address()
+	query := slices.Clone(r.query)
+	for i, f := range query {
+		if f.kind == list { // a single element is valid in every style of list
+			query[i].shape = f.element
+		}
+	}
+	query = slices.DeleteFunc(query, func(f field) bool { return f.kind >= object })
+	if fields := r.fields(query, 0); fields != "{}" {
+		keys = append(keys, "query: "+fields)
+	}
+	if r.hasRawBody {
+		keys = append(keys, "body: "+r.parameter(field{shape: &shape{}, required: true}, ""))
+	} else if r.body != nil {
+		keys = append(keys, "json: "+r.value(field{name: "body", shape: r.body, required: true}, 0))
+	}
+	if pool, path := r.capture(); pool != "" {
+		keys = append(keys, "capture: "+flow(map[string]string{pool: path}))
+	}
+	return "{" + strings.Join(keys, ", ") + "}"
+}
+
+// literal escapes the characters that a request would take for a parameter or a template.
+var literal = strings.NewReplacer("$", "$$", "{", "%7B", "}", "%7D", " ", "%20")
+
+// address returns the keys that say where the request goes.
+func (r *request) address() (keys []string) {
+	if r.grpc != "" {
+		return []string{"grpc: " + yamldoc.Scalar(r.grpc)}
+	}
+	if r.method != http.MethodGet {
+		keys = append(keys, "method: "+r.method)
+	}
+	path, done := "", 0
+	for _, at := range pathParam.FindAllStringIndex(r.path, -1) {
+		f := field{name: r.path[at[0]+1 : at[1]-1], shape: &shape{}}
+		if i := slices.IndexFunc(r.pathParams, func(p field) bool { return p.name == f.name }); i >= 0 {
+			f = r.pathParams[i]
+		}
+		f.required = true
+		path += literal.Replace(r.path[done:at[0]])
+		if r.pools != nil {
+			path += r.parameter(f, nounBefore(r.path[:at[0]]))
+		}
+		if done = at[1]; done < len(r.path) && word.MatchString(r.path[done:done+1]) ||
+			strings.HasPrefix(r.path[done:], "_") {
+			path += `{{""}}` // ends the name of the parameter
+		}
+	}
+	return append(keys, "path: "+yamldoc.Scalar(path+literal.Replace(r.path[done:])))
+}
+
+// parameter returns the placeholder for a value of a field.
+func (r *request) parameter(f field, subject string) string {
+	pool := r.pools.of(f, subject)
+	r.needsID = r.needsID || r.pools.captured[pool] && f.required
+	name := "$" + pool
+	if r.uses[pool]++; r.uses[pool] > 1 {
+		name += strconv.Itoa(r.uses[pool])
+	}
+	if !f.required {
+		name += "?"
+	}
+	return name
+}
+
+func (r *request) createdPool() string {
+	pool, _ := r.capture()
+	return pool
+}
+
+// value returns the YAML for a field. Only a whole value can be optional, so an optional object or
+// list comes from a pool.
+func (r *request) value(f field, depth int) string {
+	switch {
+	case !f.required || f.kind < object || f.kind == dictionary || depth >= maxDepth/2:
+		return r.parameter(f, r.subject())
+	case f.kind == list:
+		element := field{name: singular(f.name), shape: f.element, required: true}
+		return "[" + r.value(element, depth+1) + "]"
+	}
+	return r.fields(withGuesses(f.fields), depth)
+}
+
+// fields returns the YAML for an object with some of the fields.
+func (r *request) fields(all []field, depth int) string {
+	var parts []string
+	for _, f := range chooseFields(all, r.optionalLeft) {
+		if !f.required {
+			r.optionalLeft--
+		}
+		if created := r.createdPool(); created != "" && r.pools.of(f, r.subject()) == created {
+			f.required = false // the first object of its kind cannot refer to another
+		}
+		key := yamldoc.Scalar(strings.ReplaceAll(f.name, "$", "$$"))
+		parts = append(parts, key+": "+r.value(f, depth+1))
+	}
+	return "{" + strings.Join(parts, ", ") + "}"
+}

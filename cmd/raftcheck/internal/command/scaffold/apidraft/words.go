@@ -1,0 +1,170 @@
+package apidraft
+
+import (
+	"net/http"
+	"regexp"
+	"slices"
+	"strings"
+)
+
+// The rules of this file guess from names what a request does. They are meant to err on the side of
+// a comment.
+
+const reasonStream = "it streams"
+
+// risks lists the words that make an operation a comment. Those with forReads also apply to reads.
+var risks = []struct {
+	words, reason string
+	forReads      bool
+}{
+	{"watch stream subscribe websocket ws attach tail monitor", reasonStream, true},
+	{"member peer join leave voter nonvoter learner raft cluster leader leadership promote demote " +
+		"node downgrade", "it may change the members", false},
+	{"shutdown restart reboot quit exit halt reload drain restore seal maintenance",
+		"it may stop a node", false},
+	{"auth authenticate login logout password token acl credential", "it may change the login", false},
+	{"exec execute command script", reasonCommand, true},
+}
+
+const (
+	reasonCommand = "it takes a URL or a command"
+	// commandWords mark a field with which a node might call another host or start a program.
+	commandWords = "url uri webhook callback endpoint addr address command cmd script entrypoint"
+	// nodeWords mark a read whose response is about one node.
+	nodeWords = "status health healthz ready readyz livez ping metric stat debug pprof version " +
+		"info self raft leader member peer cluster hash"
+	// waitWords mark an optional parameter that makes a request wait or stream.
+	waitWords   = "wait watch follow stream timeout block poll"
+	readWords   = "get list range read search query find describe count fetch lookup scan exist"
+	createWords = "create add new register submit insert grant post"
+	writeWords  = createWords + " put set update delete remove patch modify"
+	// nameWords mark a field with a name that the client chooses.
+	nameWords = "name key id uuid uid"
+)
+
+var word = regexp.MustCompile(`[A-Z]{2,}s\b|[A-Z]?[a-z]+\d*|[A-Z]+\d*|\d+`)
+
+// acronymEnd matches the end of an acronym before another word, as in "ACLToken".
+var acronymEnd = regexp.MustCompile(`([A-Z])([A-Z][a-z]{2})`)
+
+// wordsOf returns the words of a name in lower case.
+func wordsOf(name string) []string {
+	words := word.FindAllString(acronymEnd.ReplaceAllString(name, "$1 $2"), -1)
+	for i := range words {
+		words[i] = strings.ToLower(words[i])
+	}
+	return words
+}
+
+// singular returns the singular of most English nouns.
+func singular(noun string) string {
+	for _, rule := range [][2]string{{"ies", "y"}, {"sses", "ss"}, {"xes", "x"}, {"ches", "ch"},
+		{"ss", "ss"}, {"us", "us"}, {"s", ""}} {
+		if stem, ok := strings.CutSuffix(noun, rule[0]); ok && len(stem) > 1 {
+			return stem + rule[1]
+		}
+	}
+	return noun
+}
+
+// hasWord reports whether a name has one of the words in a list, or its plural.
+func hasWord(name, list string) bool {
+	listed := strings.Fields(list)
+	return slices.ContainsFunc(wordsOf(name), func(w string) bool {
+		return slices.Contains(listed, w) || slices.Contains(listed, singular(w))
+	})
+}
+
+// endsWithWord is [hasWord] for the last word of a name.
+func endsWithWord(name, list string) bool {
+	words := wordsOf(name)
+	return len(words) > 0 && hasWord(words[len(words)-1], list)
+}
+
+var pathParam = regexp.MustCompile(`\{[^{}]*\}`)
+
+// title returns the names that say what an operation does.
+func (op *operation) title() string {
+	service, _, _ := strings.Cut(op.grpc[strings.LastIndex(op.grpc, ".")+1:], "/")
+	return op.name + " " + pathParam.ReplaceAllString(op.path, "") + " " + service
+}
+
+func (op *operation) isRead() bool {
+	mayRead := op.grpc != "" || op.method == http.MethodPost
+	return op.method == http.MethodGet ||
+		mayRead && hasWord(op.name, readWords) && !hasWord(op.name, writeWords)
+}
+
+// risk returns the reason why an operation should not be sent without a review, or "".
+func (op *operation) risk() string {
+	for _, r := range risks {
+		if hasWord(op.title(), r.words) && (r.forReads || !op.isRead()) {
+			return r.reason
+		}
+	}
+	all := &shape{fields: slices.Concat(op.pathParams, op.query), element: op.body}
+	switch {
+	case all.takesCommand(map[*shape]bool{}):
+		return reasonCommand
+	case op.isAboutNode():
+		return "its response is probably about one node"
+	}
+	return ""
+}
+
+func (op *operation) isAboutNode() bool {
+	isNamedOnly := op.grpc != "" || op.method == http.MethodPost
+	return len(op.pathParams) == 0 && (op.isRead() && hasWord(op.title(), nodeWords) ||
+		isNamedOnly && endsWithWord(op.name, nodeWords) && !hasWord(op.name, writeWords))
+}
+
+// takesCommand reports whether a value of s may contain a URL or a command.
+func (s *shape) takesCommand(seen map[*shape]bool) bool {
+	if s == nil || seen[s] {
+		return false
+	}
+	seen[s] = true
+	return s.format == "uri" || s.format == "url" || s.element.takesCommand(seen) ||
+		slices.ContainsFunc(s.fields, func(f field) bool {
+			isText := f.kind == text && f.enum == nil || f.kind == list
+			return !f.readOnly && (isText && endsWithWord(f.name, commandWords) || f.takesCommand(seen))
+		})
+}
+
+// nounOf returns the name of the pool for the IDs of a kind of object, or "".
+func nounOf(words []string) string {
+	if len(words) == 0 {
+		return ""
+	}
+	return poolName(singular(strings.Join(words, "_")))
+}
+
+// poolName returns a valid name of a pool. It does not end with a digit, which would number it.
+func poolName(name string) string {
+	name = strings.Trim(strings.Join(wordsOf(name), "_"), "_0123456789")
+	if name == "" || name == "unique" {
+		return "value"
+	}
+	return name
+}
+
+// nounBefore returns the noun in the last segment of a path that is no parameter.
+func nounBefore(path string) string {
+	segments := strings.FieldsFunc(pathParam.ReplaceAllString(path, ""),
+		func(r rune) bool { return r == '/' })
+	for _, segment := range slices.Backward(segments) {
+		if !hasWord(segment, writeWords+" "+readWords) {
+			return nounOf(wordsOf(segment))
+		}
+	}
+	return ""
+}
+
+// subject returns the kind of object that an operation is about, or "".
+func (op *operation) subject() string {
+	if op.grpc == "" {
+		return nounBefore(op.path)
+	}
+	return nounOf(slices.DeleteFunc(wordsOf(op.name),
+		func(w string) bool { return hasWord(w, writeWords+" "+readWords) }))
+}
