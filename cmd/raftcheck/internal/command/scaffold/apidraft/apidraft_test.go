@@ -169,8 +169,10 @@ func TestADraftLoadsWhateverTheNamesAre(t *testing.T) {
 			paths["/"+name()+"/{id}"+name()] = object{"post": op}
 		}
 		required := name()
+		part := func() any { return object{"properties": object{name(): schema()}} }
 		text, err := json.Marshal(object{"openapi": "3.0.0", "paths": paths,
 			"components": object{"schemas": object{"T": object{"required": []string{required},
+				"allOf":      []any{part(), part()},
 				"properties": object{required: schema(), name(): schema(), name(): schema()}}}}})
 		if err == nil {
 			_, err = draftOf(t, "api.json", string(text))

@@ -190,7 +190,7 @@ func chooseFields(all []field, limit int) (chosen []field) {
 	required := 0
 	for _, f := range all {
 		switch {
-		case f.readOnly:
+		case f.readOnly, slices.ContainsFunc(chosen, func(c field) bool { return c.name == f.name }):
 		case f.required && required < maxRequired:
 			chosen, required = append(chosen, f), required+1
 		case !f.required && limit > 0 && !hasWord(f.name, waitWords):
