@@ -32,7 +32,7 @@ type plannedCheckpoints struct {
 // checkpointOf returns the checkpoints that an operation of the nemesis asks for, and its action.
 func (in *interpreter) checkpointOf(op *history.Op) (_ api.When, action string) {
 	var record timeline.FaultRecord
-	hasCheckpoints := in.checkpoints.compareNodes != nil
+	hasCheckpoints := in.checkpoints.compareNodes != nil && in.script == nil
 	if !hasCheckpoints || !record.Decode(op.Value, &record.Checkpoint, &record.Action) {
 		return "", ""
 	}

@@ -34,7 +34,7 @@ func (r *run) planCheckpoints(in *interpreter, w *watcher) {
 		return
 	}
 	c := &responseComparer{run: r, in: in, lastWrite: -1, abandoned: map[string]bool{}}
-	r.responses = c
+	r.responses, in.script = c, r.API.Script
 	in.checkpoints.compareNodes = func(ctx context.Context) error {
 		if c.unsettled || len(in.crashedMembers()) > 0 {
 			return nil
@@ -90,7 +90,8 @@ type repeatedRead struct {
 // that no replica can merely be behind.
 func (c *responseComparer) readUntilStable(ctx context.Context, reads []*repeatedRead) error {
 	in, limit := c.in, c.times().CatchUpWait()
-	if in.checkpoints.holdsWrites && c.API.Settle > 0 { // no later change may be taken for a loss
+	mayBeComparedAgain := in.checkpoints.holdsWrites || in.script != nil
+	if mayBeComparedAgain && c.API.Settle > 0 { // no later change may be taken for a loss
 		end := in.lastWrite + c.API.Settle
 		c.Stopwatch.Doing(timing.Waiting(c.API.Settle, "the store's background work"))
 		if err := in.compareUntil(ctx, end, func() bool { return false }); err != nil {
@@ -98,6 +99,9 @@ func (c *responseComparer) readUntilStable(ctx context.Context, reads []*repeate
 		}
 	}
 	stallLimit, pending := timing.StallLimit(c.times().RecoveryLimit), slices.Clone(reads)
+	if c.IsTrial {
+		stallLimit = time.Second
+	}
 	return in.compareUntil(ctx, in.now()+limit, func() bool {
 		c.round(ctx, pending)
 		pending = slices.DeleteFunc(pending, func(read *repeatedRead) bool { return read.agrees })
@@ -129,7 +133,7 @@ func (c *responseComparer) round(ctx context.Context, reads []*repeatedRead) {
 		for i := range nodes {
 			if reply := replies[i][k]; reply.Nodes != nil {
 				next.Add(reply.Reply)
-				next.Sent = cmp.Or(next.Sent, reply.sent)
+				next.Sent, next.HTTP = cmp.Or(next.Sent, reply.sent), cmp.Or(next.HTTP, reply.http)
 			}
 		}
 		switch change := next.ChangeSince(&read.Reading); {
@@ -152,6 +156,7 @@ func (c *responseComparer) round(ctx context.Context, reads []*repeatedRead) {
 type nodeReply struct {
 	api.Reply
 	sent string
+	http *api.HTTP
 }
 
 // slowError is the time from which an error is probably a timeout.
@@ -182,7 +187,7 @@ func (c *responseComparer) readNode(
 		if reply.Response = result.Response; done.Type != history.Ok {
 			reply.Error = cmp.Or(done.Error, "no response")
 		}
-		replies[k] = nodeReply{reply, result.Sent}
+		replies[k] = nodeReply{reply, result.Sent, result.HTTP}
 	}
 	return replies
 }

@@ -3,6 +3,7 @@ package harness
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"log/slog"
 	"time"
@@ -12,6 +13,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/internal/logalarm"
 	"github.com/raftcheck/raftcheck/harness/internal/timeline"
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/observe/api"
 	"github.com/raftcheck/raftcheck/internal/system/capability"
 	"github.com/raftcheck/raftcheck/internal/system/topology"
 	"github.com/raftcheck/raftcheck/internal/timing"
@@ -54,6 +56,7 @@ type interpreter struct {
 	writePauses  writePauses
 	listeners    listeners
 	checkpoints  plannedCheckpoints
+	script       *api.Script // nil unless the plan lists the writes
 	directReader directReader
 	rotates      bool // see [RoamInTurn]
 	// lastWrite is when a client last completed a write.
@@ -207,7 +210,7 @@ func (in *interpreter) loop(ctx context.Context, gen generator.Generator, withFa
 			genDone, in.faultsOver = true, true
 		}
 		if !genDone {
-			if err := in.checkpointIfDue(ctx, gen); err != nil {
+			if err := errors.Join(in.checkpointIfDue(ctx, gen), in.followScript(ctx, gen)); err != nil {
 				return err
 			}
 		}

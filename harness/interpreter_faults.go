@@ -58,7 +58,7 @@ func (in *interpreter) startFault(
 
 // isPlanPaused reports whether the nemesis has to wait for the cluster.
 func (in *interpreter) isPlanPaused() bool {
-	return in.recovery.pausesPlan() || in.restarts.isPaused
+	return in.recovery.pausesPlan() || in.restarts.isPaused || in.script.HoldsFaults(in.now())
 }
 
 // planDelay returns for how long the plan has been paused in total. The clock of the nemesis stops
@@ -95,6 +95,7 @@ func (in *interpreter) recordFault(result faultResult) error {
 	in.expectRecovery(result.op.Time)
 	in.readOnly.stepEnds(result.op.Time)
 	in.trackUpgrade(&result.op)
+	in.recordFaultInScript(&result.op)
 	if when, action := in.checkpointOf(&result.op); when != "" && action == "heal" {
 		in.checkpoints.due = true
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/internal/timeline"
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/observe/api"
 )
 
 // worker is a client that runs one operation at a time. By default, half of the workers are pinned
@@ -132,7 +133,10 @@ func (in *interpreter) dispatch(i int, op history.Op, now time.Duration) error {
 	if index, known := w.nodeByGroup[op.Group]; known {
 		w.nodeIndex = index
 	}
-	if in.rotates && w.roams {
+	if api.IsScripted(&op) {
+		in.aim(w, op.Node, op.Group)
+		op.Node = ""
+	} else if in.rotates && w.roams {
 		in.rotate(w, op.Group)
 	}
 	op.Process, op.Type, op.Time = w.process, history.Invoke, now
@@ -186,7 +190,7 @@ func (in *interpreter) recordResult(result workerResult, gen generator.Generator
 		delete(w.processByNode, w.nodeIndex)
 	}
 	// A watch may succeed on a node that is cut off, so it says nothing about the service.
-	if result.Op.F != timeline.Watch {
+	if result.Op.F != timeline.Watch && !api.IsScripted(&result.Op) {
 		in.service.add(&result.Op, w.began)
 		in.recovery.add(&result.Op, max(w.began, result.Op.Start))
 	}
@@ -265,6 +269,11 @@ func (in *interpreter) rotate(w *worker, group string) {
 	case leader >= 0 && (usesFollowers || w.failures == 0): // after a failure, the worker has roamed
 		w.nodeIndex = leader
 	}
+	in.keepConnection(w)
+}
+
+// keepConnection gives a worker the process that it had when it last used its node.
+func (in *interpreter) keepConnection(w *worker) {
 	if _, ok := w.processByNode[w.nodeIndex]; !ok {
 		w.processByNode[w.nodeIndex] = in.nextProcess
 		in.nextProcess++

@@ -172,7 +172,7 @@ func (r *run) drive(ctx context.Context) error {
 	err = errors.Join(r.phasesUntilDeadline(ctx, in, w), in.stopWatching(w))
 	r.Stopwatch.Begin("idle")
 	stopMeter()
-	if err == nil && ctx.Err() == nil {
+	if err == nil && ctx.Err() == nil && !r.IsTrial {
 		meter.watchIdle(ctx)
 	}
 	return r.finish(ctx, in, err)
@@ -238,12 +238,15 @@ func (r *run) runPhases(ctx context.Context, in *interpreter, w *watcher) error 
 	in.state.TimeLimit, in.state.Leaderless = r.times().Work, r.system.Leaderless || r.system.Sharded
 	in.workEnds, in.stopwatch, in.activity = end, r.Stopwatch, in.workActivity
 	err := in.run(ctx, generator.Unless(
-		func() bool { return in.tooManyCrashed() || in.faultsOver && r.now() >= end },
+		func() bool { return r.isWorkOver(in) },
 		generator.Until(end+r.times().Overtime, r.Operations)), true)
+	if r.IsTrial {
+		return errors.Join(err, r.ownFailure(ctx, in))
+	}
 	in.checkpoints.compareNodes, in.checkpoints.due, in.checkpoints.holdsWrites = nil, false, false
 	in.workEnds, in.activity, in.endsEarly = 0, nil, in.endsEarly || in.tooManyCrashed()
-	err = errors.Join(err, r.ownFailure(ctx, in), r.heal(ctx, in), r.recordChildWatch(in),
-		r.recordWorkingDisks(in))
+	err = errors.Join(err, in.stopScript(ctx, start), r.ownFailure(ctx, in), r.heal(ctx, in),
+		r.recordChildWatch(in), r.recordWorkingDisks(in))
 	if err != nil {
 		return err
 	}
@@ -260,6 +263,17 @@ func (r *run) runPhases(ctx context.Context, in *interpreter, w *watcher) error 
 		return errors.Join(err, r.ownFailure(ctx, in))
 	}
 	return errors.Join(r.finalStatus(ctx, in, w), r.ownFailure(ctx, in))
+}
+
+// isWorkOver reports whether the clients have nothing left to do before the final heal.
+func (r *run) isWorkOver(in *interpreter) bool {
+	switch {
+	case in.tooManyCrashed(), r.IsTrial && len(in.crashedMembers()) > 0:
+		return true
+	case in.script != nil:
+		return in.faultsOver && in.script.IsDone()
+	}
+	return in.faultsOver && r.now() >= in.workEnds
 }
 
 // ownFailure returns the error of raftcheck itself that ended the work early, or nil. It records

@@ -10,12 +10,15 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/observe/api"
 )
 
 // Schedule is the whole fault plan of a run. The same seed and the same [Wishes] give the same
 // plan.
 type Schedule struct {
 	Steps []Step `json:"steps"`
+	// ClientSteps, if there are any, replace the random writes of the workload whole-api.
+	ClientSteps []api.Step `json:"client_steps,omitempty"`
 	// Custom lists the custom faults that [Nemesis.Drive] accepts besides the faults of the steps.
 	// [Catalog.Bind] sets it.
 	Custom []Fault `json:"-"`

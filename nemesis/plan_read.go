@@ -34,6 +34,7 @@ type planFile struct {
 	// KeepMajority is the default for all steps.
 	KeepMajority bool            `json:"keep_majority"`
 	Steps        []yamldoc.Value `json:"steps"`
+	ClientSteps  []api.Step      `json:"client_steps"`
 }
 
 // maxWithin bounds how long a step waits for its event, and maxWindowWait for its window. A search
@@ -100,14 +101,16 @@ func (c Catalog) parsePlan(
 	if err == nil {
 		err = doc.Decode(&file)
 	}
-	if errors.Is(err, yamldoc.ErrEmpty) || err == nil && len(file.Steps) == 0 {
+	if errors.Is(err, yamldoc.ErrEmpty) || err == nil && len(file.Steps)+len(file.ClientSteps) == 0 {
 		return s, fmt.Errorf("%s: the plan has no steps; want for example\n"+
 			"steps:\n  - {at: 2s, for: 3s, fault: kill, target: leader}", name)
 	}
 	if err != nil {
 		return s, err
 	}
-	return c.DecodeSteps(doc.At("steps"), file.KeepMajority, limit, n, system)
+	s, err = c.DecodeSteps(doc.At("steps"), file.KeepMajority, limit, n, system)
+	s.ClientSteps = file.ClientSteps
+	return s, err
 }
 
 // DecodeSteps is like [Catalog.ReadPlanFile] for the list of steps in a file that has been parsed.

@@ -10,6 +10,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/raftcheck/raftcheck/internal/files/yamldoc"
 )
 
 // Number returns the schedule with the step IDs that ReadPlan would assign. The random choices of a
@@ -66,6 +68,16 @@ func (s Schedule) WritePlan(w io.Writer, head ...string) error {
 			fields = append(fields, "chosen: "+string(raw))
 		}
 		fmt.Fprintf(out, "  - {%s}\n", strings.Join(fields, ", "))
+	}
+	if len(s.ClientSteps) > 0 {
+		fmt.Fprintln(out, "client_steps:")
+	}
+	for _, step := range s.ClientSteps {
+		raw, err := json.Marshal(step)
+		if err != nil {
+			return err
+		}
+		fmt.Fprintf(out, "  - %s\n", yamldoc.FromJSON(raw))
 	}
 	return out.Flush()
 }

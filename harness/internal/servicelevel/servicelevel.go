@@ -12,6 +12,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/internal/timeline"
+	"github.com/raftcheck/raftcheck/internal/observe/api"
 )
 
 // Interval is a period of a run.
@@ -154,7 +155,7 @@ func Of(h *history.History) Requests {
 	for i := range calls {
 		c := &calls[i]
 		op := h.Invocation(c)
-		if op.Process == history.Initial {
+		if op.Process == history.Initial || api.IsScripted(&op) {
 			continue
 		}
 		op.Type, op.Time = c.Outcome, h.Ops.End()

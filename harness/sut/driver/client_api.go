@@ -1,10 +1,13 @@
 package driver
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
+	"slices"
 	"strings"
 
 	"github.com/raftcheck/raftcheck/harness/sut"
@@ -13,6 +16,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/sut/driver/internal/sysfile"
 	"github.com/raftcheck/raftcheck/harness/sut/driver/internal/tmpl"
 	"github.com/raftcheck/raftcheck/internal/observe/api"
+	"github.com/raftcheck/raftcheck/internal/stdext/collect"
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
 )
 
@@ -32,13 +36,14 @@ type apiCall struct {
 // apiResponse is the response to an [apiCall], before it is normalized.
 type apiResponse struct {
 	sent    string
+	http    *api.HTTP // nil unless sent is the only HTTP request
 	status  int
 	refused bool
 	body    []byte
 }
 
 // maxSentText bounds the text of a request in the history.
-const maxSentText = 500
+const maxSentText = 2000
 
 // SendRequest implements [api.Sender].
 func (c *client) SendRequest(ctx context.Context, r api.Request) (api.Result, error) {
@@ -54,11 +59,14 @@ func (c *client) SendRequest(ctx context.Context, r api.Request) (api.Result, er
 	call := apiCall{readOnly: isRead}
 	call.request, call.json = section.Fill(spec, r.Args)
 	resp, err := c.callAPI(ctx, call)
-	if err != nil {
-		return api.Result{}, err
-	}
 	result := api.Result{Request: r, Sent: phrase.Truncate(resp.sent, maxSentText),
 		Captured: map[string][]json.RawMessage{}}
+	if result.Sent == resp.sent {
+		result.HTTP = resp.http
+	}
+	if err != nil {
+		return result, err
+	}
 	result.Response = api.Response{Status: resp.status, Refused: resp.refused,
 		Body: section.RulesOf(spec).Normalize(resp.body)}.Limit(api.MaxCheckpointBody)
 	for pool, path := range spec.Capture {
@@ -74,6 +82,11 @@ func (c *requestCaller) callAPI(ctx context.Context, call apiCall) (r apiRespons
 	resp, meaning, err := c.do(ctx, call.request, tmpl.RequestData{ReadOnly: call.readOnly})
 	c.recordLeaderHint(resp, err)
 	r.status, r.refused, r.body = resp.Status, meaning == sysfile.MeansRefused, resp.document
+	if op := call.request; op.Protocol() == sysfile.HTTP && len(op.Before) == 0 {
+		r.http = &api.HTTP{Port: cmp.Or(op.Port, c.spec.PortOf(c.nodeData.Node)), Type: op.Type,
+			TLS: c.spec.TLS != nil && !op.Plaintext, Headers: collect.Distinct(slices.Concat(
+				slices.Collect(maps.Keys(c.spec.Headers)), slices.Collect(maps.Keys(op.Headers))))}
+	}
 	return r, err
 }
 

@@ -40,6 +40,19 @@ type Description struct {
 // IsLeaderOnly reports whether only the leader answers the read with a name.
 func (d *Description) IsLeaderOnly(name string) bool { return d.templateOf(name).LeaderOnly }
 
+// Write returns the write with a name.
+func (d *Description) Write(name string) (_ Template, found bool) {
+	return d.templateOf(name), slices.Contains(d.WriteNames(), name)
+}
+
+// WriteNames returns the names of the writes.
+func (d *Description) WriteNames() (names []string) {
+	for _, t := range d.Writes {
+		names = append(names, t.Name)
+	}
+	return names
+}
+
 // templateOf returns the write or the read with a name, or the zero value.
 func (d *Description) templateOf(name string) Template {
 	for _, all := range [][]Template{d.Writes, d.Reads} {
@@ -54,6 +67,8 @@ func (d *Description) templateOf(name string) Template {
 type Template struct {
 	Name   string
 	Params []Param
+	// Captures names the pools to which its responses add IDs.
+	Captures []string
 	// Weight is how often the request is sent, relative to the other requests.
 	Weight int
 	// LeaderOnly marks a read that only the leader answers, even if followers forward it.
@@ -73,7 +88,7 @@ type Request struct {
 	Args map[string]json.RawMessage `json:"args,omitempty"`
 }
 
-// Op returns the operation that sends r. f is [Read] or [Write].
+// Op returns the operation that sends r. f is [Read], [Write] or [Send].
 func (r Request) Op(f string) history.Op {
 	return history.Op{F: f, Key: Key, Value: encode(r)}
 }
@@ -112,19 +127,31 @@ type Result struct {
 	AtCheckpoint bool `json:"at_checkpoint,omitempty"`
 	// Sent is the request as the node received it, such as "GET /jobs/7".
 	Sent string `json:"sent,omitempty"`
+	// HTTP is set if Sent is a whole HTTP request: its method, its path and its body.
+	HTTP *HTTP `json:"http,omitempty"`
 	Response
 	// Captured has the IDs in the response, by the name of their pool.
 	Captured map[string][]json.RawMessage `json:"captured,omitempty"`
 }
 
+// HTTP has the parts of an HTTP request that [Result.Sent] lacks.
+type HTTP struct {
+	Port uint16 `json:"port"`
+	TLS  bool   `json:"tls,omitempty"`
+	Type string `json:"type,omitempty"`
+	// Headers has only the names of the headers, since their values may be secrets.
+	Headers []string `json:"headers,omitempty"`
+}
+
 // Sender is a connection that can send the requests of a [Description].
 type Sender interface {
-	// SendRequest sends r once. An error means that there was no ordinary response.
+	// SendRequest sends r once. An error means that there was no ordinary response; the result
+	// may then still say what was sent.
 	SendRequest(ctx context.Context, r Request) (Result, error)
 }
 
 // ResultOf decodes the value of an invocation or a completion. ok is false if op belongs to another
-// workload. Only the Request is set unless the operation has succeeded.
+// workload. The Response is set only if the operation has succeeded.
 func ResultOf(op *history.Op) (r Result, ok bool) {
 	return r, op.Key == Key && json.Unmarshal(op.Value, &r) == nil
 }

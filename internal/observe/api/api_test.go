@@ -106,7 +106,7 @@ func jobs() *Description {
 func serve(g *Generator, n int) map[string]int {
 	kinds, created, exists := map[string]int{}, 0, map[string]bool{}
 	for range n {
-		op := g.Next()
+		op := g.Next(0)
 		result, _ := ResultOf(&op)
 		id := string(result.Args["job"])
 		isLive, wasCreated := exists[id]
@@ -131,7 +131,9 @@ func serve(g *Generator, n int) map[string]int {
 
 func TestRequestsUseLiveDeletedAndFutureIDs(t *testing.T) {
 	for seed := range uint64(20) {
-		kinds := serve(NewGenerator(jobs(), rand.New(rand.NewPCG(seed, 0))), 2000)
+		g := NewGenerator(jobs(), rand.New(rand.NewPCG(seed, 0)))
+		g.writes = nil // so it chooses among all writes
+		kinds := serve(g, 2000)
 		for _, want := range []string{"create, label true", "create, label false", "get, label true",
 			"delete, live true, created true", "delete, live false, created true",
 			"delete, live false, created false"} {
@@ -149,7 +151,7 @@ func TestCheckpointsRepeatABoundedSampleOfReads(t *testing.T) {
 	}
 	serve(g, 500)
 	first := g.CheckpointReads()
-	g.Next()
+	g.Next(0)
 	if diff := cmp.Diff(g.CheckpointReads(), first); diff != "" || len(first) != maxReadsPerTemplate {
 		t.Errorf("got %d reads; the second checkpoint differs:\n%s", len(first), diff)
 	}
@@ -167,4 +169,50 @@ func FuzzNormalizeIsIdempotent(f *testing.F) {
 			t.Errorf("got %s, and then %s", once, twice)
 		}
 	})
+}
+
+func TestEachWriteIsLeftOutOfSomeRuns(t *testing.T) {
+	d := &Description{Reads: []Template{{Name: "get"}}, Writes: []Template{{Name: "a", Weight: 1},
+		{Name: "b", Weight: 4}, {Name: "c", Weight: 1}}}
+	runsWith := map[string]int{}
+	for seed := range uint64(100) {
+		g, sent := NewGenerator(d, rand.New(rand.NewPCG(seed, 0))), map[string]bool{}
+		g.hasWritten = true
+		for range 300 {
+			r, _ := ResultOf(new(g.Next(0)))
+			sent[r.Name] = true
+		}
+		for name := range sent {
+			runsWith[name]++
+		}
+	}
+	for _, name := range d.WriteNames() {
+		if n := runsWith[name]; n < 60 || n > 97 {
+			t.Errorf("%d of 100 runs sent %s", n, name)
+		}
+	}
+}
+
+func TestAReadThatOnlyTheNewBuildHasIsNotComparedAcrossAnUpgrade(t *testing.T) {
+	missing := Reply{Nodes: []string{"n1"}, Response: Response{Status: 404, Refused: true}}
+	found := Reply{Nodes: []string{"n2"}, Response: Response{Status: 200}}
+	for _, oldHasIt := range []bool{false, true} {
+		var c Comparer
+		c.Begin(false)
+		c.Record(&Reading{Request: Request{Name: "job"}, Replies: []Reply{missing}})
+		if oldHasIt { // so an object has appeared from nowhere
+			other := Request{Name: "job", Args: map[string]json.RawMessage{"id": []byte("1")}}
+			c.Record(&Reading{Request: other, Replies: []Reply{found}})
+		}
+		c.Begin(true)
+		upgraded := found
+		upgraded.Upgraded = true
+		for _, replies := range [][]Reply{{upgraded}, {missing, upgraded}} {
+			r := &Reading{Request: Request{Name: "job"}, Replies: replies}
+			c.Record(r)
+			if kind, _ := c.Compare(r); (kind != Agrees) != oldHasIt {
+				t.Errorf("the old build has the read: %v; got %v for %+v", oldHasIt, kind, replies)
+			}
+		}
+	}
 }

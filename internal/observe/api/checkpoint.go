@@ -44,6 +44,7 @@ type Checkpoint struct {
 type Reading struct {
 	Request
 	Sent    string  `json:"sent,omitempty"` // see [Result.Sent]
+	HTTP    *HTTP   `json:"http,omitempty"`
 	Replies []Reply `json:"replies"`
 	// MustBeAnswered is the result of [Generator.MustBeAnswered].
 	MustBeAnswered bool `json:"must_be_answered,omitempty"`
@@ -150,12 +151,14 @@ type Comparer struct {
 	// worked and failed have the names of the reads for which some reading had a response, and of the
 	// reads for which some correct reading had only errors.
 	worked, failed map[string]bool
+	// oldAccepts has the names of the reads that a node has accepted before it was upgraded.
+	oldAccepts map[string]bool
 }
 
 // Begin begins a checkpoint.
 func (c *Comparer) Begin(noWrites bool) {
 	if c.worked == nil {
-		c.worked, c.failed = map[string]bool{}, map[string]bool{}
+		c.worked, c.failed, c.oldAccepts = map[string]bool{}, map[string]bool{}, map[string]bool{}
 	}
 	for _, r := range c.current {
 		if len(r.Responses()) > 0 {
@@ -174,11 +177,28 @@ func (c *Comparer) Begin(noWrites bool) {
 func (c *Comparer) Previous(r *Reading) *Reading { return c.previous[r.ID()] }
 
 // Record makes r the current reading of its read.
-func (c *Comparer) Record(r *Reading) { c.current[r.ID()] = r }
+func (c *Comparer) Record(r *Reading) {
+	c.current[r.ID()] = r
+	if slices.ContainsFunc(r.Responses(), func(r Reply) bool { return !r.Upgraded && !r.Refused }) {
+		c.oldAccepts[r.Name] = true
+	}
+}
+
+// IsNew reports whether upgraded nodes have answered a read that the old build has always refused.
+// The old build probably lacks that read, so the two builds are not compared.
+func (c *Comparer) IsNew(r *Reading) bool {
+	return !c.oldAccepts[r.Name] &&
+		slices.ContainsFunc(r.Responses(), func(r Reply) bool { return r.Upgraded })
+}
+
+// toCompare returns the responses that have to agree. isNew is the result of [Comparer.IsNew].
+func (r *Reading) toCompare(isNew bool) []Reply {
+	return slices.DeleteFunc(r.Responses(), func(r Reply) bool { return isNew && !r.Upgraded })
+}
 
 // Compare says what is wrong with a reading of the current checkpoint, and in which field.
 func (c *Comparer) Compare(r *Reading) (Kind, Field) {
-	responses := r.Responses()
+	responses := r.toCompare(c.IsNew(r))
 	for i, a := range responses {
 		for _, b := range responses[:i] {
 			if field, differ := diff(b, a); differ {
@@ -188,12 +208,12 @@ func (c *Comparer) Compare(r *Reading) (Kind, Field) {
 	}
 	var earlier []Reply
 	if previous := c.Previous(r); previous != nil {
-		earlier = previous.Responses()
+		earlier = previous.toCompare(c.IsNew(r))
 	}
 	switch {
 	case len(responses) == 0 && (r.MustBeAnswered || len(earlier) > 0 || c.failsEverywhere(r.Name)):
 		return Fails, nil
-	case len(responses) > 0 && len(responses) < len(r.Replies):
+	case len(responses) > 0 && len(r.Responses()) < len(r.Replies):
 		return Fails, nil
 	case len(responses) > 0 && len(earlier) > 0:
 		if field, differ := diff(earlier[0], responses[0]); differ {

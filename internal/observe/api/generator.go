@@ -7,6 +7,7 @@ import (
 	"regexp"
 	"slices"
 	"strconv"
+	"time"
 
 	"github.com/raftcheck/raftcheck/harness/history"
 )
@@ -16,8 +17,10 @@ const (
 	readOneIn = 5
 	// Most arguments are among a few captured IDs that have worked lately, so that requests collide.
 	maxWorkingIDs = 4
-	// rareRatio is how many times less often a rare write is sent.
+	// rareRatio is how many times less often a write is sent that keeps being refused.
 	rareRatio = 8
+	// After maxTries choices that cannot be sent, the writes that are left out may be chosen too.
+	maxTries = 200
 	// maxReadsPerTemplate bounds the reads of one kind at a checkpoint.
 	maxReadsPerTemplate = 24
 )
@@ -25,6 +28,10 @@ const (
 // Generator chooses the requests of a run. One goroutine uses it.
 type Generator struct {
 	*Description
+	// Script replaces the random writes, unless it is nil.
+	Script *Script
+	// OnlyRead, if it is the name of a read, leaves the other reads out of checkpoints.
+	OnlyRead   string
 	rng        *rand.Rand
 	writes     []*Template                  // each as often as its weight in this run
 	captured   map[string][]json.RawMessage // by pool, the oldest first
@@ -34,52 +41,72 @@ type Generator struct {
 	refusals   map[string]int               // by name, how often in a row a request was refused
 	hasWritten bool                         // a write has been accepted
 	// repeat is a write that a node has just not accepted. It is sent once more, since another node
-	// may accept it. repeated is the ID of the last such write.
+	// may accept it. repeated is the ID of such a write until it has ended.
 	repeat   *Request
 	repeated string
 }
 
 // NewGenerator returns a generator with random weights, so that some runs build up a large state,
-// and other runs keep it nearly empty. One in three writes with the lowest weight becomes rare, so
-// that it does not always remove the damage that other writes have done.
+// and other runs keep it nearly empty. It leaves out a random part of the writes, so that
+// they do not always remove the damage that other writes have done, and so that a bug in one write
+// does not hide the others.
 func NewGenerator(d *Description, rng *rand.Rand) *Generator {
 	g := &Generator{Description: d, rng: rng, captured: map[string][]json.RawMessage{},
 		working: map[string][]json.RawMessage{}, answered: map[string]bool{},
 		refusals: map[string]int{}}
 	for i := range d.Writes {
 		t := &d.Writes[i]
-		weight := t.Weight * rareRatio << rng.IntN(3)
-		if t.Weight == 1 && rng.IntN(3) == 0 {
-			weight = 1
+		if rng.IntN(2+2*t.Weight) > 0 {
+			g.writes = append(g.writes, slices.Repeat([]*Template{t}, t.Weight<<rng.IntN(3))...)
 		}
-		g.writes = append(g.writes, slices.Repeat([]*Template{t}, weight)...)
 	}
 	return g
 }
 
-// Next returns the next operation.
-func (g *Generator) Next() history.Op {
+// Next returns the next operation at the time now.
+func (g *Generator) Next(now time.Duration) history.Op {
+	if g.Script != nil {
+		return g.nextOfScript(now)
+	}
 	if r := g.repeat; r != nil {
 		g.repeat, g.repeated = nil, r.ID()
 		return r.Op(Write)
 	}
 	if g.rng.IntN(readOneIn) == 0 {
-		if r, ok := g.fill(&g.Reads[g.rng.IntN(len(g.Reads))]); ok {
+		if r, ok := g.Fill(&g.Reads[g.rng.IntN(len(g.Reads))]); ok {
 			return r.Op(Read)
 		}
 	}
-	for { // a valid description has a write that needs no captured ID
-		t := g.writes[g.rng.IntN(len(g.writes))]
-		if !g.hasWritten { // an empty store may accept only one of the writes, however rare
-			t = &g.Writes[g.rng.IntN(len(g.Writes))]
+	for try := 0; ; try++ { // a valid description has a write that needs no captured ID
+		// An empty store may accept only a write that is left out, and the others may need its ID.
+		t := &g.Writes[g.rng.IntN(len(g.Writes))]
+		if g.hasWritten && len(g.writes) > 0 && try < maxTries {
+			t = g.writes[g.rng.IntN(len(g.writes))]
 		}
 		if g.rng.IntN(1+min(g.refusals[t.Name], rareRatio)) > 0 {
 			continue // a write that keeps being refused is sent less often
 		}
-		if r, ok := g.fill(t); ok {
+		if r, ok := g.Fill(t); ok {
 			return r.Op(Write)
 		}
 	}
+}
+
+// nextOfScript returns the write of the script that is due, or else a read.
+func (g *Generator) nextOfScript(now time.Duration) history.Op {
+	if op, isDue := g.Script.next(now); isDue {
+		return op
+	}
+	for _, i := range g.rng.Perm(len(g.Reads)) {
+		if r, ok := g.Fill(&g.Reads[i]); ok {
+			return r.Op(Read)
+		}
+	}
+	r := Request{Name: g.Reads[0].Name, Args: map[string]json.RawMessage{}}
+	for _, p := range g.Reads[0].Params { // no ID is known yet, but a refusal is service too
+		r.Args[p.Name] = encode(1)
+	}
+	return r.Op(Read)
 }
 
 // Update learns from a completed operation.
@@ -87,6 +114,9 @@ func (g *Generator) Update(done history.Op) {
 	result, ok := ResultOf(&done)
 	if wasSent := done.Node != ""; !ok || !wasSent {
 		return
+	}
+	if g.Script != nil {
+		g.Script.update(done, result, g.templateOf(result.Name).Captures)
 	}
 	accepted := done.Type == history.Ok && !result.Refused
 	g.updateIDs(result, accepted)
@@ -103,6 +133,9 @@ func (g *Generator) Update(done history.Op) {
 		g.hasWritten = true
 	case result.ID() != g.repeated && g.rng.IntN(2) == 0:
 		g.repeat = &result.Request
+	}
+	if result.ID() == g.repeated {
+		g.repeated = ""
 	}
 }
 
@@ -141,8 +174,8 @@ func contains(all []json.RawMessage, v json.RawMessage) bool {
 	return slices.ContainsFunc(all, func(other json.RawMessage) bool { return slices.Equal(other, v) })
 }
 
-// fill chooses the arguments of a request. ok is false if it needs an ID, and none is known yet.
-func (g *Generator) fill(t *Template) (r Request, ok bool) {
+// Fill chooses the arguments of a request. ok is false if it needs an ID, and none is known yet.
+func (g *Generator) Fill(t *Template) (r Request, ok bool) {
 	r = Request{Name: t.Name, Args: map[string]json.RawMessage{}}
 	for _, p := range t.Params {
 		switch arg := g.draw(p.Pool); {
@@ -202,9 +235,13 @@ func successor(id json.RawMessage, n int) json.RawMessage {
 // CheckpointReads returns the reads of a checkpoint: each read with every combination of arguments,
 // or with a sample of them. The result changes only when an ID is captured.
 func (g *Generator) CheckpointReads() (all []Request) {
-	for _, t := range g.Reads {
+	isOnlyRead := func(t Template) bool { return t.Name == g.OnlyRead }
+	for i, t := range g.Reads {
+		if !isOnlyRead(t) && slices.ContainsFunc(g.Reads, isOnlyRead) {
+			continue
+		}
 		// The run's own random numbers would give each checkpoint another sample.
-		rng := rand.New(rand.NewPCG(uint64(len(all)), 0))
+		rng := rand.New(rand.NewPCG(uint64(i), 0))
 		reads := []Request{{Name: t.Name, Args: map[string]json.RawMessage{}}}
 		for _, p := range t.Params {
 			reads = g.withEachArgument(reads, p)

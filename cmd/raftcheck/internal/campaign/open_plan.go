@@ -125,6 +125,7 @@ func OpenPlan(
 	}
 	p.Followed, err = opts.Follow(h, v, saved.FS())
 	p.Target.RestrictFaults(KindsOf(p.Schedule.Steps))
+	p.findStory()
 	return p, err
 }
 

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run/story"
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/store"
@@ -23,9 +24,11 @@ type Plan struct {
 	Config   config.Config
 	Saved    config.Config // the settings of the saved run, before the options were applied
 	Schedule nemesis.Schedule
-	System   sut.System
-	History  *history.History // of the saved run
-	Options  Options          // with which the plan was opened
+	// Story has the store's own requests that led to the failure. It is nil if they cannot show it.
+	Story   story.Story
+	System  sut.System
+	History *history.History // of the saved run
+	Options Options          // with which the plan was opened
 	Followed
 	// OtherBuild reports that the plan does not run on the build of the saved run, see
 	// [Plan.FindBuild].
@@ -48,7 +51,12 @@ func (p *Plan) ReadRun(res run.Result, target failure.Target) (err error) {
 }
 
 // Input returns the input of a run of the plan.
-func (p *Plan) Input() run.Input { return run.Input{Config: p.Config, Plan: &p.Schedule} }
+func (p *Plan) Input() run.Input {
+	if p.ReplaysStory() {
+		return run.Input{Config: p.Story.Settings(p.Config), Plan: new(p.Story.Plan())}
+	}
+	return run.Input{Config: p.Config, Plan: &p.Schedule}
+}
 
 // Rights returns what raftcheck may do with the cluster on which the plan runs.
 func (p *Plan) Rights() rights.Set { return rights.On(p.Config.Runtime) }
@@ -92,7 +100,7 @@ const AfterFaults = 2 * time.Second
 // Cut ends the plan shortly after until: later faults did not contribute to the failure. It returns
 // until, or zero if the plan did not change.
 func (p *Plan) Cut(until time.Duration) time.Duration {
-	if until == 0 || until+AfterFaults >= p.Config.TimeLimit {
+	if until == 0 || p.ReplaysStory() || until+AfterFaults >= p.Config.TimeLimit {
 		return 0
 	}
 	steps := slices.DeleteFunc(slices.Clone(p.Schedule.Steps), func(s nemesis.Step) bool {

@@ -33,8 +33,9 @@ func (s *Spec) addAPINames(h *history.Header) {
 		return
 	}
 	description := capability.APIOf(s.System)
-	for _, t := range description.Writes {
-		h.APIWrites = append(h.APIWrites, t.Name)
+	h.APIWrites = description.WriteNames()
+	if s.hasClientSteps() {
+		h.Functions = []string{api.Read}
 	}
 	for _, t := range description.Reads {
 		h.APIReads = append(h.APIReads, t.Name)

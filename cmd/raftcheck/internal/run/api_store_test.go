@@ -19,7 +19,7 @@ import (
 // whether a node can serve.
 type listStore struct {
 	*fake.Store
-	settle time.Duration
+	settle, latency time.Duration
 	// respond returns the response of a node, given the correct response. It may be nil. mu is held.
 	respond func(s *listStore, c listCall) (any, error)
 
@@ -44,13 +44,15 @@ type listCall struct {
 // errRefused makes a node refuse a request.
 var errRefused = errors.New("refused")
 
+// API has such high weights that the runs of the tests leave out no write.
 func (s *listStore) API() *api.Description {
 	return &api.Description{Settle: s.settle,
 		Pools: map[string][]json.RawMessage{"flag": {[]byte("true")}},
 		Writes: []api.Template{
-			{Name: "add", Weight: 2, Params: []api.Param{{Name: "urgent", Pool: "flag", Optional: true}}},
-			{Name: "touch", Weight: 2, Params: []api.Param{{Name: "id", Pool: "id"}}},
-			{Name: "forbidden", Weight: 2}},
+			{Name: "add", Weight: 100, Captures: []string{"id"},
+				Params: []api.Param{{Name: "urgent", Pool: "flag", Optional: true}}},
+			{Name: "touch", Weight: 50, Params: []api.Param{{Name: "id", Pool: "id"}}},
+			{Name: "forbidden", Weight: 100}},
 		Reads: []api.Template{{Name: "last"}, {Name: "size", LeaderOnly: true}, {Name: "version"}}}
 }
 
@@ -87,6 +89,7 @@ func (c listConn) SendRequest(ctx context.Context, r api.Request) (api.Result, e
 		return api.Result{}, sut.Failed(err)
 	}
 	s := c.store
+	time.Sleep(s.latency)
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	call := listCall{Request: r, node: c.node.ID, isLeader: status.Role == "leader"}

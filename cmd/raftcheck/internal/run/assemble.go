@@ -1,8 +1,10 @@
 package run
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"os"
 	"slices"
@@ -54,7 +56,7 @@ func (r *activeRun) harnessTest(ctx context.Context, h history.Header) *harness.
 		Operations: generator.Unless(
 			func() bool { return r.FailFast && r.liveCheck.violation != nil }, rateLimitedOps),
 		Unpaced: supportedOps, MustWrite: r.MustServe,
-		Final: ops.Final, API: apiGenerator(ops),
+		Final: ops.Final, API: apiGenerator(ops), IsTrial: r.IsTrial,
 		Timing: func() timing.Timing { return r.timing }, Stopwatch: &r.stopwatch,
 		Concurrency: clients, Roaming: harness.Roaming(c.Load.Clients), Lull: c.Load.Lull,
 		Readers:   r.readers(),
@@ -62,6 +64,9 @@ func (r *activeRun) harnessTest(ctx context.Context, h history.Header) *harness.
 		Usage: r.usageFile, Progress: r.Watch.Progress, Log: r.log,
 		Booted:      func(onlyOne bool) { r.onlyOneServes = onlyOne },
 		FoundGroups: func(groups history.Groups) { r.groups = groups },
+	}
+	if r.hasClientSteps() {
+		r.addScript(test)
 	}
 	began, clock := time.Now(), func() time.Duration { return 0 }
 	var nodesStartedAt time.Time // when the runtime had started the nodes and the clients
@@ -87,6 +92,9 @@ func (r *activeRun) harnessTest(ctx context.Context, h history.Header) *harness.
 		h.Started = time.Now().Add(-clock()).UTC()
 		return r.openHistory(r.withStandbys(h), nodes)
 	}
+	if r.InsteadOfWork != nil {
+		r.replaceWork(ctx, test)
+	}
 	if r.Promises.Reads.MayBeStale() {
 		test.Converged = r.converged
 	} else {
@@ -102,6 +110,20 @@ func (r *activeRun) harnessTest(ctx context.Context, h history.Header) *harness.
 		r.addFaults(test, events)
 	}
 	return test
+}
+
+// replaceWork makes the test call [Request.InsteadOfWork] when the cluster has booted.
+func (r *activeRun) replaceWork(ctx context.Context, test *harness.Test) {
+	newClients := test.Clients
+	test.Clients = func(clientCtx context.Context, c cluster.Cluster, now func() time.Duration,
+	) (harness.Clients, error) {
+		clients, err := newClients(clientCtx, c, now)
+		test.Begin = func([]sut.Node) (harness.Recorder, error) {
+			test.Progress(harness.Progress{})
+			return nil, cmp.Or(r.InsteadOfWork(ctx, c, clients), errors.New("the run has no workload"))
+		}
+		return clients, err
+	}
 }
 
 // pooledCluster is implemented by a cluster whose containers come from a pool, and by the error of

@@ -58,6 +58,9 @@ type Request struct {
 	// MayMaintain says that the user allows maintenance tasks on a running cluster. Otherwise the
 	// first such task aborts the run; see [Request.CheckMaintenance].
 	MayMaintain bool
+	// IsTrial is [harness.Test.IsTrial], and OnlyRead is [api.Generator.OnlyRead].
+	IsTrial  bool
+	OnlyRead string
 	// RequiredFaults lists the kinds of fault that must take effect even in a run of a search.
 	RequiredFaults []string
 	// OptionalFaults need not take effect, in any plan. Callers that follow a failure know best which
@@ -85,6 +88,9 @@ type Request struct {
 	// Inspect is [harness.Test.Inspect]. If it is set, nodes get disks that count syncs, where the
 	// machine supports them.
 	Inspect func(cluster.Cluster) (last func())
+	// InsteadOfWork, if it is set, gets the cluster once that serves. The run then ends without a
+	// history, and with an error.
+	InsteadOfWork func(context.Context, cluster.Cluster, harness.Clients) error
 	// Coverage receives the coverage of the store's code. If it is nil, the coverage is saved with the
 	// run.
 	Coverage CoverageFunc
@@ -332,7 +338,7 @@ func (r *activeRun) close(ctx context.Context) {
 func (r *activeRun) referToSuppliedPlan() {
 	switch {
 	case r.Plan == nil || r.Config.Plan != "" || r.hasExternalFaults():
-	case len(r.Plan.Steps) == 0:
+	case len(r.Plan.Steps) == 0 && !r.hasClientSteps():
 		r.Config.Faults = []string{"none"}
 	default:
 		r.Config.Plan = r.dir.Path(store.ScheduleFile)

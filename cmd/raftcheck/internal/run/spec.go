@@ -141,7 +141,10 @@ func (in Input) Resolve(c catalog.Catalog) (s Spec, err error) {
 	if err := s.addUpgrade(); err != nil {
 		return s, settingError("upgrade_to", fmt.Errorf("upgrade to %s: %w", cfg.UpgradeTo, err))
 	}
-	return s, s.chooseFaults()
+	if err := s.chooseFaults(); err != nil {
+		return s, err
+	}
+	return s, s.checkClientSteps()
 }
 
 // settingError attributes err to a setting, so that the message can cite the line of the settings

@@ -19,8 +19,9 @@ func (r *activeRun) setTiming(h history.Header, store timing.Store) (_ history.H
 	store.Election = r.Capabilities.ElectionTimeout
 	store.Commands = attachspec.Of(r.System).StepTime()
 	requested := timing.Settings{
-		Work: r.Config.TimeLimit, Nodes: r.NodeCount(), Planned: len(r.Plan.Steps) > 0,
-		Adjustable: r.Config.Paced, Fitted: r.slowElections, Search: r.InSearch,
+		Work: r.Config.TimeLimit, Nodes: r.NodeCount(),
+		Planned:    len(r.Plan.Steps) > 0 || r.hasClientSteps(),
+		Adjustable: r.Config.Paced && !r.hasClientSteps(), Fitted: r.slowElections, Search: r.InSearch,
 	}
 	requested.Recovery, requested.Availability = settings.Limits(&r.Config)
 	if a := h.Attached; a != nil {

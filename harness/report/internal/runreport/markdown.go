@@ -75,6 +75,7 @@ func (r *Report) markdownFinding(b *markdown) {
 		render.CodeSpan(f.titledSummary()), render.CodeSpan(r.describeRun()))
 	r.markdownReplay(b)
 	b.section("Finding", "", truncateList(f.Sentences()[1:], maxMarkdownSentences))
+	b.section("Steps to reproduce", stepsCaption, r.Steps)
 	var operations []string
 	for _, text := range r.markedOperations(f) {
 		operations = append(operations, strings.Split(text, "\n")...)

@@ -161,6 +161,9 @@ type Report struct {
 	Usage []NodeUsage `json:"usage,omitempty"`
 	// Phases says how long each phase of the run took, if that was measured.
 	Phases []timing.Phase `json:"phases,omitempty"`
+	// Steps repeat the first failure without raftcheck, as the lines of a shell script. Only a run
+	// that followed a short story has them.
+	Steps []string `json:"steps,omitempty"`
 	// Moments are excerpts of the history around the first violations.
 	Moments []Moment `json:"moments,omitempty"`
 
@@ -232,6 +235,9 @@ func Build(in Input) *Report {
 		if f.breaksPromise && len(r.Moments) < maxExcerpts && (len(f.Ops) > 0 || f.Time > 0) {
 			r.Moments = append(r.Moments, newExcerpt(h, calls, f))
 		}
+	}
+	if all := r.findings(); len(all) > 0 && all[0].breaksPromise && len(h.Header.APIWrites) > 0 {
+		r.Steps = storySteps(h, all[0])
 	}
 	r.addSeries(h, calls)
 	if a := r.Run.Attached; a == nil || a.Logs {

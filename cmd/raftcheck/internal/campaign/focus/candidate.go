@@ -8,6 +8,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run/story"
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
 	"github.com/raftcheck/raftcheck/internal/triage/failure"
@@ -24,6 +25,13 @@ type Candidate struct {
 	RepeatFor, Pause time.Duration
 	// AsSaved keeps the times of the steps and the time limit.
 	AsSaved bool
+	// Story is set by [OfStory].
+	Story story.Story
+}
+
+// OfStory returns the candidate that carries out a story.
+func OfStory(cfg config.Config, s story.Story) Candidate {
+	return Candidate{Config: s.Settings(cfg), Steps: s.Plan().Steps, Story: s}
 }
 
 // WithSteps returns the candidate with other steps.
@@ -44,6 +52,9 @@ const maxRounds = 50
 // Loop returns the rounds of the candidate. They are moved to the beginning of the run, unless the
 // clients have a volume to write: a cluster under faults would accept too little of it.
 func (c Candidate) Loop() Loop {
+	if c.Story != nil {
+		return Loop{Steps: c.Steps, Repeat: 1, Story: c.Story}
+	}
 	start, load := firstStart(c.Steps), c.Config.Load
 	if hasVolume := load.Volume > 0 && load.ValueBytes > 0; !hasVolume && !c.AsSaved {
 		start = min(start, c.Config.Quiet)
@@ -90,7 +101,7 @@ func (c Candidate) Settings() config.Config {
 	cfg, l := c.Config, c.Loop()
 	end := l.End()
 	limit := max(end+campaign.AfterFaults, 3*campaign.AfterFaults).Round(time.Second)
-	if c.AsSaved {
+	if c.AsSaved || c.Story != nil {
 		limit = max(cfg.TimeLimit, end)
 	} else if l.Repeat == 1 {
 		// Stay within the saved time limit. But the saved run may have been cut during a long fault, and
@@ -131,6 +142,9 @@ func (c Candidate) Resembles(o Candidate) bool {
 
 // String describes the plan, as in "pause + kill, 20 times".
 func (c Candidate) String() string {
+	if c.Story != nil {
+		return c.Story.String()
+	}
 	const maxNamed = 4
 	var names []string
 	for _, step := range c.Steps {

@@ -13,6 +13,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run/story"
 	"github.com/raftcheck/raftcheck/nemesis"
 )
 
@@ -24,10 +25,15 @@ type Loop struct {
 	Period time.Duration
 	// Focused varies the timing of the rounds, and injects background faults only once.
 	Focused bool
+	// Story is the story that Steps belong to, or nil. A story is not repeated.
+	Story story.Story
 }
 
 // Plan returns the steps of all rounds. The seed chooses the timing of a focused loop.
 func (l Loop) Plan(seed uint64) (plan nemesis.Schedule) {
+	if l.Story != nil {
+		return l.Story.Plan()
+	}
 	for round := range l.Repeat {
 		for _, step := range l.Steps {
 			if round >= l.roundsOf(step) {

@@ -249,7 +249,9 @@ func (s *commitSearch) next(ctx context.Context) (index int, q run.Request, err 
 			}
 			cfg.Binary, cfg.Fake = "", strings.TrimSpace(string(bugs))
 		}
-		q, err = s.env.Request(run.Input{Config: cfg, Plan: &s.Schedule})
+		plan := *s.Plan
+		plan.Config = cfg
+		q, err = s.env.Request(plan.Input())
 		q.MustServe = true
 		return index, q, err
 	}

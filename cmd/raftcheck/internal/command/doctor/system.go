@@ -14,6 +14,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/exit"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/terminal"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/command/doctor/survey"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
 	"github.com/raftcheck/raftcheck/harness"
 	"github.com/raftcheck/raftcheck/harness/check"
@@ -21,6 +22,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/internal/files/yamldoc"
 	"github.com/raftcheck/raftcheck/internal/observe/exchange"
+	"github.com/raftcheck/raftcheck/internal/system/capability"
 	"github.com/raftcheck/raftcheck/internal/timing"
 	"github.com/raftcheck/raftcheck/nemesis"
 )
@@ -33,7 +35,8 @@ type SystemCheck struct {
 	hasSystemFile bool // the system is described by a file
 	file          yamldoc.Value
 	spec          run.Spec
-	nodes         []node // at the end of the run, if hasSystemFile
+	survey        *survey.Result // nil unless the file lists the store's own requests
+	nodes         []node         // at the end of the run, if hasSystemFile
 
 	mu sync.Mutex // guards the fields below, and behaviour, during the run
 	// responses has, by node, the latest response to status.
@@ -65,6 +68,14 @@ type Options struct {
 // CheckSystem makes a short run of the system of q, and diagnoses it. Unless the cluster was
 // already running, the run kills and isolates the leader.
 func CheckSystem(ctx context.Context, env run.Env, q run.Request, opts Options) *SystemCheck {
+	surveyed := &SystemCheck{}
+	if capability.APIOf(q.System) != nil {
+		if surveyed = opts.surveyRequests(ctx, env); surveyed.survey == nil {
+			return surveyed.diagnosed()
+		}
+		// Without the new rules, the run would wait for responses that never settle.
+		opts.Config.SystemSpec, opts.Config.SystemFiles = surveyed.correctedText(), q.Config.SystemFiles
+	}
 	runWith := func(steps []nemesis.Step) *SystemCheck {
 		q, err := env.Request(plan(opts.Config, &q.Spec, steps))
 		if err != nil {
@@ -83,6 +94,15 @@ func CheckSystem(ctx context.Context, env run.Env, q run.Request, opts Options) 
 			sc = runWith(failoverSteps(q.Spec, true))
 		}
 	}
+	if sc.diagnosed(); surveyed.survey != nil {
+		sc.survey, sc.edits = surveyed.survey, append(surveyed.edits, sc.edits...)
+		sc.spec.Config.SystemSpec = surveyed.spec.Config.SystemSpec
+	}
+	return sc
+}
+
+// diagnosed diagnoses a run that was not interrupted, and returns sc.
+func (sc *SystemCheck) diagnosed() *SystemCheck {
 	if !sc.Interrupted {
 		sc.diagnose()
 	}
@@ -193,6 +213,9 @@ func (sc *SystemCheck) WriteRequests(w io.Writer) {
 		fmt.Fprintln(w, "no requests were recorded; doctor can show only the requests of a system file")
 	}
 	sc.samples.write(w)
+	if sc.survey != nil {
+		sc.writeSurvey(w)
+	}
 }
 
 // WritePromises lists the promises that were checked, and those that cannot be checked with the

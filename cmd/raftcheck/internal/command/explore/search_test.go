@@ -135,7 +135,8 @@ func TestSettingsThatPreventBootAreDropped(t *testing.T) {
 		{2, nil, silent, "--nodes 2"}, {2, nil, nil, ""}, {2, nil, silent, ""},
 		{3, fast, exited, "the options args=--fast"},
 	} {
-		s.recordRun(FoundFailure{Input: run.Input{Config: config.Config{Nodes: c.nodes, SystemOptions: c.options}}},
+		cfg := config.Config{Nodes: c.nodes, SystemOptions: c.options}
+		s.recordRun(FoundFailure{Input: run.Input{Config: cfg}},
 			Run{Result: run.Result{Boot: c.boot}})
 		if refused != c.want {
 			t.Errorf("run %d: refused %q, want %q", i, refused, c.want)

@@ -45,7 +45,7 @@ type Test struct {
 
 	system sut.System // set by [Test.Prepare]
 	// stepsSetting and repeatSetting are the entries of the file, for decoding and for the positions
-	// of errors. Their Key is empty if the file has no such entry.
+	// of errors. Their Key is empty if the file has no such entry. stepsSetting may be the story.
 	stepsSetting  config.Setting
 	repeatSetting config.Setting
 	positions     settings.Positions // where the file sets each setting of a run
@@ -56,7 +56,7 @@ type Test struct {
 
 // OwnKeys are the keys of a regression file that are not settings of a run.
 var OwnKeys = []string{"failure", "checkers", "promised", "alarms", "optional_faults",
-	"other_failures", "failure_rate", "runs", "steps", "repeat", "repeat_every", "focused"}
+	"other_failures", "failure_rate", "runs", "steps", "story", "repeat", "repeat_every", "focused"}
 
 const (
 	// defaultRuns is the number of runs for a file that has neither runs nor a failure rate.
@@ -89,11 +89,10 @@ func Read(path string) (*Test, error) {
 	}
 	for _, name := range []string{"faults", "plan"} {
 		if s, ok := t.positions[name]; ok && t.stepsSetting.Key != "" {
-			errs = append(errs, s.Errorf("this key conflicts with \"steps\"; keep only one of the "+
-				"two keys"))
+			errs = append(errs, t.conflictWithSteps(s))
 		}
 	}
-	if t.repeatSetting.Key != "" && t.stepsSetting.Key == "" {
+	if t.repeatSetting.Key != "" && t.stepsSetting.Key != "steps" {
 		errs = append(errs, t.repeatSetting.Errorf("there are no steps to repeat"))
 	}
 	if len(all) == 0 {
@@ -135,13 +134,19 @@ func (t *Test) readOwnKey(s config.Setting) (err error) {
 		}
 	case "focused":
 		t.repeatSetting, err = s, s.Decode(&t.Focused)
-	case "steps":
-		t.stepsSetting = s
+	case "steps", "story":
 		if len(s.List()) == 0 {
 			err = s.Errorf("the list is empty; write faults: none for runs without faults")
+		} else if t.stepsSetting.Key != "" {
+			err = t.conflictWithSteps(s)
 		}
+		t.stepsSetting = s
 	}
 	return err
+}
+
+func (t *Test) conflictWithSteps(s config.Setting) error {
+	return s.Errorf("this key conflicts with %q; keep only one of the two keys", t.stepsSetting.Key)
 }
 
 func readRate(s config.Setting) (confidence.Rate, error) {
@@ -273,9 +278,15 @@ func (t *Test) Trial(request run.Requester) *trial.Trial {
 }
 
 // readSteps reads the steps for a run, and gives them enough time unless the file has a limit.
-func (t *Test) readSteps(spec run.Spec) error {
+func (t *Test) readSteps(spec run.Spec) (err error) {
 	if !t.hasSetting("time-limit") {
 		spec.Config.TimeLimit = maxTime
+	}
+	if t.stepsSetting.Key == "story" {
+		spec.Config.TimeLimit = maxTime
+		t.Story, err = spec.ReadStory(t.stepsSetting)
+		t.Config, t.Steps = t.Story.Settings(t.Config), t.Story.Plan().Steps
+		return err
 	}
 	if err := spec.ReadSteps(t.stepsSetting); err != nil {
 		return err
@@ -309,7 +320,7 @@ func (t *Test) NthRun(n int) run.Input {
 	if !t.hasSetting("seed") {
 		cfg.Seed = uint64(n)
 	}
-	if t.Steps == nil {
+	if t.Steps == nil && t.Story == nil {
 		return run.Input{Config: cfg}
 	}
 	return run.Input{Config: cfg, Plan: new(t.Plan(uint64(n)))}

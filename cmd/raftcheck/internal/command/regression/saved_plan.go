@@ -9,6 +9,7 @@ import (
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/command/explore"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run/story"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/setup/catalog"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/setup/settings"
 	"github.com/raftcheck/raftcheck/harness/config"
@@ -113,5 +114,7 @@ func (t *Test) restrictFaults(faults []nemesis.Fault) error {
 		}
 	}
 	t.Steps = slices.DeleteFunc(t.Steps, func(s nemesis.Step) bool { return !space.Allows(s) })
+	t.Story = slices.DeleteFunc(t.Story,
+		func(e story.Entry) bool { return e.Fault != nil && !space.Allows(*e.Fault) })
 	return nil
 }

@@ -52,6 +52,9 @@ func NameFor(failure string) string {
 	return cmp.Or(strings.Join(words, "-"), "failure")
 }
 
+// impliedByStory matches the settings that follow from a story.
+var impliedByStory = regexp.MustCompile(`(?m)^(workload|time_limit|rate|load|concurrency): .*\n`)
+
 // systemsDir is the directory beside a regression file that holds restored files of systems.
 const systemsDir = "systems"
 
@@ -93,7 +96,10 @@ func (t *Test) Write(comments ...string) (restored string, err error) {
 		if t.Repeat > 1 {
 			text += fmt.Sprintf("repeat: %d\nrepeat_every: %v\n", t.Repeat, t.Period)
 		}
-		if _, err := io.WriteString(w, text); err != nil || len(t.Steps) == 0 {
+		if t.Story != nil {
+			text = impliedByStory.ReplaceAllString(text, "") + "story:\n" + t.Story.Text()
+		}
+		if _, err := io.WriteString(w, text); err != nil || len(t.Steps) == 0 || t.Story != nil {
 			return err
 		}
 		return nemesis.Schedule{Steps: t.Steps}.WritePlan(w)
@@ -144,7 +150,7 @@ func (t *Test) settingsToSave() config.Config {
 		cfg.Runtime = "fake"
 	}
 	cfg.Faults = nil
-	if len(t.Steps) == 0 {
+	if len(t.Steps) == 0 && t.Story == nil {
 		cfg.Faults = []string{"none"}
 	}
 	if l := t.Target.Limits; l.Recovery > 0 { // automatic limits grow with the election timeout

@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"path/filepath"
 	"reflect"
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign/focus"
@@ -44,11 +45,22 @@ func (s *planShrinker) finish(ctx context.Context, winner *entrant, reduced focu
 		winner.sample.AddAll(unreduced.sample)
 		chosen = s.lastTournament.fallback()
 	}
+	return s.writeFiles(chosen)
+}
+
+// writeFiles writes the files of the plan that shrinking has chosen, and returns s.err.
+func (s *planShrinker) writeFiles(chosen measurement) error {
 	if s.outOfTime {
 		fmt.Fprintln(s.env.Stdout, "The time ran out; a larger --budget may give a smaller plan.")
 	}
 	if chosen.biased {
 		fmt.Fprintln(s.env.Stdout, biasedRate)
+	}
+	if chosen.Story != nil {
+		fmt.Fprintf(s.env.Stdout, "\nthe story:\n%s", chosen.Story.Text())
+	}
+	if chosen.Story != nil && s.lastFailure != "" {
+		fmt.Fprintf(s.env.Stdout, "a bug report: %s\n", filepath.Join(s.lastFailure, "report.md"))
 	}
 	if s.opts.KeepAs != "" {
 		if err := s.writeRegression(chosen); err != nil {
@@ -159,6 +171,8 @@ func (s *planShrinker) describe(c focus.Candidate) string {
 	text := fmt.Sprintf("%d of %d faults are left after %s", len(c.Steps),
 		len(s.replay.Schedule.Steps), phrase.Count(s.runs, "run"))
 	switch n := c.Loop().Repeat; {
+	case c.Story != nil:
+		return fmt.Sprintf("%v are left after %s", c.Story, phrase.Count(s.runs, "run"))
 	case len(c.Steps) == 0:
 		return "the failure occurs without faults; shrinking took " + phrase.Count(s.runs, "run")
 	case n > 1:
@@ -174,7 +188,7 @@ func (s *planShrinker) writePlan(m measurement) error {
 	rateText := fmt.Sprintf("it broke the promise in %v runs (rate between %.0f and %.0f %%)",
 		m.Rate, 100*low, 100*high)
 	cfg.Plan = s.opts.OutPlan
-	if len(plan.Steps) == 0 {
+	if len(plan.Steps)+len(plan.ClientSteps) == 0 {
 		cfg.Plan, cfg.Faults = "", []string{"none"}
 	}
 	command := settings.Command(cfg)
@@ -221,8 +235,12 @@ func (s *planShrinker) writeRegression(m measurement) error {
 			"has changed, so the test uses the run's copy, which was restored to %s; check the paths in it",
 			cfg.System, restored))})
 	}
-	fmt.Fprintf(s.env.Stdout, "\n%s\n%q occurred in %v runs of %v each; the chance that %d runs "+
+	runs := "runs"
+	if m.Story == nil { // a story takes as long as it needs
+		runs = fmt.Sprintf("runs of %v each", cfg.TimeLimit)
+	}
+	fmt.Fprintf(s.env.Stdout, "\n%s\n%q occurred in %v %s; the chance that %d runs "+
 		"all miss it is below 1 in 200:\n  %s\n",
-		s.describe(m.Candidate), t.DisplayName(), t.Rate, cfg.TimeLimit, t.Runs, command)
+		s.describe(m.Candidate), t.DisplayName(), t.Rate, runs, t.Runs, command)
 	return nil
 }

@@ -76,6 +76,10 @@ func Keep(ctx context.Context, env run.Env, runDir string, opts KeepOptions) (Ke
 	original := s.newMeasurement(
 		focus.Candidate{Config: plan.Config, Steps: plan.Schedule.Steps, AsSaved: true})
 	original.Rate = opts.Replayed
+	if plan.ReplaysStory() { // the replays of the search have sent other requests
+		original = s.newMeasurement(focus.OfStory(plan.Config, plan.Story))
+		original.AsSaved = true
+	}
 	m := original
 	writeMu := cmp.Or(opts.WriteMu, new(sync.Mutex))
 	if time.Until(opts.Until) > plan.Config.TimeLimit {
@@ -89,6 +93,7 @@ func Keep(ctx context.Context, env run.Env, runDir string, opts KeepOptions) (Ke
 	defer writeMu.Unlock()
 	if original.Runs > 0 && !plan.OtherBuild {
 		rate := NewMeasured(plan.Evidence, original.sample.Target, original.Rate)
+		rate.Story = plan.ReplaysStory()
 		_ = SaveRates(runDir, plan.Target.Name, rate) // a replay can measure it again
 	}
 	if m.Runs > 0 {
@@ -134,7 +139,10 @@ func (s *planShrinker) measureAndShrink(
 	if err := s.replay.FindBuild(budgetCtx, io.Discard); err != nil {
 		return *original, err
 	}
-	original.Config = s.replay.Config // with the copy of the build
+	original.Config = s.replay.Input().Config // with the copy of the build
+	if shrunk, ok := s.shrinkStory(ctx); ok {
+		return shrunk, s.err
+	}
 	s.addRuns(ctx, original, func(begun int) bool { return begun < firstReplays })
 	// The reserve must suffice for a run even if the last run of the tournament ends late.
 	limit := s.replay.Config.TimeLimit

@@ -40,9 +40,11 @@ type Measured struct {
 	Optional []string `json:"optional_faults,omitempty"`
 	// Others is [failure.Target.Others].
 	Others []string `json:"other_failures,omitempty"`
-	// A rate applies only to replays with the same Runtime and ExactTargets.
+	// A rate applies only to replays with the same Runtime, ExactTargets and Story, which says that
+	// the runs sent the recorded requests.
 	Runtime      string `json:"runtime,omitempty"`
 	ExactTargets bool   `json:"exact_targets,omitempty"`
+	Story        bool   `json:"story,omitempty"`
 	// These fields say what was tested. Builds is empty if the other build is not known.
 	OtherSystem bool            `json:"other_system,omitempty"`
 	OtherBuild  bool            `json:"other_build,omitempty"`
@@ -136,7 +138,8 @@ func (r *replay) readSeries(saved *store.Run) ([]Measured, error) {
 		func(a, b Measured) int { return a.counts().Runs - b.counts().Runs })
 	all := slices.Concat([]Measured{longest}, inRun.Series[name], inStore.Series[name])
 	return slices.DeleteFunc(all, func(m Measured) bool {
-		return m.Runtime != r.measured.Runtime || m.ExactTargets != r.measured.ExactTargets
+		return m.Runtime != r.measured.Runtime || m.ExactTargets != r.measured.ExactTargets ||
+			m.Story != r.measured.Story
 	}), err
 }
 

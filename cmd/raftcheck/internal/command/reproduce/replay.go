@@ -59,7 +59,8 @@ func Replay(ctx context.Context, env run.Env, ref string, opts ReplayOptions) er
 	campaign.PrintNotice(env.Stdout, r.Notice())
 	r.noteEditedSystem(opts.Command)
 	if opts.ExactTargets {
-		r.Schedule = r.Schedule.Exactly(r.History)
+		// A story names its nodes by their roles.
+		r.Schedule, r.Story = r.Schedule.Exactly(r.History), nil
 	}
 	r.runAll = opts.NoEarlyStop
 	if r.Config.Control != "" {
@@ -70,7 +71,10 @@ func Replay(ctx context.Context, env run.Env, ref string, opts ReplayOptions) er
 		return err
 	}
 	r.PrintTarget(env.Stdout)
-	r.measured = Measured{ExactTargets: opts.ExactTargets,
+	if r.ReplaysStory() {
+		fmt.Fprintf(env.Stdout, "each run repeats the recorded %v\n", r.Story)
+	}
+	r.measured = Measured{ExactTargets: opts.ExactTargets, Story: r.ReplaysStory(),
 		OtherSystem: r.Config.SystemSpec != r.Saved.SystemSpec}
 	if runtime := cmp.Or(r.Config.Runtime, "docker"); runtime != cmp.Or(r.Saved.Runtime, "docker") {
 		r.measured.Runtime = runtime

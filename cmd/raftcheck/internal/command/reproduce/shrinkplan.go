@@ -75,6 +75,12 @@ func shrinkPlan(ctx context.Context, r *replay, savedDir string, opts ShrinkOpti
 	fmt.Fprintf(out, "\nshrinking the plan for up to %v, with up to %d clusters at once; a plan "+
 		"fails\nif a run shows %q again\n\n", s.budget.Round(time.Second),
 		s.campaign.AtOnce, r.DisplayName)
+	if shrunk, ok := s.shrinkStory(ctx); ok {
+		if shrunk.Runs == 0 { // only the trial that selected it has failed
+			shrunk.Rate, shrunk.biased = confidence.Rate{Failed: 1, Runs: 1}, true
+		}
+		return s.writeFiles(shrunk)
+	}
 	winner := s.runTournament(ctx,
 		s.newTournament(focus.Candidate{Config: r.Config, Steps: r.Schedule.Steps}))
 	switch {

@@ -348,6 +348,15 @@ Load:
 planFile:
   keep_majority: The default of keep_majority for all steps.
   steps: &steps The faults and their times. Steps may overlap.
+  client_steps: The writes and checkpoints of the only client, in place of random writes. A story is easier to write.
+ClientStep:
+  at: Orders the step among the injections and heals.
+  compare: Makes a checkpoint.
+  send: The name of a write in the section api.
+  with: The arguments of the write. $job1 is the ID that an earlier step has named job1.
+  as: Names for the IDs in the response. Each begins with the name of its pool.
+  to: With the value follower, the write goes to a follower instead of the leader.
+  times: How often the write is sent.
 Step:
   step: The number of the step. The default is its position.
   fault: The name of the fault; see raftcheck list.
@@ -413,6 +422,7 @@ regressionFile:
   failure_rate: How often the build with the bug failed, such as 7 of 10.
   runs: The number of runs that must pass. By default it follows from failure_rate.
   steps: *steps
+  story: "In place of steps: the store's own writes (send), faults (fault, heal) and checkpoints (compare), in their order."
   repeat: How many times the steps are played in a run.
   repeat_every: The time between the starts of two repetitions.
   focused: Vary the timing of the repetitions in each run, and inject steps with when=throughout only once.

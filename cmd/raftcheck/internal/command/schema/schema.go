@@ -18,6 +18,7 @@ import (
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign/knownissue"
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/harness/sut/driver"
+	"github.com/raftcheck/raftcheck/internal/observe/api"
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
 	"github.com/raftcheck/raftcheck/nemesis"
 )
@@ -87,23 +88,25 @@ type (
 	planFile struct {
 		KeepMajority bool           `json:"keep_majority"`
 		Steps        []nemesis.Step `json:"steps" jsonschema:"required"`
+		ClientSteps  []api.Step     `json:"client_steps"`
 	}
 	knownFile struct {
 		Known knownissue.Issues `json:"known"`
 	}
 	regressionFile struct {
-		Failure        string         `json:"failure"`
-		Checkers       []string       `json:"checkers"`
-		Promised       string         `json:"promised"`
-		Alarms         sut.Alarms     `json:"alarms"`
-		OptionalFaults []string       `json:"optional_faults"`
-		OtherFailures  []string       `json:"other_failures"`
-		FailureRate    string         `json:"failure_rate"`
-		Runs           int            `json:"runs"`
-		Steps          []nemesis.Step `json:"steps"`
-		Repeat         int            `json:"repeat"`
-		RepeatEvery    time.Duration  `json:"repeat_every"`
-		Focused        bool           `json:"focused"`
+		Failure        string            `json:"failure"`
+		Checkers       []string          `json:"checkers"`
+		Promised       string            `json:"promised"`
+		Alarms         sut.Alarms        `json:"alarms"`
+		OptionalFaults []string          `json:"optional_faults"`
+		OtherFailures  []string          `json:"other_failures"`
+		FailureRate    string            `json:"failure_rate"`
+		Runs           int               `json:"runs"`
+		Steps          []nemesis.Step    `json:"steps"`
+		Story          []json.RawMessage `json:"story"`
+		Repeat         int               `json:"repeat"`
+		RepeatEvery    time.Duration     `json:"repeat_every"`
+		Focused        bool              `json:"focused"`
 	}
 	suiteFile struct {
 		Seeds       []uint64          `json:"seeds"`

@@ -12,6 +12,7 @@ import (
 	"github.com/invopop/jsonschema"
 
 	"github.com/raftcheck/raftcheck/internal/files/yamldoc"
+	"github.com/raftcheck/raftcheck/internal/observe/api"
 	"github.com/raftcheck/raftcheck/nemesis"
 )
 
@@ -51,6 +52,9 @@ func (b *builder) object(t reflect.Type) *jsonschema.Schema {
 // definitionName returns the name of a type in a schema. The names in a system file's schema begin
 // in lower case, whether or not package sysfile exports their types.
 func definitionName(t reflect.Type) string {
+	if t == reflect.TypeFor[api.Step]() {
+		return "ClientStep"
+	}
 	if path.Base(t.PkgPath()) != "sysfile" {
 		return t.Name()
 	}

@@ -10,6 +10,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/internal/finding/cause"
+	"github.com/raftcheck/raftcheck/internal/finding/class"
 	"github.com/raftcheck/raftcheck/internal/observe/api"
 	"github.com/raftcheck/raftcheck/internal/stdext/collect"
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
@@ -36,6 +37,7 @@ type reading struct {
 	kind     api.Kind
 	field    api.Field
 	previous *api.Reading // see [api.Comparer.Previous]
+	isNew    bool         // see [api.Comparer.IsNew]
 }
 
 // readCheckpoints returns the checkpoints of a history.
@@ -69,8 +71,23 @@ func (c *checkpoint) compare(comparer *api.Comparer) {
 	for i := range c.readings {
 		r := &c.readings[i]
 		r.kind, r.field = comparer.Compare(r.Reading)
-		r.previous = comparer.Previous(r.Reading)
+		r.previous, r.isNew = comparer.Previous(r.Reading), comparer.IsNew(r.Reading)
 	}
+}
+
+// Suspected returns the names of the failures that a history would show if each wrong response at a
+// checkpoint had lasted for long enough.
+func Suspected(h *history.History) (names []string) {
+	checkpoints, _ := readCheckpoints(h) // a damaged history suggests nothing
+	for _, c := range checkpoints {
+		for kind, of := range map[api.Kind]class.Class{api.Differs: class.ResponsesDiffer,
+			api.Changed: class.StateChanged, api.Fails: class.RequestStoppedWorking} {
+			if i := slices.IndexFunc(c.readings, func(r reading) bool { return r.kind == kind }); i >= 0 {
+				names = append(names, cause.NewID(string(of), c.readings[i].Name).String())
+			}
+		}
+	}
+	return names
 }
 
 // proved returns the readings that were wrong in one way for long enough to be a finding. If others

@@ -11,6 +11,7 @@ import (
 	"github.com/raftcheck/raftcheck/internal/finding/cause"
 	"github.com/raftcheck/raftcheck/internal/finding/class"
 	"github.com/raftcheck/raftcheck/internal/observe/api"
+	"github.com/raftcheck/raftcheck/internal/stdext/collect"
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
 )
 
@@ -40,6 +41,10 @@ func (SameResponses) Check(_ context.Context, in *check.Input) check.Result {
 		for _, r := range c.readings {
 			if r.kind == api.Agrees && r.Unchanged == 0 {
 				markUnsettled(&res, r)
+			}
+			if r.isNew {
+				res.Notes = collect.AppendUnique(res.Notes, "The read "+r.Name+" was not compared across "+
+					"the upgrade, since the old build had always refused it.")
 			}
 			if r.comparesNodes() {
 				compared[r.Name]++

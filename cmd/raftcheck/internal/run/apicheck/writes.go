@@ -22,6 +22,7 @@ type request struct {
 	// atLeader says that it went to the node that last claimed to lead. undisturbed says that a leader
 	// was known, and that no fault was active or just over.
 	atLeader, undisturbed bool
+	hadLeader             bool // some node had claimed to lead
 }
 
 func (r request) accepted() bool { return r.end.Type == history.Ok && !r.Refused }
@@ -50,7 +51,7 @@ func readRequests(in *check.Input) (writes, reads []request) {
 		for len(claims) > 0 && claims[0].Time <= r.begin.Time {
 			leader, claims = claims[0].Node, claims[1:]
 		}
-		r.atLeader = r.begin.Node == leader
+		r.atLeader, r.hadLeader = r.begin.Node == leader, leader != ""
 		r.undisturbed = leader != "" && !slices.ContainsFunc(faults, func(f history.Fault) bool {
 			return f.Asked <= r.end.Time && r.begin.Time-afterFault <= f.To
 		})
@@ -126,7 +127,7 @@ func refusedByFollowers(name string, writes []request) []check.Finding {
 	pairs := map[string][][2]request{} // by argument: a refusal, and then the same write accepted
 	followerAccepts := map[string]bool{}
 	for i, w := range writes {
-		if w.Name != name || w.atLeader {
+		if w.Name != name || w.atLeader || !w.hadLeader {
 			continue
 		}
 		for _, argument := range append(slices.Collect(maps.Keys(w.Args)), anyArgument) {

@@ -99,7 +99,7 @@ func (a *APISpec) Description() *api.Description {
 	templates := func(key string) (all []api.Template) {
 		for _, r := range a.requests(key) {
 			all = append(all, api.Template{Name: r.From.Key, Params: r.params(pools),
-				Weight: r.weight(), LeaderOnly: r.Leader})
+				Captures: slices.Sorted(maps.Keys(r.Capture)), Weight: r.weight(), LeaderOnly: r.Leader})
 		}
 		return all
 	}
@@ -118,9 +118,11 @@ func usualAnswers(p Protocol) []Rule {
 			return slices.Contains([]int{http.StatusUnauthorized, http.StatusRequestTimeout,
 				http.StatusMisdirectedRequest, http.StatusTooEarly, http.StatusTooManyRequests}, status)
 		})
+		refusals = append(refusals, http.StatusNotImplemented)
 	case GRPC:
-		// InvalidArgument, NotFound, AlreadyExists, PermissionDenied, FailedPrecondition, OutOfRange.
-		refusals = []int{3, 5, 6, 7, 9, 11}
+		// InvalidArgument, NotFound, AlreadyExists, PermissionDenied, FailedPrecondition, OutOfRange,
+		// Unimplemented.
+		refusals = []int{3, 5, 6, 7, 9, 11, 12}
 	case RESP:
 		refusals = []int{transport.RESPError, transport.RESPNestedError}
 	case SQL:

@@ -1,0 +1,132 @@
+package doctor
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+	"text/tabwriter"
+
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/terminal"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/command/doctor/survey"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
+	"github.com/raftcheck/raftcheck/harness"
+	"github.com/raftcheck/raftcheck/harness/cluster"
+	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/observe/api"
+	"github.com/raftcheck/raftcheck/internal/system/capability"
+	"github.com/raftcheck/raftcheck/internal/text/phrase"
+)
+
+// surveyRequests starts a cluster, and tries the store's own requests on it. If the result has no
+// survey, it says why.
+func (opts Options) surveyRequests(ctx context.Context, env run.Env) *SystemCheck {
+	cfg := opts.Config
+	cfg.Workload = api.Workload
+	q, err := env.Request(run.Input{Config: cfg})
+	if err != nil {
+		return &SystemCheck{Result: run.Result{Failure: err}}
+	}
+	var result *survey.Result
+	q.InsteadOfWork = func(ctx context.Context, c cluster.Cluster, clients harness.Clients) error {
+		serving := slices.DeleteFunc(c.Nodes(),
+			func(n sut.Node) bool { return !q.Capabilities.Kinds.Of(n.ID).Serves })
+		found, err := survey.Run(ctx, c, clients, capability.APIOf(q.System), serving)
+		if err == nil {
+			result = found
+		}
+		return err
+	}
+	sc := opts.run(ctx, q)
+	if sc.survey = result; result != nil {
+		campaign.RemoveRun(sc.Result)
+		sc.proposeRules()
+	}
+	return sc
+}
+
+// proposeRules adds the edits that follow from the survey.
+func (sc *SystemCheck) proposeRules() {
+	sc.addRules([]string{"api"}, sc.survey.NodeRules, "empty nodes differ here")
+	for _, row := range sc.survey.Reads {
+		sc.addRules([]string{"api", "reads", row.Name}, row.Rules, "repeated reads differ here")
+	}
+}
+
+// addRules adds the edits that extend the rules in a map of the file.
+func (sc *SystemCheck) addRules(keys []string, rules api.Rules, reason string) {
+	at := sc.file
+	for _, key := range keys {
+		at = at.At(key)
+	}
+	for i, added := range [][]api.Path{rules.Ignore, rules.Unordered} {
+		key := []string{"ignore", "unordered"}[i]
+		var all []string
+		_ = at.At(key).Decode(&all) // the system was opened from the file
+		for _, path := range added {
+			all = append(all, string(path))
+		}
+		if len(added) > 0 {
+			sc.edits = append(sc.edits,
+				edit{keys: append(slices.Clip(keys), key), value: yamlList(all), reason: reason})
+		}
+	}
+}
+
+// correctedText returns the system file with the edits that need no decision.
+func (sc *SystemCheck) correctedText() string {
+	text := strings.ReplaceAll(sc.spec.Config.SystemSpec, "\r\n", "\n")
+	for _, e := range sc.edits {
+		text, _ = e.apply(text) // WriteCorrections reports an edit that cannot be made
+	}
+	return text
+}
+
+// maxRefusalText bounds a refusal in the table.
+const maxRefusalText = 70
+
+// writeSurvey shows the results of the store's own requests, and what the user has to decide.
+func (sc *SystemCheck) writeSurvey(w io.Writer) {
+	fmt.Fprintln(w, "\nthe store's own requests")
+	table := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
+	writeRows := func(kind, question string, rows []*survey.Row) {
+		fmt.Fprintf(table, "  %s\tsucceeded\t%s\ttypical refusal\n", kind, question)
+		for _, row := range rows {
+			refusal := strings.Join(strings.Fields(row.TypicalRefusal()), " ")
+			if row.Sent == 0 {
+				refusal = "(not sent: no response had the ID that it needs)"
+			}
+			fmt.Fprintf(table, "  %s\t%d of %d\t%s\t%s\n", row.Name, row.Succeeded, row.Sent, row.Alone,
+				cmp.Or(terminal.Sanitize(phrase.Truncate(refusal, maxRefusalText)), "-"))
+		}
+	}
+	writeRows("write", "", sc.survey.Writes)
+	writeRows("read", "a follower answers alone", sc.survey.Reads)
+	_ = table.Flush() // as for all output of doctor
+	working := slices.DeleteFunc(slices.Clone(sc.survey.Writes),
+		func(row *survey.Row) bool { return row.Succeeded == 0 })
+	fmt.Fprintf(w, "%d of %s succeeded at least once\n", len(working),
+		phrase.Count(len(sc.survey.Writes), "write"))
+	writeList(w, "you decide: doctor leaves these reads as they are", sc.questionsAboutReads())
+}
+
+func (sc *SystemCheck) questionsAboutReads() (all []string) {
+	description := capability.APIOf(sc.spec.System)
+	for _, row := range sc.survey.Reads {
+		add := func(applies bool, format string, args ...any) {
+			if applies {
+				all = append(all, row.Name+": "+fmt.Sprintf(format, args...))
+			}
+		}
+		const mayBeBug = "nodes differ after writes. That may be a bug; if it is not, add %q to %s"
+		add(row.Varies, "repeated reads of one node differ, and no rule covers that; remove the read")
+		add(len(row.AfterWrites.Ignore) > 0, mayBeBug, row.AfterWrites.Ignore, "ignore")
+		add(len(row.AfterWrites.Unordered) > 0, mayBeBug, row.AfterWrites.Unordered, "unordered")
+		add(row.Alone == survey.No && !description.IsLeaderOnly(row.Name),
+			"a follower needs the leader. If it forwards the read, add leader: true")
+	}
+	return all
+}

@@ -1,0 +1,122 @@
+package survey
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/raftcheck/raftcheck/internal/observe/api"
+)
+
+// learn extends rules so that they cover the differences between responses, beyond those that the
+// known rules cover. It reports whether all responses are equal then. A field is ignored only if
+// its values differ in any order, so that a list without an order stays compared.
+func (s *surveyor) learn(rules *api.Rules, responses []api.Response, known ...api.Rules) bool {
+	normalize := func(r api.Response) api.Response {
+		all := api.Rules{}
+		for _, more := range append(slices.Clip(known), *rules) {
+			all.Ignore = append(all.Ignore, more.Ignore...)
+			all.Unordered = append(all.Unordered, more.Unordered...)
+		}
+		r.Body = all.Normalize(r.Body)
+		return r
+	}
+	isCovered := true
+	for i := 1; i < len(responses); i++ {
+		first, other := responses[0], responses[i]
+		if first.Status == other.Status && first.Digest+other.Digest == "" {
+			rules.Ignore = append(rules.Ignore, s.changedFields(normalize(first), normalize(other))...)
+			s.addUnordered(rules, func() (api.Field, bool) {
+				return api.Diff(normalize(first), normalize(other), false)
+			})
+		}
+		_, differ := api.Diff(normalize(first), normalize(other), false)
+		isCovered = isCovered && !differ
+	}
+	return isCovered
+}
+
+// changedFields returns the paths at which two responses have as many values, but different values.
+func (s *surveyor) changedFields(a, b api.Response) (changed []api.Path) {
+	valuesA, valuesB := s.valuesByPath(a.Body), s.valuesByPath(b.Body)
+	for _, path := range slices.Sorted(maps.Keys(valuesA)) {
+		if len(valuesA[path]) == len(valuesB[path]) && !slices.Equal(valuesA[path], valuesB[path]) &&
+			path != "." {
+			changed = append(changed, path)
+		}
+	}
+	return changed
+}
+
+// valuesByPath returns the sorted values at each path of a body that leads to no object or list.
+func (s *surveyor) valuesByPath(body []byte) map[api.Path][]string {
+	all := map[api.Path][]string{}
+	var add func(at api.Field, v any)
+	add = func(at api.Field, v any) {
+		switch v := v.(type) {
+		case map[string]any:
+			for name, value := range v {
+				add(append(slices.Clip(at), name), value)
+			}
+		case []any:
+			for _, element := range v {
+				add(at, element)
+			}
+		default:
+			all[s.pathOf(at)] = append(all[s.pathOf(at)], fmt.Sprintf("%T %[1]v", v))
+		}
+	}
+	var doc any
+	dec := json.NewDecoder(bytes.NewReader(body))
+	dec.UseNumber()
+	_ = dec.Decode(&doc) // a normalized body is JSON
+	add(nil, doc)
+	for _, values := range all {
+		slices.Sort(values)
+	}
+	return all
+}
+
+// pathOf returns the path of a field. It has * for an ID, and for a name that it cannot express.
+func (s *surveyor) pathOf(f api.Field) api.Path {
+	var names []string
+	for _, step := range f {
+		if name, ok := step.(string); ok {
+			if s.arguments[name] && len(names) > 0 || name == "" || strings.Contains(name, ".") {
+				name = "*"
+			}
+			names = append(names, name)
+		}
+	}
+	return api.Path(cmp.Or(strings.Join(names, "."), "."))
+}
+
+// addUnordered adds the lists whose order makes diff find a difference. It adds nothing unless that
+// removes all differences.
+func (s *surveyor) addUnordered(rules *api.Rules, diff func() (api.Field, bool)) {
+	known := len(rules.Unordered)
+	field, differ := diff()
+	for isNew := true; differ && isNew; field, differ = diff() {
+		isNew = false
+		for i, step := range field {
+			_, isIndex := step.(int)
+			if isIndex && !slices.Contains(rules.Unordered, s.pathOf(field[:i])) {
+				rules.Unordered, isNew = append(rules.Unordered, s.pathOf(field[:i])), true
+			}
+		}
+	}
+	if differ {
+		rules.Unordered = rules.Unordered[:known]
+	}
+	for i := len(rules.Unordered) - 1; i >= known; i-- { // keep only the lists that are needed
+		all := rules.Unordered
+		rules.Unordered = slices.Delete(slices.Clone(all), i, i+1)
+		if _, differ := diff(); differ {
+			rules.Unordered = all
+		}
+	}
+}

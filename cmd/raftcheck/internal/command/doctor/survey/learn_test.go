@@ -1,0 +1,39 @@
+package survey
+
+import (
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+	"github.com/google/go-cmp/cmp/cmpopts"
+
+	"github.com/raftcheck/raftcheck/internal/observe/api"
+)
+
+func TestRulesCoverOnlyWhatHasVaried(t *testing.T) {
+	type paths = []api.Path
+	for _, c := range []struct {
+		name, a, b string
+		want       api.Rules
+		uncovered  bool
+	}{
+		{name: "equal responses need no rule", a: `{"a":[1,2]}`, b: `{"a":[1,2]}`},
+		{name: "a clock is ignored", a: `{"h":{"now":1},"n":1}`, b: `{"h":{"now":2},"n":1}`,
+			want: api.Rules{Ignore: paths{"h.now"}}},
+		{name: "a shuffled list stays compared",
+			a: `{"l":[{"id":1,"age":5},{"id":2,"age":6}]}`, b: `{"l":[{"id":2,"age":8},{"id":1,"age":7}]}`,
+			want: api.Rules{Ignore: paths{"l.age"}, Unordered: paths{"l"}}},
+		{name: "only the inner list has no order", a: `[{"t":[1,2]},{"t":[3]}]`,
+			b: `[{"t":[2,1]},{"t":[3]}]`, want: api.Rules{Unordered: paths{"t"}}},
+		{name: "an ID stands for all IDs", a: `{"ttl":{"job-1":9}}`, b: `{"ttl":{"job-1":8}}`,
+			want: api.Rules{Ignore: paths{"ttl.*"}}},
+		{name: "a list that grows gets no rule", a: `{"l":[1]}`, b: `{"l":[1,2]}`, uncovered: true},
+		{name: "a whole response is never ignored", a: `"up 1s"`, b: `"up 2s"`, uncovered: true},
+	} {
+		s := surveyor{arguments: map[string]bool{"job-1": true}}
+		var got api.Rules
+		isCovered := s.learn(&got, []api.Response{{Body: []byte(c.a)}, {Body: []byte(c.b)}})
+		if !cmp.Equal(got, c.want, cmpopts.EquateEmpty()) || isCovered == c.uncovered {
+			t.Errorf("%s: got %+v, covered: %v", c.name, got, isCovered)
+		}
+	}
+}

@@ -1,0 +1,254 @@
+// Package survey tries each of a store's own requests on a cluster without faults, and finds out
+// which parts of the responses vary.
+//
+// It learns only from empty nodes, and from repeated reads of one node. A field that differs
+// between replicas after writes may be the bug that the user is looking for.
+package survey
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/raftcheck/raftcheck/harness"
+	"github.com/raftcheck/raftcheck/harness/cluster"
+	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/observe/api"
+	"github.com/raftcheck/raftcheck/internal/stdext/wait"
+	"github.com/raftcheck/raftcheck/internal/system/topology"
+)
+
+// Result is what a survey has found out.
+type Result struct {
+	Writes, Reads []*Row
+	// NodeRules cover the differences between empty nodes. They apply to all reads.
+	NodeRules api.Rules
+}
+
+// Row is what is known about one kind of request.
+type Row struct {
+	Name            string
+	Sent, Succeeded int
+	refusals        map[string]int // by the response or the error
+	// Rules cover the differences between repeated reads of one node. AfterWrites cover the further
+	// differences between nodes after writes.
+	Rules, AfterWrites api.Rules
+	// Varies says that repeated reads differ in a way that no rule can cover.
+	Varies bool
+	// Alone says whether a follower answered the read while all other nodes were down.
+	Alone Answer
+}
+
+// Answer is the answer to a question that may be open.
+type Answer string
+
+// The answers.
+const (
+	Open Answer = ""
+	Yes  Answer = "yes"
+	No   Answer = "no"
+)
+
+// TypicalRefusal returns the most frequent response that was no success, or "".
+func (r *Row) TypicalRefusal() (typical string) {
+	for text, n := range r.refusals {
+		if most := r.refusals[typical]; n > most || n == most && text < typical {
+			typical = text
+		}
+	}
+	return typical
+}
+
+const (
+	// writeRounds is how often each write is sent, times its weight, unless writeTime ends earlier.
+	writeRounds, writeTime = 30, 20 * time.Second
+	// A read is repeated readRounds times, readPause apart, which shows clocks that count seconds.
+	readRounds, readPause = 10, 120 * time.Millisecond
+	// readsPerKind bounds the arguments with which a kind of read is tried.
+	readsPerKind = 8
+)
+
+// surveyor makes a survey.
+type surveyor struct {
+	Result
+	clients   harness.Clients
+	generator *api.Generator
+	nodes     []string // the leader first
+	isKnown   bool     // the leader is known
+	rows      map[string]*Row
+	arguments map[string]bool // all arguments and IDs, which may be keys in responses
+}
+
+// Run surveys the nodes of c that serve, and leaves all but one of them killed.
+func Run(
+	ctx context.Context, c cluster.Cluster, clients harness.Clients, d *api.Description,
+	serving []sut.Node,
+) (*Result, error) {
+	rng := rand.New(rand.NewPCG(1, 1))
+	s := &surveyor{clients: clients, generator: api.NewGenerator(d, rng), rows: map[string]*Row{},
+		arguments: map[string]bool{}}
+	s.Writes, s.Reads = s.addRows(d.Writes), s.addRows(d.Reads)
+	for _, n := range serving {
+		s.nodes = append(s.nodes, string(n.ID))
+		if status, err := clients.Status(ctx, n.ID); err == nil && topology.Leads(status.Role) {
+			last := len(s.nodes) - 1
+			s.nodes[0], s.nodes[last], s.isKnown = s.nodes[last], s.nodes[0], true
+		}
+	}
+	for _, read := range s.reads() {
+		s.learn(&s.NodeRules, s.askEach(ctx, read, s.nodes))
+	}
+	s.write(ctx, d, rng)
+	wait.Sleep(ctx, d.Settle)
+	s.compareReads(ctx)
+	err := s.askAlone(ctx, c)
+	return &s.Result, cmp.Or(ctx.Err(), err)
+}
+
+func (s *surveyor) addRows(templates []api.Template) (rows []*Row) {
+	for _, t := range templates {
+		s.rows[t.Name] = &Row{Name: t.Name, refusals: map[string]int{}}
+		rows = append(rows, s.rows[t.Name])
+	}
+	return rows
+}
+
+// reads returns a few reads of each kind. The latest IDs are the most likely to exist.
+func (s *surveyor) reads() (some []api.Request) {
+	all := s.generator.CheckpointReads()
+	for _, row := range s.Reads {
+		ofKind := slices.DeleteFunc(slices.Clone(all),
+			func(r api.Request) bool { return r.Name != row.Name })
+		if extra := len(ofKind) - readsPerKind; extra > 0 {
+			ofKind = slices.Delete(ofKind, 1, 1+extra)
+		}
+		some = append(some, ofKind...)
+	}
+	return some
+}
+
+// send sends an operation to a node. Calls with different processes may overlap.
+func (s *surveyor) send(ctx context.Context, op history.Op, node string, process int) history.Op {
+	op.Process, op.Type, op.Node = history.Process(process), history.Invoke, node
+	return s.clients.Do(ctx, op).Op
+}
+
+// count adds a completed operation to its row.
+func (s *surveyor) count(done history.Op) {
+	result, _ := api.ResultOf(&done)
+	row := s.rows[result.Name]
+	switch row.Sent++; {
+	case done.Type != history.Ok:
+		row.refusals[done.Error]++
+	case result.Refused:
+		row.refusals[fmt.Sprintf("%d %s", result.Status, result.Body)]++
+	default:
+		row.Succeeded++
+	}
+	for _, arg := range result.Args {
+		s.arguments[api.Text(arg)] = true
+	}
+	for _, ids := range result.Captured {
+		for _, id := range ids {
+			s.arguments[api.Text(id)] = true
+		}
+	}
+}
+
+// write sends each write to the leader, in rounds.
+func (s *surveyor) write(ctx context.Context, d *api.Description, rng *rand.Rand) {
+	var round []*api.Template
+	for i, t := range d.Writes {
+		round = append(round, slices.Repeat([]*api.Template{&d.Writes[i]}, min(t.Weight, 4))...)
+	}
+	for n, began := 0, time.Now(); n < writeRounds && time.Since(began) < writeTime; n++ {
+		for _, i := range rng.Perm(len(round)) {
+			if r, ok := s.generator.Fill(round[i]); ok && ctx.Err() == nil {
+				done := s.send(ctx, r.Op(api.Write), s.nodes[0], 0)
+				s.generator.Update(done)
+				s.count(done)
+			}
+		}
+	}
+}
+
+// askEach returns the responses of those nodes that answer a read themselves.
+func (s *surveyor) askEach(
+	ctx context.Context, r api.Request, nodes []string,
+) (all []api.Response) {
+	for _, node := range nodes {
+		done := s.send(ctx, r.CheckpointOp(), node, slices.Index(s.nodes, node))
+		if node == s.nodes[0] {
+			s.count(done)
+		}
+		result, _ := api.ResultOf(&done)
+		if done.Type == history.Ok && cmp.Or(done.ServedBy, node) == node {
+			all = append(all, result.Response)
+		}
+	}
+	return all
+}
+
+// compareReads repeats the reads on the leader, and then compares it with the other nodes.
+func (s *surveyor) compareReads(ctx context.Context) {
+	reads := s.reads()
+	repeated := make([][]api.Response, len(reads))
+	for range readRounds {
+		wait.Sleep(ctx, readPause) // time itself is what changes such fields
+		for i, read := range reads {
+			repeated[i] = append(repeated[i], s.askEach(ctx, read, s.nodes[:1])...)
+		}
+	}
+	for i, read := range reads {
+		row := s.rows[read.Name]
+		row.Varies = !s.learn(&row.Rules, repeated[i], s.NodeRules) || row.Varies
+	}
+	for _, read := range reads {
+		if row := s.rows[read.Name]; !s.generator.IsLeaderOnly(read.Name) {
+			s.learn(&row.AfterWrites, s.askEach(ctx, read, s.nodes), s.NodeRules, row.Rules)
+		}
+	}
+}
+
+// askAlone finds out which reads a follower answers while all other nodes are down.
+func (s *surveyor) askAlone(ctx context.Context, c cluster.Cluster) error {
+	if !s.isKnown || len(s.nodes) < 2 {
+		return nil
+	}
+	follower, before := s.nodes[1], map[string]api.Response{}
+	var reads []api.Request
+	for _, read := range s.reads() {
+		if _, has := before[read.Name]; !has {
+			if responses := s.askEach(ctx, read, s.nodes[:1]); len(responses) > 0 {
+				before[read.Name], reads = responses[0], append(reads, read)
+			}
+		}
+	}
+	for _, n := range c.Nodes() {
+		if string(n.ID) == follower {
+			continue
+		}
+		if err := c.Host(n.ID).Signal(ctx, cluster.Kill); err != nil {
+			return fmt.Errorf("kill %s: %w", n.ID, err)
+		}
+	}
+	var running sync.WaitGroup // a forwarded read may take until its timeout
+	for i, read := range reads {
+		running.Go(func() {
+			done := s.send(ctx, read.CheckpointOp(), follower, len(s.nodes)+i)
+			row := s.rows[read.Name]
+			row.Alone = No
+			if result, _ := api.ResultOf(&done); done.Type == history.Ok &&
+				result.Status == before[read.Name].Status {
+				row.Alone = Yes
+			}
+		})
+	}
+	running.Wait()
+	return nil
+}

@@ -1,0 +1,81 @@
+package survey
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/google/go-cmp/cmp"
+	"github.com/google/go-cmp/cmp/cmpopts"
+
+	"github.com/raftcheck/raftcheck/harness"
+	"github.com/raftcheck/raftcheck/harness/cluster"
+	"github.com/raftcheck/raftcheck/harness/cluster/fake"
+	"github.com/raftcheck/raftcheck/harness/driver"
+	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/observe/api"
+)
+
+// counter is a store that n2 leads, and whose node n3 misses all writes.
+type counter struct {
+	harness.Clients
+	cluster cluster.Cluster
+	count   int
+}
+
+func (*counter) Status(_ context.Context, id sut.NodeID) (sut.Status, error) {
+	return sut.Status{Role: map[sut.NodeID]string{"n2": "leader"}[id]}, nil
+}
+
+func (c *counter) Do(ctx context.Context, op history.Op) driver.Done {
+	result, _ := api.ResultOf(&op)
+	op.Type, result.Status, result.Body = history.Ok, 200, []byte("{}")
+	leader, err := c.cluster.Host("n2").State(ctx)
+	switch name := result.Name; {
+	case name == "add":
+		c.count++
+	case name == "reset":
+		result.Status, result.Refused = 403, true
+	case name == "forwarded" && (err != nil || leader == cluster.Gone):
+		op.Type = history.Fail
+	case name == "count":
+		result.Body = fmt.Appendf(nil, `{"node":%q,"now":%d,"count":%d}`, op.Node,
+			time.Now().Unix()*int64(min(c.count, 1)), map[string]int{"n1": c.count, "n2": c.count}[op.Node])
+	}
+	op.Value, _ = json.Marshal(result) // it has only valid JSON
+	return driver.Done{Op: op}
+}
+
+func TestASurveyDoesNotLearnTheBug(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		store := fake.New(fake.Behaviour{})
+		c, err := store.Up(t.Context(), cluster.Spec{System: store, Nodes: 3})
+		if err != nil {
+			t.Fatal(err)
+		}
+		got, err := Run(t.Context(), c, &counter{cluster: c}, &api.Description{
+			Writes: []api.Template{{Name: "add", Weight: 1}, {Name: "reset", Weight: 1}},
+			Reads:  []api.Template{{Name: "count"}, {Name: "forwarded"}}}, c.Nodes())
+		if err := errors.Join(err, c.Down(t.Context())); err != nil {
+			t.Fatal(err)
+		}
+		ignore := func(path api.Path) api.Rules { return api.Rules{Ignore: []api.Path{path}} }
+		want := &Result{NodeRules: ignore("node"),
+			Writes: []*Row{{Name: "add", Succeeded: writeRounds}, {Name: "reset"}},
+			Reads: []*Row{{Name: "count", Succeeded: readRounds + 3, Rules: ignore("now"),
+				AfterWrites: ignore("count"), Alone: Yes},
+				{Name: "forwarded", Succeeded: readRounds + 3, Alone: No}}}
+		if diff := cmp.Diff(got, want, cmpopts.EquateEmpty(),
+			cmpopts.IgnoreFields(Row{}, "Sent", "refusals")); diff != "" {
+			t.Errorf("(-got +want):\n%s", diff)
+		}
+		if refusal := got.Writes[1].TypicalRefusal(); refusal != "403 {}" {
+			t.Errorf("the typical refusal is %q", refusal)
+		}
+	})
+}

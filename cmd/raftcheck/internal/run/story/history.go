@@ -1,0 +1,135 @@
+package story
+
+import (
+	"encoding/json"
+	"maps"
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/internal/observe/api"
+	"github.com/raftcheck/raftcheck/internal/system/topology"
+	"github.com/raftcheck/raftcheck/nemesis"
+)
+
+// maxEntries bounds a story from a history, so that its file stays below the limit for YAML.
+const maxEntries = 3000
+
+// FromHistory returns the writes, faults and checkpoints of a history in the order in which they
+// ended. Unless until is 0, it stops after the first checkpoint that began at that time or later.
+// planned has the parameters of the faults. Only the writes that d describes are included. The
+// result is nil if there are none, or too many.
+func FromHistory(
+	h *history.History, planned nemesis.Schedule, d *api.Description, until time.Duration,
+) Story {
+	r := recorder{planned: planned, description: d, names: map[[2]string]string{},
+		counts: map[string]int{}}
+	for op := range h.Ops.All() {
+		var observed struct {
+			api.Checkpoint
+			Role string `json:"role"`
+		}
+		switch {
+		case op.Type == history.Invoke:
+		case op.Process == history.Nemesis:
+			r.addFault(&op)
+		case op.Process.IsClient():
+			r.addWrite(&op)
+		case op.F != "status" && op.F != api.CheckpointObservation:
+		case json.Unmarshal(op.Value, &observed) != nil:
+		case topology.Leads(observed.Role):
+			r.leader = op.Node
+		case op.F == api.CheckpointObservation && len(r.active) == 0:
+			r.story = append(r.story, Entry{Step: api.Step{Compare: true}})
+			if until > 0 && observed.Began >= until {
+				return r.finish()
+			}
+		}
+	}
+	return r.finish()
+}
+
+// recorder builds a story from the lines of a history.
+type recorder struct {
+	story       Story
+	planned     nemesis.Schedule
+	description *api.Description
+	leader      string
+	active      []*nemesis.Step
+	// disturbed says that no write was served since the latest injection or heal.
+	disturbed bool
+	names     map[[2]string]string // by pool and ID
+	counts    map[string]int       // by pool, the number of names
+}
+
+func (r *recorder) finish() Story {
+	r.heal(func(*nemesis.Step) bool { return true })
+	if r.story.Writes() == 0 || len(r.story) > maxEntries {
+		return nil
+	}
+	return r.story.repaired()
+}
+
+// heal adds the heals of the active faults that match.
+func (r *recorder) heal(matches func(*nemesis.Step) bool) {
+	for _, fault := range slices.Backward(r.active) {
+		if matches(fault) {
+			r.story = append(r.story, Entry{Fault: fault, Heals: true})
+		}
+	}
+	r.active = slices.DeleteFunc(r.active, matches)
+}
+
+func (r *recorder) addFault(op *history.Op) {
+	var v nemesis.Value
+	if json.Unmarshal(op.Value, &v) != nil {
+		return
+	}
+	r.disturbed = true
+	i := slices.IndexFunc(r.planned.Steps, func(s nemesis.Step) bool { return s.ID == v.Step })
+	switch {
+	case v.Action == "heal": // the final heal has no step
+		r.heal(func(s *nemesis.Step) bool { return v.Step == 0 || s.ID == v.Step })
+	case i >= 0 && v.Outcome != nemesis.SkippedFault:
+		p := r.planned.Steps[i]
+		fault := &nemesis.Step{ID: p.ID, Fault: p.Fault, Target: p.Target,
+			For:    max(p.For, pause).Round(pause),
+			Params: maps.Clone(p.Params), Chosen: p.Chosen, Custom: p.Custom}
+		delete(fault.Params, "when") // the story decides that
+		if fault.Target == nemesis.Struck {
+			fault.Target = nemesis.Leader
+		}
+		r.story, r.active = append(r.story, Entry{Fault: fault}), append(r.active, fault)
+	}
+}
+
+func (r *recorder) addWrite(op *history.Op) {
+	result, isRequest := api.ResultOf(op)
+	t, isWrite := r.description.Write(result.Name)
+	isCalm := len(r.active) == 0 && !r.disturbed
+	if !isRequest || !isWrite || op.Type == history.Fail && !isCalm {
+		return
+	}
+	r.disturbed = r.disturbed && op.Type != history.Ok
+	step := api.Step{Send: result.Name, With: map[string]json.RawMessage{}}
+	if isCalm && r.leader != "" && op.Node != r.leader {
+		step.To = api.Follower
+	}
+	for _, p := range t.Params {
+		arg, isGiven := result.Args[p.Name]
+		if name := r.names[[2]string{p.Pool, string(arg)}]; name != "" {
+			step.With[p.Name] = api.Quote("$" + name)
+		} else if isGiven {
+			step.With[p.Name] = api.Literal(arg)
+		}
+	}
+	for _, pool := range t.Captures {
+		for _, id := range result.Captured[pool] {
+			r.counts[pool]++
+			name := pool + strconv.Itoa(r.counts[pool])
+			step.As, r.names[[2]string{pool, string(id)}] = append(step.As, name), name
+		}
+	}
+	r.story = append(r.story, Entry{Step: step, wasRefused: result.Refused})
+}

@@ -1,0 +1,175 @@
+package story
+
+import (
+	"encoding/json"
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/google/go-cmp/cmp"
+	"github.com/google/go-cmp/cmp/cmpopts"
+
+	"github.com/raftcheck/raftcheck/internal/files/yamldoc"
+	"github.com/raftcheck/raftcheck/internal/observe/api"
+	"github.com/raftcheck/raftcheck/nemesis"
+)
+
+func jobs() *api.Description {
+	note := api.Param{Name: "note", Pool: "note", Optional: true}
+	return &api.Description{Writes: []api.Template{
+		{Name: "add", Params: []api.Param{note}, Captures: []string{"job"}},
+		{Name: "end", Params: []api.Param{{Name: "job", Pool: "job"}, note}}}}
+}
+
+func parse(text string) (Story, error) {
+	doc, err := yamldoc.Parse("a.yaml", "story:\n"+text)
+	if err != nil {
+		return nil, err
+	}
+	return Read(doc.At("story"), jobs(), func(v yamldoc.Value) (nemesis.Step, error) {
+		plan, err := nemesis.Catalog{}.DecodeSteps(v, false, time.Hour, 3, nil)
+		return plan.Steps[0], err
+	})
+}
+
+// randomStory returns a story of about n entries. Each write has a note that no other write has.
+func randomStory(rng *rand.Rand, n int) (s Story) {
+	notes := []string{`"$x %d"`, `"a: #%d\n"`, `{"no":[%d,null,"yes","1",""]}`, `"\u001b ü %d"`, `%d`}
+	var active []*nemesis.Step
+	var names []string
+	for i := 0; i < n || len(active) > 0; i++ {
+		note := api.Literal(fmt.Appendf(nil, notes[rng.IntN(len(notes))], i))
+		step := api.Step{Send: "add", With: map[string]json.RawMessage{"note": note}}
+		switch choice := rng.IntN(20); {
+		case len(active) > 0 && (choice < 3 || i >= n):
+			s, active = append(s, Entry{Fault: active[len(active)-1], Heals: true}), active[:len(active)-1]
+			continue
+		case choice == 3:
+			active = append(active, &nemesis.Step{Fault: []string{"kill", "pause"}[rng.IntN(2)],
+				Target: nemesis.Follower, For: time.Second})
+			s = append(s, Entry{Fault: active[len(active)-1]})
+			continue
+		case choice == 4 && len(active) == 0:
+			step = api.Step{Compare: true}
+		case choice < 12 && len(names) > 0:
+			step.Send, step.With["job"] = "end", api.Quote("$"+names[rng.IntN(len(names))])
+		default:
+			names = append(names, fmt.Sprint("job", i))
+			step.As, step.To = names[len(names)-1:], []string{"", api.Follower}[rng.IntN(2)]
+		}
+		s = append(s, Entry{Step: step})
+	}
+	return s.repaired()
+}
+
+func TestAWrittenStoryHasTheSamePlan(t *testing.T) {
+	asValue := cmp.Transformer("decode", func(raw json.RawMessage) (v any) {
+		if err := json.Unmarshal(raw, &v); err != nil {
+			t.Fatal(err)
+		}
+		return v
+	})
+	for seed := range uint64(200) {
+		s := randomStory(rand.New(rand.NewPCG(seed, 0)), 30)
+		read, err := parse(s.Text())
+		if err != nil {
+			t.Fatalf("%v in\n%s", err, s.Text())
+		}
+		if diff := cmp.Diff(read.Plan(), s.Plan(), asValue, cmpopts.EquateEmpty()); diff != "" {
+			t.Fatalf("seed %d (-got +want):\n%s", seed, diff)
+		}
+	}
+}
+
+func TestErrorsInAStoryNameTheirLine(t *testing.T) {
+	for entry, want := range map[string]string{
+		"{send: ad}":                              "no such write",
+		"{send: end}":                             `end needs the argument "job"`,
+		"{send: end, with: {job: $job1}}":         `no earlier entry has "as: job1"`,
+		"{send: add, with: {nose: 1}}":            "add has no such parameter",
+		"{send: add, as: first}":                  "begins with a pool",
+		"{send: add, to: n1}":                     "want follower",
+		"{send: add, times: 1000000}":             "want 1 to",
+		"{fault: kill, for: 1s, at: 1s}":          "remove this key",
+		"{fault: kill}":                           "want the duration",
+		"{heal: kill}":                            "no earlier entry injects",
+		"wait":                                    "want compare",
+		"compare\n  - {heal: pause}\n  - compare": "heal all faults before",
+	} {
+		_, err := parse("  - {fault: pause, for: 1s}\n  - " + entry)
+		if err == nil || !strings.Contains(err.Error(), want) ||
+			!strings.HasPrefix(err.Error(), "a.yaml:3") {
+			t.Errorf("%s: got %v, want line 3 and %q", entry, err, want)
+		}
+	}
+}
+
+// shrink runs up to eight trials at once, which end in random order.
+func shrink(t *testing.T, rng *rand.Rand, s Story, fails func(Story) bool) Story {
+	t.Helper()
+	sh := NewShrinker(s, jobs())
+	var running []*Trial
+	for range 2000 {
+		for len(running) < 8 {
+			trial := sh.Next()
+			if trial == nil {
+				break
+			}
+			if _, err := parse(trial.Text()); err != nil {
+				t.Fatalf("%v in\n%s", err, trial.Text())
+			}
+			running = append(running, trial)
+		}
+		if len(running) == 0 {
+			return sh.Best
+		}
+		i := rng.IntN(len(running))
+		sh.Record(running[i], fails(running[i].Story))
+		running = slices.Delete(running, i, i+1)
+	}
+	t.Fatal("the search does not end")
+	return nil
+}
+
+func TestShrinkingKeepsOnlyWhatTheFailureNeeds(t *testing.T) {
+	for seed := range uint64(10) {
+		rng := rand.New(rand.NewPCG(seed, 1))
+		s := randomStory(rng, 60)
+		needed := s[slices.IndexFunc(s, func(e Entry) bool { return e.Send == "end" })]
+		got := shrink(t, rng, s, func(s Story) bool {
+			return slices.ContainsFunc(s,
+				func(e Entry) bool { return slices.Equal(e.With["note"], needed.With["note"]) })
+		})
+		want := Story{{Step: api.Step{Send: "add", As: needed.references()}}, needed}.repaired()
+		if got.Text() != want.Text() {
+			t.Errorf("seed %d: got\n%swant\n%s", seed, got.Text(), want.Text())
+		}
+	}
+}
+
+func TestShrinkingRepeatsAWriteIfOnlyTheirNumberMatters(t *testing.T) {
+	rng := rand.New(rand.NewPCG(1, 2))
+	got := shrink(t, rng, randomStory(rng, 60), func(s Story) bool {
+		sent := 0
+		for _, e := range s {
+			if e.IsWrite() {
+				sent += max(e.Times, 1)
+			}
+		}
+		return sent >= 20
+	})
+	if got.Writes() != 1 || got[0].Times < 20 {
+		t.Errorf("got\n%s", got.Text())
+	}
+}
+
+func TestShrinkingGivesUpOnAStoryThatNeverFails(t *testing.T) {
+	rng, trials := rand.New(rand.NewPCG(1, 3)), 0
+	got := shrink(t, rng, randomStory(rng, 20), func(Story) bool { trials++; return false })
+	if got != nil || trials != maxMisses {
+		t.Errorf("got %v after %d trials", got, trials)
+	}
+}

@@ -1,0 +1,67 @@
+package story
+
+import (
+	"encoding/json"
+	"fmt"
+	"strings"
+
+	"github.com/raftcheck/raftcheck/internal/files/yamldoc"
+	"github.com/raftcheck/raftcheck/internal/observe/api"
+	"github.com/raftcheck/raftcheck/nemesis"
+)
+
+// Text returns the story as the YAML list that [Read] reads, with one entry on each line.
+func (s Story) Text() string {
+	var text strings.Builder
+	active := map[string]int{} // by the name of the fault
+	for i, e := range s {
+		line := compareWord
+		switch {
+		case e.IsWrite():
+			line = writeText(e.Step)
+		case e.Heals:
+			active[e.Fault.Fault]--
+			// Without an entry, a fault is healed at once. But then a later heal could mean this fault.
+			if s[i-1].Fault == e.Fault && active[e.Fault.Fault] == 0 {
+				continue
+			}
+			line = "{heal: " + yamldoc.Scalar(e.Fault.Fault) + "}"
+		case e.Fault != nil:
+			active[e.Fault.Fault]++
+			line = faultText(e.Fault)
+		}
+		text.WriteString("  - " + line + "\n")
+	}
+	return text.String()
+}
+
+func writeText(step api.Step) string {
+	text := "{send: " + yamldoc.Scalar(step.Send) + optionalField("with", step.With, len(step.With))
+	if len(step.As) == 1 {
+		text += ", as: " + yamldoc.Scalar(step.As[0])
+	} else {
+		text += optionalField("as", step.As, len(step.As))
+	}
+	if step.To != "" {
+		text += ", to: " + step.To
+	}
+	if step.Times > 1 {
+		text += fmt.Sprintf(", times: %d", step.Times)
+	}
+	return text + "}"
+}
+
+func faultText(f *nemesis.Step) string {
+	return fmt.Sprintf("{fault: %s, target: %s, for: %v%s%s}", yamldoc.Scalar(f.Fault),
+		yamldoc.Scalar(string(f.Target)), f.For, optionalField("params", f.Params, len(f.Params)),
+		optionalField("chosen", f.Chosen, len(f.Chosen)))
+}
+
+// optionalField returns a comma and the key with its list or map, or "" if the length of that is 0.
+func optionalField(key string, value any, length int) string {
+	raw, _ := json.Marshal(value) // it has only strings and valid JSON
+	if length == 0 {
+		return ""
+	}
+	return ", " + key + ": " + yamldoc.FromJSON(raw)
+}

@@ -1,0 +1,133 @@
+package run
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/google/go-cmp/cmp"
+
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run/apicheck"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run/story"
+	"github.com/raftcheck/raftcheck/harness/check"
+	"github.com/raftcheck/raftcheck/internal/files/yamldoc"
+	"github.com/raftcheck/raftcheck/internal/observe/api"
+	"github.com/raftcheck/raftcheck/nemesis"
+)
+
+// storySpec returns a run of a story on s.
+func storySpec(t *testing.T, s *listStore, text string) Spec {
+	t.Helper()
+	spec := listSpec(t, s, api.Workload, 1)
+	doc, err := yamldoc.Parse("story.yaml", text)
+	if err != nil {
+		t.Fatal(err)
+	}
+	read, err := spec.ReadStory(doc)
+	if err != nil {
+		t.Fatal(err)
+	}
+	spec.Config = read.Settings(spec.Config)
+	return spec
+}
+
+func TestAStoryRepeatsItsHistoryWithOtherIDs(t *testing.T) {
+	for seed := range uint64(4) {
+		s := &listStore{}
+		spec := listSpec(t, s, api.Workload, seed)
+		if err := spec.PlanPasts(func(string) bool { return false }); err != nil {
+			t.Fatal(err)
+		}
+		recorded := story.FromHistory(historyOf(t, runList(t, s, spec)), *spec.Plan, s.API(), 0)
+
+		s = &listStore{items: make([]listItem, 1000)} // its IDs begin at 1001
+		spec = storySpec(t, s, recorded.Text())
+		res := runList(t, s, spec)
+		if res.Verdict != check.Valid {
+			t.Fatalf("seed %d: got %v: %s", seed, res.Verdict, res.Report.Why)
+		}
+		repeated := story.FromHistory(historyOf(t, res), *spec.Plan, s.API(), 0)
+		if diff := cmp.Diff(outline(repeated), outline(recorded)); diff != "" {
+			t.Errorf("seed %d (-got +want):\n%s", seed, diff)
+		}
+	}
+}
+
+// outline returns the entries of a story without nodes and durations.
+func outline(s story.Story) (lines []string) {
+	for _, e := range s {
+		line := fmt.Sprintf("%s %s %s", e.Send, e.With, e.As)
+		if e.Fault != nil {
+			line = fmt.Sprint(e.Fault.Fault, e.Heals)
+		}
+		lines = append(lines, line)
+	}
+	return lines
+}
+
+const forgetfulStory = `
+- {send: add, as: id1}
+- {fault: kill, target: n3, for: 1s}
+- {send: touch, with: {id: $id1}, times: 3}
+- {heal: kill}`
+
+// forgetful returns a store whose node n3 has lost its list after a restart.
+func forgetful() *listStore {
+	return wrongIf("last",
+		func(s *listStore, c listCall) bool { return c.node == "n3" && s.had("kill n3") }, nil, nil)
+}
+
+func TestTheReportsOfAStoryHaveItsSteps(t *testing.T) {
+	s := forgetful()
+	res := runList(t, s, storySpec(t, s, forgetfulStory))
+	for _, name := range []string{"report.md", "report.html"} {
+		text, err := os.ReadFile(filepath.Join(res.Dir, name))
+		if err != nil {
+			t.Fatal(err)
+		}
+		rest := string(text)
+		for _, want := range []string{"Steps to reproduce", "GET /add", "Begin the fault kill on $N3",
+			"for i in $(seq 3); do", "End the fault kill", "send to $N3:", "GET /last", "Result: Nodes"} {
+			var found bool
+			if _, rest, found = strings.Cut(rest, want); !found {
+				t.Fatalf("%s lacks %q, or has it too early: %q", name, want, res.Report.Steps)
+			}
+		}
+	}
+}
+
+func TestATrialOnlySuspects(t *testing.T) {
+	s := forgetful()
+	q := Request{Spec: storySpec(t, s, forgetfulStory), IsTrial: true, OnlyRead: "last",
+		Watch: Watch{Progress: s.watch}}
+	var res Result
+	synctest.Test(t, func(t *testing.T) { res = Do(t.Context(), q) })
+	got := apicheck.Suspected(historyOf(t, res))
+	if res.Verdict != check.Unknown || !cmp.Equal(got, []string{"responses differ: last"}) {
+		t.Errorf("got %v, and the suspects %q", res.Verdict, got)
+	}
+}
+
+func TestAStoryThatRunsOutOfTimeDoesNotPass(t *testing.T) {
+	s := &listStore{latency: 500 * time.Millisecond}
+	res := runList(t, s, storySpec(t, s, "- {send: add, times: 5000}"))
+	if res.Verdict != check.Unknown {
+		t.Errorf("got %v", res.Verdict)
+	}
+}
+
+func TestAPlanFileKeepsItsClientSteps(t *testing.T) {
+	want := *storySpec(t, &listStore{}, forgetfulStory).Plan
+	var text strings.Builder
+	if err := want.WritePlan(&text); err != nil {
+		t.Fatal(err)
+	}
+	got, err := nemesis.ReadPlan(strings.NewReader(text.String()), time.Minute, 3, nil)
+	if diff := cmp.Diff(got, want); err != nil || diff != "" {
+		t.Errorf("got the error %v, and (-got +want):\n%s", err, diff)
+	}
+}

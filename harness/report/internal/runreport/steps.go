@@ -1,0 +1,167 @@
+package runreport
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"regexp"
+	"strings"
+
+	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/harness/internal/timeline"
+	"github.com/raftcheck/raftcheck/internal/observe/api"
+	"github.com/raftcheck/raftcheck/internal/system/topology"
+	"github.com/raftcheck/raftcheck/internal/text/phrase"
+	"github.com/raftcheck/raftcheck/internal/text/shell"
+)
+
+// maxStoryWrites is the number of different writes above which nobody follows a story by hand.
+const maxStoryWrites = 20
+
+// stepsCaption introduces [Report.Steps].
+const stepsCaption = "These steps need no raftcheck. Set the variables to the addresses of a new " +
+	"cluster's nodes, and use the IDs that your responses return."
+
+// storySteps returns the steps of a run that followed a story, as the lines of a shell script in
+// which faults are comments. f is the run's first finding. The result is nil for any other run, and
+// for a long story.
+func storySteps(h *history.History, f finding) []string {
+	var s stepWriter
+	var read api.Reading // the read of the current checkpoint that shows the finding
+	for op := range h.Ops.All() {
+		var fault timeline.FaultRecord
+		var checkpoint api.Checkpoint
+		var status struct{ Role string }
+		switch {
+		case op.Type == history.Invoke:
+		case api.IsScripted(&op):
+			s.addWrite(&op)
+		case op.Process == history.Nemesis && fault.Decode(op.Value) && fault.Step > 0:
+			s.addFault(op.F, fault)
+		case op.F == api.ReadingObservation:
+			var r api.Reading
+			if json.Unmarshal(op.Value, &r) == nil && r.Sent != "" &&
+				strings.Contains(f.Text, "\n  "+r.Sent+"\n") {
+				read = r
+			}
+		case op.F == "status" && json.Unmarshal(op.Value, &status) == nil && topology.Leads(status.Role):
+			s.addLeader(op.Node)
+		case op.F == api.CheckpointObservation && json.Unmarshal(op.Value, &checkpoint) == nil:
+			s.addRead(read)
+			if read = (api.Reading{}); checkpoint.Began == f.Time {
+				return s.finish(f)
+			}
+		}
+	}
+	return s.finish(f)
+}
+
+// stepWriter collects the lines of [storySteps].
+type stepWriter struct {
+	lines  []string
+	writes int
+	leader string
+	// command is the latest line if that is a write, which was sent repeats times.
+	command string
+	repeats int
+}
+
+func (s *stepWriter) finish(f finding) []string {
+	if s.writes == 0 || s.writes > maxStoryWrites {
+		return nil
+	}
+	s.comment("Result: %s", f.Summary())
+	return s.lines
+}
+
+func (s *stepWriter) comment(format string, args ...any) {
+	text := strings.Join(strings.Fields(fmt.Sprintf(format, args...)), " ")
+	s.lines, s.command = append(s.lines, "# "+text), ""
+}
+
+func (s *stepWriter) addLeader(node string) {
+	if node != s.leader {
+		s.comment("%s is the leader.", variableOf(node))
+		s.leader = node
+	}
+}
+
+func (s *stepWriter) addFault(name string, fault timeline.FaultRecord) {
+	var nodes []string
+	for _, node := range fault.Nodes {
+		nodes = append(nodes, variableOf(node))
+	}
+	switch {
+	case fault.Outcome == "skipped":
+	case fault.Action == "heal":
+		s.comment("End the fault %s: restart or reconnect what it has stopped.", name)
+	default:
+		s.comment("Begin the fault %s on %s.", name, phrase.List(nodes))
+	}
+}
+
+// maxStepResponse bounds a response in the steps.
+const maxStepResponse = 100
+
+func (s *stepWriter) addWrite(op *history.Op) {
+	result, _ := api.ResultOf(op)
+	command := commandOf(result.Request, result.Sent, result.HTTP, variableOf(op.Node))
+	if command == s.command {
+		s.repeats++
+		s.lines[len(s.lines)-2] = fmt.Sprintf("for i in $(seq %d); do %s; done", s.repeats, command)
+		return
+	}
+	response := cmp.Or(op.Error, fmt.Sprint(result.Status, " ", string(result.Body)))
+	s.lines, s.writes = append(s.lines, command), s.writes+1
+	s.comment("-> %s", phrase.Truncate(response, maxStepResponse))
+	s.command, s.repeats = command, 1
+}
+
+// addRead adds a read of a checkpoint, unless it is zero.
+func (s *stepWriter) addRead(r api.Reading) {
+	if r.Name == "" {
+		return
+	}
+	s.comment("Wait until all nodes have caught up, and compare:")
+	for _, reply := range r.Replies {
+		for _, node := range reply.Nodes {
+			s.lines = append(s.lines, commandOf(r.Request, r.Sent, r.HTTP, variableOf(node)))
+		}
+	}
+}
+
+var notInVariable = regexp.MustCompile(`^[^A-Za-z]|\W`)
+
+// variableOf returns a variable of a shell, such as $N1, for a node or a header.
+func variableOf(name string) string {
+	return "$" + strings.ToUpper(notInVariable.ReplaceAllString(name, "_"))
+}
+
+// commandOf returns the curl command that sends a request to the address in a variable. For any
+// other protocol than HTTP it returns a command that prints the request.
+func commandOf(r api.Request, sent string, details *api.HTTP, address string) string {
+	method, rest, _ := strings.Cut(sent, " ")
+	path, body, _ := strings.Cut(rest, " ")
+	if details == nil || path == "" {
+		return fmt.Sprintf(`echo "send to %s:" %s`, address, shell.Quote(cmp.Or(sent, r.String())))
+	}
+	scheme := "http"
+	if details.TLS {
+		scheme = "https"
+	}
+	command := fmt.Sprintf(`curl -gL -X %s "%s://%s:%d"%s`, shell.Quote(method), scheme, address,
+		details.Port, shell.Quote(path))
+	if details.Type != "" {
+		command += " -H " + shell.Quote("Content-Type: "+details.Type)
+	}
+	for _, name := range details.Headers { // their values may be secrets
+		command += fmt.Sprintf(` -H %s"%s"`, shell.Quote(name+": "), variableOf(name))
+	}
+	if body != "" {
+		command += " --data-raw " + shell.Quote(body)
+	}
+	return command
+}
+
+// StepsCaption returns the text before [Report.Steps].
+func (page) StepsCaption() string { return stepsCaption }
