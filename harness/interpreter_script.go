@@ -11,10 +11,13 @@ import (
 	"github.com/raftcheck/raftcheck/internal/observe/api"
 )
 
-// followScript tells the script, if any, when the faults are over, and makes its checkpoints.
+// followScript tells the script, if any, about the leader and the faults, and makes its checkpoints.
 func (in *interpreter) followScript(ctx context.Context, gen generator.Generator) error {
 	if in.script == nil {
 		return nil
+	}
+	if in.system.Leaderless || in.system.Sharded || in.servingLeader("") != "" {
+		in.script.LeaderFound()
 	}
 	if in.faultsOver && in.runningSteps == 0 {
 		in.script.FaultsEnded()

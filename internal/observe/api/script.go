@@ -73,7 +73,8 @@ type FaultAction struct {
 
 const (
 	// warmUpReads come before the first step, so that the run knows how the nodes usually serve.
-	warmUpReads = 12
+	// While no leader is known, the reads go on up to maxWarmUpReads.
+	warmUpReads, maxWarmUpReads = 12, 200
 	// afterWrites is the least time between a write and an injection or a heal. It lets the nodes take
 	// a snapshot that is due, whatever the load of the machine is.
 	afterWrites = 250 * time.Millisecond
@@ -91,6 +92,7 @@ type Script struct {
 	reads     int           // the number of reads that have ended
 	sent      int           // how often the first of steps was sent
 	lastWrite time.Duration // when the latest write ended
+	hasLeader bool          // see [Script.LeaderFound]
 	// retries is the number of retries that are left, and retryAt the time of the next retry.
 	retries int
 	retryAt time.Duration
@@ -116,7 +118,12 @@ func (s *Script) precedesFaults() bool {
 }
 
 // IsDue reports whether the next step may begin.
-func (s *Script) IsDue() bool { return s.precedesFaults() && s.reads >= warmUpReads }
+func (s *Script) IsDue() bool {
+	return s.precedesFaults() && (s.hasLeader && s.reads >= warmUpReads || s.reads >= maxWarmUpReads)
+}
+
+// LeaderFound records that the run knows the leader, or never will.
+func (s *Script) LeaderFound() { s.hasLeader = true }
 
 // TakeCheckpoint reports whether a checkpoint is due, and if so moves on to the next step.
 func (s *Script) TakeCheckpoint() bool {

@@ -100,6 +100,20 @@ func TestTheReportsOfAStoryHaveItsSteps(t *testing.T) {
 	}
 }
 
+func TestAStorySendsItsFirstWritesToTheirRoles(t *testing.T) {
+	var atLeader []bool
+	s := &listStore{respond: func(_ *listStore, c listCall) (any, error) {
+		if c.Name == "add" {
+			atLeader = append(atLeader, c.isLeader)
+		}
+		return c.correct, nil
+	}}
+	runList(t, s, storySpec(t, s, "[{send: add, times: 2}, {send: add, to: follower}, {send: add}]"))
+	if want := []bool{true, true, false, true}; !cmp.Equal(atLeader, want) {
+		t.Errorf("got %v, want %v", atLeader, want)
+	}
+}
+
 func TestATrialOnlySuspects(t *testing.T) {
 	s := forgetful()
 	q := Request{Spec: storySpec(t, s, forgetfulStory), IsTrial: true, OnlyRead: "last",

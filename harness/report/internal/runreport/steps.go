@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"regexp"
+	"slices"
 	"strings"
 
 	"github.com/raftcheck/raftcheck/harness/history"
@@ -16,7 +17,7 @@ import (
 )
 
 // maxStoryWrites is the number of different writes above which nobody follows a story by hand.
-const maxStoryWrites = 20
+const maxStoryWrites = 30
 
 // stepsCaption introduces [Report.Steps].
 const stepsCaption = "These steps need no raftcheck. Set the variables to the addresses of a new " +
@@ -80,10 +81,14 @@ func (s *stepWriter) comment(format string, args ...any) {
 }
 
 func (s *stepWriter) addLeader(node string) {
-	if node != s.leader {
-		s.comment("%s is the leader.", variableOf(node))
-		s.leader = node
+	switch line := "# " + variableOf(node) + " is the leader."; s.leader {
+	case node:
+	case "": // the first status may come after the first writes
+		s.lines = slices.Insert(s.lines, 0, line)
+	default:
+		s.lines, s.command = append(s.lines, line), ""
 	}
+	s.leader = node
 }
 
 func (s *stepWriter) addFault(name string, fault timeline.FaultRecord) {

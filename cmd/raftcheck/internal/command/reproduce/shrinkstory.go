@@ -3,6 +3,7 @@ package reproduce
 import (
 	"context"
 	"fmt"
+	"math"
 	"path/filepath"
 	"slices"
 
@@ -15,6 +16,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/store"
 	"github.com/raftcheck/raftcheck/internal/finding/cause"
+	"github.com/raftcheck/raftcheck/internal/host/cgroup"
 	"github.com/raftcheck/raftcheck/internal/system/capability"
 	"github.com/raftcheck/raftcheck/internal/timing"
 )
@@ -29,6 +31,8 @@ func (s *planShrinker) shrinkStory(ctx context.Context) (m measurement, ok bool)
 	// A run that proves a difference has to see it last.
 	measuring := 2 * timing.StallLimit(s.replay.History.Header.RecoveryLimit)
 	trials := s.replay.Campaign(s.campaign.Until.Add(-min(measuring, s.budget/2)))
+	// Each trial that fails makes the other trials obsolete, so more of them would only be slower.
+	trials.AtOnce = min(trials.AtOnce, int(math.Ceil(2*cgroup.CPUs())))
 	shrinker := story.NewShrinker(s.replay.Story, capability.APIOf(s.replay.System))
 	err := trials.Run(ctx, func() (*campaign.Job, error) { return s.storyJob(shrinker) })
 	s.outOfTime = !trials.Fits(0)

@@ -14,7 +14,7 @@ import (
 
 const root = "../../../../.."
 
-var pages = []string{"SYSTEM_FILES", "CI", "REGRESSIONS", "RELEASE_GATE"}
+var pages = []string{"SYSTEM_FILES", "OWN_REQUESTS", "CI", "REGRESSIONS", "RELEASE_GATE"}
 
 // stepPattern matches a comment of the guide, and the code block that follows it, if any.
 var stepPattern = regexp.MustCompile(

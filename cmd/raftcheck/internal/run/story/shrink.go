@@ -307,8 +307,11 @@ func (s Story) merged() (all Story) {
 
 // size says how hard a story is to follow.
 func (s Story) size() (size int) {
-	const entrySize = 100
+	const entrySize, faultSize = 100, 1000
 	for _, e := range s {
+		if e.Heals {
+			size += faultSize
+		}
 		size += entrySize + len(e.With) + min(e.Times, 1)
 		if e.To != "" {
 			size++

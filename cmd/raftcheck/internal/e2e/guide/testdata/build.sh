@@ -1,6 +1,7 @@
 #!/bin/sh
 # Usage, in the root of the repository: build.sh DIR
 # Builds the versions of the guide's store into DIR. Only 1.1-rc1 has a bug, the mutant U10.
+# It also builds the job board.
 set -eu
 out=$1
 work=$(mktemp -d)
@@ -19,3 +20,6 @@ build 1.0
 build 1.1-rc1 -overlay "$work/overlay.json"
 build 1.1-rc2
 cp "$out/kv-1.0" "$out/kv"
+
+cp "$(examples/build.sh jobboard 1.7.3)" "$out/jobboard"
+cp examples/jobboard/openapi.yaml "$out/jobboard.openapi.yaml"
