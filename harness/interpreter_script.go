@@ -11,7 +11,7 @@ import (
 	"github.com/raftcheck/raftcheck/internal/observe/api"
 )
 
-// followScript tells the script, if any, about the leader and the faults, and makes its checkpoints.
+// followScript tells any script about the leader and the faults, and makes its checkpoints.
 func (in *interpreter) followScript(ctx context.Context, gen generator.Generator) error {
 	if in.script == nil {
 		return nil
@@ -52,11 +52,11 @@ func (in *interpreter) aim(w *worker, role, group string) {
 // stopScript ends the script, if any, with the work that began at the time began. A script that
 // ran out of time must not let the run pass.
 func (in *interpreter) stopScript(ctx context.Context, began time.Duration) error {
-	if in.script.IsDone() {
+	if in.script == nil {
 		return nil
 	}
-	in.script.Stop()
-	if ctx.Err() != nil || in.endsEarly {
+	ranOutOfTime := !in.script.IsDone() && ctx.Err() == nil && !in.endsEarly
+	if in.script.Stop(); !ranOutOfTime {
 		return nil
 	}
 	return errors.Join(in.recordTimeout(began, "the requests of the plan to be sent", ""),

@@ -65,9 +65,7 @@ func (r *activeRun) harnessTest(ctx context.Context, h history.Header) *harness.
 		Booted:      func(onlyOne bool) { r.onlyOneServes = onlyOne },
 		FoundGroups: func(groups history.Groups) { r.groups = groups },
 	}
-	if r.hasClientSteps() {
-		r.addScript(test)
-	}
+	r.addScript(test)
 	began, clock := time.Now(), func() time.Duration { return 0 }
 	var nodesStartedAt time.Time // when the runtime had started the nodes and the clients
 	test.Clients = func(ctx context.Context, c cluster.Cluster, now func() time.Duration,

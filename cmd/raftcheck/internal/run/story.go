@@ -54,8 +54,11 @@ func (s *Spec) checkClientSteps() error {
 	return nil
 }
 
-// addScript makes the client follow the steps of the plan.
+// addScript makes the client follow the client steps of the plan, if it has any.
 func (r *activeRun) addScript(test *harness.Test) {
+	if !r.hasClientSteps() {
+		return
+	}
 	var actions []api.FaultAction
 	for _, step := range r.Plan.Steps {
 		actions = append(actions, api.FaultAction{Step: step.ID, At: step.At},

@@ -16,6 +16,7 @@ import (
 	"github.com/invopop/jsonschema"
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign/knownissue"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run/story"
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/harness/sut/driver"
 	"github.com/raftcheck/raftcheck/internal/observe/api"
@@ -94,19 +95,19 @@ type (
 		Known knownissue.Issues `json:"known"`
 	}
 	regressionFile struct {
-		Failure        string            `json:"failure"`
-		Checkers       []string          `json:"checkers"`
-		Promised       string            `json:"promised"`
-		Alarms         sut.Alarms        `json:"alarms"`
-		OptionalFaults []string          `json:"optional_faults"`
-		OtherFailures  []string          `json:"other_failures"`
-		FailureRate    string            `json:"failure_rate"`
-		Runs           int               `json:"runs"`
-		Steps          []nemesis.Step    `json:"steps"`
-		Story          []json.RawMessage `json:"story"`
-		Repeat         int               `json:"repeat"`
-		RepeatEvery    time.Duration     `json:"repeat_every"`
-		Focused        bool              `json:"focused"`
+		Failure        string         `json:"failure"`
+		Checkers       []string       `json:"checkers"`
+		Promised       string         `json:"promised"`
+		Alarms         sut.Alarms     `json:"alarms"`
+		OptionalFaults []string       `json:"optional_faults"`
+		OtherFailures  []string       `json:"other_failures"`
+		FailureRate    string         `json:"failure_rate"`
+		Runs           int            `json:"runs"`
+		Steps          []nemesis.Step `json:"steps"`
+		Story          story.Story    `json:"story"`
+		Repeat         int            `json:"repeat"`
+		RepeatEvery    time.Duration  `json:"repeat_every"`
+		Focused        bool           `json:"focused"`
 	}
 	suiteFile struct {
 		Seeds       []uint64          `json:"seeds"`

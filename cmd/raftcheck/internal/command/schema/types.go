@@ -11,6 +11,7 @@ import (
 
 	"github.com/invopop/jsonschema"
 
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run/story"
 	"github.com/raftcheck/raftcheck/internal/files/yamldoc"
 	"github.com/raftcheck/raftcheck/internal/observe/api"
 	"github.com/raftcheck/raftcheck/nemesis"
@@ -73,6 +74,8 @@ func (b *builder) customSchema(t reflect.Type) *jsonschema.Schema {
 		return &jsonschema.Schema{Type: positionType}
 	case reflect.TypeFor[time.Duration]():
 		return b.nullable("duration")
+	case reflect.TypeFor[story.Story]():
+		return &jsonschema.Schema{Extras: map[string]any{"type": "array"}}
 	case reflect.TypeFor[nemesis.Target]():
 		return oneOrList(b.nullable("string"))
 	case reflect.TypeFor[nemesis.Params]():
