@@ -48,7 +48,7 @@ func (largeRegister) Operations(rng *rand.Rand, load Load) Operations {
 }
 
 // deletedRegister is [Register] with keys that are deleted as well. A delete returns whether the
-// key existed.
+// key existed, or nothing if the store does not say.
 type deletedRegister struct{ Register }
 
 // Functions implements [Workload].
@@ -70,6 +70,9 @@ func (d deletedRegister) Do(ctx context.Context, conn sut.Conn, op history.Op) h
 		return d.Register.Do(ctx, conn, op)
 	}
 	existed, err := conn.(sut.Deleter).Delete(ctx, op.Key)
+	if c, ok := conn.(interface{ DeletesBlindly() bool }); ok && c.DeletesBlindly() {
+		return Complete(op, false, nil, err)
+	}
 	return Complete(op, false, existed, err)
 }
 
@@ -82,6 +85,8 @@ func (d deletedRegister) Deeds(
 		return d.Register.Deeds(begin, end, outcome)
 	case outcome == history.Ok && string(end.Value) == "false":
 		return readEffect(begin.Key, ""), true
+	case outcome == history.Ok && end.Value == nil:
+		outcome = history.Info // there may have been nothing to remove
 	}
 	return writeEffect(begin.Key, "", check.Removed, outcome), true
 }

@@ -50,7 +50,7 @@ func acceptsStaleReads(w Workload) bool {
 // in p.
 func CanJudge(w Workload, p sut.Promises) error {
 	level := txn.Consistency(p.Consistency)
-	acceptsStale := acceptsStaleReads(w)
+	acceptsStale := acceptsStaleReads(w) || TraitsOf(w).LaggingReads
 	switch w.(type) {
 	case Append:
 		acceptsStale = !level.IsStrict()

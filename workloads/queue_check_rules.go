@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/history"
@@ -148,22 +149,19 @@ func (ev *queueEvaluation) checkList(r queueList) {
 
 // checkListOrder compares the order of a list with the order of the enqueues.
 func (ev *queueEvaluation) checkListOrder(r queueList) {
-	var first *queueElement // of the later elements, the first enqueued
-	for _, v := range slices.Backward(r.values) {
-		elem := ev.byValue[v]
-		if elem == nil {
-			continue
+	var listed []*queueElement
+	for _, v := range r.values {
+		if elem := ev.byValue[v]; elem != nil {
+			listed = append(listed, elem)
 		}
-		if first != nil && first.enqueue.To < elem.enqueue.From {
-			early, late := opcheck.Short(first.value), opcheck.Short(v)
-			ev.ReportWrong(class.OutOfOrder, r.Operation,
-				[]*opcheck.Operation{r.Operation, elem.enqueue, first.enqueue}, early+" before "+late,
-				"A read%s listed %s before %s, although they had been enqueued in the opposite order.",
-				r.KeyPhrase("of queue"), late, early)
-			return
-		}
-		if first == nil || elem.enqueue.To < first.enqueue.To {
-			first = elem
-		}
+	}
+	interval := func(e *queueElement) (from, to time.Duration) { return e.enqueue.From, e.enqueue.To }
+	for first, second := range opcheck.AgainstRealTime(listed, interval) {
+		early, late := opcheck.Short(second.value), opcheck.Short(first.value)
+		ev.ReportWrong(class.OutOfOrder, r.Operation,
+			[]*opcheck.Operation{r.Operation, first.enqueue, second.enqueue}, early+" before "+late,
+			"A read%s listed %s before %s, although they had been enqueued in the opposite order.",
+			r.KeyPhrase("of queue"), late, early)
+		return
 	}
 }

@@ -20,6 +20,9 @@ type Traits struct {
 	// WithoutMemberChanges is set for a workload that tests changes of the membership. "raftcheck
 	// explore" uses this other workload instead in runs whose members do not change.
 	WithoutMemberChanges Workload
+	// LaggingReads says that the workload accepts reads that lag behind, whatever the store promises.
+	// Its final reads are then repeated until the nodes have caught up.
+	LaggingReads bool
 	// Live reports whether a client's operation, given its invocation or its completion, is on a
 	// linearizable register with the functions and values of [Register]. Such operations are checked
 	// during the run, which --fail-fast requires. If Live is nil, no operation is.

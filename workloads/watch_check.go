@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/history"
@@ -289,28 +290,17 @@ func (ev *watchEvaluation) checkChange(res *watchResult, e event) {
 // checkGaps reports the first change that a watcher missed between the version it asked for and the
 // last version it received.
 func (ev *watchEvaluation) checkGaps(res *watchResult, versions []uint64) {
-	if len(res.Events) == 0 {
-		return
+	received := make([]uint64, len(res.Events))
+	for i, e := range res.Events {
+		received[i] = e.version
 	}
-	received := make(map[uint64]bool, len(res.Events))
-	maxVersion := uint64(0)
-	for _, e := range res.Events {
-		received[e.version] = true
-		maxVersion = max(maxVersion, e.version)
-	}
-	from, _ := slices.BinarySearch(versions, res.After+1)
-	for _, v := range versions[from:] {
-		if v > maxVersion {
-			return
-		}
-		if !received[v] {
-			e := ev.byVersion[v]
-			ev.report(class.Gap, res, e.key, fmt.Sprint("an event for version ", v),
-				"A watcher never received the %s (version %d), although it received the later version "+
-					"%d.\nThe watcher had asked for all changes after version %d.", e.describe(), v, maxVersion,
-				res.After)
-			return
-		}
+	slices.Sort(received)
+	if v, skipped := opcheck.FirstSkipped(versions, received, res.After+1); skipped {
+		e := ev.byVersion[v]
+		ev.report(class.Gap, res, e.key, fmt.Sprint("an event for version ", v),
+			"A watcher never received the %s (version %d), although it received the later version "+
+				"%d.\nThe watcher had asked for all changes after version %d.", e.describe(), v,
+			slices.Max(received), res.After)
 	}
 }
 
@@ -321,19 +311,13 @@ func (ev *watchEvaluation) checkVersionOrder() {
 		return w.version == 0 || w.Outcome == history.Fail
 	})
 	slices.SortFunc(known, func(a, b *keyWrite) int { return cmp.Compare(a.version, b.version) })
-	var lastBegun *keyWrite // of the writes with smaller versions, the last to begin
-	for _, w := range known {
-		if lastBegun != nil && w.To < lastBegun.From {
-			ev.report(class.VersionsOutOfOrder, &watchResult{Operation: lastBegun.Operation},
-				lastBegun.Begin.Key,
-				fmt.Sprint("a version above ", w.version),
-				"The %s was given version %d, although %s had acknowledged version %d before that "+
-					"change began.\n"+
-					"Version %[4]d was the %s (%s).", lastBegun.event().describe(), lastBegun.version, w.Server(),
-				w.version, w.event().describe(), opcheck.Span(w.Call))
-		}
-		if lastBegun == nil || w.From > lastBegun.From {
-			lastBegun = w
-		}
+	interval := func(w *keyWrite) (from, to time.Duration) { return w.From, w.To }
+	for lower, w := range opcheck.AgainstRealTime(known, interval) {
+		ev.report(class.VersionsOutOfOrder, &watchResult{Operation: lower.Operation}, lower.Begin.Key,
+			fmt.Sprint("a version above ", w.version),
+			"The %s was given version %d, although %s had acknowledged version %d before that "+
+				"change began.\n"+
+				"Version %[4]d was the %s (%s).", lower.event().describe(), lower.version, w.Server(),
+			w.version, w.event().describe(), opcheck.Span(w.Call))
 	}
 }

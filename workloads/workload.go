@@ -73,8 +73,8 @@ type Operations interface {
 // All lists the built-in workloads in order of their names, except "whole-api", which takes its
 // operations from a system file. [Named] finds that workload too.
 func All() []Workload {
-	return []Workload{Append{}, Bank{}, Counter{}, Retry{}, Lease{}, Lock{}, Membership{}, Mixed{},
-		Queue{}, Register{}, Stale{}, Set{}, Watch{}}
+	return []Workload{Append{}, Bank{}, Counter{}, Retry{}, Lease{}, Lock{}, logWorkload{},
+		Membership{}, Mixed{}, Queue{}, Register{}, Stale{}, Set{}, Watch{}}
 }
 
 // allWithAPI is [All] with [wholeAPI]. Programs call Operations on the results of All, which that

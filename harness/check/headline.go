@@ -37,7 +37,7 @@ func (f Finding) Headline() string {
 		class.LostUpdate, class.LostElement, class.PhantomValue, class.Phantom,
 		class.SpuriousCASFailure, class.ConflictingCAS, class.TwoVersions, class.TwoChanges,
 		class.Never, class.Slow, class.DoubleAcquire, class.DuplicateDequeue, class.PhantomElement,
-		class.MissingElement, class.WrongCount:
+		class.MissingElement, class.WrongCount, class.LostMessage, class.SkippedMessage:
 		return what + " of " + f.Key + where
 	}
 	return f.Key + where + ": " + what // the class is a clause, so "of" would not fit

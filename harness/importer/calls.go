@@ -47,6 +47,7 @@ type call struct {
 	version       uint64
 	outcome       outcome
 	process       history.Process
+	logOps        []logOp // the operations that stand for its sends and polls
 
 	// recorded is the call before it was rewritten for a model, or nil. To allow for rounded times in
 	// the file, startTime was moved back by startMargin, and endTime forward by endMargin.

@@ -62,6 +62,10 @@ func (e *emitter) emit(ev *event) {
 		op.Process = c.process
 		e.setCompletion(c, &op)
 	}
+	if c.logOps != nil {
+		e.emitLogOps(ev, op)
+		return
+	}
 	first := e.out.History.Ops.Len()
 	if c.f == "drain" {
 		e.emitDrain(ev, op)

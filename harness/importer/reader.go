@@ -47,6 +47,7 @@ type reader struct {
 	hasRequestIDs              bool     // start and end records have the ID of the request
 	scratch                    facts    // a buffer that is reused for each record
 	isLog                      bool     // a logging library wrote the lines
+	hasLogSteps                bool     // the operations send and poll
 	hasEtcdRequests            bool     // the requests are etcd requests
 	watches                    int      // the number of etcd watches among the calls
 	unrecognised               []*field // fields of unknown meaning

@@ -70,7 +70,7 @@ func (r *reader) countCall(c *call) {
 			r.count.skip(skipObserver, at.line)
 		case c.f != "":
 			r.count.used++
-		case r.hasEtcdRequests:
+		case r.hasEtcdRequests, r.hasLogSteps:
 			r.count.skip(skipNoEffect, at.line)
 		default:
 			r.count.skip(skipNoFunction, at.line)

@@ -43,6 +43,9 @@ func (r *reader) build(events []event) error {
 
 // interpret determines the function, key, values and outcome of each operation.
 func (r *reader) interpret(all []*call) error {
+	if r.isJepsen() && slices.ContainsFunc(all, hasLogSteps) {
+		return r.interpretLogs(all)
+	}
 	l, err := r.parseCalls(all)
 	if err != nil || r.hasEtcdRequests || r.watches > 0 {
 		return err

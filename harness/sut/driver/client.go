@@ -228,6 +228,9 @@ func (c *client) Delete(ctx context.Context, key string) (bool, error) {
 	return existed, err
 }
 
+// DeletesBlindly reports whether Delete cannot tell if the key existed, and always returns true.
+func (c *client) DeletesBlindly() bool { return c.spec.DeletesBlindly() }
+
 // DeleteVersioned implements [sut.VersionedDeleter].
 func (c *client) DeleteVersioned(ctx context.Context, key string) (uint64, error) {
 	o, existed, err := c.invoke(ctx, "delete", tmpl.RequestData{Key: key})

@@ -89,6 +89,8 @@ func (c *requestCaller) Do(
 	// The argument of a lease operation is either a grant or the ID of a lease.
 	var g grant
 	switch {
+	case workload == sysfile.LogWorkload && op.ReadOnly:
+		req.Offset, _ = parseInt(req.Value) // the workload sends an integer
 	case workload != "lease":
 	case json.Unmarshal(value, &g) == nil:
 		req.Arguments = tmpl.TTLArguments(time.Duration(g.Millis) * time.Millisecond)
@@ -101,6 +103,8 @@ func (c *requestCaller) Do(
 		return nil, err
 	case o == absentKey{}:
 		return json.RawMessage(op.NegativeResult), nil
+	case workload == sysfile.LogWorkload:
+		return logResult(o)
 	case slices.Contains(op.RequiredResults, "lease"):
 		if g, err = grantOf(o); err != nil {
 			return nil, err
@@ -110,6 +114,29 @@ func (c *requestCaller) Do(
 		return parseResult(o, "value", parseJSON)
 	}
 	return json.RawMessage("true"), nil
+}
+
+// logResult returns the result of an operation on a log: the list of [offset, message] that a read
+// found, or the offset of an append if the file has a template for it.
+func logResult(o outcome) (json.RawMessage, error) {
+	if o.has("offset") {
+		offset, err := parseResult(o, "offset", parseInt)
+		return strconv.AppendInt(nil, offset, 10), err
+	}
+	if !o.has("items") {
+		return nil, nil
+	}
+	items, err := o.items()
+	entries := make([][2]any, len(items))
+	for i := 0; err == nil && i < len(items); i++ {
+		if entries[i][0], err = parseResult(items[i], "offset", parseInt); err == nil {
+			entries[i][1], err = items[i].result("value")
+		}
+	}
+	if err != nil {
+		return nil, err
+	}
+	return json.Marshal(entries)
 }
 
 // parseJSON accepts JSON other than null, which the template function json prints for a missing

@@ -106,7 +106,7 @@ func (b *requestBackend) loadSchema(read func(name string) (string, error)) (err
 		if r.GRPC == "" {
 			continue
 		}
-		if methodErr := b.schema.Check(r.GRPC); methodErr != nil {
+		if methodErr := b.schema.Check(r.GRPC, b.spec.ReadsLog(r)); methodErr != nil {
 			err = errors.Join(err, r.From.At("grpc").Wrong(methodErr))
 		}
 	}

@@ -80,7 +80,7 @@ func (s *scope) removeAll(
 		if err != nil {
 			return fmt.Errorf("delete %s%s: %w", s.prefix, item, err)
 		}
-		if _, isObject := item.(createdObject); isObject && !existed {
+		if _, isObject := item.(createdObject); isObject && (!existed || s.spec.DeletesBlindly()) {
 			leftoverErr = errors.New(`"delete" does not find the objects of the store's own workloads`)
 		}
 	}

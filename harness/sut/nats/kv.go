@@ -66,17 +66,31 @@ func (c *Conn) call(ctx context.Context, m *nats.Msg, response any) error {
 	return json.Unmarshal(reply.Data, response)
 }
 
-// Get implements [sut.KV]: it reads from the leader of the bucket, or from any replica. If the
-// bucket is gone for good, the key does not exist either, since the bucket is created before the
-// first operation.
+// Get implements [sut.KV].
 func (c *Conn) Get(ctx context.Context, key string) (sut.Value, error) {
-	if c.directReads {
-		return c.getDirect(ctx, key)
-	}
+	return c.fetch(ctx, key, messageQuery{Last: c.subject(key)})
+}
+
+// messageQuery selects a message: the last of a subject, or the next from a sequence number on.
+type messageQuery struct {
+	Last string `json:"last_by_subj,omitempty"`
+	Next string `json:"next_by_subj,omitempty"`
+	From uint64 `json:"seq,omitempty"`
+}
+
+// fetch reads a message from the leader of the key's bucket, or from any replica. If the bucket is
+// gone for good, the message does not exist either, since the bucket is created before the first
+// operation.
+func (c *Conn) fetch(ctx context.Context, key string, q messageQuery) (sut.Value, error) {
 	b := bucketOf(key, c.buckets)
-	body, err := json.Marshal(map[string]string{"last_by_subj": b.subject(key)})
-	if err != nil {
+	body, err := json.Marshal(q)
+	switch subject := apiPrefix + "DIRECT.GET." + b.stream(); {
+	case err != nil:
 		return sut.Value{}, sut.Failed(err)
+	case c.directReads && q.Last != "":
+		return c.getDirect(ctx, &nats.Msg{Subject: subject + "." + q.Last})
+	case c.directReads:
+		return c.getDirect(ctx, &nats.Msg{Subject: subject, Data: body})
 	}
 	var resp struct {
 		Message struct {
@@ -101,10 +115,8 @@ func (c *Conn) Get(ctx context.Context, key string) (sut.Value, error) {
 }
 
 // getDirect reads from any replica. The response has its metadata in headers.
-func (c *Conn) getDirect(ctx context.Context, key string) (sut.Value, error) {
-	b := bucketOf(key, c.buckets)
-	subject := apiPrefix + "DIRECT.GET." + b.stream() + "." + b.subject(key)
-	m, err := c.request(ctx, &nats.Msg{Subject: subject})
+func (c *Conn) getDirect(ctx context.Context, request *nats.Msg) (sut.Value, error) {
+	m, err := c.request(ctx, request)
 	if err != nil {
 		return sut.Value{}, err
 	}

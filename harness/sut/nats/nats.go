@@ -1,6 +1,6 @@
-// Package nats is the adapter for NATS JetStream as a key-value store: buckets that are replicated
-// by NATS's own Raft. It sends plain requests without retries, since the key-value store of the
-// client library retries.
+// Package nats is the adapter for NATS JetStream as a key-value store and as a log: buckets that
+// are replicated by NATS's own Raft. It sends plain requests without retries, since the key-value
+// store of the client library retries.
 //
 // This package is a part of raftcheck itself. Its exported names are kept for compatibility, and
 // new programs should not use them.
@@ -105,7 +105,7 @@ func url(n sut.Node, port uint16) string {
 
 // Abilities implements [sut.Able].
 func (s *System) Abilities() []sut.Ability {
-	return []sut.Ability{sut.AbleKV, sut.AbleText, sut.AbleVersions}
+	return []sut.Ability{sut.AbleKV, sut.AbleText, sut.AbleVersions, sut.AbleAll("log")}
 }
 
 // Dial implements [sut.System]. The first operation connects.

@@ -113,6 +113,15 @@ const (
 	WrongSum                  Class = "wrong sum"
 )
 
+// Anomalies of append-only logs.
+const (
+	InconsistentOffsets Class = "inconsistent offsets"
+	LostMessage         Class = "lost message"
+	OffsetsOutOfOrder   Class = "offsets out of order"
+	ReaderWentBack      Class = "reader went back"
+	SkippedMessage      Class = "skipped message"
+)
+
 // Responses that contradict the log in the traces.
 const (
 	AcknowledgedButNotInLog Class = "acknowledged but not in the log"

@@ -37,6 +37,8 @@ var displayNames = map[Class]string{
 	GSingleProcess:            "session order violated",
 	Garbage:                   "malformed response",
 	Gap:                       "missed watch event",
+	InconsistentOffsets:       "inconsistent offsets",
+	LostMessage:               "lost message",
 	Internal:                  "transaction contradicts itself",
 	LongFork:                  "inconsistent reads",
 	Never:                     "recovery not confirmed",

@@ -17,6 +17,7 @@ import (
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
 	"github.com/raftcheck/raftcheck/linearizability"
 	"github.com/raftcheck/raftcheck/linearizability/txn"
+	"github.com/raftcheck/raftcheck/workloads/internal/logcheck"
 	"github.com/raftcheck/raftcheck/workloads/internal/mvcc"
 	"github.com/raftcheck/raftcheck/workloads/internal/payload"
 )
@@ -39,6 +40,8 @@ func Models() []Model {
 			mvcc.Checker{}},
 		{"list-append", "transactions that append to lists and read them: strictly serializable",
 			Transactions{}},
+		{"log", "append unique messages to logs, and read from offsets: all readers see one log",
+			checkerPair{logcheck.Checker, logcheck.Duplicates}},
 		{"long-fork", "writes of one key, reads of several: all reads see writes in the same order",
 			longForkChecker},
 		{"rw-register", "transactions that write and read registers: strictly serializable",
@@ -104,10 +107,16 @@ func (m Model) withConsistency(name string) (Model, error) {
 // Unknown.
 func (m Model) Checkers() []check.Checker {
 	all := []check.Checker{wrap(m.checker, m.Name)}
-	if checkers, ok := m.checker.(staleCheckers); ok && checkers.readChecker != nil {
-		all = append(all, checkers.readChecker)
+	if pair, ok := m.checker.(checkerPair); ok && pair.second != nil {
+		all = append(all, pair.second)
 	}
 	return all
+}
+
+// checkerPair holds the checkers of a model that reports two promises. second may be nil.
+type checkerPair struct {
+	check.Checker
+	second check.Checker
 }
 
 // Suggest returns the name of the model that fits the functions of a history, or "".

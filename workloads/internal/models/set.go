@@ -153,14 +153,14 @@ func (s *setHistory) check(t *setTally) {
 func (s *setHistory) checkPresent(r *setRead, t *setTally) {
 	for _, value := range slices.Sorted(maps.Keys(r.elements)) {
 		e, times := s.byValue[value], r.elements[value]
-		switch {
-		case e == nil:
-			r.reportExtra(t.ev, class.Phantom, value, e, "no client ever added it")
-		case e.add.From > r.To:
-			r.reportExtra(t.ev, class.Phantom, value, e, "no client had begun to add it yet")
-		case e.add.Outcome == history.Fail:
-			r.reportExtra(t.ev, class.RefusedButDone, value, e, "the request to add it was rejected")
-		default:
+		var add *history.Call
+		if e != nil {
+			add = &e.add.Call
+		}
+		if kind, why := opcheck.WhyAbsent("add", add, r.To); why != "" {
+			t.ev.ReportWrong(kind, r.Operation, r.withAdd(e), "a set without "+opcheck.Short(value),
+				"A read%s returned element %s, although %s.", r.KeyPhrase("of"), opcheck.Short(value), why)
+		} else {
 			e.presentSince, e.wasRead = min(e.presentSince, r.To), true
 		}
 		if times > 1 {
@@ -177,14 +177,6 @@ func (r *setRead) withAdd(e *element) []*opcheck.Operation {
 		return []*opcheck.Operation{r.Operation}
 	}
 	return []*opcheck.Operation{r.Operation, e.add}
-}
-
-// reportExtra reports that r returned a value that cannot have been in the set. e may be nil.
-func (r *setRead) reportExtra(
-	ev *opcheck.Evaluation, kind class.Class, value string, e *element, why string,
-) {
-	ev.ReportWrong(kind, r.Operation, r.withAdd(e), "a set without "+opcheck.Short(value),
-		"A read%s returned element %s, although %s.", r.KeyPhrase("of"), opcheck.Short(value), why)
 }
 
 // checkLaterReads checks that e is in every read that began after e was known to be in the set.

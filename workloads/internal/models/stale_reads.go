@@ -19,20 +19,20 @@ import (
 // withReads returns the model for a store whose reads may be stale. As in a run, one checker checks
 // the changes and the final reads, and another checker checks all reads.
 func (m Model) withReads(promise sut.Reads) (Model, error) {
-	var checkers staleCheckers
+	var checkers checkerPair
 	switch m.Name {
 	case "register", "cas-register":
-		checkers = staleCheckers{convergedRegisters{m.checker},
+		checkers = checkerPair{convergedRegisters{m.checker},
 			newStaleReads(stale.Register, promise, "write", "put", "cas", "delete")}
 	case "set", "set-full", "eventual-set":
-		checkers = staleCheckers{eventualSet, newStaleReads(stale.Set, promise, "add")}
+		checkers = checkerPair{eventualSet, newStaleReads(stale.Set, promise, "add")}
 	case "counter", "eventual-counter":
 		checkers.Checker = m.checker
 		if m.Name == "counter" {
 			checkers.Checker = eventualCounter{m.checker}
 		}
 		if promise == sut.Sequential {
-			checkers.readChecker = sequentialCounts
+			checkers.second = sequentialCounts
 		}
 	default:
 		return m, fmt.Errorf("the model %s cannot check %s reads: --reads is for registers, sets and "+
@@ -40,13 +40,6 @@ func (m Model) withReads(promise sut.Reads) (Model, error) {
 	}
 	m.Name, m.checker = m.Name+"/"+string(promise), checkers
 	return m, nil
-}
-
-// staleCheckers is the checker of changes and final reads, together with the checker of all reads.
-// readChecker is nil if the embedded Checker does both.
-type staleCheckers struct {
-	check.Checker
-	readChecker check.Checker
 }
 
 // staleReads applies [stale.Checker] to a history that any tool may have recorded. It first

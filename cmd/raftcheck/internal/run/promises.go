@@ -36,6 +36,9 @@ func (s *Spec) choosePromises() error {
 	if err := p.Reads.Validate(); err != nil {
 		return settingError("reads", fmt.Errorf("reads %w", err))
 	}
+	if workloads.TraitsOf(s.Workload).LaggingReads {
+		s.Promises.Reads = sut.Eventual
+	}
 	if _, err := txn.ConsistencyNamed(p.Consistency); err != nil && p.Consistency != "" {
 		return settingError("consistency", err)
 	}

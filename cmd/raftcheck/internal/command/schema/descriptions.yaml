@@ -44,7 +44,7 @@ spec:
   framing: How to recognize the messages between nodes, for faults that affect single messages.
   faults: Faults of your own, by name.
   operations: Requests for further operations, which enable further workloads.
-  workloads: Requests for the store's own queues, sets and other objects.
+  workloads: Requests for the store's own logs, queues, sets and other objects.
   features: What the store promises about its operations, such as versions or atomic_range.
   versions: Where to find the version in a response, for the feature versions.
   leader_hint: A template that finds the leader in a refusal.
@@ -83,11 +83,15 @@ spec.operations:
   events: Returns the next events of a watch. Only a client program can watch.
   unwatch: Ends a watch. Only a client program can watch.
 spec.workloads:
+  log: The requests for append-only logs.
   queue: The requests for a queue.
   set: The requests for a set.
   counter: The requests for a counter.
   append: The request for transactions on lists.
   lease: The requests for leases.
+spec.workloads.log:
+  append: Appends a message to a log, and may return its offset.
+  read: Returns any number of messages from .Offset on. The outcome absent means that there are none.
 spec.workloads.queue:
   enqueue: Adds an element.
   dequeue: Removes and returns an element. The outcome absent means that the queue is empty.
@@ -245,6 +249,7 @@ operationSpec:
   lease: A template for the ID of the lease.
   ttl_ms: A template for the granted lifetime of the lease, in milliseconds.
   session: A template for the ID of the session.
+  offset: A template for the offset of the appended message. Optional.
   items: A template that yields the results as a JSON list.
   item: Templates that get an element of items as .Item.
 operationSpec.item:
@@ -252,6 +257,7 @@ operationSpec.item:
   found: A template that says whether the key exists.
   value: A template for the value of the item.
   version: A template for the version of the item.
+  offset: A template for the offset of the message in its log.
 programSpec:
   image: The image in which the client program runs.
   binary: The executable of the client program. With an image, it may be a script.

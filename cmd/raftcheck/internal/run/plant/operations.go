@@ -30,7 +30,9 @@ func (c *plantingClients) loseWrites() doFunc {
 		isIncrement := op.F == "add" && !hasFullValue
 		// The parts of the mixed workload respond differently. A key's first letter names its part.
 		kind := op.F + " " + op.Key[:min(len(op.Key), 1)]
-		canForge := hasFullValue && echoesArgument[kind] || isIncrement && highestCount[op.Key] > 0
+		// An append need not return its offset.
+		canForge := hasFullValue && (echoesArgument[kind] || op.F == "append") ||
+			isIncrement && highestCount[op.Key] > 0
 		if canForge && nodeServes[op.Node] && c.claimSlot() {
 			c.record(op)
 			if isIncrement {

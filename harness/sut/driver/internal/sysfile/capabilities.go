@@ -29,6 +29,7 @@ type OperationSpec struct {
 	Lease   tmpl.Text `json:"lease"`
 	TTL     tmpl.Text `json:"ttl_ms"`
 	Session tmpl.Text `json:"session"`
+	Offset  tmpl.Text `json:"offset"`
 	// Items gives a JSON list. The templates of Item see an element of that list as .Item.
 	Items tmpl.Text `json:"items"`
 	Item  struct {
@@ -36,6 +37,7 @@ type OperationSpec struct {
 		Found   tmpl.Text `json:"found"`
 		Value   tmpl.Text `json:"value"`
 		Version tmpl.Text `json:"version"`
+		Offset  tmpl.Text `json:"offset"`
 	} `json:"item"`
 }
 
@@ -44,7 +46,8 @@ func (o *OperationSpec) Templates() map[string]tmpl.Text {
 	all := map[string]tmpl.Text{
 		"value": o.Value, "version": o.Version, "more": o.More, "lease": o.Lease, "ttl_ms": o.TTL,
 		"session": o.Session, "items": o.Items, "item.key": o.Item.Key, "item.found": o.Item.Found,
-		"item.value": o.Item.Value, "item.version": o.Item.Version,
+		"item.value": o.Item.Value, "item.version": o.Item.Version, "offset": o.Offset,
+		"item.offset": o.Item.Offset,
 	}
 	maps.DeleteFunc(all, func(_ string, t tmpl.Text) bool { return t.Template == nil })
 	return all
@@ -166,6 +169,10 @@ func (s *Spec) validateWorkloads(errs *Errors) {
 			errs.AddIf(!given, at.At(name), "want a request for %s", op.Name)
 		}
 	}
+	if read, given := s.Workloads[LogWorkload]["read"]; given {
+		errs.AddIf(!mentions(read.From, ".Offset"), read.From,
+			"the request must use .Offset, the lowest offset that the response may have")
+	}
 	errs.AddIf(s.Program == nil && !s.Client.keyValue && len(s.statuses()) == 0, s.From,
 		"a system file without \"get\" and \"put\" needs \"status\", so that raftcheck can tell when "+
 			"a node is ready")
@@ -197,11 +204,7 @@ func (s *Spec) validateVersions(errs *Errors) {
 // validateSessions checks that requests which may be sent twice carry their session and sequence
 // number. Otherwise the store would rightly apply them twice, and be blamed for it.
 func (s *Spec) validateSessions(errs *Errors) {
-	usesSeq := func(v yamldoc.Value) bool {
-		text, _ := v.MarshalJSON() // it never fails
-		return strings.Contains(string(text), ".Seq")
-	}
-	if _, given := s.Operations["open_session"]; !given || usesSeq(s.From.At("headers")) {
+	if _, given := s.Operations["open_session"]; !given || mentions(s.From.At("headers"), ".Seq") {
 		return
 	}
 	retried := []*OpSpec{s.Put, s.CAS}
@@ -212,11 +215,33 @@ func (s *Spec) validateSessions(errs *Errors) {
 	}
 	for _, op := range retried {
 		if op != nil {
-			errs.AddIf(!usesSeq(op.From), op.From,
+			errs.AddIf(!mentions(op.From, ".Seq"), op.From,
 				"the request must use .Session and .Seq, because with \"open_session\" it may be sent "+
 					"twice")
 		}
 	}
+}
+
+// mentions reports whether a part of a file contains text.
+func mentions(v yamldoc.Value, text string) bool {
+	encoded, _ := v.MarshalJSON() // it never fails
+	return strings.Contains(string(encoded), text)
+}
+
+// ReadsLog reports whether r is the request that reads a log, which may be a gRPC stream.
+func (s *Spec) ReadsLog(r *OpSpec) bool {
+	read, given := s.Workloads[LogWorkload]["read"]
+	return given && r.From.Key == read.From.Key && r.From.Position() == read.From.Position()
+}
+
+// DeletesBlindly reports whether the response to a delete does not say if the key existed.
+func (s *Spec) DeletesBlindly() bool {
+	request, given := s.Operations["delete"]
+	return given && !request.hasRule(MeansAbsent)
+}
+
+func (o *OpSpec) hasRule(m Meaning) bool {
+	return slices.ContainsFunc(o.Answers, func(r Rule) bool { return r.Is == m })
 }
 
 // validate checks that the request has the templates of its operation, and no others.
@@ -230,11 +255,12 @@ func (r extraRequest) validate(errs *Errors) {
 		errs.AddIf(!slices.Contains(r.RequiredResults, name) && !slices.Contains(r.OptionalResults, name),
 			templates[name].From, "the response to %s has no %s: remove this key", r.Name, name)
 	}
-	// Without a rule for the negative response, every delete, for example, would report that its key
-	// existed.
-	returnsBool := r.SuccessField != "" || r.NegativeResult == "false"
-	hasNegativeRule := slices.ContainsFunc(r.Answers,
-		func(a Rule) bool { return a.Is == r.NegativeMeaning })
-	errs.AddIf(returnsBool && !hasNegativeRule, r.From,
+	// Without a rule for the negative response, every transaction, for example, would report that
+	// its condition held. A delete needs the rule only to return a version; see [Spec.DeletesBlindly].
+	needsRule := r.SuccessField != "" || r.NegativeResult == "false"
+	if r.Name == "delete" {
+		needsRule = r.Version.Template != nil
+	}
+	errs.AddIf(needsRule && !r.hasRule(r.NegativeMeaning), r.From,
 		"\"answers\" needs a rule with \"is: %s\"", r.NegativeMeaning)
 }

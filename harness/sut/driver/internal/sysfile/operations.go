@@ -129,6 +129,9 @@ func NativeOperations() map[string][]Operation {
 			{Name: "renew", NegativeMeaning: MeansAbsent, NegativeResult: "false"},
 			{Name: "revoke", NegativeMeaning: MeansAbsent, NegativeResult: "false"},
 			{Name: "read", ReadOnly: true, NegativeMeaning: MeansAbsent, NegativeResult: "false"}},
+		LogWorkload: {{Name: "append", OptionalResults: []string{"offset"}},
+			{Name: "read", ReadOnly: true, NegativeMeaning: MeansAbsent, NegativeResult: "[]",
+				RequiredResults: []string{"items", "item.offset", "item.value"}}},
 		"queue": {{Name: "enqueue"},
 			{Name: "dequeue", NegativeMeaning: MeansAbsent, NegativeResult: "null", OptionalResults: value}},
 		"set": {{Name: "add"},
@@ -136,6 +139,9 @@ func NativeOperations() map[string][]Operation {
 				OptionalResults: value}},
 	}
 }
+
+// LogWorkload is the name of the workload for append-only logs.
+const LogWorkload = "log"
 
 // programWorkloads lists the workloads that a program can serve.
 func programWorkloads() []string {

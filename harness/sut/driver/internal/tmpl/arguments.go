@@ -15,6 +15,7 @@ type Arguments struct {
 	Limit     int    `json:"limit,omitempty"`
 	Delta     int64  `json:"delta,omitempty"`
 	Version   uint64 `json:"version,omitempty"`
+	Offset    int64  `json:"-"` // where a read of a log begins
 	Txn       Txn    `json:"txn,omitzero"`
 	Steps     []Step `json:"steps,omitempty"` // of a plain_txn
 

@@ -31,7 +31,7 @@ const (
 // length.
 const prefixSize = 5
 
-// GRPC is a client for unary gRPC methods. The protocol is described in
+// GRPC is a client for gRPC methods. The protocol is described in
 // https://github.com/grpc/grpc/blob/master/doc/PROTOCOL-HTTP2.md.
 type GRPC struct {
 	http   *HTTP
@@ -46,12 +46,26 @@ func NewGRPC(to Endpoint, schema *Schema) *GRPC {
 // Close closes the connection. The next request connects again.
 func (c *GRPC) Close() { c.http.Close() }
 
-// Call calls a method such as "package.Service/Method" with a message in JSON. The body of the
-// response is a message in JSON, or the text of an error.
+// Call calls a unary method such as "package.Service/Method" with a message in JSON. The body of
+// the response is a message in JSON, or the text of an error.
 func (c *GRPC) Call(
 	ctx context.Context, name string, metadata map[string]string, body []byte,
 ) (Response, error) {
-	m, err := c.schema.find(name, func(service string) (*descriptors, error) {
+	return c.callJSON(ctx, name, metadata, body, false)
+}
+
+// CallOrStream is like [GRPC.Call], but the method may respond with a stream. The body is then a
+// list of the first messages of that stream; see [GRPC.listen].
+func (c *GRPC) CallOrStream(
+	ctx context.Context, name string, metadata map[string]string, body []byte,
+) (Response, error) {
+	return c.callJSON(ctx, name, metadata, body, true)
+}
+
+func (c *GRPC) callJSON(
+	ctx context.Context, name string, metadata map[string]string, body []byte, mayStream bool,
+) (Response, error) {
+	m, err := c.schema.find(name, mayStream, func(service string) (*descriptors, error) {
 		return c.fetchDescriptors(ctx, service, metadata)
 	})
 	if err != nil {
@@ -62,14 +76,13 @@ func (c *GRPC) Call(
 		return Response{}, sut.Failed(sut.Own(
 			fmt.Errorf("the body is not a valid %s: %w", m.Input().FullName(), err)))
 	}
-	resp, err := c.call(ctx, name, metadata, message)
+	resp, messages, err := c.call(ctx, name, metadata, message, m.IsStreamingServer())
 	if err != nil || resp.Error {
 		return resp, err
 	}
-	wire := resp.Body
-	resp.Body, err = m.decode(wire, true)
+	resp.Body, err = m.decodeAll(messages, true)
 	if bytes.Contains(resp.Body, []byte(`"0"`)) { // see [Response.Sparse]
-		resp.Sparse, err = m.decode(wire, false)
+		resp.Sparse, err = m.decodeAll(messages, false)
 	}
 	if err != nil {
 		return Response{}, sut.Unreadable(
@@ -79,19 +92,43 @@ func (c *GRPC) Call(
 	return resp, nil
 }
 
-// call is like [GRPC.Call] for messages in the wire format.
+// call sends a message in the wire format, and returns the messages of a successful response. There
+// is exactly one, unless isStream is set.
 func (c *GRPC) call(
-	ctx context.Context, name string, metadata map[string]string, message []byte,
-) (Response, error) {
-	headers := map[string]string{"TE": "trailers"}
+	ctx context.Context, name string, metadata map[string]string, message []byte, isStream bool,
+) (_ Response, messages [][]byte, _ error) {
+	headers, send := map[string]string{"TE": "trailers"}, c.http.Do
 	maps.Copy(headers, metadata)
-	httpResp, err := c.http.Do(ctx, Request{
+	if isStream {
+		send = c.listen
+	}
+	httpResp, err := send(ctx, Request{
 		Method: http.MethodPost, Path: "/" + name, Type: "application/grpc", Headers: headers,
 		Body: append(binary.BigEndian.AppendUint32([]byte{0}, uint32(len(message))), message...),
 	})
 	if err != nil {
-		return Response{}, err
+		return Response{}, nil, err
 	}
+	resp, err := statusOf(httpResp)
+	if err != nil || resp.Error {
+		return resp, nil, err
+	}
+	frames, rest := splitFrames(httpResp.Body)
+	switch {
+	case !isStream && (len(frames) != 1 || len(rest) > 0):
+		err = errors.New("the answer is not exactly one message")
+	case len(rest) > 0:
+		err = errors.New("the stream ends within a message")
+	}
+	messages = make([][]byte, len(frames))
+	for i := 0; err == nil && i < len(frames); i++ {
+		messages[i], err = decompress(frames[i], httpResp.Headers["grpc-encoding"])
+	}
+	return resp, messages, sut.Unreadable(err)
+}
+
+// statusOf returns the gRPC status of an HTTP response. The body is the text of an error, if any.
+func statusOf(httpResp Response) (Response, error) {
 	code, err := strconv.ParseUint(httpResp.Headers["grpc-status"], 10, 16)
 	if err != nil && httpResp.Status != http.StatusOK { // from a proxy, or a server that is not gRPC
 		return Response{Status: codeOfHTTP(httpResp.Status), Error: true, Headers: httpResp.Headers,
@@ -108,22 +145,31 @@ func (c *GRPC) call(
 			text = plain
 		}
 		resp.Body = []byte(text)
-		return resp, nil
 	}
-	if len(httpResp.Body) < prefixSize || httpResp.Body[0] > 1 ||
-		int(binary.BigEndian.Uint32(httpResp.Body[1:])) != len(httpResp.Body)-prefixSize {
-		return Response{}, sut.Unreadable(errors.New("the answer is not exactly one message"))
+	return resp, nil
+}
+
+// splitFrames returns the complete messages at the beginning of body, each with its header.
+func splitFrames(body []byte) (frames [][]byte, rest []byte) {
+	for len(body) >= prefixSize && body[0] <= 1 {
+		size := prefixSize + int64(binary.BigEndian.Uint32(body[1:]))
+		if size > int64(len(body)) {
+			break
+		}
+		frames, body = append(frames, body[:size]), body[size:]
 	}
-	resp.Body = httpResp.Body[prefixSize:]
-	if httpResp.Body[0] == 0 { // not compressed
-		return resp, nil
+	return frames, body
+}
+
+// decompress returns the message in a frame.
+func decompress(frame []byte, coding string) ([]byte, error) {
+	switch {
+	case frame[0] == 0: // not compressed
+		return frame[prefixSize:], nil
+	case coding == "" || coding == "identity":
+		return nil, errors.New("the answer is compressed, but names no encoding")
 	}
-	coding := httpResp.Headers["grpc-encoding"]
-	if coding == "" || coding == "identity" {
-		return Response{}, sut.Unreadable(errors.New("the answer is compressed, but names no encoding"))
-	}
-	resp.Body, err = httpbody.Decode(coding, resp.Body)
-	return resp, sut.Unreadable(err)
+	return httpbody.Decode(coding, frame[prefixSize:])
 }
 
 // codeOfHTTP returns the gRPC status of a response that has only an HTTP status, as gRPC's
@@ -157,7 +203,19 @@ func (m method) encode(body []byte) ([]byte, error) {
 	return proto.Marshal(message)
 }
 
-// decode converts a response from the wire format to JSON. With defaults, it includes fields with
+// decodeAll converts the messages of a response to JSON, which is a list for a stream.
+func (m method) decodeAll(messages [][]byte, defaults bool) (_ []byte, err error) {
+	if !m.IsStreamingServer() {
+		return m.decode(messages[0], defaults)
+	}
+	texts := make([][]byte, len(messages))
+	for i := 0; err == nil && i < len(messages); i++ {
+		texts[i], err = m.decode(messages[i], defaults)
+	}
+	return fmt.Appendf(nil, "[%s]", bytes.Join(texts, []byte(","))), err
+}
+
+// decode converts a message from the wire format to JSON. With defaults, it includes fields with
 // default values, so that a template can tell an empty value from a misspelled name.
 func (m method) decode(wire []byte, defaults bool) ([]byte, error) {
 	message := dynamicpb.NewMessage(m.Output())

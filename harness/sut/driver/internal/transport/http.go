@@ -42,11 +42,16 @@ type Request = httpclient.Request
 
 // Do sends a request and returns the response, whatever its status.
 func (c *HTTP) Do(ctx context.Context, r Request) (Response, error) {
+	return c.do(ctx, r, func(*http.Response) {})
+}
+
+// do is like [HTTP.Do], and calls beforeBody before it reads the body of the response.
+func (c *HTTP) do(ctx context.Context, r Request, beforeBody func(*http.Response)) (Response, error) {
 	req, err := httpclient.NewRequest(ctx, c.base, r)
 	if err != nil {
 		return Response{}, sut.Failed(fmt.Errorf("%s %s: %w", r.Method, r.Path, err))
 	}
-	result, err := c.roundTrip(req)
+	result, err := c.roundTrip(req, beforeBody)
 	if err == nil || sut.Definite(err) {
 		return result, err
 	}
@@ -57,12 +62,13 @@ func (c *HTTP) Do(ctx context.Context, r Request) (Response, error) {
 // Close closes the connection. The next request connects again.
 func (c *HTTP) Close() { c.client.Close() }
 
-func (c *HTTP) roundTrip(req *http.Request) (Response, error) {
+func (c *HTTP) roundTrip(req *http.Request, beforeBody func(*http.Response)) (Response, error) {
 	resp, err := c.client.Do(req)
 	if err != nil {
 		return Response{}, err
 	}
 	defer resp.Body.Close()
+	beforeBody(resp)
 	body, err := httpbody.Read(resp)
 	if err != nil {
 		return Response{}, err

@@ -74,9 +74,10 @@ func (c *GRPC) reflectFiles(
 ) (files []*descriptorpb.FileDescriptorProto, err error) {
 	request := protowire.AppendString(protowire.AppendTag(nil, field, protowire.BytesType), name)
 	var resp Response
+	var messages [][]byte
 	for _, version := range []string{"v1", "v1alpha"} {
 		name := "grpc.reflection." + version + ".ServerReflection/ServerReflectionInfo"
-		if resp, err = c.call(ctx, name, metadata, request); err != nil {
+		if resp, messages, err = c.call(ctx, name, metadata, request, false); err != nil {
 			return nil, err
 		}
 		if resp.Status != codeUnimplemented {
@@ -90,7 +91,7 @@ func (c *GRPC) reflectFiles(
 	case resp.Error:
 		return nil, fmt.Errorf("status %d: %.200q", resp.Status, resp.Body)
 	}
-	for _, response := range fieldValues(resp.Body, fileDescriptorResponse) {
+	for _, response := range fieldValues(messages[0], fileDescriptorResponse) {
 		for _, raw := range fieldValues(response, fileDescriptorProto) {
 			f := new(descriptorpb.FileDescriptorProto)
 			if err := proto.Unmarshal(raw, f); err != nil {

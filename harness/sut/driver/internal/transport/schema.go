@@ -32,7 +32,7 @@ type descriptors struct {
 	types *dynamicpb.Types
 }
 
-// method is a unary method, with the types that its messages may contain.
+// method is a method that takes one message, with the types that its messages may contain.
 type method struct {
 	protoreflect.MethodDescriptor
 	types *dynamicpb.Types
@@ -84,8 +84,9 @@ func link(files map[string]*descriptorpb.FileDescriptorProto) (*descriptors, err
 	return &descriptors{linked, dynamicpb.NewTypes(linked)}, nil
 }
 
-// Check returns an error if name cannot be the name of a unary method of the schema.
-func (s *Schema) Check(name string) error {
+// Check returns an error if name cannot be the name of a method of the schema. mayStream says
+// whether the method may respond with a stream.
+func (s *Schema) Check(name string, mayStream bool) error {
 	service, short, _ := strings.Cut(name, "/")
 	if !protoreflect.FullName(service).IsValid() || !protoreflect.Name(short).IsValid() {
 		return fmt.Errorf("%q: want a name like package.Service/Method", name)
@@ -93,13 +94,13 @@ func (s *Schema) Check(name string) error {
 	if s.compiled == nil {
 		return nil
 	}
-	_, err := s.compiled.method(name)
+	_, err := s.compiled.method(name, mayStream)
 	return err
 }
 
 // find returns a method. It calls reflect if the service is not known yet.
 func (s *Schema) find(
-	name string, reflect func(service string) (*descriptors, error),
+	name string, mayStream bool, reflect func(service string) (*descriptors, error),
 ) (m method, err error) {
 	service, _, _ := strings.Cut(name, "/")
 	d := s.compiled
@@ -111,18 +112,18 @@ func (s *Schema) find(
 		}
 		s.reflected.Store(service, d)
 	}
-	m, err = d.method(name)
+	m, err = d.method(name, mayStream)
 	return m, sut.Hopeless(err)
 }
 
-func (d *descriptors) method(name string) (method, error) {
+func (d *descriptors) method(name string, mayStream bool) (method, error) {
 	found, _ := d.files.FindDescriptorByName(protoreflect.FullName(strings.Replace(name, "/", ".", 1)))
 	m, ok := found.(protoreflect.MethodDescriptor)
 	switch {
 	case !ok:
 		return method{}, fmt.Errorf("there is no method %q%s", name,
 			phrase.Suggest(name, d.methodNames()))
-	case m.IsStreamingClient() || m.IsStreamingServer():
+	case m.IsStreamingClient() || m.IsStreamingServer() && !mayStream:
 		return method{}, fmt.Errorf("the method %s uses a stream, which needs a client program", name)
 	}
 	return method{m, d.types}, nil
