@@ -2,6 +2,7 @@ package harness
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -19,7 +20,8 @@ import (
 	"github.com/raftcheck/raftcheck/internal/timing"
 )
 
-// boot waits until every node responds, and the voters agree on the leader of each group.
+// boot waits until every node responds and has joined: the voters agree on the leader of each
+// group.
 func (r *run) boot(ctx context.Context, w *watcher) error {
 	ctx, cancel := context.WithTimeout(ctx, r.BootLimit)
 	defer cancel()
@@ -48,6 +50,9 @@ func (r *run) bootGroup(
 	defer cancel()
 	var bootErr error
 	warnAt := r.now() + bootWarningAfter
+	notReady := func(statuses map[sut.NodeID]sut.Status, waited time.Duration) *BootError {
+		return r.notReadyError(group, exits.started(), statuses, w.statusErrors(group), waited)
+	}
 	statuses, ok := w.await(ctx, group, func(statuses map[sut.NodeID]sut.Status) bool {
 		exits.recordResponses(statuses)
 		select {
@@ -61,7 +66,8 @@ func (r *run) bootGroup(
 			}
 		default:
 		}
-		if err := ownErrors.check(ctx, w.statusErrors(group)); err != nil && bootErr == nil {
+		err := cmp.Or(exits.startDue(ctx, statuses), ownErrors.check(ctx, w.statusErrors(group)))
+		if err != nil && bootErr == nil && ctx.Err() == nil {
 			bootErr = err
 			cancel()
 		}
@@ -69,11 +75,11 @@ func (r *run) bootGroup(
 		if agree {
 			r.system, w.system = system, system
 		} else {
-			r.Stopwatch.Doing(ownErrors.activity(r.bootCondition(statuses) + topology.InGroup(group)))
+			r.Stopwatch.Doing(ownErrors.activity(exits.condition(statuses) + topology.InGroup(group)))
 		}
 		if !agree && r.now() > warnAt && ctx.Err() == nil {
 			warnAt = history.Never // warn only once
-			why := r.notReadyError(group, statuses, w.statusErrors(group), bootWarningAfter)
+			why := notReady(statuses, bootWarningAfter)
 			r.Log.Warn("the nodes are not serving yet",
 				"reason", strings.ReplaceAll(why.Text, "\n", ". "))
 		}
@@ -88,27 +94,30 @@ func (r *run) bootGroup(
 	case ok:
 		return nil
 	case errors.Is(ctx.Err(), context.DeadlineExceeded):
-		return ownErrors.unlessStarved(
-			exits.withExits(r.notReadyError(group, statuses, w.statusErrors(group), r.BootLimit)))
+		return ownErrors.unlessStarved(exits.withExits(notReady(statuses, r.BootLimit)))
 	case timing.IsStalled(ctx):
-		waited := (r.now() - ownErrors.began).Round(time.Second)
-		return exits.withExits(r.notReadyError(group, statuses, w.statusErrors(group), waited))
+		return exits.withExits(notReady(statuses, (r.now() - ownErrors.began).Round(time.Second)))
 	}
 	return context.Cause(ctx)
 }
 
-// bootCondition says what a cluster that does not serve yet is waiting for.
-func (r *run) bootCondition(statuses map[sut.NodeID]sut.Status) string {
-	var silent []string
-	for _, n := range r.system.Reachable(r.cluster.Nodes()) {
-		if _, responded := statuses[n.ID]; !responded {
+// condition says what a cluster that does not serve yet is waiting for.
+func (b *bootExits) condition(statuses map[sut.NodeID]sut.Status) string {
+	var silent, outside []string
+	for _, n := range b.started() {
+		if st, responded := statuses[n.ID]; !responded {
 			silent = append(silent, string(n.ID))
+		} else if st.Role == topology.NotJoined {
+			outside = append(outside, string(n.ID))
 		}
 	}
-	if silent == nil {
-		return "the nodes to agree on a leader"
+	switch {
+	case silent != nil:
+		return strings.Join(silent, ", ") + " to serve"
+	case outside != nil:
+		return strings.Join(outside, ", ") + " to join the cluster"
 	}
-	return strings.Join(silent, ", ") + " to serve"
+	return "the nodes to agree on a leader"
 }
 
 // BootError reports that a cluster did not start to serve.
@@ -169,16 +178,17 @@ func asBootError(err error, spec cluster.Spec) error {
 		Text: fmt.Sprintf("node %s stopped %s as soon as it was started", node, code)}
 }
 
-// notReadyError returns an error that names a node that was not ready within limit, and the reason.
+// notReadyError returns an error that names one of nodes that was not ready within limit, and why.
 func (r *run) notReadyError(
-	group string, statuses map[sut.NodeID]sut.Status, errs map[sut.NodeID]error, limit time.Duration,
+	group string, nodes []sut.Node, statuses map[sut.NodeID]sut.Status, errs map[sut.NodeID]error,
+	limit time.Duration,
 ) *BootError {
 	system, _ := bootAgreement(statuses, len(statuses), r.system, group)
 	if why := accessProblem(statuses, &system); why != "" && len(statuses) == len(r.cluster.Nodes()) {
 		return &BootError{
 			Text: fmt.Sprintf("exactly one primary was expected, but after %v %s", limit, why)}
 	}
-	for _, n := range r.system.Reachable(r.cluster.Nodes()) {
+	for _, n := range nodes {
 		var text string
 		switch st, responded := statuses[n.ID]; {
 		case !responded:
@@ -186,6 +196,10 @@ func (r *run) notReadyError(
 				n.ID, topology.InGroup(group), limit, errs[n.ID])
 		case system.IsOutside(group, n.ID):
 			continue
+		case st.Role == topology.NotJoined:
+			text = fmt.Sprintf("node %s did not join the cluster within %v\nIt says that it is a "+
+				"follower, but does not return a key that the leader has. Check how it finds its peers", n.ID,
+				limit)
 		case st.Leader == "" && !r.system.Leaderless && r.system.Kinds.Of(n.ID).Votes:
 			text = fmt.Sprintf("node %s was running, but still had no leader%s after %v", n.ID,
 				topology.InGroup(group), limit)

@@ -42,6 +42,7 @@ type bootExits struct {
 // bootingNode is what a node has done during the boot.
 type bootingNode struct {
 	id           sut.NodeID
+	awaits       []sut.NodeID // the nodes that it waits for; nil once it has been started
 	mayRestart   bool
 	hasResponded bool // at any time
 	isUp         bool // it has responded since its last exit
@@ -57,8 +58,11 @@ func newBootExits(r *run) *bootExits {
 	d := deploy.Of(r.Spec.System)
 	b := &bootExits{run: r, lastProgress: r.now(), hasServices: d != nil && len(d.Others) > 0}
 	for i, n := range r.cluster.Nodes() {
-		b.nodes = append(b.nodes,
-			&bootingNode{id: n.ID, mayRestart: d != nil && i < len(d.Nodes) && d.Nodes[i].Restarts})
+		node := &bootingNode{id: n.ID, mayRestart: d != nil && i < len(d.Nodes) && d.Nodes[i].Restarts}
+		if _, ok := r.cluster.Host(n.ID).(firstStarter); ok {
+			node.awaits = r.Spec.System.Command(n, r.cluster.Nodes()).After
+		}
+		b.nodes = append(b.nodes, node)
 	}
 	return b
 }
@@ -104,7 +108,11 @@ func (b *bootExits) restart(ctx context.Context, w *watcher, e cluster.Exit) boo
 	}
 	w.send(ctx, observation(r.now(), logalarm.BootRestart, string(n.id),
 		map[string]int{"code": e.Code, "crashes": r.alarms.endProcess(n.id)}))
-	if err := r.cluster.Host(n.id).Start(ctx); err != nil {
+	start := startFirst
+	if n.hasResponded {
+		start = func(ctx context.Context, h cluster.Host) error { return h.Start(ctx) }
+	}
+	if err := start(ctx, r.cluster.Host(n.id)); err != nil {
 		// If the node exited again, the caller receives that exit next and handles it.
 		r.Log.Debug("restart a node", "node", n.id, "error", err)
 	}

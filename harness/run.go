@@ -53,7 +53,7 @@ func Run(ctx context.Context, t *Test) (*Outcome, error) {
 	})
 	if err != nil {
 		return &Outcome{Interrupted: ctx.Err() != nil, TornDown: closedChannel()},
-			withCrashReport(asBootError(err, spec), spec, patterns)
+			withCrashReport(withOrderAdvice(asBootError(err, spec), spec), spec, patterns)
 	}
 	r := &run{Test: t, cluster: c, patterns: patterns, alarms: alarms, began: time.Now(),
 		system: capability.Of(t.Spec.System)}
@@ -145,7 +145,7 @@ func (r *run) drive(ctx context.Context) error {
 		if collectErr := r.collectLogs(ctx); collectErr != nil {
 			r.Log.Warn("cannot collect the logs of a failed boot", "error", collectErr)
 		}
-		return withCrashReport(err, r.Spec, r.patterns)
+		return withCrashReport(withOrderAdvice(err, r.Spec), r.Spec, r.patterns)
 	}
 	rec, err := r.Begin(nodes)
 	if err != nil {

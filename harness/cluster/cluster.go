@@ -66,8 +66,8 @@ type Runtime interface {
 	// missing and contains a hint. Check leaves nothing behind.
 	Check(ctx context.Context) error
 	// Up starts all nodes concurrently and returns when their processes run; the caller checks
-	// whether they serve. After an error nothing is left behind. The caller must call Down on the
-	// Cluster.
+	// whether they serve, and starts the nodes that have [sut.Command.After]. After an error nothing
+	// is left behind. The caller must call Down on the Cluster.
 	Up(ctx context.Context, spec Spec) (Cluster, error)
 }
 

@@ -27,12 +27,17 @@ type Command struct {
 	// If a system writes its data to its working directory, WorkDir must be inside DataDir.
 	WorkDir string
 
+	// Files has the contents of files that exist when the process starts, by their absolute paths.
+	Files map[string]string
+	// FirstArgs follow Args when the node starts for the first time, or joins with an empty disk.
+	FirstArgs []string
+	// After lists the nodes that must be ready before this node starts.
+	After []NodeID
+
 	// The fields below need the Docker runtime.
 
 	// User replaces the user of the image: a name or a number, perhaps followed by ":" and a group.
 	User string
-	// Files has the contents of files that exist when the process starts, by their absolute paths.
-	Files map[string]string
 	// Writable lists further directories that get volumes, which belong to the user of the process.
 	// They survive an upgrade, and disk faults do not affect them.
 	Writable []string

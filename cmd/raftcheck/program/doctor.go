@@ -22,6 +22,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/report"
 	"github.com/raftcheck/raftcheck/internal/system/attachspec"
+	"github.com/raftcheck/raftcheck/internal/system/deploy"
 	"github.com/raftcheck/raftcheck/internal/text/shell"
 	"github.com/raftcheck/raftcheck/nemesis"
 )
@@ -184,10 +185,11 @@ func probeSystem(
 		fmt.Fprintln(out, "solve the problems of the setup, and run doctor again")
 		return exit.With(exit.Unknown, nil)
 	default:
-		next := config.Default()
-		next.System, next.Runtime = userCfg.System, userCfg.Runtime
-		next.SystemOptions = q.Config.SystemOptions // without secrets
-		next.Binary, next.Image, next.Dockerfile = userCfg.Binary, userCfg.Image, userCfg.Dockerfile
+		next := settings.OnlySystem(userCfg)
+		next.SystemOptions, next.Nodes = q.Config.SystemOptions, q.Config.Nodes // without secrets
+		if q.Capabilities.Kinds != nil || deploy.Of(q.System) != nil || !q.Rights().CreatesNodes {
+			next.Nodes = config.Default().Nodes // the file sets the number
+		}
 		if !q.Rights().CreatesNodes {
 			fmt.Fprintln(out, "doctor injected no fault; to test with the faults above: raftcheck test",
 				settings.Arguments(next))

@@ -25,6 +25,7 @@ type node struct {
 	c     *localCluster
 	dir   string // its directory below the run's directory
 	group controlGroup
+	files map[string]string // the files that have been written since the last wipe
 
 	agentStreams *streams   // the standard streams of the agent
 	pipes        *pod.Pipes // copy the node's output to its log
@@ -66,6 +67,9 @@ func (n *node) program() string { return cmp.Or(n.c.spec.Images[n.ID()], n.c.spe
 
 // Start implements [pod.Runner].
 func (n *node) Start(ctx context.Context, s pod.Start) (started bool, err error) {
+	if err := n.writeFiles(ctx, s.Command); err != nil {
+		return false, err
+	}
 	data, err := n.mountDisk(ctx)
 	if err != nil {
 		return false, err
@@ -133,7 +137,7 @@ func (n *node) launch(
 	n.SetDirs(wire.UsageArgs{Data: s.Command.DataDir})
 	oomKillsBefore := n.group.oomKills()
 	return n.c.supervisor.startProcess(ctx, request{Op: opNode, Name: string(n.ID()), Program: program,
-		Argv: argv, Env: env,
+		Argv: argv, Env: env, Files: filesToMount(s.Command),
 		DataDir: s.Command.DataDir, Data: data, Tasks: n.group.taskFiles(), Group: n.group.Unified,
 		WorkDir: s.Command.WorkDir, StartStopped: s.Stopped,
 	}, func(ev event) {
@@ -197,6 +201,7 @@ func (n *node) mountDisk(ctx context.Context) (string, error) {
 
 // Wipe implements [pod.Runner].
 func (n *node) Wipe(ctx context.Context) error {
+	n.files = nil
 	if n.c.spec.Disk {
 		return n.openDisk(ctx, true)
 	}

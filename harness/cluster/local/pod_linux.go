@@ -54,7 +54,7 @@ func buildRoot(spec podSpec) error {
 		return fmt.Errorf("mount a tmpfs: %w", err)
 	}
 	for _, dir := range sharedDirs() {
-		if err := shareDir(dir, root+dir); err != nil {
+		if err := share(dir, root+dir); err != nil {
 			return err
 		}
 	}
@@ -110,27 +110,29 @@ func mountPodFiles(spec podSpec) error {
 	return bind(hosts, spec.Root+"/etc/hosts")
 }
 
-// shareDir mounts a directory of the host read-only. It copies a symbolic link, and ignores a
-// missing directory.
-func shareDir(dir, target string) error {
-	info, err := os.Lstat(dir)
-	if errors.Is(err, fs.ErrNotExist) {
+// share mounts a file or directory of the host read-only. It copies a symbolic link, and ignores a
+// missing file.
+func share(path, target string) error {
+	info, err := os.Lstat(path)
+	switch {
+	case errors.Is(err, fs.ErrNotExist):
 		return nil
-	}
-	if err != nil {
+	case err != nil:
 		return err
-	}
-	if info.Mode()&fs.ModeSymlink != 0 {
-		to, err := os.Readlink(dir)
+	case info.Mode()&fs.ModeSymlink != 0:
+		to, err := os.Readlink(path)
 		if err != nil {
 			return err
 		}
 		return os.Symlink(to, target)
+	case !info.IsDir():
+		err = bindFile(path, target)
+	default:
+		if err = os.Mkdir(target, 0o755); err == nil {
+			err = bind(path, target)
+		}
 	}
-	if err := os.Mkdir(target, 0o755); err != nil {
-		return err
-	}
-	if err := bind(dir, target); err != nil {
+	if err != nil {
 		return err
 	}
 	return makeReadOnly(target)

@@ -39,6 +39,8 @@ type request struct {
 	// in the pod that is mounted at DataDir.
 	DataDir string `json:"data_dir,omitempty"`
 	Data    string `json:"data,omitempty"`
+	// Files are the paths at which files of the directory filesName are mounted.
+	Files []string `json:"files,omitempty"`
 	// Tasks lists the tasks files of cgroup v1 that the node's process joins; Group is its directory
 	// in cgroup v2, or empty.
 	Tasks []string `json:"tasks,omitempty"`
@@ -78,6 +80,8 @@ const (
 	podNext    = podDir + "/next"
 	// dataName is the directory on the disk that is mounted at a node's DataDir.
 	dataName = "data"
+	// filesName is the directory on the disk with the node's files that are outside its DataDir.
+	filesName = "files"
 	// podFaultFS is where the node's data is mounted through the file system that injects faults.
 	podFaultFS = podDir + "/broken"
 )

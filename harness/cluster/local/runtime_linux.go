@@ -74,10 +74,9 @@ func (r *Runtime) Up(ctx context.Context, spec cluster.Spec) (cluster.Cluster, e
 	}
 	example := sut.Node{ID: "n1", Addr: pod.Address(subnet(), pod.FirstNode)}
 	if cmd := spec.System.Command(example, []sut.Node{example}); cmd.User != "" || cmd.Unconfined ||
-		len(cmd.Files)+len(cmd.Writable) > 0 {
+		len(cmd.Writable) > 0 {
 		return nil, &Error{Problem: "the system uses node settings that work only in containers",
-			Advice: "use --runtime docker, or remove node.user, node.files, node.writable and " +
-				"node.unconfined"}
+			Advice: "use --runtime docker, or remove node.user, node.writable and node.unconfined"}
 	}
 	begin := time.Now()
 	c, err := newCluster(r.cfg, spec)

@@ -100,6 +100,9 @@ func (s *supervisor) startNode(req request, stdout, stderr *os.File) (*exec.Cmd,
 		if err := enterPod(agentPID); err != nil {
 			return err
 		}
+		if err := mountFiles(req.Files); err != nil {
+			return err
+		}
 		if err := mountData(req.DataDir, req.Data, cmd.Dir); err != nil {
 			return err
 		}

@@ -29,7 +29,13 @@ func (l *layout) command(self sut.Node, all []sut.Node) (sut.Command, error) {
 func (l *layout) commandAt(data tmpl.NodeData, node sysfile.NodeSpec) (c sut.Command, err error) {
 	c = sut.Command{WorkDir: node.WorkDir, User: node.User, Writable: node.Writable,
 		Unconfined: sysfile.IsTrue(node.Unconfined)}
-	var errs [5]error
+	for _, kind := range l.spec.KindOf(data.Node).After {
+		for _, n := range data.Kinds[kind] {
+			c.After = append(c.After, sut.NodeID(n.ID))
+		}
+	}
+	var errs [6]error
+	c.FirstArgs, errs[5] = tmpl.RenderArgs(node.FirstArgs, data)
 	c.DataDir, errs[4] = l.dataDirOf(data)
 	c.Entrypoint, errs[0] = tmpl.RenderArgs(node.Entrypoint, data)
 	c.Args, errs[1] = tmpl.RenderArgs(node.Args, data)

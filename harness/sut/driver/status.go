@@ -25,6 +25,7 @@ type monitor struct {
 	mu          sync.Mutex          // guards the fields below
 	passedProbe map[sut.NodeID]bool // nodes that returned the value of the probe
 	everReady   map[sut.NodeID]bool // nodes whose status has been returned
+	hasJoined   map[sut.NodeID]bool // voters that have had a leader
 	// lastLeader has for each group the status of the last node that reported being its leader.
 	lastLeader map[string]sut.Status
 }
@@ -32,22 +33,35 @@ type monitor struct {
 func newMonitor(b *requestBackend, source statusSource) *monitor {
 	return &monitor{spec: b.spec, layout: b.layout, scope: b.scope, setup: b.setup, source: source,
 		passedProbe: map[sut.NodeID]bool{}, everReady: map[sut.NodeID]bool{},
-		lastLeader: map[string]sut.Status{}}
+		hasJoined: map[sut.NodeID]bool{}, lastLeader: map[string]sut.Status{}}
 }
 
 // Status implements [sut.System]. If voters have no status, a node that serves is ready once it
 // returns a probe value that was written before. Any other node without a status is ready once its
 // port is open.
 func (s *System) Status(ctx context.Context, n sut.Node) (sut.Status, error) {
-	return s.monitor.nodeStatus(ctx, n)
+	m := s.monitor
+	st, isLeaderAssumed, err := m.nodeStatus(ctx, n)
+	m.mu.Lock()
+	isInDoubt := isLeaderAssumed && !m.hasJoined[n.ID]
+	m.mu.Unlock()
+	if isInDoubt && m.hasNotJoined(ctx, n, st.Leader) {
+		st.Role, st.Leader = topology.NotJoined, ""
+	}
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.hasJoined[n.ID] = m.hasJoined[n.ID] || st.Leader != ""
+	return st, err
 }
 
-func (m *monitor) nodeStatus(ctx context.Context, n sut.Node) (sut.Status, error) {
+// nodeStatus returns the status of n. isLeaderAssumed says that n did not name the leader in it.
+func (m *monitor) nodeStatus(
+	ctx context.Context, n sut.Node,
+) (st sut.Status, isLeaderAssumed bool, _ error) {
 	// If only a load balancer is reachable, its status stands in for the status of every node.
 	if a := m.spec.Attach; a.HidesNodes() {
 		n = sut.Node{ID: a.BalancerID()}
 	}
-	var st sut.Status
 	var request string
 	ctx = withLastRequest(ctx, &request)
 	self := m.layout.nodeDataOf(n).Node
@@ -66,7 +80,8 @@ func (m *monitor) nodeStatus(ctx context.Context, n sut.Node) (sut.Status, error
 		st.Members, err = m.layout.groupMembers(st.Members)
 	}
 	if err != nil {
-		return sut.Status{}, m.statusError(n, kind, request, m.setup.repairAfterError(ctx, n, err))
+		err = m.setup.repairAfterError(ctx, n, err)
+		return sut.Status{}, false, m.statusError(n, kind, request, err)
 	}
 	if m.spec.IncludesPrimary(kind) && m.spec.ReportsLeader(kind) {
 		role := cmp.Or(st.Role, topology.RoleOf(n.ID, st.Leader))
@@ -78,12 +93,13 @@ func (m *monitor) nodeStatus(ctx context.Context, n sut.Node) (sut.Status, error
 	st.ID = n.ID
 	if !kind.IsVoter() {
 		// A gateway may pass on the status of a voter, so drop the role, the term and the indexes.
-		return sut.Status{ID: n.ID, Version: st.Version, Access: st.Access}, nil
+		return sut.Status{ID: n.ID, Version: st.Version, Access: st.Access}, false, nil
 	}
 	if m.spec.RoleFromAccess(kind) && !m.spec.Leaderless() {
 		st.Role = topology.RoleByAccess(st.Access)
 	}
-	return m.completeStatus(st, kind.Status, sut.GroupFrom(ctx)), nil
+	complete := m.completeStatus(st, kind.Status, sut.GroupFrom(ctx))
+	return complete, st.Leader == "" && complete.Leader != "" && complete.Leader != n.ID, nil
 }
 
 // checkPort returns an error if n does not accept a connection on port. Port 0 is not checked.
@@ -130,7 +146,8 @@ func (m *monitor) cannotNameLeader(st sut.Status, from *sysfile.StatusSpec) bool
 	return st.Role == topology.Follower && st.Leader == "" && m.spec.FollowersReportOnlyRole(from)
 }
 
-// probeKey is written once, before the clients start, if nodes do not report their status.
+// probeKey is written once, before the clients start, if nodes do not report their status or
+// their leader.
 const probeKey = "raftcheck_ready"
 
 // probe checks that n serves reads. Until n has returned probeKey once, probe writes the key and

@@ -21,6 +21,8 @@ func CheckShell(a Action, entrypoint, args []string) error {
 		return nil
 	case a.Kind == Exec:
 		return checkPassedOn(entrypoint, a.Args[1:], "exec")
+	case a.Kind == "": // the first start of a node
+		return checkPassedOn(slices.Concat(entrypoint, args), a.ExtraArgs, "node.first_args")
 	case len(a.Args) > 0:
 		args = a.Args
 	}

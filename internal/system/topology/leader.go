@@ -5,6 +5,8 @@ const (
 	Leader    = "leader"
 	Follower  = "follower"
 	Candidate = "candidate"
+	// NotJoined replaces the role of a booting node that does not receive the writes of the leader.
+	NotJoined = "not joined"
 )
 
 // Leads reports whether a node that reports a role claims to be the leader. Several nodes may do so

@@ -123,7 +123,7 @@ func (l *Line) add(r *Run) {
 	}
 	if r.Outcome == failure.NotRun {
 		why := strings.Join(r.Reasons(), "; ")
-		l.Why, l.Dir = []string{why}, r.Dir
+		l.Why, l.Dir, l.Booting = []string{why}, r.Dir, r.Booting
 		if !r.OutOfBudget {
 			l.whyMissing = collect.AppendUnique(l.whyMissing,
 				cmp.Or(strings.Join(r.Why, "; "), "it did not run to completion"))

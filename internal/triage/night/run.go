@@ -44,6 +44,8 @@ type Run struct {
 	Outcome failure.Outcome `json:"outcome"`
 	// OutOfBudget reports that the budget left no time for the run.
 	OutOfBudget bool `json:"out_of_budget,omitempty"`
+	// Booting reports that the budget ended while the cluster of the run had not started yet.
+	Booting bool `json:"booting,omitempty"`
 	// Cut reports that the budget ended the run early, so that it rules out no failure.
 	Cut bool `json:"cut,omitempty"`
 	// Why explains the outcome, with a line for each promise. Known names the known issues that

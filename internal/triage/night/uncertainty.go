@@ -58,7 +58,9 @@ func (s *Results) Uncertainties() (all []Uncertainty) {
 		case l.Search && l.Outcome == failure.NotRun:
 			u := Uncertainty{Text: "the " + l.Name + " made no run: " + strings.Join(l.Why, "; "),
 				ToDo: RaiseBudget}
-			if len(l.whyMissing) > 0 {
+			if l.Booting {
+				u.ToDo = "find out whether the boot hangs; the logs of the nodes are in " + l.Dir
+			} else if len(l.whyMissing) > 0 {
 				u.ToDo = s.adviceToFinish()
 			}
 			all = append(all, u)

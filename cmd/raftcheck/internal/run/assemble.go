@@ -301,6 +301,15 @@ func (s *Spec) clients(
 	})
 }
 
+// ClientsOf starts further clients in c, which follow another text of the system file.
+func (s Spec) ClientsOf(
+	ctx context.Context, c cluster.Cluster, systemText string,
+) (harness.Clients, error) {
+	began := time.Now()
+	s.ref.Spec = systemText
+	return s.clients(ctx, c, func() time.Duration { return time.Since(began) })
+}
+
 // nodesAndSpares returns the nodes of a cluster, and the spares that may become members.
 func nodesAndSpares(c cluster.Cluster) []sut.Node {
 	if r, ok := c.(cluster.Reserve); ok {

@@ -144,7 +144,7 @@ func checkReading(
 
 // Report returns the report.
 func (c *CheckedRun) Report() *report.Report {
-	return report.Build(report.Input{
+	r := report.Build(report.Input{
 		Run: c.describe(), History: c.recorded.history,
 		Verdict: c.Verdict.Validity, Why: c.Verdict.Reason,
 		Results: c.recorded.translateResults(c.History, c.Verdict.Results),
@@ -152,6 +152,8 @@ func (c *CheckedRun) Report() *report.Report {
 		Interrupted: c.interrupted, Failure: c.failure, Unhealed: c.unhealed, Dir: c.Run.FS(),
 		MarkKnown: markKnown(c.known, c.History.Header),
 	})
+	r.Unsynced = describeUnsynced(c.History, r)
+	return r
 }
 
 // Checkers returns the checkers that checked the run, in the order of their results.

@@ -159,6 +159,14 @@ type Result struct {
 // CPU returns the CPU time of the run, as far as it was measured.
 func (r Result) CPU() time.Duration { return timing.CPU(r.Phases).Total() }
 
+// BootTime returns how long the run has waited for its nodes to serve.
+func (r Result) BootTime() time.Duration {
+	if i := slices.IndexFunc(r.Phases, func(p timing.Phase) bool { return p.Name == "boot" }); i >= 0 {
+		return r.Phases[i].Took
+	}
+	return 0
+}
+
 // Settings returns the settings that were saved with the run.
 func (r Result) Settings() config.Config { return SettingsOf(r.header) }
 

@@ -3,7 +3,9 @@ package run
 import (
 	"context"
 	"fmt"
+	"regexp"
 	"slices"
+	"strings"
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/setup/settings"
 	"github.com/raftcheck/raftcheck/harness/check"
@@ -14,7 +16,7 @@ import (
 )
 
 // explainByUnsetKeys returns advice on each key that the system file of a run lacks, and that may
-// explain an outage for which the run is invalid.
+// explain an outage or a failed restart for which the run is invalid.
 func explainByUnsetKeys(
 	ctx context.Context, h *history.History, v *check.Verdict,
 ) (advice []string) {
@@ -24,8 +26,14 @@ func explainByUnsetKeys(
 		})
 	}
 	cfg := SettingsOf(h.Header)
-	if cfg.SystemSpec == "" || h.Header.Planted != "" ||
-		!isBroken(check.Availability{}) && !isBroken(check.Recovery{}) {
+	if cfg.SystemSpec == "" || h.Header.Planted != "" {
+		return nil
+	}
+	if node := refusedItsData(v); node != "" && !strings.Contains(cfg.SystemSpec, "first_args") {
+		return []string{node + ` did not start again with its data. If one of its arguments is only ` +
+			`for a node's first start, move it to "node.first_args" in the system file.`}
+	}
+	if !isBroken(check.Availability{}) && !isBroken(check.Recovery{}) {
 		return nil
 	}
 	file, _ := yamldoc.Parse(cfg.System, cfg.SystemSpec) // the system was opened from this text
@@ -44,6 +52,23 @@ func explainByUnsetKeys(
 			`"election_timeout". If the store may take longer, set that key; doctor measures it.`)
 	}
 	return advice
+}
+
+// isNotNew matches the last words of a node that was told to form or join a cluster again.
+var isNotNew = regexp.MustCompile(`(?i)already (been )?(a member|bootstrap|contain|exist|ha[sv]|` +
+	`initiali|join|part of)|first (boot|run|start)|not empty|existing (cluster|data|state)|` +
+	`new clusters?\b`)
+
+// refusedItsData returns a node that exited at a restart because it was no longer new, or "".
+func refusedItsData(v *check.Verdict) string {
+	for _, res := range v.Results {
+		for _, f := range res.Findings {
+			if x := f.Exit; x != nil && x.Booting && !x.CrashState && isNotNew.MatchString(f.Summary()) {
+				return f.Node
+			}
+		}
+	}
+	return ""
 }
 
 // lostAfterRestart returns the nodes that served clients, but not after their last exit.

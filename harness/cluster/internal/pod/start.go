@@ -2,6 +2,8 @@ package pod
 
 import (
 	"context"
+	"net/netip"
+	"slices"
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/cluster"
@@ -11,26 +13,60 @@ import (
 	"github.com/raftcheck/raftcheck/internal/faultinfo/action"
 	"github.com/raftcheck/raftcheck/internal/faultinfo/crashstate"
 	"github.com/raftcheck/raftcheck/internal/observe/coverage"
+	"github.com/raftcheck/raftcheck/internal/observe/footprint"
+	"github.com/raftcheck/raftcheck/internal/stdext/wait"
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
 
 // Start implements [cluster.Host].
-func (p *Pod) Start(ctx context.Context) error {
+func (p *Pod) Start(ctx context.Context) error { return p.startIfGone(ctx, p.start) }
+
+// StartFirst is like [Pod.Start] for a node that has never served.
+func (p *Pod) StartFirst(ctx context.Context) error { return p.startIfGone(ctx, p.startFirst) }
+
+func (p *Pod) startIfGone(ctx context.Context, start func(context.Context) error) error {
 	return p.change("start", func() error {
 		n, err := p.Agent.State(ctx)
 		if err != nil || n.State != wire.Gone {
 			return err
 		}
-		return p.start(ctx)
+		return start(ctx)
 	})
 }
 
-// Boot starts the node for the first time, as a member of the cluster.
+// Boot starts the node for the first time, as a member of the cluster. If the node has to wait for
+// other nodes, the harness calls [Pod.StartFirst] later, since only it can tell when they are ready.
 func (p *Pod) Boot(ctx context.Context) error {
 	return p.WithLock(func() error {
-		p.command = new(p.set.command(p.Node))
-		return p.Explain(p.start(ctx))
+		if p.command = new(p.set.command(p.Node)); len(p.command.After) > 0 {
+			return nil
+		}
+		return p.Explain(p.startFirst(ctx))
 	})
+}
+
+// startFirst is [Pod.start] with the arguments of the first start.
+func (p *Pod) startFirst(ctx context.Context) error {
+	return p.startFor(ctx, action.Action{ExtraArgs: p.command.FirstArgs})
+}
+
+// dependencyWait is how long the restart of a node waits for the nodes that it needs. A fault may
+// keep them down, and its heal may wait for this restart.
+const dependencyWait = 15 * time.Second
+
+// awaitDependencies waits until the nodes of [sut.Command.After] listen on a port, since a heal may
+// be restarting them at the same time.
+func (p *Pod) awaitDependencies(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(ctx, dependencyWait)
+	defer cancel()
+	for _, id := range p.command.After {
+		_ = wait.Until(ctx, wait.Interval, func() bool { // the node starts in any case
+			used, err := p.set.pods[id].Footprint(ctx, footprint.Args{})
+			return err != nil || slices.ContainsFunc(used.Listens, func(l netip.AddrPort) bool {
+				return !l.Addr().IsLoopback()
+			})
+		})
+	}
 }
 
 // start starts the node, which has no process. A clock skew that is in effect applies to the new
@@ -48,6 +84,7 @@ func (p *Pod) startFor(ctx context.Context, a action.Action) error {
 	if err := p.prepareAgent(ctx); err != nil {
 		return err
 	}
+	p.awaitDependencies(ctx)
 	s := Start{Command: *p.command, Action: a, Next: p.upgrade != originalBuild}
 	if p.upgrade == upgradePending {
 		s.Preface = beside.UpgradeLine(p.ID(), p.set.spec.Next)
@@ -129,7 +166,7 @@ func (p *Pod) Join(ctx context.Context, cmd sut.Command) error {
 			return err
 		}
 		p.command, p.joined = &cmd, true
-		return p.start(ctx)
+		return p.startFirst(ctx)
 	})
 }
 

@@ -129,6 +129,8 @@ type Report struct {
 	KeptReads string `json:"kept_reads,omitempty"`
 	// UnsetKeys has advice on each key that the system file lacks, and that may explain a finding.
 	UnsetKeys []string `json:"unset_keys,omitempty"`
+	// Unsynced is a warning if voters have hardly synced their disks, with a command that tests it.
+	Unsynced string `json:"unsynced,omitempty"`
 	// Failure describes a failure of the harness itself.
 	Failure string `json:"failure,omitempty"`
 	// Interrupted reports that the user ended the run early, Complete that the history has its final

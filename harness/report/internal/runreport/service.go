@@ -51,6 +51,9 @@ func availabilitySummary(r *Report) string {
 // serviceNotes returns the notes about unusual behaviour that does not affect the verdict.
 func serviceNotes(r *Report) []string {
 	notes := slices.Concat(splitNotes(r))
+	if r.Unsynced != "" {
+		notes = append(notes, r.Unsynced)
+	}
 	for _, n := range r.Notices {
 		text := fmt.Sprintf("%s on %s", phrase.Capitalize(n.Kind()), n.Node)
 		if n.Time > 0 {

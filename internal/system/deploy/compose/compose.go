@@ -149,9 +149,11 @@ func (r *reader) addKind(k Kind) {
 	}
 }
 
-// load reads the files with all their profiles. It does not read env_file yet, since the files of
-// services that are not started may be missing.
-func load(ctx context.Context, files []string, env map[string]string) (*types.Project, error) {
+// loadProject reads the files with all their profiles. It does not read env_file yet, since the
+// files of services that are not started may be missing.
+func loadProject(
+	ctx context.Context, files []string, env map[string]string, unset *unsetVariables,
+) (*types.Project, error) {
 	logrus.SetLevel(logrus.ErrorLevel) // the library's warnings would be repeated for every run
 	var vars []string
 	for name, value := range env {
@@ -159,7 +161,7 @@ func load(ctx context.Context, files []string, env map[string]string) (*types.Pr
 	}
 	options, err := cli.NewProjectOptions(files, cli.WithEnv(vars),
 		cli.WithOsEnv, cli.WithEnvFiles(), cli.WithDotEnv, cli.WithProfiles([]string{"*"}),
-		cli.WithoutEnvironmentResolution, cli.WithoutLabelsResolution,
+		cli.WithoutEnvironmentResolution, cli.WithoutLabelsResolution, cli.WithLoadOptions(unset.record),
 		cli.WithResourceLoader(&limitGuard{dirs: []string{"."}}))
 	if err != nil {
 		return nil, err

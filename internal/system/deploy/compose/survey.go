@@ -39,6 +39,8 @@ type Outline struct {
 	// Ports are the TCP ports in the container that are published or exposed.
 	Ports       []int
 	Directories []Directory
+	// Image is what the Dockerfile of the service says, if it has one.
+	Image *Outline
 	// DependsOn lists the services that this service needs. Awaited is set if another service waits
 	// for this one to complete.
 	DependsOn []string
@@ -132,6 +134,13 @@ func outlineOf(p *types.Project, s types.ServiceConfig) Outline {
 			names = append(names, a.String())
 		}
 		o.Names = append(o.Names, names...)
+	}
+	if b := s.Build; b != nil {
+		file := b.Dockerfile
+		if !filepath.IsAbs(file) {
+			file = filepath.Join(b.Context, file)
+		}
+		o.Image = new(OutlineOfDockerfile(b.DockerfileInline+readSmallFile(file), b.Target))
 	}
 	if s.HealthCheck != nil {
 		o.HealthTest = strings.Join(s.HealthCheck.Test, " ")

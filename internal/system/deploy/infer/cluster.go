@@ -241,8 +241,11 @@ func guessServes(g group, nodes []group) Guess {
 		return slices.ContainsFunc(o, func(s *service) bool { return len(s.Ports) > 0 })
 	}
 	isLearner := func(o group) bool { return learnerWords.occursIn(o[0].label()) }
+	if g.lacksClientPortOf(nodes[0]) {
+		return Guess{"false", "they publish only the ports that the voters use among themselves"}
+	}
 	for _, o := range nodes[slices.IndexFunc(nodes, func(o group) bool { return o[0] == g[0] })+1:] {
-		if !isLearner(o) && o.isInFrontOf(g) && (hasPorts(o) || !hasPorts(g)) {
+		if !isLearner(o) && o.isInFrontOf(g) && (hasPorts(o) || !hasPorts(g)) && !o.lacksClientPortOf(g) {
 			return Guess{"false", o[0].Name + " seems to be a proxy in front of them"}
 		}
 	}

@@ -3,6 +3,7 @@ package infer
 import (
 	"path"
 	"slices"
+	"strconv"
 	"strings"
 )
 
@@ -98,6 +99,15 @@ func (g group) relates(other group, relation func(a, b *service) bool) bool {
 
 // isInFrontOf reports whether g uses other, and other does not use g.
 func (g group) isInFrontOf(other group) bool { return g.uses(other) && !other.uses(g) }
+
+// lacksClientPortOf reports whether g publishes some ports of other, but no further port, and not
+// the port on which other seems to serve.
+func (g group) lacksClientPortOf(other group) bool {
+	clientPort := guessPort(other[0]).Value
+	return len(g[0].Ports) > 0 && !slices.ContainsFunc(g[0].Ports, func(port int) bool {
+		return !slices.Contains(other[0].Ports, port) || strconv.Itoa(port) == clientPort
+	})
+}
 
 // sharesOrigin reports whether two groups have the same program, or images of the same publisher.
 func (g group) sharesOrigin(other group) bool {

@@ -7,7 +7,17 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/raftcheck/raftcheck/internal/stdext/collect"
+	"github.com/raftcheck/raftcheck/internal/system/deploy/compose"
+	"github.com/raftcheck/raftcheck/internal/text/phrase"
 )
+
+// FromImage guesses the data directory and the client port of the nodes that run an image.
+func FromImage(o compose.Outline) Kind {
+	s := newService(o, nil)
+	return Kind{Data: guessData(s), Port: guessPort(s)}
+}
 
 // forEachNode combines the guesses for the nodes of g: into one value if they agree, and otherwise
 // into a YAML list. Nodes without a guess get the first available guess.
@@ -94,13 +104,16 @@ func guessData(s *service) Guess {
 			b.add(Quote(d.Path), 1, reason)
 		}
 	}
+	if b.winner().Value == "" && s.Image != nil {
+		return FromImage(*s.Image).Data
+	}
 	return b.winner()
 }
 
 const (
 	clientWords    vocabulary = "client http api rest"
 	nonClientWords vocabulary = "raft peer cluster gossip join metrics debug pprof monitor admin " +
-		"internal controller quorum election jmx peering"
+		"internal controller quorum election jmx peering grpc p2p"
 )
 
 var portNumber = regexp.MustCompile(`(?:^|:)(\d{2,5})(?:$|[/,\s])`)
@@ -110,7 +123,8 @@ func guessPort(s *service) Guess {
 	var b scoreboard
 	for _, set := range s.settings {
 		m := portNumber.FindStringSubmatch(set.value)
-		if m == nil || !vocabulary("port addr address listen listener bind url http").occursIn(set.key) {
+		if m == nil || !vocabulary("port addr address listen listener bind url http join").
+			occursIn(set.key) {
 			continue
 		}
 		port, err := strconv.ParseUint(m[1], 10, 16)
@@ -133,5 +147,18 @@ func guessPort(s *service) Guess {
 	if m := portNumber.FindStringSubmatch(s.HealthTest); m != nil && b.winner().Value == "" {
 		return Guess{m[1], "the health check uses it"}
 	}
-	return b.winner()
+	best := b.winner()
+	if best.Value == "" && s.Image != nil {
+		return FromImage(*s.Image).Port
+	}
+	var others []string
+	for _, g := range b.values {
+		if g.Value != best.Value {
+			others = collect.AppendUnique(others, g.Value)
+		}
+	}
+	if best.Value != "" && others != nil {
+		best.Reason += "; if it is wrong, doctor tries " + phrase.List(others)
+	}
+	return best
 }

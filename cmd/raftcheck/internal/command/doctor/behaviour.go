@@ -94,6 +94,9 @@ func (sc *SystemCheck) diagnose() {
 		return
 	}
 	sc.diagnoseReads()
+	if sc.Report.Unsynced != "" {
+		sc.addFact("disks", "%s", sc.Report.Unsynced)
+	}
 	sc.diagnoseFailover()
 	sc.diagnoseLeaderName()
 	sc.diagnoseStatusFields()

@@ -39,27 +39,40 @@ const (
 	served
 )
 
-// compare returns a comparison for each kind.
-func compare(
-	file yamldoc.Value, kinds topology.Kinds[sut.NodeID], nodes []node, boot bootResult,
+// kindsOf returns a comparison for each kind, which has no results yet.
+func kindsOf(
+	file yamldoc.Value, kinds topology.Kinds[sut.NodeID], nodes []node,
 ) (all []*comparison) {
 	if len(kinds) == 0 {
-		kinds = topology.Kinds[sut.NodeID]{{Votes: true}}
+		kinds = topology.Kinds[sut.NodeID]{{Votes: true, Serves: true}}
 	}
 	for i, k := range kinds {
 		c := &comparison{kind: k, file: file, section: file}
-		c.nodes = slices.DeleteFunc(slices.Clone(nodes), func(n node) bool {
-			return k.Name != "" && !slices.Contains(k.Nodes, n.ID)
-		})
+		c.nodes = slices.DeleteFunc(slices.Clone(nodes), func(n node) bool { return !c.has(n) })
 		if sections := file.At("kinds").List(); i < len(sections) {
 			c.keys, c.section = []string{"kinds", strconv.Itoa(i)}, sections[i]
 		}
+		all = append(all, c)
+	}
+	return all
+}
+
+// has reports whether n is of the kind.
+func (c *comparison) has(n node) bool {
+	return c.kind.Name == "" || slices.Contains(c.kind.Nodes, n.ID)
+}
+
+// compare returns a comparison for each kind.
+func compare(
+	file yamldoc.Value, kinds topology.Kinds[sut.NodeID], nodes []node, boot bootResult,
+) []*comparison {
+	all := kindsOf(file, kinds, nodes)
+	for _, c := range all {
 		order := c.compareIDs()
 		if boot != nodesExited { // nodes that exited may have written only their configuration
 			c.suggestEdit(order, c.compareData, "node", "data")
 		}
 		c.suggestEdit(order, func(i int) (string, string) { return c.comparePort(i, boot) }, "port")
-		all = append(all, c)
 	}
 	return all
 }
@@ -168,19 +181,30 @@ func (c *comparison) compareData(i int) (current, want string) {
 	return n.dataDir, n.dataDir
 }
 
+// filePort returns the port of a node in the file, or 0.
+func (c *comparison) filePort(i int) (port uint16) {
+	if ports := c.filePorts(); len(ports) > 0 {
+		_ = ports[i%len(ports)].Decode(&port) // the system was opened from this file
+	}
+	return port
+}
+
+func (c *comparison) filePorts() []yamldoc.Value {
+	if ports := c.section.At("port").List(); len(ports) > 0 {
+		return ports
+	}
+	return c.file.At("port").List()
+}
+
 // comparePort returns the port of a node in the file, and the port that it should have.
 func (c *comparison) comparePort(i int, boot bootResult) (current, want string) {
-	n, filePorts := c.nodes[i], c.section.At("port").List()
-	if len(filePorts) == 0 {
-		filePorts = c.file.At("port").List()
-	}
-	if len(filePorts) == 0 {
-		return "", ""
-	}
-	var port uint16
-	_ = filePorts[i%len(filePorts)].Decode(&port) // the system was opened from this file
+	n, port := c.nodes[i], c.filePort(i)
 	current = fmt.Sprint(port)
-	if boot == served {
+	switch {
+	case n.trial != noResponse:
+		c.addRemark("doctor tried the open ports, and port %d served the requests.", n.trialPort)
+		return current, fmt.Sprint(n.trialPort)
+	case port == 0 || boot == served:
 		return current, current
 	}
 	// The client port is probably not one that the nodes use among themselves.
@@ -206,7 +230,7 @@ func (c *comparison) comparePort(i int, boot bootResult) (current, want string) 
 	case len(ports) == 0:
 	case boot == nodesExited: // the open ports may be those of a supervisor
 		c.addRemark("Port %d is not open. Find out why nodes exited before you change it.", port)
-	case len(filePorts) == 1 && slices.ContainsFunc(c.nodes, func(m node) bool {
+	case len(c.filePorts()) == 1 && slices.ContainsFunc(c.nodes, func(m node) bool {
 		return slices.Contains(m.ports(), port) && len(m.ports()) > len(n.ports())
 	}):
 		c.addRemark("%s has not opened port %d, unlike other nodes; see its log.", n.ID, port)

@@ -80,7 +80,7 @@ func (sc *SystemCheck) checkRestart(f report.Fault) bool {
 		sc.addFact("restart", "%s came back", node)
 	} else {
 		sc.addProblem("%s did not come back after its restart; %s", node,
-			timing.CheckKeys("the node's command, node.data and init.repeat_if"))
+			timing.CheckKeys("the node's command, node.first_args, node.data and init.repeat_if"))
 	}
 	return isBack
 }

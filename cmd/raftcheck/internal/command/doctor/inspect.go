@@ -21,12 +21,16 @@ const inspectLimit = 30 * time.Second
 type node struct {
 	sut.Node
 	footprint.Footprint
-	service      string   // in the Compose file, or ""
-	exposedPorts []int    // the ports that the Compose file names
-	dataDir      string   // the directory that disk faults affect, or ""
-	syncs        *uint64  // the number of fsyncs in dataDir; nil if they cannot be counted
-	storeID      string   // what the node calls itself, or ""
-	refusals     []string // the first lines of its log about files that it could not use
+	service      string  // in the Compose file, or ""
+	exposedPorts []int   // the ports that the Compose file names
+	dataDir      string  // the directory that disk faults affect, or ""
+	syncs        *uint64 // the number of fsyncs in dataDir; nil if they cannot be counted
+	storeID      string  // what the node calls itself, or ""
+	// trial is the best response of its kind to the requests of [SystemCheck.tryPorts], which came
+	// from trialPort.
+	trial     trialResult
+	trialPort uint16
+	refusals  []string // the first lines of its log about files that it could not use
 }
 
 // ports returns, in order, the ports that other containers can reach.

@@ -22,7 +22,9 @@ func (sc *SystemCheck) WriteNodes(w io.Writer) {
 	} else if sc.NodesExited() {
 		boot = nodesExited
 	}
-	for _, c := range compare(sc.file, sc.spec.Capabilities.Kinds, sc.nodes, boot) {
+	all := compare(sc.file, sc.spec.Capabilities.Kinds, sc.nodes, boot)
+	correctServing(all, func(n node) bool { return sc.reads[string(n.ID)] || sc.writes[string(n.ID)] })
+	for _, c := range all {
 		c.write(w)
 		sc.edits = append(sc.edits, c.edits...)
 	}

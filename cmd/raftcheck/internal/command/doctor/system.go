@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/exit"
@@ -148,8 +149,10 @@ func (sc *SystemCheck) watchNodes(
 		endBoot()
 	}
 	display := q.Watch
+	var hasServed atomic.Bool
 	q.Watch.Progress = func(p harness.Progress) {
 		endBoot() // progress is reported only after the boot
+		hasServed.Store(hasServed.Load() || p.Ok > 0)
 		display.Progress(p)
 	}
 	q.Watch.OnActivity = func(text string) {
@@ -171,6 +174,9 @@ func (sc *SystemCheck) watchNodes(
 			if ctx.Err() == nil {
 				sc.nodes = inspect(ctx, c, q.System)
 			}
+			if !hasServed.Load() && !sc.hasAcceptedWrite() {
+				sc.tryPorts(ctx, c)
+			}
 		}
 	}
 }
@@ -182,6 +188,13 @@ func (sc *SystemCheck) awaitsLateNodes() bool {
 	defer sc.mu.Unlock()
 	all := slices.Collect(maps.Values(sc.hasResponded))
 	return slices.Contains(all, true) && slices.Contains(all, false)
+}
+
+// hasAcceptedWrite reports whether a put has succeeded, even if only during the boot.
+func (sc *SystemCheck) hasAcceptedWrite() bool {
+	sc.mu.Lock()
+	defer sc.mu.Unlock()
+	return len(sc.writes) > 0
 }
 
 // NodesExited reports whether the boot failed after nodes had exited.

@@ -77,6 +77,7 @@ type Search struct {
 	replayQueue  []*FoundFailure // a queue with an entry for each pending replay
 	seenFailures []string        // the failures of all runs, known issues too
 	failedBoots  int             // how many clusters in a row did not start
+	slowestBoot  time.Duration   // of the clusters that have started
 	stop         func()          // interrupts all runs
 }
 
@@ -275,8 +276,10 @@ func (s *Search) nthRandomRun(n int, short bool) (in run.Input) {
 // request returns the request for a generated run.
 func (s *Search) request(in run.Input) (run.Request, error) {
 	cfg := &in.Config
-	if s.hasUnprovenSize(*cfg) && !s.Space.isFixed("boot-limit") {
-		cfg.BootLimit = min(cfg.BootLimit, unprovenBootLimit)
+	// A boot that hangs must not take the time of many runs.
+	if (s.slowestBoot > 0 || s.hasUnprovenSize(*cfg)) && !s.Space.isFixed("boot-limit") {
+		usual := (bootSlack * s.slowestBoot).Round(time.Minute)
+		cfg.BootLimit = min(cfg.BootLimit, max(shortBootLimit, usual))
 	}
 	if s.Space.Base.CrashStates == "" && !s.CrashStates.isDue() {
 		cfg.CrashStates = ""
@@ -296,7 +299,7 @@ func (s *Search) learnFromStart(cfg config.Config, res run.Result) (refused stri
 	boot, failed := res.Boot, res.Boot != nil
 	switch {
 	case !failed && res.Failure == nil:
-		s.failedBoots = 0
+		s.failedBoots, s.slowestBoot = 0, max(s.slowestBoot, res.BootTime())
 		s.Space.sizes[cfg.Nodes].started = true
 		s.Space.Options.recordStart(cfg.SystemOptions)
 	case failed && s.hasUnprovenSize(cfg):

@@ -22,8 +22,9 @@ const (
 	// maxFailedStarts is the number of failed starts after which a size is no longer chosen. A single
 	// failure may be due to a random option.
 	maxFailedStarts = 2
-	// unprovenBootLimit caps the boot limit for a size with which no cluster has started yet.
-	unprovenBootLimit = time.Minute
+	// Once a cluster has started, the boot limit of a search is bootSlack times its slowest boot, but
+	// at least shortBootLimit. Until then, only a size that may not be supported has the short limit.
+	shortBootLimit, bootSlack = time.Minute, 10
 )
 
 // choose returns a size of at most limit; 0 is no limit. Large clusters are rare, since they take

@@ -33,6 +33,8 @@ type draft struct {
 	// Files are the Compose files.
 	Files []string
 	infer.Cluster
+	// Node has the guesses for a Dockerfile.
+	Node infer.Kind
 	// API is empty unless the store's API has a description.
 	API apidraft.Draft
 }
@@ -104,6 +106,7 @@ func examine(ctx context.Context, source string) (d draft, err error) {
 	d.Name, d.Key = infer.Name(filepath.Base(filepath.Dir(abs))), "dockerfile"
 	isYAML := strings.Contains(filepath.Ext(source), "ml") // .yaml or .yml
 	if fromLine.MatchString(text) && !isYAML {
+		d.Node = infer.FromImage(compose.OutlineOfDockerfile(text, ""))
 		return d, nil
 	}
 	d.Key, d.Files = "compose", compose.WithOverride(source)
@@ -113,6 +116,9 @@ func examine(ctx context.Context, source string) (d draft, err error) {
 	}
 	if err != nil {
 		return d, fmt.Errorf("read %s as a Compose file: %w", source, err)
+	}
+	if advice := compose.UnsetVariables(ctx, d.Files); advice != "" {
+		d.Problems = append(d.Problems, advice)
 	}
 	return d, nil
 }

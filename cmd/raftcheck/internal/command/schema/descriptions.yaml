@@ -124,6 +124,7 @@ composeSpec:
 nodeSpec:
   entrypoint: Replaces the entry point of the image; a list of templates.
   args: The arguments of a node; a list of templates.
+  first_args: Further arguments for a node's first start only; a list of templates.
   env: The environment variables of a node; templates.
   data: The path of the volume that survives kills, or a list with a path for each node.
   workdir: The working directory of a node.
@@ -138,6 +139,7 @@ kindSpec:
   votes: Whether the nodes are voters of Raft. Required.
   serves: Whether clients send their requests to the nodes. Required.
   needed: The cluster must be available only while at least this many of these nodes work.
+  after: The kinds that must be ready before these nodes start.
   image: The image of this kind.
   binary: The executable of this kind.
   dockerfile: The Dockerfile of this kind.

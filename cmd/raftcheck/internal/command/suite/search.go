@@ -260,6 +260,11 @@ func (x *search) discardRun(res run.Result) {
 	x.addPhases(res)
 	if row := x.night.rowOf(x.placeholder.Name); res.Cut && len(x.Outcomes) == 0 && row.Why == nil {
 		row.Why, row.Dir = []string{x.night.whyCut(res)}, res.Dir
+		// A boot that has taken most of the run's time may hang, and then no budget helps.
+		if row.Booting = res.Report == nil && res.Dir != "" && res.BootTime() > res.Took/2; row.Booting {
+			row.Why = []string{fmt.Sprintf("after %v its cluster had not started, and the run was %s",
+				res.BootTime().Round(time.Second), res.CutWhile)}
+		}
 		return
 	}
 	campaign.RemoveRun(res)

@@ -48,6 +48,14 @@ func Arguments(cfg config.Config, alwaysInclude ...string) string {
 	return strings.Join(words, " ")
 }
 
+// OnlySystem returns the default settings with the system, the build and the cluster of cfg.
+func OnlySystem(cfg config.Config) config.Config {
+	only := config.Default()
+	only.System, only.SystemOptions, only.Runtime = cfg.System, cfg.SystemOptions, cfg.Runtime
+	only.Binary, only.Image, only.Dockerfile, only.Nodes = cfg.Binary, cfg.Image, cfg.Dockerfile, cfg.Nodes
+	return only
+}
+
 // Given returns the flags that have been set as shell words, omitting the flags named in except.
 func Given(flags *pflag.FlagSet, except ...string) (words []string) {
 	flags.Visit(func(f *pflag.Flag) {

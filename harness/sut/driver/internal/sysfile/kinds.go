@@ -8,6 +8,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/sut/driver/internal/tmpl"
 	"github.com/raftcheck/raftcheck/internal/files/yamldoc"
+	"github.com/raftcheck/raftcheck/internal/stdext/collect"
 )
 
 // KindOf returns the kind of n, including the settings inherited from the top level of the file.
@@ -58,6 +59,7 @@ type KindSpec struct {
 	Votes    *bool    `json:"votes"`
 	Serves   *bool    `json:"serves"`
 	Needed   *int     `json:"needed"`
+	After    []string `json:"after"` // the kinds that must be ready before this kind starts
 
 	// The fields below override the top-level keys of the same names.
 	Image      string      `json:"image"`
@@ -103,7 +105,8 @@ func (s *Spec) AllKinds() []KindSpec {
 func (n NodeSpec) WithDefaults(base NodeSpec) NodeSpec {
 	return NodeSpec{
 		Entrypoint: ListOr(n.Entrypoint, base.Entrypoint), Args: ListOr(n.Args, base.Args),
-		Data: ListOr(n.Data, base.Data), Writable: ListOr(n.Writable, base.Writable),
+		FirstArgs: ListOr(n.FirstArgs, base.FirstArgs),
+		Data:      ListOr(n.Data, base.Data), Writable: ListOr(n.Writable, base.Writable),
 		Env: mergeMaps(base.Env, n.Env), Files: mergeMaps(base.Files, n.Files),
 		WorkDir: cmp.Or(n.WorkDir, base.WorkDir), User: cmp.Or(n.User, base.User),
 		Unconfined: cmp.Or(n.Unconfined, base.Unconfined),
@@ -185,11 +188,27 @@ func (s *Spec) validateKinds(errs *Errors) {
 		errs.AddIf(getsRequests && !k.hasPort() && s.hasPort() && s.Attach == nil, from,
 			"want the port of these nodes")
 		s.validatePrimary(errs, k, from)
+		errs.addUnknownEntries(from.At("after"), k.After, "kind", s.kindNames())
+		errs.AddIf(slices.Contains(s.startedBefore(k), k.Name), from.At("after"),
+			"the kind %s would wait for itself", k.Name)
 		s.validateNode(errs, s.Kinds[i].Node, from.At("node"))
 		if st := s.Kinds[i].Status; st != nil && s.Program != nil { // see also validateClientRequests
 			s.validateRequest(errs, &st.OpSpec, MeansFollower)
 		}
 	}
+}
+
+// startedBefore returns the names of the kinds for which k waits, directly or through other kinds.
+func (s *Spec) startedBefore(k KindSpec) []string {
+	names := slices.Clone(k.After)
+	for i := 0; i < len(names); i++ {
+		if j := slices.Index(s.kindNames(), names[i]); j >= 0 {
+			for _, name := range s.Kinds[j].After {
+				names = collect.AppendUnique(names, name)
+			}
+		}
+	}
+	return names
 }
 
 // validateNode checks the keys that say how a node is started.
@@ -200,6 +219,6 @@ func (s *Spec) validateNode(errs *Errors, n NodeSpec, from yamldoc.Value) {
 	for i, at := range n.Writable {
 		errs.AddIf(!path.IsAbs(at), from.At("writable").List()[i], "want an absolute path")
 	}
-	s.validateTemplates(errs, tmpl.NodeData{}, slices.Concat(n.Entrypoint, n.Args, n.Data,
+	s.validateTemplates(errs, tmpl.NodeData{}, slices.Concat(n.Entrypoint, n.Args, n.FirstArgs, n.Data,
 		slices.Collect(maps.Values(n.Env)), slices.Collect(maps.Values(n.Files)))...)
 }

@@ -73,6 +73,7 @@ type Spec struct {
 type NodeSpec struct {
 	Entrypoint []tmpl.Text          `json:"entrypoint"`
 	Args       []tmpl.Text          `json:"args"`
+	FirstArgs  []tmpl.Text          `json:"first_args"`
 	Env        map[string]tmpl.Text `json:"env"`
 	Data       []tmpl.Text          `json:"data"` // one for all nodes, or one for each
 	WorkDir    string               `json:"workdir"`

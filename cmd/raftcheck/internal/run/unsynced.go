@@ -1,0 +1,54 @@
+package run
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/setup/settings"
+	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/harness/report"
+	"github.com/raftcheck/raftcheck/internal/faultinfo/faultname"
+	"github.com/raftcheck/raftcheck/internal/text/phrase"
+)
+
+const (
+	// manyWrites is the number of writes from which on the syncs of a voter are counted against them.
+	manyWrites = 200
+	// syncSlack is how many times fewer syncs a voter may have than the clients' writes need. It
+	// allows for writes that changed nothing, and for times in which the voter was down.
+	syncSlack = 4
+)
+
+// describeUnsynced returns a warning if voters have hardly synced their disks while the cluster
+// acknowledged many writes, or "". Each client waits for its write, so one sync can cover at most
+// one write of each client.
+func describeUnsynced(h *history.History, r *report.Report) string {
+	var writes, mostWritten, mostSyncs int64
+	for op := range h.Ops.All() {
+		if op.Process.IsClient() && op.Type == history.Ok && !op.OnlyReads() && !op.FromRead {
+			writes++
+		}
+	}
+	voters := slices.DeleteFunc(slices.Clone(r.Usage), func(u report.NodeUsage) bool {
+		return u.Syncs == nil || u.Written == nil || !slices.Contains(h.Header.Nodes, u.Node) ||
+			!h.Header.Kinds.Of(u.Node).Votes
+	})
+	for _, u := range voters {
+		mostWritten = max(mostWritten, *u.Written)
+	}
+	var nodes []string
+	for _, u := range voters {
+		tookPart := *u.Written > mostWritten/2
+		if tookPart && *u.Syncs*syncSlack*int64(r.Run.Concurrency) < writes {
+			nodes, mostSyncs = append(nodes, u.Node), max(mostSyncs, *u.Syncs)
+		}
+	}
+	if writes < manyWrites || nodes == nil || h.Header.Planted != "" {
+		return ""
+	}
+	proof := settings.OnlySystem(SettingsOf(h.Header))
+	proof.Faults = []string{faultname.DiskPower + ":target=all"}
+	return fmt.Sprintf("%s hardly synced: at most %s while the cluster acknowledged %d writes. "+
+		"A power failure may lose acknowledged writes. To find out: raftcheck test %s", phrase.List(nodes),
+		phrase.Count(int(mostSyncs), "sync"), writes, settings.Arguments(proof))
+}
