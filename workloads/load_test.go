@@ -40,7 +40,7 @@ func TestEveryWorkloadHonoursLoad(t *testing.T) {
 				t.Errorf("reads: %v at a tenth, %v at nine", few, many)
 			}
 			switch w.(type) {
-			case Append, Set, Mixed: // new objects replace full ones
+			case Append, Set, logWorkload, Mixed: // new objects replace full ones
 				return
 			case Bank: // all accounts are one object
 				return

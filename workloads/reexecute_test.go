@@ -331,7 +331,7 @@ func checkAgainst(t *testing.T, w Workload, h *history.History, log []byte) chec
 func TestClientsAreCheckedAgainstTheLog(t *testing.T) {
 	for _, w := range All() {
 		if slices.ContainsFunc(w.Needs(), func(a sut.Ability) bool {
-			return a == sut.AbleWatch || a == sut.AbleStale || a == sut.AbleLease
+			return a == sut.AbleWatch || a == sut.AbleStale || a == sut.AbleLease || a == sut.AbleAll("log")
 		}) {
 			continue
 		}

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/importer/internal/ednjson"
@@ -105,7 +106,7 @@ func (p *logParser) parse(c *call) error {
 		case name == "poll" && isNull(step[1]):
 		case name == "poll" && isObject(step[1]):
 			for key, messages := range ednjson.Members(step[1]) {
-				c.logOps = append(c.logOps, state.poll(p.keyTexts.of(ednjson.Quote(key)), messages))
+				c.logOps = append(c.logOps, state.poll(p.keyOf(ednjson.Quote(key)), messages))
 			}
 		default:
 			return fmt.Errorf("the step %.40s is neither [:send key message] nor [:poll]", step[0])
@@ -129,13 +130,16 @@ func (p *logParser) reassign(state *consumer, c *call, f string) {
 		return plainWord(f.field.path) == "seektobeginning" && string(f.value) == "true"
 	}) {
 		for _, key := range ednjson.Members(c.facts.inRequest(partValue)) {
-			state.next[p.keyTexts.of(key)] = 0
+			state.next[p.keyOf(key)] = 0
 		}
 	}
 }
 
+// keyOf returns the name of a log. As the key of a map, a keyword has lost its colon.
+func (p *logParser) keyOf(key []byte) string { return strings.TrimPrefix(p.keyTexts.of(key), ":") }
+
 func (p *logParser) parseSend(step [3]json.RawMessage, o outcome) logOp {
-	op := logOp{f: "append", key: p.keyTexts.of(step[1]), arg: step[2]}
+	op := logOp{f: "append", key: p.keyOf(step[1]), arg: step[2]}
 	if pair, _ := splitList(step[2]); pair.n == 2 && o == happened {
 		op.arg, op.answer = pair.items[1], fmt.Appendf(nil, `{"offset":%s}`, pair.items[0])
 	}

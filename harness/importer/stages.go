@@ -46,6 +46,10 @@ func (r *reader) interpret(all []*call) error {
 	if r.isJepsen() && slices.ContainsFunc(all, hasLogSteps) {
 		return r.interpretLogs(all)
 	}
+	if r.opts.Model == "log" && len(all) > 0 {
+		r.out.addDoubt(Doubt{Line: all[0].line, Valid: true, Invalid: true,
+			Text: "the model log needs the sends and polls of Jepsen's Kafka workload"})
+	}
 	l, err := r.parseCalls(all)
 	if err != nil || r.hasEtcdRequests || r.watches > 0 {
 		return err

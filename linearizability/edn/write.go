@@ -16,7 +16,8 @@ import (
 
 // Write writes the operations of clients and of the nemesis as EDN, one per line, for Jepsen's
 // tools. If an operation has a key, its value is [key value]. A refused compare-and-set becomes a
-// failure, as in Jepsen, which loses the fact that it found another value.
+// failure, as in Jepsen, which loses the fact that it found another value. Operations on logs become
+// the sends and polls of Jepsen's Kafka workload, which do not say where a read began.
 func Write(w io.Writer, h *history.History) error { return write(w, h, appendOp) }
 
 // WriteText writes a text log in Jepsen's format of 2014, which has neither times nor nodes. It is
@@ -35,6 +36,8 @@ func write(
 	for op := range h.Ops.All() {
 		keyed = keyed || op.Key != ""
 	}
+	isLog := h.Header.Model == "log"
+	keyed = keyed && !isLog
 	n := 0
 	args := map[history.Process]json.RawMessage{}
 	var b []byte
@@ -48,6 +51,9 @@ func write(
 		if op.F == "cas" && op.Type == history.Ok {
 			op.Type = casOutcome(op.Value)
 			op.Value = args[op.Process]
+		}
+		if isLog && op.Process.IsClient() {
+			op.F, op.Value = kafkaStep(&op, args[op.Process])
 		}
 		if op.F != "read" && op.F != "get" && op.Process.IsClient() && op.Type != history.Invoke &&
 			len(op.Value) == 0 {
@@ -63,6 +69,25 @@ func write(
 		}
 	}
 	return out.Flush()
+}
+
+// kafkaStep returns the function and the value of an operation on a log, given its argument.
+func kafkaStep(op *history.Op, argument json.RawMessage) (f string, value json.RawMessage) {
+	var step []any
+	switch {
+	case op.F == "read" && op.Type == history.Ok:
+		f, step = "poll", []any{":poll", map[string]any{op.Key: op.Value}}
+	case op.F == "read":
+		f, step = "poll", []any{":poll"}
+	case op.Type == history.Ok:
+		var response struct{ Offset *int64 }
+		_ = json.Unmarshal(op.Value, &response) // the response need not have an offset
+		f, step = "send", []any{":send", op.Key, []any{response.Offset, argument}}
+	default:
+		f, step = "send", []any{":send", op.Key, argument}
+	}
+	value, _ = json.Marshal([]any{step}) // its parts were read as JSON
+	return f, value
 }
 
 // casOutcome returns the outcome of a compare-and-set with the given response.

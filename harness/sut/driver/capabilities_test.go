@@ -68,7 +68,7 @@ func declared(t *testing.T) (all []sut.Ability, interfaces map[string][]string) 
 
 // requestFor returns the shortest request for op that is valid in a file with versions.
 func requestFor(op sysfile.Operation) string {
-	text, item := "method: POST, path: /, answers: [{is: ok}", ""
+	text, item := "method: POST, path: '/{{.Offset}}', answers: [{is: ok}", ""
 	if op.NegativeMeaning != "" {
 		text += ", {is: " + string(op.NegativeMeaning) + "}"
 	}
@@ -180,7 +180,7 @@ func TestErrorsInAbilitiesAreRefused(t *testing.T) {
 	const program = "name: p\nprogram: {command: [x], "
 	for _, c := range [][2]string{
 		{file + "operations: {delet: {" + ok + "}}", `34:14: delet: there is no such operation`},
-		{file + "operations: {delete: {" + ok + "}}", `a rule with "is: absent"`},
+		{file + "operations: {delete: {" + ok + ", version: x}}", `a rule with "is: absent"`},
 		{file + "operations: {append: {path: /, answers: [{is: ok}]}}", "want the HTTP method"},
 		{file + "operations: {append: {" + ok + ", lease: x}}", "the response to append has no lease"},
 		{file + "operations: {append: }", `"answers" needs a rule`},

@@ -54,7 +54,8 @@ func TestRequestsGoToTheBucketOfTheirKey(t *testing.T) {
 		}
 		_ = conn.Put(t.Context(), c.key, "17")
 		_, _ = conn.CAS(t.Context(), c.key, "17", "18")
-		_, _ = conn.getDirect(t.Context(), c.key)
+		conn.directReads = true
+		_, _ = conn.Get(t.Context(), c.key)
 		_ = conn.stepDown(sut.WithGroup(t.Context(), c.group))
 		stream, subject := "KV_raftcheck"+c.group, "$KV.raftcheck"+c.group+"."+c.key
 		node.expect(t, subject+" 17", stream+` {"last_by_subj":"`+subject, subject,

@@ -283,7 +283,7 @@ func TestTheBucketIsMadeOnceAndNeverAgain(t *testing.T) {
 
 func TestNATSsClientsCanDoWhatTheSystemClaims(t *testing.T) {
 	for _, a := range (&System{}).Abilities() {
-		if !sut.Can(&Conn{}, a) {
+		if _, isDoer := any(&Conn{}).(sut.Doer); !sut.Can(&Conn{}, a) && !(a == sut.AbleAll("log") && isDoer) {
 			t.Errorf("a client cannot %s", a)
 		}
 	}
@@ -301,4 +301,15 @@ func TestOptionsOfNATSAreChecked(t *testing.T) {
 		!s.directReads || s.replicas != 5 {
 		t.Errorf("got %+v, %v", s, err)
 	}
+}
+
+func TestALogIsAWildcardInTheStreamOfTheBucket(t *testing.T) {
+	s := serve(t, map[string]string{keyPrefix: `{"seq":8}`, apiPrefix: failed(noMessage)})
+	c := s.conn(t, false)
+	offset, appendErr := c.Do(t.Context(), "log", "append", "log1", []byte("17"))
+	page, readErr := c.Do(t.Context(), "log", "read", "log1", []byte("9"))
+	if err := errors.Join(appendErr, readErr); err != nil || string(offset) != "8" || string(page) != "[]" {
+		t.Errorf("got the offset %s and the page %s: %v", offset, page, err)
+	}
+	s.expect(t, keyPrefix+"log1.17 17", `{"next_by_subj":"`+keyPrefix+`log1.*","seq":9}`)
 }

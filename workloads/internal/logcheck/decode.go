@@ -22,7 +22,6 @@ type logHistory struct {
 	// entries has every position at which a response showed a message that a client may have
 	// appended. They are sorted by offset.
 	entries []*entry
-	byPlace map[place]*entry
 	reads   []read // the reads that succeeded
 }
 
@@ -38,7 +37,8 @@ type message struct {
 	text         string
 	append       int32 // noCall if no client appended it
 	acknowledged bool
-	hasOffset    bool   // the acknowledgement has an offset
+	hasOffset    bool // the acknowledgement has an offset
+	copies       []*entry
 	firstRead    *entry // the copy with the lowest offset that a read returned, or nil
 }
 
@@ -68,8 +68,7 @@ type read struct {
 
 // decodeLog decodes the operations on one key. Appends come first, since reads look them up.
 func decodeLog(ev *opcheck.Evaluation, key history.KeyCalls) (*logHistory, error) {
-	l := &logHistory{ev: ev, name: opcheck.Short(key.Key), messages: map[string]*message{},
-		byPlace: map[place]*entry{}}
+	l := &logHistory{ev: ev, name: opcheck.Short(key.Key), messages: map[string]*message{}}
 	for _, call := range key.Calls {
 		var err error
 		switch op := ev.History.Invocation(&ev.Calls[call]); {
@@ -165,12 +164,15 @@ func (l *logHistory) decodeRead(r *read) error {
 
 // observe records that the response to call showed a message at an offset.
 func (l *logHistory) observe(p place, call int32) *entry {
-	e := l.byPlace[p]
-	switch {
-	case e == nil:
-		e = &entry{place: p, witness: call}
-		l.byPlace[p], l.entries = e, append(l.entries, e)
-	case l.ev.Calls[call].To < l.knownAt(e):
+	m := p.message
+	i := slices.IndexFunc(m.copies, func(e *entry) bool { return e.offset == p.offset })
+	if i < 0 {
+		e := &entry{place: p, witness: call}
+		m.copies, l.entries = append(m.copies, e), append(l.entries, e)
+		return e
+	}
+	e := m.copies[i]
+	if l.ev.Calls[call].To < l.knownAt(e) {
 		e.witness = call
 	}
 	return e

@@ -1,6 +1,7 @@
 package payload
 
 import (
+	"bytes"
 	"encoding/json"
 	"fmt"
 	"strconv"
@@ -31,6 +32,9 @@ func (e LogEntry) MarshalJSON() ([]byte, error) {
 
 // ParseLogEntries decodes the response to a read of a log.
 func ParseLogEntries(raw json.RawMessage) ([]LogEntry, error) {
+	if entries, ok := parseIntegerEntries(raw); ok {
+		return entries, nil
+	}
 	var pairs [][2]json.RawMessage
 	if json.Unmarshal(raw, &pairs) != nil {
 		return nil, fmt.Errorf("the response %.100s is not a list of [offset, message]", raw)
@@ -47,6 +51,26 @@ func ParseLogEntries(raw json.RawMessage) ([]LogEntry, error) {
 		entries[i] = LogEntry{offset, pair[1]}
 	}
 	return entries, nil
+}
+
+// parseIntegerEntries is a fast path for the usual response, such as [[4,17],[6,18]]. Without it,
+// decoding takes most of the time of a check.
+func parseIntegerEntries(raw []byte) (entries []LogEntry, ok bool) {
+	pairs, hasStart := bytes.CutPrefix(raw, []byte("[["))
+	pairs, hasEnd := bytes.CutSuffix(pairs, []byte("]]"))
+	if !hasStart || !hasEnd {
+		return nil, false
+	}
+	entries = make([]LogEntry, 0, bytes.Count(pairs, []byte("["))+1)
+	for pair := range bytes.SplitSeq(pairs, []byte("],[")) {
+		text, message, _ := bytes.Cut(pair, []byte(","))
+		offset, err := strconv.ParseInt(string(text), 10, 64)
+		if err != nil || len(message) == 0 || len(bytes.TrimLeft(message, "0123456789")) > 0 {
+			return nil, false
+		}
+		entries = append(entries, LogEntry{offset, message})
+	}
+	return entries, true
 }
 
 // ParseOffset decodes an offset. It may be a string, which is how JSON holds gRPC's large integers.

@@ -17,29 +17,25 @@ const (
 	// syncSlack is how many times fewer syncs a voter may have than the clients' writes need. It
 	// allows for writes that changed nothing, and for times in which the voter was down.
 	syncSlack = 4
+	// minEntryBytes is what a voter stores for a write at least. A voter that wrote less was down.
+	minEntryBytes = 10
 )
 
 // describeUnsynced returns a warning if voters have hardly synced their disks while the cluster
 // acknowledged many writes, or "". Each client waits for its write, so one sync can cover at most
 // one write of each client.
 func describeUnsynced(h *history.History, r *report.Report) string {
-	var writes, mostWritten, mostSyncs int64
+	var writes, mostSyncs int64
 	for op := range h.Ops.All() {
 		if op.Process.IsClient() && op.Type == history.Ok && !op.OnlyReads() && !op.FromRead {
 			writes++
 		}
 	}
-	voters := slices.DeleteFunc(slices.Clone(r.Usage), func(u report.NodeUsage) bool {
-		return u.Syncs == nil || u.Written == nil || !slices.Contains(h.Header.Nodes, u.Node) ||
-			!h.Header.Kinds.Of(u.Node).Votes
-	})
-	for _, u := range voters {
-		mostWritten = max(mostWritten, *u.Written)
-	}
 	var nodes []string
-	for _, u := range voters {
-		tookPart := *u.Written > mostWritten/2
-		if tookPart && *u.Syncs*syncSlack*int64(r.Run.Concurrency) < writes {
+	for _, u := range r.Usage {
+		isVoter := slices.Contains(h.Header.Nodes, u.Node) && h.Header.Kinds.Of(u.Node).Votes
+		tookPart := u.Written != nil && *u.Written >= minEntryBytes*writes
+		if isVoter && tookPart && u.Syncs != nil && *u.Syncs*syncSlack*int64(r.Run.Concurrency) < writes {
 			nodes, mostSyncs = append(nodes, u.Node), max(mostSyncs, *u.Syncs)
 		}
 	}

@@ -47,7 +47,11 @@ func countTestedEvents(
 	if n := crashresult.Read(h).Recovered; n > 0 {
 		counts[CrashStates] = n
 	}
-	return &runfacts.Tested{Counts: counts, Traced: h.Header.Traced, Reads: h.Header.Reads,
+	reads := h.Header.Reads
+	if h.Header.Model == "log" { // its readers may always lag, so no setting has relaxed a promise
+		reads = ""
+	}
+	return &runfacts.Tested{Counts: counts, Traced: h.Header.Traced, Reads: reads,
 		Consistency: h.Header.Consistency, Waived: h.Header.Waived, Sharded: h.Header.Sharded,
 		NeedsStandby: h.Header.StandbyTime > 0, Groups: len(h.Header.Groups)}
 }

@@ -20,6 +20,9 @@ type unsetVariables []string
 
 // record is an option of the loader that adds to u.
 func (u *unsetVariables) record(options *loader.Options) {
+	if options.Interpolate == nil { // the library also calls its options only to inspect them
+		return
+	}
 	options.Interpolate.Substitute = func(text string, lookup template.Mapping) (string, error) {
 		for name, v := range template.ExtractVariables(map[string]any{"": text}, nil) {
 			hasDefault := strings.Contains(text, "{"+name+":") || strings.Contains(text, "{"+name+"-")

@@ -12,6 +12,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/report"
+	"github.com/raftcheck/raftcheck/internal/timing"
 	"github.com/raftcheck/raftcheck/internal/triage/confidence"
 	"github.com/raftcheck/raftcheck/internal/triage/failure"
 )
@@ -244,6 +245,24 @@ func TestThePurestRunIsKeptAndReplayed(t *testing.T) {
 			len(s.replayQueue) != replays*len(s.Failures) {
 			t.Errorf("with %d replays: kept is %v, and run %d has %d replays", replays, last.Keep,
 				s.Failures[0].Number, len(s.replayQueue))
+		}
+	}
+}
+
+func TestTheBootLimitFollowsTheSlowestBoot(t *testing.T) {
+	var limit time.Duration
+	s := Search{Request: func(in run.Input) (run.Request, error) {
+		limit = in.Config.BootLimit
+		return run.Request{}, nil
+	}}
+	s.Space.Base = config.Default()
+	for _, step := range []struct{ boot, want time.Duration }{
+		{0, 5 * time.Minute}, {2 * time.Second, time.Minute}, {18 * time.Second, 3 * time.Minute},
+		{time.Second, 3 * time.Minute}, {time.Minute, 5 * time.Minute},
+	} {
+		s.learnFromStart(s.Space.Base, run.Result{Phases: []timing.Phase{{Name: "boot", Took: step.boot}}})
+		if _, _ = s.request(run.Input{Config: s.Space.Base}); limit != step.want {
+			t.Errorf("after a boot of %v, the limit is %v, want %v", step.boot, limit, step.want)
 		}
 	}
 }

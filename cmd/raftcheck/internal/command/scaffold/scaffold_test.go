@@ -44,6 +44,16 @@ cy: {image: s, command: --id 2}`,
 		{name: "each node has its own data and port",
 			services: three(`n#: {image: s, command: "--raft-addr :70 --data /v/n#/db", ports: [70, 8#], volumes: [/v/n#]}`),
 			want:     `[n1, n2, n3] [/v/n1, /v/n2, /v/n3] [81, 82, 83]`},
+		{name: "a port for gRPC loses to another published port",
+			services: three(`n#: {image: s, ports: [61, 62], environment: {GRPC_PORT: 61}}`),
+			want:     `[n1, n2, n3] ? 62`},
+		{name: "the Dockerfile of a build names the port and the data",
+			services: three(`n#: {build: {dockerfile_inline: "FROM s\nEXPOSE 81\nVOLUME /state"}}`),
+			want:     `[n1, n2, n3] /state 81`},
+		{name: "a worker that publishes only the ports of the cluster is no proxy",
+			services: `s: {image: s, scale: 3, command: "run --server --join=s:70", ports: [70, 80]}
+agent: {image: s, scale: 2, command: "run --join=s:70", ports: [70]}`,
+			want: `[s] true true ? 80 [agent] false false 70`},
 		{name: "sources, certificates and logs are no data",
 			services: three(`n#: {build: ., volumes: [".:/app", "./c:/store/certs", "./l:/logs"]}`),
 			want:     `[n1, n2, n3] ? ?`},
@@ -117,4 +127,23 @@ func draftOf(t *testing.T, services string, files map[string]string) string {
 		t.Fatal(err)
 	}
 	return out.String()
+}
+
+func TestUnsetVariablesAreNamed(t *testing.T) {
+	for _, service := range []string{
+		"{image: '${RAFTCHECK_UNSET}'}", // Compose refuses the file
+		"{image: s, command: 'run $RAFTCHECK_UNSET ${OPTIONAL:-} ${OTHER-1} $$ESCAPED'}",
+	} {
+		t.Chdir(t.TempDir())
+		if err := os.WriteFile("compose.yaml", []byte("services: {s: "+service+"}"), 0o644); err != nil {
+			t.Fatal(err)
+		}
+		var out strings.Builder
+		if err := Write(t.Context(), &out, "compose.yaml", apidraft.Draft{}); err != nil {
+			out.WriteString(err.Error())
+		}
+		if !strings.Contains(out.String(), "empty: RAFTCHECK_UNSET;") {
+			t.Errorf("the output for %s does not name only the unset variable:\n%s", service, &out)
+		}
+	}
 }

@@ -99,7 +99,8 @@ var kinds = []kind{
 		// In a register, later writes would hide the loss. The limits allow for the slow restart.
 		settings: map[string]string{"workload": "set", "availability-limit": "8s",
 			"recovery-limit": "8s"}, slowness: 2,
-		similar: "bank counter queue rotation replicas-agree one-leader-per-term monotonic-terms"},
+		similar: `bank counter queue log duplicates rotation replicas-agree one-leader-per-term
+			monotonic-terms`},
 	{bug: "crash", failure: "the index is missing", setup: compose, checker: "node-health",
 		fatal: true, slowness: 2},
 	{bug: "alarm", failure: "the cache is nil", setup: retention, checker: "node-health",

@@ -1,0 +1,37 @@
+package compose
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+)
+
+func TestADockerfileStatesPortsAndVolumes(t *testing.T) {
+	const stages = `ARG DIR=/state
+FROM --platform=linux/amd64 golang AS build
+EXPOSE 6060
+FROM scratch as base
+  # EXPOSE 1
+env PORT=8443
+expose ${PORT}/tcp 53/udp \
+  # a comment inside an instruction
+  ${OTHER:-9000}
+FROM base
+VOLUME ["$DIR", "/logs"]
+`
+	for _, tc := range []struct{ text, target, want string }{
+		{stages, "", "[8443 9000] [/state /logs]"},
+		{strings.ReplaceAll(stages, "\n", "\r\n"), "", "[8443 9000] [/state /logs]"},
+		{stages, "build", "[6060] []"},
+		{"FROM\nFROM --x\nVOLUME /a /b\nEXPOSE 99999 x\nWORKDIR", "", "[] [/a /b]"},
+	} {
+		o := OutlineOfDockerfile(tc.text, tc.target)
+		var volumes []string
+		for _, d := range o.Directories {
+			volumes = append(volumes, d.Path)
+		}
+		if got := fmt.Sprint(o.Ports, volumes); got != tc.want {
+			t.Errorf("got %s, want %s for the stage %q of\n%s", got, tc.want, tc.target, tc.text)
+		}
+	}
+}
