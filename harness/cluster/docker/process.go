@@ -60,6 +60,9 @@ func (n *node) ignoreExitIfRestartable(err error) error {
 
 // checkRunning returns an error with the reason if the node does not run.
 func (n *node) checkRunning(ctx context.Context) error {
+	if n.process == nil { // it waits for other nodes
+		return nil
+	}
 	now, err := n.Agent.State(ctx)
 	if err != nil || now.State != wire.Gone {
 		return err

@@ -85,6 +85,9 @@ func (l *logHistory) checkSkips(placed []*entry) {
 		}
 		i, _ := slices.BinarySearch(known, offset)
 		e, kind, fate := placed[i], class.SkippedMessage, ""
+		if l.appendOf(e.message).From > l.ev.Calls[r.call].To {
+			continue // the read was right, and checkRealTime reports the offset of the later message
+		}
 		if e.message.firstRead == nil {
 			kind, fate = class.LostMessage, " No read ever returned that message."
 		}

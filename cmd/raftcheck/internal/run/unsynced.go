@@ -44,7 +44,7 @@ func describeUnsynced(h *history.History, r *report.Report) string {
 	}
 	proof := settings.OnlySystem(SettingsOf(h.Header))
 	proof.Faults = []string{faultname.DiskPower + ":target=all"}
-	return fmt.Sprintf("%s hardly synced: at most %s while the cluster acknowledged %d writes. "+
+	return fmt.Sprintf("%s hardly synced: %s while the cluster acknowledged %d writes. "+
 		"A power failure may lose acknowledged writes. To find out: raftcheck test %s", phrase.List(nodes),
 		phrase.Count(int(mostSyncs), "sync"), writes, settings.Arguments(proof))
 }

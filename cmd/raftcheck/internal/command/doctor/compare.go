@@ -201,7 +201,7 @@ func (c *comparison) comparePort(i int, boot bootResult) (current, want string) 
 	n, port := c.nodes[i], c.filePort(i)
 	current = fmt.Sprint(port)
 	switch {
-	case n.trial != noResponse:
+	case n.trial > noResponse:
 		c.addRemark("doctor tried the open ports, and port %d served the requests.", n.trialPort)
 		return current, fmt.Sprint(n.trialPort)
 	case port == 0 || boot == served:

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"io"
+	"maps"
 	"path"
 	"strings"
 
@@ -23,7 +24,11 @@ func (sc *SystemCheck) WriteNodes(w io.Writer) {
 		boot = nodesExited
 	}
 	all := compare(sc.file, sc.spec.Capabilities.Kinds, sc.nodes, boot)
-	correctServing(all, func(n node) bool { return sc.reads[string(n.ID)] || sc.writes[string(n.ID)] })
+	servedRequests := maps.Clone(sc.reads)
+	for node, accepted := range sc.writes {
+		servedRequests[node] = servedRequests[node] || accepted
+	}
+	correctServing(all, servedRequests)
 	for _, c := range all {
 		c.write(w)
 		sc.edits = append(sc.edits, c.edits...)

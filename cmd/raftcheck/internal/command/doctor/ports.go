@@ -27,12 +27,13 @@ const (
 type trialResult int
 
 const (
-	noResponse trialResult = iota
+	notTried trialResult = iota
+	noResponse
 	reportedStatus
 	acceptedWrite
 )
 
-// tryPorts sends the file's requests to the other open ports of each kind of node, since the file
+// tryPorts sends the file's requests to the open ports of each kind of node, since the file
 // may name the wrong port or the wrong kind. It records the result in sc.nodes.
 func (sc *SystemCheck) tryPorts(ctx context.Context, c cluster.Cluster) {
 	trials := 0
@@ -48,21 +49,21 @@ func (sc *SystemCheck) tryPorts(ctx context.Context, c cluster.Cluster) {
 				}
 			}
 			if result == acceptedWrite {
-				return
+				break
 			}
 		}
 	}
 }
 
-// candidatePorts returns the ports that all nodes of the kind have open, and that clients have not
-// tried yet. The ports that the nodes use among themselves come last.
+// candidatePorts returns the ports that all nodes of the kind have open. The ports that the nodes
+// use among themselves come last.
 func (c *comparison) candidatePorts() []uint16 {
 	if len(c.nodes) == 0 || c.filePort(0) == 0 && c.kind.Name == "" {
 		return nil
 	}
 	ports := slices.DeleteFunc(c.nodes[0].ports(), func(port uint16) bool {
 		isClosed := func(n node) bool { return !slices.Contains(n.ports(), port) }
-		return slices.ContainsFunc(c.nodes, isClosed) || c.kind.Serves && port == c.filePort(0)
+		return slices.ContainsFunc(c.nodes, isClosed)
 	})
 	peerPorts := slices.DeleteFunc(slices.Clone(ports), func(p uint16) bool { return !c.peersUse(p) })
 	return append(slices.DeleteFunc(ports, c.peersUse), peerPorts...)
@@ -71,7 +72,7 @@ func (c *comparison) candidatePorts() []uint16 {
 // tryPort sends requests to one port of the nodes of a kind.
 func (sc *SystemCheck) tryPort(
 	ctx context.Context, c cluster.Cluster, kind *comparison, port uint16,
-) (result trialResult) {
+) trialResult {
 	text := strings.ReplaceAll(sc.spec.Config.SystemSpec, "\r\n", "\n")
 	text, _ = edit{keys: slices.Concat(kind.keys, []string{"port"}), value: fmt.Sprint(port)}.apply(text)
 	if !kind.kind.Serves {
@@ -79,12 +80,12 @@ func (sc *SystemCheck) tryPort(
 	}
 	clients, err := sc.spec.ClientsOf(ctx, c, text)
 	if err != nil {
-		return noResponse
+		return notTried
 	}
 	defer clients.Close()
 	ctx, cancel := context.WithTimeout(ctx, trialTime)
 	defer cancel()
-	write := sc.firstWrite()
+	write, result := sc.firstWrite(), noResponse
 	// Status requests also carry out the steps of init, after which the nodes need time to elect.
 	_ = wait.Until(ctx, trialTime/10, func() bool {
 		hasStatus := sc.sendTrial(ctx, clients, kind, write, &result)
@@ -143,22 +144,27 @@ func (c *comparison) setServes(serves bool, reason string) edit {
 		reason: reason}
 }
 
-// correctServing adds edits if the kinds that accepted writes are not those that the file says.
-// hasServed reports whether a node has served any request of the run.
-func correctServing(all []*comparison, hasServed func(node) bool) {
-	serves := func(c *comparison) bool {
+// correctServing adds edits if the kinds that served requests are not those that the file says.
+// served has an entry for each node that got requests of the run, which says whether any succeeded.
+func correctServing(all []*comparison, served map[string]bool) {
+	works := func(c *comparison) bool {
 		return slices.ContainsFunc(c.nodes, func(n node) bool {
-			return hasServed(n) || n.trial == acceptedWrite
+			return served[string(n.ID)] || n.trial == acceptedWrite
 		})
 	}
-	if len(all) < 2 || !slices.ContainsFunc(all, serves) {
+	wasTried := func(n node) bool {
+		_, gotRequests := served[string(n.ID)]
+		return gotRequests || n.trial != notTried
+	}
+	i := slices.IndexFunc(all, works)
+	if i < 0 {
 		return
 	}
+	if !slices.ContainsFunc(all, func(c *comparison) bool { return c.kind.Serves && works(c) }) {
+		all[i].edits = append(all[i].edits, all[i].setServes(true, "these nodes accepted a write"))
+	}
 	for _, c := range all {
-		switch {
-		case serves(c) && !c.kind.Serves:
-			c.edits = append(c.edits, c.setServes(true, "these nodes accepted a write"))
-		case !serves(c) && c.kind.Serves && !c.kind.Votes:
+		if c.kind.Serves && !c.kind.Votes && !works(c) && slices.ContainsFunc(c.nodes, wasTried) {
 			c.edits = append(c.edits, c.setServes(false, "these nodes served no request"))
 		}
 	}

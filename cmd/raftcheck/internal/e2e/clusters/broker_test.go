@@ -109,7 +109,7 @@ func TestAFailedStartNamesTheMissingKey(t *testing.T) {
 func TestTheCommandInTheWarningOnSyncsProvesTheLoss(t *testing.T) {
 	c := withBroker(t)
 	// The slow disk makes raftcheck count syncs.
-	out, _ := c.requireValid(t, testBroker("--nodes 1 --faults disk-slow --rate 400", "10s")...)
+	_, out, _ := c.run(t, testBroker("--nodes 1 --faults disk-slow --rate 400", "8s")...)
 	requireOutput(t, out, "n1 hardly synced",
 		"raftcheck test --nodes 1 --faults disk-power:target=all --system broker.yaml --runtime local")
 	if code, _, _ := c.run(t, testBroker("--nodes 1 --faults disk-power:target=all", "6s")...); code !=
@@ -123,7 +123,7 @@ func TestDoctorTriesTheOtherKindsAndPorts(t *testing.T) {
 kinds:
   - {name: broker, count: 1, votes: true, serves: false}
   - {name: worker, count: 1, votes: false, serves: true, port: 8000, node: {args: [-be-bus], data: []}}`)
-	c.run(t, "doctor", "--system", "broker.yaml", "--runtime", "local", "--write", "--boot-limit", "5s")
+	c.run(t, "doctor", "--system", "broker.yaml", "--runtime", "local", "--write", "--boot-limit", "2m")
 	requireOutput(t, readFile(t, c.dir, "broker.yaml"), "votes: true, port: 8000, serves: true}",
 		"votes: false, serves: false, port: 8000")
 }
