@@ -6,9 +6,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"time"
 
@@ -206,7 +208,9 @@ func (r *run) notReadyError(
 			if group != "" && system.Groups.Named(group).Members == nil {
 				text += "\nIf it is not a member of that group, the status must report the members"
 			}
-			if r.system.Described {
+			if anyKnowsLeader(statuses) {
+				text += "\nOther nodes have a leader, so it may not have joined; check how it finds its peers"
+			} else if r.system.Described {
 				text += "\nIf its log shows a leader, correct status.leader or status.role in the system " +
 					`file; the role of the leader must be "leader"`
 			}
@@ -225,6 +229,11 @@ func (r *run) notReadyError(
 			`"sharded: true"`
 	}
 	return &BootError{Text: text}
+}
+
+func anyKnowsLeader(statuses map[sut.NodeID]sut.Status) bool {
+	return slices.ContainsFunc(slices.Collect(maps.Values(statuses)),
+		func(st sut.Status) bool { return st.Leader != "" })
 }
 
 // otherResponses says how the nodes besides id responded to the latest request.

@@ -120,7 +120,11 @@ func (p *logParser) parse(c *call) error {
 
 // reassign handles an operation that neither sends nor polls, such as assign, subscribe or crash.
 func (p *logParser) reassign(state *consumer, c *call, f string) {
-	if f != "assign" && f != "subscribe" && f != "crash" && f != "debug-topic-partitions" {
+	switch f {
+	case "debug-topic-partitions": // it only asks where the logs are
+		return
+	case "assign", "subscribe", "crash":
+	default:
 		p.out.addDoubt(Doubt{Line: c.line, Valid: true, Invalid: true,
 			Text: fmt.Sprintf("the function %.40q is not known in a history of sends and polls", f)})
 	}

@@ -68,9 +68,9 @@ func (r *reader) countCall(c *call) {
 			r.count.skip(skipNemesis, at.line)
 		case c.nonClient == history.Observer:
 			r.count.skip(skipObserver, at.line)
-		case c.f != "":
+		case c.f != "", r.hasLogSteps: // an assignment has no operation, but later reads reflect it
 			r.count.used++
-		case r.hasEtcdRequests, r.hasLogSteps:
+		case r.hasEtcdRequests:
 			r.count.skip(skipNoEffect, at.line)
 		default:
 			r.count.skip(skipNoFunction, at.line)

@@ -16,8 +16,8 @@ import (
 
 // Write writes the operations of clients and of the nemesis as EDN, one per line, for Jepsen's
 // tools. If an operation has a key, its value is [key value]. A refused compare-and-set becomes a
-// failure, as in Jepsen, which loses the fact that it found another value. Operations on logs become
-// the sends and polls of Jepsen's Kafka workload, which do not say where a read began.
+// failure, as in Jepsen, which loses the fact that it found another value. Operations on logs
+// become the sends and polls of Jepsen's Kafka workload, which do not say where a read began.
 func Write(w io.Writer, h *history.History) error { return write(w, h, appendOp) }
 
 // WriteText writes a text log in Jepsen's format of 2014, which has neither times nor nodes. It is

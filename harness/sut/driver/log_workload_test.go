@@ -18,7 +18,8 @@ port: 80
 status: {path: /status, answers: [{is: ok}], role: leader}
 workloads:
   log:
-    append: {method: POST, path: "/{{.Key}}", body: "{{.Value}}", answers: [{is: ok}], offset: "{{.JSON.at}}"}
+    append: {method: POST, path: "/{{.Key}}", body: "{{.Value}}", answers: [{is: ok}],
+             offset: "{{.JSON.at}}"}
     read:
       path: /{{.Key}}?after={{sub .Offset 1}}
       answers: [{status: [200], is: ok}, {status: [404], is: absent}]
@@ -44,7 +45,7 @@ func TestRequestsOfALog(t *testing.T) {
 	}{
 		{logFile, "append", 200, `{"at":"12"}`, "POST /g 7", "12"},
 		{logFile, "append", 200, `{}`, "POST /g 7", "error"},
-		{strings.Replace(logFile, `, offset: "{{.JSON.at}}"`, "", 1), "append", 200, "", "POST /g 7", ""},
+		{strings.Replace(logFile, `offset: "{{.JSON.at}}"`, "", 1), "append", 200, "", "POST /g 7", ""},
 		{logFile, "read", 200, `[{"key":9007199254740993,"the_value":5}]`, "GET /g?after=6",
 			`[[9007199254740993,"5"]]`},
 		{logFile, "read", 200, `[{"key":"a","the_value":5}]`, "GET /g?after=6", "error"},
@@ -57,7 +58,8 @@ func TestRequestsOfALog(t *testing.T) {
 				tc.request)
 		}
 	}
-	wantValidationError(t, strings.Replace(logFile, "?after={{sub .Offset 1}}", "", 1), "must use .Offset")
+	wantValidationError(t, strings.Replace(logFile, "?after={{sub .Offset 1}}", "", 1),
+		"must use .Offset")
 }
 
 func TestTheReadOfALogMayBeAStream(t *testing.T) {

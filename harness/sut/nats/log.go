@@ -14,6 +14,8 @@ import (
 // logPageSize is the number of messages that a read of a log returns at most.
 const logPageSize = 10
 
+var _ sut.Doer = (*Conn)(nil)
+
 // Offers implements [sut.Selective], so that no workload but "log" calls Do.
 func (*Conn) Offers(a sut.Ability) bool { return slices.Contains(new(System).Abilities(), a) }
 

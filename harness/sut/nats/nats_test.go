@@ -283,7 +283,7 @@ func TestTheBucketIsMadeOnceAndNeverAgain(t *testing.T) {
 
 func TestNATSsClientsCanDoWhatTheSystemClaims(t *testing.T) {
 	for _, a := range (&System{}).Abilities() {
-		if _, isDoer := any(&Conn{}).(sut.Doer); !sut.Can(&Conn{}, a) && !(a == sut.AbleAll("log") && isDoer) {
+		if a != sut.AbleAll("log") && !sut.Can(&Conn{}, a) { // log.go asserts that it is a Doer
 			t.Errorf("a client cannot %s", a)
 		}
 	}
@@ -308,7 +308,8 @@ func TestALogIsAWildcardInTheStreamOfTheBucket(t *testing.T) {
 	c := s.conn(t, false)
 	offset, appendErr := c.Do(t.Context(), "log", "append", "log1", []byte("17"))
 	page, readErr := c.Do(t.Context(), "log", "read", "log1", []byte("9"))
-	if err := errors.Join(appendErr, readErr); err != nil || string(offset) != "8" || string(page) != "[]" {
+	err := errors.Join(appendErr, readErr)
+	if err != nil || string(offset) != "8" || string(page) != "[]" {
 		t.Errorf("got the offset %s and the page %s: %v", offset, page, err)
 	}
 	s.expect(t, keyPrefix+"log1.17 17", `{"next_by_subj":"`+keyPrefix+`log1.*","seq":9}`)

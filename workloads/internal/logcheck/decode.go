@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"math"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/history"
@@ -69,6 +70,9 @@ type read struct {
 // decodeLog decodes the operations on one key. Appends come first, since reads look them up.
 func decodeLog(ev *opcheck.Evaluation, key history.KeyCalls) (*logHistory, error) {
 	l := &logHistory{ev: ev, name: opcheck.Short(key.Key), messages: map[string]*message{}}
+	if !strings.HasPrefix(l.name, "log") {
+		l.name = "log " + l.name
+	}
 	for _, call := range key.Calls {
 		var err error
 		switch op := ev.History.Invocation(&ev.Calls[call]); {

@@ -19,7 +19,6 @@ import (
 	"fmt"
 
 	"github.com/raftcheck/raftcheck/harness/check"
-	"github.com/raftcheck/raftcheck/internal/finding/class"
 	"github.com/raftcheck/raftcheck/internal/finding/reason"
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
 	"github.com/raftcheck/raftcheck/workloads/internal/opcheck"
@@ -92,16 +91,10 @@ func (t *tally) add(l *logHistory) {
 func checkDuplicates(ctx context.Context, ev *opcheck.Evaluation) (untested string, err error) {
 	read := 0
 	err = forEachLog(ctx, ev, func(l *logHistory) {
-		for _, e := range l.entries {
-			switch first := e.message.firstRead; {
-			case !e.wasRead:
-			case e == first:
+		l.checkDuplicates()
+		for _, m := range l.messages {
+			if m.firstRead != nil {
 				read++
-			default:
-				l.report(class.Duplicated, e.reader, []int32{e.message.append, first.reader},
-					opcheck.Short(e.message.text)+" only once",
-					"Log %s has message %s at offset %d and again at offset %d, although it was appended "+
-						"only once.", l.name, opcheck.Short(e.message.text), first.offset, e.offset)
 			}
 		}
 	})

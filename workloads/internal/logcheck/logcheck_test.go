@@ -9,10 +9,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/google/go-cmp/cmp"
-
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/internal/testkit/findingtest"
 )
 
 // call is an operation of a test. Times are in seconds, and an empty argument is none.
@@ -37,7 +36,7 @@ func historyOf(calls []call) *history.History {
 	ops := []history.Op{{Process: history.Observer, Type: history.Info, F: "phase",
 		Value: raw(`"final"`), Time: seconds(finalAt)}}
 	for i, c := range calls {
-		op := history.Op{Process: history.Process(i), Type: history.Invoke, F: c.f, Key: "g",
+		op := history.Op{Process: history.Process(i), Type: history.Invoke, F: c.f, Key: "0",
 			Node: c.node, Value: raw(c.argument), Time: seconds(c.from)}
 		ops = append(ops, op)
 		op.Type, op.Value, op.Time = c.outcome, raw(c.response), seconds(c.to)
@@ -82,63 +81,48 @@ const twoAppends = `n1 append 5 ok {"offset":0}
 	n1 append 6 ok {"offset":3}
 	`
 
-func TestEachAnomalyIsExplainedInAFewOperations(t *testing.T) {
-	for _, tc := range []struct{ name, history, want string }{
+func TestFindingExamplesOfLogs(t *testing.T) {
+	var examples []findingtest.Example
+	for _, tc := range []struct{ name, history, class string }{
 		{"gaps and a reader that lags", twoAppends + "n2 read 0 ok []\nn1 final - ok [[0,5],[3,6]]", ""},
 		{"an append without a response that is stored late",
 			"n1 append 5 info\nn1 append 6 ok\nn1 final - ok [[0,6],[1,5]]", ""},
-		{"a loss", twoAppends + "n1 final - ok [[0,5]]", "lost message: The final read of g did not " +
-			"return message 6 at offset 3, although n1 acknowledged it."},
+		{"a loss", twoAppends + "n1 final - ok [[0,5]]", "lost message"},
 		{"a loss without offsets", "n1 append 5 ok\nn1 append 6 ok\nn1 final - ok [[0,6]]",
-			"lost message: The final read of g did not return message 5, although n1 acknowledged it."},
+			"lost message"},
 		{"a loss of what a reader has seen", "n1 append 5 info\nn2 read 0 ok [[0,5]]\nn1 final - ok []",
-			"lost message: The final read of g did not return message 5 at offset 0, although n2 " +
-				"returned it."},
+			"lost message"},
 		{"a loss whose offset is used again",
-			twoAppends + "n1 append 7 ok {\"offset\":0}\nn1 final - ok [[0,7]]",
-			"lost message: The final read of g did not return message 5 at offset 0, although n1 " +
-				"acknowledged it."},
+			twoAppends + "n1 append 7 ok {\"offset\":0}\nn1 final - ok [[0,7]]", "lost message"},
 		{"a loss on one node", twoAppends + "n1 final - ok [[0,5],[3,6]]\nn2 final - ok [[0,5]]",
-			"lost on a node: The final read of g did not return message 6 at offset 3, although n1 " +
-				"acknowledged it."},
-		{"two messages at one offset", twoAppends + "n2 read 0 ok [[0,6]]",
-			"inconsistent offsets: Offset 0 of g has two messages: n1 acknowledged message 5, and n2 " +
-				"returned message 6."},
-		{"a message that moves", twoAppends + "n1 final - ok [[0,5],[1,6]]",
-			"inconsistent offsets: The final read of g returned message 6 at offset 1, although n1 " +
-				"acknowledged it at offset 3."},
-		{"a rejected message", "n1 append 5 fail\nn1 read 0 ok [[0,5]]", "refused but done: A read of g " +
-			"returned message 5 at offset 0, although the request to append it was rejected."},
-		{"a message from nowhere", "n1 read 0 ok [[0,5]]", "phantom: A read of g returned message 5 " +
-			"at offset 0, although no client ever appended it."},
-		{"a duplicate", twoAppends + "n1 final - ok [[0,5],[1,5],[3,6]]", "duplicated: Log g has " +
-			"message 5 at offset 0 and again at offset 1, although it was appended only once."},
-		{"offsets against real time", "n1 append 5 ok {\"offset\":3}\nn2 append 6 ok {\"offset\":0}",
-			"offsets out of order: Log g has message 6 at offset 0, although n1 acknowledged message 5 " +
-				"at offset 3 before the append of message 6 began."},
-		{"a skip", twoAppends + "n2 read 0 ok [[3,6]]\nn1 final - ok [[0,5],[3,6]]",
-			"skipped message: A read of g skipped to offset 3, although n1 acknowledged message 5 at " +
-				"offset 0."},
-		{"a reader that goes back", twoAppends + "n2 read 1 ok [[0,5]]", "reader went back: A read of " +
-			"g returned message 5 at offset 0, although it had asked for the messages from offset 1 on."},
+			"lost message"},
+		{"two messages at one offset", twoAppends + "n2 read 0 ok [[0,6]]", "inconsistent offsets"},
+		{"a message that moves", "n1 append 5 ok\nn1 read 0 ok [[0,5]]\nn1 final - ok [[1,5]]",
+			"inconsistent offsets"},
+		{"a rejected message", "n1 append 5 fail\nn1 read 0 ok [[0,5]]", "refused but done"},
+		{"a message from nowhere", "n1 read 0 ok [[0,5]]", "phantom"},
+		{"a duplicate", twoAppends + "n1 final - ok [[0,5],[1,5],[3,6]]", "duplicated"},
+		{"a message below an offset that was read before its append",
+			"n1 append 5 info\nn1 read 0 ok [[3,5]]\nn2 append 6 ok {\"offset\":0}",
+			"offsets out of order"},
+		{"a skip", twoAppends + "n2 read 0 ok [[3,6]]\nn1 final - ok [[0,5],[3,6]]", "skipped message"},
+		{"a reader that goes back", twoAppends + "n2 read 1 ok [[0,5]]", "reader went back"},
 	} {
-		t.Run(tc.name, func(t *testing.T) {
-			v := judge(t, &check.Input{History: historyOf(parse(tc.history))}, Checker, Duplicates)
-			var got []string
-			for _, f := range slices.Concat(v.Results[0].Findings, v.Results[1].Findings) {
-				got = append(got, f.Class+": "+f.Summary())
-				if len(f.Ops) > 3 || !slices.Contains(f.Ops, f.Wrong.Op) {
-					t.Errorf("%s cites %v, and marks %d", f.Class, f.Ops, f.Wrong.Op)
-				}
+		v := judge(t, &check.Input{History: historyOf(parse(tc.history))}, Checker, Duplicates)
+		var classes []string
+		for _, f := range slices.Concat(v.Results[0].Findings, v.Results[1].Findings) {
+			classes = append(classes, f.Class)
+			examples = append(examples, findingtest.Example{Class: f.Class, Node: f.Node, Text: f.Text,
+				Expected: f.Wrong.Expected})
+			if len(f.Ops) > 3 || !slices.Contains(f.Ops, f.Wrong.Op) {
+				t.Errorf("%s: the finding cites %v, and marks %d", tc.name, f.Ops, f.Wrong.Op)
 			}
-			if diff := cmp.Diff(strings.Join(got, "\n"), tc.want); diff != "" {
-				t.Errorf("findings (-got +want):\n%s", diff)
-			}
-			if tc.want == "" && v.Validity != check.Valid {
-				t.Errorf("got %v, want valid", v.Validity)
-			}
-		})
+		}
+		if strings.Join(classes, ", ") != tc.class || tc.class == "" && v.Validity != check.Valid {
+			t.Errorf("%s: got %v with %q, want %q", tc.name, v.Validity, classes, tc.class)
+		}
 	}
+	findingtest.Check(t, "Logs", examples)
 }
 
 func TestLagIsNeitherALossNorASuccess(t *testing.T) {

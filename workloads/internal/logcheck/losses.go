@@ -75,15 +75,15 @@ func (l *logHistory) reportLoss(r finalRead, all []finalRead) {
 			l.evidence(e, fmt.Sprint("it at offset ", e.offset)))
 		return
 	}
-	kind, proof := class.LostMessage, []int32{witness}
+	proof := []int32{witness}
 	extent := fmt.Sprintf("The read lacks %s of the %d in that log, after the cluster had time to "+
 		"converge.", phrase.Count(len(r.missing), "message"), len(l.entries))
 	if i := slices.IndexFunc(all, func(other finalRead) bool { return other.has(e) }); i >= 0 {
-		kind, proof = class.LostOnNode, append(proof, all[i].call)
+		proof = append(proof, all[i].call)
 		extent += fmt.Sprintf(" The final read on %s has message %s.",
 			l.ev.Operation(all[i].call).Server(), opcheck.Short(e.message.text))
 	}
-	l.report(kind, r.call, proof, "a log with "+e.String(),
+	l.report(class.LostMessage, r.call, proof, "a log with "+e.String(),
 		"The final read of %s did not return %s, although %s.\n%s", l.name, e, l.evidence(e, "it"),
 		extent)
 }

@@ -165,7 +165,8 @@ func TestCheckersAgreeWithBruteForce(t *testing.T) {
 		counts[v.Validity]++
 		hasFinalRead := len(h.reads) > 0 && h.reads[len(h.reads)-1].offset < 0
 		isValid := h.isValid(allowsDuplicates)
-		if isValid && v.Validity == check.Invalid || !isValid && hasFinalRead && v.Validity != check.Invalid {
+		saysInvalid := v.Validity == check.Invalid
+		if isValid == saysInvalid && (isValid || hasFinalRead) {
 			t.Fatalf("seed %d: got %v (%s), but brute force says valid=%t\n%+v", seed, v.Validity,
 				v.Results[0].Reason, isValid, h)
 		}

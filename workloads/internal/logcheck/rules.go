@@ -69,6 +69,7 @@ func (l *logHistory) checkSkips(placed []*entry) {
 		known[i] = e.offset
 	}
 	var received []int64
+	reported := map[int64]bool{}
 	for _, r := range l.reads {
 		received = received[:0]
 		for _, p := range r.places {
@@ -80,7 +81,7 @@ func (l *logHistory) checkSkips(placed []*entry) {
 			from = received[0]
 		}
 		offset, skipped := opcheck.FirstSkipped(known, received, from)
-		if !skipped {
+		if !skipped || reported[offset] {
 			continue
 		}
 		i, _ := slices.BinarySearch(known, offset)
@@ -88,6 +89,7 @@ func (l *logHistory) checkSkips(placed []*entry) {
 		if l.appendOf(e.message).From > l.ev.Calls[r.call].To {
 			continue // the read was right, and checkRealTime reports the offset of the later message
 		}
+		reported[offset] = true
 		if e.message.firstRead == nil {
 			kind, fate = class.LostMessage, " No read ever returned that message."
 		}
@@ -124,8 +126,29 @@ func (l *logHistory) checkRealTime(placed []*entry) {
 		}
 		l.report(class.OffsetsOutOfOrder, lower.witness, proof,
 			fmt.Sprint("an offset above ", higher.offset),
-			"Log %s has %s, although %s before the append of message %s began.", l.name, lower,
+			"In %s, %s is out of order: %s before the append of message %s began.", l.name, lower,
 			l.evidence(higher, higher.String()), opcheck.Short(lower.message.text))
+	}
+}
+
+// checkDuplicates reports messages that reads have returned at two offsets. If a later read of the
+// whole log lacks one of the two, the message has moved or a copy is lost, which [Checker] reports.
+func (l *logHistory) checkDuplicates() {
+	for i, r := range slices.Backward(l.reads) {
+		if r.whole {
+			l.compareFinal(&l.reads[i], true) // it sets mayBeLost
+			break
+		}
+	}
+	for _, e := range l.entries {
+		first := e.message.firstRead
+		if !e.wasRead || e == first || e.mayBeLost || first.mayBeLost {
+			continue
+		}
+		text := opcheck.Short(e.message.text)
+		l.report(class.Duplicated, e.reader, []int32{e.message.append, first.reader}, text+" only once",
+			"Message %s is in %s at offset %d and again at offset %d, although it was appended only once.",
+			text, l.name, first.offset, e.offset)
 	}
 }
 

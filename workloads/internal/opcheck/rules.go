@@ -12,9 +12,9 @@ import (
 // This file has the rules that sets, queues, watches and logs have in common.
 
 // WhyAbsent returns the class of the violation, and a clause with its reason, if a read that ended
-// at readEnd cannot have returned the value of write. Otherwise why is "". write is nil if no
+// at readEnd cannot have returned the value of write. Otherwise both are "". write is nil if no
 // client wrote the value. verb names the write, such as "add".
-func WhyAbsent(verb string, write *history.Call, readEnd time.Duration) (_ class.Class, why string) {
+func WhyAbsent(verb string, write *history.Call, readEnd time.Duration) (class.Class, string) {
 	switch {
 	case write == nil:
 		return class.Phantom, "no client ever " + verb + "ed it"

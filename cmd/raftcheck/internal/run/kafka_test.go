@@ -29,6 +29,8 @@ func TestKafkaHistories(t *testing.T) {
 		{"a message is never polled", assign + pollFirst, check.Unknown},
 		{"a skip between polls", "1:" + pollAll + assign + pollFirst + pollLast, check.Invalid},
 		{"a poll that goes back", assign + pollAll + pollFirst, check.Invalid},
+		{"a query does not move a reader", assign + pollAll + "debug-topic-partitions [1]\n" + pollFirst,
+			check.Invalid},
 		{"a new assignment", assign + pollAll + assign + pollFirst, check.Valid},
 		{"a failed poll may have moved",
 			"1:" + pollAll + assign + pollFirst + "poll [[:poll]] !\n" + pollLast, check.Valid},
@@ -41,7 +43,8 @@ func TestKafkaHistories(t *testing.T) {
 		{"a duplicate", pollAll + "poll [[:poll]] -> [[:poll {1 [[4 7]]}]]", check.Invalid},
 		{"a failed send is polled", pollAll + refused, check.Invalid},
 		{"transactions are not checked", pollAll + txn + refused, check.Unknown},
-		{"a conflict beside transactions", txn + "poll [[:poll]] -> [[:poll {1 [[0 6]]}]]", check.Invalid},
+		{"a conflict beside transactions", txn + "poll [[:poll]] -> [[:poll {1 [[0 6]]}]]",
+			check.Invalid},
 		{"an unknown function", pollAll + "delete-records [1 2]", check.Unknown},
 	} {
 		t.Run(tc.name, func(t *testing.T) {

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/setup/settings"
+	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/report"
 	"github.com/raftcheck/raftcheck/internal/faultinfo/faultname"
@@ -43,8 +44,11 @@ func describeUnsynced(h *history.History, r *report.Report) string {
 		return ""
 	}
 	proof := settings.OnlySystem(SettingsOf(h.Header))
+	if h.Header.Kinds != nil {
+		proof.Nodes = config.Default().Nodes // the file sets the number
+	}
 	proof.Faults = []string{faultname.DiskPower + ":target=all"}
 	return fmt.Sprintf("%s hardly synced: %s while the cluster acknowledged %d writes. "+
-		"A power failure may lose acknowledged writes. To find out: raftcheck test %s", phrase.List(nodes),
-		phrase.Count(int(mostSyncs), "sync"), writes, settings.Arguments(proof))
+		"A power failure may lose acknowledged writes. To find out: raftcheck test %s",
+		phrase.List(nodes), phrase.Count(int(mostSyncs), "sync"), writes, settings.Arguments(proof))
 }

@@ -35,7 +35,7 @@ func (p *Pod) startIfGone(ctx context.Context, start func(context.Context) error
 }
 
 // Boot starts the node for the first time, as a member of the cluster. If the node has to wait for
-// other nodes, the harness calls [Pod.StartFirst] later, since only it can tell when they are ready.
+// other nodes, the harness calls [Pod.StartFirst] later, since it can tell when they are ready.
 func (p *Pod) Boot(ctx context.Context) error {
 	return p.WithLock(func() error {
 		if p.command = new(p.set.command(p.Node)); len(p.command.After) > 0 {

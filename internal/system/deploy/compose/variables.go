@@ -55,7 +55,7 @@ func load(ctx context.Context, files []string, env map[string]string) (*types.Pr
 	var unset unsetVariables
 	p, err := loadProject(ctx, files, env, &unset)
 	if err != nil && len(unset) > 0 {
-		err = fmt.Errorf("%w; %v", err, unset)
+		err = fmt.Errorf("%w\n%v", err, unset)
 	}
 	return p, err
 }

@@ -242,10 +242,11 @@ func guessServes(g group, nodes []group) Guess {
 	}
 	isLearner := func(o group) bool { return learnerWords.occursIn(o[0].label()) }
 	if g.lacksClientPortOf(nodes[0]) {
-		return Guess{"false", "they publish only the ports that the voters use among themselves"}
+		return Guess{"false", "they have no port for clients, and the voters do"}
 	}
 	for _, o := range nodes[slices.IndexFunc(nodes, func(o group) bool { return o[0] == g[0] })+1:] {
-		if !isLearner(o) && o.isInFrontOf(g) && (hasPorts(o) || !hasPorts(g)) && !o.lacksClientPortOf(g) {
+		if !isLearner(o) && o.isInFrontOf(g) && (hasPorts(o) || !hasPorts(g)) &&
+			!o.lacksClientPortOf(g) {
 			return Guess{"false", o[0].Name + " seems to be a proxy in front of them"}
 		}
 	}

@@ -100,11 +100,14 @@ func (g group) relates(other group, relation func(a, b *service) bool) bool {
 // isInFrontOf reports whether g uses other, and other does not use g.
 func (g group) isInFrontOf(other group) bool { return g.uses(other) && !other.uses(g) }
 
-// lacksClientPortOf reports whether g publishes some ports of other, but no further port, and not
-// the port on which other seems to serve.
+// lacksClientPortOf reports whether other publishes ports, and g has no port on which it could
+// serve instead: it has none at all, or only those of other on which other does not seem to serve.
 func (g group) lacksClientPortOf(other group) bool {
+	if len(g[0].Ports) == 0 {
+		return len(other[0].Ports) > 0 && guessPort(g[0]).Value == ""
+	}
 	clientPort := guessPort(other[0]).Value
-	return len(g[0].Ports) > 0 && !slices.ContainsFunc(g[0].Ports, func(port int) bool {
+	return !slices.ContainsFunc(g[0].Ports, func(port int) bool {
 		return !slices.Contains(other[0].Ports, port) || strconv.Itoa(port) == clientPort
 	})
 }

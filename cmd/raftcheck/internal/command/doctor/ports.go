@@ -74,7 +74,8 @@ func (sc *SystemCheck) tryPort(
 	ctx context.Context, c cluster.Cluster, kind *comparison, port uint16,
 ) trialResult {
 	text := strings.ReplaceAll(sc.spec.Config.SystemSpec, "\r\n", "\n")
-	text, _ = edit{keys: slices.Concat(kind.keys, []string{"port"}), value: fmt.Sprint(port)}.apply(text)
+	keys := slices.Concat(kind.keys, []string{"port"})
+	text, _ = edit{keys: keys, value: fmt.Sprint(port)}.apply(text)
 	if !kind.kind.Serves {
 		text, _ = kind.setServes(true, "").apply(text)
 	}
@@ -160,11 +161,14 @@ func correctServing(all []*comparison, served map[string]bool) {
 	if i < 0 {
 		return
 	}
-	if !slices.ContainsFunc(all, func(c *comparison) bool { return c.kind.Serves && works(c) }) {
+	mayServe := func(c *comparison) bool {
+		return c.kind.Serves && (works(c) || !slices.ContainsFunc(c.nodes, wasTried))
+	}
+	if !slices.ContainsFunc(all, mayServe) {
 		all[i].edits = append(all[i].edits, all[i].setServes(true, "these nodes accepted a write"))
 	}
 	for _, c := range all {
-		if c.kind.Serves && !c.kind.Votes && !works(c) && slices.ContainsFunc(c.nodes, wasTried) {
+		if c.kind.Serves && !c.kind.Votes && !mayServe(c) {
 			c.edits = append(c.edits, c.setServes(false, "these nodes served no request"))
 		}
 	}

@@ -260,7 +260,8 @@ func TestTheBootLimitFollowsTheSlowestBoot(t *testing.T) {
 		{0, 5 * time.Minute}, {2 * time.Second, time.Minute}, {18 * time.Second, 3 * time.Minute},
 		{time.Second, 3 * time.Minute}, {time.Minute, 5 * time.Minute},
 	} {
-		s.learnFromStart(s.Space.Base, run.Result{Phases: []timing.Phase{{Name: "boot", Took: step.boot}}})
+		phases := []timing.Phase{{Name: "boot", Took: step.boot}}
+		s.learnFromStart(s.Space.Base, run.Result{Phases: phases})
 		if _, _ = s.request(run.Input{Config: s.Space.Base}); limit != step.want {
 			t.Errorf("after a boot of %v, the limit is %v, want %v", step.boot, limit, step.want)
 		}

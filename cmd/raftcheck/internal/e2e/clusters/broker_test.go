@@ -65,7 +65,8 @@ func TestEachAnomalyOfALogIsFoundAndReplayedFromItsHistory(t *testing.T) {
 
 func TestABrokerMayStoreAMessageTwiceIfItsFileSaysSo(t *testing.T) {
 	c := withBroker(t, "port:", "waive: [duplicates]\nport:")
-	out, _ := c.requireValid(t, testBroker("--nodes 1 --faults none --system-option bug=duplicate", "2s")...)
+	out, _ := c.requireValid(t,
+		testBroker("--nodes 1 --faults none --system-option bug=duplicate", "2s")...)
 	requireOutput(t, out, "waived no message is stored twice")
 }
 
@@ -73,7 +74,8 @@ const (
 	// withBus adds a second kind, without which the broker does not start.
 	withBus = `kinds:
   - {name: broker, count: 1, votes: true, serves: true, after: [bus],
-     node: {args: ['-bus={{(index .Kinds.bus 0).Addr}}:8000', '-configs=["/etc/broker/a","/etc/b","/c","/data/d/e"]']}}
+     node: {args: ['-bus={{(index .Kinds.bus 0).Addr}}:8000',
+                   '-configs=["/etc/broker/a","/etc/b","/c","/data/d/e"]']}}
   - {name: bus, count: 1, votes: false, serves: false, node: {args: [-be-bus], data: []}}
 port:`
 	withFiles = `  files: {/etc/broker/a: &id "id={{.Node.ID}}", /etc/b: *id, /c: *id, /data/d/e: *id}
@@ -122,8 +124,9 @@ func TestDoctorTriesTheOtherKindsAndPorts(t *testing.T) {
 	c := withBroker(t, "port: 8000", `port: 7000
 kinds:
   - {name: broker, count: 1, votes: true, serves: false}
-  - {name: worker, count: 1, votes: false, serves: true, port: 8000, node: {args: [-be-bus], data: []}}`)
-	c.run(t, "doctor", "--system", "broker.yaml", "--runtime", "local", "--write", "--boot-limit", "2m")
+  - {name: worker, count: 1, votes: false, serves: true, port: 8000,
+     node: {args: [-be-bus], data: []}}`)
+	c.run(t, "doctor", "--system", "broker.yaml", "--runtime", "local", "--write", "--boot-limit=2m")
 	requireOutput(t, readFile(t, c.dir, "broker.yaml"), "votes: true, port: 8000, serves: true}",
 		"votes: false, serves: false, port: 8000")
 }

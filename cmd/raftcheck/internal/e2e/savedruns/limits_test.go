@@ -122,6 +122,7 @@ var notLimits = map[string]string{
 	"maxSuspects":         "it only shortens the evidence of a finding",
 	"delaySteps":          "it is a setting of a generator",
 	"maxRequiredAttempts": "it is a setting of a generator",
+	"maxEntries":          "beyond it a response is unreadable, which makes the run unknown",
 	"MaxIllegal":          "it is exported; beyond it a proof is not confirmed, and so not used",
 	"maxChance":           "it is the threshold of a rule",
 	"maxElectionsPerHeal": "it is the threshold of a rule",

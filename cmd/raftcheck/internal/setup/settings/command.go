@@ -52,7 +52,8 @@ func Arguments(cfg config.Config, alwaysInclude ...string) string {
 func OnlySystem(cfg config.Config) config.Config {
 	only := config.Default()
 	only.System, only.SystemOptions, only.Runtime = cfg.System, cfg.SystemOptions, cfg.Runtime
-	only.Binary, only.Image, only.Dockerfile, only.Nodes = cfg.Binary, cfg.Image, cfg.Dockerfile, cfg.Nodes
+	only.Binary, only.Image, only.Dockerfile = cfg.Binary, cfg.Image, cfg.Dockerfile
+	only.Nodes = cfg.Nodes
 	return only
 }
 

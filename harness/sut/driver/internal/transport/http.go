@@ -46,7 +46,9 @@ func (c *HTTP) Do(ctx context.Context, r Request) (Response, error) {
 }
 
 // do is like [HTTP.Do], and calls beforeBody before it reads the body of the response.
-func (c *HTTP) do(ctx context.Context, r Request, beforeBody func(*http.Response)) (Response, error) {
+func (c *HTTP) do(
+	ctx context.Context, r Request, beforeBody func(*http.Response),
+) (Response, error) {
 	req, err := httpclient.NewRequest(ctx, c.base, r)
 	if err != nil {
 		return Response{}, sut.Failed(fmt.Errorf("%s %s: %w", r.Method, r.Path, err))
