@@ -76,8 +76,8 @@ func (l *logHistory) reportLoss(r finalRead, all []finalRead) {
 		return
 	}
 	proof := []int32{witness}
-	extent := fmt.Sprintf("The read lacks %s of the %d in that log, after the cluster had time to "+
-		"converge.", phrase.Count(len(r.missing), "message"), len(l.entries))
+	extent := fmt.Sprintf("The read lacks %d of %s, after the cluster had time to converge.",
+		len(r.missing), phrase.Count(len(l.entries), "message"))
 	if i := slices.IndexFunc(all, func(other finalRead) bool { return other.has(e) }); i >= 0 {
 		proof = append(proof, all[i].call)
 		extent += fmt.Sprintf(" The final read on %s has message %s.",

@@ -35,6 +35,9 @@ func (r *opsRun) examineStaleRead(ctx context.Context) controlCriteria {
 				retry:  !reads.MayBeStale() && len(r.earlierAttempts)+1 < len(r.nightWorkloads())}}
 		}
 	}
+	if workloads.TraitsOf(r.workload).LaggingReads {
+		return controlCriteria{concernsNothing, r.impossible("the readers of a log may lag")}
+	}
 	if !reads.MayBeStale() {
 		return controlCriteria{r.concerns, r.whyUnnoticed("read whose result changes")}
 	}

@@ -169,7 +169,7 @@ func (sc *SystemCheck) diagnoseReads() {
 			"store promises only eventual or sequential reads")
 	case firstStaleRead != history.Never:
 		sc.addFact("reads", "some were stale, but only after a fault; that is likely a bug")
-	case sc.Verdict == check.Valid:
+	case sc.Verdict == check.Valid && sc.header.Reads == "": // the reads of a log may lag
 		sc.addFact("reads", "none was stale")
 	}
 }
