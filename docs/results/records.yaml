@@ -151,6 +151,21 @@
       count: 15
       of: 16
       note: at the first try
+    - what: Kafka histories for which `raftcheck check` gave the right verdict
+      commit: b225416
+      count: 16
+      of: 17
+      note: at the first try; model-written and model-labelled. The miss was a false VALID, from a cause that no longer exists
+    - what: small brokers, six of them with a bug, for which the workload `log` gave the right verdict
+      commit: b225416
+      count: 9
+      of: 9
+      note: at the first try; model-written and model-labelled. Two findings had a misleading name
+    - what: obstacles to starting an application that raftcheck overcame or explained
+      commit: b225416
+      count: 9
+      of: 11
+      note: at the first try; model-written and model-labelled. `doctor` and `init` each let a wrong kind of node serve
     - what: logs in several languages, half of them harmless, that got the right verdict and name
       commit: up to 8ce566a
       count: 16

@@ -58,6 +58,7 @@ var crashExemptions = []struct {
 	{customFaultName, exitCode | fatalReport | childSignal, (*crash).endedByCustomFault},
 	{"shutdown", exitCode | threadCrash | childSignal, (*crash).wasShuttingDown},
 	{killName, exitCode, (*crash).wasBeingKilled},
+	{"dependency down", exitCode | fatalReport, (*crash).lackedDependency},
 	{"not a member", exitCode | threadCrash | childSignal | refusedState, (*crash).wasOutside},
 }
 
@@ -124,6 +125,29 @@ func (c *crash) hadMemoryLimit() (Cause, bool) {
 
 func (c *crash) hadWrongSettings() (Cause, bool) {
 	return c.lastFault(func(f *history.Fault) bool { return c.isDuring(f, history.Misconfigures) })
+}
+
+// dependencySlack is how long after a fault a node may still exit for lack of a dependency.
+const dependencySlack = 5 * time.Second
+
+// lackedDependency applies to a node that exited during its start, while a fault kept it from a
+// node that it needs to start; see [history.Header.After].
+func (c *crash) lackedDependency() (Cause, bool) {
+	const breaksLinks = history.CutsLinks | history.DisturbsMessages
+	needed := c.after[c.node]
+	if c.exit == nil || !c.exit.Booting || needed == nil {
+		return Itself, false
+	}
+	isNeeded := func(node string) bool { return slices.Contains(needed, node) }
+	for i, f := range slices.Backward(c.Faults) {
+		hitsNeeded := slices.ContainsFunc(f.Nodes, isNeeded)
+		separates := hitsNeeded && f.Harms.Any(stopsProcess|history.PausesProcess|breaksLinks) ||
+			slices.Contains(f.Nodes, c.node) && f.Harms.Any(breaksLinks)
+		if separates && f.Asked <= c.at && c.at-dependencySlack <= f.To {
+			return Cause(i), true
+		}
+	}
+	return Itself, false
 }
 
 // startedOnDataInDoubt applies from the failure of a command on the stopped node until the heal,

@@ -90,6 +90,7 @@ type Timeline struct {
 
 	harmless  []bool // for each of Faults; see [isHarmless]
 	kinds     topology.Kinds[string]
+	after     map[string][]string // see [history.Header.After]
 	sharded   bool
 	groups    history.Groups
 	primaries []Reign // see [primaries]
@@ -126,7 +127,7 @@ func New(h *history.History) *Timeline {
 		nemesisStates: nemesisStates(h), Reigns: reigns(h), primaries: primaries(h)}
 	t.Faults, t.harmless = faultsOf(h)
 	t.stops, t.doubts = Observed(h, Stopping), Observed(h, action.DataInDoubt)
-	t.kinds = h.Header.Kinds
+	t.kinds, t.after = h.Header.Kinds, h.Header.After
 	t.standbyTime, t.standbySetup = h.Header.StandbyTime, h.Header.StandbySetup
 	t.sharded, t.groups = h.Header.Sharded || len(h.Header.Groups) > 0, h.Header.Groups
 	t.leftRunning, t.workingDisks = Observed(h, "left_running"), Observed(h, DiskWorked)

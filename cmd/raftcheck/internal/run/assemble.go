@@ -310,6 +310,17 @@ func (s Spec) ClientsOf(
 	return s.clients(ctx, c, func() time.Duration { return time.Since(began) })
 }
 
+// startOrder returns [history.Header.After].
+func (s *Spec) startOrder(nodes []sut.Node) map[string][]string {
+	after := map[string][]string{}
+	for _, n := range nodes {
+		for _, id := range s.System.Command(n, nodes).After {
+			after[string(n.ID)] = append(after[string(n.ID)], string(id))
+		}
+	}
+	return after
+}
+
 // nodesAndSpares returns the nodes of a cluster, and the spares that may become members.
 func nodesAndSpares(c cluster.Cluster) []sut.Node {
 	if r, ok := c.(cluster.Reserve); ok {

@@ -406,7 +406,7 @@ func (r *activeRun) openHistory(
 		if err := r.refuseMisnamedNodes(h.Nodes); err != nil {
 			return nil, err
 		}
-		h.Traced = declaresTrace(r.Capabilities)
+		h.Traced, h.After = declaresTrace(r.Capabilities), r.startOrder(nodes)
 		startup = "; startup took " + time.Since(r.began).Round(time.Millisecond).String()
 	}
 	if r.recorder, err = history.Create(r.dir.HistoryPath(), h); err != nil {
