@@ -55,18 +55,25 @@ func (sc *SystemCheck) tryPorts(ctx context.Context, c cluster.Cluster) {
 	}
 }
 
-// candidatePorts returns the ports that all nodes of the kind have open. The ports that the nodes
-// use among themselves come last.
+// candidatePorts returns the ports that all nodes of the kind have open. The file's port comes
+// first, so that it stays if it works, and the ports that the nodes use among themselves come last.
 func (c *comparison) candidatePorts() []uint16 {
 	if len(c.nodes) == 0 || c.filePort(0) == 0 && c.kind.Name == "" {
 		return nil
 	}
-	ports := slices.DeleteFunc(c.nodes[0].ports(), func(port uint16) bool {
-		isClosed := func(n node) bool { return !slices.Contains(n.ports(), port) }
-		return slices.ContainsFunc(c.nodes, isClosed)
-	})
-	peerPorts := slices.DeleteFunc(slices.Clone(ports), func(p uint16) bool { return !c.peersUse(p) })
-	return append(slices.DeleteFunc(ports, c.peersUse), peerPorts...)
+	var first, middle, last []uint16
+	for _, port := range c.nodes[0].ports() {
+		switch isClosed := func(n node) bool { return !slices.Contains(n.ports(), port) }; {
+		case slices.ContainsFunc(c.nodes, isClosed):
+		case port == c.filePort(0):
+			first = append(first, port)
+		case c.peersUse(port):
+			last = append(last, port)
+		default:
+			middle = append(middle, port)
+		}
+	}
+	return slices.Concat(first, middle, last)
 }
 
 // tryPort sends requests to one port of the nodes of a kind.
@@ -75,9 +82,12 @@ func (sc *SystemCheck) tryPort(
 ) trialResult {
 	text := strings.ReplaceAll(sc.spec.Config.SystemSpec, "\r\n", "\n")
 	keys := slices.Concat(kind.keys, []string{"port"})
-	text, _ = edit{keys: keys, value: fmt.Sprint(port)}.apply(text)
-	if !kind.kind.Serves {
-		text, _ = kind.setServes(true, "").apply(text)
+	text, isEdited := edit{keys: keys, value: fmt.Sprint(port)}.apply(text)
+	if isEdited && !kind.kind.Serves {
+		text, isEdited = kind.setServes(true, "").apply(text)
+	}
+	if !isEdited {
+		return notTried
 	}
 	clients, err := sc.spec.ClientsOf(ctx, c, text)
 	if err != nil {
