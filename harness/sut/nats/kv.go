@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"slices"
 	"strconv"
 	"time"
 
@@ -39,12 +40,7 @@ const (
 // hasCode reports whether err is an error from JetStream with one of the codes.
 func hasCode(err error, codes ...int) bool {
 	e, ok := errors.AsType[*apiError](err)
-	for _, code := range codes {
-		if ok && e.Code == code {
-			return true
-		}
-	}
-	return false
+	return ok && slices.Contains(codes, e.Code)
 }
 
 // call calls a method of JetStream's API, or sends a message to a stream, and decodes the response.
@@ -103,7 +99,8 @@ func (c *Conn) fetch(ctx context.Context, key string, q messageQuery) (sut.Value
 	err = c.call(ctx, m, &resp)
 	// Report the keys of a lost bucket as absent, so that the checker sees the data loss. An error
 	// would only look like a slow cluster.
-	if c.lossDetector.recordRead(readTarget{c.url, b}, sentAt, err) || hasCode(err, noMessage) {
+	bucketIsLost := c.lossDetector.recordRead(readTarget{c.url, b}, sentAt, err)
+	if bucketIsLost || hasCode(err, noMessage) {
 		return sut.Value{}, nil
 	}
 	if err != nil {

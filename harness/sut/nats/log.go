@@ -30,14 +30,15 @@ func (c *Conn) Do(
 		return strconv.AppendUint(nil, seq, 10), err
 	}
 	from, err := strconv.ParseUint(string(value), 10, 64)
-	page := [][2]any{}
+	page := [][2]any{} // each message is the JSON pair [offset, value]
 	for err == nil && len(page) < logPageSize {
 		var m sut.Value
 		m, err = c.fetch(ctx, key, messageQuery{From: max(from, 1), Next: c.subject(key) + ".*"})
 		if !m.Present {
 			break
 		}
-		page, from = append(page, [2]any{m.Version, m.Data}), m.Version+1
+		page = append(page, [2]any{m.Version, m.Data})
+		from = m.Version + 1
 	}
 	if err != nil {
 		return nil, err

@@ -65,9 +65,11 @@ func checkPostgres(ctx context.Context, c *Client, _ []Config) error {
 			"WHERE evtenabled <> 'D' AND prosrc ~* 'alter +publication|replication_set_add_'",
 			otherDatabase},
 	} {
+		r, err := c.Query(ctx, h.query)
 		// Older versions and compatible databases lack some of these features.
-		switch r, err := c.Query(ctx, h.query); {
-		case c.conn == nil, err != nil && !lacksTableOrColumn(err) && !hasCode(err, "0A000", "42883"):
+		lacksFeature := lacksTableOrColumn(err) || hasCode(err, "0A000", "42883")
+		switch {
+		case c.conn == nil, err != nil && !lacksFeature:
 			return withKeysToCheck(fmt.Errorf("list the %ss: %w", h.object, err), `"user"`)
 		case len(r.Rows) > 0:
 			return refuse("the %s %q in the database %s would publish the table of this run, and "+
@@ -86,7 +88,8 @@ func checkPostgres(ctx context.Context, c *Client, _ []Config) error {
 // checkMySQL implements [Dialect.checkHazards]. Clients write the same keys on all writable nodes,
 // and an asynchronous replica stops at the first row that conflicts with one of its own.
 func checkMySQL(ctx context.Context, _ *Client, nodes []Config) error {
-	writable, replica := map[string]bool{}, "" // by server ID, since a node may be a load balancer
+	writable := map[string]bool{} // by server ID, since a node may be a load balancer
+	var replica string
 	for _, n := range nodes {
 		id, isReplica := inspectMySQL(ctx, n)
 		if id != "" {

@@ -33,11 +33,13 @@ func (c *Client) write(
 	}
 	c.wroteNoRow = c.wroteNoRow || r.matched == 0
 	w := ownWrite{Value: sut.Value{Data: step.Value, Present: true}}
-	switch earlier, known := c.written[step.Key]; step.Do {
+	switch step.Do {
 	case sut.StepDelete:
 		w = ownWrite{}
 	case sut.StepAppend:
-		w.Data, w.onlySuffix = earlier.Data+step.Value, earlier.onlySuffix || !known
+		earlier, known := c.written[step.Key]
+		w.Data = earlier.Data + step.Value
+		w.onlySuffix = earlier.onlySuffix || !known
 	case sut.StepIncrement:
 		w.Data, w.onlySuffix = "", true
 	}
@@ -49,7 +51,8 @@ func (c *Client) write(
 func (c *Client) checkRead(key string, got sut.Value) {
 	want, known := c.written[key]
 	sameData := got.Data == want.Data || want.onlySuffix && strings.HasSuffix(got.Data, want.Data)
-	if known && c.missed == nil && (got.Present != want.Present || !sameData) {
+	contradicts := known && (got.Present != want.Present || !sameData)
+	if contradicts && c.missed == nil {
 		c.missed = exchange.MissedOwnWrite{Key: key, Read: ownWrite{Value: got}.String(),
 			Expected: want.String()}
 	}
@@ -82,7 +85,8 @@ func (c *Client) readBack(ctx context.Context) error {
 	if len(c.written) == 0 {
 		return nil
 	}
-	if c.writingTxns++; c.writingTxns%readBackEvery != 0 && !c.wroteNoRow {
+	c.writingTxns++
+	if c.writingTxns%readBackEvery != 0 && !c.wroteNoRow {
 		return nil
 	}
 	for _, key := range slices.Sorted(maps.Keys(c.written)) {

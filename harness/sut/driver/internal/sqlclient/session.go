@@ -167,8 +167,9 @@ func (c *Client) connectPreferringTLS(ctx context.Context) error {
 	config.TLS, config.SkipVerify, config.tlsIsOptional = true, true, true
 	tlsErr := c.connect(ctx, config)
 	_, refused := errors.AsType[*Error](tlsErr)
-	mayBeTLS := c.socket != nil && ctx.Err() == nil && (!refused || hasCode(tlsErr, noHBAEntry))
-	if tlsErr == nil || !mayBeTLS {
+	reachedServer := c.socket != nil && ctx.Err() == nil
+	mayBeDueToTLS := reachedServer && (!refused || hasCode(tlsErr, noHBAEntry))
+	if tlsErr == nil || !mayBeDueToTLS {
 		return tlsErr
 	}
 	err := c.connect(ctx, c.config)

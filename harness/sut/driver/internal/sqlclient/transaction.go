@@ -36,7 +36,8 @@ func (c *Client) transact(
 	begin := []string{statement}
 	err := c.startOnPrimary(ctx, operation)
 	onStandby := errors.Is(err, standby.ErrReadOnly)
-	if allowed := standby.Record(ctx, onStandby); allowed && onStandby && onlyReads {
+	standbyAllowed := standby.Record(ctx, onStandby)
+	if onStandby && standbyAllowed && onlyReads {
 		begin, err = c.config.Dialect.beginOnStandby, nil
 	} else if err == nil {
 		err = c.prepareAll(ctx)

@@ -65,7 +65,10 @@ func (a *APISpec) RulesOf(r *APIRequest) api.Rules {
 
 // requests returns the writes or the reads in the order of the file.
 func (a *APISpec) requests(key string) (all []*APIRequest) {
-	byName := map[string]map[string]*APIRequest{"writes": a.Writes, "reads": a.Reads}[key]
+	byName := a.Writes
+	if key == "reads" {
+		byName = a.Reads
+	}
 	entries, _ := a.From.At(key).Map() // a missing key has no entries
 	for _, entry := range entries {
 		all = append(all, cmp.Or(byName[entry.Key], &APIRequest{OpSpec: OpSpec{From: entry}}))
@@ -110,7 +113,8 @@ func (a *APISpec) Description() *api.Description {
 // usualAnswers returns the rules for the responses that no rule of the file matches. Any other
 // response, such as status 503, says that the node could not serve.
 func usualAnswers(p Protocol) []Rule {
-	success, refusals := []int{0}, []int(nil)
+	success := []int{0}
+	var refusals []int
 	switch p {
 	case HTTP:
 		success = statusRange(200, 299)
@@ -156,7 +160,8 @@ var (
 )
 
 func (s *Spec) validateAPI(errs *Errors) {
-	a, inProgram := s.API, s.Program != nil && s.Program.serves(api.Workload)
+	a := s.API
+	inProgram := s.Program != nil && s.Program.serves(api.Workload)
 	errs.AddIf(a == nil && inProgram, s.From.At("program").At("workloads"),
 		"the workload %s needs the section \"api\"", api.Workload)
 	if a == nil {
@@ -207,8 +212,9 @@ func (s *Spec) validateAPIRequest(errs *Errors, r *APIRequest, pools []string) {
 	errs.AddIf(s.Program == nil && len(selected) == 0, r.From, needsProtocol)
 	errs.AddIf(s.Program != nil && len(selected) > 0, r.From,
 		"the client program sends this request; put its arguments under \"json\"")
-	errs.AddIf(r.From.Has("json") && (r.From.Has("body") || r.From.Has("resp") || r.From.Has("sql")),
-		at("json"), "this key cannot be combined with \"body\", \"resp\" or \"sql\"")
+	hasPayload := r.From.Has("body") || r.From.Has("resp") || r.From.Has("sql")
+	errs.AddIf(r.From.Has("json") && hasPayload, at("json"),
+		"this key cannot be combined with \"body\", \"resp\" or \"sql\"")
 	errs.AddIf(r.From.Has("query") && !r.From.Has("path"), at("query"),
 		"this key is for the query of an HTTP request")
 	errs.AddIf(r.From.Has("value"), at("value"), "the whole response is compared; remove this key")

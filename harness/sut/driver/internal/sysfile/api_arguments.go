@@ -118,8 +118,10 @@ func (f filler) template(t tmpl.Text, escape func(string) string) tmpl.Text {
 
 // request returns a copy of op with its arguments.
 func (f filler) request(op OpSpec) *OpSpec {
-	op.Path, op.Body = f.template(op.Path, url.PathEscape), f.template(op.Body, unescaped)
-	op.SQL, op.Headers = f.template(op.SQL, escapeSQL), maps.Clone(op.Headers)
+	op.Path = f.template(op.Path, url.PathEscape)
+	op.Body = f.template(op.Body, unescaped)
+	op.SQL = f.template(op.SQL, escapeSQL)
+	op.Headers = maps.Clone(op.Headers)
 	for _, name := range slices.Sorted(maps.Keys(op.Headers)) {
 		op.Headers[name] = f.template(op.Headers[name], unescaped)
 	}
@@ -173,7 +175,8 @@ func (r *APIRequest) params(pools []string) (all []api.Param) {
 	r.fill(filler{func(name string, optional bool) json.RawMessage {
 		i := slices.IndexFunc(all, func(p api.Param) bool { return p.Name == name })
 		if i < 0 {
-			i, all = len(all), append(all, api.Param{Name: name, Optional: true})
+			i = len(all)
+			all = append(all, api.Param{Name: name, Optional: true})
 		}
 		all[i].Optional = all[i].Optional && optional
 		for _, pool := range []string{strings.TrimRight(name, "0123456789"), name} {

@@ -127,7 +127,8 @@ func (s *Spec) validateCapabilities(errs *Errors) {
 	for _, decl := range Capabilities() {
 		where := operations
 		if decl.Feature != "" {
-			features, where = append(features, decl.Feature), at("features")
+			features = append(features, decl.Feature)
+			where = at("features")
 		}
 		s.validateCapability(errs, decl, where)
 	}
@@ -173,7 +174,8 @@ func (s *Spec) validateWorkloads(errs *Errors) {
 		errs.AddIf(!mentions(read.From, ".Offset"), read.From,
 			"the request must use .Offset, the lowest offset that the response may have")
 	}
-	errs.AddIf(s.Program == nil && !s.Client.keyValue && len(s.statuses()) == 0, s.From,
+	needsStatus := s.Program == nil && !s.Client.keyValue
+	errs.AddIf(needsStatus && len(s.statuses()) == 0, s.From,
 		"a system file without \"get\" and \"put\" needs \"status\", so that raftcheck can tell when "+
 			"a node is ready")
 }
@@ -190,7 +192,8 @@ func (s *Spec) validateVersions(errs *Errors) {
 		return
 	}
 	for _, name := range OperationNames(BasicOperations()) {
-		errs.AddIf(s.Versions[name].Template == nil && (name != "cas" || s.CAS != nil), at,
+		wanted := name != "cas" || s.CAS != nil
+		errs.AddIf(wanted && s.Versions[name].Template == nil, at,
 			"want a template for the version in the response to %s", name)
 	}
 	for _, name := range []string{"get_stale", "get_at", "delete"} {
@@ -252,8 +255,9 @@ func (r extraRequest) validate(errs *Errors) {
 		errs.AddIf(templates[name].Template == nil, r.From, "want a template for %s", name)
 	}
 	for _, name := range slices.Sorted(maps.Keys(templates)) {
-		errs.AddIf(!slices.Contains(r.RequiredResults, name) && !slices.Contains(r.OptionalResults, name),
-			templates[name].From, "the response to %s has no %s: remove this key", r.Name, name)
+		isResult := slices.Contains(r.RequiredResults, name) || slices.Contains(r.OptionalResults, name)
+		errs.AddIf(!isResult, templates[name].From, "the response to %s has no %s: remove this key",
+			r.Name, name)
 	}
 	// Without a rule for the negative response, every transaction, for example, would report that
 	// its condition held. A delete needs the rule only to return a version; see [Spec.DeletesBlindly].

@@ -51,10 +51,12 @@ func (s *Spec) compile() {
 		s.compileProgram(s.Program)
 	}
 	c := &s.Client
-	c.Abilities, c.SplitsRanges = s.declaredAbilities(), s.splitsRanges()
+	c.Abilities = s.declaredAbilities()
+	c.SplitsRanges = s.splitsRanges()
 	if db := s.SQL(); db != nil {
-		c.Abilities, c.HasCAS, c.password = sqlclient.Capabilities(), true, db.Password
-		c.BuiltIn, c.ReadsAreTxns = true, true
+		c.Abilities = sqlclient.Capabilities()
+		c.password = db.Password
+		c.HasCAS, c.BuiltIn, c.ReadsAreTxns = true, true, true
 		c.ReportsAccess, c.terseFollowers = true, true
 	}
 }
@@ -65,6 +67,7 @@ func (s *Spec) compileRequests() {
 		workloads = append(workloads, api.Workload)
 	}
 	hasKeys := s.Get != nil || s.Put != nil || s.CAS != nil
+	hasOtherRequests := len(s.Workloads) > 0 || s.API != nil && s.SQL() == nil
 	s.Client = Client{
 		Operations:  map[string]Operation{},
 		Workloads:   workloads,
@@ -72,7 +75,7 @@ func (s *Spec) compileRequests() {
 		HasCAS:      s.CAS != nil,
 		HasTransfer: s.Transfer != nil,
 		declared:    slices.AppendSeq(slices.Clone(s.Features), maps.Keys(s.Operations)),
-		keyValue:    hasKeys || len(s.Workloads) == 0 && (s.API == nil || s.SQL() != nil),
+		keyValue:    hasKeys || !hasOtherRequests,
 		voterStatus: s.Status,
 		keys:        s.requestKeyNames(),
 	}

@@ -27,13 +27,22 @@ func (a *ActionSpec) kinds() (all []action.Kind) {
 }
 
 // Kind returns what a does.
-func (a *ActionSpec) Kind() action.Kind { return append(a.kinds(), action.Task)[0] }
+func (a *ActionSpec) Kind() action.Kind {
+	if kinds := a.kinds(); len(kinds) > 0 {
+		return kinds[0]
+	}
+	return action.Task
+}
 
 // leavesStopped reports whether a node is stopped after the actions, if it ran before them.
 func leavesStopped(actions []ActionSpec) (stopped bool) {
 	for i := range actions {
-		kind := actions[i].Kind()
-		stopped = kind == action.Stop || stopped && kind != action.Start
+		switch actions[i].Kind() {
+		case action.Stop:
+			stopped = true
+		case action.Start:
+			stopped = false
+		}
 	}
 	return stopped
 }
@@ -82,7 +91,8 @@ func (s *Spec) RenderActions(fault, key string, data tmpl.NodeData) ([]action.Ac
 // validateList checks that each action in the list key of f is possible at its place.
 func (s *Spec) validateList(errs *Errors, f *faultSpec, key string) {
 	list := f.lists()[key]
-	errs.AddIf(s.Attach != nil && list != nil && (len(list) != 1 || list[0].Kind() != action.Task),
+	isSingleTask := len(list) == 1 && list[0].Kind() == action.Task
+	errs.AddIf(s.Attach != nil && list != nil && !isSingleTask,
 		f.From.At(key), `with "attach", want a single "command": lists, exec, signal, stop and start `+
 			"need nodes that raftcheck starts itself")
 	errs.AddIf(key == "verify" && len(list) > 0 && leavesStopped(f.Inject), f.From.At(key),
@@ -90,9 +100,11 @@ func (s *Spec) validateList(errs *Errors, f *faultSpec, key string) {
 	for i := range list {
 		a, offline := &list[i], f.isOffline(key, i)
 		kind := a.Kind()
-		errs.AddIf(key == "verify" && kind != action.Task && kind != action.Exec, a.From,
+		changesNode := kind != action.Task && kind != action.Exec
+		errs.AddIf(key == "verify" && changesNode, a.From,
 			`"verify" is repeated, so it must not change the node; move this action to "inject"`)
-		errs.AddIf(offline && kind != action.Start && kind != action.Exec && a.Command == nil, a.From,
+		worksOffline := kind == action.Start || kind == action.Exec || a.Command != nil
+		errs.AddIf(offline && !worksOffline, a.From,
 			`the node is stopped here; put "start: {}" before this action`)
 		switch kind {
 		case action.Exec:

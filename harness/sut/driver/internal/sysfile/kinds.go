@@ -23,8 +23,10 @@ func (s *Spec) Votes(n tmpl.Node) bool {
 func (s *Spec) PortOf(n tmpl.Node) uint16 {
 	ports := s.KindOf(n).Ports
 	// If the Compose nodes have consecutive ports, a joining node continues the sequence.
-	if count := len(ports); count > 1 && n.NumberInKind > count && s.Compose != nil &&
-		ports[count-1] == ports[count-2]+1 { // as in [deploy.Cluster.Spare]
+	count := len(ports)
+	areConsecutive := count > 1 && ports[count-1] == ports[count-2]+1
+	joinsLater := n.NumberInKind > count
+	if s.Compose != nil && areConsecutive && joinsLater { // as in [deploy.Cluster.Spare]
 		return ports[count-1] + uint16(n.Number-count)
 	}
 	return cmp.Or(n.Port, ValueFor(n, ports))
@@ -93,7 +95,8 @@ func (s *Spec) AllKinds() []KindSpec {
 	}
 	for i := range kinds {
 		k := &kinds[i]
-		k.Node, k.Ports = k.Node.WithDefaults(s.Node), ListOr(k.Ports, s.Ports)
+		k.Node = k.Node.WithDefaults(s.Node)
+		k.Ports = ListOr(k.Ports, s.Ports)
 		if k.IsVoter() {
 			k.Status = cmp.Or(k.Status, s.Client.voterStatus)
 		}
@@ -185,8 +188,8 @@ func (s *Spec) validateKinds(errs *Errors) {
 			errs.AddIf(k.Count != 0, from.At("count"), "remove this key: the services set the count")
 		}
 		getsRequests := k.ServesClients() && s.Program == nil || k.Status != nil && k.Status.Port == 0
-		errs.AddIf(getsRequests && !k.hasPort() && s.hasPort() && s.Attach == nil, from,
-			"want the port of these nodes")
+		needsPort := getsRequests && s.hasPort() && s.Attach == nil
+		errs.AddIf(needsPort && !k.hasPort(), from, "want the port of these nodes")
 		s.validatePrimary(errs, k, from)
 		errs.addUnknownEntries(from.At("after"), k.After, "kind", s.kindNames())
 		errs.AddIf(slices.Contains(s.startedBefore(k), k.Name), from.At("after"),

@@ -6,6 +6,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/internal/observe/api"
+	"github.com/raftcheck/raftcheck/internal/stdext/collect"
 )
 
 // keyNames has the phrases that tell users which keys add something to their kind of client.
@@ -73,7 +74,7 @@ func (s *Spec) keysForMembers(f sut.Feature) string {
 	m := s.Members
 	changes := []string{AddVoter, RemoveMember}
 	switch f {
-	case sut.FeatureMembership:
+	case sut.FeatureMembership: // it needs no further changes
 	case sut.FeatureLearners:
 		changes = append(changes, AddLearner, PromoteLearner)
 	case sut.FeatureDemotion:
@@ -89,7 +90,8 @@ func (s *Spec) keysForMembers(f sut.Feature) string {
 			parts = append(parts, part)
 		}
 	}
-	needsLearners, hasSet := slices.Contains(changes, AddLearner), m.Supports(SetMembers)
+	needsLearners := slices.Contains(changes, AddLearner)
+	hasSet := m.Supports(SetMembers)
 	changes = slices.DeleteFunc(changes, m.Supports)
 	if len(changes) > 0 && !hasSet {
 		keys := s.Client.keys.changes(changes)
@@ -155,9 +157,7 @@ func (s *Spec) KeysForWorkload(name string, missing []sut.Ability) string {
 			return nativeKeys
 		}
 		for _, key := range more {
-			if !slices.Contains(keys, key) {
-				keys = append(keys, key)
-			}
+			keys = collect.AppendUnique(keys, key)
 		}
 	}
 	if slices.Contains(keys, programKeys) { // the other keys do not apply to a program
@@ -202,10 +202,9 @@ func (s *Spec) missingKeys(decl CapabilityDecl) (keys []string) {
 			keys = append(keys, s.Client.keys.versions...)
 		}
 	}
+	isRequired := func(part string) bool { return slices.Contains(decl.requires, part) }
 	for _, other := range Capabilities() {
-		if slices.ContainsFunc(other.parts(), func(p string) bool {
-			return slices.Contains(decl.requires, p)
-		}) {
+		if slices.ContainsFunc(other.parts(), isRequired) {
 			keys = append(keys, s.missingKeys(other)...)
 		}
 	}

@@ -126,7 +126,8 @@ func (s *Spec) validate() error {
 // validateClientRequests checks the requests of a file that has no client program.
 func (s *Spec) validateClientRequests(errs *Errors) {
 	errs.AddIf(!s.hasPort(), s.From.At("port"), "want the port on which nodes serve clients")
-	errs.AddIf(s.Client.keyValue && s.SQL() == nil && (s.Get == nil || s.Put == nil), s.From,
+	needsGetAndPut := s.Client.keyValue && s.SQL() == nil
+	errs.AddIf(needsGetAndPut && (s.Get == nil || s.Put == nil), s.From,
 		"want both \"get\" and \"put\"")
 	check := func(op *OpSpec, results ...Meaning) { validateRulesAndHeaders(errs, op, results...) }
 	for _, op := range append(s.extraWrites(), s.Put, s.CAS) {

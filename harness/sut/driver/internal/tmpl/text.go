@@ -94,7 +94,8 @@ func RenderArgs(all []Text, data any) (rendered []string, err error) {
 		if err != nil {
 			return nil, t.From.Wrong(err)
 		}
-		if s != "" || t.Template == nil || len(t.Root.Nodes) == 0 {
+		isWrittenEmpty := t.Template == nil || len(t.Root.Nodes) == 0
+		if s != "" || isWrittenEmpty {
 			rendered = append(rendered, s)
 		}
 	}

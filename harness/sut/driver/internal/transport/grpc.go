@@ -97,8 +97,9 @@ func (c *GRPC) callJSON(
 func (c *GRPC) call(
 	ctx context.Context, name string, metadata map[string]string, message []byte, isStream bool,
 ) (_ Response, messages [][]byte, _ error) {
-	headers, send := map[string]string{"TE": "trailers"}, c.http.Do
+	headers := map[string]string{"TE": "trailers"}
 	maps.Copy(headers, metadata)
+	send := c.http.Do
 	if isStream {
 		send = c.listen
 	}
@@ -156,7 +157,8 @@ func splitFrames(body []byte) (frames [][]byte, rest []byte) {
 		if size > int64(len(body)) {
 			break
 		}
-		frames, body = append(frames, body[:size]), body[size:]
+		frames = append(frames, body[:size])
+		body = body[size:]
 	}
 	return frames, body
 }

@@ -23,7 +23,8 @@ func (c *GRPC) listen(ctx context.Context, r Request) (Response, error) {
 	stream := &openStream{timer: time.AfterFunc(firstMessageWait, stop)}
 	defer stream.timer.Stop()
 	resp, err := c.http.do(streamCtx, r, stream.attach)
-	if err == nil || ctx.Err() != nil || streamCtx.Err() == nil {
+	stoppedListening := ctx.Err() == nil && streamCtx.Err() != nil
+	if err == nil || !stoppedListening {
 		return resp, err
 	}
 	frames, _ := splitFrames(stream.received)
@@ -58,8 +59,8 @@ func (s *openStream) Read(p []byte) (int, error) {
 	n, err := s.ReadCloser.Read(p)
 	s.received = append(s.received, p[:n]...)
 	if !s.hasMessage {
-		frames, _ := splitFrames(s.received)
-		if s.hasMessage = len(frames) > 0; s.hasMessage {
+		if frames, _ := splitFrames(s.received); len(frames) > 0 {
+			s.hasMessage = true
 			s.timer.Reset(furtherMessagesWait)
 		}
 	}
