@@ -35,7 +35,8 @@ func errorField(line string) string {
 	for _, m := range field.FindAllStringSubmatch(line, -1) {
 		text := strings.TrimSuffix(strings.TrimPrefix(m[2]+m[4], `"`), `"`)
 		text, _, _ = strings.Cut(text, `\n`)
-		if errorKey.MatchString(m[1]+m[3]) && text != "" && text != "<nil>" && text != "null" {
+		isEmpty := text == "" || text == "<nil>" || text == "null"
+		if errorKey.MatchString(m[1]+m[3]) && !isEmpty {
 			return fmt.Sprintf("%.1000s", text)
 		}
 	}

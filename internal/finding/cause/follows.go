@@ -132,7 +132,8 @@ func follows(effect, cause []Sighting) bool {
 // part of the store.
 func (s Sighting) follows(cause Sighting) bool {
 	from, to := stageOf(cause.Class), stageOf(s.Class)
-	possible, isSoon := effects[from].later, s.From <= cause.To+soonAfter
+	possible := effects[from].later
+	isSoon := s.From <= cause.To+soonAfter
 	if isSoon {
 		possible |= effects[from].soon
 	}
@@ -149,8 +150,8 @@ func (s Sighting) follows(cause Sighting) bool {
 		return true
 	case from&anomaly != 0 && len(s.Keys) > 0 && len(cause.Keys) > 0:
 		// One incident, such as a failover, may lose the latest writes of many keys.
-		sameIncident := to == wrongRead && (s.From-cause.From).Abs() <= clockSlack &&
-			(s.To-cause.To).Abs() <= soonAfter && overlap(s.Nodes, cause.Nodes)
+		sameTime := (s.From-cause.From).Abs() <= clockSlack && (s.To-cause.To).Abs() <= soonAfter
+		sameIncident := to == wrongRead && sameTime && overlap(s.Nodes, cause.Nodes)
 		return sameIncident || overlap(s.Keys, cause.Keys)
 	case from&anomaly != 0 && !isSoon: // transactions have no key, and nodes alone say little
 		return false

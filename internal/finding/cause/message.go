@@ -142,8 +142,11 @@ func messagesBy(reason reasonFinder, all []Finding, nodes []string) []Message {
 		messages[i] = f.Message(nodes...)
 		if f.Class == string(class.NodeDied) {
 			exits[f.Node]++
-		} else if name, _ := Of(f.Class); name == string(class.NodeCrashed) &&
-			messages[i].Pattern != "" && f.Log.Signal == "" {
+			continue
+		}
+		name, _ := Of(f.Class)
+		isCrashWithMessage := name == string(class.NodeCrashed) && messages[i].Pattern != ""
+		if isCrashWithMessage && f.Log.Signal == "" {
 			crashes[f.Node] = append(crashes[f.Node], i)
 		}
 	}
@@ -280,7 +283,8 @@ var (
 func Stable(line string, nodes ...string) string {
 	var errorSuffix string
 	if m := structuredMessage.FindStringSubmatch(line); m != nil {
-		line, errorSuffix = m[1], stableError(errorField(line), m[1], nodes)
+		errorSuffix = stableError(errorField(line), m[1], nodes)
+		line = m[1]
 	}
 	line = maskedFraming.ReplaceAllString(mask(line, nodes), "")
 	function := functionSuffix.FindString(line)

@@ -150,7 +150,8 @@ func (o extents) of(f Finding) string {
 		kinds |= o.nodes[f.Node]
 	}
 	// A key may get only reads or only writes for a while, so any outage of the cluster includes it.
-	if kinds&^o.cluster == 0 || where == forKey && o.cluster != 0 {
+	isPartOfClusterOutage := kinds&^o.cluster == 0 || where == forKey && o.cluster != 0
+	if isPartOfClusterOutage {
 		where, kinds = inCluster, o.cluster
 	} else if where == onFollower {
 		where = onNode
