@@ -173,7 +173,8 @@ type Sender interface {
 // ResultOf decodes the value of an invocation or a completion. ok is false if op belongs to another
 // workload. The Response is set only if the operation has succeeded.
 func ResultOf(op *history.Op) (r Result, ok bool) {
-	return r, op.Key == Key && json.Unmarshal(op.Value, &r) == nil
+	ok = op.Key == Key && json.Unmarshal(op.Value, &r) == nil
+	return r, ok
 }
 
 // encode returns v as JSON. v consists of strings, numbers and valid JSON, so that cannot fail.

@@ -211,11 +211,14 @@ func (c *Comparer) Compare(r *Reading) (Kind, Field) {
 		earlier = previous.toCompare(c.IsNew(r))
 	}
 	switch {
-	case len(responses) == 0 && (r.MustBeAnswered || len(earlier) > 0 || c.failsEverywhere(r.Name)):
+	case len(responses) == 0:
+		needsResponse := r.MustBeAnswered || len(earlier) > 0 || c.failsEverywhere(r.Name)
+		if needsResponse {
+			return Fails, nil
+		}
+	case len(r.Responses()) < len(r.Replies): // some nodes gave an error
 		return Fails, nil
-	case len(responses) > 0 && len(r.Responses()) < len(r.Replies):
-		return Fails, nil
-	case len(responses) > 0 && len(earlier) > 0:
+	case len(earlier) > 0:
 		if field, differ := diff(earlier[0], responses[0]); differ {
 			return Changed, field
 		}

@@ -69,7 +69,8 @@ func (g *Generator) Next(now time.Duration) history.Op {
 		return g.nextOfScript(now)
 	}
 	if r := g.repeat; r != nil {
-		g.repeat, g.repeated = nil, r.ID()
+		g.repeat = nil
+		g.repeated = r.ID()
 		return r.Op(Write)
 	}
 	if g.rng.IntN(readOneIn) == 0 {
@@ -112,7 +113,8 @@ func (g *Generator) nextOfScript(now time.Duration) history.Op {
 // Update learns from a completed operation.
 func (g *Generator) Update(done history.Op) {
 	result, ok := ResultOf(&done)
-	if wasSent := done.Node != ""; !ok || !wasSent {
+	wasSent := done.Node != ""
+	if !ok || !wasSent {
 		return
 	}
 	if g.Script != nil {
@@ -120,8 +122,9 @@ func (g *Generator) Update(done history.Op) {
 	}
 	accepted := done.Type == history.Ok && !result.Refused
 	g.updateIDs(result, accepted)
-	g.refusals[result.Name]++
-	if !result.Refused {
+	if result.Refused {
+		g.refusals[result.Name]++
+	} else {
 		g.refusals[result.Name] = 0
 	}
 	switch {
@@ -178,13 +181,15 @@ func contains(all []json.RawMessage, v json.RawMessage) bool {
 func (g *Generator) Fill(t *Template) (r Request, ok bool) {
 	r = Request{Name: t.Name, Args: map[string]json.RawMessage{}}
 	for _, p := range t.Params {
-		switch arg := g.draw(p.Pool); {
-		case p.Optional && (arg == nil || g.rng.IntN(2) == 0):
-		case arg == nil:
-			return r, false
-		default:
-			r.Args[p.Name] = arg
+		arg := g.draw(p.Pool)
+		isLeftOut := p.Optional && (arg == nil || g.rng.IntN(2) == 0)
+		if isLeftOut {
+			continue
 		}
+		if arg == nil {
+			return r, false
+		}
+		r.Args[p.Name] = arg
 	}
 	return r, true
 }
@@ -197,9 +202,10 @@ func (g *Generator) draw(pool string) json.RawMessage {
 		return encode(g.unique)
 	}
 	listed, ids := g.Pools[pool], g.captured[pool]
-	from := listed
+	var from []json.RawMessage
 	switch choice := g.rng.IntN(10); {
 	case len(ids) == 0, choice < 2 && len(listed) > 0:
+		from = listed
 	case choice == 2:
 		return successor(ids[len(ids)-1], 1+g.rng.IntN(3))
 	case choice == 3:

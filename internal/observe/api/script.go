@@ -148,8 +148,10 @@ func (s *Script) precedesFaults() bool {
 func (s *Script) IsPaused(now time.Duration) bool { return now < s.nextAt }
 
 // IsDue reports whether the next step may begin.
-func (s *Script) IsDue() bool {
-	return s.precedesFaults() && (s.hasLeader && s.reads >= warmUpReads || s.reads >= maxWarmUpReads)
+func (s *Script) IsDue() bool { return s.precedesFaults() && s.isWarmedUp() }
+
+func (s *Script) isWarmedUp() bool {
+	return s.hasLeader && s.reads >= warmUpReads || s.reads >= maxWarmUpReads
 }
 
 // LeaderFound records that the run knows the leader, or never will.
@@ -186,7 +188,8 @@ func (s *Script) Stop() ScriptOutcome {
 }
 
 func (s *Script) advance() {
-	s.steps, s.sent = s.steps[1:], 0
+	s.steps = s.steps[1:]
+	s.sent = 0
 	s.outcome.Steps++
 }
 
@@ -230,7 +233,8 @@ func (s *Script) update(done history.Op, result Result, pools []string) {
 		return
 	}
 	s.lastWrite = done.Time
-	if done.Type != history.Ok && done.Time < s.retryUntil && s.steps[0].To != Follower {
+	mayRetry := done.Time < s.retryUntil && s.steps[0].To != Follower
+	if done.Type != history.Ok && mayRetry {
 		s.nextAt = done.Time + retryPause
 		return
 	}
@@ -248,7 +252,8 @@ func (s *Script) update(done history.Op, result Result, pools []string) {
 	if result.Refused && s.sent == 0 {
 		s.outcome.Refused = append(s.outcome.Refused, s.outcome.Steps)
 	}
-	if s.sent++; s.sent < s.steps[0].Times {
+	s.sent++
+	if s.sent < s.steps[0].Times {
 		return
 	}
 	if s.sent >= ManyWrites {
