@@ -184,7 +184,9 @@ func restoreOneLetterVolumes(p *types.Project) {
 	for _, s := range p.Services {
 		for i, v := range s.Volumes {
 			name, rest, _ := strings.Cut(strings.TrimPrefix(v.Source+":"+v.Target, ":"), ":")
-			if _, declared := p.Volumes[name]; !declared || path.IsAbs(v.Target) || !path.IsAbs(rest) {
+			_, declared := p.Volumes[name]
+			isTakenForDrive := declared && !path.IsAbs(v.Target) && path.IsAbs(rest)
+			if !isTakenForDrive {
 				continue
 			}
 			if mount, err := format.ParseVolume("volume:" + rest); err == nil {
@@ -260,8 +262,10 @@ func fromEnvFile(unresolved *types.Project, s deploy.Service) (names []string) {
 		s.Name: onlyFiles}}.WithServicesEnvironmentResolved(true)
 	for _, name := range slices.Sorted(maps.Keys(s.Env)) {
 		_, declared := service.Environment[name]
-		if !declared || err != nil || // an error means that the file depends on "environment"
-			reflect.DeepEqual(alone.Services[s.Name].Environment[name], new(s.Env[name])) {
+		// An error means that the file depends on "environment".
+		mayRepeatFile := err != nil ||
+			reflect.DeepEqual(alone.Services[s.Name].Environment[name], new(s.Env[name]))
+		if !declared || mayRepeatFile {
 			names = append(names, name)
 		}
 	}

@@ -22,7 +22,8 @@ var (
 // OutlineOfDockerfile returns what a Dockerfile says about the image of the stage target, or of its
 // last stage. It knows nothing of the base image.
 func OutlineOfDockerfile(text, target string) Outline {
-	stages, name := map[string]Outline{}, ""
+	stages := map[string]Outline{}
+	var name string // of the current stage
 	o := Outline{Env: map[string]string{}}
 	arguments := map[string]string{} // the defaults of ARG
 	text = lineContinuation.ReplaceAllString(dockerfileComment.ReplaceAllString(text, ""), " ")
@@ -31,14 +32,21 @@ func OutlineOfDockerfile(text, target string) Outline {
 			variable, fallback, _ := strings.Cut(variable, ":-")
 			return cmp.Or(o.Env[variable], arguments[variable], fallback)
 		}))
+		if len(words) == 0 {
+			continue
+		}
 		switch {
-		case len(words) == 0:
 		case instruction == "FROM" && target != "" && name == target:
 			return o
 		case instruction == "FROM":
 			words = slices.DeleteFunc(words, func(w string) bool { return strings.HasPrefix(w, "--") })
 			stages[name] = o
-			o, name = stages[strings.Join(words[:min(1, len(words))], "")].clone(), "-"
+			var base string
+			if len(words) > 0 {
+				base = words[0]
+			}
+			o = stages[base].clone()
+			name = "-"
 			if len(words) == 3 { // IMAGE AS NAME
 				name = words[2]
 			}

@@ -12,6 +12,8 @@ import (
 
 	"github.com/compose-spec/compose-go/v2/cli"
 	"github.com/compose-spec/compose-go/v2/types"
+
+	"github.com/raftcheck/raftcheck/internal/stdext/collect"
 )
 
 // Outline holds the settings of a service from which its purpose can be guessed. It is available
@@ -86,7 +88,8 @@ func Survey(ctx context.Context, q Request) (all []Outline, err error) {
 	for _, name := range p.ServiceNames() {
 		if s := p.Services[name]; !slices.Contains(q.Services, name) {
 			o := outlineOf(p, s)
-			o.HasProfile, o.InlineVariables = !s.HasProfile(q.Profiles), shownIn(text.String(), o.Env)
+			o.HasProfile = !s.HasProfile(q.Profiles)
+			o.InlineVariables = shownIn(text.String(), o.Env)
 			o.CopiedFrom = copiedIn(text.String(), o.Env, p.Environment)
 			all = append(all, o)
 		}
@@ -155,8 +158,12 @@ func outlineOf(p *types.Project, s types.ServiceConfig) Outline {
 	for _, v := range s.Volumes {
 		isBind := v.Type == types.VolumeTypeBind
 		contains := func(dir string) bool { return isBind && strings.HasPrefix(dir+"/", v.Source+"/") }
-		switch info, err := os.Stat(v.Source); {
-		case isBind && (err == nil && !info.IsDir() || err != nil && path.Ext(v.Target) != ""):
+		isFile := path.Ext(v.Target) != "" // a guess, in case the source is missing
+		if info, err := os.Stat(v.Source); err == nil {
+			isFile = !info.IsDir()
+		}
+		switch {
+		case isBind && isFile:
 			o.Config += readSmallFile(v.Source)
 		case !v.ReadOnly && v.Type != types.VolumeTypeTmpfs:
 			o.Directories = append(o.Directories, Directory{Source: v.Source, Path: path.Clean(v.Target),
@@ -178,19 +185,14 @@ func programOf(s types.ServiceConfig) string {
 }
 
 func portsOf(s types.ServiceConfig) (ports []int) {
-	add := func(port int) {
-		if !slices.Contains(ports, port) {
-			ports = append(ports, port)
-		}
-	}
 	for _, p := range s.Ports {
 		if p.Protocol != "udp" {
-			add(int(p.Target))
+			ports = collect.AppendUnique(ports, int(p.Target))
 		}
 	}
 	for _, exposed := range s.Expose {
 		if port, err := strconv.Atoi(strings.TrimSuffix(exposed, "/tcp")); err == nil {
-			add(port)
+			ports = collect.AppendUnique(ports, port)
 		}
 	}
 	return ports

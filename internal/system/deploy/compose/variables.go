@@ -26,7 +26,8 @@ func (u *unsetVariables) record(options *loader.Options) {
 	options.Interpolate.Substitute = func(text string, lookup template.Mapping) (string, error) {
 		for name, v := range template.ExtractVariables(map[string]any{"": text}, nil) {
 			hasDefault := strings.Contains(text, "{"+name+":") || strings.Contains(text, "{"+name+"-")
-			if _, isSet := lookup(name); !isSet && !hasDefault && v.PresenceValue == "" && !v.Required {
+			handlesUnset := hasDefault || v.PresenceValue != "" || v.Required
+			if _, isSet := lookup(name); !isSet && !handlesUnset {
 				*u = collect.AppendUnique(*u, name)
 			}
 		}
