@@ -30,21 +30,25 @@ func WhyExited(lines []string, code int) (why *Record, index int) {
 	needsError := !bySignal && len(lines) > 0 && noMessage.MatchString(lines[len(lines)-1])
 	later := 0 // the lines after a record, without stack traces and the reports of signals
 	for _, r := range slices.Backward(all) {
-		if later += r.foreign; later >= maxForeign {
+		later += r.foreign
+		if later >= maxForeign {
 			break
 		}
-		switch isLast := later == 0; {
-		case r.Message == "":
+		isLast := later == 0
+		mayBeError := r.Level == Error || r.Level == "" && why == nil
+		explainsAbort := code == AbortedCode && isLast && mayBeError
+		explainsExit := needsError && r.Level == Error
+		isUncaughtException := r.form.topFrameLast && code == ExceptionCode && isLast
+		switch {
+		case r.Message == "": // nothing went wrong
 		case r.Kind == Signal:
-			if why == nil && (r.Level == Fatal || r.Frame != "" && code > 128) {
+			endedProcess := r.Level == Fatal || r.Frame != "" && code > 128
+			if why == nil && endedProcess {
 				why, index = r, r.index
 			}
-		case r.Kind == LastWords, r.Kind == GoRuntimeError,
+		case r.Kind == LastWords, r.Kind == GoRuntimeError, isUncaughtException,
 			r.Kind == Abort && code == AbortedCode,
-			r.Kind == Logged && code == AbortedCode && isLast &&
-				(r.Level == Error || r.Level == "" && why == nil),
-			r.Kind == Logged && needsError && r.Level == Error,
-			r.form.topFrameLast && code == ExceptionCode && isLast:
+			r.Kind == Logged && (explainsAbort || explainsExit):
 			return r, r.index
 		}
 		if r.Kind != Logged && r.Message != "" { // a crash report has ended the process

@@ -106,7 +106,8 @@ func jsonFields(line string) (fields []Field) {
 	isComplete := json.Valid([]byte(line))
 	dec := json.NewDecoder(strings.NewReader(line))
 	first, _ := dec.Token()
-	if first != json.Delim('{') || !isComplete && !strings.Contains(line, "…") {
+	mayBeJSON := isComplete || strings.Contains(line, "…")
+	if first != json.Delim('{') || !mayBeJSON {
 		return nil
 	}
 	end := dec.InputOffset()
@@ -119,7 +120,8 @@ func jsonFields(line string) (fields []Field) {
 		}
 		value := string(raw)
 		_ = json.Unmarshal(raw, &value) // any value but a string stays as it was written
-		fields, end = append(fields, Field{name, value}), dec.InputOffset()
+		fields = append(fields, Field{name, value})
+		end = dec.InputOffset()
 	}
 	if !isComplete && fields != nil {
 		fields = append(fields, Field{"rest", strings.TrimLeft(line[end:], ", ")})
@@ -137,7 +139,8 @@ func logfmtFields(line string) (fields []Field) {
 		if text, err := strconv.Unquote(m[2]); err == nil && m[2][0] == '"' {
 			m[2] = text
 		}
-		fields, line = append(fields, Field{m[1], m[2]}), line[len(m[0]):]
+		fields = append(fields, Field{m[1], m[2]})
+		line = line[len(m[0]):]
 	}
 	return fields
 }
@@ -167,7 +170,8 @@ func levelOf(name string) Level {
 // WithoutTime removes the time stamp that a container engine puts before a line.
 func WithoutTime(line []byte) []byte {
 	stamp, rest, found := bytes.Cut(line, []byte(" "))
-	if found && len(stamp) >= 20 && stamp[0] == '2' && stamp[10] == 'T' {
+	isRFC3339 := len(stamp) >= 20 && stamp[0] == '2' && stamp[10] == 'T'
+	if found && isRFC3339 {
 		return rest
 	}
 	return line

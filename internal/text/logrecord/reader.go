@@ -87,8 +87,8 @@ func (r *Reader) begin(line string) *Record {
 	}
 	for _, f := range forms {
 		isLogger := f.keyword == ""
-		if !strings.Contains(line, f.keyword) ||
-			isLogger && (!r.Loggers || !slices.Contains(f.levels, level)) {
+		isWanted := !isLogger || r.Loggers && slices.Contains(f.levels, level)
+		if !isWanted || !strings.Contains(line, f.keyword) {
 			continue
 		}
 		at := f.first.FindStringIndex(line)
@@ -115,7 +115,8 @@ func (r *Reader) begin(line string) *Record {
 
 // includes reports whether a line that could begin the record next is a following line of r.
 func (r *Record) includes(next *Record) bool {
-	text, isPlain := r.withoutPrefix(next.Lines[0]), next.Level == "" && next.Kind == Logged
+	text := r.withoutPrefix(next.Lines[0])
+	isPlain := next.Level == "" && next.Kind == Logged
 	switch {
 	case next.Kind == Traceback:
 		return r.form.topFrameLast && r.needsDetail && r.frameLine == ""
@@ -125,12 +126,13 @@ func (r *Record) includes(next *Record) bool {
 		return true
 	case r.Kind == Signal:
 		// A handler may log each line of its report. After other lines, a new process may be running.
-		return isPlain || r.form.frame.MatchString(text) ||
-			next.Level != "" && next.Level == r.Level && r.foreign == 0
+		followsAtSameLevel := next.Level != "" && next.Level == r.Level && r.foreign == 0
+		return isPlain || r.form.frame.MatchString(text) || followsAtSameLevel
+	case isPlain && (r.needsDetail || r.needsFrame):
+		return true
 	}
 	hasPrefix := text != next.Lines[0]
-	return isPlain && (r.needsDetail || r.needsFrame) ||
-		(isPlain || hasPrefix) && indented.MatchString(text)
+	return (isPlain || hasPrefix) && indented.MatchString(text)
 }
 
 // continuesWithSameHeader reports whether a line repeats the time and the level of a record's first
@@ -166,7 +168,8 @@ func (r *Record) add(line string) bool {
 		return false
 	}
 	if f.topFrameLast {
-		r.Lines, r.foreign = append(r.Lines[:1:1], r.frameLine), 0
+		r.Lines = append(r.Lines[:1:1], r.frameLine)
+		r.foreign = 0
 	}
 	r.Lines = append(r.Lines, line)
 	return true
@@ -174,19 +177,23 @@ func (r *Record) add(line string) bool {
 
 // read looks for the detail and the frame in text, which is line without its prefix.
 func (r *Record) read(text, line string) {
-	f, both := r.form, r.previous+"\n"+text
+	f := r.form
+	both := r.previous + "\n" + text
 	r.previous = text
 	if f.topFrameLast && f.frame.MatchString(text) {
 		r.frameLine = line
 	}
-	if r.needsDetail && (!f.topFrameLast || r.frameLine != "") {
+	awaitsTrace := f.topFrameLast && r.frameLine == ""
+	if r.needsDetail && !awaitsTrace {
 		if at := f.detail.FindStringIndex(both); at != nil {
 			r.setDetail(textOf(f.detail, both, ": "))
 			text = both[max(at[1], len(both)-len(text)):]
 		}
 	}
+	if r.needsDetail || !r.needsFrame {
+		return
+	}
 	switch {
-	case r.needsDetail || !r.needsFrame:
 	case f.framesEnd != nil && f.framesEnd.MatchString(text):
 		r.needsFrame = false
 	case r.isBeforeFrames:
@@ -206,11 +213,13 @@ func (r *Record) read(text, line string) {
 
 func (r *Record) setDetail(detail string) {
 	f := r.form
-	if r.needsDetail = false; f.topFrameLast {
-		r.Frame, r.needsFrame = textOf(f.frame, r.withoutPrefix(r.frameLine), ""), false
+	r.needsDetail = false
+	if f.topFrameLast {
+		r.Frame = textOf(f.frame, r.withoutPrefix(r.frameLine), "")
+		r.needsFrame = false
 	}
 	switch {
-	case f.orderly != nil && f.orderly.MatchString(detail):
+	case f.orderly != nil && f.orderly.MatchString(detail): // it reports no failure
 	case f.detailOnly:
 		r.Message = detail
 	default:
