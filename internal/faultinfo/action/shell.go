@@ -46,16 +46,22 @@ func checkPassedOn(command, more []string, key string) error {
 	return nil
 }
 
-// These match the use of $0, and of any positional parameter, in a script.
-var scriptName, parameter = regexp.MustCompile(`\$\{?0`), regexp.MustCompile(`\$\{?[@*0-9]`)
+var (
+	scriptName = regexp.MustCompile(`\$\{?0`)       // a use of $0 in a script
+	parameter  = regexp.MustCompile(`\$\{?[@*0-9]`) // a use of any positional parameter
+)
 
 // scriptIndex returns the position of the script if command runs a shell with the option -c,
 // possibly through a program such as env or tini. Otherwise it returns -1.
 func scriptIndex(command []string) int {
-	shell, hasScript := slices.IndexFunc(command, IsShell), false
-	for i := shell + 1; shell >= 0 && i < len(command); i++ {
+	shell := slices.IndexFunc(command, IsShell)
+	if shell < 0 {
+		return -1
+	}
+	hasScript := false
+	for i := shell + 1; i < len(command); i++ {
 		switch word := command[i]; {
-		case strings.HasPrefix(word, "--"):
+		case strings.HasPrefix(word, "--"): // a long option is never -c
 		case strings.HasPrefix(word, "-") || strings.HasPrefix(word, "+"):
 			hasScript = hasScript || strings.Contains(word, "c")
 			if strings.ContainsAny(word, "oO") {
