@@ -54,8 +54,10 @@ func DisplayNameOf(name string) string {
 // message. If it does not refer to that failure, Resolve returns typed.
 func Resolve(typed, name string, nodes ...string) string {
 	shown, quote, hasQuote := strings.Cut(typed, ": ")
+	if !strings.EqualFold(shown, cause.KindDisplayName(name)) {
+		return typed
+	}
 	switch kind := cause.ParseID(name).Kind; {
-	case !strings.EqualFold(shown, cause.KindDisplayName(name)):
 	case !hasQuote:
 		return kind
 	case name == kind+": "+quote, name == kind+": "+cause.PatternOf(quote, nodes...):

@@ -65,9 +65,10 @@ func (r *Run) Link(locate Locator) {
 	}
 	causeOf := map[string]string{}
 	for i, index := range cause.Links(sightings) {
-		if causeOf[all[i].Name] = all[i].Name; index >= 0 {
-			causeOf[all[i].Name] = all[index].Name
+		if index < 0 { // an independent failure is its own cause
+			index = i
 		}
+		causeOf[all[i].Name] = all[index].Name
 	}
 	for i := range r.Problems {
 		r.Problems[i].Cause = causeOf[r.Problems[i].Failure()]
@@ -139,7 +140,8 @@ func Causes(all []Problem) (causes []Problem) {
 // failures, then the run with fewer effects.
 func ComparePurity(name string, a, b []Problem) int {
 	impurity := func(all []Problem) []int {
-		causes, isEffect := Causes(all), 1
+		causes := Causes(all)
+		isEffect := 1
 		if slices.ContainsFunc(causes, func(p Problem) bool { return p.Failure() == name }) {
 			isEffect = 0
 		}

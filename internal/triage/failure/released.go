@@ -28,7 +28,8 @@ var (
 // WithFields returns a finding of an earlier release with the fields that its text implies. It
 // returns other findings as they are.
 func WithFields(f check.Finding) check.Finding {
-	if f.Exit != nil || f.Log != nil || f.Outage != nil || f.ClientErrors != nil {
+	hasFields := f.Exit != nil || f.Log != nil || f.Outage != nil || f.ClientErrors != nil
+	if hasFields {
 		return f
 	}
 	first, lines := f.Summary(), strings.Split(f.Text, "\n  ")[1:]

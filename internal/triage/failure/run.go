@@ -214,9 +214,8 @@ func (r *Run) problemsOfResult(result check.Result, outcome Outcome) (all []Prob
 	former := cause.FormerMessages(causeFindings(result), r.Nodes)
 	for i, message := range r.messages(result) {
 		f := result.Findings[i]
-		if slices.ContainsFunc(all, func(p Problem) bool {
-			return p.Class == f.Class && p.Message == message.Pattern
-		}) {
+		isSame := func(p Problem) bool { return p.Class == f.Class && p.Message == message.Pattern }
+		if slices.ContainsFunc(all, isSame) {
 			continue
 		}
 		p := Problem{Checker: result.Checker, Property: result.Property, Class: f.Class,
@@ -248,7 +247,10 @@ func (r *Run) SetExample(p *Problem, f check.Finding) {
 }
 
 func (p *Problem) setExample(f check.Finding, m cause.Message) {
-	p.Text, p.Time, p.Evidence, p.Quote = textOf(f, m.Pattern), f.Time, len(f.Ops), m.Quote
+	p.Text = textOf(f, m.Pattern)
+	p.Time = f.Time
+	p.Evidence = len(f.Ops)
+	p.Quote = m.Quote
 	p.Headline = strings.TrimSpace(cause.Title(f.Class, f.Node, f.Summary()) + ". " + summaryOf(f))
 }
 

@@ -26,7 +26,9 @@ func (p *Problem) matchStored(name string) cause.Match {
 		named.Needs = ""
 	}
 	match := named.Match(p.id())
-	if name == p.Class || name == NameOf(p.Class) || name != "" && name == p.Formerly {
+	namesClass := name == p.Class || name == NameOf(p.Class)
+	isFormerName := name != "" && name == p.Formerly
+	if namesClass || isFormerName {
 		return max(cause.Covers, match)
 	}
 	return match
@@ -47,9 +49,11 @@ func ProbablySame(a, b string) bool {
 // IsSymptom reports whether a problem of this run belongs to the named failure or follows from it,
 // as an outage follows from a crash. A class of findings stands for the failure of that class.
 func (r *Run) IsSymptom(p *Problem, name string) bool {
-	return p.Text == name || r.ReleasedText(p) == name ||
-		slices.ContainsFunc(append(causesOf(r.Problems, p), p),
-			func(p *Problem) bool { return r.FailureHasName(p, NameOf(name)) })
+	if p.Text == name || r.ReleasedText(p) == name {
+		return true
+	}
+	hasName := func(o *Problem) bool { return r.FailureHasName(o, NameOf(name)) }
+	return slices.ContainsFunc(append(causesOf(r.Problems, p), p), hasName)
 }
 
 // FailureHasName is like [HasName], but also accepts a former name that only another problem of

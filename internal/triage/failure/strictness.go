@@ -38,8 +38,9 @@ func (t *Target) requireAlarms(r Run) {
 			classes = append(classes, class.Class(p.Class))
 		}
 	}
-	if classes == nil || slices.Contains(classes, class.NodeDied) ||
-		slices.Contains(classes, class.DoesNotStart) {
+	showsWithoutLogs := slices.Contains(classes, class.NodeDied) ||
+		slices.Contains(classes, class.DoesNotStart)
+	if classes == nil || showsWithoutLogs {
 		return
 	}
 	t.Alarms = &sut.Alarms{Off: r.Alarms.Off, Ignore: r.Alarms.Ignore}

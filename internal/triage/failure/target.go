@@ -219,10 +219,11 @@ func (t *Target) whyCheckerUndecided(r, paired Run) string {
 	}
 	for _, name := range t.Checkers {
 		switch result := r.resultOf(name); {
-		case result == nil: // see [Target.WhyWeaker]
+		case result == nil: // [Target.WhyWeaker] reports a missing checker
 		case result.Validity == check.Invalid:
 			for _, p := range r.Problems {
-				if p.Checker == name && t.mayBeHiddenBy(&p) && !new(Named(p.Failure())).ShowsIn(paired) {
+				mayHide := p.Checker == name && t.mayBeHiddenBy(&p)
+				if mayHide && !new(Named(p.Failure())).ShowsIn(paired) {
 					return name + " found another failure, which may hide this one: " + DisplayName(&p)
 				}
 			}
@@ -239,7 +240,8 @@ func (t *Target) whyCheckerUndecided(r, paired Run) string {
 // another message.
 func (t *Target) mayBeHiddenBy(p *Problem) bool {
 	name, kind := NameOf(t.Name), p.id().Kind
-	sameKind, exited := cause.ParseID(name).Kind == kind, p.Class == string(class.NodeDied)
+	sameKind := cause.ParseID(name).Kind == kind
+	exited := p.Class == string(class.NodeDied)
 	switch {
 	case slices.Contains(t.Others, p.Failure()), slices.Contains(t.Others, p.Formerly):
 		return false

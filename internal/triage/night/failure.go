@@ -171,13 +171,16 @@ func (s *Results) failuresWith(plans []SavedPlan) []Failure {
 	for _, f := range distinctFailures(nights, plans, renamed) {
 		f.addRuns(s.Runs, problems)
 		f.trackPlans(s, plans)
-		if listed := f.setState(nights); !listed && f.details.Plan == nil {
+		listed := f.setState(nights)
+		if !listed && f.details.Plan == nil {
 			continue
 		}
-		if f.details.Plan != nil && (!f.details.Plan.Last.IsZero() || len(f.Runs) == 0) {
+		planDecides := f.details.Plan != nil && (!f.details.Plan.Last.IsZero() || len(f.Runs) == 0)
+		if planDecides {
 			f.setStateByPlan(s.Known)
 		}
-		f.Owner, f.details.GoodBuildFailed = s.owner(f), hadFailure(nights, f.System, f.GoodBuild)
+		f.Owner = s.owner(f)
+		f.details.GoodBuildFailed = hadFailure(nights, f.System, f.GoodBuild)
 		for _, c := range s.Commits {
 			if c.System == f.System && slices.Contains(f.names, c.Failure) {
 				f.Commit = c.Commit
@@ -228,7 +231,8 @@ func (s *Results) owner(f *Failure) string {
 // or -1 if the run does not count for the failure.
 func (f *Failure) symptomIndex(r *Run, problems []failure.Problem) int {
 	isSkipped := r.Outcome == failure.NotRun && r.IsFolded()
-	if len(problems) == 0 || r.System != f.System || !f.groups[r.Group] || isSkipped {
+	isInGroups := r.System == f.System && f.groups[r.Group]
+	if !isInGroups || isSkipped {
 		return -1
 	}
 	return slices.IndexFunc(problems, func(p failure.Problem) bool {
@@ -241,21 +245,26 @@ func (f *Failure) symptomIndex(r *Run, problems []failure.Problem) int {
 func (f *Failure) addRuns(runs []*Run, problems [][]failure.Problem) {
 	var removed []occurrence
 	for i := range runs {
-		switch o := (occurrence{runs[i], problems[i], f.symptomIndex(runs[i], problems[i])}); {
-		case o.symptom < 0:
-		case o.run.isRemoved():
+		o := occurrence{runs[i], problems[i], f.symptomIndex(runs[i], problems[i])}
+		if o.symptom < 0 {
+			continue
+		}
+		if o.run.isRemoved() {
 			removed = append(removed, o)
-		default:
+		} else {
 			f.occurrences = append(f.occurrences, o)
 		}
 	}
-	f.occurrences, f.details.Removed = append(f.occurrences, removed...), len(removed)
+	kept := len(f.occurrences)
+	f.occurrences = append(f.occurrences, removed...)
+	f.details.Removed = len(removed)
 	if len(f.occurrences) == 0 {
 		return
 	}
-	best := slices.MinFunc(f.occurrences[:max(len(f.occurrences)-len(removed), 1)], f.compareExamples)
+	best := slices.MinFunc(f.occurrences[:max(kept, 1)], f.compareExamples)
 	r, p := best.run, best.problems[best.symptom]
-	f.Runs, f.Problem, f.Text, f.Known = []string{r.Name}, p, p.Text, p.Known
+	f.Runs = []string{r.Name}
+	f.Problem, f.Text, f.Known = p, p.Text, p.Known
 	f.Replay, f.Repeat, f.Dir, f.Link = r.Replay, r.Repeat, r.Dir, r.Link
 	for _, o := range f.occurrences {
 		if o.run != r {
@@ -296,26 +305,14 @@ func (f *Failure) compareExamples(a, b occurrence) int {
 // failure belongs in tonight's report.
 func (f *Failure) setState(nights []Night) bool {
 	counts := f.details.Nights
-	f.Shown, f.Ran, f.Build = counts[0].Shown, counts[0].Ran, runfacts.Describe(counts[0].builds)
+	f.Shown, f.Ran = counts[0].Shown, counts[0].Ran
+	f.Build = runfacts.Describe(counts[0].builds)
 	if f.Outcome == failure.Failed { // a failure of raftcheck is neither new nor fixed in a build
 		return f.Shown > 0
 	}
 	// A random search may miss a failure for many nights, so the rate uses only the runs of the
 	// suite's matrix, which are the same each night.
 	rate := func(a, b int) (shown, ran int) { return sumOf(counts[a:b+1], (*Count).Grid) }
-	// cleanRuns counts the runs from night a to night b that did not show the failure. Runs of a build
-	// that showed the failure on any night do not count: that build has the bug, and the runs only
-	// missed it.
-	cleanRuns := func(a, b int) (ran int) {
-		for i := a; i <= b; i++ {
-			if !slices.ContainsFunc(counts, func(n Count) bool {
-				return n.Shown > 0 && sameBuilds(n.builds, counts[i].builds)
-			}) {
-				ran += counts[i].Grid().Ran
-			}
-		}
-		return ran
-	}
 	// Higher indexes are older nights. lastNight is the latest night before tonight with the failure,
 	// or len(counts) if there is none.
 	lastNight := 1
@@ -330,7 +327,7 @@ func (f *Failure) setState(nights []Night) bool {
 			continue
 		}
 		shown, ran := rate(lastNight, firstNight)
-		if stats.Fisher(0, cleanRuns(firstNight+1, i-1), shown, ran) < ChanceLimit {
+		if stats.Fisher(0, f.cleanRuns(firstNight+1, i-1), shown, ran) < ChanceLimit {
 			break
 		}
 		firstNight = i
@@ -346,12 +343,13 @@ func (f *Failure) setState(nights []Night) bool {
 		f.First, f.Last = nights[firstNight].Began, nights[lastNight].Began
 		f.LastBuild = runfacts.Describe(counts[lastNight].builds)
 	}
-	wasFixed := occurredBefore && (chance(cleanRuns(1, lastNight-1)) < ChanceLimit ||
+	wasFixed := occurredBefore && (chance(f.cleanRuns(1, lastNight-1)) < ChanceLimit ||
 		slices.ContainsFunc(counts[:lastNight], func(n Count) bool { return n.fixed }))
 	switch {
-	case len(nights) == 1:
+	case len(nights) == 1: // there is no earlier night to compare with
 	case f.Shown > 0 && (!occurredBefore || wasFixed):
-		f.State, firstNight = New, 0
+		f.State = New
+		firstNight = 0
 	case f.Shown > 0:
 		f.State = Still
 	case !occurredBefore || !f.plannedTonight || wasFixed:
@@ -359,7 +357,7 @@ func (f *Failure) setState(nights []Night) bool {
 	case sameBuilds(counts[0].builds, counts[lastNight].builds):
 		f.State, f.Chance = Unseen, chance(counts[0].Grid().Ran)
 	default:
-		f.State, f.Chance = Unseen, chance(cleanRuns(0, lastNight-1))
+		f.State, f.Chance = Unseen, chance(f.cleanRuns(0, lastNight-1))
 		if f.Chance < ChanceLimit {
 			f.State = Fixed
 		}
@@ -369,6 +367,22 @@ func (f *Failure) setState(nights []Night) bool {
 	}
 	f.setFirstBuild(firstNight)
 	return true
+}
+
+// cleanRuns counts the runs from night a to night b that did not show the failure. Runs of a build
+// that showed the failure on any night do not count: that build has the bug, and the runs only
+// missed it.
+func (f *Failure) cleanRuns(a, b int) (ran int) {
+	counts := f.details.Nights
+	for i := a; i <= b; i++ {
+		buildHasBug := slices.ContainsFunc(counts, func(n Count) bool {
+			return n.Shown > 0 && sameBuilds(n.builds, counts[i].builds)
+		})
+		if !buildHasBug {
+			ran += counts[i].Grid().Ran
+		}
+	}
+	return ran
 }
 
 // setFirstBuild sets SinceBuild to the build of firstNight, on which the failure began. It sets
@@ -387,7 +401,8 @@ func (f *Failure) setFirstBuild(firstNight int) {
 	if before == len(counts) || runfacts.Describe(counts[before].builds) == "" {
 		return
 	}
-	if f.SameBuild = sameBuilds(counts[before].builds, counts[firstNight].builds); f.SameBuild {
+	f.SameBuild = sameBuilds(counts[before].builds, counts[firstNight].builds)
+	if f.SameBuild {
 		return
 	}
 	end := before // the earliest of the nights with the last good build

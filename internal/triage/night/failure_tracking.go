@@ -95,10 +95,10 @@ func distinctFailures(
 	for i := range nights {
 		for _, g := range nights[i].Groups {
 			for _, p := range g.Problems {
-				if p.Failure == "" || p.unexplainedRuns() == 0 ||
-					slices.ContainsFunc(all, func(f *Failure) bool {
-						return f.System == g.System && f.Outcome == p.Outcome && f.Title == p.Failure
-					}) {
+				isListed := slices.ContainsFunc(all, func(f *Failure) bool {
+					return f.System == g.System && f.Outcome == p.Outcome && f.Title == p.Failure
+				})
+				if isListed || p.Failure == "" || p.unexplainedRuns() == 0 {
 					continue
 				}
 				f := &Failure{System: g.System, Outcome: p.Outcome, Title: p.Failure,
@@ -138,7 +138,9 @@ func distinctFailures(
 		}
 		for i := range f.details.Nights[:oldest+1] {
 			n := &f.details.Nights[i]
-			n.Shown, n.Ran, n.ambiguous = n.Shown+n.ambiguous, n.Ran+n.ambiguous, 0
+			n.Shown += n.ambiguous
+			n.Ran += n.ambiguous
+			n.ambiguous = 0
 		}
 	}
 	return all
@@ -155,7 +157,7 @@ func (f *Failure) totalShown() (n int) {
 // countNights counts the occurrences of the failure on each night. It counts only combinations that
 // had the failure as an independent failure on some night. Its saved plan always counts.
 func (f *Failure) countNights(nights []Night) {
-	f.details.Nights, f.plannedTonight, f.groups = make([]Count, len(nights)), false, map[string]bool{}
+	f.groups = map[string]bool{}
 	for i := range nights {
 		for _, g := range nights[i].Groups {
 			shown := slices.ContainsFunc(g.Problems, func(p NightProblem) bool {
@@ -166,6 +168,7 @@ func (f *Failure) countNights(nights []Night) {
 			}
 		}
 	}
+	f.details.Nights = make([]Count, len(nights))
 	for i := range nights {
 		f.details.Nights[i] = f.countNight(&nights[i])
 	}
@@ -184,7 +187,7 @@ func (f *Failure) countNight(night *Night) Count {
 	var n, plans Count
 	for _, g := range night.Groups {
 		switch {
-		case !f.groups[g.Group]:
+		case !f.groups[g.Group]: // the failure never occurred in this group
 		case g.PlanOf != "":
 			plans.add(f, &g)
 			plans.fixed = plans.fixed || g.Fixed && f.isOwnPlan(&g)
@@ -194,10 +197,12 @@ func (f *Failure) countNight(night *Night) Count {
 	}
 	ambiguousOnlyInPlans := n.ambiguous == 0 && plans.ambiguous > 0
 	if n.Shown == 0 && (plans.Shown > 0 || ambiguousOnlyInPlans) {
-		plans.OnlyInPlans, plans.otherRuns, plans.inSearches = true, n.Ran, n.inSearches
+		plans.OnlyInPlans = true
+		plans.otherRuns, plans.inSearches = n.Ran, n.inSearches
 		n = plans
 	}
-	n.Plans, n.fixed = Share{plans.Shown + plans.ambiguous, plans.Ran + plans.ambiguous}, plans.fixed
+	n.Plans = Share{plans.Shown + plans.ambiguous, plans.Ran + plans.ambiguous}
+	n.fixed = plans.fixed
 	n.otherGroups = slices.ContainsFunc(night.Groups, func(g NightGroup) bool {
 		return !f.groups[g.Group] && g.PlanOf == ""
 	})
@@ -209,7 +214,8 @@ func (f *Failure) countNight(night *Night) Count {
 
 // add counts the runs of a combination.
 func (n *Count) add(f *Failure, g *NightGroup) {
-	shown, ambiguous, couldShow := 0, 0, g.runsThatCouldShow(f.Outcome)
+	var shown, ambiguous int
+	couldShow := g.runsThatCouldShow(f.Outcome)
 	for _, p := range g.Problems {
 		// The first release did not record what failed, so any problem of its suites with the same
 		// outcome may have been this failure.
@@ -217,7 +223,7 @@ func (n *Count) add(f *Failure, g *NightGroup) {
 		if !f.includes(p.Outcome, p.Failure) && !unnamedMatch {
 			continue
 		}
-		alone, explainedRuns := p.unexplainedRuns(), 0
+		explainedRuns := 0
 		for causeName, runs := range p.explainedBy() {
 			if !slices.Contains(f.names, causeName) {
 				explainedRuns += runs
@@ -227,7 +233,8 @@ func (n *Count) add(f *Failure, g *NightGroup) {
 				n.explainedBy[causeName] += runs
 			}
 		}
-		shown, ambiguous = shown+alone, max(ambiguous, explainedRuns)
+		shown += p.unexplainedRuns()
+		ambiguous = max(ambiguous, explainedRuns)
 		couldShow += p.Undecided
 		if n.Link == "" || p.Failure == f.Title && p.Link != "" {
 			n.Link = p.Link
@@ -235,9 +242,12 @@ func (n *Count) add(f *Failure, g *NightGroup) {
 	}
 	decided := max(couldShow, shown)
 	ambiguous = min(ambiguous, decided-shown)
-	n.Shown, n.ambiguous, n.Ran = n.Shown+shown, n.ambiguous+ambiguous, n.Ran+decided-ambiguous
+	n.Shown += shown
+	n.ambiguous += ambiguous
+	n.Ran += decided - ambiguous
 	if g.Search {
-		n.inSearches = Share{n.inSearches.Shown + shown + ambiguous, n.inSearches.Ran + decided}
+		n.inSearches.Shown += shown + ambiguous
+		n.inSearches.Ran += decided
 	}
 	if len(g.Builds) > 0 {
 		n.builds = g.Builds
@@ -250,7 +260,8 @@ func (f *Failure) findPossibleCause(listed []Failure) {
 	for i := range listed {
 		o := &listed[i]
 		if runs := f.details.Nights[0].explainedBy[o.Title]; o.System == f.System && runs > most {
-			most, f.MayFollowFrom, f.details.PossibleCause = runs, o.Title, o.details.Example.Name
+			most = runs
+			f.MayFollowFrom, f.details.PossibleCause = o.Title, o.details.Example.Name
 		}
 	}
 }

@@ -38,7 +38,7 @@ func setKey(findings []string) string {
 func findingsOf(problems []failure.Problem, name func(*failure.Problem) string) (names []string) {
 	for _, p := range problems {
 		switch {
-		case p.Outcome == failure.Unknown:
+		case p.Outcome == failure.Unknown: // a missing verdict is not a finding
 		case p.Known != "":
 			names = collect.AppendUnique(names, name(&p)+" (known)")
 		default:

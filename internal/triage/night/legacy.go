@@ -141,11 +141,13 @@ func (g *NightGroup) rename(from, to string) {
 	}
 	g.Problems = slices.Clone(g.Problems)
 	for i := range g.Problems {
-		p, runsByCause := &g.Problems[i], map[string]int{}
+		p := &g.Problems[i]
+		runsByCause := map[string]int{}
 		for causeName, runs := range p.explainedBy() {
 			runsByCause[newName(causeName)] = runs
 		}
-		p.Failure, p.Under = newName(p.Failure), &runsByCause
+		p.Failure = newName(p.Failure)
+		p.Under = &runsByCause
 	}
 }
 

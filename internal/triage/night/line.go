@@ -56,9 +56,11 @@ func (s *Results) Lines() (all []*Line) {
 // fold returns the line of the runs of one group.
 func (s *Results) fold(runs []*Run) *Line {
 	first := runs[0]
-	l := &Line{Outcomes: failure.Tally{}, undecided: map[string]int{}, Run: Run{Name: first.Group,
-		Group: first.Group, Number: 1, System: first.System, Search: first.Search, PlanOf: first.PlanOf}}
-	l.examples = map[string]string{}
+	l := &Line{
+		Run: Run{Name: first.Group, Group: first.Group, Number: 1, System: first.System,
+			Search: first.Search, PlanOf: first.PlanOf},
+		Outcomes: failure.Tally{}, undecided: map[string]int{}, examples: map[string]string{},
+	}
 	for _, p := range s.Plans {
 		if p.isPlanOf(first) {
 			l.planName = p.Example.Name
@@ -76,7 +78,8 @@ func (s *Results) fold(runs []*Run) *Line {
 		}
 		l.uncertainties = append(l.uncertainties, s.searchUncertainties(l, runs)...)
 	}
-	l.Dir, l.Outcome = "", outcomeOfLine(l.Outcomes, l.uncertainties != nil)
+	l.Dir = ""
+	l.Outcome = outcomeOfLine(l.Outcomes, l.uncertainties != nil)
 	l.Why = []string{phrase.Count(l.Outcomes.Made(), l.unit()) + ": " + l.Outcomes.String()}
 	for _, u := range l.uncertainties {
 		l.Why = append(l.Why, u.Text)
@@ -122,8 +125,8 @@ func (l *Line) add(r *Run) {
 		l.Kept = append(l.Kept, r)
 	}
 	if r.Outcome == failure.NotRun {
-		why := strings.Join(r.Reasons(), "; ")
-		l.Why, l.Dir, l.Booting = []string{why}, r.Dir, r.Booting
+		l.Why = []string{strings.Join(r.Reasons(), "; ")}
+		l.Dir, l.Booting = r.Dir, r.Booting
 		if !r.OutOfBudget {
 			l.whyMissing = collect.AppendUnique(l.whyMissing,
 				cmp.Or(strings.Join(r.Why, "; "), "it did not run to completion"))
@@ -131,7 +134,9 @@ func (l *Line) add(r *Run) {
 		return
 	}
 	l.Outcomes[r.Outcome]++
-	l.Ops, l.Faults, l.Took = l.Ops+r.Ops, l.Faults+r.Faults, l.Took+r.Took
+	l.Ops += r.Ops
+	l.Faults += r.Faults
+	l.Took += r.Took
 	if r.Outcome == failure.Unknown || r.Observed == failure.Inconclusive {
 		reason, example := r.whyUndecided()
 		l.undecided[reason]++
@@ -250,12 +255,13 @@ func (l *Line) IsInconclusive() bool {
 // frequent reason first.
 func (l *Line) Undecided() (all []string) {
 	const maxReasons = 10
-	reasons, others := collect.SortedKeys(l.undecided), 0
+	reasons := collect.SortedKeys(l.undecided)
 	slices.SortStableFunc(reasons, func(a, b string) int { return l.undecided[b] - l.undecided[a] })
 	lack := " without a verdict"
 	if !l.Search {
 		lack = " without evidence"
 	}
+	others := 0
 	for i, why := range reasons {
 		if i < maxReasons {
 			all = append(all, phrase.Count(l.undecided[why], l.unit())+lack+": "+l.examples[why])

@@ -13,7 +13,8 @@ import (
 // shard that ended last defines the current inputs, such as the build; a run that passed with
 // different inputs counts as not run.
 func JoinRuns(shards []*Results) (all []Run) {
-	latest, maxRuns := latestInputs(shards), 0
+	latest := latestInputs(shards)
+	maxRuns := 0
 	for _, shard := range shards {
 		maxRuns = max(maxRuns, len(shard.Runs))
 	}
@@ -34,10 +35,15 @@ func (s *Results) ChoosePlans() (chosen []SavedPlan) {
 	if len(all) == 0 {
 		return nil
 	}
-	falseLast := map[bool]int{false: 1}
+	falseLast := func(b bool) int {
+		if b {
+			return 0
+		}
+		return 1
+	}
 	slices.SortStableFunc(all, func(a, b SavedPlan) int {
-		return cmp.Or(b.Last.Compare(a.Last), falseLast[a.Shrunk]-falseLast[b.Shrunk],
-			falseLast[a.ReplaysFailed > 0]-falseLast[b.ReplaysFailed > 0], a.Needed-b.Needed)
+		return cmp.Or(b.Last.Compare(a.Last), falseLast(a.Shrunk)-falseLast(b.Shrunk),
+			falseLast(a.ReplaysFailed > 0)-falseLast(b.ReplaysFailed > 0), a.Needed-b.Needed)
 	})
 	AssignRuns(s)
 	failures := s.failuresWith(all)
@@ -46,9 +52,10 @@ func (s *Results) ChoosePlans() (chosen []SavedPlan) {
 		if s.isReplaced(p) && len(f.Runs) == 0 { // another shard has shrunk it
 			continue
 		}
-		if !slices.ContainsFunc(chosen, func(o SavedPlan) bool {
+		isRedundant := slices.ContainsFunc(chosen, func(o SavedPlan) bool {
 			return f.owns(&o) && (p.Last.IsZero() || p.Failure == o.Failure)
-		}) {
+		})
+		if !isRedundant {
 			chosen = append(chosen, p)
 		}
 	}
@@ -70,9 +77,8 @@ type inputKey struct {
 // latestInputs returns each input as the shard that ended last has tested it.
 func latestInputs(shards []*Results) map[inputKey]shardInput {
 	latest := map[inputKey]shardInput{}
-	for _, shard := range slices.SortedStableFunc(slices.Values(shards), func(a, b *Results) int {
-		return a.Began.Add(a.Took).Compare(b.Began.Add(b.Took))
-	}) {
+	byEnd := func(a, b *Results) int { return a.Began.Add(a.Took).Compare(b.Began.Add(b.Took)) }
+	for _, shard := range slices.SortedStableFunc(slices.Values(shards), byEnd) {
 		for i := range shard.Runs {
 			for _, in := range shard.Runs[i].inputs() {
 				latest[inputKey{in.Kind, in.Group}] = shardInput{in, shard.Shard}

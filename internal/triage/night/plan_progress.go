@@ -32,8 +32,10 @@ func (f *Failure) progressOf(s *Results, plan SavedPlan) Progress {
 	p.Needed = max(p.Needed, 1)
 	failedOn := newInputSet(p.FailedOn)
 	for _, r := range s.Runs {
+		if !p.isPlanOf(r) {
+			continue
+		}
 		switch {
-		case !p.isPlanOf(r):
 		case r.Outcome == failure.NotRun:
 			p.Why = strings.Join(r.Why, "; ")
 		case r.observed() == failure.Shown || f.symptomIndex(r, r.problems()) >= 0:
@@ -67,6 +69,9 @@ func (p *Progress) Passes() int {
 	return earlierPasses + p.Changed
 }
 
+// passesLeft returns how many more passes the proof of a fix needs.
+func (p *Progress) passesLeft() int { return p.Needed - p.Passes() }
+
 // IsLongProof reports whether a proof of a fix with so many passes takes many nights. That is
 // usual for a failure that has occurred only once.
 func IsLongProof(passes int) bool { return passes > confidence.ThreeNights }
@@ -77,7 +82,7 @@ func (p *Progress) NightsLeft() int {
 	if p.Changed == 0 {
 		return 0
 	}
-	return (p.Needed - p.Passes() + p.Changed - 1) / p.Changed
+	return (p.passesLeft() + p.Changed - 1) / p.Changed
 }
 
 // trackPlans sets f.details.Plan. A renamed failure may have a plan under each name; then the plan
@@ -88,8 +93,7 @@ func (f *Failure) trackPlans(s *Results, plans []SavedPlan) {
 			continue
 		}
 		p := f.progressOf(s, plans[i])
-		if f.details.Plan == nil ||
-			p.Needed-p.Passes() > f.details.Plan.Needed-f.details.Plan.Passes() {
+		if f.details.Plan == nil || p.passesLeft() > f.details.Plan.passesLeft() {
 			f.details.Plan = &p
 		}
 	}
@@ -99,7 +103,6 @@ func (f *Failure) trackPlans(s *Results, plans []SavedPlan) {
 // without passes of that plan.
 func (f *Failure) setStateByPlan(issues []KnownIssue) {
 	p := f.details.Plan
-	f.State = Still // still failing, unless the switch below decides otherwise
 	// The replays decide, so the probability that the failure was absent by luck does not apply.
 	f.Chance = 0
 	// First and Last are the nights on which the failure was first and last seen.
@@ -112,10 +115,12 @@ func (f *Failure) setStateByPlan(issues []KnownIssue) {
 	f.First, f.SinceBuild = p.First, p.SinceBuild
 	switch {
 	case len(f.Runs) > 0:
+		f.State = Still
 	case p.Passes() >= p.Needed:
 		f.State = Fixed
 	default:
-		f.State, f.Known = Unseen, p.knownAs(issues)
+		f.State = Unseen
+		f.Known = p.knownAs(issues)
 	}
 }
 

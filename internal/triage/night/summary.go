@@ -124,7 +124,7 @@ func (s *Results) Beside(group string) time.Duration {
 	for _, n := range append([]Night{tonight}, s.Nights...) {
 		for _, g := range n.Groups {
 			switch {
-			case g.Beside == 0:
+			case g.Beside == 0: // not known
 			case g.Group == group:
 				same = append(same, g.Beside)
 			default:
@@ -170,7 +170,8 @@ func (g *NightGroup) summarize(runs []*Run) {
 			overheads = append(overheads, d)
 		}
 		if r.Rate > 0 && r.Outcome.HasVerdict() && !r.IsFolded() {
-			rate, p99 = append(rate, r.Rate), append(p99, r.P99)
+			rate = append(rate, r.Rate)
+			p99 = append(p99, r.P99)
 		}
 		if len(r.Builds) > 0 {
 			g.Builds = r.Builds
@@ -178,9 +179,7 @@ func (g *NightGroup) summarize(runs []*Run) {
 		for _, n := range r.Notices {
 			g.Notices = collect.AppendUnique(g.Notices, n.Key())
 		}
-		recurs := func(o recurringReason) bool { return o.name == failure.Reason(r.Problems) }
-		if r.IsFolded() && !r.Outcome.HasVerdict() && r.Outcome != failure.Failed &&
-			!slices.ContainsFunc(recurring, recurs) && !r.isUndecidedWithFailure() {
+		if r.isOneOffUnknown(recurring) {
 			continue // not tracked as a failure; [Line.Undecided] reports it
 		}
 		all := r.problems()
@@ -196,15 +195,24 @@ func (g *NightGroup) summarize(runs []*Run) {
 	g.Beside, g.Rate, g.P99 = stats.Median(overheads), stats.Median(rate), stats.Median(p99)
 }
 
+// isOneOffUnknown reports whether a folded run showed no failure, and lacks a verdict for a reason
+// that is not among the recurring reasons.
+func (r *Run) isOneOffUnknown(recurring []recurringReason) bool {
+	lacksVerdict := !r.Outcome.HasVerdict() && r.Outcome != failure.Failed
+	if !r.IsFolded() || !lacksVerdict || r.isUndecidedWithFailure() {
+		return false
+	}
+	reason := failure.Reason(r.Problems)
+	return !slices.ContainsFunc(recurring, func(o recurringReason) bool { return o.name == reason })
+}
+
 // addProblem counts a run with the problem p. rootFailure names the failure that explains p, which
 // may be p's own failure.
 func (g *NightGroup) addProblem(p *failure.Problem, rootFailure string, r *Run) {
 	name := p.Failure()
+	isSame := func(o NightProblem) bool { return o.Failure == name && o.Outcome == p.Outcome }
 	n := collect.FindOrAdd(&g.Problems, NightProblem{Failure: name, Checker: p.Checker,
-		Property: p.Property,
-		Class:    p.Class, Outcome: p.Outcome}, func(o NightProblem) bool {
-		return o.Failure == name && o.Outcome == p.Outcome
-	})
+		Property: p.Property, Class: p.Class, Outcome: p.Outcome}, isSame)
 	n.Runs++
 	if n.Runs == 1 {
 		n.Example = ExampleOf(p)
