@@ -202,17 +202,19 @@ func decideAll(ctx context.Context, subjects []subject, budget register.Budget) 
 		pending[i] = i
 		decisions[i].operations = subjects[i].operations
 	}
+	isIllegal := func(d subjectDecision) bool { return d.Answer == register.Illegal }
 	round := budget
-	for round.Steps = min(firstSteps, budget.Steps); ; round.Steps = min(8*round.Steps, budget.Steps) {
+	round.Steps = min(firstSteps, budget.Steps)
+	for {
 		decideSome(ctx, subjects, pending, decisions, round)
 		pending = slices.DeleteFunc(pending, func(i int) bool {
 			return decisions[i].err != nil || decisions[i].Answer != register.Undecided
 		})
-		illegal := func(d subjectDecision) bool { return d.Answer == register.Illegal }
-		if len(pending) == 0 || round.Steps == budget.Steps || ctx.Err() != nil ||
-			slices.ContainsFunc(decisions, illegal) {
+		hasVerdict := len(pending) == 0 || slices.ContainsFunc(decisions, isIllegal)
+		if hasVerdict || round.Steps == budget.Steps || ctx.Err() != nil {
 			return decisions
 		}
+		round.Steps = min(8*round.Steps, budget.Steps)
 	}
 }
 

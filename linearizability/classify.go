@@ -27,8 +27,8 @@ type classification struct {
 	formerly []string
 }
 
-// formerNames returns the former names of a whole class. A lost write or update never has the name
-// "stale read": a known issue about stale reads would then hide the loss of data.
+// formerNames returns the former names of all violations of a class. A lost write or update never
+// has the name "stale read": a known issue about stale reads would then hide the loss of data.
 func formerNames(kind class.Class) []string {
 	switch kind {
 	case class.SpuriousCASFailure:
@@ -70,8 +70,10 @@ func determineClass(
 	switch step.Kind {
 	case register.Impossible, register.Miss:
 		c.class = class.SpuriousCASFailure
-		if c.failedWrite, c.witness = appliedFailure(all, failed, step); c.witness >= 0 {
-			c.class, c.formerly = class.AbortedRead, class.Names(c.class, class.RefusedCAS)
+		c.failedWrite, c.witness = appliedFailure(all, failed, step)
+		if c.witness >= 0 {
+			c.class = class.AbortedRead
+			c.formerly = class.Names(class.SpuriousCASFailure, class.RefusedCAS)
 		}
 		return c
 	case register.Write:
@@ -110,11 +112,16 @@ func determineClass(
 func rewrittenAt(all []register.Op, step *register.Op) int64 {
 	last := int64(math.MinInt64)
 	for i := range all {
-		if o := &all[i]; o.Mutates() && !o.Maybe && o.B == step.A && o.Ret < step.Call {
+		if o := &all[i]; ackedBefore(o, step) && o.B == step.A {
 			last = max(last, o.Call)
 		}
 	}
 	return last
+}
+
+// ackedBefore reports whether o is a change that was acknowledged before later was called.
+func ackedBefore(o, later *register.Op) bool {
+	return o.Mutates() && !o.Maybe && o.Ret < later.Call
 }
 
 // since returns p without the operations that had returned before the time t.
@@ -145,9 +152,10 @@ func abortedWrite(all, failed []register.Op, p *provenCore) int32 {
 		return -1
 	}
 	happened := failed[chosen]
-	if slices.ContainsFunc(all, func(o register.Op) bool {
-		return o.Mutates() && !o.Maybe && o.B != step.A && o.Call > happened.Ret && o.Ret < step.Call
-	}) {
+	overwrites := func(o register.Op) bool {
+		return ackedBefore(&o, step) && o.B != step.A && o.Call > happened.Ret
+	}
+	if slices.ContainsFunc(all, overwrites) {
 		return -1 // even if the failed write had happened, a later write would have replaced its value
 	}
 	happened.Maybe, happened.Ret = true, register.Never
@@ -174,10 +182,12 @@ func appliedFailure(all, failed []register.Op, step *register.Op) (write, witnes
 			continue
 		}
 		// The key had step.A during step, so earlier writes do not explain what was found after step.
-		if o := &all[seen]; !hasWriter(all, seen) || o.Call > step.Ret &&
-			!slices.ContainsFunc(all, func(w register.Op) bool {
-				return w.Mutates() && w.B == f.B && w.Call <= o.Ret && w.Ret >= step.Call
-			}) {
+		observer := &all[seen]
+		maySupply := func(w register.Op) bool {
+			return w.Mutates() && w.B == f.B && w.Call <= observer.Ret && w.Ret >= step.Call
+		}
+		isAfterStep := observer.Call > step.Ret
+		if !hasWriter(all, seen) || isAfterStep && !slices.ContainsFunc(all, maySupply) {
 			write, witness = int32(i), seen
 		}
 	}
@@ -198,8 +208,8 @@ func conflictingCAS(all []register.Op, p *provenCore) int32 {
 	step := &all[p.step]
 	for _, i := range p.pivots {
 		o := &all[i]
-		if step.Kind == register.CAS && o.Kind == register.CAS && !o.Maybe && i != p.step &&
-			o.A == step.A {
+		replacedSameValue := o.Kind == register.CAS && !o.Maybe && o.A == step.A
+		if step.Kind == register.CAS && i != p.step && replacedSameValue {
 			return i
 		}
 	}
@@ -213,10 +223,11 @@ func disagreeingRead(all []register.Op, p *provenCore) int32 {
 	step := &all[p.step]
 	for _, i := range p.core {
 		o := &all[i]
-		if step.Kind == register.Read && o.Kind == register.Read && o.A != step.A &&
-			!slices.ContainsFunc(p.core, func(j int32) bool {
-				return all[j].Mutates() && (all[j].Maybe || all[j].Ret >= max(o.Call, step.Call))
-			}) {
+		disagrees := step.Kind == register.Read && o.Kind == register.Read && o.A != step.A
+		mayExplain := func(j int32) bool {
+			return all[j].Mutates() && (all[j].Maybe || all[j].Ret >= max(o.Call, step.Call))
+		}
+		if disagrees && !slices.ContainsFunc(p.core, mayExplain) {
 			return i
 		}
 	}
@@ -257,11 +268,13 @@ func firstReplacing(all []register.Op, step *register.Op, among []int32, since i
 			continue
 		}
 		writes := o.Mutates() && o.B != step.A && o.Call > since
-		if !writes && (o.Kind != register.Read || o.A == step.A) {
+		readsOther := o.Kind == register.Read && o.A != step.A
+		if !writes && !readsOther {
 			continue
 		}
 		isFirstOfKind := chosen < 0 || writes && !all[chosen].Mutates()
-		if isFirstOfKind || writes == all[chosen].Mutates() && o.Ret < all[chosen].Ret {
+		isEarlierOfKind := chosen >= 0 && writes == all[chosen].Mutates() && o.Ret < all[chosen].Ret
+		if isFirstOfKind || isEarlierOfKind {
 			chosen = i
 		}
 	}
@@ -317,7 +330,7 @@ func acknowledgedAt(all []register.Op, staleOp *register.Op, newer register.Valu
 	last := register.Never
 	for i := range all {
 		o := &all[i]
-		wroteBefore := o.Mutates() && !o.Maybe && o.B == newer && o.Ret < staleOp.Call
+		wroteBefore := ackedBefore(o, staleOp) && o.B == newer
 		if wroteBefore && (last == register.Never || o.Ret > last) {
 			last = o.Ret
 		}

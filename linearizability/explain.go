@@ -61,7 +61,8 @@ func (s *explainer) finding(
 	changedAt := step.From // the start of the last change that the step should reflect
 	for _, i := range slices.Backward(highlights) {
 		c := &s.calls[call(i)]
-		if op := s.h.Invocation(c); i != p.step && c.From < step.From && !op.OnlyReads() {
+		isEarlier := i != p.step && c.From < step.From
+		if op := s.h.Invocation(c); isEarlier && !op.OnlyReads() {
 			changedAt = c.From
 			break
 		}
@@ -81,7 +82,8 @@ func (s *explainer) explain(
 			p, v = worse, w
 		}
 	}
-	describer, step := registerExplainer{s, k}, &k.ops[p.step]
+	describer := registerExplainer{s, k}
+	step := &k.ops[p.step]
 	ex := explanation{
 		Finding:       check.Finding{Formerly: v.formerly, Key: k.key},
 		contradiction: describer.contradiction(step, v),

@@ -34,8 +34,10 @@ func (e registerExplainer) contradiction(x *register.Op, cls classification) con
 	although := func(why, expected string) contradiction {
 		return contradiction{cls.class, observed + ", although " + why + ".", expected}
 	}
+	failedButApplied := cls.failedWrite >= 0 &&
+		(cls.witness >= 0 || e.failed[cls.failedWrite].ID == x.ID)
 	switch {
-	case cls.failedWrite >= 0 && (cls.witness >= 0 || e.failed[cls.failedWrite].ID == x.ID):
+	case failedButApplied:
 		return contradiction{cls.class, e.describeApplied(x, cls), "success"}
 	case x.Kind == register.Impossible:
 		return although("its own response said that the key had "+e.valueText(x.A), "success")
@@ -73,7 +75,8 @@ func (e registerExplainer) contradiction(x *register.Op, cls classification) con
 // describeApplied describes x, a compare-and-set that reported a mismatch because x itself or
 // another failed write took effect.
 func (e registerExplainer) describeApplied(x *register.Op, cls classification) string {
-	failed, proof := &e.failed[cls.failedWrite], "its own response showed "
+	failed := &e.failed[cls.failedWrite]
+	proof := "its own response showed "
 	if cls.witness >= 0 {
 		proof = "a " + e.function(&e.ops[cls.witness]) + " then found "
 	}
@@ -95,7 +98,8 @@ func (e registerExplainer) explainSuperseded(x, earlier *register.Op) (clause, e
 	if !earlier.Mutates() {
 		newer, verb = earlier.A, "returned"
 	}
-	did, expected := verb+" the newer value "+e.valueText(newer), e.valueText(newer)+" or newer"
+	did := verb + " the newer value " + e.valueText(newer)
+	expected = e.valueText(newer) + " or newer"
 	switch {
 	case newer == register.Absent:
 		did, expected = "reported the key as deleted", "no value, or a newer value"
@@ -225,12 +229,12 @@ func (e registerExplainer) function(o *register.Op) string {
 func (e registerExplainer) served(o *register.Op) history.Op { return e.h.Served(&e.calls[o.ID]) }
 
 // valueText returns a value for use in a sentence, or "no value" if it is absent.
-func (k *keyOps) valueText(cls register.Value) string {
-	if cls == register.Absent {
+func (k *keyOps) valueText(v register.Value) string {
+	if v == register.Absent {
 		return "no value"
 	}
-	return k.literal(cls)
+	return k.literal(v)
 }
 
 // literal returns a value as the history has it, but shortened.
-func (k *keyOps) literal(cls register.Value) string { return phrase.Inline(k.values[cls]) }
+func (k *keyOps) literal(v register.Value) string { return phrase.Inline(k.values[v]) }

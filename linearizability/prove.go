@@ -52,8 +52,11 @@ func prove(ctx context.Context, s invalidHistory) (p provenCore, found bool) {
 	// Try to drop operations that only observe first, then the latest operations.
 	slices.SortStableFunc(pivots, func(a, b int32) int {
 		x, y := s.at(a), s.at(b)
-		if x.observes != y.observes {
-			return map[bool]int{true: -1, false: 1}[x.observes]
+		switch {
+		case x.observes && !y.observes:
+			return -1
+		case y.observes && !x.observes:
+			return 1
 		}
 		return cmp.Compare(y.call, x.call)
 	})
@@ -83,7 +86,7 @@ func coreOf(ctx context.Context, s invalidHistory, pivots, base []int32, end int
 		case x.blame == blameResult && x.ret == end:
 			return blameLastResult
 		case x.blame == blameRefusal && x.ret < overwritten:
-			return blameResult // what happened at end says nothing about the value that it was refused for
+			return blameResult // the value that caused the refusal was overwritten before end
 		}
 		return x.blame
 	}

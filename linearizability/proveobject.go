@@ -70,14 +70,16 @@ func (s *invalidObject) decide(
 	var kept []int32
 	for _, i := range base {
 		o := s.ops[i]
-		if len(known) > 0 && known[0] == i {
+		switch {
+		case len(known) > 0 && known[0] == i:
 			known = known[1:]
-		} else if o.call > end || o.observer {
+		case o.call > end || o.observer:
 			continue
-		} else {
+		default:
 			o = o.indeterminate()
 		}
-		ops, kept = append(ops, o), append(kept, i)
+		ops = append(ops, o)
+		kept = append(kept, i)
 	}
 	ops, observedIndexes := s.model.dropUnobserved(ops)
 	budget.Steps = max(budget.Steps/s.stepCost, 1)
@@ -101,13 +103,17 @@ func (s *invalidObject) proves(pivots []int32) bool {
 func (s *invalidObject) core(pivots, base []int32) []int32 {
 	core := slices.Clone(pivots)
 	for _, i := range base {
-		if s.model.addsElements && s.ops[i].Arg != "null" {
+		if s.addsElement(&s.ops[i]) {
 			core = append(core, i)
 		}
 	}
 	core = append(core, s.dependencies(pivots)...)
 	slices.Sort(core)
 	return slices.Compact(core)
+}
+
+func (s *invalidObject) addsElement(o *objectOp) bool {
+	return s.model.addsElements && o.Arg != "null"
 }
 
 // extend adds operations before the step, the latest first, and then drops those that are not
@@ -124,10 +130,12 @@ func (s *invalidObject) extend(
 	hasOrder := func(more []int32) bool { return ordered(coreWith(more)) }
 	var candidates []int32
 	for i := len(s.ops) - 1; i >= 0 && len(candidates) < certify.MaxIllegal/2; i-- {
-		if o := &s.ops[i]; o.call > s.ops[step].ret || o.observer || slices.Contains(core, int32(i)) {
+		mayAffectStep := !s.ops[i].observer && s.ops[i].call <= s.ops[step].ret
+		if !mayAffectStep || slices.Contains(core, int32(i)) {
 			continue
 		}
-		if candidates = append(candidates, int32(i)); hasOrder(candidates) {
+		candidates = append(candidates, int32(i))
+		if hasOrder(candidates) {
 			return coreWith(check.Fewest(candidates, hasOrder))
 		}
 	}
@@ -139,9 +147,8 @@ func (s *invalidObject) extend(
 func (s *invalidObject) sources(takers []int32) (all []int32) {
 	for i := range s.ops {
 		o := &s.ops[i]
-		if s.model.addsElements && o.Arg != "null" && slices.ContainsFunc(takers, func(t int32) bool {
-			return s.ops[t].Answer == o.Arg && o.call <= s.ops[t].ret
-		}) {
+		tookElement := func(t int32) bool { return s.ops[t].Answer == o.Arg && o.call <= s.ops[t].ret }
+		if s.addsElement(o) && slices.ContainsFunc(takers, tookElement) {
 			all = append(all, int32(i))
 		}
 	}
@@ -212,6 +219,7 @@ func (f *objectFrontier) proves(core []int32) bool {
 	for i := range f.ops {
 		switch o := &f.ops[i]; {
 		case inCore[int32(i)] || o.Observer:
+			continue
 		case o.Ret < first:
 			pastClasses[o.Class] = true
 		default:

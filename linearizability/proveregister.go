@@ -51,14 +51,16 @@ func (s *invalidRegister) weakened(base, known []int32) (ops []register.Op, kept
 	}
 	for _, i := range base {
 		o := s.ops[i]
-		if len(known) > 0 && known[0] == i {
+		switch {
+		case len(known) > 0 && known[0] == i:
 			known = known[1:]
-		} else if o.Call > end || !o.Mutates() {
+		case o.Call > end || !o.Mutates():
 			continue
-		} else {
+		default:
 			o.Maybe, o.Ret = true, register.Never
 		}
-		ops, kept = append(ops, o), append(kept, i)
+		ops = append(ops, o)
+		kept = append(kept, i)
 	}
 	if register.HasMiss(ops) {
 		return ops, kept
@@ -133,10 +135,12 @@ func (s *invalidRegister) quickProof(end int64) []int32 {
 		if o.Kind == register.Write {
 			continue
 		}
-		for _, subset := range [][]int32{{int32(i)}, {int32(i), s.overwriterOf(int32(i))}} {
-			if subset[len(subset)-1] >= 0 && s.proves(subset) {
-				return subset
-			}
+		if alone := []int32{int32(i)}; s.proves(alone) {
+			return alone
+		}
+		overwriter := s.overwriterOf(int32(i))
+		if pair := []int32{int32(i), overwriter}; overwriter >= 0 && s.proves(pair) {
+			return pair
 		}
 	}
 	if subset := s.byZones(end, last); s.proves(subset) {
@@ -167,7 +171,9 @@ func (s *invalidRegister) overwriterOf(i int32) int32 {
 	x := &s.ops[i]
 	writtenUntil := int64(math.MinInt64) // after that, no operation writes what x found
 	for w := range s.ops {
-		if o := &s.ops[w]; int32(w) != i && o.Mutates() && o.B == x.A && o.Call <= x.Ret {
+		o := &s.ops[w]
+		mayBeSource := o.Mutates() && o.B == x.A && o.Call <= x.Ret
+		if mayBeSource && int32(w) != i {
 			writtenUntil = max(writtenUntil, o.Ret)
 		}
 	}
@@ -226,8 +232,9 @@ func (s *invalidRegister) lostUpdate(
 	first := int32(-1)
 	for i := range s.ops {
 		o := &s.ops[i]
-		if o.Kind == register.CAS && !o.Maybe && o.A == x.A && o.Call > s.ops[overwriter].Ret &&
-			(first < 0 || o.Ret < s.ops[first].Ret) {
+		replacedValue := o.Kind == register.CAS && !o.Maybe && o.A == x.A
+		isEarliest := first < 0 || o.Ret < s.ops[first].Ret
+		if replacedValue && o.Call > s.ops[overwriter].Ret && isEarliest {
 			first = int32(i)
 		}
 	}

@@ -55,8 +55,8 @@ func write(
 		if isLog && op.Process.IsClient() {
 			op.F, op.Value = kafkaStep(&op, args[op.Process])
 		}
-		if op.F != "read" && op.F != "get" && op.Process.IsClient() && op.Type != history.Invoke &&
-			len(op.Value) == 0 {
+		completesChange := op.Type != history.Invoke && op.F != "read" && op.F != "get"
+		if op.Process.IsClient() && completesChange && len(op.Value) == 0 {
 			op.Value = args[op.Process]
 		}
 		var err error

@@ -86,10 +86,15 @@ func (x *Object) events(core, others []int32) []event {
 		}
 	}
 	slices.SortFunc(all, func(a, b event) int {
-		if a.at == b.at && a.isReturn != b.isReturn {
-			return map[bool]int{false: -1, true: 1}[a.isReturn]
+		switch {
+		case a.at != b.at:
+			return cmp.Compare(a.at, b.at)
+		case a.isReturn == b.isReturn:
+			return cmp.Compare(a.op, b.op)
+		case a.isReturn:
+			return 1
 		}
-		return cmp.Or(cmp.Compare(a.at, b.at), cmp.Compare(a.op, b.op))
+		return -1
 	})
 	return all
 }
@@ -192,7 +197,8 @@ func (f *frontier) call(i int32) bool {
 		return false
 	}
 	slot := bits.TrailingZeros64(^f.used)
-	f.open[slot], f.earlierTwins[slot] = i, f.openTwins(i)
+	f.earlierTwins[slot] = f.openTwins(i)
+	f.open[slot] = i
 	f.used |= 1 << slot
 	if f.Observes(i) {
 		// Adding every state again lets the new observer take effect wherever it can.

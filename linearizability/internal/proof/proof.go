@@ -47,7 +47,8 @@ func NewVerifier(ops []register.Op, steps int64) *Verifier {
 	}
 	for i := range ops {
 		if o := &ops[i]; o.Mutates() {
-			vf.previousWriter[i], vf.lastWriter[o.B] = vf.lastWriter[o.B], int32(i)
+			vf.previousWriter[i] = vf.lastWriter[o.B]
+			vf.lastWriter[o.B] = int32(i)
 		}
 	}
 	return vf
@@ -60,10 +61,12 @@ func NewVerifier(ops []register.Op, steps int64) *Verifier {
 func (vf *Verifier) Writer(i int32) int32 {
 	early, late := int32(none), int32(none)
 	vf.writers(i, func(w int32) {
-		switch call := vf.ops[w].Call; {
-		case call <= vf.ops[i].Ret && (early == none || call > vf.ops[early].Call):
+		call := vf.ops[w].Call
+		isEarly := call <= vf.ops[i].Ret
+		switch {
+		case isEarly && (early == none || call > vf.ops[early].Call):
 			early = w
-		case call > vf.ops[i].Ret && (late == none || call < vf.ops[late].Call):
+		case !isEarly && (late == none || call < vf.ops[late].Call):
 			late = w
 		}
 	})
@@ -146,6 +149,7 @@ func (vf *Verifier) Proves(core []int32) bool {
 	needed := vf.visitWriters(core, func(i int32, written register.Value) {
 		switch o := &vf.ops[i]; {
 		case inCore[i] || o.Call > last:
+			return
 		case o.Ret < first:
 			from = append(from, uint32(written))
 		default:
