@@ -63,7 +63,8 @@ func (t Target) exists(nodes int) bool {
 	}
 	for name := range strings.SplitSeq(string(t), "+") {
 		n := nodeNumber(name)
-		if (n <= 0 || n > nodes) && Target(name) != Struck && !Target(name).isAnyRole() {
+		inCluster := 1 <= n && n <= nodes
+		if !inCluster && Target(name) != Struck && !Target(name).isAnyRole() {
 			return false
 		}
 	}

@@ -100,7 +100,8 @@ func adaptCustom(custom Fault) fault {
 // [activeFaults] from before the injection until the fault is healed.
 func injectCustom(custom Fault, declared history.Harms) targetedInjector {
 	return func(ctx context.Context, env *Env, c *chooser, target []sut.NodeID) (Effect, error) {
-		step, state := c.step, faultState{declaredHarms: declared}
+		step := c.step
+		state := faultState{declaredHarms: declared}
 		if err := env.awaitMajority(ctx, step, sameState(target, state)); err != nil {
 			return Effect{Nodes: target}, err
 		}
@@ -117,7 +118,8 @@ func injectCustom(custom Fault, declared history.Harms) targetedInjector {
 			nodes = union(target, without(nodes, unknown))
 		}
 		env.faults.set(step.partID(), sameState(nodes, state))
-		eff.Nodes, eff.Undo = nodes, env.undoCustom(step, nodes, declared, eff.Undo)
+		eff.Nodes = nodes
+		eff.Undo = env.undoCustom(step, nodes, declared, eff.Undo)
 		return eff, asSkip(err)
 	}
 }

@@ -30,7 +30,8 @@ func (e *Env) Act(ctx context.Context, id sut.NodeID, a action.Action) error {
 		return sut.Failed(err)
 	}
 	// A signal would end a booting process that has not installed its handlers yet.
-	if !a.Offline && a.Kind != action.Stop && e.faults.stateOf(id).process == "" {
+	needsReadyNode := !a.Offline && a.Kind != action.Stop
+	if needsReadyNode && e.faults.stateOf(id).process == "" {
 		if err := e.awaitReady(ctx, id); err != nil {
 			return sut.Failed(err)
 		}

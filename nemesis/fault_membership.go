@@ -20,15 +20,15 @@ import (
 func membershipFaults() []fault {
 	change := func(name, doc string, minNodes int, inject injector, targets ...Target) fault {
 		return fault{name: name, family: "membership", doc: doc, minNodes: minNodes,
-			harms:   history.ChangesMembers,
-			targets: targets, needs: []string{wire.SignalProcesses}, missingFeature: needsMembership,
-			majority: alwaysKept, staysAvailable: true, changesMembersOrLeader: true,
-			configure: noParams(inject)}
+			harms: history.ChangesMembers, targets: targets, needs: []string{wire.SignalProcesses},
+			missingFeature: needsMembership, majority: alwaysKept, staysAvailable: true,
+			changesMembersOrLeader: true, configure: noParams(inject)}
 	}
 	oneSpare := func(int) int { return 1 }
 	add := change(faultname.MembershipAdd, "another node joins as a member, and later leaves", 1,
 		withMemberEvidence(addMember(false)), All)
-	add.spares, add.inUsualGroup, add.lengthy = oneSpare, true, true
+	add.spares = oneSpare
+	add.inUsualGroup, add.lengthy = true, true
 	remove := change(faultname.MembershipRemove,
 		"a member is removed while its process runs, and is added again", 3,
 		onMembers(removeMember(false)), Leader, Follower)
@@ -50,17 +50,21 @@ func membershipFaults() []fault {
 		"the leader transfers leadership to a follower", 2, nil, Follower)
 	transfer.configure = configureTransfer
 	transfer.harms = history.HarmsNothing // the members stay
-	transfer.missingFeature, transfer.commands = needsTransfer, usesIfNamed()
+	transfer.missingFeature = needsTransfer
+	transfer.commands = usesIfNamed()
 	transfer.inUsualGroup = true
 	exchange := change("membership-exchange",
 		"a minority of the members is replaced by other nodes in one change, and later changed back",
 		5, onMembers(exchangeMembers), LeaderMinority, FollowerMinority)
-	exchange.missingFeature, exchange.spares = needsJointChange, topology.Minority
+	exchange.missingFeature = needsJointChange
+	exchange.spares = topology.Minority
 	crash := change("membership-crash",
 		"a joining node crashes, and is then restarted, abandoned or replaced; "+
 			"a node also joins while a member is down", 3, onMembers(crashJoiningNode), Follower)
-	crash.missingFeature, crash.spares = needsJointChange, func(int) int { return 2 }
-	crash.inUsualGroup, crash.lengthy, crash.exclusive, crash.staysAvailable = true, true, true, false
+	crash.missingFeature = needsJointChange
+	crash.spares = func(int) int { return 2 }
+	crash.inUsualGroup, crash.lengthy = true, true
+	crash.exclusive, crash.staysAvailable = true, false
 	withMemberDown := change("membership-beside-dead",
 		"another node joins while a member is down, and later leaves",
 		5, onMembers(addWithMemberDown), Follower)
@@ -69,11 +73,13 @@ func membershipFaults() []fault {
 	race := change("membership-race",
 		"two membership changes are requested at the same time: an addition and a removal",
 		3, onMembers(raceAdmins), Follower)
-	race.spares, race.exclusive, race.staysAvailable = oneSpare, true, false
+	race.spares = oneSpare
+	race.exclusive, race.staysAvailable = true, false
 	learner := change(faultname.MembershipLearner,
 		"another node joins as a learner, becomes a voting member, and leaves again",
 		1, withMemberEvidence(addMember(true)), All)
-	learner.missingFeature, learner.spares = needsLearners, oneSpare
+	learner.missingFeature = needsLearners
+	learner.spares = oneSpare
 	demote := change(faultname.MembershipDemote,
 		"a member becomes a learner, and later votes again", 3,
 		onMembers(removeMember(true)), Leader, Follower)
@@ -117,7 +123,8 @@ func needsTransfer(s sut.System) string {
 
 // needsJointChange requires that several members can be added in one change.
 func needsJointChange(s sut.System) string {
-	caps, self := capability.Of(s), sut.Node{ID: "n1"}
+	caps := capability.Of(s)
+	self := sut.Node{ID: "n1"}
 	joint := caps.JointChange && !caps.Membership.Joining(self, nil, []sut.Node{self}).AddFirst
 	return missingUnless(joint, sut.FeatureJointChange)
 }

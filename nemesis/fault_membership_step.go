@@ -75,8 +75,10 @@ func (s Schedule) maxAddedMembers() (most int) {
 	added := 0
 	byTime := func(a, b Step) int { return cmp.Compare(a.At, b.At) }
 	for _, step := range slices.SortedStableFunc(slices.Values(s.Steps), byTime) {
+		if step.Fault != faultname.MembershipStep {
+			continue
+		}
 		switch tr, known := transitionNamed(step.Params["do"]); {
-		case step.Fault != faultname.MembershipStep:
 		case !known:
 			most = max(most, added+1)
 		case tr.from == stateNonMember:
@@ -204,7 +206,8 @@ func (mc *memberChanger) prepareStep(ctx context.Context) error {
 func (mc *memberChanger) applyTransition(
 	ctx context.Context, step Step, tr transition, id sut.NodeID,
 ) error {
-	t, node := mc.env.topology(), []sut.NodeID{id}
+	t := mc.env.topology()
+	node := []sut.NodeID{id}
 	change := &openChange{transition: tr, id: id, before: t.Voters, after: without(t.Voters, node)}
 	learners := without(t.Learners, node)
 	switch tr.to {
@@ -238,7 +241,8 @@ func (mc *memberChanger) applyTransition(
 		mc.members.setLearner(id, false)
 		mc.strayLearner = true
 	}
-	if awaitErr := mc.awaitOpenChange(ctx); change.applied {
+	awaitErr := mc.awaitOpenChange(ctx)
+	if change.applied {
 		return awaitErr
 	}
 	return err
@@ -275,7 +279,8 @@ func (mc *memberChanger) requestOnce(ctx context.Context, voters, learners []sut
 		if err = mc.sendMembers(ctx, via, voters, learners, responseTimeout); err == nil {
 			mc.recordMembers(ctx, via)
 		}
-		return err == nil || !sut.Definite(err) || errors.Is(err, errors.ErrUnsupported)
+		mayHaveApplied := err == nil || !sut.Definite(err)
+		return mayHaveApplied || errors.Is(err, errors.ErrUnsupported)
 	})
 	if err != nil && sut.Definite(err) {
 		return Skip("%v", err)

@@ -92,14 +92,16 @@ var isolate = stateInjector(func(env *Env, c *chooser, target []sut.NodeID,
 	inside := slices.Concat(target, placed.Inside)
 	states := dropPackets(linksAround(without(env.allIDs(), placed.Both), inside))
 	if env.checkMajority(c.step, states) != nil {
-		inside, states = target, dropPackets(linksAround(env.allIDs(), target))
+		inside = target
+		states = dropPackets(linksAround(env.allIDs(), target))
 	}
 	env.cutFromServices(states, inside)
 	return inside, states, nil
 })
 
-// cutFromServices adds to a partition that the services which are not nodes, such as a monitor that
-// decides the failover, cannot reach the nodes inside, or the other voters if these are a minority.
+// cutFromServices extends a partition to the services that are not nodes, such as a monitor that
+// decides the failover. It cuts them off from the nodes inside, or from the other voters if the
+// nodes inside are a majority.
 func (e *Env) cutFromServices(states faultStates, inside []sut.NodeID) {
 	if e.topology().IsMajority(inside) {
 		inside = without(e.voters(), inside)
@@ -128,7 +130,8 @@ func chooseSides(env *Env, c *chooser, target []sut.NodeID) sides {
 	role, _, _ := strings.Cut(string(c.step.Target), "=")
 	movable := without(without(env.nonVoters(), target), env.ofKind(Target(role).kindName()))
 	oneRole := isVariableRole(Target(role)) && !strings.Contains(role, "+")
-	if len(movable) == 0 || !oneRole || Target(role) == Primary || c.step.Scenario != "" {
+	mayMove := oneRole && Target(role) != Primary && c.step.Scenario == ""
+	if !mayMove || len(movable) == 0 {
 		return sides{}
 	}
 	chosen := choose(c, "sides", func(rng *rand.Rand) (s sides) {

@@ -31,7 +31,8 @@ func processFaults() []fault {
 	killed.standard, killed.deposesLeader = true, true
 	frozen := process("freeze", "the process is frozen, and SIGCONT cannot resume it",
 		history.PausesProcess, signal(freeze), "", usualTargets...)
-	frozen.needs, frozen.commands = []string{wire.FreezeProcesses}, commandUse{}
+	frozen.needs = []string{wire.FreezeProcesses}
+	frozen.commands = commandUse{}
 	return []fault{
 		paused, killed,
 		process(faultname.KillAll, "all processes are killed at once", history.EndsProcess,
@@ -88,7 +89,8 @@ func processMechanism() mechanism {
 // applyProcessState sends the signal sum.process to a node's process, and checks the result. If
 // there is no signal, it makes the process run again.
 func applyProcessState(ctx context.Context, env *Env, id sut.NodeID, sum, _ faultState) error {
-	host, want := env.Cluster.Host(id), cluster.Stopped
+	host := env.Cluster.Host(id)
+	want := cluster.Stopped
 	switch {
 	case sum.process == "" && sum.mayExit():
 		if st, err := host.State(ctx); err == nil && st == cluster.Stopped {

@@ -94,7 +94,8 @@ func (m *members) isChanging() bool { return len(m.awaitedVoters()) > 1 }
 func (m *members) setVoters(ids []sut.NodeID) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	m.voters, m.pending = sorted(ids), nil
+	m.voters = sorted(ids)
+	m.pending = nil
 	m.dropIndeterminate(m.voters)
 	m.learners = without(m.learners, ids)
 }
@@ -103,7 +104,8 @@ func (m *members) setVoters(ids []sut.NodeID) {
 func (m *members) setLearner(id sut.NodeID, learner bool) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if node := []sut.NodeID{id}; learner {
+	node := []sut.NodeID{id}
+	if learner {
 		m.learners = union(m.learners, node)
 	} else {
 		m.learners = without(m.learners, node)
@@ -180,9 +182,9 @@ func (m *members) hasLostDisk(id sut.NodeID) bool {
 	return m.diskLost[id]
 }
 
-// checkDisks returns a [Skip] error unless most of the voters have disks, not counting the nodes in
-// losing. No store recovers from that, and neither does a store whose log holds a change to such
-// voters.
+// checkDisks returns a [Skip] error unless a majority of the voters have disks, not counting the
+// nodes in losing. No store recovers without such a majority, even if the change to these voters is
+// only in its log.
 func (m *members) checkDisks(voters, losing []sut.NodeID) error {
 	intact := slices.DeleteFunc(without(voters, losing), m.hasLostDisk)
 	if len(voters) > 0 && !topology.Of(voters).IsMajority(intact) {

@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/internal/stdext/wait"
 	"github.com/raftcheck/raftcheck/internal/system/capability"
@@ -40,8 +41,8 @@ func (mc *memberChanger) admit(ctx context.Context, joining, leaving []sut.NodeI
 
 // changeVoters makes the nodes in joining voters, and removes the nodes in leaving. Usually that is
 // one membership change. The removal is a separate, earlier change if the system must add a node
-// before its process starts, or changes only one member at a time. It also is if a node leaves and
-// joins again, since it must not vote with an empty disk.
+// before its process starts, or changes only one member at a time. The same holds if a node leaves
+// and joins again, since it must not vote with an empty disk.
 func (mc *memberChanger) changeVoters(ctx context.Context, joining, leaving []sut.NodeID) error {
 	mc.changeMu.Lock()
 	defer mc.changeMu.Unlock()
@@ -86,8 +87,10 @@ func (mc *memberChanger) changeVotersLocked(
 func (mc *memberChanger) makeLearner(ctx context.Context, id sut.NodeID, joins bool) error {
 	mc.changeMu.Lock()
 	defer mc.changeMu.Unlock()
-	voters, node := mc.env.voters(), []sut.NodeID{id}
-	if slices.Contains(voters, id) == joins || len(without(voters, node)) == 0 {
+	voters := mc.env.voters()
+	node := []sut.NodeID{id}
+	changedMeanwhile := slices.Contains(voters, id) == joins
+	if changedMeanwhile || len(without(voters, node)) == 0 {
 		return Skip("%s has joined or left meanwhile, or is the last member", id)
 	}
 	become := func() error {
@@ -125,24 +128,25 @@ var errOpenChange = Skip("an earlier membership change is not known to have comp
 
 // recordChange records op, calls do, and records the result.
 func (mc *memberChanger) recordChange(via sut.NodeID, op MemberOp, do func() error) error {
-	record := func(kind string, err error) {
-		op.Type = kind
+	record := func(kind history.Type, err error) {
+		op.Type = kind.String()
 		if err != nil {
-			op.Error, op.Deposed = err.Error(), errors.Is(err, errDeposed)
+			op.Error = err.Error()
+			op.Deposed = errors.Is(err, errDeposed)
 		}
 		if mc.env.Note != nil {
 			mc.env.Note("membership", via, op)
 		}
 	}
-	record("invoke", nil)
+	record(history.Invoke, nil)
 	err := do()
 	switch {
 	case err == nil:
-		record("ok", nil)
+		record(history.Ok, nil)
 	case sut.Definite(err):
-		record("fail", err)
+		record(history.Fail, err)
 	default:
-		record("info", err)
+		record(history.Info, err)
 	}
 	return err
 }
@@ -269,8 +273,8 @@ func (mc *memberChanger) sendMembers(
 // retryOnLeader calls ask with the current leader until ask returns true. It returns an error if
 // ctx ends first.
 func (mc *memberChanger) retryOnLeader(
-	ctx context.Context, ask func(leader sut.NodeID,
-	) bool) error {
+	ctx context.Context, ask func(leader sut.NodeID) bool,
+) error {
 	for ctx.Err() == nil {
 		if id := mc.env.currentLeader(ctx); id != "" && ask(id) {
 			return nil
@@ -322,8 +326,9 @@ func (mc *memberChanger) recordMembers(ctx context.Context, via sut.NodeID) {
 // starts a joining node that turns out to have been added. It is called when everything else is
 // healed.
 func (mc *memberChanger) refreshMembers(ctx context.Context) error {
-	if o := mc.openChange; mc.awaitOpenChange(ctx) != nil && o.applied {
-		mc.closeChange(o.after) // the checkers report nodes that disagree or do not respond
+	change := mc.openChange
+	if err := mc.awaitOpenChange(ctx); err != nil && change.applied {
+		mc.closeChange(change.after) // the checkers report nodes that disagree or do not respond
 	}
 	if !mc.members.isChanging() {
 		mc.adoptLateChange(ctx)

@@ -121,7 +121,8 @@ func (n *Nemesis) add(step Step) (fault, error) {
 func (n *Nemesis) Follow(times timing.Faults, works, recovered func() bool) {
 	times.HurryAfter += n.start
 	times.LastStart += n.start
-	n.agenda.times, n.env.bootLimit = times, times.Boot
+	n.agenda.times = times
+	n.env.bootLimit = times.Boot
 	n.HoldUntil(works, recovered, times.Hold)
 }
 
@@ -201,7 +202,8 @@ func (n *Nemesis) Update(done history.Op) {
 // that can take minutes, as for a rolling restart.
 func (n *Nemesis) Active() (names []string) {
 	for _, s := range n.agenda.steps {
-		if s.mayBeInEffect() || s.stage == injecting && !s.step.hasTrigger() {
+		isBeingInjected := s.stage == injecting && !s.step.hasTrigger()
+		if s.mayBeInEffect() || isBeingInjected {
 			names = append(names, fmt.Sprintf("%s %s%s", s.step.Fault, s.step.Target,
 				topology.InGroup(n.groupOf(s.step.ID))))
 		}
@@ -348,7 +350,7 @@ func (n *Nemesis) inject(ctx context.Context, v *Value) {
 	leader := n.env.leaderBefore(ctx, t.step)
 	var eff Effect
 	switch {
-	case err != nil:
+	case err != nil: // the system does not support the fault
 	case t.fault.reactive && n.env.lacksLeader():
 		err = skipError{reason: "all nodes accept writes, so no election can be seen", permanent: true}
 	case t.step.On != "":
@@ -366,11 +368,13 @@ func (n *Nemesis) inject(ctx context.Context, v *Value) {
 	if !skipped && t.fault.harms != history.HarmsNothing {
 		n.env.subjects.recordHit(eff.Nodes)
 	}
-	v.Nodes, v.Evidence, v.Chosen = eff.Nodes, eff.Evidence, n.env.choices.take(v.Step)
+	v.Nodes, v.Evidence = eff.Nodes, eff.Evidence
+	v.Chosen = n.env.choices.take(v.Step)
 	if skipped && eff.Undo != nil {
 		// The fault was partly injected. Undo that: checkers exempt nothing for a skipped fault.
 		if _, undoErr := eff.Undo(ctx); undoErr != nil {
-			err, skipped = errors.Join(err, undoErr), false
+			err = errors.Join(err, undoErr)
+			skipped = false
 		} else {
 			eff = Effect{}
 		}
@@ -380,7 +384,8 @@ func (n *Nemesis) inject(ctx context.Context, v *Value) {
 		n.unusedDisks++
 		skipErr.permanent = n.unusedDisks >= maxUnusedDisks
 	}
-	n.tasks[v.Step].effect, n.tasks[v.Step].noRetry = eff, skipErr.permanent
+	n.tasks[v.Step].effect = eff
+	n.tasks[v.Step].noRetry = skipErr.permanent
 	n.tasks[v.Step].leader = leader
 	n.mu.Unlock()
 	switch {
@@ -458,7 +463,8 @@ func (n *Nemesis) Heal(ctx context.Context) history.Op {
 			t := tasks[step]
 			if t.effect.Undo != nil && t.fault.changesMembersOrLeader == changesMembersOrLeader {
 				_, err := t.effect.Undo(sut.WithGroup(ctx, t.group))
-				errs, t.effect = append(errs, err), Effect{}
+				errs = append(errs, err)
+				t.effect = Effect{}
 			}
 		}
 		return errs
@@ -466,7 +472,8 @@ func (n *Nemesis) Heal(ctx context.Context) history.Op {
 	errs := heal(false)
 	errs = append(errs, inParallel(n.env.allIDs(), func(id sut.NodeID) error {
 		return errors.Join(n.env.Cluster.Host(id).Cut(ctx, nil), ensureRunning(ctx, n.env, id))
-	}), n.env.changer().refreshMembers(ctx))
+	}))
+	errs = append(errs, n.env.changer().refreshMembers(ctx))
 	errs = append(errs, heal(true)...)
 	v := Value{Action: "heal", Target: All, Outcome: Healed, Nodes: n.env.activeNodes(),
 		Members: n.env.members().certainMembers(), Undecided: n.env.members().undecided()}

@@ -243,26 +243,28 @@ func (w Wishes) rounds(rng *rand.Rand) (s Schedule) {
 		return s
 	}
 	upgrades, faults := w.split()
-	upgradeSlots := min(2*len(upgrades), 2) // see [UpgradeFault]
 	overlap := time.Duration(max(w.Overlap, 1))
 	var round []int
-	extra, roundNumber := w.kindSlots(faults), 0
+	roundNumber := 0
+	extra := w.kindSlots(faults)
+	duration := min(w.Duration, interval*2/3)
 	slots := int((period-interval)/(interval/overlap)) + 1
+	upgradeSlots := []int{slots / 3, slots * 2 / 3} // by phase, see [UpgradeFault]
 	for i := range slots {
 		var step Step
-		// k is the phase of an upgrade that belongs in slot i, or -1.
-		switch k := slices.Index([]int{slots / 3, slots * 2 / 3}, i); {
-		case k >= 0 && upgradeSlots > 0:
-			f := upgrades[min(k, len(upgrades)-1)]
+		switch phase := slices.Index(upgradeSlots, i); {
+		case phase >= 0 && len(upgrades) > 0:
+			f := upgrades[min(phase, len(upgrades)-1)]
 			targets := targetsOf(f, w.Nodes)
-			step = w.step(f, min(w.Duration, interval*2/3), rng).withTarget(targets[min(k, len(targets)-1)])
+			step = w.step(f, duration, rng).withTarget(targets[min(phase, len(targets)-1)])
 		case len(faults) == 0:
 			continue
 		default:
 			if len(round) == 0 {
-				round, roundNumber = rng.Perm(len(faults)+len(extra)), roundNumber+1
+				round = rng.Perm(len(faults) + len(extra))
+				roundNumber++
 			}
-			if duration := min(w.Duration, interval*2/3); round[0] < len(faults) {
+			if round[0] < len(faults) {
 				step = w.step(faults[round[0]], duration, rng)
 			} else {
 				step = extra[round[0]-len(faults)].step(w, roundNumber == 1, duration, rng)
@@ -282,7 +284,7 @@ func (w Wishes) rounds(rng *rand.Rand) (s Schedule) {
 func (w Wishes) split() (upgrades, rounds []Fault) {
 	for _, f := range w.Faults {
 		switch def := definitionOf(f); {
-		case def.when != "":
+		case def.when != "": // see [Wishes.singleStep]
 		case def.twoPhase:
 			upgrades = append(upgrades, f)
 		default:
@@ -395,7 +397,8 @@ func (s Schedule) AtOnce() int {
 	for _, a := range s.Steps {
 		n := 0
 		for _, b := range s.Steps {
-			if b.At <= a.At && a.At < b.At+b.For && !b.takesTurns() {
+			coversStart := b.At <= a.At && a.At < b.At+b.For
+			if coversStart && !b.takesTurns() {
 				n++
 			}
 		}
@@ -414,10 +417,5 @@ func (s Schedule) Faults() []Fault {
 
 // Uses reports whether some step injects the fault with the given name.
 func (s Schedule) Uses(fault string) bool {
-	for _, step := range s.Steps {
-		if step.Fault == fault {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(s.Steps, func(step Step) bool { return step.Fault == fault })
 }

@@ -101,7 +101,8 @@ func (c Catalog) parsePlan(
 	if err == nil {
 		err = doc.Decode(&file)
 	}
-	if errors.Is(err, yamldoc.ErrEmpty) || err == nil && len(file.Steps)+len(file.ClientSteps) == 0 {
+	lacksSteps := err == nil && len(file.Steps)+len(file.ClientSteps) == 0
+	if lacksSteps || errors.Is(err, yamldoc.ErrEmpty) {
 		return s, fmt.Errorf("%s: the plan has no steps; want for example\n"+
 			"steps:\n  - {at: 2s, for: 3s, fault: kill, target: leader}", name)
 	}
@@ -215,7 +216,7 @@ func (s *Step) validateWait(v yamldoc.Value, system sut.System) error {
 		return v.Errorf("the target %s can be used only in a step with the key \"on\"", Struck)
 	case !s.hasTrigger() && s.Within != 0:
 		return v.Errorf("the key \"within\" can be used only together with \"on\" or \"during\"")
-	case s.On == "" && s.During == "":
+	case !s.hasTrigger():
 		return nil
 	case s.Within < 0 || s.Within > limit:
 		return v.At("within").Errorf("%v: want a duration of at most %v", s.Within, limit)

@@ -178,6 +178,7 @@ func AllThreadsStopped(pid int) (bool, error) {
 // signalStopped reports whether SIGSTOP has stopped a thread of the process, or all threads are
 // inactive, that is, stopped by ptrace or exited.
 func signalStopped(pid int) (bool, error) {
+	const inactiveStates = "tZX" // stopped by ptrace, zombie, dead
 	tasks := fmt.Sprintf("/proc/%d/task/", pid)
 	inactive := map[int]bool{}
 	for {
@@ -199,7 +200,7 @@ func signalStopped(pid int) (bool, error) {
 				return false, err
 			case err == nil && st.State == "T":
 				return true, nil
-			case err == nil && !strings.Contains("tZX", st.State):
+			case err == nil && !strings.Contains(inactiveStates, st.State):
 				anyActive = true
 			default:
 				inactive[t] = true
