@@ -176,13 +176,16 @@ func (g *leaseOps) Update(done history.Op) {
 	switch {
 	case wasSkipped(done):
 		g.lastSkip = done.Time
-		if done.F == "grant" && g.lastNumber > 1 && done.Key == g.name(int(g.lastNumber)-1) {
+		isNewestGrant := done.F == "grant" && done.Key == g.name(int(g.lastNumber)-1)
+		if isNewestGrant && g.lastNumber > 1 {
 			g.lastNumber-- // reads go to the newest keys, which should have had a lease
 		}
 	case done.Type != history.Ok:
+		return
 	case done.F == "grant" && json.Unmarshal(done.Value, &l.grant) == nil:
 		l.until = done.Time + time.Duration(2*meanLifetimeTTLs*g.rng.Float64()*float64(l.ttl()))
-		g.first, g.held = cmp.Or(g.first, l), append(g.held, l)
+		g.first = cmp.Or(g.first, l)
+		g.held = append(g.held, l)
 	case done.F == "renew" && string(done.Value) == "false":
 		g.stopRenewing(done.Key)
 	}

@@ -65,7 +65,8 @@ func (l Load) workingSet(rng *rand.Rand, prefix string, n int, reads float64) wo
 	if l.Reads > 0 {
 		reads = l.Reads
 	}
-	return workingSet{rng, n, l.picker(rng, n), reads, prefix, 0, []bool{true}}
+	return workingSet{rng: rng, n: n, pick: l.picker(rng, n), readShare: reads, prefix: prefix,
+		used: []bool{true}}
 }
 
 // key returns the key of object i, and adds the object to the final reads.
@@ -77,7 +78,7 @@ func (w *workingSet) key(i int) string {
 	return w.name(i)
 }
 
-// name returns the key of object i, which no operation need have used.
+// name returns the key of object i, without adding the object to the final reads.
 func (w *workingSet) name(i int) string { return w.prefix + strconv.Itoa(i) }
 
 // nextNumber returns the next number. Each operation gets a unique number.
@@ -127,7 +128,8 @@ func newGrowingObjects(n, capacity int) growingObjects {
 // grow adds an element to the i-th growing object and returns the object's number.
 func (g *growingObjects) grow(i int) (number int) {
 	number = g.current[i]
-	if g.size[i]++; g.size[i] == g.capacity {
+	g.size[i]++
+	if g.size[i] == g.capacity {
 		g.current[i], g.size[i] = g.count, 0
 		g.count++
 	}

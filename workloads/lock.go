@@ -79,7 +79,8 @@ func (Lock) Deeds(begin, end *history.Op, outcome history.Type) ([]check.Effect,
 		return nil, false
 	}
 	var h holdResult
-	if end == nil || outcome == history.Fail || json.Unmarshal(end.Value, &h) != nil || h.Token == 0 {
+	mayHaveResult := end != nil && outcome != history.Fail
+	if !mayHaveResult || json.Unmarshal(end.Value, &h) != nil || h.Token == 0 {
 		return nil, outcome != history.Ok // its writes are unknown
 	}
 	suffix := strings.TrimPrefix(begin.Key, lockPrefix)
@@ -107,7 +108,13 @@ func (c *keyChange) effects(key string, conditional bool) []check.Effect {
 	if c.Wrote == "" {
 		return saw
 	}
-	outcome := map[string]history.Type{"written": history.Ok, "refused": history.Fail}[c.Outcome]
+	var outcome history.Type // zero if unknown
+	switch c.Outcome {
+	case changeWritten:
+		outcome = history.Ok
+	case changeRefused:
+		outcome = history.Fail
+	}
 	made := writeEffect(key, c.Wrote, check.Wrote, outcome)
 	if conditional && outcome == history.Ok {
 		made[0].Saw = saw[0].Saw
@@ -150,13 +157,21 @@ func (g *lockOps) Final() (ops []history.Op) {
 
 // keyChange is a write with the value that it replaced.
 type keyChange struct {
-	Found *string `json:"found"`
-	Wrote string  `json:"wrote,omitempty"`
-	// Outcome is "written", "refused" or "unknown".
-	Outcome string `json:"outcome"`
-	// err is why the outcome is not "written", if the store was asked.
+	Found   *string       `json:"found"`
+	Wrote   string        `json:"wrote,omitempty"`
+	Outcome changeOutcome `json:"outcome"`
+	// err is why the outcome is not changeWritten, if the store was asked.
 	err error
 }
+
+// changeOutcome says whether a [keyChange] took effect.
+type changeOutcome string
+
+const (
+	changeWritten changeOutcome = "written"
+	changeRefused changeOutcome = "refused"
+	changeUnknown changeOutcome = "unknown"
+)
 
 // holdResult is the result of a hold: the fencing token, and the writes that took the lock, changed
 // the two guarded keys and released the lock. A write that was not attempted is nil.
@@ -222,9 +237,9 @@ func hold(ctx context.Context, conn sut.Conn, op history.Op) history.Op {
 	h.Lock = replaceIfUnchanged(ctx, conn, lock, v,
 		fmt.Sprintf("%d:%d:%d", h.Token, id, leaseEnd.UnixNano()))
 	switch h.Lock.Outcome {
-	case "refused":
+	case changeRefused:
 		return Complete(op, false, nil, sut.Failed(errChanged))
-	case "unknown":
+	case changeUnknown:
 		op.Value = payload.JSON(h)
 		return Complete(op, false, nil,
 			cmp.Or(h.missedOwnWrite(), errors.New("it is unknown whether the lock was taken")))
@@ -256,16 +271,16 @@ func (h *holdResult) missedOwnWrite() error {
 func (h *holdResult) writeGuardedKeys(ctx context.Context, conn sut.Conn, suffix string, id int) {
 	text := fmt.Sprintf("%d:%d", h.Token, id)
 	if v, err := conn.(sut.KV).Get(ctx, fencedPrefix+suffix); err == nil {
-		c := keyChange{Found: textOf(v), Outcome: "refused"}
+		c := keyChange{Found: textOf(v), Outcome: changeRefused}
 		if token, _ := parseLockValue(c.Found); token < h.Token {
 			c = replaceIfUnchanged(ctx, conn, fencedPrefix+suffix, v, text)
 		}
 		h.Fenced = &c
 	}
 	if v, err := conn.(sut.KV).Get(ctx, unfencedPrefix+suffix); err == nil {
-		c := keyChange{Found: textOf(v), Wrote: text, Outcome: "written"}
+		c := keyChange{Found: textOf(v), Wrote: text, Outcome: changeWritten}
 		if c.err = conn.(sut.KV).Put(ctx, unfencedPrefix+suffix, text); c.err != nil {
-			c.Outcome = "unknown"
+			c.Outcome = changeUnknown
 		}
 		h.Unfenced = &c
 	}
@@ -275,21 +290,22 @@ func (h *holdResult) writeGuardedKeys(ctx context.Context, conn sut.Conn, suffix
 func replaceIfUnchanged(
 	ctx context.Context, conn sut.Conn, key string, found sut.Value, text string,
 ) keyChange {
-	c := keyChange{Found: textOf(found), Wrote: text, Outcome: "written"}
+	c := keyChange{Found: textOf(found), Wrote: text, Outcome: changeWritten}
 	c.err = commit(ctx, conn, sut.Txn{
 		If:   []sut.Condition{unchangedCondition(key, found)},
 		Then: []sut.Step{{Do: sut.StepPut, Key: key, Value: text}},
 	})
 	switch {
 	case sut.Definite(c.err):
-		c.Outcome = "refused"
+		c.Outcome = changeRefused
 	case c.err != nil:
-		c.Outcome = "unknown"
+		c.Outcome = changeUnknown
 	}
 	return c
 }
 
 // decodeHoldResult reads the response to a hold.
 func decodeHoldResult(raw json.RawMessage) (h holdResult, ok bool) {
-	return h, json.Unmarshal(raw, &h) == nil && h.Token > 0
+	err := json.Unmarshal(raw, &h)
+	return h, err == nil && h.Token > 0
 }

@@ -35,7 +35,7 @@ type lockEvaluation struct {
 	txns     []txn.Txn
 	// by holder, the index in txns of a hold without a response
 	unrecordedByID map[string]int
-	tokens         map[[2]string]*opcheck.Operation // by lock and token, the hold that got the token
+	tokens         map[lockToken]*opcheck.Operation // the hold that got each token
 
 	holds              int // successful holds
 	lapsedHolds        int // holds that outlasted their lease
@@ -43,9 +43,15 @@ type lockEvaluation struct {
 	unfencedOverwrites int // writes to the unfenced key that replaced a newer write
 }
 
+// lockToken is a fencing token of one lock.
+type lockToken struct {
+	lock  string
+	token int
+}
+
 func checkLocks(_ context.Context, base *opcheck.Evaluation) (untested string, err error) {
 	ev := &lockEvaluation{Evaluation: base, unrecordedByID: map[string]int{},
-		tokens: map[[2]string]*opcheck.Operation{}}
+		tokens: map[lockToken]*opcheck.Operation{}}
 	for c := range ev.All() {
 		if err := ev.decode(c); err != nil {
 			return "", c.Errorf("%w", err)
@@ -100,13 +106,13 @@ func (ev *lockEvaluation) decode(c *opcheck.Operation) error {
 func (ev *lockEvaluation) addTxn(c *opcheck.Operation, outcome history.Type, steps ...txn.Step) {
 	part := c.Call
 	part.Outcome = outcome
-	ev.txnCalls, ev.txns = append(ev.txnCalls, c.Call),
-		append(ev.txns, models.TxnDuring(&part, steps...))
+	ev.txnCalls = append(ev.txnCalls, c.Call)
+	ev.txns = append(ev.txns, models.TxnDuring(&part, steps...))
 }
 
 // addChange adds a read of the old value and a write of the new one. Refused changes are ignored.
 func (ev *lockEvaluation) addChange(c *opcheck.Operation, key string, ch *keyChange) {
-	if ch == nil || ch.Outcome == "refused" {
+	if ch == nil || ch.Outcome == changeRefused {
 		return
 	}
 	read := txn.Step{Kind: txn.Read, Key: key}
@@ -114,7 +120,7 @@ func (ev *lockEvaluation) addChange(c *opcheck.Operation, key string, ch *keyCha
 		read.Values = []string{jsonText(*ch.Found)}
 	}
 	outcome := history.Ok
-	if ch.Outcome == "unknown" {
+	if ch.Outcome == changeUnknown {
 		outcome = history.Info
 	}
 	ev.addTxn(c, outcome, read, txn.Step{Kind: txn.Write, Key: key, Value: jsonText(ch.Wrote)})
@@ -128,7 +134,7 @@ func (ev *lockEvaluation) checkHold(c *opcheck.Operation, result *holdResult) {
 	if result.Lapsed {
 		ev.lapsedHolds++
 	}
-	token := [2]string{c.Begin.Key, fmt.Sprint(result.Token)}
+	token := lockToken{c.Begin.Key, result.Token}
 	if other, twice := ev.tokens[token]; twice {
 		f := opcheck.FindingOf(class.OneTokenForTwo, c, []*opcheck.Operation{c, other},
 			"Two holders%s both got the fencing token %d, although each must get a new token.",
@@ -139,17 +145,16 @@ func (ev *lockEvaluation) checkHold(c *opcheck.Operation, result *holdResult) {
 	if result.Fenced != nil {
 		foundToken, _ := parseLockValue(result.Fenced.Found)
 		switch {
-		case result.Fenced.Outcome == "written" && foundToken > result.Token:
+		case result.Fenced.Outcome == changeWritten && foundToken > result.Token:
 			f := opcheck.FindingOf(class.OldTokenAccepted, c, nil, "A holder%s with fencing token %d "+
 				"overwrote a write with the newer token %d, instead of being rejected.", c.KeyPhrase("of"),
-				result.Token,
-				foundToken)
+				result.Token, foundToken)
 			ev.Result.Findings = append(ev.Result.Findings, c.MarkWrong(f, "a rejected write"))
-		case result.Fenced.Outcome == "refused" && foundToken > result.Token:
+		case result.Fenced.Outcome == changeRefused && foundToken > result.Token:
 			ev.blockedWrites++
 		}
 	}
-	if result.Unfenced != nil && result.Unfenced.Outcome == "written" {
+	if result.Unfenced != nil && result.Unfenced.Outcome == changeWritten {
 		if foundToken, _ := parseLockValue(result.Unfenced.Found); foundToken > result.Token {
 			ev.unfencedOverwrites++
 		}

@@ -155,7 +155,8 @@ func (w logWorkload) readWhole(
 	for from := int64(0); len(all) < maxEntries; from = all[len(all)-1].Offset + 1 {
 		page, err := w.readPage(ctx, client, key, from)
 		all = append(all, page...)
-		if err != nil || len(page) == 0 || page[len(page)-1].Offset < from {
+		advanced := len(page) > 0 && page[len(page)-1].Offset >= from
+		if err != nil || !advanced {
 			return all, err
 		}
 	}

@@ -154,7 +154,8 @@ func (m Mixed) Operations(rng *rand.Rand, load Load) Operations {
 	g := &mixedOps{rng: rng, parts: m.parts()}
 	g.parts = slices.DeleteFunc(g.parts, func(p part) bool {
 		lacksRequests := p.Workload == Workload(wholeAPI{})
-		return lacksRequests || !load.AllParts && strings.Contains("vl", p.letters)
+		isOptional := p.letters == "v" || p.letters == "l" // watches and leases
+		return lacksRequests || isOptional && !load.AllParts
 	})
 	for i := range g.parts {
 		g.generators = append(g.generators, g.parts[i].Operations(rng, load).(*requiredFirst))

@@ -87,7 +87,8 @@ func CheckersFor(w Workload, reads sut.Reads) []check.Checker {
 	// The checkers of Bank still see all reads, since even a stale snapshot must be consistent.
 	_, readsSnapshots := w.(Bank)
 	for i, c := range all {
-		if !readsSnapshots || i == len(all)-1 {
+		isReexecution := i == len(all)-1
+		if !readsSnapshots || isReexecution {
 			all[i] = stale.HideStaleReads(c)
 		}
 	}

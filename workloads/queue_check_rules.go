@@ -51,8 +51,8 @@ func (ev *queueEvaluation) assignUnnamedDequeues() {
 		func(a, b *opcheck.Operation) int { return cmp.Compare(a.From, b.From) })
 	missing := slices.DeleteFunc(slices.Clone(ev.items), func(elem *queueElement) bool {
 		hasElement := func(r queueList) bool { return slices.Contains(r.values, elem.value) }
-		return elem.dequeue != nil || elem.enqueue.Outcome != history.Ok ||
-			slices.ContainsFunc(ev.lists, hasElement)
+		shouldRemain := elem.enqueue.Outcome == history.Ok && elem.dequeue == nil
+		return !shouldRemain || slices.ContainsFunc(ev.lists, hasElement)
 	})
 	slices.SortStableFunc(missing,
 		func(a, b *queueElement) int { return cmp.Compare(a.enqueue.To, b.enqueue.To) })
@@ -88,7 +88,8 @@ func (ev *queueEvaluation) reportMissing(
 	latest, showsUp := c.From, elem.dequeueAcked
 	for _, r := range ev.lists {
 		if r.To >= c.From {
-			latest, showsUp = max(latest, r.From), showsUp || slices.Contains(r.values, elem.value)
+			latest = max(latest, r.From)
+			showsUp = showsUp || slices.Contains(r.values, elem.value)
 		}
 	}
 	f.Formerly = class.Names(class.LostElement)
@@ -135,8 +136,9 @@ func (ev *queueEvaluation) checkList(r queueList) {
 		elem.enqueue.To = min(elem.enqueue.To, r.To)
 	}
 	for _, elem := range ev.items {
-		if elem.enqueue.Outcome == history.Ok && elem.enqueue.To < r.From && !listed[elem.value] &&
-			(elem.dequeue == nil || elem.dequeue.From > r.To) {
+		enqueuedBefore := elem.enqueue.Outcome == history.Ok && elem.enqueue.To < r.From
+		mayBeDequeued := elem.dequeue != nil && elem.dequeue.From <= r.To
+		if enqueuedBefore && !mayBeDequeued && !listed[elem.value] {
 			f := opcheck.FindingOf(class.StaleRead, r.Operation,
 				[]*opcheck.Operation{r.Operation, elem.enqueue},
 				"A read%s did not list %s, although it had been enqueued before the read began and no "+

@@ -147,7 +147,9 @@ func (g *registerOps) Next(time.Duration, int) (history.Op, generator.State) {
 		op.F = "cas"
 		op.Value = fmt.Appendf(nil, "[%d,%d]", old, g.newValue(op.Key))
 	case g.deletes && g.rng.IntN(3) == 0:
-		op.F, op.Key, g.toDelete = "delete", cmp.Or(g.toDelete, op.Key), ""
+		op.F = "delete"
+		op.Key = cmp.Or(g.toDelete, op.Key)
+		g.toDelete = ""
 	case g.rewrites && known && g.rng.IntN(2) == 0:
 		op.F = "write"
 		op.Value = strconv.AppendInt(nil, old, 10)
@@ -193,9 +195,11 @@ func (g *registerOps) newValue(key string) int64 {
 
 func (g *registerOps) Update(done history.Op) {
 	if wasSkipped(done) {
-		if done.F == "write" && g.writeOnce.count > 0 && done.Key == g.name(g.n+g.writeOnce.count-1) {
-			// reuse the key, since each key costs final reads
-			g.writeOnce.count, g.toDelete = g.writeOnce.count-1, ""
+		count := g.writeOnce.count
+		isNewestWriteOnce := count > 0 && done.Key == g.name(g.n+count-1)
+		if done.F == "write" && isNewestWriteOnce {
+			g.writeOnce.count-- // reuse the key, since each key costs final reads
+			g.toDelete = ""
 		}
 		return
 	}
@@ -249,7 +253,8 @@ func registerCAS(ctx context.Context, kv sut.KV, op history.Op) history.Op {
 	op.Version = version
 	response := payload.CASResponse{Swapped: res.Swapped}
 	if !res.Swapped && res.Found != nil {
-		response.Found, op.Version = new(registerValue(*res.Found)), res.Found.Version
+		response.Found = new(registerValue(*res.Found))
+		op.Version = res.Found.Version
 	}
 	return Complete(op, false, response, nil)
 }

@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 
@@ -40,12 +41,15 @@ type keyWrite struct {
 
 func (w *keyWrite) isDelete() bool { return w.Begin.F == "delete" }
 
+// keyValue identifies a write, since no value is written to a key twice.
+type keyValue struct{ key, value string }
+
 // watchEvaluation is the state of [watchChecker]: the decoded operations and their indexes.
 type watchEvaluation struct {
 	*opcheck.Evaluation
 	watches    []*watchResult
 	reads      []*watchResult         // each read has exactly one event
-	byValue    map[string]*keyWrite   // writes, by key + "\n" + value
+	byValue    map[keyValue]*keyWrite // all writes
 	writes     []*keyWrite            // all writes, and the deletes that may have removed a key
 	byKey      map[string][]*keyWrite // writes, by key
 	byVersion  map[uint64]event       // the known changes by version
@@ -53,7 +57,7 @@ type watchEvaluation struct {
 }
 
 func checkWatches(_ context.Context, base *opcheck.Evaluation) (untested string, err error) {
-	ev := &watchEvaluation{Evaluation: base, byValue: map[string]*keyWrite{},
+	ev := &watchEvaluation{Evaluation: base, byValue: map[keyValue]*keyWrite{},
 		byVersion: map[uint64]event{}}
 	if err := ev.decode(); err != nil {
 		return "", err
@@ -68,11 +72,7 @@ func checkWatches(_ context.Context, base *opcheck.Evaluation) (untested string,
 	for _, res := range ev.reads {
 		ev.checkRead(res)
 	}
-	versions := make([]uint64, 0, len(ev.byVersion))
-	for v := range ev.byVersion {
-		versions = append(versions, v)
-	}
-	slices.Sort(versions)
+	versions := slices.Sorted(maps.Keys(ev.byVersion))
 	deliveredUpTo := uint64(0)
 	for _, res := range ev.watches {
 		ev.checkGaps(res, versions)
@@ -91,10 +91,11 @@ func checkWatches(_ context.Context, base *opcheck.Evaluation) (untested string,
 	ev.Result.Summary = fmt.Sprintf("%s received %s for %s", phrase.Count(len(ev.watches), "watcher"),
 		phrase.Count(ev.eventCount, "event"), phrase.Count(len(ev.writes), "write"))
 	ev.Result.Details = payload.JSON(map[string]any{"watchers": len(ev.watches),
-		"events": ev.eventCount,
-		"writes": len(ev.writes), "never_told": undelivered, "violations": ev.Classes})
+		"events": ev.eventCount, "writes": len(ev.writes), "never_told": undelivered,
+		"violations": ev.Classes})
+	allCompacted := ev.eventCount == 0 && undelivered == 0 && len(versions) > 0
 	switch {
-	case ev.eventCount == 0 && undelivered == 0 && len(versions) > 0:
+	case allCompacted:
 		untested = ev.Untested(errAllCompacted)
 	case ev.eventCount == 0:
 		untested = ev.Untested(errNoEvent)
@@ -108,14 +109,16 @@ func checkWatches(_ context.Context, base *opcheck.Evaluation) (untested string,
 func (ev *watchEvaluation) decode() error {
 	for c := range ev.All() {
 		var response struct{ Version uint64 }
-		w, ok := &keyWrite{Operation: c}, c.Outcome == history.Ok
+		w := &keyWrite{Operation: c}
+		ok := c.Outcome == history.Ok
 		switch c.Begin.F {
 		case "write":
-			name := c.Begin.Key + "\n" + string(c.Begin.Value)
-			if ev.byValue[name] != nil {
+			written := keyValue{c.Begin.Key, string(c.Begin.Value)}
+			if ev.byValue[written] != nil {
 				return c.Errorf("%s is written a second time", c.Begin.Value)
 			}
-			ev.byValue[name], ev.writes = w, append(ev.writes, w)
+			ev.byValue[written] = w
+			ev.writes = append(ev.writes, w)
 			if !ok {
 				continue
 			}
@@ -130,7 +133,8 @@ func (ev *watchEvaluation) decode() error {
 					return c.Errorf("%w", err)
 				}
 			}
-			if w.version = response.Version; w.version > 0 {
+			w.version = response.Version
+			if w.version > 0 {
 				ev.byVersion[w.version] = w.event()
 			}
 			if w.version > 0 || c.Outcome == history.Info {
@@ -242,12 +246,13 @@ func (ev *watchEvaluation) checkRead(res *watchResult) {
 // by version; if none matches, the cause may be any unanswered delete.
 func (ev *watchEvaluation) causeOf(e event) *keyWrite {
 	if string(e.value) != "null" {
-		return ev.byValue[e.key+"\n"+string(e.value)]
+		return ev.byValue[keyValue{e.key, string(e.value)}]
 	}
 	var indeterminate *keyWrite
 	for _, w := range ev.byKey[e.key] {
 		switch {
 		case !w.isDelete():
+			continue
 		case w.version == e.version:
 			return w
 		case w.version == 0 && indeterminate == nil:

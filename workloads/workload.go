@@ -106,8 +106,8 @@ func Fits(w Workload, s sut.System) error {
 		})
 	}
 	missing := sut.Missing(s, needs)
-	if _, plain := w.(interface{ needsNoConditions() }); plain &&
-		slices.Contains(sut.Abilities(s), sut.AblePlainTxn) {
+	_, plainTxnsSuffice := w.(interface{ needsNoConditions() })
+	if plainTxnsSuffice && slices.Contains(sut.Abilities(s), sut.AblePlainTxn) {
 		missing = slices.DeleteFunc(missing, func(a sut.Ability) bool { return a == sut.AbleTxn })
 	}
 	if len(missing) == 0 {

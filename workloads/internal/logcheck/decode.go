@@ -134,7 +134,8 @@ func (l *logHistory) decodeAppend(call int32, text string) error {
 func (l *logHistory) decodeRead(r *read) error {
 	c := &l.ev.Calls[r.call]
 	argument := l.ev.History.Invocation(c).Value
-	if r.whole = len(argument) == 0 || string(argument) == "null"; !r.whole {
+	r.whole = len(argument) == 0 || string(argument) == "null"
+	if !r.whole {
 		var start payload.LogRead
 		if err := json.Unmarshal(argument, &start); err != nil {
 			return fmt.Errorf(`the argument of a read is %.40s: want {"from": OFFSET}`, argument)
@@ -172,7 +173,8 @@ func (l *logHistory) observe(p place, call int32) *entry {
 	i := slices.IndexFunc(m.copies, func(e *entry) bool { return e.offset == p.offset })
 	if i < 0 {
 		e := &entry{place: p, witness: call}
-		m.copies, l.entries = append(m.copies, e), append(l.entries, e)
+		m.copies = append(m.copies, e)
+		l.entries = append(l.entries, e)
 		return e
 	}
 	e := m.copies[i]

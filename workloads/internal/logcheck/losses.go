@@ -43,7 +43,8 @@ func (l *logHistory) checkLosses(final finalRound) (found bool) {
 
 // compareFinal compares r with the entries that were known when it began.
 func (l *logHistory) compareFinal(r *read, isEarly bool) finalRead {
-	final, began := finalRead{read: r, offsets: map[*message][]int64{}}, l.ev.Calls[r.call].From
+	final := finalRead{read: r, offsets: map[*message][]int64{}}
+	began := l.ev.Calls[r.call].From
 	for _, p := range r.places {
 		final.offsets[p.message] = append(final.offsets[p.message], p.offset)
 	}
@@ -54,6 +55,7 @@ func (l *logHistory) compareFinal(r *read, isEarly bool) finalRead {
 		}
 		switch {
 		case final.has(e), knownAt >= began:
+			continue
 		case isEarly || !l.ev.HadTimeToConverge(knownAt, began):
 			e.mayBeLost = true
 		default:

@@ -85,11 +85,12 @@ func (l *logHistory) checkSkips(placed []*entry) {
 			continue
 		}
 		i, _ := slices.BinarySearch(known, offset)
-		e, kind, fate := placed[i], class.SkippedMessage, ""
+		e := placed[i]
 		if l.appendOf(e.message).From > l.ev.Calls[r.call].To {
 			continue // the read was right, and checkRealTime reports the offset of the later message
 		}
 		reported[offset] = true
+		kind, fate := class.SkippedMessage, ""
 		if e.message.firstRead == nil {
 			kind, fate = class.LostMessage, " No read ever returned that message."
 		}
@@ -111,8 +112,9 @@ func (l *logHistory) checkRealTime(placed []*entry) {
 	}
 	// An acknowledgement without an offset proves that the first copy of its message was stored.
 	for _, e := range placed {
-		if m := e.message; m.acknowledged && !m.hasOffset && e == m.firstRead &&
-			e.offset <= readFromStart {
+		m := e.message
+		isFirstCopy := e == m.firstRead && e.offset <= readFromStart
+		if m.acknowledged && !m.hasOffset && isFirstCopy {
 			l.observe(e.place, m.append)
 		}
 	}
@@ -142,7 +144,8 @@ func (l *logHistory) checkDuplicates() {
 	}
 	for _, e := range l.entries {
 		first := e.message.firstRead
-		if !e.wasRead || e == first || e.mayBeLost || first.mayBeLost {
+		isLaterCopy := e.wasRead && e != first
+		if !isLaterCopy || e.mayBeLost || first.mayBeLost {
 			continue
 		}
 		text := opcheck.Short(e.message.text)

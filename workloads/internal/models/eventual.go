@@ -79,10 +79,12 @@ func (e eventualCounter) Check(ctx context.Context, in *check.Input) check.Resul
 		res.Reason, res.Code = errNoFinalRead.Text, errNoFinalRead.Code
 		res.BlockedBy = errNoFinalRead.BlockedBy
 	} else {
-		res.Validity, res.Summary = check.Valid, describeFinals(finals)
+		res.Validity = check.Valid
+		res.Summary = describeFinals(finals)
 	}
 	if f, found := impossibleCount(in.History, calls); found {
-		res.Validity, res.Findings = check.Invalid, []check.Finding{f}
+		res.Validity = check.Invalid
+		res.Findings = []check.Finding{f}
 		res.Reason, res.Code = f.Summary(), ""
 		return res
 	}
@@ -133,19 +135,21 @@ func impossibleCount(h *history.History, calls []history.Call) (f check.Finding,
 			sums[op.Key] = b
 		}
 		n, err := strconv.ParseInt(string(op.Value), 10, 64)
-		switch {
-		case isRead(op.F) && op.Type == history.Ok && err == nil && (n < b.least || n > b.most):
+		returnsCount := isRead(op.F) && op.Type == history.Ok && err == nil
+		if returnsCount && (n < b.least || n > b.most) {
 			read := &opcheck.Operation{Begin: h.Ops.At(int(invocations(calls)[op.Index]))}
 			f = opcheck.FindingOf(class.ImpossibleCount, read, nil, "A read%s returned %d, although "+
 				"the adds sent so far could only total between %d and %d.", read.KeyPhrase("of"), n, b.least,
 				b.most)
 			f.Key, f.Node, f.Time = op.Key, op.Node, op.Time
 			return read.MarkWrong(f, fmt.Sprintf("%d to %d", b.least, b.most)), true
-		case isRead(op.F) || op.Type != history.Invoke || refused[int32(op.Index)]:
-			continue
 		}
-		delta := counterDelta(&op)
-		b.least, b.most = b.least+min(delta, 0), b.most+max(delta, 0)
+		beginsChange := !isRead(op.F) && op.Type == history.Invoke
+		if beginsChange && !refused[int32(op.Index)] {
+			delta := counterDelta(&op)
+			b.least += min(delta, 0)
+			b.most += max(delta, 0)
+		}
 	}
 	return f, false
 }
@@ -187,15 +191,19 @@ func finalReads(h *history.History, calls []history.Call) map[string][]int32 {
 	for i := range calls {
 		c := &calls[i]
 		op := h.Invocation(c)
-		if !isRead(op.F) || c.Outcome != history.Ok || int64(c.From) < lastChange[op.Key] ||
-			hasFinalMarks && !isMarkedFinal(h, &op) {
+		readsAfterChanges := isRead(op.F) && c.Outcome == history.Ok &&
+			int64(c.From) >= lastChange[op.Key]
+		if !readsAfterChanges {
 			continue
 		}
 		switch {
 		case hasFinalMarks:
-			finals[op.Key] = append(finals[op.Key], c.Done)
+			if isMarkedFinal(h, &op) {
+				finals[op.Key] = append(finals[op.Key], c.Done)
+			}
 		case finals[op.Key] == nil || int64(c.From) >= lastStart[op.Key]:
-			finals[op.Key], lastStart[op.Key] = []int32{c.Done}, int64(c.From)
+			finals[op.Key] = []int32{c.Done}
+			lastStart[op.Key] = int64(c.From)
 		}
 	}
 	return finals

@@ -5,6 +5,7 @@
 package models
 
 import (
+	"bytes"
 	"cmp"
 	"encoding/json"
 	"fmt"
@@ -124,32 +125,32 @@ func Suggest(h *history.History) string {
 	// Transactions are decoded only up to this index, to save time. The loop still visits all
 	// operations, since a set may be read only at the end.
 	const maxDecodedIndex = 10_000
-	used, steps := map[string]bool{}, ""
-	readsLists, readsAccounts, hasFinalReads := false, false, false
+	used := map[string]bool{}
+	var hasSteps, hasAppendSteps, readsLists, readsAccounts, hasFinalReads bool
 	for op := range h.Ops.All() {
 		if !op.Process.IsClient() {
 			continue
 		}
 		used[op.F] = true
 		hasFinalReads = hasFinalReads || isMarkedFinal(h, &op)
-		readsLists = readsLists || op.F == "read" && op.Type == history.Ok && len(op.Value) > 0 &&
-			op.Value[0] == '['
-		var balances map[string]float64
-		readsAccounts = readsAccounts || op.F == "read" && op.Type == history.Ok && len(op.Value) > 2 &&
-			op.Value[0] == '{' && json.Unmarshal(op.Value, &balances) == nil
+		if op.F == "read" && op.Type == history.Ok {
+			readsLists = readsLists || bytes.HasPrefix(op.Value, []byte("["))
+			readsAccounts = readsAccounts || hasBalances(op.Value)
+		}
 		var all []payload.Step
 		if op.F == "txn" && op.Index <= maxDecodedIndex && json.Unmarshal(op.Value, &all) == nil {
 			for _, s := range all {
-				steps += s.F + " "
+				hasSteps = true
+				hasAppendSteps = hasAppendSteps || strings.HasSuffix(s.F, "append")
 			}
 		}
 	}
 	switch {
 	case used[mvcc.Function]:
 		return "etcd"
-	case strings.Contains(steps, "append "):
+	case hasAppendSteps:
 		return "list-append"
-	case steps != "" && !used["transfer"]:
+	case hasSteps && !used["transfer"]:
 		return "rw-register"
 	case used["transfer"], readsAccounts && len(used) == 1: // the balances were read but never written
 		return "bank"
@@ -172,4 +173,11 @@ func Suggest(h *history.History) string {
 		return "fifo-queue"
 	}
 	return ""
+}
+
+// hasBalances reports whether a response is a non-empty JSON object of numbers.
+func hasBalances(response json.RawMessage) bool {
+	var balances map[string]float64
+	return len(response) > len("{}") && response[0] == '{' &&
+		json.Unmarshal(response, &balances) == nil
 }

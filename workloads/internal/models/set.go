@@ -75,7 +75,8 @@ func checkSets(
 		findingsBefore := len(ev.Result.Findings)
 		s.check(&t)
 		inPages := pagedPrefix != "" && strings.HasPrefix(s.key, pagedPrefix)
-		if ev.Promises.AtomicRanges && !inPages && len(ev.Result.Findings) == findingsBefore {
+		readsSnapshots := ev.Promises.AtomicRanges && !inPages
+		if readsSnapshots && len(ev.Result.Findings) == findingsBefore {
 			s.checkSnapshots(&t)
 		}
 	}
@@ -111,7 +112,8 @@ func (s *setHistory) add(c *opcheck.Operation) error {
 		if s.byValue == nil {
 			s.byValue = map[string]*element{}
 		}
-		s.elements, s.byValue[value] = append(s.elements, e), e
+		s.elements = append(s.elements, e)
+		s.byValue[value] = e
 	case "read":
 		if c.Outcome != history.Ok {
 			return nil
@@ -161,7 +163,8 @@ func (s *setHistory) checkPresent(r *setRead, t *setTally) {
 			t.ev.ReportWrong(kind, r.Operation, r.withAdd(e), "a set without "+opcheck.Short(value),
 				"A read%s returned element %s, although %s.", r.KeyPhrase("of"), opcheck.Short(value), why)
 		} else {
-			e.presentSince, e.wasRead = min(e.presentSince, r.To), true
+			e.presentSince = min(e.presentSince, r.To)
+			e.wasRead = true
 		}
 		if times > 1 {
 			t.ev.ReportWrong(class.Duplicated, r.Operation, r.withAdd(e), opcheck.Short(value)+" only once",
@@ -190,11 +193,12 @@ func (s *setHistory) checkLaterReads(e *element, t *setTally) {
 		})
 	laterReads := s.reads[first:]
 	var missing []*setRead
-	lastByNode := map[string]*setRead{} // by node
+	lastByNode := map[string]*setRead{}
 	for _, r := range laterReads {
 		// A final read that returns e shows that the node has kept it, whatever its repetitions return.
 		last := lastByNode[r.Begin.Node]
-		if last == nil || last.From < t.finalStart || last.elements[e.value] == 0 {
+		nodeKeptIt := last != nil && last.From >= t.finalStart && last.elements[e.value] > 0
+		if !nodeKeptIt {
 			lastByNode[r.Begin.Node] = r
 		}
 		if r.elements[e.value] == 0 {
@@ -226,7 +230,8 @@ func (e *element) whyPresent() string {
 func (e *element) missingFinding(
 	in *check.Input, missing []*setRead, lastByNode map[string]*setRead,
 ) check.Finding {
-	first, why, evidence := missing[0], e.whyPresent(), ""
+	first := missing[0]
+	why, evidence := e.whyPresent(), ""
 	if e.add.Outcome != history.Ok || e.add.To >= first.From {
 		why = "an earlier read had returned it"
 		evidence = "\nThe first read that returned the element ended at " + phrase.Time(e.presentSince) +
@@ -245,7 +250,8 @@ func (e *element) missingFinding(
 			behindOn = append(behindOn, node)
 		}
 	}
-	kind, formerly := class.StaleRead, []string(nil)
+	kind := class.StaleRead
+	var formerly []string
 	switch {
 	case len(lostOn) > 0 && len(presentOn) == 0:
 		kind = class.LostElement

@@ -32,8 +32,7 @@ type setTally struct {
 
 // classesBySeverity lists the classes of violations, permanent losses first.
 var classesBySeverity = class.Names(class.LostElement, class.LostOnNode, class.Phantom,
-	class.RefusedButDone,
-	class.Duplicated, class.StaleRead, class.TornRead)
+	class.RefusedButDone, class.Duplicated, class.StaleRead, class.TornRead)
 
 // summarize fills in the summary and the details of the result, and sorts its findings. untested
 // says why the reads did not test the sets, or is empty.

@@ -38,7 +38,8 @@ func (m Model) withReads(promise sut.Reads) (Model, error) {
 		return m, fmt.Errorf("the model %s cannot check %s reads: --reads is for registers, sets and "+
 			"counters, and --consistency for transactions", m.Name, promise)
 	}
-	m.Name, m.checker = m.Name+"/"+string(promise), checkers
+	m.Name += "/" + string(promise)
+	m.checker = checkers
 	return m, nil
 }
 
@@ -55,13 +56,13 @@ func newStaleReads(kind stale.Kind, promise sut.Reads, functions ...string) *sta
 }
 
 // Check implements [check.Checker].
-func (bound *staleReads) Check(ctx context.Context, in *check.Input) check.Result {
+func (s *staleReads) Check(ctx context.Context, in *check.Input) check.Result {
 	unknownFunction := ""
 	h := editOps(in.History, func(_ int32, op *history.Op) {
 		switch {
 		case isRead(op.F):
 			op.F = "read"
-		case !slices.Contains(bound.functions, op.F):
+		case !slices.Contains(s.functions, op.F):
 			unknownFunction = op.F
 		case op.F == "cas" && op.Type == history.Fail && op.Error == "":
 			// Jepsen records a cas that found another value as a failure without an error. The checker
@@ -71,12 +72,12 @@ func (bound *staleReads) Check(ctx context.Context, in *check.Input) check.Resul
 		}
 	})
 	if unknownFunction != "" {
-		return check.Result{Property: string(bound.promise) + " reads",
+		return check.Result{Property: string(s.promise) + " reads",
 			Reason: fmt.Sprintf("the model has no function %q", unknownFunction)}
 	}
 	promises := in.Promises
-	promises.Reads = string(bound.promise)
-	return bound.Checker.Check(ctx, &check.Input{History: h, Promises: promises})
+	promises.Reads = string(s.promise)
+	return s.Checker.Check(ctx, &check.Input{History: h, Promises: promises})
 }
 
 // sequentialCounts checks that a read of a counter includes what its client has read and added
@@ -97,7 +98,9 @@ func checkSequentialCounts(_ context.Context, ev *opcheck.Evaluation) (untested 
 		count int64
 		proof []*opcheck.Operation // that read and those increments
 	}
-	bounds, decrements, readCount := map[session]lowerBound{}, decrementsByRead(ev.History), 0
+	bounds := map[session]lowerBound{}
+	decrements := decrementsByRead(ev.History)
+	readCount := 0
 	for c := range ev.All() {
 		id := session{c.Begin.Process, c.Begin.Node, c.Begin.Key}
 		bound := bounds[id]

@@ -26,31 +26,40 @@ func lostWrites(
 		return nil, ""
 	}
 	finalStart := stale.FinalRound(ev.History)
-	hadTime, advice := ev.HadTimeToConverge, "a run with --reads eventual waits for that"
+	hadTime := ev.HadTimeToConverge
+	advice := "a run with --reads eventual waits for that"
 	if sut.Reads(ev.Promises.Reads).MayBeStale() {
 		waited := !stale.EndedEarly(ev.Input)
-		hadTime, advice = func(_, _ time.Duration) bool { return waited }, "the run ended too early"
+		hadTime = func(_, _ time.Duration) bool { return waited }
+		advice = "the run ended too early"
 	}
 	acknowledged := acknowledgedBy(int64(finalStart), promised, txns)
 	reported := map[class.Class][]string{} // keys
 	var finalReads []int
-	upToDate := map[[2]string]bool{} // by key and node: a final read has returned every write
-	place := func(i int) [2]string {
-		return [2]string{txns[i].Steps[0].Key, ev.History.Invocation(&calls[i]).Node}
+	type replica struct{ key, node string }
+	upToDate := map[replica]bool{} // a final read has returned every write
+	replicaOf := func(i int) replica {
+		return replica{txns[i].Steps[0].Key, ev.History.Invocation(&calls[i]).Node}
 	}
 	for i, t := range txns {
-		if t.Fate == txn.Committed && calls[i].From >= finalStart && len(t.Steps) == 1 {
-			_, missing := acknowledged.missingFrom(t.Steps[0])
-			finalReads, upToDate[place(i)] = append(finalReads, i), upToDate[place(i)] || !missing
+		isFinalRead := t.Fate == txn.Committed && calls[i].From >= finalStart && len(t.Steps) == 1
+		if !isFinalRead {
+			continue
+		}
+		finalReads = append(finalReads, i)
+		if _, missing := acknowledged.missingFrom(t.Steps[0]); !missing {
+			upToDate[replicaOf(i)] = true
 		}
 	}
 	for _, i := range finalReads {
-		read, kind := txns[i].Steps[0], class.LostWrite
-		if upToDate[place(i)] {
+		read := txns[i].Steps[0]
+		kind := class.LostWrite
+		if upToDate[replicaOf(i)] {
 			kind = class.StaleRead
 		}
 		switch w, missing := acknowledged.missingFrom(read); {
 		case !missing || slices.Contains(reported[kind], read.Key):
+			continue
 		case !hadTime(calls[w.txn].To, calls[i].From):
 			undecided = fmt.Sprintf("a final read of %s lacks an acknowledged write, but the nodes had no "+
 				"time to converge; %s", read.Key, advice)

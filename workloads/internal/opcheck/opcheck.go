@@ -85,7 +85,8 @@ func (b *ByKey[T]) Of(key string) *T {
 
 // Add counts a violation, and keeps the first few findings of each class.
 func (ev *Evaluation) Add(f check.Finding) {
-	if ev.Classes[f.Class]++; ev.Classes[f.Class] <= limit.FindingsOfClass.Value() {
+	ev.Classes[f.Class]++
+	if ev.Classes[f.Class] <= limit.FindingsOfClass.Value() {
 		ev.Result.Findings = append(ev.Result.Findings, f)
 	}
 }

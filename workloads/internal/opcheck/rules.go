@@ -36,7 +36,8 @@ func AgainstRealTime[T any](
 		var latestStart time.Duration
 		for i, w := range writes {
 			from, to := interval(w)
-			if i > 0 && to < latestStart && !yield(lastBegun, w) {
+			outOfOrder := i > 0 && to < latestStart
+			if outOfOrder && !yield(lastBegun, w) {
 				return
 			}
 			if i == 0 || from > latestStart {

@@ -65,7 +65,8 @@ func parseIntegerEntries(raw []byte) (entries []LogEntry, ok bool) {
 	for pair := range bytes.SplitSeq(pairs, []byte("],[")) {
 		text, message, _ := bytes.Cut(pair, []byte(","))
 		offset, err := strconv.ParseInt(string(text), 10, 64)
-		if err != nil || len(message) == 0 || len(bytes.TrimLeft(message, "0123456789")) > 0 {
+		isInteger := len(message) > 0 && len(bytes.TrimLeft(message, "0123456789")) == 0
+		if err != nil || !isInteger {
 			return nil, false
 		}
 		entries = append(entries, LogEntry{offset, message})
