@@ -43,10 +43,11 @@ func (n *node) prepareAction(ctx context.Context, s pod.Start) error {
 		return err
 	}
 	svc, err := n.serviceFor(ctx, s)
-	switch {
-	case err != nil:
+	if err != nil {
 		return err
-	case !n.c.isPooled() && (n.c.shared != nil || n.hasDisk()):
+	}
+	hasLauncher := n.c.shared != nil || n.hasDisk()
+	if !n.c.isPooled() && hasLauncher {
 		n.overridden = true
 		return n.CallAgent(ctx, action.OpOverride, svc.Entrypoint, nil)
 	}
@@ -62,7 +63,8 @@ func (n *node) Exec(ctx context.Context, s pod.Start, env map[string]string, out
 		return err
 	}
 	maps.Copy(svc.Env, env)
-	e, options := n.c.engine, execOptions(svc.Entrypoint, svc.Env)
+	e := n.c.engine
+	options := execOptions(svc.Entrypoint, svc.Env)
 	options.AttachStdout, options.AttachStderr = true, true
 	execution, err := e.cli.ContainerExecCreate(ctx, n.containerID(), options)
 	if err != nil {

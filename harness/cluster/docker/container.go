@@ -37,7 +37,8 @@ func withCommand(s deploy.Service, cmd sut.Command) deploy.Service {
 	maps.Copy(env, s.Env)
 	maps.Copy(env, cmd.Env)
 	maps.Copy(env, coverage.Env())
-	s.Env, s.Data = env, cmp.Or(s.Data, cmd.DataDir)
+	s.Env = env
+	s.Data = cmp.Or(s.Data, cmd.DataDir)
 	s.User, s.WorkDir = cmp.Or(cmd.User, s.User), cmp.Or(cmd.WorkDir, s.WorkDir)
 	s.Files, s.Volumes = slices.Clone(s.Files), slices.Clone(s.Volumes)
 	for _, path := range sortedKeys(cmd.Files) {
@@ -100,7 +101,8 @@ func (c *dockerCluster) createContainer(
 	if err != nil {
 		return nil, err
 	}
-	s.User, s.Volumes = cmp.Or(s.User, info.user), volumesOf(s, info.volumes)
+	s.Volumes = volumesOf(s, info.volumes)
+	s.User = cmp.Or(s.User, info.user)
 	mounts, err := c.mountsOf(ctx, s)
 	if err != nil {
 		return nil, err
@@ -124,7 +126,8 @@ func (c *dockerCluster) createContainer(
 	}
 	req.HostConfigModifier = func(h *container.HostConfig) {
 		restrict(h)
-		h.ReadonlyRootfs, h.CapAdd, h.CapDrop = s.ReadOnly && !needsCopy, s.CapAdd, s.CapDrop
+		h.ReadonlyRootfs = s.ReadOnly && !needsCopy
+		h.CapAdd, h.CapDrop = s.CapAdd, s.CapDrop
 		if !slices.Contains(s.CapDrop, "ALL") {
 			h.SecurityOpt = nil // a start script may use su or sudo
 		}
@@ -182,7 +185,8 @@ func (e *Engine) populate(ctx context.Context, id string, s deploy.Service, moun
 			if stat, err := e.cli.ContainerStatPath(ctx, id, f.Path); err == nil && !stat.Mode.IsDir() {
 				continue // a link of the image stays, as under "docker run"
 			}
-			h.Mode, h.Uid, h.Gid = h.Mode|0o1000, 0, 0
+			h.Mode |= 0o1000
+			h.Uid, h.Gid = 0, 0
 		}
 		switch f.Mode.Type() {
 		case fs.ModeDir:

@@ -87,8 +87,7 @@ func (*Store) Check(context.Context) error { return nil }
 // Up implements [cluster.Runtime].
 func (s *Store) Up(_ context.Context, spec cluster.Spec) (cluster.Cluster, error) {
 	c := &fakeCluster{store: s, exits: make(chan cluster.Exit, 1024), term: 1, logDir: spec.LogDir,
-		onLine: spec.Lines, responses: map[[2]uint64]any{},
-		previous: map[string]entry{}}
+		onLine: spec.Lines, responses: map[requestID]any{}, previous: map[string]entry{}}
 	for i := range spec.Nodes + spec.Spares {
 		id := sut.NodeID(fmt.Sprintf("n%d", i+1))
 		addr := netip.AddrFrom4([4]byte{127, 0, 0, byte(i + 1)})
@@ -132,11 +131,14 @@ type fakeCluster struct {
 
 	term        uint64
 	leader      *node             // nil if there is no leader
-	responses   map[[2]uint64]any // by session and sequence number, to deduplicate retries
+	responses   map[requestID]any // to deduplicate retries
 	previous    map[string]entry  // the previous value of each key
 	lastWriteAt time.Time         // when the last write request was executed
 	lastKeys    []string          // the keys that the last request changed
 }
+
+// requestID identifies a request that may be retried.
+type requestID struct{ session, seq uint64 }
 
 // entry is the value of a key.
 type entry struct {
@@ -290,7 +292,8 @@ func (c *fakeCluster) elect() {
 	for _, n := range c.nodes {
 		leaderUnreachable := c.leader == nil || !connected(n, c.leader)
 		// A deposed leader considers itself the leader until it can reach the new leader.
-		n.claimsLead = n == c.leader || leaderUnreachable && n.claimsLead && n.state != cluster.Gone
+		stillClaimsLead := n.claimsLead && leaderUnreachable && n.state != cluster.Gone
+		n.claimsLead = n == c.leader || stillClaimsLead
 		if !leaderUnreachable {
 			n.knownTerm = c.term
 		}
@@ -356,7 +359,6 @@ func (n *node) setCut(set map[sut.NodeID]bool, from []sut.NodeID) error {
 func (n *node) Dropped(context.Context) (map[sut.NodeID]uint64, error) {
 	n.store.mu.Lock()
 	defer n.store.mu.Unlock()
-	all := map[sut.NodeID]uint64{}
 	for _, set := range []map[sut.NodeID]bool{n.cut, n.dataCut} {
 		for id := range set {
 			n.dropped[id]++
@@ -365,8 +367,7 @@ func (n *node) Dropped(context.Context) (map[sut.NodeID]uint64, error) {
 	if n.clientsCut {
 		n.dropped[cluster.Clients]++
 	}
-	maps.Copy(all, n.dropped)
-	return all, nil
+	return maps.Clone(n.dropped), nil
 }
 
 // Signal implements [cluster.Host].

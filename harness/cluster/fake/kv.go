@@ -105,7 +105,7 @@ func write[T any](
 		if err := c.checkCanWrite(n); err != nil {
 			return err
 		}
-		id := [2]uint64{c.sessionID, c.requestSeq}
+		id := requestID{c.sessionID, c.requestSeq}
 		if old, isRetry := n.responses[id]; isRetry && !c.store.behaviour.TwiceApplied {
 			response = old.(T)
 			return nil
@@ -256,10 +256,10 @@ func (c *conn) Txn(ctx context.Context, t sut.Txn) (sut.TxnResult, error) {
 		res.Succeeded = true
 		for _, condition := range t.If {
 			v := b.get(condition.Key)
-			res.Succeeded = res.Succeeded &&
-				(condition.Value == nil || v.Present && v.Data == *condition.Value) &&
-				(condition.Version == nil || v.Version == *condition.Version) &&
-				(condition.Exists == nil || v.Present == *condition.Exists)
+			valueHolds := condition.Value == nil || v.Present && v.Data == *condition.Value
+			versionHolds := condition.Version == nil || v.Version == *condition.Version
+			existenceHolds := condition.Exists == nil || v.Present == *condition.Exists
+			res.Succeeded = res.Succeeded && valueHolds && versionHolds && existenceHolds
 		}
 		steps := t.Then
 		if !res.Succeeded {
@@ -279,7 +279,8 @@ func (c *conn) Txn(ctx context.Context, t sut.Txn) (sut.TxnResult, error) {
 func (c *conn) step(b *batch, s sut.Step, i int) (v sut.Value) {
 	switch s.Do {
 	case sut.StepGet:
-		if i == 1 && c.store.behaviour.TornReads && b.version%8 == 0 {
+		isTorn := c.store.behaviour.TornReads && i == 1 && b.version%8 == 0
+		if isTorn {
 			v = (&batch{data: b.previous}).get(s.Key)
 			v.Present = v.Version > 0
 			return v

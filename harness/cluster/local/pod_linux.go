@@ -42,11 +42,6 @@ func sharedDirs() []string {
 	return []string{"/bin", "/etc", "/lib", "/lib32", "/lib64", "/nix", "/opt", "/sbin", "/usr"}
 }
 
-// devices returns the devices that every program may expect, and the devices that only agents use.
-func devices() (required, agentOnly []string) {
-	return []string{"null", "zero", "full", "random", "urandom"}, []string{"net/tun", "fuse"}
-}
-
 // buildRoot creates the root directory in a tmpfs at spec.Root and changes to it.
 func buildRoot(spec podSpec) error {
 	root := spec.Root
@@ -181,16 +176,16 @@ func bindFile(file, target string) error {
 // buildDevices mounts the host's devices one by one. Devices that only agents need may be missing:
 // the agent reports that itself.
 func buildDevices(dev string) error {
-	required, agentOnly := devices()
 	if err := os.MkdirAll(filepath.Join(dev, "net"), 0o755); err != nil {
 		return err
 	}
-	for i, name := range append(required, agentOnly...) {
-		err := bindFile(filepath.Join("/dev", name), filepath.Join(dev, name))
-		if err != nil && i < len(required) {
+	for _, name := range []string{"null", "zero", "full", "random", "urandom"} {
+		if err := bindFile(filepath.Join("/dev", name), filepath.Join(dev, name)); err != nil {
 			return err
 		}
-		if err != nil {
+	}
+	for _, name := range []string{"net/tun", "fuse"} { // only agents need these
+		if err := bindFile(filepath.Join("/dev", name), filepath.Join(dev, name)); err != nil {
 			_ = os.Remove(filepath.Join(dev, name))
 		}
 	}

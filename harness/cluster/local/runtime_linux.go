@@ -73,8 +73,8 @@ func (r *Runtime) Up(ctx context.Context, spec cluster.Spec) (cluster.Cluster, e
 			Advice: "leave out --keep, or use --runtime docker"}
 	}
 	example := sut.Node{ID: "n1", Addr: pod.Address(subnet(), pod.FirstNode)}
-	if cmd := spec.System.Command(example, []sut.Node{example}); cmd.User != "" || cmd.Unconfined ||
-		len(cmd.Writable) > 0 {
+	cmd := spec.System.Command(example, []sut.Node{example})
+	if cmd.User != "" || cmd.Unconfined || len(cmd.Writable) > 0 {
 		return nil, &Error{Problem: "the system uses node settings that work only in containers",
 			Advice: "use --runtime docker, or remove node.user, node.writable and node.unconfined"}
 	}

@@ -64,7 +64,8 @@ func (p *Pod) signalFirst(ctx context.Context, signal string) error {
 
 // beginExec starts a command beside the node's processes. finish waits for its end.
 func (p *Pod) beginExec(ctx context.Context, s Start) (finish func() error, err error) {
-	c, mark := p.newCommand(&s), rand.Text()
+	c := p.newCommand(&s)
+	mark := rand.Text()
 	// Some Antithesis SDKs would truncate the node's file of assertions.
 	env := map[string]string{markVariable: mark, antithesis.OutputVariable: "/dev/null"}
 	startCtx, cancel := detach(ctx)
@@ -72,7 +73,8 @@ func (p *Pod) beginExec(ctx context.Context, s Start) (finish func() error, err 
 	kill := func(ctx context.Context) error {
 		return p.CallAgent(ctx, action.OpKillMarked, markVariable+"="+mark, nil)
 	}
-	return func() error { return c.await(ctx, kill) }, p.Runner.Exec(startCtx, s, env, &c.output)
+	err = p.Runner.Exec(startCtx, s, env, &c.output)
+	return func() error { return c.await(ctx, kill) }, err
 }
 
 // execOffline runs a command in place of the node's program, and so with the same files and disk.

@@ -38,7 +38,8 @@ func (p *Pod) startIfGone(ctx context.Context, start func(context.Context) error
 // other nodes, the harness calls [Pod.StartFirst] later, since it can tell when they are ready.
 func (p *Pod) Boot(ctx context.Context) error {
 	return p.WithLock(func() error {
-		if p.command = new(p.set.command(p.Node)); len(p.command.After) > 0 {
+		p.command = new(p.set.command(p.Node))
+		if len(p.command.After) > 0 {
 			return nil
 		}
 		return p.Explain(p.startFirst(ctx))
