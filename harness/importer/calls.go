@@ -57,20 +57,24 @@ type call struct {
 
 // hasStartAndEnd reports whether a record has both the start and the end of an operation.
 func (all facts) hasStartAndEnd() bool {
-	return all.has(partStart) && (all.has(partEnd) || all.has(partRequest)) ||
-		all.has(partDuration) && (all.has(partStart) || all.has(partEnd) ||
-			all.has(partTimestamp) && !slices.ContainsFunc(all, fact.marksStart))
+	if !all.has(partDuration) {
+		return all.has(partStart) && (all.has(partEnd) || all.has(partRequest))
+	}
+	// A duration and any one time are enough, except for the timestamp of a start record.
+	return all.has(partStart) || all.has(partEnd) ||
+		all.has(partTimestamp) && !slices.ContainsFunc(all, fact.marksStart)
 }
 
 // isUnrelated reports whether a record is unrelated to operations, like many log lines: it has no
 // function, key or value, and it neither ends an operation nor names a client.
 func (r *reader) isUnrelated(record facts) bool {
-	phase := slices.IndexFunc(record, func(f fact) bool { return f.field == r.phase })
-	if slices.ContainsFunc(record, func(f fact) bool {
+	describesOperation := func(f fact) bool {
 		return f.part >= partFunction && f.part <= partAnswer && !isNull(f.value)
-	}) {
+	}
+	if slices.ContainsFunc(record, describesOperation) {
 		return false
 	}
+	phase := slices.IndexFunc(record, func(f fact) bool { return f.field == r.phase })
 	isAnonymous := record.client() == nil && !record.has(partID)
 	if phase < 0 {
 		return isAnonymous || !record.hasStartAndEnd()
@@ -81,8 +85,11 @@ func (r *reader) isUnrelated(record facts) bool {
 
 // marksStart reports whether f marks the start of an operation.
 func (f fact) marksStart() bool {
-	return (f.part == partUnknown || f.part == partState || f.part == partFunction ||
-		f.part == partOutcome) && phaseOf(f.value) == partStart
+	switch f.part {
+	case partUnknown, partState, partFunction, partOutcome:
+		return phaseOf(f.value) == partStart
+	}
+	return false
 }
 
 // phaseOf returns partStart if value marks the start of an operation, partEnd if it marks the end
@@ -207,11 +214,16 @@ func (r *reader) addRecord(entries []ednjson.Entry, at location) error {
 	if err := r.storeFacts(c, record); err != nil {
 		return err
 	}
-	if r.wholeRecords && c.startTime != missing && c.endTime != missing && c.endTime < c.startTime {
+	if r.wholeRecords && endsBeforeStart(c.startTime, c.endTime) {
 		return c.errorf("the operation ends before it begins")
 	}
 	r.calls = append(r.calls, c)
 	return nil
+}
+
+// endsBeforeStart reports whether both times are known, and in the wrong order.
+func endsBeforeStart(start, end int64) bool {
+	return start != missing && end != missing && end < start
 }
 
 // missingFieldsError returns an error that lists the parts of an operation for which a record has
@@ -219,7 +231,8 @@ func (r *reader) addRecord(entries []ednjson.Entry, at location) error {
 func (r *reader) missingFieldsError(record facts, at location) error {
 	var missing, rules, fields []string
 	if !record.has(partFunction) {
-		missing, rules = append(missing, "the function of an operation"), append(rules, "f=.NAME")
+		missing = append(missing, "the function of an operation")
+		rules = append(rules, "f=.NAME")
 	}
 	twoRecordRules := strings.Join(append(slices.Clone(rules), "time=.NAME invoke=.NAME==VALUE"), " ")
 	if !record.hasStartAndEnd() && r.phase == nil {
@@ -231,9 +244,9 @@ func (r *reader) missingFieldsError(record facts, at location) error {
 			fields = append(fields, f.field.source)
 		}
 	}
-	err := &Error{Line: at.line, Text: fmt.Sprintf("cannot tell which field holds %s; the fields "+
-		"are %s",
-		strings.Join(missing, ", or "), strings.Join(fields, " ")),
+	err := &Error{Line: at.line,
+		Text: fmt.Sprintf("cannot tell which field holds %s; the fields are %s",
+			strings.Join(missing, ", or "), strings.Join(fields, " ")),
 		hint: fmt.Sprintf("name the fields: --map '%s'", strings.Join(rules, " "))}
 	if len(missing) == 0 {
 		err.hint = "--map 'ignore=.NAME==VALUE' leaves such records out"
@@ -258,7 +271,7 @@ func (r *reader) storeFacts(c *call, record facts) error {
 		}
 	}
 	// The facts that are still needed are moved to the front of record.
-	keptFacts, keptBytes := 0, 0
+	kept := record[:0]
 	timestamp := int64(missing)
 	var start, end fact
 	for _, f := range record {
@@ -281,7 +294,8 @@ func (r *reader) storeFacts(c *call, record facts) error {
 		switch f.part {
 		case partIndex:
 			if i, ok := parseInteger(f.value); ok {
-				c.index, f.field.used = i, !r.wholeRecords
+				c.index = i
+				f.field.used = !r.wholeRecords
 			}
 			continue
 		case partStart:
@@ -306,8 +320,7 @@ func (r *reader) storeFacts(c *call, record facts) error {
 		}
 		r.keepUnread(c, f)
 		if f.isNeeded(r, c) {
-			record[keptFacts], keptBytes = f, keptBytes+len(f.value)
-			keptFacts++
+			kept = append(kept, f)
 		}
 	}
 	if !r.wholeRecords {
@@ -318,19 +331,29 @@ func (r *reader) storeFacts(c *call, record facts) error {
 			c.startTime = timestamp
 		}
 	}
-	// Copy the values, since record is valid only until the next record is read.
-	values := make([]byte, 0, keptBytes)
-	c.facts = slices.Clone(record[:keptFacts])
-	for i := range c.facts {
-		from := len(values)
-		values = append(values, c.facts[i].value...)
-		c.facts[i].value = values[from:len(values):len(values)]
-	}
+	c.facts = kept.clone() // record is valid only until the next record is read
 	return nil
 }
 
+// clone returns a copy of the facts and their values. The values share one allocation.
+func (all facts) clone() facts {
+	size := 0
+	for i := range all {
+		size += len(all[i].value)
+	}
+	values := make([]byte, 0, size)
+	cloned := slices.Clone(all)
+	for i := range cloned {
+		from := len(values)
+		values = append(values, cloned[i].value...)
+		cloned[i].value = values[from:len(values):len(values)]
+	}
+	return cloned
+}
+
 // isNeeded reports whether f is still needed after all records have been read. An outcome in the
-// record of an invocation is dropped, since it cannot be known at that point.
+// record of an invocation is dropped, since it cannot be known at that point. isNeeded also sets
+// r.isLog and r.hasEtcdRequests.
 func (f fact) isNeeded(r *reader, c *call) bool {
 	switch f.part {
 	case partLevel:
@@ -339,7 +362,8 @@ func (f fact) isNeeded(r *reader, c *call) bool {
 	case partIrrelevant:
 		return false
 	case partUnknown: // the field may be the key, or give the outcome
-		return !isNull(f.value) && !isObject(f.value) && (!c.isEndRecord || !r.isJepsen())
+		isJepsenEnd := c.isEndRecord && r.isJepsen()
+		return !isNull(f.value) && !isObject(f.value) && !isJepsenEnd
 	case partRequest, partReply:
 		r.hasEtcdRequests = r.hasEtcdRequests || isEtcd(f.value)
 		return r.hasEtcdRequests
@@ -396,13 +420,14 @@ func (r *reader) matchScore(begin, end *call) (score int) {
 		// A match in one part outweighs matches in all later parts.
 		score *= 2
 		value, atStart := end.facts.inRequest(p), begin.facts.inRequest(p)
+		mustBeEqual := p != partValue && (p != partID || r.hasRequestIDs)
 		switch {
-		case isNull(value):
+		case isNull(value): // the end record does not have this part
 		case string(atStart) == string(value):
 			score++
 		case p == partFunction && (functionOf(value) == "" || functionOf(atStart) == ""):
 			// A reply can have a different name than its request.
-		case !isNull(atStart) && p != partValue && (p != partID || r.hasRequestIDs):
+		case mustBeEqual && !isNull(atStart):
 			return -1
 		}
 	}
@@ -417,7 +442,7 @@ func (r *reader) pairRecords(times []int64) (all []event, err error) {
 	for i, c := range r.calls {
 		ev := event{call: c, time: times[i]}
 		switch {
-		case !c.isClient():
+		case !c.isClient(): // its records are not paired
 		case !c.isEndRecord:
 			pending = append(pending, c)
 		default:
@@ -467,12 +492,14 @@ func (r *reader) matchStart(pending []*call, end *call) (*call, error) {
 		err.hint = fmt.Sprintf("name a field that has the same value at the start and the end of an "+
 			"operation, such as a request ID: --map '%s'", rule)
 		return nil, err
-	case begin.startTime != missing && end.startTime != missing && end.startTime < begin.startTime:
+	case endsBeforeStart(begin.startTime, end.startTime):
 		return nil, end.errorf("the operation's end time is before its start time (%s)",
 			r.out.where(begin.line))
 	}
-	r.hasRequestIDs = r.hasRequestIDs || !isNull(end.facts.inRequest(partID)) &&
-		string(end.facts.inRequest(partID)) == string(begin.facts.inRequest(partID))
+	id := end.facts.inRequest(partID)
+	if !isNull(id) && string(id) == string(begin.facts.inRequest(partID)) {
+		r.hasRequestIDs = true
+	}
 	for i := range end.facts {
 		end.facts[i].isReply = true
 	}

@@ -85,13 +85,14 @@ func (e *emitter) append(ev *event, op history.Op) {
 // setCompletion turns op into the completion of c.
 func (e *emitter) setCompletion(c *call, op *history.Op) {
 	op.Type, op.Value, op.Version = historyTypes[c.outcome], c.answer, c.version
+	isCAS := c.f == "cas"
+	failsIfAbsent := roleOf(c.f) != roleNoArg || isLock(c.f)
 	switch {
-	case c.outcome == refused && c.f != "cas", c.outcome == absent && c.f != "cas" &&
-		(roleOf(c.f) != roleNoArg || isLock(c.f)):
+	case !isCAS && (c.outcome == refused || c.outcome == absent && failsIfAbsent):
 		op.Type = history.Fail
-	case c.f == "cas" && op.Type == history.Ok:
+	case isCAS && op.Type == history.Ok:
 		op.Value = fmt.Appendf(nil, `{"swapped":%t}`, c.outcome == happened)
-	case c.outcome == failed && c.f == "cas" && e.opts.Refused && c.errorText() == "":
+	case isCAS && c.outcome == failed && e.opts.Refused && c.errorText() == "":
 		op.Type, op.Value = history.Ok, []byte(`{"swapped":false}`)
 	case isCounterStep(c.f) && c.arg == nil && op.Type == history.Ok && !isSum(c.answer):
 		op.Value = e.newSum(c)

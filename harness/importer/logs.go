@@ -49,7 +49,8 @@ type logParser struct {
 
 // interpretLogs is [reader.interpret] for a history that has sends or polls.
 func (r *reader) interpretLogs(all []*call) error {
-	r.hasLogSteps, r.out.History.Header.Model = true, "log"
+	r.hasLogSteps = true
+	r.out.History.Header.Model = "log"
 	r.addNote("each send is checked as an append, and each key of a poll as a read")
 	p := &logParser{reader: r, consumers: map[string]*consumer{}}
 	for _, c := range all {
@@ -64,9 +65,8 @@ func (r *reader) interpretLogs(all []*call) error {
 			return c.errorf("%v", err)
 		}
 	}
-	if slices.ContainsFunc(all, func(c *call) bool {
-		return nameOf(c.facts.inRequest(partFunction)) == "subscribe"
-	}) {
+	subscribes := func(c *call) bool { return nameOf(c.facts.inRequest(partFunction)) == "subscribe" }
+	if slices.ContainsFunc(all, subscribes) {
 		r.addNote("consumer groups are not checked: after a subscribe, each poll may begin anywhere")
 	}
 	return nil
@@ -103,7 +103,7 @@ func (p *logParser) parse(c *call) error {
 		switch name := nameOf(step[0]); {
 		case name == "send" && isScalar(step[1]):
 			c.logOps = append(c.logOps, p.parseSend(step, c.outcome))
-		case name == "poll" && isNull(step[1]):
+		case name == "poll" && isNull(step[1]): // it returned no messages
 		case name == "poll" && isObject(step[1]):
 			for key, messages := range ednjson.Members(step[1]) {
 				c.logOps = append(c.logOps, state.poll(p.keyOf(ednjson.Quote(key)), messages))
@@ -130,9 +130,10 @@ func (p *logParser) reassign(state *consumer, c *call, f string) {
 	}
 	clear(state.next)
 	state.inGroup = f != "assign" || c.outcome != happened
-	if !state.inGroup && slices.ContainsFunc(c.facts, func(f fact) bool {
+	seeksToBeginning := func(f fact) bool {
 		return plainWord(f.field.path) == "seektobeginning" && string(f.value) == "true"
-	}) {
+	}
+	if !state.inGroup && slices.ContainsFunc(c.facts, seeksToBeginning) {
 		for _, key := range ednjson.Members(c.facts.inRequest(partValue)) {
 			state.next[p.keyOf(key)] = 0
 		}

@@ -94,7 +94,8 @@ func (d *outcomeDecider) outcome(c *call) outcome {
 			return o
 		}
 	}
-	out, isStated := happened, slices.ContainsFunc(c.facts, fact.statesOutcome)
+	out := happened
+	isStated := slices.ContainsFunc(c.facts, fact.statesOutcome)
 	for i := range c.facts {
 		if isStated && c.facts[i].isError() {
 			continue
@@ -103,12 +104,12 @@ func (d *outcomeDecider) outcome(c *call) outcome {
 			out = o
 		}
 	}
-	if out == happened && isRead(c.f) && d.hasSparseField(c) &&
-		d.opts.unknownOutcomes == distrustSparseReads {
-		return indeterminate
-	}
 	if out != happened {
 		return out
+	}
+	isSparseRead := isRead(c.f) && d.hasSparseField(c)
+	if isSparseRead && d.opts.unknownOutcomes == distrustSparseReads {
+		return indeterminate
 	}
 	return d.confirmSuccess(c, d.hasUnknownWord(c))
 }
@@ -159,7 +160,7 @@ func (d *outcomeDecider) factOutcome(c *call, f *fact) outcome {
 			return absent
 		}
 		return happened
-	case f.part < partOutcome || f.part > partSuccess:
+	case f.part < partOutcome || f.part > partSuccess: // the field says nothing about the outcome
 		return happened
 	}
 	switch {
@@ -247,16 +248,17 @@ func (d *outcomeDecider) hasSparseField(c *call) (found bool) {
 // and could mean failure. It records such words.
 func (d *outcomeDecider) hasUnknownWord(c *call) (found bool) {
 	for _, f := range d.possibleOutcomeFields {
-		known := func(item fact) bool { return item.field == f && item.part == partState }
-		if value := d.finalValue(c, f); f.variesFor[c.f] && value != nil && !d.meansSuccess(f, value) &&
-			!slices.ContainsFunc(c.facts, known) {
+		value := d.finalValue(c, f)
+		mayMeanFailure := f.variesFor[c.f] && value != nil && !d.meansSuccess(f, value)
+		isState := func(item fact) bool { return item.field == f && item.part == partState }
+		if mayMeanFailure && !slices.ContainsFunc(c.facts, isState) {
 			d.addUnknownWord(f, value, c)
 			found = true
 		}
 	}
-	if d.isUnwrittenAnswer(c) && !slices.ContainsFunc(c.facts, func(f fact) bool {
-		return f.isOutcomeField() && !isNull(f.value) // that field has a word for success
-	}) {
+	// The operation seems successful, so any word in an outcome field is a word for success.
+	statesSuccess := func(f fact) bool { return f.isOutcomeField() && !isNull(f.value) }
+	if d.isUnwrittenAnswer(c) && !slices.ContainsFunc(c.facts, statesSuccess) {
 		d.addUnknownWord(d.answerField(c), c.answer, c)
 		found = true
 	}
@@ -299,13 +301,12 @@ func (d *outcomeDecider) addUnknownWord(f *field, value []byte, c *call) {
 func (d *outcomeDecider) askOutcome() {
 	const maxListed = 4
 	if d.firstError != nil {
-		q := Question{Else: d.opts, Text: fmt.Sprintf("the history is valid only if some operations "+
-			"took effect although they returned an error, such as the operation in %s",
-			d.out.where(d.firstError.line)),
+		q := Question{Else: d.opts, Valid: true,
+			Text: "the history is valid only if some operations took effect although they returned an " +
+				"error, such as the operation in " + d.out.where(d.firstError.line),
 			Hint: fmt.Sprintf("--map 'fail=%s==%.60s' declares that operations with this error had no "+
-				"effect", d.source(d.firstError.field),
-				d.firstError.value)}
-		q.Valid, q.Else.unknownOutcomes = true, assumeErrorsFailed
+				"effect", d.source(d.firstError.field), d.firstError.value)}
+		q.Else.unknownOutcomes = assumeErrorsFailed
 		d.out.Remarks = append(d.out.Remarks, q)
 	}
 	if d.sparseFields != nil {
@@ -326,13 +327,15 @@ func (d *outcomeDecider) askOutcome() {
 	var words, rules, unused, paths []string
 	for _, p := range d.unknownWords[:min(maxListed, len(d.unknownWords))] {
 		condition := fmt.Sprintf("%s==%.60s", d.source(p.field), p.value)
-		words, rules = append(words, condition), append(rules, "unknown="+condition)
-		switch {
-		case p.part != partUnknown || slices.Contains(unused, p.source) ||
-			slices.Contains(paths, p.source):
-		case p.isPath():
+		words = append(words, condition)
+		rules = append(rules, "unknown="+condition)
+		isListed := slices.Contains(unused, p.source) || slices.Contains(paths, p.source)
+		if p.part != partUnknown || isListed {
+			continue
+		}
+		if p.isPath() {
 			paths = append(paths, p.source)
-		default:
+		} else {
 			unused = append(unused, p.source)
 		}
 	}
@@ -358,7 +361,8 @@ func (d *outcomeDecider) askOutcome() {
 		d.out.addQuestion(q)
 	}
 	if d.unknownInOtherField {
-		q.Else.unknownOutcomes, q.Invalid, q.Weaker = assumeUnknown, true, true
+		q.Else.unknownOutcomes = assumeUnknown
+		q.Invalid, q.Weaker = true, true
 		d.out.addQuestion(q)
 	}
 }
@@ -368,12 +372,12 @@ func (d *outcomeDecider) askOutcome() {
 func (d *outcomeDecider) checkMissing(c *call) {
 	has := d.byFunction[c.f]
 	mayBeElsewhere := len(d.unrecognised) > 0 && d.mapRules["answer"] == ""
+	readLacksAnswer := isRead(c.f) && (c.answer == nil || mayBeElsewhere) && c.outcome != absent
 	switch role := roleOf(c.f); {
-	case d.isJepsen():
+	case d.isJepsen(): // its fields are known
 	case role == roleWrite && !isCounterStep(c.f) && (c.arg == nil || !has.argument):
 		d.reportMissingPart(c, fmt.Sprintf("the %s has no value", c.f), "value", "")
-	case !c.hasEnded() || has.answer:
-	case role == roleSwap, isRead(c.f) && (c.answer == nil || mayBeElsewhere) && c.outcome != absent:
+	case c.hasEnded() && !has.answer && (role == roleSwap || readLacksAnswer):
 		d.readsUnidentified = d.readsUnidentified || isRead(c.f)
 		d.reportMissingPart(c, fmt.Sprintf("no %s has an answer", c.f), "answer", "")
 	}
@@ -383,8 +387,9 @@ func (d *outcomeDecider) checkMissing(c *call) {
 			Text: "the lock may be reentrant, and no field names the client",
 			Hint: "--map 'process=.NAME' names it; use --model mutex if the lock is not reentrant"})
 	}
-	if isCounterStep(c.f) && c.arg == nil && d.mapRules["value"] == "" &&
-		slices.ContainsFunc(d.unrecognised, func(f *field) bool { return f.hasIntegers }) {
+	lacksAmount := isCounterStep(c.f) && c.arg == nil && d.mapRules["value"] == ""
+	mayBeAmount := func(f *field) bool { return f.hasIntegers }
+	if lacksAmount && slices.ContainsFunc(d.unrecognised, mayBeAmount) {
 		d.out.addDoubt(Doubt{Line: c.line, Text: "the amount of this counter change is not known",
 			Invalid: true, Hint: "--map 'value=.NAME' or 'value=1' sets the amount"})
 	}

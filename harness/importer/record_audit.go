@@ -63,7 +63,7 @@ func (r *reader) skipLine(line int) {
 func (r *reader) countCall(c *call) {
 	for _, at := range []location{c.location, c.endRecord} {
 		switch {
-		case at.line == 0:
+		case at.line == 0: // the call has no such record
 		case c.nonClient == history.Nemesis:
 			r.count.skip(skipNemesis, at.line)
 		case c.nonClient == history.Observer:
@@ -82,7 +82,8 @@ func (r *reader) countCall(c *call) {
 func (r *reader) reportRecords() {
 	unaccounted := r.count.read - r.count.used
 	for why, s := range r.count.skipped {
-		switch unaccounted -= s.n; {
+		unaccounted -= s.n
+		switch {
 		case s.n == 1:
 			r.addNote("skipped 1 record %s: %s", skipNotes[why], r.out.where(s.firstLine))
 		case s.n > 1:
@@ -169,9 +170,9 @@ var lineWord = regexp.MustCompile(`[A-Za-z][\w-]*`)
 // recordUnmatched remembers the names of functions in a line that the pattern of the map skipped.
 func (r *reader) recordUnmatched(text string, line int) {
 	for _, word := range lineWord.FindAllString(text, -1) {
-		known := func(u unmatchedWord) bool { return u.word == word }
-		if functions[plainWord(word)] != "" && len(r.unmatched) < maxValues &&
-			!slices.ContainsFunc(r.unmatched, known) {
+		isFunction := functions[plainWord(word)] != ""
+		sameWord := func(u unmatchedWord) bool { return u.word == word }
+		if isFunction && len(r.unmatched) < maxValues && !slices.ContainsFunc(r.unmatched, sameWord) {
 			r.unmatched = append(r.unmatched, unmatchedWord{word, line})
 		}
 	}
@@ -187,9 +188,8 @@ type unmatchedWord struct {
 // function that an operation also has. Such a line may be an operation that ended in another way.
 func (r *reader) checkUnmatchedLines() {
 	for _, u := range r.unmatched {
-		if slices.ContainsFunc(r.calls, func(c *call) bool {
-			return nameOf(c.facts.inEither(partFunction)) == u.word
-		}) {
+		hasFunction := func(c *call) bool { return nameOf(c.facts.inEither(partFunction)) == u.word }
+		if slices.ContainsFunc(r.calls, hasFunction) {
 			r.out.addDoubt(Doubt{Line: u.line, Valid: true, Invalid: true,
 				Text: fmt.Sprintf("a line with %s does not match the pattern of the map", u.word),
 				Hint: fmt.Sprintf(`widen the pattern, or leave such lines out: --map 'ignore=(.line // `+

@@ -33,33 +33,37 @@ type recordedOp struct {
 // history, if they differ from the file. first is the position of the first added operation, and op
 // is the operation before it was split.
 func (e *emitter) keepRecorded(ev *event, op history.Op, first int) {
-	c, shift := ev.call, ev.startMargin
+	c := ev.call
+	shift := c.startMargin
 	if ev.isEnd {
-		shift = -ev.endMargin
+		shift = -c.endMargin
 	}
+	// With [Options.Refused], a failed cas has become a successful cas that did not swap.
+	failureWasRewritten := ev.isEnd && c.outcome == failed && op.Type != history.Fail
 	switch {
 	case c.recorded != nil:
 		op.F, op.Value = c.recorded.f, orNull(c.recorded.arg)
 		if ev.isEnd {
 			e.setCompletion(c.recorded, &op)
 		}
-	case ev.isEnd && c.outcome == failed && op.Type != history.Fail: // see [Options.Refused]
+	case failureWasRewritten:
 		op.Type, op.Value = history.Fail, nil
-	case shift == 0 && c.f != "drain":
+	case shift == 0 && c.f != "drain": // the history has the operation as it was recorded
 		return
 	}
 	if e.out.recorded == nil {
 		e.out.recorded = map[int]recordedOp{}
 	}
 	for i := first; i < e.out.History.Ops.Len(); i++ {
-		e.out.recorded[i] = recordedOp{first, op.F, op.Type, op.Value, shift}
+		e.out.recorded[i] = recordedOp{index: first, f: op.F, kind: op.Type, value: op.Value,
+			shift: shift}
 	}
 }
 
 // Recorded returns the history with its operations as they were recorded. It is for reports, not
 // for checkers. position maps an index in r.History to the index of the recorded operation.
 func (r *Reading) Recorded() (h *history.History, position func(int64) int64, err error) {
-	insertedCount := r.insertedOps()
+	insertedCount := r.insertedOps() // the positions in r.recorded do not count these
 	position = func(index int64) int64 {
 		if op, ok := r.recorded[int(index)-insertedCount]; ok {
 			return int64(op.index + insertedCount)
@@ -82,6 +86,7 @@ func (r *Reading) Recorded() (h *history.History, position func(int64) int64, er
 		op.Time = max(op.Time, startTimes[op.Process]) // equal times were moved apart by nanoseconds
 		h.Ops.Append(op)
 	}
+	// Of the operations into which a record was split, keep only the first.
 	h, err = h.Part(func(begin *history.Op) bool { return position(begin.Index) == begin.Index })
 	return h, position, err
 }

@@ -17,9 +17,9 @@ var yamlList = regexp.MustCompile(`(?m)^(?:---\n)?[ ]*- +(?:\{|[\w"'-]+:(?:\s|$)
 // the name of a member.
 func isYAML(file []byte) bool {
 	begin, _, _ := bytes.Cut(file, []byte{'\n'})
-	return yamlList.Match(file) && (bytes.HasPrefix(begin, []byte("- ")) ||
-		bytes.HasPrefix(begin, []byte("---")) || bytes.HasPrefix(begin, []byte("%YAML")) ||
-		bytes.Contains(begin, []byte{':'}))
+	hasHeader := bytes.HasPrefix(begin, []byte("---")) || bytes.HasPrefix(begin, []byte("%YAML"))
+	isItemOrMember := bytes.HasPrefix(begin, []byte("- ")) || bytes.Contains(begin, []byte{':'})
+	return (hasHeader || isItemOrMember) && yamlList.Match(file)
 }
 
 // fromYAML converts a YAML file to JSON, keeping each object on its original line.
