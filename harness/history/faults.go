@@ -61,7 +61,7 @@ func fileSystemIn(evidence json.RawMessage) string {
 // operations of the nemesis that it cannot read.
 func (h *History) Faults() []Fault {
 	var faults []Fault
-	active := map[int]int{} // by step, position in fs
+	active := map[int]int{} // by step, the position in faults
 	injectionStart := map[int]time.Duration{}
 	for op := range h.Ops.Others() {
 		if op.Process != Nemesis {
@@ -85,7 +85,7 @@ func (h *History) Faults() []Fault {
 				faults[position].To = op.Time
 			}
 			clear(active)
-		case op.F == "heal":
+		case op.F == "heal": // it failed, so the faults stay active
 		case record.Action == "inject" && record.Outcome != "skipped":
 			active[record.Step] = len(faults)
 			began, ok := injectionStart[record.Step]

@@ -94,7 +94,7 @@ func (r *Run) diagnose(scope servicelevel.Scope, during interval, limit time.Dur
 		failed = atLeader // the other nodes only redirect or forward
 	}
 	switch {
-	case d.State != "":
+	case d.State != "": // the statuses explain the outage
 	case len(failed) == 0 && scope.F != Status:
 		d.State = cause.NotAsked
 	case mostlyWaited(failed, limit):
@@ -162,9 +162,10 @@ func stateOfCluster(leader string, d Diagnosis) cause.State {
 	healthy := 0
 	var missing cause.State
 	for _, n := range d.Nodes {
-		state := stateOfFollower(n, leader)
-		switch {
-		case !n.Running:
+		if !n.Running {
+			continue
+		}
+		switch state := stateOfFollower(n, leader); {
 		case state == "":
 			if !n.HasFault {
 				healthy++
@@ -200,7 +201,8 @@ func (r *Run) typicalError(failed servicelevel.Requests) string {
 		pattern := cause.StableRefusal(text, r.timeline.Nodes)
 		counts[pattern]++
 		isMoreFrequent := usual[pattern] == usual[bestPattern] && counts[pattern] > counts[bestPattern]
-		if best == "" || usual[bestPattern] && !usual[pattern] || isMoreFrequent {
+		isLessUsual := usual[bestPattern] && !usual[pattern]
+		if best == "" || isLessUsual || isMoreFrequent {
 			best, bestPattern = text, pattern
 		}
 	}

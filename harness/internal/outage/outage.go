@@ -134,7 +134,8 @@ func New(h *history.History, promises *history.Header, t *timeline.Timeline) *Ru
 		if !req.Succeeded {
 			continue
 		}
-		r.everSucceeded[req.F], r.lastSuccess = true, req.From
+		r.everSucceeded[req.F] = true
+		r.lastSuccess = req.From
 		r.wrote = r.wrote || req.Access == servicelevel.Writes
 		read := servicelevel.Scope{F: req.F, Key: req.Key}
 		if _, known := r.firstFinalRead[read]; !known && req.From >= r.finalReadsAt {
@@ -260,7 +261,9 @@ func (r *Run) ofScope(
 		o := r.applyExemptions(scope, gap, limit)
 		// Most keys and some functions are rarely used. An exempt gap with only a few requests is
 		// normal for them, and is not listed.
-		if scope.Key+scope.F == "" || o.Verdict != Exempt || len(gap.Requests()) >= minFailures {
+		mayBeRarelyUsed := scope.Key != "" || scope.F != ""
+		isNormal := mayBeRarelyUsed && o.Verdict == Exempt && len(gap.Requests()) < minFailures
+		if !isNormal {
 			all = append(all, o)
 		}
 	}
@@ -277,8 +280,9 @@ func (r *Run) find(
 	for _, scopeOf := range groupings {
 		for scope, requests := range among.GroupBy(scopeOf) {
 			for _, o := range r.ofScope(scope, requests, limit) {
-				if !slices.ContainsFunc(listed[scope.Place()], o.duplicates) {
-					all, listed[scope.Place()] = append(all, o), append(listed[scope.Place()], o)
+				if place := scope.Place(); !slices.ContainsFunc(listed[place], o.duplicates) {
+					all = append(all, o)
+					listed[place] = append(listed[place], o)
 				}
 			}
 		}

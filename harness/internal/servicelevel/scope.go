@@ -21,8 +21,11 @@ func (s Scope) IsCluster() bool { return s.Node == "" && s.Key == "" }
 
 // Includes reports whether the scope selects r.
 func (s Scope) Includes(r Request) bool {
-	return (s.Node == "" || s.Node == r.Node) && (s.Key == "" || s.Key == r.Key) &&
-		(s.Access == "" || s.Access == r.Access) && (s.F == "" && r.Access != "" || s.F == r.F)
+	isWatch := r.Access == ""
+	return (s.Node == "" || s.Node == r.Node) &&
+		(s.Key == "" || s.Key == r.Key) &&
+		(s.Access == "" || s.Access == r.Access) &&
+		(s.F == "" && !isWatch || s.F == r.F)
 }
 
 // String returns a plural such as "writes" or "cas requests on node n2".
@@ -53,10 +56,11 @@ func (rs Requests) GroupBy(scopeOf func(Request) Scope) iter.Seq2[Scope, Request
 				groups[s] = append(groups[s], r)
 			}
 		}
-		for _, s := range slices.SortedFunc(maps.Keys(groups), func(a, b Scope) int {
+		scopes := slices.SortedFunc(maps.Keys(groups), func(a, b Scope) int {
 			return cmp.Or(cmp.Compare(a.Node, b.Node), cmp.Compare(a.Key, b.Key),
 				cmp.Compare(a.Access, b.Access), cmp.Compare(a.F, b.F))
-		}) {
+		})
+		for _, s := range scopes {
 			if !yield(s, groups[s]) {
 				return
 			}

@@ -121,7 +121,8 @@ func (c *Converter) Request(done *history.Op, began time.Duration) Request {
 			a.rejection = kind
 		}
 	}
-	if r.attributes = c.shared[a]; r.attributes == nil {
+	r.attributes = c.shared[a]
+	if r.attributes == nil {
 		r.attributes = new(a)
 		c.shared[a] = r.attributes
 	}
@@ -131,12 +132,14 @@ func (c *Converter) Request(done *history.Op, began time.Duration) Request {
 // kindOf returns the kind of an error, which is its innermost part without numbers: "connection
 // refused" of "dial tcp 10.0.0.1:7000: connect: connection refused".
 func (c *Converter) kindOf(text string) *errorKind {
-	text = strings.TrimSpace(strings.Map(func(r rune) rune {
+	dropDigit := func(r rune) rune {
 		if '0' <= r && r <= '9' {
 			return -1
 		}
 		return r
-	}, text[strings.LastIndex(text, ": ")+1:]))
+	}
+	innermost := text[strings.LastIndex(text, ": ")+1:]
+	text = strings.TrimSpace(strings.Map(dropDigit, innermost))
 	if c.errors[text] == nil {
 		c.errors[text] = &errorKind{}
 	}

@@ -101,7 +101,10 @@ func (c *crash) helperLost() (Cause, bool) {
 	if c.Lost == nil || c.at < c.Lost.Op.Time-agentSlack {
 		return Raftcheck, false
 	}
-	return Raftcheck, c.exit == nil || c.exit.Code == killedCode && c.at <= c.Lost.Op.Time+agentSlack
+	if c.exit == nil {
+		return Raftcheck, true
+	}
+	return Raftcheck, c.exit.Code == killedCode && c.at <= c.Lost.Op.Time+agentSlack
 }
 
 func (c *crash) restartedDuringBoot() (Cause, bool) {
@@ -177,7 +180,10 @@ func (c *crash) endedByCustomFault() (Cause, bool) {
 	first := slices.IndexFunc(c.Exits, func(x Exit) bool {
 		return x.Op.Node == c.node && x.Op.Index < c.exit.Op.Index && x.Cause == cause
 	})
-	return cause, first < 0 || c.Exits[first].Provoked && !c.exit.Booting
+	if first < 0 { // this is the first exit
+		return cause, true
+	}
+	return cause, c.Exits[first].Provoked && !c.exit.Booting
 }
 
 // wasShuttingDown applies from a stop request or a power failure until the exit. A plain SIGKILL
@@ -186,15 +192,18 @@ func (c *crash) wasShuttingDown() (Cause, bool) {
 	if c.exit != nil {
 		return c.killer(), c.exit.Terminated || c.exit.Actions.Terminated
 	}
-	// In a passive run, other tools may stop a node at any time.
-	return Raftcheck, c.attached.IsPassive() || slices.ContainsFunc(c.Exits, func(x Exit) bool {
+	if c.attached.IsPassive() { // other tools may stop a node at any time
+		return Raftcheck, true
+	}
+	return Raftcheck, slices.ContainsFunc(c.Exits, func(x Exit) bool {
 		if x.Op.Node != c.node || !x.Killed || c.at-c.slack > x.Op.Time {
 			return false
 		}
 		askedAt, powerFailed := x.Op.Time-longestShutdown, false
 		if x.Cause >= 0 {
 			f := &c.Faults[x.Cause]
-			askedAt, powerFailed = f.Asked, f.Harms.Any(history.LosesData) && !f.Harms.Any(breaksDisk)
+			askedAt = f.Asked
+			powerFailed = f.Harms.Any(history.LosesData) && !f.Harms.Any(breaksDisk)
 		}
 		wasTerminated := x.Terminated || x.Actions.Terminated
 		couldReact := x.Code != killedCode || wasTerminated || x.Provoked || powerFailed
@@ -218,7 +227,8 @@ func (t *Timeline) stopRequest(x *Exit, earliest time.Duration) time.Duration {
 // Old histories do not say whether a kill reached any process, so there it applies to any exit
 // during the injection.
 func (c *crash) wasBeingKilled() (Cause, bool) {
-	if slices.ContainsFunc(c.Exits, func(x Exit) bool { return x.Actions != actions{} }) {
+	recordsActions := slices.ContainsFunc(c.Exits, func(x Exit) bool { return x.Actions != actions{} })
+	if recordsActions {
 		return c.killer(), c.exit.Killed
 	}
 	return c.lastFault(func(f *history.Fault) bool {

@@ -49,7 +49,8 @@ func (c *crash) hadDiskError() (Cause, bool) {
 		}
 	}
 	beforeFault := culprit >= 0 && c.at < c.Faults[culprit].Asked
-	return cause, c.exit != nil || !x.Killed && !beforeFault
+	gaveUp := !x.Killed && !beforeFault
+	return cause, c.exit != nil || gaveUp
 }
 
 // diskFault returns the latest matching fault that hit the process.
@@ -70,8 +71,10 @@ func (c *crash) diskFault(matches func(*history.Fault) bool) (Cause, bool) {
 func (c *crash) wasHitByDiskFault() bool {
 	x := c.exit
 	if x == nil {
+		// The alarm may come from the current process, or from one that has just exited.
 		return !c.diskWorked(c.at) || slices.ContainsFunc(c.Exits, func(x Exit) bool {
-			return x.Op.Node == c.node && !x.DiskWorked && c.at-c.slack <= x.Op.Time && x.Op.Time <= c.at
+			justExited := x.Op.Node == c.node && c.at-c.slack <= x.Op.Time && x.Op.Time <= c.at
+			return justExited && !x.DiskWorked
 		})
 	}
 	_, outlived := c.OutlivedDiskError(c.node, c.at)

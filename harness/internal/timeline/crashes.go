@@ -81,13 +81,16 @@ func (t *Timeline) exemptionsByExits(node string, crashes []string) []CrashExemp
 		copy(exemptions, t.exemptionsByExits(node, crashes[:len(exits)]))
 	}
 	for i, possible := range candidates {
-		e, allExempt := &exemptions[i], true
+		e := &exemptions[i]
+		allExempt := true
 		for _, x := range possible {
 			c := crash{Timeline: t, form: fatalReport, node: node, at: x.Op.Time, exit: x, text: crashes[i]}
 			name, _ := c.exemption()
-			e.Name, allExempt = cmp.Or(e.Name, name), allExempt && name != ""
+			e.Name = cmp.Or(e.Name, name)
+			allExempt = allExempt && name != ""
 		}
-		e.Exit, e.Uncertain = possible[0], e.Name != "" && !allExempt
+		e.Exit = possible[0]
+		e.Uncertain = e.Name != "" && !allExempt
 	}
 	return exemptions
 }
@@ -95,7 +98,8 @@ func (t *Timeline) exemptionsByExits(node string, crashes []string) []CrashExemp
 // possibleExits returns for each crash the exits that it may belong to, if each crash needs an exit
 // that fits it and comes after the exit of the crash before. It returns nil if that is impossible.
 func possibleExits(exits []Exit, crashes []string, fits func(*Exit, string) bool) [][]*Exit {
-	earliest, next := make([]int, len(crashes)), 0
+	earliest := make([]int, len(crashes))
+	next := 0
 	for i, crash := range crashes {
 		for next < len(exits) && !fits(&exits[next], crash) {
 			next++
@@ -103,14 +107,17 @@ func possibleExits(exits []Exit, crashes []string, fits func(*Exit, string) bool
 		if next >= len(exits) {
 			return nil
 		}
-		earliest[i], next = next, next+1
+		earliest[i] = next
+		next++
 	}
-	possible, end := make([][]*Exit, len(crashes)), len(exits)
+	possible := make([][]*Exit, len(crashes))
+	end := len(exits)
 	for i, crash := range slices.Backward(crashes) {
 		latest := earliest[i]
 		for j := earliest[i]; j < end; j++ {
 			if fits(&exits[j], crash) {
-				possible[i], latest = append(possible[i], &exits[j]), j
+				possible[i] = append(possible[i], &exits[j])
+				latest = j
 			}
 		}
 		end = latest

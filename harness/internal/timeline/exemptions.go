@@ -51,7 +51,8 @@ func (t *Timeline) leftInDoubt(f *history.Fault, node string, by time.Duration) 
 func (t *Timeline) MustChangeMembers(s Interval) bool {
 	faults := 0
 	for f := range t.harmfulDuring(s) {
-		if faults++; faults > 1 || !hasOnly(f.Harms, history.ChangesMembers) {
+		faults++
+		if faults > 1 || !hasOnly(f.Harms, history.ChangesMembers) {
 			return false
 		}
 	}
@@ -77,6 +78,7 @@ func (t *Timeline) EndedSince(node string, at time.Duration) bool {
 // made only a minority of followers slow or unavailable, and no other fault was active during it or
 // within quietBefore of its start.
 func (t *Timeline) SlowMinorities(n int, quietBefore time.Duration) []history.Fault {
+	const slows = history.EndsProcess | history.PausesProcess | history.SlowsNode | history.SlowsDisk
 	return slices.DeleteFunc(slices.Clone(t.Faults), func(f history.Fault) bool {
 		for _, other := range t.During(Interval{f.From - quietBefore, f.To}) {
 			if other.Index != f.Index {
@@ -84,10 +86,12 @@ func (t *Timeline) SlowMinorities(n int, quietBefore time.Duration) []history.Fa
 			}
 		}
 		leader := t.Leader(f.From)
-		return !f.Installed || f.To == history.Never || len(f.Nodes) == 0 ||
-			len(t.kinds.Voting(f.Nodes)) < len(f.Nodes) ||
-			len(f.Nodes) > topology.Minority(n) || leader == "" || slices.Contains(f.Nodes, leader) ||
-			!hasOnly(f.Harms, history.EndsProcess|history.PausesProcess|history.SlowsNode|history.SlowsDisk)
+		isVerified := f.Installed && f.To != history.Never
+		hitsMinority := len(f.Nodes) > 0 && len(f.Nodes) <= topology.Minority(n)
+		hitsOnlyVoters := len(t.kinds.Voting(f.Nodes)) == len(f.Nodes)
+		hitsOnlyFollowers := hitsOnlyVoters && leader != "" && !slices.Contains(f.Nodes, leader)
+		keep := isVerified && hitsMinority && hitsOnlyFollowers && hasOnly(f.Harms, slows)
+		return !keep
 	})
 }
 

@@ -129,8 +129,10 @@ func (t *Timeline) addWarmUp(x *Exit, restartAt time.Duration, statuses []Observ
 	}
 	readyAt := restartAt + t.BootTime()
 	for _, o := range statuses {
+		if o.Op.Node != x.Op.Node || !o.KnowsLeader() {
+			continue
+		}
 		switch {
-		case o.Op.Node != x.Op.Node || !o.KnowsLeader():
 		case o.Op.Time >= x.BackAt:
 			readyAt = min(readyAt, o.Op.Time)
 		case t.attached != nil: // the node will say when it is ready, so it may have the boot limit
@@ -202,9 +204,10 @@ func (t *Timeline) attributeExit(x *Exit) {
 func (t *Timeline) OutlivedDiskError(node string, at time.Duration) (time.Duration, bool) {
 	for _, o := range slices.Backward(t.leftRunning) {
 		if o.Op.Node == node && o.Op.Time <= at {
-			return o.Op.Time, !slices.ContainsFunc(t.Exits, func(x Exit) bool {
+			exitedSince := slices.ContainsFunc(t.Exits, func(x Exit) bool {
 				return x.Op.Node == node && o.Op.Time <= x.Op.Time && x.Op.Time < at
 			})
+			return o.Op.Time, !exitedSince
 		}
 	}
 	return 0, false
@@ -241,7 +244,8 @@ type Damage struct {
 // node that had ended by then.
 func (t *Timeline) Damage(node string, at time.Duration, booting bool) (likeliest Damage, ok bool) {
 	for _, f := range t.Faults {
-		d, damagedAt := Damage{f, booting && f.Harms.Any(history.LosesData)}, f.To
+		d := Damage{Fault: f, OnDisk: booting && f.Harms.Any(history.LosesData)}
+		damagedAt := f.To
 		if d.OnDisk {
 			damagedAt = f.From
 		}

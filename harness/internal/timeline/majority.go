@@ -31,12 +31,13 @@ func (t *Timeline) Healthy(node string) []Interval {
 		for range t.harmfulDuring(Interval{at, at}) {
 			return false // some fault is active
 		}
-		return !t.isUndecided(node, at) && !slices.ContainsFunc(neededNodes, func(n string) bool {
+		cannotServe := func(n string) bool {
 			hasLeft := n != node && worst(spans[n]).State == Outside
 			return !hasLeft && slices.ContainsFunc(spans[n], func(s Span) bool {
 				return at < t.bootDeadline(&s) && s.State != Starved
 			})
-		})
+		}
+		return !t.isUndecided(node, at) && !slices.ContainsFunc(neededNodes, cannotServe)
 	})
 }
 
@@ -103,7 +104,8 @@ func (t *Timeline) quorumSince(members []string, since map[string]int) int {
 	nodes := slices.SortedFunc(slices.Values(members), func(a, b string) int {
 		return since[a] - since[b]
 	})
-	cluster, n := t.Topology(members), 1
+	cluster := t.Topology(members)
+	n := 1
 	for n < len(nodes) && !cluster.Suffice(nodes[:n]) {
 		n++
 	}
@@ -146,8 +148,8 @@ func (t *Timeline) segments(extra condition) (all []segment) {
 		seg.canServe = seg.canServe && t.openRequestsHaveQuorum(spans, at) &&
 			at < t.unknownSince && extra(at, spans)
 		stateChanged := nextState > oldNextState
-		seg.mayElect = stateChanged &&
-			(seg.unaffected == nil || last.unaffected == nil || !slices.Equal(seg.members, last.members))
+		effectsUnknown := seg.unaffected == nil || last.unaffected == nil
+		seg.mayElect = stateChanged && (effectsUnknown || !slices.Equal(seg.members, last.members))
 		leaderDown := t.leaderWentDown(last.up, seg.up, at)
 		nodeReturned := stateChanged && len(without(seg.up, last.up)) > 0
 		if leaderDown || nodeReturned {
@@ -157,7 +159,8 @@ func (t *Timeline) segments(extra condition) (all []segment) {
 		if len(all) > 0 {
 			all[len(all)-1].To = at
 		}
-		all, last = append(all, seg), seg
+		all = append(all, seg)
+		last = seg
 	})
 	return all
 }
@@ -214,7 +217,8 @@ func affectsOnlyTargets(f *history.Fault) bool {
 		}
 		others := without(slices.Concat(e.CutFrom, e.DegradedFrom), f.Nodes)
 		e.CutFrom, e.DegradedFrom, e.Delay = nil, nil, 0
-		if !slices.Contains(f.Nodes, node) && (len(others) > 0 || !reflect.ValueOf(e).IsZero()) {
+		hasOwnEffect := !reflect.ValueOf(e).IsZero()
+		if !slices.Contains(f.Nodes, node) && (len(others) > 0 || hasOwnEffect) {
 			return false
 		}
 	}
@@ -252,7 +256,7 @@ func (t *Timeline) nemesisOvercounted(
 	for _, node := range members {
 		for _, s := range spans[node] {
 			switch {
-			case at >= t.downUntil(&s) || s.State == Starved:
+			case at >= t.downUntil(&s) || s.State == Starved: // the node counts for a majority
 			case s.State == Exited || s.State == Booting:
 				return true
 			case s.State == Outside:

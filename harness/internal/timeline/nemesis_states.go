@@ -41,10 +41,12 @@ func nemesisStates(h *history.History) []nemesisState {
 		}
 	}
 	for op := range h.Ops.Others() {
+		if op.Process != history.Nemesis {
+			continue
+		}
 		var record FaultRecord
-		if op.Process != history.Nemesis || op.Value != nil &&
-			!record.Decode(op.Value, &record.Step, &record.Action, &record.Majority, &record.Members,
-				&record.Outcome, &record.Harms) {
+		if op.Value != nil && !record.Decode(op.Value, &record.Step, &record.Action, &record.Majority,
+			&record.Members, &record.Outcome, &record.Harms) {
 			continue
 		}
 		key := action{record.Step, record.Action}
@@ -77,7 +79,8 @@ func nemesisStates(h *history.History) []nemesisState {
 			members = h.Header.Kinds.WithNonVoters(record.Members)
 		}
 		state.stepRunning = len(running) > 0
-		state.hasMajority, state.members = record.Majority && !state.stepRunning, members
+		state.hasMajority = record.Majority && !state.stepRunning
+		state.members = members
 		states = append(states, state)
 	}
 	for _, firstState := range running {

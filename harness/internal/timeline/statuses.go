@@ -62,9 +62,11 @@ func (t *Timeline) Statuses(s Interval) (all []NodeStatus) {
 		n := NodeStatus{Node: node, State: state, HasFault: state == Slowed || state == BadDisk}
 		n.Running = n.HasFault || state == Serving || state == Starved
 		for _, o := range t.statuses {
+			if o.Op.Node != node || !n.Running {
+				continue
+			}
 			switch {
-			case o.Op.Node != node || !n.Running:
-			case o.Op.F != "status":
+			case o.Op.F != "status": // [Stalled] or [Behind]
 				if o.Since <= s.From && s.To <= o.Op.Time+StallInterval {
 					n.Stuck, n.Applied = true, o.Index
 				}

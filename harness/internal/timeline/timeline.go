@@ -76,6 +76,12 @@ type Span struct {
 
 func (s *Span) covers(at time.Duration) bool { return s.From <= at && at < s.To }
 
+// continues reports whether s has the state and the cause of earlier, and begins before it is over.
+func (s *Span) continues(earlier *Span) bool {
+	return s.State == earlier.State && s.Cause == earlier.Cause &&
+		earlier.From <= s.From && s.From <= earlier.To
+}
+
 // Timeline has the states of all nodes.
 type Timeline struct {
 	// Nodes are all nodes that ever were members. Faults, Exits of processes and Reigns of leaders
@@ -129,22 +135,28 @@ func New(h *history.History) *Timeline {
 	t.stops, t.doubts = Observed(h, Stopping), Observed(h, action.DataInDoubt)
 	t.kinds, t.after = h.Header.Kinds, h.Header.After
 	t.standbyTime, t.standbySetup = h.Header.StandbyTime, h.Header.StandbySetup
-	t.sharded, t.groups = h.Header.Sharded || len(h.Header.Groups) > 0, h.Header.Groups
+	t.groups = h.Header.Groups
+	t.sharded = h.Header.Sharded || len(t.groups) > 0
 	t.leftRunning, t.workingDisks = Observed(h, "left_running"), Observed(h, DiskWorked)
 	t.statuses = Observed(h, "status", Stalled, Behind)
 	t.bootRestarts = Observed(h, logalarm.BootRestart)
-	t.Nodes, t.finalReadsAt = t.nodes(h), Phase(h, "final")
-	if t.firstBoot = Phase(h, "work"); t.firstBoot == history.Never {
-		t.firstBoot = 0
+	t.Nodes = t.nodes(h)
+	t.finalReadsAt = Phase(h, "final")
+	if work := Phase(h, "work"); work != history.Never {
+		t.firstBoot = work
 	}
-	t.openRequests, t.busy = openRequests(h), Observed(h, Busy, history.Starved)
+	t.openRequests = openRequests(h)
+	t.busy = Observed(h, Busy, history.Starved)
 	t.waits = machineWaits(t.busy)
 	// The first boot included an election, so its length is an upper bound. It may also have included
 	// much one-time work, so the estimate is capped at half of the availability limit.
 	t.electionTime = min(t.firstBoot, cmp.Or(h.Header.AvailabilityLimit/2, t.firstBoot))
-	t.rebootLimit, t.attached, t.recoveryLimit = t.firstBoot, h.Header.Attached, h.Header.RecoveryLimit
+	t.rebootLimit = t.firstBoot
+	t.attached, t.recoveryLimit = h.Header.Attached, h.Header.RecoveryLimit
 	if t.attached != nil { // the run has seen no boot
-		t.firstBoot, t.rebootLimit, t.electionTime = 0, t.attached.BootLimit, h.Header.AvailabilityLimit/2
+		t.firstBoot = 0
+		t.rebootLimit = t.attached.BootLimit
+		t.electionTime = h.Header.AvailabilityLimit / 2
 	}
 	t.shortDelay = shortDelay(h.Header.AvailabilityLimit)
 	if lost := Observed(h, history.HelperLost); len(lost) > 0 {
@@ -156,7 +168,8 @@ func New(h *history.History) *Timeline {
 	for _, s := range Observed(h, history.Starved) {
 		t.add(s.Op.Node, Span{State: Starved, From: s.Op.Time - s.For, To: s.Op.Time, Cause: Raftcheck})
 	}
-	t.unknownSince, t.downtimes = t.unknownFrom(h), map[string][]Interval{}
+	t.unknownSince = t.unknownFrom(h)
+	t.downtimes = map[string][]Interval{}
 	for _, n := range t.Nodes {
 		t.add(n, Span{State: Booting, To: t.firstBoot, Cause: Raftcheck})
 		t.add(n, Span{State: Unknown, From: t.unknownSince, To: history.Never, Cause: Raftcheck})
@@ -180,10 +193,13 @@ func (t *Timeline) unknownFrom(h *history.History) (last time.Duration) {
 			last = max(last, c.To)
 		}
 	}
+	if t.Lost.Helper != CommandHelper {
+		return last
+	}
 	stepStart := last
 	for op := range h.Ops.Others() {
-		if t.Lost.Helper == CommandHelper && op.Process == history.Nemesis &&
-			op.Type == history.Invoke && op.Index < t.Lost.Op.Index {
+		beginsStep := op.Process == history.Nemesis && op.Type == history.Invoke
+		if beginsStep && op.Index < t.Lost.Op.Index {
 			stepStart = op.Time
 		}
 	}
@@ -209,9 +225,9 @@ func (t *Timeline) nodes(h *history.History) []string {
 // add adds a span to a node. It extends the last span if that has the same state and cause.
 func (t *Timeline) add(node string, s Span) {
 	all := t.spans[node]
-	if n := len(all) - 1; n >= 0 && all[n].State == s.State && all[n].Cause == s.Cause &&
-		all[n].From <= s.From && s.From <= all[n].To {
-		all[n].To, all[n].neverCameBack = max(all[n].To, s.To), s.neverCameBack
+	if last := len(all) - 1; last >= 0 && s.continues(&all[last]) {
+		all[last].To = max(all[last].To, s.To)
+		all[last].neverCameBack = s.neverCameBack
 	} else if s.From < s.To {
 		t.spans[node] = append(all, s)
 	}
@@ -291,7 +307,8 @@ func (t *Timeline) Downtimes(node string) []Interval { return t.downtimes[node] 
 
 func (t *Timeline) findDowntimes(node string) (all []Interval) {
 	for _, s := range t.spans[node] {
-		switch down := (Interval{s.From, t.downUntil(&s)}); s.State {
+		down := Interval{s.From, t.downUntil(&s)}
+		switch s.State {
 		case Cut, BadDisk, Paused, Stopped, Exited:
 			all = append(all, down)
 		case Outside, Booting:
