@@ -105,8 +105,10 @@ func (n *isolatedNode) start(
 	if !exit.Actions.Killed {
 		s.exit = &exit
 	}
-	s.processOutput, s.took = n.output.take(), time.Since(began)
-	if s.exit != nil && s.pattern != nil && (s.pattern.Name == logalarm.FatalSignal || s.isReport) {
+	s.processOutput = n.output.take()
+	s.took = time.Since(began)
+	isSignalOrReport := s.pattern != nil && (s.pattern.Name == logalarm.FatalSignal || s.isReport)
+	if s.exit != nil && isSignalOrReport {
 		// Drop the alarm, so that the failure is named after the exit, as it would be during the run.
 		s.pattern, s.line = nil, ""
 	}

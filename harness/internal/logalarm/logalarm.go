@@ -134,7 +134,8 @@ func New(changes sut.Alarms) (*Set, error) {
 	}
 	for _, text := range changes.Ignore {
 		expr, err := compile(text)
-		s.ignore, errs = append(s.ignore, expr), append(errs, err)
+		s.ignore = append(s.ignore, expr)
+		errs = append(errs, err)
 	}
 	if err := errors.Join(errs...); err != nil {
 		return nil, err

@@ -43,9 +43,11 @@ func (s *Stream) Next(line []byte) (found []Alarm) {
 	if s.awaitsMessage {
 		found = append(found, s.amend(" "+Quote(text)))
 	}
-	a, record := s.set.Find(line), s.nextRecord(text)
+	a := s.set.Find(line)
+	record := s.nextRecord(text)
 	s.awaitsMessage = a.Pattern != nil && a.Kind.Timed() && bytes.HasSuffix(text, []byte(":"))
-	switch a = s.orPanicWithTrace(a, text); {
+	a = s.orPanicWithTrace(a, text)
+	switch {
 	case a.Pattern != nil:
 		s.last, s.record = Alarm{Pattern: a.Pattern, Text: bytes.Clone(a.Text)}, record
 	case record == nil || record.Message == "":
@@ -70,8 +72,9 @@ func (s *Stream) amend(rest string) Alarm {
 // nextRecord returns the record that a line begins or adds to, or nil. The message of a structured
 // line may hold a whole report.
 func (s *Stream) nextRecord(line []byte) (record *logrecord.Record) {
-	if !bytes.Contains(line, []byte(`\n `)) && !bytes.Contains(line, []byte(`\n*`)) &&
-		!bytes.Contains(line, []byte(`:\n`)) {
+	mayHoldReport := bytes.Contains(line, []byte(`\n `)) || bytes.Contains(line, []byte(`\n*`)) ||
+		bytes.Contains(line, []byte(`:\n`))
+	if !mayHoldReport {
 		return s.records.Next(line)
 	}
 	for text := range strings.Lines(logrecord.Parse(string(line)).Message) {
@@ -86,9 +89,11 @@ func (s *Stream) nextRecord(line []byte) (record *logrecord.Record) {
 func (s *Stream) alarmOf(r *logrecord.Record) Alarm {
 	a := Alarm{Pattern: s.set.Named(reportPatterns[r.Kind]), Text: []byte(r.Message),
 		Rest: r.InFrame(), Amends: r == s.record}
+	if a.Pattern == nil || s.set.written.contain([]byte(r.Lines[0])) {
+		return Alarm{}
+	}
 	isIgnored := func(line string) bool { return s.set.Ignores([]byte(line)) }
-	if a.Pattern == nil || s.set.written.contain([]byte(r.Lines[0])) ||
-		!a.Amends && slices.ContainsFunc(r.Lines, isIgnored) {
+	if !a.Amends && slices.ContainsFunc(r.Lines, isIgnored) {
 		return Alarm{}
 	}
 	for _, line := range r.Lines {
@@ -101,6 +106,7 @@ func (s *Stream) alarmOf(r *logrecord.Record) Alarm {
 // orPanicWithTrace returns a, the alarm of a line, or else the panic whose trace the line begins.
 func (s *Stream) orPanicWithTrace(a Alarm, line []byte) Alarm {
 	s.linesLeft--
+	awaitsTraceOfAlarm := s.linesLeft >= 0 && s.panicLine == nil
 	isPanic := false
 	switch {
 	case a.Pattern != nil:
@@ -113,7 +119,7 @@ func (s *Stream) orPanicWithTrace(a Alarm, line []byte) Alarm {
 		isPanic = !bytes.Contains(line, []byte("runtime/debug.Stack("))
 	case s.inTrace && s.linesLeft > -panicWithin && panicCall.Match(line):
 		isPanic = true
-	case (s.linesLeft < 0 || s.panicLine != nil) && mentionsPanic(line) && panicWord.Match(line):
+	case !awaitsTraceOfAlarm && mentionsPanic(line) && panicWord.Match(line):
 		s.panicLine, s.linesLeft, s.inTrace = bytes.Clone(line), traceWithin, false
 	}
 	if !isPanic {

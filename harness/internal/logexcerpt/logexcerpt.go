@@ -56,8 +56,10 @@ func lastLinesOf(lines []string) (last []string) {
 	}
 	frameLines := 0 // lines of frames in a row
 	for i, line := range lines {
-		frameLines++
-		if !indented(i) && (!indented(i+1) || indented(i+2)) {
+		isFrame := indented(i) || indented(i+1) && !indented(i+2)
+		if isFrame {
+			frameLines++
+		} else {
 			frameLines = 0
 		}
 		switch {
