@@ -158,11 +158,12 @@ func (r *Report) describeFaults(at timeline.Interval) (lines []string) {
 
 // redirectAdvice returns a hint if the proof of the first finding has a write that was sent twice.
 func (r *Report) redirectAdvice() string {
-	findings := r.findings()
-	if len(findings) == 0 || !slices.ContainsFunc(r.proofOf(findings[0]), func(c Call) bool {
+	isRedirectedWrite := func(c Call) bool {
 		f, _, _ := strings.Cut(c.Text, " ")
 		return c.Redirects != "" && !(&history.Op{F: f}).OnlyReads()
-	}) {
+	}
+	findings := r.findings()
+	if len(findings) == 0 || !slices.ContainsFunc(r.proofOf(findings[0]), isRedirectedWrite) {
 		return ""
 	}
 	return "A write in the evidence was redirected and sent again. raftcheck assumes that a " +

@@ -125,8 +125,9 @@ func newExcerpt(h *history.History, calls []history.Call, f finding) Moment {
 			proof = append(proof, newCall(h, c, true))
 		}
 	}
-	if m.From, m.To = spanOf(proof); len(proof) == 0 {
-		m.From, m.To = f.Time, f.Time
+	m.From, m.To = f.Time, f.Time
+	if len(proof) > 0 {
+		m.From, m.To = spanOf(proof)
 	}
 	pad := max(excerptPadding, (m.To-m.From)/2)
 	m.From, m.To = max(m.From-pad, 0), min(m.To+pad, max(h.Ops.End(), m.To))
@@ -138,7 +139,8 @@ func newExcerpt(h *history.History, calls []history.Call, f finding) Moment {
 	}
 	middle := (m.From + m.To) / 2
 	relevance := func(c history.Call) (rank int, distance time.Duration) {
-		switch distance = max(c.From-middle, middle-c.From); {
+		distance = (c.From - middle).Abs()
+		switch {
 		case f.Wrong != nil && f.Wrong.Op == int64(c.Invoke):
 			return -1, distance
 		case isEvidence(c):
@@ -229,10 +231,8 @@ func callText(f string, arg, response json.RawMessage) string {
 	if hasArg {
 		f += " " + valueText(arg)
 	}
-	switch {
-	case len(response) == 0, string(response) == string(arg) && hasArg:
-	case string(response) == "null" && hasArg:
-	default:
+	addsNothing := hasArg && (string(response) == string(arg) || string(response) == "null")
+	if len(response) > 0 && !addsNothing {
 		f += " = " + valueText(response)
 	}
 	return f

@@ -98,7 +98,9 @@ func (r *Report) numbersOf(f finding) (numbers []string) {
 // period to the candidates.
 func (s *lineSelector) add(node string, lines iter.Seq2[time.Duration, []byte]) {
 	type kept struct{ count, last int } // last is a position in s.lines
-	groups, alarms, sinceAlarm := map[lineKind]kept{}, s.alarmPatterns.Stream(), alarmLines
+	groups := map[lineKind]kept{}
+	alarms := s.alarmPatterns.Stream()
+	sinceAlarm := alarmLines
 	lineNumber := 0
 	for at, line := range lines {
 		lineNumber++
@@ -114,10 +116,12 @@ func (s *lineSelector) add(node string, lines iter.Seq2[time.Duration, []byte]) 
 		}
 		s.total++
 		key := lineKind{shape, s.citedNumberIn(line)}
-		g, quoted := groups[key], lineNumber == s.quotedLine[node]
+		g := groups[key]
+		quoted := lineNumber == s.quotedLine[node]
+		found := alarms.Next(line)
+		isAlarm := slices.ContainsFunc(found, func(a logalarm.Alarm) bool { return !a.Amends })
+		isNewAlarm := isAlarm && g.count == 0
 		sinceAlarm++
-		isNewAlarm := slices.ContainsFunc(alarms.Next(line),
-			func(a logalarm.Alarm) bool { return !a.Amends }) && g.count == 0
 		if isNewAlarm || quoted {
 			sinceAlarm = 0
 		}
@@ -135,7 +139,8 @@ func (s *lineSelector) add(node string, lines iter.Seq2[time.Duration, []byte]) 
 			l.Similar = s.lines[g.last].Similar + 1
 			s.lines[g.last] = l
 		case len(s.lines) < maxShapes:
-			g.last, s.lines = len(s.lines), append(s.lines, l)
+			g.last = len(s.lines)
+			s.lines = append(s.lines, l)
 		default:
 			continue
 		}
@@ -161,11 +166,15 @@ func (s *lineSelector) citedNumberIn(line []byte) int {
 // compareDistance orders the lines of one rank by their distance in time from the finding.
 func (s *lineSelector) selectLines(compareDistance func(a, b logLine) int) []logLine {
 	for i := range s.lines {
-		switch l := &s.lines[i]; {
-		case l.rank != rankRoutine:
-		case warningPattern.MatchString(l.Text) && !s.baselineShapes[l.shape]:
+		l := &s.lines[i]
+		if l.rank != rankRoutine {
+			continue
+		}
+		isNew, isWarning := !s.baselineShapes[l.shape], warningPattern.MatchString(l.Text)
+		switch {
+		case isNew && isWarning:
 			l.rank = rankNewWarning
-		case warningPattern.MatchString(l.Text) && l.Time >= s.baselineEnd || !s.baselineShapes[l.shape]:
+		case isNew, isWarning && l.Time >= s.baselineEnd:
 			l.rank = rankNewOrWarning
 		}
 	}
@@ -196,9 +205,11 @@ func shapeOf(line []byte) (hash uint64) {
 		if i < len(line) {
 			c = line[i]
 		}
-		isDigit, isLetter := '0' <= c && c <= '9', 'a' <= c|0x20 && c|0x20 <= 'z' || c >= utf8.RuneSelf
+		isDigit := '0' <= c && c <= '9'
+		isLetter := 'a' <= c && c <= 'z' || 'A' <= c && c <= 'Z' || c >= utf8.RuneSelf
 		if isDigit || isLetter || c == '.' || c == '_' {
-			word, hasDigit = (word^uint64(c))*prime, hasDigit || isDigit
+			word = (word ^ uint64(c)) * prime
+			hasDigit = hasDigit || isDigit
 			continue
 		}
 		if !hasDigit && word != 0 {

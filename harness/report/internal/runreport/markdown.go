@@ -70,7 +70,8 @@ func (r *Report) markdownFinding(b *markdown) {
 		r.markdownReplay(b)
 		return
 	}
-	f, e := fs[0].finding, r.evidenceOf(fs[0].finding)
+	f := fs[0].finding
+	e := r.evidenceOf(f)
 	fmt.Fprintf(b, "# %s: %s\n\nraftcheck found this in a run of %s.\n", VerdictWord(r),
 		render.CodeSpan(f.titledSummary()), render.CodeSpan(r.describeRun()))
 	r.markdownReplay(b)

@@ -83,7 +83,9 @@ func newPage(r *Report) *page {
 		Pictures: r.pictures, OmittedFaults: max(len(r.Faults)-maxPageFaults, 0),
 	}
 	p.addFindings(r)
-	p.Header, p.ShownFailures, p.Groups = p.header(), r.shownFailures(), p.groups()
+	p.Header = p.header()
+	p.ShownFailures = r.shownFailures()
+	p.Groups = p.groups()
 	if OutcomeOf(r) == failure.Invalid {
 		for _, row := range p.rowsWithVerdict(sortedByCause(r.Properties), check.Invalid) {
 			collect.FindOrAdd(&p.Violated, row, func(o pageRow) bool {
@@ -126,12 +128,12 @@ func (p *page) addFindings(r *Report) {
 	p.OmittedFindings = max(len(fs)-maxPageFindings, 0)
 	for i, f := range fs[:min(len(fs), maxPageFindings)] {
 		pf := pageFinding{finding: f, OmittedOpLinks: max(len(f.Ops)-maxOpLinks, 0),
-			Evidence: r.evidenceOf(f)}
-		pf.HasProof, pf.Paragraphs = len(r.proofOf(f)) > 0, paragraphsOf(f)
+			Evidence: r.evidenceOf(f), HasProof: len(r.proofOf(f)) > 0, Paragraphs: paragraphsOf(f)}
 		if i == 0 {
 			pf.IsHeadline = f.breaksPromise && OutcomeOf(r) == failure.Invalid
 			pf.ActiveFaults = r.describeActiveFaults(f)
-			pf.HasChart, pf.Log = f.isOutage() && len(r.series) > 0, newPageLog(r.mergedLog, f)
+			pf.HasChart = f.isOutage() && len(r.series) > 0
+			pf.Log = newPageLog(r.mergedLog, f)
 		}
 		if i == 0 || f.IsIndependent() && f.leads.Known == "" {
 			p.OpenFindings = i + 1

@@ -39,9 +39,10 @@ func newPageLog(m *mergedLog, f finding) *pageLog {
 		if l.Node != "" {
 			row.Line = logrecord.Parse(l.Text)
 			// If the quoted line was not found by its line number, find it by its text.
-			row.Quoted = l.quoted ||
-				m.quoteTime == 0 && quote != "" && l.Node == f.Node && strings.Contains(l.Text, quote)
-			p.Nodes, p.Quoted = append(p.Nodes, l.Node), p.Quoted || row.Quoted
+			hasQuote := quote != "" && l.Node == f.Node && strings.Contains(l.Text, quote)
+			row.Quoted = l.quoted || m.quoteTime == 0 && hasQuote
+			p.Quoted = p.Quoted || row.Quoted
+			p.Nodes = append(p.Nodes, l.Node)
 		}
 		p.Rows = append(p.Rows, row)
 	}

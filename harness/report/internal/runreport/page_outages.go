@@ -95,8 +95,9 @@ func (r *Report) chartedFindings() []finding {
 // differ by up to the limit.
 func (r *Report) repeatsOutage(part, whole finding) bool {
 	p, w := part.Outage, whole.Outage
-	if p == nil || w == nil || p.Scope == cause.ClusterScope || w.Scope != cause.ClusterScope ||
-		part.Group != whole.Group || !whole.breaksPromise {
+	isPartial := p != nil && p.Scope != cause.ClusterScope
+	isClusterWide := w != nil && w.Scope == cause.ClusterScope
+	if !isPartial || !isClusterWide || part.Group != whole.Group || !whole.breaksPromise {
 		return false
 	}
 	hasOtherFunctions := len(p.Functions) == 0 && len(w.Functions) > 0 ||
@@ -134,7 +135,8 @@ func (r *Report) exemptOutageBars() (bars []bar) {
 	for _, o := range r.unprovedOutages(check.Availability{}) {
 		var names, reasons []string
 		for _, e := range o.Exemptions {
-			names, reasons = collect.AppendUnique(names, e.Name), append(reasons, e.Reason)
+			names = collect.AppendUnique(names, e.Name)
+			reasons = append(reasons, e.Reason)
 		}
 		text := fmt.Sprintf("%s%s: %s", o.Verdict, topology.InGroup(o.Group), render.List(names))
 		b := newBar("exempt", text, fmt.Sprintf("outage of %s (%s),", o.Scope, text), o.Gap.From,
@@ -168,7 +170,8 @@ func (r *Report) partialOutageBars() (bars []bar) {
 		g := collect.FindOrAdd(&groups, group{Span: o.Gap, exemption: name}, func(g group) bool {
 			return g.exemption == name && o.Gap.From <= g.To
 		})
-		g.To, g.places = max(g.To, o.Gap.To), append(g.places, cmp.Or(o.Node, o.Key, "cluster"))
+		g.To = max(g.To, o.Gap.To)
+		g.places = append(g.places, cmp.Or(o.Node, o.Key, "cluster"))
 	}
 	for _, g := range groups {
 		text := fmt.Sprintf("%s (%s)", g.exemption, render.List(collect.Distinct(g.places)))

@@ -30,7 +30,8 @@ func columnsOf(responses []check.Response) (columns []responseColumn) {
 	longest := 0
 	for _, r := range responses {
 		lines := strings.Split(r.Text, "\n")
-		all, longest = append(all, lines), max(longest, len(lines))
+		all = append(all, lines)
+		longest = max(longest, len(lines))
 	}
 	differs := func(line int) bool {
 		for _, lines := range all {

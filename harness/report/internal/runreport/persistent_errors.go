@@ -44,8 +44,8 @@ func (s *errorSeries) isPersistent(t *timeline.Timeline) bool {
 	span := timeline.Interval{From: s.Time, To: s.last}
 	// Correct stores warn about slow requests and late heartbeats for as long as they lack CPU time.
 	mayBeLoad := s.level == logrecord.Warn && t.BusyTime(span) > span.Length()/3
-	return span.Length() >= errorsSettle && !mayBeLoad &&
-		s.processEnd-s.last <= max(errorsStop, 2*s.longestGap)
+	hasStopped := s.processEnd-s.last > max(errorsStop, 2*s.longestGap)
+	return span.Length() >= errorsSettle && !mayBeLoad && !hasStopped
 }
 
 // persistentErrors returns the errors that no node logged before the first fault, and that some
@@ -63,13 +63,17 @@ func (r *Report) persistentErrors(
 	for _, node := range t.Nodes {
 		states[node] = t.States(node)
 	}
-	usual, series := map[string]bool{}, map[string]*errorSeries{}
+	usual := map[string]bool{} // the messages before the first fault
+	series := map[string]*errorSeries{}
 	for _, node := range t.Nodes {
 		reader := logrecord.Reader{Loggers: true}
 		for at, raw := range r.timedLines(dir, node) {
+			if at > workEnd || bytes.HasPrefix(raw, []byte(raftevent.TracePrefix)) {
+				continue
+			}
 			isBeforeFaults := at < t.Faults[0].Asked
-			if bytes.HasPrefix(raw, []byte(raftevent.TracePrefix)) || at > workEnd ||
-				!isBeforeFaults && !t.IsUndisturbed(node, timeline.Interval{From: at - errorsSettle, To: at}) {
+			justBefore := timeline.Interval{From: at - errorsSettle, To: at}
+			if !isBeforeFaults && !t.IsUndisturbed(node, justBefore) {
 				continue
 			}
 			record := reader.Next(raw)
@@ -78,16 +82,20 @@ func (r *Report) persistentErrors(
 			}
 			line := record.Message
 			lastAbsence := absenceBehind(states, node, line, at)
-			if !isBeforeFaults && lastAbsence > 0 && at-lastAbsence < errorsStop {
+			peerWasJustAbsent := lastAbsence > 0 && at-lastAbsence < errorsStop
+			if !isBeforeFaults && peerWasJustAbsent {
 				continue
 			}
-			message, end := cause.Stable(line, t.Nodes...), min(t.ProcessEnd(node, at), workEnd)
+			message := cause.Stable(line, t.Nodes...)
+			end := min(t.ProcessEnd(node, at), workEnd)
 			// After each absence of a peer, an error about it must prove again that it persists.
 			key := fmt.Sprint(node, end, message, lastAbsence)
 			switch s := series[key]; {
 			case s != nil:
-				s.Count, s.last, s.longestGap = s.Count+1, at, max(s.longestGap, at-s.last)
-			case len(series)+len(usual) >= maxErrorMessages:
+				s.Count++
+				s.longestGap = max(s.longestGap, at-s.last)
+				s.last = at
+			case len(series)+len(usual) >= maxErrorMessages: // follow no further messages
 			case isBeforeFaults:
 				usual[message] = true
 			default:
@@ -98,7 +106,8 @@ func (r *Report) persistentErrors(
 	}
 	for _, key := range collect.SortedKeys(series) {
 		if s := series[key]; s.isPersistent(t) && !usual[s.Message] {
-			s.Example, s.Alarm = cause.Readable(s.firstLine), alarmFor(s.firstLine, s.Message)
+			s.Example = cause.Readable(s.firstLine)
+			s.Alarm = alarmFor(s.firstLine, s.Message)
 			found.Add(s.Notice)
 		}
 	}
@@ -109,9 +118,11 @@ func (r *Report) persistentErrors(
 // isError reports whether the record of a line has the level of a warning or above; stores such as
 // etcd log most errors as warnings. Alarms, and lines that the system file ignores, do not count.
 func isError(r *logrecord.Record, line []byte, patterns *logalarm.Set) bool {
-	return r != nil && r.Message != "" && r.Level != "" &&
-		(r.Kind == logrecord.Logged || r.Kind == logrecord.LastWords) &&
-		!patterns.Ignores(line) && patterns.Find(line).Pattern == nil
+	if r == nil || r.Message == "" || r.Level == "" {
+		return false
+	}
+	isLogged := r.Kind == logrecord.Logged || r.Kind == logrecord.LastWords
+	return isLogged && !patterns.Ignores(line) && patterns.Find(line).Pattern == nil
 }
 
 var (
@@ -122,9 +133,9 @@ var (
 	nodeName = regexp.MustCompile(`\w+`)
 )
 
-// absenceBehind returns until when a peer was last down, cut off or removed, if that may explain a
-// line that a node logged at the given time, and otherwise 0. A line that names peers is about
-// those; any other line must be about a connection or a vote.
+// absenceBehind returns the end of the latest absence of a peer that may explain a line that a node
+// logged at the given time, or 0. A peer is absent while it is down, cut off or removed. A line
+// that names peers is about those; any other line must be about a connection or a vote.
 func absenceBehind(
 	states map[string][]timeline.Span, node, line string, at time.Duration,
 ) (last time.Duration) {
@@ -157,7 +168,8 @@ func alarmFor(line, message string) string {
 	longest := ""
 	for _, phrase := range phraseOfWords.FindAllString(message, -1) {
 		if _, rest, ok := strings.Cut(line, phrase); ok {
-			phrases, line = append(phrases, phrase), rest
+			phrases = append(phrases, phrase)
+			line = rest
 			if len(phrase) > len(longest) {
 				longest = phrase
 			}

@@ -230,11 +230,13 @@ func Build(in Input) *Report {
 	r.primaries = nodes.Primaries()
 	r.addLeaders(h, nodes)
 	r.nodeLanes = append(groupByKind(nodeLanes(r, nodes), r.Run.Kinds), groupLanes(r, h)...)
-	r.Usage, r.Phases = readUsage(in.Dir, r.Run.Concurrency), readPhases(in.Dir)
+	r.Usage = readUsage(in.Dir, r.Run.Concurrency)
+	r.Phases = readPhases(in.Dir)
 	r.addTimesOfQuotes(in.Dir)
 	r.listFailures(&in, r.locator(h, nodes.Exits))
 	for _, f := range r.findings() {
-		if f.breaksPromise && len(r.Moments) < maxExcerpts && (len(f.Ops) > 0 || f.Time > 0) {
+		hasOpsOrTime := len(f.Ops) > 0 || f.Time > 0
+		if f.breaksPromise && hasOpsOrTime && len(r.Moments) < maxExcerpts {
 			r.Moments = append(r.Moments, newExcerpt(h, calls, f))
 		}
 	}

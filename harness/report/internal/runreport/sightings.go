@@ -9,6 +9,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/internal/timeline"
 	"github.com/raftcheck/raftcheck/internal/finding/cause"
+	"github.com/raftcheck/raftcheck/internal/stdext/collect"
 	"github.com/raftcheck/raftcheck/internal/triage/failure"
 )
 
@@ -24,7 +25,8 @@ type logPosition struct {
 // addTimesOfQuotes sets [check.LogQuote.Time] for the log lines that findings cite, as far as the
 // logs tell. It copies the findings, which belong to the caller of [Build].
 func (r *Report) addTimesOfQuotes(dir fs.FS) {
-	quotes, lastLine := map[logPosition][]*check.LogQuote{}, map[string]int{}
+	quotes := map[logPosition][]*check.LogQuote{}
+	lastLine := map[string]int{} // by node
 	for i := range r.Properties {
 		row := &r.Properties[i]
 		row.Findings = slices.Clone(row.Findings)
@@ -64,7 +66,8 @@ func (r *Report) locator(h *history.History, exits []timeline.Exit) failure.Loca
 		for _, index := range f.Ops {
 			if index >= 0 && index < int64(h.Ops.Len()) {
 				op := h.Ops.At(int(index))
-				s.From, nodes = min(s.From, op.Time), append(nodes, op.Node, op.ServedBy)
+				s.From = min(s.From, op.Time)
+				nodes = append(nodes, op.Node, op.ServedBy)
 				keys = append(keys, op.Key)
 			}
 		}
@@ -77,7 +80,8 @@ func (r *Report) locator(h *history.History, exits []timeline.Exit) failure.Loca
 		if checker == reexecutionChecker { // the log may have changed since the operation
 			s.To = h.Ops.End()
 		}
-		if s.Nodes, s.Keys = distinct(nodes), distinct(keys); len(s.Nodes) == 0 {
+		s.Nodes, s.Keys = collect.Distinct(nodes), collect.Distinct(keys)
+		if len(s.Nodes) == 0 {
 			s.Nodes = r.Run.Nodes
 		}
 		// Nodes start on crash states after the run, and without their peers.
@@ -93,10 +97,4 @@ func backAfter(exits []timeline.Exit, node string, at time.Duration) time.Durati
 		}
 	}
 	return 0
-}
-
-// distinct returns the distinct names in order, except for the empty name.
-func distinct(names []string) []string {
-	slices.Sort(names)
-	return slices.DeleteFunc(slices.Compact(names), func(name string) bool { return name == "" })
 }

@@ -69,7 +69,8 @@ func countMemberChanges(h *history.History) (n int) {
 		}
 		slices.Sort(record.Members)
 		if !slices.Equal(record.Members, lastMembers) {
-			n, lastMembers = n+1, record.Members
+			n++
+			lastMembers = record.Members
 		}
 	}
 	return n

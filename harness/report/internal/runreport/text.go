@@ -146,7 +146,8 @@ func (t *textWriter) promiseTable(rows []check.Result) {
 		}
 		details := phrase.Wrap(render.ForTerminal(text), t.proseWidth-14-width)
 		n := max(len(promise), len(details), 1)
-		promise, details = append(promise, make([]string, n)...), append(details, make([]string, n)...)
+		promise = append(promise, make([]string, n-len(promise))...)
+		details = append(details, make([]string, n-len(details))...)
 		for i := range n {
 			t.linef("  %s  %-*s  %s", verdict, width, promise[i], details[i])
 			verdict = strings.Repeat(" ", 8)

@@ -90,8 +90,8 @@ func (r *Report) advice() string {
 	if text := r.redirectAdvice(); text != "" {
 		return text
 	}
-	if r.Verdict == check.Invalid &&
-		slices.ContainsFunc(r.Faults, func(f Fault) bool { return f.SyncfsUnseen }) {
+	syncfsUnseen := slices.ContainsFunc(r.Faults, func(f Fault) bool { return f.SyncfsUnseen })
+	if r.Verdict == check.Invalid && syncfsUnseen {
 		return "On this machine raftcheck cannot see calls of sync and syncfs; " +
 			"see docs/reference/FAULTS.md. If the store relies on them, a power failure discarded " +
 			"data that it had synced, and the finding is not a bug in the store."
@@ -111,10 +111,8 @@ func (r *Report) advice() string {
 // checker found an outage. That finding may be about a much longer outage of one function or one
 // node, and the two durations would seem to contradict each other.
 func (r *Report) describeLongestOutage() string {
-	u := r.Figures.Unavailable
-	if u.Length() == 0 || slices.ContainsFunc(r.findings(), func(f finding) bool {
-		return cause.IsOutage(f.Class)
-	}) {
+	isOutage := func(f finding) bool { return cause.IsOutage(f.Class) }
+	if r.Figures.Unavailable.Length() == 0 || slices.ContainsFunc(r.findings(), isOutage) {
 		return ""
 	}
 	return "longest: " + r.Figures.longestOutage()
@@ -180,16 +178,20 @@ func (t *textWriter) reasons(r *Report) {
 func countPromises(rows []check.Result) string {
 	words := []struct {
 		validity check.Validity
+		waived   bool
 		word     string
 	}{
-		{check.Invalid, "BROKEN"}, {check.Unknown, "undecided"}, {check.Valid, "kept"},
-		{check.NotObservable, "waived"}, {check.NotObservable, "not observable"},
+		{check.Invalid, false, "BROKEN"},
+		{check.Unknown, false, "undecided"},
+		{check.Valid, false, "kept"},
+		{check.NotObservable, true, "waived"},
+		{check.NotObservable, false, "not observable"},
 	}
 	var parts []string
 	for _, w := range words {
 		n := 0
 		for _, row := range rows {
-			if row.Validity == w.validity && (row.Waived != "") == (w.word == "waived") {
+			if waived := row.Waived != ""; row.Validity == w.validity && waived == w.waived {
 				n++
 			}
 		}
