@@ -46,8 +46,8 @@ func (s *System) newAttachedCluster() *attachspec.Cluster {
 	}
 	for action, command := range commands {
 		c.Commands[action] = func(call attachspec.Call) ([]string, error) {
-			data, peer := s.layout.commandData(sut.Node{ID: call.Node}),
-				s.layout.nodeOf(sut.Node{ID: call.Peer}, all)
+			data := s.layout.commandData(sut.Node{ID: call.Node})
+			peer := s.layout.nodeOf(sut.Node{ID: call.Peer}, all)
 			argv, err := tmpl.RenderArgs(command, sysfile.CommandData(call, data, peer))
 			if err == nil && len(argv) == 0 {
 				err = command[0].From.Wrong(sysfile.ErrNoCommand)
@@ -82,9 +82,10 @@ func (s *System) checkAttachCommands() error {
 
 // mayShowSecret reports whether a template uses a secret option, or all options at once.
 func (s *System) mayShowSecret(t tmpl.Text) bool {
+	used := t.UsedOptions()
+	usesAll := t.Template != nil && strings.Count(t.Root.String(), ".Options") > len(used)
 	for name := range s.Secrets() {
-		if used := t.UsedOptions(); slices.Contains(used, name) ||
-			t.Template != nil && strings.Count(t.Root.String(), ".Options") > len(used) {
+		if usesAll || slices.Contains(used, name) {
 			return true
 		}
 	}

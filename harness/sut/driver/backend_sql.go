@@ -23,7 +23,8 @@ type sqlBackend struct {
 
 func newSQLBackend(requests *requestBackend) *sqlBackend {
 	if sc := requests.scope; sc.prefix != "" {
-		requests.sql, sc.description = requests.sql.WithTable(sc.table()), "the table "+sc.table()
+		requests.sql = requests.sql.WithTable(sc.table())
+		sc.description = "the table " + sc.table()
 	}
 	return &sqlBackend{requestBackend: requests}
 }

@@ -142,7 +142,8 @@ func (c *client) version(o outcome) (uint64, error) {
 // value returns the value of a key that was found. Unless needsVersion is set, the outcome may lack
 // a version.
 func (c *client) value(o outcome, needsVersion bool) (v sut.Value, err error) {
-	if v.Data, err = o.result("value"); err == nil && (needsVersion || o.has("version")) {
+	v.Data, err = o.result("value")
+	if err == nil && (needsVersion || o.has("version")) {
 		v.Version, err = c.version(o)
 	}
 	v.Present = err == nil

@@ -83,9 +83,9 @@ func (c *requestCaller) callAPI(ctx context.Context, call apiCall) (r apiRespons
 	c.recordLeaderHint(resp, err)
 	r.status, r.refused, r.body = resp.Status, meaning == sysfile.MeansRefused, resp.document
 	if op := call.request; op.Protocol() == sysfile.HTTP && len(op.Before) == 0 {
+		headers := slices.AppendSeq(slices.Collect(maps.Keys(c.spec.Headers)), maps.Keys(op.Headers))
 		r.http = &api.HTTP{Port: cmp.Or(op.Port, c.spec.PortOf(c.nodeData.Node)), Type: op.Type,
-			TLS: c.spec.TLS != nil && !op.Plaintext, Headers: collect.Distinct(slices.Concat(
-				slices.Collect(maps.Keys(c.spec.Headers)), slices.Collect(maps.Keys(op.Headers))))}
+			TLS: c.spec.TLS != nil && !op.Plaintext, Headers: collect.Distinct(headers)}
 	}
 	return r, err
 }

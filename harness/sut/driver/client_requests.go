@@ -26,7 +26,8 @@ func (c *requestCaller) Leader() sut.NodeID { return c.leader }
 func (c *requestCaller) call(
 	ctx context.Context, op sysfile.Operation, req tmpl.RequestData,
 ) (outcome, error) {
-	req.ReadOnly, req.DataArguments = op.ReadOnly, dataArguments("", op.Name)
+	req.ReadOnly = op.ReadOnly
+	req.DataArguments = dataArguments("", op.Name)
 	return c.callRequest(ctx, op.Name, op.Request, req)
 }
 
@@ -64,7 +65,7 @@ func (c *requestCaller) recordLeaderHint(resp response, err error) {
 func failedCAS(cas *sysfile.OperationSpec, resp response) outcome {
 	o := templateOutcome{response: resp, meaning: sysfile.MeansMismatch}
 	switch {
-	case resp.valueErr != nil:
+	case resp.valueErr != nil: // there is no value to extract
 	case resp.request == &cas.OpSpec:
 		o.templates = cas.Templates()
 	default:
@@ -86,16 +87,16 @@ func (c *requestCaller) Do(
 	op := known[slices.Index(sysfile.OperationNames(known), f)]
 	req := tmpl.RequestData{Key: key, Value: string(value), ReadOnly: op.ReadOnly,
 		DataArguments: dataArguments(workload, f)}
-	// The argument of a lease operation is either a grant or the ID of a lease.
 	var g grant
 	switch {
 	case workload == sysfile.LogWorkload && op.ReadOnly:
 		req.Offset, _ = parseInt(req.Value) // the workload sends an integer
-	case workload != "lease":
-	case json.Unmarshal(value, &g) == nil:
-		req.Arguments = tmpl.TTLArguments(time.Duration(g.Millis) * time.Millisecond)
-	case json.Unmarshal(value, &g.ID) == nil:
-		req.Lease = g.ID
+	case workload == "lease": // the argument is either a grant or the ID of a lease
+		if json.Unmarshal(value, &g) == nil {
+			req.Arguments = tmpl.TTLArguments(time.Duration(g.Millis) * time.Millisecond)
+		} else if json.Unmarshal(value, &g.ID) == nil {
+			req.Lease = g.ID
+		}
 	}
 	o, err := c.callRequest(ctx, op.Name, &request, req)
 	switch {
@@ -127,14 +128,20 @@ func logResult(o outcome) (json.RawMessage, error) {
 		return nil, nil
 	}
 	items, err := o.items()
-	entries := make([][2]any, len(items))
-	for i := 0; err == nil && i < len(items); i++ {
-		if entries[i][0], err = parseResult(items[i], "offset", parseInt); err == nil {
-			entries[i][1], err = items[i].result("value")
-		}
-	}
 	if err != nil {
 		return nil, err
+	}
+	entries := make([][2]any, len(items))
+	for i, item := range items {
+		offset, err := parseResult(item, "offset", parseInt)
+		if err != nil {
+			return nil, err
+		}
+		message, err := item.result("value")
+		if err != nil {
+			return nil, err
+		}
+		entries[i] = [2]any{offset, message}
 	}
 	return json.Marshal(entries)
 }

@@ -89,12 +89,14 @@ func (s *scope) withGroupOf(ctx context.Context, key string) (context.Context, e
 }
 
 // checkGroups tries the rule for groups on typical keys.
-func (s *scope) checkGroups() (err error) {
+func (s *scope) checkGroups() error {
 	const sampleKeys = 100
-	for i := 0; i < sampleKeys && err == nil && s.spec.Groups != nil; i++ {
-		_, err = s.groupOf(fmt.Sprint("k", i))
+	for i := range sampleKeys {
+		if _, err := s.groupOf(fmt.Sprint("k", i)); err != nil {
+			return err
+		}
 	}
-	return err
+	return nil
 }
 
 // groupMembers converts a store's list of the members of a group to [sut.Status.Members].

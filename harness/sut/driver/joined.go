@@ -38,7 +38,8 @@ func (m *monitor) hasNotJoined(ctx context.Context, n sut.Node, leader sut.NodeI
 // with which raftcheck has started a single Raft group. In a trace, the write would have no client.
 func (m *monitor) canProveJoining(n tmpl.Node) bool {
 	s := m.spec
-	return slices.Contains(s.Client.Abilities, sut.AbleKV) && s.Serves != sysfile.OnlyLeader &&
-		!s.Client.ReportsAccess && !s.IsSharded() && !s.Trace && s.Attach == nil &&
-		n.Number <= m.setup.initialNodes
+	followersServeReads := slices.Contains(s.Client.Abilities, sut.AbleKV) &&
+		s.Serves != sysfile.OnlyLeader && !s.Client.ReportsAccess
+	isInitialNode := s.Attach == nil && n.Number <= m.setup.initialNodes
+	return followersServeReads && isInitialNode && !s.IsSharded() && !s.Trace
 }

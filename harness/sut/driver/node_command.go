@@ -35,8 +35,6 @@ func (l *layout) commandAt(data tmpl.NodeData, node sysfile.NodeSpec) (c sut.Com
 		}
 	}
 	var errs [6]error
-	c.FirstArgs, errs[5] = tmpl.RenderArgs(node.FirstArgs, data)
-	c.DataDir, errs[4] = l.dataDirOf(data)
 	c.Entrypoint, errs[0] = tmpl.RenderArgs(node.Entrypoint, data)
 	c.Args, errs[1] = tmpl.RenderArgs(node.Args, data)
 	c.Env, errs[2] = tmpl.RenderMap(node.Env, data)
@@ -46,6 +44,8 @@ func (l *layout) commandAt(data tmpl.NodeData, node sysfile.NodeSpec) (c sut.Com
 	if len(node.Files) > 0 {
 		c.Files, errs[3] = tmpl.RenderMap(node.Files, data)
 	}
+	c.DataDir, errs[4] = l.dataDirOf(data)
+	c.FirstArgs, errs[5] = tmpl.RenderArgs(node.FirstArgs, data)
 	return c, errors.Join(errs[:]...)
 }
 
@@ -92,7 +92,7 @@ func (l *layout) joinCommand(self sut.Node, members, all []sut.Node) (sut.Comman
 // existing ones. ok is false if there is no service, for example without a Compose file.
 func (l *layout) serviceOf(n tmpl.Node) (service deploy.Service, ok bool) {
 	switch d := l.deployment; {
-	case d == nil || n.Number < 1:
+	case d == nil || n.Number < 1: // there is no service
 	case n.Number <= len(d.Nodes):
 		return d.Nodes[n.Number-1], true
 	case l.spec.Members != nil:

@@ -134,7 +134,8 @@ func (c prefixCaller) call(
 func addPrefix(req *tmpl.RequestData, prefix string, op sysfile.Operation) (written []string) {
 	arguments := dataArguments("", op.Name)
 	if slices.Contains(arguments, argKey) || req.Key != "" {
-		written, req.Key = append(written, req.Key), prefix+req.Key
+		written = append(written, req.Key)
+		req.Key = prefix + req.Key
 	}
 	if slices.Contains(arguments, argPrefix) || req.Prefix != "" { // an empty prefix means all keys
 		req.Prefix = prefix + req.Prefix

@@ -53,13 +53,14 @@ func (g prefixGuard) check(r outgoingRequest) error {
 	for i, argument := range g.arguments {
 		carried, err := g.trace(r, parts, argument)
 		g.sent[argument] = g.sent[argument] || carried
+		isFinal := r.OpSpec == g.op
 		switch {
 		case err != nil:
 			return r.From.Errorf("%v; send the whole key in that field or remove the field, %s", err,
 				danger)
-		case r.OpSpec == g.op && !g.sent[argument]:
+		case isFinal && !g.sent[argument]:
 			return r.From.Errorf("the request must use %s, %s", argument, danger)
-		case r.OpSpec != g.op && i == 0 && !carried && !r.Prepares:
+		case !isFinal && i == 0 && !carried && !r.Prepares:
 			return r.From.Errorf(`the request must use %s (or "prepares: true", if it changes no `+
 				"data), %s", argument, danger)
 		}
@@ -119,7 +120,8 @@ func (g prefixGuard) findUnprefixed(text, other string) (field string, found boo
 	fields, others := g.fieldsOf(text), g.fieldsOf(other)
 	for i := range max(len(fields), len(others)) {
 		fields, others = append(fields, ""), append(others, "") // so that both have the index i
-		a, b, same := fields[i], others[i], 0
+		a, b := fields[i], others[i]
+		same := 0 // the length of their common beginning
 		for same < min(len(a), len(b)) && a[same] == b[same] {
 			same++
 		}
@@ -206,7 +208,8 @@ func renderParts(s *sysfile.Spec, r outgoingRequest) (parts []string, ok bool) {
 	ok = true
 	for _, t := range templates {
 		part, err := t.Render(r.data)
-		parts, ok = append(parts, part), ok && err == nil
+		parts = append(parts, part)
+		ok = ok && err == nil
 	}
 	path, query, _ := strings.Cut(parts[0], "?")
 	return append([]string{path, query}, parts[1:]...), ok

@@ -113,8 +113,8 @@ func (c *requestConn) endpoint(
 	if c.spec.TLS != nil && !r.Plaintext {
 		data := c.nodeData
 		data.Node = n
-		endpoint.TLS, endpoint.CA, endpoint.SkipVerify = true, c.requests.ca,
-			c.spec.AcceptsAnyCertificate()
+		endpoint.TLS, endpoint.CA = true, c.requests.ca
+		endpoint.SkipVerify = c.spec.AcceptsAnyCertificate()
 		endpoint.ServerName, err = c.spec.TLS.ServerName.Render(data)
 	}
 	return endpoint, err

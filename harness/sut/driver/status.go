@@ -68,7 +68,7 @@ func (m *monitor) nodeStatus(
 	kind := m.spec.KindOf(self)
 	err := m.setup.initialise(ctx, n)
 	switch {
-	case err != nil:
+	case err != nil: // handled below
 	case m.spec.HasStatus(kind):
 		st, err = m.source.status(ctx, n, kind)
 	case !m.spec.ChecksOnlyPort(kind):
@@ -99,7 +99,8 @@ func (m *monitor) nodeStatus(
 		st.Role = topology.RoleByAccess(st.Access)
 	}
 	complete := m.completeStatus(st, kind.Status, sut.GroupFrom(ctx))
-	return complete, st.Leader == "" && complete.Leader != "" && complete.Leader != n.ID, nil
+	isLeaderAssumed = st.Leader == "" && complete.Leader != "" && complete.Leader != n.ID
+	return complete, isLeaderAssumed, nil
 }
 
 // checkPort returns an error if n does not accept a connection on port. Port 0 is not checked.

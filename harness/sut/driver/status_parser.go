@@ -40,7 +40,8 @@ func (p *statusParser) number(field, text string) uint64 {
 // finish returns st with the names of the fields that could not be parsed.
 func (p *statusParser) finish(st sut.Status) sut.Status {
 	st.Unparsed = strings.Join(p.unparsed, ", ")
-	if st.Unparsed != "" && st.Applied == 0 && !strings.Contains(st.Digest, " at ") {
+	digestNamesState := strings.Contains(st.Digest, " at ") // see [sut.Status.Digest]
+	if st.Unparsed != "" && st.Applied == 0 && !digestNamesState {
 		st.Digest = "" // it would be compared with the digests of empty logs
 	}
 	return st

@@ -74,7 +74,8 @@ func New(ref sut.Ref) (*System, error) {
 		return nil, err
 	}
 	s.chooseBackend()
-	s.monitor, s.members = newMonitor(s.requests, s.backend), membership{l, s.backend}
+	s.monitor = newMonitor(s.requests, s.backend)
+	s.members = membership{l, s.backend}
 	if spec.Compose == nil { // otherwise ReadCompose checks them
 		if err := s.checkNodes(); err != nil {
 			return nil, err
