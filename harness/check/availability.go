@@ -45,7 +45,8 @@ func (Availability) Check(ctx context.Context, in *Input) Result {
 	exemptions := map[string]int{}
 	var notes []string
 	for _, group := range groups {
-		exemptions[group[0].Decisive().Name], notes = len(group), append(notes, describeGroup(group))
+		exemptions[group[0].Decisive().Name] = len(group)
+		notes = append(notes, describeGroup(group))
 	}
 	res := Result{Property: property, Validity: Valid, Notes: notes,
 		Summary: fmt.Sprintf("checked for %d %% of the time, with a limit of %.1f s",
@@ -53,7 +54,10 @@ func (Availability) Check(ctx context.Context, in *Input) Result {
 		Details: encodeDetails(map[string]any{"longest_ns": longest.Length(), "from_ns": longest.From,
 			"checked_ns": checkedTime, "worked_ns": workTime, "exemptions": exemptions,
 			"examples": examplesOf(groups)})}
-	switch proved := withVerdict(all, outage.Proved); {
+	proved := withVerdict(all, outage.Proved)
+	neverWrote := len(proved) > 0 && run.OwesFirstWrite() && proved[0].Access != servicelevel.Reads
+	alwaysExempt := checkedTime == 0 && workTime > 0
+	switch {
 	case in.Promises.Attached.IsPassive():
 		metrics := res.Details
 		res = passiveAvailability(in, all)
@@ -62,7 +66,7 @@ func (Availability) Check(ctx context.Context, in *Input) Result {
 		res.Validity, res.Summary = NotObservable, "not checked, since there is no limit"
 		res.Reason = fmt.Sprintf("no limit on outages was set: longest outage: %.3f s, at %s",
 			longest.Length().Seconds(), phrase.Time(longest.From))
-	case len(proved) > 0 && run.OwesFirstWrite() && proved[0].Access != servicelevel.Reads:
+	case neverWrote:
 		res.Findings = []Finding{noWriteFinding(in, &proved[0])}
 	case len(proved) > 0:
 		threads := endedThreads(ctx, in, in.Promises.Nodes...)
@@ -72,7 +76,7 @@ func (Availability) Check(ctx context.Context, in *Input) Result {
 	case len(unproved) > 0 && unproved[0].Verdict == outage.Undecided:
 		why := outageUndecided(&unproved[0])
 		res.Validity, res.Reason, res.Code = Unknown, why.Text, why.Code
-	case len(run.Requests) == 0 || checkedTime == 0 && workTime > 0:
+	case len(run.Requests) == 0 || alwaysExempt:
 		res.Validity, res.Reason = NotObservable, "no operation ran while a majority could communicate"
 	}
 	if len(res.Findings) > 0 {
@@ -110,7 +114,8 @@ func describeMissedFailover(in *Input, during interval) string {
 	var faulty []string
 	t := in.timeline()
 	for _, node := range t.Nodes {
-		kind, s := in.Promises.Kinds.Of(node), t.At(node, during.From+during.Length()/2)
+		kind := in.Promises.Kinds.Of(node)
+		s := t.At(node, during.From+during.Length()/2)
 		if hasFault := s.Cause >= 0; hasFault && (!kind.Votes || t.IsBehindGateways()) {
 			faulty = append(faulty, fmt.Sprintf("%s (%s, %s)", node, kind.Name, s.State))
 		}

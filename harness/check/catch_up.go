@@ -24,7 +24,9 @@ func stuckMembers(ctx context.Context, in *Input) (found []Finding, undecided re
 	}
 	t, limit := in.timeline(), timing.StallLimit(in.Promises.RecoveryLimit)
 	for _, o := range timeline.Observed(in.History, timeline.Behind) {
-		node, from, to := o.Op.Node, max(o.Since, t.Healed()+t.BootTime()), o.Op.Time
+		node := o.Op.Node
+		from, to := max(o.Since, t.Healed()+t.BootTime()), o.Op.Time
+		stalled := interval{From: from, To: to}
 		switch {
 		case t.EndedSince(node, t.Healed()): // NodeHealth reports the exit
 		case slices.Contains(undecidedVoters(in), node): // the node may have been removed
@@ -32,7 +34,7 @@ func stuckMembers(ctx context.Context, in *Input) (found []Finding, undecided re
 			undecided = stillCatchingUp(o)
 		// A node that mostly waited for an overloaded machine had no chance to catch up.
 		case in.HadBusyMachine(from, to):
-			undecided = stalledOnBusyMachine(t, node, interval{From: from, To: to})
+			undecided = stalledOnBusyMachine(t, node, stalled)
 		default:
 			f := Finding{Class: string(class.NoProgress), Node: node, Time: o.Since, Until: to,
 				Outage: &Outage{Scope: cause.NodeScope, From: o.Since, To: to, Limit: limit}}
@@ -40,7 +42,6 @@ func stuckMembers(ctx context.Context, in *Input) (found []Finding, undecided re
 				"fault active, while %s reached %d.\nIt applied nothing from %s to %s.", node, o.Index,
 				roundSeconds(to-from), o.Ahead, o.AheadIndex, phrase.Time(o.Since), phrase.Time(to)) +
 				describeLastFault(in, node, from+1, false) + describeUnrestartedNodes(in, from)
-			stalled := interval{From: from, To: to}
 			f.addState(in.outages().Diagnose(servicelevel.Scope{Node: node}, stalled, limit))
 			f.addThreads(endedThreads(ctx, in, node))
 			found = append(found, f)

@@ -63,17 +63,7 @@ func (c Coverage) Check(_ context.Context, in *Input) Result {
 		}
 	}
 	var missing findings
-	for _, f := range in.Promises.Functions {
-		switch {
-		case successes[f] > 0:
-		case attempts[f] < minAttempts:
-			missing.add("", class.FunctionNotTested,
-				"No %s ever succeeded under load, and few were attempted; %s.", f, moreAttemptsHint)
-		default:
-			missing.add("", class.FunctionNotTested,
-				"No %s ever succeeded under load; see the errors of these operations in the history.", f)
-		}
-	}
+	c.checkFunctions(in, successes, attempts, &missing)
 	if total < max(in.Promises.MinOps, 1) {
 		missing.add("", class.TooFewOperations,
 			"%s succeeded, but a verdict needs at least %d. Check the clients' errors, or %s.",
@@ -81,7 +71,8 @@ func (c Coverage) Check(_ context.Context, in *Input) Result {
 	}
 	// Having no final reads is fine if the workload defines none. It is missing coverage if they were
 	// skipped because too many nodes had crashed.
-	if !finalSucceeded && (finalOps > 0 || finalStart != history.Never && c.lostTooManyNodes(in)) {
+	finalSkipped := finalOps == 0 && finalStart != history.Never && c.lostTooManyNodes(in)
+	if finalSkipped || finalOps > 0 && !finalSucceeded {
 		missing.add("", class.LastStateNotRead,
 			"No operation succeeded at the end of the run, so lost writes could go unnoticed. Check the "+
 				"node logs for why the cluster was not serving.")
@@ -102,6 +93,23 @@ func (c Coverage) Check(_ context.Context, in *Input) Result {
 		res.markGaps()
 	}
 	return res
+}
+
+// checkFunctions checks that each function of the workload has succeeded. The counts are by
+// function.
+func (Coverage) checkFunctions(in *Input, successes, attempts map[string]int, missing *findings) {
+	for _, f := range in.Promises.Functions {
+		if successes[f] > 0 {
+			continue
+		}
+		if attempts[f] < minAttempts {
+			missing.add("", class.FunctionNotTested,
+				"No %s ever succeeded under load, and few were attempted; %s.", f, moreAttemptsHint)
+		} else {
+			missing.add("", class.FunctionNotTested,
+				"No %s ever succeeded under load; see the errors of these operations in the history.", f)
+		}
+	}
 }
 
 // markGaps makes the result of [Coverage] Unknown, for the gaps that its findings describe.
@@ -163,7 +171,8 @@ func (Coverage) checkFaults(in *Input, calls []history.Call, missing *findings) 
 		installed, tested := false, false
 		for _, f := range faults {
 			if f.Name == name && f.Installed {
-				installed, tested = true, tested || wasTested(f)
+				installed = true
+				tested = tested || wasTested(f)
 			}
 		}
 		whyMissed := cmp.Or(whyLeaderWasNotIsolated(in, calls, name), whyLeaderWasMissed(in, calls, name))
@@ -195,8 +204,7 @@ func (Coverage) checkFaults(in *Input, calls []history.Call, missing *findings) 
 		if f.To == history.Never {
 			missing.add("", class.FaultNotHealed,
 				"Recovery was not tested, because raftcheck could not undo the %q fault that it had "+
-					"injected into %s. Run the test "+
-					"again.", f.Name, cmp.Or(phrase.List(f.Nodes), "the cluster"))
+					"injected into %s. Run the test again.", f.Name, cmp.Or(phrase.List(f.Nodes), "the cluster"))
 		}
 	}
 	return noneExempt
@@ -226,14 +234,17 @@ func (Coverage) checkResponses(in *Input, calls []history.Call, missing *finding
 // checkRestartAndElection checks that there was a restart and a leader change, if they were
 // intended.
 func (Coverage) checkRestartAndElection(in *Input, missing *findings) {
-	if in.Promises.Restart && !in.seesOnlyBalancer() && !slices.ContainsFunc(in.timeline().Exits,
-		func(x timeline.Exit) bool { return x.BackAt != history.Never }) {
+	t := in.timeline()
+	sawRestart := slices.ContainsFunc(t.Exits,
+		func(x timeline.Exit) bool { return x.BackAt != history.Never })
+	if in.Promises.Restart && !in.seesOnlyBalancer() && !sawRestart {
 		missing.add("", class.NoRestart,
 			"The faults should have restarted a node, but no node was seen to exit and come back. Check "+
 				"the node logs, or raise --time-limit.")
 	}
-	if reigns := in.timeline().Reigns; in.Promises.LeaderChange && !slices.ContainsFunc(reigns,
-		func(r timeline.Reign) bool { return r.Node != reigns[0].Node }) {
+	sawLeaderChange := slices.ContainsFunc(t.Reigns,
+		func(r timeline.Reign) bool { return r.Node != t.Reigns[0].Node })
+	if in.Promises.LeaderChange && !sawLeaderChange {
 		missing.add("", class.NoLeaderChange,
 			"The faults should have forced a leader change, but none was seen. Check that "+
 				"--fault-duration exceeds the store's election timeout.")

@@ -19,6 +19,9 @@ type nemesisOp struct {
 	op history.Op
 }
 
+// aimsAtLeader reports whether the target of the fault is the leader, alone or with other nodes.
+func (n *nemesisOp) aimsAtLeader() bool { return strings.HasPrefix(n.Target, "leader") }
+
 // briefReason returns the reason for the operation's outcome, on one line.
 func (n *nemesisOp) briefReason() string {
 	return fmt.Sprintf("%.400s", strings.ReplaceAll(n.Reason, "\n", "; "))
@@ -27,9 +30,11 @@ func (n *nemesisOp) briefReason() string {
 // nemesisOps returns the operations that inject or heal the named fault.
 func nemesisOps(h *history.History, name string) (all []nemesisOp) {
 	for op := range h.Ops.Others() {
+		if op.Process != history.Nemesis || op.F != name {
+			continue
+		}
 		n := nemesisOp{op: op}
-		if op.Process == history.Nemesis && op.F == name &&
-			n.Decode(op.Value, &n.Step, &n.Action, &n.Target, &n.Reason) {
+		if n.Decode(op.Value, &n.Step, &n.Action, &n.Target, &n.Reason) {
 			all = append(all, n)
 		}
 	}
@@ -77,7 +82,7 @@ func whyLeaderWasMissed(in *Input, calls []history.Call, name string) (why strin
 	ops := nemesisOps(in.History, name)
 	for _, f := range in.timeline().Faults {
 		heal := healIndex(ops, f)
-		if !f.Installed || heal < 0 || !strings.HasPrefix(ops[heal].Target, "leader") {
+		if !f.Installed || heal < 0 || !ops[heal].aimsAtLeader() {
 			continue
 		}
 		active := interval{From: f.From, To: ops[heal].op.Time}
@@ -116,7 +121,7 @@ func whyLeaderWasNotIsolated(in *Input, calls []history.Call, name string) (why 
 		witness := slices.IndexFunc(voters, func(n string) bool {
 			return !slices.Contains(f.Nodes, n) && len(f.Effects[n].CutFrom) > 0
 		})
-		if heal < 0 || witness < 0 || !strings.HasPrefix(ops[heal].Target, "leader") {
+		if heal < 0 || witness < 0 || !ops[heal].aimsAtLeader() {
 			continue
 		}
 		active := interval{From: f.From, To: ops[heal].op.Time}
@@ -147,11 +152,13 @@ func makesUnreachable(f history.Fault, node string, nodes []string) bool {
 	if e := f.Effects[node]; e.Process != "" {
 		return !e.Repeated
 	}
-	return slices.Contains(f.Nodes, node) && len(f.Nodes) <= topology.Minority(len(nodes)) &&
-		!slices.ContainsFunc(nodes, func(other string) bool {
-			e := f.Effects[other]
-			return !slices.Contains(f.Nodes, other) && (e.Repeated || !slices.Contains(e.CutFrom, node))
-		})
+	inMinority := slices.Contains(f.Nodes, node) && len(f.Nodes) <= topology.Minority(len(nodes))
+	mayReach := func(other string) bool {
+		e := f.Effects[other]
+		staysCutOff := !e.Repeated && slices.Contains(e.CutFrom, node)
+		return !slices.Contains(f.Nodes, other) && !staysCutOff
+	}
+	return inMinority && !slices.ContainsFunc(nodes, mayReach)
 }
 
 // firstWrite returns the first write that began and succeeded within an interval, on a node that is
@@ -165,7 +172,8 @@ func firstWrite(
 			continue
 		}
 		op := h.Invocation(&c)
-		if !slices.Contains(except, op.Node) && !op.OnlyReads() && op.F != "txn" && op.F != "dequeue" {
+		isWrite := !op.OnlyReads() && op.F != "txn" && op.F != "dequeue"
+		if isWrite && !slices.Contains(except, op.Node) {
 			return &calls[i]
 		}
 	}
@@ -179,7 +187,8 @@ func firstWrite(
 func unchallengedLeader(
 	h *history.History, witness string, s interval, until time.Duration,
 ) string {
-	observations, leader := timeline.Observed(h, "status", "exit"), ""
+	observations := timeline.Observed(h, "status", "exit")
+	var leader string
 	for _, o := range observations {
 		if o.Op.Node == witness && o.Op.Time <= s.To {
 			leader = o.Leader
@@ -187,7 +196,9 @@ func unchallengedLeader(
 	}
 	for _, o := range observations {
 		at := o.Op.Time
-		if o.Op.Node != leader && s.From <= at && at <= until && (o.Leader != leader || at > s.To) {
+		inPeriod := s.From <= at && at <= until
+		suggestsElection := o.Leader != leader || at > s.To
+		if o.Op.Node != leader && inPeriod && suggestsElection {
 			return ""
 		}
 	}

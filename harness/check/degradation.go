@@ -47,10 +47,11 @@ func (degradation) Check(_ context.Context, in *Input) Result {
 	reported := map[class.Class]bool{}
 	for _, d := range all {
 		if why := d.whyUnproved(in); why == "" {
-			reported[d.class], found = true, append(found, d.finding(in))
+			found = append(found, d.finding(in))
 		} else if !reported[d.class] {
-			reported[d.class], notes = true, append(notes, d.describe()+"; not a finding, since "+why)
+			notes = append(notes, d.describe()+"; not a finding, since "+why)
 		}
+		reported[d.class] = true
 	}
 	res := resultOf(property, "compared "+phrase.Count(compared, "request")+" after heals", found)
 	if len(found) == 0 && len(notes) > 0 {
@@ -136,7 +137,8 @@ func declinesOf(
 					break
 				}
 			}
-			d.requests, d.recovered = requests.StartedIn(d.interval), d.To < period.To
+			d.requests = requests.StartedIn(d.interval)
+			d.recovered = d.To < period.To
 			// Both halves must have successes. A node that stops or starts serving altogether has an
 			// outage or has changed its role, which is not a decline.
 			early, late := d.halves(d.interval)
@@ -160,7 +162,9 @@ func (d *decline) halves(part interval) (early, late servicelevel.Quality) {
 // whyUnproved returns the reason why the decline does not prove a bug, or "" if it does.
 func (d *decline) whyUnproved(in *Input) string {
 	t, watchTime := in.timeline(), timing.WatchTime(in.Promises.RecoveryLimit)
-	tail, before := interval{From: max(d.From, d.To-watchTime), To: d.To}, in.outages().BeforeFaults()
+	tail := interval{From: max(d.From, d.To-watchTime), To: d.To}
+	run := in.outages()
+	loadGrew := perSecond(run.Requests.StartedIn(tail)) > 1.5*perSecond(run.BeforeFaults())
 	first, second := d.halves(tail)
 	earlyRatio, lateRatio := d.TimesWorse(first, d.normal), d.TimesWorse(second, d.normal)
 	switch {
@@ -170,8 +174,7 @@ func (d *decline) whyUnproved(in *Input) string {
 		return whyBusy(in, tail)
 	case wasDeadlocked(in, tail) && !d.failsFast():
 		return "transactions waited for each other's locks"
-	case d.class == class.HighLatency &&
-		perSecond(in.outages().Requests.StartedIn(tail)) > 1.5*perSecond(before):
+	case d.class == class.HighLatency && loadGrew:
 		return "clients sent more requests than before the first fault"
 	case d.class == class.HighLatency && len(in.finalMembers()) > len(in.History.Header.Nodes):
 		return "the cluster has more members than before the first fault"
@@ -248,15 +251,13 @@ func (d *decline) finding(in *Input) Finding {
 		100*now.SuccessRate, d.scope, 100*d.normal.SuccessRate)
 	if d.class == class.HighLatency {
 		measure, oldLatency, newLatency := "median", d.normal.Latency, now.Latency
-		// A median hides a few very slow requests. So report the mean instead if it grew over twice as
-		// much as the median.
-		if now.MeanLatency.Seconds()*oldLatency.Seconds() >
-			2*newLatency.Seconds()*d.normal.MeanLatency.Seconds() {
+		meanGrewTwiceAsMuch := now.MeanLatency.Seconds()*oldLatency.Seconds() >
+			2*newLatency.Seconds()*d.normal.MeanLatency.Seconds()
+		if meanGrewTwiceAsMuch { // the median hides a few very slow requests
 			measure, oldLatency, newLatency = "mean", d.normal.MeanLatency, now.MeanLatency
 		}
 		change = fmt.Sprintf("The %s latency of %s was %s after the faults ended, up from %s",
-			measure, d.scope,
-			milliseconds(newLatency), milliseconds(oldLatency))
+			measure, d.scope, milliseconds(newLatency), milliseconds(oldLatency))
 	}
 	f.Text = fmt.Sprintf("%s before the first fault.\nThat lasted for %s, from %s to %s, with no "+
 		"fault active.", change, roundSeconds(d.Length()), phrase.Time(d.From), phrase.Time(d.To))

@@ -51,7 +51,8 @@ func FinalReads(h *history.History) (missing string) {
 		return missing
 	}
 	calls, _ := h.Calls() // AnyWrite has reported any error
-	roundStart, unreadKeys, readKeys := lastFinalReadsStart(h), map[string]bool{}, map[string]bool{}
+	roundStart := lastFinalReadsStart(h)
+	unreadKeys, readKeys := map[string]bool{}, map[string]bool{}
 	for i := range calls {
 		switch op, end := h.Invocation(&calls[i]), h.Completion(&calls[i]); {
 		case op.Time >= roundStart && end.IsLast():
@@ -106,7 +107,8 @@ func missingSuccess(h *history.History, noun string, matches func(*history.Op) b
 		if calls[i].Outcome == history.Ok {
 			return ""
 		}
-		attempts, lastError = attempts+1, h.Completion(&calls[i]).Error
+		attempts++
+		lastError = h.Completion(&calls[i]).Error
 	}
 	missing := fmt.Sprintf("no %s succeeded in %s", noun, phrase.Count(attempts, "attempt"))
 	if attempts < minAttempts {
@@ -119,12 +121,14 @@ func missingSuccess(h *history.History, noun string, matches func(*history.Op) b
 // reason of a result that is Unknown already. Other results stay as they are: a violation needs no
 // further evidence, and NotObservable does not count as a pass.
 func (r *Result) requireEvidence(needs Evidence, h *history.History) {
-	if needs == nil || r.Validity == Invalid || r.Validity == NotObservable ||
-		timeline.Phase(h, "work") == history.Never {
+	if needs == nil || r.Validity == Invalid || r.Validity == NotObservable {
+		return
+	}
+	if hasPhases := timeline.Phase(h, "work") != history.Never; !hasPhases {
 		return
 	}
 	switch missing := needs(h); {
-	case missing == "", missing == cmp.Or(r.Code, r.Reason):
+	case missing == "", missing == cmp.Or(r.Code, r.Reason): // there is nothing to add
 	case r.Validity == Valid:
 		r.Validity, r.Reason, r.BlockedBy = Unknown, missing, cause.BlockedByOutage
 	case len(r.Findings) == 0: // findings explain the result already

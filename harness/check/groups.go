@@ -100,7 +100,8 @@ func (in *Input) groupOf(f *Finding) string {
 // setGroup sets f.Group, and names the group in the summary.
 func (f *Finding) setGroup(group string) {
 	if group != "" {
-		f.Group, f.Text = group, phrase.Capitalize(labelGroup(group, f.Text))
+		f.Group = group
+		f.Text = phrase.Capitalize(labelGroup(group, f.Text))
 	}
 }
 
@@ -123,10 +124,12 @@ func checkEachGroup(ctx context.Context, inputs []*Input, c Checker) Result {
 	var results []Result
 	var summaries, notes, unused []string
 	for _, in := range inputs {
-		res, group := c.Check(ctx, in), timeline.GroupOf(in.History)
+		res := c.Check(ctx, in)
+		group := timeline.GroupOf(in.History)
 		// A broken safety rule needs no knowledge of the members. All other verdicts do.
-		isCertain := res.Validity == Invalid && KindOf(c.Name()) == Safety
-		if group != "" && !isCertain && res.Validity != NotObservable && in.groupHasMoved() {
+		brokeSafety := res.Validity == Invalid && KindOf(c.Name()) == Safety
+		dependsOnMembers := !brokeSafety && res.Validity != NotObservable
+		if group != "" && dependsOnMembers && in.groupHasMoved() {
 			res = unknown(res.Property, "the members changed after the boot, but raftcheck supports only "+
 				`fixed groups; let the status fail until all have joined, or set "sharded: true" instead`)
 		}
@@ -139,7 +142,8 @@ func checkEachGroup(ctx context.Context, inputs []*Input, c Checker) Result {
 		if res.Validity == NotObservable {
 			res.Summary = "not checked: " + res.Reason
 		} else {
-			res.Code, res.Reason = cmp.Or(res.Code, res.Reason), labelGroup(group, res.Reason)
+			res.Code = cmp.Or(res.Code, res.Reason)
+			res.Reason = labelGroup(group, res.Reason)
 		}
 		if group != "" && res.Summary != "" {
 			summaries = append(summaries, labelGroup(group, res.Summary))
@@ -204,7 +208,8 @@ func mergeOutageDetails(results []Result, unusedGroups []string) json.RawMessage
 		}
 		sum.Checked += d.Checked / time.Duration(len(results))
 		sum.Worked += d.Worked / time.Duration(len(results))
-		sum.Slowest, sum.Examples = max(sum.Slowest, d.Slowest), append(sum.Examples, d.Examples...)
+		sum.Slowest = max(sum.Slowest, d.Slowest)
+		sum.Examples = append(sum.Examples, d.Examples...)
 		for name, n := range d.Exemptions {
 			sum.Exemptions[name] += n
 		}

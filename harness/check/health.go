@@ -51,7 +51,8 @@ func (NodeHealth) Check(ctx context.Context, in *Input) Result {
 		if len(exits) == 0 && len(res.Findings) == 0 {
 			return notObservable(res.Property, "there are no node logs, and no node was seen to exit")
 		}
-		res.Property, nodes = "no node died by itself", nil // only logs show panics and races
+		res.Property = "no node died by itself" // only logs show panics and races
+		nodes = nil
 	}
 	res.Findings = append(res.Findings, deathFindings(in, exits)...)
 	var undecidedReasons []reason.Error
@@ -164,7 +165,8 @@ func nonExemptAlarms(
 		}
 		withTime := a.Finding
 		if e.Exit != nil {
-			exempt.loggedExits, withTime.Time = append(exempt.loggedExits, e.Exit.Op.Index), e.Exit.Op.Time
+			exempt.loggedExits = append(exempt.loggedExits, e.Exit.Op.Index)
+			withTime.Time = e.Exit.Op.Time
 		}
 		switch {
 		case e.Name == "":

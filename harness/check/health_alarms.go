@@ -67,12 +67,14 @@ func timedAlarms(
 // amendedAlarms returns the alarms of a node in the history, each with its last description.
 func amendedAlarms(in *Input, node string) (all []timeline.Observation) {
 	for _, o := range timeline.Observed(in.History, logalarm.Observation) {
+		if o.Op.Node != node {
+			continue
+		}
 		var alarm struct{ Amends bool }
-		switch last := len(all) - 1; {
-		case o.Op.Node != node:
-		case json.Unmarshal(o.Op.Value, &alarm) == nil && alarm.Amends && last >= 0:
+		amends := json.Unmarshal(o.Op.Value, &alarm) == nil && alarm.Amends
+		if last := len(all) - 1; amends && last >= 0 {
 			all[last].Line, all[last].Lines = o.Line, o.Lines
-		default:
+		} else {
 			all = append(all, o)
 		}
 	}

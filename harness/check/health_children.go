@@ -31,8 +31,9 @@ func childCrashes(
 		}
 		at := o.Op.Time
 		signal, _ := childcrash.Find([]byte(o.Line))
-		if at < duplicateUntil[signal] || diedAround(in, node, at) ||
-			slices.ContainsFunc(others, func(f Finding) bool { return reportsCrash(f, signal, at) }) {
+		isReported := at < duplicateUntil[signal] || diedAround(in, node, at) ||
+			slices.ContainsFunc(others, func(f Finding) bool { return reportsCrash(f, signal, at) })
+		if isReported {
 			continue
 		}
 		f := Finding{Class: string(p.Class), Node: node, Ops: []int64{o.Op.Index}, Time: at,

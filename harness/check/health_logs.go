@@ -89,7 +89,8 @@ func (l *scannedLog) add(alarm logalarm.Alarm, node string, n int, line []byte, 
 		}
 	case alarm.Amends && alarm.Kind == logalarm.Crash:
 		a := &l.alarms[len(l.alarms)-1]
-		a.Log.Line, a.hasFunction = a.Log.Line+alarm.Rest, true
+		a.Log.Line += alarm.Rest
+		a.hasFunction = true
 	case !alarm.Amends:
 		text := logrecord.WithoutTime(line)
 		if len(alarm.Text) < len(bytes.TrimRight(text, "\r")) {
@@ -99,7 +100,7 @@ func (l *scannedLog) add(alarm logalarm.Alarm, node string, n int, line []byte, 
 		// An alarm beyond the quota is safe to drop: those within it are always reported.
 		if isCrash := alarm.Kind == logalarm.Crash; isCrash || quota.admit(f) {
 			l.alarms = append(l.alarms,
-				logAlarm{f, fmt.Sprintf("%.200s", bytes.TrimSpace(text)), isCrash, false})
+				logAlarm{Finding: f, line: fmt.Sprintf("%.200s", bytes.TrimSpace(text)), isCrash: isCrash})
 		}
 	}
 }

@@ -19,7 +19,8 @@ type endedThread struct {
 // addThreads adds the ended threads to the evidence of an outage.
 func (f *Finding) addThreads(all []endedThread) {
 	for _, t := range all {
-		f.Text, f.Log = f.Text+t.log.evidence(t.node, false), cmp.Or(f.Log, t.log)
+		f.Text += t.log.evidence(t.node, false)
+		f.Log = cmp.Or(f.Log, t.log)
 	}
 }
 

@@ -27,8 +27,8 @@ func Preserve(h *history.History, results []Result) (ops []history.Op) {
 	return ops
 }
 
-// preserved returns the result of c that the history has preserved, unless the nodes' logs are at
-// hand to be checked again.
+// preserved returns the result of c that the history has preserved, unless the nodes' logs are
+// available to be checked again.
 func (in *Input) preserved(c Checker) (res Result, ok bool) {
 	if in.History == nil || !PromiseOf(c.Name()).readsFiles || in.hasLogs() {
 		return res, false
@@ -47,7 +47,7 @@ func (in *Input) preserved(c Checker) (res Result, ok bool) {
 	return res, false
 }
 
-// hasLogs reports whether the run's directory with the nodes' logs is at hand.
+// hasLogs reports whether the run's directory with the nodes' logs is available.
 func (in *Input) hasLogs() bool {
 	if in.Dir == nil {
 		return false

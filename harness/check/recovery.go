@@ -85,8 +85,7 @@ func checkServiceResumed(ctx context.Context, in *Input) Result {
 				phrase.Time(lost.Op.Time))
 		}
 		return unknown(property, "raftcheck lost its own %s at %s, and could not observe the nodes "+
-			"from then on",
-			lost.Helper, phrase.Time(lost.Op.Time))
+			"from then on", lost.Helper, phrase.Time(lost.Op.Time))
 	}
 	r := &recoveryCheck{in: in, healedAt: in.timeline().Healed(), threads: map[string][]endedThread{}}
 	if r.healedAt == history.Never {
@@ -98,7 +97,8 @@ func checkServiceResumed(ctx context.Context, in *Input) Result {
 	outages := r.outages(recoveries)
 	exempt := groupByExemption(withVerdict(outages, outage.Exempt))
 	res := summarizeRecovery(recoveries, exempt)
-	res.Property, res.Findings = property, r.findings(ctx, recoveries, outages)
+	res.Property = property
+	res.Findings = r.findings(ctx, recoveries, outages)
 	isHarnessError := func(req servicelevel.Request) bool {
 		return in.outages().Completion(req).IsOwnTrouble()
 	}
@@ -107,7 +107,7 @@ func checkServiceResumed(ctx context.Context, in *Input) Result {
 		res.Validity, res.Summary = NotObservable, ""
 		res.Reason = "no fault was recorded" + nameExemptions(exempt)
 		return res
-	case len(res.Findings)+len(recoveries) == 0:
+	case len(res.Findings) == 0 && len(recoveries) == 0:
 		return nothingToRecover(property)
 	case len(res.Findings) == 0:
 		res.Validity = Valid
@@ -118,7 +118,8 @@ func checkServiceResumed(ctx context.Context, in *Input) Result {
 		return unknown(property, noFollowerServed)
 	case slices.ContainsFunc(res.Findings, violatesRecovery):
 		// Every finding of an invalid result counts as a failure of the store.
-		res.Validity, res.Notes = Invalid, append(res.Notes, unconfirmedNotes(res.Findings)...)
+		res.Validity = Invalid
+		res.Notes = append(res.Notes, unconfirmedNotes(res.Findings)...)
 		res.Findings = slices.DeleteFunc(res.Findings,
 			func(f Finding) bool { return !violatesRecovery(f) })
 		for _, group := range groupByExemption(withVerdict(outages, outage.Undecided)) {
@@ -248,9 +249,11 @@ func (r *recoveryCheck) statusRecoveryTime(node string) recoveryTime {
 	rt := recoveryTime{Scope: servicelevel.Scope{Node: node, F: outage.Status},
 		duration: history.Never}
 	backAt := r.respondingSince(node)
-	if backAt != history.Never && slices.ContainsFunc(
-		timeline.Observed(r.in.History, "status", "final_status"),
-		func(o observation) bool { return o.Op.Node == node && o.Op.Time >= r.healedAt }) {
+	if backAt == history.Never {
+		return rt
+	}
+	isSinceHeal := func(o observation) bool { return o.Op.Node == node && o.Op.Time >= r.healedAt }
+	if slices.ContainsFunc(timeline.Observed(r.in.History, "status", "final_status"), isSinceHeal) {
 		rt.duration = backAt - r.healedAt
 	}
 	return rt

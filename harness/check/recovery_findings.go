@@ -20,8 +20,10 @@ func (r *recoveryCheck) findings(
 ) (found []Finding) {
 	reported := map[servicelevel.Scope]bool{}
 	for _, o := range withVerdict(outages, outage.Proved, outage.Undecided) {
-		if r.healedAt > 0 && o.LastSuccess <= r.healedAt && r.healedAt < o.Gap.To {
-			found, reported[o.Scope] = append(found, r.neverRecoveredFinding(&o)), true
+		neverRecovered := r.healedAt > 0 && o.LastSuccess <= r.healedAt && r.healedAt < o.Gap.To
+		if neverRecovered {
+			found = append(found, r.neverRecoveredFinding(&o))
+			reported[o.Scope] = true
 		} else {
 			found = append(found, r.slowRecoveryFinding(&o))
 		}
@@ -82,8 +84,7 @@ func (r *recoveryCheck) neverRecoveredSummary(o *outage.Outage, sinceHeal interv
 	switch {
 	case o.Verdict == outage.Proved:
 		return fmt.Sprintf("No %s succeeded in the %s from the end of the last fault to the end of "+
-			"the run; "+
-			"the recovery limit is %s.", what, length, roundSeconds(o.Limit))
+			"the run; the recovery limit is %s.", what, length, roundSeconds(o.Limit))
 	case o.F == outage.Status && r.respondingSince(o.Node) != history.Never:
 		return fmt.Sprintf("The run ended without a final status of %s, so its recovery could not be "+
 			"checked.", o.Node)
@@ -130,7 +131,8 @@ func (r *recoveryCheck) addAttempts(f *Finding, o *outage.Outage, during interva
 		// Unlike o.Requests, this includes the requests that a node is allowed to refuse.
 		requests := r.in.outages().Requests.Where(o.Includes)
 		f.addAttempts(r.in, requests, during)
-		if o.Node != "" && o.F == "" && r.anySucceeded && requests.FirstSuccess() == history.Never {
+		isWholeNode := o.Node != "" && o.F == ""
+		if isWholeNode && r.anySucceeded && requests.FirstSuccess() == history.Never {
 			f.Text += "\nThis node never served a client; if only the leader does, the system file " +
 				`needs "serves: leader".`
 		}

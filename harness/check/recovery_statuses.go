@@ -41,8 +41,10 @@ func unparsedAtEnd(in *Input) reason.Error {
 // an idle group only when a request arrives.
 func unusedGroupLacksLeader(in *Input) reason.Error {
 	final := timeline.Observed(in.History, "final_status")
-	if !in.isUnusedGroup() || len(in.timeline().Reigns) == 0 || len(final) == 0 ||
-		slices.ContainsFunc(final, func(o observation) bool { return topology.Leads(o.Role) }) {
+	hadLeader := len(in.timeline().Reigns) > 0
+	endsWithoutLeader := len(final) > 0 &&
+		!slices.ContainsFunc(final, func(o observation) bool { return topology.Leads(o.Role) })
+	if !in.isUnusedGroup() || !hadLeader || !endsWithoutLeader {
 		return reason.Error{}
 	}
 	return reason.Error{Code: "a group without requests had no leader at the end",

@@ -101,22 +101,20 @@ func (c ReplicasAgree) Check(_ context.Context, in *Input) Result {
 	}
 	res.Summary = fmt.Sprintf("%s of state digests; %s reported a final digest",
 		phrase.Count(compared, "comparison"), phrase.Count(len(final), "node"))
-	switch {
+	switch incomplete := c.whyIncomplete(in.finalVoters(), final); {
 	case len(res.Findings) > 0:
 		res.Validity, res.Reason = Invalid, res.Findings[0].Summary()
 	case len(conflicts) > 0:
 		res.Findings, res.Reason = conflicts, conflicts[0].Summary()
+	case incomplete == "":
+		res.Validity = Valid
+	case !in.rights().SoleUser:
+		res.Validity = NotObservable
+		res.Reason = "a running cluster need not become idle, and " + incomplete
 	default:
-		if res.Reason = c.whyIncomplete(in.finalVoters(), final); res.Reason == "" {
-			res.Validity = Valid
-		} else if !in.rights().SoleUser {
-			res.Validity = NotObservable
-			res.Reason = "a running cluster need not become idle, and " + res.Reason
-		} else {
-			res.Code, res.BlockedBy = res.Reason, cause.BlockedByOutage
-			res.Reason = "the replicas' final states could not be compared, because " + res.Code +
-				"; check the node logs, or raise --recovery-limit"
-		}
+		res.Code, res.BlockedBy = incomplete, cause.BlockedByOutage
+		res.Reason = "the replicas' final states could not be compared, because " + incomplete +
+			"; check the node logs, or raise --recovery-limit"
 	}
 	return res
 }

@@ -80,12 +80,14 @@ func checkPossiblyShortened(ctx context.Context, in *Input, c Checker) Result {
 // have happened after recording stopped, so a fault that explains it would be missing.
 func (r *Result) discardIfInconclusive(in *Input) {
 	kind := KindOf(r.Checker)
+	needsFullRun := kind == Liveness || kind == Conduct
 	crashed := r.Checker == NodeHealth{}.Name() &&
 		slices.ContainsFunc(r.Findings, func(f Finding) bool { return len(f.Ops) > 0 })
-	if kind != Liveness && kind != Conduct || r.Validity == NotObservable || crashed {
+	if !needsFullRun || r.Validity == NotObservable || crashed {
 		return
 	}
-	if r.Findings = in.provedBeforeEarlyEnd(r); len(r.Findings) == 0 {
+	r.Findings = in.provedBeforeEarlyEnd(r)
+	if len(r.Findings) == 0 {
 		*r = Result{Checker: r.Checker, Property: r.Property, Reason: outOfBudgetCode}
 	}
 }
@@ -93,11 +95,12 @@ func (r *Result) discardIfInconclusive(in *Input) {
 // provedBeforeEarlyEnd returns the findings of r that were already certain when the run ended
 // early: alarms, and outages that had exceeded their limit.
 func (in *Input) provedBeforeEarlyEnd(r *Result) []Finding {
-	limit, canEndRun := map[string]time.Duration{
+	limits := map[string]time.Duration{
 		NodeHealth{}.Name():   0,
 		Availability{}.Name(): in.Promises.AvailabilityLimit,
 		Recovery{}.Name():     in.Promises.RecoveryLimit,
-	}[r.Checker]
+	}
+	limit, canEndRun := limits[r.Checker]
 	ends := timeline.Observed(in.History, timeline.EndedEarly)
 	if !canEndRun || len(ends) == 0 || r.Validity != Invalid {
 		return nil

@@ -80,11 +80,13 @@ func describeCostlyMinority(in *Input) []string {
 		for scope, requests := range run.Requests.StartedIn(during).GroupBy(servicelevel.ByAccess) {
 			baseline, nodes := baselines[scope.Access], requests.QualityByNode()
 			for _, scope.Node = range baseline.Serving(nodes) {
+				q := nodes[scope.Node]
+				hasSample := min(q.Requests, baseline.Requests) >= servicelevel.MinSample
+				if !hasSample || slices.Contains(f.Nodes, scope.Node) {
+					continue
+				}
 				for _, d := range newDeclines(scope, baseline.Quality) {
-					q := nodes[scope.Node]
-					if !slices.Contains(f.Nodes, scope.Node) &&
-						min(q.Requests, baseline.Requests) >= servicelevel.MinSample &&
-						d.TimesWorse(q, d.normal) >= d.Severe {
+					if d.TimesWorse(q, d.normal) >= d.Severe {
 						return []string{fmt.Sprintf("%s were degraded from %.1f s to %.1f s, although %s hit "+
 							"only a minority of followers: %s", scope, f.From.Seconds(), f.To.Seconds(), f.Name,
 							d.describeChange(q))}

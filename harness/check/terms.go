@@ -46,7 +46,8 @@ func (monotonicTerms) Check(_ context.Context, in *Input) Result {
 	var notes []string
 	for _, node := range in.timeline().Nodes {
 		own := slices.DeleteFunc(slices.Clone(all), func(o observation) bool { return o.Op.Node != node })
-		found, notes = append(found, lowerTerm(in, own)...), append(notes, lowerIndex(in, own)...)
+		found = append(found, lowerTerm(in, own)...)
+		notes = append(notes, lowerIndex(in, own)...)
 	}
 	res := notObservable(property, "no leader reported its term")
 	if slices.ContainsFunc(all, func(o observation) bool { return o.Term > 0 && o.KnowsLeader() }) {
@@ -59,7 +60,8 @@ func (monotonicTerms) Check(_ context.Context, in *Input) Result {
 // lowerTerm returns a finding for the first decrease of a node's term, given the statuses and exits
 // of that node.
 func lowerTerm(in *Input, observed []observation) (found findings) {
-	var highest, led observation // the highest term that the node must know, and in which it led
+	var highest observation // has the highest term that the node must know
+	var led observation     // has the latest term in which the node led
 	for i, o := range observed {
 		until := in.History.Ops.End()
 		if i+1 < len(observed) {
@@ -68,7 +70,7 @@ func lowerTerm(in *Input, observed []observation) (found findings) {
 		switch {
 		case o.Op.F == "exit":
 			highest = led
-		case o.Term == 0 || !o.KnowsLeader():
+		case o.Term == 0 || !o.KnowsLeader(): // such a status does not count
 		case o.Term >= highest.Term || mayHaveLostState(in, highest, o):
 			highest = o
 			if topology.Leads(o.Role) {
@@ -76,9 +78,10 @@ func lowerTerm(in *Input, observed []observation) (found findings) {
 			}
 		case until-o.Op.Time >= settledAfter:
 			kind, when := class.TermWentBack, "without a restart"
-			if slices.ContainsFunc(observed[:i], func(x observation) bool {
+			hasRestarted := slices.ContainsFunc(observed[:i], func(x observation) bool {
 				return x.Op.F == "exit" && x.Op.Index > highest.Op.Index
-			}) {
+			})
+			if hasRestarted {
 				kind, when = class.TermForgotten, "after a restart, although it had led the higher term"
 			}
 			found.addPair(highest, o, kind, "The term of %s fell from %d to %d %s.\n"+

@@ -84,15 +84,15 @@ func (c traceChecker) Check(_ context.Context, in *Input) Result {
 // fromTraces converts the findings of package trace.
 func fromTraces(traced []trace.Finding) (found []Finding) {
 	for _, f := range traced {
-		found = append(found,
-			Finding{Class: string(f.Class), Key: f.Key, Node: f.Node, Text: f.Text, Ops: f.Ops,
-				Time: f.Time})
+		converted := Finding{Class: string(f.Class), Key: f.Key, Node: f.Node, Text: f.Text, Ops: f.Ops,
+			Time: f.Time}
 		if f.Line > 0 {
-			found[len(found)-1].Log = &LogQuote{Number: f.Line}
+			converted.Log = &LogQuote{Number: f.Line}
 		}
 		if f.Expected != "" {
-			found[len(found)-1].Wrong = &WrongResult{Op: f.Ops[0], Expected: f.Expected}
+			converted.Wrong = &WrongResult{Op: f.Ops[0], Expected: f.Expected}
 		}
+		found = append(found, converted)
 	}
 	return found
 }

@@ -198,7 +198,5 @@ func (v *Verdict) summarize() {
 		}
 		clauses = append(clauses, names+": "+reason)
 	}
-	if v.Reason = strings.Join(clauses, "; "); v.Reason == "" {
-		v.Reason = "nothing was observed"
-	}
+	v.Reason = cmp.Or(strings.Join(clauses, "; "), "nothing was observed")
 }
