@@ -22,7 +22,8 @@ func agreement(
 	}
 	var first *sut.Status
 	var term uint64 // the first term that is reported; in some stores, only the leader reports it
-	agree, quiescent = accessProblem(statuses, system) == "", true
+	agree = accessProblem(statuses, system) == ""
+	quiescent = true
 	for id, st := range statuses {
 		if !system.Kinds.Of(id).Votes || system.IsOutside(group, id) {
 			continue
@@ -36,10 +37,11 @@ func agreement(
 			first = &st
 		}
 		term = cmp.Or(term, st.Term)
-		agree = agree && st.Leader == first.Leader && cmp.Or(st.Term, term) == term
+		sameTerm := st.Term == 0 || st.Term == term
+		agree = agree && st.Leader == first.Leader && sameTerm
 		hasOneIndex := system.Described && min(st.Applied, st.Commit) == 0
-		sameState := st.Applied == first.Applied && st.Commit == first.Commit &&
-			(st.Applied == st.Commit || hasOneIndex)
+		appliedAll := st.Applied == st.Commit || hasOneIndex
+		sameState := appliedAll && st.Applied == first.Applied && st.Commit == first.Commit
 		// A digest such as "4f1b at revision 12" includes its position, so it replaces the indexes.
 		if strings.Contains(st.Digest, " at ") {
 			sameState = st.Digest == first.Digest

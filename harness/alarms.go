@@ -78,10 +78,9 @@ func (r *alarmReader) read(id sut.NodeID, line []byte) {
 		r.streams[id] = r.patterns.Stream()
 	}
 	for _, alarm := range r.streams[id].Next(line) {
-		// Certain alarms and crashes need no time, so the checkers read them from the log instead, as
-		// they do the second line of an alarm.
+		// Certain alarms and crashes need no time, so the checkers read them from the log instead.
 		switch {
-		case alarm.Amends && alarm.Lines == nil:
+		case alarm.Amends && alarm.Lines == nil: // a second line, which they also read from the log
 		case alarm.Kind == logalarm.Crash:
 			r.crashes[id]++
 		case alarm.Kind.Timed():
@@ -92,18 +91,21 @@ func (r *alarmReader) read(id sut.NodeID, line []byte) {
 
 // record queues an alarm for the history, unless a similar alarm has just been queued.
 func (r *alarmReader) record(id sut.NodeID, alarm logalarm.Alarm) {
-	now, source := time.Now(), alarmSource{id, alarm.Name, cause.Stable(alarm.String())}
+	now := time.Now()
+	source := alarmSource{id, alarm.Name, cause.Stable(alarm.String())}
 	if _, seen := r.lastRecorded[source]; !seen && len(r.lastRecorded) >= maxAlarmSources {
 		source.message = ""
 	}
 	amends := alarm.Amends && r.isRecorded[id]
-	if r.isRecorded[id] = amends; !amends && now.Sub(r.lastRecorded[source]) < alarmInterval {
+	r.isRecorded[id] = amends
+	if !amends && now.Sub(r.lastRecorded[source]) < alarmInterval {
 		return
 	}
 	select {
 	case r.found <- timedAlarm{alarm.Name, alarm.String(), alarm.Lines, amends, id, now}:
-		r.lastRecorded[source], r.isRecorded[id] = now, true
-	default:
+		r.lastRecorded[source] = now
+		r.isRecorded[id] = true
+	default: // see maxWaitingAlarms
 	}
 }
 

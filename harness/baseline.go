@@ -71,7 +71,8 @@ func (s *serviceTracker) recordFaultChange(now time.Duration) {
 func (s *serviceTracker) add(op *history.Op, began time.Duration) {
 	s.first.add(op)
 	if !op.OnlyReads() {
-		s.triedWrite, s.wrote = true, s.wrote || op.Type == history.Ok
+		s.triedWrite = true
+		s.wrote = s.wrote || op.Type == history.Ok
 	}
 	s.addTo(&s.observedService, op, began)
 	if op.Group != "" {
@@ -106,8 +107,7 @@ func (in *interpreter) expectRecovery(now time.Duration) {
 // works reports whether each of the workload's usual functions has succeeded on some node since the
 // latest injection or heal. Before the first fault, it reports whether they have succeeded at all.
 // The usual functions are taken from the whole run, since at a low rate the baseline has too few
-// operations.
-// While writes are held for a checkpoint, it is the checkpoint that waits for the cluster.
+// operations. It returns true while writes are held, since the checkpoint then does the waiting.
 func (in *interpreter) works() bool {
 	if in.checkpoints.holdsWrites {
 		return true
@@ -192,15 +192,16 @@ func (r *run) awaitRecovery(ctx context.Context, in *interpreter) error {
 		if in.restarts.isWaiting() {
 			return false
 		}
-		timedOut := r.now() >= max(began, in.restarts.exemptUntil)+limit
 		if in.tooManyCrashed() {
 			return true
 		}
+		timedOut := r.now() >= max(began, in.restarts.exemptUntil)+limit
 		waitedEnough := timedOut || isDecided() && !in.needsSample()
 		return waitedEnough && !in.recovery.period.degraded
 	}
 	err := in.run(ctx, generator.Unless(shouldStop, r.Operations), true)
-	in.activity, in.sawOutage = nil, !isDecided() && limit > 0
+	in.activity = nil
+	in.sawOutage = !isDecided() && limit > 0
 	if err != nil || ctx.Err() != nil || !in.sawOutage {
 		return err
 	}

@@ -192,6 +192,7 @@ func (r *run) notReadyError(
 	}
 	for _, n := range nodes {
 		var text string
+		needsLeader := !r.system.Leaderless && r.system.Kinds.Of(n.ID).Votes
 		switch st, responded := statuses[n.ID]; {
 		case !responded:
 			text = fmt.Sprintf("node %s did not report its status%s within %v\nThe last request failed: %v",
@@ -202,7 +203,7 @@ func (r *run) notReadyError(
 			text = fmt.Sprintf("node %s did not join the cluster within %v\nIt says that it is a "+
 				"follower, but does not return a key that the leader has. Check how it finds its peers", n.ID,
 				limit)
-		case st.Leader == "" && !r.system.Leaderless && r.system.Kinds.Of(n.ID).Votes:
+		case st.Leader == "" && needsLeader:
 			text = fmt.Sprintf("node %s was running, but still had no leader%s after %v", n.ID,
 				topology.InGroup(group), limit)
 			if group != "" && system.Groups.Named(group).Members == nil {
@@ -240,17 +241,19 @@ func anyKnowsLeader(statuses map[sut.NodeID]sut.Status) bool {
 func (r *run) otherResponses(id sut.NodeID, errs map[sut.NodeID]error) string {
 	var responses []string
 	for _, n := range r.cluster.Nodes() {
-		switch err, asked := errs[n.ID]; {
-		case n.ID == id || !asked:
-		case err == nil:
-			responses = append(responses, string(n.ID)+" responded")
-		default:
-			firstLine, _, _ := strings.Cut(err.Error(), "\n")
-			if !strings.Contains(firstLine, " of "+string(n.ID)+":") {
-				firstLine = string(n.ID) + ": " + firstLine
-			}
-			responses = append(responses, firstLine)
+		err, asked := errs[n.ID]
+		if n.ID == id || !asked {
+			continue
 		}
+		if err == nil {
+			responses = append(responses, string(n.ID)+" responded")
+			continue
+		}
+		firstLine, _, _ := strings.Cut(err.Error(), "\n")
+		if !strings.Contains(firstLine, " of "+string(n.ID)+":") {
+			firstLine = string(n.ID) + ": " + firstLine
+		}
+		responses = append(responses, firstLine)
 	}
 	return strings.Join(responses, "; ")
 }
@@ -283,7 +286,8 @@ func findCrashLine(path string, patterns *logalarm.Set) string {
 		return ""
 	}
 	defer f.Close()
-	for lines, stream := bufio.NewScanner(f), patterns.Stream(); lines.Scan(); {
+	stream := patterns.Stream()
+	for lines := bufio.NewScanner(f); lines.Scan(); {
 		for _, alarm := range stream.Next(lines.Bytes()) {
 			if alarm.Kind == logalarm.Crash || alarm.Kind == logalarm.UnlessStopping {
 				return alarm.String()

@@ -88,7 +88,8 @@ func (b *bootExits) restart(ctx context.Context, w *watcher, e cluster.Exit) boo
 		return false
 	}
 	r, n := b.run, b.nodes[i]
-	n.exits, n.lastExit, n.isUp = append(n.exits, r.now()), e, false
+	n.exits = append(n.exits, r.now())
+	n.lastExit, n.isUp = e, false
 	shouldRestart := n.mayRestart && n.restarts < maxBootRestarts && !b.isCrashLoop()
 	if shouldRestart {
 		wait.Sleep(ctx, time.Duration(len(n.exits))*restartPause)
@@ -123,12 +124,14 @@ func (b *bootExits) restart(ctx context.Context, w *watcher, e cluster.Exit) boo
 // is not up has kept exiting for a tenth of the boot limit. It is false for a cluster with other
 // services, which report no status; the nodes may still be waiting for them.
 func (b *bootExits) isCrashLoop() bool {
-	return !b.hasServices && !slices.ContainsFunc(b.nodes, func(n *bootingNode) bool {
+	minSpan := max(loopTime, b.run.BootLimit/10)
+	mayStillComeUp := func(n *bootingNode) bool {
 		first, _ := slices.BinarySearch(n.exits, b.lastProgress)
 		exits := n.exits[first:]
-		return !n.isUp && (len(exits) < loopExits ||
-			exits[len(exits)-1]-exits[0] < max(loopTime, b.run.BootLimit/10))
-	})
+		keepsExiting := len(exits) >= loopExits && exits[len(exits)-1]-exits[0] >= minSpan
+		return !n.isUp && !keepsExiting
+	}
+	return !b.hasServices && !slices.ContainsFunc(b.nodes, mayStillComeUp)
 }
 
 // withExits returns the error of a failed boot, preceded by the exits of the nodes that are not up.

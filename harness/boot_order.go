@@ -33,7 +33,8 @@ func (b *bootExits) startDue(ctx context.Context, statuses map[sut.NodeID]sut.St
 	r := b.run
 	isReady := func(id sut.NodeID) bool {
 		st, responded := statuses[id]
-		return responded && (st.Leader != "" || r.system.Leaderless || !r.system.Kinds.Of(id).Votes)
+		needsLeader := !r.system.Leaderless && r.system.Kinds.Of(id).Votes
+		return responded && (st.Leader != "" || !needsLeader)
 	}
 	for _, n := range b.nodes {
 		if n.awaits == nil {
@@ -69,7 +70,8 @@ var cannotConnect = regexp.MustCompile(
 func withOrderAdvice(err error, spec cluster.Spec) error {
 	boot, ok := errors.AsType[*BootError](err)
 	kinds := capability.Of(spec.System).Kinds
-	if !ok || !boot.Ended || len(kinds) < 2 || !cannotConnect.MatchString(boot.Tail) {
+	exitedWithoutPeer := ok && boot.Ended && cannotConnect.MatchString(boot.Tail)
+	if !exitedWithoutPeer || len(kinds) < 2 {
 		return err
 	}
 	advice := fmt.Sprintf("\nIf the kind %s can start only after another kind is ready, give it "+

@@ -53,7 +53,8 @@ func (a *appliedIndexes) recordWrite(began, now time.Duration) {
 	if began < a.candidate.since {
 		return
 	}
-	a.required, a.candidate = a.candidate.index, appliedIndex{since: now}
+	a.required = a.candidate.index
+	a.candidate = appliedIndex{since: now}
 	for _, n := range a.nodes {
 		a.candidate.index = max(a.candidate.index, n.index)
 	}
@@ -65,7 +66,8 @@ func (a *appliedIndexes) newStall(id sut.NodeID, now time.Duration) (_ timeline.
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	n, hasIndex := a.nodes[id]
-	if !hasIndex || n.index >= a.required || now-max(n.since, n.stalledAt) < timeline.StallInterval {
+	lacksWrite := hasIndex && n.index < a.required
+	if !lacksWrite || now-max(n.since, n.stalledAt) < timeline.StallInterval {
 		return timeline.Lag{}, false
 	}
 	n.stalledAt = now
@@ -80,7 +82,8 @@ func (a *appliedIndexes) behind(statuses map[sut.NodeID]sut.Status) map[sut.Node
 	defer a.mu.Unlock()
 	var ahead sut.NodeID
 	for id, st := range statuses {
-		if st.Applied > statuses[ahead].Applied || st.Applied == statuses[ahead].Applied && id < ahead {
+		winsTie := st.Applied == statuses[ahead].Applied && id < ahead
+		if st.Applied > statuses[ahead].Applied || winsTie {
 			ahead = id
 		}
 	}

@@ -21,8 +21,8 @@ type responseComparer struct {
 	// lastWrite is the time of the latest write when the previous checkpoint was made; -1 before the
 	// first checkpoint.
 	lastWrite time.Duration
-	// abandoned has the names of the reads that an earlier checkpoint has waited for in vain. They are
-	// not sent again.
+	// abandoned has the names of the reads that never agreed at an earlier checkpoint. They are not
+	// sent again.
 	abandoned map[string]bool
 	// unsettled is set once the cluster has not settled. Only the last checkpoint then tries again.
 	unsettled bool
@@ -34,7 +34,8 @@ func (r *run) planCheckpoints(in *interpreter, w *watcher) {
 		return
 	}
 	c := &responseComparer{run: r, in: in, lastWrite: -1, abandoned: map[string]bool{}}
-	r.responses, in.script = c, r.API.Script
+	r.responses = c
+	in.script = r.API.Script
 	in.checkpoints.compareNodes = func(ctx context.Context) error {
 		if c.unsettled || len(in.crashedMembers()) > 0 {
 			return nil
@@ -53,7 +54,8 @@ func (c *responseComparer) compare(ctx context.Context, began time.Duration, set
 	in := c.in
 	record := api.Checkpoint{Began: began, NoWrites: in.lastWrite == c.lastWrite && !in.hasLeases,
 		Leader: string(in.servingLeader(""))}
-	c.lastWrite, c.unsettled = in.lastWrite, !settled
+	c.lastWrite = in.lastWrite
+	c.unsettled = !settled
 	c.comparer.Begin(record.NoWrites)
 	if !settled || in.tooManyCrashed() {
 		record.Unsettled = true
@@ -98,7 +100,8 @@ func (c *responseComparer) readUntilStable(ctx context.Context, reads []*repeate
 			return err
 		}
 	}
-	stallLimit, pending := timing.StallLimit(c.times().RecoveryLimit), slices.Clone(reads)
+	pending := slices.Clone(reads)
+	stallLimit := timing.StallLimit(c.times().RecoveryLimit)
 	if c.IsTrial {
 		stallLimit = min(stallLimit, cmp.Or(c.system.ElectionTimeout, time.Second))
 	}
@@ -109,7 +112,8 @@ func (c *responseComparer) readUntilStable(ctx context.Context, reads []*repeate
 		if i >= 0 {
 			c.Stopwatch.Doing(timing.Waiting(limit, "the responses to "+pending[i].Name+" to settle"))
 		}
-		return i < 0 || len(in.crashedMembers()) > 0 && !in.healed
+		crashedBeforeHeal := len(in.crashedMembers()) > 0 && !in.healed
+		return i < 0 || crashedBeforeHeal
 	})
 }
 
@@ -184,7 +188,8 @@ func (c *responseComparer) readNode(
 		responder := cmp.Or(done.ServedBy, node)
 		reply := api.Reply{Nodes: []string{responder}, Upgraded: c.in.upgraded[responder]}
 		result, _ := api.ResultOf(&done)
-		if reply.Response = result.Response; done.Type != history.Ok {
+		reply.Response = result.Response
+		if done.Type != history.Ok {
 			reply.Error = cmp.Or(done.Error, "no response")
 		}
 		replies[k] = nodeReply{reply, result.Sent, result.HTTP}

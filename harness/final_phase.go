@@ -84,7 +84,11 @@ const rereads = 20
 // rereadLostKeys repeats the final reads of [Test.LostKeys]. Checkers report only a few findings,
 // so it goes on until they name no further key.
 func (r *run) rereadLostKeys(ctx context.Context, in *interpreter) error {
-	for unread := r.Final(); r.LostKeys != nil; {
+	unread := r.Final()
+	if r.LostKeys == nil {
+		return nil
+	}
+	for {
 		if err := in.rec.Flush(); err != nil {
 			return err
 		}
@@ -92,14 +96,13 @@ func (r *run) rereadLostKeys(ctx context.Context, in *interpreter) error {
 		isLost := func(op history.Op) bool { return slices.Contains(keys, op.Key) }
 		reads := slices.DeleteFunc(slices.Clone(unread), func(op history.Op) bool { return !isLost(op) })
 		if len(reads) == 0 {
-			break
+			return nil
 		}
 		if err := r.readEverywhere(ctx, in, slices.Repeat(reads, rereads)); err != nil {
 			return err
 		}
 		unread = slices.DeleteFunc(slices.Clone(unread), isLost)
 	}
-	return nil
 }
 
 // readEverywhere carries out reads on every member that serves, until they succeed or stall.
@@ -168,7 +171,8 @@ func (l *toLeader) Next(now time.Duration, worker int) (history.Op, generator.St
 			leader = l.in.targets[l.turn%len(l.in.targets)].ID
 			l.turn++
 		}
-		op.Node, l.lastFailed = string(leader), false
+		op.Node = string(leader)
+		l.lastFailed = false
 	}
 	return op, state
 }

@@ -52,17 +52,20 @@ type standbyComparer struct {
 // standbyProgress is the state of the comparison of one standby.
 type standbyProgress struct {
 	standby.Comparison
-	matched   map[int]bool   // by index of the read
-	results   map[int]string // the latest results of both nodes, by index of the read
-	changedAt time.Duration  // when a result last changed, or a read last failed
+	matched   map[int]bool       // by index of the read
+	results   map[int]resultPair // the latest results, by index of the read
+	changedAt time.Duration      // when a result last changed, or a read last failed
 }
+
+// resultPair has the results of the same read on two nodes.
+type resultPair struct{ standby, primary string }
 
 // round compares each standby once, and reports whether all have converged or are stuck.
 func (c *standbyComparer) round(ctx context.Context) (done bool) {
 	if primary := string(c.in.servingLeader("")); primary != "" && primary != c.primary {
 		c.primary, c.standbys = primary, map[string]*standbyProgress{}
 		for _, node := range namesOf(c.in.serving) {
-			c.standbys[node] = &standbyProgress{matched: map[int]bool{}, results: map[int]string{}}
+			c.standbys[node] = &standbyProgress{matched: map[int]bool{}, results: map[int]resultPair{}}
 		}
 		delete(c.standbys, primary)
 	}
@@ -71,10 +74,13 @@ func (c *standbyComparer) round(ctx context.Context) (done bool) {
 		began := c.in.now()
 		s.Comparison = standby.Comparison{Keys: len(c.reads)}
 		if err := c.compare(ctx, node, s); err != nil {
-			s.Error, s.Unmatched, s.changedAt = err.Error(), s.Keys-len(s.matched), c.in.now()
+			s.Error = err.Error()
+			s.Unmatched = s.Keys - len(s.matched)
+			s.changedAt = c.in.now()
 		}
 		s.Unchanged = max(0, began-s.changedAt)
-		done = done && (s.Unmatched == 0 || s.Unchanged >= c.stallLimit || c.in.crashed[node])
+		isStuck := s.Unchanged >= c.stallLimit || c.in.crashed[node]
+		done = done && (s.Unmatched == 0 || isStuck)
 	}
 	return done
 }
@@ -98,12 +104,16 @@ func (c *standbyComparer) compare(ctx context.Context, node string, s *standbyPr
 			refusal = cmp.Or(refusal, err)
 			continue
 		}
-		if results := got + "\n" + want; results != s.results[i] {
+		results := resultPair{standby: got, primary: want}
+		if earlier, ok := s.results[i]; !ok || results != earlier {
 			s.results[i], s.changedAt = results, c.in.now()
 		}
 		if got == want {
 			s.matched[i] = true
-		} else if s.Unmatched++; s.Example == "" {
+			continue
+		}
+		s.Unmatched++
+		if s.Example == "" {
 			s.Example = fmt.Sprintf("%s was %s on %s, and %s on the primary %s", op.Key,
 				phrase.Inline(got), node, phrase.Inline(want), c.primary)
 		}

@@ -67,8 +67,11 @@ func (r *run) settle(
 			err = r.recordQuiescenceTimeout(in, w, group, statuses, began)
 		}
 		for _, n := range w.members() {
-			switch st, ok := statuses[n.ID]; {
-			case !ok || err != nil:
+			st, responded := statuses[n.ID]
+			if !responded || err != nil {
+				continue
+			}
+			switch {
 			case isLast:
 				err = in.record(replica{n.ID, group}.observation(r.now(), "final_status", st))
 			case quiescent: // with its digest
@@ -100,7 +103,8 @@ func (r *run) awaitQuiescence(
 	ctx context.Context, in *interpreter, w *watcher, group string, began, limit time.Duration,
 ) (statuses map[sut.NodeID]sut.Status, quiescent bool, err error) {
 	stallLimit := timing.StallLimit(r.times().RecoveryLimit)
-	end, bootedAt := began+limit, in.healedAt+time.Duration(r.times().Pace)
+	end := began + limit
+	bootedAt := in.healedAt + time.Duration(r.times().Pace)
 	// Some nodes report a digest only when idle, so the wait takes two quiescent rounds in a row.
 	quietRounds := 0
 	statuses, _ = w.await(ctx, group, func(statuses map[sut.NodeID]sut.Status) bool {
@@ -119,7 +123,8 @@ func (r *run) awaitQuiescence(
 		var behind []string
 		for id, lag := range w.applied[group].behind(statuses) {
 			if !in.tooManyCrashed() {
-				end = max(end, min(max(lag.Since, bootedAt)+stallLimit, began+r.times().CatchUpWait()))
+				stuckAt := max(lag.Since, bootedAt) + stallLimit
+				end = max(end, min(stuckAt, began+r.times().CatchUpWait()))
 				behind = append(behind, string(id))
 			}
 		}
@@ -129,7 +134,8 @@ func (r *run) awaitQuiescence(
 		}
 		r.Stopwatch.Doing(activity + topology.InGroup(group))
 		err = in.recordObservations()
-		return err != nil || quietRounds == 2 || quietRounds == 0 && r.now() > end
+		timedOut := quietRounds == 0 && r.now() > end
+		return err != nil || quietRounds == 2 || timedOut
 	})
 	return statuses, quietRounds == 2, err
 }

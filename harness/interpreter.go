@@ -153,14 +153,18 @@ func newInterpreter(
 	in.kinds = in.system.Kinds.Strings()
 	in.certainFailure = t.CertainFailure
 	in.setNodes(nodes)
-	ordinals := map[bool]int{} // the next ordinal of roaming and of pinned workers
+	numRoaming, numPinned := 0, 0
 	for i := range numWorkers {
-		roams := t.Roaming.roams(i, t.Concurrency, len(in.serving))
-		in.addWorker(&worker{ordinal: ordinals[roams], roams: roams})
-		ordinals[roams]++
+		if t.Roaming.roams(i, t.Concurrency, len(in.serving)) {
+			in.addWorker(&worker{ordinal: numRoaming, roams: true})
+			numRoaming++
+		} else {
+			in.addWorker(&worker{ordinal: numPinned})
+			numPinned++
+		}
 		if i < t.Concurrency {
 			in.free.add(i, false)
-			in.coveredNodes = max(len(in.serving), ordinals[false])
+			in.coveredNodes = max(len(in.serving), numPinned)
 		} else {
 			in.finalWorkers = append(in.finalWorkers, i)
 		}
@@ -206,7 +210,8 @@ func (in *interpreter) loop(ctx context.Context, gen generator.Generator, withFa
 		if err := in.handlePending(gen); err != nil {
 			return err
 		}
-		if ctx.Err() != nil || in.endsEarly && in.workEnds > 0 {
+		isWorkPhase := in.workEnds > 0
+		if ctx.Err() != nil || in.endsEarly && isWorkPhase {
 			genDone, in.faultsOver = true, true
 		}
 		if !genDone {
@@ -250,11 +255,12 @@ func (in *interpreter) loop(ctx context.Context, gen generator.Generator, withFa
 			in.faultsOver = state == generator.Done
 			wake = min(wake, wakeAt)
 		}
-		if genDone && in.faultsOver && in.runningSteps == 0 && in.busyWorkers == 0 {
+		draining := genDone && in.faultsOver
+		if draining && in.runningSteps == 0 && in.busyWorkers == 0 {
 			return in.rec.Flush()
 		}
 		timer.Reset(max(wake-in.now(), 0))
-		if err := in.handleNext(ctx, gen, timer, genDone && in.faultsOver); err != nil {
+		if err := in.handleNext(ctx, gen, timer, draining); err != nil {
 			return err
 		}
 	}

@@ -44,7 +44,7 @@ func (in *interpreter) recordFaultInScript(op *history.Op) {
 // known, or has just failed to serve, the worker stays where it has roamed to.
 func (in *interpreter) aim(w *worker, role, group string) {
 	switch leader := in.targetIndex(in.servingLeader(group)); {
-	case leader < 0:
+	case leader < 0: // the leader is not known
 	case role == api.Follower:
 		w.nodeIndex = (leader + 1) % len(in.targets)
 	case w.failures == 0 || in.isFaultFree():

@@ -50,9 +50,11 @@ type workerResult struct {
 
 // addWorker gives w a process and a node, and returns its index.
 func (in *interpreter) addWorker(w *worker) int {
-	w.queue, w.process = make(chan history.Op, 1), in.nextProcess
-	w.nodeIndex, w.nodeByGroup = w.ordinal%len(in.serving), map[string]int{}
+	w.queue = make(chan history.Op, 1)
+	w.nodeIndex = w.ordinal % len(in.serving)
+	w.nodeByGroup = map[string]int{}
 	w.processByNode = map[int]history.Process{}
+	w.process = in.nextProcess
 	in.nextProcess++
 	in.workers = append(in.workers, w)
 	i := len(in.workers) - 1
@@ -232,7 +234,8 @@ const maxFailuresAtLeader = 10
 // saw. With the hint, a roaming worker moves to the leader and stays there after a conflict, and a
 // worker that is pinned to a standby is throttled.
 func (in *interpreter) impliedLeader(w *worker, op *history.Op) sut.NodeID {
-	if !in.onlyLeader || op.Type != history.Fail || w.roams && w.failures > maxFailuresAtLeader {
+	distrustsStatus := w.roams && w.failures > maxFailuresAtLeader
+	if !in.onlyLeader || op.Type != history.Fail || distrustsStatus {
 		return ""
 	}
 	if leader := in.servingLeader(op.Group); w.roams || string(leader) != op.Node {
@@ -265,7 +268,8 @@ func (in *interpreter) rotate(w *worker, group string) {
 	case usesFollowers && leader < 0:
 		w.nodeIndex = w.turns % len(in.targets)
 	case usesFollowers && w.turns%2 == 1:
-		w.nodeIndex = (leader + 1 + w.turns/2%(len(in.targets)-1)) % len(in.targets)
+		follower := (w.turns / 2) % (len(in.targets) - 1) // counted from the node after the leader
+		w.nodeIndex = (leader + 1 + follower) % len(in.targets)
 	case leader >= 0 && (usesFollowers || w.failures == 0): // after a failure, the worker has roamed
 		w.nodeIndex = leader
 	}

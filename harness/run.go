@@ -40,7 +40,8 @@ func Run(ctx context.Context, t *Test) (*Outcome, error) {
 		return &Outcome{TornDown: closedChannel()},
 			fmt.Errorf("the system's alarm patterns are not valid: %w", err)
 	}
-	spec, alarms := t.Spec, newAlarmReader(patterns, t.Spec.Lines)
+	alarms := newAlarmReader(patterns, t.Spec.Lines)
+	spec := t.Spec
 	spec.Lines = alarms.read
 	t.Stopwatch.Begin("start")
 	if !t.rights().CreatesNodes {
@@ -188,7 +189,8 @@ func (r *run) finish(ctx context.Context, in *interpreter, err error) error {
 	if budgetEnded || collectErr != nil && timing.IsCut(ctx) {
 		err = errors.Join(err, in.observe(timing.CutObservation, "", struct{}{}))
 	}
-	if err == nil && collectErr == nil && ctx.Err() == nil && in.state.Phase == "done" {
+	isComplete := err == nil && ctx.Err() == nil && in.state.Phase == "done"
+	if isComplete && collectErr == nil {
 		return r.checkCrashStates(ctx, in)
 	}
 	return errors.Join(err, collectErr)
@@ -235,16 +237,19 @@ func (r *run) runPhases(ctx context.Context, in *interpreter, w *watcher) error 
 		in.nemesis = nemesis
 	}
 	end := start + r.times().Work
-	in.state.TimeLimit, in.state.Leaderless = r.times().Work, r.system.Leaderless || r.system.Sharded
-	in.workEnds, in.stopwatch, in.activity = end, r.Stopwatch, in.workActivity
+	in.state.TimeLimit = r.times().Work
+	in.state.Leaderless = r.system.Leaderless || r.system.Sharded
+	in.stopwatch = r.Stopwatch
+	in.workEnds, in.activity = end, in.workActivity
 	err := in.run(ctx, generator.Unless(
 		func() bool { return r.isWorkOver(in) },
 		generator.Until(end+r.times().Overtime, r.Operations)), true)
 	if r.IsTrial {
 		return errors.Join(err, in.stopScript(ctx, start), r.ownFailure(ctx, in))
 	}
-	in.checkpoints.compareNodes, in.checkpoints.due, in.checkpoints.holdsWrites = nil, false, false
-	in.workEnds, in.activity, in.endsEarly = 0, nil, in.endsEarly || in.tooManyCrashed()
+	in.checkpoints = plannedCheckpoints{totalPause: in.checkpoints.totalPause} // the plan is over
+	in.endsEarly = in.endsEarly || in.tooManyCrashed()
+	in.workEnds, in.activity = 0, nil
 	err = errors.Join(err, in.stopScript(ctx, start), r.ownFailure(ctx, in), r.heal(ctx, in),
 		r.recordChildWatch(in), r.recordWorkingDisks(in))
 	if err != nil {

@@ -106,7 +106,8 @@ func (w *watcher) run(ctx context.Context, exits <-chan cluster.Exit, began time
 				inFlight[r] = isCurrent && r.node != e.Node
 			}
 			byDisk := e.BadDisk && !e.Actions.Killed && !e.Actions.Terminated
-			if (!e.Asked || byDisk) && w.lastLogLines != nil {
+			exitedByItself := !e.Asked || byDisk
+			if exitedByItself && w.lastLogLines != nil {
 				wg.Go(func() { w.recordLastLogLines(ctx, e) })
 			}
 		case a := <-w.alarms:
@@ -247,10 +248,10 @@ func (w *watcher) send(ctx context.Context, op history.Op) {
 	}
 }
 
-// updateStatus stores st and reports whether it belongs in the history, because the term, role,
-// leader or access mode has changed, or whether all fields can be parsed. An index counts only if
-// it has decreased. A possible member is recorded only once it has been the leader, since checkers
-// take a status to mean that the node has joined.
+// updateStatus stores st and reports whether it belongs in the history. It does if the term, role,
+// leader or access mode has changed, if parse errors have begun or ended, or if an index has
+// decreased. A possible member is recorded only once it has been the leader, since checkers take a
+// status to mean that the node has joined.
 func (w *watcher) updateStatus(r replica, st sut.Status) bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -260,8 +261,9 @@ func (w *watcher) updateStatus(r replica, st sut.Status) bool {
 		return false
 	}
 	w.statuses[r] = st
-	if known && old.Term == st.Term && old.Role == st.Role && old.Leader == st.Leader &&
-		old.Access == st.Access && (old.Unparsed == "") == (st.Unparsed == "") {
+	hasChanged := old.Term != st.Term || old.Role != st.Role || old.Leader != st.Leader ||
+		old.Access != st.Access || (old.Unparsed == "") != (st.Unparsed == "")
+	if known && !hasChanged {
 		return st.Commit < old.Commit || st.Applied < old.Applied
 	}
 	others := slices.DeleteFunc(w.byChange, func(other replica) bool { return other == r })
@@ -332,7 +334,9 @@ func (w *watcher) latestClaim(group string, role func(sut.Status) string) (sut.N
 	defer w.mu.Unlock()
 	var t topology.Topology[sut.NodeID]
 	for _, r := range w.byChange {
-		if st := w.statuses[r]; r.group == group && (st.Term != 0 || w.statusErrs[r] == nil) {
+		st := w.statuses[r]
+		isCredible := st.Term != 0 || w.statusErrs[r] == nil
+		if r.group == group && isCredible {
 			t.Observe(r.node, role(st), st.Term)
 		}
 	}
