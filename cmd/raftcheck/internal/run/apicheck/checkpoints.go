@@ -54,7 +54,8 @@ func readCheckpoints(h *history.History) (all []*checkpoint, err error) {
 			err = json.Unmarshal(op.Value, &next.Checkpoint)
 			next.ended = op.Time
 			next.compare(&comparer)
-			all, next = append(all, next), &checkpoint{previous: next}
+			all = append(all, next)
+			next = &checkpoint{previous: next}
 		}
 		if err != nil {
 			return nil, fmt.Errorf("operation %d of the history: %w", op.Index, err)
@@ -78,10 +79,11 @@ func (c *checkpoint) compare(comparer *api.Comparer) {
 // Suspected returns the names of the failures that a history would show if each wrong response at a
 // checkpoint had lasted for long enough.
 func Suspected(h *history.History) (names []string) {
+	classes := map[api.Kind]class.Class{api.Differs: class.ResponsesDiffer,
+		api.Changed: class.StateChanged, api.Fails: class.RequestStoppedWorking}
 	checkpoints, _ := readCheckpoints(h) // a damaged history suggests nothing
 	for _, c := range checkpoints {
-		for kind, of := range map[api.Kind]class.Class{api.Differs: class.ResponsesDiffer,
-			api.Changed: class.StateChanged, api.Fails: class.RequestStoppedWorking} {
+		for kind, of := range classes {
 			if i := slices.IndexFunc(c.readings, func(r reading) bool { return r.kind == kind }); i >= 0 {
 				names = append(names, cause.NewID(string(of), c.readings[i].Name).String())
 			}
@@ -94,9 +96,11 @@ func Suspected(h *history.History) (names []string) {
 // were wrong for a shorter time, it makes res undecided.
 func (c *checkpoint) proved(in *check.Input, kind api.Kind, res *check.Result) (all []reading) {
 	for _, r := range c.readings {
+		if r.kind != kind {
+			continue
+		}
 		isLasting := r.Unchanged >= timing.StallLimit(in.Promises.RecoveryLimit)
 		switch {
-		case r.kind != kind:
 		case !isLasting:
 			markUnsettled(res, r)
 		case in.HadBusyMachine(c.ended-r.Unchanged, c.ended):

@@ -97,8 +97,10 @@ func (c *checkpoint) describePasts(h *history.History, nodes []string) (text str
 // describes the faults of all nodes.
 func faultsBetween(h *history.History, from, to time.Duration, node string) (all []string) {
 	for _, f := range h.Faults() {
+		if f.Asked < from || f.Asked > to {
+			continue
+		}
 		switch {
-		case f.Asked < from || f.Asked > to:
 		case node == "":
 			all = append(all, f.Name+" of "+phrase.List(f.Nodes))
 		case slices.Contains(f.Nodes, node):

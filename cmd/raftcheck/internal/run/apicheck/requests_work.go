@@ -58,7 +58,7 @@ func (RequestsWork) Check(_ context.Context, in *check.Input) check.Result {
 		listed("; never accepted: ", neverAccepted) +
 		listed("; never changed: ", unchangedReads(in.Promises.APIReads, reads, checkpoints))
 	switch {
-	case slices.ContainsFunc(writes, request.accepted):
+	case slices.ContainsFunc(writes, request.accepted): // the run has enough evidence
 	case len(writes) < minWrites:
 		res.Validity, res.Reason = check.NotObservable, "too few of the store's own writes were sent"
 	default:

@@ -113,7 +113,8 @@ func (c *checkpoint) differenceFinding(in *check.Input, wrong []reading) check.F
 	f.Text += "\nThe first difference is in " + phrase.Inline(r.field.String()) + ":"
 	addReplies(&f, replies, r.field, "")
 	f.Text += c.describePasts(in.History, nodesOf(replies)) + otherReads(wrong)
-	if c.previous == nil || len(replies) == len(nodesOf(replies)) {
+	allNodesDiffer := len(replies) == len(nodesOf(replies))
+	if c.previous == nil || allNodesDiffer {
 		f.Text += "\nIf nodes may differ here, use \"ignore\", \"unordered\" or \"leader\" in the " +
 			"section \"api\"."
 	}

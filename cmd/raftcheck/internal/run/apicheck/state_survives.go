@@ -86,7 +86,8 @@ func lateWrite(in *check.Input, at time.Duration) (began time.Duration, ok bool)
 				len(f.Nodes) >= len(in.Promises.Members)
 			return endsAll && f.Installed && ended < f.Asked && f.Asked < at
 		})
-		if (metFault || ended-call.From >= timeoutLatency) && !allRestarted {
+		wasHeldUp := metFault || ended-call.From >= timeoutLatency
+		if wasHeldUp && !allRestarted {
 			return call.From, true
 		}
 	}
@@ -104,7 +105,8 @@ func (c *checkpoint) changeFinding(in *check.Input, wrong []reading) check.Findi
 	f.Text += "\nThe first difference is in " + phrase.Inline(r.field.String()) + ":"
 	addReplies(&f, r.previous.Responses(), r.field, "before")
 	addReplies(&f, r.Responses(), r.field, "after")
-	if before.Leader != c.Leader && before.Leader != "" && c.Leader != "" {
+	knowsBothLeaders := before.Leader != "" && c.Leader != ""
+	if knowsBothLeaders && before.Leader != c.Leader {
 		f.Text += "\nThe leader changed from " + before.Leader + " to " + c.Leader + "."
 	}
 	nodes := nodesOf(slices.Concat(r.previous.Responses(), r.Responses()))

@@ -122,7 +122,8 @@ func (b *builder) missWrites() {
 	if len(faults) == 0 {
 		return
 	}
-	began, length := b.now, b.between(700*time.Millisecond, 2*time.Second)
+	began := b.now
+	length := b.between(700*time.Millisecond, 2*time.Second)
 	b.add(faults[0], b.follower(), length, api.After)
 	if b.Has(faultname.Maintenance) && b.rng.IntN(2) == 0 {
 		b.now = began + length/2
@@ -144,7 +145,7 @@ func (b *builder) killAfterWrites() {
 func (b *builder) letSubjectLead() {
 	b.write(200*time.Millisecond, 600*time.Millisecond)
 	switch {
-	case !b.knowsLeader():
+	case !b.knowsLeader(): // no step can change the leader
 	case b.Has(faultname.MembershipTransfer):
 		b.add(faultname.MembershipTransfer, subject, brief, api.Around)
 	case b.Has(faultname.Pause):

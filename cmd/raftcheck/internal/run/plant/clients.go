@@ -95,7 +95,9 @@ func Wrap(
 
 // Do implements [harness.Clients].
 func (c *plantingClients) Do(ctx context.Context, op history.Op) driver.Done {
-	if (op.Key == api.Key) != (c.cfg.Control == DivergedReplica) {
+	isOwnRequest := op.Key == api.Key
+	actsOnOwnRequests := c.cfg.Control == DivergedReplica
+	if isOwnRequest != actsOnOwnRequests {
 		return c.Driver.Do(ctx, op)
 	}
 	c.mu.Lock()
@@ -147,8 +149,9 @@ func (c *plantingClients) send(ctx context.Context, op history.Op) driver.Done {
 func (c *plantingClients) claimSlot() bool {
 	slot, elapsed := c.slotsUsed+1, c.now()-c.began
 	gap := c.cfg.TimeLimit / (MaxOps + 2)
-	if slot > MaxOps || c.succeeded < slot*Rarity ||
-		elapsed < time.Duration(slot)*gap || elapsed > c.cfg.TimeLimit-gap {
+	isDue := c.succeeded >= slot*Rarity && elapsed >= time.Duration(slot)*gap
+	isNearEnd := elapsed > c.cfg.TimeLimit-gap
+	if slot > MaxOps || !isDue || isNearEnd {
 		return false
 	}
 	c.slotsUsed = slot

@@ -31,8 +31,8 @@ func (c *plantingClients) loseWrites() doFunc {
 		// The parts of the mixed workload respond differently. A key's first letter names its part.
 		kind := op.F + " " + op.Key[:min(len(op.Key), 1)]
 		// An append need not return its offset.
-		canForge := hasFullValue && (echoesArgument[kind] || op.F == "append") ||
-			isIncrement && highestCount[op.Key] > 0
+		canEcho := hasFullValue && (echoesArgument[kind] || op.F == "append")
+		canForge := canEcho || isIncrement && highestCount[op.Key] > 0
 		if canForge && nodeServes[op.Node] && c.claimSlot() {
 			c.record(op)
 			if isIncrement {
@@ -59,14 +59,15 @@ func (c *plantingClients) loseWrites() doFunc {
 // serveStaleReads makes some reads return the previous value: the last response to the same read
 // that differs from the current response.
 func (c *plantingClients) serveStaleReads() doFunc {
+	type request struct{ f, key, argument string }
 	type responses struct{ earlier, latest history.Op }
-	responsesByRead := map[[3]string]responses{}
+	responsesByRead := map[request]responses{}
 	return func(ctx context.Context, op history.Op) driver.Done {
 		done := c.send(ctx, op)
 		if !op.OnlyReads() || op.F == "watch" || done.Op.Type != history.Ok {
 			return done
 		}
-		read := [3]string{op.F, op.Key, string(op.Value)}
+		read := request{op.F, op.Key, string(op.Value)}
 		recent := responsesByRead[read]
 		if !bytes.Equal(recent.latest.Value, done.Op.Value) {
 			recent = responses{earlier: recent.latest, latest: done.Op}
@@ -146,8 +147,9 @@ func (c *plantingClients) divergeReplica() doFunc {
 
 // changedStore reports whether an operation has changed the store, according to its response.
 func changedStore(done history.Op) bool {
+	isWrite := !done.OnlyReads() && !done.FromRead && done.F != "add-again"
 	response := string(done.Value)
-	return done.Type == history.Ok && !done.OnlyReads() && !done.FromRead && done.F != "add-again" &&
-		response != "false" && response != "null" &&
-		!bytes.Contains(done.Value, []byte(`"swapped":false`))
+	hadNoEffect := response == "false" || response == "null" ||
+		bytes.Contains(done.Value, []byte(`"swapped":false`))
+	return done.Type == history.Ok && isWrite && !hadNoEffect
 }

@@ -84,6 +84,7 @@ func (r Run) results() []check.Result {
 func (r Run) faults(q run.Request) (all []report.Fault) {
 	switch {
 	case r.FaultsMissed:
+		return nil
 	case q.Plan != nil:
 		for _, step := range q.Plan.Steps {
 			f := report.Fault{Name: step.Fault, Outcome: report.Installed, From: step.At,
@@ -103,7 +104,8 @@ func (r Run) faults(q run.Request) (all []report.Fault) {
 func History(plan nemesis.Schedule) []byte {
 	const line = `{"index":%d,"time_ns":%d,"process":"nemesis","type":%q,"f":%q,` +
 		`"value":{"step":%d,"action":%q,"target":%q}}` + "\n"
-	text, index := []byte(`{"format":"raftcheck-history","version":1}`+"\n"), 0
+	text := []byte(`{"format":"raftcheck-history","version":1}` + "\n")
+	index := 0
 	for _, s := range plan.Steps {
 		for i, action := range []string{"inject", "heal"} {
 			for _, kind := range []string{"invoke", "info"} {

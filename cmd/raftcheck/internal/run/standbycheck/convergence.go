@@ -71,10 +71,11 @@ func (Convergence) Check(_ context.Context, in *check.Input) check.Result {
 	if len(unread) > 0 {
 		res.Summary += "; not checked, since clients do not use them: " + phrase.List(unread)
 	}
+	numServing := len(in.Promises.Nodes) - len(unread)
 	switch {
 	case len(res.Findings) > 0:
 		res.Validity, res.Reason, res.Code = check.Invalid, res.Findings[0].Summary(), ""
-	case in.Promises.Serves != check.OnlyLeader || len(in.Promises.Nodes)-len(unread) < 2:
+	case in.Promises.Serves != check.OnlyLeader || numServing < 2:
 		res.Validity, res.Summary = check.NotObservable, ""
 		res.Reason = `standbys behind a load balancer or with "serves: false" are not checked`
 	case res.Reason == "" && len(converged) > 0:

@@ -27,11 +27,13 @@ func (sh *Shrinker) chooseEdit() parts {
 	edit, gain := parts{}, 0.0
 	for _, candidate := range sh.candidates(need) {
 		added := dependents.closure(candidate, edit)
-		addedGain, addedChance := 0.0, need.ofNone(added)
+		addedGain := 0.0
 		for _, p := range added {
 			addedGain += sh.gain(p, writes)
 		}
-		if addedChance > 1-certain && (gain+addedGain)*addedChance > gain {
+		chanceUnneeded := need.ofNone(added)
+		raisesExpectedGain := (gain+addedGain)*chanceUnneeded > gain
+		if chanceUnneeded > 1-certain && raisesExpectedGain {
 			gain += addedGain
 			edit.add(added)
 		}
@@ -115,7 +117,8 @@ func (need probabilities) discount(all parts) {
 	}
 }
 
-// recordPass applies Bayes' rule to the parts that a trial which passed has lacked, and best has.
+// recordPass applies Bayes' rule after t has passed. It updates the parts that best has and t
+// lacks.
 func (need probabilities) recordPass(t, best *Trial) {
 	suspects := slices.DeleteFunc(t.edit.sorted(), func(p part) bool { return best.removed[p] })
 	rate := failureRate

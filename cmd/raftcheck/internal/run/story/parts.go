@@ -124,7 +124,8 @@ func (s Story) dependents() dependents {
 
 // closure returns p and the writes that cannot be sent without it, except for the removed parts.
 func (d dependents) closure(p part, removed parts) []part {
-	if removed[p] || !p.isPadding() && removed[part{entry: p.entry}] {
+	goneWithEntry := !p.isPadding() && removed[part{entry: p.entry}]
+	if removed[p] || goneWithEntry {
 		return nil
 	}
 	all := []part{p}
@@ -194,7 +195,8 @@ func (s Story) Merged() (all Story) {
 	idOf := func(e Entry) string { return e.To + api.Request{Name: e.Send, Args: e.With}.ID() }
 	for _, e := range s {
 		last := len(all) - 1
-		if last < 0 || !e.IsWrite() || len(e.As) > 0 || idOf(e) != idOf(all[last]) {
+		repeatsLast := last >= 0 && e.IsWrite() && len(e.As) == 0 && idOf(e) == idOf(all[last])
+		if !repeatsLast {
 			all = append(all, e)
 			continue
 		}

@@ -35,7 +35,8 @@ func Read(
 	var s Story
 	active := 0
 	for i, e := range r.entries {
-		switch s = append(s, e); {
+		s = append(s, e)
+		switch {
 		case e.Compare && active > 0:
 			return nil, list.List()[i].Errorf("heal all faults before you compare the nodes")
 		case e.Heals:

@@ -129,7 +129,8 @@ func (sh *Shrinker) firstTrial() *Trial {
 // complete sets the story of t. Every second trial gets new padding, until one of them fails.
 func (sh *Shrinker) complete(t *Trial) *Trial {
 	if sh.begun%2 == 0 && sh.wantsPadding() {
-		t.padding, t.addsPadding = sh.planPadding(sh.current().Story, sh.begun/2), true
+		t.padding = sh.planPadding(sh.current().Story, sh.begun/2)
+		t.addsPadding = true
 	}
 	t.Story = sh.without(t.removed, t.padding)
 	sh.begun++
@@ -180,7 +181,10 @@ func (sh *Shrinker) recordRepeat(repeated *Trial, failed bool) {
 	}
 	if failed {
 		sh.isConfirmed = true
-	} else if sh.passedRepeats++; sh.passedRepeats == maxRepeats {
+		return
+	}
+	sh.passedRepeats++
+	if sh.passedRepeats == maxRepeats {
 		last := len(sh.earlier) - 1
 		sh.progress, sh.earlier = sh.earlier[last], sh.earlier[:last]
 		sh.recordPass(repeated)
@@ -202,10 +206,12 @@ func (sh *Shrinker) setBest(t *Trial) {
 
 // isBetter reports whether a trial that has failed should replace the best trial.
 func (sh *Shrinker) isBetter(t *Trial) bool {
-	switch {
-	case sh.best == nil, t.padding != nil && sh.wantsPadding():
+	gainsPadding := t.padding != nil && sh.wantsPadding()
+	if sh.best == nil || gainsPadding {
 		return true
-	case t.padding == nil && sh.best.padding != nil && t.Writes() > fewWrites:
+	}
+	losesPadding := t.padding == nil && sh.best.padding != nil
+	if losesPadding && t.Writes() > fewWrites {
 		return false
 	}
 	// Removing one of two adjacent comparisons leaves the size as it was.

@@ -47,7 +47,8 @@ const (
 
 // Plan returns the plan that carries out the story.
 func (s Story) Plan() (plan nemesis.Schedule) {
-	now, positions := time.Millisecond, map[*nemesis.Step]int{}
+	now := time.Millisecond
+	positions := map[*nemesis.Step]int{}
 	for _, e := range s {
 		switch {
 		case e.Fault == nil:
@@ -62,7 +63,8 @@ func (s Story) Plan() (plan nemesis.Schedule) {
 			now += pause
 			step := *e.Fault
 			step.At, step.Scenario = now, scenario
-			positions[e.Fault], plan.Steps = len(plan.Steps), append(plan.Steps, step)
+			positions[e.Fault] = len(plan.Steps)
+			plan.Steps = append(plan.Steps, step)
 		}
 		now += time.Millisecond
 	}
@@ -102,7 +104,8 @@ func (s Story) repaired() (kept Story) {
 	for _, e := range append(slices.Clip(s), Entry{Step: api.Step{Compare: true}}) {
 		needed := e.references()
 		lacksID := slices.ContainsFunc(needed, func(name string) bool { return !isNamed[name] })
-		if lacksID || e.Compare && len(kept) > 0 && kept[len(kept)-1].Compare {
+		repeatsComparison := e.Compare && len(kept) > 0 && kept[len(kept)-1].Compare
+		if lacksID || repeatsComparison {
 			continue
 		}
 		for _, name := range needed {
@@ -115,9 +118,11 @@ func (s Story) repaired() (kept Story) {
 	}
 	for i := range kept {
 		// The position of a name says which ID it means, so only the last names can go.
-		for as := &kept[i].As; len(*as) > 0 && !isUsed[(*as)[len(*as)-1]]; {
-			*as = (*as)[:len(*as)-1]
+		names := kept[i].As
+		for len(names) > 0 && !isUsed[names[len(names)-1]] {
+			names = names[:len(names)-1]
 		}
+		kept[i].As = names
 	}
 	return kept
 }

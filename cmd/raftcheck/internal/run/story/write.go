@@ -59,9 +59,9 @@ func faultText(f *nemesis.Step) string {
 
 // optionalField returns a comma and the key with its list or map, or "" if the length of that is 0.
 func optionalField(key string, value any, length int) string {
-	raw, _ := json.Marshal(value) // it has only strings and valid JSON
 	if length == 0 {
 		return ""
 	}
+	raw, _ := json.Marshal(value) // it has only strings and valid JSON
 	return ", " + key + ": " + yamldoc.FromJSON(raw)
 }
