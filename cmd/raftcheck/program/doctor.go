@@ -158,7 +158,8 @@ func probeSystem(
 	if !cmd.Flags().Changed("boot-limit") {
 		opts.StallTimeout = idleBootTimeout
 	}
-	probe, out := doctor.CheckSystem(cmd.Context(), envOf(cmd), q, opts), cmd.OutOrStdout()
+	out := cmd.OutOrStdout()
+	probe := doctor.CheckSystem(cmd.Context(), envOf(cmd), q, opts)
 	if probe.Report == nil {
 		return explainFailure(cmd, probe)
 	}
@@ -187,8 +188,10 @@ func probeSystem(
 	default:
 		next := settings.OnlySystem(userCfg)
 		next.SystemOptions, next.Nodes = q.Config.SystemOptions, q.Config.Nodes // without secrets
-		if q.Capabilities.Kinds != nil || deploy.Of(q.System) != nil || !q.Rights().CreatesNodes {
-			next.Nodes = config.Default().Nodes // the file sets the number
+		fileSetsNodes := q.Capabilities.Kinds != nil || deploy.Of(q.System) != nil ||
+			!q.Rights().CreatesNodes
+		if fileSetsNodes {
+			next.Nodes = config.Default().Nodes
 		}
 		if !q.Rights().CreatesNodes {
 			fmt.Fprintln(out, "doctor injected no fault; to test with the faults above: raftcheck test",
@@ -203,7 +206,8 @@ func probeSystem(
 
 // explainFailure prints why the short run has no report, followed by its observations of the nodes.
 func explainFailure(cmd *cobra.Command, probe *doctor.SystemCheck) error {
-	code, out := printError(exitErrorFor(probe.Result), cmd.ErrOrStderr()), cmd.OutOrStdout()
+	code := printError(exitErrorFor(probe.Result), cmd.ErrOrStderr())
+	out := cmd.OutOrStdout()
 	fmt.Fprintln(out)
 	probe.WriteRequests(out)
 	_, err := writeFindings(cmd, probe)

@@ -48,11 +48,13 @@ func initCmd() *cobra.Command {
 		Example: "  " + initSystemExample + "\n  " + initAPIExample + "\n  " + initSuiteExample +
 			"\n  raftcheck init --settings > run.yaml",
 		Args: func(cmd *cobra.Command, args []string) error {
+			wantSystem := !wantSuite && !wantSettings
 			switch i := slices.IndexFunc(suiteFlags, cmd.Flags().Changed); {
-			case i == 0 && len(args) > 0 && !wantSuite && !wantSettings: // --system names the file
+			case wantSystem && len(args) > 0 && cmd.Flags().Changed("system"):
+				return nil // --system names the file to extend
 			case i >= 0 && !wantSuite:
 				return exit.Usagef(initSuiteExample, "--%s requires --suite", suiteFlags[i])
-			case !wantSuite && !wantSettings:
+			case wantSystem:
 				return wantArgs(max(len(args), 1), initSystemExample,
 					"init requires a Compose file, a Dockerfile, an image or a binary")(cmd, args)
 			case wantSuite && wantSettings || len(args) > 0:
@@ -94,11 +96,12 @@ func initSystem(cmd *cobra.Command, args []string, system string) (err error) {
 	sources := slices.DeleteFunc(slices.Clone(args), apidraft.IsDescription)
 	descriptions := slices.DeleteFunc(slices.Clone(args),
 		func(arg string) bool { return slices.Contains(sources, arg) })
+	extendsFile := cmd.Flags().Changed("system")
 	var draft apidraft.Draft
 	switch {
-	case len(sources) > 1 || len(sources) > 0 && cmd.Flags().Changed("system"):
+	case len(sources) > 1, len(sources) > 0 && extendsFile:
 		return fmt.Errorf("%s is not an OpenAPI, Swagger or .proto file", sources[len(sources)-1])
-	case cmd.Flags().Changed("system"):
+	case extendsFile:
 		if draft.Summary, err = scaffold.AddAPI(system, descriptions); err == nil {
 			fmt.Fprintf(cmd.OutOrStdout(), "%s\nnext, try them: raftcheck doctor --system %s --write\n",
 				draft.Summary, shell.Quote(system))

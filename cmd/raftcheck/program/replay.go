@@ -142,7 +142,8 @@ func runReplay(cmd *cobra.Command, args []string, opts reproduce.ReplayOptions) 
 	if err != nil {
 		return err
 	}
-	env.Catalog, opts.Jobs = env.Catalog.WithNamed(opts.System, nil), jobs
+	env.Catalog = env.Catalog.WithNamed(opts.System, nil)
+	opts.Jobs = jobs
 	if isRun(args[0]) {
 		opts.UntilProved = !changed("runs")
 		opts.Command = strings.Join(

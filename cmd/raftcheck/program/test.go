@@ -73,7 +73,8 @@ func (o *testOptions) request(cmd *cobra.Command, flags *pflag.FlagSet) (q run.R
 		return q, exit.Usagef("use only one of them", "--plan and --faults contradict each other")
 	}
 	_, inFile := positions["faults"]
-	if (o.cfg.Runtime == "fake" || o.cfg.Plan != "") && !inFile && !flags.Changed("faults") {
+	namesFaults := inFile || flags.Changed("faults")
+	if !namesFaults && (o.cfg.Runtime == "fake" || o.cfg.Plan != "") {
 		o.cfg.Faults = config.Default().Faults // fake supports only these; a plan ignores them
 	}
 	c := envOf(cmd).Catalog
@@ -104,7 +105,8 @@ func (o *testOptions) request(cmd *cobra.Command, flags *pflag.FlagSet) (q run.R
 	q = envOf(cmd).RequestFor(spec)
 	q.MayMaintain = true // the user has named the faults or the plan
 	q.Digests = o.digests
-	q.FailFast, q.Commands, q.Responses = o.failFast, cmd.InOrStdin(), cmd.ErrOrStderr()
+	q.FailFast = o.failFast
+	q.Commands, q.Responses = cmd.InOrStdin(), cmd.ErrOrStderr()
 	return q, nil
 }
 
@@ -185,7 +187,8 @@ func runTest(cmd *cobra.Command, q run.Request, opts testOptions) error {
 		return err
 	}
 	q.Known = issues
-	display, level := newRunDisplay(cmd.ErrOrStderr(), opts.quiet, q.Config.TimeLimit), slog.LevelWarn
+	display := newRunDisplay(cmd.ErrOrStderr(), opts.quiet, q.Config.TimeLimit)
+	level := slog.LevelWarn
 	if opts.quiet {
 		level = slog.LevelError
 	} else if opts.verbose {

@@ -29,7 +29,8 @@ type Catalog struct {
 // cannot be used.
 func New(systems []System, more []workloads.Workload, faults []nemesis.Fault) (Catalog, error) {
 	withFaults, err := nemesis.NewCatalog(faults...)
-	c, errs := Catalog{faults: withFaults, customFaults: slices.Clone(faults)}, []error{err}
+	errs := []error{err}
+	c := Catalog{faults: withFaults, customFaults: slices.Clone(faults)}
 	for _, s := range systems {
 		taken := slices.ContainsFunc(c.Systems(), func(o System) bool { return o.Name == s.Name })
 		errs = append(errs, checkName("system", s.Name, taken))

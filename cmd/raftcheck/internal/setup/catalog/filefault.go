@@ -234,8 +234,9 @@ func (in *injection) restartExited(ctx context.Context) error {
 
 // hasExited reports whether the process of a node is gone, and the fault may have caused that.
 func (in *injection) hasExited(ctx context.Context, id sut.NodeID) bool {
-	if !in.harms.Any(history.EndsProcess | history.RestartsProcess | history.FailsDisk |
-		history.FillsDisk | history.ShortensFiles | history.LimitsMemory | history.Misconfigures) {
+	const mayCauseExit = history.EndsProcess | history.RestartsProcess | history.FailsDisk |
+		history.FillsDisk | history.ShortensFiles | history.LimitsMemory | history.Misconfigures
+	if !in.harms.Any(mayCauseExit) {
 		return false
 	}
 	state, err := in.env.Cluster.Host(id).State(ctx)
@@ -250,7 +251,9 @@ func (in *injection) retry(
 	ctx, cancel := context.WithTimeout(ctx, in.env.Pace.Extend(limit))
 	defer cancel()
 	_ = wait.Until(ctx, actionPause, func() bool { // last says why the limit was reached
-		if err := try(ctx); err == nil || last == nil || ctx.Err() == nil {
+		err := try(ctx)
+		wasCutShort := err != nil && ctx.Err() != nil
+		if last == nil || !wasCutShort {
 			last = err
 		}
 		return last == nil

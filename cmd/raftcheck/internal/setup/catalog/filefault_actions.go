@@ -28,8 +28,11 @@ func (in *injection) run(ctx context.Context, id sut.NodeID, task string) error 
 		return sut.Failed(err)
 	}
 	for i, a := range actions {
-		switch err := in.act(ctx, id, task, a); {
-		case err == nil:
+		err := in.act(ctx, id, task, a)
+		if err == nil {
+			continue
+		}
+		switch {
 		case i == 0:
 			return err
 		case a.Offline && a.Kind != action.Start:
@@ -49,8 +52,9 @@ func (in *injection) run(ctx context.Context, id sut.NodeID, task string) error 
 // act carries out one action of a task. To undo a fault in a running node, it first starts the
 // processes that have exited, since the fault may outlast a process.
 func (in *injection) act(ctx context.Context, id sut.NodeID, task string, a action.Action) error {
+	needsRunningNode := !a.Offline && a.Kind != action.Stop
 	try := func(ctx context.Context) error {
-		if task == in.spec.Undo && !a.Offline && a.Kind != action.Stop {
+		if task == in.spec.Undo && needsRunningNode {
 			if err := in.restartExited(ctx); err != nil {
 				return err
 			}
