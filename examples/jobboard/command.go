@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 	"time"
 )
 
@@ -39,24 +38,26 @@ type fields struct {
 // operation is a kind of write.
 type operation struct {
 	apply              func(*state, command) response
-	required, optional string // one field name, and names separated by spaces
+	required, optional names
 }
+
+// names lists fields by their names in JSON.
+type names []string
 
 // operations maps each route that writes to its operation.
 var operations = map[string]operation{
-	"POST /queues":             {(*state).createQueue, "name", "capacity"},
-	"PATCH /queues/{id}":       {(*state).updateQueue, "", "name capacity paused"},
-	"DELETE /queues/{id}":      {(*state).deleteQueue, "", ""},
-	"POST /queues/{id}/jobs":   {(*state).submitJob, "title", "priority labels"},
-	"PATCH /jobs/{id}":         {(*state).updateJob, "", "title priority labels"},
-	"DELETE /jobs/{id}":        {(*state).deleteJob, "", ""},
-	"POST /jobs/{id}/finish":   {(*state).finishJob, "", "error"},
-	"POST /workers":            {(*state).createWorker, "name", ""},
-	"DELETE /workers/{id}":     {(*state).deleteWorker, "", ""},
-	"POST /workers/{id}/claim": {(*state).claimJob, "", "queue"},
-	"PATCH /settings": {
-		(*state).updateSettings, "", "default_priority max_attempts max_claims keep_finished",
-	},
+	"POST /queues":             {(*state).createQueue, names{"name"}, names{"capacity"}},
+	"PATCH /queues/{id}":       {(*state).updateQueue, nil, names{"name", "capacity", "paused"}},
+	"DELETE /queues/{id}":      {(*state).deleteQueue, nil, nil},
+	"POST /queues/{id}/jobs":   {(*state).submitJob, names{"title"}, names{"priority", "labels"}},
+	"PATCH /jobs/{id}":         {(*state).updateJob, nil, names{"title", "priority", "labels"}},
+	"DELETE /jobs/{id}":        {(*state).deleteJob, nil, nil},
+	"POST /jobs/{id}/finish":   {(*state).finishJob, nil, names{"error"}},
+	"POST /workers":            {(*state).createWorker, names{"name"}, nil},
+	"DELETE /workers/{id}":     {(*state).deleteWorker, nil, nil},
+	"POST /workers/{id}/claim": {(*state).claimJob, nil, names{"queue"}},
+	"PATCH /settings": {(*state).updateSettings, nil,
+		names{"default_priority", "max_attempts", "max_claims", "keep_finished"}},
 }
 
 // parse decodes and validates the body of a request.
@@ -69,14 +70,16 @@ func (op operation) parse(body []byte) (fields, error) {
 	if err := cmp.Or(json.Unmarshal(body, &present), json.Unmarshal(body, &f)); err != nil {
 		return f, fmt.Errorf("decode body: %w", err)
 	}
-	known := strings.Fields(op.required + " " + op.optional)
+	known := slices.Concat(op.required, op.optional)
 	for _, name := range slices.Sorted(maps.Keys(present)) {
 		if !slices.Contains(known, name) {
 			return f, fmt.Errorf("unknown field %q", name)
 		}
 	}
-	if op.required != "" && present[op.required] == nil {
-		return f, fmt.Errorf("%s is required", op.required)
+	for _, name := range op.required {
+		if present[name] == nil {
+			return f, fmt.Errorf("%s is required", name)
+		}
 	}
 	return f, f.validate()
 }

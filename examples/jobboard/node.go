@@ -91,7 +91,8 @@ func raftConfig(id raft.ServerID) *raft.Config {
 	cfg.LocalID, cfg.LogLevel = id, "INFO"
 	cfg.HeartbeatTimeout, cfg.ElectionTimeout = 300*time.Millisecond, 300*time.Millisecond
 	cfg.LeaderLeaseTimeout, cfg.CommitTimeout = 250*time.Millisecond, 20*time.Millisecond
-	cfg.SnapshotThreshold, cfg.TrailingLogs, cfg.SnapshotInterval = 20, 5, 100*time.Millisecond
+	cfg.SnapshotThreshold, cfg.SnapshotInterval = 20, 100*time.Millisecond
+	cfg.TrailingLogs = 5
 	return cfg
 }
 

@@ -15,7 +15,7 @@ type plan struct {
 
 func (p *plan) add(j job) {
 	switch {
-	case p.term == 0:
+	case p.term == 0: // there is no plan
 	case j.State == pending:
 		i, _ := slices.BinarySearchFunc(p.backlogs[j.Queue], j, claimOrder)
 		p.backlogs[j.Queue] = slices.Insert(p.backlogs[j.Queue], i, j)
@@ -26,7 +26,7 @@ func (p *plan) add(j job) {
 
 func (p *plan) remove(j job) {
 	switch {
-	case p.term == 0:
+	case p.term == 0: // there is no plan
 	case j.State == pending:
 		same := func(other job) bool { return other.ID == j.ID }
 		p.backlogs[j.Queue] = slices.DeleteFunc(p.backlogs[j.Queue], same)
@@ -34,7 +34,8 @@ func (p *plan) remove(j job) {
 			delete(p.backlogs, j.Queue)
 		}
 	case j.State == running:
-		if p.load[j.Worker]--; p.load[j.Worker] == 0 {
+		p.load[j.Worker]--
+		if p.load[j.Worker] == 0 {
 			delete(p.load, j.Worker)
 		}
 	}

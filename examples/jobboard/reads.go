@@ -65,8 +65,10 @@ func (n *node) listJobs(s *state, r *http.Request) response {
 	key, value, _ := strings.Cut(params.Get("label"), ":")
 	jobs := s.selectJobs(func(j job) bool {
 		label, labeled := j.Labels[key]
-		return (queueID == "" || j.Queue == queueID) && (want == "" || j.State == want) &&
-			(key == "" || labeled) && (value == "" || label == value)
+		matchesQueue := queueID == "" || j.Queue == queueID
+		matchesState := want == "" || j.State == want
+		matchesLabel := (key == "" || labeled) && (value == "" || label == value)
+		return matchesQueue && matchesState && matchesLabel
 	})
 	return ok(object{"jobs": jobs, "served_by": n.id})
 }
