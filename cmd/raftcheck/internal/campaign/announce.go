@@ -22,7 +22,8 @@ import (
 // user's runs directory. The error carries the exit code.
 func (p *Plan) Announce(ctx context.Context, env run.Env) error {
 	launchSettings, err := p.launchSettings()
-	if err != nil || len(launchSettings) == 0 || p.Trusted && p.isOwn {
+	isOwnRun := p.Trusted && p.isOwn
+	if err != nil || len(launchSettings) == 0 || isOwnRun {
 		return err
 	}
 	var fromFileOnly []string

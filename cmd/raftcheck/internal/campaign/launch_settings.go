@@ -98,8 +98,9 @@ func (p *Plan) systemFile() (yamldoc.Value, error) {
 // unlistedFields returns the fields of a struct that are set, and neither described nor harmless.
 func unlistedFields(cfg any) (all []launchSetting) {
 	for f, value := range reflect.ValueOf(cfg).Fields() {
-		if !value.IsZero() && !slices.Contains(describedSettings, f.Name) &&
-			!slices.Contains(harmlessSettings, f.Name) {
+		isListed := slices.Contains(describedSettings, f.Name) ||
+			slices.Contains(harmlessSettings, f.Name)
+		if !isListed && !value.IsZero() {
 			all = append(all, launchSetting{label: f.Name, text: fmt.Sprint(value), needsTrust: true,
 				onlyInPrompt: true})
 		}
@@ -117,7 +118,8 @@ var launchKeys = []string{"compose", "options", "node", "kinds", "program", "com
 func keysIn(v yamldoc.Value, path string) (all []launchSetting) {
 	fields, _ := v.Map() // other values have no keys
 	for _, f := range fields {
-		key, isLaunchKey := path+shell.Quote(f.Key), slices.Contains(launchKeys, f.Key)
+		key := path + shell.Quote(f.Key)
+		isLaunchKey := slices.Contains(launchKeys, f.Key)
 		if f.IsMap() && !isLaunchKey && hasCommand(f) {
 			all = append(all, keysIn(f, key+".")...)
 			continue

@@ -57,11 +57,13 @@ func OptionsFor(cfg config.Config) Options {
 func (o Options) Apply(cfg *config.Config) {
 	if !catalog.RightsOf(o.System).CreatesNodes { // the saved settings may be for fresh nodes
 		cfg.Runtime, cfg.Image, cfg.Binary, cfg.Dockerfile = "", "", "", ""
-		cfg.CrashStates, cfg.UpgradeTo = "", cmp.Or(o.UpgradeTo, cfg.UpgradeTo)
+		cfg.CrashStates = ""
+		cfg.UpgradeTo = cmp.Or(o.UpgradeTo, cfg.UpgradeTo)
 	} else if o.System != "" && !rights.On(cfg.Runtime).CreatesNodes {
 		cfg.Runtime = ""
 	}
-	cfg.Store, cfg.Fake, cfg.Runtime = o.Store, o.FakeBugs, cmp.Or(o.Runtime, cfg.Runtime)
+	cfg.Store, cfg.Fake = o.Store, o.FakeBugs
+	cfg.Runtime = cmp.Or(o.Runtime, cfg.Runtime)
 	if o.namesBuild() {
 		cfg.Image, cfg.Binary, cfg.Dockerfile = o.Image, o.Binary, o.Dockerfile
 	}
@@ -113,7 +115,8 @@ func OpenPlan(
 	}
 	p.Config = run.Result{CrashStates: crashresult.Read(h)}.WithFailedCrashPoints(p.Config)
 	p.Config.Plan, p.Config.Keep = "", false
-	if err = p.resolve(env, plan); err == nil && p.restoreDefaults(p.Saved) {
+	err = p.resolve(env, plan)
+	if err == nil && p.restoreDefaults(p.Saved) {
 		err = p.resolve(env, plan)
 	}
 	if err != nil {
@@ -136,7 +139,8 @@ func (p *Plan) restoreDefaults(original config.Config) (changed bool) {
 	allowedValues := capability.Of(p.System).OptionValues
 	for name, value := range catalog.EffectiveOptions(original, p.System) {
 		if value != options[name] && slices.Contains(allowedValues[name], value) {
-			options[name], changed = value, true
+			options[name] = value
+			changed = true
 		}
 	}
 	if changed {
@@ -245,8 +249,11 @@ func (p *Plan) savedVerdict(
 	}
 	checkedRun, err := run.Check(ctx, saved,
 		run.CheckOptions{Catalog: env.Catalog, Timeout: config.Default().CheckLimit})
-	if err != nil || !p.OnlyHistory && checkedRun.Verdict.Validity != check.Invalid {
+	if err != nil {
 		return v, err
+	}
+	if !p.OnlyHistory && checkedRun.Verdict.Validity != check.Invalid {
+		return v, nil // only the stored verdict names a failure
 	}
 	return *checkedRun.Verdict, nil
 }

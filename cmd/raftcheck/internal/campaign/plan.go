@@ -110,7 +110,8 @@ func (p *Plan) Cut(until time.Duration) time.Duration {
 	if len(steps) == 0 && p.healedBefore(until) {
 		return 0
 	}
-	p.Config.TimeLimit, p.Schedule.Steps = until+AfterFaults, steps
+	p.Config.TimeLimit = until + AfterFaults
+	p.Schedule.Steps = steps
 	p.Target.RestrictFaults(KindsOf(p.Schedule.Steps))
 	return until
 }

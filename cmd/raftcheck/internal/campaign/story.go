@@ -16,9 +16,9 @@ func (p *Plan) findStory() {
 	checkers := []string{api.SameResponses, api.StateSurvives, api.RequestsWork,
 		check.NodeHealth{}.Name()}
 	canShow := func(checker string) bool { return slices.Contains(checkers, checker) }
+	cannotShowFailure := p.Failed() && !slices.ContainsFunc(p.Target.Checkers, canShow)
 	description := capability.APIOf(p.System)
-	if description == nil || p.Config.Control != "" ||
-		p.Failed() && !slices.ContainsFunc(p.Target.Checkers, canShow) {
+	if description == nil || p.Config.Control != "" || cannotShowFailure {
 		return
 	}
 	// A finding with operations has the time of the first, and may need all later writes.

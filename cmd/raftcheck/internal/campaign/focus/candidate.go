@@ -55,8 +55,9 @@ func (c Candidate) Loop() Loop {
 	if c.Story != nil {
 		return Loop{Steps: c.Steps, Repeat: 1, Story: c.Story}
 	}
-	start, load := firstStart(c.Steps), c.Config.Load
-	if hasVolume := load.Volume > 0 && load.ValueBytes > 0; !hasVolume && !c.AsSaved {
+	start := firstStart(c.Steps)
+	hasVolume := c.Config.Load.Volume > 0 && c.Config.Load.ValueBytes > 0
+	if !hasVolume && !c.AsSaved {
 		start = min(start, c.Config.Quiet)
 	}
 	background, round := splitBackground(c.Steps)
@@ -134,10 +135,11 @@ func (c Candidate) Target(t failure.Target) failure.Target {
 // same pace.
 func (c Candidate) Resembles(o Candidate) bool {
 	a, b := c.Loop().Repeat, o.Loop().Repeat
-	return c.Config.Load == o.Config.Load && 2*max(a, b) < 3*min(a, b) &&
-		slices.EqualFunc(c.Steps, o.Steps, func(a, b nemesis.Step) bool {
-			return a.Fault == b.Fault && a.Target == b.Target && a.On == b.On && a.During == b.During
-		})
+	similarPace := 2*max(a, b) < 3*min(a, b)
+	sameFaults := slices.EqualFunc(c.Steps, o.Steps, func(a, b nemesis.Step) bool {
+		return a.Fault == b.Fault && a.Target == b.Target && a.On == b.On && a.During == b.During
+	})
+	return c.Config.Load == o.Config.Load && sameFaults && similarPace
 }
 
 // String describes the plan, as in "pause + kill, 20 times".

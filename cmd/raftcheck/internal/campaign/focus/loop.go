@@ -102,7 +102,8 @@ func varyTiming(steps []nemesis.Step, rng *rand.Rand) {
 	var before, after time.Duration
 	retime(steps, func(from, to time.Duration) time.Duration {
 		gap := max(time.Duration(float64(to-from)*math.Pow(maxVariation, 2*rng.Float64()-1)), 1)
-		before, after = before+to-from, after+gap
+		before += to - from
+		after += gap
 		return gap
 	})
 	retime(steps, func(from, to time.Duration) time.Duration {
@@ -122,7 +123,8 @@ func retime(steps []nemesis.Step, newGap func(from, to time.Duration) time.Durat
 	times = slices.Compact(times)
 	moved := map[time.Duration]time.Duration{}
 	for i, t := range times {
-		if moved[t] = t; i > 0 {
+		moved[t] = t
+		if i > 0 {
 			moved[t] = moved[times[i-1]] + newGap(times[i-1], t)
 		}
 	}
@@ -134,7 +136,8 @@ func retime(steps []nemesis.Step, newGap func(from, to time.Duration) time.Durat
 // startingAt returns a copy of the steps in which the first step begins at start. Times are rounded
 // to milliseconds.
 func startingAt(steps []nemesis.Step, start time.Duration) []nemesis.Step {
-	steps, first := slices.Clone(steps), firstStart(steps)
+	steps = slices.Clone(steps)
+	first := firstStart(steps)
 	for i := range steps {
 		steps[i].At = (steps[i].At - first + start).Round(time.Millisecond)
 		steps[i].For = max(steps[i].For.Round(time.Millisecond), time.Millisecond)

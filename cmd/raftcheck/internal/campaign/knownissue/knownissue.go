@@ -86,7 +86,8 @@ func (k Issues) File() string {
 
 // parse checks the issue, and parses Evidence and Until.
 func (i *issue) parse(now time.Time) (err error) {
-	if i.Name == "" || i.Failure+i.Finding+i.Evidence == "" || i.Until == "" {
+	isRecognizable := i.Failure != "" || i.Finding != "" || i.Evidence != ""
+	if i.Name == "" || i.Until == "" || !isRecognizable {
 		return i.In.Errorf("an issue needs the keys \"name\", \"until\" (a date), and at least one " +
 			"of \"finding\", \"failure\" and \"evidence\" (a pattern); without \"until\", the issue " +
 			"would hide later failures")
@@ -161,7 +162,8 @@ func (k Issues) match(run *failure.Run) (failure.Outcome, []failure.Problem, Iss
 		exempt := row.Validity == check.Invalid && run.Outcome == failure.Invalid
 		for i := range problems {
 			p := &problems[i]
-			if row.Validity == check.Invalid && p.Checker == row.Checker && p.Property == row.Property {
+			isOfRow := p.Checker == row.Checker && p.Property == row.Property
+			if row.Validity == check.Invalid && isOfRow {
 				matchedIssues = append(matchedIssues, k.explain(run, row, p)...)
 				exempt = exempt && p.Known != ""
 			}
@@ -209,11 +211,12 @@ func (k Issues) explain(run *failure.Run, row check.Result, p *failure.Problem) 
 			matched = append(matched, i)
 		}
 	}
-	switch {
-	case len(matched) == 0:
-	case len(unmatched) == 0:
+	if len(matched) == 0 {
+		return nil
+	}
+	if len(unmatched) == 0 {
 		p.Known = matched[0].Name
-	default:
+	} else {
 		run.SetExample(p, unmatched[0])
 	}
 	return matched
@@ -235,10 +238,13 @@ func (k Issues) candidatesFor(run *failure.Run, row check.Result, p *failure.Pro
 // also says which findings it accepts needs no evidence that they follow from the failure.
 func (i *issue) matchesFailure(run *failure.Run, p *failure.Problem) bool {
 	name := run.Resolve(i.Failure)
-	return run.IsSymptom(p, name) || i.Finding+i.Evidence != "" &&
-		slices.ContainsFunc(run.Problems, func(o failure.Problem) bool {
-			return failure.HasName(&o, failure.NameOf(name)) && failure.MayCause(&o, p)
-		})
+	if run.IsSymptom(p, name) {
+		return true
+	}
+	namesFindings := i.Finding != "" || i.Evidence != ""
+	return namesFindings && slices.ContainsFunc(run.Problems, func(o failure.Problem) bool {
+		return failure.HasName(&o, failure.NameOf(name)) && failure.MayCause(&o, p)
+	})
 }
 
 // firstMatch returns the first issue whose evidence matches f, a finding of p, or nil.
@@ -255,15 +261,27 @@ func (k Issues) firstMatch(
 		if f.Class == p.Text { // a reason in place of findings
 			headlines = append(headlines, run.ReleasedText(p))
 		}
-		if i.evidence == nil || slices.ContainsFunc(headlines, func(headline string) bool {
-			return i.evidence.MatchString(headline+": "+f.Text) ||
-				i.evidence.MatchString(headline+": "+withReleasedLabel(f.Text)) ||
-				i.evidence.MatchString(headline+": "+releasedText(f))
-		}) || slices.ContainsFunc(outage.formerTexts(f), i.evidence.MatchString) {
+		if i.matchesEvidence(f, headlines, outage) {
 			return i
 		}
 	}
 	return nil
+}
+
+// matchesEvidence reports whether the issue's evidence, if it has any, matches f under one of the
+// headlines, in its present wording or in that of an earlier release.
+func (i *issue) matchesEvidence(f check.Finding, headlines []string, outage releasedOutage) bool {
+	if i.evidence == nil {
+		return true
+	}
+	for _, text := range []string{f.Text, withReleasedLabel(f.Text), releasedText(f)} {
+		for _, headline := range headlines {
+			if i.evidence.MatchString(headline + ": " + text) {
+				return true
+			}
+		}
+	}
+	return slices.ContainsFunc(outage.formerTexts(f), i.evidence.MatchString)
 }
 
 // Exempting returns the name and the "file:line" of the issue that exempts f, a finding of row, or
@@ -271,12 +289,14 @@ func (k Issues) firstMatch(
 func (k Issues) Exempting(
 	system string, r *report.Report, row check.Result, f check.Finding,
 ) (name, position string) {
-	if k = k.active(r, system, ""); len(k) == 0 {
+	k = k.active(r, system, "")
+	if len(k) == 0 {
 		return "", ""
 	}
 	run := evidenceOf(r)
 	p := run.ProblemOf(f)
-	if i := k.candidatesFor(run, row, &p).firstMatch(run, &p, f, releasedOutageOf(run, &p)); i != nil {
+	candidates := k.candidatesFor(run, row, &p)
+	if i := candidates.firstMatch(run, &p, f, releasedOutageOf(run, &p)); i != nil {
 		return i.Name, i.In.Position()
 	}
 	return "", ""

@@ -149,7 +149,8 @@ func (t *Trial) recordRun(q run.Request, res run.Result) {
 	r := Run{Result: res, Request: q, Row: t.Row, target: t.Target}
 	r.Row.Workload, r.Row.Seed, r.Row.TimeLimit = q.Config.Workload, q.Config.Seed, q.Config.TimeLimit
 	r.Evidence = resultfiles.FillRow(&r.Row, res, t.OutDir, t.Known)
-	if r.Row.Observed = t.Add(r.Evidence); r.Row.Observed == failure.Inconclusive {
+	r.Row.Observed = t.Add(r.Evidence)
+	if r.Row.Observed == failure.Inconclusive {
 		r.Row.WhyInconclusive = t.Why
 	}
 	for _, p := range t.Target.OthersIn(r.Evidence) {
