@@ -133,7 +133,8 @@ func (r *Repository) BinaryPath(given, saved string) (string, error) {
 		return "", err
 	}
 	rel, err := filepath.Rel(r.RootDir, path)
-	if given+saved == "" || err != nil || !filepath.IsLocal(rel) {
+	isInRepository := err == nil && filepath.IsLocal(rel)
+	if cmp.Or(given, saved) == "" || !isInRepository {
 		return "", fmt.Errorf("%s is not in this repository: set --binary to the executable that the "+
 			"build command creates", cmp.Or(given, "the run's build"))
 	}
@@ -195,7 +196,8 @@ func (s *commitSearch) runEnded(index int, res run.Result) error {
 		return s.record(index, observed == failure.Shown)
 	}
 	r := s.search[index]
-	if r.inconclusive++; r.Skipped || !confidence.IsFutile(r.inconclusive, r.Failed+r.Passed) {
+	r.inconclusive++
+	if r.Skipped || !confidence.IsFutile(r.inconclusive, r.Failed+r.Passed) {
 		return nil
 	}
 	text := fmt.Sprintf("%.10s cannot be tested for the failure: %s",
