@@ -78,8 +78,7 @@ const resultsDir = "compare"
 func Retract(storeDir string) error {
 	dir := filepath.Join(storeDir, resultsDir)
 	return cmp.Or(resultfiles.Retract(dir, resultfiles.ComparisonFile, resultfiles.JUnitFile,
-		resultfiles.SummaryFile,
-		resultfiles.PageFile), coverage.Remove(dir))
+		resultfiles.SummaryFile, resultfiles.PageFile), coverage.Remove(dir))
 }
 
 // isComplete reports whether a run had a verdict, and its clients worked until the time limit.
@@ -114,10 +113,11 @@ func Run(ctx context.Context, env run.Env, builds []string, cfg config.Config, o
 		err = campaign.MarkLatest(cfg.Store, r.keptRuns()...)
 	}
 	err = errors.Join(publish(env, r, cfg.Store, opts), err)
+	undecidedByError := r.Verdict == tooFew && (g.firstErr != nil || g.hadHarnessError())
 	switch {
 	case ctx.Err() != nil:
 		return exit.With(exit.Interrupted, nil)
-	case err != nil, r.Verdict == tooFew && (g.firstErr != nil || g.hadHarnessError()):
+	case err != nil, undecidedByError:
 		return exit.With(exit.Failure, errors.Join(g.firstErr, err))
 	}
 	return exit.With(r.exitCode(), nil)

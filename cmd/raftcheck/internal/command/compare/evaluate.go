@@ -18,7 +18,8 @@ import (
 // evaluate turns the runs into a list of results, and decides whether NEW may ship.
 func (g *gate) evaluate(interrupted bool) *comparison {
 	r := g.speedComparison()
-	r.Failover, r.Promises = g.failover.result(g.opts), g.promises()
+	r.Failover = g.failover.result(g.opts)
+	r.Promises = g.promises()
 	r.Notes = slices.Concat(g.notesOnErrors(), g.notes)
 	if interrupted {
 		r.add(result{name: "completion", outcome: undecided, text: "the comparison was interrupted",
@@ -51,11 +52,12 @@ func (g *gate) addFailures(r *comparison) {
 	for _, f := range g.findings {
 		// A reason for no verdict may seem frequent in the first runs, but be rare in the whole search.
 		isBadLuck := f.isNoVerdictReason && !f.isWorse() && !g.recurs(f.name)
-		if !g.opts.Search || f.isInNew() && !isBadLuck {
-			res := g.failureResult(f)
-			r.Failures = append(r.Failures, *res.failure)
-			r.add(res)
+		if g.opts.Search && (!f.isInNew() || isBadLuck) {
+			continue
 		}
+		res := g.failureResult(f)
+		r.Failures = append(r.Failures, *res.failure)
+		r.add(res)
 	}
 	for _, issue := range g.search.Known.Tally() {
 		if !issue.Ended.IsZero() {
@@ -76,7 +78,9 @@ func (g *gate) describe(f *finding) *failureChange {
 	if failure.ProbablySame(oldName, f.name) {
 		c.OldMessage, c.NewMessage = failure.DisplayName(&f.oldProblem), f.displayName
 	}
-	if f.isInNew() && f.oldReport != nil && !c.Worse && !f.pairs.LooksWorse() {
+	isInBoth := f.isInNew() && f.oldReport != nil
+	mayBeWorse := c.Worse || f.pairs.LooksWorse()
+	if isInBoth && !mayBeWorse {
 		c.KnownEntry = knownissue.Entry(f.oldReport.Run.System, f.name, time.Now())
 		if c.OldMessage != "" && f.oldProblem.Known == "" { // upgrades and runs of OLD show it too
 			c.KnownEntry += knownissue.Entry(f.oldReport.Run.System, oldName, time.Now())
@@ -89,7 +93,8 @@ func (g *gate) describe(f *finding) *failureChange {
 	p, onOld, onNew := f.bestExample(), f.pairs.Old(), f.pairs.New()
 	c.OldShown, c.OldRuns, c.NewShown, c.NewRuns = onOld.Failed, onOld.Runs, onNew.Failed, onNew.Runs
 	c.Origin, c.Found, c.Undecided = f.origin(), f.timesFound, f.inconclusive
-	c.Run, c.Page, c.Upgrade = p.example.Dir, failure.PageOf(p.example.Dir), p.Config.UpgradeTo != ""
+	c.Run, c.Page = p.example.Dir, failure.PageOf(p.example.Dir)
+	c.Upgrade = p.Config.UpgradeTo != ""
 	g.setExample(c, p.problem, c.Run)
 	if c.Run != "" && !f.isNoVerdictReason {
 		file := filepath.Join(g.regressionsDir(), regression.NameFor(f.name)+".yaml")
@@ -101,7 +106,8 @@ func (g *gate) describe(f *finding) *failureChange {
 
 // failureResult says which builds have a finding, and how often each build showed it.
 func (g *gate) failureResult(found *finding) result {
-	f, counts := g.describe(found), "no pair of runs was conclusive"
+	f := g.describe(found)
+	counts := "no pair of runs was conclusive"
 	if f.NewRuns > 0 {
 		counts = fmt.Sprintf("NEW showed it in %d of %s, OLD in %d of %d", f.NewShown,
 			phrase.Count(f.NewRuns, "run"), f.OldShown, f.OldRuns)
@@ -201,8 +207,8 @@ func (g *gate) addPlainRuns(r *comparison) {
 		res.outcome, res.label = untested, tooFew
 	}
 	r.add(res)
-	r.EndedEarly = !r.OutOfBudget && g.randomPairsBegun < g.opts.MaxPairs &&
-		(r.Verdict != tooFew || g.isWorse())
+	isDecided := r.Verdict != tooFew || g.isWorse()
+	r.EndedEarly = isDecided && !r.OutOfBudget && g.randomPairsBegun < g.opts.MaxPairs
 	const skipped = "The other pairs were skipped, because the result was clear"
 	switch {
 	case r.OutOfBudget:
@@ -244,7 +250,8 @@ func (g *gate) addMetrics(r *comparison) {
 	case len(f.skipped) > 0:
 		failover.outcome, failover.label = tolerated, "partly compared"
 	}
-	r.results, r.Metrics = append(r.results, speed, failover), append(r.Metrics, f.metrics...)
+	r.results = append(r.results, speed, failover)
+	r.Metrics = append(r.Metrics, f.metrics...)
 	for i, m := range r.Metrics {
 		if g.opts.Search && !m.Worse {
 			r.Metrics[i].Runs = nil // only the runs that show a slowdown are kept on disk

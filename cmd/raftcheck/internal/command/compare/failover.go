@@ -80,22 +80,27 @@ func (f *failoverPairs) result(opts Options) *failoverResult {
 	level := repeatedTestLevel(significanceLevel/2/float64(len(f.disruptions)), minFailoverPairs,
 		r.Pairs)
 	for _, d := range f.disruptions {
-		samples, change := f.samples(d), metricChange{}
+		samples := f.samples(d)
 		if len(samples) < minSamples && f.roundsUnmeasuredOnOld(d) >= minSamples {
 			r.skip(d, "OLD fails before it can be measured")
 			continue
 		}
+		var change metricChange
 		if len(samples) > 0 {
 			outage := metric{name: d.metricName, label: d.label, format: formatOutage, marginRule: d.limit}
 			change = outage.compare(samples, opts.Tolerance, d.limit.allowedSlowdown(opts.Margin), level)
 			if len(samples) < minSamples {
-				change.Worse, change.Undecided = false, d.limit != unbounded
+				change.Worse = false
+				change.Undecided = d.limit != unbounded
 			}
 			change.PairsToDecide = (change.PairsToDecide + rounds - 1) / rounds // from samples to pairs
 			r.metrics = append(r.metrics, change)
 		}
+		hasToPass := d.limit != unbounded // otherwise it is enough that NEW is not shown to be worse
+		if !hasToPass || change.Worse {
+			continue
+		}
 		switch {
-		case d.limit == unbounded, change.Worse:
 		case r.Pairs < minFailoverPairs:
 			r.whyUndecided = fmt.Sprintf("it was measured in %s of runs, but at least %d pairs are needed",
 				phrase.Count(r.Pairs, "pair"), minFailoverPairs)
@@ -147,7 +152,9 @@ func (f *failoverPairs) samples(d disruption) (all []sample) {
 	for _, p := range f.endedPairs {
 		for round := range rounds {
 			onOld, onNew := d.outage(p.runs[oldSide], round), d.outage(p.runs[newSide], round)
-			if least := min(onOld, onNew); least > 0 && (!d.forcesFailover || least < f.holdLimit) {
+			bothMeasured := onOld > 0 && onNew > 0
+			neitherFailedOver := d.forcesFailover && min(onOld, onNew) >= f.holdLimit
+			if bothMeasured && !neitherFailedOver {
 				all = append(all, sample{onOld.Seconds(), onNew.Seconds(),
 					[]string{p.runs[oldSide].Report.Run.Dir, p.runs[newSide].Report.Run.Dir}})
 			}

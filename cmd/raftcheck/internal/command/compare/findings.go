@@ -85,7 +85,8 @@ func (f *finding) hasPlan(p plan) bool {
 // provisional: replays continue, and may change the result.
 func (f *finding) belongsToOld() bool {
 	asOften := f.pairs.IsNoWorse() || f.pairs.Old().Failed >= max(f.pairs.New().Failed, 1)
-	return f.inUpgrade && !f.inNewAlone && (len(f.plans) == 0 || asOften)
+	onlyInUpgrades := f.inUpgrade && !f.inNewAlone
+	return onlyInUpgrades && (len(f.plans) == 0 || asOften)
 }
 
 // isInNew reports whether NEW has shown the finding.
@@ -144,7 +145,7 @@ func headlineOf(p failure.Problem) string {
 	return phrase.FirstLine(cmp.Or(p.Headline, p.Text))
 }
 
-// plan has everything that is needed to repeat a run. schedule is nil if the settings generate it.
+// plan has everything that is needed to repeat a run.
 type plan struct {
 	run.Input
 	requiredFaults []string // see [run.Request.RequiredFaults]
@@ -195,7 +196,8 @@ func (f *finding) addPlan(p plan, res run.Result, evidence failure.Run) (keep bo
 	}
 	failing := &failingPlan{plan: p, target: failure.TargetOf(evidence, f.name),
 		problem: problemOf(evidence, failure.Named(f.name))}
-	if keep = len(f.plans) < maxExamples; keep {
+	keep = len(f.plans) < maxExamples
+	if keep {
 		failing.example = res
 	}
 	f.plans = append(f.plans, failing)
@@ -275,12 +277,12 @@ func (fs *findings) findOrAddAll(evidence failure.Run, onlyNew bool) (all []*fin
 		i := slices.IndexFunc(*fs, func(f *finding) bool {
 			return failure.ProbablySame(f.name, name) && (!onlyNew || !f.namedByNew)
 		})
-		switch {
-		case isListed || i < 0:
-		case onlyNew:
-			(*fs)[i].name, (*fs)[i].displayName = name, displayNameIn(evidence, name)
-		default:
-			name = (*fs)[i].name
+		if isReworded := !isListed && i >= 0; isReworded {
+			similar := (*fs)[i]
+			if onlyNew {
+				similar.name, similar.displayName = name, displayNameIn(evidence, name)
+			}
+			name = similar.name
 		}
 		f := fs.findOrAdd(name, evidence)
 		f.namedByNew = f.namedByNew || onlyNew

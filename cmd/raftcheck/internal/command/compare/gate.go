@@ -110,7 +110,8 @@ func newGate(env run.Env, sides [2]build, opts Options) *gate {
 	atOnce := min(maxAtOnce(), cmp.Or(opts.Jobs, maxAtOnce()))
 	if opts.Search {
 		atOnce = cmp.Or(opts.Jobs, campaign.MaxClusters(explore.Nodes))
-		g.coverage.newBuild, g.env.Coverage = sides[newSide].cfg, g.coverage.add
+		g.coverage.newBuild = sides[newSide].cfg
+		g.env.Coverage = g.coverage.add
 	}
 	request := explore.Requests(g.env)
 	g.search = &explore.Search{System: sides[newSide].cfg.System, Ended: g.searchEnded,
@@ -165,7 +166,8 @@ func (g *gate) prepare(ctx context.Context) (err error) {
 	if s.Space, err = explore.SpaceOf(g.env.Catalog, g.sides[newSide].cfg, g.isSetByUser); err != nil {
 		return err
 	}
-	s.System, s.Space.Budget = s.Space.Base.System, g.opts.Budget
+	s.System = s.Space.Base.System
+	s.Space.Budget = g.opts.Budget
 	if err := g.readRegressions(); err != nil {
 		return err
 	}
@@ -267,7 +269,8 @@ func (g *gate) endPair(p *pair) {
 		return
 	}
 	for side, res := range p.runs {
-		if p.keepNewRun && side == newSide || g.recordError(res) {
+		isExample := p.keepNewRun && side == newSide
+		if isExample || g.recordError(res) {
 			p.runs[side].Dir = "" // so that nothing removes it
 		} else if !slices.Contains(g.measuredPairs(), p) {
 			campaign.RemoveRun(res)
@@ -285,8 +288,8 @@ func (g *gate) measuredPairs() []*pair {
 func (g *gate) removeMeasuredRuns(r *comparison) {
 	for _, p := range g.measuredPairs() {
 		for _, res := range p.runs {
-			if !slices.ContainsFunc(r.Metrics,
-				func(m metricChange) bool { return slices.Contains(m.Runs, res.Dir) }) {
+			namesRun := func(m metricChange) bool { return slices.Contains(m.Runs, res.Dir) }
+			if !slices.ContainsFunc(r.Metrics, namesRun) {
 				campaign.RemoveRun(res)
 			}
 		}

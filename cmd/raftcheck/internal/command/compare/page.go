@@ -135,15 +135,15 @@ func (r *comparison) page() *page {
 // overview shows the result of a part that needs the most attention.
 func (r *comparison) overview(part string) overviewRow {
 	all := slices.DeleteFunc(slices.Clone(r.results), func(res result) bool {
-		return res.part != part && (part != upgradesPart || !res.inUpgrade)
+		isInPart := res.part == part || part == upgradesPart && res.inUpgrade
+		return !isInPart
 	})
-	switch {
-	case len(all) > 0:
-	case r.hasSearch():
-		return overviewRow{part, untested.badge("not tested"), "no file was given with --regressions"}
-	default:
-		return overviewRow{part, untested.badge("not tested"),
-			"only a comparison with --search tests them"}
+	if len(all) == 0 {
+		why := "only a comparison with --search tests them"
+		if r.hasSearch() {
+			why = "no file was given with --regressions"
+		}
+		return overviewRow{part, untested.badge("not tested"), why}
 	}
 	first := worst(all)[0]
 	row := overviewRow{part, first.outcome.badge(first.label), first.text}

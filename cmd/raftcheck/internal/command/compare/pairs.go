@@ -100,7 +100,8 @@ func (g *gate) job(p *pair) *campaign.Job {
 			g.addNote(fmt.Sprintf("%s cannot replay a failing plan: %v", sideNames[side], err))
 		}
 		// The runs that never began count as ended.
-		p.runsBegun, p.runsEnded = 2, p.runsEnded+2-p.runsBegun
+		p.runsEnded += 2 - p.runsBegun
+		p.runsBegun = 2
 		g.countPairs()
 		return nil
 	}
@@ -134,7 +135,9 @@ func (g *gate) runEnded(p *pair, side int, res run.Result) {
 		countRestartsAsUpgrade(p.evidence[side])
 	}
 	p.runsEnded++
-	g.outOfBudget = g.outOfBudget || res.Cut && p.replayedPlan == nil
+	if res.Cut && p.replayedPlan == nil {
+		g.outOfBudget = true
+	}
 	switch isFirstPair := p.replayedPlan == nil && len(g.randomPairs) == 0; {
 	case isFirstPair && res.Boot != nil && side == oldSide: // there is nothing to compare NEW with
 		g.startErr = cmp.Or(g.startErr, fmt.Errorf("%s does not start: %w", g.sides[side].name, res.Boot))
@@ -153,7 +156,7 @@ func (g *gate) countPairs() {
 		switch {
 		case p.replayedPlan != nil:
 			p.replayedPlan.inProgress--
-		case p.runs[oldSide].Cut || p.runs[newSide].Cut:
+		case p.runs[oldSide].Cut || p.runs[newSide].Cut: // an incomplete pair measures nothing
 		case g.failover.isFailoverPlan(p.plan):
 			g.failover.endedPairs = append(g.failover.endedPairs, p)
 		default:
@@ -165,7 +168,8 @@ func (g *gate) countPairs() {
 			before := f.origin()
 			// Whether a pair belongs to the streak must not depend on its result.
 			inStreak := p.replayedPlan != nil && f.hasPlan(p.plan)
-			if inOld, inNew, isConclusive := g.countPair(p, f); inStreak {
+			inOld, inNew, isConclusive := g.countPair(p, f)
+			if inStreak {
 				f.streak.add(p, inOld, inNew, isConclusive)
 			}
 			if f.origin() != before {
@@ -182,7 +186,8 @@ func (g *gate) countPairs() {
 // countPair adds a pair to the evidence about a finding, if both runs could have shown it. It
 // returns which builds showed the finding, and whether the pair was added.
 func (g *gate) countPair(p *pair, f *finding) (inOld, inNew, isConclusive bool) {
-	target, isReplay := failure.Named(f.name), p.owner == f
+	target := failure.Named(f.name)
+	isReplay := p.owner == f
 	inOld, inNew = target.ShowsIn(p.evidence[oldSide]), target.ShowsIn(p.evidence[newSide])
 	if inOld && (f.oldReport == nil || f.oldProblem.Failure() != f.name) {
 		f.oldReport, f.oldProblem = p.runs[oldSide].Report, problemOf(p.evidence[oldSide], target)
@@ -213,7 +218,8 @@ func (g *gate) countPair(p *pair, f *finding) (inOld, inNew, isConclusive bool) 
 		if o == failure.Inconclusive || evidence.Cut {
 			if isReplay && !evidence.Cut {
 				p.replayedPlan.inconclusive++
-				f.inconclusive, f.inconclusiveReason = f.inconclusive+1, sideNames[side]+": "+why
+				f.inconclusive++
+				f.inconclusiveReason = sideNames[side] + ": " + why
 			}
 			return inOld, inNew, false
 		}
@@ -227,7 +233,8 @@ func (p *failingPlan) recordReplay(replay *pair, inOld, inNew bool) {
 	for _, evidence := range replay.evidence {
 		p.target.Narrow(evidence)
 	}
-	if o, _ := p.target.Observe(replay.evidence[newSide]); !replay.evidence[newSide].Cut {
+	if evidence := replay.evidence[newSide]; !evidence.Cut {
+		o, _ := p.target.Observe(evidence)
 		p.onNew.Add(o)
 	}
 	if inOld {
@@ -238,8 +245,10 @@ func (p *failingPlan) recordReplay(replay *pair, inOld, inNew bool) {
 	}
 	// Once only NEW has failed this often, the plan is a good example, so keep one of its runs.
 	const failuresForExample = 3
-	if inNew && p.failuresOnOld == 0 && p.failuresOnNew == failuresForExample && p.example.Dir == "" {
-		p.example, replay.keepNewRun = replay.runs[newSide], true
+	isGoodExample := p.failuresOnOld == 0 && p.failuresOnNew == failuresForExample
+	if inNew && isGoodExample && p.example.Dir == "" {
+		replay.keepNewRun = true
+		p.example = replay.runs[newSide]
 		p.problem = problemOf(replay.evidence[newSide], failure.Named(replay.owner.name))
 	}
 }
@@ -265,7 +274,8 @@ func (g *gate) recordOccurrence(
 	if g.isUpgrade(p) && evidence.PrecedesUpgrade(f.name) {
 		return false
 	}
-	if f.timesFound++; f.timesFound == 1 {
+	f.timesFound++
+	if f.timesFound == 1 {
 		g.printProgress("found  %s  %s", f.displayName, res.Dir)
 	}
 	return f.addPlan(p, res, evidence)

@@ -52,8 +52,11 @@ func (g *gate) runPlain(ctx context.Context) error {
 // nextPlain returns the next run, or nil if no run is needed now. Replays of failures take
 // priority over measuring speed.
 func (g *gate) nextPlain() (*campaign.Job, error) {
-	if job := g.secondRun(); job != nil || g.findings.isWorse() || !g.hasCapacityForPair() {
+	if job := g.secondRun(); job != nil {
 		return job, nil
+	}
+	if g.findings.isWorse() || !g.hasCapacityForPair() {
+		return nil, nil
 	}
 	if g.startErr != nil {
 		return nil, g.startErr
@@ -101,7 +104,8 @@ func (g *gate) budgetFor(r *comparison) time.Duration {
 
 // countRuns sets the example of a failure, and in how many runs of each build it occurred.
 func (g *gate) countRuns(change *failureChange) {
-	target, shown, decided := failure.Named(change.Name), [2]int{}, [2]int{}
+	target := failure.Named(change.Name)
+	var shown, decided [2]int
 	for side := range sideNames { // NEW comes last, so its example replaces that of OLD
 		for _, p := range g.endedPairs {
 			evidence := p.evidence[side]
@@ -111,7 +115,8 @@ func (g *gate) countRuns(change *failureChange) {
 			if !target.ShowsIn(evidence) {
 				continue
 			}
-			if shown[side]++; shown[side] == 1 {
+			shown[side]++
+			if shown[side] == 1 {
 				problem, dir := problemOf(evidence, target), p.runs[side].Dir
 				g.setExample(change, problem, dir)
 				change.Page = failure.PageOfProblem(&problem, dir)
@@ -158,11 +163,13 @@ func (p *promiseChange) add(side int, row check.Result, res run.Result) {
 		broken, checked = &p.NewBroken, &p.NewChecked
 	}
 	if row.Validity == check.Invalid {
-		if *broken++; *broken == 1 { // NEW is counted last, so its run replaces that of OLD
+		*broken++
+		if *broken == 1 { // NEW is counted last, so its run replaces that of OLD
 			p.Runs = []string{res.Dir}
 		}
 	}
-	if row.Validity == check.Invalid || row.Validity == check.Valid && !res.Cut {
+	isKept := row.Validity == check.Valid && !res.Cut
+	if isKept || row.Validity == check.Invalid {
 		*checked++
 	}
 }

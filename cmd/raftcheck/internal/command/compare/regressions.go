@@ -60,8 +60,7 @@ func (g *gate) readRegression(path string) error {
 	}
 	if !t.IsFor(cfg.System) {
 		return fmt.Errorf("%s is for the system %s, but NEW is %s; pass --system, or choose other "+
-			"regression files", path,
-			t.Config.System, cfg.System)
+			"regression files", path, t.Config.System, cfg.System)
 	}
 	t.Config.SystemOptions = changeOptions(t.Config.SystemOptions, g.sides[oldSide].cfg.SystemOptions,
 		cfg.SystemOptions)

@@ -247,18 +247,24 @@ func (r *comparison) writeJUnit(w io.Writer) error {
 	if r.hasSearch() {
 		sentences = append(sentences, "Evidence: "+r.Evidence)
 	} else {
-		failedIf := map[bool]outcome{true: failed, false: passed}
 		for _, p := range r.Promises {
-			add(p.Property, failedIf[p.Worse], fmt.Sprintf("broken by OLD in %d of %d runs, by NEW in "+
+			add(p.Property, failedIf(p.Worse), fmt.Sprintf("broken by OLD in %d of %d runs, by NEW in "+
 				"%d of %d", p.OldBroken, p.OldChecked, p.NewBroken, p.NewChecked))
 		}
 		for _, m := range r.Metrics {
-			add(m.Name, failedIf[m.Worse], fmt.Sprintf("%s, then %s: %+.1f %%", m.format(m.Old),
+			add(m.Name, failedIf(m.Worse), fmt.Sprintf("%s, then %s: %+.1f %%", m.format(m.Old),
 				m.format(m.EstimatedNew), 100*m.Change))
 		}
 	}
 	add("NEW is no worse than OLD", verdicts[r.Verdict].outcome, strings.Join(sentences, ". ")+".")
 	return report.WriteCases(w, "raftcheck compare", all)
+}
+
+func failedIf(isWorse bool) outcome {
+	if isWorse {
+		return failed
+	}
+	return passed
 }
 
 // printLine prints one line that is safe for a terminal, whatever the arguments hold.

@@ -29,7 +29,9 @@ type upgrades struct {
 // needsRetry reports whether to try another upgrade because every run so far ended before a node
 // was upgraded, and so tested only OLD.
 func (u *upgrades) needsRetry() bool {
-	return !u.reachedUpgrade && u.Decided > 0 && u.Runs == u.begun && u.Runs < retryLimit
+	testedOnlyOld := u.Decided > 0 && !u.reachedUpgrade
+	allEnded := u.Runs == u.begun
+	return testedOnlyOld && allEnded && u.Runs < retryLimit
 }
 
 // result returns the upgrades for the report. If no run got as far as its upgrade, no run counts as
@@ -124,23 +126,28 @@ func (g *gate) nextUpgrade() *campaign.Job {
 		var q run.Request
 		if q, err = g.search.Request(space.Generate(u.generated)); err == nil {
 			u.begun++
-			return &campaign.Job{Request: q, Interrupted: g.discardCutRun, Ended: func(res run.Result) {
-				u.reachedUpgrade = u.reachedUpgrade || reachedUpgrade(res)
-				u.add(res)
-				if !res.Outcome().HasVerdict() && hasOneBuild(res) {
-					u.Skipped = sameProgram
-				}
-				if res.Outcome() == failure.Valid {
-					u.passed++
-				}
-				p := plan{Input: run.Input{Config: res.WithFailedCrashPoints(q.Config), Plan: q.Plan}}
-				g.recordIdentity(oldSide, p, res)
-				g.recordSingleRun(p, res, g.evidenceOf(res))
-			}}
+			return &campaign.Job{Request: q, Interrupted: g.discardCutRun,
+				Ended: func(res run.Result) { g.upgradeEnded(q, res) }}
 		}
 	}
 	u.Skipped = err.Error()
 	return nil
+}
+
+// upgradeEnded records a run with an upgrade.
+func (g *gate) upgradeEnded(q run.Request, res run.Result) {
+	u := &g.upgrades
+	u.reachedUpgrade = u.reachedUpgrade || reachedUpgrade(res)
+	u.add(res)
+	if !res.Outcome().HasVerdict() && hasOneBuild(res) {
+		u.Skipped = sameProgram
+	}
+	if res.Outcome() == failure.Valid {
+		u.passed++
+	}
+	p := plan{Input: run.Input{Config: res.WithFailedCrashPoints(q.Config), Plan: q.Plan}}
+	g.recordIdentity(oldSide, p, res)
+	g.recordSingleRun(p, res, g.evidenceOf(res))
 }
 
 // reachedUpgrade reports whether a run tried to restart a node with the new build.
