@@ -94,7 +94,8 @@ func Run(
 	ctx, cancel := campaign.WithBudget(ctx, opts.Until)
 	defer cancel()
 	err = r.campaign.Run(ctx, func() (*campaign.Job, error) { return r.next(ctx), nil })
-	if err == nil && (ctx.Err() == nil || campaign.IsCut(ctx)) {
+	isInterrupted := ctx.Err() != nil && !campaign.IsCut(ctx)
+	if err == nil && !isInterrupted {
 		r.finishOutOfTime(all)
 	}
 	return rows, errors.Join(err, r.firstErr, prune(r.store))
@@ -164,9 +165,11 @@ func (r *runner) job(ctx context.Context, s *controlSeries) (*campaign.Job, erro
 	fmt.Fprintf(r.env.Stderr, "control %s: run %d, workload %s, %v\n",
 		s.name, len(s.attempts)+1, q.Workload.Name(), a.cfg.TimeLimit)
 	return &campaign.Job{Request: q, Interrupted: campaign.RemoveRun, Ended: func(res run.Result) {
-		a.res, s.attempts = res, append(s.attempts, a)
+		a.res = res
+		s.attempts = append(s.attempts, a)
 		o, err := s.outcomeOfRun(ctx, a)
-		switch a.outcome = o; {
+		a.outcome = o
+		switch {
 		case err != nil:
 			r.fail(s, err)
 		case o.retry && len(s.attempts) < s.maxRuns:
@@ -207,11 +210,14 @@ func (r *runner) finish(s *controlSeries, o outcome) {
 			o, decidingIndex = a.outcome, i
 		}
 	}
-	if s.row.Known = o.known; o.known != "" && r.opts.AcceptKnown {
-		s.row.Accepted, o.advice = true, ""
+	if o.known != "" && r.opts.AcceptKnown {
+		s.row.Accepted = true
+		o.advice = ""
 	}
-	s.row.Result, s.row.Text, s.row.Advice, s.row.Ran = o.result, o.text, o.advice, time.Now()
-	r.finished, s.isFinished = r.finished+1, true
+	s.row.Result, s.row.Text, s.row.Advice, s.row.Known = o.result, o.text, o.advice, o.known
+	s.row.Ran = time.Now()
+	s.isFinished = true
+	r.finished++
 	status := fmt.Sprintf("control %s: %s (%d of %d)", s.name, o.result, r.finished, r.total)
 	if o.result != report.ControlNoticed {
 		status += ": " + strings.TrimSuffix(o.text+"; "+o.advice, "; ")
@@ -220,7 +226,10 @@ func (r *runner) finish(s *controlSeries, o outcome) {
 	for i, a := range s.attempts {
 		if i != decidingIndex {
 			campaign.RemoveRun(a.res)
-		} else if s.row.Dir = a.res.Dir; a.res.Report != nil && r.opts.OutDir != "" {
+			continue
+		}
+		s.row.Dir = a.res.Dir
+		if a.res.Report != nil && r.opts.OutDir != "" {
 			s.row.Link = resultfiles.RelativeLink(r.opts.OutDir, a.res.Dir)
 		}
 	}

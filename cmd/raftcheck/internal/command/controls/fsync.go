@@ -72,7 +72,7 @@ func prepareFsync(ctx context.Context, a *attempt) (outcome, error) {
 // whyNoPowerFailure explains why the user's own runs never make a majority of the nodes lose
 // unsynced data, and so cannot find a missing fsync. It returns the zero outcome if they can.
 func (a *attempt) whyNoPowerFailure() outcome {
-	subject, faults := "the night", a.userFaults()
+	subject := "the night"
 	if a.setup.Faults == nil {
 		subject = "the test"
 	}
@@ -81,7 +81,7 @@ func (a *attempt) whyNoPowerFailure() outcome {
 		change = plan + ": add a step with fault: " + powerFault + " and target: all"
 	}
 	o := outcome{result: report.ControlMissed}
-	switch hasPowerFault := slices.ContainsFunc(faults, cutsPower); {
+	switch hasPowerFault := slices.ContainsFunc(a.userFaults(), cutsPower); {
 	case !hasPowerFault && slices.Contains(a.userSpec.Capabilities.Without, powerFault):
 		o.result = report.ControlAllowed
 		o.text = "the store does not promise to survive a power failure (without: " + powerFault + ")"

@@ -81,14 +81,18 @@ func (a *attempt) nightWorkloads() []string {
 	cfg := a.setup.Config
 	names := []string{cfg.Workload}
 	for _, name := range append([]string{"mixed", "register", "counter"}, a.setup.Workloads...) {
-		if slices.Contains(names, name) || name == api.Workload ||
-			!slices.Contains(a.setup.Workloads, name) {
+		isInNight := slices.Contains(a.setup.Workloads, name)
+		if !isInNight || name == api.Workload || slices.Contains(names, name) {
 			continue
 		}
 		cfg.Workload = name
-		if s, err := run.Resolve(a.env.Catalog, cfg); err == nil &&
-			workloads.TraitsOf(s.Workload).WithoutMemberChanges == nil &&
-			!workloads.TraitsOf(s.Workload).Control {
+		s, err := run.Resolve(a.env.Catalog, cfg)
+		if err != nil {
+			continue
+		}
+		traits := workloads.TraitsOf(s.Workload)
+		needsMemberChanges := traits.WithoutMemberChanges != nil
+		if !needsMemberChanges && !traits.Control {
 			names = append(names, name)
 		}
 	}
@@ -191,8 +195,9 @@ func (r *opsRun) concerns(row check.Result, f check.Finding) bool {
 		return false
 	}
 	return slices.ContainsFunc(r.injected, func(call injectedCall) bool {
-		return slices.Contains(f.Ops, call.begin.Index) || slices.Contains(f.Ops, call.end.Index) ||
-			f.Key != "" && slices.Contains(call.keys, f.Key) &&
-				(len(f.Ops) == 0 || slices.Max(f.Ops) > call.begin.Index)
+		isInProof := slices.Contains(f.Ops, call.begin.Index) || slices.Contains(f.Ops, call.end.Index)
+		sharesKey := f.Key != "" && slices.Contains(call.keys, f.Key)
+		proofEndsEarlier := len(f.Ops) > 0 && slices.Max(f.Ops) <= call.begin.Index
+		return isInProof || sharesKey && !proofEndsEarlier
 	})
 }

@@ -32,7 +32,7 @@ func (r *opsRun) examineStaleRead(ctx context.Context) controlCriteria {
 				text: fmt.Sprintf("transactions are declared %s, so the reads of the workload %s may be "+
 					"stale", level, r.workload.Name()),
 				advice: "set consistency to strict-serializable if the store promises that",
-				retry:  !reads.MayBeStale() && len(r.earlierAttempts)+1 < len(r.nightWorkloads())}}
+				retry:  !reads.MayBeStale() && r.hasUntriedWorkload()}}
 		}
 	}
 	if workloads.TraitsOf(r.workload).LaggingReads {
@@ -83,12 +83,14 @@ func (r *opsRun) checkRealReads(ctx context.Context) check.Validity {
 // examineAppliedTwice examines a run in which some writes were applied a second time.
 func (r *opsRun) examineAppliedTwice(context.Context) controlCriteria {
 	o := r.whyUnnoticed("write that the store would apply again")
+	if len(r.injected) == 0 || o.result != report.ControlMissed {
+		return controlCriteria{r.concerns, o}
+	}
 	onlyOverwrites := !slices.ContainsFunc(r.injected, func(call injectedCall) bool {
 		addsElement := call.begin.F == "add" && len(call.begin.Value) > 0
 		return call.begin.F != "write" && call.begin.F != "delete" && !addsElement
 	})
 	switch reads := r.userSpec.Promises.Reads; {
-	case len(r.injected) == 0 || o.result != report.ControlMissed:
 	case r.workload.Name() == workloads.Set{}.Name():
 		o = r.impossible("adding an element to a set twice changes nothing")
 	case reads.MayBeStale() && onlyOverwrites:
@@ -102,8 +104,11 @@ func (r *opsRun) examineAppliedTwice(context.Context) controlCriteria {
 // impossible returns the outcome for a bug that this workload cannot show. Another workload may
 // show it.
 func (r *opsRun) impossible(why string) outcome {
-	return outcome{result: report.ControlNotPossible, text: why,
-		retry: len(r.earlierAttempts)+1 < len(r.nightWorkloads())}
+	return outcome{result: report.ControlNotPossible, text: why, retry: r.hasUntriedWorkload()}
+}
+
+func (r *opsRun) hasUntriedWorkload() bool {
+	return len(r.earlierAttempts)+1 < len(r.nightWorkloads())
 }
 
 // whyUnnoticed says why no finding concerns the injected operations. requiredOp describes the
@@ -115,6 +120,7 @@ func (r *opsRun) whyUnnoticed(requiredOp string) outcome {
 		return row.Validity == check.Unknown || row.Waived == "undecided"
 	})
 	fewInjected := len(r.injected) < plant.MaxOps/2
+	isOneSided := min(reads, writes) < plant.Rarity && (r.cfg.Load.Reads != 0 || writes == 0)
 	switch broken := r.safetyRow(isBroken); {
 	case broken != nil:
 		o.result, o.text = report.ControlUndecided, fmt.Sprintf("the run broke a promise for another "+
@@ -126,7 +132,7 @@ func (r *opsRun) whyUnnoticed(requiredOp string) outcome {
 			reads+writes, r.cfg.TimeLimit, len(r.injected))
 		o.advice = fmt.Sprintf("%s: raise the rate; or %s: raise the time limit",
 			r.placeOf("rate"), r.placeOf("time-limit"))
-	case fewInjected && min(reads, writes) < plant.Rarity && (r.cfg.Load.Reads != 0 || writes == 0):
+	case fewInjected && isOneSided:
 		o.text = fmt.Sprintf("too few reads or writes succeeded (reads: %d, writes: %d)", reads, writes)
 		o.advice = r.loadAdvice()
 	case len(r.injected) == 0 && r.cfg.Load.Keys > writes:
@@ -158,8 +164,10 @@ func (r *opsRun) safetyRow(matches func(check.Result) bool) *check.Result {
 // successes counts the operations that succeeded within the time limit.
 func (r *opsRun) successes() (reads, writes int) {
 	for _, c := range r.calls {
+		if c.Outcome != history.Ok {
+			continue
+		}
 		switch op := r.history.Invocation(&c); {
-		case c.Outcome != history.Ok:
 		case !op.OnlyReads():
 			writes++
 		case c.From < r.calls[0].From+r.cfg.TimeLimit*9/10: // surely not a final read
@@ -172,11 +180,12 @@ func (r *opsRun) successes() (reads, writes int) {
 // countOverwritten counts the injected operations whose key was written later.
 func (r *opsRun) countOverwritten() (n int) {
 	for _, call := range r.injected {
-		if slices.ContainsFunc(r.calls, func(c history.Call) bool {
+		overwrites := func(c history.Call) bool {
 			op := r.history.Invocation(&c)
-			return c.Outcome == history.Ok && op.Index > call.end.Index && op.Key == call.begin.Key &&
-				!op.OnlyReads()
-		}) {
+			isLaterOnKey := op.Index > call.end.Index && op.Key == call.begin.Key
+			return isLaterOnKey && c.Outcome == history.Ok && !op.OnlyReads()
+		}
+		if slices.ContainsFunc(r.calls, overwrites) {
 			n++
 		}
 	}

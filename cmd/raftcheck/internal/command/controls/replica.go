@@ -27,8 +27,9 @@ func prepareReplica(_ context.Context, a *attempt) (outcome, error) {
 		return outcome{result: report.ControlNotPossible,
 			text: `the system has no section "api" with its own requests`}, nil
 	}
-	a.cfg.Workload, a.cfg.Plan, a.cfg.Faults, a.cfg.Paced = api.Workload, "", []string{"none"}, true
-	a.cfg.TimeLimit = firstOpsRunTime
+	a.cfg.Workload = api.Workload
+	a.cfg.Plan, a.cfg.Faults = "", []string{"none"}
+	a.cfg.TimeLimit, a.cfg.Paced = firstOpsRunTime, true
 	spec, err := run.Resolve(a.env.Catalog, a.cfg)
 	if err == nil {
 		err = spec.PlanPasts(func(string) bool { return false })
