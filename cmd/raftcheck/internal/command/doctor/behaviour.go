@@ -41,17 +41,18 @@ func readBehaviour(dir string) (behaviour, error) {
 	b := behaviour{header: h.Header, firstFault: history.Never,
 		reads: map[string]bool{}, writes: map[string]bool{}}
 	for op := range h.Ops.All() {
-		st := timedStatus{at: op.Time}
 		switch {
 		case op.Process == history.Nemesis:
 			b.firstFault = min(b.firstFault, op.Time)
 		case op.Group != h.Header.Groups.Names()[0]: // one Raft group stands for all
 		case op.Process == history.Observer:
-			if (op.F == "status" || op.F == "final_status") && json.Unmarshal(op.Value, &st.Status) == nil {
+			st := timedStatus{at: op.Time}
+			isStatus := op.F == "status" || op.F == "final_status"
+			if isStatus && json.Unmarshal(op.Value, &st.Status) == nil {
 				st.ID = sut.NodeID(op.Node)
 				b.statuses = append(b.statuses, st)
 			}
-		case op.Time >= b.firstFault || op.Type == history.Invoke:
+		case op.Time >= b.firstFault || op.Type == history.Invoke: // only results before faults count
 		case op.OnlyReads():
 			b.reads[op.Node] = b.reads[op.Node] || op.Type == history.Ok
 		default:
@@ -156,8 +157,8 @@ func (sc *SystemCheck) diagnoseReads() {
 					"get.value, and the rule in get.answers for an absent key")
 				return
 			}
-			if res.Validity == check.Invalid &&
-				(f.Class == string(class.StaleRead) || sc.Report.KeptReads != "") {
+			showsStaleRead := f.Class == string(class.StaleRead) || sc.Report.KeptReads != ""
+			if res.Validity == check.Invalid && showsStaleRead {
 				firstStaleRead = min(firstStaleRead, f.Time)
 			}
 		}

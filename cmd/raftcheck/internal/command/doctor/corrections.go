@@ -15,7 +15,8 @@ func (d *diagnosis) set(key, value, reason string) {
 
 // ask is like set, but leaves the decision to the user.
 func (d *diagnosis) ask(key, value, reason string) {
-	d.edits = append(d.edits, edit{[]string{key}, value, reason, true})
+	d.edits = append(d.edits,
+		edit{keys: []string{key}, value: value, reason: reason, isQuestion: true})
 }
 
 // WriteCorrections prints the corrected system file, or with save writes it, and lists the changes.
@@ -30,7 +31,8 @@ func (sc *SystemCheck) WriteCorrections(w io.Writer, save bool) error {
 	var changes, questions, byHand []string
 	for _, e := range sc.edits {
 		var ok bool
-		switch text, ok = e.apply(text); {
+		text, ok = e.apply(text)
+		switch {
 		case e.isQuestion:
 			questions = append(questions, e.String())
 		case ok:
@@ -46,7 +48,7 @@ func (sc *SystemCheck) WriteCorrections(w io.Writer, save bool) error {
 			title = "corrections that were saved"
 		}
 	}
-	if text != before && (!save || err != nil) {
+	if isSaved := save && err == nil; text != before && !isSaved {
 		fmt.Fprintln(w)
 		writeLine(w, "# ---- the corrected %s ----", name)
 		for line := range strings.Lines(text) {

@@ -74,7 +74,8 @@ func (sc *SystemCheck) estimate(space explore.Space) (e estimate) {
 		e.memoryBytes += int64(size * float64(u.MostMemory))
 	}
 	byCPU := min(campaign.Clusters(e.cpus, 0), campaign.MaxClusters(explore.Nodes))
-	e.clusters, e.bottleneck = min(campaign.Clusters(e.cpus, e.memoryBytes), byCPU), "CPUs"
+	e.clusters = min(campaign.Clusters(e.cpus, e.memoryBytes), byCPU)
+	e.bottleneck = "CPUs"
 	if e.clusters < byCPU {
 		e.bottleneck = "memory"
 	}
@@ -87,7 +88,8 @@ func (e estimate) length() time.Duration { return e.boot + e.plan + e.ending }
 func (sc *SystemCheck) costOf(phases ...string) (took, cpu time.Duration) {
 	for _, p := range sc.Phases {
 		if slices.Contains(phases, p.Name) {
-			took, cpu = took+p.Took, cpu+p.CPU.Total()
+			took += p.Took
+			cpu += p.CPU.Total()
 		}
 	}
 	return took, cpu

@@ -46,7 +46,8 @@ func (sc *SystemCheck) diagnoseFailover() {
 
 // measureFailover adds the failover after the fault f to all.
 func (sc *SystemCheck) measureFailover(f report.Fault, all *failover) {
-	node, what, took := sut.NodeID(f.Nodes[0]), "isolated", f.WriteOutage
+	node := sut.NodeID(f.Nodes[0])
+	what := "isolated"
 	if f.Name == faultname.Kill {
 		what = "killed"
 	}
@@ -62,6 +63,7 @@ func (sc *SystemCheck) measureFailover(f report.Fault, all *failover) {
 			timing.CheckKeys("failover, "+timing.RestartKeys))
 		return
 	}
+	took := f.WriteOutage
 	if found && successor.at < f.To {
 		text += fmt.Sprintf(", and %s led after %.1f s", successor.ID, (successor.at - f.From).Seconds())
 		took = max(successor.at-f.From, f.WriteOutage-sc.spec.Config.OpTimeout)
@@ -93,10 +95,12 @@ func (sc *SystemCheck) suggestElectionTimeout(f failover) {
 	measured, _ := time.ParseDuration(timing.RoundUp(f.took))
 	effect := fmt.Sprintf("a failover took %.1f s; this allows outages of %v instead of %v",
 		f.took.Seconds(), outageLimit(measured), outageLimit(current))
+	isSlowerThanDeclared := sc.file.Has(key) && f.took > 2*current+time.Second
 	switch {
-	case f.outage > outageLimit(current), sc.file.Has(key) && f.took > 2*current+time.Second:
+	case f.outage > outageLimit(current), isSlowerThanDeclared:
 		sc.ask(key, measured.String(), effect+", so use it only if that is no bug")
-	case measured == current, measured < current && !f.wasIsolated:
+	case measured == current: // nothing to correct
+	case measured < current && !f.wasIsolated: // the slowest kind of failover was not measured
 	case !sc.file.Has(key):
 		sc.set(key, measured.String(), effect)
 	case 2*measured < current:

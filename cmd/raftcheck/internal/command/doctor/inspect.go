@@ -2,7 +2,7 @@ package doctor
 
 import (
 	"context"
-	"fmt"
+	"maps"
 	"slices"
 	"sync"
 	"time"
@@ -53,7 +53,8 @@ func inspect(ctx context.Context, c cluster.Cluster, system sut.System) []node {
 	var wg sync.WaitGroup
 	for i, self := range all {
 		n := &nodes[i]
-		n.Node, n.dataDir = self, system.Command(self, all).DataDir
+		n.Node = self
+		n.dataDir = system.Command(self, all).DataDir
 		if d := deploy.Of(system); d != nil {
 			n.service, n.dataDir, n.exposedPorts = d.Nodes[i].Origin, d.Nodes[i].Data, d.Nodes[i].Ports
 		}
@@ -96,19 +97,21 @@ func awaitStall(
 ) bool {
 	var (
 		idleSince time.Time
-		ports     string                           // the open ports at idleSince
+		ports     map[sut.NodeID][]uint16          // the open ports at idleSince
 		used      = map[sut.NodeID]cluster.Usage{} // the usage at idleSince
 	)
 	for ; ctx.Err() == nil; wait.Sleep(ctx, period/10) {
-		portsNow, usedNow, listens, busy := "", map[sut.NodeID]cluster.Usage{}, false, false
+		portsNow, usedNow := map[sut.NodeID][]uint16{}, map[sut.NodeID]cluster.Usage{}
+		var listens, busy bool
 		for _, self := range c.Nodes() {
 			var n node
 			usedNow[self.ID] = n.readFootprint(ctx, c.Host(self.ID), footprint.Args{})
-			portsNow += fmt.Sprint(n.ports())
+			portsNow[self.ID] = n.ports()
 			listens = listens || len(n.ports()) > 0
 			busy = busy || hasWorked(used[self.ID], usedNow[self.ID], period)
 		}
-		if !listens || busy || portsNow != ports || mayIdle() {
+		looksStalled := listens && !busy && maps.EqualFunc(portsNow, ports, slices.Equal)
+		if !looksStalled || mayIdle() {
 			idleSince, ports, used = time.Now(), portsNow, usedNow
 		} else if time.Since(idleSince) >= period {
 			return ctx.Err() == nil

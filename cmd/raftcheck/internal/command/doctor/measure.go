@@ -134,7 +134,8 @@ func timingsOf(h *history.History) map[string]*faultTimings {
 		took := op.Time - began[v.Step]
 		switch {
 		case v.Outcome == nemesis.Installed:
-			installed[v.Step], f.install = true, append(f.install, took)
+			installed[v.Step] = true
+			f.install = append(f.install, took)
 			evidence, _ := json.Marshal(v.Evidence) // it was read from JSON
 			f.evidence = string(evidence)
 		case v.Outcome != nemesis.Healed:

@@ -52,7 +52,8 @@ func failoverSteps(s run.Spec, inTurn bool) []nemesis.Step {
 	}
 	for i := range steps {
 		// The nemesis heals a fault only when clients are served again.
-		steps[i].Scenario, steps[i].For = scenario, s.Capabilities.ElectionTimeout+time.Second
+		steps[i].For = s.Capabilities.ElectionTimeout + time.Second
+		steps[i].Scenario = scenario
 	}
 	return slices.DeleteFunc(steps, func(step nemesis.Step) bool {
 		return slices.Contains(s.Capabilities.Without, step.Fault)

@@ -39,7 +39,8 @@ func (sc *SystemCheck) tryPorts(ctx context.Context, c cluster.Cluster) {
 	trials := 0
 	for _, kind := range kindsOf(sc.file, sc.spec.Capabilities.Kinds, sc.nodes) {
 		for _, port := range kind.candidatePorts() {
-			if trials++; trials > maxTrials {
+			trials++
+			if trials > maxTrials {
 				return
 			}
 			result := sc.tryPort(ctx, c, kind, port)
@@ -63,8 +64,11 @@ func (c *comparison) candidatePorts() []uint16 {
 	}
 	var first, middle, last []uint16
 	for _, port := range c.nodes[0].ports() {
-		switch isClosed := func(n node) bool { return !slices.Contains(n.ports(), port) }; {
-		case slices.ContainsFunc(c.nodes, isClosed):
+		isClosed := func(n node) bool { return !slices.Contains(n.ports(), port) }
+		if slices.ContainsFunc(c.nodes, isClosed) {
+			continue
+		}
+		switch {
 		case port == c.filePort(0):
 			first = append(first, port)
 		case c.peersUse(port):
@@ -96,11 +100,13 @@ func (sc *SystemCheck) tryPort(
 	defer clients.Close()
 	ctx, cancel := context.WithTimeout(ctx, trialTime)
 	defer cancel()
-	write, result := sc.firstWrite(), noResponse
+	write := sc.firstWrite()
+	result := noResponse
 	// Status requests also carry out the steps of init, after which the nodes need time to elect.
 	_ = wait.Until(ctx, trialTime/10, func() bool {
 		hasStatus := sc.sendTrial(ctx, clients, kind, write, &result)
-		return result == acceptedWrite || !hasStatus && !sc.file.Has("init")
+		mayServeLater := hasStatus || sc.file.Has("init")
+		return result == acceptedWrite || !mayServeLater
 	})
 	return result
 }
@@ -141,7 +147,8 @@ func (sc *SystemCheck) firstWrite() (op history.Op) {
 	const maxAttempts = 100
 	ops := sc.spec.Workload.Operations(rand.New(rand.NewPCG(1, 0)), workloads.Load{})
 	for range maxAttempts {
-		if op, _ = ops.Next(0, 0); !op.OnlyReads() {
+		op, _ = ops.Next(0, 0)
+		if !op.OnlyReads() {
 			break
 		}
 	}

@@ -71,7 +71,8 @@ type Options struct {
 func CheckSystem(ctx context.Context, env run.Env, q run.Request, opts Options) *SystemCheck {
 	surveyed := &SystemCheck{}
 	if capability.APIOf(q.System) != nil {
-		if surveyed = opts.surveyRequests(ctx, env); surveyed.survey == nil {
+		surveyed = opts.surveyRequests(ctx, env)
+		if surveyed.survey == nil {
 			return surveyed.diagnosed()
 		}
 		// Without the new rules, the run would wait for responses that never settle.
@@ -95,8 +96,10 @@ func CheckSystem(ctx context.Context, env run.Env, q run.Request, opts Options) 
 			sc = runWith(failoverSteps(q.Spec, true))
 		}
 	}
-	if sc.diagnosed(); surveyed.survey != nil {
-		sc.survey, sc.edits = surveyed.survey, append(surveyed.edits, sc.edits...)
+	sc = sc.diagnosed()
+	if surveyed.survey != nil {
+		sc.survey = surveyed.survey
+		sc.edits = append(surveyed.edits, sc.edits...)
 		sc.problems = append(surveyed.problems, sc.problems...)
 		sc.spec.Config.SystemSpec = surveyed.spec.Config.SystemSpec
 	}

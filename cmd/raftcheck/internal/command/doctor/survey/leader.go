@@ -43,7 +43,7 @@ func (s *surveyor) findLeader(ctx context.Context, candidates []string) bool {
 // changeLeader pauses the leader until another node leads, and then waits until it steps down. It
 // does nothing unless the cluster has exactly one known leader, and a majority without it.
 func (s *surveyor) changeLeader(ctx context.Context, c cluster.Cluster) error {
-	if !s.isKnown || len(s.nodes) < 3 {
+	if !s.hasLeader || len(s.nodes) < 3 {
 		return nil
 	}
 	former, others := s.nodes[0], slices.Clone(s.nodes[1:])
@@ -64,7 +64,7 @@ func (s *surveyor) changeLeader(ctx context.Context, c cluster.Cluster) error {
 			return err == nil && !topology.Leads(status.Role)
 		})
 	}
-	s.isKnown = await(ctx, func() bool { return s.findLeader(ctx, s.nodes) })
+	s.hasLeader = await(ctx, func() bool { return s.findLeader(ctx, s.nodes) })
 	return nil
 }
 

@@ -29,7 +29,8 @@ func (s *surveyor) learn(rules *api.Rules, responses []api.Response, known ...ap
 	for i := 1; i < len(responses); i++ {
 		first, other := responses[0], responses[i]
 		diff := func() (api.Field, bool) { return api.Diff(normalize(first), normalize(other), false) }
-		if first.Status == other.Status && first.Digest+other.Digest == "" {
+		haveBodies := first.Digest == "" && other.Digest == ""
+		if first.Status == other.Status && haveBodies {
 			changed := slices.DeleteFunc(s.changedFields(normalize(first), normalize(other)),
 				func(path api.Path) bool { return isWholeResponse(path, first) })
 			rules.Ignore = append(rules.Ignore, changed...)
@@ -42,7 +43,8 @@ func (s *surveyor) learn(rules *api.Rules, responses []api.Response, known ...ap
 	return isCovered
 }
 
-// changedFields returns the paths at which two responses have as many values, but different values.
+// changedFields returns the paths at which two responses have the same number of values, but not
+// the same values.
 func (s *surveyor) changedFields(a, b api.Response) (changed []api.Path) {
 	valuesA, valuesB := s.valuesByPath(a.Body), s.valuesByPath(b.Body)
 	for _, path := range slices.Sorted(maps.Keys(valuesA)) {
@@ -94,7 +96,8 @@ func (s *surveyor) pathOf(f api.Field) api.Path {
 	var names []string
 	for _, step := range f {
 		if name, ok := step.(string); ok {
-			if s.arguments[name] && len(names) > 0 || name == "" || strings.Contains(name, ".") {
+			isID := s.arguments[name] && len(names) > 0
+			if isID || name == "" || strings.Contains(name, ".") {
 				name = "*"
 			}
 			names = append(names, name)
@@ -113,7 +116,8 @@ func (s *surveyor) addUnordered(rules *api.Rules, diff func() (api.Field, bool))
 		for i, step := range field {
 			_, isIndex := step.(int)
 			if isIndex && !slices.Contains(rules.Unordered, s.pathOf(field[:i])) {
-				rules.Unordered, isNew = append(rules.Unordered, s.pathOf(field[:i])), true
+				rules.Unordered = append(rules.Unordered, s.pathOf(field[:i]))
+				isNew = true
 			}
 		}
 	}

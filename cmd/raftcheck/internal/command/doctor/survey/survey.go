@@ -82,7 +82,7 @@ type surveyor struct {
 	clients   harness.Clients
 	generator *api.Generator
 	nodes     []string // the leader first
-	isKnown   bool     // the leader is known
+	hasLeader bool     // nodes[0] is known to lead
 	rows      map[string]*Row
 	arguments map[string]bool // all arguments and IDs, which may be keys in responses
 }
@@ -99,7 +99,7 @@ func Run(
 	for _, n := range serving {
 		s.nodes = append(s.nodes, string(n.ID))
 	}
-	s.isKnown = s.findLeader(ctx, s.nodes)
+	s.hasLeader = s.findLeader(ctx, s.nodes)
 	if err := s.compareEmptyNodes(ctx, c); err != nil {
 		return &s.Result, cmp.Or(ctx.Err(), err)
 	}
@@ -145,7 +145,8 @@ func (s *surveyor) send(ctx context.Context, op history.Op, node string, process
 func (s *surveyor) count(done history.Op) {
 	result, _ := api.ResultOf(&done)
 	row := s.rows[result.Name]
-	switch row.Sent++; {
+	row.Sent++
+	switch {
 	case done.Type != history.Ok:
 		row.refusals[done.Error]++
 	case result.Refused:
@@ -187,7 +188,8 @@ func (s *surveyor) write(ctx context.Context, d *api.Description, rng *rand.Rand
 		round = append(round, slices.Repeat([]*api.Template{&d.Writes[i]}, min(t.Weight, 4))...)
 	}
 	var lastDelivered *api.Request
-	for n, began := 0, time.Now(); n < writeRounds && time.Since(began) < writeTime; n++ {
+	began := time.Now()
+	for n := 0; n < writeRounds && time.Since(began) < writeTime; n++ {
 		for _, i := range rng.Perm(len(round)) {
 			r, ok := s.generator.Fill(round[i])
 			if !ok || ctx.Err() != nil {
@@ -254,16 +256,18 @@ func (s *surveyor) compareReads(ctx context.Context) {
 
 // askAlone finds out which reads a follower answers while all other nodes are down.
 func (s *surveyor) askAlone(ctx context.Context, c cluster.Cluster) error {
-	if !s.isKnown || len(s.nodes) < 2 {
+	if !s.hasLeader || len(s.nodes) < 2 {
 		return nil
 	}
-	follower, before := s.nodes[1], map[string]api.Response{}
+	follower := s.nodes[1]
+	before := map[string]api.Response{}
 	var reads []api.Request
 	for _, read := range s.reads() {
 		if _, has := before[read.Name]; !has {
 			// A refusal would show nothing: a follower that finds no leader may refuse too.
 			if responses := s.askEach(ctx, read, s.nodes[:1]); len(responses) > 0 && !responses[0].Refused {
-				before[read.Name], reads = responses[0], append(reads, read)
+				before[read.Name] = responses[0]
+				reads = append(reads, read)
 			}
 		}
 	}
@@ -281,8 +285,8 @@ func (s *surveyor) askAlone(ctx context.Context, c cluster.Cluster) error {
 			done := s.send(ctx, read.CheckpointOp(), follower, len(s.nodes)+i)
 			row := s.rows[read.Name]
 			row.Alone = No
-			if result, _ := api.ResultOf(&done); done.Type == history.Ok &&
-				result.Status == before[read.Name].Status {
+			result, _ := api.ResultOf(&done)
+			if done.Type == history.Ok && result.Status == before[read.Name].Status {
 				row.Alone = Yes
 			}
 		})
