@@ -27,6 +27,8 @@ const (
 	usualRate, smallValue = 200.0, 1 << 10
 	// Fewer than sparseRate operations per second are a [sparseLoad], and so is a single client.
 	sparseRate = 60.0
+	// singleClient is the concurrency with one client in all; "1n" is one client for each node.
+	singleClient = "1"
 )
 
 // chooseWorkload chooses a random workload for one run in three. The other runs keep the default
@@ -50,7 +52,7 @@ func (b *runBuilder) chooseWorkload(membersChange bool) {
 // chooseClients randomly chooses the number, the timeout and the load of the clients of a run that
 // takes about the given time.
 func (b *runBuilder) chooseClients(duration time.Duration) {
-	c, election := &b.cfg, b.electionTimeout()
+	c := &b.cfg
 	if !b.isFixed("concurrency") {
 		// A single client shows a node that responds to a request only when the next request comes. With
 		// many clients, a leader that is cut off has many entries that no other node has.
@@ -59,40 +61,44 @@ func (b *runBuilder) chooseClients(duration time.Duration) {
 			maxPerNode = 10
 		}
 		randomCount := strconv.Itoa(logUniform(b.rng, 1, maxPerNode)) + "n"
-		fewest := "1"
+		fewest := singleClient
 		if b.omitted[sparseLoad] {
 			fewest = "1n"
 		}
 		c.Concurrency = oneOf(b.rng, fewest, "2n", "2n", "10n", "10n", randomCount, randomCount,
 			randomCount)
 	}
-	singleClient := c.Concurrency == "1"
 	if !b.isFixed("op-timeout") {
-		c.OpTimeout = roundToMillis(usualOr(b.rng, c.OpTimeout, 2*election, b.longestWait()))
-		if singleClient { // while the only client waits, nothing tests the cluster
-			c.OpTimeout = 2 * election
+		shortest := 2 * b.electionTimeout()
+		c.OpTimeout = roundToMillis(usualOr(b.rng, c.OpTimeout, shortest, b.longestWait()))
+		if c.Concurrency == singleClient { // while the only client waits, nothing tests the cluster
+			c.OpTimeout = shortest
 		}
 	}
 	if !b.isFixed("load") {
 		b.chooseLoad()
-		if singleClient {
+		if c.Concurrency == singleClient {
 			c.Load.Clients = string(harness.RoamAll)
 		}
 	}
 	if !b.isFixed("rate") {
 		b.chooseRate(duration)
 	}
-	for !b.isFixed("load") && float64(c.Load.ValueBytes)*c.Rate > b.bytesPerSecond(duration) {
-		c.Load.ValueBytes /= 2
+	if !b.isFixed("load") {
+		for float64(c.Load.ValueBytes)*c.Rate > b.bytesPerSecond(duration) {
+			c.Load.ValueBytes /= 2
+		}
 	}
 }
 
 // chooseRate randomly chooses the rate of a run that takes about the given time.
 func (b *runBuilder) chooseRate(duration time.Duration) {
-	c, lowest, highest := &b.cfg, 5.0, 1000.0
+	c := &b.cfg
+	lowest, highest := 5.0, 1000.0
 	maxRateForValues := b.bytesPerSecond(duration) / float64(max(c.Load.ValueBytes, 1))
 	if b.omitted[sparseLoad] && !b.isFixed("load") { // chooseClients shrinks values instead
-		lowest, maxRateForValues = sparseRate, max(maxRateForValues, sparseRate)
+		lowest = sparseRate
+		maxRateForValues = max(maxRateForValues, sparseRate)
 	}
 	if b.omitted[heavyLoad] {
 		highest = usualRate
@@ -117,7 +123,10 @@ func (b *runBuilder) chooseLoad() {
 		func() { l.Reads = float64(5+rng.IntN(91)) / 100 },
 		func() { l.Skew = float64(logUniform(rng, 11, 30)) / 10 },
 		func() { l.ValueBytes = usualOr(rng, largest, min(largest, smallValue), largest) },
-		func() { l.Burst, l.BurstEvery = logUniform(rng, 2.0, 20), max(period(), time.Second) },
+		func() {
+			l.Burst = logUniform(rng, 2.0, 20)
+			l.BurstEvery = max(period(), time.Second)
+		},
 		func() { l.Lull = period() },
 		func() { l.Clients = oneOf(rng, "pinned", "roaming") },
 		func() { l.Readers = oneOf(rng, config.ReadEach, config.ReadNone) },

@@ -42,7 +42,7 @@ func (s Space) featuresOf(in run.Input) featureSet {
 		faultyDisks:    spec.NeedsDisks(),
 		largeCluster:   cfg.Nodes > Nodes,
 		heavyLoad:      cfg.Rate > usualRate || cfg.Load.ValueBytes > smallValue,
-		sparseLoad:     cfg.Rate < sparseRate || cfg.Concurrency == "1",
+		sparseLoad:     cfg.Rate < sparseRate || cfg.Concurrency == singleClient,
 		leaderRotation: true,
 	}
 	for i, isOmitted := range s.omitted {

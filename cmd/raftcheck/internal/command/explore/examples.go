@@ -67,7 +67,8 @@ func (e *exampleRuns) addWrites(row *report.SuiteRun) (lacksWrite bool) {
 func (e *exampleRuns) addNotices(row *report.SuiteRun) (isNew bool) {
 	for _, n := range row.Notices {
 		if seen := e.notices[n.Kind()]; len(seen) < maxNotices && !slices.Contains(seen, n.Message) {
-			e.notices[n.Kind()], isNew = append(seen, n.Message), true
+			e.notices[n.Kind()] = append(seen, n.Message)
+			isNew = true
 		}
 	}
 	return isNew
@@ -82,7 +83,8 @@ func (e *exampleRuns) addVariants(r failure.Run) (isNew bool) {
 			func(v string) bool { return slices.Contains(e.variants[name], v) })
 		if len(newVariants) > 0 && e.keptRuns[name] < maxVariants {
 			e.keptRuns[name]++
-			e.variants[name], isNew = append(e.variants[name], newVariants...), true
+			e.variants[name] = append(e.variants[name], newVariants...)
+			isNew = true
 		}
 	}
 	return isNew

@@ -23,7 +23,8 @@ func (s Space) pastsAreDue(n int) bool {
 	onlyAPI := !slices.ContainsFunc(s.Workloads,
 		func(name string) bool { return name != api.Workload && name != config.Default().Workload })
 	if s.isFixed("workload") {
-		sendsAPI, onlyAPI = s.Base.Workload == api.Workload, true
+		sendsAPI = s.Base.Workload == api.Workload
+		onlyAPI = true
 	}
 	isTimed := slices.ContainsFunc(timingSettings,
 		func(setting string) bool { return setting != "upgrade-to" && s.isFixed(setting) })

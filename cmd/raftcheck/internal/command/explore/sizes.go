@@ -38,10 +38,14 @@ func (s *clusterSizes) choose(limit int, rng *rand.Rand) int {
 			n++
 		}
 	}
-	if n > limit || s.isUnproven(n) && s[n].failedStarts >= maxFailedStarts {
+	if n > limit || s.neverStarts(n) {
 		return min(Nodes, limit)
 	}
 	return n
+}
+
+func (s *clusterSizes) neverStarts(n int) bool {
+	return s.isUnproven(n) && s[n].failedStarts >= maxFailedStarts
 }
 
 // isUnproven reports whether it is not known yet that the store allows n nodes.

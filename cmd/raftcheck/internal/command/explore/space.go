@@ -109,7 +109,8 @@ func (s Space) newRunBuilder(rng *rand.Rand, canLoseNode bool) *runBuilder {
 			b.cfg.Nodes = max(b.cfg.Nodes, min(Nodes, s.Base.Nodes))
 		}
 	}
-	b.cfg.SystemOptions, b.quick = withOptions(s.Base.SystemOptions, options.values), options.quick
+	b.cfg.SystemOptions = withOptions(s.Base.SystemOptions, options.values)
+	b.quick = options.quick
 	var variant configuredSystem
 	if s.configure != nil {
 		variant, _ = s.configure(b.cfg.SystemOptions) // the request for the run reports the error

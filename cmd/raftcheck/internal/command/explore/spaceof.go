@@ -90,7 +90,8 @@ func SpaceOf(
 		}
 		for _, f := range other.Faults {
 			if !listed[nemesis.Spec(f)] {
-				space.Faults, listed[nemesis.Spec(f)] = append(space.Faults, f), true
+				listed[nemesis.Spec(f)] = true
+				space.Faults = append(space.Faults, f)
 			}
 		}
 	}

@@ -57,7 +57,8 @@ func (c Cluster) moves(rng *rand.Rand) (allowed []move) {
 		if !c.allows(m) {
 			continue
 		}
-		if c.Nodes == 1 && m.fault == maintenance || capability.Of(c.System).Leaderless {
+		maintainsOnlyNode := c.Nodes == 1 && m.fault == maintenance
+		if maintainsOnlyNode || capability.Of(c.System).Leaderless {
 			m.targets = all
 		}
 		m.weight *= 0.1 + rng.Float64()
@@ -81,8 +82,11 @@ func (c Cluster) MayMake(step nemesis.Step) bool {
 	if fault == change {
 		fault = faultname.OfChange(step.Params["do"])
 	}
-	return slices.Contains([]string{add, remove, learner, demote}, fault) &&
-		(c.HasFault(change) || c.HasFault(add)) && c.supports(fault) && c.supports(change)
+	if !slices.Contains([]string{add, remove, learner, demote}, fault) {
+		return false
+	}
+	changesMembers := c.HasFault(change) || c.HasFault(add)
+	return changesMembers && c.supports(fault) && c.supports(change)
 }
 
 // supports reports whether the system has the features for a fault, and promises to survive it.
@@ -114,16 +118,19 @@ const maxSpares = 2
 func (counts members) next(moves []move, nodes int, rng *rand.Rand) (chosen move, ok bool) {
 	sum := 0.0
 	for _, m := range moves {
-		result, weight := counts.after(m), m.weight
-		switch {
-		case result.learners < 0, result.voters+result.learners > nodes+maxSpares,
-			result.voters < 2 && m.delta.voters < 0:
+		result := counts.after(m)
+		tooManyMembers := result.voters+result.learners > nodes+maxSpares
+		tooFewVoters := result.voters < 2 && m.delta.voters < 0
+		if result.learners < 0 || tooManyMembers || tooFewVoters {
 			continue
-		case m.delta.learners > 0 && counts.learners > 0:
+		}
+		weight := m.weight
+		if m.delta.learners > 0 && counts.learners > 0 {
 			weight /= 10 // some stores refuse a second learner
 		}
 		// Weighted reservoir sampling: each move replaces the choice with the probability weight/sum.
-		if sum += weight; rng.Float64()*sum < weight {
+		sum += weight
+		if rng.Float64()*sum < weight {
 			chosen, ok = m, true
 		}
 	}
