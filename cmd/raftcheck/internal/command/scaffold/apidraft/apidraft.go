@@ -98,6 +98,11 @@ const (
 	dictionary
 )
 
+func (k kind) isScalar() bool { return k == boolean || k.mayBeID() }
+
+// mayBeID reports whether a value of this kind can identify an object.
+func (k kind) mayBeID() bool { return k == text || k == number || k == quotedNumber }
+
 // field is a field of an object, or a parameter.
 type field struct {
 	name string

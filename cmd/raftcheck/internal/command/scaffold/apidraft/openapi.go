@@ -51,7 +51,8 @@ func load(path, content string) (doc *openapi3.T, base string, err error) {
 			err = fmt.Errorf("this is not valid OpenAPI or Swagger: %v", p)
 		}
 	}()
-	loader, location := openapi3.NewLoader(), &url.URL{Path: filepath.ToSlash(path)}
+	location := &url.URL{Path: filepath.ToSlash(path)}
+	loader := openapi3.NewLoader()
 	loader.ReadFromURIFunc = readLocalFile
 	version := versionKey.FindString(content)
 	if version == "" {
@@ -96,7 +97,7 @@ func decode(content []byte, into any) (err error) {
 	return json.Unmarshal(content, into)
 }
 
-// withStringKeys turns keys such as the status 200 into strings, and so the version 2.0.
+// withStringKeys turns keys such as the status 200, and versions such as 2.0, into strings.
 func withStringKeys(v any) any {
 	switch v := v.(type) {
 	case map[any]any:
@@ -150,7 +151,8 @@ func (shapes schemaShapes) operation(o *openapi3.Operation, shared openapi3.Para
 	responses := o.Responses.Map()
 	for _, status := range slices.Sorted(maps.Keys(responses)) {
 		content := responses[status].Value.Content
-		if status == "101" || hasType(content, "event-stream") || hasType(content, "ndjson") {
+		isStream := status == "101" || hasType(content, "event-stream") || hasType(content, "ndjson")
+		if isStream {
 			op.whyNot = reasonStream
 		} else if strings.HasPrefix(status, "2") {
 			op.response = cmp.Or(op.response, shapes.ofJSON(content))
@@ -188,7 +190,8 @@ func (shapes schemaShapes) of(ref *openapi3.SchemaRef) *shape {
 	alternatives := slices.Concat(schema.OneOf, schema.AnyOf)
 	for _, ref := range slices.Concat(schema.AllOf, alternatives[:min(len(alternatives), 1)]) {
 		part := *shapes.of(ref)
-		if part.fields = slices.Concat(s.fields, part.fields); s.kind == text || part.kind != text {
+		part.fields = slices.Concat(s.fields, part.fields)
+		if s.kind == text || part.kind != text { // a schema without a type has the kind text
 			*s = part
 		}
 	}

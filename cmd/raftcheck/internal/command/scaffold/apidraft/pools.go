@@ -30,12 +30,15 @@ func (op *operation) capture() (pool, path string) {
 		return "", ""
 	}
 	pool = op.subject()
-	if id := idField(op.response, pool); id != "" && pool != "" {
+	if pool == "" {
+		return "", ""
+	}
+	if id := idField(op.response, pool); id != "" {
 		return pool, id
 	}
 	for _, f := range op.response.fields { // as in {"data": {"id": 7}}
 		isWrapper := nounOf(wordsOf(f.name)) == pool || hasWord(f.name, "data result")
-		if id := idField(f.shape, pool); id != "" && isWrapper && pool != "" {
+		if id := idField(f.shape, pool); id != "" && isWrapper {
 			return pool, f.name + "." + id
 		}
 	}
@@ -45,7 +48,9 @@ func (op *operation) capture() (pool, path string) {
 // idField returns the name of the field of s that has the ID of a kind of object, or "".
 func idField(s *shape, noun string) string {
 	for _, f := range s.fields {
-		if owner, isID := idOwner(f.name); isID && (owner == "" || owner == noun) && f.kind < boolean {
+		owner, isID := idOwner(f.name)
+		namesID := isID && (owner == "" || owner == noun)
+		if namesID && f.kind.mayBeID() {
 			return f.name
 		}
 	}
@@ -74,7 +79,7 @@ func (p *pools) of(f field, subject string) string {
 	} else if !isID {
 		owner = nounOf(wordsOf(f.name))
 	}
-	if p.captured[owner] && f.kind < boolean && f.enum == nil {
+	if p.captured[owner] && f.kind.mayBeID() && f.enum == nil {
 		return owner
 	}
 	name, values := valuesOf(f, 0)
@@ -92,7 +97,8 @@ func (p *pools) add(name string, values []any) string {
 	for n := 2; p.values[free] != "" || p.captured[free]; n++ {
 		free = fmt.Sprintf("%s_%d_values", name, n)
 	}
-	p.names, p.values[free] = append(p.names, free), listed
+	p.names = append(p.names, free)
+	p.values[free] = listed
 	return free
 }
 
@@ -135,9 +141,10 @@ func numbersOf(f field) (pool string, values []any) {
 		pool, numbers = "count", []int64{least, least + 1, least + 2, least + 5}
 	}
 	for _, n := range numbers {
-		values = append(values, n)
 		if f.kind == quotedNumber {
-			values[len(values)-1] = fmt.Sprint(n)
+			values = append(values, fmt.Sprint(n))
+		} else {
+			values = append(values, n)
 		}
 	}
 	if f.kind == quotedNumber {
@@ -148,17 +155,18 @@ func numbersOf(f field) (pool string, values []any) {
 
 // sample returns the nth of a few different values for a field.
 func sample(f field, n, depth int) any {
-	if f.kind < object || len(f.enum) > 0 {
+	if f.kind.isScalar() || len(f.enum) > 0 {
 		_, values := valuesOf(f, depth)
 		return values[n%len(values)]
 	}
 	members := map[string]any{}
-	switch element := (field{name: singular(f.name), shape: f.element}); {
+	element := field{name: singular(f.name), shape: f.element}
+	switch {
 	case f.kind == list && depth >= maxDepth:
 		return []any{}
 	case f.kind == list:
 		return []any{sample(element, n, depth+1)}
-	case depth >= maxDepth:
+	case depth >= maxDepth: // the object stays empty
 	case f.kind == dictionary:
 		members[[]string{"alpha", "beta"}[n]] = sample(element, n, depth+1)
 	default:
@@ -180,9 +188,9 @@ func withGuesses(all []field) []field {
 	}
 	all = slices.Clone(all)
 	for i, f := range all {
-		isKey := f.kind < boolean && len(wordsOf(f.name)) <= 2 && endsWithWord(f.name, nameWords) ||
-			f.name == "value"
-		all[i].required = isKey || f.kind == object && len(all) <= 2
+		isName := f.kind.mayBeID() && len(wordsOf(f.name)) <= 2 && endsWithWord(f.name, nameWords)
+		isWrapped := f.kind == object && len(all) <= 2
+		all[i].required = isName || f.name == "value" || isWrapped
 	}
 	return all
 }
@@ -191,12 +199,17 @@ func withGuesses(all []field) []field {
 func chooseFields(all []field, limit int) (chosen []field) {
 	required := 0
 	for _, f := range all {
+		isChosen := slices.ContainsFunc(chosen, func(c field) bool { return c.name == f.name })
+		if f.readOnly || isChosen {
+			continue
+		}
 		switch {
-		case f.readOnly, slices.ContainsFunc(chosen, func(c field) bool { return c.name == f.name }):
 		case f.required && required < maxRequired:
-			chosen, required = append(chosen, f), required+1
+			chosen = append(chosen, f)
+			required++
 		case !f.required && limit > 0 && !hasWord(f.name, waitWords):
-			chosen, limit = append(chosen, f), limit-1
+			chosen = append(chosen, f)
+			limit--
 		}
 	}
 	return chosen

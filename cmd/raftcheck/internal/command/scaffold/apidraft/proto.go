@@ -33,7 +33,8 @@ func (r *protoReader) read(path string) (all []*operation, err error) {
 	if path, err = filepath.Abs(path); err != nil {
 		return nil, err
 	}
-	name, files := filepath.Base(path), map[string]*descriptorpb.FileDescriptorProto{}
+	name := filepath.Base(path)
+	files := map[string]*descriptorpb.FileDescriptorProto{}
 	if err := r.parse(name, filepath.Dir(path), files); err != nil {
 		return nil, err
 	}
@@ -79,9 +80,12 @@ func (r *protoReader) parse(
 	if err != nil {
 		return err
 	}
-	files[name], r.dirs = parsed.FileDescriptorProto(), collect.AppendUnique(r.dirs, dir)
-	files[name].Name, files[name].Extension = &name, nil // extensions declare only options
-	for _, imported := range files[name].GetDependency() {
+	file := parsed.FileDescriptorProto()
+	file.Name = &name
+	file.Extension = nil // extensions declare only options
+	files[name] = file
+	r.dirs = collect.AppendUnique(r.dirs, dir)
+	for _, imported := range file.GetDependency() {
 		if files[imported] != nil || strings.HasPrefix(imported, "google/protobuf/") {
 			continue
 		}
@@ -157,7 +161,7 @@ func (shapes messageShapes) of(m protoreflect.MessageDescriptor) *shape {
 
 // ofValue returns the shape of one value of a field.
 func (shapes messageShapes) ofValue(f protoreflect.FieldDescriptor) *shape {
-	switch name := f.Kind().String(); {
+	switch {
 	case f.Message() != nil:
 		return shapes.of(f.Message())
 	case f.Enum() != nil:
@@ -167,7 +171,7 @@ func (shapes messageShapes) ofValue(f protoreflect.FieldDescriptor) *shape {
 		}
 		return s
 	default:
-		return scalarShape(name)
+		return scalarShape(f.Kind().String())
 	}
 }
 

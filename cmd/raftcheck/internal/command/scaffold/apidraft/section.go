@@ -19,6 +19,12 @@ const heading = `
 api:
 `
 
+// requestList is the YAML of the reads or of the writes.
+type requestList struct {
+	lines strings.Builder
+	count int // of the requests that are not comments
+}
+
 // draft returns the draft for the operations.
 func draft(operations []*operation) (Draft, error) {
 	p := &pools{values: map[string]string{}, captured: map[string]bool{}}
@@ -28,20 +34,25 @@ func draft(operations []*operation) (Draft, error) {
 			p.captured[pool] = true
 		}
 	}
-	lines, counts := map[bool]*strings.Builder{false: {}, true: {}}, map[bool]int{} // by isRead
-	names, canBegin := map[string]bool{}, false
+	var reads, writes requestList
+	names := map[string]bool{}
+	canBegin := false // some write needs no ID
 	for _, op := range operations {
+		requests := &writes
+		if op.isRead() {
+			requests = &reads
+		}
 		r := request{operation: op, pools: p, uses: map[string]int{}, optionalLeft: maxOptional}
 		line := uniqueName(op, names) + ": " + r.text()
 		if op.whyNot != "" {
 			line = "# " + line + " # " + op.whyNot
 		} else {
-			counts[op.isRead()]++
+			requests.count++
 			canBegin = canBegin || !op.isRead() && !r.needsID
 		}
-		lines[op.isRead()].WriteString("    " + line + "\n")
+		requests.lines.WriteString("    " + line + "\n")
 	}
-	if !canBegin || counts[true] == 0 {
+	if !canBegin || reads.count == 0 {
 		return Draft{}, errors.New("want at least one read, and one write that is safe to send and " +
 			"needs no ID; name further descriptions, or write the section \"api\" by hand")
 	}
@@ -50,24 +61,26 @@ func draft(operations []*operation) (Draft, error) {
 		section += "    " + yamldoc.Scalar(name) + ": " + p.values[name] + "\n"
 	}
 	return Draft{Status: statusOf(operations),
-		Section: section + "  writes:\n" + lines[false].String() + "  reads:\n" + lines[true].String(),
+		Section: section + "  writes:\n" + writes.lines.String() + "  reads:\n" + reads.lines.String(),
 		Summary: fmt.Sprintf("drafted %s and %s, and %d more as comments",
-			phrase.Count(counts[false], "write"), phrase.Count(counts[true], "read"),
-			len(operations)-counts[false]-counts[true])}, nil
+			phrase.Count(writes.count, "write"), phrase.Count(reads.count, "read"),
+			len(operations)-writes.count-reads.count)}, nil
 }
 
 // statusOf returns the key "status" with the request that probably reports the state of a node.
 func statusOf(operations []*operation) string {
 	found := &operation{method: http.MethodGet, path: "/status"}
 	for _, words := range []string{"status", "health healthz ready readyz ping"} {
-		if i := slices.IndexFunc(operations, func(op *operation) bool {
+		reportsState := func(op *operation) bool {
 			return op.isAboutNode() && hasWord(op.title(), words) && !hasWord(op.title(), "auth")
-		}); i >= 0 {
+		}
+		if i := slices.IndexFunc(operations, reportsState); i >= 0 {
 			found = operations[i]
 			break
 		}
 	}
-	r, answer := request{operation: found}, "{status: [200], is: ok}"
+	r := request{operation: found}
+	answer := "{status: [200], is: ok}"
 	if found.grpc != "" {
 		answer = "{is: ok}"
 	}
@@ -111,7 +124,7 @@ func (r *request) text() string {
 			query[i].shape = f.element
 		}
 	}
-	query = slices.DeleteFunc(query, func(f field) bool { return f.kind >= object })
+	query = slices.DeleteFunc(query, func(f field) bool { return !f.kind.isScalar() })
 	if fields := r.fields(query, 0); fields != "{}" {
 		keys = append(keys, "query: "+fields)
 	}
@@ -148,8 +161,10 @@ func (r *request) address() (keys []string) {
 		if r.pools != nil {
 			path += r.parameter(f, nounBefore(r.path[:at[0]]))
 		}
-		if done = at[1]; done < len(r.path) && word.MatchString(r.path[done:done+1]) ||
-			strings.HasPrefix(r.path[done:], "_") {
+		done = at[1]
+		rest := r.path[done:]
+		continuesName := rest != "" && (rest[0] == '_' || word.MatchString(rest[:1]))
+		if continuesName {
 			path += `{{""}}` // ends the name of the parameter
 		}
 	}
@@ -161,7 +176,8 @@ func (r *request) parameter(f field, subject string) string {
 	pool := r.pools.of(f, subject)
 	r.needsID = r.needsID || r.pools.captured[pool] && f.required
 	name := "$" + pool
-	if r.uses[pool]++; r.uses[pool] > 1 {
+	r.uses[pool]++
+	if r.uses[pool] > 1 {
 		name += strconv.Itoa(r.uses[pool])
 	}
 	if !f.required {
@@ -179,7 +195,7 @@ func (r *request) createdPool() string {
 // list comes from a pool.
 func (r *request) value(f field, depth int) string {
 	switch {
-	case !f.required || f.kind < object || f.kind == dictionary || depth >= maxDepth/2:
+	case !f.required, f.kind.isScalar(), f.kind == dictionary, depth >= maxDepth/2:
 		return r.parameter(f, r.subject())
 	case f.kind == list:
 		element := field{name: singular(f.name), shape: f.element, required: true}

@@ -60,10 +60,11 @@ func wordsOf(name string) []string {
 
 // singular returns the singular of most English nouns.
 func singular(noun string) string {
-	for _, rule := range [][2]string{{"ies", "y"}, {"sses", "ss"}, {"xes", "x"}, {"ches", "ch"},
-		{"ss", "ss"}, {"us", "us"}, {"s", ""}} {
-		if stem, ok := strings.CutSuffix(noun, rule[0]); ok && len(stem) > 1 {
-			return stem + rule[1]
+	for _, rule := range []struct{ suffix, replacement string }{
+		{"ies", "y"}, {"sses", "ss"}, {"xes", "x"}, {"ches", "ch"}, {"ss", "ss"}, {"us", "us"}, {"s", ""},
+	} {
+		if stem, ok := strings.CutSuffix(noun, rule.suffix); ok && len(stem) > 1 {
+			return stem + rule.replacement
 		}
 	}
 	return noun
@@ -95,10 +96,12 @@ func (op *operation) isRead() bool {
 	if hasWord(op.name, takeWords) {
 		return false
 	}
-	mayRead := op.grpc != "" || op.method == http.MethodPost
-	return op.method == http.MethodGet ||
-		mayRead && hasWord(op.name, readWords) && !hasWord(op.name, writeWords)
+	isNamedAsRead := hasWord(op.name, readWords) && !hasWord(op.name, writeWords)
+	return op.method == http.MethodGet || op.isRPC() && isNamedAsRead
 }
+
+// isRPC reports whether only the name of an operation, and not its method, says what it does.
+func (op *operation) isRPC() bool { return op.grpc != "" || op.method == http.MethodPost }
 
 // risk returns the reason why an operation should not be sent without a review, or "".
 func (op *operation) risk() string {
@@ -118,9 +121,9 @@ func (op *operation) risk() string {
 }
 
 func (op *operation) isAboutNode() bool {
-	isNamedOnly := op.grpc != "" || op.method == http.MethodPost
-	return len(op.pathParams) == 0 && (op.isRead() && hasWord(op.title(), nodeWords) ||
-		isNamedOnly && endsWithWord(op.name, nodeWords) && !hasWord(op.name, writeWords))
+	isNodeRead := op.isRead() && hasWord(op.title(), nodeWords)
+	isNodeRPC := op.isRPC() && endsWithWord(op.name, nodeWords) && !hasWord(op.name, writeWords)
+	return len(op.pathParams) == 0 && (isNodeRead || isNodeRPC)
 }
 
 // takesCommand reports whether a value of s may contain a URL or a command.
@@ -132,7 +135,8 @@ func (s *shape) takesCommand(seen map[*shape]bool) bool {
 	return s.format == "uri" || s.format == "url" || s.element.takesCommand(seen) ||
 		slices.ContainsFunc(s.fields, func(f field) bool {
 			isText := f.kind == text && f.enum == nil || f.kind == list
-			return !f.readOnly && (isText && endsWithWord(f.name, commandWords) || f.takesCommand(seen))
+			isCommand := isText && endsWithWord(f.name, commandWords)
+			return !f.readOnly && (isCommand || f.takesCommand(seen))
 		})
 }
 
