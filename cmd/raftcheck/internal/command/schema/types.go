@@ -106,7 +106,8 @@ func (b *builder) toYAMLSchema(section string, s *jsonschema.Schema) *jsonschema
 	var values []any
 	var meanings []string
 	for _, value := range slices.Sorted(maps.Keys(b.descriptions[section])) {
-		values, meanings = append(values, value), append(meanings, b.descriptions[section][value])
+		values = append(values, value)
+		meanings = append(meanings, b.descriptions[section][value])
 	}
 	return &jsonschema.Schema{Enum: append(values, "", nil),
 		Extras: map[string]any{"enumDescriptions": meanings}}
@@ -115,7 +116,8 @@ func (b *builder) toYAMLSchema(section string, s *jsonschema.Schema) *jsonschema
 // objectToYAMLSchema is [builder.toYAMLSchema] for a struct or a map.
 func (b *builder) objectToYAMLSchema(section string, s *jsonschema.Schema) *jsonschema.Schema {
 	out := closedObject()
-	out.Type, out.Extras, out.Required = "", types("object", "null"), s.Required
+	out.Type, out.Extras = "", types("object", "null")
+	out.Required = s.Required
 	add := func(key string, value *jsonschema.Schema) {
 		out.Properties.Set(key, b.toYAMLSchema(section+"."+key, new(*value)))
 	}
