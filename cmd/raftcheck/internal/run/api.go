@@ -59,8 +59,8 @@ func (s *Spec) PlanPasts(isSetByUser func(flag string) bool) error {
 	chosenByUser := slices.ContainsFunc([]string{"faults", "concurrency", "load"}, isSetByUser)
 	cluster := pasts.Cluster{Nodes: s.Config.Nodes, System: s.Capabilities,
 		ElectionTimeout: cmp.Or(s.Capabilities.ElectionTimeout, time.Second), Has: s.mayHave}
-	if s.Workload.Name() != api.Workload || s.Plan != nil || !s.Config.Paced || chosenByUser ||
-		!cluster.Fits() {
+	mayChoosePlan := s.Plan == nil && s.Config.Paced && !chosenByUser
+	if s.Workload.Name() != api.Workload || !mayChoosePlan || !cluster.Fits() {
 		return nil
 	}
 	cfg, plan := pasts.Plan(s.Config, cluster, newRand(s.Config.Seed, "faults"))

@@ -41,18 +41,7 @@ func (r *activeRun) harnessTest(ctx context.Context, h history.Header) *harness.
 		supportedOps)
 	clients, _ := c.Clients() // Resolve has checked this
 	test := &harness.Test{
-		Runtime: r.nodes.Runtime,
-		Spec: cluster.Spec{
-			// Runs in different runs directories have the same ID if they begin in the same second with
-			// the same workload and seed. The process ID keeps their clusters apart.
-			Run:    r.dir.ID() + "-" + strconv.Itoa(os.Getpid()),
-			System: r.System, Image: r.nodes.Image, Next: r.nodes.UpgradeImage,
-			Images: r.nodes.Images, Nodes: r.NodeCount(), Spares: max(r.spares(), r.sparesForSavedStates()),
-			LogDir: r.dir.Path("nodes"), LogLimit: int64(c.NodeLogLimit) << 20,
-			Lines: r.printedGoals.intercept(events.Feed),
-			Keep:  c.Keep, Disk: r.NeedsDisks() || r.countsSyncs(),
-			Hide: r.secrets.Bytes, CrashStates: r.crashStateOptions(),
-		},
+		Runtime: r.nodes.Runtime, Spec: r.clusterSpec(events),
 		Operations: generator.Unless(
 			func() bool { return r.FailFast && r.liveCheck.violation != nil }, rateLimitedOps),
 		Unpaced: supportedOps, MustWrite: r.MustServe,
@@ -66,7 +55,8 @@ func (r *activeRun) harnessTest(ctx context.Context, h history.Header) *harness.
 		FoundGroups: func(groups history.Groups) { r.groups = groups },
 	}
 	r.addScript(test)
-	began, clock := time.Now(), func() time.Duration { return 0 }
+	began := time.Now()
+	clock := func() time.Duration { return 0 }
 	var nodesStartedAt time.Time // when the runtime had started the nodes and the clients
 	test.Clients = func(ctx context.Context, c cluster.Cluster, now func() time.Duration,
 	) (harness.Clients, error) {
@@ -108,6 +98,21 @@ func (r *activeRun) harnessTest(ctx context.Context, h history.Header) *harness.
 		r.addFaults(test, events)
 	}
 	return test
+}
+
+// clusterSpec describes the cluster of the run. The output of its nodes goes to events.
+func (r *activeRun) clusterSpec(events *nemesis.Events) cluster.Spec {
+	return cluster.Spec{
+		// Runs in different runs directories have the same ID if they begin in the same second with
+		// the same workload and seed. The process ID keeps their clusters apart.
+		Run:    r.dir.ID() + "-" + strconv.Itoa(os.Getpid()),
+		System: r.System, Image: r.nodes.Image, Next: r.nodes.UpgradeImage,
+		Images: r.nodes.Images, Nodes: r.NodeCount(), Spares: max(r.spares(), r.sparesForSavedStates()),
+		LogDir: r.dir.Path("nodes"), LogLimit: int64(r.Config.NodeLogLimit) << 20,
+		Lines: r.printedGoals.intercept(events.Feed),
+		Keep:  r.Config.Keep, Disk: r.NeedsDisks() || r.countsSyncs(),
+		Hide: r.secrets.Bytes, CrashStates: r.crashStateOptions(),
+	}
 }
 
 // replaceWork makes the test call [Request.InsteadOfWork] when the cluster has booted.
@@ -181,7 +186,8 @@ func (s *Spec) lacksFunction(function string) bool {
 
 // addFaults adds a nemesis that carries out the plan.
 func (r *activeRun) addFaults(test *harness.Test, events *nemesis.Events) {
-	test.FaultsAtOnce, test.Degradations = r.Plan.AtOnce(), r.degradations
+	test.Degradations = r.degradations
+	test.FaultsAtOnce = r.Plan.AtOnce()
 	if r.hasExternalFaults() {
 		test.FaultsAtOnce = config.MaxNodes
 	}
@@ -276,8 +282,9 @@ func (s *Spec) header() (history.Header, error) {
 			// are served, so shorter faults depose the leader too.
 			election /= 2
 		}
-		h.LeaderChange = !caps.Leaderless && !caps.Sharded && topology.Minority(cfg.Nodes) > 0 &&
-			s.Plan.DeposesLeader(election)
+		hasOneLeader := !caps.Leaderless && !caps.Sharded
+		canLoseNode := topology.Minority(cfg.Nodes) > 0
+		h.LeaderChange = hasOneLeader && canLoseNode && s.Plan.DeposesLeader(election)
 	}
 	return h, nil
 }

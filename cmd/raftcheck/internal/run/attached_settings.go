@@ -94,10 +94,12 @@ func (q *Request) CheckMaintenance(hint string) error {
 // checkFamilies returns an error if the user has asked for a family of faults, such as "partition",
 // and the running cluster supports no fault of that family.
 func (s *Spec) checkFamilies() (err error) {
+	if s.Rights().CreatesNodes {
+		return nil
+	}
 	for _, f := range s.catalog.Faults().Faults() {
 		inFamily := func(chosen nemesis.Fault) bool { return chosen.Family() == f.Family() }
-		if !s.Rights().CreatesNodes && isNamed(s.Config.Faults, f.Family()) &&
-			!slices.ContainsFunc(s.Faults, inFamily) {
+		if isNamed(s.Config.Faults, f.Family()) && !slices.ContainsFunc(s.Faults, inFamily) {
 			err = cmp.Or(err, s.Allows(f))
 		}
 	}

@@ -84,7 +84,8 @@ func Check(ctx context.Context, run *store.Run, opts CheckOptions) (*CheckedRun,
 		name: opts.name(run.ID()), catalog: opts.Catalog, known: opts.Known}
 	checked.recheckCommand = given.checkCommand(checked.path())
 	if r.History.Header.Imported {
-		v.Notes, checked.keptReads = r.Notes, strongestReadsKeptByImport(ctx, original, v, opts)
+		checked.keptReads = strongestReadsKeptByImport(ctx, original, v, opts)
+		v.Notes = r.Notes
 	} else {
 		checked.keptReads = strongestReadsKept(ctx, r.History, v, run.FS(), opts)
 		checked.unsetKeys = explainByUnsetKeys(ctx, r.History, v)
@@ -100,12 +101,12 @@ func checkReading(
 ) (*check.Verdict, error) {
 	if header := &r.History.Header; header.Workload == "" && header.Model == "" {
 		switch suggested := opts.modelForReads(workloads.Suggest(r.History)); {
-		case suggested == "" || suggested == opts.Model:
+		case suggested == "" || suggested == opts.Model: // there is no better model
 		case opts.Model == "":
 			opts.Model, opts.modelInferred = suggested, true
 			r.Notes = append(r.Notes, "checked as "+suggested+", based on the operations in the "+
 				"history; use --model to choose another model")
-			if opts.Reads == "" && strings.HasPrefix(suggested, "eventual-") {
+			if opts.Reads == "" && strings.HasPrefix(suggested, eventualPrefix) {
 				r.Notes = append(r.Notes, "the file marks final reads, so the other reads may be stale; "+
 					"--reads linearizable forbids that")
 			}
@@ -119,8 +120,7 @@ func checkReading(
 		return nil, err
 	}
 	if opts.Consistency != "" {
-		base, _, _ := strings.Cut(opts.modelOf(&r.History.Header), "/")
-		opts.Model = base + "/" + opts.Consistency
+		opts.Model = parseModelName(opts.modelOf(&r.History.Header)).withLevel(opts.Consistency)
 		opts.Consistency = "" // it is in the name of the model now
 	}
 	if err := addInitialValues(r, *opts); err != nil {

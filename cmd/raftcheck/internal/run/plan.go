@@ -92,7 +92,8 @@ func (s *Spec) GeneratePlan(missing MissingCapabilities) (dropped DroppedFaults,
 	if err != nil {
 		return dropped, err
 	}
-	if rng := newRand(cfg.Seed, "events"); cfg.Event != "" {
+	rng := newRand(cfg.Seed, "events")
+	if cfg.Event != "" {
 		plan = plan.On([]string{cfg.Event}, cfg.OnEvents, rng)
 	} else {
 		plan = plan.OnEvents(cfg.OnEvents, s.System, rng)
@@ -247,13 +248,14 @@ func (r *activeRun) announceDropped(d DroppedFaults) {
 	for _, text := range d.Sentences() {
 		r.say("%s", text)
 	}
-	switch {
-	case d.NoTime == 0:
-	case r.slowElections:
+	if d.NoTime == 0 {
+		return
+	}
+	if r.slowElections {
 		r.say("an election takes up to %v, so there is time for only %d of %d faults: %s; use --faults "+
 			"to name others", r.Capabilities.ElectionTimeout, len(r.Faults), len(r.Faults)+d.NoTime,
 			strings.Join(r.Config.Faults, ", "))
-	default:
+	} else {
 		r.say("there is time for only %d of %d faults; these were chosen at random: %s", len(r.Faults),
 			len(r.Faults)+d.NoTime, strings.Join(r.Config.Faults, ", "))
 	}

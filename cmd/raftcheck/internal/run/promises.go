@@ -107,8 +107,11 @@ func strongestReadsKept(
 	ctx context.Context, h *history.History, v *check.Verdict, dir fs.FS, opts CheckOptions,
 ) sut.Reads {
 	w, err := opts.Catalog.Workload(h.Header.Workload)
-	if err != nil || v.Validity != check.Invalid || opts.Model != "" || h.Header.Checker != "" ||
-		workloads.CanJudge(w, sut.Promises{Reads: sut.Eventual}) != nil {
+	isCheckedByWorkload := err == nil && opts.Model == "" && h.Header.Checker == ""
+	if v.Validity != check.Invalid || !isCheckedByWorkload {
+		return ""
+	}
+	if workloads.CanJudge(w, sut.Promises{Reads: sut.Eventual}) != nil {
 		return ""
 	}
 	if h, err = withoutEarlyFinalReads(h); err != nil {
@@ -119,11 +122,12 @@ func strongestReadsKept(
 	weaker := []sut.Reads{sut.Sequential, sut.Eventual}
 	for _, reads := range weaker[slices.Index(weaker, sut.Reads(h.Header.Reads))+1:] {
 		checkers := workloads.CheckersFor(w, reads)
-		if slices.ContainsFunc(v.Results, func(res check.Result) bool {
+		breaksOtherPromise := func(res check.Result) bool {
 			producedResult := func(c check.Checker) bool { return c.Name() == res.Checker }
 			return res.Validity == check.Invalid && !slices.ContainsFunc(checkers, producedResult)
-		}) {
-			return "" // a promise is broken that does not depend on reads
+		}
+		if slices.ContainsFunc(v.Results, breaksOtherPromise) {
+			return "" // that promise does not depend on reads
 		}
 		for i, c := range checkers {
 			// Hide the checker's optional methods. They demand evidence, such as the final reads that were
@@ -157,7 +161,7 @@ func withoutEarlyFinalReads(h *history.History) (*history.History, error) {
 		}
 	}
 	return h.Part(func(op *history.Op) bool {
-		return !op.OnlyReads() || op.Time < lastWriteStart ||
-			in.HadTimeToConverge(lastWriteEnd[op.Key], op.Time)
+		isFinalRead := op.OnlyReads() && op.Time >= lastWriteStart
+		return !isFinalRead || in.HadTimeToConverge(lastWriteEnd[op.Key], op.Time)
 	})
 }

@@ -312,8 +312,7 @@ func (r *activeRun) execute(ctx context.Context) (err error) {
 	}
 	err = explainUnhealthy(err, &header)
 	r.bootErr, _ = errors.AsType[*harness.BootError](err)
-	if r.bootErr != nil && r.MustServe &&
-		ctx.Err() == nil {
+	if r.bootErr != nil && r.MustServe && ctx.Err() == nil {
 		err = r.recordFailedBoot(header)
 	}
 	if r.recorder != nil {
@@ -344,11 +343,13 @@ func (r *activeRun) close(ctx context.Context) {
 // referToSuppliedPlan points the settings at the saved plan file if the caller supplied the plan,
 // as replay does. Otherwise the command that repeats the run would generate a different plan.
 func (r *activeRun) referToSuppliedPlan() {
-	switch {
-	case r.Plan == nil || r.Config.Plan != "" || r.hasExternalFaults():
-	case len(r.Plan.Steps) == 0 && !r.hasClientSteps():
+	isSupplied := r.Plan != nil && r.Config.Plan == "" && !r.hasExternalFaults()
+	if !isSupplied {
+		return
+	}
+	if len(r.Plan.Steps) == 0 && !r.hasClientSteps() {
 		r.Config.Faults = []string{"none"}
-	default:
+	} else {
 		r.Config.Plan = r.dir.Path(store.ScheduleFile)
 	}
 }
@@ -448,7 +449,8 @@ func (r *activeRun) checkAndReport(ctx context.Context, runErr error) Result {
 	}
 	res.Cut = recordsCut(checked.History) ||
 		timing.IsCut(ctx) && checked.Verdict.Validity == check.Unknown
-	checked.interrupted, res.CrashStates = res.Interrupted, crashresult.Read(checked.History)
+	res.CrashStates = crashresult.Read(checked.History)
+	checked.interrupted = res.Interrupted
 	if runErr != nil {
 		checked.failure, checked.unhealed = runErr.Error(), UnhealedNotice(runErr)
 	}
@@ -476,13 +478,14 @@ func (r *activeRun) checkAndReport(ctx context.Context, runErr error) Result {
 func (r *activeRun) endWithoutHistory(ctx context.Context, runErr error) Result {
 	res := Result{Dir: r.dir.Dir(), Interrupted: isInterrupted(ctx), Failure: runErr}
 	res.Cut = timing.IsCut(ctx)
-	if res.Cut {
+	switch {
+	case res.Cut:
 		res.Failure = r.cutError()
-	} else if timing.IsStalled(ctx) {
+	case timing.IsStalled(ctx):
 		res.Interrupted = false
-	} else if res.Interrupted {
+	case res.Interrupted:
 		res.Failure = errors.New("interrupted before the first operation")
-	} else if r.bootErr != nil {
+	case r.bootErr != nil:
 		res.Failure = fmt.Errorf("the cluster did not start: %w", runErr)
 	}
 	if logs := r.dir.Path(store.NodesDir); hasNonEmptyFile(logs) {

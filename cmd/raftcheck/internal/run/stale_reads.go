@@ -27,6 +27,25 @@ func (opts CheckOptions) modelOf(h *history.Header) string {
 	return cmp.Or(opts.Model, h.Model, workloads.Register{}.Model())
 }
 
+// modelName is the name of a model, such as "register/sequential", split at the slash. level is a
+// promise about reads, a consistency of transactions, or "".
+type modelName struct{ base, level string }
+
+// eventualPrefix begins the names of the models in which only final reads must be correct.
+const eventualPrefix = "eventual-"
+
+func parseModelName(name string) modelName {
+	base, level, _ := strings.Cut(name, "/")
+	return modelName{base, level}
+}
+
+// withLevel returns the name of the same model at another level.
+func (m modelName) withLevel(level string) string { return m.base + "/" + level }
+
+func (m modelName) isEventual() bool {
+	return sut.Reads(m.level) == sut.Eventual || strings.HasPrefix(m.base, eventualPrefix)
+}
+
 // applyReads selects the checkers for opts.Reads. The promise becomes a part of the header if a
 // workload checks the history, and of the model's name otherwise.
 func applyReads(h *history.Header, opts *CheckOptions) error {
@@ -51,11 +70,11 @@ func applyReads(h *history.Header, opts *CheckOptions) error {
 			"to check the order of each client's transactions, pass only --consistency "+
 				"strong-session-snapshot-isolation or strong-session-serializable")
 	}
-	base, level, _ := strings.Cut(opts.modelOf(h), "/")
+	model := parseModelName(opts.modelOf(h))
 	if opts.Reads.MayBeStale() {
-		opts.Model = base + "/" + string(opts.Reads)
-	} else if strict := opts.modelForReads(base); strict != base || sut.Reads(level).MayBeStale() {
-		opts.Model = strict
+		opts.Model = model.withLevel(string(opts.Reads))
+	} else if model.isEventual() || sut.Reads(model.level) == sut.Sequential {
+		opts.Model = opts.modelForReads(model.base)
 	}
 	return nil
 }
@@ -64,7 +83,7 @@ func applyReads(h *history.Header, opts *CheckOptions) error {
 // reads. Otherwise it returns model.
 func (opts CheckOptions) modelForReads(model string) string {
 	if opts.Reads == sut.Linearizable {
-		return strings.TrimPrefix(model, "eventual-")
+		return strings.TrimPrefix(model, eventualPrefix)
 	}
 	return model
 }
@@ -72,8 +91,8 @@ func (opts CheckOptions) modelForReads(model string) string {
 // whyReadsUncheckable returns why a history cannot show that all reads are as fresh as opts asks,
 // or "". Earlier releases of convert kept only the results of final reads.
 func (opts CheckOptions) whyReadsUncheckable(h *history.Header) string {
-	eventual := opts.Reads != sut.Sequential && strings.Contains(opts.modelOf(h), "eventual")
-	if h.FinalReads && !eventual {
+	finalReadsSuffice := opts.Reads != sut.Sequential && parseModelName(opts.modelOf(h)).isEventual()
+	if h.FinalReads && !finalReadsSuffice {
 		return "this converted file has only the results of final reads; check the original file, " +
 			"or pass --reads eventual"
 	}
@@ -91,10 +110,10 @@ func strongestReadsKeptByImport(
 	}
 	ctx, cancel := context.WithTimeout(ctx, opts.Timeout)
 	defer cancel()
-	base, _, _ := strings.Cut(opts.modelOf(&h.Header), "/")
+	model := parseModelName(opts.modelOf(&h.Header))
 	for _, reads := range []sut.Reads{sut.Sequential, sut.Eventual} {
 		// An error means that the model has no such reads.
-		weaker, err := checkHistory(ctx, r.History, base+"/"+string(reads), nil, &opts)
+		weaker, err := checkHistory(ctx, r.History, model.withLevel(string(reads)), nil, &opts)
 		if err == nil && weaker.Validity == check.Valid {
 			return reads
 		}

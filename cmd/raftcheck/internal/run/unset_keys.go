@@ -29,7 +29,8 @@ func explainByUnsetKeys(
 	if cfg.SystemSpec == "" || h.Header.Planted != "" {
 		return nil
 	}
-	if node := refusedItsData(v); node != "" && !strings.Contains(cfg.SystemSpec, "first_args") {
+	node := nodeThatCannotRejoin(v)
+	if node != "" && !strings.Contains(cfg.SystemSpec, "first_args") {
 		return []string{node + ` did not start again with its data. If one of its arguments is only ` +
 			`for a node's first start, move it to "node.first_args" in the system file.`}
 	}
@@ -54,16 +55,17 @@ func explainByUnsetKeys(
 	return advice
 }
 
-// isNotNew matches the last words of a node that was told to form or join a cluster again.
-var isNotNew = regexp.MustCompile(`(?i)already (been )?(a member|bootstrap|contain|exist|ha[sv]|` +
-	`initiali|join|part of)|first (boot|run|start)|not empty|existing (cluster|data|state)|` +
+// rejoinError matches the error of a node that was told to form or join a cluster again.
+var rejoinError = regexp.MustCompile(`(?i)already (been )?(a member|bootstrap|contain|exist|` +
+	`ha[sv]|initiali|join|part of)|first (boot|run|start)|not empty|existing (cluster|data|state)|` +
 	`new clusters?\b`)
 
-// refusedItsData returns a node that exited at a restart because it was no longer new, or "".
-func refusedItsData(v *check.Verdict) string {
+// nodeThatCannotRejoin returns a node that exited at a restart with a [rejoinError], or "".
+func nodeThatCannotRejoin(v *check.Verdict) string {
 	for _, res := range v.Results {
 		for _, f := range res.Findings {
-			if x := f.Exit; x != nil && x.Booting && !x.CrashState && isNotNew.MatchString(f.Summary()) {
+			failedToStart := f.Exit != nil && f.Exit.Booting && !f.Exit.CrashState
+			if failedToStart && rejoinError.MatchString(f.Summary()) {
 				return f.Node
 			}
 		}
@@ -88,7 +90,8 @@ func lostAfterRestart(h *history.History) []string {
 // isAvailableWithStandby reports whether "failover: standby" would exempt all outages of a cluster
 // that has a primary.
 func isAvailableWithStandby(ctx context.Context, h *history.History) bool {
-	if h.Header.Serves != check.OnlyLeader || !h.Header.Standbys && h.Header.Kinds.VotersServe() {
+	mayHavePrimary := h.Header.Standbys || !h.Header.Kinds.VotersServe()
+	if h.Header.Serves != check.OnlyLeader || !mayHavePrimary {
 		return false
 	}
 	withKey := &history.History{Header: h.Header, Ops: h.Ops, Complete: h.Complete}

@@ -13,12 +13,12 @@ import (
 )
 
 const (
-	// manyWrites is the number of writes from which on the syncs of a voter are counted against them.
+	// manyWrites is the least number of writes that a warning requires.
 	manyWrites = 200
-	// syncSlack is how many times fewer syncs a voter may have than the clients' writes need. It
+	// syncSlack is the factor by which a voter may sync less often than the clients' writes need. It
 	// allows for writes that changed nothing, and for times in which the voter was down.
 	syncSlack = 4
-	// minEntryBytes is what a voter stores for a write at least. A voter that wrote less was down.
+	// minEntryBytes is the least that a voter stores for a write. A voter that wrote less was down.
 	minEntryBytes = 10
 )
 
@@ -28,7 +28,8 @@ const (
 func describeUnsynced(h *history.History, r *report.Report) string {
 	var writes, mostSyncs int64
 	for op := range h.Ops.All() {
-		if op.Process.IsClient() && op.Type == history.Ok && !op.OnlyReads() && !op.FromRead {
+		isAcknowledged := op.Process.IsClient() && op.Type == history.Ok && !op.FromRead
+		if isAcknowledged && !op.OnlyReads() {
 			writes++
 		}
 	}
@@ -36,8 +37,10 @@ func describeUnsynced(h *history.History, r *report.Report) string {
 	for _, u := range r.Usage {
 		isVoter := slices.Contains(h.Header.Nodes, u.Node) && h.Header.Kinds.Of(u.Node).Votes
 		tookPart := u.Written != nil && *u.Written >= minEntryBytes*writes
-		if isVoter && tookPart && u.Syncs != nil && *u.Syncs*syncSlack*int64(r.Run.Concurrency) < writes {
-			nodes, mostSyncs = append(nodes, u.Node), max(mostSyncs, *u.Syncs)
+		hardlySynced := u.Syncs != nil && *u.Syncs*syncSlack*int64(r.Run.Concurrency) < writes
+		if isVoter && tookPart && hardlySynced {
+			nodes = append(nodes, u.Node)
+			mostSyncs = max(mostSyncs, *u.Syncs)
 		}
 	}
 	if writes < manyWrites || nodes == nil || h.Header.Planted != "" {
