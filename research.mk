@@ -14,13 +14,6 @@ bench-node: node ## the node beside etcd and hashicorp/raft, in alternating roun
 bench-disk: ## Badger, Pebble, bbolt and SQLite on crashfs and on the plain disk; needs root and sqlite3
 	cd nemesis/agent/crashfs/bench && CGO_ENABLED=0 $(GO) run . $(FLAGS)
 
-SEARCH ?= 3m
-
-.PHONY: bench-runtimes
-bench-runtimes: build ## Docker beside namespaces: three searches of SEARCH=3m each, and restarts; needs an idle machine
-	$(GO) run ./harness/cluster/bench -raftcheck bin/raftcheck -search $(SEARCH)
-	$(GO) test -run '^$$' -bench Restart -benchtime 20x ./harness/cluster/docker
-
 NIGHT      ?= 15m
 RAFTCHECKS ?= bin/raftcheck
 
