@@ -87,6 +87,22 @@ func TestEachBucketHasItsOwnStatus(t *testing.T) {
 	node.expect(t, info+"0", info+"1", info+"2", `"subjects":["$KV.raftcheck2.`)
 }
 
+func TestABucketOnSomeNodesIsARaftGroup(t *testing.T) {
+	const replicas = `"replicas":[{"name":"n5","current":true},{"name":"n2","current":true}]}}`
+	node := serve(t, map[string]string{
+		apiPrefix + "STREAM.INFO": `{"cluster":{"leader":"n4",` + replicas})
+	for nodes, wantMembers := range map[int]string{3: "", 4: "n2 n4 n5", 5: "n2 n4 n5"} {
+		s, conn := node.dial(t, nil)
+		s.SetClusterSize(nodes)
+		group := s.GroupOf("k7")
+		got, err := s.status(sut.WithGroup(t.Context(), group), sut.Node{ID: "n1"}, conn)
+		isGroup := slices.Contains(s.Groups(), group)
+		if err != nil || got.Members != wantMembers || isGroup != (wantMembers != "") {
+			t.Errorf("%d nodes: got %+v, %v and the groups %q", nodes, got, err, s.Groups())
+		}
+	}
+}
+
 func TestOtherBucketsDoNotHideALostBucket(t *testing.T) {
 	const get = apiPrefix + "STREAM.MSG.GET.KV_raftcheck"
 	node := serve(t, map[string]string{get + "0": failed(noStream), get + "1": found})

@@ -78,7 +78,7 @@ type messageQuery struct {
 // gone for good, the message does not exist either, since the bucket is created before the first
 // operation.
 func (c *Conn) fetch(ctx context.Context, key string, q messageQuery) (sut.Value, error) {
-	b := bucketOf(key, c.buckets)
+	b := bucketOf(key, c.groups)
 	body, err := json.Marshal(q)
 	switch subject := apiPrefix + "DIRECT.GET." + b.stream(); {
 	case err != nil:
@@ -141,7 +141,7 @@ func (c *Conn) PutVersioned(ctx context.Context, key, value string) (uint64, err
 	return c.publish(ctx, &nats.Msg{Subject: c.subject(key), Data: []byte(value)})
 }
 
-func (c *Conn) subject(key string) string { return bucketOf(key, c.buckets).subject(key) }
+func (c *Conn) subject(key string) string { return bucketOf(key, c.groups).subject(key) }
 
 // publish appends a message to the bucket, and returns its sequence number. The error is definite
 // if the last message of the key was not the expected message; for other errors JetStream does not

@@ -41,6 +41,7 @@ type System struct {
 	directReads  bool
 	replicas     int
 	buckets      int
+	nodes        int // 0 if unknown
 	lossDetector lossDetector
 
 	mu sync.Mutex // guards created
@@ -111,7 +112,7 @@ func (s *System) Abilities() []sut.Ability {
 // Dial implements [sut.System]. The first operation connects.
 func (s *System) Dial(_ context.Context, n sut.Node) (sut.Conn, error) {
 	return &Conn{
-		url: url(n, clientPort), directReads: s.directReads, buckets: s.buckets,
+		url: url(n, clientPort), directReads: s.directReads, groups: s.groupCount(),
 		lossDetector: &s.lossDetector,
 	}, nil
 }
@@ -120,7 +121,7 @@ func (s *System) Dial(_ context.Context, n sut.Node) (sut.Conn, error) {
 type Conn struct {
 	url         string
 	directReads bool
-	buckets     int
+	groups      int // see [System.groupCount]
 	nc          *nats.Conn
 
 	lossDetector *lossDetector // shared by all clients; only reads need it

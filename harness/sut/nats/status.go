@@ -58,7 +58,7 @@ func (s *System) status(ctx context.Context, n sut.Node, c *Conn) (sut.Status, e
 	if st.Leader == n.ID {
 		st.Role = "leader"
 	}
-	if s.buckets > 1 {
+	if s.groupCount() > 0 {
 		st.Members = info.members(s.replicas)
 	}
 	return st, nil

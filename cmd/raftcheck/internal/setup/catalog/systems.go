@@ -172,6 +172,9 @@ func (c Catalog) OpenSystem(ref sut.Ref) (sut.System, error) {
 				return nil, fmt.Errorf("the system is registered as %q, but its Name method returns %q", s.Name,
 					opened.Name())
 			}
+			if sized, ok := opened.(*nats.System); ok {
+				sized.SetClusterSize(ref.Nodes)
+			}
 			return opened, nil
 		}
 		names = append(names, s.Name)
