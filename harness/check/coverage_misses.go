@@ -11,6 +11,7 @@ import (
 	"github.com/raftcheck/raftcheck/internal/stdext/collect"
 	"github.com/raftcheck/raftcheck/internal/system/topology"
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
+	"github.com/raftcheck/raftcheck/internal/timing"
 )
 
 // nemesisOp is an operation of the nemesis with its decoded value.
@@ -91,7 +92,9 @@ func whyLeaderWasMissed(in *Input, calls []history.Call, name string) (why strin
 			return ""
 		}
 		server := in.History.Invocation(write).Node
-		leader := unchallengedLeader(in.History, server, active, max(active.To, write.To+statusLag))
+		// A status request that was in progress during an election may hang until its timeout.
+		electionSeenBy := write.To + timing.StatusTimeout + statusLag
+		leader := unchallengedLeader(in.History, server, active, max(active.To, electionSeenBy))
 		if !makesUnreachable(f, leader, in.Promises.Kinds.Voting(in.Promises.Nodes)) {
 			return ""
 		}
