@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io"
 	"maps"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -35,7 +34,7 @@ func (s Schedule) WritePlan(w io.Writer, head ...string) error {
 	for _, step := range s.Steps {
 		fields := []string{
 			"at: " + step.At.String(), "for: " + step.For.String(), "fault: " + step.Fault,
-			"target: " + yamlScalar(string(step.Target)), "seed: " + strconv.FormatUint(step.Seed, 10),
+			"target: " + yamldoc.FlagValue(string(step.Target)), "seed: " + strconv.FormatUint(step.Seed, 10),
 		}
 		if step.On != "" {
 			fields = append(fields, "on: "+step.On, "within: "+step.Within.String())
@@ -45,7 +44,7 @@ func (s Schedule) WritePlan(w io.Writer, head ...string) error {
 				"within: "+step.Within.String())
 		}
 		if step.Scenario != "" {
-			fields = append(fields, "scenario: "+yamlScalar(step.Scenario))
+			fields = append(fields, "scenario: "+yamldoc.FlagValue(step.Scenario))
 		}
 		if step.Checkpoint != "" {
 			fields = append(fields, "checkpoint: "+step.Checkpoint)
@@ -56,7 +55,7 @@ func (s Schedule) WritePlan(w io.Writer, head ...string) error {
 		if len(step.Params) > 0 {
 			var params []string
 			for _, name := range slices.Sorted(maps.Keys(step.Params)) {
-				params = append(params, name+": "+yamlScalar(step.Params[name]))
+				params = append(params, name+": "+yamldoc.FlagValue(step.Params[name]))
 			}
 			fields = append(fields, "params: {"+strings.Join(params, ", ")+"}")
 		}
@@ -80,14 +79,4 @@ func (s Schedule) WritePlan(w io.Writer, head ...string) error {
 		fmt.Fprintf(out, "  - %s\n", yamldoc.FromJSON(raw))
 	}
 	return out.Flush()
-}
-
-// plainWord matches text that needs no quotes in YAML.
-var plainWord = regexp.MustCompile(`^[a-zA-Z][a-zA-Z0-9=+.-]*$|^[0-9]+[a-z.0-9]*$`)
-
-func yamlScalar(s string) string {
-	if plainWord.MatchString(s) {
-		return s
-	}
-	return strconv.Quote(s)
 }

@@ -14,6 +14,8 @@ import (
 var (
 	// plainText matches the strings that need no quotes, also inside brackets.
 	plainText = regexp.MustCompile(`^[A-Za-z_/$][\w./$-]*\??$`)
+	// plainValue also matches numbers, durations and several words.
+	plainValue = regexp.MustCompile(`^[\w./][\w./=+-]*( [\w./=+-]+)*$`)
 	// keyword matches the words that some YAML parser does not read as a string.
 	keyword = regexp.MustCompile(`(?i)^(null|true|false|yes|no|on|off|y|n)$`)
 )
@@ -21,6 +23,24 @@ var (
 // Scalar returns a string as YAML, on one line and without control characters.
 func Scalar(text string) string {
 	if plainText.MatchString(text) && !keyword.MatchString(text) {
+		return text
+	}
+	return strconv.Quote(text)
+}
+
+// List returns strings as a YAML list on one line.
+func List(texts []string) string {
+	var scalars []string
+	for _, text := range texts {
+		scalars = append(scalars, Scalar(text))
+	}
+	return "[" + strings.Join(scalars, ", ") + "]"
+}
+
+// FlagValue is [Scalar] for a key whose value is parsed like the argument of a flag, whatever its
+// type in YAML. It leaves numbers and booleans without quotes.
+func FlagValue(text string) string {
+	if plainValue.MatchString(text) && !strings.EqualFold(text, "null") {
 		return text
 	}
 	return strconv.Quote(text)

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/raftcheck/raftcheck/internal/files/yamldoc"
 	"github.com/raftcheck/raftcheck/internal/system/deploy/compose"
 )
 
@@ -85,7 +86,7 @@ func From(outlines []compose.Outline) (c Cluster, err error) {
 func (c *Cluster) Nodes() ([]string, error) {
 	var choices []string
 	for _, g := range slices.Concat(c.nodes, c.alternatives) {
-		choices = append(choices, List(g.names()))
+		choices = append(choices, yamldoc.List(g.names()))
 	}
 	if len(choices) == 1 {
 		return c.nodes[0].names(), nil
@@ -219,7 +220,7 @@ func guessServices(g group) Guess {
 	case len(g) == 1:
 		reason = fmt.Sprintf("it has %d replicas", g.size())
 	}
-	return Guess{List(g.names()), reason}
+	return Guess{yamldoc.List(g.names()), reason}
 }
 
 func guessVotes(g group, nodes []group) Guess {

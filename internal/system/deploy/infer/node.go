@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/raftcheck/raftcheck/internal/files/yamldoc"
 	"github.com/raftcheck/raftcheck/internal/stdext/collect"
 	"github.com/raftcheck/raftcheck/internal/system/deploy/compose"
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
@@ -78,12 +79,9 @@ func guessData(s *service) Guess {
 		if !path.IsAbs(dir) && isDir && set.value != "" {
 			dir = path.Join(s.WorkDir, dir)
 		}
-		if !path.IsAbs(dir) || !plainScalar.MatchString(dir) || dir == "/" ||
-			nonDataWords.occursIn(set.key+" "+dir) ||
-			!dataWords.occursIn(set.key) && (!isDir || !dataWords.occursIn(dir)) {
-			continue
-		}
-		if path.Ext(dir) != "" && !isDir {
+		isPlainPath := plainPath.MatchString(dir) && (isDir || path.Ext(dir) == "")
+		namesData := dataWords.occursIn(set.key) || isDir && dataWords.occursIn(dir)
+		if !isPlainPath || !namesData || nonDataWords.occursIn(set.key+" "+dir) {
 			continue
 		}
 		for _, d := range s.Directories {
@@ -91,7 +89,7 @@ func guessData(s *service) Guess {
 				dir = d.Path
 			}
 		}
-		b.add(Quote(dir), 4, "the setting "+set.key+" points there")
+		b.add(yamldoc.Scalar(dir), 4, "the setting "+set.key+" points there")
 	}
 	for _, d := range s.Directories {
 		const reason = "a volume is mounted there; doctor shows whether the store uses it"
@@ -99,9 +97,9 @@ func guessData(s *service) Guess {
 		case d.HasSources, (nonDataWords + " log").occursIn(path.Base(d.Path)) && !dataWords.occursIn(
 			path.Base(d.Path)):
 		case dataWords.occursIn(label):
-			b.add(Quote(d.Path), 3, reason)
+			b.add(yamldoc.Scalar(d.Path), 3, reason)
 		case !nonDataWords.occursIn(label):
-			b.add(Quote(d.Path), 1, reason)
+			b.add(yamldoc.Scalar(d.Path), 1, reason)
 		}
 	}
 	if b.winner().Value == "" && s.Image != nil {

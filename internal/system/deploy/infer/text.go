@@ -1,11 +1,13 @@
 package infer
 
 import (
-	"encoding/json"
 	"regexp"
-	"slices"
 	"strings"
 )
+
+// plainPath matches an absolute path below the root that has no variable, space or separator of a
+// list.
+var plainPath = regexp.MustCompile(`^/[\w./-]+$`)
 
 var notInNames = regexp.MustCompile(`[^a-z0-9]+`)
 
@@ -15,24 +17,4 @@ func Name(text string) string {
 		return name
 	}
 	return "mystore"
-}
-
-var plainScalar = regexp.MustCompile(`^[a-zA-Z/][\w./-]*$`)
-
-// Quote returns text as a YAML string.
-func Quote(text string) string {
-	if plainScalar.MatchString(text) && !slices.Contains([]string{"null", "true", "false"}, text) {
-		return text
-	}
-	quoted, _ := json.Marshal(text) // encoding a string never fails
-	return string(quoted)
-}
-
-// List returns names as a YAML list.
-func List(names []string) string {
-	var quoted []string
-	for _, name := range names {
-		quoted = append(quoted, Quote(name))
-	}
-	return "[" + strings.Join(quoted, ", ") + "]"
 }

@@ -96,9 +96,12 @@ func (c *comparison) suggestEdit(
 	if slices.Equal(current, want) || slices.Contains(want, "") {
 		return
 	}
-	value := yamlList(want)
+	for i := range want {
+		want[i] = yamldoc.FlagValue(want[i]) // it may be a port
+	}
+	value := "[" + strings.Join(want, ", ") + "]"
 	if len(slices.Compact(slices.Clone(want))) == 1 {
-		value = yamlText(want[0])
+		value = want[0]
 	}
 	c.edits = append(c.edits, edit{keys: slices.Concat(c.keys, keys), value: value})
 }
@@ -130,7 +133,7 @@ func (c *comparison) compareIDs() []int {
 	if c.keys != nil {
 		keys = slices.Concat(c.keys, []string{"services"})
 	}
-	c.edits = append(c.edits, edit{keys: keys, value: yamlList(services)})
+	c.edits = append(c.edits, edit{keys: keys, value: yamldoc.List(services)})
 	return order
 }
 

@@ -1,7 +1,6 @@
 package doctor
 
 import (
-	"encoding/json"
 	"regexp"
 	"slices"
 	"strconv"
@@ -45,25 +44,6 @@ func (e edit) addLine(text string) string {
 	}
 	end := regexp.MustCompile(`(?m)^` + e.keys[0] + `: \w.*\n|\z`).FindStringIndex(text)[1]
 	return text[:end] + line + text[end:]
-}
-
-// plainText matches the strings that need no quotes in YAML.
-var plainText = regexp.MustCompile(`^[\w/][\w./-]*$`)
-
-func yamlText(text string) string {
-	if plainText.MatchString(text) {
-		return text
-	}
-	quoted, _ := json.Marshal(text) // encoding a string never fails
-	return string(quoted)
-}
-
-func yamlList(texts []string) string {
-	var all []string
-	for _, text := range texts {
-		all = append(all, yamlText(text))
-	}
-	return "[" + strings.Join(all, ", ") + "]"
 }
 
 // keyAndValue matches a key with its value: a block list, a flow list or a scalar. It includes a

@@ -16,6 +16,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness"
 	"github.com/raftcheck/raftcheck/harness/cluster"
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/files/yamldoc"
 	"github.com/raftcheck/raftcheck/internal/observe/api"
 	"github.com/raftcheck/raftcheck/internal/stdext/collect"
 	"github.com/raftcheck/raftcheck/internal/system/capability"
@@ -42,7 +43,8 @@ func (opts Options) surveyRequests(ctx context.Context, env run.Env) *SystemChec
 		return err
 	}
 	sc := opts.run(ctx, q)
-	if sc.survey = result; result == nil {
+	sc.survey = result
+	if result == nil {
 		return sc
 	}
 	sc.proposeRules()
@@ -70,8 +72,7 @@ func (sc *SystemCheck) addRules(keys []string, rules api.Rules, reason string) {
 	for _, key := range keys {
 		at = at.At(key)
 	}
-	for i, added := range [][]api.Path{rules.Ignore, rules.Unordered} {
-		key := []string{"ignore", "unordered"}[i]
+	extend := func(key string, added []api.Path) {
 		var all []string
 		_ = at.At(key).Decode(&all) // the system was opened from the file
 		for _, path := range added {
@@ -79,9 +80,11 @@ func (sc *SystemCheck) addRules(keys []string, rules api.Rules, reason string) {
 		}
 		if len(added) > 0 {
 			sc.edits = append(sc.edits,
-				edit{keys: append(slices.Clip(keys), key), value: yamlList(all), reason: reason})
+				edit{keys: append(slices.Clip(keys), key), value: yamldoc.List(all), reason: reason})
 		}
 	}
+	extend("ignore", rules.Ignore)
+	extend("unordered", rules.Unordered)
 }
 
 // correctedText returns the system file with the edits that need no decision.
@@ -127,7 +130,8 @@ func (sc *SystemCheck) questionsAboutReads() (all []string) {
 	reads := map[string][]string{} // by question
 	for _, row := range sc.survey.Reads {
 		add := func(applies bool, format string, args ...any) {
-			if question := fmt.Sprintf(format, args...); applies {
+			if applies {
+				question := fmt.Sprintf(format, args...)
 				all = collect.AppendUnique(all, question)
 				reads[question] = append(reads[question], row.Name)
 			}

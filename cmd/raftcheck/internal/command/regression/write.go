@@ -52,9 +52,6 @@ func NameFor(failure string) string {
 	return cmp.Or(strings.Join(words, "-"), "failure")
 }
 
-// impliedByStory matches the settings that follow from a story.
-var impliedByStory = regexp.MustCompile(`(?m)^(workload|time_limit|rate|load|concurrency): .*\n`)
-
 // systemsDir is the directory beside a regression file that holds restored files of systems.
 const systemsDir = "systems"
 
@@ -88,8 +85,12 @@ func (t *Test) Write(comments ...string) (restored string, err error) {
 		for _, line := range comments {
 			fmt.Fprintf(w, "# %s\n", line)
 		}
+		var implied []string // the settings that follow from a story
+		if t.Story != nil {
+			implied = []string{"workload", "time-limit", "rate", "load", "concurrency"}
+		}
 		text := fmt.Sprintf("%sfailure_rate: %v\nruns: %d\n%s", t.targetKeys(), t.Rate, t.Runs,
-			settings.File(cfg))
+			settings.File(cfg, implied...))
 		if t.Focused {
 			text += "focused: true\n"
 		}
@@ -97,7 +98,7 @@ func (t *Test) Write(comments ...string) (restored string, err error) {
 			text += fmt.Sprintf("repeat: %d\nrepeat_every: %v\n", t.Repeat, t.Period)
 		}
 		if t.Story != nil {
-			text = impliedByStory.ReplaceAllString(text, "") + "story:\n" + t.Story.Text()
+			text += "story:\n" + t.Story.Text()
 		}
 		if _, err := io.WriteString(w, text); err != nil || len(t.Steps) == 0 || t.Story != nil {
 			return err
@@ -115,7 +116,7 @@ func (t *Test) targetKeys() string {
 		}
 		return key + ": [" + strings.Join(quoted, ", ") + "]\n"
 	}
-	text := "failure: " + settings.Scalar(t.Target.Name) + "\n"
+	text := "failure: " + yamldoc.FlagValue(t.Target.Name) + "\n"
 	if len(t.Target.Checkers) > 0 {
 		text += list("checkers", t.Target.Checkers)
 	}
@@ -123,7 +124,7 @@ func (t *Test) targetKeys() string {
 		text += list("other_failures", t.Target.Others)
 	}
 	if t.Target.Promised != "" {
-		text += "promised: " + settings.Scalar(t.Target.Promised) + "\n"
+		text += "promised: " + yamldoc.FlagValue(t.Target.Promised) + "\n"
 	}
 	if t.Target.Alarms != nil {
 		alarms, _ := json.Marshal(t.Target.Alarms) // it has only strings and booleans

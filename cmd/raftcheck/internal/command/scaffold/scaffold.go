@@ -49,7 +49,7 @@ func Write(ctx context.Context, w io.Writer, source string, api apidraft.Draft) 
 	}
 	d.API = api
 	t, err := template.New("").Delims("<<", ">>").Funcs(template.FuncMap{
-		"quote": infer.Quote, "list": infer.List, "trim": strings.TrimSpace,
+		"quote": yamldoc.Scalar, "list": yamldoc.List, "trim": strings.TrimSpace,
 		"literal": strings.NewReplacer("{{", `{{"{{"}}`).Replace,
 		"line": func(text string) string {
 			return terminal.Sanitize(strings.Join(strings.Fields(text), " "))

@@ -13,8 +13,8 @@ import (
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/command/explore"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/setup/catalog"
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/setup/settings"
 	"github.com/raftcheck/raftcheck/harness/config"
+	"github.com/raftcheck/raftcheck/internal/files/yamldoc"
 )
 
 //go:embed night.yaml.tmpl
@@ -37,7 +37,7 @@ func Init(env run.Env, cfg config.Config, budget time.Duration) error {
 	if err != nil {
 		return exit.With(exit.Usage, err)
 	}
-	t := template.New("night").Funcs(template.FuncMap{"scalar": settings.Scalar})
+	t := template.New("night").Funcs(template.FuncMap{"scalar": yamldoc.FlagValue})
 	return template.Must(t.Parse(nightTemplate)).Execute(env.Stdout, struct {
 		config.Config
 		Name, Budget, Workloads string

@@ -4,14 +4,13 @@ import (
 	"encoding/csv"
 	"fmt"
 	"maps"
-	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/spf13/pflag"
 
 	"github.com/raftcheck/raftcheck/harness/config"
+	"github.com/raftcheck/raftcheck/internal/files/yamldoc"
 	"github.com/raftcheck/raftcheck/internal/text/shell"
 )
 
@@ -86,34 +85,28 @@ func flagWords(f *pflag.Flag, texts []string) (words []string) {
 	return words
 }
 
-// File returns the lines of a settings file for a run with the same configuration. It has no faults
-// if cfg has none.
-func File(cfg config.Config) string {
+// File returns the lines of a settings file for a run with the same configuration, omitting the
+// flags named in except. It has no faults if cfg has none.
+func File(cfg config.Config, except ...string) string {
+	if len(cfg.Faults) == 0 {
+		except = append(slices.Clip(except), "faults")
+	}
 	var b strings.Builder
+	writeKey := func(key, value string) { fmt.Fprintf(&b, "%s: %s\n", key, yamldoc.FlagValue(value)) }
 	visitSettings(cfg, append([]string{"seed"}, seedSettings...), func(f *pflag.Flag, texts []string) {
-		switch {
-		case f.Name == "faults" && len(cfg.Faults) == 0:
-		case f.Name == "system-option":
-			b.WriteString("system_options:\n")
-			for _, name := range slices.Sorted(maps.Keys(cfg.SystemOptions)) {
-				fmt.Fprintf(&b, "  %s: %s\n", Scalar(name), Scalar(cfg.SystemOptions[name]))
-			}
-		default:
-			fmt.Fprintf(&b, "%s: %s\n", strings.ReplaceAll(f.Name, "-", "_"), Scalar(texts[0]))
+		if slices.Contains(except, f.Name) {
+			return
+		}
+		if f.Name != "system-option" {
+			writeKey(strings.ReplaceAll(f.Name, "-", "_"), texts[0])
+			return
+		}
+		b.WriteString("system_options:\n")
+		for _, name := range slices.Sorted(maps.Keys(cfg.SystemOptions)) {
+			writeKey("  "+yamldoc.FlagValue(name), cfg.SystemOptions[name])
 		}
 	})
 	return b.String()
-}
-
-// plainScalar matches text that needs no quotes in YAML.
-var plainScalar = regexp.MustCompile(`^[\w./][\w./=,+-]*( [\w./=,+-]+)*$`)
-
-// Scalar returns s as a value in a YAML file, on one line.
-func Scalar(s string) string {
-	if plainScalar.MatchString(s) && !strings.EqualFold(s, "null") {
-		return s
-	}
-	return strconv.Quote(s)
 }
 
 // visitSettings calls visit for each setting that is in alwaysInclude or differs from its default,
