@@ -1,5 +1,7 @@
 package topology
 
+import "encoding/json"
+
 // The roles that raftcheck distinguishes in the status of a node.
 const (
 	Leader    = "leader"
@@ -12,6 +14,12 @@ const (
 // Leads reports whether a node that reports a role claims to be the leader. Several nodes may do so
 // at once: a leader that is cut off does not know that another was elected.
 func Leads(role string) bool { return role == Leader }
+
+// ClaimsToLead is [Leads] for the JSON of a status, as a history records it.
+func ClaimsToLead(status []byte) bool {
+	var s struct{ Role string }
+	return json.Unmarshal(status, &s) == nil && Leads(s.Role)
+}
 
 // RoleOf returns the role of a node that reports only which node leads; "" if it names none.
 func RoleOf[ID ~string](node, leader ID) string {

@@ -33,7 +33,6 @@ func storySteps(h *history.History, f finding) []string {
 	for op := range h.Ops.All() {
 		var fault timeline.FaultRecord
 		var checkpoint api.Checkpoint
-		var status struct{ Role string }
 		switch {
 		case op.Type == history.Invoke:
 		case api.IsScripted(&op):
@@ -46,11 +45,12 @@ func storySteps(h *history.History, f finding) []string {
 				strings.Contains(f.Text, "\n  "+r.Sent+"\n") {
 				read = r
 			}
-		case op.F == "status" && json.Unmarshal(op.Value, &status) == nil && topology.Leads(status.Role):
+		case op.F == "status" && topology.ClaimsToLead(op.Value):
 			s.addLeader(op.Node)
 		case op.F == api.CheckpointObservation && json.Unmarshal(op.Value, &checkpoint) == nil:
 			s.addRead(read)
-			if read = (api.Reading{}); checkpoint.Began == f.Time {
+			read = api.Reading{}
+			if checkpoint.Began == f.Time {
 				return s.finish(f)
 			}
 		}

@@ -1,7 +1,6 @@
 package apicheck
 
 import (
-	"encoding/json"
 	"fmt"
 	"maps"
 	"slices"
@@ -67,8 +66,7 @@ func readRequests(in *check.Input) (writes, reads []request) {
 // leaderClaims returns the statuses in which a node says that it leads.
 func leaderClaims(h *history.History) (all []history.Op) {
 	for op := range h.Ops.Others() {
-		var status struct{ Role string }
-		if op.F == "status" && json.Unmarshal(op.Value, &status) == nil && topology.Leads(status.Role) {
+		if op.F == "status" && topology.ClaimsToLead(op.Value) {
 			all = append(all, op)
 		}
 	}

@@ -26,10 +26,6 @@ func FromHistory(
 	r := recorder{planned: planned, description: d, names: map[[2]string]string{},
 		counts: map[string]int{}, isDown: map[string]bool{}, isFutile: map[history.Process]bool{}}
 	for op := range h.Ops.All() {
-		var observed struct {
-			api.Checkpoint
-			Role string `json:"role"`
-		}
 		switch {
 		case op.Type == history.Invoke:
 			r.isFutile[op.Process] = r.isDown[op.Node]
@@ -39,13 +35,15 @@ func FromHistory(
 			r.addWrite(&op)
 		case op.F == "exit":
 			r.disturbed = true
-		case op.F != "status" && op.F != api.CheckpointObservation:
-		case json.Unmarshal(op.Value, &observed) != nil:
-		case topology.Leads(observed.Role):
+		case op.F == "status" && topology.ClaimsToLead(op.Value):
 			r.leader = op.Node
 		case op.F == api.CheckpointObservation && len(r.active) == 0:
+			var checkpoint api.Checkpoint
+			if json.Unmarshal(op.Value, &checkpoint) != nil {
+				continue
+			}
 			r.story = append(r.story, Entry{Step: api.Step{Compare: true}})
-			if until > 0 && observed.Began >= until {
+			if until > 0 && checkpoint.Began >= until {
 				return r.finish()
 			}
 		}
