@@ -52,7 +52,7 @@ func findFailure(r failure.Run, name string) (found failure.Problem, _ error) {
 		case target.ShowsIn(failure.Run{Outcome: p.Outcome, Problems: []failure.Problem{p}}):
 			found, matching = p, collect.AppendUnique(matching, p.Failure())
 		}
-		all = collect.AppendUnique(all, FailureFlag(p.Failure()))
+		all = collect.AppendUnique(all, failure.Flag(p.Failure()))
 	}
 	switch {
 	case all == nil:
@@ -60,7 +60,7 @@ func findFailure(r failure.Run, name string) (found failure.Problem, _ error) {
 	case found.Formerly == name: // an earlier release gave that name to all of them
 	case len(matching) != 1:
 		return found, exit.Usagef("use "+strings.Join(all, " or "),
-			"%s matches %d of the run's failures", FailureFlag(name), len(matching))
+			"%s matches %d of the run's failures", failure.Flag(name), len(matching))
 	}
 	return found, nil
 }
@@ -69,9 +69,6 @@ func findFailure(r failure.Run, name string) (found failure.Problem, _ error) {
 func (o Options) EvidenceOf(res run.Result) failure.Run {
 	return resultfiles.FillRow(new(report.SuiteRun), res, "", o.Known)
 }
-
-// FailureFlag is [failure.Flag], whose result is safe to print, and must be printed unchanged.
-func FailureFlag(name string) string { return failure.Flag(name) }
 
 // Failed reports whether the saved run broke a promise.
 func (f *Followed) Failed() bool { return f.Target.Name != "" }
@@ -101,6 +98,6 @@ func (f *Followed) PrintTarget(out io.Writer) {
 	}
 	fmt.Fprintf(out, "following the failure: %s\n", f.DisplayName)
 	for _, p := range f.Target.OthersIn(f.Evidence) {
-		fmt.Fprintf(out, "  the run has another; to follow that, pass %s\n", FailureFlag(p.Failure()))
+		fmt.Fprintf(out, "  the run has another; to follow that, pass %s\n", failure.Flag(p.Failure()))
 	}
 }

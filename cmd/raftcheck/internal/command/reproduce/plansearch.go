@@ -14,6 +14,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/report"
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
 	"github.com/raftcheck/raftcheck/internal/text/shell"
+	"github.com/raftcheck/raftcheck/internal/triage/failure"
 )
 
 // search looks for a focused plan that shows the failure, and prints how to keep it. If no run
@@ -45,6 +46,6 @@ func (r *replay) search(ctx context.Context, budget time.Duration, notFound erro
 // shrinkCommand returns the command that turns a run with the failure into a regression file.
 func (r *replay) shrinkCommand(dir string) string {
 	return run.WithKnown(fmt.Sprintf("raftcheck shrink %s %s --keep-as regressions/%s.yaml",
-		shell.Quote(dir), campaign.FailureFlag(r.Target.Name), regression.NameFor(r.Target.Name)),
+		shell.Quote(dir), failure.Flag(r.Target.Name), regression.NameFor(r.Target.Name)),
 		r.env.Known)
 }

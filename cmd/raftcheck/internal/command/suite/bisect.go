@@ -13,6 +13,7 @@ import (
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/command/bisect"
 	"github.com/raftcheck/raftcheck/harness/report"
 	"github.com/raftcheck/raftcheck/internal/text/shell"
+	"github.com/raftcheck/raftcheck/internal/triage/failure"
 )
 
 // Bisect says how a suite searches for the commits that introduced its new failures.
@@ -89,7 +90,7 @@ func (s *suite) bisectNewFailures(ctx context.Context, all []report.Failure, unt
 			why = err.Error()
 		case ctx.Err() != nil:
 			why = fmt.Sprintf("the budget ran out; to continue, run: raftcheck bisect %s %s --good %s "+
-				"--build %s", shell.Quote(f.Dir), campaign.FailureFlag(opts.Failure), shell.Quote(b.Good),
+				"--build %s", shell.Quote(f.Dir), failure.Flag(opts.Failure), shell.Quote(b.Good),
 				shell.Quote(b.BuildCommand))
 			if b.Binary != "" {
 				why += " --binary " + shell.Quote(b.Binary)
