@@ -25,7 +25,7 @@ var (
 
 func TestLinksToPagesResolve(t *testing.T) {
 	for _, link := range brokenLinks(t, os.DirFS(root(t))) {
-		t.Errorf("%s: no such file or heading", link)
+		t.Errorf("%s: no such file or heading, or only a pointer page", link)
 	}
 }
 
@@ -35,11 +35,14 @@ func TestBrokenLinksAreFound(t *testing.T) {
 			"[d](docs/A.md#comment) [e](https://example.com) `f[T](x)`\n\n    g[T](x)\n")},
 		"docs/A.md": {Data: []byte("# A node's `log`\n## A node's log\n```\n# comment\n```\n" +
 			"[a](../main.go) [b](#top)\n")},
-		"main.go": {Data: []byte("// See docs/A.md, docs/C.md and docs/reference/A.md.\n")},
+		"main.go":       {Data: []byte("// See docs/A.md, docs/C.md and docs/reference/A.md.\n")},
+		"old.go":        {Data: []byte("// See docs/TRACE.md.\n")},
+		"docs/TRACE.md": {},
 	}
 	want := []string{
 		"README.md: docs/B.md", "README.md: docs/A.md#comment",
 		"docs/A.md: docs/A.md#top", "main.go: docs/C.md", "main.go: docs/reference/A.md",
+		"old.go: docs/TRACE.md",
 	}
 	if d := cmp.Diff(brokenLinks(t, tree), want); d != "" {
 		t.Errorf("(-got +want)\n%s", d)
@@ -85,7 +88,8 @@ func TestIndexListsEveryPage(t *testing.T) {
 	}
 }
 
-// brokenLinks returns "FILE: TARGET" for each link to a file or a heading that does not exist.
+// brokenLinks returns "FILE: TARGET" for each link to a file or a heading that does not exist, and
+// for each link to a pointer page.
 func brokenLinks(t *testing.T, tree fs.FS) []string {
 	t.Helper()
 	extensions := []string{".md", ".go", ".py", ".tmpl", ".yaml", ".yml"}
@@ -103,7 +107,8 @@ func brokenLinks(t *testing.T, tree fs.FS) []string {
 		for _, link := range linksOf(name, readText(t, tree, name)) {
 			file, anchor, hasAnchor := strings.Cut(link, "#")
 			_, err := fs.Stat(tree, file)
-			if err != nil || hasAnchor && !anchorsOf(readText(t, tree, file))[anchor] {
+			isMissing := err != nil || hasAnchor && !anchorsOf(readText(t, tree, file))[anchor]
+			if isMissing || slices.Contains(pointerPages, file) {
 				broken = append(broken, name+": "+link)
 			}
 		}

@@ -66,13 +66,14 @@ func (s *skippedLines) whyDropped(t *nodeTrace, declared bool) string {
 				"with the ID %[1]s.", t.node, s.wrongName)
 	case s.malformed != "":
 		return fmt.Sprintf(
-			"%s printed a malformed trace event: %s. See docs/TRACE.md for the format.",
+			"%s printed a malformed trace event: %s. See docs/reference/TRACE.md for the format.",
 			t.node, s.malformed)
 	case t.eventCount == 0 && declared:
 		return fmt.Sprintf(
 			"%s printed no event, although the system declares a trace. Turn on tracing in the store, "+
 				"or remove trace: true.\n"+
-				"An event is a JSON line with the fields seq, node and ev; see docs/TRACE.md.", t.node)
+				"An event is a JSON line with the fields seq, node and ev; "+
+				"see docs/reference/TRACE.md.", t.node)
 	}
 	return ""
 }

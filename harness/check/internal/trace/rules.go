@@ -139,5 +139,6 @@ func (set *Set) describeMissing(event string) string {
 	case set.upgraded:
 		who = "one of the two builds did not print"
 	}
-	return fmt.Sprintf("this rule needs the trace event %q, which %s; see docs/TRACE.md", event, who)
+	return fmt.Sprintf("this rule needs the trace event %q, which %s; see docs/reference/TRACE.md",
+		event, who)
 }
