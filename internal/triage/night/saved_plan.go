@@ -30,6 +30,9 @@ type SavedPlan struct {
 	Link string `json:"link,omitempty"`
 	// Shrunk is false if the plan is that of the run which showed the failure.
 	Shrunk bool `json:"shrunk"`
+	// Unfinished reports that the plan is not shrunk, and that its night had little time left for
+	// shrinking. A later night tries again.
+	Unfinished bool `json:"unfinished,omitempty"`
 	// The plan failed in ReplaysFailed of Replays new runs when it was saved.
 	ReplaysFailed int `json:"replays_failed"`
 	Replays       int `json:"replays"`
@@ -99,18 +102,28 @@ func (s *Results) RunsWanted(plan SavedPlan) int {
 	return proof.RunsWanted()
 }
 
-// NeedsBetterPlan reports whether the failure occurred tonight, but its saved plan may be unable to
-// reproduce it. That is the case if the plan is blocked, if no replay failed when the plan was
-// saved, or if the plan has passed often enough to suggest a fix. It also reports whether shrinking
-// has yet to find the writes that tell the failure from other bugs of the same read.
+// NeedsBetterPlan reports whether the failure occurred tonight, and either has no working plan or
+// has yet to be shrunk. Shrinking also finds the writes that tell the failure from other bugs of
+// the same read.
 func (f *Failure) NeedsBetterPlan() bool {
 	p := f.details.Plan
 	if p == nil || len(f.Runs) == 0 || f.Known != "" {
 		return false
 	}
-	suggestsFix := p.Shown == 0 && p.Passes()+p.Unchanged >= p.Needed
 	lacksWrites := f.Sent != "" && f.Needs == ""
-	return p.Blocked != "" || p.ReplaysFailed == 0 || suggestsFix || lacksWrites
+	return !f.HasWorkingPlan() || p.Unfinished || lacksWrites
+}
+
+// HasWorkingPlan reports whether the saved plan can reproduce a failure that occurred tonight. It
+// may be unable to if it is blocked, if no replay failed when it was saved, or if it has passed
+// often enough to suggest a fix.
+func (f *Failure) HasWorkingPlan() bool {
+	p := f.details.Plan
+	if p == nil || p.Blocked != "" {
+		return false
+	}
+	suggestsFix := p.Shown == 0 && p.Passes()+p.Unchanged >= p.Needed
+	return p.ReplaysFailed > 0 && !suggestsFix
 }
 
 // owns reports whether the plan was saved for the failure, under any of its names.

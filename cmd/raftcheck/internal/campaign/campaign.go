@@ -8,7 +8,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"math"
 	"slices"
 	"syscall"
 	"time"
@@ -46,8 +45,6 @@ type Campaign struct {
 	measure func(runs int) int
 	// overheads are the times that runs took in addition to their clients' work, the shortest first.
 	overheads []time.Duration
-	// elapsed is the time spent in [Campaign.Run], and runTime the total duration of the runs.
-	elapsed, runTime time.Duration
 }
 
 // CleanupTime is how long after its budget a command may take to remove its clusters, check the
@@ -127,8 +124,6 @@ type finishedJob struct {
 func (c *Campaign) Run(ctx context.Context, next func() (*Job, error)) (err error) {
 	ctx, cancel := WithBudget(ctx, c.Until)
 	defer cancel()
-	began := time.Now()
-	defer func() { c.elapsed += time.Since(began) }()
 	do, failing := c.do, &failingRuns{}
 	if do == nil {
 		do = run.Do
@@ -215,7 +210,6 @@ func (j *Job) deliver(res run.Result) {
 
 func (c *Campaign) recordDuration(finished finishedJob) {
 	res := finished.res
-	c.runTime += res.Took
 	// A failed run may have waited for a timeout, so its overhead would distort the estimate.
 	if res.Failure == nil && !res.Cut && res.EndedBy == "" {
 		overhead := res.Took - finished.job.Request.Config.TimeLimit
@@ -231,10 +225,4 @@ func (c *Campaign) Fits(limit time.Duration) bool {
 		limit += c.overheads[n*9/10]
 	}
 	return c.Until.IsZero() || !time.Now().Add(limit).After(c.Until)
-}
-
-// MeanAtOnce returns the average number of concurrent runs so far, and at least 1.
-func (c *Campaign) MeanAtOnce() int {
-	mean := float64(c.runTime) / float64(max(c.elapsed, 1))
-	return max(min(int(math.Round(mean)), c.AtOnce), 1)
 }

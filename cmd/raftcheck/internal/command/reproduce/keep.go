@@ -1,13 +1,11 @@
 package reproduce
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"io"
 	"iter"
 	"math"
-	"sync"
 	"time"
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign"
@@ -15,6 +13,7 @@ import (
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/terminal"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/command/explore"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
+	"github.com/raftcheck/raftcheck/harness/report"
 	"github.com/raftcheck/raftcheck/harness/store"
 	"github.com/raftcheck/raftcheck/internal/finding/cause"
 	"github.com/raftcheck/raftcheck/internal/system/capability"
@@ -39,9 +38,6 @@ type KeepOptions struct {
 	// Made receives each run whose directory is left, and must remove or keep that directory. It may
 	// be nil only if no run is made.
 	Made func(explore.Run)
-	// WriteMu must be shared by concurrent calls, and may otherwise be nil. Two failures may have the
-	// same run, whose files count as edited by the user until their writer has recorded the checksum.
-	WriteMu *sync.Mutex
 }
 
 // Kept describes the regression file that [Keep] wrote.
@@ -92,16 +88,16 @@ func Keep(ctx context.Context, env run.Env, runDir string, opts KeepOptions) (Ke
 		original.AsSaved = true
 	}
 	m := original
-	writeMu := cmp.Or(opts.WriteMu, new(sync.Mutex))
-	if time.Until(opts.Until) > plan.Config.TimeLimit {
-		s.saveCore(ctx, saved, writeMu)
-		if m, err = s.measureAndShrink(ctx, &original, opts.OtherRuns); err != nil && ctx.Err() == nil {
+	if left := time.Until(opts.Until); left > plan.Config.TimeLimit {
+		fmt.Fprintf(env.Stderr, "replaying and shrinking for up to %v: %s\n", left.Round(time.Second),
+			report.Printable(plan.DisplayName))
+		s.saveCore(ctx, saved)
+		m, err = s.measureAndShrink(ctx, &original, opts.OtherRuns)
+		if err != nil && ctx.Err() == nil {
 			terminal.PrintNotes(env.Stderr, []string{terminal.Sanitize(
 				fmt.Sprintf("the replays of %s ended early: %v", runDir, err))})
 		}
 	}
-	writeMu.Lock()
-	defer writeMu.Unlock()
 	if original.Runs > 0 && !plan.OtherBuild {
 		rate := NewMeasured(plan.Evidence, original.sample.Target, original.Rate)
 		rate.Story = original.Story != nil
@@ -114,10 +110,12 @@ func Keep(ctx context.Context, env run.Env, runDir string, opts KeepOptions) (Ke
 	}
 	kept := Kept{Path: opts.Path, Replayed: m.Rate, Reuse: s.reuse, Shrunk: !m.AsSaved}
 	if m.Story != nil && kept.Shrunk {
-		kept.StoryRun, kept.Needs = s.lastFailure, cause.NewWrites(m.needs...)
+		kept.StoryRun = s.lastFailure
+		kept.Needs = cause.NewWrites(m.needs...)
 	}
 	if m.Failed == 0 {
-		m.Rate, m.biased = confidence.Rate{Failed: 1, Runs: max(m.Runs+1, min(opts.OneIn, maxRuns))}, true
+		m.Rate = confidence.Rate{Failed: 1, Runs: max(m.Runs+1, min(opts.OneIn, maxRuns))}
+		m.biased = true
 	}
 	kept.Rate = m.Rate
 	return kept, s.writeRegression(m)
@@ -125,7 +123,7 @@ func Keep(ctx context.Context, env run.Env, runDir string, opts KeepOptions) (Ke
 
 // saveCore writes the minimal counterexample of the history into the run, as [Shrink] does, if that
 // is quick. Many failures have no counterexample, and the regression file needs none.
-func (s *planShrinker) saveCore(ctx context.Context, saved *store.Run, writeMu *sync.Mutex) {
+func (s *planShrinker) saveCore(ctx context.Context, saved *store.Run) {
 	ctx, cancel := context.WithTimeout(ctx, s.budget/10)
 	defer cancel()
 	checked, err := run.Check(ctx, saved,
@@ -134,8 +132,6 @@ func (s *planShrinker) saveCore(ctx context.Context, saved *store.Run, writeMu *
 		return
 	}
 	if core, row, err := Core(ctx, onlyFollowed(checked, s.replay.Followed)); err == nil {
-		writeMu.Lock()
-		defer writeMu.Unlock()
 		_ = writeCore(io.Discard, checked, core, row, saved.Path(coreFile))
 	}
 }

@@ -1,10 +1,9 @@
 package suite
 
 import (
+	"cmp"
 	"context"
-	"fmt"
 	"slices"
-	"sync"
 	"time"
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign"
@@ -17,21 +16,32 @@ import (
 )
 
 // newFailures returns the failures of the system that [search.followUp] has yet to replay and
-// shrink.
-func (x *search) newFailures() []report.Failure {
-	x.night.openNewFailures()
-	return slices.DeleteFunc(x.night.summary.Sum(), func(f report.Failure) bool {
-		return f.System != x.System || !(*night.Failure)(&f).NeedsBetterPlan() ||
-			!x.night.hasMade(f.Dir) || slices.Contains(x.followedUp, f.Title)
+// shrink. The failures whose plans have had the fewest replays come first, so that a failure that
+// is hard to shrink cannot hold up the others night after night.
+func (x *search) newFailures() (all []report.Failure) {
+	s := x.night
+	s.openNewFailures()
+	for _, f := range s.summary.Sum() {
+		isOwn := f.System == x.System && s.hasMade(f.Dir)
+		if isOwn && (*night.Failure)(&f).NeedsBetterPlan() && !slices.Contains(x.followedUp, f.Title) {
+			all = append(all, f)
+		}
+	}
+	slices.SortStableFunc(all, func(a, b report.Failure) int {
+		return cmp.Compare(s.planOf(a).Replays, s.planOf(b).Replays)
 	})
+	return all
 }
 
-// setReserve keeps a third of the search's time for shrinking new failures, if there are any, and
-// another third for bisecting them.
+// shrinkTime returns the part of the search's time that is for shrinking new failures.
+func (x *search) shrinkTime() time.Duration { return x.Campaign.Until.Sub(x.began) / 3 }
+
+// setReserve keeps the time for shrinking new failures, if there are any, and as much again for
+// bisecting them.
 func (x *search) setReserve() {
 	x.ReservedTime = 0
 	if len(x.newFailures()) > 0 {
-		x.ReservedTime = x.Campaign.Until.Sub(x.began) / 3 * time.Duration(x.followUpSteps())
+		x.ReservedTime = x.shrinkTime() * time.Duration(x.followUpSteps())
 	}
 }
 
@@ -45,75 +55,77 @@ func (x *search) followUpSteps() int {
 
 // followUp replays and shrinks the plan of each new failure of the system, and looks for the
 // commits that introduced the failures. It reports whether there were any.
+//
+// Each failure may take all the time that is left, since equal shares would be too short to finish
+// any of many failures. Later nights continue with the rest.
 func (x *search) followUp(ctx context.Context, until time.Time) bool {
 	all := x.newFailures()
 	shrinkUntil := splitDeadline(until, x.followUpSteps())
 	if x.noShrinking {
 		shrinkUntil = time.Now()
 	}
-	if x.improvePlans(ctx, all, shrinkUntil); ctx.Err() != nil {
-		return false
+	for i := range all {
+		x.improvePlan(ctx, &all[i], shrinkUntil)
+		if ctx.Err() != nil {
+			return false
+		}
 	}
 	x.night.bisectNewFailures(ctx, all, until)
 	return len(all) > 0
 }
 
-// improvement is an attempt to find a better plan for a failure.
-type improvement struct {
-	failure *report.Failure
-	opts    reproduce.KeepOptions
-
-	kept reproduce.Kept
-	err  error
-	runs []explore.Run // see [reproduce.KeepOptions.Made]
-}
-
-// improvePlans replaces the plan of each failure by a plan that has been replayed, and shrunk if
-// there is time. It works on as many failures at once as the search had clusters. Each phase of
-// shrinking waits for its slowest run, so a single failure would leave the machine idle for much of
-// its time.
-func (x *search) improvePlans(ctx context.Context, queue []report.Failure, until time.Time) {
-	atOnce, env := min(len(queue), x.Campaign.MeanAtOnce()), x.night.env
-	done, writeMu := make(chan *improvement), new(sync.Mutex)
-	for running := 0; ; running-- {
-		for ; running < atOnce && len(queue) > 0 && ctx.Err() == nil; running++ {
-			rounds := (len(queue) + atOnce - 1) / atOnce
-			imp := x.beginImprovement(&queue[0], splitDeadline(until, rounds))
-			imp.opts.Jobs, imp.opts.WriteMu = x.night.opts.SearchJobs/atOnce, writeMu
-			queue = queue[1:]
-			go func() {
-				imp.kept, imp.err = reproduce.Keep(ctx, env, imp.failure.Dir, imp.opts)
-				done <- imp
-			}()
-		}
-		if running == 0 {
-			return
-		}
-		x.endImprovement(ctx, <-done)
-	}
-}
-
-// beginImprovement announces the work on a failure, and collects what the search knows about it.
-func (x *search) beginImprovement(f *report.Failure, until time.Time) *improvement {
+// improvePlan replaces the plan of a failure by a plan that has been replayed, and shrunk if there
+// is time.
+func (x *search) improvePlan(ctx context.Context, f *report.Failure, until time.Time) {
 	s := x.night
 	x.followedUp = append(x.followedUp, f.Title)
-	if left := time.Until(until).Round(time.Second); left > 0 {
-		fmt.Fprintf(s.env.Stderr, "replaying and shrinking for up to %v: %s\n", left,
-			report.Printable(displayName(*f)))
+	isShortOfTime := time.Until(until) < x.shrinkTime()/2
+	var runs []explore.Run // the runs of Keep that have shown some failure
+	opts := x.followUpOptions(f)
+	opts.Until = until
+	opts.Made = func(r explore.Run) { runs = append(runs, r) }
+	kept, err := reproduce.Keep(ctx, s.env, f.Dir, opts)
+
+	plan := s.planOf(*f)
+	switch {
+	case err != nil:
+		s.savePlan(ctx, plan, *f, kept, err)
+	case kept.Replayed.Failed == 0 && (*night.Failure)(f).HasWorkingPlan():
+		s.recordPlanFile(kept.Path)
+		s.removePlanFile(kept.Path) // the plan of an earlier night is better
+	default:
+		plan = x.nameAfterWrites(f, kept, plan)
+		s.savePlan(ctx, plan, *f, kept, nil)
+		if kept.StoryRun != "" {
+			f.Dir = kept.StoryRun
+			runs = x.addStoryRun(runs, f.Dir, *plan)
+		}
 	}
-	runs := s.runsWith(f)
+	plan.Unfinished = isShortOfTime && !plan.Shrunk
+	if kept.Replayed.Runs > 0 {
+		s.markMeasured(f)
+	}
+	x.adoptOrRemove(runs)
+	s.saveProgress()
+}
+
+// followUpOptions collects what the search knows about a failure. If the search has replayed a run
+// of the failure, that run becomes f.Dir.
+func (x *search) followUpOptions(f *report.Failure) reproduce.KeepOptions {
+	runs := x.night.runsWith(f)
 	replayed := &explore.FoundFailure{}
 	for _, found := range x.Failures {
 		isOwn := found.Name() == f.Failure() && slices.Contains(runs, found.FirstRun.Dir)
 		if isOwn && found.ReplayCount > 0 {
-			f.Dir, replayed = found.FirstRun.Dir, found
+			replayed = found
+			f.Dir = found.FirstRun.Dir
 		}
 	}
-	imp := &improvement{failure: f, opts: s.keepOptions(*f)}
-	imp.opts.Until, imp.opts.Replayed, imp.opts.Reuse = until, replayed.Rate, replayed.Reuse
-	imp.opts.Made = func(r explore.Run) { imp.runs = append(imp.runs, r) }
-	imp.opts.OtherRuns = slices.DeleteFunc(runs, func(dir string) bool { return dir == f.Dir })
-	return imp
+	opts := x.night.keepOptions(*f)
+	opts.Jobs = x.night.opts.SearchJobs
+	opts.Replayed, opts.Reuse = replayed.Rate, replayed.Reuse
+	opts.OtherRuns = slices.DeleteFunc(runs, func(dir string) bool { return dir == f.Dir })
+	return opts
 }
 
 // runsWith returns the directories of this process's runs in which a failure is independent.
@@ -128,57 +140,51 @@ func (s *suite) runsWith(f *report.Failure) (dirs []string) {
 	return dirs
 }
 
-// endImprovement saves the new plan, and keeps the runs that showed a further failure.
-func (x *search) endImprovement(ctx context.Context, imp *improvement) {
-	s := x.night
-	plan := s.planOf(*imp.failure)
-	if imp.err == nil {
-		plan = x.nameAfterWrites(imp, plan)
-	}
-	s.savePlan(ctx, plan, *imp.failure, imp.kept, imp.err)
-	if imp.err == nil && imp.kept.StoryRun != "" {
-		x.addStoryRun(imp, *plan)
-	}
+// markMeasured records that the run in f.Dir has a failure rate.
+func (s *suite) markMeasured(f *report.Failure) {
 	for i := range s.summary.Runs {
-		if r := &s.summary.Runs[i]; r.Dir == imp.failure.Dir && imp.kept.Replayed.Runs > 0 {
-			r.Measured = append(r.Measured, failure.NameInRun(&imp.failure.Problem))
+		if r := &s.summary.Runs[i]; r.Dir == f.Dir {
+			r.Measured = append(r.Measured, failure.NameInRun(&f.Problem))
 		}
 	}
-	isUnseen := func(p report.Problem) bool { return s.isUnseen(x.System, p) }
-	for _, r := range imp.runs {
-		if !slices.ContainsFunc(failure.Causes(r.Result.Evidence().Problems), isUnseen) || !x.Adopt(r) {
+}
+
+// adoptOrRemove keeps the runs of a follow-up that showed a further failure, and removes the rest.
+func (x *search) adoptOrRemove(runs []explore.Run) {
+	isUnseen := func(p report.Problem) bool { return x.night.isUnseen(x.System, p) }
+	for _, r := range runs {
+		hasNewFailure := slices.ContainsFunc(failure.Causes(r.Result.Evidence().Problems), isUnseen)
+		if !hasNewFailure || !x.Adopt(r) {
 			campaign.RemoveRun(r.Result)
 		}
 	}
-	s.saveProgress()
 }
 
 // nameAfterWrites names a failure of a read after the writes that its new story needs, if they are
 // known. It returns the plan that the failure then has.
-func (x *search) nameAfterWrites(imp *improvement, plan *report.SavedPlan) *report.SavedPlan {
-	f, needs := imp.failure, imp.kept.Needs
-	if f.Sent == "" || needs == "" || needs == f.Needs {
+func (x *search) nameAfterWrites(
+	f *report.Failure, kept reproduce.Kept, plan *report.SavedPlan,
+) *report.SavedPlan {
+	if f.Sent == "" || kept.Needs == "" || kept.Needs == f.Needs {
 		return plan
 	}
-	if plan.File != imp.kept.Path {
+	if plan.File != kept.Path {
 		x.night.removePlanFile(plan.File)
 	}
-	f.Needs = needs
+	f.Needs = kept.Needs
 	// The runs that keep the old name are another failure, which needs its own follow-up.
 	x.followedUp[slices.Index(x.followedUp, f.Title)] = f.Failure()
 	f.Title = f.Failure()
 	return night.Rename(&x.night.summary.Plans, *plan, f.Title)
 }
 
-// addStoryRun makes a run of the new story the example of its failure, since its report has the
-// steps.
-func (x *search) addStoryRun(imp *improvement, plan report.SavedPlan) {
-	s, f := x.night, imp.failure
-	f.Dir = imp.kept.StoryRun
-	i := slices.IndexFunc(imp.runs, func(r explore.Run) bool { return r.Dir == f.Dir })
-	row := report.SuiteRun{System: x.System, Workload: imp.runs[i].Config.Workload,
+// addStoryRun makes the run in dir, which followed the new story, the example of its failure, since
+// its report has the steps. It returns the other runs.
+func (x *search) addStoryRun(runs []explore.Run, dir string, plan report.SavedPlan) []explore.Run {
+	i := slices.IndexFunc(runs, func(r explore.Run) bool { return r.Dir == dir })
+	row := report.SuiteRun{System: x.System, Workload: runs[i].Config.Workload,
 		PlanOf: plan.Failure, Observed: failure.Shown}
-	resultfiles.FillRow(&row, imp.runs[i].Result, s.opts.Out, s.known)
+	resultfiles.FillRow(&row, runs[i].Result, x.night.opts.Out, x.night.known)
 	x.addRow(groupOfPlan(plan), row, true)
-	imp.runs = slices.Delete(imp.runs, i, i+1)
+	return slices.Delete(runs, i, i+1)
 }

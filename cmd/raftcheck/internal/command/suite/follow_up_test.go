@@ -3,41 +3,49 @@ package suite
 import (
 	"io"
 	"os"
-	"regexp"
-	"strings"
+	"slices"
 	"testing"
 	"testing/synctest"
-	"time"
 
 	"github.com/spf13/pflag"
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/exit"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
+	"github.com/raftcheck/raftcheck/harness/report"
+	"github.com/raftcheck/raftcheck/internal/testkit/testenv"
 )
 
-func TestFailuresAreShrunkSideBySide(t *testing.T) {
+// redNight runs a night of night.yaml on a store with two bugs, and returns its saved plans.
+func redNight(t *testing.T) []report.SavedPlan {
+	t.Helper()
+	err := Run(t.Context(), run.Env{Stdout: io.Discard, Stderr: io.Discard}, "night.yaml",
+		Options{Store: "store", Out: "out", Seed: 1, Jobs: 1, SearchJobs: 2, Fake: "local-reads,crash",
+			BudgetExhausted: "unknown", Overrides: pflag.NewFlagSet("", 0)})
+	if code, _ := exit.CodeOf(err); code != exit.Invalid {
+		t.Fatalf("got exit code %d: %v", code, err)
+	}
+	list, err := readOpenFailures(failuresFileOf("out", "night.yaml").path())
+	if err != nil {
+		t.Fatal(err)
+	}
+	return list.Open
+}
+
+// The time for shrinking suffices for one failure, but half of it does not.
+func TestEachNightShrinksAnotherFailure(t *testing.T) {
+	testenv.SkipUnlessLong(t)
 	t.Chdir(t.TempDir())
 	const file = "budget: 3m\nruntime: fake\n" +
 		"search: {faults: [partition-leader], workload: register, rate: 100, time_limit: 6s}\n"
 	if err := os.WriteFile("night.yaml", []byte(file), 0o644); err != nil {
 		t.Fatal(err)
 	}
-	var progress strings.Builder
 	synctest.Test(t, func(t *testing.T) {
-		err := Run(t.Context(), run.Env{Stdout: io.Discard, Stderr: &progress}, "night.yaml",
-			Options{Store: "store", Out: "out", Seed: 1, Jobs: 1, SearchJobs: 2, Fake: "local-reads,crash",
-				BudgetExhausted: "unknown", Overrides: pflag.NewFlagSet("", 0)})
-		if code, _ := exit.CodeOf(err); code != exit.Invalid {
-			t.Errorf("got exit code %d: %v", code, err)
+		for night := 1; night <= 2; night++ {
+			shrunk := slices.DeleteFunc(redNight(t), func(p report.SavedPlan) bool { return !p.Shrunk })
+			if len(shrunk) < night {
+				t.Fatalf("%d plans are shrunk after night %d", len(shrunk), night)
+			}
 		}
 	})
-	var total time.Duration
-	budgets := regexp.MustCompile(`shrinking for up to (\w+):`)
-	for _, m := range budgets.FindAllStringSubmatch(progress.String(), -1) {
-		budget, _ := time.ParseDuration(m[1])
-		total += budget
-	}
-	if total < 100*time.Second {
-		t.Errorf("the failures got %v, want about twice the last minute:\n%s", total, &progress)
-	}
 }
