@@ -53,7 +53,7 @@ func (t *textWriter) finding(r *Report, f finding) {
 	}
 	t.list("Faults", r.evidenceOf(f).Faults)
 	// Users need the exact class to write a known issue, and the title may be less specific.
-	t.paragraph("    ", "Class: "+f.Class+" ["+f.checker+"]")
+	t.paragraph("    ", "Finding: "+f.Class+" ["+f.checker+"]")
 }
 
 // linesWithQuotes writes each line as a paragraph. An indented line is a quote, which is not

@@ -47,7 +47,7 @@ func (f *Failure) annotation() string {
 		facts = append(facts, render.Fact{"run", f.runName(f.Runs[0])})
 	}
 	for _, n := range f.tracking().NewSymptoms {
-		facts = append(facts, render.Fact{"new symptom", f.describeSymptom(n)})
+		facts = append(facts, render.Fact{"new finding", f.describeSymptom(n)})
 	}
 	return f.tracking().Example.Headline + "\n" + f.Facts() + factLines(facts...) + f.searchDetails()
 }

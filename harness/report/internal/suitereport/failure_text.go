@@ -42,7 +42,7 @@ func (s *Suite) sections() []section {
 		firstNight:     {Title: "Failing; no earlier night to compare with"},
 		newFailure:     {Title: "New since last night" + lastNightSuffix},
 		returned:       {Title: "Back again after a fix"},
-		newSymptom:     {Title: "Still failing, with a new symptom"},
+		newSymptom:     {Title: "Still failing, with a new finding"},
 		stillFailing:   {Title: "Still failing"},
 		fixed:          {Title: "Fixed"},
 		notSeen:        {Title: "Not seen tonight, possibly by chance"},
@@ -132,7 +132,7 @@ func (s *Suite) NewsLine() string {
 	text := fmt.Sprintf("%d new since last night, %d still failing", count[night.New],
 		count[night.Still])
 	if withNewSymptom > 0 {
-		text += fmt.Sprintf(" (%d with a new symptom)", withNewSymptom)
+		text += fmt.Sprintf(" (%d with a new finding)", withNewSymptom)
 	}
 	if n := count[backAgain]; n > 0 {
 		text += fmt.Sprintf(", %d %s", n, backAgain)
@@ -155,7 +155,7 @@ func (f *Failure) Facts() string {
 		render.Prefixed("; in some runs it follows from: ", f.tracking().PossibleCause) +
 		render.Prefixed("; probably the same as: ", f.tracking().ProbablySameAs) +
 		render.Prefixed("; owner: ", f.Owner) +
-		render.Prefixed("; new "+render.Plural(len(newSymptoms), "symptom")+": ",
+		render.Prefixed("; new "+render.Plural(len(newSymptoms), "finding")+": ",
 			strings.Join(newSymptoms, ", "))
 }
 
@@ -186,7 +186,7 @@ func (f *Failure) newLabel() string {
 	case f.State == night.New:
 		return string(f.shownState())
 	case len(f.tracking().NewSymptoms) > 0:
-		return "new symptom"
+		return "new finding"
 	}
 	return ""
 }

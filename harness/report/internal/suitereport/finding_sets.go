@@ -33,7 +33,7 @@ func (f *Failure) splitFindingSets() (listed, rest []night.FindingSet) {
 // with a run to look at.
 func (f *Failure) findingSetFacts() (all []render.Fact) {
 	for _, v := range f.tracking().Variants {
-		all = append(all, render.Fact{"variant", v.Headline + " (other errors; see " + v.Dir + ")"})
+		all = append(all, render.Fact{"also", v.Headline + " (other errors; see " + v.Dir + ")"})
 	}
 	listed, rest := f.splitFindingSets()
 	for _, set := range listed {

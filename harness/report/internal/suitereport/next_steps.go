@@ -88,7 +88,7 @@ func (f *Failure) toDo() string {
 	case len(f.Runs) == 0, f.Known != "" && len(f.tracking().NewSymptoms) == 0:
 		return ""
 	case f.Known != "":
-		return "check whether the new symptom of this known issue is a second bug"
+		return "check whether the new finding of this known issue is a second bug"
 	case f.Outcome == failure.Failed:
 		return "remove the cause of this error, and run the night again"
 	case f.Outcome == failure.Unknown:

@@ -87,7 +87,7 @@ func TestVariantsAreLabelled(t *testing.T) {
 	if got := s.Sum()[0].tracking().Variants; len(got) != 1 || got[0].Run != "run 2" {
 		t.Errorf("got the variants %v, want only run 2", got)
 	}
-	if !strings.Contains(written(t, s.WriteHTML), "Variants (1)") {
+	if !strings.Contains(written(t, s.WriteHTML), "Findings with other errors (1)") {
 		t.Error("the page lists no variant")
 	}
 }

@@ -113,7 +113,7 @@ func (f *Failure) cell(n *night.Count, began time.Time) nightCell {
 		return nightCell{class, fmt.Sprintf("%d/%d", n.Shown, n.Ran),
 			day + ": in " + n.Describe(), n.Link}
 	case n.MayHaveOccurred():
-		return nightCell{"unknown", "?", day + ": its symptoms occurred only together with another " +
+		return nightCell{"unknown", "?", day + ": its findings occurred only together with another " +
 			"failure", n.Link}
 	case n.Ran+n.Plans.Ran > 0: // no check mark: the runs may have missed the failure by chance
 		return nightCell{"none", fmt.Sprintf("0/%d", cmp.Or(n.Ran, n.Plans.Ran)),

@@ -32,7 +32,7 @@ func describePasses(p *night.Progress) string {
 	if e := p.Search; e.Counts() && p.Unchanged == 0 {
 		text += fmt.Sprintf(" together with the search (the failure showed in %v complete runs, and "+
 			"%d passed since%s)", e.Rate, e.Passed,
-			render.FormatNonZero(e.Suspect, "; %d more had a new problem that may hide it"))
+			render.FormatNonZero(e.Suspect, "; %d more had a new finding that may hide it"))
 	}
 	switch {
 	case p.Shown > 0:

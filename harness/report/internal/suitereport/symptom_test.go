@@ -87,17 +87,17 @@ func formats(t *testing.T, s *Suite) map[string]string {
 func TestANewSymptomIsNews(t *testing.T) {
 	s := nightsOf(t, nil, "replicas_differ,stale_read ok", "replicas_differ replicas_differ,garbage")
 	all := formats(t, s)
-	const news = "0 new since last night, 1 still failing (1 with a new symptom), 0 fixed"
+	const news = "0 new since last night, 1 still failing (1 with a new finding), 0 fixed"
 	for format, wants := range map[string][]string{
-		"text":        {news, "replicas differ (new symptom)"},
-		"summary":     {news, "#### Still failing, with a new symptom\n", "new: run 1: garbage\n"},
-		"page":        {news, ">new symptom<", `href="../2-1/report.html#checker-of-garbage-garbage"`},
-		"annotations": {"title=INVALID%2C new symptom%3A store", "run 1: garbage"},
-		"junit.xml":   {`name="store: replicas differ, new symptom: phantom value"`},
+		"text":        {news, "replicas differ (new finding)"},
+		"summary":     {news, "#### Still failing, with a new finding\n", "new: run 1: garbage\n"},
+		"page":        {news, ">new finding<", `href="../2-1/report.html#checker-of-garbage-garbage"`},
+		"annotations": {"title=INVALID%2C new finding%3A store", "run 1: garbage"},
+		"junit.xml":   {`name="store: replicas differ, new finding: phantom value"`},
 		"suite.json":  {`"new_symptoms": [`, `"symptom": "phantom value"`, `"run": "run 1"`},
 	} {
 		if format != "suite.json" && format != "junit.xml" {
-			wants = append(wants, "new symptom: malformed response")
+			wants = append(wants, "new finding: malformed response")
 		}
 		for _, want := range wants {
 			if !strings.Contains(unwrapped(all[format]), unwrapped(want)) {
@@ -123,7 +123,7 @@ func TestWhichSymptomsAreNew(t *testing.T) {
 		{"it is listed as a new failure", []string{cause, both + " garbage"}, false},
 	} {
 		text := written(t, nightsOf(t, nil, c.nights...).WriteText)
-		if got := strings.Contains(text, "new symptom"); got != c.want {
+		if got := strings.Contains(text, "new finding"); got != c.want {
 			t.Errorf("%s: new is %v in\n%s", c.why, got, text)
 		}
 	}

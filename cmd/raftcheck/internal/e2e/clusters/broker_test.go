@@ -52,7 +52,7 @@ func TestEachAnomalyOfALogIsFoundAndReplayedFromItsHistory(t *testing.T) {
 			c := withBroker(t)
 			code, out, _ := c.runUntilDecided(t,
 				testBroker("--nodes 1 --faults none --recovery-limit 2s --system-option bug="+bug, "2s")...)
-			requireOutput(t, out, "Class: "+class)
+			requireOutput(t, out, "Finding: "+class)
 			addFile(t, filepath.Join(c.dir, "saved", "history.jsonl"),
 				readFile(t, c.dir, "store/latest/history.jsonl"))
 			replayCode, _, _ := c.run(t, "replay", "saved/history.jsonl", "--trust")
