@@ -148,12 +148,11 @@ func (c *comparison) compareData(i int) (current, want string) {
 	// largest directory, preferably one that is not shared.
 	var inside, outside footprint.Directory
 	for _, d := range n.Written {
-		switch {
-		case d.Path == path.Clean(n.dataDir):
+		isMoreLikely := outside.Files == 0 || outside.Shared && !d.Shared ||
+			outside.Shared == d.Shared && d.Bytes > outside.Bytes
+		if d.Path == path.Clean(n.dataDir) {
 			inside = d
-		case nonDataDir.MatchString(d.Path):
-		case outside.Files == 0, outside.Shared && !d.Shared,
-			outside.Shared == d.Shared && d.Bytes > outside.Bytes:
+		} else if isMoreLikely && !nonDataDir.MatchString(d.Path) {
 			outside = d
 		}
 	}
@@ -215,8 +214,11 @@ func (c *comparison) comparePort(i int, boot bootResult) (current, want string) 
 	if nonPeerPorts := slices.DeleteFunc(n.ports(), c.peersUse); len(nonPeerPorts) > 0 {
 		ports = nonPeerPorts
 	}
+	isFurtherAlong := func(m node) bool {
+		return slices.Contains(m.ports(), port) && len(m.ports()) > len(n.ports())
+	}
 	switch {
-	case boot == nodesExited && slices.Contains(n.ports(), port):
+	case boot == nodesExited && slices.Contains(n.ports(), port): // the port is not the problem
 	case slices.Contains(ports, port):
 		c.addRemark("The port is open. If the nodes did not respond as expected, correct the requests.")
 		if len(n.ports()) > 1 {
@@ -225,17 +227,14 @@ func (c *comparison) comparePort(i int, boot bootResult) (current, want string) 
 		}
 	case slices.Contains(n.ports(), port):
 		c.addRemark("The nodes use port %d to talk to each other. If clients use a different "+
-			"port, try %s.", port,
-			joinPorts(ports))
+			"port, try %s.", port, joinPorts(ports))
 	case slices.ContainsFunc(n.Listens, func(l netip.AddrPort) bool { return l.Port() == port }):
 		c.addRemark("Port %d is open only on the loopback address; make the store listen on 0.0.0.0.",
 			port)
-	case len(ports) == 0:
+	case len(ports) == 0: // there is no port to suggest
 	case boot == nodesExited: // the open ports may be those of a supervisor
 		c.addRemark("Port %d is not open. Find out why nodes exited before you change it.", port)
-	case len(c.filePorts()) == 1 && slices.ContainsFunc(c.nodes, func(m node) bool {
-		return slices.Contains(m.ports(), port) && len(m.ports()) > len(n.ports())
-	}):
+	case len(c.filePorts()) == 1 && slices.ContainsFunc(c.nodes, isFurtherAlong):
 		c.addRemark("%s has not opened port %d, unlike other nodes; see its log.", n.ID, port)
 	case slices.Contains(n.exposedPorts, int(port)):
 		c.addRemark("Nothing listens on port %d, although the Compose file names it. Unless clients use "+
