@@ -157,7 +157,8 @@ func (s *Search) Next() (*campaign.Job, error) {
 		q.EndsEarlyFor = s.endOnFailures(func(name string) bool { return name == f.target.Name })
 		return s.job(q, func(res run.Result) { s.recordReplay(f, res) }), err
 	}
-	if !s.hasTime() || s.failedBoots >= maxFailedBoots || s.FailFast && len(s.Failures) > 0 {
+	failedFast := s.FailFast && len(s.Failures) > 0
+	if failedFast || !s.hasTime() || s.failedBoots >= maxFailedBoots {
 		return nil, nil
 	}
 	q, scenarios, err := s.generateRequest()
@@ -194,8 +195,8 @@ func (s *Search) job(q run.Request, record func(run.Result)) *campaign.Job {
 // showsUnseenFailure reports whether the search would lose a failure if it discarded the run.
 func (s *Search) showsUnseenFailure(res run.Result) bool {
 	return slices.ContainsFunc(failure.Causes(res.Evidence().Problems), func(p report.Problem) bool {
-		return p.Outcome == report.RunInvalid && p.Known == "" &&
-			!slices.Contains(s.seenFailures, p.Failure())
+		isViolation := p.Outcome == report.RunInvalid && p.Known == ""
+		return isViolation && !slices.Contains(s.seenFailures, p.Failure())
 	})
 }
 
@@ -277,7 +278,8 @@ func (s *Search) nthRandomRun(n int, short bool) (in run.Input) {
 func (s *Search) request(in run.Input) (run.Request, error) {
 	cfg := &in.Config
 	// A boot that hangs must not take the time of many runs.
-	if (s.slowestBoot > 0 || s.hasUnprovenSize(*cfg)) && !s.Space.isFixed("boot-limit") {
+	shortensBoot := s.slowestBoot > 0 || s.hasUnprovenSize(*cfg)
+	if shortensBoot && !s.Space.isFixed("boot-limit") {
 		usual := (bootSlack * s.slowestBoot).Round(time.Minute)
 		cfg.BootLimit = min(cfg.BootLimit, max(shortBootLimit, usual))
 	}
@@ -296,16 +298,16 @@ func (s *Search) hasUnprovenSize(cfg config.Config) bool {
 // learnFromStart records whether the cluster of a run has started. If a random setting may have
 // kept it from starting, learnFromStart describes that setting.
 func (s *Search) learnFromStart(cfg config.Config, res run.Result) (refused string) {
-	boot, failed := res.Boot, res.Boot != nil
-	switch {
+	switch failed := res.Boot != nil; {
 	case !failed && res.Failure == nil:
-		s.failedBoots, s.slowestBoot = 0, max(s.slowestBoot, res.BootTime())
+		s.failedBoots = 0
+		s.slowestBoot = max(s.slowestBoot, res.BootTime())
 		s.Space.sizes[cfg.Nodes].started = true
 		s.Space.Options.recordStart(cfg.SystemOptions)
 	case failed && s.hasUnprovenSize(cfg):
 		s.Space.sizes[cfg.Nodes].failedStarts++
 		return "--nodes " + strconv.Itoa(cfg.Nodes)
-	case failed && boot.Ended && s.Space.Options.blameForFailedStart(cfg.SystemOptions):
+	case failed && res.Boot.Ended && s.Space.Options.blameForFailedStart(cfg.SystemOptions):
 		return "the options " + settings.Options(cfg.SystemOptions)
 	case failed:
 		s.failedBoots++
@@ -336,29 +338,37 @@ func (s *Search) recordRun(f FoundFailure, r Run) {
 	r.Keep = s.IsExample(&r.Row, r.Evidence)
 	s.countFaults(res.Report)
 	if cause, ok := s.causeOf(&r.Row); ok {
-		f.Problem, f.FirstRun, f.target = cause, res, failure.TargetOf(r.Evidence, cause.Failure())
-		if r.FoundFailure = s.lookUpFailure(cause); r.FoundFailure == nil {
-			r.FoundFailure, r.New, r.Keep = &f, true, true
-			s.Failures = append(s.Failures, r.FoundFailure)
-			s.replayQueue = append(s.replayQueue,
-				slices.Repeat([]*FoundFailure{r.FoundFailure}, s.Replays)...)
-			if s.FailFast && s.Replays == 0 && s.stop != nil { // it may adopt a run before it begins
-				s.stop()
-			}
-		} else if s.Replays > 0 && !res.Cut && failure.ComparePurity(f.Name(), res.Evidence().Problems,
-			r.FoundFailure.FirstRun.Evidence().Problems) < 0 {
-			s.replaceFailure(r.FoundFailure, &f)
-			r.FoundFailure, r.Keep = &f, true
-		}
+		f.Problem, f.FirstRun = cause, res
+		f.target = failure.TargetOf(r.Evidence, cause.Failure())
+		s.recordFailure(&f, &r)
 	}
 	s.Ended(r)
 }
 
-// replaceFailure makes the search measure the plan of f in place of the plan of old.
-func (s *Search) replaceFailure(old, f *FoundFailure) {
-	s.Failures[slices.Index(s.Failures, old)] = f
-	s.replayQueue = slices.DeleteFunc(s.replayQueue, func(o *FoundFailure) bool { return o == old })
+// recordFailure adds the failure f that r has shown, and queues its replays. If the failure was
+// found before, f replaces it only if r is a purer run to replay.
+func (s *Search) recordFailure(f *FoundFailure, r *Run) {
+	switch old := s.lookUpFailure(f.Problem); {
+	case old == nil:
+		r.New = true
+		s.Failures = append(s.Failures, f)
+		if s.FailFast && s.Replays == 0 && s.stop != nil { // Adopt may be called before Run
+			s.stop()
+		}
+	case s.Replays > 0 && !r.Cut && f.isPurerThan(old):
+		s.Failures[slices.Index(s.Failures, old)] = f
+		s.replayQueue = slices.DeleteFunc(s.replayQueue, func(o *FoundFailure) bool { return o == old })
+	default:
+		r.FoundFailure = old
+		return
+	}
+	r.FoundFailure, r.Keep = f, true
 	s.replayQueue = append(s.replayQueue, slices.Repeat([]*FoundFailure{f}, s.Replays)...)
+}
+
+func (f *FoundFailure) isPurerThan(old *FoundFailure) bool {
+	return failure.ComparePurity(f.Name(), f.FirstRun.Evidence().Problems,
+		old.FirstRun.Evidence().Problems) < 0
 }
 
 // Adopt counts a run that was made for another purpose as a generated run, if it is the first to
