@@ -62,18 +62,19 @@ func Check(
 		}
 		c := opts.Campaign(t.Config.Nodes, time.Time{})
 		c.Progress = env.Stderr
-		runs := t.Trial(request)
-		runs.Known = opts.Known
-		r := runTest(ctx, env.Stdout, &c, t, runs)
+		series := t.Trial(request)
+		series.Known = opts.Known
+		r := runTest(ctx, env.Stdout, &c, t, series)
 		if ctx.Err() != nil {
 			return exit.With(exit.Interrupted, errors.New("interrupted"))
 		}
 		outcome, text := r.conclusion()
 		if r.invalidRun != nil {
-			outcome, dirs = report.RunInvalid, append(dirs, r.invalidRun.Dir)
+			outcome = report.RunInvalid
+			dirs = append(dirs, r.invalidRun.Dir)
 		}
 		outcomes[outcome]++
-		text = strings.Join(append([]string{text}, runs.OtherFailures()...), "\n         ")
+		text = strings.Join(append([]string{text}, series.OtherFailures()...), "\n         ")
 		lines = append(lines, fmt.Sprintf("%-8s %s: %s", outcome, shell.Quote(t.Path), text))
 		err = cmp.Or(err, r.err)
 		if campaign.IsFatal(r.err) {
@@ -100,7 +101,8 @@ func prepareAll(env run.Env, paths []string, opts campaign.Options) (tests []*Te
 		if err == nil {
 			err = t.Prepare(env.Catalog, opts)
 		}
-		tests, errs = append(tests, t), append(errs, err)
+		tests = append(tests, t)
+		errs = append(errs, err)
 	}
 	if err = errors.Join(errs...); err != nil && exit.HintOf(err) == "" {
 		err = exit.WithHint(err, "docs/reference/REGRESSIONS.md describes a regression file")
@@ -122,7 +124,8 @@ type result struct {
 func runTest(
 	ctx context.Context, out io.Writer, c *campaign.Campaign, t *Test, runs *trial.Trial,
 ) *result {
-	r, runsEnded := &result{Test: t, proof: &runs.Proof}, 0
+	r := &result{Test: t, proof: &runs.Proof}
+	runsEnded := 0
 	runs.Ended = func(res trial.Run) {
 		runsEnded++
 		res.Print(out, fmt.Sprintf("%5d", runsEnded))

@@ -126,14 +126,16 @@ func (t *Test) readOwnKey(s config.Setting) (err error) {
 	case "runs":
 		err = readCount(s, &t.Runs)
 	case "repeat":
-		t.repeatSetting, err = s, readCount(s, &t.Repeat)
+		t.repeatSetting = s
+		err = readCount(s, &t.Repeat)
 	case "repeat_every":
 		t.repeatSetting = s
 		if err = s.Decode(&t.Period); err == nil && (t.Period <= 0 || t.Period > maxTime) {
 			err = s.Errorf("%v: want a positive duration of at most %v", t.Period, maxTime)
 		}
 	case "focused":
-		t.repeatSetting, err = s, s.Decode(&t.Focused)
+		t.repeatSetting = s
+		err = s.Decode(&t.Focused)
 	case "steps", "story":
 		if len(s.List()) == 0 {
 			err = s.Errorf("the list is empty; write faults: none for runs without faults")
@@ -182,7 +184,8 @@ func (t *Test) resolvePaths() {
 	}
 	for _, path := range paths {
 		beside := filepath.Join(dir, *path)
-		if *path != "" && !filepath.IsAbs(*path) && (exists(beside) || !exists(*path)) {
+		isRelative := *path != "" && !filepath.IsAbs(*path)
+		if isRelative && (exists(beside) || !exists(*path)) {
 			*path = beside
 		}
 	}
@@ -279,11 +282,11 @@ func (t *Test) Trial(request run.Requester) *trial.Trial {
 
 // readSteps reads the steps for a run, and gives them enough time unless the file has a limit.
 func (t *Test) readSteps(spec run.Spec) (err error) {
-	if !t.hasSetting("time-limit") {
+	isStory := t.stepsSetting.Key == "story"
+	if isStory || !t.hasSetting("time-limit") {
 		spec.Config.TimeLimit = maxTime
 	}
-	if t.stepsSetting.Key == "story" {
-		spec.Config.TimeLimit = maxTime
+	if isStory {
 		t.Story, err = spec.ReadStory(t.stepsSetting)
 		t.Config, t.Steps = t.Story.Settings(t.Config), t.Story.Plan().Steps
 		return err

@@ -41,8 +41,8 @@ func (t *Test) PrepareSaved(c catalog.Catalog, tonight run.Spec) (err error) {
 	if cfg.CrashStates, err = t.allowedCrashStates(tonight.Config.CrashStates); err != nil {
 		return err
 	}
-	// Release c25ebf3 did not record which promise was broken. Any weaker promise might therefore hide
-	// the failure of such a plan, and make it look fixed.
+	// An earlier release did not record which promise was broken. Any weaker promise might therefore
+	// hide the failure of such a plan, and make it look fixed.
 	if len(t.Target.Checkers) == 0 && mayPromiseLess(cfg, saved) {
 		return errors.New("the suite has changed reads, consistency or waive since the plan was saved")
 	}
@@ -66,9 +66,10 @@ func allowedOptions(saved map[string]string, tonight run.Spec) (map[string]strin
 	effective := catalog.EffectiveOptions(tonight.Config, tonight.System)
 	offered, all := explore.OptionsOf(tonight, given), map[string]string{}
 	for _, name := range slices.Sorted(maps.Keys(saved)) {
-		switch value, has := effective[name]; {
-		case catalog.IsSecret(tonight.System, name):
-		case has && value == saved[name] || offered.Offers(name, saved[name]):
+		value, has := effective[name]
+		switch isUnchanged := has && value == saved[name]; {
+		case catalog.IsSecret(tonight.System, name): // tonight's value is added below
+		case isUnchanged || offered.Offers(name, saved[name]):
 			all[name] = saved[name]
 		default:
 			return nil, fmt.Errorf("it needs the option %s=%s, which the suite or the system no longer "+

@@ -100,7 +100,8 @@ func (t *Test) Write(comments ...string) (restored string, err error) {
 		if t.Story != nil {
 			text += "story:\n" + t.Story.Text()
 		}
-		if _, err := io.WriteString(w, text); err != nil || len(t.Steps) == 0 || t.Story != nil {
+		writesSteps := len(t.Steps) > 0 && t.Story == nil
+		if _, err := io.WriteString(w, text); err != nil || !writesSteps {
 			return err
 		}
 		return nemesis.Schedule{Steps: t.Steps}.WritePlan(w)
@@ -183,13 +184,13 @@ func restoreSystem(cfg config.Config, dir string) (string, error) {
 			return "", exit.Usagef("pass the system file with --system FILE",
 				"%s already exists, and differs from the file that the run saved", path)
 		}
-		err := os.MkdirAll(filepath.Dir(path), 0o755)
-		if err == nil {
-			err = output.Write(path, func(w io.Writer) error {
-				_, err := io.WriteString(w, text)
-				return err
-			})
+		if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
+			return "", err
 		}
+		err := output.Write(path, func(w io.Writer) error {
+			_, err := io.WriteString(w, text)
+			return err
+		})
 		if err != nil {
 			return "", err
 		}
