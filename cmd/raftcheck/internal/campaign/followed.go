@@ -39,7 +39,7 @@ func (o Options) Follow(h *history.History, v check.Verdict, dir fs.FS) (Followe
 	return f, err
 }
 
-// findFailure returns a problem of the one failure that has a name, or of the headline for "".
+// findFailure returns a problem of the failure that name selects, or of the headline for "".
 func findFailure(r failure.Run, name string) (found failure.Problem, _ error) {
 	var all, matching []string
 	target := failure.Named(r.Resolve(name))
@@ -50,7 +50,8 @@ func findFailure(r failure.Run, name string) (found failure.Problem, _ error) {
 		case name == "" || p.Failure() == target.Name:
 			return p, nil
 		case target.ShowsIn(failure.Run{Outcome: p.Outcome, Problems: []failure.Problem{p}}):
-			found, matching = p, collect.AppendUnique(matching, p.Failure())
+			found = p
+			matching = collect.AppendUnique(matching, p.Failure())
 		}
 		all = collect.AppendUnique(all, failure.Flag(p.Failure()))
 	}

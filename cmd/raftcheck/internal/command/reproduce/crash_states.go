@@ -36,9 +36,10 @@ func crashStatesRow(results []check.Result) check.Result {
 func (r *replay) savedStates(saved *store.Run) (all []crashstate.Saved, err error) {
 	found := crashStatesRow(r.Evidence.Results).Findings
 	for _, f := range crashresult.Read(r.History).Failures {
-		if f.Files == "" || !slices.ContainsFunc(found, func(o check.Finding) bool {
+		showsTarget := func(o check.Finding) bool {
 			return o.Node == f.Node && o.Time == f.Time && r.Evidence.SignOf(o, r.Target.Name)
-		}) {
+		}
+		if f.Files == "" || !slices.ContainsFunc(found, showsTarget) {
 			continue
 		}
 		files, filesErr := readArchive(saved, f.Files)
@@ -90,7 +91,8 @@ func (r *replay) runSavedStates(ctx context.Context, saved *store.Run) (shown bo
 		return false, err
 	}
 	q.SavedCrashStates = states
-	out, res := r.env.Stdout, run.Do(ctx, q)
+	out := r.env.Stdout
+	res := run.Do(ctx, q)
 	row := crashStatesRow(res.Evidence().Results)
 	fmt.Fprintf(out, "restarted from %s of the saved run: ",
 		phrase.Count(len(states), "crash state"))

@@ -34,7 +34,8 @@ func (s *planShrinker) finish(ctx context.Context, winner *entrant, reduced focu
 		unreduced = chosen
 	} else if chosen.Runs > 0 && chosen.Share() < winner.cautiousRate()/2 {
 		fmt.Fprintln(s.env.Stdout, "the smallest plan fails rarely; measuring a larger plan")
-		if unreduced = s.measure(ctx, unreduced); unreduced.Share() > chosen.Share() {
+		unreduced = s.measure(ctx, unreduced)
+		if unreduced.Share() > chosen.Share() {
 			chosen = unreduced
 		}
 	}
@@ -58,9 +59,9 @@ func (s *planShrinker) writeFiles(chosen measurement) error {
 	}
 	if chosen.Story != nil {
 		fmt.Fprintf(s.env.Stdout, "\nthe story:\n%s", chosen.Story.Text())
-	}
-	if chosen.Story != nil && s.lastFailure != "" {
-		fmt.Fprintf(s.env.Stdout, "a bug report: %s\n", filepath.Join(s.lastFailure, "report.md"))
+		if s.lastFailure != "" {
+			fmt.Fprintf(s.env.Stdout, "a bug report: %s\n", filepath.Join(s.lastFailure, "report.md"))
+		}
 	}
 	if s.opts.KeepAs != "" {
 		if err := s.writeRegression(chosen); err != nil {
@@ -152,7 +153,8 @@ func (s *planShrinker) addRuns(
 			observed, _ := m.sample.Target.Observe(evidence)
 			s.reuse.Add(evidence, observed)
 			after := m.sample.Rate()
-			m.Failed, m.Runs = m.Failed+after.Failed-before.Failed, m.Runs+after.Runs-before.Runs
+			m.Failed += after.Failed - before.Failed
+			m.Runs += after.Runs - before.Runs
 			if len(m.sample.Target.Others) > others { // the search did not count such runs as passes
 				m.Rate = after
 			}
@@ -169,14 +171,15 @@ func (s *planShrinker) addRuns(
 
 // describe says what is left of the plan.
 func (s *planShrinker) describe(c focus.Candidate) string {
+	runs := phrase.Count(s.runs, "run")
 	text := fmt.Sprintf("%d of %d faults are left after %s", len(c.Steps),
-		len(s.replay.Schedule.Steps), phrase.Count(s.runs, "run"))
-	switch n := c.Loop().Repeat; {
+		len(s.replay.Schedule.Steps), runs)
+	switch {
 	case c.Story != nil:
-		return fmt.Sprintf("%v are left after %s", c.Story, phrase.Count(s.runs, "run"))
+		return fmt.Sprintf("%v are left after %s", c.Story, runs)
 	case len(c.Steps) == 0:
-		return "the failure occurs without faults; shrinking took " + phrase.Count(s.runs, "run")
-	case n > 1:
+		return "the failure occurs without faults; shrinking took " + runs
+	case c.Loop().Repeat > 1:
 		return text + ": " + report.Printable(c.String())
 	}
 	return text

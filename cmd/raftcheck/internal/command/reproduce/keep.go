@@ -157,7 +157,8 @@ func (s *planShrinker) measureAndShrink(
 	// The reserve must suffice for a run even if the last run of the tournament ends late.
 	limit := s.replay.Config.TimeLimit
 	s.reserve = max(s.reserve, 2*limit+campaign.AfterFaults)
-	if original.Story == nil && len(original.Steps) > 0 && s.campaign.Fits(limit+s.reserve) {
+	canShrink := original.Story == nil && len(original.Steps) > 0
+	if canShrink && s.campaign.Fits(limit+s.reserve) {
 		t := s.newTournament()
 		t.maxFruitlessRuns = maxFruitlessRuns
 		for _, plan := range plansOf(budgetCtx, s.env, otherRuns, s.opts.Options) {

@@ -106,8 +106,8 @@ func (r *replay) fallbackRatePath(saved *store.Run) string {
 
 // saveRate saves what this replay has measured, for a later replay of another build.
 func (r *replay) saveRate(saved *store.Run) error {
-	if !saved.Packed() && !r.OnlyHistory && !runsdir.IsEdited(saved.Dir(), ratesFile) &&
-		SaveRates(saved.Dir(), r.Target.Name, r.measured) == nil {
+	isWritable := !saved.Packed() && !r.OnlyHistory && !runsdir.IsEdited(saved.Dir(), ratesFile)
+	if isWritable && SaveRates(saved.Dir(), r.Target.Name, r.measured) == nil {
 		return nil
 	}
 	path, rates := r.fallbackRatePath(saved), savedRates{}
@@ -129,12 +129,12 @@ func (r *replay) readSeries(saved *store.Run) ([]Measured, error) {
 	err = errors.Join(err, output.ReadState(r.fallbackRatePath(saved), &inStore))
 	name := r.Target.Name
 	// Earlier releases copied rates from the run to the runs directory, so only one of them counts.
-	released := []Measured{inRun.Failures[name], inStore.Failures[name],
+	legacy := []Measured{inRun.Failures[name], inStore.Failures[name],
 		inRun.Failures[r.FormerName()], inStore.Failures[r.FormerName()]}
 	if r.IsOnlyFailure() {
-		released = append(released, inRun.Measured, inStore.Measured)
+		legacy = append(legacy, inRun.Measured, inStore.Measured)
 	}
-	longest := slices.MaxFunc(released,
+	longest := slices.MaxFunc(legacy,
 		func(a, b Measured) int { return a.counts().Runs - b.counts().Runs })
 	all := slices.Concat([]Measured{longest}, inRun.Series[name], inStore.Series[name])
 	return slices.DeleteFunc(all, func(m Measured) bool {
@@ -175,8 +175,9 @@ func baselineOf(series []Measured) Measured {
 
 // hasFailedBefore reports whether builds have shown the failure in the saved run or in a replay.
 func (r *replay) hasFailedBefore(builds []history.Build) bool {
-	return r.Failed() && sameBuilds(builds, r.History.Header.Builds) || slices.ContainsFunc(r.series,
-		func(m Measured) bool { return m.Invalid > 0 && sameBuilds(m.Builds, builds) })
+	failedInSavedRun := r.Failed() && sameBuilds(builds, r.History.Header.Builds)
+	failedInReplay := func(m Measured) bool { return m.Invalid > 0 && sameBuilds(m.Builds, builds) }
+	return failedInSavedRun || slices.ContainsFunc(r.series, failedInReplay)
 }
 
 // sameBuilds reports whether two runs are known to have tested the same programs.

@@ -62,7 +62,7 @@ func Replay(ctx context.Context, env run.Env, ref string, opts ReplayOptions) er
 		// A story names its nodes by their roles.
 		r.Schedule, r.Story = r.Schedule.Exactly(r.History), nil
 	}
-	r.runAll = opts.NoEarlyStop
+	r.noEarlyStop = opts.NoEarlyStop
 	if r.Config.Control != "" {
 		// There is no fix to prove and no plan to search for. The plan is not cut, since a shorter run
 		// may end before the misbehaviour is injected.
@@ -92,16 +92,17 @@ func Replay(ctx context.Context, env run.Env, ref string, opts ReplayOptions) er
 	}
 	runs, err := r.run(ctx, opts.Runs)
 	measured := runs.sample.Rate()
-	if measured.Runs > 0 && (!r.OtherBuild || len(r.measured.Builds) > 0) {
+	isBuildKnown := !r.OtherBuild || len(r.measured.Builds) > 0
+	if measured.Runs > 0 && isBuildKnown {
 		if err := r.saveRate(saved); err != nil {
 			terminal.PrintNotes(env.Stderr, []string{"the rate was not saved: " + err.Error()})
 		}
 	}
+	needsSearch := r.Failed() && !r.OtherBuild && measured.Runs > 0 && measured.Failed == 0
 	switch {
 	case stateFails && ctx.Err() == nil:
 		return exit.With(exit.Invalid, nil)
-	case r.OtherBuild || measured.Failed > 0 || measured.Runs == 0 || !r.Failed() ||
-		ctx.Err() != nil || !r.Rights().CreatesNodes:
+	case !needsSearch || ctx.Err() != nil || !r.Rights().CreatesNodes:
 		return err
 	case opts.SearchBudget == 0:
 		fmt.Fprintln(env.Stdout, "the failure did not come back; add --search-budget 5m to repeat the "+
@@ -119,7 +120,7 @@ type replay struct {
 	// replaced these names.
 	originalConfig config.Config
 	lastDir        string // directory of the run that ended last
-	runAll         bool
+	noEarlyStop    bool
 	// series has the earlier measurements that apply, baseline the one that a fix is proved against,
 	// and measured that of this replay.
 	series             []Measured
@@ -189,7 +190,8 @@ func (r *replay) useBaseline() {
 		until = r.baseline.Until
 	}
 	r.testsFix = r.OtherBuild && (r.baseline.Invalid > 0 || !r.KnowsBuilds())
-	r.measured.Until, r.measured.OtherBuild = r.Cut(until), r.OtherBuild
+	r.measured.Until = r.Cut(until)
+	r.measured.OtherBuild = r.OtherBuild
 }
 
 // record updates r.measured after a run. Only a run identifies a build that raftcheck compiles.
@@ -259,7 +261,7 @@ func (r *replay) run(ctx context.Context, n int) (*replayResults, error) {
 			number = strconv.Itoa(t.Rate.Runs)
 		}
 		res.Print(out, fmt.Sprintf("%3s of %d", number, n))
-		if stopReason == "" && !r.runAll {
+		if stopReason == "" && !r.noEarlyStop {
 			if stopReason = r.reasonToStop(t.Rate); stopReason != "" {
 				t.Stop()
 			}
@@ -325,7 +327,9 @@ func (r *replay) printRate(out io.Writer, results *replayResults) {
 	if rate.Runs == 0 || r.Config.Control != "" {
 		return
 	}
-	if low, high := rate.Interval(); !r.OtherBuild || (r.runAll || !r.testsFix) && rate.Failed > 0 {
+	stopsAtFailure := r.testsFix && !r.noEarlyStop
+	if !r.OtherBuild || rate.Failed > 0 && !stopsAtFailure {
+		low, high := rate.Interval()
 		fmt.Fprintf(out, "rate %.0f %%; with 95 %% confidence between %.1f and %.1f %%\n",
 			100*rate.Share(), 100*low, 100*high)
 	}
@@ -336,12 +340,12 @@ func (r *replay) printRate(out io.Writer, results *replayResults) {
 	case rate.Failed > 0 && (!r.OtherBuild || r.KnowsBuilds()):
 		fmt.Fprintf(out, "proving a fix needs %d runs without a failure\n",
 			baselineOf(append(r.series, r.measured)).counts().PassesNeeded())
-	case rate.Failed > 0:
+	case rate.Failed > 0: // "not fixed" says it all
 	case r.hasFailed:
 		fmt.Fprintln(out, "not fixed: this build has shown the failure before")
 	case needed == 0 && r.Failed() && !r.KnowsBuilds():
 		fmt.Fprintln(out, "cannot tell whether it is fixed: the failure rate on this cluster is unknown")
-	case !r.OtherBuild:
+	case !r.OtherBuild: // there is no fix to judge
 	case needed == 0:
 		fmt.Fprintln(out, "cannot tell whether it is fixed: the failure rate is not known; first replay "+
 			"the run\non any build that has the bug")

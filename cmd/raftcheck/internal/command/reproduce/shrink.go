@@ -43,10 +43,12 @@ type ShrinkOptions struct {
 func Shrink(
 	ctx context.Context, env run.Env, checked *run.CheckedRun, ref string, opts ShrinkOptions,
 ) (err error) {
-	if notice := checked.History.Header.Planted; notice != "" && (opts.Faults || opts.KeepAs != "") {
+	shrinksPlan := opts.Faults || opts.KeepAs != ""
+	notice := checked.History.Header.Planted
+	if notice != "" && shrinksPlan {
 		return campaign.RefuseControl(ref, notice)
 	}
-	campaign.PrintNotice(env.Stdout, checked.History.Header.Planted)
+	campaign.PrintNotice(env.Stdout, notice)
 	terminal.PrintNotes(env.Stderr, checked.Notes)
 	if checked.Verdict.Validity != check.Invalid {
 		return campaign.NotInvalid(checked.Run)
@@ -62,10 +64,10 @@ func Shrink(
 		return err
 	}
 	followed.PrintTarget(env.Stdout)
-	// The saved verdict may name the failure otherwise than this check, so do not look it up again.
-	checked, opts.Failure = onlyFollowed(checked, followed), ""
+	checked = onlyFollowed(checked, followed)
+	opts.Failure = "" // the saved verdict may have another name for it, so do not look it up again
 	var r *replay
-	if opts.Faults || opts.KeepAs != "" {
+	if shrinksPlan {
 		budgetCtx, cancel := campaign.WithBudget(ctx, opts.Began.Add(opts.Budget))
 		defer cancel()
 		r, err = openReplay(budgetCtx, env, checked.Run, ref, opts.Options)
@@ -99,9 +101,8 @@ func Shrink(
 
 // noTimeForRun returns the error for a budget in which no run ended. It carries the exit code.
 func noTimeForRun(budget time.Duration) error {
-	return exit.With(exit.Unknown, exit.WithHint(
-		fmt.Errorf("the budget of %v ran out before the first run "+
-			"finished", budget), "use a larger --budget"))
+	err := fmt.Errorf("the budget of %v ran out before the first run finished", budget)
+	return exit.With(exit.Unknown, exit.WithHint(err, "use a larger --budget"))
 }
 
 // The default names of the files with the shrunk history and the shrunk plan.

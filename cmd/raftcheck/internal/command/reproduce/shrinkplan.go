@@ -158,7 +158,8 @@ func (s *planShrinker) stillFails(ctx context.Context, c focus.Candidate, needed
 			if s.reproduced(r.Result) {
 				failures++
 			}
-			if failures >= needed || failures+s.tries-runsEnded < needed {
+			runsLeft := s.tries - runsEnded
+			if failures >= needed || failures+runsLeft < needed {
 				stop(errDecided)
 			}
 		}
@@ -203,7 +204,7 @@ func (s *planShrinker) endRun(c *focus.Candidate, r explore.Run, onEnd func(expl
 // recordError sets s.err if a campaign was interrupted, or has returned the error err.
 func (s *planShrinker) recordError(ctx context.Context, err error) {
 	switch {
-	case errors.Is(context.Cause(ctx), errDecided):
+	case errors.Is(context.Cause(ctx), errDecided): // stopped on purpose
 	case ctx.Err() != nil:
 		s.err = exit.With(exit.Interrupted, nil)
 	case err != nil:
@@ -220,7 +221,7 @@ func (s *planShrinker) recordRun(c *focus.Candidate, res run.Result, count func(
 	switch {
 	case !res.Interrupted && (!res.Cut || s.reproduced(res)):
 		count()
-	case len(others) > 0:
+	case len(others) > 0: // not counted, but kept for its other failure
 	case res.Cut:
 		fmt.Fprintf(s.env.Stdout, "the budget ran out while a run was %s\n", res.CutWhile)
 		return false
@@ -230,7 +231,8 @@ func (s *planShrinker) recordRun(c *focus.Candidate, res run.Result, count func(
 	word, where := "passes", ""
 	switch {
 	case s.reproduced(res):
-		word, where, s.lastFailure = "fails", res.Dir, res.Dir
+		word, where = "fails", res.Dir
+		s.lastFailure = res.Dir
 	case len(others) > 0:
 		word, where = "other", res.Dir+"  "+report.Printable(failure.DisplayName(&others[0]))
 		s.lastOther = res.Dir

@@ -32,7 +32,7 @@ func (s *planShrinker) shrinkStory(ctx context.Context) (m measurement, ok bool)
 	if s.replay.Story == nil {
 		return m, false
 	}
-	// A run that proves a difference has to see it last.
+	// Leave time for an ordinary run, which must see a difference persist to prove it.
 	proving := min(2*timing.StallLimit(s.replay.History.Header.RecoveryLimit), s.budget/2)
 	trials := s.replay.Campaign(s.campaign.Until.Add(-proving))
 	// Each trial that fails makes the other trials obsolete, so more of them would only be slower.
@@ -98,7 +98,7 @@ func (s *storySearch) nextJob() (*campaign.Job, error) {
 // recordTrial tells the shrinker whether a trial has shown the failure, or probably would have if
 // it had waited for longer.
 func (s *storySearch) recordTrial(trial *story.Trial, res run.Result) {
-	failed, before := s.reproduced(res), s.shrinker.Best().String()
+	failed := s.reproduced(res)
 	var outcome api.ScriptOutcome
 	h, err := history.ReadFile(filepath.Join(res.Dir, store.HistoryFile))
 	if res.Dir != "" && err == nil {
@@ -108,6 +108,7 @@ func (s *storySearch) recordTrial(trial *story.Trial, res run.Result) {
 	if failed {
 		s.lastTook = res.Took
 	}
+	before := s.shrinker.Best().String()
 	s.shrinker.Record(trial, failed, outcome)
 	if after := s.shrinker.Best().String(); after != before {
 		fmt.Fprintf(s.env.Stdout, "%3d  fails with %s\n", s.runs+1, after)
