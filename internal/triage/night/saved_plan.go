@@ -146,7 +146,8 @@ func (p *SavedPlan) isPlanOf(r *Run) bool {
 // it from p.Entry. Expired issues do not qualify.
 func (p *SavedPlan) knownAs(issues []KnownIssue) string {
 	for _, k := range issues {
-		if k.Ended.IsZero() && (k.Name == p.Known || !p.NameTaken && p.isEntryOf(k)) {
+		isFromEntry := !p.NameTaken && p.isEntryOf(k)
+		if k.Ended.IsZero() && (k.Name == p.Known || isFromEntry) {
 			return k.Name
 		}
 	}
@@ -201,7 +202,8 @@ func (s *Results) plansToCarry(tonight *Night) (open []SavedPlan) {
 			p.recordRelapse(progress)
 			p.recordFailure(s, f)
 		default:
-			p.Passed, p.Search = p.Passed+progress.Changed, progress.Search
+			p.Passed += progress.Changed
+			p.Search = progress.Search
 			p.addToRate(0, progress.Unchanged)
 		}
 		open = append(open, p)
@@ -236,7 +238,8 @@ func (p *SavedPlan) recordRelapse(tonight Progress) {
 // inputs of the system's search even if only the matrix showed the failure. Replays of the plan use
 // those inputs, so their passes would otherwise count towards a fix.
 func (p *SavedPlan) recordFailure(s *Results, f *Failure) {
-	p.Passed, p.Known, p.Last, p.LastBuild = 0, f.Known, s.Began, f.Build
+	p.Passed, p.Known = 0, f.Known
+	p.Last, p.LastBuild = s.Began, f.Build
 	p.Search = f.measureSearch(s)
 	p.Evidence, p.Example = cmp.Or(f.Link, p.Evidence), f.details.Example
 	p.Failure = f.Title // an earlier release may have saved the plan under another name
@@ -244,15 +247,14 @@ func (p *SavedPlan) recordFailure(s *Results, f *Failure) {
 	if f.State == New || f.First.IsZero() {
 		p.First = s.Began
 	}
-	p.NameTaken = slices.ContainsFunc(s.Known, func(k KnownIssue) bool {
-		return k.Ended.IsZero() && p.isEntryOf(k)
-	}) || slices.ContainsFunc(s.Plans, func(o SavedPlan) bool {
-		return o.System != p.System && o.entryName() == p.entryName()
-	})
+	byIssue := func(k KnownIssue) bool { return k.Ended.IsZero() && p.isEntryOf(k) }
+	byPlan := func(o SavedPlan) bool { return o.System != p.System && o.entryName() == p.entryName() }
+	p.NameTaken = slices.ContainsFunc(s.Known, byIssue) || slices.ContainsFunc(s.Plans, byPlan)
 	p.FailedOn = slices.Clone(p.FailedOn)
 	failedOn := newInputSet(p.FailedOn)
 	for _, r := range s.Runs {
-		if r.System != p.System || !r.IsFolded() && f.symptomIndex(r, r.problems()) < 0 {
+		mayHaveBug := r.System == p.System && (r.IsFolded() || f.symptomIndex(r, r.problems()) >= 0)
+		if !mayHaveBug {
 			continue
 		}
 		for _, in := range r.testedInputs() {

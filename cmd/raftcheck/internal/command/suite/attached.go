@@ -80,9 +80,11 @@ func (s *suite) addReplayers(last *report.Suite) {
 			Space:   explore.Space{System: r.spec.System, Faults: r.spec.Faults},
 			Request: explore.Requests(s.env)}}
 		for i := 0; s.opts.Resume && i < len(last.Runs); i++ {
-			if old := last.Runs[i]; old.System == r.System && old.PlanOf != "" &&
-				old.Outcome.HasVerdict() {
-				s.summary.Runs, x.rowCount = append(s.summary.Runs, old), s.opts.Shard.share(old.Number)
+			old := last.Runs[i]
+			isFinishedReplay := old.PlanOf != "" && old.Outcome.HasVerdict()
+			if old.System == r.System && isFinishedReplay {
+				s.summary.Runs = append(s.summary.Runs, old)
+				x.rowCount = s.opts.Shard.share(old.Number)
 			}
 		}
 		s.replayers = append(s.replayers, x)

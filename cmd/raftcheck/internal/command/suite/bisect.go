@@ -83,7 +83,7 @@ func (s *suite) bisectNewFailures(ctx context.Context, all []report.Failure, unt
 			s.summary.Commits = append(s.summary.Commits, report.Commit{System: f.System, Failure: f.Title,
 				Commit: strings.Join(commits, " or ")})
 			if err != nil {
-				s.summary.Notes = append(s.summary.Notes, err.Error())
+				s.addNote("%v", err)
 			}
 			continue
 		case err != nil:
@@ -96,7 +96,6 @@ func (s *suite) bisectNewFailures(ctx context.Context, all []report.Failure, unt
 				why += " --binary " + shell.Quote(b.Binary)
 			}
 		}
-		s.summary.Notes = append(s.summary.Notes,
-			fmt.Sprintf("the commit that introduced %s was not found: %s", displayName(f), why))
+		s.addNote("the commit that introduced %s was not found: %s", displayName(f), why)
 	}
 }

@@ -61,19 +61,13 @@ func (sf *suiteFile) runs(
 func (sf *suiteFile) assemble(
 	pick [3]int, seed uint64, overrides *pflag.FlagSet,
 ) (*suiteRun, error) {
-	r := &suiteRun{}
-	var names []string
-	var entries []entry
-	for axis, index := range pick {
-		e := sf.axes[axis][index]
-		names = append(names, e.name)
-		entries = append(entries, e)
-	}
-	r.System, r.Workload, r.FaultSet = names[0], names[1], names[2]
-	r.Group = strings.Join(names, " ")
-	r.Seed, r.entries = seed, entries
+	system, workload, faults := sf.axes[0][pick[0]], sf.axes[1][pick[1]], sf.axes[2][pick[2]]
+	r := &suiteRun{entries: []entry{system, workload, faults}}
+	r.System, r.Workload, r.FaultSet = system.name, workload.name, faults.name
+	r.Group = r.System + " " + r.Workload + " " + r.FaultSet
+	r.Seed = seed
 	r.Name = fmt.Sprintf("%s seed %d", r.Group, seed)
-	cfg, positions, err := sf.settingsOf(config.Default(), overrides, entries...)
+	cfg, positions, err := sf.settingsOf(config.Default(), overrides, r.entries...)
 	if err != nil {
 		return nil, err
 	}

@@ -74,14 +74,16 @@ func (f *fileTrial) recordRun(r trial.Run) {
 	s, row := f.night, r.Row
 	row.Inputs = s.withGroups(f.first, r.Inputs)
 	if !night.IsReplaced(row.Observed, row.Outcome) && len(f.unfilled) > 0 {
-		row.Name, row.Number, f.unfilled = f.unfilled[0].Name, f.unfilled[0].Number, f.unfilled[1:]
+		row.Name, row.Number = f.unfilled[0].Name, f.unfilled[0].Number
+		f.unfilled = f.unfilled[1:]
 		if row.Observed == failure.Inconclusive { // it failed in another way, and used up a row
 			f.Needed--
 		}
 		s.setRow(row)
 		return
 	}
-	row.Group, row.Number = row.Group+", replaced runs", s.opts.Shard.runNumber(f.Inconclusive)
+	row.Group += ", replaced runs"
+	row.Number = s.opts.Shard.runNumber(f.Inconclusive)
 	row.Name = fmt.Sprintf("%s run %d", row.Group, row.Number)
 	s.summary.Runs = append(s.summary.Runs, row)
 	fmt.Fprintf(s.env.Stderr, "an inconclusive run of %s does not count: %s\n",

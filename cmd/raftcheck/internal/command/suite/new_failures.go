@@ -18,11 +18,14 @@ import (
 	"github.com/raftcheck/raftcheck/internal/triage/night"
 )
 
+// failureKey identifies a failure of a system.
+type failureKey struct{ system, name string }
+
 // printNewFailures prints the failures of a run that are neither known issues nor printed already.
 func (s *suite) printNewFailures(row *report.SuiteRun) {
 	for _, p := range row.Causes() {
 		if s.isUnseen(row.System, p) {
-			s.printedFailures = append(s.printedFailures, [2]string{row.System, p.Failure()})
+			s.printedFailures = append(s.printedFailures, failureKey{row.System, p.Failure()})
 			fmt.Fprintf(s.env.Stderr, "found   %s  %s\n", report.Printable(night.ExampleOf(&p).Name),
 				row.Dir)
 		}
@@ -32,7 +35,7 @@ func (s *suite) printNewFailures(row *report.SuiteRun) {
 // isUnseen reports whether a problem shows a failure that is neither known nor printed already.
 func (s *suite) isUnseen(system string, p report.Problem) bool {
 	return p.Outcome == report.RunInvalid && p.Known == "" &&
-		!slices.Contains(s.printedFailures, [2]string{system, p.Failure()})
+		!slices.Contains(s.printedFailures, failureKey{system, p.Failure()})
 }
 
 // displayName returns the name of a failure for people.
@@ -124,13 +127,16 @@ func (s *suite) savePlan(
 // groupOf returns the combination whose settings the run in dir had, or else fallback.
 func (s *suite) groupOf(dir, fallback string) string {
 	for i := range s.summary.Runs {
-		if r := &s.summary.Runs[i]; r.Dir == dir && r.PlanOf == "" {
+		r := &s.summary.Runs[i]
+		if r.Dir != dir {
+			continue
+		}
+		if r.PlanOf == "" {
 			return r.Group
-		} else if r.Dir == dir {
-			for _, p := range s.summary.Plans {
-				if p.System == r.System && p.Failure == r.PlanOf {
-					return p.Group
-				}
+		}
+		for _, p := range s.summary.Plans {
+			if p.System == r.System && p.Failure == r.PlanOf {
+				return p.Group
 			}
 		}
 	}
@@ -151,9 +157,8 @@ func (x *search) updateEntries() {
 // that name, it uses the name from the suite file.
 func (x *search) entryFor(f report.Failure) string {
 	s, name := x.night, x.Space.System.Name()
-	if slices.ContainsFunc(s.allRuns, func(r *suiteRun) bool {
-		return r.System != x.System && r.spec.System.Name() == name
-	}) {
+	nameClash := func(r *suiteRun) bool { return r.System != x.System && r.spec.System.Name() == name }
+	if slices.ContainsFunc(s.allRuns, nameClash) {
 		name = x.System
 	}
 	return knownissue.Entry(name, f.Title, s.began)

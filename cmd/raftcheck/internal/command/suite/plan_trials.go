@@ -29,8 +29,8 @@ type planTrial struct {
 	until time.Time
 }
 
-// longProofShare is the share of the budget in which the plans with a [night.IsLongProof] run. They
-// would otherwise take half of the search's time for weeks.
+// longProofShare is the share of the budget for plans with long proofs, see [night.IsLongProof].
+// They would otherwise take half of the search's time for weeks.
 const longProofShare = 0.1
 
 // planTrials returns a trial for each open failure whose plan can run tonight.
@@ -101,7 +101,8 @@ func (t *planTrial) recordRun(r trial.Run) {
 	r.Row.Variants = variantsOf(r.Evidence)
 	if r.Row.Observed == failure.Shown && t.plan.ReplaysFailed > 0 {
 		earlier := reproduce.NewMeasured(r.Evidence, t.Target, t.plan.Rate)
-		earlier.OtherBuild, r.Row.Measured = true, []string{t.Target.Name}
+		earlier.OtherBuild = true
+		r.Row.Measured = []string{t.Target.Name}
 		_ = reproduce.SaveRates(r.Dir, t.Target.Name, earlier, // a replay can measure it again
 			reproduce.NewMeasured(r.Evidence, t.Target, t.Rate))
 	}

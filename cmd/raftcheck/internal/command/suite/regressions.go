@@ -56,7 +56,8 @@ func (sf *suiteFile) regressionRuns(overrides *pflag.FlagSet) (all []*suiteRun, 
 	var errs []error
 	for _, path := range sf.regressions {
 		runs, err := sf.runsOfRegression(path, overrides)
-		all, errs = append(all, runs...), append(errs, err)
+		all = append(all, runs...)
+		errs = append(errs, err)
 	}
 	return all, errors.Join(errs...)
 }

@@ -42,9 +42,8 @@ type search struct {
 	noShrinking bool
 
 	began, lastSave time.Time
-	// refusedOptions are the options of the system with which nodes did not start, and which were
-	// reported.
-	refusedOptions []string
+	// refusedSettings has each [explore.Run.RefusedSettings] that was reported.
+	refusedSettings []string
 }
 
 // addSearchesOf adds a search for each system, if the file asks for searches.
@@ -105,14 +104,16 @@ func (s *suite) addSearch(system string, space explore.Space) (*search, error) {
 	x.Search = explore.Search{Space: space, System: system, OutDir: s.opts.Out, Known: s.known,
 		FailFast: s.opts.FailFast, Scenarios: explore.Scenarios{TimeShare: explore.ScenarioShare},
 		Request: explore.Requests(s.env), Ended: x.recordRun, Interrupted: x.discardRun}
-	s.searches, s.allRuns = append(s.searches, x), append(s.allRuns, x.placeholder)
+	s.searches = append(s.searches, x)
+	s.allRuns = append(s.allRuns, x.placeholder)
 	return x, x.Load()
 }
 
 // seed returns the seed of the search. Each shard, and each resumption, chooses other runs.
 func (x *search) seed() uint64 {
 	opts := x.night.opts
-	if first := opts.Shard.runNumber(x.rowCount + 1); opts.Shard.total > 0 || opts.Resume {
+	if opts.Shard.total > 0 || opts.Resume {
+		first := opts.Shard.runNumber(x.rowCount + 1)
 		return rand.NewPCG(opts.Seed, uint64(first)).Uint64()
 	}
 	return opts.Seed
@@ -147,7 +148,7 @@ func (x *search) prepare(ctx context.Context, until time.Time) bool {
 		err = x.Space.DropUnsupported(budgetCtx, s.env)
 	}
 	switch row := s.rowOf(x.placeholder.Name); {
-	case ctx.Err() != nil:
+	case ctx.Err() != nil: // the placeholder stays "not run"
 	case budgetCtx.Err() != nil:
 		row.Why = []string{s.whyCut(run.Result{CutWhile: "preparing the build"})}
 	case err != nil:
@@ -169,7 +170,8 @@ func (x *search) run(ctx context.Context, until time.Time) (err error) {
 		x.followUp(ctx, until)
 		return nil
 	}
-	x.began, x.lastSave, x.Space.Base.Seed = time.Now(), time.Now(), x.seed()
+	x.began, x.lastSave = time.Now(), time.Now()
+	x.Space.Base.Seed = x.seed()
 	x.Space.Budget = s.opts.Budget / time.Duration(len(s.searches))
 	x.Space.RememberStarted(s.summary.Started[x.System])
 	x.Campaign = campaign.Campaign{AtOnce: s.opts.SearchJobs, Until: until, MaxErrors: maxSearchErrors,
@@ -182,7 +184,10 @@ func (x *search) run(ctx context.Context, until time.Time) (err error) {
 		x.setup = s.searchSetup(x.Space)
 		err = x.Run(ctx)
 		x.setup = night.SearchSetup{}
-		more = !campaign.DiskFull(err) && x.followUp(ctx, until) && err == nil && !s.failedFast()
+		if campaign.DiskFull(err) {
+			break
+		}
+		more = x.followUp(ctx, until) && err == nil && !s.failedFast()
 	}
 	for _, text := range x.Effects.Missing() {
 		s.addNote("in the search of %s, %s", x.System, text)
@@ -210,8 +215,8 @@ const saveInterval = 30 * time.Second
 func (x *search) recordRun(r explore.Run) {
 	x.addPhases(r.Result)
 	stderr := x.night.env.Stderr
-	if r.RefusedSettings != "" && !slices.Contains(x.refusedOptions, r.RefusedSettings) {
-		x.refusedOptions = append(x.refusedOptions, r.RefusedSettings)
+	if r.RefusedSettings != "" && !slices.Contains(x.refusedSettings, r.RefusedSettings) {
+		x.refusedSettings = append(x.refusedSettings, r.RefusedSettings)
 		fmt.Fprintf(stderr, "not counted: a cluster did not start with %s\n", r.RefusedSettings)
 		x.night.addNote("a cluster of %s did not start with %s", x.System, r.RefusedSettings)
 	}
@@ -261,7 +266,8 @@ func (x *search) discardRun(res run.Result) {
 	if row := x.night.rowOf(x.placeholder.Name); res.Cut && len(x.Outcomes) == 0 && row.Why == nil {
 		row.Why, row.Dir = []string{x.night.whyCut(res)}, res.Dir
 		// A boot that has taken most of the run's time may hang, and then no budget helps.
-		if row.Booting = res.Report == nil && res.Dir != "" && res.BootTime() > res.Took/2; row.Booting {
+		row.Booting = res.Report == nil && res.Dir != "" && res.BootTime() > res.Took/2
+		if row.Booting {
 			row.Why = []string{fmt.Sprintf("after %v its cluster had not started, and the run was %s",
 				res.BootTime().Round(time.Second), res.CutWhile)}
 		}

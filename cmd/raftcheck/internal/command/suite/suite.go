@@ -48,8 +48,8 @@ type suite struct {
 	// ownRunDirs has the directories of the runs that this process made. Only those are shrunk or
 	// bisected: other runs may come from a CI cache, and cannot be trusted to name programs to start.
 	ownRunDirs []string
-	// printedFailures has the system and the name of each failure that has been printed.
-	printedFailures [][2]string
+	// printedFailures has each failure that has been printed.
+	printedFailures []failureKey
 	// summary has a row for each run, and the results of earlier nights.
 	summary  *report.Suite
 	coverage nightCoverage
@@ -106,11 +106,10 @@ func Run(ctx context.Context, env run.Env, path string, opts Options) error {
 	s.rememberControls(last, file.acceptedMisses)
 	s.summary.Owners = file.owners
 	if s.dir.lastErr != nil {
-		s.summary.Notes = append(s.summary.Notes,
-			fmt.Sprintf("could not read the results of earlier nights: %v", s.dir.lastErr))
+		s.addNote("could not read the results of earlier nights: %v", s.dir.lastErr)
 	}
 	for _, text := range skipped {
-		s.summary.Notes = append(s.summary.Notes, "left out: "+text)
+		s.addNote("left out: %s", text)
 	}
 	if err := s.dir.write(s.summary); err != nil {
 		return err
@@ -305,8 +304,7 @@ func (s *suite) announce() {
 		(work / time.Duration(s.opts.Jobs)).Round(time.Second), s.opts.Jobs)
 	const maxListed = 10
 	for _, r := range s.todo[:min(len(s.todo), maxListed)] {
-		orderReason := report.Printable(r.Place)
-		fmt.Fprintf(out, "  %s: %s\n", report.Printable(r.Name), orderReason)
+		fmt.Fprintf(out, "  %s: %s\n", report.Printable(r.Name), report.Printable(r.Place))
 	}
 	if more := len(s.todo) - maxListed; more > 0 {
 		fmt.Fprintf(out, "  and %d more; suite.json explains the order of all runs\n", more)
@@ -364,7 +362,8 @@ func (s *suite) recordRun(r *suiteRun, res run.Result, isFirst bool) {
 
 // setRow replaces the row of a listed run that has ended, and prints the progress.
 func (s *suite) setRow(row report.SuiteRun) {
-	*s.rowOf(row.Name), s.ownRunDirs = row, append(s.ownRunDirs, row.Dir)
+	*s.rowOf(row.Name) = row
+	s.ownRunDirs = append(s.ownRunDirs, row.Dir)
 	done, total := 0, 0
 	for _, o := range s.summary.Results().Runs {
 		if !o.IsFolded() {
