@@ -51,7 +51,7 @@ func readRequests(in *check.Input) (writes, reads []request) {
 			leader, claims = claims[0].Node, claims[1:]
 		}
 		r.atLeader, r.hadLeader = r.begin.Node == leader, leader != ""
-		r.undisturbed = leader != "" && !slices.ContainsFunc(faults, func(f history.Fault) bool {
+		r.undisturbed = r.hadLeader && !slices.ContainsFunc(faults, func(f history.Fault) bool {
 			return f.Asked <= r.end.Time && r.begin.Time-afterFault <= f.To
 		})
 		if r.begin.OnlyReads() {
@@ -88,6 +88,7 @@ func stoppedWrite(name string, writes []request, checkpoints []*checkpoint) []ch
 		case w.Name != name && isOK && len(failed) > 0:
 			othersServed++
 		case w.Name != name:
+			continue
 		case isOK && len(failed) > 0:
 			return nil
 		case isOK:
@@ -100,9 +101,10 @@ func stoppedWrite(name string, writes []request, checkpoints []*checkpoint) []ch
 		return nil
 	}
 	first, last := failed[0], failed[len(failed)-1]
-	if !slices.ContainsFunc(checkpoints, func(c *checkpoint) bool {
+	isHealthyBetween := func(c *checkpoint) bool {
 		return !c.Unsettled && first.end.Time < c.Began && c.ended < last.begin.Time
-	}) {
+	}
+	if !slices.ContainsFunc(checkpoints, isHealthyBetween) {
 		return nil
 	}
 	lastServed := served[len(served)-1]
@@ -118,11 +120,14 @@ func stoppedWrite(name string, writes []request, checkpoints []*checkpoint) []ch
 // merely behind may do that sometimes, but it also accepts such writes.
 const minRefusals = 3
 
+// refusal is a write that a follower refused, and the same write when the leader accepted it.
+type refusal struct{ refused, accepted request }
+
 // refusedByFollowers returns a finding if followers keep refusing a kind of write that the leader
 // accepts, or all such writes that have a certain optional argument.
 func refusedByFollowers(name string, writes []request) []check.Finding {
 	const anyArgument = ""
-	pairs := map[string][][2]request{} // by argument: a refusal, and then the same write accepted
+	pairs := map[string][]refusal{} // by argument
 	followerAccepts := map[string]bool{}
 	for i, w := range writes {
 		if w.Name != name || w.atLeader || !w.hadLeader {
@@ -132,7 +137,7 @@ func refusedByFollowers(name string, writes []request) []check.Finding {
 			if w.accepted() {
 				followerAccepts[argument] = true
 			} else if isAcceptedNext(writes, i) {
-				pairs[argument] = append(pairs[argument], [2]request{w, writes[i+1]})
+				pairs[argument] = append(pairs[argument], refusal{w, writes[i+1]})
 			}
 		}
 	}
@@ -147,7 +152,8 @@ func refusedByFollowers(name string, writes []request) []check.Finding {
 // isAcceptedNext reports whether the write after writes[i] is the same write, which the leader
 // accepted, and no other write can have changed the state between the two.
 func isAcceptedNext(writes []request, i int) bool {
-	if i+1 == len(writes) || i > 0 && writes[i-1].end.Time > writes[i].begin.Time {
+	overlapsEarlier := i > 0 && writes[i-1].end.Time > writes[i].begin.Time
+	if i+1 == len(writes) || overlapsEarlier {
 		return false
 	}
 	w, next := writes[i], writes[i+1]
@@ -156,8 +162,8 @@ func isAcceptedNext(writes []request, i int) bool {
 		next.ID() == w.ID() && !overlapsLater
 }
 
-func followerFinding(argument string, pairs [][2]request) check.Finding {
-	refused, accepted := pairs[0][0], pairs[0][1]
+func followerFinding(argument string, pairs []refusal) check.Finding {
+	refused, accepted := pairs[0].refused, pairs[0].accepted
 	subject := refused.Name
 	if argument != "" {
 		subject += " with $" + argument

@@ -23,7 +23,7 @@ const maxEntries = 3000
 func FromHistory(
 	h *history.History, planned nemesis.Schedule, d *api.Description, until time.Duration,
 ) Story {
-	r := recorder{planned: planned, description: d, names: map[[2]string]string{},
+	r := recorder{planned: planned, description: d, names: map[pooledID]string{},
 		counts: map[string]int{}, isDown: map[string]bool{}, isFutile: map[history.Process]bool{}}
 	for op := range h.Ops.All() {
 		switch {
@@ -64,9 +64,12 @@ type recorder struct {
 	// isFutile marks the clients whose current operation went to such a node.
 	isDown   map[string]bool
 	isFutile map[history.Process]bool
-	names    map[[2]string]string // by pool and ID
-	counts   map[string]int       // by pool, the number of names
+	names    map[pooledID]string
+	counts   map[string]int // by pool, the number of names
 }
+
+// pooledID is an ID that a response has added to a pool.
+type pooledID struct{ pool, id string }
 
 func (r *recorder) finish() Story {
 	r.heal(func(*nemesis.Step) bool { return true })
@@ -108,7 +111,8 @@ func (r *recorder) addFault(op *history.Op) {
 		if fault.Target == nemesis.Struck {
 			fault.Target = nemesis.Leader
 		}
-		r.story, r.active = append(r.story, Entry{Fault: fault}), append(r.active, fault)
+		r.story = append(r.story, Entry{Fault: fault})
+		r.active = append(r.active, fault)
 	}
 }
 
@@ -132,7 +136,7 @@ func (r *recorder) addWrite(op *history.Op) {
 	}
 	for _, p := range t.Params {
 		arg, isGiven := result.Args[p.Name]
-		if name := r.names[[2]string{p.Pool, string(arg)}]; name != "" {
+		if name := r.names[pooledID{p.Pool, string(arg)}]; name != "" {
 			step.With[p.Name] = api.Quote("$" + name)
 		} else if isGiven {
 			step.With[p.Name] = api.Literal(arg)
@@ -142,7 +146,8 @@ func (r *recorder) addWrite(op *history.Op) {
 		for _, id := range result.Captured[pool] {
 			r.counts[pool]++
 			name := pool + strconv.Itoa(r.counts[pool])
-			step.As, r.names[[2]string{pool, string(id)}] = append(step.As, name), name
+			step.As = append(step.As, name)
+			r.names[pooledID{pool, string(id)}] = name
 		}
 	}
 	r.story = append(r.story, Entry{Step: step, wasRefused: result.Refused})

@@ -27,8 +27,9 @@ var planSettings = []string{"fault-interval", "fault-duration", "max-concurrent-
 // Command returns a shell command for a run with the same configuration.
 func Command(cfg config.Config) string {
 	alwaysInclude := seedSettings
-	if cfg.Plan == "" && !slices.Equal(cfg.Faults, []string{"none"}) &&
-		!slices.Equal(cfg.Faults, []string{"external"}) {
+	injectsFaults := !slices.Equal(cfg.Faults, []string{"none"}) &&
+		!slices.Equal(cfg.Faults, []string{"external"})
+	if cfg.Plan == "" && injectsFaults {
 		alwaysInclude = slices.Concat(seedSettings, planSettings)
 	}
 	return fmt.Sprintf("raftcheck test --seed %d %s", cfg.Seed, Arguments(cfg, alwaysInclude...))
