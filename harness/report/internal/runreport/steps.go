@@ -34,7 +34,7 @@ func storySteps(h *history.History, f finding) []string {
 		var fault timeline.FaultRecord
 		var checkpoint api.Checkpoint
 		switch {
-		case op.Type == history.Invoke:
+		case op.Type == history.Invoke: // only completions become steps
 		case api.IsScripted(&op):
 			s.addWrite(&op)
 		case op.Process == history.Nemesis && fault.Decode(op.Value) && fault.Step > 0:
@@ -78,16 +78,18 @@ func (s *stepWriter) finish(f finding) []string {
 
 func (s *stepWriter) comment(format string, args ...any) {
 	text := strings.Join(strings.Fields(fmt.Sprintf(format, args...)), " ")
-	s.lines, s.command = append(s.lines, "# "+text), ""
+	s.lines = append(s.lines, "# "+text)
+	s.command = ""
 }
 
 func (s *stepWriter) addLeader(node string) {
-	switch line := "# " + variableOf(node) + " is the leader."; s.leader {
-	case node:
+	text := variableOf(node) + " is the leader."
+	switch s.leader {
+	case node: // no change
 	case "": // the first status may come after the first writes
-		s.lines = slices.Insert(s.lines, 0, line)
+		s.lines = slices.Insert(s.lines, 0, "# "+text)
 	default:
-		s.lines, s.command = append(s.lines, line), ""
+		s.comment("%s", text)
 	}
 	s.leader = node
 }
@@ -135,7 +137,8 @@ func (s *stepWriter) addWrite(op *history.Op) {
 		return
 	}
 	response := cmp.Or(op.Error, fmt.Sprint(result.Status, " ", string(result.Body)))
-	s.lines, s.writes = append(s.lines, command), s.writes+1
+	s.lines = append(s.lines, command)
+	s.writes++
 	s.comment("-> %s", phrase.Truncate(response, maxStepResponse))
 	s.command, s.repeats = command, 1
 }
@@ -155,7 +158,7 @@ func (s *stepWriter) addRead(r api.Reading) {
 
 var notInVariable = regexp.MustCompile(`^[^A-Za-z]|\W`)
 
-// variableOf returns a variable of a shell, such as $N1, for a node or a header.
+// variableOf returns a shell variable, such as $N1, for a node or a header.
 func variableOf(name string) string {
 	return "$" + strings.ToUpper(notInVariable.ReplaceAllString(name, "_"))
 }

@@ -49,9 +49,10 @@ func (s *Suite) sections() []section {
 		unresolved:     {Title: "Not seen tonight, but not shown to be fixed"},
 		harnessFailure: {Title: "Runs that raftcheck could not complete"},
 	}
+	byState := map[night.State]int{"": firstNight, night.New: newFailure, backAgain: returned,
+		night.Still: stillFailing, night.Fixed: fixed, night.Unseen: notSeen}
 	for _, f := range s.Sum() {
-		sectionIndex := map[night.State]int{"": firstNight, night.New: newFailure, backAgain: returned,
-			night.Still: stillFailing, night.Fixed: fixed, night.Unseen: notSeen}[f.shownState()]
+		sectionIndex := byState[f.shownState()]
 		switch {
 		case f.Outcome == failure.Failed:
 			sectionIndex = harnessFailure
@@ -126,8 +127,12 @@ func (s *Suite) NewsLine() string {
 	count, withNewSymptom, known := map[night.State]int{}, 0, 0
 	for _, f := range s.Sum() {
 		count[f.shownState()]++
-		withNewSymptom += min(len(f.tracking().NewSymptoms), 1)
-		known += min(len(f.Known), 1)
+		if len(f.tracking().NewSymptoms) > 0 {
+			withNewSymptom++
+		}
+		if f.Known != "" {
+			known++
+		}
 	}
 	text := fmt.Sprintf("%d new since last night, %d still failing", count[night.New],
 		count[night.Still])
@@ -196,29 +201,28 @@ func (f *Failure) newLabel() string {
 func (f *Failure) describeOccurrences() string {
 	day := func(t time.Time) string { return t.UTC().Format(time.DateOnly) }
 	inBuild := func(build string) string { return render.Prefixed(" in build ", build) }
+	runs, nights := phrase.Count(f.Ran, "run"), f.tracking().Nights
+	onlySearched := len(nights) > 0 && nights[0].Grid().Ran == 0
 	switch {
 	case f.tracking().Plan != nil && len(f.Runs) == 0:
 		return f.describeAbsence()
 	case f.State == night.Unseen && f.Ran == 0:
 		return "no run tonight could have shown it; last seen on " + day(f.Last)
 	case f.State == night.Fixed:
-		return fmt.Sprintf("absent from %d %s%s; last seen on %s%s", f.Ran,
-			render.Plural(f.Ran, "run"),
-			inBuild(f.Build), day(f.Last), inBuild(f.LastBuild))
-	case f.State == night.Unseen && len(f.tracking().Nights) > 0 &&
-		f.tracking().Nights[0].Grid().Ran == 0:
-		return phrase.Count(f.Ran, "run") + " did not show the failure, but it has no saved plan, " +
+		return fmt.Sprintf("absent from %s%s; last seen on %s%s", runs, inBuild(f.Build), day(f.Last),
+			inBuild(f.LastBuild))
+	case f.State == night.Unseen && onlySearched:
+		return runs + " did not show the failure, but it has no saved plan, " +
 			"and a search can miss it; last seen on " + day(f.Last)
 	case f.State == night.Unseen && f.Chance < night.ChanceLimit:
-		return fmt.Sprintf("absent from %d %s, though the build is the same; last seen on %s", f.Ran,
-			render.Plural(f.Ran, "run"), day(f.Last))
+		return "absent from " + runs + ", though the build is the same; last seen on " + day(f.Last)
 	case f.State == night.Unseen:
-		return fmt.Sprintf("absent from %d %s, which happens by chance in %.0f %% of such nights; "+
-			"last seen on %s", f.Ran, render.Plural(f.Ran, "run"), 100*f.Chance, day(f.Last))
+		return fmt.Sprintf("absent from %s, which happens by chance in %.0f %% of such nights; "+
+			"last seen on %s", runs, 100*f.Chance, day(f.Last))
 	}
-	text := fmt.Sprintf("%d of %s", f.Shown, phrase.Count(f.Ran, "run"))
-	if len(f.tracking().Nights) > 0 { // empty if the failure was read from a file
-		text = f.tracking().Nights[0].Describe()
+	text := fmt.Sprintf("%d of %s", f.Shown, runs)
+	if len(nights) > 0 { // empty if the failure was read from a file
+		text = nights[0].Describe()
 	}
 	text = "seen in " + text
 	switch {

@@ -82,10 +82,11 @@ func (s *Suite) acceptedFailures() []Failure {
 
 // toDo says what to do about a failure. It is empty if nothing is needed.
 func (f *Failure) toDo() string {
+	isAccepted := f.Known != "" && len(f.tracking().NewSymptoms) == 0
 	switch {
 	case f.isUnresolved():
 		return f.advice()
-	case len(f.Runs) == 0, f.Known != "" && len(f.tracking().NewSymptoms) == 0:
+	case len(f.Runs) == 0, isAccepted:
 		return ""
 	case f.Known != "":
 		return "check whether the new finding of this known issue is a second bug"

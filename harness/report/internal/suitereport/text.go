@@ -29,7 +29,8 @@ func (s *Suite) WriteText(w io.Writer) error {
 	var b *textWriter
 	for _, detail := range []int{unlimited, 3, 2, 1} {
 		b = &textWriter{detail: detail, indent: len("not seen  ")}
-		if b.suite(s); b.rows <= screenRows || s.Dir == "" {
+		b.suite(s)
+		if b.rows <= screenRows || s.Dir == "" {
 			break
 		}
 	}
