@@ -79,7 +79,8 @@ func (tr *tracker) add(t *token.Token) {
 	case token.TagType, token.AnchorType:
 		tr.properties++
 	case token.DocumentHeaderType, token.DocumentEndType:
-		tr.open, tr.first, tr.properties = tr.open[:1], nil, 0
+		tr.open = tr.open[:1]
+		tr.first, tr.properties = nil, 0
 		tr.documents++
 	default:
 		if tr.open.follow(t, tr.first, tr.last) {

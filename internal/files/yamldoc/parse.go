@@ -30,11 +30,12 @@ func Read(path string) (Value, error) {
 // appear twice.
 func Parse(file, text string) (Value, error) {
 	all, err := ParseAll(file, text)
+	isEmpty := len(all) == 0 || all[0].kind == kindNull ||
+		all[0].kind == kindMap && len(all[0].children()) == 0
 	switch {
 	case len(all) == 0 && err != nil:
 		return Value{}, err
-	case len(all) == 0 || all[0].kind == kindNull ||
-		all[0].kind == kindMap && len(all[0].children()) == 0:
+	case isEmpty:
 		return Value{}, fmt.Errorf("%s: %w", file, ErrEmpty)
 	case len(all) > 1:
 		return Value{}, all[1].Errorf("the file has a second YAML document: want only one")
@@ -125,7 +126,7 @@ func (c *converter) value(key string, pos *token.Position, node ast.Node) Value 
 		return c.expandAlias(v, node.Value.GetToken().Value)
 	case *ast.TagNode:
 		return c.value(key, pos, node.Value)
-	case *ast.NullNode, nil:
+	case *ast.NullNode, nil: // v is null already
 	case *ast.MappingNode:
 		v.kind, v.parts = kindMap, new(c.fields(node.Values))
 	case *ast.MappingValueNode:
@@ -170,7 +171,8 @@ func (c *converter) expandAlias(v Value, name string) Value {
 		c.errs = append(c.errs, v.Errorf("no anchor &%s is defined before the alias *%s", name, name))
 	case c.repeated > c.maxRepeated: // the error has been recorded
 	default:
-		c.size, c.repeated = c.size+target.size, c.repeated+target.size
+		c.size += target.size
+		c.repeated += target.size
 		v.kind, v.text, v.parts = target.kind, target.text, target.parts
 		if c.repeated > c.maxRepeated {
 			c.errs = append(c.errs, v.Wrong(fmt.Errorf("aliases expand to more than %d MiB, which is %w",
@@ -197,7 +199,8 @@ func (c *converter) fields(nodes []*ast.MappingValueNode) (all []Value) {
 		if lines[v.Key] > 0 {
 			c.errs = append(c.errs, v.Errorf("it is set twice, first in line %d", lines[v.Key]))
 		}
-		all, lines[v.Key] = append(all, v), v.pos.Line
+		all = append(all, v)
+		lines[v.Key] = v.pos.Line
 	}
 	for _, from := range merged {
 		fields, err := from.Map()
@@ -206,7 +209,8 @@ func (c *converter) fields(nodes []*ast.MappingValueNode) (all []Value) {
 		}
 		for _, v := range fields {
 			if lines[v.Key] == 0 {
-				all, lines[v.Key] = append(all, v), v.pos.Line
+				all = append(all, v)
+				lines[v.Key] = v.pos.Line
 			}
 		}
 	}
