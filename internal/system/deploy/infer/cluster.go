@@ -175,13 +175,19 @@ func whyNotNode(g group, nodes []group) string {
 	s, all := g[0], slices.Concat(nodes...)
 	label := s.label() + " " + s.image()
 	tool, related := toolWords.find(label), slices.ContainsFunc(nodes, g.sharesOrigin)
-	resemblesNodes := related && (g.size() != 1 || s.Program == all[0].Program)
+	sameProgram, isUsed := s.Program == all[0].Program, all.uses(g)
+	resemblesNodes := related && (g.size() != 1 || sameProgram)
+	isTool := tool != "" && !vocabulary(tool).occursIn(all[0].label()+" "+path.Base(all[0].Program))
+	isBare := len(s.Ports)+len(s.Directories)+len(s.Config) == 0
+	hasClientName := !sameProgram && vocabulary("client app web frontend").occursIn(s.Name)
+	hasPurpose := isUsed || len(s.Directories) > 0 || g.speaksSQL() || s.isCompanion() ||
+		nonMemberWords.occursIn(label)
 	switch {
-	case tool != "" && !vocabulary(tool).occursIn(all[0].label()+" "+path.Base(all[0].Program)):
+	case isTool:
 		return reasonToolPrefix + tool
 	case g.isJobOf(all):
 		return reasonJob
-	case !g.uses(all) && !all.uses(g) && !resemblesNodes:
+	case !g.uses(all) && !isUsed && !resemblesNodes:
 		return "does not seem to connect to the nodes"
 	case s.Awaited:
 		return reasonJob
@@ -189,12 +195,9 @@ func whyNotNode(g group, nodes []group) string {
 		return ""
 	case !related:
 		return "a single container that runs a different program than the nodes"
-	case len(s.Ports)+len(s.Directories)+len(s.Config) == 0 && !all.uses(g) && !g.mentions(all),
-		s.Program != all[0].Program && vocabulary("client app web frontend").occursIn(s.Name):
+	case isBare && !isUsed && !g.mentions(all), hasClientName:
 		return "seems to be a client"
-	case s.Program != all[0].Program && !all.uses(g) && !g.speaksSQL() && !s.isCompanion() &&
-		len(s.Directories) == 0 && !nonMemberWords.occursIn(label) &&
-		slices.ContainsFunc(all, func(n *service) bool { return len(n.Ports) > 0 }):
+	case !sameProgram && !hasPurpose && all.hasPorts():
 		return "a single container of another program, without data, that no node uses"
 	}
 	return ""
@@ -238,22 +241,19 @@ func guessVotes(g group, nodes []group) Guess {
 // guessServes guesses whether the nodes of g serve clients. They do unless another kind seems to be
 // in front of them. At least one kind serves.
 func guessServes(g group, nodes []group) Guess {
-	hasPorts := func(o group) bool {
-		return slices.ContainsFunc(o, func(s *service) bool { return len(s.Ports) > 0 })
-	}
 	isLearner := func(o group) bool { return learnerWords.occursIn(o[0].label()) }
 	if g.lacksClientPortOf(nodes[0]) {
 		return Guess{"false", "they have no port for clients, and the voters do"}
 	}
 	for _, o := range nodes[slices.IndexFunc(nodes, func(o group) bool { return o[0] == g[0] })+1:] {
-		if !isLearner(o) && o.isInFrontOf(g) && (hasPorts(o) || !hasPorts(g)) &&
-			!o.lacksClientPortOf(g) {
+		canServeInstead := (o.hasPorts() || !g.hasPorts()) && !o.lacksClientPortOf(g)
+		if !isLearner(o) && o.isInFrontOf(g) && canServeInstead {
 			return Guess{"false", o[0].Name + " seems to be a proxy in front of them"}
 		}
 	}
 	for _, o := range nodes[1:] {
-		if hasPorts(o) && !hasPorts(g) && !isLearner(o) &&
-			!slices.ContainsFunc(nodes, func(p group) bool { return p.isInFrontOf(o) }) {
+		isBackend := slices.ContainsFunc(nodes, func(p group) bool { return p.isInFrontOf(o) })
+		if o.hasPorts() && !g.hasPorts() && !isLearner(o) && !isBackend {
 			return Guess{"false", "they publish no port, and " + o[0].Name + " does"}
 		}
 	}

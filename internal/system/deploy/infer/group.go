@@ -21,7 +21,8 @@ func groupsOf(all []*service) (groups []group) {
 			for j := i + 1; j < len(groups); j++ {
 				if groups[i][0].Awaited == groups[j][0].Awaited && belong(groups[i], groups[j]) {
 					groups[i] = slices.Concat(groups[i], groups[j])
-					groups, j = slices.Delete(groups, j, j+1), i
+					groups = slices.Delete(groups, j, j+1)
+					j = i // compare the merged group with the others again
 				}
 			}
 		}
@@ -43,8 +44,8 @@ func differOnlyByNumber(a, b group) bool {
 func arePeers(a, b group) bool {
 	const distinct = learnerWords + " " + nonMemberWords + " " + toolWords
 	x, y := a[0], b[0]
-	if x.Program != y.Program || distinct.find(x.label()) != distinct.find(y.label()) ||
-		a.isJobOf(b) || b.isJobOf(a) {
+	areAlike := x.Program == y.Program && distinct.find(x.label()) == distinct.find(y.label())
+	if !areAlike || a.isJobOf(b) || b.isJobOf(a) {
 		return false
 	}
 	if x.role != y.role { // the first node may keep the command of the image
@@ -60,10 +61,9 @@ func (s *service) label() string { return s.Name + " " + s.role }
 // isJobOf reports whether g is a single service that seems to prepare other, and then to end.
 func (g group) isJobOf(other group) bool {
 	s := g[0]
-	if g.size() != 1 || len(s.Ports) > 0 || other.mentions(g) || number.MatchString(s.Name) {
-		return false
-	}
-	if !g.uses(other) && !other.uses(g) {
+	isServer := g.size() != 1 || len(s.Ports) > 0 || other.mentions(g) || number.MatchString(s.Name)
+	isConnected := g.uses(other) || other.uses(g)
+	if isServer || !isConnected {
 		return false
 	}
 	isFlag := func(arg string) bool { return strings.HasPrefix(arg, "-") }
@@ -84,6 +84,10 @@ func (g group) names() (names []string) {
 		names = append(names, s.Name)
 	}
 	return names
+}
+
+func (g group) hasPorts() bool {
+	return slices.ContainsFunc(g, func(s *service) bool { return len(s.Ports) > 0 })
 }
 
 func (g group) mentions(other group) bool { return g.relates(other, (*service).mentions) }

@@ -93,9 +93,10 @@ func guessData(s *service) Guess {
 	}
 	for _, d := range s.Directories {
 		const reason = "a volume is mounted there; doctor shows whether the store uses it"
+		name := path.Base(d.Path)
+		hasNonDataName := (nonDataWords + " log").occursIn(name) && !dataWords.occursIn(name)
 		switch label := path.Base(d.Source) + " " + d.Path; {
-		case d.HasSources, (nonDataWords + " log").occursIn(path.Base(d.Path)) && !dataWords.occursIn(
-			path.Base(d.Path)):
+		case d.HasSources, hasNonDataName: // not a candidate
 		case dataWords.occursIn(label):
 			b.add(yamldoc.Scalar(d.Path), 3, reason)
 		case !nonDataWords.occursIn(label):
@@ -109,6 +110,7 @@ func guessData(s *service) Guess {
 }
 
 const (
+	addressWords   vocabulary = "port addr address listen listener bind url http join"
 	clientWords    vocabulary = "client http api rest"
 	nonClientWords vocabulary = "raft peer cluster gossip join metrics debug pprof monitor admin " +
 		"internal controller quorum election jmx peering grpc p2p"
@@ -121,8 +123,7 @@ func guessPort(s *service) Guess {
 	var b scoreboard
 	for _, set := range s.settings {
 		m := portNumber.FindStringSubmatch(set.value)
-		if m == nil || !vocabulary("port addr address listen listener bind url http join").
-			occursIn(set.key) {
+		if m == nil || !addressWords.occursIn(set.key) {
 			continue
 		}
 		port, err := strconv.ParseUint(m[1], 10, 16)
