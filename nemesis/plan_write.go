@@ -34,7 +34,8 @@ func (s Schedule) WritePlan(w io.Writer, head ...string) error {
 	for _, step := range s.Steps {
 		fields := []string{
 			"at: " + step.At.String(), "for: " + step.For.String(), "fault: " + step.Fault,
-			"target: " + yamldoc.FlagValue(string(step.Target)), "seed: " + strconv.FormatUint(step.Seed, 10),
+			"target: " + yamldoc.FlagValue(string(step.Target)),
+			"seed: " + strconv.FormatUint(step.Seed, 10),
 		}
 		if step.On != "" {
 			fields = append(fields, "on: "+step.On, "within: "+step.Within.String())
