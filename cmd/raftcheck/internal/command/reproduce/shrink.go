@@ -164,7 +164,8 @@ func derivedPath(saved *store.Run, given, name string) string {
 // coreSignature and corePlanSignature match the beginnings of the files that [Shrink] writes.
 var (
 	coreSignature     = regexp.MustCompile(`^\{"format":[^\n]*"checker":"`)
-	corePlanSignature = regexp.MustCompile(`^# raftcheck test [^\n]*\n# it broke the promise in `)
+	corePlanSignature = regexp.MustCompile(
+		`^(# yaml-language-server: [^\n]*\n)?# raftcheck test [^\n]*\n# it broke the promise in `)
 )
 
 // checkReplaceable returns an error if path names a file that is not empty, and that [Shrink] did
