@@ -75,7 +75,8 @@ func (sc *SystemCheck) diagnoseLeaderName() {
 	}
 	sc.addFact("status", "status.leader gives %.80q, which is %s", name, how)
 	sc.edits = append(sc.edits, edit{keys: keys, reason: "so that faults can be aimed at the leader",
-		value: yamldoc.Scalar(fmt.Sprintf("{{if eq (print (%s)) (%s)}}leader{{end}}", leader[1], ownName))})
+		value: yamldoc.Scalar(
+			fmt.Sprintf("{{if eq (print (%s)) (%s)}}leader{{end}}", leader[1], ownName))})
 }
 
 // ownName returns the expression of a template that gives the name by which the store knows a node,
