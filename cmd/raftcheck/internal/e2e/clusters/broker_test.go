@@ -50,12 +50,13 @@ func TestEachAnomalyOfALogIsFoundAndReplayedFromItsHistory(t *testing.T) {
 	} {
 		t.Run(bug, func(t *testing.T) {
 			c := withBroker(t)
-			code, out, _ := c.runUntilDecided(t,
+			code, _, _ := c.runUntilDecided(t,
 				testBroker("--nodes 1 --faults none --recovery-limit 2s --system-option bug="+bug, "2s")...)
-			requireOutput(t, out, "Finding: "+class)
+			// The headline may be another true finding: a reader may miss a message that is out of order.
+			requireOutput(t, readFile(t, c.dir, "store/latest/report.json"), `"class": "`+class+`"`)
 			addFile(t, filepath.Join(c.dir, "saved", "history.jsonl"),
 				readFile(t, c.dir, "store/latest/history.jsonl"))
-			replayCode, _, _ := c.run(t, "replay", "saved/history.jsonl", "--trust")
+			replayCode, _, _ := c.run(t, "replay", "saved/history.jsonl", "--trust", "--failure", class)
 			if code != exit.Invalid || replayCode != exit.Invalid {
 				t.Errorf("got the exit codes %d and %d, want invalid twice", code, replayCode)
 			}
