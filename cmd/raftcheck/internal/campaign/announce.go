@@ -18,7 +18,7 @@ import (
 // Announce prints the programs and images that the plan's runs will start, and returns nil if they
 // may start. It is the only place that decides whether a saved run may start programs. A saved file
 // may come from anybody, so unless it is trusted, Announce asks the user to confirm every setting
-// that comes from the file rather than the command line. It prints nothing for a run in the
+// that comes from the file rather than the command line. It prints nothing for a trusted run in the
 // user's runs directory. The error carries the exit code.
 func (p *Plan) Announce(ctx context.Context, env run.Env) error {
 	launchSettings, err := p.launchSettings()
@@ -79,8 +79,8 @@ func (o Options) AllowMaintenance(env run.Env, in run.Input) (run.Env, error) {
 	return env, q.CheckMaintenance("pass --trust to allow that")
 }
 
-// AllowMaintenance is [Options.AllowMaintenance] for the plan. A trusted run that tested a running
-// cluster too needs no --trust.
+// AllowMaintenance is [Options.AllowMaintenance] for the plan. It does not require --trust if the
+// saved run is trusted and has itself tested a running cluster.
 func (p *Plan) AllowMaintenance(env run.Env) (run.Env, error) {
 	opts := p.Options
 	opts.TrustPrograms = opts.TrustPrograms || p.Trusted && !p.savedRights().SoleUser

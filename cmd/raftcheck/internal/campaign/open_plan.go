@@ -37,7 +37,7 @@ type Options struct {
 	// System names the system, or its file on this machine.
 	System  string
 	Runtime string
-	// TrustPrograms allows programs to start that only a history file names, see [Plan.Announce].
+	// TrustPrograms lets programs start even if only a history file names them; see [Plan.Announce].
 	TrustPrograms bool
 	FakeBugs      string // bugs to enable in the fake runtime
 	Failure       string // the failure to follow, see [Options.Follow]
@@ -55,7 +55,7 @@ func OptionsFor(cfg config.Config) Options {
 
 // Apply replaces the settings in cfg that the options name.
 func (o Options) Apply(cfg *config.Config) {
-	if !catalog.RightsOf(o.System).CreatesNodes { // the saved settings may be for fresh nodes
+	if !catalog.RightsOf(o.System).CreatesNodes { // a running cluster cannot use the saved build
 		cfg.Runtime, cfg.Image, cfg.Binary, cfg.Dockerfile = "", "", "", ""
 		cfg.CrashStates = ""
 		cfg.UpgradeTo = cmp.Or(o.UpgradeTo, cfg.UpgradeTo)
@@ -132,8 +132,9 @@ func OpenPlan(
 	return p, err
 }
 
-// restoreDefaults sets the options whose defaults have changed since the original run to their
-// former values, if the system still lists those. It reports whether there are any.
+// restoreDefaults handles system options whose defaults have changed since the original run: it
+// sets them to their former values, if the system still allows those. It reports whether it has
+// changed any option.
 func (p *Plan) restoreDefaults(original config.Config) (changed bool) {
 	options := catalog.EffectiveOptions(p.Config, p.System)
 	allowedValues := capability.Of(p.System).OptionValues
@@ -234,8 +235,8 @@ func (p *Plan) resolve(env run.Env, plan *nemesis.Schedule) error {
 }
 
 // savedVerdict returns the verdict of a run, which is empty if the run was never checked. A history
-// file alone has no stored verdict, so it is checked now. So is an invalid run of another version
-// of raftcheck, which may have given its failure a name that no replay would show.
+// file alone has no stored verdict, so it is checked now. An invalid run from another version of
+// raftcheck is checked again too, since that version may have named the failure differently.
 func (p *Plan) savedVerdict(
 	ctx context.Context, env run.Env, saved *store.Run,
 ) (v check.Verdict, err error) {

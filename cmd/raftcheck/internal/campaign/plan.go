@@ -24,7 +24,8 @@ type Plan struct {
 	Config   config.Config
 	Saved    config.Config // the settings of the saved run, before the options were applied
 	Schedule nemesis.Schedule
-	// Story has the store's own requests that led to the failure. It is nil if they cannot show it.
+	// Story lists the store's own requests and the faults that led to the failure. It is nil if such a
+	// list cannot show the failure; see [Plan.findStory].
 	Story   story.Story
 	System  sut.System
 	History *history.History // of the saved run
@@ -43,7 +44,8 @@ type Plan struct {
 	replacedBuilds []string // the builds in the settings that [Plan.FindBuild] has replaced by copies
 }
 
-// ReadRun completes the plan of a run that this command has made, and that showed target.
+// ReadRun loads the history and the evidence of res, a run that this command has made, into p.
+// target is the failure that the run showed.
 func (p *Plan) ReadRun(res run.Result, target failure.Target) (err error) {
 	p.Followed = Followed{Evidence: res.Evidence(), Target: target}
 	p.History, err = history.ReadFile(filepath.Join(res.Dir, store.HistoryFile))
@@ -97,8 +99,8 @@ func ElectionTimeout(system sut.System, hasQuickOptions bool) time.Duration {
 // AfterFaults is how long clients continue after the last fault.
 const AfterFaults = 2 * time.Second
 
-// Cut ends the plan shortly after until: later faults did not contribute to the failure. It returns
-// until, or zero if the plan did not change.
+// Cut ends the plan shortly after until, the time by which the failure had shown, or 0 if that is
+// unknown. Later faults did not contribute to it. Cut returns until, or 0 if the plan is unchanged.
 func (p *Plan) Cut(until time.Duration) time.Duration {
 	if until == 0 || p.ReplaysStory() || until+AfterFaults >= p.Config.TimeLimit {
 		return 0
@@ -106,7 +108,8 @@ func (p *Plan) Cut(until time.Duration) time.Duration {
 	steps := slices.DeleteFunc(slices.Clone(p.Schedule.Steps), func(s nemesis.Step) bool {
 		return s.At >= until
 	})
-	// A run without faults has no final heal, which restarts the nodes that another bug has crashed.
+	// A run without faults has no final heal. The failure may need that heal, which restarts the nodes
+	// that another bug has crashed.
 	if len(steps) == 0 && p.healedBefore(until) {
 		return 0
 	}

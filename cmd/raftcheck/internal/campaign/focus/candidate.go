@@ -20,12 +20,12 @@ type Candidate struct {
 	Config config.Config
 	// Steps are the faults of one round, and the background faults.
 	Steps []nemesis.Step
-	// RepeatFor is the time that the rounds fill; 0 for a single round. Pause is the time between two
-	// rounds.
+	// RepeatFor is the time that the rounds fill, and Pause the time between two rounds. If either is
+	// 0, there is a single round.
 	RepeatFor, Pause time.Duration
 	// AsSaved keeps the times of the steps and the time limit.
 	AsSaved bool
-	// Story is set by [OfStory].
+	// Story is the list of writes and faults that the candidate replays, or nil; see [OfStory].
 	Story story.Story
 }
 
@@ -49,8 +49,9 @@ func (c Candidate) RepeatedFor(d time.Duration) Candidate {
 // maxRounds bounds how often a plan repeats its steps.
 const maxRounds = 50
 
-// Loop returns the rounds of the candidate. They are moved to the beginning of the run, unless the
-// clients have a volume to write: a cluster under faults would accept too little of it.
+// Loop returns the rounds of the candidate. It moves them to the beginning of the run, except with
+// AsSaved or a story, or if the clients must write a volume of data first: a cluster under faults
+// would accept too little of it.
 func (c Candidate) Loop() Loop {
 	if c.Story != nil {
 		return Loop{Steps: c.Steps, Repeat: 1, Story: c.Story}
@@ -121,8 +122,8 @@ func (c Candidate) Input(seed uint64) run.Input {
 	return run.Input{Config: c.Settings(), Plan: new(c.Loop().Plan(seed))}
 }
 
-// Target returns the target for runs of the candidate, given the target of the saved run. The
-// failure may need all faults of a new plan.
+// Target returns the target for runs of the candidate, given the target of the saved run. Unless
+// the plan is AsSaved, it assumes that the failure needs every kind of fault in the plan.
 func (c Candidate) Target(t failure.Target) failure.Target {
 	t.RestrictFaults(campaign.KindsOf(c.Steps))
 	if !c.AsSaved {

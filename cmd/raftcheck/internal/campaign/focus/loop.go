@@ -73,6 +73,7 @@ func (l Loop) roundsOf(step nemesis.Step) int {
 	return l.Repeat
 }
 
+// isBackground reports whether a fault stays active during all the other faults.
 func isBackground(step nemesis.Step) bool { return step.Params["when"] == "throughout" }
 
 // splitBackground separates the background faults from the other steps.

@@ -24,9 +24,10 @@ type issue struct {
 	Property string `json:"property"` // the former name of Promise
 	Workload string `json:"workload"`
 	System   string `json:"system"`
-	// Failure is the name that a suite gives to a failure, and matches its findings and its effects.
-	// Finding is the name of a failure or a class, and matches only the findings with that name.
-	// Evidence is a regular expression for the text of findings. All that are set must match.
+	// Failure is the name that a suite gives to a failure. It matches the findings of that failure,
+	// and the failures that follow from it. Finding is the name of a failure or a class, and matches
+	// only findings with that name. Evidence is a regular expression for the text of a finding. All
+	// that are set must match.
 	Failure  string         `json:"failure"`
 	Finding  string         `json:"finding"`
 	Evidence string         `json:"evidence"`
@@ -177,7 +178,7 @@ func (k Issues) match(run *failure.Run) (failure.Outcome, []failure.Problem, Iss
 			validities = append(validities, check.Unknown)
 			unexamined = append(unexamined, check.Result{Checker: row.Checker, Property: row.Property,
 				Reason: "the violations are known issues, but " + row.Unexamined + " were not examined"})
-		default: // it may be the only promise that the run has checked
+		default: // a known violation counts as valid, since the run may have checked no other promise
 			validities = append(validities, check.Valid)
 		}
 	}
@@ -234,8 +235,8 @@ func (k Issues) candidatesFor(run *failure.Run, row check.Result, p *failure.Pro
 	})
 }
 
-// matchesFailure reports whether p belongs to the issue's failure or follows from it. An issue that
-// also says which findings it accepts needs no evidence that they follow from the failure.
+// matchesFailure reports whether p belongs to the issue's failure or follows from it. If the issue
+// also has Finding or Evidence, it is enough that the run has the failure, and that it may cause p.
 func (i *issue) matchesFailure(run *failure.Run, p *failure.Problem) bool {
 	name := run.Resolve(i.Failure)
 	if run.IsSymptom(p, name) {
@@ -252,13 +253,13 @@ func (k Issues) firstMatch(
 	run *failure.Run, p *failure.Problem, f check.Finding, outage releasedOutage,
 ) *issue {
 	for _, i := range k {
-		// Entries of earlier releases may quote a former name of the finding. That name may belong to
-		// another failure today, so it never extends an issue from its failure to an effect.
+		// An older entry may quote a former headline of the finding. That headline may belong to another
+		// failure today, so do not use it if p is only an effect of the issue's failure.
 		headlines := f.Headlines()
 		if i.Failure != "" && !run.FailureHasName(p, failure.NameOf(run.Resolve(i.Failure))) {
 			headlines = headlines[:1]
 		}
-		if f.Class == p.Text { // a reason in place of findings
+		if f.Class == p.Text { // the checker gave only a reason, and f stands in for it
 			headlines = append(headlines, run.ReleasedText(p))
 		}
 		if i.matchesEvidence(f, headlines, outage) {
@@ -327,7 +328,7 @@ func (k Issues) ApplyAs(system, workload string, runRow *report.SuiteRun, rep *r
 	switch {
 	case rep.Verdict == check.Invalid:
 		runRow.Outcome, runRow.Problems, runRow.Known = k.matchAndCount(evidenceOf(rep))
-		// A green search claims to rule out other bugs, which takes runs that checked every promise.
+		// A search that passes claims to rule out other bugs, so its runs must decide every promise.
 		if runRow.Search && runRow.Outcome == failure.Known && hasUndecidedPromise(rep) {
 			runRow.Outcome = failure.Unknown
 		}
@@ -341,8 +342,8 @@ func hasUndecidedPromise(r *report.Report) bool {
 		func(row check.Result) bool { return row.Validity == check.Unknown })
 }
 
-// explainUnknown marks p, the reason why a run has no verdict, if an issue has its name as failure.
-// It returns the name of that issue, or nil.
+// explainUnknown marks p as known if the Failure of an issue names it. p is the reason why a run
+// has no verdict. The result has the name of that issue, or is nil.
 func (k Issues) explainUnknown(run *failure.Run, p *failure.Problem) []string {
 	row := check.Result{Checker: p.Checker, Property: p.Property,
 		Term: check.PromiseOf(p.Checker).Term}

@@ -33,8 +33,7 @@ type Trial struct {
 	// Request returns the nth run, counted from 1. Its clients work for TimeLimit.
 	Request   func(n int) (run.Request, error)
 	TimeLimit time.Duration
-	// Row is the template for the report row of each run. Known and OutDir are passed to
-	// [resultfiles.FillRow].
+	// Row is the template for each run's report row. Known and OutDir go to [resultfiles.FillRow].
 	Row    report.SuiteRun
 	Known  knownissue.Issues
 	OutDir string
@@ -196,7 +195,8 @@ func (r *Run) Print(out io.Writer, label string) {
 	}
 }
 
-// whyNotValid describes the target if the run showed it, since the headline may be another failure.
+// whyNotValid says why the run is not valid. It prefers the target failure if the run showed it,
+// since the run's headline may be about another failure.
 func (r *Run) whyNotValid() string {
 	for _, p := range r.Evidence.Problems {
 		if !r.target.ShowsIn(failure.Run{Outcome: p.Outcome, Problems: []failure.Problem{p}}) {

@@ -17,9 +17,9 @@ import (
 )
 
 // Write writes a file atomically, without secrets. It replaces only a regular file: as root it
-// would otherwise replace /dev/null or the link /dev/stdout. It also refuses to replace a file of a
-// run that the user has edited. In a results directory, it lists the file as a result, so that the
-// file never counts as a source of a build.
+// would otherwise replace /dev/null or the link /dev/stdout. It also refuses to replace a run's
+// file if the user has edited that file. In a results directory, it marks the file as a result, so
+// that the file is never mistaken for source code of the store.
 func Write(path string, write func(io.Writer) error) error {
 	if info, err := os.Lstat(path); err == nil && !info.Mode().IsRegular() {
 		return exit.Usagef("name another file", "%s already exists, and is not a regular file", path)

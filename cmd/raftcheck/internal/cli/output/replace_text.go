@@ -11,7 +11,7 @@ import (
 )
 
 // ReplaceText replaces the text of a user's file atomically. The file keeps its owner, its mode and
-// its line endings, and a link to it stays a link.
+// its line endings, and a link to it stays a link. It fails if the file's text is no longer old.
 func ReplaceText(name, old, text string) error {
 	path, err := filepath.EvalSymlinks(name)
 	if err != nil {
