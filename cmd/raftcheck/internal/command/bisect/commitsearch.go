@@ -88,7 +88,8 @@ func (s *commitSearch) open(ctx context.Context, opts Options, id string) error 
 	return nil
 }
 
-// stateFile returns the path of the results. The failures of a run share only the builds.
+// stateFile returns the path of the results. If the saved run has several failures, each has its
+// own file, and their searches share only the builds.
 func (s *commitSearch) stateFile() string {
 	name := "runs.json"
 	if !s.IsOnlyFailure() {
@@ -175,8 +176,8 @@ func (s *commitSearch) find(ctx context.Context) (found Result, err error) {
 	return s.result()
 }
 
-// runEnded records a run of the revision at a position. It removes runs without a new
-// failure, since there may be hundreds of them.
+// runEnded records a run of the revision at a position. It keeps the run only if it is invalid or
+// raftcheck itself failed in it, since there may be hundreds of runs.
 func (s *commitSearch) runEnded(index int, res run.Result) error {
 	evidence := s.Options.EvidenceOf(res)
 	if o := evidence.Outcome; o != report.RunInvalid && o != report.RunFailed {
@@ -244,7 +245,7 @@ func (s *commitSearch) next(ctx context.Context) (index int, q run.Request, err 
 		cfg := s.Config
 		cfg.Store = s.builds.Dir // keeps "latest" pointing to the run under investigation
 		*s.binarySetting(&cfg) = program
-		if cfg.Runtime == "fake" { // its programs are lists of simulated bugs
+		if cfg.Runtime == "fake" { // a fake "program" is a file that lists simulated bugs
 			bugs, err := os.ReadFile(program)
 			if err != nil {
 				return 0, q, err

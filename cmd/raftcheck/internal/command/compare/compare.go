@@ -33,7 +33,7 @@ type Options struct {
 	MaxPairs int
 	// AllPairs runs all pairs, even if speed is decided earlier.
 	AllPairs bool
-	// Budget is the time after which runs are cut; 0 means no limit.
+	// Budget is the time after which all runs are stopped; 0 means no limit.
 	Budget time.Duration
 	// Tolerance is how much slower NEW may be: 0.1 is 10 %. NEW is worse if it is shown to be slower
 	// than that. It is no worse only if it is shown to be slower by less than Margin.

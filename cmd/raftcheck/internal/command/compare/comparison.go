@@ -139,8 +139,8 @@ func (g *gate) setExample(f *failureChange, p failure.Problem, dir string) {
 	}
 }
 
-// following adds the flags that make a command follow the failure of p, and accept the known
-// issues. p may also be a reason for no verdict, which has no such flag.
+// following adds flags to a command, so that it looks for the failure of p and accepts the known
+// issues. If p is only a reason why a run had no verdict, no flag names it.
 func (g *gate) following(command string, p failure.Problem) string {
 	if p.Outcome == failure.Invalid {
 		command += " " + failure.Flag(p.Failure())

@@ -203,7 +203,7 @@ func (g *gate) addPlainRuns(r *comparison) {
 	}
 	res := result{part: failuresPart, name: "runs", outcome: passed, label: "none in NEW",
 		text: "both builds kept " + phrase.Count(kept, "promise")}
-	if r.Pairs < r.PairsNeeded { // speed is then undecided too, and has the advice
+	if r.Pairs < r.PairsNeeded { // the result for speed is undecided too, and gives the advice
 		res.outcome, res.label = untested, tooFew
 	}
 	r.add(res)
@@ -259,8 +259,8 @@ func (g *gate) addMetrics(r *comparison) {
 	}
 }
 
-// setUndecided records why speed or failover is undecided. That is no objection if another result
-// rejects NEW.
+// setUndecided records why speed or failover is undecided. If another result already rejects NEW,
+// it marks r as not compared instead, so that r is not listed as a further reason.
 func (r *result) setUndecided(why string, a advice, isRejected bool) {
 	if isRejected {
 		r.outcome, r.label, r.text = untested, notCompared, "NEW was rejected before this was decided"

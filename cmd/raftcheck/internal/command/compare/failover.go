@@ -13,7 +13,7 @@ import (
 const (
 	// minFailoverPairs is the least number of pairs that can decide failover.
 	minFailoverPairs = 4
-	// minSamples is the least number of measured outages for each disruption.
+	// minSamples is the least number of measured outages for each [disruption].
 	minSamples = minFailoverPairs * rounds
 	// Outages below shortestOutage are rounded up to it, since they are only the ordinary gaps between
 	// two writes.
@@ -76,7 +76,7 @@ func (f *failoverPairs) result(opts Options) *failoverResult {
 	if f.schedule == nil {
 		return r
 	}
-	// Failover is tested at half of the significance level, divided among the disruptions.
+	// Failover gets half of the significance level, and the disruptions share that half equally.
 	level := repeatedTestLevel(significanceLevel/2/float64(len(f.disruptions)), minFailoverPairs,
 		r.Pairs)
 	for _, d := range f.disruptions {

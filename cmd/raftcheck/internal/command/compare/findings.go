@@ -35,7 +35,8 @@ type finding struct {
 	isNoVerdictReason bool
 	// pairs counts on which builds the finding occurred, in the pairs that could have shown it.
 	pairs confidence.Pairs
-	// streak counts the replays of plans, also those that were made for another finding.
+	// streak is the quick test for a failure that NEW shows reliably. It counts every replay of one of
+	// the finding's plans, even a replay that was made for another finding.
 	streak streak
 	// timesFound counts the runs of NEW that showed the finding, without replays.
 	timesFound int
@@ -77,12 +78,12 @@ func (f *finding) hasPlan(p plan) bool {
 	})
 }
 
-// belongsToOld reports whether a finding that NEW showed only in upgrades is due to the nodes that
-// still ran OLD. That is so if it occurred before any node was upgraded, or if OLD alone shows it
-// about as often.
+// belongsToOld reports whether a finding is due to the nodes that still ran OLD in an upgrade. That
+// requires that no run with only NEW showed it. In addition, either it always occurred before any
+// node was upgraded, or OLD alone shows it about as often.
 //
-// For the second case, it is enough that OLD has so far failed at least as often as NEW. This is
-// provisional: replays continue, and may change the result.
+// For the second case, it is enough that OLD has so far failed at least once, and at least as often
+// as NEW. This is provisional: replays continue, and may change the result.
 func (f *finding) belongsToOld() bool {
 	asOften := f.pairs.IsNoWorse() || f.pairs.Old().Failed >= max(f.pairs.New().Failed, 1)
 	onlyInUpgrades := f.inUpgrade && !f.inNewAlone
@@ -107,8 +108,8 @@ func (f *finding) origin() string {
 	return tooRare
 }
 
-// status returns the origin for display. It words tooRare more precisely, since a frequent failure
-// is also undecided after only a few pairs.
+// status returns the origin for display. It words tooRare more precisely, since a failure may also
+// be undecided because there are few pairs. One that NEW shows in a quarter of them is not rare.
 func (f *finding) status() string {
 	switch origin := f.origin(); {
 	case origin != tooRare:
@@ -176,7 +177,7 @@ const (
 	maxUntriedPlans = 10
 	// maxExamples is the number of runs that are kept for a finding.
 	maxExamples = 3
-	// maxFruitlessPairs is the number of replays after which a plan that never fails is given up.
+	// A plan is given up after maxFruitlessPairs replays, plus as many for each failure in them.
 	maxFruitlessPairs = 30
 	// maxPairsAtOnce bounds the replays of one plan that are in progress.
 	maxPairsAtOnce = 3
@@ -241,7 +242,7 @@ func (f *finding) nextPlan(fits func(time.Duration) bool) *failingPlan {
 	})
 }
 
-// bestExample returns the plan with a kept run that tells the builds apart best.
+// bestExample returns the plan that tells the builds apart best, preferring plans with a kept run.
 func (f *finding) bestExample() *failingPlan {
 	return slices.MaxFunc(f.plans, func(a, b *failingPlan) int {
 		return cmp.Or(min(len(a.example.Dir), 1)-min(len(b.example.Dir), 1),
@@ -257,7 +258,7 @@ type findings []*finding
 func (fs *findings) findOrAdd(name string, evidence failure.Run) *finding {
 	number := len(*fs) + 1
 	if number > 1 {
-		number++ // the second share of the error limit, 1/120, is for the streaks
+		number++ // skip 2: the streaks use its share of the error limit, see [confidence.Pairs.IsWorse]
 	}
 	fresh := &finding{name: name, pairs: confidence.Pairs{FailureNumber: number},
 		streak:      streak{broken: len(*fs) >= maxStreaks},
@@ -269,8 +270,8 @@ func (fs *findings) findOrAdd(name string, evidence failure.Run) *finding {
 // findOrAddAll returns the findings for the failures of a run. onlyNew reports that all its nodes
 // ran NEW.
 //
-// A crash that was reworded between the builds is one finding, with NEW's name. Two messages of NEW
-// stay two findings, since OLD's message may resemble only one of them.
+// If OLD and NEW word the same crash differently, it is one finding, with NEW's name. Two similar
+// messages of NEW stay two findings, since OLD's message may resemble only one of them.
 func (fs *findings) findOrAddAll(evidence failure.Run, onlyNew bool) (all []*finding) {
 	for _, name := range evidence.Failures() {
 		isListed := slices.ContainsFunc(*fs, func(f *finding) bool { return f.name == name })

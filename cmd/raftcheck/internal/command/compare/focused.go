@@ -8,14 +8,15 @@ import (
 )
 
 const (
-	// A plan gets focused plans once passesBeforeFocus of its replays have not shown the failure.
+	// passesBeforeFocus is the number of replays of a plan after which it may get focused plans.
 	passesBeforeFocus = 2
 	// maxFocusedPlans bounds the focused plans that are derived from one run.
 	maxFocusedPlans = 6
 )
 
-// addFocusedPlans adds plans that repeat the faults which preceded a failure, if the plan that has
-// just been replayed does not bring that failure back. They compete with its other plans.
+// addFocusedPlans adds focused plans to f: plans that repeat the faults which preceded the failure
+// in the example run of p. It adds none if some plan of f has been replayed, and has shown the
+// failure in at least half of its replays. The new plans compete with the others for replays.
 func (g *gate) addFocusedPlans(f *finding, p *failingPlan) {
 	comesBack := slices.ContainsFunc(f.plans, func(o *failingPlan) bool {
 		return 2*max(o.failuresOnOld, o.failuresOnNew) >= max(o.replaysBegun, 1)

@@ -74,7 +74,7 @@ type gate struct {
 	// speedTook is the time that comparing speed has taken so far.
 	speedTook time.Duration
 	// pairOverhead estimates how long a pair takes beyond its time limits, to start and to be checked.
-	// It comes from the fastest run of the search.
+	// It is twice the smallest such overhead of a run of the search.
 	pairOverhead time.Duration
 }
 
@@ -261,8 +261,8 @@ func (g *gate) recordSingleRun(p plan, res run.Result, evidence failure.Run) {
 	}
 }
 
-// endPair removes the runs of a replay that are not needed. The runs of [gate.measuredPairs] stay
-// until the metrics are known. A comparison without a search keeps all runs.
+// endPair removes the runs of a pair, unless they are examples of a finding or an error. The runs
+// of [gate.measuredPairs] stay until the metrics are known. Without a search, all runs are kept.
 func (g *gate) endPair(p *pair) {
 	if !g.opts.Search {
 		g.recordPair(p)

@@ -132,7 +132,7 @@ func (r *comparison) page() *page {
 	return p
 }
 
-// overview shows the result of a part that needs the most attention.
+// overview returns the row for one part of the comparison, based on the part's worst result.
 func (r *comparison) overview(part string) overviewRow {
 	all := slices.DeleteFunc(slices.Clone(r.results), func(res result) bool {
 		isInPart := res.part == part || part == upgradesPart && res.inUpgrade

@@ -14,7 +14,7 @@ import (
 // The two builds, as indexes.
 const oldSide, newSide = 0, 1
 
-// pair is the runs of one plan on OLD and on NEW. Every pair is evidence about every finding.
+// pair is the runs of one plan on OLD and on NEW. It can be evidence about any finding.
 type pair struct {
 	plan
 	// owner and replayedPlan are the finding and the plan that a replay is made for. Both are nil for
@@ -47,8 +47,8 @@ func (g *gate) nextRandomPair() *campaign.Job {
 }
 
 // isMoreUrgentThan reports whether f should be replayed before other. Failures come before reasons
-// for no verdict, and then the finding that tells the builds apart best. So a failure keeps its
-// turn until it is decided, unless its replays stop showing a difference.
+// for no verdict, and then the finding that tells the builds apart best. So the same failure is
+// replayed until it is decided, or until its replays stop showing a difference.
 func (f *finding) isMoreUrgentThan(other *finding) bool {
 	if f.isNoVerdictReason != other.isNoVerdictReason {
 		return other.isNoVerdictReason
@@ -183,8 +183,9 @@ func (g *gate) countPairs() {
 	}
 }
 
-// countPair adds a pair to the evidence about a finding, if both runs could have shown it. It
-// returns which builds showed the finding, and whether the pair was added.
+// countPair adds a pair to the evidence about a finding, if both runs could have shown it. A pair
+// that was not made for this finding counts only if one of its runs showed it. countPair returns
+// which builds showed the finding, and whether the pair was added.
 func (g *gate) countPair(p *pair, f *finding) (inOld, inNew, isConclusive bool) {
 	target := failure.Named(f.name)
 	isReplay := p.owner == f

@@ -148,7 +148,7 @@ func (g *gate) promises() []promiseChange {
 	return all
 }
 
-// showsWorse reports whether the result of a checker has a failure that NEW shows more often.
+// showsWorse reports whether the promise in row is broken by a failure that NEW shows more often.
 func (g *gate) showsWorse(evidence failure.Run, row check.Result) bool {
 	return row.Validity == check.Invalid && slices.ContainsFunc(g.findings, func(f *finding) bool {
 		return f.isWorse() && slices.Contains(failure.TargetOf(evidence, f.name).Checkers,

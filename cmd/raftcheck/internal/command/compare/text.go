@@ -229,8 +229,8 @@ func (r *comparison) writeMarkdown(w io.Writer) error {
 	return err
 }
 
-// writeJUnit writes a test case for each result that was tested, and one for the verdict. Without a
-// search, each promise and each metric has a case too.
+// writeJUnit writes a test case for each result except the untested ones, and one for the verdict.
+// Without a search, each promise and each metric has a case too.
 func (r *comparison) writeJUnit(w io.Writer) error {
 	var all []report.Case
 	add := func(name string, o outcome, text string) {

@@ -93,7 +93,7 @@ func whyNoUpgrade(from, to build) string {
 }
 
 const (
-	// upgradePeriod is the number of runs of the search for each upgrade.
+	// One upgrade is due for every upgradePeriod runs of the search.
 	upgradePeriod = 10
 	// maxUnusableSettings bounds how many random settings in a row may be unusable for an upgrade.
 	maxUnusableSettings = 100
@@ -171,9 +171,9 @@ func hasOneBuild(res run.Result) bool {
 const restartFault = faultname.RollingRestart
 
 // countRestartsAsUpgrade records the restarts of a run of OLD as an upgrade, see
-// [gate.withoutUpgrade]. Otherwise the run would be inconclusive for any failure that may need
-// the upgrade fault. A restart is skipped if its nodes are down, but these nodes restart anyway
-// when their fault is healed.
+// [gate.withoutUpgrade]. Otherwise the run would be inconclusive for any failure that may need the
+// upgrade fault. It does so even if the restarts were skipped because their nodes were down: those
+// nodes restart anyway when their fault is healed.
 func countRestartsAsUpgrade(r failure.Run) {
 	if len(r.Faults) > 0 {
 		r.Faults[nemesis.UpgradeFault] = r.Faults[restartFault]

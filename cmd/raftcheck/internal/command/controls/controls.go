@@ -32,7 +32,7 @@ type Setup struct {
 	FlagGiven func(flag string) bool
 	// FlagPositions has the file and the line of each flag that was set in a file.
 	FlagPositions settings.Positions
-	// Workloads and Faults name all workloads and kinds of fault of the user's night. They are nil if
+	// Workloads and Faults name all workloads and kinds of fault of the user's suite. They are nil if
 	// the settings are those of a single test.
 	Workloads, Faults []string
 	Known             knownissue.Issues
@@ -47,7 +47,7 @@ type Options struct {
 	// OutDir is the directory to which the links to runs are relative. If it is empty, there are no
 	// links.
 	OutDir string
-	// AcceptKnown accepts the miss of a control whose bug was found, but matches a known issue.
+	// AcceptKnown accepts a missed control if its bug was found, but a known issue hid the finding.
 	AcceptKnown bool
 }
 
@@ -59,8 +59,8 @@ func Names() (names []string) {
 	return names
 }
 
-// Run returns a row for each of the named controls. It keeps their runs in the directory "controls"
-// of the store. An error means that raftcheck itself has failed; the affected controls are
+// Run returns a row for each of the named controls. It keeps their runs in the folder "controls" of
+// the runs directory. An error means that raftcheck itself has failed; the affected controls are
 // undecided.
 func Run(
 	ctx context.Context, env run.Env, setup Setup, names []string, opts Options,

@@ -27,8 +27,8 @@ import (
 
 const (
 	powerFault = faultname.DiskPower
-	// powerOffFor is the duration of the power failure in the middle of the run. The first run takes
-	// fsyncRun, and each further run twice as long.
+	// powerOffFor is the duration of the power failure in the middle of the run. fsyncRun is the
+	// length of the first run; each further run is twice as long as the one before.
 	powerOffFor = 500 * time.Millisecond
 	fsyncRun    = 6 * time.Second
 )
@@ -195,7 +195,8 @@ func wroteBefore(h *history.History, at time.Duration) bool {
 }
 
 // showsLoss reports whether a violation of safety shows that a power failure lost data: responses
-// after it contradict responses before it, or something is missing after it.
+// after the power failure contradict responses before it, or something is missing afterwards. A
+// finding of missing data with fewer than two operations need not cite one from before.
 func showsLoss(f check.Finding, power history.Fault) bool {
 	before := slices.ContainsFunc(f.Ops, func(op int64) bool { return op < power.Index })
 	after := f.Time > power.From ||

@@ -19,8 +19,8 @@ import (
 )
 
 const (
-	// maxOpsRuns bounds the runs of a control that makes client operations misbehave. If each such
-	// operation leaves evidence one time in three, the chance that all runs miss the bug is below 1 in
+	// maxOpsRuns bounds the runs of a control that makes client operations misbehave. If one in three
+	// of these operations leaves evidence, the chance that all runs miss the bug is below 1 in
 	// 100,000.
 	maxOpsRuns = 3
 	// firstOpsRunTime is how long clients work in the first run, unless their rate is low.
@@ -75,7 +75,8 @@ func (a *attempt) postponesFaults() bool {
 	return a.userSpec.Capabilities.ElectionTimeout > timePerFault && len(a.earlierAttempts) < runs
 }
 
-// nightWorkloads returns the user's workload, and those of the night that the system can run. The
+// nightWorkloads returns the workloads that the runs of a control use in turn: the user's workload,
+// and those of the suite that the system can run and that suit a control. Among the latter, the
 // general workloads come first, since every bug can be injected into them.
 func (a *attempt) nightWorkloads() []string {
 	cfg := a.setup.Config
@@ -113,7 +114,8 @@ func (a *attempt) userFaults() (names []string) {
 	return names
 }
 
-// lightFaults returns at most n of the user's faults, from which a cluster recovers quickly.
+// lightFaults returns up to min(n, 2) faults that the user has and from which a cluster recovers
+// quickly. If there is no such fault, it returns "none".
 func (a *attempt) lightFaults(n int) (names []string) {
 	used := a.userFaults()
 	for _, name := range []string{

@@ -111,8 +111,8 @@ func (r *opsRun) hasUntriedWorkload() bool {
 	return len(r.earlierAttempts)+1 < len(r.nightWorkloads())
 }
 
-// whyUnnoticed says why no finding concerns the injected operations. requiredOp describes the
-// operation that the control requires.
+// whyUnnoticed says why no finding concerns the injected operations. requiredOp describes the kind
+// of operation into which the control injects its bug.
 func (r *opsRun) whyUnnoticed(requiredOp string) outcome {
 	o := outcome{result: report.ControlMissed, retry: true}
 	reads, writes := r.successes()

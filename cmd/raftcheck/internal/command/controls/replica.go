@@ -17,7 +17,8 @@ func divergedReplica() control {
 	return control{name: plant.DivergedReplica, prepare: prepareReplica, examine: examineReplica}
 }
 
-// hasNoModel reports whether the user's runs send only the store's own requests.
+// hasNoModel reports whether the user's runs send only the store's own requests, which the section
+// "api" of its system file lists. No model predicts their responses.
 func (a *attempt) hasNoModel() bool {
 	return a.userSpec.Workload != nil && a.userSpec.Workload.Name() == api.Workload
 }

@@ -45,7 +45,7 @@ type attempt struct {
 	// earlierAttempts are the runs of the control before this one.
 	earlierAttempts []*attempt
 	// cfg and plan describe the run. cfg begins as the user's settings, with the name of the control,
-	// a seed and the store of the controls. If plan is nil, it is chosen at random.
+	// a seed and the runs directory of the controls. If plan is nil, it is chosen at random.
 	cfg  config.Config
 	plan *nemesis.Schedule
 	// res is set once the run has ended, and outcome once the run has been examined.

@@ -23,8 +23,8 @@ type behaviour struct {
 	header     history.Header
 	statuses   []timedStatus
 	firstFault time.Duration
-	// reads and writes have an entry for each node that got such a request before the first fault.
-	// It says whether any succeeded.
+	// reads and writes have an entry for each node that got such a request before the first fault. The
+	// entry is true if any of them succeeded.
 	reads, writes map[string]bool
 }
 
@@ -101,7 +101,7 @@ func (sc *SystemCheck) diagnose() {
 	sc.diagnoseFailover()
 	sc.diagnoseLeaderName()
 	sc.diagnoseStatusFields()
-	if len(crashes(sc.Report)) > 0 { // they explain skipped faults and timeouts
+	if len(crashes(sc.Report)) > 0 { // a crash explains skipped faults and timeouts
 		return
 	}
 	for _, f := range sc.Report.Faults {

@@ -14,8 +14,8 @@ import (
 
 // failover sums up the failovers of the short run.
 type failover struct {
-	// took is the longest failover. outage is the longest time without a write, in which clients may
-	// also have waited for the old leader.
+	// took is the longest failover. outage is the longest time without a write. It may exceed took,
+	// since a client may wait up to its timeout for the old leader.
 	took, outage time.Duration
 	// wasIsolated says that an isolated leader was replaced. That is usually the slowest failover,
 	// since the other nodes see no connection close.

@@ -26,8 +26,8 @@ type node struct {
 	dataDir      string  // the directory that disk faults affect, or ""
 	syncs        *uint64 // the number of fsyncs in dataDir; nil if they cannot be counted
 	storeID      string  // what the node calls itself, or ""
-	// trial is the best response of its kind to the requests of [SystemCheck.tryPorts], which came
-	// from trialPort.
+	// trial is the best result that [SystemCheck.tryPorts] got from the nodes of this node's kind, and
+	// trialPort is the port that gave it.
 	trial     trialResult
 	trialPort uint16
 	refusals  []string // the first lines of its log about files that it could not use
@@ -90,8 +90,9 @@ func (n *node) readFootprint(
 	return u
 }
 
-// awaitStall waits until the boot has stalled: some node listens on a port, and for a whole period
-// no port has changed, no node was busy, and mayIdle was false. It returns false if ctx ends first.
+// awaitStall waits until the boot has stalled, and returns false if ctx ends first. The boot has
+// stalled if all of this holds for a whole period: some node listens on a port, no port opens or
+// closes, no node is busy, and mayIdle returns false.
 func awaitStall(
 	ctx context.Context, c cluster.Cluster, period time.Duration, mayIdle func() bool,
 ) bool {

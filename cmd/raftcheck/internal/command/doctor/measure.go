@@ -90,7 +90,7 @@ func (opts MeasureOptions) run(
 	}
 	cfg.FaultInterval = opts.Budget / time.Duration(opts.Attempts)
 	cfg.FaultDuration, cfg.Quiet = cfg.FaultInterval/2, 0
-	// See nemesis.Plan for the time that the faults need.
+	// nemesis.Plan fills only 7/8 of the time limit with faults, and leaves the rest for retries.
 	cfg.TimeLimit = opts.Budget*time.Duration(len(opts.Faults))*8/7 + cfg.FaultInterval
 	q, err := env.Request(run.Input{Config: cfg})
 	if err != nil {

@@ -26,7 +26,7 @@ const (
 	adminScenario, failoverScenario, restartScenario = "admin", "failover", "restart"
 )
 
-// outageCheckers depend on the keys that doctor is to find out, so its run waives them.
+// Doctor's run waives outageCheckers, since their limits depend on keys that it has yet to measure.
 var outageCheckers = []string{"availability", "recovery", "degradation", "stable-leader"}
 
 // crashes returns the crashes in a report. They end the run, since no failover can be expected

@@ -111,8 +111,8 @@ func (sc *SystemCheck) tryPort(
 	return result
 }
 
-// sendTrial sends a status request and a write to each node of a kind, and raises result. It
-// reports whether a voter responded to the status request.
+// sendTrial sends a status request and a write to each node of a kind, until one accepts the write.
+// It updates result if it gets a better one, and reports whether a voter returned its status.
 func (sc *SystemCheck) sendTrial(
 	ctx context.Context, clients harness.Clients, kind *comparison, write history.Op,
 	result *trialResult,
@@ -162,8 +162,8 @@ func (c *comparison) setServes(serves bool, reason string) edit {
 		reason: reason}
 }
 
-// correctServing adds edits if the kinds that served requests are not those that the file says.
-// served has an entry for each node that got requests of the run, which says whether any succeeded.
+// correctServing adds edits if the file is wrong about which kinds of node serve clients. served
+// has an entry for each node that got requests of the run, which is true if any of them succeeded.
 func correctServing(all []*comparison, served map[string]bool) {
 	works := func(c *comparison) bool {
 		return slices.ContainsFunc(c.nodes, func(n node) bool {

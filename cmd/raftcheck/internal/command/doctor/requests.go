@@ -23,8 +23,8 @@ import (
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
 )
 
-// surveyRequests starts a cluster, and tries the store's own requests on it. If the result has no
-// survey, it says why.
+// surveyRequests starts a cluster, and tries the store's own requests on it: those in the section
+// "api" of the system file. If that fails, the result has no survey, and its Failure says why.
 func (opts Options) surveyRequests(ctx context.Context, env run.Env) *SystemCheck {
 	cfg := opts.Config
 	cfg.Workload = api.Workload
@@ -66,7 +66,7 @@ func (sc *SystemCheck) proposeRules() {
 	}
 }
 
-// addRules adds the edits that extend the rules in a map of the file.
+// addRules adds edits that append rules to the lists "ignore" and "unordered" at the path keys.
 func (sc *SystemCheck) addRules(keys []string, rules api.Rules, reason string) {
 	at := sc.file
 	for _, key := range keys {
@@ -124,7 +124,7 @@ func (sc *SystemCheck) writeSurvey(w io.Writer) {
 	writeList(w, "you decide: doctor leaves these reads as they are", sc.questionsAboutReads())
 }
 
-// questionsAboutReads returns each question once, after the names of its reads.
+// questionsAboutReads returns each question once, prefixed with the names of the reads it is about.
 func (sc *SystemCheck) questionsAboutReads() (all []string) {
 	description, system := capability.APIOf(sc.spec.System), capability.Of(sc.spec.System)
 	reads := map[string][]string{} // by question

@@ -42,7 +42,7 @@ type SystemCheck struct {
 	mu sync.Mutex // guards the fields below, and behaviour, during the run
 	// responses has, by node, the latest response to status.
 	responses map[string]string
-	// hasResponded has an entry for each node that was sent a request.
+	// hasResponded has an entry for each node that was sent a request, which is true if it responded.
 	hasResponded map[string]bool
 	samples      samples
 	// advice is the latest result of [adviceOn] that was not empty.
@@ -60,7 +60,7 @@ func newSystemCheck(s run.Spec) *SystemCheck {
 type Options struct {
 	// Config has the settings of the request, with their secrets.
 	Config config.Config
-	// StallTimeout aborts a boot in which the nodes idle for that long, unless it is 0.
+	// StallTimeout aborts a boot in which the nodes idle for that long; 0 never aborts.
 	StallTimeout time.Duration
 	// Watch is as in [MeasureOptions].
 	Watch func(limit time.Duration) (w run.Watch, stop func())
@@ -210,7 +210,7 @@ func (sc *SystemCheck) observe(e exchange.Exchange) {
 	sc.mu.Lock()
 	defer sc.mu.Unlock()
 	sc.hasResponded[e.Node] = sc.hasResponded[e.Node] || e.Answer != ""
-	switch { // if the cluster boots, its history replaces the reads and writes
+	switch { // sc.reads and sc.writes are replaced from the history if the cluster boots
 	case e.Operation == "status" && e.Meaning == "ok":
 		sc.responses[e.Node] = withoutEchoedIDs(e.Request, e.Answer)
 	case e.Operation == "get" && e.Answer != "":

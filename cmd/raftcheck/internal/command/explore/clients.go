@@ -21,7 +21,7 @@ const (
 	largeValue = 64 << 10
 	// maxThroughput bounds the bytes per second that the nodes of a cluster may have to store
 	// together. No store promises to serve under any load, and such a run would starve the other runs.
-	// A bulk load may be faster, since it has few clients and a limited volume.
+	// A bulk load ([runBuilder.setBulkLoad]) may be faster: it has few clients and a limited volume.
 	maxThroughput = 12 << 20
 	// More than usualRate operations per second, or values above smallValue bytes, are a [heavyLoad].
 	usualRate, smallValue = 200.0, 1 << 10
@@ -54,8 +54,8 @@ func (b *runBuilder) chooseWorkload(membersChange bool) {
 func (b *runBuilder) chooseClients(duration time.Duration) {
 	c := &b.cfg
 	if !b.isFixed("concurrency") {
-		// A single client shows a node that responds to a request only when the next request comes. With
-		// many clients, a leader that is cut off has many entries that no other node has.
+		// A single client reveals a node that responds to a request only when the next request comes.
+		// With many clients, a leader that is cut off has many entries that no other node has.
 		maxPerNode := 100
 		if capability.Of(b.System).ClientsAreProcesses {
 			maxPerNode = 10

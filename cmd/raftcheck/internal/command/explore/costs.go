@@ -29,9 +29,9 @@ var maxCostShare = [featureCount]float64{
 	faultyDisks: 0.6, largeCluster: 0.3, heavyLoad: 0.3, sparseLoad: 0.1, leaderRotation: 0.25,
 }
 
-// featuresOf returns the features of a run that was generated from s. An omitted feature
-// does not count, even if the user's settings put it into the run. Otherwise --crash-states, for
-// example, would use up the share of disk faults for good.
+// featuresOf returns the features of a run that was generated from s. A feature in s.omitted does
+// not count, even if the user's settings put it into the run. Otherwise --crash-states, for
+// example, would permanently use up the share of disk faults.
 func (s Space) featuresOf(in run.Input) featureSet {
 	cfg, plan := in.Config, in.Plan
 	spec := run.Spec{Config: cfg, Plan: plan}

@@ -27,9 +27,9 @@ type exampleRuns struct {
 	alwaysSent map[string]cause.Writes // by failure, the writes that all of its runs have sent
 }
 
-// IsExample counts a run, and reports whether to keep it: the run is among the first with its set
-// of failures, or the first with a notice or a variant of a failure (see [failure.Run.Variants]),
-// or the first that shows a failure without some write.
+// IsExample counts a run, and reports whether to keep it. It keeps the first few runs with each set
+// of failures, and the first run with each notice or each variant of a failure (see
+// [failure.Run.Variants]). It also keeps a run that lacks a write; see [exampleRuns.addWrites].
 //
 // The whole set matters, and not only the failure that is nearest to the cause. The other failures
 // of a run may be mere effects, but they may also be the only sign of a rare bug.
@@ -49,8 +49,8 @@ func (e *exampleRuns) IsExample(row *report.SuiteRun, evidence failure.Run) bool
 	return e.addVariants(evidence) || hasNewNotice || lacksWrite || isAmongFirst
 }
 
-// addWrites records the store's own writes that preceded a run's failures, and reports whether the
-// run lacks a write that all earlier runs with such a failure have sent. It may show a second bug.
+// addWrites records which of the store's own writes preceded a run's failures. It reports whether a
+// failure occurred without a write that all its earlier runs had sent. That may be a second bug.
 func (e *exampleRuns) addWrites(row *report.SuiteRun) (lacksWrite bool) {
 	for _, p := range row.Causes() {
 		always, isSeen := e.alwaysSent[p.Failure()]

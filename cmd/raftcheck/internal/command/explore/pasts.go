@@ -12,12 +12,14 @@ import (
 	"github.com/raftcheck/raftcheck/nemesis"
 )
 
-// The rate of a run with different pasts is between these rates. A slow run has few writes between
-// its steps, which keeps a later write from hiding the damage.
+// These bound the operations per second of a run with a plan of package [pasts], in which each
+// replica gets its state in another way. A slow run has few writes between its steps, which keeps a
+// later write from hiding the damage.
 const minPastsRate, maxPastsRate = 30.0, 300.0
 
-// pastsAreDue reports whether the nth run of a search should have a plan of package pasts. These
-// are half of the runs, and three in four if the store has no other workload.
+// pastsAreDue reports whether the nth run of a search should have a plan of package [pasts]. Half
+// of the runs do, or three in four if the search sends only the store's own requests. None does if
+// it never sends them, or if the user has fixed the timing.
 func (s Space) pastsAreDue(n int) bool {
 	sendsAPI := slices.Contains(s.Workloads, api.Workload)
 	onlyAPI := !slices.ContainsFunc(s.Workloads,

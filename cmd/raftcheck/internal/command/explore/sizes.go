@@ -11,8 +11,8 @@ import (
 // Nodes is the size of most clusters.
 const Nodes = 3
 
-// clusterSizes randomly chooses the sizes of clusters, and learns which of them the store allows:
-// its command may expect three nodes or more, without saying so. The index is the number of nodes.
+// clusterSizes randomly chooses the sizes of clusters, and learns which sizes the store allows. A
+// store may need three nodes or more without declaring that. The index is the number of nodes.
 type clusterSizes [config.MaxNodes + 1]struct {
 	started      bool // a cluster of this size has started
 	failedStarts int
@@ -23,7 +23,7 @@ const (
 	// failure may be due to a random option.
 	maxFailedStarts = 2
 	// Once a cluster has started, the boot limit of a search is bootSlack times its slowest boot, but
-	// at least shortBootLimit. Until then, only a size that may not be supported has the short limit.
+	// at least shortBootLimit. Before that, only sizes that may be unsupported get shortBootLimit.
 	shortBootLimit, bootSlack = time.Minute, 10
 )
 

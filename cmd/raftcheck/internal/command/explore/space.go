@@ -3,8 +3,8 @@
 // explore and the release gate all search with it.
 //
 // Some runs go through a table of [Scenarios], and some repeat a few faults densely. The other runs
-// are random: earlier runs decide only which events and failpoints their faults wait for, see
-// [EventCoverage] and [FailpointCoverage], and which costly features they go without.
+// are random. Earlier runs affect them in only two ways: which events and failpoints their faults
+// wait for (see [EventCoverage] and [FailpointCoverage]), and which costly features they omit.
 package explore
 
 import (
@@ -67,8 +67,8 @@ type configuredSystem struct {
 	faults map[string]bool // the names of the faults that it supports
 }
 
-// Generate returns the settings and the plan of the nth random run. The same space always returns
-// the same run.
+// Generate returns the settings and the plan of the nth random run. The same space and the same n
+// always give the same run.
 func (s Space) Generate(n int) run.Input {
 	return s.generate(n, &EventCoverage{})
 }
@@ -187,8 +187,8 @@ func (s *Space) DropFaults(drop func(nemesis.Fault) bool) {
 	s.UnsupportedFaults = unsupported
 }
 
-// events returns the events that faults can wait for. Syncs can be seen only on disks that can be
-// broken.
+// events returns the events that faults can wait for. Syncs are among them only if the space has
+// disk faults, since only crashfs reports syncs.
 func (s Space) events() []string {
 	return slices.DeleteFunc(slices.Clone(s.Events), func(event string) bool {
 		return event == wire.DiskSync && !slices.ContainsFunc(s.Faults, run.BreaksDisks)
@@ -208,7 +208,7 @@ func (s Space) fault(name string) nemesis.Fault {
 func (s Space) hasFault(fault string) bool { return s.fault(fault) != nil }
 
 // Allows reports whether a plan in the space may have a step. This includes the membership changes
-// of walks, whose faults need not be listed in s.Faults.
+// that package [walk] generates, whose faults need not be listed in s.Faults.
 func (s Space) Allows(step nemesis.Step) bool {
 	isListed := slices.ContainsFunc(s.Faults, func(f nemesis.Fault) bool {
 		return f.Name() == step.Fault

@@ -120,8 +120,7 @@ func (s *Space) Spec() (run.Spec, error) {
 }
 
 // DropUnsupported removes the faults that this machine cannot inject into these nodes, and prints
-// them. Each run lists its faults by name, so a run would keep such a fault and end without a
-// verdict.
+// them. A run never drops a fault that its settings name, so it would end without a verdict.
 func (s *Space) DropUnsupported(ctx context.Context, env run.Env) error {
 	spec, err := s.Spec()
 	if err != nil {

@@ -50,8 +50,8 @@ func (b *builder) object(t reflect.Type) *jsonschema.Schema {
 	return s
 }
 
-// definitionName returns the name of a type in a schema. The names in a system file's schema begin
-// in lower case, whether or not package sysfile exports their types.
+// definitionName returns the name of a type in a schema. The types of package sysfile begin in
+// lower case there, whether or not they are exported.
 func definitionName(t reflect.Type) string {
 	if t == reflect.TypeFor[api.Step]() {
 		return "ClientStep"

@@ -13,8 +13,8 @@ import (
 	"github.com/raftcheck/raftcheck/internal/timing"
 )
 
-// failoverLimit bounds each wait of a leader change. The survey goes on after it, since another run
-// of doctor reports a failover that does not happen.
+// failoverLimit bounds each wait during a leader change. The survey continues after a timeout,
+// since doctor's next run reports a failover that does not happen.
 const failoverLimit = time.Minute
 
 func (s *surveyor) status(ctx context.Context, node string) (sut.Status, error) {

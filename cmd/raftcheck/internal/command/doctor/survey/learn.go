@@ -12,9 +12,9 @@ import (
 	"github.com/raftcheck/raftcheck/internal/observe/api"
 )
 
-// learn extends rules so that they cover the differences between responses, beyond those that the
-// known rules cover. It reports whether all responses are equal then. A field is ignored only if
-// no order explains its values, so that a list without an order stays compared.
+// learn adds to rules whatever the known rules lack to cover the differences between responses. It
+// reports whether all responses are then equal. If a list differs only in its order, learn marks it
+// as unordered rather than ignored, so that its elements are still compared.
 func (s *surveyor) learn(rules *api.Rules, responses []api.Response, known ...api.Rules) bool {
 	normalize := func(r api.Response) api.Response {
 		all := api.Rules{}
@@ -62,7 +62,7 @@ func isWholeResponse(path api.Path, r api.Response) bool {
 	return path == "." || len(fields) == 1 && fields[string(path)] != nil
 }
 
-// valuesByPath returns the sorted values at each path of a body that leads to no object or list.
+// valuesByPath returns the scalar values of a JSON body, sorted, by their path.
 func (s *surveyor) valuesByPath(body []byte) map[api.Path][]string {
 	all := map[api.Path][]string{}
 	var add func(at api.Field, v any)
@@ -91,7 +91,7 @@ func (s *surveyor) valuesByPath(body []byte) map[api.Path][]string {
 	return all
 }
 
-// pathOf returns the path of a field. It has * for an ID, and for a name that it cannot express.
+// pathOf returns the path of a field. It writes * for a key that is an ID, is empty or has a dot.
 func (s *surveyor) pathOf(f api.Field) api.Path {
 	var names []string
 	for _, step := range f {

@@ -47,7 +47,7 @@ type Row struct {
 	Alone Answer
 }
 
-// Answer is the answer to a question that may be open.
+// Answer is yes, no, or Open if the survey has not found out.
 type Answer string
 
 // The answers.
@@ -68,9 +68,10 @@ func (r *Row) TypicalRefusal() (typical string) {
 }
 
 const (
-	// writeRounds is how often each write is sent, times its weight, unless writeTime ends earlier.
+	// Writes are sent in writeRounds rounds, or until writeTime has passed.
 	writeRounds, writeTime = 30, 20 * time.Second
-	// A read is repeated readRounds times, readPause apart, which shows clocks that count seconds.
+	// A read is repeated readRounds times, readPause apart. That spans a second, and so reveals fields
+	// that hold a time in seconds.
 	readRounds, readPause = 10, 120 * time.Millisecond
 	// readsPerKind bounds the arguments with which a kind of read is tried.
 	readsPerKind = 8
@@ -121,7 +122,8 @@ func (s *surveyor) addRows(templates []api.Template) (rows []*Row) {
 	return rows
 }
 
-// reads returns a few reads of each kind. The latest IDs are the most likely to exist.
+// reads returns up to readsPerKind reads of each kind: the first, which has no optional argument,
+// and the last ones, since the latest IDs are the most likely to exist.
 func (s *surveyor) reads() (some []api.Request) {
 	all := s.generator.CheckpointReads()
 	for _, row := range s.Reads {
@@ -231,7 +233,7 @@ func (s *surveyor) compareReads(ctx context.Context) {
 	reads := s.reads()
 	repeated := make([][]api.Response, len(reads))
 	for range readRounds {
-		wait.Sleep(ctx, readPause) // time itself is what changes such fields
+		wait.Sleep(ctx, readPause) // lets fields that hold a time change
 		for i, read := range reads {
 			repeated[i] = append(repeated[i], s.askEach(ctx, read, s.nodes[:1])...)
 		}
@@ -241,7 +243,8 @@ func (s *surveyor) compareReads(ctx context.Context) {
 		row.Varies = !s.learn(&row.Rules, repeated[i], s.NodeRules) || row.Varies
 	}
 	if slices.ContainsFunc(s.Reads, func(row *Row) bool { return row.Varies }) {
-		// That read may change the state, which the rules for the other reads would then hide.
+		// A read that varies may itself change the state. The rules learned for the other reads would
+		// hide those changes, so drop them.
 		for _, row := range s.Reads {
 			row.Rules = api.Rules{}
 		}

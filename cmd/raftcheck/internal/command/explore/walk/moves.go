@@ -75,8 +75,8 @@ func (c Cluster) allows(m move) bool {
 	return c.HasFault(m.fault) && nemesis.Fits(faultNamed(m.fault), c.Nodes) && c.supports(m.fault)
 }
 
-// MayMake reports whether a walk in c may make the membership change of a step. The step may undo
-// its change, as it does in a plan that repeats a part of a walk.
+// MayMake reports whether a walk in c may make the membership change of a step. It also accepts a
+// step that undoes its change when it is healed, as in a plan that repeats a part of a walk.
 func (c Cluster) MayMake(step nemesis.Step) bool {
 	fault := step.Fault
 	if fault == change {

@@ -64,7 +64,7 @@ func From(paths []string, dir string) (Draft, error) {
 // operation is a request of an API, whatever its description was.
 type operation struct {
 	name string
-	// An operation has either method and path, which names its parameters in braces, or grpc.
+	// An HTTP operation has method and path, with parameters in braces. A gRPC operation has grpc.
 	method, path, grpc string
 	pathParams, query  []field
 	body, response     *shape // may be nil

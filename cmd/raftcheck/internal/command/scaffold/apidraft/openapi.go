@@ -121,7 +121,7 @@ func withStringKeys(v any) any {
 	return v
 }
 
-// schemaShapes has the shape of each schema that was converted, so that cycles end.
+// schemaShapes caches the shape of each schema, so that converting a recursive schema terminates.
 type schemaShapes map[*openapi3.Schema]*shape
 
 // operation converts an operation. shared are the parameters of its route.
@@ -199,7 +199,7 @@ func (shapes schemaShapes) of(ref *openapi3.SchemaRef) *shape {
 	return s
 }
 
-// addOwnKeys adds what a schema says by itself to the shape of the schemas that it combines.
+// addOwnKeys adds a schema's own keywords to s, which has the result of its allOf, oneOf and anyOf.
 func (shapes schemaShapes) addOwnKeys(s *shape, schema *openapi3.Schema) {
 	s.format, s.minimum = cmp.Or(schema.Format, s.format), cmp.Or(schema.Min, s.minimum)
 	s.hasPattern = s.hasPattern || schema.Pattern != ""

@@ -15,7 +15,8 @@ const (
 	maxDepth, maxOptional = 4, 8
 )
 
-// pools assigns pools to the parameters of operations.
+// pools assigns pools to the parameters of operations. A pool is a named set of values from which
+// requests take their arguments: listed values, or IDs that are captured from responses.
 type pools struct {
 	names    []string          // of the pools with listed values, in the order of their first use
 	values   map[string]string // by name, as YAML
@@ -102,8 +103,8 @@ func (p *pools) add(name string, values []any) string {
 	return free
 }
 
-// valuesOf returns at least one value for a field, and a name for their pool. The names that a
-// client chooses share a pool in spite of their examples, so that different requests meet.
+// valuesOf returns at least one value for a field, and a name for their pool. Fields for names that
+// a client chooses share a pool even if they have examples, so that requests use the same objects.
 func valuesOf(f field, depth int) (pool string, values []any) {
 	isName := endsWithWord(f.name, nameWords) && !f.hasPattern
 	switch {
@@ -153,7 +154,8 @@ func numbersOf(f field) (pool string, values []any) {
 	return pool, values
 }
 
-// sample returns the nth of a few different values for a field.
+// sample returns one of two values for a field; n is 0 or 1. For an object, value 0 has only the
+// required fields, and value 1 also has a few optional fields near the top level.
 func sample(f field, n, depth int) any {
 	if f.kind.isScalar() || len(f.enum) > 0 {
 		_, values := valuesOf(f, depth)

@@ -103,13 +103,13 @@ func (r *protoReader) parse(
 	return nil
 }
 
-// keys returns the keys with which a system file in the directory from finds the files.
+// keys returns the YAML keys "protos" and "proto_paths" for a system file in the directory from.
 func (r *protoReader) keys(from string) string {
 	if len(r.names) == 0 {
 		return ""
 	}
 	dirs := slices.Clone(r.dirs)
-	from, _ = filepath.Abs(from) // read has found the current directory
+	from, _ = filepath.Abs(from) // cannot fail, since it has succeeded in read
 	for i, dir := range dirs {
 		if relative, err := filepath.Rel(from, dir); err == nil {
 			dirs[i] = filepath.ToSlash(relative)
@@ -129,7 +129,7 @@ func flow(v any) string {
 	return yamldoc.FromJSON(raw)
 }
 
-// messageShapes has the shape of each message that was converted, so that cycles end.
+// messageShapes caches each message's shape, so that converting a recursive message terminates.
 type messageShapes map[protoreflect.FullName]*shape
 
 // of returns the shape of a message in protobuf's JSON form. Of a oneof it takes the first field.

@@ -191,8 +191,8 @@ func (r *request) createdPool() string {
 	return pool
 }
 
-// value returns the YAML for a field. Only a whole value can be optional, so an optional object or
-// list comes from a pool.
+// value returns the YAML for a field. Only a placeholder such as $name? can be optional, so an
+// optional object or list is taken from a pool as a whole.
 func (r *request) value(f field, depth int) string {
 	switch {
 	case !f.required, f.kind.isScalar(), f.kind == dictionary, depth >= maxDepth/2:

@@ -7,8 +7,8 @@ import (
 	"strings"
 )
 
-// The rules of this file guess from names what a request does. They are meant to err on the side of
-// a comment.
+// The rules of this file guess from names what a request does. A request that may be unsafe is
+// drafted as a YAML comment, so that it is not sent. When in doubt, the rules choose the comment.
 
 const reasonStream = "it streams"
 
@@ -148,7 +148,8 @@ func nounOf(words []string) string {
 	return poolName(singular(strings.Join(words, "_")))
 }
 
-// poolName returns a valid name of a pool. It does not end with a digit, which would number it.
+// poolName returns a valid name of a pool. It does not end with a digit, since $queue2 means a
+// second value from the pool "queue". The name "unique" is reserved for $unique.
 func poolName(name string) string {
 	name = strings.Trim(strings.Join(wordsOf(name), "_"), "_0123456789")
 	if name == "" || name == "unique" {
