@@ -13,7 +13,8 @@ import (
 	"github.com/raftcheck/raftcheck/workloads"
 )
 
-// apiGenerator returns the generator of the store's own requests among ops, or nil.
+// apiGenerator returns the generator of the store's own requests among ops, or nil. These are the
+// requests in the section "api" of the system file.
 func apiGenerator(ops workloads.Operations) *api.Generator {
 	if source, ok := ops.(interface{ APIGenerator() *api.Generator }); ok {
 		return source.APIGenerator()
@@ -42,8 +43,8 @@ func (s *Spec) addAPINames(h *history.Header) {
 	}
 }
 
-// addCheckpoints asks for a checkpoint after each step of a random plan, since the next fault may
-// repair a node.
+// addCheckpoints asks for a checkpoint, at which the nodes are compared, after each step of a
+// random plan. A later comparison could miss damage, since the next fault may repair a node.
 func (s *Spec) addCheckpoints(plan *nemesis.Schedule) {
 	if !s.sendsAPI() {
 		return
@@ -53,8 +54,9 @@ func (s *Spec) addCheckpoints(plan *nemesis.Schedule) {
 	}
 }
 
-// PlanPasts gives a single run a plan of package pasts, if the run sends only the store's own
-// requests, and the user has chosen neither its faults nor its clients.
+// PlanPasts gives a single run a plan of package [pasts], in which each replica gets its state in
+// another way. It does so only if the run sends only the store's own requests, and the user has
+// chosen neither its faults nor its clients.
 func (s *Spec) PlanPasts(isSetByUser func(flag string) bool) error {
 	chosenByUser := slices.ContainsFunc([]string{"faults", "concurrency", "load"}, isSetByUser)
 	cluster := pasts.Cluster{Nodes: s.Config.Nodes, System: s.Capabilities,

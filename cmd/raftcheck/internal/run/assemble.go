@@ -145,9 +145,9 @@ func (r *activeRun) recordContainerReuse(c cluster.Cluster) (took time.Duration)
 }
 
 // optionalFaults returns the faults that need not take effect for the run to be valid:
-// r.OptionalFaults, and those of a plan that a search generated. Such a plan may be replayed
-// outside the search, so it is recognized by its [timing.Ending] steps. An upgrade is never
-// optional, since it is the purpose of its run.
+// r.OptionalFaults, or all faults if a search generated the plan. Such a plan may be replayed
+// outside the search, so it is recognized by its [timing.Ending] steps. r.RequiredFaults are never
+// optional, and neither is an upgrade, which is the purpose of its run.
 func (r *activeRun) optionalFaults() (names []string) {
 	isFromSearch := slices.ContainsFunc(r.Plan.Steps,
 		func(s nemesis.Step) bool { return s.Scenario == timing.Ending })
@@ -308,7 +308,7 @@ func (s *Spec) clients(
 	})
 }
 
-// ClientsOf starts further clients in c, which follow another text of the system file.
+// ClientsOf starts further clients in c, which use systemText in place of the system file.
 func (s Spec) ClientsOf(
 	ctx context.Context, c cluster.Cluster, systemText string,
 ) (harness.Clients, error) {

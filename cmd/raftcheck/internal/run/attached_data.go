@@ -58,8 +58,8 @@ func (r *activeRun) removeData(ctx context.Context) {
 }
 
 // sayAlways is like [activeRun.say], but falls back to [Watch.Log] if [Watch.OnPhase] is nil, as it
-// is in commands that make many runs. It hides no secrets, so that the name of the run's data stays
-// whole: the caller must filter text that comes from the store.
+// is in commands that make many runs. It hides no secrets, since that could garble the name of the
+// run's data. The caller must filter text that comes from the store.
 func (r *activeRun) sayAlways(format string, args ...any) {
 	text := fmt.Sprintf(format, args...)
 	r.log.Debug(text)

@@ -161,9 +161,9 @@ func (c *CheckedRun) Checkers() ([]check.Checker, error) {
 	return checkersOf(c.catalog, c.History.Header, c.Model)
 }
 
-// checkersOf returns the checkers of a history: those of its workload and those of every run. If
-// the history has no workload, since another tool wrote it, or if a model is named, only the
-// checkers of the model are used.
+// checkersOf returns the checkers of a history: those of its workload and those of every run. If a
+// model is named, or if the history has no workload because another tool wrote it, it returns only
+// the checkers of the model. Otherwise, if the header names a checker, it returns only that one.
 func checkersOf(c catalog.Catalog, h history.Header, model string) ([]check.Checker, error) {
 	if model != "" || h.Workload == "" {
 		m, err := workloads.ModelNamed(cmp.Or(model, h.Model, workloads.Register{}.Model()))

@@ -12,9 +12,9 @@ import (
 	"github.com/raftcheck/raftcheck/internal/text/secret"
 )
 
-// PreserveFindings adds to the history file of a run what the checkers have found in its other
-// files, so that the history alone shows the same failures. rep is the report of the run. The
-// findings are added without the secrets; the operations have none.
+// PreserveFindings copies findings from the run's other files, such as the nodes' logs, into its
+// history file, so that the history alone shows the same failures. rep is the report of the run. It
+// removes secrets from the findings; the operations already have none.
 func (c *CheckedRun) PreserveFindings(rep *report.Report, secrets secret.Filter) error {
 	h := c.recorded.history
 	added := check.Preserve(h, rep.Properties)

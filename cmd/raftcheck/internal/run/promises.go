@@ -53,7 +53,7 @@ func (s *Spec) choosePromises() error {
 	return s.validateWaived()
 }
 
-// validateWaived returns an error if a waived promise is neither a kind nor a checker.
+// validateWaived returns an error if a waived name is neither a category of promise nor a checker.
 func (s *Spec) validateWaived() error {
 	if len(s.Promises.Waive) == 0 {
 		return nil
@@ -143,7 +143,7 @@ func strongestReadsKept(
 	return ""
 }
 
-// withoutEarlyFinalReads removes the final reads that followed a write of their key too closely to
+// withoutEarlyFinalReads removes the final reads that came too soon after a write of their key to
 // prove that the write is lost. Such reads exist because a run that expects linearizable reads does
 // not wait for the nodes to converge. Any read after the last write of the history counts as final.
 func withoutEarlyFinalReads(h *history.History) (*history.History, error) {

@@ -63,8 +63,8 @@ type Request struct {
 	LastRead string
 	// RequiredFaults lists the kinds of fault that must take effect even in a run of a search.
 	RequiredFaults []string
-	// OptionalFaults need not take effect, in any plan. Callers that follow a failure know best which
-	// faults it needs.
+	// OptionalFaults need not take effect, even if the plan does not come from a search. A caller that
+	// reproduces a failure knows which faults that failure needs.
 	OptionalFaults []string
 	// TriedCrashStates holds the crash states that earlier runs have tested. If SavedCrashStates is
 	// not empty, only those states are tested. See [crashstate.Options].
@@ -88,8 +88,8 @@ type Request struct {
 	// Inspect is [harness.Test.Inspect]. If it is set, nodes get disks that count syncs, where the
 	// machine supports them.
 	Inspect func(cluster.Cluster) (last func())
-	// InsteadOfWork, if it is set, gets the cluster once that serves. The run then ends without a
-	// history, and with an error.
+	// InsteadOfWork, if it is set, is called in place of the workload once the cluster serves. The run
+	// then ends without a history, and with an error.
 	InsteadOfWork func(context.Context, cluster.Cluster, harness.Clients) error
 	// Coverage receives the coverage of the store's code. If it is nil, the coverage is saved with the
 	// run.
@@ -285,8 +285,7 @@ func (r *activeRun) execute(ctx context.Context) (err error) {
 		return err
 	}
 	r.announceDropped(dropped)
-	// Mark the directory as results. If it ends up empty, it would otherwise count as a source of a
-	// build.
+	// Mark the runs directory as results, so that it never counts as source code, even if it is empty.
 	_ = runsdir.Claim(r.Config.Store)
 	defer r.protectHeal(ctx)()
 	ctx, abort := context.WithCancelCause(ctx)
@@ -506,7 +505,7 @@ func (r *activeRun) endWithoutHistory(ctx context.Context, runErr error) Result 
 
 // hasNonEmptyFile reports whether a file in dir is not empty.
 func hasNonEmptyFile(dir string) bool {
-	files, _ := os.ReadDir(dir) // without a directory there is no text
+	files, _ := os.ReadDir(dir) // a missing directory has no such file
 	return slices.ContainsFunc(files, func(f os.DirEntry) bool {
 		info, err := f.Info()
 		return err == nil && info.Size() > 0

@@ -54,8 +54,8 @@ func (s *Spec) InMemory() bool { return s.runtime != nil }
 // voters.
 func (s *Spec) NodeCount() int { return s.Config.Nodes + len(s.Capabilities.Kinds.NonVoters()) }
 
-// CheckVoters returns an error if the user has asked for a number of nodes that the kinds of the
-// system contradict.
+// CheckVoters returns an error if the system's kinds of node fix the number of voters, and the user
+// has asked for another number.
 func (s *Spec) CheckVoters(requestedNodes int) error {
 	if len(s.Capabilities.Kinds) == 0 || requestedNodes == s.Config.Nodes {
 		return nil
@@ -74,7 +74,7 @@ func (s *Spec) hasExternalFaults() bool {
 	return s.Config.Plan == "" && slices.Contains(s.Config.Faults, ExternalFaults)
 }
 
-// Resolve is [Input.Resolve] for settings that give the plan.
+// Resolve is [Input.Resolve] for an input without a plan.
 func Resolve(c catalog.Catalog, cfg config.Config) (Spec, error) {
 	return Input{Config: cfg}.Resolve(c)
 }

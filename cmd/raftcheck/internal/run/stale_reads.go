@@ -89,7 +89,7 @@ func (opts CheckOptions) modelForReads(model string) string {
 }
 
 // whyReadsUncheckable returns why a history cannot show that all reads are as fresh as opts asks,
-// or "". Earlier releases of convert kept only the results of final reads.
+// or "". Earlier releases of "raftcheck convert" kept only the results of final reads.
 func (opts CheckOptions) whyReadsUncheckable(h *history.Header) string {
 	finalReadsSuffice := opts.Reads != sut.Sequential && parseModelName(opts.modelOf(h)).isEventual()
 	if h.FinalReads && !finalReadsSuffice {

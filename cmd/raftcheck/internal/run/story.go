@@ -16,7 +16,8 @@ import (
 	"github.com/raftcheck/raftcheck/nemesis"
 )
 
-// ReadStory makes the story in a file the plan of the run, and returns it.
+// ReadStory reads a story, which is a list of writes, faults and comparisons of the nodes. It makes
+// the story the plan of the run, and returns it.
 func (s *Spec) ReadStory(list config.Setting) (story.Story, error) {
 	cfg := s.Config
 	read, err := story.Read(list, capability.APIOf(s.System),

@@ -15,8 +15,8 @@ import (
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
 )
 
-// explainByUnsetKeys returns advice on each key that the system file of a run lacks, and that may
-// explain an outage or a failed restart for which the run is invalid.
+// explainByUnsetKeys looks for missing keys of the system file that may explain why a run is
+// invalid: an outage or a failed restart. It returns advice on each such key.
 func explainByUnsetKeys(
 	ctx context.Context, h *history.History, v *check.Verdict,
 ) (advice []string) {

@@ -13,7 +13,7 @@ import (
 )
 
 const (
-	// manyWrites is the least number of writes that a warning requires.
+	// A run with fewer than manyWrites acknowledged writes gets no warning.
 	manyWrites = 200
 	// syncSlack is the factor by which a voter may sync less often than the clients' writes need. It
 	// allows for writes that changed nothing, and for times in which the voter was down.
