@@ -96,7 +96,7 @@ func doctorCmd() *cobra.Command {
 	return cmd
 }
 
-// watchRuns returns a function that shows the progress of a run, and its log from a level on.
+// watchRuns returns a function that shows the progress of a run, and its log at level or above.
 func watchRuns(cmd *cobra.Command, level slog.Level) func(time.Duration) (run.Watch, func()) {
 	return func(limit time.Duration) (run.Watch, func()) {
 		display := newRunDisplay(cmd.ErrOrStderr(), false, limit)
@@ -224,8 +224,7 @@ func writeFindings(cmd *cobra.Command, probe *doctor.SystemCheck) (hasProblems b
 	return hasProblems, probe.WriteCorrections(out, save)
 }
 
-// writeEstimate prints the runs per hour of a night with these settings, if the short run was
-// valid.
+// writeEstimate prints how many runs per hour a nightly search makes, if the short run was valid.
 func writeEstimate(cmd *cobra.Command, probe *doctor.SystemCheck, searchCfg config.Config) {
 	if probe.Outcome() != report.RunValid {
 		return

@@ -97,8 +97,8 @@ func savedPlanFlags(f *pflag.FlagSet, opts *campaign.Options) {
 	fakeFlag(f, &opts.FakeBugs)
 }
 
-// savedPlanEnv reads the known issues of a command with [savedPlanFlags] into opts, and returns the
-// environment of its runs.
+// savedPlanEnv reads the file that --known names into opts, and returns the environment for the
+// runs. cmd must have the [savedPlanFlags].
 func savedPlanEnv(cmd *cobra.Command, opts *campaign.Options) (env run.Env, err error) {
 	env = envOf(cmd)
 	opts.Known, err = readKnown(cmd.Flag("known").Value.String())
@@ -159,7 +159,7 @@ func runReplay(cmd *cobra.Command, args []string, opts reproduce.ReplayOptions) 
 		}
 	}
 	if !changed("runs") {
-		opts.Runs = 0
+		opts.Runs = 0 // use the number in each file
 	}
 	return regression.Check(cmd.Context(), env, args, opts.Options, opts.Runs)
 }

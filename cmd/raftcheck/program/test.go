@@ -75,7 +75,7 @@ func (o *testOptions) request(cmd *cobra.Command, flags *pflag.FlagSet) (q run.R
 	_, inFile := positions["faults"]
 	namesFaults := inFile || flags.Changed("faults")
 	if !namesFaults && (o.cfg.Runtime == "fake" || o.cfg.Plan != "") {
-		o.cfg.Faults = config.Default().Faults // fake supports only these; a plan ignores them
+		o.cfg.Faults = config.Default().Faults // the fake runtime has no others; a plan ignores them
 	}
 	c := envOf(cmd).Catalog
 	if positions != nil { // a settings file, and not the config.json of a saved run

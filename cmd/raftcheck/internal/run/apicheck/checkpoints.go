@@ -1,4 +1,4 @@
-// Package apicheck checks the responses to a store's own requests; see package [api].
+// Package apicheck checks the responses to the requests that a system file lists; see [api].
 package apicheck
 
 import (
@@ -22,7 +22,7 @@ func Checkers() []check.Checker {
 	return []check.Checker{SameResponses{}, StateSurvives{}, RequestsWork{}}
 }
 
-// checkpoint is a checkpoint of a history, with its readings.
+// checkpoint is a time at which clients had stopped and the nodes were compared.
 type checkpoint struct {
 	api.Checkpoint
 	ended    time.Duration
@@ -30,7 +30,7 @@ type checkpoint struct {
 	previous *checkpoint // nil for the first checkpoint
 }
 
-// reading is a reading with the result of its comparison.
+// reading holds the responses of the nodes to one read, and the result of comparing them.
 type reading struct {
 	*api.Reading
 	index    int64 // in the history
@@ -76,8 +76,8 @@ func (c *checkpoint) compare(comparer *api.Comparer) {
 	}
 }
 
-// Suspected returns the names of the failures that a history would show if each wrong response at a
-// checkpoint had lasted for long enough.
+// Suspected returns the names of the failures that a history suggests. Unlike the checkers, it
+// counts a wrong response at a checkpoint however briefly it lasted.
 func Suspected(h *history.History) (names []string) {
 	classes := map[api.Kind]class.Class{api.Differs: class.ResponsesDiffer,
 		api.Changed: class.StateChanged, api.Fails: class.RequestStoppedWorking}
@@ -92,8 +92,8 @@ func Suspected(h *history.History) (names []string) {
 	return names
 }
 
-// proved returns the readings that were wrong in one way for long enough to be a finding. If others
-// were wrong for a shorter time, it makes res undecided.
+// proved returns the readings of the given kind that stayed wrong for long enough to be a finding.
+// If one was wrong for a shorter time, or while the machine was busy, it makes res undecided.
 func (c *checkpoint) proved(in *check.Input, kind api.Kind, res *check.Result) (all []reading) {
 	for _, r := range c.readings {
 		if r.kind != kind {
@@ -113,7 +113,7 @@ func (c *checkpoint) proved(in *check.Input, kind api.Kind, res *check.Result) (
 	return all
 }
 
-// markUnsettled makes res undecided, because a checkpoint ended before it was sure of a reading.
+// markUnsettled makes res undecided, because the checkpoint ended before the replies were stable.
 func markUnsettled(res *check.Result, r reading) {
 	if r.Changed == "" || r.Changed == api.OtherResponders {
 		res.Code, res.BlockedBy = "nodes stopped responding during a checkpoint", cause.BlockedByOutage

@@ -17,7 +17,7 @@ import (
 )
 
 const (
-	// maxValueText bounds a value in the text of a finding. The page shows whole responses.
+	// maxValueText bounds a value in the text of a finding. The HTML report shows whole responses.
 	maxValueText = 160
 	// maxPastFaults is how many of a node's latest faults a finding names.
 	maxPastFaults = 4
@@ -38,8 +38,8 @@ func (c *checkpoint) newFinding(
 	return f
 }
 
-// addReplies adds the replies of a reading to a finding: the value of a field to its text, and the
-// whole responses for the page. when tells replies of different checkpoints apart, or is "".
+// addReplies adds replies to a finding: the value of field to its text, and the whole responses to
+// f.Responses. when is a label such as "before" or "after", or "".
 func addReplies(f *check.Finding, replies []api.Reply, field api.Field, when string) {
 	for _, reply := range replies {
 		label := strings.TrimSpace(strings.Join(reply.Nodes, ", ") + " " + when)
@@ -69,7 +69,7 @@ func oneLine(text, fallback string) string {
 	return strings.NewReplacer("\n", `\n`, "\r", `\r`).Replace(text)
 }
 
-// describePasts returns a line for each node, with what it had been through before a checkpoint.
+// describePasts returns lines that say which faults had hit each node before the checkpoint.
 func (c *checkpoint) describePasts(h *history.History, nodes []string) (text string) {
 	var untouched []string
 	for _, node := range nodes {

@@ -89,7 +89,7 @@ func describeWrites(writes []request) string {
 		refused)
 }
 
-// unchangedReads returns the reads that had the same response at all times, and with all arguments.
+// unchangedReads returns the reads whose response was the same at all times and for all arguments.
 func unchangedReads(names []string, reads []request, checkpoints []*checkpoint) []string {
 	first, changed := map[string]api.Response{}, map[string]bool{}
 	add := func(name string, r api.Response) {

@@ -39,7 +39,7 @@ func (SameResponses) Check(_ context.Context, in *check.Input) check.Result {
 				", since they did not come to apply the same entries.")
 		}
 		for _, r := range c.readings {
-			if r.kind == api.Agrees && r.Unchanged == 0 {
+			if r.kind == api.Agrees && r.Unchanged == 0 { // no second round confirmed the replies
 				markUnsettled(&res, r)
 			}
 			if r.isNew {
@@ -66,7 +66,7 @@ func (SameResponses) Check(_ context.Context, in *check.Input) check.Result {
 	return conclude(res)
 }
 
-// endsWithCheckpoint reports whether the nodes were compared after the last operation.
+// endsWithCheckpoint reports whether the nodes were compared after the last operation began.
 func endsWithCheckpoint(in *check.Input, all []*checkpoint) bool {
 	calls, _ := in.Calls() // other checkers report the error
 	if len(all) == 0 || len(calls) == 0 {
@@ -76,7 +76,8 @@ func endsWithCheckpoint(in *check.Input, all []*checkpoint) bool {
 	return !last.Unsettled && last.ended > calls[len(calls)-1].From
 }
 
-// comparesNodes reports whether two different nodes have responded, now or with no write since.
+// comparesNodes reports whether the reading compares the responses of at least two nodes. It also
+// counts those of the previous checkpoint, if no write came in between.
 func (r reading) comparesNodes() bool {
 	replies := r.Responses()
 	if r.previous != nil && len(replies) > 0 {

@@ -16,7 +16,8 @@ import (
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
 )
 
-// StateSurvives checks that responses stay the same between two checkpoints without writes.
+// StateSurvives checks that responses stay the same from one checkpoint to the next, if no client
+// writes in between.
 type StateSurvives struct{}
 
 // Name implements [check.Checker].
@@ -67,9 +68,9 @@ func (StateSurvives) Check(_ context.Context, in *check.Input) check.Result {
 // timeoutLatency is the latency from which a write without a known outcome may have timed out.
 const timeoutLatency = time.Second
 
-// lateWrite returns the time of a write that may have taken effect just before the time at,
-// although the cluster had settled earlier. Such a write was still on its way to the leader,
-// because a fault or a slow node had held it up. A restart of all nodes ends that.
+// lateWrite looks for a write that may have taken effect as late as the time at, and returns when
+// it began. Such a write has an unknown outcome, and a fault or a slow node may have held it up on
+// its way to the leader. It does not count if all nodes have been restarted since.
 func lateWrite(in *check.Input, at time.Duration) (began time.Duration, ok bool) {
 	calls, _ := in.Calls() // other checkers report the error
 	faults := in.History.Faults()

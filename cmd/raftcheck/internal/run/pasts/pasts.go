@@ -1,5 +1,5 @@
-// Package pasts plans the runs that give the replicas of a store different pasts, and compare their
-// responses to the store's own reads; see package [api].
+// Package pasts plans runs in which each replica of a store has a different past: it goes through
+// different faults. The runs then compare the replicas' responses; see package [api].
 //
 // One node stays up. Another misses writes, and catches up without a restart, perhaps by a snapshot
 // over its older state. A third is killed soon after writes. Each of the two then leads, since some
@@ -30,24 +30,24 @@ type Cluster struct {
 	Has func(fault string) bool
 }
 
-// Fits reports whether the cluster can lose a node, and has a fault that gives a node another past.
+// Fits reports whether the cluster can lose a node, and the run may kill a node or cut it off.
 func (c Cluster) Fits() bool {
 	return c.Nodes >= 3 && (c.Has(faultname.Kill) || c.Has(faultname.PartitionMajority))
 }
 
 const (
-	// scenario is the name of the scenario of the steps.
+	// scenario is the [nemesis.Step.Scenario] of the steps.
 	scenario = "pasts"
 	// subject is the target for the node that the latest step of the scenario has hit.
 	subject nemesis.Target = "subject"
-	// brief is the duration of a fault that only has to happen.
+	// brief is the duration of a fault whose length does not matter.
 	brief = 100 * time.Millisecond
 )
 
 // Plan returns a random plan for a cluster that [Cluster.Fits], and cfg with the settings for it.
 func Plan(cfg config.Config, c Cluster, rng *rand.Rand) (config.Config, nemesis.Schedule) {
 	b := builder{Cluster: c, rng: rng}
-	// A kill after the first few writes meets objects that are still empty.
+	// The first fault may come after only a few writes, while objects are still empty.
 	b.write(100*time.Millisecond, 1500*time.Millisecond)
 	pasts := []func(){b.missWrites, b.killAfterWrites}
 	rng.Shuffle(len(pasts), func(i, j int) { pasts[i], pasts[j] = pasts[j], pasts[i] })
@@ -66,7 +66,8 @@ func Plan(cfg config.Config, c Cluster, rng *rand.Rand) (config.Config, nemesis.
 		b.add(restart, nemesis.All, brief, api.Around)
 		b.write(200*time.Millisecond, 600*time.Millisecond)
 	}
-	b.steps[len(b.steps)-1].Scenario = timing.Ending // so a fault that cannot be aimed is left out
+	// This marks the plan as that of a search, so a fault that takes no effect does not spoil the run.
+	b.steps[len(b.steps)-1].Scenario = timing.Ending
 	plan := nemesis.Schedule{Steps: b.steps}.Number()
 	cfg.TimeLimit, cfg.Faults = b.now, nil
 	for _, f := range plan.Faults() {
@@ -140,8 +141,8 @@ func (b *builder) killAfterWrites() {
 	}
 }
 
-// letSubjectLead changes the leader between two checkpoints. Without a transfer of leadership, the
-// election decides whether the subject leads.
+// letSubjectLead tries to make the [subject] the leader, between two checkpoints. If the store
+// cannot transfer leadership, it pauses the leader, and any node may win the election.
 func (b *builder) letSubjectLead() {
 	b.write(200*time.Millisecond, 600*time.Millisecond)
 	switch {

@@ -23,7 +23,8 @@ const (
 	StaleRead      = "stale-read"
 	RefusedButDone = "refused-but-done"
 	AppliedTwice   = "applied-twice"
-	// DivergedReplica acts only on the store's own requests, and the other controls never do.
+	// DivergedReplica acts only on the store's own requests (see package [api]). The other controls
+	// act only on the remaining operations.
 	DivergedReplica = "diverged-replica"
 )
 

@@ -18,7 +18,7 @@ type doFunc = func(context.Context, history.Op) driver.Done
 // watches the store's real responses: some writes return their argument, and increments return the
 // next number.
 func (c *plantingClients) loseWrites() doFunc {
-	echoesArgument := map[string]bool{} // by kind: every response so far was the argument
+	echoesArgument := map[string]bool{} // by kind: every response so far equalled the argument
 	highestCount := map[string]int64{}  // by key: the highest result of an increment
 	nodeServes := map[string]bool{}     // by node: its last write succeeded
 	return func(ctx context.Context, op history.Op) driver.Done {
@@ -30,7 +30,7 @@ func (c *plantingClients) loseWrites() doFunc {
 		isIncrement := op.F == "add" && !hasFullValue
 		// The parts of the mixed workload respond differently. A key's first letter names its part.
 		kind := op.F + " " + op.Key[:min(len(op.Key), 1)]
-		// An append need not return its offset.
+		// An append can always be forged, since its response need not include the offset.
 		canEcho := hasFullValue && (echoesArgument[kind] || op.F == "append")
 		canForge := canEcho || isIncrement && highestCount[op.Key] > 0
 		if canForge && nodeServes[op.Node] && c.claimSlot() {
@@ -122,8 +122,8 @@ func (c *plantingClients) repeatWrites() doFunc {
 	}
 }
 
-// divergeReplica changes the responses of one node to the store's own reads: those of the first
-// node that answers a read of a checkpoint.
+// divergeReplica makes one node seem to differ from the others. It picks the first node that
+// responds to a read at a checkpoint, and replaces that node's responses at all checkpoints.
 func (c *plantingClients) divergeReplica() doFunc {
 	diverged := ""
 	return func(ctx context.Context, op history.Op) driver.Done {
@@ -147,6 +147,7 @@ func (c *plantingClients) divergeReplica() doFunc {
 
 // changedStore reports whether an operation has changed the store, according to its response.
 func changedStore(done history.Op) bool {
+	// "add-again" resends an increment that has already taken effect.
 	isWrite := !done.OnlyReads() && !done.FromRead && done.F != "add-again"
 	response := string(done.Value)
 	hadNoEffect := response == "false" || response == "null" ||

@@ -44,7 +44,8 @@ func (Convergence) Check(_ context.Context, in *check.Input) check.Result {
 			res.Reason = fmt.Sprintf("%s (%s); check the node logs", res.Code, c.Error)
 		case c.Unmatched == 0:
 			converged = append(converged, op.Node)
-		// The standby of a running cluster may be busy with the writes of other clients.
+		// The standby may only be slow. In a cluster that was already running, it may also be busy with
+		// the writes of other clients.
 		case c.Unchanged < timing.StallLimit(in.Promises.RecoveryLimit) ||
 			!rights.In(&in.Promises).SoleUser:
 			res.Code = "a standby had not caught up when the run ended"

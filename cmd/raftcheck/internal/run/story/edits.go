@@ -7,16 +7,18 @@ import (
 )
 
 const (
-	// A story that has all needed parts is assumed to fail at failureRate, or at rateWithNewPadding if
-	// untried padding may undo the damage.
+	// A story that has all needed parts is assumed to fail with the probability failureRate. With new
+	// padding it is only rateWithNewPadding, since the padding may undo the damage.
 	failureRate, rateWithNewPadding = 0.8, 0.4
-	// From the probability likely on, a part counts as needed. From certain on, no trial removes it.
+	// A part counts as needed once its probability reaches likely. Once it reaches certain, no trial
+	// removes the part.
 	likely, certain = 0.75, 0.85
 	// discount multiplies the probability of a part that seems to have no effect.
 	discount = 0.05
 )
 
-// chooseEdit returns the parts whose removal from the best trial has the highest expected gain. It
+// chooseEdit returns the parts that the next trial removes from the best trial. It maximizes the
+// expected gain: the value of the parts times the chance that the failure needs none of them. It
 // assumes that the running trials will pass, so that each trial tries something else.
 func (sh *Shrinker) chooseEdit() parts {
 	need := maps.Clone(sh.need)
@@ -41,9 +43,9 @@ func (sh *Shrinker) chooseEdit() parts {
 	return edit
 }
 
-// candidates returns the parts of the best trial, with the lowest risk for their gain first.
-// Related writes are either neighbors or have the same name, so trials take turns in how they break
-// ties.
+// candidates returns the removable parts of the best trial, sorted by risk per gain, lowest first.
+// Related writes are neighbors or have the same name, so trials take turns to break ties by
+// position, by reverse position and by name.
 func (sh *Shrinker) candidates(need probabilities) []part {
 	writes := sh.best.Writes()
 	all := slices.DeleteFunc(sh.partsOf(sh.best.Story),
@@ -85,8 +87,8 @@ func (o *original) priors() probabilities {
 	return need
 }
 
-// gain returns the value of removing p from a story with a number of writes, in units of a write.
-// Faults go first, since they take most of a trial's time, and details last.
+// gain returns the value of removing p from a story that has the given number of writes. Removing a
+// write is worth 1. Faults are worth most, since they take most of a trial's time; details least.
 func (o *original) gain(p part, writes int) float64 {
 	switch e := o.entries[p.entry]; {
 	case p.detail != "" && p.detail != padding:
@@ -117,8 +119,8 @@ func (need probabilities) discount(all parts) {
 	}
 }
 
-// recordPass applies Bayes' rule after t has passed. It updates the parts that best has and t
-// lacks.
+// recordPass applies Bayes' rule after t has passed. It raises the probabilities of the parts that
+// t removed and best still has.
 func (need probabilities) recordPass(t, best *Trial) {
 	suspects := slices.DeleteFunc(t.edit.sorted(), func(p part) bool { return best.removed[p] })
 	rate := failureRate

@@ -12,13 +12,13 @@ const paddingWrites = 60
 // paddingPlan says where a story repeats a write, so that the nodes take a snapshot there.
 type paddingPlan struct {
 	write api.Step
-	// faults has, by the index of the original write that the padding follows, the faults that it is
-	// for. The padding goes with the last of them.
+	// faults maps the index of an original write to the faults that need padding after that write.
+	// Once all these faults are removed, the padding is removed too.
 	faults map[int][]part
 }
 
-// findPaddings finds an accepted write of each kind that needs no ID, without its optional
-// arguments. Writes with few arguments come first, since they change the least.
+// findPaddings sets o.paddings. For each kind of write, it takes one that was accepted and needs no
+// ID, and drops its optional arguments. Writes with few arguments come first: they change least.
 func (o *original) findPaddings() {
 	for _, e := range o.entries {
 		isListed := slices.ContainsFunc(o.paddings, func(s api.Step) bool { return s.Send == e.Send })

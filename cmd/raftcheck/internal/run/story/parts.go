@@ -18,11 +18,11 @@ type part struct {
 	detail string
 }
 
-// No parameter has the name of one of these details.
+// These details cannot be confused with arguments, since no parameter has such a name.
 const (
 	toFollower = "-to"      // the write goes to a follower
 	repetition = "-times"   // the write is repeated
-	padding    = "-padding" // padding follows the write; padding+repetition is its repetition
+	padding    = "-padding" // padding follows the write; padding+repetition: it is repeated
 )
 
 // of returns a detail of the write p.
@@ -106,7 +106,7 @@ func (o *original) partsOf(s Story) (all []part) {
 	return all
 }
 
-// dependents lists for each write the writes that use its IDs.
+// dependents lists for each write the later writes that use an ID which it returned.
 type dependents map[part][]part
 
 func (s Story) dependents() dependents {
@@ -122,7 +122,8 @@ func (s Story) dependents() dependents {
 	return all
 }
 
-// closure returns p and the writes that cannot be sent without it, except for the removed parts.
+// closure returns p and the writes that cannot be sent without it, directly or indirectly. It
+// leaves out parts that are already removed.
 func (d dependents) closure(p part, removed parts) []part {
 	goneWithEntry := !p.isPadding() && removed[part{entry: p.entry}]
 	if removed[p] || goneWithEntry {
@@ -153,7 +154,7 @@ func isFault(e Entry) bool { return e.Fault != nil }
 
 func wasRefused(e Entry) bool { return e.wasRefused }
 
-// size says how hard a story is to follow.
+// size measures how hard a story is to follow, as the sum of the [original.gain] of its parts.
 func (o *original) size(s Story) (size float64) {
 	for _, p := range o.partsOf(s) {
 		size += o.gain(p, fewWrites)

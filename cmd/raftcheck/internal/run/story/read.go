@@ -16,8 +16,8 @@ const compareWord = "compare"
 // maxTimes bounds [api.Step.Times].
 const maxTimes = 10_000
 
-// Read reads the list of a story. d describes the store's requests, and readFault reads an entry
-// with the key "fault". Every error has the position of its entry.
+// Read parses a story from a YAML list. d describes the store's requests, and readFault reads an
+// entry with the key "fault". Every error has the position of its entry.
 func Read(
 	list yamldoc.Value, d *api.Description, readFault func(yamldoc.Value) (nemesis.Step, error),
 ) (Story, error) {
@@ -41,9 +41,9 @@ func Read(
 			return nil, list.List()[i].Errorf("heal all faults before you compare the nodes")
 		case e.Heals:
 			active--
-		case r.isHealed[e.Fault]:
+		case r.isHealed[e.Fault]: // an injection that a later entry heals
 			active++
-		case e.Fault != nil:
+		case e.Fault != nil: // an injection without such an entry is healed at once
 			s = append(s, Entry{Fault: e.Fault, Heals: true})
 		}
 	}
@@ -55,7 +55,7 @@ type reader struct {
 	description *api.Description
 	readFault   func(yamldoc.Value) (nemesis.Step, error)
 	entries     []Entry
-	names       []string               // of the IDs
+	names       []string               // the names that "as" has given to IDs so far
 	isHealed    map[*nemesis.Step]bool // the faults that have an entry "heal"
 }
 

@@ -11,14 +11,14 @@ import (
 
 // Shrinker looks for the smallest part of a story that still fails, with several trials at once.
 //
-// It uses probabilistic delta debugging. Each part of the story has a probability that the failure
-// needs it. A trial leaves out the parts with the highest expected gain, and their probabilities
-// rise if the trial passes. So a trial that passes by chance costs time, but decides nothing. A
-// trial that fails by chance is undone when its story no longer fails.
+// It uses probabilistic delta debugging. Each [part] of the story has a probability that the
+// failure needs it. A trial leaves out the parts with the highest expected gain. If the trial
+// passes, their probabilities rise; so a pass by chance costs time, but decides nothing. If a trial
+// has failed by chance, its repeats pass, and the shrinker returns to the previous best trial.
 //
-// A failure that needs a snapshot needs a number of writes, whichever they are, and often depends
-// on the entry at which the snapshot is taken. So the shrinker prefers a story with padding: a
-// repeated write, during which the nodes take their snapshots.
+// Some failures need a snapshot. They need enough writes of any kind, and often depend on the entry
+// at which the snapshot is taken. So the shrinker prefers a story with padding: one write that is
+// repeated many times, during which the nodes take their snapshots.
 type Shrinker struct {
 	*original
 	progress
@@ -32,8 +32,8 @@ type progress struct {
 	best   *Trial // the smallest trial that has failed, or nil
 	need   probabilities
 	needed parts // the parts whose probability has ever reached likely
-	// passes counts the trials that have passed since best failed, and passedRepeats the repeats of
-	// best among them. isConfirmed says that a repeat has failed.
+	// passes counts the other trials that have passed since best failed, and passedRepeats the repeats
+	// of best that have passed. isConfirmed says that a repeat has failed.
 	passes, passedRepeats int
 	isConfirmed           bool
 }
@@ -41,7 +41,7 @@ type progress struct {
 // Trial is a story to run. Pass its result to [Shrinker.Record].
 type Trial struct {
 	Story
-	// removed is what it lacks of the original story, and edit what it lacks of the best trial.
+	// removed has the parts cut from the original story, and edit those cut from the best trial.
 	removed, edit parts
 	padding       *paddingPlan // nil for none
 	addsPadding   bool         // the best trial had no padding
@@ -51,9 +51,10 @@ type Trial struct {
 const (
 	// The search gives up if the first maxMisses trials do not fail.
 	maxMisses = 12
-	// After suspiciousPasses, the best trial is repeated. It is undone if maxRepeats repeats pass.
+	// The best trial is repeated once suspiciousPasses other trials have passed. It is undone if
+	// maxRepeats repeats pass.
 	suspiciousPasses, maxRepeats = 6, 3
-	// fewWrites is the number of writes that cause no snapshot. Such a story may lose its padding.
+	// Up to fewWrites writes are too few to cause a snapshot. Such a story may lose its padding.
 	fewWrites = 12
 )
 
@@ -71,9 +72,8 @@ func (sh *Shrinker) Best() Story {
 	return sh.best.Merged()
 }
 
-// Needs returns the sorted names of the writes of [Shrinker.Best], or nil if it is not yet known
-// that the failure needs them all. It leaves out padding, and the writes that supply IDs to other
-// writes.
+// Needs returns the sorted names of the writes in [Shrinker.Best], except for padding and for
+// writes that supply IDs to others. It returns nil unless the failure likely needs each of them.
 func (sh *Shrinker) Needs() (names []string) {
 	for _, e := range sh.best.Story {
 		if !e.IsWrite() || len(e.As) > 0 || e.Times >= api.ManyWrites {
@@ -113,7 +113,7 @@ func (sh *Shrinker) chooseTrial() *Trial {
 		padding: sh.best.padding})
 }
 
-// firstTrial returns a trial for the time before any trial has failed, or nil.
+// firstTrial returns the next trial while none has failed yet, or nil after maxMisses trials.
 func (sh *Shrinker) firstTrial() *Trial {
 	switch {
 	case sh.begun == maxMisses:
@@ -126,7 +126,7 @@ func (sh *Shrinker) firstTrial() *Trial {
 	return sh.complete(&Trial{})
 }
 
-// complete sets the story of t. Every second trial gets new padding, until one of them fails.
+// complete sets the story of t. While padding is wanted, every second trial tries new padding.
 func (sh *Shrinker) complete(t *Trial) *Trial {
 	if sh.begun%2 == 0 && sh.wantsPadding() {
 		t.padding = sh.planPadding(sh.current().Story, sh.begun/2)
@@ -140,7 +140,7 @@ func (sh *Shrinker) complete(t *Trial) *Trial {
 // needsRepeat reports whether the best trial may have failed by chance, and can be undone.
 func (sh *Shrinker) needsRepeat() bool {
 	isRunning := slices.ContainsFunc(sh.running, func(t *Trial) bool { return t.repeats == sh.best })
-	return len(sh.earlier) > 1 && !sh.isConfirmed && !isRunning
+	return len(sh.earlier) > 1 && !sh.isConfirmed && !isRunning // the first failure is never undone
 }
 
 // current returns the best trial, or else the whole story.
@@ -218,8 +218,8 @@ func (sh *Shrinker) isBetter(t *Trial) bool {
 	return sh.size(t.Story) <= sh.size(sh.best.Story)
 }
 
-// discountRefusals lowers the probabilities of the writes of the best trial that were refused or
-// not sent, unless that has happened before.
+// discountRefusals lowers the probability of each write of the best trial that was refused or not
+// sent. It does so only once for each write.
 func (sh *Shrinker) discountRefusals(outcome api.ScriptOutcome) {
 	steps := slices.DeleteFunc(slices.Clone(sh.best.Story), isFault)
 	for i, step := range steps {

@@ -25,9 +25,10 @@ type Entry struct {
 	api.Step
 	Fault *nemesis.Step
 	Heals bool
-	// wasRefused says that the write was refused in the history that the story comes from.
+	// wasRefused says that the write was refused in the original history, or had no effect in a trial.
 	wasRefused bool
-	// origin is set while the story is being shrunk. A heal has the origin of its injection.
+	// origin is the part of the original story that the entry comes from. It is set only while the
+	// story is being shrunk. A heal has the origin of its injection.
 	origin part
 }
 
@@ -97,8 +98,8 @@ func (s Story) String() string {
 	return phrase.Count(s.Writes(), "request") + " and " + phrase.Count(len(s.Plan().Steps), "fault")
 }
 
-// repaired returns the story without the writes that need an ID which no earlier write names,
-// without names that nothing uses, and with a single comparison at its end.
+// repaired returns the story with a comparison at its end. It drops writes that need an ID which no
+// earlier write names, names that nothing uses, and a comparison that directly follows another.
 func (s Story) repaired() (kept Story) {
 	isNamed, isUsed := map[string]bool{}, map[string]bool{}
 	for _, e := range append(slices.Clip(s), Entry{Step: api.Step{Compare: true}}) {
@@ -117,7 +118,7 @@ func (s Story) repaired() (kept Story) {
 		kept = append(kept, e)
 	}
 	for i := range kept {
-		// The position of a name says which ID it means, so only the last names can go.
+		// The nth name stands for the nth ID of the response, so only trailing names can be dropped.
 		names := kept[i].As
 		for len(names) > 0 && !isUsed[names[len(names)-1]] {
 			names = names[:len(names)-1]

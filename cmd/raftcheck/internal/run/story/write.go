@@ -21,7 +21,8 @@ func (s Story) Text() string {
 			line = writeText(e.Step)
 		case e.Heals:
 			active[e.Fault.Fault]--
-			// Without an entry, a fault is healed at once. But then a later heal could mean this fault.
+			// Omit a heal that directly follows its injection, since [Read] adds it. Keep it if another
+			// fault of that name is active: Read would match that fault's heal with this injection.
 			if s[i-1].Fault == e.Fault && active[e.Fault.Fault] == 0 {
 				continue
 			}
@@ -57,7 +58,7 @@ func faultText(f *nemesis.Step) string {
 		optionalField("chosen", f.Chosen, len(f.Chosen)))
 }
 
-// optionalField returns a comma and the key with its list or map, or "" if the length of that is 0.
+// optionalField returns ", key: value" for a list or map of the given length, or "" if it is empty.
 func optionalField(key string, value any, length int) string {
 	if length == 0 {
 		return ""

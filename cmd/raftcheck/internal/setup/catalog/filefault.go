@@ -43,6 +43,7 @@ func (c Catalog) For(s sut.System) (Catalog, error) {
 // parseHarms parses the "harms" of a fault: the effects that it may have on a correct store. The
 // names are the same as in a history.
 func parseHarms(names []string) (harms history.Harms, err error) {
+	// The harms are the bits below HarmsNothing. A higher bit stands for an unknown name.
 	allowedHarms := (history.HarmsNothing - 1) &^ history.ChangesMembers
 	if names == nil {
 		return 0, fmt.Errorf("the fault needs the key \"harms\": use [] if the store must work as "+
@@ -193,13 +194,12 @@ func (in *injection) verify(ctx context.Context, id sut.NodeID) error {
 	})
 }
 
-// undo undoes the fault on all nodes.
 func (in *injection) undo(ctx context.Context) (any, error) {
 	errs := map[sut.NodeID]error{}
 	for _, id := range in.nodes {
 		errs[id] = in.run(ctx, id, in.spec.Undo)
 	}
-	// Whatever has failed, no node stays stopped. One that does not start is reported by its exit.
+	// Restart exited nodes even if an undo failed. If a node does not start, its exit is reported.
 	startCtx, cancel := context.WithTimeout(context.WithoutCancel(ctx), in.env.Pace.Extend(undoLimit))
 	defer cancel()
 	_ = in.restartExited(startCtx)

@@ -11,8 +11,8 @@ import (
 	"github.com/raftcheck/raftcheck/internal/faultinfo/action"
 )
 
-// run carries out the actions of a task on a node, until one fails. The error is definite only if
-// none had an effect.
+// run carries out the actions of a task (inject, verify or undo) on a node, until one fails. The
+// error is [sut.Definite] only if no action had an effect.
 func (in *injection) run(ctx context.Context, id sut.NodeID, task string) error {
 	members := in.env.Cluster.Nodes()
 	all := members
@@ -43,7 +43,7 @@ func (in *injection) run(ctx context.Context, id sut.NodeID, task string) error 
 			in.inDoubt[id] = errors.New(failure + "; the node's data may be partly changed")
 			return in.inDoubt[id]
 		default:
-			return errors.New(a.Name + ": " + err.Error()) // err may be definite
+			return errors.New(a.Name + ": " + err.Error()) // not wrapped: err may be definite
 		}
 	}
 	return nil
