@@ -86,7 +86,7 @@ func (n *node) write(route string, op operation) endpoint {
 	}
 }
 
-// refuseEmptyClaims spares the log the claims from a queue that has no backlog.
+// refuseEmptyClaims refuses a claim from a queue without a backlog, before it enters the log.
 func (n *node) refuseEmptyClaims(next endpoint) endpoint {
 	return func(r *http.Request) response {
 		var f fields
@@ -98,7 +98,7 @@ func (n *node) refuseEmptyClaims(next endpoint) endpoint {
 	}
 }
 
-// onLeader returns an endpoint that calls e on the leader and forwards the request elsewhere.
+// onLeader returns an endpoint that calls e if this node leads, and else forwards to the leader.
 func (n *node) onLeader(e endpoint) endpoint {
 	return func(r *http.Request) response {
 		if n.raft.State() == raft.Leader {

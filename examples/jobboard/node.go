@@ -96,7 +96,7 @@ func raftConfig(id raft.ServerID) *raft.Config {
 	return cfg
 }
 
-// watchLeadership builds the plan when the node becomes the leader, and drops it afterwards.
+// watchLeadership builds the [plan] when the node becomes the leader, and drops it afterwards.
 func (n *node) watchLeadership() {
 	for leading := range n.raft.LeaderCh() {
 		if !leading {
@@ -127,8 +127,8 @@ func (n *node) takeOver() (uint64, error) {
 // status serves GET /status.
 func (n *node) status(*http.Request) response {
 	stats := n.raft.Stats()
-	// Raft's applied index runs ahead of the state machine, whose own index misses the entries that
-	// are not commands. So start at the state machine's index, and skip only such entries.
+	// Raft's applied index runs ahead of the state machine, and the state machine's index counts only
+	// commands. So start at the latter, and advance over the entries that are not commands.
 	snapshot, _ := strconv.ParseUint(stats["last_snapshot_index"], 10, 64)
 	applied := max(n.machine.index(), snapshot)
 	for last := n.raft.AppliedIndex(); applied < last; applied++ {

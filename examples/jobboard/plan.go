@@ -7,7 +7,7 @@ import (
 
 // plan is the leader's index of the jobs. The zero value is no plan, and ignores changes.
 type plan struct {
-	term     uint64 // in which it was built, or 0
+	term     uint64 // the Raft term in which it was built, or 0
 	built    time.Time
 	backlogs map[string][]job // pending jobs by queue ID, in the order of claims
 	load     map[string]int   // number of running jobs by worker ID, never 0

@@ -24,7 +24,7 @@ func (n *node) local(q query) endpoint {
 	}
 }
 
-// planned returns an endpoint that runs q only if this node still leads and has its plan.
+// planned returns an endpoint that runs q only if this node still leads and has its [plan].
 func (n *node) planned(q query) endpoint {
 	return func(r *http.Request) response {
 		term, err := n.takeOver()

@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// state is what the log builds. Its exported fields make up a snapshot.
+// state is the result of applying the log. Its exported fields make up a snapshot.
 type state struct {
 	Index    uint64 // of the last command
 	Last     struct{ Queue, Job, Worker, Position int }
@@ -16,7 +16,7 @@ type state struct {
 	Jobs     map[string]job // changed only by putJob and removeJob
 	Workers  map[string]worker
 
-	policy settings // the settings in effect
+	policy settings // the settings in effect; differs from Settings only with idle-settings
 	plan   plan     // not replicated; commands update it but never read it
 }
 
