@@ -39,6 +39,7 @@ func agreement(
 		term = cmp.Or(term, st.Term)
 		sameTerm := st.Term == 0 || st.Term == term
 		agree = agree && st.Leader == first.Leader && sameTerm
+		// A system file may report only one of the two indexes. The other is then 0.
 		hasOneIndex := system.Described && min(st.Applied, st.Commit) == 0
 		appliedAll := st.Applied == st.Commit || hasOneIndex
 		sameState := appliedAll && st.Applied == first.Applied && st.Commit == first.Commit

@@ -18,7 +18,7 @@ const (
 	// alarmInterval is the shortest time between two recorded alarms of one [alarmSource]. It
 	// bounds what a node that prints alarms in a loop adds to the history.
 	alarmInterval = time.Second
-	// maxAlarmSources is the number of sources after which new messages share one source.
+	// Once there are maxAlarmSources sources, new messages of a node and pattern share one source.
 	maxAlarmSources = 64
 	// maxWaitingAlarms bounds the alarms that are queued for the history; further alarms are dropped.
 	// The queue fills up only during a long boot. Dropping alarms is harmless then: no fault is active
@@ -38,7 +38,8 @@ type timedAlarm struct {
 	at     time.Time
 }
 
-// alarmSource is a node, the name of a pattern, and a message without the words that vary.
+// alarmSource is the key by which alarms are rate-limited: a node, the name of a pattern, and a
+// message without the words that vary.
 type alarmSource struct {
 	node             sut.NodeID
 	pattern, message string
@@ -78,9 +79,9 @@ func (r *alarmReader) read(id sut.NodeID, line []byte) {
 		r.streams[id] = r.patterns.Stream()
 	}
 	for _, alarm := range r.streams[id].Next(line) {
-		// Certain alarms and crashes need no time, so the checkers read them from the log instead.
+		// Only timed alarms go into the history. The checkers read the others from the log.
 		switch {
-		case alarm.Amends && alarm.Lines == nil: // a second line, which they also read from the log
+		case alarm.Amends && alarm.Lines == nil: // the second line of an alarm; read from the log too
 		case alarm.Kind == logalarm.Crash:
 			r.crashes[id]++
 		case alarm.Kind.Timed():
@@ -133,8 +134,8 @@ func (r *run) recordChildWatch(in *interpreter) error {
 	return in.observe(childcrash.Observation, "", watch)
 }
 
-// recordWorkingDisks records the running processes that no disk fault has hit, so that their alarms
-// are not exempt. For earlier processes, the exit says that.
+// recordWorkingDisks records the running processes that no disk fault has hit, so that no such
+// fault can exempt their alarms. For a process that has exited, the exit has that information.
 func (r *run) recordWorkingDisks(in *interpreter) (err error) {
 	for _, n := range r.allNodes() {
 		if host, ok := r.cluster.Host(n.ID).(interface{ DiskWorked() bool }); ok && host.DiskWorked() {

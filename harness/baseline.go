@@ -14,9 +14,9 @@ import (
 	"github.com/raftcheck/raftcheck/internal/timing"
 )
 
-// serviceTracker compares the service of the cluster with a baseline: the functions that succeeded
-// on each node before the first fault. The cluster has recovered when everything in the baseline
-// has succeeded again since the latest fault was injected or healed.
+// serviceTracker compares the service of the cluster with a baseline: the functions (types of
+// operation, such as "read") that succeeded on each node before the first fault. The cluster has
+// recovered when all of them have succeeded again since the latest injection or heal.
 type serviceTracker struct {
 	observedService // of the whole cluster
 	// byGroup has the service of each Raft group that clients use. Each group must recover.
@@ -135,9 +135,9 @@ func (in *interpreter) hasRecovered() bool {
 	return recovered
 }
 
-// survivorsServe reports whether the surviving nodes again serve the functions that every node
-// served in the baseline. If the cluster has more members than clients, the last members receive
-// only reads, if anything.
+// survivorsServe reports whether the nodes that have not crashed again serve the functions that
+// every node served in the baseline. If the cluster has more members than clients, the last members
+// receive only reads, if anything.
 func (in *interpreter) survivorsServe() bool {
 	withoutClient := namesOf(in.serving)[min(in.coveredNodes, len(in.serving)):]
 	withClient := slices.DeleteFunc(in.survivors(in.serving), func(n string) bool {

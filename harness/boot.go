@@ -103,7 +103,7 @@ func (r *run) bootGroup(
 	return context.Cause(ctx)
 }
 
-// condition says what a cluster that does not serve yet is waiting for.
+// condition says what the boot is waiting for, such as "n2 to serve".
 func (b *bootExits) condition(statuses map[sut.NodeID]sut.Status) string {
 	var silent, outside []string
 	for _, n := range b.started() {
@@ -180,7 +180,8 @@ func asBootError(err error, spec cluster.Spec) error {
 		Text: fmt.Sprintf("node %s stopped %s as soon as it was started", node, code)}
 }
 
-// notReadyError returns an error that names one of nodes that was not ready within limit, and why.
+// notReadyError returns an error that says why the cluster was not ready within limit. It names the
+// first of nodes that was not ready, if there is one.
 func (r *run) notReadyError(
 	group string, nodes []sut.Node, statuses map[sut.NodeID]sut.Status, errs map[sut.NodeID]error,
 	limit time.Duration,

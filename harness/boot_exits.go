@@ -121,8 +121,8 @@ func (b *bootExits) restart(ctx context.Context, w *watcher, e cluster.Exit) boo
 }
 
 // isCrashLoop reports whether further restarts are pointless: since lastProgress, every node that
-// is not up has kept exiting for a tenth of the boot limit. It is false for a cluster with other
-// services, which report no status; the nodes may still be waiting for them.
+// is not up has kept exiting for at least loopTime and a tenth of the boot limit. It is false for a
+// cluster with other services, which report no status; the nodes may still be waiting for them.
 func (b *bootExits) isCrashLoop() bool {
 	minSpan := max(loopTime, b.run.BootLimit/10)
 	mayStillComeUp := func(n *bootingNode) bool {

@@ -52,7 +52,7 @@ func (b *bootExits) startDue(ctx context.Context, statuses map[sut.NodeID]sut.St
 	return nil
 }
 
-// started returns the nodes that do not wait for other nodes.
+// started returns the reachable nodes, except those that still wait for others before they start.
 func (b *bootExits) started() []sut.Node {
 	return slices.DeleteFunc(b.run.system.Reachable(b.run.cluster.Nodes()), func(n sut.Node) bool {
 		return slices.ContainsFunc(b.nodes, func(o *bootingNode) bool {
@@ -61,7 +61,7 @@ func (b *bootExits) started() []sut.Node {
 	})
 }
 
-// cannotConnect matches the last words of a node that needs another node.
+// cannotConnect matches the last log lines of a node that could not reach another node.
 var cannotConnect = regexp.MustCompile(
 	`(?i)connect|\bdial|unreachable|no servers? available|no such host`)
 

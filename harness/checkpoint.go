@@ -23,13 +23,14 @@ type plannedCheckpoints struct {
 	compareNodes func(context.Context) error
 	// due says that a checkpoint follows as soon as no fault is active.
 	due bool
-	// holdsWrites is true from the checkpoint before a step with [api.Around] until the next one.
+	// holdsWrites stops clients from writing between the two checkpoints of a step with [api.Around].
 	holdsWrites bool
 	// totalPause is the time of all checkpoints, during which the clock of the plan stops.
 	totalPause time.Duration
 }
 
-// checkpointOf returns the checkpoints that an operation of the nemesis asks for, and its action.
+// checkpointOf returns the checkpoints that an operation of the nemesis asks for, and its action,
+// such as "inject" or "heal". Both are "" if the run has no planned checkpoints, or has a script.
 func (in *interpreter) checkpointOf(op *history.Op) (_ api.When, action string) {
 	var record timeline.FaultRecord
 	hasCheckpoints := in.checkpoints.compareNodes != nil && in.script == nil
@@ -106,8 +107,8 @@ func (in *interpreter) compareUntil(
 }
 
 // directReader sends the reads of a checkpoint. They stay out of the history of operations, since
-// they say nothing about the service. It has a process for each node, so that connections stay
-// open.
+// they say nothing about the service. It maps each node to a client process of its own, so that
+// connections stay open.
 type directReader map[string]history.Process
 
 // readerOfNodes returns the run's [directReader], with a process for each node that serves now.

@@ -24,7 +24,8 @@ type responseComparer struct {
 	// abandoned has the names of the reads that never agreed at an earlier checkpoint. They are not
 	// sent again.
 	abandoned map[string]bool
-	// unsettled is set once the cluster has not settled. Only the last checkpoint then tries again.
+	// unsettled is set if the cluster failed to settle at a checkpoint. All later checkpoints but the
+	// last are then skipped.
 	unsettled bool
 }
 
@@ -88,12 +89,13 @@ type repeatedRead struct {
 	agrees    bool          // two rounds in a row had the same replies, and nothing is wrong
 }
 
-// readUntilStable repeats each read until it agrees, or has been wrong in the same way for so long
-// that no replica can merely be behind.
+// readUntilStable repeats each read until its replies agree, or have been wrong in the same way for
+// so long that a lagging replica cannot explain it.
 func (c *responseComparer) readUntilStable(ctx context.Context, reads []*repeatedRead) error {
 	in, limit := c.in, c.times().CatchUpWait()
 	mayBeComparedAgain := in.checkpoints.holdsWrites || in.script != nil
-	if mayBeComparedAgain && c.API.Settle > 0 { // no later change may be taken for a loss
+	// Let the store finish its background work, or the next checkpoint would report that as a change.
+	if mayBeComparedAgain && c.API.Settle > 0 {
 		end := in.lastWrite + c.API.Settle
 		c.Stopwatch.Doing(timing.Waiting(c.API.Settle, "the store's background work"))
 		if err := in.compareUntil(ctx, end, func() bool { return false }); err != nil {
@@ -122,7 +124,7 @@ func (c *responseComparer) round(ctx context.Context, reads []*repeatedRead) {
 	began, nodes := c.now(), c.in.survivors(c.in.serving)
 	leader := string(c.in.servingLeader(""))
 	if !slices.Contains(nodes, leader) && len(nodes) > 0 {
-		leader = nodes[0] // it has to forward the reads that only an unknown leader answers
+		leader = nodes[0] // the leader is unknown, so this node must forward the leader-only reads
 	}
 	replies := make([][]nodeReply, len(nodes)) // by node and read
 	reader := c.in.readerOfNodes()
@@ -141,7 +143,7 @@ func (c *responseComparer) round(ctx context.Context, reads []*repeatedRead) {
 			}
 		}
 		switch change := next.ChangeSince(&read.Reading); {
-		case read.changedAt == 0:
+		case read.changedAt == 0: // the first round
 			read.changedAt = c.now()
 		case change != "":
 			read.changedAt, next.Changed = c.now(), change
@@ -163,7 +165,7 @@ type nodeReply struct {
 	http *api.HTTP
 }
 
-// slowError is the time from which an error is probably a timeout.
+// slowError is the latency from which an error is probably a timeout.
 const slowError = time.Second
 
 // readNode sends the reads to a node. Calls for different nodes may overlap.
@@ -172,7 +174,7 @@ func (c *responseComparer) readNode(
 ) []nodeReply {
 	replies := make([]nodeReply, len(reads))
 	onlyLeaderServes := c.system.OnlyLeader && !c.system.ReadsStandbys
-	timeouts := map[string]history.Op{} // by name; each further argument would time out too
+	timeouts := map[string]history.Op{} // by name; the read would time out with other arguments too
 	for k, read := range reads {
 		if node != leader && !c.API.AnsweredBy(read.Name).HasFollowers(onlyLeaderServes) {
 			continue

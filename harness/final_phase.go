@@ -39,7 +39,6 @@ func (r *run) finishRequired(ctx context.Context, in *interpreter) error {
 	}
 	end := r.now() + min(r.times().Work, in.finalWaitLimit(r.times().Work))
 	ops := generator.Unless(in.tooManyCrashed, generator.Until(end, r.Operations))
-	// HasRequired reports whether a required operation is still waiting to be sent.
 	for i := 0; i < maxLateOperations && r.HasRequired(); i++ {
 		if err := in.run(ctx, generator.Limit(1, ops), false); err != nil {
 			return err
@@ -81,8 +80,8 @@ func (r *run) runFinalReads(ctx context.Context, in *interpreter) error {
 // of all reads are stale, one key in a million still seems lost afterwards.
 const rereads = 20
 
-// rereadLostKeys repeats the final reads of [Test.LostKeys]. Checkers report only a few findings,
-// so it goes on until they name no further key.
+// rereadLostKeys repeats the final reads of [Test.LostKeys]. Checkers report only a few keys at a
+// time, so it asks again until they name no new key.
 func (r *run) rereadLostKeys(ctx context.Context, in *interpreter) error {
 	unread := r.Final()
 	if r.LostKeys == nil {

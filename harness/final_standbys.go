@@ -86,8 +86,8 @@ func (c *standbyComparer) round(ctx context.Context) (done bool) {
 }
 
 // compare repeats the unmatched reads of a standby. It reads the primary again too, since a write
-// with an unknown outcome may still take effect. It skips keys whose reads are refused, and
-// returns that error only if no other key differs.
+// with an unknown outcome may still take effect. A timeout ends the comparison. After any other
+// error it skips the key, and returns that error only if no other key differs.
 func (c *standbyComparer) compare(ctx context.Context, node string, s *standbyProgress) error {
 	var refusal error
 	for i, op := range c.reads {
@@ -128,7 +128,7 @@ func (c *standbyComparer) compare(ctx context.Context, node string, s *standbyPr
 func (c *standbyComparer) read(ctx context.Context, node string, op history.Op) (string, error) {
 	op = c.reader.read(ctx, c.in.clients, node, op)
 	if node != c.primary && op.Type == history.Ok {
-		c.standbys[node].Writable = true
+		c.standbys[node].Writable = true // a read-only standby completes its reads with Fail
 	}
 	if op.Type == history.Ok || standby.IsRead(&op) && node != c.primary {
 		return string(op.Value), nil

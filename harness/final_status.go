@@ -50,9 +50,9 @@ func (r *run) finalStatus(ctx context.Context, in *interpreter, w *watcher) erro
 	return in.beginPhase("done")
 }
 
-// settle waits for quiescence in each group, records the status of every node, and reports whether
-// all groups became quiescent. limit counts from the time began. Only the last checkpoint of a run
-// records why a group did not, since a node may still catch up after an earlier checkpoint.
+// settle waits until each group is quiescent (see [agreement]), records the nodes' statuses, and
+// reports whether all groups became quiescent. limit counts from the time began. Only the last
+// checkpoint records why a group did not, since after earlier ones a node may still catch up.
 func (r *run) settle(
 	ctx context.Context, in *interpreter, w *watcher, began, limit time.Duration, isLast bool,
 ) (settled bool, _ error) {
@@ -74,7 +74,7 @@ func (r *run) settle(
 			switch {
 			case isLast:
 				err = in.record(replica{n.ID, group}.observation(r.now(), "final_status", st))
-			case quiescent: // with its digest
+			case quiescent: // record the status even if it is unchanged, since it has the digest
 				w.updateStatus(replica{n.ID, group}, st)
 				err = in.record(replica{n.ID, group}.observation(r.now(), "status", st))
 			}
@@ -97,8 +97,8 @@ func (in *interpreter) stopWatching(w *watcher) error {
 }
 
 // awaitQuiescence waits until all members of a group have applied the same entries, and returns the
-// last statuses. limit counts from the time began. If a member lacks acknowledged writes, the wait
-// goes on until it has applied nothing for [timing.StallLimit], or for [timing.Timing.CatchUpWait].
+// last statuses. limit counts from the time began. A member that lacks acknowledged writes extends
+// the wait until it has stalled for [timing.StallLimit], at most to [timing.Timing.CatchUpWait].
 func (r *run) awaitQuiescence(
 	ctx context.Context, in *interpreter, w *watcher, group string, began, limit time.Duration,
 ) (statuses map[sut.NodeID]sut.Status, quiescent bool, err error) {

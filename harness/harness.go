@@ -92,17 +92,17 @@ type Test struct {
 	// HasRequired reports whether the next operation of Operations is required: the checkers need it
 	// to succeed, so it is sent even during a write pause or after the time limit. It may be nil.
 	HasRequired func() bool
-	// MustWrite lets clients go on after the time limit if no write has succeeded, for long enough to
-	// show that the store accepts none.
+	// MustWrite extends the work if no write has succeeded by the time limit. Clients then go on for
+	// long enough to show that the store accepts no writes.
 	MustWrite bool
 	// Final returns the reads for every node once all faults are healed.
 	Final func() []history.Op
 	// API is set if Operations sends the store's own requests. The run then compares the responses of
 	// the nodes at checkpoints.
 	API *api.Generator
-	// IsTrial marks a run that only has to suggest quickly whether a script fails. A checkpoint ends
-	// when a response has been wrong for an election timeout, and the run ends with its work or at a
-	// crash. It is never valid.
+	// IsTrial marks a quick run that only suggests whether an [api.Script] fails, and is never valid.
+	// A checkpoint ends once a response has been wrong for an election timeout. The run has no final
+	// phases, and also ends at a crash.
 	IsTrial bool
 	// Converged is set if reads may be stale. It reports whether the latest round of final reads,
 	// which has been flushed to the recorder, found every acknowledged write.
@@ -114,8 +114,8 @@ type Test struct {
 	// goroutine that writes the history polls it until it returns a name. The history has the result
 	// of every nemesis step that began before completeUntil. CertainFailure may be nil.
 	CertainFailure func(completeUntil time.Time) string
-	// Degradations returns the kinds of degraded service that the flushed history already proves. The
-	// end of the run does not watch them again. It may be nil.
+	// Degradations returns the kinds of degraded service that the flushed history already proves, so
+	// that the run does not wait to observe them again after the final heal. It may be nil.
 	Degradations func(ctx context.Context) []class.Class
 
 	// TimeLimit is how long clients work. Overtime is how much longer they may go on while the

@@ -266,7 +266,7 @@ func (in *interpreter) loop(ctx context.Context, gen generator.Generator, withFa
 	}
 }
 
-// readOrProbe starts the next operation that does not come from the ordinary clients, if one is
+// readOrProbe starts a read of a read-only client, or else a probe (see [Test.Unpaced]), if one is
 // due. The duration is the time at which to ask again.
 func (in *interpreter) readOrProbe() (generator.State, time.Duration, error) {
 	state, nextRead, err := in.startRead()

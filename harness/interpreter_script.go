@@ -11,7 +11,8 @@ import (
 	"github.com/raftcheck/raftcheck/internal/observe/api"
 )
 
-// followScript tells any script about the leader and the faults, and makes its checkpoints.
+// followScript does nothing unless the plan lists its writes in an [api.Script]. It tells the
+// script when a leader is known and when the faults are over, and makes the script's checkpoints.
 func (in *interpreter) followScript(ctx context.Context, gen generator.Generator) error {
 	if in.script == nil {
 		return nil
@@ -28,7 +29,8 @@ func (in *interpreter) followScript(ctx context.Context, gen generator.Generator
 	return in.pauseForCheckpoint(ctx, gen)
 }
 
-// A script repeats a write for the time of failoverElections, and at least for minFailoverWait.
+// After an injection or a heal, a script retries a write that no node serves. It does so for
+// failoverElections election timeouts, and at least for minFailoverWait.
 const failoverElections, minFailoverWait = 4, 3 * time.Second
 
 // recordFaultInScript tells the script, if any, that an injection or a heal has ended.
@@ -40,8 +42,9 @@ func (in *interpreter) recordFaultInScript(op *history.Op) {
 	}
 }
 
-// aim moves a worker to the node with the role that a scripted write asks for. If the leader is not
-// known, or has just failed to serve, the worker stays where it has roamed to.
+// aim moves a worker to the leader or to a follower, as a scripted write asks. The worker stays
+// where it is if the leader is not known. It also does not return to the leader during a fault if
+// its last operation failed.
 func (in *interpreter) aim(w *worker, role, group string) {
 	switch leader := in.targetIndex(in.servingLeader(group)); {
 	case leader < 0: // the leader is not known
@@ -53,8 +56,8 @@ func (in *interpreter) aim(w *worker, role, group string) {
 	in.keepConnection(w)
 }
 
-// stopScript ends the script, if any, with the work that began at the time began. A script that
-// ran out of time must not let the run pass.
+// stopScript ends the script, if any, when the work is over. began is when the work began. If the
+// script ran out of time, stopScript records that, so that the run cannot pass.
 func (in *interpreter) stopScript(ctx context.Context, began time.Duration) error {
 	if in.script == nil {
 		return nil

@@ -42,7 +42,6 @@ type worker struct {
 	failures int
 }
 
-// workerResult is the result of a worker's operation.
 type workerResult struct {
 	worker int
 	driver.Done
@@ -276,7 +275,7 @@ func (in *interpreter) rotate(w *worker, group string) {
 	in.keepConnection(w)
 }
 
-// keepConnection gives a worker the process that it had when it last used its node.
+// keepConnection gives a worker the process, and so the connection, that it last used on its node.
 func (in *interpreter) keepConnection(w *worker) {
 	if _, ok := w.processByNode[w.nodeIndex]; !ok {
 		w.processByNode[w.nodeIndex] = in.nextProcess

@@ -147,7 +147,6 @@ func (w *watcher) recordStatus(ctx context.Context, r replica, st sut.Status) {
 	}
 }
 
-// statusResponse is the result of a status request.
 type statusResponse struct {
 	from   replica
 	status sut.Status
@@ -211,7 +210,7 @@ func (w *watcher) statusErrors(group string) map[sut.NodeID]error {
 	return errs
 }
 
-// setNodes replaces the nodes that the watcher asks.
+// setNodes replaces the members and the [possibleMembers] that the watcher polls.
 func (w *watcher) setNodes(nodes, possible []sut.Node) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -250,8 +249,8 @@ func (w *watcher) send(ctx context.Context, op history.Op) {
 
 // updateStatus stores st and reports whether it belongs in the history. It does if the term, role,
 // leader or access mode has changed, if parse errors have begun or ended, or if an index has
-// decreased. A possible member is recorded only once it has been the leader, since checkers take a
-// status to mean that the node has joined.
+// decreased. One of the [possibleMembers] is recorded only once it has been the leader, since
+// checkers take a status to mean that the node has joined.
 func (w *watcher) updateStatus(r replica, st sut.Status) bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
