@@ -107,15 +107,16 @@ func whyAvailabilityWasRequired(in *Input) string {
 	return "a quorum and enough nodes of each kind were healthy"
 }
 
-// describeMissedFailover returns a line of evidence about the nodes that had a fault in the middle
-// of an outage, and whose work other nodes should have taken over: non-voters, and voters behind
-// gateways. It returns "" if there are no such nodes.
+// describeMissedFailover returns a line of evidence about the nodes from which others should have
+// taken over, or "". These are the non-voters, and the voters behind gateways, that had a fault at
+// the midpoint of the outage.
 func describeMissedFailover(in *Input, during interval) string {
 	var faulty []string
 	t := in.timeline()
 	for _, node := range t.Nodes {
 		kind := in.Promises.Kinds.Of(node)
 		s := t.At(node, during.From+during.Length()/2)
+		// A cause that is not negative is the index of a fault.
 		if hasFault := s.Cause >= 0; hasFault && (!kind.Votes || t.IsBehindGateways()) {
 			faulty = append(faulty, fmt.Sprintf("%s (%s, %s)", node, kind.Name, s.State))
 		}

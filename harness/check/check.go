@@ -160,8 +160,8 @@ type Result struct {
 	Checker string `json:"checker"`
 	// Property is the promise in words, e.g. "linearizable reads and writes".
 	Property string `json:"property"`
-	// Term is the field's own name for the promise, e.g. "log matching". A checker may set it;
-	// reports know the terms of the built-in checkers.
+	// Term is the standard name of the promise, e.g. "log matching". A checker may set it; reports
+	// know the terms of the built-in checkers.
 	Term string `json:"term,omitempty"`
 	// Kind is the kind of the promise. Only reports set it; see [KindOf].
 	Kind Kind `json:"kind,omitempty"`
@@ -177,14 +177,14 @@ type Result struct {
 	// Code identifies the Reason of a result without findings. Unlike Reason, it is never reworded. If
 	// it is empty, Reason serves as the code.
 	Code string `json:"code,omitempty"`
-	// BlockedBy is set if the verdict is Unknown only for a reason that a failure of the store can
-	// cause. It is "outage" if the store did not serve or respond enough, and "failure" if the run
-	// ended early after a failure. A known issue for such a failure also accepts this result.
+	// BlockedBy is set if the verdict is Unknown, and a failure of the store may be the only reason.
+	// It is "outage" if the store did not serve or respond enough, and "failure" if the run ended
+	// early after a failure. A known issue for such a failure also accepts this result.
 	BlockedBy string `json:"blocked_by,omitempty"`
 	// Findings is the evidence, the most important first.
 	Findings []Finding `json:"findings,omitempty"`
 	// Unexamined says what a checker left out after it had found a violation. Other violations may be
-	// hidden there, so the run is unknown if all findings are known issues.
+	// hidden there. So if all findings are known issues, the run is unknown instead of passing.
 	Unexamined string `json:"unexamined,omitempty"`
 	// Notes say what the checker saw but does not blame the store for, and why. Summaries show them.
 	Notes []string `json:"notes,omitempty"`

@@ -112,7 +112,8 @@ func (Coverage) checkFunctions(in *Input, successes, attempts map[string]int, mi
 	}
 }
 
-// markGaps makes the result of [Coverage] Unknown, for the gaps that its findings describe.
+// markGaps makes the result of [Coverage] Unknown. Each of its findings describes a gap: something
+// that the run should have tested, but did not.
 func (r *Result) markGaps() {
 	r.Validity, r.Reason = Unknown, r.Findings[0].Summary()
 	if n := len(r.Findings) - 1; n > 0 {
@@ -141,9 +142,9 @@ func (Coverage) lostTooManyNodes(in *Input) bool {
 	return len(members) > 0 && !in.timeline().Topology(members).Suffice(survivors)
 }
 
-// instantFaultLimit is the duration below which a fault counts as instantaneous. So does a fault
-// that lasts less time than its injection took. Such a fault acts while it is being injected, for
-// example by breaking connections or restarting nodes.
+// A fault is instantaneous if it lasts less than instantFaultLimit, or less than its injection
+// took. Such a fault acts while it is being injected, for example by breaking connections or
+// restarting nodes, so the injection counts as part of it.
 const instantFaultLimit = 10 * time.Millisecond
 
 // overlapsOperation reports whether an operation ran while f was active.
@@ -251,7 +252,6 @@ func (Coverage) checkRestartAndElection(in *Input, missing *findings) {
 	}
 }
 
-// checkLogs checks that there is a log of each node.
 func (Coverage) checkLogs(in *Input, missing *findings) {
 	if in.Dir == nil || in.whyNotObservable(NodeHealth{}) != "" {
 		return

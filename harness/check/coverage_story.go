@@ -8,13 +8,13 @@ import (
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
 )
 
-// stepsPerSkippedWrite bounds the writes that a story may skip. A long story from a history loses a
-// few writes whenever an operation with an unknown outcome ends differently. A shrunk story needs
-// all of its writes.
+// A story may skip one write for every stepsPerSkippedWrite steps. A long story from a history
+// skips a few writes whenever an operation with an unknown outcome ends differently this time. A
+// shrunk story is short, and needs all of its writes.
 const stepsPerSkippedWrite = 20
 
-// checkStory checks that a run with a story has carried out its steps. It returns the notes for the
-// steps that the run was allowed to skip.
+// checkStory checks that a run has carried out the steps of its story: a fixed list of writes,
+// faults and comparisons. It returns notes on the steps that the run was allowed to skip.
 func (Coverage) checkStory(in *Input, missing *findings) (notes []string) {
 	outcome := api.ScriptOutcomeOf(in.History)
 	if n := len(outcome.NotCompared); n > 0 {

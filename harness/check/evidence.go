@@ -43,9 +43,9 @@ func AnyWrite(h *history.History) (missing string) {
 	})
 }
 
-// FinalReads is the [Evidence] that a lost write would have been detected. It requires [AnyWrite],
-// and that the last round of final reads succeeded for every key that was written during the run or
-// requested in that round.
+// FinalReads is the [Evidence] that a lost write would have been detected. It requires [AnyWrite].
+// In addition, the last round of final reads must have read each key that was written during the
+// run, and each key that the round tried to read.
 func FinalReads(h *history.History) (missing string) {
 	if missing := AnyWrite(h); missing != "" {
 		return missing
@@ -91,9 +91,9 @@ const minAttempts = 20
 // moreAttemptsHint is the advice to the user if there were fewer than minAttempts attempts.
 const moreAttemptsHint = "raise --time-limit or --rate"
 
-// missingSuccess returns "" if one of the operations that matches selects has succeeded. Otherwise
-// it returns a message that none succeeded, in which noun names the operations. The message ends
-// with advice if there were few attempts, and with the last error if there were many.
+// missingSuccess returns "" if an operation for which matches is true has succeeded. Otherwise it
+// returns a message that none succeeded, in which noun names the operations. The message ends with
+// advice if there were few attempts, and with the last error if there were many.
 func missingSuccess(h *history.History, noun string, matches func(*history.Op) bool) string {
 	calls, err := h.Calls()
 	if err != nil {

@@ -17,8 +17,8 @@ import (
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
 )
 
-// checkGroups runs c. If the history has several Raft groups, a checker whose promise holds for
-// each group by itself runs once per group, and the findings of all checkers name their group.
+// checkGroups runs c. If the history has several Raft groups, each finding names its group, and c
+// runs once per group if its promise holds for each group by itself.
 func checkGroups(ctx context.Context, in *Input, c Checker) Result {
 	if len(in.groups()) == 0 {
 		return c.Check(ctx, in)
@@ -61,8 +61,8 @@ func (in *Input) isUnusedGroup() bool {
 	return timeline.GroupOf(in.History) != "" && len(in.outages().Requests) == 0
 }
 
-// groupHasMoved reports whether the final leader of a group lists other members than the group had
-// at boot. in is the input for that group.
+// groupHasMoved reports whether a group's members, as its final leader lists them, differ from its
+// members at boot. in is the input for that group.
 func (in *Input) groupHasMoved() bool {
 	atBoot := in.Promises.Groups[0].Members
 	for _, o := range timeline.Observed(in.History, "final_status") {
@@ -118,8 +118,8 @@ func labelGroup(group, text string) string {
 
 var capitalizedWord = regexp.MustCompile(`^[A-Z][a-z]* `)
 
-// checkEachGroup runs c on each input. The worst result decides, and gets the findings of all
-// results with the same verdict.
+// checkEachGroup runs c on each input. It returns the worst result, with the findings of all
+// results that have the same verdict.
 func checkEachGroup(ctx context.Context, inputs []*Input, c Checker) Result {
 	var results []Result
 	var summaries, notes, unused []string

@@ -52,7 +52,7 @@ func (NodeHealth) Check(ctx context.Context, in *Input) Result {
 			return notObservable(res.Property, "there are no node logs, and no node was seen to exit")
 		}
 		res.Property = "no node died by itself" // only logs show panics and races
-		nodes = nil
+		nodes = nil                             // there are no logs to scan below
 	}
 	res.Findings = append(res.Findings, deathFindings(in, exits)...)
 	var undecidedReasons []reason.Error
@@ -161,6 +161,7 @@ func nonExemptAlarms(
 			e, exemptions = exemptions[0], exemptions[1:]
 		}
 		if e.Name != "" && e.Exit != nil && precedesItsFault(in, &a.Finding) {
+			// The crash came before the fault, so the fault does not explain it.
 			e = timeline.CrashExemption{}
 		}
 		withTime := a.Finding

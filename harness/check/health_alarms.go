@@ -64,7 +64,8 @@ func timedAlarms(
 	return found
 }
 
-// amendedAlarms returns the alarms of a node in the history, each with its last description.
+// amendedAlarms returns the alarms of a node in the history. A record that amends an alarm replaces
+// the text of that alarm.
 func amendedAlarms(in *Input, node string) (all []timeline.Observation) {
 	for _, o := range timeline.Observed(in.History, logalarm.Observation) {
 		if o.Op.Node != node {

@@ -12,7 +12,8 @@ import (
 	"github.com/raftcheck/raftcheck/internal/finding/notice"
 )
 
-// exemptCrashes collects the exits and alarms that would be findings without their exemptions.
+// exemptCrashes collects the exits and alarms that are not findings, because an exemption applies:
+// for example, a disk fault explains them.
 type exemptCrashes struct {
 	nodes   []string // their names are masked in messages
 	notices notice.List
@@ -25,7 +26,7 @@ var injectedError = regexp.MustCompile(`(?i)input/output error|no space left on 
 
 func (e *exemptCrashes) add(exemption string, f Finding) {
 	m := cause.Messages([]cause.Finding{f.causeFinding()}, e.nodes)[0]
-	if injectedError.MatchString(m.Pattern) { // a store has a variant for each call to the disk
+	if injectedError.MatchString(m.Pattern) { // the error text depends on the call that failed
 		m.Pattern = m.WithoutError()
 	}
 	e.notices.Add(notice.Notice{Exemption: exemption, Node: f.Node, Time: f.Time, Count: 1,
@@ -44,7 +45,7 @@ func (e *exemptCrashes) details() json.RawMessage {
 // logs have been read.
 func (e *exemptCrashes) addExits(in *Input) {
 	for _, o := range timeline.Observed(in.History, logalarm.BootRestart) {
-		if o.Crashes == 0 {
+		if o.Crashes == 0 { // otherwise the log has a crash report
 			e.add(timeline.BootRestart, deathFinding(in, timeline.Exit{Observation: o}))
 		}
 	}

@@ -21,7 +21,7 @@ import (
 type logAlarm struct {
 	Finding
 	line    string // the beginning of the line, without a time stamp
-	isCrash bool   // a fault may explain a crash, but no other kind of alarm in this list
+	isCrash bool   // of the alarms in a log, a fault can explain only crashes
 	// hasFunction reports that a function from the stack trace was appended to the quoted line.
 	hasFunction bool
 }
@@ -121,7 +121,6 @@ func (l *scannedLog) addMessage(firstLine, message string) {
 	}
 }
 
-// quoteLogLine returns the quote of line n of a log.
 func quoteLogLine(n int, line []byte) *LogQuote {
 	return &LogQuote{Number: n,
 		Line: cause.Excerpt(tail.WithoutColour(string(bytes.TrimSpace(line))))}

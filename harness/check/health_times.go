@@ -11,8 +11,8 @@ import (
 	"github.com/raftcheck/raftcheck/harness/internal/logtimes"
 )
 
-// receiveSlack allows for the resolution of the times of a log, and for the drift between their
-// clock and that of the history.
+// receiveSlack allows for the coarse times at which log lines are marked as received, and for the
+// drift between their clock and that of the history.
 const receiveSlack = 100 * time.Millisecond
 
 // precedesItsFault reports whether a crash report was logged before any fault that could exempt it.
@@ -22,7 +22,7 @@ func precedesItsFault(in *Input, f *Finding) bool {
 	return known && !in.timeline().MayHaveProvokedCrash(f.Node, at, at+receiveSlack)
 }
 
-// receivedAt returns when raftcheck received line n of a node's log. Older runs do not say.
+// receivedAt returns when raftcheck received line n of a node's log. Older runs lack these times.
 func receivedAt(in *Input, node string, n int) (at time.Duration, known bool) {
 	started, logPath := in.History.Header.Started, trace.LogPath(node)
 	times, err := in.Dir.Open(strings.TrimSuffix(logPath, ".log") + logtimes.Extension)

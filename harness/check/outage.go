@@ -173,7 +173,8 @@ func examplesOf(groups [][]outage.Outage) []outage.Outage {
 }
 
 // followersNeverServed reports whether followers received reads, but never served any request. That
-// suggests a store in which only the leader serves clients.
+// suggests a store in which only the leader serves clients. A node counts as a follower only if it
+// still is one statusLag later, since statuses show an election late.
 func followersNeverServed(in *Input) (gotReads bool) {
 	t := in.timeline()
 	for _, r := range in.outages().Requests {

@@ -13,9 +13,9 @@ import (
 // such as the nodes' logs. Its value is the [Result].
 const preservedResult = "found_in_files"
 
-// Preserve returns the observations to append to h, so that the history alone shows the violations
-// that checkers have found in the run's other files. Without those files, [Judge] returns the
-// preserved results of these checkers.
+// Preserve returns observations to append to h. They record the violations that checkers have found
+// in the run's other files, such as logs, so that the history alone shows them. If those files are
+// missing later, [Judge] returns the preserved results.
 func Preserve(h *history.History, results []Result) (ops []history.Op) {
 	for _, res := range results {
 		if res.Validity == Invalid && PromiseOf(res.Checker).readsFiles {
@@ -56,8 +56,8 @@ func (in *Input) hasLogs() bool {
 	return err == nil
 }
 
-// isViolation reports whether res has findings that cite only operations of the history. An edited
-// file may have other results.
+// isViolation reports whether res is Invalid, has findings, and cites only operations that the
+// history has. A history file that was edited may hold any other result.
 func (in *Input) isViolation(res Result) bool {
 	for _, f := range res.Findings {
 		for _, index := range f.Ops {

@@ -24,8 +24,8 @@ import (
 //
 // If a key never responds again, the result is Unknown, since its state cannot be checked. If a
 // node never responds again, the result is Invalid only if the node was running and failed requests
-// for the whole recovery limit while other nodes served. Otherwise it is Unknown too. So is a run
-// whose final statuses leave recovery open: see [unparsedAtEnd] and [unusedGroupLacksLeader].
+// for the whole recovery limit while other nodes served. Otherwise it is Unknown too. It is also
+// Unknown if the final statuses are inconclusive; see [unparsedAtEnd] and [unusedGroupLacksLeader].
 type Recovery struct{}
 
 // Name implements [Checker].
@@ -117,7 +117,8 @@ func checkServiceResumed(ctx context.Context, in *Input) Result {
 	case r.anySucceeded && in.Promises.Serves != OnlyLeader && followersNeverServed(in):
 		return unknown(property, noFollowerServed)
 	case slices.ContainsFunc(res.Findings, violatesRecovery):
-		// Every finding of an invalid result counts as a failure of the store.
+		// Every finding of an Invalid result counts as a failure of the store, so turn the unproved
+		// findings into notes.
 		res.Validity = Invalid
 		res.Notes = append(res.Notes, unconfirmedNotes(res.Findings)...)
 		res.Findings = slices.DeleteFunc(res.Findings,

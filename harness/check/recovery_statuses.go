@@ -22,8 +22,8 @@ func unparsedNotes(in *Input) []string {
 	return nil
 }
 
-// unparsedAtEnd returns a reason if a field of a final status could not be parsed. An index of -1
-// may be all that shows a replica which never got its log back.
+// unparsedAtEnd returns a reason for an Unknown verdict if a field of a final status could not be
+// parsed. Such a field, like an index of -1, may be the only sign that a replica lost its log.
 func unparsedAtEnd(in *Input) reason.Error {
 	for _, o := range timeline.Observed(in.History, "final_status") {
 		if o.Unparsed != "" {
@@ -36,9 +36,9 @@ func unparsedAtEnd(in *Input) reason.Error {
 	return reason.Error{}
 }
 
-// unusedGroupLacksLeader returns a reason if in is the input for a Raft group that got no requests,
-// and that lost its leader for good. That proves no outage, since some stores elect the leader of
-// an idle group only when a request arrives.
+// unusedGroupLacksLeader returns a reason for an Unknown verdict if the Raft group of in got no
+// requests, and lost its leader for good. That proves no outage, since some stores elect the leader
+// of an idle group only when a request arrives.
 func unusedGroupLacksLeader(in *Input) reason.Error {
 	final := timeline.Observed(in.History, "final_status")
 	hadLeader := len(in.timeline().Reigns) > 0

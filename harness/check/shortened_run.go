@@ -47,8 +47,9 @@ func (in *Input) reportsEarlyEnd(c Checker) bool {
 
 // checkPossiblyShortened runs c on a run that its budget may have stopped.
 //
-// [Recovery] counts a lasting outage from the last heal. If the run stopped soon after that heal,
-// only the history up to its early end still proves the outage for which it ended.
+// A run may end its work early because of an outage, and run out of budget soon after the final
+// heal. [Recovery] measures a lasting outage from that heal, and so cannot prove it. In that case
+// Recovery runs again, on the history up to the early end.
 func checkPossiblyShortened(ctx context.Context, in *Input, c Checker) Result {
 	res := runChecker(ctx, in, c)
 	if !in.ranOutOfBudget() {

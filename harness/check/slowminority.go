@@ -52,7 +52,7 @@ type throughput struct {
 	latencies []time.Duration
 }
 
-// rate returns the successful operations per second and healthy node.
+// rate returns the successful operations per second per healthy node.
 func (t *throughput) rate() float64 { return float64(t.successes) / t.nodeTime }
 
 func (t *throughput) quantile(q float64) time.Duration {

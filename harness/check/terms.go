@@ -28,8 +28,8 @@ func (monotonicTerms) promise() Promise {
 // Needs returns the checker's [Evidence].
 func (monotonicTerms) Needs() Evidence { return AnyAnswer }
 
-// settledAfter is how long a lower term must last. The fields of a status need not be read
-// atomically, so a single poll proves nothing.
+// settledAfter is how long a node must report a lower term before that is a finding. The fields of
+// a status need not be read atomically, so a single poll proves nothing.
 const settledAfter = 500 * time.Millisecond
 
 // Check implements [Checker].
@@ -95,8 +95,8 @@ func lowerTerm(in *Input, observed []observation) (found findings) {
 }
 
 // lowerIndex returns a note on the first decrease of the commit or applied index in one process.
-// Raft forbids that too, but a store may report another number in its place, such as the end of its
-// log, or restart a child process unnoticed.
+// Raft forbids that too, but it is no finding: a store may report another number as its index, such
+// as the end of its log, or restart a child process unnoticed.
 func lowerIndex(in *Input, observed []observation) (notes []string) {
 	for i := 1; i < len(observed); i++ {
 		a, b := observed[i-1], observed[i]
