@@ -26,8 +26,8 @@ type Followed struct {
 	DisplayName string
 }
 
-// Follow chooses the failure that o.Failure names, or else the headline of a run, which is a known
-// issue only if all failures are. The error carries the exit code.
+// Follow chooses the failure that o.Failure names, or else the main failure of the run. The main
+// failure is a known issue only if all failures of the run are. The error carries the exit code.
 func (o Options) Follow(h *history.History, v check.Verdict, dir fs.FS) (Followed, error) {
 	f := Followed{Evidence: run.EvidenceFromHistory(h, v, dir, o.Known)}
 	if v.Validity != check.Invalid && o.Failure == "" {
@@ -39,7 +39,7 @@ func (o Options) Follow(h *history.History, v check.Verdict, dir fs.FS) (Followe
 	return f, err
 }
 
-// findFailure returns a problem of the failure that name selects, or of the headline for "".
+// findFailure returns a problem of the failure that name selects, or of the main failure for "".
 func findFailure(r failure.Run, name string) (found failure.Problem, _ error) {
 	var all, matching []string
 	target := failure.Named(r.Resolve(name))
@@ -58,7 +58,7 @@ func findFailure(r failure.Run, name string) (found failure.Problem, _ error) {
 	switch {
 	case all == nil:
 		return found, exit.Usagef("name a run that is INVALID", "the run has no failure to follow")
-	case found.Formerly == name: // an earlier release gave that name to all of them
+	case found.Formerly == name: // an earlier release gave that name to all matches, so any will do
 	case len(matching) != 1:
 		return found, exit.Usagef("use "+strings.Join(all, " or "),
 			"%s matches %d of the run's failures", failure.Flag(name), len(matching))
@@ -85,7 +85,7 @@ func (f *Followed) FormerName() string {
 }
 
 // IsOnlyFailure reports whether all findings of the saved run belong to the target. Earlier
-// releases saved results for a run as a whole, which only then apply to the target.
+// releases saved results for a run as a whole. These apply to the target only in that case.
 func (f *Followed) IsOnlyFailure() bool {
 	return !slices.ContainsFunc(f.Evidence.Problems, func(p failure.Problem) bool {
 		return p.Outcome == failure.Invalid && p.Failure() != f.Target.Name

@@ -52,6 +52,8 @@ func (p *Plan) launchSettings() (all []launchSetting, err error) {
 	if err != nil {
 		return nil, err
 	}
+	// The last argument of add says that the value comes from the saved run. opts has what the user
+	// has chosen, so an empty field of opts means that the saved run supplies that setting.
 	add := func(label, text string, needsTrust bool) {
 		if text != "" {
 			all = append(all, launchSetting{label: label, text: shell.Quote(text), needsTrust: needsTrust})
@@ -112,9 +114,10 @@ func unlistedFields(cfg any) (all []launchSetting) {
 var launchKeys = []string{"compose", "options", "node", "kinds", "program", "command", "exec",
 	"start"}
 
-// keysIn returns all keys of a map in a system file; all but the launchKeys are marked
-// onlyInPrompt. Values are shown as they are written, since a template may give each node another
-// command.
+// keysIn returns a setting for each key of a map in a system file. A key is marked onlyInPrompt
+// unless it is one of the launchKeys or its value contains a command. A nested map that contains a
+// command is listed key by key, as "outer.inner", unless it belongs to one of the launchKeys.
+// Values are shown as they are written, since a template may give each node another command.
 func keysIn(v yamldoc.Value, path string) (all []launchSetting) {
 	fields, _ := v.Map() // other values have no keys
 	for _, f := range fields {

@@ -10,8 +10,10 @@ import (
 	"github.com/raftcheck/raftcheck/internal/system/capability"
 )
 
-// findStory sets p.Story. A story has few writes, so it cannot show an outage, and it has none of
-// the operations of other workloads.
+// findStory sets p.Story to the story of the saved run: its writes, faults and checkpoints as a
+// list of steps without times; see package [story]. It sets none for a control, for a system that
+// does not describe its own requests, or for a failure that only other checkers than those below
+// can find. A story has too few writes to show an outage, and no operations of other workloads.
 func (p *Plan) findStory() {
 	checkers := []string{api.SameResponses, api.StateSurvives, api.RequestsWork,
 		check.NodeHealth{}.Name()}
@@ -21,7 +23,9 @@ func (p *Plan) findStory() {
 	if description == nil || p.Config.Control != "" || cannotShowFailure {
 		return
 	}
-	// A finding with operations has the time of the first, and may need all later writes.
+	// The story ends at the first checkpoint from until on; 0 keeps the whole history. A problem that
+	// operations prove (Evidence > 0) does not set until: its time is only that of the first of these
+	// operations, and it may need all later writes.
 	var until time.Duration
 	for _, problem := range p.Evidence.Problems {
 		if problem.Failure() == p.Target.Name && problem.Evidence == 0 {

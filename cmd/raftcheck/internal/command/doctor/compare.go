@@ -83,9 +83,9 @@ func (c *comparison) addRemark(format string, args ...any) {
 	}
 }
 
-// suggestEdit adds an edit for a key that has a value for each node, if a value is wrong or the
-// nodes must be reordered. order has the indexes of the nodes in their right order. values returns
-// the current and the right value for node i, and keys is the path of the key within the kind.
+// suggestEdit handles a key that has a value for each node. It adds an edit if a value is wrong or
+// the values must be reordered. order has the indexes of the nodes in their right order. values
+// returns the current and the right value for node i. keys is the path of the key within the kind.
 func (c *comparison) suggestEdit(
 	order []int, values func(i int) (current, want string), keys ...string,
 ) {
@@ -97,7 +97,7 @@ func (c *comparison) suggestEdit(
 		return
 	}
 	for i := range want {
-		want[i] = yamldoc.FlagValue(want[i]) // it may be a port
+		want[i] = yamldoc.FlagValue(want[i]) // unlike Scalar, this does not quote a port
 	}
 	value := "[" + strings.Join(want, ", ") + "]"
 	if len(slices.Compact(slices.Clone(want))) == 1 {
@@ -203,7 +203,7 @@ func (c *comparison) comparePort(i int, boot bootResult) (current, want string) 
 	n, port := c.nodes[i], c.filePort(i)
 	current = fmt.Sprint(port)
 	switch {
-	case n.trial > noResponse:
+	case n.trial > noResponse: // [SystemCheck.tryPorts] has found a port that responds
 		c.addRemark("doctor tried the open ports, and port %d served the requests.", n.trialPort)
 		return current, fmt.Sprint(n.trialPort)
 	case port == 0 || boot == served:

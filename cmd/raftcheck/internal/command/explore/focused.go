@@ -14,8 +14,8 @@ import (
 )
 
 // focusedRuns generates the runs that repeat one to three faults densely; see package focus. They
-// give races many chances. They also get past a frequent bug, since most of them lack its trigger.
-// The zero value is ready for use.
+// give races many chances. They also keep a frequent bug from hiding others, since most of them
+// lack the fault that triggers it. The zero value is ready for use.
 type focusedRuns struct {
 	// tried counts the runs with each pair of successive faults.
 	tried map[[2]string]int
@@ -89,7 +89,8 @@ func (r *focusedRuns) timesTried(faults []nemesis.Fault) (n int) {
 	return n
 }
 
-// pairsOf returns the names of each fault and the next, in the order in which the rounds have them.
+// pairsOf returns the names of each fault and the next. Rounds repeat, so the first fault follows
+// the last.
 func pairsOf(faults []nemesis.Fault) (pairs [][2]string) {
 	for i, f := range faults {
 		pairs = append(pairs, [2]string{f.Name(), faults[(i+1)%len(faults)].Name()})

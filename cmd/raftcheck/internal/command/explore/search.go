@@ -85,8 +85,9 @@ type Search struct {
 type FoundFailure struct {
 	// Problem is how the failure first showed.
 	Problem report.Problem
-	// FirstRun is the first run that showed the failure; a search with replays replaces it by a purer
-	// run. Number is its position among the generated runs, and Input repeats it.
+	// FirstRun is the first run that showed the failure. A search with replays replaces it by a purer
+	// run, which shows the failure with fewer other failures; see [failure.ComparePurity]. Number is
+	// the position of the run among the generated runs, and Input repeats it.
 	FirstRun run.Result
 	Number   int
 	run.Input
@@ -178,7 +179,8 @@ func (s *Search) Next() (*campaign.Job, error) {
 }
 
 // job returns the job for a run. record receives the result if the run has finished, or has shown a
-// failure before the budget or a signal stopped it.
+// new failure before the budget or a signal stopped it. The exception is a stale read that may be
+// an already seen lost update; see [failure.Run.IsUnfinishedLoss].
 func (s *Search) job(q run.Request, record func(run.Result)) *campaign.Job {
 	onEnd := func(res run.Result) {
 		e := res.Evidence()
@@ -382,7 +384,6 @@ func (s *Search) Adopt(r Run) bool {
 	return isFirst
 }
 
-// recordReplay records the result of a repeated run.
 func (s *Search) recordReplay(f *FoundFailure, res run.Result) {
 	f.ReplayCount++
 	evidence := res.Evidence()
@@ -418,7 +419,6 @@ func (s *Search) causeOf(row *report.SuiteRun) (cause report.Problem, ok bool) {
 	return causes[max(slices.IndexFunc(causes, isNew), 0)], true
 }
 
-// countFaults counts the events, failpoints and effects of a run's faults.
 func (s *Search) countFaults(rep *report.Report) {
 	if rep == nil {
 		return

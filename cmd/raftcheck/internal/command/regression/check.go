@@ -120,7 +120,6 @@ type result struct {
 	err        error      // why raftcheck could not go on
 }
 
-// runTest makes the runs of a test's trial.
 func runTest(
 	ctx context.Context, out io.Writer, c *campaign.Campaign, t *Test, runs *trial.Trial,
 ) *result {

@@ -45,7 +45,7 @@ type Test struct {
 
 	system sut.System // set by [Test.Prepare]
 	// stepsSetting and repeatSetting are the entries of the file, for decoding and for the positions
-	// of errors. Their Key is empty if the file has no such entry. stepsSetting may be the story.
+	// of errors. Their Key is empty if the file has no such entry. stepsSetting is "steps" or "story".
 	stepsSetting  config.Setting
 	repeatSetting config.Setting
 	positions     settings.Positions // where the file sets each setting of a run
@@ -203,7 +203,8 @@ func (t *Test) IsFor(system string) bool {
 	return !t.hasSetting("system") || nameOf(t.Config.System) == nameOf(system)
 }
 
-// nameOf returns the name in the file of a system, or else system itself.
+// nameOf returns "file of NAME" for a system file that has a name, or else system itself. The
+// prefix keeps such a file distinct from a built-in system of the same name.
 func nameOf(system string) string {
 	if !catalog.IsFile(system) {
 		return system

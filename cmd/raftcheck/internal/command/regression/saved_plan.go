@@ -87,7 +87,8 @@ func allowedOptions(saved map[string]string, tonight run.Spec) (map[string]strin
 }
 
 // allowedCrashStates returns the setting crash_states for the plan: the saved value if tonight's
-// value allows it, and otherwise tonight's value. It fails if the failure needs the saved value.
+// value allows it, and otherwise tonight's value. In the second case it returns an error if the
+// failure needs the saved value.
 func (t *Test) allowedCrashStates(tonight string) (string, error) {
 	switch saved := t.Config.CrashStates; {
 	case !run.TestsCrashStates(t.Config) || slices.Contains([]string{"", "all", saved}, tonight):

@@ -55,9 +55,9 @@ func NameFor(failure string) string {
 // systemsDir is the directory beside a regression file that holds restored files of systems.
 const systemsDir = "systems"
 
-// Write creates the file of a test, and its directory. The comments come first. If the file of the
-// system is not on this machine, or differs from the text in the settings, Write restores that text
-// in another file, and returns its path.
+// Write creates the file of a test, and its directory. The comments come first. The settings hold a
+// copy of the system file. If the original is missing or has changed, Write saves that copy in
+// systemsDir, and returns its path.
 func (t *Test) Write(comments ...string) (restored string, err error) {
 	dir := filepath.Dir(t.Path)
 	if err := os.MkdirAll(dir, 0o755); err != nil {
@@ -148,7 +148,7 @@ func (t *Test) settingsToSave() config.Config {
 	}
 	cfg.System, cfg.SystemSpec = t.Config.System, t.Config.SystemSpec
 	cfg.SystemFiles = t.Config.SystemFiles
-	if t.Config.Runtime == "fake" { // it is also the system under test
+	if t.Config.Runtime == "fake" { // the fake runtime is also the system under test, so save it
 		cfg.Runtime = "fake"
 	}
 	cfg.Faults = nil

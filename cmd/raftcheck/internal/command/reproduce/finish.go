@@ -106,7 +106,6 @@ type measurement struct {
 const biasedRate = "The failure rate includes the runs that were used to select this plan, so it " +
 	"may be too high."
 
-// newMeasurement returns a measurement of c that has no runs yet.
 func (s *planShrinker) newMeasurement(c focus.Candidate) measurement {
 	return measurement{Candidate: c, sample: s.newSample(c)}
 }
@@ -114,10 +113,11 @@ func (s *planShrinker) newMeasurement(c focus.Candidate) measurement {
 const (
 	// planRuns is the number of runs that measure the failure rate of a plan file, if there is time.
 	planRuns = 5
-	// While there is time, a regression file gets minRuns runs, and then up to maxRuns runs, until
-	// wantedFailures of them have failed. A plan gets at most maxFruitlessRuns runs for each failure.
+	// While there is time, a regression file gets at least minRuns runs. It then gets more, up to
+	// maxRuns, until wantedFailures of them have failed.
 	minRuns, maxRuns, wantedFailures = 10, 100, 6
-	// A failure that does not come back is given up after maxFruitlessRuns runs.
+	// A plan that does not fail is given up after maxFruitlessRuns runs. Each run that fails allows
+	// that many more.
 	maxFruitlessRuns = 20
 )
 
@@ -155,7 +155,9 @@ func (s *planShrinker) addRuns(
 			after := m.sample.Rate()
 			m.Failed += after.Failed - before.Failed
 			m.Runs += after.Runs - before.Runs
-			if len(m.sample.Target.Others) > others { // the search did not count such runs as passes
+			// Runs that show only a failure in Others count as passes. If that list has grown, drop the
+			// search's replays from the rate, since the search did not count them by that rule.
+			if len(m.sample.Target.Others) > others {
 				m.Rate = after
 			}
 			if res.Report == nil {

@@ -51,8 +51,8 @@ type Kept struct {
 	Reuse confidence.ReuseCheck
 	// Shrunk reports that a smaller or focused plan has replaced the plan of the saved run.
 	Shrunk bool
-	// If the plan is a shrunk story, StoryRun is the directory of a run in which it failed, and Needs
-	// has the writes that it needs.
+	// StoryRun and Needs are set if the plan is a shrunk story, see [campaign.Plan.ReplaysStory].
+	// StoryRun is the directory of a run in which it failed. Needs has the writes that it needs.
 	StoryRun string
 	Needs    cause.Writes
 }
@@ -113,7 +113,7 @@ func Keep(ctx context.Context, env run.Env, runDir string, opts KeepOptions) (Ke
 		kept.StoryRun = s.lastFailure
 		kept.Needs = cause.NewWrites(m.needs...)
 	}
-	if m.Failed == 0 {
+	if m.Failed == 0 { // estimate the rate, with the saved run as the only failure
 		m.Rate = confidence.Rate{Failed: 1, Runs: max(m.Runs+1, min(opts.OneIn, maxRuns))}
 		m.biased = true
 	}

@@ -40,7 +40,7 @@ type Measured struct {
 	Optional []string `json:"optional_faults,omitempty"`
 	// Others is [failure.Target.Others].
 	Others []string `json:"other_failures,omitempty"`
-	// A rate applies only to replays with the same Runtime, ExactTargets and Story, which says that
+	// A rate applies only to replays with the same Runtime, ExactTargets and Story. Story says that
 	// the runs sent the recorded requests.
 	Runtime      string `json:"runtime,omitempty"`
 	ExactTargets bool   `json:"exact_targets,omitempty"`
@@ -51,7 +51,8 @@ type Measured struct {
 	Builds      []history.Build `json:"builds,omitempty"`
 }
 
-// NewMeasured returns the rate of the plan of the run saved, whose replays have narrowed target.
+// NewMeasured returns r as the rate of a saved run's plan. target has what the replays have learned
+// about the failure, such as the faults that it needs.
 func NewMeasured(saved failure.Run, target failure.Target, r confidence.Rate) Measured {
 	return Measured{Invalid: r.Failed, Valid: r.Runs - r.Failed, Others: target.Others,
 		Optional: without(slices.Sorted(maps.Keys(saved.Faults)), target.Faults)}
@@ -153,7 +154,9 @@ func baselineOf(series []Measured) Measured {
 			sameBuild := !m.OtherBuild && !sum.OtherBuild || sameBuilds(m.Builds, sum.Builds)
 			return sameBuild && m.OtherSystem == sum.OtherSystem
 		}
-		if !m.OtherBuild && m.Invalid == 0 { // the plan may not fail on this machine
+		// If the original build always passed, the plan may not fail on this machine. So forget the
+		// earlier measurements of that build, unless they have more runs.
+		if !m.OtherBuild && m.Invalid == 0 {
 			sums = slices.DeleteFunc(sums,
 				func(sum Measured) bool { return sameTest(sum) && sum.counts().Runs <= m.Valid })
 		}

@@ -121,12 +121,12 @@ type replay struct {
 	originalConfig config.Config
 	lastDir        string // directory of the run that ended last
 	noEarlyStop    bool
-	// series has the earlier measurements that apply, baseline the one that a fix is proved against,
-	// and measured that of this replay.
+	// series has the earlier measurements that apply to this replay. baseline is the rate against
+	// which a fix is proved, and measured is the rate of this replay.
 	series             []Measured
 	baseline, measured Measured
 	// testsFix reports that one failure, or enough passes, decide the replay. Otherwise it measures a
-	// rate. hasFailed reports that another build than the saved run's is known to have the failure.
+	// rate. hasFailed reports that the replay tests another build, which has shown the failure before.
 	testsFix, hasFailed bool
 }
 
@@ -194,7 +194,8 @@ func (r *replay) useBaseline() {
 	r.measured.OtherBuild = r.OtherBuild
 }
 
-// record updates r.measured after a run. Only a run identifies a build that raftcheck compiles.
+// record updates r.measured after a run. It takes the builds from the run's report, since a build
+// that raftcheck compiles cannot be identified before a run.
 func (r *replay) record(res trial.Run, sample *confidence.Sample) {
 	m, counted := &r.measured, NewMeasured(r.Evidence, sample.Target, sample.Rate())
 	m.Invalid, m.Valid = counted.Invalid, counted.Valid

@@ -105,7 +105,7 @@ func noTimeForRun(budget time.Duration) error {
 	return exit.With(exit.Unknown, exit.WithHint(err, "use a larger --budget"))
 }
 
-// The default names of the files with the shrunk history and the shrunk plan.
+// The default names of the files with the shrunk history (the core) and the shrunk plan.
 const coreFile, corePlanFile = "core.jsonl", "core-plan.yaml"
 
 // choosePaths sets the paths of the files to write, and checks that no file of the user is

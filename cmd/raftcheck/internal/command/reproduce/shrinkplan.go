@@ -41,7 +41,7 @@ type planShrinker struct {
 	lastFailure    string            // directory of the latest run that showed the failure
 	lastOther      string            // the same for any other failure that is not a known issue
 	runs           int               // number of runs so far
-	seed           uint64            // varied the timing of the latest run
+	seed           uint64            // the seed of the latest run, which varies its timing
 	lastTournament *tournament       // the tournament that chose the plan
 	err            error             // the error that ends the search
 	made           func(explore.Run) // see [KeepOptions.Made]
@@ -97,13 +97,12 @@ func shrinkPlan(ctx context.Context, r *replay, savedDir string, opts ShrinkOpti
 // reproduced reports whether a run showed the failure again.
 func (s *planShrinker) reproduced(res run.Result) bool { return s.target.ShowsIn(res.Evidence()) }
 
-// newSample returns an empty sample of a candidate.
 func (s *planShrinker) newSample(c focus.Candidate) confidence.Sample {
 	return confidence.Sample{Target: c.Target(s.target)}
 }
 
-// reduce returns the winner of a tournament with short values, fewer faults, fewer rounds and
-// shorter faults.
+// reduce simplifies the winner of a tournament as long as it still fails. It tries, in this order,
+// short values, fewer faults, fewer rounds and shorter faults.
 func (s *planShrinker) reduce(ctx context.Context, winner *entrant) focus.Candidate {
 	const minDuration, minTries, maxTries = 500 * time.Millisecond, 3, 8
 	const twice = 2 // one failure may be luck
@@ -212,8 +211,8 @@ func (s *planShrinker) recordError(ctx context.Context, err error) {
 	}
 }
 
-// recordRun prints a run of a candidate, and reports whether to keep it. It calls count
-// unless the run ended early, when the failure might still have come.
+// recordRun prints a run of a candidate, and reports whether to keep it. It calls count unless the
+// run was interrupted, or the budget cut it before it showed the failure.
 func (s *planShrinker) recordRun(c *focus.Candidate, res run.Result, count func()) (keep bool) {
 	evidence := s.opts.EvidenceOf(res)
 	others := slices.DeleteFunc(s.target.OthersIn(evidence),

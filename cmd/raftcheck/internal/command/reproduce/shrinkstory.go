@@ -25,9 +25,9 @@ import (
 	"github.com/raftcheck/raftcheck/internal/triage/failure"
 )
 
-// shrinkStory returns the smallest part of the saved run's story that shows the failure, with its
-// failure rate. ok is false if the run has no story, or no ordinary run of the result has shown the
-// failure: a trial proves nothing.
+// shrinkStory returns the smallest part of the saved run's [story.Story] that shows the failure,
+// with its failure rate. It searches with trials, which are quick runs that can only suggest a
+// failure. ok is false if the run has no story, or no ordinary run has confirmed the result.
 func (s *planShrinker) shrinkStory(ctx context.Context) (m measurement, ok bool) {
 	if s.replay.Story == nil {
 		return m, false
@@ -41,7 +41,9 @@ func (s *planShrinker) shrinkStory(ctx context.Context) (m measurement, ok bool)
 		shrinker: story.NewShrinker(s.replay.Story, capability.APIOf(s.replay.System))}
 	s.recordError(ctx, trials.Run(ctx, func() (*campaign.Job, error) {
 		if search.lastTook == 0 && !s.campaign.Fits(s.budget*2/3) {
-			return nil, nil // the failure may need several clients, so the plan gets the other time
+			// No trial has failed in the first third of the budget. The failure may need several clients,
+			// which a story lacks, so leave the rest of the time for shrinking the plan.
+			return nil, nil
 		}
 		if !trials.Fits(search.lastTook) { // the runs of the result have to boot too
 			s.outOfTime = true

@@ -40,7 +40,7 @@ func (b Bisect) check(ctx context.Context, stderr io.Writer) error {
 	if err == nil {
 		_, err = repo.CommitsToSearch(ctx, stderr, b.Good, "HEAD")
 	}
-	if err == nil || errors.Is(err, bisect.ErrNoCommits) { // as on the night after a release
+	if err == nil || errors.Is(err, bisect.ErrNoCommits) { // no commits is normal after a release
 		return nil
 	}
 	if ctx.Err() != nil {

@@ -27,8 +27,8 @@ type fileTrial struct {
 	unfilled []*suiteRun
 }
 
-// fileTrials returns a trial for each regression file with runs to make, the file that has not run
-// for the longest time first.
+// fileTrials returns a trial for each regression file with runs to make. The file that has not run
+// for the longest time comes first.
 func (s *suite) fileTrials() (all []*fileTrial) {
 	for _, r := range s.todo {
 		if r.test == nil {
@@ -68,8 +68,8 @@ func (f *fileTrial) setUp(request run.Requester) {
 	}
 }
 
-// recordRun records a run. A run that is no evidence, and shows nothing else, gets a row that does
-// not affect the verdict.
+// recordRun fills the next planned row with a run. But if the run could not have shown the failure,
+// and nothing else went wrong, it gets an extra row that does not affect the verdict.
 func (f *fileTrial) recordRun(r trial.Run) {
 	s, row := f.night, r.Row
 	row.Inputs = s.withGroups(f.first, r.Inputs)

@@ -128,7 +128,8 @@ func (x *search) followUpOptions(f *report.Failure) reproduce.KeepOptions {
 	return opts
 }
 
-// runsWith returns the directories of this process's runs in which a failure is independent.
+// runsWith returns the directories of the runs that this process made and that show f. It omits
+// the runs in which f is only an effect of another failure.
 func (s *suite) runsWith(f *report.Failure) (dirs []string) {
 	for _, r := range s.summary.Runs {
 		showsFailure := slices.ContainsFunc(r.Causes(),
@@ -160,8 +161,10 @@ func (x *search) adoptOrRemove(runs []explore.Run) {
 	}
 }
 
-// nameAfterWrites names a failure of a read after the writes that its new story needs, if they are
-// known. It returns the plan that the failure then has.
+// nameAfterWrites adds to the name of f the writes without which f does not occur, as in "... after
+// claim, finish". This tells apart different bugs that show in the same read. It does so only if f
+// is a failure of one of the store's own reads (f.Sent is set), and shrinking has just found these
+// writes (kept.Needs). It returns the saved plan that f then has.
 func (x *search) nameAfterWrites(
 	f *report.Failure, kept reproduce.Kept, plan *report.SavedPlan,
 ) *report.SavedPlan {
@@ -178,8 +181,8 @@ func (x *search) nameAfterWrites(
 	return night.Rename(&x.night.summary.Plans, *plan, f.Title)
 }
 
-// addStoryRun makes the run in dir, which followed the new story, the example of its failure, since
-// its report has the steps. It returns the other runs.
+// addStoryRun makes the run in dir the example of its failure. That run followed the shrunk story,
+// so its report lists the steps that reproduce the failure. addStoryRun returns the other runs.
 func (x *search) addStoryRun(runs []explore.Run, dir string, plan report.SavedPlan) []explore.Run {
 	i := slices.IndexFunc(runs, func(r explore.Run) bool { return r.Dir == dir })
 	row := report.SuiteRun{System: x.System, Workload: runs[i].Config.Workload,

@@ -38,7 +38,6 @@ func (s *suite) isUnseen(system string, p report.Problem) bool {
 		!slices.Contains(s.printedFailures, failureKey{system, p.Failure()})
 }
 
-// displayName returns the name of a failure for people.
 func displayName(f report.Failure) string { return (*night.Failure)(&f).DisplayName() }
 
 // variantsOf returns the value of [night.Run.Variants].

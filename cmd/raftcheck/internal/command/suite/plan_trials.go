@@ -93,12 +93,13 @@ func (x *search) replayFlags(group string) (args []string) {
 	return args
 }
 
-// groupOfPlan returns the group of the runs of a plan.
 func groupOfPlan(p report.SavedPlan) string { return p.System + " plan of " + p.Failure }
 
 func (t *planTrial) recordRun(r trial.Run) {
 	x, group := t.search, groupOfPlan(t.plan)
 	r.Row.Variants = variantsOf(r.Evidence)
+	// Save the plan's earlier rate and tonight's rate in the run, so that its replay can prove a fix.
+	// If no replay failed when the plan was saved, the earlier rate is only an estimate.
 	if r.Row.Observed == failure.Shown && t.plan.ReplaysFailed > 0 {
 		earlier := reproduce.NewMeasured(r.Evidence, t.Target, t.plan.Rate)
 		earlier.OtherBuild = true

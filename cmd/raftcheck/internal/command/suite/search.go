@@ -33,7 +33,8 @@ type search struct {
 	// night that is killed does not pass.
 	placeholder *suiteRun
 	inputs      []runfacts.Input // see [search.identifyInputs]
-	// setup is zero during a follow-up, whose adopted runs would inflate the rate of a failure.
+	// setup marks the rows that count towards the rates of failures. It is zero during a follow-up,
+	// which adds only failed runs, and would inflate these rates.
 	setup night.SearchSetup
 	// rowCount counts the rows of random runs and of saved plans, also from before a resumption.
 	rowCount int
@@ -92,7 +93,6 @@ func (s *suite) isSetByUser(positions settings.Positions) func(flag string) bool
 	}
 }
 
-// addSearch adds the search of the named system to the night.
 func (s *suite) addSearch(system string, space explore.Space) (*search, error) {
 	spec, err := space.Spec()
 	if err != nil {
@@ -202,7 +202,7 @@ func (x *search) run(ctx context.Context, until time.Time) (err error) {
 		s.summary.Runs = slices.DeleteFunc(s.summary.Runs,
 			func(r report.SuiteRun) bool { return r.Name == x.placeholder.Name })
 	}
-	if x.Scenarios.TimeShare > 0 && len(s.searches) == 1 { // a page has one table
+	if x.Scenarios.TimeShare > 0 && len(s.searches) == 1 { // the page has room for only one table
 		s.summary.Scenarios = x.Scenarios.Table(x.Space.Cluster())
 	}
 	return errors.Join(err, x.Save())
@@ -211,7 +211,6 @@ func (x *search) run(ctx context.Context, until time.Time) (err error) {
 // saveInterval is how often a search saves its progress.
 const saveInterval = 30 * time.Second
 
-// recordRun records a run of the search.
 func (x *search) recordRun(r explore.Run) {
 	x.addPhases(r.Result)
 	stderr := x.night.env.Stderr
@@ -230,7 +229,7 @@ func (x *search) recordRun(r explore.Run) {
 	if r.Keep {
 		r.Row.Variants = variantsOf(r.Result.Evidence())
 	}
-	if r.EndedBy == "" || r.Row.Outcome != report.RunValid { // a pass must run to its end
+	if r.EndedBy == "" || r.Row.Outcome != report.RunValid { // a run that ended early is no pass
 		r.Row.SearchSetup = x.setup
 	}
 	x.addRow(x.placeholder.Group, r.Row, r.Keep)
@@ -245,7 +244,6 @@ func (x *search) recordRun(r explore.Run) {
 	}
 }
 
-// addPhases adds the phases of a run to those of the night.
 func (x *search) addPhases(res run.Result) {
 	x.night.summary.Phases = timing.AddPhases(x.night.summary.Phases, res.Phases)
 }

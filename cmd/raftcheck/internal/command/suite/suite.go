@@ -48,7 +48,6 @@ type suite struct {
 	// ownRunDirs has the directories of the runs that this process made. Only those are shrunk or
 	// bisected: other runs may come from a CI cache, and cannot be trusted to name programs to start.
 	ownRunDirs []string
-	// printedFailures has each failure that has been printed.
 	printedFailures []failureKey
 	// summary has a row for each run, and the results of earlier nights.
 	summary  *report.Suite
@@ -182,7 +181,6 @@ func (s *suite) failedFast() bool {
 	return s.opts.FailFast && s.summary.Count(report.RunInvalid) > 0
 }
 
-// addNote adds a note to the reports.
 func (s *suite) addNote(format string, args ...any) {
 	s.summary.Notes = append(s.summary.Notes, fmt.Sprintf(format, args...))
 }
@@ -335,7 +333,6 @@ func (s *suite) whyNoTime(until time.Time) string {
 	return text
 }
 
-// rowOf returns the row of the run with that name.
 func (s *suite) rowOf(name string) *report.SuiteRun {
 	i := slices.IndexFunc(s.summary.Runs, func(r report.SuiteRun) bool { return r.Name == name })
 	return &s.summary.Runs[i]

@@ -73,8 +73,8 @@ func leaderClaims(h *history.History) (all []history.Op) {
 	return all
 }
 
-// A write has stopped working if the leader served it minServed times, and then never in minFailed
-// attempts.
+// A write has stopped working if it succeeded minServed times, and then failed in minFailed
+// attempts on the leader without succeeding again.
 const minServed, minFailed = 5, 5
 
 // stoppedWrite returns a finding if a kind of write has failed for good while other writes worked.
@@ -149,8 +149,8 @@ func refusedByFollowers(name string, writes []request) []check.Finding {
 	return nil
 }
 
-// isAcceptedNext reports whether the write after writes[i] is the same write, which the leader
-// accepted, and no other write can have changed the state between the two.
+// isAcceptedNext reports whether the next write repeats writes[i], and the leader accepted it. Both
+// must be undisturbed, and no other write may have changed the state between the two.
 func isAcceptedNext(writes []request, i int) bool {
 	overlapsEarlier := i > 0 && writes[i-1].end.Time > writes[i].begin.Time
 	if i+1 == len(writes) || overlapsEarlier {

@@ -18,8 +18,8 @@ const maxEntries = 3000
 
 // FromHistory returns the writes, faults and checkpoints of a history in the order in which they
 // ended. Unless until is 0, it stops after the first checkpoint that began at that time or later.
-// planned has the parameters of the faults. Only the writes that d describes are included. The
-// result is nil if there are none, or too many.
+// planned has the parameters of the faults. It omits checkpoints during a fault, and writes that d
+// does not describe. The result is nil if it would have no writes, or too many entries.
 func FromHistory(
 	h *history.History, planned nemesis.Schedule, d *api.Description, until time.Duration,
 ) Story {
@@ -107,7 +107,8 @@ func (r *recorder) addFault(op *history.Op) {
 		fault := &nemesis.Step{ID: p.ID, Fault: p.Fault, Target: p.Target,
 			For:    max(p.For, pause).Round(pause),
 			Params: maps.Clone(p.Params), Chosen: p.Chosen, Custom: p.Custom}
-		delete(fault.Params, "when") // the story decides that
+		// The order of the story decides when a fault begins, so no event can choose its time or target.
+		delete(fault.Params, "when")
 		if fault.Target == nemesis.Struck {
 			fault.Target = nemesis.Leader
 		}
@@ -124,7 +125,8 @@ func (r *recorder) addWrite(op *history.Op) {
 		return
 	}
 	r.isDown[op.Node] = op.Type != history.Ok
-	// In a story, the leader would get such a write, and apply it.
+	// Omit a write that was lost while the cluster was disturbed. A story would send it to the leader,
+	// which would apply it.
 	wasLost := op.Type == history.Fail || op.Type == history.Info && r.isFutile[op.Process]
 	if wasLost && !isCalm {
 		return
