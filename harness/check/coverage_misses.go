@@ -149,8 +149,11 @@ func healIndex(ops []nemesisOp, f history.Fault) int {
 // statusLag is how long it may take until the status of any node shows an election.
 const statusLag = time.Second
 
-// makesUnreachable reports whether, for the whole duration of f, no message from node can reach the
-// nodes that f does not target.
+// makesUnreachable reports whether f silences node for its whole duration. There are two ways:
+//   - f stops or pauses the process of node.
+//   - f targets a minority of nodes that includes node, and cuts all the rest off from node.
+//
+// A repeated effect does not count, since the node may be reachable between the repetitions.
 func makesUnreachable(f history.Fault, node string, nodes []string) bool {
 	if e := f.Effects[node]; e.Process != "" {
 		return !e.Repeated
@@ -183,10 +186,11 @@ func firstWrite(
 	return nil
 }
 
-// unchallengedLeader returns the leader that witness reported at the end of s. It returns "" if
-// there is any sign of an election: a node other than that leader exited or stopped naming it
-// during s, or has any observation between the end of s and until. The history records a status
-// only when it changes, so each such observation is a change.
+// unchallengedLeader returns the leader that the node witness reported at the end of s. It returns
+// "" if any node other than that leader shows a sign of an election:
+//   - During s, the node exits, or reports a status that does not name that leader.
+//   - From the end of s to until, the node exits, or reports any status. The history records a
+//     status only when it changes.
 func unchallengedLeader(
 	h *history.History, witness string, s interval, until time.Duration,
 ) string {

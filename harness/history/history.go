@@ -109,7 +109,7 @@ type Header struct {
 	CrashStates bool `json:"crash_states,omitempty"`
 	// Serves says which nodes serve clients: "leader", or "" for all.
 	Serves string `json:"serves,omitempty"`
-	// After has, by node, the nodes without which it may fail to start.
+	// After maps a node to the nodes that it depends on: it may fail to start without them.
 	After map[string][]string `json:"after,omitempty"`
 	// Standbys says that the cluster may have read-only standbys, and that their checkers apply.
 	Standbys bool `json:"standbys,omitempty"`

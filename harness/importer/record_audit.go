@@ -68,7 +68,9 @@ func (r *reader) countCall(c *call) {
 			r.count.skip(skipNemesis, at.line)
 		case c.nonClient == history.Observer:
 			r.count.skip(skipObserver, at.line)
-		case c.f != "", r.hasLogSteps: // an assignment has no operation, but later reads reflect it
+		case c.f != "", r.hasLogSteps:
+			// In a history of sends and polls, even a call without a function is used: a call such as
+			// assign or subscribe becomes no operation, but affects how later polls are read.
 			r.count.used++
 		case r.hasEtcdRequests:
 			r.count.skip(skipNoEffect, at.line)
@@ -111,6 +113,8 @@ func (r *reader) markNonClients() {
 			observerRecords = append(observerRecords, c)
 		case "nemesis":
 			c.nonClient = history.Nemesis
+			// A fault has the type info. Any other record may be a client's operation under the name
+			// "nemesis". In Jepsen's format, only the end record tells, since it has the outcome.
 			if !isInfo(c) && (c.isEndRecord || !r.isJepsen()) {
 				r.checkNemesisRecord(c)
 			}

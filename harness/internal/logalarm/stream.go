@@ -29,6 +29,8 @@ type Stream struct {
 	// panicLine is the latest line that has the word "panic" but matched no pattern. It becomes an
 	// alarm if a stack trace begins within linesLeft lines.
 	panicLine []byte
+	// linesLeft drops by one with each line, also below zero. The header of a trace resets it to 0, so
+	// it is -n in the nth line after that header.
 	linesLeft int
 	// inTrace says that the trace after panicLine has begun, but has not yet shown a panic.
 	inTrace bool
@@ -48,14 +50,16 @@ func (s *Stream) Next(line []byte) (found []Alarm) {
 	s.awaitsMessage = a.Pattern != nil && a.Kind.Timed() && bytes.HasSuffix(text, []byte(":"))
 	a = s.orPanicWithTrace(a, text)
 	switch {
-	case a.Pattern != nil:
+	case a.Pattern != nil: // the line itself raises an alarm
 		s.last, s.record = Alarm{Pattern: a.Pattern, Text: bytes.Clone(a.Text)}, record
-	case record == nil || record.Message == "":
+	case record == nil || record.Message == "": // no record reports a problem so far
 		return found
 	case record == s.record && record.Kind == logrecord.GoRuntimeError:
-		a = s.amend(record.InFrame())
-	case record == s.record && s.last.Lines == nil: // another pattern has matched its first line
-	default:
+		a = s.amend(record.InFrame()) // Go's message does not say what failed, so add the function
+	case record == s.record && s.last.Lines == nil:
+		// Only alarmOf sets Lines. So a single line of this record has already raised an alarm, in the
+		// first case above, and the record must not raise another.
+	default: // the record as a whole may raise an alarm, or amend the alarm that it has raised
 		a = s.alarmOf(record)
 	}
 	if a.Pattern != nil {
@@ -115,7 +119,8 @@ func (s *Stream) orPanicWithTrace(a Alarm, line []byte) Alarm {
 		s.linesLeft, s.inTrace = 0, s.panicLine != nil
 		isPanic = bytes.Contains(s.panicLine, []byte(Panic))
 	case s.inTrace && s.linesLeft == -1:
-		// A program may print its stack at any time. While it recovers, that stack shows the panic.
+		// This is the top frame. If it is debug.Stack, the program has printed its own stack, which it
+		// may do at any time. That counts only if the next case finds a call of panic further down.
 		isPanic = !bytes.Contains(line, []byte("runtime/debug.Stack("))
 	case s.inTrace && s.linesLeft > -panicWithin && panicCall.Match(line):
 		isPanic = true

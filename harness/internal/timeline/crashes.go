@@ -31,10 +31,12 @@ func (t *Timeline) CrashExemptions(node string, crashes []string) []CrashExempti
 		t.exemptionsByExits(node, crashes[atBoot:])...)
 }
 
-// MayHaveProvokedCrash reports whether the process that a node had when raftcheck received a crash
-// report, between from and to, had met a fault that can exempt such a report.
+// MayHaveProvokedCrash reports whether a fault may explain a crash report of node. raftcheck
+// received the report at some time between from and to. A fault counts if it hit the node during
+// the life of the process that printed the report. It must be a disk fault, or a custom fault that
+// ends the process. Any step of the nemesis that was running at about that time counts too.
 func (t *Timeline) MayHaveProvokedCrash(node string, from, to time.Duration) bool {
-	var start time.Duration // of that process, at the earliest
+	var start time.Duration // the process started after the node's previous exit, if there was one
 	for _, x := range t.Exits {
 		if x.Op.Node == node && x.Op.Time < from-logSlack {
 			start = x.Op.Time
@@ -98,6 +100,7 @@ func (t *Timeline) exemptionsByExits(node string, crashes []string) []CrashExemp
 // possibleExits returns for each crash the exits that it may belong to, if each crash needs an exit
 // that fits it and comes after the exit of the crash before. It returns nil if that is impossible.
 func possibleExits(exits []Exit, crashes []string, fits func(*Exit, string) bool) [][]*Exit {
+	// The forward pass gives each crash the earliest exit that the crashes before it leave free.
 	earliest := make([]int, len(crashes))
 	next := 0
 	for i, crash := range crashes {
@@ -110,6 +113,8 @@ func possibleExits(exits []Exit, crashes []string, fits func(*Exit, string) bool
 		earliest[i] = next
 		next++
 	}
+	// The backward pass collects the exits that fit a crash, from its earliest exit up to end. end is
+	// the latest exit of the next crash, and is excluded so that this next crash still has an exit.
 	possible := make([][]*Exit, len(crashes))
 	end := len(exits)
 	for i, crash := range slices.Backward(crashes) {

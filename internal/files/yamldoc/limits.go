@@ -22,8 +22,8 @@ const (
 	maxKeys = 10_000
 	// maxDocuments bounds the documents of a text, and maxOmitted the entries without a value.
 	maxDocuments, maxOmitted = 10_000, 100_000
-	// Aliases may repeat aliasFactor times as many bytes as the text has, or as maxFileBytes if that
-	// is more. Each value counts as valueBytes, plus its key and its text.
+	// Aliases may expand to aliasFactor * max(maxFileBytes, the size of the text) bytes in total. Each
+	// value counts as valueBytes, plus its key and its text.
 	aliasFactor, valueBytes = 16, 16
 )
 
@@ -96,6 +96,7 @@ func (tr *tracker) omitsValue(t *token.Token) bool {
 	awaitsValue := tr.last != nil &&
 		(tr.last.Type == token.MappingValueType || tr.last.Type == token.SequenceEntryType)
 	if t.Type == token.CollectEntryType || t.Type == token.MappingEndType {
+		// The brace is still the top level if the entry had no colon, as in {a, b}.
 		return awaitsValue || top.isBrace && tr.last.Type != token.MappingStartType
 	}
 	return awaitsValue && indentOf(t) <= top.indent

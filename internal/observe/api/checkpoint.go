@@ -120,7 +120,8 @@ func (r *Reading) Responses() []Reply {
 	return slices.DeleteFunc(slices.Clone(r.Replies), func(r Reply) bool { return r.Error != "" })
 }
 
-// diff compares two replies, of which one may come from a later build.
+// diff is [Diff] for replies instead of responses. If only one reply comes from an upgraded node,
+// diff passes it to Diff as the later build, which may have more fields.
 func diff(a, b Reply) (_ Field, differ bool) {
 	if a.Upgraded && !b.Upgraded {
 		a, b = b, a
@@ -148,8 +149,9 @@ type Comparer struct {
 	// previous has the readings of the previous checkpoint by their IDs, unless writes have followed.
 	previous map[string]*Reading
 	current  map[string]*Reading
-	// worked and failed have the names of the reads for which some reading had a response, and of the
-	// reads for which some correct reading had only errors.
+	// worked has the names of the reads that got a response at an earlier checkpoint. failed has the
+	// names of the reads that got only errors there. A read is in both if its result varied with the
+	// checkpoint or with its arguments.
 	worked, failed map[string]bool
 	// oldAccepts has the names of the reads that a node has accepted before it was upgraded.
 	oldAccepts map[string]bool

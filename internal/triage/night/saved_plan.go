@@ -15,7 +15,7 @@ import (
 // SavedPlan is the fault schedule and the settings that showed a failure. Later nights replay it
 // until the failure is fixed.
 type SavedPlan struct {
-	// Failure is the title that the failure of System had when the plan was saved.
+	// System is the system that failed. Failure is the title of the failure when the plan was saved.
 	System  string `json:"system,omitempty"`
 	Failure string `json:"failure"`
 	// Group is the combination that showed the failure. Its settings, as they are tonight, give the
@@ -54,18 +54,18 @@ type SavedPlan struct {
 	Close   string `json:"close,omitempty"`
 	// ReplayFlags give raftcheck replay the settings of tonight that File lacks.
 	ReplayFlags []string `json:"replay_flags,omitempty"`
-	// Replaces has the names of the plans whose place the plan has taken tonight; see [Rename].
+	// Replaces has the names of the plans that this plan has replaced tonight; see [Rename].
 	Replaces []string `json:"replaces,omitempty"`
 
 	// [Results.HandOn] sets the other fields. They describe the nights before tonight.
 
 	// Example is from the night on which the failure last showed.
 	Example Example `json:"example,omitzero"`
-	// Passed counts the passes since the failure last showed, with other inputs than FailedOn.
+	// Passed counts the passes since the failure last showed, except those on the inputs in FailedOn.
 	Passed int `json:"passed,omitempty"`
 	// Search is what the search says about a fix.
 	Search SearchEvidence `json:"search,omitzero"`
-	// FailedOn has the inputs with which the failure showed.
+	// FailedOn has the inputs (the build and its setup) with which the failure showed.
 	FailedOn []runfacts.Input `json:"failed_on,omitempty"`
 	// First, Last, SinceBuild, LastBuild and Known are as in [Failure].
 	First      time.Time `json:"first,omitzero"`
@@ -103,8 +103,8 @@ func (s *Results) RunsWanted(plan SavedPlan) int {
 }
 
 // NeedsBetterPlan reports whether the failure occurred tonight, and either has no working plan or
-// has yet to be shrunk. Shrinking also finds the writes that tell the failure from other bugs of
-// the same read.
+// has yet to be shrunk. A failure of one of the store's own reads is also shrunk to find the writes
+// that it needs, which tell it apart from other bugs of the same read.
 func (f *Failure) NeedsBetterPlan() bool {
 	p := f.details.Plan
 	if p == nil || len(f.Runs) == 0 || f.Known != "" {
@@ -114,9 +114,9 @@ func (f *Failure) NeedsBetterPlan() bool {
 	return !f.HasWorkingPlan() || p.Unfinished || lacksWrites
 }
 
-// HasWorkingPlan reports whether the saved plan can reproduce a failure that occurred tonight. It
-// may be unable to if it is blocked, if no replay failed when it was saved, or if it has passed
-// often enough to suggest a fix.
+// HasWorkingPlan reports whether the saved plan can reproduce a failure that occurred tonight. The
+// result is false if the plan is blocked, if no replay failed when it was saved, or if it has
+// passed often enough to suggest a fix.
 func (f *Failure) HasWorkingPlan() bool {
 	p := f.details.Plan
 	if p == nil || p.Blocked != "" {

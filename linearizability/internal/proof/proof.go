@@ -1,13 +1,15 @@
 // Package proof decides whether a few operations on a register prove that the whole history they
 // come from is impossible.
 //
-// A core is a proof if it is impossible together with any other operations of the history, each as
-// it was recorded. So all others are treated as operations that may be left out. It is not
-// necessary to try each subset of them: all that they can do is leave one of their values in the
-// register. [Verifier.Proves] tracks, from event to event, the values that the register can hold
-// for each subset of the core's open operations that have taken effect. Other operations may take
-// effect more than once in this model, so it can miss a proof, but everything that it accepts is a
-// proof.
+// These few operations are called a core. A core is a proof if it has no valid order, whichever
+// other operations of the history are added to it as they were recorded. For example, the sequence
+// "write 1, write 2, read 1" is a proof, unless another operation may have written 1 again in time.
+//
+// It is not necessary to try each subset of the other operations: all that they can do is leave one
+// of their values in the register. [Verifier.Proves] tracks, from event to event, the values that
+// the register can hold for each subset of the core's open operations that have taken effect. Other
+// operations may take effect more than once in this model, so it can miss a proof, but everything
+// that it accepts is a proof.
 //
 // A core is closed if it contains all operations that its operations depend on, see
 // [Verifier.Closure].
@@ -129,6 +131,7 @@ func (vf *Verifier) Proves(core []int32) bool {
 	for _, i := range core {
 		inCore[i] = true
 	}
+	// x describes the register to the general search in [Object.Proves].
 	x := &Object{
 		Times:    func(i int32) (call, ret int64) { return vf.ops[i].Call, vf.ops[i].Ret },
 		Observes: func(i int32) bool { return !vf.ops[i].Mutates() },
@@ -143,6 +146,8 @@ func (vf *Verifier) Proves(core []int32) bool {
 			return a.Maybe && b.Maybe && a.Kind == b.Kind && a.A == b.A && a.B == b.B
 		},
 	}
+	// Sort the relevant writers outside the core by time. Those that returned before the core began
+	// give the values from which it may start. Those that overlap the core go into others.
 	first, last := x.span(core)
 	from := []uint32{uint32(register.Absent)}
 	var others []int32
@@ -194,6 +199,8 @@ func (vf *Verifier) visitWriters(
 			hasMiss = hasMiss || o.Kind == register.Miss
 		}
 	}
+	// Any cas may write a value that satisfies a Miss. But a cas applies only to the value that it
+	// expects, so that value must not be merged into otherValue.
 	for i := range vf.ops {
 		if o := &vf.ops[i]; hasMiss && o.Kind == register.CAS {
 			need(o.A)

@@ -17,16 +17,16 @@ import (
 	"github.com/raftcheck/raftcheck/internal/text/shell"
 )
 
-// maxStoryWrites is the number of different writes above which nobody follows a story by hand.
+// maxStoryWrites is the most writes that anybody would send by hand. A loop counts as one write.
 const maxStoryWrites = 30
 
 // stepsCaption introduces [Report.Steps].
 const stepsCaption = "These steps need no raftcheck. Set the variables to the addresses of a new " +
 	"cluster's nodes, and use the IDs that your responses return."
 
-// storySteps returns the steps of a run that followed a story, as the lines of a shell script in
-// which faults are comments. f is the run's first finding. The result is nil for any other run, and
-// for a long story.
+// storySteps returns the steps of a run that followed a story, which is a fixed list of writes,
+// faults and checkpoints. The steps are the lines of a shell script in which faults are comments. f
+// is the run's first finding. The result is nil for any other run, and for a long story.
 func storySteps(h *history.History, f finding) []string {
 	var s stepWriter
 	var read api.Reading // the read of the current checkpoint that shows the finding
@@ -63,7 +63,7 @@ type stepWriter struct {
 	lines  []string
 	writes int
 	leader string
-	// command is the latest line if that is a write, which was sent repeats times.
+	// command is the latest step if that is a write, and repeats is how often it was sent in a row.
 	command string
 	repeats int
 }
@@ -131,7 +131,7 @@ const maxStepResponse = 100
 func (s *stepWriter) addWrite(op *history.Op) {
 	result, _ := api.ResultOf(op)
 	command := commandOf(result.Request, result.Sent, result.HTTP, variableOf(op.Node))
-	if command == s.command {
+	if command == s.command { // turn the previous command into a loop; the last line is its response
 		s.repeats++
 		s.lines[len(s.lines)-2] = fmt.Sprintf("for i in $(seq %d); do %s; done", s.repeats, command)
 		return

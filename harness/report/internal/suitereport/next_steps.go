@@ -28,6 +28,7 @@ func (s *Suite) headline(verdict failure.Outcome) string {
 		states[(*Failure)(&found[i]).shownState()]++
 	}
 	runs := " in " + s.Results().Counts().String()
+	// failures is at least 1, so that the first two cases do not match a night without failures.
 	switch failures := max(len(found), 1); {
 	case states[night.New] == failures:
 		return "Found " + phrase.Count(failures, "new failure") + runs + "."

@@ -86,7 +86,6 @@ func (s *Suite) describe() string {
 	return text
 }
 
-// markdownWriter writes a suite in Markdown.
 type markdownWriter struct{ strings.Builder }
 
 // line writes markup, and then a line of text, which may come from the tested system.
@@ -118,7 +117,6 @@ func (b *markdownWriter) nextSteps(s *Suite) {
 	b.WriteString("\n")
 }
 
-// factGroup writes a list of facts under its heading.
 func (b *markdownWriter) factGroup(g factGroup) {
 	b.heading(g.Title)
 	for _, f := range g.Facts {

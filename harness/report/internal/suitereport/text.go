@@ -123,6 +123,8 @@ func (b *textWriter) failures(all []Failure) {
 			others = append(others, f)
 		}
 	}
+	// With unlimited detail, name all failures and describe all urgent ones. To fit a screen, name 8
+	// and describe up to 5 of them; if more than 5 are urgent, name 12 and describe only 3 of them.
 	described, named := len(urgent), max(b.detail, 8)
 	if described > max(b.detail, 5) {
 		described, named = 3, 12
@@ -130,7 +132,7 @@ func (b *textWriter) failures(all []Failure) {
 	omitted := map[string]int{}
 	for i, f := range slices.Concat(urgent, others) {
 		name := f.qualifiedName()
-		if f.Known != f.Title { // an offered entry has the name of its failure
+		if f.Known != f.Title { // a suggested known issue has the failure's name; do not repeat it
 			name += render.Prefixed("; known: ", f.Known)
 		}
 		switch {
@@ -190,7 +192,7 @@ func (b *textWriter) tested(facts []render.Fact, verdict failure.Outcome) {
 			b.paragraph(f.Name, f.Value, unlimited)
 		case labelBuild, labelSuspicious:
 			b.paragraph(f.Name, f.Value, b.detail)
-		default: // these say how much a green night is worth
+		default: // these facts say how thorough the night was, which matters only if it found no bug
 			if verdict != failure.Invalid {
 				b.paragraph(f.Name, f.Value, b.detail)
 			}
@@ -198,7 +200,8 @@ func (b *textWriter) tested(facts []render.Fact, verdict failure.Outcome) {
 	}
 }
 
-// withoutAdvice only names the gaps among the facts, since they are the same every night.
+// withoutAdvice shortens the facts that say what the night did not test, since their advice is the
+// same every night. For example, "no new leader was seen; ADVICE" becomes "no new leader was seen".
 func withoutAdvice(facts []render.Fact) []render.Fact {
 	for i, f := range facts {
 		switch f.Name {

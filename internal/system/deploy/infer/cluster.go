@@ -189,7 +189,7 @@ func whyNotNode(g group, nodes []group) string {
 		return reasonJob
 	case !g.uses(all) && !isUsed && !resemblesNodes:
 		return "does not seem to connect to the nodes"
-	case s.Awaited:
+	case s.Awaited: // another service waits for it to exit
 		return reasonJob
 	case g.size() > 1:
 		return ""

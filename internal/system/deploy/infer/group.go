@@ -105,7 +105,8 @@ func (g group) relates(other group, relation func(a, b *service) bool) bool {
 func (g group) isInFrontOf(other group) bool { return g.uses(other) && !other.uses(g) }
 
 // lacksClientPortOf reports whether other publishes ports, and g has no port on which it could
-// serve instead: it has none at all, or only those of other on which other does not seem to serve.
+// serve instead. Either g has no port at all, or its ports are among those of other and do not
+// include the client port of other.
 func (g group) lacksClientPortOf(other group) bool {
 	if len(g[0].Ports) == 0 {
 		return len(other[0].Ports) > 0 && guessPort(g[0]).Value == ""
@@ -159,6 +160,6 @@ func (g group) voteScore(all []group) (score int, reasons []string) {
 		toolWords.occursIn(g[0].Name), -4, "")
 	add(g.size() == 1 && slices.ContainsFunc(all, g.isDatabaseOf), -8, "")
 	add(g.size() == 1 && g.speaksSQL(), 2, "it is a SQL server")
-	add(g[0].Awaited, -20, "")
+	add(g[0].Awaited, -20, "") // another service waits for it to exit, so it is a job
 	return score, reasons
 }

@@ -49,6 +49,8 @@ func (c *Conn) stopProgram() {
 // caller holds mu.
 func (c *Conn) ensureStarted() error {
 	c.takeSpare()
+	// A pending reply means that an earlier request timed out. But a program that has never replied
+	// may still be starting, so it hangs only if [Conn.Send] has marked it as stuck.
 	hangs := c.proc != nil && c.proc.replyPending && (c.proc.hasReplied || c.proc.stuck)
 	if hangs && c.pool.mayReplace(c.nodeData.Node.ID, c.proc) {
 		c.stopProgram()
@@ -84,6 +86,7 @@ func (c *Conn) ensureStarted() error {
 func (c *Conn) Send(ctx context.Context, req Request) (resp Reply, err error) {
 	req.Group = sut.GroupFrom(ctx)
 	defer func() {
+		// A cas that swapped has written, so ignore a claim that its result came from a read alone.
 		swapped := resp.Swapped != nil && *resp.Swapped
 		exchange.RecordOrigin(ctx, exchange.Origin{Read: resp.FromRead && !swapped})
 		c.report(ctx, req, resp, err)
