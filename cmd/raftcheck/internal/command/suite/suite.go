@@ -47,7 +47,7 @@ type suite struct {
 
 	// ownRunDirs has the directories of the runs that this process made. Only those are shrunk or
 	// bisected: other runs may come from a CI cache, and cannot be trusted to name programs to start.
-	ownRunDirs []string
+	ownRunDirs      []string
 	printedFailures []failureKey
 	// summary has a row for each run, and the results of earlier nights.
 	summary  *report.Suite
