@@ -41,10 +41,10 @@ type Load struct {
 	// Readers configures additional read-only clients: one for each node ("each"), or none ("none" or
 	// empty).
 	Readers string `json:"readers,omitempty"`
-	// Parts says whether the workload mixed includes watches and leases ("all") or not ("basic").
+	// Parts says whether the workload "mixed" includes watches and leases ("all") or not ("basic").
 	// Empty means all in a search, and basic otherwise.
 	Parts string `json:"parts,omitempty"`
-	// Focus is the first letter of the keys to which the workload mixed sends most operations.
+	// Focus is the first letter of the keys to which the workload "mixed" sends most operations.
 	Focus string `json:"focus,omitempty"`
 }
 
@@ -164,7 +164,7 @@ func (l Load) validate() error {
 	}
 	reject(l.Parts != "" && l.Parts != "all" && l.Parts != "basic",
 		"parts %q: want all or basic", l.Parts)
-	const keyLetters = "acdeklprsvw" // of the workload mixed
+	const keyLetters = "acdeklprsvw" // the first letters of the keys of the workload "mixed"
 	reject(len(l.Focus) > 1 || !strings.Contains(keyLetters, l.Focus),
 		"focus %q: want the first letter of a key, which is one of %q", l.Focus, keyLetters)
 	return errors.Join(errs...)

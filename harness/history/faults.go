@@ -26,8 +26,8 @@ type Fault struct {
 	Harms Harms
 	// Custom says that the fault is not built into raftcheck, so that Effects may be incomplete.
 	Custom bool
-	// Stops says that a custom fault has raftcheck stop its nodes, so that [EndsProcess] explains no
-	// other exit.
+	// Stops says that a custom fault asks raftcheck to stop its nodes. [EndsProcess] in Harms then
+	// stands for that stop, and explains no other exit.
 	Stops bool
 	// Effects holds, by node, what the fault does while it is active. It is nil in old files.
 	Effects map[string]Effect
@@ -103,7 +103,7 @@ func (h *History) Faults() []Fault {
 				faults[position].To = op.Time
 				delete(active, record.Step)
 			}
-		case record.Action == "heal" && record.Custom: // in old files a failure adds a harm
+		case record.Action == "heal" && record.Custom: // in old files, a failed heal adds harms
 			if position, ok := active[record.Step]; ok {
 				faults[position].Harms |= record.Harms
 			}
@@ -113,7 +113,7 @@ func (h *History) Faults() []Fault {
 }
 
 // Members returns the members at the end, and all nodes that ever were members, in order of
-// appearance. Both include the nodes of the kinds that do not vote.
+// appearance. Both include the nodes that do not vote.
 func (h *History) Members() (last, ever []string) {
 	last, ever = slices.Clone(h.Header.Nodes), slices.Clone(h.Header.Nodes)
 	for op := range h.Ops.Others() {

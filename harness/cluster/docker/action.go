@@ -32,7 +32,8 @@ func (n *node) serviceFor(ctx context.Context, s pod.Start) (deploy.Service, err
 // prepareAction makes the container run the command line of s.Action, or the node's own again.
 //
 // The command of a container cannot change, and a new container would lack the files outside the
-// volumes. So a dedicated container is replaced only if it has no launcher to take the command.
+// volumes. So if a container outside a [Pool] starts its program through raftcheck's launcher, the
+// launcher gets the new command line. In all other cases the backend provides a container for it.
 func (n *node) prepareAction(ctx context.Context, s pod.Start) error {
 	if len(s.Action.Args)+len(s.Action.ExtraArgs) == 0 {
 		if !n.overridden {
@@ -76,7 +77,7 @@ func (n *node) Exec(ctx context.Context, s pod.Start, env map[string]string, out
 	}
 	go func() { // it ends at the latest with the container
 		defer stream.Close()
-		_, _ = stdcopy.StdCopy(output, output, stream.Reader) // the exit code decides
+		_, _ = stdcopy.StdCopy(output, output, stream.Reader) // only the exit code matters
 		code, err := e.awaitExec(n.c.watchCtx, execution.ID)
 		if err != nil {
 			code = -1

@@ -91,8 +91,8 @@ func (i imageInfo) commandOf(s deploy.Service) []string {
 }
 
 // createContainer creates the container of a service, with its volumes and files. configureHost
-// sets what differs between nodes and other services. s must have passed
-// [dockerCluster.remapAddresses].
+// sets what differs between nodes and other services. The caller must already have applied
+// [dockerCluster.remapAddresses] to s.
 func (c *dockerCluster) createContainer(
 	ctx context.Context, s deploy.Service, req testcontainers.ContainerRequest,
 	configureHost func(*container.HostConfig),
@@ -181,9 +181,9 @@ func (e *Engine) populate(ctx context.Context, id string, s deploy.Service, moun
 	for _, f := range slices.Concat(dirs, s.Files) {
 		h := &tar.Header{Name: strings.TrimPrefix(f.Path, "/"), Mode: int64(f.Mode.Perm()), Uid: uid,
 			Gid: gid, ModTime: time.Now()}
-		if f.Mode&fs.ModeSticky != 0 { // a directory of all users
+		if f.Mode&fs.ModeSticky != 0 { // a directory that all users share, like /tmp
 			if stat, err := e.cli.ContainerStatPath(ctx, id, f.Path); err == nil && !stat.Mode.IsDir() {
-				continue // a link of the image stays, as under "docker run"
+				continue // keep a symbolic link of the image, as "docker run" does
 			}
 			h.Mode |= 0o1000
 			h.Uid, h.Gid = 0, 0

@@ -60,7 +60,7 @@ func (n *node) ignoreExitIfRestartable(err error) error {
 
 // checkRunning returns an error with the reason if the node does not run.
 func (n *node) checkRunning(ctx context.Context) error {
-	if n.process == nil { // it waits for other nodes
+	if n.process == nil { // not started yet, since it waits for other nodes
 		return nil
 	}
 	now, err := n.Agent.State(ctx)
@@ -81,8 +81,8 @@ func (n *node) checkRunning(ctx context.Context) error {
 // lastOutput returns the last lines of the node's output.
 func (n *node) lastOutput(ctx context.Context) string {
 	const count = 10
-	lines, _ := n.c.engine.lastLines(ctx, n.containerID(), count) // errors are useful without them
-	// With pipes, the engine has only the errors of the launcher.
+	lines, _ := n.c.engine.lastLines(ctx, n.containerID(), count) // the lines are optional
+	// If the output goes through pipes, the engine's log has only the errors of the launcher.
 	if piped, ok := n.logs.(*pipedOutput); ok {
 		lines = strings.TrimSpace(piped.lastLines(count) + "\n" + lines)
 	}

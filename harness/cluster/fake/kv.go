@@ -25,7 +25,7 @@ func (*Store) Abilities() []sut.Ability {
 func (*Store) AtomicRanges() bool { return true }
 
 // read calls do with the leader's data, or with the node's own data if stale is set or the
-// [Behaviour] allows a local read.
+// [Behaviour] allows a local read. A local read on a follower misses the latest write request.
 func (c *conn) read(ctx context.Context, stale bool, do func(map[string]entry)) error {
 	return c.request(ctx, func(n *node) error {
 		lags := c.store.behaviour.LaggingReads && time.Since(n.lastWriteAt) < time.Second/2

@@ -107,7 +107,7 @@ func (n *node) Exec(ctx context.Context, s pod.Start, env map[string]string, out
 	}
 	data := podData
 	if n.c.spec.Disk {
-		data = podFaultFS // the node's own mount, so that both share a page cache
+		data = podFaultFS // use the node's mount, so that the command shares its page cache
 	}
 	return n.launch(ctx, s, env, data, w, w)
 }

@@ -18,7 +18,8 @@ const (
 // maxPacket bounds a request, which contains a command line, in bytes.
 const maxPacket = 256 << 10
 
-// request asks the supervisor, process 1 of a run, to start a process.
+// request asks the supervisor, process 1 of a run, to start a process. A pod is the set of
+// namespaces that a node shares with its fault agent.
 type request struct {
 	Op string `json:"op"`
 	// Name is the name of the node or the driver, Addr its address.

@@ -143,7 +143,7 @@ func lookPath(cmd *exec.Cmd) string {
 func enterGroups(req request, attr *syscall.SysProcAttr) (closeGroup func(), err error) {
 	closeGroup = func() {}
 	for _, tasks := range req.Tasks {
-		if err := os.WriteFile(tasks, []byte("0"), 0); err != nil {
+		if err := os.WriteFile(tasks, []byte("0"), 0); err != nil { // "0" means this thread
 			return closeGroup, fmt.Errorf("enter a control group: %w", err)
 		}
 	}

@@ -18,8 +18,8 @@ import (
 // markVariable identifies the processes of a command among those of the node.
 const markVariable = "RAFTCHECK_ACTION"
 
-// Act implements [action.Host]. The output and the exit of a command are not the node's, so the
-// checkers see neither.
+// Act implements [action.Host]. The output and the exit of a command are kept apart from those of
+// the node, so the checkers see neither.
 func (p *Pod) Act(ctx context.Context, a action.Action) error {
 	finish := func() error { return nil }
 	err := p.WithLock(func() (err error) {
@@ -53,7 +53,8 @@ func (p *Pod) Act(ctx context.Context, a action.Action) error {
 	return finish() // without the lock, so that other faults can hit the node meanwhile
 }
 
-// signalFirst sends a signal to the node's first process. A refusal is definite.
+// signalFirst sends a signal to the node's first process. If the agent refuses, the error says that
+// the signal was certainly not sent.
 func (p *Pod) signalFirst(ctx context.Context, signal string) error {
 	err := p.CallAgent(ctx, action.OpSignal, signal, nil)
 	if e, ok := errors.AsType[*wire.Error](err); ok && e.Kind == wire.Refused {
@@ -87,7 +88,7 @@ func (p *Pod) execOffline(ctx context.Context, s Start) error {
 	defer p.Log.divert(nil)
 	startCtx, cancel := detach(ctx)
 	defer cancel()
-	if started, err := p.Runner.Start(startCtx, s); !started { // or else its exit code decides
+	if started, err := p.Runner.Start(startCtx, s); !started { // if it started, ignore err
 		return err
 	}
 	return c.await(ctx, func(ctx context.Context) error {
@@ -96,7 +97,8 @@ func (p *Pod) execOffline(ctx context.Context, s Start) error {
 	})
 }
 
-// detach returns a context for a call that must not be abandoned, since a process might be left.
+// detach returns a context that ignores the cancellation of ctx. It is for calls that could leave a
+// process behind if they were interrupted.
 func detach(ctx context.Context) (context.Context, context.CancelFunc) {
 	return context.WithTimeout(context.WithoutCancel(ctx), CallTimeout)
 }
@@ -120,8 +122,8 @@ func (p *Pod) newCommand(s *Start) *command {
 	return c
 }
 
-// await returns nil if the command exits with code 0. It calls kill if ctx ends first, and after
-// every command on a stopped node.
+// await waits for the command, and returns nil if it exits with code 0. It calls kill if ctx ends
+// first. It also calls kill after an offline command, to end any processes that the command left.
 func (c *command) await(ctx context.Context, kill func(context.Context) error) (err error) {
 	select {
 	case <-c.ended:
@@ -132,7 +134,7 @@ func (c *command) await(ctx context.Context, kill func(context.Context) error) (
 		ctx, cancel := detach(ctx)
 		defer cancel()
 		var killErr error
-		waitErr := wait.Until(ctx, wait.Interval, func() bool { // an engine may start it late
+		waitErr := wait.Until(ctx, wait.Interval, func() bool { // repeat, as it may start late
 			killErr = kill(ctx)
 			select {
 			case <-c.ended:
@@ -150,7 +152,7 @@ func (c *command) await(ctx context.Context, kill func(context.Context) error) (
 		err = fmt.Errorf("exit status %d", c.code)
 	}
 	output := []byte(c.output.String())
-	if c.hideSecrets != nil { // first, since a part of a secret would not be recognized
+	if c.hideSecrets != nil { // before truncating, which could cut a secret in two
 		output = c.hideSecrets(output)
 	}
 	return fmt.Errorf("run %s: %w: %q", c.Args[0], err, output[max(0, len(output)-200):])

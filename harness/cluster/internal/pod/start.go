@@ -51,8 +51,8 @@ func (p *Pod) startFirst(ctx context.Context) error {
 	return p.startFor(ctx, action.Action{ExtraArgs: p.command.FirstArgs})
 }
 
-// dependencyWait is how long the restart of a node waits for the nodes that it needs. A fault may
-// keep them down, and its heal may wait for this restart.
+// dependencyWait limits how long the restart of a node waits for the nodes that it needs. Without a
+// limit it could wait forever: a fault may keep them down until this restart is done.
 const dependencyWait = 15 * time.Second
 
 // awaitDependencies waits until the nodes of [sut.Command.After] listen on a port, since a heal may
@@ -134,8 +134,8 @@ func (p *Pod) prepareAgent(ctx context.Context) error {
 	return p.Agent.Call(ctx, crashstate.OpRecord, options, nil)
 }
 
-// beginIncarnation makes a new incarnation the current one. It also returns the previous
-// incarnation, which the caller puts back if the start fails.
+// beginIncarnation begins a new [incarnation], one execution of the node's program. It also returns
+// the previous incarnation, which the caller puts back if the start fails.
 func (p *Pod) beginIncarnation() (previous, next *incarnation) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
