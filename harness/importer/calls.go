@@ -33,7 +33,7 @@ type call struct {
 	isEndRecord        bool     // the record has only the end
 	startTime, endTime int64    // the times of the start and the end, or missing
 	index              int64    // the index of the record, or missing
-	facts              facts    // the contents of the records
+	facts              facts    // the values in the records, each with its meaning
 	unread             facts    // facts that later stages may skip; see [reader.keepUnread]
 	// nonClient is [history.Nemesis] or [history.Observer] if that process wrote the record, and 0 if
 	// a client did.
@@ -65,8 +65,8 @@ func (all facts) hasStartAndEnd() bool {
 		all.has(partTimestamp) && !slices.ContainsFunc(all, fact.marksStart)
 }
 
-// isUnrelated reports whether a record is unrelated to operations, like many log lines: it has no
-// function, key or value, and it neither ends an operation nor names a client.
+// isUnrelated reports whether a record is unrelated to operations, like many log lines. It has no
+// function, key or value, and is not recognisable as the start or end of a client's operation.
 func (r *reader) isUnrelated(record facts) bool {
 	describesOperation := func(f fact) bool {
 		return f.part >= partFunction && f.part <= partAnswer && !isNull(f.value)
@@ -105,7 +105,8 @@ func phaseOf(value []byte) part {
 	return partState
 }
 
-// phaseWord returns the word that names the phase of an operation: "started" for commandStarted.
+// phaseWord returns the word that names the phase of an operation, such as its start or its end:
+// "started" for commandStarted.
 func phaseWord(value []byte) string {
 	name := nameOf(value)
 	word := plainWord(name)
@@ -303,7 +304,7 @@ func (r *reader) storeFacts(c *call, record facts) error {
 			start = f
 			c.startTime, err = r.parseTime(c, f)
 		case partEnd:
-			if !isNull(f.value) && string(f.value) != "0" {
+			if !isNull(f.value) && string(f.value) != "0" { // null and 0 stand for a missing end
 				r.askSecondTime(c, end, f)
 				end = f
 				c.endTime, err = r.parseTime(c, f)
@@ -377,7 +378,7 @@ func (f fact) isNeeded(r *reader, c *call) bool {
 // all earlier calls.
 func (r *reader) parseTime(c *call, f fact) (int64, error) {
 	if f.field.unit == 0 {
-		f.field.unit = cmp.Or(unitOf(r.source(f.field)), -1)
+		f.field.unit = cmp.Or(unitOf(r.source(f.field)), -1) // -1: the name implies no unit
 	}
 	return r.clock.parse(max(f.field.unit, 0), f.value, func(factor int64) {
 		c.scale(factor)
@@ -413,8 +414,8 @@ func (r *reader) source(f *field) string {
 var identityParts = []part{partID, partProcess, partWorker, partFunction, partKey, partValue}
 
 // matchScore scores how well an end record matches a start record. The score is negative if they
-// belong to different operations. A differing ID may be a line number and a differing value may be
-// the answer, so neither has to rule out a match.
+// belong to different operations. Different values do not rule out a match, since the end may hold
+// the answer. Different IDs do so only once r.hasRequestIDs is set, since they may be line numbers.
 func (r *reader) matchScore(begin, end *call) (score int) {
 	for _, p := range identityParts {
 		// A match in one part outweighs matches in all later parts.

@@ -115,8 +115,8 @@ func (c *call) errorText() string {
 }
 
 // emitDrain expands an operation that empties a queue into concurrent dequeues: one per element,
-// plus a dequeue that finds the queue empty. If the drain has no answer, the elements that it took
-// are unknown.
+// plus a dequeue that finds the queue empty. If the drain did not succeed, the elements that it
+// took are unknown, so it gets one dequeue for each element that may have been in the queue.
 func (e *emitter) emitDrain(ev *event, op history.Op) {
 	c := ev.call
 	var taken []json.RawMessage

@@ -18,7 +18,7 @@ import (
 // Each send becomes an append of the model "log", and each key of a poll becomes a read. A poll
 // does not say where it began, so the importer follows the position of each consumer.
 
-// logOp is an append or a read that stands for a step.
+// logOp is the append that a send becomes, or the read that one key of a poll becomes.
 type logOp struct {
 	f, key      string
 	arg, answer []byte
@@ -35,7 +35,8 @@ func hasLogSteps(c *call) bool {
 // consumer is what is known of the position of a client in each log.
 type consumer struct {
 	next map[string]int64 // by key, the offset at which the next poll begins
-	// inGroup is set if the store assigns the logs, so that the position may change at any time.
+	// inGroup is set if the client may be in a consumer group. The store then assigns its logs, so the
+	// position may change at any time.
 	inGroup bool
 }
 
@@ -43,7 +44,8 @@ type consumer struct {
 type logParser struct {
 	*reader
 	consumers map[string]*consumer // by client
-	// hasTransactions is set if a failed send may have reached the log before it was aborted.
+	// hasTransactions is set if the history has transactions. A failed send may then have reached the
+	// log before it was aborted.
 	hasTransactions bool
 }
 
@@ -140,7 +142,8 @@ func (p *logParser) reassign(state *consumer, c *call, f string) {
 	}
 }
 
-// keyOf returns the name of a log. As the key of a map, a keyword has lost its colon.
+// keyOf returns the name of a log. It drops the colon of an EDN keyword, because the same keyword
+// has no colon when it is the key of a map.
 func (p *logParser) keyOf(key []byte) string { return strings.TrimPrefix(p.keyTexts.of(key), ":") }
 
 func (p *logParser) parseSend(step [3]json.RawMessage, o outcome) logOp {

@@ -8,10 +8,11 @@ import (
 )
 
 // This file is the one place that decides whether an operation happened, using every relevant
-// field. A word, that is, a value of a field, gives the outcome if it is in the tables of
-// vocabulary.go or if other operations prove its meaning. A word means success if it accompanies a
-// read that returned a value, or the acquisition of a lock that the client later released. Any
-// other word is an [unknownWord] and becomes a [Question]. It never silently counts as success.
+// field. A word is a value of a field, such as "ok". It gives the outcome if it is in the tables of
+// vocabulary.go or if other operations prove its meaning. For example, a word means success if it
+// accompanies a read that returned a value, or the acquisition of a lock that the client later
+// released. Any other word is an [unknownWord] and becomes a [Question]. It never silently counts
+// as success.
 
 // outcomePolicy says how to treat words that are not understood.
 type outcomePolicy uint8
@@ -23,7 +24,8 @@ const (
 	assumeOK                    // the operation happened
 	assumeUnknown               // the operation may or may not have happened
 	assumeFailed                // the operation did not happen
-	// distrustSparseReads counts a read only if it has no field that other operations lack.
+	// distrustSparseReads treats the outcome of a read as unknown if the read has an unrecognised
+	// field that other operations lack; see [outcomeDecider.hasSparseField].
 	distrustSparseReads
 	// assumeErrorsFailed is like assumeByField, but an error means that the operation did not happen.
 	assumeErrorsFailed
@@ -74,10 +76,11 @@ func (r *reader) decideOutcomes(all []*call, l layout) *outcomeEvidence {
 	return &d.outcomeEvidence
 }
 
-// outcome returns the outcome of an operation from its whole reply. One word that indicates failure
-// outweighs any words that indicate success. An outcome given by the map is final, except for a
-// compare-and-set that is ok but returns false. Jepsen's outcome is final too, unless another field
-// of the record reports a failure. An error decides only if no word states the outcome.
+// outcome returns the outcome of an operation from its whole reply:
+//   - An outcome given by the map is final, except for a compare-and-set that is ok but returns
+//     false. So is Jepsen's outcome, unless another field of the record reports a failure.
+//   - Otherwise one word that indicates failure outweighs any words that indicate success.
+//   - An error decides only if no word states the outcome.
 func (d *outcomeDecider) outcome(c *call) outcome {
 	if !c.hasEnded() {
 		return indeterminate
@@ -132,7 +135,7 @@ func (d *outcomeDecider) confirmSuccess(c *call, hasUnknownWord bool) outcome {
 	return happened
 }
 
-// factOutcome returns the outcome that one fact indicates.
+// factOutcome returns the outcome that one fact indicates, or happened if it indicates none.
 func (d *outcomeDecider) factOutcome(c *call, f *fact) outcome {
 	value := f.asBool()
 	o := outcomeOf(value)
@@ -296,8 +299,9 @@ func (d *outcomeDecider) addUnknownWord(f *field, value []byte, c *call) {
 	}
 }
 
-// askOutcome asks what the unknown words mean. An INVALID verdict must hold without the operations
-// that have these words, and a VALID verdict must hold if those operations did not happen.
+// askOutcome adds the questions about errors, sparse fields and unknown words. For unknown words,
+// an INVALID verdict must hold without the operations that have them, and a VALID verdict must hold
+// if those operations did not happen.
 func (d *outcomeDecider) askOutcome() {
 	const maxListed = 4
 	if d.firstError != nil {
@@ -368,7 +372,8 @@ func (d *outcomeDecider) askOutcome() {
 }
 
 // checkMissing records a doubt if the answer or the value of an operation seems to be in an
-// unrecognised field, because no call of its function has an answer or a value.
+// unrecognised field, because no call of its function has an answer or a value. It also records a
+// doubt if the client of a lock or the amount of a counter change is missing.
 func (d *outcomeDecider) checkMissing(c *call) {
 	has := d.byFunction[c.f]
 	mayBeElsewhere := len(d.unrecognised) > 0 && d.mapRules["answer"] == ""

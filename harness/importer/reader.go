@@ -23,7 +23,7 @@ func Read(in io.Reader, opts Options) (*Reading, error) {
 type reader struct {
 	opts         Options
 	out          *Reading
-	mapping      *mapping          // the compiled --map, or nil
+	mapping      *mapping          // "the map": the compiled --map, or nil
 	mapRules     map[string]string // the expressions of the map, by name
 	unusedFields []string          // fields that the map marks as unused
 	rootField    field             // the root of all fields in the files

@@ -20,8 +20,8 @@ func (c *call) saveOriginal() {
 
 // recordedOp is the recorded form of an operation of the history.
 type recordedOp struct {
-	// index is the position of the operation that stands for the record. It is an earlier position if
-	// the record was split into several operations.
+	// index is the position of the operation in the history. If the record was split into several
+	// operations, all of them have the position of the first.
 	index int
 	f     string
 	kind  history.Type
@@ -83,7 +83,8 @@ func (r *Reading) Recorded() (h *history.History, position func(int64) int64, er
 		if op.Type == history.Invoke {
 			startTimes[op.Process] = op.Time
 		}
-		op.Time = max(op.Time, startTimes[op.Process]) // equal times were moved apart by nanoseconds
+		// Equal times were moved apart by nanoseconds, so a shifted end could precede its start.
+		op.Time = max(op.Time, startTimes[op.Process])
 		h.Ops.Append(op)
 	}
 	// Of the operations into which a record was split, keep only the first.

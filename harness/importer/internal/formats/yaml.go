@@ -24,7 +24,7 @@ func isYAML(file []byte) bool {
 
 // fromYAML converts a YAML file to JSON, keeping each object on its original line.
 func fromYAML(in io.Reader) (io.Reader, error) {
-	const maxBytes = ednjson.MaxForm // the parser needs the whole text, and 150 times its size
+	const maxBytes = ednjson.MaxForm // parsing needs 150 times the size of the text in memory
 	text, err := io.ReadAll(io.LimitReader(in, maxBytes+1))
 	if err != nil {
 		return nil, err
