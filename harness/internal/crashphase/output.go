@@ -28,7 +28,7 @@ type outputReader struct {
 	mu     sync.Mutex // guards the fields below
 	output processOutput
 	stream *logalarm.Stream
-	// alarms counts the alarms so far. Later lines may amend the first.
+	// alarms counts the alarms so far. Only the first is kept; later lines may add to its text.
 	alarms int
 }
 

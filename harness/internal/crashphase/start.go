@@ -16,7 +16,8 @@ import (
 	"github.com/raftcheck/raftcheck/internal/timing"
 )
 
-// nodeHost is a host whose node can be started on its crash states.
+// nodeHost is a host whose node can be started on its crash states: the files that a power failure
+// could have left on its disk.
 type nodeHost interface {
 	cluster.Host
 	// CallAgent sends an op to the node's agent, and decodes the result into out unless that is nil.

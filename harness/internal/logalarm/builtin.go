@@ -17,9 +17,9 @@ const Panic = "panic: "
 // RuntimeError begins the panics that Go itself raises. Their text does not say what failed.
 const RuntimeError = Panic + "runtime error: "
 
-// The reports of sanitizers. Each report has exactly one such line. Leaks of memory and threads are
-// left out, since they are reported only at exit, and so are inversions of the order of locks,
-// since they need not lead to a deadlock.
+// These expressions match the reports of sanitizers; each report has exactly one matching line.
+// They leave out leaks of memory and threads, which are reported only at exit. They also leave out
+// lock order inversions, which need not lead to a deadlock.
 var (
 	addressError = regexp.MustCompile(`==\d+==(WARNING: MemorySanitizer: use-of-uninitialized-value|` +
 		`ERROR: (HW)?AddressSanitizer: (attempting |unknown-crash|negative-size-param|invalid-free|` +
@@ -64,8 +64,8 @@ var (
 	// goPanic matches a panic that net/http or a middleware recovered, and an error of Go's runtime.
 	goPanic = regexp.MustCompile(`http2?: panic serving |\bpanic recovered\b|` +
 		`\b[Rr]ecovered from (a )?panic\b|` + RuntimeError)
-	// A line with panicWord reports a panic if a stack trace belongs to it, which begins with
-	// traceStart or has panicFrame.
+	// A line with panicWord reports a panic only if it comes with a stack trace. traceStart matches
+	// the start of a trace, and panicFrame the frame of a panic in a trace that is quoted in one line.
 	panicWord  = regexp.MustCompile(`(?i)\bpanic\b`)
 	traceStart = regexp.MustCompile(`goroutine \d+ [^\[]*\[running`)
 	panicFrame = regexp.MustCompile(`\\n(panic\(\{0x|runtime\.gopanic\b)`)
@@ -80,9 +80,9 @@ var rustPanic = regexp.MustCompile(`^thread '.*'( \(\d+\))? panicked at |` +
 	`(thread '[^']*'( \(\d+\))? )?panicked at ('|\S+\.rs:\d+)|` +
 	`\bpanic\.payload"?[:=]|\bJoinError::Panic\(`)
 
-// javaException matches the first line of an uncaught exception of Java. The JVM prints the second
-// form if it cannot print the first, as when its memory is full. Handlers of applications print the
-// third.
+// javaException matches the first line of an uncaught exception of Java. The JVM normally prints
+// "Exception in thread". It prints the form with UncaughtExceptionHandler if that fails, as when
+// its memory is full. Handlers of applications print "Uncaught exception in thread".
 var javaException = regexp.MustCompile(
 	`\bException(: \S+ thrown from the UncaughtExceptionHandler)? in thread "|` +
 		`\bUncaught exception in thread ['"]`)
@@ -90,7 +90,7 @@ var javaException = regexp.MustCompile(
 // FatalSignal is the name of the pattern for a signal that crashed a process of a node.
 const FatalSignal = "fatal-signal"
 
-// reportPatterns names the patterns that no single line shows, so that only a [Stream] finds them.
+// reportPatterns names the patterns for reports of several lines. Only a [Stream] can find them.
 var reportPatterns = map[logrecord.Kind]string{
 	logrecord.PythonThread: "python-exception", logrecord.ErlangProcess: "erlang-crash"}
 

@@ -61,7 +61,8 @@ type Alarm struct {
 	Text []byte
 	// The remaining fields are set only by a [Stream]. Rest is what later lines add to Text.
 	Rest string
-	// Lines is set if Text is not a line, but the message of a report. They are its main lines.
+	// Lines holds the main lines of a report of several lines, and is nil for other alarms. If it is
+	// set, Text is the message of that report, and not a line of the log.
 	Lines []string
 	// Amends says that this is not a new alarm, but a better description of the previous one.
 	Amends bool
@@ -110,7 +111,7 @@ func New(changes sut.Alarms) (*Set, error) {
 	})
 	for _, custom := range changes.Patterns {
 		if p := s.Named(custom.Name); p != nil && p.find == nil {
-			// These patterns are newer than some system files, which may use their names.
+			// Older system files may already use a name from reportPatterns. Their pattern then wins.
 			s.patterns = slices.DeleteFunc(s.patterns, func(p Pattern) bool { return p.Name == custom.Name })
 		} else if custom.Name == "" || slices.Contains(names, custom.Name) {
 			errs = append(errs, fmt.Errorf("the pattern %q needs a name that no other pattern has",
@@ -221,6 +222,6 @@ const Observation = "alarm"
 // booted. Its earlier processes were allowed to exit, so only their [Certain] alarms count.
 const BootRestart = "boot_restart"
 
-// Kept appears in the notice that replaces the middle of a large log, if the alarm lines of the
-// removed part were preserved just before the notice. Timed alarms are in the history instead.
+// Kept appears in the notice that replaces the middle of a large log. It says that the removed
+// alarm lines were copied to just before the notice. Timed alarms are in the history instead.
 const Kept = `"alarms":"kept"`

@@ -72,8 +72,8 @@ func lastLinesOf(lines []string) (last []string) {
 	return withReason(last[max(0, len(last)-lastLines):], lines)
 }
 
-// withReason returns the last lines of a log. If they omit why its process may have exited, the
-// lines that say so come first, followed by [cause.Gap].
+// withReason returns last, the final part of lines. If the reason why the process may have exited
+// is in lines but not in last, it puts that reason first, followed by [cause.Gap].
 func withReason(last, lines []string) []string {
 	for _, code := range []int{logrecord.AbortedCode, logrecord.ExceptionCode} {
 		why, _ := logrecord.WhyExited(lines, code)

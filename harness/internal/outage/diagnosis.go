@@ -25,7 +25,7 @@ type Diagnosis struct {
 // history around that time, and so not on other outages of the run.
 //
 // An outage of the cluster also keeps each node and key from serving, so that time is left out. If
-// too little remains, the outage of the node or key gets the diagnosis of the cluster's outage.
+// no remaining part exceeds the limit, the result is the diagnosis of the cluster's outage.
 func (r *Run) Diagnose(scope servicelevel.Scope, during interval, limit time.Duration) Diagnosis {
 	var including []Diagnosis
 	var includingTimes []interval
@@ -62,8 +62,10 @@ func (r *Run) diagnoseCluster() (all []clusterOutage) {
 	return all
 }
 
-// includes reports whether o explains an outage of a scope. A node or a key may get only reads or
-// only writes for a while, so a scope without an access is included.
+// includes reports whether o explains an outage of a scope. An outage of reads does not explain an
+// outage of writes, or the reverse, and neither explains an outage of all requests of the cluster.
+// But either explains an outage of all requests of a node or a key, which may get only reads or
+// only writes for a while.
 func (o *clusterOutage) includes(scope servicelevel.Scope) bool {
 	hasOtherAccess := scope.Access != "" && o.Access != "" && scope.Access != o.Access
 	isNarrower := scope.IsCluster() && scope.Access == "" && o.Access != ""
@@ -73,7 +75,7 @@ func (o *clusterOutage) includes(scope servicelevel.Scope) bool {
 // diagnose is [Run.Diagnose] for an outage that no other outage includes.
 func (r *Run) diagnose(scope servicelevel.Scope, during interval, limit time.Duration) Diagnosis {
 	d := Diagnosis{At: min(during.From+limit, during.To)}
-	// The first half of the limit is left to elections and to requests that they have lost.
+	// Skip the first half of the limit, in which elections may still run and lose requests.
 	settled := interval{From: (during.From + d.At) / 2, To: d.At}
 	d.Nodes = r.timeline.Statuses(settled)
 	failed := r.failedRequests(scope, settled, during)
@@ -105,8 +107,8 @@ func (r *Run) diagnose(scope servicelevel.Scope, during interval, limit time.Dur
 	return d
 }
 
-// failedRequests returns the failed requests of a scope while the cluster had settled. A key gets
-// few requests, so it has those of its whole outage.
+// failedRequests returns the failed requests of a scope that were pending during settled. A key
+// gets few requests, so for a key it uses the whole outage instead.
 func (r *Run) failedRequests(
 	scope servicelevel.Scope, settled, whole interval,
 ) servicelevel.Requests {
@@ -156,8 +158,8 @@ func stateOfFollower(n timeline.NodeStatus, leader string) cause.State {
 }
 
 // stateOfCluster returns what the statuses say about an outage of the cluster, or "" if the leader
-// has a quorum of nodes that look healthy. If it lacks a quorum, the outage is named after the node
-// that is missing, as it would be if the others could serve without that node.
+// has a quorum of nodes that look healthy. If the leader lacks a quorum, the result is the state of
+// an unhealthy follower. The outage thus gets the same name as an outage of that follower alone.
 func stateOfCluster(leader string, d Diagnosis) cause.State {
 	healthy := 0
 	var missing cause.State
@@ -209,7 +211,8 @@ func (r *Run) typicalError(failed servicelevel.Requests) string {
 	return best
 }
 
-// errorsBeforeFaults returns the masked errors of the requests before the first fault.
+// errorsBeforeFaults returns the errors of the requests before the first fault. The words that vary
+// are masked; see [cause.StableRefusal].
 func (r *Run) errorsBeforeFaults() map[string]bool {
 	all := map[string]bool{}
 	failed := r.BeforeFaults().Where(func(req servicelevel.Request) bool { return !req.Succeeded })

@@ -53,7 +53,7 @@ type Outage struct {
 	LastSuccess time.Duration `json:"-"`
 }
 
-// Exemption is a row of the table, applied to an outage.
+// Exemption is a row of the table in exemptions.go, applied to an outage.
 type Exemption struct {
 	Name  string   `json:"name"`
 	Nodes []string `json:"nodes,omitempty"`
@@ -155,8 +155,9 @@ func (r *Run) BeforeFaults() servicelevel.Requests {
 }
 
 // servedByFollowers returns the functions that every node served before the first fault, or in the
-// first second. That second is all that a run without faults has, so a harmless fault that comes
-// very early, or only after a node has begun to fail, must not replace it.
+// first second before any harmful fault. A run without faults uses only that second. Using it here
+// too keeps a harmless fault from hiding a function, whether the fault comes very early or only
+// after a node has begun to fail.
 func (r *Run) servedByFollowers() map[string]bool {
 	served := r.BeforeFaults().Work().ServedEverywhere()
 	start := r.endedBefore(min(r.firstSecond(), r.timeline.FirstHarm()))
@@ -290,8 +291,10 @@ func (r *Run) find(
 	return all
 }
 
-// duplicates reports whether o adds nothing to another outage of the same node, key or cluster: o
-// extends beyond it by at most the limit, and has a narrower scope or the same exemption.
+// duplicates reports whether o adds nothing to another outage of the same node, key or cluster. o
+// must extend beyond other by at most the limit. If both are exempt, the same exemption must have
+// decided them. Otherwise other must not be exempt, must include the scope of o, and must be proved
+// if o is.
 func (o *Outage) duplicates(other Outage) bool {
 	if o.Gap.Length()-o.Gap.Intersect(other.Gap).Length() > o.Limit {
 		return false

@@ -37,7 +37,7 @@ type attributes struct {
 	rejection *errorKind
 }
 
-// errorKind stands for the errors that differ only in numbers.
+// errorKind stands for a group of similar errors; see [Converter.kindOf].
 type errorKind struct {
 	// seenOnUnconditional is true if an unconditional request got this error; see [IsUnconditional].
 	seenOnUnconditional bool
@@ -150,7 +150,8 @@ func (c *Converter) kindOf(text string) *errorKind {
 type Requests []Request
 
 // Of returns the requests of a history, or nothing if the history is malformed. A request without a
-// completion lasts until the end of the history.
+// completion lasts until the end of the history. Of omits the writes of the initial state, and
+// those of an [api.Script].
 func Of(h *history.History) Requests {
 	calls, _ := h.Calls() // checkers report the error
 	all := make(Requests, 0, len(calls))

@@ -17,7 +17,7 @@ const (
 	threadCrash                          // an alarm of the kind logalarm.UnlessStopping
 	childSignal                          // the alarm logalarm.FatalSignal
 	refusedState                         // the node shut down when it was started on a crash state
-	crashedOnState                       // the node crashed there
+	crashedOnState                       // the node crashed when it was started on a crash state
 
 	timedAlarm = assertion | threadCrash | childSignal
 	duringRun  = exitCode | fatalReport | timedAlarm
@@ -96,7 +96,8 @@ func (c *crash) killer() Cause {
 	return c.activeFault(c.node, c.at, stopsProcess|history.FailsDisk|history.LosesData)
 }
 
-// helperLost applies after the exit of an agent, which also kills its node.
+// helperLost applies once raftcheck has lost one of its own processes, such as an agent. The exit
+// of an agent kills its node, so an exit counts only if it came from SIGKILL at about that time.
 func (c *crash) helperLost() (Cause, bool) {
 	if c.Lost == nil || c.at < c.Lost.Op.Time-agentSlack {
 		return Raftcheck, false
@@ -112,7 +113,8 @@ func (c *crash) restartedDuringBoot() (Cause, bool) {
 	return Raftcheck, restart != nil && c.at < restart.Op.Time
 }
 
-// hadMemoryLimit applies to an exit only if the kernel killed the process.
+// hadMemoryLimit applies to any alarm under a memory limit. It applies to an exit only if the
+// kernel killed the process or, under a custom fault, if the process died of SIGKILL.
 func (c *crash) hadMemoryLimit() (Cause, bool) {
 	x := c.exit
 	if x != nil && x.Actions.MemoryLimited {
@@ -153,8 +155,8 @@ func (c *crash) lackedDependency() (Cause, bool) {
 	return Itself, false
 }
 
-// startedOnDataInDoubt applies from the failure of a command on the stopped node until the heal,
-// which succeeds only once the node responds.
+// startedOnDataInDoubt applies if a fault's command failed on the stopped node, and may have left
+// its data partly changed. It applies until the heal, which succeeds only once the node responds.
 func (c *crash) startedOnDataInDoubt() (Cause, bool) {
 	return c.lastFault(func(f *history.Fault) bool {
 		return c.at-c.slack <= f.To && c.leftInDoubt(f, c.node, c.at)
@@ -163,10 +165,10 @@ func (c *crash) startedOnDataInDoubt() (Cause, bool) {
 
 // endedByCustomFault applies to a fault that may end processes in ways that raftcheck does not see,
 // for example through a failpoint of the store. The fault explains the first exit. It explains a
-// later exit only if it provoked the first without a signal, and the node had finished booting.
+// later exit only if the first was [Exit.Provoked], and the node had finished booting again.
 func (c *crash) endedByCustomFault() (Cause, bool) {
 	cause, ok := c.lastFault(func(f *history.Fault) bool {
-		if f.Stops { // it declares EndsProcess for the stop, which raftcheck does see
+		if f.Stops { // then EndsProcess stands only for the stop, which raftcheck does see
 			return c.isDuring(f, history.RestartsProcess)
 		}
 		return f.Custom && c.isDuring(f, stopsProcess)
@@ -211,8 +213,8 @@ func (c *crash) wasShuttingDown() (Cause, bool) {
 	})
 }
 
-// stopRequest returns when raftcheck first sent SIGTERM to the process that ended with x, at or
-// after the given time. It returns that time if no such signal was recorded, as in old histories.
+// stopRequest returns when raftcheck first sent SIGTERM to the process that ended with x, ignoring
+// signals before earliest. It returns earliest if no such signal was recorded, as in old histories.
 func (t *Timeline) stopRequest(x *Exit, earliest time.Duration) time.Duration {
 	for _, o := range t.stops {
 		at := o.Op.Time
@@ -236,8 +238,8 @@ func (c *crash) wasBeingKilled() (Cause, bool) {
 	})
 }
 
-// wasOutside applies because some stores shut down when they are not members, and rely on being
-// started again.
+// wasOutside applies while the node is not a member. Some stores shut down then, and rely on being
+// started again. An exit is exempt only with code 0 or 1.
 func (c *crash) wasOutside() (Cause, bool) {
 	for _, s := range c.spans[c.node] {
 		if s.State == Outside && s.From <= c.at && c.at-c.slack < s.To {

@@ -15,8 +15,8 @@ import (
 var invalidAccess = regexp.MustCompile(`\bruntime error: |NullPointerException|` +
 	`IndexOutOfBoundsException|index out of bounds|out of range for slice|\b(SIG)?SEGV\b`)
 
-// hadDamagedFiles applies to any crash, since a store without checksums follows the pointers in its
-// files. A custom disk fault may have damaged files too.
+// hadDamagedFiles applies to any crash on files that a fault damaged, since a store without
+// checksums follows the pointers in its files. A custom disk fault may have damaged files too.
 func (c *crash) hadDamagedFiles() (Cause, bool) {
 	return c.diskFault(func(f *history.Fault) bool {
 		if f.Custom {
@@ -28,7 +28,8 @@ func (c *crash) hadDamagedFiles() (Cause, bool) {
 	})
 }
 
-// hadDiskError applies to a deliberate crash. An invalid access shows a mishandled error.
+// hadDiskError applies to a crash after the disk failed or hung, since a store may stop on purpose
+// then. It does not apply to an [invalidAccess], which shows that the store mishandled the error.
 func (c *crash) hadDiskError() (Cause, bool) {
 	if invalidAccess.MatchString(c.text) {
 		return Itself, false
@@ -36,7 +37,8 @@ func (c *crash) hadDiskError() (Cause, bool) {
 	if cause, ok := c.diskFault(func(f *history.Fault) bool { return f.Harms.Any(breaksDisk) }); ok {
 		return cause, true
 	}
-	// A disk that hangs is a disk error only for a process that gave up on it.
+	// A disk that hangs explains an exit. It explains an alarm only if the process then exited by
+	// itself, and the alarm did not precede the fault.
 	x := cmp.Or(c.exit, c.exitAfter(c.node, c.at-c.slack))
 	if x == nil || !x.BadDisk {
 		return Itself, false
@@ -45,7 +47,7 @@ func (c *crash) hadDiskError() (Cause, bool) {
 	culprit := cause
 	for i, f := range c.During(Interval{x.Op.Time - diskSlack, x.Op.Time}) {
 		if cause < 0 && f.Harms.Any(touchesDisk) && slices.Contains(f.Nodes, c.node) {
-			culprit = i // the exit followed its heal
+			culprit = i // no fault was active at the exit, but this one had just been healed
 		}
 	}
 	beforeFault := culprit >= 0 && c.at < c.Faults[culprit].Asked
@@ -78,7 +80,7 @@ func (c *crash) wasHitByDiskFault() bool {
 		})
 	}
 	_, outlived := c.OutlivedDiskError(c.node, c.at)
-	isDeliberate := x.Code < 128 || x.Code == abortedCode || x.Code == 255
+	isDeliberate := x.Code < 128 || x.Code == abortedCode || x.Code == 255 // 255 is exit(-1)
 	return x.BadDisk || outlived && isDeliberate && !x.DiskWorked
 }
 

@@ -75,8 +75,8 @@ func (t *Timeline) EndedSince(node string, at time.Duration) bool {
 }
 
 // SlowMinorities returns the faults that should not slow down a cluster of n voters. Such a fault
-// made only a minority of followers slow or unavailable, and no other fault was active during it or
-// within quietBefore of its start.
+// made only a minority of followers slow or unavailable. No other fault was active from quietBefore
+// before its start until its heal.
 func (t *Timeline) SlowMinorities(n int, quietBefore time.Duration) []history.Fault {
 	const slows = history.EndsProcess | history.PausesProcess | history.SlowsNode | history.SlowsDisk
 	return slices.DeleteFunc(slices.Clone(t.Faults), func(f history.Fault) bool {

@@ -47,8 +47,8 @@ const (
 )
 
 // exitAwaitingLines returns the latest exit of a node that has no last lines yet, or nil. It
-// prefers an unexpected exit to a later requested exit, because the lines are recorded with a
-// delay, in which the next process may have been killed.
+// prefers an unexpected exit to a later requested exit: the lines are recorded with a delay, and
+// raftcheck may have killed the next process in the meantime.
 func (t *Timeline) exitAwaitingLines(node string) (found *Exit) {
 	for i := range t.Exits {
 		x := &t.Exits[i]
@@ -60,8 +60,8 @@ func (t *Timeline) exitAwaitingLines(node string) (found *Exit) {
 	return found
 }
 
-// addExits finds what ended each process, and when the next process responded. raftcheck records
-// the first status of a node that comes back.
+// addExits finds what ended each process, and when the next process responded. It relies on
+// raftcheck recording the first status of every restarted node.
 func (t *Timeline) addExits(h *history.History) {
 	pendingExit := map[string]int{} // by node, the exit after which it has not responded yet
 	for _, o := range Observed(h, "exit", "status", "final_status", history.LastWords) {
@@ -109,8 +109,8 @@ func (t *Timeline) addExits(h *history.History) {
 	}
 }
 
-// addHiddenBoot gives a node behind a load balancer its whole time to boot, since its return cannot
-// be seen.
+// addHiddenBoot marks a restarted node behind a load balancer as Unknown for the whole boot limit,
+// since raftcheck cannot see when the node is back.
 func (t *Timeline) addHiddenBoot(x *Exit, restartAt time.Duration) {
 	x.BackAt = history.Never
 	if restartAt != history.Never {
@@ -121,8 +121,7 @@ func (t *Timeline) addHiddenBoot(x *Exit, restartAt time.Duration) {
 
 // addWarmUp extends the Booting state of a restarted node past its first response, since a node may
 // respond long before it is ready. As in the first boot, it is ready once it knows a leader. A node
-// that never reports a leader gets all of [Timeline.BootTime]. BootTime excludes the election,
-// since the outage limits already allow for an election.
+// that never reports a leader counts as booting for all of [Timeline.BootTime].
 func (t *Timeline) addWarmUp(x *Exit, restartAt time.Duration, statuses []Observation) {
 	if restartAt == history.Never || x.BackAt == history.Never {
 		return
@@ -135,7 +134,7 @@ func (t *Timeline) addWarmUp(x *Exit, restartAt time.Duration, statuses []Observ
 		switch {
 		case o.Op.Time >= x.BackAt:
 			readyAt = min(readyAt, o.Op.Time)
-		case t.attached != nil: // the node will say when it is ready, so it may have the boot limit
+		case t.attached != nil: // it has named a leader before, so wait for that up to the boot limit
 			readyAt = restartAt + t.rebootLimit
 		}
 	}
@@ -168,7 +167,7 @@ func (t *Timeline) LastExit(node string) *Exit {
 	return nil
 }
 
-// exitAfter returns the exit of the process that a node had at a time, or nil.
+// exitAfter returns the first exit of a node at or after the given time, or nil.
 func (t *Timeline) exitAfter(node string, at time.Duration) *Exit {
 	for i := range t.Exits {
 		if x := &t.Exits[i]; x.Op.Node == node && x.Op.Time >= at {
@@ -178,7 +177,7 @@ func (t *Timeline) exitAfter(node string, at time.Duration) *Exit {
 	return nil
 }
 
-// ProcessEnd returns when the process that a node had at a time ended, or [history.Never].
+// ProcessEnd returns when a node first exited at or after the given time, or [history.Never].
 func (t *Timeline) ProcessEnd(node string, at time.Duration) time.Duration {
 	if x := t.exitAfter(node, at); x != nil {
 		return x.Op.Time
@@ -190,7 +189,7 @@ func (t *Timeline) ProcessEnd(node string, at time.Duration) time.Duration {
 func (t *Timeline) attributeExit(x *Exit) {
 	c := crash{Timeline: t, form: exitCode, node: x.Op.Node, at: x.Op.Time, exit: x,
 		text: childcrash.Signal(strconv.Itoa(x.Code - 128))}
-	if x.Killed && c.text == "" {
+	if x.Killed && c.text == "" { // raftcheck ended it, and it did not die of a crash signal
 		x.Cause = c.killer()
 		return
 	}
@@ -199,8 +198,8 @@ func (t *Timeline) attributeExit(x *Exit) {
 	x.Killed = x.Killed || x.Provoked || x.Exemption == killName
 }
 
-// OutlivedDiskError reports whether the process that a node had at a time was left running after
-// errors of its disk, and when that disk was healed.
+// OutlivedDiskError reports whether a process was left running after errors of its disk, and when
+// that disk was healed. It looks at the process that was running on the node at the given time.
 func (t *Timeline) OutlivedDiskError(node string, at time.Duration) (time.Duration, bool) {
 	for _, o := range slices.Backward(t.leftRunning) {
 		if o.Op.Node == node && o.Op.Time <= at {
@@ -238,10 +237,10 @@ type Damage struct {
 	OnDisk bool
 }
 
-// Damage returns the most likely cause of a node's problem, or false if there is none. For a node
-// that does not boot, that is the last fault that lost or damaged data on its disk, no matter how
-// many faults followed, and even if it is still being healed. Otherwise it is the last fault on the
-// node that had ended by then.
+// Damage returns the most likely cause of a node's problem at the given time, or false if there is
+// none. For a node that does not boot, that is the last fault that lost or damaged data on its
+// disk. Later faults do not matter, and the fault need not be healed yet. Otherwise it is the last
+// fault on the node that had ended by that time.
 func (t *Timeline) Damage(node string, at time.Duration, booting bool) (likeliest Damage, ok bool) {
 	for _, f := range t.Faults {
 		d := Damage{Fault: f, OnDisk: booting && f.Harms.Any(history.LosesData)}

@@ -69,9 +69,9 @@ func (t *Timeline) stateOf(f *history.Fault, node string) (State, []string) {
 		}
 		return Serving, nil
 	}
-	// affectedPeers returns the peers that peersOf lists for the node, and those for which it lists
-	// the node. For a node that the fault does not target, it returns nil unless the node is left
-	// without a majority.
+	// affectedPeers returns the peers whose links with the node are affected in either direction;
+	// peersOf selects the kind of effect. For a node that the fault does not target, it returns nil
+	// unless the node is left without a majority.
 	affectedPeers := func(peersOf func(history.Effect) []string) []string {
 		peers := slices.Clone(peersOf(e))
 		for other, eff := range f.Effects {

@@ -15,8 +15,8 @@ const (
 	stopsProcess = history.EndsProcess | history.RestartsProcess
 )
 
-// faultsOf returns the faults of a history, each with its harms as [harmsOf] returns them, and for
-// each whether it is harmless.
+// faultsOf returns the faults of a history, with Harms set by [harmsOf]. harmless has the result of
+// [isHarmless] for each fault.
 func faultsOf(h *history.History) (faults []history.Fault, harmless []bool) {
 	faults = h.Faults()
 	for i := range faults {
@@ -36,8 +36,8 @@ func harmsOf(name string, declared history.Harms) history.Harms {
 	return cmp.Or(declared, legacyHarms(name)) &^ history.HarmsNothing
 }
 
-// isHarmless reports whether a fault promises that a correct store works as usual. A fault of
-// another tool declares no harms either, but may do anything.
+// isHarmless reports whether a fault promises that a correct store works as usual. A fault that
+// merely declares no harms, like those of other tools, is not harmless: it may do anything.
 func isHarmless(name string, declared history.Harms) bool {
 	return cmp.Or(declared, legacyHarms(name)) == history.HarmsNothing
 }

@@ -60,7 +60,7 @@ type segment struct {
 	Interval
 	members    []string
 	up         []string // the members not known to be unable to serve
-	unaffected []string // the nodes of up that no fault is being injected into; nil if unknown
+	unaffected []string // up, without the targets of injections in progress; nil if unknown
 	canServe   bool     // a majority can serve
 	mayElect   bool     // the store may need an election at its beginning
 }
@@ -165,8 +165,8 @@ func (t *Timeline) segments(extra condition) (all []segment) {
 	return all
 }
 
-// leaderWentDown reports whether the leader went down, or a node that counts like a leader. If no
-// leader was ever seen, any node may be the leader.
+// leaderWentDown reports whether the leader went down, or a node through which all requests may
+// pass. If no leader was ever seen, any node may be the leader.
 func (t *Timeline) leaderWentDown(upBefore, upNow []string, at time.Duration) bool {
 	r := t.reign(at)
 	return slices.ContainsFunc(without(upBefore, upNow), func(n string) bool {
@@ -201,8 +201,8 @@ func without(nodes, others []string) []string {
 	})
 }
 
-// affectsOnlyTargets reports whether a fault certainly leaves the nodes that it does not name as
-// they are, and the links between them.
+// affectsOnlyTargets reports whether a fault certainly affects neither the nodes that it does not
+// name nor the links between those nodes.
 func affectsOnlyTargets(f *history.Fault) bool {
 	const hitsLinks = history.CutsLinks | history.SlowsNode | history.DisturbsMessages
 	mayOmitNodes := f.Effects == nil && f.Harms.Any(hitsLinks) // in an old history
@@ -269,8 +269,8 @@ func (t *Timeline) nemesisOvercounted(
 	return anyLeaving && anyFaulty
 }
 
-// bootDeadline returns the time by which a node must serve. A booting node may take as long as the
-// cluster did at the beginning of the run or, if it was already running, up to the boot limit.
+// bootDeadline returns the time by which the node of s must serve: normally the end of s. A boot
+// may last only as long as the cluster's first boot or, in an attached cluster, the boot limit.
 func (t *Timeline) bootDeadline(s *Span) time.Duration {
 	if s.State == Booting {
 		return min(s.From+t.rebootLimit, s.To)

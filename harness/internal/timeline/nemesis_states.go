@@ -7,8 +7,8 @@ import (
 	"github.com/raftcheck/raftcheck/harness/history"
 )
 
-// nemesisState is the nemesis's view of the cluster from the time at until the next state. A new
-// state begins when the nemesis begins or ends an operation.
+// nemesisState is how the nemesis, which injects the faults, sees the cluster from the time at
+// until the next state. A new state begins when the nemesis begins or ends an operation.
 type nemesisState struct {
 	at time.Duration
 	// hasMajority is true if a majority is up and connected, as far as the nemesis knows. It is false
@@ -22,7 +22,7 @@ type nemesisState struct {
 	membersUncertain bool
 	// healedAll is true if the state begins with the end of the operation that heals all faults.
 	healedAll bool
-	members   []string // from here on, with the nodes that do not vote
+	members   []string // the members in this state, including the nodes that do not vote
 }
 
 // nemesisStates returns the states of the nemesis in order. The first begins with the run.
@@ -55,6 +55,7 @@ func nemesisStates(h *history.History) []nemesisState {
 		switch {
 		case op.Type != history.Invoke:
 			if known && record.Outcome == "skipped" && record.During != nil {
+				// The step had effects while it ran, but the list of faults omits skipped steps.
 				markTargetsUnknown(firstState)
 			}
 			delete(running, key)
@@ -101,8 +102,8 @@ func (t *Timeline) HealedAll(after time.Duration) time.Duration {
 	return history.Never
 }
 
-// Healed returns when the last fault was seen to be gone, and everything healed; [history.Never] if
-// something may still be active, 0 if there was nothing to heal.
+// Healed returns when the last heal ended, of a single fault or of all faults. It returns
+// [history.Never] if a fault may still be active, and 0 if there was nothing to heal.
 func (t *Timeline) Healed() (last time.Duration) {
 	for _, f := range t.Faults {
 		last = max(last, f.To)

@@ -38,8 +38,8 @@ const CommandHelper = "command"
 const Behind = "behind"
 
 // Stalled is the observation that a node responds, but lacks acknowledged writes and has applied
-// nothing for StallInterval. It is repeated at that interval. Its value is a [Lag] without a node
-// that is ahead.
+// nothing for StallInterval. It is repeated at that interval. Its value is a [Lag] whose field
+// Ahead is empty.
 const (
 	Stalled       = "stalled"
 	StallInterval = time.Second
@@ -122,7 +122,7 @@ type Observation struct {
 	// Of [history.Starved]: how long the node was watched, and how long its threads waited.
 	For    time.Duration `json:"for_ns"`
 	Waited time.Duration `json:"waited_ns"`
-	Disk   bool          `json:"disk"` // for raftcheck's disk, not for a CPU
+	Disk   bool          `json:"disk"` // they waited for raftcheck's disk, not for a CPU
 }
 
 // actions is what raftcheck had done to the processes of a node before they ended.

@@ -48,8 +48,9 @@ func (n NodeStatus) String() string {
 	return text
 }
 
-// Statuses returns the status of each voter at the end of s. A node is stuck if it applied nothing
-// during s. The result is nil if no node ever reported that it leads.
+// Statuses returns the status of each voter that is a member at the end of s. A node is stuck if it
+// lacked acknowledged writes and applied nothing during s. The result is nil if no node ever
+// reported that it leads.
 func (t *Timeline) Statuses(s Interval) (all []NodeStatus) {
 	if len(t.Reigns) == 0 {
 		return nil

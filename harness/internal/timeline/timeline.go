@@ -103,7 +103,7 @@ type Timeline struct {
 	// spans holds for each node its spans in states other than Serving, ordered by From. They may
 	// overlap.
 	spans        map[string][]Span
-	statuses     []Observation // with the times at which nodes were stuck
+	statuses     []Observation // also includes [Stalled] and [Behind]
 	bootRestarts []Observation // during the boot of the cluster
 	waits        []Observation // see [machineWaits]
 	// leftRunning records the processes that were not restarted after errors of their disks.
@@ -181,8 +181,9 @@ func New(h *history.History) *Timeline {
 
 // unknownFrom returns the time from which the states of the nodes are unknown, because raftcheck
 // lost one of its own processes. The result is the end of the last successful operation before the
-// loss, since the process may have stopped working at any later time. For a failed command the
-// result is no later than the start of the command's step, whose effects are unknown.
+// loss, since the process may have stopped working at any later time. If the loss is a failed
+// command, the effects of its step are unknown, so the result is no later than the start of that
+// step.
 func (t *Timeline) unknownFrom(h *history.History) (last time.Duration) {
 	if t.Lost == nil {
 		return history.Never
@@ -329,7 +330,8 @@ func (t *Timeline) Affected(s Interval) []string {
 	})
 }
 
-// BootTime returns how long a node may take to boot, beyond the election that limits allow for.
+// BootTime returns how long a node may take to boot. It excludes the election, since the outage
+// limits already allow for one.
 func (t *Timeline) BootTime() time.Duration { return max(t.firstBoot-t.electionTime, 0) }
 
 // Unobserved returns the time after raftcheck lost one of its own processes. It may be empty.
