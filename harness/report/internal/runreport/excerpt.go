@@ -67,8 +67,8 @@ type Call struct {
 	Evidence bool `json:"evidence,omitempty"`
 }
 
-// Evidence returns the time of the first and the last invocation that prove the finding; it returns
-// From and To if no operation does.
+// Evidence returns when the first and the last operation that prove the finding were invoked. It
+// returns From and To if no operation proves it.
 func (m *Moment) Evidence() (from, to time.Duration) {
 	proof := m.proof()
 	if len(proof) == 0 {

@@ -19,8 +19,8 @@ import (
 )
 
 const (
-	// The merged log begins at the last fault before the finding, but at least minTimeBefore and at
-	// most maxTimeBefore earlier than the finding. It ends timeAfter later than the finding.
+	// The merged log begins at the last fault before the finding, but its start must precede the
+	// finding by minTimeBefore to maxTimeBefore. The log ends timeAfter after the finding.
 	minTimeBefore, maxTimeBefore, timeAfter = 2 * time.Second, 15 * time.Second, 500 * time.Millisecond
 	// maxLogLine bounds the length of a line, in characters.
 	maxLogLine = 300

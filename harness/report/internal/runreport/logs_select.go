@@ -24,7 +24,7 @@ const (
 	rankAlarm        logRank = iota // an alarm, such as a panic, or a line just after it
 	rankCitedNumber                 // a line with a number that the finding names
 	rankNewWarning                  // a warning that has not appeared before
-	rankNewOrWarning                // a warning, or a line that has not appeared before
+	rankNewOrWarning                // a new line, or a known warning after the baseline
 	rankRoutine
 )
 
@@ -50,7 +50,7 @@ var (
 
 // lineSelector selects the most relevant lines that the nodes logged in a period. Lines that differ
 // only in words with digits have the same shape; see [shapeOf]. If a node repeats a shape, only the
-// first and the last such line are kept.
+// first and the last such line are kept, unless the lines belong to an alarm.
 type lineSelector struct {
 	period timeline.Interval
 	// baselineEnd is the end of normal operation: a line counts as new if no line with its shape was
@@ -72,8 +72,9 @@ type lineKind struct {
 	citedIndex int // the result of [lineSelector.citedNumberIn]
 }
 
-// numbersOf returns the first few whole numbers in the evidence of a finding: its log line, or its
-// operations. Other findings, such as those about traces, have their indexes only in the text.
+// numbersOf returns the first few whole numbers in the evidence of a finding: its log line and its
+// operations. Without such evidence it uses the text of the finding, except for exits and outages.
+// Findings about traces, for example, name their indexes only there.
 func (r *Report) numbersOf(f finding) (numbers []string) {
 	const most = 6
 	text := quoteOf(f).Line
@@ -100,7 +101,7 @@ func (s *lineSelector) add(node string, lines iter.Seq2[time.Duration, []byte]) 
 	type kept struct{ count, last int } // last is a position in s.lines
 	groups := map[lineKind]kept{}
 	alarms := s.alarmPatterns.Stream()
-	sinceAlarm := alarmLines
+	sinceAlarm := alarmLines // as if the last alarm were too far back to matter
 	lineNumber := 0
 	for at, line := range lines {
 		lineNumber++

@@ -91,8 +91,8 @@ func (r *Report) chartedFindings() []finding {
 }
 
 // repeatsOutage reports whether part is an outage of a node or a key, and whole is an outage of the
-// cluster that includes it. A key is served again only with its next request, so the times may
-// differ by up to the limit.
+// cluster that includes it. The outage of a key ends only with the next request for that key, so
+// the times may differ by up to the limit, or a second if that is more.
 func (r *Report) repeatsOutage(part, whole finding) bool {
 	p, w := part.Outage, whole.Outage
 	isPartial := p != nil && p.Scope != cause.ClusterScope

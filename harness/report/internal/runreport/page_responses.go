@@ -19,7 +19,7 @@ type responseColumn struct {
 
 type responseLine struct {
 	Text    string
-	Differs bool // another response has another line here
+	Differs bool // the responses do not all agree on this line
 }
 
 // Columns returns the responses of a finding, with the same range of lines in each.

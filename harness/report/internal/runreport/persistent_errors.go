@@ -21,17 +21,18 @@ import (
 )
 
 const (
-	// errorsSettle is how long a node may go on logging errors after a heal or a restart. An error is
-	// persistent if the node logs it after that time, and again after as much more.
+	// errorsSettle is how long a node may go on logging errors after a heal or a restart. After that
+	// time, an error is persistent if its first and last lines are at least errorsSettle apart.
 	errorsSettle = 500 * time.Millisecond
-	// An error has stopped if its process does not log it for errorsStop, and for twice the longest
-	// time between its lines.
+	// An error has stopped if its process went on without logging it for longer than errorsStop, and
+	// for longer than twice the longest gap between its lines.
 	errorsStop = 2 * time.Second
 	// maxErrorMessages bounds the distinct messages that are followed in a run.
 	maxErrorMessages = 1000
 )
 
-// errorSeries is the lines with one message that a process logged in an undisturbed cluster.
+// errorSeries describes the lines in which one process logged the same message while no fault was
+// active and no member was down.
 type errorSeries struct {
 	notice.Notice
 	firstLine        string
@@ -57,7 +58,7 @@ func (r *Report) persistentErrors(
 	if dir == nil || len(t.Faults) == 0 || err != nil { // the checker of node health reports err
 		return nil
 	}
-	// Many errors need load, so lines count only until the final reads.
+	// Many errors appear only under load, so lines count only until the final reads.
 	workEnd := min(timeline.Phase(h, "final"), h.Ops.End())
 	states := map[string][]timeline.Span{}
 	for _, node := range t.Nodes {
@@ -88,7 +89,7 @@ func (r *Report) persistentErrors(
 			}
 			message := cause.Stable(line, t.Nodes...)
 			end := min(t.ProcessEnd(node, at), workEnd)
-			// After each absence of a peer, an error about it must prove again that it persists.
+			// lastAbsence is in the key, so that each absence of a peer starts a new series.
 			key := fmt.Sprint(node, end, message, lastAbsence)
 			switch s := series[key]; {
 			case s != nil:
@@ -133,9 +134,10 @@ var (
 	nodeName = regexp.MustCompile(`\w+`)
 )
 
-// absenceBehind returns the end of the latest absence of a peer that may explain a line that a node
-// logged at the given time, or 0. A peer is absent while it is down, cut off or removed. A line
-// that names peers is about those; any other line must be about a connection or a vote.
+// absenceBehind looks for an absent peer that may explain a line, which node logged at the given
+// time. It returns when the latest such absence ended, or 0. A peer is absent while it is down, cut
+// off or removed. If the line names peers, only they and the node itself count. Otherwise all nodes
+// count, but only if the line is about a connection or a vote.
 func absenceBehind(
 	states map[string][]timeline.Span, node, line string, at time.Duration,
 ) (last time.Duration) {
@@ -162,7 +164,7 @@ func absenceBehind(
 var phraseOfWords = regexp.MustCompile(`\pL{2,}( \pL+)*`)
 
 // alarmFor returns the setting that makes a line an alarm, or "" if the line has no words. Its
-// pattern consists of the phrases of the masked message.
+// pattern consists of the phrases of message, which is the result of [cause.Stable] for the line.
 func alarmFor(line, message string) string {
 	var phrases []string
 	longest := ""

@@ -129,7 +129,7 @@ type Report struct {
 	KeptReads string `json:"kept_reads,omitempty"`
 	// UnsetKeys has advice on each key that the system file lacks, and that may explain a finding.
 	UnsetKeys []string `json:"unset_keys,omitempty"`
-	// Unsynced is a warning if voters have hardly synced their disks, with a command that tests it.
+	// Unsynced warns that the voters rarely synced their disks, and gives a command that tests this.
 	Unsynced string `json:"unsynced,omitempty"`
 	// Failure describes a failure of the harness itself.
 	Failure string `json:"failure,omitempty"`
@@ -164,7 +164,7 @@ type Report struct {
 	// Phases says how long each phase of the run took, if that was measured.
 	Phases []timing.Phase `json:"phases,omitempty"`
 	// Steps repeat the first failure without raftcheck, as the lines of a shell script. Only a run
-	// that followed a short story has them.
+	// that followed a short story, a fixed sequence of writes and faults, has them.
 	Steps []string `json:"steps,omitempty"`
 	// Moments are excerpts of the history around the first violations.
 	Moments []Moment `json:"moments,omitempty"`

@@ -84,12 +84,12 @@ func (r *Report) locator(h *history.History, exits []timeline.Exit) failure.Loca
 		if len(s.Nodes) == 0 {
 			s.Nodes = r.Run.Nodes
 		}
-		// Nodes start on crash states after the run, and without their peers.
+		// Findings about crash states have no time in the run: nodes start on them afterwards, alone.
 		return s, s.To > 0 && checker != check.CrashStates{}.Name()
 	}
 }
 
-// backAfter returns when a new process had replaced the process that a node had at a time, or 0.
+// backAfter returns the first time after at when a node was back from an exit, or 0.
 func backAfter(exits []timeline.Exit, node string, at time.Duration) time.Duration {
 	for _, x := range exits {
 		if x.Op.Node == node && x.BackAt > at && x.BackAt != history.Never {

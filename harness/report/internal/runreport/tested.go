@@ -26,7 +26,7 @@ const (
 )
 
 // countTestedEvents counts the events that a run exercised, such as elections and restarts. It
-// returns nil unless raftcheck recorded h and at least one operation succeeded.
+// returns nil unless h is a whole run recorded by raftcheck, and some operation succeeded.
 func countTestedEvents(
 	h *history.History, t *timeline.Timeline, successes int, dir fs.FS,
 ) *runfacts.Tested {
@@ -48,7 +48,7 @@ func countTestedEvents(
 		counts[CrashStates] = n
 	}
 	reads := h.Header.Reads
-	if h.Header.Model == "log" { // its readers may always lag, so no setting has relaxed a promise
+	if h.Header.Model == "log" { // readers of a log may always lag, so that is no relaxed promise
 		reads = ""
 	}
 	return &runfacts.Tested{Counts: counts, Traced: h.Header.Traced, Reads: reads,
