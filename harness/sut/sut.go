@@ -79,7 +79,7 @@ type Ref struct {
 	// Aliases holds the host names that a Compose file gives to each node, in the order of the nodes.
 	Aliases [][]string `json:"aliases,omitempty"`
 	// Hosts holds the main name of each of these nodes, and Counts the number of nodes of each kind.
-	// They differ from the services in Spec if a service has replicas.
+	// Spec alone does not give them, since a Compose service may have several replicas.
 	Hosts  []string `json:"hosts,omitempty"`
 	Counts []int    `json:"counts,omitempty"`
 }
@@ -124,8 +124,8 @@ type KV interface {
 	Get(ctx context.Context, key string) (Value, error)
 	// Put sets the value of key.
 	Put(ctx context.Context, key, value string) error
-	// CAS writes new if the value is old. It is not an error if the value differs. If only a read
-	// that may be stale says that it differs, return an error marked by [Failed].
+	// CAS writes new if the value is old. It is not an error if the value differs. But if the only
+	// evidence of the difference is a read that may be stale, return an error marked by [Failed].
 	CAS(ctx context.Context, key, old, new string) (CASResult, error)
 }
 

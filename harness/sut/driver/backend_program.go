@@ -57,7 +57,7 @@ func (b *programBackend) status(
 	reply, err := b.pool.Shared(b.layout.commandData(n)).Status(ctx)
 	var p statusParser
 	number := func(field string, raw json.RawMessage) uint64 {
-		return p.number(field, strings.TrimPrefix(string(raw), "null"))
+		return p.number(field, strings.TrimPrefix(string(raw), "null")) // null counts as absent
 	}
 	st := reply.Status
 	st.Term, st.Commit = number("term", reply.Term), number("commit", reply.Commit)

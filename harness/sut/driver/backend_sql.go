@@ -9,8 +9,8 @@ import (
 	"github.com/raftcheck/raftcheck/harness/sut/driver/internal/sysfile"
 )
 
-// sqlBackend is the [backend] of a file with "postgres" or "mysql". An operator's requests, such as
-// a transfer, are still the file's own.
+// sqlBackend is the [backend] of a file with "postgres" or "mysql". Administrative operations, such
+// as a leader transfer, still use the requests that the file describes.
 type sqlBackend struct {
 	*requestBackend
 	table sqlclient.Table
@@ -44,7 +44,7 @@ func (b *sqlBackend) status(
 	ctx context.Context, n sut.Node, kind sysfile.KindSpec,
 ) (st sut.Status, err error) {
 	switch {
-	case kind.Status == nil: // the node reports only its access
+	case kind.Status == nil: // the node reports only whether it accepts writes
 	case kind.Status.Protocol() == sysfile.SQL:
 		c := b.statusRequests.take(n, func() *requestConn { return b.connect(n) })
 		st, err = c.status(ctx, kind.Status)

@@ -16,7 +16,7 @@ import (
 )
 
 // client is the [sut.Conn] of a system file with requests or a client program. It passes each
-// operation to its caller, and converts the [outcome] to the result types of package sut.
+// operation to a [caller], and converts the [outcome] to the result types of package sut.
 //
 // A view is a copy of a client that shares the connection and sends one retryable request; see
 // [client.Once].
@@ -83,8 +83,8 @@ func (c *client) invoke(
 		req.Session, req.Seq, req.Ack = id.session, id.seq, id.ack
 	}
 	// A write may consist of a read followed by the actual write. If the first attempt ended after
-	// the read, the store never saw the write. It would take a retry for a new request, so refuse to
-	// send the retry.
+	// the read, the store never saw the write. The store would treat a retry as a new request, so do
+	// not send it.
 	if c.firstOrigin != nil && c.firstOrigin.Read {
 		return nil, false, sut.Failed(errors.New("a change that was never sent cannot be repeated"))
 	}

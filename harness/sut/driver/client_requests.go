@@ -60,8 +60,7 @@ func (c *requestCaller) recordLeaderHint(resp response, err error) {
 }
 
 // failedCAS returns the outcome of a cas that found an unexpected value. resp may be the response
-// to the cas itself, or to a request under "before". The template of whichever request was answered
-// extracts the value, if resp has a value.
+// to the cas itself, or to a request under "before". That request's template extracts the value.
 func failedCAS(cas *sysfile.OperationSpec, resp response) outcome {
 	o := templateOutcome{response: resp, meaning: sysfile.MeansMismatch}
 	switch {

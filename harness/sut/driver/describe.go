@@ -125,8 +125,8 @@ func (s *System) ReadsAt(consistency string) sut.Reads {
 	return sut.Reads(reads)
 }
 
-// renderPromise renders a promise's template, whose names have been validated. If it fails
-// all the same, the result is "", which selects the default promise.
+// renderPromise renders a promise's template, which has already been validated. If rendering still
+// fails, the result is "", which selects the default promise.
 func (s *System) renderPromise(t tmpl.Text) string {
 	promise, _ := t.Render(tmpl.OptionData{Options: s.layout.options})
 	return promise
@@ -155,7 +155,7 @@ func (s *System) ElectionTimeout() time.Duration { return s.spec.ElectionTimeout
 // Leaderless implements [sut.Leaderless].
 func (s *System) Leaderless() bool { return s.spec.Leaderless() }
 
-// MissingIndexes returns those of the keys "applied" and "commit" that no status in the file has.
+// MissingIndexes returns "applied", "commit" or both, if no status in the file has that key.
 func (s *System) MissingIndexes() (keys []string) {
 	var applied, commit bool
 	for _, k := range s.spec.AllKinds() {

@@ -27,9 +27,9 @@ type Fault struct {
 	Inject, Verify, Undo string
 	// Stops says that one of the actions is "stop".
 	Stops bool
-	// Actions returns the steps of one of these tasks on self, which is among all. If there are
-	// several, [System.Maintain] carries out only the step that has the given name. group is the
-	// Raft group at which the fault is aimed, if any.
+	// Actions returns the steps of one of these tasks for the node self; all lists the nodes. If a
+	// task has several steps, [System.Maintain] carries out only the step whose name it gets. group is
+	// the Raft group at which the fault is aimed, if any.
 	Actions func(task, group string, self sut.Node, all []sut.Node) ([]action.Action, error)
 	// Wrong adds the position of the fault in the file to an error.
 	Wrong func(error) error

@@ -22,8 +22,9 @@ func (s *System) Groups() []string {
 	return s.spec.Groups.Names
 }
 
-// GroupOf implements [sut.Grouped]. A set belongs to no single group if the store spreads its
-// elements, since the successes of one group would otherwise count for another.
+// GroupOf implements [sut.Grouped]. A set such as "s4" has a key for each element, such as "s4/17".
+// If those keys lie in several groups, the result is "", so that the successes of one group do not
+// count for another.
 func (s *System) GroupOf(key string) string {
 	groupOf := func(key string) string {
 		group, _ := s.scope.groupOf(key) // the request for the key reports the error
@@ -51,7 +52,7 @@ func rangeOf(key string) string {
 	return key
 }
 
-// groupOf returns the group of a key that lacks the run's prefix.
+// groupOf returns the group of a key. The key is given without the run's prefix.
 func (s *scope) groupOf(key string) (string, error) {
 	g := s.spec.Groups
 	if g == nil {
@@ -71,13 +72,14 @@ func (s *scope) groupOf(key string) (string, error) {
 	return name, nil
 }
 
-// withGroupOf returns a context that names the group of a key without the run's prefix. A request
-// without a key stays in the group of its operation.
+// withGroupOf returns a context that names the group of a key, which is given without the run's
+// prefix. For an empty key it returns ctx, so that the request stays in the group of its operation.
 func (s *scope) withGroupOf(ctx context.Context, key string) (context.Context, error) {
 	if key == "" {
 		return ctx, nil
 	}
-	// A program may send the request for a range to this group alone.
+	// A client program may send the request for a whole range to the group named here, so all keys of
+	// the range must name the same group.
 	if c := &s.spec.Client; !c.SplitsRanges || c.Processes {
 		key = rangeOf(key)
 	}

@@ -10,7 +10,7 @@ import (
 )
 
 // hasNotJoined reports whether there is evidence that n is not in the cluster of leader. It is for
-// a node whose status says only that it follows, as a node that knows no peer may say too. The
+// a node whose status says only "follower", which a node without any peers may say too. The
 // evidence is that n does not find a key that the leader has. An error is no evidence: the store
 // may not serve reads on followers, or the requests may be wrong, which the run will show.
 func (m *monitor) hasNotJoined(ctx context.Context, n sut.Node, leader sut.NodeID) bool {
@@ -34,8 +34,9 @@ func (m *monitor) hasNotJoined(ctx context.Context, n sut.Node, leader sut.NodeI
 	return err == nil && !v.Present
 }
 
-// canProveJoining reports whether n must return probeKey once it has joined. That holds for a node
-// with which raftcheck has started a single Raft group. In a trace, the write would have no client.
+// canProveJoining reports whether n must return probeKey once it has joined. That holds if
+// followers serve reads, and n is an initial node of a single Raft group that raftcheck started.
+// Traced stores are excluded, since their trace would show a write that no client made.
 func (m *monitor) canProveJoining(n tmpl.Node) bool {
 	s := m.spec
 	followersServeReads := slices.Contains(s.Client.Abilities, sut.AbleKV) &&

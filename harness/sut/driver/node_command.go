@@ -109,7 +109,7 @@ func (l *layout) checkJoining() error {
 		return nil
 	}
 	d, from := l.deployment, l.spec.Members.From
-	if d != nil && d.Counts[0] < 2 {
+	if d != nil && d.Counts[0] < 2 { // the first kind of node is the one that votes
 		return from.Errorf("a new node is derived from the last two nodes of the Compose file: " +
 			"want at least two nodes that vote")
 	}

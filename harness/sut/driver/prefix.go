@@ -27,7 +27,7 @@ type scope struct {
 	refusesMaintenance bool // see [attachspec.Cluster.AllowMaintenance]
 }
 
-// A prefix is prefixStart, prefixLetters random characters of five bits each, and an underscore.
+// A prefix is prefixStart, then prefixLetters random Base32 characters, then an underscore.
 const (
 	prefixStart   = "raftcheck_"
 	prefixLetters = 12

@@ -120,8 +120,8 @@ func (s *scope) checkWorkloadUsesPrefix(workload string) error {
 	return nil
 }
 
-// sampleKeys is the number of keys with which an operation is tried. A field such as a hash modulo
-// 2 does not show for every key that it depends on the key.
+// sampleKeys is the number of keys with which an operation is tried. One is not enough: a field
+// such as a hash modulo 2 may stay the same when a key is altered, although it depends on the key.
 const sampleKeys = 16
 
 // checkSample passes examples of an operation through a [prefixGuard], so that most unsafe files

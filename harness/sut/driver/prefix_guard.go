@@ -32,11 +32,11 @@ func (s *scope) newPrefixGuard(op *sysfile.OpSpec, arguments []string) prefixGua
 
 // check returns an error unless r, the next request of the operation, is safe to send:
 //
-//  1. Each field of r that depends on a key has the prefix before anything else of that key.
-//  2. A request under "before" carries the first argument, unless it only prepares.
-//  3. By the final request, each argument has been carried. So a commit needs no key.
+//  1. In each field of r that depends on a key, the prefix precedes the rest of that key.
+//  2. A request under "before" contains the first argument, unless it has "prepares: true".
+//  3. Each argument is in the final request or an earlier one, so a commit needs no key.
 //  4. A redirect does not take the prefix out of the path.
-//  5. r is no well-known command that changes the whole server.
+//  5. r is not a well-known command that changes the whole server.
 func (g prefixGuard) check(r outgoingRequest) error {
 	if g.scope.prefix == "" || len(g.arguments) == 0 {
 		return nil
@@ -112,7 +112,7 @@ func (g prefixGuard) trace(
 }
 
 // findUnprefixed compares what a template prints for two keys that differ only after the prefix. It
-// returns the first field of text that differs before it has shown the prefix.
+// returns the first field of text in which the difference is not preceded by the prefix.
 func (g prefixGuard) findUnprefixed(text, other string) (field string, found bool) {
 	if text == other {
 		return "", false
@@ -168,8 +168,8 @@ func (g prefixGuard) letters() string {
 	return strings.Trim(strings.TrimPrefix(g.scope.prefix, prefixStart), "_")
 }
 
-// countPrefixes counts the random letters of the run's prefix in texts, in the encodings that
-// templates can produce.
+// countPrefixes returns how often the random part of the run's prefix occurs in texts, in any
+// encoding that templates can produce.
 func (g prefixGuard) countPrefixes(texts ...string) (n int) {
 	letters, text := g.letters(), strings.Join(texts, " ")
 	forms := append(secret.Base64Forms(letters), letters, fmt.Sprintf("%x", letters),

@@ -37,7 +37,7 @@ func (c sqlSender) send(
 	fields := map[string]string{}
 	result, err := c.client.Query(ctx, statement)
 	switch e, responded := errors.AsType[*sqlclient.Error](err); {
-	case responded && !sut.Definite(err): // a definite error comes from connecting
+	case responded && !sut.Definite(err): // a definite error is about the connection instead
 		fields["code"], fields["message"] = e.Code, e.Message
 		resp.Error, resp.Status, resp.Body = true, sysfile.SQLError, []byte(e.Error())
 		if sqlclient.IsConfigError(e) {

@@ -94,7 +94,7 @@ func (c *requestConn) status(
 	st.Applied = p.number("applied", p.text("applied", spec.Applied, resp))
 	st.Digest = p.text("digest", spec.Digest, resp)
 	st.Version = p.text("version", spec.Version, resp)
-	// Without its members, a group would be taken to consist of all voters.
+	// An error in the members fails the status, or else the group would seem to include all voters.
 	st.Members, err = spec.Members.RenderOptional(resp)
 	if st == (sut.Status{}) { // the response may not be a status at all
 		err = cmp.Or(p.err, err)

@@ -54,7 +54,8 @@ func (s *System) Status(ctx context.Context, n sut.Node) (sut.Status, error) {
 	return st, err
 }
 
-// nodeStatus returns the status of n. isLeaderAssumed says that n did not name the leader in it.
+// nodeStatus returns the status of n. isLeaderAssumed says that n named no leader, so that
+// [monitor.completeStatus] filled in st.Leader.
 func (m *monitor) nodeStatus(
 	ctx context.Context, n sut.Node,
 ) (st sut.Status, isLeaderAssumed bool, _ error) {

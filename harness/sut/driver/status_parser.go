@@ -37,12 +37,13 @@ func (p *statusParser) number(field, text string) uint64 {
 	return n
 }
 
-// finish returns st with the names of the fields that could not be parsed.
+// finish returns st with the names of the fields that could not be parsed. It drops the digest if
+// the applied index to which it belongs may be among those fields.
 func (p *statusParser) finish(st sut.Status) sut.Status {
 	st.Unparsed = strings.Join(p.unparsed, ", ")
 	digestNamesState := strings.Contains(st.Digest, " at ") // see [sut.Status.Digest]
 	if st.Unparsed != "" && st.Applied == 0 && !digestNamesState {
-		st.Digest = "" // it would be compared with the digests of empty logs
+		st.Digest = "" // it would be compared with other digests at index 0
 	}
 	return st
 }
