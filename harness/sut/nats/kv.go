@@ -74,9 +74,8 @@ type messageQuery struct {
 	From uint64 `json:"seq,omitempty"`
 }
 
-// fetch reads a message from the leader of the key's bucket, or from any replica. If the bucket is
-// gone for good, the message does not exist either, since the bucket is created before the first
-// operation.
+// fetch reads a message from the leader of the key's bucket, or with directReads from any replica.
+// The bucket was created before the first operation, so a bucket that stays missing is lost.
 func (c *Conn) fetch(ctx context.Context, key string, q messageQuery) (sut.Value, error) {
 	b := bucketOf(key, c.groups)
 	body, err := json.Marshal(q)

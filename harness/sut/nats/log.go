@@ -19,9 +19,9 @@ var _ sut.Doer = (*Conn)(nil)
 // Offers implements [sut.Selective], so that no workload but "log" calls Do.
 func (*Conn) Offers(a sut.Ability) bool { return slices.Contains(new(System).Abilities(), a) }
 
-// Do implements [sut.Doer] for the workload "log". The logs are in the stream of the bucket, so
-// that faults aim at their leader. That stream keeps one message for each subject, so each message
-// has a subject of its own. Offsets are the stream's sequence numbers.
+// Do implements [sut.Doer] for the workload "log". The logs share the bucket's stream, so that
+// faults aimed at its leader hit them too. That stream keeps one message for each subject, so each
+// message has a subject of its own. Offsets are the stream's sequence numbers, which begin at 1.
 func (c *Conn) Do(
 	ctx context.Context, _, f, key string, value json.RawMessage,
 ) (json.RawMessage, error) {

@@ -28,7 +28,7 @@ const (
 	clientPort  = 4222
 	clusterPort = 6222
 	volume      = "/data"
-	// dialTimeout is shorter than any operation may take.
+	// dialTimeout is shorter than the timeout of any operation.
 	dialTimeout = 500 * time.Millisecond
 )
 
@@ -45,8 +45,8 @@ type System struct {
 	lossDetector lossDetector
 
 	mu sync.Mutex // guards created
-	// created has the buckets that have been created, which happens only once. It is a pointer for
-	// the same reason as [lossDetector.streaks].
+	// created has the buckets that were created, so that none is created twice. It is a pointer
+	// because a map field would make System incomparable, which would break the released API.
 	created *map[bucket]bool
 }
 

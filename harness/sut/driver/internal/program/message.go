@@ -37,7 +37,8 @@ type (
 		Error    *replyError     `json:"error,omitempty"`
 		Line     []byte          `json:"-"` // the whole reply
 	}
-	// Status is the status in a reply. Its numbers are raw, since one may be invalid by itself.
+	// Status is the status in a reply. Its numbers are raw, so that an invalid number does not prevent
+	// decoding the rest of the reply.
 	Status struct {
 		sut.Status
 		Term    json.RawMessage `json:"term,omitempty"`
@@ -75,7 +76,7 @@ var definiteCodes = map[int]string{
 	30:                     "transaction conflict",
 }
 
-// err converts the error of a reply.
+// err returns r as an error, or nil. The field "definite" overrides what the code implies.
 func (r *replyError) err() error {
 	if r == nil {
 		return nil

@@ -42,12 +42,12 @@ type Dialect struct {
 	// createsDatabase says that a missing database is created; see [Table.useDatabase].
 	createsDatabase bool
 	// checkHazards returns a [RefusalError] if a run would harm a running cluster, or cannot work
-	// there. It changes nothing. c is connected to a writable node, and nodes are all that serve.
+	// there. It changes nothing. c is connected to a writable node, and nodes lists all serving nodes.
 	checkHazards func(ctx context.Context, c *Client, nodes []Config) error
 	// checkUser returns a [RefusalError] if the session of c could write to a read-only node. It is
 	// nil if no user can.
 	checkUser func(ctx context.Context, c *Client) error
-	// crowdedQuery returns a row if the user has more sessions that wait in COMMIT than the server has
+	// crowdedQuery returns a row if the user's sessions that wait in COMMIT outnumber the server's
 	// free connections; see [Client.checkFreeConnections].
 	crowdedQuery string
 	// settings are session statements that a server may refuse. They release the locks of a client

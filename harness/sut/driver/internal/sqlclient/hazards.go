@@ -41,7 +41,7 @@ func (c *Client) checkFreeConnections(ctx context.Context) error {
 		return nil
 	}
 	switch r, err := c.send(ctx, connection.query, c.config.Dialect.crowdedQuery, nil); {
-	case c.conn == nil:
+	case c.conn == nil: // the connection was lost
 		return err
 	case len(r.Rows) == 0: // a compatible database may also refuse the query
 		return nil
@@ -107,7 +107,7 @@ func checkMySQL(ctx context.Context, _ *Client, nodes []Config) error {
 }
 
 // ignoresReadOnly matches a line of SHOW GRANTS with a privilege that overrides read_only in some
-// version of MySQL or MariaDB. Its group is that privilege.
+// version of MySQL or MariaDB. The submatch is that privilege.
 var ignoresReadOnly = regexp.MustCompile(
 	`^GRANT .*?\b(ALL PRIVILEGES|SUPER|READ_ONLY ADMIN|CONNECTION_ADMIN)\b.* ON \*\.\* `)
 

@@ -42,7 +42,7 @@ func MySQL() *Dialect {
 		crowdedQuery: "SHOW GLOBAL STATUS WHERE Variable_name = 'Threads_connected' AND " +
 			"(SELECT count(*) FROM information_schema.processlist WHERE info = 'COMMIT') > " +
 			"greatest(0, @@max_connections - Value)",
-		// MySQL has no SET LOCAL, so its proxies have to keep the sessions of their clients apart.
+		// MySQL has no SET LOCAL, so these last for the session. A proxy must not share it among clients.
 		settings: []string{
 			"SET SESSION idle_transaction_timeout = 5",
 			"SET SESSION innodb_lock_wait_timeout = 2",
@@ -83,8 +83,9 @@ func connectMySQL(ctx context.Context, socket net.Conn, c *Config) (connection, 
 	config := mysql.NewConfig()
 	config.User, config.Passwd, config.DBName = c.User, c.Password, c.Database
 	config.Addr, config.TLS = c.Addr, c.TLSConfig()
-	config.AllowFallbackToPlaintext = c.tlsIsOptional // a server blocks hosts that break off logins
-	config.ClientFoundRows = true                     // a swap counts even if the value stays the same
+	// Fall back within the same login, since a server blocks hosts that keep aborting logins.
+	config.AllowFallbackToPlaintext = c.tlsIsOptional
+	config.ClientFoundRows = true // a swap counts even if the value stays the same
 	config.Logger = &mysql.NopLogger{}
 	config.DialFunc = func(context.Context, string, string) (net.Conn, error) { return socket, nil }
 	connector, err := mysql.NewConnector(config)

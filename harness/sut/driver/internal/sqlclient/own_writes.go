@@ -41,7 +41,7 @@ func (c *Client) write(
 		w.Data = earlier.Data + step.Value
 		w.onlySuffix = earlier.onlySuffix || !known
 	case sut.StepIncrement:
-		w.Data, w.onlySuffix = "", true
+		w.Data, w.onlySuffix = "", true // the sum is unknown, so any value matches
 	}
 	c.written[step.Key] = w
 	return r.matched > 0, nil
@@ -79,8 +79,8 @@ func (w ownWrite) String() string {
 // cause conflicts that could hide a bug in blind writes.
 const readBackEvery = 3
 
-// readBack reads the keys that the transaction has written, if it is its turn, or if one of its
-// writes reported no row.
+// readBack reads the keys that the transaction has written. It does so in one of readBackEvery
+// writing transactions, and whenever a write reported that it affected no row.
 func (c *Client) readBack(ctx context.Context) error {
 	if len(c.written) == 0 {
 		return nil

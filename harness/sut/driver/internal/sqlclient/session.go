@@ -145,7 +145,7 @@ func (c *Client) start(ctx context.Context, operation string) error {
 	return err
 }
 
-// connect opens a connection with exactly the given configuration.
+// connect opens a connection with the given configuration, without falling back to another.
 func (c *Client) connect(ctx context.Context, config Config) (err error) {
 	if c.socket, err = exchange.Dial(ctx, config.Addr, config.DialTimeout); err != nil {
 		c.socket = nil
@@ -173,7 +173,7 @@ func (c *Client) connectPreferringTLS(ctx context.Context) error {
 		return tlsErr
 	}
 	err := c.connect(ctx, c.config)
-	c.config.Plaintext = err == nil
+	c.config.Plaintext = err == nil // later connections do not try TLS again
 	if refused && hasCode(err, noHBAEntry) {
 		return tlsErr
 	}

@@ -25,8 +25,9 @@ func (c *Client) startOnPrimary(ctx context.Context, operation string) error {
 }
 
 // transact runs statements in a transaction. Every error before COMMIT is definite, because COMMIT
-// is then never sent. A transaction that misses its own write reports that only if it commits: a
-// database may discard the writes of an aborted transaction before it tells the client.
+// is then never sent. A read that misses the transaction's own write is reported only if the
+// transaction commits, since a database may discard the writes of an aborted transaction before it
+// tells the client.
 //
 // A transaction that only reads also runs on a standby, if ctx comes from [standby.Allow].
 func (c *Client) transact(
@@ -69,7 +70,8 @@ func (c *Client) transact(
 }
 
 // standbyError returns the error of a read on a standby, which is always definite. A conflict with
-// the replay becomes a refusal, since checkers take a conflict as proof that the store serves.
+// replication becomes [standby.ErrReadOnly], since checkers take a conflict as proof that the store
+// is available.
 func standbyError(err error) error {
 	if ruleFor(err, nil).Aborted {
 		err = standby.ErrReadOnly
@@ -110,10 +112,10 @@ func (c *Client) commit(ctx context.Context) error {
 	return nil
 }
 
-// reachesGroup reports whether a node of Galera is still in its group. Galera also reports a
-// deadlock if it loses its group while it aborts a transaction, which the other nodes may already
-// have received. Such a node refuses reads. The comment makes MariaDB ask Galera first, in case
-// the server has not learned of the loss yet; other servers ignore it.
+// reachesGroup reports whether a Galera node is still in its group. A node that loses its group
+// aborts a transaction with a deadlock error, although the other nodes may already have received
+// that transaction. Such a node refuses reads, so reachesGroup tries one. The /*M! prefix, which
+// other servers ignore, makes MariaDB ask Galera first, in case it has not noticed the loss yet.
 func (c *Client) reachesGroup(ctx context.Context) bool {
 	if c.conn == nil {
 		return false

@@ -33,7 +33,7 @@ type APIRequest struct {
 	// file.
 	JSON  json.RawMessage            `json:"json"`
 	Query map[string]json.RawMessage `json:"query"`
-	// Capture has the path of IDs in the response, by the pool to which they are added.
+	// Capture maps a pool to the path in the response at which new IDs for that pool are found.
 	Capture map[string]api.Path `json:"capture"`
 	Weight  int                 `json:"weight"`
 	Leader  *bool               `json:"leader"`
@@ -44,7 +44,7 @@ type APIRequest struct {
 // own, such as a missing object.
 const MeansRefused Meaning = "refused"
 
-// asRequest replaces [OpSpec.asRequest], since a message to a client program is no request.
+// asRequest overrides [OpSpec.asRequest]. It returns nil if a client program sends r.
 func (r *APIRequest) asRequest() *OpSpec {
 	if len(r.protocols()) == 0 {
 		return nil
@@ -52,7 +52,7 @@ func (r *APIRequest) asRequest() *OpSpec {
 	return &r.OpSpec
 }
 
-// Request returns the request with a name, or nil, and whether it is a read.
+// Request returns the named request, or nil, and whether it is a read.
 func (a *APISpec) Request(name string) (_ *APIRequest, isRead bool) {
 	return cmp.Or(a.Writes[name], a.Reads[name]), a.Reads[name] != nil
 }
@@ -76,7 +76,7 @@ func (a *APISpec) requests(key string) (all []*APIRequest) {
 	return all
 }
 
-// poolNames returns the names of the pools that the file lists, captures into, or has built in.
+// poolNames returns the sorted names of all pools of arguments: listed, captured and built in.
 func (a *APISpec) poolNames() []string {
 	names := append(slices.Collect(maps.Keys(a.Pools)), api.UniquePool)
 	for _, r := range slices.Concat(a.requests("writes"), a.requests("reads")) {

@@ -22,8 +22,8 @@ import (
 const parameterName = `[a-z][a-z0-9_]*`
 
 var (
-	// placeholder also matches the actions of templates, whose variables are not parameters, and
-	// a brace before a parameter; see [tmpl.Literal].
+	// placeholder matches $name and $$. It also matches {{...}}, so that variables of templates are
+	// skipped, and a brace before $name, which must become part of the [tmpl.Literal].
 	placeholder      = regexp.MustCompile(`(?s)\{\{.*?\}\}|\$\$|\{?\$` + parameterName)
 	wholePlaceholder = regexp.MustCompile(`^\$(` + parameterName + `)(\??)$`)
 )
@@ -34,8 +34,8 @@ type filler struct {
 	argument func(name string, optional bool) json.RawMessage
 }
 
-// text replaces each placeholder in s by its argument. escape is for the language of the request,
-// and literal for the language of s.
+// text replaces each placeholder in s by its argument. escape encodes the argument for the request,
+// as for a URL or SQL. literal then quotes the result for s, which may be a template.
 func (f filler) text(s string, escape, literal func(string) string) string {
 	return placeholder.ReplaceAllStringFunc(s, func(match string) string {
 		switch {
@@ -169,8 +169,8 @@ func (a *APISpec) Fill(r *APIRequest, args map[string]json.RawMessage) (*OpSpec,
 	return op, body
 }
 
-// params returns the parameters of r. A parameter whose name is that of a pool with a number, such
-// as $queue2, is another argument from that pool. The pool of an unknown name is "".
+// params returns the parameters of r. A parameter is named after its pool, with an optional number:
+// $queue and $queue2 are two arguments from the pool "queue". Pool is "" if there is no such pool.
 func (r *APIRequest) params(pools []string) (all []api.Param) {
 	r.fill(filler{func(name string, optional bool) json.RawMessage {
 		i := slices.IndexFunc(all, func(p api.Param) bool { return p.Name == name })
@@ -184,7 +184,7 @@ func (r *APIRequest) params(pools []string) (all []api.Param) {
 				all[i].Pool = pool
 			}
 		}
-		return json.RawMessage("0")
+		return json.RawMessage("0") // any value will do, since the filled request is discarded
 	}})
 	return all
 }

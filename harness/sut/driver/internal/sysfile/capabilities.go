@@ -100,9 +100,9 @@ func (s *Spec) resultTemplates() []tmpl.Text {
 // Supports reports whether the system has the operation or the feature with the given name.
 func (s *Spec) Supports(name string) bool { return slices.Contains(s.Client.declared, name) }
 
-// WantsStringValues reports whether the values in a program's replies must be strings. Further
-// operations such as increment return numbers, so a program that uses any extension of the
-// basic protocol may leave out the quotes.
+// WantsStringValues reports whether the values in a program's replies must be strings. That holds
+// only for the basic protocol. A program that uses any extension may leave out the quotes, since
+// operations such as increment return numbers.
 func (s *Spec) WantsStringValues() bool {
 	return len(s.Features)+len(s.Program.Operations) == 0 && !s.Program.LeaderHint
 }

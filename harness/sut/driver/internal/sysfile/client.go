@@ -23,7 +23,7 @@ type Client struct {
 	// the file names them.
 	Processes bool
 	Program   sut.Source
-	// BuiltIn says that raftcheck supplies the operations, so that no key adds any.
+	// BuiltIn says that raftcheck supplies the operations, as for SQL, so the file cannot add any.
 	BuiltIn bool
 	// ReadsAreTxns says that a read promises only as much as a transaction.
 	ReadsAreTxns bool
@@ -44,7 +44,7 @@ type Client struct {
 	keys                 keyNames
 }
 
-// compile fills s.Client. Validation uses the table, so the file may be invalid.
+// compile fills s.Client. It runs before validation, which needs s.Client, so s may be invalid.
 func (s *Spec) compile() {
 	s.compileRequests()
 	if s.Program != nil {

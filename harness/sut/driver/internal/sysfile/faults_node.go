@@ -13,7 +13,7 @@ type startSpec struct {
 	ExtraArgs []tmpl.Text `json:"extra_args"`
 }
 
-// kinds returns the kind of each key that a has in place of a request.
+// kinds returns a kind for each of the keys exec, signal, stop, start and command that a has.
 func (a *ActionSpec) kinds() (all []action.Kind) {
 	for _, kind := range []action.Kind{action.Exec, action.Signal, action.Stop, action.Start} {
 		if a.From.Has(string(kind)) {
@@ -53,7 +53,8 @@ func (f *faultSpec) Stops() bool {
 		func(a ActionSpec) bool { return a.Kind() == action.Stop })
 }
 
-// isOffline reports whether the node is stopped when action i of the list key begins.
+// isOffline reports whether the node is stopped when action i of a list begins. key names the list:
+// "inject", "verify" or "undo".
 func (f *faultSpec) isOffline(key string, i int) bool {
 	if key == "inject" {
 		return leavesStopped(f.Inject[:i])
@@ -61,12 +62,13 @@ func (f *faultSpec) isOffline(key string, i int) bool {
 	return leavesStopped(slices.Concat(f.Inject, f.lists()[key][:i]))
 }
 
-// RenderActions returns the actions in the list key of a fault, for the node of data.
+// RenderActions returns the actions of a fault's list named key, rendered for the node in data.
 func (s *Spec) RenderActions(fault, key string, data tmpl.NodeData) ([]action.Action, error) {
 	var all []action.Action
 	f := s.Faults[fault]
 	list := f.lists()[key]
-	if len(list) > 0 && f.isOffline(key, 0) { // after a failure, the node may run
+	// The list expects a stopped node, but the node may still run if an earlier action has failed.
+	if len(list) > 0 && f.isOffline(key, 0) {
 		all = append(all, action.Action{Kind: action.Stop, Signal: "TERM"})
 	}
 	for i := range list {
@@ -88,7 +90,7 @@ func (s *Spec) RenderActions(fault, key string, data tmpl.NodeData) ([]action.Ac
 	return all, nil
 }
 
-// validateList checks that each action in the list key of f is possible at its place.
+// validateList checks that each action in f's list named key is possible at its position.
 func (s *Spec) validateList(errs *Errors, f *faultSpec, key string) {
 	list := f.lists()[key]
 	isSingleTask := len(list) == 1 && list[0].Kind() == action.Task

@@ -25,8 +25,8 @@ var groupName = regexp.MustCompile(`^[\w.:-]{1,40}$`)
 // IsSharded reports whether the nodes form several Raft groups, named or not.
 func (s *Spec) IsSharded() bool { return s.Sharded || s.Groups != nil }
 
-// splitsRanges reports whether the store decides the group of each key, and no request for a range
-// is addressed to a single group.
+// splitsRanges reports whether a range of keys may span Raft groups. It may if the file has
+// "of_key", unless a request for a range (.Prefix) is addressed to one group (.Group).
 func (s *Spec) splitsRanges() bool {
 	if s.Groups == nil || s.Groups.OfKey.Template == nil {
 		return false

@@ -9,13 +9,14 @@ import (
 	"github.com/raftcheck/raftcheck/internal/stdext/collect"
 )
 
-// keyNames has the phrases that tell users which keys add something to their kind of client.
+// keyNames has the phrases that tell users which keys to add to a file for a missing feature. They
+// differ between files with requests and files with a client program.
 type keyNames struct {
 	transfer, maintenance, leader string
 	keyValue, versions            []string
 	workload                      func(name string) string
 	operation                     func(op Operation) string
-	changes                       func(names []string) string // of the members
+	changes                       func(names []string) string // names are membership changes
 }
 
 func (s *Spec) requestKeyNames() keyNames {
@@ -137,7 +138,8 @@ const programKeys = "a client program in place of the requests"
 
 const traceKeys = "trace: true, and nodes that print the events of docs/reference/TRACE.md"
 
-// KeysForWorkload returns the keys that let the file run a workload for which it lacks abilities.
+// KeysForWorkload returns the keys to add so that the file can run the named workload. missing
+// lists the abilities that the workload needs and the file lacks.
 func (s *Spec) KeysForWorkload(name string, missing []sut.Ability) string {
 	if name == api.Workload {
 		const section = `the section "api"; see docs/reference/WHOLE_API.md`

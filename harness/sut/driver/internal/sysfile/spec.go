@@ -105,7 +105,7 @@ type OpSpec struct {
 	Before []*OpSpec `json:"before"`
 	// Keep names values of an ok response, which later requests find in .Kept.
 	Keep map[string]tmpl.Text `json:"keep"`
-	// Prepares says that the request by itself has no effect, like a read.
+	// Prepares says that this request in Before has no effect by itself, like a read.
 	Prepares bool `json:"prepares"`
 
 	// Otherwise has the rules for the responses that no rule of the file matches.

@@ -154,14 +154,12 @@ func (s *Spec) validateClientRequests(errs *Errors) {
 	}
 }
 
-// invalidHeaderName reports whether name is not a valid name of a header.
 func invalidHeaderName(name string) bool {
 	return name == "" || strings.ContainsFunc(name, func(c rune) bool {
 		return c <= ' ' || c >= 0x7f || strings.ContainsRune("()<>@,;:\\\"/[]?={}", c)
 	})
 }
 
-// countNonEmpty returns the number of non-empty strings.
 func countNonEmpty(all ...string) (n int) {
 	for _, s := range all {
 		if s != "" {

@@ -54,7 +54,7 @@ type Step struct {
 	Value string `json:"value"`
 }
 
-// TxnOf converts a transaction.
+// TxnOf converts a transaction. A condition on version 0 means that the key is absent.
 func TxnOf(t sut.Txn) Txn {
 	out := Txn{If: []Condition{}, Then: StepsOf(t.Then), Else: StepsOf(t.Else)}
 	for _, c := range t.If {

@@ -41,13 +41,13 @@ func parse(source string) (*template.Template, error) {
 // Source returns the text of the template, or "" if it was not set.
 func (t Text) Source() string { return t.source }
 
-// WithSource returns a template at the position of t. source must be valid, like a result of
-// [Text.Source] in which [Literal] has replaced text outside of actions.
+// WithSource returns a template at the position of t. It panics if source is invalid. A result of
+// [Text.Source] stays valid if a [Literal] replaces text outside of {{...}}.
 func (t Text) WithSource(source string) Text {
 	return Text{template.Must(parse(source)), t.From, source}
 }
 
-// Literal returns the source of a template that gives s. It must not follow an opening brace.
+// Literal returns template source that prints s. It must not follow "{", since "{{{" is invalid.
 func Literal(s string) string { return "{{" + strconv.Quote(s) + "}}" }
 
 // ErrMissing reports that a template uses a field that the response does not have or that is null,
@@ -69,8 +69,8 @@ func (t Text) Render(data any) (string, error) {
 	if !strings.Contains(buf.String(), noValueMarker) {
 		return buf.String(), nil
 	}
-	// The marker is not an error if it comes from the response itself, whose body may have the
-	// brackets escaped.
+	// The marker is not an error if it comes from the response itself. The search leaves out "<" and
+	// ">", since the body may have escaped them.
 	if resp, ok := data.(interface{ body() string }); ok && strings.Contains(resp.body(), "no value") {
 		return buf.String(), nil
 	}

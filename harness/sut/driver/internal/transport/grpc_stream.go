@@ -29,8 +29,8 @@ func (c *GRPC) listen(ctx context.Context, r Request) (Response, error) {
 	}
 	frames, _ := splitFrames(stream.received)
 	if len(frames) == 0 {
-		// A node that hangs is as silent as a node without messages. Any response to another request,
-		// even that the method does not exist, tells the two apart.
+		// The node may have no messages, or it may hang. Send an empty health check to find out: any
+		// response, even "unimplemented", shows that it does not hang.
 		r.Path, r.Body = "/grpc.health.v1.Health/Check", make([]byte, prefixSize)
 		if _, err := c.http.Do(ctx, r); err != nil {
 			return Response{}, err

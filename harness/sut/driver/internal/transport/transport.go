@@ -45,8 +45,9 @@ type Response struct {
 	Body, JSON []byte
 	// Rows has all rows of the result of a SQL statement as JSON. Body has only the first row.
 	Rows []byte
-	// Sparse is the JSON without the fields that have their default values. It is set only for gRPC
-	// messages that contain "0", to tell a 64-bit zero, which Sparse omits, from the string "0".
+	// Sparse is the JSON of a gRPC response without the fields that have default values. In JSON, a
+	// 64-bit zero and the string "0" look the same, but Sparse omits only the zero. It is set only if
+	// the response contains "0".
 	Sparse []byte
 	// EndsAtClose is set if only the end of the connection marked the end of an HTTP body.
 	EndsAtClose bool
