@@ -112,10 +112,10 @@ var symptomGroups = []symptomGroup{
 var unlistedRank = slices.IndexFunc(symptomGroups,
 	func(s symptomGroup) bool { return s.failure == string(class.RefusedButDone) })
 
-// Explains reports whether a failure is assumed to cause effect, a failure that is farther from the
-// root cause, where no evidence was recorded: in the results of earlier releases. It assumes so,
-// with three exceptions. Two failures of the same kind with different messages are two bugs. A
-// stale read is unrelated to a phantom value. A crash causes no wrong responses.
+// Explains reports whether failure is assumed to cause effect, which is farther from the root
+// cause. It is for the results of earlier releases, which recorded no evidence. It is true with
+// three exceptions. Two failures of the same kind with different messages are two bugs. A stale
+// read is unrelated to a phantom value. A crash causes no wrong responses.
 func Explains(failure, effect ID) bool {
 	crashAndAnomaly := stageOf(failure.Kind) == crash && stageOf(effect.Kind)&anomaly != 0
 	return failure.Kind != effect.Kind && !crashAndAnomaly &&
@@ -145,7 +145,7 @@ const tornTransaction = "torn transaction"
 // cause: of two findings in a run, the finding with the smaller distance names the failure. The
 // class is given by its name, since it may come from a stored file or from a user's checker.
 func Of(name string) (failure string, distance int) {
-	if kind := ParseID(name).Kind; kind != name {
+	if kind := ParseID(name).Kind; kind != name { // name is already a failure with a message
 		_, distance = Of(kind)
 		return name, distance
 	}
@@ -167,6 +167,7 @@ func Classes(failure string) (all []string) {
 			all = append(all, class.Names(group.classes...)...)
 		}
 	}
+	// The name of every other failure is also a class.
 	if failure != tornTransaction && !slices.Contains(all, failure) {
 		all = append(all, failure)
 	}

@@ -72,8 +72,8 @@ func Excerpt(line string) string {
 	return head + CutError(line, head)
 }
 
-// CutError preserves the error field of a structured line that was truncated to head. It returns a
-// suffix for head, with which [Stable] gives the same result as for the whole line. The suffix is
+// CutError returns a suffix for head, the truncated beginning of a structured line, that restores
+// the line's error field. [Stable] then gives the same result as for the whole line. The suffix is
 // empty unless head includes the message but not the error.
 func CutError(line, head string) string {
 	at := structuredMessage.FindStringIndex(head)

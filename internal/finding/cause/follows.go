@@ -42,9 +42,9 @@ const (
 	processError = alarm | fatalError | crash
 )
 
-// effects says what the findings of each stage can cause: at any later time, or only soon after.
-// A broken rule reaches clients only by way of a damaged log, so a node that breaks a rule all the
-// time does not explain everything else that goes wrong.
+// effects says which stages each stage can cause: at any later time, or only within soonAfter. A
+// broken rule causes anomalies only through a damaged log or state. Otherwise a node that breaks a
+// rule all the time would explain everything else that goes wrong.
 var effects = map[stage]struct{ later, soon stage }{
 	brokenRule:       {later: damagedLog | damagedState, soon: brokenRule | processError | outage},
 	brokenReadRule:   {later: wrongRead, soon: brokenReadRule},
@@ -90,8 +90,8 @@ const (
 	BlockedByFailure = "failure"
 )
 
-// MayBlock reports whether findings of a class explain why another checker was blocked. Only an
-// outage or a crash keeps a store from serving.
+// MayBlock reports whether findings of a class explain why another checker was blocked. Any class
+// explains [BlockedByFailure]. Only an outage, a crash or a fatal error explains [BlockedByOutage].
 func MayBlock(className, blockedBy string) bool {
 	stopsService := stageOf(className)&(fatalError|crash|outage) != 0
 	return blockedBy == BlockedByFailure || blockedBy == BlockedByOutage && stopsService
@@ -119,8 +119,8 @@ func Links(failures [][]Sighting) []int {
 	return causes
 }
 
-// follows reports whether there is evidence that one failure follows from another. Only its first
-// sightings count: a failure that began by itself is no effect, whatever happened later.
+// follows reports whether there is evidence that one failure follows from another. Only the
+// earliest sightings of effect count: a failure that began by itself is not an effect.
 func follows(effect, cause []Sighting) bool {
 	return slices.ContainsFunc(effect, func(e Sighting) bool {
 		isLater := slices.ContainsFunc(effect, func(o Sighting) bool { return o.To+clockSlack < e.To })
@@ -140,7 +140,7 @@ func (s Sighting) follows(cause Sighting) bool {
 	switch {
 	case possible&to == 0 || s.To+clockSlack < cause.From:
 		return false
-	case cause.Until > 0 && s.To > cause.Until: // it outlasted the process
+	case cause.Until > 0 && s.To > cause.Until: // s lasted beyond the restart of the process
 		return false
 	case IsOutage(cause.Class) && IsOutage(s.Class): // one outage has one state; see [State]
 		return false

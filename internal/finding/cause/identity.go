@@ -10,7 +10,7 @@ import (
 )
 
 // ID is the identity of a failure. Its fields are the same in every run that has the failure, since
-// they have # for the words that vary. Use [ID.Match] to compare identities.
+// "#" replaces the words that vary. Use [ID.Match] to compare identities.
 type ID struct {
 	// Kind is what went wrong, such as "stale read", "node crashed" or "unavailable".
 	Kind string
@@ -19,8 +19,9 @@ type ID struct {
 	Message string
 	// Error is the error that a structured log line or a refused request added to the message.
 	Error string
-	// Needs has the store's own writes without which the failure does not occur. It tells apart the
-	// failures of one read. No single run can show it, so it is empty until a story has been shrunk.
+	// Needs names the store's own writes without which the failure does not occur. It tells apart two
+	// bugs that show in the same read. It is empty until shrinking has reduced the failure's story
+	// (its list of writes, faults and checkpoints), since no single run shows what is needed.
 	Needs Writes
 }
 
@@ -98,8 +99,8 @@ type Match int
 const (
 	// Different means that the identity describes another failure.
 	Different Match = iota
-	// Reworded means that both are crashes or alarms, and one message is the other with a detail. They
-	// are probably the same failure. That is enough to doubt a fix, but not to accept a failure.
+	// Reworded means that both are crashes or alarms, and one message only adds words to the other.
+	// They are probably the same failure: enough to doubt a fix, but not to accept the failure.
 	Reworded
 	// Covers means that the identity is more general: it lacks the message, the error or the writes.
 	Covers
@@ -128,8 +129,8 @@ func (id ID) words() []string {
 	return messageWord.FindAllString(exitPrefix.ReplaceAllString(id.Message, "")+" "+id.Error, -1)
 }
 
-// differInDetail reports whether the longer list has all words of the shorter list in their order.
-// Those words must be several, and at least half of all: a few common words occur in many messages.
+// differInDetail reports whether one list of words is a subsequence of the other. It must have at
+// least minWords words and half the other's length, since many messages share a few words.
 func differInDetail(a, b []string) bool {
 	const minWords = 3
 	if len(a) > len(b) {

@@ -83,8 +83,9 @@ func messageIn(line string, nodes []string) Message {
 	return Message{Stable(line, nodes...), text, text}
 }
 
-// Message returns the state of an outage, the message of the log line that a finding quotes, or the
-// zero value. nodes are the node names to mask.
+// Message returns the state of an outage, the name of the store's own request, the signal that
+// killed a child process, the message of a quoted log line, or else the zero value. nodes are the
+// node names to mask.
 func (f Finding) Message(nodes ...string) Message {
 	switch {
 	case f.State != "" && IsOutage(f.Class):
@@ -116,7 +117,7 @@ const Gap = "…"
 // line in [Exit.Lines]. The index is -1 if there is none.
 type reasonFinder func(*Exit) (text string, index int)
 
-// reason is today's [reasonFinder].
+// reason is the current [reasonFinder]; [lastFatalLine] is that of earlier releases.
 func (x *Exit) reason() (text string, index int) {
 	lines, _ := x.splitLines()
 	why, index := logrecord.WhyExited(lines, x.Code)
@@ -176,9 +177,9 @@ func messagesBy(reason reasonFinder, all []Finding, nodes []string) []Message {
 // The exit codes with which runtimes end a process after a crash.
 const uncaughtException, goPanic, rustPanic = 1, 2, 101
 
-// mayEndWith reports whether the crash f may have caused an exit. A crash with a time is that of
-// a thread, which a process can survive. It explains an exit code only if the node has exited with
-// that code soon after it, or at once if runtimes do not use that code for crashes.
+// mayEndWith reports whether the crash f may have caused the exit x. A crash with a time is that of
+// a thread, which a process can survive, so the node must have exited with x.Code at once. After a
+// signal, an uncaught exception or a Rust panic, the exit may take up to [SameCrashWithin].
 func (f Finding) mayEndWith(x *Exit, all []Finding) bool {
 	if f.Time == 0 || x == nil {
 		return true
@@ -225,7 +226,7 @@ func (x *Exit) crashMessage(
 			return crashes[i]
 		case i >= 0:
 			return message
-		case at == whyAt && exits > len(crashes):
+		case at == whyAt && exits > len(crashes): // there are too few crashes to explain every exit
 			return messageIn(why, nodes)
 		}
 	}
@@ -277,8 +278,8 @@ var (
 )
 
 // Stable returns the message in a line of a log, with # for the words that differ from run to run:
-// those with digits, and the names of nodes. It keeps only the beginning of a long message, since
-// findings cut a line at a place that depends on the length of these words. The message of a
+// those with digits, and the names of nodes. It keeps only the beginning of a long message:
+// findings truncate lines, and the cut moves with the length of the varying words. The message of a
 // structured line is followed by its error.
 func Stable(line string, nodes ...string) string {
 	var errorSuffix string

@@ -52,9 +52,9 @@ func (f Finding) outageMessage(nodes []string) Message {
 		Quote: state + errorSeparator + shorten(oneLine(refusalMessage(f.Error)), false)}
 }
 
-// StableRefusal returns the reason in the error of a request, with # for the words that vary. Of a
-// wrapped error such as "put k1: disk full", it keeps only the last clause with several words,
-// since the clauses before it depend on the request.
+// StableRefusal returns the reason in the error of a request, with # for the words that vary. For a
+// wrapped error such as "put k1: disk full", it drops everything before the last clause that has
+// several words, since those clauses depend on the request.
 func StableRefusal(text string, nodes []string) string {
 	clauses := strings.Split(maskError(refusalMessage(text), nodes), ": ")
 	last := len(clauses) - 1

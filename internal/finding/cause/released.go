@@ -12,7 +12,7 @@ import (
 // This file has the names that earlier releases gave to failures. Users' files contain them.
 
 // FormerID returns the identity that an earlier release gave to the failure of f, or the zero value
-// if that has not changed. all are the findings of the broken promises of its run.
+// if that has not changed. all has the findings of all broken promises in f's run.
 func FormerID(f Finding, all []Finding, nodes []string) ID {
 	if IsOutage(f.Class) {
 		return ID{Kind: string(class.Unavailable), Message: Extent(f, all, nodes)}
@@ -59,8 +59,8 @@ func lastFatalLine(x *Exit) (text string, index int) {
 	return "", -1
 }
 
-// wasSplitOff reports whether the findings of today's class had the former class in a release that
-// named failures. Other former classes are older, and name other failures today.
+// wasSplitOff reports whether the class today was split off from former in a release that already
+// named failures. Other former classes were replaced before that, and now name other failures.
 func wasSplitOff(today, former class.Class) bool {
 	switch former {
 	case class.SpuriousCASFailure, class.Internal, class.NotSerializable:
@@ -69,8 +69,8 @@ func wasSplitOff(today, former class.Class) bool {
 	return former == class.NotLinearizable && today == class.StaleRead
 }
 
-// wrongMajority named the commits and the reads without a majority in a run that had both, although
-// they may be two bugs.
+// wrongMajority is the former name of the failure of a run that had both commits and reads without
+// a majority. They now have separate names, since they may be two bugs.
 const wrongMajority = "majority counted wrongly"
 
 func isWrongMajority(f Finding, all []Finding) bool {

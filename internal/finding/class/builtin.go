@@ -28,7 +28,7 @@ const (
 	PhantomValue Class = "phantom value"
 	// SpuriousCASFailure: a cas failed although the key held the expected value all the time.
 	SpuriousCASFailure Class = "spurious cas failure"
-	// StaleRead: an old value was found, and other clients could see the newer one, or may have.
+	// StaleRead: an old value was found, although other clients could, or might, see the newer one.
 	StaleRead  Class = "stale read"
 	WrongCount Class = "wrong count"
 )

@@ -16,8 +16,8 @@ var displayNames = map[Class]string{
 	RefusedButDone:     "rejected write applied",
 	WrongAnswer:        "wrong response",
 
-	// Classes that would be misleading under the name of their failure. For example, a missed watch
-	// event often has the same cause as a lost update, but no update need be lost.
+	// The name of their failure (see package cause) would mislead for these classes. For example, a
+	// missed watch event often has the same cause as a lost update, but no update need be lost.
 	AgainstRealTime:           "real-time order violated",
 	AnsweredTwice:             "write acknowledged twice",
 	DequeuedTwice:             "element dequeued twice",

@@ -65,11 +65,11 @@ func (r Rate) Interval() (low, high float64) {
 // MaxRuns is the largest number of runs that a proof may take.
 const MaxRuns = 10000
 
-// ThreeNights is about the number of runs that three nights of an hour leave for saved plans.
+// ThreeNights is roughly how many replays of saved plans fit into three one-hour nights.
 const ThreeNights = 250
 
 // PassesNeeded returns how many passes in a row show that a failure with this rate is fixed, or 0
-// if no run failed. A build with the bug makes that many passes less than once in 200 times.
+// if no run failed. A build with the bug passes that often with a probability below 1 in 200.
 func (r Rate) PassesNeeded() int { return r.PassesGiven(1, false) }
 
 // PassesAfterRelapse is [Rate.PassesNeeded] for a failure that recurred after some passes had
@@ -79,7 +79,7 @@ func (r Rate) PassesNeeded() int { return r.PassesGiven(1, false) }
 func (r Rate) PassesAfterRelapse() int { return r.PassesGiven(1, true) }
 
 // PassesGiven is [Rate.PassesNeeded] or [Rate.PassesAfterRelapse] for a build that has also passed
-// an independent test, which a build with the bug passes with the probability chance.
+// an independent test. chance is the probability that a build with the bug passes that test.
 func (r Rate) PassesGiven(chance float64, relapsed bool) int {
 	passes := r.passesFor(1.0 / 200 / chance)
 	if relapsed {
@@ -88,8 +88,8 @@ func (r Rate) PassesGiven(chance float64, relapsed bool) int {
 	return passes
 }
 
-// passesFor returns the number of passes in a row that a build with the bug makes with less than
-// this probability. This is the only rule for "fixed".
+// passesFor returns the smallest n, up to [MaxRuns], for which a build with the bug passes n runs
+// in a row with less than this probability. This is the only rule for "fixed".
 //
 // A few runs measure a rate only roughly, so (1-rate)^n would be too optimistic: after 10 failures
 // in 10 runs, it would accept a single pass. So the probability that the next run passes follows

@@ -16,8 +16,8 @@ type Failure struct {
 	Name    string `json:"name"`
 	Kind    string `json:"kind"`
 	Message string `json:"message,omitempty"`
-	// FollowsFrom names the failure of this run that probably caused this failure. It is empty for
-	// an independent failure.
+	// FollowsFrom names the failure of this run that probably caused this failure. It is empty for an
+	// independent failure, which is one that no other failure caused.
 	FollowsFrom string `json:"follows_from,omitempty"`
 	// Known names a known issue if known issues explain all of Problems.
 	Known string `json:"known,omitempty"`
@@ -76,8 +76,8 @@ func (r *Run) Link(locate Locator) {
 	SortProblems(r.Problems)
 }
 
-// SavedRun is [NewRun] for a report. Its saved failures, if any, replace the problems that follow
-// from the results.
+// SavedRun is [NewRun] for a report. If the report has saved failures, their problems replace those
+// computed from the results.
 func SavedRun(
 	verdict check.Validity, results []check.Result, nodes []string, harnessError string,
 	saved []Failure,
@@ -111,9 +111,9 @@ func causesOf(all []Problem, p *Problem) (chain []*Problem) {
 	return chain
 }
 
-// ExplainedBy returns the name of the independent failure that problem i of a run belongs to, as a
-// symptom or as an effect. A known issue does not explain a problem that is not known. all must be
-// sorted by [SortProblems].
+// ExplainedBy follows the causes of problem i of a run, and returns the name of the failure at
+// their root, which may be the problem's own. A known issue does not explain a problem that is not
+// known. all must be sorted by [SortProblems].
 func ExplainedBy(all []Problem, i int) string {
 	root := &all[i]
 	for _, p := range causesOf(all, root) {
@@ -137,7 +137,7 @@ func Causes(all []Problem) (causes []Problem) {
 
 // ComparePurity orders two runs with the named failure, which are given by their sorted problems.
 // A run in which the failure is independent comes first, then the run with fewer independent
-// failures, then the run with fewer effects.
+// failures, then the run with fewer failures in all.
 func ComparePurity(name string, a, b []Problem) int {
 	impurity := func(all []Problem) []int {
 		causes := Causes(all)

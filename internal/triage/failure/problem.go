@@ -18,12 +18,13 @@ type Problem struct {
 	// failed.
 	Checker  string `json:"checker,omitempty"`
 	Property string `json:"property,omitempty"`
-	// Class is the class of the findings, or the reason without the parts that differ from run to
-	// run.
+	// Class is the class of the findings. Without findings, it is the checker's reason or the
+	// harness's error, with # for the words that differ from run to run.
 	Class string `json:"class,omitempty"`
 	// Message is what a node printed when it crashed or raised an alarm, with # for the words that
 	// differ from run to run. For an exit without such a message, it is the exit code and the last
-	// line of the log. For an outage, it is the state, such as "no leader".
+	// line of the log. For an outage, it is the state, such as "no leader". For one of the store's own
+	// requests, it is the name of that request.
 	Message string `json:"message,omitempty"`
 	// Quote is the message as it was in this run, without any #, if its words may vary.
 	Quote string `json:"quote,omitempty"`
@@ -38,12 +39,13 @@ type Problem struct {
 	Evidence int `json:"evidence,omitempty"`
 	// Known names the known issue that explains the problem.
 	Known string `json:"known,omitempty"`
-	// Cause names the failure from which the problem's failure follows directly, or else that failure
-	// itself. It is empty unless the outcome is invalid, and earlier releases did not store it.
+	// Cause names the failure that directly caused the problem's failure, or else the problem's own
+	// failure. It is empty unless the outcome is invalid, and earlier releases did not store it.
 	Cause string `json:"cause,omitempty"`
 	// Formerly is the name that an earlier release gave to the failure, if that was another name.
 	Formerly string `json:"formerly,omitempty"`
-	// Sent has [check.Finding.Writes]. Needs is [cause.ID.Needs], which only a night sets.
+	// Sent names the store's own writes that preceded the finding. Needs names those without which the
+	// failure does not occur; only a night sets it. See [check.Finding.Writes] and [cause.ID.Needs].
 	Sent  cause.Writes `json:"sent,omitempty"`
 	Needs cause.Writes `json:"needs,omitempty"`
 }
@@ -62,7 +64,7 @@ func (p *Problem) id() cause.ID {
 	return id
 }
 
-// NameInRun returns the name that the report of the problem's run gives to its failure.
+// NameInRun returns the name of the problem's failure without Needs, as its run's report has it.
 func NameInRun(p *Problem) string {
 	id := p.id()
 	id.Needs = ""

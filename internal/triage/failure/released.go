@@ -101,7 +101,8 @@ func (r *Run) addFormerNames(problems []Problem) {
 func summaryOf(f check.Finding) string { return releasedLabel.ReplaceAllString(f.Summary(), "") }
 
 // assumedCause stands in for a missing [Problem.Cause], so that stored nights keep their failures.
-// It is the first failure of the run that may cause p, but a stale read never explains a loss.
+// It returns the first earlier failure that may cause p, or else p's own failure. A stale read
+// never explains a lost update.
 func assumedCause(all []Problem, p *Problem) string {
 	for i := 0; i < len(all) && all[i].Failure() != p.Failure(); i++ {
 		if o := &all[i]; MayCause(o, p) && !cause.MayAppearAs(p.Failure(), o.Failure()) {

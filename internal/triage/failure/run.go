@@ -118,8 +118,9 @@ func (r *Run) FindingsOf(p Problem) (found []check.Finding) {
 	return found
 }
 
-// ExamplesOf returns the findings that a report may show for a problem. If a known issue explains
-// its first finding but not the problem, that is only the finding which [Run.SetExample] chose.
+// ExamplesOf returns the findings that a report may show for a problem. These are all its findings,
+// unless [Run.SetExample] chose a later one because a known issue explains the first. It then
+// returns only the chosen finding.
 func (r *Run) ExamplesOf(p Problem) []check.Finding {
 	all := r.FindingsOf(p)
 	isChosen := func(f check.Finding) bool { return textOf(f, p.Message) == p.Text }

@@ -17,9 +17,9 @@ func (p *Problem) match(name string) cause.Match {
 	return p.matchStored(name)
 }
 
-// matchStored is [Problem.match] without display names. The problem's class, and the name that an
-// earlier release gave to its failure, cover it. So does a name whose needed writes the run has
-// sent.
+// matchStored is [Problem.match] without display names. Three further names cover the problem: its
+// class, the name that an earlier release gave to its failure, and its own name with a
+// [cause.ID.Needs] whose writes the run has all sent.
 func (p *Problem) matchStored(name string) cause.Match {
 	named := cause.ParseID(name)
 	if p.Sent.Includes(named.Needs) {
@@ -39,7 +39,7 @@ func (p *Problem) matchStored(name string) cause.Match {
 func HasName(p *Problem, name string) bool { return p.match(name) >= cause.Covers }
 
 // ProbablySame reports whether two different names probably belong to the same bug: the message of
-// one crash or alarm is the other message with a detail, or two reads fail after the same writes.
+// one crash or alarm only adds words to the other, or both failures need the same writes.
 func ProbablySame(a, b string) bool {
 	x, y := cause.ParseID(a), cause.ParseID(b)
 	needSameWrites := x != y && x.Needs != "" && x.Needs == y.Needs
@@ -65,8 +65,8 @@ func (r *Run) FailureHasName(p *Problem, name string) bool {
 }
 
 // reproduces reports whether the problem counts as another occurrence of the named failure. name
-// may also be a class of findings or a checker. A reworded crash counts, so that a longer message
-// is never taken for a fix.
+// may also be a class of findings or a checker. A reworded crash counts, so that a changed message
+// is not taken for a fix.
 func (p *Problem) reproduces(name string) bool {
 	if p.Outcome != Invalid {
 		return p.Failure() == name

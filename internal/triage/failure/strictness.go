@@ -106,6 +106,7 @@ func whyFewerAlarms(then *sut.Alarms, now sut.Alarms) string {
 		}
 	}
 	for _, name := range now.Off {
+		// Off matters only if a built-in alarm found the failure; then.Patterns is empty in that case.
 		if len(then.Patterns) == 0 && !slices.Contains(then.Off, name) {
 			return fmt.Sprintf(changed, "turns off", name)
 		}

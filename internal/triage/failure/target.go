@@ -22,8 +22,8 @@ type Target struct {
 	// Checkers are the checkers that found the failure. Without any, it may be any checker.
 	Checkers []string
 	// Others are the other failures that these checkers found in the build with the failure. A run
-	// that shows only those passes. Such runs also count as passes when the rate of the failure is
-	// measured, so if they do hide it, a fix needs more passes.
+	// passes if it shows only these. That is safe even if they hide the failure: such runs also lower
+	// its measured rate, so a fix needs more passes.
 	Others []string
 	// Faults are the kinds of fault that may be needed to trigger the failure. A run passes only if
 	// all of them took effect.
@@ -60,8 +60,8 @@ func TargetOf(r Run, name string) Target {
 }
 
 // Narrow removes from t.Faults the faults that had not yet taken effect when r showed the failure,
-// since the failure does not need them, and calls [Target.AddOthers]. It does nothing if r does not
-// show the failure.
+// since the failure does not need them. It also calls [Target.AddOthers]. It does nothing if r does
+// not show the failure.
 func (t *Target) Narrow(r Run) {
 	if !t.ShowsIn(r) {
 		return
@@ -235,9 +235,9 @@ func (t *Target) whyCheckerUndecided(r, paired Run) string {
 }
 
 // mayBeHiddenBy reports whether another problem of the same checker may hide the failure. It may if
-// the checker cannot report both: it reports only the first violation of a key, a process exits
-// only once, and an outage covers those within it. A new problem may also be the same bug with
-// another message.
+// the checker cannot report both: linearizability reports only the first violation of a key, a
+// process exits only once, and an outage covers those within it. A problem that is not a known
+// issue may also be the same bug with another message.
 func (t *Target) mayBeHiddenBy(p *Problem) bool {
 	name, kind := NameOf(t.Name), p.id().Kind
 	sameKind := cause.ParseID(name).Kind == kind

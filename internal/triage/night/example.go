@@ -116,8 +116,8 @@ func (f *Failure) latestExample(nights []Night) Example {
 	return Example{Name: withoutPattern(f.Title)}
 }
 
-// Variant is a kept run of a failure in which the store reported other errors than in the example.
-// It may show a second bug. Headline has these errors.
+// Variant is a run of a failure in which the store reported other errors than in the example, so it
+// may show a second bug. Headline has these errors. Only runs that still have a directory count.
 type Variant struct{ Run, Headline, Dir, Page string }
 
 // findVariants adds a [Variant] to f.details for each kept run with errors that neither the main

@@ -38,8 +38,8 @@ type Failure struct {
 	State   State           `json:"state,omitempty"`
 	Outcome failure.Outcome `json:"outcome"`
 	System  string          `json:"system,omitempty"`
-	// Title is the stored name of the failure, see [failure.Problem.Failure]. Also lists the other
-	// problems of the same runs, unless they are listed as another failure.
+	// Title is the stored name of the failure, see [failure.Problem.Failure]. The field Also lists the
+	// other problems of the same runs, unless they are listed as another failure.
 	Title string   `json:"title"`
 	Also  []string `json:"also,omitempty"`
 	// MayFollowFrom is the title of a failure from which this failure followed in some of its runs.
@@ -58,17 +58,17 @@ type Failure struct {
 	First time.Time `json:"first,omitzero"`
 	Last  time.Time `json:"last,omitzero"`
 	// SinceBuild is the first build in which the failure occurred, LastBuild is the build of the night
-	// in Last, and Build is tonight's build. GoodBuild is the last build before SinceBuild, if the
-	// failure was absent from so many of its runs that chance is an unlikely explanation. A build that
-	// is not known is empty.
+	// in Last, and Build is tonight's build. GoodBuild is the last build before SinceBuild. It is set
+	// only if that build had too many runs without the failure to be chance. A build that is not known
+	// is empty.
 	SinceBuild string `json:"since_build,omitempty"`
 	LastBuild  string `json:"last_build,omitempty"`
 	GoodBuild  string `json:"good_build,omitempty"`
 	Build      string `json:"build,omitempty"`
 	// Commit is the commit that introduced the failure, if a bisection found it.
 	Commit string `json:"commit,omitempty"`
-	// SameBuild reports that SinceBuild was also tested on the night before the failure began, without
-	// the failure.
+	// SameBuild reports that SinceBuild was also tested on the night before the failure began, and did
+	// not show it then.
 	SameBuild bool `json:"same_build,omitempty"`
 	// Chance is the probability that a failure which did not occur tonight has only been absent by
 	// chance.
@@ -86,7 +86,7 @@ type Failure struct {
 	failure.Problem `json:"-"`
 	// names holds Title and the names that earlier releases gave to the failure.
 	names  []string
-	groups map[string]bool // the combinations in which the failure ever occurred
+	groups map[string]bool // the combinations ([Run.Group]) in which the failure ever occurred
 	// plannedTonight reports that tonight's suite has at least one of the groups.
 	plannedTonight bool
 	// occurrences are tonight's runs with the failure.
@@ -175,6 +175,7 @@ func (s *Results) failuresWith(plans []SavedPlan) []Failure {
 		if !listed && f.details.Plan == nil {
 			continue
 		}
+		// Last is zero for a plan that was saved tonight.
 		planDecides := f.details.Plan != nil && (!f.details.Plan.Last.IsZero() || len(f.Runs) == 0)
 		if planDecides {
 			f.setStateByPlan(s.Known)
@@ -261,6 +262,7 @@ func (f *Failure) addRuns(runs []*Run, problems [][]failure.Problem) {
 	if len(f.occurrences) == 0 {
 		return
 	}
+	// The example is the best kept run, or the first removed run if none was kept.
 	best := slices.MinFunc(f.occurrences[:max(kept, 1)], f.compareExamples)
 	r, p := best.run, best.problems[best.symptom]
 	f.Runs = []string{r.Name}
@@ -276,10 +278,10 @@ func (f *Failure) addRuns(runs []*Run, problems [][]failure.Problem) {
 	}
 }
 
-// compareExamples orders two runs with a failure, the better example first: a run in which the
-// failure is not known, then a run in which it is independent, then a run without a
-// [Failure.caveat], then the purer run, then the symptom nearer to the root cause, then a run whose
-// replay can confirm a fix, then the simpler proof.
+// compareExamples orders two runs with a failure, the better example first. In this order, it
+// prefers: a failure that is no known issue, a failure that no other failure caused, a run without
+// a [Failure.caveat], fewer other failures, a symptom nearer to the root cause, a measured failure
+// rate (so that a replay can confirm a fix), and a simpler proof.
 func (f *Failure) compareExamples(a, b occurrence) int {
 	p, q := &a.problems[a.symptom], &b.problems[b.symptom]
 	unmeasured := func(r *Run, p *failure.Problem) int {
@@ -319,8 +321,8 @@ func (f *Failure) setState(nights []Night) bool {
 	for lastNight < len(counts) && !counts[lastNight].MayHaveOccurred() {
 		lastNight++
 	}
-	// firstNight is the night on which the failure began: since then, chance explains every gap
-	// between its occurrences.
+	// firstNight is the night on which the failure began. The loop goes back until it meets a fix, or
+	// a gap between occurrences that is too long to be chance.
 	firstNight := lastNight
 	for i := lastNight + 1; i < len(counts) && !counts[i].fixed; i++ {
 		if !counts[i].MayHaveOccurred() {
@@ -394,7 +396,7 @@ func (f *Failure) setFirstBuild(firstNight int) {
 		return
 	}
 	f.SinceBuild = runfacts.Describe(counts[firstNight].builds)
-	before := firstNight + 1
+	before := firstNight + 1 // becomes the latest earlier night that ran without the failure
 	for before < len(counts) && (counts[before].Ran == 0 || counts[before].MayHaveOccurred()) {
 		before++
 	}
@@ -411,7 +413,7 @@ func (f *Failure) setFirstBuild(firstNight int) {
 		end++
 	}
 	_, cleanRuns := rate(before, end)
-	from := 0
+	from := 0 // becomes the latest night with the failure
 	for from < firstNight && counts[from].Shown == 0 {
 		from++
 	}

@@ -14,8 +14,8 @@ import (
 // Count counts the occurrences of a failure on one night.
 type Count struct {
 	// Shown counts the runs in which the failure occurred, and Ran the runs that could have shown it.
-	// ambiguous counts the runs in which another failure may have caused the symptoms. Those runs move
-	// to Shown and Ran starting with the first night on which the failure occurred by itself.
+	// ambiguous counts the runs in which another failure may have caused the symptoms. From the first
+	// night on which the failure occurred by itself, such runs count in Shown and Ran instead.
 	Shown, Ran, ambiguous int
 	// explainedBy counts the ambiguous runs by the name of the other failure.
 	explainedBy map[string]int
@@ -52,7 +52,8 @@ func (n *Count) withoutReplays() Share {
 	return Share{n.Shown, n.Ran}
 }
 
-// Grid returns the counts of the runs of the matrix, which are the same each night.
+// Grid returns the counts without replays and searches. The remaining runs are those of the suite's
+// matrix of systems, workloads, faults and seeds, which are the same each night.
 func (n *Count) Grid() Share {
 	t := n.withoutReplays()
 	return Share{max(t.Shown-n.inSearches.Shown, 0), max(t.Ran-n.inSearches.Ran, 0)}
@@ -86,8 +87,8 @@ func (f *Failure) includes(o failure.Outcome, name string) bool {
 }
 
 // distinctFailures returns the distinct failures of all nights, which are given tonight first. A
-// failure is listed if it was independent in any run; otherwise it is only an effect. Each plan has
-// a failure, even if no night shows it any longer. A failure that was renamed also keeps its former
+// failure is listed only if some run had it without another failure as its cause. Each plan has a
+// failure, even if no night shows it any longer. A failure that was renamed also keeps its former
 // name.
 func distinctFailures(
 	nights []Night, plans []SavedPlan, renamed map[formerName]string,
@@ -131,7 +132,7 @@ func distinctFailures(
 	for _, f := range all {
 		f.countNights(nights)
 		// Once the failure has occurred by itself, ambiguous runs count as occurrences.
-		// Nights are ordered newest first, so the search for the oldest occurrence starts at the end.
+		// If it never has, they count on all nights. The oldest night is the last in the list.
 		oldest := len(f.details.Nights) - 1
 		for f.totalShown() > 0 && f.details.Nights[oldest].Shown == 0 {
 			oldest--
@@ -154,8 +155,8 @@ func (f *Failure) totalShown() (n int) {
 	return n
 }
 
-// countNights counts the occurrences of the failure on each night. It counts only combinations that
-// had the failure as an independent failure on some night. Its saved plan always counts.
+// countNights counts the occurrences of the failure on each night. It counts the failure's saved
+// plan, and the combinations in which it has ever occurred by itself, not as an effect.
 func (f *Failure) countNights(nights []Night) {
 	f.groups = map[string]bool{}
 	for i := range nights {

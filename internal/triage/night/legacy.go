@@ -17,7 +17,7 @@ import (
 // hasMessage reports whether a failure is named after a message, such as that of a panic.
 func hasMessage(name string) bool { return cause.ParseID(name).Message != "" }
 
-// formerName is a failure of a system without its message or error, as earlier releases named it.
+// formerName is the name that an earlier release gave to a system's failure, often a shorter one.
 type formerName struct{ system, name string }
 
 // renameCandidate is a failure with a full name, including its message, that may be the same
@@ -79,7 +79,7 @@ func extendNames(
 		if slices.ContainsFunc(nights[candidate.night].Groups, oldName.occursIn) {
 			continue
 		}
-		if candidate.inPlan { // the nights with the former name may be forgotten
+		if candidate.inPlan { // the plan may outlive all remembered nights with the former name
 			renamed[oldName] = candidate.name
 		}
 		for i := candidate.night + 1; i < len(nights); i++ {

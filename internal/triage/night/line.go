@@ -13,9 +13,9 @@ import (
 	"github.com/raftcheck/raftcheck/internal/triage/failure"
 )
 
-// Line is a row of the table of runs, and a test case in JUnit. It is either a single run, or a
-// folded line, which summarizes all runs of a search, of a saved plan, or the inconclusive runs of
-// a regression file.
+// Line is a row of the table of runs, and a test case in JUnit. It is either a single run or a
+// folded line. A folded line sums up all runs of a search, all replays of a saved plan, or the
+// inconclusive runs of a regression file.
 type Line struct {
 	Run
 	// Kept are the folded runs that still have a directory, and Outcomes counts all folded runs.
@@ -30,7 +30,7 @@ type Line struct {
 	uncertainties []Uncertainty
 	// planName is the display name of the failure in PlanOf.
 	planName string
-	// whyMissing says why runs were not made, or do not count, although there was time for them.
+	// whyMissing says why runs were not made or do not count, for reasons other than the budget.
 	whyMissing []string
 }
 

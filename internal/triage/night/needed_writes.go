@@ -9,8 +9,9 @@ import (
 	"github.com/raftcheck/raftcheck/internal/triage/failure"
 )
 
-// A run names a failure of the store's own requests after the read that shows it, and two bugs may
-// show in the same read. A night tells them apart once it has shrunk a story:
+// A failure of the store's own requests has the name of the read that shows it, but two bugs may
+// show in the same read. A night tells them apart once it has shrunk a story, which is a list of
+// writes, faults and checkpoints that repeats the failure:
 //
 //  1. The plan gets a name with the writes that its story needs; see [cause.ID.Needs].
 //  2. Each run that has sent these writes before the read failed counts for that plan.
@@ -34,8 +35,8 @@ func (s *Results) isReplaced(p SavedPlan) bool {
 	})
 }
 
-// AssignRuns names the failures of each run after the plans whose needed writes the run has sent.
-// Call it when runs or plans have changed.
+// AssignRuns gives each run's failure the name of a plan, if the run has sent the writes that the
+// plan needs. Call it when runs or plans have changed.
 func AssignRuns(s *Results) {
 	claimants := slices.DeleteFunc(slices.Clone(s.Plans), s.onlyPasses)
 	for _, r := range s.Runs {
@@ -73,7 +74,8 @@ func (r *Run) needsOf(p *failure.Problem, plans []SavedPlan) cause.Writes {
 			matching = cmp.Or(matching, id.Needs)
 		}
 	}
-	// A removed run cannot be shrunk, so it may join the failure with the plain name, but not open it.
+	// A run without a directory cannot be shrunk, so it must not open a new failure. It joins one that
+	// has a plan. Min prefers "", the failure with the plain name.
 	if r.isRemoved() && len(ofRead) > 0 {
 		return cmp.Or(matching, slices.Min(ofRead))
 	}

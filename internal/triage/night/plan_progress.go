@@ -9,7 +9,8 @@ import (
 
 // Progress counts tonight's replays of a saved plan, which decide whether its failure is fixed.
 type Progress struct {
-	// SavedPlan is a copy whose Search includes tonight's runs, and whose Needed allows for Search.
+	// SavedPlan is a copy of the plan. Its Search includes tonight's runs, and its Needed is lowered
+	// if the search is evidence of a fix.
 	SavedPlan
 	// Shown counts the runs that showed the failure.
 	Shown int
@@ -99,8 +100,8 @@ func (f *Failure) trackPlans(s *Results, plans []SavedPlan) {
 	}
 }
 
-// setStateByPlan sets the state of a failure whose plan is from an earlier night. There is no fix
-// without passes of that plan.
+// setStateByPlan sets the state of a failure whose plan is from an earlier night, or that did not
+// occur tonight. The failure is fixed only if that plan has passed often enough.
 func (f *Failure) setStateByPlan(issues []KnownIssue) {
 	p := f.details.Plan
 	// The replays decide, so the probability that the failure was absent by luck does not apply.

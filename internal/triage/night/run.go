@@ -26,7 +26,8 @@ type Run struct {
 	// Search reports that a search generated the run. Most such runs have no Dir, since it was
 	// removed.
 	Search bool `json:"search,omitempty"`
-	// SearchSetup is zero unless the run is a fair sample of its search.
+	// SearchSetup is set if the run counts for the failure rate of its search. A valid run that ended
+	// early does not.
 	SearchSetup SearchSetup `json:"search_setup,omitzero"`
 	// Attached reports that the run tests a cluster that was already running.
 	Attached bool `json:"attached,omitempty"`
@@ -53,7 +54,7 @@ type Run struct {
 	Why      []string          `json:"why,omitempty"`
 	Known    []string          `json:"known,omitempty"`
 	Problems []failure.Problem `json:"problems,omitempty"`
-	// Variants has [failure.Run.Variants] by the name of the failure, for the kept runs of a search.
+	// Variants has [failure.Run.Variants] by the name of the failure, if a search kept the run's Dir.
 	Variants map[string][]string `json:"variants,omitempty"`
 	// Builds identifies the builds that were tested.
 	Builds []history.Build `json:"builds,omitempty"`
@@ -64,7 +65,7 @@ type Run struct {
 	Faults int `json:"faults,omitempty"`
 	// Tested says what happened in the run. It is nil in the rows of earlier releases.
 	Tested *runfacts.Tested `json:"tested,omitempty"`
-	// Notices lists the persistent errors and the exempt crashes.
+	// Notices lists the errors and crashes that change no verdict, but may show a bug.
 	Notices notice.List `json:"notices,omitempty"`
 	// Rate is the number of successful operations per second, and P99 is the 99th percentile of their
 	// latency.

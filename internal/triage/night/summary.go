@@ -64,7 +64,7 @@ type NightProblem struct {
 	Runs     int             `json:"runs"`
 	// Known counts the runs in which a known issue explains the symptom.
 	Known int `json:"known,omitempty"`
-	// Undecided counts those of Runs that had no verdict, since other promises were undecided.
+	// Undecided counts the runs with the symptom that had no verdict, since other promises had none.
 	Undecided int `json:"undecided,omitempty"`
 	// Under counts the runs in which another failure, nearer to the root cause, explains the symptom.
 	// The key is the name of that failure. Under is a pointer so that problems can be compared with
@@ -158,7 +158,6 @@ func (s *Results) Tonight() Night {
 	return n
 }
 
-// summarize summarizes the runs of the combination.
 func (g *NightGroup) summarize(runs []*Run) {
 	g.Runs = map[failure.Outcome]int{}
 	var overheads, p99 []time.Duration
@@ -195,8 +194,8 @@ func (g *NightGroup) summarize(runs []*Run) {
 	g.Beside, g.Rate, g.P99 = stats.Median(overheads), stats.Median(rate), stats.Median(p99)
 }
 
-// isOneOffUnknown reports whether a folded run showed no failure, and lacks a verdict for a reason
-// that is not among the recurring reasons.
+// isOneOffUnknown reports whether a folded run (see [Line]) showed no failure, and lacks a verdict
+// for a reason that is not in recurring.
 func (r *Run) isOneOffUnknown(recurring []recurringReason) bool {
 	lacksVerdict := !r.Outcome.HasVerdict() && r.Outcome != failure.Failed
 	if !r.IsFolded() || !lacksVerdict || r.isUndecidedWithFailure() {
