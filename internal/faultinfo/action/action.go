@@ -27,8 +27,8 @@ type Action struct {
 	Name string
 	// Signal is a name such as "HUP". For Stop it is "TERM" or "KILL".
 	Signal string
-	// Args is the command of Exec, in which the program "self" is the node's own. For Start it
-	// replaces the node's arguments unless it is empty, and ExtraArgs follow them.
+	// For Exec, Args is the command; the program name "self" stands for the node's own program. For
+	// Start, Args replaces the node's arguments unless it is empty, and ExtraArgs follow them.
 	Args, ExtraArgs []string
 	// Offline says that an earlier action has stopped the node.
 	Offline bool
@@ -59,7 +59,7 @@ type Host interface {
 // data partly changed. The store is not to blame if it cannot start on that data.
 const DataInDoubt = "data_in_doubt"
 
-// The ops of the agent for actions.
+// The operations with which a node's agent carries out actions.
 const (
 	// OpSignal takes [Action.Signal], and sends it to the node's first process.
 	OpSignal = "signal-first"

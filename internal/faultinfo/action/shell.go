@@ -30,8 +30,8 @@ func CheckShell(a Action, entrypoint, args []string) error {
 		checkPassedOn(slices.Concat(entrypoint, args), a.ExtraArgs, "extra_args"))
 }
 
-// checkPassedOn returns an error if command runs "sh -c SCRIPT", and the further arguments more
-// would never reach the store. They come from the given key of a system file.
+// checkPassedOn returns an error if command runs "sh -c SCRIPT", and arguments appended to it would
+// never reach the store. more holds those arguments, and key is their key in the system file.
 func checkPassedOn(command, more []string, key string) error {
 	i := scriptIndex(command)
 	if i < 0 || len(more) == 0 {

@@ -24,26 +24,27 @@ const (
 	Key = "/api"
 	// Read and Write are the functions of its operations.
 	Read, Write = "read", "write"
-	// UniquePool is the built-in pool whose every value is a new number.
+	// UniquePool is the built-in pool that gives a new number each time.
 	UniquePool = "unique"
 )
 
 // Description lists the requests of a store, in the order of its system file. It is immutable.
 type Description struct {
-	// Pools has the values that the file lists. A run adds the IDs that it captures.
+	// Pools has the named lists from which arguments are drawn, as the file gives them. A run also
+	// draws IDs that it has captured from responses.
 	Pools         map[string][]json.RawMessage
 	Writes, Reads []Template
 	// Settle is how long the state may change by itself after a write, as when an object expires.
 	Settle time.Duration
 }
 
-// AnsweredBy returns the nodes that answer the read with a name.
+// AnsweredBy returns the nodes that answer the named read.
 func (d *Description) AnsweredBy(name string) Responders { return d.templateOf(name).AnsweredBy }
 
-// IsLeaderOnly reports whether the read with a name is declared as [OnlyLeader].
+// IsLeaderOnly reports whether the named read is declared as [OnlyLeader].
 func (d *Description) IsLeaderOnly(name string) bool { return d.AnsweredBy(name) == OnlyLeader }
 
-// Write returns the write with a name.
+// Write returns the named write.
 func (d *Description) Write(name string) (_ Template, found bool) {
 	found = slices.ContainsFunc(d.Writes, func(t Template) bool { return t.Name == name })
 	return d.templateOf(name), found
@@ -57,7 +58,7 @@ func (d *Description) WriteNames() (names []string) {
 	return names
 }
 
-// templateOf returns the write or the read with a name, or the zero value.
+// templateOf returns the named write or read, or the zero value.
 func (d *Description) templateOf(name string) Template {
 	for _, all := range [][]Template{d.Writes, d.Reads} {
 		if i := slices.IndexFunc(all, func(t Template) bool { return t.Name == name }); i >= 0 {

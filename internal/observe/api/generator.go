@@ -13,13 +13,13 @@ import (
 )
 
 const (
-	// One in readOneIn operations is a read. Checkpoints make the reads that matter.
+	// One in readOneIn operations is a read. Few are needed: only reads at checkpoints are compared.
 	readOneIn = 5
-	// Most arguments are among a few captured IDs that have worked lately, so that requests collide.
+	// Most arguments come from the last maxWorkingIDs IDs that worked, so that requests collide.
 	maxWorkingIDs = 4
-	// rareRatio is how many times less often a write is sent that keeps being refused.
+	// A write that keeps being refused is sent only once in 1+rareRatio times that it is chosen.
 	rareRatio = 8
-	// After maxTries choices that cannot be sent, the writes that are left out may be chosen too.
+	// After maxTries choices that cannot be sent, writes that [NewGenerator] left out are used too.
 	maxTries = 200
 	// maxReadsPerTemplate bounds the reads of one kind at a checkpoint.
 	maxReadsPerTemplate = 24
@@ -30,7 +30,7 @@ type Generator struct {
 	*Description
 	// Script replaces the random writes, unless it is nil.
 	Script *Script
-	// LastRead, if it is the name of a read, leaves the reads after it out of checkpoints.
+	// LastRead may name a read. Checkpoints then skip the reads that follow it in the description.
 	LastRead   string
 	rng        *rand.Rand
 	writes     []*Template                  // each as often as its weight in this run
@@ -47,9 +47,8 @@ type Generator struct {
 }
 
 // NewGenerator returns a generator with random weights, so that some runs build up a large state,
-// and other runs keep it nearly empty. It leaves out a random part of the writes, so that
-// they do not always remove the damage that other writes have done, and so that a bug in one write
-// does not hide the others.
+// and other runs keep it nearly empty. It leaves out a random subset of the writes. Otherwise one
+// write might always undo the damage of another, and a bug in one write might hide the others.
 func NewGenerator(d *Description, rng *rand.Rand) *Generator {
 	g := &Generator{Description: d, rng: rng, captured: map[string][]json.RawMessage{},
 		working: map[string][]json.RawMessage{}, answered: map[string]bool{},
@@ -79,7 +78,8 @@ func (g *Generator) Next(now time.Duration) history.Op {
 		}
 	}
 	for try := 0; ; try++ { // a valid description has a write that needs no captured ID
-		// An empty store may accept only a write that is left out, and the others may need its ID.
+		// Until a write is accepted, choose among all writes: an empty store may accept only one that was
+		// left out, and the others may need the ID that it returns.
 		t := &g.Writes[g.rng.IntN(len(g.Writes))]
 		if g.hasWritten && len(g.writes) > 0 && try < maxTries {
 			t = g.writes[g.rng.IntN(len(g.writes))]
@@ -104,7 +104,8 @@ func (g *Generator) nextOfScript(now time.Duration) history.Op {
 		}
 	}
 	r := Request{Name: g.Reads[0].Name, Args: map[string]json.RawMessage{}}
-	for _, p := range g.Reads[0].Params { // no ID is known yet, but a refusal is service too
+	// No ID is known yet, so make one up. Even a refusal shows that the node serves.
+	for _, p := range g.Reads[0].Params {
 		r.Args[p.Name] = encode(1)
 	}
 	return r.Op(Read)
@@ -159,8 +160,8 @@ func (g *Generator) updateIDs(result Result, accepted bool) {
 	}
 }
 
-// MustBeAnswered reports whether a client has got a response to a read, and no missing object can
-// explain an error now, since the read has no arguments.
+// MustBeAnswered reports whether the read r has succeeded before and has no arguments. A missing
+// object then cannot explain an error.
 func (g *Generator) MustBeAnswered(r Request) bool { return len(r.Args) == 0 && g.answered[r.Name] }
 
 // setWorking records whether the latest request with an ID was accepted.
@@ -203,6 +204,8 @@ func (g *Generator) draw(pool string) json.RawMessage {
 	}
 	listed, ids := g.Pools[pool], g.captured[pool]
 	var from []json.RawMessage
+	// Of ten draws, two take a listed value, one a future ID, one any captured ID, and one a recent
+	// ID. The rest take an ID that has worked lately.
 	switch choice := g.rng.IntN(10); {
 	case len(ids) == 0, choice < 2 && len(listed) > 0:
 		from = listed

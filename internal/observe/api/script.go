@@ -19,8 +19,7 @@ func IsScripted(op *history.Op) bool { return op.F == Send && op.Key == Key }
 // Follower is the value of [Step.To] for a write that goes to a follower.
 const Follower = "follower"
 
-// ManyWrites is the value of [Step.Times] from which a step serves to make the nodes take a
-// snapshot.
+// ManyWrites is the lowest [Step.Times] of a step whose purpose is to make nodes take a snapshot.
 const ManyWrites = 20
 
 // Step is what the client does at one point of a plan: it sends a write, or makes a checkpoint.
@@ -40,8 +39,8 @@ type Step struct {
 	Times int `json:"times,omitempty"`
 }
 
-// Reference returns the name in an argument such as "$job1", which stands for the ID that an
-// earlier step has named, or else "". A string that begins with a dollar sign doubles it.
+// Reference returns "job1" for the argument "$job1", which stands for an ID that an earlier step
+// has named in [Step.As]. For other arguments it returns "". A literal "$x" is written as "$$x".
 func Reference(arg json.RawMessage) string {
 	name, found := strings.CutPrefix(Text(arg), "$")
 	if !found || strings.HasPrefix(name, "$") {
@@ -79,8 +78,8 @@ const (
 	// warmUpReads come before the first step, so that the run knows how the nodes usually serve.
 	// While no leader is known, the reads go on up to maxWarmUpReads.
 	warmUpReads, maxWarmUpReads = 12, 200
-	// afterWrites is the least time between a write and an injection or a heal, and between a step
-	// with [ManyWrites] and the next write. It lets the nodes take a snapshot that is due.
+	// afterWrites lets the nodes take a snapshot that is due. An injection or a heal waits this long
+	// after any write, and a write waits this long after a step with [ManyWrites].
 	afterWrites = 250 * time.Millisecond
 	// retryPause is the time between two attempts of a write; see [Script.FaultEnded].
 	retryPause = 100 * time.Millisecond
@@ -101,7 +100,7 @@ type Script struct {
 	outcome    ScriptOutcome
 }
 
-// ScriptObservation is the function of the observation with a [ScriptOutcome].
+// ScriptObservation is the [history.Op.F] of the entry that records a [ScriptOutcome].
 const ScriptObservation = "script"
 
 // ScriptOutcome says what became of the steps of a script.
@@ -226,7 +225,7 @@ func (s *Script) resolve(step Step) (r Request, ok bool) {
 	return r, true
 }
 
-// update learns from a completed operation, whose kind of request captures into pools.
+// update learns from a completed operation. pools is the [Template.Captures] of its request.
 func (s *Script) update(done history.Op, result Result, pools []string) {
 	if done.F != Send || s.IsDone() {
 		s.reads++

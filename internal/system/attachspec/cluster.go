@@ -77,8 +77,8 @@ func (c *Cluster) WithBalancer() []Node {
 	return append(slices.Clip(c.Nodes), c.Balancer)
 }
 
-// StepTime returns how long the commands may take that inject or heal one fault; 0 if c is nil. A
-// rolling restart takes longest: each node in turn is stopped, shuts down, and is started.
+// StepTime returns the longest time that injecting or healing one fault may take; 0 if c is nil. A
+// rolling restart takes three timeouts for each node: to stop it, await its shutdown, and start it.
 func (c *Cluster) StepTime() time.Duration {
 	if c == nil {
 		return 0

@@ -37,7 +37,7 @@ func (gs Groups[ID]) Names() []string {
 	return names
 }
 
-// Named returns the group with a name, or the zero Group.
+// Named returns the named group, or the zero Group.
 func (gs Groups[ID]) Named(name string) Group[ID] {
 	for _, g := range gs {
 		if g.Name == name {
@@ -92,8 +92,8 @@ func KeyNumber(key string) int {
 	return n
 }
 
-// IsSet reports whether the key of an operation names a set, such as "s4". The store has a key for
-// each element, such as "s4/17".
+// IsSet reports whether the key of an operation names a set, such as "s4", or "p4" for a paged set.
+// The store has a key for each element, such as "s4/17".
 func IsSet(key string) bool { return setKey.MatchString(key) }
 
 var setKey = regexp.MustCompile(`^[sp]\d+$`)

@@ -25,10 +25,11 @@ func WhyExited(lines []string, code int) (why *Record, index int) {
 			all = append(all, r)
 		}
 	}
-	// A process that chose to exit usually says why in its last line, unless that line is no message.
+	// A process that chose to exit usually says why in its last line. If that line is part of a stack
+	// trace or a banner, needsError makes the last logged error the reason.
 	bySignal := code < 0 || code > 128
 	needsError := !bySignal && len(lines) > 0 && noMessage.MatchString(lines[len(lines)-1])
-	later := 0 // the lines after a record, without stack traces and the reports of signals
+	later := 0 // counts the lines after r, except stack traces and the reports of signals
 	for _, r := range slices.Backward(all) {
 		later += r.foreign
 		if later >= maxForeign {

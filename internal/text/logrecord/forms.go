@@ -25,7 +25,7 @@ const (
 	Signal
 )
 
-// form describes one form of records. The text of a match is that of its groups.
+// form describes one format of records. Its expressions yield the text of their submatches.
 type form struct {
 	kind Kind
 	// first matches the first line, and gives the message. keyword is a part of every match, and is
@@ -41,13 +41,14 @@ type form struct {
 	// orderly matches the details that report no failure.
 	orderly *regexp.Regexp
 	// frame matches a call in the stack trace, and library the calls that are not the program's own.
-	// Calls count only after a match of framesAfter, if that is set, and before a match of framesEnd.
+	// If framesAfter or framesEnd is set, only the calls between their matches count.
 	frame, library, framesAfter, framesEnd *regexp.Regexp
 	// topFrameLast says that the stack trace ends with its top frame, and precedes the detail.
 	topFrameLast bool
 	// chained matches a line after which another trace and detail replace the earlier ones.
 	chained *regexp.Regexp
-	// A record whose form isRepeated may be followed by one whose form isRepeat, for the same event.
+	// Some runtimes report one event twice. isRepeated marks the form of the first report, and
+	// isRepeat that of the second, which then gets no message.
 	isRepeated, isRepeat bool
 }
 
@@ -149,7 +150,7 @@ func elixir(keyword, first string) *form {
 }
 
 // erlang completes the form of a crash report of Erlang. The reason for a crash may contain any
-// data, so its detail is only the tag, and the name of an error in it.
+// data, so its detail is only the leading tag, and NAME if {error,NAME} follows that tag.
 func erlang(f form) *form {
 	f.kind = ErlangProcess
 	f.detail = re(`(?:(?:for termination ==?|\. Reason:|exit value:)\s+(?:\*\* +)?` +

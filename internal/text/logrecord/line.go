@@ -76,7 +76,7 @@ func Parse(line string) Line {
 			r.Level = levelOf(f.Value)
 		case r.Message == "" && hasName("msg", "message", "@message", "ev"):
 			r.Message = f.Value
-		case strings.HasPrefix(line, raftevent.TracePrefix) && hasName("t"): // since the process began
+		case strings.HasPrefix(line, raftevent.TracePrefix) && hasName("t"): // time since the start
 			ns, _ := strconv.ParseFloat(f.Value, 64)
 			r.Timestamp = fmt.Sprintf("start+%.3f", ns/1e9)
 		default:

@@ -31,7 +31,8 @@ type Record struct {
 	// previous is the latest line. frameLine is the latest call, if the top frame comes last.
 	previous, frameLine                     string
 	needsDetail, needsFrame, isBeforeFrames bool
-	// foreign counts the lines that are not indented, since the first line or the latest call.
+	// foreign counts the unindented lines since the first line or the latest call. They probably
+	// belong to something else, such as another thread.
 	foreign int
 }
 
@@ -43,7 +44,7 @@ func (r *Record) InFrame() string {
 	return fmt.Sprintf(", in %.200s", r.Frame)
 }
 
-// maxForeign is the number of other lines, as of other threads, after which a record has ended.
+// maxForeign is the number of foreign lines after which a record has ended.
 const maxForeign = 10
 
 // Reader reads the consecutive lines of one log. The zero value reads only the reports of runtimes,
@@ -54,7 +55,7 @@ type Reader struct {
 
 	current    *Record
 	lines      int
-	unrepeated int // records that may yet be repeated
+	unrepeated int // first reports whose second report may still come; see form.isRepeated
 }
 
 // Next takes the next line. It returns the record that the line begins or adds to, or else nil. A
@@ -113,7 +114,7 @@ func (r *Reader) begin(line string) *Record {
 	return nil
 }
 
-// includes reports whether a line that could begin the record next is a following line of r.
+// includes reports whether the first line of next continues r, instead of beginning a new record.
 func (r *Record) includes(next *Record) bool {
 	text := r.withoutPrefix(next.Lines[0])
 	isPlain := next.Level == "" && next.Kind == Logged

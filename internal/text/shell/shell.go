@@ -9,7 +9,7 @@ import (
 )
 
 // Quote returns s as one word for a shell, on one line and without control characters.
-// It separates two number signs, which CI logs would take for a command, or have to escape.
+// It quotes the two halves of "##" separately, since CI systems take "##" in a log for a command.
 func Quote(s string) string {
 	if before, after, found := strings.Cut(s, "##"); found {
 		return Quote(before+"#") + Quote("#"+after)
@@ -19,7 +19,7 @@ func Quote(s string) string {
 	}
 	unprintable := func(r rune) bool { return !unicode.IsPrint(r) || r == utf8.RuneError }
 	switch {
-	case s != "" && s[0] != '=' && strings.IndexFunc(s, special) < 0:
+	case s != "" && s[0] != '=' && strings.IndexFunc(s, special) < 0: // zsh expands a leading =
 		return s
 	case strings.IndexFunc(s, unprintable) < 0:
 		return "'" + strings.ReplaceAll(s, "'", `'\''`) + "'"

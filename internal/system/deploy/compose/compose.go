@@ -113,7 +113,6 @@ func (r *reader) addError(service string, err error) {
 	}
 }
 
-// addKind adds the nodes of a kind.
 func (r *reader) addKind(k Kind) {
 	var all []replica
 	for _, name := range k.Services {
@@ -135,6 +134,7 @@ func (r *reader) addKind(k Kind) {
 		if len(k.Data) > 0 {
 			given = k.Data[i%len(k.Data)]
 		}
+		// Only the nodes of the first kind must have a data directory.
 		data, err := dataOf(c.ServiceConfig, given, len(r.Counts) == 1)
 		r.addError(c.Name, err)
 		if data == "" && err == nil {
@@ -205,7 +205,7 @@ func shareBuilds(p *types.Project) {
 		if s := p.Services[name]; s.Build != nil {
 			images := []string{s.Image}
 			if s.Image == "" {
-				images = []string{p.Name + "-" + name, p.Name + "_" + name}
+				images = []string{p.Name + "-" + name, p.Name + "_" + name} // Compose's default names
 			}
 			for _, image := range append(images, s.Build.Tags...) {
 				builds[normal(image)] = s.Build

@@ -46,7 +46,7 @@ func OutlineOfDockerfile(text, target string) Outline {
 				base = words[0]
 			}
 			o = stages[base].clone()
-			name = "-"
+			name = "-"           // a stage without a name
 			if len(words) == 3 { // IMAGE AS NAME
 				name = words[2]
 			}

@@ -12,9 +12,10 @@ import (
 
 // limitGuard applies the limits of package yamldoc to each file that the library is about to read,
 // including those of "include" and "extends". The library offers every such path to its resource
-// loaders. This loader accepts only files above a limit, and then fails to load them.
+// loaders. This loader claims only the files that exceed a limit, and returns an error when asked
+// to load them.
 type limitGuard struct {
-	// dirs has the directories that a relative path may start from, since a loader is not told.
+	// dirs has the directories that a relative path may start from; the library does not say which.
 	dirs []string
 	err  error // about the file that was accepted
 }

@@ -97,13 +97,13 @@ func Survey(ctx context.Context, q Request) (all []Outline, err error) {
 	return all, nil
 }
 
-// shownIn returns the variables to which text assigns their values, directly or as the default of
-// an interpolation. Any other value may come from an env file or from the environment.
+// shownIn returns the variables of env whose values are written in text, directly or as the default
+// of an interpolation. Any other value may come from an env file or from the environment.
 func shownIn(text string, env map[string]string) (names []string) {
 	for name, value := range env {
 		assignment := `\b` + regexp.QuoteMeta(name) + `["']?(: +|=)["']?(\$\{\w+:?-)?` +
 			regexp.QuoteMeta(strings.ReplaceAll(value, "$", "$$")) + `["']?[\s,}\]]`
-		if found, _ := regexp.MatchString(assignment, text); found { // a binary value is not shown
+		if found, _ := regexp.MatchString(assignment, text); found { // invalid UTF-8 never matches
 			names = append(names, name)
 		}
 	}
@@ -119,7 +119,8 @@ func copiedIn(text string, env, host map[string]string) map[string]string {
 	sources := map[string]string{}
 	for _, m := range copyOfVariable.FindAllStringSubmatch(text, -1) {
 		name, source := m[1], m[2]+m[3]
-		if value, set := env[name]; set && value == host[source] { // else it is of another service
+		// text has all services, so an assignment with another value belongs to another service.
+		if value, set := env[name]; set && value == host[source] {
 			sources[name] = source
 		}
 	}
