@@ -5,10 +5,10 @@
 // This package is for users who check histories of their own. [NewChecker] returns a checker for
 // one of the [Models] or for a custom [Model]. [DecideModel] accepts a model written for porcupine.
 //
-// An indeterminate operation may take effect at any later time, or never. Failed reads, and
-// operations that certainly did not happen, constrain nothing. The absence of a key is treated like
-// any other value. A compare-and-set that reports a mismatch counts as a completed operation, since
-// its response says something about the state.
+// An operation whose outcome is unknown is indeterminate: it may take effect at any later time, or
+// never. Failed reads, and operations that certainly did not happen, constrain nothing. The absence
+// of a key is treated like any other value. A compare-and-set that reports a mismatch counts as a
+// completed operation, since its response says something about the state.
 //
 // # What a proof is
 //
@@ -20,13 +20,13 @@
 //  2. Until the step returned, the operations of the core have an order. So the contradiction is
 //     in the step, and not in an operation that was left out.
 //
-// On a register this means that an operation that found a value, or compared with one, comes with
-// the operation that wrote it, and so on. If each value is written once, there is only one such
-// write. Otherwise the core has the last write of the value that had begun, or all writes of the
-// value if the last cannot be the source. The operation that replaced the value is in the core as
-// well, since there is no contradiction without it. A value that was never written stands alone, or
-// with a write of it that was reported as failed. If indeterminate writes could have supplied the
-// value, the core also has the earlier operations that needed these writes.
+// On a register, if an operation of the core found a value or compared with one, the core also has
+// the write of that value, and so on. If the value was written several times, the core has the last
+// of these writes that had begun, or all of them if the last cannot be the source. The operation
+// that replaced the value is in the core as well, since there is no contradiction without it. An
+// operation that found a value that was never written is shown alone, or with a write of that value
+// that was reported as failed. If indeterminate writes could have supplied the value, the core also
+// has the earlier operations that needed these writes.
 //
 // Other objects are similar: an element comes with the operation that added it, a release of a lock
 // with the acquire, and a value in a transaction with the transaction that wrote it.
@@ -260,7 +260,7 @@ type details struct {
 // undecidedKey describes a subject whose check did not finish.
 type undecidedKey struct {
 	Key string `json:"key"`
-	// Operations is the number of operations on the key, Upto the time until which they are legal.
+	// Operations counts the operations on the key. Those that had returned by the time Upto are legal.
 	Operations int    `json:"operations"`
 	Upto       int64  `json:"verified_upto_ns"`
 	Engine     string `json:"engine"`
@@ -340,9 +340,9 @@ func conclude(
 	return res
 }
 
-// addOtherFailures adds a finding for each failure that only the further subjects show, so that a
-// bug that affects many keys does not hide a bug that affects one. It returns the number of
-// subjects whose violation it could not classify.
+// addOtherFailures explains further, the subjects with violations beyond [limit.IllegalKeys]. It
+// adds only findings of a kind that res lacks, so that a bug that affects many keys does not hide a
+// bug that affects one. It returns the number of subjects whose violation it could not classify.
 func addOtherFailures(ctx context.Context, res *check.Result, further []subject) int {
 	unclassified := len(further)
 	further = further[:min(len(further), limit.FurtherKeys.Value())]

@@ -19,8 +19,8 @@ type classification struct {
 	contradictedBy int32
 	// failedWrite is the index of the write that was reported as failed, among the failed writes.
 	failedWrite int32
-	// witness is the operation that shows whether one reader was behind or the write was lost, or that
-	// found the value of the failed write.
+	// witness is an operation that confirms the class. After a stale result, it shows whether the
+	// write was lost or one reader was behind. With failedWrite, it found that write's value.
 	witness int32
 	// formerly lists the classes that earlier versions gave to this violation. Lists of known issues
 	// may still use these names.
@@ -39,11 +39,11 @@ func formerNames(kind class.Class) []string {
 		return class.Names(class.TwoLineages)
 	case class.NonMonotonicRead:
 		return class.Names(class.TimeTravel)
-	case class.StaleRead: // a different core may have led to another class
+	case class.StaleRead: // the former class depended on which core was found
 		return class.Names(class.LostWrite, class.TimeTravel)
 	case class.LostWrite:
 		return class.Names(class.TimeTravel)
-	case class.LostUpdate: // it depended on the other operations in the finding
+	case class.LostUpdate: // the former class depended on the other operations in the finding
 		return class.Names(class.NotLinearizable, class.LostWrite, class.TimeTravel)
 	}
 	return nil
@@ -106,9 +106,10 @@ func determineClass(
 	return c
 }
 
-// rewrittenAt returns the call of the last write of the step's value that was acknowledged before
-// the step was called. An operation that had returned by then is not to blame for the step. A core
-// may still need it, to show that an indeterminate write had already taken effect.
+// rewrittenAt considers the writes of the step's value that were acknowledged before the step was
+// called. It returns when the last of them was called, or math.MinInt64. An operation that had
+// returned by then is not to blame for the step. A core may still need such an operation, to show
+// that an indeterminate write had already taken effect.
 func rewrittenAt(all []register.Op, step *register.Op) int64 {
 	last := int64(math.MinInt64)
 	for i := range all {
@@ -132,9 +133,9 @@ func (p *provenCore) since(all []register.Op, t int64) *provenCore {
 		pivots: slices.DeleteFunc(slices.Clone(p.pivots), isEarlier)}
 }
 
-// abortedWrite returns the index of a write that was reported as failed and wrote what the step
-// found. Either no other operation had begun to write that value, or the proof no longer holds if
-// the failed write took effect while it was under way. It returns -1 if there is no such write.
+// abortedWrite returns the index in failed of a write that explains the value that the step found,
+// or -1. A failed write of that value explains it in two cases: no other operation had begun to
+// write the value, or the core stops being a proof once the failed write may have taken effect.
 func abortedWrite(all, failed []register.Op, p *provenCore) int32 {
 	step := &all[p.step]
 	chosen := int32(-1) // the last failed write called before the step returned
@@ -166,8 +167,9 @@ func abortedWrite(all, failed []register.Op, p *provenCore) int32 {
 }
 
 // appliedFailure looks for a failed write that took effect, and so explains the mismatch that step
-// reported. Usually that is step itself, sent twice. It returns the index of the failed write, and
-// an operation that found its value when no other write can have supplied it; or -1 twice.
+// reported. Usually that is step itself, sent twice. write is an index in failed. witness is an
+// operation that found the value of that write, although no other write can have supplied it. Both
+// are -1 if there is no such write.
 func appliedFailure(all, failed []register.Op, step *register.Op) (write, witness int32) {
 	write, witness = -1, -1
 	for i, f := range failed {
@@ -195,7 +197,7 @@ func appliedFailure(all, failed []register.Op, step *register.Op) (write, witnes
 }
 
 // hasWriter reports whether a write of the value that operation i found had begun before i
-// returned.
+// returned. An absent key needs no write, so the result is then true.
 func hasWriter(all []register.Op, i int32) bool {
 	step := &all[i]
 	return step.A == register.Absent || slices.ContainsFunc(all, func(o register.Op) bool {
@@ -234,8 +236,8 @@ func disagreeingRead(all []register.Op, p *provenCore) int32 {
 	return -1
 }
 
-// supersededBy returns the first operation of the core that had replaced the step's value before
-// the step was called, or else an operation that had already found another value.
+// supersededBy returns the first pivot that had replaced the step's value before the step was
+// called. Failing that, it returns a pivot that had already read another value, or -1.
 func supersededBy(all []register.Op, p *provenCore) int32 {
 	step := &all[p.step]
 	presentSince := int64(math.MaxInt64) // by then the step's value had certainly been written
@@ -281,10 +283,11 @@ func firstReplacing(all []register.Op, step *register.Op, among []int32, since i
 	return chosen
 }
 
-// classOfStale returns the class of staleOp, a read or cas that found an old value although the
-// value newer had been there before staleOp was called. The class depends on what happened to
-// newer; witness is the operation that shows what happened, or -1.
+// classOfStale returns the class of staleOp, a read or cas that found an old value. The key had
+// held the value newer before staleOp was called. The class depends on what happened to newer;
+// witness is the operation that shows what happened, or -1.
 //
+//   - If newer had been read, but its write not yet acknowledged, the reads were not monotonic.
 //   - If newer was seen after staleOp was called, only staleOp was behind.
 //   - If staleOp is a cas, it has overwritten newer as if that had never existed.
 //   - If the old value was still found after the cluster had time to converge, newer is lost.
@@ -324,8 +327,8 @@ func classOfStale(
 	return class.StaleRead, -1
 }
 
-// acknowledgedAt returns when the last write of newer was acknowledged before staleOp was called,
-// or [register.Never].
+// acknowledgedAt returns the last time at which a write of newer was acknowledged. It considers
+// only times before the call of staleOp, and returns [register.Never] if there is none.
 func acknowledgedAt(all []register.Op, staleOp *register.Op, newer register.Value) int64 {
 	last := register.Never
 	for i := range all {
@@ -385,7 +388,7 @@ func newerStaysVisible(all []register.Op, staleOp *register.Op) int32 {
 	})
 }
 
-// proves reports whether core is a proof about ops.
+// proves reports whether core proves that ops is not linearizable.
 func proves(ops []register.Op, core []int32) bool {
 	return proof.NewVerifier(ops, decisionSteps()).Proves(core)
 }

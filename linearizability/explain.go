@@ -32,9 +32,9 @@ type explanation struct {
 // finding describes a violation for a reader who did not see the run: the summary, the evidence and
 // the faults. The finding has the time of p.step, the operation that cannot be linearized, and
 // lists every operation of the counterexample, p.core. Reports already show these operations. So
-// the text describes the most important ones (highlights) in only two cases: the summary does not
-// explain them, or the core has further operations among which they are hard to find. call maps an
-// index in this object's history to an index in s.calls.
+// the text describes the most important ones, highlights, only if the violation has no specific
+// class or the core has more operations. call maps an index in this object's history to an index in
+// s.calls.
 func (s *explainer) finding(
 	ex explanation, p *provenCore, highlights []int32, call func(i int32) int,
 ) check.Finding {
@@ -142,7 +142,7 @@ func (s *explainer) faultsDuring(c *history.Call, changedAt time.Duration) []str
 	return text
 }
 
-// unknownOutcome follows the name of an indeterminate operation.
+// unknownOutcome ends the description of an indeterminate operation.
 const unknownOutcome = " may or may not have taken effect"
 
 // timesClause ends a sentence about c with its times.

@@ -117,7 +117,7 @@ func (e registerExplainer) explainSuperseded(x, earlier *register.Op) (clause, e
 // mismatch is the result of a compare-and-set that does not find the value that it expects.
 const mismatch = "a mismatch"
 
-// expectedOf returns the result that x should have had, given the correct result of a read.
+// expectedOf returns the result that x should have had: a mismatch for a cas, and otherwise read.
 func expectedOf(x *register.Op, read string) string {
 	if x.Kind == register.CAS {
 		return mismatch

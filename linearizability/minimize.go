@@ -14,13 +14,13 @@ import (
 func minimizeSteps() int64 { return int64(limit.MinimizeSteps.Value()) }
 func decisionSteps() int64 { return int64(limit.DecisionSteps.Value()) }
 
-// Minimize returns a small set of operations that shows that ops is illegal. core are indexes into
-// ops to start with, as an engine returned them, or nil.
+// Minimize returns a small set of operations that shows that ops is illegal. core holds indexes
+// into ops to start with, such as [register.Decision.Core]; it may be nil.
 //
-// It only weakens the history: it drops observers, makes mutators indeterminate, and drops
-// indeterminate mutators whose values are never observed. A legal history stays legal under each of
-// these steps, so if the result is illegal, so is ops. The result is never legal; if the work takes
-// too many steps, the result is larger than necessary.
+// It only weakens the history: it drops operations that only observe, makes changes indeterminate,
+// and drops indeterminate changes whose values are never observed. A legal history stays legal
+// under each of these steps, so if the result is illegal, so is ops. The result is never legal; if
+// the work takes too many steps, the result is larger than necessary.
 func Minimize(ctx context.Context, ops []register.Op, core []int32) []register.Op {
 	s := newInvalidRegister(ops)
 	m := newMinimizer(ctx, s)
@@ -37,23 +37,20 @@ func Minimize(ctx context.Context, ops []register.Op, core []int32) []register.O
 type invalidHistory interface {
 	size() int
 	at(i int32) timing
-	// decide decides the operations of base: the operations in known as they were recorded, the other
-	// operations as if they might not have happened. Both lists are sorted. kept are the operations of
-	// base that matter.
+	// decide checks whether base is linearizable. It takes the operations in known as recorded, and
+	// the others as indeterminate. Both lists are sorted. kept is the part of base that matters.
 	decide(ctx context.Context, base, known []int32, budget register.Budget) (
 		d register.Decision, kept []int32)
-	// quickProof returns operations that prove that there is no order once the operations that
-	// returned at end are known, or nil if finding them takes a search.
+	// quickProof returns pivots, or nil if finding them takes a search. end is the first time at which
+	// the history has no valid order.
 	quickProof(end int64) []int32
-	// indeterminateSources returns the indeterminate operations that may have written what the
-	// operations that returned at end found. Such an operation takes effect at most once, which a
-	// proof can use only if the operation is a pivot.
+	// indeterminateSources returns the indeterminate writes of the values found by the operations that
+	// returned at end. Such a write takes effect at most once, but a proof can rely on that only if
+	// the write is a pivot.
 	indeterminateSources(end int64) []int32
-	// proves reports whether some operations, with those that they depend on, certainly prove that the
-	// history is impossible.
+	// proves reports whether the pivots and their dependencies prove that the history is impossible.
 	proves(pivots []int32) bool
-	// core adds the operations that the pivots depend on. base are other operations that matter, if
-	// they are known.
+	// core returns the pivots and the operations that they depend on. base is nil or [minimizer.base].
 	core(pivots, base []int32) []int32
 	// extend adds operations to a core until ordered reports true, as far as the limits of a core
 	// allow.
@@ -107,7 +104,7 @@ func (m *minimizer) returned() []int32 {
 }
 
 // illegal reports whether the history is certainly impossible if only the operations in known are
-// known. After it has returned true, it must only be called with subsets of known.
+// known. A true result shrinks m.base, so later calls must pass subsets of known.
 func (m *minimizer) illegal(known []int32) bool {
 	if m.stepsLeft <= 0 || m.ctx.Err() != nil || len(known) == 0 {
 		return false
@@ -138,7 +135,7 @@ func (m *minimizer) shortestPrefix(known []int32) []int32 {
 }
 
 // minimalSubset returns a minimal set of known operations with which the history stays impossible.
-// It drops operations from the beginning first, then in ever smaller chunks.
+// It first drops the earliest operations, then ever smaller chunks of the rest.
 func (m *minimizer) minimalSubset(known []int32) []int32 {
 	byCall := slices.Clone(known)
 	slices.SortStableFunc(byCall, func(a, b int32) int {

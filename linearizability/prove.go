@@ -75,8 +75,8 @@ func provingSuffix(known []int32, proves func([]int32) bool) []int32 {
 	}
 }
 
-// coreOf returns the core for pivots that contradict each other. base are other operations that
-// matter, if they are known; end is the first time at which no order exists.
+// coreOf returns the core for pivots that contradict each other. base is nil or [minimizer.base];
+// end is the first time at which no order exists.
 func coreOf(ctx context.Context, s invalidHistory, pivots, base []int32, end int64) provenCore {
 	slices.Sort(pivots)
 	overwritten := lastOverwrite(s, end)
@@ -101,8 +101,8 @@ func coreOf(ctx context.Context, s invalidHistory, pivots, base []int32, end int
 	return p
 }
 
-// lastOverwrite returns the call of the last plain write that had returned before the operations
-// that returned at end were called.
+// lastOverwrite returns when the last plain write (not a cas) was called, or math.MinInt64. A write
+// counts only if it had returned before the call of every operation that returned at end.
 func lastOverwrite(s invalidHistory, end int64) int64 {
 	began, last := end, int64(math.MinInt64)
 	for i := range int32(s.size()) {
@@ -118,8 +118,7 @@ func lastOverwrite(s invalidHistory, end int64) int64 {
 	return last
 }
 
-// hasOrderBeforeStep reports whether the operations of core are linearizable up to the return of
-// the step.
+// hasOrderBeforeStep reports whether core is linearizable until just before the step returned.
 func (p *provenCore) hasOrderBeforeStep(s invalidHistory, core []int32) bool {
 	var known, maybe []int32
 	for _, i := range core {

@@ -98,8 +98,8 @@ func (s *invalidObject) proves(pivots []int32) bool {
 	return s.frontier != nil && s.frontier.proves(pivots)
 }
 
-// core adds to the pivots the operations without a response whose elements were observed, and the
-// operations that the pivots depend on.
+// core returns the pivots, the operations that they depend on, and the operations of base that add
+// an element. base has already lost the indeterminate operations whose elements nobody observed.
 func (s *invalidObject) core(pivots, base []int32) []int32 {
 	core := slices.Clone(pivots)
 	for _, i := range base {
@@ -116,8 +116,8 @@ func (s *invalidObject) addsElement(o *objectOp) bool {
 	return s.model.addsElements && o.Arg != "null"
 }
 
-// extend adds operations before the step, the latest first, and then drops those that are not
-// needed.
+// extend adds changes that began before the step returned, the latest first, until ordered reports
+// true. Then it drops those that are not needed. If there are too many, it returns core unchanged.
 func (s *invalidObject) extend(
 	core, _ []int32, step int32, ordered func([]int32) bool,
 ) []int32 {
@@ -142,8 +142,8 @@ func (s *invalidObject) extend(
 	return core
 }
 
-// sources returns the operations that added the elements which some operations took. Without them
-// a proof would show an element from nowhere.
+// sources returns the operations that added the elements which takers returned. Without them a
+// proof would show an element from nowhere.
 func (s *invalidObject) sources(takers []int32) (all []int32) {
 	for i := range s.ops {
 		o := &s.ops[i]
@@ -179,7 +179,8 @@ func (s *invalidObject) highlights(p *provenCore) []int32 {
 	return p.core
 }
 
-// objectFrontier checks whether some operations prove that the whole history is impossible.
+// objectFrontier checks whether some operations prove that the whole history is impossible. It
+// tracks the frontier: all states that the object can have at one time; see [proof.Object.Proves].
 type objectFrontier struct {
 	object proof.Object
 	ops    []object.Op
@@ -229,10 +230,11 @@ func (f *objectFrontier) proves(core []int32) bool {
 	return f.object.Proves(core, others, f.reachable(pastClasses), &f.steps)
 }
 
-// reachable returns the states that operations of the given classes can lead to. If there are too
-// many states, it gives up by setting the budget to zero, so that no proof is accepted. It also
-// gives up if reaching a state takes many more operations than there are classes: appends lead to
-// ever longer lists, and the time to compute them grows with the square of their number.
+// reachable returns the states that operations of the given classes ([object.Op.Class]) can lead to
+// from the initial state, 0. If there are too many states, it gives up by setting the budget to
+// zero, so that no proof is accepted. It also gives up if reaching a state takes many more
+// operations than there are classes: appends lead to ever longer lists, and the time to compute
+// them grows with the square of their number.
 func (f *objectFrontier) reachable(classes map[int32]bool) []uint32 {
 	deepest := len(classes) + 64
 	depth := map[object.State]int{0: 0} // how many operations lead to each state

@@ -41,9 +41,9 @@ func (s *invalidRegister) at(i int32) timing {
 	return x
 }
 
-// weakened returns the operations of base, with those that are not in known made indeterminate or
-// dropped. If there is a Miss, operations whose values are never observed must stay, see
-// [register.Normalize].
+// weakened returns the operations of base that matter, and their indexes in s.ops. Operations that
+// are not in known become indeterminate or are dropped. If there is a [register.Miss], writes whose
+// values are never observed must stay; see [register.Normalize].
 func (s *invalidRegister) weakened(base, known []int32) (ops []register.Op, kept []int32) {
 	end := int64(math.MinInt64)
 	for _, i := range known {
@@ -86,7 +86,7 @@ func (s *invalidRegister) decide(
 ) (register.Decision, []int32) {
 	ops, kept := s.weakened(base, known)
 	d := zone.Decide(ops)
-	d.Steps = 0
+	d.Steps = 0 // the minimizer already charges one step for each operation
 	if d.Answer == register.Undecided {
 		d = search.Decide(ctx, ops, budget)
 	}
@@ -121,9 +121,8 @@ func (s *invalidRegister) impossible(known, maybe []int32) bool {
 	return illegal && decided
 }
 
-// quickProof first tries the operations that returned at end, each alone and together with the
-// write that replaced the value that it read; most often that is a proof. Then it tries the
-// operations that the zone engine names.
+// quickProof tries each operation that returned at end: first alone, then with the operation that
+// replaced its value. Most often that is a proof. Otherwise it tries the result of byZones.
 func (s *invalidRegister) quickProof(end int64) []int32 {
 	var last []int32
 	for i := range s.ops {
@@ -164,9 +163,9 @@ func (s *invalidRegister) indeterminateSources(end int64) (sources []int32) {
 	return sources
 }
 
-// overwriterOf returns the first operation that shows that the value which operation i read was
-// gone before i was called. It considers only operations that began after all writes of that value
-// had ended, and returns -1 if there is none.
+// overwriterOf returns the first evidence that the value that operation i found was gone before i
+// was called. It considers only operations that began after all writes of that value had ended, and
+// returns -1 if there is none.
 func (s *invalidRegister) overwriterOf(i int32) int32 {
 	x := &s.ops[i]
 	writtenUntil := int64(math.MinInt64) // after that, no operation writes what x found
@@ -186,7 +185,8 @@ func (s *invalidRegister) overwriterOf(i int32) int32 {
 	return firstReplacing(s.ops, x, later, math.MinInt64)
 }
 
-// byZones returns the operations that the zone engine names, and those in last.
+// byZones returns the operations in last, plus the counterexample that [zone.Decide] finds in the
+// history until end. It returns nil if there is no counterexample.
 func (s *invalidRegister) byZones(end int64, last []int32) []int32 {
 	var known, base []int32
 	for i := range s.ops {

@@ -15,9 +15,10 @@ import (
 )
 
 // Write writes the operations of clients and of the nemesis as EDN, one per line, for Jepsen's
-// tools. If an operation has a key, its value is [key value]. A refused compare-and-set becomes a
-// failure, as in Jepsen, which loses the fact that it found another value. Operations on logs
-// become the sends and polls of Jepsen's Kafka workload, which do not say where a read began.
+// tools. If an operation has a key, its value is [key value]. As in Jepsen, a refused
+// compare-and-set becomes a failure, so the output does not say that it found another value.
+// Operations on logs become the sends and polls of Jepsen's Kafka workload, which do not say where
+// a read began.
 func Write(w io.Writer, h *history.History) error { return write(w, h, appendOp) }
 
 // WriteText writes a text log in Jepsen's format of 2014, which has neither times nor nodes. It is
@@ -71,7 +72,7 @@ func write(
 	return out.Flush()
 }
 
-// kafkaStep returns the function and the value of an operation on a log, given its argument.
+// kafkaStep converts an operation on a log to a send or a poll of Jepsen's Kafka workload.
 func kafkaStep(op *history.Op, argument json.RawMessage) (f string, value json.RawMessage) {
 	var step []any
 	switch {

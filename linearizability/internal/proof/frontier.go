@@ -19,8 +19,8 @@ type Object struct {
 	Observes func(i int32) bool
 	// Step appends to next the states in which an operation can leave the object.
 	Step func(next []uint32, state uint32, i int32) []uint32
-	// Other is like Step for operations that are not in the core. It may return more states than the
-	// operation can really produce.
+	// Other is like Step for operations outside the core, the set that [Object.Proves] checks. It may
+	// return more states than the operation can really produce.
 	Other func(next []uint32, state uint32, i int32) []uint32
 	// Twins reports whether two operations are indeterminate and have the same effect. It may be nil.
 	Twins func(i, j int32) bool
@@ -112,8 +112,8 @@ func (x *Object) span(core []int32) (first, last int64) {
 	return first, last
 }
 
-// state is the value of the object after some of the core's open operations have taken effect;
-// placed has a bit for the slot of each of them.
+// state is one possible situation at a point in time. value is the state of the object. placed has
+// a bit for each slot of [frontier.open] whose operation has already taken effect.
 type state struct {
 	placed uint64
 	value  uint32
@@ -125,11 +125,11 @@ type frontier struct {
 	steps  *int64
 	states []state
 	known  map[state]bool
-	// open holds the core's operations under way by slot; used marks the slots that are taken.
+	// Each operation of the core takes a slot in open until it returns; used has a bit per taken slot.
 	open [64]int32
 	used uint64
-	// earlierTwins holds by slot the slots of the twins that were called earlier. Twins can take each
-	// other's place, so it is enough to try them in the order of their calls.
+	// earlierTwins[slot] has a bit for each twin ([Object.Twins]) that was called earlier. Twins can
+	// take each other's place, so it is enough to try them in the order of their calls.
 	earlierTwins [64]uint64
 	others       []int32
 	next         []uint32 // scratch space for Step
@@ -171,7 +171,7 @@ func (f *frontier) applyOther(s state, i int32) {
 	}
 }
 
-// place adds the states after a mutator of the core.
+// place adds the states in which the change in slot has taken effect. addState handles observers.
 func (f *frontier) place(s state, slot int) {
 	isNextTwin := f.earlierTwins[slot]&^s.placed == 0
 	if i := f.open[slot]; isNextTwin && !f.Observes(i) {
@@ -224,7 +224,7 @@ func (f *frontier) openTwins(i int32) (slots uint64) {
 	return slots
 }
 
-// finish ends an operation of the core, which must have taken effect.
+// finish ends an operation of the core, and drops the states in which it has not taken effect.
 func (f *frontier) finish(i int32) {
 	for slot, o := range f.open {
 		if bit := uint64(1) << slot; f.used&bit != 0 && o == i {
