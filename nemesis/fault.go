@@ -33,7 +33,7 @@ const (
 	Leader   Target = "leader"
 	Follower Target = "follower" // a node that is not the leader
 	Minority Target = "minority" // as many nodes as the cluster can lose, chosen at random
-	Majority Target = "majority" // one more than that
+	Majority Target = "majority" // one node more than Minority
 	// LeaderMinority is the largest minority that includes the leader.
 	LeaderMinority Target = "leader-minority"
 	// FollowerMinority is a minority without the leader.
@@ -55,8 +55,9 @@ func (t Target) isAnyRole() bool {
 	return slices.Contains(roles(), t) || t == Primary || t.kindName() != ""
 }
 
-// exists reports whether t names only roles and nodes from n1 to n<nodes>. A role
-// that lists its nodes, "leader=n3", was resolved in an earlier run and is not checked here.
+// exists reports whether each part of t, as in "leader+n2", is a role or a node from n1 to
+// n<nodes>. A role that lists its nodes, "leader=n3", was resolved in an earlier run and is not
+// checked here.
 func (t Target) exists(nodes int) bool {
 	if strings.Contains(string(t), "=") {
 		return true
@@ -77,10 +78,10 @@ func (t Target) exists(nodes int) bool {
 //
 //	Harms() history.Harms
 //
-// that declares what the fault may do to the nodes in [Effect.Nodes]. Checkers exempt nothing else,
-// and the fault must leave other nodes alone. It finds its nodes with [Env.Resolve], and acts on
-// them through the hosts of [Env.Cluster] or in any other way. It takes its random numbers from
-// [Step.Seed]. It may have three more methods:
+// that declares what the fault may do to the nodes in [Effect.Nodes]. Checkers excuse only the
+// failures that follow from these harms. The fault must leave other nodes alone. It finds its nodes
+// with [Env.Resolve], and acts on them through the hosts of [Env.Cluster] or in any other way. It
+// takes its random numbers from [Step.Seed]. It may have three more methods:
 //
 //	MinNodes() int   // the smallest cluster in which it works
 //	Needs() []string // the capabilities that the machine must have, see [Needs]
@@ -90,9 +91,9 @@ func (t Target) exists(nodes int) bool {
 // as Effect.Nodes if that is empty. After Undo it starts or continues the processes that the
 // declared harms may have stopped. It calls Undo again only after an error.
 //
-// Since the nemesis cannot combine a custom fault with other faults on the same node, no other
-// fault is in effect at the same time, unless the fault declares [history.HarmsNothing] or has the
-// parameter when=throughout. A custom fault cannot change the members.
+// The nemesis cannot combine a custom fault with other faults on the same node. So a custom fault
+// overlaps no other fault, unless it declares [history.HarmsNothing] or has the parameter
+// when=throughout. A custom fault cannot change the members.
 type Fault interface {
 	// Name is the name for --faults, Family the group of the fault, Doc a one-line description.
 	Name() string
@@ -118,7 +119,7 @@ type configureFunc func(*paramReader) injector
 // faults is a field here, so that no code depends on the names of faults.
 type fault struct {
 	name, family, doc string
-	// harms is what the fault may do to its nodes. Checkers exempt nothing else.
+	// harms is what the fault may do to its nodes. Checkers excuse no other failure.
 	harms history.Harms
 	// targets lists the default targets, see [Fault.Targets].
 	targets []Target
@@ -181,7 +182,7 @@ type fault struct {
 	params      Params
 	userTargets []Target      // replaces targets unless nil
 	duration    time.Duration // 0 for the duration in the plan
-	when        string        // the parameter "when"; empty for a fault that comes in rounds
+	when        string        // the parameter "when"; empty for a fault in the rounds of [Plan]
 }
 
 // The values of the parameter "when". A random plan has such a fault only once.

@@ -56,7 +56,7 @@ func checkCustom(f Fault) error {
 		return errorf(
 			"the fault declares no harms; give %T a method Harms() history.Harms, which returns "+
 				"history.HarmsNothing if the store must work as usual", f)
-	case harms > history.HarmsNothing:
+	case harms > history.HarmsNothing: // HarmsNothing is the highest known bit
 		return errorf("Harms must be history.HarmsNothing alone, or a combination of known harms")
 	case harms.Any(history.ChangesMembers):
 		return errorf("only built-in faults can change the members, since the nemesis must track them")
@@ -143,7 +143,7 @@ func (e *Env) undoCustom(
 		}
 		return evidence, inParallel(nodes, func(id sut.NodeID) error {
 			if e.faults.stateOf(id).mayBeDown() {
-				return nil // the other fault starts it
+				return nil // another fault may keep it down, and starts it when that fault is healed
 			}
 			err := ensureRunning(ctx, e, id)
 			if err == nil {

@@ -15,8 +15,9 @@ import (
 // execTimeout bounds a command inside a node. It leaves a step time to stop and start the node.
 const execTimeout = baseStepTimeout - 10*time.Second
 
-// Act carries out an action of a system file on a node; it serves raftcheck itself. It leaves a
-// node alone that another fault has ended or suspended. The error is definite if nothing was done.
+// Act carries out an action of a system file on a node; it serves raftcheck itself. It does nothing
+// if another fault has ended or suspended the node's process. An error satisfies [sut.Definite] if
+// nothing was done.
 func (e *Env) Act(ctx context.Context, id sut.NodeID, a action.Action) error {
 	if a.Kind == action.Revive {
 		defer e.faults.lock(lockKey{id, processMechanismName})()

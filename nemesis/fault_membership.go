@@ -183,8 +183,8 @@ func (mc *memberChanger) undoJoin(
 		voters, leaving := mc.env.voters(), joining
 		if !slices.Contains(voters, joining[0]) {
 			leaving = nil
-			if len(voters) > len(mc.members.initialVoters) { // another fault has replaced it
-				leaving = voters[:1]
+			if len(voters) > len(mc.members.initialVoters) { // another fault has replaced the node,
+				leaving = voters[:1] // so remove some voter to restore the size of the cluster
 			}
 		}
 		return mc.restoreMembers(ctx, nil, leaving, joining)
@@ -208,7 +208,7 @@ func removeMember(asLearner bool) targetedInjector {
 		} else {
 			err = env.changer().changeVoters(ctx, nil, target)
 		}
-		if Skipped(err) { // healing must not add it again
+		if Skipped(err) { // release the node, since Undo adds reserved nodes back
 			env.members().setReserved(reserved, false)
 		}
 		return eff, err
@@ -216,7 +216,8 @@ func removeMember(asLearner bool) targetedInjector {
 }
 
 // replaceMember kills a member, deletes its disk, and replaces it with another node, preferably a
-// node that never was a member. If the system allows it, the same node rejoins with an empty disk.
+// node that never was a member. If the system allows it, the same node rejoins instead, with an
+// empty disk.
 func replaceMember(
 	ctx context.Context, env *Env, c *chooser, target []sut.NodeID,
 ) (Effect, error) {
@@ -274,7 +275,7 @@ func replaceMember(
 		}
 	}
 	err = env.changer().changeVotersLocked(ctx, joining, target, defaultRetry)
-	env.members().setReserved(joining, err != nil)
+	env.members().setReserved(joining, err != nil) // after an error, Undo still needs them
 	if err != nil {
 		return eff, err
 	}
@@ -282,8 +283,8 @@ func replaceMember(
 	return eff, env.apply(ctx, c.step.partID(), nil)
 }
 
-// checkLoss returns a [Skip] error unless the cluster can lose the disks of the target, whichever
-// of the requested changes has taken effect. A node that has never started has no data either.
+// checkLoss returns a [Skip] error unless the cluster can lose the disks of the target. It checks
+// every set of voters that may be in effect. A node that has never started counts as a lost disk.
 func (mc *memberChanger) checkLoss(target []sut.NodeID) error {
 	for _, voters := range mc.env.topology().VoterSets() {
 		lost := slices.DeleteFunc(slices.Clone(voters), func(id sut.NodeID) bool {
@@ -393,7 +394,7 @@ func exchangeMembers(
 		return env.changer().restoreMembers(ctx, returning[:n], leaving[:n], reserved)
 	}
 	err = env.changer().changeVoters(ctx, joining, target)
-	if Skipped(err) { // other faults use these nodes
+	if Skipped(err) { // release the nodes, since Undo adds reserved nodes back
 		env.members().setReserved(reserved, false)
 	}
 	return eff, err

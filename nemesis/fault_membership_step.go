@@ -69,8 +69,8 @@ func transitionNamed(name string) (transition, bool) {
 	return transition{}, false
 }
 
-// maxAddedMembers returns the most members by which the membership-step faults of s grow the
-// cluster at any time. Removals are subtracted, since nodes that have left can join again.
+// maxAddedMembers returns how many members the membership-step faults of s have added at the peak.
+// Removals are subtracted, since nodes that have left can join again.
 func (s Schedule) maxAddedMembers() (most int) {
 	added := 0
 	byTime := func(a, b Step) int { return cmp.Compare(a.At, b.At) }
@@ -79,7 +79,7 @@ func (s Schedule) maxAddedMembers() (most int) {
 			continue
 		}
 		switch tr, known := transitionNamed(step.Params["do"]); {
-		case !known:
+		case !known: // the run chooses a random transition, which may add a node
 			most = max(most, added+1)
 		case tr.from == stateNonMember:
 			added++
@@ -237,7 +237,7 @@ func (mc *memberChanger) applyTransition(
 	mc.openChange = change
 	if err == nil {
 		mc.markApplied(change)
-	} else if !change.changesVoters() {
+	} else if !change.changesVoters() { // the outcome is unknown; see [memberChanger.strayLearner]
 		mc.members.setLearner(id, false)
 		mc.strayLearner = true
 	}
@@ -258,8 +258,8 @@ const (
 )
 
 // requestOnce asks the leader for the given members. It never repeats a request that may have had
-// an effect, since that could cure a store that is stuck. The error is a [Skip] error if the
-// members have certainly not changed.
+// an effect, since a second request could unblock a stuck store and hide the bug. The error is a
+// [Skip] error if the members have certainly not changed.
 func (mc *memberChanger) requestOnce(ctx context.Context, voters, learners []sut.NodeID) error {
 	if err := mc.members.checkDisks(voters, nil); err != nil {
 		return err

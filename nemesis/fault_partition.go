@@ -84,8 +84,8 @@ func cutRing(ctx context.Context, env *Env, c *chooser, nodes []sut.NodeID) (Eff
 }
 
 // isolate cuts the target off from all other nodes, members or not, in both directions.
-// [chooseSides] places the nodes that do not vote. If the step must keep the cluster available and
-// that placement would prevent it, only the target is cut off.
+// [chooseSides] places the nodes that do not vote. If that placement would violate
+// [Step.KeepMajority], only the target is cut off.
 var isolate = stateInjector(func(env *Env, c *chooser, target []sut.NodeID,
 ) ([]sut.NodeID, faultStates, error) {
 	placed := chooseSides(env, c, target)
@@ -113,8 +113,8 @@ func (e *Env) cutFromServices(states faultStates, inside []sut.NodeID) {
 	}
 }
 
-// sides says where the nodes that do not vote are during a partition. The nodes in neither list are
-// cut off from the target.
+// sides says where the nodes that do not vote are during a partition. The nodes in Inside are on
+// the target's side, those in Both reach both sides, and the rest are cut off from the target.
 type sides struct {
 	Inside []sut.NodeID `json:"with_target,omitempty"`
 	Both   []sut.NodeID `json:"reach_both,omitempty"`
@@ -124,8 +124,8 @@ type sides struct {
 // only through a gateway that still reaches it. Nodes of the kind that the step targets are not
 // moved.
 //
-// The result is empty if the target names nodes or the primary. It is also empty in a scenario,
-// which needs the side without the target to serve.
+// The result is empty unless the target is a single role other than [All] and [Primary]. It is also
+// empty in a scenario, because there the side without the target must keep serving clients.
 func chooseSides(env *Env, c *chooser, target []sut.NodeID) sides {
 	role, _, _ := strings.Cut(string(c.step.Target), "=")
 	movable := without(without(env.nonVoters(), target), env.ofKind(Target(role).kindName()))
@@ -185,7 +185,7 @@ func dropPackets(links []link) faultStates {
 	return all
 }
 
-// dropData returns the fault states that cut links for data.
+// dropData is like [dropPackets], but TCP acknowledgements still pass.
 func dropData(links []link) faultStates {
 	all := dropPackets(links)
 	for id, state := range all {
@@ -242,7 +242,7 @@ func majorityRing(ring []sut.NodeID) []link {
 	return links
 }
 
-// shuffle returns the nodes in a random order, which is the choice with the given name.
+// shuffle returns the nodes in a random order. name identifies the order in [Step.Chosen].
 func shuffle(c *chooser, name string, ids []sut.NodeID) []sut.NodeID {
 	return choose(c, name+"/"+nodesChoice, func(rng *rand.Rand) []sut.NodeID {
 		ids = slices.Clone(ids)

@@ -86,8 +86,8 @@ func processMechanism() mechanism {
 		}}
 }
 
-// applyProcessState sends the signal sum.process to a node's process, and checks the result. If
-// there is no signal, it makes the process run again.
+// applyProcessState sends the signal sum.process to a node's process, and checks the result. sum is
+// the combined state of all faults on the node. Without a signal, it makes the process run again.
 func applyProcessState(ctx context.Context, env *Env, id sut.NodeID, sum, _ faultState) error {
 	host := env.Cluster.Host(id)
 	want := cluster.Stopped
@@ -101,7 +101,7 @@ func applyProcessState(ctx context.Context, env *Env, id sut.NodeID, sum, _ faul
 		return ensureRunning(ctx, env, id)
 	case sum.hasNoProcess():
 		want = cluster.Gone
-	default: // another fault that is already healed may have ended it
+	default: // suspend the process, but first start it if an earlier fault has ended it
 		if st, err := host.State(ctx); err == nil && st == cluster.Gone {
 			if err := ensureRunning(ctx, env, id); err != nil {
 				return err
@@ -129,8 +129,8 @@ func (e *Env) sendSignal(ctx context.Context, host cluster.Host, sig cluster.Sig
 	return f.Freeze(ctx)
 }
 
-// noteStop records when a shutdown begins, if sig asks for one. A fault may have begun long before,
-// and what the node logs until now is not part of the shutdown.
+// noteStop records when a shutdown begins, if sig asks for one. The start of the fault may be much
+// earlier, and what the node has logged since then is not part of the shutdown.
 func (e *Env) noteStop(id sut.NodeID, sig cluster.Signal) {
 	if sig == cluster.Term && e.Note != nil {
 		e.Note("stopping", id, struct{}{})

@@ -48,8 +48,8 @@ func useNewBuild(host cluster.Host) bool {
 }
 
 // restartInTurn returns an injector that restarts nodes one after the other. change, if not nil, is
-// called before each restart. If change returns false, the node is skipped. There is nothing to
-// heal.
+// called before each restart. If change returns false, the node is skipped. evidenceKey names the
+// action, such as "upgraded". Only a failed restart leaves something to heal.
 func restartInTurn(evidenceKey string, change func(cluster.Host) bool) targetedInjector {
 	return func(ctx context.Context, env *Env, c *chooser, nodes []sut.NodeID) (Effect, error) {
 		var doneNodes []sut.NodeID

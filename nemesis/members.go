@@ -35,8 +35,8 @@ type members struct {
 	// not add them.
 	reserved map[sut.NodeID]bool
 	changed  bool // the members have changed at least once
-	// unstarted lists the joining nodes whose process has not been started, in a store that must add a
-	// node first. They count as down, and start only once they are known to be members.
+	// Some stores must add a node as a member before its process starts. unstarted lists such nodes
+	// until they start. They count as down, and start only once they are known to be members.
 	unstarted []sut.NodeID
 }
 
@@ -80,7 +80,7 @@ func hasSet(sets [][]sut.NodeID, ids []sut.NodeID) bool {
 	return slices.ContainsFunc(sets, func(set []sut.NodeID) bool { return slices.Equal(ids, set) })
 }
 
-// awaitedVoters returns the voters, followed by those of each change that the nemesis waits for.
+// awaitedVoters returns the current set of voters, followed by the set of each pending change.
 func (m *members) awaitedVoters() [][]sut.NodeID {
 	m.mu.Lock()
 	defer m.mu.Unlock()

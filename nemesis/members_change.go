@@ -16,7 +16,7 @@ import (
 )
 
 // memberChanger changes the members and the leader of a cluster. It sends the requests, starts the
-// nodes that join, kills the nodes that have left, and keeps members up to date.
+// nodes that join, kills the nodes that have left, and records the results in [members].
 type memberChanger struct {
 	env     *Env
 	members *members
@@ -32,7 +32,7 @@ type memberChanger struct {
 }
 
 // admit calls [memberChanger.changeVoters] with joining nodes that the caller has reserved, and
-// releases them if the change succeeds.
+// ends their reservation if the change succeeds.
 func (mc *memberChanger) admit(ctx context.Context, joining, leaving []sut.NodeID) error {
 	err := mc.changeVoters(ctx, joining, leaving)
 	mc.members.setReserved(joining, err != nil)
@@ -96,7 +96,8 @@ func (mc *memberChanger) makeLearner(ctx context.Context, id sut.NodeID, joins b
 	become := func() error {
 		mc.members.setLearner(id, true)
 		err := mc.setMembers(ctx, without(voters, node), defaultRetry)
-		mc.members.setLearner(id, err == nil) // otherwise a joining node may never be started
+		// Forget the learner after an error: changeVoters assumes that learners already run.
+		mc.members.setLearner(id, err == nil)
 		return err
 	}
 	if !joins {

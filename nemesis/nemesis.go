@@ -240,7 +240,7 @@ type Value struct {
 	Undecided []sut.NodeID `json:"undecided,omitempty"`
 	Evidence  any          `json:"evidence,omitempty"`
 	// Effects is the effect of the step on each node from now on, nil for none. During is its effect
-	// while the operation ran, for nodes on which the effect is different now.
+	// while the operation ran; it omits the nodes on which that equals Effects.
 	Effects map[sut.NodeID]history.Effect `json:"effects,omitempty"`
 	During  map[sut.NodeID]history.Effect `json:"during,omitempty"`
 	// Chosen holds the random choices of an injection, see [Schedule.Repeat].
@@ -277,7 +277,7 @@ func (n *Nemesis) Do(ctx context.Context, op history.Op) history.Op {
 	limit += time.Duration(len(n.env.allIDs())) * n.env.bootLimit // for a rolling restart
 	ctx, cancel := n.env.waits.begin(ctx, limit, n.describe(v.Step)+" to be "+v.Action+"ed")
 	defer cancel()
-	risky := v.Majority == nil
+	risky := v.Majority == nil // the invocation does not promise a working majority
 	n.beginOp(risky)
 	n.env.faults.startRecording(v.Step)
 	if v.Action == "heal" {
@@ -298,7 +298,7 @@ func (n *Nemesis) Do(ctx context.Context, op history.Op) history.Op {
 // states since the operation began.
 func (v *Value) setEffects(now, past faultStates) {
 	for _, state := range now {
-		if state.repeated { // it may be between two injections just now, so report all its states
+		if state.repeated { // the fault may be between two repetitions, so report all its states
 			now = past
 		}
 	}
@@ -345,6 +345,7 @@ func (n *Nemesis) inject(ctx context.Context, v *Value) {
 	}
 	inject, err := t.fault.injector(n.env.System)
 	if t.step.inLivenessPhase() && strings.HasPrefix(string(t.step.Target), string(others)) {
+		// The target [others] spares the [subject], so choose the subject first.
 		n.env.subjects.chooseLastHit(n.env.groupVoters(ctx), t.step.part(0).rng())
 	}
 	leader := n.env.leaderBefore(ctx, t.step)
@@ -371,7 +372,7 @@ func (n *Nemesis) inject(ctx context.Context, v *Value) {
 	v.Nodes, v.Evidence = eff.Nodes, eff.Evidence
 	v.Chosen = n.env.choices.take(v.Step)
 	if skipped && eff.Undo != nil {
-		// The fault was partly injected. Undo that: checkers exempt nothing for a skipped fault.
+		// The fault was partly injected. Undo that: a skipped fault excuses no failure.
 		if _, undoErr := eff.Undo(ctx); undoErr != nil {
 			err = errors.Join(err, undoErr)
 			skipped = false

@@ -44,8 +44,9 @@ type Step struct {
 	// Scenario names the scenario that the step is a part of; empty for none. The injections and heals
 	// of all such steps keep the order of their times: each waits for the earlier ones.
 	Scenario string `json:"scenario,omitempty"`
-	// Checkpoint is "after" for a checkpoint when the step is healed, and "around" for one before the
-	// step too, with no writes between them. Only runs with the store's own requests have checkpoints.
+	// Checkpoint asks for checkpoints, which compare the responses of the nodes; see package [api].
+	// "after" takes one when the step is healed. "around" also takes one before the step, with no
+	// writes between the two. Only runs with the store's own requests have checkpoints.
 	Checkpoint string `json:"checkpoint,omitempty"`
 	// KeepMajority skips the fault if, together with the other faults, it would leave no majority of
 	// the members working.
@@ -183,7 +184,7 @@ func (w Wishes) Check() error {
 // interval*(n+overlap-1)/overlap in total.
 func (w Wishes) slots() (period, interval time.Duration, err error) {
 	upgrades, faults := w.split()
-	n := time.Duration(len(faults) + min(2*len(upgrades), 2))
+	n := time.Duration(len(faults) + min(2*len(upgrades), 2)) // all upgrades share two slots
 	if n == 0 {
 		return 0, 0, nil
 	}
@@ -298,7 +299,7 @@ func (w Wishes) split() (upgrades, rounds []Fault) {
 // themselves. The step lasts for the given duration, unless a parameter of f sets another. A third
 // of the steps target a kind of node, if the system has kinds.
 func (w Wishes) Step(f Fault, duration time.Duration, rng *rand.Rand) Step {
-	step := w.step(f, time.Second, rng)
+	step := w.step(f, time.Second, rng) // any duration will do, since it is replaced
 	step.For = cmp.Or(definitionOf(f).duration, duration)
 	if targets := w.kindTargets(f); len(targets) > 0 && rng.IntN(3) == 0 {
 		step.Target = targets[rng.IntN(len(targets))]
@@ -336,8 +337,8 @@ func (w Wishes) step(f Fault, duration time.Duration, rng *rand.Rand) Step {
 	}
 }
 
-// prefer returns the elements for which fit returns true, or all elements if there are none. If a
-// step gets an unfit target that way, it is skipped during the run.
+// prefer returns the elements for which fit returns true, or all elements if none fits. If a step
+// gets an unfit target that way, the run skips the step.
 func prefer[T any](all []T, fit func(T) bool) []T {
 	matching := slices.DeleteFunc(slices.Clone(all), func(t T) bool { return !fit(t) })
 	if len(matching) == 0 {

@@ -25,8 +25,8 @@ import (
 // A step has the fields of a [Step], so that the schedule.json of a run is a plan, too. A step with
 // the key "on" waits for the named event, such as become_leader, in any node. The wait begins at
 // the time "at", and lasts for at most "within". The default target of such a step is "event": the
-// node in which the event happened. A step with the key "during" waits for a window instead, and
-// its default target is "subject".
+// node in which the event happened. A step with the key "during" waits for a [window] instead. Its
+// default target is "subject": the node in which the window opened.
 //
 // For other steps, the default target is the first target of the fault. Steps may overlap.
 // keep_majority: true, for the file or for a step, skips faults that would leave no healthy quorum.
@@ -151,7 +151,7 @@ func (c Catalog) DecodeSteps(
 func (s *Step) validateAndFill(
 	c Catalog, v yamldoc.Value, limit time.Duration, n int, system sut.System,
 ) error {
-	name, params, err := parseSpec(s.Fault) // as --faults takes it
+	name, params, err := parseSpec(s.Fault) // the name may have parameters, as in --faults
 	if err != nil {
 		return v.At("fault").Wrong(err)
 	}

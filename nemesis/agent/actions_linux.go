@@ -16,8 +16,8 @@ import (
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
 
-// overrideFile holds the command line of [action.OpOverride]. Its directory is the only one that
-// the containers of every agent and its node share.
+// overrideFile holds the command line of [action.OpOverride]. It is in the only directory that an
+// agent's container always shares with the container of its node.
 const overrideFile = coverage.Dir + "/command"
 
 // actionFamily returns the ops of package [action].
@@ -45,9 +45,10 @@ func (p *processes) signalFirst(_ context.Context, name string) (any, error) {
 	return nil, unix.Kill(first.PID, sig)
 }
 
-// isShellWithoutTrap reports whether a process is a shell that has no handler for sig. As process 1
-// of a container it would ignore sig, but here it would die. Other programs cannot be judged by
-// their handlers: an init such as tini has none, and waits for signals with sigtimedwait.
+// isShellWithoutTrap reports whether a process is a shell that has no handler for sig. Such a shell
+// would ignore sig if it were process 1 of a container, but here sig would kill it. For other
+// programs a missing handler means nothing: an init such as tini has none, and waits for signals
+// with sigtimedwait.
 func isShellWithoutTrap(pid int, sig unix.Signal) bool {
 	argv, _ := readStrings(fmt.Sprintf("/proc/%d/cmdline", pid)) // it may have ended
 	return len(argv) > 0 && action.IsShell(argv[0]) && !procfs.Catches(pid, sig)

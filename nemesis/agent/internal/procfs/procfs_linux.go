@@ -32,7 +32,7 @@ func parseStat(line string) (Stat, error) {
 		return Stat{}, fmt.Errorf("stat %.60q: no name in parentheses", line)
 	}
 	f := strings.Fields(line[end+1:])
-	// Fields 3, 4, 14, 16, 20 and 22 of proc(5).
+	// The indexes in f of the fields 3, 4, 14, 16, 20 and 22 of proc(5).
 	const state, parent, own, reaped, threads, started = 0, 1, 11, 13, 17, 19
 	if len(f) <= started {
 		return Stat{}, fmt.Errorf("stat %.60q: %d fields", line, len(f))
@@ -91,7 +91,7 @@ func IDs(dir string) (ids []int, err error) {
 		}
 		_, _, names := unix.ParseDirent(entries[:n], -1, nil)
 		for _, name := range names {
-			if name[0] > '9' { // an error of Atoi would allocate
+			if name[0] > '9' { // not a number; skip it early, since Atoi allocates its errors
 				continue
 			}
 			if id, err := strconv.Atoi(name); err == nil {
@@ -172,7 +172,8 @@ func AllThreadsStopped(pid int) (bool, error) {
 	if pending, err := stopPending(pid); pending || err != nil {
 		return pending, err
 	}
-	return signalStopped(pid) // last, since a thread may handle the signal at any time
+	// The opposite order would miss a signal that a thread handles between the two checks.
+	return signalStopped(pid)
 }
 
 // signalStopped reports whether SIGSTOP has stopped a thread of the process, or all threads are
