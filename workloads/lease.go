@@ -51,7 +51,7 @@ func (Lease) Model() string { return "lease" }
 // Traits returns the [Traits] of the workload.
 func (Lease) Traits() Traits { return Traits{} }
 
-// Functions implements [Workload]. A short run may end before any lease is revoked.
+// Functions implements [Workload]. It omits "revoke", which a short run may never reach.
 func (Lease) Functions() []string { return []string{"grant", "renew", "read"} }
 
 // Needs implements [Workload].
@@ -103,7 +103,7 @@ func (g *leaseOps) Next(now time.Duration, _ int) (history.Op, generator.State) 
 		g.nextGrant = now + grantPause
 		return g.newGrant(), generator.Ready
 	}
-	if g.first != nil && now == g.lastSkip {
+	if g.first != nil && now == g.lastSkip { // the caller has just skipped an operation
 		return g.probeOp(), generator.Ready
 	}
 	if len(g.held) > 0 && g.rng.Float64() >= g.readShare {
@@ -178,7 +178,7 @@ func (g *leaseOps) Update(done history.Op) {
 		g.lastSkip = done.Time
 		isNewestGrant := done.F == "grant" && done.Key == g.name(int(g.lastNumber)-1)
 		if isNewestGrant && g.lastNumber > 1 {
-			g.lastNumber-- // reads go to the newest keys, which should have had a lease
+			g.lastNumber-- // reuse the key, or reads would go to keys that never had a lease
 		}
 	case done.Type != history.Ok:
 		return

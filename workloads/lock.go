@@ -31,14 +31,14 @@ const (
 
 // Lock tests locks with a lease. Each time a lock is taken, its token increases. The holder writes
 // to two keys that the lock guards: the first key rejects a token older than the newest token that
-// it has seen, the second key does not check tokens. One client in ten pauses while it holds the
-// lock, for longer than the lease, and does not notice. Two clients can then believe that they hold
-// the lock. The report counts such cases, but they are not a fault of the store. The token must
-// still protect the first key.
+// it has seen, the second key does not check tokens. In one hold in ten, the holder pauses for
+// longer than the lease, and does not notice. Two clients can then believe that they hold the lock.
+// The report counts such cases, but they are not a fault of the store. The token must still protect
+// the first key.
 //
-// "hold" takes an integer, unique in the run. A lock holds "token:holder:end", where end is the end
-// of the lease in ns, or 0 after a release; a guarded key holds "token:holder". The response is a
-// [holdResult].
+// "hold" takes a unique integer that names the holder. A lock holds "token:holder:end", where end
+// is the end of the lease in ns, or 0 after a release; a guarded key holds "token:holder". The
+// response is a [holdResult].
 type Lock struct{}
 
 // Name implements [Workload].
@@ -217,7 +217,7 @@ func textOf(v sut.Value) *string {
 }
 
 // hold takes the lock, writes to the guarded keys and releases the lock. Once the lock is taken,
-// the operation is Ok even if a later step fails, unless that step misses its own write.
+// the operation is Ok even if a later step fails, unless the error is an [exchange.MissedOwnWrite].
 func hold(ctx context.Context, conn sut.Conn, op history.Op) history.Op {
 	id, err := strconv.Atoi(string(op.Value))
 	if err != nil {

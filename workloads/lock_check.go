@@ -17,9 +17,9 @@ import (
 
 // lockChecker checks locks and the keys that they guard. Taking a lock, releasing it and writing to
 // the key that checks tokens are each a transaction that replaces what was read. So the order of
-// versions is known, and the check is exact except for times: each step of a hold gets the time
-// interval of the whole hold. In addition, no token may be given to two holders, and no write with
-// an older token may replace a write with a newer token.
+// versions is known, and the transactions are checked for strict serializability. Only their times
+// are imprecise: each gets the time interval of the whole hold. In addition, no token may be given
+// to two holders, and no write with an older token may replace a write with a newer token.
 //
 // The store promises nothing about the guarded key that does not check tokens. The result only
 // counts how often a holder whose lease had ended replaced a newer write there.

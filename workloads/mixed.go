@@ -79,7 +79,7 @@ func letterOf(op *history.Op) string {
 	return "a"
 }
 
-// partOf returns the part that an operation belongs to.
+// partOf returns the part that an operation belongs to, or the last part if no letter matches.
 func partOf(parts []part, op *history.Op) *part {
 	for i := range parts {
 		if strings.Contains(parts[i].letters, letterOf(op)) {
@@ -89,7 +89,7 @@ func partOf(parts []part, op *history.Op) *part {
 	return &parts[len(parts)-1]
 }
 
-// Traits returns the [Traits] of the workload: only its plain registers are checked live.
+// Traits returns the [Traits] of the workload: only the part "k" is checked during the run.
 func (Mixed) Traits() Traits {
 	return Traits{Live: func(op *history.Op) bool { return strings.HasPrefix(op.Key, "k") }}
 }
@@ -153,8 +153,8 @@ func (m Mixed) Checkers() []check.Checker {
 func (m Mixed) Operations(rng *rand.Rand, load Load) Operations {
 	g := &mixedOps{rng: rng, parts: m.parts()}
 	g.parts = slices.DeleteFunc(g.parts, func(p part) bool {
-		lacksRequests := p.Workload == Workload(wholeAPI{})
-		isOptional := p.letters == "v" || p.letters == "l" // watches and leases
+		lacksRequests := p.Workload == Workload(wholeAPI{}) // the system file lists none
+		isOptional := p.letters == "v" || p.letters == "l"  // watches and leases
 		return lacksRequests || isOptional && !load.AllParts
 	})
 	for i := range g.parts {
@@ -241,7 +241,8 @@ func (p partChecker) Needs() check.Evidence {
 }
 
 // Check implements [check.Checker]. A part that the system does not support has no operations, and
-// is not observable. Watches are not observable either if compactions left them nothing to deliver.
+// its result is [check.NotObservable]. So is the result of watches if compactions left them nothing
+// to deliver.
 func (p partChecker) Check(ctx context.Context, in *check.Input) check.Result {
 	part, err := p.part(in.History)
 	if err != nil {

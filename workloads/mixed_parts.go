@@ -13,7 +13,7 @@ import (
 // The workloads in this file are used only as parts of [Mixed].
 
 // largeRegister is [Register] with a few values that are too large for many stores to keep in one
-// block, unless the load sets a size.
+// block. If [Load.ValueBytes] is set, it decides the sizes instead.
 type largeRegister struct{ Register }
 
 const (

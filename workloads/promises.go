@@ -78,7 +78,8 @@ func CanJudge(w Workload, p sut.Promises) error {
 // final reads, and an additional checker checks the other reads.
 func CheckersFor(w Workload, reads sut.Reads) []check.Checker {
 	all := append(slices.Clone(w.Checkers()), check.Reexecution(w.Deeds))
-	if _, hasParts := all[0].(partChecker); !hasParts && len(all) > 1 { // see Mixed.Checkers
+	// Mixed.Checkers adds WithOwnWrites itself. len(all) is 1 if w has no checkers.
+	if _, hasParts := all[0].(partChecker); !hasParts && len(all) > 1 {
 		all[0] = models.WithOwnWrites(all[0])
 	}
 	if !acceptsStaleReads(w) || !reads.MayBeStale() {

@@ -24,7 +24,7 @@ func (ev *queueEvaluation) checkQueue() {
 		func(elem *queueElement) bool { return !elem.wasEnqueued() })
 	stays := make([]unique.Stay, len(ev.items))
 	for i, elem := range ev.items {
-		if elem.dequeueAcked { // it was enqueued before it was dequeued
+		if elem.dequeueAcked { // narrow both intervals: the enqueue took effect before the dequeue
 			elem.enqueue.To = min(elem.enqueue.To, elem.dequeue.To)
 			elem.dequeue.From = max(elem.dequeue.From, elem.enqueue.From)
 		}
@@ -79,9 +79,8 @@ func (ev *queueEvaluation) reportOvertaken(a, b *queueElement) {
 		a, b.dequeue)
 }
 
-// reportMissing adds a finding about an element that c should have found. If the element never
-// shows up afterwards, not even when the cluster has had time to converge, the class is "lost
-// element".
+// reportMissing adds a finding about an element that c should have found. The class becomes "lost
+// element" if no dequeue or later list returned it, although the cluster had time to converge.
 func (ev *queueEvaluation) reportMissing(
 	f check.Finding, elem *queueElement, c *opcheck.Operation,
 ) {
@@ -133,7 +132,7 @@ func (ev *queueEvaluation) checkList(r queueList) {
 				r.KeyPhrase("of queue"), opcheck.Short(v), elem.dequeue.Server())
 		}
 		listed[v] = true
-		elem.enqueue.To = min(elem.enqueue.To, r.To)
+		elem.enqueue.To = min(elem.enqueue.To, r.To) // the enqueue had taken effect by then
 	}
 	for _, elem := range ev.items {
 		enqueuedBefore := elem.enqueue.Outcome == history.Ok && elem.enqueue.To < r.From

@@ -122,7 +122,7 @@ func (Register) Deeds(begin, end *history.Op, outcome history.Type) ([]check.Eff
 // last, so most compare-and-sets succeed.
 type registerOps struct {
 	workingSet
-	nextSize func() int       // returns the size of the next value
+	nextSize func() int       // returns the size of the next value; see [Load.sizeSampler]
 	lastSeen map[string]int64 // by key, the value seen last
 	deletes  bool             // turns a third of the writes into deletes
 	// rewrites makes half of the writes repeat the value that was seen last.
@@ -270,8 +270,8 @@ func swapVersioned(
 	return res, 0, err
 }
 
-// registerValue returns what the store holds, as JSON. A text that is not JSON becomes a JSON
-// string, which no client wrote, so that the checker reports it.
+// registerValue returns what the store holds, as JSON. A text that is not JSON, or has the wrong
+// padding, becomes a JSON string. No client wrote that string, so the checker reports it.
 func registerValue(v sut.Value) json.RawMessage {
 	if !v.Present {
 		return json.RawMessage("null")

@@ -51,7 +51,7 @@ type watchEvaluation struct {
 	reads      []*watchResult         // each read has exactly one event
 	byValue    map[keyValue]*keyWrite // all writes
 	writes     []*keyWrite            // all writes, and the deletes that may have removed a key
-	byKey      map[string][]*keyWrite // writes, by key
+	byKey      map[string][]*keyWrite // the elements of writes, by key
 	byVersion  map[uint64]event       // the known changes by version
 	eventCount int                    // how many events all watchers received
 }
@@ -197,14 +197,14 @@ func (ev *watchEvaluation) checkEvents(res *watchResult) {
 
 // mustReflect reports whether the read res must reflect the change w.
 func (res *watchResult) mustReflect(w *keyWrite) bool {
-	if res.At > 0 {
+	if res.At > 0 { // a read at an old version
 		return 0 < w.version && w.version <= res.At
 	}
 	return w.To < res.From
 }
 
-// checkRead checks that a read returned a real change. That change must not be older than a change
-// that the read must reflect, or newer than the version that the read asked for.
+// checkRead checks that a read returned a change that a client made. That change must not be older
+// than a change that the read must reflect, or newer than the version that the read asked for.
 func (ev *watchEvaluation) checkRead(res *watchResult) {
 	e := res.Events[0]
 	var newest *keyWrite // of the changes that the read must reflect

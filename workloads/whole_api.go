@@ -15,7 +15,7 @@ import (
 	"github.com/raftcheck/raftcheck/internal/system/capability"
 )
 
-// wholeAPI sends the store's own requests; see package [api].
+// wholeAPI sends the store's own requests, which its system file lists; see package [api].
 type wholeAPI struct {
 	description *api.Description // nil until [wholeAPI.For] has found it
 }
@@ -40,8 +40,8 @@ func (wholeAPI) Needs() []sut.Ability { return []sut.Ability{sut.AbleAll(api.Wor
 // For implements [Fitted].
 func (wholeAPI) For(s sut.System) Workload { return wholeAPI{capability.APIOf(s)} }
 
-// Checkers implements [Workload]. A run adds the checkers of the store's own requests, which
-// [Mixed] may send too.
+// Checkers implements [Workload]. It omits the checkers of the store's own requests: the run adds
+// them, since [Mixed] may send these requests too.
 func (wholeAPI) Checkers() []check.Checker { return []check.Checker{noModel{}} }
 
 // noModel takes the place of the linearizability checker, so that reports say that it is missing.
@@ -61,7 +61,7 @@ func (wholeAPI) Deeds(*history.Op, *history.Op, history.Type) ([]check.Effect, b
 	return nil, false
 }
 
-// Do implements [Workload]. A refusal is a success: the store has served the request.
+// Do implements [Workload]. A request that the store refuses counts as Ok, since it was served.
 func (wholeAPI) Do(ctx context.Context, conn sut.Conn, op history.Op) history.Op {
 	sender, canSend := conn.(api.Sender)
 	invocation, isRequest := api.ResultOf(&op)

@@ -77,8 +77,8 @@ func All() []Workload {
 		Membership{}, Mixed{}, Queue{}, Register{}, Stale{}, Set{}, Watch{}}
 }
 
-// allWithAPI is [All] with [wholeAPI]. Programs call Operations on the results of All, which that
-// workload supports only after [Fitted.For].
+// allWithAPI is [All] with [wholeAPI]. All omits it because programs call Operations on the results
+// of All, and wholeAPI needs a call of [Fitted.For] first.
 func allWithAPI() []Workload { return append(All(), wholeAPI{}) }
 
 // Fits returns an error that names what w needs and s does not support, or what the [Spec] of w
@@ -94,9 +94,8 @@ func Fits(w Workload, s sut.System) error {
 	}
 	needs := w.Needs()
 	if runsNatively(s, w) {
-		// Clients that implement whole operations do not need the capabilities from which the built-in
-		// workload composes them. A variant of a built-in workload has the same name, and its additional
-		// needs still apply.
+		// The clients implement each operation themselves, so drop the needs of the built-in workload. w
+		// may be a variant of that workload with the same name; its additional needs still apply.
 		plain := w
 		if builtIn, err := Named(w.Name()); err == nil {
 			plain = builtIn

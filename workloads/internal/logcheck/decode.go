@@ -92,7 +92,7 @@ func decodeLog(ev *opcheck.Evaluation, key history.KeyCalls) (*logHistory, error
 			return nil, ev.Operation(l.reads[i].call).Errorf("%w", err)
 		}
 	}
-	// An entry without an offset only stands in for a message that nobody has read.
+	// Once a read has shown the offset of a message, its entry without an offset is redundant.
 	l.entries = slices.DeleteFunc(l.entries, func(e *entry) bool {
 		return e.offset == unknownOffset && e.message.firstRead != nil
 	})
@@ -154,7 +154,7 @@ func (l *logHistory) decodeRead(r *read) error {
 		}
 		r.places[i] = place{got.Offset, m}
 		if _, why := opcheck.WhyAbsent("append", l.appendOf(m), c.To); why != "" {
-			continue
+			continue // checkRead reports it
 		}
 		e := l.observe(r.places[i], r.call)
 		if !e.wasRead {

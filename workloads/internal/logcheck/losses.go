@@ -41,7 +41,8 @@ func (l *logHistory) checkLosses(final finalRound) (found bool) {
 	return len(reported) > 0
 }
 
-// compareFinal compares r with the entries that were known when it began.
+// compareFinal finds the entries that r lacks although they were known when it began. If r may have
+// come too early to show a loss, it sets mayBeLost on them and does not list them as missing.
 func (l *logHistory) compareFinal(r *read, isEarly bool) finalRead {
 	final := finalRead{read: r, offsets: map[*message][]int64{}}
 	began := l.ev.Calls[r.call].From

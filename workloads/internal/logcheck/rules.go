@@ -9,8 +9,9 @@ import (
 	"github.com/raftcheck/raftcheck/workloads/internal/opcheck"
 )
 
-// check checks one log. A store that has lost messages gives their offsets to other messages, and
-// a log with conflicting offsets has no order. So it reports only the first of these problems.
+// check checks one log. It stops if it finds losses, since a store gives the offsets of lost
+// messages to other messages. It also stops if it finds conflicting offsets, since the log then has
+// no order.
 func (l *logHistory) check(final finalRound) {
 	for i := range l.reads {
 		l.checkRead(&l.reads[i])
@@ -62,7 +63,7 @@ func (l *logHistory) checkConflicts() (found bool) {
 	return found
 }
 
-// checkSkips reports the first message that each read has skipped. placed has different offsets.
+// checkSkips reports the first message that each read has skipped. placed has one entry per offset.
 func (l *logHistory) checkSkips(placed []*entry) {
 	known := make([]int64, len(placed))
 	for i, e := range placed {
@@ -101,8 +102,8 @@ func (l *logHistory) checkSkips(placed []*entry) {
 	}
 }
 
-// checkRealTime reports messages that were stored before the append of a message with a lower
-// offset began.
+// checkRealTime reports each message that has a lower offset than another message, although its
+// append began after that other message was stored.
 func (l *logHistory) checkRealTime(placed []*entry) {
 	readFromStart := int64(unknownOffset) // all messages up to this offset are known
 	for _, r := range l.reads {
@@ -162,7 +163,7 @@ func (p place) String() string {
 	return fmt.Sprintf("message %s at offset %d", opcheck.Short(p.message.text), p.offset)
 }
 
-// evidence returns a clause that says how e is known. object names e.
+// evidence returns a clause that says how e is known, such as "n1 returned " followed by object.
 func (l *logHistory) evidence(e *entry, object string) string {
 	verb := " returned "
 	if e.witness == e.message.append {

@@ -88,8 +88,8 @@ func (e eventualCounter) Check(ctx context.Context, in *check.Input) check.Resul
 		res.Reason, res.Code = f.Summary(), ""
 		return res
 	}
-	for round := 0; ; round++ {
-		selected := map[int32]bool{} // one read of each key
+	for round := 0; ; round++ { // each round hides all reads except one final read of each key
+		selected := map[int32]bool{}
 		for _, reads := range finals {
 			if round < len(reads) {
 				selected[reads[round]] = true
@@ -177,8 +177,9 @@ func counterDelta(op *history.Op) int64 {
 
 func isRead(f string) bool { return f == "read" || f == "get" }
 
-// finalReads returns the completions of the final reads of each key, which began after all changes
-// had ended. Only the last such read counts, unless the history marks its final reads.
+// finalReads returns the completions of the final reads of each key. A final read succeeded, and
+// began after all successful changes of its key had ended. If the history marks its final reads,
+// only the marked reads count; otherwise only the last one does.
 func finalReads(h *history.History, calls []history.Call) map[string][]int32 {
 	lastChange := map[string]int64{} // the end of the last change
 	for i := range calls {

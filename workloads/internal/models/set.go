@@ -21,9 +21,10 @@ import (
 
 // Sets returns a checker that follows each element of each set through time. An element is known to
 // be in the set from the end of its add, or from the end of the first read that returns it,
-// whichever comes first. Every read that begins later must return the element. For keys that are
-// written once, linearizability of each key requires nothing more, so the check is sound and
-// complete. Where the system promises that a range read sees a snapshot, that is checked as well.
+// whichever comes first. Every read that begins later must return the element. An element is like a
+// key that is written once, and the linearizability of such a key requires nothing more. So the
+// check is sound and complete. Where the system promises that a range read sees a snapshot, that is
+// checked as well.
 //
 // pagedPrefix is the key prefix of the sets that are read in several requests, whose reads are
 // therefore not snapshots. It is "" if there are no such sets.
@@ -195,7 +196,7 @@ func (s *setHistory) checkLaterReads(e *element, t *setTally) {
 	var missing []*setRead
 	lastByNode := map[string]*setRead{}
 	for _, r := range laterReads {
-		// A final read that returns e shows that the node has kept it, whatever its repetitions return.
+		// Once a final read returns e, the node has kept it, whatever later reads on that node return.
 		last := lastByNode[r.Begin.Node]
 		nodeKeptIt := last != nil && last.From >= t.finalStart && last.elements[e.value] > 0
 		if !nodeKeptIt {

@@ -82,9 +82,8 @@ func (s *staleReads) Check(ctx context.Context, in *check.Input) check.Result {
 
 // sequentialCounts checks that a read of a counter includes what its client has read and added
 // before. It replaces [stale.Checker] for counters of other tools, because that checker needs every
-// increment to add one and to return the new count. A decrement by any client may lower the
-// counter, so every decrement that began before a read ended is subtracted from the lowest count
-// that the read may return.
+// increment to add one and to return the new count. Any client may decrement the counter, so the
+// lower bound for a read falls by every decrement that began before the read ended.
 var sequentialCounts = opcheck.Checker{ID: "reads", Property: "no client sees a counter go back",
 	Evaluate: checkSequentialCounts}
 

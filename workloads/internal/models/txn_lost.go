@@ -15,14 +15,15 @@ import (
 	"github.com/raftcheck/raftcheck/workloads/internal/stale"
 )
 
-// lostWrites returns an anomaly for each key whose final reads lack an acknowledged write. Below
-// strict serializability no cycle shows that, since the write can be ordered after all reads. If
-// the node returns the write when it is asked again, the anomaly is only a stale read. undecided is
-// the reason for an Unknown result if a missing write may still have been replicating.
+// lostWrites returns an anomaly for each key whose final reads lack an acknowledged write. If the
+// store promises less than strict serializability, no dependency cycle shows such a loss, since the
+// write can be ordered after all reads. If the node returns the write when it is asked again, the
+// anomaly is only a stale read. undecided is the reason for an Unknown result if a missing write
+// may still have been replicating.
 func lostWrites(
 	ev *opcheck.Evaluation, promised txn.Consistency, calls []history.Call, txns []txn.Txn,
 ) (lost []txn.Anomaly, undecided string) {
-	if promised.IsStrict() || ev.History.Header.Workload == "" {
+	if promised.IsStrict() || ev.History.Header.Workload == "" { // "": a history of another tool
 		return nil, ""
 	}
 	finalStart := stale.FinalRound(ev.History)
@@ -34,7 +35,7 @@ func lostWrites(
 		advice = "the run ended too early"
 	}
 	acknowledged := acknowledgedBy(int64(finalStart), promised, txns)
-	reported := map[class.Class][]string{} // keys
+	reported := map[class.Class][]string{} // by class, the keys that have an anomaly
 	var finalReads []int
 	type replica struct{ key, node string }
 	upToDate := map[replica]bool{} // a final read has returned every write
@@ -99,8 +100,8 @@ func versionRead(read txn.Step) registerVersion {
 }
 
 // acknowledgedBy returns the writes that were acknowledged by the time end. A write of a register
-// is newer only than the versions that it derives from, so either write of a lost update may
-// remain.
+// supersedes only its ancestors: the version that its transaction read, and so on. So if two
+// transactions overwrote the same version, a final read may return either write.
 func acknowledgedBy(end int64, promised txn.Consistency, txns []txn.Txn) acknowledgedWrites {
 	all := acknowledgedWrites{map[string][]txnWrite{}, map[registerVersion]txnWrite{}}
 	var parents map[registerVersion]string

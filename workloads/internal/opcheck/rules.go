@@ -26,8 +26,8 @@ func WhyAbsent(verb string, write *history.Call, readEnd time.Duration) (class.C
 	return "", ""
 }
 
-// AgainstRealTime checks writes that are in the order which the store gave them. It yields a pair
-// for each write, second, that had ended before an earlier write, first, began.
+// AgainstRealTime takes writes in the store's order, and yields pairs that contradict real time:
+// the store put first before second, but second had ended before first began.
 func AgainstRealTime[T any](
 	writes []T, interval func(T) (from, to time.Duration),
 ) iter.Seq2[T, T] {
@@ -47,8 +47,8 @@ func AgainstRealTime[T any](
 	}
 }
 
-// FirstSkipped returns the first of the known positions that a reader has skipped. The reader
-// asked for the positions that are at least from. known and received are sorted.
+// FirstSkipped returns the first known position that a reader did not receive, although it received
+// a later one. Positions below from do not count. known and received are sorted.
 func FirstSkipped[T int64 | uint64](known, received []T, from T) (position T, found bool) {
 	if len(received) == 0 {
 		return 0, false
