@@ -265,15 +265,9 @@ func (s *suite) runMatrix(ctx context.Context, remaining []*suiteRun, until time
 
 // startProgress tells the command's progress how long the night may take.
 func (s *suite) startProgress(ctx context.Context) {
-	runs := len(s.todo)
-	for _, r := range s.todo {
-		if r.test != nil {
-			runs += r.test.Runs - 1
-		}
-	}
 	s.progress = terminal.ProgressOf(ctx)
 	s.progress.SetDeadline(s.deadline())
-	s.progress.ExpectRuns(runs)
+	s.progress.ExpectRuns(len(s.todo))
 	s.showCounts(true)
 }
 
