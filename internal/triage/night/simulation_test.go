@@ -141,7 +141,7 @@ func (s *story) closesWithin(nights int, share float64) bool {
 // manual.
 func TestSimulatedNights(t *testing.T) {
 	testenv.SkipUnlessLong(t)
-	manual, err := os.ReadFile("../../../docs/RESULTS.md")
+	manual, err := os.ReadFile("../../../docs/reference/CI.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -166,7 +166,7 @@ func TestSimulatedNights(t *testing.T) {
 				t.Errorf("outside the limits: %s", row)
 			}
 			if !strings.Contains(string(manual), row) {
-				t.Errorf("docs/RESULTS.md lacks the row\n%s", row)
+				t.Errorf("docs/reference/CI.md lacks the row\n%s", row)
 			}
 		})
 	}
@@ -176,7 +176,7 @@ func TestSimulatedNights(t *testing.T) {
 // the later searches show the bug as often as the first, or half as often.
 func TestSimulatedSearches(t *testing.T) {
 	testenv.SkipUnlessLong(t)
-	manual, err := os.ReadFile("../../../docs/RESULTS.md")
+	manual, err := os.ReadFile("../../../docs/reference/CI.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -210,7 +210,7 @@ func TestSimulatedSearches(t *testing.T) {
 				t.Errorf("outside the limits: %s", row)
 			}
 			if !strings.Contains(string(manual), row) {
-				t.Errorf("docs/RESULTS.md lacks the row\n%s", row)
+				t.Errorf("docs/reference/CI.md lacks the row\n%s", row)
 			}
 		})
 	}

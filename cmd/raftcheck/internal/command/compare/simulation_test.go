@@ -226,7 +226,7 @@ func readKnown(t *testing.T, entries string) knownissue.Issues {
 // the table in the manual.
 func TestSimulatedComparisons(t *testing.T) {
 	testenv.SkipUnlessLong(t)
-	manual, err := os.ReadFile("../../../../../docs/RESULTS.md")
+	manual, err := os.ReadFile("../../../../../docs/reference/RELEASE_GATE.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -275,7 +275,7 @@ func TestSimulatedComparisons(t *testing.T) {
 				t.Errorf("outside the limits: %s", row)
 			}
 			if !strings.Contains(string(manual), row) {
-				t.Errorf("docs/RESULTS.md lacks the row\n%s", row)
+				t.Errorf("docs/reference/RELEASE_GATE.md lacks the row\n%s", row)
 			}
 		})
 	}

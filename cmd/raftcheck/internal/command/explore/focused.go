@@ -14,8 +14,7 @@ import (
 )
 
 // focusedRuns generates the runs that repeat one to three faults densely; see package focus. They
-// give races many chances. They also keep a frequent bug from hiding others, since most of them
-// lack the fault that triggers it. The zero value is ready for use.
+// give races many chances. The zero value is ready for use.
 type focusedRuns struct {
 	// tried counts the runs with each pair of successive faults.
 	tried map[[2]string]int

@@ -129,7 +129,7 @@ func share(count, of int) string {
 func headline(bugs []bug, mutants, falseAlarms record) string {
 	return fmt.Sprintf(`- **%d real bugs** in unmodified stores, each with a command that has shown it.
 - **%d of %d deliberate bugs** in our own Raft store were found in one hour on Docker, the length
-  of a default night. raftcheck was improved with these bugs at hand, so expect less.
+  of a default night. raftcheck was tuned on these bugs, so expect less.
 - **%d false alarms in %d runs** of that store without a bug. Other runs have raised false
   alarms, so check the evidence of each finding.
 `, len(bugs), mutants.Count, mutants.Of, falseAlarms.Count, falseAlarms.Of)
