@@ -401,7 +401,7 @@
     The leader is asked to hand over to a node that hangs, and loses its majority meanwhile. The
     goroutine that hands over then waits for one that has ended. When the node leads again, it
     believes that the transfer goes on. The baseline has transfers and pauses, but no partition.
-  finds: unavailable
+  finds: leadership transfer in progress
   test: >-
     raftcheck test --system hashicorp --binary bin/hashicorp-VERSION --nodes 3 --workload register
     --time-limit 53s --plan examples/plans/hashicorp-696.yaml
