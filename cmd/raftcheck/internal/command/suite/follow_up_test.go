@@ -6,6 +6,7 @@ import (
 	"slices"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"github.com/spf13/pflag"
 
@@ -16,11 +17,11 @@ import (
 )
 
 // redNight runs a night of night.yaml on a store with two bugs, and returns its saved plans.
-func redNight(t *testing.T) []report.SavedPlan {
+func redNight(t *testing.T, budget time.Duration) []report.SavedPlan {
 	t.Helper()
 	err := Run(t.Context(), run.Env{Stdout: io.Discard, Stderr: io.Discard}, "night.yaml",
 		Options{Store: "store", Out: "out", Seed: 1, Jobs: 1, SearchJobs: 2, Fake: "local-reads,crash",
-			BudgetExhausted: "unknown", Overrides: pflag.NewFlagSet("", 0)})
+			Budget: budget, BudgetExhausted: "unknown", Overrides: pflag.NewFlagSet("", 0)})
 	if code, _ := exit.CodeOf(err); code != exit.Invalid {
 		t.Fatalf("got exit code %d: %v", code, err)
 	}
@@ -35,16 +36,24 @@ func redNight(t *testing.T) []report.SavedPlan {
 func TestEachNightShrinksAnotherFailure(t *testing.T) {
 	testenv.SkipUnlessLong(t)
 	t.Chdir(t.TempDir())
-	const file = "budget: 3m\nruntime: fake\n" +
+	const file = "runtime: fake\n" +
 		"search: {faults: [partition-leader], workload: register, rate: 100, time_limit: 6s}\n"
 	if err := os.WriteFile("night.yaml", []byte(file), 0o644); err != nil {
 		t.Fatal(err)
 	}
 	synctest.Test(t, func(t *testing.T) {
-		for night := 1; night <= 2; night++ {
-			shrunk := slices.DeleteFunc(redNight(t), func(p report.SavedPlan) bool { return !p.Shrunk })
-			if len(shrunk) < night {
-				t.Fatalf("%d plans are shrunk after night %d", len(shrunk), night)
+		first := redNight(t, 3*time.Minute)
+		if !slices.ContainsFunc(first, func(p report.SavedPlan) bool { return p.Shrunk }) {
+			t.Fatal("the first night has shrunk no plan")
+		}
+		for i, p := range redNight(t, 12*time.Second) {
+			if p.ReplaysFailed < first[i].ReplaysFailed {
+				t.Errorf("a night without time for replays has replaced the plan of %s", p.Failure)
+			}
+		}
+		for _, p := range redNight(t, 3*time.Minute) {
+			if !p.Shrunk {
+				t.Errorf("the second full night has not shrunk the plan of %s", p.Failure)
 			}
 		}
 	})
