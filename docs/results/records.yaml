@@ -110,6 +110,11 @@
       count: 0
       of: 85
       note: in the INVALID run, etcd crashed after a torn first write of the database
+    - what: NATS always-2.15.2, `--system nats --runtime local --workload log --budget 20m --replays 0 --seed 1`
+      commit: 2b50c4b
+      count: 0
+      of: 94
+      note: all runs were VALID; not held out, since the same search had raised a false alarm whose cause was then removed
 
 - block: setups
   head: [held-out test, result]
