@@ -147,7 +147,7 @@ func (e *emitter) countUndequeued() (n int) {
 		switch {
 		case c.f == "enqueue":
 			n++
-		case c.f == "dequeue" && c.outcome == happened:
+		case c.f == "dequeue" && c.outcome == happened && !isNull(c.answer):
 			n--
 		}
 	}

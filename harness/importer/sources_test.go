@@ -28,6 +28,13 @@ func TestSources(t *testing.T) {
 				"1 info drain :timed-out"),
 			want: "0 invoke enqueue 7\n0 ok enqueue 7\n1 invoke dequeue null\n" +
 				"1 info dequeue\n"},
+		{name: "Jepsen: a drain with an unknown result, after a dequeue found the queue empty",
+			says: "a drain is checked as concurrent dequeues",
+			file: lines("0 invoke dequeue nil", "0 ok dequeue nil", "0 invoke enqueue 7", "0 ok enqueue 7",
+				"0 invoke enqueue 8", "0 ok enqueue 8", "1 invoke drain nil", "1 info drain :timed-out"),
+			want: "0 invoke dequeue null\n0 ok dequeue null\n" +
+				"0 invoke enqueue 7\n0 ok enqueue 7\n0 invoke enqueue 8\n0 ok enqueue 8\n" +
+				"1 invoke dequeue null\n2 invoke dequeue null\n1 info dequeue\n2 info dequeue\n"},
 		{name: "Jepsen: transactions that are called reads and writes",
 			file: lines("0 invoke write [[:w 4 1]]", "0 ok write [[:w 4 1]]", "1 invoke read [[:r 4 nil]]",
 				"1 ok read [[:r 4 1]]"),
