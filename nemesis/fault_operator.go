@@ -76,10 +76,7 @@ func startElsewhere(
 func secondProcessMechanism() mechanism {
 	return mechanism{name: "second process",
 		usedBy: func(s faultState) bool { return s.secondProcess },
-		apply: withHost(func(ctx context.Context, host cluster.Doubler, sum, _ faultState) error {
-			_, _, err := host.Double(ctx, sum.secondProcess)
-			return err
-		}),
+		apply:  applySecondProcess,
 		watch: func(_ context.Context, env *Env, s faultStates) (verifier, error) {
 			return func(ctx context.Context) (map[string]any, error) {
 				// Most stores refuse to run twice, and exit.
@@ -105,4 +102,25 @@ func secondProcessMechanism() mechanism {
 				return map[string]any{"second_process": second}, nil
 			}, nil
 		}}
+}
+
+// applySecondProcess starts or ends the second process of a node.
+//
+// A first process that is still starting may not hold its ports and locks yet. The second process
+// could take them, and the first would be right to exit. So the first process must have responded.
+func applySecondProcess(ctx context.Context, env *Env, id sut.NodeID, sum, added faultState) error {
+	host, err := hostOf[cluster.Doubler](env, id)
+	if err != nil {
+		return err
+	}
+	if added.secondProcess {
+		lastRestart := env.activity.startOf(id)
+		err := env.awaitResponse(ctx, id, verifyTimeout)
+		defer env.faults.lock(lockKey{id, processMechanismName})() // no fault may restart the node now
+		if err != nil || env.activity.startOf(id).After(lastRestart) {
+			return Skip("%s may still be starting", id)
+		}
+	}
+	_, _, err = host.Double(ctx, sum.secondProcess)
+	return err
 }
