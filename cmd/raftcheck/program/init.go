@@ -49,9 +49,11 @@ func initCmd() *cobra.Command {
 			"\n  raftcheck init --settings > run.yaml",
 		Args: func(cmd *cobra.Command, args []string) error {
 			wantSystem := !wantSuite && !wantSettings
-			switch i := slices.IndexFunc(suiteFlags, cmd.Flags().Changed); {
-			case wantSystem && len(args) > 0 && cmd.Flags().Changed("system"):
-				return nil // --system names the file to extend
+			requiresSuite := func(flag string) bool {
+				namesFileToExtend := flag == "system" && wantSystem && len(args) > 0
+				return cmd.Flags().Changed(flag) && !namesFileToExtend
+			}
+			switch i := slices.IndexFunc(suiteFlags, requiresSuite); {
 			case i >= 0 && !wantSuite:
 				return exit.Usagef(initSuiteExample, "--%s requires --suite", suiteFlags[i])
 			case wantSystem:
