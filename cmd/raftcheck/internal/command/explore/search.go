@@ -70,8 +70,7 @@ type Search struct {
 	CrashStates CrashStates
 
 	exampleRuns
-	costs   costTracker
-	focused focusedRuns
+	costs costTracker
 	earlyEnds
 	randomRuns   int             // how many settings of random runs were generated
 	replayQueue  []*FoundFailure // a queue with an entry for each pending replay
@@ -259,7 +258,7 @@ func (s *Search) randomRequest() (q run.Request, err error) {
 
 // nthRandomRun returns the nth random run. If short is set, the run keeps the time limit of the
 // base settings, even if the store is slow.
-func (s *Search) nthRandomRun(n int, short bool) (in run.Input) {
+func (s *Search) nthRandomRun(n int, short bool) run.Input {
 	if s.Generate != nil {
 		return s.Generate(n)
 	}
@@ -267,11 +266,7 @@ func (s *Search) nthRandomRun(n int, short bool) (in run.Input) {
 	space.Fixed = func(setting string) bool {
 		return short && setting == "time-limit" || s.Space.isFixed(setting)
 	}
-	if n%focusedOneIn == 0 && !hasOutage(n) && space.allowsFocusedRuns() {
-		in = s.focused.generate(space, n)
-	} else {
-		in = space.generate(n, &s.EventCoverage)
-	}
+	in := space.generate(n, &s.EventCoverage)
 	s.FailpointCoverage.preferUntried(in.Plan)
 	return in
 }

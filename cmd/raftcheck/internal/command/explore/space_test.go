@@ -54,7 +54,7 @@ func TestTheSameSpaceGeneratesTheSameRuns(t *testing.T) {
 func TestGeneratedPlansCanBeWrittenAndRead(t *testing.T) {
 	for _, system := range []string{"raftkv", "etcd", examples + "galera.yaml"} {
 		s := defaultSpace(t, system, system == "etcd")
-		for _, r := range append(generateRuns(t, s, 150), generateFocusedRuns(s, 100)...) {
+		for _, r := range generateRuns(t, s, 250) {
 			var text bytes.Buffer
 			if err := (nemesis.Schedule{Steps: r.steps}).WritePlan(&text); err != nil {
 				t.Fatal(err)
