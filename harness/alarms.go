@@ -55,15 +55,15 @@ type alarmReader struct {
 	streams map[sut.NodeID]*logalarm.Stream
 	// lastRecorded is the time of the latest recorded alarm of each source; see alarmInterval.
 	lastRecorded map[alarmSource]time.Time
-	// isRecorded says for each node whether its latest alarm was recorded.
-	isRecorded map[sut.NodeID]bool
-	crashes    map[sut.NodeID]int // alarms of the kind [logalarm.Crash] so far
+	// isLatestRecorded says for each node whether its latest alarm was recorded.
+	isLatestRecorded map[sut.NodeID]bool
+	crashes          map[sut.NodeID]int // alarms of the kind [logalarm.Crash] so far
 }
 
 func newAlarmReader(patterns *logalarm.Set, forward func(sut.NodeID, []byte)) *alarmReader {
 	return &alarmReader{
 		patterns: patterns, forward: forward, crashes: map[sut.NodeID]int{},
-		streams: map[sut.NodeID]*logalarm.Stream{}, isRecorded: map[sut.NodeID]bool{},
+		streams: map[sut.NodeID]*logalarm.Stream{}, isLatestRecorded: map[sut.NodeID]bool{},
 		found: make(chan timedAlarm, maxWaitingAlarms), lastRecorded: map[alarmSource]time.Time{},
 	}
 }
@@ -97,15 +97,20 @@ func (r *alarmReader) record(id sut.NodeID, alarm logalarm.Alarm) {
 	if _, seen := r.lastRecorded[source]; !seen && len(r.lastRecorded) >= maxAlarmSources {
 		source.message = ""
 	}
-	amends := alarm.Amends && r.isRecorded[id]
-	r.isRecorded[id] = amends
-	if !amends && now.Sub(r.lastRecorded[source]) < alarmInterval {
-		return
+	// More lines of a recorded alarm are recorded too, whatever the rate limit says.
+	amendsRecorded := alarm.Amends && r.isLatestRecorded[id]
+	if !amendsRecorded {
+		r.isLatestRecorded[id] = false
+		if now.Sub(r.lastRecorded[source]) < alarmInterval {
+			return
+		}
 	}
+	timed := timedAlarm{Pattern: alarm.Name, Line: alarm.String(), Lines: alarm.Lines,
+		Amends: amendsRecorded, node: id, at: now}
 	select {
-	case r.found <- timedAlarm{alarm.Name, alarm.String(), alarm.Lines, amends, id, now}:
+	case r.found <- timed:
 		r.lastRecorded[source] = now
-		r.isRecorded[id] = true
+		r.isLatestRecorded[id] = true
 	default: // see maxWaitingAlarms
 	}
 }

@@ -63,7 +63,9 @@ func scanLog(
 		}
 		switch {
 		case bytes.Contains(line, cutNotice):
-			log.incomplete = log.incomplete || !bytes.Contains(line, []byte(logalarm.Kept))
+			if keptAlarms := bytes.Contains(line, []byte(logalarm.Kept)); !keptAlarms {
+				log.incomplete = true
+			}
 			stream = patterns.Stream()
 		case bytes.HasPrefix(line, []byte(antithesis.Unreadable)) && patterns.Named("antithesis") != nil:
 			log.assertionError = node + ": " + logalarm.Quote(line)
@@ -110,14 +112,17 @@ func (l *scannedLog) add(alarm logalarm.Alarm, node string, n int, line []byte, 
 // history. The earliest message is then kept if they differ only in details such as numbers;
 // otherwise none is kept.
 func (l *scannedLog) addMessage(firstLine, message string) {
-	switch earlier, known := l.messages[firstLine]; {
-	case known && earlier.text != " "+message:
-		l.messages[firstLine] = alarmMessage{}
-		if cause.Stable(message) == cause.Stable(earlier.text) {
-			l.messages[firstLine] = alarmMessage{text: earlier.text, varies: true}
+	earlier, known := l.messages[firstLine]
+	switch {
+	case !known:
+		if len(l.messages) < maxMessages {
+			l.messages[firstLine] = alarmMessage{text: " " + message}
 		}
-	case !known && len(l.messages) < maxMessages:
-		l.messages[firstLine] = alarmMessage{text: " " + message}
+	case earlier.text == " "+message: // the same message again
+	case cause.Stable(earlier.text) == cause.Stable(message):
+		l.messages[firstLine] = alarmMessage{text: earlier.text, varies: true}
+	default:
+		l.messages[firstLine] = alarmMessage{}
 	}
 }
 

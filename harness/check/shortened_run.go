@@ -46,10 +46,6 @@ func (in *Input) reportsEarlyEnd(c Checker) bool {
 }
 
 // checkPossiblyShortened runs c on a run that its budget may have stopped.
-//
-// A run may end its work early because of an outage, and run out of budget soon after the final
-// heal. [Recovery] measures a lasting outage from that heal, and so cannot prove it. In that case
-// Recovery runs again, on the history up to the early end.
 func checkPossiblyShortened(ctx context.Context, in *Input, c Checker) Result {
 	res := runChecker(ctx, in, c)
 	if !in.ranOutOfBudget() {
@@ -58,20 +54,28 @@ func checkPossiblyShortened(ctx context.Context, in *Input, c Checker) Result {
 	_, isRecovery := c.(Recovery)
 	mayHaveOutage := isRecovery && res.Validity != Valid
 	res.discardIfInconclusive(in)
-	if !mayHaveOutage || res.Validity != Unknown {
-		return res
-	}
-	for _, end := range timeline.Observed(in.History, timeline.EndedEarly) {
-		h := &history.History{Header: in.History.Header}
-		for i := range int(end.Op.Index) {
-			h.Ops.Append(in.History.Ops.At(i))
-		}
-		early := runChecker(ctx, &Input{History: h, Promises: in.Promises, Dir: in.Dir}, c)
-		if early.Validity == Invalid {
+	if mayHaveOutage && res.Validity == Unknown {
+		// A run may end its work early because of an outage, and run out of budget soon after the
+		// final heal. Recovery measures a lasting outage from that heal, and so cannot prove it.
+		if early := checkUntilEarlyEnd(ctx, in, c); early.Validity == Invalid {
 			return early
 		}
 	}
 	return res
+}
+
+// checkUntilEarlyEnd runs c on the history up to the point at which a failure ended the run's work.
+// The result is Unknown if the run did not end early.
+func checkUntilEarlyEnd(ctx context.Context, in *Input, c Checker) Result {
+	ends := timeline.Observed(in.History, timeline.EndedEarly)
+	if len(ends) == 0 {
+		return Result{}
+	}
+	h := &history.History{Header: in.History.Header}
+	for i := range int(ends[0].Op.Index) {
+		h.Ops.Append(in.History.Ops.At(i))
+	}
+	return runChecker(ctx, &Input{History: h, Promises: in.Promises, Dir: in.Dir}, c)
 }
 
 // discardIfInconclusive adjusts the result of a run that ran out of budget. In such a run the store

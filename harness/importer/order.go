@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/raftcheck/raftcheck/internal/stdext/collect"
 )
 
 // event is the start or the end of an operation.
@@ -56,10 +58,7 @@ func (r *reader) eventsOfWholeRecords() []event {
 		}
 	}
 	slices.SortStableFunc(all, func(a, b event) int {
-		if a.time == b.time && a.isEnd != b.isEnd {
-			return map[bool]int{true: 1, false: -1}[a.isEnd] // starts come before ends
-		}
-		return cmp.Compare(a.time, b.time)
+		return cmp.Or(cmp.Compare(a.time, b.time), collect.FalseFirst(a.isEnd, b.isEnd))
 	})
 	times := make([]int64, len(all))
 	for i := range all {

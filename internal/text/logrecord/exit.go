@@ -18,46 +18,57 @@ var noMessage = regexp.MustCompile(`^(\t|  |\PL*$)`)
 // and the index of its first line. The record is nil if there is none. The log may begin with the
 // output of earlier processes, so a record must be near the end, and must fit the code.
 func WhyExited(lines []string, code int) (why *Record, index int) {
-	reader := Reader{Loggers: true}
-	var all []*Record
-	for _, line := range lines {
-		if r := reader.Next([]byte(line)); r != nil && (all == nil || all[len(all)-1] != r) {
-			all = append(all, r)
-		}
-	}
 	// A process that chose to exit usually says why in its last line. If that line is part of a stack
-	// trace or a banner, needsError makes the last logged error the reason.
+	// trace or a banner, the last logged error is the reason instead.
 	bySignal := code < 0 || code > 128
-	needsError := !bySignal && len(lines) > 0 && noMessage.MatchString(lines[len(lines)-1])
-	later := 0 // counts the lines after r, except stack traces and the reports of signals
-	for _, r := range slices.Backward(all) {
-		later += r.foreign
-		if later >= maxForeign {
+	wantsLastError := !bySignal && len(lines) > 0 && noMessage.MatchString(lines[len(lines)-1])
+	linesAfter := 0 // the lines after r, except stack traces and the reports of signals
+	for _, r := range slices.Backward(recordsOf(lines)) {
+		linesAfter += r.foreign
+		if linesAfter >= maxForeign {
 			break
 		}
-		isLast := later == 0
+		isLast := linesAfter == 0
 		mayBeError := r.Level == Error || r.Level == "" && why == nil
 		explainsAbort := code == AbortedCode && isLast && mayBeError
-		explainsExit := needsError && r.Level == Error
-		isUncaughtException := r.form.topFrameLast && code == ExceptionCode && isLast
+		isWantedError := wantsLastError && r.Level == Error
 		switch {
 		case r.Message == "": // nothing went wrong
-		case r.Kind == Signal:
+		case r.Kind == Signal: // the reason, unless an earlier record explains the signal
 			endedProcess := r.Level == Fatal || r.Frame != "" && code > 128
 			if why == nil && endedProcess {
 				why, index = r, r.index
 			}
-		case r.Kind == LastWords, r.Kind == GoRuntimeError, isUncaughtException,
-			r.Kind == Abort && code == AbortedCode,
-			r.Kind == Logged && (explainsAbort || explainsExit):
+		case r.isCrashReportFor(code, isLast), r.Kind == Logged && (explainsAbort || isWantedError):
 			return r, r.index
 		}
 		if r.Kind != Logged && r.Message != "" { // a crash report has ended the process
-			needsError = false
+			wantsLastError = false
 		}
 		if r.Kind != Signal {
-			later++
+			linesAfter++
 		}
 	}
 	return why, index
+}
+
+// isCrashReportFor reports whether r is the report of a crash that ends a process with an exit
+// code. isLast says whether the log ends with r.
+func (r *Record) isCrashReportFor(code int, isLast bool) bool {
+	isUncaughtException := r.form.topFrameLast && code == ExceptionCode && isLast
+	isAbort := r.Kind == Abort && code == AbortedCode
+	return r.Kind == LastWords || r.Kind == GoRuntimeError || isUncaughtException || isAbort
+}
+
+// recordsOf returns the records in the lines of a log.
+func recordsOf(lines []string) (all []*Record) {
+	reader := Reader{Loggers: true}
+	var previous *Record // a record is returned for each of its lines
+	for _, line := range lines {
+		if r := reader.Next([]byte(line)); r != nil && r != previous {
+			all = append(all, r)
+			previous = r
+		}
+	}
+	return all
 }

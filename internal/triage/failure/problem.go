@@ -8,6 +8,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/internal/finding/cause"
+	"github.com/raftcheck/raftcheck/internal/stdext/collect"
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
 )
 
@@ -107,15 +108,17 @@ func PromiseAndClass(p *Problem) string {
 // explains come first. Within each part, independent failures precede effects, and then the
 // problems nearest to the root cause come first.
 func SortProblems(all []Problem) []Problem {
-	effectLast := map[string]int{}
+	isEffect := map[string]bool{}
 	compare := func(a, b Problem) int {
-		knownLast := min(len(a.Known), 1) - min(len(b.Known), 1)
-		return cmp.Or(knownLast, effectLast[a.Failure()]-effectLast[b.Failure()], CompareCauses(&a, &b))
+		return cmp.Or(
+			collect.FalseFirst(a.Known != "", b.Known != ""),
+			collect.FalseFirst(isEffect[a.Failure()], isEffect[b.Failure()]),
+			CompareCauses(&a, &b))
 	}
 	slices.SortStableFunc(all, compare) // ExplainedBy needs this order
 	for i := range all {
 		if name := all[i].Failure(); ExplainedBy(all, i) != name {
-			effectLast[name] = 1
+			isEffect[name] = true
 		}
 	}
 	slices.SortStableFunc(all, compare)

@@ -26,7 +26,8 @@ func (s *Results) Notices() (all []Notice) {
 		for _, seen := range r.Notices {
 			n := collect.FindOrAdd(&all, Notice{Notice: seen, System: r.System},
 				func(n Notice) bool { return n.System == r.System && n.Key() == seen.Key() })
-			if n.Runs++; n.Runs == 1 {
+			n.Runs++
+			if n.Runs == 1 {
 				n.New = s.isNew(n)
 			}
 			if n.Dir == "" {
@@ -34,9 +35,9 @@ func (s *Results) Notices() (all []Notice) {
 			}
 		}
 	}
-	rank := map[bool]int{true: 0, false: 1}
 	slices.SortStableFunc(all, func(a, b Notice) int {
-		return cmp.Or(rank[a.New]-rank[b.New], cmp.Compare(a.Exemption, b.Exemption), a.Runs-b.Runs)
+		return cmp.Or(collect.FalseFirst(!a.New, !b.New), cmp.Compare(a.Exemption, b.Exemption),
+			a.Runs-b.Runs)
 	})
 	return all
 }

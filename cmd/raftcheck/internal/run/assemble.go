@@ -3,9 +3,7 @@ package run
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
-	"fmt"
 	"os"
 	"slices"
 	"strconv"
@@ -14,17 +12,13 @@ import (
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run/plant"
 	"github.com/raftcheck/raftcheck/harness"
-	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/cluster"
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/driver"
 	"github.com/raftcheck/raftcheck/harness/generator"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/sut"
-	"github.com/raftcheck/raftcheck/internal/faultinfo/faultname"
-	"github.com/raftcheck/raftcheck/internal/system/topology"
 	"github.com/raftcheck/raftcheck/internal/timing"
-	"github.com/raftcheck/raftcheck/linearizability/txn"
 	"github.com/raftcheck/raftcheck/nemesis"
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 	"github.com/raftcheck/raftcheck/workloads"
@@ -234,61 +228,6 @@ func (s *Spec) readers() harness.Readers {
 	}
 }
 
-// header returns the first line of the history, without the nodes: everything that checkers need.
-func (s *Spec) header() (history.Header, error) {
-	cfg := s.Config
-	raw, err := json.Marshal(cfg)
-	if err != nil {
-		return history.Header{}, fmt.Errorf("save the configuration: %w", err)
-	}
-	h := history.Header{
-		Workload: s.Workload.Name(), Model: s.Workload.Model(), System: s.System.Name(),
-		Seed: cfg.Seed, Functions: s.Workload.Functions(), Config: raw,
-		Restart: s.Plan.Uses(faultname.Kill), Drawn: s.groupFaults, Waived: s.Promises.Waive,
-		CrashStates: TestsCrashStates(cfg), Attached: s.attachedHeader(),
-	}
-	if h.Plan, err = json.Marshal(s.Plan); err != nil {
-		return history.Header{}, fmt.Errorf("save the plan: %w", err)
-	}
-	if len(h.Plan) > history.MaxLine/4 { // a replay then reads the faults from the operations
-		h.Plan = nil
-	}
-	if s.Promises.Reads.MayBeStale() {
-		h.Reads = string(s.Promises.Reads)
-	}
-	if !txn.Consistency(s.Promises.Consistency).IsStrict() {
-		h.Consistency = s.Promises.Consistency
-	}
-	h.Functions = slices.DeleteFunc(slices.Clone(h.Functions), s.lacksFunction)
-	for _, f := range s.Faults {
-		h.Faults = append(h.Faults, f.Name())
-	}
-	caps := s.Capabilities
-	if caps.OnlyLeader {
-		h.Serves = check.OnlyLeader
-	}
-	h.Kinds, h.Sharded, h.StandbyTime = caps.Kinds.Strings(), caps.Sharded, caps.StandbyTime()
-	h.AtomicRanges = caps.AtomicRanges
-	s.addAPINames(&h)
-	h.Installing = caps.LogEvents.Patterns["installing"]
-	if !caps.Alarms.IsZero() {
-		if h.Alarms, err = json.Marshal(caps.Alarms); err != nil {
-			return history.Header{}, fmt.Errorf("save the alarms: %w", err)
-		}
-	}
-	if election := caps.ElectionTimeout; caps.HasElectionTimeout {
-		if s.slowElections {
-			// The faults are planned to last only one election timeout, but they are extended until clients
-			// are served, so shorter faults depose the leader too.
-			election /= 2
-		}
-		hasOneLeader := !caps.Leaderless && !caps.Sharded
-		canLoseNode := topology.Minority(cfg.Nodes) > 0
-		h.LeaderChange = hasOneLeader && canLoseNode && s.Plan.DeposesLeader(election)
-	}
-	return h, nil
-}
-
 // clients creates the clients of a cluster: inside its network if it has one, otherwise in this
 // process.
 func (s *Spec) clients(
@@ -315,17 +254,6 @@ func (s Spec) ClientsOf(
 	began := time.Now()
 	s.ref.Spec = systemText
 	return s.clients(ctx, c, func() time.Duration { return time.Since(began) })
-}
-
-// startOrder returns [history.Header.After].
-func (s *Spec) startOrder(nodes []sut.Node) map[string][]string {
-	after := map[string][]string{}
-	for _, n := range nodes {
-		for _, id := range s.System.Command(n, nodes).After {
-			after[string(n.ID)] = append(after[string(n.ID)], string(id))
-		}
-	}
-	return after
 }
 
 // nodesAndSpares returns the nodes of a cluster, and the spares that may become members.

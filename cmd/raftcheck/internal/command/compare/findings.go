@@ -245,7 +245,7 @@ func (f *finding) nextPlan(fits func(time.Duration) bool) *failingPlan {
 // bestExample returns the plan that tells the builds apart best, preferring plans with a kept run.
 func (f *finding) bestExample() *failingPlan {
 	return slices.MaxFunc(f.plans, func(a, b *failingPlan) int {
-		return cmp.Or(min(len(a.example.Dir), 1)-min(len(b.example.Dir), 1),
+		return cmp.Or(collect.FalseFirst(a.example.Dir != "", b.example.Dir != ""),
 			(a.failuresOnNew-a.failuresOnOld)-(b.failuresOnNew-b.failuresOnOld))
 	})
 }
