@@ -20,12 +20,12 @@ func decisionSteps() int64 { return int64(limit.DecisionSteps.Value()) }
 // It only weakens the history: it drops operations that only observe, makes changes indeterminate,
 // and drops indeterminate changes whose values are never observed. A legal history stays legal
 // under each of these steps, so if the result is illegal, so is ops. The result is never legal; if
-// the work takes too many steps, the result is larger than necessary.
+// the work reaches its limit, the result is larger than necessary.
 func Minimize(ctx context.Context, ops []register.Op, core []int32) []register.Op {
 	s := newInvalidRegister(ops)
 	m := newMinimizer(ctx, s)
 	known := m.returned()
-	if core = slices.Sorted(slices.Values(core)); m.illegal(core) {
+	if core = slices.Sorted(slices.Values(core)); m.narrowIfIllegal(core) {
 		known = core
 	}
 	minimal, _ := s.weakened(m.base, m.minimalSubset(m.shortestPrefix(known)))
@@ -103,9 +103,9 @@ func (m *minimizer) returned() []int32 {
 	})
 }
 
-// illegal reports whether the history is certainly impossible if only the operations in known are
-// known. A true result shrinks m.base, so later calls must pass subsets of known.
-func (m *minimizer) illegal(known []int32) bool {
+// narrowIfIllegal reports whether the history is certainly impossible if only the operations in
+// known are known. If so, it shrinks m.base, and later calls must pass subsets of known.
+func (m *minimizer) narrowIfIllegal(known []int32) bool {
 	if m.stepsLeft <= 0 || m.ctx.Err() != nil || len(known) == 0 {
 		return false
 	}
@@ -130,7 +130,7 @@ func (m *minimizer) shortestPrefix(known []int32) []int32 {
 	until := func(end int64) []int32 {
 		return slices.DeleteFunc(slices.Clone(known), func(i int32) bool { return m.at(i).ret > end })
 	}
-	at := sort.Search(len(ends)-1, func(n int) bool { return m.illegal(until(ends[n])) })
+	at := sort.Search(len(ends)-1, func(n int) bool { return m.narrowIfIllegal(until(ends[n])) })
 	return until(ends[at])
 }
 
@@ -142,8 +142,10 @@ func (m *minimizer) minimalSubset(known []int32) []int32 {
 		return cmp.Compare(m.at(a).call, m.at(b).call)
 	})
 	from := func(n int) []int32 { return slices.Sorted(slices.Values(byCall[n:])) }
-	known = from(sort.Search(len(byCall), func(n int) bool { return !m.illegal(from(n + 1)) }))
-	known = check.Fewest(known, m.illegal)
-	m.illegal(known) // sets base for the remaining operations
+	firstNeeded := sort.Search(len(byCall),
+		func(n int) bool { return !m.narrowIfIllegal(from(n + 1)) })
+	known = from(firstNeeded)
+	known = check.Fewest(known, m.narrowIfIllegal)
+	m.narrowIfIllegal(known) // sets base for the remaining operations
 	return known
 }

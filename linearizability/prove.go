@@ -34,6 +34,8 @@ func prove(ctx context.Context, s invalidHistory) (p provenCore, found bool) {
 	}
 	slices.SortStableFunc(known, func(a, b int32) int { return cmp.Compare(s.at(a).ret, s.at(b).ret) })
 	end := s.at(known[len(known)-1]).ret
+	// The cheapest way to pivots comes first: a quick proof, the last operations, the last operations
+	// with indeterminate writes as sources, and finally a search.
 	var sources []int32
 	proves := func(pivots []int32) bool { return s.proves(slices.Concat(pivots, sources)) }
 	pivots := s.quickProof(end)

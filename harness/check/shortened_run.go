@@ -13,6 +13,10 @@ import (
 	"github.com/raftcheck/raftcheck/internal/timing"
 )
 
+// Two events can shorten a run, and a run may have both. It ends early if it has shown a certain
+// failure: it skips its remaining faults, but still heals and makes the final reads. It runs out of
+// budget if the time of its command is over: it then stops wherever it is.
+
 // ranOutOfBudget reports whether the run was stopped because its time budget ran out.
 func (in *Input) ranOutOfBudget() bool {
 	return in.History != nil && len(timeline.Observed(in.History, timing.CutObservation)) > 0
@@ -86,8 +90,8 @@ func checkUntilEarlyEnd(ctx context.Context, in *Input, c Checker) Result {
 func (r *Result) discardIfInconclusive(in *Input) {
 	kind := KindOf(r.Checker)
 	needsFullRun := kind == Liveness || kind == Conduct
-	crashed := r.Checker == NodeHealth{}.Name() &&
-		slices.ContainsFunc(r.Findings, func(f Finding) bool { return len(f.Ops) > 0 })
+	isInHistory := func(f Finding) bool { return len(f.Ops) > 0 }
+	crashed := r.Checker == NodeHealth{}.Name() && slices.ContainsFunc(r.Findings, isInHistory)
 	if !needsFullRun || r.Validity == NotObservable || crashed {
 		return
 	}

@@ -105,32 +105,37 @@ func (l *logHistory) checkSkips(placed []*entry) {
 // checkRealTime reports each message that has a lower offset than another message, although its
 // append began after that other message was stored.
 func (l *logHistory) checkRealTime(placed []*entry) {
-	readFromStart := int64(unknownOffset) // all messages up to this offset are known
-	for _, r := range l.reads {
-		if r.from == 0 && len(r.places) > 0 {
-			readFromStart = max(readFromStart, r.places[len(r.places)-1].offset)
-		}
-	}
-	// An acknowledgement without an offset proves that the first copy of its message was stored.
-	for _, e := range placed {
-		m := e.message
-		isFirstCopy := e == m.firstRead && e.offset <= readFromStart
-		if m.acknowledged && !m.hasOffset && isFirstCopy {
-			l.observe(e.place, m.append)
-		}
-	}
+	l.placeAcknowledgements(placed)
 	interval := func(e *entry) (from, to time.Duration) {
 		return l.appendOf(e.message).From, l.knownAt(e)
 	}
 	for lower, higher := range opcheck.AgainstRealTime(placed, interval) {
 		proof := []int32{higher.witness, lower.message.append}
 		if higher.witness == higher.message.append && !higher.message.hasOffset {
-			proof = append(proof, higher.reader)
+			proof = append(proof, higher.reader) // only this read shows the offset
 		}
 		l.report(class.OffsetsOutOfOrder, lower.witness, proof,
 			fmt.Sprint("an offset above ", higher.offset),
 			"In %s, %s is out of order: %s before the append of message %s began.", l.name, lower,
 			l.evidence(higher, higher.String()), opcheck.Short(lower.message.text))
+	}
+}
+
+// placeAcknowledgements lets each acknowledgement without an offset prove that the first copy of
+// its message was stored. A copy is certainly the first only if all lower offsets were read.
+func (l *logHistory) placeAcknowledgements(placed []*entry) {
+	readFromStart := int64(unknownOffset) // all messages up to this offset are known
+	for _, r := range l.reads {
+		if r.from == 0 && len(r.places) > 0 {
+			readFromStart = max(readFromStart, r.places[len(r.places)-1].offset)
+		}
+	}
+	for _, e := range placed {
+		m := e.message
+		isFirstCopy := e == m.firstRead && e.offset <= readFromStart
+		if m.acknowledged && !m.hasOffset && isFirstCopy {
+			l.observe(e.place, m.append)
+		}
 	}
 }
 

@@ -58,7 +58,7 @@ func (sc *SystemCheck) measureFailover(f report.Fault, all *failover) {
 		}
 		return st.ID != node && topology.Leads(st.Role)
 	})
-	if f.WriteOutage >= sc.header.AvailabilityLimit*3/2 {
+	if longestWait := sc.header.AvailabilityLimit * 3 / 2; f.WriteOutage >= longestWait {
 		sc.addProblem("%s, until doctor gave up; %s", text,
 			timing.CheckKeys("failover, "+timing.RestartKeys))
 		return
@@ -66,7 +66,8 @@ func (sc *SystemCheck) measureFailover(f report.Fault, all *failover) {
 	took := f.WriteOutage
 	if found && successor.at < f.To {
 		text += fmt.Sprintf(", and %s led after %.1f s", successor.ID, (successor.at - f.From).Seconds())
-		took = max(successor.at-f.From, f.WriteOutage-sc.spec.Config.OpTimeout)
+		outageWithoutClientWait := f.WriteOutage - sc.spec.Config.OpTimeout
+		took = max(successor.at-f.From, outageWithoutClientWait)
 		all.wasIsolated = all.wasIsolated || f.Name != faultname.Kill
 	}
 	sc.addFact("failover", "%s", text)

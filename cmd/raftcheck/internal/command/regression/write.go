@@ -131,9 +131,10 @@ func (t *Test) targetKeys() string {
 		alarms, _ := json.Marshal(t.Target.Alarms) // it has only strings and booleans
 		text += "alarms: " + string(alarms) + "\n"
 	}
-	optional := slices.DeleteFunc(campaign.KindsOf(t.Steps),
-		func(kind string) bool { return slices.Contains(t.Target.Faults, kind) })
-	if !slices.Equal(t.neededFaults(t.Steps), t.Target.Faults) {
+	// Without this key, a reader of the file derives the needed faults from the steps.
+	if derived := t.neededFaults(t.Steps); !slices.Equal(derived, t.Target.Faults) {
+		optional := slices.DeleteFunc(campaign.KindsOf(t.Steps),
+			func(kind string) bool { return slices.Contains(t.Target.Faults, kind) })
 		text += list("optional_faults", optional)
 	}
 	return text
@@ -151,7 +152,7 @@ func (t *Test) settingsToSave() config.Config {
 	if t.Config.Runtime == "fake" { // the fake runtime is also the system under test, so save it
 		cfg.Runtime = "fake"
 	}
-	cfg.Faults = nil
+	cfg.Faults = nil // the steps or the story have the faults
 	if len(t.Steps) == 0 && t.Story == nil {
 		cfg.Faults = []string{"none"}
 	}

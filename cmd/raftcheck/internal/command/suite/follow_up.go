@@ -79,7 +79,8 @@ func (x *search) followUp(ctx context.Context, until time.Time) bool {
 func (x *search) improvePlan(ctx context.Context, f *report.Failure, until time.Time) {
 	s := x.night
 	x.followedUp = append(x.followedUp, f.Title)
-	isShortOfTime := time.Until(until) < x.shrinkTime()/2
+	// If shrinking fails although it had enough time, later nights do not try again.
+	beganLate := time.Until(until) < x.shrinkTime()/2
 	var runs []explore.Run // the runs of Keep that have shown some failure
 	opts := x.followUpOptions(f)
 	opts.Until = until
@@ -101,7 +102,7 @@ func (x *search) improvePlan(ctx context.Context, f *report.Failure, until time.
 			runs = x.addStoryRun(runs, f.Dir, *plan)
 		}
 	}
-	plan.Unfinished = isShortOfTime && !plan.Shrunk
+	plan.Unfinished = beganLate && !plan.Shrunk
 	if kept.Replayed.Runs > 0 {
 		s.markMeasured(f)
 	}

@@ -40,7 +40,7 @@ func (s *suite) isUnseen(system string, p report.Problem) bool {
 
 func displayName(f report.Failure) string { return (*night.Failure)(&f).DisplayName() }
 
-// variantsOf returns the value of [night.Run.Variants].
+// variantsOf returns the variants of each failure of a run, by the name of the failure.
 func variantsOf(r failure.Run) map[string][]string {
 	all := map[string][]string{}
 	for _, p := range r.Problems {
@@ -58,7 +58,6 @@ func (s *suite) openNewFailures() {
 		return
 	}
 	night.AssignRuns(s.summary.Results())
-	defer func() { night.AssignRuns(s.summary.Results()) }() // with the new plans
 	for _, f := range s.summary.Sum() {
 		if s.summary.NeedsPlan(f) && s.tracksPlansOf(f.System) {
 			s.summary.Plans = append(s.summary.Plans,
@@ -69,6 +68,7 @@ func (s *suite) openNewFailures() {
 			s.savePlan(ctx, p, f, kept, err)
 		}
 	}
+	night.AssignRuns(s.summary.Results()) // again, with the new plans
 }
 
 // hasMade reports whether this process has made the run in dir.
@@ -164,8 +164,8 @@ func (x *search) entryFor(f report.Failure) string {
 }
 
 // planPath returns the path for the regression file of a failure that the run in dir shows. The
-// name is unique, so that a copy of the file never replaces the file of an earlier bug. A renamed
-// failure keeps its file, although its old title and run may now belong to another failure.
+// name has a hash, so that a copy of the file never replaces the file of an earlier bug. A renamed
+// failure keeps its file, so another plan may have the name already. The hash is then varied.
 func (s *suite) planPath(system, title, dir string) string {
 	for key := system + title + dir; ; key += "+" {
 		sum := sha256.Sum256([]byte(key))

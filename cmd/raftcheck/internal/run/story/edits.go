@@ -6,6 +6,10 @@ import (
 	"slices"
 )
 
+// The shrinker keeps for each [part] of a story the probability that the failure needs it. Each
+// trial runs the smallest failing story so far without some parts. A trial passes if the failure
+// does not occur, which makes it more probable that the removed parts are needed.
+
 const (
 	// A story that has all needed parts is assumed to fail with the probability failureRate. With new
 	// padding it is only rateWithNewPadding, since the padding may undo the damage.
@@ -65,23 +69,23 @@ func (sh *Shrinker) candidates(need probabilities) []part {
 
 // priors returns the probabilities before the first trial. A typical failure needs a few writes.
 func (o *original) priors() probabilities {
-	const typicalWrites, ofDetail, ofEntry = 4.0, 0.1, 0.3
+	const typicalWrites, detailPrior, entryPrior = 4.0, 0.1, 0.3
 	accepted := o.entries.Writes() - len(o.entriesThat(wasRefused))
-	ofWrite := min(typicalWrites/float64(accepted+1), ofEntry)
+	writePrior := min(typicalWrites/float64(accepted+1), entryPrior)
 	need := probabilities{}
 	for i := range o.entries {
-		need[part{i, padding}], need[part{i, padding + repetition}] = ofEntry, ofEntry
+		need[part{i, padding}], need[part{i, padding + repetition}] = entryPrior, entryPrior
 	}
 	for _, p := range o.partsOf(o.entries) {
 		switch e := o.entries[p.entry]; {
 		case p.detail != "", e.Compare:
-			need[p] = ofDetail
+			need[p] = detailPrior
 		case e.Fault != nil:
-			need[p] = ofEntry
+			need[p] = entryPrior
 		case e.wasRefused:
-			need[p] = ofWrite * discount
+			need[p] = writePrior * discount
 		default:
-			need[p] = ofWrite
+			need[p] = writePrior
 		}
 	}
 	return need
@@ -97,8 +101,9 @@ func (o *original) gain(p part, writes int) float64 {
 		return 1
 	case e.Compare:
 		return max(float64(writes)/16, 1)
+	default: // a fault
+		return max(float64(writes)/3, 2)
 	}
-	return max(float64(writes)/3, 2)
 }
 
 // probabilities has for each part the probability that the failure needs it.

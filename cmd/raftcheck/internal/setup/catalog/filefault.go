@@ -185,7 +185,7 @@ func (in *injection) verify(ctx context.Context, id sut.NodeID) error {
 	}
 	return in.retry(ctx, verifyLimit, func(ctx context.Context) error {
 		if in.hasExited(ctx, id) {
-			return nil
+			return nil // the exit is the effect of the fault
 		}
 		if err := in.run(ctx, id, in.spec.Verify); err != nil {
 			return fmt.Errorf("verify: %w", err)
