@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/raftcheck/raftcheck/harness/check"
+	"github.com/raftcheck/raftcheck/internal/stdext/collect"
 	"github.com/raftcheck/raftcheck/linearizability/certify"
 )
 
@@ -34,8 +35,8 @@ func prove(ctx context.Context, s invalidHistory) (p provenCore, found bool) {
 	}
 	slices.SortStableFunc(known, func(a, b int32) int { return cmp.Compare(s.at(a).ret, s.at(b).ret) })
 	end := s.at(known[len(known)-1]).ret
-	// The cheapest way to pivots comes first: a quick proof, the last operations, the last operations
-	// with indeterminate writes as sources, and finally a search.
+	// Look for pivots in the cheapest way first: with a quick proof, among the last operations, among
+	// these operations and the indeterminate writes, and finally with a search.
 	var sources []int32
 	proves := func(pivots []int32) bool { return s.proves(slices.Concat(pivots, sources)) }
 	pivots := s.quickProof(end)
@@ -54,13 +55,7 @@ func prove(ctx context.Context, s invalidHistory) (p provenCore, found bool) {
 	// Try to drop operations that only observe first, then the latest operations.
 	slices.SortStableFunc(pivots, func(a, b int32) int {
 		x, y := s.at(a), s.at(b)
-		switch {
-		case x.observes && !y.observes:
-			return -1
-		case y.observes && !x.observes:
-			return 1
-		}
-		return cmp.Compare(y.call, x.call)
+		return cmp.Or(collect.FalseFirst(!x.observes, !y.observes), cmp.Compare(y.call, x.call))
 	})
 	return coreOf(ctx, s, append(check.Fewest(pivots, proves), sources...), nil, end), true
 }

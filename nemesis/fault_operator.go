@@ -118,7 +118,7 @@ func applySecondProcess(ctx context.Context, env *Env, id sut.NodeID, sum, added
 		err := env.awaitResponse(ctx, id, verifyTimeout)
 		defer env.faults.lock(lockKey{id, processMechanismName})() // no fault may restart the node now
 		if err != nil || env.activity.startOf(id).After(lastRestart) {
-			return Skip("%s may still be starting", id)
+			return Skip("%s does not respond, or has just restarted", id)
 		}
 	}
 	_, _, err = host.Double(ctx, sum.secondProcess)
