@@ -26,8 +26,10 @@ func (p *processes) actionFamily() op.Family {
 		action.OpKillMarked: op.WithArgs(p.killMarked), action.OpOverride: op.WithArgs(override)}}
 }
 
-func (p *processes) signalFirst(_ context.Context, name string) (any, error) {
-	p.Mu.Lock()
+func (p *processes) signalFirst(ctx context.Context, name string) (any, error) {
+	if err := p.Lock(ctx); err != nil {
+		return nil, err
+	}
 	defer p.Mu.Unlock()
 	all, err := p.Living()
 	if err != nil {

@@ -112,6 +112,7 @@ func (s *server) hangUp() {
 func (s *server) serve(ctx context.Context, in io.Reader) error {
 	lines, readErr := readLines(ctx, in)
 	slots := make(chan struct{}, maxInFlight)
+	var cancels sync.Map // the context.CancelFunc of each request in progress, by ID
 	var wg sync.WaitGroup
 	defer wg.Wait()
 	defer s.hangUp()
@@ -127,10 +128,20 @@ func (s *server) serve(ctx context.Context, in io.Reader) error {
 			if err := json.Unmarshal(line, &req); err != nil {
 				return fmt.Errorf("request %.80q: %w", line, err)
 			}
+			if req.Cancel {
+				if cancel, ok := cancels.Load(req.ID); ok {
+					cancel.(context.CancelFunc)()
+				}
+				continue
+			}
 			slots <- struct{}{}
+			requestCtx, cancel := context.WithCancel(ctx)
+			cancels.Store(req.ID, cancel)
 			wg.Go(func() {
 				defer func() { <-slots }()
-				s.writeReply(s.handle(ctx, req))
+				defer cancels.Delete(req.ID)
+				defer cancel()
+				s.writeReply(s.handle(requestCtx, req))
 			})
 		}
 	}

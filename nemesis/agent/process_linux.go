@@ -72,7 +72,9 @@ func toWire(all []procfs.Stat) []wire.Process {
 }
 
 func (p *processes) signal(ctx context.Context, args wire.SignalArgs) (any, error) {
-	p.Mu.Lock()
+	if err := p.Lock(ctx); err != nil {
+		return nil, err
+	}
 	defer p.Mu.Unlock()
 	if args.Signal == "term" {
 		return p.terminate(ctx, args.Patience)

@@ -19,6 +19,7 @@ import (
 	"github.com/raftcheck/raftcheck/internal/observe/coverage"
 	"github.com/raftcheck/raftcheck/internal/text/tail"
 	"github.com/raftcheck/raftcheck/nemesis/agent/internal/op"
+	"github.com/raftcheck/raftcheck/nemesis/agent/internal/procfs"
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
 
@@ -28,10 +29,9 @@ type secondProcess struct {
 	processes *processes
 	active    atomic.Bool // true from before the process starts until it is stopped
 
-	mu     sync.Mutex    // guards the fields below
-	cmd    *exec.Cmd     // nil if no second process is started
-	exited chan struct{} // closed when cmd has exited
-	output *tail.Buffer  // the end of cmd's stdout and stderr
+	mu     sync.Mutex   // guards the fields below
+	cmd    *exec.Cmd    // nil if no second process is started
+	output *tail.Buffer // the end of cmd's stdout and stderr
 }
 
 // family returns the op. It declares no capability, because it works wherever the node's processes
@@ -49,42 +49,47 @@ func (s *secondProcess) close() error {
 
 // set handles [wire.OpSecond]: it starts or kills the second process. The result tells whether the
 // process was still running, and has the end of its output.
-func (s *secondProcess) set(_ context.Context, args wire.SecondArgs) (any, error) {
+func (s *secondProcess) set(ctx context.Context, args wire.SecondArgs) (any, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	defer func() { s.active.Store(s.cmd != nil) }()
 	if args.Run && s.cmd == nil {
 		s.active.Store(true)
-		if err := s.start(); err != nil {
+		if err := s.start(ctx); err != nil {
 			return nil, err
 		}
 	}
 	var res wire.SecondResult
-	if s.cmd != nil {
-		select {
-		case <-s.exited:
-		default:
-			res.Runs = true
-		}
-		res.Said = s.output.String()
+	if s.cmd == nil {
+		return res, nil
 	}
+	st, err := procfs.ReadProcess(fmt.Sprintf("/proc/%d", s.cmd.Process.Pid))
+	res.Runs = err == nil && !st.Dead()
 	if !args.Run {
 		s.stop()
 	}
+	res.Said = s.output.String()
 	return res, nil
 }
 
+// stop kills the second process, and waits for it and its output. No other code may wait for the
+// process while it lives: a parent that waits also receives the stops of a traced child, which the
+// code that skews its clocks would then miss.
 func (s *secondProcess) stop() {
 	if s.cmd == nil {
 		return
 	}
+	s.processes.Mu.Lock()
+	defer s.processes.Mu.Unlock()
 	_ = unix.Kill(-s.cmd.Process.Pid, unix.SIGKILL) // an error means that its group has ended
-	<-s.exited
+	_ = s.cmd.Wait()                                // its exit status does not matter
 	s.cmd = nil
 }
 
-func (s *secondProcess) start() error {
-	s.processes.Mu.Lock() // the node must not be killed meanwhile
+func (s *secondProcess) start(ctx context.Context) error {
+	if err := s.processes.Lock(ctx); err != nil { // the node must not be killed meanwhile
+		return err
+	}
 	defer s.processes.Mu.Unlock()
 	all, err := s.processes.Living()
 	if err != nil {
@@ -124,7 +129,7 @@ func (s *secondProcess) start() error {
 		return err
 	}
 	defer in.Close()
-	s.output, s.exited = &tail.Buffer{MaxBytes: 500}, make(chan struct{})
+	s.output = &tail.Buffer{MaxBytes: 500}
 	s.cmd = &exec.Cmd{Path: procFDPath(program), Args: args, Env: env, Dir: cwd, Stdin: in,
 		Stdout: s.output, Stderr: s.output, WaitDelay: time.Second,
 		SysProcAttr: &syscall.SysProcAttr{Setsid: true, Chroot: procFDPath(root)}}
@@ -138,10 +143,6 @@ func (s *secondProcess) start() error {
 		s.cmd = nil
 		return wire.Errorf(wire.Unable, "start the node's program again: %v", err)
 	}
-	go func() {
-		_ = s.cmd.Wait() // its exit status does not matter
-		close(s.exited)
-	}()
 	return nil
 }
 

@@ -2,6 +2,7 @@ package agent
 
 import (
 	"testing"
+	"time"
 
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
@@ -35,4 +36,22 @@ func TestASecondProcessRunsBesideTheNode(t *testing.T) {
 	}
 	_, err := c.Second(t.Context(), true)
 	wantKind(t, err, wire.Unable)
+}
+
+// The agent is the parent of the second process, and traces it to skew its clocks.
+func TestASecondProcessSurvivesSkews(t *testing.T) {
+	c, _ := podWithPID(t, "leaf")
+	if _, err := c.Second(t.Context(), true); err != nil {
+		t.Fatal(err)
+	}
+	for range 20 {
+		for _, args := range []wire.SkewArgs{{Realtime: &wire.Skew{Offset: time.Hour}}, {}} {
+			if res, err := c.Skew(t.Context(), args); err != nil || len(res.Processes) != 2 {
+				t.Fatalf("skew: got %+v, %v, want the clocks of two processes", res, err)
+			}
+		}
+	}
+	if res, err := c.Second(t.Context(), false); err != nil || !res.Runs {
+		t.Errorf("got %+v, %v, want a second process that was still running", res, err)
+	}
 }

@@ -20,7 +20,8 @@ const MaxMessage = 32 << 20
 var ErrClosed = errors.New("the stream to the agent has ended")
 
 // Client sends requests to one agent. Its methods may be called concurrently; each returns when the
-// agent has responded or ctx ends. Cancelling a call does not undo its effect.
+// agent has responded or ctx ends. Cancelling a call cancels the request in the agent, but does not
+// undo what the request has done.
 type Client struct {
 	w io.Writer
 
@@ -96,10 +97,7 @@ func (c *Client) Call(ctx context.Context, op string, args, out any) error {
 		return fmt.Errorf("%s: %w", op, err)
 	}
 	defer c.forget(id)
-	c.writeMu.Lock()
-	_, err = c.w.Write(line)
-	c.writeMu.Unlock()
-	if err != nil {
+	if err := c.write(line); err != nil {
 		return fmt.Errorf("%s: %w: %w", op, ErrClosed, err)
 	}
 	select {
@@ -113,8 +111,18 @@ func (c *Client) Call(ctx context.Context, op string, args, out any) error {
 			return fmt.Errorf("%s: %w", op, c.Err())
 		}
 	case <-ctx.Done():
+		// The agent reads this line before any later request, such as the heal of this fault. After an
+		// error it reads nothing more.
+		_ = c.write(fmt.Appendf(nil, `{"id":%d,"cancel":true}`+"\n", id))
 		return fmt.Errorf("%s: %w", op, context.Cause(ctx))
 	}
+}
+
+func (c *Client) write(line []byte) error {
+	c.writeMu.Lock()
+	defer c.writeMu.Unlock()
+	_, err := c.w.Write(line)
+	return err
 }
 
 // call is [Client.Call] with a typed result.

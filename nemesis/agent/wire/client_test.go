@@ -100,6 +100,9 @@ func TestGiveUp(t *testing.T) {
 	go func() {
 		late = next(t, requests)
 		cancel(why)
+		if req := next(t, requests); !req.Cancel || req.ID != late.ID {
+			t.Errorf("got %+v, want the cancellation of request %d", req, late.ID)
+		}
 		req := next(t, requests)
 		fmt.Fprintf(replies, "{\"id\":%d,\"result\":{\"state\":\"gone\"}}\n", late.ID)
 		fmt.Fprintf(replies, "{\"id\":%d,\"result\":{\"state\":\"stopped\"}}\n", req.ID)

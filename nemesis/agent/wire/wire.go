@@ -64,6 +64,9 @@ type Request struct {
 	Op string `json:"op"`
 	// Args are the arguments of the op.
 	Args json.RawMessage `json:"args,omitempty"`
+	// Cancel means that the harness no longer waits for the earlier request with this ID. Such a
+	// line has no op, and no reply of its own.
+	Cancel bool `json:"cancel,omitempty"`
 }
 
 // Reply is the response to the request with the same ID.

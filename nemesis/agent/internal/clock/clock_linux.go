@@ -101,7 +101,9 @@ func (c *clocks) skew(ctx context.Context, args wire.SkewArgs) (any, error) {
 		return nil, err
 	}
 	c.replaceBoot(func() {})
-	c.processes.Mu.Lock()
+	if err := c.processes.Lock(ctx); err != nil {
+		return nil, err
+	}
 	defer c.processes.Mu.Unlock()
 	c.follow(wire.SkewArgs{}) // skew no new programs until the new skew is known to work
 	res, err := c.apply(ctx, args)

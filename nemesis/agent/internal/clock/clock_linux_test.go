@@ -25,6 +25,8 @@ type victim struct {
 	out *bufio.Reader
 	c   *clocks
 	key procfs.Key
+
+	killed bool // by the test
 }
 
 func newVictim(t *testing.T) *victim {
@@ -52,7 +54,7 @@ func startVictim(t *testing.T, program, role string) *victim {
 	}
 	t.Cleanup(func() {
 		in.Close()
-		if err := v.cmd.Wait(); err != nil {
+		if err := v.cmd.Wait(); err != nil && !v.killed {
 			t.Errorf("the victim: %v\n%s", err, words.String())
 		}
 	})

@@ -171,9 +171,19 @@ func (t *tracee) wait(tid int) (unix.WaitStatus, error) {
 			return 0, errNotStopping
 		}
 		if spin > 100 {
+			if tid == t.pid && t.mainThreadEnded() {
+				return 0, unix.ESRCH
+			}
 			procfs.SleepBriefly(20 * time.Microsecond)
 		}
 	}
+}
+
+// mainThreadEnded reports whether the main thread has ended. wait4 does not report that until the
+// tracer has reaped all other threads.
+func (t *tracee) mainThreadEnded() bool {
+	st, err := procfs.ReadProcess(fmt.Sprintf("/proc/%d", t.pid))
+	return err == nil && st.State == "Z"
 }
 
 // release lets all threads continue, and delivers the signals received while they were stopped.

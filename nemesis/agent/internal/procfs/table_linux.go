@@ -1,6 +1,7 @@
 package procfs
 
 import (
+	"context"
 	"fmt"
 	"slices"
 	"sync"
@@ -17,6 +18,18 @@ type Table struct {
 	Mu sync.Mutex
 
 	launcherPID atomic.Int64
+}
+
+// Lock locks Mu on behalf of a request. If the request was cancelled while it waited, Lock returns
+// an error and leaves Mu unlocked, so that a fault is never injected after the harness has given up
+// on it and healed it.
+func (t *Table) Lock(ctx context.Context) error {
+	t.Mu.Lock()
+	if ctx.Err() != nil {
+		t.Mu.Unlock()
+		return context.Cause(ctx)
+	}
+	return nil
 }
 
 // SetLauncher records the PID of the resident launcher.
