@@ -153,8 +153,8 @@ results: ## write the figures of docs/results and of the list of real bugs into 
 	$(GO) test -count=1 -run TestPagesHaveTheData ./cmd/raftcheck/internal/e2e/trackrecord -update
 
 .PHONY: guide
-guide: build ## rewrite the guide's outputs and pictures (45 min; needs Chromium); PAGE=CI for one page
-	RAFTCHECK_REQUIRE_BROWSER=1 $(GO) test -count=1 -v -timeout 1h -run 'Regenerate/$(PAGE)' \
+guide: build ## rewrite the guide's outputs and pictures (90 min; needs Chromium); PAGE=CI for one page
+	RAFTCHECK_REQUIRE_BROWSER=1 $(GO) test -count=1 -v -timeout 2h -run 'Regenerate/$(PAGE)' \
 		./cmd/raftcheck/internal/e2e/guide -update
 
 .PHONY: lifecycle
