@@ -19,7 +19,7 @@ type request struct {
 	api.Result
 	begin, end history.Op
 	// atLeader says that it went to the node that last claimed to lead. undisturbed says that a leader
-	// was known, and that no fault was active or just over.
+	// was known, that its node was running, and that no fault was active or just over.
 	atLeader, undisturbed bool
 	hadLeader             bool // some node had claimed to lead
 }
@@ -40,20 +40,30 @@ const afterFault = 300 * time.Millisecond
 // readRequests returns the writes and the reads of a history, in the order of their invocations.
 func readRequests(in *check.Input) (writes, reads []request) {
 	calls, _ := in.Calls() // other checkers report the error
-	faults, claims, leader := in.History.Faults(), leaderClaims(in.History), ""
+	faults, changes := in.History.Faults(), statusesAndExits(in.History)
+	leader := ""
+	isDown := map[string]bool{} // the node has exited, and has not responded since
 	for i := range calls {
 		r := request{begin: in.History.Invocation(&calls[i]), end: in.History.Completion(&calls[i])}
 		var ok bool
 		if r.Result, ok = api.ResultOf(&r.end); !ok || r.end.IsOwnTrouble() {
 			continue
 		}
-		for len(claims) > 0 && claims[0].Time <= r.begin.Time {
-			leader, claims = claims[0].Node, claims[1:]
+		for ; len(changes) > 0 && changes[0].Time <= r.begin.Time; changes = changes[1:] {
+			change := changes[0]
+			isDown[change.Node] = change.F == "exit"
+			if topology.ClaimsToLead(change.Value) {
+				leader = change.Node
+			}
 		}
-		r.atLeader, r.hadLeader = r.begin.Node == leader, leader != ""
-		r.undisturbed = r.hadLeader && !slices.ContainsFunc(faults, func(f history.Fault) bool {
+		if r.end.Type == history.Ok {
+			isDown[r.begin.Node] = false
+		}
+		metFault := slices.ContainsFunc(faults, func(f history.Fault) bool {
 			return f.Asked <= r.end.Time && r.begin.Time-afterFault <= f.To
 		})
+		r.atLeader, r.hadLeader = r.begin.Node == leader, leader != ""
+		r.undisturbed = r.hadLeader && !isDown[r.begin.Node] && !metFault
 		if r.begin.OnlyReads() {
 			reads = append(reads, r)
 		} else {
@@ -63,10 +73,10 @@ func readRequests(in *check.Input) (writes, reads []request) {
 	return writes, reads
 }
 
-// leaderClaims returns the statuses in which a node says that it leads.
-func leaderClaims(h *history.History) (all []history.Op) {
+// statusesAndExits returns the statuses that the nodes have reported, and their exits.
+func statusesAndExits(h *history.History) (all []history.Op) {
 	for op := range h.Ops.Others() {
-		if op.F == "status" && topology.ClaimsToLead(op.Value) {
+		if op.F == "status" || op.F == "exit" {
 			all = append(all, op)
 		}
 	}
