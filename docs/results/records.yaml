@@ -11,10 +11,10 @@
   head: [mutants, found]
   records:
     - what: series W, in one hour on Docker, without traces
-      commit: c4094e1
-      count: 10
+      commit: fe97c6a
+      count: 9
       of: 20
-      note: W01, W02, W04, W07, W08, W09, W10, W12, W18 and W19, as 15 failures in 296 runs
+      note: W01, W02, W04, W07, W08, W09, W10, W12 and W18, as 17 failures
 
 - block: mutants
   head: [mutants and search, found]
@@ -54,63 +54,41 @@
       of: 12
       note: "`lost-query` is [invisible](reference/WHOLE_API.md#limits), and `old-plan` was missed. The others took at most 136 s"
     - what: all bugs at once, in a night of 30 minutes; not held out
-      commit: up to 1ae4462
-      count: 6
+      commit: fe97c6a
+      count: 5
       of: 12
-      note: the night listed ten failures, and only the seven that it shrank are counted
+      note: >-
+        only failures that the night shrank are counted. Of the other nine, two fit `early-check` and `old-plan`, two fit raft #612
+        and #696, and one was a false finding whose cause was then removed
 
 - block: reproduction
-  head: [failures, with a plan that fails again]
+  head: [failures, with a shrunk plan that fails again]
   records:
-    - what: bugs of the job board; not held out
-      commit: up to 1ae4462
-      count: 9
-      of: 10
-      note: most plans have 3 to 11 requests, and each failed in more than half of its runs
-    - what: rare failures of mutants, each from one failed run; a held-out test
+    - what: of the job board's night; not held out
+      commit: fe97c6a
+      count: 5
+      of: 14
+      note: the plans have 5 to 9 steps, and failed in 65 of 66 replays. The night had no time for the other failures
+    - what: of the night of series W; not held out
+      commit: fe97c6a
+      count: 4
+      of: 17
+      note: the plans failed in 35 to 100 % of their replays. The night had no time for the other failures
+    - what: rare failures of mutants, each given to `shrink` as one failed run; a held-out test
       commit: up to f4d1051
       count: 3
       of: 6
       note: these plans failed in more than half of their runs; the failures had shown in 1 to 8 % of a search's runs
 
 - block: false-alarms
-  head: [store and flags, runs with a false alarm]
+  head: [store and command, runs with a false alarm]
   records:
-    - what: raftnode, `--runtime local --nodes 3 --seed 7 --budget 9m`, without traces
-      commit: 35718fd
+    - what: raftnode on Docker, in the searches and upgrades of [a release gate](RELEASE_GATE.md#a-candidate-that-may-ship)
+      commit: f828782
       count: 0
-      of: 123
-      note: all runs were VALID
-    - what: raftnode on Docker, with traces
-      commit: up to 2db6a6f
-      count: 1
-      of: 116
-      note: the false alarm came from a trace rule for leases
-    - what: etcd 3.7.4, `--system etcd --runtime local --seed 1 --budget 8m --replays 0`
-      commit: 35718fd
-      count: 0
-      of: 33
-      note: >-
-        etcd itself crashed in the 4 INVALID runs, with etcd #21966 or after a torn first write of its database
-    - what: "`--system examples/zookeeper.yaml --runtime local --nodes 3 --crash-states none --seed 1`"
-      commit: up to c95536b
-      count: 0
-      of: 23
-      note: >-
-        five INVALID runs show bugs that are listed above, and in one the election backed off for 25 s after a long partition
-    - what: "`--system examples/jobboard.yaml --runtime local --replays 0`, with the seeds 1 to 3"
-      commit: up to 078096b
-      count: 0
-      of: 204
-      note: >-
-        the 3 INVALID runs show the candidate of hashicorp/raft that is listed above, a stuck replica that fits raft #612, and a
-        torn first write of BoltDB
-    - what: "`--system examples/etcd-api.yaml --runtime local --seed 1 --budget 9m --replays 0`, etcd 3.7.4"
-      commit: 078096b
-      count: 0
-      of: 85
-      note: in the INVALID run, etcd crashed after a torn first write of the database
-    - what: NATS always-2.15.2, `--system nats --runtime local --workload log --budget 20m --replays 0 --seed 1`
+      of: 807
+      note: not held out, since the same command had raised a false alarm whose cause was then removed
+    - what: NATS always-2.15.2, `explore --system nats --runtime local --workload log --budget 20m --replays 0 --seed 1`
       commit: 2b50c4b
       count: 0
       of: 94
