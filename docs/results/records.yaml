@@ -88,6 +88,12 @@
       count: 0
       of: 807
       note: not held out, since the same command had raised a false alarm whose cause was then removed
+    - what: etcd 3.7.4, `explore --system etcd --runtime local --seed 1 --budget 8m --replays 0`
+      commit: 049cf0b
+      count: 0
+      of: 33
+      note: >-
+        the 6 INVALID runs show etcd #21966, a crash after a torn first write of the database, and a lease that expired early
     - what: NATS always-2.15.2, `explore --system nats --runtime local --workload log --budget 20m --replays 0 --seed 1`
       commit: 2b50c4b
       count: 0
