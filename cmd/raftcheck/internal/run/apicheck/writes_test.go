@@ -25,10 +25,10 @@ func (r *recorder) observe(node, f, value string) {
 
 func (r *recorder) send(node, f, name string, outcome history.Type) {
 	op := api.Request{Name: name}.Op(f)
-	op.Node = node
-	for _, op.Type = range []history.Type{history.Invoke, outcome} {
-		r.add(op)
-	}
+	op.Node, op.Type = node, history.Invoke
+	r.add(op)
+	op.Type = outcome
+	r.add(op)
 }
 
 func TestOnlyARunningFollowerRefusesWrites(t *testing.T) {
