@@ -104,6 +104,10 @@ type Finding struct {
 	// system file. Responses are the responses to it that contradict each other.
 	Request   string     `json:"request,omitempty"`
 	Responses []Response `json:"responses,omitempty"`
+	// Fields lists the sorted paths at which the responses differ, such as "jobs.state". A path has no
+	// indexes, and * stands for a name that is data, such as an ID. The path of a list means that its
+	// members or their order differ, "." is the whole body, and "(status)" the status.
+	Fields []string `json:"fields,omitempty"`
 	// Writes names the store's own writes that were sent before the checkpoint of the finding.
 	Writes []string `json:"writes,omitempty"`
 }

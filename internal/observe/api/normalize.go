@@ -2,21 +2,12 @@ package api
 
 import (
 	"bytes"
-	"crypto/sha256"
-	"encoding/hex"
 	"encoding/json"
 	"maps"
 	"slices"
 	"strconv"
 	"strings"
 	"unicode/utf8"
-)
-
-// The history has the body of a response up to these sizes in bytes, and otherwise a digest.
-// Only the bodies of checkpoints are compared.
-const (
-	MaxCheckpointBody = 64 << 10
-	MaxOperationBody  = 1 << 10
 )
 
 // Path selects fields of a response. Its names are separated by dots, and * matches any name. A
@@ -122,13 +113,4 @@ func Capture(body []byte, p Path) (ids []json.RawMessage) {
 		return v
 	})
 	return ids[:min(len(ids), maxCaptured)]
-}
-
-// Limit returns r with a digest in place of a body of more than size bytes.
-func (r Response) Limit(size int) Response {
-	if len(r.Body) > size {
-		sum := sha256.Sum256(r.Body)
-		r.Body, r.Digest = nil, hex.EncodeToString(sum[:8])
-	}
-	return r
 }

@@ -4,13 +4,11 @@ import (
 	"cmp"
 	"encoding/json"
 	"maps"
-	"net/http"
 	"regexp"
 	"slices"
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/sut/driver/internal/tmpl"
-	"github.com/raftcheck/raftcheck/harness/sut/driver/internal/transport"
 	"github.com/raftcheck/raftcheck/internal/files/yamldoc"
 	"github.com/raftcheck/raftcheck/internal/observe/api"
 )
@@ -108,38 +106,6 @@ func (a *APISpec) Description() *api.Description {
 	}
 	d.Writes, d.Reads = templates("writes"), templates("reads")
 	return d
-}
-
-// usualAnswers returns the rules for the responses that no rule of the file matches. Any other
-// response, such as status 503, says that the node could not serve.
-func usualAnswers(p Protocol) []Rule {
-	success := []int{0}
-	var refusals []int
-	switch p {
-	case HTTP:
-		success = statusRange(200, 299)
-		refusals = slices.DeleteFunc(statusRange(400, 499), func(status int) bool {
-			return slices.Contains([]int{http.StatusUnauthorized, http.StatusRequestTimeout,
-				http.StatusMisdirectedRequest, http.StatusTooEarly, http.StatusTooManyRequests}, status)
-		})
-		refusals = append(refusals, http.StatusNotImplemented)
-	case GRPC:
-		// InvalidArgument, NotFound, AlreadyExists, PermissionDenied, FailedPrecondition, OutOfRange,
-		// Unimplemented.
-		refusals = []int{3, 5, 6, 7, 9, 11, 12}
-	case RESP:
-		refusals = []int{transport.RESPError, transport.RESPNestedError}
-	case SQL:
-		refusals = []int{SQLError, SQLBadStatement}
-	}
-	return []Rule{{Status: success, Is: MeansOK}, {Status: refusals, Is: MeansRefused}}
-}
-
-func statusRange(first, last int) (all []int) {
-	for status := first; status <= last; status++ {
-		all = append(all, status)
-	}
-	return all
 }
 
 // maxWeight bounds the weight of a write.
