@@ -139,6 +139,8 @@ type Response struct {
 	// then stands for it.
 	Body   json.RawMessage `json:"body,omitempty"`
 	Digest string          `json:"digest,omitempty"`
+	// Size is the size of the body that Digest stands for. The check of latency needs it.
+	Size int `json:"size_bytes,omitempty"`
 }
 
 // Result is the value of a successful operation.

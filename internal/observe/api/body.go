@@ -16,7 +16,7 @@ const (
 func (r Response) Limit(size int) Response {
 	if len(r.Body) > size {
 		sum := sha256.Sum256(r.Body)
-		r.Body, r.Digest = nil, hex.EncodeToString(sum[:8])
+		r.Body, r.Digest, r.Size = nil, hex.EncodeToString(sum[:8]), len(r.Body)
 	}
 	return r
 }
