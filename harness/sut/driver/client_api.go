@@ -68,7 +68,7 @@ func (c *client) SendRequest(ctx context.Context, r api.Request) (api.Result, er
 		return result, err
 	}
 	result.Response = api.Response{Status: resp.status, Refused: resp.refused,
-		Body: section.RulesOf(spec).Normalize(resp.body)}.Limit(api.MaxCheckpointBody)
+		Body: section.RulesOf(spec).For(resp.status).Normalize(resp.body)}.Limit(api.MaxCheckpointBody)
 	for pool, path := range spec.Capture {
 		if ids := api.Capture(resp.body, path); ids != nil && !resp.refused {
 			result.Captured[pool] = ids

@@ -77,6 +77,8 @@ type Template struct {
 	// Weight is how often the request is sent, relative to the other requests.
 	Weight     int
 	AnsweredBy Responders
+	// Rules have been applied to its responses: those of the section and its own.
+	Rules Rules
 }
 
 // Responders says which nodes answer a read from their own state.

@@ -2,8 +2,10 @@ package api
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"maps"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -11,16 +13,52 @@ import (
 )
 
 // Path selects fields of a response. Its names are separated by dots, and * matches any name. A
-// list on the way stands for each of its elements. The path "." is the whole response.
+// list on the way stands for each of its elements. The path "." is the whole response. A suffix
+// such as @404 restricts a rule to the responses with that status. See also [Escape].
 type Path string
 
+var (
+	pathName     = regexp.MustCompile(`(?s)(?:\\.|[^.])+`)
+	statusSuffix = regexp.MustCompile(`(?s)^((?:\\.|[^\\])*)@(\d+)$`)
+	escaper      = strings.NewReplacer(`\`, `\\`, `.`, `\.`, `*`, `\*`, `@`, `\@`, `"`, `\"`)
+	unescaper    = strings.NewReplacer(`\\`, `\`, `\.`, `.`, `\*`, `*`, `\@`, `@`, `\"`, `"`)
+)
+
+// emptyName stands for the empty key in a path.
+const emptyName = `""`
+
+// Escape returns the name that matches only the given key in a [Path].
+func Escape(key string) string { return cmp.Or(escaper.Replace(key), emptyName) }
+
+// matches reports whether a name of a path selects a key.
+func matches(name, key string) bool {
+	if name == emptyName {
+		return key == ""
+	}
+	return name == "*" || unescaper.Replace(name) == key
+}
+
+// WithStatus returns p restricted to a status. p must have no status yet.
+func (p Path) WithStatus(status int) Path { return p + Path("@"+strconv.Itoa(status)) }
+
+// CutStatus returns p without its status, and that status, or "" if p applies to any.
+func (p Path) CutStatus() (_ Path, status string) {
+	if m := statusSuffix.FindStringSubmatch(string(p)); m != nil {
+		return Path(m[1]), m[2]
+	}
+	return p, ""
+}
+
+// names returns the names of p, which keep their escapes.
 func (p Path) names() []string {
-	return strings.FieldsFunc(string(p), func(r rune) bool { return r == '.' })
+	p, _ = p.CutStatus()
+	return pathName.FindAllString(string(p), -1)
 }
 
 // IsValid reports whether p has no empty name.
 func (p Path) IsValid() bool {
-	return p == "." || !slices.Contains(strings.Split(string(p), "."), "")
+	bare, _ := p.CutStatus()
+	return bare == "." || bare != "" && strings.Join(p.names(), ".") == string(bare)
 }
 
 // replace returns doc with each value at the path replaced by the result of f. It changes the maps
@@ -36,7 +74,7 @@ func replace(doc any, names []string, f func(any) any) any {
 		}
 	case map[string]any:
 		for _, name := range slices.Sorted(maps.Keys(v)) {
-			if names[0] != name && names[0] != "*" {
+			if !matches(names[0], name) {
 				continue
 			}
 			v[name] = replace(v[name], names[1:], f)
@@ -58,9 +96,27 @@ type Rules struct {
 	Unordered []Path `json:"unordered"`
 }
 
+// With returns the rules of both r and more.
+func (r Rules) With(more Rules) Rules {
+	return Rules{slices.Concat(r.Ignore, more.Ignore), slices.Concat(r.Unordered, more.Unordered)}
+}
+
+// For returns the rules that apply to a response with the given status. Their paths have no status.
+func (r Rules) For(status int) Rules {
+	applying := func(paths []Path) (some []Path) {
+		for _, p := range paths {
+			if bare, only := p.CutStatus(); only == "" || only == strconv.Itoa(status) {
+				some = append(some, bare)
+			}
+		}
+		return some
+	}
+	return Rules{applying(r.Ignore), applying(r.Unordered)}
+}
+
 // Normalize returns a body as JSON in which only differences of meaning remain: it has no ignored
 // fields, and its keys and its unordered lists are sorted. A body that is not JSON becomes a
-// string.
+// string. It applies every rule, so select them with [Rules.For] first.
 func (r Rules) Normalize(body []byte) json.RawMessage {
 	doc := decode(body)
 	for _, p := range r.Ignore {

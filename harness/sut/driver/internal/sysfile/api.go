@@ -56,10 +56,7 @@ func (a *APISpec) Request(name string) (_ *APIRequest, isRead bool) {
 }
 
 // RulesOf returns the parts of a response to r that may differ.
-func (a *APISpec) RulesOf(r *APIRequest) api.Rules {
-	return api.Rules{Ignore: slices.Concat(a.Ignore, r.Ignore),
-		Unordered: slices.Concat(a.Unordered, r.Unordered)}
-}
+func (a *APISpec) RulesOf(r *APIRequest) api.Rules { return a.With(r.Rules) }
 
 // requests returns the writes or the reads in the order of the file.
 func (a *APISpec) requests(key string) (all []*APIRequest) {
@@ -99,7 +96,7 @@ func (a *APISpec) Description() *api.Description {
 	pools := a.poolNames()
 	templates := func(key string) (all []api.Template) {
 		for _, r := range a.requests(key) {
-			all = append(all, api.Template{Name: r.From.Key, Params: r.params(pools),
+			all = append(all, api.Template{Name: r.From.Key, Params: r.params(pools), Rules: a.RulesOf(r),
 				Captures: slices.Sorted(maps.Keys(r.Capture)), Weight: r.weight(), AnsweredBy: r.answeredBy()})
 		}
 		return all
@@ -186,7 +183,8 @@ func (s *Spec) validateAPIRequest(errs *Errors, r *APIRequest, pools []string) {
 	errs.AddIf(r.From.Has("value"), at("value"), "the whole response is compared; remove this key")
 	errs.AddIf(r.Weight < 0 || r.Weight > maxWeight, at("weight"), "want 1 to %d", maxWeight)
 	for pool, path := range r.Capture {
-		errs.AddIf(!path.IsValid(), at("capture").At(pool), wantPath, path)
+		_, status := path.CutStatus()
+		errs.AddIf(!path.IsValid() || status != "", at("capture").At(pool), wantPath, path)
 	}
 	for _, p := range r.params(pools) {
 		if p.Pool == "" {
@@ -203,7 +201,8 @@ const wantPath = "%q: want the path of a field, such as header.term or jobs.*.ag
 
 func validatePaths(errs *Errors, at yamldoc.Value, rules api.Rules) {
 	for _, path := range rules.Ignore {
-		errs.AddIf(!path.IsValid() || path == ".", at.At("ignore"), wantPath, path)
+		bare, _ := path.CutStatus()
+		errs.AddIf(!path.IsValid() || bare == ".", at.At("ignore"), wantPath, path)
 	}
 	for _, path := range rules.Unordered {
 		errs.AddIf(!path.IsValid(), at.At("unordered"), wantPath, path)
