@@ -11,7 +11,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/generator"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/sut"
-	"github.com/raftcheck/raftcheck/internal/system/capability"
+	"github.com/raftcheck/raftcheck/internal/observe/api"
 	"github.com/raftcheck/raftcheck/workloads/internal/models"
 )
 
@@ -27,9 +27,9 @@ import (
 //	v      keys that are watched, with [Load.AllParts]
 //	l      keys with a lease, with [Load.AllParts]
 //	a, r   appends, and transactions over lists and registers, some of which must fail
-//	/      the store's own requests, if its system file lists them
 //
 // The zero value has all these parts; [Mixed.For] leaves out what a system does not support.
+// The store's own requests are not a part, since any of them may change these keys.
 type Mixed struct{ system sut.System }
 
 // part is one of the workloads of [Mixed].
@@ -59,13 +59,9 @@ func (m Mixed) parts() (all []part) {
 	add("p", 1, pagedSet{})
 	add("v", 5, Watch{inMixed: true, oldReads: m.system == nil || hasOldReads(m.system)})
 	add("l", 4, fewLeases{})
-	add(apiLetter, 6, wholeAPI{capability.APIOf(m.system)})
 	add("ar", 4, failingTxns{}, Append{})
 	return all
 }
-
-// apiLetter is the first letter of [api.Key].
-const apiLetter = "/"
 
 // letterOf returns the key letter of the part that an operation belongs to. Watches and
 // transactions may have no key, so they are recognized by their function.
@@ -134,6 +130,9 @@ func (m Mixed) Do(ctx context.Context, conn sut.Conn, op history.Op) history.Op 
 
 // Deeds implements [Workload].
 func (m Mixed) Deeds(begin, end *history.Op, outcome history.Type) ([]check.Effect, bool) {
+	if begin.Key == api.Key { // in stored histories, the store's own requests may be a part
+		return nil, false
+	}
 	return partOf(m.parts(), begin).Deeds(begin, end, outcome)
 }
 
@@ -153,9 +152,8 @@ func (m Mixed) Checkers() []check.Checker {
 func (m Mixed) Operations(rng *rand.Rand, load Load) Operations {
 	g := &mixedOps{rng: rng, parts: m.parts()}
 	g.parts = slices.DeleteFunc(g.parts, func(p part) bool {
-		lacksRequests := p.Workload == Workload(wholeAPI{}) // the system file lists none
-		isOptional := p.letters == "v" || p.letters == "l"  // watches and leases
-		return lacksRequests || isOptional && !load.AllParts
+		isOptional := p.letters == "v" || p.letters == "l" // watches and leases
+		return isOptional && !load.AllParts
 	})
 	for i := range g.parts {
 		g.generators = append(g.generators, g.parts[i].Operations(rng, load).(*requiredFirst))

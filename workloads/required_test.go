@@ -48,9 +48,6 @@ func TestEachPartOfMixedGetsItsTurn(t *testing.T) {
 	done, _ := firstSuccesses(Mixed{}, 1000, 14)
 	parts := Mixed{}.parts()
 	for i := range parts {
-		if parts[i].letters == apiLetter { // only a system file has its requests
-			continue
-		}
 		if !slices.ContainsFunc(done, func(op history.Op) bool {
 			return !op.OnlyReads() && partOf(parts, &op) == &parts[i]
 		}) {

@@ -41,7 +41,7 @@ func (wholeAPI) Needs() []sut.Ability { return []sut.Ability{sut.AbleAll(api.Wor
 func (wholeAPI) For(s sut.System) Workload { return wholeAPI{capability.APIOf(s)} }
 
 // Checkers implements [Workload]. It omits the checkers of the store's own requests: the run adds
-// them, since [Mixed] may send these requests too.
+// them to any history that has such requests.
 func (wholeAPI) Checkers() []check.Checker { return []check.Checker{noModel{}} }
 
 // noModel takes the place of the linearizability checker, so that reports say that it is missing.
@@ -106,14 +106,4 @@ func (o apiOps) Final() []history.Op {
 func (r *requiredFirst) APIGenerator() *api.Generator {
 	ops, _ := r.Operations.(apiOps)
 	return ops.Generator
-}
-
-// APIGenerator returns the generator of the store's own requests, or nil if g sends none.
-func (g *mixedOps) APIGenerator() *api.Generator {
-	for _, ops := range g.generators {
-		if found := ops.APIGenerator(); found != nil {
-			return found
-		}
-	}
-	return nil
 }

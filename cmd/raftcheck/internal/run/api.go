@@ -24,8 +24,7 @@ func apiGenerator(ops workloads.Operations) *api.Generator {
 
 // sendsAPI reports whether the workload of the run sends the store's own requests.
 func (s *Spec) sendsAPI() bool {
-	return capability.APIOf(s.System) != nil &&
-		apiGenerator(s.Workload.Operations(newRand(0, "operations"), workloads.Load{})) != nil
+	return s.Workload.Name() == api.Workload
 }
 
 // addAPINames adds the names of the store's own requests to a header, if the run sends them.
@@ -55,14 +54,14 @@ func (s *Spec) addCheckpoints(plan *nemesis.Schedule) {
 }
 
 // PlanPasts gives a single run a plan of package [pasts], in which each replica gets its state in
-// another way. It does so only if the run sends only the store's own requests, and the user has
+// another way. It does so only if the run sends the store's own requests, and the user has
 // chosen neither its faults nor its clients.
 func (s *Spec) PlanPasts(isSetByUser func(flag string) bool) error {
 	chosenByUser := slices.ContainsFunc([]string{"faults", "concurrency", "load"}, isSetByUser)
 	cluster := pasts.Cluster{Nodes: s.Config.Nodes, System: s.Capabilities,
 		ElectionTimeout: cmp.Or(s.Capabilities.ElectionTimeout, time.Second), Has: s.mayHave}
 	mayChoosePlan := s.Plan == nil && s.Config.Paced && !chosenByUser
-	if s.Workload.Name() != api.Workload || !mayChoosePlan || !cluster.Fits() {
+	if !s.sendsAPI() || !mayChoosePlan || !cluster.Fits() {
 		return nil
 	}
 	cfg, plan := pasts.Plan(s.Config, cluster, newRand(s.Config.Seed, "faults"))

@@ -190,19 +190,17 @@ func lagging(delay time.Duration) *listStore {
 
 func TestCorrectStoresAreValidUnderAnyPlan(t *testing.T) {
 	for seed := range uint64(12) {
-		s, workload := lagging(time.Duration(seed)*time.Second), api.Workload
-		if seed%3 == 2 {
-			workload = "mixed"
-		}
-		spec := listSpec(t, s, workload, seed)
-		if err := spec.PlanPasts(func(string) bool { return false }); err != nil {
+		s := lagging(time.Duration(seed) * time.Second)
+		spec := listSpec(t, s, api.Workload, seed)
+		hasRandomFaults := seed%3 == 2 // and several clients
+		if err := spec.PlanPasts(func(string) bool { return hasRandomFaults }); err != nil {
 			t.Fatal(err)
 		}
 		res := runList(t, s, spec)
 		if res.Verdict != check.Valid || resultNamed(res, api.SameResponses).Validity != check.Valid {
 			t.Errorf("seed %d: got %v: %s", seed, res.Verdict, res.Report.Why)
 		}
-		if workload == "mixed" {
+		if hasRandomFaults {
 			continue
 		}
 		summary := resultNamed(res, api.RequestsWork).Summary
