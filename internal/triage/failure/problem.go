@@ -49,6 +49,9 @@ type Problem struct {
 	// failure does not occur; only a night sets it. See [check.Finding.Writes] and [cause.ID.Needs].
 	Sent  cause.Writes `json:"sent,omitempty"`
 	Needs cause.Writes `json:"needs,omitempty"`
+	// Fields joins [check.Finding.Fields] of all findings. If known issues cover only some of them, it
+	// has the others. Earlier releases did not store it.
+	Fields cause.Fields `json:"fields,omitempty"`
 }
 
 // Failure returns the name of the failure that the problem is a symptom of. The name depends on

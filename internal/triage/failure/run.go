@@ -216,11 +216,13 @@ func (r *Run) problemsOfResult(result check.Result, outcome Outcome) (all []Prob
 	for i, message := range r.messages(result) {
 		f := result.Findings[i]
 		isSame := func(p Problem) bool { return p.Class == f.Class && p.Message == message.Pattern }
-		if slices.ContainsFunc(all, isSame) {
+		if same := slices.IndexFunc(all, isSame); same >= 0 {
+			all[same].Fields = all[same].Fields.With(f.Fields...)
 			continue
 		}
 		p := Problem{Checker: result.Checker, Property: result.Property, Class: f.Class,
 			Message: message.Pattern, Outcome: outcome, Sent: cause.NewWrites(f.Writes...)}
+		p.Fields = p.Fields.With(f.Fields...)
 		if was := former[i].Pattern; f.Class == string(class.NodeDied) && was != p.Message {
 			p.Formerly = cause.NewID(f.Class, was).String()
 		}
