@@ -13,7 +13,7 @@ import (
 
 var (
 	// plainText matches the strings that need no quotes, also inside brackets.
-	plainText = regexp.MustCompile(`^[A-Za-z_/$][\w./$-]*\??$`)
+	plainText = regexp.MustCompile(`^[A-Za-z_/$][\w./$-]*(\?|@\d+)?$`)
 	// plainValue also matches numbers, durations and several words.
 	plainValue = regexp.MustCompile(`^[\w./][\w./=+-]*( [\w./=+-]+)*$`)
 	// keyword matches the words that some YAML parser does not read as a string.

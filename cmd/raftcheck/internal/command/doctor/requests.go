@@ -60,19 +60,22 @@ func (opts Options) surveyRequests(ctx context.Context, env run.Env) *SystemChec
 
 // proposeRules adds the edits that follow from the survey.
 func (sc *SystemCheck) proposeRules() {
-	sc.addRules([]string{"api"}, sc.survey.NodeRules, "empty nodes differ here")
+	if settle := sc.survey.Settle; settle > 0 {
+		sc.edits = append(sc.edits, edit{keys: []string{"api", "settle"}, value: settle.String(),
+			reason: "the state changes by itself after writes"})
+	}
 	for _, row := range sc.survey.Reads {
-		sc.addRules([]string{"api", "reads", row.Name}, row.Rules, "repeated reads differ here")
+		sc.addRules([]string{"api", "reads", row.Name}, row.Rules)
 	}
 }
 
 // addRules adds edits that append rules to the lists "ignore" and "unordered" at the path keys.
-func (sc *SystemCheck) addRules(keys []string, rules api.Rules, reason string) {
+func (sc *SystemCheck) addRules(keys []string, rules api.Rules) {
 	at := sc.file
 	for _, key := range keys {
 		at = at.At(key)
 	}
-	extend := func(key string, added []api.Path) {
+	extend := func(key, reason string, added []api.Path) {
 		var all []string
 		_ = at.At(key).Decode(&all) // the system was opened from the file
 		for _, path := range added {
@@ -83,8 +86,8 @@ func (sc *SystemCheck) addRules(keys []string, rules api.Rules, reason string) {
 				edit{keys: append(slices.Clip(keys), key), value: yamldoc.List(all), reason: reason})
 		}
 	}
-	extend("ignore", rules.Ignore)
-	extend("unordered", rules.Unordered)
+	extend("ignore", "varies by node or with time", rules.Ignore)
+	extend("unordered", "the order varies", rules.Unordered)
 }
 
 // correctedText returns the system file with the edits that need no decision.
@@ -138,7 +141,11 @@ func (sc *SystemCheck) questionsAboutReads() (all []string) {
 		}
 		const mayBeBug = "nodes differ after writes. That may be a bug; if it is not, add %q to %s"
 		add(row.Varies, "repeated reads of one node differ, and no rule covers that. Move it to writes "+
-			"if it changes the state, or else remove it. Until then, doctor saves no rule for a read")
+			"if it changes the state, or else remove it. Until then, doctor learns nothing from "+
+			"repeated reads")
+		add(len(row.TooWide) > 0, "%q varies, but to ignore it would hide other fields, or everything "+
+			"that writes change. Remove the read, or make the store put what varies in a field of its own",
+			row.TooWide)
 		add(len(row.AfterWrites.Ignore) > 0, mayBeBug, row.AfterWrites.Ignore, "ignore")
 		add(len(row.AfterWrites.Unordered) > 0, mayBeBug, row.AfterWrites.Unordered, "unordered")
 		answeredBy := description.AnsweredBy(row.Name)

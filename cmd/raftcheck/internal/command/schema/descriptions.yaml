@@ -212,7 +212,7 @@ apiSpec:
   reads: The requests whose responses are compared between nodes, by name.
   answers: Rules for the responses to all these requests, tried after the request's own rules.
   settle: How long the state may change by itself after a write, as when an object expires.
-  ignore: &ignore The paths of the fields that may differ, such as header.term or jobs.*.age.
+  ignore: &ignore The paths of the fields that may differ, such as header.term or jobs.*.age. A suffix such as @404 restricts a path to that status.
   unordered: &unordered The paths of the lists that have no order.
 apiRequest:
   <<: *request

@@ -4,43 +4,58 @@ import (
 	"bytes"
 	"cmp"
 	"encoding/json"
-	"fmt"
 	"maps"
+	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/raftcheck/raftcheck/internal/observe/api"
 )
 
-// learn adds to rules whatever the known rules lack to cover the differences between responses. It
-// reports whether all responses are then equal. If a list differs only in its order, learn marks it
+// learn returns what the known rules lack to cover the differences between responses that have the
+// same status. Each new rule has that status. If a list differs only in its order, learn marks it
 // as unordered rather than ignored, so that its elements are still compared.
-func (s *surveyor) learn(rules *api.Rules, responses []api.Response, known ...api.Rules) bool {
-	normalize := func(r api.Response) api.Response {
-		all := api.Rules{}
-		for _, more := range append(slices.Clip(known), *rules) {
-			all.Ignore = append(all.Ignore, more.Ignore...)
-			all.Unordered = append(all.Unordered, more.Unordered...)
+func (s *surveyor) learn(known api.Rules, responses []api.Response) (more api.Rules) {
+	for _, other := range responses {
+		first := responses[slices.IndexFunc(responses,
+			func(r api.Response) bool { return r.Status == other.Status })]
+		if first.Digest != "" || other.Digest != "" || bytes.Equal(first.Body, other.Body) {
+			continue
 		}
-		r.Body = all.Normalize(r.Body)
-		return r
-	}
-	isCovered := true
-	for i := 1; i < len(responses); i++ {
-		first, other := responses[0], responses[i]
-		diff := func() (api.Field, bool) { return api.Diff(normalize(first), normalize(other), false) }
-		haveBodies := first.Digest == "" && other.Digest == ""
-		if first.Status == other.Status && haveBodies {
-			changed := slices.DeleteFunc(s.changedFields(normalize(first), normalize(other)),
-				func(path api.Path) bool { return isWholeResponse(path, first) })
-			rules.Ignore = append(rules.Ignore, changed...)
-			s.addUnordered(rules, diff)
-			s.addMovedField(rules, diff, first)
+		var found api.Rules
+		both := func() (a, b api.Response) {
+			all := known.With(more).With(found)
+			return normalize(all, first), normalize(all, other)
 		}
-		_, differ := diff()
-		isCovered = isCovered && !differ
+		diff := func() (api.Field, bool) {
+			a, b := both()
+			return api.Diff(a, b, false)
+		}
+		found.Ignore = slices.DeleteFunc(s.changedFields(both()),
+			func(path api.Path) bool { return isWholeResponse(path, first) })
+		s.addUnordered(&found, diff)
+		s.addMovedField(&found, diff, first)
+		for _, path := range found.Ignore {
+			more.Ignore = append(more.Ignore, path.WithStatus(first.Status))
+		}
+		for _, path := range found.Unordered {
+			more.Unordered = append(more.Unordered, path.WithStatus(first.Status))
+		}
 	}
-	return isCovered
+	return more
+}
+
+func normalize(rules api.Rules, r api.Response) api.Response {
+	r.Body = rules.For(r.Status).Normalize(r.Body)
+	return r
+}
+
+// agree reports whether the rules cover all differences between responses.
+func agree(rules api.Rules, responses []api.Response) bool {
+	return !slices.ContainsFunc(responses, func(r api.Response) bool {
+		_, differ := api.Diff(normalize(rules, responses[0]), normalize(rules, r), false)
+		return differ
+	})
 }
 
 // changedFields returns the paths at which two responses have the same number of values, but not
@@ -48,19 +63,24 @@ func (s *surveyor) learn(rules *api.Rules, responses []api.Response, known ...ap
 func (s *surveyor) changedFields(a, b api.Response) (changed []api.Path) {
 	valuesA, valuesB := s.valuesByPath(a.Body), s.valuesByPath(b.Body)
 	for _, path := range slices.Sorted(maps.Keys(valuesA)) {
-		if len(valuesA[path]) == len(valuesB[path]) && !slices.Equal(valuesA[path], valuesB[path]) {
+		inA, inB := valuesA[path], valuesB[path]
+		if path != empties && len(inA) == len(inB) && !slices.Equal(inA, inB) {
 			changed = append(changed, path)
 		}
 	}
 	return changed
 }
 
-// isWholeResponse reports whether nothing would be left to compare without the field at a path.
+// isWholeResponse reports whether nothing would be left to compare without the field at a path. Of
+// a refusal, the status is enough.
 func isWholeResponse(path api.Path, r api.Response) bool {
 	var fields map[string]json.RawMessage
 	_ = json.Unmarshal(r.Body, &fields) // only an object has fields
-	return path == "." || len(fields) == 1 && fields[string(path)] != nil
+	return path == "." || !r.Refused && len(fields) == 1 && fields[string(path)] != nil
 }
+
+// empties is the key under which [surveyor.valuesByPath] lists where a body has empty containers.
+const empties api.Path = ""
 
 // valuesByPath returns the scalar values of a JSON body, sorted, by their path.
 func (s *surveyor) valuesByPath(body []byte) map[api.Path][]string {
@@ -69,15 +89,22 @@ func (s *surveyor) valuesByPath(body []byte) map[api.Path][]string {
 	add = func(at api.Field, v any) {
 		switch v := v.(type) {
 		case map[string]any:
+			if len(v) == 0 {
+				all[empties] = append(all[empties], at.String())
+			}
 			for name, value := range v {
 				add(append(slices.Clip(at), name), value)
 			}
 		case []any:
+			if len(v) == 0 {
+				all[empties] = append(all[empties], at.String())
+			}
 			for _, element := range v {
 				add(at, element)
 			}
 		default:
-			all[s.pathOf(at)] = append(all[s.pathOf(at)], fmt.Sprintf("%T %[1]v", v))
+			text, _ := json.Marshal(v) // it was decoded from JSON
+			all[s.pathOf(at)] = append(all[s.pathOf(at)], string(text))
 		}
 	}
 	var doc any
@@ -91,16 +118,22 @@ func (s *surveyor) valuesByPath(body []byte) map[api.Path][]string {
 	return all
 }
 
-// pathOf returns the path of a field. It writes * for a key that is an ID, is empty or has a dot.
+// looksGenerated matches keys such as 17, job-17, a UUID or an address, but not p99.
+var looksGenerated = regexp.MustCompile(`^\d|\W.*\d|^[[:xdigit:]]{16,}$`)
+
+// pathOf returns the path of a field. It writes * for a key that may be another in the next run.
+// The last key must be a known ID for that, since * would also cover the fields beside it.
 func (s *surveyor) pathOf(f api.Field) api.Path {
 	var names []string
 	for _, step := range f {
 		if name, ok := step.(string); ok {
-			isID := s.arguments[name] && len(names) > 0
-			if isID || name == "" || strings.Contains(name, ".") {
-				name = "*"
-			}
 			names = append(names, name)
+		}
+	}
+	for i, name := range names {
+		names[i] = api.Escape(name)
+		if s.ids[name] || i < len(names)-1 && (s.arguments[name] || looksGenerated.MatchString(name)) {
+			names[i] = "*"
 		}
 	}
 	return api.Path(cmp.Or(strings.Join(names, "."), "."))

@@ -1,9 +1,9 @@
 // Package survey tries each of a store's own requests on a cluster without faults, and finds out
 // which parts of the responses vary.
 //
-// It learns only from empty nodes, before and after a leader change, and from repeated reads of one
-// node. A field that differs between replicas after writes may be the bug that the user is looking
-// for.
+// It learns only from empty nodes, before and after a leader change, from repeated reads of one
+// node, and from values that name a node. Any other field that differs between replicas after
+// writes may be the bug that the user is looking for.
 package survey
 
 import (
@@ -26,9 +26,9 @@ import (
 // Result is what a survey has found out.
 type Result struct {
 	Writes, Reads []*Row
-	// NodeRules cover the differences between empty nodes, also under different leaders. They apply to
-	// all reads.
-	NodeRules api.Rules
+	// Settle is zero unless the state changed by itself for longer than the description says, and
+	// then came to rest.
+	Settle time.Duration
 	// FatalWrite is the write after which the node stopped responding, if any. It ends the survey.
 	FatalWrite *api.Request
 }
@@ -38,9 +38,11 @@ type Row struct {
 	Name            string
 	Sent, Succeeded int
 	refusals        map[string]int // by the response or the error
-	// Rules cover the differences between repeated reads of one node. AfterWrites cover the further
-	// differences between nodes after writes.
+	// Rules cover the differences that are no bug. AfterWrites cover the further differences between
+	// nodes after writes.
 	Rules, AfterWrites api.Rules
+	// TooWide has the paths that were left out of Rules, since they would hide too much.
+	TooWide []api.Path
 	// Varies says that repeated reads differ in a way that no rule can cover.
 	Varies bool
 	// Alone says whether a follower answered the read while all other nodes were down.
@@ -68,13 +70,10 @@ func (r *Row) TypicalRefusal() (typical string) {
 }
 
 const (
-	// Writes are sent in writeRounds rounds, or until writeTime has passed.
-	writeRounds, writeTime = 30, 20 * time.Second
-	// A read is repeated readRounds times, readPause apart. That spans a second, and so reveals fields
-	// that hold a time in seconds.
-	readRounds, readPause = 10, 120 * time.Millisecond
-	// readsPerKind bounds the arguments with which a kind of read is tried.
-	readsPerKind = 8
+	// Writes are sent in writeRounds rounds, or until writeTime has passed. creatingRounds follow.
+	writeRounds, writeTime, creatingRounds = 30, 20 * time.Second, 2
+	// Of each kind of read, readDraws are tried, and readsPerStatus with each status are kept.
+	readDraws, readsPerStatus = 24, 5
 )
 
 // surveyor makes a survey.
@@ -85,7 +84,9 @@ type surveyor struct {
 	nodes     []string // the leader first
 	hasLeader bool     // nodes[0] is known to lead
 	rows      map[string]*Row
-	arguments map[string]bool // all arguments and IDs, which may be keys in responses
+	addresses map[string]string // by node
+	// arguments and the captured ids may be keys in responses.
+	arguments, ids map[string]bool
 }
 
 // Run surveys the nodes of c that serve, and leaves all but one of them killed.
@@ -95,22 +96,37 @@ func Run(
 ) (*Result, error) {
 	rng := rand.New(rand.NewPCG(1, 1))
 	s := &surveyor{clients: clients, generator: api.NewGenerator(d, rng), rows: map[string]*Row{},
-		arguments: map[string]bool{}}
+		addresses: map[string]string{}, arguments: map[string]bool{}, ids: map[string]bool{}}
 	s.Writes, s.Reads = s.addRows(d.Writes), s.addRows(d.Reads)
 	for _, n := range serving {
 		s.nodes = append(s.nodes, string(n.ID))
+		s.addresses[string(n.ID)] = n.Addr.String()
 	}
 	s.hasLeader = s.findLeader(ctx, s.nodes)
-	if err := s.compareEmptyNodes(ctx, c); err != nil {
+	empty, err := s.lookAroundLeaderChange(ctx, c, s.generator.CheckpointReads())
+	if err != nil {
 		return &s.Result, cmp.Or(ctx.Err(), err)
 	}
 	s.write(ctx, d, rng)
+	for _, read := range empty.reads {
+		row := s.rows[read.Name]
+		row.Rules = row.Rules.With(s.learn(row.Rules, responsesIn(empty.views, read)))
+	}
 	if s.FatalWrite != nil {
 		return &s.Result, ctx.Err()
 	}
 	wait.Sleep(ctx, d.Settle)
-	s.compareReads(ctx)
-	err := s.askAlone(ctx, c)
+	reads, writer := s.chooseReads(ctx), s.nodes[0]
+	s.watch(ctx, reads)
+	written, err := s.lookAroundLeaderChange(ctx, c, reads)
+	if err != nil {
+		return &s.Result, cmp.Or(ctx.Err(), err)
+	}
+	s.compareNodes(written)
+	for _, row := range s.Reads {
+		s.dropWideRules(row, empty.on(writer, row), written.on(writer, row))
+	}
+	err = s.askAlone(ctx, c, reads)
 	return &s.Result, cmp.Or(ctx.Err(), err)
 }
 
@@ -122,17 +138,29 @@ func (s *surveyor) addRows(templates []api.Template) (rows []*Row) {
 	return rows
 }
 
-// reads returns up to readsPerKind reads of each kind: the first, which has no optional argument,
-// and the last ones, since the latest IDs are the most likely to exist.
-func (s *surveyor) reads() (some []api.Request) {
+// chooseReads returns a few reads of each kind for each status, since a rule covers only the status
+// that showed it. The first of a kind has no optional argument.
+func (s *surveyor) chooseReads(ctx context.Context) (some []api.Request) {
 	all := s.generator.CheckpointReads()
-	for _, row := range s.Reads {
+	for _, t := range s.generator.Reads {
 		ofKind := slices.DeleteFunc(slices.Clone(all),
-			func(r api.Request) bool { return r.Name != row.Name })
-		if extra := len(ofKind) - readsPerKind; extra > 0 {
-			ofKind = slices.Delete(ofKind, 1, 1+extra)
+			func(r api.Request) bool { return r.Name != t.Name })
+		for range readDraws { // most of these have IDs that exist, and some have IDs that do not
+			if r, ok := s.generator.Fill(&t); ok {
+				ofKind = slices.Insert(ofKind, min(1, len(ofKind)), r)
+			}
 		}
-		some = append(some, ofKind...)
+		isTried, byStatus := map[string]bool{}, map[int]int{}
+		for _, read := range ofKind {
+			if isTried[read.ID()] {
+				continue
+			}
+			isTried[read.ID()] = true
+			r, _ := s.ask(ctx, read, s.nodes[0]) // an error counts as the status 0
+			if byStatus[r.Status]++; byStatus[r.Status] <= readsPerStatus {
+				some = append(some, read)
+			}
+		}
 	}
 	return some
 }
@@ -161,29 +189,13 @@ func (s *surveyor) count(done history.Op) {
 	}
 	for _, ids := range result.Captured {
 		for _, id := range ids {
-			s.arguments[api.Text(id)] = true
+			s.ids[api.Text(id)] = true
 		}
 	}
 }
 
-// compareEmptyNodes learns the fields that describe a node or the cluster, such as the term or the
-// name of the leader.
-func (s *surveyor) compareEmptyNodes(ctx context.Context, c cluster.Cluster) error {
-	reads := s.reads()
-	before := make([][]api.Response, len(reads))
-	for i, read := range reads {
-		before[i] = s.askEach(ctx, read, s.nodes)
-	}
-	if err := s.changeLeader(ctx, c); err != nil {
-		return err
-	}
-	for i, read := range reads {
-		s.learn(&s.NodeRules, append(before[i], s.askEach(ctx, read, s.nodes)...))
-	}
-	return nil
-}
-
-// write sends each write to the leader, in rounds.
+// write sends each write to the leader, in rounds. The last rounds only create objects, so that
+// the reads find some.
 func (s *surveyor) write(ctx context.Context, d *api.Description, rng *rand.Rand) {
 	var round []*api.Template
 	for i, t := range d.Writes {
@@ -191,7 +203,11 @@ func (s *surveyor) write(ctx context.Context, d *api.Description, rng *rand.Rand
 	}
 	var lastDelivered *api.Request
 	began := time.Now()
-	for n := 0; n < writeRounds && time.Since(began) < writeTime; n++ {
+	for n := 0; n < writeRounds+creatingRounds; n++ {
+		if n >= writeRounds || time.Since(began) >= writeTime {
+			n = max(n, writeRounds)
+			round = slices.DeleteFunc(round, func(t *api.Template) bool { return len(t.Captures) == 0 })
+		}
 		for _, i := range rng.Perm(len(round)) {
 			r, ok := s.generator.Fill(round[i])
 			if !ok || ctx.Err() != nil {
@@ -211,65 +227,29 @@ func (s *surveyor) write(ctx context.Context, d *api.Description, rng *rand.Rand
 	}
 }
 
-// askEach returns the responses of those nodes that answer a read themselves.
-func (s *surveyor) askEach(
-	ctx context.Context, r api.Request, nodes []string,
-) (all []api.Response) {
-	for _, node := range nodes {
-		done := s.send(ctx, r.CheckpointOp(), node, slices.Index(s.nodes, node))
-		if node == s.nodes[0] {
-			s.count(done)
-		}
-		result, _ := api.ResultOf(&done)
-		if done.Type == history.Ok && cmp.Or(done.ServedBy, node) == node {
-			all = append(all, result.Response)
-		}
+// ask returns the response of a node to a read. ok is false unless the node answered it itself.
+func (s *surveyor) ask(ctx context.Context, r api.Request, node string) (_ api.Response, ok bool) {
+	done := s.send(ctx, r.CheckpointOp(), node, slices.Index(s.nodes, node))
+	if node == s.nodes[0] {
+		s.count(done)
 	}
-	return all
-}
-
-// compareReads repeats the reads on the leader, and then compares it with the other nodes.
-func (s *surveyor) compareReads(ctx context.Context) {
-	reads := s.reads()
-	repeated := make([][]api.Response, len(reads))
-	for range readRounds {
-		wait.Sleep(ctx, readPause) // lets fields that hold a time change
-		for i, read := range reads {
-			repeated[i] = append(repeated[i], s.askEach(ctx, read, s.nodes[:1])...)
-		}
-	}
-	for i, read := range reads {
-		row := s.rows[read.Name]
-		row.Varies = !s.learn(&row.Rules, repeated[i], s.NodeRules) || row.Varies
-	}
-	if slices.ContainsFunc(s.Reads, func(row *Row) bool { return row.Varies }) {
-		// A read that varies may itself change the state. The rules learned for the other reads would
-		// hide those changes, so drop them.
-		for _, row := range s.Reads {
-			row.Rules = api.Rules{}
-		}
-		return
-	}
-	for _, read := range reads {
-		if row := s.rows[read.Name]; !s.generator.IsLeaderOnly(read.Name) {
-			s.learn(&row.AfterWrites, s.askEach(ctx, read, s.nodes), s.NodeRules, row.Rules)
-		}
-	}
+	result, _ := api.ResultOf(&done)
+	return result.Response, done.Type == history.Ok && cmp.Or(done.ServedBy, node) == node
 }
 
 // askAlone finds out which reads a follower answers while all other nodes are down.
-func (s *surveyor) askAlone(ctx context.Context, c cluster.Cluster) error {
+func (s *surveyor) askAlone(ctx context.Context, c cluster.Cluster, all []api.Request) error {
 	if !s.hasLeader || len(s.nodes) < 2 {
 		return nil
 	}
 	follower := s.nodes[1]
 	before := map[string]api.Response{}
 	var reads []api.Request
-	for _, read := range s.reads() {
+	for _, read := range all {
 		if _, has := before[read.Name]; !has {
 			// A refusal would show nothing: a follower that finds no leader may refuse too.
-			if responses := s.askEach(ctx, read, s.nodes[:1]); len(responses) > 0 && !responses[0].Refused {
-				before[read.Name] = responses[0]
+			if r, ok := s.ask(ctx, read, s.nodes[0]); ok && !r.Refused {
+				before[read.Name] = r
 				reads = append(reads, read)
 			}
 		}

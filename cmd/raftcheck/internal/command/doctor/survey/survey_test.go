@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"slices"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -21,11 +22,12 @@ import (
 	"github.com/raftcheck/raftcheck/internal/observe/api"
 )
 
-// counter is a store that n1 leads until it is paused, and then n2. Its node n3 misses all writes.
+// counter is a store that n1 and n2 lead in turn, each until it is paused. n3 misses all writes.
 type counter struct {
 	harness.Clients
 	cluster cluster.Cluster
 	count   int
+	term    int
 	crashed bool
 	leader  sut.NodeID
 }
@@ -34,8 +36,9 @@ func (c *counter) Status(ctx context.Context, id sut.NodeID) (sut.Status, error)
 	if c.crashed {
 		return sut.Status{}, errors.New("connection refused")
 	}
-	if state, _ := c.cluster.Host("n1").State(ctx); state == cluster.Stopped {
-		c.leader = "n2"
+	if state, _ := c.cluster.Host(c.leader).State(ctx); state == cluster.Stopped {
+		c.leader = map[sut.NodeID]sut.NodeID{"n1": "n2", "n2": "n1"}[c.leader]
+		c.term++
 	}
 	return sut.Status{Role: map[sut.NodeID]string{c.leader: "leader"}[id]}, nil
 }
@@ -43,7 +46,7 @@ func (c *counter) Status(ctx context.Context, id sut.NodeID) (sut.Status, error)
 func (c *counter) Do(ctx context.Context, op history.Op) driver.Done {
 	result, _ := api.ResultOf(&op)
 	op.Type, result.Status, result.Body = history.Ok, 200, []byte("{}")
-	leader, err := c.cluster.Host("n2").State(ctx)
+	leader, err := c.cluster.Host(c.leader).State(ctx)
 	switch name := result.Name; {
 	case c.crashed:
 		op.Type = history.Fail
@@ -88,13 +91,15 @@ func surveyOf(t *testing.T, write, read string) (got *Result) {
 func TestASurveyDoesNotLearnTheBug(t *testing.T) {
 	got := surveyOf(t, "reset", "forwarded")
 	ignore := func(paths ...api.Path) api.Rules { return api.Rules{Ignore: paths} }
-	want := &Result{NodeRules: ignore("node", "leader"),
-		Writes: []*Row{{Name: "add", Succeeded: writeRounds}, {Name: "reset"}},
-		Reads: []*Row{{Name: "count", Succeeded: readRounds + 4, Rules: ignore("now"),
-			AfterWrites: ignore("count"), Alone: Yes},
-			{Name: "forwarded", Succeeded: readRounds + 4, Alone: No}}}
+	want := &Result{
+		Writes: []*Row{{Name: "add"}, {Name: "reset"}},
+		Reads: []*Row{{Name: "count", Rules: ignore("node@200", "leader@200", "now@200"),
+			AfterWrites: ignore("count@200"), Alone: Yes}, {Name: "forwarded", Alone: No}}}
+	if n := got.Writes[0].Succeeded; n != writeRounds || got.Writes[1].Succeeded > 0 {
+		t.Errorf("add succeeded %d times, and reset %d times", n, got.Writes[1].Succeeded)
+	}
 	if diff := cmp.Diff(got, want, cmpopts.EquateEmpty(),
-		cmpopts.IgnoreFields(Row{}, "Sent", "refusals")); diff != "" {
+		cmpopts.IgnoreFields(Row{}, "Sent", "Succeeded", "refusals")); diff != "" {
 		t.Errorf("(-got +want):\n%s", diff)
 	}
 	if refusal := got.Writes[1].TypicalRefusal(); refusal != "403 {}" {
@@ -104,7 +109,8 @@ func TestASurveyDoesNotLearnTheBug(t *testing.T) {
 
 func TestASurveyDoesNotIgnoreTheStateThatAReadChanges(t *testing.T) {
 	got := surveyOf(t, "reset", "pop")
-	if count, pop := got.Reads[0], got.Reads[1]; len(count.Rules.Ignore) > 0 || !pop.Varies {
+	if count, pop := got.Reads[0], got.Reads[1]; slices.Contains(count.Rules.Ignore, "count@200") ||
+		!pop.Varies {
 		t.Errorf("got %+v and %+v", count, pop)
 	}
 }
