@@ -178,6 +178,11 @@ func (d *decline) whyUnproved(in *Input) string {
 		return "clients sent more requests than before the first fault"
 	case d.class == class.HighLatency && len(in.finalMembers()) > len(in.History.Header.Nodes):
 		return "the cluster has more members than before the first fault"
+	case d.class == class.HighLatency && d.growsWithState(in):
+		return "the latency grew in step with the number of writes, as if it depends on the data's size"
+	case d.class == class.LowSuccessRate && d.dependsOnArguments(in):
+		return "the errors depend on the arguments, and occurred before the first fault too. " +
+			refusalHint
 	case len(t.Elections(tail)) > 0:
 		return "the leader changed meanwhile"
 	case min(earlyRatio, lateRatio) < d.Severe:

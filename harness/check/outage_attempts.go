@@ -37,11 +37,15 @@ func (f *Finding) addAttempts(in *Input, requests servicelevel.Requests, during 
 // addErrors adds the most frequent errors, each with its functions and nodes.
 func (f *Finding) addErrors(in *Input, requests servicelevel.Requests) {
 	var groups []errorGroup
+	hint := ""
 	for _, req := range requests {
 		if req.Succeeded {
 			continue
 		}
 		completion := in.outages().Completion(req)
+		if errorStatus(completion) != "" {
+			hint = "\n" + refusalHint + "."
+		}
 		text := phrase.Truncate(strings.Join(strings.Fields(completion.Error), " "), 200)
 		pattern := digits.ReplaceAllString(text, "0")
 		if len(groups) == maxErrorKinds {
@@ -65,7 +69,7 @@ func (f *Finding) addErrors(in *Input, requests servicelevel.Requests) {
 	if more := len(groups) - shownErrors; more > 0 {
 		lines = append(lines, "and "+phrase.Count(more, "rarer error"))
 	}
-	f.Text += quoteLines("Failed requests", lines...)
+	f.Text += quoteLines("Failed requests", lines...) + hint
 }
 
 // maxErrorKinds bounds the groups of [Finding.addErrors]; the last group takes all further errors.

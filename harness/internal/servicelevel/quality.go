@@ -19,7 +19,7 @@ type Quality struct {
 	// MeanLatency also shows stalls, in which each client contributes only one slow request.
 	MeanLatency time.Duration
 
-	size int32 // the median size of the values of the successful requests
+	size, meanSize float64 // the median and the mean size of the values of the successful requests
 }
 
 // Quality measures the requests, which may be in any order.
@@ -45,10 +45,11 @@ func (rs Requests) Quality() Quality {
 	if q.Successes > 0 {
 		slices.Sort(latencies)
 		slices.Sort(sizes)
-		for _, latency := range latencies {
+		for i, latency := range latencies {
 			q.MeanLatency += latency / time.Duration(len(latencies))
+			q.meanSize += float64(sizes[i]) / float64(len(sizes))
 		}
-		q.Latency, q.size = stats.Quantile(latencies, 0.5), sizes[len(sizes)/2]
+		q.Latency, q.size = stats.Quantile(latencies, 0.5), float64(sizes[len(sizes)/2])
 	}
 	return q
 }
@@ -75,7 +76,7 @@ func Baselines(beforeFaults Requests) map[Access]Baseline {
 			q := nodes[node]
 			b.Quality = Quality{b.Requests + q.Requests, b.Successes + q.Successes,
 				min(b.SuccessRate, q.SuccessRate), max(b.Latency, q.Latency),
-				max(b.MeanLatency, q.MeanLatency), max(b.size, q.size)}
+				max(b.MeanLatency, q.MeanLatency), max(b.size, q.size), max(b.meanSize, q.meanSize)}
 		}
 		b.AllNodesServed = len(nodes) > 1 && len(serving) == len(nodes) && b.servesEveryKey()
 		if b.Successes >= MinSample {
@@ -140,12 +141,18 @@ var (
 		return normal.SuccessRate / now.SuccessRate
 	}}
 	Latency = Metric{Suspicious: 5, Severe: 10, TimesWorse: func(now, normal Quality) float64 {
-		growth := max(1, float64(now.size)/float64(max(normal.size, sizeFloor)))
-		median := float64(now.Latency) / float64(max(normal.Latency, latencyFloor))
-		mean := float64(now.MeanLatency) / float64(max(normal.MeanLatency, latencyFloor))
-		return max(median, mean/meanDiscount) / growth
+		median := float64(now.Latency) / expectedLatency(normal.Latency, normal.size, now.size)
+		mean := float64(now.MeanLatency) /
+			expectedLatency(normal.MeanLatency, normal.meanSize, now.meanSize)
+		return max(median, mean/meanDiscount)
 	}}
 )
+
+// expectedLatency scales the normal latency to values of another size.
+func expectedLatency(normal time.Duration, normalSize, size float64) float64 {
+	growth := max(1, size/max(normalSize, sizeFloor))
+	return max(float64(normal)*growth, float64(latencyFloor))
+}
 
 // IsSuspicious reports whether the metric is suspicious, or worse.
 func (m Metric) IsSuspicious(now, normal Quality) bool {

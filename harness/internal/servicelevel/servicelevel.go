@@ -98,6 +98,8 @@ func (c *Converter) Request(done *history.Op, began time.Duration) Request {
 		c.conflict = &errorKind{conflict: true}
 	}
 	r := Request{Interval: Interval{From: began, To: done.Time}, size: int32(len(done.Value))}
+	own, isOwn := api.ResultOf(done)
+	r.size += int32(own.Size) // the value lacks a large body
 	a := attributes{F: done.F, Node: done.Node, Key: done.Key, Succeeded: done.Type == history.Ok,
 		unconditional: IsUnconditional(done.F)}
 	switch {
@@ -115,7 +117,8 @@ func (c *Converter) Request(done *history.Op, began time.Duration) Request {
 		// Histories of other tools may lack error texts. An empty text does not count, since it would
 		// make all failures look alike.
 		kind.seenOnUnconditional = kind.seenOnUnconditional || a.unconditional && done.Error != ""
-		isPlain := done.F == "write" || done.F == "read" && done.Value == nil
+		isPlain := done.F == "write" || done.F == "read" && done.Value == nil ||
+			isOwn && len(own.Args) == 0
 		kind.seenOnPlain = kind.seenOnPlain || isPlain
 		if done.Type == history.Fail {
 			a.rejection = kind

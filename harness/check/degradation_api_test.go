@@ -1,0 +1,87 @@
+package check
+
+import (
+	"encoding/json"
+	"math/rand/v2"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/internal/observe/api"
+)
+
+func TestTheStateMayExplainWorseServiceOfOwnRequests(t *testing.T) {
+	const healed, end = 4 * time.Second, 30 * time.Second
+	type change = func(rng *rand.Rand, op *history.Op, r *api.Result)
+	// list returns reads whose response grows by 1 KB per second, for 15 s.
+	list := func(latency func(at time.Duration, size int) time.Duration) change {
+		return func(_ *rand.Rand, op *history.Op, r *api.Result) {
+			if op.F == api.Read {
+				r.Size = int(min(op.Time, end/2) / time.Millisecond)
+				op.Time += latency(op.Time, r.Size)
+			}
+		}
+	}
+	// fail fails requests for the ID 0 before the fault, and those that after selects later.
+	fail := func(f, before string, after func(rng *rand.Rand, id int) bool) change {
+		return func(rng *rand.Rand, op *history.Op, r *api.Result) {
+			id := rng.IntN(10)
+			r.Args = map[string]json.RawMessage{"id": encodeDetails(id), "unique": encodeDetails(op.Time)}
+			if op.F == f && op.Time < healed && id == 0 {
+				op.Type, op.Error = history.Info, before
+			} else if op.F == f && op.Time > healed && after(rng, id) {
+				op.Type, op.Error = history.Info, `status 500: "oops"`
+			}
+		}
+	}
+	mostIDs := func(_ *rand.Rand, id int) bool { return id < 8 }
+	for _, c := range []struct {
+		name   string
+		change change
+		want   string // in the finding
+	}{
+		{"a list takes longer as it grows", list(func(_ time.Duration, size int) time.Duration {
+			return time.Duration(size) * 20 * time.Microsecond
+		}), ""},
+		{"a growing list is slow after the fault", list(func(at time.Duration, _ int) time.Duration {
+			return min(at/healed, 1) * 400 * time.Millisecond
+		}), "latency of reads"},
+		{"writes take longer as the state grows", func(_ *rand.Rand, op *history.Op, _ *api.Result) {
+			op.Time += op.Time / 200
+		}, ""},
+		{"writes are slow after the fault", func(_ *rand.Rand, op *history.Op, _ *api.Result) {
+			op.Time += min(op.Time/healed, 1) * 60 * time.Millisecond
+		}, "latency of"},
+		{"most IDs are gone", fail(api.Write, `status 500: "no such ID"`, mostIDs), ""},
+		{"the error is new", fail(api.Write, `status 503: ""`, mostIDs), `"is: refused"`},
+		{"writes fail at random", fail(api.Write, `status 500: "oops"`,
+			func(rng *rand.Rand, _ int) bool { return rng.IntN(10) < 8 }), "of writes"},
+		{"reads without arguments fail", func(rng *rand.Rand, op *history.Op, _ *api.Result) {
+			if op.F == api.Read && op.Time > healed && rng.IntN(10) < 8 {
+				op.Type, op.Error = history.Fail, `status 500: "oops"`
+			}
+		}, "of reads"},
+	} {
+		g := &generated{rng: rand.New(rand.NewPCG(1, 1))}
+		g.elect(0, "n1", 1)
+		g.fault("pause", interval{From: healed / 2, To: healed}, history.Effect{Process: "paused"}, "n3")
+		g.work(end, func(op *history.Op) {
+			r := api.Result{Request: api.Request{Name: op.F}}
+			c.change(g.rng, op, &r)
+			op.Value = encodeDetails(r)
+		})
+		for i := range g.ops {
+			if g.ops[i].Process.IsClient() {
+				g.ops[i].Key = api.Key
+			}
+		}
+		got := ""
+		for _, f := range (degradation{}).Check(t.Context(), g.input()).Findings {
+			got += f.Text
+		}
+		if !strings.Contains(got, c.want) || c.want == "" && got != "" {
+			t.Errorf("%s: got the findings %q, want %q", c.name, got, c.want)
+		}
+	}
+}
