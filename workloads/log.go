@@ -13,6 +13,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/generator"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/observe/exchange"
 	"github.com/raftcheck/raftcheck/workloads/internal/logcheck"
 	"github.com/raftcheck/raftcheck/workloads/internal/payload"
 )
@@ -137,7 +138,7 @@ func (w logWorkload) Do(ctx context.Context, conn sut.Conn, op history.Op) histo
 	case "read":
 		var argument payload.LogRead
 		if json.Unmarshal(op.Value, &argument) != nil || argument.From == nil {
-			entries, err := w.readWhole(ctx, client, op.Key)
+			entries, err := w.readWhole(exchange.WithReadToEnd(ctx), client, op.Key)
 			return Complete(op, true, entries, err)
 		}
 		entries, err := w.readPage(ctx, client, op.Key, *argument.From)

@@ -80,7 +80,9 @@ func TestTheReadOfALogMayBeAStream(t *testing.T) {
 	}{
 		{"a stream that ends", two, "0", false, `[[3,"17"],[5,"18"]]`},
 		{"an empty stream", "", "0", false, "[]"},
-		{"an error after messages", two, "14", false, "error"},
+		{"OUT_OF_RANGE after messages", two, "11", false, `[[3,"17"],[5,"18"]]`},
+		{"an error within a message", two[:len(two)-1], "14", false, `[[3,"17"]]`},
+		{"an error without messages", "", "14", false, "error"},
 		{"an end within a message", two[:len(two)-1], "0", false, "error"},
 		{"an open stream, in the middle of a message", two[:len(two)-1], "", false, `[[3,"17"]]`},
 		{"an open stream without messages", "", "", false, "[]"},

@@ -11,6 +11,7 @@ import (
 	"net/http"
 	"net/url"
 	"strconv"
+	"time"
 
 	"google.golang.org/protobuf/encoding/protojson"
 	"google.golang.org/protobuf/proto"
@@ -36,6 +37,8 @@ const prefixSize = 5
 type GRPC struct {
 	http   *HTTP
 	schema *Schema
+	// streamDelay is how long the latest stream took to send its first message, or 0.
+	streamDelay time.Duration
 }
 
 // NewGRPC returns a client for the methods of schema. The first request connects.
@@ -111,11 +114,13 @@ func (c *GRPC) call(
 		return Response{}, nil, err
 	}
 	resp, err := statusOf(httpResp)
-	if err != nil || resp.Error {
-		return resp, nil, err
-	}
 	frames, rest := splitFrames(httpResp.Body)
 	switch {
+	case err == nil && resp.Error && isStream && len(frames) > 0:
+		// A status such as OUT_OF_RANGE only ends the stream. The next read gets it again.
+		resp = Response{Headers: resp.Headers}
+	case err != nil || resp.Error:
+		return resp, nil, err
 	case !isStream && (len(frames) != 1 || len(rest) > 0):
 		err = errors.New("the answer is not exactly one message")
 	case len(rest) > 0:
