@@ -59,7 +59,10 @@ def request(subject, message):
     except OSError as e:  # nothing was sent
         return {"error": {"code": UNAVAILABLE, "text": str(e)}}
     response = node.request(subject, "" if message is None else json.dumps(message))
-    if response is None:
+    if response is None:  # a stream without a leader does not listen either
+        names = node.request("$JS.API.STREAM.NAMES", json.dumps({"subject": subject}))
+        if subject.startswith("$JS.") or not names or "error" in names or names["streams"]:
+            return {"error": {"code": UNAVAILABLE, "text": "no responders"}}
         return {"error": {"code": REFUSED, "text": "no stream has this subject"}}
     if "error" not in response:
         return {"value": response}

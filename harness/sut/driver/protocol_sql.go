@@ -4,6 +4,8 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"fmt"
+	"unicode/utf8"
 
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/harness/sut/driver/internal/sqlclient"
@@ -46,10 +48,11 @@ func (c sqlSender) send(
 	case err != nil:
 		return resp, statement, err
 	default:
-		rows := rowsOf(result)
-		resp.Rows, _ = json.Marshal(rows) // encoding strings never fails
-		if len(rows) > 0 {
-			fields = rows[0]
+		resp.Rows, _ = json.Marshal(rowsOf(result)) // encoding strings never fails
+		if len(result.Rows) > 0 {
+			for column, name := range result.Columns {
+				fields[name] = result.Rows[0][column]
+			}
 		}
 	}
 	resp.JSON, _ = json.Marshal(fields) // encoding strings never fails
@@ -59,13 +62,26 @@ func (c sqlSender) send(
 	return resp, statement, nil
 }
 
-// rowsOf returns each row of a result, with its values by the name of their column.
-func rowsOf(result sqlclient.Result) []map[string]string {
-	rows := make([]map[string]string, len(result.Rows))
+// rowsOf returns each row of a result, with its values by the name of their column. It keeps all
+// that may differ: the second column "count" becomes "count#2", NULL is nil, and bytes that JSON
+// cannot hold are written in hexadecimal.
+func rowsOf(result sqlclient.Result) []map[string]any {
+	rows := make([]map[string]any, len(result.Rows))
 	for i, values := range result.Rows {
-		rows[i] = map[string]string{}
+		rows[i] = map[string]any{}
+		seen := map[string]int{}
 		for column, name := range result.Columns {
-			rows[i][name] = values[column]
+			if seen[name]++; seen[name] > 1 {
+				name = fmt.Sprintf("%s#%d", name, seen[name])
+			}
+			switch value := values[column]; {
+			case result.IsNull[i][column]:
+				rows[i][name] = nil
+			case utf8.ValidString(value):
+				rows[i][name] = value
+			default:
+				rows[i][name] = fmt.Sprintf(`\x%x`, value)
+			}
 		}
 	}
 	return rows

@@ -23,6 +23,7 @@ type destination struct {
 // response is the response to one request.
 type response struct {
 	tmpl.ResponseData
+	from     tmpl.Node       // the node that responded
 	document []byte          // the whole response, as JSON if it has that form
 	isError  bool            // gRPC or RESP marks the response as an error
 	valueErr error           // why no value can be taken from the response, or nil
@@ -56,7 +57,7 @@ func (c *requestConn) sendAndClassify(
 		}
 		resp = classify(c.spec, r, response{
 			ResponseData: data, isError: got.Error, valueErr: checkHasValue(c.spec, r, got), request: r,
-			document: documentOf(got),
+			document: documentOf(got), from: to.node,
 		})
 	}
 	if observe := exchange.Observer(ctx); observe != nil {
@@ -122,7 +123,10 @@ func (c *requestConn) endpoint(
 
 // classify applies the rules of the request r and of the file to a response.
 func classify(s *sysfile.Spec, r *sysfile.OpSpec, data response) classifiedResponse {
-	matched, err := firstMatch(r.Answers, slices.Concat(s.Errors, r.Otherwise), data)
+	matched, err := firstMatch(r.Answers, s.Errors, data)
+	if r.HasUsualAnswers && matched.From.Position() == "" {
+		matched = sysfile.UsualAnswer(r.Protocol(), data.ResponseData, data.from)
+	}
 	resp := classifiedResponse{response: data, rule: matched, meaning: matched.Is,
 		conditionErr: err}
 	switch {

@@ -3,6 +3,7 @@ package sqlclient
 import (
 	"errors"
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 )
@@ -64,6 +65,26 @@ func ruleFor(err error, userRules []Rule) Rule {
 		}
 	}
 	return Rule{}
+}
+
+// clusterCode matches the errors that are about the node, the cluster or other transactions.
+var clusterCode = regexp.MustCompile(`^(` +
+	// The classes of SQLSTATE: connection, rollback, resources, operator, system, internal.
+	`(08|40|53|57|58|XX)...|25006|55P03|` +
+	// MySQL: disk, connections, shutdown, network, locks and timeouts; then Galera, NDB, Group
+	// Replication and TiDB.
+	`1020|1021|1030|1040|1053|115[89]|116[01]|1180|1205|1213|1290|1317|1792|1836|1927|1969|3024|` +
+	`1047|1297|310[01]|8002|802[278]|900[1-7])$`)
+
+// IsAboutStatement reports whether the statement and the data alone have caused e, so that any
+// healthy node would send it.
+func (e *Error) IsAboutStatement() bool { return !clusterCode.MatchString(e.Code) }
+
+// HadNoEffect reports whether e proves that a statement outside a transaction has changed nothing:
+// the node is read-only, or it has aborted the statement.
+func (e *Error) HadNoEffect() bool {
+	rule := ruleFor(e, nil)
+	return rule.Aborted && !rule.needsGroup || hasCode(e, "25006", "1290", "1792", "1836")
 }
 
 // IsConfigError reports whether err suggests a wrong login or statement, rather than a node that

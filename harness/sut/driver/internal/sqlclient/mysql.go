@@ -165,15 +165,16 @@ func readRows(rows driver.Rows, err error) (Result, error) {
 		} else if err != nil {
 			return Result{}, mysqlError(err)
 		}
-		row := make([]string, len(fields))
+		row, isNull := make([]string, len(fields)), make([]bool, len(fields))
 		for i, field := range fields {
+			isNull[i] = field == nil
 			if text, ok := field.([]byte); ok {
 				row[i] = string(text)
 			} else if field != nil {
 				row[i] = fmt.Sprint(field)
 			}
 		}
-		r.Rows = append(r.Rows, row)
+		r.Rows, r.IsNull = append(r.Rows, row), append(r.IsNull, isNull)
 	}
 }
 

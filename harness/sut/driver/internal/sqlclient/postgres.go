@@ -157,14 +157,14 @@ func (p *postgresConnection) queryBetween(
 		r.Columns = append(r.Columns, field.Name)
 	}
 	for _, fields := range got.Rows {
-		row := make([]string, len(fields))
+		row, isNull := make([]string, len(fields)), make([]bool, len(fields))
 		for i, field := range fields {
-			row[i] = string(field)
+			row[i], isNull[i] = string(field), field == nil
 			if got.FieldDescriptions[i].DataTypeOID == boolOID { // "f" would be true in a template
 				row[i] = strconv.FormatBool(row[i] == "t")
 			}
 		}
-		r.Rows = append(r.Rows, row)
+		r.Rows, r.IsNull = append(r.Rows, row), append(r.IsNull, isNull)
 	}
 	return r, nil
 }

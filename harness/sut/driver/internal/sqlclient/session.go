@@ -46,10 +46,12 @@ func (c Config) ForSetup() Config {
 // Promise returns what the isolation level promises.
 func (c Config) Promise() txn.Consistency { return c.Dialect.Promises[c.Isolation] }
 
-// Result is the response to a statement. NULL is an empty text.
+// Result is the response to a statement. NULL is an empty text in Rows.
 type Result struct {
 	Columns []string
 	Rows    [][]string
+	// IsNull has an element for each value in Rows.
+	IsNull [][]bool
 
 	// matched is the number of rows that a write matched.
 	matched int64

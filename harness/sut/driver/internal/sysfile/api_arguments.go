@@ -163,9 +163,7 @@ func (r *APIRequest) fill(f filler) (op *OpSpec, body json.RawMessage) {
 func (a *APISpec) Fill(r *APIRequest, args map[string]json.RawMessage) (*OpSpec, json.RawMessage) {
 	op, body := r.fill(filler{func(name string, _ bool) json.RawMessage { return args[name] }})
 	op.Answers = slices.Concat(op.Answers, a.Answers)
-	if r.asRequest() != nil {
-		op.Otherwise = usualAnswers(r.Protocol())
-	}
+	op.HasUsualAnswers = true
 	return op, body
 }
 

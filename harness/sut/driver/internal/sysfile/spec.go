@@ -108,8 +108,8 @@ type OpSpec struct {
 	// Prepares says that this request in Before has no effect by itself, like a read.
 	Prepares bool `json:"prepares"`
 
-	// Otherwise has the rules for the responses that no rule of the file matches.
-	Otherwise []Rule `json:"-"`
+	// HasUsualAnswers says that [UsualAnswer] applies if no rule of the file matches.
+	HasUsualAnswers bool `json:"-"`
 }
 
 // Headers are the headers of requests. A header whose template gives "" is not sent.
