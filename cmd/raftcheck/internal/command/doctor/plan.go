@@ -76,8 +76,9 @@ func adminSteps(s *run.Spec) (steps []nemesis.Step) {
 }
 
 // plan returns the settings and the plan of a run with these steps. The run measures outages, but
-// does not hold them against the store.
-func plan(cfg config.Config, s *run.Spec, steps []nemesis.Step) run.Input {
+// does not hold them against the store. If the nodes are known to differ, the recovery limit keeps
+// its default, since the run waits longer than that limit before it reports a difference.
+func plan(cfg config.Config, s *run.Spec, steps []nemesis.Step, nodesDiffer bool) run.Input {
 	caps := s.Capabilities
 	caps.Promises.NeedsStandby = caps.Promises.NeedsStandby || caps.FindsStandbys || caps.HasPrimary()
 	cfg.TimeLimit = FaultFreeTime
@@ -89,7 +90,11 @@ func plan(cfg config.Config, s *run.Spec, steps []nemesis.Step) run.Input {
 		cfg.TimeLimit += steps[i].For + time.Second
 	}
 	limit := max(outageLimit(caps.ElectionTimeout), minOutageLimit)
-	settings.FixLimits(&cfg, limit, limit)
+	recovery := limit
+	if usual, _ := settings.Limits(new(config.Default())); nodesDiffer {
+		recovery = usual.For(caps.ElectionTimeout)
+	}
+	settings.FixLimits(&cfg, recovery, limit)
 	cfg.Waive = outageCheckers
 	return run.Input{Config: cfg, Plan: new(nemesis.Schedule{Steps: steps}.Number())}
 }

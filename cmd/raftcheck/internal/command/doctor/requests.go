@@ -90,6 +90,13 @@ func (sc *SystemCheck) addRules(keys []string, rules api.Rules) {
 	extend("unordered", "the order varies", rules.Unordered)
 }
 
+// sawNodesDiffer reports whether a survey has left a difference between nodes without a rule.
+func (sc *SystemCheck) sawNodesDiffer() bool {
+	return sc.survey != nil && slices.ContainsFunc(sc.survey.Reads, func(row *survey.Row) bool {
+		return len(row.AfterWrites.Ignore)+len(row.AfterWrites.Unordered)+len(row.TooWide) > 0
+	})
+}
+
 // correctedText returns the system file with the edits that need no decision.
 func (sc *SystemCheck) correctedText() string {
 	text := strings.ReplaceAll(sc.spec.Config.SystemSpec, "\r\n", "\n")

@@ -79,7 +79,7 @@ func CheckSystem(ctx context.Context, env run.Env, q run.Request, opts Options) 
 		opts.Config.SystemSpec, opts.Config.SystemFiles = surveyed.correctedText(), q.Config.SystemFiles
 	}
 	runWith := func(steps []nemesis.Step) *SystemCheck {
-		q, err := env.Request(plan(opts.Config, &q.Spec, steps))
+		q, err := env.Request(plan(opts.Config, &q.Spec, steps, surveyed.sawNodesDiffer()))
 		if err != nil {
 			return &SystemCheck{Result: run.Result{Failure: err}}
 		}
