@@ -140,7 +140,8 @@ func testCmd() *cobra.Command {
 		Use:   "test",
 		Short: "Make one run: start a cluster, inject faults, check the history",
 		Long: "Make one run: start a cluster, let clients work while faults are injected, heal all\n" +
-			"faults, and check what the clients observed.\n\n" + exit.Help,
+			"faults, and check what the clients observed. Without --workload, a store that has both\n" +
+			"keys and its own requests gets a run for each, and the worse verdict counts.\n\n" + exit.Help,
 		Example: "  raftcheck test\n" +
 			"  raftcheck test --system store.yaml --faults partition,kill --time-limit 1m --seed 7\n" +
 			"  raftcheck test --image registry.example/store:nightly --json > report.json",
@@ -148,19 +149,11 @@ func testCmd() *cobra.Command {
 			if initFile {
 				return initSettings(cmd)
 			}
-			q, err := opts.request(cmd, cmd.Flags())
+			requests, err := opts.requests(cmd)
 			if err != nil {
 				return err
 			}
-			isSet := func(flag string) bool {
-				_, inFile := opts.positions[flag]
-				return inFile || cmd.Flags().Changed(flag)
-			}
-			if err := q.PlanPasts(isSet); err != nil {
-				return err
-			}
-			q.PlanFromElections()
-			return runTest(cmd, q, opts)
+			return runTests(cmd, requests, opts)
 		},
 	}
 	cmd.Flags().AddFlagSet(opts.flags())
@@ -180,12 +173,10 @@ func newSeed() uint64 {
 	return uint64(binary.BigEndian.Uint32(b[:]))
 }
 
-// runTest is `raftcheck test` with parsed arguments.
-func runTest(cmd *cobra.Command, q run.Request, opts testOptions) error {
-	issues, err := readKnown(opts.knownFile)
-	if err != nil {
-		return err
-	}
+// runTest makes one run of `raftcheck test`, and prints its report unless JSON is asked for.
+func runTest(
+	cmd *cobra.Command, q run.Request, opts testOptions, issues knownissue.Issues,
+) testRun {
 	q.Known = issues
 	display := newRunDisplay(cmd.ErrOrStderr(), opts.quiet, q.Config.TimeLimit)
 	level := slog.LevelWarn
@@ -197,6 +188,15 @@ func runTest(cmd *cobra.Command, q run.Request, opts testOptions) error {
 	q.Watch = display.watch(level)
 	res := run.Do(cmd.Context(), q)
 	display.stop()
+	r := testRun{Result: res, workload: q.Workload.Name()}
+	r.code, r.err = exit.CodeOf(reportTest(cmd, res, q.Config, opts, issues))
+	return r
+}
+
+// reportTest prints the result of a run, and returns the error that gives its exit code.
+func reportTest(
+	cmd *cobra.Command, res run.Result, cfg config.Config, opts testOptions, issues knownissue.Issues,
+) error {
 	if res.Report == nil || opts.json { // otherwise the text report includes this notice
 		res.PrintUnhealed(cmd.ErrOrStderr())
 	}
@@ -204,19 +204,19 @@ func runTest(cmd *cobra.Command, q run.Request, opts testOptions) error {
 		return exit.With(exit.Usage, res.Failure)
 	}
 	if res.Outcome() == report.RunFailed {
-		resultfiles.RetractLatest(q.Config.Store, res.Dir)
+		resultfiles.RetractLatest(cfg.Store, res.Dir)
 	}
-	if res.Report != nil {
+	if res.Report != nil && !opts.json {
 		textOpts := report.Options{Brief: !opts.verbose, Timeline: true,
 			Details: "raftcheck show " + shell.Quote(res.Dir)}
-		if err := show(cmd.OutOrStdout(), res.Report, opts.json, textOpts); err != nil {
+		if err := show(cmd.OutOrStdout(), res.Report, false, textOpts); err != nil {
 			return err
 		}
 	}
 	for _, line := range res.Coverage.Lines(res.Dir) {
 		fmt.Fprintf(cmd.ErrOrStderr(), "coverage: %s\n", terminal.Sanitize(line))
 	}
-	return exitErrorWithKnown(cmd, res, q.Config, issues)
+	return exitErrorWithKnown(cmd, res, cfg, issues)
 }
 
 // readKnown reads the file of known issues, if path names one. The error carries the exit code.

@@ -22,6 +22,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/store"
 	"github.com/raftcheck/raftcheck/internal/faultinfo/crashresult"
+	"github.com/raftcheck/raftcheck/internal/observe/api"
 	"github.com/raftcheck/raftcheck/internal/system/capability"
 	"github.com/raftcheck/raftcheck/internal/system/rights"
 	"github.com/raftcheck/raftcheck/nemesis"
@@ -128,6 +129,14 @@ func OpenPlan(
 	}
 	p.Followed, err = opts.Follow(h, v, saved.FS())
 	p.Target.RestrictFaults(KindsOf(p.Schedule.Steps))
+	if h.Header.Workload != api.Workload && len(h.Header.APIWrites) > 0 {
+		if NeedsAPI(p.Target) {
+			p.Config.Workload = api.Workload
+		}
+		terminal.PrintNotes(env.Stderr, []string{"the saved run mixed keys with the store's own " +
+			"requests, which may have changed them; the new runs have only the workload " +
+			p.Config.Workload})
+	}
 	p.findStory()
 	return p, err
 }

@@ -2,12 +2,15 @@ package campaign
 
 import (
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run/story"
 	"github.com/raftcheck/raftcheck/harness/check"
+	"github.com/raftcheck/raftcheck/internal/finding/class"
 	"github.com/raftcheck/raftcheck/internal/observe/api"
 	"github.com/raftcheck/raftcheck/internal/system/capability"
+	"github.com/raftcheck/raftcheck/internal/triage/failure"
 )
 
 // findStory sets p.Story to the story of the saved run: its writes, faults and checkpoints as a
@@ -43,4 +46,12 @@ func (p *Plan) findStory() {
 func (p *Plan) ReplaysStory() bool {
 	clients, _ := p.Saved.Clients() // the saved run has checked its settings
 	return p.Story != nil && clients == 1 && p.History.Header.Workload == api.Workload
+}
+
+// NeedsAPI reports whether only the store's own requests can show a failure. Earlier releases sent
+// them in the workload "mixed", so a plan with that workload may be saved for such a failure.
+func NeedsAPI(t failure.Target) bool {
+	kind, _, _ := strings.Cut(t.Name, ":")
+	return slices.Contains(class.Names(class.ResponsesDiffer, class.StateChanged,
+		class.RequestStoppedWorking, class.RefusedByFollowers), kind)
 }

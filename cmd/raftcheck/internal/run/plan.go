@@ -261,9 +261,12 @@ func (r *activeRun) announceDropped(d DroppedFaults) {
 	}
 }
 
-// announceUntestedWorkloads lists a system's other workloads if the run uses a single workload in
-// place of the workload "mixed".
+// announceUntestedWorkloads lists the workloads that a run with the workload "mixed" leaves out,
+// although its user may expect them.
 func (r *activeRun) announceUntestedWorkloads() {
+	if r.OmitsAPI() {
+		r.say("the store's own requests need a separate run, with the workload whole-api")
+	}
 	asked, chosen := r.Config.Workload, r.Workload.Name()
 	if asked == chosen {
 		return

@@ -15,6 +15,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/cluster/fake"
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/observe/api"
 	"github.com/raftcheck/raftcheck/internal/system/attachspec"
 	"github.com/raftcheck/raftcheck/internal/system/capability"
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
@@ -53,6 +54,14 @@ func (s *Spec) InMemory() bool { return s.runtime != nil }
 // NodeCount returns the number of nodes with which the cluster starts. Config.Nodes counts only the
 // voters.
 func (s *Spec) NodeCount() int { return s.Config.Nodes + len(s.Capabilities.Kinds.NonVoters()) }
+
+// OmitsAPI reports whether the run has the workload "mixed", and the system has its own requests as
+// well. These may change any key, so they need a run with a cluster of their own.
+func (s *Spec) OmitsAPI() bool {
+	_, isMixed := s.Workload.(workloads.Mixed)
+	w, _ := workloads.Named(api.Workload) // it is built in
+	return isMixed && workloads.Fits(w, s.System) == nil
+}
 
 // CheckVoters returns an error if the system's kinds of node fix the number of voters, and the user
 // has asked for another number.

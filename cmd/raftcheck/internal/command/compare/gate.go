@@ -163,7 +163,7 @@ func (g *gate) prepare(ctx context.Context) (err error) {
 	if s.Space, err = explore.SpaceOf(g.env.Catalog, g.sides[newSide].cfg, g.isSetByUser); err != nil {
 		return err
 	}
-	s.System = s.Space.Base.System
+	s.System, g.upgrades.isPaired = s.Space.Base.System, specs[newSide].OmitsAPI()
 	s.Space.Budget = g.opts.Budget
 	if err := g.readRegressions(); err != nil {
 		return err

@@ -173,6 +173,21 @@ func TestUpgradeIsRetriedIfOldFailsFirst(t *testing.T) {
 	}
 }
 
+func TestUpgradesCoverKeysAndOwnRequestsInTurn(t *testing.T) {
+	var sendsAPI []bool
+	s := simulationOf(func(_ int, q run.Request) runtest.Run {
+		if q.Config.UpgradeTo != "" {
+			sendsAPI = append(sendsAPI, q.Config.Workload == "whole-api")
+		}
+		return showing()
+	})
+	s.hasAPI, s.opts.Budget = true, 15*time.Minute
+	s.gate(t)
+	if got := fmt.Sprint(sendsAPI); !strings.HasPrefix(got, "[false true false true") {
+		t.Errorf("got %s", got)
+	}
+}
+
 // TestShortGateNamesABudgetThatWouldDo follows the advice of the gate until NEW may ship.
 func TestShortGateNamesABudgetThatWouldDo(t *testing.T) {
 	s := simulationOf(underFaults(showing(), showing()))

@@ -20,6 +20,7 @@ import (
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run/runtest"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/setup/catalog"
 	"github.com/raftcheck/raftcheck/harness/config"
+	"github.com/raftcheck/raftcheck/internal/observe/api"
 	"github.com/raftcheck/raftcheck/internal/testkit/testenv"
 	"github.com/raftcheck/raftcheck/nemesis"
 )
@@ -39,6 +40,8 @@ type simulation struct {
 	firstDelay time.Duration
 	// firstDir is the directory that the first run reports.
 	firstDir string
+	// hasAPI says that the store has its own requests as well as keys.
+	hasAPI bool
 	// made counts the runs of each build.
 	made [2]int
 }
@@ -113,6 +116,9 @@ func (s *simulation) gate(t *testing.T) (a *comparison) {
 			cfg := space.Base
 			cfg.Seed = uint64(n)
 			return run.Input{Config: cfg, Plan: plan}
+		}
+		if s.hasAPI {
+			space.Workloads, g.upgrades.isPaired = append(space.Workloads, api.Workload), true
 		}
 		g.search.Space, g.search.Request, g.search.Known = space, s.request, s.known
 		s.coverage = g.env.Coverage

@@ -1,6 +1,7 @@
 package compare
 
 import (
+	"errors"
 	"maps"
 	"slices"
 
@@ -9,6 +10,7 @@ import (
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
 	"github.com/raftcheck/raftcheck/harness/report"
 	"github.com/raftcheck/raftcheck/internal/faultinfo/faultname"
+	"github.com/raftcheck/raftcheck/internal/observe/api"
 	"github.com/raftcheck/raftcheck/internal/triage/failure"
 	"github.com/raftcheck/raftcheck/nemesis"
 )
@@ -22,6 +24,8 @@ type upgrades struct {
 	begun     int // runs that have begun
 	generated int // random settings so far, including unusable settings
 	passed    int // valid runs
+	// isPaired says that every other upgrade sends the store's own requests.
+	isPaired bool
 	// reachedUpgrade reports that some run got as far as its upgrade.
 	reachedUpgrade bool
 }
@@ -105,8 +109,13 @@ func (g *gate) nextUpgrade() *campaign.Job {
 	if !g.isSetByUser("time-limit") {
 		space.Base.TimeLimit *= 2 // for faults before, between and after the steps of an upgrade
 	}
-	// The first upgrade is due after two runs of the search.
-	isDue := g.searchRunsBegun >= u.begun*upgradePeriod+2 ||
+	// The store's own requests cannot share a cluster with keys, so a store with both gets pairs of
+	// upgrades. The first upgrade is due after two runs of the search.
+	rounds, sendsAPI := u.begun, false
+	if u.isPaired {
+		rounds, sendsAPI = u.begun/2, u.begun%2 == 1
+	}
+	isDue := g.searchRunsBegun >= rounds*upgradePeriod+2 ||
 		u.needsRetry() && g.searchRunsBegun >= failure.MinRuns
 	if u.Skipped != "" || !isDue || !g.search.Campaign.Fits(space.Base.TimeLimit) {
 		return nil
@@ -123,8 +132,13 @@ func (g *gate) nextUpgrade() *campaign.Job {
 	var err error
 	for range maxUnusableSettings {
 		u.generated++
+		in := space.Generate(u.generated)
+		if u.isPaired && sendsAPI != (in.Config.Workload == api.Workload) {
+			err = errors.New("the search generates no settings for one of its workloads")
+			continue
+		}
 		var q run.Request
-		if q, err = g.search.Request(space.Generate(u.generated)); err == nil {
+		if q, err = g.search.Request(in); err == nil {
 			u.begun++
 			return &campaign.Job{Request: q, Interrupted: g.discardCutRun,
 				Ended: func(res run.Result) { g.upgradeEnded(q, res) }}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness"
 	"github.com/raftcheck/raftcheck/harness/config"
+	"github.com/raftcheck/raftcheck/internal/observe/api"
 	"github.com/raftcheck/raftcheck/internal/system/capability"
 	"github.com/raftcheck/raftcheck/workloads"
 )
@@ -34,15 +35,19 @@ const (
 // chooseWorkload chooses a random workload for one run in three. The other runs keep the default
 // workload, which has all kinds of operation. If the plan changes no members, a workload that
 // depends on such changes is replaced by its counterpart.
+//
+// The store's own requests, if it has any, get a third of the runs of the default workload, even if
+// the user has named that workload.
 func (b *runBuilder) chooseWorkload(membersChange bool) {
-	c := &b.cfg
-	if b.isFixed("workload") {
-		return
-	}
-	if oneIn(b.rng, 3) || !slices.Contains(b.Workloads, c.Workload) {
+	c, isFixed := &b.cfg, b.isFixed("workload")
+	if !isFixed && (oneIn(b.rng, 3) || !slices.Contains(b.Workloads, c.Workload)) {
 		c.Workload = oneOf(b.rng, b.Workloads...)
 	}
-	if w, err := b.Catalog.Workload(c.Workload); err == nil && !membersChange {
+	if c.Workload == config.Default().Workload && slices.Contains(b.Workloads, api.Workload) &&
+		oneIn(b.rng, 3) {
+		c.Workload = api.Workload
+	}
+	if w, err := b.Catalog.Workload(c.Workload); err == nil && !isFixed && !membersChange {
 		if other := workloads.TraitsOf(w).WithoutMemberChanges; other != nil {
 			c.Workload = other.Name()
 		}

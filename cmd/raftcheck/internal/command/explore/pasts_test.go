@@ -51,3 +51,19 @@ func TestRunsWithDifferentPastsHaveOneClientAndKeepFixedSettings(t *testing.T) {
 		}
 	}
 }
+
+func TestRandomRunsShareMixedWithTheOwnRequests(t *testing.T) {
+	for _, fixed := range []string{"", "workload"} {
+		s := testSpace()
+		s.Workloads, s.Fixed = []string{"mixed", "set", "counter", api.Workload}, fixing(fixed)
+		got := map[string]int{}
+		for n := range 200 {
+			if cfg := s.Generate(n).Config; cfg.Concurrency != singleClient {
+				got[cfg.Workload]++
+			}
+		}
+		if got[api.Workload] < 35 || got["mixed"] < 60 {
+			t.Errorf("with the fixed setting %q, the runs with several clients are %v", fixed, got)
+		}
+	}
+}

@@ -20,6 +20,7 @@ import (
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/setup/settings"
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/observe/api"
 	"github.com/raftcheck/raftcheck/internal/timing"
 	"github.com/raftcheck/raftcheck/internal/triage/confidence"
 	"github.com/raftcheck/raftcheck/internal/triage/failure"
@@ -233,6 +234,9 @@ func (t *Test) Prepare(c catalog.Catalog, opts campaign.Options) error {
 	opts.Apply(&t.Config)
 	if err := t.Config.Validate(); err != nil {
 		return t.locate(err)
+	}
+	if t.Config.Workload == config.Default().Workload && campaign.NeedsAPI(t.Target) {
+		t.Config.Workload = api.Workload
 	}
 	var plan *nemesis.Schedule
 	if t.stepsSetting.Key != "" {

@@ -12,6 +12,7 @@ import (
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/setup/settings"
 	"github.com/raftcheck/raftcheck/harness/config"
+	"github.com/raftcheck/raftcheck/internal/observe/api"
 )
 
 // runs returns the runs of the regression files, and a run for each combination and seed. It
@@ -27,14 +28,15 @@ func (sf *suiteFile) runs(
 	order, placeReasons := sf.order()
 	for i, seed := range slices.Concat(sf.seeds, newSeeds) {
 		for j, pick := range order {
-			r, err := sf.assemble(pick, seed, overrides)
+			runs, err := sf.runsOf(pick, seed, overrides)
 			if err == nil {
-				r.Number = i + 1
-				r.Place = placeReasons[j]
-				if i > 0 {
-					r.Place = "the same combination with another seed"
+				for _, r := range runs {
+					r.Number, r.Place = i+1, placeReasons[j]
+					if i > 0 {
+						r.Place = "the same combination with another seed"
+					}
 				}
-				all = append(all, r)
+				all = append(all, runs...)
 				continue
 			}
 			text := err.Error()
@@ -56,14 +58,32 @@ func (sf *suiteFile) runs(
 	return all, skipped, errors.Join(errs...)
 }
 
-// assemble returns the run of a combination and a seed. pick holds the indexes of the system, the
-// workload and the set of faults.
-func (sf *suiteFile) assemble(
+// runsOf returns the runs of a combination and a seed. pick holds the indexes of the system, the
+// workload and the set of faults. After the workload "mixed" comes a run with the store's own
+// requests, unless the file lists their workload itself.
+func (sf *suiteFile) runsOf(
 	pick [3]int, seed uint64, overrides *pflag.FlagSet,
+) ([]*suiteRun, error) {
+	entries := []entry{sf.axes[0][pick[0]], sf.axes[1][pick[1]], sf.axes[2][pick[2]]}
+	r, err := sf.assemble(entries, seed, overrides, false)
+	listsAPI := slices.ContainsFunc(sf.axes[1], func(e entry) bool { return e.name == api.Workload })
+	if err != nil || !r.spec.OmitsAPI() || listsAPI {
+		return []*suiteRun{r}, err
+	}
+	withAPI, err := sf.assemble(entries, seed, overrides, true)
+	return []*suiteRun{r, withAPI}, err
+}
+
+// assemble returns the run of a seed and the entries of a system, a workload and a set of faults.
+// With sendsAPI, the run sends the store's own requests in place of the entry's workload.
+func (sf *suiteFile) assemble(
+	entries []entry, seed uint64, overrides *pflag.FlagSet, sendsAPI bool,
 ) (*suiteRun, error) {
-	system, workload, faults := sf.axes[0][pick[0]], sf.axes[1][pick[1]], sf.axes[2][pick[2]]
-	r := &suiteRun{entries: []entry{system, workload, faults}}
-	r.System, r.Workload, r.FaultSet = system.name, workload.name, faults.name
+	r := &suiteRun{entries: entries}
+	r.System, r.Workload, r.FaultSet = entries[0].name, entries[1].name, entries[2].name
+	if sendsAPI {
+		r.Workload += "/" + api.Workload
+	}
 	r.Group = r.System + " " + r.Workload + " " + r.FaultSet
 	r.Seed = seed
 	r.Name = fmt.Sprintf("%s seed %d", r.Group, seed)
@@ -73,6 +93,9 @@ func (sf *suiteFile) assemble(
 	}
 	cfg.Seed, cfg.SeedDrawn = seed, !slices.Contains(sf.seeds, seed)
 	cfg.SuiteWorkload = r.Workload
+	if sendsAPI {
+		cfg.Workload = api.Workload
+	}
 	r.TimeLimit = cfg.TimeLimit
 	err = cfg.Validate()
 	if err == nil {

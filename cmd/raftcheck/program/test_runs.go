@@ -1,0 +1,131 @@
+package program
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/exit"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
+	"github.com/raftcheck/raftcheck/harness/report"
+	"github.com/raftcheck/raftcheck/internal/observe/api"
+	"github.com/raftcheck/raftcheck/internal/triage/failure"
+)
+
+// requests returns the runs of `raftcheck test`: the requested run, and after the workload "mixed"
+// a run with the store's own requests. The flag --workload, the config.json of a saved run and
+// external faults each ask for one run.
+func (o *testOptions) requests(cmd *cobra.Command) ([]run.Request, error) {
+	namesWorkload := cmd.Flags().Changed("workload") // before a settings file changes the flags
+	q, err := o.request(cmd, cmd.Flags())
+	if err != nil {
+		return nil, err
+	}
+	all := []run.Request{q}
+	repeatsRun := o.configFile != "" && o.positions == nil
+	isExternal := slices.Contains(q.Config.Faults, run.ExternalFaults)
+	if q.OmitsAPI() && !namesWorkload && !repeatsRun && !isExternal {
+		cfg := o.cfg
+		cfg.Workload = api.Workload
+		if q.Spec, err = run.Resolve(envOf(cmd).Catalog, cfg); err != nil {
+			return nil, exit.With(exit.Usage, o.positions.Locate(err))
+		}
+		q.FailFast = false // only registers are checked during a run
+		all = append(all, q)
+	}
+	isSet := func(flag string) bool {
+		_, inFile := o.positions[flag]
+		return inFile || cmd.Flags().Changed(flag)
+	}
+	for i := range all {
+		if err := all[i].PlanPasts(isSet); err != nil {
+			return nil, err
+		}
+		all[i].PlanFromElections()
+	}
+	return all, nil
+}
+
+// testRun is a finished run of `raftcheck test`.
+type testRun struct {
+	run.Result
+	workload string
+	code     int   // the exit code of this run alone
+	err      error // the error to print, if any
+}
+
+// outcome returns the outcome of the run, with known issues taken into account.
+func (r testRun) outcome() report.Outcome {
+	switch {
+	case r.code == exit.Unknown:
+		return report.RunUnknown
+	case r.code == exit.Valid && r.Outcome() == report.RunInvalid:
+		return report.RunKnown
+	}
+	return r.Outcome()
+}
+
+// runTests makes the runs one after the other. The worst run, or the later of two equal runs, gives
+// the exit code, the JSON report and the link "latest".
+func runTests(cmd *cobra.Command, requests []run.Request, opts testOptions) error {
+	issues, err := readKnown(opts.knownFile)
+	if err != nil {
+		return err
+	}
+	var runs []testRun
+	var worst, last testRun
+	for i, q := range requests {
+		last = runTest(cmd, q, opts, issues)
+		runs, err = append(runs, last), errors.Join(err, last.err)
+		if i == 0 || failure.Rank(last.outcome()) <= failure.Rank(worst.outcome()) {
+			worst = last
+		}
+		if last.Interrupted || last.err != nil || opts.failFast && last.code == exit.Invalid {
+			break
+		}
+		if len(requests) > 1 && !opts.json {
+			fmt.Fprintln(cmd.OutOrStdout())
+		}
+	}
+	if worst.Dir != last.Dir && worst.Report != nil {
+		err = errors.Join(err, campaign.MarkLatest(opts.cfg.Store, worst.Dir))
+	}
+	if opts.json && worst.Report != nil {
+		if writeErr := worst.Report.WriteJSON(cmd.OutOrStdout()); writeErr != nil {
+			return errors.Join(err, writeErr)
+		}
+	}
+	if len(runs) > 1 {
+		printOverall(cmd, opts, runs, worst)
+	}
+	if last.Interrupted {
+		return exit.With(last.code, err)
+	}
+	return exit.With(worst.code, err)
+}
+
+// printOverall prints a line such as "INVALID overall: mixed INVALID, whole-api valid".
+func printOverall(cmd *cobra.Command, opts testOptions, runs []testRun, worst testRun) {
+	w := cmd.OutOrStdout()
+	if opts.json {
+		if opts.quiet {
+			return
+		}
+		w = cmd.ErrOrStderr()
+	}
+	word := func(r testRun) string {
+		if r.Interrupted {
+			return "INTERRUPTED"
+		}
+		return r.outcome().String()
+	}
+	var parts []string
+	for _, r := range runs {
+		parts = append(parts, r.workload+" "+word(r))
+	}
+	fmt.Fprintf(w, "%s overall: %s\n", strings.ToUpper(word(worst)), strings.Join(parts, ", "))
+}
