@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/raftcheck/raftcheck/harness/internal/outage"
 	"github.com/raftcheck/raftcheck/harness/internal/servicelevel"
 	"github.com/raftcheck/raftcheck/harness/internal/timeline"
 	"github.com/raftcheck/raftcheck/internal/finding/class"
@@ -182,7 +183,7 @@ func (d *decline) whyUnproved(in *Input) string {
 		return "the latency grew in step with the number of writes, as if it depends on the data's size"
 	case d.class == class.LowSuccessRate && d.dependsOnArguments(in):
 		return "the errors depend on the arguments, and occurred before the first fault too. " +
-			refusalHint
+			outage.RefusalHint
 	case len(t.Elections(tail)) > 0:
 		return "the leader changed meanwhile"
 	case min(earlyRatio, lateRatio) < d.Severe:

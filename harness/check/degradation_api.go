@@ -2,55 +2,28 @@ package check
 
 import (
 	"slices"
-	"strings"
 	"time"
 
-	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/internal/servicelevel"
 	"github.com/raftcheck/raftcheck/internal/observe/api"
 )
 
 // The cost and the outcome of a store's own requests depend on its state, which the run changes.
 
-const refusalHint = `If such an error is an ordinary refusal, add a rule with "is: refused" to ` +
-	`the section "api"`
-
-// errorStatus returns the status of a response to one of the store's own requests, if it is one
-// that frameworks send for any error of a handler: 500, or UNKNOWN or INTERNAL in gRPC. It returns
-// "" for any other completion.
-func errorStatus(done *history.Op) string {
-	status, _, _ := strings.Cut(done.Error, ":")
-	isGeneric := slices.Contains([]string{"status 500", "status 2", "status 13"}, status)
-	if done.Key != api.Key || !isGeneric {
-		return ""
-	}
-	return status
-}
-
-// dependsOnArguments reports whether most failures look like refusals, as when a store responds to
-// an unknown ID with status 500: the request got that status before the first fault too, and it
-// never succeeded later with the same arguments. A degraded node fails requests at random.
+// dependsOnArguments reports whether most failures look like refusals, and the same request never
+// succeeded later. A degraded node fails requests at random.
 func (d *decline) dependsOnArguments(in *Input) bool {
-	usual := map[[2]string]bool{} // by the name of the request and the status
-	for _, r := range in.outages().BeforeFaults() {
-		done := in.outages().Completion(r)
-		if own, _ := api.ResultOf(done); errorStatus(done) != "" {
-			usual[[2]string{own.Name, errorStatus(done)}] = true
-		}
-	}
 	failed, explained := 0, 0
 	succeedsLater := map[string]bool{}
 	for _, r := range slices.Backward(d.requests) {
-		done := in.outages().Completion(r)
-		own, _ := api.ResultOf(done)
+		own, _ := api.ResultOf(in.outages().Completion(r))
 		delete(own.Args, api.UniquePool)
 		if r.Succeeded {
 			succeedsLater[own.ID()] = true
 			continue
 		}
 		failed++
-		isUsual := usual[[2]string{own.Name, errorStatus(done)}]
-		if isUsual && len(own.Args) > 0 && !succeedsLater[own.ID()] {
+		if in.outages().LooksLikeRefusal(r) && !succeedsLater[own.ID()] {
 			explained++
 		}
 	}

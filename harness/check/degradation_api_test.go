@@ -71,17 +71,42 @@ func TestTheStateMayExplainWorseServiceOfOwnRequests(t *testing.T) {
 			c.change(g.rng, op, &r)
 			op.Value = encodeDetails(r)
 		})
-		for i := range g.ops {
-			if g.ops[i].Process.IsClient() {
-				g.ops[i].Key = api.Key
-			}
-		}
+		g.useOwnRequests()
 		got := ""
 		for _, f := range (degradation{}).Check(t.Context(), g.input()).Findings {
 			got += f.Text
 		}
 		if !strings.Contains(got, c.want) || c.want == "" && got != "" {
 			t.Errorf("%s: got the findings %q, want %q", c.name, got, c.want)
+		}
+	}
+}
+
+func TestErrorsThatLookLikeRefusalsProveNoOutage(t *testing.T) {
+	for before, want := range map[string]Validity{"status 500: ": Unknown, "status 503: ": Invalid} {
+		g := &generated{rng: rand.New(rand.NewPCG(1, 1))}
+		g.elect(0, "n1", 1)
+		g.fault("pause", interval{From: 2 * time.Second, To: 3 * time.Second}, history.Effect{}, "n3")
+		g.work(40*time.Second, func(op *history.Op) {
+			op.Value = json.RawMessage(`{"request":"touch","args":{"id":1}}`)
+			if op.F == api.Write && op.Time > 3*time.Second {
+				op.Type, op.Error = history.Info, "status 500: "
+			} else if op.F == api.Write && g.rng.IntN(5) == 0 {
+				op.Type, op.Error = history.Info, before
+			}
+		})
+		g.useOwnRequests()
+		if v := Judge(t.Context(), g.input(), []Checker{Availability{}, Recovery{}}); v.Validity != want {
+			t.Errorf("after %q: got %v (%s), want %v", before, v.Validity, v.Reason, want)
+		}
+	}
+}
+
+// useOwnRequests turns the operations of clients into the store's own requests.
+func (g *generated) useOwnRequests() {
+	for i := range g.ops {
+		if g.ops[i].Process.IsClient() {
+			g.ops[i].Key = api.Key
 		}
 	}
 }

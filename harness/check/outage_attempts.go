@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/harness/internal/outage"
 	"github.com/raftcheck/raftcheck/harness/internal/servicelevel"
 	"github.com/raftcheck/raftcheck/internal/stdext/collect"
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
@@ -43,8 +44,8 @@ func (f *Finding) addErrors(in *Input, requests servicelevel.Requests) {
 			continue
 		}
 		completion := in.outages().Completion(req)
-		if errorStatus(completion) != "" {
-			hint = "\n" + refusalHint + "."
+		if outage.GenericStatus(completion) != "" {
+			hint = "\n" + outage.RefusalHint + "."
 		}
 		text := phrase.Truncate(strings.Join(strings.Fields(completion.Error), " "), 200)
 		pattern := digits.ReplaceAllString(text, "0")

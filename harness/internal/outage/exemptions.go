@@ -33,6 +33,7 @@ var exemptions = []struct {
 	{"few requests", Exempt, fewRequests},
 	{"declined", Exempt, declined},
 	{"unsuitable requests", Undecided, unsuitableRequests},
+	{"possible refusals", Undecided, possibleRefusals},
 	{"node not asked", Undecided, nodeNotAsked},
 	{"leader not asked", Undecided, leaderNotAsked},
 	{"busy machine", Undecided, busyMachine},
@@ -243,6 +244,12 @@ func unsuitableRequests(c *candidate) Exemption {
 			"at all (%.200s); check --load, --op-timeout and the system file"
 	}
 	return Exemption{Reason: fmt.Sprintf(format, c.Completion(example).Error)}
+}
+
+// possibleRefusals withholds the verdict if only errors that look like refusals show the outage.
+func possibleRefusals(c *candidate) Exemption {
+	c.ignore(c.LooksLikeRefusal)
+	return Exemption{Reason: "the requests got such errors before the first fault too. " + RefusalHint}
 }
 
 // nodeNotAsked withholds the verdict if a node that might have served got no requests.

@@ -98,6 +98,7 @@ type Run struct {
 	clusterOutages func() []clusterOutage
 	requestsByKey  func() map[servicelevel.Scope]servicelevel.Requests
 	usualErrors    func() map[string]bool
+	usualRefusals  func() map[string]bool
 	followersServe map[string]bool // the functions that followers serve
 	everSucceeded  map[string]bool // the functions that ever succeeded
 	wrote          bool            // a write succeeded
@@ -120,6 +121,7 @@ func New(h *history.History, promises *history.Header, t *timeline.Timeline) *Ru
 		return maps.Collect(r.Requests.GroupBy(servicelevel.ByKey))
 	})
 	r.usualErrors = sync.OnceValue(r.errorsBeforeFaults)
+	r.usualRefusals = sync.OnceValue(r.refusalsBeforeFaults)
 	var config struct {
 		Timeout time.Duration `json:"op_timeout_ns"`
 	}
