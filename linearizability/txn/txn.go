@@ -149,7 +149,7 @@ func (c Consistency) Decide(txns []Txn) (anomalies []Anomaly, gaveUp bool) {
 		a.buildGraph()
 		a.checkCycles()
 	}
-	if len(a.anomalies) == 0 && c.DependsOnOrder() && !c.IsStrict() {
+	if len(a.anomalies) == 0 && c.DependsOnOrder() && (!c.IsStrict() || a.hasOpenWrite()) {
 		gaveUp = a.checkWriteOrders()
 	}
 	return a.anomalies, gaveUp

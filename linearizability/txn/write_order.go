@@ -74,6 +74,18 @@ func (a *analysis) checkWriteOrders() (gaveUp bool) {
 	return false
 }
 
+// hasOpenWrite reports whether a register was read as a transaction with an unknown outcome wrote
+// it. Nothing orders such a write: what the transaction read is unknown, and it has no end.
+func (a *analysis) hasOpenWrite() bool {
+	for i, t := range a.txns {
+		isWrite := func(s Step) bool { return s.Kind == Write }
+		if t.Fate == Open && a.wasRead[i] && slices.ContainsFunc(t.Steps, isWrite) {
+			return true
+		}
+	}
+	return false
+}
+
 // lastWrites returns the versions of o that took effect, in no particular order.
 func (a *analysis) lastWrites(o *object) (all []*keyWrite) {
 	readers := map[string][]int{}
