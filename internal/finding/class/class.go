@@ -26,3 +26,9 @@ func Names(classes ...Class) []string {
 	}
 	return names
 }
+
+// IsNeverStored reports whether the class is about a read of something that no state of a correct
+// store has, however old: a value that was not written, was rejected, or is in a list twice.
+func (c Class) IsNeverStored() bool {
+	return c == Phantom || c == FutureRead || c == G1a || c == Duplicate || c == Duplicated
+}

@@ -10,11 +10,13 @@ package stale
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/internal/finding/class"
+	"github.com/raftcheck/raftcheck/linearizability/txn"
 )
 
 // FinalRound returns when the last round of final reads began, or [history.Never].
@@ -64,6 +66,9 @@ func (filter staleReadFilter) Check(ctx context.Context, in *check.Input) check.
 			}
 		}
 	}
+	if found := filter.neverStored(ctx, in); len(found) > 0 && res.Validity != check.Invalid {
+		res.Validity, res.Findings, res.Reason, res.Code = check.Invalid, found, found[0].Summary(), ""
+	}
 	if filter.Name() == "linearizability" {
 		res.Property = "linearizable writes and final reads"
 		res.Term = res.Property
@@ -78,6 +83,22 @@ func (filter staleReadFilter) Check(ctx context.Context, in *check.Input) check.
 		}
 	}
 	return res
+}
+
+// neverStored checks the hidden reads of lists and queues, which [Checker] does not know. It
+// returns only the findings that no delay explains.
+func (filter staleReadFilter) neverStored(ctx context.Context, in *check.Input) []check.Finding {
+	if name := filter.Name(); name != "transactions" && name != "queue" {
+		return nil
+	}
+	promises := in.Promises
+	if promises.Consistency != string(txn.ReadUncommitted) {
+		promises.Consistency = string(txn.ReadCommitted) // stronger levels only add cycles
+	}
+	res := filter.Checker.Check(ctx, &check.Input{History: in.History, Promises: promises})
+	return slices.DeleteFunc(res.Findings, func(f check.Finding) bool {
+		return !class.Class(f.Class).IsNeverStored()
+	})
 }
 
 // checkWithReadsFrom checks the history without the reads that began before the time from.

@@ -30,7 +30,8 @@ func (r Reads) Check(ctx context.Context, in *check.Input) check.Result {
 		until := history.Never
 		if c.Name() == "transactions" {
 			if until = firstUnknownOutcome(in.History); until != history.Never {
-				unchecked += ", lists and transactions after the unknown outcome at " + phrase.Time(until)
+				unchecked += ", the order of lists and transactions after the unknown outcome at " +
+					phrase.Time(until)
 			}
 		}
 		view, reads := withStandbyReads(in, until)
@@ -38,6 +39,13 @@ func (r Reads) Check(ctx context.Context, in *check.Input) check.Result {
 		part := c.Check(ctx, view)
 		if part.Validity == check.Unknown {
 			unchecked += ", " + c.Name() + " (" + part.Reason + ")"
+		}
+		if until != history.Never && len(part.Findings) == 0 {
+			// No failover explains a value that was never stored.
+			view, reads = withStandbyReads(in, history.Never)
+			part.Findings = slices.DeleteFunc(c.Check(ctx, view).Findings, func(f check.Finding) bool {
+				return !class.Class(f.Class).IsNeverStored()
+			})
 		}
 		for _, f := range part.Findings {
 			if slices.ContainsFunc(f.Ops, func(i int64) bool { return reads[i] }) && !mayBeLongFork(f) {
