@@ -16,6 +16,7 @@ import (
 
 // checkQueue checks one queue, see [queueChecker].
 func (ev *queueEvaluation) checkQueue() {
+	ev.confirmListedEnqueues()
 	ev.assignUnnamedDequeues()
 	for _, r := range ev.lists {
 		ev.checkList(r)
@@ -42,20 +43,47 @@ func (ev *queueEvaluation) checkQueue() {
 	}
 }
 
+// confirmListedEnqueues treats an enqueue without a response as acknowledged by the first list that
+// has its element.
+func (ev *queueEvaluation) confirmListedEnqueues() {
+	for _, r := range ev.lists {
+		for _, v := range r.values {
+			if elem := ev.byValue[v]; elem != nil && elem.enqueue.Outcome == history.Info &&
+				elem.enqueue.From <= r.To {
+				elem.enqueue.Outcome, elem.enqueue.To = history.Ok, r.To
+			}
+		}
+	}
+}
+
 // assignUnnamedDequeues handles the dequeues that got no response and do not say which element they
-// removed. It assumes that they removed the elements that were never returned. Elements that were
-// enqueued first must have been removed first, so they get the earliest dequeues. If this
-// assignment leads to a contradiction, so does every other assignment.
+// removed. It assumes that they removed the elements that were never returned. The elements that a
+// list missed first, and among these the oldest, must have been removed first, so they get the
+// earliest dequeues. An element that is listed again after it was missed was not removed.
 func (ev *queueEvaluation) assignUnnamedDequeues() {
+	if len(ev.unnamedDequeues) == 0 {
+		return
+	}
 	slices.SortStableFunc(ev.unnamedDequeues,
 		func(a, b *opcheck.Operation) int { return cmp.Compare(a.From, b.From) })
+	missedAt := map[*queueElement]time.Duration{}
 	missing := slices.DeleteFunc(slices.Clone(ev.items), func(elem *queueElement) bool {
-		hasElement := func(r queueList) bool { return slices.Contains(r.values, elem.value) }
-		shouldRemain := elem.enqueue.Outcome == history.Ok && elem.dequeue == nil
-		return !shouldRemain || slices.ContainsFunc(ev.lists, hasElement)
+		if elem.enqueue.Outcome != history.Ok || elem.dequeue != nil {
+			return true
+		}
+		missedAt[elem] = history.Never
+		for _, r := range ev.lists {
+			if has := slices.Contains(r.values, elem.value); has && r.From > missedAt[elem] {
+				return true
+			} else if !has && r.From > elem.enqueue.To {
+				missedAt[elem] = min(missedAt[elem], r.To)
+			}
+		}
+		return false
 	})
-	slices.SortStableFunc(missing,
-		func(a, b *queueElement) int { return cmp.Compare(a.enqueue.To, b.enqueue.To) })
+	slices.SortStableFunc(missing, func(a, b *queueElement) int {
+		return cmp.Or(cmp.Compare(missedAt[a], missedAt[b]), cmp.Compare(a.enqueue.To, b.enqueue.To))
+	})
 	for i, c := range ev.unnamedDequeues[:min(len(ev.unnamedDequeues), len(missing))] {
 		missing[i].dequeue = c
 	}
