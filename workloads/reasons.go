@@ -41,6 +41,13 @@ func undeliveredWrites(n int) *reason.Error {
 		BlockedBy: cause.BlockedByOutage}
 }
 
+func silentWatchers(node string) *reason.Error {
+	return &reason.Error{Code: "the watchers of a node received no more events",
+		Text: "the watchers of " + node + " never received the newest changes, which other watchers " +
+			"did; check whether watches stall on that node",
+		BlockedBy: cause.BlockedByOutage}
+}
+
 func noSuccessDuring(change string) *reason.Error {
 	return &reason.Error{Code: "no operation succeeded around a " + change,
 		Text: "no operation succeeded during any " + change + ", so its cost was not measured; " +

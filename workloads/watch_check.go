@@ -15,13 +15,14 @@ import (
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
 	"github.com/raftcheck/raftcheck/workloads/internal/opcheck"
 	"github.com/raftcheck/raftcheck/workloads/internal/payload"
+	"github.com/raftcheck/raftcheck/workloads/internal/stale"
 )
 
 // watchChecker compares the events that watchers received with each other and with the writes. Each
 // change has its own version, so all events and all acknowledged writes form one sequence. A
 // watcher must receive a contiguous part of that sequence that starts after the version it asked
-// for. Delivery time is not checked, but if the newest writes reached no watcher by the end, the
-// result is Unknown.
+// for. Delivery time is not checked, but if the newest writes reached no watcher by the end, or no
+// watcher of some node, the result is Unknown.
 var watchChecker = opcheck.Checker{ID: "watch", Evidence: check.FinalReads,
 	Property: "every watcher sees every change once, in order",
 	Evaluate: checkWatches}
@@ -76,10 +77,7 @@ func checkWatches(_ context.Context, base *opcheck.Evaluation) (untested string,
 	deliveredUpTo := uint64(0)
 	for _, res := range ev.watches {
 		ev.checkGaps(res, versions)
-		deliveredUpTo = max(deliveredUpTo, res.Compacted) // compacted changes cannot be delivered
-		if n := len(res.Events); n > 0 {
-			deliveredUpTo = max(deliveredUpTo, res.Events[n-1].version)
-		}
+		deliveredUpTo = max(deliveredUpTo, res.lastVersion())
 	}
 	ev.checkVersionOrder()
 	undelivered := 0
@@ -94,15 +92,48 @@ func checkWatches(_ context.Context, base *opcheck.Evaluation) (untested string,
 		"events": ev.eventCount, "writes": len(ev.writes), "never_told": undelivered,
 		"violations": ev.Classes})
 	allCompacted := ev.eventCount == 0 && undelivered == 0 && len(versions) > 0
-	switch {
+	switch silent := ev.silentNode(); {
 	case allCompacted:
 		untested = ev.Untested(errAllCompacted)
 	case ev.eventCount == 0:
 		untested = ev.Untested(errNoEvent)
 	case undelivered > 0:
 		untested = ev.Untested(undeliveredWrites(undelivered))
+	case silent != "":
+		untested = ev.Untested(silentWatchers(silent))
 	}
 	return untested, nil
+}
+
+// silentNode returns a node whose final watch was confirmed, although none of its watchers ever
+// received a change that had been acknowledged long before, or any later change. Otherwise it
+// returns "".
+func (ev *watchEvaluation) silentNode() string {
+	deliveredUpTo := map[string]uint64{} // by node
+	for _, res := range ev.watches {
+		deliveredUpTo[res.Begin.Node] = max(deliveredUpTo[res.Begin.Node], res.lastVersion())
+	}
+	finalStart := stale.FinalRound(ev.History)
+	for _, res := range ev.watches {
+		isOwed := func(w *keyWrite) bool {
+			return w.version > max(res.After, deliveredUpTo[res.Begin.Node]) &&
+				ev.HadTimeToConverge(w.To, res.From)
+		}
+		if res.From >= finalStart && len(res.Events) == 0 && res.Broken == "" &&
+			slices.ContainsFunc(ev.writes, isOwed) {
+			return res.Begin.Node
+		}
+	}
+	return ""
+}
+
+// lastVersion returns the version of the last event, or the compacted version if that is later,
+// since compacted changes cannot be delivered.
+func (res *watchResult) lastVersion() uint64 {
+	if n := len(res.Events); n > 0 {
+		return max(res.Compacted, res.Events[n-1].version)
+	}
+	return res.Compacted
 }
 
 // decode sorts the operations into writes, reads and watches.
@@ -223,17 +254,17 @@ func (ev *watchEvaluation) checkRead(res *watchResult) {
 	} else if newest == nil || slices.ContainsFunc(ev.byKey[e.key], explainsAbsence) {
 		return
 	}
-	switch stale := newest != nil && newest.version > e.version; {
+	switch isStale := newest != nil && newest.version > e.version; {
 	case res.At > 0 && e.version > res.At:
 		ev.report(class.WrongOldVersion, res, e.key, fmt.Sprintf("version %d or older", res.At),
 			"A read of %s as of version %d returned %s, which was not written until version %d.",
 			opcheck.Short(e.key), res.At, e.valueText(), e.version)
-	case res.At > 0 && stale:
+	case res.At > 0 && isStale:
 		ev.report(class.WrongOldVersion, res, e.key, newest.event().valueText(),
 			"A read of %s as of version %d returned %s, although it should have seen the %s "+
 				"(version %d).",
 			opcheck.Short(e.key), res.At, e.valueText(), newest.event().describe(), newest.version)
-	case stale:
+	case isStale:
 		ev.report(class.StaleRead, res, e.key, fmt.Sprintf("version %d or newer", newest.version),
 			"A read of %s returned %s, although %s had acknowledged a newer %s before the read began.\n"+
 				"The read returned version %d. Version %d was acknowledged at %s.", opcheck.Short(e.key),

@@ -42,9 +42,14 @@ func checkFinalMembers(in *Input) (found findings, responders int) {
 }
 
 // undecidedVoters returns the nodes that a request without a response may have added or removed.
+// As for the nemesis, a change that succeeds supersedes all earlier requests.
 func undecidedVoters(in *Input) (nodes []string) {
 	for _, o := range timeline.Observed(in.History, "membership") {
-		if o.Change == "set-members" && o.Type == "info" {
+		switch {
+		case o.Change != "set-members":
+		case o.Type == "ok":
+			nodes = nil
+		case o.Type == "info":
 			nodes = append(nodes, symmetricDifference(o.Members, in.finalVoters())...)
 		}
 	}

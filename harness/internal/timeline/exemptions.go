@@ -27,12 +27,19 @@ func (t *Timeline) HadWrongClock(s Interval) bool {
 }
 
 // MayHaveLostState reports whether a node may have lost, during s, what it had synced, because a
-// fault broke, replaced or wiped its disk.
+// fault broke, replaced or wiped its disk. A membership change wipes only a node that it stops, and
+// a node may reset itself when it is removed.
 func (t *Timeline) MayHaveLostState(node string, s Interval) bool {
 	const onDisk = history.FailsDisk | history.ShortensFiles | history.Misconfigures
+	mayBeWiped := t.ProcessEnd(node, s.From) <= s.To ||
+		slices.ContainsFunc(t.spans[node], func(span Span) bool {
+			return span.State == Outside && s.Overlaps(Interval{span.From, span.To})
+		})
 	for _, f := range t.During(s) {
 		hitDisk := slices.Contains(f.Nodes, node) && f.Harms.Any(onDisk)
-		if hitDisk || f.Harms.Any(history.ChangesMembers) || t.leftInDoubt(&f, node, s.To) {
+		// raftcheck does not see what a custom fault does to the members.
+		wiped := f.Harms.Any(history.ChangesMembers) && (mayBeWiped || f.Custom)
+		if hitDisk || wiped || t.leftInDoubt(&f, node, s.To) {
 			return true
 		}
 	}
