@@ -35,7 +35,7 @@ func (c Coverage) Check(_ context.Context, in *Input) Result {
 	const property = "the run tested what it set out to test"
 	// A shortened run explains any other missing coverage, so nothing else is reported.
 	if reason, found := in.whyShortened(); reason != "" {
-		res := Result{Property: property, Reason: reason, Findings: found}
+		res := Result{Property: property, Reason: reason, Findings: found, Details: storyDetails(in)}
 		if !in.ranOutOfBudget() {
 			res.BlockedBy = cause.BlockedByFailure
 		}
@@ -85,7 +85,7 @@ func (c Coverage) Check(_ context.Context, in *Input) Result {
 	c.checkFinished(in, &missing)
 	notes := append(failedActions(in), c.checkStory(in, &missing)...)
 	res := Result{
-		Property: property, Validity: Valid, Findings: missing, Notes: notes,
+		Property: property, Validity: Valid, Findings: missing, Notes: notes, Details: storyDetails(in),
 		Summary: fmt.Sprintf("%s succeeded, %s injected", phrase.Count(total, "operation"),
 			phrase.Count(len(in.timeline().Faults), "fault")),
 	}

@@ -63,6 +63,8 @@ func replayCmd() *cobra.Command {
 	f.BoolVar(&opts.ExactTargets, "exact-targets", false,
 		"hit the same nodes as before, whatever their roles are now")
 	f.BoolVar(&opts.NoEarlyStop, "all", false, "do not stop early")
+	f.BoolVar(&opts.Accept, "accept", false,
+		"accept newly refused requests and new rules; edits a regression file")
 	buildFlags(f, &opts.Options)
 	savedPlanFlags(f, &opts.Options)
 	describeDefault(f, f.Lookup("runs").DefValue+", or as many as are needed to confirm a fix",
@@ -161,5 +163,6 @@ func runReplay(cmd *cobra.Command, args []string, opts reproduce.ReplayOptions) 
 	if !changed("runs") {
 		opts.Runs = 0 // use the number in each file
 	}
-	return regression.Check(cmd.Context(), env, args, opts.Options, opts.Runs)
+	return regression.Check(cmd.Context(), env, args, regression.CheckOptions{Options: opts.Options,
+		Runs: opts.Runs, Accept: opts.Accept, Flags: settings.Given(cmd.Flags(), "accept")})
 }

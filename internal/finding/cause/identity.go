@@ -79,7 +79,7 @@ func (id ID) String() string {
 // text is a name: without a message, it is a kind.
 func ParseID(name string) ID {
 	kind, message, _ := strings.Cut(name, ": ")
-	if namesRequest(kind) {
+	if NamesRequest(kind) {
 		request, needs, _ := strings.Cut(message, needsSeparator)
 		return ID{Kind: kind, Message: request, Needs: NewWrites(Writes(needs).Names()...)}
 	}

@@ -13,9 +13,9 @@ import (
 	"github.com/raftcheck/raftcheck/internal/text/logrecord"
 )
 
-// namesRequest reports whether the findings of a class are about one of the store's own requests,
+// NamesRequest reports whether the findings of a class are about one of the store's own requests,
 // whose name tells bugs apart.
-func namesRequest(name string) bool {
+func NamesRequest(name string) bool {
 	return slices.Contains([]class.Class{class.ResponsesDiffer, class.StateChanged,
 		class.RequestStoppedWorking, class.RefusedByFollowers}, class.Class(name))
 }
@@ -90,7 +90,7 @@ func (f Finding) Message(nodes ...string) Message {
 	switch {
 	case f.State != "" && IsOutage(f.Class):
 		return f.outageMessage(nodes)
-	case namesRequest(f.Class):
+	case NamesRequest(f.Class):
 		return Message{Pattern: f.Request, Quote: f.Request}
 	case f.Log == nil || !hasMessage(f.Class):
 		return Message{}

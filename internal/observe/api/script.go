@@ -2,6 +2,7 @@ package api
 
 import (
 	"encoding/json"
+	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -37,6 +38,16 @@ type Step struct {
 	To string `json:"to,omitempty"`
 	// Times is how often the write is sent; 0 means once.
 	Times int `json:"times,omitempty"`
+	// Accepted is how often the store accepted the write in a run that failed; nil means once.
+	Accepted *int `json:"accepted,omitempty"`
+}
+
+// TimesAccepted returns [Step.Accepted], or its default.
+func (s Step) TimesAccepted() int {
+	if s.Accepted == nil {
+		return 1
+	}
+	return *s.Accepted
 }
 
 // Reference returns "job1" for the argument "$job1", which stands for an ID that an earlier step
@@ -93,35 +104,13 @@ type Script struct {
 	ids        map[string]json.RawMessage
 	reads      int           // the number of reads that have ended
 	sent       int           // how often the first of steps was sent
+	accepted   int           // how often it was accepted
+	refusal    string        // the status of its latest refusal, or ""
 	lastWrite  time.Duration // when the latest write ended
 	hasLeader  bool          // see [Script.LeaderFound]
 	nextAt     time.Duration // the earliest time of the next write
 	retryUntil time.Duration // see [Script.FaultEnded]
 	outcome    ScriptOutcome
-}
-
-// ScriptObservation is the [history.Op.F] of the entry that records a [ScriptOutcome].
-const ScriptObservation = "script"
-
-// ScriptOutcome says what became of the steps of a script.
-type ScriptOutcome struct {
-	// Steps is the number of steps that are done. The lists have their indexes.
-	Steps   int   `json:"steps"`
-	Refused []int `json:"refused,omitempty"`
-	// Skipped lists the writes that needed an ID which no response had returned.
-	Skipped []int `json:"skipped,omitempty"`
-	// NotCompared lists the checkpoints that were left out, since a fault was still active.
-	NotCompared []int `json:"not_compared,omitempty"`
-}
-
-// ScriptOutcomeOf returns the outcome that a history records, or the zero value.
-func ScriptOutcomeOf(h *history.History) (outcome ScriptOutcome) {
-	for op := range h.Ops.Others() {
-		if op.F == ScriptObservation && json.Unmarshal(op.Value, &outcome) == nil {
-			return outcome
-		}
-	}
-	return ScriptOutcome{}
 }
 
 // NewScript returns a script of steps, which are sorted by their times.
@@ -187,9 +176,9 @@ func (s *Script) Stop() ScriptOutcome {
 }
 
 func (s *Script) advance() {
+	s.outcome.add(s.steps[0], s.accepted, s.refusal)
 	s.steps = s.steps[1:]
-	s.sent = 0
-	s.outcome.Steps++
+	s.sent, s.accepted, s.refusal = 0, 0, ""
 }
 
 // next returns the write that is due, if any. Its Node is [Step.To]. A write is skipped if it needs
@@ -201,7 +190,9 @@ func (s *Script) next(now time.Duration) (_ history.Op, ok bool) {
 			op.Node = s.steps[0].To
 			return op, true
 		}
-		s.outcome.Skipped = append(s.outcome.Skipped, s.outcome.Steps)
+		if s.steps[0].TimesAccepted() > 0 {
+			s.outcome.Skipped = append(s.outcome.Skipped, s.outcome.Steps)
+		}
 	}
 	return history.Op{}, false
 }
@@ -248,8 +239,10 @@ func (s *Script) update(done history.Op, result Result, pools []string) {
 	if done.Type == history.Ok {
 		s.retryUntil = 0
 	}
-	if result.Refused && s.sent == 0 {
-		s.outcome.Refused = append(s.outcome.Refused, s.outcome.Steps)
+	if result.Refused {
+		s.refusal = fmt.Sprintf("status %d", result.Status)
+	} else if done.Type == history.Ok {
+		s.accepted++
 	}
 	s.sent++
 	if s.sent < s.steps[0].Times {

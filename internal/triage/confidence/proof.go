@@ -19,6 +19,10 @@ type Proof struct {
 	// Inconclusive counts the other runs, and Why is the reason of the last such run.
 	Inconclusive int
 	Why          string
+	// Changed counts those among them that have a [failure.Target.WhyChanged], and no failure that may
+	// explain it. CanAccept says that the user can accept the latest change.
+	Changed   int
+	CanAccept bool
 }
 
 // Add counts a run, and returns what it says about the failure.
@@ -27,6 +31,12 @@ func (p *Proof) Add(r failure.Run) failure.Observation {
 	p.Rate.Add(o)
 	if o == failure.Inconclusive {
 		p.Inconclusive, p.Why = p.Inconclusive+1, why
+	}
+	if why != "" && why == p.Target.WhyChanged(r) {
+		p.CanAccept = p.Target.WhyNotCompared(r) == ""
+		if r.Outcome == failure.Valid || r.Outcome == failure.Unknown {
+			p.Changed++
+		}
 	}
 	return o
 }
@@ -41,7 +51,10 @@ func (p *Proof) IsShown() bool { return p.Rate.Failed > 0 }
 func (p *Proof) IsRuledOut() bool { return !p.IsShown() && p.Passes() >= p.Needed }
 
 // IsFutile reports whether the proof has been given up, since too few of its runs are evidence.
-func (p *Proof) IsFutile() bool { return IsFutile(p.Inconclusive, p.Rate.Runs) }
+func (p *Proof) IsFutile() bool { return p.HasChanged() || IsFutile(p.Inconclusive, p.Rate.Runs) }
+
+// HasChanged reports whether the store's own requests have changed in too many runs for chance.
+func (p *Proof) HasChanged() bool { return p.Changed >= 3 && p.Rate.Runs == 0 }
 
 // RunsWanted returns how many more runs the proof takes if all of them pass.
 func (p *Proof) RunsWanted() int {

@@ -35,6 +35,10 @@ type Target struct {
 	// depends on them. Alarms is nil unless the failure is known to depend on the alarms.
 	Limits Limits
 	Alarms *sut.Alarms
+	// Compared says how the responses were compared when they differed, or is nil if that is not
+	// known. IsAccepted says that the user has accepted any change to it; see [Target.WhyChanged].
+	Compared   *Comparison
+	IsAccepted bool
 }
 
 // Named returns the target with this name, of which nothing else is known. The empty name is any
@@ -60,13 +64,14 @@ func TargetOf(r Run, name string) Target {
 }
 
 // Narrow removes from t.Faults the faults that had not yet taken effect when r showed the failure,
-// since the failure does not need them. It also calls [Target.AddOthers]. It does nothing if r does
-// not show the failure.
+// since the failure does not need them. It narrows t.Compared likewise, and calls
+// [Target.AddOthers]. It does nothing if r does not show the failure.
 func (t *Target) Narrow(r Run) {
 	if !t.ShowsIn(r) {
 		return
 	}
 	t.AddOthers(r)
+	t.narrowComparison(r)
 	firstSeen := t.FirstSeen(r)
 	t.Faults = slices.DeleteFunc(slices.Clone(t.Faults), func(kind string) bool {
 		from, tookEffect := r.Faults[kind]
@@ -172,7 +177,7 @@ func (t *Target) ObserveBeside(r, paired Run) (o Observation, why string) {
 	if !t.ShowsIn(paired) {
 		paired = Run{}
 	}
-	why = cmp.Or(whyIncomplete(r), t.WhyWeaker(r),
+	why = cmp.Or(whyIncomplete(r), t.WhyWeaker(r), t.WhyChanged(r),
 		t.whyNotProvoked(r), t.whyCheckerUndecided(r, paired))
 	if why != "" {
 		return Inconclusive, why
@@ -217,9 +222,11 @@ func (t *Target) whyCheckerUndecided(r, paired Run) string {
 		}
 		return whyNoEvidence(&r.Problems[0])
 	}
+	request, _ := t.request()
 	for _, name := range t.Checkers {
 		switch result := r.resultOf(name); {
 		case result == nil: // [Target.WhyWeaker] reports a missing checker
+		case result.Validity == check.NotObservable && request != "": // the run's tally has decided
 		case result.Validity == check.Invalid:
 			for _, p := range r.Problems {
 				mayHide := p.Checker == name && t.mayBeHiddenBy(&p)

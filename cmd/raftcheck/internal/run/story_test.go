@@ -134,19 +134,40 @@ func TestAStoryThatRunsOutOfTimeDoesNotPass(t *testing.T) {
 	}
 }
 
-func TestAStoryThatSkipsAWriteDoesNotPass(t *testing.T) {
-	const skipping = `- {send: add, with: {urgent: true}, as: id1}
-- {send: touch, with: {id: $id1}}
-`
-	isUrgent := func(_ *listStore, c listCall) bool { return c.Args["urgent"] != nil }
-	for others, want := range map[int]check.Validity{3: check.Unknown, 30: check.Valid} {
+func TestAStoryPassesOnlyIfItsWritesAreAcceptedAsBefore(t *testing.T) {
+	const add, urgent = "- {send: add}\n", "- {send: add, with: {urgent: true}"
+	const touch = "- {send: add, as: id2}\n- {send: touch, with: {id: $id2}}\n"
+	const skipping = urgent + ", as: id1}\n- {send: touch, with: {id: $id1}}\n"
+	long := strings.Repeat(add, 60)
+	for _, c := range []struct{ name, story, why string }{
+		{"a refusal is new", add + urgent + "}", "write 2 of the story, add, was refused"},
+		{"the only write was refused before", urgent + ", accepted: 0}", ""},
+		{"a short story skips a write", skipping + touch + strings.Repeat(add, 30), "write 1 of"},
+		{"the skipped write is accepted",
+			urgent + ", as: id1, accepted: 0}\n- {send: touch, with: {id: $id1}, accepted: 0}", ""},
+		{"a long story loses two writes", skipping + touch + long, ""},
+		{"a long story loses a kind of write", skipping + long, "touch, was not served"},
+		{"a long story loses many writes", strings.Repeat(urgent+"}\n", 9) + long, "write 1 of"},
+	} {
+		isUrgent := func(_ *listStore, c listCall) bool { return c.Args["urgent"] != nil }
 		s := wrongIf("add", isUrgent, nil, errRefused)
-		res := runList(t, s, storySpec(t, s, skipping+strings.Repeat("- {send: add}\n", others)))
-		got := resultNamed(res, "coverage")
-		isNamed := strings.Contains(fmt.Sprint(got.Reason, got.Notes), "skipped 1 write")
-		if res.Verdict != want || !isNamed {
-			t.Errorf("with %d other writes: got %v, %+v", others, res.Verdict, got)
+		res := runList(t, s, storySpec(t, s, c.story))
+		why := resultNamed(res, "coverage").Reason
+		if (res.Verdict == check.Valid) != (c.why == "") || !strings.Contains(why, c.why) {
+			t.Errorf("%s: got %v (%s), want the reason %q", c.name, res.Verdict, res.Report.Why, c.why)
 		}
+	}
+}
+
+func TestAStoryThatFailsIsInvalidWhateverWasRefused(t *testing.T) {
+	s := forgetful()
+	res := runList(t, s, storySpec(t, s, "- {send: forbidden}"+forgetfulStory))
+	var accepted []int
+	for _, w := range new(res.Evidence()).Story().Writes {
+		accepted = append(accepted, w.Accepted)
+	}
+	if res.Verdict != check.Invalid || !cmp.Equal(accepted, []int{0, 1, 3}) {
+		t.Errorf("got %v, and the accepted writes %v", res.Verdict, accepted)
 	}
 }
 

@@ -148,7 +148,7 @@ func replayOf(saved string) command {
 
 func checkFile(t *testing.T, env run.Env, dir string) error {
 	return regression.Check(t.Context(), env, []string{"plan.yaml"},
-		campaign.Options{Store: dir, Jobs: 1}, 0)
+		regression.CheckOptions{Options: campaign.Options{Store: dir, Jobs: 1}})
 }
 
 const suiteFile = "budget: 30m\nruntime: fake\nsearch: {faults: [partition-leader]}\n"

@@ -49,6 +49,9 @@ type Trial struct {
 	others                    []otherFailure
 }
 
+// AcceptHint precedes the command that accepts a change; see [confidence.Proof.CanAccept].
+const AcceptHint = "if this change is intended, or is the fix, accept it:"
+
 // otherFailure is a failure other than the target, with the directories of the runs that showed it.
 type otherFailure struct {
 	failure.Problem

@@ -215,6 +215,7 @@ func (g *gate) countPair(p *pair, f *finding) (inOld, inNew, isConclusive bool) 
 	for side, evidence := range p.evidence {
 		// Skip a pair that the budget has cut short. Its runs can show a failure but cannot pass, which
 		// would bias the counts.
+		target.IsAccepted = side == oldSide // a build from before a request cannot have its bug
 		o, why := target.ObserveBeside(evidence, p.evidence[1-side])
 		if o == failure.Inconclusive || evidence.Cut {
 			if isReplay && !evidence.Cut {

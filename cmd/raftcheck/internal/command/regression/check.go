@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"slices"
 	"strings"
 	"time"
@@ -17,19 +16,27 @@ import (
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/command/explore"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
 	"github.com/raftcheck/raftcheck/harness/report"
+	"github.com/raftcheck/raftcheck/internal/system/capability"
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
 	"github.com/raftcheck/raftcheck/internal/text/shell"
-	"github.com/raftcheck/raftcheck/internal/triage/confidence"
 	"github.com/raftcheck/raftcheck/internal/triage/failure"
 )
 
+// CheckOptions are the options of [Check].
+type CheckOptions struct {
+	campaign.Options
+	// Runs replaces the number of runs in the files, unless it is 0.
+	Runs int
+	// Accept writes into each file how its requests have changed; see [failure.Target.WhyChanged].
+	Accept bool
+	// Flags are the other flags of the user's command, for a shell.
+	Flags []string
+}
+
 // Check runs the regression files that paths name, and prints the result of each. It reads all
-// files before the first run. runs replaces the number of runs in the files, unless it is 0. The
-// error carries the exit code.
-func Check(
-	ctx context.Context, env run.Env, paths []string, opts campaign.Options, runs int,
-) error {
-	tests, err := prepareAll(env, paths, opts)
+// files before the first run. The error carries the exit code.
+func Check(ctx context.Context, env run.Env, paths []string, opts CheckOptions) error {
+	tests, err := prepareAll(env, paths, opts.Options)
 	if err != nil {
 		return exit.With(exit.Usage, err)
 	}
@@ -44,11 +51,11 @@ func Check(
 	trusted := !slices.ContainsFunc(paths, func(path string) bool {
 		return !isYAML(path) && campaign.NamesHistory(path)
 	})
-	request, outcomes := explore.Requests(env), failure.Tally{}
+	outcomes := failure.Tally{}
 	var lines, dirs []string
 	runsLeft := 0
 	for _, t := range tests {
-		t.Runs = cmp.Or(runs, t.Runs)
+		t.Runs = cmp.Or(opts.Runs, t.Runs)
 		runsLeft += t.Runs
 	}
 	for _, t := range tests {
@@ -60,11 +67,7 @@ func Check(
 		if err := plan.Announce(ctx, env); err != nil {
 			return err
 		}
-		c := opts.Campaign(t.Config.Nodes, time.Time{})
-		c.Progress = env.Stderr
-		series := t.Trial(request)
-		series.Known = opts.Known
-		r := runTest(ctx, env.Stdout, &c, t, series)
+		r := runTest(ctx, env, t, opts)
 		if ctx.Err() != nil {
 			return exit.With(exit.Interrupted, errors.New("interrupted"))
 		}
@@ -74,7 +77,7 @@ func Check(
 			dirs = append(dirs, r.invalidRun.Dir)
 		}
 		outcomes[outcome]++
-		text = strings.Join(append([]string{text}, series.OtherFailures()...), "\n         ")
+		text = strings.Join(append([]string{text}, r.nextSteps(opts.Flags)...), "\n         ")
 		lines = append(lines, fmt.Sprintf("%-8s %s: %s", outcome, shell.Quote(t.Path), text))
 		err = cmp.Or(err, r.err)
 		if campaign.IsFatal(r.err) {
@@ -101,6 +104,9 @@ func prepareAll(env run.Env, paths []string, opts campaign.Options) (tests []*Te
 		if err == nil {
 			err = t.Prepare(env.Catalog, opts)
 		}
+		if err == nil {
+			err = t.recall(opts.Store)
+		}
 		tests = append(tests, t)
 		errs = append(errs, err)
 	}
@@ -113,21 +119,40 @@ func prepareAll(env run.Env, paths []string, opts campaign.Options) (tests []*Te
 // result is what the runs of a test have shown.
 type result struct {
 	*Test
-	proof      *confidence.Proof
+	proof      *trial.Trial
 	build      string     // of the runs that passed
 	shownBy    *trial.Run // the first run that showed the failure
 	invalidRun *trial.Run // the first run with any failure that is not known
+	changedRun *trial.Run // the first run with a change that the user wants to accept
 	err        error      // why raftcheck could not go on
 }
 
-func runTest(
-	ctx context.Context, out io.Writer, c *campaign.Campaign, t *Test, runs *trial.Trial,
-) *result {
-	r := &result{Test: t, proof: &runs.Proof}
+// runTest runs a test, and again once it has accepted a change.
+func runTest(ctx context.Context, env run.Env, t *Test, opts CheckOptions) *result {
+	r := runTrial(ctx, env, t, opts)
+	if r.changedRun != nil && r.invalidRun == nil && r.err == nil {
+		if r.err = t.accept(r.changedRun.Evidence, opts.Store); r.err != nil {
+			return r
+		}
+		fmt.Fprintln(env.Stdout, terminal.Sanitize(
+			fmt.Sprintf("accepted in %s: %s", shell.Quote(t.Path), r.changedRun.Row.WhyInconclusive)))
+		opts.Accept = false
+		r = runTrial(ctx, env, t, opts)
+	}
+	if r.shownBy != nil && capability.APIOf(t.system) != nil {
+		_ = t.remember(t.recordOf(r.shownBy.Evidence), opts.Store) // it has failed anyway
+	}
+	return r
+}
+
+func runTrial(ctx context.Context, env run.Env, t *Test, opts CheckOptions) *result {
+	c, runs := opts.Campaign(t.Config.Nodes, time.Time{}), t.Trial(explore.Requests(env))
+	c.Progress, runs.Known = env.Stderr, opts.Known
+	r := &result{Test: t, proof: runs}
 	runsEnded := 0
 	runs.Ended = func(res trial.Run) {
 		runsEnded++
-		res.Print(out, fmt.Sprintf("%5d", runsEnded))
+		res.Print(env.Stdout, fmt.Sprintf("%5d", runsEnded))
 		if res.Row.Outcome == failure.Invalid {
 			r.invalidRun = cmp.Or(r.invalidRun, &res)
 		}
@@ -136,9 +161,14 @@ func runTest(
 			r.shownBy = cmp.Or(r.shownBy, &res)
 		case failure.Passed:
 			r.build = buildOf(res.Result)
+		case failure.Inconclusive:
+			if opts.Accept && runs.CanAccept {
+				r.changedRun = cmp.Or(r.changedRun, &res)
+				runs.Stop()
+			}
 		}
 	}
-	r.err = errors.Join(trial.RunAll(ctx, c, runs), runs.Err)
+	r.err = errors.Join(trial.RunAll(ctx, &c, runs), runs.Err)
 	return r
 }
 
@@ -173,6 +203,15 @@ func (r *result) conclusion() (report.Outcome, string) {
 			"passes", r.Rate, needed)
 	}
 	return report.RunValid, text
+}
+
+// nextSteps returns the lines that follow the conclusion. flags are those of the user's command.
+func (r *result) nextSteps(flags []string) (lines []string) {
+	if r.proof.IsFutile() && r.proof.CanAccept {
+		command := slices.Concat([]string{run.ReplayCommand(r.Path)}, flags, []string{"--accept"})
+		lines = []string{trial.AcceptHint, "  " + strings.Join(command, " ")}
+	}
+	return append(lines, r.proof.OtherFailures()...)
 }
 
 // DisplayName returns the name of the test's failure as people read it, or "".

@@ -45,6 +45,7 @@ type Test struct {
 	focus.Loop
 
 	system sut.System // set by [Test.Prepare]
+	digest [32]byte   // names the test's [record]
 	// stepsSetting and repeatSetting are the entries of the file, for decoding and for the positions
 	// of errors. Their Key is empty if the file has no such entry. stepsSetting is "steps" or "story".
 	stepsSetting  config.Setting
@@ -56,7 +57,7 @@ type Test struct {
 }
 
 // OwnKeys are the keys of a regression file that are not settings of a run.
-var OwnKeys = []string{"failure", "checkers", "promised", "alarms", "optional_faults",
+var OwnKeys = []string{"failure", "checkers", "promised", "alarms", "compared", "optional_faults",
 	"other_failures", "failure_rate", "runs", "steps", "story", "repeat", "repeat_every", "focused"}
 
 const (
@@ -119,6 +120,8 @@ func (t *Test) readOwnKey(s config.Setting) (err error) {
 	case "alarms":
 		t.Target.Alarms = &sut.Alarms{}
 		err = s.Decode(t.Target.Alarms)
+	case "compared":
+		err = s.Decode(&t.Target.Compared)
 	case "optional_faults":
 		err = s.Decode(&t.optionalFaults)
 		t.optionalFaults = append([]string{}, t.optionalFaults...) // not nil, even if empty

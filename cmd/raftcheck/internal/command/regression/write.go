@@ -131,6 +131,13 @@ func (t *Test) targetKeys() string {
 		alarms, _ := json.Marshal(t.Target.Alarms) // it has only strings and booleans
 		text += "alarms: " + string(alarms) + "\n"
 	}
+	if c := t.Target.Compared; c != nil {
+		var entries []string
+		for _, entry := range entriesOf(c, yamldoc.Value{}) {
+			entries = append(entries, entry[0]+": "+entry[1])
+		}
+		text += "compared: {" + strings.Join(entries, ", ") + "}\n"
+	}
 	// Without this key, a reader of the file derives the needed faults from the steps.
 	if derived := t.neededFaults(t.Steps); !slices.Equal(derived, t.Target.Faults) {
 		optional := slices.DeleteFunc(campaign.KindsOf(t.Steps),

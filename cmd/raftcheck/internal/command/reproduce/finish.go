@@ -21,6 +21,7 @@ import (
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
 	"github.com/raftcheck/raftcheck/internal/text/shell"
 	"github.com/raftcheck/raftcheck/internal/triage/confidence"
+	"github.com/raftcheck/raftcheck/internal/triage/failure"
 )
 
 // finish measures the failure rate of the shrunk plan, and writes its files. winner is the plan
@@ -152,6 +153,9 @@ func (s *planShrinker) addRuns(
 			m.sample.Add(evidence)
 			observed, _ := m.sample.Target.Observe(evidence)
 			s.reuse.Add(evidence, observed)
+			if observed == failure.Shown {
+				m.Story = m.Story.WithAccepted(evidence.Story().Writes)
+			}
 			after := m.sample.Rate()
 			m.Failed += after.Failed - before.Failed
 			m.Runs += after.Runs - before.Runs

@@ -17,6 +17,7 @@ import (
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/setup/catalog"
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/store"
+	"github.com/raftcheck/raftcheck/internal/observe/api"
 	"github.com/raftcheck/raftcheck/internal/stdext/collect"
 	"github.com/raftcheck/raftcheck/internal/text/shell"
 	"github.com/raftcheck/raftcheck/internal/triage/confidence"
@@ -36,6 +37,8 @@ type ReplayOptions struct {
 	SearchBudget time.Duration
 	ExactTargets bool // faults hit the same nodes as in the saved run
 	NoEarlyStop  bool
+	// Accept counts runs in spite of a [failure.Target.WhyChanged].
+	Accept bool
 	// Command is the user's command, for a shell.
 	Command string
 }
@@ -86,7 +89,11 @@ func Replay(ctx context.Context, env run.Env, ref string, opts ReplayOptions) er
 	if r.OtherBuild && opts.UntilProved && !opts.NoEarlyStop {
 		opts.Runs = cmp.Or(r.baseline.counts().PassesNeeded(), opts.Runs)
 	}
+	r.acceptChanges(opts.Accept)
 	runs, err := r.run(ctx, opts.Runs)
+	if runs.proof.IsFutile() && runs.proof.CanAccept && !opts.Accept {
+		fmt.Fprintf(env.Stdout, "%s\n  %s --accept\n", trial.AcceptHint, terminal.Sanitize(opts.Command))
+	}
 	measured := runs.sample.Rate()
 	isBuildKnown := !r.OtherBuild || len(r.measured.Builds) > 0
 	if measured.Runs > 0 && isBuildKnown {
@@ -188,6 +195,15 @@ func (r *replay) useBaseline() {
 	r.testsFix = r.OtherBuild && (r.baseline.Invalid > 0 || !r.KnowsBuilds())
 	r.measured.Until = r.Cut(until)
 	r.measured.OtherBuild = r.OtherBuild
+}
+
+// acceptChanges lets runs count whatever writes of the story are refused, if the user asks for that
+// or if nothing has changed. Passes of the original build must count, or its rate is too high.
+func (r *replay) acceptChanges(isAsked bool) {
+	r.Target.IsAccepted = isAsked
+	if isAsked || !r.OtherBuild && !r.measured.OtherSystem {
+		r.Story = r.Story.WithAccepted(make([]api.WriteOutcome, r.Story.Writes()))
+	}
 }
 
 // record updates r.measured after a run. It takes the builds from the run's report, since a build

@@ -365,6 +365,7 @@ ClientStep:
   as: Names for the IDs in the response. Each begins with the name of its pool.
   to: With the value follower, the write goes to a follower instead of the leader.
   times: How often the write is sent.
+  accepted: How often the store accepted the write when the failure showed. The default is 1. A run with less than half as many is UNKNOWN.
 Step:
   step: The number of the step. The default is its position.
   fault: The name of the fault; see raftcheck list.
@@ -420,11 +421,19 @@ issue:
   until: The last day on which the issue applies, such as 2027-01-31.
 
 # Regression files
+Comparison:
+  nodes: The number of nodes that answered the read.
+  across: The read was compared across a fault.
+  refused: The store always refused the request.
+  ignore: The paths that were ignored.
+  unordered: The lists that had no order.
+  fields: The fields that differed. A new rule that cannot hide them is harmless.
 regressionFile:
   failure: The name of the failure that the file guards against.
   checkers: The checkers that found the failure. A run passes only if they say valid.
   promised: The reads and the consistency that the failure broke. A run that promises less does not pass.
   alarms: The alarms of the system when a log showed the failure. A run that ignores more lines does not pass.
+  compared: How the read was compared when its responses differed. A run that compares it less strictly does not pass.
   optional_faults: The faults in the steps that need not take effect for a run to pass.
   other_failures: Other failures that the same checkers found in the build with the failure. A run with only those counts towards a fix.
   failure_rate: How often the build with the bug failed, such as 7 of 10.

@@ -21,6 +21,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/sut/driver"
 	"github.com/raftcheck/raftcheck/internal/observe/api"
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
+	"github.com/raftcheck/raftcheck/internal/triage/failure"
 	"github.com/raftcheck/raftcheck/nemesis"
 )
 
@@ -95,19 +96,20 @@ type (
 		Known knownissue.Issues `json:"known"`
 	}
 	regressionFile struct {
-		Failure        string         `json:"failure"`
-		Checkers       []string       `json:"checkers"`
-		Promised       string         `json:"promised"`
-		Alarms         sut.Alarms     `json:"alarms"`
-		OptionalFaults []string       `json:"optional_faults"`
-		OtherFailures  []string       `json:"other_failures"`
-		FailureRate    string         `json:"failure_rate"`
-		Runs           int            `json:"runs"`
-		Steps          []nemesis.Step `json:"steps"`
-		Story          story.Story    `json:"story"`
-		Repeat         int            `json:"repeat"`
-		RepeatEvery    time.Duration  `json:"repeat_every"`
-		Focused        bool           `json:"focused"`
+		Failure        string             `json:"failure"`
+		Checkers       []string           `json:"checkers"`
+		Promised       string             `json:"promised"`
+		Alarms         sut.Alarms         `json:"alarms"`
+		Compared       failure.Comparison `json:"compared"`
+		OptionalFaults []string           `json:"optional_faults"`
+		OtherFailures  []string           `json:"other_failures"`
+		FailureRate    string             `json:"failure_rate"`
+		Runs           int                `json:"runs"`
+		Steps          []nemesis.Step     `json:"steps"`
+		Story          story.Story        `json:"story"`
+		Repeat         int                `json:"repeat"`
+		RepeatEvery    time.Duration      `json:"repeat_every"`
+		Focused        bool               `json:"focused"`
 	}
 	suiteFile struct {
 		Seeds       []uint64          `json:"seeds"`

@@ -120,6 +120,8 @@ func (t *planTrial) recordRun(r trial.Run) {
 	}
 	if why := t.Target.WhyWeaker(r.Evidence); why != "" {
 		t.block(why)
+	} else if t.HasChanged() || t.IsFutile() && t.CanAccept {
+		t.block(t.Why)
 	}
 	x.night.saveProgress()
 }

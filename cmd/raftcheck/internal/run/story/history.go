@@ -152,5 +152,8 @@ func (r *recorder) addWrite(op *history.Op) {
 			r.names[pooledID{pool, string(id)}] = name
 		}
 	}
+	if op.Type != history.Ok || result.Refused {
+		step.Accepted = new(0)
+	}
 	r.story = append(r.story, Entry{Step: step, wasRefused: result.Refused})
 }

@@ -202,6 +202,7 @@ func (s Story) Merged() (all Story) {
 			continue
 		}
 		all[last].Times = max(all[last].Times, 1) + max(e.Times, 1)
+		all[last].Accepted = new(all[last].TimesAccepted() + e.TimesAccepted())
 	}
 	return all
 }

@@ -119,6 +119,9 @@ func (r *reader) readWrite(v yamldoc.Value) (step api.Step, _ error) {
 			api.Follower)
 	case step.Times < 0 || step.Times > maxTimes:
 		return step, v.At("times").Errorf("want 1 to %d", maxTimes)
+	case step.TimesAccepted() < 0 || step.TimesAccepted() > max(step.Times, 1):
+		return step, v.At("accepted").Errorf("want 0 to %d, which is how often the write is sent",
+			max(step.Times, 1))
 	}
 	for _, name := range step.As {
 		if api.PoolOf(name, t.Captures) == "" {

@@ -160,6 +160,7 @@ func (sh *Shrinker) Record(t *Trial, failed bool, outcome api.ScriptOutcome) {
 	case !failed:
 		sh.recordPass(t)
 	case sh.isBetter(t):
+		t.Story = t.WithAccepted(outcome.Writes)
 		sh.setBest(t)
 		sh.discountRefusals(outcome)
 	default:
@@ -223,8 +224,7 @@ func (sh *Shrinker) isBetter(t *Trial) bool {
 func (sh *Shrinker) discountRefusals(outcome api.ScriptOutcome) {
 	steps := slices.DeleteFunc(slices.Clone(sh.best.Story), isFault)
 	for i, step := range steps {
-		hadNoEffect := i > outcome.Steps || slices.Contains(outcome.Refused, i) ||
-			slices.Contains(outcome.Skipped, i)
+		hadNoEffect := i > outcome.Steps || step.TimesAccepted() == 0
 		isOwnWrite := step.IsWrite() && !step.origin.isPadding()
 		if e := &sh.entries[step.origin.entry]; hadNoEffect && isOwnWrite && !e.wasRefused {
 			e.wasRefused = true

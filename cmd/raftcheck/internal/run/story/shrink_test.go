@@ -113,3 +113,15 @@ func TestShrinkingGivesUpOnAStoryThatNeverFails(t *testing.T) {
 		t.Errorf("got %v after %d trials", got, trials)
 	}
 }
+
+func TestAShrunkStoryRecordsWhatItsTrialAccepted(t *testing.T) {
+	s, err := parse("[{send: add, times: 4, accepted: 4}, {send: add, accepted: 0}, {send: add}]")
+	if want := "  - {send: add, times: 6, accepted: 5}\n  - compare\n"; s.Merged().Text() != want {
+		t.Fatalf("got the error %v, and:\n%s", err, s.Merged().Text())
+	}
+	sh := NewShrinker(s, jobs())
+	sh.Record(sh.Next(), true, api.ScriptOutcome{Steps: 2, Writes: []api.WriteOutcome{{Accepted: 3}}})
+	if got := sh.Best().Text(); got != "  - {send: add, times: 6, accepted: 3}\n  - compare\n" {
+		t.Errorf("got:\n%s", got)
+	}
+}

@@ -93,6 +93,18 @@ func (s Story) Writes() int {
 	return len(slices.DeleteFunc(slices.Clone(s), func(e Entry) bool { return !e.IsWrite() }))
 }
 
+// WithAccepted returns a copy of the story that expects its first writes to be accepted as often as
+// in a run.
+func (s Story) WithAccepted(writes []api.WriteOutcome) Story {
+	s = slices.Clone(s)
+	for i := range s {
+		if s[i].IsWrite() && len(writes) > 0 {
+			s[i].Accepted, writes = new(writes[0].Accepted), writes[1:]
+		}
+	}
+	return s
+}
+
 // String returns a text such as "3 requests and 1 fault".
 func (s Story) String() string {
 	return phrase.Count(s.Writes(), "request") + " and " + phrase.Count(len(s.Plan().Steps), "fault")

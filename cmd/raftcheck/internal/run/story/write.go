@@ -49,6 +49,9 @@ func writeText(step api.Step) string {
 	if step.Times > 1 {
 		text += fmt.Sprintf(", times: %d", step.Times)
 	}
+	if n := step.TimesAccepted(); n != 1 {
+		text += fmt.Sprintf(", accepted: %d", n)
+	}
 	return text + "}"
 }
 
