@@ -10,23 +10,30 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/internal/observe/api"
+	"github.com/raftcheck/raftcheck/internal/stdext/collect"
 	"github.com/raftcheck/raftcheck/internal/timing"
 )
 
 // responseComparer sends the store's own reads at checkpoints, and records the responses.
 type responseComparer struct {
 	*run
-	in       *interpreter
-	comparer api.Comparer
+	in        *interpreter
+	comparer  *api.Comparer
+	workBegan time.Duration
 	// lastWrite is the time of the latest write when the previous checkpoint was made; -1 before the
 	// first checkpoint.
 	lastWrite time.Duration
-	// abandoned has the names of the reads that never agreed at an earlier checkpoint. They are not
-	// sent again.
-	abandoned map[string]bool
+	// lasting has, by read, the fields whose difference has lasted once. No checkpoint waits for
+	// them again.
+	lasting map[string][]string
+	// restless has the names of the reads that never stopped changing. They are not sent again.
+	restless map[string]bool
 	// unsettled is set if the cluster failed to settle at a checkpoint. All later checkpoints but the
 	// last are then skipped.
 	unsettled bool
+	stored    map[string]bool // the digests of the bodies in the history
+	quiet     quietTime
+	alone     aloneReads
 }
 
 // planCheckpoints lets the plan ask for checkpoints, if the run sends the store's own requests.
@@ -34,83 +41,129 @@ func (r *run) planCheckpoints(in *interpreter, w *watcher) {
 	if r.API == nil {
 		return
 	}
-	c := &responseComparer{run: r, in: in, lastWrite: -1, abandoned: map[string]bool{}}
-	r.responses = c
-	in.script = r.API.Script
+	c := &responseComparer{run: r, in: in, comparer: api.NewComparer(), workBegan: r.now(),
+		lastWrite: -1,
+		lasting:   map[string][]string{}, restless: map[string]bool{}, stored: map[string]bool{},
+		quiet: quietTime{settle: r.API.Settle}, alone: aloneReads{answered: map[string]bool{}}}
+	in.responses, in.script = c, r.API.Script
 	in.checkpoints.compareNodes = func(ctx context.Context) error {
-		if c.unsettled || len(in.crashedMembers()) > 0 {
-			return nil
-		}
 		began := r.now()
+		if c.unsettled || len(in.crashedMembers()) > 0 {
+			return c.compare(ctx, began, false)
+		}
 		settled, err := r.settle(ctx, in, w, began, r.times().QuiescenceWait(), false)
 		if err != nil || ctx.Err() != nil {
 			return err
 		}
+		c.unsettled = !settled
 		return c.compare(ctx, began, settled)
 	}
+}
+
+// readEmptyStore records the responses before the first write, since the first few writes may
+// already bring a small store into its final state. c may be nil.
+func (c *responseComparer) readEmptyStore(ctx context.Context) (err error) {
+	if c == nil || c.IsTrial {
+		return nil
+	}
+	reads := c.reads()
+	leader := cmp.Or(c.in.servingLeader(""), c.in.serving[0].ID)
+	for i, reply := range c.readNode(ctx, c.in.readerOfNodes(), string(leader), true, reads) {
+		reply.Response = reply.Limit(api.MaxOperationBody)
+		reading := api.Reading{Request: reads[i].Request, Replies: []api.Reply{reply.Reply}}
+		c.comparer.LearnReading(&reading)
+		err = errors.Join(err, c.in.observe(api.EmptyObservation, "", reading))
+	}
+	return err
+}
+
+// reads returns the reads of a checkpoint.
+func (c *responseComparer) reads() (all []*repeatedRead) {
+	for _, request := range c.API.CheckpointReads() {
+		if !c.restless[request.Name] {
+			all = append(all, &repeatedRead{Reading: api.Reading{Request: request,
+				MustBeAnswered: c.API.MustBeAnswered(request), Rules: c.API.RulesOf(request.Name)}})
+		}
+	}
+	return all
 }
 
 // compare records the responses of a checkpoint that began at the time began.
 func (c *responseComparer) compare(ctx context.Context, began time.Duration, settled bool) error {
 	in := c.in
-	record := api.Checkpoint{Began: began, NoWrites: in.lastWrite == c.lastWrite && !in.hasLeases,
-		Leader: string(in.servingLeader(""))}
+	record := api.Checkpoint{Began: began, NoWrites: in.lastWrite == c.lastWrite,
+		Leader: string(in.servingLeader("")), Unsettled: !settled || in.tooManyCrashed(),
+		Settle: c.quiet.settle}
 	c.lastWrite = in.lastWrite
-	c.unsettled = !settled
-	c.comparer.Begin(record.NoWrites)
-	if !settled || in.tooManyCrashed() {
-		record.Unsettled = true
+	c.comparer.Begin(record)
+	if record.Unsettled {
 		return in.observe(api.CheckpointObservation, "", record)
 	}
-	var reads []*repeatedRead
-	for _, request := range c.API.CheckpointReads() {
-		if !c.abandoned[request.Name] {
-			reading := api.Reading{Request: request, MustBeAnswered: c.API.MustBeAnswered(request)}
-			reads = append(reads, &repeatedRead{Reading: reading})
-		}
-	}
-	if err := c.readUntilStable(ctx, reads); err != nil || ctx.Err() != nil {
+	reads := c.reads()
+	if err := c.readUntilStable(ctx, reads, !record.NoWrites); err != nil || ctx.Err() != nil {
 		return err
 	}
-	var errs []error
+	var err error
 	for _, read := range reads {
-		errs = append(errs, in.observe(api.ReadingObservation, "", read.Reading))
-		if !read.agrees {
-			c.abandoned[read.Name] = true
+		err = errors.Join(err, c.record(read.Reading))
+		if read.isDecided {
+			c.lasting[read.Name] = collect.Distinct(append(c.lasting[read.Name], read.Fields()...))
+		} else if read.Changed != "" {
+			c.restless[read.Name] = true
 		}
 	}
-	return errors.Join(append(errs, in.observe(api.CheckpointObservation, "", record))...)
+	c.updateQuietTime(reads, !record.NoWrites)
+	return errors.Join(err, in.observe(api.CheckpointObservation, "", record))
+}
+
+// record writes a reading to the history, after those of its large bodies that the history lacks.
+func (c *responseComparer) record(r api.Reading) (err error) {
+	r.Replies = slices.Clone(r.Replies)
+	for i, reply := range r.Replies {
+		short := reply.Limit(api.MaxOperationBody)
+		if short.Digest != reply.Digest && !c.stored[short.Digest] {
+			c.stored[short.Digest] = true
+			body := api.StoredBody{Digest: short.Digest, Body: reply.Body}
+			err = errors.Join(err, c.in.observe(api.BodyObservation, "", body))
+		}
+		r.Replies[i].Response = short
+	}
+	return errors.Join(err, c.in.observe(api.ReadingObservation, "", r))
 }
 
 // repeatedRead is a read that a checkpoint repeats until its result is certain.
 type repeatedRead struct {
 	api.Reading
+	api.Comparisons
 	changedAt time.Duration // when the replies last changed
-	agrees    bool          // two rounds in a row had the same replies, and nothing is wrong
+	hasAgreed bool          // some round has shown no difference
+	isDecided bool
 }
 
-// readUntilStable repeats each read until its replies agree, or have been wrong in the same way for
-// so long that a lagging replica cannot explain it.
-func (c *responseComparer) readUntilStable(ctx context.Context, reads []*repeatedRead) error {
-	in, limit := c.in, c.times().CatchUpWait()
-	mayBeComparedAgain := in.checkpoints.holdsWrites || in.script != nil
-	// Let the store finish its background work, or the next checkpoint would report that as a change.
-	if mayBeComparedAgain && c.API.Settle > 0 {
-		end := in.lastWrite + c.API.Settle
-		c.Stopwatch.Doing(timing.Waiting(c.API.Settle, "the store's background work"))
-		if err := in.compareUntil(ctx, end, func() bool { return false }); err != nil {
-			return err
-		}
-	}
-	pending := slices.Clone(reads)
-	stallLimit := timing.StallLimit(c.times().RecoveryLimit)
+// stallLimit returns how long a difference must last before a lagging replica cannot explain it.
+func (c *responseComparer) stallLimit() time.Duration {
+	limit := timing.StallLimit(c.times().RecoveryLimit)
 	if c.IsTrial {
-		stallLimit = min(stallLimit, cmp.Or(c.system.ElectionTimeout, time.Second))
+		return min(limit, cmp.Or(c.system.ElectionTimeout, time.Second))
 	}
+	return limit
+}
+
+// readUntilStable repeats each read until two rounds in a row agree, or its replies have been wrong
+// in the same way for the [responseComparer.stallLimit].
+func (c *responseComparer) readUntilStable(
+	ctx context.Context, reads []*repeatedRead, followsWrites bool,
+) error {
+	if err := c.awaitQuiet(ctx); err != nil {
+		return err
+	}
+	in, limit, pending := c.in, c.times().CatchUpWait(), slices.Clone(reads)
 	return in.compareUntil(ctx, in.now()+limit, func() bool {
-		c.round(ctx, pending)
-		pending = slices.DeleteFunc(pending, func(read *repeatedRead) bool { return read.agrees })
-		i := slices.IndexFunc(pending, func(r *repeatedRead) bool { return r.Unchanged < stallLimit })
+		c.round(ctx, pending, followsWrites)
+		pending = slices.DeleteFunc(pending, func(r *repeatedRead) bool {
+			return r.isDecided && len(r.Fields()) == 0
+		})
+		i := slices.IndexFunc(pending, func(r *repeatedRead) bool { return !r.isDecided })
 		if i >= 0 {
 			c.Stopwatch.Doing(timing.Waiting(limit, "the responses to "+pending[i].Name+" to settle"))
 		}
@@ -120,7 +173,7 @@ func (c *responseComparer) readUntilStable(ctx context.Context, reads []*repeate
 }
 
 // round sends each read to the nodes once, and compares the replies.
-func (c *responseComparer) round(ctx context.Context, reads []*repeatedRead) {
+func (c *responseComparer) round(ctx context.Context, reads []*repeatedRead, followsWrites bool) {
 	began, nodes := c.now(), c.in.survivors(c.in.serving)
 	leader := string(c.in.servingLeader(""))
 	if !slices.Contains(nodes, leader) && len(nodes) > 0 {
@@ -130,7 +183,7 @@ func (c *responseComparer) round(ctx context.Context, reads []*repeatedRead) {
 	reader := c.in.readerOfNodes()
 	var running sync.WaitGroup
 	for i, node := range nodes {
-		running.Go(func() { replies[i] = c.readNode(ctx, reader, node, leader, reads) })
+		running.Go(func() { replies[i] = c.readNode(ctx, reader, node, node == leader, reads) })
 	}
 	running.Wait()
 	for k, read := range reads {
@@ -147,14 +200,22 @@ func (c *responseComparer) round(ctx context.Context, reads []*repeatedRead) {
 			read.changedAt = c.now()
 		case change != "":
 			read.changedAt, next.Changed = c.now(), change
+			if read.hasAgreed && followsWrites && change != api.OtherResponders {
+				next.Drift = c.now() - c.lastWrite
+			}
 		}
 		next.Unchanged = max(began-read.changedAt, 0)
 		read.Reading = next
 		c.comparer.Record(&read.Reading)
 	}
 	for _, read := range reads {
-		kind, _ := c.comparer.Compare(&read.Reading)
-		read.agrees = kind == api.Agrees && read.Unchanged > 0
+		read.Comparisons = c.comparer.Compare(&read.Reading)
+		read.hasAgreed = read.hasAgreed || len(read.Fields()) == 0
+		wait := c.watchTime(read, followsWrites)
+		if !collect.ContainsAll(c.lasting[read.Name], read.Fields()) {
+			wait = c.stallLimit()
+		}
+		read.isDecided = read.Unchanged > 0 && read.Unchanged >= wait
 	}
 }
 
@@ -170,13 +231,12 @@ const slowError = time.Second
 
 // readNode sends the reads to a node. Calls for different nodes may overlap.
 func (c *responseComparer) readNode(
-	ctx context.Context, reader directReader, node, leader string, reads []*repeatedRead,
+	ctx context.Context, reader directReader, node string, isLeader bool, reads []*repeatedRead,
 ) []nodeReply {
 	replies := make([]nodeReply, len(reads))
-	onlyLeaderServes := c.system.OnlyLeader && !c.system.ReadsStandbys
 	timeouts := map[string]history.Op{} // by name; the read would time out with other arguments too
 	for k, read := range reads {
-		if node != leader && !c.API.AnsweredBy(read.Name).HasFollowers(onlyLeaderServes) {
+		if !isLeader && !c.goesToFollowers(read.Name) {
 			continue
 		}
 		done, timedOut := timeouts[read.Name]
@@ -190,11 +250,16 @@ func (c *responseComparer) readNode(
 		responder := cmp.Or(done.ServedBy, node)
 		reply := api.Reply{Nodes: []string{responder}, Upgraded: c.in.upgraded[responder]}
 		result, _ := api.ResultOf(&done)
-		reply.Response = result.Response
+		reply.Response = result.Limit(api.MaxCheckpointBody) // escapes have made it longer
 		if done.Type != history.Ok {
 			reply.Error = cmp.Or(done.Error, "no response")
 		}
 		replies[k] = nodeReply{reply, result.Sent, result.HTTP}
 	}
 	return replies
+}
+
+// goesToFollowers reports whether followers get the named read.
+func (c *responseComparer) goesToFollowers(name string) bool {
+	return c.API.AnsweredBy(name).HasFollowers(c.system.OnlyLeader && !c.system.ReadsStandbys)
 }

@@ -3,6 +3,7 @@ package harness
 import (
 	"cmp"
 	"context"
+	"errors"
 	"slices"
 	"time"
 
@@ -52,7 +53,8 @@ func (r *run) finishRequired(ctx context.Context, in *interpreter) error {
 // last round.
 func (r *run) runFinalReads(ctx context.Context, in *interpreter) error {
 	r.Stopwatch.Begin("final reads")
-	if err := r.finishRequired(ctx, in); err != nil || ctx.Err() != nil {
+	err := errors.Join(r.finishRequired(ctx, in), in.responses.finishWrites(ctx))
+	if err != nil || ctx.Err() != nil {
 		return err
 	}
 	in.addFinalWorkers()

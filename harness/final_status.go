@@ -33,8 +33,8 @@ func (r *run) finalStatus(ctx context.Context, in *interpreter, w *watcher) erro
 		limit = survivorsWait
 	}
 	settled, err := r.settle(ctx, in, w, began, limit, true)
-	if err == nil && ctx.Err() == nil && r.responses != nil {
-		err = r.responses.compare(ctx, began, settled)
+	if err == nil && ctx.Err() == nil && in.responses != nil {
+		err = in.responses.compare(ctx, began, settled)
 	}
 	if err != nil || ctx.Err() != nil { // the nodes did not get their time to catch up
 		return err
@@ -51,8 +51,8 @@ func (r *run) finalStatus(ctx context.Context, in *interpreter, w *watcher) erro
 }
 
 // settle waits until each group is quiescent (see [agreement]), records the nodes' statuses, and
-// reports whether all groups became quiescent. limit counts from the time began. Only the last
-// checkpoint records why a group did not, since after earlier ones a node may still catch up.
+// reports whether all groups became quiescent. limit counts from the time began. If a group did
+// not, it records why.
 func (r *run) settle(
 	ctx context.Context, in *interpreter, w *watcher, began, limit time.Duration, isLast bool,
 ) (settled bool, _ error) {
@@ -63,7 +63,7 @@ func (r *run) settle(
 			return false, err
 		}
 		settled = settled && quiescent
-		if !quiescent && isLast {
+		if !quiescent {
 			err = r.recordQuiescenceTimeout(in, w, group, statuses, began)
 		}
 		for _, n := range w.members() {
@@ -104,7 +104,7 @@ func (r *run) awaitQuiescence(
 ) (statuses map[sut.NodeID]sut.Status, quiescent bool, err error) {
 	stallLimit := timing.StallLimit(r.times().RecoveryLimit)
 	end := began + limit
-	bootedAt := in.healedAt + time.Duration(r.times().Pace)
+	bootedAt := cmp.Or(in.healedAt, began) + time.Duration(r.times().Pace)
 	// Some nodes report a digest only when idle, so the wait takes two quiescent rounds in a row.
 	quietRounds := 0
 	statuses, _ = w.await(ctx, group, func(statuses map[sut.NodeID]sut.Status) bool {

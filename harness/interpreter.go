@@ -56,14 +56,12 @@ type interpreter struct {
 	writePauses  writePauses
 	listeners    listeners
 	checkpoints  plannedCheckpoints
-	script       *api.Script // nil unless the plan lists the writes
+	script       *api.Script       // nil unless the plan lists the writes
+	responses    *responseComparer // nil unless the run sends the store's own requests
 	directReader directReader
 	rotates      bool // see [RoamInTurn]
 	// lastWrite is when a client last completed a write.
 	lastWrite time.Duration
-	// hasLeases says that a client has asked for a lease, whose expiry may change the state at any
-	// time.
-	hasLeases bool
 	// nextProcess is the next unused process number.
 	nextProcess history.Process
 	// results receives the result of each operation from its worker.

@@ -31,7 +31,8 @@ func (in *interpreter) startFault(
 		}
 		return state, op.Time + in.planDelay(), nil
 	}
-	if err := in.checkpointBefore(ctx, gen, &op); err != nil {
+	if err := errors.Join(in.responses.stopReadingAlone(),
+		in.checkpointBefore(ctx, gen, &op)); err != nil {
 		return state, 0, err
 	}
 	now := in.now()
@@ -95,6 +96,7 @@ func (in *interpreter) recordFault(result faultResult) error {
 	in.expectRecovery(result.op.Time)
 	in.readOnly.stepEnds(result.op.Time)
 	in.trackUpgrade(&result.op)
+	in.responses.faultEnded(&result.op)
 	in.recordFaultInScript(&result.op)
 	if when, action := in.checkpointOf(&result.op); when != "" && action == "heal" {
 		in.checkpoints.due = true

@@ -197,8 +197,8 @@ func (in *interpreter) recordResult(result workerResult, gen generator.Generator
 	}
 	if !result.Op.OnlyReads() {
 		in.lastWrite = in.now()
-		in.hasLeases = in.hasLeases || result.Op.F == "grant"
 	}
+	in.responses.learn(&result.Op, w.began)
 	in.trackLeaderHint(result.Leader)
 	in.roam(w, result.Done)
 	if w.roams && result.Op.Group != "" {

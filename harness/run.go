@@ -95,8 +95,7 @@ type run struct {
 	alarms       *alarmReader
 	began        time.Time
 	outcome      Outcome
-	responses    *responseComparer // nil unless the run sends the store's own requests
-	pendingMarks sync.WaitGroup    // see [run.markCrashStates]
+	pendingMarks sync.WaitGroup // see [run.markCrashStates]
 }
 
 func (r *run) now() time.Duration { return time.Since(r.began) }
@@ -222,6 +221,9 @@ func (r *run) runPhases(ctx context.Context, in *interpreter, w *watcher) error 
 			return err
 		}
 	}
+	if err := in.responses.readEmptyStore(ctx); err != nil {
+		return err
+	}
 	start := r.now()
 	if r.Nemesis != nil {
 		nemesis, err := r.Nemesis(Site{
@@ -244,6 +246,7 @@ func (r *run) runPhases(ctx context.Context, in *interpreter, w *watcher) error 
 	err := in.run(ctx, generator.Unless(
 		func() bool { return r.isWorkOver(in) },
 		generator.Until(end+r.times().Overtime, r.Operations)), true)
+	err = errors.Join(err, in.responses.stopReadingAlone())
 	if r.IsTrial {
 		return errors.Join(err, in.stopScript(ctx, start), r.ownFailure(ctx, in))
 	}
@@ -278,7 +281,7 @@ func (r *run) isWorkOver(in *interpreter) bool {
 	case in.script != nil:
 		return in.faultsOver && in.script.IsDone()
 	}
-	return in.faultsOver && r.now() >= in.workEnds
+	return in.faultsOver && r.now() >= in.workEnds && !in.checkpoints.holdsWrites
 }
 
 // ownFailure returns the error of raftcheck itself that ended the work early, or nil. It records

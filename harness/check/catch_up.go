@@ -15,8 +15,8 @@ import (
 	"github.com/raftcheck/raftcheck/internal/timing"
 )
 
-// stuckMembers returns a finding for each member that lacked acknowledged writes at the end of the
-// run, and had stopped applying entries although no fault was active. If a member was behind, but
+// stuckMembers returns a finding for each member that lacked acknowledged writes at a checkpoint,
+// and had stopped applying entries although no fault was active. If a member was behind, but
 // the run does not prove that it was stuck, undecided holds the reason for an Unknown verdict.
 func stuckMembers(ctx context.Context, in *Input) (found []Finding, undecided reason.Error) {
 	if in.Promises.RecoveryLimit == 0 {
@@ -25,10 +25,12 @@ func stuckMembers(ctx context.Context, in *Input) (found []Finding, undecided re
 	t, limit := in.timeline(), timing.StallLimit(in.Promises.RecoveryLimit)
 	for _, o := range timeline.Observed(in.History, timeline.Behind) {
 		node := o.Op.Node
-		from, to := max(o.Since, t.Healed()+t.BootTime()), o.Op.Time
+		healed := min(t.HealedBefore(o.Op.Time), o.Op.Time)
+		from, to := max(o.Since, healed+t.BootTime()), o.Op.Time
 		stalled := interval{From: from, To: to}
 		switch {
-		case t.EndedSince(node, t.Healed()): // NodeHealth reports the exit
+		case slices.ContainsFunc(found, func(f Finding) bool { return f.Node == node }):
+		case t.ProcessEnd(node, healed) <= to: // NodeHealth reports the exit
 		case slices.Contains(undecidedVoters(in), node): // the node may have been removed
 		case to-from < limit:
 			undecided = stillCatchingUp(o)

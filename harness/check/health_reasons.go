@@ -36,13 +36,14 @@ func outageUndecided(o *outage.Outage) reason.Error {
 			whatFailed(o), outageLength(o), e.Reason)}
 }
 
-// stillCatchingUp returns the reason for a node that was behind, but not stuck, when the run ended.
+// stillCatchingUp returns the reason for a node that was behind, but not stuck, at a checkpoint.
 func stillCatchingUp(o observation) reason.Error {
 	return reason.Error{
 		Code: fmt.Sprintf("%s was still catching up when the run ended: it had applied index %d, "+
 			"and %s %d", o.Op.Node, o.Index, o.Ahead, o.AheadIndex),
-		Text: fmt.Sprintf("%s was still catching up when the run ended: it was at index %d, and %s at "+
-			"index %d; raise --recovery-limit to wait longer", o.Op.Node, o.Index, o.Ahead, o.AheadIndex)}
+		Text: fmt.Sprintf("%s was still catching up at %s: it was at index %d, and %s at index %d; "+
+			"raise --recovery-limit to wait longer", o.Op.Node, phrase.Time(o.Op.Time), o.Index, o.Ahead,
+			o.AheadIndex)}
 }
 
 // stalledOnBusyMachine returns the reason for a node that stalled while the machine was overloaded.

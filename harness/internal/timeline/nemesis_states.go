@@ -104,12 +104,17 @@ func (t *Timeline) HealedAll(after time.Duration) time.Duration {
 
 // Healed returns when the last heal ended, of a single fault or of all faults. It returns
 // [history.Never] if a fault may still be active, and 0 if there was nothing to heal.
-func (t *Timeline) Healed() (last time.Duration) {
+func (t *Timeline) Healed() time.Duration { return t.HealedBefore(history.Never) }
+
+// HealedBefore is [Timeline.Healed] for the faults that began before a time.
+func (t *Timeline) HealedBefore(at time.Duration) (last time.Duration) {
 	for _, f := range t.Faults {
-		last = max(last, f.To)
+		if f.Asked <= at {
+			last = max(last, f.To)
+		}
 	}
 	for _, state := range t.nemesisStates {
-		if state.healedAll {
+		if state.healedAll && state.at <= at {
 			last = max(last, state.at)
 		}
 	}

@@ -33,7 +33,7 @@ const Stopping = "stopping"
 // CommandHelper is [Observation.Helper] if a command for a running cluster failed.
 const CommandHelper = "command"
 
-// Behind is the observation that a member still lacked acknowledged writes at the end of the run.
+// Behind is the observation that a member still lacked acknowledged writes at a checkpoint.
 // Its value is a [Lag].
 const Behind = "behind"
 

@@ -15,6 +15,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/sut/driver/internal/sqlclient"
 	"github.com/raftcheck/raftcheck/harness/sut/driver/internal/sysfile"
 	"github.com/raftcheck/raftcheck/harness/sut/driver/internal/tmpl"
+	"github.com/raftcheck/raftcheck/harness/sut/internal/httpbody"
 	"github.com/raftcheck/raftcheck/internal/observe/api"
 	"github.com/raftcheck/raftcheck/internal/stdext/collect"
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
@@ -63,6 +64,10 @@ func (c *client) SendRequest(ctx context.Context, r api.Request) (api.Result, er
 		Captured: map[string][]json.RawMessage{}}
 	if result.Sent == resp.sent {
 		result.HTTP = resp.http
+	}
+	if isRead && errors.Is(err, httpbody.ErrTooLarge) { // the limit is ours, so this is no error
+		result.Digest = api.Unread
+		return result, nil
 	}
 	if err != nil {
 		return result, err

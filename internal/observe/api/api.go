@@ -44,6 +44,9 @@ func (d *Description) AnsweredBy(name string) Responders { return d.templateOf(n
 // IsLeaderOnly reports whether the named read is declared as [OnlyLeader].
 func (d *Description) IsLeaderOnly(name string) bool { return d.AnsweredBy(name) == OnlyLeader }
 
+// RulesOf returns the [Template.Rules] of the named request.
+func (d *Description) RulesOf(name string) Rules { return d.templateOf(name).Rules }
+
 // Write returns the named write.
 func (d *Description) Write(name string) (_ Template, found bool) {
 	found = slices.ContainsFunc(d.Writes, func(t Template) bool { return t.Name == name })

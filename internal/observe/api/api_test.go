@@ -62,26 +62,9 @@ func TestDiffNamesAFieldExactlyIfResponsesDiffer(t *testing.T) {
 	for range 20_000 {
 		a := Response{Body: encode(randomValue(rng, 3))}.Limit(20)
 		b := Response{Body: encode(randomValue(rng, 3))}.Limit(20)
-		field, differ := Diff(a, b, false)
+		field, differ := Diff(a, b)
 		if differ == cmp.Equal(a, b) || differ && field.ValueIn(a) == field.ValueIn(b) {
 			t.Fatalf("%+v and %+v: got %v, %t", a, b, field, differ)
-		}
-	}
-}
-
-func TestAnUpgradeMayOnlyAddFields(t *testing.T) {
-	old := Reply{Response: Response{Body: []byte(`{"jobs":[{"id":1}]}`)}}
-	for body, want := range map[string]string{
-		`{"jobs":[{"id":1,"age":2}],"more":1}`: "",
-		`{"jobs":[{"age":2}]}`:                 "jobs[0].id",
-		`{"jobs":[{"id":1},{"id":2}]}`:         "jobs[1]",
-	} {
-		upgraded := Reply{Upgraded: true, Response: Response{Body: []byte(body)}}
-		for _, pair := range [][2]Reply{{old, upgraded}, {upgraded, old}} {
-			field, differ := diff(pair[0], pair[1])
-			if differ != (want != "") || differ && field.String() != want {
-				t.Errorf("%s: got %v, %t, want %q", body, field, differ, want)
-			}
 		}
 	}
 }
@@ -177,7 +160,7 @@ func TestEachWriteIsLeftOutOfSomeRuns(t *testing.T) {
 	runsWith := map[string]int{}
 	for seed := range uint64(100) {
 		g, sent := NewGenerator(d, rand.New(rand.NewPCG(seed, 0))), map[string]bool{}
-		g.hasWritten = true
+		g.isAccepting = true
 		for range 300 {
 			r, _ := ResultOf(new(g.Next(0)))
 			sent[r.Name] = true
@@ -189,30 +172,6 @@ func TestEachWriteIsLeftOutOfSomeRuns(t *testing.T) {
 	for _, name := range d.WriteNames() {
 		if n := runsWith[name]; n < 60 || n > 97 {
 			t.Errorf("%d of 100 runs sent %s", n, name)
-		}
-	}
-}
-
-func TestAReadThatOnlyTheNewBuildHasIsNotComparedAcrossAnUpgrade(t *testing.T) {
-	missing := Reply{Nodes: []string{"n1"}, Response: Response{Status: 404, Refused: true}}
-	found := Reply{Nodes: []string{"n2"}, Response: Response{Status: 200}}
-	for _, oldHasIt := range []bool{false, true} {
-		var c Comparer
-		c.Begin(false)
-		c.Record(&Reading{Request: Request{Name: "job"}, Replies: []Reply{missing}})
-		if oldHasIt { // so an object has appeared from nowhere
-			other := Request{Name: "job", Args: map[string]json.RawMessage{"id": []byte("1")}}
-			c.Record(&Reading{Request: other, Replies: []Reply{found}})
-		}
-		c.Begin(true)
-		upgraded := found
-		upgraded.Upgraded = true
-		for _, replies := range [][]Reply{{upgraded}, {missing, upgraded}} {
-			r := &Reading{Request: Request{Name: "job"}, Replies: replies}
-			c.Record(r)
-			if kind, _ := c.Compare(r); (kind != Agrees) != oldHasIt {
-				t.Errorf("the old build has the read: %v; got %v for %+v", oldHasIt, kind, replies)
-			}
 		}
 	}
 }

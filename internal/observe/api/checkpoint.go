@@ -13,6 +13,19 @@ const (
 	CheckpointObservation = "checkpoint"
 )
 
+// EmptyObservation is the function of an observation with a [Reading] from before the first write.
+const EmptyObservation = "empty_read"
+
+// AloneObservation is the function of an observation with an [Alone].
+const AloneObservation = "read_alone"
+
+// Alone says whether a follower answered a read while it was cut off from the leader. If it did,
+// followers answer that read from their own state. Otherwise they may forward it.
+type Alone struct {
+	Name     string `json:"request"`
+	Answered bool   `json:"answered"`
+}
+
 // The names of the checkers of the store's own requests.
 const (
 	SameResponses = "same-responses"
@@ -36,8 +49,11 @@ type Checkpoint struct {
 	// NoWrites says that no write was sent since the previous checkpoint, so its readings still hold.
 	NoWrites bool   `json:"no_writes,omitempty"`
 	Leader   string `json:"leader,omitempty"`
-	// Unsettled says that nothing was read, since the nodes did not come to apply the same entries.
+	// Unsettled says that nothing was read, since the nodes had not applied the same entries.
 	Unsettled bool `json:"unsettled,omitempty"`
+	// Settle is how long after the last write the reads began at the earliest, if the next checkpoint
+	// has NoWrites.
+	Settle time.Duration `json:"settle_ns,omitempty"`
 }
 
 // Reading has the last responses of the nodes to one read at a checkpoint.
@@ -46,12 +62,16 @@ type Reading struct {
 	Sent    string  `json:"sent,omitempty"` // see [Result.Sent]
 	HTTP    *HTTP   `json:"http,omitempty"`
 	Replies []Reply `json:"replies"`
+	Rules   Rules   `json:"rules,omitzero"` // see [Template.Rules]
 	// MustBeAnswered is the result of [Generator.MustBeAnswered].
 	MustBeAnswered bool `json:"must_be_answered,omitempty"`
 	// Unchanged is how long repeated reads had returned these replies. Changed names the field that
 	// changed before that, if any.
 	Unchanged time.Duration `json:"unchanged_ns"`
 	Changed   string        `json:"changed,omitempty"`
+	// Drift is set if the response changed by itself after all nodes had agreed on it, as when an
+	// object expires. It is the time from the last write to the last such change.
+	Drift time.Duration `json:"drift_ns,omitempty"`
 }
 
 // Reply is a response, or an error, with the nodes that gave it.
@@ -82,7 +102,7 @@ func (r Reply) equals(other Reply) bool {
 	if r.Error != "" || other.Error != "" {
 		return r.Error != "" && other.Error != ""
 	}
-	_, differ := Diff(r.Response, other.Response, false)
+	_, differ := Diff(r.Response, other.Response)
 	return !differ
 }
 
@@ -94,7 +114,7 @@ func (r *Reading) ChangeSince(earlier *Reading) string {
 	now, before := r.byNode(), earlier.byNode()
 	for _, node := range slices.Sorted(maps.Keys(now)) {
 		old, responded := before[node]
-		if field, differ := Diff(old, now[node], false); responded && differ {
+		if field, differ := Diff(old, now[node]); responded && differ {
 			return field.String()
 		}
 	}
@@ -118,123 +138,4 @@ func (r *Reading) byNode() map[string]Response {
 // Responses returns the replies that are not errors.
 func (r *Reading) Responses() []Reply {
 	return slices.DeleteFunc(slices.Clone(r.Replies), func(r Reply) bool { return r.Error != "" })
-}
-
-// diff is [Diff] for replies instead of responses. If only one reply comes from an upgraded node,
-// diff passes it to Diff as the later build, which may have more fields.
-func diff(a, b Reply) (_ Field, differ bool) {
-	if a.Upgraded && !b.Upgraded {
-		a, b = b, a
-	}
-	return Diff(a.Response, b.Response, a.Upgraded != b.Upgraded)
-}
-
-// Kind is a way in which a reading can be wrong.
-type Kind int
-
-const (
-	// Agrees means that nothing is wrong.
-	Agrees Kind = iota
-	// Differs means that two nodes gave different responses.
-	Differs
-	// Changed means that the response has changed since the previous checkpoint, without a write.
-	Changed
-	// Fails means that a node gives an error in place of a response.
-	Fails
-)
-
-// Comparer compares the readings of successive checkpoints. The run uses it to decide which reads
-// to repeat, and the checkers use it again on the history. The zero value is ready for use.
-type Comparer struct {
-	// previous has the readings of the previous checkpoint by their IDs, unless writes have followed.
-	previous map[string]*Reading
-	current  map[string]*Reading
-	// worked has the names of the reads that got a response at an earlier checkpoint. failed has the
-	// names of the reads that got only errors there. A read is in both if its result varied with the
-	// checkpoint or with its arguments.
-	worked, failed map[string]bool
-	// oldAccepts has the names of the reads that a node has accepted before it was upgraded.
-	oldAccepts map[string]bool
-}
-
-// Begin begins a checkpoint.
-func (c *Comparer) Begin(noWrites bool) {
-	if c.worked == nil {
-		c.worked, c.failed, c.oldAccepts = map[string]bool{}, map[string]bool{}, map[string]bool{}
-	}
-	for _, r := range c.current {
-		if len(r.Responses()) > 0 {
-			c.worked[r.Name] = true
-		} else {
-			c.failed[r.Name] = true
-		}
-	}
-	c.previous, c.current = c.current, map[string]*Reading{}
-	if !noWrites {
-		c.previous = nil
-	}
-}
-
-// Previous returns the reading that r has to equal, or nil.
-func (c *Comparer) Previous(r *Reading) *Reading { return c.previous[r.ID()] }
-
-// Record makes r the current reading of its read.
-func (c *Comparer) Record(r *Reading) {
-	c.current[r.ID()] = r
-	if slices.ContainsFunc(r.Responses(), func(r Reply) bool { return !r.Upgraded && !r.Refused }) {
-		c.oldAccepts[r.Name] = true
-	}
-}
-
-// IsNew reports whether upgraded nodes have answered a read that the old build has always refused.
-// The old build probably lacks that read, so the two builds are not compared.
-func (c *Comparer) IsNew(r *Reading) bool {
-	return !c.oldAccepts[r.Name] &&
-		slices.ContainsFunc(r.Responses(), func(r Reply) bool { return r.Upgraded })
-}
-
-// toCompare returns the responses that have to agree. isNew is the result of [Comparer.IsNew].
-func (r *Reading) toCompare(isNew bool) []Reply {
-	return slices.DeleteFunc(r.Responses(), func(r Reply) bool { return isNew && !r.Upgraded })
-}
-
-// Compare says what is wrong with a reading of the current checkpoint, and in which field.
-func (c *Comparer) Compare(r *Reading) (Kind, Field) {
-	responses := r.toCompare(c.IsNew(r))
-	for i, a := range responses {
-		for _, b := range responses[:i] {
-			if field, differ := diff(b, a); differ {
-				return Differs, field
-			}
-		}
-	}
-	var earlier []Reply
-	if previous := c.Previous(r); previous != nil {
-		earlier = previous.toCompare(c.IsNew(r))
-	}
-	switch {
-	case len(responses) == 0:
-		needsResponse := r.MustBeAnswered || len(earlier) > 0 || c.failsEverywhere(r.Name)
-		if needsResponse {
-			return Fails, nil
-		}
-	case len(r.Responses()) < len(r.Replies): // some nodes gave an error
-		return Fails, nil
-	case len(earlier) > 0:
-		if field, differ := diff(earlier[0], responses[0]); differ {
-			return Changed, field
-		}
-	}
-	return Agrees, nil
-}
-
-// failsEverywhere reports whether a kind of read that always worked now fails with all arguments.
-// Errors for only some arguments prove nothing: some stores respond to a missing object with 500.
-func (c *Comparer) failsEverywhere(name string) bool {
-	for _, r := range c.current {
-		if r.Name == name && len(r.Responses()) > 0 {
-			return false
-		}
-	}
-	return c.worked[name] && !c.failed[name]
 }

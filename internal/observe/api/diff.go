@@ -4,9 +4,12 @@ import (
 	"encoding/json"
 	"fmt"
 	"maps"
+	"reflect"
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/raftcheck/raftcheck/internal/stdext/collect"
 )
 
 // Field is the position of a value in a [Response]: the names and the indexes that lead to it.
@@ -67,22 +70,20 @@ func (f Field) ValueIn(r Response) string {
 	return string(encode(doc))
 }
 
-// Diff returns the first field in which two responses differ. If mayAdd is set, b comes from a
-// later build than a, and may have more fields. Digests cannot show which fields were added, so
-// they are then not compared.
-func Diff(a, b Response, mayAdd bool) (_ Field, differ bool) {
+// Diff returns the first field in which two responses differ.
+func Diff(a, b Response) (_ Field, differ bool) {
 	switch {
 	case a.Status != b.Status:
 		return Field{statusField{}}, true
 	case a.Digest != "" || b.Digest != "":
-		return Field{digestField{}}, a.Digest != b.Digest && !mayAdd
+		return Field{digestField{}}, a.Digest != b.Digest
 	case slices.Equal(a.Body, b.Body):
 		return nil, false
 	}
-	return diffValues(nil, decode(a.Body), decode(b.Body), mayAdd)
+	return diffValues(nil, decode(a.Body), decode(b.Body))
 }
 
-func diffValues(at Field, a, b any, mayAdd bool) (_ Field, differ bool) {
+func diffValues(at Field, a, b any) (_ Field, differ bool) {
 	child := func(step any) Field { return append(slices.Clip(at), step) }
 	objectA, isObjectA := a.(map[string]any)
 	objectB, isObjectB := b.(map[string]any)
@@ -90,17 +91,13 @@ func diffValues(at Field, a, b any, mayAdd bool) (_ Field, differ bool) {
 	listB, isListB := b.([]any)
 	switch {
 	case isObjectA && isObjectB:
-		names := maps.Clone(objectA)
-		if !mayAdd {
-			maps.Copy(names, objectB)
-		}
-		for _, name := range slices.Sorted(maps.Keys(names)) {
+		for _, name := range namesOf(objectA, objectB) {
 			valueA, inA := objectA[name]
 			valueB, inB := objectB[name]
 			if inA != inB {
 				return child(name), true
 			}
-			if f, differ := diffValues(child(name), valueA, valueB, mayAdd); differ {
+			if f, differ := diffValues(child(name), valueA, valueB); differ {
 				return f, true
 			}
 		}
@@ -108,13 +105,21 @@ func diffValues(at Field, a, b any, mayAdd bool) (_ Field, differ bool) {
 	case isListA && isListB:
 		common := min(len(listA), len(listB))
 		for i := range common {
-			if f, differ := diffValues(child(i), listA[i], listB[i], mayAdd); differ {
+			if f, differ := diffValues(child(i), listA[i], listB[i]); differ {
 				return f, true
 			}
 		}
 		return child(common), len(listA) != len(listB)
 	}
-	return at, !slices.Equal(encode(a), encode(b))
+	return at, !reflect.DeepEqual(a, b)
+}
+
+// namesOf returns the sorted names that any of the objects has.
+func namesOf(objects ...map[string]any) (names []string) {
+	for _, object := range objects {
+		names = slices.AppendSeq(names, maps.Keys(object))
+	}
+	return collect.Distinct(names)
 }
 
 // Text returns an argument as it appears in a path or a command: a string without its quotes, and

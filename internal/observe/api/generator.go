@@ -21,6 +21,8 @@ const (
 	rareRatio = 8
 	// After maxTries choices that cannot be sent, writes that [NewGenerator] left out are used too.
 	maxTries = 200
+	// They are also used once maxUnaccepted writes in a row were not accepted.
+	maxUnaccepted = 25
 	// maxReadsPerTemplate bounds the reads of one kind at a checkpoint.
 	maxReadsPerTemplate = 24
 )
@@ -31,15 +33,17 @@ type Generator struct {
 	// Script replaces the random writes, unless it is nil.
 	Script *Script
 	// LastRead may name a read. Checkpoints then skip the reads that follow it in the description.
-	LastRead   string
-	rng        *rand.Rand
-	writes     []*Template                  // each as often as its weight in this run
-	captured   map[string][]json.RawMessage // by pool, the oldest first
-	working    map[string][]json.RawMessage // the IDs that have been in no refused request lately
-	unique     int                          // the last value of [UniquePool]
-	answered   map[string]bool              // the reads that were answered without arguments
-	refusals   map[string]int               // by name, how often in a row a request was refused
-	hasWritten bool                         // a write has been accepted
+	LastRead string
+	rng      *rand.Rand
+	writes   []*Template                  // each as often as its weight in this run
+	captured map[string][]json.RawMessage // by pool, the oldest first
+	working  map[string][]json.RawMessage // the IDs that have been in no refused request lately
+	unique   int                          // the last value of [UniquePool]
+	answered map[string]bool              // the reads that were answered without arguments
+	refusals map[string]int               // by name, how often in a row a request was refused
+	// isAccepting says that a write has been accepted, and unaccepted counts the writes since then.
+	isAccepting bool
+	unaccepted  int
 	// repeat is a write that a node has just not accepted. It is sent once more, since another node
 	// may accept it. repeated is the ID of such a write until it has ended.
 	repeat   *Request
@@ -78,10 +82,10 @@ func (g *Generator) Next(now time.Duration) history.Op {
 		}
 	}
 	for try := 0; ; try++ { // a valid description has a write that needs no captured ID
-		// Until a write is accepted, choose among all writes: an empty store may accept only one that was
-		// left out, and the others may need the ID that it returns.
+		// While no write is accepted, choose among all writes: an empty or a full store may accept only
+		// one that was left out, and the others may need the ID that it returns.
 		t := &g.Writes[g.rng.IntN(len(g.Writes))]
-		if g.hasWritten && len(g.writes) > 0 && try < maxTries {
+		if g.isAccepting && len(g.writes) > 0 && try < maxTries {
 			t = g.writes[g.rng.IntN(len(g.writes))]
 		}
 		if g.rng.IntN(1+min(g.refusals[t.Name], rareRatio)) > 0 {
@@ -134,9 +138,13 @@ func (g *Generator) Update(done history.Op) {
 			g.answered[result.Name] = true
 		}
 	case accepted:
-		g.hasWritten = true
-	case result.ID() != g.repeated && g.rng.IntN(2) == 0:
-		g.repeat = &result.Request
+		g.isAccepting, g.unaccepted = true, 0
+	default:
+		g.unaccepted++
+		g.isAccepting = g.isAccepting && g.unaccepted < maxUnaccepted
+		if result.ID() != g.repeated && g.rng.IntN(2) == 0 {
+			g.repeat = &result.Request
+		}
 	}
 	if result.ID() == g.repeated {
 		g.repeated = ""

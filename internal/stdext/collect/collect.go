@@ -44,3 +44,8 @@ func FalseFirst(a, b bool) int {
 	}
 	return -1
 }
+
+// ContainsAll reports whether all has each element of some.
+func ContainsAll[T comparable](all, some []T) bool {
+	return !slices.ContainsFunc(some, func(x T) bool { return !slices.Contains(all, x) })
+}

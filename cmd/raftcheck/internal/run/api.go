@@ -51,6 +51,9 @@ func (s *Spec) addCheckpoints(plan *nemesis.Schedule) {
 	for i := range plan.Steps {
 		plan.Steps[i].Checkpoint = string(api.After)
 	}
+	if n := len(plan.Steps); n > 0 { // a read that only one node answers can only be compared in time
+		plan.Steps[n-1].Checkpoint = string(api.Around)
+	}
 }
 
 // PlanPasts gives a single run a plan of package [pasts], in which each replica gets its state in

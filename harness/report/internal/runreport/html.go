@@ -35,6 +35,7 @@ func (r *Report) WriteHTML(w io.Writer) error {
 		"facts":               Facts,
 		"verdictWord":         VerdictWord,
 		"outcome":             OutcomeOf,
+		"readTable":           readTable,
 		"describeRun":         (*Report).describeRun,
 		"availabilityChecked": availabilitySummary,
 		"serviceNotes":        serviceNotes,

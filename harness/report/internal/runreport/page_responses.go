@@ -5,7 +5,24 @@ import (
 	"strings"
 
 	"github.com/raftcheck/raftcheck/harness/check"
+	"github.com/raftcheck/raftcheck/internal/observe/api"
 )
+
+// tally returns the evidence for the store's own requests. ok is false if the run sent none.
+func (r *Report) tally() (_ api.Tally, ok bool) {
+	for _, row := range r.Properties {
+		if row.Checker == api.RequestsWork {
+			return api.ParseTally(row.Details)
+		}
+	}
+	return api.Tally{}, false
+}
+
+// readTable returns the results of each of the store's own reads.
+func readTable(r *Report) []api.ReadTally {
+	tally, _ := r.tally()
+	return tally.Reads
+}
 
 // A column shows at most maxResponseLines lines, beginning linesBeforeDifference lines before the
 // first line in which the responses differ.

@@ -107,5 +107,9 @@ func (r *Report) describeRun() string {
 		strings.TrimSpace(r.Run.Workload + render.Prefixed(" on ", r.Run.System)), nodes,
 		render.FormatNonZero(int(r.Run.TimeLimit/time.Second), work), fmt.Sprintf("seed %d", r.Run.Seed),
 	}
-	return render.List(slices.DeleteFunc(parts, func(s string) bool { return s == "" }))
+	text := render.List(slices.DeleteFunc(parts, func(s string) bool { return s == "" }))
+	if tally, ok := r.tally(); ok {
+		text += "; " + tally.String()
+	}
+	return text
 }

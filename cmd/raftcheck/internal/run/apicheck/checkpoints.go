@@ -1,4 +1,7 @@
 // Package apicheck checks the responses to the requests that a system file lists; see [api].
+//
+// One [table] says for each read with its arguments, each node and each checkpoint whether the
+// response was the same, was different, or was not compared. The checkers only read that table.
 package apicheck
 
 import (
@@ -9,120 +12,147 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/internal/faultinfo/faultname"
 	"github.com/raftcheck/raftcheck/internal/finding/cause"
 	"github.com/raftcheck/raftcheck/internal/finding/class"
 	"github.com/raftcheck/raftcheck/internal/observe/api"
 	"github.com/raftcheck/raftcheck/internal/stdext/collect"
-	"github.com/raftcheck/raftcheck/internal/text/phrase"
-	"github.com/raftcheck/raftcheck/internal/timing"
 )
 
-// Checkers returns the checkers of a run that has sent the store's own requests.
-func Checkers() []check.Checker {
-	return []check.Checker{SameResponses{}, StateSurvives{}, RequestsWork{}}
+// recording is what a history has recorded about the store's own reads.
+type recording struct {
+	checkpoints []*checkpoint
+	comparer    *api.Comparer
+	empty       []*row        // from before the first write
+	upgradedAt  time.Duration // when the first node was upgraded, or [history.Never]
+	// alone says, by name, whether a follower that was cut off answered a read. It has no entry for a
+	// read that was never tried.
+	alone map[string]bool
 }
 
 // checkpoint is a time at which clients had stopped and the nodes were compared.
 type checkpoint struct {
 	api.Checkpoint
 	ended    time.Duration
-	readings []reading
+	rows     []*row
 	previous *checkpoint // nil for the first checkpoint
+	// applied has the highest applied index of each Raft group, if nodes report it.
+	applied map[string]uint64
+	// faults names the faults since the previous checkpoint, if no client wrote in between.
+	faults []string
 }
 
-// reading holds the responses of the nodes to one read, and the result of comparing them.
-type reading struct {
-	*api.Reading
-	index    int64 // in the history
-	kind     api.Kind
-	field    api.Field
-	previous *api.Reading // see [api.Comparer.Previous]
-	isNew    bool         // see [api.Comparer.IsNew]
-}
-
-// readCheckpoints returns the checkpoints of a history.
-func readCheckpoints(h *history.History) (all []*checkpoint, err error) {
-	var comparer api.Comparer
-	next := &checkpoint{}
-	for op := range h.Ops.Others() {
-		switch op.F {
-		case api.ReadingObservation:
-			r := reading{Reading: &api.Reading{}, index: op.Index}
+// readRecording reads and compares the checkpoints of a history.
+func readRecording(h *history.History) (*recording, error) {
+	rec := &recording{comparer: api.NewComparer(), alone: map[string]bool{},
+		upgradedAt: history.Never}
+	next, bodies := &checkpoint{}, map[string]json.RawMessage{}
+	var statuses []history.Op // since the previous checkpoint
+	for op := range h.Ops.All() {
+		var err error
+		switch {
+		case op.Process.IsClient():
+			if result, ok := api.ResultOf(&op); ok && op.Type != history.Invoke {
+				rec.comparer.Learn(&op, result, op.Time > rec.upgradedAt)
+			}
+		case op.F == faultname.Upgrade:
+			rec.upgradedAt = min(rec.upgradedAt, op.Time)
+		case op.F == "status", op.F == "final_status":
+			statuses = append(statuses, op)
+		case op.F == api.BodyObservation:
+			var stored api.StoredBody
+			err = json.Unmarshal(op.Value, &stored)
+			bodies[stored.Digest] = stored.Body
+		case op.F == api.AloneObservation:
+			var alone api.Alone
+			err = json.Unmarshal(op.Value, &alone)
+			rec.alone[alone.Name] = rec.alone[alone.Name] || alone.Answered
+		case op.F == api.EmptyObservation:
+			r := &row{Reading: &api.Reading{}, at: &checkpoint{}}
 			err = json.Unmarshal(op.Value, r.Reading)
-			next.readings = append(next.readings, r)
-		case api.CheckpointObservation:
+			rec.comparer.LearnReading(r.Reading)
+			rec.empty = append(rec.empty, r)
+		case op.F == api.ReadingObservation:
+			r := &row{Reading: &api.Reading{}, at: next}
+			err = json.Unmarshal(op.Value, r.Reading)
+			r.restoreBodies(bodies)
+			next.rows = append(next.rows, r)
+		case op.F == api.CheckpointObservation:
 			err = json.Unmarshal(op.Value, &next.Checkpoint)
-			next.ended = op.Time
-			next.compare(&comparer)
-			all = append(all, next)
-			next = &checkpoint{previous: next}
+			next.ended, next.applied = op.Time, appliedSince(next.Began, statuses)
+			next.compare(h, rec.comparer)
+			rec.checkpoints = append(rec.checkpoints, next)
+			next, statuses = &checkpoint{previous: next}, nil
 		}
 		if err != nil {
 			return nil, fmt.Errorf("operation %d of the history: %w", op.Index, err)
 		}
 	}
-	return all, nil
+	return rec, nil
 }
 
-func (c *checkpoint) compare(comparer *api.Comparer) {
-	comparer.Begin(c.NoWrites)
-	for _, r := range c.readings {
+// restoreBodies puts the stored bodies in place of their digests.
+func (r *row) restoreBodies(bodies map[string]json.RawMessage) {
+	for i := range r.Replies {
+		if reply := &r.Replies[i]; bodies[reply.Digest] != nil {
+			reply.Body, reply.Digest = bodies[reply.Digest], ""
+		}
+	}
+}
+
+// appliedSince returns the highest applied index of each group in the statuses from a time on.
+func appliedSince(from time.Duration, statuses []history.Op) map[string]uint64 {
+	applied := map[string]uint64{}
+	for _, op := range statuses {
+		var status struct{ Applied uint64 }
+		if op.Time >= from && json.Unmarshal(op.Value, &status) == nil && status.Applied > 0 {
+			applied[op.Group] = max(applied[op.Group], status.Applied)
+		}
+	}
+	return applied
+}
+
+func (c *checkpoint) compare(h *history.History, comparer *api.Comparer) {
+	comparer.Begin(c.Checkpoint)
+	for _, r := range c.rows {
 		comparer.Record(r.Reading)
 	}
-	for i := range c.readings {
-		r := &c.readings[i]
-		r.kind, r.field = comparer.Compare(r.Reading)
-		r.previous, r.isNew = comparer.Previous(r.Reading), comparer.IsNew(r.Reading)
+	for _, r := range c.rows {
+		r.Comparisons = comparer.Compare(r.Reading)
+	}
+	if !c.NoWrites || c.previous == nil {
+		return
+	}
+	for _, f := range h.Faults() {
+		if f.Installed && f.Asked >= c.previous.ended && f.Asked <= c.Began {
+			c.faults = collect.AppendUnique(c.faults, f.Name)
+		}
 	}
 }
 
 // Suspected returns the names of the failures that a history suggests. Unlike the checkers, it
 // counts a wrong response at a checkpoint however briefly it lasted.
 func Suspected(h *history.History) (names []string) {
-	classes := map[api.Kind]class.Class{api.Differs: class.ResponsesDiffer,
-		api.Changed: class.StateChanged, api.Fails: class.RequestStoppedWorking}
-	checkpoints, _ := readCheckpoints(h) // a damaged history suggests nothing
-	for _, c := range checkpoints {
-		for kind, of := range classes {
-			if i := slices.IndexFunc(c.readings, func(r reading) bool { return r.kind == kind }); i >= 0 {
-				names = append(names, cause.NewID(string(of), c.readings[i].Name).String())
+	rec, err := readRecording(h)
+	if err != nil {
+		return nil // a damaged history suggests nothing
+	}
+	for _, c := range rec.checkpoints {
+		for _, r := range c.rows {
+			for of, found := range map[class.Class]api.Comparison{class.ResponsesDiffer: r.Between,
+				class.StateChanged: r.Across, class.RequestStoppedWorking: r.Errors} {
+				if found.Differs() {
+					names = append(names, cause.NewID(string(of), r.Name).String())
+				}
 			}
 		}
 	}
-	return names
+	return collect.Distinct(names)
 }
 
-// proved returns the readings of the given kind that stayed wrong for long enough to be a finding.
-// If one was wrong for a shorter time, or while the machine was busy, it makes res undecided.
-func (c *checkpoint) proved(in *check.Input, kind api.Kind, res *check.Result) (all []reading) {
-	for _, r := range c.readings {
-		if r.kind != kind {
-			continue
-		}
-		isLasting := r.Unchanged >= timing.StallLimit(in.Promises.RecoveryLimit)
-		switch {
-		case !isLasting:
-			markUnsettled(res, r)
-		case in.HadBusyMachine(c.ended-r.Unchanged, c.ended):
-			res.Code = "responses were wrong for a while, but the machine was busy"
-			res.Reason = res.Code + "; repeat the run with less load on the machine"
-		default:
-			all = append(all, r)
-		}
-	}
-	return all
-}
-
-// markUnsettled makes res undecided, because the checkpoint ended before the replies were stable.
-func markUnsettled(res *check.Result, r reading) {
-	if r.Changed == "" || r.Changed == api.OtherResponders {
-		res.Code, res.BlockedBy = "nodes stopped responding during a checkpoint", cause.BlockedByOutage
-		res.Reason = res.Code + "; check the node logs"
-		return
-	}
-	res.Code, res.BlockedBy = "the response to "+r.Name+" never settled", ""
-	res.Reason = fmt.Sprintf("%s: %s kept changing without writes. If it may change by itself, add "+
-		"it to \"ignore\" in the section \"api\"", res.Code, phrase.Inline(r.Changed))
+// Checkers returns the checkers of a run that has sent the store's own requests.
+func Checkers() []check.Checker {
+	return []check.Checker{SameResponses{}, StateSurvives{}, RequestsWork{}}
 }
 
 // conclude sets the verdict of res from its findings and its reason.
@@ -134,18 +164,6 @@ func conclude(res check.Result) check.Result {
 		res.Validity = check.Valid
 	}
 	return res
-}
-
-// otherReads returns a sentence that names the reads of all but the first reading, or "".
-func otherReads(all []reading) string {
-	var names []string
-	for _, r := range all {
-		names = collect.AppendUnique(names, r.Name)
-	}
-	if len(names) < 2 {
-		return ""
-	}
-	return "\nThe checkpoint also found this in " + phrase.List(names[1:]) + "."
 }
 
 // nodesOf returns the nodes that gave the replies.

@@ -17,21 +17,46 @@ import (
 )
 
 const (
-	// maxValueText bounds a value in the text of a finding. The HTML report shows whole responses.
-	maxValueText = 160
+	// maxValueText bounds a value in the text of a finding. The HTML report shows whole responses,
+	// up to maxShownBody bytes.
+	maxValueText, maxShownBody = 160, 64 << 10
 	// maxPastFaults is how many of a node's latest faults a finding names.
 	maxPastFaults = 4
 )
 
-// newFinding returns a finding about a reading. summary is its first line.
-func (c *checkpoint) newFinding(
-	in *check.Input, of class.Class, r reading, summary string,
-) check.Finding {
+// findings returns a finding for each read and checkpoint with a new difference of one kind, which
+// of selects. describe returns the finding for the first row that shows it.
+func (t *table) findings(
+	of func(*row) api.Comparison, describe func(*row) check.Finding,
+) (all []check.Finding) {
+	known := map[string][]string{} // by read, the fields of its findings
+	for _, r := range t.rows() {
+		fields := of(r).Fields
+		if !r.isLasting || collect.ContainsAll(known[r.Name], fields) {
+			continue
+		}
+		known[r.Name] = append(known[r.Name], fields...)
+		if n := len(all); n == 0 || all[n-1].Request != r.Name || all[n-1].Time != r.at.Began {
+			all = append(all, describe(r))
+		}
+		f := &all[len(all)-1]
+		f.Fields = collect.Distinct(append(f.Fields, fields...))
+	}
+	for i, f := range all {
+		if len(f.Fields) > 1 {
+			all[i].Text += "\nAll fields that differ: " +
+				phrase.Inline(phrase.Truncate(strings.Join(f.Fields, ", "), maxValueText)) + "."
+		}
+	}
+	return all
+}
+
+// newFinding returns a finding about a row. summary is its first line.
+func (t *table) newFinding(of class.Class, r *row, summary string) check.Finding {
 	text := summary + "\nThe read was:\n  " + oneLine(r.Sent, r.String())
-	f := check.Finding{Class: string(of), Request: r.Name, Time: c.Began, Text: text}
-	writes, _ := readRequests(in)
-	for _, w := range writes {
-		if w.begin.Time < c.ended {
+	f := check.Finding{Class: string(of), Request: r.Name, Time: r.at.Began, Text: text}
+	for _, w := range t.writes {
+		if w.begin.Time < r.at.ended {
 			f.Writes = collect.AppendUnique(f.Writes, w.Name)
 		}
 	}
@@ -45,18 +70,32 @@ func addReplies(f *check.Finding, replies []api.Reply, field api.Field, when str
 		label := strings.TrimSpace(strings.Join(reply.Nodes, ", ") + " " + when)
 		value, whole := reply.Error, reply.Error
 		if reply.Error == "" {
-			value, whole = field.ValueIn(reply.Response), describeResponse(reply.Response)
+			value = field.ValueIn(reply.Response)
+			whole = describeResponse(reply.Response, value)
 		}
 		f.Text += "\n  " + label + ": " + oneLine(phrase.Truncate(value, maxValueText), "")
 		f.Responses = append(f.Responses, check.Response{From: label, Text: whole})
 	}
 }
 
-// describeResponse returns a response with one field on each line.
-func describeResponse(r api.Response) string {
+// asOneBuild returns the replies without the fields that an upgrade has added, if any of others
+// comes from the old build.
+func (t *table) asOneBuild(r *row, replies, others []api.Reply) []api.Reply {
+	if slices.ContainsFunc(others, func(other api.Reply) bool { return !other.Upgraded }) {
+		for i := range replies {
+			replies[i] = t.comparer.AsOldBuild(r.Reading, replies[i])
+		}
+	}
+	return replies
+}
+
+// describeResponse returns a response with one field on each line. Of a large response it returns
+// only value, which is the part that differs.
+func describeResponse(r api.Response, value string) string {
 	var body bytes.Buffer
-	if r.Body == nil || json.Indent(&body, []byte(api.Field{}.ValueIn(r)), "", "  ") != nil {
-		body.WriteString("a large body with the digest " + r.Digest)
+	isLarge := r.Body == nil || len(r.Body) > maxShownBody
+	if isLarge || json.Indent(&body, []byte(api.Field{}.ValueIn(r)), "", "  ") != nil {
+		body.WriteString("a large body, which differs in:\n" + phrase.Truncate(value, maxValueText))
 	}
 	return fmt.Sprintf("status %d\n%s", r.Status, &body)
 }

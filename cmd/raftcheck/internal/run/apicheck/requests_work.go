@@ -2,6 +2,7 @@ package apicheck
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
 	"slices"
 	"strings"
@@ -30,43 +31,83 @@ const minWrites = 20
 // Check implements [check.Checker].
 func (RequestsWork) Check(_ context.Context, in *check.Input) check.Result {
 	res := check.Result{Property: "every kind of request keeps working"}
-	checkpoints, err := readCheckpoints(in.History)
+	t, err := newTable(in)
 	if err != nil {
 		res.Reason = err.Error()
 		return res
 	}
-	for _, c := range checkpoints {
-		if wrong := c.proved(in, api.Fails, &res); len(wrong) > 0 {
-			res.Findings = append(res.Findings, c.failureFinding(in, wrong))
-		}
+	res.Findings = t.findings(func(r *row) api.Comparison { return r.Errors }, t.failureFinding)
+	for i := range res.Findings {
+		res.Findings[i].Fields = nil // an error has none
 	}
-	writes, reads := readRequests(in)
+	tally := t.tally()
+	res.Details, _ = json.Marshal(tally) // it has only strings and numbers
 	var neverSent, neverAccepted []string
-	for _, name := range in.Promises.APIWrites {
-		sent := slices.DeleteFunc(slices.Clone(writes), func(w request) bool { return w.Name != name })
-		if len(sent) == 0 {
-			neverSent = append(neverSent, name)
-		} else if !slices.ContainsFunc(sent, request.accepted) {
-			neverAccepted = append(neverAccepted, name)
+	for _, w := range tally.Writes {
+		if w.Sent == 0 {
+			neverSent = append(neverSent, w.Name)
+		} else if w.Accepted == 0 {
+			neverAccepted = append(neverAccepted, w.Name)
 		}
-		res.Findings = append(res.Findings, stoppedWrite(name, writes, checkpoints)...)
+		res.Findings = append(res.Findings, stoppedWrite(w.Name, t.writes, t.checkpoints)...)
 		if in.Promises.Serves != check.OnlyLeader {
-			res.Findings = append(res.Findings, refusedByFollowers(name, writes)...)
+			res.Findings = append(res.Findings, refusedByFollowers(w.Name, t.writes)...)
 		}
 	}
-	res.Summary = describeWrites(writes) + listed("; never sent: ", neverSent) +
-		listed("; never accepted: ", neverAccepted) +
-		listed("; never changed: ", unchangedReads(in.Promises.APIReads, reads, checkpoints))
-	switch {
-	case slices.ContainsFunc(writes, request.accepted): // the run has enough evidence
-	case len(writes) < minWrites:
+	res.Summary = describeWrites(t.writes) + listed("; never sent: ", neverSent) +
+		listed("; never accepted: ", neverAccepted)
+	switch hasWritten := slices.ContainsFunc(t.writes, request.accepted); {
+	case hasWritten && t.isStory(): // each of its steps is checked
+	case hasWritten:
+		t.addRefusedAfterHeal(&res, "read", t.reads)
+		t.addRefusedAfterHeal(&res, "write", t.writes)
+	case t.isStory():
+		res.Validity, res.Reason = check.NotObservable, "the store accepted no write of the story"
+	case len(t.writes) < minWrites:
 		res.Validity, res.Reason = check.NotObservable, "too few of the store's own writes were sent"
 	default:
 		res.Code = "the store accepted none of its own writes"
 		res.Reason = fmt.Sprintf("%s; the last got %.200q. Check the section \"api\"", res.Code,
-			writes[len(writes)-1].describe())
+			t.writes[len(t.writes)-1].describe())
 	}
 	return conclude(res)
+}
+
+// isStory reports whether the run followed a story, which needs no evidence but that of its steps.
+func (t *table) isStory() bool { return api.ScriptOutcomeOf(t.in.History).Steps > 0 }
+
+// manyRefusals is the number of refusals in a row that chance no longer explains. By then the run
+// has long tried the writes that it had left out.
+const manyRefusals = 60
+
+// addRefusedAfterHeal makes res undecided if the store refused all requests from a heal until the
+// next fault or the end of the run. It may be broken, or have used up a quota.
+func (t *table) addRefusedAfterHeal(res *check.Result, noun string, requests []request) {
+	faults := t.in.History.Faults()
+	for _, f := range faults {
+		var refused []request
+		recoveredAt := history.Never
+		for _, r := range requests {
+			if r.begin.Time > f.To && r.accepted() {
+				recoveredAt = r.end.Time
+				break
+			}
+			if r.begin.Time > f.To && r.Refused {
+				refused = append(refused, r)
+			}
+		}
+		neededRepair := slices.ContainsFunc(faults,
+			func(next history.Fault) bool { return f.To < next.Asked && next.Asked < recoveredAt })
+		neverWrote := noun == "write" && recoveredAt == history.Never && len(refused) > 0
+		if neverWrote || len(refused) >= manyRefusals && (neededRepair || recoveredAt == history.Never) {
+			res.Code = "the store refused every " + noun + " after a heal"
+			res.Reason = fmt.Sprintf("the store refused %s in a row after %s ended at %s; the last got "+
+				"%.200q. If that is an error about the cluster, add a rule with \"is: fail\" to the section "+
+				"\"api\". If a quota is used up, raise it, or add a write that frees it",
+				phrase.Count(len(refused), noun), f.Name, phrase.Time(f.To), refused[len(refused)-1].describe())
+			return
+		}
+	}
 }
 
 func listed(label string, names []string) string {
@@ -89,43 +130,15 @@ func describeWrites(writes []request) string {
 		refused)
 }
 
-// unchangedReads returns the reads whose response was the same at all times and for all arguments.
-func unchangedReads(names []string, reads []request, checkpoints []*checkpoint) []string {
-	first, changed := map[string]api.Response{}, map[string]bool{}
-	add := func(name string, r api.Response) {
-		r = r.Limit(api.MaxOperationBody)
-		if _, seen := first[name]; !seen {
-			first[name] = r
-		}
-		if _, differ := api.Diff(first[name], r, false); differ {
-			changed[name] = true
-		}
-	}
-	for _, r := range reads {
-		if r.end.Type == history.Ok {
-			add(r.Name, r.Response)
-		}
-	}
-	for _, c := range checkpoints {
-		for _, r := range c.readings {
-			for _, reply := range r.Responses() {
-				add(r.Name, reply.Response)
-			}
-		}
-	}
-	return slices.DeleteFunc(slices.Clone(names), func(name string) bool { return changed[name] })
-}
-
-// failureFinding describes the first of the readings in which nodes give errors.
-func (c *checkpoint) failureFinding(in *check.Input, wrong []reading) check.Finding {
-	r := wrong[0]
+// failureFinding describes a row in which nodes give errors.
+func (t *table) failureFinding(r *row) check.Finding {
 	failing := nodesOf(slices.DeleteFunc(slices.Clone(r.Replies),
 		func(reply api.Reply) bool { return reply.Error == "" }))
 	evidence := "it had worked before"
 	if len(r.Responses()) > 0 {
 		evidence = "it worked on " + phrase.List(nodesOf(r.Responses()))
 	}
-	f := c.newFinding(in, class.RequestStoppedWorking, r, fmt.Sprintf(
+	f := t.newFinding(class.RequestStoppedWorking, r, fmt.Sprintf(
 		"The read %s failed on %s for %d s without faults, although %s.", r.Name, phrase.List(failing),
 		r.Unchanged/time.Second, evidence))
 	if len(failing) == 1 {
@@ -133,6 +146,6 @@ func (c *checkpoint) failureFinding(in *check.Input, wrong []reading) check.Find
 	}
 	f.Text += "\nThe responses were:"
 	addReplies(&f, r.Replies, nil, "")
-	f.Text += c.describePasts(in.History, failing) + otherReads(wrong)
+	f.Text += r.at.describePasts(t.in.History, failing)
 	return f
 }

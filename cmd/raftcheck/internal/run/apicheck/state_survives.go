@@ -1,15 +1,14 @@
 package apicheck
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/raftcheck/raftcheck/harness/check"
-	"github.com/raftcheck/raftcheck/harness/history"
-	"github.com/raftcheck/raftcheck/internal/faultinfo/faultname"
+	"github.com/raftcheck/raftcheck/internal/finding/cause"
 	"github.com/raftcheck/raftcheck/internal/finding/class"
 	"github.com/raftcheck/raftcheck/internal/observe/api"
 	"github.com/raftcheck/raftcheck/internal/stdext/collect"
@@ -29,35 +28,26 @@ func (StateSurvives) Needs() check.Evidence { return check.AnyWrite }
 // Check implements [check.Checker].
 func (StateSurvives) Check(_ context.Context, in *check.Input) check.Result {
 	res := check.Result{Property: "responses survive restarts and leader changes"}
-	checkpoints, err := readCheckpoints(in.History)
+	t, err := newTable(in)
 	if err != nil {
 		res.Reason = err.Error()
 		return res
 	}
+	res.Findings = t.findings(func(r *row) api.Comparison { return r.Across }, t.changeFinding)
 	var survived []string // the names of faults
-	for _, c := range checkpoints {
-		if !slices.ContainsFunc(c.readings, func(r reading) bool { return r.previous != nil }) {
-			continue
+	for _, c := range t.checkpoints {
+		isSame, isInDoubt := false, false
+		for _, r := range c.rows {
+			isSame = isSame || slices.ContainsFunc(r.cells, func(c cell) bool { return c.across })
+			isInDoubt = t.addGap(&res, r) || isInDoubt || r.Across.Differs()
 		}
-		wrong := c.proved(in, api.Changed, &res)
-		switch late, mayLand := lateWrite(in, c.Began); {
-		case len(wrong) > 0 && mayLand:
-			res.Notes = append(res.Notes, fmt.Sprintf("The response to %s changed between %s and %s. "+
-				"That is exempt, since the write at %s had no known outcome, and may have taken effect "+
-				"late.", wrong[0].Name, phrase.Time(c.previous.ended), phrase.Time(c.Began),
-				phrase.Time(late)))
-		case len(wrong) > 0:
-			res.Findings = append(res.Findings, c.changeFinding(in, wrong))
-		default:
-			for _, f := range in.History.Faults() {
-				if f.Installed && f.Asked >= c.previous.ended && f.Asked <= c.Began {
-					survived = collect.AppendUnique(survived, f.Name)
-				}
-			}
+		if isSame && !isInDoubt {
+			survived = append(survived, c.faults...)
 		}
 	}
 	if len(survived) > 0 {
-		res.Summary = "responses were the same before and after " + strings.Join(survived, ", ")
+		res.Summary = "responses were the same before and after " +
+			strings.Join(collect.Distinct(survived), ", ")
 	} else if res.Reason == "" {
 		res.Validity = check.NotObservable
 		res.Reason = "responses were not compared before and after a fault without writes"
@@ -65,53 +55,71 @@ func (StateSurvives) Check(_ context.Context, in *check.Input) check.Result {
 	return conclude(res)
 }
 
-// timeoutLatency is the latency from which a write without a known outcome may have timed out.
-const timeoutLatency = time.Second
-
-// lateWrite looks for a write that may have taken effect as late as the time at, and returns when
-// it began. Such a write has an unknown outcome, and a fault or a slow node may have held it up on
-// its way to the leader. It does not count if all nodes have been restarted since.
-func lateWrite(in *check.Input, at time.Duration) (began time.Duration, ok bool) {
-	calls, _ := in.Calls() // other checkers report the error
-	faults := in.History.Faults()
-	for _, call := range slices.Backward(calls) {
-		if call.Outcome != history.Info || call.From > at {
-			continue
-		}
-		ended := in.History.Ended(&call)
-		metFault := slices.ContainsFunc(faults, func(f history.Fault) bool {
-			return f.Harms != history.HarmsNothing && f.Asked <= ended && call.From <= f.To
-		})
-		allRestarted := slices.ContainsFunc(faults, func(f history.Fault) bool {
-			endsAll := slices.Contains([]string{faultname.KillAll, faultname.DiskPower}, f.Name) &&
-				len(f.Nodes) >= len(in.Promises.Members)
-			return endsAll && f.Installed && ended < f.Asked && f.Asked < at
-		})
-		wasHeldUp := metFault || ended-call.From >= timeoutLatency
-		if wasHeldUp && !allRestarted {
-			return call.From, true
-		}
+// addGap reports whether a row was not compared across the faults before it, although it should
+// have been. It then adds a note to res and, unless the run has made up for it, a reason.
+func (t *table) addGap(res *check.Result, r *row) bool {
+	c := r.at
+	why := cmp.Or(r.doubt, r.Across.NotCompared)
+	if len(c.faults) > 0 && c.previous.Unsettled {
+		why = unsettled
 	}
-	return 0, false
+	changedWithoutFault := r.Across.NotCompared == lateWrite || r.Across.NotCompared == drifts
+	if why == "" || len(c.faults) == 0 && !changedWithoutFault || !t.wasAnsweredBefore(r) {
+		return false
+	}
+	across := cmp.Or(phrase.List(c.faults), "a time without writes")
+	res.Notes = collect.AppendUnique(res.Notes, fmt.Sprintf("The read %s was not compared across %s "+
+		"at %s, since %s.", r.Name, across, phrase.Time(c.previous.ended), why))
+	// Once the run knows how long the state changes, it waits that long at the following faults.
+	isMadeUp := why == drifts && slices.ContainsFunc(t.checkpoints, func(later *checkpoint) bool {
+		return later.Began > c.Began && slices.Equal(later.faults, c.faults) &&
+			later.previous.Settle >= t.drift()
+	})
+	// Every node refused the read before an upgrade, or failed it before and after a fault.
+	hadNothingToLose := why == api.NewRead || why == api.NoResponse
+	if isMadeUp || hadNothingToLose {
+		return !hadNothingToLose
+	}
+	res.Code, res.BlockedBy = "a read was not compared across a fault", ""
+	res.Reason = fmt.Sprintf("the read %s was not compared across %s, since %s", r.Name, across, why)
+	switch why {
+	case unsettled, unstable:
+		res.BlockedBy = cause.BlockedByOutage
+	case drifts:
+		res.Reason += "; raftcheck doctor --write measures for how long, so that runs can wait"
+	}
+	return true
 }
 
-// changeFinding describes the first of the readings that have changed since the last checkpoint.
-func (c *checkpoint) changeFinding(in *check.Input, wrong []reading) check.Finding {
-	r, before := wrong[0], c.previous
+// wasAnsweredBefore reports whether an earlier checkpoint got a response to the read of a row.
+func (t *table) wasAnsweredBefore(r *row) bool {
+	for c := r.at.previous; c != nil; c = c.previous {
+		if slices.ContainsFunc(c.rows, func(earlier *row) bool {
+			return earlier.Name == r.Name && len(earlier.Responses()) > 0
+		}) {
+			return true
+		}
+	}
+	return r.at.previous.Unsettled // nothing is known about the read
+}
+
+// changeFinding describes a row that has changed since the last checkpoint.
+func (t *table) changeFinding(r *row) check.Finding {
+	c, before, h := r.at, r.at.previous, t.in.History
 	event := "without any write"
-	if faults := faultsBetween(in.History, before.ended, c.Began, ""); len(faults) > 0 {
+	if faults := faultsBetween(h, before.ended, c.Began, ""); len(faults) > 0 {
 		event = "after " + phrase.List(faults) + ", although no client wrote"
 	}
-	f := c.newFinding(in, class.StateChanged, r, "The response to "+r.Name+" changed "+event+".")
-	f.Text += "\nThe first difference is in " + phrase.Inline(r.field.String()) + ":"
-	addReplies(&f, r.previous.Responses(), r.field, "before")
-	addReplies(&f, r.Responses(), r.field, "after")
+	f := t.newFinding(class.StateChanged, r, "The response to "+r.Name+" changed "+event+".")
+	f.Text += "\nThe first difference is in " + phrase.Inline(r.Across.First.String()) + ":"
+	earlier := r.Previous.Responses()
+	addReplies(&f, earlier, r.Across.First, "before")
+	addReplies(&f, t.asOneBuild(r, r.Responses(), earlier), r.Across.First, "after")
 	knowsBothLeaders := before.Leader != "" && c.Leader != ""
 	if knowsBothLeaders && before.Leader != c.Leader {
 		f.Text += "\nThe leader changed from " + before.Leader + " to " + c.Leader + "."
 	}
-	nodes := nodesOf(slices.Concat(r.previous.Responses(), r.Responses()))
-	f.Text += c.describePasts(in.History, nodes) + otherReads(wrong) +
+	f.Text += c.describePasts(h, nodesOf(slices.Concat(earlier, r.Responses()))) +
 		"\nIf this may change by itself, use \"ignore\" or \"settle\" in the section \"api\"."
 	return f
 }

@@ -22,6 +22,7 @@ type request struct {
 	// was known, that its node was running, and that no fault was active or just over.
 	atLeader, undisturbed bool
 	hadLeader             bool // some node had claimed to lead
+	metFault              bool // a fault was active or just over
 }
 
 func (r request) accepted() bool { return r.end.Type == history.Ok && !r.Refused }
@@ -59,11 +60,11 @@ func readRequests(in *check.Input) (writes, reads []request) {
 		if r.end.Type == history.Ok {
 			isDown[r.begin.Node] = false
 		}
-		metFault := slices.ContainsFunc(faults, func(f history.Fault) bool {
+		r.metFault = slices.ContainsFunc(faults, func(f history.Fault) bool {
 			return f.Asked <= r.end.Time && r.begin.Time-afterFault <= f.To
 		})
 		r.atLeader, r.hadLeader = r.begin.Node == leader, leader != ""
-		r.undisturbed = r.hadLeader && !isDown[r.begin.Node] && !metFault
+		r.undisturbed = r.hadLeader && !isDown[r.begin.Node] && !r.metFault
 		if r.begin.OnlyReads() {
 			reads = append(reads, r)
 		} else {

@@ -29,7 +29,7 @@ func (s *surveyor) learn(known api.Rules, responses []api.Response) (more api.Ru
 		}
 		diff := func() (api.Field, bool) {
 			a, b := both()
-			return api.Diff(a, b, false)
+			return api.Diff(a, b)
 		}
 		found.Ignore = slices.DeleteFunc(s.changedFields(both()),
 			func(path api.Path) bool { return isWholeResponse(path, first) })
@@ -53,7 +53,7 @@ func normalize(rules api.Rules, r api.Response) api.Response {
 // agree reports whether the rules cover all differences between responses.
 func agree(rules api.Rules, responses []api.Response) bool {
 	return !slices.ContainsFunc(responses, func(r api.Response) bool {
-		_, differ := api.Diff(normalize(rules, responses[0]), normalize(rules, r), false)
+		_, differ := api.Diff(normalize(rules, responses[0]), normalize(rules, r))
 		return differ
 	})
 }

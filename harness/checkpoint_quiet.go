@@ -1,0 +1,122 @@
+package harness
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"github.com/raftcheck/raftcheck/harness/generator"
+	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/internal/observe/api"
+	"github.com/raftcheck/raftcheck/internal/timing"
+)
+
+// quietTime decides when the state of a store stops changing after its last write. Two checkpoints
+// can only be compared if the first comes later than that.
+type quietTime struct {
+	// settle is how long the state may change by itself: [api.Description.Settle], or what this run
+	// has seen.
+	settle time.Duration
+	// suspects has the reads that changed between two checkpoints. Before a fault is blamed, later
+	// checkpoints watch whether they also change without one: the next, and the last of the run.
+	// lifetime is the longest time after which an object could have expired then.
+	suspects   []string
+	lifetime   time.Duration
+	wasWatched bool
+	// The latest write with an unknown outcome began at heldFrom. It may have been held up until
+	// heldUntil, when it ended or, if metFault is set, when its fault will.
+	heldFrom, heldUntil time.Duration
+	metFault            bool
+	lastAccepted        time.Duration // when the latest accepted write began
+}
+
+// learn takes note of a completed operation, which began at the time began. c may be nil.
+func (c *responseComparer) learn(done *history.Op, began time.Duration) {
+	if c == nil {
+		return
+	}
+	result, _ := api.ResultOf(done)
+	c.comparer.Learn(done, result, len(c.in.upgraded) > 0)
+	q := &c.quiet
+	switch {
+	case done.OnlyReads():
+	case done.Type == history.Info:
+		q.heldFrom, q.heldUntil, q.metFault = began, done.Time, !c.in.isFaultFree()
+	case done.Type == history.Ok && !result.Refused:
+		q.lastAccepted = began
+	}
+}
+
+// healed takes note of a heal.
+func (q *quietTime) healed(at time.Duration) {
+	if q.metFault {
+		q.heldUntil, q.metFault = at, false
+	}
+}
+
+// awaitQuiet waits until the state should no longer change, if a later checkpoint may be compared
+// with this one.
+func (c *responseComparer) awaitQuiet(ctx context.Context) error {
+	in, q := c.in, &c.quiet
+	// TCP doubles its pauses, so it resends a write at most as long after a fault as it was held up.
+	landsBy := q.heldUntil + min(q.heldUntil-q.heldFrom, timing.ShortWait)
+	end := max(in.lastWrite+q.settle, landsBy)
+	if !in.checkpoints.holdsWrites && in.script == nil || in.now() >= end {
+		return nil
+	}
+	c.Stopwatch.Doing(timing.Waiting(end-in.now(), "late writes and the store's background work"))
+	return in.compareUntil(ctx, end, func() bool { return false })
+}
+
+// watchTime returns how long a checkpoint watches a read for changes, although its replies agree.
+func (c *responseComparer) watchTime(read *repeatedRead, followsWrites bool) time.Duration {
+	q := &c.quiet
+	switch {
+	case c.IsTrial || !followsWrites:
+		return 0
+	case read.Drift > q.settle: // more objects may expire, but none that is older than the run
+		return min(max(q.lifetime, c.lastWrite-c.workBegan), c.stallLimit())
+	case slices.Contains(q.suspects, read.Name) && (!q.wasWatched || c.in.healed):
+		return q.lifetime
+	}
+	return 0
+}
+
+// settleMargin is added to the time for which a response was seen to change by itself.
+const settleMargin = time.Second
+
+// updateQuietTime learns from the reads of a checkpoint.
+func (c *responseComparer) updateQuietTime(reads []*repeatedRead, followsWrites bool) {
+	q := &c.quiet
+	q.wasWatched = q.wasWatched || followsWrites && q.suspects != nil
+	for _, read := range reads {
+		switch {
+		case !read.isDecided:
+		case read.Drift > q.settle:
+			q.settle, q.suspects = read.Drift+settleMargin, nil
+			clear(c.lasting) // a change that has lasted may have been an expiry
+		case read.Across.Differs() && !slices.Contains(q.suspects, read.Name):
+			q.suspects = append(q.suspects, read.Name)
+			q.lifetime = min(read.changedAt-c.workBegan, c.stallLimit())
+		}
+	}
+}
+
+// maxFinalRequests bounds the requests of [responseComparer.finishWrites].
+const maxFinalRequests = 200
+
+// finishWrites goes on after the final heal until a write is accepted, since a refusal does not
+// show that the store works. If the last checkpoint will watch for expiring objects, it sends all
+// its requests, to create some. c may be nil.
+func (c *responseComparer) finishWrites(ctx context.Context) error {
+	if c == nil || c.in.script != nil {
+		return nil
+	}
+	in, q := c.in, &c.quiet
+	isDone := func() bool {
+		return in.tooManyCrashed() || q.lastAccepted > in.healedAt && q.suspects == nil
+	}
+	end := c.now() + in.finalWaitLimit(c.times().ServiceWait())
+	ops := generator.Until(end, generator.Limit(maxFinalRequests, c.Operations))
+	return in.run(ctx, generator.Unless(isDone, ops), false)
+}
