@@ -141,7 +141,11 @@ func (s *Results) HandOn() (next Results) {
 	tonight := s.Tonight()
 	next.Nights, next.Plans = s.Nights, s.plansToCarry(&tonight)
 	if s.Tally().Made() > 0 {
+		tonight.GreenRequests = s.nextGreenRequests()
 		next.Nights = slices.Concat([]Night{tonight}, s.Nights)
+		if len(next.Nights) > 1 {
+			next.Nights[1].GreenRequests = nil
+		}
 	}
 	next.Nights = next.Nights[:min(len(next.Nights), NightsKept)]
 	return next

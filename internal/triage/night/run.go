@@ -65,6 +65,8 @@ type Run struct {
 	Faults int `json:"faults,omitempty"`
 	// Tested says what happened in the run. It is nil in the rows of earlier releases.
 	Tested *runfacts.Tested `json:"tested,omitempty"`
+	// Requests has the evidence for each of the store's own requests. Earlier releases have none.
+	Requests []Request `json:"requests,omitempty"`
 	// Notices lists the errors and crashes that change no verdict, but may show a bug.
 	Notices notice.List `json:"notices,omitempty"`
 	// Rate is the number of successful operations per second, and P99 is the 99th percentile of their

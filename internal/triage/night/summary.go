@@ -22,6 +22,9 @@ type Night struct {
 	Ended time.Time `json:"ended,omitzero"`
 	// Groups are the combinations of system, workload and faults that were planned.
 	Groups []NightGroup `json:"groups"`
+	// GreenRequests has the figures of each request from the last green night, up to this one, that
+	// had evidence for it. Only the latest night keeps them.
+	GreenRequests []Request `json:"green_requests,omitempty"`
 }
 
 // NightGroup summarizes the runs of one combination.

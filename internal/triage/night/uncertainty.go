@@ -1,6 +1,7 @@
 package night
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/raftcheck/raftcheck/internal/triage/failure"
@@ -48,12 +49,13 @@ func textsOf(all []Uncertainty) (texts []string) {
 }
 
 // Uncertainties returns the uncertainties of the night: an unreadable list of open failures,
-// controls that were missed or undecided, and searches that tested too little.
+// controls that were missed or undecided, requests that have lost their evidence, and searches that
+// tested too little.
 func (s *Results) Uncertainties() (all []Uncertainty) {
 	if s.Lost != "" {
 		all = append(all, Uncertainty{Text: s.Lost, ToDo: "restore the list of open failures"})
 	}
-	all = append(all, s.controlUncertainties()...)
+	all = slices.Concat(all, s.controlUncertainties(), s.lostEvidence())
 	for _, l := range s.Lines() {
 		switch {
 		case l.Search && l.Outcome == failure.NotRun:

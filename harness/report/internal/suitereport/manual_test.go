@@ -6,6 +6,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/report/internal/runreport"
 	"github.com/raftcheck/raftcheck/internal/testkit/manualtest"
+	"github.com/raftcheck/raftcheck/internal/triage/night"
 )
 
 const manualPage = "../../../../docs/reference/REPORT_JSON.md"
@@ -18,7 +19,8 @@ func TestManualListsTheFieldsOfARun(t *testing.T) {
 func TestManualListsTheFieldsOfASuite(t *testing.T) {
 	type document struct {
 		Suite
-		Failures []failureJSON `json:"failures"`
+		Failures []failureJSON   `json:"failures"`
+		Requests []night.Request `json:"requests"`
 	}
 	manualtest.Read(t, manualPage,
 		"Nights in suite.json", "Runs in suite.json", "Failures in suite.json",

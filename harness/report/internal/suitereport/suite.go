@@ -14,6 +14,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/report/internal/render"
 	"github.com/raftcheck/raftcheck/harness/report/internal/runreport"
+	"github.com/raftcheck/raftcheck/internal/observe/api"
 	"github.com/raftcheck/raftcheck/internal/observe/coverage"
 	"github.com/raftcheck/raftcheck/internal/stdext/collect"
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
@@ -96,6 +97,10 @@ func (r *SuiteRun) Tell(rep *runreport.Report) {
 	for _, row := range rep.Properties {
 		if row.Validity == check.Invalid {
 			found = append(found, row.Findings...)
+		}
+		if row.Checker == api.RequestsWork {
+			tally, _ := api.ParseTally(row.Details) // earlier releases have none
+			r.Requests = night.RequestsOf(tally)
 		}
 	}
 	if len(found) > 0 { // findings without a time come last
@@ -189,8 +194,9 @@ type failureJSON struct {
 func (s *Suite) WriteJSON(w io.Writer) error {
 	whole := struct {
 		Suite
-		Failures []failureJSON `json:"failures,omitempty"`
-	}{Suite: *s}
+		Failures []failureJSON   `json:"failures,omitempty"`
+		Requests []night.Request `json:"requests,omitempty"`
+	}{Suite: *s, Requests: s.Results().Requests()}
 	whole.Verdict, whole.Notes = s.Judge(), s.AllNotes()
 	for _, f := range s.Sum() {
 		j := failureJSON{Failure: f, Example: f.tracking().Example, NewSymptoms: f.tracking().NewSymptoms,

@@ -23,7 +23,7 @@ func (s *Suite) WriteMarkdown(w io.Writer) error {
 	}
 	b.line("### ", s.title(verdict))
 	b.line("\n", s.headline(verdict))
-	for _, text := range []string{s.namesLine(), s.NewsLine()} {
+	for _, text := range []string{s.Results().DescribeRequests(), s.namesLine(), s.NewsLine()} {
 		if text != "" {
 			b.line("\n", text)
 		}

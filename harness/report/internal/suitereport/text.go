@@ -74,7 +74,7 @@ func (b *textWriter) suite(s *Suite) {
 	}
 	b.line("")
 	for _, text := range []string{s.Summary(), s.NewsLine(), s.headline(verdict), s.namesLine(),
-		s.title(verdict)} {
+		s.Results().DescribeRequests(), s.title(verdict)} {
 		for _, line := range phrase.Wrap(render.ForTerminal(text), screenColumns) {
 			b.line(line)
 		}
