@@ -247,6 +247,12 @@ func exitErrorWithKnown(
 	}
 	if outcome == report.RunInvalid {
 		fmt.Fprintf(cmd.ErrOrStderr(), "not known: %s\n", terminal.Sanitize(res.Report.Headline))
+		for _, p := range issues.Mark(res.Report, cfg) {
+			if p.Known == "" && p.Fields != "" {
+				fmt.Fprintf(cmd.ErrOrStderr(), "not known: %s\n",
+					terminal.Sanitize(p.Failure()+", with the fields ["+string(p.Fields)+"]"))
+			}
+		}
 	}
 	for _, row := range res.Report.Properties {
 		reason := terminal.SanitizedFirstLine(row.Checker + ": " + row.Reason)

@@ -19,6 +19,8 @@ type Sighting struct {
 	// Nodes and Keys are the nodes and the keys that the evidence involves.
 	Nodes []string `json:"nodes,omitempty"`
 	Keys  []string `json:"keys,omitempty"`
+	// Request names the store's own request that the finding is about, if any.
+	Request string `json:"request,omitempty"`
 }
 
 // stage is a step on the way from a bug to what clients see. Stages form bit sets.
@@ -140,6 +142,8 @@ func (s Sighting) follows(cause Sighting) bool {
 	switch {
 	case possible&to == 0 || s.To+clockSlack < cause.From:
 		return false
+	case s.Request != "" && cause.Request != "" && s.Request != cause.Request:
+		return false // nothing in a run shows that two requests have the same bug
 	case cause.Until > 0 && s.To > cause.Until: // s lasted beyond the restart of the process
 		return false
 	case IsOutage(cause.Class) && IsOutage(s.Class): // one outage has one state; see [State]

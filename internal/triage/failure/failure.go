@@ -49,6 +49,7 @@ func (r *Run) List(locate Locator) (all []Failure) {
 		}
 		for _, found := range r.FindingsOf(p) {
 			if s, ok := locate(p.Checker, found); ok {
+				s.Request = found.Request
 				f.Sightings = append(f.Sightings, s)
 			}
 		}
@@ -94,15 +95,17 @@ func SavedRun(
 }
 
 // causesOf returns a problem of the failure that p follows from, then a problem of that failure's
-// cause, and so on. all are the problems of p's run.
+// cause, and so on. all are the problems of p's run. The chain ends before another of the store's
+// own requests, which a third failure or an earlier release may have linked to p's.
 func causesOf(all []Problem, p *Problem) (chain []*Problem) {
+	effect := p
 	for range all { // a damaged file may have a cycle
 		name := p.Cause
 		if name == "" {
 			name = assumedCause(all, p)
 		}
 		i := slices.IndexFunc(all, func(o Problem) bool { return o.Failure() == name })
-		if i < 0 || name == p.Failure() {
+		if i < 0 || name == p.Failure() || OfOtherRequests(effect, &all[i]) {
 			break
 		}
 		p = &all[i]

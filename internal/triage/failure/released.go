@@ -114,5 +114,6 @@ func assumedCause(all []Problem, p *Problem) string {
 
 // MayCause reports whether earlier releases took a problem for the cause of another, by rank alone.
 func MayCause(p, effect *Problem) bool {
-	return CompareCauses(p, effect) <= 0 && cause.Explains(p.id(), effect.id())
+	return CompareCauses(p, effect) <= 0 && cause.Explains(p.id(), effect.id()) &&
+		!OfOtherRequests(p, effect)
 }

@@ -46,6 +46,11 @@ func ProbablySame(a, b string) bool {
 	return needSameWrites || x.Match(y) == cause.Reworded || y.Match(x) == cause.Reworded
 }
 
+// OfOtherRequests reports whether two problems are about two different requests of the store.
+func OfOtherRequests(a, b *Problem) bool {
+	return cause.NamesRequest(a.Class) && cause.NamesRequest(b.Class) && a.Message != b.Message
+}
+
 // IsSymptom reports whether a problem of this run belongs to the named failure or follows from it,
 // as an outage follows from a crash. A class of findings stands for the failure of that class.
 func (r *Run) IsSymptom(p *Problem, name string) bool {

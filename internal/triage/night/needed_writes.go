@@ -96,3 +96,27 @@ func (r *Run) setNeeds(i int, needs cause.Writes) {
 		}
 	}
 }
+
+// SeenFields returns the fields in which the failure's read differed tonight, perhaps repeatedly.
+func (f *Failure) SeenFields() (all []string) {
+	for _, o := range f.occurrences {
+		for _, p := range o.problems {
+			if f.includes(p.Outcome, p.Failure()) {
+				all = append(all, p.Fields.Paths()...)
+			}
+		}
+	}
+	return all
+}
+
+// Accompanies reports whether f and other are about different requests, and most of tonight's runs
+// with f also had other. They may then be one bug that shows in several reads.
+func (f *Failure) Accompanies(other *Failure) bool {
+	shared := 0
+	for _, name := range f.Runs {
+		if slices.Contains(other.Runs, name) {
+			shared++
+		}
+	}
+	return failure.OfOtherRequests(&f.Problem, &other.Problem) && 2*shared > len(f.Runs)
+}

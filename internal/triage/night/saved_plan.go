@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/raftcheck/raftcheck/internal/finding/cause"
 	"github.com/raftcheck/raftcheck/internal/triage/confidence"
 	"github.com/raftcheck/raftcheck/internal/triage/failure"
 	"github.com/raftcheck/raftcheck/internal/triage/runfacts"
@@ -45,8 +46,10 @@ type SavedPlan struct {
 	Relapsed bool            `json:"relapsed,omitempty"`
 	// Needed is the number of passes that show a fix, see [confidence.Rate.PassesNeeded].
 	Needed int `json:"needed"`
-	// Entry is the suggested YAML that the user can paste into the file of known issues.
-	Entry string `json:"entry,omitempty"`
+	// Entry is the suggested YAML that the user can paste into the file of known issues. EntryFields
+	// are its fields: all in which the failure's read has differed, on any night.
+	Entry       string       `json:"entry,omitempty"`
+	EntryFields cause.Fields `json:"entry_fields,omitempty"`
 
 	// Blocked says why no run with tonight's settings can show a fix, or is empty. Close is the
 	// command that closes the failure. Each night sets both anew.

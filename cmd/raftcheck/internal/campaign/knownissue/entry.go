@@ -1,7 +1,6 @@
 package knownissue
 
 import (
-	"fmt"
 	"strconv"
 	"strings"
 	"time"
@@ -14,14 +13,21 @@ const entryDays = 30
 
 // Entry returns the YAML list item that declares the named failure of a system a known issue. The
 // user pastes it under "known:". It accepts other findings only in runs which show that they follow
-// from the failure.
-func Entry(system, name string, now time.Time) string {
+// from the failure. fields are those in which a read has differed, if any.
+func Entry(system, name string, now time.Time, fields ...string) string {
 	item := "  - name: " + quote(name) + "\n"
 	if system != "" {
 		item += "    system: " + quote(system) + "\n"
 	}
-	return item + fmt.Sprintf("    failure: %s\n    until: %s\n", quote(name),
-		now.AddDate(0, 0, entryDays).Format(time.DateOnly))
+	item += "    failure: " + quote(name) + "\n"
+	if len(fields) > 0 {
+		var quoted []string
+		for _, field := range fields {
+			quoted = append(quoted, quote(field))
+		}
+		item += "    fields: [" + strings.Join(quoted, ", ") + "]\n"
+	}
+	return item + "    until: " + now.AddDate(0, 0, entryDays).Format(time.DateOnly) + "\n"
 }
 
 // quote returns s as a YAML string on one line that is safe to print. It prefers single quotes,

@@ -12,6 +12,8 @@ import (
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/report"
 	"github.com/raftcheck/raftcheck/internal/finding/cause"
+	"github.com/raftcheck/raftcheck/internal/observe/api"
+	"github.com/raftcheck/raftcheck/internal/text/phrase"
 	"github.com/raftcheck/raftcheck/internal/triage/failure"
 )
 
@@ -33,6 +35,8 @@ type issue struct {
 	Evidence string         `json:"evidence"`
 	Until    string         `json:"until"` // the last day on which the issue applies
 	In       config.Setting // the position of the issue in its file
+	// Fields restricts an issue of one of the store's own reads to differences at these paths.
+	Fields []api.Path `json:"fields"`
 
 	file     string
 	evidence *regexp.Regexp
@@ -92,6 +96,11 @@ func (i *issue) parse(now time.Time) (err error) {
 		return i.In.Errorf("an issue needs the keys \"name\", \"until\" (a date), and at least one " +
 			"of \"finding\", \"failure\" and \"evidence\" (a pattern); without \"until\", the issue " +
 			"would hide later failures")
+	}
+	isInvalid := func(p api.Path) bool { return !p.IsValid() }
+	if i.Fields != nil && len(i.Fields) == 0 || slices.ContainsFunc(i.Fields, isInvalid) {
+		return i.In.At("fields").Errorf("want the paths at which a read may differ, such as " +
+			"[jobs.state]; without the key, the issue covers all fields")
 	}
 	if i.Promise != "" && i.Property != "" {
 		return i.In.At("property").Errorf("\"property\" is the former name of the key \"promise\"; " +
@@ -192,11 +201,14 @@ func (k Issues) match(run *failure.Run) (failure.Outcome, []failure.Problem, Iss
 	return failure.Unknown, problems, matchedIssues
 }
 
-// isBlockedByFailure reports whether a failure of the run is why the promise in row is undecided.
+// isBlockedByFailure reports whether a failure of the run is why the promise in row is undecided. A
+// failure of one of the store's own requests does not explain why other reads were not compared.
 func isBlockedByFailure(row check.Result, problems []failure.Problem) bool {
+	comparesReads := row.Checker == api.SameResponses || row.Checker == api.StateSurvives
 	return row.Validity == check.Unknown && slices.ContainsFunc(problems,
 		func(p failure.Problem) bool {
-			return p.Outcome == failure.Invalid && cause.MayBlock(p.Class, row.BlockedBy)
+			return p.Outcome == failure.Invalid && cause.MayBlock(p.Class, row.BlockedBy) &&
+				(!comparesReads || !cause.NamesRequest(p.Class))
 		})
 }
 
@@ -204,21 +216,26 @@ func isBlockedByFailure(row check.Result, problems []failure.Problem) bool {
 // findings match, p becomes known. Otherwise p describes the first finding that does not.
 func (k Issues) explain(run *failure.Run, row check.Result, p *failure.Problem) (matched Issues) {
 	var unmatched []check.Finding
+	var uncovered cause.Fields
+	isNamed := false // an issue matches some finding, if perhaps not its fields
 	candidates, outage := k.candidatesFor(run, row, p), releasedOutageOf(run, p)
 	for _, f := range run.FindingsOf(*p) {
-		if i := candidates.firstMatch(run, p, f, outage); i == nil {
-			unmatched = append(unmatched, f)
-		} else {
-			matched = append(matched, i)
+		matching := candidates.matching(run, p, f, outage)
+		used, fields := matching.cover(f.Fields)
+		if len(used) == 0 || len(fields) > 0 {
+			unmatched, uncovered = append(unmatched, f), uncovered.With(fields...)
 		}
+		matched, isNamed = append(matched, used...), isNamed || len(matching) > 0
 	}
-	if len(matched) == 0 {
-		return nil
-	}
-	if len(unmatched) == 0 {
+	switch {
+	case !isNamed:
+	case len(unmatched) == 0:
 		p.Known = matched[0].Name
-	} else {
+	default:
 		run.SetExample(p, unmatched[0])
+		if p.Fields = uncovered; uncovered != "" {
+			p.Headline += " No known issue covers a difference in " + phrase.Inline(string(uncovered)) + "."
+		}
 	}
 	return matched
 }
@@ -248,25 +265,28 @@ func (i *issue) matchesFailure(run *failure.Run, p *failure.Problem) bool {
 	})
 }
 
-// firstMatch returns the first issue whose evidence matches f, a finding of p, or nil.
-func (k Issues) firstMatch(
+// matching returns the issues whose evidence matches f, a finding of p. Their fields are yet to be
+// compared with those of f.
+func (k Issues) matching(
 	run *failure.Run, p *failure.Problem, f check.Finding, outage releasedOutage,
-) *issue {
+) (all Issues) {
 	for _, i := range k {
 		// An older entry may quote a former headline of the finding. That headline may belong to another
 		// failure today, so do not use it if p is only an effect of the issue's failure.
 		headlines := f.Headlines()
 		if i.Failure != "" && !run.FailureHasName(p, failure.NameOf(run.Resolve(i.Failure))) {
 			headlines = headlines[:1]
+		} else if len(i.Fields) > 0 && len(f.Fields) == 0 {
+			continue // f may be about any field
 		}
 		if f.Class == p.Text { // the checker gave only a reason, and f stands in for it
 			headlines = append(headlines, run.ReleasedText(p))
 		}
 		if i.matchesEvidence(f, headlines, outage) {
-			return i
+			all = append(all, i)
 		}
 	}
-	return nil
+	return all
 }
 
 // matchesEvidence reports whether the issue's evidence, if it has any, matches f under one of the
@@ -297,8 +317,9 @@ func (k Issues) Exempting(
 	run := evidenceOf(r)
 	p := run.ProblemOf(f)
 	candidates := k.candidatesFor(run, row, &p)
-	if i := candidates.firstMatch(run, &p, f, releasedOutageOf(run, &p)); i != nil {
-		return i.Name, i.In.Position()
+	used, uncovered := candidates.matching(run, &p, f, releasedOutageOf(run, &p)).cover(f.Fields)
+	if len(used) > 0 && len(uncovered) == 0 {
+		return used[0].Name, used[0].In.Position()
 	}
 	return "", ""
 }

@@ -101,8 +101,10 @@ type failureChange struct {
 	// DisplayName is what people read instead of Name. Headline describes the failure in the run of
 	// Page, and Replay is the command that replays that run.
 	DisplayName string `json:"display_name"`
-	Headline    string `json:"headline,omitempty"`
-	Replay      string `json:"replay,omitempty"`
+	// Field is set if the failure is only about this field of a read.
+	Field    string `json:"field,omitempty"`
+	Headline string `json:"headline,omitempty"`
+	Replay   string `json:"replay,omitempty"`
 	// OldMessage and NewMessage are set if the builds have different messages for what is probably
 	// the same crash. They have the form of DisplayName.
 	OldMessage string `json:"old_message,omitempty"`
@@ -131,7 +133,7 @@ type failureChange struct {
 // reported. dir is empty if the run was not kept.
 func (g *gate) setExample(f *failureChange, p failure.Problem, dir string) {
 	f.Headline = headlineOf(p)
-	if p.Failure() == f.Name {
+	if p.Failure() == f.Name && f.Field == "" {
 		f.DisplayName = failure.DisplayName(&p)
 	}
 	if dir != "" {

@@ -52,7 +52,7 @@ func (g *gate) addFailures(r *comparison) {
 	for _, f := range g.findings {
 		// A reason for no verdict may seem frequent in the first runs, but be rare in the whole search.
 		isBadLuck := f.isNoVerdictReason && !f.isWorse() && !g.recurs(f.name)
-		if g.opts.Search && (!f.isInNew() || isBadLuck) {
+		if g.opts.Search && (!f.isInNew() || isBadLuck) || f.isExcusedField() {
 			continue
 		}
 		res := g.failureResult(f)
@@ -72,7 +72,7 @@ func (g *gate) addFailures(r *comparison) {
 
 // describe returns what is known about a finding, with the run that shows it best.
 func (g *gate) describe(f *finding) *failureChange {
-	c := &failureChange{Name: f.name, DisplayName: f.displayName, Worse: f.isWorse(),
+	c := &failureChange{Name: f.name, DisplayName: f.displayName, Field: f.field, Worse: f.isWorse(),
 		isNoVerdictReason: f.isNoVerdictReason, whyUndecided: f.whyUndecided(), status: f.status()}
 	oldName := f.oldProblem.Failure()
 	if failure.ProbablySame(oldName, f.name) {
@@ -81,13 +81,14 @@ func (g *gate) describe(f *finding) *failureChange {
 	isInBoth := f.isInNew() && f.oldReport != nil
 	mayBeWorse := c.Worse || f.pairs.LooksWorse()
 	if isInBoth && !mayBeWorse {
-		c.KnownEntry = knownissue.Entry(f.oldReport.Run.System, f.name, time.Now())
+		c.KnownEntry = knownissue.Entry(f.oldReport.Run.System, f.name, time.Now(),
+			f.oldFields.Paths()...)
 		if c.OldMessage != "" && f.oldProblem.Known == "" { // upgrades and runs of OLD show it too
 			c.KnownEntry += knownissue.Entry(f.oldReport.Run.System, oldName, time.Now())
 		}
 	}
 	if !g.opts.Search {
-		g.countRuns(c)
+		g.countRuns(c, f)
 		return c
 	}
 	p, onOld, onNew := f.bestExample(), f.pairs.Old(), f.pairs.New()
@@ -116,6 +117,9 @@ func (g *gate) failureResult(found *finding) result {
 		outcome: undecided, label: f.status, subject: f.status, failure: f,
 		text:   fmt.Sprintf("%s (%s%s)", f.title(), counts, f.remark()),
 		advice: fixBugAdvice(f.Headline, f.Page, f.Replay)}
+	if found.field != "" {
+		r.name += " in the field " + found.field
+	}
 	switch {
 	case f.status == onlyInOld:
 		r.outcome = passed

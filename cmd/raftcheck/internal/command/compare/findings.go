@@ -9,6 +9,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
 	"github.com/raftcheck/raftcheck/harness/report"
+	"github.com/raftcheck/raftcheck/internal/finding/cause"
 	"github.com/raftcheck/raftcheck/internal/stdext/collect"
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
 	"github.com/raftcheck/raftcheck/internal/triage/confidence"
@@ -29,6 +30,11 @@ const (
 type finding struct {
 	// name identifies the finding, and may be a pattern. People see displayName.
 	name, displayName string
+	// field is set if the finding is only about this field of a read. Otherwise oldFields and
+	// newFields have the fields in which that build has differed.
+	field     string
+	oldFields cause.Fields
+	newFields []fieldSighting
 	// namedByNew reports that a run with only NEW showed the finding with exactly this name.
 	namedByNew bool
 	// isNoVerdictReason reports that the finding is a reason for no verdict, and not a failure.
@@ -225,7 +231,7 @@ func (p *failingPlan) priority() float64 {
 // nextPlan returns the plan whose replay would be most informative, or nil if the finding needs no
 // replay now. fits reports whether a run with a given time limit would end within the budget.
 func (f *finding) nextPlan(fits func(time.Duration) bool) *failingPlan {
-	if f.isWorse() {
+	if f.isWorse() || f.isExcusedField() {
 		return nil
 	}
 	wanted := slices.DeleteFunc(slices.Clone(f.plans), func(p *failingPlan) bool {
@@ -256,15 +262,22 @@ type findings []*finding
 // findOrAdd returns the finding with this name, which it adds if needed. evidence is a run that
 // shows the finding.
 func (fs *findings) findOrAdd(name string, evidence failure.Run) *finding {
+	// The finding of a read precedes those of its fields.
+	if i := slices.IndexFunc(*fs, func(f *finding) bool { return f.name == name }); i >= 0 {
+		return (*fs)[i]
+	}
+	return fs.add(name, displayNameIn(evidence, name))
+}
+
+func (fs *findings) add(name, displayName string) *finding {
 	number := len(*fs) + 1
 	if number > 1 {
 		number++ // skip 2: the streaks use its share of the error limit, see [confidence.Pairs.IsWorse]
 	}
 	fresh := &finding{name: name, pairs: confidence.Pairs{FailureNumber: number},
-		streak:      streak{broken: len(*fs) >= maxStreaks},
-		displayName: displayNameIn(evidence, name)}
-	return *collect.FindOrAdd((*[]*finding)(fs), fresh,
-		func(f *finding) bool { return f.name == name })
+		streak: streak{broken: len(*fs) >= maxStreaks}, displayName: displayName}
+	*fs = append(*fs, fresh)
+	return fresh
 }
 
 // findOrAddAll returns the findings for the failures of a run. onlyNew reports that all its nodes

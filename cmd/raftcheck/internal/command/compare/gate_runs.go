@@ -61,7 +61,9 @@ func (g *gate) recordSingleRun(p plan, res run.Result, evidence failure.Run) {
 	keep = g.recordNotices(newSide, p, res) || keep
 	for _, f := range g.findings.findOrAddAll(evidence, !g.isUpgrade(p)) {
 		keep = g.recordOccurrence(f, p, res, evidence) || keep
+		keep = f.recordFields(p, res, evidence) || keep
 	}
+	g.addFieldFindings()
 	if !keep {
 		campaign.RemoveRun(res)
 	}

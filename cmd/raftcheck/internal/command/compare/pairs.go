@@ -176,6 +176,7 @@ func (g *gate) countPairs() {
 				g.printProgress("%s: %s", f.status(), f.displayName)
 			}
 		}
+		g.addFieldFindings()
 		if p.replayedPlan != nil {
 			g.addFocusedPlans(p.owner, p.replayedPlan)
 		}
@@ -189,34 +190,37 @@ func (g *gate) countPairs() {
 func (g *gate) countPair(p *pair, f *finding) (inOld, inNew, isConclusive bool) {
 	target := failure.Named(f.name)
 	isReplay := p.owner == f
-	inOld, inNew = target.ShowsIn(p.evidence[oldSide]), target.ShowsIn(p.evidence[newSide])
+	views := [2]failure.Run{f.view(p.evidence[oldSide]), f.view(p.evidence[newSide])}
+	f.oldFields = f.oldFields.With(f.fieldsIn(views[oldSide])...)
+	inOld, inNew = target.ShowsIn(views[oldSide]), target.ShowsIn(views[newSide])
 	if inOld && (f.oldReport == nil || f.oldProblem.Failure() != f.name) {
-		f.oldReport, f.oldProblem = p.runs[oldSide].Report, problemOf(p.evidence[oldSide], target)
+		f.oldReport, f.oldProblem = p.runs[oldSide].Report, problemOf(views[oldSide], target)
 	}
 	if inNew {
 		g.recordBuilds(f, p.plan)
+		p.keepNewRun = f.recordFields(p.plan, p.runs[newSide], views[newSide]) || p.keepNewRun
 	}
 	switch {
 	case isReplay:
 		p.replayedPlan.recordReplay(p, inOld, inNew)
 		target = p.replayedPlan.target
 	case inNew:
-		target = failure.TargetOf(p.evidence[newSide], f.name)
+		target = failure.TargetOf(views[newSide], f.name)
 		// Do not add a plan that is already being replayed.
 		if p.replayedPlan == nil || len(f.plans) == 0 {
-			p.keepNewRun = g.recordOccurrence(f, p.plan, p.runs[newSide], p.evidence[newSide]) ||
+			p.keepNewRun = g.recordOccurrence(f, p.plan, p.runs[newSide], views[newSide]) ||
 				p.keepNewRun
 		}
 	case inOld:
-		target = failure.TargetOf(p.evidence[oldSide], f.name)
+		target = failure.TargetOf(views[oldSide], f.name)
 	default:
 		return inOld, inNew, false
 	}
-	for side, evidence := range p.evidence {
+	for side, evidence := range views {
 		// Skip a pair that the budget has cut short. Its runs can show a failure but cannot pass, which
 		// would bias the counts.
 		target.IsAccepted = side == oldSide // a build from before a request cannot have its bug
-		o, why := target.ObserveBeside(evidence, p.evidence[1-side])
+		o, why := target.ObserveBeside(evidence, views[1-side])
 		if o == failure.Inconclusive || evidence.Cut {
 			if isReplay && !evidence.Cut {
 				p.replayedPlan.inconclusive++
@@ -233,9 +237,9 @@ func (g *gate) countPair(p *pair, f *finding) (inOld, inNew, isConclusive bool) 
 // recordReplay records what a replay of the plan has shown.
 func (p *failingPlan) recordReplay(replay *pair, inOld, inNew bool) {
 	for _, evidence := range replay.evidence {
-		p.target.Narrow(evidence)
+		p.target.Narrow(replay.owner.view(evidence))
 	}
-	if evidence := replay.evidence[newSide]; !evidence.Cut {
+	if evidence := replay.owner.view(replay.evidence[newSide]); !evidence.Cut {
 		o, _ := p.target.Observe(evidence)
 		p.onNew.Add(o)
 	}
@@ -259,7 +263,7 @@ func (p *failingPlan) recordReplay(replay *pair, inOld, inNew bool) {
 func (g *gate) saveRates() {
 	for _, f := range g.findings {
 		for _, p := range f.plans {
-			if p.example.Dir != "" && p.onNew.Runs > 0 {
+			if p.example.Dir != "" && p.onNew.Runs > 0 && f.field == "" { // replay knows no fields
 				rate := reproduce.NewMeasured(p.example.Evidence(), p.target, p.onNew)
 				_ = reproduce.SaveRates(p.example.Dir, f.name, rate) // a replay can measure it again
 			}

@@ -103,12 +103,12 @@ func (g *gate) budgetFor(r *comparison) time.Duration {
 }
 
 // countRuns sets the example of a failure, and in how many runs of each build it occurred.
-func (g *gate) countRuns(change *failureChange) {
+func (g *gate) countRuns(change *failureChange, f *finding) {
 	target := failure.Named(change.Name)
 	var shown, decided [2]int
 	for side := range sideNames { // NEW comes last, so its example replaces that of OLD
 		for _, p := range g.endedPairs {
-			evidence := p.evidence[side]
+			evidence := f.view(p.evidence[side])
 			if evidence.Outcome.HasVerdict() {
 				decided[side]++
 			}

@@ -66,7 +66,7 @@ func (g *gate) recordBuilds(f *finding, p plan) {
 // notesOnOld returns a note for each failure in a search that does not count against NEW.
 func (fs findings) notesOnOld() (notes []string) {
 	for _, f := range fs {
-		if f.isInNew() {
+		if f.isInNew() || f.field != "" {
 			continue
 		}
 		note := "Only in OLD: " + f.displayName + ". No run of NEW alone showed it, which does not " +

@@ -418,6 +418,7 @@ issue:
   failure: The name that a suite gives to a failure. It matches the effects of the failure too.
   finding: The name of a failure or of a class of findings. It matches no effects. An issue needs finding, failure or evidence.
   evidence: A regular expression for the text of findings.
+  fields: The paths at which one of the store's own reads may differ, such as jobs.state. Without this key, it may differ anywhere.
   until: The last day on which the issue applies, such as 2027-01-31.
 
 # Regression files

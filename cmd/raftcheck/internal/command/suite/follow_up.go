@@ -17,20 +17,40 @@ import (
 
 // newFailures returns the failures of the system that [search.followUp] has yet to replay and
 // shrink. The failures whose plans have had the fewest replays come first, so that a failure that
-// is hard to shrink cannot hold up the others night after night.
+// is hard to shrink cannot hold up the others night after night. But one bug often shows in
+// several reads, so a failure comes last if it accompanies one that is shrunk before it.
 func (x *search) newFailures() (all []report.Failure) {
 	s := x.night
+	var done []report.Failure
 	s.openNewFailures()
 	for _, f := range s.summary.Sum() {
 		isOwn := f.System == x.System && s.hasMade(f.Dir)
 		if isOwn && (*night.Failure)(&f).NeedsBetterPlan() && !slices.Contains(x.followedUp, f.Title) {
 			all = append(all, f)
+		} else if f.Known == "" {
+			done = append(done, f)
 		}
 	}
 	slices.SortStableFunc(all, func(a, b report.Failure) int {
 		return cmp.Compare(s.planOf(a).Replays, s.planOf(b).Replays)
 	})
-	return all
+	return companionsLast(all, done)
+}
+
+// companionsLast moves the failures to the end that accompany an earlier one, or one of done.
+func companionsLast(all, done []report.Failure) []report.Failure {
+	var first, last []report.Failure
+	for _, f := range all {
+		accompanies := func(o report.Failure) bool {
+			return (*night.Failure)(&f).Accompanies((*night.Failure)(&o))
+		}
+		if slices.ContainsFunc(slices.Concat(done, first), accompanies) {
+			last = append(last, f)
+		} else {
+			first = append(first, f)
+		}
+	}
+	return append(first, last...)
 }
 
 // shrinkTime returns the part of the search's time that is for shrinking new failures.

@@ -58,3 +58,19 @@ func TestEachNightShrinksAnotherFailure(t *testing.T) {
 		}
 	})
 }
+
+func TestFurtherReadsOfOneBugAreShrunkLast(t *testing.T) {
+	read := func(name string, runs ...string) report.Failure {
+		return report.Failure{Title: name, Runs: runs,
+			Problem: report.Problem{Class: "responses differ", Message: name}}
+	}
+	all := []report.Failure{read("jobs", "1", "2", "3"), read("job", "1", "2"), read("tags", "6"),
+		read("users", "3", "4", "5"), {Title: "crash", Runs: []string{"1"}}}
+	var got []string
+	for _, f := range companionsLast(all, []report.Failure{read("tag", "6", "7")}) {
+		got = append(got, f.Title)
+	}
+	if want := []string{"jobs", "users", "crash", "job", "tags"}; !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}

@@ -146,7 +146,8 @@ func (s *suite) groupOf(dir, fallback string) string {
 func (x *search) updateEntries() {
 	for _, f := range x.night.summary.Sum() {
 		if p := x.night.planOf(f); p != nil && f.System == x.System && f.Known == "" {
-			p.Entry = x.entryFor(f)
+			p.EntryFields = p.EntryFields.With((*night.Failure)(&f).SeenFields()...)
+			p.Entry = x.entryFor(f, p.EntryFields.Paths())
 		}
 	}
 }
@@ -154,13 +155,13 @@ func (x *search) updateEntries() {
 // entryFor returns the suggested known issue for a failure. It refers to the system by its own
 // name, so that the entry also works in the release gate. If several systems of the suite share
 // that name, it uses the name from the suite file.
-func (x *search) entryFor(f report.Failure) string {
+func (x *search) entryFor(f report.Failure, fields []string) string {
 	s, name := x.night, x.Space.System.Name()
 	nameClash := func(r *suiteRun) bool { return r.System != x.System && r.spec.System.Name() == name }
 	if slices.ContainsFunc(s.allRuns, nameClash) {
 		name = x.System
 	}
-	return knownissue.Entry(name, f.Title, s.began)
+	return knownissue.Entry(name, f.Title, s.began, fields...)
 }
 
 // planPath returns the path for the regression file of a failure that the run in dir shows. The

@@ -32,6 +32,8 @@ type Run struct {
 	Panics []string
 	// Undecided is the reason for an UNKNOWN verdict of [Checker], or "". Findings take precedence.
 	Undecided string
+	// Results are those of further checkers.
+	Results []check.Result
 	// FaultsMissed reports that no fault took effect.
 	FaultsMissed bool
 	// Latency and SlowLatency are the median and the 99th percentile; 0 means a millisecond. Clients
@@ -78,7 +80,7 @@ func (r Run) results() []check.Result {
 			Text: message, Log: &check.LogQuote{Line: "panic: " + message}})
 	}
 	versions := check.Result{Checker: "versions", Property: "versions grow", Validity: check.Valid}
-	return []check.Result{result, versions}
+	return append([]check.Result{result, versions}, r.Results...)
 }
 
 func (r Run) faults(q run.Request) (all []report.Fault) {
