@@ -134,7 +134,7 @@ func (s *Results) lostEvidence() (all []Uncertainty) {
 	return all
 }
 
-// hasLost reports whether q lacks the evidence that it had in green, and chance is no likely reason.
+// hasLost reports whether q lacks the evidence that it had in green, and chance is unlikely.
 // The tries of one run depend on its faults and its other writes, so the runs must show it too.
 func (q Request) hasLost(green Request) bool {
 	const (

@@ -81,7 +81,7 @@ func TestTheLastGreenNightOutlastsOtherNights(t *testing.T) {
 
 func TestReplaysAreNoEvidenceForRequests(t *testing.T) {
 	s := nightAfter(nightAfter(nil, submits(1, 20, 50)...),
-			submits(1, 0, 50)[0], submits(1, 9, 9)[0])
+		submits(1, 0, 50)[0], submits(1, 9, 9)[0])
 	if s.Runs[1].Observed = failure.Passed; s.Verdict() != failure.Unknown {
 		t.Errorf("the night is %s", s.Verdict())
 	}

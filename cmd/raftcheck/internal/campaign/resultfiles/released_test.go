@@ -20,6 +20,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/report"
 	"github.com/raftcheck/raftcheck/harness/store"
+	"github.com/raftcheck/raftcheck/internal/triage/night"
 )
 
 // release is a folder of testdata/released, named after the commit of a release. That release ran
@@ -277,5 +278,21 @@ func TestAReleasedSearchOpensWhole(t *testing.T) {
 	}
 	if n := len(s.Results().Found()); n != 3 {
 		t.Errorf("got %d failures, want a crash, a stale read and an outage", n)
+	}
+}
+
+// 1c8ea1f stored no figures for the store's own requests. Its suite.json is from a green night of
+// examples/jobboard.yaml, with one run.
+func TestAReleasedNightDemandsNoEvidence(t *testing.T) {
+	last, err := ReadSuite(release{commit: "1c8ea1f"}.path("suite.json"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	row := last.Runs[0]
+	row.Requests = []night.Request{{Name: "submit", Tried: 50}}
+	next := &report.Suite{Runs: []report.SuiteRun{row}}
+	next.Remember(last)
+	if last.Judge() != report.RunValid || next.Judge() != report.RunValid || len(next.Nights) != 1 {
+		t.Errorf("the stored night is %s, and the next %s", last.Judge(), next.Judge())
 	}
 }

@@ -159,6 +159,9 @@ func Checkers() []check.Checker {
 func conclude(res check.Result) check.Result {
 	switch {
 	case len(res.Findings) > 0:
+		if res.Reason != "" { // a known issue of one read must not make up for another read
+			res.Unexamined = "some responses"
+		}
 		res.Validity, res.Reason, res.Code = check.Invalid, res.Findings[0].Summary(), ""
 	case res.Reason == "":
 		res.Validity = check.Valid
