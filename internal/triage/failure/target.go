@@ -11,7 +11,6 @@ import (
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/internal/finding/cause"
 	"github.com/raftcheck/raftcheck/internal/finding/class"
-	"github.com/raftcheck/raftcheck/internal/observe/api"
 	"github.com/raftcheck/raftcheck/internal/stdext/collect"
 )
 
@@ -235,8 +234,6 @@ func (t *Target) whyCheckerUndecided(r, paired Run) string {
 					return name + " found another failure, which may hide this one: " + DisplayName(&p)
 				}
 			}
-		case result.Validity == check.NotObservable && name == api.SameResponses && t.ShowsIn(paired):
-			// The plan did not show that followers answer by themselves, but it can show the failure.
 		case result.Validity != check.Valid:
 			return fmt.Sprintf("%s is %v: %s", name, result.Validity, result.Reason)
 		}

@@ -1,6 +1,7 @@
 package compare
 
 import (
+	"encoding/json"
 	"math/rand/v2"
 	"reflect"
 	"strings"
@@ -20,7 +21,10 @@ func differing(read string, fields ...string) runtest.Run {
 		res.Validity, res.Findings = check.Invalid, []check.Finding{
 			{Class: string(class.ResponsesDiffer), Request: read, Fields: fields}}
 	}
-	return runtest.Run{Results: []check.Result{res}}
+	tally, _ := json.Marshal(api.Tally{Writes: []api.WriteTally{{Name: "submit", Accepted: 1}},
+		Reads: []api.ReadTally{{Name: read, Nodes: 3, Accepted: true}}})
+	return runtest.Run{Results: []check.Result{res,
+		{Checker: api.RequestsWork, Validity: check.Valid, Details: tally}}}
 }
 
 func TestANewFieldDoesNotHideBehindAnOldBug(t *testing.T) {
