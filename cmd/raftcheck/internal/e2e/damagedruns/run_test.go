@@ -26,7 +26,7 @@ import (
 
 // plan leaves a long time without faults before its last step. The tests edit that time.
 const plan = `steps:
-  - {at: 1500ms, for: 300ms, fault: %s, checkpoint: after}
+  - {at: 1500ms, for: 300ms, fault: %s}
   - {at: 2s, for: 1s, fault: partition-leader, checkpoint: around}
   - {at: 21s, for: 1s, fault: kill-all, checkpoint: around}`
 
