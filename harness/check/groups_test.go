@@ -92,6 +92,15 @@ func TestEachGroupIsCheckedByItself(t *testing.T) {
 			r.work(time.Minute, "")
 			r.observe("behind", "b", "n3", `{"index":3,"since_ns":1,"ahead":"n5","ahead_index":9}`)
 		}, []string{"b"}},
+		{"a replica is stuck until a later fault", Recovery{}, func(r *groupedRun) {
+			r.work(time.Minute, "")
+			r.observe("behind", "b", "n3", `{"index":3,"since_ns":1,"ahead":"n5","ahead_index":9}`)
+			r.work(time.Second, "")
+			r.pause(`"n3"`)
+			r.add(history.Op{Process: history.Nemesis, Type: history.Info, F: "heal",
+				Value: []byte(`{"outcome":"healed"}`)})
+			r.work(time.Second, "")
+		}, []string{"b"}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			r := newGroupedRun()

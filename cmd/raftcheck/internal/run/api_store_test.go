@@ -38,13 +38,17 @@ type listItem struct {
 // listCall is a request to a node of a [listStore].
 type listCall struct {
 	api.Request
-	node     sut.NodeID
-	isLeader bool
-	correct  any
+	node      sut.NodeID
+	isLeader  bool
+	hasLeader bool // the node reaches the leader
+	correct   any
 }
 
 // errRefused makes a node refuse a request.
 var errRefused = errors.New("refused")
+
+// errTimeout makes a node fail after two seconds, without saying what has become of the request.
+var errTimeout = errors.New("timed out")
 
 // API has such high weights that the runs of the tests leave out no write.
 func (s *listStore) API() *api.Description {
@@ -89,6 +93,14 @@ type listConn struct {
 }
 
 func (c listConn) SendRequest(ctx context.Context, r api.Request) (api.Result, error) {
+	result, err := c.send(ctx, r)
+	if errors.Is(err, errTimeout) {
+		time.Sleep(2 * time.Second)
+	}
+	return result, err
+}
+
+func (c listConn) send(ctx context.Context, r api.Request) (api.Result, error) {
 	status, err := c.store.Status(ctx, c.node)
 	if err != nil {
 		return api.Result{}, sut.Failed(err)
@@ -97,7 +109,8 @@ func (c listConn) SendRequest(ctx context.Context, r api.Request) (api.Result, e
 	time.Sleep(s.latency)
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	call := listCall{Request: r, node: c.node.ID, isLeader: status.Role == "leader"}
+	call := listCall{Request: r, node: c.node.ID, isLeader: status.Role == "leader",
+		hasLeader: status.Leader != ""}
 	result := api.Result{Request: r, Sent: "GET /" + r.Name, Response: api.Response{Status: 200}}
 	switch r.Name {
 	case "last":

@@ -203,8 +203,9 @@ func TestCorrectStoresAreValidUnderAnyPlan(t *testing.T) {
 		if hasRandomFaults {
 			continue
 		}
-		summary := resultNamed(res, api.RequestsWork).Summary
-		if !strings.HasSuffix(summary, "; never accepted: forbidden; never changed: version") {
+		summary := resultNamed(res, api.RequestsWork).Summary + resultNamed(res, api.SameResponses).Summary
+		if !strings.Contains(summary, "; never accepted: forbidden") ||
+			!strings.HasSuffix(summary, "not compared: version (no write changed its response)") {
 			t.Errorf("seed %d: the summary is %q", seed, summary)
 		}
 		if got := resultNamed(res, api.StateSurvives).Summary; !strings.Contains(got, "kill-all") {
@@ -226,50 +227,42 @@ func TestAStoreThatNeverSettlesIsUnknown(t *testing.T) {
 	}
 }
 
-func TestExpiryIsAwaitedOnlyIfDeclared(t *testing.T) {
-	const lifetime = 2 * time.Second
-	verdicts := map[time.Duration]check.Validity{lifetime: check.Valid, 0: check.Invalid}
-	for settle, want := range verdicts {
-		res := runFixedPlan(t, &listStore{settle: settle,
-			respond: func(s *listStore, c listCall) (any, error) {
-				if c.Name == "version" && len(s.items) > 0 {
-					return time.Since(s.items[len(s.items)-1].added) < lifetime, nil
-				}
-				return c.correct, nil
-			}})
-		if res.Verdict != want {
-			t.Errorf("settle %v: got %v, want %v: %s", settle, res.Verdict, want, res.Report.Why)
-		}
+func TestDeclaredExpiryIsAwaited(t *testing.T) {
+	s := &listStore{settle: lifetime, respond: expires}
+	got := resultNamed(runFixedPlan(t, s), api.StateSurvives)
+	if got.Validity != check.Valid || len(got.Notes) > 0 {
+		t.Errorf("got %+v", got)
 	}
 }
 
-func TestATimedOutWriteMayLandLate(t *testing.T) {
+func TestOnlyTheLastWriteMayLandLate(t *testing.T) {
+	const timesOut, accepted = "{send: add, with: {urgent: true}}, ", "{send: add}, "
 	for _, c := range []struct {
-		timesOut   bool
-		landsAfter string
-		wantExempt bool
+		writes, fault string
+		want          check.Validity
 	}{
-		{true, "partition-leader leader", true},
-		{false, "partition-leader leader", false},
-		{true, "kill-all all", false},
+		{accepted + timesOut, "partition-leader", check.Unknown},
+		{timesOut + accepted, "partition-leader", check.Invalid},
+		{accepted, "partition-leader", check.Invalid},
+		{accepted + timesOut, "kill-all", check.Invalid},
 	} {
-		timesOut, landsAfter := c.timesOut, c.landsAfter
-		sent, landed := false, false
-		res := runFixedPlan(t, &listStore{respond: func(s *listStore, c listCall) (any, error) {
-			if timesOut && c.Name == "add" && s.had("kill n3") && !sent {
-				sent = true
-				return nil, errors.New("timed out")
+		landed := false
+		s := &listStore{respond: func(s *listStore, call listCall) (any, error) {
+			if call.Args["urgent"] != nil {
+				return nil, errTimeout
 			}
-			if s.had(landsAfter) && !landed {
+			if len(s.faults) > 0 && !landed {
 				landed = true
 				s.add()
 			}
-			return c.correct, nil
-		}})
+			return call.correct, nil
+		}}
+		res := runList(t, s, storySpec(t, s,
+			"["+c.writes+"compare, {fault: "+c.fault+", for: 2s}, {heal: "+c.fault+"}, compare]"))
 		got := resultNamed(res, api.StateSurvives)
-		isExempt := len(got.Notes) == 1 && strings.Contains(got.Notes[0], "may have taken effect late")
-		if isExempt != c.wantExempt || (res.Verdict == check.Invalid) == c.wantExempt {
-			t.Errorf("%+v: got %v, %q", c, res.Verdict, got.Notes)
+		isNamed := strings.Contains(got.Reason, "may have taken effect late")
+		if got.Validity != c.want || isNamed != (c.want == check.Unknown) {
+			t.Errorf("%+v: got %v: %s", c, got.Validity, got.Reason)
 		}
 	}
 }
@@ -292,8 +285,11 @@ func TestComparingTheLeaderWithItselfIsNotObservable(t *testing.T) {
 		t.Fatal(err)
 	}
 	res := runList(t, s, spec)
-	if got := resultNamed(res, api.SameResponses).Summary; !strings.HasSuffix(got, "two nodes: size") {
-		t.Errorf("the summary is %q", got)
+	got := resultNamed(res, api.SameResponses)
+	if got.Validity != check.NotObservable ||
+		!strings.Contains(got.Summary, "last (followers may forward it)") ||
+		!strings.Contains(got.Summary, "size (only one node answers it)") {
+		t.Errorf("got %v: %s", got.Validity, got.Summary)
 	}
 	if got := resultNamed(res, api.StateSurvives); got.Validity != check.NotObservable {
 		t.Errorf("without faults, the state survives: %v", got.Validity)

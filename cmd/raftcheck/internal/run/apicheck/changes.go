@@ -111,6 +111,6 @@ func (t *table) mayHaveLateWrite(c *checkpoint) bool {
 	return slices.ContainsFunc(t.writes, func(w request) bool {
 		wasHeldUp := w.metFault || w.end.Time-w.begin.Time >= timeoutLatency
 		return w.end.Type == history.Info && wasHeldUp && w.begin.Time < c.Began &&
-			w.end.Time >= overtakenUntil
+			w.end.Time > overtakenUntil
 	})
 }
