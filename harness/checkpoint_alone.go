@@ -10,6 +10,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/internal/timeline"
 	"github.com/raftcheck/raftcheck/internal/observe/api"
 	"github.com/raftcheck/raftcheck/internal/stdext/collect"
+	"github.com/raftcheck/raftcheck/internal/system/topology"
 )
 
 // aloneReads finds out which reads followers answer from their own state. A follower that forwards
@@ -39,7 +40,7 @@ func (c *responseComparer) faultEnded(op *history.Op) {
 	leader := string(c.in.servingLeader(""))
 	for _, node := range c.in.survivors(c.in.serving) {
 		e := f.Effects[node]
-		reachesNoLeader := 2*len(e.CutFrom) > len(c.in.members) &&
+		reachesNoLeader := topology.Of(c.in.voterNames()).IsMajority(e.CutFrom) &&
 			(leader == "" || slices.Contains(e.CutFrom, leader))
 		if reachesNoLeader && !e.Repeated && !e.NoClients && e.Process == "" {
 			c.readAlone(node)
