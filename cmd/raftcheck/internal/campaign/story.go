@@ -2,12 +2,11 @@ package campaign
 
 import (
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run/story"
 	"github.com/raftcheck/raftcheck/harness/check"
-	"github.com/raftcheck/raftcheck/internal/finding/class"
+	"github.com/raftcheck/raftcheck/internal/finding/cause"
 	"github.com/raftcheck/raftcheck/internal/observe/api"
 	"github.com/raftcheck/raftcheck/internal/system/capability"
 	"github.com/raftcheck/raftcheck/internal/triage/failure"
@@ -50,8 +49,4 @@ func (p *Plan) ReplaysStory() bool {
 
 // NeedsAPI reports whether only the store's own requests can show a failure. Earlier releases sent
 // them in the workload "mixed", so a plan with that workload may be saved for such a failure.
-func NeedsAPI(t failure.Target) bool {
-	kind, _, _ := strings.Cut(t.Name, ":")
-	return slices.Contains(class.Names(class.ResponsesDiffer, class.StateChanged,
-		class.RequestStoppedWorking, class.RefusedByFollowers), kind)
-}
+func NeedsAPI(t failure.Target) bool { return cause.NamesRequest(cause.ParseID(t.Name).Kind) }
