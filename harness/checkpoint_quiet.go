@@ -5,7 +5,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/raftcheck/raftcheck/harness/generator"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/internal/observe/api"
 	"github.com/raftcheck/raftcheck/internal/timing"
@@ -27,7 +26,6 @@ type quietTime struct {
 	// heldUntil, when it ended or, if metFault is set, when its fault will.
 	heldFrom, heldUntil time.Duration
 	metFault            bool
-	lastAccepted        time.Duration // when the latest accepted write began
 }
 
 // learn takes note of a completed operation, which began at the time began. c may be nil.
@@ -42,8 +40,8 @@ func (c *responseComparer) learn(done *history.Op, began time.Duration) {
 	case done.OnlyReads():
 	case done.Type == history.Info:
 		q.heldFrom, q.heldUntil, q.metFault = began, done.Time, !c.in.isFaultFree()
-	case done.Type == history.Ok && !result.Refused:
-		q.lastAccepted = began
+	case done.Type == history.Ok:
+		c.acceptance.add(result, began)
 	}
 }
 
@@ -100,23 +98,4 @@ func (c *responseComparer) updateQuietTime(reads []*repeatedRead, followsWrites 
 			q.lifetime = min(read.changedAt-c.workBegan, c.stallLimit())
 		}
 	}
-}
-
-// maxFinalRequests bounds the requests of [responseComparer.finishWrites].
-const maxFinalRequests = 200
-
-// finishWrites goes on after the final heal until a write is accepted, since a refusal does not
-// show that the store works. If the last checkpoint will watch for expiring objects, it sends all
-// its requests, to create some. c may be nil.
-func (c *responseComparer) finishWrites(ctx context.Context) error {
-	if c == nil || c.in.script != nil {
-		return nil
-	}
-	in, q := c.in, &c.quiet
-	isDone := func() bool {
-		return in.tooManyCrashed() || q.lastAccepted > in.healedAt && q.suspects == nil
-	}
-	end := c.now() + in.finalWaitLimit(c.times().ServiceWait())
-	ops := generator.Until(end, generator.Limit(maxFinalRequests, c.Operations))
-	return in.run(ctx, generator.Unless(isDone, ops), false)
 }

@@ -30,10 +30,11 @@ type responseComparer struct {
 	restless map[string]bool
 	// unsettled is set if the cluster failed to settle at a checkpoint. All later checkpoints but the
 	// last are then skipped.
-	unsettled bool
-	stored    map[string]bool // the digests of the bodies in the history
-	quiet     quietTime
-	alone     aloneReads
+	unsettled  bool
+	stored     map[string]bool // the digests of the bodies in the history
+	quiet      quietTime
+	alone      aloneReads
+	acceptance acceptance
 }
 
 // planCheckpoints lets the plan ask for checkpoints, if the run sends the store's own requests.
@@ -44,7 +45,8 @@ func (r *run) planCheckpoints(in *interpreter, w *watcher) {
 	c := &responseComparer{run: r, in: in, comparer: api.NewComparer(), workBegan: r.now(),
 		lastWrite: -1,
 		lasting:   map[string][]string{}, restless: map[string]bool{}, stored: map[string]bool{},
-		quiet: quietTime{settle: r.API.Settle}, alone: aloneReads{answered: map[string]bool{}}}
+		quiet: quietTime{settle: r.API.Settle}, alone: aloneReads{answered: map[string]bool{}},
+		acceptance: acceptance{isInDoubt: map[string]bool{}, wasRefused: map[string]bool{}}}
 	in.responses, in.script = c, r.API.Script
 	in.checkpoints.compareNodes = func(ctx context.Context) error {
 		began := r.now()

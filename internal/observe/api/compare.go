@@ -27,6 +27,7 @@ type Reason string
 const (
 	TooLarge   Reason = "the response is too large"
 	NewRead    Reason = "the old build always refused it"
+	MayBeAdded Reason = "the new build has added a field that the old build showed only elsewhere"
 	NoResponse Reason = "no node answered it"
 )
 
@@ -173,18 +174,29 @@ func (c *Comparer) add(sum *Comparison, r *Reading, a, b Reply) {
 	case mixesBuilds:
 		a, b = c.AsOldBuild(r, a), c.AsOldBuild(r, b)
 	}
-	if first, differ := Diff(a.Response, b.Response); differ {
-		if !sum.Differs() {
-			sum.First = first
-		}
-		sum.Fields = collect.Distinct(append(sum.Fields, c.words.fields(a.Response, b.Response)...))
+	first, differ := Diff(a.Response, b.Response)
+	if !differ {
+		return
 	}
+	// A value that the old build has never shown may be a default, or data that should be gone.
+	if mixesBuilds && c.asOldBuild(r, a, true).equals(c.asOldBuild(r, b, true)) {
+		sum.NotCompared = MayBeAdded
+		return
+	}
+	if !sum.Differs() {
+		sum.First = first
+	}
+	sum.Fields = collect.Distinct(append(sum.Fields, c.words.fields(a.Response, b.Response)...))
 }
 
 // AsOldBuild returns a reply to r without the fields that an upgrade has added.
 func (c *Comparer) AsOldBuild(r *Reading, reply Reply) Reply {
+	return c.asOldBuild(r, reply, false)
+}
+
+func (c *Comparer) asOldBuild(r *Reading, reply Reply, byValue bool) Reply {
 	if reply.Upgraded {
-		reply.Response = c.oldRead(r.Name).withoutNewFields(reply.Response, r.Rules, c.words)
+		reply.Response = c.oldRead(r.Name).withoutNewFields(reply.Response, r.Rules, c.words, byValue)
 	}
 	return reply
 }

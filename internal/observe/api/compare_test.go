@@ -116,6 +116,21 @@ func TestAnUpgradeMayOnlyAddFields(t *testing.T) {
 	}
 }
 
+func TestAKnownNameWithANewValueMayOrMayNotBeANewField(t *testing.T) {
+	const old = `[{"id":1,"size":7},{"id":2}]`
+	for body, want := range map[string]string{
+		`[{"id":1,"size":7},{"id":2,"size":0}]`: "[] " + string(MayBeAdded),
+		`[{"id":1,"size":7},{"id":2,"size":7}]`: "[size] ",
+		`[{"id":1,"size":0},{"id":2,"size":0}]`: "[size] ",
+	} {
+		got := compareBothWays(t, comparerAfter(), Rules{}, replyOf("n1", old, false),
+			replyOf("n2", body, true))
+		if text := fmt.Sprintf("%v %s", got.Fields, got.NotCompared); text != want {
+			t.Errorf("%s: got %q, want %q", body, text, want)
+		}
+	}
+}
+
 func TestWhatWasNotSeenIsNotTheSame(t *testing.T) {
 	digest := func(text string, upgraded bool) Reply {
 		return Reply{Upgraded: upgraded, Response: Response{Status: 200, Digest: text}}

@@ -71,8 +71,9 @@ func quirks() map[string]behaviour {
 		}, nil, errTimeout),
 		"forwarding": when(func(_ *listStore, c listCall) bool { return !c.hasLeader && !c.isLeader },
 			nil, errors.New("no leader")),
-		"a read that never works": when(func(_ *listStore, c listCall) bool { return c.Name == "version" },
-			nil, errRefused),
+		"a read that never works": when(func(_ *listStore, c listCall) bool {
+			return c.Name == "version"
+		}, nil, errRefused),
 	}
 }
 
@@ -91,6 +92,9 @@ func damages() map[string]behaviour {
 		}, 0, nil),
 		"writes are refused after a restart": when(func(s *listStore, c listCall) bool {
 			return c.isWrite() && restarted(s)
+		}, nil, errRefused),
+		"one write is refused after a restart": when(func(s *listStore, c listCall) bool {
+			return c.Name == "add" && restarted(s)
 		}, nil, errRefused),
 		"reads are always refused": when(func(_ *listStore, c listCall) bool { return !c.isWrite() },
 			nil, errRefused),
@@ -180,7 +184,8 @@ func TestTheVerdictSaysWhatStandsBehindIt(t *testing.T) {
 	res := runPasts(t, 1)
 	for _, name := range []string{"report.txt", "report.md", "report.html"} {
 		text, err := os.ReadFile(filepath.Join(res.Dir, name))
-		if err != nil || !strings.Contains(string(text), "2 of 3 writes accepted; 2 of 3 reads compared") {
+		const want = "2 of 3 writes accepted; 2 of 3 reads compared"
+		if err != nil || !strings.Contains(string(text), want) {
 			t.Errorf("%s lacks the tally: %v", name, err)
 		}
 	}

@@ -56,7 +56,8 @@ func (s *listStore) API() *api.Description {
 		Pools: map[string][]json.RawMessage{"flag": {[]byte("true")}},
 		Writes: []api.Template{
 			{Name: "add", Weight: 100, Captures: []string{"id"},
-				Params: []api.Param{{Name: "urgent", Pool: "flag", Optional: true}}},
+				Params: []api.Param{{Name: "urgent", Pool: "flag", Optional: true},
+					{Name: api.UniquePool, Pool: api.UniquePool, Optional: true}}},
 			{Name: "touch", Weight: 50, Params: []api.Param{{Name: "id", Pool: "id"}}},
 			{Name: "forbidden", Weight: 100}},
 		Reads: []api.Template{{Name: "last", AnsweredBy: s.answersLast},

@@ -203,7 +203,8 @@ func TestCorrectStoresAreValidUnderAnyPlan(t *testing.T) {
 		if hasRandomFaults {
 			continue
 		}
-		summary := resultNamed(res, api.RequestsWork).Summary + resultNamed(res, api.SameResponses).Summary
+		summary := resultNamed(res, api.RequestsWork).Summary +
+			resultNamed(res, api.SameResponses).Summary
 		if !strings.Contains(summary, "; never accepted: forbidden") ||
 			!strings.HasSuffix(summary, "not compared: version (no write changed its response)") {
 			t.Errorf("seed %d: the summary is %q", seed, summary)
@@ -235,14 +236,16 @@ func TestDeclaredExpiryIsAwaited(t *testing.T) {
 	}
 }
 
-func TestOnlyTheLastWriteMayLandLate(t *testing.T) {
+func TestAWriteMayLandLateOnlyIfItIsTheLastOrShows(t *testing.T) {
 	const timesOut, accepted = "{send: add, with: {urgent: true}}, ", "{send: add}, "
+	const showsAsSize = "{send: add, with: {urgent: true, unique: 2}}, "
 	for _, c := range []struct {
 		writes, fault string
 		want          check.Validity
 	}{
 		{accepted + timesOut, "partition-leader", check.Unknown},
 		{timesOut + accepted, "partition-leader", check.Invalid},
+		{showsAsSize + accepted, "partition-leader", check.Unknown},
 		{accepted, "partition-leader", check.Invalid},
 		{accepted + timesOut, "kill-all", check.Invalid},
 	} {

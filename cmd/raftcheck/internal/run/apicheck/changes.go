@@ -3,6 +3,7 @@ package apicheck
 import (
 	"fmt"
 	"maps"
+	"regexp"
 	"slices"
 	"time"
 
@@ -88,8 +89,8 @@ const timeoutLatency = time.Second
 
 // mayHaveLateWrite reports whether a write may have taken effect between c and the previous
 // checkpoint. Such a write has an unknown outcome, and a fault or a slow node may have held it up.
-// It does not count if the applied index has not moved, if a later write has been accepted, or if
-// all nodes have been restarted since.
+// It does not count if the applied index has not moved. Once a later write has been accepted, or
+// all nodes have been restarted, it counts only if a response now shows it.
 func (t *table) mayHaveLateWrite(c *checkpoint) bool {
 	knowsIndex := len(c.applied) > 0 && !t.in.Promises.Sharded
 	if knowsIndex && maps.Equal(c.applied, c.previous.applied) {
@@ -111,6 +112,23 @@ func (t *table) mayHaveLateWrite(c *checkpoint) bool {
 	return slices.ContainsFunc(t.writes, func(w request) bool {
 		wasHeldUp := w.metFault || w.end.Time-w.begin.Time >= timeoutLatency
 		return w.end.Type == history.Info && wasHeldUp && w.begin.Time < c.Began &&
-			w.end.Time > overtakenUntil
+			(w.end.Time > overtakenUntil || c.beginsToShow(w))
+	})
+}
+
+// beginsToShow reports whether a response has gained the unique number of a write since the
+// previous checkpoint.
+func (c *checkpoint) beginsToShow(w request) bool {
+	unique := w.Args[api.UniquePool]
+	if unique == nil {
+		return false
+	}
+	number := regexp.MustCompile(`(^|\D)` + regexp.QuoteMeta(api.Text(unique)) + `(\D|$)`)
+	count := func(r *api.Reading, leader string) int {
+		reply, _ := r.ResponseOf(leader)
+		return len(number.FindAll(reply.Body, -1))
+	}
+	return slices.ContainsFunc(c.rows, func(r *row) bool {
+		return r.Previous != nil && count(r.Reading, c.Leader) > count(r.Previous, c.previous.Leader)
 	})
 }

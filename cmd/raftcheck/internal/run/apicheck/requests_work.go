@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/check"
-	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/internal/finding/class"
 	"github.com/raftcheck/raftcheck/internal/observe/api"
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
@@ -59,8 +58,7 @@ func (RequestsWork) Check(_ context.Context, in *check.Input) check.Result {
 	switch hasWritten := slices.ContainsFunc(t.writes, request.accepted); {
 	case hasWritten && t.isStory(): // each of its steps is checked
 	case hasWritten:
-		t.addRefusedAfterHeal(&res, "read", t.reads)
-		t.addRefusedAfterHeal(&res, "write", t.writes)
+		t.addRefusedAfterHeal(&res)
 	case t.isStory():
 		res.Validity, res.Reason = check.NotObservable, "the store accepted no write of the story"
 	case len(t.writes) < minWrites:
@@ -75,40 +73,6 @@ func (RequestsWork) Check(_ context.Context, in *check.Input) check.Result {
 
 // isStory reports whether the run followed a story, which needs no evidence but that of its steps.
 func (t *table) isStory() bool { return api.ScriptOutcomeOf(t.in.History).Steps > 0 }
-
-// manyRefusals is the number of refusals in a row that chance no longer explains. By then the run
-// has long tried the writes that it had left out.
-const manyRefusals = 60
-
-// addRefusedAfterHeal makes res undecided if the store refused all requests from a heal until the
-// next fault or the end of the run. It may be broken, or have used up a quota.
-func (t *table) addRefusedAfterHeal(res *check.Result, noun string, requests []request) {
-	faults := t.in.History.Faults()
-	for _, f := range faults {
-		var refused []request
-		recoveredAt := history.Never
-		for _, r := range requests {
-			if r.begin.Time > f.To && r.accepted() {
-				recoveredAt = r.end.Time
-				break
-			}
-			if r.begin.Time > f.To && r.Refused {
-				refused = append(refused, r)
-			}
-		}
-		neededRepair := slices.ContainsFunc(faults,
-			func(next history.Fault) bool { return f.To < next.Asked && next.Asked < recoveredAt })
-		neverWrote := noun == "write" && recoveredAt == history.Never && len(refused) > 0
-		if neverWrote || len(refused) >= manyRefusals && (neededRepair || recoveredAt == history.Never) {
-			res.Code = "the store refused every " + noun + " after a heal"
-			res.Reason = fmt.Sprintf("the store refused %s in a row after %s ended at %s; the last got "+
-				"%.200q. If that is an error about the cluster, add a rule with \"is: fail\" to the section "+
-				"\"api\". If a quota is used up, raise it, or add a write that frees it",
-				phrase.Count(len(refused), noun), f.Name, phrase.Time(f.To), refused[len(refused)-1].describe())
-			return
-		}
-	}
-}
 
 func listed(label string, names []string) string {
 	if len(names) == 0 {

@@ -85,6 +85,8 @@ func (t *table) addGap(res *check.Result, r *row) bool {
 	switch why {
 	case unsettled, unstable:
 		res.BlockedBy = cause.BlockedByOutage
+	case api.MayBeAdded:
+		res.Reason += "; if that is intended, add the field to \"ignore\" until the old build has it too"
 	case drifts:
 		res.Reason += "; raftcheck doctor --write measures for how long, so that runs can wait"
 	}

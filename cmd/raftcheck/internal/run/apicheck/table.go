@@ -3,6 +3,7 @@ package apicheck
 import (
 	"cmp"
 	"slices"
+	"sync"
 
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/internal/observe/api"
@@ -71,7 +72,11 @@ func newTable(in *check.Input) (*table, error) {
 	t.changed = t.changedReads()
 	for _, c := range t.checkpoints {
 		t.addMissingRows(c)
+		explainChange := sync.OnceValue(func() api.Reason { return t.explainChange(c) })
 		for _, r := range c.rows {
+			if r.Across.Differs() && explainChange() != "" {
+				r.Across = api.Comparison{NotCompared: explainChange()}
+			}
 			t.judge(r)
 		}
 	}
@@ -108,11 +113,6 @@ func (t *table) addMissingRows(c *checkpoint) {
 // judge decides whether the replies of a row prove anything. It needs the earlier rows judged.
 func (t *table) judge(r *row) {
 	c := r.at
-	if r.Across.Differs() {
-		if why := t.explainChange(c); why != "" {
-			r.Across = api.Comparison{NotCompared: why}
-		}
-	}
 	isNew := !collect.ContainsAll(t.lasting[r.Name], r.Fields())
 	isLong := r.Unchanged >= timing.StallLimit(t.in.Promises.RecoveryLimit)
 	switch {
@@ -183,11 +183,8 @@ func (t *table) whyEmpty(name string) api.Reason {
 func (t *table) tally() (sum api.Tally) {
 	for _, name := range t.in.Promises.APIWrites {
 		count := api.WriteTally{Name: name}
-		for _, w := range t.writes {
-			if w.Name == name {
-				count.Sent++
-			}
-			if w.Name == name && w.accepted() {
+		for _, w := range named(name, t.writes) {
+			if count.Sent++; w.accepted() {
 				count.Accepted++
 			}
 		}
