@@ -190,3 +190,22 @@ func TestTheVerdictSaysWhatStandsBehindIt(t *testing.T) {
 		}
 	}
 }
+
+// The release 1c8ea1f has recorded these runs of the job board. It called the last two valid,
+// although every read of the last got status 404.
+func TestReleasedRunsKeepTheirVerdictsIfTheyHaveEvidence(t *testing.T) {
+	for _, c := range []struct {
+		name   string
+		want   check.Validity
+		reason string
+	}{
+		{"story", check.Invalid, "different responses to workers"},
+		{"valid", check.Valid, ""},
+		{"refused", check.Unknown, "(it was always refused)"},
+	} {
+		got := checkFile(t, filepath.Join("testdata", "1c8ea1f", c.name+".jsonl.zst"))
+		if got.Validity != c.want || !strings.Contains(got.Reason, c.reason) {
+			t.Errorf("%s: got %v: %s", c.name, got.Validity, got.Reason)
+		}
+	}
+}

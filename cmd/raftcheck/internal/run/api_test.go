@@ -150,6 +150,11 @@ func checkAlone(t *testing.T, res Result) *check.Verdict {
 	if err := errors.Join(err, os.WriteFile(path, text, 0o600)); err != nil {
 		t.Fatal(err)
 	}
+	return checkFile(t, path)
+}
+
+func checkFile(t *testing.T, path string) *check.Verdict {
+	t.Helper()
 	opts := CheckOptions{Timeout: time.Minute}
 	reading, err := ReadHistory(path, opts)
 	if err != nil {
