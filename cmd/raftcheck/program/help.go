@@ -37,7 +37,7 @@ var flagSections = []section{
 	{"Promises", "reads consistency waive known recovery-limit availability-limit"},
 	{"Histories of other tools", "model map keyed initial refused explain-import"},
 	{"Search", "scenarios replays resume"},
-	{"Replays", "failure runs all search-budget exact-targets"},
+	{"Replays", "failure runs all search-budget accept exact-targets"},
 	{"Comparison of speed", "pairs tolerance"},
 	{"Finding the commit", "bisect-from bisect-build bisect-binary"},
 	{"Limits", "jobs fail-fast budget-exhausted boot-limit check-limit node-log-limit"},
