@@ -20,6 +20,8 @@ const (
 	// maxValueText bounds a value in the text of a finding. The HTML report shows whole responses,
 	// up to maxShownBody bytes.
 	maxValueText, maxShownBody = 160, 64 << 10
+	// maxShownFields bounds the fields in the text of a finding.
+	maxShownFields = 8
 	// maxPastFaults is how many of a node's latest faults a finding names.
 	maxPastFaults = 4
 )
@@ -43,9 +45,11 @@ func (t *table) findings(
 		f.Fields = collect.Distinct(append(f.Fields, fields...))
 	}
 	for i, f := range all {
-		if len(f.Fields) > 1 {
-			all[i].Text += "\nAll fields that differ: " +
-				phrase.Inline(phrase.Truncate(strings.Join(f.Fields, ", "), maxValueText)) + "."
+		if n := len(f.Fields); n > 1 {
+			all[i].Text += fmt.Sprintf("\nThese fields differ (%d in all):", n)
+			for _, field := range f.Fields[:min(n, maxShownFields)] {
+				all[i].Text += "\n  " + oneLine(phrase.Truncate(field, maxValueText), "")
+			}
 		}
 	}
 	return all
