@@ -241,6 +241,21 @@ func TestDeclaredExpiryIsAwaited(t *testing.T) {
 	}
 }
 
+// Only the youngest item counts here, so nothing changes until it expires during a fault.
+func TestExpiryDuringAFaultIsNotBlamedOnIt(t *testing.T) {
+	res := runFixedPlan(t, &listStore{respond: func(s *listStore, c listCall) (any, error) {
+		if c.Name == "version" && len(s.items) > 0 {
+			return time.Since(s.items[len(s.items)-1].added) < lifetime, nil
+		}
+		return c.correct, nil
+	}})
+	got := resultNamed(res, api.StateSurvives)
+	if got.Validity != check.Unknown || !strings.Contains(got.Reason, "also changes by itself") ||
+		!strings.HasSuffix(got.Summary, "before and after kill-all") { // by then the run waits
+		t.Errorf("got %+v", got)
+	}
+}
+
 func TestAWriteMayLandLateOnlyIfItIsTheLastOrShows(t *testing.T) {
 	const timesOut, accepted = "{send: add, with: {urgent: true}}, ", "{send: add}, "
 	const showsAsSize = "{send: add, with: {urgent: true, unique: 2}}, "
