@@ -143,7 +143,7 @@ func TestFollowersThatForwardAreNotCounted(t *testing.T) {
 		res := runPasts(t, 1, quirks()[quirk])
 		tally, _ := api.ParseTally(resultNamed(res, api.RequestsWork).Details)
 		last := tally.Reads[0]
-		forwarded := last.NotCompared["followers do not answer it without the leader"]
+		forwarded := last.NotCompared["no follower accepted it without the leader"]
 		if (forwarded > last.Same) != want || (forwarded == 0) == want {
 			t.Errorf("%s: got %+v", quirk, last)
 		}

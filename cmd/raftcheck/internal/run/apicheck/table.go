@@ -57,7 +57,7 @@ const (
 	alwaysRefused api.Reason = "it was always refused"
 	notAnswered   api.Reason = "the node does not answer it"
 	mayForward    api.Reason = "followers may forward it"
-	notAlone      api.Reason = "followers do not answer it without the leader"
+	notAlone      api.Reason = "no follower accepted it without the leader"
 	onlyOne       api.Reason = "only one node answers it"
 )
 
