@@ -94,6 +94,16 @@
       of: 33
       note: >-
         the 6 INVALID runs show etcd #21966, a crash after a torn first write of the database, and a lease that expired early
+    - what: the job board, `explore --system examples/jobboard.yaml --runtime local --seed 1 --budget 12m --replays 0`
+      commit: 2ec3ee8
+      count: 0
+      of: 254
+      note: all runs were VALID
+    - what: etcd 3.7.4, the same with `examples/etcd-api.yaml` and `--budget 4m`
+      commit: 2ec3ee8
+      count: 0
+      of: 66
+      note: all runs were VALID
     - what: NATS always-2.15.2, `explore --system nats --runtime local --workload log --budget 20m --replays 0 --seed 1`
       commit: 2b50c4b
       count: 0
@@ -119,6 +129,11 @@
       count: 2
       of: 2
       note: SwarmKit and Weaviate, with 33 and 63 edited lines. They showed four bugs, and SwarmKit's first `test` was a false INVALID
+    - what: small stores with their own API, ten wrong and five odd but correct, that got neither a false VALID nor a false INVALID
+      commit: f0023bd
+      count: 11
+      of: 15
+      note: two of each kind were misjudged. Three are now UNKNOWN; a follower that only sometimes forwards a read still passes
     - what: bugs whose cause a reader named, given only `report.md` and the store's source
       commit: up to a081bef
       count: 8
