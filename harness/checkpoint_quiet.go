@@ -92,7 +92,6 @@ func (c *responseComparer) updateQuietTime(reads []*repeatedRead, followsWrites 
 		case !read.isDecided:
 		case read.Drift > q.settle:
 			q.settle, q.suspects = read.Drift+settleMargin, nil
-			clear(c.lasting) // a change that has lasted may have been an expiry
 		case read.Across.Differs() && !slices.Contains(q.suspects, read.Name):
 			q.suspects = append(q.suspects, read.Name)
 			q.lifetime = min(read.changedAt-c.workBegan, c.stallLimit())

@@ -23,8 +23,7 @@ type responseComparer struct {
 	// lastWrite is the time of the latest write when the previous checkpoint was made; -1 before the
 	// first checkpoint.
 	lastWrite time.Duration
-	// lasting has, by read, the fields whose difference has lasted once. No checkpoint waits for
-	// them again.
+	// lasting has, by read, the [api.Comparisons.OfNodes] that have lasted once.
 	lasting map[string][]string
 	// restless has the names of the reads that never stopped changing. They are not sent again.
 	restless map[string]bool
@@ -109,7 +108,7 @@ func (c *responseComparer) compare(ctx context.Context, began time.Duration, set
 	for _, read := range reads {
 		err = errors.Join(err, c.record(read.Reading))
 		if read.isDecided {
-			c.lasting[read.Name] = collect.Distinct(append(c.lasting[read.Name], read.Fields()...))
+			c.lasting[read.Name] = collect.Distinct(append(c.lasting[read.Name], read.OfNodes()...))
 		} else if read.Changed != "" {
 			c.restless[read.Name] = true
 		}

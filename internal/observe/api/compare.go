@@ -48,6 +48,10 @@ func (c Comparisons) Fields() []string {
 	return slices.Concat(c.Between.Fields, c.Across.Fields, c.Errors.Fields)
 }
 
+// OfNodes returns the paths of the differences between nodes. Once such a difference has lasted,
+// the later checkpoints of the run do not wait for it again.
+func (c Comparisons) OfNodes() []string { return slices.Concat(c.Between.Fields, c.Errors.Fields) }
+
 // Comparer compares the readings of successive checkpoints. The run uses it to decide which reads
 // to repeat, and the checkers use it again on the history.
 type Comparer struct {

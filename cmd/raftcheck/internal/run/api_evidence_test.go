@@ -170,6 +170,21 @@ func TestEachReadAndEachLaterFieldIsAFinding(t *testing.T) {
 	}
 }
 
+// Otherwise a waiver of the change would also hide the difference.
+func TestAChangeDoesNotStandInForALaterDifferenceBetweenNodes(t *testing.T) {
+	res := runFixedPlan(t, &listStore{respond: func(s *listStore, c listCall) (any, error) {
+		if c.Name != "version" {
+			return c.correct, nil
+		}
+		return s.had("partition-leader leader") && (c.node != "n3" || !s.had("kill-all all")), nil
+	}})
+	for _, checker := range []string{api.StateSurvives, api.SameResponses} {
+		if got := resultNamed(res, checker); got.Validity != check.Invalid {
+			t.Errorf("%s: got %v: %s", checker, got.Validity, got.Reason)
+		}
+	}
+}
+
 func TestTheHistoryHasEachLargeBodyOnce(t *testing.T) {
 	const size = 70 << 10
 	res := runPasts(t, 1, when(func(_ *listStore, c listCall) bool { return c.Name == "version" },

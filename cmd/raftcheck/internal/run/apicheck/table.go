@@ -18,8 +18,7 @@ type table struct {
 	in            *check.Input
 	writes, reads []request
 	changed       map[string]bool // by name, the reads that a write has changed
-	// lasting has, by read, the fields whose difference has lasted once. The run did not wait for them
-	// again.
+	// lasting has, by read, the [api.Comparisons.OfNodes] that have lasted once.
 	lasting map[string][]string
 }
 
@@ -123,7 +122,7 @@ func (t *table) judge(r *row) {
 		r.doubt = machineBusy
 	case isNew:
 		r.isLasting = true
-		t.lasting[r.Name] = append(t.lasting[r.Name], r.Fields()...)
+		t.lasting[r.Name] = append(t.lasting[r.Name], r.OfNodes()...)
 	}
 	if r.doubt == "" && r.Between.Differs() { // a follower that forwards cannot differ
 		t.alone[r.Name] = true
