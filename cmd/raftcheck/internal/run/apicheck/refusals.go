@@ -18,7 +18,7 @@ const manyRefusals = 60
 func (t *table) addRefusedAfterHeal(res *check.Result) {
 	faults := t.in.History.Faults()
 	for _, f := range faults {
-		// add looks for refusals of all requests, at least many until another fault, or few until the end.
+		// add looks for refusals in a row: many until another fault, or at least few until the end.
 		add := func(what string, requests []request, few int) {
 			refused, next := refusalsAfter(f, requests)
 			wasRepaired := slices.ContainsFunc(faults, func(later history.Fault) bool {
