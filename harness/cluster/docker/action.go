@@ -19,7 +19,7 @@ func (n *node) serviceFor(ctx context.Context, s pod.Start) (deploy.Service, err
 	if err != nil {
 		return deploy.Service{}, err
 	}
-	svc := withCommand(n.service, s.Command)
+	svc := withCommand(n.service, s.Command, info)
 	entrypoint := svc.Entrypoint
 	if entrypoint == nil {
 		entrypoint = info.entrypoint

@@ -19,14 +19,14 @@ import (
 	"github.com/moby/moby/api/types/mount"
 	"github.com/testcontainers/testcontainers-go"
 
+	"github.com/raftcheck/raftcheck/harness/cluster/internal/pod"
 	"github.com/raftcheck/raftcheck/harness/sut"
-	"github.com/raftcheck/raftcheck/internal/observe/coverage"
 	"github.com/raftcheck/raftcheck/internal/system/deploy"
 )
 
 // withCommand returns a node's service with the settings of a command, which take precedence, and
-// with the variables for coverage.
-func withCommand(s deploy.Service, cmd sut.Command) deploy.Service {
+// with the variables of [pod.Env].
+func withCommand(s deploy.Service, cmd sut.Command, image imageInfo) deploy.Service {
 	if len(cmd.Entrypoint) > 0 {
 		s.Entrypoint = cmd.Entrypoint
 	}
@@ -36,8 +36,7 @@ func withCommand(s deploy.Service, cmd sut.Command) deploy.Service {
 	env := map[string]string{}
 	maps.Copy(env, s.Env)
 	maps.Copy(env, cmd.Env)
-	maps.Copy(env, coverage.Env())
-	s.Env = env
+	s.Env = pod.Env(env, image.env)
 	s.Data = cmp.Or(s.Data, cmd.DataDir)
 	s.User, s.WorkDir = cmp.Or(cmd.User, s.User), cmp.Or(cmd.WorkDir, s.WorkDir)
 	s.Files, s.Volumes = slices.Clone(s.Files), slices.Clone(s.Volumes)

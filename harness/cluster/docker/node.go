@@ -44,6 +44,8 @@ type node struct {
 	logs    output      // copies its output
 	wiped   bool        // its data was deleted since its last start
 	process *process    // nil before its first start
+	// env has the variables that are set for its command.
+	env map[string]string
 	// overridden says that its launcher may have another command; see [node.prepareAction].
 	overridden bool
 }
@@ -105,7 +107,7 @@ func (n *node) boot(ctx context.Context) error {
 		return err
 	}
 	svc.containerID, svc.process = n.containerID(), n.process
-	svc.env = n.c.remapAddresses(withCommand(n.service, n.command)).Env
+	svc.env = n.env
 	close(svc.started)
 	return nil
 }
@@ -164,9 +166,13 @@ func (n *node) prepare(ctx context.Context, cmd sut.Command, image string) error
 	if n.container != nil && n.image == image && reflect.DeepEqual(n.command, cmd) {
 		return nil
 	}
-	s := n.c.remapAddresses(withCommand(n.service, cmd))
+	info, err := n.c.inspectImage(ctx, image)
+	if err != nil {
+		return err
+	}
+	s := n.c.remapAddresses(withCommand(n.service, cmd, info))
 	// n.image is set only on success, so that after an error the next call does not return early.
-	n.image, n.command, n.dataDir = "", cmd, s.Data
+	n.image, n.command, n.env, n.dataDir = "", cmd, s.Env, s.Data
 	n.SetDirs(n.c.ownDirs(s))
 	if err := n.backend.provideContainer(ctx, s, image); err != nil {
 		return err

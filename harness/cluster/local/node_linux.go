@@ -14,7 +14,6 @@ import (
 	"github.com/raftcheck/raftcheck/harness/cluster"
 	"github.com/raftcheck/raftcheck/harness/cluster/internal/pod"
 	"github.com/raftcheck/raftcheck/internal/faultinfo/action"
-	"github.com/raftcheck/raftcheck/internal/observe/coverage"
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
 
@@ -118,7 +117,7 @@ func (n *node) launch(
 	ctx context.Context, s pod.Start, extraEnv map[string]string, data string, streams ...*os.File,
 ) error {
 	env := append(environment(n.c.spec.Run), "HOSTNAME="+string(n.ID()))
-	for _, variables := range []map[string]string{s.Command.Env, coverage.Env(), extraEnv} {
+	for _, variables := range []map[string]string{pod.Env(s.Command.Env, nil), extraEnv} {
 		for _, name := range slices.Sorted(maps.Keys(variables)) {
 			env = append(env, name+"="+variables[name])
 		}
