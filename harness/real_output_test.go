@@ -178,6 +178,17 @@ func TestReportsOfSeveralLines(t *testing.T) {
 			want: "badmatch, in crash:handle_cast"},
 		"a link to a node that is gone": {
 			log: strings.ReplaceAll(server, "{badmatch,false}", "noconnection")},
+		"a lost node in a tuple of several lines": {log: strings.ReplaceAll(server, "{badmatch,false}",
+			"{exception,\n    {erpc,\n     noconnection},[]}")},
+		"another reason in such a tuple": {want: "exception, in crash:handle_cast",
+			log: strings.ReplaceAll(server, "{badmatch,false}", "{exception,\n    {erpc,\n     badarg}}")},
+		"a failed match of a lost node": {want: "badmatch: noconnection, in crash:handle_cast",
+			log: strings.ReplaceAll(server, "{badmatch,false}", "{badmatch,{error,noconnection}}")},
+		"a lost node in the state and the stack": {want: "badmatch, in crash:handle_cast",
+			log: strings.NewReplacer("term => 3", "last => {erpc,noconnection}",
+				"{line,9}", "{erpc,noconnection}").Replace(server)},
+		"a crash after a lost node": {want: "badkey, in crash:handle_call",
+			log: strings.ReplaceAll(server, "{badmatch,false}", "{erpc,noconnection}") + call},
 		"another thread prints in between": {
 			log: strings.ReplaceAll(thread, "  File", "INFO: applied\n  File"), want: keyError},
 		"the pattern is off":    {changes: sut.Alarms{Off: []string{"python-exception"}}, log: thread},

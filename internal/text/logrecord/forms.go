@@ -40,6 +40,9 @@ type form struct {
 	detailOnly bool
 	// orderly matches the details that report no failure.
 	orderly *regexp.Regexp
+	// lostNode matches the text from the start of a detail on, if it reports only that another node
+	// is unreachable. undecided matches such a text if that depends on the next line.
+	lostNode, undecided *regexp.Regexp
 	// frame matches a call in the stack trace, and library the calls that are not the program's own.
 	// If framesAfter or framesEnd is set, only the calls between their matches count.
 	frame, library, framesAfter, framesEnd *regexp.Regexp
@@ -139,10 +142,22 @@ func python(kind Kind, keyword, first string) *form {
 // linked to another node.
 var orderlyExit = re(`^(normal|shutdown|killed|no ?connection|nodedown)\b`)
 
+// wrapper matches what OTP and Elixir put before a reason when they pass it on: the tag of a tuple
+// such as {erpc,Reason}, or words with that meaning. Any other tag, such as badmatch, is a reason
+// of its own, and what follows it is only data.
+const wrapper = `(?:(?:(?:erpc|badrpc|exception|signal|error|'?EXIT'?),|` +
+	`an exception was raised:|(?:\*\* \()?ErlangError\) Erlang error:)[\s{:]{0,20})`
+
+var (
+	wrappedLostNode = re(`^` + wrapper + `+(?:noconnection|nodedown)\b`)
+	onlyWrappers    = re(`^` + wrapper + `{1,8}$`)
+)
+
 // elixir returns the form of a crash report of Elixir. Its detail is the type of an exception, or
 // the first words of an exit reason. If a call has failed, the reason follows the quoted call.
 func elixir(keyword, first string) *form {
 	return &form{kind: ErlangProcess, keyword: keyword, first: re(first), orderly: orderlyExit,
+		lostNode: wrappedLostNode, undecided: onlyWrappers,
 		detail:    re(`\n\s*\*\* \((?:([A-Z][\w.]*[a-z])\)|\w+\) \{*:?(\w+(?: [a-z]+)*)[^(]*$)`),
 		frame:     re(`\.exs?:\d+: (?:anonymous fn/\d+ in )?([\w.?!]+)/\d`),
 		library:   re(`^(GenServer|Task|Enum|Map|Keyword|Kernel)\.`),
@@ -157,7 +172,7 @@ func erlang(f form) *form {
 		`(?:error:|exit:|throw:)?|, (?:error|exit|throw): |exception (?:error|exit|throw): )[{\[]*` +
 		`(?:((?:an|bad|no|undefined)(?: [a-z]+)+?)(?: value| matching|:| *$)|` +
 		`([^\s,.{}\[\]*]+)(?:,\{error,(\w+))?)`)
-	f.orderly = orderlyExit
+	f.orderly, f.lostNode, f.undecided = orderlyExit, wrappedLostNode, onlyWrappers
 	f.frame = re(`(?:\[|^\s*|\]\},)\{([a-z]\w*),([\w'/-]+),(?:\d+,)?(?:\[|$)|` +
 		`^\s*(?:in function +|in call from )?([a-z]\w*):([\w'/-]+?)(?:/\d+ |\()`)
 	f.library = re(`^(erlang|gen|gen_server|gen_statem|proc_lib|lists|maps|ets):`)

@@ -31,6 +31,8 @@ type Record struct {
 	// previous is the latest line. frameLine is the latest call, if the top frame comes last.
 	previous, frameLine                     string
 	needsDetail, needsFrame, isBeforeFrames bool
+	// detail is held back while form.undecided matches reason, the text from its start on.
+	detail, reason string
 	// foreign counts the unindented lines since the first line or the latest call. They probably
 	// belong to something else, such as another thread.
 	foreign int
@@ -154,7 +156,7 @@ var indented = regexp.MustCompile(`^(\s|\*\*|#|…|note: |$)|\bAborted\b`)
 // add takes a line after the first, and reports whether Message or Frame has changed.
 func (r *Record) add(line string) bool {
 	text := r.withoutPrefix(line)
-	f, message, frame := r.form, r.Message, r.Frame
+	f, message, frame, held := r.form, r.Message, r.Frame, r.detail
 	if f.chained != nil && f.chained.MatchString(text) {
 		r.needsDetail, r.frameLine = true, ""
 	}
@@ -165,6 +167,9 @@ func (r *Record) add(line string) bool {
 		r.foreign++
 	}
 	r.read(text, line)
+	if r.detail != held {
+		r.Lines = append(r.Lines, line)
+	}
 	if r.Message == message && r.Frame == frame {
 		return false
 	}
@@ -185,9 +190,12 @@ func (r *Record) read(text, line string) {
 		r.frameLine = line
 	}
 	awaitsTrace := f.topFrameLast && r.frameLine == ""
-	if r.needsDetail && !awaitsTrace {
-		if at := f.detail.FindStringIndex(both); at != nil {
-			r.setDetail(textOf(f.detail, both, ": "))
+	if r.needsDetail && r.reason != "" {
+		r.setDetail(r.detail, r.reason+strings.TrimSpace(text))
+	} else if r.needsDetail && !awaitsTrace {
+		if at := f.detail.FindStringSubmatchIndex(both); at != nil {
+			firstGroup := at[2+max(slices.IndexFunc(at[2:], func(i int) bool { return i >= 0 }), 0)]
+			r.setDetail(textOf(f.detail, both, ": "), both[max(firstGroup, 0):])
 			text = both[max(at[1], len(both)-len(text)):]
 		}
 	}
@@ -212,8 +220,13 @@ func (r *Record) read(text, line string) {
 	}
 }
 
-func (r *Record) setDetail(detail string) {
+// setDetail completes the message. reason is the text from the start of the detail on.
+func (r *Record) setDetail(detail, reason string) {
 	f := r.form
+	if f.undecided != nil && f.undecided.MatchString(reason) {
+		r.detail, r.reason = detail, reason
+		return
+	}
 	r.needsDetail = false
 	if f.topFrameLast {
 		r.Frame = textOf(f.frame, r.withoutPrefix(r.frameLine), "")
@@ -221,6 +234,7 @@ func (r *Record) setDetail(detail string) {
 	}
 	switch {
 	case f.orderly != nil && f.orderly.MatchString(detail): // it reports no failure
+	case f.lostNode != nil && f.lostNode.MatchString(reason): // nor does this
 	case f.detailOnly:
 		r.Message = detail
 	default:

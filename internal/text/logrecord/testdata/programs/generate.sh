@@ -42,9 +42,10 @@ for language; do
   erlang)
     erlc crash.erl
     record erlang "server server-one-line call machine machine-one-line spawn proc-lib boot
-      harmless" erl +S 1 +sbwt none -noshell -s crash main ;;
+      harmless harmless-lost-node harmless-lost-node-one-line lost-node-match lost-node-nested" erl +S 1 +sbwt none -noshell -s crash main ;;
   elixir)
-    record elixir "server stop call task spawn harmless" elixir --erl "+S 1 +sbwt none" crash.exs ;;
+    record elixir "server stop call task spawn harmless harmless-lost-node lost-node-match
+      lost-node-raise" elixir --erl "+S 1 +sbwt none" crash.exs ;;
   go)
     mkdir go && mv crash.go go
     (cd go && go mod init store && go get go.uber.org/zap@v1.27.1 github.com/sirupsen/logrus@v1.9.4 &&
