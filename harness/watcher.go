@@ -73,11 +73,14 @@ func newWatcher(
 	return w
 }
 
-// start calls run in the background.
+// start calls run and watchVoters in the background.
 func (w *watcher) start(ctx context.Context, exits <-chan cluster.Exit, began time.Time) {
 	ctx, cancel := context.WithCancel(ctx)
 	var running sync.WaitGroup
 	running.Go(func() { w.run(ctx, exits, began) })
+	for _, group := range w.system.Groups.Names() {
+		running.Go(func() { w.watchVoters(ctx, group) })
+	}
 	w.stop = func() { cancel(); running.Wait() }
 }
 

@@ -94,8 +94,26 @@ func unavailableFinding(in *Input, o *outage.Outage, threads []endedThread) Find
 	f.addAttempts(in, o.Requests, o.Counted)
 	f.addState(in.outages().Diagnose(o.Scope, o.Counted, o.Limit))
 	f.addThreads(threads)
-	f.Text += describeMissedFailover(in, o.Counted) + describeUnrestartedNodes(in, f.Until-1)
+	f.Text += describeMissedFailover(in, o.Counted) + describeUnrestartedNodes(in, f.Until-1) +
+		describeUnseenVoters(in, o.Counted)
 	return f
+}
+
+// describeUnseenVoters returns a line of evidence if the quorum during an outage depends on who
+// voted, and the store never said so. Otherwise it returns "".
+func describeUnseenVoters(in *Input, during interval) string {
+	t, key := in.timeline(), "members.list"
+	failedWhenHealthy := slices.ContainsFunc(in.outages().Healthy(""), func(healthy interval) bool {
+		return healthy.Intersect(during).Length() > in.Promises.AvailabilityLimit
+	})
+	if t.SawVoters() || in.Promises.Sharded || failedWhenHealthy || len(t.Affected(during)) == 0 {
+		return ""
+	}
+	if timeline.GroupOf(in.History) != "" {
+		key = "status.members"
+	}
+	return fmt.Sprintf("\nraftcheck could not see the voters, and assumed that they had not changed. "+
+		"If the store demotes absent nodes, add %q to the system file.", key)
 }
 
 // whyAvailabilityWasRequired returns the clause that follows "although" in the summary of an

@@ -33,7 +33,7 @@ const changeLimit = 10 * time.Second
 type changeFunc func(context.Context, change) ([]sut.NodeID, error)
 
 // Members asks via for the voting members. The error wraps [errors.ErrUnsupported] if the system
-// does not support membership changes; so do the errors of SetMembers and Transfer.
+// cannot list them; so do the errors of SetMembers and Transfer if it does not support those.
 func (f changeFunc) Members(ctx context.Context, via sut.NodeID) ([]sut.NodeID, error) {
 	return f(ctx, change{Node: via})
 }
@@ -93,12 +93,12 @@ func (l *Local) change(ctx context.Context, c change) ([]sut.NodeID, error) {
 		}
 		return nil, m.Maintain(ctx, via, c.Maintain)
 	}
+	if m := l.capabilities.MemberList; m != nil && len(c.Members) == 0 {
+		return m.Members(ctx, via)
+	}
 	m := l.capabilities.Membership
 	if m == nil {
 		return nil, unsupportedErr
-	}
-	if len(c.Members) == 0 {
-		return m.Members(ctx, via)
 	}
 	voters, err1 := l.lookupNodes(c.Members)
 	learners, err2 := l.lookupNodes(c.Learners)

@@ -12,6 +12,10 @@ const LastWords = "last_words"
 // of a run.
 const FinalMembers = "final_members"
 
+// Voters is the [Op.F] of the observation that the leader lists other voters than before, or lists
+// them for the first time.
+const Voters = "voters"
+
 // Starved is the [Op.F] of the observation that a node spent most of a sampling interval (about a
 // second) waiting for a CPU, or for the file system that injects disk faults.
 const Starved = "starved"

@@ -24,6 +24,7 @@ var exemptions = []struct {
 	{"raftcheck failed", Exempt, ownFailure},
 	{"leader only", Exempt, leaderOnly},
 	{"no quorum", Exempt, noQuorum},
+	{"own voters", Exempt, ownVoters},
 	{"hindered leader", Exempt, hinderedLeader},
 	{"no standby", Exempt, noStandby},
 	{"fault active", Exempt, faultActive},
@@ -32,6 +33,7 @@ var exemptions = []struct {
 	{"bounded delay", Exempt, boundedDelay},
 	{"few requests", Exempt, fewRequests},
 	{"declined", Exempt, declined},
+	{"uncertain voters", Undecided, uncertainVoters},
 	{"unsuitable requests", Undecided, unsuitableRequests},
 	{"possible refusals", Undecided, possibleRefusals},
 	{"node not asked", Undecided, nodeNotAsked},
@@ -75,6 +77,34 @@ func noQuorum(c *candidate) Exemption {
 		reason = "faults or restarts of " + phrase.List(nodes) + " left no healthy quorum"
 	}
 	return Exemption{Nodes: nodes, Interval: span, Reason: reason}
+}
+
+// ownVoters exempts the time in which the voters that the store had chosen had no quorum.
+func ownVoters(c *candidate) Exemption {
+	return c.removeLostQuorums(true, "the store had reduced its voters to %s, which had no quorum")
+}
+
+// uncertainVoters withholds the verdict for the time in which [ownVoters] may apply.
+func uncertainVoters(c *candidate) Exemption {
+	e := c.removeLostQuorums(false, "the store changes its own voters, and may have had only %s, "+
+		"which had no quorum")
+	e.Code = "the store changes its own voters"
+	return e
+}
+
+// removeLostQuorums removes the times of [timeline.Timeline.LostQuorums] that are certain, or the
+// others. format gets the voters.
+func (c *candidate) removeLostQuorums(certain bool, format string) (e Exemption) {
+	for _, q := range c.lostQuorums {
+		if q.Certain != certain {
+			continue
+		}
+		if span := c.remove([]interval{q.Interval}); span.Length() > 0 {
+			e.Interval, e.Reason = join(e.Interval, span), fmt.Sprintf(format, phrase.List(q.Voters))
+		}
+	}
+	e.Nodes = c.timeline.Affected(e.Interval)
+	return e
 }
 
 // hinderedLeader exempts the time of each [timeline.Hindrance], except for short delays, which

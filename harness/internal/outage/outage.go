@@ -87,6 +87,7 @@ type Run struct {
 	calls          []history.Call
 	timeline       *timeline.Timeline
 	quorums        []interval
+	lostQuorums    []timeline.LostQuorum
 	noStandby      []interval
 	hindrances     []timeline.Hindrance
 	healthy        map[string]func() []interval // by node
@@ -113,6 +114,7 @@ func New(h *history.History, promises *history.Header, t *timeline.Timeline) *Ru
 		hindrances: t.Hindrances(), healthy: map[string]func() []interval{},
 		finalReadsAt: timeline.Phase(h, "final"), everSucceeded: map[string]bool{}, promises: promises,
 		firstFinalRead: map[servicelevel.Scope]time.Duration{}, noStandby: t.WithoutStandby()}
+	r.lostQuorums = t.LostQuorums()
 	r.calls, _ = h.Calls() // without calls there are no requests
 	r.latency = sync.OnceValue(func() time.Duration { return r.Requests.Quality().Latency })
 	r.index = sync.OnceValue(func() *requestIndex { return newRequestIndex(r.Requests) })
@@ -317,6 +319,9 @@ func (r *Run) Checked(limit time.Duration) (checked, worked time.Duration) {
 		return 0, work.Length()
 	}
 	exempt := slices.Concat(work.Without(r.quorums), r.noStandby, r.misrouted(work))
+	for _, q := range r.lostQuorums {
+		exempt = append(exempt, q.Interval)
+	}
 	for _, h := range r.hindrances {
 		if !r.isBounded(h, limit) {
 			exempt = append(exempt, h.Interval)

@@ -15,9 +15,7 @@ import (
 //
 // An interval also ends where the store may need an election: when a fault hits its leader, or when
 // other nodes come back in such quick succession that the store had no time for an election.
-func (t *Timeline) Majorities() []Interval {
-	return t.majorityIntervals(func(time.Duration, map[string][]Span) bool { return true })
-}
+func (t *Timeline) Majorities() []Interval { return t.majorityIntervals(always) }
 
 // Healthy returns the parts of [Timeline.Majorities] in which no harmful fault was active, and
 // nothing is known that would keep the node from serving. A node that does not vote may depend on
@@ -54,6 +52,8 @@ func (t *Timeline) Idle(s Interval) []Interval {
 
 // condition is a predicate on the cluster at a given time. spans holds the current spans by node.
 type condition func(at time.Duration, spans map[string][]Span) bool
+
+func always(time.Duration, map[string][]Span) bool { return true }
 
 // segment is an interval in which the state of the cluster did not change.
 type segment struct {

@@ -103,7 +103,7 @@ type Observation struct {
 	Members []string `json:"members"`
 	Deposed bool     `json:"deposed"` // the node lost its leadership during the request
 
-	Lag  // of [Behind] and [Stalled]
+	Lag  // of [Behind] and [Stalled]; [history.Voters] has Since too
 	Wait // of [GaveUp]
 
 	childcrash.Watch // of [childcrash.Observation]

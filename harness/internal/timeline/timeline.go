@@ -112,6 +112,7 @@ type Timeline struct {
 	stops, doubts []Observation // see [Stopping] and [action.DataInDoubt]
 	nemesisStates []nemesisState
 	openRequests  []openRequest
+	voterLists    []Observation
 	busy          []Observation
 	downtimes     map[string][]Interval // see [Timeline.Downtimes]
 	shortDelay    time.Duration         // see [Timeline.hasShortDelay]
@@ -145,7 +146,7 @@ func New(h *history.History) *Timeline {
 	if work := Phase(h, "work"); work != history.Never {
 		t.firstBoot = work
 	}
-	t.openRequests = openRequests(h)
+	t.openRequests, t.voterLists = openRequests(h), voterLists(h)
 	t.busy = Observed(h, Busy, history.Starved)
 	t.waits = machineWaits(t.busy)
 	// The first boot included an election, so its length is an upper bound. It may also have included

@@ -44,7 +44,7 @@ func (s *System) SetMembers(ctx context.Context, n sut.Node, want []sut.Node) er
 func (s *System) ChangeMembers(ctx context.Context, n sut.Node, voters, learners []sut.Node) error {
 	m := s.spec.Members
 	switch {
-	case m == nil:
+	case !m.Changes():
 		return s.unsupported("has no membership changes")
 	case len(learners) > 0 && s.KeysFor(sut.FeatureLearners) != "":
 		return s.unsupported("has no learners")

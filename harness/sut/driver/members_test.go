@@ -174,6 +174,19 @@ program:
 	}
 }
 
+func TestAProgramMayOnlyListTheMembers(t *testing.T) {
+	s := open(t, `
+name: p
+members: {}
+program:
+  command: [/bin/sh, -c, 'read -r l; echo ''{"id":1,"value":{"voters":["n2"]}}''; read -r l']
+`, nil)
+	all := fourNodes(s, sut.Node{ID: "n1"})
+	if got, err := s.Members(t.Context(), all[0]); err != nil || len(got) != 1 || got[0] != "n2" {
+		t.Errorf("got the voters %v, %v, want n2", got, err)
+	}
+}
+
 // wantValidationError checks that the file is refused with a position and the text want.
 func wantValidationError(t *testing.T, text, want string) {
 	t.Helper()
@@ -188,7 +201,7 @@ func TestErrorsInTheMembers(t *testing.T) {
 	const program = "name: p\nprogram: {command: [x]}\n"
 	changed := func(old, new string) string { return strings.Replace(file+singleChanges, old, new, 1) }
 	for text, want := range map[string]string{
-		file + listRequest:                         `"add" and "remove", or the key "set"`,
+		changed("  remove:", "  #"):                `"add" and "remove", or the key "set"`,
 		changed("  promote:", "  #"):               `want both "add_learner" and "promote"`,
 		changed("  remove:", "  set:"):             `"set" handles all`,
 		changed("    voters:", "    #"):            `want the key "voters"`,
@@ -209,6 +222,7 @@ func TestAFileHasOnlyTheFeaturesOfItsKeys(t *testing.T) {
 		sut.FeatureTransfer, sut.FeatureDemotion}
 	for keys, want := range map[string][]bool{
 		"":            {false, false, false, false, false},
+		listRequest:   {false, false, false, false, false},
 		singleChanges: {true, true, false, true, false},
 		withDemote:    {true, true, false, true, true},
 		wholeChanges:  {true, true, true, false, true},

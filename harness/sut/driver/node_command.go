@@ -95,7 +95,7 @@ func (l *layout) serviceOf(n tmpl.Node) (service deploy.Service, ok bool) {
 	case d == nil || n.Number < 1: // there is no service
 	case n.Number <= len(d.Nodes):
 		return d.Nodes[n.Number-1], true
-	case l.spec.Members != nil:
+	case l.spec.Members.Changes():
 		addr, _ := netip.ParseAddr(n.Addr) // an example node has no address
 		service, _ = d.Spare(n.Number, addr)
 		return service, true
@@ -105,7 +105,7 @@ func (l *layout) serviceOf(n tmpl.Node) (service deploy.Service, ok bool) {
 
 // checkJoining returns an error if the file does not say how a node that joins is started.
 func (l *layout) checkJoining() error {
-	if l.spec.Members == nil {
+	if !l.spec.Members.Changes() {
 		return nil
 	}
 	d, from := l.deployment, l.spec.Members.From

@@ -60,6 +60,8 @@ type Set struct {
 	Membership   sut.Membership
 	Learning     sut.Learning
 	Transferring sut.Transferring
+	// MemberList is for listing the members. It is set even if the system cannot change them.
+	MemberList sut.Membership
 	// JointChange means that Membership can change several members at once.
 	JointChange bool
 	// Maintained is set even if Maintenance is empty, since it also injects the custom faults of a
@@ -101,6 +103,7 @@ func Of(s sut.System) Set {
 		Membership:      offered[sut.Membership](s, sut.FeatureMembership),
 		Learning:        offered[sut.Learning](s, sut.FeatureLearners),
 	}
+	c.MemberList, _ = s.(sut.Membership)
 	c.JointChange = c.Membership != nil && sut.Offers[sut.Membership](s, sut.FeatureJointChange)
 	c.ClientsAreProcesses = valueOf(s, withProgram.ClientsAreProcesses)
 	if finder, ok := s.(standbyFinder); ok {

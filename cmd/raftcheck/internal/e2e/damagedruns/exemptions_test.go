@@ -168,6 +168,14 @@ func otherEvents() []event {
 		}},
 		{"a removal that is repeated after a timeout", crashed | lowerTerm, outage,
 			func(d *draft, node string, during span) { removeAndAdd(d, node, during, "info", "ok") }},
+		// The other two nodes are a quorum, so it explains nothing.
+		{"a vote that the store takes away", 0, 0, func(d *draft, node string, during span) {
+			all := []string{d.leader, d.victim, d.bystander}
+			rest := slices.DeleteFunc(slices.Clone(all), func(n string) bool { return n == node })
+			const value = `{"members":%s,"since_ns":%d}`
+			d.observe(during.from, history.Voters, d.leader, value, encode(rest), during.from-1)
+			d.observe(during.to, history.Voters, d.leader, value, encode(all), during.to-1)
+		}},
 		{"a busy machine", 0, 0, func(d *draft, node string, during span) {
 			d.observe(during.to, "starved", node, `{"for_ns":%d,"waited_ns":%[1]d}`, during.to-during.from)
 		}},

@@ -12,7 +12,7 @@ import (
 // faultsNeedingSet returns the faults that cannot run because the file changes members only one at
 // a time: they need the request "set", which replaces all members at once.
 func (s *Spec) faultsNeedingSet() []string {
-	if m := s.Members; m == nil || m.Supports(SetMembers) {
+	if m := s.Members; !m.Changes() || m.Supports(SetMembers) {
 		return nil
 	}
 	return []string{faultname.MembershipSwap, faultname.ReactiveConfigKill}
@@ -77,6 +77,11 @@ func (m *membersSpec) Supports(change string) bool {
 	return m != nil && (m.Requests()[change] != nil || slices.Contains(m.Functions, change))
 }
 
+// Changes reports whether the file can change the members, and not only list them. m may be nil.
+func (m *membersSpec) Changes() bool {
+	return slices.ContainsFunc([]string{AddVoter, AddLearner, RemoveMember, SetMembers}, m.Supports)
+}
+
 // validateMembers checks the key members.
 func (s *Spec) validateMembers(errs *Errors) {
 	m := s.Members
@@ -85,7 +90,8 @@ func (s *Spec) validateMembers(errs *Errors) {
 	}
 	at := m.From.At
 	hasSingleChanges := m.Supports(AddVoter) || m.Supports(RemoveMember) || m.Supports(AddLearner)
-	errs.AddIf(!m.Supports(SetMembers) && (!m.Supports(AddVoter) || !m.Supports(RemoveMember)), m.From,
+	lacksOne := !m.Supports(AddVoter) || !m.Supports(RemoveMember)
+	errs.AddIf(hasSingleChanges && lacksOne && !m.Supports(SetMembers), m.From,
 		"want either the keys \"add\" and \"remove\", or the key \"set\"")
 	errs.AddIf(m.Supports(SetMembers) && hasSingleChanges, m.From,
 		"\"set\" handles all membership changes: delete the keys \"add\", \"add_learner\", "+

@@ -96,7 +96,7 @@ func (s *Spec) keysForMembers(f sut.Feature) string {
 	changes = slices.DeleteFunc(changes, m.Supports)
 	if len(changes) > 0 && !hasSet {
 		keys := s.Client.keys.changes(changes)
-		if changes[0] == SetMembers && m != nil {
+		if changes[0] == SetMembers && m.Changes() {
 			keys += " instead of the other changes"
 		}
 		parts = append(parts, keys)
@@ -120,9 +120,9 @@ func (s *Spec) keysForChanges(changes []string) string {
 	}
 	if s.Members == nil {
 		changes = slices.Insert(changes, 0, "list")
-		if s.Compose != nil {
-			suffix = ", and members.join if a new node needs other settings"
-		}
+	}
+	if !s.Members.Changes() && s.Compose != nil {
+		suffix = ", and members.join if a new node needs other settings"
 	}
 	last := len(changes) - 1
 	if last > 0 {
