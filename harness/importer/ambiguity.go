@@ -19,6 +19,8 @@ type Doubt struct {
 	// Valid is set if the ambiguity makes a VALID verdict unreliable, and Invalid if it makes an
 	// INVALID verdict unreliable.
 	Valid, Invalid bool
+	// Dropped is set if the history lacks what is in doubt, so that a converted file hides the doubt.
+	Dropped bool
 
 	file string // the name of the file with Line, if there are several
 	rule string // the map rule that resolves it; FUNCTION stands for a function name
@@ -56,9 +58,6 @@ func (r *Reading) Unclear(valid, invalid bool) string {
 		if strings.Contains(hint, "FUNCTION") {
 			hint += " with read, write, cas, enqueue or another function in place of FUNCTION, or " +
 				"ignore to leave it out"
-		}
-		if strings.Contains(hint, "NAME") && r.unknownFields != "" {
-			hint += "; fields of unknown meaning: " + r.unknownFields
 		}
 		hints = append([]string{hint}, hints...)
 	}

@@ -1,6 +1,7 @@
 package importer
 
 import (
+	"bytes"
 	"cmp"
 	"fmt"
 	"math"
@@ -34,7 +35,7 @@ type call struct {
 	startTime, endTime int64    // the times of the start and the end, or missing
 	index              int64    // the index of the record, or missing
 	facts              facts    // the values in the records, each with its meaning
-	unread             facts    // facts that later stages may skip; see [reader.keepUnread]
+	unread             facts    // the unrecognised facts that only the audit needs
 	// nonClient is [history.Nemesis] or [history.Observer] if that process wrote the record, and 0 if
 	// a client did.
 	nonClient history.Process
@@ -173,7 +174,6 @@ func (r *reader) addRecord(entries []ednjson.Entry, at location) error {
 	}
 	record := r.mergeWithMap(r.rootField.factsOf(r.scratch[:0], entries))
 	r.scratch = record
-	r.recordSpans(record)
 	if r.phase == nil && !r.wholeRecords {
 		r.wholeRecords = record.hasStartAndEnd()
 		if r.wholeRecords {
@@ -319,9 +319,10 @@ func (r *reader) storeFacts(c *call, record facts) error {
 		if err != nil {
 			return inLine(c.line, fmt.Errorf("the field %.40q: %w", f.field.path, err))
 		}
-		r.keepUnread(c, f)
 		if f.isNeeded(r, c) {
 			kept = append(kept, f)
+		} else if f.part == partUnknown && !isNull(f.value) && !f.isContainer() {
+			c.unread = append(c.unread, fact{f.field, f.part, c.isEndRecord, bytes.Clone(f.value)})
 		}
 	}
 	if !r.wholeRecords {
@@ -505,7 +506,8 @@ func (r *reader) matchStart(pending []*call, end *call) (*call, error) {
 		end.facts[i].isReply = true
 	}
 	begin.facts = slices.Concat(begin.facts, end.facts)
-	begin.endRecord, begin.endTime, begin.unread = end.location, end.startTime, end.unread
+	begin.endRecord, begin.endTime = end.location, end.startTime
+	begin.unread = append(begin.unread, end.unread...)
 	end.facts = nil
 	return begin, nil
 }

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"fmt"
 	"slices"
-	"strings"
 )
 
 // An operation that changes a counter may return the new sum. In Jepsen's histories, however, the
@@ -19,18 +18,6 @@ func (v valueFormat) changesCounter(f string) bool {
 	return isCounterStep(f) || f == "add" && !v.readsLists
 }
 
-// counterDelta returns the amount by which c changes a counter.
-func (c *call) counterDelta() int64 {
-	amount, hasAmount := parseInteger(c.arg)
-	if !hasAmount {
-		amount = 1
-	}
-	if c.f == "decrement" {
-		return -amount
-	}
-	return amount
-}
-
 // answerFact returns the fact that holds the answer of c, or nil. A rule of the map takes
 // precedence.
 func (c *call) answerFact() *fact {
@@ -41,14 +28,6 @@ func (c *call) answerFact() *fact {
 		return nil
 	}
 	return &c.facts[i]
-}
-
-// mapNamesSums reports whether the history seems to be of a counter, rather than a set, and the
-// user has named the field of its answers with --map.
-func (r *reader) mapNamesSums(all []*call) bool {
-	readsList := func(c *call) bool { return isRead(c.f) && bytes.HasPrefix(c.answer, []byte("[")) }
-	return r.mapRules["answer"] != "" && !strings.Contains(r.opts.Model, "set") &&
-		!slices.ContainsFunc(all, readsList)
 }
 
 // markSums marks the numbers that counter changes returned as new sums, unless the numbers are

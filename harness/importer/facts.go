@@ -74,16 +74,12 @@ type field struct {
 	// The following fields are statistics about a field whose name is not recognised. firstLine is
 	// the line on which it first appears, and occurrences counts its scalar values.
 	firstLine, occurrences int
-	values                 map[string]int  // how often each value occurs, with hosts removed from URLs
-	spans                  map[string]span // where each value occurs
-	spanRecords            int             // how many records spans covers
-	hasIntegers            bool            // some values are integers
-	successCount           int             // occurrences in operations that certainly succeeded
-	inferred               bool            // its meaning was inferred from the operations
-	// variesFor holds the functions whose operations ended with differing values in this field.
-	variesFor map[string]bool
-	// sparse is set if some operations lack the field.
-	sparse bool
+	values                 map[string]int // how often each value occurs, with hosts removed from URLs
+	hasIntegers            bool           // some values are integers
+	successCount           int            // occurrences in operations that certainly succeeded
+	inferred               bool           // its meaning was inferred from the operations
+	// isAttributeList is set if the field holds a list of names and values, as in a span.
+	isAttributeList bool
 	// variation records whether the field's value differs between operations.
 	variation variation
 	// used is set if an operation contains a value of the field, or depends on it.
@@ -140,7 +136,7 @@ func (f *field) factsOf(all facts, entries []ednjson.Entry) facts {
 		if outer.part == partContent { // a document that was written, or a request
 			descend = hasValue || !complete && hasKnownField(outer.value) || hasKey(outer.value)
 		}
-		if descend && isObject(outer.value) {
+		if descend && isObject(outer.value) && string(outer.value) != "{}" {
 			all = outer.field.appendMembers(all, outer.value, false)
 			all[i].part = partIrrelevant
 		}
@@ -168,6 +164,7 @@ func (all facts) isComplete() bool {
 func (f *field) appendFacts(all facts, value []byte, isReply bool) facts {
 	value, wasList := attributesToObject(withoutTypeWrapper(value))
 	if wasList {
+		f.isAttributeList = true
 		return f.appendMembers(all, value, isReply)
 	}
 	p, object := f.partFor(value), isObject(value)
@@ -248,17 +245,9 @@ func (f *field) partFor(value []byte) part {
 }
 
 // interpretBool interprets a boolean field. Its name can be an outcome, as in acquired=false or
-// timedOut=true.
+// timedOut=true. A part of the name is not enough: if_absent=true is a condition.
 func (f *field) interpretBool(value []byte) (part, []byte) {
-	words := nameWords.FindAllString(f.path, -1)
-	if len(words) == 0 {
-		return partUnknown, value
-	}
-	last := plainWord(words[len(words)-1])
 	name := lastWord(f.path)
-	if outcomes[name] == notUnderstood {
-		name = last
-	}
 	switch outcomes[name] {
 	case notUnderstood, invoked:
 		return partUnknown, value

@@ -13,7 +13,7 @@ import (
 // This file ensures that every field that varies either ends up in an operation or is named in a
 // note to the user. The earlier stages do not report which fields they use. Instead, the audit
 // compares the facts of each call with the finished operation, so that no stage can lose a fact
-// unnoticed. unused_values.go decides which of the unused facts could change a verdict.
+// unnoticed. unexplained.go and unused_values.go decide which unused facts could change a verdict.
 
 // variation records whether a series of values varies. Null counts as no value.
 type variation struct {
@@ -76,33 +76,42 @@ type fieldAudit struct {
 	*reader
 	valueFormat
 	clientCalls   []*call
-	answeredCalls map[string]int // how many calls of each function the store answered
-	leftovers     []*leftover    // the unused values that vary
+	versions      versionedValues // nil unless writes name versions
+	answeredCalls map[string]int  // how many calls of each function the store answered
+	leftovers     []*leftover     // the unused values that vary
+	unexplained   map[*field]*unexplained
 }
 
 // auditFields marks the fields that the operations use, and records a doubt if an unused fact could
 // change a verdict. It returns the unused values that vary.
-func (r *reader) auditFields(all []*call, raw []rawValues, format valueFormat) []*leftover {
-	a := &fieldAudit{reader: r, valueFormat: format, clientCalls: all, answeredCalls: map[string]int{}}
+func (r *reader) auditFields(
+	all []*call, raw []rawValues, format valueFormat, versions versionedValues,
+) []*leftover {
+	a := &fieldAudit{reader: r, valueFormat: format, clientCalls: all, versions: versions,
+		answeredCalls: map[string]int{}, unexplained: map[*field]*unexplained{}}
 	type place struct {
 		field    *field
 		function string
 		isReply  bool
 	}
-	byPlace := map[place]*leftover{}
+	byPlace, isPrivate := map[place]*leftover{}, r.isPrivate(all)
 	for i, c := range all {
 		answered := c.outcome == happened || c.outcome == refused || c.outcome == absent
 		if answered {
 			a.answeredCalls[c.f]++
 		}
-		for _, f := range c.facts {
-			switch {
-			case isNull(f.value):
+		for _, f := range slices.Concat(c.facts, c.unread) {
+			if isNull(f.value) {
 				continue
-			case a.isUsed(c, raw[i], f) || !answered && isData(f.part):
+			}
+			if a.isUsed(c, raw[i], f) || !answered && isData(f.part) && (f.isReply || isRead(c.f)) {
 				f.field.used = true
 				continue
-			case !answered:
+			}
+			if isPrivate && c.needsExplanation(f) {
+				a.addUnexplained(c, f)
+			}
+			if !answered || f.part == partUnknown {
 				continue
 			}
 			at := place{f.field, c.f, f.isReply}
@@ -118,10 +127,15 @@ func (r *reader) auditFields(all []*call, raw []rawValues, format valueFormat) [
 		}
 	}
 	a.askSecondKey()
+	// A constant is a placeholder if it is empty, or if other operations use its field.
 	a.leftovers = slices.DeleteFunc(a.leftovers, func(l *leftover) bool {
-		return !l.variesAmong(a.answeredCalls[l.function])
+		return !l.variesAmong(a.answeredCalls[l.function]) &&
+			(!isPrivate || l.field.used || l.field.fromMap || isEmpty([]byte(l.first)))
 	})
 	a.checkLeftovers()
+	if isPrivate {
+		a.checkUnexplained()
+	}
 	return a.leftovers
 }
 
@@ -132,7 +146,9 @@ func isData(p part) bool { return p >= partValue && p <= partAnswer }
 func (a *fieldAudit) isUsed(c *call, raw rawValues, f fact) bool {
 	switch f.part {
 	case partUnknown, partIrrelevant:
-		return f.field.inferred
+		// A path is the key without its query, which may hold a condition.
+		return f.field.inferred &&
+			(isRead(c.f) || !f.field.isPath() || !bytes.Contains(f.value, []byte("?")))
 	case partFunction:
 		return f.field == c.functionField || functionOf(f.value) == c.f
 	case partKey:
@@ -144,14 +160,15 @@ func (a *fieldAudit) isUsed(c *call, raw rawValues, f fact) bool {
 	case partID:
 		return !a.wholeRecords
 	case partVersion:
-		return c.version != 0
+		return c.version != 0 || a.versions != nil
 	}
 	return !isData(f.part) || a.isArgument(c, raw, f) || a.isAnswer(c, raw, f)
 }
 
-// isArgument reports whether f is the argument of c, is a part of it, or repeats it.
+// isArgument reports whether f is the argument of c, is a part of it, or repeats it. The
+// argument of a lock may be its owner.
 func (a *fieldAudit) isArgument(c *call, raw rawValues, f fact) bool {
-	if bytes.Equal(f.value, raw.arg) {
+	if bytes.Equal(f.value, raw.arg) || isLock(c.f) && sameValue(f.value, c.facts.client()) {
 		return true
 	}
 	if role := roleOf(c.f); !f.isReply && (role == roleSwap || role == roleOther) {
@@ -228,10 +245,8 @@ func (r *reader) reportFields(operations int, leftovers []*leftover) {
 
 // isInMap reports whether a rule of the map names f, or a member of f.
 func (r *reader) isInMap(f *field) bool {
-	inner := func(path string) bool { return strings.HasPrefix(path, f.source+".") }
 	for name, expression := range r.mapRules {
-		if name != "fields" &&
-			(mentions(expression, f.source) || slices.ContainsFunc(pathsIn(expression), inner)) {
+		if name != "fields" && names(expression, f.source) {
 			return true
 		}
 	}
@@ -240,6 +255,5 @@ func (r *reader) isInMap(f *field) bool {
 
 // isUnchecked reports whether the map accepts that values of f are not checked.
 func (r *reader) isUnchecked(f *field) bool {
-	rule, source := r.mapRules["unchecked"], r.source(f)
-	return mentions(rule, source) || pathOf(source) == nil && strings.Contains(rule, source)
+	return names(r.mapRules["unchecked"], r.source(f))
 }

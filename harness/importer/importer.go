@@ -60,6 +60,9 @@ type Options struct {
 	// withoutSums drops the answers of operations that change a counter. emptyDeletesRead treats a
 	// delete that found nothing as a read.
 	withoutSums, emptyDeletesRead bool
+	// allPollsCount treats each poll that returned messages as successful. noRebalances assumes
+	// that there were none if the format cannot record them.
+	allPollsCount, noRebalances bool
 }
 
 // incrementAnswer is the meaning of the number returned by an increment that has no amount.
@@ -105,8 +108,6 @@ type Reading struct {
 	// recorded holds the original form of the operations that were rewritten for a model, by their
 	// position in History.
 	recorded map[int]recordedOp
-	// unknownFields names the unrecognised fields.
-	unknownFields string
 }
 
 // ErrUnknown means that a file is not in a supported format.

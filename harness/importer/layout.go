@@ -3,7 +3,6 @@ package importer
 import (
 	"fmt"
 	"slices"
-	"strings"
 )
 
 // layout says where the records of a file have the parts of an operation.
@@ -221,16 +220,4 @@ func (r *reader) reportMissingPart(c *call, text, rule, hintSuffix string) {
 	r.out.addDoubt(Doubt{Line: c.line, Text: text, Valid: true, Invalid: true,
 		rule: rule + "=.NAME",
 		Hint: fmt.Sprintf("--map '%s=.NAME' names the field%s", rule, hintSuffix)})
-}
-
-// unknownFields lists the unrecognised fields that are not constant.
-func (r *reader) unknownFields() string {
-	var names []string
-	for _, f := range r.unrecognised {
-		if (len(f.values) != 1 || f.occurrences < len(r.calls)) && !f.inferred && !r.mapExplains(f) {
-			names = append(names, r.source(f))
-		}
-	}
-	slices.Sort(names)
-	return strings.Join(names, " ")
 }

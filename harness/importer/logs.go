@@ -36,7 +36,7 @@ func hasLogSteps(c *call) bool {
 type consumer struct {
 	next map[string]int64 // by key, the offset at which the next poll begins
 	// inGroup is set if the client may be in a consumer group. The store then assigns its logs, so the
-	// position may change at any time.
+	// position may change between any two operations.
 	inGroup bool
 }
 
@@ -67,6 +67,8 @@ func (r *reader) interpretLogs(all []*call) error {
 			return c.errorf("%v", err)
 		}
 	}
+	p.checkSendOrder(all)
+	p.reportLeftOut(all)
 	subscribes := func(c *call) bool { return nameOf(c.facts.inRequest(partFunction)) == "subscribe" }
 	if slices.ContainsFunc(all, subscribes) {
 		r.addNote("consumer groups are not checked: after a subscribe, each poll may begin anywhere")
@@ -89,35 +91,89 @@ func (p *logParser) parse(c *call) error {
 		p.reassign(state, c, f)
 		return nil
 	}
-	if c.outcome == happened {
+	isCompleted := c.outcome == happened || hasMessages(c.facts.inReply(partValue))
+	if isCompleted {
 		value = c.facts.inReply(partValue)
-	} else {
-		clear(state.next) // the consumer may or may not have moved
 	}
 	var steps [][3]json.RawMessage
 	if err := json.Unmarshal(orNull(value), &steps); err != nil || len(steps) == 0 {
 		return fmt.Errorf("the value %.60s is not a list of sends and polls", value)
 	}
-	if c.outcome == failed && (p.hasTransactions || len(steps) > 1) {
+	if c.outcome == failed && p.hasTransactions {
 		c.outcome = indeterminate
 	}
 	for _, step := range steps {
 		switch name := nameOf(step[0]); {
 		case name == "send" && isScalar(step[1]):
-			c.logOps = append(c.logOps, p.parseSend(step, c.outcome))
+			c.logOps = append(c.logOps, p.parseSend(step, isCompleted))
 		case name == "poll" && isNull(step[1]): // it returned no messages
 		case name == "poll" && isObject(step[1]):
-			for key, messages := range ednjson.Members(step[1]) {
-				c.logOps = append(c.logOps, state.poll(p.keyOf(ednjson.Quote(key)), messages))
-			}
+			p.parsePoll(state, c, step[1])
 		default:
 			return fmt.Errorf("the step %.40s is neither [:send key message] nor [:poll]", step[0])
 		}
+	}
+	if state.inGroup || c.outcome != happened {
+		clear(state.next) // the consumer may or may not have moved
 	}
 	if len(c.logOps) > 0 {
 		c.f = f
 	}
 	return nil
+}
+
+// hasMessages reports whether a poll among the steps of an operation has returned.
+func hasMessages(steps []byte) bool {
+	for _, step := range ednjson.Members(steps) {
+		if s, _ := splitList(step); nameOf(s.items[0]) == "poll" && isObject(s.items[1]) {
+			return true
+		}
+	}
+	return false
+}
+
+// parsePoll adds a read to c for each log of a poll. Even if c did not succeed, the messages have
+// to agree with the log. Yet they do not count as received, so only a [Question] checks them.
+func (p *logParser) parsePoll(state *consumer, c *call, byKey []byte) {
+	for name, messages := range ednjson.Members(byKey) {
+		key := p.keyOf(ednjson.Quote(name))
+		if _, known := state.next[key]; known && state.inGroup && p.wasRebalanced(c, key) {
+			delete(state.next, key)
+		}
+		c.logOps = append(c.logOps, state.poll(key, messages))
+		if c.outcome != happened && !p.opts.allPollsCount {
+			q := Question{Else: p.opts, Valid: true, Hint: "Jepsen checks those messages too",
+				Text: "the log contradicts the messages of a poll that did not succeed, such as the poll " +
+					"in " + p.out.where(c.endLocation().line)}
+			q.Else.allPollsCount = true
+			p.out.addQuestion(q)
+		}
+	}
+}
+
+// wasRebalanced reports whether the store took a log from the consumer, or gave it one, during c.
+func (p *logParser) wasRebalanced(c *call, key string) bool {
+	if strings.HasPrefix(p.out.Form, "Jepsen's") && !p.opts.noRebalances { // its logs do not say
+		q := Question{Else: p.opts, Valid: true, Hint: "check history.edn, which has the rebalances",
+			Text: "the history is valid only if a consumer was rebalanced between two polls of one " +
+				"operation, as in " + p.out.where(c.line)}
+		q.Else.noRebalances = true
+		p.out.addQuestion(q)
+		return true
+	}
+	for _, f := range c.unread {
+		if plainWord(f.field.path) != "rebalancelog" {
+			continue
+		}
+		for _, event := range ednjson.Members(f.value) {
+			for _, moved := range ednjson.Members(member(event, "keys")) {
+				if p.keyOf(moved) == key {
+					return true
+				}
+			}
+		}
+	}
+	return false
 }
 
 // reassign handles an operation that neither sends nor polls, such as assign, subscribe or crash.
@@ -146,9 +202,9 @@ func (p *logParser) reassign(state *consumer, c *call, f string) {
 // has no colon when it is the key of a map.
 func (p *logParser) keyOf(key []byte) string { return strings.TrimPrefix(p.keyTexts.of(key), ":") }
 
-func (p *logParser) parseSend(step [3]json.RawMessage, o outcome) logOp {
+func (p *logParser) parseSend(step [3]json.RawMessage, isCompleted bool) logOp {
 	op := logOp{f: "append", key: p.keyOf(step[1]), arg: step[2]}
-	if pair, _ := splitList(step[2]); pair.n == 2 && o == happened {
+	if pair, _ := splitList(step[2]); pair.n == 2 && isCompleted {
 		op.arg, op.answer = pair.items[1], fmt.Appendf(nil, `{"offset":%s}`, pair.items[0])
 	}
 	return op
@@ -165,7 +221,7 @@ func (c *consumer) poll(key string, messages []byte) logOp {
 	for _, message := range ednjson.Members(messages) {
 		last, _ = splitList(message)
 	}
-	if offset, ok := parseInteger(last.items[0]); ok && !c.inGroup && offset >= from {
+	if offset, ok := parseInteger(last.items[0]); ok && offset >= from {
 		c.next[key] = offset + 1
 	} else if last.n > 0 {
 		delete(c.next, key)
@@ -175,10 +231,14 @@ func (c *consumer) poll(key string, messages []byte) logOp {
 
 // emitLogOps expands an operation into concurrent appends and reads.
 func (e *emitter) emitLogOps(ev *event, op history.Op) {
+	kind := op.Type
 	for k, step := range ev.call.logOps {
-		op.F, op.Key, op.Value = step.f, step.key, orNull(step.arg)
+		op.Type, op.F, op.Key, op.Value = kind, step.f, step.key, orNull(step.arg)
 		if ev.isEnd {
 			op.Value = step.answer
+		}
+		if ev.isEnd && step.f == "read" && e.opts.allPollsCount {
+			op.Type = history.Ok
 		}
 		if k > 0 {
 			op.Process = e.clients.concurrent(ev.call.facts.client(), k+1)

@@ -216,9 +216,7 @@ type mappedRecords struct {
 	pending    []any
 	sameRecord bool
 	line       int
-	// ignored holds the fields of the last record, in case the map ignores it. It is nil if the rule
-	// "fields" gave nothing for the record.
-	ignored []ednjson.Entry
+	ignored    bool // the rule "ignore", and not the rule "fields", left out the last record
 }
 
 // continuesRecord reports whether the last operation came from the same record of the file as the
@@ -233,7 +231,7 @@ func (m *mappedRecords) continuesRecord() bool {
 
 // Next implements [formats.Records]. It returns no entries for an ignored record.
 func (m *mappedRecords) Next() ([]ednjson.Entry, int, error) {
-	m.ignored = nil
+	m.ignored = false
 	m.sameRecord = len(m.pending) > 0
 	if !m.sameRecord {
 		entries, line, err := m.Records.Next()
@@ -259,9 +257,7 @@ func (m *mappedRecords) Next() ([]ednjson.Entry, int, error) {
 		}
 		if len(m.pending) == 0 {
 			// The condition is written for the fields of operations, so it may fail on this record.
-			if ignore, _ := m.holds("ignore", object); ignore {
-				m.ignored = entries
-			}
+			m.ignored, _ = m.holds("ignore", object)
 			return nil, line, nil
 		}
 	}
@@ -299,7 +295,7 @@ func (m *mappedRecords) applyRules(
 	object map[string]any, entries []ednjson.Entry,
 ) ([]ednjson.Entry, int, error) {
 	m.markSeen(object)
-	m.ignored = entries
+	m.ignored = true
 	out, err := m.apply(object, entries)
 	if err != nil {
 		return nil, m.line, &Error{Line: m.line, Text: "--map: " + err.Error(),

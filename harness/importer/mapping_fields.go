@@ -54,6 +54,13 @@ func mentions(expression, source string) bool {
 	})
 }
 
+// names reports whether an expression uses the field that source selects, or a member of it.
+func names(expression, source string) bool {
+	inner := func(path string) bool { return strings.HasPrefix(path, source+".") }
+	return mentions(expression, source) || slices.ContainsFunc(pathsIn(expression), inner) ||
+		pathOf(source) == nil && strings.Contains(expression, source)
+}
+
 // useOf returns how the map uses a field.
 func (r *reader) useOf(f *field) use {
 	if f.use != useNotComputed {
@@ -141,9 +148,7 @@ func (r *reader) mapUses(f *field) bool {
 func (r *reader) mapExplains(f *field) bool {
 	for name, expression := range r.mapRules {
 		ofOutcome := func(o [2]string) bool { return o[0] == name }
-		inner := func(path string) bool { return strings.HasPrefix(path, f.source+".") }
-		if name != "fields" && name != "ignore" &&
-			(mentions(expression, f.source) || slices.ContainsFunc(pathsIn(expression), inner)) &&
+		if name != "fields" && name != "ignore" && names(expression, f.source) &&
 			!slices.ContainsFunc(mapOutcomes, ofOutcome) {
 			return true
 		}

@@ -30,7 +30,7 @@ func TestEveryField(t *testing.T) {
 		{name: "a field of the map's name that the map does not use",
 			opts: Options{Map: `key=.row`},
 			file: "op,row,key,value,start,end\nput,x,a,7,1,2\n",
-			want: "0 invoke put x: 7\n0 ok put x: null\n"},
+			want: "0 invoke put x: 7\n0 ok put x: null\n", says: "--map 'key=.row unchecked=.key'"},
 		{name: "a field that is a time by its name, and a function by the map",
 			opts: Options{Map: `f=.call`},
 			file: `{"call":"put","value":7,"start":1,"end":2}`,
@@ -63,12 +63,12 @@ func TestEveryField(t *testing.T) {
 			file: `{"op":"add","value":2,"start":1,"end":2,"Trouble":null}
 {"op":"add","value":3,"start":3,"end":4,"Trouble":{"Text":"too slow"}}`,
 			want: "0 invoke add 2\n0 ok add null\n0 invoke add 3\n0 ok add null\n",
-			says: `with .Trouble.Text=="too slow" succeeded`},
+			says: "unknown=.Trouble.Text!=null"},
 		{name: "a list that comes with some operations only",
 			file: `{"op":"add","value":2,"start":1,"end":2}
 {"op":"add","value":3,"start":3,"end":4,"Troubles":["too slow"]}`,
 			want: "0 invoke add 2\n0 ok add null\n0 invoke add 3\n0 ok add null\n",
-			says: `with .Troubles==["too slow"] succeeded`},
+			says: "unknown=.Troubles!=null"},
 		{name: "a condition that only tells ends from begins",
 			opts: Options{Map: `time=.at invoke=.ev=="REQ" ok=.ev=="RSP"`},
 			file: `{"at":1,"ev":"REQ","op":"lock","client":1} {"at":2,"ev":"RSP","client":1,"result":"busy"}`,
@@ -85,7 +85,7 @@ func TestEveryField(t *testing.T) {
 				"2,write,6,5,5\n2,COMMIT,,6,6\n3,BEGIN,,7,7\n3,read,6,8,8\n3,COMMIT,,9,9\n",
 			want: "0 invoke write 5\n0 ok write null\n0 invoke write 6\n0 ok write null\n" +
 				"0 invoke read null\n0 ok read 6\n",
-			says: "several records have the same .tx"},
+			says: "the meaning of .tx is not known"},
 		{name: "lists as databases print them",
 			file: "op;value;result;start;end\nadd;1;;1;2\nadd;2;;3;4\nread;;{1,2};5;6\nread;;[1 2];7;8\n",
 			want: "0 invoke add 1\n0 ok add null\n0 invoke add 2\n0 ok add null\n" +
@@ -99,7 +99,7 @@ func TestEveryField(t *testing.T) {
 			file: "op,value,snapshot,start,end\nput,1,,1,2\nput,2,,3,4\nget,1,17,5,6\n",
 			want: "0 invoke put 1\n0 ok put null\n0 invoke put 2\n0 ok put null\n" +
 				"0 invoke get null\n0 ok get 1\n",
-			says: "only some operations have .snapshot"},
+			says: "the meaning of .snapshot is not known"},
 		{name: "texts with brackets that were written",
 			file: "op;value;start;end\nput;[a b];1;2\nget;[a b];3;4\n",
 			want: "0 invoke put \"[a b]\"\n0 ok put null\n0 invoke get null\n0 ok get \"[a b]\"\n"},
@@ -108,10 +108,6 @@ func TestEveryField(t *testing.T) {
 			r := wantHistory(t, tc.file, tc.opts, tc.want)
 			if got := remarks(r); !strings.Contains(got, tc.says) || tc.says == "" && got != "" {
 				t.Errorf("got remarks %q, want %q", got, tc.says)
-			}
-			const groups = "several records have the same"
-			if got := remarks(r); strings.Contains(got, groups) && !strings.Contains(tc.says, groups) {
-				t.Errorf("got remarks %q", got)
 			}
 		})
 	}
@@ -199,7 +195,7 @@ func TestEmptyCells(t *testing.T) {
 // other words in that field give the outcome or raise a question.
 func TestPhaseIsNotSuccess(t *testing.T) {
 	for word, want := range map[string]string{
-		"refused": "2 fail put (refused)", "granted": "2 ok put", "vetoed": `.step=="vetoed" succeeded`,
+		"refused": "2 fail put (refused)", "granted": "2 ok put", "vetoed": "the meaning of .step",
 	} {
 		file := "t,client,op,value,step\n1,1,put,7,go\n2,1,put,7,well\n3,2,put,8,go\n4,2,put,8," + word +
 			"\n5,1,get,,go\n6,1,get,7,well\n"
@@ -214,7 +210,7 @@ func TestPhaseIsNotSuccess(t *testing.T) {
 }
 
 // TestUnusedPathMayBeKey checks that an INVALID verdict never rests only on a map that ignores the
-// path of a write, and that no hint suggests such a map.
+// path of a write, and that a hint suggests the path as the key.
 func TestUnusedPathMayBeKey(t *testing.T) {
 	file := "method,path,code,found,start,end\nPUT,/box/1?is=5,7,,1,2\nPUT,/box/2?is=6,7,,3,4\n" +
 		"GET,/box/1,8,5,5,6\nGET,/box/2,9,6,7,8\n"
@@ -238,8 +234,7 @@ func TestUnusedPathMayBeKey(t *testing.T) {
 	if r, err = Read(strings.NewReader(file), Options{}); err != nil {
 		t.Fatal(err)
 	}
-	if got := remarks(r); !strings.Contains(got, "unused=.size' if") ||
-		!strings.Contains(got, "key=.path' if") {
+	if got := remarks(r); !strings.Contains(got, "key=.path") {
 		t.Errorf("got remarks %q", got)
 	}
 }

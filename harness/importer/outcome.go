@@ -19,14 +19,11 @@ type outcomePolicy uint8
 
 const (
 	// assumeByField treats the outcome as unknown if the word is in an outcome field, and as success
-	// if it is in an unrecognised field.
+	// if it is in any other field.
 	assumeByField outcomePolicy = iota
 	assumeOK                    // the operation happened
 	assumeUnknown               // the operation may or may not have happened
 	assumeFailed                // the operation did not happen
-	// distrustSparseReads treats the outcome of a read as unknown if the read has an unrecognised
-	// field that other operations lack; see [outcomeDecider.hasSparseField].
-	distrustSparseReads
 	// assumeErrorsFailed is like assumeByField, but an error means that the operation did not happen.
 	assumeErrorsFailed
 )
@@ -55,7 +52,6 @@ type outcomeDecider struct {
 	// readsUnidentified is set if the reads or their answers were not identified, so that no word can
 	// be proven to mean success.
 	readsUnidentified bool
-	sparseFields      []*field     // fields that only some operations have, including reads
 	firstError        *unknownWord // the first error after which a change may have happened
 }
 
@@ -78,7 +74,7 @@ func (r *reader) decideOutcomes(all []*call, l layout) *outcomeEvidence {
 
 // outcome returns the outcome of an operation from its whole reply:
 //   - An outcome given by the map is final, except for a compare-and-set that is ok but returns
-//     false. So is Jepsen's outcome, unless another field of the record reports a failure.
+//     false. So is Jepsen's outcome, unless the record also has an error.
 //   - Otherwise one word that indicates failure outweighs any words that indicate success.
 //   - An error decides only if no word states the outcome.
 func (d *outcomeDecider) outcome(c *call) outcome {
@@ -92,7 +88,7 @@ func (d *outcomeDecider) outcome(c *call) outcome {
 		case o == happened && slices.ContainsFunc(c.facts, c.isRefusal):
 			return refused
 		case o == happened && !stated.field.fromMap:
-			return d.confirmSuccess(c, false)
+			return d.confirmSuccess(c)
 		default:
 			return o
 		}
@@ -110,19 +106,20 @@ func (d *outcomeDecider) outcome(c *call) outcome {
 	if out != happened {
 		return out
 	}
-	isSparseRead := isRead(c.f) && d.hasSparseField(c)
-	if isSparseRead && d.opts.unknownOutcomes == distrustSparseReads {
-		return indeterminate
-	}
-	return d.confirmSuccess(c, d.hasUnknownWord(c))
+	return d.confirmSuccess(c)
 }
 
-// confirmSuccess returns the outcome of an operation that seems to have happened. If it has an
-// unknown word, or reports a failure in a field that is not understood, the options decide.
-func (d *outcomeDecider) confirmSuccess(c *call, hasUnknownWord bool) outcome {
-	if f := d.failureIn(c); f != nil {
+// confirmSuccess returns the outcome of an operation that seems to have happened. The options
+// decide if it has an error all the same, or if only an answer that nobody wrote suggests success.
+func (d *outcomeDecider) confirmSuccess(c *call) outcome {
+	statesSuccess := func(f fact) bool { return f.isOutcomeField() && !isNull(f.value) }
+	switch f := c.facts.reply(partError); {
+	case f != nil && !isEmpty(f.value) && !d.mapExplains(f.field) &&
+		outcomeOf(f.value) != happened && outcomeOf(f.value) != absent:
 		d.addUnknownWord(f.field, f.value, c)
-	} else if !hasUnknownWord {
+	case d.isUnwrittenAnswer(c) && !slices.ContainsFunc(c.facts, statesSuccess):
+		d.addUnknownWord(d.answerField(c), c.answer, c)
+	default:
 		return happened
 	}
 	d.unknownInOtherField = true
@@ -232,42 +229,6 @@ func (all facts) reply(p part) *fact {
 	return &all[i]
 }
 
-// hasSparseField reports whether a read has an unrecognised field that other operations lack, and
-// records the field. Such a field may mean that the answer comes from a snapshot or is a repeat.
-func (d *outcomeDecider) hasSparseField(c *call) (found bool) {
-	for _, f := range d.unrecognised {
-		if !f.sparse || isNull(f.valueIn(c)) {
-			continue
-		}
-		found = true
-		if !slices.Contains(d.sparseFields, f) {
-			d.sparseFields = append(d.sparseFields, f)
-		}
-	}
-	return found
-}
-
-// hasUnknownWord reports whether a seemingly successful operation has a word that is not understood
-// and could mean failure. It records such words.
-func (d *outcomeDecider) hasUnknownWord(c *call) (found bool) {
-	for _, f := range d.possibleOutcomeFields {
-		value := d.finalValue(c, f)
-		mayMeanFailure := f.variesFor[c.f] && value != nil && !d.meansSuccess(f, value)
-		isState := func(item fact) bool { return item.field == f && item.part == partState }
-		if mayMeanFailure && !slices.ContainsFunc(c.facts, isState) {
-			d.addUnknownWord(f, value, c)
-			found = true
-		}
-	}
-	// The operation seems successful, so any word in an outcome field is a word for success.
-	statesSuccess := func(f fact) bool { return f.isOutcomeField() && !isNull(f.value) }
-	if d.isUnwrittenAnswer(c) && !slices.ContainsFunc(c.facts, statesSuccess) {
-		d.addUnknownWord(d.answerField(c), c.answer, c)
-		found = true
-	}
-	return found
-}
-
 // answerField returns the field that holds the answer of an operation.
 func (d *outcomeDecider) answerField(c *call) *field {
 	i := slices.IndexFunc(c.facts, func(f fact) bool { return string(f.value) == string(c.answer) })
@@ -299,7 +260,7 @@ func (d *outcomeDecider) addUnknownWord(f *field, value []byte, c *call) {
 	}
 }
 
-// askOutcome adds the questions about errors, sparse fields and unknown words. For unknown words,
+// askOutcome adds the questions about errors and unknown words. For unknown words,
 // an INVALID verdict must hold without the operations that have them, and a VALID verdict must hold
 // if those operations did not happen.
 func (d *outcomeDecider) askOutcome() {
@@ -313,35 +274,14 @@ func (d *outcomeDecider) askOutcome() {
 		q.Else.unknownOutcomes = assumeErrorsFailed
 		d.out.Remarks = append(d.out.Remarks, q)
 	}
-	if d.sparseFields != nil {
-		var names []string
-		for _, f := range d.sparseFields {
-			names = append(names, d.source(f))
-		}
-		q := Question{Else: d.opts, Invalid: true, Weaker: true, Text: fmt.Sprintf("%s: only some "+
-			"operations have %s, and it is not known whether such a read returns the latest value",
-			d.out.where(d.sparseFields[0].firstLine), strings.Join(names, " or ")),
-			Hint: fmt.Sprintf("--map 'unused=%s' if it does", strings.Join(names, ","))}
-		q.Else.unknownOutcomes = distrustSparseReads
-		d.out.addQuestion(q)
-	}
 	if len(d.unknownWords) == 0 || d.readsUnidentified {
 		return
 	}
-	var words, rules, unused, paths []string
+	var words, rules []string
 	for _, p := range d.unknownWords[:min(maxListed, len(d.unknownWords))] {
 		condition := fmt.Sprintf("%s==%.60s", d.source(p.field), p.value)
 		words = append(words, condition)
 		rules = append(rules, "unknown="+condition)
-		isListed := slices.Contains(unused, p.source) || slices.Contains(paths, p.source)
-		if p.part != partUnknown || isListed {
-			continue
-		}
-		if p.isPath() {
-			paths = append(paths, p.source)
-		} else {
-			unused = append(unused, p.source)
-		}
 	}
 	more := ""
 	if n := len(d.unknownWords) - maxListed; n > 0 {
@@ -351,13 +291,6 @@ func (d *outcomeDecider) askOutcome() {
 		"%s%s succeeded", d.out.where(d.unknownWords[0].line), strings.Join(words, " or "), more),
 		Hint: fmt.Sprintf("--map '%s' if the outcome is unknown, or with refused, absent, fail or ok in "+
 			"place of unknown", strings.Join(rules, " "))}
-	if unused != nil {
-		q.Hint += "; --map 'unused=" + strings.Join(unused, ",") + "' if the field is neither the " +
-			"outcome nor the key"
-	}
-	if paths != nil {
-		q.Hint += "; --map 'key=" + paths[0] + "' if it names the key, or a part of it"
-	}
 	q.Else.unknownOutcomes = assumeFailed
 	d.out.addQuestion(q)
 	if d.unknownInOutcomeField {

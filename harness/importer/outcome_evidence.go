@@ -1,9 +1,7 @@
 package importer
 
 import (
-	"regexp"
 	"slices"
-	"strings"
 
 	"github.com/raftcheck/raftcheck/harness/importer/internal/formats"
 )
@@ -21,12 +19,10 @@ type outcomeEvidence struct {
 	written            map[string]bool
 	readsReturnWritten bool
 	unwrittenAnswers   map[string]int
-	// possibleOutcomeFields holds the fields whose values may be outcomes.
-	possibleOutcomeFields []*field
 }
 
-// collectEvidence collects what the operations themselves prove: which values were written, which
-// words mean success, and which unrecognised fields differ between calls of the same function.
+// collectEvidence collects what the operations themselves prove: which values were written, and
+// which words mean success.
 func (d *outcomeDecider) collectEvidence(all []*call) {
 	d.readsReturnWritten = !d.isJepsen() // Jepsen's outcomes are certain
 	for _, c := range all {
@@ -75,42 +71,6 @@ func (d *outcomeDecider) collectEvidence(all []*call) {
 				return f.isOutcomeField() && d.meansSuccess(f.field, f.value)
 			})
 	}
-	d.findStatusCodes(all)
-	for _, f := range d.unrecognised {
-		if !f.inferred && !d.mapExplains(f) {
-			f.variesFor = d.variesIn(f, all)
-			f.sparse = slices.ContainsFunc(all, func(c *call) bool {
-				return c.hasEnded() && !slices.ContainsFunc(c.facts, fact.isFailure) && isNull(f.valueIn(c))
-			})
-		}
-	}
-}
-
-// findStatusCodes finds the fields in which writes return numbers. Differing numbers may be status
-// codes, unless all numbers are distinct, in which case they are lengths or revisions.
-func (d *outcomeDecider) findStatusCodes(all []*call) {
-	var writes []*call
-	var codeFields []*field
-	addsReturnSums := d.mapNamesSums(all)
-	for _, c := range all {
-		if roleOf(c.f) != roleWrite || isCounterStep(c.f) || addsReturnSums && c.f == "add" {
-			continue
-		}
-		writes = append(writes, c)
-		for _, f := range c.facts {
-			if f.part == partAnswer && isInteger(f.value) && !slices.Contains(codeFields, f.field) &&
-				!d.isUnchecked(f.field) {
-				codeFields = append(codeFields, f.field)
-			}
-		}
-	}
-	d.possibleOutcomeFields = slices.Clone(d.unrecognised)
-	for _, f := range codeFields {
-		f.variesFor = d.variesIn(f, writes)
-		if !slices.Contains(d.possibleOutcomeFields, f) {
-			d.possibleOutcomeFields = append(d.possibleOutcomeFields, f)
-		}
-	}
 }
 
 // isOutcomeField reports whether f is in an outcome field of the reply.
@@ -138,61 +98,6 @@ func (e *outcomeEvidence) meansSuccess(f *field, value []byte) bool {
 	const maxRatio = 20
 	n := e.successWords[word{f, string(value)}]
 	return n > 0 && maxRatio*n >= f.successCount
-}
-
-// variesIn returns the functions whose operations have differing values in f, so that f may give
-// the outcome. It returns nil for operation numbers and times, which differ every time.
-func (d *outcomeDecider) variesIn(f *field, all []*call) map[string]bool {
-	const minSample = 8
-	first, varies := map[string]string{}, map[string]bool{}
-	numbers, n, consecutive := map[string]bool{}, 0, true
-	previous := int64(0)
-	for _, c := range all {
-		if !c.hasEnded() || slices.ContainsFunc(c.facts, fact.isFailure) {
-			continue // the reply to a failed operation can lack the field
-		}
-		value := string(d.finalValue(c, f))
-		if firstValue, known := first[c.f]; !known {
-			first[c.f] = value
-		} else if firstValue != value {
-			varies[c.f] = true
-		}
-		n++
-		if strings.ContainsAny(value, "0123456789") {
-			numbers[value] = true
-		}
-		next, _ := parseInteger([]byte(textOf([]byte(value))))
-		consecutive = consecutive && (n == 1 || next == previous+1)
-		previous = next
-	}
-	isSequenceNumber := n > 2 && consecutive
-	mostlyDistinct := n >= minSample && 10*len(numbers) >= 9*n
-	if len(f.values) >= maxValues || isSequenceNumber || mostlyDistinct {
-		return nil
-	}
-	return varies
-}
-
-// isFailure reports whether f is a recognised word for an operation that did not succeed.
-func (f fact) isFailure() bool {
-	o := outcomeOf(f.asBool())
-	return f.isOutcomeField() && o != happened && o != notUnderstood ||
-		f.part == partError && !isEmpty(f.value)
-}
-
-// datePrefix matches dates, which are never outcomes.
-var datePrefix = regexp.MustCompile(`^"\d{4}-\d\d-\d\d[T ]`)
-
-// finalValue returns the value of an unrecognised field at the end of an operation, or nil.
-func (d *outcomeDecider) finalValue(c *call, f *field) (value []byte) {
-	for _, item := range c.facts {
-		if item.field == f && (item.isReply || d.wholeRecords) && !isNull(item.value) &&
-			!isObject(item.value) &&
-			!datePrefix.Match(item.value) {
-			value = withoutHost(item.value)
-		}
-	}
-	return value
 }
 
 // readWrittenValue reports whether a read returned a written value, as far as that can be

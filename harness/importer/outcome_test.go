@@ -26,17 +26,17 @@ func TestUnknownWordIsNotSuccess(t *testing.T) {
 		{name: "a word in a field of unknown meaning, with which no read ever found anything",
 			file: "op,value,fin,start,end\nput,5,bien,1,2\nget,5,bien,3,4\nget,,perdu,5,6\n",
 			want: "0 ok put null\n0 ok get 5\n0 ok get null\n",
-			wary: "0 ok put null\n0 ok get 5\n0 info get\n", says: `.fin=="perdu"`},
+			says: "ok=.fin==VALUE"},
 		{name: "a field in which each word comes with success says nothing of failures",
-			says: "fields that vary and were not used: .rack",
+			says: "the meaning of .rack is not known",
 			file: "op,value,rack,start,end\nput,5,a,1,2\nget,5,a,3,4\nget,5,b,5,6\n",
 			want: "0 ok put null\n0 ok get 5\n0 ok get 5\n"},
 		{name: "numbers of operations say nothing of failures",
-			says: "fields that vary and were not used: .lfd",
+			says: "the meaning of .lfd is not known",
 			file: "op,value,lfd,start,end\nput,5,1,1,2\nput,6,2,3,4\nget,5,3,5,6\n",
 			want: "0 ok put null\n0 ok put null\n0 ok get 5\n"},
 		{name: "a field that is the same for all operations with a function",
-			says: "fields that vary and were not used: .fin",
+			says: "the meaning of .fin is not known",
 			file: "op,value,fin,start,end\nput,5,abgelegt,1,2\nput,6,abgelegt,3,4\nget,6,da,5,6\n",
 			want: "0 ok put null\n0 ok put null\n0 ok get 6\n"},
 		{name: "an unwritten string in place of an answer",
@@ -50,8 +50,7 @@ func TestUnknownWordIsNotSuccess(t *testing.T) {
 			file: "op,client,lock,fin,start,end\nlock,1,a,oui,1,2\nlock,2,a,non,3,4\nlock,2,a,non,5,6\n" +
 				"unlock,1,a,oui,7,8\n",
 			want: "1 ok lock a: null\n2 ok lock a: null\n2 ok lock a: null\n1 ok unlock a: null\n",
-			wary: "1 ok lock a: null\n2 info lock a:\n2 info lock a:\n1 ok unlock a: null\n",
-			says: `--map 'unknown=.fin=="non"'`},
+			says: "the meaning of .fin is not known"},
 		{name: "an error in the field that has the answers, whose name says nothing",
 			file: "op,v,res,start,end\nput,5,OK,1,2\nget,,5,3,4\nput,6,no leader,5,6\nget,,5,7,8\n" +
 				"put,7,OK,9,10\nget,,7,11,12\n",
@@ -60,7 +59,7 @@ func TestUnknownWordIsNotSuccess(t *testing.T) {
 		{name: "a write that answers another number than others",
 			file: "op,value,result,start,end\nput,5,0,1,2\nget,,5,3,4\nput,6,-11,5,6\nget,,5,7,8\n",
 			want: "0 ok put null\n0 ok get 5\n0 ok put null\n0 ok get 5\n",
-			wary: "0 info put\n0 ok get 5\n0 info put\n0 ok get 5\n", says: ".result==-11"},
+			says: "ok=.result==VALUE"},
 		{name: "a number that several reads found and nobody wrote",
 			file: "op,value,start,end\nput,5,1,2\nget,5,3,4\nget,-110,5,6\nget,-110,7,8\n",
 			want: "0 ok put null\n0 ok get 5\n0 ok get -110\n0 ok get -110\n",
@@ -94,7 +93,7 @@ func TestUnknownWordIsNotSuccess(t *testing.T) {
 					cmp.Diff(tc.wary, got))
 			}
 			if says := remarks(r); !strings.Contains(says, tc.says) || tc.says == "" && says != "" ||
-				strings.HasPrefix(tc.says, "fields that vary") && says != tc.says {
+				strings.HasPrefix(tc.says, "the meaning of") && len(r.Questions) > 0 {
 				t.Errorf("got remarks %q, want %q", says, tc.says)
 			}
 		})
@@ -102,26 +101,39 @@ func TestUnknownWordIsNotSuccess(t *testing.T) {
 }
 
 func TestStaleAnswerDoesNotProveSuccess(t *testing.T) {
-	file := "op,value,fin,start,end\nput,5,bien,1,2\n" + strings.Repeat("get,5,bien,3,4\n", 40) +
+	file := "op,value,status,start,end\nput,5,bien,1,2\n" + strings.Repeat("get,5,bien,3,4\n", 40) +
 		"put,6,bien,5,6\nget,5,perdu,7,8\n"
 	r, err := Read(strings.NewReader(file), Options{})
 	if err != nil {
 		t.Fatal(err)
 	}
-	if got := remarks(r); !strings.Contains(got, `.fin=="perdu"`) {
+	if got := remarks(r); !strings.Contains(got, `.status=="perdu"`) {
 		t.Errorf("got remarks %q", got)
 	}
 }
 
 func TestAnsweredQuestionIsNotRepeated(t *testing.T) {
 	file := "op,value,fin,rack,start,end\nput,5,bien,a,1,2\nget,5,bien,a,3,4\nget,,perdu,b,5,6\n"
-	for _, answer := range []string{`unknown=.fin=="perdu" unused=.rack`, "unused=.fin,.rack", "ok=true"} {
+	for _, answer := range []string{`unknown=.fin=="perdu" unused=.rack`, "unused=.fin,.rack"} {
 		r, err := Read(strings.NewReader(file), Options{Map: answer})
 		if err != nil {
 			t.Fatal(err)
 		}
 		if len(r.Questions)+len(r.Doubts) > 0 {
 			t.Errorf("after %s it says %q", answer, remarks(r))
+		}
+	}
+}
+
+func TestAConditionLeavesOtherWordsOpen(t *testing.T) {
+	file := "op,value,fin,start,end\nput,5,bien,1,2\nput,6,perdu,3,4\nput,7,rate,5,6\n"
+	for rules, isOpen := range map[string]bool{`unknown=.fin=="perdu"`: true, `ok=.fin=="bien"`: false} {
+		r, err := Read(strings.NewReader(file), Options{Map: rules})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := r.Unclear(true, false); strings.Contains(got, "the meaning of .fin") != isOpen {
+			t.Errorf("after %s it says %q", rules, got)
 		}
 	}
 }
@@ -145,7 +157,7 @@ func TestMapIdentifiesEndRecords(t *testing.T) {
 }
 
 func TestUnclearListsAllDoubts(t *testing.T) {
-	file := "was,op,start,end\n5,schreiben,1,2\n5,lesen,3,4\n"
+	file := "value,op,start,end\n5,schreiben,1,2\n5,lesen,3,4\n"
 	r, err := Read(strings.NewReader(file), Options{})
 	if err != nil {
 		t.Fatal(err)

@@ -2,7 +2,6 @@ package importer
 
 import (
 	"io"
-	"strings"
 
 	"github.com/raftcheck/raftcheck/harness/history"
 )
@@ -60,7 +59,7 @@ func newReader(opts Options) (*reader, error) {
 	if opts.Map == "" {
 		return r, nil
 	}
-	r.unusedFields = strings.Split(strings.ReplaceAll(r.mapRules["unused"], " ", ""), ",")
+	r.unusedFields = pathsIn(r.mapRules["unused"])
 	var err error
 	r.mapping, err = newMapping(opts.Map)
 	return r, err

@@ -43,9 +43,8 @@ func (r *reader) skipUnmapped(m *mappedRecords, line int) {
 	switch {
 	case m == nil:
 		r.count.skip(skipNoOperation, line)
-	case m.ignored != nil:
+	case m.ignored:
 		r.count.skip(skipIgnored, line)
-		r.recordSpans(r.rootField.factsOf(nil, m.ignored))
 	default:
 		r.count.skip(skipNoFields, line)
 		if _, isText := m.Records.(*formats.LineReader); isText {

@@ -91,7 +91,13 @@ func TestSources(t *testing.T) {
 		{name: "operations within the entries of a log",
 			file: `{"level":"INFO","fields":{"message":"op","phase":"invoke","op":"put","value":1,"client":1}}
 {"level":"INFO","fields":{"message":"op","phase":"ok","op":"put","value":1,"client":1}}`,
-			want: "1 invoke put 1\n1 ok put null\n"},
+			want: "1 invoke put 1\n1 ok put null\n", says: "the meaning of .fields.message is not known"},
+		{name: "the outer fields of a span are those of its format",
+			file: `{"spanId":"a7","flags":1,"name":"put","start":1,"end":2,"attributes":[{"key":"value","value":1}]}`,
+			want: "0 invoke put 1\n0 ok put null\n"},
+		{name: "the attributes of a span are the user's",
+			file: `{"spanId":"a7","name":"put","start":1,"end":2,"tags":[{"key":"value","value":1},{"key":"nx","value":1}]}`,
+			want: "0 invoke put 1\n0 ok put null\n", says: "the meaning of .tags.nx is not known"},
 		{name: "Jepsen: an object beside an unknown function",
 			file: `{:process 1 :type :invoke :f :swim :value 1 :ext {:type :ok :process 7}}`,
 			want: "1 invoke swim 1\n", says: `the function "swim" is not known`},
@@ -165,9 +171,9 @@ time=10:00:02 level=info msg="done" op=get key=x value="a b" client=7 start=3 en
 			want: "2 invoke put k: \"a\"\n3 invoke get k: null\n3 ok get k: \"a\"\n2 ok put k: null\n"},
 		{name: "porcupine: the page that it draws",
 			file: `<title>Porcupine</title>
-const data = {"Partitions":[{"History":[{"ClientId":1,"Start":0,"End":200,
+const data = {"Partitions":[{"History":[{"ClientId":1,"Start":0,"OriginalStart":"17","End":200,
 "Description":"put('x', 'a')"},
-{"ClientId":2,"Start":300,"End":400,"Description":"get('x') -> 'a'"}]}]}`,
+{"ClientId":2,"Start":300,"OriginalStart":"17","End":400,"Description":"get('x') -> 'a'"}]}]}`,
 			want: "1 invoke put x: \"a\"\n1 ok put x: null\n2 invoke get x: null\n2 ok get x: \"a\"\n"},
 		{name: "replies with a word that is in no table",
 			file: `{"Input":{"Op":"put","Key":"k","Value":"a"},"Call":1,"Output":{"Status":"great"},"Return":2}
@@ -333,7 +339,7 @@ ts=10:00:00.200 op=delete client=2 took=160.5ms`,
 				"0 invoke get null\n0 ok get 3\n",
 			says: "doubt false true line 1: the amount of this counter change is not known"},
 		{name: "transactions whose steps are objects",
-			file: `{"txn":7,"ops":[{"op":"append","key":"x","val":1},{"op":"read","key":"x","val":[1]}],"start":1,"end":2}`,
+			file: `{"ops":[{"op":"append","key":"x","val":1},{"op":"read","key":"x","val":[1]}],"start":1,"end":2}`,
 			want: `0 invoke txn [["append","x",1],["r","x",[1]]]` + "\n" +
 				`0 ok txn [["append","x",1],["r","x",[1]]]` + "\n"},
 		{name: "columns, with rows in the order of their numbers",
@@ -534,8 +540,7 @@ ts=10:00:00.200 op=delete client=2 took=160.5ms`,
 			file: "op,value,rc,start,end\nput,5,0,1,2\nput,6,7,3,4\nget,5,0,5,6\n",
 			want: "0 invoke put 5\n0 ok put null\n0 invoke put 6\n0 ok put null\n0 invoke get null\n0 ok " +
 				"get 5\n",
-			says: `question line 3: it is not known whether operations with .rc==7 succeeded; ` +
-				"--map 'unknown=.rc==7' if"},
+			says: "unknown=.rc>0"},
 		{name: "a refused read has no result, whatever the word for it",
 			file: "op,value,start,end,result\nput,5,1,2,ok\nget,5,3,4,ok\nget,,5,6,refused\n" +
 				"get,,7,8,no leader\n",

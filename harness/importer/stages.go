@@ -37,7 +37,6 @@ func (r *reader) build(events []event) error {
 	}
 	r.emitHistory(all, events)
 	r.reportRecords()
-	r.out.unknownFields = r.unknownFields()
 	return nil
 }
 
@@ -54,9 +53,6 @@ func (r *reader) interpret(all []*call) error {
 	if err != nil || r.hasEtcdRequests || r.watches > 0 {
 		return err
 	}
-	if !r.isJepsen() {
-		r.checkRecordGroups()
-	}
 	evidence := r.decideOutcomes(all, l)
 	r.checkClientsKnown(all)
 	format, err := r.detectFormat(all, l, evidence)
@@ -68,14 +64,15 @@ func (r *reader) interpret(all []*call) error {
 		return err
 	}
 	r.checkUnreadAnswers(all)
-	leftovers := r.auditFields(all, raw, format)
+	versions := newVersionedValues(all)
+	leftovers := r.auditFields(all, raw, format, versions)
 	r.askEmptyDeletes(all)
 	appends := func(c *call) bool { return c.f == "append" }
 	if format.readsLists && r.opts.Model == "" && slices.ContainsFunc(all, appends) {
 		r.out.History.Header.Model = "list-append"
 		r.addNote("checked as list-append, since reads return lists; use --model to choose another model")
 	}
-	if versions := newVersionedValues(all); versions != nil {
+	if versions != nil {
 		for _, c := range all {
 			versions.apply(c)
 		}

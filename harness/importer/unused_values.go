@@ -5,22 +5,17 @@ import (
 	"slices"
 )
 
-// A value that no operation uses could change a verdict if it names an object, or if it shows the
-// state of an object: a value that was written, or the sum of a counter. Other values, such as
-// latencies and the numbers of requests, only get a note.
-
-// checkLeftovers records a doubt for each unused value that could change a verdict.
+// checkLeftovers examines the arguments and answers that no operation uses. Even if the format or
+// the map names its field, such a value could change a verdict: it may name an object, or show the
+// state of one.
 func (a *fieldAudit) checkLeftovers() {
 	for _, l := range a.leftovers {
-		// Skip an unrecognised field that reads have too: it describes the request, not the state of an
-		// object.
-		if a.isUnchecked(l.field) || !isData(l.part) &&
-			(l.part != partUnknown || a.isInMap(l.field) || a.isInReads(l.field)) {
+		if a.isUnchecked(l.field) || !isData(l.part) {
 			continue
 		}
-		source := a.source(l.field)
-		d := Doubt{Line: l.samples[0].endLocation().line, Valid: true,
-			Hint: fmt.Sprintf("--map 'unchecked=%s' checks the history without that field", source)}
+		source, first := a.source(l.field), l.samples[0]
+		d := Doubt{Line: first.endLocation().line, Valid: true,
+			Hint: a.offer("unchecked="+source) + " checks the history without that field"}
 		switch {
 		case a.mayBeKey(l):
 			d.Valid, d.Invalid = false, true
@@ -30,38 +25,24 @@ func (a *fieldAudit) checkLeftovers() {
 			d.Invalid = true
 			d.Text = fmt.Sprintf("a %s has different values of %s at its start and its end",
 				l.function, source)
-		case a.holdsSums(l):
-			d.Text = fmt.Sprintf("%s seems to be the sum after each %s", source, l.function)
-			d.Hint = fmt.Sprintf("--map 'answer=%s' if it is, --map 'unchecked=%[1]s' if not", source)
 		case a.holdsWrittenValues(l):
 			// The value may be the real answer of a read, or show that a cas was refused.
-			d.Invalid = isRead(l.function) || l.function == "cas" && l.samples[0].outcome == happened
+			d.Invalid = isRead(l.function) || l.function == "cas" && first.outcome == happened
 			d.Text = fmt.Sprintf("%s of a %s has values that were written before, and no model checks "+
 				"them", source, l.function)
 		default:
+			a.addUnexplained(first.call, fact{field: l.field})
 			continue
 		}
 		a.out.addDoubt(d)
 	}
 }
 
-// isInReads reports whether a read has the field f.
-func (a *fieldAudit) isInReads(f *field) bool {
-	return slices.ContainsFunc(a.clientCalls, func(c *call) bool {
-		return isRead(c.f) && f.valueIn(c) != nil
-	})
-}
-
 // mayBeKey reports whether l holds the arguments of a function that takes only a key, in a file
-// without keys. The name of the client, as the owner of a lock, is not a key.
+// without keys.
 func (a *fieldAudit) mayBeKey(l *leftover) bool {
-	if roleOf(l.function) != roleNoArg || l.isReply || l.samples[0].key != "" || !l.differs ||
-		l.part != partValue && l.part != partArgument || a.opts.Keyed == No {
-		return false
-	}
-	return slices.ContainsFunc(l.samples, func(s sample) bool {
-		return !sameValue(s.value, s.facts.client())
-	})
+	return roleOf(l.function) == roleNoArg && !l.isReply && l.samples[0].key == "" && l.differs &&
+		(l.part == partValue || l.part == partArgument) && a.opts.Keyed != No
 }
 
 // contradictsArgument reports whether l holds answers that differ from their arguments, in a
@@ -81,62 +62,18 @@ func (a *fieldAudit) contradictsArgument(l *leftover) bool {
 	return repeats >= l.n
 }
 
-// holdsSums reports whether the values of l look like the sums of a counter. For most calls, the
-// value minus the amount that the call added must be a previous sum: zero, or another value of l.
-func (a *fieldAudit) holdsSums(l *leftover) bool {
-	if !a.changesCounter(l.function) || !l.differs {
-		return false
-	}
-	sums := map[keyedValue]bool{}
-	for _, s := range l.samples {
-		sums[keyedValue{s.key, "0"}], sums[keyedValue{s.key, canonicalText(s.value)}] = true, true
-	}
-	return l.mostSamples(func(s sample) bool {
-		sum, ok := parseInteger([]byte(canonicalText(s.value)))
-		return ok && sums[keyedValue{s.key, fmt.Sprint(sum - s.counterDelta())}]
-	})
-}
-
-// keyedValue is a value of the object with a key.
-type keyedValue struct{ key, value string }
-
-// holdsWrittenValues reports whether most values of l were written to the key of their call by a
-// write that began before the call ended. In a field of unknown meaning, where small numbers could
-// match by chance, a value must be the value of the preceding write.
+// holdsWrittenValues reports whether at least half of the values of l were written to the key of
+// their call.
 func (a *fieldAudit) holdsWrittenValues(l *leftover) bool {
 	if !IsRegister(l.function) || isRead(l.function) && !l.isReply {
 		return false
 	}
-	firstWrite := map[keyedValue]int{}
-	lastWritten, writtenBefore := map[string][]byte{}, map[*call][]byte{}
-	order := map[*call]int{}
-	for i, c := range a.clientCalls {
-		order[c], writtenBefore[c] = i, lastWritten[c.key]
-		if roleOf(c.f) == roleNoArg || c.outcome == failed ||
-			c.outcome == refused {
-			continue
-		}
-		lastWritten[c.key] = c.writtenValue()
-		at := keyedValue{c.key, canonicalText(orNull(c.writtenValue()))}
-		if _, seen := firstWrite[at]; !seen {
-			firstWrite[at] = i
-		}
+	written, n := map[[2]string]bool{}, 0
+	for _, c := range a.clientCalls {
+		written[[2]string{c.key, canonicalText(orNull(c.writtenValue()))}] = true
 	}
-	return l.mostSamples(func(s sample) bool {
-		if l.part == partUnknown {
-			return sameValue(s.value, writtenBefore[s.call])
-		}
-		i, written := firstWrite[keyedValue{s.key, canonicalText(s.value)}]
-		return written && (i < order[s.call] ||
-			s.endTime != missing && a.clientCalls[i].startTime <= s.endTime)
-	})
-}
-
-// mostSamples reports whether at least half of the samples of l have a property.
-func (l *leftover) mostSamples(has func(sample) bool) bool {
-	n := 0
 	for _, s := range l.samples {
-		if has(s) {
+		if written[[2]string{s.key, canonicalText(s.value)}] {
 			n++
 		}
 	}

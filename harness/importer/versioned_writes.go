@@ -71,9 +71,6 @@ func withVersion(value, version []byte) []byte {
 
 // apply rewrites c to operate on versioned values.
 func (versions versionedValues) apply(c *call) {
-	for _, f := range c.facts {
-		f.field.used = f.field.used || f.part == partVersion
-	}
 	version := c.facts.inRequest(partVersion)
 	switch roleOf(c.f) {
 	case roleNoArg:

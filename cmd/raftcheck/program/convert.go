@@ -78,6 +78,9 @@ func convertCmd() *cobra.Command {
 				terminal.PrintNotes(cmd.ErrOrStderr(), []string{q.Text})
 			}
 			for _, d := range reading.Doubts {
+				if d.Dropped {
+					return exit.Usagef(d.Hint, "%s", d.Text)
+				}
 				terminal.PrintNotes(cmd.ErrOrStderr(), []string{d.String()})
 			}
 			h := reading.History

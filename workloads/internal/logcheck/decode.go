@@ -24,6 +24,8 @@ type logHistory struct {
 	// appended. They are sorted by offset.
 	entries []*entry
 	reads   []read // the reads that succeeded
+	// isAgainstRealTime is set if an imported log has offsets that contradict real time.
+	isAgainstRealTime bool
 }
 
 // noCall stands for an operation that does not exist.

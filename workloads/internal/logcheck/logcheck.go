@@ -41,6 +41,9 @@ var (
 	errUnread = &reason.Error{Code: "acknowledged messages were not read",
 		Text: "the history ends before readers had received every acknowledged message, so " +
 			"messages were either lost or late"}
+	errAgainstRealTime = &reason.Error{Code: "offsets contradict real time",
+		Text: "a message has a lower offset than a message that was stored before it was sent; " +
+			"Jepsen and Maelstrom allow that, and a linearizable log does not"}
 )
 
 // tally counts the messages of all logs.
@@ -55,8 +58,10 @@ type tally struct {
 func checkLogs(ctx context.Context, ev *opcheck.Evaluation) (untested string, err error) {
 	t := tally{Classes: ev.Classes}
 	final := finalRound{start: stale.FinalRound(ev.History), isEarly: stale.EndedEarly(ev.Input)}
+	isAgainstRealTime := false
 	err = forEachLog(ctx, ev, func(l *logHistory) {
 		l.check(final)
+		isAgainstRealTime = isAgainstRealTime || l.isAgainstRealTime
 		t.add(l)
 	})
 	ev.Result.Summary = fmt.Sprintf("%s acknowledged and %d read, in %s",
@@ -67,6 +72,8 @@ func checkLogs(ctx context.Context, ev *opcheck.Evaluation) (untested string, er
 		untested = fmt.Sprintf("%s (%s)", ev.Untested(errUnread), phrase.Count(t.Unread, "message"))
 	case t.Read == 0:
 		untested = ev.Untested(errNoMessage)
+	case isAgainstRealTime:
+		untested = ev.Untested(errAgainstRealTime)
 	}
 	return untested, err
 }

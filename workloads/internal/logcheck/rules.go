@@ -87,7 +87,9 @@ func (l *logHistory) checkSkips(placed []*entry) {
 		}
 		i, _ := slices.BinarySearch(known, offset)
 		e := placed[i]
-		if l.appendOf(e.message).From > l.ev.Calls[r.call].To {
+		// Jepsen rejects every skip that follows a received message, whenever the append began.
+		jepsenRejects := l.ev.History.Header.Imported && (from > 0 || offset > received[0])
+		if l.appendOf(e.message).From > l.ev.Calls[r.call].To && !jepsenRejects {
 			continue // the read was right, and checkRealTime reports the offset of the later message
 		}
 		reported[offset] = true
@@ -103,13 +105,18 @@ func (l *logHistory) checkSkips(placed []*entry) {
 }
 
 // checkRealTime reports each message that has a lower offset than another message, although its
-// append began after that other message was stored.
+// append began after that other message was stored. Jepsen allows that, so in an imported history
+// it only sets l.isAgainstRealTime.
 func (l *logHistory) checkRealTime(placed []*entry) {
 	l.placeAcknowledgements(placed)
 	interval := func(e *entry) (from, to time.Duration) {
 		return l.appendOf(e.message).From, l.knownAt(e)
 	}
 	for lower, higher := range opcheck.AgainstRealTime(placed, interval) {
+		if l.ev.History.Header.Imported {
+			l.isAgainstRealTime = true
+			return
+		}
 		proof := []int32{higher.witness, lower.message.append}
 		if higher.witness == higher.message.append && !higher.message.hasOffset {
 			proof = append(proof, higher.reader) // only this read shows the offset

@@ -232,8 +232,9 @@ func TestNoVerdictRestsOnAFieldThatWasPassedOver(t *testing.T) {
 		{"a nested failure", log(`,"reply":{"a":{"b":"aborted"}}`, "") + seen, CheckOptions{}, unknown, ".reply"},
 		{"a field that the user dismisses", log(`,"saw":"timeout"`, "") + seen, CheckOptions{FieldMap: "unused=.saw"},
 			invalid, "Stale read"},
-		{"a timeout that does not matter", strings.Replace(log("", ""), "null", "1", 1) +
-			`{"op":"write","key":"x","value":2,"start":7,"end":8,"client":1,"saw":"timeout"}`, CheckOptions{}, valid, ""},
+		{"a timeout that may not matter", strings.Replace(log("", ""), "null", "1", 1) +
+			`{"op":"write","key":"x","value":2,"start":7,"end":8,"client":1,"saw":"timeout"}`, CheckOptions{}, unknown,
+			"unused=.saw"},
 		{"a nested answer", log("", `,"body":{"kv":{"val":1}}`), CheckOptions{}, unknown, "answer=.body.kv.val"},
 		{"Jepsen's ok with a timeout", edn(" :error :timeout", " :value nil"), CheckOptions{}, unknown,
 			".error"},

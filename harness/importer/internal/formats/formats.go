@@ -107,7 +107,7 @@ func (f *File) open(text *bufio.Reader, head []byte, opts Options) (err error) {
 	case opts.WholeLines:
 		f.Format, f.Records = "lines of text", newLineReader(text, wholeLine)
 	case bytes.Contains(head, []byte("<title>Porcupine</title>")):
-		f.Format = "a porcupine visualization"
+		f.Format = PorcupinePage
 		f.Records, err = newPorcupineReader(text)
 	case isJepsenLog(head):
 		f.Format, f.Records = "Jepsen's text log", newJepsenLogReader(text, opts.SkipLine)

@@ -12,6 +12,9 @@ import (
 	"github.com/raftcheck/raftcheck/harness/importer/internal/ednjson"
 )
 
+// PorcupinePage is the name of the format of porcupine's HTML visualization.
+const PorcupinePage = "a porcupine visualization"
+
 // newPorcupineReader reads porcupine's HTML visualization of a history. There, each operation has
 // the description that the test program gave it, such as get('x') -> 'y'.
 func newPorcupineReader(in *bufio.Reader) (Records, error) {
