@@ -8,5 +8,6 @@ import (
 // Families returns the operations of all network faults.
 func Families() []op.Family {
 	return []op.Family{(&firewall{}).family(), (&resetter{}).family(), (&shaper{}).family(),
-		(&relay{}).family(), {Ops: map[string]op.Handler{wire.OpMove: op.WithArgs(changeAddress)}}}
+		(&relay{}).family(), (&fence{}).family(),
+		{Ops: map[string]op.Handler{wire.OpMove: op.WithArgs(changeAddress)}}}
 }
