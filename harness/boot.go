@@ -18,6 +18,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/internal/logalarm"
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/observe/outside"
 	"github.com/raftcheck/raftcheck/internal/system/topology"
 	"github.com/raftcheck/raftcheck/internal/timing"
 )
@@ -176,8 +177,12 @@ func asBootError(err error, spec cluster.Spec) error {
 	if tail != "" {
 		tail = "  " + strings.ReplaceAll(tail, "\n", "\n  ")
 	}
-	return &BootError{Node: node, Tail: tail, Ended: true, noCluster: true,
+	boot := &BootError{Node: node, Tail: tail, Ended: true, noCluster: true,
 		Text: fmt.Sprintf("node %s stopped %s as soon as it was started", node, code)}
+	if refused, ok := errors.AsType[*outside.Error](err); ok {
+		return refused.Explain(boot)
+	}
+	return boot
 }
 
 // notReadyError returns an error that says why the cluster was not ready within limit. It names the

@@ -145,7 +145,8 @@ func (r *run) drive(ctx context.Context) error {
 		if collectErr := r.collectLogs(ctx); collectErr != nil {
 			r.Log.Warn("cannot collect the logs of a failed boot", "error", collectErr)
 		}
-		return withCrashReport(withOrderAdvice(err, r.Spec), r.Spec, r.patterns)
+		err = withCrashReport(withOrderAdvice(err, r.Spec), r.Spec, r.patterns)
+		return r.refused(ctx).Explain(err)
 	}
 	rec, err := r.Begin(nodes)
 	if err != nil {
@@ -254,7 +255,7 @@ func (r *run) runPhases(ctx context.Context, in *interpreter, w *watcher) error 
 	in.endsEarly = in.endsEarly || in.tooManyCrashed()
 	in.workEnds, in.activity = 0, nil
 	err = errors.Join(err, in.stopScript(ctx, start), r.ownFailure(ctx, in), r.heal(ctx, in),
-		r.recordChildWatch(in), r.recordWorkingDisks(in))
+		r.recordChildWatch(in), r.recordWorkingDisks(in), r.recordRefused(ctx, in))
 	if err != nil {
 		return err
 	}

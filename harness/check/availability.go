@@ -10,6 +10,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/internal/servicelevel"
 	"github.com/raftcheck/raftcheck/harness/internal/timeline"
 	"github.com/raftcheck/raftcheck/internal/finding/class"
+	"github.com/raftcheck/raftcheck/internal/observe/outside"
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
 )
 
@@ -48,6 +49,10 @@ func (Availability) Check(ctx context.Context, in *Input) Result {
 		exemptions[group[0].Decisive().Name] = len(group)
 		notes = append(notes, describeGroup(group))
 	}
+	refused := timeline.Observed(in.History, outside.Observation)
+	for _, o := range refused {
+		notes = append(notes, o.Sentence())
+	}
 	res := Result{Property: property, Validity: Valid, Notes: notes,
 		Summary: fmt.Sprintf("checked for %d %% of the time, with a limit of %.1f s",
 			100*checkedTime/max(workTime, 1), limit.Seconds()),
@@ -66,6 +71,8 @@ func (Availability) Check(ctx context.Context, in *Input) Result {
 		res.Validity, res.Summary = NotObservable, "not checked, since there is no limit"
 		res.Reason = fmt.Sprintf("no limit on outages was set: longest outage: %.3f s, at %s",
 			longest.Length().Seconds(), phrase.Time(longest.From))
+	case neverWrote && len(refused) > 0:
+		res.Validity, res.Reason = Unknown, "no write ever succeeded; "+outside.Remedy
 	case neverWrote:
 		res.Findings = []Finding{noWriteFinding(in, &proved[0])}
 	case len(proved) > 0:

@@ -854,6 +854,18 @@ func TestAvailability(t *testing.T) {
 					served(r, "read").askAndFail("n1", "write", "a", 1)
 				}
 			}},
+		{name: "it may need another host for writes", want: Unknown, says: "network: open",
+			promises: Promises{AvailabilityLimit: time.Second, MustServe: true}, run: func(r *run) {
+				for range 12 {
+					served(r, "read").askAndFail("n1", "write", "a", 1)
+				}
+				r.see("refused_hosts", "", `{"hosts":["objects.example"]}`)
+			}},
+		{name: "another host does not excuse an outage", want: Invalid, promises: p,
+			run: func(r *run) {
+				fail(served(r, "read"), 12)
+				r.see("refused_hosts", "", `{"hosts":["objects.example"]}`)
+			}},
 		{name: "an outage without a majority", want: Valid, promises: p, run: func(r *run) {
 			r.fault("cut", 1, "inject", "installed", false)
 			fail(r, 30)

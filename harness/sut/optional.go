@@ -88,6 +88,13 @@ type Bounded interface {
 	MaxNodes() int
 }
 
+// Networked is a System whose nodes may need other hosts. Without Networked, the containers of a run
+// reach only each other.
+type Networked interface {
+	// OpenNetwork reports whether the containers may reach whatever the engine's machine can.
+	OpenNetwork() bool
+}
+
 // Sized is a System that knows the largest value that it accepts. Without Sized, a search writes
 // values of at most 64 KiB.
 type Sized interface {

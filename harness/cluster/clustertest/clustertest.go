@@ -63,7 +63,7 @@ func Run(t *testing.T, cfg Config) {
 		{"Logs", testLogs}, {"LongLog", testLongLog}, {"ChildCrash", testChildCrash},
 		{"Driver", testDriver}, {"Down", testDown}, {"DiesAtBoot", testDiesAtBoot},
 		{"Interrupted", testInterrupted},
-		{"SideBySide", testSideBySide},
+		{"SideBySide", testSideBySide}, {"ClosedNetwork", testClosedNetwork},
 		// Optional capabilities of hosts.
 		{"CutData", testCutData}, {"CutClients", testCutClients}, {"Reset", testReset},
 		{"Shape", testShape}, {"MessageFaults", testMessageFaults}, {"Freeze", testFreeze},

@@ -55,7 +55,7 @@ func (n *node) createAgent(ctx context.Context, mounts ...mount.Mount,
 				h.Mounts = []mount.Mount{{Type: mount.TypeVolume, Source: n.name(""),
 					Target: launcher.DataVolume}}
 			}
-			h.NetworkMode = container.NetworkMode(n.c.network)
+			n.c.join(h)
 			h.Sysctls, h.ExtraHosts = n.c.engine.sysctls(), n.c.remapAll(n.service.Hosts)
 			h.Mounts = append(h.Mounts, mounts...)
 			if n.c.isPooled() {

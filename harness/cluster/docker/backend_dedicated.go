@@ -25,11 +25,12 @@ import (
 // on a remote engine, and for a cluster that is kept after the harness has exited.
 type dedicatedBackend struct{ node *node }
 
-// upDedicated creates a pod outside a pool, and starts the node if it is a member. It creates the
-// node's container while the agent starts.
-func (n *node) upDedicated(ctx context.Context) (err error) {
-	if n.Log, err = pod.OpenLog(n.c.spec, n.ID()); err != nil {
-		return err
+// createPod creates a pod outside a pool. It creates the node's container while the agent starts.
+func (n *node) createPod(ctx context.Context) (err error) {
+	if n.c.Host(n.ID()) != nil { // the engine keeps the log of another service
+		if n.Log, err = pod.OpenLog(n.c.spec, n.ID()); err != nil {
+			return err
+		}
 	}
 	if n.c.shared != nil {
 		if n.socket, err = n.c.shared.listen(string(n.ID())); err != nil {
@@ -54,10 +55,7 @@ func (n *node) upDedicated(ctx context.Context) (err error) {
 		return nil
 	})
 	g.Go(func() error { return n.prepareBoot(gctx) })
-	if err := g.Wait(); err != nil {
-		return err
-	}
-	return n.boot(ctx)
+	return g.Wait()
 }
 
 // provideContainer always creates a new container, since the command of a container cannot change.

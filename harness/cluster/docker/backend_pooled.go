@@ -39,7 +39,7 @@ func (b *pooledBackend) connectAgent(ctx context.Context) (err error) {
 			return fmt.Errorf("start the agent: %w", err)
 		}
 	}
-	if n.c.Host(n.ID()) != nil { // the client driver has no log
+	if n.c.Host(n.ID()) != nil { // only nodes have such a log
 		if n.Log, err = pod.OpenLog(n.c.spec, n.ID()); err != nil {
 			return err
 		}

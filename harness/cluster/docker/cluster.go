@@ -36,6 +36,8 @@ type dockerCluster struct {
 
 	spec  cluster.Spec
 	nodes []*node
+	// servicePods have only agents, one for each service that is not a node.
+	servicePods []*node
 
 	services  map[string]*serviceInstance // the nodes and the other services, by name
 	addresses map[netip.Addr]netip.Addr   // from a Compose file's addresses to the run's
@@ -80,16 +82,19 @@ func (c *dockerCluster) up(ctx context.Context) error {
 	if err := c.assignNodes(ctx); err != nil {
 		return err
 	}
-	return c.start(ctx, func(ctx context.Context, n *node) error { return n.upDedicated(ctx) })
+	create := func(ctx context.Context, n *node) error { return n.createPod(ctx) }
+	if err := eachNode(ctx, slices.Concat(c.nodes, c.servicePods), create); err != nil {
+		return err
+	}
+	return c.start(ctx)
 }
 
 // assignNodes gives each node and service its address and image.
 func (c *dockerCluster) assignNodes(ctx context.Context) error {
 	c.Set = pod.NewSet(c.spec, c.subnet)
 	for i, p := range c.All() {
-		n := &node{Pod: p, c: c, containers: &containers{}, isMember: i < c.spec.Nodes}
-		n.backend = dedicatedBackend{n} // a pooledCluster replaces it
-		p.Runner, c.nodes = n, append(c.nodes, n)
+		n := c.newNode(p)
+		n.isMember, c.nodes = i < c.spec.Nodes, append(c.nodes, n)
 	}
 	if err := c.assignServices(); err != nil {
 		return err
@@ -97,11 +102,19 @@ func (c *dockerCluster) assignNodes(ctx context.Context) error {
 	return c.prepareImages(ctx)
 }
 
-// start starts the services, and calls up for all nodes concurrently. It returns when the processes
-// of the members run.
-func (c *dockerCluster) start(ctx context.Context, up func(context.Context, *node) error) error {
+// newNode returns the runner of a pod.
+func (c *dockerCluster) newNode(p *pod.Pod) *node {
+	n := &node{Pod: p, c: c, containers: &containers{}}
+	n.backend, p.Runner = dedicatedBackend{n}, n // a pooledCluster replaces the backend
+	return n
+}
+
+// start starts the services and the members concurrently, once all pods exist. It returns when the
+// processes of the members run.
+func (c *dockerCluster) start(ctx context.Context) error {
 	g, startCtx := errgroup.WithContext(ctx)
-	g.Go(func() error { return eachNode(startCtx, c.nodes, up) })
+	boot := func(ctx context.Context, n *node) error { return n.boot(ctx) }
+	g.Go(func() error { return eachNode(startCtx, c.nodes, boot) })
 	for _, svc := range c.services {
 		if svc.node == nil {
 			g.Go(func() error {
@@ -152,9 +165,10 @@ func (c *dockerCluster) Collect(ctx context.Context, dir string) error {
 // eachNodeLocked calls do for each node while it holds the node's lock. The calls are concurrent,
 // since the engine may take a second to find the end of a long log.
 func (c *dockerCluster) eachNodeLocked(do func(*node) error) error {
-	errs := make([]error, len(c.nodes))
+	nodes := slices.Concat(c.nodes, c.servicePods)
+	errs := make([]error, len(nodes))
 	var all sync.WaitGroup
-	for i, n := range c.nodes {
+	for i, n := range nodes {
 		all.Go(func() { errs[i] = n.WithLock(func() error { return do(n) }) })
 	}
 	all.Wait()

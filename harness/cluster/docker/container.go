@@ -116,9 +116,6 @@ func (c *dockerCluster) createContainer(
 		if s.Entrypoint != nil && len(s.Entrypoint) == 0 {
 			cfg.Entrypoint = []string{""} // removes the entry point of the image
 		}
-		if req.EndpointSettingsModifier != nil { // otherwise it has the host name of its agent
-			cfg.Hostname, cfg.Domainname = s.Hostname, s.Domain
-		}
 		cfg.OpenStdin = s.OpenStdin
 		// Disable the health check, since its processes would count as processes of the node.
 		cfg.Healthcheck = &container.HealthConfig{Test: []string{"NONE"}}

@@ -59,7 +59,7 @@ func (c *dockerCluster) startDriver(ctx context.Context, i int) (*driver, error)
 		},
 		HostConfigModifier: func(h *container.HostConfig) {
 			restrict(h)
-			h.NetworkMode = container.NetworkMode(c.network)
+			c.join(h)
 			h.Tmpfs = map[string]string{"/tmp": ""}
 			h.LogConfig = container.LogConfig{Type: "none"}
 			h.Sysctls = c.engine.sysctls()

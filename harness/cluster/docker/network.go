@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/docker/docker/api/types/network"
+	"github.com/moby/moby/api/types/container"
 
 	"github.com/raftcheck/raftcheck/harness/cluster/internal/pod"
 )
@@ -16,8 +17,15 @@ import (
 // createNetwork creates the private network of a run with a /24 subnet. Faults depend on fixed
 // addresses, so the subnet must be chosen here. Each run starts its search for a free subnet at a
 // different subnet.
-func (e *Engine) createNetwork(ctx context.Context, name string, labels map[string]string,
+func (e *Engine) createNetwork(
+	ctx context.Context, name string, labels map[string]string, isClosed bool,
 ) (netip.Prefix, error) {
+	var options map[string]string
+	if isClosed {
+		// An internal network still reaches the services of the engine's machine, unless the bridge has
+		// no address.
+		options = map[string]string{"com.docker.network.bridge.inhibit_ipv4": "true"}
+	}
 	h := fnv.New32a()
 	_, _ = h.Write([]byte(name))
 	begin := int(h.Sum32() % 256)
@@ -28,8 +36,7 @@ func (e *Engine) createNetwork(ctx context.Context, name string, labels map[stri
 			continue
 		}
 		_, err = e.cli.NetworkCreate(ctx, name, network.CreateOptions{
-			Driver: "bridge",
-			Labels: labels,
+			Driver: "bridge", Internal: isClosed, Options: options, Labels: labels,
 			IPAM: &network.IPAM{Config: []network.IPAMConfig{{
 				Subnet: subnet.String(), Gateway: pod.Address(subnet, pod.Gateway).String()}}},
 		})
@@ -44,6 +51,18 @@ func (e *Engine) createNetwork(ctx context.Context, name string, labels map[stri
 		err = fmt.Errorf("every /24 of 10.83.0.0/16 is in use")
 	}
 	return netip.Prefix{}, fmt.Errorf("create network %s: %w", name, err)
+}
+
+// join puts a container on the run's network.
+//
+// The engine passes the names that it does not know on to a name server. Some engines do that from
+// their own machine, even for an internal network, and a name can carry data. So on a closed network
+// that server is the container itself, which does not answer.
+func (tb *testbed) join(h *container.HostConfig) {
+	h.NetworkMode = container.NetworkMode(tb.network)
+	if tb.isClosed {
+		h.DNS, h.DNSSearch = []netip.Addr{netip.AddrFrom4([4]byte{127, 0, 0, 1})}, []string{"."}
+	}
 }
 
 // isSubnetTaken reports whether a network could not be created because another network has the same

@@ -34,7 +34,7 @@ func TestTakenNetworks(t *testing.T) {
 			}))
 			defer srv.Close()
 			e := engineAt(t, "tcp://"+srv.Listener.Addr().String())
-			got, err := e.createNetwork(t.Context(), "raftcheck-1", nil)
+			got, err := e.createNetwork(t.Context(), "raftcheck-1", nil, true)
 			if err != nil || len(asked) != 3 || got.String() != asked[2] || asked[0] == asked[1] {
 				t.Errorf("asked for %v and got %v, %v; want the third", asked, got, err)
 			}

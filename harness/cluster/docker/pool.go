@@ -12,7 +12,10 @@ import (
 	"sync"
 	"time"
 
+	"github.com/raftcheck/raftcheck/harness/cluster"
+	"github.com/raftcheck/raftcheck/harness/cluster/internal/pod"
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/system/deploy"
 )
 
 // Pool keeps the containers of clusters that are down, so that later clusters need not create their
@@ -108,11 +111,12 @@ func (p *Pool) Close(ctx context.Context) error {
 	return errors.Join(errs...)
 }
 
-// borrow returns an idle testbed with this key (see [poolKeyOf]) for a number of nodes, or else a
-// new testbed.
-func (p *Pool) borrow(ctx context.Context, r *Runtime, key string, nodes int,
+// borrow returns an idle testbed with the key of spec (see [poolKeyOf]), or else a new testbed.
+func (p *Pool) borrow(ctx context.Context, r *Runtime, spec cluster.Spec,
 ) (tb *testbed, isReused bool, err error) {
-	tb, err = p.takeIdle(key, nodes)
+	key := poolKeyOf(r.cfg, spec)
+	services := deploy.OtherIDs[string](deploy.Of(spec.System))
+	tb, err = p.takeIdle(key, spec.Nodes+spec.Spares+len(services))
 	if err != nil || tb != nil && tb.poolKey == key {
 		return tb, true, err
 	}
@@ -123,7 +127,8 @@ func (p *Pool) borrow(ctx context.Context, r *Runtime, key string, nodes int,
 			return nil, false, err
 		}
 	}
-	if tb, err = r.newTestbed("pool-"+strings.ToLower(rand.Text()[:10]), false); err != nil {
+	id := "pool-" + strings.ToLower(rand.Text()[:10])
+	if tb, err = r.newTestbed(id, false, pod.IsClosed(spec)); err != nil {
 		return nil, false, err
 	}
 	tb.poolKey, tb.pods = key, map[sut.NodeID]*pooledPod{}
@@ -143,7 +148,7 @@ func (p *Pool) takeIdle(key string, nodes int) (*testbed, error) {
 		return nil, errNoPool
 	}
 	var chosen *testbed
-	// A run needs one pod for each node, and one for the client driver.
+	// A run needs one pod for each node or service, and one for the client driver.
 	missingPods := func(tb *testbed) int { return max(nodes+1-len(tb.pods), 0) }
 	for _, tb := range p.idle {
 		if tb.poolKey != key {

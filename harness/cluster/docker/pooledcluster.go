@@ -17,14 +17,14 @@ import (
 )
 
 // pooledCluster is a cluster on a testbed of a [Pool]. Its first client driver has a pod, as a node
-// has. Services that are not nodes get new containers.
+// has. Services that are not nodes get new containers, beside agents that stay.
 type pooledCluster struct {
 	*dockerCluster
 	borrowInfo
 	pool       *Pool
 	recordDown func() // tells the pool that the cluster is down
 
-	nodesAndDriver []*node // all nodes, and last the client driver
+	allPods []*node // the nodes, then the client driver, then the pods of other services
 	// isPrepared is set once the initial containers exist, and Down clears it. No process of the run
 	// starts before it is set. Only a prepared testbed goes back to the pool.
 	isPrepared atomic.Bool
@@ -44,7 +44,7 @@ func (r *Runtime) upInPool(ctx context.Context, spec cluster.Spec) (cluster.Clus
 		p.disable(errors.New("the engine cannot mount files of this machine"))
 	}
 	began := time.Now()
-	tb, isReused, err := p.borrow(ctx, r, poolKeyOf(r.cfg, spec), spec.Nodes+spec.Spares)
+	tb, isReused, err := p.borrow(ctx, r, spec)
 	if err != nil {
 		return nil, err
 	}
@@ -63,11 +63,12 @@ func (r *Runtime) upInPool(ctx context.Context, spec cluster.Spec) (cluster.Clus
 	c.borrowInfo = borrowInfo{isReused, time.Since(began)}
 	p.recordUsage(0, c.took)
 	if err == nil {
-		err = c.start(ctx, func(ctx context.Context, n *node) error { return n.boot(ctx) })
+		err = c.start(ctx)
 	}
 	if err == nil {
 		return c, nil
 	}
+	err = c.Refused(ctx).Explain(err)
 	downErr := c.Down(ctx)
 	if errors.Is(err, errNoPool) {
 		return nil, cmp.Or(downErr, err)
@@ -100,23 +101,23 @@ func pooledBackendOf(n *node) *pooledBackend { return n.backend.(*pooledBackend)
 // createMissingContainers creates the containers that the testbed lacks. It starts no process of
 // the store, so what the agents record does not contain files of this run.
 func (c *pooledCluster) createMissingContainers(ctx context.Context) error {
-	driver := &node{Pod: &pod.Pod{Host: beside.Host{Node: c.driverNode(0)}}, c: c.dockerCluster}
+	driver := c.newNode(&pod.Pod{Host: beside.Host{Node: c.driverNode(0)}})
 	driver.service = deploy.Service{
 		Name:     "client driver", // no service of a Compose file has such a name
 		Hostname: string(driver.ID()), Aliases: []string{string(driver.ID())},
 		ReadOnly: true, CapDrop: []string{"ALL"}, Tmpfs: map[string]string{"/tmp": ""}}
 	c.services[driver.service.Name] = &serviceInstance{Service: driver.service, node: driver,
 		image: c.cfg.DriverImage}
-	c.nodesAndDriver = append(slices.Clone(c.nodes), driver)
-	for _, n := range c.nodesAndDriver {
+	c.allPods = slices.Concat(c.nodes, []*node{driver}, c.servicePods)
+	for _, n := range c.allPods {
 		if c.pods[n.ID()] == nil {
 			c.pods[n.ID()] = &pooledPod{name: n.name("")}
 		}
 		pooled := c.pods[n.ID()]
 		n.backend = &pooledBackend{node: n, cluster: c, pod: pooled}
-		n.Runner, n.CanStartStopped, n.containers = n, true, &pooled.containers
+		n.CanStartStopped, n.containers = true, &pooled.containers
 	}
-	err := eachNode(ctx, c.nodesAndDriver, func(ctx context.Context, n *node) error {
+	err := eachNode(ctx, c.allPods, func(ctx context.Context, n *node) error {
 		if err := pooledBackendOf(n).connectAgent(ctx); err != nil {
 			return err
 		}

@@ -16,7 +16,7 @@ func (c *pooledCluster) Driver(ctx context.Context) (io.ReadWriteCloser, error) 
 		if i > 0 {
 			return c.startDriver(ctx, i)
 		}
-		driverNode := c.nodesAndDriver[len(c.nodes)]
+		driverNode := c.allPods[len(c.nodes)]
 		stream, err := pooledBackendOf(driverNode).startAttached(ctx)
 		return &driver{attachment: stream}, err
 	})

@@ -6,13 +6,14 @@ import (
 	"slices"
 
 	"github.com/raftcheck/raftcheck/harness/cluster"
+	"github.com/raftcheck/raftcheck/harness/cluster/internal/pod"
 	"github.com/raftcheck/raftcheck/internal/system/deploy"
 )
 
 // poolKeyOf returns the key under which a [Pool] keeps the testbed of a run. Only runs with equal
-// keys can use the same testbed. The key covers the images, and what a Compose file says about
-// containers and volumes. It leaves out commands and environment variables, which the launcher sets
-// for each process.
+// keys can use the same testbed. The key covers the images, the kind of network, and what a Compose
+// file says about containers and volumes. It leaves out commands and environment variables, which
+// the launcher sets for each process.
 func poolKeyOf(cfg Config, spec cluster.Spec) string {
 	var services []deploy.Service
 	if d := deploy.Of(spec.System); d != nil {
@@ -21,7 +22,7 @@ func poolKeyOf(cfg Config, spec cluster.Spec) string {
 			services = append(services, withoutProgram(s))
 		}
 	}
-	return digestOf(cfg.ToolImage, cfg.DriverImage, spec.Image, services)
+	return digestOf(cfg.ToolImage, cfg.DriverImage, spec.Image, pod.IsClosed(spec), services)
 }
 
 // withoutProgram returns a service without the settings that start its processes and without the

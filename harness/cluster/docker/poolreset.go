@@ -24,7 +24,7 @@ func (c *pooledCluster) reset(ctx context.Context) error {
 	for _, step := range []func(*pooledBackend, context.Context) error{
 		(*pooledBackend).endRun, (*pooledBackend).restoreAll,
 	} {
-		err := eachNode(ctx, c.nodesAndDriver, func(ctx context.Context, n *node) error {
+		err := eachNode(ctx, c.allPods, func(ctx context.Context, n *node) error {
 			return n.WithLock(func() error { return step(pooledBackendOf(n), ctx) })
 		})
 		if err != nil {

@@ -116,14 +116,14 @@ func (r *Runtime) Up(ctx context.Context, spec cluster.Spec) (cluster.Cluster, e
 
 // upDedicated starts a cluster in containers that serve no other cluster.
 func (r *Runtime) upDedicated(ctx context.Context, spec cluster.Spec) (cluster.Cluster, error) {
-	tb, err := r.newTestbed(spec.Run, spec.Keep)
+	tb, err := r.newTestbed(spec.Run, spec.Keep, pod.IsClosed(spec))
 	if err != nil {
 		return nil, err
 	}
 	c := newCluster(r, tb, spec)
 	if err := c.up(ctx); err != nil {
 		tb.keep = false // an incomplete cluster is useless
-		return nil, errors.Join(err, c.Down(ctx))
+		return nil, errors.Join(c.Refused(ctx).Explain(err), c.Down(ctx))
 	}
 	return c, nil
 }

@@ -18,7 +18,6 @@ import (
 	"github.com/testcontainers/testcontainers-go"
 
 	"github.com/raftcheck/raftcheck/harness/cluster/beside"
-	"github.com/raftcheck/raftcheck/harness/cluster/internal/pod"
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/internal/stdext/wait"
 	"github.com/raftcheck/raftcheck/internal/system/deploy"
@@ -38,6 +37,8 @@ const (
 type serviceInstance struct {
 	deploy.Service
 	node *node // nil if it is not a node
+	// pod has the agent whose network namespace a service joins, if it is not a node.
+	pod  *node
 	addr netip.Addr
 	// image is empty if it runs the build under test.
 	image string
@@ -84,7 +85,10 @@ func (c *dockerCluster) assignServices() error {
 	}
 	if d != nil {
 		for i, s := range d.Others {
-			add(s, nil, pod.Address(c.subnet, pod.FirstService+i))
+			n := c.newNode(c.Services()[i])
+			n.service, c.servicePods = s, append(c.servicePods, n)
+			add(s, nil, n.Node.Addr)
+			c.services[s.Name].pod = n
 		}
 	}
 	return nil
@@ -140,9 +144,8 @@ func (c *dockerCluster) startService(ctx context.Context, svc *serviceInstance) 
 	ctr, err := c.createContainer(createCtx, s, testcontainers.ContainerRequest{
 		Image: cmp.Or(svc.image, c.spec.Image),
 		Name:  c.serviceName(svc), Labels: c.labels("", "service"),
-		EndpointSettingsModifier: c.endpoint(svc.addr, s.Aliases...),
 	}, func(h *container.HostConfig) {
-		h.NetworkMode, h.ExtraHosts = container.NetworkMode(c.network), s.Hosts
+		h.NetworkMode = container.NetworkMode("container:" + svc.pod.agentID)
 		if s.Restarts {
 			h.RestartPolicy.Name = container.RestartPolicyOnFailure
 		}

@@ -26,6 +26,8 @@ type testbed struct {
 	id   string // the value of [LabelRun]
 	keep bool   // see [cluster.Spec.Keep]
 
+	isClosed bool // see [pod.IsClosed]
+
 	reapers            []*pod.Reaper
 	hasReaperContainer bool        // one of the reapers runs on the engine
 	removing           atomic.Bool // remove was called, so the reaper's exit is expected
@@ -46,10 +48,10 @@ type testbed struct {
 	pods    map[sut.NodeID]*pooledPod // including the pod of the client driver
 }
 
-func (r *Runtime) newTestbed(id string, keep bool) (*testbed, error) {
+func (r *Runtime) newTestbed(id string, keep, isClosed bool) (*testbed, error) {
 	provider, err := r.testcontainers()
 	return &testbed{engine: r.engine, provider: provider, cfg: r.cfg, log: r.cfg.Log.With("run", id),
-		id: id, keep: keep, network: runName(id)}, err
+		id: id, keep: keep, isClosed: isClosed, network: runName(id)}, err
 }
 
 // isPooled reports whether the testbed belongs to a [Pool].
@@ -71,7 +73,7 @@ func (tb *testbed) open(ctx context.Context) (err error) {
 	}
 	ctx, cancel := uninterruptible(ctx)
 	defer cancel()
-	tb.subnet, err = tb.engine.createNetwork(ctx, tb.network, tb.labels("", "network"))
+	tb.subnet, err = tb.engine.createNetwork(ctx, tb.network, tb.labels("", "network"), tb.isClosed)
 	if err != nil {
 		return err
 	}

@@ -21,6 +21,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/cluster"
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/observe/outside"
 	"github.com/raftcheck/raftcheck/internal/system/topology"
 )
 
@@ -44,6 +45,8 @@ type Behaviour struct {
 	NeverReady bool
 	// DieAtBoot: n1 exits when it is started.
 	DieAtBoot bool
+	// CallsOut: the nodes try to reach another host.
+	CallsOut bool
 	// TwiceApplied: a retried request is applied again.
 	TwiceApplied bool
 	// ForgetsRequests: a new leader does not know which requests were carried out before.
@@ -116,6 +119,14 @@ func (s *Store) Up(_ context.Context, spec cluster.Spec) (cluster.Cluster, error
 		c.nodes[0].exit(2, "")
 	}
 	return c, nil
+}
+
+// Refused returns the other hosts that the nodes have tried to reach.
+func (c *fakeCluster) Refused(context.Context) (tried outside.Attempts) {
+	if c.store.behaviour.CallsOut {
+		tried.Hosts = []string{"telemetry.example"}
+	}
+	return tried
 }
 
 // fakeCluster implements [cluster.Cluster]. The mutex of the Store guards the cluster and its

@@ -95,14 +95,17 @@ func mountPodFiles(spec podSpec) error {
 			return err
 		}
 	}
-	if !exists(spec.Root + "/etc/hosts") {
-		return nil // nothing to mount over
+	// Without a name server, lookups go to localhost, where the agent sees them.
+	for name, text := range map[string]string{"/hosts": spec.Hosts, "/resolv.conf": ""} {
+		own, shared := spec.Root+podDir+name, spec.Root+"/etc"+name
+		if !exists(shared) {
+			continue // nothing to mount over
+		}
+		if err := errors.Join(os.WriteFile(own, []byte(text), 0o644), bind(own, shared)); err != nil {
+			return err
+		}
 	}
-	hosts := spec.Root + podDir + "/hosts"
-	if err := os.WriteFile(hosts, []byte(spec.Hosts), 0o644); err != nil {
-		return err
-	}
-	return bind(hosts, spec.Root+"/etc/hosts")
+	return nil
 }
 
 // share mounts a file or directory of the host read-only. It copies a symbolic link, and ignores a

@@ -78,13 +78,18 @@ func (r *Runtime) Up(ctx context.Context, spec cluster.Spec) (cluster.Cluster, e
 		return nil, &Error{Problem: "the system uses node settings that work only in containers",
 			Advice: "use --runtime docker, or remove node.user, node.writable and node.unconfined"}
 	}
+	if !pod.IsClosed(spec) {
+		return nil, &Error{Problem: "nodes in namespaces cannot reach other hosts",
+			Advice: `use --runtime docker, or remove "network: open"`}
+	}
 	begin := time.Now()
 	c, err := newCluster(r.cfg, spec)
 	if err != nil {
 		return nil, fmt.Errorf("bring up run %s: %w", spec.Run, err)
 	}
 	if err := c.up(ctx); err != nil {
-		return nil, errors.Join(fmt.Errorf("bring up run %s: %w", spec.Run, err), c.Down(ctx))
+		err = c.Refused(ctx).Explain(fmt.Errorf("bring up run %s: %w", spec.Run, err))
+		return nil, errors.Join(err, c.Down(ctx))
 	}
 	r.cfg.Log.Debug("cluster is up", "nodes", spec.Nodes, "took", time.Since(begin))
 	return c, nil

@@ -7,6 +7,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/internal/observe/childcrash"
+	"github.com/raftcheck/raftcheck/internal/observe/outside"
 )
 
 // Watch is the function that listens for changes. It lasts as long as the client likes, and may
@@ -107,6 +108,7 @@ type Observation struct {
 	Wait // of [GaveUp]
 
 	childcrash.Watch // of [childcrash.Observation]
+	outside.Attempts // of [outside.Observation]
 
 	// Of [EndedEarly].
 	Failure string `json:"failure"`

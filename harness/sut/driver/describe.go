@@ -146,6 +146,9 @@ func (s *System) Source() sut.Source {
 // Quick implements [sut.Quick].
 func (s *System) Quick() map[string]string { return s.spec.Quick }
 
+// OpenNetwork implements [sut.Networked].
+func (s *System) OpenNetwork() bool { return s.spec.Network == "open" }
+
 // MaxNodes implements [sut.Bounded].
 func (s *System) MaxNodes() int { return s.spec.MaxNodes }
 

@@ -18,6 +18,7 @@ type Set struct {
 	Leaderless   bool
 	OnlyLeader   bool // only the leader serves clients
 	AtomicRanges bool
+	OpenNetwork  bool
 	MaxNodes     int // 0 for no limit
 
 	// FindsStandbys is set if OnlyLeader is not known until the cluster has booted and its read-only
@@ -87,6 +88,7 @@ func Of(s sut.System) Set {
 		OnlyLeader:      valueOf(s, sut.Serving.Serves) == "leader",
 		ReadsStandbys:   valueOf(s, standbyReader.ReadsStandbys),
 		AtomicRanges:    valueOf(s, sut.AtomicRanger.AtomicRanges),
+		OpenNetwork:     valueOf(s, sut.Networked.OpenNetwork),
 		MaxNodes:        valueOf(s, sut.Bounded.MaxNodes),
 		Kinds:           numberNodes(KindsOf(s)),
 		Sharded:         valueOf(s, sut.Sharded.Sharded),

@@ -2,13 +2,22 @@ package run
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
 	"strings"
 
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/observe/outside"
 	"github.com/raftcheck/raftcheck/internal/timing"
 )
+
+// mayNeedOtherHosts reports whether the closed network can explain the error of a failed boot. It
+// cannot if the same builds have started on such a network before.
+func (r *activeRun) mayNeedOtherHosts(err error) bool {
+	_, wasRefused := errors.AsType[*outside.Error](err)
+	return wasRefused && !r.Machine.HasStarted(r.System, r.nodes)
+}
 
 // recordFailedBoot writes the history of a cluster that did not start. The run is then checked,
 // reported and replayed like any other run that broke a promise.

@@ -15,10 +15,12 @@ import (
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/exit"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/setup/catalog"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/setup/provision"
 	"github.com/raftcheck/raftcheck/harness/cluster"
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/triage/failure"
 )
 
 // doModified performs a run in virtual time, after modify has changed its spec. interrupt ends the
@@ -152,5 +154,31 @@ func TestAPanicAtBootIsTheStoresCrash(t *testing.T) {
 	const want = `the store crashed while it started: n2 printed "panic: no peers"`
 	if res.Failure == nil || !strings.Contains(res.Failure.Error(), want) {
 		t.Errorf("got %v, want %s", res.Failure, want)
+	}
+}
+
+// A store that calls its vendor at each start must not lose the finding for a boot that fails.
+func TestAClosedNetworkExplainsOnlyABuildThatNeverStarted(t *testing.T) {
+	machine := provision.NewMachine(func(string) {})
+	boot := func(behaviours string) (res Result) {
+		cfg := config.Default()
+		cfg.Runtime, cfg.Store, cfg.TimeLimit = "fake", t.TempDir(), time.Second
+		cfg.Faults, cfg.Fake = []string{"none"}, behaviours
+		spec, err := Resolve(catalog.Catalog{}, cfg)
+		if err != nil {
+			t.Fatal(err)
+		}
+		synctest.Test(t, func(t *testing.T) {
+			res = Do(t.Context(), Request{Spec: spec, Machine: machine, MustServe: true})
+		})
+		return res
+	}
+	res := boot("calls-out,dies-at-boot")
+	if res.Report != nil || !strings.Contains(exit.HintOf(res.Failure), "network: open") {
+		t.Errorf("before any start: got the error %v, want the key, and no verdict", res.Failure)
+	}
+	boot("calls-out")
+	if res := boot("calls-out,dies-at-boot"); res.Outcome() != failure.Invalid {
+		t.Errorf("after a start: got %v and the error %v, want a finding", res.Outcome(), res.Failure)
 	}
 }

@@ -311,7 +311,10 @@ func (r *activeRun) execute(ctx context.Context) (err error) {
 	}
 	err = explainUnhealthy(err, &header)
 	r.bootErr, _ = errors.AsType[*harness.BootError](err)
-	if r.bootErr != nil && r.MustServe && ctx.Err() == nil {
+	if r.recorder != nil {
+		r.Machine.RecordStart(r.System, r.nodes)
+	}
+	if r.bootErr != nil && r.MustServe && ctx.Err() == nil && !r.mayNeedOtherHosts(err) {
 		err = r.recordFailedBoot(header)
 	}
 	if r.recorder != nil {

@@ -339,6 +339,7 @@ func parseFakeBehaviour(names string) (b fake.Behaviour, err error) {
 		"diverge": func() { b.Diverge = true }, "crash": func() { b.Crash = 100 },
 		"twice-applied": func() { b.TwiceApplied = true }, "torn-reads": func() { b.TornReads = true },
 		"forgets-requests": func() { b.ForgetsRequests = true },
+		"calls-out":        func() { b.CallsOut = true },
 		"dies-at-boot":     func() { b.DieAtBoot = true },
 		"needs-all":        func() { b.NeedsAll = true },
 		"lagging-reads":    func() { b.LaggingReads = true },

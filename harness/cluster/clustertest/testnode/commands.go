@@ -2,6 +2,7 @@ package main
 
 import (
 	"fmt"
+	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -15,6 +16,8 @@ import (
 //
 //	exit CODE         ends the process
 //	crash child       runs a child that dies of SIGABRT, and prints nothing
+//	dial ADDR         returns "connected", or the error
+//	emit ADDR         sends a UDP packet, and returns the address that it has sent it from
 //	print TEXT        prints it to standard error
 //	use MIB           uses MIB megabytes of memory
 //	write NAME TEXT   writes the text to a file
@@ -34,6 +37,10 @@ func (n *node) runCommand(command []string) string {
 		os.Exit(code) //nolint:revive // the command is to exit at once
 	case "crash":
 		return fmt.Sprint("the child ended: ", exec.Command("/proc/self/exe", "abort").Run())
+	case "dial":
+		return dial(argument, "", sendTimeout)
+	case "emit":
+		response, err = emit(argument)
 	case "print":
 		fmt.Fprintln(os.Stderr, argument)
 		return "printed"
@@ -56,6 +63,17 @@ func (n *node) runCommand(command []string) string {
 		return "error: " + err.Error()
 	}
 	return response
+}
+
+// emit sends a UDP packet, and returns the address from which it was sent, or would have been.
+func emit(addr string) (from string, err error) {
+	conn, err := net.Dial("udp", addr)
+	if err != nil {
+		return "", err
+	}
+	defer conn.Close()
+	_, _ = conn.Write([]byte("hello")) // the receiver knows whether it has arrived
+	return conn.LocalAddr().(*net.UDPAddr).IP.String(), nil
 }
 
 func (n *node) write(name, text string, sync bool) error {

@@ -135,8 +135,8 @@ var (
 // ID returns the name of the node.
 func (p *Pod) ID() sut.NodeID { return p.Node.ID }
 
-// ConnectAgent sets the agent of the pod, and waits until it responds. lastWords returns the end of
-// the agent's standard error, which is added to errors.
+// ConnectAgent sets the agent of the pod, waits until it responds, and closes the network.
+// lastWords returns the end of the agent's standard error, which is added to errors.
 func (p *Pod) ConnectAgent(ctx context.Context, agent *wire.Client, lastWords func() string) error {
 	p.Agent, p.LastWords, p.Frozen = agent, lastWords, p.isFrozen
 	ctx, cancel := context.WithTimeout(ctx, CallTimeout)
@@ -144,7 +144,7 @@ func (p *Pod) ConnectAgent(ctx context.Context, agent *wire.Client, lastWords fu
 	if _, err := agent.Ping(ctx); err != nil {
 		return beside.WithLastWords(err, lastWords())
 	}
-	return nil
+	return p.closeNetwork(ctx)
 }
 
 // WithLock runs do while nothing else changes the node's processes.

@@ -53,15 +53,17 @@ func Validate(spec cluster.Spec) error {
 // Set holds the pods of one cluster. A runtime's [cluster.Cluster] embeds it.
 type Set struct {
 	spec   cluster.Spec
+	subnet netip.Prefix
 	nodes  []sut.Node // started initially
 	spares []sut.Node // not started initially
 	pods   map[sut.NodeID]*Pod
+	others []*Pod // see [Set.Services]
 	exits  *Exits
 }
 
 // NewSet returns the pods of a cluster, without agents and Runners. subnet is its /24 network.
 func NewSet(spec cluster.Spec, subnet netip.Prefix) *Set {
-	s := &Set{spec: spec, pods: map[sut.NodeID]*Pod{}}
+	s := &Set{spec: spec, subnet: subnet, pods: map[sut.NodeID]*Pod{}}
 	s.exits = NewExits()
 	clients := []netip.Addr{Address(subnet, Gateway)}
 	for i := range MaxDrivers { // including drivers that are started later
@@ -80,7 +82,10 @@ func NewSet(spec cluster.Spec, subnet netip.Prefix) *Set {
 		s.pods[n.ID], hosts[n.ID] = p, &p.Host
 	}
 	for i, id := range deploy.OtherIDs[sut.NodeID](services) {
-		hosts[id] = &beside.Host{Node: sut.Node{ID: id, Addr: Address(subnet, FirstService+i)}}
+		n := sut.Node{ID: id, Addr: Address(subnet, FirstService+i)}
+		hosts[id] = &beside.Host{Node: n}
+		n.ID = sut.NodeID(fmt.Sprintf("service%d", i+1)) // it becomes a part of names of containers
+		s.others = append(s.others, &Pod{set: s, Host: beside.Host{Node: n}})
 	}
 	return s
 }
@@ -120,6 +125,9 @@ func (s *Set) Pods(nodes ...sut.Node) []*Pod {
 
 // All returns all pods, the pods of spares last.
 func (s *Set) All() []*Pod { return s.Pods(slices.Concat(s.nodes, s.spares)...) }
+
+// Services returns a pod for each of [deploy.Cluster.Others]. Its agent only closes the network.
+func (s *Set) Services() []*Pod { return s.others }
 
 // Each calls do for all pods concurrently. The first error cancels the context of the other calls.
 func Each(ctx context.Context, pods []*Pod, do func(context.Context, *Pod) error) error {

@@ -16,6 +16,7 @@ spec:
   quick: Option values that make nodes hold elections and take snapshots quickly. A search uses them.
   node: How a node starts, and where it keeps its data.
   election_timeout: How long a majority takes to notice that its leader is gone. The default is 1s.
+  network: Whether the containers of a run may reach other hosts.
   max_nodes: The largest cluster in which every node votes, if the store has such a limit.
   trace: Whether nodes print the events of docs/reference/TRACE.md.
   serves: Which nodes serve clients.
@@ -57,6 +58,9 @@ spec:
   failover: "What a failover needs: any majority (the default), or a synchronous standby; a template that gives majority or standby."
   waive: Promises that are shown but do not affect the verdict.
   restart_after_disk_error: Whether a node that survives an error of its disk needs a restart.
+spec.network:
+  closed: They reach only each other. This is the default.
+  open: They reach whatever the engine's machine can, and that machine. This needs Docker.
 spec.serves:
   all: Every node serves clients. This is the default.
   leader: The other nodes refuse clients.

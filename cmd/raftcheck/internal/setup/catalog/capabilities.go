@@ -57,6 +57,7 @@ func optionalInterfaces(c capability.Set) []optionalInterface {
 		optionalOf[sut.Maintained]("has maintenance tasks that can run as faults",
 			len(c.Maintenance) > 0),
 		optionalOf[sut.Membership]("membership faults", c.Membership != nil),
+		optionalOf[sut.Networked]("nodes may reach other hosts", c.OpenNetwork),
 		optionalOf[sut.Promising]("makes weaker promises than the default", promisesLess),
 		optionalOf[sut.Quick]("has short timeouts for searches to use", len(c.QuickOptions) > 0),
 		optionalOf[sut.Serving]("only the leader serves clients", c.OnlyLeader),

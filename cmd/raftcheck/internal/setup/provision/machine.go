@@ -3,9 +3,11 @@ package provision
 import (
 	"context"
 	"log/slog"
+	"sync"
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/cluster/docker"
+	"github.com/raftcheck/raftcheck/harness/sut"
 )
 
 // Machine holds the state that all runs of a command share, whichever builds they test: cached
@@ -15,6 +17,7 @@ import (
 type Machine struct {
 	factCache Cache
 	pool      *docker.Pool
+	started   sync.Map // the set of the results of [startKey]
 }
 
 // NewMachine returns a Machine that has not been examined yet. It calls notify with a sentence if
@@ -30,6 +33,29 @@ func (m *Machine) PoolSize() (clusters int, cost time.Duration) {
 		return 0, 0
 	}
 	return m.pool.Size()
+}
+
+// RecordStart remembers that a cluster of a system has started with these builds.
+func (m *Machine) RecordStart(system sut.System, builds *Ready) {
+	if m != nil {
+		m.started.Store(startKey(system, builds), true)
+	}
+}
+
+// HasStarted reports whether [Machine.RecordStart] was called for a system and its builds.
+func (m *Machine) HasStarted(system sut.System, builds *Ready) (has bool) {
+	if m != nil {
+		_, has = m.started.Load(startKey(system, builds))
+	}
+	return has
+}
+
+func startKey(system sut.System, builds *Ready) string {
+	key := system.Name() + " " + builds.Image
+	for _, b := range builds.Builds { // a path may hold one program after another
+		key += " " + b.Digest
+	}
+	return key
 }
 
 // cache returns the cache of facts about the machine, or nil if m is nil.

@@ -34,7 +34,8 @@ func (s *Spec) validateAttach(errs *Errors) {
 		}
 	}
 	for _, in := range append([]yamldoc.Value{s.From}, s.From.At("kinds").List()...) {
-		refuse(in, "raftcheck starts no nodes", "image", "binary", "dockerfile", "compose", "node")
+		refuse(in, "raftcheck starts no nodes", "image", "binary", "dockerfile", "compose", "node",
+			"network")
 		refuse(in, "each endpoint has its port", "port")
 	}
 	for _, v := range s.Variants {

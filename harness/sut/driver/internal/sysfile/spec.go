@@ -35,6 +35,7 @@ type Spec struct {
 	Secret          []string          `json:"secret"` // options whose values are not shown
 	Quick           map[string]string `json:"quick"`  // values of options, for short runs
 	Node            NodeSpec          `json:"node"`
+	Network         string            `json:"network"` // "closed" or "open"
 	ElectionTimeout time.Duration     `json:"election_timeout"`
 	MaxNodes        int               `json:"max_nodes"` // 0 for any number
 	Trace           bool              `json:"trace"`     // nodes write a trace

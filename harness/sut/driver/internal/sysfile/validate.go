@@ -67,6 +67,8 @@ func (s *Spec) validate() error {
 		"image, binary, dockerfile: set at most one of them")
 	errs.AddIf(!slices.Contains([]string{"", "all", OnlyLeader}, s.Serves), at("serves"),
 		"%q: want leader or all", s.Serves)
+	errs.AddIf(!slices.Contains([]string{"", "closed", "open"}, s.Network), at("network"),
+		"%q: want closed or open", s.Network)
 	errs.AddIf(!slices.Contains([]string{"", "numbers", anyText}, s.Values), at("values"),
 		"%q: want text or numbers", s.Values)
 	errs.AddIf(s.ElectionTimeout < 0, at("election_timeout"), "want a duration such as 1s")

@@ -1,0 +1,68 @@
+package docker
+
+import (
+	"bufio"
+	"context"
+	"fmt"
+	"net"
+	"net/netip"
+	"strings"
+	"testing"
+
+	"github.com/raftcheck/raftcheck/harness/cluster"
+	"github.com/raftcheck/raftcheck/harness/cluster/clustertest"
+	"github.com/raftcheck/raftcheck/harness/cluster/internal/pod"
+	"github.com/raftcheck/raftcheck/internal/testkit/testenv"
+)
+
+// openSystem may reach other hosts.
+type openSystem struct{ clustertest.System }
+
+func (openSystem) OpenNetwork() bool { return true }
+
+// TestOnlyAnOpenNetworkReachesThisMachine has a service of this machine as the other host. A client
+// driver has no agent, like the services of a Compose file, so only the network can stop it.
+func TestOnlyAnOpenNetworkReachesThisMachine(t *testing.T) {
+	testenv.SkipUnlessLong(t)
+	e := testEngine(t)
+	image := testImage(t, e)
+	// up starts a cluster. dial makes its client driver, and then its node, connect to an address.
+	up := func(spec cluster.Spec) (gateway netip.Addr, dial func(netip.AddrPort) [2]string) {
+		spec.Run, spec.Image, spec.Nodes = newRun(t), image, 1
+		c, err := testRuntime(t, e, image).Up(t.Context(), spec)
+		must(t, err)
+		t.Cleanup(func() { must(t, c.Down(context.Background())) })
+		driver, err := c.(cluster.DriverHost).Driver(t.Context())
+		must(t, err)
+		node, responses := c.Nodes()[0].Addr, bufio.NewScanner(driver)
+		return pod.Address(netip.PrefixFrom(node, 24), pod.Gateway),
+			func(to netip.AddrPort) (got [2]string) {
+				_, err := fmt.Fprintf(driver, "dial %v\nsend %v:7000 dial %[1]v\n", to, node)
+				must(t, err)
+				for i := range got {
+					responses.Scan()
+					got[i] = responses.Text()
+				}
+				return got
+			}
+	}
+	openGateway, dialOpen := up(cluster.Spec{System: openSystem{}})
+	closedGateway, dialClosed := up(cluster.Spec{System: clustertest.System{}})
+	if !inUseHere(netip.PrefixFrom(openGateway, 24)) {
+		t.Skip("the engine runs on another machine")
+	}
+	service, err := net.Listen("tcp4", ":0")
+	must(t, err)
+	defer service.Close()
+	port := service.Addr().(*net.TCPAddr).AddrPort().Port()
+	if got := dialOpen(netip.AddrPortFrom(openGateway, port)); got[1] != "connected" {
+		t.Fatalf("from the open network: got %q, want connections", got)
+	}
+	for _, machine := range []netip.Addr{closedGateway, openGateway} {
+		for _, got := range dialClosed(netip.AddrPortFrom(machine, port)) {
+			if !strings.HasPrefix(got, "error: dial tcp "+machine.String()) {
+				t.Errorf("from the closed network to %v: got %q, want an error", machine, got)
+			}
+		}
+	}
+}
