@@ -15,7 +15,7 @@ var directWriters = map[string]string{
 		cmd/raftcheck/internal/campaign/resultfiles/github.go cmd/raftcheck/program/program.go
 		harness/store/run.go`,
 	"it writes what the filter of the run has passed": `harness/history/recorder.go
-		cmd/raftcheck/internal/run/preserve.go
+		cmd/raftcheck/internal/run/preserve.go cmd/raftcheck/internal/run/secrets.go
 		harness/cluster/internal/pod/log.go harness/cluster/internal/pod/set.go
 		harness/cluster/docker/services.go harness/internal/crashphase/save.go`,
 	"it writes no text of a real store": `harness/cluster/fake harness/cluster/local

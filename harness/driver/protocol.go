@@ -53,4 +53,7 @@ type reply struct {
 	CPU       cputime.Times      `json:"cpu_ns,omitempty"`
 	Changed   *changeResult      `json:"changed,omitempty"`
 	Exchanges []observedExchange `json:"exchanges,omitempty"`
+	// Secret is a secret that the store has issued. Such a reply answers no request, and precedes the
+	// replies that may quote the secret.
+	Secret []byte `json:"secret,omitempty"`
 }

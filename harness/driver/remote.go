@@ -14,6 +14,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/internal/host/cputime"
 	"github.com/raftcheck/raftcheck/internal/observe/exchange"
+	"github.com/raftcheck/raftcheck/internal/text/secret"
 )
 
 // ErrGone reports that the driver's stream has ended, so that no more requests are possible.
@@ -69,7 +70,7 @@ func NewRemote(ctx context.Context, stream io.ReadWriteCloser, cfg Config) (*Rem
 	helloReply := make(chan reply, 1)
 	// The reply to the hello has the ID 0.
 	r.waiting[0] = helloReply
-	go r.read()
+	go r.read(ctx)
 	err := r.out.write(hello{
 		Version: protocolVersion, System: cfg.System, Workload: cfg.Workload,
 		Nodes: cfg.Nodes, Timeout: cfg.Timeout,
@@ -230,8 +231,9 @@ func (r *Remote) await(
 	}
 }
 
-// read passes replies to the calls that wait for them, until the stream ends.
-func (r *Remote) read() {
+// read passes replies to the calls that wait for them, and secrets to the listener of ctx, until
+// the stream ends.
+func (r *Remote) read(ctx context.Context) {
 	dec := json.NewDecoder(bufio.NewReaderSize(r.stream, 1<<16))
 	for {
 		var rep reply
@@ -248,6 +250,10 @@ func (r *Remote) read() {
 				close(ch)
 			}
 			return
+		}
+		if rep.Secret != nil {
+			secret.Announce(ctx, string(rep.Secret))
+			continue
 		}
 		r.mu.Lock()
 		ch := r.waiting[rep.ID]

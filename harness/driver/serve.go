@@ -12,6 +12,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/internal/host/cputime"
+	"github.com/raftcheck/raftcheck/internal/text/secret"
 	"github.com/raftcheck/raftcheck/internal/timing"
 )
 
@@ -43,6 +44,7 @@ func Serve(ctx context.Context, in io.Reader, out io.Writer, lookup Lookup) erro
 	defer local.Close()
 	w.reply(reply{Now: now()})
 
+	ctx = secret.WithListener(ctx, func(value string) { w.reply(reply{Secret: []byte(value)}) })
 	ctx, cancel := context.WithCancel(ctx)
 	pool := &goroutinePool{idle: make(chan func())}
 	defer pool.close()

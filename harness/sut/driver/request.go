@@ -12,6 +12,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/sut/driver/internal/tmpl"
 	"github.com/raftcheck/raftcheck/harness/sut/driver/internal/transport"
 	"github.com/raftcheck/raftcheck/internal/observe/exchange"
+	"github.com/raftcheck/raftcheck/internal/text/secret"
 )
 
 // destination is where a request goes.
@@ -59,6 +60,11 @@ func (c *requestConn) sendAndClassify(
 			ResponseData: data, isError: got.Error, valueErr: checkHasValue(c.spec, r, got), request: r,
 			document: documentOf(got), from: to.node,
 		})
+	}
+	for name, value := range resp.kept {
+		if c.spec.KeepsSecret(r, name, value) {
+			secret.Announce(ctx, value)
+		}
 	}
 	if observe := exchange.Observer(ctx); observe != nil {
 		record := exchange.Exchange{

@@ -9,6 +9,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/harness/sut/driver/internal/sysfile"
+	"github.com/raftcheck/raftcheck/internal/text/secret"
 )
 
 // guardedStore is a cluster whose nodes want a token, and may be sealed.
@@ -175,5 +176,32 @@ func TestRepeatNeedsACondition(t *testing.T) {
 	_, err := sysfile.Parse("s.yaml", file+"init: {path: /open, answers: [{is: ok}], repeat_if: {}}")
 	if !strings.Contains(fmt.Sprint(err), `want "status" or "when"`) {
 		t.Errorf("got %v", err)
+	}
+}
+
+func TestWhichKeptValuesAreSecret(t *testing.T) {
+	const random = "Zq81xPw7nK2m"
+	step := func(path, name, value, more string) string {
+		return fmt.Sprintf("{path: %s, answers: [{is: ok}], keep: {%s: %s}%s}", path, name, value, more)
+	}
+	for _, c := range []struct{ keys, want string }{
+		{"init: " + step("/login", "a", "tiger", ""), "tiger"},
+		{"init: " + step("/login", "a", "tiger", ", repeat_if: []"), "tiger"},
+		{"init: " + step("/session", "a", "tiger", ", repeat_if: {status: [403]}"), "tiger"},
+		{"init: " + step("/init", "root_token", "tiger", ""), "tiger"},
+		{"init: " + step("/init", "a", random, ""), random},
+		{"init: {path: /, answers: [{is: ok}], before: [" + step("/a", "a", random, "") + "]}", random},
+		{"init: " + step("/init", "id", "'4711'", ""), ""},
+		{"status: {path: /, role: leader, answers: [{is: ok}], before: [" +
+			step("/login", "a", "tiger", "") + ", " + step("/lock", "token", random, "") + "]}", "tiger"},
+	} {
+		s := open(t, `{name: a, port: 1, get: {path: /, answers: [{is: ok}]},
+  put: {method: PUT, path: /, answers: [{is: ok}]}, `+c.keys+"}", nil)
+		nodes := serveNodes(t, s, func(http.ResponseWriter, *http.Request) {})
+		var got string
+		ctx := secret.WithListener(t.Context(), func(value string) { got += value })
+		if _, err := s.Status(ctx, nodes[0]); got != c.want {
+			t.Errorf("%s: got %q (%v), want %q", c.keys, got, err, c.want)
+		}
 	}
 }

@@ -29,6 +29,8 @@ type Cluster struct {
 	Subnets []netip.Prefix
 	// Notes say how a run differs from the cluster that Compose would start.
 	Notes []string
+	// FromCaller has the variables that the files take from the environment or from .env.
+	FromCaller []Variable
 }
 
 // Of returns the cluster of a system, or nil if no Compose file describes the system.

@@ -1,6 +1,8 @@
 package deploy
 
 import (
+	"os"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -8,43 +10,56 @@ import (
 	"github.com/raftcheck/raftcheck/internal/text/secret"
 )
 
-var (
-	// credentialName matches the names of variables such as DB_PASSWORD, but not TOKEN_TTL.
-	credentialName = regexp.MustCompile(
-		`(?i)(PASS(WORD|WD|PHRASE)?|PWD?|SECRET|TOKEN|KEY|CREDENTIALS?)$`)
-	boolean = regexp.MustCompile(`(?i)^(true|false|none|null)$`)
-	// plainValue matches short values, single words, and numbers or addresses with a unit or a port.
-	plainValue = regexp.MustCompile(`^(.{0,7}|[A-Z]?[a-z]{1,11}|[A-Z]{1,11}|\d{1,11}[a-zA-Z]{0,3}|` +
-		`\d+(\.\d+){1,3}(:\d+)?)$`)
-)
+// Variable is a variable of the caller's environment, or of an env file.
+type Variable struct{ Name, Value string }
 
-// IsCredential reports whether the name of a variable says that its value is a credential.
-func IsCredential(name, value string) bool {
-	return credentialName.MatchString(name) && !boolean.MatchString(value)
-}
-
-// Secrets returns the values from env_file and secrets that must be taken out of all output. Plain
-// settings, such as 1000, leader or the name of a service, are not among them: logs and traces have
-// the same words for other reasons, and checkers must be able to read those.
+// Secrets returns the values that must be taken out of all output: those of secrets, and those of
+// the variables that the Compose files do not set themselves. Settings are not among them, unless a
+// variable's name says that it holds a credential.
 func (c *Cluster) Secrets() (values []string) {
-	all := slices.Concat(c.Nodes, c.Others)
-	isSetting := func(value string) bool {
-		return plainValue.MatchString(value) ||
-			slices.ContainsFunc(all, func(s Service) bool { return slices.Contains(s.Aliases, value) })
-	}
-	for _, s := range all {
+	variables := slices.Clone(c.FromCaller)
+	var args []string
+	for _, s := range slices.Concat(c.Nodes, c.Others) {
+		args = slices.Concat(args, s.Entrypoint, s.Command)
 		for _, name := range s.FromEnvFile {
-			if value := s.Env[name]; IsCredential(name, value) || !isSetting(value) {
-				values = append(values, value)
-			}
+			variables = append(variables, Variable{name, s.Env[name]})
 		}
 		for _, f := range s.Files {
 			if f.Secret && f.Mode.IsRegular() {
-				values = append(values, secretsIn(f.Content, isSetting)...)
+				values = append(values, secretsIn(f.Content, c.isSetting)...)
 			}
 		}
 	}
-	return values
+	for _, v := range variables {
+		if info, err := os.Stat(v.Value); err == nil && info.IsDir() && filepath.IsAbs(v.Value) {
+			continue // such as $PWD, although its name suggests a password
+		}
+		// Compose splits a command into words, so that the whole value may not occur in it.
+		words := slices.DeleteFunc(strings.Fields(v.Value),
+			func(word string) bool { return word == v.Value || !slices.Contains(args, word) })
+		for _, value := range append(words, v.Value) {
+			if secret.IsCredential(v.Name, value) || !c.isSetting(value) {
+				values = append(append(values, value), credentialsIn(value)...)
+			}
+		}
+	}
+	return slices.Compact(slices.Sorted(slices.Values(values)))
+}
+
+// SecretsOf applies the rule of [Cluster.Secrets] to variables alone.
+func SecretsOf(variables []Variable) []string { return (&Cluster{FromCaller: variables}).Secrets() }
+
+// portSuffix matches the port of an address.
+var portSuffix = regexp.MustCompile(`:\d+$`)
+
+// isSetting reports whether a value is plain, or is a name that checkers and replays read back: the
+// address of a service, or a part of the name of its image or its data directory.
+func (c *Cluster) isSetting(value string) bool {
+	isNameOf := func(s Service) bool {
+		return slices.Contains(s.Aliases, portSuffix.ReplaceAllString(value, "")) ||
+			strings.Contains(s.Image, value) || strings.Contains(s.Data, value)
+	}
+	return secret.IsPlain(value) || slices.ContainsFunc(slices.Concat(c.Nodes, c.Others), isNameOf)
 }
 
 var (
@@ -52,6 +67,8 @@ var (
 	certificate = regexp.MustCompile(`-----BEGIN CERTIFICATE-----[^-]*-----END CERTIFICATE-----`)
 	// assignment matches a name and its value in the usual formats of settings.
 	assignment = regexp.MustCompile(`(\w+)["']?\s*[=:]\s*["']?([^\s"',]+)`)
+	// urlPassword matches the password in a URL.
+	urlPassword = regexp.MustCompile(`://[^\s:/@]*:([^\s/@]+)@`)
 )
 
 // secretsIn returns the lines of a secret file, or all of a binary file, and the credentials in it.
@@ -65,11 +82,20 @@ func secretsIn(text string, isSetting func(string) bool) (values []string) {
 		if line = strings.TrimSpace(line); !isBinary && (line == text || !isSetting(line)) {
 			values = append(values, line)
 		}
-		for _, m := range assignment.FindAllStringSubmatch(line, -1) {
-			if IsCredential(m[1], m[2]) {
-				values = append(values, m[2])
-			}
+		values = append(values, credentialsIn(line)...)
+	}
+	return values
+}
+
+// credentialsIn returns the credentials in a text, which a store may print without the rest.
+func credentialsIn(text string) (values []string) {
+	for _, m := range assignment.FindAllStringSubmatch(text, -1) {
+		if secret.IsCredential(m[1], m[2]) {
+			values = append(values, m[2])
 		}
+	}
+	for _, m := range urlPassword.FindAllStringSubmatch(text, -1) {
+		values = append(values, m[1])
 	}
 	return values
 }

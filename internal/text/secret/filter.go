@@ -56,15 +56,26 @@ func NewFilter(values ...string) (f Filter) {
 // Bytes hides the complete secrets in b, which must not have been truncated. Checkers read the
 // result, so Bytes leaves fragments of secrets alone, as well as numbers that contain a short
 // secret by chance.
-func (f Filter) Bytes(b []byte) []byte {
-	var all []match
+func (f Filter) Bytes(b []byte) []byte { return hide(b, f.findWhole(b)) }
+
+// Overwrite is like [Filter.Bytes], but puts asterisks over the secrets, so that b keeps its
+// length. It reports whether it has changed b.
+func (f Filter) Overwrite(b []byte) bool {
+	found := f.findWhole(b)
+	for _, m := range found {
+		copy(b[m.start:], bytes.Repeat([]byte("*"), m.end-m.start))
+	}
+	return len(found) > 0
+}
+
+func (f Filter) findWhole(b []byte) (all []match) {
 	for _, p := range f {
 		all = append(all, p.find(b)...)
 	}
-	return hide(b, slices.DeleteFunc(all, func(m match) bool {
+	return slices.DeleteFunc(all, func(m match) bool {
 		return shortNumber.MatchString(m.text) &&
 			inNumber.Match(b[max(0, m.start-longestSpelling):m.start])
-	}))
+	})
 }
 
 var (
@@ -83,6 +94,22 @@ func (f Filter) Text(s string) string {
 	b := []byte(s)
 	return string(hide(b, f.findWithFragments(b)))
 }
+
+// Error returns an error that wraps err, and whose text has passed through hide. err may be nil.
+func Error(err error, hide func(string) string) error {
+	if err == nil || hide(err.Error()) == err.Error() {
+		return err
+	}
+	return &filteredError{err, hide(err.Error())}
+}
+
+type filteredError struct {
+	err  error
+	text string
+}
+
+func (e *filteredError) Error() string { return e.text }
+func (e *filteredError) Unwrap() error { return e.err }
 
 // Record is like [Filter.Text] for a record of a log. In JSON it changes only string values.
 func (f Filter) Record(b []byte) []byte {

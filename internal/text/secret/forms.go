@@ -3,6 +3,7 @@ package secret
 import (
 	"encoding/base64"
 	"fmt"
+	"net/url"
 	"slices"
 	"strconv"
 	"strings"
@@ -12,10 +13,10 @@ import (
 // IsBinary reports whether data is not text.
 func IsBinary(data string) bool { return !utf8.ValidString(data) || strings.Contains(data, "\x00") }
 
-// formsOf returns the forms in which a secret text may appear in output: unchanged, in Base64, and
-// as single lines, since output arrives line by line.
+// formsOf returns the forms in which a secret text may appear in output: unchanged, in Base64, also
+// as a part of a URL, and as single lines, since output arrives line by line.
 func formsOf(text string) []string {
-	forms := append(Base64Forms(text), text)
+	forms := slices.Concat(Base64Forms(text), Base64Forms(url.QueryEscape(text)), []string{text})
 	for line := range strings.Lines(text) {
 		if line = strings.TrimSpace(line); len(line) >= shortestSecret {
 			forms = append(forms, line)

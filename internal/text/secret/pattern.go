@@ -137,7 +137,7 @@ func spellings(r rune) string {
 		units += fmt.Sprintf(`\\+u%04x`, u)
 	}
 	for _, b := range []byte(string(r)) {
-		octets += fmt.Sprintf(`(?:%%|\\+x)%02x`, b)
+		octets += fmt.Sprintf(`(?:%%(?:25)*|\\+x)%02x`, b)
 	}
 	escapes := []string{units, octets, fmt.Sprintf(`&#0*%d;|&#x0*%[1]x;`, r)}
 	if name, ok := escapeNames[r]; ok {

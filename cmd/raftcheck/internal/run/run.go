@@ -247,7 +247,10 @@ func (r *activeRun) do(ctx context.Context) (res Result) {
 	if r.findsEarlierFaults(ctx) {
 		return r.endWithoutHistory(ctx, r.healErr)
 	}
-	err := r.secrets.redactError(r.execute(r.secrets.wrapObserver(ctx)))
+	err := r.secrets.redactError(r.execute(r.secrets.wrapContext(ctx)))
+	if logErr := r.secrets.cleanLogs(r.dir.Path(store.NodesDir)); logErr != nil {
+		err = errors.Join(err, fmt.Errorf("remove the secrets from the nodes' logs: %w", logErr))
+	}
 	if r.recorder == nil {
 		return r.endWithoutHistory(ctx, err)
 	}
@@ -464,7 +467,7 @@ func (r *activeRun) checkAndReport(ctx context.Context, runErr error) Result {
 	}
 	res.Verdict, res.Report = checked.Verdict.Validity, checked.Report()
 	res.header = checked.History.Header
-	err = errors.Join(checked.save(res.Report), checked.PreserveFindings(res.Report, r.secrets.Filter))
+	err = errors.Join(checked.save(res.Report), checked.PreserveFindings(res.Report, r.secrets.known))
 	if err != nil {
 		res.Failure = errors.Join(runErr, err)
 		return res

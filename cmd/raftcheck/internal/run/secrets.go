@@ -1,31 +1,48 @@
 package run
 
 import (
+	"bufio"
 	"context"
+	"errors"
 	"io"
+	"os"
+	"path/filepath"
+	"regexp"
 	"slices"
+	"strings"
 
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/setup/catalog"
 	"github.com/raftcheck/raftcheck/harness"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/internal/observe/exchange"
-	"github.com/raftcheck/raftcheck/internal/system/deploy"
 	"github.com/raftcheck/raftcheck/internal/text/secret"
 )
 
 // secretFilter takes secrets out of the store's text when a run receives it, and out of the files
 // that grow during the run: the logs and the history. [secret.Output] filters all other files.
-type secretFilter struct{ secret.Filter }
-
-func newSecretFilter(values ...string) secretFilter {
-	return secretFilter{secret.NewFilter(values...)}
+type secretFilter struct {
+	known   secret.Filter // before the run
+	learned *secret.Learned
 }
 
-// secretValues returns the values of the secret options, and the secrets of a Compose file.
-func (s *Spec) secretValues() (values []string) {
-	if d := deploy.Of(s.System); d != nil {
-		values = d.Secrets()
-	}
-	return append(values, s.secretOptions()...)
+func newSecretFilter(values ...string) secretFilter {
+	return secretFilter{secret.NewFilter(values...), secret.NewLearned()}
+}
+
+// of returns a filter of all secrets that text may contain.
+func (f secretFilter) of(text []byte) secret.Filter {
+	return append(f.learned.For(text), f.known...)
+}
+
+// Bytes is [secret.Filter.Bytes].
+func (f secretFilter) Bytes(b []byte) []byte { return f.of(b).Bytes(b) }
+
+// Text is [secret.Filter.Text].
+func (f secretFilter) Text(s string) string { return f.of([]byte(s)).Text(s) }
+
+// secretValues returns the values of the secret options, and the secrets from the environment.
+func (s *Spec) secretValues() []string {
+	return append(catalog.SecretsOfEnvironment(&s.Config, s.System), s.secretOptions()...)
 }
 
 // secretOptions returns the values of the secret options.
@@ -37,23 +54,12 @@ func (s *Spec) secretOptions() (values []string) {
 }
 
 // redactError returns err without secrets in its text.
-func (f secretFilter) redactError(err error) error {
-	if err == nil || f.Text(err.Error()) == err.Error() {
-		return err
-	}
-	return &filteredError{err, f.Text(err.Error())}
-}
+func (f secretFilter) redactError(err error) error { return secret.Error(err, f.Text) }
 
-type filteredError struct {
-	err  error
-	text string
-}
-
-func (e *filteredError) Error() string { return e.text }
-func (e *filteredError) Unwrap() error { return e.err }
-
-// wrapObserver returns a context whose observer of exchanges, if it has one, gets no secrets.
-func (f secretFilter) wrapObserver(ctx context.Context) context.Context {
+// wrapContext returns a context from which f learns secrets, and whose observer of exchanges, if it
+// has one, gets no secrets.
+func (f secretFilter) wrapContext(ctx context.Context) context.Context {
+	ctx = secret.WithListener(ctx, f.learned.Add)
 	observe := exchange.Observer(ctx)
 	if observe == nil {
 		return ctx
@@ -75,10 +81,45 @@ type filteredWriter struct {
 }
 
 func (w filteredWriter) Write(p []byte) (int, error) {
-	if _, err := w.w.Write(w.Record(p)); err != nil {
+	if _, err := w.w.Write(w.of(p).Record(p)); err != nil {
 		return 0, err
 	}
 	return len(p), nil
+}
+
+// cleanLogs overwrites the learned secrets in the logs in dir. A node may log a token before the
+// response that carries it arrives.
+func (f secretFilter) cleanLogs(dir string) (err error) {
+	if f.learned.IsEmpty() {
+		return nil
+	}
+	entries, _ := os.ReadDir(dir) // it is missing if no node has started
+	for _, e := range entries {
+		if strings.HasSuffix(e.Name(), ".log") {
+			err = errors.Join(err, f.cleanLog(filepath.Join(dir, e.Name())))
+		}
+	}
+	return err
+}
+
+// cleanLog changes a log in place: the times of its lines are saved by offset, and it may grow.
+func (f secretFilter) cleanLog(path string) error {
+	file, err := os.OpenFile(path, os.O_RDWR, 0)
+	if err != nil {
+		return err
+	}
+	lines := bufio.NewReader(file)
+	for offset := int64(0); err == nil; {
+		var line []byte
+		if line, err = lines.ReadBytes('\n'); f.learned.For(line).Overwrite(line) {
+			_, err = file.WriteAt(line, offset)
+		}
+		offset += int64(len(line))
+	}
+	if errors.Is(err, io.EOF) {
+		err = nil
+	}
+	return errors.Join(err, file.Close())
 }
 
 // filteredRecorder records without secrets. A short secret, such as 1234, may equal a value of the
@@ -99,7 +140,7 @@ func (f secretFilter) wrapRecorder(rec harness.Recorder) harness.Recorder {
 
 // toHide returns the secrets in the value of op that must not be recorded.
 func (r filteredRecorder) toHide(op *history.Op) (found secret.Filter) {
-	for _, p := range r.secrets.Filter {
+	for _, p := range r.secrets.known {
 		if !p.Match(op.Value) && !p.Match([]byte(op.Key)) {
 			continue
 		}
@@ -113,12 +154,24 @@ func (r filteredRecorder) toHide(op *history.Op) (found secret.Filter) {
 	return found
 }
 
+// errorKind matches the beginnings of errors that checkers read. They stay, even if a secret has
+// the same words.
+var errorKind = regexp.MustCompile(
+	`^(` + history.Unreadable("") + `|` + history.OwnTrouble("") + `|status \d+:)`)
+
 // Append implements the harness's Recorder.
 func (r filteredRecorder) Append(op history.Op) error {
 	if f := r.toHide(&op); f != nil {
 		op.Value = f.Values(op.Value)
 	}
-	op.Error, op.Redirects = r.secrets.Text(op.Error), slices.Clone(op.Redirects)
+	op.Value = r.secrets.learned.Values(op.Value)
+	kind := errorKind.FindString(op.Error)
+	if hidden := r.secrets.Text(op.Error); strings.HasPrefix(hidden, kind) {
+		op.Error = hidden
+	} else {
+		op.Error = kind + r.secrets.Text(op.Error[len(kind):])
+	}
+	op.Redirects = slices.Clone(op.Redirects)
 	for i := range op.Redirects {
 		op.Redirects[i].Error = r.secrets.Text(op.Redirects[i].Error)
 	}

@@ -8,6 +8,8 @@ import (
 	"html"
 	"io"
 	"net/url"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 
@@ -100,5 +102,45 @@ func TestHistoryRedactsSecretsButKeepsValues(t *testing.T) {
 	}
 	if d := cmp.Diff(want, got.ops); d != "" {
 		t.Errorf("(-want +got)\n%s", d)
+	}
+}
+
+func TestWhatALoginKeepsChangesNothingThatCheckersRead(t *testing.T) {
+	var got kept
+	f := newSecretFilter()
+	rec := f.wrapRecorder(&got)
+	want := []history.Op{
+		{Process: 1, Type: history.Invoke, Value: json.RawMessage(`"1234"`)},
+		{Process: 2, Type: history.Ok, Value: json.RawMessage(`"1234"`)},
+		{Process: history.Observer, Value: json.RawMessage(`{"role":"leader","term":1}`)},
+		{Process: 2, Type: history.Info, Error: "status 500: 1 error"},
+		{Process: 2, Type: history.Info, Error: history.Unreadable("no value")},
+		{Process: 2, Type: history.Info, Error: history.OwnTrouble("no client")},
+	}
+	for _, op := range want {
+		if err := rec.Append(op); err != nil {
+			t.Fatal(err)
+		}
+		for _, value := range []string{"1", "1234", "leader", "status", "answer", "itself"} {
+			f.learned.Add(value) // after the first write
+		}
+	}
+	if d := cmp.Diff(want, got.ops); d != "" {
+		t.Errorf("(-want +got)\n%s", d)
+	}
+}
+
+func TestLogsLoseTokensThatWereLearnedLater(t *testing.T) {
+	dir, f := t.TempDir(), newSecretFilter()
+	path := filepath.Join(dir, "n1.log")
+	if err := os.WriteFile(path, []byte("up\nissued Zq81xPw7\nlast Zq81xPw7"), 0o644); err != nil {
+		t.Fatal(err)
+	}
+	f.learned.Add("Zq81xPw7")
+	if err := f.cleanLogs(dir); err != nil {
+		t.Fatal(err)
+	}
+	if got, err := os.ReadFile(path); string(got) != "up\nissued ********\nlast ********" {
+		t.Errorf("the log is %q (%v)", got, err)
 	}
 }

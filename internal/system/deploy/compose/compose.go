@@ -45,7 +45,7 @@ type Kind struct {
 
 // Read returns the cluster. The error names each service and key that cannot be honoured.
 func Read(ctx context.Context, q Request) (*deploy.Cluster, error) {
-	project, err := load(ctx, q.Files, q.Env)
+	project, used, err := load(ctx, q.Files, q.Env)
 	if err == nil {
 		project, err = q.selectServices(project)
 	}
@@ -59,6 +59,11 @@ func Read(ctx context.Context, q Request) (*deploy.Cluster, error) {
 	r := reader{project: project, unresolved: unresolved, hostDataDirs: map[string]bool{},
 		copies: map[string][]deploy.File{}}
 	r.Subnets = subnetsOf(project)
+	used.addPassedOn(project)
+	r.FromCaller = used.fromCaller
+	if advice := used.advice(); advice != "" {
+		r.addNote("%s", advice)
+	}
 	r.addProjectNotes()
 	for _, k := range q.Kinds {
 		r.addKind(k)
@@ -151,17 +156,15 @@ func (r *reader) addKind(k Kind) {
 
 // loadProject reads the files with all their profiles. It does not read env_file yet, since the
 // files of services that are not started may be missing.
-func loadProject(
-	ctx context.Context, files []string, env map[string]string, unset *unsetVariables,
-) (*types.Project, error) {
+func loadProject(ctx context.Context, files []string, used *variables) (*types.Project, error) {
 	logrus.SetLevel(logrus.ErrorLevel) // the library's warnings would be repeated for every run
 	var vars []string
-	for name, value := range env {
+	for name, value := range used.given {
 		vars = append(vars, name+"="+value)
 	}
 	options, err := cli.NewProjectOptions(files, cli.WithEnv(vars),
 		cli.WithOsEnv, cli.WithEnvFiles(), cli.WithDotEnv, cli.WithProfiles([]string{"*"}),
-		cli.WithoutEnvironmentResolution, cli.WithoutLabelsResolution, cli.WithLoadOptions(unset.record),
+		cli.WithoutEnvironmentResolution, cli.WithoutLabelsResolution, cli.WithLoadOptions(used.record),
 		cli.WithResourceLoader(&limitGuard{dirs: []string{"."}}))
 	if err != nil {
 		return nil, err

@@ -128,7 +128,7 @@ func TestValuesOfEnvFileAreSecretUnlessTheyArePlainSettings(t *testing.T) {
 		t.Fatal(err)
 	}
 	want := [][]string{{"DB_PASS", "DSN", "ROLE", "SEED", "TOKEN_TTL", "USE_TOKEN"},
-		{"tiger", "db://u:p@h"}}
+		{"db://u:p@h", "p", "tiger"}}
 	if d := cmp.Diff([][]string{c.Nodes[0].FromEnvFile, c.Secrets()}, want); d != "" {
 		t.Errorf("(-got +want)\n%s", d)
 	}

@@ -26,7 +26,7 @@ func TestEveryFileHasTheLimitsOfYAML(t *testing.T) {
 			for file, text := range files {
 				texts[file] = strings.Replace(text, "LAST", last, 1)
 			}
-			_, err := load(t.Context(), []string{project(t, texts)}, map[string]string{"DIR": "sub"})
+			_, _, err := load(t.Context(), []string{project(t, texts)}, map[string]string{"DIR": "sub"})
 			if !errors.Is(err, wantErr) {
 				t.Errorf("%s, depth %d: got %v, want %v", name, depth, err, wantErr)
 			}

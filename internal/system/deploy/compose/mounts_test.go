@@ -85,7 +85,7 @@ configs: {c: {content: not-a-secret}}`})
 	if err != nil {
 		t.Fatal(err)
 	}
-	want := []string{"password: lion", "lion", "tiger", "\xffraw\nkey "}
+	want := []string{"lion", "password: lion", "tiger", "\xffraw\nkey "}
 	if !slices.Equal(d.Secrets(), want) {
 		t.Errorf("got %q, want %q", d.Secrets(), want)
 	}

@@ -74,7 +74,7 @@ func WithOverride(file string) []string {
 // Survey returns the outlines of all services in the files of q, ordered by name. It omits
 // q.Services, whose purpose is known.
 func Survey(ctx context.Context, q Request) (all []Outline, err error) {
-	p, err := load(ctx, q.Files, q.Env)
+	p, _, err := load(ctx, q.Files, q.Env)
 	if err != nil {
 		return nil, err
 	}

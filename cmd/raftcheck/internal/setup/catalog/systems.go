@@ -98,7 +98,7 @@ func (c Catalog) ChooseSystem(cfg *config.Config) (sut.Ref, sut.System, error) {
 	cfg.SystemFiles = ref.Files
 	if secretHolder, ok := s.(withSecrets); ok && err == nil {
 		if ref.Options, err = separateSecrets(cfg, secretHolder); err == nil {
-			protectSecrets(cfg, nil)
+			protectSecrets(cfg, s)
 			s, err = c.OpenSystem(ref)
 		}
 	}
@@ -107,7 +107,7 @@ func (c Catalog) ChooseSystem(cfg *config.Config) (sut.Ref, sut.System, error) {
 			return ref, nil, exit.WithHint(err, composeAdvice)
 		}
 		if d := fromFile.Deployment(); d != nil {
-			protectSecrets(cfg, d.Secrets())
+			protectSecrets(cfg, s)
 			cfg.Nodes, ref.Nodes = len(d.Nodes), len(d.Nodes)
 			ref.Aliases, ref.Hosts, ref.Counts = d.NodeAliases(), d.NodeNames(), d.Counts
 		}

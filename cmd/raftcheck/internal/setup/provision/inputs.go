@@ -20,6 +20,7 @@ import (
 	"github.com/raftcheck/raftcheck/internal/files/yamldoc"
 	"github.com/raftcheck/raftcheck/internal/system/deploy"
 	"github.com/raftcheck/raftcheck/internal/system/deploy/filetree"
+	"github.com/raftcheck/raftcheck/internal/text/secret"
 	"github.com/raftcheck/raftcheck/internal/triage/runfacts"
 )
 
@@ -142,7 +143,7 @@ func setupOf(cfg config.Config, services []deploy.Service) ([]byte, error) {
 			parts = append(parts, s.Process)
 		}
 		env := maps.Clone(s.Env)
-		maps.DeleteFunc(env, deploy.IsCredential)
+		maps.DeleteFunc(env, secret.IsCredential)
 		written := slices.DeleteFunc(slices.Clone(s.Files),
 			func(f deploy.File) bool { return f.Copied || f.Secret })
 		parts = append(parts, s.Name, s.Entrypoint, s.Command, env, s.User, s.WorkDir, s.Data, s.Tmpfs,

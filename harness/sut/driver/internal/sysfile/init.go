@@ -8,6 +8,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/sut/driver/internal/tmpl"
 	"github.com/raftcheck/raftcheck/internal/files/yamldoc"
+	"github.com/raftcheck/raftcheck/internal/text/secret"
 )
 
 // InitSpec is a step under the key "init": a request that sets up a new cluster, or logs in.
@@ -91,12 +92,27 @@ func (step *InitSpec) Symptoms() []Symptom {
 	if step.RepeatIf != nil || len(step.Keep) == 0 || len(step.Before) > 0 {
 		return step.RepeatIf
 	}
-	name := step.GRPC
-	if step.Path.Template != nil && step.Path.Tree != nil {
-		name = step.Path.Root.String()
-	}
-	if !loginName.MatchString(name) {
+	if !step.isLogin() {
 		return nil
 	}
 	return []Symptom{{Status: []int{http.StatusUnauthorized, GRPCUnauthenticated}}}
+}
+
+// isLogin reports whether the path or the method of a request looks like that of a login.
+func (op *OpSpec) isLogin() bool {
+	if op.Path.Template != nil && op.Path.Tree != nil {
+		return loginName.MatchString(op.Path.Root.String())
+	}
+	return loginName.MatchString(op.GRPC)
+}
+
+// KeepsSecret reports whether a value that the request r keeps is secret. What a login keeps always
+// is. Any other step of init may fetch a credential too, so the rule for env_file applies to its
+// values. The other requests keep the store's data, such as versions.
+func (s *Spec) KeepsSecret(r *OpSpec, name, value string) bool {
+	i := slices.IndexFunc(s.Init, func(step *InitSpec) bool {
+		return r == &step.OpSpec || slices.Contains(step.Before, r)
+	})
+	return r.isLogin() || i >= 0 &&
+		(len(s.Init[i].RepeatIf) > 0 || secret.IsCredential(name, value) || !secret.IsPlain(value))
 }
