@@ -31,6 +31,8 @@ type Cluster struct {
 	Notes []string
 	// FromCaller has the variables that the files take from the environment or from .env.
 	FromCaller []Variable
+	// Unset is the note on the variables that the files use and that are not set, or "".
+	Unset string
 }
 
 // Of returns the cluster of a system, or nil if no Compose file describes the system.

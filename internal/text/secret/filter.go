@@ -56,26 +56,15 @@ func NewFilter(values ...string) (f Filter) {
 // Bytes hides the complete secrets in b, which must not have been truncated. Checkers read the
 // result, so Bytes leaves fragments of secrets alone, as well as numbers that contain a short
 // secret by chance.
-func (f Filter) Bytes(b []byte) []byte { return hide(b, f.findWhole(b)) }
-
-// Overwrite is like [Filter.Bytes], but puts asterisks over the secrets, so that b keeps its
-// length. It reports whether it has changed b.
-func (f Filter) Overwrite(b []byte) bool {
-	found := f.findWhole(b)
-	for _, m := range found {
-		copy(b[m.start:], bytes.Repeat([]byte("*"), m.end-m.start))
-	}
-	return len(found) > 0
-}
-
-func (f Filter) findWhole(b []byte) (all []match) {
+func (f Filter) Bytes(b []byte) []byte {
+	var all []match
 	for _, p := range f {
 		all = append(all, p.find(b)...)
 	}
-	return slices.DeleteFunc(all, func(m match) bool {
+	return hide(b, slices.DeleteFunc(all, func(m match) bool {
 		return shortNumber.MatchString(m.text) &&
 			inNumber.Match(b[max(0, m.start-longestSpelling):m.start])
-	})
+	}))
 }
 
 var (
@@ -83,6 +72,21 @@ var (
 	// inNumber matches the text before a digit of a JSON number, or of a fraction of a second.
 	inNumber = regexp.MustCompile(`(": ?(\[[\d, \[\]]*)?-?[\d.]*|:\d\d\.\d*)$`)
 )
+
+// InPlace is like [Filter.Bytes], but overwrites a line, and reports whether it had a secret. It
+// pads the end with spaces, so that the line reads as if it had been filtered on arrival.
+func (f Filter) InPlace(line []byte) bool {
+	line = bytes.TrimSuffix(line, []byte("\n"))
+	hidden := f.Bytes(line)
+	if bytes.Equal(hidden, line) {
+		return false
+	}
+	if len(hidden) > len(line) {
+		hidden = bytes.ReplaceAll(hidden, []byte(placeholder), []byte("***"))
+	}
+	copy(line, append(hidden, bytes.Repeat([]byte(" "), len(line))...))
+	return true
+}
 
 // Text hides the secrets in a message, including their prefixes and suffixes. A message may quote
 // text that was truncated in the middle of a secret by code that does not know the secrets: an

@@ -12,15 +12,19 @@ import (
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/terminal"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
 	"github.com/raftcheck/raftcheck/harness/store"
+	"github.com/raftcheck/raftcheck/internal/system/deploy"
 	"github.com/raftcheck/raftcheck/internal/system/rights"
 )
 
 // Announce prints the programs and images that the plan's runs will start, and returns nil if they
 // may start. It is the only place that decides whether a saved run may start programs. A saved file
 // may come from anybody, so unless it is trusted, Announce asks the user to confirm every setting
-// that comes from the file rather than the command line. It prints nothing for a trusted run in the
-// user's runs directory. The error carries the exit code.
+// that comes from the file rather than the command line. For a trusted run in the user's runs
+// directory it prints only the variables that are missing. The error carries the exit code.
 func (p *Plan) Announce(ctx context.Context, env run.Env) error {
+	if d := deploy.Of(p.System); d != nil && d.Unset != "" { // runs do not save the variables
+		terminal.PrintNotes(env.Stderr, []string{d.Unset})
+	}
 	launchSettings, err := p.launchSettings()
 	isOwnRun := p.Trusted && p.isOwn
 	if err != nil || len(launchSettings) == 0 || isOwnRun {

@@ -111,7 +111,7 @@ func (f secretFilter) cleanLog(path string) error {
 	lines := bufio.NewReader(file)
 	for offset := int64(0); err == nil; {
 		var line []byte
-		if line, err = lines.ReadBytes('\n'); f.learned.For(line).Overwrite(line) {
+		if line, err = lines.ReadBytes('\n'); f.learned.For(line).InPlace(line) {
 			_, err = file.WriteAt(line, offset)
 		}
 		offset += int64(len(line))
@@ -164,7 +164,11 @@ func (r filteredRecorder) Append(op history.Op) error {
 	if f := r.toHide(&op); f != nil {
 		op.Value = f.Values(op.Value)
 	}
-	op.Value = r.secrets.learned.Values(op.Value)
+	if learned := r.secrets.learned; op.F == history.LastWords { // they must read as in the log
+		op.Value = learned.For(op.Value).Values(op.Value)
+	} else {
+		op.Value = learned.Values(op.Value)
+	}
 	kind := errorKind.FindString(op.Error)
 	if hidden := r.secrets.Text(op.Error); strings.HasPrefix(hidden, kind) {
 		op.Error = hidden

@@ -133,14 +133,17 @@ func TestWhatALoginKeepsChangesNothingThatCheckersRead(t *testing.T) {
 func TestLogsLoseTokensThatWereLearnedLater(t *testing.T) {
 	dir, f := t.TempDir(), newSecretFilter()
 	path := filepath.Join(dir, "n1.log")
-	if err := os.WriteFile(path, []byte("up\nissued Zq81xPw7\nlast Zq81xPw7"), 0o644); err != nil {
+	const log = "up\nissued Zq81xPw7nK, ok\npin tiger ok\nlast Zq81xPw7nK"
+	if err := os.WriteFile(path, []byte(log), 0o644); err != nil {
 		t.Fatal(err)
 	}
-	f.learned.Add("Zq81xPw7")
+	f.learned.Add("Zq81xPw7nK")
+	f.learned.Add("tiger")
 	if err := f.cleanLogs(dir); err != nil {
 		t.Fatal(err)
 	}
-	if got, err := os.ReadFile(path); string(got) != "up\nissued ********\nlast ********" {
+	const want = "up\nissued [secret], ok  \npin *** ok  \nlast [secret]  "
+	if got, err := os.ReadFile(path); string(got) != want {
 		t.Errorf("the log is %q (%v)", got, err)
 	}
 }

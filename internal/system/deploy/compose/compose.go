@@ -60,9 +60,9 @@ func Read(ctx context.Context, q Request) (*deploy.Cluster, error) {
 		copies: map[string][]deploy.File{}}
 	r.Subnets = subnetsOf(project)
 	used.addPassedOn(project)
-	r.FromCaller = used.fromCaller
-	if advice := used.advice(); advice != "" {
-		r.addNote("%s", advice)
+	r.FromCaller, r.Unset = used.fromCaller, used.advice()
+	if r.Unset != "" {
+		r.addNote("%s", r.Unset)
 	}
 	r.addProjectNotes()
 	for _, k := range q.Kinds {
