@@ -140,8 +140,8 @@ func (e *Engine) reap(ctx context.Context, run string, skip func(labelledItem) b
 }
 
 // removalOrder sorts items into groups in the order in which they must be removed: the items of
-// each group may use items of later groups. Podman does not remove an agent while a node still
-// shares its namespaces.
+// each group may use items of later groups. Podman does not remove an agent while a node or
+// another service still shares its namespaces.
 func removalOrder(items []labelledItem) [4][]labelledItem {
 	var groups [4][]labelledItem
 	for _, item := range items {
@@ -151,7 +151,7 @@ func removalOrder(items []labelledItem) [4][]labelledItem {
 			i = 3
 		case item.Kind == "network":
 			i = 2
-		case item.labels[LabelRole] != "node":
+		case item.labels[LabelRole] != "node" && item.labels[LabelRole] != "service":
 			i = 1
 		}
 		groups[i] = append(groups[i], item)

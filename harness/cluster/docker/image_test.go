@@ -231,13 +231,14 @@ func TestNodesAreRemovedBeforeTheirAgents(t *testing.T) {
 	}
 	var got []string
 	for _, group := range removalOrder([]labelledItem{item("volume", "volume"),
-		item("container", "agent"),
+		item("container", "agent"), item("container", "service"),
 		item("network", "network"), item("container", "node")}) {
 		for _, f := range group {
 			got = append(got, f.Name)
 		}
 	}
-	if want := []string{"node", "agent", "network", "volume"}; !slices.Equal(got, want) {
+	want := []string{"service", "node", "agent", "network", "volume"}
+	if !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }
