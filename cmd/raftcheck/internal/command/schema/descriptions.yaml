@@ -41,7 +41,7 @@ spec:
   kinds: The kinds of node, such as voters and gateways.
   sharded: Whether the store has several Raft groups that "groups" cannot describe.
   groups: The fixed Raft groups of the store. Faults are aimed at single groups, and each group is checked.
-  members: How members are added and removed.
+  members: How members are listed, added and removed. With list alone, raftcheck only watches the voters.
   framing: How to recognize the messages between nodes, for faults that affect single messages.
   faults: Faults of your own, by name.
   operations: Requests for further operations, which enable further workloads.
