@@ -54,7 +54,7 @@ func Read(ctx context.Context, q Request) (*deploy.Cluster, error) {
 	}
 	unresolved := project
 	if project, err = project.WithServicesEnvironmentResolved(true); err != nil {
-		return nil, err
+		return nil, used.withoutSecrets(err)
 	}
 	r := reader{project: project, unresolved: unresolved, hostDataDirs: map[string]bool{},
 		copies: map[string][]deploy.File{}}

@@ -3,6 +3,7 @@ package compose
 import (
 	"context"
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -84,6 +85,17 @@ func (u *variables) advice() string {
 		"export them, or set them in .env", phrase.List(slices.Sorted(slices.Values(u.unset))))
 }
 
+// quotedLine matches the library's errors in an env file, which end with the text of the line.
+var quotedLine = regexp.MustCompile(`(?s)(unterminated quoted value| in variable name) .*`)
+
+// withoutSecrets returns an error of the library without the values that it may quote.
+func (u *variables) withoutSecrets(err error) error {
+	return secret.Error(err, func(text string) string {
+		text = quotedLine.ReplaceAllString(text, "$1")
+		return secret.NewFilter(deploy.SecretsOf(u.fromCaller)...).Text(text)
+	})
+}
+
 // UnsetVariables returns advice on the variables that files need and that are not set, or "".
 func UnsetVariables(ctx context.Context, files []string) string {
 	_, used, _ := load(ctx, files, nil) // [Survey] reports errors
@@ -100,7 +112,7 @@ func load(
 	if err == nil {
 		return p, used, nil
 	}
-	err = secret.Error(err, secret.NewFilter(deploy.SecretsOf(used.fromCaller)...).Text)
+	err = used.withoutSecrets(err)
 	if len(used.unset) > 0 {
 		err = fmt.Errorf("%w\n%s", err, used.advice())
 	}

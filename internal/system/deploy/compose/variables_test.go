@@ -92,6 +92,21 @@ func TestAnErrorQuotesNoSecret(t *testing.T) {
 	}
 }
 
+func TestAnErrorInAnEnvFileDoesNotQuoteTheLine(t *testing.T) {
+	for _, line := range []string{`V="Zq81xPw7`, `V!=Zq81xPw7`, `Zq81xPw7$`} {
+		for _, name := range []string{".env", "app.env"} {
+			file := project(t, map[string]string{name: line,
+				"compose.yml": "services: {a: {image: x, env_file: [{path: app.env, required: false}]}}"})
+			_, err := Read(t.Context(),
+				Request{Files: []string{file}, Kinds: []Kind{{Services: []string{"a"}}}})
+			if err == nil || strings.Contains(err.Error(), "Zq81") ||
+				!strings.Contains(err.Error(), name+": line ") {
+				t.Errorf("%s in %s: got %v, want the file and the line's number alone", line, name, err)
+			}
+		}
+	}
+}
+
 func TestVariablesThatAreNotSetAreNamed(t *testing.T) {
 	c, err := readWith(t, `image: x, command: "$FIRST ${THIRD:-3}", environment: [SECOND]`, "", "")
 	if err != nil {
