@@ -3,6 +3,7 @@
 package apidraft
 
 import (
+	"cmp"
 	"fmt"
 	"path/filepath"
 	"regexp"
@@ -35,11 +36,13 @@ func IsDescription(path string) bool {
 func isProto(path string) bool { return strings.EqualFold(filepath.Ext(path), ".proto") }
 
 // From returns the draft for some descriptions, for a system file in the directory dir.
-func From(paths []string, dir string) (Draft, error) {
+func From(paths []string, dir string) (Draft, error) { return from(paths, dir, &budget{}) }
+
+func from(paths []string, dir string, b *budget) (Draft, error) {
 	var operations []*operation
 	protos := protoReader{}
 	for _, path := range paths {
-		read := readOpenAPI
+		read := func(path string) ([]*operation, error) { return readOpenAPI(path, b) }
 		if isProto(path) {
 			read = protos.read
 		}
@@ -49,7 +52,7 @@ func From(paths []string, dir string) (Draft, error) {
 		}
 		operations = append(operations, found...)
 	}
-	d, err := draft(operations)
+	d, err := draft(operations, b)
 	if err != nil {
 		return d, fmt.Errorf("%s: %w", strings.Join(paths, ", "), err)
 	}
@@ -71,17 +74,24 @@ type operation struct {
 	hasRawBody         bool   // the body is plain text or bytes
 	// whyNot is the reason why the operation is drafted as a comment, or "".
 	whyNot string
+	// createdPool is the pool for the ID that the operation creates, or "". idPath is where the
+	// response has that ID.
+	createdPool, idPath string
 }
+
+// place returns how the description names the operation.
+func (op *operation) place() string { return cmp.Or(op.grpc, op.method+" "+op.path) }
 
 // shape is the type of a value. Shapes may refer to each other in cycles.
 type shape struct {
 	kind kind
 	// format is as in OpenAPI, such as "uuid".
 	format string
-	// enum lists all valid values, and examples some of them.
+	// enum lists the valid values, and examples some of them; see [shape.admit].
 	enum, examples []any
 	minimum        *float64
 	hasPattern     bool
+	takesHost      bool    // its format or its values show that it is a URL or a host
 	fields         []field // of an object
 	element        *shape  // of a list or a map
 }

@@ -18,13 +18,15 @@ const (
 // pools assigns pools to the parameters of operations. A pool is a named set of values from which
 // requests take their arguments: listed values, or IDs that are captured from responses.
 type pools struct {
+	*budget
 	names    []string          // of the pools with listed values, in the order of their first use
 	values   map[string]string // by name, as YAML
+	byValues map[string]string // the reverse of values
 	captured map[string]bool   // the pools to which responses add IDs
 }
 
 // capture returns the pool and the path of the ID that an operation creates, or "" for both.
-func (op *operation) capture() (pool, path string) {
+func (op *operation) capture(b *budget) (pool, path string) {
 	creates := hasWord(op.name, createWords) ||
 		op.method == http.MethodPost && !strings.HasSuffix(op.path, "}")
 	if op.isRead() || !creates || op.response == nil {
@@ -34,21 +36,24 @@ func (op *operation) capture() (pool, path string) {
 	if pool == "" {
 		return "", ""
 	}
-	if id := idField(op.response, pool); id != "" {
+	if id := idField(b.fieldsOf(op.response), pool); id != "" {
 		return pool, id
 	}
-	for _, f := range op.response.fields { // as in {"data": {"id": 7}}
+	for _, f := range b.fieldsOf(op.response) { // as in {"data": {"id": 7}}
 		isWrapper := nounOf(wordsOf(f.name)) == pool || hasWord(f.name, "data result")
-		if id := idField(f.shape, pool); id != "" && isWrapper {
+		if !isWrapper {
+			continue
+		}
+		if id := idField(b.fieldsOf(f.shape), pool); id != "" {
 			return pool, f.name + "." + id
 		}
 	}
 	return "", ""
 }
 
-// idField returns the name of the field of s that has the ID of a kind of object, or "".
-func idField(s *shape, noun string) string {
-	for _, f := range s.fields {
+// idField returns the name of the field that has the ID of a kind of object, or "".
+func idField(fields []field, noun string) string {
+	for _, f := range fields {
 		owner, isID := idOwner(f.name)
 		namesID := isID && (owner == "" || owner == noun)
 		if namesID && f.kind.mayBeID() {
@@ -83,7 +88,7 @@ func (p *pools) of(f field, subject string) string {
 	if p.captured[owner] && f.kind.mayBeID() && f.enum == nil {
 		return owner
 	}
-	name, values := valuesOf(f, 0)
+	name, values := p.valuesOf(f, 0)
 	return p.add(name, values)
 }
 
@@ -91,23 +96,25 @@ func (p *pools) of(f field, subject string) string {
 func (p *pools) add(name string, values []any) string {
 	values = slices.CompactFunc(slices.Clone(values), reflect.DeepEqual)
 	listed := flow(values[:min(len(values), maxPoolValues)])
-	if i := slices.IndexFunc(p.names, func(n string) bool { return p.values[n] == listed }); i >= 0 {
-		return p.names[i]
+	if known, ok := p.byValues[listed]; ok {
+		return known
 	}
 	free := name
 	for n := 2; p.values[free] != "" || p.captured[free]; n++ {
 		free = fmt.Sprintf("%s_%d_values", name, n)
 	}
 	p.names = append(p.names, free)
-	p.values[free] = listed
+	p.values[free], p.byValues[listed] = listed, free
 	return free
 }
 
 // valuesOf returns at least one value for a field, and a name for their pool. Fields for names that
 // a client chooses share a pool even if they have examples, so that requests use the same objects.
-func valuesOf(f field, depth int) (pool string, values []any) {
+func (p *pools) valuesOf(f field, depth int) (pool string, values []any) {
 	isName := endsWithWord(f.name, nameWords) && !f.hasPattern
 	switch {
+	case !p.spend(1 + len(fmt.Sprint(f.enum, f.examples))/8): // a draft copies them often
+		return "", []any{nil}
 	case len(f.enum) > 0:
 		return poolName(f.name), f.enum
 	case f.kind == boolean:
@@ -117,7 +124,7 @@ func valuesOf(f field, depth int) (pool string, values []any) {
 	case f.kind == number, f.kind == quotedNumber:
 		return numbersOf(f)
 	case f.kind != text:
-		return poolName(f.name), []any{sample(f, 0, depth), sample(f, 1, depth)}
+		return poolName(f.name), []any{p.sample(f, 0, depth), p.sample(f, 1, depth)}
 	case f.format == "byte":
 		return "bytes", []any{"YWxwaGE=", "YmV0YQ==", "Z2FtbWE="}
 	case f.format == "uuid":
@@ -131,7 +138,8 @@ func valuesOf(f field, depth int) (pool string, values []any) {
 	return "name", []any{"alpha", "beta", "gamma"}
 }
 
-// numbersOf is [valuesOf] for a number. A lifetime is long, so that nothing expires during a run.
+// numbersOf is [pools.valuesOf] for a number. A lifetime is long, so that nothing expires during a
+// run.
 func numbersOf(f field) (pool string, values []any) {
 	pool, numbers := "number", []int64{0, 1, 2, 5, -1}
 	switch {
@@ -156,9 +164,9 @@ func numbersOf(f field) (pool string, values []any) {
 
 // sample returns one of two values for a field; n is 0 or 1. For an object, value 0 has only the
 // required fields, and value 1 also has a few optional fields near the top level.
-func sample(f field, n, depth int) any {
+func (p *pools) sample(f field, n, depth int) any {
 	if f.kind.isScalar() || len(f.enum) > 0 {
-		_, values := valuesOf(f, depth)
+		_, values := p.valuesOf(f, depth)
 		return values[n%len(values)]
 	}
 	members := map[string]any{}
@@ -167,13 +175,13 @@ func sample(f field, n, depth int) any {
 	case f.kind == list && depth >= maxDepth:
 		return []any{}
 	case f.kind == list:
-		return []any{sample(element, n, depth+1)}
+		return []any{p.sample(element, n, depth+1)}
 	case depth >= maxDepth: // the object stays empty
 	case f.kind == dictionary:
-		members[[]string{"alpha", "beta"}[n]] = sample(element, n, depth+1)
+		members[[]string{"alpha", "beta"}[n]] = p.sample(element, n, depth+1)
 	default:
-		for _, inner := range chooseFields(withGuesses(f.fields), n*max(2-depth, 0)) {
-			members[inner.name] = sample(inner, n, depth+1)
+		for _, inner := range chooseFields(withGuesses(p.fieldsOf(f.shape)), n*max(2-depth, 0)) {
+			members[inner.name] = p.sample(inner, n, depth+1)
 		}
 	}
 	return members
@@ -202,7 +210,7 @@ func chooseFields(all []field, limit int) (chosen []field) {
 	required := 0
 	for _, f := range all {
 		isChosen := slices.ContainsFunc(chosen, func(c field) bool { return c.name == f.name })
-		if f.readOnly || isChosen {
+		if f.readOnly || isChosen || strings.Contains(f.name, "{{") { // a key cannot be a template
 			continue
 		}
 		switch {

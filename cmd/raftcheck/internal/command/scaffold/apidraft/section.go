@@ -26,12 +26,17 @@ type requestList struct {
 }
 
 // draft returns the draft for the operations.
-func draft(operations []*operation) (Draft, error) {
-	p := &pools{values: map[string]string{}, captured: map[string]bool{}}
+func draft(operations []*operation, b *budget) (Draft, error) {
+	p := &pools{budget: b, values: map[string]string{}, byValues: map[string]string{},
+		captured: map[string]bool{}}
+	harmless := map[*shape]bool{}
 	for _, op := range operations {
-		op.whyNot = cmp.Or(op.whyNot, op.risk())
-		if pool, _ := op.capture(); pool != "" && op.whyNot == "" {
-			p.captured[pool] = true
+		op.whyNot = cmp.Or(op.whyNot, op.risk(b, harmless))
+		if op.createdPool, op.idPath = op.capture(b); op.createdPool != "" && op.whyNot == "" {
+			p.captured[op.createdPool] = true
+		}
+		if err := b.check(op.place()); err != nil {
+			return Draft{}, err
 		}
 	}
 	var reads, writes requestList
@@ -44,6 +49,9 @@ func draft(operations []*operation) (Draft, error) {
 		}
 		r := request{operation: op, pools: p, uses: map[string]int{}, optionalLeft: maxOptional}
 		line := uniqueName(op, names) + ": " + r.text()
+		if err := b.check(op.place()); err != nil {
+			return Draft{}, err
+		}
 		if op.whyNot != "" {
 			line = "# " + line + " # " + op.whyNot
 		} else {
@@ -56,12 +64,13 @@ func draft(operations []*operation) (Draft, error) {
 		return Draft{}, errors.New("want at least one read, and one write that is safe to send and " +
 			"needs no ID; name further descriptions, or write the section \"api\" by hand")
 	}
-	section := heading[1:] + "  pools:\n"
+	var section strings.Builder
+	section.WriteString(heading[1:] + "  pools:\n")
 	for _, name := range p.names {
-		section += "    " + yamldoc.Scalar(name) + ": " + p.values[name] + "\n"
+		section.WriteString("    " + yamldoc.Scalar(name) + ": " + p.values[name] + "\n")
 	}
-	return Draft{Status: statusOf(operations),
-		Section: section + "  writes:\n" + writes.lines.String() + "  reads:\n" + reads.lines.String(),
+	section.WriteString("  writes:\n" + writes.lines.String() + "  reads:\n" + reads.lines.String())
+	return Draft{Status: statusOf(operations), Section: section.String(),
 		Summary: fmt.Sprintf("drafted %s and %s, and %d more as comments",
 			phrase.Count(writes.count, "write"), phrase.Count(reads.count, "read"),
 			len(operations)-writes.count-reads.count)}, nil
@@ -133,8 +142,8 @@ func (r *request) text() string {
 	} else if r.body != nil {
 		keys = append(keys, "json: "+r.value(field{name: "body", shape: r.body, required: true}, 0))
 	}
-	if pool, path := r.capture(); pool != "" {
-		keys = append(keys, "capture: "+flow(map[string]string{pool: path}))
+	if r.createdPool != "" {
+		keys = append(keys, "capture: "+flow(map[string]string{r.createdPool: r.idPath}))
 	}
 	return "{" + strings.Join(keys, ", ") + "}"
 }
@@ -186,11 +195,6 @@ func (r *request) parameter(f field, subject string) string {
 	return name
 }
 
-func (r *request) createdPool() string {
-	pool, _ := r.capture()
-	return pool
-}
-
 // value returns the YAML for a field. Only a placeholder such as $name? can be optional, so an
 // optional object or list is taken from a pool as a whole.
 func (r *request) value(f field, depth int) string {
@@ -201,7 +205,7 @@ func (r *request) value(f field, depth int) string {
 		element := field{name: singular(f.name), shape: f.element, required: true}
 		return "[" + r.value(element, depth+1) + "]"
 	}
-	return r.fields(withGuesses(f.fields), depth)
+	return r.fields(withGuesses(r.pools.fieldsOf(f.shape)), depth)
 }
 
 // fields returns the YAML for an object with some of the fields.
@@ -211,7 +215,7 @@ func (r *request) fields(all []field, depth int) string {
 		if !f.required {
 			r.optionalLeft--
 		}
-		if created := r.createdPool(); created != "" && r.pools.of(f, r.subject()) == created {
+		if r.createdPool != "" && r.pools.of(f, r.subject()) == r.createdPool {
 			f.required = false // the first object of its kind cannot refer to another
 		}
 		key := yamldoc.Scalar(strings.ReplaceAll(f.name, "$", "$$"))

@@ -1,6 +1,7 @@
 package apidraft
 
 import (
+	"maps"
 	"net/http"
 	"regexp"
 	"slices"
@@ -103,18 +104,26 @@ func (op *operation) isRead() bool {
 // isRPC reports whether only the name of an operation, and not its method, says what it does.
 func (op *operation) isRPC() bool { return op.grpc != "" || op.method == http.MethodPost }
 
-// risk returns the reason why an operation should not be sent without a review, or "".
-func (op *operation) risk() string {
+// risk returns the reason why an operation should not be sent without a review, or "". harmless has
+// the shapes that are known to take no command, and risk adds to it.
+func (op *operation) risk(b *budget, harmless map[*shape]bool) string {
 	for _, r := range risks {
 		if hasWord(op.title(), r.words) && (r.forReads || !op.isRead()) {
 			return r.reason
 		}
 	}
 	all := &shape{fields: slices.Concat(op.pathParams, op.query), element: op.body}
-	switch {
-	case all.takesCommand(map[*shape]bool{}):
+	seen := map[*shape]bool{}
+	isNew := func(s *shape) bool {
+		wasSeen := seen[s] || harmless[s]
+		seen[s] = true
+		return !wasSeen
+	}
+	if all.takesCommand(b, isNew) {
 		return reasonCommand
-	case op.isAboutNode():
+	}
+	maps.Copy(harmless, seen)
+	if op.isAboutNode() {
 		return "its response is probably about one node"
 	}
 	return ""
@@ -126,17 +135,17 @@ func (op *operation) isAboutNode() bool {
 	return len(op.pathParams) == 0 && (isNodeRead || isNodeRPC)
 }
 
-// takesCommand reports whether a value of s may contain a URL or a command.
-func (s *shape) takesCommand(seen map[*shape]bool) bool {
-	if s == nil || seen[s] {
+// takesCommand reports whether a value of s may contain a URL or a command. It looks only at the
+// shapes for which isNew is true.
+func (s *shape) takesCommand(b *budget, isNew func(*shape) bool) bool {
+	if s == nil || !isNew(s) {
 		return false
 	}
-	seen[s] = true
-	return s.format == "uri" || s.format == "url" || s.element.takesCommand(seen) ||
-		slices.ContainsFunc(s.fields, func(f field) bool {
+	return s.takesHost || s.element.takesCommand(b, isNew) ||
+		slices.ContainsFunc(b.fieldsOf(s), func(f field) bool {
 			isText := f.kind == text && f.enum == nil || f.kind == list
 			isCommand := isText && endsWithWord(f.name, commandWords)
-			return !f.readOnly && (isCommand || f.takesCommand(seen))
+			return !f.readOnly && (isCommand || f.takesCommand(b, isNew))
 		})
 }
 
