@@ -67,6 +67,31 @@ func TestArgumentsStayData(t *testing.T) {
 	}
 }
 
+func TestATemplateIsNeverSentAsText(t *testing.T) {
+	refusal := func(file string) string {
+		_, err := New(sut.Ref{Name: "store.yaml", Spec: file})
+		return fmt.Sprint(err)
+	}
+	for _, template := range []string{`"{{.Options.key}}"`, `"a {{ .Kept.token }} b"`} {
+		for _, place := range []string{"{a: @}", "{a: [1, [@]]}", "{a: [{b: {c: @}}]}", "{@: 1}",
+			"{a: {@: null}}"} {
+			value := strings.Replace(place, "@", template, 1)
+			for _, file := range []string{apiFile("{method: PUT, path: /q, json: " + value + "}"),
+				apiFile("{method: PUT, path: /q, query: " + value + "}"),
+				strings.Replace(apiFile("{resp: [PING]}"), "[a]", "["+value+"]", 1)} {
+				if got := refusal(file); !strings.Contains(got, "has no templates") {
+					t.Errorf("got %s for\n%s", got, file)
+				}
+			}
+		}
+	}
+	s := open(t, strings.Replace(apiFile(`{method: PUT, path: /q, json: {a: $name, b: "{"}}`), "[a]",
+		`["Dear {{name}}"]`, 1), nil)
+	if got := string(s.API().Pools["name"][0]); got != `"Dear {{name}}"` {
+		t.Errorf("the store's own template became %s", got)
+	}
+}
+
 func TestResponsesNeedNoRules(t *testing.T) {
 	for _, c := range []struct {
 		status     int

@@ -3,6 +3,7 @@ package sysfile
 import (
 	"cmp"
 	"encoding/json"
+	"fmt"
 	"maps"
 	"regexp"
 	"slices"
@@ -141,6 +142,7 @@ func (s *Spec) validateAPI(errs *Errors) {
 	}
 	errs.AddIf(at("pools").Has(api.UniquePool), at("pools").At(api.UniquePool),
 		"this pool is built in; choose another name")
+	refuseTemplates(errs, at("pools"), dataTemplate, "a pool has no templates; "+useBody)
 	validateMeanings(errs, a.Answers, MeansRefused)
 	for _, rule := range a.Answers {
 		s.validateTemplates(errs, tmpl.ResponseData{}, rule.When.Text)
@@ -192,9 +194,38 @@ func (s *Spec) validateAPIRequest(errs *Errors, r *APIRequest, pools []string) {
 				"dollar sign)", p.Name, pools))
 		}
 	}
+	for _, key := range []string{"json", "query"} {
+		refuseTemplates(errs, at(key), anyTemplate, fmt.Sprintf("%q has no templates; %s, or put text "+
+			"with braces into a pool", key, useBody))
+	}
 	validatePaths(errs, r.From, r.Rules)
 	validateMeanings(errs, r.Answers, MeansRefused)
 	s.validateRequestTemplates(errs, &r.OpSpec)
+}
+
+const useBody = `use "path" and "body", as in body: '{"key": {{json .Options.key}}}'`
+
+var (
+	anyTemplate = regexp.MustCompile(`(?s)\{\{.*\}\}`)
+	// dataTemplate matches only templates with raftcheck's data, since a store may have its own.
+	dataTemplate = regexp.MustCompile(`\{\{[^}]*\.(Options|Kept|Nodes?)\b`)
+)
+
+// refuseTemplates adds an error for each key and text in v that matches template. They would be
+// sent as they are.
+func refuseTemplates(errs *Errors, v yamldoc.Value, template *regexp.Regexp, why string) {
+	for _, element := range v.List() {
+		if fields, err := element.Map(); err == nil {
+			for _, f := range fields {
+				errs.AddIf(template.MatchString(f.Key), f, "%s", why)
+				refuseTemplates(errs, f, template, why)
+			}
+		} else if raw, _ := element.MarshalJSON(); raw[0] == '[' { // it never fails
+			refuseTemplates(errs, element, template, why)
+		} else {
+			errs.AddIf(template.Match(raw), element, "%s", why)
+		}
+	}
 }
 
 const wantPath = "%q: want the path of a field, such as header.term or jobs.*.age"
