@@ -38,7 +38,7 @@ func TestFullDiskLeavesNoPartialFile(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if len(entries) != 1 || entries[0].Name() != store.NodesDir {
-		t.Errorf("got %v in the run directory, want %s alone", entries, store.NodesDir)
+	if len(entries) != 2 || entries[1].Name() != store.NodesDir {
+		t.Errorf("got %v in the run directory, want only its mark and %s", entries, store.NodesDir)
 	}
 }

@@ -14,6 +14,7 @@
 //	    timing.json     the limits of the run, and how long its phases took
 //	    raftcheck.log   the log of the harness
 //	    raftcheck.sums  checksums, which show whether the user has changed the run
+//	    .raftcheck-origin  shows that the run was made on this machine
 //	    verdict.json    the results of the checkers
 //	    report.json     the report, also as report.txt, report.md, report.html and junit.xml
 //
@@ -34,6 +35,8 @@ import (
 	"strings"
 	"syscall"
 	"time"
+
+	"github.com/raftcheck/raftcheck/internal/files/runsdir"
 )
 
 // Names of the files in a run directory.
@@ -118,7 +121,7 @@ func Create(store, id string) (*Run, error) {
 		return nil, storeWriteError(store, err)
 	}
 	r := &Run{id: name, runsDir: store, path: filepath.Join(store, name), root: dir}
-	if err := dir.Mkdir(NodesDir, 0o755); err != nil {
+	if err := errors.Join(dir.Mkdir(NodesDir, 0o755), runsdir.MarkOwn(r.path)); err != nil {
 		return nil, errors.Join(storeWriteError(r.path, err), r.Close())
 	}
 	return r, nil

@@ -143,7 +143,7 @@ func TestFailedWriteKeepsTheOldFile(t *testing.T) {
 	for _, e := range entries {
 		names = append(names, e.Name())
 	}
-	want := []string{store.HistoryFile, store.NodesDir, store.VerdictFile}
+	want := []string{".raftcheck-origin", store.HistoryFile, store.NodesDir, store.VerdictFile}
 	if d := cmp.Diff(names, want); d != "" {
 		t.Errorf("what is left in the directory (-got +want):\n%s", d)
 	}

@@ -90,8 +90,7 @@ func TestReleasedRunKeepsItsVerdict(t *testing.T) {
 func TestAReleasedSeedGeneratesItsPlan(t *testing.T) {
 	for _, name := range []string{"valid.zip", "invalid.zip"} {
 		saved := openReleased(t, name)
-		r, err := campaign.OpenPlan(t.Context(), run.Env{}, saved, saved.Dir(),
-			campaign.Options{Store: "store"})
+		r, err := campaign.OpenPlan(t.Context(), run.Env{}, saved, campaign.Options{Store: "store"})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -120,10 +119,9 @@ func TestAReleasedHistoryAloneHasItsFaults(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		want, wantErr := campaign.OpenPlan(t.Context(), env, whole, whole.Dir(),
+		want, wantErr := campaign.OpenPlan(t.Context(), env, whole,
 			campaign.Options{Store: "store"})
-		got, err := campaign.OpenPlan(t.Context(), env, saved, saved.Dir(),
-			campaign.Options{Store: "store"})
+		got, err := campaign.OpenPlan(t.Context(), env, saved, campaign.Options{Store: "store"})
 		if err := errors.Join(wantErr, err); err != nil {
 			t.Fatal(err)
 		}

@@ -30,7 +30,7 @@ func replayCmd() *cobra.Command {
 			"interval of the true rate (Clopper-Pearson).\n\n" +
 			"The runs use raftcheck's copy of the saved run's build, even if the original has been\n" +
 			"replaced. If the copy is gone, replay says which build it uses. Replay asks before it\n" +
-			"starts a program that is named only by a history file; see --trust.\n\n" +
+			"starts a program that only a run from elsewhere names; see --trust.\n\n" +
 			"Replay follows one failure: the run's headline, or the one that --failure names. Each\n" +
 			"run ends soon after the time of that failure. Replay stops when more runs would not\n" +
 			"change the conclusion; on another build (--image, --binary), that is \"fixed\" or\n" +
@@ -93,7 +93,7 @@ func savedPlanFlags(f *pflag.FlagSet, opts *campaign.Options) {
 		"the system file on this machine (default: the copy in the run)")
 	f.StringVar(&opts.Runtime, "runtime", "", "where nodes run (default: as in the run)")
 	f.BoolVar(&opts.TrustPrograms, "trust", false,
-		"start what a history file names without asking, and maintain a running cluster")
+		"start what a saved run names without asking, and maintain a running cluster")
 	f.IntVar(&opts.Jobs, "jobs", 0, "clusters at once (default: as many as the CPUs allow)")
 	runsDirFlag(f, &opts.Store)
 	fakeFlag(f, &opts.FakeBugs)

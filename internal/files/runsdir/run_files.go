@@ -44,7 +44,8 @@ func contentsOf(dir string) (names []string, err error) {
 		case e.IsDir():
 			names = append(names, name+"/")
 			return fs.SkipDir
-		case name != SumsFile && name != ListFile && name != "running" && !isUnfinished(name, runFile):
+		case !slices.Contains([]string{SumsFile, ListFile, originFile, "running"}, name) &&
+			!isUnfinished(name, runFile):
 			names = append(names, name)
 		}
 		return nil

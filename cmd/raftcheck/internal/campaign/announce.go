@@ -3,15 +3,12 @@ package campaign
 import (
 	"context"
 	"fmt"
-	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/exit"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/terminal"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
-	"github.com/raftcheck/raftcheck/harness/store"
 	"github.com/raftcheck/raftcheck/internal/system/deploy"
 	"github.com/raftcheck/raftcheck/internal/system/rights"
 )
@@ -19,15 +16,14 @@ import (
 // Announce prints the programs and images that the plan's runs will start, and returns nil if they
 // may start. It is the only place that decides whether a saved run may start programs. A saved file
 // may come from anybody, so unless it is trusted, Announce asks the user to confirm every setting
-// that comes from the file rather than the command line. For a trusted run in the user's runs
-// directory it prints only the variables that are missing. The error carries the exit code.
+// that comes from the file rather than the command line. For a run that the user has made, it
+// prints only the variables that are missing. The error carries the exit code.
 func (p *Plan) Announce(ctx context.Context, env run.Env) error {
 	if d := deploy.Of(p.System); d != nil && d.Unset != "" { // runs do not save the variables
 		terminal.PrintNotes(env.Stderr, []string{d.Unset})
 	}
 	launchSettings, err := p.launchSettings()
-	isOwnRun := p.Trusted && p.isOwn
-	if err != nil || len(launchSettings) == 0 || isOwnRun {
+	if err != nil || len(launchSettings) == 0 || p.isOwn {
 		return err
 	}
 	var fromFileOnly []string
@@ -37,8 +33,8 @@ func (p *Plan) Announce(ctx context.Context, env run.Env) error {
 		}
 	}
 	untrusted := !p.Trusted && !p.Options.TrustPrograms && fromFileOnly != nil
-	warning := "only the history file specifies the " + strings.Join(fromFileOnly, " and the ") +
-		", and such a file can make raftcheck run any program"
+	warning := "only the saved run specifies the " + strings.Join(fromFileOnly, " and the ") +
+		", and somebody else's run can make raftcheck start any program"
 	fmt.Fprintln(env.Stderr, "the runs will start:")
 	for _, s := range launchSettings {
 		const width = 140
@@ -62,7 +58,7 @@ func (p *Plan) Announce(ctx context.Context, env run.Env) error {
 	case ctx.Err() != nil:
 		return exit.With(exit.Interrupted, nil)
 	}
-	return exit.Usagef("use --binary, --system or --runtime to override the values in the history",
+	return exit.Usagef("use --binary, --system or --runtime to override the saved values",
 		"nothing was started")
 }
 
@@ -89,31 +85,4 @@ func (p *Plan) AllowMaintenance(env run.Env) (run.Env, error) {
 	opts := p.Options
 	opts.TrustPrograms = opts.TrustPrograms || p.Trusted && !p.savedRights().SoleUser
 	return opts.AllowMaintenance(env, p.Input())
-}
-
-// isTrusted reports whether the saved run may start programs without confirmation. ref is the
-// argument with which the user named the run. The run is trusted if ref visibly names a whole run:
-// a bundle, a directory, or a run in the user's own runs directory. Content alone never earns
-// trust, since the sender of a file controls both its content and the files beside it.
-func isTrusted(saved *store.Run, ref, storeDir string) bool {
-	switch {
-	case isOnlyHistory(saved):
-		return false
-	case saved.Packed():
-		return strings.EqualFold(filepath.Ext(ref), ".zip") && !NamesHistory(ref)
-	case !NamesHistory(ref):
-		return true
-	}
-	return isInRunsDir(saved, storeDir)
-}
-
-func isInRunsDir(saved *store.Run, storeDir string) bool {
-	parent, parentErr := os.Stat(filepath.Join(saved.Dir(), ".."))
-	runsDir, err := os.Stat(storeDir)
-	return !saved.Packed() && parentErr == nil && err == nil && os.SameFile(parent, runsDir)
-}
-
-// NamesHistory reports whether path looks like the name of a history file, compressed or not.
-func NamesHistory(path string) bool {
-	return strings.Contains(strings.ToLower(filepath.Base(path)), ".json")
 }

@@ -20,7 +20,7 @@ program: {command: [client.sh]}
 faults: {mine: {inject: {command: [rm, "\e[2J"]}}}
 `
 
-func TestOnlyAHistoryNeedsTrust(t *testing.T) {
+func TestAnUntrustedRunAsks(t *testing.T) {
 	binary := config.Config{Binary: "bin/x"}
 	file := config.Config{Binary: "bin/x", System: "s.yaml", SystemSpec: systemFile}
 	for _, c := range []struct {
@@ -58,12 +58,12 @@ func TestOnlyAHistoryNeedsTrust(t *testing.T) {
 		{"the user's commands and runtime", config.Config{SystemSpec: systemFile, Runtime: "local"},
 			Options{System: "s.yaml", Runtime: "local"}, false, nil},
 	} {
-		for _, onlyHistory := range []bool{true, false} {
+		for _, untrusted := range []bool{true, false} {
 			var said bytes.Buffer
-			p := Plan{Config: c.cfg, Options: c.opts, System: raftkv.System{}, Trusted: !onlyHistory}
+			p := Plan{Config: c.cfg, Options: c.opts, System: raftkv.System{}, Trusted: !untrusted}
 			err := p.Announce(t.Context(), run.Env{Stdin: strings.NewReader("y\n"), Stderr: &said})
-			if want := c.refused && onlyHistory; (err != nil) != want {
-				t.Errorf("%s, only a history: %v: got %v, want a refusal: %v", c.why, onlyHistory, err, want)
+			if want := c.refused && untrusted; (err != nil) != want {
+				t.Errorf("%s, untrusted: %v: got %v, want a refusal: %v", c.why, untrusted, err, want)
 			}
 			for _, text := range c.shown {
 				if !strings.Contains(said.String(), text) {
@@ -78,7 +78,7 @@ func TestOwnRunIsNotAnnounced(t *testing.T) {
 	for _, trusted := range []bool{true, false} {
 		var said bytes.Buffer
 		p := Plan{Config: config.Config{Binary: "x"}, System: raftkv.System{}, Trusted: trusted,
-			isOwn: true}
+			isOwn: trusted}
 		err := p.Announce(t.Context(), run.Env{Stderr: &said})
 		if (err == nil) != trusted || (said.Len() == 0) != trusted {
 			t.Errorf("trusted: %t: got %v and %q", trusted, err, &said)

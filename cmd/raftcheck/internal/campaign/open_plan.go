@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"path/filepath"
 	"slices"
 	"time"
 
@@ -22,6 +23,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/store"
 	"github.com/raftcheck/raftcheck/internal/faultinfo/crashresult"
+	"github.com/raftcheck/raftcheck/internal/files/runsdir"
 	"github.com/raftcheck/raftcheck/internal/observe/api"
 	"github.com/raftcheck/raftcheck/internal/system/capability"
 	"github.com/raftcheck/raftcheck/internal/system/rights"
@@ -38,7 +40,7 @@ type Options struct {
 	// System names the system, or its file on this machine.
 	System  string
 	Runtime string
-	// TrustPrograms lets programs start even if only a history file names them; see [Plan.Announce].
+	// TrustPrograms lets programs start even if only a saved run names them; see [Plan.Announce].
 	TrustPrograms bool
 	FakeBugs      string // bugs to enable in the fake runtime
 	Failure       string // the failure to follow, see [Options.Follow]
@@ -78,18 +80,18 @@ func (o Options) Apply(cfg *config.Config) {
 
 // OpenPlan reads the settings and the plan of a saved run: a directory, an archive or a single
 // history file. Settings that are missing in runs of an earlier version get their defaults. It
-// starts nothing; call [Plan.Announce] before the first run. ref is how the user named the run.
-func OpenPlan(
-	ctx context.Context, env run.Env, saved *store.Run, ref string, opts Options,
-) (*Plan, error) {
+// starts nothing; call [Plan.Announce] before the first run.
+func OpenPlan(ctx context.Context, env run.Env, saved *store.Run, opts Options) (*Plan, error) {
 	read, err := run.ReadHistory(saved.HistoryPath(), run.CheckOptions{})
 	if err != nil {
 		return nil, exit.WithHint(fmt.Errorf("read the history of %s: %w", saved.ID(), err),
 			"name a run of raftcheck: its directory, its bundle or its history.jsonl")
 	}
 	h := read.History
-	p := &Plan{Options: opts, History: h, OnlyHistory: isOnlyHistory(saved),
-		Trusted: isTrusted(saved, ref, opts.Store), isOwn: isInRunsDir(saved, opts.Store)}
+	p := &Plan{Options: opts, History: h, OnlyHistory: isOnlyHistory(saved)}
+	p.isOwn = !p.OnlyHistory && !saved.Packed() && runsdir.IsOwn(saved.Dir(), opts.Store,
+		store.ConfigFile, store.ScheduleFile, filepath.Base(saved.HistoryPath()))
+	p.Trusted = p.isOwn
 	if p.Config, err = p.savedSettings(saved); err != nil {
 		return nil, err
 	}

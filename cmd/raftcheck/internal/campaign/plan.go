@@ -36,11 +36,11 @@ type Plan struct {
 	OtherBuild bool
 	// OnlyHistory reports that everything comes from the history file of the run.
 	OnlyHistory bool
-	// Trusted reports that the user has named the saved file as something that starts programs, such
-	// as a bundle; see [Plan.Announce].
+	// Trusted reports that the plan comes from a regression file or from the user's own run, and so
+	// may start programs; see [Plan.Announce].
 	Trusted bool
 
-	isOwn          bool     // the run is in the user's runs directory
+	isOwn          bool     // the run was made on this machine
 	replacedBuilds []string // the builds in the settings that [Plan.FindBuild] has replaced by copies
 }
 

@@ -44,7 +44,7 @@ func Run(ctx context.Context, env run.Env, ref string, opts Options) (found Resu
 	defer saved.Close()
 	planOpts := opts.Options
 	planOpts.Binary = "" // replaceBuild applies --binary, once it is known which build to replace
-	plan, err := campaign.OpenPlan(ctx, env, saved, ref, planOpts)
+	plan, err := campaign.OpenPlan(ctx, env, saved, planOpts)
 	if err != nil {
 		return found, exit.With(exit.Usage, err)
 	}

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"path/filepath"
 	"slices"
 	"strings"
 	"time"
@@ -16,6 +17,7 @@ import (
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/command/explore"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
 	"github.com/raftcheck/raftcheck/harness/report"
+	"github.com/raftcheck/raftcheck/internal/files/runsdir"
 	"github.com/raftcheck/raftcheck/internal/system/capability"
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
 	"github.com/raftcheck/raftcheck/internal/text/shell"
@@ -45,12 +47,8 @@ func Check(ctx context.Context, env run.Env, paths []string, opts CheckOptions) 
 			return exit.With(exit.Usage, fmt.Errorf("%s: %w", t.Path, err))
 		}
 	}
-	// Regression files may start programs, and are trusted because the user has asked to run them. A
-	// directory that is named like a history file is not trusted: the user may have taken it for mere
-	// data.
-	trusted := !slices.ContainsFunc(paths, func(path string) bool {
-		return !isYAML(path) && campaign.NamesHistory(path)
-	})
+	// Regression files may start programs, since the user has asked to run them.
+	trusted := !slices.ContainsFunc(paths, posesAsRun)
 	outcomes := failure.Tally{}
 	var lines, dirs []string
 	runsLeft := 0
@@ -90,6 +88,15 @@ func Check(ctx context.Context, env run.Env, paths []string, opts CheckOptions) 
 	}
 	return exit.With(exit.CodeFor(outcomes.Worst()),
 		errors.Join(err, campaign.MarkLatest(opts.Store, dirs...)))
+}
+
+// posesAsRun reports whether path is a directory that the user may have taken for a history, a
+// bundle or a run, none of which starts programs unasked.
+func posesAsRun(path string) bool {
+	name := strings.ToLower(filepath.Base(path))
+	_, isRunName := runsdir.StartTime(filepath.Base(path))
+	return !isYAML(path) && (isRunName || name == runsdir.Latest || strings.Contains(name, ".json") ||
+		strings.HasSuffix(name, ".zip"))
 }
 
 // prepareAll reads and prepares the files that paths name. It joins the errors of all files.

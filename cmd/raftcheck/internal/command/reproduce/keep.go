@@ -69,7 +69,7 @@ func Keep(ctx context.Context, env run.Env, runDir string, opts KeepOptions) (Ke
 		return Kept{}, err
 	}
 	defer saved.Close()
-	plan, err := campaign.OpenPlan(ctx, env, saved, runDir, opts.Options)
+	plan, err := campaign.OpenPlan(ctx, env, saved, opts.Options)
 	if err != nil {
 		return Kept{}, err
 	}
@@ -208,7 +208,7 @@ func plansOf(
 			if err != nil {
 				continue
 			}
-			plan, err := campaign.OpenPlan(ctx, env, saved, dir, opts)
+			plan, err := campaign.OpenPlan(ctx, env, saved, opts)
 			_ = saved.Close() // it was only read
 			if err == nil && !yield(dir, plan) {
 				return

@@ -51,7 +51,7 @@ func Replay(ctx context.Context, env run.Env, ref string, opts ReplayOptions) er
 		return exit.With(exit.Usage, err)
 	}
 	defer saved.Close()
-	r, err := openReplay(ctx, env, saved, ref, opts.Options)
+	r, err := openReplay(ctx, env, saved, opts.Options)
 	if err != nil {
 		return err
 	}
@@ -136,9 +136,9 @@ type replay struct {
 // openReplay opens the plan of a saved run, finds its builds, and says what its runs start. The
 // error carries the exit code.
 func openReplay(
-	ctx context.Context, env run.Env, saved *store.Run, ref string, opts campaign.Options,
+	ctx context.Context, env run.Env, saved *store.Run, opts campaign.Options,
 ) (*replay, error) {
-	plan, err := campaign.OpenPlan(ctx, env, saved, ref, opts)
+	plan, err := campaign.OpenPlan(ctx, env, saved, opts)
 	if err != nil {
 		return nil, exit.With(exit.Usage, err)
 	}

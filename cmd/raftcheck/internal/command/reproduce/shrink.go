@@ -70,7 +70,7 @@ func Shrink(
 	if shrinksPlan {
 		budgetCtx, cancel := campaign.WithBudget(ctx, opts.Began.Add(opts.Budget))
 		defer cancel()
-		r, err = openReplay(budgetCtx, env, checked.Run, ref, opts.Options)
+		r, err = openReplay(budgetCtx, env, checked.Run, opts.Options)
 		if budgetCtx.Err() != nil && ctx.Err() == nil {
 			return noTimeForRun(opts.Budget)
 		} else if err != nil {
