@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"reflect"
+	"regexp"
 	"slices"
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/setup/settings"
@@ -39,6 +40,9 @@ var (
 		"CrashStates", "CrashPoints"}
 )
 
+// notAWord matches a value of an option that may be a path, a command or the source of a secret.
+var notAWord = regexp.MustCompile(`[^\w.-]`)
+
 // launchSettings lists the runtime, the builds, and the system with its options and files.
 func (p *Plan) launchSettings() (all []launchSetting, err error) {
 	cfg, opts := p.Config, p.Options
@@ -66,7 +70,8 @@ func (p *Plan) launchSettings() (all []launchSetting, err error) {
 	onHost := cfg.Runtime == "local" && (hasImage || hasCommand(file))
 	add("runtime", cmp.Or(cfg.Runtime, "default"), onHost && opts.Runtime == "")
 	inSettings := cmp.Or(cfg.Image, cfg.Binary, cfg.Dockerfile) != ""
-	needsTrust := !opts.namesBuild() && (inSettings || opts.System == "")
+	isSavedSystem := opts.System == "" && !p.hasUsersSystem
+	needsTrust := !opts.namesBuild() && (inSettings || isSavedSystem)
 	add("executable", src.Binary, needsTrust)
 	add("image", src.Image, needsTrust)
 	add("Dockerfile", src.Dockerfile, needsTrust)
@@ -75,16 +80,17 @@ func (p *Plan) launchSettings() (all []launchSetting, err error) {
 	}
 	for _, k := range capability.KindsOf(p.System) { // no flag replaces these builds
 		add("other build", cmp.Or(k.Source.Binary, k.Source.Image, k.Source.Dockerfile),
-			cfg.SystemSpec != "" && opts.System == "")
+			cfg.SystemSpec != "" && isSavedSystem)
 	}
 	add("upgrade", cfg.UpgradeTo, opts.UpgradeTo == "")
 	for _, name := range p.replacedBuilds {
 		add("copy of", name, false)
 	}
-	add("options", settings.Options(cfg.SystemOptions), true)
-	add("system", cmp.Or(cfg.System, "without a name"), cfg.SystemSpec != "" && opts.System == "")
+	add("options", settings.Options(cfg.SystemOptions), !p.hasUsersSystem ||
+		slices.ContainsFunc(slices.Collect(maps.Values(cfg.SystemOptions)), notAWord.MatchString))
+	add("system", cmp.Or(cfg.System, "without a name"), cfg.SystemSpec != "" && isSavedSystem)
 	for _, name := range slices.Sorted(maps.Keys(cfg.SystemFiles)) {
-		add("file", name, opts.System == "")
+		add("file", name, isSavedSystem)
 	}
 	return slices.Concat(all, keysIn(file, ""), servicesOf(p.System), unlistedFields(cfg)), nil
 }

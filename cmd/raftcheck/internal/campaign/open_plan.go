@@ -89,13 +89,14 @@ func OpenPlan(ctx context.Context, env run.Env, saved *store.Run, opts Options) 
 	}
 	h := read.History
 	p := &Plan{Options: opts, History: h, OnlyHistory: isOnlyHistory(saved)}
-	p.isOwn = !p.OnlyHistory && !saved.Packed() && runsdir.IsOwn(saved.Dir(), opts.Store,
+	isDir := !p.OnlyHistory && !saved.Packed()
+	p.isOwn = isDir && runsdir.IsOwn(saved.Dir(), opts.Store,
 		store.ConfigFile, store.ScheduleFile, filepath.Base(saved.HistoryPath()))
 	p.Trusted = p.isOwn
 	if p.Config, err = p.savedSettings(saved); err != nil {
 		return nil, err
 	}
-	p.Saved = p.Config
+	p.Saved, p.hasUsersSystem = p.Config, isDir && hasUsersSystem(saved.Dir(), p.Config)
 	opts.Apply(&p.Config)
 	plan, err := p.savedPlan(saved)
 	if err != nil && p.Config.Control != "" {

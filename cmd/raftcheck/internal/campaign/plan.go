@@ -41,6 +41,7 @@ type Plan struct {
 	Trusted bool
 
 	isOwn          bool     // the run was made on this machine
+	hasUsersSystem bool     // see [hasUsersSystem]
 	replacedBuilds []string // the builds in the settings that [Plan.FindBuild] has replaced by copies
 }
 
