@@ -43,7 +43,8 @@ func replayCmd() *cobra.Command {
 			"directory. Each file is replayed until its failure shows or enough runs have passed.\n\n" +
 			"A run that could not have shown the failure is replaced by another run.\n\n" +
 			"Exit code 1 if a run showed the failure, or another that is not known, else 255 if\n" +
-			"raftcheck failed, else 2 if too few runs could have shown the failure, else 0.",
+			"raftcheck failed, else 2 if too few runs could have shown the failure or the runs of\n" +
+			"another build do not prove a fix, else 0.",
 		Example: "  raftcheck replay latest -n 20\n" +
 			"  raftcheck replay history.jsonl --binary bin/store\n" +
 			"  raftcheck replay regressions/ --binary bin/store",

@@ -95,8 +95,16 @@ func (r *replay) run(ctx context.Context, n int) (*replayResults, error) {
 		return results, exit.With(exit.Interrupted, nil)
 	case len(results.outcomes) == 0:
 		return results, err
+	case results.outcome() == failure.Valid && r.leavesFixOpen(results.sample.Rate()):
+		return results, exit.With(exit.Unknown, err)
 	}
 	return results, exit.With(exit.CodeFor(results.outcome()), err)
+}
+
+// leavesFixOpen reports whether runs of another build, which all passed, fail to prove a fix.
+func (r *replay) leavesFixOpen(rate confidence.Rate) bool {
+	needed := r.baseline.counts().PassesNeeded()
+	return r.Failed() && r.OtherBuild && (r.hasFailed || needed == 0 || rate.Runs < needed)
 }
 
 // decisiveRuns is how many runs in a row must show the failure to conclude that more than half of
