@@ -3,7 +3,7 @@
 # Write nightly.yaml once, and commit it. It has search: true and budget: 1h.
 #   raftcheck init --suite --system store.yaml > nightly.yaml
 # The gate expects the last release as bin/last-good, and the new build as bin/candidate. Once you have
-# known issues and regression files, add --known=known.yaml and --regressions=regressions/ under args.
+# known issues, add --known=known.yaml under args.
 #
 # Nodes run in the runner's Docker. To run them in namespaces, add container: {image: golang:1.26,
 # options: …} with the options in docs/reference/RUNTIMES.md, and args: --runtime=local. Without that flag they

@@ -3,7 +3,7 @@
 # Write nightly.yaml once, and commit it. It has search: true and budget: 1h.
 #   raftcheck init --suite --system store.yaml > nightly.yaml
 # The gate expects the last release as bin/last-good, and the new build as bin/candidate. Once you have
-# known issues and regression files, add --known known.yaml --regressions regressions/ to it.
+# known issues, add --known known.yaml to it.
 #
 # The runner needs the options in docs/reference/RUNTIMES.md: cap_add, security_opt and devices of [runners.docker] in
 # its config.toml. The cache has only suite.json and the open failures, so the artifacts have only tonight's

@@ -82,7 +82,8 @@ func compareCmd() *cobra.Command {
 	f.BoolVar(&opts.Search, "search", false, "search NEW for failures, and replay them on both builds")
 	f.StringVar(&opts.KnownIssuesFile, "known", "", "a file of known issues (YAML)")
 	f.StringArrayVar(&opts.Regressions, "regressions", nil,
-		"with --search, the `path` of a regression file or a directory; may be given more than once")
+		"with --search, the `path` of a regression file or a directory, or none; may be given more\n"+
+			"than once (default: regressions/, here and beside the system file)")
 	f.IntVarP(&opts.MaxPairs, "pairs", "n", compare.DefaultPairs,
 		"number of plans, each run on both builds; without\nthis flag, compare stops early if the "+
 			"result is clear")

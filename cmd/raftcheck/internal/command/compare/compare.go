@@ -54,7 +54,7 @@ type Options struct {
 	// Search searches NEW for failures, which requires a Budget. The fields below apply only to a
 	// search.
 	Search bool
-	// Regressions are regression files or their directories.
+	// Regressions are regression files or their directories, or "none". Nil selects the default.
 	Regressions []string
 	// FlagChanged reports whether the user has set a flag, which the search then does not vary.
 	FlagChanged func(flag string) bool

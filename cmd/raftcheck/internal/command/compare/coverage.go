@@ -35,6 +35,13 @@ func (c *gateCoverage) add(cfg config.Config, set *coverage.Set) {
 	}
 }
 
+// isOneSided reports whether only one of the builds has given coverage of a Go program.
+func (c *gateCoverage) isOneSided() bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return (len(c.ofOld.Programs) == 0) != (len(c.ofNew.Programs) == 0)
+}
+
 // coverageOfNew is the coverage of NEW, for the result of the gate.
 type coverageOfNew struct {
 	*coverage.Summary

@@ -45,6 +45,9 @@ func TestGateNamesNewFunctionsThatNeverRan(t *testing.T) {
 			return runtest.Run{}
 		})
 		text := wrappedTextOf(s.gate(t))
+		if strings.Contains(text, "Only one build counts code coverage") == oldHasCoverage {
+			t.Errorf("OLD has coverage: %v; got\n%s", oldHasCoverage, text)
+		}
 		for _, want := range []string{"MAY SHIP", "coverage of NEW: 50.0 % of 4 statements ran", want} {
 			if !strings.Contains(text, want) {
 				t.Errorf("%q is missing in\n%s", want, text)

@@ -152,6 +152,10 @@ func (g *gate) addSearch(r *comparison) {
 	r.searchSummary = &searchSummary{Seed: g.sides[newSide].cfg.Seed, Upgrades: u,
 		Search: runCount{runs.Made(), runs.Decided()}, Regressions: g.files}
 	r.Notes = append(r.Notes, g.findings.notesOnOld()...)
+	if len(g.randomPairs) > 0 && g.coverage.isOneSided() {
+		r.Notes = append(r.Notes, "Only one build counts code coverage, which costs CPU time; to "+
+			"compare their speed, build both in the same way")
+	}
 	search := result{part: failuresPart, name: "search", outcome: passed,
 		label: "none in the search", subject: "search", text: r.Search.text()}
 	if runs.Decided() > 0 && runs[failure.Invalid] == 0 {
@@ -226,6 +230,9 @@ func (g *gate) addPlainRuns(r *comparison) {
 	if r.Undecided > 0 {
 		r.Notes = append(r.Notes,
 			"Not counted: "+phrase.Count(r.Undecided, "pair")+" in which a run had no verdict")
+	}
+	if !g.isWorse() {
+		r.Notes = append(r.Notes, "Regression files and upgrades from OLD to NEW need --search")
 	}
 }
 

@@ -5,11 +5,14 @@ import (
 	"errors"
 	"fmt"
 	"path/filepath"
+	"slices"
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign/trial"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/exit"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/command/regression"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/setup/catalog"
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
 	"github.com/raftcheck/raftcheck/internal/triage/failure"
 )
@@ -41,15 +44,31 @@ type regressionFile struct {
 
 // readRegressions reads the regression files, and prepares them for NEW.
 func (g *gate) readRegressions() error {
-	paths, err := regression.Find(g.opts.Regressions...)
+	paths, err := g.findRegressions()
 	if err != nil {
 		return fmt.Errorf("--regressions: %w", err)
 	}
-	var errs []error
 	for _, path := range paths {
-		errs = append(errs, g.readRegression(path))
+		err = errors.Join(err, g.readRegression(path))
 	}
-	return errors.Join(errs...)
+	if err != nil && g.opts.Regressions == nil {
+		return exit.WithHint(err, "name other files with --regressions PATH, or pass --regressions none")
+	}
+	return err
+}
+
+// findRegressions returns the files that the user has named. Without any, it looks in the current
+// directory, where shrink suggests keeping them, and beside NEW's system file.
+func (g *gate) findRegressions() ([]string, error) {
+	switch named, system := g.opts.Regressions, g.sides[newSide].cfg.System; {
+	case slices.Equal(named, []string{"none"}):
+		return nil, nil
+	case named != nil:
+		return regression.Find(named...)
+	case catalog.IsFile(system):
+		return regression.FindDefault(".", filepath.Dir(system))
+	}
+	return regression.FindDefault(".")
 }
 
 func (g *gate) readRegression(path string) error {
@@ -59,6 +78,10 @@ func (g *gate) readRegression(path string) error {
 		return err
 	}
 	if !t.IsFor(cfg.System) {
+		if g.opts.Regressions == nil { // several systems may share the default directory
+			g.addNote(fmt.Sprintf("Left out: %s is for the system %s", path, t.Config.System))
+			return nil
+		}
 		return fmt.Errorf("%s is for the system %s, but NEW is %s; pass --system, or choose other "+
 			"regression files", path, t.Config.System, cfg.System)
 	}
@@ -124,7 +147,7 @@ func (g *gate) regressionsDir() string {
 	if len(g.files) > 0 {
 		return filepath.Dir(g.files[0].File)
 	}
-	return "regressions"
+	return regression.DefaultDir
 }
 
 // result says what the runs of the file have shown.

@@ -23,7 +23,7 @@ func Find(paths ...string) (files []string, err error) {
 			files = append(files, path)
 			continue
 		}
-		found, err := FilesBelow(path)
+		found, err := filesBelow(path)
 		if err != nil {
 			return nil, fmt.Errorf("%s: %w", path, err)
 		}
@@ -36,8 +36,31 @@ func Find(paths ...string) (files []string, err error) {
 	return files, nil
 }
 
-// FilesBelow returns the YAML files in and below dir, except hidden files and files of systems.
-func FilesBelow(dir string) (files []string, err error) {
+// DefaultDir is the usual name of a directory of regression files.
+const DefaultDir = "regressions"
+
+// FindDefault returns the regression files in the [DefaultDir] of each parent, each file once. A
+// store has no such directory before its first bug.
+func FindDefault(parents ...string) (files []string, err error) {
+	var seen []fs.FileInfo
+	for _, parent := range parents {
+		dir := filepath.Join(parent, DefaultDir)
+		info, err := os.Stat(dir)
+		isSame := func(other fs.FileInfo) bool { return os.SameFile(other, info) }
+		if err != nil || slices.ContainsFunc(seen, isSame) {
+			continue
+		}
+		found, err := filesBelow(dir)
+		if err != nil {
+			return nil, fmt.Errorf("%s: %w", dir, err)
+		}
+		files, seen = append(files, found...), append(seen, info)
+	}
+	return files, nil
+}
+
+// filesBelow returns the YAML files in and below dir, except hidden files and files of systems.
+func filesBelow(dir string) (files []string, err error) {
 	err = fs.WalkDir(os.DirFS(dir), ".", func(name string, e fs.DirEntry, err error) error {
 		if err != nil || name == "." {
 			return err

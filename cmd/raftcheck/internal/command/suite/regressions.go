@@ -34,20 +34,12 @@ func (sf *suiteFile) readRegressions(setting config.Setting) error {
 	return nil
 }
 
-// regressionsFolder is the usual name of a directory of regression files.
-const regressionsFolder = "regressions"
-
-// findDefaultRegressions finds the regression files beside a suite file that names none. A store
-// has no such directory before its first bug.
+// findDefaultRegressions finds the regression files beside a suite file that names none.
 func (sf *suiteFile) findDefaultRegressions() (err error) {
-	dir := filepath.Join(filepath.Dir(sf.path), regressionsFolder)
-	if sf.regressions != nil || !exists(dir) {
-		return nil
+	if sf.regressions == nil {
+		sf.regressions, err = regression.FindDefault(filepath.Dir(sf.path))
 	}
-	if sf.regressions, err = regression.FilesBelow(dir); err != nil {
-		return fmt.Errorf("%s: %w", dir, err)
-	}
-	return nil
+	return err
 }
 
 // regressionRuns returns the runs of each regression file, on each system of the suite that the
