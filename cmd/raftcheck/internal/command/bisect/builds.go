@@ -14,8 +14,10 @@ import (
 	"syscall"
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/exit"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/output"
 	"github.com/raftcheck/raftcheck/internal/files/owned"
 	"github.com/raftcheck/raftcheck/internal/files/runsdir"
+	"github.com/raftcheck/raftcheck/internal/text/secret"
 )
 
 // Builds builds revisions of a git repository in a clone, each revision once. It changes neither
@@ -57,6 +59,9 @@ func (b *Builds) Build(ctx context.Context, c Commit) (program string, err error
 	}
 	defer func() {
 		_ = log.Close() // only the command writes to it
+		if hideSecrets(log.Name()) != nil {
+			_ = os.Remove(log.Name()) // a night publishes this directory
+		}
 		for _, name := range []string{c.Hash + ".log", c.Hash} {
 			_ = runsdir.Record(b.Dir, name) // there may be no program
 		}
@@ -78,6 +83,18 @@ func (b *Builds) Build(ctx context.Context, c Commit) (program string, err error
 		return "", errors.Join(err, os.Remove(program+".part"))
 	}
 	return program, os.Rename(program+".part", program)
+}
+
+// hideSecrets rewrites a file without the secrets of the system.
+func hideSecrets(path string) error {
+	text, err := os.ReadFile(path)
+	if err != nil {
+		return err
+	}
+	return output.Replace(path, func(f *os.File) error {
+		_, err := secret.Stream{To: f}.Write(text)
+		return err
+	})
 }
 
 // buildError returns the error for a build that failed: a [BuildError], unless a disk is full. A

@@ -16,6 +16,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/exit"
 	"github.com/raftcheck/raftcheck/internal/testkit/testenv"
+	"github.com/raftcheck/raftcheck/internal/text/secret"
 )
 
 func must(t *testing.T, err error) {
@@ -270,5 +271,21 @@ func TestWhatCannotBeRemovedIsReportedAndAvoided(t *testing.T) {
 	}
 	if got := programs(t, top, "cp version out", "out"); got != "1 2 3" {
 		t.Errorf("the next search got the programs %q", got)
+	}
+}
+
+func TestTheLogOfABuildHasNoSecret(t *testing.T) {
+	const token = "k7Qp2xV9mL4tZ8wB"
+	secret.Protect(secret.Sources{Declared: []string{token}})
+	t.Setenv("TOKEN", token)
+	b, commits := open(t, filepath.Join(prepare(t, ""), "repo"), `echo "login $TOKEN"; exit 1`, "out")
+	_, err := b.Build(t.Context(), commits[0])
+	failed, ok := errors.AsType[*BuildError](err)
+	if !ok {
+		t.Fatalf("got %v, want a failed build", err)
+	}
+	log, err := os.ReadFile(failed.Log)
+	if want := "login [secret]\n"; string(log) != want {
+		t.Errorf("got %q, %v; want %q", log, err, want)
 	}
 }
