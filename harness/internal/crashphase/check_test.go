@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"compress/gzip"
 	"context"
+	"encoding/pem"
 	"errors"
 	"fmt"
 	"strings"
@@ -228,6 +229,22 @@ func TestASecretIsFoundAnywhereInAnArchive(t *testing.T) {
 		}
 		if got := hasSecret(packed.Bytes(), hide); got != (c.text == "hunter2") {
 			t.Errorf("%s at %d: got %v", c.text, c.at, got)
+		}
+	}
+}
+
+func TestAPrivateKeyIsASecretThatNobodyHasToDeclare(t *testing.T) {
+	for kind, want := range map[string]bool{
+		"PRIVATE KEY": true, "EC PRIVATE KEY": true, "CERTIFICATE": false, "PUBLIC KEY": false,
+	} {
+		var packed bytes.Buffer
+		zip := gzip.NewWriter(&packed)
+		err := pem.Encode(zip, &pem.Block{Type: kind, Bytes: []byte("content")})
+		if err = errors.Join(err, zip.Close()); err != nil {
+			t.Fatal(err)
+		}
+		if got := hasSecret(packed.Bytes(), nil); got != want {
+			t.Errorf("%s: got %v, want %v", kind, got, want)
 		}
 	}
 }

@@ -43,12 +43,13 @@ func (c *nodeCheck) save(ctx context.Context, f *crashresult.Failure, output []b
 	return nil
 }
 
-// hasSecret reports whether a gzip archive contains a secret, that is, text that hide would mask.
-// hide may be nil. An unreadable archive is assumed to contain a secret.
+// privateKeyMark ends the first and the last line of every kind of private key in PEM format.
+const privateKeyMark = "PRIVATE KEY-----"
+
+// hasSecret reports whether a gzip archive contains a secret: a private key, such as a TLS key that
+// the user has mounted, or text that hide would mask. hide may be nil. An unreadable archive is
+// assumed to contain a secret.
 func hasSecret(archive []byte, hide func([]byte) []byte) bool {
-	if hide == nil {
-		return false
-	}
 	in, err := gzip.NewReader(bytes.NewReader(archive))
 	if err != nil {
 		return true
@@ -57,7 +58,8 @@ func hasSecret(archive []byte, hide func([]byte) []byte) bool {
 	const window, overlap = 1 << 20, 64 << 10
 	for buf := make([]byte, window); ; copy(buf, buf[window-overlap:]) {
 		n, err := io.ReadFull(in, buf[overlap:])
-		if text := bytes.Trim(buf[:overlap+n], "\x00"); !bytes.Equal(hide(text), text) {
+		text := bytes.Trim(buf[:overlap+n], "\x00")
+		if bytes.Contains(text, []byte(privateKeyMark)) || hide != nil && !bytes.Equal(hide(text), text) {
 			return true
 		}
 		if err != nil {
