@@ -1,11 +1,8 @@
 package check
 
 import (
-	"errors"
-	"io"
 	"slices"
 
-	"github.com/raftcheck/raftcheck/harness/check/internal/trace"
 	"github.com/raftcheck/raftcheck/internal/system/rights"
 )
 
@@ -73,18 +70,4 @@ func (in *Input) nodesWithLogs() []string {
 		return in.Promises.Kinds.Voting(in.Promises.Nodes)
 	}
 	return in.Promises.Nodes
-}
-
-// attachedLogsAreEmpty reports whether the cluster is attached and all of its node logs are empty.
-func (in *Input) attachedLogsAreEmpty() bool {
-	hasLines := func(node string) bool {
-		log, err := in.Dir.Open(trace.LogPath(node))
-		if err != nil {
-			return true
-		}
-		defer log.Close()
-		_, err = io.CopyN(io.Discard, log, 1) // the size would be wrong for a compressed log
-		return !errors.Is(err, io.EOF)
-	}
-	return in.Promises.Attached != nil && !slices.ContainsFunc(in.nodesWithLogs(), hasLines)
 }

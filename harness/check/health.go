@@ -89,11 +89,16 @@ func (NodeHealth) Check(ctx context.Context, in *Input) Result {
 		res.Reason = cutLogsReason(cutLogs)
 	case logsRead == 0 && len(exits) == 0:
 		return notObservable(res.Property, "there are no node logs, and no node was seen to exit")
-	case in.attachedLogsAreEmpty():
+	case in.Promises.Attached != nil && in.logsAreEmpty():
 		return notObservable(res.Property, "attach.log printed no line during the run; check that it "+
 			"follows the node's log")
 	default:
 		res.Validity = Valid
+		if logsRead > 0 && in.logsAreEmpty() {
+			res.Property = "no node died by itself"
+			res.Notes = append(res.Notes, "No node printed anything, so a panic that a node survives would "+
+				"go unnoticed. If the store logs to a file, make it log to standard error.")
+		}
 		markUnknownIfAlarmed(&res, in)
 	}
 	return res

@@ -5,7 +5,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
+	"slices"
 	"strings"
 
 	"github.com/raftcheck/raftcheck/harness/check/internal/trace"
@@ -135,4 +137,18 @@ func quoteLogLine(n int, line []byte) *LogQuote {
 func cutLogsReason(nodes []string) string {
 	return fmt.Sprintf("the middle of the log of %s was cut out, and a violation may have been in "+
 		"it; raise --node-log-limit, or set it to 0", phrase.List(nodes))
+}
+
+// logsAreEmpty reports whether no node has printed anything.
+func (in *Input) logsAreEmpty() bool {
+	hasLines := func(node string) bool {
+		log, err := in.Dir.Open(trace.LogPath(node))
+		if err != nil {
+			return true
+		}
+		defer log.Close()
+		_, err = io.CopyN(io.Discard, log, 1) // the size would be wrong for a compressed log
+		return !errors.Is(err, io.EOF)
+	}
+	return !slices.ContainsFunc(in.nodesWithLogs(), hasLines)
 }

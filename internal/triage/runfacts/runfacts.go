@@ -83,6 +83,8 @@ type Tested struct {
 	Groups int `json:"groups,omitempty"`
 	// NeedsStandby says that only a synchronous standby can replace the leader.
 	NeedsStandby bool `json:"needs_standby,omitempty"`
+	// EmptyLogs says that no node printed anything, so no alarm could be seen.
+	EmptyLogs bool `json:"empty_logs,omitempty"`
 }
 
 // Service summarizes the availability checks of a run, including observations that did not become

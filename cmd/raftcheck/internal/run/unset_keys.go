@@ -11,12 +11,14 @@ import (
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/internal/files/yamldoc"
+	"github.com/raftcheck/raftcheck/internal/finding/cause"
+	"github.com/raftcheck/raftcheck/internal/finding/class"
 	"github.com/raftcheck/raftcheck/internal/stdext/collect"
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
 )
 
 // explainByUnsetKeys looks for missing keys of the system file that may explain why a run is
-// invalid: an outage or a failed restart. It returns advice on each such key.
+// invalid: an outage, a failed restart or a wrong response. It returns advice on each such key.
 func explainByUnsetKeys(
 	ctx context.Context, h *history.History, v *check.Verdict,
 ) (advice []string) {
@@ -34,10 +36,10 @@ func explainByUnsetKeys(
 		return []string{node + ` did not start again with its data. If one of its arguments is only ` +
 			`for a node's first start, move it to "node.first_args" in the system file.`}
 	}
-	if !isBroken(check.Availability{}) && !isBroken(check.Recovery{}) {
-		return nil
-	}
 	file, _ := yamldoc.Parse(cfg.System, cfg.SystemSpec) // the system was opened from this text
+	if !isBroken(check.Availability{}) && !isBroken(check.Recovery{}) {
+		return explainByClient(file, v)
+	}
 	runsOnce := func(step yamldoc.Value) bool { return !step.Has("repeat_if") }
 	nodes := lostAfterRestart(h)
 	if len(nodes) > 0 && slices.ContainsFunc(file.At("init").List(), runsOnce) {
@@ -51,6 +53,30 @@ func explainByUnsetKeys(
 	if _, limit := settings.Limits(&cfg); limit.Auto && !file.Has("election_timeout") {
 		advice = append(advice, "The limits for outages are defaults, since the system file has no "+
 			`"election_timeout". If the store may take longer, set that key; doctor measures it.`)
+	}
+	return advice
+}
+
+// explainByClient returns advice on each mistake in the requests or the client program of a system
+// file that would explain a finding.
+func explainByClient(file yamldoc.Value, v *check.Verdict) (advice []string) {
+	list := file.At("operations").At("range")
+	for _, res := range v.Results {
+		if res.Validity != check.Invalid || len(res.Findings) == 0 {
+			continue
+		}
+		switch name, _ := cause.Of(res.Findings[0].Class); {
+		case name == string(class.RefusedButDone):
+			advice = collect.AppendUnique(advice, `raftcheck trusts the system file's "fail" rules and `+
+				"a client program's error codes. Check that the write's error cannot follow a timeout or "+
+				"the loss of a leader, after which the write may still commit.")
+		case name == string(class.AppliedTwice):
+			advice = collect.AppendUnique(advice, "A write also takes effect twice if a client program "+
+				"or a proxy retries it; check that neither does.")
+		case res.Checker == "set" && list.IsMap() && !list.Has("more"):
+			advice = append(advice, `"range" must return a whole set of about 250 keys. If the store `+
+				`limits a response, raise that limit, and give the request "more".`)
+		}
 	}
 	return advice
 }

@@ -68,3 +68,25 @@ func TestUnsetKeysThatMayExplainAnOutage(t *testing.T) {
 		}
 	}
 }
+
+func TestMistakesOfAClientThatMayExplainAWrongResponse(t *testing.T) {
+	topics := regexp.MustCompile(`"fail"|retries|"more"`)
+	for _, c := range []struct{ file, checker, class, want string }{
+		{"name: a", "linearizability", "aborted read", `"fail"`},
+		{"name: a", "counter", "applied twice", "retries"},
+		{"operations: {range: {path: /}}", "set", "lost write", `"more"`},
+		{"operations: {range: {path: /, more: x}}", "set", "lost write", ""},
+		{"operations: {range: {path: /}}", "linearizability", "lost write", ""},
+		{"", "linearizability", "aborted read", ""},
+	} {
+		h, cfg := &history.History{}, config.Default()
+		cfg.SystemSpec = c.file
+		h.Header.Config, _ = json.Marshal(cfg)
+		v := &check.Verdict{Results: []check.Result{
+			{Checker: c.checker, Validity: check.Invalid, Findings: []check.Finding{{Class: c.class}}}}}
+		advice := strings.Join(explainByUnsetKeys(t.Context(), h, v), " ")
+		if got := topics.FindString(advice); got != c.want {
+			t.Errorf("%+v: got %q", c, advice)
+		}
+	}
+}

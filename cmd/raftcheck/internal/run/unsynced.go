@@ -24,7 +24,7 @@ const (
 
 // describeUnsynced returns a warning if voters have hardly synced their disks while the cluster
 // acknowledged many writes, or "". Each client waits for its write, so one sync can cover at most
-// one write of each client.
+// one write of each client. It also warns if the nodes have hardly written to their disks.
 func describeUnsynced(h *history.History, r *report.Report) string {
 	var writes, mostSyncs int64
 	for op := range h.Ops.All() {
@@ -32,6 +32,14 @@ func describeUnsynced(h *history.History, r *report.Report) string {
 		if isAcknowledged && !op.OnlyReads() {
 			writes++
 		}
+	}
+	if writes < manyWrites || h.Header.Planted != "" {
+		return ""
+	}
+	if written, isKnown := totalWritten(r); isKnown && written < minEntryBytes*writes {
+		return fmt.Sprintf("The nodes wrote only %s to node.data while the cluster acknowledged %d "+
+			"writes. If the store keeps its log elsewhere, disk faults have missed it; raftcheck doctor "+
+			"shows where the nodes write.", phrase.Count(int(written), "byte"), writes)
 	}
 	var nodes []string
 	for _, u := range r.Usage {
@@ -43,7 +51,7 @@ func describeUnsynced(h *history.History, r *report.Report) string {
 			mostSyncs = max(mostSyncs, *u.Syncs)
 		}
 	}
-	if writes < manyWrites || nodes == nil || h.Header.Planted != "" {
+	if nodes == nil {
 		return ""
 	}
 	proof := settings.OnlySystem(SettingsOf(h.Header))
@@ -54,4 +62,15 @@ func describeUnsynced(h *history.History, r *report.Report) string {
 	return fmt.Sprintf("%s hardly synced: %s while the cluster acknowledged %d writes. "+
 		"A power failure may lose acknowledged writes. To find out: raftcheck test %s",
 		phrase.List(nodes), phrase.Count(int(mostSyncs), "sync"), writes, settings.Arguments(proof))
+}
+
+// totalWritten returns how many bytes all nodes wrote to their data directories. That is known only
+// in a run with disk faults.
+func totalWritten(r *report.Report) (total int64, isKnown bool) {
+	for _, u := range r.Usage {
+		if u.Written != nil {
+			total, isKnown = total+*u.Written, true
+		}
+	}
+	return total, isKnown
 }

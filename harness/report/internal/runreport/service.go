@@ -8,6 +8,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/report/internal/render"
 	"github.com/raftcheck/raftcheck/internal/finding/notice"
+	"github.com/raftcheck/raftcheck/internal/observe/api"
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
 	"github.com/raftcheck/raftcheck/internal/triage/runfacts"
 )
@@ -54,6 +55,11 @@ func serviceNotes(r *Report) []string {
 	if r.Unsynced != "" {
 		notes = append(notes, r.Unsynced)
 	}
+	if r.missesSnapshots() {
+		notes = append(notes, "No node was seen to receive a snapshot, so the code that restores one "+
+			"may be untested. Let the store take a snapshot every few dozen entries, and set "+
+			"events.patterns.installing if raftcheck does not know its log message.")
+	}
 	for _, n := range r.Notices {
 		text := fmt.Sprintf("%s on %s", phrase.Capitalize(n.Kind()), n.Node)
 		if n.Time > 0 {
@@ -65,6 +71,13 @@ func serviceNotes(r *Report) []string {
 		notes = append(notes, text+": "+n.Example)
 	}
 	return notes
+}
+
+// missesSnapshots reports whether a valid run of the store's own requests has restarted nodes, and
+// saw none receive a snapshot. Raft libraries take one only after thousands of entries by default.
+func (r *Report) missesSnapshots() bool {
+	return r.Verdict == check.Valid && r.Run.Workload == api.Workload && len(r.Run.Nodes) > 1 &&
+		r.Tested != nil && r.Tested.Counts[Restarts] > 0 && r.Tested.Counts[Snapshots] == 0
 }
 
 // exemptCrashes returns the exits and alarms that the checkers have exempted.
@@ -80,13 +93,13 @@ func (r *Report) exemptCrashes() (all notice.List) {
 }
 
 // splitNotes returns the notes of the run in two lists. suspicions has the notes about unverified
-// faults, degraded service and resource usage; outages has the notes about outages.
-func splitNotes(r *Report) (suspicions, outages []string) {
+// faults, degraded service and resource usage; others has those about outages and empty logs.
+func splitNotes(r *Report) (suspicions, others []string) {
 	suspicions = unverifiedNotes(r.Faults)
 	for _, row := range r.Properties {
 		switch row.Checker {
-		case check.Availability{}.Name(), check.Recovery{}.Name():
-			outages = append(outages, row.Notes...)
+		case check.Availability{}.Name(), check.Recovery{}.Name(), check.NodeHealth{}.Name():
+			others = append(others, row.Notes...)
 		default:
 			suspicions = append(suspicions, row.Notes...)
 		}
@@ -96,7 +109,7 @@ func splitNotes(r *Report) (suspicions, outages []string) {
 			suspicions = append(suspicions, u.Node+" "+note)
 		}
 	}
-	return suspicions, outages
+	return suspicions, others
 }
 
 // serviceFacts returns the availability statistics that a suite stores for the run.

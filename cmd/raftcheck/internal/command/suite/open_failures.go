@@ -208,6 +208,10 @@ func (s *suite) loadOpenFailures() error {
 			"from an earlier night", s.dir.lastErr)
 	}
 	isNew := !exists(f.path()) // its systems may have been renamed together with the file
+	if isNew && s.dir.lastErr == nil && s.dir.last == nil {
+		s.addNote("%s has no earlier night; if this is not the first, its open failures were lost",
+			filepath.ToSlash(s.opts.Out))
+	}
 	l, lost, err := f.open(s.dir.last,
 		func(p night.SavedPlan) bool { return isNew || s.searchOf(p.System) != nil })
 	if err != nil {
