@@ -57,7 +57,7 @@ type Reader struct {
 
 	current    *Record
 	lines      int
-	unrepeated int // first reports whose second report may still come; see form.isRepeated
+	unrepeated []*Record // first reports whose second report may still come; see form.isRepeated
 }
 
 // Next takes the next line. It returns the record that the line begins or adds to, or else nil. A
@@ -101,12 +101,16 @@ func (r *Reader) begin(line string) *Record {
 		rec := &Record{Kind: f.kind, Level: level, Message: textOf(f.first, line, ": "),
 			Lines: []string{line}, form: f, index: r.lines - 1, prefix: line[:at[0]],
 			needsDetail: f.detail != nil, needsFrame: f.frame != nil, isBeforeFrames: f.framesAfter != nil}
+		// A first report that has shown no failure must not hide the next one.
+		r.unrepeated = slices.DeleteFunc(r.unrepeated, func(first *Record) bool {
+			return first.Message == "" && !first.needsDetail
+		})
 		switch {
-		case f.isRepeat && r.unrepeated > 0:
-			r.unrepeated--
+		case f.isRepeat && len(r.unrepeated) > 0:
+			r.unrepeated = r.unrepeated[1:]
 			rec.Message, rec.needsDetail, rec.needsFrame = "", false, false
-		case f.isRepeated:
-			r.unrepeated = min(r.unrepeated+1, maxForeign)
+		case f.isRepeated && len(r.unrepeated) < maxForeign:
+			r.unrepeated = append(r.unrepeated, rec)
 		}
 		if !isLogger {
 			rec.read(line[at[0]:], line[at[0]:]) // the whole report may be in this line

@@ -1,6 +1,7 @@
 package logrecord
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
@@ -18,5 +19,24 @@ func TestFurtherLinesWithTheSameHeaderAreNoRecords(t *testing.T) {
 	want := []string{header + "no tables: [", header + "no leader"}
 	if diff := cmp.Diff(got, want); diff != "" {
 		t.Errorf("messages (-got +want):\n%s", diff)
+	}
+}
+
+func TestALostNodeHidesNoOtherCrash(t *testing.T) {
+	const log = `** Generic server peer terminating
+** Reason for termination ==
+** {{erpc,noconnection},[]}
+  crasher:
+    exception error: no match of right hand side value {error,bad_checksum}
+`
+	var r Reader
+	var message string
+	for line := range strings.Lines(log) {
+		if record := r.Next([]byte(line)); record != nil {
+			message = record.Message
+		}
+	}
+	if !strings.Contains(message, "no match") {
+		t.Errorf("got the message %q, want the crash of the second process", message)
 	}
 }
