@@ -65,12 +65,15 @@ func explainByClient(file yamldoc.Value, v *check.Verdict) (advice []string) {
 		if res.Validity != check.Invalid || len(res.Findings) == 0 {
 			continue
 		}
-		switch name, _ := cause.Of(res.Findings[0].Class); {
-		case name == string(class.RefusedButDone):
+		shows := func(failure class.Class) bool {
+			return slices.Contains(cause.Classes(string(failure)), res.Findings[0].Class)
+		}
+		switch {
+		case shows(class.RefusedButDone):
 			advice = collect.AppendUnique(advice, `raftcheck trusts the system file's "fail" rules and `+
 				"a client program's error codes. Check that the write's error cannot follow a timeout or "+
 				"the loss of a leader, after which the write may still commit.")
-		case name == string(class.AppliedTwice):
+		case shows(class.AppliedTwice):
 			advice = collect.AppendUnique(advice, "A write also takes effect twice if a client program "+
 				"or a proxy retries it; check that neither does.")
 		case res.Checker == "set" && list.IsMap() && !list.Has("more"):
