@@ -164,6 +164,10 @@ func TestReportsOfSeveralLines(t *testing.T) {
 		}
 		return out
 	}
+	endedBy := func(reason string) string { // OTP reports the reason twice
+		return strings.NewReplacer("{badmatch,false}", reason,
+			"error: no match of right hand side value false", "exit: "+reason).Replace(server)
+	}
 	const keyError = "KeyError: 'term', in apply"
 	for name, c := range map[string]struct {
 		changes   sut.Alarms
@@ -176,10 +180,9 @@ func TestReportsOfSeveralLines(t *testing.T) {
 			want: "badmatch, in crash:handle_cast"},
 		"a report in JSON": {log: fmt.Sprintf(`{"level":"error","msg":%q}`, server),
 			want: "badmatch, in crash:handle_cast"},
-		"a link to a node that is gone": {
-			log: strings.ReplaceAll(server, "{badmatch,false}", "noconnection")},
-		"a lost node in a tuple of several lines": {log: strings.ReplaceAll(server, "{badmatch,false}",
-			"{exception,\n    {erpc,\n     noconnection},[]}")},
+		"a link to a node that is gone": {log: endedBy("noconnection")},
+		"a lost node in a tuple of several lines": {
+			log: endedBy("{exception,\n    {erpc,\n     noconnection},[]}")},
 		"another reason in such a tuple": {want: "exception, in crash:handle_cast",
 			log: strings.ReplaceAll(server, "{badmatch,false}", "{exception,\n    {erpc,\n     badarg}}")},
 		"a failed match of a lost node": {want: "badmatch: noconnection, in crash:handle_cast",
@@ -188,7 +191,7 @@ func TestReportsOfSeveralLines(t *testing.T) {
 			log: strings.NewReplacer("term => 3", "last => {erpc,noconnection}",
 				"{line,9}", "{erpc,noconnection}").Replace(server)},
 		"a crash after a lost node": {want: "badkey, in crash:handle_call",
-			log: strings.ReplaceAll(server, "{badmatch,false}", "{erpc,noconnection}") + call},
+			log: endedBy("{erpc,noconnection}") + call},
 		"another thread prints in between": {
 			log: strings.ReplaceAll(thread, "  File", "INFO: applied\n  File"), want: keyError},
 		"the pattern is off":    {changes: sut.Alarms{Off: []string{"python-exception"}}, log: thread},
