@@ -162,3 +162,8 @@
       count: 16
       of: 20
       note: one crash was missed, and three got a poor name
+    - what: leaks, strangers' files, private logs and bad input that the defaults handled correctly
+      commit: 472dfba
+      count: 20
+      of: 21
+      note: the miss was a crash of Erlang after an exempt report, which is now found
