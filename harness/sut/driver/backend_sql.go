@@ -34,6 +34,7 @@ func (b *sqlBackend) dial(n sut.Node) (sut.Conn, error) {
 	if err != nil {
 		return nil, err
 	}
+	config = b.table.ForWorkload(config)
 	if b.spec.API != nil {
 		return sqlWithAPI{sqlclient.New(config), b.client(n)}, nil
 	}

@@ -136,7 +136,8 @@ func (s sqlServer) testHostName(t *testing.T) {
 		}
 	})
 	system := open(t, fmt.Sprintf(`attach: {endpoints: ["localhost:1", "localhost:%d"]}
-%s: {user: %q, password: %q}`, addr.(*net.TCPAddr).Port, s.key, s.User, s.Password), nil)
+%s: {user: %q, password: %q}
+tls: {skip_verify: true}`, addr.(*net.TCPAddr).Port, s.key, s.User, s.Password), nil)
 	if _, err := system.Status(t.Context(), sut.Node{ID: "n2"}); err != nil {
 		t.Error(err)
 	}

@@ -281,8 +281,9 @@ func TestAWorkloadWithAFixedObjectIsLeftOut(t *testing.T) {
 
 func TestARunHasItsOwnTable(t *testing.T) {
 	server, n := sqltest.Postgres(t), sut.Node{ID: "n1"}
-	text := fmt.Sprintf("attach: {endpoints: [%q]}\npostgres:\n  user: %s\n  password: %q\n"+
-		"  database: %s\n", server.Addr, server.User, server.Password, server.Database)
+	text := fmt.Sprintf("attach: {endpoints: [%q]}\ntls: {skip_verify: true}\npostgres:\n"+
+		"  user: %s\n  password: %q\n  database: %s\n",
+		server.Addr, server.User, server.Password, server.Database)
 	_, err := New(sut.Ref{Name: "store.yaml", Spec: text + "  table: DROP TABLE users"})
 	if !strings.Contains(fmt.Sprint(err), "must name the table") {
 		t.Errorf("a statement about another table: got %v", err)

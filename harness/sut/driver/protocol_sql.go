@@ -91,5 +91,8 @@ func rowsOf(result sqlclient.Result) []map[string]any {
 func (b *requestBackend) sqlConfig(n tmpl.Node, endpoint transport.Endpoint) sqlclient.Config {
 	c := b.sql
 	c.Node, c.Endpoint = n.ID, endpoint
+	if !endpoint.TLS { // the client still tries TLS
+		c.CA, c.SkipVerify = b.ca, b.spec.AcceptsAnyCertificate()
+	}
 	return c
 }

@@ -28,6 +28,7 @@ func (s sqlServer) attach(t *testing.T, keys string, others ...sqlServer) sqlNod
 	}
 	system := open(t, fmt.Sprintf("attach: {endpoints: [%s]}\n%s: {user: %q, password: %q, %s}",
 		endpoints, s.key, s.User, s.Password, keys), nil)
+	system.requests.sql.Plaintext = true // no authority has signed the certificates
 	system.Acquaint(nodes)
 	return sqlNode{System: system, node: nodes[0]}
 }
@@ -73,6 +74,32 @@ func wantRows(t *testing.T, c *sqlclient.Client, query, want string) {
 	t.Helper()
 	if got, err := c.Query(t.Context(), query); err != nil || fmt.Sprint(got.Rows) != want {
 		t.Errorf("%s: got %v, %v; want %s", query, got.Rows, err, want)
+	}
+}
+
+func (s sqlServer) testAttachVerifiesCertificates(t *testing.T) {
+	status := func(s sqlServer, tls string) error {
+		system := open(t, fmt.Sprintf("attach: {endpoints: [%q]}\n%s: {user: %q, password: %q}\n%s",
+			s.Addr, s.key, s.User, s.Password, tls), nil)
+		system.Acquaint([]sut.Node{{ID: "n1"}})
+		defer system.backend.closeIdle()
+		_, err := system.Status(t.Context(), sut.Node{ID: "n1"})
+		return err
+	}
+	s = s.ordinary(t)
+	for tls, trusted := range map[string]bool{
+		"": false, "tls: {}": false, "tls: {server_name: other, ca: " + s.CAFile + "}": false,
+		"tls: {ca: " + s.CAFile + "}": true, "tls: {skip_verify: true}": true,
+	} {
+		err := status(s, tls)
+		rejected := sut.IsHopeless(err) && strings.Contains(err.Error(), "skip_verify")
+		if trusted && err != nil || !trusted && !rejected {
+			t.Errorf("%q: got %v, want the certificate to be trusted: %t", tls, err, trusted)
+		}
+	}
+	if s.key == "postgres" { // this pooler offers no TLS
+		pool := sqlServer{sqltest.PgBouncer(t, s.Server, "transaction"), s.key}
+		wantMeaning(t, status(pool, ""), sysfile.MeansOK)
 	}
 }
 

@@ -100,6 +100,7 @@ func TestSQLOnRealServers(t *testing.T) {
 			t.Run("role", s.testRoleFollowsFromAccess)
 			t.Run("login", s.testLogin)
 			t.Run("TLS", s.testTLSIsPreferred)
+			t.Run("TLS with attach", s.testAttachVerifiesCertificates)
 			t.Run("standby", s.testStandby)
 			t.Run("lost table", s.testLostTable)
 			t.Run("configuration errors", s.testConfigErrors) // it needs a database without the table
@@ -273,10 +274,10 @@ func (s sqlServer) testTLSIsPreferred(t *testing.T) {
 
 func (s sqlServer) testStandby(t *testing.T) {
 	n := s.open(t, "", "")
-	admin, c := n.client(t), n.client(t)
+	c, admin := n.client(t), s.admin(t)
 	setting := map[string]string{"mysql": "SET GLOBAL read_only = ",
 		"postgres": "ALTER DATABASE postgres SET default_transaction_read_only = "}[s.key]
-	wantMeaning(t, admin.Put(t.Context(), "standby", "0"), sysfile.MeansOK)
+	wantMeaning(t, n.client(t).Put(t.Context(), "standby", "0"), sysfile.MeansOK)
 	execute(t, admin, setting+"on")
 	defer execute(t, admin, setting+"off")
 	before := n.proxy.Connections()

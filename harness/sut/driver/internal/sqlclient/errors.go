@@ -1,6 +1,7 @@
 package sqlclient
 
 import (
+	"crypto/tls"
 	"errors"
 	"fmt"
 	"regexp"
@@ -131,6 +132,12 @@ func KeysToCheck(err error) string {
 
 // lacksTableOrColumn reports whether err says that a table or a column does not exist.
 func lacksTableOrColumn(err error) bool { return hasCode(err, "42P01", "42703", "1146", "1054") }
+
+// isUntrusted reports whether err says that the server's certificate was rejected.
+func isUntrusted(err error) bool {
+	_, ok := errors.AsType[*tls.CertificateVerificationError](err)
+	return ok
+}
 
 // hasCode reports whether err is an [*Error] with one of the codes.
 func hasCode(err error, codes ...string) bool {

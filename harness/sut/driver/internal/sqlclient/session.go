@@ -30,8 +30,9 @@ type Config struct {
 	Session, Table []string
 	Rules          []Rule
 
-	hasOtherUsers bool // the cluster was already running
-	tlsIsOptional bool
+	hasOtherUsers  bool // the cluster was already running
+	tlsIsOptional  bool
+	prefersOwnUser bool // see [Table.ForWorkload]
 }
 
 // ForSetup returns a configuration that works before [Table.Ensure]. In MySQL it selects no
@@ -117,9 +118,20 @@ func (c *Client) start(ctx context.Context, operation string) error {
 	if c.conn != nil {
 		return nil
 	}
-	if err := c.logIn(ctx); err != nil {
+	if c.config.prefersOwnUser {
+		// A node or a proxy may not know that user, and "session" may need more privileges.
+		if err := c.startSession(ctx, c.config.asOwnUser()); !IsConfigError(err) {
+			return err
+		}
+	}
+	return c.startSession(ctx, c.config)
+}
+
+// startSession logs in with the given configuration, and prepares the session.
+func (c *Client) startSession(ctx context.Context, login Config) error {
+	if err := c.logIn(ctx, login); err != nil {
 		err = sut.Failed(err)
-		c.report(ctx, "log in as "+c.config.User, Result{}, err, "")
+		c.report(ctx, "log in as "+login.User, Result{}, err, "")
 		return err
 	}
 	if err := c.checkFreeConnections(ctx); err != nil {
@@ -159,22 +171,22 @@ func (c *Client) connect(ctx context.Context, config Config) (err error) {
 	return err
 }
 
-// connectPreferringTLS connects as psql and mysql do by default: with TLS and any certificate, or
-// without TLS if the server does not allow that.
-func (c *Client) connectPreferringTLS(ctx context.Context) error {
-	config := c.config
-	if config.TLS || config.Plaintext {
-		return c.connect(ctx, config)
+// connectPreferringTLS connects with TLS, or without it if the server does not allow TLS. It does
+// not go on without TLS after it has rejected a certificate.
+func (c *Client) connectPreferringTLS(ctx context.Context, login Config) error {
+	if login.TLS || login.Plaintext {
+		return c.connect(ctx, login)
 	}
-	config.TLS, config.SkipVerify, config.tlsIsOptional = true, true, true
+	config := login
+	config.TLS, config.tlsIsOptional = true, true
 	tlsErr := c.connect(ctx, config)
 	_, refused := errors.AsType[*Error](tlsErr)
 	reachedServer := c.socket != nil && ctx.Err() == nil
 	mayBeDueToTLS := reachedServer && (!refused || hasCode(tlsErr, noHBAEntry))
-	if tlsErr == nil || !mayBeDueToTLS {
+	if tlsErr == nil || isUntrusted(tlsErr) || !mayBeDueToTLS {
 		return tlsErr
 	}
-	err := c.connect(ctx, c.config)
+	err := c.connect(ctx, login)
 	c.config.Plaintext = err == nil // later connections do not try TLS again
 	if refused && hasCode(err, noHBAEntry) {
 		return tlsErr
@@ -182,15 +194,18 @@ func (c *Client) connectPreferringTLS(ctx context.Context) error {
 	return err
 }
 
-func (c *Client) logIn(ctx context.Context) error {
+func (c *Client) logIn(ctx context.Context, login Config) error {
 	if err := c.config.checkSession(); err != nil {
 		return err
 	}
-	err := c.connectPreferringTLS(ctx)
+	err := c.connectPreferringTLS(ctx, login)
 	if err == nil || c.socket == nil {
 		return err
 	}
 	switch e, refused := errors.AsType[*Error](err); {
+	case isUntrusted(err) && !login.TLS:
+		return withKeysToCheck(sut.Hopeless(fmt.Errorf(`%w; name the server's authority with `+
+			`"tls: {ca: FILE}", or accept any certificate with "tls: {skip_verify: true}"`, err)), `"tls"`)
 	case !refused:
 		return HandshakeError{transport.MarkRejectedCertificate(err)}
 	case e.Code == hostBlocked:

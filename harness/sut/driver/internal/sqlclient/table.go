@@ -30,6 +30,8 @@ func (c *Client) Status(ctx context.Context) (writable bool, err error) {
 type Table struct {
 	// These are set before a CREATE is sent, since it may take effect without a response.
 	sentCreate, ownsDatabase atomic.Bool
+	// hasOwnUser is set by [Table.createOwnUser].
+	hasOwnUser atomic.Bool
 
 	mu      sync.Mutex // guards the fields below
 	created bool
@@ -130,6 +132,10 @@ func (t *Table) create(ctx context.Context, c *Client, config Config, nodes []Co
 		if err := t.useDatabase(ctx, c, config.Database); err != nil {
 			return withKeysToCheck(err, `"user" and "database"`)
 		}
+	}
+	// The user comes first, so that a replica that has the table also has the user.
+	if err := t.createOwnUser(ctx, c, config); err != nil {
+		return err
 	}
 	t.sentCreate.Store(true)
 	err := c.queryAll(ctx, config.Table)

@@ -22,10 +22,13 @@ func (s *Spec) DialTimeout() time.Duration {
 	return httpclient.DialTimeout
 }
 
-// AcceptsAnyCertificate reports whether certificates are not verified; s.TLS must be set. Skipping
-// verification is the default only for nodes that raftcheck starts, because clients send real
-// credentials to a cluster that was already running.
+// AcceptsAnyCertificate reports whether certificates are not verified. Skipping verification is the
+// default only for nodes that raftcheck starts, because clients send real credentials to a cluster
+// that was already running.
 func (s *Spec) AcceptsAnyCertificate() bool {
+	if s.TLS == nil {
+		return s.Attach == nil
+	}
 	return s.TLS.SkipVerify || s.TLS.CA == "" && s.Attach == nil
 }
 
