@@ -34,8 +34,10 @@ type timedAlarm struct {
 	// Lines and Amends are as in [logalarm.Alarm].
 	Lines  []string `json:"lines,omitempty"`
 	Amends bool     `json:"amends,omitempty"`
-	node   sut.NodeID
-	at     time.Time
+	// File is the log file that has the line, or "" for the node's output.
+	File string `json:"file,omitempty"`
+	node sut.NodeID
+	at   time.Time
 }
 
 // alarmSource is the key by which alarms are rate-limited: a node, the name of a pattern, and a
@@ -45,26 +47,37 @@ type alarmSource struct {
 	pattern, message string
 }
 
-// alarmReader finds the timed alarms in what nodes write; see [logalarm.Kind.Timed].
+// alarmStream is the output of a node, or one of its log files.
+type alarmStream struct {
+	*logalarm.Stream
+	streamID
+	isLatestRecorded bool // its latest alarm went into the history
+}
+
+type streamID struct {
+	node sut.NodeID
+	file string
+}
+
+// alarmReader finds the timed alarms in the output of nodes (see [logalarm.Kind.Timed]), and all
+// alarms in their log files, which a run does not keep.
 type alarmReader struct {
 	patterns *logalarm.Set
 	forward  func(sut.NodeID, []byte) // also receives each line; may be nil
 	found    chan timedAlarm          // the watcher receives from it
 
 	mu      sync.Mutex // guards the fields below
-	streams map[sut.NodeID]*logalarm.Stream
+	streams map[streamID]*alarmStream
 	// lastRecorded is the time of the latest recorded alarm of each source; see alarmInterval.
 	lastRecorded map[alarmSource]time.Time
-	// isLatestRecorded says for each node whether its latest alarm was recorded.
-	isLatestRecorded map[sut.NodeID]bool
-	crashes          map[sut.NodeID]int // alarms of the kind [logalarm.Crash] so far
+	crashes      map[sut.NodeID]int // alarms of the kind [logalarm.Crash] so far
 }
 
 func newAlarmReader(patterns *logalarm.Set, forward func(sut.NodeID, []byte)) *alarmReader {
 	return &alarmReader{
 		patterns: patterns, forward: forward, crashes: map[sut.NodeID]int{},
-		streams: map[sut.NodeID]*logalarm.Stream{}, isLatestRecorded: map[sut.NodeID]bool{},
-		found: make(chan timedAlarm, maxWaitingAlarms), lastRecorded: map[alarmSource]time.Time{},
+		streams: map[streamID]*alarmStream{},
+		found:   make(chan timedAlarm, maxWaitingAlarms), lastRecorded: map[alarmSource]time.Time{},
 	}
 }
 
@@ -75,42 +88,61 @@ func (r *alarmReader) read(id sut.NodeID, line []byte) {
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if r.streams[id] == nil {
-		r.streams[id] = r.patterns.Stream()
-	}
-	for _, alarm := range r.streams[id].Next(line) {
+	s := r.stream(streamID{node: id})
+	for _, alarm := range s.Next(line) {
 		// Only timed alarms go into the history. The checkers read the others from the log.
 		switch {
 		case alarm.Amends && alarm.Lines == nil: // the second line of an alarm; read from the log too
 		case alarm.Kind == logalarm.Crash:
 			r.crashes[id]++
 		case alarm.Kind.Timed():
-			r.record(id, alarm)
+			r.record(s, alarm)
 		}
 	}
 }
 
+// readFile implements [cluster.Spec.FileLines].
+func (r *alarmReader) readFile(id sut.NodeID, path string, line []byte) (isAlarm bool) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	s := r.stream(streamID{id, path})
+	alarms := s.Next(line)
+	for _, alarm := range alarms {
+		if isSecondLine := alarm.Amends && alarm.Lines == nil; !isSecondLine || s.isLatestRecorded {
+			r.record(s, alarm)
+		}
+	}
+	return len(alarms) > 0
+}
+
+func (r *alarmReader) stream(id streamID) *alarmStream {
+	if r.streams[id] == nil {
+		r.streams[id] = &alarmStream{Stream: r.patterns.Stream(), streamID: id}
+	}
+	return r.streams[id]
+}
+
 // record queues an alarm for the history, unless a similar alarm has just been queued.
-func (r *alarmReader) record(id sut.NodeID, alarm logalarm.Alarm) {
+func (r *alarmReader) record(s *alarmStream, alarm logalarm.Alarm) {
 	now := time.Now()
-	source := alarmSource{id, alarm.Name, cause.Stable(alarm.String())}
+	source := alarmSource{s.node, alarm.Name, cause.Stable(alarm.String())}
 	if _, seen := r.lastRecorded[source]; !seen && len(r.lastRecorded) >= maxAlarmSources {
 		source.message = ""
 	}
 	// More lines of a recorded alarm are recorded too, whatever the rate limit says.
-	amendsRecorded := alarm.Amends && r.isLatestRecorded[id]
+	amendsRecorded := alarm.Amends && s.isLatestRecorded
 	if !amendsRecorded {
-		r.isLatestRecorded[id] = false
+		s.isLatestRecorded = false
 		if now.Sub(r.lastRecorded[source]) < alarmInterval {
 			return
 		}
 	}
 	timed := timedAlarm{Pattern: alarm.Name, Line: alarm.String(), Lines: alarm.Lines,
-		Amends: amendsRecorded, node: id, at: now}
+		Amends: amendsRecorded, File: s.file, node: s.node, at: now}
 	select {
 	case r.found <- timed:
 		r.lastRecorded[source] = now
-		r.isLatestRecorded[id] = true
+		s.isLatestRecorded = true
 	default: // see maxWaitingAlarms
 	}
 }
@@ -137,6 +169,19 @@ func (r *run) recordChildWatch(in *interpreter) error {
 		watch.Unwatched = cmp.Or(watch.Unwatched, host.WhyChildrenUnwatched())
 	}
 	return in.observe(childcrash.Observation, "", watch)
+}
+
+// recordLogFiles records the files to which the nodes have logged.
+func (r *run) recordLogFiles(in *interpreter) (err error) {
+	for _, n := range r.allNodes() {
+		if host, ok := r.cluster.Host(n.ID).(interface{ LogFiles() map[string]string }); ok {
+			if files := host.LogFiles(); len(files) > 0 {
+				value := map[string]any{"log_files": files}
+				err = errors.Join(err, in.observe(logalarm.LogFiles, string(n.ID), value))
+			}
+		}
+	}
+	return err
 }
 
 // recordWorkingDisks records the running processes that no disk fault has hit, so that no such

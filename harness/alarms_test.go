@@ -1,6 +1,7 @@
 package harness
 
 import (
+	"slices"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -53,6 +54,32 @@ func TestAnAlarmDoesNotSuppressAnotherMessage(t *testing.T) {
 		}
 		if len(r.found) != 2 {
 			t.Errorf("%d alarms were recorded, want one for each of the two messages", len(r.found))
+		}
+	})
+}
+
+func TestAlarmsOfFilesAreRecordedOnceAndApart(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		patterns, err := logalarm.Of(nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		r := newAlarmReader(patterns, nil)
+		const java, rust = `Exception in thread "a" b.C`, "thread 'raft' panicked at log.rs:9:5:"
+		r.read("n1", []byte(java))
+		for _, l := range [][2]string{{"a", java}, {"a", rust}, {"b", "WARNING: DATA RACE"},
+			{"b", rust}, {"b", "boom"}, {"a", "boom"}} {
+			r.readFile("n1", l[0], []byte(l[1]))
+			r.read("n1", []byte("between the lines"))
+		}
+		var got []string
+		for len(r.found) > 0 {
+			a := <-r.found
+			got = append(got, a.File+":"+a.Line)
+		}
+		want := []string{":" + java, "a:" + rust, "b:WARNING: DATA RACE", "a:" + rust + " boom"}
+		if !slices.Equal(got, want) {
+			t.Errorf("got %q, want %q", got, want)
 		}
 	})
 }

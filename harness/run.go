@@ -42,7 +42,7 @@ func Run(ctx context.Context, t *Test) (*Outcome, error) {
 	}
 	alarms := newAlarmReader(patterns, t.Spec.Lines)
 	spec := t.Spec
-	spec.Lines = alarms.read
+	spec.Lines, spec.FileLines = alarms.read, alarms.readFile
 	t.Stopwatch.Begin("start")
 	if !t.rights().CreatesNodes {
 		t.Stopwatch.Doing("connecting to the cluster")
@@ -255,7 +255,8 @@ func (r *run) runPhases(ctx context.Context, in *interpreter, w *watcher) error 
 	in.endsEarly = in.endsEarly || in.tooManyCrashed()
 	in.workEnds, in.activity = 0, nil
 	err = errors.Join(err, in.stopScript(ctx, start), r.ownFailure(ctx, in), r.heal(ctx, in),
-		r.recordChildWatch(in), r.recordWorkingDisks(in), r.recordRefused(ctx, in))
+		r.recordChildWatch(in), r.recordWorkingDisks(in), r.recordRefused(ctx, in),
+		r.recordLogFiles(in))
 	if err != nil {
 		return err
 	}

@@ -94,10 +94,9 @@ func (NodeHealth) Check(ctx context.Context, in *Input) Result {
 			"follows the node's log")
 	default:
 		res.Validity = Valid
-		if logsRead > 0 && in.logsAreEmpty() {
+		if note := in.unreadLogs(); note != "" {
 			res.Property = "no node died by itself"
-			res.Notes = append(res.Notes, "No node printed anything, so a panic that a node survives would "+
-				"go unnoticed. If the store logs to a file, make it log to standard error.")
+			res.Notes = append(res.Notes, note)
 		}
 		markUnknownIfAlarmed(&res, in)
 	}
@@ -110,7 +109,7 @@ func alarmFindings(
 	in *Input, patterns *logalarm.Set, node string, log scannedLog, exempt *exemptCrashes,
 ) (found []Finding, undecided reason.Error) {
 	found, undecided = nonExemptAlarms(in, node, log.alarms, exempt)
-	found = append(found, timedAlarms(in, patterns, node, log.messages, exempt)...)
+	found = append(found, timedAlarms(in, patterns, node, log, exempt)...)
 	found = append(found, childCrashes(in, patterns, node, found, exempt)...)
 	var quota alarmQuota
 	return slices.DeleteFunc(found, func(f Finding) bool { return !quota.admit(f) }), undecided

@@ -47,7 +47,7 @@ func childCrashes(
 		}
 		duplicateUntil[signal] = at + cause.SameCrashWithin
 		f.Text = fmt.Sprintf("A process of %s died of %s, and no injected fault explains that.", node,
-			signal) + timedEvidence(in, f, p)
+			signal) + timedEvidence(in, f, p, o.File)
 		found = append(found, f)
 	}
 	return found

@@ -7,11 +7,13 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"maps"
 	"slices"
 	"strings"
 
 	"github.com/raftcheck/raftcheck/harness/check/internal/trace"
 	"github.com/raftcheck/raftcheck/harness/internal/logalarm"
+	"github.com/raftcheck/raftcheck/harness/internal/timeline"
 	"github.com/raftcheck/raftcheck/internal/finding/cause"
 	"github.com/raftcheck/raftcheck/internal/observe/antithesis"
 	"github.com/raftcheck/raftcheck/internal/text/logrecord"
@@ -137,6 +139,25 @@ func quoteLogLine(n int, line []byte) *LogQuote {
 func cutLogsReason(nodes []string) string {
 	return fmt.Sprintf("the middle of the log of %s was cut out, and a violation may have been in "+
 		"it; raise --node-log-limit, or set it to 0", phrase.List(nodes))
+}
+
+// unreadLogs returns a note if alarms may have been written where raftcheck did not see them.
+func (in *Input) unreadLogs() string {
+	const effect = ", so a panic that a node survives would go unnoticed. "
+	observed := timeline.Observed(in.History, logalarm.LogFiles)
+	for _, o := range observed {
+		for _, path := range slices.Sorted(maps.Keys(o.LogFiles)) {
+			if why := o.LogFiles[path]; why != "" {
+				return fmt.Sprintf("Some lines of %s on %s were not read (%s)%sIf it is a log, make the "+
+					"store log less, or to standard error.", path, o.Op.Node, why, effect)
+			}
+		}
+	}
+	if len(observed) == 0 && in.Dir != nil && in.logsAreEmpty() {
+		return "No node printed anything or kept a log file open" + effect +
+			"Make the store log to standard error."
+	}
+	return ""
 }
 
 // logsAreEmpty reports whether no node has printed anything.

@@ -52,6 +52,9 @@ type Spec struct {
 	// Lines is called with each complete line that a node writes, as soon as it is read; it may be
 	// nil. Several goroutines call it. It must not keep the line, and must not block.
 	Lines func(id sut.NodeID, line []byte)
+	// FileLines is like Lines for the text logs that a node writes to files. It reports whether the
+	// line is part of an alarm; the text around it is then saved in LogDir.
+	FileLines func(id sut.NodeID, path string, line []byte) (isAlarm bool)
 	// Hide removes secrets from what nodes write, before it is stored or passed on; nil for none.
 	Hide func(text []byte) []byte
 	// Keep leaves the nodes running when the cluster is taken down. Automatic cleanups skip them: the

@@ -110,17 +110,27 @@ func (w *diskWalk) add(path string, info fs.FileInfo, mayBeLog bool) error {
 // isText reports whether a file begins with text. A write-ahead log often has the same kind of name
 // as a text log, but is binary.
 func isText(path string) bool {
-	const flags = os.O_RDONLY | syscall.O_NONBLOCK | syscall.O_NOFOLLOW
-	// Leave the access time unchanged, because [wasRead] depends on it.
-	f, err := os.OpenFile(path, flags|syscall.O_NOATIME, 0)
-	if errors.Is(err, syscall.EPERM) { // an agent without a disk lacks CAP_FOWNER
-		f, err = os.OpenFile(path, flags, 0)
-	}
+	f, err := openUnnoticed(path, syscall.O_NOFOLLOW)
 	if err != nil {
 		return true // an unreadable file is assumed to be a log
 	}
 	defer f.Close()
+	return beginsWithText(f)
+}
+
+func beginsWithText(f *os.File) bool {
 	var head [256]byte
-	n, _ := f.Read(head[:])
+	n, _ := f.ReadAt(head[:], 0)
 	return !bytes.ContainsFunc(head[:n], func(r rune) bool { return r < '\t' })
+}
+
+// openUnnoticed opens a file for reading. It leaves the access time unchanged, because [wasRead]
+// depends on it.
+func openUnnoticed(path string, flags int) (*os.File, error) {
+	flags |= os.O_RDONLY | syscall.O_NONBLOCK
+	f, err := os.OpenFile(path, flags|syscall.O_NOATIME, 0)
+	if errors.Is(err, syscall.EPERM) { // an agent without a disk lacks CAP_FOWNER
+		return os.OpenFile(path, flags, 0)
+	}
+	return f, err
 }

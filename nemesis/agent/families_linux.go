@@ -35,6 +35,9 @@ func familiesOf(d *disks) []op.Family {
 			footprint.Op: op.WithArgs(m.footprint), cputime.Op: m.cpu.times}}
 	collector := covreader.New(coverage.Dir, p.Living)
 	second := &secondProcess{processes: p}
+	logs := &logFiles{living: p.Living, backing: d.backing, isShared: second.active.Load,
+		ends: map[string]*position{}}
+	second.afterStop = logs.skip
 	watcher := children.New(&p.Table, second.active.Load)
 	p.beforeKill = func() { // collect the data that would be lost with the processes
 		collector.Sample()
@@ -43,7 +46,7 @@ func familiesOf(d *disks) []op.Family {
 	}
 	return slices.Concat([]op.Family{p.family(), p.actionFamily(), second.family(), watcher.Family()},
 		network.Families(), []op.Family{clock.Family(&p.Table), d.family(), d.crashStateFamily(),
-			measurements, collector.Family()})
+			measurements, collector.Family(), logs.family()})
 }
 
 // hello returns the platform-specific part of the reply to a ping.

@@ -28,6 +28,7 @@ import (
 type secondProcess struct {
 	processes *processes
 	active    atomic.Bool // true from before the process starts until it is stopped
+	afterStop func()      // may be nil
 
 	mu     sync.Mutex   // guards the fields below
 	cmd    *exec.Cmd    // nil if no second process is started
@@ -67,6 +68,9 @@ func (s *secondProcess) set(ctx context.Context, args wire.SecondArgs) (any, err
 	res.Runs = err == nil && !st.Dead()
 	if !args.Run {
 		s.stop()
+		if s.afterStop != nil {
+			s.afterStop()
+		}
 	}
 	res.Said = s.output.String()
 	return res, nil

@@ -215,8 +215,12 @@ func Quote(line []byte) string {
 	return strings.ToValidUTF8(cause.Excerpt(tail.WithoutColour(string(line))), "?")
 }
 
-// Observation is the name of the observation in a history that a node printed a timed alarm.
+// Observation is the name of the observation in a history that a node printed a timed alarm,
+// or wrote any alarm to a log file.
 const Observation = "alarm"
+
+// LogFiles is the name of the observation that lists the files to which a node has logged.
+const LogFiles = "log_files"
 
 // BootRestart is the name of the observation that a node was started again while the cluster
 // booted. Its earlier processes were allowed to exit, so only their [Certain] alarms count.

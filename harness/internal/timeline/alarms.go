@@ -16,16 +16,26 @@ const (
 )
 
 // AlarmExemption returns the name of the exemption for an alarm that a node logged at the given
-// time, or "". It applies to the patterns for which [logalarm.Kind.Timed] is true. text is the
-// message, or for a [logalarm.FatalSignal] the name of the signal.
+// time, or "". text is the message, or for a [logalarm.FatalSignal] the name of the signal.
 func (t *Timeline) AlarmExemption(
 	node string, at time.Duration, p *logalarm.Pattern, text string,
 ) string {
 	c := crash{Timeline: t, form: threadCrash, node: node, at: at, slack: logSlack, text: text}
-	if p.Name == logalarm.FatalSignal {
+	switch {
+	case p.Kind == logalarm.Certain:
+		return ""
+	case p.Name == logalarm.FatalSignal:
 		c.form = childSignal
-	} else if p.Kind == logalarm.UnlessDamaged {
+	case p.Kind == logalarm.UnlessDamaged:
 		c.form = assertion
+	case p.Kind == logalarm.Crash:
+		c.form = childSignal // unless the node itself exited
+		for i, x := range t.Exits {
+			if x.Op.Node == node && x.Code == crashCode && (x.Op.Time-at).Abs() <= logSlack {
+				c.form, c.exit, c.at, c.slack = fatalReport, &t.Exits[i], x.Op.Time, 0
+				break
+			}
+		}
 	}
 	name, _ := c.exemption()
 	return name

@@ -116,9 +116,12 @@ type Observation struct {
 	Helper string `json:"helper"`
 	// Of [history.LastWords].
 	Lines []string `json:"lines"`
-	// Of "alarm": the name of the pattern, and the line that matched it.
+	// Of "alarm": the name of the pattern, the line that matched it, and its log file, if any.
 	Pattern string `json:"pattern"`
 	Line    string `json:"line"`
+	File    string `json:"file"`
+	// Of "log_files": by path, why some lines of the file were not read, or "".
+	LogFiles map[string]string `json:"log_files"`
 	// Of "boot_restart": how many crashes the node had printed.
 	Crashes int `json:"crashes"`
 	// Of [history.Starved]: how long the node was watched, and how long its threads waited.

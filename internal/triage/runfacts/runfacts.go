@@ -83,8 +83,8 @@ type Tested struct {
 	Groups int `json:"groups,omitempty"`
 	// NeedsStandby says that only a synchronous standby can replace the leader.
 	NeedsStandby bool `json:"needs_standby,omitempty"`
-	// EmptyLogs says that no node printed anything, so no alarm could be seen.
-	EmptyLogs bool `json:"empty_logs,omitempty"`
+	// UnreadLogs says that the logs were empty or not fully read, so alarms may have been missed.
+	UnreadLogs bool `json:"unread_logs,omitempty"`
 }
 
 // Service summarizes the availability checks of a run, including observations that did not become

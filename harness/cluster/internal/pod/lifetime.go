@@ -85,6 +85,7 @@ func (p *Pod) reportExit(inc *incarnation, e End) {
 	defer cancel()
 	_, _ = p.Agent.Signal(ctx, string(cluster.Kill)) // it fails if the whole pod has ended
 	p.poll(coverage.PollArgs{Ended: true})
+	p.readLogFiles()
 	p.set.exits.Report(x)
 	inc.reportedExit = x
 	close(inc.ended)

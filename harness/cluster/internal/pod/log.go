@@ -99,6 +99,12 @@ func (l *Log) divert(onLine func(line []byte)) {
 	l.divertTo = onLine
 }
 
+func (l *Log) isDiverted() bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.divertTo != nil
+}
+
 // notifyWithoutSaving passes a line of the harness to the line callback, but does not write it to
 // the file. The file must end with the node's own last line, because that line identifies the cause
 // of an exit.

@@ -99,6 +99,8 @@ type Pod struct {
 
 	dirs atomic.Pointer[wire.UsageArgs] // see [Pod.SetDirs]
 
+	logFiles logFiles
+
 	pollMu     sync.Mutex // serializes the polls for coverage, and guards pollFailed
 	pollFailed bool       // the last poll failed, so the agent must repeat its result
 

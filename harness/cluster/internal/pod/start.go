@@ -86,6 +86,9 @@ func (p *Pod) startFor(ctx context.Context, a action.Action) error {
 		return err
 	}
 	p.awaitDependencies(ctx)
+	if err := p.Agent.Call(ctx, wire.OpSkipLogs, nil, nil); err != nil {
+		return err
+	}
 	s := Start{Command: *p.command, Action: a, Next: p.upgrade != originalBuild}
 	if p.upgrade == upgradePending {
 		s.Preface = beside.UpgradeLine(p.ID(), p.set.spec.Next)
@@ -109,6 +112,7 @@ func (p *Pod) startFor(ctx context.Context, a action.Action) error {
 		return err
 	}
 	go p.pollCoverage(next)
+	go p.followLogFiles(next)
 	p.startedOnDamagedDisk = damaged
 	if p.upgrade == upgradePending {
 		p.upgrade = upgraded

@@ -250,7 +250,7 @@ func Build(in Input) *Report {
 	r.pictures = findPictures(in.Dir)
 	if r.Tested != nil {
 		r.Tested.Service = serviceFacts(r)
-		r.Tested.EmptyLogs = len(resultOf(r, check.NodeHealth{}.Name()).Notes) > 0 // its only note
+		r.Tested.UnreadLogs = len(resultOf(r, check.NodeHealth{}.Name()).Notes) > 0 // its only note
 	}
 	r.Notices = append(r.persistentErrors(in.Dir, h, nodes), r.exemptCrashes()...)
 	r.Headline = InvalidHeadline(r)

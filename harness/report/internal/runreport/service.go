@@ -93,7 +93,7 @@ func (r *Report) exemptCrashes() (all notice.List) {
 }
 
 // splitNotes returns the notes of the run in two lists. suspicions has the notes about unverified
-// faults, degraded service and resource usage; others has those about outages and empty logs.
+// faults, degraded service and resource usage; others has those about outages and unread logs.
 func splitNotes(r *Report) (suspicions, others []string) {
 	suspicions = unverifiedNotes(r.Faults)
 	for _, row := range r.Properties {

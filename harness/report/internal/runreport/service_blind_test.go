@@ -21,7 +21,7 @@ func TestEmptyLogsDoNotShowThatNoNodePanicked(t *testing.T) {
 			[]check.Checker{check.NodeHealth{}})
 		r := Build(Input{History: h, Verdict: v.Validity, Results: v.Results, Dir: dir})
 		property, notes := v.Results[0].Property, strings.Join(serviceNotes(r), " ")
-		if strings.Contains(property, "panicked") == isEmpty || r.Tested.EmptyLogs != isEmpty ||
+		if strings.Contains(property, "panicked") == isEmpty || r.Tested.UnreadLogs != isEmpty ||
 			strings.Contains(notes, "No node printed") != isEmpty || r.Tested.Service.Suspicion != "" {
 			t.Errorf("%q: got %q, the notes %q and %+v", log, property, notes, r.Tested)
 		}

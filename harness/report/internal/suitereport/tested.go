@@ -171,9 +171,9 @@ func (t *testedSum) add(run *runfacts.Tested) {
 		t.relaxedRuns["failover during or soon after another fault, because of the setting "+
 			"failover: standby"]++
 	}
-	if run.EmptyLogs {
-		t.relaxedRuns["panics that a node survives, because no node printed anything; log to "+
-			"standard error"]++
+	if run.UnreadLogs {
+		t.relaxedRuns["panics that a node survives, because the logs were empty or not fully read; "+
+			"log to standard error"]++
 	}
 	if run.Reads != "" {
 		t.relaxedRuns["stale reads, because of the setting reads: "+run.Reads]++
