@@ -95,7 +95,7 @@ func (f secretFilter) cleanLogs(dir string) (err error) {
 	}
 	entries, _ := os.ReadDir(dir) // it is missing if no node has started
 	for _, e := range entries {
-		if strings.HasSuffix(e.Name(), ".log") {
+		if ext := filepath.Ext(e.Name()); ext == ".log" || ext == ".txt" {
 			err = errors.Join(err, f.cleanLog(filepath.Join(dir, e.Name())))
 		}
 	}
