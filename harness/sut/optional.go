@@ -88,8 +88,8 @@ type Bounded interface {
 	MaxNodes() int
 }
 
-// Networked is a System whose nodes may need other hosts. Without Networked, the containers of a run
-// reach only each other.
+// Networked is a System whose nodes may need other hosts. Without Networked, the containers of a
+// run reach only each other.
 type Networked interface {
 	// OpenNetwork reports whether the containers may reach whatever the engine's machine can.
 	OpenNetwork() bool

@@ -56,8 +56,8 @@ func (e *Engine) createNetwork(
 // join puts a container on the run's network.
 //
 // The engine passes the names that it does not know on to a name server. Some engines do that from
-// their own machine, even for an internal network, and a name can carry data. So on a closed network
-// that server is the container itself, which does not answer.
+// their own machine, even for an internal network, and a name can carry data. So on a closed
+// network that server is the container itself, which does not answer.
 func (tb *testbed) join(h *container.HostConfig) {
 	h.NetworkMode = container.NetworkMode(tb.network)
 	if tb.isClosed {

@@ -125,8 +125,8 @@ func (f *fence) watchLookups(conn net.PacketConn) {
 	}
 }
 
-// unresolvedName returns the name in a UDP packet that arrives at the node, if that is an error from
-// the engine's name server, or a query because there is no such server. It leaves out reverse
+// unresolvedName returns the name in a UDP packet that arrives at the node, if that is an error
+// from the engine's name server, or a query because there is no such server. It leaves out reverse
 // lookups, and names without a dot, which only a container of the run could have.
 func unresolvedName(packet []byte) string {
 	const udpHeader = 8
