@@ -39,10 +39,12 @@ func main() {
 	see(os.Args, dir, "user", os.Getuid(), os.Getgid(), groups, "stdin", stdin.Mode().Type())
 	see("domain", strings.TrimSpace(read("/proc/sys/kernel/domainname")))
 	for _, v := range slices.Sorted(slices.Values(os.Environ())) {
-		// The default host name and the addresses are the run's own, and so are the paths for coverage.
+		// The default host name and the addresses are the run's own, and so are the paths for coverage
+		// and the options of sanitizers.
 		name, value, _ := strings.Cut(v, "=")
 		if !slices.Contains([]string{"HOSTNAME", "IP", "NET"}, name) &&
-			!strings.HasPrefix(value, "/.raftcheck-coverage") {
+			!strings.HasPrefix(value, "/.raftcheck-coverage") &&
+			!strings.HasSuffix(value, "log_path=stderr") {
 			see(v)
 		}
 	}
