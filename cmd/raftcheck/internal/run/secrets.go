@@ -2,6 +2,7 @@ package run
 
 import (
 	"bufio"
+	"bytes"
 	"context"
 	"errors"
 	"io"
@@ -164,8 +165,10 @@ func (r filteredRecorder) Append(op history.Op) error {
 	if f := r.toHide(&op); f != nil {
 		op.Value = f.Values(op.Value)
 	}
-	if learned := r.secrets.learned; op.F == history.LastWords { // they must read as in the log
-		op.Value = learned.For(op.Value).Values(op.Value)
+	// Last words must read as in the log. A line may have been cut before its token was known.
+	isCut := op.Process == history.Observer && bytes.Contains(op.Value, []byte("…"))
+	if learned := r.secrets.learned; op.F == history.LastWords || isCut {
+		op.Value = learned.For(op.Value).Record(op.Value)
 	} else {
 		op.Value = learned.Values(op.Value)
 	}

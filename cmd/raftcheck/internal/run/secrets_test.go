@@ -130,6 +130,23 @@ func TestWhatALoginKeepsChangesNothingThatCheckersRead(t *testing.T) {
 	}
 }
 
+func TestALineThatWasCutInATokenLosesItsBeginning(t *testing.T) {
+	var got kept
+	f := newSecretFilter()
+	f.learned.Add("9f1f9dce319c+/4700a1b2c3d4")
+	for _, name := range []string{history.LastWords, "alarm"} {
+		for _, cut := range []string{"s=9f1f9dce319c+/47",
+			"YWIva3YvazE5P3M9OWYxZjlkY2UzMTljJTJCJTJGNDcwMG"} { // escaped for a URL, and in Base64
+			err := f.wrapRecorder(&got).Append(history.Op{Process: history.Observer, F: name,
+				Value: json.RawMessage(`{"lines":["` + cut + `…"]}`)})
+			value := string(got.ops[len(got.ops)-1].Value)
+			if err != nil || strings.Contains(value, "9dce") || strings.Contains(value, "ZjlkY2Uz") {
+				t.Errorf("%s: got %s, %v; want no part of the token", name, value, err)
+			}
+		}
+	}
+}
+
 func TestLogsLoseTokensThatWereLearnedLater(t *testing.T) {
 	dir, f := t.TempDir(), newSecretFilter()
 	path := filepath.Join(dir, "n1.log")
