@@ -49,10 +49,6 @@ tidy-check: ## fail if go.mod or go.sum are not tidy, also in the example that i
 	$(GO) mod tidy -diff
 	cd examples/ownstore && $(GO) mod tidy -diff
 
-.PHONY: api
-api: ## fail if a Go program that uses the released module would not compile any more
-	.ci/api
-
 .PHONY: reference
 reference: ## rewrite the schemas, and the generated tables of docs/reference
 	$(GO) test -count=1 -run TestCommittedSchemasAreCurrent ./cmd/raftcheck/internal/command/schema -update

@@ -7,9 +7,6 @@
 // every node, and asks the nodes for the digests of their states. Last, it may start each node
 // alone on states that crashes could have left. Everything is written to the history as it happens.
 // Checkers need nothing but that history; they are not part of this package.
-//
-// This package is a part of raftcheck itself. Its exported names are kept for compatibility, and
-// new programs should not use them.
 package harness
 
 import (

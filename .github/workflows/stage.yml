@@ -20,7 +20,7 @@ jobs:
         with:
           go-version-file: go.mod
           cache: false # all stages would share one cache, but each compiles with other flags
-      - name: restore compiled packages, tools and the API of releases
+      - name: restore compiled packages and tools
         uses: actions/cache@v5
         with:
           path: ${{ runner.temp }}/cache

@@ -35,38 +35,14 @@ func TestBrokenLinksAreFound(t *testing.T) {
 			"[d](docs/A.md#comment) [e](https://example.com) `f[T](x)`\n\n    g[T](x)\n")},
 		"docs/A.md": {Data: []byte("# A node's `log`\n## A node's log\n```\n# comment\n```\n" +
 			"[a](../main.go) [b](#top)\n")},
-		"main.go":       {Data: []byte("// See docs/A.md, docs/C.md and docs/reference/A.md.\n")},
-		"old.go":        {Data: []byte("// See docs/TRACE.md.\n")},
-		"docs/TRACE.md": {},
+		"main.go": {Data: []byte("// See docs/A.md, docs/C.md and docs/reference/A.md.\n")},
 	}
 	want := []string{
 		"README.md: docs/B.md", "README.md: docs/A.md#comment",
 		"docs/A.md: docs/A.md#top", "main.go: docs/C.md", "main.go: docs/reference/A.md",
-		"old.go: docs/TRACE.md",
 	}
 	if d := cmp.Diff(brokenLinks(t, tree), want); d != "" {
 		t.Errorf("(-got +want)\n%s", d)
-	}
-}
-
-// Released programs print these paths or write them into files, so the pages must stay. A pointer
-// page has only a title and a link to the reference.
-var (
-	releasedGuidePages = []string{"docs/CI.md", "docs/REGRESSIONS.md", "docs/SYSTEM_FILES.md"}
-	pointerPages       = []string{
-		"docs/CLIENTS.md", "docs/COMPOSE.md", "docs/FAULTS.md", "docs/HISTORIES.md", "docs/NIGHTS.md",
-		"docs/PLANS.md", "docs/REPORT_JSON.md", "docs/REQUESTS.md", "docs/RUNTIMES.md",
-		"docs/SYSTEMS.md", "docs/TRACE.md",
-	}
-)
-
-func TestPagesThatReleasesNameLeadToTheReference(t *testing.T) {
-	tree := os.DirFS(root(t))
-	inReference := func(link string) bool { return strings.HasPrefix(link, "docs/reference/") }
-	for _, page := range slices.Concat(releasedGuidePages, pointerPages) {
-		if !slices.ContainsFunc(linksOf(page, readText(t, tree, page)), inReference) {
-			t.Errorf("%s has no link to the reference", page)
-		}
 	}
 }
 
@@ -80,8 +56,7 @@ func TestIndexListsEveryPage(t *testing.T) {
 			t.Fatal(err)
 		}
 		for _, page := range pages {
-			needsLink := page != index && !slices.Contains(pointerPages, page)
-			if needsLink && !slices.Contains(listed, page) {
+			if page != index && !slices.Contains(listed, page) {
 				t.Errorf("%s has no link to %s", index, page)
 			}
 		}
@@ -107,8 +82,7 @@ func brokenLinks(t *testing.T, tree fs.FS) []string {
 		for _, link := range linksOf(name, readText(t, tree, name)) {
 			file, anchor, hasAnchor := strings.Cut(link, "#")
 			_, err := fs.Stat(tree, file)
-			isMissing := err != nil || hasAnchor && !anchorsOf(readText(t, tree, file))[anchor]
-			if isMissing || slices.Contains(pointerPages, file) {
+			if err != nil || hasAnchor && !anchorsOf(readText(t, tree, file))[anchor] {
 				broken = append(broken, name+": "+link)
 			}
 		}

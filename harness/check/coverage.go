@@ -228,7 +228,7 @@ func (Coverage) checkResponses(in *Input, calls []history.Call, missing *finding
 			"%s could not be parsed. Check that the store and its client agree on the format.\n"+
 				"The first was the response to the %s at %s:\n"+
 				"  %s",
-			phrase.Count(n, "response"), phrase.Operation(&first), phrase.Time(first.Time), first.Error)
+			phrase.Count(n, "response"), first.Describe(), phrase.Time(first.Time), first.Error)
 	}
 }
 

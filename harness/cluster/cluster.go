@@ -5,9 +5,6 @@
 // Custom faults (see package nemesis) act on nodes through [Host], its optional interfaces and
 // their parameters. Other programs may use these names, although the next paragraph applies to the
 // rest of the package.
-//
-// This package is a part of raftcheck itself. Its exported names are kept for compatibility, and
-// new programs should not use them.
 package cluster
 
 import (

@@ -1,8 +1,5 @@
 // Package config holds the configuration of a run: one [Config], its defaults, and the validation
 // of its values.
-//
-// This package is a part of raftcheck itself. Its exported names are kept for compatibility, and
-// new programs should not use them.
 package config
 
 import (

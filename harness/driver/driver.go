@@ -6,9 +6,6 @@
 //
 // The driver records the start and the end of each operation with one monotonic clock, so that
 // delays of the stream do not widen any interval.
-//
-// This package is a part of raftcheck itself. Its exported names are kept for compatibility, and
-// new programs should not use them.
 package driver
 
 import (

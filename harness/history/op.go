@@ -173,6 +173,14 @@ type Redirect struct {
 // OnlyReads reports whether operations with this function change nothing, in any workload.
 func (op *Op) OnlyReads() bool { return op.F == "read" || op.F == "list" || op.F == "watch" }
 
+// Describe names the operation by its function and key, for a message.
+func (op *Op) Describe() string {
+	if op.Key == "" {
+		return op.F
+	}
+	return op.F + " of key " + op.Key
+}
+
 // IsLast reports whether op, the completion of a final read, is the last read that its key needs.
 // That is true of any successful read, except that dequeues must be repeated until the queue is
 // empty.

@@ -4,9 +4,6 @@
 // nothing in the file says that [1 5] is the value 5 of key 1. The importer infers the meaning from
 // all operations together. It reports anything uncertain in [Reading.Notes], or rejects the file.
 // stages.go lists the stages of the import, and vocabulary.go has the words that it recognises.
-//
-// This package is a part of raftcheck itself. Its exported names are kept for compatibility, and
-// new programs should not use them.
 package importer
 
 import (
@@ -84,14 +81,6 @@ type Reading struct {
 	// Conflict says where two orders given by the file disagree. One of the Questions asks which order
 	// is right.
 	Conflict string
-	// Other is always nil.
-	//
-	// Deprecated: Questions say how the history can be read in the other order.
-	Other *history.History
-	// Unsure, if not empty, explains why a seemingly impossible operation may be legal after all.
-	//
-	// Deprecated: Doubts lists everything that is uncertain.
-	Unsure string
 	// Doubts lists the ambiguities: things that were not understood. Questions lists the things that
 	// have two possible interpretations.
 	Doubts    []Doubt

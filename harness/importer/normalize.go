@@ -62,8 +62,6 @@ func (n *normalizer) normalize(c *call) error {
 	if isNull(c.arg) && role == roleWrite && n.valueOnlyAtEnd {
 		// The operation may have written anything, so it gets a unique value that no read returned.
 		c.arg = ednjson.Quote([]byte("(not known: " + n.out.where(c.line) + ")"))
-		n.out.Unsure = fmt.Sprintf("the value that the %s of %s wrote is not known",
-			c.f, n.out.where(c.line))
 		n.out.addDoubt(Doubt{Line: c.line, Text: "the value that this operation wrote is not known",
 			Invalid: true})
 	}

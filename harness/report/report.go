@@ -5,9 +5,6 @@
 //   - suitereport writes the report of a night, which is one execution of a suite of runs.
 //   - webserver serves saved reports over HTTP.
 //   - render has the formatting and escaping that the other three share.
-//
-// This package is a part of raftcheck itself. Its exported names are kept for compatibility, and
-// new programs should not use them.
 package report
 
 import (

@@ -1,8 +1,5 @@
 // Package scratch creates temporary directories. If a program is killed before it removes them, the
 // next program that calls [Dir] or [Sweep] removes them.
-//
-// This package is a part of raftcheck itself. Its exported names are kept for compatibility, and
-// new programs should not use them.
 package scratch
 
 import (

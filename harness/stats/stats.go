@@ -1,9 +1,6 @@
 // Package stats tests whether differences between runs are statistically significant. Its tests are
 // exact and assume no distribution of the values: there are few runs, and their measurements have
 // long tails.
-//
-// This package is a part of raftcheck itself. Its exported names are kept for compatibility, and
-// new programs should not use them.
 package stats
 
 import (

@@ -21,9 +21,6 @@
 // Files that grow (the history, the logs) are written in place, so that a crash loses at most what
 // was not flushed. All other files are written under a temporary name, synced, and renamed: a file
 // with its final name is complete.
-//
-// This package is a part of raftcheck itself. Its exported names are kept for compatibility, and
-// new programs should not use them.
 package store
 
 import (

@@ -1,8 +1,5 @@
 // Package certify verifies the results of the engines: it replays the order of a legal history, and
 // has porcupine confirm an illegal one. It does not import any engine.
-//
-// This package is a part of raftcheck itself. Its exported names are kept for compatibility, and
-// new programs should not use them.
 package certify
 
 import "github.com/raftcheck/raftcheck/linearizability/register"

@@ -8,9 +8,6 @@
 // In these formats a failed operation did not happen, and a refused compare-and-set is also a
 // failure. A read of nil means absent, never an arbitrary value. If a workload has many keys, the
 // value of each operation is [key value].
-//
-// This package is a part of raftcheck itself. Its exported names are kept for compatibility, and
-// new programs should not use them.
 package edn
 
 import (

@@ -7,9 +7,6 @@
 // nothing. Of several operations with the same effect, the one that returns first is placed, since
 // they are interchangeable. And operations that have returned are forgotten, so the size of a
 // remembered configuration depends on the operations under way, not on the length of the history.
-//
-// This package is a part of raftcheck itself. Its exported names are kept for compatibility, and
-// new programs should not use them.
 package object
 
 import (

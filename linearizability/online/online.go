@@ -16,9 +16,6 @@
 // read of an unknown value is a violation as well. So the memory needed grows with the number of
 // open operations, and with the indeterminate writes that were never observed, which may take
 // effect at any later time.
-//
-// This package is a part of raftcheck itself. Its exported names are kept for compatibility, and
-// new programs should not use them.
 package online
 
 import (

@@ -3,9 +3,6 @@
 //
 // Times are integers. An operation takes effect at one point in time between its Call and its Ret,
 // both included. So a precedes b only if a.Ret < b.Call: at equal times they are concurrent.
-//
-// This package is a part of raftcheck itself. Its exported names are kept for compatibility, and
-// new programs should not use them.
 package register
 
 import (

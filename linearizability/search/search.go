@@ -18,9 +18,6 @@
 //     otherwise the same.
 //
 // The search may still need exponential time, and stops when the budget is used up.
-//
-// This package is a part of raftcheck itself. Its exported names are kept for compatibility, and
-// new programs should not use them.
 package search
 
 import (

@@ -1,8 +1,5 @@
 // Package simulate generates histories of a correct store under load, optionally with a planted
 // stale read, for benchmarks and tests. The same parameters give the same histories.
-//
-// This package is a part of raftcheck itself. Its exported names are kept for compatibility, and
-// new programs should not use them.
 package simulate
 
 import (

@@ -24,9 +24,6 @@
 // See Adya, Weak Consistency (1999), for the names of the anomalies, and Kingsbury and Alvaro, Elle
 // (VLDB 2020), for the inference from lists. The time is linear in the number of operations and
 // dependencies, except for that search, and the search for a short cycle if there is one.
-//
-// This package is a part of raftcheck itself. Its exported names are kept for compatibility, and
-// new programs should not use them.
 package txn
 
 // Kind says what a step does. The zero value is not a kind.

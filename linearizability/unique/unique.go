@@ -3,9 +3,6 @@
 // must be found. If an element is added again, or the rules do not apply, the result is undecided.
 //
 // Callers should replay the order of a Legal decision instead of trusting this package.
-//
-// This package is a part of raftcheck itself. Its exported names are kept for compatibility, and
-// new programs should not use them.
 package unique
 
 import (

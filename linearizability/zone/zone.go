@@ -16,9 +16,6 @@
 //
 // The idea is from Gibbons and Korach, "Testing shared memories", SIAM J. Comput. 26(4), 1997,
 // sections 4.1 and 4.3.
-//
-// This package is a part of raftcheck itself. Its exported names are kept for compatibility, and
-// new programs should not use them.
 package zone
 
 import (

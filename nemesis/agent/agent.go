@@ -9,9 +9,6 @@
 // The agent speaks the protocol of package [wire] over its standard streams. Each request names an
 // operation, or op, and related ops form an [op.Family]. Process and disk faults are in this
 // package; clock and network faults are in its internal packages.
-//
-// This package is a part of raftcheck itself. Its exported names are kept for compatibility, and
-// new programs should not use them.
 package agent
 
 import (

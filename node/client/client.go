@@ -1,8 +1,5 @@
 // Package client speaks the binary protocol of package wire: many requests at a time over one
 // connection. It never retries or follows redirects, so that the caller knows what happened.
-//
-// This package is a part of raftcheck itself. Its exported names are kept for compatibility, and
-// new programs should not use them.
 package client
 
 import (

@@ -5,9 +5,6 @@
 //
 // A key's version is the index of the log entry that changed it last. Versions never repeat, so
 // comparing them detects a value that was changed and then changed back.
-//
-// This package is a part of raftcheck itself. Its exported names are kept for compatibility, and
-// new programs should not use them.
 package kv
 
 import (

@@ -14,9 +14,6 @@
 //	note: …                               why nothing finds it, if nothing does
 //
 // The node's own code has no trace of them: they are built with "go build -overlay".
-//
-// This package is a part of raftcheck itself. Its exported names are kept for compatibility, and
-// new programs should not use them.
 package mutants
 
 import (

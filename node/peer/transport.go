@@ -8,9 +8,6 @@
 // messages: waiting would stall the leader for a follower that is gone, and the protocol resends
 // what is dropped. To recover quickly when a link heals, a connection whose data is not
 // acknowledged is closed after [Options.Stuck], and the peer is dialed several times a second.
-//
-// This package is a part of raftcheck itself. Its exported names are kept for compatibility, and
-// new programs should not use them.
 package peer
 
 import (

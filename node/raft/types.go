@@ -11,9 +11,6 @@
 // The algorithm is that of Ongaro and Ousterhout, "In Search of an Understandable Consensus
 // Algorithm", with what Ongaro's dissertation adds: pre-vote (§9.6), check-quorum (§6.2),
 // leadership transfer (§3.10), ReadIndex (§6.4), joint consensus (§4.3) and learners (§4.2.1).
-//
-// This package is a part of raftcheck itself. Its exported names are kept for compatibility, and
-// new programs should not use them.
 package raft
 
 import "strconv"

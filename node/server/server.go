@@ -1,9 +1,6 @@
 // Package server runs a real node: it drives the core of node/raft with a disk, a network and a
 // clock, keeps the state machine, and serves clients over HTTP. API.md, in the parent directory, is
 // the contract with clients.
-//
-// This package is a part of raftcheck itself. Its exported names are kept for compatibility, and
-// new programs should not use them.
 package server
 
 import (

@@ -8,9 +8,6 @@
 // Two snapshots of the same index are equal, byte for byte, whichever nodes took them, as long as
 // the state machine writes equal states as equal bytes. So an interrupted transfer can be resumed
 // from any node that has that snapshot. FORMAT.md describes the bytes.
-//
-// This package is a part of raftcheck itself. Its exported names are kept for compatibility, and
-// new programs should not use them.
 package snapshot
 
 import (

@@ -21,9 +21,6 @@
 //     journal commit, which halves the time of a sync on ext4.
 //
 // FORMAT.md describes the bytes.
-//
-// This package is a part of raftcheck itself. Its exported names are kept for compatibility, and
-// new programs should not use them.
 package wal
 
 import (

@@ -7,9 +7,6 @@
 //
 // Length counts what follows it. All numbers are little-endian. Requests, errors and "definite"
 // mean the same as over HTTP.
-//
-// This package is a part of raftcheck itself. Its exported names are kept for compatibility, and
-// new programs should not use them.
 package wire
 
 import (

@@ -1,8 +1,5 @@
 // Package program implements the raftnode command. It is a package so that raftcheck can embed the
 // node and run it without a checkout or a Go toolchain.
-//
-// This package is a part of raftcheck itself. Its exported names are kept for compatibility, and
-// new programs should not use them.
 package program
 
 import (

@@ -3,8 +3,6 @@
 //
 // Before it injects a fault, it writes the command that heals the fault to a journal. The end of
 // a run and [Heal] run all commands that are still in the journal.
-//
-// This package is a part of raftcheck itself, and other programs should not use it.
 package attach
 
 import (

@@ -1,9 +1,6 @@
 // Package beside controls a node through the fault agent beside it. All runtimes with such agents
 // share it: however an agent was started, a cut, a slow link and a wrong clock are requested,
 // verified and counted in the same way.
-//
-// This package is a part of raftcheck itself. Its exported names are kept for compatibility, and
-// new programs should not use them.
 package beside
 
 import (

@@ -4,9 +4,6 @@
 //
 // The nodes run testnode, a program that continuously pings its peers and prints which pings
 // arrive. A runtime that does not run programs must pass only the tests that need none.
-//
-// This package is a part of raftcheck itself. Its exported names are kept for compatibility, and
-// new programs should not use them.
 package clustertest
 
 import (

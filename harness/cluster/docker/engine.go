@@ -13,9 +13,6 @@
 // the types of its client library, github.com/moby/moby. All other calls use the client of
 // github.com/docker/docker. Everything has the labels of labels.go, by which the run itself, its
 // reaper or a later run finds and removes it. A [Pool] keeps pods for later clusters.
-//
-// This package is a part of raftcheck itself. Its exported names are kept for compatibility, and
-// new programs should not use them.
 package docker
 
 import (

@@ -1,8 +1,5 @@
 // Package dynamic finds the libraries that a dynamically linked Linux program needs, so that it can
 // run in an image that contains nothing else.
-//
-// This package is a part of raftcheck itself. Its exported names are kept for compatibility, and
-// new programs should not use them.
 package dynamic
 
 import (

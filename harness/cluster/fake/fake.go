@@ -1,9 +1,6 @@
 // Package fake is an in-memory cluster: a store that is linearizable, or has a selected bug, on
 // nodes that can be cut off, stopped and killed. With it a whole run takes milliseconds and has a
 // known verdict. It does not implement consensus: all nodes share one lock.
-//
-// This package is a part of raftcheck itself. Its exported names are kept for compatibility, and
-// new programs should not use them.
 package fake
 
 import (

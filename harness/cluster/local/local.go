@@ -17,9 +17,6 @@
 //
 // The supervisor, the pods and the reaper are processes in which raftcheck executes itself: see
 // [Fabric], [Pod] and [Guard].
-//
-// This package is a part of raftcheck itself. Its exported names are kept for compatibility, and
-// new programs should not use them.
 package local
 
 import (

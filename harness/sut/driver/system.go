@@ -11,9 +11,6 @@
 //	monitor     finds out the status of a node
 //	membership  lists and changes the members
 //	scope       keeps clients within the run's data in a running cluster
-//
-// This package is a part of raftcheck itself. Its exported names are kept for compatibility, and
-// new programs should not use them.
 package driver
 
 import (

@@ -1,9 +1,6 @@
 // Package etcd is the adapter for etcd, 3.4 and later, over the JSON gateway that every etcd serves
 // in addition to gRPC. It talks to one node and never retries, which etcd's own client does not
 // guarantee.
-//
-// This package is a part of raftcheck itself. Its exported names are kept for compatibility, and
-// new programs should not use them.
 package etcd
 
 import (

@@ -1,9 +1,6 @@
 // Package nats is the adapter for NATS JetStream as a key-value store and as a log: buckets that
 // are replicated by NATS's own Raft. It sends plain requests without retries, since the key-value
 // store of the client library retries.
-//
-// This package is a part of raftcheck itself. Its exported names are kept for compatibility, and
-// new programs should not use them.
 package nats
 
 import (

@@ -1,8 +1,5 @@
 // Package raftkv is the adapter for our own store, raftnode: HTTP and JSON, without retries and
 // redirects.
-//
-// This package is a part of raftcheck itself. Its exported names are kept for compatibility, and
-// new programs should not use them.
 package raftkv
 
 import (

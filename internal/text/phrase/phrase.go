@@ -6,8 +6,6 @@ import (
 	"strings"
 	"time"
 	"unicode/utf8"
-
-	"github.com/raftcheck/raftcheck/harness/history"
 )
 
 // Time formats a time of the run.
@@ -41,14 +39,6 @@ func List(names []string) string {
 	}
 	last := len(names) - 1
 	return strings.Join(names[:last], ", ") + " and " + names[last]
-}
-
-// Operation describes an operation by its function and key.
-func Operation(op *history.Op) string {
-	if op.Key == "" {
-		return op.F
-	}
-	return op.F + " of key " + op.Key
 }
 
 // Truncate shortens s to at most limit characters, ending it with an ellipsis if it was longer.

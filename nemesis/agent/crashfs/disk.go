@@ -12,9 +12,6 @@
 // or directory. Some files are written without a sync, see [undoLog.close] and [undoLog.rename].
 // Everything else is undone. A sync does not reach the real disk, since the real disk does not
 // fail.
-//
-// This package is a part of raftcheck itself. Its exported names are kept for compatibility, and
-// new programs should not use them.
 package crashfs
 
 import (

@@ -1,7 +1,4 @@
 // Package program detects what kind of program a file is; some faults depend on it.
-//
-// This package is a part of raftcheck itself. Its exported names are kept for compatibility, and
-// new programs should not use them.
 package program
 
 import (

@@ -11,9 +11,6 @@
 //
 // Custom faults (see package nemesis) may use the capability constants, such as [CutLinks], to
 // declare what they need. The note below applies to all other names.
-//
-// This package is a part of raftcheck itself. Its exported names are kept for compatibility, and
-// new programs should not use them.
 package wire
 
 import (

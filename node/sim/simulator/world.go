@@ -14,9 +14,6 @@
 // across restarts, messages report only what is on disk, committed entries are on the disks of a
 // quorum, reads see everything committed before they began, and writes respect real-time order. At
 // the end it checks that the cluster recovers.
-//
-// This package is a part of raftcheck itself. Its exported names are kept for compatibility, and
-// new programs should not use them.
 package simulator
 
 import (

@@ -39,7 +39,7 @@ func (c ownWrites) Check(ctx context.Context, in *check.Input) check.Result {
 			Wrong: &check.WrongResult{Op: begin.Index, Expected: m.Expected},
 			Text: fmt.Sprintf("A transaction did not see its own write to %s: it read %s instead of %s.\n"+
 				"The transaction was the %s, and committed at %s.", phrase.InlineKey(m.Key), m.Read,
-				m.Expected, phrase.Operation(&begin), phrase.Time(end.Time))}
+				m.Expected, begin.Describe(), phrase.Time(end.Time))}
 		if res.Validity != check.Invalid {
 			res.Findings = nil // they prove no violation
 		}

@@ -28,7 +28,7 @@ func (c *comparison) describeWitness(index uint64) string {
 	}
 	op := c.h.Invocation(&c.floorCall)
 	return fmt.Sprintf("Index %d had been applied by %s, when an earlier %s completed.",
-		index, phrase.Time(c.floorCall.To), phrase.Operation(&op))
+		index, phrase.Time(c.floorCall.To), op.Describe())
 }
 
 // valueAt describes the value of a key after the entry at index.
