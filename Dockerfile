@@ -39,7 +39,7 @@ COPY go.mod go.sum ./
 RUN go mod download
 COPY . .
 RUN CGO_ENABLED=0 go build -trimpath -ldflags='-s -w' -o /out/ \
-    ./cmd/raftcheck ./cmd/raftcheck/internal/setup/provision/asowner
+    ./cmd/raftcheck ./run/provision/asowner
 
 FROM ${GO_IMAGE} AS raftcheck
 COPY --from=raftcheck-build /out/raftcheck /out/asowner /

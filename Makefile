@@ -7,7 +7,8 @@ GOLANGCI      ?= $(shell $(GO) env GOPATH)/bin/golangci-lint
 GOLANGCI_VERSION := v2.15.0
 COMPOSE       ?= docker-compose
 VERSION       ?= $(shell git describe --tags --always --dirty 2>/dev/null || echo devel)
-VERSION_VARIABLE := github.com/raftcheck/raftcheck/cmd/raftcheck/internal/version.release
+VERSION_VARIABLE := github.com/raftcheck/raftcheck/internal/version.release
+SOURCES       := $(filter-out bin/ dist/ store/,$(wildcard */))
 
 .PHONY: all
 all: fmt-check tidy-check vet vet-bench fix-check lint test test-trace
@@ -18,26 +19,26 @@ help: ## list the targets
 		grep -E '^[a-z0-9-]+:.*## ' $$file | sort | awk -F ':.*## ' '{printf "  %-20s %s\n", $$1, $$2}'; \
 	done
 
-include research.mk
+include dev/research.mk
 
 .PHONY: fmt-check
 fmt-check: ## fail if a file is not as gofmt writes it
-	@files=$$(gofmt -l cmd examples harness internal linearizability nemesis node trace workloads); \
+	@files=$$(gofmt -l $(SOURCES)); \
 		test -z "$$files" || { echo "not gofmt'ed:"; echo "$$files"; exit 1; }
 
 .PHONY: fmt
 fmt: ## write every file as gofmt would
-	gofmt -w cmd examples harness internal linearizability nemesis node trace workloads
+	gofmt -w $(SOURCES)
 
 .PHONY: vet
 vet: ## go vet
-	$(GO) vet ./... ./cmd/raftcheck/internal/campaign/knownissue/testdata/offer
+	$(GO) vet ./... ./campaign/knownissue/testdata/offer
 	$(GO) vet -C examples/ownstore .
 
 .PHONY: vet-bench
 vet-bench: ## go vet of the benchmarks that are modules of their own; minutes the first time
-	cd node/bench && $(GO) vet ./...
-	cd nemesis/agent/crashfs/bench && GOOS=linux $(GO) vet ./...
+	cd dev/bench/node && $(GO) vet ./...
+	cd dev/bench/disk && GOOS=linux $(GO) vet ./...
 
 .PHONY: fix-check
 fix-check: ## fail if go fix knows a newer, clearer way
@@ -51,8 +52,8 @@ tidy-check: ## fail if go.mod or go.sum are not tidy, also in the example that i
 
 .PHONY: reference
 reference: ## rewrite the schemas, and the generated tables of docs/reference
-	$(GO) test -count=1 -run TestCommittedSchemasAreCurrent ./cmd/raftcheck/internal/command/schema -update
-	$(GO) test -count=1 -run TestManualLists ./cmd/raftcheck ./internal/system/deploy/compose -update
+	$(GO) test -count=1 -run TestCommittedSchemasAreCurrent ./command/schema -update
+	$(GO) test -count=1 -run TestManualLists ./e2e/project ./systems/compose -update
 
 .PHONY: lint
 lint: ## golangci-lint; see .golangci.yml
@@ -86,7 +87,7 @@ short: ## the tests with smaller samples
 .PHONY: regress
 regress: ## check saved runs again and show what differs; CORPUS=DIR OLD=bin/raftcheck RUN=NAME UPDATE=1
 	@RAFTCHECK_CORPUS="$(abspath $(CORPUS))" RAFTCHECK_OLD="$(abspath $(OLD))" \
-		$(GO) test -count=1 -timeout 0 ./cmd/raftcheck/internal/e2e/savedruns -run 'TestSavedVerdicts/run/$(RUN)' \
+		$(GO) test -count=1 -timeout 0 ./e2e/savedruns -run 'TestSavedVerdicts/run/$(RUN)' \
 		$(if $(UPDATE),-update)
 
 .PHONY: build
@@ -140,23 +141,23 @@ image: node ## the image of a raftnode; needs no registry
 	docker build --target prebuilt -t raftcheck-node .
 
 .PHONY: findings
-findings: ## rewrite internal/testkit/findingtest/testdata/findings.md, the wording of every finding
+findings: ## rewrite harness/finding/findingtest/testdata/findings.md, the wording of every finding
 	RAFTCHECK_UPDATE_FINDINGS=1 $(GO) test -count=1 -run TestFindingExamples \
-		./harness ./harness/check/... ./linearizability/... ./workloads/... ./cmd/raftcheck/internal/run
+		./harness ./harness/check/... ./linearizability/... ./workloads/... ./run
 
 .PHONY: results
 results: ## write the figures of docs/results and of the list of real bugs into the pages
-	$(GO) test -count=1 -run TestPagesHaveTheData ./cmd/raftcheck/internal/e2e/trackrecord -update
+	$(GO) test -count=1 -run TestPagesHaveTheData ./dev/trackrecord -update
 
 .PHONY: guide
 guide: build ## rewrite the guide's outputs and pictures (90 min; needs Chromium); PAGE=CI for one page
 	RAFTCHECK_REQUIRE_BROWSER=1 $(GO) test -count=1 -v -timeout 2h -run 'Regenerate/$(PAGE)' \
-		./cmd/raftcheck/internal/e2e/guide -update
+		./dev/guide -update
 
 .PHONY: lifecycle
 lifecycle: ## each kind of failure from found to fixed; needs root and Docker; KINDS='outage|alarm'
 	RAFTCHECK_LONG=1 $(GO) test -count=1 -v -timeout 2h -run 'TestLifeOfAFailure/($(KINDS))' \
-		./cmd/raftcheck/internal/e2e/lifecycle -lifecycle.rows 0
+		./e2e/lifecycle -lifecycle.rows 0
 
 .PHONY: five
 five: ## the peers of the five-node cluster of docker-compose.yml

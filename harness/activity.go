@@ -5,7 +5,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/raftcheck/raftcheck/internal/timing"
+	"github.com/raftcheck/raftcheck/harness/timing"
 )
 
 // activityReporter is a [Nemesis] that can describe what it is waiting for. planned is true if it

@@ -6,9 +6,9 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/raftcheck/raftcheck/harness/internal/logalarm"
+	"github.com/raftcheck/raftcheck/harness/nodelog/logalarm"
 	"github.com/raftcheck/raftcheck/harness/sut"
-	"github.com/raftcheck/raftcheck/internal/system/capability"
+	"github.com/raftcheck/raftcheck/harness/sut/capability"
 )
 
 func TestTimedAlarmsAreRecordedOnceASecond(t *testing.T) {

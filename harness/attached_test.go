@@ -12,14 +12,14 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness"
 	"github.com/raftcheck/raftcheck/harness/check"
+	"github.com/raftcheck/raftcheck/harness/clientdriver"
 	"github.com/raftcheck/raftcheck/harness/cluster"
 	"github.com/raftcheck/raftcheck/harness/cluster/fake"
-	"github.com/raftcheck/raftcheck/harness/driver"
 	"github.com/raftcheck/raftcheck/harness/generator"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/sut"
-	"github.com/raftcheck/raftcheck/internal/system/attachspec"
-	"github.com/raftcheck/raftcheck/internal/timing"
+	"github.com/raftcheck/raftcheck/harness/sut/attachspec"
+	"github.com/raftcheck/raftcheck/harness/timing"
 	"github.com/raftcheck/raftcheck/nemesis"
 )
 
@@ -47,11 +47,11 @@ func (c *remoteClients) isBooting(node string) bool {
 	return node == "n1" && since > 0 && since < c.boot
 }
 
-func (c *remoteClients) Do(ctx context.Context, op history.Op) driver.Done {
+func (c *remoteClients) Do(ctx context.Context, op history.Op) clientdriver.Done {
 	if c.isBooting(op.Node) || c.refuses != nil && c.refuses(op) {
 		time.Sleep(50 * time.Millisecond)
 		op.Type, op.Error, op.Time = history.Fail, "refused", c.now()
-		return driver.Done{Op: op}
+		return clientdriver.Done{Op: op}
 	}
 	return c.Clients.Do(ctx, op)
 }

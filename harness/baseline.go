@@ -9,9 +9,9 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/generator"
 	"github.com/raftcheck/raftcheck/harness/history"
-	"github.com/raftcheck/raftcheck/harness/internal/servicelevel"
-	"github.com/raftcheck/raftcheck/harness/internal/timeline"
-	"github.com/raftcheck/raftcheck/internal/timing"
+	"github.com/raftcheck/raftcheck/harness/timeline"
+	"github.com/raftcheck/raftcheck/harness/timeline/servicelevel"
+	"github.com/raftcheck/raftcheck/harness/timing"
 )
 
 // serviceTracker compares the service of the cluster with a baseline: the functions (types of

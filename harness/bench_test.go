@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness"
+	"github.com/raftcheck/raftcheck/harness/clientdriver"
 	"github.com/raftcheck/raftcheck/harness/cluster"
 	"github.com/raftcheck/raftcheck/harness/cluster/fake"
-	"github.com/raftcheck/raftcheck/harness/driver"
 	"github.com/raftcheck/raftcheck/harness/generator"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/sut"
@@ -32,7 +32,7 @@ func BenchmarkRun(b *testing.B) {
 		Clients: func(
 			_ context.Context, c cluster.Cluster, now func() time.Duration,
 		) (harness.Clients, error) {
-			return driver.NewLocal(store, c.Nodes(), register.Do, time.Minute, now), nil
+			return clientdriver.NewLocal(store, c.Nodes(), register.Do, time.Minute, now), nil
 		},
 		Begin: func([]sut.Node) (_ harness.Recorder, err error) {
 			rec, err = history.Create(filepath.Join(dir, "history.jsonl"), history.Header{})

@@ -16,11 +16,11 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/cluster"
 	"github.com/raftcheck/raftcheck/harness/history"
-	"github.com/raftcheck/raftcheck/harness/internal/logalarm"
+	"github.com/raftcheck/raftcheck/harness/nodelog/logalarm"
+	"github.com/raftcheck/raftcheck/harness/observe/outside"
 	"github.com/raftcheck/raftcheck/harness/sut"
-	"github.com/raftcheck/raftcheck/internal/observe/outside"
-	"github.com/raftcheck/raftcheck/internal/system/topology"
-	"github.com/raftcheck/raftcheck/internal/timing"
+	"github.com/raftcheck/raftcheck/harness/sut/topology"
+	"github.com/raftcheck/raftcheck/harness/timing"
 )
 
 // boot waits until every node responds and has joined: the voters agree on the leader of each

@@ -9,10 +9,10 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/cluster"
-	"github.com/raftcheck/raftcheck/harness/internal/logalarm"
+	"github.com/raftcheck/raftcheck/harness/deploy"
+	"github.com/raftcheck/raftcheck/harness/nodelog/logalarm"
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/internal/stdext/wait"
-	"github.com/raftcheck/raftcheck/internal/system/deploy"
 )
 
 const (

@@ -9,7 +9,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/cluster"
 	"github.com/raftcheck/raftcheck/harness/sut"
-	"github.com/raftcheck/raftcheck/internal/system/capability"
+	"github.com/raftcheck/raftcheck/harness/sut/capability"
 )
 
 // firstStarter is the host of a runtime that honours [sut.Command.FirstArgs] and

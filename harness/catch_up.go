@@ -4,8 +4,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/raftcheck/raftcheck/harness/internal/timeline"
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/harness/timeline"
 )
 
 // appliedIndexes follows the applied index of each node, to tell a member that is stuck from a

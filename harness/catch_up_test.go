@@ -7,8 +7,8 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/raftcheck/raftcheck/harness/internal/timeline"
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/harness/timeline"
 )
 
 func TestOnlyAMemberThatLacksAnAcknowledgedWriteIsBehind(t *testing.T) {

@@ -6,11 +6,10 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/raftcheck/raftcheck/harness/faultinfo/crashstate"
 	"github.com/raftcheck/raftcheck/harness/internal/crashphase"
 	"github.com/raftcheck/raftcheck/harness/sut"
-	"github.com/raftcheck/raftcheck/internal/faultinfo/crashresult"
-	"github.com/raftcheck/raftcheck/internal/faultinfo/crashstate"
-	"github.com/raftcheck/raftcheck/internal/timing"
+	"github.com/raftcheck/raftcheck/harness/timing"
 )
 
 // markCrashStates tells the agents in the background about an event; see [crashstate.Mark].
@@ -49,9 +48,9 @@ func (r *run) checkCrashStates(ctx context.Context, in *interpreter) error {
 	for _, result := range results {
 		node := string(result.Node)
 		for _, f := range result.Failures {
-			err = errors.Join(err, in.record(observation(runEnd, crashresult.FailureObservation, node, f)))
+			err = errors.Join(err, in.record(observation(runEnd, crashstate.FailureObservation, node, f)))
 		}
-		summary := observation(runEnd, crashresult.SummaryObservation, node, result.Summary)
+		summary := observation(runEnd, crashstate.SummaryObservation, node, result.Summary)
 		err = errors.Join(err, in.record(summary))
 	}
 	return err

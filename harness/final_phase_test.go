@@ -9,13 +9,13 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness"
 	"github.com/raftcheck/raftcheck/harness/check"
+	"github.com/raftcheck/raftcheck/harness/clientdriver"
 	"github.com/raftcheck/raftcheck/harness/cluster"
 	"github.com/raftcheck/raftcheck/harness/cluster/fake"
-	"github.com/raftcheck/raftcheck/harness/driver"
 	"github.com/raftcheck/raftcheck/harness/history"
-	"github.com/raftcheck/raftcheck/harness/internal/timeline"
 	"github.com/raftcheck/raftcheck/harness/sut"
-	"github.com/raftcheck/raftcheck/internal/timing"
+	"github.com/raftcheck/raftcheck/harness/timeline"
+	"github.com/raftcheck/raftcheck/harness/timing"
 	"github.com/raftcheck/raftcheck/workloads"
 )
 
@@ -32,7 +32,7 @@ func TestFinalReadsOfASlowStoreFinish(t *testing.T) {
 		test.Clients = func(
 			_ context.Context, c cluster.Cluster, now func() time.Duration,
 		) (harness.Clients, error) {
-			return driver.NewLocal(test.Spec.System, c.Nodes(), slowly, time.Second, now), nil
+			return clientdriver.NewLocal(test.Spec.System, c.Nodes(), slowly, time.Second, now), nil
 		}
 		if missing := check.FinalReads(recorded(t, dir, test, closeHistory)); missing != "" {
 			t.Error(missing)

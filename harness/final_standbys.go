@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/history"
-	"github.com/raftcheck/raftcheck/internal/observe/standby"
+	"github.com/raftcheck/raftcheck/harness/observe/standby"
+	"github.com/raftcheck/raftcheck/harness/timing"
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
-	"github.com/raftcheck/raftcheck/internal/timing"
 )
 
 // compareStandbys repeats the final reads on each standby until it has returned the primary's

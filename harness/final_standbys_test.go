@@ -11,13 +11,13 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/raftcheck/raftcheck/harness"
+	"github.com/raftcheck/raftcheck/harness/clientdriver"
 	"github.com/raftcheck/raftcheck/harness/cluster"
 	"github.com/raftcheck/raftcheck/harness/cluster/fake"
-	"github.com/raftcheck/raftcheck/harness/driver"
 	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/harness/observe/standby"
 	"github.com/raftcheck/raftcheck/harness/sut"
-	"github.com/raftcheck/raftcheck/internal/observe/standby"
-	"github.com/raftcheck/raftcheck/internal/timing"
+	"github.com/raftcheck/raftcheck/harness/timing"
 	"github.com/raftcheck/raftcheck/workloads"
 )
 
@@ -47,7 +47,7 @@ func standbyRun(t *testing.T, valueAt func(seconds int) int, refusedKey string) 
 			}
 			return workloads.Complete(op, true, nil, standby.ErrReadOnly)
 		}
-		return driver.NewLocal(test.Spec.System, c.Nodes(), do, time.Second, now), nil
+		return clientdriver.NewLocal(test.Spec.System, c.Nodes(), do, time.Second, now), nil
 	}
 	return recorded(t, dir, test, closeHistory)
 }

@@ -10,11 +10,11 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/history"
-	"github.com/raftcheck/raftcheck/harness/internal/timeline"
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/harness/sut/topology"
+	"github.com/raftcheck/raftcheck/harness/timeline"
+	"github.com/raftcheck/raftcheck/harness/timing"
 	"github.com/raftcheck/raftcheck/internal/stdext/wait"
-	"github.com/raftcheck/raftcheck/internal/system/topology"
-	"github.com/raftcheck/raftcheck/internal/timing"
 )
 
 // survivorsWait is the timeout for quiescence if too few nodes are left to serve. It is short,

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/generator"
-	"github.com/raftcheck/raftcheck/internal/observe/api"
+	"github.com/raftcheck/raftcheck/harness/observe/api"
 )
 
 // acceptance follows whether the store accepts its own writes.

@@ -15,21 +15,21 @@ import (
 	"log/slog"
 	"time"
 
+	"github.com/raftcheck/raftcheck/harness/clientdriver"
 	"github.com/raftcheck/raftcheck/harness/cluster"
-	"github.com/raftcheck/raftcheck/harness/driver"
+	"github.com/raftcheck/raftcheck/harness/finding/class"
 	"github.com/raftcheck/raftcheck/harness/generator"
 	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/harness/observe/api"
 	"github.com/raftcheck/raftcheck/harness/sut"
-	"github.com/raftcheck/raftcheck/internal/finding/class"
-	"github.com/raftcheck/raftcheck/internal/observe/api"
-	"github.com/raftcheck/raftcheck/internal/timing"
+	"github.com/raftcheck/raftcheck/harness/timing"
 )
 
-// Clients carries out operations. [driver.Local] and [driver.Remote] implement it.
+// Clients carries out operations. [clientdriver.Local] and [clientdriver.Remote] implement it.
 type Clients interface {
 	// Do carries out op on op.Node and returns its result, at the latest when the operation's
 	// time is over. Calls for different processes may overlap.
-	Do(ctx context.Context, op history.Op) driver.Done
+	Do(ctx context.Context, op history.Op) clientdriver.Done
 	// Status asks a node for its status.
 	Status(ctx context.Context, id sut.NodeID) (sut.Status, error)
 	// Members, SetMembers and Transfer read and change the members of the cluster; see

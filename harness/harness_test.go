@@ -16,13 +16,13 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness"
 	"github.com/raftcheck/raftcheck/harness/check"
+	"github.com/raftcheck/raftcheck/harness/clientdriver"
 	"github.com/raftcheck/raftcheck/harness/cluster"
 	"github.com/raftcheck/raftcheck/harness/cluster/fake"
-	"github.com/raftcheck/raftcheck/harness/driver"
 	"github.com/raftcheck/raftcheck/harness/generator"
 	"github.com/raftcheck/raftcheck/harness/history"
-	"github.com/raftcheck/raftcheck/harness/internal/timeline"
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/harness/timeline"
 	"github.com/raftcheck/raftcheck/internal/testkit/testenv"
 	"github.com/raftcheck/raftcheck/nemesis"
 	"github.com/raftcheck/raftcheck/workloads"
@@ -113,7 +113,7 @@ func newTest(
 			_ context.Context, c cluster.Cluster, now func() time.Duration,
 		) (harness.Clients, error) {
 			all := append(c.Nodes(), c.(cluster.Reserve).Spares()...)
-			return driver.NewLocal(store, all, register.Do, time.Second, now), nil
+			return clientdriver.NewLocal(store, all, register.Do, time.Second, now), nil
 		},
 		FaultsAtOnce: plan.AtOnce(),
 		Nemesis: func(at harness.Site) (harness.Nemesis, error) {

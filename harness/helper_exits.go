@@ -8,8 +8,8 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/cluster"
 	"github.com/raftcheck/raftcheck/harness/history"
-	"github.com/raftcheck/raftcheck/harness/internal/timeline"
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/harness/timeline"
 )
 
 // HelperError reports a failure of raftcheck's own infrastructure, and says nothing about the
@@ -47,7 +47,7 @@ func (e *HelperError) Hint() string {
 		"that moment was checked"
 }
 
-// exiter is implemented by clients whose process may exit, such as [driver.Remote], and by clusters
+// exiter is implemented by clients whose process may exit, such as the remote driver, and by clusters
 // whose commands may fail.
 type exiter interface {
 	Gone() <-chan struct{}

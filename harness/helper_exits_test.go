@@ -12,9 +12,9 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness"
 	"github.com/raftcheck/raftcheck/harness/check"
+	"github.com/raftcheck/raftcheck/harness/clientdriver"
 	"github.com/raftcheck/raftcheck/harness/cluster"
 	"github.com/raftcheck/raftcheck/harness/cluster/fake"
-	"github.com/raftcheck/raftcheck/harness/driver"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/workloads"
@@ -31,11 +31,11 @@ type killableClients struct {
 func (c killableClients) Gone() <-chan struct{} { return c.gone }
 func (c killableClients) Err() error            { return errKilled }
 
-func (c killableClients) Do(ctx context.Context, op history.Op) driver.Done {
+func (c killableClients) Do(ctx context.Context, op history.Op) clientdriver.Done {
 	select {
 	case <-c.gone:
 		op.Type, op.Error = history.Info, history.OwnTrouble("the client driver is gone")
-		return driver.Done{Op: op}
+		return clientdriver.Done{Op: op}
 	default:
 		return c.Clients.Do(ctx, op)
 	}
@@ -211,11 +211,11 @@ type starvedClients struct {
 	starved chan struct{}
 }
 
-func (c starvedClients) Do(ctx context.Context, op history.Op) driver.Done {
+func (c starvedClients) Do(ctx context.Context, op history.Op) clientdriver.Done {
 	select {
 	case <-c.starved:
 		op.Type, op.Error = history.Fail, history.OwnTrouble("socket: too many open files")
-		return driver.Done{Op: op}
+		return clientdriver.Done{Op: op}
 	default:
 		return c.Clients.Do(ctx, op)
 	}

@@ -5,9 +5,9 @@ import (
 	"slices"
 
 	"github.com/raftcheck/raftcheck/harness/history"
-	"github.com/raftcheck/raftcheck/harness/internal/timeline"
 	"github.com/raftcheck/raftcheck/harness/sut"
-	"github.com/raftcheck/raftcheck/internal/system/topology"
+	"github.com/raftcheck/raftcheck/harness/sut/topology"
+	"github.com/raftcheck/raftcheck/harness/timeline"
 )
 
 // trackCrashes updates in.crashed from an observation. An exit marks the node as crashed, unless

@@ -3,7 +3,7 @@ package harness
 import (
 	"time"
 
-	"github.com/raftcheck/raftcheck/harness/internal/timeline"
+	"github.com/raftcheck/raftcheck/harness/timeline"
 )
 
 // endWorkIfFailed ends the work phase early if [Test.CertainFailure] reports a failure, and records

@@ -8,9 +8,9 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness"
+	"github.com/raftcheck/raftcheck/harness/clientdriver"
 	"github.com/raftcheck/raftcheck/harness/cluster"
 	"github.com/raftcheck/raftcheck/harness/cluster/fake"
-	"github.com/raftcheck/raftcheck/harness/driver"
 	"github.com/raftcheck/raftcheck/harness/generator"
 	"github.com/raftcheck/raftcheck/harness/history"
 )
@@ -21,12 +21,12 @@ type longWatches struct {
 	now func() time.Duration
 }
 
-func (c longWatches) Do(_ context.Context, op history.Op) driver.Done {
+func (c longWatches) Do(_ context.Context, op history.Op) clientdriver.Done {
 	if op.F == "watch" {
 		time.Sleep(time.Minute)
 	}
 	op.Type, op.Time = history.Ok, c.now()
-	return driver.Done{Op: op}
+	return clientdriver.Done{Op: op}
 }
 
 func TestWatchesReachEveryNodeAndHoldUpNoClient(t *testing.T) {

@@ -6,12 +6,12 @@ import (
 	"sync"
 	"time"
 
-	"github.com/raftcheck/raftcheck/harness/driver"
+	"github.com/raftcheck/raftcheck/harness/clientdriver"
 	"github.com/raftcheck/raftcheck/harness/generator"
 	"github.com/raftcheck/raftcheck/harness/history"
-	"github.com/raftcheck/raftcheck/harness/internal/timeline"
+	"github.com/raftcheck/raftcheck/harness/observe/api"
 	"github.com/raftcheck/raftcheck/harness/sut"
-	"github.com/raftcheck/raftcheck/internal/observe/api"
+	"github.com/raftcheck/raftcheck/harness/timeline"
 )
 
 // worker is a client that runs one operation at a time. By default, half of the workers are pinned
@@ -44,7 +44,7 @@ type worker struct {
 
 type workerResult struct {
 	worker int
-	driver.Done
+	clientdriver.Done
 }
 
 // addWorker gives w a process and a node, and returns its index.
@@ -245,7 +245,7 @@ func (in *interpreter) impliedLeader(w *worker, op *history.Op) sut.NodeID {
 
 // roam sends a roaming worker to the leader that its node named, if that leader serves clients.
 // After any other error it sends the worker to the next node.
-func (in *interpreter) roam(w *worker, d driver.Done) {
+func (in *interpreter) roam(w *worker, d clientdriver.Done) {
 	if !w.roams || d.Op.Type == history.Ok {
 		return
 	}

@@ -6,11 +6,11 @@ import (
 	"testing"
 	"time"
 
+	"github.com/raftcheck/raftcheck/harness/clientdriver"
 	"github.com/raftcheck/raftcheck/harness/cluster"
-	"github.com/raftcheck/raftcheck/harness/driver"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/sut"
-	"github.com/raftcheck/raftcheck/internal/system/capability"
+	"github.com/raftcheck/raftcheck/harness/sut/capability"
 )
 
 // tiered is a system with the voter n1 behind the gateways n2 and n3.
@@ -38,7 +38,7 @@ func TestClientsStayWithNodesThatServe(t *testing.T) {
 		t.Errorf("the watcher asks %v, want %v", watched, want)
 	}
 	for i, w := range in.workers {
-		in.roam(w, driver.Done{Op: history.Op{Type: history.Fail}, Leader: "n4"})
+		in.roam(w, clientdriver.Done{Op: history.Op{Type: history.Fail}, Leader: "n4"})
 		if at := in.serving[w.nodeIndex].ID; at != "n2" && at != "n3" {
 			t.Errorf("worker %d is at %s, want a gateway", i, at)
 		}

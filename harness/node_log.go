@@ -10,8 +10,8 @@ import (
 	"github.com/raftcheck/raftcheck/harness/cluster"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/internal/logexcerpt"
+	"github.com/raftcheck/raftcheck/harness/observe/raftevent"
 	"github.com/raftcheck/raftcheck/harness/sut"
-	"github.com/raftcheck/raftcheck/internal/observe/raftevent"
 )
 
 // logPath returns the path of a node's log.

@@ -9,13 +9,13 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness"
 	"github.com/raftcheck/raftcheck/harness/check"
+	"github.com/raftcheck/raftcheck/harness/clientdriver"
 	"github.com/raftcheck/raftcheck/harness/cluster"
 	"github.com/raftcheck/raftcheck/harness/cluster/fake"
-	"github.com/raftcheck/raftcheck/harness/driver"
+	"github.com/raftcheck/raftcheck/harness/finding/class"
 	"github.com/raftcheck/raftcheck/harness/generator"
 	"github.com/raftcheck/raftcheck/harness/history"
-	"github.com/raftcheck/raftcheck/internal/finding/class"
-	"github.com/raftcheck/raftcheck/internal/timing"
+	"github.com/raftcheck/raftcheck/harness/timing"
 	"github.com/raftcheck/raftcheck/nemesis"
 	"github.com/raftcheck/raftcheck/workloads"
 )
@@ -29,13 +29,13 @@ type refusingClients struct {
 
 const firstFaultAt = 10 * time.Second
 
-func (c refusingClients) Do(ctx context.Context, op history.Op) driver.Done {
+func (c refusingClients) Do(ctx context.Context, op history.Op) clientdriver.Done {
 	if c.now() < firstFaultAt+time.Second/2 || !c.refuses(op) {
 		return c.Clients.Do(ctx, op)
 	}
 	time.Sleep(time.Millisecond)
 	op.Type, op.Error, op.Time = history.Fail, "not ready", c.now()
-	return driver.Done{Op: op}
+	return clientdriver.Done{Op: op}
 }
 
 // runRefusing pauses n3 twice in a store with a recovery limit of 80 s, whose outages take two

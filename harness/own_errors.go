@@ -11,9 +11,9 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/history"
-	"github.com/raftcheck/raftcheck/harness/internal/nodeusage"
+	"github.com/raftcheck/raftcheck/harness/observe/nodeusage"
 	"github.com/raftcheck/raftcheck/harness/sut"
-	"github.com/raftcheck/raftcheck/internal/timing"
+	"github.com/raftcheck/raftcheck/harness/timing"
 )
 
 // OwnError reports that raftcheck itself, or the client program that it was given, could not work.

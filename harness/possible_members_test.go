@@ -14,13 +14,13 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness"
 	"github.com/raftcheck/raftcheck/harness/check"
+	"github.com/raftcheck/raftcheck/harness/clientdriver"
 	"github.com/raftcheck/raftcheck/harness/cluster"
 	"github.com/raftcheck/raftcheck/harness/cluster/fake"
-	"github.com/raftcheck/raftcheck/harness/driver"
 	"github.com/raftcheck/raftcheck/harness/generator"
 	"github.com/raftcheck/raftcheck/harness/history"
-	"github.com/raftcheck/raftcheck/harness/internal/timeline"
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/harness/timeline"
 	"github.com/raftcheck/raftcheck/nemesis"
 	"github.com/raftcheck/raftcheck/workloads"
 )
@@ -57,12 +57,12 @@ func (s *lateStore) SetMembers(_ context.Context, via sut.NodeID, want []sut.Nod
 	return context.DeadlineExceeded
 }
 
-func (s *lateStore) Do(ctx context.Context, op history.Op) driver.Done {
+func (s *lateStore) Do(ctx context.Context, op history.Op) clientdriver.Done {
 	if !s.onlyN6.Load() || op.Node == "n6" {
 		return s.Clients.Do(ctx, op)
 	}
 	op.Type, op.Time, op.Error = history.Fail, s.now(), "not the leader"
-	return driver.Done{Op: op, Leader: "n6"}
+	return clientdriver.Done{Op: op, Leader: "n6"}
 }
 
 // runLateChange returns the history of a run with one membership step on a [lateStore]. The run has

@@ -7,7 +7,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/generator"
 	"github.com/raftcheck/raftcheck/harness/history"
-	"github.com/raftcheck/raftcheck/harness/internal/servicelevel"
+	"github.com/raftcheck/raftcheck/harness/timeline/servicelevel"
 )
 
 const (

@@ -15,14 +15,14 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/raftcheck/raftcheck/harness/check"
+	"github.com/raftcheck/raftcheck/harness/finding/cause"
 	"github.com/raftcheck/raftcheck/harness/history"
-	"github.com/raftcheck/raftcheck/harness/internal/logalarm"
 	"github.com/raftcheck/raftcheck/harness/internal/logexcerpt"
+	"github.com/raftcheck/raftcheck/harness/nodelog/logalarm"
 	"github.com/raftcheck/raftcheck/harness/sut"
-	"github.com/raftcheck/raftcheck/internal/finding/cause"
 )
 
-const realOutputDir = "../internal/text/logrecord/testdata"
+const realOutputDir = "nodelog/logrecord/testdata"
 
 // realOutput returns what a small program has printed, and its exit code.
 func realOutput(t *testing.T, name string) (log string, code int) {

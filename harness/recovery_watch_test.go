@@ -10,9 +10,9 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness"
 	"github.com/raftcheck/raftcheck/harness/check"
+	"github.com/raftcheck/raftcheck/harness/clientdriver"
 	"github.com/raftcheck/raftcheck/harness/cluster"
 	"github.com/raftcheck/raftcheck/harness/cluster/fake"
-	"github.com/raftcheck/raftcheck/harness/driver"
 	"github.com/raftcheck/raftcheck/harness/generator"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/nemesis"
@@ -28,11 +28,11 @@ type crippledStore struct {
 	refuses  func(key string, nth int64) bool // it may also sleep
 }
 
-func (s *crippledStore) Do(ctx context.Context, op history.Op) driver.Done {
+func (s *crippledStore) Do(ctx context.Context, op history.Op) clientdriver.Done {
 	start := s.now()
 	if s.crippled.Load() && !op.OnlyReads() && s.refuses(op.Key, s.writes.Add(1)) {
 		op.Type, op.Error, op.Time = history.Fail, "server is busy", s.now()
-		return driver.Done{Op: op}
+		return clientdriver.Done{Op: op}
 	}
 	done := s.Clients.Do(ctx, op)
 	done.Op.Start = start

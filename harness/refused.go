@@ -3,7 +3,7 @@ package harness
 import (
 	"context"
 
-	"github.com/raftcheck/raftcheck/internal/observe/outside"
+	"github.com/raftcheck/raftcheck/harness/observe/outside"
 )
 
 // closedCluster is a cluster that can tell which other hosts it has tried to reach.

@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/history"
-	"github.com/raftcheck/raftcheck/harness/internal/timeline"
-	"github.com/raftcheck/raftcheck/internal/timing"
+	"github.com/raftcheck/raftcheck/harness/timeline"
+	"github.com/raftcheck/raftcheck/harness/timing"
 )
 
 // restartWatch pauses the plan while nodes boot after a heal. It is used for a cluster that was

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/raftcheck/raftcheck/harness/driver"
+	"github.com/raftcheck/raftcheck/harness/clientdriver"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/sut"
 )
@@ -37,7 +37,7 @@ func TestRoamingClientsFollowTheLeaderAndPinnedOnesStay(t *testing.T) {
 		{"a pinned client", false, history.Fail, "n1", 1},
 	} {
 		w := &worker{nodeIndex: 1, roams: c.roams}
-		in.roam(w, driver.Done{Op: history.Op{Type: c.end}, Leader: c.leader})
+		in.roam(w, clientdriver.Done{Op: history.Op{Type: c.end}, Leader: c.leader})
 		if w.nodeIndex != c.want {
 			t.Errorf("%s: went to node %d, want %d", c.name, w.nodeIndex, c.want)
 		}
@@ -47,7 +47,9 @@ func TestRoamingClientsFollowTheLeaderAndPinnedOnesStay(t *testing.T) {
 // echoClients responds to each operation with itself.
 type echoClients struct{ Clients }
 
-func (echoClients) Do(_ context.Context, op history.Op) driver.Done { return driver.Done{Op: op} }
+func (echoClients) Do(_ context.Context, op history.Op) clientdriver.Done {
+	return clientdriver.Done{Op: op}
+}
 
 // A run waits until every member responds, so some client must send requests to a new member.
 func TestANewMemberGetsAReaderAndClients(t *testing.T) {

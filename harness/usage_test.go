@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/cluster"
-	"github.com/raftcheck/raftcheck/harness/internal/nodeusage"
+	"github.com/raftcheck/raftcheck/harness/observe/nodeusage"
 	"github.com/raftcheck/raftcheck/harness/sut"
 )
 

@@ -15,9 +15,9 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness"
 	"github.com/raftcheck/raftcheck/harness/check"
+	"github.com/raftcheck/raftcheck/harness/clientdriver"
 	"github.com/raftcheck/raftcheck/harness/cluster"
 	"github.com/raftcheck/raftcheck/harness/cluster/fake"
-	"github.com/raftcheck/raftcheck/harness/driver"
 	"github.com/raftcheck/raftcheck/harness/generator"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/sut"
@@ -51,10 +51,10 @@ func (s *pilotedStore) Members(ctx context.Context, via sut.NodeID) ([]sut.NodeI
 	return s.Clients.Members(ctx, via)
 }
 
-func (s *pilotedStore) Do(ctx context.Context, op history.Op) driver.Done {
+func (s *pilotedStore) Do(ctx context.Context, op history.Op) clientdriver.Done {
 	if s.failsAfterHeal && secondFaultAt < s.now() && s.now() < secondHealAt+8*time.Second {
 		op.Type, op.Time, op.Error = history.Fail, s.now(), "no leader"
-		return driver.Done{Op: op}
+		return clientdriver.Done{Op: op}
 	}
 	return s.Clients.Do(ctx, op)
 }

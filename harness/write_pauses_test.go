@@ -7,7 +7,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/cluster/fake"
 	"github.com/raftcheck/raftcheck/harness/history"
-	"github.com/raftcheck/raftcheck/harness/internal/timeline"
+	"github.com/raftcheck/raftcheck/harness/timeline"
 )
 
 func TestClientsOnlyReadInAWritePause(t *testing.T) {

@@ -4,7 +4,7 @@ import (
 	"math"
 	"slices"
 
-	"github.com/raftcheck/raftcheck/internal/finding/class"
+	"github.com/raftcheck/raftcheck/harness/finding/class"
 	"github.com/raftcheck/raftcheck/linearizability/internal/proof"
 	"github.com/raftcheck/raftcheck/linearizability/register"
 )

@@ -5,8 +5,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/raftcheck/raftcheck/harness/finding/class"
 	"github.com/raftcheck/raftcheck/harness/history"
-	"github.com/raftcheck/raftcheck/internal/finding/class"
 )
 
 // TestStaleReadOrLostWrite checks the difference between a read that missed a write and a lost

@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"github.com/raftcheck/raftcheck/harness/check"
-	"github.com/raftcheck/raftcheck/linearizability/edn"
+	"github.com/raftcheck/raftcheck/importer/edn"
 )
 
 // TestJepsenLogs checks the logs of a Jepsen test of etcd that come with porcupine, and compares

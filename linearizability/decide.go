@@ -3,12 +3,12 @@ package linearizability
 import (
 	"context"
 
-	"github.com/raftcheck/raftcheck/internal/finding/limit"
-	"github.com/raftcheck/raftcheck/linearizability/certify"
-	"github.com/raftcheck/raftcheck/linearizability/object"
+	"github.com/raftcheck/raftcheck/harness/finding/limit"
+	"github.com/raftcheck/raftcheck/linearizability/internal/certify"
+	"github.com/raftcheck/raftcheck/linearizability/internal/object"
+	"github.com/raftcheck/raftcheck/linearizability/internal/search"
+	"github.com/raftcheck/raftcheck/linearizability/internal/zone"
 	"github.com/raftcheck/raftcheck/linearizability/register"
-	"github.com/raftcheck/raftcheck/linearizability/search"
-	"github.com/raftcheck/raftcheck/linearizability/zone"
 )
 
 // Decision is the result for the operations on one register.

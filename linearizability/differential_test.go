@@ -6,10 +6,10 @@ import (
 	"strconv"
 	"testing"
 
-	"github.com/raftcheck/raftcheck/linearizability/certify"
+	"github.com/raftcheck/raftcheck/linearizability/internal/certify"
+	"github.com/raftcheck/raftcheck/linearizability/internal/search"
+	"github.com/raftcheck/raftcheck/linearizability/internal/zone"
 	"github.com/raftcheck/raftcheck/linearizability/register"
-	"github.com/raftcheck/raftcheck/linearizability/search"
-	"github.com/raftcheck/raftcheck/linearizability/zone"
 )
 
 // roundsOf returns the number of random histories: RAFTCHECK_ROUNDS, or few enough for every test

@@ -11,8 +11,8 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/importer/edn"
 	"github.com/raftcheck/raftcheck/linearizability"
-	"github.com/raftcheck/raftcheck/linearizability/edn"
 	"github.com/raftcheck/raftcheck/linearizability/register"
 )
 

@@ -7,8 +7,8 @@ import (
 	"testing"
 
 	"github.com/raftcheck/raftcheck/harness/check"
+	"github.com/raftcheck/raftcheck/harness/finding/findingtest"
 	"github.com/raftcheck/raftcheck/harness/history"
-	"github.com/raftcheck/raftcheck/internal/testkit/findingtest"
 )
 
 // findingCases are a model and the lines of a [script]. The wrong operation is the first on n1.

@@ -6,8 +6,8 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/linearizability/internal/search"
 	"github.com/raftcheck/raftcheck/linearizability/register"
-	"github.com/raftcheck/raftcheck/linearizability/search"
 	"github.com/raftcheck/raftcheck/linearizability/simulate"
 )
 

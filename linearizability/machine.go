@@ -5,9 +5,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/raftcheck/raftcheck/internal/finding/limit"
-	"github.com/raftcheck/raftcheck/linearizability/certify"
-	"github.com/raftcheck/raftcheck/linearizability/object"
+	"github.com/raftcheck/raftcheck/harness/finding/limit"
+	"github.com/raftcheck/raftcheck/linearizability/internal/certify"
+	"github.com/raftcheck/raftcheck/linearizability/internal/object"
 	"github.com/raftcheck/raftcheck/linearizability/register"
 )
 

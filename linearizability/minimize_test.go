@@ -5,7 +5,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/raftcheck/raftcheck/linearizability/certify"
+	"github.com/raftcheck/raftcheck/linearizability/internal/certify"
 	"github.com/raftcheck/raftcheck/linearizability/register"
 	"github.com/raftcheck/raftcheck/linearizability/simulate"
 )

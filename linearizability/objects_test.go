@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/raftcheck/raftcheck/linearizability/object"
+	"github.com/raftcheck/raftcheck/linearizability/internal/object"
 	"github.com/raftcheck/raftcheck/linearizability/register"
 )
 

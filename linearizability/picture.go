@@ -14,8 +14,8 @@ import (
 	"unicode/utf8"
 
 	"github.com/raftcheck/raftcheck/harness/check"
+	"github.com/raftcheck/raftcheck/harness/finding/cause"
 	"github.com/raftcheck/raftcheck/harness/history"
-	"github.com/raftcheck/raftcheck/internal/finding/cause"
 )
 
 // The dimensions of a picture, in pixels.

@@ -8,7 +8,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/internal/stdext/collect"
-	"github.com/raftcheck/raftcheck/linearizability/certify"
+	"github.com/raftcheck/raftcheck/linearizability/internal/certify"
 )
 
 // provenCore is a core: a small set of operations that proves that a history is not linearizable;

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/check"
-	"github.com/raftcheck/raftcheck/linearizability/certify"
+	"github.com/raftcheck/raftcheck/linearizability/internal/certify"
 	"github.com/raftcheck/raftcheck/linearizability/register"
 	"github.com/raftcheck/raftcheck/linearizability/simulate"
 )

@@ -9,10 +9,10 @@ import (
 	"strings"
 
 	"github.com/raftcheck/raftcheck/harness/check"
-	"github.com/raftcheck/raftcheck/internal/finding/limit"
-	"github.com/raftcheck/raftcheck/linearizability/certify"
+	"github.com/raftcheck/raftcheck/harness/finding/limit"
+	"github.com/raftcheck/raftcheck/linearizability/internal/certify"
+	"github.com/raftcheck/raftcheck/linearizability/internal/object"
 	"github.com/raftcheck/raftcheck/linearizability/internal/proof"
-	"github.com/raftcheck/raftcheck/linearizability/object"
 	"github.com/raftcheck/raftcheck/linearizability/register"
 )
 

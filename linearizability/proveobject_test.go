@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"github.com/raftcheck/raftcheck/harness/check"
-	"github.com/raftcheck/raftcheck/linearizability/object"
+	"github.com/raftcheck/raftcheck/linearizability/internal/object"
 	"github.com/raftcheck/raftcheck/linearizability/register"
 )
 

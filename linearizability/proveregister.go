@@ -6,12 +6,12 @@ import (
 	"math"
 	"slices"
 
-	"github.com/raftcheck/raftcheck/internal/finding/limit"
-	"github.com/raftcheck/raftcheck/linearizability/certify"
+	"github.com/raftcheck/raftcheck/harness/finding/limit"
+	"github.com/raftcheck/raftcheck/linearizability/internal/certify"
 	"github.com/raftcheck/raftcheck/linearizability/internal/proof"
+	"github.com/raftcheck/raftcheck/linearizability/internal/search"
+	"github.com/raftcheck/raftcheck/linearizability/internal/zone"
 	"github.com/raftcheck/raftcheck/linearizability/register"
-	"github.com/raftcheck/raftcheck/linearizability/search"
-	"github.com/raftcheck/raftcheck/linearizability/zone"
 )
 
 // invalidRegister is the [invalidHistory] of a register.

@@ -1,6 +1,6 @@
 package nemesis
 
-import "github.com/raftcheck/raftcheck/internal/timing"
+import "github.com/raftcheck/raftcheck/harness/timing"
 
 // The liveness phase ends the plan of a search: its faults test that the cluster still makes
 // progress after the main plan. It is stored as the scenario named "ending". Unlike other

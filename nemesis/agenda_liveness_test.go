@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/cluster"
-	"github.com/raftcheck/raftcheck/internal/timing"
+	"github.com/raftcheck/raftcheck/harness/timing"
 )
 
 // lasting returns a step from one time to another, in milliseconds.

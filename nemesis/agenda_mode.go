@@ -3,7 +3,7 @@ package nemesis
 import (
 	"slices"
 
-	"github.com/raftcheck/raftcheck/internal/timing"
+	"github.com/raftcheck/raftcheck/harness/timing"
 )
 
 // mode says what an [agenda] does when a fault does not take effect, or when the cluster does not

@@ -7,7 +7,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/sut"
-	"github.com/raftcheck/raftcheck/internal/system/capability"
+	"github.com/raftcheck/raftcheck/harness/sut/capability"
 )
 
 // Some stores can fail over only to a standby that has caught up with the leader. The checkers

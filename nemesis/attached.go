@@ -6,9 +6,9 @@ import (
 	"strings"
 	"time"
 
+	"github.com/raftcheck/raftcheck/harness/faultinfo/faultname"
 	"github.com/raftcheck/raftcheck/harness/sut"
-	"github.com/raftcheck/raftcheck/internal/faultinfo/faultname"
-	"github.com/raftcheck/raftcheck/internal/system/attachspec"
+	"github.com/raftcheck/raftcheck/harness/sut/attachspec"
 )
 
 // injectsByCommands reports whether faults reach the nodes of s through commands from the system

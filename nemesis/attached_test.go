@@ -9,10 +9,10 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/cluster"
+	"github.com/raftcheck/raftcheck/harness/faultinfo/faultrecord"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/sut"
-	"github.com/raftcheck/raftcheck/internal/faultinfo/faultrecord"
-	"github.com/raftcheck/raftcheck/internal/system/attachspec"
+	"github.com/raftcheck/raftcheck/harness/sut/attachspec"
 )
 
 // commandSystem describes a fake store as a running cluster.

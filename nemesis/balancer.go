@@ -4,9 +4,9 @@ import (
 	"slices"
 
 	"github.com/raftcheck/raftcheck/harness/sut"
-	"github.com/raftcheck/raftcheck/internal/system/attachspec"
-	"github.com/raftcheck/raftcheck/internal/system/capability"
-	"github.com/raftcheck/raftcheck/internal/system/topology"
+	"github.com/raftcheck/raftcheck/harness/sut/attachspec"
+	"github.com/raftcheck/raftcheck/harness/sut/capability"
+	"github.com/raftcheck/raftcheck/harness/sut/topology"
 )
 
 // A cluster that raftcheck attaches to may have a load balancer, which is listed as its last node.

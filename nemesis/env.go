@@ -13,8 +13,8 @@ import (
 	"github.com/raftcheck/raftcheck/harness/cluster"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/harness/sut/topology"
 	"github.com/raftcheck/raftcheck/internal/stdext/wait"
-	"github.com/raftcheck/raftcheck/internal/system/topology"
 )
 
 // Env is the running cluster and everything else that faults need.
@@ -62,7 +62,7 @@ type Env struct {
 }
 
 // Admin reads the status of nodes and changes the members for a fault. Its errors have the same
-// meaning as the errors of [sut.Membership]. driver.Local and driver.Remote are Admins.
+// meaning as the errors of [sut.Membership]. Both client drivers are Admins.
 type Admin interface {
 	Status(ctx context.Context, id sut.NodeID) (sut.Status, error)
 	Members(ctx context.Context, via sut.NodeID) ([]sut.NodeID, error)

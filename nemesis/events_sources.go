@@ -8,10 +8,10 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/cluster"
+	"github.com/raftcheck/raftcheck/harness/observe/raftevent"
 	"github.com/raftcheck/raftcheck/harness/sut"
-	"github.com/raftcheck/raftcheck/internal/observe/raftevent"
-	"github.com/raftcheck/raftcheck/internal/system/topology"
-	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
+	"github.com/raftcheck/raftcheck/harness/sut/topology"
+	"github.com/raftcheck/raftcheck/harness/wire"
 )
 
 // Not every store writes a trace. Without a trace, events are seen in ordinary logs, by the agents

@@ -9,9 +9,9 @@ import (
 	"strings"
 	"time"
 
+	"github.com/raftcheck/raftcheck/harness/clientdriver"
 	"github.com/raftcheck/raftcheck/harness/cluster"
 	"github.com/raftcheck/raftcheck/harness/cluster/fake"
-	"github.com/raftcheck/raftcheck/harness/driver"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/nemesis"
 )
@@ -59,7 +59,7 @@ func ExampleNewCatalog() {
 		log.Fatal(err)
 	}
 	env := &nemesis.Env{Cluster: nodes, System: store,
-		Admin: driver.NewLocal(store, nodes.Nodes(), nil, time.Second, nil)}
+		Admin: clientdriver.NewLocal(store, nodes.Nodes(), nil, time.Second, nil)}
 	n, err := nemesis.New(env, plan, 0, slog.New(slog.DiscardHandler))
 	if err != nil {
 		log.Fatal(err)

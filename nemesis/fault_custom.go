@@ -9,7 +9,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/sut"
-	"github.com/raftcheck/raftcheck/internal/system/attachspec"
+	"github.com/raftcheck/raftcheck/harness/sut/attachspec"
 )
 
 // harmDeclarer is implemented by every valid custom fault.

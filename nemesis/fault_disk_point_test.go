@@ -6,8 +6,8 @@ import (
 	"testing/synctest"
 
 	"github.com/raftcheck/raftcheck/harness/cluster"
+	"github.com/raftcheck/raftcheck/harness/faultinfo/failpoint"
 	"github.com/raftcheck/raftcheck/harness/sut"
-	"github.com/raftcheck/raftcheck/internal/faultinfo/failpoint"
 )
 
 // failpointping is a cluster whose nodes call only "sync log". It records the failpoints of one

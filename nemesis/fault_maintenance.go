@@ -10,11 +10,11 @@ import (
 	"sync"
 	"time"
 
+	"github.com/raftcheck/raftcheck/harness/faultinfo/faultname"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/sut"
-	"github.com/raftcheck/raftcheck/internal/faultinfo/faultname"
+	"github.com/raftcheck/raftcheck/harness/sut/capability"
 	"github.com/raftcheck/raftcheck/internal/stdext/wait"
-	"github.com/raftcheck/raftcheck/internal/system/capability"
 )
 
 func maintenanceFaults() []fault {
@@ -38,8 +38,8 @@ func needsMaintenance(s sut.System) string {
 	return ""
 }
 
-// Maintainer is an [Admin] that can start maintenance work on a node. driver.Local and
-// driver.Remote implement it.
+// Maintainer is an [Admin] that can start maintenance work on a node. Both client
+// drivers implement it.
 type Maintainer interface {
 	Maintain(ctx context.Context, id sut.NodeID, work string) error
 }

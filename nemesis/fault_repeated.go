@@ -8,11 +8,11 @@ import (
 	"sync"
 	"time"
 
+	"github.com/raftcheck/raftcheck/harness/faultinfo/faultrecord"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/sut"
-	"github.com/raftcheck/raftcheck/internal/faultinfo/faultrecord"
-	"github.com/raftcheck/raftcheck/internal/system/attachspec"
-	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
+	"github.com/raftcheck/raftcheck/harness/sut/attachspec"
+	"github.com/raftcheck/raftcheck/harness/wire"
 )
 
 // dutyCycle says how long a repeated fault is in effect and then healed, each time.

@@ -11,7 +11,7 @@ import (
 // The test reads the source of package faultname, so that it covers every new constant.
 func TestEachConstantOfFaultnameNamesAFault(t *testing.T) {
 	file, err := parser.ParseFile(token.NewFileSet(),
-		"../internal/faultinfo/faultname/faultname.go", nil, 0)
+		"../harness/faultinfo/faultname/faultname.go", nil, 0)
 	if err != nil {
 		t.Fatal(err)
 	}

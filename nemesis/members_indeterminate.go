@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/raftcheck/raftcheck/harness/sut"
-	"github.com/raftcheck/raftcheck/internal/system/topology"
+	"github.com/raftcheck/raftcheck/harness/sut/topology"
 )
 
 // memberRequest is the membership that a request asked for. The voters are sorted.

@@ -14,9 +14,9 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/raftcheck/raftcheck/harness/clientdriver"
 	"github.com/raftcheck/raftcheck/harness/cluster"
 	"github.com/raftcheck/raftcheck/harness/cluster/fake"
-	"github.com/raftcheck/raftcheck/harness/driver"
 	"github.com/raftcheck/raftcheck/harness/generator"
 	"github.com/raftcheck/raftcheck/harness/sut"
 )
@@ -195,7 +195,7 @@ func up(t *testing.T, n int) *Env {
 	}
 	t.Cleanup(func() { _ = c.Down(context.Background()) })
 	all := append(c.Nodes(), c.(cluster.Reserve).Spares()...)
-	admin := driver.NewLocal(store, all, nil, time.Second, nil)
+	admin := clientdriver.NewLocal(store, all, nil, time.Second, nil)
 	return &Env{Cluster: c, System: store, Admin: admin, Events: events}
 }
 

@@ -10,8 +10,8 @@ import (
 	"strings"
 
 	"github.com/raftcheck/raftcheck/harness/sut"
-	"github.com/raftcheck/raftcheck/internal/system/capability"
-	"github.com/raftcheck/raftcheck/internal/system/topology"
+	"github.com/raftcheck/raftcheck/harness/sut/capability"
+	"github.com/raftcheck/raftcheck/harness/sut/topology"
 )
 
 // A cluster may have several kinds of node, such as storage nodes and gateways. These prefixes turn

@@ -9,8 +9,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/raftcheck/raftcheck/harness/observe/api"
 	"github.com/raftcheck/raftcheck/harness/sut"
-	"github.com/raftcheck/raftcheck/internal/observe/api"
 )
 
 // Schedule is the whole fault plan of a run. The same seed and the same [Wishes] give the same

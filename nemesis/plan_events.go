@@ -5,9 +5,9 @@ import (
 	"slices"
 	"time"
 
+	"github.com/raftcheck/raftcheck/harness/observe/raftevent"
 	"github.com/raftcheck/raftcheck/harness/sut"
-	"github.com/raftcheck/raftcheck/internal/observe/raftevent"
-	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
+	"github.com/raftcheck/raftcheck/harness/wire"
 )
 
 // triggerEvents lists the events that random steps wait for. Each marks a change of state that a

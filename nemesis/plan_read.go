@@ -9,10 +9,10 @@ import (
 	"strings"
 	"time"
 
+	"github.com/raftcheck/raftcheck/harness/observe/api"
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/harness/sut/capability"
 	"github.com/raftcheck/raftcheck/internal/files/yamldoc"
-	"github.com/raftcheck/raftcheck/internal/observe/api"
-	"github.com/raftcheck/raftcheck/internal/system/capability"
 )
 
 // planFile is a fault plan as people write it:

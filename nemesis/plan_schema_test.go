@@ -14,7 +14,7 @@ func TestSchemaHasAllKeysOfAPlan(t *testing.T) {
 	}
 	for field := range reflect.TypeFor[planFile]().Fields() {
 		if key := field.Tag.Get("json"); !schema.At("properties").At(key).IsMap() {
-			t.Errorf("the schema lacks %s; add it to planFile in cmd/raftcheck/internal/command/schema", key)
+			t.Errorf("the schema lacks %s; add it to planFile in command/schema", key)
 		}
 	}
 }

@@ -5,8 +5,8 @@ import (
 	"math/rand/v2"
 
 	"github.com/raftcheck/raftcheck/harness/sut"
-	"github.com/raftcheck/raftcheck/internal/system/capability"
-	"github.com/raftcheck/raftcheck/internal/system/topology"
+	"github.com/raftcheck/raftcheck/harness/sut/capability"
+	"github.com/raftcheck/raftcheck/harness/sut/topology"
 )
 
 // hasPrimary reports whether the cluster has a [Primary]: a single node that accepts writes, and is

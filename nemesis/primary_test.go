@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/sut"
-	"github.com/raftcheck/raftcheck/internal/system/topology"
+	"github.com/raftcheck/raftcheck/harness/sut/topology"
 )
 
 // withPrimary is a system in which only one of the gateways serves.

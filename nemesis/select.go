@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/raftcheck/raftcheck/harness/sut"
-	"github.com/raftcheck/raftcheck/internal/system/capability"
+	"github.com/raftcheck/raftcheck/harness/sut/capability"
 )
 
 // Needs returns the capabilities that a machine needs for f, by their names in package wire.

@@ -8,8 +8,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/raftcheck/raftcheck/internal/system/capability"
-	"github.com/raftcheck/raftcheck/internal/timing"
+	"github.com/raftcheck/raftcheck/harness/sut/capability"
+	"github.com/raftcheck/raftcheck/harness/timing"
 )
 
 // Activity describes what the nemesis is waiting for, as text that completes the sentence "the run

@@ -12,8 +12,8 @@ import (
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/generator"
 	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/harness/observe/exchange"
 	"github.com/raftcheck/raftcheck/harness/sut"
-	"github.com/raftcheck/raftcheck/internal/observe/exchange"
 	"github.com/raftcheck/raftcheck/workloads/internal/logcheck"
 	"github.com/raftcheck/raftcheck/workloads/internal/payload"
 )

@@ -5,9 +5,9 @@ import (
 	"testing"
 
 	"github.com/raftcheck/raftcheck/harness/check"
+	"github.com/raftcheck/raftcheck/harness/finding/class"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/sut"
-	"github.com/raftcheck/raftcheck/internal/finding/class"
 )
 
 func (o testOp) missesOwnWrite() testOp {

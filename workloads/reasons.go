@@ -5,8 +5,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/raftcheck/raftcheck/internal/finding/cause"
-	"github.com/raftcheck/raftcheck/internal/finding/reason"
+	"github.com/raftcheck/raftcheck/harness/finding/cause"
+	"github.com/raftcheck/raftcheck/harness/finding/reason"
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
 )
 

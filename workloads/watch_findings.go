@@ -3,7 +3,7 @@ package workloads
 import (
 	"encoding/json"
 
-	"github.com/raftcheck/raftcheck/internal/finding/class"
+	"github.com/raftcheck/raftcheck/harness/finding/class"
 	"github.com/raftcheck/raftcheck/workloads/internal/opcheck"
 )
 

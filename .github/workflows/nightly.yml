@@ -120,7 +120,7 @@ jobs:
           examples/build.sh raftexample 3.5.11
           examples/build.sh hashicorp 1.7.3
       - name: the adapter does what it says
-        run: RAFTCHECK_ETCD=$PWD/bin/etcd-3.6.16 go test ./harness/sut/etcd
+        run: RAFTCHECK_ETCD=$PWD/bin/etcd-3.6.16 go test ./systems/etcd
       - name: etcd and reads through the log must keep their promises
         run: |
           bin/raftcheck test --system etcd --binary bin/etcd-3.6.16 --nodes 3 \

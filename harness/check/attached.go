@@ -3,7 +3,7 @@ package check
 import (
 	"slices"
 
-	"github.com/raftcheck/raftcheck/internal/system/rights"
+	"github.com/raftcheck/raftcheck/harness/sut/rights"
 )
 
 // This file decides which checkers apply to an attached cluster: a cluster that was already

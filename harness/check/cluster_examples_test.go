@@ -8,11 +8,11 @@ import (
 	"testing/fstest"
 	"time"
 
+	"github.com/raftcheck/raftcheck/harness/finding/findingtest"
 	"github.com/raftcheck/raftcheck/harness/history"
-	"github.com/raftcheck/raftcheck/harness/internal/nodeusage"
-	"github.com/raftcheck/raftcheck/harness/internal/timeline"
-	"github.com/raftcheck/raftcheck/internal/testkit/findingtest"
-	"github.com/raftcheck/raftcheck/internal/timing"
+	"github.com/raftcheck/raftcheck/harness/observe/nodeusage"
+	"github.com/raftcheck/raftcheck/harness/timeline"
+	"github.com/raftcheck/raftcheck/harness/timing"
 )
 
 // resultExamples returns the distinct findings and reasons of the named cases, or of all cases if

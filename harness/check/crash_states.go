@@ -5,11 +5,10 @@ import (
 	"context"
 	"fmt"
 
-	"github.com/raftcheck/raftcheck/harness/internal/logalarm"
-	"github.com/raftcheck/raftcheck/internal/faultinfo/crashresult"
-	"github.com/raftcheck/raftcheck/internal/faultinfo/crashstate"
-	"github.com/raftcheck/raftcheck/internal/finding/cause"
-	"github.com/raftcheck/raftcheck/internal/finding/class"
+	"github.com/raftcheck/raftcheck/harness/faultinfo/crashstate"
+	"github.com/raftcheck/raftcheck/harness/finding/cause"
+	"github.com/raftcheck/raftcheck/harness/finding/class"
+	"github.com/raftcheck/raftcheck/harness/nodelog/logalarm"
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
 )
 
@@ -22,7 +21,7 @@ import (
 type CrashStates struct{}
 
 // Name implements [Checker].
-func (CrashStates) Name() string { return crashresult.Checker }
+func (CrashStates) Name() string { return crashstate.Checker }
 
 func (CrashStates) promise() Promise {
 	return Promise{Term: "crash recovery", Kind: Liveness, Section: ServiceSection}
@@ -38,7 +37,7 @@ func (CrashStates) Check(_ context.Context, in *Input) Result {
 	if err != nil {
 		return unknown(property, "the alarms in the header of the history are not valid: %v", err)
 	}
-	results := crashresult.Read(in.History)
+	results := crashstate.Read(in.History)
 	var found findings
 	failed, exempt := 0, exemptCrashes{nodes: in.Promises.Nodes}
 	for _, f := range results.Failures {
@@ -77,7 +76,7 @@ func (CrashStates) Check(_ context.Context, in *Input) Result {
 }
 
 // whyUntestable says why a node could not be tested, or returns "".
-func whyUntestable(r crashresult.Results) string {
+func whyUntestable(r crashstate.Results) string {
 	if r.Untestable == "" {
 		return ""
 	}
@@ -87,7 +86,7 @@ func whyUntestable(r crashresult.Results) string {
 // crashStateFinding describes a node that failed to start on a crash state. pattern is the alarm
 // pattern that the node's output matched, or nil. If the node exited, [summarizeExits] adds the
 // first line of the text later.
-func crashStateFinding(f crashresult.Failure, pattern *logalarm.Pattern) Finding {
+func crashStateFinding(f crashstate.Failure, pattern *logalarm.Pattern) Finding {
 	when := "in an earlier run"
 	if f.Time > 0 {
 		when = "at " + phrase.Time(f.Time)

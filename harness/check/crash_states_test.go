@@ -6,13 +6,13 @@ import (
 	"testing"
 	"testing/fstest"
 
-	"github.com/raftcheck/raftcheck/internal/faultinfo/crashresult"
-	"github.com/raftcheck/raftcheck/internal/finding/cause"
+	"github.com/raftcheck/raftcheck/harness/faultinfo/crashstate"
+	"github.com/raftcheck/raftcheck/harness/finding/cause"
 )
 
 // failsOnState adds a failure of n1 on a state from the first second of the run.
 func (r *run) failsOnState(how string) *run {
-	return r.see(crashresult.FailureObservation, "n1", `{"time_ns":1000000000,"files":"n1.tar.gz",
+	return r.see(crashstate.FailureObservation, "n1", `{"time_ns":1000000000,"files":"n1.tar.gz",
 		"state":{"crash":"power","call":"rename a.tmp","fs":"xfs","lost":["12 unsynced bytes of a"]},
 		"lines":["opening","cannot read a"],`+how+`}`)
 }
@@ -23,7 +23,7 @@ func TestCrashStates(t *testing.T) {
 			see("membership", "n2", `{"op":"set-members","type":"ok","members":["n2","n3"]}`).wait(2000)
 	}
 	summary := func(value string) func(*run) {
-		return func(r *run) { r.see(crashresult.SummaryObservation, "n1", value) }
+		return func(r *run) { r.see(crashstate.SummaryObservation, "n1", value) }
 	}
 	withNodes := func(r *run) *run {
 		r.h.Header.Nodes = []string{"n1", "n2", "n3"}
@@ -68,7 +68,7 @@ func TestABugHasOneNameAtARestartAndOnACrashState(t *testing.T) {
 }
 
 func TestSkippedCrashStatesAreInTheSummary(t *testing.T) {
-	r := new(run).see(crashresult.SummaryObservation, "n1", `{"recovered":1,"skipped":2,"outside":"/wal"}`)
+	r := new(run).see(crashstate.SummaryObservation, "n1", `{"recovered":1,"skipped":2,"outside":"/wal"}`)
 	got := CrashStates{}.Check(t.Context(), &Input{History: &r.h}).Summary
 	if want := `2 skipped because the node changes data in "/wal"`; !strings.Contains(got, want) {
 		t.Errorf("got %q, want %q in it", got, want)

@@ -7,12 +7,12 @@ import (
 	"slices"
 	"time"
 
-	"github.com/raftcheck/raftcheck/harness/internal/outage"
-	"github.com/raftcheck/raftcheck/harness/internal/servicelevel"
-	"github.com/raftcheck/raftcheck/harness/internal/timeline"
-	"github.com/raftcheck/raftcheck/internal/finding/class"
+	"github.com/raftcheck/raftcheck/harness/finding/class"
+	"github.com/raftcheck/raftcheck/harness/timeline"
+	"github.com/raftcheck/raftcheck/harness/timeline/outage"
+	"github.com/raftcheck/raftcheck/harness/timeline/servicelevel"
+	"github.com/raftcheck/raftcheck/harness/timing"
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
-	"github.com/raftcheck/raftcheck/internal/timing"
 )
 
 // degradation checks whether each node serves as well after a heal as the cluster did before the

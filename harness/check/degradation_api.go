@@ -4,8 +4,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/raftcheck/raftcheck/harness/internal/servicelevel"
-	"github.com/raftcheck/raftcheck/internal/observe/api"
+	"github.com/raftcheck/raftcheck/harness/observe/api"
+	"github.com/raftcheck/raftcheck/harness/timeline/servicelevel"
 )
 
 // The cost and the outcome of a store's own requests depend on its state, which the run changes.

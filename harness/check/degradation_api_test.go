@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/history"
-	"github.com/raftcheck/raftcheck/internal/observe/api"
+	"github.com/raftcheck/raftcheck/harness/observe/api"
 )
 
 func TestTheStateMayExplainWorseServiceOfOwnRequests(t *testing.T) {

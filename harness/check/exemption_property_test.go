@@ -8,9 +8,9 @@ import (
 	"testing/fstest"
 	"time"
 
+	"github.com/raftcheck/raftcheck/harness/faultinfo/action"
 	"github.com/raftcheck/raftcheck/harness/history"
-	"github.com/raftcheck/raftcheck/harness/internal/timeline"
-	"github.com/raftcheck/raftcheck/internal/faultinfo/action"
+	"github.com/raftcheck/raftcheck/harness/timeline"
 )
 
 // buggyRun is a generated run of three nodes, in which n1 leads and a bug shows on n1 or n2.

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/history"
-	"github.com/raftcheck/raftcheck/harness/internal/timeline"
+	"github.com/raftcheck/raftcheck/harness/timeline"
 )
 
 // generatedLimit is both limits of a generated history.

@@ -3,8 +3,8 @@ package check
 import (
 	"cmp"
 
-	"github.com/raftcheck/raftcheck/internal/finding/cause"
-	"github.com/raftcheck/raftcheck/internal/finding/class"
+	"github.com/raftcheck/raftcheck/harness/finding/cause"
+	"github.com/raftcheck/raftcheck/harness/finding/class"
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
 )
 

@@ -7,7 +7,7 @@ import (
 	"testing/fstest"
 
 	"github.com/raftcheck/raftcheck/harness/history"
-	"github.com/raftcheck/raftcheck/internal/observe/antithesis"
+	"github.com/raftcheck/raftcheck/harness/observe/antithesis"
 )
 
 // harm injects a fault with one harm into n1, calls during, and heals the fault.

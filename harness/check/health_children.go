@@ -5,11 +5,11 @@ import (
 	"slices"
 	"time"
 
-	"github.com/raftcheck/raftcheck/harness/internal/logalarm"
-	"github.com/raftcheck/raftcheck/harness/internal/timeline"
-	"github.com/raftcheck/raftcheck/internal/finding/cause"
-	"github.com/raftcheck/raftcheck/internal/finding/class"
-	"github.com/raftcheck/raftcheck/internal/observe/childcrash"
+	"github.com/raftcheck/raftcheck/harness/finding/cause"
+	"github.com/raftcheck/raftcheck/harness/finding/class"
+	"github.com/raftcheck/raftcheck/harness/nodelog/logalarm"
+	"github.com/raftcheck/raftcheck/harness/observe/childcrash"
+	"github.com/raftcheck/raftcheck/harness/timeline"
 )
 
 // childCrashes returns a finding for each process of a node that died of a signal which no fault

@@ -7,9 +7,9 @@ import (
 	"testing/fstest"
 	"time"
 
+	"github.com/raftcheck/raftcheck/harness/faultinfo/crashstate"
+	"github.com/raftcheck/raftcheck/harness/finding/findingtest"
 	"github.com/raftcheck/raftcheck/harness/history"
-	"github.com/raftcheck/raftcheck/internal/faultinfo/crashresult"
-	"github.com/raftcheck/raftcheck/internal/testkit/findingtest"
 )
 
 // firstExample returns the first finding of a broken promise, or else the reason of the result.
@@ -47,16 +47,16 @@ func TestFindingExamplesOfCrashes(t *testing.T) {
 		{"alarm", alarm("java-exception", `Exception in thread "log" java.io.EOFException`), ""},
 		{"alarm", alarm("antithesis", `{"antithesis_assert":{"message":"terms never decrease"}}`), ""},
 		{"alarm", alarm("fatal-signal", "the kernel reports that process 9 (db) died of SIGSEGV"), ""},
-		{crashresult.FailureObservation, state + `"code":1,"lines":["empty manifest"]}`, ""},
-		{crashresult.FailureObservation, state + `"pattern":"go-panic","line":"panic: no manifest"}`, ""},
-		{crashresult.FailureObservation, state + `"hung_ns":15000000000}`, ""},
+		{crashstate.FailureObservation, state + `"code":1,"lines":["empty manifest"]}`, ""},
+		{crashstate.FailureObservation, state + `"pattern":"go-panic","line":"panic: no manifest"}`, ""},
+		{crashstate.FailureObservation, state + `"hung_ns":15000000000}`, ""},
 		{"boot_failed", `{"line":"node n2 exited with code 1","lines":["unknown flag --peers"]}`, ""},
 	} {
 		r, checker := new(run).wait(4200), Checker(NodeHealth{})
 		if c.observed != "" {
 			r.see(c.observed, "n2", c.value)
 		}
-		if c.observed == crashresult.FailureObservation {
+		if c.observed == crashstate.FailureObservation {
 			checker = CrashStates{}
 		}
 		all = append(all, firstExample(t, checker.Check(t.Context(), &Input{History: &r.h,

@@ -6,7 +6,7 @@ import (
 	"testing"
 	"testing/fstest"
 
-	"github.com/raftcheck/raftcheck/internal/finding/notice"
+	"github.com/raftcheck/raftcheck/harness/finding/notice"
 )
 
 func TestACrashIsAFindingOrIsListedWithItsExemption(t *testing.T) {

@@ -5,10 +5,10 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/raftcheck/raftcheck/harness/internal/timeline"
-	"github.com/raftcheck/raftcheck/internal/finding/cause"
-	"github.com/raftcheck/raftcheck/internal/finding/class"
-	"github.com/raftcheck/raftcheck/internal/observe/childcrash"
+	"github.com/raftcheck/raftcheck/harness/finding/cause"
+	"github.com/raftcheck/raftcheck/harness/finding/class"
+	"github.com/raftcheck/raftcheck/harness/observe/childcrash"
+	"github.com/raftcheck/raftcheck/harness/timeline"
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
 )
 

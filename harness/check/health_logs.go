@@ -12,11 +12,11 @@ import (
 	"strings"
 
 	"github.com/raftcheck/raftcheck/harness/check/internal/trace"
-	"github.com/raftcheck/raftcheck/harness/internal/logalarm"
-	"github.com/raftcheck/raftcheck/harness/internal/timeline"
-	"github.com/raftcheck/raftcheck/internal/finding/cause"
-	"github.com/raftcheck/raftcheck/internal/observe/antithesis"
-	"github.com/raftcheck/raftcheck/internal/text/logrecord"
+	"github.com/raftcheck/raftcheck/harness/finding/cause"
+	"github.com/raftcheck/raftcheck/harness/nodelog/logalarm"
+	"github.com/raftcheck/raftcheck/harness/nodelog/logrecord"
+	"github.com/raftcheck/raftcheck/harness/observe/antithesis"
+	"github.com/raftcheck/raftcheck/harness/timeline"
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
 	"github.com/raftcheck/raftcheck/internal/text/tail"
 )

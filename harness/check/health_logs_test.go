@@ -4,7 +4,7 @@ import (
 	"testing"
 	"testing/fstest"
 
-	"github.com/raftcheck/raftcheck/harness/internal/logalarm"
+	"github.com/raftcheck/raftcheck/harness/nodelog/logalarm"
 )
 
 func TestAFindingHasTheMessageOfItsPanic(t *testing.T) {

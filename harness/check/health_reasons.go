@@ -5,10 +5,10 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/raftcheck/raftcheck/harness/internal/outage"
-	"github.com/raftcheck/raftcheck/harness/internal/timeline"
-	"github.com/raftcheck/raftcheck/internal/finding/cause"
-	"github.com/raftcheck/raftcheck/internal/finding/reason"
+	"github.com/raftcheck/raftcheck/harness/finding/cause"
+	"github.com/raftcheck/raftcheck/harness/finding/reason"
+	"github.com/raftcheck/raftcheck/harness/timeline"
+	"github.com/raftcheck/raftcheck/harness/timeline/outage"
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
 )
 

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/check/internal/trace"
-	"github.com/raftcheck/raftcheck/harness/internal/logtimes"
+	"github.com/raftcheck/raftcheck/harness/nodelog/logtimes"
 )
 
 // receiveSlack allows for the coarse times at which log lines are marked as received, and for the

@@ -5,9 +5,9 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/raftcheck/raftcheck/harness/internal/timeline"
-	"github.com/raftcheck/raftcheck/internal/finding/class"
-	"github.com/raftcheck/raftcheck/internal/system/topology"
+	"github.com/raftcheck/raftcheck/harness/finding/class"
+	"github.com/raftcheck/raftcheck/harness/sut/topology"
+	"github.com/raftcheck/raftcheck/harness/timeline"
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
 )
 

@@ -4,11 +4,11 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/raftcheck/raftcheck/harness/internal/outage"
-	"github.com/raftcheck/raftcheck/harness/internal/timeline"
-	"github.com/raftcheck/raftcheck/internal/finding/class"
+	"github.com/raftcheck/raftcheck/harness/finding/class"
+	"github.com/raftcheck/raftcheck/harness/timeline"
+	"github.com/raftcheck/raftcheck/harness/timeline/outage"
+	"github.com/raftcheck/raftcheck/harness/timing"
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
-	"github.com/raftcheck/raftcheck/internal/timing"
 )
 
 // bootFindings returns a finding if the history says that the cluster did not start.

@@ -5,8 +5,8 @@ import (
 	"context"
 
 	"github.com/raftcheck/raftcheck/harness/check/internal/trace"
-	"github.com/raftcheck/raftcheck/harness/internal/logalarm"
-	"github.com/raftcheck/raftcheck/internal/finding/class"
+	"github.com/raftcheck/raftcheck/harness/finding/class"
+	"github.com/raftcheck/raftcheck/harness/nodelog/logalarm"
 )
 
 // endedThread is the first message in a node's log that a thread ended. Even if

@@ -5,10 +5,10 @@ import (
 	"slices"
 	"time"
 
-	"github.com/raftcheck/raftcheck/harness/internal/logalarm"
-	"github.com/raftcheck/raftcheck/harness/internal/outage"
-	"github.com/raftcheck/raftcheck/harness/internal/timeline"
-	"github.com/raftcheck/raftcheck/internal/finding/class"
+	"github.com/raftcheck/raftcheck/harness/finding/class"
+	"github.com/raftcheck/raftcheck/harness/nodelog/logalarm"
+	"github.com/raftcheck/raftcheck/harness/timeline"
+	"github.com/raftcheck/raftcheck/harness/timeline/outage"
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
 )
 

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/raftcheck/raftcheck/internal/observe/api"
+	"github.com/raftcheck/raftcheck/harness/observe/api"
 )
 
 // Promise is what a built-in checker declares about the promise that it checks.

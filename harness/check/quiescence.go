@@ -3,8 +3,8 @@ package check
 import (
 	"context"
 
-	"github.com/raftcheck/raftcheck/harness/internal/nodeusage"
-	"github.com/raftcheck/raftcheck/internal/finding/class"
+	"github.com/raftcheck/raftcheck/harness/finding/class"
+	"github.com/raftcheck/raftcheck/harness/observe/nodeusage"
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
 )
 

@@ -7,7 +7,7 @@ import (
 	"testing/fstest"
 	"time"
 
-	"github.com/raftcheck/raftcheck/harness/internal/nodeusage"
+	"github.com/raftcheck/raftcheck/harness/observe/nodeusage"
 )
 
 // measured returns usage samples of n1, one per second: one second of work, then idle seconds. Each

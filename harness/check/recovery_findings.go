@@ -5,11 +5,11 @@ import (
 	"context"
 	"fmt"
 
+	"github.com/raftcheck/raftcheck/harness/finding/class"
 	"github.com/raftcheck/raftcheck/harness/history"
-	"github.com/raftcheck/raftcheck/harness/internal/outage"
-	"github.com/raftcheck/raftcheck/harness/internal/servicelevel"
-	"github.com/raftcheck/raftcheck/harness/internal/timeline"
-	"github.com/raftcheck/raftcheck/internal/finding/class"
+	"github.com/raftcheck/raftcheck/harness/timeline"
+	"github.com/raftcheck/raftcheck/harness/timeline/outage"
+	"github.com/raftcheck/raftcheck/harness/timeline/servicelevel"
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
 )
 

@@ -4,8 +4,8 @@ import (
 	"encoding/json"
 	"fmt"
 
-	"github.com/raftcheck/raftcheck/harness/internal/timeline"
-	"github.com/raftcheck/raftcheck/internal/finding/class"
+	"github.com/raftcheck/raftcheck/harness/finding/class"
+	"github.com/raftcheck/raftcheck/harness/timeline"
 )
 
 // unknown returns an Unknown result with a formatted reason.

@@ -8,8 +8,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/raftcheck/raftcheck/harness/faultinfo/faultname"
 	"github.com/raftcheck/raftcheck/harness/history"
-	"github.com/raftcheck/raftcheck/internal/faultinfo/faultname"
 )
 
 // RoundTrips measures how many round trips between nodes a write takes, if a plan delays every link

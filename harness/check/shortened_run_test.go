@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/history"
-	"github.com/raftcheck/raftcheck/harness/internal/timeline"
-	"github.com/raftcheck/raftcheck/internal/timing"
+	"github.com/raftcheck/raftcheck/harness/timeline"
+	"github.com/raftcheck/raftcheck/harness/timing"
 )
 
 func TestACutDoesNotExemptTheOutageThatEndedARunEarly(t *testing.T) {

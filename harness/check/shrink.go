@@ -6,8 +6,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/raftcheck/raftcheck/harness/finding/limit"
 	"github.com/raftcheck/raftcheck/harness/history"
-	"github.com/raftcheck/raftcheck/internal/finding/limit"
 )
 
 // Prover is a [Checker] whose findings can name a complete proof: a set of operations that stays

@@ -8,9 +8,9 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/history"
-	"github.com/raftcheck/raftcheck/harness/internal/servicelevel"
-	"github.com/raftcheck/raftcheck/harness/internal/timeline"
-	"github.com/raftcheck/raftcheck/harness/stats"
+	"github.com/raftcheck/raftcheck/harness/timeline"
+	"github.com/raftcheck/raftcheck/harness/timeline/servicelevel"
+	"github.com/raftcheck/raftcheck/internal/stats"
 )
 
 // SlowMinority measures the cost of a slow, paused or missing minority of followers: Raft only

@@ -4,9 +4,9 @@ import (
 	"context"
 	"fmt"
 
-	"github.com/raftcheck/raftcheck/internal/finding/class"
+	"github.com/raftcheck/raftcheck/harness/finding/class"
+	"github.com/raftcheck/raftcheck/harness/timing"
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
-	"github.com/raftcheck/raftcheck/internal/timing"
 )
 
 // stableLeader checks whether elections stop when no fault is active.

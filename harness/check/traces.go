@@ -5,7 +5,7 @@ import (
 	"errors"
 
 	"github.com/raftcheck/raftcheck/harness/check/internal/trace"
-	"github.com/raftcheck/raftcheck/internal/finding/reason"
+	"github.com/raftcheck/raftcheck/harness/finding/reason"
 )
 
 // Traces returns the checkers of Raft's own promises, which no client can see. They read the events

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/sut"
-	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
+	"github.com/raftcheck/raftcheck/harness/wire"
 )
 
 // The interfaces below are optional capabilities of a [Host], found by type assertion. A fault that

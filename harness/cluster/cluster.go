@@ -12,8 +12,8 @@ import (
 	"io"
 	"time"
 
+	"github.com/raftcheck/raftcheck/harness/faultinfo/crashstate"
 	"github.com/raftcheck/raftcheck/harness/sut"
-	"github.com/raftcheck/raftcheck/internal/faultinfo/crashstate"
 )
 
 // Spec describes the cluster to start.

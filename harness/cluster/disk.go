@@ -3,7 +3,7 @@ package cluster
 import (
 	"context"
 
-	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
+	"github.com/raftcheck/raftcheck/harness/wire"
 )
 
 // DiskFaults is the set of faults of a disk.

@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"github.com/raftcheck/raftcheck/harness/sut"
-	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
+	"github.com/raftcheck/raftcheck/harness/wire"
 )
 
 // MessageFaults describes the faults of the messages from one node to another.

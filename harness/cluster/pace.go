@@ -3,7 +3,7 @@ package cluster
 import (
 	"time"
 
-	"github.com/raftcheck/raftcheck/internal/timing"
+	"github.com/raftcheck/raftcheck/harness/timing"
 )
 
 // Pace is the startup time of a cluster: how long it took until every node served requests. It

@@ -3,7 +3,7 @@ package cluster
 import (
 	"context"
 
-	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
+	"github.com/raftcheck/raftcheck/harness/wire"
 )
 
 // Usage is the total of the resources that a node's processes have used, across restarts.

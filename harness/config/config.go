@@ -10,7 +10,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/raftcheck/raftcheck/internal/faultinfo/failpoint"
+	"github.com/raftcheck/raftcheck/harness/faultinfo/failpoint"
 )
 
 // Config is the configuration of a run. [Default] returns the default values, and [Config.Validate]

@@ -10,7 +10,7 @@ import (
 	"time"
 	"unicode/utf8"
 
-	"github.com/raftcheck/raftcheck/harness/internal/jsonscan"
+	"github.com/raftcheck/raftcheck/internal/text/jsonscan"
 )
 
 const (

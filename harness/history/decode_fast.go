@@ -4,7 +4,7 @@ import (
 	"math"
 	"time"
 
-	"github.com/raftcheck/raftcheck/harness/internal/jsonscan"
+	"github.com/raftcheck/raftcheck/internal/text/jsonscan"
 )
 
 // decodeFast decodes a line whose fields have simple values and are in the order in which

@@ -9,7 +9,7 @@ import (
 	"strconv"
 	"unicode/utf8"
 
-	"github.com/raftcheck/raftcheck/harness/internal/jsonscan"
+	"github.com/raftcheck/raftcheck/internal/text/jsonscan"
 )
 
 // appendOp appends op's line. It does not use encoding/json, since a run may record hundreds of

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/raftcheck/raftcheck/internal/faultinfo/faultrecord"
+	"github.com/raftcheck/raftcheck/harness/faultinfo/faultrecord"
 )
 
 // Fault is one fault of a run.

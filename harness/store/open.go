@@ -11,8 +11,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/raftcheck/raftcheck/harness/store/runsdir"
 	"github.com/raftcheck/raftcheck/internal/files/compressed"
-	"github.com/raftcheck/raftcheck/internal/files/runsdir"
 )
 
 // Open opens a saved run, which the caller must close. store is the runs directory, and ref is:

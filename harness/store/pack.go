@@ -15,9 +15,9 @@ import (
 
 	"github.com/klauspost/compress/zstd"
 
-	"github.com/raftcheck/raftcheck/harness/scratch"
+	"github.com/raftcheck/raftcheck/harness/store/runsdir"
 	"github.com/raftcheck/raftcheck/internal/files/compressed"
-	"github.com/raftcheck/raftcheck/internal/files/runsdir"
+	"github.com/raftcheck/raftcheck/internal/files/scratch"
 )
 
 // Pack writes the run as an archive, which [Open] accepts. The same run always gives the same

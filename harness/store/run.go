@@ -16,8 +16,8 @@ import (
 
 	"github.com/gofrs/flock"
 
+	"github.com/raftcheck/raftcheck/harness/store/runsdir"
 	"github.com/raftcheck/raftcheck/internal/files/compressed"
-	"github.com/raftcheck/raftcheck/internal/files/runsdir"
 	"github.com/raftcheck/raftcheck/internal/text/secret"
 )
 

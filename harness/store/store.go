@@ -33,7 +33,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/raftcheck/raftcheck/internal/files/runsdir"
+	"github.com/raftcheck/raftcheck/harness/store/runsdir"
 )
 
 // Names of the files in a run directory.

@@ -3,7 +3,7 @@ package online
 import (
 	"math"
 
-	"github.com/raftcheck/raftcheck/internal/finding/class"
+	"github.com/raftcheck/raftcheck/harness/finding/class"
 )
 
 // recordRead records that an operation with these times found v. It returns the cluster of v, or

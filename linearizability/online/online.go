@@ -21,7 +21,7 @@ package online
 import (
 	"math"
 
-	"github.com/raftcheck/raftcheck/internal/finding/class"
+	"github.com/raftcheck/raftcheck/harness/finding/class"
 	"github.com/raftcheck/raftcheck/linearizability/register"
 )
 

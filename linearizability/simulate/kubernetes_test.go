@@ -6,8 +6,8 @@ import (
 	"testing"
 
 	"github.com/raftcheck/raftcheck/harness/check"
-	"github.com/raftcheck/raftcheck/harness/importer"
-	"github.com/raftcheck/raftcheck/linearizability/edn"
+	"github.com/raftcheck/raftcheck/importer"
+	"github.com/raftcheck/raftcheck/importer/edn"
 	"github.com/raftcheck/raftcheck/linearizability/simulate"
 	"github.com/raftcheck/raftcheck/workloads"
 )

@@ -8,7 +8,7 @@ import (
 	"strconv"
 	"testing"
 
-	"github.com/raftcheck/raftcheck/internal/finding/limit"
+	"github.com/raftcheck/raftcheck/harness/finding/limit"
 )
 
 // TestWeakestExcludingModel checks for each anomaly which model is the weakest to exclude it.

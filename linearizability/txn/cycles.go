@@ -4,8 +4,8 @@ import (
 	"math"
 	"slices"
 
-	"github.com/raftcheck/raftcheck/internal/finding/class"
-	"github.com/raftcheck/raftcheck/internal/finding/limit"
+	"github.com/raftcheck/raftcheck/harness/finding/class"
+	"github.com/raftcheck/raftcheck/harness/finding/limit"
 )
 
 // kinds is a set of kinds of edges.

@@ -3,8 +3,8 @@ package txn
 import (
 	"slices"
 
-	"github.com/raftcheck/raftcheck/internal/finding/class"
-	"github.com/raftcheck/raftcheck/internal/finding/limit"
+	"github.com/raftcheck/raftcheck/harness/finding/class"
+	"github.com/raftcheck/raftcheck/harness/finding/limit"
 )
 
 // object holds the writes and reads of one key.

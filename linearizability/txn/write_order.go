@@ -6,7 +6,7 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/raftcheck/raftcheck/internal/finding/limit"
+	"github.com/raftcheck/raftcheck/harness/finding/limit"
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
 )
 

@@ -7,7 +7,7 @@ import (
 	"strconv"
 	"testing"
 
-	"github.com/raftcheck/raftcheck/internal/finding/limit"
+	"github.com/raftcheck/raftcheck/harness/finding/limit"
 )
 
 // blindWriters returns the history of a store with strong-session snapshot isolation. Ten clients

@@ -4,8 +4,8 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/raftcheck/raftcheck/internal/faultinfo/action"
-	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
+	"github.com/raftcheck/raftcheck/harness/faultinfo/action"
+	"github.com/raftcheck/raftcheck/harness/wire"
 )
 
 // wrapperScript starts a store without exec, and passes on only SIGUSR1.

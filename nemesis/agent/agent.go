@@ -25,9 +25,9 @@ import (
 	"sync"
 	"time"
 
-	"github.com/raftcheck/raftcheck/internal/launcher"
+	"github.com/raftcheck/raftcheck/harness/cluster/launcher"
+	"github.com/raftcheck/raftcheck/harness/wire"
 	"github.com/raftcheck/raftcheck/nemesis/agent/internal/op"
-	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
 
 // Options configure [Run].

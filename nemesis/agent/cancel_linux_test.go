@@ -7,9 +7,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/raftcheck/raftcheck/internal/faultinfo/action"
+	"github.com/raftcheck/raftcheck/harness/faultinfo/action"
+	"github.com/raftcheck/raftcheck/harness/wire"
 	"github.com/raftcheck/raftcheck/nemesis/agent/internal/op"
-	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
 
 // A request may wait for the processes so long that the harness gives up, and heals the fault.

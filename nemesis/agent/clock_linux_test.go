@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
+	"github.com/raftcheck/raftcheck/harness/wire"
 )
 
 // wantAhead checks how far the agent found a wall clock to be ahead. If the process read the clock,

@@ -16,14 +16,14 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/raftcheck/raftcheck/internal/faultinfo/crashstate"
-	"github.com/raftcheck/raftcheck/internal/faultinfo/failpoint"
-	"github.com/raftcheck/raftcheck/internal/launcher"
+	"github.com/raftcheck/raftcheck/harness/cluster/launcher"
+	"github.com/raftcheck/raftcheck/harness/faultinfo/crashstate"
+	"github.com/raftcheck/raftcheck/harness/faultinfo/failpoint"
+	"github.com/raftcheck/raftcheck/harness/wire"
 	"github.com/raftcheck/raftcheck/nemesis/agent/crashfs"
 	"github.com/raftcheck/raftcheck/nemesis/agent/internal/op"
 	"github.com/raftcheck/raftcheck/nemesis/agent/internal/procfs"
 	"github.com/raftcheck/raftcheck/nemesis/agent/internal/synccalls"
-	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
 
 // disks injects disk faults. The node accesses its data directory through a [crashfs.Disk], which

@@ -12,8 +12,8 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/raftcheck/raftcheck/harness/wire"
 	"github.com/raftcheck/raftcheck/nemesis/agent/crashfs"
-	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
 
 const (

@@ -7,16 +7,16 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/raftcheck/raftcheck/harness/observe/coverage"
+	"github.com/raftcheck/raftcheck/harness/observe/footprint"
+	"github.com/raftcheck/raftcheck/harness/wire"
 	"github.com/raftcheck/raftcheck/internal/host/cputime"
-	"github.com/raftcheck/raftcheck/internal/observe/coverage"
-	"github.com/raftcheck/raftcheck/internal/observe/footprint"
 	"github.com/raftcheck/raftcheck/nemesis/agent/internal/children"
 	"github.com/raftcheck/raftcheck/nemesis/agent/internal/clock"
 	"github.com/raftcheck/raftcheck/nemesis/agent/internal/covreader"
 	"github.com/raftcheck/raftcheck/nemesis/agent/internal/network"
 	"github.com/raftcheck/raftcheck/nemesis/agent/internal/op"
 	"github.com/raftcheck/raftcheck/nemesis/agent/internal/procfs"
-	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
 
 // newFamilies returns every family of faults. None changes the system before its first op.

@@ -8,8 +8,8 @@ import (
 	"log/slog"
 	"os"
 
+	"github.com/raftcheck/raftcheck/harness/wire"
 	"github.com/raftcheck/raftcheck/nemesis/agent/internal/op"
-	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
 
 // newFamilies returns nil: all faults need features of the Linux kernel.

@@ -6,7 +6,7 @@ import (
 	"os"
 	"time"
 
-	"github.com/raftcheck/raftcheck/internal/observe/footprint"
+	"github.com/raftcheck/raftcheck/harness/observe/footprint"
 	"github.com/raftcheck/raftcheck/nemesis/agent/internal/baseline"
 	"github.com/raftcheck/raftcheck/nemesis/agent/internal/network"
 )

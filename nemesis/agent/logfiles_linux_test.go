@@ -11,8 +11,8 @@ import (
 
 	"github.com/moby/sys/mountinfo"
 
+	"github.com/raftcheck/raftcheck/harness/wire"
 	"github.com/raftcheck/raftcheck/nemesis/agent/internal/procfs"
-	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
 
 // logWriter plays a node that logs to files, in the process of the test.

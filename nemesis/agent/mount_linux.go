@@ -11,10 +11,10 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/raftcheck/raftcheck/harness/wire"
 	"github.com/raftcheck/raftcheck/internal/host/thread"
 	"github.com/raftcheck/raftcheck/nemesis/agent/internal/procfs"
 	"github.com/raftcheck/raftcheck/nemesis/agent/internal/synccalls"
-	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
 
 // mount handles [wire.OpDiskMount]: it mounts the disk for the next start of the node. The mount

@@ -15,9 +15,9 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/raftcheck/raftcheck/internal/faultinfo/crashstate"
+	"github.com/raftcheck/raftcheck/harness/faultinfo/crashstate"
+	"github.com/raftcheck/raftcheck/harness/wire"
 	"github.com/raftcheck/raftcheck/nemesis/agent/internal/baseline"
-	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
 
 // outsideData tracks the data that a node keeps outside its disk. A crash state restores only the

@@ -14,13 +14,13 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/raftcheck/raftcheck/harness/observe/antithesis"
+	"github.com/raftcheck/raftcheck/harness/observe/coverage"
+	"github.com/raftcheck/raftcheck/harness/wire"
 	"github.com/raftcheck/raftcheck/internal/host/thread"
-	"github.com/raftcheck/raftcheck/internal/observe/antithesis"
-	"github.com/raftcheck/raftcheck/internal/observe/coverage"
 	"github.com/raftcheck/raftcheck/internal/text/tail"
 	"github.com/raftcheck/raftcheck/nemesis/agent/internal/op"
 	"github.com/raftcheck/raftcheck/nemesis/agent/internal/procfs"
-	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
 
 // secondProcess starts a second instance of the node's program while the node runs, as operators

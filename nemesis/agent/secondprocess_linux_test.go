@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
+	"github.com/raftcheck/raftcheck/harness/wire"
 )
 
 func TestASecondProcessRunsBesideTheNode(t *testing.T) {

@@ -13,9 +13,9 @@ import (
 	"sync"
 	"time"
 
+	"github.com/raftcheck/raftcheck/harness/wire"
 	"github.com/raftcheck/raftcheck/nemesis/agent/internal/network"
 	"github.com/raftcheck/raftcheck/nemesis/agent/internal/procfs"
-	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
 
 // meter measures the resources that the node uses. It reads the kernel's counters of each process:

@@ -8,8 +8,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/raftcheck/raftcheck/harness/wire"
 	"github.com/raftcheck/raftcheck/nemesis/agent/internal/procfs"
-	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
 
 // TestUsageOutlivesNode checks that the usage includes processes that have ended. Its node writes

@@ -14,7 +14,7 @@ import (
 )
 
 // BenchmarkCluster runs three nodes and their clients in one process, on one disk, for profiling.
-// The command in node/bench measures separate processes, and compares them with etcd.
+// The command in dev/bench/node measures separate processes, and compares them with etcd.
 func BenchmarkCluster(b *testing.B) {
 	peers := freePeers(b, 1, 2, 3)
 	dir := b.TempDir()

@@ -5,8 +5,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/exit"
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/command/bisect"
+	"github.com/raftcheck/raftcheck/command/bisect"
+	"github.com/raftcheck/raftcheck/run/cli/exit"
 )
 
 func bisectCmd() *cobra.Command {

@@ -3,7 +3,7 @@ package program
 import (
 	"github.com/spf13/cobra"
 
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/command/doctor"
+	"github.com/raftcheck/raftcheck/command/doctor"
 )
 
 func cleanupCmd() *cobra.Command {

@@ -12,13 +12,13 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/exit"
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/output"
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/terminal"
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
 	"github.com/raftcheck/raftcheck/harness/history"
-	"github.com/raftcheck/raftcheck/harness/importer"
-	"github.com/raftcheck/raftcheck/linearizability/edn"
+	"github.com/raftcheck/raftcheck/importer"
+	"github.com/raftcheck/raftcheck/importer/edn"
+	"github.com/raftcheck/raftcheck/run"
+	"github.com/raftcheck/raftcheck/run/cli/exit"
+	"github.com/raftcheck/raftcheck/run/cli/output"
+	"github.com/raftcheck/raftcheck/run/cli/terminal"
 	"github.com/raftcheck/raftcheck/workloads"
 )
 

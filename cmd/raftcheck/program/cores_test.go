@@ -14,12 +14,12 @@ import (
 
 	"github.com/anishathalye/porcupine"
 
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/command/reproduce"
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
+	"github.com/raftcheck/raftcheck/command/reproduce"
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/store"
+	"github.com/raftcheck/raftcheck/run"
 )
 
 // TestCoresOfRuns shrinks the runs in the directory RAFTCHECK_CORES and tests each core: with any

@@ -8,10 +8,10 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/command/explore"
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/setup/catalog"
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/setup/settings"
+	"github.com/raftcheck/raftcheck/command/explore"
 	"github.com/raftcheck/raftcheck/harness/config"
+	"github.com/raftcheck/raftcheck/run/catalog"
+	"github.com/raftcheck/raftcheck/run/settings"
 )
 
 // visibleCommands returns cmd and all commands below it that the help lists.

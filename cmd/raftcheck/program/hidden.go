@@ -10,12 +10,12 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/raftcheck/raftcheck/harness/clientdriver"
 	"github.com/raftcheck/raftcheck/harness/cluster/docker"
+	"github.com/raftcheck/raftcheck/harness/cluster/launcher"
 	"github.com/raftcheck/raftcheck/harness/cluster/local"
-	"github.com/raftcheck/raftcheck/harness/driver"
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/internal/host/process"
-	"github.com/raftcheck/raftcheck/internal/launcher"
 	"github.com/raftcheck/raftcheck/nemesis/agent"
 )
 
@@ -86,8 +86,8 @@ func runDriver(cmd *cobra.Command, _ []string) error {
 	debug.SetGCPercent(driverGCPercent)
 	process.RelaxAllTimers()
 	c := envOf(cmd).Catalog
-	err := driver.Serve(cmd.Context(), process.Polled(cmd.InOrStdin()), cmd.OutOrStdout(),
-		func(system sut.Ref, workload string) (sut.System, driver.Do, error) {
+	err := clientdriver.Serve(cmd.Context(), process.Polled(cmd.InOrStdin()), cmd.OutOrStdout(),
+		func(system sut.Ref, workload string) (sut.System, clientdriver.Do, error) {
 			s, err := c.OpenSystem(system)
 			if err != nil {
 				return nil, nil, err

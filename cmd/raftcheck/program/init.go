@@ -7,13 +7,13 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/exit"
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/command/scaffold"
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/command/scaffold/apidraft"
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/command/suite"
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/setup/settings"
+	"github.com/raftcheck/raftcheck/command/scaffold"
+	"github.com/raftcheck/raftcheck/command/scaffold/apidraft"
+	"github.com/raftcheck/raftcheck/command/suite"
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/internal/text/shell"
+	"github.com/raftcheck/raftcheck/run/cli/exit"
+	"github.com/raftcheck/raftcheck/run/settings"
 )
 
 const initHelp = `Print a draft of a file. Its comments mark the parts that you must fill in.

@@ -11,7 +11,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/exit"
+	"github.com/raftcheck/raftcheck/run/cli/exit"
 )
 
 // TestJUnitNamesAreUniqueAndStable has a CI job make the same runs on two nights.

@@ -12,7 +12,7 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/exit"
+	"github.com/raftcheck/raftcheck/run/cli/exit"
 )
 
 func TestARunningClusterGetsMaintenanceOnlyIfTheUserAsks(t *testing.T) {

@@ -8,7 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/version"
+	"github.com/raftcheck/raftcheck/internal/version"
 )
 
 func manCmd() *cobra.Command {

@@ -12,8 +12,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/exit"
 	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/run/cli/exit"
 )
 
 // writeLongHistory writes a correct history of n operations to path, by ten clients on a hundred

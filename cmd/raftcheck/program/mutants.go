@@ -8,12 +8,12 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign"
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/exit"
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/command/explore"
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/command/mutanthunt"
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
+	"github.com/raftcheck/raftcheck/campaign"
+	"github.com/raftcheck/raftcheck/command/explore"
+	"github.com/raftcheck/raftcheck/command/mutanthunt"
 	"github.com/raftcheck/raftcheck/harness/config"
+	"github.com/raftcheck/raftcheck/run"
+	"github.com/raftcheck/raftcheck/run/cli/exit"
 )
 
 func mutantsCmd() *cobra.Command {

@@ -18,12 +18,12 @@ import (
 	"os"
 	"path/filepath"
 
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/setup/catalog"
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/setup/provision"
 	raftnode "github.com/raftcheck/raftcheck/cmd/raftnode/program"
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/nemesis"
+	"github.com/raftcheck/raftcheck/run"
+	"github.com/raftcheck/raftcheck/run/catalog"
+	"github.com/raftcheck/raftcheck/run/provision"
 	"github.com/raftcheck/raftcheck/workloads"
 )
 

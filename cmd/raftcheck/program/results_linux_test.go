@@ -8,8 +8,8 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign/resultfiles"
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/exit"
+	"github.com/raftcheck/raftcheck/campaign/resultfiles"
+	"github.com/raftcheck/raftcheck/run/cli/exit"
 )
 
 func TestAFullStoreIsAFailureOfRaftcheck(t *testing.T) {

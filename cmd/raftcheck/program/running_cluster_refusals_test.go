@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/exit"
+	"github.com/raftcheck/raftcheck/run/cli/exit"
 )
 
 // refusedCommands must not touch the running cluster of s.yaml. Their files come from

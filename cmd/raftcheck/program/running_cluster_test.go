@@ -15,8 +15,8 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/exit"
 	"github.com/raftcheck/raftcheck/internal/stdext/wait"
+	"github.com/raftcheck/raftcheck/run/cli/exit"
 )
 
 // markedSystem has commands that only create and remove files. The command resume fails while the

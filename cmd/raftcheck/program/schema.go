@@ -6,8 +6,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/exit"
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/command/schema"
+	"github.com/raftcheck/raftcheck/command/schema"
+	"github.com/raftcheck/raftcheck/run/cli/exit"
 )
 
 func schemaCmd() *cobra.Command {

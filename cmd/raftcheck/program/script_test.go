@@ -11,8 +11,8 @@ import (
 
 	"github.com/rogpeppe/go-internal/testscript"
 
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/setup/provision"
 	"github.com/raftcheck/raftcheck/internal/testkit/testenv"
+	"github.com/raftcheck/raftcheck/run/provision"
 )
 
 func TestMain(m *testing.M) {

@@ -8,11 +8,11 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign/resultfiles"
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/output"
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/setup/catalog"
+	"github.com/raftcheck/raftcheck/campaign/resultfiles"
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/store"
+	"github.com/raftcheck/raftcheck/run/catalog"
+	"github.com/raftcheck/raftcheck/run/cli/output"
 )
 
 // TestEveryOutputIsFiltered writes a secret as a new source of text would: past the run's filter.

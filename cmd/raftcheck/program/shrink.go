@@ -6,11 +6,11 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign"
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/exit"
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/terminal"
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/command/reproduce"
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
+	"github.com/raftcheck/raftcheck/campaign"
+	"github.com/raftcheck/raftcheck/command/reproduce"
+	"github.com/raftcheck/raftcheck/run"
+	"github.com/raftcheck/raftcheck/run/cli/exit"
+	"github.com/raftcheck/raftcheck/run/cli/terminal"
 )
 
 // deadlineHelp returns the paragraph of a command's help about the flag that sets its budget.

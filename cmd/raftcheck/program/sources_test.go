@@ -11,8 +11,8 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/exit"
-	"github.com/raftcheck/raftcheck/internal/files/runsdir"
+	"github.com/raftcheck/raftcheck/harness/store/runsdir"
+	"github.com/raftcheck/raftcheck/run/cli/exit"
 )
 
 // TestNoCommandAddsToTheSourcesOfABuild guards the digests of builds. If it fails for a new file,

@@ -13,8 +13,8 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/exit"
 	"github.com/raftcheck/raftcheck/internal/testkit/testenv"
+	"github.com/raftcheck/raftcheck/run/cli/exit"
 )
 
 // The flags of make sweep.

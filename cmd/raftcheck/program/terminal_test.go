@@ -5,8 +5,8 @@ import (
 	"errors"
 	"testing"
 
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/exit"
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/terminal"
+	"github.com/raftcheck/raftcheck/run/cli/exit"
+	"github.com/raftcheck/raftcheck/run/cli/terminal"
 )
 
 func TestUntrustedTextIsEscaped(t *testing.T) {

@@ -8,12 +8,12 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign"
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/exit"
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
-	"github.com/raftcheck/raftcheck/harness/report"
-	"github.com/raftcheck/raftcheck/internal/observe/api"
-	"github.com/raftcheck/raftcheck/internal/triage/failure"
+	"github.com/raftcheck/raftcheck/campaign"
+	"github.com/raftcheck/raftcheck/harness/observe/api"
+	"github.com/raftcheck/raftcheck/report"
+	"github.com/raftcheck/raftcheck/run"
+	"github.com/raftcheck/raftcheck/run/cli/exit"
+	"github.com/raftcheck/raftcheck/triage/failure"
 )
 
 // requests returns the runs of `raftcheck test`: the requested run, and after the workload "mixed"

@@ -14,11 +14,11 @@ import (
 
 	gocmp "github.com/google/go-cmp/cmp"
 
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign/resultfiles"
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/exit"
+	"github.com/raftcheck/raftcheck/campaign/resultfiles"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/internal/testkit/testenv"
-	"github.com/raftcheck/raftcheck/internal/triage/failure"
+	"github.com/raftcheck/raftcheck/run/cli/exit"
+	"github.com/raftcheck/raftcheck/triage/failure"
 )
 
 // morning is one night of a suite, with the expected results.

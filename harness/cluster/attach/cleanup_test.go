@@ -15,7 +15,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/cluster"
 	"github.com/raftcheck/raftcheck/harness/sut"
-	"github.com/raftcheck/raftcheck/internal/system/attachspec"
+	"github.com/raftcheck/raftcheck/harness/sut/attachspec"
 )
 
 // leaveFault makes a run that cannot start n1 again, and then repairs that command. It returns the

@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/cluster"
-	"github.com/raftcheck/raftcheck/internal/faultinfo/failpoint"
-	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
+	"github.com/raftcheck/raftcheck/harness/faultinfo/failpoint"
+	"github.com/raftcheck/raftcheck/harness/wire"
 )
 
 // diskFaultState tracks the disk faults that can make a correct node exit, so that such an exit is

@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/cluster"
-	"github.com/raftcheck/raftcheck/internal/observe/footprint"
-	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
+	"github.com/raftcheck/raftcheck/harness/observe/footprint"
+	"github.com/raftcheck/raftcheck/harness/wire"
 )
 
 var _ cluster.Metered = (*Host)(nil)

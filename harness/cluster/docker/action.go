@@ -9,8 +9,8 @@ import (
 	"github.com/docker/docker/pkg/stdcopy"
 
 	"github.com/raftcheck/raftcheck/harness/cluster/internal/pod"
-	"github.com/raftcheck/raftcheck/internal/faultinfo/action"
-	"github.com/raftcheck/raftcheck/internal/system/deploy"
+	"github.com/raftcheck/raftcheck/harness/deploy"
+	"github.com/raftcheck/raftcheck/harness/faultinfo/action"
 )
 
 // serviceFor returns the node's service with the command line of s.Action as its entry point.

@@ -9,9 +9,9 @@ import (
 	"github.com/moby/moby/api/types/network"
 	"github.com/testcontainers/testcontainers-go"
 
-	"github.com/raftcheck/raftcheck/internal/launcher"
-	"github.com/raftcheck/raftcheck/internal/observe/coverage"
-	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
+	"github.com/raftcheck/raftcheck/harness/cluster/launcher"
+	"github.com/raftcheck/raftcheck/harness/observe/coverage"
+	"github.com/raftcheck/raftcheck/harness/wire"
 )
 
 // createAgent creates the agent's container, which owns the pod's namespaces. mounts are added to

@@ -20,8 +20,8 @@ import (
 	"github.com/testcontainers/testcontainers-go"
 
 	"github.com/raftcheck/raftcheck/harness/cluster/internal/pod"
+	"github.com/raftcheck/raftcheck/harness/deploy"
 	"github.com/raftcheck/raftcheck/harness/sut"
-	"github.com/raftcheck/raftcheck/internal/system/deploy"
 )
 
 // withCommand returns a node's service with the settings of a command, which take precedence, and

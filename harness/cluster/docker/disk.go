@@ -11,9 +11,9 @@ import (
 	"github.com/docker/docker/api/types/volume"
 	"github.com/moby/moby/api/types/container"
 
-	"github.com/raftcheck/raftcheck/internal/launcher"
-	"github.com/raftcheck/raftcheck/internal/system/deploy"
-	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
+	"github.com/raftcheck/raftcheck/harness/cluster/launcher"
+	"github.com/raftcheck/raftcheck/harness/deploy"
+	"github.com/raftcheck/raftcheck/harness/wire"
 )
 
 // For disk faults, the node's volume is mounted twice: in the node's container at its data

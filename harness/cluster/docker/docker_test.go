@@ -14,9 +14,9 @@ import (
 	"github.com/docker/docker/client"
 
 	"github.com/raftcheck/raftcheck/harness/cluster"
-	"github.com/raftcheck/raftcheck/harness/cluster/clustertest"
+	"github.com/raftcheck/raftcheck/harness/cluster/internal/clustertest"
+	"github.com/raftcheck/raftcheck/harness/wire"
 	"github.com/raftcheck/raftcheck/internal/testkit/testenv"
-	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
 
 // testEngine connects to the engine, and skips the test if there is none.
@@ -39,7 +39,7 @@ func testImageAs(t testing.TB, e *Engine, name string) string {
 		t.Fatal(err)
 	}
 	ref, err := e.BuildGoImage(t.Context(), GoBuild{Checkout: checkout,
-		Package: "./harness/cluster/clustertest/testnode"}, ImageSpec{Program: name})
+		Package: "./e2e/testnode"}, ImageSpec{Program: name})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -15,8 +15,8 @@ import (
 	"github.com/docker/docker/pkg/jsonmessage"
 	goarchive "github.com/moby/go-archive"
 
-	"github.com/raftcheck/raftcheck/internal/system/deploy"
-	"github.com/raftcheck/raftcheck/internal/system/deploy/filetree"
+	"github.com/raftcheck/raftcheck/harness/deploy"
+	"github.com/raftcheck/raftcheck/harness/deploy/filetree"
 )
 
 // BuildDockerfile builds an image from a Dockerfile. The context is its directory without the files

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/raftcheck/raftcheck/internal/system/deploy"
+	"github.com/raftcheck/raftcheck/harness/deploy"
 	"github.com/raftcheck/raftcheck/internal/testkit/testenv"
 )
 

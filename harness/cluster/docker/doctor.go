@@ -10,7 +10,7 @@ import (
 
 	"github.com/docker/docker/api/types/system"
 
-	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
+	"github.com/raftcheck/raftcheck/harness/wire"
 )
 
 // Finding is the result of one check of `raftcheck doctor`.

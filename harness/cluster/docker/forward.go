@@ -13,7 +13,7 @@ import (
 
 	"github.com/docker/docker/client"
 
-	"github.com/raftcheck/raftcheck/harness/scratch"
+	"github.com/raftcheck/raftcheck/internal/files/scratch"
 )
 
 // needsProxy reports whether the engine cannot be reached by its address alone, because that needs

@@ -17,7 +17,7 @@ import (
 
 	"github.com/gofrs/flock"
 
-	"github.com/raftcheck/raftcheck/harness/scratch"
+	"github.com/raftcheck/raftcheck/internal/files/scratch"
 )
 
 // ModulePath is the path of raftcheck's own module.

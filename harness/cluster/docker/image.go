@@ -23,8 +23,8 @@ import (
 	"github.com/docker/docker/api/types/image"
 	"github.com/docker/docker/pkg/jsonmessage"
 
-	"github.com/raftcheck/raftcheck/harness/cluster/dynamic"
 	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/internal/executable"
 )
 
 // ImageSpec describes an image with a single program, FROM scratch, so that it needs no registry.
@@ -291,7 +291,7 @@ func (e *Engine) CheckBinary(path string) error {
 	if err := e.CanRun(path); err != nil {
 		return err
 	}
-	static, err := dynamic.IsStatic(path)
+	static, err := executable.IsStatic(path)
 	if err == nil && !static {
 		err = fmt.Errorf("%s is not static: build it with CGO_ENABLED=0", path)
 	}

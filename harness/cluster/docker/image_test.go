@@ -15,7 +15,7 @@ import (
 	"github.com/docker/docker/api/types/image"
 
 	"github.com/raftcheck/raftcheck/harness/cluster"
-	"github.com/raftcheck/raftcheck/harness/cluster/clustertest"
+	"github.com/raftcheck/raftcheck/harness/cluster/internal/clustertest"
 	"github.com/raftcheck/raftcheck/internal/testkit/testenv"
 )
 
@@ -59,13 +59,13 @@ func TestOverlay(t *testing.T) {
 		[]byte("package main\nfunc main() { println(\"changed\") }\n"), 0o644))
 	empty := filepath.Join(dir, "empty.go")
 	must(t, os.WriteFile(empty, []byte("package main\n"), 0o644))
-	base := filepath.Join(checkout, "harness/cluster/clustertest/testnode")
+	base := filepath.Join(checkout, "e2e/testnode")
 	overlay := filepath.Join(dir, "overlay.json")
 	must(t, os.WriteFile(overlay, []byte(`{"Replace":{"`+base+`/main.go":"`+changed+`","`+base+
 		`/node.go":"`+empty+`","`+base+`/commands.go":"`+empty+`","`+base+`/driver.go":"`+empty+
 		`"}}`), 0o644))
 	err = e.Build(t.Context(), GoBuild{Checkout: checkout, Overlay: overlay,
-		Package: "./harness/cluster/clustertest/testnode"}, func(binary string) error {
+		Package: "./e2e/testnode"}, func(binary string) error {
 		var said bytes.Buffer
 		cmd := exec.Command(binary)
 		cmd.Stderr = &said

@@ -7,7 +7,7 @@ import (
 	"path"
 	"strings"
 
-	"github.com/raftcheck/raftcheck/harness/cluster/dynamic"
+	"github.com/raftcheck/raftcheck/internal/executable"
 )
 
 // libraries holds the additional files of an image for programs that are not static.
@@ -32,7 +32,7 @@ func librariesOf(spec ImageSpec) (libraries, error) {
 		if program == "" || spec.Verbatim {
 			continue
 		}
-		needs, err := dynamic.Of(program)
+		needs, err := executable.Of(program)
 		if err != nil {
 			return libs, &Error{Problem: "make an image of " + program, Err: err,
 				Advice: "install the missing libraries, or link the executable statically: for Go, set " +

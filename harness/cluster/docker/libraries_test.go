@@ -11,7 +11,7 @@ import (
 	"github.com/docker/docker/api/types/container"
 
 	"github.com/raftcheck/raftcheck/harness/cluster"
-	"github.com/raftcheck/raftcheck/harness/cluster/clustertest"
+	"github.com/raftcheck/raftcheck/harness/cluster/internal/clustertest"
 	"github.com/raftcheck/raftcheck/internal/testkit/testenv"
 )
 

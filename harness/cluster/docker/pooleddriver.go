@@ -6,7 +6,7 @@ import (
 	"os"
 
 	"github.com/raftcheck/raftcheck/harness/cluster/internal/pod"
-	"github.com/raftcheck/raftcheck/internal/launcher"
+	"github.com/raftcheck/raftcheck/harness/cluster/launcher"
 )
 
 // Driver implements [cluster.DriverHost]. The first client driver runs in a pod of the pool, and

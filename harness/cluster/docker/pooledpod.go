@@ -7,8 +7,8 @@ import (
 	"net"
 
 	"github.com/raftcheck/raftcheck/harness/cluster/beside"
-	"github.com/raftcheck/raftcheck/internal/launcher"
-	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
+	"github.com/raftcheck/raftcheck/harness/cluster/launcher"
+	"github.com/raftcheck/raftcheck/harness/wire"
 )
 
 // pooledPod is a pod of a [Pool], with the connections to its agent and its launcher; see package

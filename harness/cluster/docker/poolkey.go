@@ -7,7 +7,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/cluster"
 	"github.com/raftcheck/raftcheck/harness/cluster/internal/pod"
-	"github.com/raftcheck/raftcheck/internal/system/deploy"
+	"github.com/raftcheck/raftcheck/harness/deploy"
 )
 
 // poolKeyOf returns the key under which a [Pool] keeps the testbed of a run. Only runs with equal

@@ -11,7 +11,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/raftcheck/raftcheck/harness/cluster"
-	"github.com/raftcheck/raftcheck/internal/launcher"
+	"github.com/raftcheck/raftcheck/harness/cluster/launcher"
 )
 
 // reset removes all traces of the run from the testbed, so that another run can use it.

@@ -7,7 +7,7 @@ import (
 	"github.com/moby/moby/api/types/container"
 
 	"github.com/raftcheck/raftcheck/harness/cluster/beside"
-	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
+	"github.com/raftcheck/raftcheck/harness/wire"
 )
 
 // Probe returns which capabilities are available, according to an agent and the engine. It leaves

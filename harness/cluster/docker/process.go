@@ -9,7 +9,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/cluster/beside"
 	"github.com/raftcheck/raftcheck/harness/cluster/internal/pod"
 	"github.com/raftcheck/raftcheck/harness/sut"
-	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
+	"github.com/raftcheck/raftcheck/harness/wire"
 )
 
 // process is the first process of one start of a node.

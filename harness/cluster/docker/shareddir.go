@@ -17,9 +17,9 @@ import (
 	"github.com/moby/moby/api/types/mount"
 
 	"github.com/raftcheck/raftcheck/harness/cluster/beside"
-	"github.com/raftcheck/raftcheck/harness/scratch"
-	"github.com/raftcheck/raftcheck/internal/launcher"
-	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
+	"github.com/raftcheck/raftcheck/harness/cluster/launcher"
+	"github.com/raftcheck/raftcheck/harness/wire"
+	"github.com/raftcheck/raftcheck/internal/files/scratch"
 )
 
 // sharedDir is a temporary directory whose files are mounted into the containers of a cluster: the

@@ -12,10 +12,10 @@ import (
 	"testing"
 
 	"github.com/raftcheck/raftcheck/harness/cluster"
-	"github.com/raftcheck/raftcheck/harness/cluster/clustertest"
+	"github.com/raftcheck/raftcheck/harness/cluster/internal/clustertest"
+	"github.com/raftcheck/raftcheck/harness/cluster/launcher"
+	"github.com/raftcheck/raftcheck/harness/deploy"
 	"github.com/raftcheck/raftcheck/harness/sut"
-	"github.com/raftcheck/raftcheck/internal/launcher"
-	"github.com/raftcheck/raftcheck/internal/system/deploy"
 	"github.com/raftcheck/raftcheck/internal/testkit/testenv"
 )
 
@@ -25,7 +25,7 @@ func sharingRuntime(t testing.TB, e *Engine) (*Runtime, string) {
 	checkout, err := FindCheckout(".")
 	must(t, err)
 	image, binary := testImage(t, e), filepath.Join(t.TempDir(), "testnode")
-	build := GoBuild{Checkout: checkout, Package: "./harness/cluster/clustertest/testnode"}
+	build := GoBuild{Checkout: checkout, Package: "./e2e/testnode"}
 	must(t, build.Run(t.Context(), e.Arch, func(built string) error {
 		return launcher.CopyProgram(binary, built)
 	}))

@@ -5,7 +5,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/raftcheck/raftcheck/internal/system/deploy"
+	"github.com/raftcheck/raftcheck/harness/deploy"
 )
 
 func TestVolumesOfImagesAndDirectoriesWithOwnFilesBelongToTheService(t *testing.T) {

@@ -17,9 +17,9 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/cluster"
+	"github.com/raftcheck/raftcheck/harness/observe/outside"
 	"github.com/raftcheck/raftcheck/harness/sut"
-	"github.com/raftcheck/raftcheck/internal/observe/outside"
-	"github.com/raftcheck/raftcheck/internal/system/topology"
+	"github.com/raftcheck/raftcheck/harness/sut/topology"
 )
 
 // killedCode is the exit code of a process that was killed by SIGKILL.

@@ -4,8 +4,8 @@ import (
 	"testing"
 
 	"github.com/raftcheck/raftcheck/harness/cluster"
-	"github.com/raftcheck/raftcheck/harness/cluster/clustertest"
 	"github.com/raftcheck/raftcheck/harness/cluster/fake"
+	"github.com/raftcheck/raftcheck/harness/cluster/internal/clustertest"
 	"github.com/raftcheck/raftcheck/harness/sut"
 )
 

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/cluster"
-	"github.com/raftcheck/raftcheck/harness/cluster/clustertest"
+	"github.com/raftcheck/raftcheck/harness/cluster/internal/clustertest"
 )
 
 // BenchmarkBoot boots five nodes, as docker.BenchmarkBoot does.

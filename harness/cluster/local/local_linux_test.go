@@ -18,8 +18,8 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/cluster"
-	"github.com/raftcheck/raftcheck/harness/cluster/clustertest"
 	"github.com/raftcheck/raftcheck/harness/cluster/docker"
+	"github.com/raftcheck/raftcheck/harness/cluster/internal/clustertest"
 	"github.com/raftcheck/raftcheck/harness/cluster/internal/pod"
 	"github.com/raftcheck/raftcheck/internal/testkit/testenv"
 	"github.com/raftcheck/raftcheck/nemesis/agent"
@@ -74,7 +74,7 @@ var testNode = sync.OnceValues(func() (string, error) {
 	if err != nil {
 		return "", err
 	}
-	build := docker.GoBuild{Checkout: checkout, Package: "./harness/cluster/clustertest/testnode"}
+	build := docker.GoBuild{Checkout: checkout, Package: "./e2e/testnode"}
 	var kept string
 	err = build.Run(context.Background(), runtime.GOARCH, func(binary string) (err error) {
 		kept, err = KeepProgram(binary)

@@ -13,8 +13,8 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/cluster"
 	"github.com/raftcheck/raftcheck/harness/cluster/internal/pod"
-	"github.com/raftcheck/raftcheck/internal/faultinfo/action"
-	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
+	"github.com/raftcheck/raftcheck/harness/faultinfo/action"
+	"github.com/raftcheck/raftcheck/harness/wire"
 )
 
 // node implements [pod.Runner]. The node's fault agent keeps a set of namespaces alive, and each

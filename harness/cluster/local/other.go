@@ -8,7 +8,7 @@ import (
 	"log/slog"
 
 	"github.com/raftcheck/raftcheck/harness/cluster"
-	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
+	"github.com/raftcheck/raftcheck/harness/wire"
 )
 
 // errNoLinux is returned on other systems than Linux.

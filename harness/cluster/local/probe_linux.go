@@ -8,7 +8,7 @@ import (
 	"path/filepath"
 
 	"github.com/raftcheck/raftcheck/harness/cluster"
-	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
+	"github.com/raftcheck/raftcheck/harness/wire"
 )
 
 // Probe starts an agent without a node and returns which capabilities are available. It leaves

@@ -8,9 +8,8 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/cluster"
+	"github.com/raftcheck/raftcheck/harness/faultinfo/crashstate"
 	"github.com/raftcheck/raftcheck/harness/internal/logexcerpt"
-	"github.com/raftcheck/raftcheck/internal/faultinfo/crashresult"
-	"github.com/raftcheck/raftcheck/internal/faultinfo/crashstate"
 )
 
 const (
@@ -42,8 +41,8 @@ type nodeCheck struct {
 	// isSilentWithoutData caches [nodeCheck.waitsForPeers].
 	isSilentWithoutData *bool
 
-	summary  crashresult.Summary
-	failures []crashresult.Failure
+	summary  crashstate.Summary
+	failures []crashstate.Failure
 }
 
 // untestableError says why the crash states of a node cannot be tested.
@@ -195,7 +194,7 @@ func (c *nodeCheck) confirmFailure(
 func (c *nodeCheck) addFailure(
 	ctx context.Context, state crashstate.State, s *startResult, once bool,
 ) error {
-	f := crashresult.Failure{Launch: c.host.Launched(), State: state, Line: s.line,
+	f := crashstate.Failure{Launch: c.host.Launched(), State: state, Line: s.line,
 		Once: once, Hung: s.hungFor, Lines: logexcerpt.LastLines(s.text)}
 	if !c.hasSavedStates {
 		// A state may predate the clock of the run. Keep the time positive, since 0 stands for a state of

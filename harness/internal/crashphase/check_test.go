@@ -13,9 +13,9 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/cluster"
-	"github.com/raftcheck/raftcheck/harness/internal/logalarm"
+	"github.com/raftcheck/raftcheck/harness/faultinfo/crashstate"
+	"github.com/raftcheck/raftcheck/harness/nodelog/logalarm"
 	"github.com/raftcheck/raftcheck/harness/sut"
-	"github.com/raftcheck/raftcheck/internal/faultinfo/crashstate"
 )
 
 // behaviour is what a scripted node does on some files.

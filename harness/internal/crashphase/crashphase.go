@@ -15,11 +15,10 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/cluster"
-	"github.com/raftcheck/raftcheck/harness/internal/logalarm"
+	"github.com/raftcheck/raftcheck/harness/faultinfo/crashstate"
+	"github.com/raftcheck/raftcheck/harness/nodelog/logalarm"
 	"github.com/raftcheck/raftcheck/harness/sut"
-	"github.com/raftcheck/raftcheck/internal/faultinfo/crashresult"
-	"github.com/raftcheck/raftcheck/internal/faultinfo/crashstate"
-	"github.com/raftcheck/raftcheck/internal/timing"
+	"github.com/raftcheck/raftcheck/harness/timing"
 )
 
 const (
@@ -57,8 +56,8 @@ type Phase struct {
 // Result is the outcome of the phase for one node.
 type Result struct {
 	Node     sut.NodeID
-	Summary  crashresult.Summary
-	Failures []crashresult.Failure
+	Summary  crashstate.Summary
+	Failures []crashstate.Failure
 }
 
 // Mark tells the agent of a node about an event of the run; see [crashstate.Mark]. It does nothing

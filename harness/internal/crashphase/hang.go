@@ -4,8 +4,8 @@ import (
 	"context"
 	"time"
 
-	"github.com/raftcheck/raftcheck/internal/faultinfo/crashstate"
-	"github.com/raftcheck/raftcheck/internal/timing"
+	"github.com/raftcheck/raftcheck/harness/faultinfo/crashstate"
+	"github.com/raftcheck/raftcheck/harness/timing"
 )
 
 // hangFactor scales the hang limit for slow stores: a node gets at least this multiple of the time

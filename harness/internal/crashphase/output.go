@@ -4,10 +4,10 @@ import (
 	"bytes"
 	"sync"
 
-	"github.com/raftcheck/raftcheck/harness/internal/logalarm"
+	"github.com/raftcheck/raftcheck/harness/finding/cause"
 	"github.com/raftcheck/raftcheck/harness/internal/logexcerpt"
-	"github.com/raftcheck/raftcheck/internal/finding/cause"
-	"github.com/raftcheck/raftcheck/internal/observe/childcrash"
+	"github.com/raftcheck/raftcheck/harness/nodelog/logalarm"
+	"github.com/raftcheck/raftcheck/harness/observe/childcrash"
 )
 
 // processOutput is what one process of a node has written.

@@ -11,13 +11,12 @@ import (
 	"path/filepath"
 
 	"github.com/raftcheck/raftcheck/harness/cluster"
-	"github.com/raftcheck/raftcheck/internal/faultinfo/crashresult"
-	"github.com/raftcheck/raftcheck/internal/faultinfo/crashstate"
+	"github.com/raftcheck/raftcheck/harness/faultinfo/crashstate"
 )
 
 // save writes the output of a failed start, the current state and the baseline beside the logs, and
 // sets their names in f.
-func (c *nodeCheck) save(ctx context.Context, f *crashresult.Failure, output []byte) error {
+func (c *nodeCheck) save(ctx context.Context, f *crashstate.Failure, output []byte) error {
 	write := func(name string, data []byte) error {
 		return os.WriteFile(filepath.Join(c.phase.Spec.LogDir, name), data, 0o644)
 	}

@@ -13,8 +13,8 @@ import (
 	"time"
 	"unicode"
 
-	"github.com/raftcheck/raftcheck/internal/finding/cause"
-	"github.com/raftcheck/raftcheck/internal/text/logrecord"
+	"github.com/raftcheck/raftcheck/harness/finding/cause"
+	"github.com/raftcheck/raftcheck/harness/nodelog/logrecord"
 	"github.com/raftcheck/raftcheck/internal/text/tail"
 )
 

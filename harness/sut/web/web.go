@@ -11,8 +11,8 @@ import (
 	"net/netip"
 
 	"github.com/raftcheck/raftcheck/harness/sut"
-	"github.com/raftcheck/raftcheck/harness/sut/internal/httpbody"
-	"github.com/raftcheck/raftcheck/harness/sut/internal/httpclient"
+	"github.com/raftcheck/raftcheck/harness/sut/httpbody"
+	"github.com/raftcheck/raftcheck/harness/sut/httpclient"
 )
 
 // Client talks to one node, with one request at a time.

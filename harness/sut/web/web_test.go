@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"github.com/raftcheck/raftcheck/harness/sut"
-	"github.com/raftcheck/raftcheck/harness/sut/internal/httpbody"
+	"github.com/raftcheck/raftcheck/harness/sut/httpbody"
 )
 
 func TestAWriteIsSentOnceWhateverHappens(t *testing.T) {

@@ -14,8 +14,8 @@ import (
 	"path"
 	"slices"
 
-	"github.com/raftcheck/raftcheck/internal/faultinfo/crashstate"
-	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
+	"github.com/raftcheck/raftcheck/harness/faultinfo/crashstate"
+	"github.com/raftcheck/raftcheck/harness/wire"
 )
 
 const (

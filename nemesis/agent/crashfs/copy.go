@@ -14,7 +14,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
+	"github.com/raftcheck/raftcheck/harness/wire"
 )
 
 // entry is a file, a directory or a symbolic link on a disk.

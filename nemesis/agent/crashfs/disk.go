@@ -25,7 +25,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
+	"github.com/raftcheck/raftcheck/harness/wire"
 
 	"golang.org/x/sys/unix"
 )

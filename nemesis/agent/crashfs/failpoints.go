@@ -13,7 +13,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/raftcheck/raftcheck/internal/faultinfo/failpoint"
+	"github.com/raftcheck/raftcheck/harness/faultinfo/failpoint"
 )
 
 const (

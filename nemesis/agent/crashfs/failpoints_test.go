@@ -12,9 +12,9 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/raftcheck/raftcheck/internal/faultinfo/failpoint"
+	"github.com/raftcheck/raftcheck/harness/faultinfo/failpoint"
+	"github.com/raftcheck/raftcheck/harness/wire"
 	"github.com/raftcheck/raftcheck/internal/stdext/wait"
-	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
 
 func TestEachCallFailsOnceAtItsPoint(t *testing.T) {

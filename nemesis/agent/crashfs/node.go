@@ -13,7 +13,7 @@ import (
 	"github.com/hanwen/go-fuse/v2/fuse"
 	"golang.org/x/sys/unix"
 
-	"github.com/raftcheck/raftcheck/internal/faultinfo/failpoint"
+	"github.com/raftcheck/raftcheck/harness/faultinfo/failpoint"
 )
 
 // fuseNode is a file or a directory of a mount. Calls that it does not implement go to the backing

@@ -20,8 +20,8 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"golang.org/x/sys/unix"
 
-	"github.com/raftcheck/raftcheck/internal/faultinfo/crashstate"
-	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
+	"github.com/raftcheck/raftcheck/harness/faultinfo/crashstate"
+	"github.com/raftcheck/raftcheck/harness/wire"
 )
 
 // tearAt512 tears every write of more than a sector after its first 512 bytes.

@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
+	"github.com/raftcheck/raftcheck/harness/wire"
 )
 
 // crash cuts the power, and mounts the disk again.

@@ -12,7 +12,7 @@ import (
 	"slices"
 	"syscall"
 
-	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
+	"github.com/raftcheck/raftcheck/harness/wire"
 )
 
 // inode is a file, a directory or a symbolic link in the backing directory. The Name and Parts of

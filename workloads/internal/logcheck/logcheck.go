@@ -19,7 +19,7 @@ import (
 	"fmt"
 
 	"github.com/raftcheck/raftcheck/harness/check"
-	"github.com/raftcheck/raftcheck/internal/finding/reason"
+	"github.com/raftcheck/raftcheck/harness/finding/reason"
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
 	"github.com/raftcheck/raftcheck/workloads/internal/opcheck"
 	"github.com/raftcheck/raftcheck/workloads/internal/payload"

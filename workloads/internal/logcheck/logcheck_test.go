@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/check"
+	"github.com/raftcheck/raftcheck/harness/finding/findingtest"
 	"github.com/raftcheck/raftcheck/harness/history"
-	"github.com/raftcheck/raftcheck/internal/testkit/findingtest"
 )
 
 // call is an operation of a test. Times are in seconds, and an empty argument is none.

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/raftcheck/raftcheck/harness/check"
-	"github.com/raftcheck/raftcheck/internal/testkit/findingtest"
+	"github.com/raftcheck/raftcheck/harness/finding/findingtest"
 )
 
 func TestFindingExamplesOfImportedHistories(t *testing.T) {

@@ -7,8 +7,8 @@ import (
 	"strings"
 
 	"github.com/raftcheck/raftcheck/harness/check"
+	"github.com/raftcheck/raftcheck/harness/finding/limit"
 	"github.com/raftcheck/raftcheck/harness/history"
-	"github.com/raftcheck/raftcheck/internal/finding/limit"
 	"github.com/raftcheck/raftcheck/workloads/internal/payload"
 )
 

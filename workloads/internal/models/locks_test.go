@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"github.com/raftcheck/raftcheck/harness/check"
-	"github.com/raftcheck/raftcheck/harness/importer"
+	"github.com/raftcheck/raftcheck/importer"
 )
 
 // Each operation is a process and "+" for acquire or "-" for release, with "?" if it has no

@@ -9,7 +9,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/history"
-	"github.com/raftcheck/raftcheck/harness/importer"
+	"github.com/raftcheck/raftcheck/importer"
 )
 
 // sequential returns a history of operations that do not overlap. An operation is written as "f

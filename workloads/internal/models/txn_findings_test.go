@@ -8,8 +8,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/raftcheck/raftcheck/harness/finding/findingtest"
 	"github.com/raftcheck/raftcheck/harness/history"
-	"github.com/raftcheck/raftcheck/internal/testkit/findingtest"
 )
 
 // txnScript returns a history with one transaction on each of n1, n2 and so on. "|" separates

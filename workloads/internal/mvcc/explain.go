@@ -3,7 +3,7 @@ package mvcc
 import (
 	"fmt"
 
-	"github.com/raftcheck/raftcheck/internal/finding/class"
+	"github.com/raftcheck/raftcheck/harness/finding/class"
 	"github.com/raftcheck/raftcheck/workloads/internal/opcheck"
 )
 

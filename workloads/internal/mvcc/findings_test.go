@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"github.com/raftcheck/raftcheck/harness/check"
-	"github.com/raftcheck/raftcheck/internal/testkit/findingtest"
+	"github.com/raftcheck/raftcheck/harness/finding/findingtest"
 )
 
 func TestFindingExamples(t *testing.T) {

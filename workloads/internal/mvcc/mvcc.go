@@ -10,8 +10,8 @@ import (
 	"strings"
 
 	"github.com/raftcheck/raftcheck/harness/check"
-	"github.com/raftcheck/raftcheck/internal/finding/class"
-	"github.com/raftcheck/raftcheck/internal/finding/reason"
+	"github.com/raftcheck/raftcheck/harness/finding/class"
+	"github.com/raftcheck/raftcheck/harness/finding/reason"
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
 )
 

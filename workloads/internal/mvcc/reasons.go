@@ -1,6 +1,6 @@
 package mvcc
 
-import "github.com/raftcheck/raftcheck/internal/finding/reason"
+import "github.com/raftcheck/raftcheck/harness/finding/reason"
 
 // Reasons why the search cannot decide.
 var (

@@ -8,8 +8,8 @@ import (
 	"slices"
 
 	"github.com/raftcheck/raftcheck/harness/check"
-	"github.com/raftcheck/raftcheck/internal/finding/class"
-	"github.com/raftcheck/raftcheck/internal/finding/limit"
+	"github.com/raftcheck/raftcheck/harness/finding/class"
+	"github.com/raftcheck/raftcheck/harness/finding/limit"
 )
 
 // search finds the order of all operations. The revisions determine most of it: a change comes

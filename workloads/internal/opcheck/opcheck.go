@@ -10,10 +10,10 @@ import (
 	"iter"
 
 	"github.com/raftcheck/raftcheck/harness/check"
+	"github.com/raftcheck/raftcheck/harness/finding/class"
+	"github.com/raftcheck/raftcheck/harness/finding/limit"
+	"github.com/raftcheck/raftcheck/harness/finding/reason"
 	"github.com/raftcheck/raftcheck/harness/history"
-	"github.com/raftcheck/raftcheck/internal/finding/class"
-	"github.com/raftcheck/raftcheck/internal/finding/limit"
-	"github.com/raftcheck/raftcheck/internal/finding/reason"
 )
 
 // Checker is a [check.Checker] for the operations of clients. ID is its name, and Property is the

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/raftcheck/raftcheck/harness/finding/class"
 	"github.com/raftcheck/raftcheck/harness/history"
-	"github.com/raftcheck/raftcheck/internal/finding/class"
 )
 
 // This file has the rules that sets, queues, watches and logs have in common.

@@ -7,8 +7,8 @@ import (
 	"slices"
 	"strconv"
 
+	"github.com/raftcheck/raftcheck/harness/finding/class"
 	"github.com/raftcheck/raftcheck/harness/history"
-	"github.com/raftcheck/raftcheck/internal/finding/class"
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
 	"github.com/raftcheck/raftcheck/workloads/internal/opcheck"
 	"github.com/raftcheck/raftcheck/workloads/internal/payload"

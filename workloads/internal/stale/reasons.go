@@ -1,6 +1,6 @@
 package stale
 
-import "github.com/raftcheck/raftcheck/internal/finding/reason"
+import "github.com/raftcheck/raftcheck/harness/finding/reason"
 
 // ErrNoRead is the reason why a history without reads does not test a promise about reads.
 var ErrNoRead = &reason.Error{Code: "no read succeeded",

@@ -7,8 +7,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/raftcheck/raftcheck/internal/finding/class"
-	"github.com/raftcheck/raftcheck/internal/finding/limit"
+	"github.com/raftcheck/raftcheck/harness/finding/class"
+	"github.com/raftcheck/raftcheck/harness/finding/limit"
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
 )
 

@@ -3,7 +3,7 @@ package trace
 import (
 	"slices"
 
-	"github.com/raftcheck/raftcheck/internal/system/topology"
+	"github.com/raftcheck/raftcheck/harness/sut/topology"
 )
 
 // DigestGroup is a set of nodes that reported the same state digest.

@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"github.com/raftcheck/raftcheck/harness/history"
-	"github.com/raftcheck/raftcheck/harness/internal/timeline"
+	"github.com/raftcheck/raftcheck/harness/timeline"
 )
 
 // declaredTraces returns the set of nodes that must have a trace because the system declares that

@@ -8,7 +8,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/raftcheck/raftcheck/harness/internal/jsonscan"
+	"github.com/raftcheck/raftcheck/internal/text/jsonscan"
 )
 
 // eventLine is an event as a node prints it. docs/reference/TRACE.md defines the fields.

@@ -11,9 +11,9 @@ import (
 	"time"
 	"unique"
 
+	"github.com/raftcheck/raftcheck/harness/finding/class"
 	"github.com/raftcheck/raftcheck/harness/history"
-	"github.com/raftcheck/raftcheck/harness/internal/timeline"
-	"github.com/raftcheck/raftcheck/internal/finding/class"
+	"github.com/raftcheck/raftcheck/harness/timeline"
 )
 
 // event is a parsed event of a node's trace. Apply events are kept in [appliedLog] instead.

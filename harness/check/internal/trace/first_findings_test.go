@@ -4,7 +4,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/raftcheck/raftcheck/internal/finding/limit"
+	"github.com/raftcheck/raftcheck/harness/finding/limit"
 )
 
 func TestAFrequentViolationDoesNotHideARareOne(t *testing.T) {

@@ -3,8 +3,8 @@ package trace
 import (
 	"fmt"
 
-	"github.com/raftcheck/raftcheck/internal/finding/limit"
-	"github.com/raftcheck/raftcheck/internal/finding/reason"
+	"github.com/raftcheck/raftcheck/harness/finding/limit"
+	"github.com/raftcheck/raftcheck/harness/finding/reason"
 )
 
 // modelLimitError returns the error for a log that, at index, has more client sessions or open

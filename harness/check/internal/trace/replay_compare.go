@@ -9,9 +9,9 @@ import (
 	"strings"
 	"time"
 
+	"github.com/raftcheck/raftcheck/harness/finding/class"
+	"github.com/raftcheck/raftcheck/harness/finding/limit"
 	"github.com/raftcheck/raftcheck/harness/history"
-	"github.com/raftcheck/raftcheck/internal/finding/class"
-	"github.com/raftcheck/raftcheck/internal/finding/limit"
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
 )
 

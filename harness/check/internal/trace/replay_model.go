@@ -9,7 +9,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/raftcheck/raftcheck/internal/finding/limit"
+	"github.com/raftcheck/raftcheck/harness/finding/limit"
 )
 
 // keyState is one version of a key. The log entry at index from wrote it, and the entry at index to

@@ -6,7 +6,7 @@ import (
 	"math"
 	"slices"
 
-	"github.com/raftcheck/raftcheck/internal/finding/class"
+	"github.com/raftcheck/raftcheck/harness/finding/class"
 )
 
 // checkFollowers checks that a follower commits only entries that its leader has, and only after a

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/raftcheck/raftcheck/internal/finding/class"
+	"github.com/raftcheck/raftcheck/harness/finding/class"
 )
 
 // checkVoteRefusals checks that a node votes for any candidate if it has not voted in the term,

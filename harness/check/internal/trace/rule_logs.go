@@ -6,7 +6,7 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/raftcheck/raftcheck/internal/finding/class"
+	"github.com/raftcheck/raftcheck/harness/finding/class"
 )
 
 // checkLogMatching checks that two logs with the same entry are equal up to that entry, and logs

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/raftcheck/raftcheck/internal/finding/class"
+	"github.com/raftcheck/raftcheck/harness/finding/class"
 )
 
 // parseMembers parses a membership in a trace, and sorts the voters. The forms are "n1 n2 n3", "n4

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"sort"
 
-	"github.com/raftcheck/raftcheck/internal/finding/class"
+	"github.com/raftcheck/raftcheck/harness/finding/class"
 )
 
 // checkRestoredMembers checks that after a restart a node uses the last membership in its log, and

@@ -17,7 +17,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/raftcheck/raftcheck/internal/finding/class"
+	"github.com/raftcheck/raftcheck/harness/finding/class"
 )
 
 // Result is what the traces show about one promise. The promise was kept if there are no findings

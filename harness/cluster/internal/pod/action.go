@@ -7,12 +7,12 @@ import (
 	"fmt"
 
 	"github.com/raftcheck/raftcheck/harness/cluster"
+	"github.com/raftcheck/raftcheck/harness/faultinfo/action"
+	"github.com/raftcheck/raftcheck/harness/observe/antithesis"
 	"github.com/raftcheck/raftcheck/harness/sut"
-	"github.com/raftcheck/raftcheck/internal/faultinfo/action"
-	"github.com/raftcheck/raftcheck/internal/observe/antithesis"
+	"github.com/raftcheck/raftcheck/harness/wire"
 	"github.com/raftcheck/raftcheck/internal/stdext/wait"
 	"github.com/raftcheck/raftcheck/internal/text/tail"
-	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
 
 // markVariable identifies the processes of a command among those of the node.

@@ -4,9 +4,9 @@ import (
 	"context"
 	"errors"
 
-	"github.com/raftcheck/raftcheck/harness/internal/logalarm"
-	"github.com/raftcheck/raftcheck/internal/observe/childcrash"
-	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
+	"github.com/raftcheck/raftcheck/harness/nodelog/logalarm"
+	"github.com/raftcheck/raftcheck/harness/observe/childcrash"
+	"github.com/raftcheck/raftcheck/harness/wire"
 )
 
 // watchChildren waits for the agent to report crashes of the node's child processes, and passes

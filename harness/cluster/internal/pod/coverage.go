@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"github.com/raftcheck/raftcheck/internal/observe/coverage"
+	"github.com/raftcheck/raftcheck/harness/observe/coverage"
 )
 
 // This file has the pod's part of package coverage. It ignores errors, since coverage must not

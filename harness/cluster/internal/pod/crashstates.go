@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"github.com/raftcheck/raftcheck/harness/cluster"
-	"github.com/raftcheck/raftcheck/internal/faultinfo/crashstate"
+	"github.com/raftcheck/raftcheck/harness/faultinfo/crashstate"
 )
 
 // This file has what the harness needs to start a node alone on its crash states, which are the

@@ -5,7 +5,7 @@ import (
 	"regexp"
 	"strings"
 
-	"github.com/raftcheck/raftcheck/internal/observe/coverage"
+	"github.com/raftcheck/raftcheck/harness/observe/coverage"
 )
 
 // sanitizerVariables hold the options of the sanitizers and of Go's race detector.

@@ -8,9 +8,9 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/cluster"
 	"github.com/raftcheck/raftcheck/harness/cluster/beside"
-	"github.com/raftcheck/raftcheck/internal/faultinfo/failpoint"
-	"github.com/raftcheck/raftcheck/internal/observe/coverage"
-	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
+	"github.com/raftcheck/raftcheck/harness/faultinfo/failpoint"
+	"github.com/raftcheck/raftcheck/harness/observe/coverage"
+	"github.com/raftcheck/raftcheck/harness/wire"
 )
 
 // incarnation is one execution of a node's program, from its start until its first process has

@@ -6,8 +6,8 @@ import (
 	"slices"
 
 	"github.com/raftcheck/raftcheck/harness/cluster"
-	"github.com/raftcheck/raftcheck/internal/observe/outside"
-	"github.com/raftcheck/raftcheck/internal/system/capability"
+	"github.com/raftcheck/raftcheck/harness/observe/outside"
+	"github.com/raftcheck/raftcheck/harness/sut/capability"
 )
 
 // IsClosed reports whether the containers of a cluster may reach only each other.

@@ -13,8 +13,8 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/cluster"
 	"github.com/raftcheck/raftcheck/harness/cluster/beside"
+	"github.com/raftcheck/raftcheck/harness/deploy"
 	"github.com/raftcheck/raftcheck/harness/sut"
-	"github.com/raftcheck/raftcheck/internal/system/deploy"
 )
 
 // The addresses in the /24 network of a run: 1 is the bridge or gateway, 2 to 9 are drivers, and

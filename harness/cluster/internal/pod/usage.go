@@ -5,7 +5,7 @@ import (
 	"fmt"
 
 	"github.com/raftcheck/raftcheck/harness/cluster"
-	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
+	"github.com/raftcheck/raftcheck/harness/wire"
 )
 
 // SetDirs says where the node keeps its files, so that [Pod.Usage] can measure them.

@@ -12,10 +12,10 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/raftcheck/raftcheck/internal/observe/childcrash"
+	"github.com/raftcheck/raftcheck/harness/observe/childcrash"
+	"github.com/raftcheck/raftcheck/harness/wire"
 	"github.com/raftcheck/raftcheck/nemesis/agent/internal/op"
 	"github.com/raftcheck/raftcheck/nemesis/agent/internal/procfs"
-	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
 
 const (

@@ -9,8 +9,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/raftcheck/raftcheck/harness/wire"
 	"github.com/raftcheck/raftcheck/nemesis/agent/internal/procfs"
-	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
 
 // BenchmarkFirstSkew skews the clocks of new processes, and reports how long each process was

@@ -14,9 +14,9 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/raftcheck/raftcheck/harness/wire"
 	"github.com/raftcheck/raftcheck/nemesis/agent/internal/op"
 	"github.com/raftcheck/raftcheck/nemesis/agent/internal/procfs"
-	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
 
 // clocks skews the clocks of running processes, even of static programs. A process reads its clocks

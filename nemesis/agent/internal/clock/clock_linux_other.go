@@ -7,9 +7,9 @@ import (
 	"encoding/json"
 	"runtime"
 
+	"github.com/raftcheck/raftcheck/harness/wire"
 	"github.com/raftcheck/raftcheck/nemesis/agent/internal/op"
 	"github.com/raftcheck/raftcheck/nemesis/agent/internal/procfs"
-	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
 
 // clocks reports that clocks cannot be skewed: there is no machine code for this CPU.

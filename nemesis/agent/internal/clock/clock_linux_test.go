@@ -13,8 +13,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/raftcheck/raftcheck/harness/wire"
 	"github.com/raftcheck/raftcheck/nemesis/agent/internal/procfs"
-	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
 
 // victim is a process whose clocks are skewed.

@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
+	"github.com/raftcheck/raftcheck/harness/wire"
 )
 
 // Kernels start clock_gettime with different instructions, depending on compiler and configuration.

@@ -12,8 +12,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/raftcheck/raftcheck/harness/wire"
 	"github.com/raftcheck/raftcheck/nemesis/agent/internal/procfs"
-	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
 
 // A process that calls exec loses the patch of its vDSO, and the node may start further processes:

@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
+	"github.com/raftcheck/raftcheck/harness/wire"
 )
 
 // A process may call exec while the agent waits for it to stop. A call into the pages that it had

@@ -9,8 +9,8 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/raftcheck/raftcheck/nemesis/agent/program"
-	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
+	"github.com/raftcheck/raftcheck/harness/wire"
+	"github.com/raftcheck/raftcheck/internal/executable"
 )
 
 // The IDs of the clocks that are reported, as clock_gettime takes them.
@@ -83,5 +83,5 @@ func currentOffsets(transforms clockTransforms) (wall, mono time.Duration) {
 	return wall, mono
 }
 
-// isGo reports whether the process runs a pure Go program; see [program.IsGo].
-func isGo(pid int) bool { return program.IsGo(fmt.Sprintf("/proc/%d/exe", pid)) }
+// isGo reports whether the process runs a pure Go program; see [executable.IsGo].
+func isGo(pid int) bool { return executable.IsGo(fmt.Sprintf("/proc/%d/exe", pid)) }

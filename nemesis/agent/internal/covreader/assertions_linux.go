@@ -10,8 +10,8 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/raftcheck/raftcheck/internal/observe/antithesis"
-	"github.com/raftcheck/raftcheck/internal/observe/coverage"
+	"github.com/raftcheck/raftcheck/harness/observe/antithesis"
+	"github.com/raftcheck/raftcheck/harness/observe/coverage"
 	"github.com/raftcheck/raftcheck/internal/stdext/collect"
 )
 

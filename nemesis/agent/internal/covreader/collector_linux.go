@@ -10,7 +10,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/raftcheck/raftcheck/internal/observe/coverage"
+	"github.com/raftcheck/raftcheck/harness/observe/coverage"
 	"github.com/raftcheck/raftcheck/nemesis/agent/internal/op"
 	"github.com/raftcheck/raftcheck/nemesis/agent/internal/procfs"
 )

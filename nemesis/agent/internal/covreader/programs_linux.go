@@ -11,7 +11,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/raftcheck/raftcheck/internal/observe/coverage"
+	"github.com/raftcheck/raftcheck/harness/observe/coverage"
 	"github.com/raftcheck/raftcheck/nemesis/agent/internal/procfs"
 )
 

@@ -15,8 +15,8 @@ import (
 	"github.com/google/nftables/expr"
 	"golang.org/x/sys/unix"
 
+	"github.com/raftcheck/raftcheck/harness/wire"
 	"github.com/raftcheck/raftcheck/nemesis/agent/internal/op"
-	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
 
 // firewall cuts links: it drops packets that arrive from the addresses in a set.

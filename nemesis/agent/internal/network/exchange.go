@@ -12,7 +12,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
+	"github.com/raftcheck/raftcheck/harness/wire"
 )
 
 // exchange relays a connection on which a node sends requests and a peer responds, over HTTP/1.1 or

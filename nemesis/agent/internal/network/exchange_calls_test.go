@@ -14,7 +14,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
+	"github.com/raftcheck/raftcheck/harness/wire"
 )
 
 func grpcMessage(text string) []byte {

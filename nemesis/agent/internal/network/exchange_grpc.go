@@ -13,7 +13,7 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
+	"github.com/raftcheck/raftcheck/harness/wire"
 )
 
 const (

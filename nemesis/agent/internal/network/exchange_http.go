@@ -12,7 +12,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
+	"github.com/raftcheck/raftcheck/harness/wire"
 )
 
 // maxPipelined bounds the requests of a connection that wait for their responses.

@@ -1,8 +1,8 @@
 package network
 
 import (
+	"github.com/raftcheck/raftcheck/harness/wire"
 	"github.com/raftcheck/raftcheck/nemesis/agent/internal/op"
-	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
 
 // Families returns the operations of all network faults.

@@ -20,7 +20,7 @@ import (
 	"golang.org/x/net/dns/dnsmessage"
 	"golang.org/x/sys/unix"
 
-	"github.com/raftcheck/raftcheck/internal/observe/outside"
+	"github.com/raftcheck/raftcheck/harness/observe/outside"
 	"github.com/raftcheck/raftcheck/nemesis/agent/internal/op"
 )
 

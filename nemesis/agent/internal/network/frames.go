@@ -8,7 +8,7 @@ import (
 	"fmt"
 	"io"
 
-	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
+	"github.com/raftcheck/raftcheck/harness/wire"
 )
 
 // maxMessage bounds the length of a message, in bytes. A longer message means that the framing is

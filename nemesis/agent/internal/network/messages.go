@@ -12,7 +12,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
+	"github.com/raftcheck/raftcheck/harness/wire"
 )
 
 // messageRelay forwards the messages between nodes, and decides which are delayed, duplicated or

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
+	"github.com/raftcheck/raftcheck/harness/wire"
 )
 
 // emulator emulates a slow and lossy network: packets go in and come out later, or twice, or never.

@@ -13,9 +13,9 @@ import (
 	"github.com/vishvananda/netlink/nl"
 	"golang.org/x/sys/unix"
 
+	"github.com/raftcheck/raftcheck/harness/wire"
 	"github.com/raftcheck/raftcheck/nemesis/agent/internal/op"
 	"github.com/raftcheck/raftcheck/nemesis/agent/internal/procfs"
-	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
 
 // resetter resets TCP connections: it has the kernel abort the socket, idle or not, and send a

@@ -12,8 +12,8 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/raftcheck/raftcheck/harness/wire"
 	"github.com/raftcheck/raftcheck/internal/host/cputime"
-	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
 
 // Stat holds the fields of /proc/PID/stat that the agent needs.

@@ -1,0 +1,88 @@
+package campaign
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/raftcheck/raftcheck/harness/deploy"
+	"github.com/raftcheck/raftcheck/harness/sut/rights"
+	"github.com/raftcheck/raftcheck/run"
+	"github.com/raftcheck/raftcheck/run/cli/exit"
+	"github.com/raftcheck/raftcheck/run/cli/terminal"
+)
+
+// Announce prints the programs and images that the plan's runs will start, and returns nil if they
+// may start. It is the only place that decides whether a saved run may start programs. A saved file
+// may come from anybody, so unless it is trusted, Announce asks the user to confirm every setting
+// that comes from the file rather than the command line. For a run that the user has made, it
+// prints only the variables that are missing. The error carries the exit code.
+func (p *Plan) Announce(ctx context.Context, env run.Env) error {
+	if d := deploy.Of(p.System); d != nil && d.Unset != "" { // runs do not save the variables
+		terminal.PrintNotes(env.Stderr, []string{d.Unset})
+	}
+	launchSettings, err := p.launchSettings()
+	if err != nil || len(launchSettings) == 0 || p.isOwn {
+		return err
+	}
+	var fromFileOnly []string
+	for _, s := range launchSettings {
+		if s.needsTrust && !slices.Contains(fromFileOnly, s.label) {
+			fromFileOnly = append(fromFileOnly, s.label)
+		}
+	}
+	untrusted := !p.Trusted && !p.Options.TrustPrograms && fromFileOnly != nil
+	warning := "only the saved run specifies the " + strings.Join(fromFileOnly, " and the ") +
+		", and somebody else's run can make raftcheck start any program"
+	fmt.Fprintln(env.Stderr, "the runs will start:")
+	for _, s := range launchSettings {
+		const width = 140
+		if !untrusted {
+			if s.onlyInPrompt {
+				continue
+			}
+			s.text = terminal.Clip(s.text, width)
+		}
+		line := strings.ReplaceAll(fmt.Sprintf("  %-11s %s", s.label, s.text), "\n", `\n`)
+		fmt.Fprintln(env.Stderr, terminal.Sanitize(line))
+	}
+	switch {
+	case !untrusted:
+		return nil
+	case !terminal.CanAsk(env.Stdin):
+		return exit.Usagef("read the lines above, and pass --trust if they may run on this machine",
+			"%s; nothing was started", warning)
+	case terminal.Confirm(ctx, env.Stdin, env.Stderr, warning+". Start?"):
+		return nil
+	case ctx.Err() != nil:
+		return exit.With(exit.Interrupted, nil)
+	}
+	return exit.Usagef("use --binary, --system or --runtime to override the saved values",
+		"nothing was started")
+}
+
+// AllowMaintenance returns the environment for the runs of a saved plan. On a running
+// cluster, they may run maintenance tasks only with --trust, or if env already allows that.
+// The error says that the plan needs --trust.
+func (o Options) AllowMaintenance(env run.Env, in run.Input) (run.Env, error) {
+	if rights.On(in.Config.Runtime).CreatesNodes {
+		return env, nil
+	}
+	if o.TrustPrograms {
+		env.Maintainable = append(slices.Clip(env.Maintainable), in.Config.System)
+	}
+	q, err := env.Request(in)
+	if err != nil {
+		return env, err
+	}
+	return env, q.CheckMaintenance("pass --trust to allow that")
+}
+
+// AllowMaintenance is [Options.AllowMaintenance] for the plan. It does not require --trust if the
+// saved run is trusted and has itself tested a running cluster.
+func (p *Plan) AllowMaintenance(env run.Env) (run.Env, error) {
+	opts := p.Options
+	opts.TrustPrograms = opts.TrustPrograms || p.Trusted && !p.savedRights().SoleUser
+	return opts.AllowMaintenance(env, p.Input())
+}

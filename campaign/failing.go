@@ -1,0 +1,46 @@
+package campaign
+
+import (
+	"fmt"
+	"io"
+	"sync"
+
+	"github.com/raftcheck/raftcheck/report"
+	"github.com/raftcheck/raftcheck/triage/failure"
+)
+
+// failingRuns passes the failures of runs in progress to the goroutine of their campaign, which
+// prints each failure once. The zero value is ready to use.
+type failingRuns struct {
+	mu           sync.Mutex // guards the fields below
+	seenNames    map[string]bool
+	pendingLines []string // not printed yet
+}
+
+// add queues a line for a failure that the run in runDir shows, unless a failure with this name has
+// been seen before. It implements [run.Watch.OnFailure].
+func (f *failingRuns) add(failureName, runDir string) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if f.seenNames == nil {
+		f.seenNames = map[string]bool{}
+	}
+	if !f.seenNames[failureName] {
+		f.seenNames[failureName] = true
+		f.pendingLines = append(f.pendingLines, fmt.Sprintf("failing %s  %s (ending this run early)",
+			report.Printable(failure.DisplayNameOf(failureName)), runDir))
+	}
+}
+
+// printNew prints the failures that were added since the last call. out may be nil.
+func (f *failingRuns) printNew(out io.Writer) {
+	f.mu.Lock()
+	lines := f.pendingLines
+	f.pendingLines = nil
+	f.mu.Unlock()
+	for _, line := range lines {
+		if out != nil {
+			fmt.Fprintln(out, line)
+		}
+	}
+}

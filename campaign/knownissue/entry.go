@@ -1,0 +1,41 @@
+package knownissue
+
+import (
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/raftcheck/raftcheck/report"
+)
+
+// entryDays is the number of days after which a new entry expires.
+const entryDays = 30
+
+// Entry returns the YAML list item that declares the named failure of a system a known issue. The
+// user pastes it under "known:". It accepts other findings only in runs which show that they follow
+// from the failure. fields are those in which a read has differed, if any.
+func Entry(system, name string, now time.Time, fields ...string) string {
+	item := "  - name: " + quote(name) + "\n"
+	if system != "" {
+		item += "    system: " + quote(system) + "\n"
+	}
+	item += "    failure: " + quote(name) + "\n"
+	if len(fields) > 0 {
+		var quoted []string
+		for _, field := range fields {
+			quoted = append(quoted, quote(field))
+		}
+		item += "    fields: [" + strings.Join(quoted, ", ") + "]\n"
+	}
+	return item + "    until: " + now.AddDate(0, 0, entryDays).Format(time.DateOnly) + "\n"
+}
+
+// quote returns s as a YAML string on one line that is safe to print. It prefers single quotes,
+// which need fewer escapes.
+func quote(s string) string {
+	if report.Printable(s) != strings.TrimSpace(s) ||
+		strings.ContainsFunc(s, func(r rune) bool { return !strconv.IsPrint(r) }) {
+		return strings.ReplaceAll(strconv.QuoteToASCII(s), "##", `#\x23`)
+	}
+	return "'" + strings.ReplaceAll(s, "'", "''") + "'"
+}

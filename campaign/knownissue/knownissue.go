@@ -1,0 +1,405 @@
+// Package knownissue reads files of known issues, finds the issues in runs, and writes new entries.
+package knownissue
+
+import (
+	"cmp"
+	"errors"
+	"regexp"
+	"slices"
+	"time"
+
+	"github.com/raftcheck/raftcheck/harness/check"
+	"github.com/raftcheck/raftcheck/harness/config"
+	"github.com/raftcheck/raftcheck/harness/finding/cause"
+	"github.com/raftcheck/raftcheck/harness/observe/api"
+	"github.com/raftcheck/raftcheck/internal/text/phrase"
+	"github.com/raftcheck/raftcheck/report"
+	"github.com/raftcheck/raftcheck/triage/failure"
+)
+
+// issue is a known failure, and how to recognize it.
+type issue struct {
+	Name string `json:"name"`
+	// Promise, Workload and System restrict the issue; an empty field matches everything. Promise
+	// matches the term, the description or the checker of a promise.
+	Promise  string `json:"promise"`
+	Property string `json:"property"` // the former name of Promise
+	Workload string `json:"workload"`
+	System   string `json:"system"`
+	// Failure is the name that a suite gives to a failure. It matches the findings of that failure,
+	// and the failures that follow from it. Finding is the name of a failure or a class, and matches
+	// only findings with that name. Evidence is a regular expression for the text of a finding. All
+	// that are set must match.
+	Failure  string         `json:"failure"`
+	Finding  string         `json:"finding"`
+	Evidence string         `json:"evidence"`
+	Until    string         `json:"until"` // the last day on which the issue applies
+	In       config.Setting // the position of the issue in its file
+	// Fields restricts an issue of one of the store's own reads to differences at these paths.
+	Fields []api.Path `json:"fields"`
+
+	file     string
+	evidence *regexp.Regexp
+	tally    report.KnownIssue // how often the issue occurred in this suite
+}
+
+// Issues are the issues of a file.
+type Issues []*issue
+
+// Read reads a file of known issues; an empty path means no issues:
+//
+//	known:
+//	  - name: "#123: a paused leader serves reads"
+//	    promise: linearizable reads and writes
+//	    workload: register
+//	    finding: stale read
+//	    evidence: 'of k\d+'
+//	    until: 2027-01-31
+//	  - {name: "#124", failure: node crashed, until: 2027-01-31}
+func Read(path string, now time.Time) (k Issues, err error) {
+	if path == "" {
+		return nil, nil
+	}
+	file, err := config.ReadFile(path)
+	if err != nil {
+		return nil, err
+	}
+	for _, s := range file {
+		if s.Key != "known" {
+			return nil, s.Wrong(errors.New("want known: with a list"))
+		}
+		if err := s.Decode(&k); err != nil {
+			return nil, err
+		}
+	}
+	for _, issue := range k {
+		issue.file = path
+		if err := issue.parse(now); err != nil {
+			return nil, err
+		}
+	}
+	return k, nil
+}
+
+// File returns the path of the file with the issues, or "" if there are none.
+func (k Issues) File() string {
+	if len(k) == 0 {
+		return ""
+	}
+	return k[0].file
+}
+
+// parse checks the issue, and parses Evidence and Until.
+func (i *issue) parse(now time.Time) (err error) {
+	isRecognizable := i.Failure != "" || i.Finding != "" || i.Evidence != ""
+	if i.Name == "" || i.Until == "" || !isRecognizable {
+		return i.In.Errorf("an issue needs the keys \"name\", \"until\" (a date), and at least one " +
+			"of \"finding\", \"failure\" and \"evidence\" (a pattern); without \"until\", the issue " +
+			"would hide later failures")
+	}
+	isInvalid := func(p api.Path) bool { return !p.IsValid() }
+	if i.Fields != nil && len(i.Fields) == 0 || slices.ContainsFunc(i.Fields, isInvalid) {
+		return i.In.At("fields").Errorf("want the paths at which a read may differ, such as " +
+			"[jobs.state]; without the key, the issue covers all fields")
+	}
+	if i.Promise != "" && i.Property != "" {
+		return i.In.At("property").Errorf("\"property\" is the former name of the key \"promise\"; " +
+			"keep only \"promise\"")
+	}
+	i.Promise = cmp.Or(i.Promise, i.Property)
+	if i.evidence, err = compileEvidence(i.Evidence); err != nil {
+		return i.In.At("evidence").Wrong(err)
+	}
+	day, err := time.ParseInLocation(time.DateOnly, i.Until, time.Local)
+	if err != nil {
+		return i.In.At("until").Errorf("%q: want a date such as 2027-01-31", i.Until)
+	}
+	i.tally.Name = i.Name
+	if !now.Before(day.AddDate(0, 0, 1)) {
+		i.tally.Ended = day
+	}
+	return nil
+}
+
+// evidenceOf returns what a run has shown, before any issues are applied.
+func evidenceOf(r *report.Report) *failure.Run {
+	run := failure.SavedRun(r.Verdict, r.Properties, r.Run.Nodes, r.Failure, r.Failures)
+	for i := range run.Problems {
+		run.Problems[i].Known = ""
+	}
+	return run
+}
+
+// active returns the issues that have not expired and could occur in a run. system and workload are
+// as in [issue.appliesTo].
+func (k Issues) active(r *report.Report, system, workload string) Issues {
+	return slices.DeleteFunc(slices.Clone(k), func(i *issue) bool {
+		return !i.tally.Ended.IsZero() || !i.appliesTo(r, system, workload)
+	})
+}
+
+// appliesTo reports whether the issue could occur in a run. system and workload are the names of
+// the run's entries in a suite file, which distinguish two builds of one system, or are empty.
+func (i *issue) appliesTo(r *report.Report, system, workload string) bool {
+	inWorkload := i.Workload == "" || i.Workload == r.Run.Workload || i.Workload == workload
+	inSystem := i.System == "" || i.System == r.Run.System || i.System == system
+	return inWorkload && inSystem
+}
+
+// matchAndCount applies the issues to an invalid run, and counts each matching issue as seen. It
+// returns the outcome with the known failures disregarded, the problems with Known set, and the
+// names of the matching issues. A problem is known only if all its findings match; otherwise its
+// promise still counts as broken.
+func (k Issues) matchAndCount(run *failure.Run) (failure.Outcome, []failure.Problem, []string) {
+	outcome, problems, matchedIssues := k.match(run)
+	var names []string
+	for _, issue := range k {
+		if slices.Contains(matchedIssues, issue) {
+			issue.tally.Seen++
+			names = append(names, issue.Name)
+		}
+	}
+	return outcome, problems, names
+}
+
+// match is [Issues.matchAndCount] without counting the issues.
+func (k Issues) match(run *failure.Run) (failure.Outcome, []failure.Problem, Issues) {
+	var matchedIssues Issues
+	var validities []check.Validity
+	var unexamined []check.Result
+	problems := slices.Clone(run.Problems)
+	for _, row := range run.Results {
+		exempt := row.Validity == check.Invalid && run.Outcome == failure.Invalid
+		for i := range problems {
+			p := &problems[i]
+			isOfRow := p.Checker == row.Checker && p.Property == row.Property
+			if row.Validity == check.Invalid && isOfRow {
+				matchedIssues = append(matchedIssues, k.explain(run, row, p)...)
+				exempt = exempt && p.Known != ""
+			}
+		}
+		switch {
+		case isBlockedByFailure(row, problems):
+			// If that failure is not known, its own promise makes the run invalid.
+		case !exempt:
+			validities = append(validities, row.Validity)
+		case row.Unexamined != "":
+			validities = append(validities, check.Unknown)
+			unexamined = append(unexamined, check.Result{Checker: row.Checker, Property: row.Property,
+				Reason: "the violations are known issues, but " + row.Unexamined + " were not examined"})
+		default: // a known violation counts as valid, since the run may have checked no other promise
+			validities = append(validities, check.Valid)
+		}
+	}
+	switch check.Merge(validities...) {
+	case check.Valid:
+		return failure.Known, problems, matchedIssues
+	case check.Invalid:
+		return failure.Invalid, problems, matchedIssues
+	}
+	problems = append(problems, failure.NewRun(check.Unknown, unexamined, run.Nodes, "").Problems...)
+	return failure.Unknown, problems, matchedIssues
+}
+
+// isBlockedByFailure reports whether a failure of the run is why the promise in row is undecided. A
+// failure of one of the store's own requests does not explain why other reads were not compared.
+func isBlockedByFailure(row check.Result, problems []failure.Problem) bool {
+	comparesReads := row.Checker == api.SameResponses || row.Checker == api.StateSurvives
+	return row.Validity == check.Unknown && slices.ContainsFunc(problems,
+		func(p failure.Problem) bool {
+			return p.Outcome == failure.Invalid && cause.MayBlock(p.Class, row.BlockedBy) &&
+				(!comparesReads || !cause.NamesRequest(p.Class))
+		})
+}
+
+// explain returns the issues that match findings of p, a problem of the promise in row. If all its
+// findings match, p becomes known. Otherwise p describes the first finding that does not.
+func (k Issues) explain(run *failure.Run, row check.Result, p *failure.Problem) (matched Issues) {
+	var unmatched []check.Finding
+	var uncovered cause.Fields
+	isNamed := false // an issue matches some finding, if perhaps not its fields
+	candidates, outage := k.candidatesFor(run, row, p), releasedOutageOf(run, p)
+	for _, f := range run.FindingsOf(*p) {
+		matching := candidates.matching(run, p, f, outage)
+		used, fields := matching.cover(f.Fields)
+		if len(used) == 0 || len(fields) > 0 {
+			unmatched, uncovered = append(unmatched, f), uncovered.With(fields...)
+		}
+		matched, isNamed = append(matched, used...), isNamed || len(matching) > 0
+	}
+	switch {
+	case !isNamed:
+	case len(unmatched) == 0:
+		p.Known = matched[0].Name
+	default:
+		run.SetExample(p, unmatched[0])
+		if p.Fields = uncovered; uncovered != "" {
+			p.Headline += " No known issue covers a difference in " + phrase.Inline(string(uncovered)) + "."
+		}
+	}
+	return matched
+}
+
+// candidatesFor returns the issues that name p, a problem of the promise in row. Their evidence is
+// yet to be compared with each finding.
+func (k Issues) candidatesFor(run *failure.Run, row check.Result, p *failure.Problem) Issues {
+	return slices.DeleteFunc(slices.Clone(k), func(i *issue) bool {
+		if !i.matchesPromise(row) {
+			return true
+		}
+		namesOtherFinding := i.Finding != "" && !run.FailureHasName(p, run.Resolve(i.Finding))
+		return namesOtherFinding || i.Failure != "" && !i.matchesFailure(run, p)
+	})
+}
+
+// matchesFailure reports whether p belongs to the issue's failure or follows from it. If the issue
+// also has Finding or Evidence, it is enough that the run has the failure, and that it may cause p.
+func (i *issue) matchesFailure(run *failure.Run, p *failure.Problem) bool {
+	name := run.Resolve(i.Failure)
+	if run.IsSymptom(p, name) {
+		return true
+	}
+	namesFindings := i.Finding != "" || i.Evidence != ""
+	return namesFindings && slices.ContainsFunc(run.Problems, func(o failure.Problem) bool {
+		return failure.HasName(&o, failure.NameOf(name)) && failure.MayCause(&o, p)
+	})
+}
+
+// matching returns the issues whose evidence matches f, a finding of p. Their fields are yet to be
+// compared with those of f.
+func (k Issues) matching(
+	run *failure.Run, p *failure.Problem, f check.Finding, outage releasedOutage,
+) (all Issues) {
+	for _, i := range k {
+		// An older entry may quote a former headline of the finding. That headline may belong to another
+		// failure today, so do not use it if p is only an effect of the issue's failure.
+		headlines := f.Headlines()
+		if i.Failure != "" && !run.FailureHasName(p, failure.NameOf(run.Resolve(i.Failure))) {
+			headlines = headlines[:1]
+		} else if len(i.Fields) > 0 && len(f.Fields) == 0 {
+			continue // f may be about any field
+		}
+		if f.Class == p.Text { // the checker gave only a reason, and f stands in for it
+			headlines = append(headlines, run.ReleasedText(p))
+		}
+		if i.matchesEvidence(f, headlines, outage) {
+			all = append(all, i)
+		}
+	}
+	return all
+}
+
+// matchesEvidence reports whether the issue's evidence, if it has any, matches f under one of the
+// headlines, in its present wording or in that of an earlier release.
+func (i *issue) matchesEvidence(f check.Finding, headlines []string, outage releasedOutage) bool {
+	if i.evidence == nil {
+		return true
+	}
+	for _, text := range []string{f.Text, withReleasedLabel(f.Text), releasedText(f)} {
+		for _, headline := range headlines {
+			if i.evidence.MatchString(headline + ": " + text) {
+				return true
+			}
+		}
+	}
+	return slices.ContainsFunc(outage.formerTexts(f), i.evidence.MatchString)
+}
+
+// Exempting returns the name and the "file:line" of the issue that exempts f, a finding of row, or
+// empty strings. system is the name of the system in its suite. The tallies do not change.
+func (k Issues) Exempting(
+	system string, r *report.Report, row check.Result, f check.Finding,
+) (name, position string) {
+	k = k.active(r, system, "")
+	if len(k) == 0 {
+		return "", ""
+	}
+	run := evidenceOf(r)
+	p := run.ProblemOf(f)
+	candidates := k.candidatesFor(run, row, &p)
+	used, uncovered := candidates.matching(run, &p, f, releasedOutageOf(run, &p)).cover(f.Fields)
+	if len(used) > 0 && len(uncovered) == 0 {
+		return used[0].Name, used[0].In.Position()
+	}
+	return "", ""
+}
+
+// matchesPromise reports whether the issue is about the promise of a row. Promise may be any of the
+// three names of the promise.
+func (i *issue) matchesPromise(row check.Result) bool {
+	return i.Promise == "" ||
+		slices.Contains([]string{row.Property, row.Term, row.Checker}, i.Promise)
+}
+
+// Apply counts the run for each issue that could occur in it, and marks the failures of the run
+// that are known. A broken promise counts even if the run was interrupted. If the run has no
+// verdict, an issue may name the reason, but the outcome stays unknown.
+func (k Issues) Apply(runRow *report.SuiteRun, rep *report.Report) {
+	k.ApplyAs(runRow.System, runRow.Workload, runRow, rep)
+}
+
+// ApplyAs is [Issues.Apply] for a run whose system and workload have these names in a suite file.
+func (k Issues) ApplyAs(system, workload string, runRow *report.SuiteRun, rep *report.Report) {
+	for _, issue := range k {
+		if issue.appliesTo(rep, system, workload) {
+			issue.tally.Possible++
+		}
+	}
+	k = k.active(rep, system, workload)
+	switch {
+	case rep.Verdict == check.Invalid:
+		runRow.Outcome, runRow.Problems, runRow.Known = k.matchAndCount(evidenceOf(rep))
+		// A search that passes claims to rule out other bugs, so its runs must decide every promise.
+		if runRow.Search && runRow.Outcome == failure.Known && hasUndecidedPromise(rep) {
+			runRow.Outcome = failure.Unknown
+		}
+	case runRow.Outcome == failure.Unknown && len(runRow.Problems) > 0:
+		runRow.Known = k.explainUnknown(evidenceOf(rep), &runRow.Problems[0])
+	}
+}
+
+func hasUndecidedPromise(r *report.Report) bool {
+	return slices.ContainsFunc(r.Properties,
+		func(row check.Result) bool { return row.Validity == check.Unknown })
+}
+
+// explainUnknown marks p as known if the Failure of an issue names it. p is the reason why a run
+// has no verdict. The result has the name of that issue, or is nil.
+func (k Issues) explainUnknown(run *failure.Run, p *failure.Problem) []string {
+	row := check.Result{Checker: p.Checker, Property: p.Property,
+		Term: check.PromiseOf(p.Checker).Term}
+	for _, i := range k {
+		if run.Resolve(i.Failure) != p.Failure() || !i.matchesPromise(row) {
+			continue
+		}
+		if re := i.evidence; re == nil || re.MatchString(p.Text) || re.MatchString(run.ReleasedText(p)) {
+			p.Known = i.Name
+			i.tally.Seen++
+			return []string{i.Name}
+		}
+	}
+	return nil
+}
+
+// Tally returns how often each issue occurred in the runs that it was applied to.
+func (k Issues) Tally() (all []report.KnownIssue) {
+	for _, i := range k {
+		all = append(all, i.tally)
+	}
+	return all
+}
+
+// OutcomeOf returns the outcome of a single run with its known failures disregarded, and the names
+// of the issues that matched. cfg has the settings of the run.
+func (k Issues) OutcomeOf(r *report.Report, cfg config.Config) (report.Outcome, []string) {
+	outcome, _, names := k.active(r, cfg.SuiteSystem, cfg.SuiteWorkload).matchAndCount(evidenceOf(r))
+	return outcome, names
+}
+
+// Mark returns the problems of an invalid run with these settings, with Known set. The tallies do
+// not change, so it may be called concurrently with other methods.
+func (k Issues) Mark(r *report.Report, cfg config.Config) []failure.Problem {
+	_, problems, _ := k.active(r, cfg.SuiteSystem, cfg.SuiteWorkload).match(evidenceOf(r))
+	return slices.DeleteFunc(problems,
+		func(p failure.Problem) bool { return p.Outcome != failure.Invalid })
+}

@@ -1,0 +1,328 @@
+package compare
+
+import (
+	"cmp"
+	"fmt"
+	"math"
+	"slices"
+	"time"
+
+	"github.com/raftcheck/raftcheck/harness/finding/cause"
+	"github.com/raftcheck/raftcheck/internal/stdext/collect"
+	"github.com/raftcheck/raftcheck/internal/text/phrase"
+	"github.com/raftcheck/raftcheck/report"
+	"github.com/raftcheck/raftcheck/run"
+	"github.com/raftcheck/raftcheck/triage/confidence"
+	"github.com/raftcheck/raftcheck/triage/failure"
+)
+
+// The origins of a failure, which say which builds have it.
+const (
+	newInBuild   = "new in this build"
+	moreFrequent = "more frequent in this build"
+	inBoth       = "in both"
+	onlyInOld    = "only in OLD"
+	tooRare      = "too rare to tell"
+)
+
+// finding is a problem whose frequency on the two builds is compared. It is either a failure that
+// is not a known issue, or a recurring reason why runs of NEW end without a verdict.
+type finding struct {
+	// name identifies the finding, and may be a pattern. People see displayName.
+	name, displayName string
+	// field is set if the finding is only about this field of a read. Otherwise oldFields and
+	// newFields have the fields in which that build has differed.
+	field     string
+	oldFields cause.Fields
+	newFields []fieldSighting
+	// namedByNew reports that a run with only NEW showed the finding with exactly this name.
+	namedByNew bool
+	// isNoVerdictReason reports that the finding is a reason for no verdict, and not a failure.
+	isNoVerdictReason bool
+	// pairs counts on which builds the finding occurred, in the pairs that could have shown it.
+	pairs confidence.Pairs
+	// streak is the quick test for a failure that NEW shows reliably. It counts every replay of one of
+	// the finding's plans, even a replay that was made for another finding.
+	streak streak
+	// timesFound counts the runs of NEW that showed the finding, without replays.
+	timesFound int
+	// plans are the plans with which NEW showed the finding. It is empty if only OLD has shown it.
+	plans []*failingPlan
+	// inUpgrade reports that the finding occurred in an upgrade from OLD to NEW, and inNewAlone that
+	// it occurred in a run with only NEW.
+	inUpgrade, inNewAlone bool
+	// oldReport is the report of a run of OLD that showed the finding, or nil. oldProblem is how
+	// OLD showed it, if possible with the same name.
+	oldReport  *report.Report
+	oldProblem failure.Problem
+	// inconclusive counts the replays in which a run could not have shown the finding, and
+	// inconclusiveReason explains the last such run.
+	inconclusive       int
+	inconclusiveReason string
+}
+
+// isWorse reports whether NEW is shown to have the finding more often than OLD.
+func (f *finding) isWorse() bool { return f.pairs.IsWorse() || f.streak.length >= decisiveStreak }
+
+// excessRate estimates by how much the finding's rate in NEW exceeds its rate in OLD. It begins at
+// untriedRate, rises with each pair in which only NEW fails, and falls with every other pair.
+func (f *finding) excessRate() float64 {
+	excess := max(f.pairs.New().Failed-f.pairs.Old().Failed, 0)
+	return float64(excess+1) / float64(f.pairs.Count()+f.inconclusive+2)
+}
+
+// untriedRate is [finding.excessRate] before the first pair.
+const untriedRate = 0.5
+
+// isSuspect reports whether a few more replays may well show that the finding is a regression.
+func (f *finding) isSuspect() bool { return !f.isNoVerdictReason && f.excessRate() >= untriedRate }
+
+// hasPlan reports whether p is one of the finding's plans.
+func (f *finding) hasPlan(p plan) bool {
+	return slices.ContainsFunc(f.plans, func(own *failingPlan) bool {
+		return own.Plan == p.Plan && own.Config.Seed == p.Config.Seed
+	})
+}
+
+// belongsToOld reports whether a finding is due to the nodes that still ran OLD in an upgrade. That
+// requires that no run with only NEW showed it. In addition, either it always occurred before any
+// node was upgraded, or OLD alone shows it about as often.
+//
+// For the second case, it is enough that OLD has so far failed at least once, and at least as often
+// as NEW. This is provisional: replays continue, and may change the result.
+func (f *finding) belongsToOld() bool {
+	asOften := f.pairs.IsNoWorse() || f.pairs.Old().Failed >= max(f.pairs.New().Failed, 1)
+	onlyInUpgrades := f.inUpgrade && !f.inNewAlone
+	return onlyInUpgrades && (len(f.plans) == 0 || asOften)
+}
+
+// isInNew reports whether NEW has shown the finding.
+func (f *finding) isInNew() bool { return len(f.plans) > 0 && !f.belongsToOld() }
+
+// origin returns which builds have the finding, according to the pairs so far.
+func (f *finding) origin() string {
+	switch {
+	case f.belongsToOld(), len(f.plans) == 0 && f.pairs.IsNoWorse():
+		return onlyInOld
+	case f.isWorse() && f.oldReport != nil:
+		return moreFrequent
+	case f.isWorse():
+		return newInBuild
+	case f.pairs.IsNoWorse():
+		return inBoth
+	}
+	return tooRare
+}
+
+// status returns the origin for display. It words tooRare more precisely, since a failure may also
+// be undecided because there are few pairs. One that NEW shows in a quarter of them is not rare.
+func (f *finding) status() string {
+	switch origin := f.origin(); {
+	case origin != tooRare:
+		return origin
+	case len(f.plans) == 0 && !f.inNewAlone:
+		return onlyInOld
+	case f.pairs.LooksWorse() && f.oldReport == nil:
+		return "probably new"
+	case f.pairs.LooksWorse():
+		return "probably more frequent"
+	case f.pairs.Count() < failure.MinRuns || 4*f.pairs.New().Failed >= f.pairs.Count():
+		return "too few pairs to tell"
+	}
+	return tooRare
+}
+
+// problemOf returns the problem of a run that matches target. It prefers a problem with the
+// target's name to a problem that is only a symptom of the target.
+func problemOf(evidence failure.Run, target failure.Target) (found failure.Problem) {
+	for _, p := range evidence.Problems {
+		if p.Failure() == target.Name {
+			return p
+		}
+		alone := failure.Run{Outcome: evidence.Outcome, Problems: []failure.Problem{p}}
+		if found.Class == "" && target.ShowsIn(alone) {
+			found = p
+		}
+	}
+	return found
+}
+
+// headlineOf returns the headline of a problem, or the first line of its text if it has none.
+func headlineOf(p failure.Problem) string {
+	return phrase.FirstLine(cmp.Or(p.Headline, p.Text))
+}
+
+// plan has everything that is needed to repeat a run.
+type plan struct {
+	run.Input
+	requiredFaults []string // see [run.Request.RequiredFaults]
+	optionalFaults []string // see [run.Request.OptionalFaults]
+}
+
+// failingPlan is a plan with which NEW has shown a finding.
+type failingPlan struct {
+	plan
+	// target decides whether a replay could have shown the finding.
+	target failure.Target
+	// example is a run of NEW that showed the finding. Its Dir is empty if it was not kept.
+	example run.Result
+	// problem is how example, or else the first run with the plan, showed the finding.
+	problem failure.Problem
+	// replaysBegun and inProgress count the replays of the plan. Each replay is a pair of runs.
+	replaysBegun, inProgress int
+	// failuresOnOld and failuresOnNew count the replays in which that build showed the finding.
+	failuresOnOld, failuresOnNew int
+	// onNew is the rate of the finding in the replays on NEW.
+	onNew confidence.Rate
+	// inconclusive counts the replays in which a run could not have shown the finding.
+	inconclusive int
+}
+
+const (
+	// maxUntriedPlans bounds the plans of a finding that wait for their first replay.
+	maxUntriedPlans = 10
+	// maxExamples is the number of runs that are kept for a finding.
+	maxExamples = 3
+	// A plan is given up after maxFruitlessPairs replays, plus as many for each failure in them.
+	maxFruitlessPairs = 30
+	// maxPairsAtOnce bounds the replays of one plan that are in progress.
+	maxPairsAtOnce = 3
+)
+
+// addPlan records a run of NEW that showed the finding, and reports whether to keep the run as an
+// example.
+func (f *finding) addPlan(p plan, res run.Result, evidence failure.Run) (keep bool) {
+	untried := 0
+	for _, other := range f.plans {
+		if other.replaysBegun == 0 {
+			untried++
+		}
+	}
+	if untried >= maxUntriedPlans {
+		return false
+	}
+	failing := &failingPlan{plan: p, target: failure.TargetOf(evidence, f.name),
+		problem: problemOf(evidence, failure.Named(f.name))}
+	keep = len(f.plans) < maxExamples
+	if keep {
+		failing.example = res
+	}
+	f.plans = append(f.plans, failing)
+	return keep
+}
+
+// mayShowNewBug reports whether a plan may tell the builds apart even if other plans do not: it has
+// not been replayed, or only NEW has failed in its replays. Such a plan matters because a new bug
+// can have the same symptom as a bug of both builds.
+func (p *failingPlan) mayShowNewBug() bool {
+	failsOnlyOnNew := p.failuresOnOld == 0 && 2*p.failuresOnNew >= p.replaysBegun
+	return p.inProgress == 0 && (p.replaysBegun == 0 || failsOnlyOnNew)
+}
+
+// priority is highest for the plan that should be replayed next. Plans that fail often get most
+// replays, and every plan gets some.
+func (p *failingPlan) priority() float64 {
+	if p.mayShowNewBug() {
+		return math.Inf(1)
+	}
+	return float64(p.failuresOnOld+p.failuresOnNew+1) / math.Pow(float64(p.replaysBegun+1), 1.5)
+}
+
+// nextPlan returns the plan whose replay would be most informative, or nil if the finding needs no
+// replay now. fits reports whether a run with a given time limit would end within the budget.
+func (f *finding) nextPlan(fits func(time.Duration) bool) *failingPlan {
+	if f.isWorse() || f.isExcusedField() {
+		return nil
+	}
+	wanted := slices.DeleteFunc(slices.Clone(f.plans), func(p *failingPlan) bool {
+		fruitless := p.replaysBegun >= maxFruitlessPairs*(p.failuresOnOld+p.failuresOnNew+1) ||
+			confidence.IsFutile(p.inconclusive, p.replaysBegun-p.inconclusive-p.inProgress)
+		decided := f.pairs.IsNoWorse() && !p.mayShowNewBug()
+		return decided || fruitless || p.inProgress >= maxPairsAtOnce || !fits(p.Config.TimeLimit)
+	})
+	if len(wanted) == 0 {
+		return nil
+	}
+	return slices.MaxFunc(wanted, func(a, b *failingPlan) int {
+		return cmp.Or(cmp.Compare(a.priority(), b.priority()), a.failuresOnNew-b.failuresOnNew)
+	})
+}
+
+// bestExample returns the plan that tells the builds apart best, preferring plans with a kept run.
+func (f *finding) bestExample() *failingPlan {
+	return slices.MaxFunc(f.plans, func(a, b *failingPlan) int {
+		return cmp.Or(collect.FalseFirst(a.example.Dir != "", b.example.Dir != ""),
+			(a.failuresOnNew-a.failuresOnOld)-(b.failuresOnNew-b.failuresOnOld))
+	})
+}
+
+// findings are in the order in which they first showed, on either build.
+type findings []*finding
+
+// findOrAdd returns the finding with this name, which it adds if needed. evidence is a run that
+// shows the finding.
+func (fs *findings) findOrAdd(name string, evidence failure.Run) *finding {
+	// The finding of a read precedes those of its fields.
+	if i := slices.IndexFunc(*fs, func(f *finding) bool { return f.name == name }); i >= 0 {
+		return (*fs)[i]
+	}
+	return fs.add(name, displayNameIn(evidence, name))
+}
+
+func (fs *findings) add(name, displayName string) *finding {
+	number := len(*fs) + 1
+	if number > 1 {
+		number++ // skip 2: the streaks use its share of the error limit, see [confidence.Pairs.IsWorse]
+	}
+	fresh := &finding{name: name, pairs: confidence.Pairs{FailureNumber: number},
+		streak: streak{broken: len(*fs) >= maxStreaks}, displayName: displayName}
+	*fs = append(*fs, fresh)
+	return fresh
+}
+
+// findOrAddAll returns the findings for the failures of a run. onlyNew reports that all its nodes
+// ran NEW.
+//
+// If OLD and NEW word the same crash differently, it is one finding, with NEW's name. Two similar
+// messages of NEW stay two findings, since OLD's message may resemble only one of them.
+func (fs *findings) findOrAddAll(evidence failure.Run, onlyNew bool) (all []*finding) {
+	for _, name := range evidence.Failures() {
+		isListed := slices.ContainsFunc(*fs, func(f *finding) bool { return f.name == name })
+		i := slices.IndexFunc(*fs, func(f *finding) bool {
+			return failure.ProbablySame(f.name, name) && (!onlyNew || !f.namedByNew)
+		})
+		if isReworded := !isListed && i >= 0; isReworded {
+			similar := (*fs)[i]
+			if onlyNew {
+				similar.name, similar.displayName = name, displayNameIn(evidence, name)
+			}
+			name = similar.name
+		}
+		f := fs.findOrAdd(name, evidence)
+		f.namedByNew = f.namedByNew || onlyNew
+		all = collect.AppendUnique(all, f)
+	}
+	return all
+}
+
+// displayNameIn returns the name that people see for a failure of a run.
+func displayNameIn(evidence failure.Run, name string) string {
+	return failure.DisplayName(new(problemOf(evidence, failure.Named(name))))
+}
+
+// isWorse reports whether NEW is shown to have a failure more often than OLD.
+func (fs findings) isWorse() bool {
+	return slices.ContainsFunc(fs, func(f *finding) bool {
+		return f.isInNew() && !f.isNoVerdictReason && f.isWorse()
+	})
+}
+
+// whyUndecided returns a clause that begins with "; " if most replays could not have shown the
+// finding, and otherwise "".
+func (f *finding) whyUndecided() string {
+	if f.inconclusive <= f.pairs.Count() {
+		return ""
+	}
+	return fmt.Sprintf("; %s could not have shown the failure: %s",
+		phrase.Count(f.inconclusive, "replay"), f.inconclusiveReason)
+}

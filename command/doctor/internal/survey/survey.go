@@ -1,0 +1,279 @@
+// Package survey tries each of a store's own requests on a cluster without faults, and finds out
+// which parts of the responses vary.
+//
+// It learns only from empty nodes, before and after a leader change, from repeated reads of one
+// node, and from values that name a node. Any other field that differs between replicas after
+// writes may be the bug that the user is looking for.
+package survey
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/raftcheck/raftcheck/harness"
+	"github.com/raftcheck/raftcheck/harness/cluster"
+	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/harness/observe/api"
+	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/stdext/wait"
+)
+
+// Result is what a survey has found out.
+type Result struct {
+	Writes, Reads []*Row
+	// Settle is zero unless the state changed by itself for longer than the description says, and
+	// then came to rest.
+	Settle time.Duration
+	// FatalWrite is the write after which the node stopped responding, if any. It ends the survey.
+	FatalWrite *api.Request
+}
+
+// Row is what is known about one kind of request.
+type Row struct {
+	Name            string
+	Sent, Succeeded int
+	refusals        map[string]int // by the response or the error
+	// Rules cover the differences that are no bug. AfterWrites cover the further differences between
+	// nodes after writes.
+	Rules, AfterWrites api.Rules
+	// TooWide has the paths that were left out of Rules, since they would hide too much.
+	TooWide []api.Path
+	// Varies says that repeated reads differ in a way that no rule can cover.
+	Varies bool
+	// Alone says whether a follower answered the read while all other nodes were down.
+	Alone Answer
+}
+
+// Answer is yes, no, or Open if the survey has not found out.
+type Answer string
+
+// The answers.
+const (
+	Open Answer = ""
+	Yes  Answer = "yes"
+	No   Answer = "no"
+)
+
+// TypicalRefusal returns the most frequent response that was no success, or "".
+func (r *Row) TypicalRefusal() (typical string) {
+	for text, n := range r.refusals {
+		if most := r.refusals[typical]; n > most || n == most && text < typical {
+			typical = text
+		}
+	}
+	return typical
+}
+
+const (
+	// Writes are sent in writeRounds rounds, or until writeTime has passed. creatingRounds follow.
+	writeRounds, writeTime, creatingRounds = 30, 20 * time.Second, 2
+	// Of each kind of read, readDraws are tried, and readsPerStatus with each status are kept.
+	readDraws, readsPerStatus = 24, 5
+)
+
+// surveyor makes a survey.
+type surveyor struct {
+	Result
+	clients   harness.Clients
+	generator *api.Generator
+	nodes     []string // the leader first
+	hasLeader bool     // nodes[0] is known to lead
+	rows      map[string]*Row
+	addresses map[string]string // by node
+	// arguments and the captured ids may be keys in responses.
+	arguments, ids map[string]bool
+}
+
+// Run surveys the nodes of c that serve, and leaves all but one of them killed.
+func Run(
+	ctx context.Context, c cluster.Cluster, clients harness.Clients, d *api.Description,
+	serving []sut.Node,
+) (*Result, error) {
+	rng := rand.New(rand.NewPCG(1, 1))
+	s := &surveyor{clients: clients, generator: api.NewGenerator(d, rng), rows: map[string]*Row{},
+		addresses: map[string]string{}, arguments: map[string]bool{}, ids: map[string]bool{}}
+	s.Writes, s.Reads = s.addRows(d.Writes), s.addRows(d.Reads)
+	for _, n := range serving {
+		s.nodes = append(s.nodes, string(n.ID))
+		s.addresses[string(n.ID)] = n.Addr.String()
+	}
+	s.hasLeader = s.findLeader(ctx, s.nodes)
+	empty, err := s.lookAroundLeaderChange(ctx, c, s.generator.CheckpointReads())
+	if err != nil {
+		return &s.Result, cmp.Or(ctx.Err(), err)
+	}
+	s.write(ctx, d, rng)
+	for _, read := range empty.reads {
+		row := s.rows[read.Name]
+		row.Rules = row.Rules.With(s.learn(row.Rules, responsesIn(empty.views, read)))
+	}
+	if s.FatalWrite != nil {
+		return &s.Result, ctx.Err()
+	}
+	wait.Sleep(ctx, d.Settle)
+	reads, writer := s.chooseReads(ctx), s.nodes[0]
+	s.watch(ctx, reads)
+	written, err := s.lookAroundLeaderChange(ctx, c, reads)
+	if err != nil {
+		return &s.Result, cmp.Or(ctx.Err(), err)
+	}
+	s.compareNodes(written)
+	for _, row := range s.Reads {
+		s.dropWideRules(row, empty.on(writer, row), written.on(writer, row))
+	}
+	err = s.askAlone(ctx, c, reads)
+	return &s.Result, cmp.Or(ctx.Err(), err)
+}
+
+func (s *surveyor) addRows(templates []api.Template) (rows []*Row) {
+	for _, t := range templates {
+		s.rows[t.Name] = &Row{Name: t.Name, refusals: map[string]int{}}
+		rows = append(rows, s.rows[t.Name])
+	}
+	return rows
+}
+
+// chooseReads returns a few reads of each kind for each status, since a rule covers only the status
+// that showed it. The first of a kind has no optional argument.
+func (s *surveyor) chooseReads(ctx context.Context) (some []api.Request) {
+	all := s.generator.CheckpointReads()
+	for _, t := range s.generator.Reads {
+		ofKind := slices.DeleteFunc(slices.Clone(all),
+			func(r api.Request) bool { return r.Name != t.Name })
+		for range readDraws { // most of these have IDs that exist, and some have IDs that do not
+			if r, ok := s.generator.Fill(&t); ok {
+				ofKind = slices.Insert(ofKind, min(1, len(ofKind)), r)
+			}
+		}
+		isTried, byStatus := map[string]bool{}, map[int]int{}
+		for _, read := range ofKind {
+			if isTried[read.ID()] {
+				continue
+			}
+			isTried[read.ID()] = true
+			r, _ := s.ask(ctx, read, s.nodes[0]) // an error counts as the status 0
+			if byStatus[r.Status]++; byStatus[r.Status] <= readsPerStatus {
+				some = append(some, read)
+			}
+		}
+	}
+	return some
+}
+
+// send sends an operation to a node. Calls with different processes may overlap.
+func (s *surveyor) send(ctx context.Context, op history.Op, node string, process int) history.Op {
+	op.Process, op.Type, op.Node = history.Process(process), history.Invoke, node
+	return s.clients.Do(ctx, op).Op
+}
+
+// count adds a completed operation to its row.
+func (s *surveyor) count(done history.Op) {
+	result, _ := api.ResultOf(&done)
+	row := s.rows[result.Name]
+	row.Sent++
+	switch {
+	case done.Type != history.Ok:
+		row.refusals[done.Error]++
+	case result.Refused:
+		row.refusals[fmt.Sprintf("%d %s", result.Status, result.Body)]++
+	default:
+		row.Succeeded++
+	}
+	for _, arg := range result.Args {
+		s.arguments[api.Text(arg)] = true
+	}
+	for _, ids := range result.Captured {
+		for _, id := range ids {
+			s.ids[api.Text(id)] = true
+		}
+	}
+}
+
+// write sends each write to the leader, in rounds. The last rounds only create objects, so that
+// the reads find some.
+func (s *surveyor) write(ctx context.Context, d *api.Description, rng *rand.Rand) {
+	var round []*api.Template
+	for i, t := range d.Writes {
+		round = append(round, slices.Repeat([]*api.Template{&d.Writes[i]}, min(t.Weight, 4))...)
+	}
+	var lastDelivered *api.Request
+	began := time.Now()
+	for n := 0; n < writeRounds+creatingRounds; n++ {
+		if n >= writeRounds || time.Since(began) >= writeTime {
+			n = max(n, writeRounds)
+			round = slices.DeleteFunc(round, func(t *api.Template) bool { return len(t.Captures) == 0 })
+		}
+		for _, i := range rng.Perm(len(round)) {
+			r, ok := s.generator.Fill(round[i])
+			if !ok || ctx.Err() != nil {
+				continue
+			}
+			done := s.send(ctx, r.Op(api.Write), s.nodes[0], 0)
+			s.generator.Update(done)
+			s.count(done)
+			if done.Type != history.Fail {
+				lastDelivered = &r
+			}
+			if done.Type != history.Ok && lastDelivered != nil && !s.leaderResponds(ctx) {
+				s.FatalWrite = lastDelivered
+				return
+			}
+		}
+	}
+}
+
+// ask returns the response of a node to a read. ok is false unless the node answered it itself.
+func (s *surveyor) ask(ctx context.Context, r api.Request, node string) (_ api.Response, ok bool) {
+	done := s.send(ctx, r.CheckpointOp(), node, slices.Index(s.nodes, node))
+	if node == s.nodes[0] {
+		s.count(done)
+	}
+	result, _ := api.ResultOf(&done)
+	return result.Response, done.Type == history.Ok && cmp.Or(done.ServedBy, node) == node
+}
+
+// askAlone finds out which reads a follower answers while all other nodes are down.
+func (s *surveyor) askAlone(ctx context.Context, c cluster.Cluster, all []api.Request) error {
+	if !s.hasLeader || len(s.nodes) < 2 {
+		return nil
+	}
+	follower := s.nodes[1]
+	before := map[string]api.Response{}
+	var reads []api.Request
+	for _, read := range all {
+		if _, has := before[read.Name]; !has {
+			// A refusal would show nothing: a follower that finds no leader may refuse too.
+			if r, ok := s.ask(ctx, read, s.nodes[0]); ok && !r.Refused {
+				before[read.Name] = r
+				reads = append(reads, read)
+			}
+		}
+	}
+	for _, n := range c.Nodes() {
+		if string(n.ID) == follower {
+			continue
+		}
+		if err := c.Host(n.ID).Signal(ctx, cluster.Kill); err != nil {
+			return fmt.Errorf("kill %s: %w", n.ID, err)
+		}
+	}
+	var running sync.WaitGroup // a forwarded read may take until its timeout
+	for i, read := range reads {
+		running.Go(func() {
+			done := s.send(ctx, read.CheckpointOp(), follower, len(s.nodes)+i)
+			row := s.rows[read.Name]
+			row.Alone = No
+			result, _ := api.ResultOf(&done)
+			if done.Type == history.Ok && result.Status == before[read.Name].Status {
+				row.Alone = Yes
+			}
+		})
+	}
+	running.Wait()
+	return nil
+}

@@ -1,0 +1,57 @@
+package explore
+
+import (
+	"slices"
+
+	"github.com/raftcheck/raftcheck/internal/stdext/collect"
+	"github.com/raftcheck/raftcheck/report"
+)
+
+// earlyEnds remembers which failures have ended runs of a search early. A run ends early when a
+// check of its history so far finds a failure.
+type earlyEnds struct {
+	// EndedEarly counts the generated runs that ended early and are invalid.
+	EndedEarly int
+
+	// confirmed has all failures of the runs that EndedEarly counts.
+	confirmed []string
+	// refuted has the failures that ended a run which then was not invalid, for example because the
+	// final check showed that they follow from a known issue. They end no further run.
+	refuted []string
+}
+
+// recordEarlyEnd records the outcome of a generated run, with the known issues applied.
+func (e *earlyEnds) recordEarlyEnd(r *Run) {
+	switch {
+	case r.EndedBy == "":
+	case r.Row.Outcome == report.RunInvalid:
+		e.EndedEarly++
+		for _, name := range append(r.Evidence.Failures(), r.EndedBy) {
+			e.confirmed = collect.AppendUnique(e.confirmed, name)
+		}
+	default:
+		e.refuted = collect.AppendUnique(e.refuted, r.EndedBy)
+	}
+}
+
+// endsEarlyFor returns [run.Request.EndsEarlyFor] for the generated run with a seed. A failure that
+// has ended a run ends only a random half of the later runs. Otherwise a frequent failure would
+// hide every bug that needs the rest of the plan.
+func (s *Search) endsEarlyFor(seed uint64) func(*report.Report) []report.Problem {
+	ignored := slices.Clone(s.refuted)
+	if seed%2 == 0 {
+		ignored = append(ignored, s.confirmed...)
+	}
+	return s.endOnFailures(func(name string) bool { return !slices.Contains(ignored, name) })
+}
+
+// endOnFailures returns a [run.Request.EndsEarlyFor] that ends a run at any failure for which
+// wanted returns true, unless the failure is a known issue.
+func (s *Search) endOnFailures(
+	wanted func(name string) bool,
+) func(*report.Report) []report.Problem {
+	return func(soFar *report.Report) []report.Problem {
+		return slices.DeleteFunc(s.Known.Unexplained(s.System, soFar),
+			func(p report.Problem) bool { return !wanted(p.Failure()) })
+	}
+}

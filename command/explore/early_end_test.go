@@ -1,0 +1,101 @@
+package explore
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/raftcheck/raftcheck/campaign"
+	"github.com/raftcheck/raftcheck/campaign/knownissue"
+	"github.com/raftcheck/raftcheck/harness/config"
+	"github.com/raftcheck/raftcheck/report"
+	"github.com/raftcheck/raftcheck/run"
+)
+
+// knownFailure returns a list with one issue.
+func knownFailure(t *testing.T, name string) knownissue.Issues {
+	t.Helper()
+	path := filepath.Join(t.TempDir(), "known.yaml")
+	text := "known: [{name: a, system: fake, failure: " + name + ", until: 2999-01-01}]"
+	if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	issues, err := knownissue.Read(path, time.Now())
+	if err != nil {
+		t.Fatal(err)
+	}
+	return issues
+}
+
+// searchCrashes makes three runs in which a node crashes, and returns them with the output.
+func searchCrashes(t *testing.T, issues knownissue.Issues) (runs []Run, printed string) {
+	t.Helper()
+	cfg := config.Default()
+	cfg.Runtime, cfg.Fake, cfg.Store = "fake", "crash", t.TempDir()
+	cfg.TimeLimit, cfg.Rate, cfg.Faults = 30*time.Second, 50, []string{"partition-leader"}
+	var out strings.Builder
+	s := Search{Space: Space{Base: cfg}, Known: issues, Request: Requests(run.Env{}),
+		Campaign: campaign.Campaign{Progress: &out}}
+	s.Generate = func(n int) run.Input {
+		cfg.Seed = uint64(n)
+		return run.Input{Config: cfg}
+	}
+	s.Ended = func(r Run) {
+		if runs = append(runs, r); len(runs) == 3 {
+			s.stop()
+		}
+	}
+	synctest.Test(t, func(t *testing.T) {
+		if err := s.Run(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+	})
+	return runs, out.String()
+}
+
+func TestAFrequentFailureEndsHalfOfTheRuns(t *testing.T) {
+	runs, printed := searchCrashes(t, nil)
+	for i, want := range []bool{true, false, true} {
+		if r := runs[i]; (r.EndedBy != "") != want || r.Row.Outcome != report.RunInvalid {
+			t.Errorf("run %d is %v and was ended by %q", i+1, r.Row.Outcome, r.EndedBy)
+		}
+	}
+	if strings.Count(printed, "failing node crashed") != 1 {
+		t.Errorf("got %q, want the failure once", printed)
+	}
+}
+
+func TestAKnownIssueEndsNoRun(t *testing.T) {
+	issues := knownFailure(t, "node crashed")
+	runs, _ := searchCrashes(t, issues)
+	for _, r := range runs {
+		if r.EndedBy != "" {
+			t.Errorf("a run was ended by %q", r.EndedBy)
+		}
+	}
+	if seen := issues.Tally()[0].Seen; seen != len(runs) {
+		t.Errorf("the issue was counted %d times in %d runs", seen, len(runs))
+	}
+}
+
+func TestAStaleReadMayBeAKnownLoss(t *testing.T) {
+	soFar := invalidRun("linearizability", "stale read").Report
+	for issue, want := range map[string]int{"lost update": 0, "node crashed": 1} {
+		s := Search{System: "fake", Known: knownFailure(t, issue)}
+		if got := s.endsEarlyFor(1)(soFar); len(got) != want {
+			t.Errorf("with a known %s, the run ends for %+v", issue, got)
+		}
+	}
+}
+
+func TestAFailureEndsOnlyOneRunInVain(t *testing.T) {
+	s := Search{Ended: func(Run) {}}
+	s.recordRun(FoundFailure{}, Run{Result: run.Result{EndedBy: "stale read",
+		Report: &report.Report{}}})
+	if got := s.endsEarlyFor(1)(invalidRun("linearizability", "stale read").Report); len(got) > 0 {
+		t.Errorf("the next run ends for %+v", got)
+	}
+}

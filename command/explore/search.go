@@ -1,0 +1,424 @@
+package explore
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/raftcheck/raftcheck/campaign"
+	"github.com/raftcheck/raftcheck/campaign/knownissue"
+	"github.com/raftcheck/raftcheck/campaign/resultfiles"
+	"github.com/raftcheck/raftcheck/command/explore/internal/scenario"
+	"github.com/raftcheck/raftcheck/harness/config"
+	"github.com/raftcheck/raftcheck/internal/stdext/collect"
+	"github.com/raftcheck/raftcheck/report"
+	"github.com/raftcheck/raftcheck/run"
+	"github.com/raftcheck/raftcheck/run/settings"
+	"github.com/raftcheck/raftcheck/triage/confidence"
+	"github.com/raftcheck/raftcheck/triage/failure"
+)
+
+// TimeLimit is the least time for which the clients of a run work. A run with long faults, or of a
+// store that elects slowly, takes longer.
+const TimeLimit = 5 * time.Second
+
+// Search makes runs until its time is up, and repeats each run that fails in a new way.
+type Search struct {
+	Space Space
+	// Generate returns the settings of the nth run and its plan. If Generate is nil, they are
+	// generated from Space.
+	Generate func(n int) run.Input
+	// Scenarios gives a share of the runs that are generated from Space a plan of scenarios.
+	Scenarios Scenarios
+	// Campaign makes the runs, and has the time limit of the whole search.
+	Campaign campaign.Campaign
+	// Request returns the run for some settings and a plan or nil; the same arguments give the same
+	// run. After an error the search tries other settings, since random settings may conflict with the
+	// fixed settings, or need more time.
+	Request run.Requester
+	// Known are the failures that are neither listed in Failures nor repeated.
+	Known knownissue.Issues
+	// System names the system in the rows of the runs. Their links start from the directory OutDir.
+	System, OutDir string
+	// Replays is how often the first run of each failure is repeated.
+	Replays int
+	// FailFast starts no new run after a failure. Without Replays it also interrupts the current
+	// runs.
+	FailFast bool
+	// ReservedTime is the time that is left unused at the end. The function Ended may change it.
+	ReservedTime time.Duration
+	// Ended is called with each run after it was counted.
+	Ended func(Run)
+	// Interrupted is called with each unfinished run that does not count; it may be nil.
+	Interrupted func(run.Result)
+
+	// Generated counts the generated settings.
+	Generated int
+	// Failures lists the failures in the order in which they were found.
+	Failures []*FoundFailure
+	// Outcomes counts the generated runs by outcome.
+	Outcomes map[report.Outcome]int
+	// Effects records which kinds of fault take effect.
+	Effects Effects
+	// EventCoverage counts the faults that began at an event.
+	EventCoverage EventCoverage
+	// FailpointCoverage counts the faults that hit a disk failpoint.
+	FailpointCoverage FailpointCoverage
+	// CrashStates counts the crash states that the generated runs have tested.
+	CrashStates CrashStates
+
+	exampleRuns
+	costs costTracker
+	earlyEnds
+	randomRuns   int             // how many settings of random runs were generated
+	replayQueue  []*FoundFailure // a queue with an entry for each pending replay
+	seenFailures []string        // the failures of all runs, known issues too
+	failedBoots  int             // how many clusters in a row did not start
+	slowestBoot  time.Duration   // of the clusters that have started
+	stop         func()          // interrupts all runs
+}
+
+// FoundFailure is a failure that the search has found.
+type FoundFailure struct {
+	// Problem is how the failure first showed.
+	Problem report.Problem
+	// FirstRun is the first run that showed the failure. A search with replays replaces it by a purer
+	// run, which shows the failure with fewer other failures; see [failure.ComparePurity]. Number is
+	// the position of the run among the generated runs, and Input repeats it.
+	FirstRun run.Result
+	Number   int
+	run.Input
+	// ReplayCount counts the replays of FirstRun. Rate counts only the replays that could have shown
+	// the failure.
+	ReplayCount int
+	Rate        confidence.Rate
+	// Reuse has separate rates for the replays in reused containers and in new containers.
+	Reuse confidence.ReuseCheck
+
+	target failure.Target // decides whether a replay shows the failure
+}
+
+// Name returns the name of the failure. It does not depend on the checker that found it.
+func (f *FoundFailure) Name() string { return f.Problem.Failure() }
+
+// Run is a run that has ended.
+type Run struct {
+	run.Result
+	// Input is the argument of [Search.Request] that repeats the run.
+	run.Input
+	// RequiredFaults is [run.Request.RequiredFaults] of a generated run.
+	RequiredFaults []string
+	// Row and Evidence describe a generated run, with the known issues applied.
+	Row      report.SuiteRun
+	Evidence failure.Run
+	// Keep reports that the run is worth keeping, see [exampleRuns.IsExample].
+	Keep bool
+	// FoundFailure is the failure that the run showed, or nil. New reports that the run was the first
+	// to show the failure. Replay reports that the run repeated FoundFailure.FirstRun, whatever the
+	// run showed.
+	FoundFailure *FoundFailure
+	New, Replay  bool
+	// RefusedSettings names the random options or the random size with which the cluster did not
+	// start. No cluster has ever started with them, so the build may not know them. Such a run does
+	// not count, and the search stops choosing settings that never start.
+	RefusedSettings string
+}
+
+// Load reads what earlier searches of the system have tried from the runs directory.
+func (s *Search) Load() error {
+	store, system := s.Space.Base.Store, s.Space.System.Name()
+	return errors.Join(s.Scenarios.Load(store, system), s.CrashStates.load(store, system))
+}
+
+// Save adds what this search has tried to the runs directory.
+func (s *Search) Save() error {
+	store, system := s.Space.Base.Store, s.Space.System.Name()
+	return errors.Join(s.Scenarios.Save(store, system), s.CrashStates.save(store, system))
+}
+
+// Run searches. It returns an error if the settings are invalid, or if the campaign gives up.
+// Another call continues the search.
+func (s *Search) Run(ctx context.Context) error {
+	ctx, s.stop = context.WithCancel(ctx)
+	defer s.stop()
+	return s.Campaign.Run(ctx, s.Next)
+}
+
+// Next returns the next run: a repetition of a failed run, or else a new run. It is for
+// callers that run the campaign themselves, to make other runs in between.
+func (s *Search) Next() (*campaign.Job, error) {
+	if len(s.replayQueue) > 0 && s.Campaign.Fits(s.replayQueue[0].Config.TimeLimit) {
+		f := s.replayQueue[0]
+		s.replayQueue = s.replayQueue[1:]
+		q, err := s.Request(f.Input)
+		q.NewContainers = q.NewContainers || f.Reuse.WantsNewContainers()
+		q.EndsEarlyFor = s.endOnFailures(func(name string) bool { return name == f.target.Name })
+		return s.job(q, func(res run.Result) { s.recordReplay(f, res) }), err
+	}
+	failedFast := s.FailFast && len(s.Failures) > 0
+	if failedFast || !s.hasTime() || s.failedBoots >= maxFailedBoots {
+		return nil, nil
+	}
+	q, scenarios, err := s.generateRequest()
+	q.RequiredFaults, q.TriedCrashStates = s.Effects.suspectedIneffective(), s.CrashStates.triedEver
+	q.EndsEarlyFor = s.endsEarlyFor(q.Config.Seed)
+	recordScenarios := s.Scenarios.trackRun(scenarios, q.Config.TimeLimit)
+	recordCost := s.costs.trackRun(s.affordableSpace().featuresOf(q.Input()))
+	// f is used only if the run shows a new failure.
+	f := FoundFailure{Number: s.Generated, Input: q.Input()}
+	return s.job(q, func(res run.Result) {
+		recordScenarios(res)
+		recordCost(s.cost(res.Phases...))
+		s.CrashStates.add(res, s.cost)
+		f.Config = res.WithFailedCrashPoints(q.Config)
+		s.recordRun(f, Run{Result: res, Input: f.Input, RequiredFaults: q.RequiredFaults})
+	}), err
+}
+
+// job returns the job for a run. record receives the result if the run has finished, or has shown a
+// new failure before the budget or a signal stopped it. The exception is a stale read that may be
+// an already seen lost update; see [failure.Run.IsUnfinishedLoss].
+func (s *Search) job(q run.Request, record func(run.Result)) *campaign.Job {
+	onEnd := func(res run.Result) {
+		e := res.Evidence()
+		counts := e.Outcome != report.NotRun || s.showsUnseenFailure(res)
+		if counts && !e.IsUnfinishedLoss(s.seenFailures) {
+			record(res)
+		} else if s.Interrupted != nil {
+			s.Interrupted(res)
+		}
+	}
+	return &campaign.Job{Request: q, Ended: onEnd, Interrupted: onEnd}
+}
+
+// showsUnseenFailure reports whether the search would lose a failure if it discarded the run.
+func (s *Search) showsUnseenFailure(res run.Result) bool {
+	return slices.ContainsFunc(failure.Causes(res.Evidence().Problems), func(p report.Problem) bool {
+		isViolation := p.Outcome == report.RunInvalid && p.Known == ""
+		return isViolation && !slices.Contains(s.seenFailures, p.Failure())
+	})
+}
+
+// maxFailedBoots is the number of clusters in a row that do not start, after which a search ends.
+const maxFailedBoots = 10
+
+// hasTime reports whether there is time for another run. Without a reserve, runs start until the
+// deadline, since a run that is cut is still checked for safety.
+func (s *Search) hasTime() bool {
+	return s.Generated == 0 || s.ReservedTime == 0 ||
+		s.Campaign.Fits(s.Space.Base.TimeLimit+s.ReservedTime)
+}
+
+// maxUnusableSettings bounds how many random settings in a row may be unusable.
+const maxUnusableSettings = 100
+
+// generateRequest returns the request for a new run, and its scenarios, which are nil for a random
+// run.
+func (s *Search) generateRequest() (run.Request, *scenario.Run, error) {
+	if s.Generate == nil && s.Space.pastsAreDue(s.Generated) {
+		if in := s.Space.generatePasts(s.Generated); in.Plan != nil {
+			if q, err := s.request(in); err == nil {
+				s.Generated++
+				return q, nil, nil
+			}
+		}
+	}
+	if s.Scenarios.isDue() {
+		if cfg, r := s.Scenarios.generate(s.affordableSpace()); r != nil {
+			if q, err := s.request(run.Input{Config: cfg, Plan: &r.Plan}); err == nil {
+				s.Generated++
+				return q, r, nil
+			}
+			s.Scenarios.End(*r, nil) // the random settings conflict with the fixed settings
+		}
+	}
+	q, err := s.randomRequest()
+	return q, nil, err
+}
+
+// randomRequest returns the request for a random run. It tries other settings if the settings are
+// unusable.
+func (s *Search) randomRequest() (q run.Request, err error) {
+	for try := range maxUnusableSettings {
+		s.Generated++
+		s.randomRuns++
+		in := s.nthRandomRun(s.randomRuns, try >= maxUnusableSettings/2)
+		limit := in.Config.TimeLimit
+		if limit > s.Space.Base.TimeLimit && !s.Campaign.Fits(2*limit+s.ReservedTime) {
+			continue // with its waits for recovery, the run might outlast the budget
+		}
+		if q, err = s.request(in); err == nil {
+			break
+		}
+	}
+	return q, err
+}
+
+// nthRandomRun returns the nth random run. If short is set, the run keeps the time limit of the
+// base settings, even if the store is slow.
+func (s *Search) nthRandomRun(n int, short bool) run.Input {
+	if s.Generate != nil {
+		return s.Generate(n)
+	}
+	space := s.affordableSpace()
+	space.Fixed = func(setting string) bool {
+		return short && setting == "time-limit" || s.Space.isFixed(setting)
+	}
+	in := space.generate(n, &s.EventCoverage)
+	s.FailpointCoverage.preferUntried(in.Plan)
+	return in
+}
+
+// request returns the request for a generated run.
+func (s *Search) request(in run.Input) (run.Request, error) {
+	cfg := &in.Config
+	// A boot that hangs must not take the time of many runs.
+	shortensBoot := s.slowestBoot > 0 || s.hasUnprovenSize(*cfg)
+	if shortensBoot && !s.Space.isFixed("boot-limit") {
+		usual := (bootSlack * s.slowestBoot).Round(time.Minute)
+		cfg.BootLimit = min(cfg.BootLimit, max(shortBootLimit, usual))
+	}
+	if s.Space.Base.CrashStates == "" && !s.CrashStates.isDue() {
+		cfg.CrashStates = ""
+	}
+	return s.Request(in)
+}
+
+// hasUnprovenSize reports whether cfg has a random cluster size with which no cluster has started
+// yet. The store may not support that size.
+func (s *Search) hasUnprovenSize(cfg config.Config) bool {
+	return cfg.Nodes != s.Space.Base.Nodes && s.Space.sizes.isUnproven(cfg.Nodes)
+}
+
+// learnFromStart records whether the cluster of a run has started. If a random setting may have
+// kept it from starting, learnFromStart describes that setting.
+func (s *Search) learnFromStart(cfg config.Config, res run.Result) (refused string) {
+	switch failed := res.Boot != nil; {
+	case !failed && res.Failure == nil:
+		s.failedBoots = 0
+		s.slowestBoot = max(s.slowestBoot, res.BootTime())
+		s.Space.sizes[cfg.Nodes].started = true
+		s.Space.Options.recordStart(cfg.SystemOptions)
+	case failed && s.hasUnprovenSize(cfg):
+		s.Space.sizes[cfg.Nodes].failedStarts++
+		return "--nodes " + strconv.Itoa(cfg.Nodes)
+	case failed && res.Boot.Ended && s.Space.Options.blameForFailedStart(cfg.SystemOptions):
+		return "the options " + settings.Options(cfg.SystemOptions)
+	case failed:
+		s.failedBoots++
+	}
+	return ""
+}
+
+// recordRun records the result of a generated run. If the run shows a new failure, f is added to
+// s.Failures.
+func (s *Search) recordRun(f FoundFailure, r Run) {
+	res := r.Result
+	if r.RefusedSettings = s.learnFromStart(f.Config, res); r.RefusedSettings != "" {
+		r.Evidence = res.Evidence()
+		s.Ended(r)
+		return
+	}
+	for _, p := range res.Evidence().Problems {
+		s.seenFailures = collect.AppendUnique(s.seenFailures, p.Failure())
+	}
+	if s.Outcomes == nil {
+		s.Outcomes = map[report.Outcome]int{}
+	}
+	r.Row = report.SuiteRun{Search: true, System: s.System, Workload: f.Config.Workload,
+		Seed: f.Config.Seed}
+	r.Evidence = resultfiles.FillRow(&r.Row, res, s.OutDir, s.Known)
+	s.Outcomes[r.Row.Outcome]++
+	s.recordEarlyEnd(&r)
+	r.Keep = s.IsExample(&r.Row, r.Evidence)
+	s.countFaults(res.Report)
+	if cause, ok := s.causeOf(&r.Row); ok {
+		f.Problem, f.FirstRun = cause, res
+		f.target = failure.TargetOf(r.Evidence, cause.Failure())
+		s.recordFailure(&f, &r)
+	}
+	s.Ended(r)
+}
+
+// recordFailure adds the failure f that r has shown, and queues its replays. If the failure was
+// found before, f replaces it only if r is a purer run to replay.
+func (s *Search) recordFailure(f *FoundFailure, r *Run) {
+	switch old := s.lookUpFailure(f.Problem); {
+	case old == nil:
+		r.New = true
+		s.Failures = append(s.Failures, f)
+		if s.FailFast && s.Replays == 0 && s.stop != nil { // Adopt may be called before Run
+			s.stop()
+		}
+	case s.Replays > 0 && !r.Cut && f.isPurerThan(old):
+		s.Failures[slices.Index(s.Failures, old)] = f
+		s.replayQueue = slices.DeleteFunc(s.replayQueue, func(o *FoundFailure) bool { return o == old })
+	default:
+		r.FoundFailure = old
+		return
+	}
+	r.FoundFailure, r.Keep = f, true
+	s.replayQueue = append(s.replayQueue, slices.Repeat([]*FoundFailure{f}, s.Replays)...)
+}
+
+func (f *FoundFailure) isPurerThan(old *FoundFailure) bool {
+	return failure.ComparePurity(f.Name(), f.FirstRun.Evidence().Problems,
+		old.FirstRun.Evidence().Problems) < 0
+}
+
+// Adopt counts a run that was made for another purpose as a generated run, if it is the first to
+// show some failure. It reports whether it did.
+func (s *Search) Adopt(r Run) bool {
+	isFirst := s.showsUnseenFailure(r.Result) &&
+		!new(r.Result.Evidence()).IsUnfinishedLoss(s.seenFailures)
+	if isFirst {
+		s.recordRun(FoundFailure{Number: s.Generated, Input: r.Input}, r)
+	}
+	return isFirst
+}
+
+func (s *Search) recordReplay(f *FoundFailure, res run.Result) {
+	f.ReplayCount++
+	evidence := res.Evidence()
+	observed, _ := f.target.Observe(evidence)
+	f.Rate.Add(observed)
+	f.Reuse.Add(evidence, observed)
+	if s.Adopt(Run{Result: res, Input: f.Input}) {
+		return
+	}
+	s.Ended(Run{Result: res, Input: f.Input, FoundFailure: f, Replay: true})
+}
+
+// lookUpFailure returns the failure that the search has found for a problem, or nil.
+func (s *Search) lookUpFailure(p report.Problem) *FoundFailure {
+	for _, f := range s.Failures {
+		if f.Name() == p.Failure() {
+			return f
+		}
+	}
+	return nil
+}
+
+// causeOf returns the problem of a run that shows a new failure, or else the problem that is
+// nearest to the cause; ok is false if the run shows no failure but known issues.
+func (s *Search) causeOf(row *report.SuiteRun) (cause report.Problem, ok bool) {
+	causes := slices.DeleteFunc(row.Causes(), func(p report.Problem) bool {
+		return p.Outcome != report.RunInvalid || p.Known != ""
+	})
+	if len(causes) == 0 {
+		return cause, false
+	}
+	isNew := func(p report.Problem) bool { return s.lookUpFailure(p) == nil }
+	return causes[max(slices.IndexFunc(causes, isNew), 0)], true
+}
+
+func (s *Search) countFaults(rep *report.Report) {
+	if rep == nil {
+		return
+	}
+	s.EventCoverage.add(rep.Faults)
+	s.FailpointCoverage.add(rep.Faults)
+	s.Effects.add(rep.Faults)
+}

@@ -1,0 +1,218 @@
+package reproduce
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"iter"
+	"math"
+	"time"
+
+	"github.com/raftcheck/raftcheck/campaign"
+	"github.com/raftcheck/raftcheck/campaign/focus"
+	"github.com/raftcheck/raftcheck/command/explore"
+	"github.com/raftcheck/raftcheck/harness/finding/cause"
+	"github.com/raftcheck/raftcheck/harness/store"
+	"github.com/raftcheck/raftcheck/harness/sut/capability"
+	"github.com/raftcheck/raftcheck/report"
+	"github.com/raftcheck/raftcheck/run"
+	"github.com/raftcheck/raftcheck/run/cli/terminal"
+	"github.com/raftcheck/raftcheck/triage/confidence"
+)
+
+// KeepOptions are the options of [Keep].
+type KeepOptions struct {
+	campaign.Options
+	Path string // the file to write
+	// Replayed counts the replays that the plan of the run has had already. Reuse has the same counts
+	// separately for reused and for new containers.
+	Replayed confidence.Rate
+	Reuse    confidence.ReuseCheck
+	// OtherRuns are the directories of further runs that showed the failure.
+	OtherRuns []string
+	// OneIn says that one in this many runs of the search showed the failure. If no replay fails, the
+	// estimated failure rate of the plan is no higher than that.
+	OneIn int
+	// Until is the deadline. If it has passed or is zero, no run is made.
+	Until time.Time
+	// Made receives each run whose directory is left, and must remove or keep that directory. It may
+	// be nil only if no run is made.
+	Made func(explore.Run)
+}
+
+// Kept describes the regression file that [Keep] wrote.
+type Kept struct {
+	Path string
+	// Replayed counts the new runs of the written plan; there may be none. Rate is the rate in the
+	// file. It equals Replayed, or is an estimate if no new run failed.
+	Replayed, Rate confidence.Rate
+	// Reuse counts the runs of the saved plan and of the written plan separately for reused and for
+	// new containers.
+	Reuse confidence.ReuseCheck
+	// Shrunk reports that a smaller or focused plan has replaced the plan of the saved run.
+	Shrunk bool
+	// StoryRun and Needs are set if the plan is a shrunk story, see [campaign.Plan.ReplaysStory].
+	// StoryRun is the directory of a run in which it failed. Needs has the writes that it needs.
+	StoryRun string
+	Needs    cause.Writes
+}
+
+// Keep writes a regression file for a failure of a run that this command has made. It first replays
+// the plan of the run, and then looks for a smaller plan while there is time. It writes the file
+// even if ctx has ended or no run can be made. It prints only to env.Stderr.
+func Keep(ctx context.Context, env run.Env, runDir string, opts KeepOptions) (Kept, error) {
+	if dir := runWithShortestStory(ctx, env, runDir, opts); dir != runDir {
+		runDir, opts.Replayed, opts.Reuse = dir, confidence.Rate{}, confidence.ReuseCheck{}
+	}
+	saved, err := store.Open(opts.Store, runDir)
+	if err != nil {
+		return Kept{}, err
+	}
+	defer saved.Close()
+	plan, err := campaign.OpenPlan(ctx, env, saved, opts.Options)
+	if err != nil {
+		return Kept{}, err
+	}
+	if err := campaign.RefuseControl(runDir, plan.Notice()); err != nil {
+		return Kept{}, err
+	}
+	env.Stdout = io.Discard
+	s := newPlanShrinker(&replay{Plan: plan, env: env, originalConfig: plan.Config}, opts.Until,
+		ShrinkOptions{Options: opts.Options, KeepAs: opts.Path, OutPlan: saved.Path(corePlanFile)})
+	s.movable, s.reuse, s.made = true, opts.Reuse, opts.Made
+	original := s.newMeasurement(
+		focus.Candidate{Config: plan.Config, Steps: plan.Schedule.Steps, AsSaved: true})
+	original.Rate = opts.Replayed
+	if plan.ReplaysStory() && len(plan.Schedule.ClientSteps) > 0 { // the saved run followed a story
+		original.Candidate = focus.OfStory(plan.Config, plan.Story)
+		original.AsSaved = true
+	}
+	m := original
+	if left := time.Until(opts.Until); left > plan.Config.TimeLimit {
+		fmt.Fprintf(env.Stderr, "replaying and shrinking for up to %v: %s\n", left.Round(time.Second),
+			report.Printable(plan.DisplayName))
+		s.saveCore(ctx, saved)
+		m, err = s.measureAndShrink(ctx, &original, opts.OtherRuns)
+		if err != nil && ctx.Err() == nil {
+			terminal.PrintNotes(env.Stderr, []string{terminal.Sanitize(
+				fmt.Sprintf("the replays of %s ended early: %v", runDir, err))})
+		}
+	}
+	if original.Runs > 0 && !plan.OtherBuild {
+		rate := NewMeasured(plan.Evidence, original.sample.Target, original.Rate)
+		rate.Story = original.Story != nil
+		_ = SaveRates(runDir, plan.Target.Name, rate) // a replay can measure it again
+	}
+	if m.Runs > 0 {
+		if err := s.writePlan(m); err != nil {
+			return Kept{}, err
+		}
+	}
+	kept := Kept{Path: opts.Path, Replayed: m.Rate, Reuse: s.reuse, Shrunk: !m.AsSaved}
+	if m.Story != nil && kept.Shrunk {
+		kept.StoryRun = s.lastFailure
+		kept.Needs = cause.NewWrites(m.needs...)
+	}
+	if m.Failed == 0 { // estimate the rate, with the saved run as the only failure
+		m.Rate = confidence.Rate{Failed: 1, Runs: max(m.Runs+1, min(opts.OneIn, maxRuns))}
+		m.biased = true
+	}
+	kept.Rate = m.Rate
+	return kept, s.writeRegression(m)
+}
+
+// saveCore writes the minimal counterexample of the history into the run, as [Shrink] does, if that
+// is quick. Many failures have no counterexample, and the regression file needs none.
+func (s *planShrinker) saveCore(ctx context.Context, saved *store.Run) {
+	ctx, cancel := context.WithTimeout(ctx, s.budget/10)
+	defer cancel()
+	checked, err := run.Check(ctx, saved,
+		run.CheckOptions{Catalog: s.env.Catalog, Timeout: s.replay.Config.CheckLimit})
+	if err != nil {
+		return
+	}
+	if core, row, err := Core(ctx, onlyFollowed(checked, s.replay.Followed)); err == nil {
+		_ = writeCore(io.Discard, checked, core, row, saved.Path(coreFile))
+	}
+}
+
+// firstReplays is the number of runs that the saved plan gets before any smaller plan.
+const firstReplays = 3
+
+// measureAndShrink returns the saved plan with its rate, or a smaller plan whose rate is not much
+// lower. It adds the runs of the saved plan to original. The result is usable even with an error.
+func (s *planShrinker) measureAndShrink(
+	ctx context.Context, original *measurement, otherRuns []string,
+) (measurement, error) {
+	budgetCtx, cancel := campaign.WithBudget(ctx, s.campaign.Until)
+	defer cancel()
+	if err := s.replay.FindBuild(budgetCtx, io.Discard); err != nil {
+		return *original, err
+	}
+	original.Config = s.replay.Config // with the copy of the build
+	if shrunk, ok := s.shrinkStory(ctx); ok {
+		return shrunk, s.err
+	}
+	s.addRuns(ctx, original, func(begun int) bool { return begun < firstReplays })
+	// The reserve must suffice for a run even if the last run of the tournament ends late.
+	limit := s.replay.Config.TimeLimit
+	s.reserve = max(s.reserve, 2*limit+campaign.AfterFaults)
+	canShrink := original.Story == nil && len(original.Steps) > 0
+	if canShrink && s.campaign.Fits(limit+s.reserve) {
+		t := s.newTournament()
+		t.maxFruitlessRuns = maxFruitlessRuns
+		for _, plan := range plansOf(budgetCtx, s.env, otherRuns, s.opts.Options) {
+			t.addFailedRun(focus.SuspectsOf(plan))
+		}
+		if winner := s.runTournament(ctx, t); winner != nil {
+			reduced := s.measure(ctx, s.newMeasurement(s.reduce(ctx, winner)))
+			if reduced.Share() >= original.Share()/2 {
+				return reduced, s.err
+			}
+		} else if original.Failed == 0 {
+			return *original, s.err // the search makes better use of the time
+		}
+	}
+	*original = s.measure(ctx, *original)
+	return *original, s.err
+}
+
+// runWithShortestStory returns the run of the failure that has the shortest story of a single
+// client, or else runDir. The story of several clients only approximates the order of their writes.
+func runWithShortestStory(
+	ctx context.Context, env run.Env, runDir string, opts KeepOptions,
+) string {
+	if len(opts.OtherRuns) == 0 || time.Now().After(opts.Until) {
+		return runDir
+	}
+	best, shortest := runDir, math.MaxInt
+	dirs := append([]string{runDir}, opts.OtherRuns...)
+	for dir, plan := range plansOf(ctx, env, dirs, opts.Options) {
+		if capability.APIOf(plan.System) == nil {
+			break
+		}
+		if plan.ReplaysStory() && len(plan.Story) < shortest {
+			best, shortest = dir, len(plan.Story)
+		}
+	}
+	return best
+}
+
+// plansOf returns the directory and the plan of each of the runs that can still be read.
+func plansOf(
+	ctx context.Context, env run.Env, dirs []string, opts campaign.Options,
+) iter.Seq2[string, *campaign.Plan] {
+	return func(yield func(string, *campaign.Plan) bool) {
+		for _, dir := range dirs {
+			saved, err := store.Open(opts.Store, dir)
+			if err != nil {
+				continue
+			}
+			plan, err := campaign.OpenPlan(ctx, env, saved, opts)
+			_ = saved.Close() // it was only read
+			if err == nil && !yield(dir, plan) {
+				return
+			}
+		}
+	}
+}

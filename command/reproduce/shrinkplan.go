@@ -1,0 +1,253 @@
+package reproduce
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math"
+	"reflect"
+	"slices"
+	"time"
+
+	"github.com/raftcheck/raftcheck/campaign"
+	"github.com/raftcheck/raftcheck/campaign/focus"
+	"github.com/raftcheck/raftcheck/command/explore"
+	"github.com/raftcheck/raftcheck/harness/check"
+	"github.com/raftcheck/raftcheck/internal/text/phrase"
+	"github.com/raftcheck/raftcheck/nemesis"
+	"github.com/raftcheck/raftcheck/report"
+	"github.com/raftcheck/raftcheck/run"
+	"github.com/raftcheck/raftcheck/run/cli/exit"
+	"github.com/raftcheck/raftcheck/triage/confidence"
+	"github.com/raftcheck/raftcheck/triage/failure"
+)
+
+// planShrinker looks for a short plan that reproduces a failure often.
+type planShrinker struct {
+	env      run.Env
+	opts     ShrinkOptions
+	replay   *replay
+	campaign campaign.Campaign
+	request  run.Requester
+	target   failure.Target // the failure to reproduce
+	budget   time.Duration  // the time that was left at the beginning
+	reserve  time.Duration  // the part of the budget that is kept for measuring the result
+	movable  bool           // see [regression.Test]
+
+	reuse confidence.ReuseCheck // counts the runs that measure a rate
+
+	outOfTime      bool              // the budget ended before a smaller plan was decided
+	tries          int               // maximum number of runs for a smaller plan
+	lastFailure    string            // directory of the latest run that showed the failure
+	lastOther      string            // the same for any other failure that is not a known issue
+	runs           int               // number of runs so far
+	seed           uint64            // the seed of the latest run, which varies its timing
+	lastTournament *tournament       // the tournament that chose the plan
+	err            error             // the error that ends the search
+	made           func(explore.Run) // see [KeepOptions.Made]
+}
+
+func newPlanShrinker(r *replay, until time.Time, opts ShrinkOptions) *planShrinker {
+	s := &planShrinker{env: r.env, opts: opts, replay: r, target: r.Target,
+		request: explore.Requests(r.env), campaign: r.Campaign(until), budget: max(time.Until(until), 0)}
+	s.reserve = s.budget / 5
+	if opts.KeepAs != "" {
+		s.reserve = s.budget / 3
+	}
+	return s
+}
+
+// shrinkPlan reduces the plan of a run to the fewest and shortest faults that still cause the
+// failure. It has three phases: a tournament finds a plan that fails often, that plan is
+// reduced, and new runs measure the failure rate of the result.
+func shrinkPlan(ctx context.Context, r *replay, savedDir string, opts ShrinkOptions) error {
+	out, planned := r.env.Stdout, len(r.Schedule.Steps)
+	r.Cut(r.Target.FirstSeen(r.Evidence))
+	s := newPlanShrinker(r, opts.Began.Add(opts.Budget), opts)
+	defer func() {
+		// An error affects only the link "latest".
+		_ = campaign.MarkLatest(opts.Store, s.lastFailure, savedDir)
+	}()
+	if later := planned - len(r.Schedule.Steps); later > 0 {
+		fmt.Fprintf(out, "\n%d of the run's %d faults began after the failure, and are left out",
+			later, planned)
+	}
+	fmt.Fprintf(out, "\nshrinking the plan for up to %v, with up to %d clusters at once; a plan "+
+		"fails\nif a run shows %q again\n\n", s.budget.Round(time.Second),
+		s.campaign.AtOnce, r.DisplayName)
+	if shrunk, ok := s.shrinkStory(ctx); ok {
+		return s.writeFiles(shrunk)
+	}
+	winner := s.runTournament(ctx,
+		s.newTournament(focus.Candidate{Config: r.Config, Steps: r.Schedule.Steps}))
+	switch {
+	case winner == nil && s.err != nil:
+		return s.err
+	case winner == nil && s.runs == 0:
+		return noTimeForRun(opts.Budget)
+	case winner == nil:
+		return exit.With(exit.Unknown, exit.WithHint(
+			fmt.Errorf("neither the whole plan nor any part of it failed again in %s",
+				phrase.Count(s.runs, "run")),
+			"the failure may be rare; use a larger --budget to make more runs"))
+	}
+	return s.finish(ctx, winner, s.reduce(ctx, winner))
+}
+
+// reproduced reports whether a run showed the failure again.
+func (s *planShrinker) reproduced(res run.Result) bool { return s.target.ShowsIn(res.Evidence()) }
+
+func (s *planShrinker) newSample(c focus.Candidate) confidence.Sample {
+	return confidence.Sample{Target: c.Target(s.target)}
+}
+
+// reduce simplifies the winner of a tournament as long as it still fails. It tries, in this order,
+// short values, fewer faults, fewer rounds and shorter faults.
+func (s *planShrinker) reduce(ctx context.Context, winner *entrant) focus.Candidate {
+	const minDuration, minTries, maxTries = 500 * time.Millisecond, 3, 8
+	const twice = 2 // one failure may be luck
+	// A plan with the rate of the winner is likely to fail twice in s.tries runs.
+	s.tries = int(math.Round(2.5 * float64(winner.runsEnded) / float64(winner.failures)))
+	s.tries = min(max(s.tries, minTries), maxTries)
+	c := winner.Candidate
+	short := c
+	short.Config.Load.ValueBytes = 0
+	if c.Config.Load.ValueBytes > 0 && s.stillFails(ctx, short, twice) {
+		c = short
+	}
+	c.Steps = check.Fewest(c.Steps, func(steps []nemesis.Step) bool {
+		return s.stillFails(ctx, c.WithSteps(steps), twice)
+	})
+	// Fewer rounds always make a failure rarer, so they are only for a plan that fails every time.
+	for _, fewer := range []focus.Candidate{c.RepeatedFor(0), c.RepeatedFor(c.RepeatFor / 2)} {
+		if fewer.Loop().Repeat < c.Loop().Repeat && s.stillFails(ctx, fewer, s.tries) {
+			c = fewer
+		}
+	}
+	for i := range c.Steps {
+		for c.Steps[i].For/2 >= minDuration {
+			shorter := slices.Clone(c.Steps)
+			shorter[i].For = (shorter[i].For / 2).Round(10 * time.Millisecond)
+			// A background fault lasts as long as all rounds, whatever its step says.
+			isSamePlan := reflect.DeepEqual(c.WithSteps(shorter).Loop(), c.Loop())
+			if isSamePlan || !s.stillFails(ctx, c.WithSteps(shorter), twice) {
+				break
+			}
+			c.Steps = shorter
+		}
+	}
+	return c
+}
+
+// stillFails reports whether at least needed of s.tries runs of a candidate fail. It starts no run
+// once only the time for measuring the result is left.
+func (s *planShrinker) stillFails(ctx context.Context, c focus.Candidate, needed int) bool {
+	cfg := c.Settings()
+	ctx, stop := context.WithCancelCause(ctx)
+	defer stop(nil)
+	runsBegun, runsEnded, failures := 0, 0, 0
+	s.runAll(ctx, nil, func() (*focus.Candidate, func(explore.Run)) {
+		if runsBegun == s.tries || !s.campaign.Fits(cfg.TimeLimit+s.reserve) {
+			s.outOfTime = s.outOfTime || runsBegun < s.tries
+			return nil, nil
+		}
+		runsBegun++
+		return &c, func(r explore.Run) {
+			runsEnded++
+			if s.reproduced(r.Result) {
+				failures++
+			}
+			runsLeft := s.tries - runsEnded
+			if failures >= needed || failures+runsLeft < needed {
+				stop(errDecided)
+			}
+		}
+	})
+	return failures >= needed
+}
+
+// runAll runs the candidates that next returns, and passes the result of each to the function that
+// came with it. It prints a line for each run, and removes the runs that showed no failure.
+// reuse chooses the runs that get new containers; nil for none.
+func (s *planShrinker) runAll(
+	ctx context.Context, reuse *confidence.ReuseCheck,
+	next func() (*focus.Candidate, func(explore.Run)),
+) {
+	if s.err != nil {
+		return
+	}
+	err := s.campaign.Run(ctx, func() (*campaign.Job, error) {
+		c, onEnd := next()
+		if c == nil {
+			return nil, nil
+		}
+		s.seed++
+		q, err := s.request(c.Input(s.seed))
+		q.OptionalFaults = campaign.KindsOf(c.Steps) // a [confidence.Sample] learns which are needed
+		q.NewContainers = q.NewContainers || reuse != nil && reuse.WantsNewContainers()
+		ended := func(res run.Result) { s.endRun(c, explore.Run{Result: res, Input: q.Input()}, onEnd) }
+		return &campaign.Job{Request: q, Ended: ended, Interrupted: ended}, err
+	})
+	s.recordError(ctx, err)
+}
+
+// endRun records a run of a candidate, and removes the run unless it showed a failure.
+func (s *planShrinker) endRun(c *focus.Candidate, r explore.Run, onEnd func(explore.Run)) {
+	if keep := s.recordRun(c, r.Result, func() { onEnd(r) }); !keep {
+		campaign.RemoveRun(r.Result)
+	} else if s.made != nil {
+		s.made(r)
+	}
+}
+
+// recordError sets s.err if a campaign was interrupted, or has returned the error err.
+func (s *planShrinker) recordError(ctx context.Context, err error) {
+	switch {
+	case errors.Is(context.Cause(ctx), errDecided): // stopped on purpose
+	case ctx.Err() != nil:
+		s.err = exit.With(exit.Interrupted, nil)
+	case err != nil:
+		s.err = exit.With(exit.Usage, err)
+	}
+}
+
+// recordRun prints a run of a candidate, and reports whether to keep it. It calls count unless the
+// run was interrupted, or the budget cut it before it showed the failure.
+func (s *planShrinker) recordRun(c *focus.Candidate, res run.Result, count func()) (keep bool) {
+	evidence := s.opts.EvidenceOf(res)
+	others := slices.DeleteFunc(s.target.OthersIn(evidence),
+		func(p failure.Problem) bool { return p.Known != "" })
+	switch {
+	case !res.Interrupted && (!res.Cut || s.reproduced(res)):
+		count()
+	case len(others) > 0: // not counted, but kept for its other failure
+	case res.Cut:
+		fmt.Fprintf(s.env.Stdout, "the budget ran out while a run was %s\n", res.CutWhile)
+		return false
+	default:
+		return false
+	}
+	word, where := "passes", ""
+	switch {
+	case s.reproduced(res):
+		word, where = "fails", res.Dir
+		s.lastFailure = res.Dir
+	case len(others) > 0:
+		word, where = "other", res.Dir+"  "+report.Printable(failure.DisplayName(&others[0]))
+		s.lastOther = res.Dir
+	case res.Failure != nil:
+		word = "error"
+	case evidence.Outcome == failure.Unknown:
+		word = ""
+	}
+	s.runs++
+	fmt.Fprintf(s.env.Stdout, "%3d  %-6s  %-8s %s\n", s.runs, word, evidence.Outcome,
+		report.Printable(c.String()))
+	if where != "" {
+		fmt.Fprintf(s.env.Stdout, "     %s\n", where)
+	}
+	return where != "" || res.Failure != nil
+}
+
+// errDecided ends the runs of a candidate whose further results would change nothing.
+var errDecided = errors.New("the candidate plan needs no more runs")

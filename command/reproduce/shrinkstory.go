@@ -1,0 +1,128 @@
+package reproduce
+
+import (
+	"context"
+	"fmt"
+	"math"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"github.com/raftcheck/raftcheck/campaign"
+	"github.com/raftcheck/raftcheck/campaign/focus"
+	"github.com/raftcheck/raftcheck/command/explore"
+	"github.com/raftcheck/raftcheck/harness/finding/cause"
+	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/harness/observe/api"
+	"github.com/raftcheck/raftcheck/harness/store"
+	"github.com/raftcheck/raftcheck/harness/sut/capability"
+	"github.com/raftcheck/raftcheck/harness/timing"
+	"github.com/raftcheck/raftcheck/internal/host/cgroup"
+	"github.com/raftcheck/raftcheck/internal/stdext/collect"
+	"github.com/raftcheck/raftcheck/run"
+	"github.com/raftcheck/raftcheck/run/apicheck"
+	"github.com/raftcheck/raftcheck/run/story"
+	"github.com/raftcheck/raftcheck/triage/failure"
+)
+
+// shrinkStory returns the smallest part of the saved run's [story.Story] that shows the failure,
+// with its failure rate. It searches with trials, which are quick runs that can only suggest a
+// failure. ok is false if the run has no story, or no ordinary run has confirmed the result.
+func (s *planShrinker) shrinkStory(ctx context.Context) (m measurement, ok bool) {
+	if s.replay.Story == nil {
+		return m, false
+	}
+	// Leave time for an ordinary run, which must see a difference persist to prove it.
+	proving := min(2*timing.StallLimit(s.replay.History.Header.RecoveryLimit), s.budget/2)
+	trials := s.replay.Campaign(s.campaign.Until.Add(-proving))
+	// Each trial that fails makes the other trials obsolete, so more of them would only be slower.
+	trials.AtOnce = min(trials.AtOnce, int(math.Ceil(2*cgroup.CPUs())))
+	search := storySearch{planShrinker: s,
+		shrinker: story.NewShrinker(s.replay.Story, capability.APIOf(s.replay.System))}
+	s.recordError(ctx, trials.Run(ctx, func() (*campaign.Job, error) {
+		if search.lastTook == 0 && !s.campaign.Fits(s.budget*2/3) {
+			// No trial has failed in the first third of the budget. The failure may need several clients,
+			// which a story lacks, so leave the rest of the time for shrinking the plan.
+			return nil, nil
+		}
+		if !trials.Fits(search.lastTook) { // the runs of the result have to boot too
+			s.outOfTime = true
+			return nil, nil
+		}
+		return search.nextJob()
+	}))
+	best := search.shrinker.Best()
+	if best == nil {
+		return m, false
+	}
+	m = s.measure(ctx, s.newMeasurement(focus.OfStory(s.replay.Config, best)))
+	if m.Failed == 0 {
+		return m, false
+	}
+	m.needs = search.shrinker.Needs()
+	if !s.replay.OtherBuild {
+		rate := NewMeasured(failure.Run{}, m.sample.Target, m.Rate)
+		rate.Story = true
+		_ = SaveRates(s.lastFailure, s.target.Name, rate) // a replay can measure it again
+	}
+	return m, true
+}
+
+// storySearch makes the trials of a [story.Shrinker].
+type storySearch struct {
+	*planShrinker
+	shrinker *story.Shrinker
+	lastTook time.Duration // the duration of the latest trial that failed, or 0
+	others   []string      // the other failures that trials have proved
+}
+
+// nextJob returns the run of the next trial, or nil.
+func (s *storySearch) nextJob() (*campaign.Job, error) {
+	trial := s.shrinker.Next()
+	if trial == nil {
+		return nil, nil
+	}
+	candidate := focus.OfStory(s.replay.Config, trial.Story)
+	q, err := s.request(candidate.Input(0))
+	q.IsTrial, q.LastRead = true, cause.ParseID(s.target.Name).Message
+	ended := func(res run.Result) {
+		s.recordTrial(trial, res)
+		if s.isFirstWithOtherFailure(res) {
+			s.endRun(&candidate, explore.Run{Result: res, Input: q.Input()}, func(explore.Run) {})
+			return
+		}
+		s.runs++
+		campaign.RemoveRun(res)
+	}
+	return &campaign.Job{Request: q, Ended: ended, Interrupted: campaign.RemoveRun}, err
+}
+
+// recordTrial tells the shrinker whether a trial has shown the failure, or probably would have if
+// it had waited for longer.
+func (s *storySearch) recordTrial(trial *story.Trial, res run.Result) {
+	failed := s.reproduced(res)
+	var outcome api.ScriptOutcome
+	h, err := history.ReadFile(filepath.Join(res.Dir, store.HistoryFile))
+	if res.Dir != "" && err == nil {
+		failed = failed || slices.Contains(apicheck.Suspected(h), s.target.Name)
+		outcome = api.ScriptOutcomeOf(h)
+	}
+	if failed {
+		s.lastTook = res.Took
+	}
+	before := s.shrinker.Best().String()
+	s.shrinker.Record(trial, failed, outcome)
+	if after := s.shrinker.Best().String(); after != before {
+		fmt.Fprintf(s.env.Stdout, "%3d  fails with %s\n", s.runs+1, after)
+	}
+}
+
+// isFirstWithOtherFailure reports whether a trial has proved a failure other than the target that
+// no earlier trial has.
+func (s *storySearch) isFirstWithOtherFailure(res run.Result) bool {
+	before := len(s.others)
+	for _, p := range s.target.OthersIn(res.Evidence()) {
+		s.others = collect.AppendUnique(s.others, p.Failure())
+	}
+	return len(s.others) > before
+}

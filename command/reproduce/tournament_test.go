@@ -1,0 +1,73 @@
+package reproduce
+
+import (
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/raftcheck/raftcheck/campaign/focus"
+	"github.com/raftcheck/raftcheck/nemesis"
+)
+
+// tournamentOf returns a tournament in which each entrant has a single fault.
+func tournamentOf(faults ...string) *tournament {
+	r := &tournament{repeatFor: 10 * time.Second, maxFruitlessRuns: maxFruitlessRuns}
+	for _, fault := range faults {
+		r.add(1, focus.Candidate{Steps: []nemesis.Step{{Fault: fault}}})
+	}
+	return r
+}
+
+func TestATournamentFindsTheMostFailuresPerSecond(t *testing.T) {
+	seconds := map[string]time.Duration{"a": 10, "b": 10, "slow": 100}
+	// Every nth run of a candidate fails, beginning with the first.
+	for want, everyNth := range map[string]map[string]int{
+		"a": {"a": 2, "slow": 1}, "b": {"a": 8, "b": 3}, "slow": {"slow": 1}, "": {},
+	} {
+		r := tournamentOf("slow", "a", "b", "b")
+		for e := r.next(); e != nil && r.runsBegun < 1000; e = r.next() {
+			if n := everyNth[e.String()]; n > 0 && e.runsEnded%n == 0 {
+				e.failures++
+			}
+			e.runsEnded++
+			e.took += seconds[e.String()] * time.Second
+		}
+		got := ""
+		if best := r.best(); best != nil {
+			got = best.String()
+		}
+		if got != want || r.runsBegun > 60 || len(r.entrants) != 3 {
+			t.Errorf("%v: %q won among %d after %d runs, want %q", everyNth, got, len(r.entrants),
+				r.runsBegun, want)
+		}
+	}
+}
+
+func TestAFaultThatFailedRunsShareIsTriedEarly(t *testing.T) {
+	r := tournamentOf("a", "b", "c", "d", "shared")
+	r.failedRuns, r.recentFaults = 2, map[string]int{"d": 1, "shared": 2}
+	for range seededEntrants {
+		r.next()
+	}
+	if got := r.next().String(); got != "shared" {
+		t.Errorf("got %q, want the shared fault", got)
+	}
+}
+
+func TestPartsRunSoonAlthoughTheWholePlanFails(t *testing.T) {
+	r := tournamentOf()
+	for _, n := range []int{20, 1, 2, 3} {
+		r.add(1, focus.Candidate{Steps: make([]nemesis.Step, n)})
+	}
+	var got []int
+	for range 4 {
+		e := r.next()
+		if e.runsEnded++; len(e.Steps) == 20 {
+			e.failures++
+		}
+		got = append(got, len(e.Steps))
+	}
+	if want := []int{20, 1, 2, 20}; !slices.Equal(got, want) {
+		t.Errorf("the runs had %v faults, want %v", got, want)
+	}
+}

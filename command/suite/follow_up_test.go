@@ -1,0 +1,76 @@
+package suite
+
+import (
+	"io"
+	"os"
+	"slices"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/spf13/pflag"
+
+	"github.com/raftcheck/raftcheck/internal/testkit/testenv"
+	"github.com/raftcheck/raftcheck/report"
+	"github.com/raftcheck/raftcheck/run"
+	"github.com/raftcheck/raftcheck/run/cli/exit"
+)
+
+// redNight runs a night of night.yaml on a store with two bugs, and returns its saved plans.
+func redNight(t *testing.T, budget time.Duration) []report.SavedPlan {
+	t.Helper()
+	err := Run(t.Context(), run.Env{Stdout: io.Discard, Stderr: io.Discard}, "night.yaml",
+		Options{Store: "store", Out: "out", Seed: 1, Jobs: 1, SearchJobs: 2, Fake: "local-reads,crash",
+			Budget: budget, BudgetExhausted: "unknown", Overrides: pflag.NewFlagSet("", 0)})
+	if code, _ := exit.CodeOf(err); code != exit.Invalid {
+		t.Fatalf("got exit code %d: %v", code, err)
+	}
+	list, err := readOpenFailures(failuresFileOf("out", "night.yaml").path())
+	if err != nil {
+		t.Fatal(err)
+	}
+	return list.Open
+}
+
+// The time for shrinking suffices for one failure, but half of it does not.
+func TestEachNightShrinksAnotherFailure(t *testing.T) {
+	testenv.SkipUnlessLong(t)
+	t.Chdir(t.TempDir())
+	const file = "runtime: fake\n" +
+		"search: {faults: [partition-leader], workload: register, rate: 100, time_limit: 6s}\n"
+	if err := os.WriteFile("night.yaml", []byte(file), 0o644); err != nil {
+		t.Fatal(err)
+	}
+	synctest.Test(t, func(t *testing.T) {
+		first := redNight(t, 3*time.Minute)
+		if !slices.ContainsFunc(first, func(p report.SavedPlan) bool { return p.Shrunk }) {
+			t.Fatal("the first night has shrunk no plan")
+		}
+		for i, p := range redNight(t, 12*time.Second) {
+			if p.ReplaysFailed < first[i].ReplaysFailed {
+				t.Errorf("a night without time for replays has replaced the plan of %s", p.Failure)
+			}
+		}
+		for _, p := range redNight(t, 3*time.Minute) {
+			if !p.Shrunk {
+				t.Errorf("the second full night has not shrunk the plan of %s", p.Failure)
+			}
+		}
+	})
+}
+
+func TestFurtherReadsOfOneBugAreShrunkLast(t *testing.T) {
+	read := func(name string, runs ...string) report.Failure {
+		return report.Failure{Title: name, Runs: runs,
+			Problem: report.Problem{Class: "responses differ", Message: name}}
+	}
+	all := []report.Failure{read("jobs", "1", "2", "3"), read("job", "1", "2"), read("tags", "6"),
+		read("users", "3", "4", "5"), {Title: "crash", Runs: []string{"1"}}}
+	var got []string
+	for _, f := range companionsLast(all, []report.Failure{read("tag", "6", "7")}) {
+		got = append(got, f.Title)
+	}
+	if want := []string{"jobs", "users", "crash", "job", "tags"}; !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}

@@ -1,0 +1,181 @@
+package suite
+
+import (
+	"context"
+	"crypto/sha256"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"github.com/raftcheck/raftcheck/campaign"
+	"github.com/raftcheck/raftcheck/campaign/knownissue"
+	"github.com/raftcheck/raftcheck/campaign/resultfiles"
+	"github.com/raftcheck/raftcheck/command/regression"
+	"github.com/raftcheck/raftcheck/command/reproduce"
+	"github.com/raftcheck/raftcheck/report"
+	"github.com/raftcheck/raftcheck/triage/failure"
+	"github.com/raftcheck/raftcheck/triage/night"
+)
+
+// failureKey identifies a failure of a system.
+type failureKey struct{ system, name string }
+
+// printNewFailures prints the failures of a run that are neither known issues nor printed already.
+func (s *suite) printNewFailures(row *report.SuiteRun) {
+	for _, p := range row.Causes() {
+		if s.isUnseen(row.System, p) {
+			s.printedFailures = append(s.printedFailures, failureKey{row.System, p.Failure()})
+			fmt.Fprintf(s.env.Stderr, "found   %s  %s\n", report.Printable(night.ExampleOf(&p).Name),
+				row.Dir)
+		}
+	}
+}
+
+// isUnseen reports whether a problem shows a failure that is neither known nor printed already.
+func (s *suite) isUnseen(system string, p report.Problem) bool {
+	return p.Outcome == report.RunInvalid && p.Known == "" &&
+		!slices.Contains(s.printedFailures, failureKey{system, p.Failure()})
+}
+
+func displayName(f report.Failure) string { return (*night.Failure)(&f).DisplayName() }
+
+// variantsOf returns the variants of each failure of a run, by the name of the failure.
+func variantsOf(r failure.Run) map[string][]string {
+	all := map[string][]string{}
+	for _, p := range r.Problems {
+		if variants := r.Variants(p.Failure()); len(variants) > 0 {
+			all[p.Failure()] = variants
+		}
+	}
+	return all
+}
+
+// openNewFailures saves the unshrunk plan of each failure that has no plan yet. This needs no
+// further runs, so it is done at once, and the failure stays open even if the process is killed.
+func (s *suite) openNewFailures() {
+	if !s.summary.Results().TracksPlans() {
+		return
+	}
+	night.AssignRuns(s.summary.Results())
+	for _, f := range s.summary.Sum() {
+		if s.summary.NeedsPlan(f) && s.tracksPlansOf(f.System) {
+			s.summary.Plans = append(s.summary.Plans,
+				report.SavedPlan{System: f.System, Failure: f.Title, Evidence: f.Link})
+			p := &s.summary.Plans[len(s.summary.Plans)-1]
+			ctx := context.Background()
+			kept, err := reproduce.Keep(ctx, s.env, f.Dir, s.keepOptions(f))
+			s.savePlan(ctx, p, f, kept, err)
+		}
+	}
+	night.AssignRuns(s.summary.Results()) // again, with the new plans
+}
+
+// hasMade reports whether this process has made the run in dir.
+func (s *suite) hasMade(dir string) bool { return dir != "" && slices.Contains(s.ownRunDirs, dir) }
+
+// planOf returns the saved plan of a failure, or nil.
+func (s *suite) planOf(f report.Failure) *report.SavedPlan {
+	tracked := (*night.Failure)(&f).Details().Plan
+	for i := range s.summary.Plans {
+		if p := &s.summary.Plans[i]; tracked != nil && p.System == f.System &&
+			p.Failure == tracked.Failure {
+			return p
+		}
+	}
+	return nil
+}
+
+// keepOptions returns the options that write the regression file of a failure without any run.
+func (s *suite) keepOptions(f report.Failure) reproduce.KeepOptions {
+	return reproduce.KeepOptions{
+		Options: campaign.Options{Store: s.opts.Store, FakeBugs: s.opts.Fake, Failure: f.Failure()},
+		Path:    s.planPath(f.System, f.Title, f.Dir), OneIn: f.Ran / max(f.Shown, 1)}
+}
+
+// savePlan makes the result of [reproduce.Keep] the plan p of a failure. After an error the failure
+// stays open with the plan that it had, if any.
+func (s *suite) savePlan(
+	ctx context.Context, p *report.SavedPlan, f report.Failure, kept reproduce.Kept, err error,
+) {
+	var text []byte
+	if err == nil {
+		text, err = os.ReadFile(kept.Path)
+	}
+	if err != nil {
+		if ctx.Err() == nil {
+			s.addNote("could not save the plan of %s: %v", displayName(f), err)
+		}
+		return
+	}
+	s.recordPlanFile(kept.Path)
+	if filepath.Base(p.File) != filepath.Base(kept.Path) {
+		s.removePlanFile(p.File)
+	}
+	p.Text, p.File, p.Link = string(text), kept.Path, resultfiles.RelativeLink(s.opts.Out, kept.Path)
+	p.Group, p.Shrunk = s.groupOf(f.Dir, p.Group), kept.Shrunk
+	p.Rate, p.Blocked = kept.Rate, ""
+	p.Needed = night.PassesNeeded(p)
+	p.ReplaysFailed, p.Replays = kept.Replayed.Failed, kept.Replayed.Runs
+	p.Reuse = nil
+	if kept.Reuse.Warning() != "" {
+		p.Reuse = &kept.Reuse
+	}
+}
+
+// groupOf returns the combination whose settings the run in dir had, or else fallback.
+func (s *suite) groupOf(dir, fallback string) string {
+	for i := range s.summary.Runs {
+		r := &s.summary.Runs[i]
+		if r.Dir != dir {
+			continue
+		}
+		if r.PlanOf == "" {
+			return r.Group
+		}
+		for _, p := range s.summary.Plans {
+			if p.System == r.System && p.Failure == r.PlanOf {
+				return p.Group
+			}
+		}
+	}
+	return fallback
+}
+
+// updateEntries drafts the known issues of open failures.
+func (x *search) updateEntries() {
+	for _, f := range x.night.summary.Sum() {
+		if p := x.night.planOf(f); p != nil && f.System == x.System && f.Known == "" {
+			p.EntryFields = p.EntryFields.With((*night.Failure)(&f).SeenFields()...)
+			p.Entry = x.entryFor(f, p.EntryFields.Paths())
+		}
+	}
+}
+
+// entryFor returns the suggested known issue for a failure. It refers to the system by its own
+// name, so that the entry also works in the release gate. If several systems of the suite share
+// that name, it uses the name from the suite file.
+func (x *search) entryFor(f report.Failure, fields []string) string {
+	s, name := x.night, x.Space.System.Name()
+	nameClash := func(r *suiteRun) bool { return r.System != x.System && r.spec.System.Name() == name }
+	if slices.ContainsFunc(s.allRuns, nameClash) {
+		name = x.System
+	}
+	return knownissue.Entry(name, f.Title, s.began, fields...)
+}
+
+// planPath returns the path for the regression file of a failure that the run in dir shows. The
+// name has a hash, so that a copy of the file never replaces the file of an earlier bug. A renamed
+// failure keeps its file, so another plan may have the name already. The hash is then varied.
+func (s *suite) planPath(system, title, dir string) string {
+	for key := system + title + dir; ; key += "+" {
+		sum := sha256.Sum256([]byte(key))
+		path := s.freePlanPath(fmt.Sprintf("%s-%x.yaml", regression.NameFor(title), sum[:3]), "")
+		isTaken := slices.ContainsFunc(s.summary.Plans, func(p report.SavedPlan) bool {
+			return p.Failure != title && planName(p.File) == planName(path)
+		})
+		if !isTaken {
+			return path
+		}
+	}
+}

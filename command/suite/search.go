@@ -1,0 +1,291 @@
+package suite
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/raftcheck/raftcheck/campaign"
+	"github.com/raftcheck/raftcheck/campaign/resultfiles"
+	"github.com/raftcheck/raftcheck/command/explore"
+	"github.com/raftcheck/raftcheck/harness/config"
+	"github.com/raftcheck/raftcheck/harness/timing"
+	"github.com/raftcheck/raftcheck/internal/text/phrase"
+	"github.com/raftcheck/raftcheck/report"
+	"github.com/raftcheck/raftcheck/run"
+	"github.com/raftcheck/raftcheck/run/cli/exit"
+	"github.com/raftcheck/raftcheck/run/cli/terminal"
+	"github.com/raftcheck/raftcheck/run/settings"
+	"github.com/raftcheck/raftcheck/triage/night"
+	"github.com/raftcheck/raftcheck/triage/runfacts"
+)
+
+// search is the random search of one system in a night. Every run gets a row in the results, so
+// that the counts are complete, but only runs that show something new keep their directories.
+type search struct {
+	explore.Search
+	night *suite
+	// placeholder is a "not run" row that stays in the results until the search has ended, so that a
+	// night that is killed does not pass.
+	placeholder *suiteRun
+	inputs      []runfacts.Input // see [search.identifyInputs]
+	// setup marks the rows that count towards the rates of failures. It is zero during a follow-up,
+	// which adds only failed runs, and would inflate these rates.
+	setup night.SearchSetup
+	// rowCount counts the rows of random runs and of saved plans, also from before a resumption.
+	rowCount int
+	// followedUp has the titles of the failures that [search.followUp] has dealt with.
+	followedUp  []string
+	noShrinking bool
+
+	began, lastSave time.Time
+	// refusedSettings has each [explore.Run.RefusedSettings] that was reported.
+	refusedSettings []string
+}
+
+// addSearchesOf adds a search for each system, if the file asks for searches.
+func (s *suite) addSearchesOf(file *suiteFile) error {
+	if file.search == nil {
+		return nil
+	}
+	for _, system := range file.axes[0] {
+		if !s.canSearch(system.name) {
+			continue
+		}
+		cfg, positions, err := file.settingsOf(explore.Defaults(config.Default()), s.opts.Overrides,
+			system, *file.search)
+		if err != nil {
+			return err
+		}
+		if err := cfg.Validate(); err != nil {
+			return positions.Locate(err)
+		}
+		space, err := explore.SpaceOf(s.env.Catalog, cfg, s.isSetByUser(positions))
+		if err == nil {
+			_, err = s.addSearch(system.name, space)
+		}
+		if err != nil {
+			return fmt.Errorf("the search of %s: %w", system.name, positions.Locate(err))
+		}
+	}
+	return nil
+}
+
+// searchOf returns the search of a system, or nil if the system has none or its search ended before
+// the night was resumed.
+func (s *suite) searchOf(system string) *search {
+	all := slices.Concat(s.searches, s.replayers)
+	if i := slices.IndexFunc(all, func(x *search) bool { return x.System == system }); i >= 0 {
+		return all[i]
+	}
+	return nil
+}
+
+// isSetByUser returns a function that reports whether the file or the command line sets a flag.
+func (s *suite) isSetByUser(positions settings.Positions) func(flag string) bool {
+	return func(flag string) bool {
+		_, inFile := positions[flag]
+		return inFile || s.opts.Overrides.Changed(flag)
+	}
+}
+
+func (s *suite) addSearch(system string, space explore.Space) (*search, error) {
+	spec, err := space.Spec()
+	if err != nil {
+		return nil, err
+	}
+	group := system + " search"
+	x := &search{night: s, placeholder: &suiteRun{spec: spec, SuiteRun: report.SuiteRun{Search: true,
+		Name: strings.TrimSpace(group + " " + s.opts.Shard.String()), Group: group, System: system}}}
+	x.Search = explore.Search{Space: space, System: system, OutDir: s.opts.Out, Known: s.known,
+		FailFast: s.opts.FailFast, Scenarios: explore.Scenarios{TimeShare: explore.ScenarioShare},
+		Request: explore.Requests(s.env), Ended: x.recordRun, Interrupted: x.discardRun}
+	s.searches = append(s.searches, x)
+	s.allRuns = append(s.allRuns, x.placeholder)
+	return x, x.Load()
+}
+
+// seed returns the seed of the search. Each shard, and each resumption, chooses other runs.
+func (x *search) seed() uint64 {
+	opts := x.night.opts
+	if opts.Shard.total > 0 || opts.Resume {
+		first := opts.Shard.runNumber(x.rowCount + 1)
+		return rand.NewPCG(opts.Seed, uint64(first)).Uint64()
+	}
+	return opts.Seed
+}
+
+// identifyInputs builds the system and sets x.inputs, unless that has been done. All runs of the
+// search count as runs of these inputs, whichever options they choose.
+func (x *search) identifyInputs(ctx context.Context) error {
+	if x.inputs != nil {
+		return nil
+	}
+	defer terminal.ProgressOf(ctx).Doing("preparing the build of " + report.Printable(x.System))()
+	inputs, err := x.placeholder.spec.Inputs(ctx)
+	if err == nil {
+		x.inputs = append([]runfacts.Input{}, x.night.withGroups(x.placeholder, inputs)...)
+	}
+	return err
+}
+
+// prepare builds the system, finds out what the machine supports, and reports whether the search
+// can begin. If it cannot, the placeholder row says why.
+func (x *search) prepare(ctx context.Context, until time.Time) bool {
+	s := x.night
+	defer x.recordFaults()
+	if ctx.Err() != nil || s.skip(x.placeholder, s.deadline()) {
+		return false
+	}
+	budgetCtx, cancel := campaign.WithBudget(ctx, until)
+	defer cancel()
+	err := x.identifyInputs(budgetCtx)
+	if err == nil {
+		err = x.Space.DropUnsupported(budgetCtx, s.env)
+	}
+	switch row := s.rowOf(x.placeholder.Name); {
+	case ctx.Err() != nil: // the placeholder stays "not run"
+	case budgetCtx.Err() != nil:
+		row.Why = []string{s.whyCut(run.Result{CutWhile: "preparing the build"})}
+	case err != nil:
+		resultfiles.FillRow(row, run.Result{Failure: err}, s.opts.Out, nil)
+	default:
+		return true
+	}
+	return false
+}
+
+// maxSearchErrors is the [campaign.Campaign.MaxErrors] of searches and replays.
+const maxSearchErrors = 10
+
+// run searches until a deadline, and follows up the new failures of the system.
+func (x *search) run(ctx context.Context, until time.Time) (err error) {
+	s := x.night
+	defer x.updateEntries()
+	if !x.prepare(ctx, until) {
+		x.followUp(ctx, until)
+		return nil
+	}
+	x.began, x.lastSave = time.Now(), time.Now()
+	x.Space.Base.Seed = x.seed()
+	x.Space.Budget = s.opts.Budget / time.Duration(len(s.searches))
+	x.Space.RememberStarted(s.summary.Started[x.System])
+	x.Campaign = campaign.Campaign{AtOnce: s.opts.SearchJobs, Until: until, MaxErrors: maxSearchErrors,
+		Progress: s.env.Stderr}
+	fmt.Fprintf(s.env.Stderr, "%s: searching for %v, up to %s at once, seed %d\n",
+		report.Printable(x.System), time.Until(until).Round(time.Second),
+		phrase.Count(s.opts.SearchJobs, "cluster"), x.Space.Base.Seed)
+	for more := true; more; { // search again if time is left after shrinking and bisecting
+		x.setReserve()
+		x.setup = s.searchSetup(x.Space)
+		err = x.Run(ctx)
+		x.setup = night.SearchSetup{}
+		if campaign.DiskFull(err) {
+			break
+		}
+		more = x.followUp(ctx, until) && err == nil && !s.failedFast()
+	}
+	for _, text := range x.Effects.Missing() {
+		s.addNote("in the search of %s, %s", x.System, text)
+	}
+	if text := x.CrashStates.Untestable(); text != "" {
+		s.addNote("in the search of %s, %s", x.System, text)
+	}
+	if err != nil && !campaign.DiskFull(err) && x.Outcomes[report.RunFailed] == 0 {
+		err = exit.With(exit.Usage, err) // no random settings are compatible with the fixed settings
+	}
+	if err == nil && ctx.Err() == nil && len(x.Outcomes) > 0 {
+		s.summary.Runs = slices.DeleteFunc(s.summary.Runs,
+			func(r report.SuiteRun) bool { return r.Name == x.placeholder.Name })
+	}
+	if x.Scenarios.TimeShare > 0 && len(s.searches) == 1 { // the page has room for only one table
+		s.summary.Scenarios = x.Scenarios.Table(x.Space.Cluster())
+	}
+	return errors.Join(err, x.Save())
+}
+
+// saveInterval is how often a search saves its progress.
+const saveInterval = 30 * time.Second
+
+func (x *search) recordRun(r explore.Run) {
+	x.addPhases(r.Result)
+	stderr := x.night.env.Stderr
+	if r.RefusedSettings != "" && !slices.Contains(x.refusedSettings, r.RefusedSettings) {
+		x.refusedSettings = append(x.refusedSettings, r.RefusedSettings)
+		fmt.Fprintf(stderr, "not counted: a cluster did not start with %s\n", r.RefusedSettings)
+		x.night.addNote("a cluster of %s did not start with %s", x.System, r.RefusedSettings)
+	}
+	switch {
+	case r.RefusedSettings != "", r.Replay:
+		campaign.RemoveRun(r.Result)
+		return
+	case r.Failure != nil:
+		fmt.Fprintf(stderr, "failed  %v\n", r.Failure)
+	}
+	if r.Keep {
+		r.Row.Variants = variantsOf(r.Result.Evidence())
+	}
+	if r.EndedBy == "" || r.Row.Outcome != report.RunValid { // a run that ended early is no pass
+		r.Row.SearchSetup = x.setup
+	}
+	x.addRow(x.placeholder.Group, r.Row, r.Keep)
+	x.recordStartedSettings()
+	saveIsDue := time.Since(x.lastSave) > saveInterval
+	if saveIsDue {
+		x.lastSave = time.Now()
+	}
+	if saveIsDue || r.Keep {
+		x.setReserve()
+		x.night.saveProgress()
+	}
+}
+
+func (x *search) addPhases(res run.Result) {
+	x.night.summary.Phases = timing.AddPhases(x.night.summary.Phases, res.Phases)
+}
+
+// recordStartedSettings records the settings with which clusters have started, for later nights.
+func (x *search) recordStartedSettings() {
+	summary := x.night.summary
+	if summary.Started == nil {
+		summary.Started = map[string][]string{}
+	}
+	summary.Started[x.System] = x.Space.Started()
+}
+
+// discardRun removes a run that ended early. If the search has no other runs, its row says what
+// this run was waiting for, and the run stays for its logs.
+func (x *search) discardRun(res run.Result) {
+	x.addPhases(res)
+	if row := x.night.rowOf(x.placeholder.Name); res.Cut && len(x.Outcomes) == 0 && row.Why == nil {
+		row.Why, row.Dir = []string{x.night.whyCut(res)}, res.Dir
+		// A boot that has taken most of the run's time may hang, and then no budget helps.
+		row.Booting = res.Report == nil && res.Dir != "" && res.BootTime() > res.Took/2
+		if row.Booting {
+			row.Why = []string{fmt.Sprintf("after %v its cluster had not started, and the run was %s",
+				res.BootTime().Round(time.Second), res.CutWhile)}
+		}
+		return
+	}
+	campaign.RemoveRun(res)
+}
+
+// addRow adds the row of a run to a group. It removes the run's directory unless keep is set.
+func (x *search) addRow(group string, row report.SuiteRun, keep bool) {
+	x.rowCount++
+	row.Group, row.Inputs, row.Number = group, x.inputs, x.night.opts.Shard.runNumber(x.rowCount)
+	row.Name = fmt.Sprintf("%s run %d", group, row.Number)
+	if !keep {
+		campaign.RemoveRun(run.Result{Dir: row.Dir})
+		row.Dir, row.Link, row.Replay, row.Repeat = "", "", "", ""
+	} else {
+		x.night.ownRunDirs = append(x.night.ownRunDirs, row.Dir)
+	}
+	x.night.summary.Runs = append(x.night.summary.Runs, row)
+	x.night.printNewFailures(&row)
+	x.night.showCounts(row.Outcome == report.RunInvalid)
+}

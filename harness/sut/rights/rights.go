@@ -1,0 +1,35 @@
+// Package rights says what raftcheck may do with a cluster, and what it may assume about it.
+// General code asks for the right that it needs, and not how the cluster was started.
+package rights
+
+import (
+	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/harness/sut/attachspec"
+)
+
+// Set holds raftcheck's rights on a cluster. The zero Set has none, so it is safe for real data.
+type Set struct {
+	// CreatesNodes says that each run boots fresh nodes and removes them, so no damage outlasts it.
+	CreatesNodes bool
+	// SoleUser says that no other client loads the cluster, and no other tool changes its nodes.
+	SoleUser bool
+	// SeesProcesses says that raftcheck sees nodes exit, and can measure their load.
+	SeesProcesses bool
+	// KnowsBuild says that raftcheck can tell whether two runs test the same build.
+	KnowsBuild bool
+}
+
+// For returns all rights on a cluster that raftcheck starts, and none on any other.
+func For(started bool) Set {
+	return Set{CreatesNodes: started, SoleUser: started, SeesProcesses: started, KnowsBuild: started}
+}
+
+// Of returns the rights on the clusters of a system.
+func Of(s sut.System) Set { return For(attachspec.Of(s) == nil) }
+
+// On returns the rights on the clusters of a runtime.
+func On(runtime string) Set { return For(runtime != attachspec.Runtime) }
+
+// In returns the rights that raftcheck had in a recorded run.
+func In(h *history.Header) Set { return For(h.Attached == nil) }

@@ -1,0 +1,174 @@
+package suitereport
+
+import (
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/raftcheck/raftcheck/internal/text/phrase"
+	"github.com/raftcheck/raftcheck/report/render"
+	"github.com/raftcheck/raftcheck/triage/confidence"
+	"github.com/raftcheck/raftcheck/triage/night"
+)
+
+// planProgress is the saved fault plan of a failure, with the results of tonight's replays. It adds
+// the methods that describe the plan in reports.
+type planProgress night.Progress
+
+// describePasses says how many replays of a saved plan have passed, and how many must pass to prove
+// a fix. It is used for failures that did not occur tonight.
+func describePasses(p *night.Progress) string {
+	text := fmt.Sprintf("its saved plan has passed %d of the %s needed to prove a fix",
+		p.Passes(), phrase.Count(p.Needed, "replay"))
+	switch {
+	case p.Blocked != "":
+		return "its saved plan cannot show a fix: " + p.Blocked
+	case p.Passes() >= p.Needed:
+		text = "its saved plan passed " + phrase.Count(p.Passes(), "replay") + ", which proves a fix"
+	case p.Unchanged > 0 && p.Changed == 0:
+		text = "its saved plan passed " + phrase.Count(p.Unchanged, "replay") +
+			", but with the same build and setup that failed before"
+	}
+	if e := p.Search; e.Counts() && p.Unchanged == 0 {
+		text += fmt.Sprintf(" together with the search (the failure showed in %v complete runs, and "+
+			"%d passed since%s)", e.Rate, e.Passed,
+			render.FormatNonZero(e.Suspect, "; %d more had a new finding that may hide it"))
+	}
+	switch {
+	case p.Shown > 0:
+		return text + "; tonight it showed the failure under another name"
+	case p.Inconclusive > 0:
+		return fmt.Sprintf("%s; %s could not have shown the failure (%s)", text,
+			phrase.Count(p.Inconclusive, "replay"), phrase.FirstLine(p.Why))
+	case p.Why != "":
+		return text + "; " + phrase.FirstLine(p.Why)
+	case p.Changed+p.Unchanged == 0:
+		return text + "; no replay finished tonight"
+	}
+	return text
+}
+
+// describeAbsence describes a failure that has a saved plan and did not occur tonight.
+func (f *Failure) describeAbsence() string {
+	text := describePasses(f.tracking().Plan)
+	if f.Last.IsZero() {
+		return text
+	}
+	return text + "; last seen on " + f.Last.UTC().Format(time.DateOnly) +
+		render.Prefixed(" in build ", f.LastBuild)
+}
+
+// advice says what to do about an unresolved failure: a failure that did not occur tonight, but is
+// not shown to be fixed. It returns "" for other failures.
+func (f *Failure) advice() string {
+	if !f.isUnresolved() {
+		return ""
+	}
+	const noBudget = "; until then, no budget can prove a fix"
+	p := f.tracking().Plan
+	unblock := "remove what keeps its replays from testing the fix (" +
+		phrase.FirstLine(p.Why) + ")"
+	switch {
+	case p.Blocked != "":
+		return "restore the setup in which it failed" + noBudget
+	case p.Unchanged > 0 && p.Changed == 0:
+		return "fix the bug, and test the new build" + noBudget
+	case confidence.IsFutile(p.Inconclusive, p.Changed+p.Unchanged):
+		return unblock + noBudget
+	case p.Why != "" && p.Inconclusive >= p.Changed:
+		return unblock
+	}
+	work := phrase.Count(p.Needed-p.Passes(), "more replay") + " must pass"
+	if nights := p.NightsLeft(); nights > 1 {
+		work += fmt.Sprintf(", which takes about %d nights like this one", nights)
+	}
+	if f.needsLongProof() {
+		return work + "; raise the budget, or close the failure if you know that it is fixed"
+	}
+	return "run the night again, or raise the budget: " + work
+}
+
+// needsLongProof reports whether the failure will leave many nights unknown unless it is closed.
+func (f *Failure) needsLongProof() bool {
+	return f.isUnresolved() && night.IsLongProof(f.tracking().Plan.Needed)
+}
+
+// closeCommand returns the command that closes an unresolved failure without proof of a fix. It
+// returns "" for other failures.
+func (f *Failure) closeCommand() string {
+	if !f.isUnresolved() {
+		return ""
+	}
+	return f.tracking().Plan.Close
+}
+
+// planFacts describes the plan of a failure that somebody must act on.
+func (f *Failure) planFacts() []render.Fact {
+	p := f.openPlan()
+	if p == nil {
+		return nil
+	}
+	return render.OmitEmpty([]render.Fact{{"rate", p.DescribeReplays()},
+		{"file", strings.TrimSpace(p.File + " (" + p.DescribeFile() + ")")}})
+}
+
+// openPlan returns the plan of a failure that is neither known nor fixed, or nil.
+func (f *Failure) openPlan() *planProgress {
+	if f.Known != "" || f.State == night.Fixed {
+		return nil
+	}
+	return (*planProgress)(f.tracking().Plan)
+}
+
+// DescribeReplays says how often the plan failed when it was saved.
+func (p *planProgress) DescribeReplays() string {
+	if p.Replays == 0 {
+		return "its plan was not replayed when it was saved"
+	}
+	text := fmt.Sprintf("when it was saved, its plan failed in %d of %s", p.ReplaysFailed,
+		phrase.Count(p.Replays, "replay"))
+	if p.Reuse != nil {
+		text += render.Prefixed("; ", p.Reuse.Warning())
+	}
+	return text
+}
+
+// DescribeFile describes the regression file.
+func (p *planProgress) DescribeFile() string {
+	if p.Shrunk {
+		return "a shrunk regression file, ready to commit"
+	}
+	if p.Replays > 0 {
+		return "a regression file with the whole plan; it could not be shrunk in the time left"
+	}
+	return "a regression file with the whole plan; the night did not shrink it"
+}
+
+// knownIssueHeading introduces the lines of [Failure.knownIssueEntry].
+const knownIssueHeading = `To accept this failure for now, paste this under "known:" in a file, ` +
+	`and name that with "known: FILE" in the suite file, or with --known:`
+
+// knownIssueEntry returns the indented YAML lines that declare the failure as a known issue.
+func (f *Failure) knownIssueEntry() (lines []string) {
+	if p := f.openPlan(); p != nil {
+		for text := range strings.Lines(p.Entry) {
+			lines = append(lines, render.OneLine(strings.TrimRight(text, "\r\n")))
+		}
+	}
+	return lines
+}
+
+// searchDetails returns the advice, the sets of findings and the plan of a failure as plain text.
+func (f *Failure) searchDetails() string {
+	return factLines(render.Fact{"to do", f.advice()}) + factLines(f.findingSetFacts()...) +
+		factLines(f.planFacts()...)
+}
+
+// factLines returns a line for each fact that has a value. Each line begins with a line break.
+func factLines(facts ...render.Fact) string {
+	var b strings.Builder
+	for _, fact := range facts {
+		b.WriteString(render.Prefixed("\n"+fact.Name+": ", fact.Value))
+	}
+	return b.String()
+}

@@ -1,0 +1,274 @@
+package suitereport
+
+import (
+	"cmp"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/raftcheck/raftcheck/harness/check"
+	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/harness/observe/api"
+	"github.com/raftcheck/raftcheck/harness/observe/coverage"
+	"github.com/raftcheck/raftcheck/harness/timing"
+	"github.com/raftcheck/raftcheck/internal/stdext/collect"
+	"github.com/raftcheck/raftcheck/internal/text/phrase"
+	"github.com/raftcheck/raftcheck/report/render"
+	"github.com/raftcheck/raftcheck/report/runreport"
+	"github.com/raftcheck/raftcheck/triage/failure"
+	"github.com/raftcheck/raftcheck/triage/night"
+)
+
+// Suite is the result of a suite of runs. As JSON it is suite.json.
+type Suite struct {
+	Schema int `json:"schema"`
+	// Unhealed says how to heal the faults that were left in a running cluster, or is empty.
+	Unhealed string `json:"unhealed,omitempty"`
+	// Verdict is the overall outcome. Verdict is updated whenever the suite is written.
+	Verdict failure.Outcome `json:"verdict"`
+	// File is the suite file, Shard the shard that was run, such as "1/3".
+	File  string `json:"file"`
+	Shard string `json:"shard,omitempty"`
+	// Dir is the directory of the suite's files.
+	Dir string `json:"-"`
+	// Missing names the missing shards of a merged suite.
+	Missing []string `json:"missing,omitempty"`
+	// Seed is the seed of the suite, from which the seeds of its runs were generated.
+	Seed  uint64        `json:"seed"`
+	Began time.Time     `json:"began"`
+	Took  time.Duration `json:"took_ns"`
+	// Interrupted reports that the user ended the suite early.
+	Interrupted bool `json:"interrupted,omitempty"`
+	// BudgetOK reports that runs for which the budget left no time do not make the suite unknown.
+	BudgetOK bool `json:"budget_ok,omitempty"`
+	// Failures summarizes what failed and what was fixed. It is updated whenever the suite is
+	// written.
+	Failures []Failure `json:"failures,omitempty"`
+	// Runs are in the order in which they were planned.
+	Runs []SuiteRun `json:"runs"`
+	// Plans are the saved plans of the failures that were not fixed when the night began.
+	Plans []night.SavedPlan `json:"plans,omitempty"`
+	// Lost is set if the open failures of earlier nights could not be read. It is a message that says
+	// so, and how to recover.
+	Lost string `json:"lost,omitempty"`
+	// Started lists, for each system, the randomly chosen options and cluster sizes with which a
+	// cluster has started successfully, tonight or on an earlier night.
+	Started map[string][]string `json:"started,omitempty"`
+	// Faults says which faults were available to the runs of each system. Earlier releases did not
+	// store it.
+	Faults night.Faults `json:"faults,omitempty"`
+	// Totals counts the runs by outcome if Runs does not have a row for each. raftcheck itself
+	// leaves it empty.
+	Totals map[failure.Outcome]int `json:"-"`
+	// Notes are for the maintainer of the suite, for example about known issues that are out of date.
+	Notes []string `json:"notes,omitempty"`
+	// Owners say who is responsible for which failures; the first match counts.
+	Owners []night.Owner `json:"owners,omitempty"`
+	// Commits are the commits that introduced failures, as far as they are known.
+	Commits []night.Commit `json:"commits,omitempty"`
+	// Known says how often each known issue of the suite occurred.
+	Known []night.KnownIssue `json:"known_issues,omitempty"`
+	// Nights are the remembered earlier nights, the latest first.
+	Nights []night.Night `json:"nights,omitempty"`
+	// Scenarios lists the scenarios that searches try, with their counts.
+	Scenarios []Scenario `json:"scenarios,omitempty"`
+	// Controls has the latest result of each control, which may be from an earlier night.
+	Controls []night.Control `json:"controls,omitempty"`
+	// Coverage says which of the store's code has run; nil unless the store is instrumented.
+	Coverage *coverage.Summary `json:"coverage,omitempty"`
+	// Phases sums the phases of the runs of all searches.
+	Phases []timing.Phase `json:"phases,omitempty"`
+}
+
+// Tell copies the results of a run from its report into r.
+func (r *SuiteRun) Tell(rep *runreport.Report) {
+	r.Why, r.Ops, r.Repeat = runreport.VerdictReasons(rep), rep.Figures.Total.All(), rep.Run.Repeat
+	r.Rate, r.P99, r.Replay = rep.Figures.Rate, rep.Figures.Total.P99, rep.Run.Replay
+	r.Problems, r.Faults, r.Builds = runreport.ProblemsOf(rep), 0, rep.Run.Builds
+	r.Tested, r.Notices = rep.Tested, rep.Notices
+	for _, f := range rep.Figures.Faults {
+		r.Faults += f.Installed
+	}
+	var found []check.Finding
+	for _, row := range rep.Properties {
+		if row.Validity == check.Invalid {
+			found = append(found, row.Findings...)
+		}
+		if row.Checker == api.RequestsWork {
+			tally, _ := api.ParseTally(row.Details) // earlier releases have none
+			r.Requests = night.RequestsOf(tally)
+		}
+	}
+	if len(found) > 0 { // findings without a time come last
+		r.Anomaly = failure.BriefWithTime(slices.MinFunc(found, func(a, b check.Finding) int {
+			return cmp.Compare(cmp.Or(a.Time, history.Never), cmp.Or(b.Time, history.Never))
+		}))
+	}
+}
+
+// Fail marks the run as failed for these reasons.
+func (r *SuiteRun) Fail(why ...string) {
+	r.Why, r.Problems = why, []failure.Problem{failure.HarnessProblem(strings.Join(why, "\n"))}
+}
+
+// Explain marks problems as known issues. issueOf returns the name of the issue that explains the
+// findings of a checker, or "".
+func (r *SuiteRun) Explain(issueOf func(checker string) string) {
+	for i := range r.Problems {
+		if p := &r.Problems[i]; p.Outcome == failure.Invalid {
+			p.Known = issueOf(p.Checker)
+		}
+	}
+}
+
+// Count returns the number of runs with this outcome.
+func (s *Suite) Count(o failure.Outcome) int { return s.Results().Tally()[o] }
+
+// Summary returns the number of runs with each outcome, in one line.
+func (s *Suite) Summary() string {
+	count := s.Results().Counts()
+	for o, n := range s.Totals {
+		count.Runs[o] = max(count.Runs[o], n)
+	}
+	return count.Runs.String() + render.Prefixed("; replays of saved plans: ", count.Replays.String())
+}
+
+// linesWorstFirst returns the lines of the table of runs, sorted by outcome with the worst first.
+func (s *Suite) linesWorstFirst() []*night.Line {
+	lines := s.Results().Lines()
+	slices.SortStableFunc(lines, func(a, b *night.Line) int {
+		return failure.Rank(a.Outcome) - failure.Rank(b.Outcome)
+	})
+	return lines
+}
+
+// describeResult describes the result of a line of the table. It returns "" for a valid run of the
+// matrix.
+func describeResult(r *night.Line) string {
+	switch {
+	case r.IsFolded():
+		return strings.Join(r.Why, "; ")
+	case r.Outcome == failure.Valid:
+		return ""
+	case r.Outcome == failure.Known:
+		return "known: " + strings.Join(r.Known, ", ")
+	case r.Anomaly != "":
+		return headlineOf(&r.Run)
+	}
+	reasons := r.Reasons()
+	for i := range reasons {
+		reasons[i] = phrase.FirstLine(reasons[i])
+	}
+	return strings.Join(reasons, "; ")
+}
+
+// headlineOf returns the headline of a run, or "" if it has no finding.
+func headlineOf(r *night.Run) string {
+	if causes := r.Causes(); len(causes) > 0 && causes[0].Headline != "" {
+		return causes[0].Headline
+	}
+	return render.Prefixed("first anomaly: ", r.Anomaly) // a run of an earlier release
+}
+
+// failureJSON is a failure in suite.json.
+type failureJSON struct {
+	Failure
+	Example         night.Example      `json:"example,omitzero"`
+	NewSymptoms     []night.NewSymptom `json:"new_symptoms,omitempty"`
+	GoodBuildFailed bool               `json:"good_build_failed,omitempty"`
+	FindingSets     []night.FindingSet `json:"finding_sets,omitempty"`
+	// Plan identifies the failure's saved plan by its [night.SavedPlan.Failure]. PlanPassed counts
+	// the passed replays of that plan, including tonight's.
+	Plan       string `json:"plan,omitempty"`
+	PlanPassed int    `json:"plan_passed,omitempty"`
+	ToDo       string `json:"to_do,omitempty"`
+	// Search includes tonight's runs.
+	Search night.SearchEvidence `json:"search,omitzero"`
+}
+
+// WriteJSON writes suite.json.
+func (s *Suite) WriteJSON(w io.Writer) error {
+	whole := struct {
+		Suite
+		Failures []failureJSON   `json:"failures,omitempty"`
+		Requests []night.Request `json:"requests,omitempty"`
+	}{Suite: *s, Requests: s.Results().Requests()}
+	whole.Verdict, whole.Notes = s.Judge(), s.AllNotes()
+	for _, f := range s.Sum() {
+		j := failureJSON{Failure: f, Example: f.tracking().Example, NewSymptoms: f.tracking().NewSymptoms,
+			GoodBuildFailed: f.tracking().GoodBuildFailed,
+			FindingSets:     f.tracking().Sets, ToDo: f.advice()}
+		if f.tracking().Plan != nil {
+			j.Plan = f.tracking().Plan.Failure
+			if len(f.Runs) == 0 {
+				j.PlanPassed, j.Search = f.tracking().Plan.Passes(), f.tracking().Plan.Search
+			}
+		}
+		whole.Failures = append(whole.Failures, j)
+	}
+	enc := json.NewEncoder(w)
+	enc.SetEscapeHTML(false)
+	enc.SetIndent("", " ")
+	return enc.Encode(&whole)
+}
+
+// ReadSuite reads suite.json.
+func ReadSuite(r io.Reader) (*Suite, error) {
+	var s Suite
+	if err := json.NewDecoder(r).Decode(&s); err != nil {
+		return nil, err
+	}
+	if s.Schema != runreport.Schema {
+		return nil, fmt.Errorf("the file has schema version %d, but this raftcheck reads version %d",
+			s.Schema, runreport.Schema)
+	}
+	if len(s.Runs) == 0 {
+		return nil, errors.New("it contains no runs")
+	}
+	s.Results().Upgrade()
+	return &s, nil
+}
+
+// AllNotes returns the notes of the suite, and a note for each known issue that is out of date.
+func (s *Suite) AllNotes() []string {
+	all := slices.Clone(s.Notes)
+	for _, k := range s.Known {
+		var note string
+		switch {
+		case !k.Ended.IsZero():
+			note = fmt.Sprintf("known issue %q expired on %s: it no longer excuses failures", k.Name,
+				k.Ended.Format(time.DateOnly))
+		case k.Seen == 0 && k.Possible > 0:
+			end := ": is it fixed?"
+			if slices.ContainsFunc(s.Plans,
+				func(p night.SavedPlan) bool { return night.IsPlanOfIssue(p, k) }) {
+				end = "; its saved plan decides whether it is fixed"
+			}
+			note = fmt.Sprintf("known issue %q did not occur in %d %s%s", k.Name, k.Possible,
+				render.Plural(k.Possible, "run"), end)
+		case k.Seen == 0:
+			note = fmt.Sprintf("known issue %q matches no run of this suite", k.Name)
+		default:
+			continue
+		}
+		all = collect.AppendUnique(all, note)
+	}
+	return all
+}
+
+// Title returns the name of the run without its seed, so that the title is the same each night.
+func (r *SuiteRun) Title() string {
+	switch {
+	case r.Number > 1:
+		return fmt.Sprintf("%s, run %d", r.Group, r.Number)
+	case r.Number == 1:
+		return r.Group
+	case r.System != "": // a search of an earlier release has no groups
+		return strings.TrimSpace(r.System + " " + r.Workload)
+	}
+	return r.Name // a suite that the first release wrote
+}

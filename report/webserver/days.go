@@ -1,0 +1,51 @@
+package webserver
+
+import (
+	"path"
+	"slices"
+	"time"
+
+	"github.com/raftcheck/raftcheck/report/render"
+	"github.com/raftcheck/raftcheck/report/suitereport"
+	"github.com/raftcheck/raftcheck/triage/failure"
+	"github.com/raftcheck/raftcheck/triage/night"
+)
+
+// suiteByDay groups runs by day (UTC) and treats each day as one night of a suite, so that the list
+// can show failures over time. It returns the suite of the latest day, with the earlier days in its
+// Nights field, or nil if the runs span fewer than two days.
+func suiteByDay(runs []runRow) *suitereport.Suite {
+	byDay := map[time.Time][]suitereport.SuiteRun{}
+	for _, r := range runs {
+		if r.Run.Started.IsZero() {
+			continue
+		}
+		day := r.Run.Started.UTC().Truncate(24 * time.Hour)
+		byDay[day] = append(byDay[day], r.suiteRun())
+	}
+	if len(byDay) < 2 {
+		return nil
+	}
+	s := &suitereport.Suite{}
+	for day, rows := range byDay {
+		s.Nights = append(s.Nights, (&suitereport.Suite{Began: day, Runs: rows}).Results().Tonight())
+	}
+	slices.SortFunc(s.Nights, func(a, b night.Night) int { return b.Began.Compare(a.Began) })
+	s.Began, s.Nights = s.Nights[0].Began, s.Nights[1:min(len(s.Nights), night.NightsKept)]
+	s.Runs = byDay[s.Began]
+	return s
+}
+
+// suiteRun returns the run as the row of a suite.
+func (r *runRow) suiteRun() suitereport.SuiteRun {
+	row := suitereport.SuiteRun{Name: r.ID, System: r.Run.System, Workload: r.Run.Workload,
+		FaultSet: render.List(r.Run.Faults), Link: path.Join("/run", r.ID)}
+	row.Group = row.System + " " + row.Workload + " " + row.FaultSet
+	row.Outcome = map[string]failure.Outcome{"VALID": failure.Valid, "INVALID": failure.Invalid,
+		"UNKNOWN":         failure.Unknown,
+		"HARNESS FAILURE": failure.Failed}[r.Status]
+	if row.Outcome != failure.NotRun {
+		row.Tell(r.Report) // copies the results from the report
+	}
+	return row
+}

@@ -1,0 +1,81 @@
+package run
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/harness/observe/api"
+	"github.com/raftcheck/raftcheck/harness/sut/capability"
+	"github.com/raftcheck/raftcheck/nemesis"
+	"github.com/raftcheck/raftcheck/run/pasts"
+	"github.com/raftcheck/raftcheck/workloads"
+)
+
+// apiGenerator returns the generator of the store's own requests among ops, or nil. These are the
+// requests in the section "api" of the system file.
+func apiGenerator(ops workloads.Operations) *api.Generator {
+	if source, ok := ops.(interface{ APIGenerator() *api.Generator }); ok {
+		return source.APIGenerator()
+	}
+	return nil
+}
+
+// sendsAPI reports whether the workload of the run sends the store's own requests.
+func (s *Spec) sendsAPI() bool {
+	return s.Workload.Name() == api.Workload
+}
+
+// addAPINames adds the names of the store's own requests to a header, if the run sends them.
+func (s *Spec) addAPINames(h *history.Header) {
+	if !s.sendsAPI() {
+		return
+	}
+	description := capability.APIOf(s.System)
+	h.APIWrites = description.WriteNames()
+	if s.hasClientSteps() {
+		h.Functions = []string{api.Read}
+	}
+	for _, t := range description.Reads {
+		h.APIReads = append(h.APIReads, t.Name)
+	}
+}
+
+// addCheckpoints asks for a checkpoint, at which the nodes are compared, after each step of a
+// random plan. A later comparison could miss damage, since the next fault may repair a node.
+func (s *Spec) addCheckpoints(plan *nemesis.Schedule) {
+	if !s.sendsAPI() {
+		return
+	}
+	for i := range plan.Steps {
+		plan.Steps[i].Checkpoint = string(api.After)
+	}
+	if n := len(plan.Steps); n > 0 { // a read that only one node answers can only be compared in time
+		plan.Steps[n-1].Checkpoint = string(api.Around)
+	}
+}
+
+// PlanPasts gives a single run a plan of package [pasts], in which each replica gets its state in
+// another way. It does so only if the run sends the store's own requests, and the user has
+// chosen neither its faults nor its clients.
+func (s *Spec) PlanPasts(isSetByUser func(flag string) bool) error {
+	chosenByUser := slices.ContainsFunc([]string{"faults", "concurrency", "load"}, isSetByUser)
+	cluster := pasts.Cluster{Nodes: s.Config.Nodes, System: s.Capabilities,
+		ElectionTimeout: cmp.Or(s.Capabilities.ElectionTimeout, time.Second), Has: s.mayHave}
+	mayChoosePlan := s.Plan == nil && s.Config.Paced && !chosenByUser
+	if !s.sendsAPI() || !mayChoosePlan || !cluster.Fits() {
+		return nil
+	}
+	cfg, plan := pasts.Plan(s.Config, cluster, newRand(s.Config.Seed, "faults"))
+	pasts.SetClients(&cfg)
+	s.Config = cfg
+	return s.usePlan(plan)
+}
+
+// mayHave reports whether the run can have the fault with a name. Disk faults are left out, since
+// the machine has not been probed yet.
+func (s *Spec) mayHave(name string) bool {
+	f, err := s.catalog.Faults().Configure(name, nil)
+	return err == nil && !BreaksDisks(f) && s.Allows(f) == nil
+}

@@ -1,0 +1,241 @@
+package catalog
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"maps"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"github.com/raftcheck/raftcheck/harness/config"
+	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/harness/sut/attachspec"
+	"github.com/raftcheck/raftcheck/harness/sut/capability"
+	"github.com/raftcheck/raftcheck/internal/text/phrase"
+	"github.com/raftcheck/raftcheck/run/cli/exit"
+	"github.com/raftcheck/raftcheck/systems/described"
+	"github.com/raftcheck/raftcheck/systems/etcd"
+	"github.com/raftcheck/raftcheck/systems/nats"
+	"github.com/raftcheck/raftcheck/systems/raftkv"
+)
+
+// System is a system under test that has a name. Open creates it from the values of
+// --system-option.
+type System struct {
+	Name, Doc string
+	Open      func(options map[string]string) (sut.System, error)
+}
+
+// Systems returns the built-in systems, followed by those of the program.
+func (c Catalog) Systems() []System { return append(builtinSystems(), c.systems...) }
+
+func builtinSystems() []System {
+	return []System{
+		{raftkv.System{}.Name(), "raftnode, raftcheck's built-in store; option: " + raftkv.Options,
+			openRaftKV},
+		{etcd.Name, "etcd 3.4 and later, over its JSON gateway; options: " + etcd.Options, openEtcd},
+		{nats.Name, "NATS JetStream's key-value store; options: " + nats.Options, openNATS},
+		{"raftexample", "etcd's teaching example, which makes no guarantees and is expected to fail",
+			builtin("raftexample")},
+		{"hashicorp", "a small store on hashicorp/raft, examples/hashicorp; option: " +
+			"read=local|leader|verify|log", builtin("hashicorp")},
+	}
+}
+
+func openRaftKV(options map[string]string) (sut.System, error) { return raftkv.New(options) }
+
+func openEtcd(options map[string]string) (sut.System, error) { return etcd.New(options) }
+
+func openNATS(options map[string]string) (sut.System, error) { return nats.New(options) }
+
+// builtin returns a system whose file is part of raftcheck.
+func builtin(name string) func(map[string]string) (sut.System, error) {
+	return func(options map[string]string) (sut.System, error) { return described.Builtin(name, options) }
+}
+
+// ChooseSystem finds the system that cfg names, and its reference for the client driver. It adds
+// the texts of the system's files to cfg, and removes the values of secret options. If the system
+// has kinds of node or a Compose file, they determine cfg.Nodes. Every error is a usage error.
+func (c Catalog) ChooseSystem(cfg *config.Config) (sut.Ref, sut.System, error) {
+	ref := sut.Ref{Name: cfg.System, Options: cfg.SystemOptions, Spec: cfg.SystemSpec,
+		Nodes: cfg.Nodes}
+	composeAdvice := "docs/reference/COMPOSE.md lists the Compose keys that raftcheck reads"
+	if ref.Spec != "" {
+		ref.Files = cfg.SystemFiles
+		composeAdvice = "runs do not save the Compose file, because it may hold passwords; pass the " +
+			"original system file with --system FILE"
+	}
+	if IsFile(cfg.System) {
+		path, err := filepath.Abs(cfg.System)
+		if err != nil {
+			return ref, nil, err
+		}
+		ref.Name = path
+		if ref.Spec == "" { // a replay uses the text that its run saved
+			text, err := config.ReadText(path)
+			if errors.Is(err, fs.ErrNotExist) {
+				err = exit.WithHint(fmt.Errorf("the system file %s does not exist", cfg.System),
+					"raftcheck list shows the built-in systems; docs/SYSTEM_FILES.md describes system files")
+			}
+			if err == nil && strings.TrimSpace(text) == "" {
+				err = exit.WithHint(fmt.Errorf("%s is empty", cfg.System),
+					"docs/SYSTEM_FILES.md describes system files")
+			}
+			if err != nil {
+				return ref, nil, err
+			}
+			ref.Spec = text
+		}
+	}
+	cfg.SystemSpec = ref.Spec // saved with the run, since the file may change later
+	s, err := c.OpenSystem(ref)
+	if fromFile, ok := s.(*described.System); ok && err == nil {
+		ref.Files = fromFile.Files()
+	}
+	cfg.SystemFiles = ref.Files
+	if secretHolder, ok := s.(withSecrets); ok && err == nil {
+		if ref.Options, err = separateSecrets(cfg, secretHolder); err == nil {
+			protectSecrets(cfg, s)
+			s, err = c.OpenSystem(ref)
+		}
+	}
+	if fromFile, ok := s.(*described.System); ok && err == nil {
+		if err := fromFile.ReadCompose(context.Background()); err != nil {
+			return ref, nil, exit.WithHint(err, composeAdvice)
+		}
+		if d := fromFile.Deployment(); d != nil {
+			protectSecrets(cfg, s)
+			cfg.Nodes, ref.Nodes = len(d.Nodes), len(d.Nodes)
+			ref.Aliases, ref.Hosts, ref.Counts = d.NodeAliases(), d.NodeNames(), d.Counts
+		}
+	}
+	if attachedCluster := attachspec.Of(s); attachedCluster != nil {
+		cfg.Runtime = attachspec.Runtime
+		cfg.Nodes, ref.Nodes = len(attachedCluster.Nodes), len(attachedCluster.Nodes)
+	}
+	if err == nil {
+		err = countNodesOfKinds(cfg, &ref, s)
+	}
+	return ref, s, err
+}
+
+// countNodesOfKinds checks the kinds of a system, if it has any. It sets cfg.Nodes to the number of
+// voters, and ref.Nodes to the number of all nodes.
+func countNodesOfKinds(cfg *config.Config, ref *sut.Ref, s sut.System) error {
+	kinds := capability.KindsOf(s)
+	err := capability.CheckKinds(kinds, func(i int, _ string, err error) error {
+		return fmt.Errorf("the kind %q of the system %s: %w", kinds[i].Name, s.Name(), err)
+	})
+	if err != nil || len(kinds) == 0 {
+		return err
+	}
+	cfg.Nodes, ref.Nodes = 0, 0
+	for _, k := range kinds {
+		ref.Nodes += k.Count
+		if k.Votes {
+			cfg.Nodes += k.Count
+		}
+	}
+	if cfg.Nodes > config.MaxNodes {
+		return fmt.Errorf("the system %s has %d voting nodes: want at most %d", s.Name(), cfg.Nodes,
+			config.MaxNodes)
+	}
+	return nil
+}
+
+// IsFile distinguishes the path of a file from the name of a system.
+func IsFile(system string) bool {
+	return strings.Contains(filepath.ToSlash(system), "/") || strings.HasSuffix(system, ".yaml") ||
+		strings.HasSuffix(system, ".yml")
+}
+
+// OpenSystem creates the system that ref names.
+func (c Catalog) OpenSystem(ref sut.Ref) (sut.System, error) {
+	if ref.Spec != "" {
+		s, err := described.New(ref)
+		if err != nil {
+			return nil, exit.WithHint(err, "docs/SYSTEM_FILES.md describes system files")
+		}
+		return s, nil
+	}
+	var names []string
+	for _, s := range c.Systems() {
+		if s.Name == ref.Name {
+			opened, err := s.Open(ref.Options)
+			if err != nil {
+				return nil, exit.WithHint(err, "raftcheck list")
+			}
+			if opened.Name() != s.Name {
+				return nil, fmt.Errorf("the system is registered as %q, but its Name method returns %q", s.Name,
+					opened.Name())
+			}
+			if sized, ok := opened.(*nats.System); ok {
+				sized.SetClusterSize(ref.Nodes)
+			}
+			return opened, nil
+		}
+		names = append(names, s.Name)
+	}
+	return nil, exit.WithHint(fmt.Errorf("unknown system %q%s", ref.Name,
+		phrase.Suggest(ref.Name, names)),
+		"raftcheck list shows all systems; for another store, write a system file "+
+			"(docs/SYSTEM_FILES.md)")
+}
+
+// withSecrets is a system with secret options.
+type withSecrets interface {
+	// Secrets returns their values, by name.
+	Secrets() map[string]string
+}
+
+// separateSecrets returns all options of a system, including the values of secret options. In
+// cfg.SystemOptions, which is saved, it leaves only the source of each secret: "env:NAME" or
+// "file:PATH". A literal secret from the command line is replaced by a reference to [secretEnvVar],
+// which the user must set to repeat the run.
+func separateSecrets(cfg *config.Config, s withSecrets) (map[string]string, error) {
+	options, secrets := map[string]string{}, map[string]config.Secret{}
+	maps.Copy(options, cfg.SystemOptions)
+	maps.Copy(secrets, cfg.Secrets)
+	cfg.SystemOptions, cfg.Secrets = maps.Clone(cfg.SystemOptions), secrets
+	for name, source := range s.Secrets() {
+		kind, location, _ := strings.Cut(source, ":")
+		value, found := secrets[source]
+		switch _, given := options[name]; {
+		case found:
+		case kind == "env":
+			text, set := os.LookupEnv(location)
+			if !set {
+				return nil, exit.WithHint(fmt.Errorf("the option %s is secret and must be read from the "+
+					"environment variable %s, but that variable is not set", name, location),
+					"export "+location+"=…")
+			}
+			value = config.Secret(text)
+		case kind == "file":
+			text, err := config.ReadText(location)
+			if err != nil {
+				return nil, fmt.Errorf("read the secret option %s: %w", name, err)
+			}
+			value = config.Secret(strings.TrimRight(text, "\r\n"))
+		case !given || source == "": // values in the system file are not secret
+			continue
+		default:
+			value, source = config.Secret(source), "env:"+secretEnvVar(name)
+			cfg.SystemOptions[name] = source
+		}
+		options[name], secrets[source] = string(value), value
+	}
+	return options, nil
+}
+
+// secretEnvVar returns the environment variable for a secret option.
+func secretEnvVar(option string) string {
+	return "RAFTCHECK_OPTION_" + strings.Map(func(r rune) rune {
+		if r >= 'A' && r <= 'Z' || r >= '0' && r <= '9' {
+			return r
+		}
+		return '_'
+	}, strings.ToUpper(option))
+}

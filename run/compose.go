@@ -1,0 +1,38 @@
+package run
+
+import (
+	"github.com/raftcheck/raftcheck/harness/deploy"
+	"github.com/raftcheck/raftcheck/report"
+)
+
+// ComposeNotes says how the cluster of a run differs from the cluster that Compose would start.
+func (s *Spec) ComposeNotes() (notes []string) {
+	if d := deploy.Of(s.System); d != nil {
+		secrets := newSecretFilter(s.secretOptions()...) // compose.env may put them into names
+		for _, note := range d.Notes {
+			notes = append(notes, "Compose: "+report.Printable(secrets.Text(note)))
+		}
+	}
+	return notes
+}
+
+// runtimeDifferences says, by runtime, how a node's environment differs from that of "docker run".
+// TestContainersAreAsComposeStartsThem shows that there are no other differences on Docker.
+var runtimeDifferences = map[string]string{
+	"docker": "the store is not process 1, and reverse lookups return the run's own container names",
+	"local": "the store has no privileges, and can write only to node.data, /tmp and /dev/shm; " +
+		"if it writes to its working directory, set node.workdir to node.data",
+}
+
+// announceDifferences tells the author of a system file what the nodes see that they would not see
+// under Docker or Compose.
+func (r *activeRun) announceDifferences() {
+	notes := r.ComposeNotes()
+	if text := runtimeDifferences[r.Config.Runtime]; text != "" && r.Capabilities.Described {
+		notes = append(notes, "unlike under docker run, "+text)
+	}
+	for _, note := range notes {
+		r.say("%s", note)
+		r.log.Debug(note)
+	}
+}

@@ -1,0 +1,56 @@
+package run
+
+import (
+	"context"
+	"io"
+	"log/slog"
+	"slices"
+
+	"github.com/raftcheck/raftcheck/harness/config"
+	"github.com/raftcheck/raftcheck/internal/version"
+	"github.com/raftcheck/raftcheck/report"
+	"github.com/raftcheck/raftcheck/run/catalog"
+	"github.com/raftcheck/raftcheck/run/provision"
+)
+
+// Env holds the dependencies that a command passes to its runs.
+type Env struct {
+	// Catalog has the systems, workloads and faults of the program.
+	Catalog catalog.Catalog
+	// Stdin has the user's answers to questions; it may be nil.
+	Stdin io.Reader
+	// Stdout receives what the user asked for, and Stderr progress and errors.
+	Stdout, Stderr io.Writer
+	// Known, Machine, NewContainers and Coverage are copied into each [Request].
+	Known         KnownIssues
+	Machine       *provision.Machine
+	NewContainers bool
+	Coverage      CoverageFunc
+	// Maintainable lists the system files for which [Request.MayMaintain] is set.
+	Maintainable []string
+	// Simulate replaces real runs if it is set: [Do] returns its result, and starts no cluster. Tests
+	// use it to exercise commands that make many runs.
+	Simulate func(context.Context, Request) Result
+}
+
+// KnownIssues are the failures that the user has accepted. Package knownissue implements it.
+type KnownIssues interface {
+	// File returns the path of the file with the issues, or "" if there are none.
+	File() string
+	// Mark implements [report.Input.MarkKnown] for a run with these settings.
+	Mark(*report.Report, config.Config) []report.Problem
+}
+
+// Request is a [Requester] whose runs print nothing but errors.
+func (e Env) Request(in Input) (Request, error) {
+	spec, err := in.Resolve(e.Catalog)
+	return e.RequestFor(spec), err
+}
+
+// RequestFor is [Env.Request] for settings that have been resolved.
+func (e Env) RequestFor(spec Spec) Request {
+	return Request{Spec: spec, Version: version.String(), simulate: e.Simulate, Known: e.Known,
+		Machine: e.Machine, NewContainers: e.NewContainers, Coverage: e.Coverage,
+		MayMaintain: slices.Contains(e.Maintainable, spec.Config.System),
+		Watch:       Watch{Log: e.Stderr, Level: slog.LevelError}}
+}

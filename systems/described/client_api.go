@@ -1,0 +1,121 @@
+package described
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/raftcheck/raftcheck/harness/observe/api"
+	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/harness/sut/httpbody"
+	"github.com/raftcheck/raftcheck/internal/stdext/collect"
+	"github.com/raftcheck/raftcheck/internal/text/phrase"
+	"github.com/raftcheck/raftcheck/systems/described/internal/program"
+	"github.com/raftcheck/raftcheck/systems/described/internal/sqlclient"
+	"github.com/raftcheck/raftcheck/systems/described/internal/sysfile"
+	"github.com/raftcheck/raftcheck/systems/described/internal/tmpl"
+)
+
+var errAPIUnsafe = errors.New("the store's own requests could change any data in a running cluster")
+
+// API returns the requests of the section "api". It returns nil if the file has none, or describes
+// a running cluster.
+func (s *System) API() *api.Description { return s.api }
+
+// apiCall is a request of the section "api" with its arguments.
+type apiCall struct {
+	request  *sysfile.OpSpec
+	json     json.RawMessage // the value for a client program
+	readOnly bool
+}
+
+// apiResponse is the response to an [apiCall], before it is normalized.
+type apiResponse struct {
+	sent    string
+	http    *api.HTTP // nil unless sent is the only HTTP request
+	status  int
+	refused bool
+	body    []byte
+}
+
+// maxSentText bounds the text of a request in the history.
+const maxSentText = 2000
+
+// SendRequest implements [api.Sender].
+func (c *client) SendRequest(ctx context.Context, r api.Request) (api.Result, error) {
+	if !c.Offers(sut.AbleAll(api.Workload)) {
+		return api.Result{}, sut.Failed(fmt.Errorf("the workload %s: %w", api.Workload,
+			errors.ErrUnsupported))
+	}
+	section := c.spec.API
+	spec, isRead := section.Request(r.Name)
+	if spec == nil {
+		return api.Result{}, sut.Failed(sut.Own(fmt.Errorf("the file has no request %q", r.Name)))
+	}
+	call := apiCall{readOnly: isRead}
+	call.request, call.json = section.Fill(spec, r.Args)
+	resp, err := c.callAPI(ctx, call)
+	result := api.Result{Request: r, Sent: phrase.Truncate(resp.sent, maxSentText),
+		Captured: map[string][]json.RawMessage{}}
+	if result.Sent == resp.sent {
+		result.HTTP = resp.http
+	}
+	if isRead && errors.Is(err, httpbody.ErrTooLarge) { // the limit is ours, so this is no error
+		result.Digest = api.Unread
+		return result, nil
+	}
+	if err != nil {
+		return result, err
+	}
+	result.Response = api.Response{Status: resp.status, Refused: resp.refused,
+		Body: section.RulesOf(spec).For(resp.status).Normalize(resp.body)}.Limit(api.MaxCheckpointBody)
+	for pool, path := range spec.Capture {
+		if ids := api.Capture(resp.body, path); ids != nil && !resp.refused {
+			result.Captured[pool] = ids
+		}
+	}
+	return result, nil
+}
+
+func (c *requestCaller) callAPI(ctx context.Context, call apiCall) (r apiResponse, _ error) {
+	ctx = withLastRequest(ctx, &r.sent)
+	resp, meaning, err := c.do(ctx, call.request, tmpl.RequestData{ReadOnly: call.readOnly})
+	c.recordLeaderHint(resp, err)
+	r.status, r.refused, r.body = resp.Status, meaning == sysfile.MeansRefused, resp.document
+	if op := call.request; op.Protocol() == sysfile.HTTP && len(op.Before) == 0 {
+		headers := slices.AppendSeq(slices.Collect(maps.Keys(c.spec.Headers)), maps.Keys(op.Headers))
+		r.http = &api.HTTP{Port: cmp.Or(op.Port, c.spec.PortOf(c.nodeData.Node)), Type: op.Type,
+			TLS: c.spec.TLS != nil && !op.Plaintext, Headers: collect.Distinct(headers)}
+	}
+	return r, err
+}
+
+func (c *programCaller) callAPI(ctx context.Context, call apiCall) (apiResponse, error) {
+	name := call.request.From.Key
+	value, err := c.Do(ctx, api.Workload, name, "", call.json)
+	r := apiResponse{sent: strings.TrimSpace(name + " " + string(call.json)), body: value}
+	if code, isRefusal := program.RefusalCode(err); isRefusal {
+		r.status, r.refused, r.body = code, true, []byte(err.Error())
+		return r, nil
+	}
+	return r, err
+}
+
+// sqlWithAPI is the connection of a SQL system whose file has the section "api".
+type sqlWithAPI struct {
+	*sqlclient.Client
+	statements *client
+}
+
+// SendRequest implements [api.Sender].
+func (c sqlWithAPI) SendRequest(ctx context.Context, r api.Request) (api.Result, error) {
+	return c.statements.SendRequest(ctx, r)
+}
+
+// Close implements [sut.Conn].
+func (c sqlWithAPI) Close() error { return errors.Join(c.Client.Close(), c.statements.Close()) }

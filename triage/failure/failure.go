@@ -1,0 +1,154 @@
+package failure
+
+import (
+	"slices"
+
+	"github.com/raftcheck/raftcheck/harness/check"
+	"github.com/raftcheck/raftcheck/harness/finding/cause"
+	"github.com/raftcheck/raftcheck/internal/stdext/collect"
+)
+
+// Failure is one way in which a run broke its promises, whichever checkers saw it. It is an entry
+// of "failures" in report.json.
+type Failure struct {
+	// Name identifies the failure in commands and files. It is Kind, such as "node crashed", followed
+	// by Message if there is any; see [Problem.Message].
+	Name    string `json:"name"`
+	Kind    string `json:"kind"`
+	Message string `json:"message,omitempty"`
+	// FollowsFrom names the failure of this run that probably caused this failure. It is empty for an
+	// independent failure, which is one that no other failure caused.
+	FollowsFrom string `json:"follows_from,omitempty"`
+	// Known names a known issue if known issues explain all of Problems.
+	Known string `json:"known,omitempty"`
+	// Problems say what each checker reported.
+	Problems []Problem `json:"problems"`
+	// Sightings are the evidence for FollowsFrom. A finding whose time is not known has no sighting.
+	Sightings []cause.Sighting `json:"sightings,omitempty"`
+}
+
+// Locator returns when and where a finding of a checker occurred, if that is known.
+type Locator func(checker string, f check.Finding) (s cause.Sighting, ok bool)
+
+// List returns the failures of the run, in the order of its problems. locate may be nil if no
+// sightings are needed.
+func (r *Run) List(locate Locator) (all []Failure) {
+	for i, p := range r.Problems {
+		if p.Outcome != Invalid {
+			continue
+		}
+		name := p.Failure()
+		f := collect.FindOrAdd(&all, Failure{Name: name, Message: p.Message, Known: p.Known,
+			Kind: p.id().Kind}, func(f Failure) bool { return f.Name == name })
+		if root := ExplainedBy(r.Problems, i); root != name && f.Problems == nil {
+			f.FollowsFrom = root
+		}
+		f.Problems = append(f.Problems, p)
+		if locate == nil {
+			continue
+		}
+		for _, found := range r.FindingsOf(p) {
+			if s, ok := locate(p.Checker, found); ok {
+				s.Request = found.Request
+				f.Sightings = append(f.Sightings, s)
+			}
+		}
+	}
+	return all
+}
+
+// Link sets [Problem.Cause] for the problems of a new run, and sorts them again.
+func (r *Run) Link(locate Locator) {
+	all := r.List(locate)
+	var sightings [][]cause.Sighting
+	for _, f := range all {
+		sightings = append(sightings, f.Sightings)
+	}
+	causeOf := map[string]string{}
+	for i, index := range cause.Links(sightings) {
+		if index < 0 { // an independent failure is its own cause
+			index = i
+		}
+		causeOf[all[i].Name] = all[index].Name
+	}
+	for i := range r.Problems {
+		r.Problems[i].Cause = causeOf[r.Problems[i].Failure()]
+	}
+	SortProblems(r.Problems)
+}
+
+// SavedRun is [NewRun] for a report. If the report has saved failures, their problems replace those
+// computed from the results.
+func SavedRun(
+	verdict check.Validity, results []check.Result, nodes []string, harnessError string,
+	saved []Failure,
+) *Run {
+	r := NewRun(verdict, results, nodes, harnessError)
+	if len(saved) > 0 {
+		r.Problems, r.failures = nil, saved
+		for _, f := range saved {
+			r.Problems = append(r.Problems, f.Problems...)
+		}
+		SortProblems(r.Problems)
+	}
+	return &r
+}
+
+// causesOf returns a problem of the failure that p follows from, then a problem of that failure's
+// cause, and so on. all are the problems of p's run. The chain ends before another of the store's
+// own requests, which a third failure or an earlier release may have linked to p's.
+func causesOf(all []Problem, p *Problem) (chain []*Problem) {
+	effect := p
+	for range all { // a damaged file may have a cycle
+		name := p.Cause
+		if name == "" {
+			name = assumedCause(all, p)
+		}
+		i := slices.IndexFunc(all, func(o Problem) bool { return o.Failure() == name })
+		if i < 0 || name == p.Failure() || OfOtherRequests(effect, &all[i]) {
+			break
+		}
+		p = &all[i]
+		chain = append(chain, p)
+	}
+	return chain
+}
+
+// ExplainedBy follows the causes of problem i of a run, and returns the name of the failure at
+// their root, which may be the problem's own. A known issue does not explain a problem that is not
+// known. all must be sorted by [SortProblems].
+func ExplainedBy(all []Problem, i int) string {
+	root := &all[i]
+	for _, p := range causesOf(all, root) {
+		if p.Known == "" || all[i].Known != "" {
+			root = p
+		}
+	}
+	return root.Failure()
+}
+
+// Causes returns a problem for each independent failure of a run. all must be sorted by
+// [SortProblems].
+func Causes(all []Problem) (causes []Problem) {
+	for i, p := range all {
+		if name := p.Failure(); ExplainedBy(all, i) == name {
+			collect.FindOrAdd(&causes, p, func(o Problem) bool { return o.Failure() == name })
+		}
+	}
+	return causes
+}
+
+// ComparePurity orders two runs with the named failure, which are given by their sorted problems.
+// A run in which the failure is independent comes first, then the run with fewer independent
+// failures, then the run with fewer failures in all.
+func ComparePurity(name string, a, b []Problem) int {
+	impurity := func(all []Problem) []int {
+		causes := Causes(all)
+		isEffect := 1
+		if slices.ContainsFunc(causes, func(p Problem) bool { return p.Failure() == name }) {
+			isEffect = 0
+		}
+		return []int{isEffect, len(causes), len(new(Run{Problems: all}).List(nil))}
+	}
+	return slices.Compare(impurity(a), impurity(b))
+}

@@ -1,0 +1,147 @@
+package failure
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"slices"
+
+	"github.com/raftcheck/raftcheck/harness/check"
+	"github.com/raftcheck/raftcheck/harness/finding/cause"
+	"github.com/raftcheck/raftcheck/harness/finding/class"
+	"github.com/raftcheck/raftcheck/harness/observe/api"
+)
+
+// Comparison says how a run treated the request that a failure names.
+type Comparison struct {
+	// Nodes, Across and Rules are as in [api.ReadTally]. Refused says that the store never accepted
+	// the request.
+	Nodes   int  `json:"nodes"`
+	Across  bool `json:"across"`
+	Refused bool `json:"refused"`
+	api.Rules
+	// Fields are those in which the responses differed. Without any, it may have been any field.
+	Fields []string `json:"fields"`
+}
+
+// request returns the name of the store's own request that the failure is about, or "". differs
+// says that the failure is a difference between responses.
+func (t *Target) request() (name string, differs bool) {
+	id := cause.ParseID(t.Name)
+	if !cause.NamesRequest(id.Kind) {
+		return "", false
+	}
+	return id.Message, NameOf(id.Kind) == string(class.ResponsesDiffer)
+}
+
+// ComparisonIn returns how r treated the request of the failure, or nil if r does not have it.
+func (t *Target) ComparisonIn(r Run) (c *Comparison) {
+	name, _ := t.request()
+	var tally api.Tally
+	if result := r.resultOf(api.RequestsWork); result != nil {
+		tally, _ = api.ParseTally(result.Details)
+	}
+	for _, w := range tally.Writes {
+		if w.Name == name {
+			return &Comparison{Refused: w.Accepted == 0}
+		}
+	}
+	i := slices.IndexFunc(tally.Reads, func(read api.ReadTally) bool { return read.Name == name })
+	if i < 0 {
+		return nil
+	}
+	read := tally.Reads[i]
+	c = &Comparison{Nodes: read.Nodes, Across: read.Across, Refused: !read.Accepted, Rules: read.Rules}
+	neededFault := false
+	for _, p := range r.Problems {
+		if t.matches(&p) {
+			neededFault = neededFault || p.Checker == api.StateSurvives
+			c.Fields = p.Fields.With(c.Fields...).Paths()
+		}
+	}
+	c.Across = c.Across && (neededFault || !t.ShowsIn(r))
+	return c
+}
+
+// narrowComparison lowers t.Compared to what was enough for r to show the failure.
+func (t *Target) narrowComparison(r Run) {
+	now := t.ComparisonIn(r)
+	if _, differs := t.request(); !differs || now == nil {
+		return
+	}
+	if then := t.Compared; then != nil {
+		now.Nodes, now.Across = min(now.Nodes, then.Nodes), now.Across && then.Across
+		now.Refused = now.Refused || then.Refused
+	}
+	t.Compared = now
+}
+
+// Story returns what became of the steps of the run's story, if it has one.
+func (r *Run) Story() (outcome api.ScriptOutcome) {
+	if result := r.resultOf(check.Coverage{}.Name()); result != nil {
+		_ = json.Unmarshal(result.Details, &outcome) // other runs have no details
+	}
+	return outcome
+}
+
+// WhyChanged says how the store's own requests in a complete run fall short of those that showed
+// the failure, or returns "". Such a change may hide the failure, or be its fix. Only the user can
+// tell.
+func (t *Target) WhyChanged(r Run) string {
+	if whyIncomplete(r) != "" || t.ShowsIn(r) {
+		return ""
+	}
+	return cmp.Or(t.WhyNotCompared(r), r.Story().Doubt(), t.whyComparedLess(r))
+}
+
+// WhyNotCompared says why the run has no evidence at all about the request of the failure, or
+// returns "". That is the only change which the user cannot accept.
+func (t *Target) WhyNotCompared(r Run) string {
+	switch name, differs := t.request(); {
+	case name == "":
+	case t.ComparisonIn(r) == nil:
+		return "these settings do not send the request " + name
+	case differs && !t.ComparisonIn(r).isEvidence():
+		return "the read " + name + " was compared neither between nodes nor across a fault"
+	}
+	return ""
+}
+
+func (c *Comparison) isEvidence() bool { return c.Nodes > 1 || c.Across }
+
+func (t *Target) whyComparedLess(r Run) string {
+	name, _ := t.request()
+	then, now := t.Compared, t.ComparisonIn(r)
+	if t.IsAccepted || now == nil {
+		return ""
+	}
+	if then == nil { // only the checkers are known, so no rule counts as new
+		then = &Comparison{Rules: now.Rules}
+		if slices.Contains(t.Checkers, api.SameResponses) {
+			then.Nodes = 2
+		}
+	}
+	switch {
+	case now.Refused && !then.Refused:
+		return "the store never accepted the request " + name
+	case now.Nodes < then.Nodes:
+		return fmt.Sprintf("the failure showed when %d nodes answered the read %s, but now %d did",
+			then.Nodes, name, now.Nodes)
+	case then.Across && !now.Across:
+		return "the read " + name + " was not compared across a fault, as it was when the failure showed"
+	}
+	return cmp.Or(then.whyHidden(name, "ignore", then.Ignore, now.Ignore),
+		then.whyHidden(name, "unordered", then.Unordered, now.Unordered))
+}
+
+// whyHidden names a path that was added under a key and may hide the difference, or returns "".
+func (c *Comparison) whyHidden(read, key string, then, now []api.Path) string {
+	for _, path := range now {
+		mayHide := len(c.Fields) == 0 || slices.ContainsFunc(c.Fields, path.Overlaps)
+		if mayHide && !slices.Contains(then, path) {
+			return fmt.Sprintf("the read %s now has %q under %s, which may hide the failure", read, path,
+				key)
+		}
+	}
+	return ""
+}

@@ -1,0 +1,91 @@
+package failure
+
+import (
+	"encoding/json"
+	"strings"
+	"testing"
+
+	"github.com/raftcheck/raftcheck/harness/check"
+	"github.com/raftcheck/raftcheck/harness/finding/class"
+	"github.com/raftcheck/raftcheck/harness/observe/api"
+)
+
+// runWithRead returns a run that has compared the read jobs, after change. The named checker, if
+// any, has found that the field jobs.state differs.
+func runWithRead(checker string, change func(*api.ReadTally)) Run {
+	read := api.ReadTally{Name: "jobs", Nodes: 3, Across: true, Accepted: true,
+		Rules: api.Rules{Unordered: []api.Path{"jobs"}}}
+	change(&read)
+	details, _ := json.Marshal(api.Tally{Writes: []api.WriteTally{{Name: "add", Sent: 9}},
+		Reads: []api.ReadTally{read}})
+	verdict, results := check.Valid, []check.Result{
+		{Checker: api.SameResponses, Validity: check.NotObservable},
+		{Checker: api.StateSurvives, Validity: check.Valid},
+		{Checker: api.RequestsWork, Validity: check.Valid, Details: details}}
+	for i := range results {
+		if results[i].Checker == checker {
+			verdict, results[i].Validity = check.Invalid, check.Invalid
+			results[i].Findings = []check.Finding{{Class: string(class.ResponsesDiffer), Request: "jobs",
+				Fields: []string{"jobs.state"}}}
+		}
+	}
+	return NewRun(verdict, results, nil, "")
+}
+
+func TestAPassNeedsTheReadComparedAsBefore(t *testing.T) {
+	const name, same, survives = "responses differ: jobs", api.SameResponses, api.StateSurvives
+	type tally = api.ReadTally
+	ignore := func(p api.Path) func(*tally) {
+		return func(r *tally) { r.Rules.Ignore = []api.Path{p} }
+	}
+	unchanged, refused := func(*tally) {}, func(r *tally) { r.Accepted = false }
+	onlyLeader, noFault := func(r *tally) { r.Nodes = 1 }, func(r *tally) { r.Across = false }
+	for _, c := range []struct {
+		name, foundBy string // without a checker, there is no record
+		then, now     func(*tally)
+		why           string // empty for a pass
+		isAcceptable  bool
+	}{
+		{"nothing has changed", same, unchanged, unchanged, "", true},
+		{"the field is ignored", same, unchanged, ignore("jobs.state"), `"jobs.state" under`, true},
+		{"its list is ignored", same, unchanged, ignore("jobs@200"), "may hide", true},
+		{"a pattern ignores it", same, unchanged, ignore("*.state"), "may hide", true},
+		{"a part is ignored", same, unchanged, ignore("jobs.state.since"), "may hide", true},
+		{"another field is ignored", same, unchanged, ignore("jobs.age"), "", true},
+		{"its order is ignored", same, func(r *tally) { r.Rules.Unordered = nil }, unchanged,
+			"unordered", true},
+		{"only the leader answers", same, unchanged, onlyLeader, "now 1 did", true},
+		{"the route has moved", same, unchanged, refused, "never accepted", true},
+		{"the refusals differed", same, refused, refused, "", true},
+		{"the failure needed no fault", same, unchanged, noFault, "", true},
+		{"the failure needed a fault", survives, unchanged, noFault, "across a fault", true},
+		{"the read is gone", same, unchanged, func(r *tally) { r.Name = "x" }, "do not send", false},
+		{"no record, and no change", "", unchanged, ignore("age"), "", true},
+		{"no record, and one node", "", unchanged, onlyLeader, "", true},
+		{"no record, and refusals", "", unchanged, refused, "never accepted", true},
+		{"no record, and errors", "", unchanged, func(r *tally) { *r = tally{Name: "jobs"} },
+			"compared neither", false},
+	} {
+		target, r := TargetOf(runWithRead(c.foundBy, c.then), name), runWithRead("", c.now)
+		if got, why := target.Observe(r); (got == Passed) != (c.why == "") ||
+			!strings.Contains(why, c.why) {
+			t.Errorf("%s: got %s (%s), want the reason %q", c.name, got, why, c.why)
+		}
+		if got, _ := target.Observe(runWithRead(same, c.then)); got != Shown {
+			t.Errorf("%s: got %s for a run with the failure", c.name, got)
+		}
+		target.IsAccepted = true
+		if got, why := target.Observe(r); (got == Passed) != c.isAcceptable {
+			t.Errorf("%s: got %s (%s) once the change was accepted", c.name, got, why)
+		}
+	}
+}
+
+func TestARequestThatStoppedWorkingMustBeAcceptedAgain(t *testing.T) {
+	r := runWithRead("", func(*api.ReadTally) {})
+	for request, want := range map[string]Observation{"jobs": Passed, "add": Inconclusive} {
+		if got, why := new(Named("request stopped working: " + request)).Observe(r); got != want {
+			t.Errorf("%s: got %s (%s), want %s", request, got, why, want)
+		}
+	}
+}

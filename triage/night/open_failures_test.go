@@ -1,0 +1,106 @@
+package night
+
+import (
+	"testing"
+	"time"
+
+	"github.com/google/go-cmp/cmp"
+
+	"github.com/raftcheck/raftcheck/triage/failure"
+)
+
+// passing adds runs of the saved plan that pass.
+func (s *story) passing(tonight *Results, runs int) *Results {
+	for range runs {
+		r := s.runOf("plan", false)
+		r.PlanOf, tonight.Runs = bug, append(tonight.Runs, r)
+	}
+	return tonight
+}
+
+func TestRecordingANightTwiceCountsItsPassesOnce(t *testing.T) {
+	s := newStory(1, 0.1)
+	tonight := s.passing(s.begin(false), 5)
+	s.failures.Record(tonight)
+	s.failures.Record(tonight)
+	if open := s.failures.Open; len(open) != 1 || open[0].Passed != 5 {
+		t.Errorf("got %+v, want one failure with 5 passes", open)
+	}
+	if got := tonight.Verdict(); got != failure.Unknown {
+		t.Errorf("the night is %v", got)
+	}
+}
+
+func TestNightThatDoesNotKnowAFailureLeavesItOpen(t *testing.T) {
+	s := newStory(1, 0.1)
+	want, tonight := s.failures.Open[0], s.begin(false)
+	tonight.Plans, tonight.Nights = nil, nil
+	s.failures.Record(tonight)
+	if diff := cmp.Diff([]SavedPlan{want}, s.failures.Open); diff != "" {
+		t.Error(diff)
+	}
+}
+
+func TestClosedFailureOpensOnlyIfItShowsAgain(t *testing.T) {
+	s := newStory(1, 0.1)
+	plan, last := s.failures.Open[0], s.passing(s.begin(false), 5)
+	s.failures.Close(plan, "the feature is gone", last.Began.Add(2*time.Hour))
+	if s.failures.Record(last); len(s.failures.Open) != 0 {
+		t.Fatal("the last night has opened the failure again")
+	}
+	tonight := s.begin(true)
+	tonight.Plans = []SavedPlan{{System: plan.System, Failure: plan.Failure}}
+	if s.failures.Record(tonight); len(s.failures.Open) != 1 {
+		t.Error("a failure that showed after it was closed is not open")
+	}
+}
+
+// Release c25ebf3 named no outage by its extent, and no exit by its code.
+func TestOpenFailureOfAnEarlierReleaseTakesItsNewName(t *testing.T) {
+	for class, message := range map[string]string{
+		"unavailable": "no writes in the cluster", "node crashed": "exit code 139"} {
+		s := &story{}
+		first := s.begin(true)
+		first.Runs[0].Problems[0].Class = class
+		first.Plans = []SavedPlan{{System: "store", Failure: class, Needed: 3}}
+		s.end(first)
+
+		tonight := s.begin(true)
+		p := &tonight.Runs[0].Problems[0]
+		p.Class, p.Message = class, message
+		all := tonight.Failures()
+		if len(all) != 1 || all[0].State != Still || tonight.NeedsPlan(all[0]) {
+			t.Errorf("%s: got %+v, want one failure that still fails", class, all)
+		}
+		if s.end(tonight); len(s.failures.Open) != 1 || s.failures.Open[0].Failure != p.Failure() {
+			t.Errorf("%s: the open failures are %+v", class, s.failures.Open)
+		}
+	}
+}
+
+func TestOpenFailureWithoutItsErrorFollowsItsPlan(t *testing.T) {
+	const former = "node crashed: cannot start"
+	crash := func(r Run, message string) *Run {
+		r.Problems = []failure.Problem{{Class: "node died", Message: message, Outcome: failure.Invalid}}
+		return &r
+	}
+	s := &story{}
+	first := s.begin(true)
+	first.Runs = []*Run{crash(*first.Runs[0], "cannot start")}
+	first.Plans = []SavedPlan{{System: "store", Failure: former, Needed: 3}}
+	s.end(first)
+
+	tonight := s.begin(true)
+	frequent := crash(*tonight.Runs[0], "cannot start; error: bad snapshot")
+	planned := crash(*frequent, "cannot start; error: bad log")
+	planned.Group, planned.PlanOf, planned.Search = "plan", former, false
+	tonight.Runs = []*Run{frequent, frequent, planned}
+	all := tonight.Failures()
+	if len(all) != 2 || all[0].State != New || all[1].State != Still || tonight.NeedsPlan(all[1]) {
+		t.Errorf("got %+v, want a new failure and one that still fails", all)
+	}
+	s.end(tonight)
+	if open := s.failures.Open; len(open) != 1 || open[0].Failure != former+"; error: bad log" {
+		t.Errorf("the open failures are %+v", open)
+	}
+}

@@ -1,0 +1,272 @@
+package night
+
+import (
+	"cmp"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/raftcheck/raftcheck/harness/finding/cause"
+	"github.com/raftcheck/raftcheck/triage/confidence"
+	"github.com/raftcheck/raftcheck/triage/failure"
+	"github.com/raftcheck/raftcheck/triage/runfacts"
+)
+
+// SavedPlan is the fault schedule and the settings that showed a failure. Later nights replay it
+// until the failure is fixed.
+type SavedPlan struct {
+	// System is the system that failed. Failure is the title of the failure when the plan was saved.
+	System  string `json:"system,omitempty"`
+	Failure string `json:"failure"`
+	// Group is the combination that showed the failure. Its settings, as they are tonight, give the
+	// build, the promises and the limits of the plan's runs.
+	Group string `json:"group,omitempty"`
+	// Evidence is the link from the page of the suite to the run that showed the failure.
+	Evidence string `json:"evidence,omitempty"`
+	// Text is the content of the regression file, File its path, and Link the link to it from the
+	// page of the suite.
+	Text string `json:"text"`
+	File string `json:"file,omitempty"`
+	Link string `json:"link,omitempty"`
+	// Shrunk is false if the plan is that of the run which showed the failure.
+	Shrunk bool `json:"shrunk"`
+	// Unfinished reports that the plan is not shrunk, and that its night had little time left for
+	// shrinking. A later night tries again.
+	Unfinished bool `json:"unfinished,omitempty"`
+	// The plan failed in ReplaysFailed of Replays new runs when it was saved.
+	ReplaysFailed int `json:"replays_failed"`
+	Replays       int `json:"replays"`
+	// Reuse counts the replays by the kind of their containers, if the failure has shown only in
+	// reused containers.
+	Reuse *confidence.ReuseCheck `json:"only_in_reused_containers,omitempty"`
+	// Rate is how often the plan has failed on builds with the bug, on all nights. Relapsed reports
+	// that the failure has shown again after passes that counted towards a fix.
+	Rate     confidence.Rate `json:"rate,omitzero"`
+	Relapsed bool            `json:"relapsed,omitempty"`
+	// Needed is the number of passes that show a fix, see [confidence.Rate.PassesNeeded].
+	Needed int `json:"needed"`
+	// Entry is the suggested YAML that the user can paste into the file of known issues. EntryFields
+	// are its fields: all in which the failure's read has differed, on any night.
+	Entry       string       `json:"entry,omitempty"`
+	EntryFields cause.Fields `json:"entry_fields,omitempty"`
+
+	// Blocked says why no run with tonight's settings can show a fix, or is empty. Close is the
+	// command that closes the failure. Each night sets both anew.
+	Blocked string `json:"blocked,omitempty"`
+	Close   string `json:"close,omitempty"`
+	// ReplayFlags give raftcheck replay the settings of tonight that File lacks.
+	ReplayFlags []string `json:"replay_flags,omitempty"`
+	// Replaces has the names of the plans that this plan has replaced tonight; see [Rename].
+	Replaces []string `json:"replaces,omitempty"`
+
+	// [Results.HandOn] sets the other fields. They describe the nights before tonight.
+
+	// Example is from the night on which the failure last showed.
+	Example Example `json:"example,omitzero"`
+	// Passed counts the passes since the failure last showed, except those on the inputs in FailedOn.
+	Passed int `json:"passed,omitempty"`
+	// Search is what the search says about a fix.
+	Search SearchEvidence `json:"search,omitzero"`
+	// FailedOn has the inputs (the build and its setup) with which the failure showed.
+	FailedOn []runfacts.Input `json:"failed_on,omitempty"`
+	// First, Last, SinceBuild, LastBuild and Known are as in [Failure].
+	First      time.Time `json:"first,omitzero"`
+	Last       time.Time `json:"last,omitzero"`
+	SinceBuild string    `json:"since_build,omitempty"`
+	LastBuild  string    `json:"last_build,omitempty"`
+	Known      string    `json:"known,omitempty"`
+	// NameTaken reports that another issue or entry had the name in Entry when the failure last
+	// showed. An issue of that name then does not prove that Entry was pasted.
+	NameTaken bool `json:"name_taken,omitempty"`
+}
+
+// NeedsPlan reports whether a failure of [Results.Failures] broke a promise tonight, is not known,
+// and has no saved plan.
+func (s *Results) NeedsPlan(f Failure) bool {
+	return f.Outcome == failure.Invalid && len(f.Runs) > 0 && f.Known == "" &&
+		!slices.ContainsFunc(s.Plans, func(p SavedPlan) bool { return f.owns(&p) })
+}
+
+// RunsWanted returns how many more runs of a plan would be useful tonight. It is 0 once the failure
+// has occurred, or the plan has passed often enough. Passes on a build that is known to have the
+// bug count towards this limit, although they prove no fix. So do the passes that are expected of
+// tonight's search.
+func (s *Results) RunsWanted(plan SavedPlan) int {
+	f := ownerOf(&plan, s.failuresWith([]SavedPlan{plan}))
+	if len(f.Runs) > 0 {
+		return 0
+	}
+	p := f.details.Plan
+	passes, search := p.Changed+p.Unchanged, p.Search
+	search.Passed += s.expectedSearchPasses(&plan)
+	proof := confidence.Proof{Needed: p.replaysNeeded(search) - p.Passed,
+		Inconclusive: p.Inconclusive, Rate: confidence.Rate{Failed: p.Shown, Runs: p.Shown + passes}}
+	return proof.RunsWanted()
+}
+
+// NeedsBetterPlan reports whether the failure occurred tonight, and either has no working plan or
+// has yet to be shrunk. A failure of one of the store's own reads is also shrunk to find the writes
+// that it needs, which tell it apart from other bugs of the same read.
+func (f *Failure) NeedsBetterPlan() bool {
+	p := f.details.Plan
+	if p == nil || len(f.Runs) == 0 || f.Known != "" {
+		return false
+	}
+	lacksWrites := f.Sent != "" && f.Needs == ""
+	return !f.HasWorkingPlan() || p.Unfinished || lacksWrites
+}
+
+// HasWorkingPlan reports whether the saved plan can reproduce a failure that occurred tonight. The
+// result is false if the plan is blocked, if no replay failed when it was saved, or if it has
+// passed often enough to suggest a fix.
+func (f *Failure) HasWorkingPlan() bool {
+	p := f.details.Plan
+	if p == nil || p.Blocked != "" {
+		return false
+	}
+	suggestsFix := p.Shown == 0 && p.Passes()+p.Unchanged >= p.Needed
+	return p.ReplaysFailed > 0 && !suggestsFix
+}
+
+// owns reports whether the plan was saved for the failure, under any of its names.
+func (f *Failure) owns(p *SavedPlan) bool {
+	return f.System == p.System && f.includes(failure.Invalid, p.Failure)
+}
+
+// ownerOf returns the failure of a plan. all must come from [Results.failuresWith] with that plan.
+func ownerOf(p *SavedPlan, all []Failure) *Failure {
+	return &all[slices.IndexFunc(all, func(f Failure) bool { return f.owns(p) })]
+}
+
+// isPlanOf reports whether a run repeated the plan.
+func (p *SavedPlan) isPlanOf(r *Run) bool {
+	return r.System == p.System && r.PlanOf == p.Failure
+}
+
+// knownAs returns the name of the known issue that exempts the failure on a night on which no run
+// showed it, or "". An issue qualifies if it explained the last occurrence, or if the user created
+// it from p.Entry. Expired issues do not qualify.
+func (p *SavedPlan) knownAs(issues []KnownIssue) string {
+	for _, k := range issues {
+		isFromEntry := !p.NameTaken && p.isEntryOf(k)
+		if k.Ended.IsZero() && (k.Name == p.Known || isFromEntry) {
+			return k.Name
+		}
+	}
+	return ""
+}
+
+// entryName returns the name of the first issue in the entry.
+func (p *SavedPlan) entryName() string {
+	first, _, _ := strings.Cut(p.Entry, "\n")
+	_, name, _ := strings.Cut(first, "name: ")
+	if inner, ok := strings.CutPrefix(name, "'"); ok {
+		return strings.ReplaceAll(strings.TrimSuffix(inner, "'"), "''", "'")
+	}
+	if inner, err := strconv.Unquote(name); err == nil {
+		return inner
+	}
+	return name
+}
+
+// isEntryOf reports whether an issue has the name of the entry, perhaps after a ticket's number.
+func (p *SavedPlan) isEntryOf(k KnownIssue) bool {
+	name := p.entryName()
+	return name != "" && (k.Name == name || strings.HasSuffix(k.Name, ": "+name))
+}
+
+// TracksPlans reports whether the night maintains the list of open failures. It does if it has a
+// search, tests a running cluster, or has blocked plans, as when the search that found them was
+// removed from the suite file.
+func (s *Results) TracksPlans() bool {
+	isBlocked := func(p SavedPlan) bool { return p.Blocked != "" }
+	return s.Searches() || slices.ContainsFunc(s.Plans, isBlocked) ||
+		slices.ContainsFunc(s.Runs, func(r *Run) bool { return r.Attached })
+}
+
+// plansToCarry returns the plans that the next night needs, updated with tonight's runs. It marks
+// the groups of the fixed plans in tonight, which is the summary of s.
+func (s *Results) plansToCarry(tonight *Night) (open []SavedPlan) {
+	failures := s.failuresWith(s.Plans)
+	for _, p := range s.Plans {
+		p.Blocked, p.Close, p.ReplayFlags, p.Replaces = "", "", nil, nil
+		f := ownerOf(&p, failures)
+		switch progress := f.progressOf(s, p); {
+		case len(s.Runs) == 0 && p.Last.IsZero():
+			continue // another shard saved it tonight
+		case f.State == Fixed:
+			for i := range tonight.Groups {
+				g := &tonight.Groups[i]
+				g.Fixed = g.Fixed || g.System == p.System && g.PlanOf == p.Failure
+			}
+			continue
+		case len(f.Runs) > 0 || progress.Shown > 0:
+			p.recordRelapse(progress)
+			p.recordFailure(s, f)
+		default:
+			p.Passed += progress.Changed
+			p.Search = progress.Search
+			p.addToRate(0, progress.Unchanged)
+		}
+		open = append(open, p)
+	}
+	return open
+}
+
+// addToRate counts runs of builds with the bug, and updates the number of passes that prove a fix.
+func (p *SavedPlan) addToRate(failed, passed int) {
+	if p.Rate.Failed > 0 {
+		p.Rate = confidence.Rate{Failed: p.Rate.Failed + failed, Runs: p.Rate.Runs + failed + passed}
+		p.Needed = PassesNeeded(p)
+	}
+}
+
+// PassesNeeded returns the value of [SavedPlan.Needed] for the rate of a plan.
+func PassesNeeded(p *SavedPlan) int {
+	if p.Relapsed {
+		return p.Rate.PassesAfterRelapse()
+	}
+	return p.Rate.PassesNeeded()
+}
+
+// recordRelapse records that the failure showed again. The passes since it last showed were then
+// runs of builds with the bug, which tell how rare it is.
+func (p *SavedPlan) recordRelapse(tonight Progress) {
+	p.Relapsed = p.Relapsed || p.Passed+p.Search.Passed+tonight.Changed > 0
+	p.addToRate(tonight.Shown, p.Passed+tonight.Changed+tonight.Unchanged)
+}
+
+// recordFailure records that f showed tonight, and adds tonight's inputs to p.FailedOn. It adds the
+// inputs of the system's search even if only the matrix showed the failure. Replays of the plan use
+// those inputs, so their passes would otherwise count towards a fix.
+func (p *SavedPlan) recordFailure(s *Results, f *Failure) {
+	p.Passed, p.Known = 0, f.Known
+	p.Last, p.LastBuild = s.Began, f.Build
+	p.Search = f.measureSearch(s)
+	p.Evidence, p.Example = cmp.Or(f.Link, p.Evidence), f.details.Example
+	p.Failure = f.Title // an earlier release may have saved the plan under another name
+	p.First, p.SinceBuild = f.First, cmp.Or(f.SinceBuild, f.Build)
+	if f.State == New || f.First.IsZero() {
+		p.First = s.Began
+	}
+	byIssue := func(k KnownIssue) bool { return k.Ended.IsZero() && p.isEntryOf(k) }
+	byPlan := func(o SavedPlan) bool { return o.System != p.System && o.entryName() == p.entryName() }
+	p.NameTaken = slices.ContainsFunc(s.Known, byIssue) || slices.ContainsFunc(s.Plans, byPlan)
+	p.FailedOn = slices.Clone(p.FailedOn)
+	failedOn := newInputSet(p.FailedOn)
+	for _, r := range s.Runs {
+		mayHaveBug := r.System == p.System && (r.IsFolded() || f.symptomIndex(r, r.problems()) >= 0)
+		if !mayHaveBug {
+			continue
+		}
+		for _, in := range r.testedInputs() {
+			if failedOn.add(in) {
+				p.FailedOn = append(p.FailedOn, in)
+			}
+		}
+	}
+}
+
+// IsPlanOfIssue reports whether a plan was saved for a failure that a known issue exempts.
+func IsPlanOfIssue(p SavedPlan, k KnownIssue) bool { return p.Known == k.Name || p.isEntryOf(k) }
