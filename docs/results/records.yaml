@@ -58,8 +58,8 @@
       count: 5
       of: 12
       note: >-
-        only failures that the night shrank are counted. Of the other nine, two fit `early-check` and `old-plan`, two fit raft #612
-        and #696, and one was a false finding whose cause was then removed
+        a bug counts only if the night shrank its failure. Of the nine failures that it did not shrink, one was a false alarm, two
+        fit `early-check` and `old-plan`, and two fit raft #612 and #696
 
 - block: reproduction
   head: [failures, with a shrunk plan that fails again]
@@ -87,7 +87,7 @@
       commit: f828782
       count: 0
       of: 807
-      note: not held out, since the same command had raised a false alarm whose cause was then removed
+      note: not held out
     - what: etcd 3.7.4, `explore --system etcd --runtime local --seed 1 --budget 8m --replays 0`
       commit: 049cf0b
       count: 0
@@ -108,10 +108,24 @@
       commit: 2b50c4b
       count: 0
       of: 94
-      note: all runs were VALID; not held out, since the same search had raised a false alarm whose cause was then removed
+      note: all runs were VALID; not held out
+
+- block: public-inputs
+  head: [new public inputs, handled correctly]
+  records:
+    - what: inputs that raftcheck had not seen
+      commit: 1c8ea1f7
+      count: 6
+      of: 12
+      note: model-labelled
+    - what: API descriptions from which `raftcheck init` drafted requests
+      commit: 1c8ea1f7
+      count: 0
+      of: 4
+      note: model-labelled; no draft was correct
 
 - block: setups
-  head: [held-out test, result]
+  head: [cases that we chose, result]
   records:
     - what: public Compose files for which `raftcheck init` wrote a correct draft
       commit: up to 59f840a
@@ -133,7 +147,7 @@
       commit: f0023bd
       count: 11
       of: 15
-      note: two of each kind were misjudged. Three are now UNKNOWN; a follower that only sometimes forwards a read still passes
+      note: two of each kind were misjudged. A follower that only sometimes forwards a read passes
     - what: bugs whose cause a reader named, given only `report.md` and the store's source
       commit: up to a081bef
       count: 8
@@ -151,7 +165,7 @@
       commit: b225416
       count: 16
       of: 17
-      note: the miss was a false VALID, from a cause that no longer exists
+      note: the miss was a false VALID
     - what: obstacles to starting an application that raftcheck overcame or explained
       commit: b225416
       count: 9
@@ -166,4 +180,4 @@
       commit: 472dfba
       count: 20
       of: 21
-      note: the miss was a crash of Erlang after an exempt report, which is now found
+      note: the miss was a crash of Erlang after an exempt report

@@ -54,7 +54,7 @@
   searcher: up to 28754d0
 
 - bug: etcd-io/etcd#13766
-  about: writes are missing on one member forever
+  about: writes are permanently missing on one member
   cause: >-
     etcd noted that an entry was applied before the change was on disk; a member that is
     killed in between skips it for ever.
@@ -96,7 +96,7 @@
   searcher: up to 28754d0
 
 - bug: etcd-io/etcd#14685
-  about: a member that is killed after it defragmented carries out entries again
+  about: a member that is killed after it defragmented reapplies entries
   cause: >-
     A defragmentation commits data without the index that belongs to it. A member that is
     killed before its next commit carries entries out a second time.
@@ -240,7 +240,7 @@
   searcher: before 32ee2e6
 
 - bug: etcd-io/etcd#18089
-  about: a watcher never hears that a key was deleted
+  about: a watcher misses the event of a key's deletion
   cause: >-
     A compaction removes deletes too early, so that a watcher that has not caught up misses
     them.
@@ -365,7 +365,7 @@
   searcher: 2e4f02e
 
 - bug: etcd-io/etcd#14110
-  about: a member panics when a client gives up while a transaction that only reads is carried out
+  about: a member panics when a client gives up during a read-only transaction
   cause: >-
     Many clients give up while a member is paused, and it carries out what they had asked. A read
     that is cancelled was not expected within a transaction.
@@ -487,7 +487,7 @@
   searcher: before 32ee2e6
 
 - bug: bakwc/PySyncObj#196
-  about: a node stops working for good after an entry that is larger than its log
+  about: a node stops working permanently after an entry that is larger than its log
   cause: >-
     `ResizableFile.write` doubles the file of the log only once, however large the entry is. The
     thread that runs Raft ends with an exception, and the process stays. The baseline has short values.
