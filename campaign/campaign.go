@@ -14,10 +14,10 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/timing"
 	"github.com/raftcheck/raftcheck/internal/host/cgroup"
-	"github.com/raftcheck/raftcheck/report"
 	"github.com/raftcheck/raftcheck/run"
 	"github.com/raftcheck/raftcheck/run/catalog"
 	"github.com/raftcheck/raftcheck/triage/confidence"
+	"github.com/raftcheck/raftcheck/triage/failure"
 )
 
 // Campaign makes runs until there are no more, the time is up, or it is interrupted. The zero value
@@ -174,7 +174,7 @@ func (c *Campaign) Run(ctx context.Context, next func() (*Job, error)) (err erro
 		finished.res.PrintUnhealed(finished.job.Request.Watch.Log)
 		if IsFatal(finished.res.Failure) {
 			err = cmp.Or(err, finished.res.Failure)
-		} else if finished.res.Outcome() != report.RunFailed {
+		} else if finished.res.Outcome() != failure.Failed {
 			errorsInARow = 0
 		} else if errorsInARow++; errorsInARow == c.MaxErrors {
 			err = errors.Join(err,
@@ -201,7 +201,7 @@ func DiskFull(err error) bool {
 }
 
 func (j *Job) deliver(res run.Result) {
-	if res.Outcome() != report.NotRun {
+	if res.Outcome() != failure.NotRun {
 		j.Ended(res)
 	} else if j.Interrupted != nil {
 		j.Interrupted(res)

@@ -5,7 +5,7 @@ import (
 	"io"
 	"sync"
 
-	"github.com/raftcheck/raftcheck/report"
+	"github.com/raftcheck/raftcheck/report/render"
 	"github.com/raftcheck/raftcheck/triage/failure"
 )
 
@@ -28,7 +28,7 @@ func (f *failingRuns) add(failureName, runDir string) {
 	if !f.seenNames[failureName] {
 		f.seenNames[failureName] = true
 		f.pendingLines = append(f.pendingLines, fmt.Sprintf("failing %s  %s (ending this run early)",
-			report.Printable(failure.DisplayNameOf(failureName)), runDir))
+			render.Printable(failure.DisplayNameOf(failureName)), runDir))
 	}
 }
 

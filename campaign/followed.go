@@ -11,7 +11,8 @@ import (
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/internal/stdext/collect"
-	"github.com/raftcheck/raftcheck/report"
+	"github.com/raftcheck/raftcheck/report/render"
+	"github.com/raftcheck/raftcheck/report/suitereport"
 	"github.com/raftcheck/raftcheck/run"
 	"github.com/raftcheck/raftcheck/run/cli/exit"
 	"github.com/raftcheck/raftcheck/triage/failure"
@@ -35,7 +36,7 @@ func (o Options) Follow(h *history.History, v check.Verdict, dir fs.FS) (Followe
 	}
 	p, err := findFailure(f.Evidence, o.Failure)
 	f.Target = failure.TargetOf(f.Evidence, p.Failure())
-	f.DisplayName = report.Printable(failure.DisplayName(&p))
+	f.DisplayName = render.Printable(failure.DisplayName(&p))
 	return f, err
 }
 
@@ -68,7 +69,7 @@ func findFailure(r failure.Run, name string) (found failure.Problem, _ error) {
 
 // EvidenceOf returns what a run has shown, with the known issues applied.
 func (o Options) EvidenceOf(res run.Result) failure.Run {
-	return resultfiles.FillRow(new(report.SuiteRun), res, "", o.Known)
+	return resultfiles.FillRow(new(suitereport.SuiteRun), res, "", o.Known)
 }
 
 // Failed reports whether the saved run broke a promise.

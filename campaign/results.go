@@ -11,16 +11,16 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/store"
 	"github.com/raftcheck/raftcheck/harness/store/runsdir"
-	"github.com/raftcheck/raftcheck/report"
 	"github.com/raftcheck/raftcheck/run"
 	"github.com/raftcheck/raftcheck/run/cli/output"
 	"github.com/raftcheck/raftcheck/run/cli/terminal"
+	"github.com/raftcheck/raftcheck/triage/failure"
 )
 
 // PrintResult prints the result of one of many runs. label identifies the run.
 func PrintResult(out io.Writer, label string, res run.Result) {
 	fmt.Fprintf(out, "%s  %-8s %s\n", label, res.Outcome(), res.Dir)
-	if res.Outcome() == report.RunValid {
+	if res.Outcome() == failure.Valid {
 		return
 	}
 	fmt.Fprintf(out, "             %s\n", WhyNotValid(res))
@@ -29,7 +29,7 @@ func PrintResult(out io.Writer, label string, res run.Result) {
 // WhyNotValid says in one printable line why a run is not valid.
 func WhyNotValid(res run.Result) string {
 	why := fmt.Sprint(res.Failure)
-	if res.Report != nil && res.Outcome() != report.RunFailed {
+	if res.Report != nil && res.Outcome() != failure.Failed {
 		why = cmp.Or(res.Report.Headline, res.Report.Why)
 	}
 	return terminal.SanitizedFirstLine(why)

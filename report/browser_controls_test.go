@@ -13,7 +13,8 @@ import (
 	"github.com/go-rod/rod"
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/raftcheck/raftcheck/report"
+	"github.com/raftcheck/raftcheck/report/suitereport"
+	"github.com/raftcheck/raftcheck/report/webserver"
 )
 
 // markup would run a script and load an image if a page did not escape it.
@@ -102,7 +103,7 @@ func (b *browser) copyButtons() {
 	in := staleRun(b.T, 1)
 	in.Run.Replay = "raftcheck replay 'two  spaces & " + markup + "'"
 	nights := week(b.T)
-	night := nights[slices.IndexFunc(nights, func(s *report.Suite) bool {
+	night := nights[slices.IndexFunc(nights, func(s *suitereport.Suite) bool {
 		return strings.Contains(written(b.T, s.WriteHTML), `<pre class="command">raftcheck `)
 	})]
 	store := fstest.MapFS{
@@ -113,7 +114,7 @@ func (b *browser) copyButtons() {
 	dir := b.T.TempDir()
 	b.Must(os.CopyFS(dir, store))
 	server := httptest.NewServer(
-		report.Site{Store: store, Log: slog.New(slog.DiscardHandler)}.Handler())
+		webserver.Site{Store: store, Log: slog.New(slog.DiscardHandler)}.Handler())
 	defer server.Close()
 	for _, root := range []string{"file://" + dir, server.URL + "/run"} {
 		// The pages alternate, so that the clipboard never has the command already.

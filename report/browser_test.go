@@ -17,7 +17,9 @@ import (
 	"github.com/go-rod/rod/lib/proto"
 
 	"github.com/raftcheck/raftcheck/internal/testkit/browsertest"
-	"github.com/raftcheck/raftcheck/report"
+	"github.com/raftcheck/raftcheck/report/runreport"
+	"github.com/raftcheck/raftcheck/report/suitereport"
+	"github.com/raftcheck/raftcheck/triage/failure"
 )
 
 // browser has the parts of [TestInABrowser] as methods.
@@ -71,9 +73,9 @@ func (b *browser) pages() {
 
 // suite opens the page of a suite, on a desktop and on a phone.
 func (b *browser) suite() {
-	s := report.Suite{Schema: report.Schema, File: "nightly.yaml", Runs: []report.SuiteRun{
-		{Name: "etcd register all 7", Outcome: report.RunValid, Link: "../run"},
-		{Name: "<img src=x>", Outcome: report.RunInvalid, Why: []string{strings.Repeat("<img>", 50)}},
+	s := suitereport.Suite{Schema: runreport.Schema, File: "nightly.yaml", Runs: []suitereport.SuiteRun{
+		{Name: "etcd register all 7", Outcome: failure.Valid, Link: "../run"},
+		{Name: "<img src=x>", Outcome: failure.Invalid, Why: []string{strings.Repeat("<img>", 50)}},
 	}}
 	var html bytes.Buffer
 	file := filepath.Join(b.T.TempDir(), "index.html")

@@ -6,7 +6,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/history"
-	"github.com/raftcheck/raftcheck/report"
+	"github.com/raftcheck/raftcheck/report/runreport"
 )
 
 func ExampleBuild() {
@@ -14,12 +14,12 @@ func ExampleBuild() {
 		{Index: 0, Type: history.Invoke, F: "write", Key: "a", Value: []byte("1"), Time: ms(10)},
 		{Index: 1, Type: history.Ok, F: "write", Key: "a", Value: []byte("1"), Time: ms(12)},
 	}...)}
-	r := report.Build(report.Input{
-		Run: report.Run{Workload: "register", Seed: 7}, History: h, Verdict: check.Valid,
+	r := runreport.Build(runreport.Input{
+		Run: runreport.Run{Workload: "register", Seed: 7}, History: h, Verdict: check.Valid,
 		Results: []check.Result{{Property: "linearizable reads and writes",
 			Validity: check.Valid, Summary: "1 operation on 1 key"}},
 	})
-	if err := r.WriteText(os.Stdout, report.Options{Brief: true}); err != nil {
+	if err := r.WriteText(os.Stdout, runreport.Options{Brief: true}); err != nil {
 		fmt.Println(err)
 	}
 	// Output:

@@ -10,14 +10,14 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/history"
-	"github.com/raftcheck/raftcheck/report"
+	"github.com/raftcheck/raftcheck/report/runreport"
 )
 
 // FuzzBuild makes reports of arbitrary history files. None may panic, fail, or contain control
 // characters for a terminal.
 func FuzzBuild(f *testing.F) {
 	head := []byte(`{"format":"raftcheck-history","version":1,"seed":7,"nodes":["n1"]}` + "\n")
-	for _, run := range []func(testing.TB) report.Input{validRun, hostileRun} {
+	for _, run := range []func(testing.TB) runreport.Input{validRun, hostileRun} {
 		b := bytes.Clone(head)
 		for op := range run(f).History.Ops.All() {
 			line, err := json.Marshal(op)
@@ -33,8 +33,8 @@ func FuzzBuild(f *testing.F) {
 		if err != nil {
 			return
 		}
-		r := report.Build(report.Input{
-			Run: report.Run{ID: words, Repeat: words}, History: h, Verdict: check.Invalid,
+		r := runreport.Build(runreport.Input{
+			Run: runreport.Run{ID: words, Repeat: words}, History: h, Verdict: check.Invalid,
 			Why: words, Results: []check.Result{{Property: words, Validity: check.Invalid,
 				Findings: []check.Finding{{Class: words, Key: words, Text: words,
 					Ops: []int64{index, 0}, Time: 1}}}},
@@ -63,7 +63,7 @@ func TestExtremeTimesAreRendered(t *testing.T) {
 				{Process: p, Type: history.Invoke, F: "read", Time: 0},
 				{Process: p, Type: history.Ok, F: "read", Time: at, Index: 1},
 			}...)}
-			r := report.Build(report.Input{History: h})
+			r := runreport.Build(runreport.Input{History: h})
 			for ext, write := range renderings {
 				if err := write(r, io.Discard); err != nil {
 					t.Errorf("time %d, %s: %v", at, ext, err)

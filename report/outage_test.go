@@ -7,7 +7,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/history"
-	"github.com/raftcheck/raftcheck/report"
+	"github.com/raftcheck/raftcheck/report/runreport"
 )
 
 // TestSummaryDoesNotContradictAnOutageFinding has reads that succeed at once while a checker finds
@@ -18,9 +18,9 @@ func TestSummaryDoesNotContradictAnOutageFinding(t *testing.T) {
 		history.Op{Index: 1, Type: history.Ok, F: "read", Time: 68 * time.Millisecond})}
 	for class, want := range map[string]bool{"unavailable": false, "stale read": true} {
 		var out strings.Builder
-		r := report.Build(report.Input{History: h, Verdict: check.Invalid, Results: []check.Result{
+		r := runreport.Build(runreport.Input{History: h, Verdict: check.Invalid, Results: []check.Result{
 			{Validity: check.Invalid, Findings: []check.Finding{{Class: class}}}}})
-		if err := r.WriteText(&out, report.Options{Brief: true}); err != nil {
+		if err := r.WriteText(&out, runreport.Options{Brief: true}); err != nil {
 			t.Fatal(err)
 		}
 		if got := strings.Contains(out.String(), "outage"); got != want {

@@ -19,40 +19,41 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/history"
-	"github.com/raftcheck/raftcheck/report"
+	"github.com/raftcheck/raftcheck/harness/timeline"
+	"github.com/raftcheck/raftcheck/report/runreport"
 )
 
 var update = flag.Bool("update", false, "write the golden files anew; read the difference")
 
-var runs = map[string]func(testing.TB) report.Input{
+var runs = map[string]func(testing.TB) runreport.Input{
 	"valid":   validRun,
-	"stale":   func(t testing.TB) report.Input { return staleRun(t, 1) },
+	"stale":   func(t testing.TB) runreport.Input { return staleRun(t, 1) },
 	"unknown": unknownRun,
 	"short":   shortRun,
 	"hostile": hostileRun,
-	"nothing": func(testing.TB) report.Input { return report.Input{} },
+	"nothing": func(testing.TB) runreport.Input { return runreport.Input{} },
 }
 
-var renderings = map[string]func(*report.Report, io.Writer) error{
-	"json": (*report.Report).WriteJSON,
-	"html": (*report.Report).WriteHTML,
-	"xml":  (*report.Report).WriteJUnit,
-	"md":   (*report.Report).WriteMarkdown,
-	"txt": func(r *report.Report, w io.Writer) error {
-		return r.WriteText(w, report.Options{Timeline: true})
+var renderings = map[string]func(*runreport.Report, io.Writer) error{
+	"json": (*runreport.Report).WriteJSON,
+	"html": (*runreport.Report).WriteHTML,
+	"xml":  (*runreport.Report).WriteJUnit,
+	"md":   (*runreport.Report).WriteMarkdown,
+	"txt": func(r *runreport.Report, w io.Writer) error {
+		return r.WriteText(w, runreport.Options{Timeline: true})
 	},
-	"brief.txt": func(r *report.Report, w io.Writer) error {
-		return r.WriteText(w, report.Options{Brief: true})
+	"brief.txt": func(r *runreport.Report, w io.Writer) error {
+		return r.WriteText(w, runreport.Options{Brief: true})
 	},
-	"color.txt": func(r *report.Report, w io.Writer) error {
-		return r.WriteText(w, report.Options{Brief: true, Color: true})
+	"color.txt": func(r *runreport.Report, w io.Writer) error {
+		return r.WriteText(w, runreport.Options{Brief: true, Color: true})
 	},
 }
 
-func render(t *testing.T, in report.Input, write func(*report.Report, io.Writer) error) []byte {
+func render(t *testing.T, in runreport.Input, write func(*runreport.Report, io.Writer) error) []byte {
 	t.Helper()
 	var b bytes.Buffer
-	if err := write(report.Build(in), &b); err != nil {
+	if err := write(runreport.Build(in), &b); err != nil {
 		t.Fatal(err)
 	}
 	return b.Bytes()
@@ -178,8 +179,8 @@ func TestThePageStaysSmallForALongRun(t *testing.T) {
 }
 
 func TestJSONRoundTrip(t *testing.T) {
-	want := report.Build(staleRun(t, 1))
-	var got report.Report
+	want := runreport.Build(staleRun(t, 1))
+	var got runreport.Report
 	if err := json.Unmarshal(render(t, staleRun(t, 1), renderings["json"]), &got); err != nil {
 		t.Fatal(err)
 	}
@@ -221,8 +222,8 @@ func TestTheLongestTimeWithoutASuccessCountsOnlyWhereThereWasDemand(t *testing.T
 			[]history.Op{op(0, inv, 0), op(0, ok, 5), op(0, inv, 6), op(-2, info, 70)}, 6, 70},
 	} {
 		h := &history.History{Ops: history.List(c.ops...)}
-		got := report.Build(report.Input{History: h}).Figures.Unavailable
-		if want := (report.Span{From: ms(c.from), To: ms(c.to)}); got != want {
+		got := runreport.Build(runreport.Input{History: h}).Figures.Unavailable
+		if want := (timeline.Interval{From: ms(c.from), To: ms(c.to)}); got != want {
 			t.Errorf("%s: got %v want %v", c.why, got, want)
 		}
 	}
@@ -234,8 +235,8 @@ func TestMetricsCountEachOperationOnce(t *testing.T) {
 		op(0, history.Invoke, 10), op(1, history.Fail, 12), op(0, history.Info, 20),
 		op(2, history.Invoke, 20), op(history.Observer, history.Info, 30), // one is open
 	}...)}
-	got := report.Build(report.Input{History: h}).Figures.Total
-	want := report.Count{Ok: 1, Fail: 1, Info: 2, P50: ms(10), P95: ms(10), P99: ms(10), Max: ms(10)}
+	got := runreport.Build(runreport.Input{History: h}).Figures.Total
+	want := runreport.Count{Ok: 1, Fail: 1, Info: 2, P50: ms(10), P95: ms(10), P99: ms(10), Max: ms(10)}
 	if d := cmp.Diff(got, want); d != "" {
 		t.Errorf("(-got +want)\n%s", d)
 	}
@@ -243,8 +244,8 @@ func TestMetricsCountEachOperationOnce(t *testing.T) {
 
 func TestUnpairedHistoryHasAReport(t *testing.T) {
 	h := &history.History{Ops: history.List(op(0, history.Invoke, 0), op(1, history.Ok, 10))}
-	in := report.Input{History: h, Why: "operation 1 ends what nobody began"}
-	if got := report.Build(in).Figures.Total.All(); got != 0 {
+	in := runreport.Input{History: h, Why: "operation 1 ends what nobody began"}
+	if got := runreport.Build(in).Figures.Total.All(); got != 0 {
 		t.Errorf("got %d operations of a history that means nothing", got)
 	}
 	for ext, write := range renderings {
@@ -276,8 +277,8 @@ func TestFaultsHaveTimesAndOutcomes(t *testing.T) {
 		nemesis(history.Info, 60, "heal", `{"action":"heal","outcome":"healed","nodes":["n1"]}`),
 		nemesis(history.Invoke, 70, "cut", `{"step":4,"action":"inject"}`), // cut short
 	}...)}
-	got := report.Build(report.Input{History: h}).Faults
-	want := []report.Fault{
+	got := runreport.Build(runreport.Input{History: h}).Faults
+	want := []runreport.Fault{
 		{Name: "kill", Target: "leader", Nodes: []string{"n2"}, Outcome: "installed",
 			From: ms(10), To: ms(35), Healed: true, HealFailed: "not today", Op: 1},
 		{Name: "pause", Target: "all", Nodes: []string{}, Outcome: "skipped", Reason: "no leader",
@@ -306,8 +307,8 @@ func TestLeadershipEndsWithTheRoleOrTheProcess(t *testing.T) {
 		see(30, "n1", "status", `{"term":3,"role":"leader"}`),
 		see(40, "n1", "final_status", `{"term":3,"role":"leader"}`),
 	}...)}
-	r := report.Build(report.Input{History: h})
-	want := []report.Leader{
+	r := runreport.Build(runreport.Input{History: h})
+	want := []timeline.Reign{
 		{Node: "n1", Term: 1, From: ms(1), To: ms(12)},
 		{Node: "n2", Term: 2, From: ms(9), To: ms(20)},
 		{Node: "n1", Term: 3, From: ms(30), To: ms(40)},
@@ -322,8 +323,8 @@ func TestLeadershipEndsWithTheRoleOrTheProcess(t *testing.T) {
 
 func TestRunIsDescribedFromTheHistoryHeader(t *testing.T) {
 	in := validRun(t)
-	in.Run = report.Run{}
-	got := report.Build(in).Run
+	in.Run = runreport.Run{}
+	got := runreport.Build(in).Run
 	if got.Seed != 1234 || got.Workload != "register" || len(got.Nodes) != 5 || got.ID == "" {
 		t.Errorf("got %+v, want what the header says", got)
 	}
@@ -351,7 +352,7 @@ func TestBuildsHaveTheVersionsThatNodesReported(t *testing.T) {
 				{Version: "3.6.16", Digest: "sha256:1"}, {Version: "3.7.4", Digest: "sha256:2"}}},
 	} {
 		h := &history.History{Header: history.Header{Builds: c.saved}, Ops: history.List(c.ops...)}
-		if d := cmp.Diff(report.Build(report.Input{History: h}).Run.Builds, c.want); d != "" {
+		if d := cmp.Diff(runreport.Build(runreport.Input{History: h}).Run.Builds, c.want); d != "" {
 			t.Errorf("%s (-got +want)\n%s", c.why, d)
 		}
 	}
@@ -375,12 +376,12 @@ func (o opened) Open(name string) (fs.File, error) {
 // end, to count snapshots and to find persistent errors.
 func TestLogsAreSearchedForExcerptsOnlyIfThereAreAny(t *testing.T) {
 	for _, c := range []struct {
-		in   report.Input
+		in   runreport.Input
 		want int
 	}{{validRun(t), 3}, {staleRun(t, 1), 4}} {
 		dir := opened{fstest.MapFS{"nodes/n1.log": {Data: []byte("a line\n")}}, map[string]int{}}
 		c.in.Dir = dir
-		report.Build(c.in)
+		runreport.Build(c.in)
 		if got := dir.times["nodes/n1.log"]; got != c.want {
 			t.Errorf("a run that is %s: a log was opened %d times, want %d", c.in.Verdict, got, c.want)
 		}
@@ -393,11 +394,11 @@ func BenchmarkBuildAMillionOperations(b *testing.B) {
 		at := len(s.ops) / 20
 		s.client(len(s.ops)%40, at, at+5, "write", "k1", 5, nil, "n1")
 	}
-	in := report.Input{History: s.done(true), Results: []check.Result{}}
+	in := runreport.Input{History: s.done(true), Results: []check.Result{}}
 	b.ReportAllocs()
 	start := time.Now()
 	for b.Loop() {
-		if err := report.Build(in).WriteHTML(io.Discard); err != nil {
+		if err := runreport.Build(in).WriteHTML(io.Discard); err != nil {
 			b.Fatal(err)
 		}
 	}
@@ -413,10 +414,10 @@ func TestTheFullReportSaysThatFaultsCameLate(t *testing.T) {
 				F: "phase", Value: raw(t, phase), Time: ms(at)})
 		}
 		s.fault(1, "kill", "leader", []string{"n1"}, from, 45_000)
-		r := report.Build(report.Input{History: s.done(true),
-			Run: report.Run{TimeLimit: 30 * time.Second}})
+		r := runreport.Build(runreport.Input{History: s.done(true),
+			Run: runreport.Run{TimeLimit: 30 * time.Second}})
 		var b strings.Builder
-		if err := r.WriteText(&b, report.Options{}); err != nil {
+		if err := r.WriteText(&b, runreport.Options{}); err != nil {
 			t.Fatal(err)
 		}
 		if strings.Contains(b.String(), line) != want {
@@ -433,14 +434,14 @@ func TestAReportCountsTheErrorsOfClients(t *testing.T) {
 		end.Error = text
 		s.ops = append(s.ops, begin, end)
 	}
-	r := report.Build(report.Input{History: s.done(true)})
-	want := []report.ErrorCount{{Example: "dial 10.0.0.2: refused", Count: 2},
+	r := runreport.Build(runreport.Input{History: s.done(true)})
+	want := []runreport.ErrorCount{{Example: "dial 10.0.0.2: refused", Count: 2},
 		{Example: "the client program: it ended with exit code 1; it said: KeyError", Count: 1}}
 	if d := cmp.Diff(want, r.Figures.Errors); d != "" {
 		t.Errorf("(-want +got)\n%s", d)
 	}
 	var b strings.Builder
-	err := r.WriteText(&b, report.Options{Brief: true})
+	err := r.WriteText(&b, runreport.Options{Brief: true})
 	if line := "the client program exited 1 time: KeyError"; !strings.Contains(b.String(), line) {
 		t.Errorf("the summary lacks %q (%v):\n%s", line, err, &b)
 	}

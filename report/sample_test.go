@@ -12,7 +12,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/history"
-	"github.com/raftcheck/raftcheck/report"
+	"github.com/raftcheck/raftcheck/report/runreport"
 )
 
 // sampler creates the history of a run: clients use registers that are kept in a map, so that all
@@ -152,9 +152,9 @@ var rows = []check.Result{
 		Reason: "the system offers no trace"},
 }
 
-func input(h *history.History) report.Input {
-	return report.Input{
-		Run: report.Run{
+func input(h *history.History) runreport.Input {
+	return runreport.Input{
+		Run: runreport.Run{
 			Runtime: "docker", Image: "raftcheck-node:0123456789ab", TimeLimit: 2 * time.Second,
 			Rate: 200, Concurrency: 4, Faults: []string{"partition-leader", "kill", "pause"},
 			Versions: map[string]string{"raftcheck": "v0.1.0", "go": "go1.26", "engine": "20.10"},
@@ -168,7 +168,7 @@ func input(h *history.History) report.Input {
 	}
 }
 
-func validRun(t testing.TB) report.Input {
+func validRun(t testing.TB) runreport.Input {
 	s := newSampler(t)
 	s.story(1)
 	in := input(s.done(true))
@@ -192,7 +192,7 @@ var usageSamples = func() string {
 }()
 
 // staleRun returns a run in which a leader that was cut off served a read from its own state.
-func staleRun(t testing.TB, scale int) report.Input {
+func staleRun(t testing.TB, scale int) runreport.Input {
 	s := newSampler(t)
 	s.story(scale)
 	at := 900 * scale
@@ -225,7 +225,7 @@ func staleRun(t testing.TB, scale int) report.Input {
 	return in
 }
 
-func unknownRun(t testing.TB) report.Input {
+func unknownRun(t testing.TB) runreport.Input {
 	in := validRun(t)
 	in.Verdict, in.Why = check.Unknown, "the run did not test what it set out to"
 	in.Results[2] = check.Result{
@@ -238,7 +238,7 @@ func unknownRun(t testing.TB) report.Input {
 }
 
 // shortRun returns a run whose history ends in the middle of operations.
-func shortRun(t testing.TB) report.Input {
+func shortRun(t testing.TB) runreport.Input {
 	s := newSampler(t)
 	s.story(1)
 	h := s.done(false)
@@ -251,7 +251,7 @@ func shortRun(t testing.TB) report.Input {
 }
 
 // hostileRun returns a run whose values try to inject code into the reports.
-func hostileRun(t testing.TB) report.Input {
+func hostileRun(t testing.TB) runreport.Input {
 	const script = `</script></style><script>alert(1)</script><img src=x onerror=alert(1)>`
 	s := newSampler(t)
 	s.client(0, 0, 10, "write", script, script, nil, script)

@@ -7,7 +7,8 @@ import (
 	"path/filepath"
 	"testing"
 
-	"github.com/raftcheck/raftcheck/report"
+	"github.com/raftcheck/raftcheck/report/runreport"
+	"github.com/raftcheck/raftcheck/report/webserver"
 )
 
 // BenchmarkFirstLookAtFiveHundredFailedRuns opens the list of a store with an empty cache.
@@ -17,7 +18,7 @@ func BenchmarkFirstLookAtFiveHundredFailedRuns(b *testing.B) {
 		in.Results[0].Findings = append(in.Results[0].Findings, in.Results[0].Findings[0])
 	}
 	store := b.TempDir()
-	text := written(b, report.Build(in).WriteJSON)
+	text := written(b, runreport.Build(in).WriteJSON)
 	for i := range 500 {
 		dir := filepath.Join(store, fmt.Sprintf("20261121T071500Z-register-%016x", i))
 		if err := os.Mkdir(dir, 0o755); err != nil {
@@ -35,7 +36,7 @@ func BenchmarkFirstLookAtFiveHundredFailedRuns(b *testing.B) {
 	}
 	defer root.Close()
 	for b.Loop() {
-		h := report.Site{Store: root.FS(), Log: slog.New(slog.DiscardHandler)}.Handler()
+		h := webserver.Site{Store: root.FS(), Log: slog.New(slog.DiscardHandler)}.Handler()
 		if w := get(h, "/", "localhost"); w.Code != 200 {
 			b.Fatal(w.Body)
 		}

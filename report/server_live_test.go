@@ -8,7 +8,7 @@ import (
 	"testing"
 	"testing/fstest"
 
-	"github.com/raftcheck/raftcheck/report"
+	"github.com/raftcheck/raftcheck/report/webserver"
 )
 
 // growing is the history of a run in progress: its last line is incomplete.
@@ -19,7 +19,7 @@ var growing string
 func TestSiteShowsARunInProgress(t *testing.T) {
 	alive := map[string]bool{"working": true, "checking": true}
 	done := growing[:strings.LastIndex(growing, "\n")+1] + `{"complete":true,"ops":5}`
-	site := report.Site{Log: slog.New(slog.DiscardHandler), Store: fstest.MapFS{
+	site := webserver.Site{Log: slog.New(slog.DiscardHandler), Store: fstest.MapFS{
 		"working/history.jsonl":  {Data: []byte(growing)},
 		"working/raftcheck.log":  {Data: []byte("<script>said</script>\n")},
 		"checking/history.jsonl": {Data: []byte(done)},

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"testing/fstest"
 
-	"github.com/raftcheck/raftcheck/report"
+	"github.com/raftcheck/raftcheck/report/webserver"
 )
 
 // site returns the site of a store with one run of each kind.
@@ -36,7 +36,7 @@ func site(t *testing.T, public bool) http.Handler {
 		store["run-"+name+"/report.json"] =
 			&fstest.MapFile{Data: render(t, in, renderings["json"])}
 	}
-	return report.Site{Store: store, Public: public, Log: slog.New(slog.DiscardHandler)}.Handler()
+	return webserver.Site{Store: store, Public: public, Log: slog.New(slog.DiscardHandler)}.Handler()
 }
 
 func get(h http.Handler, url, host string) *httptest.ResponseRecorder {
@@ -157,7 +157,7 @@ func TestSiteRereadsChangedReports(t *testing.T) {
 	in := validRun(t)
 	store := fstest.MapFS{"run/history.jsonl": {},
 		"run/report.json": {Data: render(t, in, renderings["json"])}}
-	h := report.Site{Store: store, Log: slog.New(slog.DiscardHandler)}.Handler()
+	h := webserver.Site{Store: store, Log: slog.New(slog.DiscardHandler)}.Handler()
 	for _, want := range []string{"VALID", "INVALID"} {
 		body := get(h, "/", "localhost").Body.String()
 		if !strings.Contains(body, "</b> "+want+"</span>") ||

@@ -10,24 +10,25 @@ import (
 	"testing"
 	"time"
 
-	"github.com/raftcheck/raftcheck/report"
+	"github.com/raftcheck/raftcheck/report/runreport"
+	"github.com/raftcheck/raftcheck/report/suitereport"
 )
 
 // week returns the suites of the nights from Monday to Friday, made from saved runs of stores in
 // memory: one loses writes all week, one has torn reads from Wednesday on, and one returns stale
 // counters until Friday. Each night gets the suite.json of the night before.
-func week(t testing.TB) (nights []*report.Suite) {
+func week(t testing.TB) (nights []*suitereport.Suite) {
 	t.Helper()
 	b, err := os.ReadFile("testdata/week.json")
 	if err != nil {
 		t.Fatal(err)
 	}
-	var saved map[string][]report.SuiteRun
+	var saved map[string][]suitereport.SuiteRun
 	if err := json.Unmarshal(b, &saved); err != nil {
 		t.Fatal(err)
 	}
 	for day := range 5 {
-		s := &report.Suite{Schema: report.Schema, File: "nightly.yaml", Seed: uint64(day),
+		s := &suitereport.Suite{Schema: runreport.Schema, File: "nightly.yaml", Seed: uint64(day),
 			Began: time.Date(2026, 12, 14+day, 1, 30, 0, 0, time.UTC), Took: 26 * time.Minute}
 		failing := slices.Clone(saved["early-ack"])
 		if day >= 2 {
@@ -37,14 +38,14 @@ func week(t testing.TB) (nights []*report.Suite) {
 			failing = append(failing, saved["local-reads"]...)
 		}
 		for _, r := range saved["valid"] {
-			i := slices.IndexFunc(failing, func(f report.SuiteRun) bool { return f.Name == r.Name })
+			i := slices.IndexFunc(failing, func(f suitereport.SuiteRun) bool { return f.Name == r.Name })
 			if i >= 0 {
 				r = failing[i]
 			}
 			s.Runs = append(s.Runs, r)
 		}
 		if day > 0 {
-			last, err := report.ReadSuite(strings.NewReader(written(t, nights[day-1].WriteJSON)))
+			last, err := suitereport.ReadSuite(strings.NewReader(written(t, nights[day-1].WriteJSON)))
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -14,8 +14,8 @@ import (
 	"github.com/raftcheck/raftcheck/harness/store"
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/harness/timing"
-	"github.com/raftcheck/raftcheck/report"
 	"github.com/raftcheck/raftcheck/run/catalog"
+	"github.com/raftcheck/raftcheck/triage/failure"
 )
 
 // fakeSpec returns a short run with partitions on the fake runtime, after set has changed it.
@@ -68,7 +68,7 @@ func TestACorrectStoreIsNotBlamedForACut(t *testing.T) {
 			budgets := []time.Duration{time.Second, reads - 1, (reads + status) / 2, status + 1}
 			for _, budget := range budgets {
 				res, _ := doWithin(t, fakeSpec(t, set), budget)
-				if !res.Cut || res.Outcome() != report.NotRun || res.Failure != nil || res.Report.Interrupted {
+				if !res.Cut || res.Outcome() != failure.NotRun || res.Failure != nil || res.Report.Interrupted {
 					t.Fatalf("cut at %v: got %+v", budget, res)
 				}
 				v := checkAgain(t, res)
@@ -95,8 +95,8 @@ func checkAgain(t *testing.T, res Result) *check.Verdict {
 }
 
 func TestACutRunIsCheckedForSafetyAndCrashes(t *testing.T) {
-	for bug, want := range map[string]report.Outcome{
-		"local-reads": report.RunInvalid, "crash": report.RunInvalid, "needs-all": report.NotRun,
+	for bug, want := range map[string]failure.Outcome{
+		"local-reads": failure.Invalid, "crash": failure.Invalid, "needs-all": failure.NotRun,
 	} {
 		res, _ := doWithin(t, fakeSpec(t, func(cfg *config.Config) {
 			cfg.Fake, cfg.TimeLimit, cfg.AvailabilityLimit = bug, time.Minute, 2*time.Second
@@ -134,7 +134,7 @@ func TestABudgetEndsAStartThatHangs(t *testing.T) {
 		spec := fakeSpec(t, func(*config.Config) {})
 		hang(&spec)
 		res, _ := doWithin(t, spec, 20*time.Second)
-		if res.Outcome() != report.NotRun || res.Interrupted || res.CutWhile != want {
+		if res.Outcome() != failure.NotRun || res.Interrupted || res.CutWhile != want {
 			t.Errorf("got %+v, want a run that was cut while %s", res, want)
 		}
 	}

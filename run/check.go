@@ -14,7 +14,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/store"
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/importer"
-	"github.com/raftcheck/raftcheck/report"
+	"github.com/raftcheck/raftcheck/report/runreport"
 	"github.com/raftcheck/raftcheck/run/apicheck"
 	"github.com/raftcheck/raftcheck/run/catalog"
 	"github.com/raftcheck/raftcheck/run/internal/standbycheck"
@@ -143,8 +143,8 @@ func checkReading(
 }
 
 // Report returns the report.
-func (c *CheckedRun) Report() *report.Report {
-	r := report.Build(report.Input{
+func (c *CheckedRun) Report() *runreport.Report {
+	r := runreport.Build(runreport.Input{
 		Run: c.describe(), History: c.recorded.history,
 		Verdict: c.Verdict.Validity, Why: c.Verdict.Reason,
 		Results: c.recorded.translateResults(c.History, c.Verdict.Results),
@@ -216,9 +216,9 @@ func checkHistory(
 }
 
 // save writes the verdict, and the report in all formats, to the run directory.
-func (c *CheckedRun) save(rep *report.Report) error {
+func (c *CheckedRun) save(rep *runreport.Report) error {
 	text := func(w io.Writer) error {
-		return rep.WriteText(w, report.Options{All: true, Timeline: true})
+		return rep.WriteText(w, runreport.Options{All: true, Timeline: true})
 	}
 	for _, r := range []struct {
 		name  string

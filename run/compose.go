@@ -2,7 +2,7 @@ package run
 
 import (
 	"github.com/raftcheck/raftcheck/harness/deploy"
-	"github.com/raftcheck/raftcheck/report"
+	"github.com/raftcheck/raftcheck/report/render"
 )
 
 // ComposeNotes says how the cluster of a run differs from the cluster that Compose would start.
@@ -10,7 +10,7 @@ func (s *Spec) ComposeNotes() (notes []string) {
 	if d := deploy.Of(s.System); d != nil {
 		secrets := newSecretFilter(s.secretOptions()...) // compose.env may put them into names
 		for _, note := range d.Notes {
-			notes = append(notes, "Compose: "+report.Printable(secrets.Text(note)))
+			notes = append(notes, "Compose: "+render.Printable(secrets.Text(note)))
 		}
 	}
 	return notes

@@ -19,21 +19,21 @@ import (
 	"github.com/raftcheck/raftcheck/harness/store"
 	"github.com/raftcheck/raftcheck/harness/sut/rights"
 	"github.com/raftcheck/raftcheck/internal/text/shell"
-	"github.com/raftcheck/raftcheck/report"
+	"github.com/raftcheck/raftcheck/report/runreport"
 	"github.com/raftcheck/raftcheck/run/catalog"
 	"github.com/raftcheck/raftcheck/run/settings"
 )
 
 // describe returns the report's description of the run: its settings, its versions and the commands
 // that repeat it. It reads them from the saved files.
-func (c *CheckedRun) describe() report.Run {
-	desc, cfg := report.Run{ID: cmp.Or(c.name, c.Run.ID()), Dir: c.Run.Dir()}, config.Config{}
+func (c *CheckedRun) describe() runreport.Run {
+	desc, cfg := runreport.Run{ID: cmp.Or(c.name, c.Run.ID()), Dir: c.Run.Dir()}, config.Config{}
 	if json.Unmarshal(c.History.Header.Config, &cfg) != nil {
 		desc.Recheck = c.recheckCommand
 		return desc
 	}
 	n, _ := cfg.Clients()
-	desc = report.Run{
+	desc = runreport.Run{
 		ID: desc.ID, Dir: desc.Dir, Build: buildName(cfg), Recheck: c.recheckCommand,
 		Runtime: cfg.Runtime, Image: cfg.Image, TimeLimit: cfg.TimeLimit, Rate: cfg.Rate,
 		Concurrency: n, Repeat: repeatCommand(cfg, c.History.Header),

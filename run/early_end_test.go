@@ -12,19 +12,19 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/config"
-	"github.com/raftcheck/raftcheck/report"
+	"github.com/raftcheck/raftcheck/report/runreport"
 	"github.com/raftcheck/raftcheck/run/catalog"
 	"github.com/raftcheck/raftcheck/triage/failure"
 )
 
-func anyProblem(r *report.Report) []report.Problem {
+func anyProblem(r *runreport.Report) []failure.Problem {
 	return failure.NewRun(r.Verdict, r.Properties, r.Run.Nodes, "").Problems
 }
 
 const longWork = 45 * time.Second
 
 // doLong makes a run with long partitions in virtual time.
-func doLong(t *testing.T, ends func(*report.Report) []report.Problem, set func(*config.Config),
+func doLong(t *testing.T, ends func(*runreport.Report) []failure.Problem, set func(*config.Config),
 ) (res Result) {
 	t.Helper()
 	spec := fakeSpec(t, func(cfg *config.Config) {
@@ -78,7 +78,7 @@ func TestInterimChecksDoNotBlameACorrectStore(t *testing.T) {
 		if w.Name() == "register-stale" { // it is meant to fail
 			continue
 		}
-		doLong(t, func(r *report.Report) []report.Problem {
+		doLong(t, func(r *runreport.Report) []failure.Problem {
 			t.Errorf("%s: an interim check found %+v", w.Name(), anyProblem(r))
 			return nil
 		}, func(cfg *config.Config) {

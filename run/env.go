@@ -8,9 +8,10 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/internal/version"
-	"github.com/raftcheck/raftcheck/report"
+	"github.com/raftcheck/raftcheck/report/runreport"
 	"github.com/raftcheck/raftcheck/run/catalog"
 	"github.com/raftcheck/raftcheck/run/provision"
+	"github.com/raftcheck/raftcheck/triage/failure"
 )
 
 // Env holds the dependencies that a command passes to its runs.
@@ -37,8 +38,8 @@ type Env struct {
 type KnownIssues interface {
 	// File returns the path of the file with the issues, or "" if there are none.
 	File() string
-	// Mark implements [report.Input.MarkKnown] for a run with these settings.
-	Mark(*report.Report, config.Config) []report.Problem
+	// Mark implements [runreport.Input.MarkKnown] for a run with these settings.
+	Mark(*runreport.Report, config.Config) []failure.Problem
 }
 
 // Request is a [Requester] whose runs print nothing but errors.

@@ -10,7 +10,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/nemesis"
-	"github.com/raftcheck/raftcheck/report"
+	"github.com/raftcheck/raftcheck/report/runreport"
 	"github.com/raftcheck/raftcheck/triage/failure"
 )
 
@@ -30,7 +30,7 @@ func (r Result) Evidence() failure.Run {
 
 // evidenceFromReport extracts the problems, limits and faults of a run from its report and the
 // header of its history.
-func evidenceFromReport(rep *report.Report, h history.Header) failure.Run {
+func evidenceFromReport(rep *runreport.Report, h history.Header) failure.Run {
 	evidence := *failure.SavedRun(rep.Verdict, rep.Properties, rep.Run.Nodes, rep.Failure,
 		rep.Failures)
 	evidence.ReusedContainers = rep.Run.ReusedContainers
@@ -44,7 +44,7 @@ func evidenceFromReport(rep *report.Report, h history.Header) failure.Run {
 		Availability: h.AvailabilityLimit}
 	evidence.Faults = map[string]time.Duration{}
 	for _, f := range slices.Backward(rep.Faults) { // so that the earliest fault overwrites later ones
-		if f.Outcome == report.Installed {
+		if f.Outcome == runreport.Installed {
 			evidence.Faults[f.Name] = f.From
 		}
 		if f.Name == nemesis.UpgradeFault { // even a step that failed may have started the new build
@@ -58,15 +58,15 @@ func evidenceFromReport(rep *report.Report, h history.Header) failure.Run {
 func EvidenceFromHistory(
 	h *history.History, v check.Verdict, dir fs.FS, known KnownIssues,
 ) failure.Run {
-	rep := report.Build(report.Input{History: h, Verdict: v.Validity, Results: v.Results, Dir: dir,
+	rep := runreport.Build(runreport.Input{History: h, Verdict: v.Validity, Results: v.Results, Dir: dir,
 		MarkKnown: markKnown(known, h.Header)})
 	return evidenceFromReport(rep, h.Header)
 }
 
-// markKnown returns [report.Input.MarkKnown] for the run with this header.
-func markKnown(known KnownIssues, h history.Header) func(*report.Report) []report.Problem {
+// markKnown returns [runreport.Input.MarkKnown] for the run with this header.
+func markKnown(known KnownIssues, h history.Header) func(*runreport.Report) []failure.Problem {
 	if known == nil {
 		return nil
 	}
-	return func(r *report.Report) []report.Problem { return known.Mark(r, SettingsOf(h)) }
+	return func(r *runreport.Report) []failure.Problem { return known.Mark(r, SettingsOf(h)) }
 }

@@ -7,7 +7,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/sut"
-	"github.com/raftcheck/raftcheck/report"
+	"github.com/raftcheck/raftcheck/report/runreport"
 )
 
 // reportCase is a history with its verdict, and a phrase that its notes or its report must have.
@@ -25,7 +25,7 @@ func expectReports(t *testing.T, cases []reportCase) {
 			j := checkText(t, tc.text, tc.how)
 			var out strings.Builder
 			fmt.Fprintln(&out, j.Notes)
-			if err := j.Report().WriteText(&out, report.Options{All: true, Timeline: true}); err != nil {
+			if err := j.Report().WriteText(&out, runreport.Options{All: true, Timeline: true}); err != nil {
 				t.Fatal(err)
 			}
 			t.Log(out.String())

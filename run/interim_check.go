@@ -11,7 +11,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/finding/class"
 	"github.com/raftcheck/raftcheck/harness/history"
-	"github.com/raftcheck/raftcheck/report"
+	"github.com/raftcheck/raftcheck/report/runreport"
 )
 
 // interimLimit is the time limit for an interim check, which checks the history of a run in
@@ -60,7 +60,7 @@ func (r *activeRun) findingsThatEndRun(
 	// their results, so that EndsEarlyFor can recognize the issue.
 	v.Results = append(v.Results, applyInterimCheckers(ctx, in, checkers, readsTraces).Results...)
 	checked := &CheckedRun{Run: r.dir, History: h, Verdict: v, catalog: r.catalog}
-	soFar := report.Build(report.Input{Run: checked.describe(), History: h, Verdict: v.Validity,
+	soFar := runreport.Build(runreport.Input{Run: checked.describe(), History: h, Verdict: v.Validity,
 		Results: v.Results, Dir: in.Dir})
 	evidence := evidenceFromReport(soFar, h.Header)
 	for _, p := range r.EndsEarlyFor(soFar) {

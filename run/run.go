@@ -30,10 +30,11 @@ import (
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/harness/timing"
 	"github.com/raftcheck/raftcheck/internal/host/cputime"
-	"github.com/raftcheck/raftcheck/report"
+	"github.com/raftcheck/raftcheck/report/runreport"
 	"github.com/raftcheck/raftcheck/run/cli/exit"
 	"github.com/raftcheck/raftcheck/run/plant"
 	"github.com/raftcheck/raftcheck/run/provision"
+	"github.com/raftcheck/raftcheck/triage/failure"
 	"github.com/raftcheck/raftcheck/triage/runfacts"
 )
 
@@ -46,7 +47,7 @@ type Request struct {
 	FailFast bool
 	// EndsEarlyFor returns the problems for which the rest of the plan should be skipped, given the
 	// report of the run so far. Another goroutine calls it. If it is nil, the run does not end early.
-	EndsEarlyFor func(soFar *report.Report) []report.Problem
+	EndsEarlyFor func(soFar *runreport.Report) []failure.Problem
 	// InSearch marks one of the many short runs of a search for bugs. Such a run waits for delayed
 	// faults only as long as faults keep taking effect, and uses more clients for the final reads.
 	InSearch bool
@@ -124,7 +125,7 @@ type Result struct {
 	// Verdict is Unknown unless the run was checked.
 	Verdict check.Validity
 	// Report is nil if the run did not start, or could not be checked.
-	Report *report.Report
+	Report *runreport.Report
 	// Dir is the directory of the run, or "" if it was removed.
 	Dir string
 	// Interrupted says that the context ended before the run, and not because of a budget.
@@ -171,18 +172,18 @@ func (r Result) Settings() config.Config { return SettingsOf(r.header) }
 
 // Outcome returns the result as one word. A broken promise outranks an error of the harness, since
 // it is proven. An interrupted run must be repeated, and so must a cut run that proved nothing.
-func (r Result) Outcome() report.Outcome {
+func (r Result) Outcome() failure.Outcome {
 	switch {
 	case r.Interrupted, r.Cut && r.Verdict != check.Invalid:
-		return report.NotRun
+		return failure.NotRun
 	case r.Verdict == check.Invalid:
-		return report.RunInvalid
+		return failure.Invalid
 	case r.Failure != nil:
-		return report.RunFailed
+		return failure.Failed
 	case r.Verdict == check.Valid:
-		return report.RunValid
+		return failure.Valid
 	}
-	return report.RunUnknown
+	return failure.Unknown
 }
 
 // activeRun is a run in progress.

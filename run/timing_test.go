@@ -18,7 +18,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/harness/sut/capability"
 	"github.com/raftcheck/raftcheck/nemesis"
-	"github.com/raftcheck/raftcheck/report"
+	"github.com/raftcheck/raftcheck/report/runreport"
 	"github.com/raftcheck/raftcheck/run/catalog"
 	"github.com/raftcheck/raftcheck/run/settings"
 )
@@ -181,7 +181,7 @@ func TestALimitThatIsSetToItsDefaultValueCounts(t *testing.T) {
 				t.Errorf("%s: got the limits %v, want %v", args, got, want)
 			}
 			var text strings.Builder
-			if err := res.Report.WriteText(&text, report.Options{}); err != nil ||
+			if err := res.Report.WriteText(&text, runreport.Options{}); err != nil ||
 				!strings.Contains(text.String(), "work 1") {
 				t.Errorf("the report does not say how long the work took: %v\n%s", err, &text)
 			}

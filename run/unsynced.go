@@ -8,7 +8,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/faultinfo/faultname"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
-	"github.com/raftcheck/raftcheck/report"
+	"github.com/raftcheck/raftcheck/report/runreport"
 	"github.com/raftcheck/raftcheck/run/settings"
 )
 
@@ -25,7 +25,7 @@ const (
 // describeUnsynced returns a warning if voters have hardly synced their disks while the cluster
 // acknowledged many writes, or "". Each client waits for its write, so one sync can cover at most
 // one write of each client. It also warns if the nodes have hardly written to their disks.
-func describeUnsynced(h *history.History, r *report.Report) string {
+func describeUnsynced(h *history.History, r *runreport.Report) string {
 	var writes, mostSyncs int64
 	for op := range h.Ops.All() {
 		isAcknowledged := op.Process.IsClient() && op.Type == history.Ok && !op.FromRead
@@ -66,7 +66,7 @@ func describeUnsynced(h *history.History, r *report.Report) string {
 
 // totalWritten returns how many bytes all nodes wrote to their data directories. That is known only
 // in a run with disk faults.
-func totalWritten(r *report.Report) (total int64, isKnown bool) {
+func totalWritten(r *runreport.Report) (total int64, isKnown bool) {
 	for _, u := range r.Usage {
 		if u.Written != nil {
 			total, isKnown = total+*u.Written, true

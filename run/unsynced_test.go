@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"github.com/raftcheck/raftcheck/harness/history"
-	"github.com/raftcheck/raftcheck/report"
+	"github.com/raftcheck/raftcheck/report/runreport"
 )
 
 func TestDisksThatHoldNoLogAreNamed(t *testing.T) {
@@ -22,7 +22,7 @@ func TestDisksThatHoldNoLogAreNamed(t *testing.T) {
 		{"one node was down", new(int64(0)), new(int64(1 << 20)), false},
 		{"the run did not measure writes", nil, nil, false},
 	} {
-		r := &report.Report{Usage: []report.NodeUsage{
+		r := &runreport.Report{Usage: []runreport.NodeUsage{
 			{Node: "n1", Written: c.n1}, {Node: "n2", Written: c.n2}}}
 		if got := describeUnsynced(h, r); strings.Contains(got, "node.data") != c.want {
 			t.Errorf("%s: got %q", c.why, got)

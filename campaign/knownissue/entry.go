@@ -5,7 +5,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/raftcheck/raftcheck/report"
+	"github.com/raftcheck/raftcheck/report/render"
 )
 
 // entryDays is the number of days after which a new entry expires.
@@ -33,7 +33,7 @@ func Entry(system, name string, now time.Time, fields ...string) string {
 // quote returns s as a YAML string on one line that is safe to print. It prefers single quotes,
 // which need fewer escapes.
 func quote(s string) string {
-	if report.Printable(s) != strings.TrimSpace(s) ||
+	if render.Printable(s) != strings.TrimSpace(s) ||
 		strings.ContainsFunc(s, func(r rune) bool { return !strconv.IsPrint(r) }) {
 		return strings.ReplaceAll(strconv.QuoteToASCII(s), "##", `#\x23`)
 	}

@@ -13,7 +13,8 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/history"
-	"github.com/raftcheck/raftcheck/report"
+	"github.com/raftcheck/raftcheck/report/runreport"
+	"github.com/raftcheck/raftcheck/report/suitereport"
 	"github.com/raftcheck/raftcheck/triage/failure"
 )
 
@@ -34,13 +35,13 @@ func paste(t *testing.T, items string, now time.Time) Issues {
 }
 
 // entryOf returns the entry for the first failure of a run.
-func entryOf(r *report.Report) string {
+func entryOf(r *runreport.Report) string {
 	return Entry("", evidenceOf(r).Problems[0].Failure(), today)
 }
 
 // news returns the failures of a run that are neither known nor effects.
-func news(k Issues, r *report.Report) string {
-	var row report.SuiteRun
+func news(k Issues, r *runreport.Report) string {
+	var row suitereport.SuiteRun
 	k.Apply(&row, r)
 	var names []string
 	for _, p := range failure.Causes(failure.SortProblems(row.Problems)) {
@@ -53,14 +54,14 @@ func news(k Issues, r *report.Report) string {
 
 // stored returns a run with these findings of one checker, as it is read from report.json.
 // Findings without a time occur after five seconds.
-func stored(t *testing.T, found ...[]check.Finding) (r *report.Report) {
+func stored(t *testing.T, found ...[]check.Finding) (r *runreport.Report) {
 	t.Helper()
 	all := slices.Concat(found...)
 	for i := range all {
 		all[i].Time = cmp.Or(all[i].Time, 5*time.Second)
 	}
-	raw, err := json.Marshal(report.Build(report.Input{Verdict: check.Invalid,
-		Run: report.Run{Nodes: []string{"n1", "n2", "n3"}}, Results: []check.Result{
+	raw, err := json.Marshal(runreport.Build(runreport.Input{Verdict: check.Invalid,
+		Run: runreport.Run{Nodes: []string{"n1", "n2", "n3"}}, Results: []check.Result{
 			{Validity: check.Valid}, {Checker: "c", Validity: check.Invalid, Findings: all}}}))
 	if err == nil {
 		err = json.Unmarshal(raw, &r)
@@ -162,7 +163,7 @@ func TestAnEntryIsNarrow(t *testing.T) {
 func TestAnIssueThatNamesAnEffectNeedsNoEvidence(t *testing.T) {
 	k := Issues{{Name: "#1", Failure: "two leaders in a term", Finding: "lost update"}}
 	lost := at(1, finding("lost write", "n2", ""))
-	for want, r := range map[string]*report.Report{"lost update": stored(t, lost),
+	for want, r := range map[string]*runreport.Report{"lost update": stored(t, lost),
 		"two leaders in a term": stored(t, lost, finding("two leaders", "n1", ""))} {
 		if got := news(k, r); got != want {
 			t.Errorf("new is %q, want %q", got, want)
@@ -181,10 +182,10 @@ func TestAnEntryExpires(t *testing.T) {
 
 func TestAProblemDescribesItsNewFinding(t *testing.T) {
 	down := stuck("n1", "n1 is unreachable")
-	var row report.SuiteRun
+	var row suitereport.SuiteRun
 	k := paste(t, "  - {name: x, evidence: unreachable, until: 2999-01-01}", today)
 	k.Apply(&row, stored(t, down, stuck("n2", "disk full")))
-	if row.Outcome != report.RunInvalid || row.Problems[0].Text != "stuck on n2 at 5.000 s" {
+	if row.Outcome != failure.Invalid || row.Problems[0].Text != "stuck on n2 at 5.000 s" {
 		t.Errorf("got %s with %+v, want invalid with the outage of n2", row.Outcome, row.Problems)
 	}
 }
@@ -207,7 +208,7 @@ func TestNodeCrashedIsEveryCrash(t *testing.T) {
 }
 
 func TestAnEntryMatchesOnlyItsOwnSavedRun(t *testing.T) {
-	runs := map[string]*report.Report{}
+	runs := map[string]*runreport.Report{}
 	for _, name := range []string{"bug-B11-ack-before-fsync", "bug-B27-ack-before-commit",
 		"bug-F08-leave-joint-early", "bug-G01-retry-applied-twice", "fake-crash-mixed",
 		"fake-torn-reads-bank"} {
@@ -245,8 +246,8 @@ func TestAnEntryIsReadable(t *testing.T) {
 }
 
 func TestAnIssueNamesTheReasonForNoVerdict(t *testing.T) {
-	undecided := func(reason string) *report.Report {
-		return &report.Report{Properties: []check.Result{{Checker: "recovery", Reason: reason}}}
+	undecided := func(reason string) *runreport.Report {
+		return &runreport.Report{Properties: []check.Result{{Checker: "recovery", Reason: reason}}}
 	}
 	items := entryOf(undecided("the helper was lost at 3 s"))
 	for name, c := range map[string]struct {
@@ -259,9 +260,9 @@ func TestAnIssueNamesTheReasonForNoVerdict(t *testing.T) {
 		"expired":         {"the helper was lost at 9 s", 31, 0},
 	} {
 		k, r := paste(t, items, today.AddDate(0, 0, c.days)), undecided(c.reason)
-		row := report.SuiteRun{Outcome: report.RunUnknown, Problems: evidenceOf(r).Problems}
+		row := suitereport.SuiteRun{Outcome: failure.Unknown, Problems: evidenceOf(r).Problems}
 		k.Apply(&row, r)
-		if seen := k.Tally()[0].Seen; row.Outcome != report.RunUnknown || seen != c.seen ||
+		if seen := k.Tally()[0].Seen; row.Outcome != failure.Unknown || seen != c.seen ||
 			(row.Problems[0].Known != "") != (c.seen > 0) {
 			t.Errorf("%s: got %s with %+v, seen %d times, want unknown, seen %d times, with\n%s",
 				name, row.Outcome, row.Problems, seen, c.seen, items)
@@ -271,7 +272,7 @@ func TestAnIssueNamesTheReasonForNoVerdict(t *testing.T) {
 
 func TestDifferentErrorsAreDifferentFailures(t *testing.T) {
 	const former = "node crashed: cannot start"
-	fatal := func(err string) *report.Report {
+	fatal := func(err string) *runreport.Report {
 		return stored(t, died(`level=fatal msg="cannot start" err="`+err+`"`), stuck("n1", "down"))
 	}
 	k := paste(t, entryOf(fatal("bad log /data/a")), today)
@@ -297,7 +298,7 @@ func TestAKnownIssueDoesNotCoverUnexaminedKeys(t *testing.T) {
 		for i := range r.Properties {
 			r.Properties[i].Unexamined = unexamined
 		}
-		var row report.SuiteRun
+		var row suitereport.SuiteRun
 		k.Apply(&row, r)
 		if last := row.Problems[len(row.Problems)-1]; row.Outcome != want ||
 			!strings.Contains(last.Text, unexamined) {

@@ -12,7 +12,6 @@ import (
 	"github.com/raftcheck/raftcheck/harness/finding/cause"
 	"github.com/raftcheck/raftcheck/harness/finding/class"
 	"github.com/raftcheck/raftcheck/harness/observe/api"
-	"github.com/raftcheck/raftcheck/report"
 	"github.com/raftcheck/raftcheck/triage/failure"
 )
 
@@ -81,7 +80,7 @@ func TestAnIssueExcusesOnlyItsReadAndItsFields(t *testing.T) {
 			t.Fatal(err)
 		}
 		outcome, problems, _ := issues.match(linkedRun(c.findings))
-		if (outcome == report.RunKnown) != c.known {
+		if (outcome == failure.Known) != c.known {
 			t.Errorf("%s: the run is %s", c.why, outcome)
 		}
 		if p := problems[0]; c.uncovered != "" && (p.Fields != c.uncovered ||
@@ -114,7 +113,7 @@ func TestNoReadFollowsFromAnother(t *testing.T) {
 	run = linkedRun([]check.Finding{differing("jobs"), late}, between)
 	outcome, _, _ := Issues{{Name: "#1", Failure: "responses differ: jobs"}}.match(run)
 	isUsers := func(p failure.Problem) bool { return p.Message == "users" }
-	if outcome != report.RunInvalid || slices.ContainsFunc(run.Problems, func(p failure.Problem) bool {
+	if outcome != failure.Invalid || slices.ContainsFunc(run.Problems, func(p failure.Problem) bool {
 		return isUsers(p) && run.IsSymptom(&p, "responses differ: jobs")
 	}) {
 		t.Errorf("a third failure links the reads, and the run is %s", outcome)
@@ -127,7 +126,7 @@ func TestAFailingRequestDoesNotExplainUncomparedReads(t *testing.T) {
 		{Checker: api.RequestsWork, Validity: check.Invalid, Findings: []check.Finding{
 			{Class: string(class.RequestStoppedWorking), Request: "jobs"}}}}, nil, "")
 	issues := Issues{{Name: "#1", Failure: "request stopped working: jobs"}}
-	if outcome, _, _ := issues.match(&run); outcome != report.RunUnknown {
+	if outcome, _, _ := issues.match(&run); outcome != failure.Unknown {
 		t.Errorf("the run is %s, want unknown", outcome)
 	}
 }

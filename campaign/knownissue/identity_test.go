@@ -14,13 +14,14 @@ import (
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/store"
-	"github.com/raftcheck/raftcheck/report"
+	"github.com/raftcheck/raftcheck/report/runreport"
+	"github.com/raftcheck/raftcheck/report/suitereport"
 	"github.com/raftcheck/raftcheck/run"
 	"github.com/raftcheck/raftcheck/triage/failure"
 )
 
 // failureNames returns the sorted names of the failures of a run, each with its cause, if any.
-func failureNames(r *report.Report) (names []string) {
+func failureNames(r *runreport.Report) (names []string) {
 	for _, f := range r.Failures {
 		if f.FollowsFrom != "" {
 			f.Name += ", after " + f.FollowsFrom
@@ -31,7 +32,7 @@ func failureNames(r *report.Report) (names []string) {
 }
 
 // offeredEntries returns the known issues that raftcheck offers for a run.
-func offeredEntries(r *report.Report) (items string) {
+func offeredEntries(r *runreport.Report) (items string) {
 	for _, p := range failure.Causes(evidenceOf(r).Problems) {
 		items += Entry("", p.Failure(), today)
 	}
@@ -51,7 +52,7 @@ func runsOfEveryKind(t *testing.T) []string {
 
 // finish copies a saved run, and does what raftcheck does at the end of a run. It returns the
 // report, and the paths of the directory, its bundle, and its history in a directory of its own.
-func finish(t *testing.T, path string) (r *report.Report, forms []string) {
+func finish(t *testing.T, path string) (r *runreport.Report, forms []string) {
 	t.Helper()
 	must := func(err error) {
 		t.Helper()
@@ -134,7 +135,7 @@ func TestAFailureKeepsItsIdentityBesideAnother(t *testing.T) {
 }
 
 // countExits counts the exits of processes that belong to a failure.
-func countExits(r *report.Report, f failure.Failure) (n int) {
+func countExits(r *runreport.Report, f failure.Failure) (n int) {
 	for _, p := range f.Problems {
 		for _, found := range r.FindingsOf(p) {
 			if found.Exit != nil {
@@ -162,9 +163,9 @@ func TestOfferedEntriesAcceptTheirRun(t *testing.T) {
 		if r.Verdict != check.Invalid {
 			continue
 		}
-		want := report.RunKnown
+		want := failure.Known
 		if strings.HasPrefix(name, "bug-B27") { // it was too short to increment a counter
-			want = report.RunUnknown
+			want = failure.Unknown
 		}
 		if got, _ := paste(t, offeredEntries(r), today).OutcomeOf(r, config.Config{}); got != want {
 			t.Errorf("%s is %v with its entries, want %v:\n%s", name, got, want, offeredEntries(r))
@@ -175,15 +176,15 @@ func TestOfferedEntriesAcceptTheirRun(t *testing.T) {
 func TestAKnownIssueAcceptsOnlyWhatItsFailureHasBlocked(t *testing.T) {
 	for _, c := range []struct {
 		class, blockedBy string
-		want             report.Outcome
+		want             failure.Outcome
 	}{
-		{"no progress", "outage", report.RunKnown},
-		{"node died", "outage", report.RunKnown},
-		{"stale read", "failure", report.RunKnown},
-		{"stale read", "outage", report.RunUnknown},
-		{"no progress", "", report.RunUnknown},
+		{"no progress", "outage", failure.Known},
+		{"node died", "outage", failure.Known},
+		{"stale read", "failure", failure.Known},
+		{"stale read", "outage", failure.Unknown},
+		{"no progress", "", failure.Unknown},
 	} {
-		r := report.Build(report.Input{Verdict: check.Invalid, Results: []check.Result{
+		r := runreport.Build(runreport.Input{Verdict: check.Invalid, Results: []check.Result{
 			{Checker: "a", Validity: check.Invalid, Findings: []check.Finding{{Class: c.class}}},
 			{Checker: "b", Validity: check.Unknown, BlockedBy: c.blockedBy},
 			{Checker: "c", Validity: check.Valid},
@@ -198,17 +199,17 @@ func TestASearchGetsNoVerdictFromARunThatAKnownIssueHasBlocked(t *testing.T) {
 	for _, c := range []struct {
 		inSearch bool
 		other    check.Result
-		want     report.Outcome
+		want     failure.Outcome
 	}{
-		{true, check.Result{Validity: check.Unknown, BlockedBy: "outage"}, report.RunUnknown},
-		{true, check.Result{Validity: check.Valid}, report.RunKnown},
-		{false, check.Result{Validity: check.Unknown, BlockedBy: "outage"}, report.RunKnown},
+		{true, check.Result{Validity: check.Unknown, BlockedBy: "outage"}, failure.Unknown},
+		{true, check.Result{Validity: check.Valid}, failure.Known},
+		{false, check.Result{Validity: check.Unknown, BlockedBy: "outage"}, failure.Known},
 	} {
-		r := report.Build(report.Input{Verdict: check.Invalid, Results: []check.Result{
+		r := runreport.Build(runreport.Input{Verdict: check.Invalid, Results: []check.Result{
 			{Checker: "a", Validity: check.Invalid, Findings: []check.Finding{{Class: "node died"}}},
 			c.other,
 		}})
-		row := report.SuiteRun{Search: c.inSearch}
+		row := suitereport.SuiteRun{Search: c.inSearch}
 		paste(t, offeredEntries(r), today).Apply(&row, r)
 		if row.Outcome != c.want || len(row.Known) != 1 {
 			t.Errorf("%+v: got %v with the issues %q", c, row.Outcome, row.Known)

@@ -13,8 +13,10 @@ import (
 	"github.com/raftcheck/raftcheck/harness/finding/cause"
 	"github.com/raftcheck/raftcheck/harness/observe/api"
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
-	"github.com/raftcheck/raftcheck/report"
+	"github.com/raftcheck/raftcheck/report/runreport"
+	"github.com/raftcheck/raftcheck/report/suitereport"
 	"github.com/raftcheck/raftcheck/triage/failure"
+	"github.com/raftcheck/raftcheck/triage/night"
 )
 
 // issue is a known failure, and how to recognize it.
@@ -40,7 +42,7 @@ type issue struct {
 
 	file     string
 	evidence *regexp.Regexp
-	tally    report.KnownIssue // how often the issue occurred in this suite
+	tally    night.KnownIssue // how often the issue occurred in this suite
 }
 
 // Issues are the issues of a file.
@@ -122,7 +124,7 @@ func (i *issue) parse(now time.Time) (err error) {
 }
 
 // evidenceOf returns what a run has shown, before any issues are applied.
-func evidenceOf(r *report.Report) *failure.Run {
+func evidenceOf(r *runreport.Report) *failure.Run {
 	run := failure.SavedRun(r.Verdict, r.Properties, r.Run.Nodes, r.Failure, r.Failures)
 	for i := range run.Problems {
 		run.Problems[i].Known = ""
@@ -132,7 +134,7 @@ func evidenceOf(r *report.Report) *failure.Run {
 
 // active returns the issues that have not expired and could occur in a run. system and workload are
 // as in [issue.appliesTo].
-func (k Issues) active(r *report.Report, system, workload string) Issues {
+func (k Issues) active(r *runreport.Report, system, workload string) Issues {
 	return slices.DeleteFunc(slices.Clone(k), func(i *issue) bool {
 		return !i.tally.Ended.IsZero() || !i.appliesTo(r, system, workload)
 	})
@@ -140,7 +142,7 @@ func (k Issues) active(r *report.Report, system, workload string) Issues {
 
 // appliesTo reports whether the issue could occur in a run. system and workload are the names of
 // the run's entries in a suite file, which distinguish two builds of one system, or are empty.
-func (i *issue) appliesTo(r *report.Report, system, workload string) bool {
+func (i *issue) appliesTo(r *runreport.Report, system, workload string) bool {
 	inWorkload := i.Workload == "" || i.Workload == r.Run.Workload || i.Workload == workload
 	inSystem := i.System == "" || i.System == r.Run.System || i.System == system
 	return inWorkload && inSystem
@@ -308,7 +310,7 @@ func (i *issue) matchesEvidence(f check.Finding, headlines []string, outage rele
 // Exempting returns the name and the "file:line" of the issue that exempts f, a finding of row, or
 // empty strings. system is the name of the system in its suite. The tallies do not change.
 func (k Issues) Exempting(
-	system string, r *report.Report, row check.Result, f check.Finding,
+	system string, r *runreport.Report, row check.Result, f check.Finding,
 ) (name, position string) {
 	k = k.active(r, system, "")
 	if len(k) == 0 {
@@ -334,12 +336,12 @@ func (i *issue) matchesPromise(row check.Result) bool {
 // Apply counts the run for each issue that could occur in it, and marks the failures of the run
 // that are known. A broken promise counts even if the run was interrupted. If the run has no
 // verdict, an issue may name the reason, but the outcome stays unknown.
-func (k Issues) Apply(runRow *report.SuiteRun, rep *report.Report) {
+func (k Issues) Apply(runRow *suitereport.SuiteRun, rep *runreport.Report) {
 	k.ApplyAs(runRow.System, runRow.Workload, runRow, rep)
 }
 
 // ApplyAs is [Issues.Apply] for a run whose system and workload have these names in a suite file.
-func (k Issues) ApplyAs(system, workload string, runRow *report.SuiteRun, rep *report.Report) {
+func (k Issues) ApplyAs(system, workload string, runRow *suitereport.SuiteRun, rep *runreport.Report) {
 	for _, issue := range k {
 		if issue.appliesTo(rep, system, workload) {
 			issue.tally.Possible++
@@ -358,7 +360,7 @@ func (k Issues) ApplyAs(system, workload string, runRow *report.SuiteRun, rep *r
 	}
 }
 
-func hasUndecidedPromise(r *report.Report) bool {
+func hasUndecidedPromise(r *runreport.Report) bool {
 	return slices.ContainsFunc(r.Properties,
 		func(row check.Result) bool { return row.Validity == check.Unknown })
 }
@@ -382,7 +384,7 @@ func (k Issues) explainUnknown(run *failure.Run, p *failure.Problem) []string {
 }
 
 // Tally returns how often each issue occurred in the runs that it was applied to.
-func (k Issues) Tally() (all []report.KnownIssue) {
+func (k Issues) Tally() (all []night.KnownIssue) {
 	for _, i := range k {
 		all = append(all, i.tally)
 	}
@@ -391,14 +393,14 @@ func (k Issues) Tally() (all []report.KnownIssue) {
 
 // OutcomeOf returns the outcome of a single run with its known failures disregarded, and the names
 // of the issues that matched. cfg has the settings of the run.
-func (k Issues) OutcomeOf(r *report.Report, cfg config.Config) (report.Outcome, []string) {
+func (k Issues) OutcomeOf(r *runreport.Report, cfg config.Config) (failure.Outcome, []string) {
 	outcome, _, names := k.active(r, cfg.SuiteSystem, cfg.SuiteWorkload).matchAndCount(evidenceOf(r))
 	return outcome, names
 }
 
 // Mark returns the problems of an invalid run with these settings, with Known set. The tallies do
 // not change, so it may be called concurrently with other methods.
-func (k Issues) Mark(r *report.Report, cfg config.Config) []failure.Problem {
+func (k Issues) Mark(r *runreport.Report, cfg config.Config) []failure.Problem {
 	_, problems, _ := k.active(r, cfg.SuiteSystem, cfg.SuiteWorkload).match(evidenceOf(r))
 	return slices.DeleteFunc(problems,
 		func(p failure.Problem) bool { return p.Outcome != failure.Invalid })

@@ -7,7 +7,8 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/check"
-	"github.com/raftcheck/raftcheck/report"
+	"github.com/raftcheck/raftcheck/report/runreport"
+	"github.com/raftcheck/raftcheck/triage/failure"
 )
 
 func TestAKnownIssueNamesItsPromiseByAnyOfItsNames(t *testing.T) {
@@ -24,8 +25,8 @@ func TestAKnownIssueNamesItsPromiseByAnyOfItsNames(t *testing.T) {
 // TestKnownFailureCoversAllItsFindings has a failure with findings of several checkers, and with
 // effects that are failures of their own in other runs.
 func TestKnownFailureCoversAllItsFindings(t *testing.T) {
-	run := func(classes ...string) *report.Report {
-		r := &report.Report{Verdict: check.Invalid, Properties: []check.Result{{Validity: check.Valid}}}
+	run := func(classes ...string) *runreport.Report {
+		r := &runreport.Report{Verdict: check.Invalid, Properties: []check.Result{{Validity: check.Valid}}}
 		for _, class := range classes {
 			r.Properties = append(r.Properties, check.Result{Checker: "checker of " + class,
 				Validity: check.Invalid, Findings: []check.Finding{{Class: class}}})
@@ -35,15 +36,15 @@ func TestKnownFailureCoversAllItsFindings(t *testing.T) {
 	for _, c := range []struct {
 		failure string
 		classes []string
-		want    report.Outcome
+		want    failure.Outcome
 	}{
-		{"stale read", []string{"stale read", "version went back", "out of order"}, report.RunKnown},
-		{"stale read", []string{"stale read", "lost write"}, report.RunInvalid},
-		{"stale read", []string{"stale read", "node panicked"}, report.RunInvalid},
-		{"stale read", []string{"lost write"}, report.RunInvalid},
-		{"lost update", []string{"conflicting cas", "stale read"}, report.RunKnown},
-		{"node crashed", []string{"node panicked", "never"}, report.RunKnown},
-		{"node crashed", []string{"node panicked", "stale read"}, report.RunInvalid},
+		{"stale read", []string{"stale read", "version went back", "out of order"}, failure.Known},
+		{"stale read", []string{"stale read", "lost write"}, failure.Invalid},
+		{"stale read", []string{"stale read", "node panicked"}, failure.Invalid},
+		{"stale read", []string{"lost write"}, failure.Invalid},
+		{"lost update", []string{"conflicting cas", "stale read"}, failure.Known},
+		{"node crashed", []string{"node panicked", "never"}, failure.Known},
+		{"node crashed", []string{"node panicked", "stale read"}, failure.Invalid},
 	} {
 		known := Issues{{Name: "#1", Failure: c.failure}}
 		if got, _, _ := known.matchAndCount(evidenceOf(run(c.classes...))); got != c.want {

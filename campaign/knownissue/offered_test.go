@@ -10,8 +10,10 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/store"
-	"github.com/raftcheck/raftcheck/report"
+	"github.com/raftcheck/raftcheck/report/runreport"
+	"github.com/raftcheck/raftcheck/report/suitereport"
 	"github.com/raftcheck/raftcheck/run"
+	"github.com/raftcheck/raftcheck/triage/failure"
 )
 
 var release = flag.String("release", "", "record the entries that this commit offers")
@@ -62,7 +64,7 @@ func offered(t *testing.T) map[string]map[string]string {
 }
 
 // checked returns the report of today's checkers on a saved run.
-func checked(t *testing.T, path string) *report.Report {
+func checked(t *testing.T, path string) *runreport.Report {
 	t.Helper()
 	saved, err := store.Open("", path)
 	if err != nil {
@@ -90,8 +92,8 @@ func TestOfferedEntriesStillMatch(t *testing.T) {
 			}
 			entries++
 			k := paste(t, all[name], today)
-			row := report.SuiteRun{Outcome: evidenceOf(r).Outcome, Problems: evidenceOf(r).Problems}
-			if k.Apply(&row, r); row.Outcome == report.RunInvalid || len(row.Known) == 0 {
+			row := suitereport.SuiteRun{Outcome: evidenceOf(r).Outcome, Problems: evidenceOf(r).Problems}
+			if k.Apply(&row, r); row.Outcome == failure.Invalid || len(row.Known) == 0 {
 				t.Errorf("%s is %v with %+v, in spite of the entry of %s:\n%s", name, row.Outcome,
 					row.Problems, commit, all[name])
 			}

@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"github.com/raftcheck/raftcheck/harness/finding/cause"
-	"github.com/raftcheck/raftcheck/report"
+	"github.com/raftcheck/raftcheck/report/runreport"
 	"github.com/raftcheck/raftcheck/triage/failure"
 )
 
@@ -13,7 +13,7 @@ import (
 // leaves out known issues, and problems that may still turn into known issues: the final reads may
 // show that a stale read is a lost update. system is the name of the system in its suite.
 // Unexplained does not count the issues as seen, and may be called concurrently with other methods.
-func (k Issues) Unexplained(system string, r *report.Report) []failure.Problem {
+func (k Issues) Unexplained(system string, r *runreport.Report) []failure.Problem {
 	k = k.active(r, system, "")
 	_, problems, _ := k.match(evidenceOf(r))
 	return slices.DeleteFunc(problems, func(p failure.Problem) bool {

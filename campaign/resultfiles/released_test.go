@@ -18,8 +18,10 @@ import (
 	"github.com/raftcheck/raftcheck/campaign/knownissue"
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/store"
-	"github.com/raftcheck/raftcheck/report"
+	"github.com/raftcheck/raftcheck/report/runreport"
+	"github.com/raftcheck/raftcheck/report/suitereport"
 	"github.com/raftcheck/raftcheck/run"
+	"github.com/raftcheck/raftcheck/triage/failure"
 	"github.com/raftcheck/raftcheck/triage/night"
 )
 
@@ -62,7 +64,7 @@ func (r release) read(t *testing.T, name string) []byte {
 }
 
 // forEachRelease calls test with the report that today's checkers give for each release's run.
-func forEachRelease(t *testing.T, test func(*testing.T, release, *report.Report)) {
+func forEachRelease(t *testing.T, test func(*testing.T, release, *runreport.Report)) {
 	t.Helper()
 	for _, r := range []release{
 		{commit: "5cfc7cf", early: true}, {commit: "678b775", early: true}, {commit: "543aed5"},
@@ -85,17 +87,17 @@ func forEachRelease(t *testing.T, test func(*testing.T, release, *report.Report)
 }
 
 // nextNight returns the night after the release's stored night. It has one run, with this report.
-func (r release) nextNight(t *testing.T, rep *report.Report) *report.Suite {
+func (r release) nextNight(t *testing.T, rep *runreport.Report) *suitereport.Suite {
 	t.Helper()
-	last, err := report.ReadSuite(bytes.NewReader(r.read(t, "suite.json")))
+	last, err := suitereport.ReadSuite(bytes.NewReader(r.read(t, "suite.json")))
 	if err != nil {
 		t.Fatal(err)
 	}
-	row := report.SuiteRun{Name: last.Runs[0].Name, Group: last.Runs[0].Group, System: "store",
-		Number: 1, Outcome: report.RunInvalid}
+	row := suitereport.SuiteRun{Name: last.Runs[0].Name, Group: last.Runs[0].Group, System: "store",
+		Number: 1, Outcome: failure.Invalid}
 	row.Tell(rep)
-	s := &report.Suite{Schema: report.Schema, File: last.File, Began: last.Began.AddDate(0, 0, 1),
-		Runs: []report.SuiteRun{row}}
+	s := &suitereport.Suite{Schema: runreport.Schema, File: last.File, Began: last.Began.AddDate(0, 0, 1),
+		Runs: []suitereport.SuiteRun{row}}
 	s.Remember(last)
 	return s
 }
@@ -137,7 +139,7 @@ func (r release) junitNames(s junitSuite) (names []string) {
 const renamedCase = "changes of members come about, and are in force when reported done"
 
 func TestReleasedJUnitNamesAreStillWritten(t *testing.T) {
-	forEachRelease(t, func(t *testing.T, r release, rep *report.Report) {
+	forEachRelease(t, func(t *testing.T, r release, rep *runreport.Report) {
 		for file, write := range map[string]func(io.Writer) error{
 			"run.xml": rep.WriteJUnit, "suite.xml": r.nextNight(t, rep).WriteJUnit,
 		} {
@@ -156,7 +158,7 @@ func TestReleasedJUnitNamesAreStillWritten(t *testing.T) {
 }
 
 func TestAReleasedNightHasTheSameFailure(t *testing.T) {
-	forEachRelease(t, func(t *testing.T, r release, rep *report.Report) {
+	forEachRelease(t, func(t *testing.T, r release, rep *runreport.Report) {
 		var got []string
 		for _, f := range r.nextNight(t, rep).Sum() {
 			got = append(got, fmt.Sprintf("%s (%s)", f.Name(), f.State))
@@ -173,7 +175,7 @@ func TestAReleasedNightHasTheSameFailure(t *testing.T) {
 
 // countExempt returns how many findings the issues of a file exempt, and how many findings there
 // are. It counts only the findings about one promise.
-func countExempt(t *testing.T, path string, rep *report.Report, property string) (n, all int) {
+func countExempt(t *testing.T, path string, rep *runreport.Report, property string) (n, all int) {
 	t.Helper()
 	issues, err := knownissue.Read(path, beforeExpiry)
 	if err != nil {
@@ -194,7 +196,7 @@ func countExempt(t *testing.T, path string, rep *report.Report, property string)
 }
 
 func TestDocumentedKnownIssuesStillMatch(t *testing.T) {
-	forEachRelease(t, func(t *testing.T, r release, rep *report.Report) {
+	forEachRelease(t, func(t *testing.T, r release, rep *runreport.Report) {
 		n, all := countExempt(t, r.path("known.yaml"), rep, "linearizable reads and writes")
 		if n == 0 || n < all {
 			t.Errorf("%d of %d findings are known, want all", n, all)
@@ -207,7 +209,7 @@ func TestDocumentedKnownIssuesStillMatch(t *testing.T) {
 // sentences that releases quoted in the entries that they offered.
 func TestQuotedFindingsStillMatch(t *testing.T) {
 	finding := regexp.MustCompile(`(?m)^([^:;\n]+ on n\d+: )(.*)$`)
-	forEachRelease(t, func(t *testing.T, r release, rep *report.Report) {
+	forEachRelease(t, func(t *testing.T, r release, rep *runreport.Report) {
 		if r.headlines {
 			t.Skip("its reports have no label to quote")
 		}
@@ -290,9 +292,9 @@ func TestAReleasedNightDemandsNoEvidence(t *testing.T) {
 	}
 	row := last.Runs[0]
 	row.Requests = []night.Request{{Name: "submit", Tried: 50}}
-	next := &report.Suite{Runs: []report.SuiteRun{row}}
+	next := &suitereport.Suite{Runs: []suitereport.SuiteRun{row}}
 	next.Remember(last)
-	if last.Judge() != report.RunValid || next.Judge() != report.RunValid || len(next.Nights) != 1 {
+	if last.Judge() != failure.Valid || next.Judge() != failure.Valid || len(next.Nights) != 1 {
 		t.Errorf("the stored night is %s, and the next %s", last.Judge(), next.Judge())
 	}
 }

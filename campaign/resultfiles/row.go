@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	"github.com/raftcheck/raftcheck/campaign/knownissue"
-	"github.com/raftcheck/raftcheck/report"
+	"github.com/raftcheck/raftcheck/report/suitereport"
 	"github.com/raftcheck/raftcheck/run"
 	"github.com/raftcheck/raftcheck/run/cli/exit"
 	"github.com/raftcheck/raftcheck/triage/failure"
@@ -17,7 +17,7 @@ import (
 // returns what the run has shown. out is the directory of the page that shows the row. Call it once
 // for each run, since the known issues count their runs.
 func FillRow(
-	row *report.SuiteRun, res run.Result, out string, issues knownissue.Issues,
+	row *suitereport.SuiteRun, res run.Result, out string, issues knownissue.Issues,
 ) failure.Run {
 	row.Took, row.Dir, row.Outcome = res.Took, res.Dir, res.Outcome()
 	row.Cut = res.Cut
@@ -26,7 +26,7 @@ func FillRow(
 		row.Link = RelativeLink(out, res.Dir)
 	}
 	// If the report could not be saved, only res has the failure.
-	notInReport := res.Report == nil || res.Report.Failure == "" && row.Outcome == report.RunFailed
+	notInReport := res.Report == nil || res.Report.Failure == "" && row.Outcome == failure.Failed
 	if res.Failure != nil && notInReport {
 		row.Link = ""
 		why := []string{res.Failure.Error()}

@@ -16,9 +16,10 @@ import (
 	"github.com/raftcheck/raftcheck/harness/store/runsdir"
 	"github.com/raftcheck/raftcheck/internal/files/dirlock"
 	"github.com/raftcheck/raftcheck/internal/stdext/collect"
-	"github.com/raftcheck/raftcheck/report"
+	"github.com/raftcheck/raftcheck/report/suitereport"
 	"github.com/raftcheck/raftcheck/run/cli/exit"
 	"github.com/raftcheck/raftcheck/run/cli/output"
+	"github.com/raftcheck/raftcheck/triage/failure"
 	"github.com/raftcheck/raftcheck/triage/night"
 )
 
@@ -60,7 +61,7 @@ func RetractSuite(dir string) error {
 // WriteSuite writes all result files of a suite into dir. A suite calls it before the first run and
 // after each run, so that the files show the progress. If a page or a summary cannot be written,
 // its old version is removed, since that version is out of date.
-func WriteSuite(dir string, s *report.Suite) error {
+func WriteSuite(dir string, s *suitereport.Suite) error {
 	s.Dir = dir
 	if err := checkReplaceable(dir, SuiteFile, PageFile, JUnitFile, SummaryFile); err != nil {
 		return err
@@ -88,7 +89,7 @@ known:
 
 // writeOffers writes the known issues that a suite offers, or removes the file if there are none.
 // The user's own known issues may well have the same name, so that is no error.
-func writeOffers(dir string, s *report.Suite) error {
+func writeOffers(dir string, s *suitereport.Suite) error {
 	path, entries := filepath.Join(dir, night.OffersFile), s.Results().Offers()
 	if len(entries) == 0 {
 		return Remove(dir, night.OffersFile)
@@ -110,7 +111,7 @@ func IsOffersFile(dir, path string) bool {
 }
 
 // Publish calls save to write the files of a suite into dir, and prints its results.
-func Publish(out io.Writer, dir string, s *report.Suite, save func() error) error {
+func Publish(out io.Writer, dir string, s *suitereport.Suite, save func() error) error {
 	s.Dir = dir
 	err := save()
 	if os.Getenv("GITHUB_ACTIONS") == "true" {
@@ -123,7 +124,7 @@ func Publish(out io.Writer, dir string, s *report.Suite, save func() error) erro
 }
 
 // ReadLastSuite reads the last suite in dir, even if it has been retracted.
-func ReadLastSuite(dir string) (*report.Suite, error) {
+func ReadLastSuite(dir string) (*suitereport.Suite, error) {
 	s, err := ReadSuite(filepath.Join(dir, SuiteFile))
 	if errors.Is(err, fs.ErrNotExist) && isResult(dir, retractedSuiteFile) {
 		return ReadSuite(filepath.Join(dir, retractedSuiteFile))
@@ -132,13 +133,13 @@ func ReadLastSuite(dir string) (*report.Suite, error) {
 }
 
 // ReadSuite reads a [SuiteFile].
-func ReadSuite(path string) (s *report.Suite, err error) {
+func ReadSuite(path string) (s *suitereport.Suite, err error) {
 	f, err := os.Open(path)
 	if err != nil {
 		return nil, err
 	}
 	defer f.Close()
-	if s, err = report.ReadSuite(f); err != nil {
+	if s, err = suitereport.ReadSuite(f); err != nil {
 		err = fmt.Errorf("%s: %w", f.Name(), err)
 	}
 	return s, err
@@ -147,16 +148,16 @@ func ReadSuite(path string) (s *report.Suite, err error) {
 // ExitError returns the error with the exit code of a suite or search. internalErr is a failure of
 // raftcheck, such as an error from writing the files, or nil. A broken promise takes precedence
 // over that failure.
-func ExitError(s *report.Suite, internalErr error) error {
+func ExitError(s *suitereport.Suite, internalErr error) error {
 	verdict := s.Judge()
 	switch {
-	case verdict == report.RunInvalid:
+	case verdict == failure.Invalid:
 		return exit.With(exit.Invalid, internalErr)
 	case internalErr != nil:
 		return internalErr
-	case verdict == report.CutShort && s.BudgetOK:
+	case verdict == failure.CutShort && s.BudgetOK:
 		return exit.With(exit.Valid, nil)
-	case verdict == report.CutShort:
+	case verdict == failure.CutShort:
 		return exit.With(exit.Unknown, nil)
 	}
 	return exit.With(exit.CodeFor(verdict), nil)

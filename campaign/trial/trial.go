@@ -17,7 +17,8 @@ import (
 	"github.com/raftcheck/raftcheck/internal/stdext/collect"
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
 	"github.com/raftcheck/raftcheck/internal/text/shell"
-	"github.com/raftcheck/raftcheck/report"
+	"github.com/raftcheck/raftcheck/report/render"
+	"github.com/raftcheck/raftcheck/report/suitereport"
 	"github.com/raftcheck/raftcheck/run"
 	"github.com/raftcheck/raftcheck/run/cli/terminal"
 	"github.com/raftcheck/raftcheck/triage/confidence"
@@ -34,7 +35,7 @@ type Trial struct {
 	Request   func(n int) (run.Request, error)
 	TimeLimit time.Duration
 	// Row is the template for each run's report row. Known and OutDir go to [resultfiles.FillRow].
-	Row    report.SuiteRun
+	Row    suitereport.SuiteRun
 	Known  knownissue.Issues
 	OutDir string
 	// Ended receives each run after it was counted. A run that ended early and proves nothing goes to
@@ -65,7 +66,7 @@ type Run struct {
 	Request run.Request
 	// Row and Evidence have the known issues applied. Row.Observed is what the run says about the
 	// failure.
-	Row      report.SuiteRun
+	Row      suitereport.SuiteRun
 	Evidence failure.Run
 
 	target failure.Target
@@ -167,7 +168,7 @@ func (t *Trial) recordRun(q run.Request, res run.Result) {
 func (t *Trial) OtherFailures() (lines []string) {
 	for _, o := range t.others {
 		what := phrase.Count(len(o.dirs), "run") + ": " +
-			report.Printable(failure.DisplayName(&o.Problem))
+			render.Printable(failure.DisplayName(&o.Problem))
 		if o.Known != "" {
 			lines = append(lines, "a known issue, in "+what)
 		} else {

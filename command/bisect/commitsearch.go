@@ -18,7 +18,7 @@ import (
 	"github.com/raftcheck/raftcheck/campaign"
 	"github.com/raftcheck/raftcheck/harness/store/runsdir"
 	"github.com/raftcheck/raftcheck/internal/files/dirlock"
-	"github.com/raftcheck/raftcheck/report"
+	"github.com/raftcheck/raftcheck/report/render"
 	"github.com/raftcheck/raftcheck/run"
 	"github.com/raftcheck/raftcheck/run/cli/exit"
 	"github.com/raftcheck/raftcheck/run/cli/output"
@@ -180,7 +180,7 @@ func (s *commitSearch) find(ctx context.Context) (found Result, err error) {
 // raftcheck itself failed in it, since there may be hundreds of runs.
 func (s *commitSearch) runEnded(index int, res run.Result) error {
 	evidence := s.Options.EvidenceOf(res)
-	if o := evidence.Outcome; o != report.RunInvalid && o != report.RunFailed {
+	if o := evidence.Outcome; o != failure.Invalid && o != failure.Failed {
 		if err := runsdir.Remove(res.Dir); err != nil {
 			return err
 		}
@@ -188,7 +188,7 @@ func (s *commitSearch) runEnded(index int, res run.Result) error {
 	for _, p := range s.Target.OthersIn(evidence) {
 		if p.Known == "" {
 			fmt.Fprintf(s.env.Stdout, "%.10s has another failure, which does not make it bad: %s\n",
-				s.commits[index].Hash, report.Printable(failure.DisplayName(&p)))
+				s.commits[index].Hash, render.Printable(failure.DisplayName(&p)))
 		}
 	}
 	s.Target.Narrow(evidence)
@@ -202,7 +202,7 @@ func (s *commitSearch) runEnded(index int, res run.Result) error {
 		return nil
 	}
 	text := fmt.Sprintf("%.10s cannot be tested for the failure: %s",
-		s.commits[index].Hash, report.Printable(why))
+		s.commits[index].Hash, render.Printable(why))
 	if index == len(s.commits)-1 {
 		return exit.With(exit.Unknown, errors.New("the bad revision "+text))
 	}

@@ -6,8 +6,9 @@ import (
 
 	"github.com/raftcheck/raftcheck/campaign"
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
-	"github.com/raftcheck/raftcheck/report"
+	"github.com/raftcheck/raftcheck/report/runreport"
 	"github.com/raftcheck/raftcheck/run"
+	"github.com/raftcheck/raftcheck/triage/failure"
 )
 
 const (
@@ -168,7 +169,7 @@ func (f *failoverPairs) samples(d disruption) (all []sample) {
 func (f *failoverPairs) roundsUnmeasuredOnOld(d disruption) (n int) {
 	for _, p := range f.endedPairs {
 		onOld, onNew := p.runs[oldSide], p.runs[newSide]
-		if onOld.Outcome() != report.RunInvalid || onNew.Outcome() != report.RunValid {
+		if onOld.Outcome() != failure.Invalid || onNew.Outcome() != failure.Valid {
 			continue
 		}
 		for round := range rounds {
@@ -188,7 +189,7 @@ func (d disruption) outage(res run.Result, round int) (longest time.Duration) {
 	}
 	scenario := d.scenario(round)
 	for _, f := range res.Report.Faults {
-		if f.Scenario == scenario && f.Outcome == report.Installed {
+		if f.Scenario == scenario && f.Outcome == runreport.Installed {
 			longest = max(longest, f.WriteOutage, shortestOutage)
 		}
 	}

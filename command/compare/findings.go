@@ -10,7 +10,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/finding/cause"
 	"github.com/raftcheck/raftcheck/internal/stdext/collect"
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
-	"github.com/raftcheck/raftcheck/report"
+	"github.com/raftcheck/raftcheck/report/runreport"
 	"github.com/raftcheck/raftcheck/run"
 	"github.com/raftcheck/raftcheck/triage/confidence"
 	"github.com/raftcheck/raftcheck/triage/failure"
@@ -53,7 +53,7 @@ type finding struct {
 	inUpgrade, inNewAlone bool
 	// oldReport is the report of a run of OLD that showed the finding, or nil. oldProblem is how
 	// OLD showed it, if possible with the same name.
-	oldReport  *report.Report
+	oldReport  *runreport.Report
 	oldProblem failure.Problem
 	// inconclusive counts the replays in which a run could not have shown the finding, and
 	// inconclusiveReason explains the last such run.

@@ -10,7 +10,7 @@ import (
 	"github.com/raftcheck/raftcheck/campaign"
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/internal/stats"
-	"github.com/raftcheck/raftcheck/report"
+	"github.com/raftcheck/raftcheck/report/runreport"
 	"github.com/raftcheck/raftcheck/triage/failure"
 )
 
@@ -19,7 +19,7 @@ type metric struct {
 	// name identifies the metric in JSON and JUnit. People see label.
 	name, label    string
 	higherIsBetter bool
-	measure        func(*report.Report) float64 // returns 0 if the run has no such metric
+	measure        func(*runreport.Report) float64 // returns 0 if the run has no such metric
 	format         func(float64) string
 	marginRule     marginRule
 }
@@ -54,8 +54,8 @@ func speedMetrics(underFaults bool) []metric {
 	if underFaults {
 		gap = "longest outage in a run with faults"
 	}
-	inSeconds := func(measure func(*report.Report) time.Duration) func(*report.Report) float64 {
-		return func(r *report.Report) float64 { return measure(r).Seconds() }
+	inSeconds := func(measure func(*runreport.Report) time.Duration) func(*runreport.Report) float64 {
+		return func(r *runreport.Report) float64 { return measure(r).Seconds() }
 	}
 	perSecond := func(x float64) string { return fmt.Sprintf("%.0f/s", x) }
 	seconds := func(x float64) string {
@@ -65,16 +65,16 @@ func speedMetrics(underFaults bool) []metric {
 		return time.Duration(x * 1e9).Round(10 * time.Microsecond).String()
 	}
 	return []metric{
-		{"throughput", "throughput", true, func(r *report.Report) float64 { return r.Figures.Rate },
+		{"throughput", "throughput", true, func(r *runreport.Report) float64 { return r.Figures.Rate },
 			perSecond, withinMargin},
-		{"latency, median", "median latency", false, inSeconds(func(r *report.Report) time.Duration {
+		{"latency, median", "median latency", false, inSeconds(func(r *runreport.Report) time.Duration {
 			return r.Figures.Total.P50
 		}), seconds, withinMargin},
-		{"latency, p99", "p99 latency", false, inSeconds(func(r *report.Report) time.Duration {
+		{"latency, p99", "p99 latency", false, inSeconds(func(r *runreport.Report) time.Duration {
 			return r.Figures.Total.P99
 		}), seconds, withinDouble},
 		{"longest time without a success", gap, false,
-			inSeconds(func(r *report.Report) time.Duration { return r.Figures.Unavailable.Length() }),
+			inSeconds(func(r *runreport.Report) time.Duration { return r.Figures.Unavailable.Length() }),
 			seconds, unbounded},
 		{"back to work after the last heal", "recovery time after the last heal", false,
 			inSeconds(recoveryTime), seconds, unbounded},
@@ -83,7 +83,7 @@ func speedMetrics(underFaults bool) []metric {
 
 // recoveryTime returns how long the slowest key or node took to work again after the last heal; 0
 // if there were no faults.
-func recoveryTime(r *report.Report) time.Duration {
+func recoveryTime(r *runreport.Report) time.Duration {
 	for _, row := range r.Properties {
 		var details struct {
 			Slowest time.Duration `json:"slowest_ns"`
@@ -149,7 +149,7 @@ type sample struct {
 }
 
 // samples returns a sample for each pair in which both runs have the metric.
-func (m metric) samples(pairs [][2]*report.Report) (all []sample) {
+func (m metric) samples(pairs [][2]*runreport.Report) (all []sample) {
 	for _, p := range pairs {
 		if onOld, onNew := m.measure(p[oldSide]), m.measure(p[newSide]); onOld > 0 && onNew > 0 {
 			all = append(all, sample{onOld, onNew, []string{p[oldSide].Run.Dir, p[newSide].Run.Dir}})

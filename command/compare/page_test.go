@@ -11,7 +11,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/nemesis"
-	"github.com/raftcheck/raftcheck/report"
+	"github.com/raftcheck/raftcheck/report/runreport"
 	"github.com/raftcheck/raftcheck/run"
 	"github.com/raftcheck/raftcheck/run/runtest"
 	"github.com/raftcheck/raftcheck/triage/confidence"
@@ -106,7 +106,7 @@ func TestFindingsShowAnExampleInsteadOfTheirPattern(t *testing.T) {
 
 func TestEveryFormatNamesTheDigests(t *testing.T) {
 	c := newGate(run.Env{}, testBuilds(), Options{Search: true})
-	res := run.Result{Report: new(report.Report)}
+	res := run.Result{Report: new(runreport.Report)}
 	res.Report.Run.Builds = []history.Build{{Digest: "sha256:aaaa"}, {Digest: "sha256:bbbb"}}
 	for side := range sideNames {
 		c.recordIdentity(side, plan{Input: run.Input{Config: config.Config{UpgradeTo: "new"}}}, res)

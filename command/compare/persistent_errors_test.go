@@ -6,13 +6,13 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/finding/notice"
-	"github.com/raftcheck/raftcheck/report"
+	"github.com/raftcheck/raftcheck/report/runreport"
 	"github.com/raftcheck/raftcheck/run"
 )
 
 func TestTheGateNotesTheErrorsThatOnlyNewKeepsLogging(t *testing.T) {
 	logs := func(messages ...string) run.Result {
-		res := run.Result{Report: new(report.Report)}
+		res := run.Result{Report: new(runreport.Report)}
 		for _, m := range messages {
 			res.Report.Notices.Add(notice.Notice{Message: m, Example: m})
 		}

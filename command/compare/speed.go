@@ -10,7 +10,7 @@ import (
 	"github.com/raftcheck/raftcheck/internal/host/cgroup"
 	"github.com/raftcheck/raftcheck/internal/stats"
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
-	"github.com/raftcheck/raftcheck/report"
+	"github.com/raftcheck/raftcheck/report/runreport"
 	"github.com/raftcheck/raftcheck/triage/confidence"
 	"github.com/raftcheck/raftcheck/triage/failure"
 )
@@ -66,10 +66,10 @@ func (g *gate) nextForSpeed() *campaign.Job {
 }
 
 // completePairs returns the reports of the random pairs that measure speed.
-func (g *gate) completePairs() (pairs [][2]*report.Report) {
+func (g *gate) completePairs() (pairs [][2]*runreport.Report) {
 	for _, p := range g.randomPairs {
 		if isComplete(p.runs[oldSide]) && isComplete(p.runs[newSide]) {
-			pairs = append(pairs, [2]*report.Report{p.runs[oldSide].Report, p.runs[newSide].Report})
+			pairs = append(pairs, [2]*runreport.Report{p.runs[oldSide].Report, p.runs[newSide].Report})
 		}
 	}
 	return pairs
@@ -86,7 +86,7 @@ func (g *gate) speedComparison() *comparison {
 		OldBuild: g.sides[oldSide].identity, NewBuild: g.sides[newSide].identity,
 		OutOfBudget: g.outOfBudget || !g.fitsBudget(0) && len(g.randomPairs) < g.opts.MaxPairs}
 	r.underFaults = slices.ContainsFunc(pairs,
-		func(p [2]*report.Report) bool { return len(p[newSide].Faults) > 0 })
+		func(p [2]*runreport.Report) bool { return len(p[newSide].Faults) > 0 })
 	measured := slices.DeleteFunc(speedMetrics(r.underFaults),
 		func(m metric) bool { return m.samples(pairs) == nil })
 	level := significanceLevel / float64(max(len(measured), 1))

@@ -9,9 +9,10 @@ import (
 	"strings"
 
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
-	"github.com/raftcheck/raftcheck/report"
+	"github.com/raftcheck/raftcheck/report/render"
 	"github.com/raftcheck/raftcheck/run/cli/terminal"
 	"github.com/raftcheck/raftcheck/triage/confidence"
+	"github.com/raftcheck/raftcheck/triage/failure"
 )
 
 // answer says in one line whether NEW may ship, and why.
@@ -56,7 +57,7 @@ func (r *comparison) writeDetails(out io.Writer) {
 	}
 	r.writeFailures(out)
 	if len(r.Metrics) > 0 {
-		t := report.Table{Head: []string{"", "OLD", "NEW", "change", "", "report"}, Rows: r.metricRows()}
+		t := render.Table{Head: []string{"", "OLD", "NEW", "change", "", "report"}, Rows: r.metricRows()}
 		fmt.Fprintf(out, "\n%s", t.Text())
 		if r.Pairs > 0 {
 			printLine(out, "Throughput and latency are medians of %s.", r.speedRunsText())
@@ -232,11 +233,11 @@ func (r *comparison) writeMarkdown(w io.Writer) error {
 // writeJUnit writes a test case for each result except the untested ones, and one for the verdict.
 // Without a search, each promise and each metric has a case too.
 func (r *comparison) writeJUnit(w io.Writer) error {
-	var all []report.Case
+	var all []render.Case
 	add := func(name string, o outcome, text string) {
-		all = append(all, report.Case{Name: name, Text: text, Outcome: []report.Outcome{
-			failed: report.RunInvalid, undecided: report.RunUnknown,
-			tolerated: report.RunValid, passed: report.RunValid}[o]})
+		all = append(all, render.Case{Name: name, Text: text, Outcome: []failure.Outcome{
+			failed: failure.Invalid, undecided: failure.Unknown,
+			tolerated: failure.Valid, passed: failure.Valid}[o]})
 	}
 	for _, res := range r.results {
 		if res.outcome != untested {
@@ -257,7 +258,7 @@ func (r *comparison) writeJUnit(w io.Writer) error {
 		}
 	}
 	add("NEW is no worse than OLD", verdicts[r.Verdict].outcome, strings.Join(sentences, ". ")+".")
-	return report.WriteCases(w, "raftcheck compare", all)
+	return render.WriteCases(w, "raftcheck compare", all)
 }
 
 func failedIf(isWorse bool) outcome {

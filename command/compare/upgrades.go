@@ -10,7 +10,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/faultinfo/faultname"
 	"github.com/raftcheck/raftcheck/harness/observe/api"
 	"github.com/raftcheck/raftcheck/nemesis"
-	"github.com/raftcheck/raftcheck/report"
+	"github.com/raftcheck/raftcheck/report/runreport"
 	"github.com/raftcheck/raftcheck/run"
 	"github.com/raftcheck/raftcheck/triage/failure"
 )
@@ -166,8 +166,8 @@ func (g *gate) upgradeEnded(q run.Request, res run.Result) {
 
 // reachedUpgrade reports whether a run tried to restart a node with the new build.
 func reachedUpgrade(res run.Result) bool {
-	return res.Report != nil && slices.ContainsFunc(res.Report.Faults, func(f report.Fault) bool {
-		return f.Name == nemesis.UpgradeFault && f.Outcome != report.Skipped
+	return res.Report != nil && slices.ContainsFunc(res.Report.Faults, func(f runreport.Fault) bool {
+		return f.Name == nemesis.UpgradeFault && f.Outcome != runreport.Skipped
 	})
 }
 

@@ -17,10 +17,11 @@ import (
 	"github.com/raftcheck/raftcheck/campaign/resultfiles"
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
-	"github.com/raftcheck/raftcheck/report"
+	"github.com/raftcheck/raftcheck/report/render"
 	"github.com/raftcheck/raftcheck/run"
 	"github.com/raftcheck/raftcheck/run/provision"
 	"github.com/raftcheck/raftcheck/run/settings"
+	"github.com/raftcheck/raftcheck/triage/night"
 )
 
 // Setup is how the user tests a system.
@@ -64,7 +65,7 @@ func Names() (names []string) {
 // undecided.
 func Run(
 	ctx context.Context, env run.Env, setup Setup, names []string, opts Options,
-) ([]report.Control, error) {
+) ([]night.Control, error) {
 	if setup.FlagGiven == nil {
 		setup.FlagGiven = func(string) bool { return false }
 	}
@@ -76,15 +77,15 @@ func Run(
 		store:    filepath.Join(setup.Config.Store, "controls"),
 		campaign: campaign.Options{Jobs: opts.Jobs}.Campaign(userSpec.Config.Nodes, opts.Until)}
 	r.campaign.Progress, r.campaign.MaxErrors, r.campaign.InOrder = env.Stderr, 0, false
-	rows := make([]report.Control, len(names))
+	rows := make([]night.Control, len(names))
 	for i, name := range names {
 		index := slices.Index(Names(), name)
 		if index < 0 {
 			return nil, fmt.Errorf("unknown control %q; the controls are %s", name,
 				strings.Join(Names(), ", "))
 		}
-		rows[i] = report.Control{System: setup.System, Name: name, Ran: time.Now(),
-			Result: report.ControlUndecided, Text: "the control was stopped before it finished"}
+		rows[i] = night.Control{System: setup.System, Name: name, Ran: time.Now(),
+			Result: night.ControlUndecided, Text: "the control was stopped before it finished"}
 		r.waiting = append(r.waiting, &controlSeries{control: allControls()[index], row: &rows[i]})
 	}
 	if r.campaign.AtOnce > 1 { // start the slow controls first: they mostly wait
@@ -118,7 +119,7 @@ type runner struct {
 // controlSeries is the runs of one control.
 type controlSeries struct {
 	control
-	row        *report.Control
+	row        *night.Control
 	attempts   []*attempt
 	isFinished bool
 }
@@ -206,7 +207,7 @@ func (r *runner) finish(s *controlSeries, o outcome) {
 	decidingIndex := len(s.attempts) - 1
 	for i, a := range slices.Backward(s.attempts) {
 		// If an earlier run missed the bug, report that miss, even if the last run could inject nothing.
-		if o.result == report.ControlNotPossible && a.outcome.result == report.ControlMissed {
+		if o.result == night.ControlNotPossible && a.outcome.result == night.ControlMissed {
 			o, decidingIndex = a.outcome, i
 		}
 	}
@@ -219,10 +220,10 @@ func (r *runner) finish(s *controlSeries, o outcome) {
 	s.isFinished = true
 	r.finished++
 	status := fmt.Sprintf("control %s: %s (%d of %d)", s.name, o.result, r.finished, r.total)
-	if o.result != report.ControlNoticed {
+	if o.result != night.ControlNoticed {
 		status += ": " + strings.TrimSuffix(o.text+"; "+o.advice, "; ")
 	}
-	fmt.Fprintln(r.env.Stderr, report.Printable(status))
+	fmt.Fprintln(r.env.Stderr, render.Printable(status))
 	for i, a := range s.attempts {
 		if i != decidingIndex {
 			campaign.RemoveRun(a.res)

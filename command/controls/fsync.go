@@ -20,9 +20,9 @@ import (
 	"github.com/raftcheck/raftcheck/harness/sut/topology"
 	"github.com/raftcheck/raftcheck/harness/wire"
 	"github.com/raftcheck/raftcheck/nemesis"
-	"github.com/raftcheck/raftcheck/report"
 	"github.com/raftcheck/raftcheck/run"
 	"github.com/raftcheck/raftcheck/run/plant"
+	"github.com/raftcheck/raftcheck/triage/night"
 )
 
 const (
@@ -40,7 +40,7 @@ func missingFsync() control {
 
 func prepareFsync(ctx context.Context, a *attempt) (outcome, error) {
 	if a.userSpec.InMemory() {
-		return outcome{result: report.ControlNotPossible, text: "the fake runtime has no disks"}, nil
+		return outcome{result: night.ControlNotPossible, text: "the fake runtime has no disks"}, nil
 	}
 	limit := fsyncRun << len(a.earlierAttempts)
 	// The model of XFS loses unsynced directory entries together with unsynced file contents. So each
@@ -63,7 +63,7 @@ func prepareFsync(ctx context.Context, a *attempt) (outcome, error) {
 		return outcome{}, err
 	}
 	if why := run.Probe(ctx, q)[wire.BreakDisks]; why != "" {
-		return outcome{result: report.ControlNotPossible,
+		return outcome{result: night.ControlNotPossible,
 			text: "this machine cannot inject disk faults: " + why}, nil
 	}
 	return a.whyNoPowerFailure(), nil
@@ -80,10 +80,10 @@ func (a *attempt) whyNoPowerFailure() outcome {
 	if plan := a.setup.Config.Plan; plan != "" {
 		change = plan + ": add a step with fault: " + powerFault + " and target: all"
 	}
-	o := outcome{result: report.ControlMissed}
+	o := outcome{result: night.ControlMissed}
 	switch hasPowerFault := slices.ContainsFunc(a.userFaults(), cutsPower); {
 	case !hasPowerFault && slices.Contains(a.userSpec.Capabilities.Without, powerFault):
-		o.result = report.ControlAllowed
+		o.result = night.ControlAllowed
 		o.text = "the store does not promise to survive a power failure (without: " + powerFault + ")"
 	case a.dataDir() == "":
 		o.text, o.advice = "no data directory is set, so a power failure loses nothing", a.dataAdvice()
@@ -153,7 +153,7 @@ func examineFsync(_ context.Context, a *attempt) (controlCriteria, error) {
 	if err := a.readJSON(plant.IncidentFile, &incident); err != nil || len(incident.Nodes) == 0 {
 		return noIncident(), err
 	}
-	o := outcome{result: report.ControlMissed, advice: a.dataAdvice()}
+	o := outcome{result: night.ControlMissed, advice: a.dataAdvice()}
 	if incident.Writes == 0 && incident.Syncs == 0 {
 		o.text = "no node wrote below " + a.dataDir() + " while clients worked"
 		return withFixedOutcome(o), nil

@@ -14,9 +14,9 @@ import (
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/harness/timing"
 	"github.com/raftcheck/raftcheck/nemesis"
-	"github.com/raftcheck/raftcheck/report"
 	"github.com/raftcheck/raftcheck/run/plant"
 	"github.com/raftcheck/raftcheck/run/settings"
+	"github.com/raftcheck/raftcheck/triage/night"
 )
 
 // crash is the control in which a node dies.
@@ -81,7 +81,7 @@ func examineOutage(_ context.Context, a *attempt) (controlCriteria, error) {
 // whyOutagePassed returns the outcome of an outage that led to no finding.
 func (a *attempt) whyOutagePassed(length, limit time.Duration) outcome {
 	description := fmt.Sprintf("no node responded for %v", length)
-	o := outcome{result: report.ControlMissed,
+	o := outcome{result: night.ControlMissed,
 		advice: a.placeOf("availability-limit") + ": remove the setting, or set it to auto"}
 	var row check.Result
 	for _, r := range a.res.Report.Properties {

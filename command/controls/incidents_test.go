@@ -10,10 +10,10 @@ import (
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/history"
-	"github.com/raftcheck/raftcheck/report"
 	"github.com/raftcheck/raftcheck/run"
 	"github.com/raftcheck/raftcheck/run/catalog"
 	"github.com/raftcheck/raftcheck/run/plant"
+	"github.com/raftcheck/raftcheck/triage/night"
 )
 
 func TestIncidents(t *testing.T) {
@@ -21,22 +21,22 @@ func TestIncidents(t *testing.T) {
 	for _, c := range []struct {
 		name, control string
 		change        func(*Setup)
-		result        report.ControlResult
+		result        night.ControlResult
 		text          string
 	}{
-		{"a crash is noticed", plant.Crash, defaults, report.ControlNoticed, "node crashed"},
-		{"an outage is noticed", plant.Outage, defaults, report.ControlNoticed, "unavailable"},
-		{"fake nodes have no disks", plant.MissingFsync, defaults, report.ControlNotPossible, "disks"},
+		{"a crash is noticed", plant.Crash, defaults, night.ControlNoticed, "node crashed"},
+		{"an outage is noticed", plant.Outage, defaults, night.ControlNoticed, "unavailable"},
+		{"fake nodes have no disks", plant.MissingFsync, defaults, night.ControlNotPossible, "disks"},
 		{"a waiver hides the crash", plant.Crash,
 			func(s *Setup) { s.Config.Waive = []string{"liveness"} },
-			report.ControlMissed, "do not waive liveness"},
+			night.ControlMissed, "do not waive liveness"},
 		{"the store's own crash of n1 does not count", plant.Crash,
-			func(s *Setup) { s.Config.Fake = "crash" }, report.ControlNoticed, "node crashed on n4"},
+			func(s *Setup) { s.Config.Fake = "crash" }, night.ControlNoticed, "node crashed on n4"},
 		{"a long limit allows the outage", plant.Outage,
 			func(s *Setup) { s.Config.AvailabilityLimit = time.Minute },
-			report.ControlMissed, "allows 1m0s; --availability-limit"},
+			night.ControlMissed, "allows 1m0s; --availability-limit"},
 		{"no limit allows every outage", plant.Outage,
-			func(s *Setup) { s.Config.AvailabilityLimit = 0 }, report.ControlMissed, "limit is off"},
+			func(s *Setup) { s.Config.AvailabilityLimit = 0 }, night.ControlMissed, "limit is off"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			row := rowOnFake(t, c.control, c.change)

@@ -12,9 +12,9 @@ import (
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/observe/api"
 	"github.com/raftcheck/raftcheck/harness/store"
-	"github.com/raftcheck/raftcheck/report"
 	"github.com/raftcheck/raftcheck/run"
 	"github.com/raftcheck/raftcheck/run/plant"
+	"github.com/raftcheck/raftcheck/triage/night"
 	"github.com/raftcheck/raftcheck/workloads"
 )
 
@@ -45,7 +45,7 @@ func operationControl(name string, examine func(*opsRun, context.Context) contro
 // and is twice as long, up to the user's own time limit.
 func prepareOperations(_ context.Context, a *attempt) (outcome, error) {
 	if a.hasNoModel() {
-		return outcome{result: report.ControlNotPossible,
+		return outcome{result: night.ControlNotPossible,
 			text: "the store's own requests have no model, which this control needs"}, nil
 	}
 	cfg, n := &a.cfg, len(a.earlierAttempts)

@@ -10,8 +10,8 @@ import (
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
 	"github.com/raftcheck/raftcheck/linearizability/txn"
-	"github.com/raftcheck/raftcheck/report"
 	"github.com/raftcheck/raftcheck/run/plant"
+	"github.com/raftcheck/raftcheck/triage/night"
 	"github.com/raftcheck/raftcheck/workloads"
 )
 
@@ -28,7 +28,7 @@ func (r *opsRun) examineStaleRead(ctx context.Context) controlCriteria {
 	switch r.workload.(type) {
 	case workloads.Append, workloads.Bank:
 		if !level.IsStrict() {
-			return controlCriteria{concernsNothing, outcome{result: report.ControlAllowed,
+			return controlCriteria{concernsNothing, outcome{result: night.ControlAllowed,
 				text: fmt.Sprintf("transactions are declared %s, so the reads of the workload %s may be "+
 					"stale", level, r.workload.Name()),
 				advice: "set consistency to strict-serializable if the store promises that",
@@ -45,7 +45,7 @@ func (r *opsRun) examineStaleRead(ctx context.Context) controlCriteria {
 	if r.setup.Config.Reads == "" {
 		place = r.placeInSystem("reads")
 	}
-	o := outcome{result: report.ControlAllowed,
+	o := outcome{result: night.ControlAllowed,
 		text:   fmt.Sprintf("reads are declared %s, so they may be stale", reads),
 		advice: place + ": set reads to linearizable if the store promises that"}
 	switch r.checkRealReads(ctx) {
@@ -83,7 +83,7 @@ func (r *opsRun) checkRealReads(ctx context.Context) check.Validity {
 // examineAppliedTwice examines a run in which some writes were applied a second time.
 func (r *opsRun) examineAppliedTwice(context.Context) controlCriteria {
 	o := r.whyUnnoticed("write that the store would apply again")
-	if len(r.injected) == 0 || o.result != report.ControlMissed {
+	if len(r.injected) == 0 || o.result != night.ControlMissed {
 		return controlCriteria{r.concerns, o}
 	}
 	onlyOverwrites := !slices.ContainsFunc(r.injected, func(call injectedCall) bool {
@@ -104,7 +104,7 @@ func (r *opsRun) examineAppliedTwice(context.Context) controlCriteria {
 // impossible returns the outcome for a bug that this workload cannot show. Another workload may
 // show it.
 func (r *opsRun) impossible(why string) outcome {
-	return outcome{result: report.ControlNotPossible, text: why, retry: r.hasUntriedWorkload()}
+	return outcome{result: night.ControlNotPossible, text: why, retry: r.hasUntriedWorkload()}
 }
 
 func (r *opsRun) hasUntriedWorkload() bool {
@@ -114,7 +114,7 @@ func (r *opsRun) hasUntriedWorkload() bool {
 // whyUnnoticed says why no finding concerns the injected operations. requiredOp describes the kind
 // of operation into which the control injects its bug.
 func (r *opsRun) whyUnnoticed(requiredOp string) outcome {
-	o := outcome{result: report.ControlMissed, retry: true}
+	o := outcome{result: night.ControlMissed, retry: true}
 	reads, writes := r.successes()
 	undecidedRow := r.safetyRow(func(row check.Result) bool {
 		return row.Validity == check.Unknown || row.Waived == "undecided"
@@ -123,7 +123,7 @@ func (r *opsRun) whyUnnoticed(requiredOp string) outcome {
 	isOneSided := min(reads, writes) < plant.Rarity && (r.cfg.Load.Reads != 0 || writes == 0)
 	switch broken := r.safetyRow(isBroken); {
 	case broken != nil:
-		o.result, o.text = report.ControlUndecided, fmt.Sprintf("the run broke a promise for another "+
+		o.result, o.text = night.ControlUndecided, fmt.Sprintf("the run broke a promise for another "+
 			"reason, which may hide the injected bug: %s [%s]",
 			phrase.FirstLine(broken.Reason), broken.Checker)
 	case fewInjected && reads+writes < plant.MaxOps*plant.Rarity:
@@ -140,7 +140,7 @@ func (r *opsRun) whyUnnoticed(requiredOp string) outcome {
 	case len(r.injected) == 0:
 		return r.impossible(fmt.Sprintf("the workload %s has no %s", r.workload.Name(), requiredOp))
 	case undecidedRow != nil:
-		o.result, o.text = report.ControlUndecided, fmt.Sprintf("the checker %s did not decide: %s",
+		o.result, o.text = night.ControlUndecided, fmt.Sprintf("the checker %s did not decide: %s",
 			undecidedRow.Checker, phrase.FirstLine(undecidedRow.Reason))
 	default:
 		o.text = fmt.Sprintf("the workload %s left no evidence of the injected bug: in run %d, the "+

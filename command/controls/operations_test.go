@@ -13,13 +13,13 @@ import (
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/history"
-	"github.com/raftcheck/raftcheck/report"
 	"github.com/raftcheck/raftcheck/run"
 	"github.com/raftcheck/raftcheck/run/plant"
+	"github.com/raftcheck/raftcheck/triage/night"
 )
 
 // rowOnFake runs a control on the fake runtime in virtual time, after change has edited the setup.
-func rowOnFake(t *testing.T, name string, change func(*Setup)) (row report.Control) {
+func rowOnFake(t *testing.T, name string, change func(*Setup)) (row night.Control) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
 		setup := Setup{Config: config.Default()}
@@ -38,7 +38,7 @@ func TestTheDefaultsNoticeMisbehavingOperations(t *testing.T) {
 	for _, name := range []string{
 		plant.LostWrite, plant.StaleRead, plant.RefusedButDone, plant.AppliedTwice,
 	} {
-		if row := rowOnFake(t, name, func(*Setup) {}); row.Result != report.ControlNoticed {
+		if row := rowOnFake(t, name, func(*Setup) {}); row.Result != night.ControlNoticed {
 			t.Errorf("got %+v, want it noticed", row)
 		}
 	}
@@ -48,12 +48,12 @@ func TestControlsUnderIsolationLevels(t *testing.T) {
 	for workload, level := range map[string]string{
 		"mixed": "serializable", "append": "read-committed", "bank": "snapshot-isolation",
 	} {
-		for name, want := range map[string]report.ControlResult{
-			plant.LostWrite: report.ControlNoticed, plant.RefusedButDone: report.ControlNoticed,
-			plant.AppliedTwice: report.ControlNoticed, plant.StaleRead: report.ControlAllowed,
+		for name, want := range map[string]night.ControlResult{
+			plant.LostWrite: night.ControlNoticed, plant.RefusedButDone: night.ControlNoticed,
+			plant.AppliedTwice: night.ControlNoticed, plant.StaleRead: night.ControlAllowed,
 		} {
 			if workload == "bank" && name == plant.LostWrite {
-				want = report.ControlNotPossible // the response to a transfer needs the store
+				want = night.ControlNotPossible // the response to a transfer needs the store
 			}
 			row := rowOnFake(t, name, func(s *Setup) {
 				s.Config.Workload, s.Config.Consistency, s.Config.Reads = workload, level, "eventual"
@@ -69,29 +69,29 @@ func TestARowSaysWhyOperationsWentUnnoticed(t *testing.T) {
 	for _, c := range []struct {
 		name, control string
 		change        func(*Setup)
-		result        report.ControlResult
+		result        night.ControlResult
 		text          string
 	}{
 		{"a waiver hides the finding", plant.LostWrite,
 			func(s *Setup) { s.Config.Waive = []string{"safety"} },
-			report.ControlMissed, "--waive: do not waive safety"},
+			night.ControlMissed, "--waive: do not waive safety"},
 		{"a low rate leaves too few operations", plant.LostWrite,
 			func(s *Setup) { s.Config.Rate, s.Config.Faults = 0.5, []string{"none"} },
-			report.ControlMissed, "too few operations"},
+			night.ControlMissed, "too few operations"},
 		{"nearly all operations read", plant.LostWrite, func(s *Setup) {
 			s.Config.Workload, s.Config.Load.Keys = "register", 1
 			s.Config.Load.Reads, s.Config.Rate = 0.999999, 50
-		}, report.ControlMissed, "too few reads or writes"},
+		}, night.ControlMissed, "too few reads or writes"},
 		{"reads are declared too weak", plant.StaleRead, func(s *Setup) { s.Config.Reads = "eventual" },
-			report.ControlAllowed, "no real read in this run was stale"},
+			night.ControlAllowed, "no real read in this run was stale"},
 		{"reads are as weak as declared", plant.StaleRead,
 			func(s *Setup) { s.Config.Reads, s.Config.Fake = "eventual", "local-reads" },
-			report.ControlAllowed, "not linearizable either"},
+			night.ControlAllowed, "not linearizable either"},
 		{"a set cannot show it", plant.AppliedTwice, func(s *Setup) { s.Config.Workload = "set" },
-			report.ControlNotPossible, "changes nothing"},
+			night.ControlNotPossible, "changes nothing"},
 		{"another workload of the night shows it", plant.AppliedTwice,
 			func(s *Setup) { s.Config.Workload, s.Workloads = "set", []string{"set", "counter"} },
-			report.ControlNoticed, "in run 2, with the workload counter"},
+			night.ControlNoticed, "in run 2, with the workload counter"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			row := rowOnFake(t, c.control, c.change)
@@ -113,7 +113,7 @@ func TestABroadKnownIssueIsNamedAndNotCounted(t *testing.T) {
 		t.Fatal(err)
 	}
 	row := rowOnFake(t, plant.StaleRead, func(s *Setup) { s.Known = issues })
-	if row.Result != report.ControlMissed || !strings.Contains(row.Text, `"broad"`) ||
+	if row.Result != night.ControlMissed || !strings.Contains(row.Text, `"broad"`) ||
 		!strings.HasPrefix(row.Advice, path+":2:") {
 		t.Errorf("got %+v, want it missed because of line 2", row)
 	}

@@ -11,7 +11,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/finding/cause"
 	"github.com/raftcheck/raftcheck/internal/files/yamldoc"
-	"github.com/raftcheck/raftcheck/report"
+	"github.com/raftcheck/raftcheck/triage/night"
 )
 
 // outcomeOfRun returns the outcome of a run. The control is noticed if a finding concerns the
@@ -31,7 +31,7 @@ func (c control) outcomeOfRun(ctx context.Context, a *attempt) (outcome, error) 
 				continue
 			}
 			o := a.outcomeOfFinding(row, f)
-			if o.result == report.ControlNoticed {
+			if o.result == night.ControlNoticed {
 				return o, nil
 			}
 			if exempted = cmp.Or(exempted, o); !strings.Contains(exempted.advice, o.advice) {
@@ -67,12 +67,12 @@ func (a *attempt) outcomeOfFinding(row check.Result, f check.Finding) outcome {
 		if !slices.Contains(a.setup.Config.Waive, name) {
 			place = a.placeInSystem("waive")
 		}
-		return outcome{result: report.ControlMissed,
+		return outcome{result: night.ControlMissed,
 			text:   fmt.Sprintf("%s is waived, which hides the finding: %s", name, found),
 			advice: fmt.Sprintf("%s: do not waive %s", place, name)}
 	}
 	if name, place := a.setup.Known.Exempting(a.setup.System, a.res.Report, row, f); name != "" {
-		return outcome{result: report.ControlMissed, known: name,
+		return outcome{result: night.ControlMissed, known: name,
 			text:   fmt.Sprintf("the known issue %q hides the finding: %s", name, found),
 			advice: fmt.Sprintf("%s: narrow the entry %q, or remove it", place, name)}
 	}
@@ -82,7 +82,7 @@ func (a *attempt) outcomeOfFinding(row check.Result, f check.Finding) outcome {
 	if a.cfg.Workload != a.setup.Config.Workload {
 		found += ", with the workload " + a.cfg.Workload
 	}
-	return outcome{result: report.ControlNoticed, text: found}
+	return outcome{result: night.ControlNoticed, text: found}
 }
 
 // placeOf returns the "file:line" at which the user has set a flag, or else the flag itself.

@@ -9,8 +9,8 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
-	"github.com/raftcheck/raftcheck/report"
 	"github.com/raftcheck/raftcheck/run/plant"
+	"github.com/raftcheck/raftcheck/triage/night"
 )
 
 var (
@@ -40,7 +40,7 @@ func (r *opsRun) examineRefusedButDone(context.Context) controlCriteria {
 	anyDefiniteFailure, unknownResponses := r.errorsOfWrites()
 	refusalIndex := slices.IndexFunc(unknownResponses, ReadsLikeRefusal)
 	const fix = `: use "is: fail" for responses that prove that a request had no effect`
-	o := outcome{result: report.ControlMissed}
+	o := outcome{result: night.ControlMissed}
 	builtIn := cfg.SystemSpec == ""
 	refusalsCountAsFailed := builtIn ||
 		rules.HasFailRule && (anyDefiniteFailure || refusalIndex < 0)
@@ -62,7 +62,7 @@ func (r *opsRun) examineRefusedButDone(context.Context) controlCriteria {
 				`: make the program report refusals with "definite": true`
 		}
 	default:
-		o.result, o.retry = report.ControlNotPossible, len(r.earlierAttempts) == 0
+		o.result, o.retry = night.ControlNotPossible, len(r.earlierAttempts) == 0
 		o.text = `the store seems to have no definite refusals: no rule for put says "is: fail", ` +
 			"and no response to a write looks like a refusal"
 		o.advice = r.placeOfRules() + fix + ", if there are any"

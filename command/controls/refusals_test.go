@@ -7,8 +7,8 @@ import (
 	"github.com/raftcheck/raftcheck/harness/cluster/fake"
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/history"
-	"github.com/raftcheck/raftcheck/report"
 	"github.com/raftcheck/raftcheck/run"
+	"github.com/raftcheck/raftcheck/triage/night"
 	"github.com/raftcheck/raftcheck/workloads"
 )
 
@@ -16,16 +16,16 @@ func TestRulesAreBlamedOnlyIfTheyHideRefusals(t *testing.T) {
 	const put = "put: {answers: [{status: [200], is: ok}]}\n"
 	for _, c := range []struct {
 		name, rules, response string
-		result                report.ControlResult
+		result                night.ControlResult
 		place                 string
 	}{
 		{"a rule catches everything", "errors:\n- {is: unknown}\n- {status: [503], is: fail}",
-			"EOF", report.ControlMissed, "s.yaml:3:"},
-		{"a refusal has no rule", "", `status 503: "not leader"`, report.ControlMissed, "s.yaml:1:"},
+			"EOF", night.ControlMissed, "s.yaml:3:"},
+		{"a refusal has no rule", "", `status 503: "not leader"`, night.ControlMissed, "s.yaml:1:"},
 		{"the rule never matches", "errors: [{status: [409], is: fail}]", `status 503: "not leader"`,
-			report.ControlMissed, "s.yaml:2:"},
+			night.ControlMissed, "s.yaml:2:"},
 		{"the store only times out", "", `status 503: "timeout"`,
-			report.ControlNotPossible, "s.yaml:1:"},
+			night.ControlNotPossible, "s.yaml:1:"},
 	} {
 		cfg := config.Config{System: "s.yaml", SystemSpec: put + c.rules}
 		r := &opsRun{workload: workloads.Register{}, attempt: &attempt{

@@ -7,9 +7,9 @@ import (
 	"github.com/raftcheck/raftcheck/harness/finding/class"
 	"github.com/raftcheck/raftcheck/harness/observe/api"
 	"github.com/raftcheck/raftcheck/harness/sut/capability"
-	"github.com/raftcheck/raftcheck/report"
 	"github.com/raftcheck/raftcheck/run"
 	"github.com/raftcheck/raftcheck/run/plant"
+	"github.com/raftcheck/raftcheck/triage/night"
 )
 
 // divergedReplica is the control in which one node gives other responses to the store's own reads.
@@ -25,7 +25,7 @@ func (a *attempt) hasNoModel() bool {
 
 func prepareReplica(_ context.Context, a *attempt) (outcome, error) {
 	if capability.APIOf(a.userSpec.System) == nil {
-		return outcome{result: report.ControlNotPossible,
+		return outcome{result: night.ControlNotPossible,
 			text: `the system has no section "api" with its own requests`}, nil
 	}
 	a.cfg.Workload = api.Workload
@@ -50,7 +50,7 @@ func examineReplica(_ context.Context, a *attempt) (controlCriteria, error) {
 			return f.Class == string(class.ResponsesDiffer) || f.Class == string(class.StateChanged)
 		}}
 	if len(planted) > 0 {
-		criteria.ifUnnoticed = outcome{result: report.ControlMissed,
+		criteria.ifUnnoticed = outcome{result: night.ControlMissed,
 			text:   "one node gave other responses, but they were not compared with those of another node",
 			advice: `add a read that each node answers itself, or "transfer", so that nodes lead in turn`}
 	}

@@ -7,7 +7,6 @@ import (
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/nemesis"
-	"github.com/raftcheck/raftcheck/report"
 	"github.com/raftcheck/raftcheck/run"
 	"github.com/raftcheck/raftcheck/run/plant"
 	"github.com/raftcheck/raftcheck/triage/night"
@@ -63,19 +62,19 @@ type controlCriteria struct {
 
 // outcome is the result of a control, with its explanation.
 type outcome struct {
-	result report.ControlResult
+	result night.ControlResult
 	// text names the finding, or says why there is none. advice says which setting to change.
 	text, advice string
-	known        string // see [report.Control.Known]
+	known        string // see [night.Control.Known]
 	// retry says that another run may have a better result.
 	retry bool
 }
 
 func undecided(format string, args ...any) outcome {
-	return outcome{result: report.ControlUndecided, text: fmt.Sprintf(format, args...)}
+	return outcome{result: night.ControlUndecided, text: fmt.Sprintf(format, args...)}
 }
 
 func outOfTime() outcome {
-	return outcome{result: report.ControlUndecided, text: "the budget was too short for this control",
+	return outcome{result: night.ControlUndecided, text: "the budget was too short for this control",
 		advice: night.ControlNeedsTime}
 }

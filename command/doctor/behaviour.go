@@ -15,7 +15,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/internal/stdext/collect"
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
-	"github.com/raftcheck/raftcheck/report"
+	"github.com/raftcheck/raftcheck/report/runreport"
 )
 
 // behaviour is what the history of the short run shows about the cluster.
@@ -105,7 +105,7 @@ func (sc *SystemCheck) diagnose() {
 		return
 	}
 	for _, f := range sc.Report.Faults {
-		if f.Outcome != report.Installed {
+		if f.Outcome != runreport.Installed {
 			keys := "status.role"
 			if f.Scenario == adminScenario {
 				keys = "maintenance, transfer or members"
@@ -177,8 +177,8 @@ func (sc *SystemCheck) diagnoseReads() {
 
 // followsFault reports whether any fault was injected before a time.
 func (sc *SystemCheck) followsFault(at time.Duration) bool {
-	return slices.ContainsFunc(sc.Report.Faults, func(f report.Fault) bool {
-		return f.Outcome != report.Skipped && f.From <= at
+	return slices.ContainsFunc(sc.Report.Faults, func(f runreport.Fault) bool {
+		return f.Outcome != runreport.Skipped && f.From <= at
 	})
 }
 

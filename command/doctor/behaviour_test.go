@@ -9,7 +9,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/internal/files/yamldoc"
-	"github.com/raftcheck/raftcheck/report"
+	"github.com/raftcheck/raftcheck/report/runreport"
 )
 
 // checkOf returns the check of a file with three nodes, before anything was seen.
@@ -20,7 +20,7 @@ func checkOf(t *testing.T, text string) *SystemCheck {
 		t.Fatal(err)
 	}
 	sc := &SystemCheck{hasSystemFile: true, file: file}
-	sc.Report, sc.header.Nodes, sc.spec.Config.Nodes = &report.Report{}, []string{"n1", "n2", "n3"}, 3
+	sc.Report, sc.header.Nodes, sc.spec.Config.Nodes = &runreport.Report{}, []string{"n1", "n2", "n3"}, 3
 	sc.header.AvailabilityLimit = minOutageLimit
 	return sc
 }
@@ -45,8 +45,8 @@ func TestElectionTimeout(t *testing.T) {
 	} {
 		sc := checkOf(t, c.file)
 		sc.spec.Capabilities.ElectionTimeout = c.current
-		sc.Report.Faults = []report.Fault{{Name: c.fault, Nodes: []string{"n1"}, To: time.Hour,
-			Outcome: report.Installed, Scenario: failoverScenario, WriteOutage: c.took}}
+		sc.Report.Faults = []runreport.Fault{{Name: c.fault, Nodes: []string{"n1"}, To: time.Hour,
+			Outcome: runreport.Installed, Scenario: failoverScenario, WriteOutage: c.took}}
 		sc.statuses = []timedStatus{{sut.Status{ID: "n2", Role: "leader"}, c.took},
 			{sut.Status{ID: "n1"}, time.Hour}}
 		sc.diagnoseFailover()
@@ -59,16 +59,16 @@ func TestElectionTimeout(t *testing.T) {
 func TestWrongReadsBeforeAndAfterAFault(t *testing.T) {
 	for _, c := range []struct {
 		class string
-		fault report.Fault
+		fault runreport.Fault
 		want  string
 	}{
-		{"stale read", report.Fault{Outcome: report.Skipped}, "stale without any fault"},
-		{"stale read", report.Fault{Outcome: report.Installed}, "only after a fault"},
-		{"phantom value", report.Fault{Outcome: report.Skipped}, "check get.value"},
-		{"phantom value", report.Fault{Outcome: report.Installed}, "[] []"},
+		{"stale read", runreport.Fault{Outcome: runreport.Skipped}, "stale without any fault"},
+		{"stale read", runreport.Fault{Outcome: runreport.Installed}, "only after a fault"},
+		{"phantom value", runreport.Fault{Outcome: runreport.Skipped}, "check get.value"},
+		{"phantom value", runreport.Fault{Outcome: runreport.Installed}, "[] []"},
 	} {
 		sc := checkOf(t, "a: b")
-		sc.Report.Faults = []report.Fault{c.fault}
+		sc.Report.Faults = []runreport.Fault{c.fault}
 		sc.Report.Properties = []check.Result{{Validity: check.Invalid,
 			Findings: []check.Finding{{Class: c.class, Time: time.Second}}}}
 		sc.diagnoseReads()

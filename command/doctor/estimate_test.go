@@ -9,7 +9,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/timing"
 	"github.com/raftcheck/raftcheck/internal/host/cputime"
-	"github.com/raftcheck/raftcheck/report"
+	"github.com/raftcheck/raftcheck/report/runreport"
 	"github.com/raftcheck/raftcheck/run/catalog"
 )
 
@@ -21,7 +21,7 @@ func TestAnEstimateFollowsTheMeasurements(t *testing.T) {
 	}
 	check := &SystemCheck{}
 	check.spec.Config = cfg
-	check.Report = &report.Report{Usage: []report.NodeUsage{{MostMemory: 1<<20 + 100}}}
+	check.Report = &runreport.Report{Usage: []runreport.NodeUsage{{MostMemory: 1<<20 + 100}}}
 	busy := func(name string, d time.Duration) timing.Phase {
 		return timing.NewPhase(name, d, cputime.Times{cputime.Nodes: 10000 * d})
 	}

@@ -9,7 +9,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/harness/sut/topology"
 	"github.com/raftcheck/raftcheck/harness/timing"
-	"github.com/raftcheck/raftcheck/report"
+	"github.com/raftcheck/raftcheck/report/runreport"
 )
 
 // failover sums up the failovers of the short run.
@@ -29,7 +29,7 @@ func (sc *SystemCheck) diagnoseFailover() {
 	}
 	var all failover
 	for _, f := range sc.Report.Faults {
-		if f.Outcome != report.Installed || f.Scenario == adminScenario {
+		if f.Outcome != runreport.Installed || f.Scenario == adminScenario {
 			continue
 		}
 		if f.Scenario == failoverScenario {
@@ -45,7 +45,7 @@ func (sc *SystemCheck) diagnoseFailover() {
 }
 
 // measureFailover adds the failover after the fault f to all.
-func (sc *SystemCheck) measureFailover(f report.Fault, all *failover) {
+func (sc *SystemCheck) measureFailover(f runreport.Fault, all *failover) {
 	node := sut.NodeID(f.Nodes[0])
 	what := "isolated"
 	if f.Name == faultname.Kill {
@@ -75,7 +75,7 @@ func (sc *SystemCheck) measureFailover(f report.Fault, all *failover) {
 }
 
 // checkRestart reports whether the node that f killed came back.
-func (sc *SystemCheck) checkRestart(f report.Fault) bool {
+func (sc *SystemCheck) checkRestart(f runreport.Fault) bool {
 	node := sut.NodeID(f.Nodes[0])
 	// The old process may still respond just after the start of the fault.
 	_, isBack := sc.firstStatus(f.From+time.Second, func(st sut.Status) bool { return st.ID == node })

@@ -20,7 +20,7 @@ import (
 	"github.com/raftcheck/raftcheck/internal/stats"
 	"github.com/raftcheck/raftcheck/internal/version"
 	"github.com/raftcheck/raftcheck/nemesis"
-	"github.com/raftcheck/raftcheck/report"
+	"github.com/raftcheck/raftcheck/report/render"
 	"github.com/raftcheck/raftcheck/run"
 	"github.com/raftcheck/raftcheck/run/cli/exit"
 	"github.com/raftcheck/raftcheck/run/cli/terminal"
@@ -53,7 +53,7 @@ func Measure(ctx context.Context, env run.Env, opts MeasureOptions) error {
 			return fmt.Errorf("measure on %s: %w", name, err)
 		}
 	}
-	t := report.Table{Head: []string{"fault", "runtime", "outcome", "tries", "seen", "heal",
+	t := render.Table{Head: []string{"fault", "runtime", "outcome", "tries", "seen", "heal",
 		"evidence (last attempt)"}}
 	for _, f := range opts.Faults {
 		for i, name := range opts.Runtimes {

@@ -11,9 +11,10 @@ import (
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/faultinfo/faultname"
 	"github.com/raftcheck/raftcheck/nemesis"
-	"github.com/raftcheck/raftcheck/report"
+	"github.com/raftcheck/raftcheck/report/runreport"
 	"github.com/raftcheck/raftcheck/run"
 	"github.com/raftcheck/raftcheck/run/settings"
+	"github.com/raftcheck/raftcheck/triage/failure"
 )
 
 const (
@@ -31,9 +32,9 @@ var outageCheckers = []string{"availability", "recovery", "degradation", "stable
 
 // crashes returns the crashes in a report. They end the run, since no failover can be expected
 // once a node is lost.
-func crashes(r *report.Report) []report.Problem {
+func crashes(r *runreport.Report) []failure.Problem {
 	return slices.DeleteFunc(knownissue.Issues{}.Unexplained("", r),
-		func(p report.Problem) bool { return p.Checker != check.NodeHealth{}.Name() })
+		func(p failure.Problem) bool { return p.Checker != check.NodeHealth{}.Name() })
 }
 
 // failoverSteps returns the steps that kill and isolate the leader, or else a step that restarts a

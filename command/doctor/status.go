@@ -12,7 +12,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/sut/topology"
 	"github.com/raftcheck/raftcheck/internal/files/yamldoc"
 	"github.com/raftcheck/raftcheck/internal/stdext/collect"
-	"github.com/raftcheck/raftcheck/report"
+	"github.com/raftcheck/raftcheck/report/runreport"
 )
 
 // unknownLeader returns the name that the statuses give the leader, if no node was seen to lead.
@@ -30,7 +30,7 @@ func (b *behaviour) unknownLeader() (name string) {
 
 // namesOfLeaders returns, by node, what the store calls the nodes that led when they were killed.
 // A node led if the others named another leader before it was back.
-func (b *behaviour) namesOfLeaders(kills []report.Fault) map[string]string {
+func (b *behaviour) namesOfLeaders(kills []runreport.Fault) map[string]string {
 	names := map[string]string{}
 	for _, f := range kills {
 		var before sut.NodeID

@@ -4,7 +4,8 @@ import (
 	"slices"
 
 	"github.com/raftcheck/raftcheck/internal/stdext/collect"
-	"github.com/raftcheck/raftcheck/report"
+	"github.com/raftcheck/raftcheck/report/runreport"
+	"github.com/raftcheck/raftcheck/triage/failure"
 )
 
 // earlyEnds remembers which failures have ended runs of a search early. A run ends early when a
@@ -24,7 +25,7 @@ type earlyEnds struct {
 func (e *earlyEnds) recordEarlyEnd(r *Run) {
 	switch {
 	case r.EndedBy == "":
-	case r.Row.Outcome == report.RunInvalid:
+	case r.Row.Outcome == failure.Invalid:
 		e.EndedEarly++
 		for _, name := range append(r.Evidence.Failures(), r.EndedBy) {
 			e.confirmed = collect.AppendUnique(e.confirmed, name)
@@ -37,7 +38,7 @@ func (e *earlyEnds) recordEarlyEnd(r *Run) {
 // endsEarlyFor returns [run.Request.EndsEarlyFor] for the generated run with a seed. A failure that
 // has ended a run ends only a random half of the later runs. Otherwise a frequent failure would
 // hide every bug that needs the rest of the plan.
-func (s *Search) endsEarlyFor(seed uint64) func(*report.Report) []report.Problem {
+func (s *Search) endsEarlyFor(seed uint64) func(*runreport.Report) []failure.Problem {
 	ignored := slices.Clone(s.refuted)
 	if seed%2 == 0 {
 		ignored = append(ignored, s.confirmed...)
@@ -49,9 +50,9 @@ func (s *Search) endsEarlyFor(seed uint64) func(*report.Report) []report.Problem
 // wanted returns true, unless the failure is a known issue.
 func (s *Search) endOnFailures(
 	wanted func(name string) bool,
-) func(*report.Report) []report.Problem {
-	return func(soFar *report.Report) []report.Problem {
+) func(*runreport.Report) []failure.Problem {
+	return func(soFar *runreport.Report) []failure.Problem {
 		return slices.DeleteFunc(s.Known.Unexplained(s.System, soFar),
-			func(p report.Problem) bool { return !wanted(p.Failure()) })
+			func(p failure.Problem) bool { return !wanted(p.Failure()) })
 	}
 }

@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"github.com/raftcheck/raftcheck/nemesis"
-	"github.com/raftcheck/raftcheck/report"
+	"github.com/raftcheck/raftcheck/report/runreport"
 )
 
 // eventAndFault is an event of the cluster, such as a change of the leader, and a kind of fault
@@ -34,7 +34,7 @@ func (e *EventCoverage) choose(steps []nemesis.Step, events []string) string {
 }
 
 // add counts the faults of a run that began at an event.
-func (e *EventCoverage) add(faults []report.Fault) {
+func (e *EventCoverage) add(faults []runreport.Fault) {
 	if e.hits == nil {
 		e.hits = map[eventAndFault]int{}
 	}

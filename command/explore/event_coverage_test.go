@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"github.com/raftcheck/raftcheck/nemesis"
-	"github.com/raftcheck/raftcheck/report"
+	"github.com/raftcheck/raftcheck/report/runreport"
 )
 
 func TestUncoveredPairsOfEventAndFaultComeFirst(t *testing.T) {
@@ -17,7 +17,7 @@ func TestUncoveredPairsOfEventAndFaultComeFirst(t *testing.T) {
 		{"snapshot", "truncate+disk_sync+become_leader+snapshot"}, // one alone may never come
 		{"disk_sync", "truncate+become_leader+snapshot"},
 	} {
-		a.add([]report.Fault{{Name: "kill", Event: step.hit}, {Name: "pause", Event: "truncate"}})
+		a.add([]runreport.Fault{{Name: "kill", Event: step.hit}, {Name: "pause", Event: "truncate"}})
 		if got := a.choose([]nemesis.Step{{Fault: "kill"}}, events); got != step.want {
 			t.Errorf("after a kill at %q: chose %s, want %s", step.hit, got, step.want)
 		}

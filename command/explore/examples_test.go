@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"github.com/raftcheck/raftcheck/harness/finding/notice"
-	"github.com/raftcheck/raftcheck/report"
+	"github.com/raftcheck/raftcheck/report/suitereport"
 	"github.com/raftcheck/raftcheck/triage/failure"
 )
 
@@ -45,7 +45,7 @@ func TestAValidRunIsKeptForANewNotice(t *testing.T) {
 	var examples exampleRuns
 	var kept []bool
 	for _, message := range []string{"take snapshot", "take snapshot", "drop segment"} {
-		row := report.SuiteRun{Outcome: report.RunValid, Notices: notice.List{{Message: message}}}
+		row := suitereport.SuiteRun{Outcome: failure.Valid, Notices: notice.List{{Message: message}}}
 		kept = append(kept, examples.IsExample(&row, failure.Run{}))
 	}
 	if want := []bool{true, false, true}; !slices.Equal(kept, want) {

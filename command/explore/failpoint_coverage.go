@@ -8,7 +8,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/faultinfo/failpoint"
 	"github.com/raftcheck/raftcheck/nemesis"
-	"github.com/raftcheck/raftcheck/report"
+	"github.com/raftcheck/raftcheck/report/runreport"
 )
 
 // FailpointCoverage counts how often a search has tried each fault at each disk failpoint, see
@@ -46,7 +46,7 @@ func (p *FailpointCoverage) preferUntried(plan *nemesis.Schedule) {
 }
 
 // add counts the faults of a run that hit a failpoint.
-func (p *FailpointCoverage) add(faults []report.Fault) {
+func (p *FailpointCoverage) add(faults []runreport.Fault) {
 	if p.tried == nil {
 		p.tried = map[string]map[string]int{}
 	}

@@ -4,14 +4,14 @@ import (
 	"testing"
 
 	"github.com/raftcheck/raftcheck/nemesis"
-	"github.com/raftcheck/raftcheck/report"
+	"github.com/raftcheck/raftcheck/report/runreport"
 )
 
 func TestStepsLearnWhichPointsTheirFaultHasTried(t *testing.T) {
 	var p FailpointCoverage
-	failed := report.Fault{Name: "disk-point-fail", Point: "sync log"}
-	p.add([]report.Fault{failed, {Name: "disk-point-hang", Point: "open db"}, {Name: "kill"}})
-	p.add([]report.Fault{failed, {Name: "disk-point-fail"}})
+	failed := runreport.Fault{Name: "disk-point-fail", Point: "sync log"}
+	p.add([]runreport.Fault{failed, {Name: "disk-point-hang", Point: "open db"}, {Name: "kill"}})
+	p.add([]runreport.Fault{failed, {Name: "disk-point-fail"}})
 	told := map[string]int{}
 	for seed := range uint64(100) {
 		steps := []nemesis.Step{{Fault: failed.Name, Seed: seed}, {Fault: "kill"}}

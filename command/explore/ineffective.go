@@ -6,7 +6,8 @@ import (
 	"slices"
 
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
-	"github.com/raftcheck/raftcheck/report"
+	"github.com/raftcheck/raftcheck/report/render"
+	"github.com/raftcheck/raftcheck/report/runreport"
 )
 
 // maxIneffectiveRuns is the number of runs without an effect from which a kind of fault is
@@ -22,13 +23,13 @@ type Effects struct {
 }
 
 // add records the faults of a run.
-func (e *Effects) add(faults []report.Fault) {
+func (e *Effects) add(faults []runreport.Fault) {
 	if e.tookEffect == nil {
 		e.tookEffect, e.failures = map[string]bool{}, map[string][]string{}
 	}
 	reasons := map[string]string{}
 	for _, f := range faults {
-		e.tookEffect[f.Name] = e.tookEffect[f.Name] || f.Outcome == report.Installed
+		e.tookEffect[f.Name] = e.tookEffect[f.Name] || f.Outcome == runreport.Installed
 		reasons[f.Name] = f.Reason
 	}
 	for name, why := range reasons {
@@ -51,7 +52,7 @@ func (e *Effects) Missing() (all []string) {
 	for _, name := range slices.Sorted(maps.Keys(e.failures)) {
 		why := e.failures[name]
 		all = append(all, fmt.Sprintf("%s was tried in %s, and never took effect: %.400s", name,
-			phrase.Count(len(why), "run"), report.Printable(why[len(why)-1])))
+			phrase.Count(len(why), "run"), render.Printable(why[len(why)-1])))
 	}
 	return all
 }

@@ -10,7 +10,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/sut/capability"
 	"github.com/raftcheck/raftcheck/nemesis"
-	"github.com/raftcheck/raftcheck/report"
+	"github.com/raftcheck/raftcheck/report/runreport"
 	"github.com/raftcheck/raftcheck/run"
 )
 
@@ -46,7 +46,7 @@ func (s *Scenarios) trackRun(r *scenario.Run, limit time.Duration) (recordEnd fu
 	*spent += limit
 	return func(res run.Result) {
 		*spent += res.Took - limit
-		var faults []report.Fault
+		var faults []runreport.Fault
 		if res.Report != nil {
 			faults = res.Report.Faults
 		}

@@ -13,7 +13,8 @@ import (
 	"github.com/raftcheck/raftcheck/command/explore/internal/scenario"
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/internal/stdext/collect"
-	"github.com/raftcheck/raftcheck/report"
+	"github.com/raftcheck/raftcheck/report/runreport"
+	"github.com/raftcheck/raftcheck/report/suitereport"
 	"github.com/raftcheck/raftcheck/run"
 	"github.com/raftcheck/raftcheck/run/settings"
 	"github.com/raftcheck/raftcheck/triage/confidence"
@@ -59,7 +60,7 @@ type Search struct {
 	// Failures lists the failures in the order in which they were found.
 	Failures []*FoundFailure
 	// Outcomes counts the generated runs by outcome.
-	Outcomes map[report.Outcome]int
+	Outcomes map[failure.Outcome]int
 	// Effects records which kinds of fault take effect.
 	Effects Effects
 	// EventCoverage counts the faults that began at an event.
@@ -83,7 +84,7 @@ type Search struct {
 // FoundFailure is a failure that the search has found.
 type FoundFailure struct {
 	// Problem is how the failure first showed.
-	Problem report.Problem
+	Problem failure.Problem
 	// FirstRun is the first run that showed the failure. A search with replays replaces it by a purer
 	// run, which shows the failure with fewer other failures; see [failure.ComparePurity]. Number is
 	// the position of the run among the generated runs, and Input repeats it.
@@ -111,7 +112,7 @@ type Run struct {
 	// RequiredFaults is [run.Request.RequiredFaults] of a generated run.
 	RequiredFaults []string
 	// Row and Evidence describe a generated run, with the known issues applied.
-	Row      report.SuiteRun
+	Row      suitereport.SuiteRun
 	Evidence failure.Run
 	// Keep reports that the run is worth keeping, see [exampleRuns.IsExample].
 	Keep bool
@@ -183,7 +184,7 @@ func (s *Search) Next() (*campaign.Job, error) {
 func (s *Search) job(q run.Request, record func(run.Result)) *campaign.Job {
 	onEnd := func(res run.Result) {
 		e := res.Evidence()
-		counts := e.Outcome != report.NotRun || s.showsUnseenFailure(res)
+		counts := e.Outcome != failure.NotRun || s.showsUnseenFailure(res)
 		if counts && !e.IsUnfinishedLoss(s.seenFailures) {
 			record(res)
 		} else if s.Interrupted != nil {
@@ -195,8 +196,8 @@ func (s *Search) job(q run.Request, record func(run.Result)) *campaign.Job {
 
 // showsUnseenFailure reports whether the search would lose a failure if it discarded the run.
 func (s *Search) showsUnseenFailure(res run.Result) bool {
-	return slices.ContainsFunc(failure.Causes(res.Evidence().Problems), func(p report.Problem) bool {
-		isViolation := p.Outcome == report.RunInvalid && p.Known == ""
+	return slices.ContainsFunc(failure.Causes(res.Evidence().Problems), func(p failure.Problem) bool {
+		isViolation := p.Outcome == failure.Invalid && p.Known == ""
 		return isViolation && !slices.Contains(s.seenFailures, p.Failure())
 	})
 }
@@ -325,9 +326,9 @@ func (s *Search) recordRun(f FoundFailure, r Run) {
 		s.seenFailures = collect.AppendUnique(s.seenFailures, p.Failure())
 	}
 	if s.Outcomes == nil {
-		s.Outcomes = map[report.Outcome]int{}
+		s.Outcomes = map[failure.Outcome]int{}
 	}
-	r.Row = report.SuiteRun{Search: true, System: s.System, Workload: f.Config.Workload,
+	r.Row = suitereport.SuiteRun{Search: true, System: s.System, Workload: f.Config.Workload,
 		Seed: f.Config.Seed}
 	r.Evidence = resultfiles.FillRow(&r.Row, res, s.OutDir, s.Known)
 	s.Outcomes[r.Row.Outcome]++
@@ -392,7 +393,7 @@ func (s *Search) recordReplay(f *FoundFailure, res run.Result) {
 }
 
 // lookUpFailure returns the failure that the search has found for a problem, or nil.
-func (s *Search) lookUpFailure(p report.Problem) *FoundFailure {
+func (s *Search) lookUpFailure(p failure.Problem) *FoundFailure {
 	for _, f := range s.Failures {
 		if f.Name() == p.Failure() {
 			return f
@@ -403,18 +404,18 @@ func (s *Search) lookUpFailure(p report.Problem) *FoundFailure {
 
 // causeOf returns the problem of a run that shows a new failure, or else the problem that is
 // nearest to the cause; ok is false if the run shows no failure but known issues.
-func (s *Search) causeOf(row *report.SuiteRun) (cause report.Problem, ok bool) {
-	causes := slices.DeleteFunc(row.Causes(), func(p report.Problem) bool {
-		return p.Outcome != report.RunInvalid || p.Known != ""
+func (s *Search) causeOf(row *suitereport.SuiteRun) (cause failure.Problem, ok bool) {
+	causes := slices.DeleteFunc(row.Causes(), func(p failure.Problem) bool {
+		return p.Outcome != failure.Invalid || p.Known != ""
 	})
 	if len(causes) == 0 {
 		return cause, false
 	}
-	isNew := func(p report.Problem) bool { return s.lookUpFailure(p) == nil }
+	isNew := func(p failure.Problem) bool { return s.lookUpFailure(p) == nil }
 	return causes[max(slices.IndexFunc(causes, isNew), 0)], true
 }
 
-func (s *Search) countFaults(rep *report.Report) {
+func (s *Search) countFaults(rep *runreport.Report) {
 	if rep == nil {
 		return
 	}

@@ -11,7 +11,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/timing"
-	"github.com/raftcheck/raftcheck/report"
+	"github.com/raftcheck/raftcheck/report/runreport"
 	"github.com/raftcheck/raftcheck/run"
 	"github.com/raftcheck/raftcheck/triage/confidence"
 	"github.com/raftcheck/raftcheck/triage/failure"
@@ -19,14 +19,14 @@ import (
 
 // invalidRun returns the result of a run in which a checker reported a finding.
 func invalidRun(checker, class string) run.Result {
-	return run.Result{Verdict: check.Invalid, Report: &report.Report{Verdict: check.Invalid,
+	return run.Result{Verdict: check.Invalid, Report: &runreport.Report{Verdict: check.Invalid,
 		Properties: []check.Result{{Checker: checker, Validity: check.Invalid,
 			Findings: []check.Finding{{Class: class}}}}}}
 }
 
 func TestFailuresAreGroupedByCause(t *testing.T) {
 	var fresh []string
-	s := Search{Replays: 2, Outcomes: map[report.Outcome]int{},
+	s := Search{Replays: 2, Outcomes: map[failure.Outcome]int{},
 		Ended: func(r Run) {
 			if r.New {
 				fresh = append(fresh, r.FoundFailure.Name())
@@ -35,13 +35,13 @@ func TestFailuresAreGroupedByCause(t *testing.T) {
 	for _, res := range []run.Result{invalidRun("linearizability", "stale read"),
 		invalidRun("set", "lost element"),
 		invalidRun("linearizability", "non-monotonic read"),
-		{Verdict: check.Valid, Report: &report.Report{}}} {
+		{Verdict: check.Valid, Report: &runreport.Report{}}} {
 		s.recordRun(FoundFailure{}, Run{Result: res})
 	}
 	if diff := cmp.Diff([]string{"stale read", "lost update"}, fresh); diff != "" {
 		t.Error(diff)
 	}
-	if len(s.replayQueue) != 4 || s.Outcomes[report.RunInvalid] != 3 {
+	if len(s.replayQueue) != 4 || s.Outcomes[failure.Invalid] != 3 {
 		t.Errorf("%d replays queued, outcomes %v", len(s.replayQueue), s.Outcomes)
 	}
 	for _, res := range []run.Result{invalidRun("linearizability", "version went back"),
@@ -56,7 +56,7 @@ func TestFailuresAreGroupedByCause(t *testing.T) {
 
 // TestACrashDoesNotHideAnotherFailure has nodes that crash in each run.
 func TestACrashDoesNotHideAnotherFailure(t *testing.T) {
-	s := Search{Outcomes: map[report.Outcome]int{}, Ended: func(Run) {}}
+	s := Search{Outcomes: map[failure.Outcome]int{}, Ended: func(Run) {}}
 	crash := invalidRun("node-health", "node panicked")
 	both := invalidRun("node-health", "node panicked")
 	both.Report.Properties = append(both.Report.Properties,
@@ -74,7 +74,7 @@ func TestACrashDoesNotHideAnotherFailure(t *testing.T) {
 }
 
 func TestFailFastGeneratesNothingAfterAFailure(t *testing.T) {
-	s := Search{Space: testSpace(), Replays: 1, FailFast: true, Outcomes: map[report.Outcome]int{},
+	s := Search{Space: testSpace(), Replays: 1, FailFast: true, Outcomes: map[failure.Outcome]int{},
 		Ended: func(Run) {},
 		Request: func(in run.Input) (run.Request, error) {
 			return run.Request{Spec: run.Spec{Config: in.Config}}, nil
@@ -108,10 +108,10 @@ func TestFailFastWithoutReplaysInterruptsTheOtherRuns(t *testing.T) {
 	}{
 		{"a find", 0, invalidRun("linearizability", "stale read"), true},
 		{"a failure that is to be repeated", 1, invalidRun("linearizability", "stale read"), false},
-		{"a valid run", 0, run.Result{Verdict: check.Valid, Report: &report.Report{}}, false},
+		{"a valid run", 0, run.Result{Verdict: check.Valid, Report: &runreport.Report{}}, false},
 	} {
 		stopped := false
-		s := Search{Replays: c.replays, FailFast: true, Outcomes: map[report.Outcome]int{},
+		s := Search{Replays: c.replays, FailFast: true, Outcomes: map[failure.Outcome]int{},
 			Ended: func(Run) {}, stop: func() { stopped = true }}
 		s.recordRun(FoundFailure{}, Run{Result: c.found})
 		if stopped != c.want {
@@ -192,7 +192,7 @@ func TestFirstReplayOfAFailureGetsNewContainers(t *testing.T) {
 	failed := invalidRun("linearizability", "stale read")
 	failed.Report.Run.ReusedContainers = true
 	s.recordRun(FoundFailure{}, Run{Result: failed})
-	passed := run.Result{Verdict: check.Valid, Report: &report.Report{Verdict: check.Valid,
+	passed := run.Result{Verdict: check.Valid, Report: &runreport.Report{Verdict: check.Valid,
 		Properties: []check.Result{{Checker: "linearizability", Validity: check.Valid}}}}
 	for i, res := range []run.Result{passed, failed} {
 		job, err := s.Next()
@@ -218,7 +218,7 @@ func TestAFailureThatWasSeenIsKept(t *testing.T) {
 	job := s.job(run.Request{}, func(res run.Result) { s.recordRun(FoundFailure{}, Run{Result: res}) })
 	job.Interrupted(run.Result{Interrupted: true})
 	job.Interrupted(interrupted)
-	if diff := cmp.Diff(map[report.Outcome]int{report.RunInvalid: 1}, s.Outcomes); diff != "" {
+	if diff := cmp.Diff(map[failure.Outcome]int{failure.Invalid: 1}, s.Outcomes); diff != "" {
 		t.Fatal(diff)
 	}
 	for range 2 {

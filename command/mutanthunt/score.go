@@ -9,10 +9,10 @@ import (
 	"github.com/raftcheck/raftcheck/campaign"
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/node/mutants"
-	"github.com/raftcheck/raftcheck/report"
 	"github.com/raftcheck/raftcheck/run"
 	"github.com/raftcheck/raftcheck/run/cli/exit"
 	"github.com/raftcheck/raftcheck/run/cli/terminal"
+	"github.com/raftcheck/raftcheck/triage/failure"
 )
 
 // Score runs each named mutant once, or every mutant if there are no names, and prints a table of
@@ -68,11 +68,11 @@ func printScore(env run.Env, m *mutants.Mutant, res run.Result) (found bool) {
 		}
 	}
 	result := cmp.Or(strings.Join(foundBy, ", "), "–")
-	if res.Outcome() == report.RunFailed {
+	if res.Outcome() == failure.Failed {
 		// A node that does not start proves nothing, and should not stop the other mutants.
 		fmt.Fprintf(env.Stderr, "mutant %s: %v\n", Name(m), res.Failure)
 		result = "– (the run did not start)"
 	}
 	fmt.Fprintf(env.Stdout, "| %s | %s | %s |\n", m.ID, m.Title, result)
-	return len(foundBy) > 0 && res.Outcome() != report.RunFailed
+	return len(foundBy) > 0 && res.Outcome() != failure.Failed
 }

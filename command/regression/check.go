@@ -17,7 +17,6 @@ import (
 	"github.com/raftcheck/raftcheck/harness/sut/capability"
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
 	"github.com/raftcheck/raftcheck/internal/text/shell"
-	"github.com/raftcheck/raftcheck/report"
 	"github.com/raftcheck/raftcheck/run"
 	"github.com/raftcheck/raftcheck/run/cli/exit"
 	"github.com/raftcheck/raftcheck/run/cli/terminal"
@@ -71,7 +70,7 @@ func Check(ctx context.Context, env run.Env, paths []string, opts CheckOptions) 
 		}
 		outcome, text := r.conclusion()
 		if r.invalidRun != nil {
-			outcome = report.RunInvalid
+			outcome = failure.Invalid
 			dirs = append(dirs, r.invalidRun.Dir)
 		}
 		outcomes[outcome]++
@@ -189,7 +188,7 @@ func buildOf(res run.Result) string {
 }
 
 // conclusion returns the outcome for the failure of the test, and a sentence about it.
-func (r *result) conclusion() (report.Outcome, string) {
+func (r *result) conclusion() (failure.Outcome, string) {
 	isBack, isGone := "a promise is broken", "no failure"
 	if name := r.DisplayName(); name != "" {
 		isBack = fmt.Sprintf("the failure %q is back", name)
@@ -200,16 +199,16 @@ func (r *result) conclusion() (report.Outcome, string) {
 		return r.shownBy.Row.Outcome, fmt.Sprintf("%s%s\n         raftcheck show %s", isBack,
 			buildOf(r.shownBy.Result), shell.Quote(r.shownBy.Dir))
 	case r.err != nil:
-		return report.RunFailed, "raftcheck could not complete its runs"
+		return failure.Failed, "raftcheck could not complete its runs"
 	case !r.proof.IsRuledOut():
-		return report.RunUnknown, r.proof.Shortfall()
+		return failure.Unknown, r.proof.Shortfall()
 	}
 	text := fmt.Sprintf("%s in %s%s", isGone, phrase.Count(r.proof.Passes(), "run"), r.build)
 	if needed := r.Rate.PassesNeeded(); r.proof.Passes() < needed {
 		text += fmt.Sprintf("\n         ruling out a failure that occurs in %v runs needs %d "+
 			"passes", r.Rate, needed)
 	}
-	return report.RunValid, text
+	return failure.Valid, text
 }
 
 // nextSteps returns the lines that follow the conclusion. flags are those of the user's command.

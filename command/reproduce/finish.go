@@ -14,7 +14,7 @@ import (
 	"github.com/raftcheck/raftcheck/internal/files/yamldoc"
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
 	"github.com/raftcheck/raftcheck/internal/text/shell"
-	"github.com/raftcheck/raftcheck/report"
+	"github.com/raftcheck/raftcheck/report/render"
 	"github.com/raftcheck/raftcheck/run"
 	"github.com/raftcheck/raftcheck/run/catalog"
 	"github.com/raftcheck/raftcheck/run/cli/output"
@@ -169,7 +169,7 @@ func (s *planShrinker) addRuns(
 			}
 			m.build = "--runtime " + res.Report.Run.Runtime
 			for _, b := range res.Report.Run.Builds {
-				m.build += "; build " + report.Printable(b.String())
+				m.build += "; build " + render.Printable(b.String())
 			}
 		}
 	})
@@ -186,7 +186,7 @@ func (s *planShrinker) describe(c focus.Candidate) string {
 	case len(c.Steps) == 0:
 		return "the failure occurs without faults; shrinking took " + runs
 	case c.Loop().Repeat > 1:
-		return text + ": " + report.Printable(c.String())
+		return text + ": " + render.Printable(c.String())
 	}
 	return text
 }
@@ -236,7 +236,7 @@ func (s *planShrinker) writeRegression(m measurement) error {
 	if m.biased {
 		origin = biasedRate
 	}
-	restored, err := t.Write(command, "The plan: "+report.Printable(m.Candidate.String())+".", origin)
+	restored, err := t.Write(command, "The plan: "+render.Printable(m.Candidate.String())+".", origin)
 	if err != nil {
 		return err
 	}

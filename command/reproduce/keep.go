@@ -14,7 +14,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/finding/cause"
 	"github.com/raftcheck/raftcheck/harness/store"
 	"github.com/raftcheck/raftcheck/harness/sut/capability"
-	"github.com/raftcheck/raftcheck/report"
+	"github.com/raftcheck/raftcheck/report/render"
 	"github.com/raftcheck/raftcheck/run"
 	"github.com/raftcheck/raftcheck/run/cli/terminal"
 	"github.com/raftcheck/raftcheck/triage/confidence"
@@ -90,7 +90,7 @@ func Keep(ctx context.Context, env run.Env, runDir string, opts KeepOptions) (Ke
 	m := original
 	if left := time.Until(opts.Until); left > plan.Config.TimeLimit {
 		fmt.Fprintf(env.Stderr, "replaying and shrinking for up to %v: %s\n", left.Round(time.Second),
-			report.Printable(plan.DisplayName))
+			render.Printable(plan.DisplayName))
 		s.saveCore(ctx, saved)
 		m, err = s.measureAndShrink(ctx, &original, opts.OtherRuns)
 		if err != nil && ctx.Err() == nil {

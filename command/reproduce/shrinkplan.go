@@ -15,7 +15,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
 	"github.com/raftcheck/raftcheck/nemesis"
-	"github.com/raftcheck/raftcheck/report"
+	"github.com/raftcheck/raftcheck/report/render"
 	"github.com/raftcheck/raftcheck/run"
 	"github.com/raftcheck/raftcheck/run/cli/exit"
 	"github.com/raftcheck/raftcheck/triage/confidence"
@@ -233,7 +233,7 @@ func (s *planShrinker) recordRun(c *focus.Candidate, res run.Result, count func(
 		word, where = "fails", res.Dir
 		s.lastFailure = res.Dir
 	case len(others) > 0:
-		word, where = "other", res.Dir+"  "+report.Printable(failure.DisplayName(&others[0]))
+		word, where = "other", res.Dir+"  "+render.Printable(failure.DisplayName(&others[0]))
 		s.lastOther = res.Dir
 	case res.Failure != nil:
 		word = "error"
@@ -242,7 +242,7 @@ func (s *planShrinker) recordRun(c *focus.Candidate, res run.Result, count func(
 	}
 	s.runs++
 	fmt.Fprintf(s.env.Stdout, "%3d  %-6s  %-8s %s\n", s.runs, word, evidence.Outcome,
-		report.Printable(c.String()))
+		render.Printable(c.String()))
 	if where != "" {
 		fmt.Fprintf(s.env.Stdout, "     %s\n", where)
 	}

@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"github.com/raftcheck/raftcheck/harness/check"
-	"github.com/raftcheck/raftcheck/report"
+	"github.com/raftcheck/raftcheck/report/runreport"
 	"github.com/raftcheck/raftcheck/run"
 	"github.com/raftcheck/raftcheck/triage/failure"
 )
@@ -41,7 +41,7 @@ func TestOtherFailuresOfASmallerPlanDoNotCount(t *testing.T) {
 			row("disk", check.Invalid), true},
 	} {
 		res := run.Result{Verdict: check.Invalid,
-			Report: &report.Report{Verdict: check.Invalid, Properties: tc.rows}}
+			Report: &runreport.Report{Verdict: check.Invalid, Properties: tc.rows}}
 		name := tc.broken.Checker
 		if len(tc.broken.Findings) > 0 {
 			name = tc.broken.Findings[0].Class

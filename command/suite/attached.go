@@ -8,7 +8,7 @@ import (
 	"github.com/raftcheck/raftcheck/command/explore"
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/internal/stdext/collect"
-	"github.com/raftcheck/raftcheck/report"
+	"github.com/raftcheck/raftcheck/report/suitereport"
 	"github.com/raftcheck/raftcheck/run/catalog"
 	"github.com/raftcheck/raftcheck/run/cli/exit"
 )
@@ -71,7 +71,7 @@ func (s *suite) tracksPlansOf(system string) bool {
 // addReplayers adds an entry to s.replayers for each running cluster. Such a cluster cannot be
 // searched, but its saved plans are still replayed. On --resume, the completed replays are taken
 // from last, which is the previous suite. Without --resume, last may be nil.
-func (s *suite) addReplayers(last *report.Suite) {
+func (s *suite) addReplayers(last *suitereport.Suite) {
 	for _, r := range s.allRuns {
 		if !r.Attached || s.searchOf(r.System) != nil {
 			continue

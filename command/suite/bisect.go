@@ -11,9 +11,11 @@ import (
 	"github.com/raftcheck/raftcheck/campaign"
 	"github.com/raftcheck/raftcheck/command/bisect"
 	"github.com/raftcheck/raftcheck/internal/text/shell"
-	"github.com/raftcheck/raftcheck/report"
+	"github.com/raftcheck/raftcheck/report/render"
+	"github.com/raftcheck/raftcheck/report/suitereport"
 	"github.com/raftcheck/raftcheck/run/cli/exit"
 	"github.com/raftcheck/raftcheck/triage/failure"
+	"github.com/raftcheck/raftcheck/triage/night"
 )
 
 // Bisect says how a suite searches for the commits that introduced its new failures.
@@ -51,7 +53,7 @@ func (b Bisect) check(ctx context.Context, stderr io.Writer) error {
 
 // bisectNewFailures searches for the commits that introduced the new failures among all, until a
 // deadline. If it does not find the commit of a failure, a note of the suite says why.
-func (s *suite) bisectNewFailures(ctx context.Context, all []report.Failure, until time.Time) {
+func (s *suite) bisectNewFailures(ctx context.Context, all []suitereport.Failure, until time.Time) {
 	b := s.opts.Bisect
 	if b.Good == "" || ctx.Err() != nil {
 		return
@@ -64,12 +66,12 @@ func (s *suite) bisectNewFailures(ctx context.Context, all []report.Failure, unt
 	env := s.env
 	env.Stdout, env.Coverage = env.Stderr, nil
 	for _, f := range all {
-		isNew := f.State == report.New || len(s.summary.Nights) == 0 && f.Known == ""
-		if !isNew || f.Outcome != report.RunInvalid || !s.hasMade(f.Dir) {
+		isNew := f.State == night.New || len(s.summary.Nights) == 0 && f.Known == ""
+		if !isNew || f.Outcome != failure.Invalid || !s.hasMade(f.Dir) {
 			continue
 		}
 		fmt.Fprintf(env.Stderr, "searching for the commit that introduced %s\n",
-			report.Printable(displayName(f)))
+			render.Printable(displayName(f)))
 		opts.Failure = f.Failure()
 		found, err := bisect.Run(ctx, env, f.Dir, opts)
 		_, err = exit.CodeOf(err)
@@ -80,7 +82,7 @@ func (s *suite) bisectNewFailures(ctx context.Context, all []report.Failure, unt
 		why := found.Text
 		switch {
 		case len(commits) > 0:
-			s.summary.Commits = append(s.summary.Commits, report.Commit{System: f.System, Failure: f.Title,
+			s.summary.Commits = append(s.summary.Commits, night.Commit{System: f.System, Failure: f.Title,
 				Commit: strings.Join(commits, " or ")})
 			if err != nil {
 				s.addNote("%v", err)

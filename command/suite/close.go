@@ -12,7 +12,7 @@ import (
 	"github.com/raftcheck/raftcheck/campaign/resultfiles"
 	"github.com/raftcheck/raftcheck/internal/files/dirlock"
 	"github.com/raftcheck/raftcheck/internal/text/shell"
-	"github.com/raftcheck/raftcheck/report"
+	"github.com/raftcheck/raftcheck/report/render"
 	"github.com/raftcheck/raftcheck/run/cli/exit"
 	"github.com/raftcheck/raftcheck/triage/failure"
 	"github.com/raftcheck/raftcheck/triage/night"
@@ -52,7 +52,7 @@ func Close(stdout io.Writer, path, out, name, reason string) error {
 		return err
 	}
 	fmt.Fprintf(stdout, "closed %s; a night reopens it if it occurs again\n",
-		report.Printable(fullDisplayName(p)))
+		render.Printable(fullDisplayName(p)))
 	return nil
 }
 

@@ -5,7 +5,7 @@ import (
 	"path/filepath"
 
 	"github.com/raftcheck/raftcheck/harness/store"
-	"github.com/raftcheck/raftcheck/report"
+	"github.com/raftcheck/raftcheck/report/runreport"
 )
 
 // compressValidRuns compresses the valid runs of a runs directory, except for the last keep valid
@@ -23,7 +23,7 @@ func compressValidRuns(storeDir string, keep int) error {
 			errs = append(errs, err)
 			continue
 		}
-		var rep report.Report
+		var rep runreport.Report
 		err = run.ReadJSON(store.ReportJSON, &rep)
 		valid := rep.Verdict.String() == "valid" && rep.Failure == "" && !rep.Interrupted
 		if err == nil && valid && rep.Run.ID == e.ID {

@@ -13,11 +13,13 @@ import (
 	"github.com/raftcheck/raftcheck/command/controls"
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/internal/version"
-	"github.com/raftcheck/raftcheck/report"
+	"github.com/raftcheck/raftcheck/report/render"
+	"github.com/raftcheck/raftcheck/report/suitereport"
 	"github.com/raftcheck/raftcheck/run"
 	"github.com/raftcheck/raftcheck/run/cli/exit"
 	"github.com/raftcheck/raftcheck/run/cli/terminal"
 	"github.com/raftcheck/raftcheck/run/settings"
+	"github.com/raftcheck/raftcheck/triage/night"
 	"github.com/raftcheck/raftcheck/triage/runfacts"
 )
 
@@ -120,7 +122,7 @@ func ControlSetups(
 // digestOf identifies everything that determines which misbehaviour a setup can detect. The build
 // is not included.
 func (s *suite) digestOf(ctx context.Context, c controlSetup) (string, error) {
-	defer terminal.ProgressOf(ctx).Doing("preparing the build of " + report.Printable(c.System))()
+	defer terminal.ProgressOf(ctx).Doing("preparing the build of " + render.Printable(c.System))()
 	inputs, err := c.spec.Inputs(ctx)
 	if err != nil {
 		return "", err
@@ -141,14 +143,14 @@ func (s *suite) digestOf(ctx context.Context, c controlSetup) (string, error) {
 // dueControls returns the controls to run tonight, given their latest results and the digest of the
 // current setup. A control is due if it has no result for this setup, was undecided, or was missed
 // without being accepted. Of the other applicable controls, the least recently run is due as well.
-func dueControls(latest []report.Control, setup string) (names []string) {
-	var oldest *report.Control
+func dueControls(latest []night.Control, setup string) (names []string) {
+	var oldest *night.Control
 	for i, c := range latest {
 		switch {
-		case c.Setup != setup, c.Result == report.ControlUndecided,
-			c.Result == report.ControlMissed && !c.Accepted:
+		case c.Setup != setup, c.Result == night.ControlUndecided,
+			c.Result == night.ControlMissed && !c.Accepted:
 			names = append(names, c.Name)
-		case c.Result == report.ControlAllowed, c.Result == report.ControlNotPossible:
+		case c.Result == night.ControlAllowed, c.Result == night.ControlNotPossible:
 		case oldest == nil || c.Ran.Before(oldest.Ran):
 			oldest = &latest[i]
 		}
@@ -161,11 +163,11 @@ func dueControls(latest []report.Control, setup string) (names []string) {
 
 // rememberControls gives the night a row for each control of each system, with its latest result.
 // last may be nil.
-func (s *suite) rememberControls(last *report.Suite, accepted []string) {
+func (s *suite) rememberControls(last *suitereport.Suite, accepted []string) {
 	s.summary.Controls = nil
 	for _, setup := range s.controlSetups {
 		for _, name := range controls.Names() {
-			c := report.Control{System: setup.System, Name: name, Result: report.ControlUndecided,
+			c := night.Control{System: setup.System, Name: name, Result: night.ControlUndecided,
 				Text: "it has not been run yet"}
 			for i := 0; last != nil && i < len(last.Controls); i++ {
 				if old := last.Controls[i]; old.System == c.System && old.Name == name {
@@ -195,7 +197,7 @@ func (s *suite) runControls(ctx context.Context) (err error) {
 
 // runControlsOf runs the due controls of a system, and updates its rows.
 func (s *suite) runControlsOf(
-	ctx context.Context, c controlSetup, rows []report.Control, until time.Time,
+	ctx context.Context, c controlSetup, rows []night.Control, until time.Time,
 ) error {
 	buildCtx, cancel := campaign.WithBudget(ctx, s.deadline())
 	defer cancel()
@@ -210,9 +212,9 @@ func (s *suite) runControlsOf(
 		controls.Options{Until: until, Jobs: s.opts.SearchJobs, OutDir: s.opts.Out, AcceptKnown: true})
 	for _, result := range results {
 		row := &rows[slices.Index(controls.Names(), result.Name)]
-		isOpenMiss := row.Result == report.ControlMissed && row.Known == ""
-		decidedForSetup := row.Result != report.ControlUndecided && row.Setup == digest
-		if result.Result == report.ControlUndecided && (isOpenMiss || decidedForSetup) {
+		isOpenMiss := row.Result == night.ControlMissed && row.Known == ""
+		decidedForSetup := row.Result != night.ControlUndecided && row.Setup == digest
+		if result.Result == night.ControlUndecided && (isOpenMiss || decidedForSetup) {
 			continue
 		}
 		result.Setup, result.Ran = digest, time.Now()

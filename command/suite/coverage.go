@@ -8,7 +8,7 @@ import (
 	"github.com/raftcheck/raftcheck/campaign/resultfiles"
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/observe/coverage"
-	"github.com/raftcheck/raftcheck/report"
+	"github.com/raftcheck/raftcheck/report/suitereport"
 )
 
 // nightCoverage adds up the coverage of a night's runs. Its methods may be called concurrently.
@@ -49,7 +49,7 @@ func (s *suite) saveCoverage() {
 }
 
 // coverageOf reads the coverage of the shards of a suite.
-func coverageOf(shards []*report.Suite) *coverage.Set {
+func coverageOf(shards []*suitereport.Suite) *coverage.Set {
 	all := &coverage.Set{}
 	for _, shard := range shards {
 		if shard.Coverage == nil {

@@ -16,9 +16,10 @@ import (
 	"github.com/raftcheck/raftcheck/campaign/resultfiles"
 	"github.com/raftcheck/raftcheck/harness/observe/coverage"
 	"github.com/raftcheck/raftcheck/internal/files/dirlock"
-	"github.com/raftcheck/raftcheck/report"
+	"github.com/raftcheck/raftcheck/report/suitereport"
 	"github.com/raftcheck/raftcheck/run/cli/exit"
 	"github.com/raftcheck/raftcheck/run/cli/output"
+	"github.com/raftcheck/raftcheck/triage/night"
 )
 
 // shardsFolder is the folder for the shards of a suite that share an output directory. Each shard
@@ -28,8 +29,8 @@ const shardsFolder = "parts"
 // directory is the locked output directory of a running suite. The shards of a suite may share it.
 type directory struct {
 	out      string
-	shardDir string        // the folder of this shard; empty for a whole suite
-	last     *report.Suite // the suite to resume, or the suite of the last night; may be nil
+	shardDir string             // the folder of this shard; empty for a whole suite
+	last     *suitereport.Suite // the suite to resume, or the suite of the last night; may be nil
 	// lastErr says why the last suite could not be read; nil if it was read or does not exist.
 	lastErr error
 	// joined reports that another shard began tonight's suite first, and that last was taken from that
@@ -148,7 +149,7 @@ func (d *directory) join(file string, opts *Options) error {
 	shards, _ := readShards(shardDirs(d.out)) // a damaged shard is missing until it runs again
 	// tonight has the folders of the other shards that certainly belong to this night.
 	var tonight []string
-	var lastAttempt *report.Suite
+	var lastAttempt *suitereport.Suite
 	isNewNight := len(shards) == 0
 	for _, shard := range shards {
 		var other Shard
@@ -169,7 +170,7 @@ func (d *directory) join(file string, opts *Options) error {
 	}
 	// The first of tonight's shards has retracted the last night's results, so take the history of
 	// earlier nights from an existing shard.
-	d.last = &report.Suite{Nights: shards[0].Nights, Plans: shards[0].Plans,
+	d.last = &suitereport.Suite{Nights: shards[0].Nights, Plans: shards[0].Plans,
 		Started: shards[0].Started}
 	d.joined, d.lastErr = true, nil
 	if lastAttempt != nil {
@@ -180,10 +181,10 @@ func (d *directory) join(file string, opts *Options) error {
 
 // plansForRetry returns the plans with which a shard starts again. The passes of its earlier
 // attempt are replaced, but the failures stay open, unless the user has closed them since.
-func plansForRetry(out string, lastAttempt *report.Suite) []report.SavedPlan {
+func plansForRetry(out string, lastAttempt *suitereport.Suite) []night.SavedPlan {
 	plans := slices.Clone(lastAttempt.Plans)
 	for _, p := range lastAttempt.Results().HandOn().Plans {
-		i := slices.IndexFunc(plans, func(o report.SavedPlan) bool {
+		i := slices.IndexFunc(plans, func(o night.SavedPlan) bool {
 			return o.System == p.System && o.File == p.File
 		})
 		if i >= 0 && p.Last.Equal(lastAttempt.Began) {
@@ -193,7 +194,7 @@ func plansForRetry(out string, lastAttempt *report.Suite) []report.SavedPlan {
 	// A damaged file is reported later, when it is written.
 	l, err := readOpenFailures(failuresFileOf(out, lastAttempt.File).path())
 	return slices.DeleteFunc(plans,
-		func(p report.SavedPlan) bool { return err == nil && l.ClosedAfter(p, p.Last) })
+		func(p night.SavedPlan) bool { return err == nil && l.ClosedAfter(p, p.Last) })
 }
 
 // removeEarlierShards removes the results of the shards of the last night. It skips the folders of
@@ -227,7 +228,7 @@ func (d *directory) ownDir() string { return cmp.Or(d.shardDir, d.out) }
 
 // write saves the progress of the suite. For a shard, it also writes the files that combine all
 // shards.
-func (d *directory) write(s *report.Suite) error {
+func (d *directory) write(s *suitereport.Suite) error {
 	if d.shardDir == "" {
 		return errors.Join(recordOpenFailures(d.out, s), resultfiles.WriteSuite(d.out, s))
 	}
@@ -241,7 +242,7 @@ func (d *directory) write(s *report.Suite) error {
 			resultfiles.Remove(d.out, resultfiles.PageFile, resultfiles.JUnitFile, resultfiles.SummaryFile))
 	}
 	shards, _ := readShards(shardDirs(d.out)) // a damaged shard is missing until it runs again
-	whole, err := report.Merge(shards)
+	whole, err := suitereport.Merge(shards)
 	if err != nil {
 		return err
 	}
@@ -276,7 +277,7 @@ func shardDirs(out string) (dirs []string) {
 
 // readShards reads the suite in each directory. It skips directories without a suite, and returns
 // the errors of the suites that it cannot read together with the other suites.
-func readShards(dirs []string) (all []*report.Suite, err error) {
+func readShards(dirs []string) (all []*suitereport.Suite, err error) {
 	for _, dir := range dirs {
 		switch s, readErr := resultfiles.ReadSuite(filepath.Join(dir, resultfiles.SuiteFile)); {
 		case readErr == nil:

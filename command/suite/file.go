@@ -13,9 +13,9 @@ import (
 	"github.com/raftcheck/raftcheck/campaign"
 	"github.com/raftcheck/raftcheck/command/explore"
 	"github.com/raftcheck/raftcheck/harness/config"
-	"github.com/raftcheck/raftcheck/report"
 	"github.com/raftcheck/raftcheck/run/catalog"
 	"github.com/raftcheck/raftcheck/run/settings"
+	"github.com/raftcheck/raftcheck/triage/night"
 )
 
 // suiteFile is a parsed suite file. It has lists of systems, workloads, sets of faults and seeds,
@@ -28,7 +28,7 @@ type suiteFile struct {
 	seeds    []uint64
 	newSeeds int
 	fake     string // see [config.Config]
-	owners   []report.Owner
+	owners   []night.Owner
 	known    string // the path of the file of known issues, or ""
 	// regressions are the paths of the regression files to run.
 	regressions []string
@@ -169,7 +169,7 @@ func (sf *suiteFile) readOwners(setting config.Setting) error {
 	all, err := setting.Map()
 	errs := []error{err}
 	for _, e := range all {
-		owner := report.Owner{Pattern: e.Key}
+		owner := night.Owner{Pattern: e.Key}
 		errs = append(errs, e.Decode(&owner.Name))
 		if _, err := regexp.Compile(e.Key); err != nil {
 			errs = append(errs, e.Wrong(err))

@@ -11,7 +11,8 @@ import (
 	"github.com/raftcheck/raftcheck/command/explore"
 	"github.com/raftcheck/raftcheck/internal/stdext/collect"
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
-	"github.com/raftcheck/raftcheck/report"
+	"github.com/raftcheck/raftcheck/report/render"
+	"github.com/raftcheck/raftcheck/report/suitereport"
 	"github.com/raftcheck/raftcheck/run"
 	"github.com/raftcheck/raftcheck/triage/failure"
 	"github.com/raftcheck/raftcheck/triage/night"
@@ -87,7 +88,7 @@ func (f *fileTrial) recordRun(r trial.Run) {
 	row.Name = fmt.Sprintf("%s run %d", row.Group, row.Number)
 	s.summary.Runs = append(s.summary.Runs, row)
 	fmt.Fprintf(s.env.Stderr, "an inconclusive run of %s does not count: %s\n",
-		report.Printable(f.first.Group), report.Printable(row.WhyInconclusive))
+		render.Printable(f.first.Group), render.Printable(row.WhyInconclusive))
 }
 
 // conclude says in the empty rows why their runs were not made, or removes the rows if the file
@@ -151,7 +152,7 @@ func (f *fileTrial) removeRows(keep int) {
 		surplus[r.Name] = true
 	}
 	f.night.summary.Runs = slices.DeleteFunc(f.night.summary.Runs,
-		func(r report.SuiteRun) bool { return surplus[r.Name] })
+		func(r suitereport.SuiteRun) bool { return surplus[r.Name] })
 	f.unfilled = f.unfilled[:keep]
 }
 

@@ -10,7 +10,7 @@ import (
 	"github.com/raftcheck/raftcheck/campaign/resultfiles"
 	"github.com/raftcheck/raftcheck/command/explore"
 	"github.com/raftcheck/raftcheck/command/reproduce"
-	"github.com/raftcheck/raftcheck/report"
+	"github.com/raftcheck/raftcheck/report/suitereport"
 	"github.com/raftcheck/raftcheck/triage/failure"
 	"github.com/raftcheck/raftcheck/triage/night"
 )
@@ -19,9 +19,9 @@ import (
 // shrink. The failures whose plans have had the fewest replays come first, so that a failure that
 // is hard to shrink cannot hold up the others night after night. But one bug often shows in
 // several reads, so a failure comes last if it accompanies one that is shrunk before it.
-func (x *search) newFailures() (all []report.Failure) {
+func (x *search) newFailures() (all []suitereport.Failure) {
 	s := x.night
-	var done []report.Failure
+	var done []suitereport.Failure
 	s.openNewFailures()
 	for _, f := range s.summary.Sum() {
 		isOwn := f.System == x.System && s.hasMade(f.Dir)
@@ -31,17 +31,17 @@ func (x *search) newFailures() (all []report.Failure) {
 			done = append(done, f)
 		}
 	}
-	slices.SortStableFunc(all, func(a, b report.Failure) int {
+	slices.SortStableFunc(all, func(a, b suitereport.Failure) int {
 		return cmp.Compare(s.planOf(a).Replays, s.planOf(b).Replays)
 	})
 	return companionsLast(all, done)
 }
 
 // companionsLast moves the failures to the end that accompany an earlier one, or one of done.
-func companionsLast(all, done []report.Failure) []report.Failure {
-	var first, last []report.Failure
+func companionsLast(all, done []suitereport.Failure) []suitereport.Failure {
+	var first, last []suitereport.Failure
 	for _, f := range all {
-		accompanies := func(o report.Failure) bool {
+		accompanies := func(o suitereport.Failure) bool {
 			return (*night.Failure)(&f).Accompanies((*night.Failure)(&o))
 		}
 		if slices.ContainsFunc(slices.Concat(done, first), accompanies) {
@@ -96,7 +96,7 @@ func (x *search) followUp(ctx context.Context, until time.Time) bool {
 
 // improvePlan replaces the plan of a failure by a plan that has been replayed, and shrunk if there
 // is time.
-func (x *search) improvePlan(ctx context.Context, f *report.Failure, until time.Time) {
+func (x *search) improvePlan(ctx context.Context, f *suitereport.Failure, until time.Time) {
 	s := x.night
 	x.followedUp = append(x.followedUp, f.Title)
 	// If shrinking fails although it had enough time, later nights do not try again.
@@ -132,7 +132,7 @@ func (x *search) improvePlan(ctx context.Context, f *report.Failure, until time.
 
 // followUpOptions collects what the search knows about a failure. If the search has replayed a run
 // of the failure, that run becomes f.Dir.
-func (x *search) followUpOptions(f *report.Failure) reproduce.KeepOptions {
+func (x *search) followUpOptions(f *suitereport.Failure) reproduce.KeepOptions {
 	runs := x.night.runsWith(f)
 	replayed := &explore.FoundFailure{}
 	for _, found := range x.Failures {
@@ -151,10 +151,10 @@ func (x *search) followUpOptions(f *report.Failure) reproduce.KeepOptions {
 
 // runsWith returns the directories of the runs that this process made and that show f. It omits
 // the runs in which f is only an effect of another failure.
-func (s *suite) runsWith(f *report.Failure) (dirs []string) {
+func (s *suite) runsWith(f *suitereport.Failure) (dirs []string) {
 	for _, r := range s.summary.Runs {
 		showsFailure := slices.ContainsFunc(r.Causes(),
-			func(p report.Problem) bool { return p.Failure() == f.Failure() })
+			func(p failure.Problem) bool { return p.Failure() == f.Failure() })
 		if showsFailure && r.System == f.System && s.hasMade(r.Dir) {
 			dirs = append(dirs, r.Dir)
 		}
@@ -163,7 +163,7 @@ func (s *suite) runsWith(f *report.Failure) (dirs []string) {
 }
 
 // markMeasured records that the run in f.Dir has a failure rate.
-func (s *suite) markMeasured(f *report.Failure) {
+func (s *suite) markMeasured(f *suitereport.Failure) {
 	for i := range s.summary.Runs {
 		if r := &s.summary.Runs[i]; r.Dir == f.Dir {
 			r.Measured = append(r.Measured, failure.NameInRun(&f.Problem))
@@ -173,7 +173,7 @@ func (s *suite) markMeasured(f *report.Failure) {
 
 // adoptOrRemove keeps the runs of a follow-up that showed a further failure, and removes the rest.
 func (x *search) adoptOrRemove(runs []explore.Run) {
-	isUnseen := func(p report.Problem) bool { return x.night.isUnseen(x.System, p) }
+	isUnseen := func(p failure.Problem) bool { return x.night.isUnseen(x.System, p) }
 	for _, r := range runs {
 		hasNewFailure := slices.ContainsFunc(failure.Causes(r.Result.Evidence().Problems), isUnseen)
 		if !hasNewFailure || !x.Adopt(r) {
@@ -187,8 +187,8 @@ func (x *search) adoptOrRemove(runs []explore.Run) {
 // is a failure of one of the store's own reads (f.Sent is set), and shrinking has just found these
 // writes (kept.Needs). It returns the saved plan that f then has.
 func (x *search) nameAfterWrites(
-	f *report.Failure, kept reproduce.Kept, plan *report.SavedPlan,
-) *report.SavedPlan {
+	f *suitereport.Failure, kept reproduce.Kept, plan *night.SavedPlan,
+) *night.SavedPlan {
 	if f.Sent == "" || kept.Needs == "" || kept.Needs == f.Needs {
 		return plan
 	}
@@ -204,9 +204,9 @@ func (x *search) nameAfterWrites(
 
 // addStoryRun makes the run in dir the example of its failure. That run followed the shrunk story,
 // so its report lists the steps that reproduce the failure. addStoryRun returns the other runs.
-func (x *search) addStoryRun(runs []explore.Run, dir string, plan report.SavedPlan) []explore.Run {
+func (x *search) addStoryRun(runs []explore.Run, dir string, plan night.SavedPlan) []explore.Run {
 	i := slices.IndexFunc(runs, func(r explore.Run) bool { return r.Dir == dir })
-	row := report.SuiteRun{System: x.System, Workload: runs[i].Config.Workload,
+	row := suitereport.SuiteRun{System: x.System, Workload: runs[i].Config.Workload,
 		PlanOf: plan.Failure, Observed: failure.Shown}
 	resultfiles.FillRow(&row, runs[i].Result, x.night.opts.Out, x.night.known)
 	x.addRow(groupOfPlan(plan), row, true)

@@ -11,13 +11,15 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/raftcheck/raftcheck/internal/testkit/testenv"
-	"github.com/raftcheck/raftcheck/report"
+	"github.com/raftcheck/raftcheck/report/suitereport"
 	"github.com/raftcheck/raftcheck/run"
 	"github.com/raftcheck/raftcheck/run/cli/exit"
+	"github.com/raftcheck/raftcheck/triage/failure"
+	"github.com/raftcheck/raftcheck/triage/night"
 )
 
 // redNight runs a night of night.yaml on a store with two bugs, and returns its saved plans.
-func redNight(t *testing.T, budget time.Duration) []report.SavedPlan {
+func redNight(t *testing.T, budget time.Duration) []night.SavedPlan {
 	t.Helper()
 	err := Run(t.Context(), run.Env{Stdout: io.Discard, Stderr: io.Discard}, "night.yaml",
 		Options{Store: "store", Out: "out", Seed: 1, Jobs: 1, SearchJobs: 2, Fake: "local-reads,crash",
@@ -43,7 +45,7 @@ func TestEachNightShrinksAnotherFailure(t *testing.T) {
 	}
 	synctest.Test(t, func(t *testing.T) {
 		first := redNight(t, 3*time.Minute)
-		if !slices.ContainsFunc(first, func(p report.SavedPlan) bool { return p.Shrunk }) {
+		if !slices.ContainsFunc(first, func(p night.SavedPlan) bool { return p.Shrunk }) {
 			t.Fatal("the first night has shrunk no plan")
 		}
 		for i, p := range redNight(t, 12*time.Second) {
@@ -60,14 +62,14 @@ func TestEachNightShrinksAnotherFailure(t *testing.T) {
 }
 
 func TestFurtherReadsOfOneBugAreShrunkLast(t *testing.T) {
-	read := func(name string, runs ...string) report.Failure {
-		return report.Failure{Title: name, Runs: runs,
-			Problem: report.Problem{Class: "responses differ", Message: name}}
+	read := func(name string, runs ...string) suitereport.Failure {
+		return suitereport.Failure{Title: name, Runs: runs,
+			Problem: failure.Problem{Class: "responses differ", Message: name}}
 	}
-	all := []report.Failure{read("jobs", "1", "2", "3"), read("job", "1", "2"), read("tags", "6"),
+	all := []suitereport.Failure{read("jobs", "1", "2", "3"), read("job", "1", "2"), read("tags", "6"),
 		read("users", "3", "4", "5"), {Title: "crash", Runs: []string{"1"}}}
 	var got []string
-	for _, f := range companionsLast(all, []report.Failure{read("tag", "6", "7")}) {
+	for _, f := range companionsLast(all, []suitereport.Failure{read("tag", "6", "7")}) {
 		got = append(got, f.Title)
 	}
 	if want := []string{"jobs", "users", "crash", "job", "tags"}; !slices.Equal(got, want) {

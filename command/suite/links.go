@@ -6,13 +6,13 @@ import (
 	"strings"
 
 	"github.com/raftcheck/raftcheck/campaign/resultfiles"
-	"github.com/raftcheck/raftcheck/report"
+	"github.com/raftcheck/raftcheck/report/suitereport"
 	"github.com/raftcheck/raftcheck/run"
 )
 
 // rebaseLinks converts the links of a suite, which are relative to the directory from, into links
 // relative to the directory to. It removes links to missing files.
-func rebaseLinks(s *report.Suite, from, to string) {
+func rebaseLinks(s *suitereport.Suite, from, to string) {
 	for i := range s.Runs {
 		r := &s.Runs[i]
 		if r.Link != "" {

@@ -11,7 +11,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/campaign/resultfiles"
 	"github.com/raftcheck/raftcheck/internal/files/dirlock"
-	"github.com/raftcheck/raftcheck/report"
+	"github.com/raftcheck/raftcheck/report/suitereport"
 	"github.com/raftcheck/raftcheck/run/cli/exit"
 )
 
@@ -29,7 +29,7 @@ func Merge(stdout io.Writer, dirs []string, out string) error {
 	if err := cmp.Or(readErr, resultfiles.RetractSuite(out)); err != nil {
 		return err
 	}
-	whole, err := report.Merge(shards)
+	whole, err := suitereport.Merge(shards)
 	if err != nil {
 		return exit.Usagef("create shards with raftcheck suite --shard, such as --shard 1/4", "%w", err)
 	}
@@ -47,9 +47,9 @@ func Merge(stdout io.Writer, dirs []string, out string) error {
 
 // tonightsShards leaves out the shards of earlier nights, and returns a note for each such shard.
 // An old shard remains in the runs directory of a machine that did not start tonight.
-func tonightsShards(all []*report.Suite) (shards []*report.Suite, notes []string) {
+func tonightsShards(all []*suitereport.Suite) (shards []*suitereport.Suite, notes []string) {
 	for _, shard := range all {
-		if !slices.ContainsFunc(all, func(o *report.Suite) bool { return isFromEarlierNight(shard, o) }) {
+		if !slices.ContainsFunc(all, func(o *suitereport.Suite) bool { return isFromEarlierNight(shard, o) }) {
 			shards = append(shards, shard)
 			continue
 		}
@@ -63,7 +63,7 @@ func tonightsShards(all []*report.Suite) (shards []*report.Suite, notes []string
 // uses the previous night that laterShard remembers. If shard began before that night ended, it is
 // certainly old. Otherwise it is old if [isSameNight] is false for the two shards, and it began
 // closer to the previous night than to laterShard.
-func isFromEarlierNight(shard, laterShard *report.Suite) bool {
+func isFromEarlierNight(shard, laterShard *suitereport.Suite) bool {
 	if len(laterShard.Nights) == 0 || !shard.Began.Add(shard.Took).Before(laterShard.Began) {
 		return false
 	}
@@ -74,13 +74,13 @@ func isFromEarlierNight(shard, laterShard *report.Suite) bool {
 
 // isSameNight reports whether another shard, with this seed and start time, belongs to the same
 // night as shard. Some users give every night the same seed, so the time counts too.
-func isSameNight(shard *report.Suite, seed uint64, began time.Time) bool {
+func isSameNight(shard *suitereport.Suite, seed uint64, began time.Time) bool {
 	const longestRetry = 12 * time.Hour
 	return seed == shard.Seed && began.Sub(shard.Began) <= longestRetry
 }
 
 // findAllShards reads the shards in several directories, see [findShards].
-func findAllShards(dirs []string, out string) (shards []*report.Suite, err error) {
+func findAllShards(dirs []string, out string) (shards []*suitereport.Suite, err error) {
 	for _, dir := range dirs {
 		found, err := findShards(dir, out)
 		if err != nil {
@@ -94,7 +94,7 @@ func findAllShards(dirs []string, out string) (shards []*report.Suite, err error
 
 // findShards reads the shards in dir, or in the subdirectory "suite" of dir. It makes the links of
 // the shards relative to out.
-func findShards(dir, out string) (all []*report.Suite, err error) {
+func findShards(dir, out string) (all []*suitereport.Suite, err error) {
 	for _, suiteDir := range []string{dir, filepath.Join(dir, "suite")} {
 		matches, _ := filepath.Glob(suiteDir) // for shells that do not expand patterns
 		for _, dirs := range [][]string{shardDirs(suiteDir), {suiteDir}, matches} {

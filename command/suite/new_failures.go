@@ -13,7 +13,8 @@ import (
 	"github.com/raftcheck/raftcheck/campaign/resultfiles"
 	"github.com/raftcheck/raftcheck/command/regression"
 	"github.com/raftcheck/raftcheck/command/reproduce"
-	"github.com/raftcheck/raftcheck/report"
+	"github.com/raftcheck/raftcheck/report/render"
+	"github.com/raftcheck/raftcheck/report/suitereport"
 	"github.com/raftcheck/raftcheck/triage/failure"
 	"github.com/raftcheck/raftcheck/triage/night"
 )
@@ -22,23 +23,23 @@ import (
 type failureKey struct{ system, name string }
 
 // printNewFailures prints the failures of a run that are neither known issues nor printed already.
-func (s *suite) printNewFailures(row *report.SuiteRun) {
+func (s *suite) printNewFailures(row *suitereport.SuiteRun) {
 	for _, p := range row.Causes() {
 		if s.isUnseen(row.System, p) {
 			s.printedFailures = append(s.printedFailures, failureKey{row.System, p.Failure()})
-			fmt.Fprintf(s.env.Stderr, "found   %s  %s\n", report.Printable(night.ExampleOf(&p).Name),
+			fmt.Fprintf(s.env.Stderr, "found   %s  %s\n", render.Printable(night.ExampleOf(&p).Name),
 				row.Dir)
 		}
 	}
 }
 
 // isUnseen reports whether a problem shows a failure that is neither known nor printed already.
-func (s *suite) isUnseen(system string, p report.Problem) bool {
-	return p.Outcome == report.RunInvalid && p.Known == "" &&
+func (s *suite) isUnseen(system string, p failure.Problem) bool {
+	return p.Outcome == failure.Invalid && p.Known == "" &&
 		!slices.Contains(s.printedFailures, failureKey{system, p.Failure()})
 }
 
-func displayName(f report.Failure) string { return (*night.Failure)(&f).DisplayName() }
+func displayName(f suitereport.Failure) string { return (*night.Failure)(&f).DisplayName() }
 
 // variantsOf returns the variants of each failure of a run, by the name of the failure.
 func variantsOf(r failure.Run) map[string][]string {
@@ -61,7 +62,7 @@ func (s *suite) openNewFailures() {
 	for _, f := range s.summary.Sum() {
 		if s.summary.NeedsPlan(f) && s.tracksPlansOf(f.System) {
 			s.summary.Plans = append(s.summary.Plans,
-				report.SavedPlan{System: f.System, Failure: f.Title, Evidence: f.Link})
+				night.SavedPlan{System: f.System, Failure: f.Title, Evidence: f.Link})
 			p := &s.summary.Plans[len(s.summary.Plans)-1]
 			ctx := context.Background()
 			kept, err := reproduce.Keep(ctx, s.env, f.Dir, s.keepOptions(f))
@@ -75,7 +76,7 @@ func (s *suite) openNewFailures() {
 func (s *suite) hasMade(dir string) bool { return dir != "" && slices.Contains(s.ownRunDirs, dir) }
 
 // planOf returns the saved plan of a failure, or nil.
-func (s *suite) planOf(f report.Failure) *report.SavedPlan {
+func (s *suite) planOf(f suitereport.Failure) *night.SavedPlan {
 	tracked := (*night.Failure)(&f).Details().Plan
 	for i := range s.summary.Plans {
 		if p := &s.summary.Plans[i]; tracked != nil && p.System == f.System &&
@@ -87,7 +88,7 @@ func (s *suite) planOf(f report.Failure) *report.SavedPlan {
 }
 
 // keepOptions returns the options that write the regression file of a failure without any run.
-func (s *suite) keepOptions(f report.Failure) reproduce.KeepOptions {
+func (s *suite) keepOptions(f suitereport.Failure) reproduce.KeepOptions {
 	return reproduce.KeepOptions{
 		Options: campaign.Options{Store: s.opts.Store, FakeBugs: s.opts.Fake, Failure: f.Failure()},
 		Path:    s.planPath(f.System, f.Title, f.Dir), OneIn: f.Ran / max(f.Shown, 1)}
@@ -96,7 +97,7 @@ func (s *suite) keepOptions(f report.Failure) reproduce.KeepOptions {
 // savePlan makes the result of [reproduce.Keep] the plan p of a failure. After an error the failure
 // stays open with the plan that it had, if any.
 func (s *suite) savePlan(
-	ctx context.Context, p *report.SavedPlan, f report.Failure, kept reproduce.Kept, err error,
+	ctx context.Context, p *night.SavedPlan, f suitereport.Failure, kept reproduce.Kept, err error,
 ) {
 	var text []byte
 	if err == nil {
@@ -155,7 +156,7 @@ func (x *search) updateEntries() {
 // entryFor returns the suggested known issue for a failure. It refers to the system by its own
 // name, so that the entry also works in the release gate. If several systems of the suite share
 // that name, it uses the name from the suite file.
-func (x *search) entryFor(f report.Failure, fields []string) string {
+func (x *search) entryFor(f suitereport.Failure, fields []string) string {
 	s, name := x.night, x.Space.System.Name()
 	nameClash := func(r *suiteRun) bool { return r.System != x.System && r.spec.System.Name() == name }
 	if slices.ContainsFunc(s.allRuns, nameClash) {
@@ -171,7 +172,7 @@ func (s *suite) planPath(system, title, dir string) string {
 	for key := system + title + dir; ; key += "+" {
 		sum := sha256.Sum256([]byte(key))
 		path := s.freePlanPath(fmt.Sprintf("%s-%x.yaml", regression.NameFor(title), sum[:3]), "")
-		isTaken := slices.ContainsFunc(s.summary.Plans, func(p report.SavedPlan) bool {
+		isTaken := slices.ContainsFunc(s.summary.Plans, func(p night.SavedPlan) bool {
 			return p.Failure != title && planName(p.File) == planName(path)
 		})
 		if !isTaken {

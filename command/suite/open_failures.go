@@ -17,7 +17,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/campaign/resultfiles"
 	"github.com/raftcheck/raftcheck/command/regression"
-	"github.com/raftcheck/raftcheck/report"
+	"github.com/raftcheck/raftcheck/report/suitereport"
 	"github.com/raftcheck/raftcheck/run/cli/output"
 	"github.com/raftcheck/raftcheck/triage/failure"
 	"github.com/raftcheck/raftcheck/triage/night"
@@ -108,7 +108,7 @@ func (f failuresFile) update(change func(*night.OpenFailures)) (lost string, err
 // recordOpenFailures writes the open failures of a night, which may be in progress, to the list of
 // its suite. If the list was damaged, it sets s.Lost, so that the night cannot pass. Only a suite
 // that has had a search or a running cluster has a list.
-func recordOpenFailures(out string, s *report.Suite) error {
+func recordOpenFailures(out string, s *suitereport.Suite) error {
 	tonight := s.Results()
 	if !tonight.TracksPlans() || s.File == exploreFile {
 		return nil
@@ -122,7 +122,7 @@ func recordOpenFailures(out string, s *report.Suite) error {
 // since a new machine may have only that file. If last belongs to another suite whose list is
 // damaged, it does nothing, so that the next night of that suite reports the damage. lost is as for
 // [failuresFile.update].
-func (f failuresFile) recordLast(last *report.Suite) (lost string, err error) {
+func (f failuresFile) recordLast(last *suitereport.Suite) (lost string, err error) {
 	if last == nil {
 		return "", nil
 	}
@@ -140,7 +140,7 @@ func (f failuresFile) recordLast(last *report.Suite) (lost string, err error) {
 // no longer exists may have been renamed, so open also takes over those of its failures for which
 // wanted returns true.
 func (f failuresFile) open(
-	last *report.Suite, wanted func(night.SavedPlan) bool,
+	last *suitereport.Suite, wanted func(night.SavedPlan) bool,
 ) (l *night.OpenFailures, lost string, err error) {
 	if lost, err = f.recordLast(last); err != nil {
 		return nil, lost, err

@@ -11,8 +11,8 @@ import (
 	"github.com/raftcheck/raftcheck/campaign/resultfiles"
 	"github.com/raftcheck/raftcheck/command/suite/internal/retention"
 	"github.com/raftcheck/raftcheck/harness/store/runsdir"
-	"github.com/raftcheck/raftcheck/report"
 	"github.com/raftcheck/raftcheck/run/cli/output"
+	"github.com/raftcheck/raftcheck/triage/night"
 )
 
 // planName returns the path of a plan's file relative to the output directory.
@@ -20,7 +20,7 @@ func planName(file string) string { return plansFolder + "/" + filepath.Base(fil
 
 // writePlanFile writes the regression file of a saved plan, and sets its path in p. If the user has
 // edited the file, the edited file is kept, and the plan gets another file.
-func (s *suite) writePlanFile(p *report.SavedPlan) error {
+func (s *suite) writePlanFile(p *night.SavedPlan) error {
 	file := s.freePlanPath(p.File, p.Text)
 	if planName(file) != planName(p.File) {
 		s.addNote("%s was edited, so the saved plan of %s is now in %s; to run your version too, "+

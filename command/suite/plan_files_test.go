@@ -4,12 +4,13 @@ import (
 	"os"
 	"testing"
 
-	"github.com/raftcheck/raftcheck/report"
+	"github.com/raftcheck/raftcheck/report/suitereport"
+	"github.com/raftcheck/raftcheck/triage/night"
 )
 
 func TestAnEditedPlanIsNeitherReplacedNorRemoved(t *testing.T) {
-	s := &suite{opts: Options{Out: t.TempDir()}, summary: &report.Suite{}}
-	p := report.SavedPlan{File: "elsewhere/crash-0123ab.yaml", Text: "saved"}
+	s := &suite{opts: Options{Out: t.TempDir()}, summary: &suitereport.Suite{}}
+	p := night.SavedPlan{File: "elsewhere/crash-0123ab.yaml", Text: "saved"}
 	write := func() string {
 		if err := s.writePlanFile(&p); err != nil {
 			t.Fatal(err)
@@ -39,9 +40,9 @@ func TestAnEditedPlanIsNeitherReplacedNorRemoved(t *testing.T) {
 
 func TestARenamedFailureKeepsItsFile(t *testing.T) {
 	const plain = "responses differ: jobs"
-	s := &suite{opts: Options{Out: t.TempDir()}, summary: &report.Suite{}}
+	s := &suite{opts: Options{Out: t.TempDir()}, summary: &suitereport.Suite{}}
 	file := s.planPath("store", plain, "run")
-	s.summary.Plans = []report.SavedPlan{{System: "store", Failure: plain, File: file}}
+	s.summary.Plans = []night.SavedPlan{{System: "store", Failure: plain, File: file}}
 	if got := s.planPath("store", plain, "run"); got != file {
 		t.Errorf("a better plan of the same failure gets %s, want %s", got, file)
 	}

@@ -11,7 +11,8 @@ import (
 	"github.com/raftcheck/raftcheck/campaign/trial"
 	"github.com/raftcheck/raftcheck/command/regression"
 	"github.com/raftcheck/raftcheck/command/reproduce"
-	"github.com/raftcheck/raftcheck/report"
+	"github.com/raftcheck/raftcheck/report/render"
+	"github.com/raftcheck/raftcheck/report/suitereport"
 	"github.com/raftcheck/raftcheck/run"
 	"github.com/raftcheck/raftcheck/triage/failure"
 	"github.com/raftcheck/raftcheck/triage/night"
@@ -24,7 +25,7 @@ const plansFolder = "plans"
 type planTrial struct {
 	*trial.Trial
 	search *search // of its system
-	plan   report.SavedPlan
+	plan   night.SavedPlan
 	// until is when the trial begins no more runs. It is zero if the trial may take all the time.
 	until time.Time
 }
@@ -47,7 +48,7 @@ func (s *suite) planTrials(ctx context.Context) (all []*planTrial) {
 			x.cannotRun(*p, err)
 		case err == nil && !t.IsOver():
 			fmt.Fprintf(s.env.Stderr, "%s: running the saved plan of %s, to see whether it is fixed\n",
-				report.Printable(p.System), report.Printable(night.DisplayNameOfPlan(*p)))
+				render.Printable(p.System), render.Printable(night.DisplayNameOfPlan(*p)))
 			all = append(all, t)
 		}
 	}
@@ -60,7 +61,7 @@ func (s *suite) planTrials(ctx context.Context) (all []*planTrial) {
 	return all
 }
 
-func (x *search) planTrial(ctx context.Context, p *report.SavedPlan) (*planTrial, error) {
+func (x *search) planTrial(ctx context.Context, p *night.SavedPlan) (*planTrial, error) {
 	s := x.night
 	test, err := x.restorePlan(p)
 	if err != nil {
@@ -77,7 +78,7 @@ func (x *search) planTrial(ctx context.Context, p *report.SavedPlan) (*planTrial
 	t := &planTrial{Trial: test.Trial(x.Request), search: x, plan: *p}
 	// A shard makes all the runs, since it may be the only shard that has the plan.
 	t.Needed, t.Ended = s.summary.RunsWanted(*p), t.recordRun
-	t.Row = report.SuiteRun{System: p.System, PlanOf: p.Failure, Attached: x.placeholder.Attached}
+	t.Row = suitereport.SuiteRun{System: p.System, PlanOf: p.Failure, Attached: x.placeholder.Attached}
 	return t, nil
 }
 
@@ -93,7 +94,7 @@ func (x *search) replayFlags(group string) (args []string) {
 	return args
 }
 
-func groupOfPlan(p report.SavedPlan) string { return p.System + " plan of " + p.Failure }
+func groupOfPlan(p night.SavedPlan) string { return p.System + " plan of " + p.Failure }
 
 func (t *planTrial) recordRun(r trial.Run) {
 	x, group := t.search, groupOfPlan(t.plan)
@@ -112,7 +113,7 @@ func (t *planTrial) recordRun(r trial.Run) {
 	if r.Row.Outcome == failure.Invalid && r.Row.Observed != failure.Shown {
 		label += "; the run showed only another failure"
 	}
-	fmt.Fprintf(x.night.env.Stderr, "%-8s %s\n", r.Row.Outcome, report.Printable(label))
+	fmt.Fprintf(x.night.env.Stderr, "%-8s %s\n", r.Row.Outcome, render.Printable(label))
 	hasUsedItsShare := !t.until.IsZero() && time.Now().After(t.until)
 	isDecided := x.night.summary.RunsWanted(t.plan) == 0 // another run may have shown the failure
 	if hasUsedItsShare || isDecided {
@@ -138,15 +139,15 @@ func (t *planTrial) block(why string) {
 }
 
 // cannotRun records why a plan has no runs tonight.
-func (x *search) cannotRun(p report.SavedPlan, err error) {
+func (x *search) cannotRun(p night.SavedPlan, err error) {
 	why, _, _ := strings.Cut(err.Error(), "\n")
-	x.addRow(groupOfPlan(p), report.SuiteRun{System: p.System, PlanOf: p.Failure,
+	x.addRow(groupOfPlan(p), suitereport.SuiteRun{System: p.System, PlanOf: p.Failure,
 		Why: []string{"its plan cannot run: " + why}}, false)
 }
 
 // restorePlan writes the regression file of a saved plan, since a new machine may lack it, and
 // prepares it for tonight's settings.
-func (x *search) restorePlan(p *report.SavedPlan) (*regression.Test, error) {
+func (x *search) restorePlan(p *night.SavedPlan) (*regression.Test, error) {
 	if p.Text == "" {
 		return nil, errors.New("it could not be saved")
 	}

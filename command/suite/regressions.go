@@ -12,7 +12,7 @@ import (
 	"github.com/raftcheck/raftcheck/campaign/resultfiles"
 	"github.com/raftcheck/raftcheck/command/regression"
 	"github.com/raftcheck/raftcheck/harness/config"
-	"github.com/raftcheck/raftcheck/report"
+	"github.com/raftcheck/raftcheck/report/suitereport"
 )
 
 // readRegressions finds the regression files that a list of files and directories names.
@@ -100,7 +100,7 @@ func (sf *suiteFile) runsOn(
 		if err != nil {
 			return nil, err
 		}
-		all = append(all, &suiteRun{spec: spec, test: &t, SuiteRun: report.SuiteRun{
+		all = append(all, &suiteRun{spec: spec, test: &t, SuiteRun: suitereport.SuiteRun{
 			Name: fmt.Sprintf("%s run %d", group, n), Group: group, Number: n, Place: "a regression test",
 			System: system, Workload: spec.Config.Workload, FaultSet: name, Seed: spec.Config.Seed,
 			TimeLimit: spec.Config.TimeLimit, Attached: !spec.Rights().CreatesNodes,

@@ -11,8 +11,9 @@ import (
 
 	"github.com/raftcheck/raftcheck/campaign/knownissue"
 	"github.com/raftcheck/raftcheck/harness/store"
-	"github.com/raftcheck/raftcheck/report"
+	"github.com/raftcheck/raftcheck/report/suitereport"
 	"github.com/raftcheck/raftcheck/run"
+	"github.com/raftcheck/raftcheck/triage/failure"
 )
 
 // released returns the path of a file that the released raftcheck, commit 5cfc7cf, read or wrote.
@@ -26,7 +27,7 @@ func TestAReleasedSuiteHasTheSameRuns(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer raw.Close()
-	then, err := report.ReadSuite(raw)
+	then, err := suitereport.ReadSuite(raw)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -66,7 +67,7 @@ func TestReleasedKnownIssuesAreFound(t *testing.T) {
 		t.Fatal(err)
 	}
 	outcome, by := issues.OutcomeOf(checked.Report(), run.SettingsOf(checked.History.Header))
-	if outcome != report.RunKnown || len(by) != 3 {
+	if outcome != failure.Known || len(by) != 3 {
 		t.Errorf("the run is %s, known as %q, want all three", outcome, by)
 	}
 }

@@ -12,7 +12,8 @@ import (
 
 	"github.com/raftcheck/raftcheck/command/suite/internal/retention"
 	"github.com/raftcheck/raftcheck/harness/config"
-	"github.com/raftcheck/raftcheck/report"
+	"github.com/raftcheck/raftcheck/report/suitereport"
+	"github.com/raftcheck/raftcheck/triage/night"
 )
 
 // retentionRule is the value of the key retention.
@@ -123,10 +124,10 @@ func (s *suite) protectedPaths() []string {
 		paths = append(paths, evidenceOf(shard, s.opts.Out)...)
 	}
 	for _, l := range openFailuresIn(s.opts.Out) { // other suites may share the directory
-		paths = append(paths, evidenceOf(&report.Suite{Plans: l.Open}, s.opts.Out)...)
+		paths = append(paths, evidenceOf(&suitereport.Suite{Plans: l.Open}, s.opts.Out)...)
 	}
 	if last := s.dir.last; last != nil && s.opts.Shard.index > 1 { // only the first shard has controls
-		paths = append(paths, evidenceOf(&report.Suite{Controls: last.Controls}, s.opts.Out)...)
+		paths = append(paths, evidenceOf(&suitereport.Suite{Controls: last.Controls}, s.opts.Out)...)
 	}
 	return paths
 }
@@ -152,7 +153,7 @@ func (s *suite) namedPaths() (paths []string) {
 
 // shardsInDirectory returns tonight's shards that share the directory, perhaps including this
 // shard.
-func (s *suite) shardsInDirectory() []*report.Suite {
+func (s *suite) shardsInDirectory() []*suitereport.Suite {
 	if s.dir.shardDir == "" {
 		return nil
 	}
@@ -163,7 +164,7 @@ func (s *suite) shardsInDirectory() []*report.Suite {
 // evidenceOf returns the paths that a suite with its reports in out still needs: the latest run of
 // each open failure and of each control, and the files of its saved plans. Tonight's runs stay in
 // any case.
-func evidenceOf(s *report.Suite, out string) (paths []string) {
+func evidenceOf(s *suitereport.Suite, out string) (paths []string) {
 	add := func(link string) {
 		if file, _, _ := strings.Cut(link, "#"); file != "" {
 			paths = append(paths, filepath.Join(out, filepath.FromSlash(file)))
@@ -194,13 +195,13 @@ func evidenceOf(s *report.Suite, out string) (paths []string) {
 }
 
 // awaitsFix reports whether a failure is open, and none of tonight's runs is evidence of it.
-func awaitsFix(all []report.Failure, system, title string) bool {
-	return slices.ContainsFunc(all, func(f report.Failure) bool {
-		return f.System == system && f.Title == title && f.State != report.Fixed && f.Link == ""
+func awaitsFix(all []suitereport.Failure, system, title string) bool {
+	return slices.ContainsFunc(all, func(f suitereport.Failure) bool {
+		return f.System == system && f.Title == title && f.State != night.Fixed && f.Link == ""
 	})
 }
 
 // dropDeadLinks removes the links from a suite in out to runs of earlier nights that are gone.
-func dropDeadLinks(s *report.Suite, out string) {
-	rebaseLinks(&report.Suite{Nights: s.Nights, Controls: s.Controls}, out, out)
+func dropDeadLinks(s *suitereport.Suite, out string) {
+	rebaseLinks(&suitereport.Suite{Nights: s.Nights, Controls: s.Controls}, out, out)
 }

@@ -12,7 +12,9 @@ import (
 	"github.com/raftcheck/raftcheck/campaign"
 	"github.com/raftcheck/raftcheck/command/regression"
 	"github.com/raftcheck/raftcheck/harness/store"
-	"github.com/raftcheck/raftcheck/report"
+	"github.com/raftcheck/raftcheck/report/render"
+	"github.com/raftcheck/raftcheck/report/runreport"
+	"github.com/raftcheck/raftcheck/report/suitereport"
 	"github.com/raftcheck/raftcheck/run"
 	"github.com/raftcheck/raftcheck/run/cli/exit"
 	"github.com/raftcheck/raftcheck/run/cli/output"
@@ -21,7 +23,7 @@ import (
 
 // suiteRun is one planned run of a suite, with its row in the report.
 type suiteRun struct {
-	report.SuiteRun
+	suitereport.SuiteRun
 	spec    run.Spec
 	test    *regression.Test // of a run of a regression file
 	entries []entry          // the combination of a run of the matrix
@@ -41,9 +43,9 @@ func generateSeeds(seed uint64, n int) []uint64 {
 // output directory, or nil. If the suite is resumed, only the runs that last has not completed are
 // made.
 func (s *suite) planRuns(
-	ctx context.Context, path string, all []*suiteRun, last *report.Suite,
+	ctx context.Context, path string, all []*suiteRun, last *suitereport.Suite,
 ) error {
-	s.summary = &report.Suite{Schema: report.Schema, File: path, Shard: s.opts.Shard.String(),
+	s.summary = &suitereport.Suite{Schema: runreport.Schema, File: path, Shard: s.opts.Shard.String(),
 		Seed: s.opts.Seed, Began: s.began, BudgetOK: s.opts.BudgetExhausted == "ok"}
 	if s.opts.Resume {
 		return s.planResume(ctx, path, all, last)
@@ -67,7 +69,7 @@ func (s *suite) planRuns(
 // failed or that tested another build. It applies the known issues to the saved runs again, since
 // the file of known issues may have changed.
 func (s *suite) planResume(
-	ctx context.Context, path string, all []*suiteRun, last *report.Suite,
+	ctx context.Context, path string, all []*suiteRun, last *suitereport.Suite,
 ) error {
 	s.summary.Began, s.summary.Nights = last.Began, last.Nights
 	s.summary.Plans, s.summary.Commits = last.Plans, last.Commits
@@ -75,7 +77,7 @@ func (s *suite) planResume(
 	s.summary.Faults = last.Faults
 	current := currentInputs{}
 	for _, r := range all {
-		i := slices.IndexFunc(last.Runs, func(old report.SuiteRun) bool { return old.Name == r.Name })
+		i := slices.IndexFunc(last.Runs, func(old suitereport.SuiteRun) bool { return old.Name == r.Name })
 		if i < 0 && r.test != nil { // runs that a regression file did not need have no rows
 			if !hasShown(last, r.Group) {
 				s.todo, s.summary.Runs = append(s.todo, r), append(s.summary.Runs, r.SuiteRun)
@@ -110,8 +112,8 @@ func (s *suite) planResume(
 }
 
 // hasShown reports whether a run of a regression file has shown its failure in a suite.
-func hasShown(s *report.Suite, group string) bool {
-	return slices.ContainsFunc(s.Runs, func(r report.SuiteRun) bool {
+func hasShown(s *suitereport.Suite, group string) bool {
+	return slices.ContainsFunc(s.Runs, func(r suitereport.SuiteRun) bool {
 		return r.Group == group && r.Observed == failure.Shown
 	})
 }
@@ -119,9 +121,9 @@ func hasShown(s *report.Suite, group string) bool {
 // mustRepeat reports whether the earlier result of r does not count, and adds a note if a changed
 // input is the reason. The error carries the exit code.
 func (s *suite) mustRepeat(
-	ctx context.Context, current currentInputs, r *suiteRun, old *report.SuiteRun,
+	ctx context.Context, current currentInputs, r *suiteRun, old *suitereport.SuiteRun,
 ) (bool, error) {
-	if old.Outcome == report.NotRun || old.Outcome == report.RunFailed {
+	if old.Outcome == failure.NotRun || old.Outcome == failure.Failed {
 		return true, nil
 	}
 	kind, err := current.changedKind(ctx, r, old)
@@ -143,18 +145,18 @@ func (s *suite) mustRepeat(
 	note := fmt.Sprintf("repeating the earlier runs of %s: %s", r.System, why)
 	if !slices.Contains(s.summary.Notes, note) {
 		s.summary.Notes = append(s.summary.Notes, note)
-		fmt.Fprintln(s.env.Stderr, report.Printable(note))
+		fmt.Fprintln(s.env.Stderr, render.Printable(note))
 	}
 	return true, nil
 }
 
 // reapplyKnown applies the known issues to a saved run. If the report of the run is gone, the row
 // does not change.
-func (s *suite) reapplyKnown(old *report.SuiteRun) error {
+func (s *suite) reapplyKnown(old *suitereport.SuiteRun) error {
 	if old.Link == "" {
 		return nil
 	}
-	var rep report.Report
+	var rep runreport.Report
 	path := filepath.Join(s.opts.Out, filepath.FromSlash(old.Link), store.ReportJSON)
 	if err := output.ReadState(path, &rep); err != nil || rep.Schema == 0 {
 		return err
@@ -172,11 +174,11 @@ func (s *suite) prioritize(all []*suiteRun) {
 	for _, r := range all {
 		last, day := s.summary.LastRun(r.Group)
 		switch worst := last.Worst(); {
-		case worst == report.RunInvalid, worst == report.RunFailed:
+		case worst == failure.Invalid, worst == failure.Failed:
 			// Only the combination is remembered. The run that failed may have had another seed.
 			r.Place = fmt.Sprintf("a run of this combination %s on %s",
-				map[report.Outcome]string{report.RunInvalid: "was invalid",
-					report.RunFailed: "could not be completed"}[worst], day.UTC().Format(time.DateOnly))
+				map[failure.Outcome]string{failure.Invalid: "was invalid",
+					failure.Failed: "could not be completed"}[worst], day.UTC().Format(time.DateOnly))
 		case s.summary.LeftOut(r.Group):
 			rank[r.Group] = 1
 			r.Place = "this combination was not run last night"

@@ -15,11 +15,13 @@ import (
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/timing"
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
-	"github.com/raftcheck/raftcheck/report"
+	"github.com/raftcheck/raftcheck/report/render"
+	"github.com/raftcheck/raftcheck/report/suitereport"
 	"github.com/raftcheck/raftcheck/run"
 	"github.com/raftcheck/raftcheck/run/cli/exit"
 	"github.com/raftcheck/raftcheck/run/cli/terminal"
 	"github.com/raftcheck/raftcheck/run/settings"
+	"github.com/raftcheck/raftcheck/triage/failure"
 	"github.com/raftcheck/raftcheck/triage/night"
 	"github.com/raftcheck/raftcheck/triage/runfacts"
 )
@@ -99,7 +101,7 @@ func (s *suite) addSearch(system string, space explore.Space) (*search, error) {
 		return nil, err
 	}
 	group := system + " search"
-	x := &search{night: s, placeholder: &suiteRun{spec: spec, SuiteRun: report.SuiteRun{Search: true,
+	x := &search{night: s, placeholder: &suiteRun{spec: spec, SuiteRun: suitereport.SuiteRun{Search: true,
 		Name: strings.TrimSpace(group + " " + s.opts.Shard.String()), Group: group, System: system}}}
 	x.Search = explore.Search{Space: space, System: system, OutDir: s.opts.Out, Known: s.known,
 		FailFast: s.opts.FailFast, Scenarios: explore.Scenarios{TimeShare: explore.ScenarioShare},
@@ -125,7 +127,7 @@ func (x *search) identifyInputs(ctx context.Context) error {
 	if x.inputs != nil {
 		return nil
 	}
-	defer terminal.ProgressOf(ctx).Doing("preparing the build of " + report.Printable(x.System))()
+	defer terminal.ProgressOf(ctx).Doing("preparing the build of " + render.Printable(x.System))()
 	inputs, err := x.placeholder.spec.Inputs(ctx)
 	if err == nil {
 		x.inputs = append([]runfacts.Input{}, x.night.withGroups(x.placeholder, inputs)...)
@@ -177,7 +179,7 @@ func (x *search) run(ctx context.Context, until time.Time) (err error) {
 	x.Campaign = campaign.Campaign{AtOnce: s.opts.SearchJobs, Until: until, MaxErrors: maxSearchErrors,
 		Progress: s.env.Stderr}
 	fmt.Fprintf(s.env.Stderr, "%s: searching for %v, up to %s at once, seed %d\n",
-		report.Printable(x.System), time.Until(until).Round(time.Second),
+		render.Printable(x.System), time.Until(until).Round(time.Second),
 		phrase.Count(s.opts.SearchJobs, "cluster"), x.Space.Base.Seed)
 	for more := true; more; { // search again if time is left after shrinking and bisecting
 		x.setReserve()
@@ -195,12 +197,12 @@ func (x *search) run(ctx context.Context, until time.Time) (err error) {
 	if text := x.CrashStates.Untestable(); text != "" {
 		s.addNote("in the search of %s, %s", x.System, text)
 	}
-	if err != nil && !campaign.DiskFull(err) && x.Outcomes[report.RunFailed] == 0 {
+	if err != nil && !campaign.DiskFull(err) && x.Outcomes[failure.Failed] == 0 {
 		err = exit.With(exit.Usage, err) // no random settings are compatible with the fixed settings
 	}
 	if err == nil && ctx.Err() == nil && len(x.Outcomes) > 0 {
 		s.summary.Runs = slices.DeleteFunc(s.summary.Runs,
-			func(r report.SuiteRun) bool { return r.Name == x.placeholder.Name })
+			func(r suitereport.SuiteRun) bool { return r.Name == x.placeholder.Name })
 	}
 	if x.Scenarios.TimeShare > 0 && len(s.searches) == 1 { // the page has room for only one table
 		s.summary.Scenarios = x.Scenarios.Table(x.Space.Cluster())
@@ -229,7 +231,7 @@ func (x *search) recordRun(r explore.Run) {
 	if r.Keep {
 		r.Row.Variants = variantsOf(r.Result.Evidence())
 	}
-	if r.EndedBy == "" || r.Row.Outcome != report.RunValid { // a run that ended early is no pass
+	if r.EndedBy == "" || r.Row.Outcome != failure.Valid { // a run that ended early is no pass
 		r.Row.SearchSetup = x.setup
 	}
 	x.addRow(x.placeholder.Group, r.Row, r.Keep)
@@ -275,7 +277,7 @@ func (x *search) discardRun(res run.Result) {
 }
 
 // addRow adds the row of a run to a group. It removes the run's directory unless keep is set.
-func (x *search) addRow(group string, row report.SuiteRun, keep bool) {
+func (x *search) addRow(group string, row suitereport.SuiteRun, keep bool) {
 	x.rowCount++
 	row.Group, row.Inputs, row.Number = group, x.inputs, x.night.opts.Shard.runNumber(x.rowCount)
 	row.Name = fmt.Sprintf("%s run %d", group, row.Number)
@@ -287,5 +289,5 @@ func (x *search) addRow(group string, row report.SuiteRun, keep bool) {
 	}
 	x.night.summary.Runs = append(x.night.summary.Runs, row)
 	x.night.printNewFailures(&row)
-	x.night.showCounts(row.Outcome == report.RunInvalid)
+	x.night.showCounts(row.Outcome == failure.Invalid)
 }

@@ -4,18 +4,18 @@ import (
 	"context"
 	"slices"
 
-	"github.com/raftcheck/raftcheck/report"
+	"github.com/raftcheck/raftcheck/report/suitereport"
 )
 
 // resumeSearches takes over the rows of the searches of an interrupted night, and leaves in
 // s.searches the searches that have not ended.
 func (s *suite) resumeSearches(
-	ctx context.Context, current currentInputs, last *report.Suite,
+	ctx context.Context, current currentInputs, last *suitereport.Suite,
 ) error {
 	s.summary.Scenarios, s.summary.Phases = last.Scenarios, last.Phases
 	var unfinished []*search
 	for _, x := range s.searches {
-		var rows []report.SuiteRun
+		var rows []suitereport.SuiteRun
 		searched, incomplete := false, false
 		for _, old := range last.Runs {
 			if old.System != x.System || !old.Search && old.PlanOf == "" {
@@ -46,8 +46,8 @@ func (s *suite) resumeSearches(
 // reapplyKnownToSearch applies the current known issues to the rows of a search. A deleted run has
 // no report to match. It takes the new result of the kept runs that had the same set of failures,
 // provided that all of those changed and agree on the outcome.
-func (s *suite) reapplyKnownToSearch(rows []report.SuiteRun) error {
-	examples := map[string][]*report.SuiteRun{}
+func (s *suite) reapplyKnownToSearch(rows []suitereport.SuiteRun) error {
+	examples := map[string][]*suitereport.SuiteRun{}
 	for i := range rows {
 		if r := &rows[i]; r.Link != "" {
 			examples[r.FailureSet()] = append(examples[r.FailureSet()], r)
@@ -62,7 +62,7 @@ func (s *suite) reapplyKnownToSearch(rows []report.SuiteRun) error {
 		if r.Link != "" || r.FailureSet() == "" || len(kept) == 0 {
 			continue
 		}
-		if !slices.ContainsFunc(kept, func(o *report.SuiteRun) bool {
+		if !slices.ContainsFunc(kept, func(o *suitereport.SuiteRun) bool {
 			return o.Outcome != kept[0].Outcome || o.FailureSet() == r.FailureSet()
 		}) {
 			r.Outcome, r.Known, r.Problems = kept[0].Outcome, kept[0].Known, kept[0].Problems

@@ -20,10 +20,12 @@ import (
 	"github.com/raftcheck/raftcheck/campaign"
 	"github.com/raftcheck/raftcheck/campaign/knownissue"
 	"github.com/raftcheck/raftcheck/campaign/resultfiles"
-	"github.com/raftcheck/raftcheck/report"
+	"github.com/raftcheck/raftcheck/report/render"
+	"github.com/raftcheck/raftcheck/report/suitereport"
 	"github.com/raftcheck/raftcheck/run"
 	"github.com/raftcheck/raftcheck/run/cli/exit"
 	"github.com/raftcheck/raftcheck/run/cli/terminal"
+	"github.com/raftcheck/raftcheck/triage/failure"
 )
 
 // suite is a suite in progress.
@@ -50,7 +52,7 @@ type suite struct {
 	ownRunDirs      []string
 	printedFailures []failureKey
 	// summary has a row for each run, and the results of earlier nights.
-	summary  *report.Suite
+	summary  *suitereport.Suite
 	coverage nightCoverage
 	// progress is nil until the runs begin.
 	progress *terminal.Progress
@@ -178,7 +180,7 @@ func splitDeadline(until time.Time, n int) time.Time {
 
 // failedFast reports whether --fail-fast forbids further runs.
 func (s *suite) failedFast() bool {
-	return s.opts.FailFast && s.summary.Count(report.RunInvalid) > 0
+	return s.opts.FailFast && s.summary.Count(failure.Invalid) > 0
 }
 
 func (s *suite) addNote(format string, args ...any) {
@@ -242,8 +244,8 @@ func (s *suite) runMatrix(ctx context.Context, remaining []*suiteRun, until time
 			if s.skip(r, until) {
 				continue
 			}
-			isFirst := !slices.ContainsFunc(s.summary.Runs, func(o report.SuiteRun) bool {
-				return o.System == r.System && o.Outcome != report.NotRun
+			isFirst := !slices.ContainsFunc(s.summary.Runs, func(o suitereport.SuiteRun) bool {
+				return o.System == r.System && o.Outcome != failure.NotRun
 			})
 			onEnd := func(res run.Result) { s.recordRun(r, res, isFirst) }
 			q := s.env.RequestFor(r.spec)
@@ -296,7 +298,7 @@ func (s *suite) announce() {
 		(work / time.Duration(s.opts.Jobs)).Round(time.Second), s.opts.Jobs)
 	const maxListed = 10
 	for _, r := range s.todo[:min(len(s.todo), maxListed)] {
-		fmt.Fprintf(out, "  %s: %s\n", report.Printable(r.Name), report.Printable(r.Place))
+		fmt.Fprintf(out, "  %s: %s\n", render.Printable(r.Name), render.Printable(r.Place))
 	}
 	if more := len(s.todo) - maxListed; more > 0 {
 		fmt.Fprintf(out, "  and %d more; suite.json explains the order of all runs\n", more)
@@ -327,8 +329,8 @@ func (s *suite) whyNoTime(until time.Time) string {
 	return text
 }
 
-func (s *suite) rowOf(name string) *report.SuiteRun {
-	i := slices.IndexFunc(s.summary.Runs, func(r report.SuiteRun) bool { return r.Name == name })
+func (s *suite) rowOf(name string) *suitereport.SuiteRun {
+	i := slices.IndexFunc(s.summary.Runs, func(r suitereport.SuiteRun) bool { return r.Name == name })
 	return &s.summary.Runs[i]
 }
 
@@ -339,7 +341,7 @@ func (s *suite) recordRun(r *suiteRun, res run.Result, isFirst bool) {
 	row.First, row.Inputs = isFirst, s.withGroups(r, res.Inputs)
 	resultfiles.FillRow(&row, res, s.opts.Out, s.known)
 	s.recordFaults(r, res)
-	if row.Outcome == report.NotRun { // partial results say nothing about the whole run
+	if row.Outcome == failure.NotRun { // partial results say nothing about the whole run
 		row.Why, row.Problems = []string{"it was interrupted, and must be repeated"}, nil
 		if res.Cut {
 			row.Why = []string{s.whyCut(res)}
@@ -352,20 +354,20 @@ func (s *suite) recordRun(r *suiteRun, res run.Result, isFirst bool) {
 }
 
 // setRow replaces the row of a listed run that has ended, and prints the progress.
-func (s *suite) setRow(row report.SuiteRun) {
+func (s *suite) setRow(row suitereport.SuiteRun) {
 	*s.rowOf(row.Name) = row
 	s.ownRunDirs = append(s.ownRunDirs, row.Dir)
 	done, total := 0, 0
 	for _, o := range s.summary.Results().Runs {
 		if !o.IsFolded() {
 			total++
-			if o.Outcome != report.NotRun {
+			if o.Outcome != failure.NotRun {
 				done++
 			}
 		}
 	}
 	fmt.Fprintf(s.env.Stderr, "%3d of %d  %-8s %s  %v\n", done, total, row.Outcome,
-		report.Printable(row.Name), row.Took.Round(time.Second/10))
+		render.Printable(row.Name), row.Took.Round(time.Second/10))
 	s.printNewFailures(&row)
 	s.saveProgress()
 }

@@ -15,7 +15,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/raftcheck/raftcheck/internal/files/yamldoc"
-	"github.com/raftcheck/raftcheck/report"
+	"github.com/raftcheck/raftcheck/report/render"
 	"github.com/raftcheck/raftcheck/triage/confidence"
 )
 
@@ -115,7 +115,7 @@ func (tab table) markdown(t *testing.T) string {
 func (s sample) markdown() string {
 	return fmt.Sprintf("    %s\n\nOn %s, the search found **%s**, chosen at random from %d.\n\n",
 		s.Command, s.Machine, share(s.Count, s.Of), s.Pool) +
-		(&report.Table{Head: s.Head, Rows: s.Rows}).Markdown()
+		(&render.Table{Head: s.Head, Rows: s.Rows}).Markdown()
 }
 
 // share formats a count with its 95 % interval, which it rounds outwards.

@@ -8,7 +8,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/raftcheck/raftcheck/report"
+	"github.com/raftcheck/raftcheck/report/suitereport"
+	"github.com/raftcheck/raftcheck/triage/failure"
 )
 
 // search returns the command that searches the first affected version without a hint: it has only
@@ -58,10 +59,10 @@ func TestSearches(t *testing.T) {
 
 // searchOnce returns the results of the search in a store. It runs the command unless the store has
 // a finished search.
-func searchOnce(t *testing.T, command, store string) (search report.Suite) {
+func searchOnce(t *testing.T, command, store string) (search suitereport.Suite) {
 	t.Helper()
 	results := filepath.Join(root, store, "explore", "suite.json")
-	if readJSON(results, &search) == nil && search.Count(report.NotRun) == 0 {
+	if readJSON(results, &search) == nil && search.Count(failure.NotRun) == 0 {
 		return search
 	}
 	if err := os.RemoveAll(filepath.Join(root, store)); err != nil {
@@ -69,7 +70,7 @@ func searchOnce(t *testing.T, command, store string) (search report.Suite) {
 	}
 	buildMissing(t, command)
 	out, failed := runWith(t, command+" --replays 0", store)
-	search = report.Suite{}
+	search = suitereport.Suite{}
 	if err := readJSON(results, &search); err != nil {
 		t.Fatalf("%s\nleft no results: %v, %v\n%s", command, failed, err, out)
 	}

@@ -20,7 +20,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/internal/files/yamldoc"
-	"github.com/raftcheck/raftcheck/report"
+	"github.com/raftcheck/raftcheck/report/runreport"
 )
 
 // root is the directory of the module, in which the commands run.
@@ -190,7 +190,7 @@ func (s *series) makeRuns(t *testing.T, wanted int) {
 
 // count returns how many of the broken promises in a report show the bug, and how many show neither
 // it nor another known one.
-func (b bug) count(r report.Report) (shown, others int) {
+func (b bug) count(r runreport.Report) (shown, others int) {
 	finds, besides := regexp.MustCompile(b.Finds), regexp.MustCompile(b.Besides)
 	for _, row := range r.Properties {
 		for _, f := range row.Findings {
@@ -208,14 +208,14 @@ func (b bug) count(r report.Report) (shown, others int) {
 }
 
 // reports returns the reports of the runs in a store that were not interrupted, the oldest first.
-func reports(t *testing.T, store string) (all []report.Report) {
+func reports(t *testing.T, store string) (all []runreport.Report) {
 	t.Helper()
 	files, err := filepath.Glob(filepath.Join(root, store, "2*", "report.json"))
 	if err != nil {
 		t.Fatal(err)
 	}
 	for _, file := range files {
-		var r report.Report
+		var r runreport.Report
 		if err := readJSON(file, &r); err != nil {
 			t.Fatalf("%s: %v", file, err)
 		}

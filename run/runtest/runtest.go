@@ -13,7 +13,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/faultinfo/faultname"
 	"github.com/raftcheck/raftcheck/harness/finding/class"
 	"github.com/raftcheck/raftcheck/nemesis"
-	"github.com/raftcheck/raftcheck/report"
+	"github.com/raftcheck/raftcheck/report/runreport"
 	"github.com/raftcheck/raftcheck/run"
 )
 
@@ -51,7 +51,7 @@ func (r Run) Simulate(ctx context.Context, q run.Request) run.Result {
 	case <-ctx.Done():
 		return run.Result{Cut: true}
 	}
-	rep := &report.Report{Verdict: check.Valid, Properties: r.results(), Faults: r.faults(q)}
+	rep := &runreport.Report{Verdict: check.Valid, Properties: r.results(), Faults: r.faults(q)}
 	for _, row := range rep.Properties {
 		if row.Validity != check.Valid && rep.Verdict != check.Invalid {
 			rep.Verdict = row.Validity
@@ -83,13 +83,13 @@ func (r Run) results() []check.Result {
 	return append([]check.Result{result, versions}, r.Results...)
 }
 
-func (r Run) faults(q run.Request) (all []report.Fault) {
+func (r Run) faults(q run.Request) (all []runreport.Fault) {
 	switch {
 	case r.FaultsMissed:
 		return nil
 	case q.Plan != nil:
 		for _, step := range q.Plan.Steps {
-			f := report.Fault{Name: step.Fault, Outcome: report.Installed, From: step.At,
+			f := runreport.Fault{Name: step.Fault, Outcome: runreport.Installed, From: step.At,
 				Scenario: step.Scenario}
 			if r.Outage != nil {
 				f.WriteOutage = r.Outage(step)
@@ -97,7 +97,7 @@ func (r Run) faults(q run.Request) (all []report.Fault) {
 			all = append(all, f)
 		}
 	case !slices.Contains(q.Config.Faults, "none"):
-		all = []report.Fault{{Name: faultname.Kill, Outcome: report.Installed}}
+		all = []runreport.Fault{{Name: faultname.Kill, Outcome: runreport.Installed}}
 	}
 	return all
 }

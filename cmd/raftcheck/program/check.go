@@ -13,7 +13,8 @@ import (
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/store"
 	"github.com/raftcheck/raftcheck/internal/version"
-	"github.com/raftcheck/raftcheck/report"
+	"github.com/raftcheck/raftcheck/report/render"
+	"github.com/raftcheck/raftcheck/report/runreport"
 	"github.com/raftcheck/raftcheck/run"
 	"github.com/raftcheck/raftcheck/run/cli/exit"
 	"github.com/raftcheck/raftcheck/run/cli/terminal"
@@ -82,7 +83,7 @@ func printRecheck(
 	if err == nil && asJSON {
 		_, err = cmd.OutOrStdout().Write(doc.Bytes())
 	} else if err == nil {
-		err = show(cmd.OutOrStdout(), res.Report, false, report.Options{})
+		err = show(cmd.OutOrStdout(), res.Report, false, runreport.Options{})
 	}
 	if err != nil {
 		return err
@@ -116,16 +117,16 @@ func differences(saved, current *check.Verdict) (all []string) {
 		switch {
 		case !wasChecked && r.Validity == check.NotObservable: // neither result says anything
 		case !wasChecked:
-			add(r.Checker, "not checked", report.Word(r.Validity), r.Reason)
+			add(r.Checker, "not checked", render.VerdictLabel(r.Validity), r.Reason)
 		case old.Validity != r.Validity && r.Validity == check.Valid:
-			add(r.Checker, report.Word(old.Validity), report.Word(r.Validity), "then: "+old.Reason)
+			add(r.Checker, render.VerdictLabel(old.Validity), render.VerdictLabel(r.Validity), "then: "+old.Reason)
 		case old.Validity != r.Validity:
-			add(r.Checker, report.Word(old.Validity), report.Word(r.Validity), r.Reason)
+			add(r.Checker, render.VerdictLabel(old.Validity), render.VerdictLabel(r.Validity), r.Reason)
 		}
 	}
 	for _, r := range saved.Results {
 		if _, unmatched := byName[r.Checker]; unmatched {
-			add(r.Checker, report.Word(r.Validity), "not checked", "")
+			add(r.Checker, render.VerdictLabel(r.Validity), "not checked", "")
 		}
 	}
 	return all
@@ -155,7 +156,7 @@ func printDifferences(w io.Writer, checked *run.CheckedRun) {
 	}
 	fmt.Fprintf(w, "note: the run was %s when it ended (raftcheck %s), and is %s today "+
 		"(raftcheck %s):\n",
-		report.Word(saved.Validity), savedVersion, report.Word(checked.Verdict.Validity),
+		render.VerdictLabel(saved.Validity), savedVersion, render.VerdictLabel(checked.Verdict.Validity),
 		version.String())
 	for _, d := range diff {
 		fmt.Fprintf(w, "  %s\n", d)

@@ -16,10 +16,11 @@ import (
 	"github.com/raftcheck/raftcheck/command/controls"
 	"github.com/raftcheck/raftcheck/command/explore"
 	"github.com/raftcheck/raftcheck/command/suite"
-	"github.com/raftcheck/raftcheck/report"
+	"github.com/raftcheck/raftcheck/report/render"
 	"github.com/raftcheck/raftcheck/run/cli/exit"
 	"github.com/raftcheck/raftcheck/run/cli/terminal"
 	"github.com/raftcheck/raftcheck/run/settings"
+	"github.com/raftcheck/raftcheck/triage/night"
 )
 
 const controlsHelp = `Run positive controls, which show that your setup can detect a bug.
@@ -95,13 +96,13 @@ func runControls(cmd *cobra.Command, opts *testOptions, budget time.Duration, ar
 		return err
 	}
 	ctx, env := cmd.Context(), envOf(cmd)
-	var all []report.Control
+	var all []night.Control
 	end := began.Add(cmp.Or(budget, controlsBudget*time.Duration(len(setups))))
 	terminal.ProgressOf(ctx).SetDeadline(end)
 	for i, setup := range setups {
 		timeShare := max(time.Until(end), 0) / time.Duration(len(setups)-i)
 		fmt.Fprintf(env.Stderr, "running the controls of %s for at most %v\n",
-			report.Printable(setup.System), timeShare.Round(time.Second))
+			render.Printable(setup.System), timeShare.Round(time.Second))
 		results, runErr := controls.Run(ctx, env, setup, controls.Names(),
 			controls.Options{Jobs: campaign.MaxClusters(explore.Nodes), OutDir: out,
 				Until: time.Now().Add(timeShare)})

@@ -19,12 +19,13 @@ import (
 	"github.com/raftcheck/raftcheck/harness/sut/attachspec"
 	"github.com/raftcheck/raftcheck/internal/text/shell"
 	"github.com/raftcheck/raftcheck/nemesis"
-	"github.com/raftcheck/raftcheck/report"
+	"github.com/raftcheck/raftcheck/report/render"
 	"github.com/raftcheck/raftcheck/run"
 	"github.com/raftcheck/raftcheck/run/catalog"
 	"github.com/raftcheck/raftcheck/run/cli/exit"
 	"github.com/raftcheck/raftcheck/run/provision"
 	"github.com/raftcheck/raftcheck/run/settings"
+	"github.com/raftcheck/raftcheck/triage/failure"
 )
 
 func doctorCmd() *cobra.Command {
@@ -177,11 +178,11 @@ func probeSystem(
 	if err != nil {
 		return err
 	}
-	fmt.Fprintf(out, "\nthe short run was %s: raftcheck show %s\n", report.Word(probe.Verdict),
+	fmt.Fprintf(out, "\nthe short run was %s: raftcheck show %s\n", render.VerdictLabel(probe.Verdict),
 		shell.Quote(probe.Dir))
 	switch {
-	case probe.Outcome() != report.RunValid:
-		fmt.Fprintf(out, "  %.400s\n", report.Printable(cmp.Or(probe.Report.Headline, probe.Report.Why)))
+	case probe.Outcome() != failure.Valid:
+		fmt.Fprintf(out, "  %.400s\n", render.Printable(cmp.Or(probe.Report.Headline, probe.Report.Why)))
 	case hasProblems:
 		fmt.Fprintln(out, "solve the problems of the setup, and run doctor again")
 		return exit.With(exit.Unknown, nil)
@@ -226,13 +227,13 @@ func writeFindings(cmd *cobra.Command, probe *doctor.SystemCheck) (hasProblems b
 
 // writeEstimate prints how many runs per hour a nightly search makes, if the short run was valid.
 func writeEstimate(cmd *cobra.Command, probe *doctor.SystemCheck, searchCfg config.Config) {
-	if probe.Outcome() != report.RunValid {
+	if probe.Outcome() != failure.Valid {
 		return
 	}
 	space, err := explore.SpaceOf(envOf(cmd).Catalog, searchCfg, func(string) bool { return false })
 	if err != nil {
 		fmt.Fprintln(cmd.OutOrStdout(), "\na night cannot search this system:",
-			report.Printable(err.Error()))
+			render.Printable(err.Error()))
 		return
 	}
 	probe.WriteEstimate(cmd.OutOrStdout(), space)

@@ -14,7 +14,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/raftcheck/raftcheck/harness/store"
-	"github.com/raftcheck/raftcheck/report"
+	"github.com/raftcheck/raftcheck/report/webserver"
 	"github.com/raftcheck/raftcheck/run/cli/exit"
 )
 
@@ -36,7 +36,7 @@ func serveCmd() *cobra.Command {
 				return exit.With(exit.Usage, exit.WithHint(err, "--listen 127.0.0.1:0 takes any free port"))
 			}
 			addr, err := netip.ParseAddrPort(l.Addr().String())
-			server := report.Site{
+			server := webserver.Site{
 				Store: root.FS(), Public: err == nil && !addr.Addr().IsLoopback(),
 				Running: func(id string) bool { return store.Running(filepath.Join(runsDir, id)) },
 				Log:     textLog(cmd.ErrOrStderr()),

@@ -6,7 +6,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/raftcheck/raftcheck/report"
+	"github.com/raftcheck/raftcheck/report/runreport"
 	"github.com/raftcheck/raftcheck/run"
 	"github.com/raftcheck/raftcheck/run/cli/exit"
 	"github.com/raftcheck/raftcheck/run/cli/terminal"
@@ -28,11 +28,11 @@ func showCmd() *cobra.Command {
 			if asJSON {
 				format = "json"
 			}
-			write, known := map[string]func(*report.Report, io.Writer) error{
-				"json": (*report.Report).WriteJSON, "html": (*report.Report).WriteHTML,
-				"junit": (*report.Report).WriteJUnit, "markdown": (*report.Report).WriteMarkdown,
-				"text": func(r *report.Report, w io.Writer) error {
-					return show(w, r, false, report.Options{Timeline: true, All: all})
+			write, known := map[string]func(*runreport.Report, io.Writer) error{
+				"json": (*runreport.Report).WriteJSON, "html": (*runreport.Report).WriteHTML,
+				"junit": (*runreport.Report).WriteJUnit, "markdown": (*runreport.Report).WriteMarkdown,
+				"text": func(r *runreport.Report, w io.Writer) error {
+					return show(w, r, false, runreport.Options{Timeline: true, All: all})
 				},
 			}[format]
 			if !known {
@@ -62,7 +62,7 @@ func showCmd() *cobra.Command {
 }
 
 // show writes a report to w.
-func show(w io.Writer, rep *report.Report, asJSON bool, opts report.Options) error {
+func show(w io.Writer, rep *runreport.Report, asJSON bool, opts runreport.Options) error {
 	if asJSON {
 		return rep.WriteJSON(w)
 	}

@@ -17,11 +17,12 @@ import (
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/internal/text/shell"
-	"github.com/raftcheck/raftcheck/report"
+	"github.com/raftcheck/raftcheck/report/runreport"
 	"github.com/raftcheck/raftcheck/run"
 	"github.com/raftcheck/raftcheck/run/cli/exit"
 	"github.com/raftcheck/raftcheck/run/cli/terminal"
 	"github.com/raftcheck/raftcheck/run/settings"
+	"github.com/raftcheck/raftcheck/triage/failure"
 )
 
 // testOptions are the options of `raftcheck test`.
@@ -203,11 +204,11 @@ func reportTest(
 	if _, isMismatch := errors.AsType[*run.BuildMismatchError](res.Failure); isMismatch {
 		return exit.With(exit.Usage, res.Failure)
 	}
-	if res.Outcome() == report.RunFailed {
+	if res.Outcome() == failure.Failed {
 		resultfiles.RetractLatest(cfg.Store, res.Dir)
 	}
 	if res.Report != nil && !opts.json {
-		textOpts := report.Options{Brief: !opts.verbose, Timeline: true,
+		textOpts := runreport.Options{Brief: !opts.verbose, Timeline: true,
 			Details: "raftcheck show " + shell.Quote(res.Dir)}
 		if err := show(cmd.OutOrStdout(), res.Report, false, textOpts); err != nil {
 			return err
@@ -233,7 +234,7 @@ func readKnown(path string) (knownissue.Issues, error) {
 func exitErrorWithKnown(
 	cmd *cobra.Command, res run.Result, cfg config.Config, issues knownissue.Issues,
 ) error {
-	if len(issues) == 0 || res.Outcome() != report.RunInvalid || res.Failure != nil {
+	if len(issues) == 0 || res.Outcome() != failure.Invalid || res.Failure != nil {
 		return exitErrorFor(res)
 	}
 	outcome, names := issues.OutcomeOf(res.Report, cfg)
@@ -245,7 +246,7 @@ func exitErrorWithKnown(
 			fmt.Fprintf(cmd.ErrOrStderr(), "expired known issue: %s\n", terminal.Sanitize(issue.Name))
 		}
 	}
-	if outcome == report.RunInvalid {
+	if outcome == failure.Invalid {
 		fmt.Fprintf(cmd.ErrOrStderr(), "not known: %s\n", terminal.Sanitize(res.Report.Headline))
 		for _, p := range issues.Mark(res.Report, cfg) {
 			if p.Known == "" && p.Fields != "" {
@@ -257,11 +258,11 @@ func exitErrorWithKnown(
 	for _, row := range res.Report.Properties {
 		reason := terminal.SanitizedFirstLine(row.Checker + ": " + row.Reason)
 		switch {
-		case outcome == report.RunKnown && row.Validity == check.Unknown:
+		case outcome == failure.Known && row.Validity == check.Unknown:
 			fmt.Fprintf(cmd.ErrOrStderr(), "not checked, because of the known issue: %s\n", reason)
-		case outcome == report.RunUnknown && row.Validity == check.Unknown:
+		case outcome == failure.Unknown && row.Validity == check.Unknown:
 			fmt.Fprintf(cmd.ErrOrStderr(), "undecided: %s\n", reason)
-		case outcome == report.RunUnknown && row.Unexamined != "":
+		case outcome == failure.Unknown && row.Unexamined != "":
 			fmt.Fprintf(cmd.ErrOrStderr(), "undecided: %s\n",
 				terminal.Sanitize(row.Checker+" did not examine "+row.Unexamined))
 		}

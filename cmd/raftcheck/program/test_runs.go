@@ -10,7 +10,6 @@ import (
 
 	"github.com/raftcheck/raftcheck/campaign"
 	"github.com/raftcheck/raftcheck/harness/observe/api"
-	"github.com/raftcheck/raftcheck/report"
 	"github.com/raftcheck/raftcheck/run"
 	"github.com/raftcheck/raftcheck/run/cli/exit"
 	"github.com/raftcheck/raftcheck/triage/failure"
@@ -59,12 +58,12 @@ type testRun struct {
 }
 
 // outcome returns the outcome of the run, with known issues taken into account.
-func (r testRun) outcome() report.Outcome {
+func (r testRun) outcome() failure.Outcome {
 	switch {
 	case r.code == exit.Unknown:
-		return report.RunUnknown
-	case r.code == exit.Valid && r.Outcome() == report.RunInvalid:
-		return report.RunKnown
+		return failure.Unknown
+	case r.code == exit.Valid && r.Outcome() == failure.Invalid:
+		return failure.Known
 	}
 	return r.Outcome()
 }

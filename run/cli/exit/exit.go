@@ -5,7 +5,7 @@ import (
 	"errors"
 	"fmt"
 
-	"github.com/raftcheck/raftcheck/report"
+	"github.com/raftcheck/raftcheck/triage/failure"
 )
 
 // The exit codes; [Help] says what they mean.
@@ -60,15 +60,15 @@ func CodeOf(err error) (code int, why error) {
 }
 
 // CodeFor returns the exit code for the outcome of a run, or for the worst outcome of several runs.
-func CodeFor(o report.Outcome) int {
+func CodeFor(o failure.Outcome) int {
 	switch o {
-	case report.RunValid, report.RunKnown:
+	case failure.Valid, failure.Known:
 		return Valid
-	case report.RunInvalid:
+	case failure.Invalid:
 		return Invalid
-	case report.RunUnknown:
+	case failure.Unknown:
 		return Unknown
-	case report.NotRun:
+	case failure.NotRun:
 		return Interrupted
 	}
 	return Failure

@@ -11,7 +11,7 @@ import (
 	"golang.org/x/term"
 
 	"github.com/raftcheck/raftcheck/internal/text/secret"
-	"github.com/raftcheck/raftcheck/report"
+	"github.com/raftcheck/raftcheck/report/render"
 )
 
 // Is reports whether w is a terminal that can show colours and change its last line.
@@ -59,7 +59,7 @@ func Sanitize(text string) string {
 	}
 	lines := strings.Split(b.String(), "\n")
 	for i, line := range lines {
-		lines[i] = report.Inert(line)
+		lines[i] = render.EscapeCICommands(line)
 	}
 	return strings.Join(lines, "\n")
 }

@@ -12,7 +12,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/campaign/knownissue"
 	"github.com/raftcheck/raftcheck/harness/store"
-	"github.com/raftcheck/raftcheck/report"
+	"github.com/raftcheck/raftcheck/report/suitereport"
 	"github.com/raftcheck/raftcheck/run"
 )
 
@@ -27,7 +27,7 @@ func main() {
 		if err != nil {
 			log.Fatal(err)
 		}
-		rep, row := checked.Report(), report.SuiteRun{}
+		rep, row := checked.Report(), suitereport.SuiteRun{}
 		row.Tell(rep)
 		fmt.Printf("\n# %s\n", filepath.Base(path))
 		for _, p := range row.Causes() {

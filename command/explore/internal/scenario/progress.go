@@ -7,7 +7,8 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/nemesis"
-	"github.com/raftcheck/raftcheck/report"
+	"github.com/raftcheck/raftcheck/report/runreport"
+	"github.com/raftcheck/raftcheck/report/suitereport"
 )
 
 // Count says how often a [Cell] (a scenario) was tried, and how often its fault was injected inside
@@ -97,7 +98,7 @@ func (p *Progress) total(c Cell) Count { return p.earlier[c.Name()].plus(p.curre
 
 // End counts the scenarios of a run by the faults in its report. A scenario whose main fault the
 // run did not reach is not counted.
-func (p *Progress) End(r Run, faults []report.Fault) {
+func (p *Progress) End(r Run, faults []runreport.Fault) {
 	if p.current == nil {
 		p.current = map[string]Count{}
 	}
@@ -113,9 +114,9 @@ func (p *Progress) End(r Run, faults []report.Fault) {
 }
 
 // countOf returns the count of a single main fault.
-func countOf(f report.Fault) Count {
+func countOf(f runreport.Fault) Count {
 	switch {
-	case f.Outcome != report.Installed:
+	case f.Outcome != runreport.Installed:
 		return Count{Tried: 1, Missed: "the fault was " + f.Outcome + ": " + f.Reason}
 	case f.Missed != "":
 		return Count{Tried: 1, Missed: f.Missed}
@@ -125,10 +126,10 @@ func countOf(f report.Fault) Count {
 
 // Table returns all cells for the page of a search, and says which of them the cluster does not
 // allow.
-func (p *Progress) Table(cluster Cluster) (table []report.Scenario) {
+func (p *Progress) Table(cluster Cluster) (table []suitereport.Scenario) {
 	for _, c := range Cells() {
 		n := p.total(c)
-		cell := report.Scenario{Name: c.Name(), Window: c.window.title, Strike: c.mainFault.name,
+		cell := suitereport.Scenario{Name: c.Name(), Window: c.window.title, Strike: c.mainFault.name,
 			Aim: string(c.target), Demand: demandText, Tried: n.Tried, Hit: n.Hit, Missed: n.Missed}
 		cell.NotPossible = c.Obstacle(cluster)
 		table = append(table, cell)

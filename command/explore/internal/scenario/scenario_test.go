@@ -13,7 +13,8 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/raftcheck/raftcheck/nemesis"
-	"github.com/raftcheck/raftcheck/report"
+	"github.com/raftcheck/raftcheck/report/runreport"
+	"github.com/raftcheck/raftcheck/report/suitereport"
 )
 
 const limit = 5 * time.Second
@@ -43,10 +44,10 @@ func next(t *testing.T, p *Progress, k Cluster, rng *rand.Rand) Run {
 }
 
 // faultsOf returns the faults of a run in which all main faults came inside their windows.
-func faultsOf(r Run) (faults []report.Fault) {
+func faultsOf(r Run) (faults []runreport.Fault) {
 	for _, s := range r.Plan.Steps {
 		faults = append(faults,
-			report.Fault{Scenario: s.Scenario, Window: s.During, Outcome: report.Installed})
+			runreport.Fault{Scenario: s.Scenario, Window: s.During, Outcome: runreport.Installed})
 	}
 	return faults
 }
@@ -119,18 +120,18 @@ func TestTableSaysWhatHappened(t *testing.T) {
 	p, k := &Progress{}, clusterWith(kill, pause)
 	r, _ := p.Next(k, 20*time.Second, rand.New(rand.NewPCG(1, 2)))
 	name := func(i int) string { return r.cells[i].Name() }
-	p.End(r, []report.Fault{
-		{Scenario: name(0), Window: "w", Outcome: report.Installed},
-		{Scenario: name(1), Window: "w", Outcome: report.Installed, Missed: "too late"},
-		{Scenario: name(2), Window: "w", Outcome: report.Skipped, Reason: "no leader"},
-		{Scenario: name(3), Outcome: report.Installed}, // the run ended before the main fault
+	p.End(r, []runreport.Fault{
+		{Scenario: name(0), Window: "w", Outcome: runreport.Installed},
+		{Scenario: name(1), Window: "w", Outcome: runreport.Installed, Missed: "too late"},
+		{Scenario: name(2), Window: "w", Outcome: runreport.Skipped, Reason: "no leader"},
+		{Scenario: name(3), Outcome: runreport.Installed}, // the run ended before the main fault
 	})
-	got := map[string]report.Scenario{}
+	got := map[string]suitereport.Scenario{}
 	for _, s := range p.Table(clusterWith(kill, pause, powerLoss)) {
-		got[s.Name] = report.Scenario{Tried: s.Tried, Hit: s.Hit, Missed: s.Missed,
+		got[s.Name] = suitereport.Scenario{Tried: s.Tried, Hit: s.Hit, Missed: s.Missed,
 			NotPossible: s.NotPossible}
 	}
-	for name, want := range map[string]report.Scenario{
+	for name, want := range map[string]suitereport.Scenario{
 		name(0):                       {Tried: 1, Hit: 1},
 		name(1):                       {Tried: 1, Missed: "too late"},
 		name(2):                       {Tried: 1, Missed: "the fault was skipped: no leader"},
