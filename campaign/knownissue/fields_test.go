@@ -114,7 +114,7 @@ func TestNoReadFollowsFromAnother(t *testing.T) {
 	outcome, _, _ := Issues{{Name: "#1", Failure: "responses differ: jobs"}}.match(run)
 	isUsers := func(p failure.Problem) bool { return p.Message == "users" }
 	if outcome != failure.Invalid || slices.ContainsFunc(run.Problems, func(p failure.Problem) bool {
-		return isUsers(p) && run.IsSymptom(&p, "responses differ: jobs")
+		return isUsers(p) && run.IsFailureOrEffect(&p, "responses differ: jobs")
 	}) {
 		t.Errorf("a third failure links the reads, and the run is %s", outcome)
 	}

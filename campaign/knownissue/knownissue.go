@@ -258,7 +258,7 @@ func (k Issues) candidatesFor(run *failure.Run, row check.Result, p *failure.Pro
 // also has Finding or Evidence, it is enough that the run has the failure, and that it may cause p.
 func (i *issue) matchesFailure(run *failure.Run, p *failure.Problem) bool {
 	name := run.Resolve(i.Failure)
-	if run.IsSymptom(p, name) {
+	if run.IsFailureOrEffect(p, name) {
 		return true
 	}
 	namesFindings := i.Finding != "" || i.Evidence != ""

@@ -19,17 +19,17 @@ type planProgress night.Progress
 // a fix. It is used for failures that did not occur tonight.
 func describePasses(p *night.Progress) string {
 	text := fmt.Sprintf("its saved plan has passed %d of the %s needed to prove a fix",
-		p.Passes(), phrase.Count(p.Needed, "replay"))
+		p.TotalPasses(), phrase.Count(p.Needed, "replay"))
 	switch {
 	case p.Blocked != "":
 		return "its saved plan cannot show a fix: " + p.Blocked
-	case p.Passes() >= p.Needed:
-		text = "its saved plan passed " + phrase.Count(p.Passes(), "replay") + ", which proves a fix"
-	case p.Unchanged > 0 && p.Changed == 0:
-		text = "its saved plan passed " + phrase.Count(p.Unchanged, "replay") +
+	case p.TotalPasses() >= p.Needed:
+		text = "its saved plan passed " + phrase.Count(p.TotalPasses(), "replay") + ", which proves a fix"
+	case p.PassesOnBuggyInputs > 0 && p.PassesOnNewInputs == 0:
+		text = "its saved plan passed " + phrase.Count(p.PassesOnBuggyInputs, "replay") +
 			", but with the same build and setup that failed before"
 	}
-	if e := p.Search; e.Counts() && p.Unchanged == 0 {
+	if e := p.Search; e.Counts() && p.PassesOnBuggyInputs == 0 {
 		text += fmt.Sprintf(" together with the search (the failure showed in %v complete runs, and "+
 			"%d passed since%s)", e.Rate, e.Passed,
 			render.FormatNonZero(e.Suspect, "; %d more had a new finding that may hide it"))
@@ -42,7 +42,7 @@ func describePasses(p *night.Progress) string {
 			phrase.Count(p.Inconclusive, "replay"), phrase.FirstLine(p.Why))
 	case p.Why != "":
 		return text + "; " + phrase.FirstLine(p.Why)
-	case p.Changed+p.Unchanged == 0:
+	case p.PassesOnNewInputs+p.PassesOnBuggyInputs == 0:
 		return text + "; no replay finished tonight"
 	}
 	return text
@@ -71,14 +71,14 @@ func (f *Failure) advice() string {
 	switch {
 	case p.Blocked != "":
 		return "restore the setup in which it failed" + noBudget
-	case p.Unchanged > 0 && p.Changed == 0:
+	case p.PassesOnBuggyInputs > 0 && p.PassesOnNewInputs == 0:
 		return "fix the bug, and test the new build" + noBudget
-	case confidence.IsFutile(p.Inconclusive, p.Changed+p.Unchanged):
+	case confidence.IsFutile(p.Inconclusive, p.PassesOnNewInputs+p.PassesOnBuggyInputs):
 		return unblock + noBudget
-	case p.Why != "" && p.Inconclusive >= p.Changed:
+	case p.Why != "" && p.Inconclusive >= p.PassesOnNewInputs:
 		return unblock
 	}
-	work := phrase.Count(p.Needed-p.Passes(), "more replay") + " must pass"
+	work := phrase.Count(p.Needed-p.TotalPasses(), "more replay") + " must pass"
 	if nights := p.NightsLeft(); nights > 1 {
 		work += fmt.Sprintf(", which takes about %d nights like this one", nights)
 	}

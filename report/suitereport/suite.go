@@ -205,7 +205,7 @@ func (s *Suite) WriteJSON(w io.Writer) error {
 		if f.tracking().Plan != nil {
 			j.Plan = f.tracking().Plan.Failure
 			if len(f.Runs) == 0 {
-				j.PlanPassed, j.Search = f.tracking().Plan.Passes(), f.tracking().Plan.Search
+				j.PlanPassed, j.Search = f.tracking().Plan.TotalPasses(), f.tracking().Plan.Search
 			}
 		}
 		whole.Failures = append(whole.Failures, j)

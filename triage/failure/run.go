@@ -296,7 +296,7 @@ func (r *Run) ProblemOf(f check.Finding) Problem {
 }
 
 // SignOf reports whether a finding of this run is a symptom or an effect of the named failure; see
-// [Run.IsSymptom].
+// [Run.IsFailureOrEffect].
 func (r *Run) SignOf(f check.Finding, failure string) bool {
-	return r.IsSymptom(new(r.ProblemOf(f)), failure)
+	return r.IsFailureOrEffect(new(r.ProblemOf(f)), failure)
 }

@@ -51,9 +51,10 @@ func OfOtherRequests(a, b *Problem) bool {
 	return cause.NamesRequest(a.Class) && cause.NamesRequest(b.Class) && a.Message != b.Message
 }
 
-// IsSymptom reports whether a problem of this run belongs to the named failure or follows from it,
-// as an outage follows from a crash. A class of findings stands for the failure of that class.
-func (r *Run) IsSymptom(p *Problem, name string) bool {
+// IsFailureOrEffect reports whether a problem of this run belongs to the named failure or follows
+// from it, as an outage follows from a crash. A class of findings stands for the failure of that
+// class.
+func (r *Run) IsFailureOrEffect(p *Problem, name string) bool {
 	if p.Text == name || r.ReleasedText(p) == name {
 		return true
 	}

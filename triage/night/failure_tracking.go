@@ -225,7 +225,7 @@ func (n *Count) add(f *Failure, g *NightGroup) {
 			continue
 		}
 		explainedRuns := 0
-		for causeName, runs := range p.explainedBy() {
+		for causeName, runs := range p.Under {
 			if !slices.Contains(f.names, causeName) {
 				explainedRuns += runs
 				if n.explainedBy == nil {

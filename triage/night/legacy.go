@@ -1,7 +1,6 @@
 package night
 
 import (
-	"cmp"
 	"regexp"
 	"slices"
 	"strings"
@@ -60,7 +59,7 @@ func updateFormerNames(nights []Night) (updated []Night, renamed map[formerName]
 	return updated, renamed
 }
 
-func recordedFormerNames(p NightProblem) []string { return *cmp.Or(p.Formerly, new([]string)) }
+func recordedFormerNames(p NightProblem) []string { return p.Formerly }
 
 func nameWithoutError(p NightProblem) []string {
 	return []string{cause.ParseID(p.Failure).General().String()}
@@ -143,11 +142,11 @@ func (g *NightGroup) rename(from, to string) {
 	for i := range g.Problems {
 		p := &g.Problems[i]
 		runsByCause := map[string]int{}
-		for causeName, runs := range p.explainedBy() {
+		for causeName, runs := range p.Under {
 			runsByCause[newName(causeName)] = runs
 		}
 		p.Failure = newName(p.Failure)
-		p.Under = &runsByCause
+		p.Under = runsByCause
 	}
 }
 
@@ -174,7 +173,7 @@ func (g *NightGroup) upgrade() {
 			continue
 		}
 		if len(g.Problems) > 0 && g.Problems[0].Outcome == p.Outcome && p.Failure != "" {
-			p.Under = &map[string]int{g.Problems[0].Failure: min(p.Runs, g.Problems[0].Runs)}
+			p.Under = map[string]int{g.Problems[0].Failure: min(p.Runs, g.Problems[0].Runs)}
 		}
 		g.Problems = append(g.Problems, p)
 	}

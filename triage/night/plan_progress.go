@@ -14,11 +14,11 @@ type Progress struct {
 	SavedPlan
 	// Shown counts the runs that showed the failure.
 	Shown int
-	// Unchanged counts the runs that passed on inputs (the build and its setup) that are
+	// PassesOnBuggyInputs counts the runs that passed on inputs (the build and its setup) that are
 	// known to have the bug. They do not count towards a fix.
-	Unchanged int
-	// Changed counts the runs that passed on any other inputs.
-	Changed int
+	PassesOnBuggyInputs int
+	// PassesOnNewInputs counts the runs that passed on any other inputs.
+	PassesOnNewInputs int
 	// Inconclusive counts the runs that could not have shown the failure, and Why is the reason of the
 	// last such run, or why the plan cannot run.
 	Inconclusive int
@@ -45,9 +45,9 @@ func (f *Failure) progressOf(s *Results, plan SavedPlan) Progress {
 			p.Inconclusive++
 			_, p.Why = r.whyUndecided()
 		case failedOn.covers(r.testedInputs()):
-			p.Unchanged++
+			p.PassesOnBuggyInputs++
 		default:
-			p.Changed++
+			p.PassesOnNewInputs++
 		}
 	}
 	if len(f.Runs) > 0 || p.Shown > 0 {
@@ -59,19 +59,19 @@ func (f *Failure) progressOf(s *Results, plan SavedPlan) Progress {
 	return p
 }
 
-// Passes returns the passes of all nights that count towards a fix, or 0 if a run of the plan
+// TotalPasses returns the passes of all nights that count towards a fix, or 0 if a run of the plan
 // showed the failure tonight. A shard counts only its own passes, since the other shards might not
 // have the plan.
-func (p *Progress) Passes() int {
+func (p *Progress) TotalPasses() int {
 	if p.Shown > 0 {
 		return 0
 	}
 	earlierPasses := p.Passed
-	return earlierPasses + p.Changed
+	return earlierPasses + p.PassesOnNewInputs
 }
 
 // passesLeft returns how many more passes the proof of a fix needs.
-func (p *Progress) passesLeft() int { return p.Needed - p.Passes() }
+func (p *Progress) passesLeft() int { return p.Needed - p.TotalPasses() }
 
 // IsLongProof reports whether a proof of a fix with so many passes takes many nights. That is
 // usual for a failure that has occurred only once.
@@ -80,10 +80,10 @@ func IsLongProof(passes int) bool { return passes > confidence.ThreeNights }
 // NightsLeft returns how many more nights like tonight the proof takes, or 0 if tonight has added
 // no pass to it.
 func (p *Progress) NightsLeft() int {
-	if p.Changed == 0 {
+	if p.PassesOnNewInputs == 0 {
 		return 0
 	}
-	return (p.passesLeft() + p.Changed - 1) / p.Changed
+	return (p.passesLeft() + p.PassesOnNewInputs - 1) / p.PassesOnNewInputs
 }
 
 // trackPlans sets f.details.Plan. A renamed failure may have a plan under each name; then the plan
@@ -117,7 +117,7 @@ func (f *Failure) setStateByPlan(issues []KnownIssue) {
 	switch {
 	case len(f.Runs) > 0:
 		f.State = Still
-	case p.Passes() >= p.Needed:
+	case p.TotalPasses() >= p.Needed:
 		f.State = Fixed
 	default:
 		f.State = Unseen

@@ -98,7 +98,7 @@ func (s *Results) RunsWanted(plan SavedPlan) int {
 		return 0
 	}
 	p := f.details.Plan
-	passes, search := p.Changed+p.Unchanged, p.Search
+	passes, search := p.PassesOnNewInputs+p.PassesOnBuggyInputs, p.Search
 	search.Passed += s.expectedSearchPasses(&plan)
 	proof := confidence.Proof{Needed: p.replaysNeeded(search) - p.Passed,
 		Inconclusive: p.Inconclusive, Rate: confidence.Rate{Failed: p.Shown, Runs: p.Shown + passes}}
@@ -125,7 +125,7 @@ func (f *Failure) HasWorkingPlan() bool {
 	if p == nil || p.Blocked != "" {
 		return false
 	}
-	suggestsFix := p.Shown == 0 && p.Passes()+p.Unchanged >= p.Needed
+	suggestsFix := p.Shown == 0 && p.TotalPasses()+p.PassesOnBuggyInputs >= p.Needed
 	return p.ReplaysFailed > 0 && !suggestsFix
 }
 
@@ -205,9 +205,9 @@ func (s *Results) plansToCarry(tonight *Night) (open []SavedPlan) {
 			p.recordRelapse(progress)
 			p.recordFailure(s, f)
 		default:
-			p.Passed += progress.Changed
+			p.Passed += progress.PassesOnNewInputs
 			p.Search = progress.Search
-			p.addToRate(0, progress.Unchanged)
+			p.addToRate(0, progress.PassesOnBuggyInputs)
 		}
 		open = append(open, p)
 	}
@@ -233,8 +233,8 @@ func PassesNeeded(p *SavedPlan) int {
 // recordRelapse records that the failure showed again. The passes since it last showed were then
 // runs of builds with the bug, which tell how rare it is.
 func (p *SavedPlan) recordRelapse(tonight Progress) {
-	p.Relapsed = p.Relapsed || p.Passed+p.Search.Passed+tonight.Changed > 0
-	p.addToRate(tonight.Shown, p.Passed+tonight.Changed+tonight.Unchanged)
+	p.Relapsed = p.Relapsed || p.Passed+p.Search.Passed+tonight.PassesOnNewInputs > 0
+	p.addToRate(tonight.Shown, p.Passed+tonight.PassesOnNewInputs+tonight.PassesOnBuggyInputs)
 }
 
 // recordFailure records that f showed tonight, and adds tonight's inputs to p.FailedOn. It adds the

@@ -70,14 +70,13 @@ type NightProblem struct {
 	// Undecided counts the runs with the symptom that had no verdict, since other promises had none.
 	Undecided int `json:"undecided,omitempty"`
 	// Under counts the runs in which another failure, nearer to the root cause, explains the symptom.
-	// The key is the name of that failure. Under is a pointer so that problems can be compared with
-	// ==.
-	Under *map[string]int `json:"under,omitempty"`
+	// The key is the name of that failure.
+	Under map[string]int `json:"under,omitempty"`
 	// Checkers are all checkers that reported the symptom. It is missing in suites of earlier
-	// versions, and a pointer for the same reason as Under.
-	Checkers *[]string `json:"checkers,omitempty"`
-	// Formerly has each [failure.Problem.Formerly] of these runs, or is nil.
-	Formerly *[]string `json:"formerly,omitempty"`
+	// versions.
+	Checkers []string `json:"checkers,omitempty"`
+	// Formerly has each [failure.Problem.Formerly] of these runs.
+	Formerly []string `json:"formerly,omitempty"`
 	// Example is from one of these runs.
 	Example Example `json:"example,omitzero"`
 	// Link leads from the page of the suite to a run that had the symptom.
@@ -228,9 +227,9 @@ func (g *NightGroup) addProblem(p *failure.Problem, rootFailure string, r *Run) 
 	n.Link = cmp.Or(n.Link, failure.PageOfProblem(p, r.Link))
 	if name != rootFailure {
 		if n.Under == nil {
-			n.Under = &map[string]int{}
+			n.Under = map[string]int{}
 		}
-		(*n.Under)[rootFailure]++
+		n.Under[rootFailure]++
 	}
 }
 
@@ -242,10 +241,10 @@ func (g *NightGroup) addSymptom(p *failure.Problem) {
 			continue
 		}
 		if p.Checker != "" {
-			n.Checkers = new(collect.AppendUnique(n.checkers(), p.Checker))
+			n.Checkers = collect.AppendUnique(n.checkers(), p.Checker)
 		}
 		if p.Formerly != "" {
-			n.Formerly = new(collect.AppendUnique(recordedFormerNames(*n), p.Formerly))
+			n.Formerly = collect.AppendUnique(n.Formerly, p.Formerly)
 		}
 	}
 }
@@ -253,24 +252,17 @@ func (g *NightGroup) addSymptom(p *failure.Problem) {
 // unexplainedRuns counts the runs in which no other failure explains the symptom.
 func (n *NightProblem) unexplainedRuns() int {
 	runs := n.Runs
-	for _, under := range n.explainedBy() {
+	for _, under := range n.Under {
 		runs -= under
 	}
 	return runs
-}
-
-func (n *NightProblem) explainedBy() map[string]int {
-	if n.Under == nil {
-		return nil
-	}
-	return *n.Under
 }
 
 func (n *NightProblem) checkers() []string {
 	if n.Checkers == nil {
 		return []string{n.Checker}
 	}
-	return *n.Checkers
+	return n.Checkers
 }
 
 // GroupOf returns the combination of a night that has this name, or nil.
