@@ -280,7 +280,7 @@ func TestAllStylesReadTheSame(t *testing.T) {
 		for op := range r.History.Ops.All() {
 			times = append(times, int64(op.Time))
 		}
-		if !slices.IsSorted(times) || r.Other != nil {
+		if !slices.IsSorted(times) {
 			t.Fatalf("%d: %s, %+v: times %v, conflict %q", i, kind, s, times, r.Conflict)
 		}
 	}

@@ -91,7 +91,7 @@ func testWeek(t *testing.T, work string, week []morning) {
 				t.Fatal(err)
 			}
 		}
-		said := night(t, dir, append([]string{file, "--jobs", "4", "--fake", morning.bugs, "--seed",
+		said := runNight(t, dir, append([]string{file, "--jobs", "4", "--fake", morning.bugs, "--seed",
 			fmt.Sprint(i + 1)}, morning.args...))
 		s, err := resultfiles.ReadLastSuite(filepath.Join(dir, "store", "suite"))
 		if err != nil {
@@ -119,8 +119,8 @@ func testWeek(t *testing.T, work string, week []morning) {
 	checkWeek(t, dir)
 }
 
-// night runs a suite with these arguments, and returns what it printed.
-func night(t *testing.T, dir string, args []string) string {
+// runNight runs a suite with these arguments, and returns what it printed.
+func runNight(t *testing.T, dir string, args []string) string {
 	t.Helper()
 	cmd := virtualCommand(t, dir, append([]string{"suite"}, args...)...)
 	var progress bytes.Buffer
