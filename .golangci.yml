@@ -47,7 +47,7 @@ linters:
       require-explanation: true
       require-specific: true
     revive:
-      # That packages and exported names have comments is checked by e2e/project/arch_test.go.
+      # That packages and exported names have comments is checked in e2e/project.
       rules:
         - name: blank-imports
         - name: bool-literal-in-expr

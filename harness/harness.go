@@ -1,5 +1,6 @@
-// Package harness carries out a run. It knows no concrete workload, fault, system or runtime; the
-// caller passes them in.
+// Package harness carries out a run. The caller passes in the workload, the faults, the system and
+// the runtime. Of workloads it knows only the checkpoints of a store's own requests, and the
+// standbys of a SQL database.
 //
 // A run starts the cluster and waits until every node knows a leader. Clients work, at first
 // without faults, then while the nemesis injects them. When the time is over the clients stop, all

@@ -2,8 +2,7 @@
 // ordinary plan gives a narrow race one chance per run, and spends the rest of its time on the boot
 // and on unrelated faults. A focused plan gives the race dozens of chances.
 //
-// A search repeats random faults. Commands that reproduce a failure repeat the faults that preceded
-// it, see [Suspects].
+// Commands that reproduce a failure repeat the faults that preceded it, see [Suspects].
 package focus
 
 import (
