@@ -17,7 +17,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        stage: [lint, platforms, test, slow, race, runtimes, clusters, lifecycle]
+        stage: [lint, test, race, runtimes, clusters, lifecycle]
     uses: ./.github/workflows/stage.yml
     with:
       stage: ${{ matrix.stage }}

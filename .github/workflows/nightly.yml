@@ -21,7 +21,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        stage: [nightly-race, nightly-lifecycle]
+        stage: [nightly-platforms, nightly-race, nightly-lifecycle]
     uses: ./.github/workflows/stage.yml
     with:
       stage: ${{ matrix.stage }}

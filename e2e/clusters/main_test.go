@@ -18,6 +18,7 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/e2e"
+	"github.com/raftcheck/raftcheck/internal/testkit/testenv"
 	"github.com/raftcheck/raftcheck/run/cli/exit"
 )
 
@@ -32,6 +33,9 @@ var (
 )
 
 func TestMain(m *testing.M) {
+	if testenv.SkipsClusters() {
+		return
+	}
 	if err := runWithPrograms(m); err != nil {
 		fmt.Fprintln(os.Stderr, err)
 		os.Exit(1)

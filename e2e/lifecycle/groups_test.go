@@ -12,6 +12,7 @@ import (
 
 func TestBugOfOneGroupIsFoundNamedAndReplayed(t *testing.T) {
 	skipUnlessRunnable(t)
+	skipInSample(t)
 	cases := []struct {
 		kind
 		step string

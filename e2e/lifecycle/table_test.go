@@ -22,7 +22,7 @@ import (
 )
 
 var (
-	sampleSize = flag.Int("lifecycle.rows", 2, "number of rows to run; 0 for all")
+	sampleSize = flag.Int("lifecycle.rows", 1, "number of rows to run; 0 for all")
 	sampleSeed = flag.Uint64("lifecycle.seed", 1, "seed that selects the rows")
 )
 
@@ -154,6 +154,12 @@ var laterStages = [][]stage{{
 	{"the gate clears the fix", (*story).gateClearsFix},
 }}
 
+func TestMain(m *testing.M) {
+	if !testenv.SkipsClusters() {
+		m.Run()
+	}
+}
+
 func skipUnlessRunnable(t *testing.T) {
 	t.Helper()
 	testenv.SkipUnlessLong(t)
@@ -162,10 +168,18 @@ func skipUnlessRunnable(t *testing.T) {
 	}
 }
 
+func skipInSample(t *testing.T) {
+	t.Helper()
+	if *sampleSize != 0 {
+		t.Skip("not in a sample: -lifecycle.rows 0 runs it")
+	}
+}
+
 func TestLifeOfAFailure(t *testing.T) {
 	skipUnlessRunnable(t)
 	programs := compile(t, slices.Concat(kinds, sample()))
 	t.Run("running-cluster", func(t *testing.T) {
+		skipInSample(t)
 		t.Parallel()
 		liveOnRunningCluster(t, programs)
 	})

@@ -24,6 +24,9 @@ import (
 // TestMain lets the test binary run as a harness that will be killed, as its reaper, and as the
 // docker command at the other end of ssh.
 func TestMain(m *testing.M) {
+	if testenv.SkipsClusters() {
+		return
+	}
 	if len(os.Args) > 2 {
 		var err error
 		switch os.Args[1] {

@@ -28,6 +28,9 @@ import (
 // TestMain lets the test binary run as the processes of a run: supervisor, pod and agent, reaper,
 // and a harness that will be killed.
 func TestMain(m *testing.M) {
+	if testenv.SkipsClusters() {
+		return
+	}
 	if len(os.Args) > 2 {
 		var err error
 		ctx := context.Background()

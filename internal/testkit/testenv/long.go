@@ -25,3 +25,7 @@ func SampleSize(usual, long int) int {
 	}
 	return usual
 }
+
+// SkipsClusters reports whether the packages that start many real clusters leave out their tests.
+// CI sets RAFTCHECK_CLUSTERS=0 beside all other packages, and then runs each of these alone.
+func SkipsClusters() bool { return os.Getenv("RAFTCHECK_CLUSTERS") == "0" }
