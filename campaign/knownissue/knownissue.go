@@ -25,7 +25,7 @@ type issue struct {
 	// Promise, Workload and System restrict the issue; an empty field matches everything. Promise
 	// matches the term, the description or the checker of a promise.
 	Promise  string `json:"promise"`
-	Property string `json:"property"` // the former name of Promise
+	Property string `json:"property" jsonschema:"-"` // the former name of Promise
 	Workload string `json:"workload"`
 	System   string `json:"system"`
 	// Failure is the name that a suite gives to a failure. It matches the findings of that failure,

@@ -415,7 +415,6 @@ knownFile:
   known: Known failures, which do not make the result invalid.
 issue:
   name: The name of the issue in reports.
-  property: The former name of promise.
   promise: Restricts the issue to a promise, given by its term, its description or its checker.
   workload: Restricts the issue to a workload.
   system: Restricts the issue to a system.

@@ -137,16 +137,13 @@ func TestFilesOfTheRepositoryAreValid(t *testing.T) {
 	const clusters = "e2e/clusters/testdata/"
 	schemas := compileAll(t)
 	for pattern, kind := range map[string]string{
-		"examples/*.yaml":                   "system",
-		"systems/described/systems/*.yaml":  "system",
-		clusters + "*.yaml":                 "system",
-		"examples/plans/*.yaml":             "plan",
-		"examples/suites/*.yaml":            "suite",
-		".github/suite.yaml":                "suite",
-		testdata + "released/known.yaml":    "known",
-		testdata + "released/plan.yaml":     "plan",
-		testdata + "released/settings.yaml": "settings",
-		testdata + "released/suite.yaml":    "suite",
+		"examples/*.yaml":                  "system",
+		"systems/described/systems/*.yaml": "system",
+		clusters + "*.yaml":                "system",
+		"examples/plans/*.yaml":            "plan",
+		"examples/suites/*.yaml":           "suite",
+		".github/suite.yaml":               "suite",
+		testdata + "released/plan.yaml":    "plan",
 	} {
 		paths, err := filepath.Glob(root + pattern)
 		if len(paths) == 0 {
@@ -220,7 +217,7 @@ func TestOneErrorMakesAFileInvalid(t *testing.T) {
 		{"system", `{name: s, options: {a: [1, 2], b: x, c: null}}`, "x", "{x: y}"},
 		{"settings", `{time_limit: 30s, availability_limit: 0}`, "time_limit", "time-limit"},
 		{"settings", `{recovery_limit: auto}`, "recovery", "boot"},
-		{"settings", `{overlap: 2, store: runs, system_option: a=b}`, "2", "two"},
+		{"settings", `{max_concurrent_faults: 2, runs_dir: runs, system_option: a=b}`, "2", "two"},
 		{"settings", `{nodes: "3", rate: "0.5"}`, `"3"`, "null"},
 		{"settings", `{load: {value-bytes: 9, burst_every: 1s}}`, "every", "each"},
 		{"settings", `{faults: [kill, {fault: network-slow, delay: 1s}]}`, "fault:", "falt:"},

@@ -295,7 +295,7 @@ func buildMissing(t *testing.T, command string) {
 // runWith runs a command of raftcheck with a store and the further flags RAFTCHECK_FLAGS.
 func runWith(t *testing.T, command, store string) ([]byte, error) {
 	t.Helper()
-	return shell(t, fmt.Sprintf("exec %s --store %s %s", command, store,
+	return shell(t, fmt.Sprintf("exec %s --runs-dir %s %s", command, store,
 		os.Getenv("RAFTCHECK_FLAGS")))
 }
 

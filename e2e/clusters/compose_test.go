@@ -43,10 +43,10 @@ func (c command) byCompose(t *testing.T) {
 		"file: [../docker-compose.yml, ../more.yml]", 1))
 	store := t.TempDir()
 	for _, system := range []string{system, more} {
-		c.requireValid(t, "test", "--system", system, "--store", store, "--seed", "1",
+		c.requireValid(t, "test", "--system", system, "--runs-dir", store, "--seed", "1",
 			"--faults", "partition-leader,kill", "--quiet", "--time-limit", "6s")
 	}
-	c.requireValid(t, "test", "--system", system, "--store", t.TempDir(), "--seed", "1",
+	c.requireValid(t, "test", "--system", system, "--runs-dir", t.TempDir(), "--seed", "1",
 		"--faults", "membership-add", "--quiet", "--time-limit", "6s")
 	if log, err := os.ReadFile(filepath.Join(store, "latest/nodes/job.service.log")); len(log) < 2 {
 		t.Errorf("the log of the job is %q: %v", log, err)

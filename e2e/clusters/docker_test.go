@@ -36,7 +36,7 @@ func TestDocker(t *testing.T) {
 
 func (c command) clean(t *testing.T) {
 	store := t.TempDir()
-	_, stderr := c.requireValid(t, "test", "--nodes", "3", "--store", store, "--seed", "1",
+	_, stderr := c.requireValid(t, "test", "--nodes", "3", "--runs-dir", store, "--seed", "1",
 		"--faults", "partition-leader,pause,kill", "--quiet", "--time-limit", "14s")
 	if stderr != "" {
 		t.Errorf("with --quiet it wrote %q to stderr", stderr)
@@ -60,7 +60,7 @@ func (c command) clean(t *testing.T) {
 		t.Fatal(err)
 	}
 	c.env = []string{"DOCKER_HOST=unix:///nowhere/docker.sock"}
-	code, again, _ := c.run(t, "check", "latest", "--store", store, "--json")
+	code, again, _ := c.run(t, "check", "latest", "--runs-dir", store, "--json")
 	if code != exit.Valid || again != string(old) {
 		t.Errorf("checked again, without Docker: exit code %d, another verdict: %v",
 			code, again != string(old))
@@ -70,7 +70,7 @@ func (c command) clean(t *testing.T) {
 // byFile tests raftnode as an unknown system: described by a file, and from a binary.
 func (c command) byFile(t *testing.T) {
 	store := t.TempDir()
-	c.requireValid(t, "test", "--nodes", "3", "--store", store, "--seed", "1", "--faults", "kill",
+	c.requireValid(t, "test", "--nodes", "3", "--runs-dir", store, "--seed", "1", "--faults", "kill",
 		"--quiet", "--system", "testdata/raftkv.yaml", "--binary", raftnode, "--time-limit", "8s")
 	h, err := history.ReadFile(filepath.Join(store, "latest", "history.jsonl"))
 	if err != nil {
@@ -92,7 +92,7 @@ func (c command) coverage(t *testing.T) {
 	node := filepath.Join(t.TempDir(), "raftnode")
 	must(t, compile("cmd/raftnode", node, static(), "-coverpkg=.,../../node/raft"))
 	store := t.TempDir()
-	_, stderr := c.requireValid(t, "test", "--nodes", "3", "--store", store, "--seed", "1",
+	_, stderr := c.requireValid(t, "test", "--nodes", "3", "--runs-dir", store, "--seed", "1",
 		"--faults", "kill", "--quiet", "--binary", node, "--time-limit", "8s")
 	if !strings.Contains(stderr, "statements ran") {
 		t.Fatal("there is no line on coverage")
@@ -138,7 +138,7 @@ func (c command) planted(t *testing.T) {
 	}
 	// The run ends at the first anomaly, however long a busy machine takes to show it.
 	code, out, _ := c.run(t, "test", "--nodes", "3", "--time-limit", "10m", "--fail-fast",
-		"--store", t.TempDir(), "--workload", "register", "--seed", "1", "--faults", "pause", "--quiet",
+		"--runs-dir", t.TempDir(), "--workload", "register", "--seed", "1", "--faults", "pause", "--quiet",
 		"--image", strings.TrimSpace(image))
 	if code != exit.Invalid {
 		t.Fatalf("exit code %d, want %d", code, exit.Invalid)
@@ -157,13 +157,13 @@ func (c command) crashState(t *testing.T) {
 		t.Fatalf("build: exit code %d", code)
 	}
 	store := t.TempDir()
-	code, out, _ := c.run(t, "test", "--nodes", "1", "--time-limit", "3s", "--store", store,
+	code, out, _ := c.run(t, "test", "--nodes", "1", "--time-limit", "3s", "--runs-dir", store,
 		"--workload", "register", "--faults", "none", "--crash-states", "kill",
 		"--crash-points", "create LOCK", "--quiet", "--image", strings.TrimSpace(image))
 	if code != exit.Invalid || !strings.Contains(out, "it is locked by") {
 		t.Fatalf("exit code %d, want %d and the node's last words", code, exit.Invalid)
 	}
-	code, out, _ = c.run(t, "replay", "latest", "--store", store, "-n", "1")
+	code, out, _ = c.run(t, "replay", "latest", "--runs-dir", store, "-n", "1")
 	if code != exit.Invalid || !strings.Contains(out, "of the saved run: 0 crash states recovered, ") {
 		t.Errorf("replay: exit code %d, want %d and a failure on the saved state", code, exit.Invalid)
 	}
@@ -186,7 +186,7 @@ func (c command) badImage(t *testing.T) {
 		{"raftcheck-no-such-image:1", "no image raftcheck-no-such-image:1"},
 		{tools, "unknown flag: --id"},
 	} {
-		code, out, errs := c.run(t, "test", "--nodes", "3", "--store", t.TempDir(),
+		code, out, errs := c.run(t, "test", "--nodes", "3", "--runs-dir", t.TempDir(),
 			"--image", tc.image)
 		if code != exit.Failure || out != "" {
 			t.Errorf("%s: exit code %d, on stdout %q", tc.image, code, out)
@@ -195,7 +195,7 @@ func (c command) badImage(t *testing.T) {
 			t.Errorf("%s: it says\n%s", tc.image, errs)
 		}
 	}
-	code, out, _ := c.run(t, "explore", "--nodes", "3", "--faults", "kill", "--store", t.TempDir(),
+	code, out, _ := c.run(t, "explore", "--nodes", "3", "--faults", "kill", "--runs-dir", t.TempDir(),
 		"--image", tools, "--jobs", "1", "--fail-fast", "--replays", "0")
 	if code != exit.Invalid || !strings.Contains(out, "does not start") {
 		t.Errorf("a search of an image that dies at boot: exit code %d", code)

@@ -29,7 +29,7 @@ func TestDoctorShowsTheRequestsOfASystem(t *testing.T) {
 	}
 	// On a busy machine the short run may be unknown, so the exit code is not checked.
 	out, _ := exec.CommandContext(t.Context(), raftcheck.path, "doctor", "--system", file,
-		"--system-option", "token=opensesame", "--runtime", "local", "--store", dir,
+		"--system-option", "token=opensesame", "--runtime", "local", "--runs-dir", dir,
 		"--binary", raftnode).CombinedOutput()
 	for _, want := range []string{
 		`status on n\d\n  request  GET /v1/status\n  response 200 .*\n` +
@@ -64,7 +64,7 @@ func TestDoctorFindsOutWhichNodeLeads(t *testing.T) {
 		`(?s)n\d was killed: .* led after .* came back.*n\d was isolated`,
 	} {
 		_, out, progress := raftcheck.run(t, "doctor", "--system", file, "--write", "--runtime", "local",
-			"--store", dir, "--binary", raftnode)
+			"--runs-dir", dir, "--binary", raftnode)
 		if !regexp.MustCompile(want).MatchString(progress + out) {
 			t.Fatalf("the output does not match %q", want)
 		}
@@ -90,7 +90,7 @@ func (c command) correctDraft(t *testing.T) {
 	file := filepath.Join(dir, "store.yaml")
 	doctor := func(text string) string {
 		addFile(t, file, text)
-		_, out, _ := c.run(t, "doctor", "--system", file, "--store", t.TempDir(), "--write")
+		_, out, _ := c.run(t, "doctor", "--system", file, "--runs-dir", t.TempDir(), "--write")
 		return out
 	}
 	doctor(draft)

@@ -15,7 +15,7 @@ func TestExploreLeavesOutFaultsThatCannotWork(t *testing.T) {
 	for faults, want := range map[string]bool{"clock": true, "clock-leap": false} {
 		cmd := exec.CommandContext(t.Context(), raftcheck.path, "explore", "--runtime",
 			"local", "--binary", "/bin/false", "--faults", faults, "--budget", "10m", "--fail-fast",
-			"--replays", "0", "--store", t.TempDir())
+			"--replays", "0", "--runs-dir", t.TempDir())
 		out, err := cmd.CombinedOutput()
 		if cmd.ProcessState.ExitCode() != 1 || !gaveUp.Match(out) {
 			t.Errorf("--faults %s: got %v, want a search in which no node starts:\n%s", faults, err, out)

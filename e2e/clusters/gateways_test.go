@@ -37,7 +37,7 @@ func TestClientsReachAStoreThroughItsGateways(t *testing.T) {
 		!strings.Contains(said, "3 voters") {
 		t.Errorf("--nodes 5: exit code %d, want a refusal", code)
 	}
-	c.requireValid(t, "test", "--system", system, "--runtime", "local", "--store", dir,
+	c.requireValid(t, "test", "--system", system, "--runtime", "local", "--runs-dir", dir,
 		"--binary", raftnode, "--workload", "register", "--seed", "1", "--quiet",
 		"--faults", "kill:target=one-gateway,membership-add", "--time-limit", "10s")
 	h, err := history.ReadFile(filepath.Join(dir, "latest", "history.jsonl"))

@@ -76,7 +76,7 @@ func loseHelper(t *testing.T, cmd *exec.Cmd, kill func(pid int, run string)) {
 	t.Helper()
 	store := t.TempDir()
 	cmd.Args = append(cmd.Args, "--nodes", "3", "--time-limit", "24h", "--faults", "none", "--quiet",
-		"--store", store)
+		"--runs-dir", store)
 	var said bytes.Buffer
 	cmd.Stdout, cmd.Stderr = &said, &said
 	if err := cmd.Start(); err != nil {

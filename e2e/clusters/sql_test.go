@@ -48,7 +48,7 @@ func TestOnePostgresNodeKeepsThePromiseOfItsIsolationLevel(t *testing.T) {
 	} {
 		code, _, _ := raftcheck.runUntilDecided(t, slices.Concat([]string{"test", "--system", system,
 			"--runtime", "local", "--nodes", "1", "--concurrency", "8", "--rate", "400", "--seed", "1",
-			"--faults", "none", "--quiet", "--store", dir, "--system-option", "bin=" + bin,
+			"--faults", "none", "--quiet", "--runs-dir", dir, "--system-option", "bin=" + bin,
 			"--system-option", "isolation=" + run.isolation},
 			strings.Fields(run.flags), []string{"--time-limit", "4s"})...)
 		if code != run.want {

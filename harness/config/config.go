@@ -238,7 +238,7 @@ func (c Config) Validate() error {
 	}
 	reject("image", buildSources > 1,
 		"image, binary and dockerfile cannot be combined: set only one of them")
-	reject("store", c.Store == "", "runs dir: want a directory")
+	reject("runs_dir", c.Store == "", "runs dir: want a directory")
 	return errors.Join(errs...)
 }
 

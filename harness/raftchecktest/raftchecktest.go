@@ -162,7 +162,7 @@ func (c Config) command(ctx context.Context, t testing.TB) []string {
 // args returns the arguments for a subcommand of raftcheck that saves its runs in the directory
 // store. Zero fields of c are omitted.
 func (c Config) args(command, store string) []string {
-	args := []string{command, "--store", store}
+	args := []string{command, "--runs-dir", store}
 	add := func(flag, value string) {
 		if value != "" && value != "0" && value != "0s" {
 			args = append(args, "--"+flag, value)

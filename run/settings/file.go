@@ -1,9 +1,9 @@
 package settings
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 
@@ -12,29 +12,31 @@ import (
 	"github.com/raftcheck/raftcheck/harness/config"
 )
 
+// formerKeys maps the keys that files of earlier releases have to today's keys.
+var formerKeys = map[string]string{"overlap": "max_concurrent_faults", "store": "runs_dir"}
+
 // Lookup returns the flag for the key of a setting in a file, or nil.
 func Lookup(flags *pflag.FlagSet, key string) *pflag.Flag {
-	if key == "system_options" {
-		key = "system_option" // the name of the flag is singular
-	}
 	if strings.Contains(key, "-") {
 		return nil
 	}
-	return flags.Lookup(strings.ReplaceAll(key, "_", "-"))
+	return flags.Lookup(flagName(key))
 }
 
-// Keys returns the keys for which [Lookup] returns a flag, the preferred key first.
+// flagName returns the name of the flag for a key.
+func flagName(key string) string {
+	if key == "system_options" {
+		return "system-option" // the name of the flag is singular
+	}
+	return strings.ReplaceAll(cmp.Or(formerKeys[key], key), "_", "-")
+}
+
+// Keys returns the documented keys of a flag, the preferred key first.
 func Keys(flag *pflag.Flag) (keys []string) {
 	if flag.Name == "system-option" {
 		keys = append(keys, "system_options")
 	}
-	keys = append(keys, strings.ReplaceAll(flag.Name, "-", "_"))
-	for _, former := range slices.Sorted(maps.Keys(currentNames)) {
-		if currentNames[former] == flag.Name {
-			keys = append(keys, strings.ReplaceAll(former, "-", "_"))
-		}
-	}
-	return keys
+	return append(keys, strings.ReplaceAll(flag.Name, "-", "_"))
 }
 
 // Positions maps the name of a flag to its setting in a file, which knows its line.
@@ -50,7 +52,7 @@ func (p Positions) Locate(err error) error {
 		return errors.Join(errs...)
 	}
 	if settingErr, ok := errors.AsType[*config.Mistake](err); ok {
-		if s, ok := p[string(CurrentName(nil, strings.ReplaceAll(settingErr.Setting, "_", "-")))]; ok {
+		if s, ok := p[flagName(settingErr.Setting)]; ok {
 			return s.Wrong(err)
 		}
 	}

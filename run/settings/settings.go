@@ -3,7 +3,6 @@
 package settings
 
 import (
-	"cmp"
 	_ "embed" // for the example
 	"slices"
 	"strings"
@@ -23,7 +22,6 @@ var Example string
 func Flags(cfg *config.Config) *pflag.FlagSet {
 	f := pflag.NewFlagSet("settings", pflag.ContinueOnError)
 	f.SortFlags = false
-	f.SetNormalizeFunc(CurrentName)
 	f.IntVar(&cfg.Nodes, "nodes", cfg.Nodes, "size of the cluster")
 	f.StringVar(&cfg.Workload, "workload", cfg.Workload, "what clients do; see raftcheck list")
 	f.StringSliceVar(&cfg.Faults, "faults", cfg.Faults,
@@ -110,18 +108,4 @@ func Derive(cfg *config.Config, flags *pflag.FlagSet) {
 		cfg.FaultInterval > 0 {
 		cfg.FaultDuration = cfg.FaultInterval * 3 / 5
 	}
-}
-
-// CurrentName returns the current name of a flag or setting. Former names still work, but --help
-// does not list them.
-func CurrentName(_ *pflag.FlagSet, name string) pflag.NormalizedName {
-	return pflag.NormalizedName(cmp.Or(currentNames[name], name))
-}
-
-// currentNames maps the former names of flags to their current names.
-var currentNames = map[string]string{
-	"as":            "format",
-	"overlap":       "max-concurrent-faults",
-	"store":         "runs-dir",
-	"stop-on-first": "fail-fast",
 }

@@ -58,8 +58,8 @@ func mainFlags(cmd *cobra.Command, names string) {
 	cmd.Annotations = map[string]string{mainFlagsKey: names}
 }
 
-// hideFlags removes flags from the help and from completion. They are still parsed, so that
-// released command lines and shared settings files keep working.
+// hideFlags removes flags from the help and from completion. They are still parsed, for shared
+// settings files, printed commands and tests.
 func hideFlags(f *pflag.FlagSet, names ...string) {
 	for _, name := range names {
 		f.Lookup(name).Hidden = true

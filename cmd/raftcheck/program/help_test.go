@@ -84,27 +84,6 @@ func TestExamplesUseOnlyOfferedFlags(t *testing.T) {
 	}
 }
 
-func TestFormerNamesOfFlagsWork(t *testing.T) {
-	for line, want := range map[string]string{
-		"check --limit 7s":           "check-limit=7s",
-		"shrink --faults":            "with-plan=true",
-		"replay --search 7s":         "search-budget=7s",
-		"mutants hunt --campaigns 7": "searches=7",
-		"suite merge --store x":      "runs-dir=x",
-		"doctor --store x":           "runs-dir=x",
-		"compare --search":           "search=true",
-	} {
-		cmd, args, err := newRoot().Find(strings.Fields(line))
-		if err == nil {
-			err = cmd.ParseFlags(args)
-		}
-		name, value, _ := strings.Cut(want, "=")
-		if err != nil || !offers(cmd, name) || cmd.Flag(name).Value.String() != value {
-			t.Errorf("%s does not set %s (error: %v)", line, want, err)
-		}
-	}
-}
-
 // TestExploreShowsTheDefaultsOfItsRuns compares the help with the runs that a search generates.
 func TestExploreShowsTheDefaultsOfItsRuns(t *testing.T) {
 	space, err := explore.SpaceOf(catalog.Catalog{}, explore.Defaults(config.Default()),

@@ -33,14 +33,11 @@ const (
 	initSuiteExample  = "raftcheck init --suite --system store.yaml > nightly.yaml"
 )
 
-// suiteSystemFlags are the flags that name the store of a new suite file.
-var suiteSystemFlags = []string{"system", "binary", "image", "dockerfile"}
-
 func initCmd() *cobra.Command {
 	var wantSuite, wantSettings bool
 	var budget time.Duration
 	cfg := config.Default()
-	suiteFlags := slices.Concat(suiteSystemFlags, []string{"runtime", "budget"})
+	suiteFlags := []string{"system", "binary", "image", "dockerfile", "runtime", "budget"}
 	cmd := &cobra.Command{
 		Use:   "init [SOURCE] [API...]|--suite|--settings",
 		Short: "Draft a system file, a suite file or a settings file",
@@ -69,7 +66,8 @@ func initCmd() *cobra.Command {
 			case wantSuite:
 				return suite.Init(envOf(cmd), cfg, budget)
 			case wantSettings:
-				return initSettings(cmd)
+				_, err := fmt.Fprint(cmd.OutOrStdout(), settings.Example)
+				return err
 			}
 			if err := initSystem(cmd, args, cfg.System); err != nil {
 				return exit.Usagef("raftcheck init --help", "%w", err)
@@ -120,10 +118,4 @@ func initSystem(cmd *cobra.Command, args []string, system string) (err error) {
 		return err
 	}
 	return scaffold.Write(cmd.Context(), cmd.OutOrStdout(), sources[0], draft)
-}
-
-// initSettings is `raftcheck init --settings`.
-func initSettings(cmd *cobra.Command) error {
-	_, err := fmt.Fprint(cmd.OutOrStdout(), settings.Example)
-	return err
 }

@@ -84,7 +84,7 @@ func BenchmarkLongHistories(b *testing.B) {
 	}{
 		{[]string{"check"}, 1_000_000, 1024},
 		{[]string{"show"}, 1_000_000, 1024},
-		{[]string{"show", "--as", "html"}, 1_000_000, 1024},
+		{[]string{"show", "--format", "html"}, 1_000_000, 1024},
 		{[]string{"check"}, 5_000_000, 1024},
 	} {
 		b.Run(fmt.Sprintf("%v/%d", c.args, c.n), func(b *testing.B) {

@@ -50,7 +50,7 @@ type printedCommands struct {
 func watchCommands(args []string) *printedCommands {
 	documents := func(arg string) bool {
 		return slices.Contains([]string{"--help", "-h", "help", "man", "list", "schema", "init",
-			"--init", "completion"}, arg)
+			"completion"}, arg)
 	}
 	_, err := exec.LookPath("bash")
 	if os.Getenv(pasteVariable) == "" || err != nil || len(args) == 0 ||

@@ -174,7 +174,6 @@ func newRoot() *cobra.Command {
 			c.Args = noArgs
 		}
 	}
-	acceptFormerNames(root)
 	root.SetHelpFunc(func(c *cobra.Command, _ []string) { fmt.Fprint(c.OutOrStdout(), helpText(c)) })
 	root.SetFlagErrorFunc(suggestFlag)
 	addCompletions(root)

@@ -3,7 +3,6 @@ package program
 import (
 	"cmp"
 	"path/filepath"
-	"slices"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
@@ -35,7 +34,6 @@ const knownUsage = "a file of known issues (YAML), which are not failures; see d
 
 func suiteCmd() *cobra.Command {
 	var opts suite.Options
-	var printFile bool
 	cfg := config.Default()
 	cmd := &cobra.Command{
 		Use:   "suite FILE",
@@ -44,22 +42,8 @@ func suiteCmd() *cobra.Command {
 		Example: "  " + initSuiteExample + "\n  raftcheck suite nightly.yaml\n" +
 			"  raftcheck suite nightly.yaml --budget 2h --shard 1/4 --known known.yaml\n" +
 			"  raftcheck suite merge shard-*/",
-		Args: func(cmd *cobra.Command, args []string) error {
-			if i := slices.IndexFunc(suiteSystemFlags, cmd.Flags().Changed); i >= 0 && !printFile {
-				return exit.Usagef("set it under the key \"systems\" in the suite file",
-					"suite does not take --%s",
-					suiteSystemFlags[i])
-			}
-			// With --init there must be no argument, and otherwise exactly one.
-			if printFile == (len(args) == 0) && len(args) <= 1 {
-				return nil
-			}
-			return exit.Usagef(initSuiteExample, "suite requires one file")
-		},
+		Args: wantArgs(1, initSuiteExample, "suite requires one file"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if printFile {
-				return suite.Init(envOf(cmd), cfg, opts.Budget)
-			}
 			opts.Store, opts.SearchJobs = cfg.Store, opts.Jobs
 			if opts.Out == "" {
 				opts.Out = filepath.Join(cfg.Store, "suite")
@@ -74,11 +58,6 @@ func suiteCmd() *cobra.Command {
 		},
 	}
 	f, runFlags := cmd.Flags(), settings.Flags(&cfg)
-	f.BoolVar(&printFile, "init", false, "the former name of raftcheck init --suite")
-	for _, name := range suiteSystemFlags {
-		f.AddFlag(runFlags.Lookup(name))
-	}
-	hideFlags(f, append([]string{"init"}, suiteSystemFlags...)...)
 	opts.Overrides = pflag.NewFlagSet("over", pflag.ContinueOnError)
 	for _, name := range []string{"runs-dir", "runtime", "time-limit"} {
 		opts.Overrides.AddFlag(runFlags.Lookup(name))

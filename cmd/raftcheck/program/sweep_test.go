@@ -95,7 +95,7 @@ func sweep(
 // sweepOnce makes a run, unless raftcheck refuses its arguments.
 func sweepOnce(t *testing.T, runtime string, args []string) (run sweptRun, accepted bool) {
 	run.command = "raftcheck " + strings.Join(args, " ")
-	args = append(args, "--quiet", "--json", "--store", t.ArtifactDir())
+	args = append(args, "--quiet", "--json", "--runs-dir", t.ArtifactDir())
 	cmd := virtualCommand(t, t.TempDir(), args...)
 	if runtime != "fake" {
 		cmd = exec.CommandContext(t.Context(), "raftcheck", args...)

@@ -41,7 +41,6 @@ func (o *testOptions) flags() *pflag.FlagSet {
 	o.cfg = config.Default()
 	o.cfg.Faults = []string{run.DefaultFaults}
 	f := pflag.NewFlagSet("test", pflag.ContinueOnError)
-	f.SetNormalizeFunc(settings.CurrentName)
 	f.AddFlagSet(settings.Flags(&o.cfg))
 	describeDefault(f, fmt.Sprint(o.cfg.Nodes, ", or what the system file says"), "nodes")
 	f.StringVar(&o.configFile, "config", "", "a settings file (YAML); flags take precedence")
@@ -136,7 +135,6 @@ func readSettings(
 
 func testCmd() *cobra.Command {
 	opts := testOptions{mayAttach: true}
-	initFile := false
 	cmd := &cobra.Command{
 		Use:   "test",
 		Short: "Make one run: start a cluster, inject faults, check the history",
@@ -147,9 +145,6 @@ func testCmd() *cobra.Command {
 			"  raftcheck test --system store.yaml --faults partition,kill --time-limit 1m --seed 7\n" +
 			"  raftcheck test --image registry.example/store:nightly --json > report.json",
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			if initFile {
-				return initSettings(cmd)
-			}
 			requests, err := opts.requests(cmd)
 			if err != nil {
 				return err
@@ -158,10 +153,9 @@ func testCmd() *cobra.Command {
 		},
 	}
 	cmd.Flags().AddFlagSet(opts.flags())
-	cmd.Flags().BoolVar(&initFile, "init", false, "the former name of raftcheck init --settings")
 	cmd.Flags().StringVar(&opts.cfg.SuiteSystem, "suite-system", "", "its name in known issues")
 	cmd.Flags().StringVar(&opts.cfg.SuiteWorkload, "suite-workload", "", "its name in known issues")
-	hideFlags(cmd.Flags(), "init", "suite-system", "suite-workload")
+	hideFlags(cmd.Flags(), "suite-system", "suite-workload")
 	mainFlags(cmd, "system image binary time-limit faults")
 	return cmd
 }
