@@ -9,7 +9,9 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/run/cli/exit"
+	"github.com/raftcheck/raftcheck/run/settings"
 )
 
 // section is a heading of the help, with the space-separated names of its commands or flags.
@@ -21,7 +23,7 @@ var commandSections = []section{
 	{"Search for bugs", "explore suite compare"},
 	{"Understand a failure", "show serve replay shrink bisect bundle"},
 	{"Work with saved histories", "check convert"},
-	{"Look things up", "list schema help man"},
+	{"Look things up", "list settings schema help man"},
 	{"Other commands", "cleanup completion mutants"},
 }
 
@@ -44,11 +46,14 @@ var flagSections = []section{
 	{"Files and output", "config runs-dir out out-plan keep-last json quiet verbose"},
 }
 
+// commonSettings are the settings that --help shows although they are not main flags.
+var commonSettings = []string{"nodes", "runtime", "workload", "faults", "seed", "runs-dir"}
+
 const (
 	helpWidth = 100
 	// mainFlagsKey is the annotation of a command that [mainFlags] sets.
 	mainFlagsKey = "main flags"
-	// otherFlags is the heading of the flags that no section names.
+	// otherFlags is the heading of the flags that are in no section.
 	otherFlags = "Other flags"
 )
 
@@ -79,8 +84,44 @@ func describeDefault(f *pflag.FlagSet, text string, names ...string) {
 	}
 }
 
-// helpText returns what --help and the manual page say about cmd.
+// settingsTopic is `raftcheck help settings`.
+func settingsTopic() *cobra.Command {
+	cmd := &cobra.Command{
+		Use: "settings", Short: "List the flags that describe a run",
+		Long: "These flags describe a run for test, explore, compare and controls. In a file for --config\n" +
+			"or a suite, write time_limit for --time-limit, and so on. The defaults are those of\n" +
+			"raftcheck test; a search chooses most values at random. raftcheck man shows which settings\n" +
+			"each command takes, and with which defaults.",
+	}
+	testFlags := new(testOptions).flags()
+	settings.Flags(new(config.Default())).VisitAll(func(f *pflag.Flag) {
+		cmd.Flags().AddFlag(testFlags.Lookup(f.Name))
+	})
+	mainFlags(cmd, "") // all flags have headings
+	return cmd
+}
+
+// helpText returns what --help says about cmd. A command that takes a settings file leaves most of
+// the settings to [settingsTopic].
 func helpText(cmd *cobra.Command) string {
+	groups := flagGroups(cmd)
+	if cmd.Flags().Lookup("config") == nil {
+		return describeCommand(cmd, groups, "")
+	}
+	shared, others := settings.Flags(new(config.Default())), group[*pflag.Flag]{heading: otherFlags}
+	for _, g := range groups[1:] {
+		for _, f := range g.members {
+			if shared.Lookup(f.Name) == nil || slices.Contains(commonSettings, f.Name) {
+				others.members = append(others.members, f)
+			}
+		}
+	}
+	return describeCommand(cmd, append(groups[:1], others),
+		"\nFor more flags about the cluster, clients, faults and promises: raftcheck help settings\n")
+}
+
+// describeCommand returns a help text for cmd with these flags, which afterFlags follows.
+func describeCommand(cmd *cobra.Command, flags []group[*pflag.Flag], afterFlags string) string {
 	var b strings.Builder
 	about, hasExitCodes := strings.CutSuffix(cmp.Or(cmd.Long, cmd.Short+"."), exit.Help)
 	// A long description would push the main flags off the first screen, so most of it follows them.
@@ -88,8 +129,11 @@ func helpText(cmd *cobra.Command) string {
 	if _, hasMainFlags := cmd.Annotations[mainFlagsKey]; hasMainFlags {
 		about, details, _ = strings.Cut(strings.TrimSpace(about), "\n\n")
 	}
-	fmt.Fprintf(&b, "%s\n\nUsage:\n", strings.TrimSpace(about))
-	if !cmd.HasSubCommands() || cmd.Use != cmd.Name() { // it does more than group commands
+	fmt.Fprintln(&b, strings.TrimSpace(about))
+	if !cmd.IsAdditionalHelpTopicCommand() {
+		b.WriteString("\nUsage:\n")
+	}
+	if cmd.Runnable() && cmd.HasParent() {
 		fmt.Fprintf(&b, "  %s\n", cmd.UseLine())
 	}
 	if cmd.HasSubCommands() {
@@ -104,12 +148,13 @@ func helpText(cmd *cobra.Command) string {
 			fmt.Fprintf(&b, "  %-11s %s\n", sub.Name(), sub.Short)
 		}
 	}
-	for i, g := range flagGroups(cmd) {
+	for i, g := range flags {
 		fmt.Fprintf(&b, "\n%s:\n%s", g.heading, flagTable(g.members))
 		if i == 0 && details != "" {
 			fmt.Fprintf(&b, "\n%s\n", details)
 		}
 	}
+	b.WriteString(afterFlags)
 	if hasExitCodes {
 		fmt.Fprintf(&b, "\n%s\n", exit.Help)
 	}

@@ -52,7 +52,8 @@ func TestEveryCommandAndFlagHasItsPlaceInTheHelp(t *testing.T) {
 				t.Errorf("%s does not offer its main flag --%s", cmd.Name(), name)
 			}
 		}
-		for line := range strings.SplitSeq(helpText(cmd), "\n") {
+		helpAndManual := helpText(cmd) + describeCommand(cmd, flagGroups(cmd), "")
+		for line := range strings.SplitSeq(helpAndManual, "\n") {
 			if len(line) > helpWidth {
 				t.Errorf("%s: the line is too long: %s", cmd.Name(), line)
 			}

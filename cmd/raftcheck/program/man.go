@@ -14,7 +14,7 @@ import (
 func manCmd() *cobra.Command {
 	return &cobra.Command{
 		Use: "man", Short: "Print the manual page",
-		Long:    "Print the manual page, which contains the help of all commands.",
+		Long:    "Print the manual page, which contains the help of all commands, with all flags.",
 		Example: "  raftcheck man > /usr/local/share/man/man1/raftcheck.1\n  raftcheck man | man -l -",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			return writeMan(cmd.OutOrStdout(), cmd.Root())
@@ -34,10 +34,11 @@ func writeMan(w io.Writer, root *cobra.Command) error {
 }
 
 func manCommand(out io.Writer, c *cobra.Command) {
-	fmt.Fprintf(out, ".SH %s\n.nf\n%s.fi\n", strings.ToUpper(c.CommandPath()), troff(helpText(c)))
+	fmt.Fprintf(out, ".SH %s\n.nf\n%s.fi\n", strings.ToUpper(c.CommandPath()),
+		troff(describeCommand(c, flagGroups(c), "")))
 	for _, g := range commandGroups(c) {
 		for _, sub := range g.members {
-			if sub.Name() != "help" && sub.Name() != "completion" {
+			if sub.Name() != "help" && sub.Name() != "completion" && sub.Runnable() {
 				manCommand(out, sub)
 			}
 		}

@@ -121,7 +121,7 @@ func readSettings(
 		err = positions.Locate(cfg.Validate())
 	}
 	if err != nil {
-		advice := "raftcheck test --help"
+		advice := "raftcheck help settings"
 		if file != "" {
 			advice = "raftcheck init --settings prints a valid file"
 		}
