@@ -9,15 +9,14 @@ COMPOSE       ?= docker-compose
 VERSION       ?= $(shell git describe --tags --always --dirty 2>/dev/null || echo devel)
 VERSION_VARIABLE := github.com/raftcheck/raftcheck/internal/version.release
 SOURCES       := $(filter-out bin/ dist/ store/,$(wildcard */))
+LIST_TARGETS  := awk -F ':.*\#\# ' '/^[a-z0-9-]+:.*\#\# / {printf "  %-20s %s\n", $$1, $$2}'
 
 .PHONY: all
 all: fmt-check tidy-check vet vet-bench fix-check lint test test-trace
 
 .PHONY: help
-help: ## list the targets
-	@for file in $(MAKEFILE_LIST); do echo "$$file:"; \
-		grep -E '^[a-z0-9-]+:.*## ' $$file | sort | awk -F ':.*## ' '{printf "  %-20s %s\n", $$1, $$2}'; \
-	done
+help: ## list the targets; help-dev lists benchmarks and other measurements
+	@$(LIST_TARGETS) Makefile
 
 include dev/research.mk
 

@@ -1,5 +1,14 @@
 # Benchmarks, long searches and other measurements. The Makefile includes this file.
 
+.PHONY: help-dev
+help-dev:
+	@$(LIST_TARGETS) dev/research.mk
+
+.PHONY: build-dev
+build-dev: ## bin/raftcheck-dev, the program in dev
+	CGO_ENABLED=0 $(GO) build -trimpath -ldflags='-X $(VERSION_VARIABLE)=$(VERSION)' \
+		-o bin/raftcheck-dev ./dev
+
 COUNT ?= 6
 
 .PHONY: bench
@@ -19,13 +28,13 @@ RAFTCHECKS ?= bin/raftcheck
 
 .PHONY: bench-probes
 bench-probes: build ## rare conditions per CPU minute in a NIGHT=15m of each of RAFTCHECKS; needs an idle machine
-	$(GO) run ./node/mutants/bench -budget $(NIGHT) -seed $(SEED) $(FLAGS) $(RAFTCHECKS)
+	$(GO) run ./dev/bench/probes -budget $(NIGHT) -seed $(SEED) $(FLAGS) $(RAFTCHECKS)
 
 SEEN_OUTAGES     ?= B21 H10 T06 V03 W12 X08
 HELD_OUT_OUTAGES ?= B20 B22 E10 H18 Q12 R01
 
 .PHONY: outage-names
-outage-names: build ## how often each of RAFTCHECKS confuses the outages of twelve mutants; takes an hour
+outage-names: build build-dev ## how often each of RAFTCHECKS confuses the outages of twelve mutants; takes an hour
 	printf '%s\n' $(SEEN_OUTAGES) $(HELD_OUT_OUTAGES) | \
 		xargs -P 4 -n 1 sh dev/outagenames/testdata/collect.sh
 	$(GO) test -v -count=1 -run Names ./dev/outagenames -runs $(CURDIR)/bin/outages \
@@ -62,10 +71,10 @@ MUTANTS ?= B02 B03 B27 C06 C16
 TRIES   ?= 3
 
 .PHONY: mutants
-mutants: build ## the clean node must be valid, and each of MUTANTS, a sample, be found within TRIES runs
+mutants: build build-dev ## the clean node must be valid, and each of MUTANTS, a sample, be found within TRIES runs
 	bin/raftcheck test --quiet
 	@missed=; for name in $(MUTANTS); do found=; \
-		image=$$(bin/raftcheck mutants build $$name) || exit 1; \
+		image=$$(bin/raftcheck-dev mutants build $$name) || exit 1; \
 		for try in $$(seq $(TRIES)); do \
 			code=0; bin/raftcheck test --quiet --image $$image || code=$$?; \
 			if [ $$code = 1 ]; then found=$$try; break; fi; \
@@ -107,7 +116,7 @@ SIZE  ?= 0
 UNTIL ?= 0
 
 .PHONY: sample
-sample: build ## search for a random sample of the mutants; SIZE=16 BUDGET=1m; see node/mutants/HUNT.md
+sample: build-dev ## search for a random sample of the mutants; SIZE=16 BUDGET=1m; see dev/mutants/HUNT.md
 	PATH="$(CURDIR)/bin:$$PATH" RAFTCHECK_FLAGS="$(FLAGS)" \
 		$(GO) test -count=1 -v -timeout 0 -run TestSample ./dev/trackrecord \
 		-sample.commit $(VERSION) -sample.seed $(SEED) -sample.size $(SIZE) -sample.budget $(BUDGET) \
@@ -129,17 +138,17 @@ CORES ?= C06 B27 C16
 SEEDS ?= 34
 
 .PHONY: cores
-cores: build ## SEEDS runs with each bug of CORES, whose proofs are held against the rest of their runs; minutes
+cores: build build-dev ## SEEDS runs with each bug of CORES, whose proofs are held against the rest of their runs; minutes
 	@for name in $(CORES); do \
-		image=$$(bin/raftcheck mutants build --runtime local $$name) || exit 1; \
+		image=$$(bin/raftcheck-dev mutants build --runtime local $$name) || exit 1; \
 		for seed in $$(seq $(SEEDS)); do echo "$$image $$seed"; done; \
 	done | xargs -P 6 -L 1 sh -c 'bin/raftcheck test --quiet --runtime local --image $$0 --seed $$1 --nodes 3 \
 		--time-limit 8s --faults partition-leader,pause --runs-dir store/cores >/dev/null; test $$? -le 2'
 	RAFTCHECK_CORES=$(CURDIR)/store/cores $(GO) test -v -timeout 0 -run TestCoresOfRuns ./cmd/raftcheck/program
 
 .PHONY: hunt
-hunt: build ## search for mutants; hours, or HUNT="E10 F04 --budget 1m"
-	bin/raftcheck mutants hunt $(HUNT)
+hunt: build-dev ## search for mutants; hours, or HUNT="E10 F04 --budget 1m"
+	bin/raftcheck-dev mutants hunt $(HUNT)
 
 .PHONY: arm64
 arm64: ## prove clock faults on an arm64 kernel under qemu; takes minutes; KERNEL=FILE.deb for another

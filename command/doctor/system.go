@@ -62,7 +62,7 @@ type Options struct {
 	Config config.Config
 	// StallTimeout aborts a boot in which the nodes idle for that long; 0 never aborts.
 	StallTimeout time.Duration
-	// Watch is as in [MeasureOptions].
+	// Watch starts to show the progress of a run with the given time limit, until stop is called.
 	Watch func(limit time.Duration) (w run.Watch, stop func())
 }
 

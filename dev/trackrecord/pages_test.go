@@ -28,7 +28,7 @@ var blockPattern = regexp.MustCompile(`(?s)<!-- make results: (\S+) -->\n.*?<!--
 // give it.
 func TestPagesHaveTheData(t *testing.T) {
 	left := blocks(t)
-	for _, page := range []string{"README.md", "docs/RESULTS.md", "node/mutants/HUNT.md"} {
+	for _, page := range []string{"README.md", "docs/RESULTS.md", "dev/mutants/HUNT.md"} {
 		text, err := os.ReadFile(filepath.Join(root, page))
 		if err != nil {
 			t.Fatal(err)

@@ -15,7 +15,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/raftcheck/raftcheck/node/mutants"
+	"github.com/raftcheck/raftcheck/dev/internal/mutants"
 	"github.com/raftcheck/raftcheck/run/cli/output"
 )
 
@@ -83,7 +83,7 @@ func TestSample(t *testing.T) {
 	if *sampleCommit == "" {
 		t.Skip("it needs the machine alone; make sample")
 	}
-	all, err := mutants.Load(filepath.Join(root, "node/mutants"))
+	all, err := mutants.Load(filepath.Join(root, "dev/mutants"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -115,7 +115,7 @@ func searchForMutant(t *testing.T, id string) (finding string, took time.Duratio
 	t.Helper()
 	results := filepath.Join(t.TempDir(), "hunt.json")
 	out, failed := shell(t, fmt.Sprintf(
-		"exec raftcheck mutants hunt %s --searches 1 --budget %s --seed %d --results %q %s",
+		"exec raftcheck-dev mutants hunt %s --searches 1 --budget %s --seed %d --results %q %s",
 		id, *sampleBudget, *sampleSeed, results, os.Getenv("RAFTCHECK_FLAGS")))
 	var searches [1]struct {
 		Found string        `json:"found"`

@@ -131,15 +131,24 @@ func assertFaults(t *testing.T, h *history.History, names ...string) {
 	}
 }
 
-func (c command) planted(t *testing.T) {
-	code, image, _ := c.run(t, "mutants", "build", "C06")
+// buildMutant returns the value of --image for a mutant.
+func (c command) buildMutant(t *testing.T, name string) string {
+	t.Helper()
+	c.path = filepath.Join(t.TempDir(), "dev")
+	must(t, compile("dev", c.path, nil))
+	code, image, _ := c.run(t, "mutants", "build", name)
 	if code != exit.Valid {
 		t.Fatalf("build: exit code %d", code)
 	}
+	return strings.TrimSpace(image)
+}
+
+func (c command) planted(t *testing.T) {
+	image := c.buildMutant(t, "C06")
 	// The run ends at the first anomaly, however long a busy machine takes to show it.
 	code, out, _ := c.run(t, "test", "--nodes", "3", "--time-limit", "10m", "--fail-fast",
-		"--runs-dir", t.TempDir(), "--workload", "register", "--seed", "1", "--faults", "pause", "--quiet",
-		"--image", strings.TrimSpace(image))
+		"--runs-dir", t.TempDir(), "--workload", "register", "--seed", "1", "--faults", "pause",
+		"--quiet", "--image", image)
 	if code != exit.Invalid {
 		t.Fatalf("exit code %d, want %d", code, exit.Invalid)
 	}
@@ -152,14 +161,11 @@ func (c command) planted(t *testing.T) {
 
 // crashState tests a node that refuses its lock file if that is empty.
 func (c command) crashState(t *testing.T) {
-	code, image, _ := c.run(t, "mutants", "build", "U13")
-	if code != exit.Valid {
-		t.Fatalf("build: exit code %d", code)
-	}
+	image := c.buildMutant(t, "U13")
 	store := t.TempDir()
 	code, out, _ := c.run(t, "test", "--nodes", "1", "--time-limit", "3s", "--runs-dir", store,
 		"--workload", "register", "--faults", "none", "--crash-states", "kill",
-		"--crash-points", "create LOCK", "--quiet", "--image", strings.TrimSpace(image))
+		"--crash-points", "create LOCK", "--quiet", "--image", image)
 	if code != exit.Invalid || !strings.Contains(out, "it is locked by") {
 		t.Fatalf("exit code %d, want %d and the node's last words", code, exit.Invalid)
 	}

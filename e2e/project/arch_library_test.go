@@ -27,11 +27,10 @@ var libraries = map[string]string{
 	"harness/deploy":              "moby/patternmatcher",
 	"systems/compose":             "compose-spec/ sirupsen/logrus",
 	"harness/finding/findingtest": "gofrs/flock google/go-cmp",
-	"dev":                         "anishathalye/porcupine",
+	"dev":                         "anishathalye/porcupine bluekeyes/go-gitdiff spf13/",
 	"internal/testkit":            "go-rod/rod gofrs/flock google/go-cmp",
 	"linearizability":             "anishathalye/porcupine",
 	"nemesis/agent":               "google/nftables hanwen/go-fuse vishvananda/ moby/sys/mountinfo",
-	"node/mutants":                "bluekeyes/go-gitdiff",
 }
 
 // mayImportLibrary reports whether the package in the directory from may import a package of

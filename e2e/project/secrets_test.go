@@ -25,7 +25,7 @@ var directWriters = map[string]string{
 		internal/host/process harness/observe/coverage/files.go
 		harness/finding/findingtest internal/testkit/sqltest`,
 	"it writes sources, builds and their logs, or unpacks a run": `command/bisect
-		run/provision/sources.go harness/store/pack.go`,
+		dev/internal/overlay harness/store/pack.go`,
 	"it saves the user's own file": `command/doctor/corrections.go`,
 	"it runs inside the cluster": `node nemesis/agent harness/cluster/launcher
 		systems/described/internal/program/process.go`,

@@ -96,8 +96,8 @@ func verdicts(t *testing.T, path string) (want, got string) {
 func expected(t *testing.T, saved *store.Run, path, golden string) (string, error) {
 	t.Helper()
 	if old := os.Getenv("RAFTCHECK_OLD"); old != "" {
-		cmd := exec.CommandContext(t.Context(), old, "check", "--json", "--check-limit", checkLimit.String(),
-			path)
+		cmd := exec.CommandContext(t.Context(), old, "check", "--json", "--check-limit",
+			checkLimit.String(), path)
 		var stderr bytes.Buffer
 		cmd.Stderr = &stderr
 		doc, err := cmd.Output() // the exit code tells the verdict, too

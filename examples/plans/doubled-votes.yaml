@@ -3,7 +3,7 @@
 #
 #   raftcheck test --plan examples/plans/doubled-votes.yaml --time-limit 30s
 #   raftcheck test --plan examples/plans/doubled-votes.yaml --time-limit 30s \
-#     --image $(raftcheck mutants build A06)
+#     --image $(go run ./dev mutants build A06)
 steps:
   - at: 1s
     for: 27s

@@ -2,7 +2,7 @@
 # and leaders are killed and cut off, so that what arrives is about an election that is over.
 #
 #   raftcheck test --plan examples/plans/old-messages.yaml
-#   raftcheck test --plan examples/plans/old-messages.yaml --image $(raftcheck mutants build A06)
+#   raftcheck test --plan examples/plans/old-messages.yaml --image $(go run ./dev mutants build A06)
 steps:
   - {at: 1s, for: 27s, fault: messages-duplicate, target: all, params: {duplicate: 0.5, delay: 2s}}
   - {at: 1s, for: 27s, fault: messages-late, target: all, params: {late: 0.1, delay: 1s}}

@@ -25,8 +25,8 @@ func FindCheckout() (string, error) {
 }
 
 // Sources returns the directory with the sources of raftcheck and its node: the checkout that
-// contains the current directory, or else a copy of the module that this program was built from,
-// which Go keeps or downloads.
+// contains the current directory, or else the module that this program was built from, which Go
+// keeps or downloads.
 func Sources(ctx context.Context) (string, error) {
 	dir, checkoutErr := FindCheckout()
 	if checkoutErr == nil {
@@ -60,38 +60,5 @@ func Sources(ctx context.Context) (string, error) {
 		return "", unavailable(fmt.Errorf("go mod download %s: %w %s%s", module,
 			errors.Join(err, jsonErr), download.Error, bytes.TrimSpace(stderr.Bytes())))
 	}
-	if dir, err = copyModule(download.Dir); err != nil {
-		return "", fmt.Errorf("copy the sources of %s: %w", module, err)
-	}
-	return dir, nil
-}
-
-// copyModule returns a copy, in the user's cache, of a directory of Go's module cache. Bugs are
-// planted with overlays, which Go refuses for files in the module cache.
-func copyModule(dir string) (string, error) {
-	cache, err := os.UserCacheDir()
-	if err != nil {
-		return "", err
-	}
-	parent := filepath.Join(cache, "raftcheck", "sources")
-	copyDir := filepath.Join(parent, filepath.Base(dir)) // the name includes the version
-	if _, err := os.Stat(copyDir); err == nil {
-		return copyDir, nil
-	}
-	if err := os.MkdirAll(parent, 0o755); err != nil {
-		return "", err
-	}
-	tempDir, err := os.MkdirTemp(parent, "partial-")
-	if err != nil {
-		return "", err
-	}
-	defer func() { _ = os.RemoveAll(tempDir) }() // it is gone after the rename
-	if err := os.CopyFS(tempDir, os.DirFS(dir)); err != nil {
-		return "", err
-	}
-	// Another process may have made the same copy meanwhile.
-	if err := os.Rename(tempDir, copyDir); err != nil && !errors.Is(err, os.ErrExist) {
-		return "", err
-	}
-	return copyDir, nil
+	return download.Dir, nil
 }

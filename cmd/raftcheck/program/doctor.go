@@ -11,14 +11,12 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"github.com/raftcheck/raftcheck/campaign"
 	"github.com/raftcheck/raftcheck/command/doctor"
 	"github.com/raftcheck/raftcheck/command/explore"
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/deploy"
 	"github.com/raftcheck/raftcheck/harness/sut/attachspec"
 	"github.com/raftcheck/raftcheck/internal/text/shell"
-	"github.com/raftcheck/raftcheck/nemesis"
 	"github.com/raftcheck/raftcheck/report/render"
 	"github.com/raftcheck/raftcheck/run"
 	"github.com/raftcheck/raftcheck/run/catalog"
@@ -29,80 +27,44 @@ import (
 )
 
 func doctorCmd() *cobra.Command {
-	var (
-		opts       doctor.MeasureOptions
-		faultNames []string
-		testOpts   testOptions
-	)
-	testOpts.mayAttach = true
+	testOpts := testOptions{mayAttach: true}
 	testFlags := testOpts.flags()
 	cmd := &cobra.Command{
 		Use: "doctor", Short: "Check this machine, or try a system file on a small cluster",
 		Long: "Show whether each runtime works on this machine, and which faults it supports. If a\n" +
-			"runtime does not work, show the reason. With --measure, try every fault on a cluster of\n" +
-			"raftcheck's own store, which takes minutes.\n\n" +
+			"runtime does not work, show the reason.\n\n" +
 			"With --system, start one small cluster of that system. Show each request, its response\n" +
 			"and how raftcheck interpreted the response. Then list the workloads, faults and promises\n" +
 			"that apply to the system. Kill and isolate the leader once, unless the cluster was\n" +
 			"already running. Compare the file with what the nodes do, and print the corrected file.\n" +
 			"Estimate the runs per hour of a night on this machine. The exit code reflects the\n" +
 			"verdict of this short run, and is 2 if the setup has a problem.",
-		Example: "  raftcheck doctor\n  raftcheck doctor --system store.yaml --write\n" +
-			"  raftcheck doctor --measure 20 --faults disk",
+		Example: "  raftcheck doctor\n  raftcheck doctor --system store.yaml --write",
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			log := slog.New(slog.DiscardHandler)
-			if opts.Attempts < 0 || opts.Attempts > campaign.MaxRuns {
-				return exit.Usagef("--measure 20", "--measure %d: want 1 to %d", opts.Attempts,
-					campaign.MaxRuns)
-			}
 			createsNodes := catalog.RightsOf(testOpts.cfg.System).CreatesNodes
 			if err := provision.CheckOS(runtime.GOOS); err != nil && createsNodes {
 				return err
 			}
 			if cmd.Flags().Changed("system") {
-				return trySystem(cmd, &testOpts, testFlags, opts.Runtimes)
+				return trySystem(cmd, &testOpts, testFlags)
 			}
 			if cmd.Flags().Changed("write") {
 				return exit.Usagef("raftcheck doctor --system FILE --write", "--write needs --system")
 			}
-			if opts.Attempts == 0 {
-				return doctor.Examine(cmd.Context(), cmd.OutOrStdout(), log)
-			}
-			var err error
-			if opts.Faults, err = nemesis.Select(faultNames, config.Default().Nodes); err != nil {
-				return exit.Usagef("raftcheck list", "--faults: %v", err)
-			}
-			opts.Watch = watchRuns(cmd, slog.LevelError)
-			return doctor.Measure(cmd.Context(), envOf(cmd), opts)
+			return doctor.Examine(cmd.Context(), cmd.OutOrStdout(), slog.New(slog.DiscardHandler))
 		},
 	}
 	f := cmd.Flags()
 	f.Bool("write", false, "save the corrections in the system file")
-	f.IntVar(&opts.Attempts, "measure", 0, "try every fault this many times")
-	f.DurationVar(&opts.Budget, "budget", 4*time.Second,
-		"with --measure, time limit for each fault on each runtime")
-	f.StringSliceVar(&opts.Runtimes, "runtime", []string{"docker", "local"},
-		"where nodes run, with --system or --measure")
-	f.StringSliceVar(&faultNames, "faults", []string{"all"}, "with --measure, the faults to try")
-	f.BoolVar(&opts.Markdown, "markdown", false, "with --measure, print Markdown")
 	for _, name := range []string{"system", "system-option", "binary", "image", "dockerfile",
-		"workload", "runs-dir", "boot-limit"} {
+		"runtime", "workload", "runs-dir", "boot-limit"} {
 		f.AddFlag(testFlags.Lookup(name))
 	}
 	describeDefault(f, "none; doctor then checks this machine", "system")
-	describeDefault(f, "docker, or local if no Docker engine responds; both with --measure", "runtime")
 	describeDefault(f, fmt.Sprintf("%v, or %v if the nodes are idle", testOpts.cfg.BootLimit,
 		idleBootTimeout), "boot-limit")
 	mainFlags(cmd, "system write image binary")
 	return cmd
-}
-
-// watchRuns returns a function that shows the progress of a run, and its log at level or above.
-func watchRuns(cmd *cobra.Command, level slog.Level) func(time.Duration) (run.Watch, func()) {
-	return func(limit time.Duration) (run.Watch, func()) {
-		display := newRunDisplay(cmd.ErrOrStderr(), false, limit)
-		return display.watch(level), display.stop
-	}
 }
 
 // idleBootTimeout is how long `raftcheck doctor --system` waits for idle nodes to serve. A wrong
@@ -110,13 +72,7 @@ func watchRuns(cmd *cobra.Command, level slog.Level) func(time.Duration) (run.Wa
 const idleBootTimeout = 20 * time.Second
 
 // trySystem is `raftcheck doctor --system`. flags are the flags of `raftcheck test` that set opts.
-func trySystem(
-	cmd *cobra.Command, opts *testOptions, flags *pflag.FlagSet, runtimes []string,
-) error {
-	if cmd.Flags().Changed("measure") || cmd.Flags().Changed("faults") {
-		return exit.Usagef("raftcheck test runs a system with faults",
-			"--system cannot be combined with --measure or --faults")
-	}
+func trySystem(cmd *cobra.Command, opts *testOptions, flags *pflag.FlagSet) error {
 	c, system, err := openSystem(envOf(cmd).Catalog, opts.cfg)
 	if err != nil {
 		return err
@@ -126,9 +82,6 @@ func trySystem(
 	flagValues := map[string]string{
 		"faults": "none", "time-limit": doctor.FaultFreeTime.String(), // doctor adds its own plan
 		"runs-dir": filepath.Join(opts.cfg.Store, "doctor"), // so that its run is not the latest
-	}
-	if cmd.Flags().Changed("runtime") && len(runtimes) > 0 {
-		flagValues["runtime"] = runtimes[0]
 	}
 	if attachedCluster := attachspec.Of(system); attachedCluster != nil {
 		if err := doctor.CheckCommands(cmd.Context(), attachedCluster); err != nil {
@@ -155,7 +108,11 @@ func trySystem(
 func probeSystem(
 	cmd *cobra.Command, q run.Request, userCfg, searchCfg config.Config, summary *systemSummary,
 ) error {
-	opts := doctor.Options{Config: userCfg, Watch: watchRuns(cmd, slog.LevelWarn)}
+	opts := doctor.Options{Config: userCfg,
+		Watch: func(limit time.Duration) (run.Watch, func()) {
+			display := newRunDisplay(cmd.ErrOrStderr(), false, limit)
+			return display.watch(slog.LevelWarn), display.stop
+		}}
 	if !cmd.Flags().Changed("boot-limit") {
 		opts.StallTimeout = idleBootTimeout
 	}

@@ -24,7 +24,7 @@ var commandSections = []section{
 	{"Understand a failure", "show serve replay shrink bisect bundle"},
 	{"Work with saved histories", "check convert"},
 	{"Look things up", "list settings schema help man"},
-	{"Other commands", "cleanup completion mutants"},
+	{"Other commands", "cleanup completion"},
 }
 
 // flagSections has the headings for the flags that follow a command's main flags, see [mainFlags].
@@ -33,16 +33,15 @@ var flagSections = []section{
 		"system system-option image binary dockerfile upgrade-to expect-build trust nodes runtime keep " +
 			newContainersFlag},
 	{"Clients", "workload time-limit rate concurrency load op-timeout"},
-	{"Faults", "measure faults plan seed fault-interval fault-duration long-fault quiet-time " +
-		"max-concurrent-faults keep-majority on-events event crash-states crash-points budget " +
-		"markdown"},
+	{"Faults", "faults plan seed fault-interval fault-duration long-fault quiet-time " +
+		"max-concurrent-faults keep-majority on-events event crash-states crash-points"},
 	{"Promises", "reads consistency waive known recovery-limit availability-limit"},
 	{"Histories of other tools", "model map keyed initial refused explain-import"},
 	{"Search", "scenarios replays resume"},
 	{"Replays", "failure runs all search-budget accept exact-targets"},
 	{"Comparison of speed", "pairs tolerance"},
 	{"Finding the commit", "bisect-from bisect-build bisect-binary"},
-	{"Limits", "jobs fail-fast budget-exhausted boot-limit check-limit node-log-limit"},
+	{"Limits", "budget jobs fail-fast budget-exhausted boot-limit check-limit node-log-limit"},
 	{"Files and output", "config runs-dir out out-plan keep-last json quiet verbose"},
 }
 

@@ -163,7 +163,7 @@ func newRoot() *cobra.Command {
 	root.SetVersionTemplate(version.Details())
 	root.SuggestionsMinimumDistance = 2
 	root.AddCommand(initCmd(), testCmd(), checkCmd(), convertCmd(), showCmd(), bundleCmd(), manCmd(),
-		serveCmd(), mutantsCmd(), listCmd(), doctorCmd(), cleanupCmd(), schemaCmd(), settingsTopic())
+		serveCmd(), listCmd(), doctorCmd(), cleanupCmd(), schemaCmd(), settingsTopic())
 	for _, c := range []*cobra.Command{exploreCmd(), suiteCmd(), compareCmd(), replayCmd(),
 		bisectCmd(), shrinkCmd(), controlsCmd()} {
 		root.AddCommand(withContainerReuse(c))

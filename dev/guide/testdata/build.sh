@@ -14,7 +14,7 @@ build() {
 		-o "$out/kv-$version" "$@" ./cmd/raftnode
 }
 
-patch -s -o "$work/read.go" node/raft/read.go node/mutants/patches/U10-*.patch
+patch -s -o "$work/read.go" node/raft/read.go dev/mutants/patches/U10-*.patch
 printf '{"Replace": {"node/raft/read.go": "%s"}}' "$work/read.go" >"$work/overlay.json"
 build 1.0
 build 1.1-rc1 -overlay "$work/overlay.json"

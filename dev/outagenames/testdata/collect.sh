@@ -9,7 +9,7 @@ work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 mkdir "$work/failed"
 sed '/^trace: true/d; /^binary:/d; s/--trace-entries/--no-trace/' examples/raftnode.yaml >"$work/system.yaml"
-binary=$(bin/raftcheck mutants build "$1" --runtime local)
+binary=$(bin/raftcheck-dev mutants build "$1" --runtime local)
 
 failed=0
 for seed in $(seq 5 44); do

@@ -1,44 +1,45 @@
-package program
+package main
 
 import (
 	"fmt"
+	"math/rand/v2"
 	"path/filepath"
 	"text/tabwriter"
 	"time"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"github.com/raftcheck/raftcheck/campaign"
 	"github.com/raftcheck/raftcheck/command/explore"
-	"github.com/raftcheck/raftcheck/command/mutanthunt"
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/run"
 	"github.com/raftcheck/raftcheck/run/cli/exit"
+	"github.com/raftcheck/raftcheck/run/settings"
 )
 
 func mutantsCmd() *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "mutants", Short: "Test raftcheck itself with mutants of its built-in store",
-		Long: "Each patch in node/mutants makes a mutant: raftnode with one known bug. raftcheck must\n" +
+		Use: "mutants", Short: "Test raftcheck with mutants of its built-in store",
+		Long: "Each patch in dev/mutants makes a mutant: raftnode with one known bug. raftcheck must\n" +
 			"find that bug, so this command must return exit code 1:\n\n" +
-			"  raftcheck test --image $(raftcheck mutants build NAME)",
-		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
+			"  raftcheck test --image $(go run ./dev mutants build NAME)",
 	}
-	cmd.AddCommand(mutantsList(), mutantsBuild(), mutantsScore(), withContainerReuse(mutantsHunt()))
+	cmd.AddCommand(mutantsList(), mutantsBuild(), mutantsScore(), mutantsHunt())
 	return cmd
 }
 
 func mutantsList() *cobra.Command {
 	return &cobra.Command{
-		Use: "list", Short: "List the mutants", Args: noArgs,
+		Use: "list", Short: "List the mutants", Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			_, all, err := mutanthunt.FindMutants(cmd.Context())
+			_, all, err := findMutants()
 			if err != nil {
 				return err
 			}
 			w := tabwriter.NewWriter(cmd.OutOrStdout(), 0, 0, 2, ' ', 0)
 			for _, m := range all {
-				fmt.Fprintf(w, "%s\t%s\n", mutanthunt.Name(m), m.Title)
+				fmt.Fprintf(w, "%s\t%s\n", nameOf(m), m.Title)
 			}
 			return w.Flush()
 		},
@@ -51,63 +52,50 @@ func mutantsBuild() *cobra.Command {
 		Use: "build NAME", Short: "Build a mutant, and print the name of its image",
 		Long: "Build a mutant, and print the name of its image. Without Docker, print the path of\n" +
 			"its executable. Either can be passed to --image.",
-		Args: wantArgs(1, "raftcheck mutants list", "build requires one mutant"),
+		Args: cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			image, err := mutanthunt.Build(cmd.Context(), args[0], runtime)
+			image, err := buildMutant(cmd.Context(), args[0], runtime)
 			if err == nil {
 				fmt.Fprintln(cmd.OutOrStdout(), image)
 			}
 			return err
 		},
 	}
-	runtimeFlag(cmd, &runtime)
-	return cmd
-}
-
-// runtimeFlag adds the flag for where mutants run.
-func runtimeFlag(cmd *cobra.Command, runtime *string) {
-	cmd.Flags().StringVar(runtime, "runtime", "",
+	cmd.Flags().StringVar(&runtime, "runtime", "",
 		"docker or local (default: docker, or local if no engine responds)")
+	return cmd
 }
 
 func mutantsScore() *cobra.Command {
-	var runtime string
+	cfg := config.Default()
+	cfg.Faults = []string{run.DefaultFaults}
 	cmd := &cobra.Command{
-		Use:   "score [NAME...] [-- FLAGS]",
+		Use:   "score [NAME...]",
 		Short: "Run each mutant once, and print which checkers find it",
 		Long: "Run each mutant once, and print a Markdown table of the checkers that find it. With\n" +
-			"NAME, run only the named mutants. FLAGS are passed to raftcheck test. Exit code 1 if a\n" +
-			"mutant was not found.",
-		Example: "  raftcheck mutants score B02 B27 -- --time-limit 20s --seed 1",
-		RunE: func(cmd *cobra.Command, args []string) error {
-			names, flags := args, []string(nil)
-			if at := cmd.ArgsLenAtDash(); at >= 0 {
-				names, flags = args[:at], args[at:]
+			"NAME, run only the named mutants. Exit code 1 if a mutant was not found.",
+		Example: "  go run ./dev mutants score B02 B27 --time-limit 20s --seed 1",
+		RunE: func(cmd *cobra.Command, names []string) error {
+			settings.Derive(&cfg, cmd.Flags())
+			if !cmd.Flags().Changed("seed") {
+				cfg.Seed, cfg.SeedDrawn = uint64(rand.Uint32()), true
 			}
-			if runtime != "" {
-				flags = append(flags, "--runtime", runtime)
+			if err := cfg.Validate(); err != nil {
+				return exit.With(exit.Usage, err)
 			}
-			return mutanthunt.Score(cmd.Context(), envOf(cmd), names, runtime,
-				func(image string) (run.Request, error) { return mutantRequest(cmd, image, flags) })
+			return scoreMutants(cmd.Context(), envOf(cmd), names, cfg)
 		},
 	}
-	runtimeFlag(cmd, &runtime)
+	settings.Flags(&cfg).VisitAll(func(f *pflag.Flag) {
+		if f.Name != "image" && f.Name != "binary" && f.Name != "dockerfile" {
+			cmd.Flags().AddFlag(f)
+		}
+	})
 	return cmd
 }
 
-// mutantRequest returns the request for a run of a mutant's image. args are flags of
-// raftcheck test.
-func mutantRequest(cmd *cobra.Command, image string, args []string) (q run.Request, err error) {
-	var opts testOptions
-	flags := opts.flags()
-	if err := flags.Parse(append([]string{"--image", image}, args...)); err != nil {
-		return q, exit.Usagef("raftcheck test --help", "%w", err)
-	}
-	return opts.request(cmd, flags)
-}
-
 func mutantsHunt() *cobra.Command {
-	var opts mutanthunt.Options
+	var opts huntOptions
 	cmd := &cobra.Command{
 		Use:   "hunt [NAME...]",
 		Short: "Search for each mutant's bug, and print how long it took to find",
@@ -117,16 +105,15 @@ func mutantsHunt() *cobra.Command {
 			"never found.\n\n" +
 			"Each row is printed as soon as it is known, and each search is saved in the\n" +
 			"--results file. To resume after an interruption, run the same command again. It\n" +
-			"repeats searches if the node, the --system file or raftcheck has changed.\n\n" +
-			deadlineHelp("--budget"),
-		Example: "  raftcheck mutants hunt E10 F04 --budget 5m --searches 3",
+			"repeats searches if the node, the --system file or raftcheck has changed.",
+		Example: "  go run ./dev mutants hunt E10 F04 --budget 5m --searches 3",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if opts.Budget <= 0 || opts.Searches < 1 || opts.Jobs < 1 {
-				return exit.Usagef("raftcheck mutants hunt --help",
+				return exit.Usagef("go run ./dev mutants hunt --help",
 					"--budget %v, --searches %d, --jobs %d: all must be positive",
 					opts.Budget, opts.Searches, opts.Jobs)
 			}
-			return mutanthunt.Run(cmd.Context(), envOf(cmd), args, opts)
+			return huntMutants(cmd.Context(), envOf(cmd), args, opts)
 		},
 	}
 	f := cmd.Flags()

@@ -8,7 +8,7 @@ import (
 	"regexp"
 	"slices"
 
-	"github.com/raftcheck/raftcheck/internal/testkit/cpucost"
+	"github.com/raftcheck/raftcheck/dev/internal/cpucost"
 )
 
 // measurement is the result of one night: one invocation of raftcheck suite or explore.

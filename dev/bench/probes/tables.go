@@ -9,7 +9,7 @@ import (
 	"strings"
 	"text/tabwriter"
 
-	"github.com/raftcheck/raftcheck/internal/testkit/cpucost"
+	"github.com/raftcheck/raftcheck/dev/internal/cpucost"
 )
 
 // table has a column for each measurement.

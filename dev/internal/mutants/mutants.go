@@ -26,7 +26,7 @@ import (
 
 	"github.com/bluekeyes/go-gitdiff/gitdiff"
 
-	"github.com/raftcheck/raftcheck/node/mutants/internal/overlay"
+	"github.com/raftcheck/raftcheck/dev/internal/overlay"
 )
 
 // Mutant is one planted bug.

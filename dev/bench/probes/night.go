@@ -13,7 +13,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/raftcheck/raftcheck/internal/testkit/cpucost"
+	"github.com/raftcheck/raftcheck/dev/internal/cpucost"
 )
 
 // The files in the directory of a measurement.

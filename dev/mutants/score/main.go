@@ -1,9 +1,9 @@
 // Command score runs the simulator on every planted bug, and reports how many seeds find it and
 // which invariants fail. With -write it stores the result in the patches' headers.
 //
-//	go run ./node/mutants/score -seeds 200            all of them
-//	go run ./node/mutants/score -seeds 200 B01 C02    these two
-//	go run ./node/mutants/score -table                what the headers say, as Markdown
+//	go run ./dev/mutants/score -seeds 200            all of them
+//	go run ./dev/mutants/score -seeds 200 B01 C02    these two
+//	go run ./dev/mutants/score -table                what the headers say, as Markdown
 //
 // It exits with 0 if every mutant is found or has a note that says why not, 1 if not.
 package main
@@ -26,7 +26,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/raftcheck/raftcheck/node/mutants"
+	"github.com/raftcheck/raftcheck/dev/internal/mutants"
 )
 
 func main() {
@@ -60,7 +60,7 @@ func run(ctx context.Context, args []string, out io.Writer) (ok bool, err error)
 	if err := flags.Parse(args); err != nil {
 		return false, err
 	}
-	all, err := mutants.Load(filepath.Join(s.root, "node", "mutants"))
+	all, err := mutants.Load(filepath.Join(s.root, "dev", "mutants"))
 	if err != nil {
 		return false, err
 	}

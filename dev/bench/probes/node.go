@@ -12,8 +12,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/raftcheck/raftcheck/node/mutants"
-	"github.com/raftcheck/raftcheck/node/mutants/internal/overlay"
+	"github.com/raftcheck/raftcheck/dev/internal/mutants"
+	"github.com/raftcheck/raftcheck/dev/internal/overlay"
 )
 
 //go:embed probes.patch
@@ -79,7 +79,7 @@ func buildNode(checkout, selection, to string) (err error) {
 // the names of its marker, so that the patches can be combined. The selection is a
 // comma-separated list of ID prefixes; a leading "-" excludes the matching mutants.
 func mutantPatches(checkout, selection string) (patches []string, _ error) {
-	all, err := mutants.Load(filepath.Join(checkout, "node", "mutants"))
+	all, err := mutants.Load(filepath.Join(checkout, "dev", "mutants"))
 	if err != nil {
 		return nil, err
 	}

@@ -1,4 +1,4 @@
-package mutanthunt
+package main
 
 import (
 	"os"
@@ -32,6 +32,7 @@ func TestHuntResumes(t *testing.T) {
 		"another seed":   {Mutant: "E10", Build: "a", Seed: 2, Budget: time.Minute},
 		"another node":   {Mutant: "E10", Build: "b", Seed: 1, Budget: time.Minute},
 		"another file":   {Mutant: "E10", Build: "a", System: "b", Seed: 1, Budget: time.Minute},
+		"another search": {Mutant: "E10", Build: "a", Raftcheck: "b", Seed: 1, Budget: time.Minute},
 		"another budget": {Mutant: "E10", Build: "a", Seed: 1, Budget: time.Hour},
 	} {
 		if other.sameParameters(saved[0]) {
@@ -46,19 +47,8 @@ func TestHuntResumes(t *testing.T) {
 	}
 }
 
-func TestSearcherDistinguishesModifiedBuilds(t *testing.T) {
-	if v := searcherVersion("1.2-3-gabcdef"); v != "1.2-3-gabcdef" {
-		t.Errorf("a commit is called %s", v)
-	}
-	for _, version := range []string{"abcdef-dirty", "v0.0.0-2026-abcdef+dirty"} {
-		if v := searcherVersion(version); !strings.HasPrefix(v, version+" of 2") {
-			t.Errorf("a changed tree is called %s: it does not say when it was built", v)
-		}
-	}
-}
-
 func TestHuntTable(t *testing.T) {
-	h := hunter{Options: Options{Budget: 5 * time.Minute}}
+	h := hunter{huntOptions: huntOptions{Budget: 5 * time.Minute}}
 	finished := []searchResult{{Found: "set: lost", Took: 10 * time.Second}, {Took: 5 * time.Minute},
 		{Found: "recovery: slow", Took: 90 * time.Second}}
 	if found, median, foundBy := h.summarize(finished); found != 2 || median != "90 s" ||

@@ -1,4 +1,4 @@
-package mutanthunt
+package main
 
 import (
 	"context"
@@ -7,50 +7,48 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/raftcheck/raftcheck/dev/internal/mutants"
 	"github.com/raftcheck/raftcheck/internal/files/scratch"
-	"github.com/raftcheck/raftcheck/node/mutants"
 	"github.com/raftcheck/raftcheck/run/cli/exit"
 	"github.com/raftcheck/raftcheck/run/provision"
 	"github.com/raftcheck/raftcheck/systems/raftkv"
 )
 
-// FindMutants returns the mutants with these names or IDs, or all mutants if there are no names. It
+// findMutants returns the mutants with these names or IDs, or all mutants if there are no names. It
 // also returns the checkout that has their patches.
-func FindMutants(
-	ctx context.Context, names ...string,
-) (checkout string, chosen []*mutants.Mutant, err error) {
+func findMutants(names ...string) (checkout string, chosen []*mutants.Mutant, err error) {
 	var all []*mutants.Mutant
-	if checkout, err = provision.Sources(ctx); err == nil {
-		all, err = mutants.Load(filepath.Join(checkout, "node", "mutants"))
+	if checkout, err = provision.FindCheckout(); err == nil {
+		all, err = mutants.Load(filepath.Join(checkout, "dev", "mutants"))
 	}
 	if err != nil || len(names) == 0 {
 		return checkout, all, err
 	}
 	for _, name := range names {
 		i := slices.IndexFunc(all, func(m *mutants.Mutant) bool {
-			return Name(m) == name || strings.EqualFold(m.ID, name)
+			return nameOf(m) == name || strings.EqualFold(m.ID, name)
 		})
 		if i < 0 {
-			return "", nil, exit.Usagef("raftcheck mutants list", "unknown mutant %q", name)
+			return "", nil, exit.Usagef("go run ./dev mutants list", "unknown mutant %q", name)
 		}
 		chosen = append(chosen, all[i])
 	}
 	return checkout, chosen, nil
 }
 
-// Name returns the name of a mutant: the name of its patch file, without the extension.
-func Name(m *mutants.Mutant) string {
+// nameOf returns the name of a mutant: the name of its patch file, without the extension.
+func nameOf(m *mutants.Mutant) string {
 	return strings.TrimSuffix(filepath.Base(m.Path), ".patch")
 }
 
-// Build builds the node with the named bug for a runtime, or for the default runtime if runtime is
-// empty. It returns the name of the image or the path of the executable.
-func Build(ctx context.Context, name, runtime string) (string, error) {
+// buildMutant builds the node with the named bug for a runtime, or for the default runtime if that
+// is empty. It returns the name of the image or the path of the executable.
+func buildMutant(ctx context.Context, name, runtime string) (string, error) {
 	if runtime != "" && runtime != "docker" && runtime != "local" {
 		return "", exit.Usagef("--runtime docker, or local", "a node cannot be built for runtime %q",
 			runtime)
 	}
-	checkout, named, err := FindMutants(ctx, name)
+	checkout, named, err := findMutants(name)
 	if err != nil {
 		return "", err
 	}

@@ -1,4 +1,4 @@
-package mutanthunt
+package main
 
 import (
 	"cmp"
@@ -7,22 +7,19 @@ import (
 	"strings"
 
 	"github.com/raftcheck/raftcheck/campaign"
+	"github.com/raftcheck/raftcheck/dev/internal/mutants"
 	"github.com/raftcheck/raftcheck/harness/check"
-	"github.com/raftcheck/raftcheck/node/mutants"
+	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/run"
 	"github.com/raftcheck/raftcheck/run/cli/exit"
 	"github.com/raftcheck/raftcheck/run/cli/terminal"
 	"github.com/raftcheck/raftcheck/triage/failure"
 )
 
-// Score runs each named mutant once, or every mutant if there are no names, and prints a table of
-// the checkers that found it. request returns the run for the result of [Build]. The error carries
-// the exit code.
-func Score(
-	ctx context.Context, env run.Env, names []string, runtime string,
-	request func(image string) (run.Request, error),
-) error {
-	_, all, err := FindMutants(ctx, names...)
+// scoreMutants runs each named mutant once with the settings cfg, or every mutant if there are no
+// names, and prints a table of the checkers that found it. The error carries the exit code.
+func scoreMutants(ctx context.Context, env run.Env, names []string, cfg config.Config) error {
+	_, all, err := findMutants(names...)
 	if err != nil {
 		return err
 	}
@@ -35,11 +32,11 @@ func Score(
 		}
 		m := remaining[0]
 		remaining = remaining[1:]
-		image, err := Build(ctx, Name(m), runtime)
-		if err != nil {
+		var err error
+		if cfg.Image, err = buildMutant(ctx, nameOf(m), cfg.Runtime); err != nil {
 			return nil, err
 		}
-		q, err := request(image)
+		q, err := env.Request(run.Input{Config: cfg})
 		return &campaign.Job{Request: q, Ended: func(res run.Result) {
 			if !printScore(env, m, res) {
 				missed++
@@ -70,7 +67,7 @@ func printScore(env run.Env, m *mutants.Mutant, res run.Result) (found bool) {
 	result := cmp.Or(strings.Join(foundBy, ", "), "–")
 	if res.Outcome() == failure.Failed {
 		// A node that does not start proves nothing, and should not stop the other mutants.
-		fmt.Fprintf(env.Stderr, "mutant %s: %v\n", Name(m), res.Failure)
+		fmt.Fprintf(env.Stderr, "mutant %s: %v\n", nameOf(m), res.Failure)
 		result = "– (the run did not start)"
 	}
 	fmt.Fprintf(env.Stdout, "| %s | %s | %s |\n", m.ID, m.Title, result)

@@ -1,5 +1,5 @@
-// Command bench measures how often a night of raftcheck reaches the rare conditions of mutants, per
-// CPU minute of the whole machine. README.md explains how to use it.
+// Command probes measures how often a night of raftcheck reaches the rare conditions of mutants,
+// per CPU minute of the whole machine. README.md explains how to use it.
 package main
 
 import (
@@ -45,7 +45,7 @@ func main() {
 	}
 	flag.Parse()
 	if err := o.compare(flag.Args()); err != nil {
-		fmt.Fprintln(os.Stderr, "bench:", err)
+		fmt.Fprintln(os.Stderr, "probes:", err)
 		os.Exit(1)
 	}
 }

@@ -13,11 +13,11 @@ import (
 
 var all = flag.Bool("all", false, "build and hunt every mutant, not just a few of each kind")
 
-const root = "../.."
+const root = "../../.."
 
 func load(t *testing.T) []*Mutant {
 	t.Helper()
-	mutants, err := Load(".")
+	mutants, err := Load(filepath.Join(root, "dev", "mutants"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -113,7 +113,7 @@ func huntBySeed(t *testing.T, m *Mutant, overlay string) {
 		t.Errorf("neither seed %s nor 500 others find it\n%s", f[1], out)
 		return
 	}
-	t.Logf("seed %s no longer finds it, others do\nhint: go run ./node/mutants/score -write %s",
+	t.Logf("seed %s no longer finds it, others do\nhint: go run ./dev/mutants/score -write %s",
 		f[1], m.ID)
 }
 

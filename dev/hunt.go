@@ -1,6 +1,4 @@
-// Package mutanthunt tests raftcheck against the bugs that node/mutants injects into raftnode.
-// [Score] makes one run for each bug, and [Run] measures how long a search takes to find each bug.
-package mutanthunt
+package main
 
 import (
 	"context"
@@ -15,11 +13,10 @@ import (
 
 	"github.com/raftcheck/raftcheck/campaign"
 	"github.com/raftcheck/raftcheck/command/explore"
+	"github.com/raftcheck/raftcheck/dev/internal/mutants"
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/store/runsdir"
 	"github.com/raftcheck/raftcheck/internal/files/scratch"
-	"github.com/raftcheck/raftcheck/internal/version"
-	"github.com/raftcheck/raftcheck/node/mutants"
 	"github.com/raftcheck/raftcheck/run"
 	"github.com/raftcheck/raftcheck/run/cli/exit"
 	"github.com/raftcheck/raftcheck/run/cli/output"
@@ -27,8 +24,8 @@ import (
 	"github.com/raftcheck/raftcheck/triage/failure"
 )
 
-// Options are the options of [Run].
-type Options struct {
+// huntOptions are the options of [huntMutants].
+type huntOptions struct {
 	System   string // the built-in adapter of raftnode, or a file that describes raftnode
 	Runtime  string
 	Results  string        // file with the finished searches
@@ -38,12 +35,14 @@ type Options struct {
 	Seed     uint64        // of the first search for a bug
 }
 
-// hunter is the state of [Run].
+// hunter is the state of [huntMutants].
 type hunter struct {
-	Options
+	huntOptions
 	env run.Env
 	// system identifies the description of the node: its name, and the digest of its file.
 	system string
+	// searcher is the [ownDigest].
+	searcher string
 
 	saved    []searchResult // the searches in the file of results
 	finished []searchResult // the searches of this hunt, including reused searches
@@ -52,8 +51,8 @@ type hunter struct {
 // searchResult is a search for a mutant's bug, with its result.
 type searchResult struct {
 	Mutant string `json:"mutant"`
-	// Build identifies the build of the node, and Raftcheck the version of raftcheck that searched.
-	// Another build or version may have another result.
+	// Build identifies the build of the node, and Raftcheck that of the program that searched.
+	// Other builds may have another result.
 	Build     string        `json:"build"`
 	Raftcheck string        `json:"raftcheck"`
 	System    string        `json:"system"` // see [hunter.system]
@@ -72,11 +71,11 @@ func (s searchResult) sameParameters(o searchResult) bool {
 	return s == o
 }
 
-// Run searches for each named bug, or for every bug if there are no names, and prints a table of
-// the results. It skips the searches that opts.Results already has. The error carries the exit
-// code.
-func Run(ctx context.Context, env run.Env, names []string, opts Options) error {
-	h := &hunter{Options: opts, env: env}
+// huntMutants searches for each named bug, or for every bug if there are no names, and prints a
+// table of the results. It skips the searches that opts.Results already has. The error carries the
+// exit code.
+func huntMutants(ctx context.Context, env run.Env, names []string, opts huntOptions) error {
+	h := &hunter{huntOptions: opts, env: env}
 	if err := output.ReadState(h.Results, &h.saved); err != nil {
 		return exit.With(exit.Usage, err)
 	}
@@ -85,8 +84,11 @@ func Run(ctx context.Context, env run.Env, names []string, opts Options) error {
 		return exit.With(exit.Usage, err)
 	}
 	h.system = fmt.Sprintf("%s %.8x", cfg.System, sha256.Sum256([]byte(cfg.SystemSpec)))
-	_, all, err := FindMutants(ctx, names...)
+	_, all, err := findMutants(names...)
 	if err != nil {
+		return err
+	}
+	if h.searcher, err = ownDigest(); err != nil {
 		return err
 	}
 	out, missed := h.env.Stdout, 0
@@ -123,16 +125,15 @@ func Run(ctx context.Context, env run.Env, names []string, opts Options) error {
 
 // hunt returns the searches for a bug. It reuses saved searches, and makes and saves the others.
 func (h *hunter) hunt(ctx context.Context, m *mutants.Mutant) (finished []searchResult, err error) {
-	name := Name(m)
+	name := nameOf(m)
 	stop := terminal.ProgressOf(ctx).Doing("building " + name)
-	image, err := Build(ctx, name, h.Runtime)
+	image, err := buildMutant(ctx, name, h.Runtime)
 	stop()
 	if err != nil {
 		return nil, err
 	}
-	ownVersion := searcherVersion(version.String())
 	for i := range h.Searches {
-		s := searchResult{Mutant: name, Build: image, Raftcheck: ownVersion, System: h.system,
+		s := searchResult{Mutant: name, Build: image, Raftcheck: h.searcher, System: h.system,
 			Seed: h.Seed + uint64(i), Budget: h.Budget, Jobs: h.Jobs}
 		if i := slices.IndexFunc(h.saved, s.sameParameters); i >= 0 {
 			s = h.saved[i]
@@ -156,19 +157,14 @@ func (h *hunter) hunt(ctx context.Context, m *mutants.Mutant) (finished []search
 	return finished, nil
 }
 
-// searcherVersion returns the version of raftcheck. For a build with uncommitted changes it adds
-// the build time, since many builds can have that version.
-func searcherVersion(version string) string {
-	if !strings.HasSuffix(version, "dirty") { // as git describe or Go marks it
-		return version
+// ownDigest identifies the build of this program. Its version does not: go run gives it none.
+func ownDigest() (string, error) {
+	path, err := os.Executable()
+	if err != nil {
+		return "", err
 	}
-	built := "unknown"
-	if path, err := os.Executable(); err == nil {
-		if info, err := os.Stat(path); err == nil {
-			built = info.ModTime().UTC().Format(time.RFC3339Nano)
-		}
-	}
-	return version + " of " + built
+	content, err := os.ReadFile(path)
+	return fmt.Sprintf("%.8x", sha256.Sum256(content)), err
 }
 
 // summarize returns how many of the searches for a bug found it, their median time, and the

@@ -1,4 +1,4 @@
-package doctor
+package main
 
 import (
 	"cmp"
@@ -13,6 +13,9 @@ import (
 	"strings"
 	"time"
 
+	"github.com/spf13/cobra"
+
+	"github.com/raftcheck/raftcheck/campaign"
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/store"
@@ -26,15 +29,39 @@ import (
 	"github.com/raftcheck/raftcheck/run/cli/terminal"
 )
 
-// MeasureOptions are the options of [Measure].
-type MeasureOptions struct {
+// timingOptions are the options of [timeFaults].
+type timingOptions struct {
 	Attempts int           // for each fault
 	Budget   time.Duration // time for all attempts of one fault
 	Runtimes []string
 	Faults   []nemesis.Fault
 	Markdown bool // print a whole page, not only its table
-	// Watch starts to show the progress of a run with the given time limit, until stop is called.
-	Watch func(limit time.Duration) (w run.Watch, stop func())
+}
+
+func timingsCmd() *cobra.Command {
+	var opts timingOptions
+	var faultNames []string
+	cmd := &cobra.Command{
+		Use: "timings", Short: "Measure how long each fault takes to inject and to heal",
+		Example: "  go run ./dev timings --attempts 20 --faults disk", Args: cobra.NoArgs,
+		RunE: func(cmd *cobra.Command, _ []string) (err error) {
+			if opts.Attempts < 1 || opts.Attempts > campaign.MaxRuns {
+				return exit.Usagef("--attempts 20", "--attempts %d: want 1 to %d", opts.Attempts,
+					campaign.MaxRuns)
+			}
+			if opts.Faults, err = nemesis.Select(faultNames, config.Default().Nodes); err != nil {
+				return exit.Usagef("raftcheck list", "--faults: %v", err)
+			}
+			return timeFaults(cmd.Context(), envOf(cmd), opts)
+		},
+	}
+	f := cmd.Flags()
+	f.IntVar(&opts.Attempts, "attempts", 1, "try every fault this many times")
+	f.DurationVar(&opts.Budget, "budget", 4*time.Second, "time limit for each fault on each runtime")
+	f.StringSliceVar(&opts.Runtimes, "runtime", []string{"docker", "local"}, "where nodes run")
+	f.StringSliceVar(&faultNames, "faults", []string{"all"}, "the faults to try")
+	f.BoolVar(&opts.Markdown, "markdown", false, "print a whole page, not only its table")
+	return cmd
 }
 
 // faultTimings has the measurements of a fault on a runtime.
@@ -44,8 +71,8 @@ type faultTimings struct {
 	evidence      string          // of the latest installed attempt
 }
 
-// Measure makes a run on each runtime, and prints how long each fault took.
-func Measure(ctx context.Context, env run.Env, opts MeasureOptions) error {
+// timeFaults makes a run on each runtime, and prints how long each fault took.
+func timeFaults(ctx context.Context, env run.Env, opts timingOptions) error {
 	all := make([]map[string]*faultTimings, len(opts.Runtimes))
 	for i, name := range opts.Runtimes {
 		var err error
@@ -75,7 +102,7 @@ func Measure(ctx context.Context, env run.Env, opts MeasureOptions) error {
 
 // run makes a run on the named runtime in which each fault is injected several times, and reads the
 // timings from its history.
-func (opts MeasureOptions) run(
+func (opts timingOptions) run(
 	ctx context.Context, env run.Env, name string,
 ) (map[string]*faultTimings, error) {
 	dir, remove, err := scratch.Dir("doctor")
@@ -96,10 +123,7 @@ func (opts MeasureOptions) run(
 	if err != nil {
 		return nil, err
 	}
-	var stop func()
-	q.Watch, stop = opts.Watch(cfg.TimeLimit)
 	res := run.Do(ctx, q)
-	stop()
 	if res.Interrupted {
 		return nil, exit.With(exit.Interrupted, res.Failure)
 	}
@@ -159,7 +183,7 @@ func (f *faultTimings) outcome() string {
 }
 
 // writeHeader writes the beginning of the page, which explains the table.
-func (opts MeasureOptions) writeHeader(w io.Writer) error {
+func (opts timingOptions) writeHeader(w io.Writer) error {
 	kernel, err := os.ReadFile("/proc/sys/kernel/osrelease")
 	if err != nil {
 		return err
@@ -168,7 +192,7 @@ func (opts MeasureOptions) writeHeader(w io.Writer) error {
 
 # How long faults take
 
-    raftcheck doctor --measure %d --budget %v --runtime %s --markdown
+    go run ./dev timings --attempts %d --budget %v --runtime %s --markdown
 
 Measured with raftcheck %s on %d CPUs, kernel %s, %s/%s, in one run on each runtime.
 The times are medians of the attempts that were installed (*tries*); a few attempts give only the
