@@ -150,7 +150,7 @@ func (c *CheckedRun) Report() *runreport.Report {
 		Results: c.recorded.translateResults(c.History, c.Verdict.Results),
 		Notes:   c.Verdict.Notes, KeptReads: string(c.keptReads), UnsetKeys: c.unsetKeys,
 		Interrupted: c.interrupted, Failure: c.failure, Unhealed: c.unhealed, Dir: c.Run.FS(),
-		MarkKnown: markKnown(c.known, c.History.Header),
+		MarkKnown: markKnown(c.known, c.History.Header), Measurements: c.Verdict.Measurements,
 	})
 	r.Unsynced = describeUnsynced(c.History, r)
 	return r
@@ -212,7 +212,11 @@ func checkHistory(
 	in := &check.Input{History: h, Promises: check.PromisesOf(h), Dir: dir}
 	ctx, cancel := context.WithTimeout(ctx, opts.Timeout)
 	defer cancel()
-	return check.Judge(ctx, in, checkers), nil
+	v := check.Judge(ctx, in, checkers)
+	if model == "" && h.Header.Workload != "" && ctx.Err() == nil {
+		v.Measurements = check.Measure(in)
+	}
+	return v, nil
 }
 
 // save writes the verdict, and the report in all formats, to the run directory.

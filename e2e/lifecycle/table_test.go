@@ -92,7 +92,7 @@ const (
 // kinds begins with the slowest row, so that the other rows run beside it.
 var kinds = []kind{
 	{bug: "degradation", failure: "low success rate", setup: namespaces, checker: "degradation",
-		similar: "stable-leader rest round-trips slow-minority", slowness: 4},
+		similar: "stable-leader rest", slowness: 4},
 	{bug: "stale-read", failure: "stale read", setup: shards, checker: "linearizability",
 		similar: "reads versions snapshots transactions watch lease lock"},
 	{bug: "lost-write", failure: "lost update", setup: compose, checker: "set",

@@ -46,6 +46,9 @@ func transcript(doc []byte) (string, error) {
 			fmt.Fprintf(&b, "  finding: %s\n", compact(f))
 		}
 	}
+	for _, m := range v.Measurements {
+		fmt.Fprintf(&b, "%s\n  measured: %s\n  details: %s\n", m.Name, m.Summary, compact(m.Details))
+	}
 	return b.String(), nil
 }
 

@@ -49,7 +49,7 @@ func (in *Input) whyHiddenByBalancer(c Checker) string {
 			return "through a load balancer, a status may come from any node; list all nodes in " +
 				"attach.endpoints"
 		}
-	case degradation, SlowMinority, RoundTrips:
+	case degradation:
 		if in.Promises.Attached.IsBalanced() {
 			return "a load balancer may send a request to any node"
 		}

@@ -299,6 +299,6 @@ type Checker interface {
 func Stock() []Checker {
 	return []Checker{
 		Coverage{}, OneLeader{}, monotonicTerms{}, ReplicasAgree{}, NodeHealth{}, Availability{},
-		Recovery{}, degradation{}, stableLeader{}, Changes{}, Rest{}, SlowMinority{}, RoundTrips{},
+		Recovery{}, degradation{}, stableLeader{}, Changes{}, Rest{},
 	}
 }

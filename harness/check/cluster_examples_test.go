@@ -68,7 +68,6 @@ func TestFindingExamplesOfMembersAndReplicas(t *testing.T) {
 		resultExamples(ctx, ReplicasAgree{}, replicaCases(), "no digests", "a node that did not answer",
 			"a node that has not caught up"),
 		resultExamples(ctx, Rest{}, restCases(), "no limit", "never idle"),
-		resultExamples(ctx, RoundTrips{}, []checkCase{{}}),
 	))
 }
 

@@ -18,7 +18,7 @@ import (
 // degradation checks whether each node serves as well after a heal as the cluster did before the
 // first fault. It reports a finding if the success rate or the latency is still many times worse at
 // the end of a long period without faults. If something other than a bug, such as load, may explain
-// the decline, it adds a note instead.
+// the decline, it adds a note instead. It also notes a slow minority that degrades other nodes.
 type degradation struct{}
 
 // Name implements [Checker].
@@ -34,6 +34,12 @@ func (degradation) Needs() Evidence { return AnyAnswer }
 
 // Check implements [Checker].
 func (degradation) Check(_ context.Context, in *Input) Result {
+	res := checkServiceAfterHeals(in)
+	res.Notes = append(res.Notes, describeCostlyMinority(in)...)
+	return res
+}
+
+func checkServiceAfterHeals(in *Input) Result {
 	const property = "as fast and reliable after heal as before"
 	if len(in.timeline().Faults) == 0 || in.Promises.RecoveryLimit == 0 {
 		return notObservable(property, "no fault was recorded, or there is no recovery limit")

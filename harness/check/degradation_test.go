@@ -170,7 +170,7 @@ func TestASlowFollowerThatSlowsOtherNodesIsNoted(t *testing.T) {
 				op.Time += time.Second / 5
 			}
 		})
-		if notes := (SlowMinority{}).Check(t.Context(), g.input()).Notes; len(notes) != want {
+		if notes := (degradation{}).Check(t.Context(), g.input()).Notes; len(notes) != want {
 			t.Errorf("%s is slow: got the notes %q, want %d", slowNode, notes, want)
 		}
 	}

@@ -1,7 +1,6 @@
 package check
 
 import (
-	"context"
 	"encoding/json"
 	"fmt"
 	"io/fs"
@@ -12,37 +11,12 @@ import (
 	"github.com/raftcheck/raftcheck/harness/history"
 )
 
-// RoundTrips measures how many round trips between nodes a write takes, if a plan delays every link
-// by a known time. Raft needs one round trip, from the leader to a majority.
-type RoundTrips struct{}
-
-// Name implements [Checker].
-func (RoundTrips) Name() string { return "round-trips" }
-
-func (RoundTrips) promise() Promise {
-	return Promise{Kind: Conduct, Section: ServiceSection}
-}
-
-// Needs returns the checker's [Evidence].
-func (RoundTrips) Needs() Evidence { return AnyAnswer }
-
 // minWrites is the number of writes that a median needs.
 const minWrites = 20
 
-// maxTrips is the largest measurement that still counts as one round trip. The margin above 1
-// allows for the store's own processing time.
-const maxTrips = 1.5
-
-// Check implements [Checker].
-func (RoundTrips) Check(_ context.Context, in *Input) Result {
-	const property = "a write takes one round trip to a majority"
-	if in.Promises.Sharded {
-		return notObservable(property, errSharded.Error())
-	}
-	calls, err := in.Calls()
-	if err != nil {
-		return unknown(property, "%v", err)
-	}
+// measureRoundTrips measures how many round trips between nodes a write takes, if a plan delays
+// every link by a known time. Raft needs one round trip, from the leader to a majority.
+func measureRoundTrips(in *Input, calls []history.Call) (m Measurement, ok bool) {
 	delays := knownDelays(in.Dir)
 	baseline, _ := periodsToCompare(in, calls)
 	_, nodes := in.History.Members()
@@ -65,24 +39,16 @@ func (RoundTrips) Check(_ context.Context, in *Input) Result {
 			continue
 		}
 		trips := float64(slow.quantile(0.5)-usual.quantile(0.5)) / float64(2*delay)
-		res := Result{Property: property, Validity: Valid,
-			Summary: fmt.Sprintf("%.2f round trips: the median write at the leader took %s with a delay "+
-				"of %s each way on every link, and %s without it", trips, milliseconds(slow.quantile(0.5)),
-				milliseconds(delay), milliseconds(usual.quantile(0.5))),
+		return Measurement{Name: RoundTrips,
+			Summary: fmt.Sprintf("a write took %.2f round trips, and Raft needs 1: the median at the "+
+				"leader was %s with a delay of %s each way on every link, and %s without it", trips,
+				milliseconds(slow.quantile(0.5)), milliseconds(delay), milliseconds(usual.quantile(0.5))),
 			Details: encodeDetails(map[string]any{
 				"round_trips": fmt.Sprintf("%.2f", trips), "delay_ns": delay,
 			}),
-		}
-		if trips > maxTrips {
-			res.Validity, res.Reason = NotObservable, "more than one round trip, but timing alone does "+
-				"not prove a violation: "+
-				res.Summary
-		}
-		return res
+		}, true
 	}
-	return notObservable(property,
-		"the number of network round trips per write was not measured; to measure it, inject "+
-			"network-slow on all nodes without jitter, and let the leader receive more writes")
+	return m, false
 }
 
 // knownDelays reads the fault plan in a run directory. It returns, by step number, the delay of

@@ -1,7 +1,6 @@
 package check
 
 import (
-	"context"
 	"fmt"
 	"math"
 	"slices"
@@ -13,25 +12,7 @@ import (
 	"github.com/raftcheck/raftcheck/internal/stats"
 )
 
-// SlowMinority measures the cost of a slow, paused or missing minority of followers: Raft only
-// needs a majority, so the other nodes should work as before. A busy machine can have the same
-// effect, so a cost beyond the bound is reported, but is neither a pass nor a violation.
-type SlowMinority struct{}
-
-// Name implements [Checker].
-func (SlowMinority) Name() string { return "slow-minority" }
-
-func (SlowMinority) promise() Promise {
-	return Promise{Kind: Conduct, Section: ServiceSection}
-}
-
-// Needs returns the checker's [Evidence].
-func (SlowMinority) Needs() Evidence { return AnyAnswer }
-
 const (
-	// minShare is the fraction of the baseline throughput that must remain, and maxSlowdown is the
-	// factor by which the p99 latency may grow.
-	minShare, maxSlowdown = 0.8, 3.0
 	// minOps is the number of successful operations that each side of the comparison needs for a
 	// p99.
 	minOps = 200
@@ -57,13 +38,6 @@ func (t *throughput) rate() float64 { return float64(t.successes) / t.nodeTime }
 
 func (t *throughput) quantile(q float64) time.Duration {
 	return stats.Quantile(slices.Sorted(slices.Values(t.latencies)), q)
-}
-
-// Check implements [Checker].
-func (SlowMinority) Check(_ context.Context, in *Input) Result {
-	res := measureSlowMinority(in)
-	res.Notes = describeCostlyMinority(in)
-	return res
 }
 
 // describeCostlyMinority returns at most one note. It describes the first fault that slowed only a
@@ -99,48 +73,28 @@ func describeCostlyMinority(in *Input) []string {
 }
 
 // measureSlowMinority compares the throughput and p99 latency of the healthy nodes with and without
-// a slow minority.
-func measureSlowMinority(in *Input) Result {
-	const property = "a slow minority costs nothing"
-	if in.Promises.Sharded {
-		return notObservable(property, errSharded.Error())
-	}
-	calls, err := in.Calls()
-	if err != nil {
-		return unknown(property, "%v", err)
-	}
+// a slow, paused or missing minority of followers. Raft only needs a majority, so the healthy nodes
+// should work as before.
+func measureSlowMinority(in *Input, calls []history.Call) (m Measurement, ok bool) {
 	faultFree, slowed := periodsToCompare(in, calls)
 	isMeasured := func(f string) bool { return f != timeline.Watch }
 	before := throughputOf(in.History, calls, faultFree, isMeasured)
 	during := throughputOf(in.History, calls, slowed, isMeasured)
-	const tooFew = "the check needs %d successful operations %s, but the run had %d"
-	if before.successes < minOps {
-		return notObservable(property, fmt.Sprintf(tooFew, minOps, "without faults", before.successes))
-	}
-	if during.successes < minOps {
-		return notObservable(property,
-			fmt.Sprintf(tooFew, minOps, "with a slow minority", during.successes))
+	if min(before.successes, during.successes) < minOps {
+		return m, false
 	}
 	// Clients send at a fixed total rate, so the healthy nodes take over requests from the minority
 	// and may exceed their baseline. Cap the ratio at 1.
 	share := min(during.rate()/before.rate(), 1)
 	p99Before, p99During := before.quantile(0.99), during.quantile(0.99)
 	text := fmt.Sprintf("with a minority slow, paused or down, the other nodes kept %.0f %% of "+
-		"their throughput, with a p99 of %s instead of %s; the bounds are %.0f %% and %.0f times the p99",
-		100*share, milliseconds(p99During), milliseconds(p99Before), 100*minShare, maxSlowdown)
-	res := Result{Property: property, Validity: Valid, Summary: text}
-	res.Details = encodeDetails(map[string]any{
+		"their throughput, with a p99 of %s instead of %s",
+		100*share, milliseconds(p99During), milliseconds(p99Before))
+	return Measurement{Name: SlowMinority, Summary: text, Details: encodeDetails(map[string]any{
 		"throughput_share": math.Round(1000*share) / 1000, "p99_quiet_ns": p99Before, "p99_ns": p99During,
 		"ops_quiet": before.successes, "ops": during.successes,
-	})
-	if share < minShare || float64(p99During) > maxSlowdown*float64(p99Before) {
-		res.Validity = NotObservable
-		res.Reason = "outside the bounds, but timing alone does not prove a violation: " + text
-	}
-	return res
+	})}, true
 }
-
-func milliseconds(d time.Duration) string { return fmt.Sprintf("%.1f ms", d.Seconds()*1000) }
 
 // periodsToCompare returns the baseline, which is the periods without a fault, and the periods in
 // which only a minority of followers had a fault.

@@ -75,14 +75,12 @@ func TestSlowMinorityCost(t *testing.T) {
 		why, fault  string
 		nodes       []string
 		took, every func(time.Duration) time.Duration
-		want        Validity
 		says        string
 	}{
-		{"no cost", "pause", []string{"n3"}, during(2*ms, 2*ms), steady, Valid, "kept 100 % of their"},
-		{"all wait for it", "pause", []string{"n3"}, during(30*ms, 2*ms), steady, NotObservable,
-			"outside the bounds"},
+		{"no cost", "pause", []string{"n3"}, during(2*ms, 2*ms), steady, "kept 100 % of their"},
+		{"all wait for it", "pause", []string{"n3"}, during(30*ms, 2*ms), steady,
+			"a p99 of 30.0 ms instead of 2.0 ms"},
 		{"half the rate", "kill", []string{"n2"}, during(2*ms, 2*ms), during(100*ms, 50*ms),
-			NotObservable,
 			"kept 50 % of their"},
 		{"low load after the heal is ignored", "kill", []string{"n2"}, during(2*ms, 2*ms),
 			func(at time.Duration) time.Duration {
@@ -90,19 +88,13 @@ func TestSlowMinorityCost(t *testing.T) {
 					return time.Second
 				}
 				return during(100*ms, 50*ms)(at)
-			}, NotObservable, "kept 50 % of their"},
+			}, "kept 50 % of their"},
 		{"the others take over the load", "kill", []string{"n2"}, during(2*ms, 2*ms),
-			during(40*ms, 50*ms), Valid, "kept 100 % of their"},
-		{"the leader does not count", "pause", []string{"n1"}, during(2*ms, 2*ms), steady,
-			NotObservable, "the check needs 200 successful operations"},
-		{"two of three do not count", "pause", []string{"n2", "n3"}, during(2*ms, 2*ms), steady,
-			NotObservable, "the check needs 200 successful operations"},
+			during(40*ms, 50*ms), "kept 100 % of their"},
+		{"the leader does not count", "pause", []string{"n1"}, during(2*ms, 2*ms), steady, ""},
+		{"two of three do not count", "pause", []string{"n2", "n3"}, during(2*ms, 2*ms), steady, ""},
 	} {
-		res := SlowMinority{}.Check(t.Context(), runWith(c.fault, c.nodes, c.took, c.every))
-		if res.Validity != c.want || !strings.Contains(res.Summary+res.Reason, c.says) {
-			t.Errorf("%s: got %v, %q, %q, want %v and %q", c.why, res.Validity, res.Summary, res.Reason,
-				c.want, c.says)
-		}
+		wantMeasurement(t, c.why, runWith(c.fault, c.nodes, c.took, c.every), SlowMinority, c.says)
 	}
 }
 
@@ -114,20 +106,26 @@ func TestRoundTripsOfAWrite(t *testing.T) {
 	for _, c := range []struct {
 		why, plan string
 		slow      time.Duration
-		want      Validity
 		says      string
 	}{
-		{"one", plan, 42 * ms, Valid, "1.00 round trips"},
-		{"two", plan, 82 * ms, NotObservable, "2.00 round trips"},
-		{"the delay is random", `{"steps":[{"step":1,"fault":"network-slow"}]}`, 42 * ms, NotObservable,
-			"without jitter"},
+		{"one", plan, 42 * ms, "1.00 round trips"},
+		{"two", plan, 82 * ms, "2.00 round trips"},
+		{"the delay is random", `{"steps":[{"step":1,"fault":"network-slow"}]}`, 42 * ms, ""},
 	} {
 		in := runWith("network-slow", all, during(c.slow, 2*ms), steady)
 		in.Dir = fstest.MapFS{"schedule.json": {Data: []byte(c.plan)}}
-		res := RoundTrips{}.Check(t.Context(), in)
-		if res.Validity != c.want || !strings.Contains(res.Summary+res.Reason, c.says) {
-			t.Errorf("%s: got %v, %q, %q, want %v and %q", c.why, res.Validity, res.Summary, res.Reason,
-				c.want, c.says)
-		}
+		wantMeasurement(t, c.why, in, RoundTrips, c.says)
+		in.Promises.Sharded = true
+		wantMeasurement(t, c.why+", sharded", in, RoundTrips, "")
+	}
+}
+
+// wantMeasurement requires a single measurement whose summary contains says, or none if says is "".
+func wantMeasurement(t *testing.T, why string, in *Input, name, says string) {
+	t.Helper()
+	all := Measure(in)
+	matches := len(all) == 1 && all[0].Name == name && strings.Contains(all[0].Summary, says)
+	if says == "" && len(all) > 0 || says != "" && !matches {
+		t.Errorf("%s: got %s, want %s to say %q", why, all, name, says)
 	}
 }

@@ -34,6 +34,8 @@ type Verdict struct {
 	Reason   string   `json:"reason,omitempty"`
 	// Results are the rows of the property table, in the order of the checkers.
 	Results []Result `json:"results"`
+	// Measurements are figures that do not affect the verdict; see [Measure].
+	Measurements []Measurement `json:"measurements,omitempty"`
 	// Notes say how an imported history was interpreted, and which parts were not checked.
 	Notes []string `json:"notes,omitempty"`
 }

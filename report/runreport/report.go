@@ -87,6 +87,8 @@ type Input struct {
 	Verdict check.Validity
 	Why     string
 	Results []check.Result
+	// Measurements is [Report.Measurements].
+	Measurements []check.Measurement
 	// Notes say how the history of another tool was read.
 	Notes []string
 	// KeptReads is set if stale reads are the only violation. It names a weaker read consistency that
@@ -150,6 +152,8 @@ type Report struct {
 	Timeouts []string `json:"timeouts,omitempty"`
 	// Figures holds the metrics of the run.
 	Figures Figures `json:"figures"`
+	// Measurements are further figures, which only some runs allow.
+	Measurements []check.Measurement `json:"measurements,omitempty"`
 	// Tested counts the events that the run exercised, such as elections. It is nil if they are not
 	// known.
 	Tested *runfacts.Tested `json:"tested,omitempty"`
@@ -196,7 +200,7 @@ func Build(in Input) *Report {
 		Interrupted: in.Interrupted, Complete: h.Complete, Run: in.Run.withDefaultsFrom(h.Header),
 		Properties: []check.Result{}, Imported: h.Header.Imported, Notes: in.Notes,
 		KeptReads: in.KeptReads, Planted: h.Header.Planted, Unhealed: in.Unhealed,
-		UnsetKeys: in.UnsetKeys,
+		UnsetKeys: in.UnsetKeys, Measurements: in.Measurements,
 	}
 	for _, res := range in.Results {
 		res.Term = cmp.Or(res.Term, check.PromiseOf(res.Checker).Term)

@@ -191,6 +191,9 @@ func (t *textWriter) metrics(r *Report) {
 	if f.Unavailable.Length() > 0 {
 		t.line("  longest outage: " + f.longestOutage())
 	}
+	for _, m := range r.Measurements {
+		t.wrappedFact("measured", m.Summary)
+	}
 	t.metricsTable(errorTable(f))
 	if len(f.Faults) == 0 {
 		t.line("  " + r.noFaultsNote())

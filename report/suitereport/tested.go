@@ -160,8 +160,7 @@ func (t *testedSum) add(run *runfacts.Tested) {
 		t.observingRuns[kind]++
 	}
 	if run.Groups > 0 {
-		t.relaxedRuns["traces, slow-minority and round-trips, because the store has several Raft "+
-			"groups"]++
+		t.relaxedRuns["traces, because the store has several Raft groups"]++
 	} else if run.Sharded {
 		t.sharded = true
 		t.relaxedRuns["leaders, replicas, traces, and availability while several voters are down, "+
