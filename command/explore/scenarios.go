@@ -87,6 +87,10 @@ func (s *Scenarios) generate(space Space) (config.Config, *scenario.Run) {
 var timingSettings = []string{"fault-interval", "fault-duration", "max-concurrent-faults",
 	"on-events", "event", "long-fault", "upgrade-to"}
 
+// One run in skipRestartOneIn does not end with a restart. A restart repairs damage that is only in
+// a node's memory, so that the final reads and the comparison of replicas would never see it.
+const skipRestartOneIn = 4
+
 // cluster describes the cluster of the run.
 func (b *runBuilder) cluster() scenario.Cluster {
 	return scenario.Cluster{Nodes: b.cfg.Nodes, ShortTimeouts: b.quick,
@@ -96,6 +100,7 @@ func (b *runBuilder) cluster() scenario.Cluster {
 			slices.Contains(b.Events, "snapshot_sent"),
 		NonVoters:   b.nonVoters,
 		ShortEnding: b.omitted[leaderRotation] || b.runTime() < fullEndingElections*b.electionTimeout(),
+		SkipRestart: b.cfg.Seed%skipRestartOneIn == 0,
 		WhyUnsupported: func(fault string) string {
 			if b.hasFault(fault) {
 				return ""

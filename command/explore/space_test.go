@@ -246,3 +246,23 @@ func TestNoStepWaitsForALeaderThatTheStoreLacks(t *testing.T) {
 		}
 	}
 }
+
+// A restart before the final reads would hide damage that is only in memory.
+func TestSomeRunsEndWithoutARestart(t *testing.T) {
+	const runs = 200
+	s, scenarios, kept := testSpace(), Scenarios{}, map[string]int{}
+	for n := range runs {
+		_, r := scenarios.generate(s)
+		for kind, plan := range map[string]*nemesis.Schedule{
+			"random": s.Generate(n).Plan, "scenario": &r.Plan} {
+			if plan.Steps[len(plan.Steps)-1].Target != nemesis.All {
+				kept[kind]++
+			}
+		}
+	}
+	for _, kind := range []string{"random", "scenario"} {
+		if n := kept[kind]; n < runs/6 || n > runs/3 {
+			t.Errorf("%d of %d %s runs end without a restart, want about a quarter", n, runs, kind)
+		}
+	}
+}

@@ -27,7 +27,7 @@ const (
 //  1. Only a minimal quorum is healed, and must serve.
 //  2. All nodes are healed, and must serve.
 //  3. Other nodes lead in turn, without a restart.
-//  4. All nodes are restarted at once.
+//  4. All nodes are restarted at once, unless [Cluster.SkipRestart] is set.
 //
 // A part that the cluster does not allow is left out. If a step of plan keeps a majority, so does
 // the liveness phase. The time limit of the run must leave [EndingTime] after plan.
@@ -85,7 +85,7 @@ func (b *builder) finish() {
 	if b.usesFamily("disk") {
 		restarts = append(restarts, powerLoss)
 	}
-	if fault, ok := b.chooseFault(restarts...); ok && !b.KeepMajority {
+	if fault, ok := b.chooseFault(restarts...); ok && !b.KeepMajority && !b.SkipRestart {
 		b.end(b.begin(fault, nemesis.All))
 	}
 }

@@ -99,6 +99,8 @@ type Cluster struct {
 	KeepMajority bool
 	// ShortEnding says that the liveness phase changes the leader only once.
 	ShortEnding bool
+	// SkipRestart says that the liveness phase does not end with a restart of all nodes.
+	SkipRestart bool
 	// MaxScenarios bounds the scenarios of the run; 0 is no limit.
 	MaxScenarios int
 }
