@@ -15,7 +15,6 @@ import (
 	"github.com/raftcheck/raftcheck/harness/wire"
 	"github.com/raftcheck/raftcheck/internal/executable"
 	"github.com/raftcheck/raftcheck/nemesis"
-	"github.com/raftcheck/raftcheck/run/catalog"
 	"github.com/raftcheck/raftcheck/run/provision"
 )
 
@@ -258,23 +257,5 @@ func (r *activeRun) announceDropped(d DroppedFaults) {
 	} else {
 		r.say("there is time for only %d of %d faults; these were chosen at random: %s", len(r.Faults),
 			len(r.Faults)+d.NoTime, strings.Join(r.Config.Faults, ", "))
-	}
-}
-
-// announceUntestedWorkloads lists the workloads that a run with the workload "mixed" leaves out,
-// although its user may expect them.
-func (r *activeRun) announceUntestedWorkloads() {
-	if r.OmitsAPI() {
-		r.say("the store's own requests need a separate run, with the workload whole-api")
-	}
-	asked, chosen := r.Config.Workload, r.Workload.Name()
-	if asked == chosen {
-		return
-	}
-	others := slices.DeleteFunc(catalog.Names(r.catalog.WorkloadsFor(r.System)),
-		func(name string) bool { return name == asked || name == chosen })
-	if len(others) > 0 {
-		r.say("this run tests only the workload %s; use --workload to test %s too", chosen,
-			strings.Join(others, " and "))
 	}
 }

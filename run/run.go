@@ -264,7 +264,6 @@ func (r *activeRun) execute(ctx context.Context) (err error) {
 	for _, text := range r.catalog.AdapterWarnings(r.System) {
 		r.log.Warn(text)
 	}
-	r.announceUntestedWorkloads()
 	nodes, err := r.provisionNodes(ctx)
 	if err != nil {
 		return err

@@ -63,6 +63,30 @@ func (s *Spec) OmitsAPI() bool {
 	return isMixed && workloads.Fits(w, s.System) == nil
 }
 
+// OmittedWorkloads returns the workloads that the system supports and the default workload leaves
+// out. It returns nil if the settings name another workload.
+func (s *Spec) OmittedWorkloads() (names []string) {
+	if s.Config.Workload != config.Default().Workload {
+		return nil
+	}
+	mixed, isMixed := s.Workload.(workloads.Mixed)
+	for _, w := range s.catalog.WorkloadsFor(s.System) {
+		name, traits := w.Name(), workloads.TraitsOf(w)
+		isIncluded := name == s.Config.Workload || name == s.Workload.Name() ||
+			isMixed && mixed.Includes(name, workloads.Load{AllParts: s.hasAllParts()})
+		isVariant := traits.Control || traits.WithoutMemberChanges != nil
+		if !isIncluded && !isVariant && workloads.CanJudge(w, s.Promises) == nil {
+			names = append(names, name)
+		}
+	}
+	return names
+}
+
+// hasAllParts returns [workloads.Load.AllParts].
+func (s *Spec) hasAllParts() bool {
+	return s.Config.Load.Parts == "all" && !s.Promises.Reads.MayBeStale()
+}
+
 // CheckVoters returns an error if the system's kinds of node fix the number of voters, and the user
 // has asked for another number.
 func (s *Spec) CheckVoters(requestedNodes int) error {

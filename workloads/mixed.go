@@ -63,6 +63,22 @@ func (m Mixed) parts() (all []part) {
 	return all
 }
 
+// partsWith returns the parts of a run with this load.
+func (m Mixed) partsWith(load Load) []part {
+	return slices.DeleteFunc(m.parts(), func(p part) bool {
+		isOptional := p.letters == "v" || p.letters == "l" // watches and leases
+		return isOptional && !load.AllParts
+	})
+}
+
+// Includes reports whether a run with this load has the operations of the named workload.
+func (m Mixed) Includes(workload string, load Load) bool {
+	return slices.ContainsFunc(m.partsWith(load), func(p part) bool {
+		_, isRetry := p.Workload.(Retry) // a counter whose increments are sent again
+		return p.Name() == workload || isRetry && workload == Counter{}.Name()
+	})
+}
+
 // letterOf returns the key letter of the part that an operation belongs to. Watches and
 // transactions may have no key, so they are recognized by their function.
 func letterOf(op *history.Op) string {
@@ -150,11 +166,7 @@ func (m Mixed) Checkers() []check.Checker {
 
 // Operations implements [Workload].
 func (m Mixed) Operations(rng *rand.Rand, load Load) Operations {
-	g := &mixedOps{rng: rng, parts: m.parts()}
-	g.parts = slices.DeleteFunc(g.parts, func(p part) bool {
-		isOptional := p.letters == "v" || p.letters == "l" // watches and leases
-		return isOptional && !load.AllParts
-	})
+	g := &mixedOps{rng: rng, parts: m.partsWith(load)}
 	for i := range g.parts {
 		g.generators = append(g.generators, g.parts[i].Operations(rng, load).(*requiredFirst))
 		if load.Focus != "" && strings.Contains(g.parts[i].letters, load.Focus) {

@@ -139,8 +139,9 @@ func testCmd() *cobra.Command {
 		Use:   "test",
 		Short: "Make one run: start a cluster, inject faults, check the history",
 		Long: "Make one run: start a cluster, let clients work while faults are injected, heal all\n" +
-			"faults, and check what the clients observed. Without --workload, a store that has both\n" +
-			"keys and its own requests gets a run for each, and the worse verdict counts.\n\n" + exit.Help,
+			"faults, and check what the clients observed. Without --workload, each workload that the\n" +
+			"system declares and mixed leaves out gets another run, and the worst verdict counts.\n\n" +
+			exit.Help,
 		Example: "  raftcheck test\n" +
 			"  raftcheck test --system store.yaml --faults partition,kill --time-limit 1m --seed 7\n" +
 			"  raftcheck test --image registry.example/store:nightly --json > report.json",

@@ -9,15 +9,16 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/raftcheck/raftcheck/campaign"
-	"github.com/raftcheck/raftcheck/harness/observe/api"
+	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/run"
 	"github.com/raftcheck/raftcheck/run/cli/exit"
 	"github.com/raftcheck/raftcheck/triage/failure"
 )
 
 // requests returns the runs of `raftcheck test`: the requested run, and after the workload "mixed"
-// a run with the store's own requests. The flag --workload, the config.json of a saved run and
-// external faults each ask for one run.
+// a run of each workload that it leaves out and the system declares, such as a queue or the store's
+// own requests. The flag --workload, the config.json of a saved run and external faults each ask
+// for one run.
 func (o *testOptions) requests(cmd *cobra.Command) ([]run.Request, error) {
 	namesWorkload := cmd.Flags().Changed("workload") // before a settings file changes the flags
 	q, err := o.request(cmd, cmd.Flags())
@@ -27,9 +28,13 @@ func (o *testOptions) requests(cmd *cobra.Command) ([]run.Request, error) {
 	all := []run.Request{q}
 	repeatsRun := o.configFile != "" && o.positions == nil
 	isExternal := slices.Contains(q.Config.Faults, run.ExternalFaults)
-	if q.OmitsAPI() && !namesWorkload && !repeatsRun && !isExternal {
+	for _, name := range q.OmittedWorkloads() {
+		isDeclared := slices.Contains(sut.Abilities(q.System), sut.AbleAll(name))
+		if !isDeclared || namesWorkload || repeatsRun || isExternal {
+			continue
+		}
 		cfg := o.cfg
-		cfg.Workload = api.Workload
+		cfg.Workload = name
 		if q.Spec, err = run.Resolve(envOf(cmd).Catalog, cfg); err != nil {
 			return nil, exit.With(exit.Usage, o.positions.Locate(err))
 		}
@@ -98,6 +103,9 @@ func runTests(cmd *cobra.Command, requests []run.Request, opts testOptions) erro
 			return errors.Join(err, writeErr)
 		}
 	}
+	if worst.code == exit.Valid && !opts.quiet {
+		printUntested(cmd, requests[0].OmittedWorkloads(), runs)
+	}
 	if len(runs) > 1 {
 		printOverall(cmd, opts, runs, worst)
 	}
@@ -105,6 +113,18 @@ func runTests(cmd *cobra.Command, requests []run.Request, opts testOptions) erro
 		return exit.With(last.code, err)
 	}
 	return exit.With(worst.code, err)
+}
+
+// printUntested names those of the workloads that none of the runs had.
+func printUntested(cmd *cobra.Command, workloads []string, runs []testRun) {
+	workloads = slices.DeleteFunc(workloads, func(name string) bool {
+		return slices.ContainsFunc(runs, func(r testRun) bool { return r.workload == name })
+	})
+	if len(workloads) > 0 {
+		fmt.Fprintf(cmd.ErrOrStderr(),
+			"workloads not tested: %s; use --workload, or raftcheck explore\n",
+			strings.Join(workloads, ", "))
+	}
 }
 
 // printOverall prints a line such as "INVALID overall: mixed INVALID, whole-api valid".

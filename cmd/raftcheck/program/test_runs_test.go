@@ -128,7 +128,28 @@ func TestTheWorseOfTwoRunsCounts(t *testing.T) {
 	}
 }
 
+func TestAValidTestNamesTheWorkloadsThatItLeftOut(t *testing.T) {
+	for flag, want := range map[string]string{
+		"--workload=mixed":    "not tested: bank, lease, lock, watch;",
+		"--faults=kill":       "not tested: bank, lease, lock, watch;",
+		"--load=parts=all":    "not tested: bank, lock;",
+		"--workload=register": "",
+		"--system=raftkv":     "not tested: bank, lock, queue;",
+	} {
+		command := &scriptedCommand{}
+		command.execute(t, "test", "--system=etcd", flag)
+		if got := command.stderr.String(); !strings.Contains(got, want) ||
+			want == "" && strings.Contains(got, "not tested") {
+			t.Errorf("%s: got %q, want %q", flag, got, want)
+		}
+	}
+}
+
 func TestWhichRunsTestMakes(t *testing.T) {
+	declaring := func(workloads string) string {
+		return "--system=" + writeTemp(t, "name: store\nimage: store\nnode: {data: /data}\n"+
+			"program: {image: client, command: [client], workloads: ["+workloads+"]}\n")
+	}
 	for _, c := range []struct {
 		flag, want string
 		hasPlan    bool // the last run
@@ -140,6 +161,8 @@ func TestWhichRunsTestMakes(t *testing.T) {
 		{"--faults=external", "mixed", true},
 		{"--system=../../../examples/jobboard.yaml", "whole-api", true},
 		{"--system=../../../examples/raftnode.yaml", "mixed", false},
+		{declaring("register, set, queue, log"), "mixed log queue", false},
+		{declaring("set, queue"), "queue set", false},
 	} {
 		command := &scriptedCommand{}
 		code := command.execute(t, "test", "--system", keysAndAPI, c.flag)
