@@ -233,6 +233,10 @@ func (s *suite) reviewPlans() {
 	for i := range s.summary.Plans {
 		p := &s.summary.Plans[i]
 		p.Close = s.closeCommand(*p)
+		if p.IsOpenElsewhere(s.summary.Branch) {
+			s.addNote("%s stays open until nights on %s prove its fix; if a branch is gone, run: %s",
+				fullDisplayName(*p), strings.Join(p.Branches, " and "), p.Close)
+		}
 		if !s.tracksPlansOf(p.System) {
 			p.Blocked = "the suite no longer searches a system named " + p.System
 		} else if s.searchOf(p.System) != nil { // a resumed night tries the plan again

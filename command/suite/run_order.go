@@ -46,7 +46,8 @@ func (s *suite) planRuns(
 	ctx context.Context, path string, all []*suiteRun, last *suitereport.Suite,
 ) error {
 	s.summary = &suitereport.Suite{Schema: runreport.Schema, File: path, Shard: s.opts.Shard.String(),
-		Seed: s.opts.Seed, Began: s.began, BudgetOK: s.opts.BudgetExhausted == "ok"}
+		Seed: s.opts.Seed, Began: s.began, BudgetOK: s.opts.BudgetExhausted == "ok",
+		Branch: branchOf(ctx, filepath.Dir(path))}
 	if s.opts.Resume {
 		return s.planResume(ctx, path, all, last)
 	}

@@ -45,6 +45,7 @@ func Merge(shards []*Suite) (*Suite, error) {
 		}
 	}
 	shards = slices.DeleteFunc(latest, func(shard *Suite) bool { return shard == nil })
+	s.Branch = shards[0].Branch
 	if len(shards) == 1 {
 		return shards[0], nil
 	}

@@ -21,7 +21,7 @@ type (
 func (s *Suite) Results() *night.Results {
 	r := &night.Results{File: s.File, Began: s.Began, Took: s.Took, Shard: s.Shard, Missing: s.Missing,
 		Lost: s.Lost, Nights: s.Nights, Plans: s.Plans, Commits: s.Commits, Owners: s.Owners,
-		Known: s.Known, Controls: s.Controls}
+		Known: s.Known, Controls: s.Controls, Branch: s.Branch}
 	for i := range s.Runs {
 		r.Runs = append(r.Runs, s.Runs[i].run())
 	}

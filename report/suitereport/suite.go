@@ -33,6 +33,8 @@ type Suite struct {
 	// File is the suite file, Shard the shard that was run, such as "1/3".
 	File  string `json:"file"`
 	Shard string `json:"shard,omitempty"`
+	// Branch is the branch of the store's repository, if it is known.
+	Branch string `json:"branch,omitempty"`
 	// Dir is the directory of the suite's files.
 	Dir string `json:"-"`
 	// Missing names the missing shards of a merged suite.

@@ -1,6 +1,7 @@
 package night
 
 import (
+	"strings"
 	"testing"
 	"time"
 
@@ -102,5 +103,37 @@ func TestOpenFailureWithoutItsErrorFollowsItsPlan(t *testing.T) {
 	s.end(tonight)
 	if open := s.failures.Open; len(open) != 1 || open[0].Failure != former+"; error: bad log" {
 		t.Errorf("the open failures are %+v", open)
+	}
+}
+
+func TestAFailureStaysOpenUntilEachOfItsBranchesHasAFix(t *testing.T) {
+	s := &story{}
+	for i, c := range []struct {
+		branch string
+		found  bool
+		passes int
+		state  State
+		open   string
+	}{
+		{"main", true, 0, "", "main"}, // a first night has no states
+		{"feature", false, 3, Fixed, "main"},
+		{"main", false, 1, Unseen, "main"},
+		{"release", true, 0, Still, "main release"},
+		{"main", false, 2, Unseen, "main release"},
+		{"release", false, 2, Unseen, "main release"},
+		{"main", false, 1, Fixed, "release"},
+		{"release", false, 1, Fixed, ""},
+	} {
+		tonight := s.passing(s.begin(c.found), c.passes)
+		if tonight.Branch = c.branch; i == 0 {
+			tonight.Plans = []SavedPlan{{System: "store", Failure: bug, Needed: 3}}
+		}
+		state, open := tonight.Failures()[0].State, ""
+		if s.end(tonight); len(s.failures.Open) > 0 {
+			open = strings.Join(s.failures.Open[0].Branches, " ")
+		}
+		if state != c.state || open != c.open {
+			t.Fatalf("night %d, %+v: the failure is %v, and open on %q", i, c, state, open)
+		}
 	}
 }

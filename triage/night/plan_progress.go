@@ -31,6 +31,9 @@ type Progress struct {
 func (f *Failure) progressOf(s *Results, plan SavedPlan) Progress {
 	p := Progress{SavedPlan: plan, Shards: s.shards()}
 	p.Needed = max(p.Needed, 1)
+	if len(p.Branches) > 0 {
+		p.Passed = p.PassedOn[s.Branch]
+	}
 	failedOn := newInputSet(p.FailedOn)
 	for _, r := range s.Runs {
 		if !p.isPlanOf(r) {
@@ -50,7 +53,7 @@ func (f *Failure) progressOf(s *Results, plan SavedPlan) Progress {
 			p.PassesOnNewInputs++
 		}
 	}
-	if len(f.Runs) > 0 || p.Shown > 0 {
+	if len(f.Runs) > 0 || p.Shown > 0 || p.IsOpenElsewhere(s.Branch) {
 		p.Search = SearchEvidence{}
 	} else if s.hasRunsOf(p.System) {
 		p.Search.addNight(s.searchRuns(p.System, p.Search.Setup), failedOn)

@@ -20,9 +20,11 @@ import (
 // those of suite.json.
 type Results struct {
 	// File is the suite file, or [ExploreFile].
-	File  string
-	Began time.Time
-	Took  time.Duration
+	File string
+	// Branch is the branch of the store's repository, or "" if it is not known.
+	Branch string
+	Began  time.Time
+	Took   time.Duration
 	// Shard is the shard that ran, such as "1/3". Missing names the missing shards of a merged suite.
 	Shard   string
 	Missing []string

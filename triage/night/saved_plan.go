@@ -2,12 +2,14 @@ package night
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/finding/cause"
+	"github.com/raftcheck/raftcheck/internal/stdext/collect"
 	"github.com/raftcheck/raftcheck/triage/confidence"
 	"github.com/raftcheck/raftcheck/triage/failure"
 	"github.com/raftcheck/raftcheck/triage/runfacts"
@@ -66,6 +68,10 @@ type SavedPlan struct {
 	Example Example `json:"example,omitzero"`
 	// Passed counts the passes since the failure last showed, except those on the inputs in FailedOn.
 	Passed int `json:"passed,omitempty"`
+	// Branches are the branches on which the failure has shown and is not fixed. It stays open while
+	// there are any. PassedOn then has Passed for each branch, since a pass proves nothing of others.
+	Branches []string       `json:"branches,omitempty"`
+	PassedOn map[string]int `json:"passed_on,omitempty"`
 	// Search is what the search says about a fix.
 	Search SearchEvidence `json:"search,omitzero"`
 	// FailedOn has the inputs (the build and its setup) with which the failure showed.
@@ -200,18 +206,41 @@ func (s *Results) plansToCarry(tonight *Night) (open []SavedPlan) {
 				g := &tonight.Groups[i]
 				g.Fixed = g.Fixed || g.System == p.System && g.PlanOf == p.Failure
 			}
-			continue
+			p.recordPasses(s.Branch, progress)
+			p.Branches = slices.DeleteFunc(slices.Clone(p.Branches),
+				func(branch string) bool { return branch == s.Branch })
+			if len(p.Branches) == 0 {
+				continue
+			}
 		case len(f.Runs) > 0 || progress.Shown > 0:
+			p.Passed = progress.Passed // the passes of other branches were no luck
 			p.recordRelapse(progress)
 			p.recordFailure(s, f)
 		default:
-			p.Passed += progress.PassesOnNewInputs
-			p.Search = progress.Search
+			p.recordPasses(s.Branch, progress)
 			p.addToRate(0, progress.PassesOnBuggyInputs)
 		}
 		open = append(open, p)
 	}
 	return open
+}
+
+// IsOpenElsewhere reports whether the failure is open on a branch other than the given one.
+func (p *SavedPlan) IsOpenElsewhere(branch string) bool {
+	return slices.ContainsFunc(p.Branches, func(other string) bool { return other != branch })
+}
+
+// recordPasses adds the passes of a night on a branch.
+func (p *SavedPlan) recordPasses(branch string, tonight Progress) {
+	p.Passed = tonight.TotalPasses()
+	if !p.IsOpenElsewhere(branch) {
+		p.Search = tonight.Search
+	}
+	if len(p.Branches) > 0 {
+		passedOn := map[string]int{}
+		maps.Copy(passedOn, p.PassedOn)
+		passedOn[branch], p.PassedOn = p.Passed, passedOn
+	}
 }
 
 // addToRate counts runs of builds with the bug, and updates the number of passes that prove a fix.
@@ -241,7 +270,10 @@ func (p *SavedPlan) recordRelapse(tonight Progress) {
 // inputs of the system's search even if only the matrix showed the failure. Replays of the plan use
 // those inputs, so their passes would otherwise count towards a fix.
 func (p *SavedPlan) recordFailure(s *Results, f *Failure) {
-	p.Passed, p.Known = 0, f.Known
+	p.Passed, p.PassedOn, p.Known = 0, nil, f.Known
+	if s.Branch != "" {
+		p.Branches = collect.AppendUnique(slices.Clip(p.Branches), s.Branch)
+	}
 	p.Last, p.LastBuild = s.Began, f.Build
 	p.Search = f.measureSearch(s)
 	p.Evidence, p.Example = cmp.Or(f.Link, p.Evidence), f.details.Example
