@@ -33,7 +33,7 @@ func (r Result) Evidence() failure.Run {
 func evidenceFromReport(rep *runreport.Report, h history.Header) failure.Run {
 	evidence := *failure.SavedRun(rep.Verdict, rep.Properties, rep.Run.Nodes, rep.Failure,
 		rep.Failures)
-	evidence.ReusedContainers = rep.Run.ReusedContainers
+	evidence.ReusedContainers, evidence.Runtime = rep.Run.ReusedContainers, rep.Run.Runtime
 	if t := rep.Tested; t != nil {
 		evidence.Promised = failure.Promised(t.Reads, t.Consistency)
 	}

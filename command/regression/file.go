@@ -58,7 +58,8 @@ type Test struct {
 
 // OwnKeys are the keys of a regression file that are not settings of a run.
 var OwnKeys = []string{"failure", "checkers", "promised", "alarms", "compared", "optional_faults",
-	"other_failures", "failure_rate", "runs", "steps", "story", "repeat", "repeat_every", "focused"}
+	"other_failures", "failure_rate", "measured_on", "runs", "steps", "story", "repeat",
+	"repeat_every", "focused"}
 
 const (
 	// defaultRuns is the number of runs for a file that has neither runs nor a failure rate.
@@ -127,6 +128,8 @@ func (t *Test) readOwnKey(s config.Setting) (err error) {
 		t.optionalFaults = append([]string{}, t.optionalFaults...) // not nil, even if empty
 	case "failure_rate":
 		t.Rate, err = readRate(s)
+	case "measured_on":
+		err = s.Decode(&t.Target.Runtimes)
 	case "runs":
 		err = readCount(s, &t.Runs)
 	case "repeat":

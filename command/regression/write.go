@@ -124,6 +124,9 @@ func (t *Test) targetKeys() string {
 	if len(t.Target.Others) > 0 {
 		text += list("other_failures", t.Target.Others)
 	}
+	if len(t.Target.Runtimes) > 0 {
+		text += list("measured_on", t.Target.Runtimes)
+	}
 	if t.Target.Promised != "" {
 		text += "promised: " + yamldoc.FlagValue(t.Target.Promised) + "\n"
 	}

@@ -225,11 +225,12 @@ func (s *planShrinker) writeRegression(m measurement) error {
 	cfg.SystemOptions = catalog.EffectiveOptions(cfg, s.replay.System) // defaults may change
 	t := regression.Test{Path: s.opts.KeepAs, Target: m.sample.Target, Rate: m.Rate,
 		Runs: m.PassesNeeded(), Config: cfg, Loop: m.Loop(), Movable: s.movable}
+	t.Target.Runtimes = []string{cmp.Or(cfg.Runtime, "docker")}
 	command := run.ReplayCommand(t.Path) + " --binary FILE"
 	if !s.replay.Rights().CreatesNodes {
 		command = run.ReplayCommand(t.Path) + " --system " + shell.Quote(cfg.System)
 	}
-	if cfg.Runtime == "local" { // the file does not name its runtime
+	if cfg.Runtime == "local" { // the file does not choose its runtime
 		command += " --runtime local"
 	}
 	origin := "The failure rate was measured with " + cmp.Or(m.build, "the original build") + "."

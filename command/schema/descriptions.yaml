@@ -441,6 +441,7 @@ regressionFile:
   optional_faults: The faults in the steps that need not take effect for a run to pass.
   other_failures: Other failures that the same checkers found in the build with the failure. A run with only those counts towards a fix.
   failure_rate: How often the build with the bug failed, such as 7 of 10.
+  measured_on: The runtimes on which failure_rate holds. A run on another runtime does not pass.
   runs: The number of runs that must pass. By default it follows from failure_rate.
   steps: *steps
   story: "In place of steps: the store's own writes (send), faults (fault, heal) and checkpoints (compare), in their order."

@@ -104,6 +104,7 @@ type (
 		OptionalFaults []string           `json:"optional_faults"`
 		OtherFailures  []string           `json:"other_failures"`
 		FailureRate    string             `json:"failure_rate"`
+		MeasuredOn     []string           `json:"measured_on"`
 		Runs           int                `json:"runs"`
 		Steps          []nemesis.Step     `json:"steps"`
 		Story          story.Story        `json:"story"`

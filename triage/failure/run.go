@@ -35,6 +35,8 @@ type Run struct {
 	// Limits and Alarms are those with which the run was checked.
 	Limits Limits
 	Alarms sut.Alarms
+	// Runtime is the runtime of the nodes, or "" if it is not known.
+	Runtime string
 	// ReusedContainers reports that an earlier run had used the containers of its nodes.
 	ReusedContainers bool
 

@@ -52,7 +52,7 @@ func (t *Target) requireAlarms(r Run) {
 }
 
 // WhyWeaker says how a complete run was checked less strictly than the run that showed the failure,
-// or returns "". No run with such settings can pass.
+// or is less likely to show it, or returns "". No run with such settings can pass.
 func (t *Target) WhyWeaker(r Run) string {
 	if whyIncomplete(r) != "" {
 		return ""
@@ -60,6 +60,10 @@ func (t *Target) WhyWeaker(r Run) string {
 	if t.Promised != "" && !slices.Contains([]string{"", t.Promised, strongestPromise}, r.Promised) {
 		return fmt.Sprintf("the failure broke the promise %q, but these settings promise %q", t.Promised,
 			r.Promised)
+	}
+	if len(t.Runtimes) > 0 && r.Runtime != "" && !slices.Contains(t.Runtimes, r.Runtime) {
+		return fmt.Sprintf("the failure rate was measured with --runtime %s, and may be lower with %s",
+			t.Runtimes[0], r.Runtime)
 	}
 	for _, name := range t.Checkers {
 		if result := r.resultOf(name); result == nil || result.Waived != "" {

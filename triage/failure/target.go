@@ -35,6 +35,8 @@ type Target struct {
 	// depends on them. Alarms is nil unless the failure is known to depend on the alarms.
 	Limits Limits
 	Alarms *sut.Alarms
+	// Runtimes are those on which the failure rate was measured, or nil if they are not known.
+	Runtimes []string
 	// Compared says how the responses were compared when they differed, or is nil if that is not
 	// known. IsAccepted says that the user has accepted any change to it; see [Target.WhyChanged].
 	Compared   *Comparison
