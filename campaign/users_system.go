@@ -1,11 +1,11 @@
 package campaign
 
 import (
-	"maps"
 	"path/filepath"
 	"strings"
 
 	"github.com/raftcheck/raftcheck/harness/config"
+	"github.com/raftcheck/raftcheck/run/catalog"
 )
 
 // hasUsersSystem reports whether the run in dir has saved the system file that the user has too, as
@@ -16,16 +16,8 @@ func hasUsersSystem(dir string, cfg config.Config) bool {
 	if cfg.SystemSpec == "" || top == ".." || top == topEntry(dir) || topEntry(dir) == "." {
 		return false
 	}
-	files := map[string]string{}
-	maps.Copy(files, cfg.SystemFiles)
-	files[filepath.Base(cfg.System)] = cfg.SystemSpec
-	for name, saved := range files {
-		text, err := config.ReadText(filepath.Join(filepath.Dir(cfg.System), name))
-		if err != nil || text != saved {
-			return false
-		}
-	}
-	return true
+	differing, _ := catalog.CompareWithDisk(cfg)
+	return differing == ""
 }
 
 // topEntry returns the entry of the working directory that contains path, or "..".

@@ -68,7 +68,7 @@ func (t *Test) Write(comments ...string) (restored string, err error) {
 		base = "."
 	}
 	if catalog.IsFile(cfg.System) {
-		if text, err := config.ReadText(cfg.System); err != nil || text != cfg.SystemSpec {
+		if differing, _ := catalog.CompareWithDisk(cfg); differing != "" {
 			if restored, err = restoreSystem(cfg, filepath.Join(dir, systemsDir)); err != nil {
 				return "", err
 			}

@@ -40,8 +40,9 @@ type Measured struct {
 	Optional []string `json:"optional_faults,omitempty"`
 	// Others is [failure.Target.Others].
 	Others []string `json:"other_failures,omitempty"`
-	// A rate applies only to replays with the same Runtime, ExactTargets and Story. Story says that
-	// the runs sent the recorded requests.
+	// A rate applies only to replays with the same Runtime, Setup, ExactTargets and Story. Setup is
+	// [history.Header.Setup]. Story says that the runs sent the recorded requests.
+	Setup        string `json:"setup,omitempty"`
 	Runtime      string `json:"runtime,omitempty"`
 	ExactTargets bool   `json:"exact_targets,omitempty"`
 	Story        bool   `json:"story,omitempty"`
@@ -140,7 +141,7 @@ func (r *replay) readSeries(saved *store.Run) ([]Measured, error) {
 	all := slices.Concat([]Measured{longest}, inRun.Series[name], inStore.Series[name])
 	return slices.DeleteFunc(all, func(m Measured) bool {
 		return m.Runtime != r.measured.Runtime || m.ExactTargets != r.measured.ExactTargets ||
-			m.Story != r.measured.Story
+			m.Story != r.measured.Story || m.Setup != r.measured.Setup
 	}), err
 }
 

@@ -73,10 +73,8 @@ func Replay(ctx context.Context, env run.Env, ref string, opts ReplayOptions) er
 	if r.ReplaysStory() {
 		fmt.Fprintf(env.Stdout, "each run repeats the recorded %v\n", r.Story)
 	}
-	r.measured = Measured{ExactTargets: opts.ExactTargets, Story: r.ReplaysStory(),
-		OtherSystem: r.Config.SystemSpec != r.Saved.SystemSpec}
-	if runtime := cmp.Or(r.Config.Runtime, "docker"); runtime != cmp.Or(r.Saved.Runtime, "docker") {
-		r.measured.Runtime = runtime
+	if r.measured, err = r.conditions(opts.ExactTargets); err != nil {
+		return exit.With(exit.Usage, err)
 	}
 	if r.series, err = r.readSeries(saved); err != nil {
 		return exit.With(exit.Usage, err)
@@ -159,15 +157,34 @@ func (r *replay) Campaign(until time.Time) campaign.Campaign {
 	return c
 }
 
+// conditions returns a [Measured] that says how the runs will differ from the saved run. It notes a
+// changed setup, since the saved run has no copy to use in its place.
+func (r *replay) conditions(exactTargets bool) (Measured, error) {
+	m := Measured{ExactTargets: exactTargets, Story: r.ReplaysStory(),
+		OtherSystem: r.Config.SystemSpec != r.Saved.SystemSpec}
+	if runtime := cmp.Or(r.Config.Runtime, "docker"); runtime != cmp.Or(r.Saved.Runtime, "docker") {
+		m.Runtime = runtime
+	}
+	setup, err := run.SetupDigest(r.Config, r.System)
+	if saved := r.History.Header.Setup; err != nil || saved == "" || setup == saved {
+		return m, err
+	}
+	if m.Setup = cmp.Or(setup, "none"); m.Runtime == "" {
+		terminal.PrintNotes(r.env.Stderr, []string{"the Compose file, the client program or a script " +
+			"has changed since the run; failure rates from before the change do not apply"})
+	}
+	return m, nil
+}
+
 // noteEditedSystem says if the system file is no longer the one that the saved run used.
 func (r *replay) noteEditedSystem(command string) {
 	path := r.Config.System
 	if r.Options.System != "" || !catalog.IsFile(path) {
 		return
 	}
-	if text, err := config.ReadText(path); err == nil && text != r.Config.SystemSpec {
-		fmt.Fprintln(r.env.Stderr, terminal.Sanitize(path+" has changed since the run; using the run's "+
-			"copy of this system file; to use the new file, run:"))
+	if edited, err := catalog.CompareWithDisk(r.Config); edited != "" && err == nil {
+		fmt.Fprintln(r.env.Stderr, terminal.Sanitize(edited+" has changed since the run; using the "+
+			"run's copy; to use the new file, run:"))
 		fmt.Fprintln(r.env.Stderr, terminal.Sanitize("  "+command+" --system "+shell.Quote(path)))
 	}
 }
@@ -201,7 +218,7 @@ func (r *replay) useBaseline() {
 // or if nothing has changed. Passes of the original build must count, or its rate is too high.
 func (r *replay) acceptChanges(isAsked bool) {
 	r.Target.IsAccepted = isAsked
-	if isAsked || !r.OtherBuild && !r.measured.OtherSystem {
+	if isAsked || !r.OtherBuild && !r.measured.OtherSystem && r.measured.Setup == "" {
 		r.Story = r.Story.WithAccepted(make([]api.WriteOutcome, r.Story.Writes()))
 	}
 }

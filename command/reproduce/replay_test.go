@@ -1,13 +1,18 @@
 package reproduce
 
 import (
+	"errors"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
 
 	"github.com/raftcheck/raftcheck/campaign"
+	"github.com/raftcheck/raftcheck/harness/config"
+	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/harness/store"
 	"github.com/raftcheck/raftcheck/run"
+	"github.com/raftcheck/raftcheck/run/catalog"
 	"github.com/raftcheck/raftcheck/triage/confidence"
 	"github.com/raftcheck/raftcheck/triage/failure"
 )
@@ -78,6 +83,77 @@ func TestAnEditedSystemFileIsNoted(t *testing.T) {
 		r.noteEditedSystem("raftcheck replay run")
 		if got := out.String(); !strings.HasSuffix(got, c.want) || c.want == "" && got != "" {
 			t.Errorf("%s: got %q, want the ending %q", c.why, got, c.want)
+		}
+	}
+}
+
+func TestAnEditedFileOfTheSystemIsNoted(t *testing.T) {
+	t.Chdir(t.TempDir())
+	writeFile(t, "store.yaml", "name: store")
+	writeFile(t, "api.proto", "new")
+	var out strings.Builder
+	r := replay{Plan: &campaign.Plan{Config: config.Config{System: "store.yaml",
+		SystemSpec: "name: store", SystemFiles: map[string]string{"api.proto": "old"}}},
+		env: run.Env{Stderr: &out}}
+	if r.noteEditedSystem("raftcheck replay run"); !strings.HasPrefix(out.String(), "api.proto has") {
+		t.Errorf("got %q, want a note about api.proto", &out)
+	}
+}
+
+func writeFile(t *testing.T, path, text string) {
+	t.Helper()
+	if err := os.WriteFile(path, []byte(text), 0o644); err != nil {
+		t.Fatal(err)
+	}
+}
+
+func TestARateHoldsOnlyForItsSetup(t *testing.T) {
+	const compose = "services:\n  n1: {image: store, command: [--snapshot-every=5]}\n"
+	for _, c := range []struct {
+		file, text string
+		holds      bool
+	}{
+		{"client.py", "old", true},
+		{"client.py", "new", false},
+		{"compose.yaml", compose + "# a comment\n", true},
+		{"compose.yaml", strings.Replace(compose, "5", "5000", 1), false},
+	} {
+		t.Chdir(t.TempDir())
+		writeFile(t, "store.yaml", "name: store\ncompose: {file: compose.yaml, nodes: [n1]}\n"+
+			"node: {data: /data}\nprogram: {binary: client.py, workloads: [register]}\n")
+		writeFile(t, "compose.yaml", compose)
+		writeFile(t, "client.py", "old")
+		var out strings.Builder
+		open := func() *replay {
+			cfg := config.Default()
+			cfg.System = "store.yaml"
+			spec, err := run.Resolve(catalog.Catalog{}, cfg)
+			if err != nil {
+				t.Fatal(err)
+			}
+			return &replay{env: run.Env{Stderr: &out}, Plan: &campaign.Plan{Config: spec.Config,
+				Saved: spec.Config, System: spec.System, History: &history.History{}}}
+		}
+		original := open()
+		setup, setupErr := run.SetupDigest(original.Config, original.System)
+		saved, err := store.Create("store", "run")
+		if err = errors.Join(err, setupErr); err != nil {
+			t.Fatal(err)
+		}
+		var rates savedRates
+		rates.add("", Measured{Invalid: 6})
+		saveErr := saved.WriteJSON(ratesFile, rates)
+
+		writeFile(t, c.file, c.text)
+		r := open()
+		r.History.Header.Setup = setup
+		r.measured, err = r.conditions(false)
+		series, readErr := r.readSeries(saved)
+		if err := errors.Join(saveErr, err, readErr, saved.Close()); err != nil {
+			t.Fatal(err)
+		}
+		if rate := baselineOf(series); (rate.Invalid > 0) != c.holds || (out.Len() == 0) != c.holds {
+			t.Errorf("%+v: got the rate %v and the note %q", c, rate.counts(), &out)
 		}
 	}
 }

@@ -78,6 +78,9 @@ type Header struct {
 	// Builds are the builds of the nodes: the first build, and the build to which the nodes were
 	// upgraded, if any. Older histories have no builds.
 	Builds []Build `json:"builds,omitempty"`
+	// Setup is a digest of the inputs of which a run saves no copy: the services of a Compose file,
+	// the file of the client program, and scripts. It is empty if there is no system file.
+	Setup string `json:"setup,omitempty"`
 	// Members are the members at the end, as far as checkers know them. The file does not contain
 	// them. nil means all Nodes.
 	Members []string `json:"-"`

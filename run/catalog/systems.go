@@ -8,6 +8,7 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/raftcheck/raftcheck/harness/config"
@@ -54,6 +55,22 @@ func openNATS(options map[string]string) (sut.System, error) { return nats.New(o
 // builtin returns a system whose file is part of raftcheck.
 func builtin(name string) func(map[string]string) (sut.System, error) {
 	return func(options map[string]string) (sut.System, error) { return described.Builtin(name, options) }
+}
+
+// CompareWithDisk compares the copies in cfg of the system file, and of the files that it names, with
+// the originals. It returns the path of the first that differs or cannot be read, or "".
+func CompareWithDisk(cfg config.Config) (path string, err error) {
+	files := map[string]string{filepath.Base(cfg.System): cfg.SystemSpec}
+	maps.Copy(files, cfg.SystemFiles)
+	for _, name := range slices.Sorted(maps.Keys(files)) {
+		if path = name; !filepath.IsAbs(name) {
+			path = filepath.Join(filepath.Dir(cfg.System), name)
+		}
+		if text, err := config.ReadText(path); err != nil || text != files[name] {
+			return path, err
+		}
+	}
+	return "", nil
 }
 
 // ChooseSystem finds the system that cfg names, and its reference for the client driver. It adds

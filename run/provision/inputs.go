@@ -65,19 +65,41 @@ func (r *Ready) Inputs(
 			add(runfacts.Client, b, nil, err)
 		}
 	}
-	var services []deploy.Service
-	if d := deploy.Of(system); d != nil {
-		services = slices.Concat(d.Nodes, d.Others)
-	}
+	services := servicesOf(system)
 	for _, s := range services {
 		if node := services[0]; s.Image != node.Image || !reflect.DeepEqual(s.Build, node.Build) {
 			b, err := r.serviceBuild(ctx, s)
 			add(runfacts.Kind("image of "+s.Name), b, s.Build, err)
 		}
 	}
-	setup, inputErr := setupOf(cfg, services)
+	setup, inputErr := setupOf(cfg.SystemOptions, scriptsOf(cfg), services)
 	add(runfacts.Setup, hashed(hide(setup)), nil, inputErr)
 	return all, err
+}
+
+// SetupDigest returns [history.Header.Setup]. Unlike [Ready.Inputs], it builds and pulls nothing.
+// hide is as for that method.
+func SetupDigest(cfg config.Config, system sut.System, hide func([]byte) []byte) (string, error) {
+	if cfg.SystemSpec == "" {
+		return "", nil
+	}
+	paths := scriptsOf(cfg)
+	if p, ok := system.(withClientProgram); ok && p.Program().Binary != "" {
+		paths = append(paths, p.Program().Binary)
+	}
+	setup, err := setupOf(nil, paths, servicesOf(system))
+	if err != nil {
+		return "", fmt.Errorf("identify the %s: %w", runfacts.Setup, err)
+	}
+	return digestOf(hide(setup)), nil
+}
+
+// servicesOf returns the services of a system's Compose file, the nodes first.
+func servicesOf(system sut.System) []deploy.Service {
+	if d := deploy.Of(system); d != nil {
+		return slices.Concat(d.Nodes, d.Others)
+	}
+	return nil
 }
 
 // nodeBuild returns how the image of the nodes is built, or nil if no Dockerfile describes it.
@@ -131,8 +153,8 @@ func isGitOrResults(path string) bool {
 }
 
 // setupOf describes [runfacts.Setup], without credentials and without the paths of this machine.
-func setupOf(cfg config.Config, services []deploy.Service) ([]byte, error) {
-	parts, paths := []any{fmt.Sprint(cfg.SystemOptions)}, scriptsOf(cfg)
+func setupOf(options map[string]string, paths []string, services []deploy.Service) ([]byte, error) {
+	parts := []any{fmt.Sprint(options)}
 	for _, s := range services {
 		for _, path := range s.Copies {
 			if !slices.Contains(s.SecretCopies, path) {
