@@ -7,7 +7,7 @@
 #
 # The runner needs the options in docs/reference/RUNTIMES.md: cap_add, security_opt and devices of [runners.docker] in
 # its config.toml. The cache has only suite.json and the open failures, so the artifacts have only tonight's
-# runs. Nights run only on the default branch: passes on another branch would count towards its fixes.
+# runs. Nights run only on the default branch.
 # For --bisect-from, set the variables GIT_DEPTH: 0 and, if there are submodules,
 # GIT_SUBMODULE_STRATEGY: recursive.
 stages: [night, morning, release]
