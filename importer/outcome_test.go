@@ -8,7 +8,6 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
-	"golang.org/x/text/encoding/charmap"
 
 	"github.com/raftcheck/raftcheck/harness/history"
 )
@@ -205,10 +204,6 @@ func TestValueFieldsAreInferredFromReads(t *testing.T) {
 
 func TestEncodingsAndArchives(t *testing.T) {
 	table := "op,Schlüssel,value,start,end\nput,Büro,5,1,2\n"
-	old, err := charmap.Windows1252.NewEncoder().String(table)
-	if err != nil {
-		t.Fatal(err)
-	}
 	var packed bytes.Buffer
 	z := zip.NewWriter(&packed)
 	for _, name := range []string{"__MACOSX/._ops.csv", "results/ops.csv"} {
@@ -226,7 +221,7 @@ func TestEncodingsAndArchives(t *testing.T) {
 	yaml := "# by hand\n---\nops:\n  - op: put\n    Schlüssel: Büro\n    value: 5\n    start: 1\n" +
 		"    end: 2\n"
 	for name, file := range map[string]string{
-		"UTF-8": table, "Windows-1252": old, "an archive": packed.String(), "YAML": yaml,
+		"UTF-8": table, "an archive": packed.String(), "YAML": yaml,
 		"PowerShell": "#TYPE System.Management.Automation.PSCustomObject\n" + table,
 	} {
 		r, err := Read(strings.NewReader(file), Options{Map: `key=."Schlüssel"`})

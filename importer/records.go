@@ -6,6 +6,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/importer/internal/ednjson"
 	"github.com/raftcheck/raftcheck/importer/internal/formats"
+	"github.com/raftcheck/raftcheck/internal/files/textfile"
 )
 
 // readRecords reads all records of a file, and adds them to r.calls. A truncated file is not an
@@ -16,7 +17,7 @@ func (r *reader) readRecords(from formats.Records) error {
 		switch {
 		case errors.Is(err, io.EOF):
 			return nil
-		case errors.Is(err, ednjson.ErrTruncated):
+		case errors.Is(err, ednjson.ErrTruncated), errors.Is(err, textfile.ErrCut):
 			r.out.complete = false
 			return nil
 		case err != nil:
@@ -55,7 +56,7 @@ func (r *reader) skipUnmapped(m *mappedRecords, line int) {
 
 // withFormatHint adds the list of supported formats to err if no operation has been read yet.
 func (r *reader) withFormatHint(err error) error {
-	if len(r.calls) > 0 {
+	if _, undecodable := errors.AsType[*textfile.Error](err); undecodable || len(r.calls) > 0 {
 		return err
 	}
 	if e, ok := errors.AsType[*Error](err); ok && e.hint != "" {

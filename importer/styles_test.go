@@ -88,7 +88,7 @@ func randomStyle(rng *rand.Rand, kind string) style {
 		shape: one("lines", "vector", "list", "records", "json", "jsonl", "tabs", "spaces"),
 		keys:  one("none", "pairs", "field", "bare"), versions: kind == "register" && rng.IntN(2) == 0,
 		order:  one("lines", "index", "time", "both"),
-		packed: one("", "mark", "utf16", "utf16be", "crlf", "cr", "gzip", "zstd"),
+		packed: one("", "mark", "utf16", "utf16be", "crlf", "gzip", "zstd"),
 	}
 	if s.isText() {
 		s.order = "lines"
@@ -197,8 +197,6 @@ func (s *style) pack(text string) []byte {
 		return []byte("\ufeff" + text)
 	case "crlf":
 		return []byte(strings.ReplaceAll(text, "\n", "\r\n"))
-	case "cr":
-		return []byte(strings.ReplaceAll(text, "\n", "\r"))
 	case "utf16", "utf16be":
 		order := unicode.LittleEndian
 		if s.packed == "utf16be" {

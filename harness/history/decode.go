@@ -10,6 +10,7 @@ import (
 	"time"
 	"unicode/utf8"
 
+	"github.com/raftcheck/raftcheck/internal/files/textfile"
 	"github.com/raftcheck/raftcheck/internal/text/jsonscan"
 )
 
@@ -42,7 +43,7 @@ func (d *decoder) decode(line []byte) (op Op, err error) {
 // not support.
 func (d *decoder) decodeGeneral(line []byte) (op Op, err error) {
 	if !utf8.Valid(line) {
-		return op, errUTF8
+		return op, textfile.ErrNotUTF8
 	}
 	in := json.NewDecoder(bytes.NewReader(line))
 	if t, err := in.Token(); err != nil || t != json.Delim('{') {
@@ -192,5 +193,3 @@ func parseNonNegative(raw []byte) (int64, error) {
 	}
 	return int64(n), nil
 }
-
-var errUTF8 = errors.New("it is not UTF-8")

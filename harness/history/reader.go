@@ -12,6 +12,8 @@ import (
 	"unicode/utf8"
 
 	"github.com/klauspost/compress/zstd"
+
+	"github.com/raftcheck/raftcheck/internal/files/textfile"
 )
 
 // Reader reads a history line by line, without holding it in memory. It is owned by one goroutine.
@@ -161,7 +163,7 @@ func (r *Reader) readHeader() error {
 		return errVersion(r.line, h.Version)
 	}
 	if !utf8.Valid(line) {
-		return errCorrupt(r.line, "%v", errUTF8)
+		return errCorrupt(r.line, "%v", textfile.ErrNotUTF8)
 	}
 	if err := json.Unmarshal(line, &r.header); err != nil {
 		return errCorrupt(r.line, "%v", err)

@@ -6,22 +6,22 @@ import (
 	"os"
 	"path/filepath"
 
+	"github.com/raftcheck/raftcheck/internal/files/textfile"
 	"github.com/raftcheck/raftcheck/internal/files/yamldoc"
 	"github.com/raftcheck/raftcheck/internal/stdext/collect"
 )
 
 // limitGuard applies the limits of package yamldoc to each file that the library is about to read,
 // including those of "include" and "extends". The library offers every such path to its resource
-// loaders. This loader claims only the files that exceed a limit, and returns an error when asked
-// to load them.
+// loaders. This loader claims only the files that exceed a limit or cannot be decoded, and returns
+// an error when asked to load them.
 type limitGuard struct {
 	// dirs has the directories that a relative path may start from; the library does not say which.
 	dirs []string
 	err  error // about the file that was accepted
 }
 
-// Accept reports whether path names a file that exceeds a limit. It leaves all other errors to the
-// library.
+// Accept reports whether path names such a file. It leaves all other errors to the library.
 func (g *limitGuard) Accept(path string) bool {
 	for _, dir := range g.dirs {
 		file := resolve(dir, path)
@@ -29,7 +29,8 @@ func (g *limitGuard) Accept(path string) bool {
 			continue // a pipe can be read only once
 		}
 		doc, err := yamldoc.Read(file)
-		if errors.Is(err, yamldoc.ErrLimit) {
+		_, undecodable := errors.AsType[*textfile.Error](err)
+		if undecodable || errors.Is(err, yamldoc.ErrLimit) {
 			g.err = err
 			return true
 		}

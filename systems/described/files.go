@@ -5,11 +5,12 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"os"
 	"path/filepath"
 	"strings"
 	"sync"
 
+	"github.com/raftcheck/raftcheck/internal/files/textfile"
+	"github.com/raftcheck/raftcheck/internal/files/yamldoc"
 	"github.com/raftcheck/raftcheck/systems/described/internal/transport"
 )
 
@@ -26,7 +27,7 @@ func (b *requestBackend) loadFiles(saved map[string]string) error {
 	read := func(name string) (text string, err error) {
 		text, found := saved[name]
 		if len(saved) == 0 {
-			text, err = readSmallFile(b.layout.resolvePath(name))
+			text, err = yamldoc.ReadLargeText(b.layout.resolvePath(name), maxFileBytes)
 		} else if !found {
 			err = fmt.Errorf("%s was not saved with the run: %w", name, fs.ErrNotExist)
 		}
@@ -44,18 +45,6 @@ func (b *requestBackend) loadFiles(saved map[string]string) error {
 	return errors.Join(b.loadCA(read), b.loadSchema(read))
 }
 
-func readSmallFile(path string) (string, error) {
-	info, err := os.Stat(path)
-	if err != nil {
-		return "", err
-	}
-	if !info.Mode().IsRegular() || info.Size() > maxFileBytes {
-		return "", fmt.Errorf("%s: want a regular file of at most %d MiB", path, maxFileBytes>>20)
-	}
-	raw, err := os.ReadFile(path)
-	return string(raw), err
-}
-
 func (b *requestBackend) loadCA(read func(name string) (string, error)) error {
 	t := b.spec.TLS
 	if t == nil || t.CA == "" {
@@ -64,10 +53,11 @@ func (b *requestBackend) loadCA(read func(name string) (string, error)) error {
 	at := t.From.At("ca")
 	certificates, err := read(t.CA)
 	b.ca = x509.NewCertPool()
+	_, isBinary := errors.AsType[*textfile.Error](err) // as DER is
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
 		return at.Errorf("%w; %s", err, transport.CAHint)
-	case err != nil:
+	case err != nil && !isBinary:
 		return at.Wrong(err)
 	case strings.Contains(certificates, "PRIVATE KEY"):
 		return at.Errorf("%s contains a private key, which would be saved with each run; "+

@@ -170,9 +170,16 @@ func (s *scanner) appendEscape(text []byte) ([]byte, error) {
 			if err != nil {
 				return text, err
 			}
-			r = utf16.DecodeRune(r, low)
-		} else if utf16.IsSurrogate(r) && len(s.b)-s.i < 2 && !s.atEOF {
-			return text, errNeedMore
+			if pair := utf16.DecodeRune(r, low); pair != utf8.RuneError {
+				r = pair
+			}
+		}
+		if utf16.IsSurrogate(r) && len(s.b)-s.i < 2 {
+			return text, s.endOfBuffer()
+		}
+		if utf16.IsSurrogate(r) { // as U+FFFD, different strings would become equal
+			return text, s.errorf("\\u%04x is half of a surrogate pair, not a character; "+
+				"record binary data as hex or base64", r)
 		}
 		return utf8.AppendRune(text, r), nil
 	case c >= '0' && c <= '7':
@@ -231,8 +238,8 @@ func (s *scanner) appendCharacter() error {
 	return nil
 }
 
-// appendText appends text as a JSON string. A byte that is not valid UTF-8 becomes the code point
-// with that number, as in files from old Windows programs, so different inputs stay different.
+// appendText appends text as a JSON string. An escape such as \xff in logfmt yields a byte that is
+// not UTF-8. It becomes the code point with that number, so that different bytes stay different.
 func appendText(out, text []byte) []byte {
 	const hex = "0123456789abcdef"
 	out = append(out, '"')

@@ -14,6 +14,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/importer/internal/ednjson"
+	"github.com/raftcheck/raftcheck/internal/files/textfile"
 	"github.com/raftcheck/raftcheck/internal/text/jsonscan"
 )
 
@@ -64,12 +65,22 @@ const headSize = 1 << 16
 // Open detects the format of a file, which may be compressed. It returns [history.ErrEmpty] for an
 // empty file, and [ErrUnknown] for an unsupported format.
 func Open(in io.Reader, opts Options) (f File, err error) {
-	text, err := decodedText(in)
+	raw, err := unpack(in)
 	if err != nil {
 		return f, err
 	}
+	switch head, _ := raw.Peek(headSize); { // the next read fails again
+	case bytes.HasPrefix(head, []byte("JEPSEN")):
+		return f, &Error{Text: "this is Jepsen's binary store format",
+			Hint: "pass history.edn from the same directory"}
+	case bytes.HasPrefix(head, []byte(`{"format":"`+history.Format)):
+		// As raftcheck writes it. Its reader validates UTF-8, and drops a torn last line.
+		err = f.readHistory(raw)
+		return f, err
+	}
+	text := bufio.NewReaderSize(textfile.NewReader(raw), headSize)
 	head, err := text.Peek(headSize)
-	if err != nil && !errors.Is(err, io.EOF) {
+	if err != nil && !errors.Is(err, io.EOF) && !errors.Is(err, textfile.ErrCut) {
 		return f, err
 	}
 	if !opts.HasFieldsRule && opts.HasColumns(head) {
@@ -84,14 +95,10 @@ func (f *File) open(text *bufio.Reader, head []byte, opts Options) (err error) {
 	rest := SkipComments(head)
 	maps, json := hasMaps(rest)
 	switch {
-	case bytes.HasPrefix(head, []byte("JEPSEN")):
-		return &Error{Text: "this is Jepsen's binary store format",
-			Hint: "pass history.edn from the same directory"}
 	case len(rest) == 0:
 		return history.ErrEmpty
 	case json && magic.Match(rest):
-		f.Format = "a raftcheck history"
-		f.History, err = history.Read(text)
+		return f.readHistory(text)
 	case !opts.HasFieldsRule && isJepsenJSONLog(head):
 		f.Format, f.Records = "Jepsen's log as JSON", newJepsenJSONLogReader(text, opts.SkipLine)
 	case json:
@@ -125,6 +132,12 @@ func (f *File) open(text *bufio.Reader, head []byte, opts Options) (err error) {
 	default:
 		return ErrUnknown
 	}
+	return err
+}
+
+func (f *File) readHistory(in io.Reader) (err error) {
+	f.Format = "a raftcheck history"
+	f.History, err = history.Read(in)
 	return err
 }
 
@@ -181,8 +194,8 @@ func (e *Error) Error() string {
 
 // inLine adds a line number to err. It returns nil if err is nil.
 func inLine(line int, err error) error {
-	if err == nil {
-		return nil
+	if _, hasLine := errors.AsType[*textfile.Error](err); hasLine || err == nil {
+		return err
 	}
 	return &Error{Line: line, Text: err.Error()}
 }

@@ -3,6 +3,7 @@ package formats
 import (
 	"bufio"
 	"bytes"
+	"cmp"
 	"errors"
 	"io"
 	"regexp"
@@ -62,7 +63,7 @@ func (r *jepsenLogReader) scan() bool {
 		return true
 	}
 	r.line++
-	return r.lines.Scan()
+	return scanLine(r.lines, r.line)
 }
 
 // Next implements [Records].
@@ -127,7 +128,7 @@ func (r *jepsenLogReader) continueValue(begin []byte) (value, rest []byte, err e
 		text = append(append(text, '\n'), r.lines.Bytes()...)
 	}
 	if value, rest, err = ednjson.Value(text); err != nil {
-		return nil, nil, err
+		return nil, nil, cmp.Or(r.lines.Err(), err)
 	}
 	rest, others, _ := bytes.Cut(rest, []byte{'\n'})
 	more := text[len(begin) : len(text)-len(others)]

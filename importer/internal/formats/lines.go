@@ -3,9 +3,11 @@ package formats
 import (
 	"bufio"
 	"bytes"
+	"errors"
 	"io"
 
 	"github.com/raftcheck/raftcheck/importer/internal/ednjson"
+	"github.com/raftcheck/raftcheck/internal/files/textfile"
 )
 
 // LineReader reads a text line by line.
@@ -24,7 +26,7 @@ func newLineReader(in io.Reader, parse func([]byte) []ednjson.Entry) *LineReader
 
 // Next implements [Records].
 func (r *LineReader) Next() ([]ednjson.Entry, int, error) {
-	for r.Scan() {
+	for scanLine(r.Scanner, r.line+1) {
 		r.line++
 		if len(bytes.TrimSpace(r.Bytes())) > 0 {
 			return r.parse(r.Bytes()), r.line, nil
@@ -34,6 +36,14 @@ func (r *LineReader) Next() ([]ednjson.Entry, int, error) {
 		return nil, r.line, inLine(r.line+1, r.Err())
 	}
 	return nil, r.line, io.EOF
+}
+
+// scanLine advances s to the line with this number. It leaves out a line that can be decoded only
+// in part, so that the caller reports s.Err instead of a syntax error.
+func scanLine(s *bufio.Scanner, line int) bool {
+	scanned := s.Scan()
+	e, undecodable := errors.AsType[*textfile.Error](s.Err())
+	return scanned && (!undecodable || e.Line > line)
 }
 
 // wholeLine returns the whole line as a field named "line".

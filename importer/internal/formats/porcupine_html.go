@@ -28,8 +28,11 @@ func newPorcupineReader(in *bufio.Reader) (Records, error) {
 			all = append(bytes.Repeat([]byte{'\n'}, lines), all...) // keep the line numbers
 			return ednjson.NewJSONReader(bytes.NewReader(all), "Partitions", "History"), nil
 		}
-		if err != nil {
+		if errors.Is(err, io.EOF) {
 			return nil, errors.New("the porcupine visualization has no data")
+		}
+		if err != nil {
+			return nil, err
 		}
 	}
 }
