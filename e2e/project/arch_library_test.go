@@ -6,7 +6,7 @@ import "strings"
 // without "github.com/". Tests may import more.
 var libraries = map[string]string{
 	"cmd/raftcheck/program": "spf13/",
-	"campaign":              "gofrs/flock",
+	"campaign":              "gofrs/flock shirou/gopsutil/v4/cpu",
 	"command":               "spf13/pflag gofrs/flock goccy/go-yaml invopop/jsonschema",
 	"run":                   "spf13/pflag gofrs/flock goccy/go-yaml moby/sys/atomicwriter",
 	"command/scaffold/apidraft": `getkin/kin-openapi go.yaml.in/yaml
@@ -14,7 +14,7 @@ var libraries = map[string]string{
 	"harness/cluster/attach": "gofrs/flock moby/sys/atomicwriter shirou/gopsutil/v4/process",
 	"harness/cluster/docker": `containerd/errdefs distribution/reference docker/ gofrs/flock
 		magiconair/properties moby/go-archive moby/moby/api/ moby/moby/client testcontainers/
-		google.golang.org/protobuf/encoding/protowire`,
+		google.golang.org/protobuf/encoding/protowire shirou/gopsutil/v4/mem`,
 	"harness/cluster/local": "gofrs/flock vishvananda/",
 	"harness/history":       "klauspost/compress",
 	"importer":              "klauspost/compress itchyny/gojq",
@@ -30,7 +30,9 @@ var libraries = map[string]string{
 	"dev":                         "anishathalye/porcupine bluekeyes/go-gitdiff spf13/",
 	"internal/testkit":            "go-rod/rod gofrs/flock google/go-cmp",
 	"linearizability":             "anishathalye/porcupine",
-	"nemesis/agent":               "google/nftables hanwen/go-fuse vishvananda/ moby/sys/mountinfo",
+	"nemesis/agent": `google/nftables hanwen/go-fuse vishvananda/ moby/sys/mountinfo
+		shirou/gopsutil/v4/net`,
+	"triage/confidence": "gonum.org/v1/gonum/mathext",
 }
 
 // mayImportLibrary reports whether the package in the directory from may import a package of

@@ -2,9 +2,10 @@ package confidence
 
 import (
 	"fmt"
-	"math"
 	"regexp"
 	"strconv"
+
+	"gonum.org/v1/gonum/mathext"
 
 	"github.com/raftcheck/raftcheck/triage/failure"
 )
@@ -53,11 +54,12 @@ func (r Rate) Share() float64 { return float64(r.Failed) / float64(max(r.Runs, 1
 func (r Rate) Interval() (low, high float64) {
 	const tail = 0.025
 	low, high = 0, 1
-	if r.Failed > 0 {
-		low = boundary(func(p float64) bool { return 1-binomialCDF(r.Failed-1, r.Runs, p) < tail })
+	failed, passed := r.counts()
+	if failed > 0 {
+		low = mathext.InvRegIncBeta(failed, passed+1, tail)
 	}
-	if r.Failed < r.Runs {
-		high = boundary(func(p float64) bool { return binomialCDF(r.Failed, r.Runs, p) > tail })
+	if passed > 0 {
+		high = mathext.InvRegIncBeta(failed+1, passed, 1-tail)
 	}
 	return low, high
 }
@@ -106,30 +108,12 @@ func (r Rate) passesFor(probability float64) (n int) {
 // hundred, so Recurs is a one-sided binomial test against a share of 5 %.
 func (r Rate) Recurs() bool {
 	const usualShare, fewestRuns = 0.05, 3
-	return r.Failed >= fewestRuns && 1-binomialCDF(r.Failed-1, r.Runs, usualShare) < 0.025
+	failed, passed := r.counts()
+	return failed >= fewestRuns && mathext.RegIncBeta(failed, passed+1, usualShare) < 0.025
 }
 
-// boundary returns the point between 0 and 1 at which isBelow turns from true to false.
-func boundary(isBelow func(float64) bool) float64 {
-	low, high := 0.0, 1.0
-	for range 60 {
-		if mid := (low + high) / 2; isBelow(mid) {
-			low = mid
-		} else {
-			high = mid
-		}
-	}
-	return low
-}
-
-// binomialCDF returns the probability of at most k events in n trials.
-func binomialCDF(k, n int, p float64) float64 {
-	sum := 0.0
-	all, _ := math.Lgamma(float64(n + 1))
-	for i := range k + 1 {
-		a, _ := math.Lgamma(float64(i + 1))
-		b, _ := math.Lgamma(float64(n - i + 1))
-		sum += math.Exp(all - a - b + float64(i)*math.Log(p) + float64(n-i)*math.Log1p(-p))
-	}
-	return min(sum, 1)
+// counts returns the failed and the passed runs. They are never negative, even for the rate in a
+// damaged file, since the beta functions would panic.
+func (r Rate) counts() (failed, passed float64) {
+	return max(float64(r.Failed), 0), max(float64(r.Runs-r.Failed), 0)
 }

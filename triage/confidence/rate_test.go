@@ -13,6 +13,7 @@ func TestIntervalsAreThePublishedOnes(t *testing.T) {
 	}{
 		{0, 10, 0, 0.3085}, {10, 10, 0.6915, 1}, {1, 20, 0.0013, 0.2487}, {5, 20, 0.0866, 0.4910},
 		{3, 3, 0.2924, 1}, {0, 90, 0, 0.0402}, {81, 263, 0.2527, 0.3676},
+		{3, 1, 0.2924, 1}, {-1, 9, 0, 0.3085}, // from damaged files
 	} {
 		low, high := Rate{Failed: c.k, Runs: c.n}.Interval()
 		if math.Abs(low-c.low) > 0.0002 || math.Abs(high-c.high) > 0.0002 {
