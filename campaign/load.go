@@ -3,13 +3,12 @@ package campaign
 import (
 	"cmp"
 	"context"
-	"os"
 	"slices"
-	"strconv"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"github.com/shirou/gopsutil/v4/cpu"
 
 	"github.com/raftcheck/raftcheck/harness"
 	"github.com/raftcheck/raftcheck/internal/host/cgroup"
@@ -162,23 +161,12 @@ func capacityFor(runs int, busy, idle float64) int {
 	return runs
 }
 
-// readCPUTimes reads the ticks of all CPUs since the machine started. If the system does not
+// readCPUTimes reads the seconds of all CPUs since the machine started. If the system does not
 // provide them, they are zero, and any number of runs fits.
 func readCPUTimes() (t cpuTimes) {
-	raw, err := os.ReadFile("/proc/stat")
-	if err != nil {
-		return t
-	}
-	line, _, _ := strings.Cut(string(raw), "\n")
-	for i, text := range strings.Fields(line) {
-		ticks, err := strconv.ParseFloat(text, 64)
-		switch {
-		case i == 0 || err != nil || i > 8: // the label, and guest times, which user times include
-		case i == 4 || i == 5: // idle, and waiting for a disk
-			t.idle += ticks
-		default:
-			t.busy += ticks
-		}
+	all, _ := cpu.Times(false) // one sum, or none
+	for _, c := range all {
+		t = cpuTimes{c.User + c.Nice + c.System + c.Irq + c.Softirq + c.Steal, c.Idle + c.Iowait}
 	}
 	return t
 }

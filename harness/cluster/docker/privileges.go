@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/moby/moby/api/types/container"
+	"github.com/shirou/gopsutil/v4/mem"
 )
 
 // restrict removes all privileges that a container does not need.
@@ -61,11 +62,8 @@ func (e *Engine) RemoteCPUs(ctx context.Context) (int, error) {
 	if err != nil {
 		return 0, fmt.Errorf("ask the engine for its CPUs: %w", err)
 	}
-	var kilobytes int64
-	if text, err := os.ReadFile("/proc/meminfo"); err == nil {
-		_, _ = fmt.Sscanf(string(text), "MemTotal: %d", &kilobytes) // 0 matches no engine
-	}
-	if e.hasThisKernel() && kilobytes<<10 == info.MemTotal {
+	local, err := mem.VirtualMemory()
+	if err == nil && e.hasThisKernel() && int64(local.Total) == info.MemTotal {
 		return 0, nil
 	}
 	return info.NCPU, nil

@@ -1,9 +1,10 @@
 package network
 
 import (
-	"fmt"
 	"net/netip"
 	"strings"
+
+	psnet "github.com/shirou/gopsutil/v4/net"
 
 	"github.com/raftcheck/raftcheck/nemesis/agent/internal/procfs"
 )
@@ -56,23 +57,12 @@ func tcpOpens() string {
 // Bytes returns the bytes that went over the devices of this network namespace, which is the
 // node's.
 func Bytes() (received, sent uint64, err error) {
-	text, err := procfs.ReadFile("/proc/self/net/dev")
-	if err != nil {
-		return 0, 0, err
-	}
-	for line := range strings.Lines(text) {
-		name, counts, ok := strings.Cut(line, ":")
+	devices, err := psnet.IOCountersByFile(true, "/proc/self/net/dev")
+	for _, d := range devices {
 		// Packets on the device for shaped links are counted again on the device they leave by.
-		name = strings.TrimSpace(name)
-		if !ok || name == "lo" || name == shapeDevice {
-			continue
+		if d.Name != "lo" && d.Name != shapeDevice {
+			received, sent = received+d.BytesRecv, sent+d.BytesSent
 		}
-		var in, out, skip uint64 // the first and the ninth of its counts
-		if _, err := fmt.Sscan(counts, &in, &skip, &skip, &skip, &skip, &skip, &skip, &skip,
-			&out); err != nil {
-			return 0, 0, fmt.Errorf("read the counts of %s: %w", name, err)
-		}
-		received, sent = received+in, sent+out
 	}
-	return received, sent, nil
+	return received, sent, err
 }
