@@ -8,12 +8,6 @@ import (
 	"github.com/raftcheck/raftcheck/harness/timing"
 )
 
-// activityReporter is a [Nemesis] that can describe what it is waiting for. planned is true if it
-// is on schedule, and only waits for the time of its next step.
-type activityReporter interface {
-	Activity() (text string, planned bool)
-}
-
 // workActivity returns the progress text for the work phase, which lasts until the final heal.
 func (in *interpreter) workActivity() string {
 	overtime := in.now() > in.workEnds || in.endsEarly
@@ -29,10 +23,8 @@ func (in *interpreter) workActivity() string {
 	if in.recovery.pausesPlan() {
 		return in.recovery.activity()
 	}
-	if n, ok := in.nemesis.(activityReporter); ok {
-		if text, planned := n.Activity(); overtime || !planned {
-			return text
-		}
+	if text, planned := in.nemesis.Activity(); overtime || !planned {
+		return text
 	}
 	return timing.Working
 }

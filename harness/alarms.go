@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/raftcheck/raftcheck/harness/cluster"
 	"github.com/raftcheck/raftcheck/harness/finding/cause"
 	"github.com/raftcheck/raftcheck/harness/nodelog/logalarm"
 	"github.com/raftcheck/raftcheck/harness/observe/childcrash"
@@ -161,8 +162,8 @@ func (r *alarmReader) endProcess(id sut.NodeID) (crashes int) {
 // processes. It records nothing for a runtime without processes.
 func (r *run) recordChildWatch(in *interpreter) error {
 	var watch childcrash.Watch
-	for _, n := range r.allNodes() {
-		host, ok := r.cluster.Host(n.ID).(interface{ WhyChildrenUnwatched() string })
+	for _, n := range cluster.AllNodes(r.cluster) {
+		host, ok := r.cluster.Host(n.ID).(cluster.Pod)
 		if !ok {
 			return nil
 		}
@@ -173,8 +174,8 @@ func (r *run) recordChildWatch(in *interpreter) error {
 
 // recordLogFiles records the files to which the nodes have logged.
 func (r *run) recordLogFiles(in *interpreter) (err error) {
-	for _, n := range r.allNodes() {
-		if host, ok := r.cluster.Host(n.ID).(interface{ LogFiles() map[string]string }); ok {
+	for _, n := range cluster.AllNodes(r.cluster) {
+		if host, ok := r.cluster.Host(n.ID).(cluster.Pod); ok {
 			if files := host.LogFiles(); len(files) > 0 {
 				value := map[string]any{"log_files": files}
 				err = errors.Join(err, in.observe(logalarm.LogFiles, string(n.ID), value))
@@ -187,8 +188,8 @@ func (r *run) recordLogFiles(in *interpreter) (err error) {
 // recordWorkingDisks records the running processes that no disk fault has hit, so that no such
 // fault can exempt their alarms. For a process that has exited, the exit has that information.
 func (r *run) recordWorkingDisks(in *interpreter) (err error) {
-	for _, n := range r.allNodes() {
-		if host, ok := r.cluster.Host(n.ID).(interface{ DiskWorked() bool }); ok && host.DiskWorked() {
+	for _, n := range cluster.AllNodes(r.cluster) {
+		if host, ok := r.cluster.Host(n.ID).(cluster.Pod); ok && host.DiskWorked() {
 			err = errors.Join(err, in.observe(timeline.DiskWorked, string(n.ID), struct{}{}))
 		}
 	}

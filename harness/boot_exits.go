@@ -59,7 +59,7 @@ func newBootExits(r *run) *bootExits {
 	b := &bootExits{run: r, lastProgress: r.now(), hasServices: d != nil && len(d.Others) > 0}
 	for i, n := range r.cluster.Nodes() {
 		node := &bootingNode{id: n.ID, mayRestart: d != nil && i < len(d.Nodes) && d.Nodes[i].Restarts}
-		if _, ok := r.cluster.Host(n.ID).(firstStarter); ok {
+		if _, ok := r.cluster.Host(n.ID).(cluster.Pod); ok {
 			node.awaits = r.Spec.System.Command(n, r.cluster.Nodes()).After
 		}
 		b.nodes = append(b.nodes, node)

@@ -12,16 +12,9 @@ import (
 	"github.com/raftcheck/raftcheck/harness/sut/capability"
 )
 
-// firstStarter is the host of a runtime that honours [sut.Command.FirstArgs] and
-// [sut.Command.After].
-type firstStarter interface {
-	// StartFirst is like [cluster.Host.Start], for a node that has never served.
-	StartFirst(ctx context.Context) error
-}
-
 // startFirst starts a node that has never served.
 func startFirst(ctx context.Context, host cluster.Host) error {
-	if h, ok := host.(firstStarter); ok {
+	if h, ok := host.(cluster.Pod); ok {
 		return h.StartFirst(ctx)
 	}
 	return host.Start(ctx)

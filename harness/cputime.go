@@ -4,23 +4,18 @@ import (
 	"context"
 	"sync"
 
+	"github.com/raftcheck/raftcheck/harness/cluster"
 	"github.com/raftcheck/raftcheck/internal/host/cputime"
 )
-
-// agentHost is a host with an agent, raftcheck's helper process beside the node.
-type agentHost interface {
-	// CallAgent sends an op to the agent, and decodes the result into out unless that is nil.
-	CallAgent(ctx context.Context, op string, args, out any) error
-}
 
 // podCPU returns the CPU time of all nodes and their agents, spares included. It returns nil unless
 // all agents respond, since a partial sum would look like a cheap run.
 func (r *run) podCPU(ctx context.Context) (sum cputime.Times) {
-	nodes := r.allNodes()
+	nodes := cluster.AllNodes(r.cluster)
 	times := make([]cputime.Times, len(nodes))
 	var wg sync.WaitGroup
 	for i, n := range nodes {
-		if host, ok := r.cluster.Host(n.ID).(agentHost); ok {
+		if host, ok := r.cluster.Host(n.ID).(cluster.Pod); ok {
 			wg.Go(func() { _ = host.CallAgent(ctx, cputime.Op, nil, &times[i]) })
 		}
 	}

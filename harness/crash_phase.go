@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/raftcheck/raftcheck/harness/cluster"
 	"github.com/raftcheck/raftcheck/harness/faultinfo/crashstate"
 	"github.com/raftcheck/raftcheck/harness/internal/crashphase"
 	"github.com/raftcheck/raftcheck/harness/sut"
@@ -17,7 +18,7 @@ func (r *run) markCrashStates(ctx context.Context, event string, members []sut.N
 	if r.Spec.CrashStates == nil {
 		return
 	}
-	for _, n := range r.allNodes() {
+	for _, n := range cluster.AllNodes(r.cluster) {
 		host := r.cluster.Host(n.ID)
 		mark := crashstate.Mark{Event: event, IsMember: slices.Contains(members, n)}
 		r.pendingMarks.Go(func() { crashphase.Mark(ctx, host, mark) })
@@ -34,7 +35,7 @@ func (r *run) checkCrashStates(ctx context.Context, in *interpreter) error {
 	r.pendingMarks.Wait()
 	runEnd := r.now() // all results get this time, so that the phase does not lengthen the history
 	phase := crashphase.Phase{
-		Cluster: r.cluster, Spec: r.Spec, Nodes: r.allNodes(), Members: in.members,
+		Cluster: r.cluster, Spec: r.Spec, Nodes: cluster.AllNodes(r.cluster), Members: in.members,
 		Membership: r.system.Membership, Status: in.clients.Status, Patterns: r.patterns,
 		RunBegan: r.began, RunLength: runEnd, Timing: r.times(),
 		CatchPanic: func(do func() error) error { return catchPanic(r.Log, do) },

@@ -33,11 +33,17 @@ type Clients interface {
 	Do(ctx context.Context, op history.Op) clientdriver.Done
 	// Status asks a node for its status.
 	Status(ctx context.Context, id sut.NodeID) (sut.Status, error)
-	// Members, SetMembers and Transfer read and change the members of the cluster; see
-	// [sut.Membership]. A system without membership changes returns [errors.ErrUnsupported].
+	// The next five methods call those of [sut.Membership], [sut.Learning], [sut.Transferring] and
+	// [sut.Maintained]. They return [errors.ErrUnsupported] if the system lacks the method.
 	Members(ctx context.Context, via sut.NodeID) ([]sut.NodeID, error)
 	SetMembers(ctx context.Context, via sut.NodeID, want []sut.NodeID) error
+	ChangeMembers(ctx context.Context, via sut.NodeID, voters, learners []sut.NodeID) error
 	Transfer(ctx context.Context, via, to sut.NodeID) error
+	Maintain(ctx context.Context, id sut.NodeID, work string) error
+	// Gone returns a channel that is closed when the process of the clients has exited, and Err
+	// returns why it has.
+	Gone() <-chan struct{}
+	Err() error
 	Close() error
 }
 
@@ -50,6 +56,9 @@ type Nemesis interface {
 	Do(ctx context.Context, op history.Op) history.Op
 	// Active describes the faults that are active.
 	Active() []string
+	// Activity describes what the nemesis is waiting for. planned is true if it is on schedule, and
+	// only waits for the time of its next step.
+	Activity() (text string, planned bool)
 	// Members lists the current members, which clients should use; nil while the nemesis has not
 	// changed them.
 	Members() []sut.NodeID

@@ -78,7 +78,7 @@ func newTest(
 	store := fake.New(b)
 	register := workloads.Register{}
 	log := slog.New(slog.DiscardHandler)
-	faults, err := nemesis.Select([]string{"all", nemesis.UpgradeFault, "start-elsewhere",
+	faults, err := nemesis.Catalog{}.Select([]string{"all", nemesis.UpgradeFault, "start-elsewhere",
 		"membership-step"}, 5)
 	if err != nil {
 		t.Fatal(err)
@@ -112,7 +112,7 @@ func newTest(
 		Clients: func(
 			_ context.Context, c cluster.Cluster, now func() time.Duration,
 		) (harness.Clients, error) {
-			all := append(c.Nodes(), c.(cluster.Reserve).Spares()...)
+			all := cluster.AllNodes(c)
 			return clientdriver.NewLocal(store, all, register.Do, time.Second, now), nil
 		},
 		FaultsAtOnce: plan.AtOnce(),
@@ -307,7 +307,7 @@ func TestHistoryRecordsFaultsAndTheirOutcome(t *testing.T) {
 				healed++
 			}
 		}
-		for _, f := range nemesis.Faults() {
+		for _, f := range (nemesis.Catalog{}).Faults() {
 			if canBreak(f) && !installed[f.Name()] {
 				t.Errorf("%s was not installed with nodes and evidence", f.Name())
 			}

@@ -47,13 +47,6 @@ func (e *HelperError) Hint() string {
 		"that moment was checked"
 }
 
-// exiter is implemented by clients whose process may exit, such as the remote driver, and by clusters
-// whose commands may fail.
-type exiter interface {
-	Gone() <-chan struct{}
-	Err() error
-}
-
 // watchHelpers cancels the run with a [HelperError] when the client driver or an agent exits. The
 // function that it returns ends the watch and waits for its goroutines.
 func (r *run) watchHelpers(
@@ -71,14 +64,12 @@ func (r *run) watchHelpers(
 			}
 		})
 	}
-	if c, ok := clients.(exiter); ok {
-		watch(c.Gone(), &HelperError{Helper: "client driver"}, c.Err)
-	}
-	if c, ok := r.cluster.(exiter); ok {
+	watch(clients.Gone(), &HelperError{Helper: "client driver"}, clients.Err)
+	if c, ok := r.cluster.(cluster.Attached); ok {
 		watch(c.Gone(), &HelperError{Helper: timeline.CommandHelper}, c.Err)
 	}
-	for _, n := range r.allNodes() {
-		if h, ok := r.cluster.Host(n.ID).(cluster.Attended); ok {
+	for _, n := range cluster.AllNodes(r.cluster) {
+		if h, ok := r.cluster.Host(n.ID).(cluster.Pod); ok {
 			watch(h.Unattended(), &HelperError{Helper: "agent", Node: n.ID}, h.AgentErr)
 		}
 	}

@@ -52,7 +52,8 @@ func (a agentRuntime) Up(ctx context.Context, spec cluster.Spec) (cluster.Cluste
 	if err != nil {
 		return nil, err
 	}
-	all := &agentCluster{Cluster: c, gone: a.gone, exits: make(chan cluster.Exit, 16)}
+	all := &agentCluster{Managed: c.(cluster.Managed), gone: a.gone,
+		exits: make(chan cluster.Exit, 16)}
 	go func() {
 		defer close(all.exits)
 		gone := a.gone
@@ -73,26 +74,33 @@ func (a agentRuntime) Up(ctx context.Context, spec cluster.Spec) (cluster.Cluste
 }
 
 type agentCluster struct {
-	cluster.Cluster
+	cluster.Managed
 	gone  chan struct{}
 	exits chan cluster.Exit
 }
 
 func (c *agentCluster) Exits() <-chan cluster.Exit { return c.exits }
-func (c *agentCluster) Spares() []sut.Node {
-	return c.Cluster.(cluster.Reserve).Spares()
-}
 func (c *agentCluster) Host(id sut.NodeID) cluster.Host {
 	if id != "n1" {
-		return c.Cluster.Host(id)
+		return c.Managed.Host(id)
 	}
-	return agentHost{c.Cluster.Host(id), c.gone}
+	return agentHost{ManagedHost: c.Managed.Host(id).(cluster.ManagedHost), gone: c.gone}
 }
 
 type agentHost struct {
-	cluster.Host
+	cluster.ManagedHost
+	silentPod
 	gone chan struct{}
 }
+
+// silentPod is a pod that has nothing to report.
+type silentPod struct{ cluster.Pod }
+
+func (silentPod) CallAgent(context.Context, string, any, any) error { return errKilled }
+func (silentPod) WhyChildrenUnwatched() string                      { return "" }
+func (silentPod) LogFiles() map[string]string                       { return nil }
+func (silentPod) LinesBeforeRestart(time.Time) ([]string, bool)     { return nil, false }
+func (silentPod) DiskWorked() bool                                  { return false }
 
 func (h agentHost) Unattended() <-chan struct{} { return h.gone }
 func (h agentHost) AgentErr() error             { return errKilled }

@@ -28,7 +28,7 @@ func (r *run) lastLogLines(id sut.NodeID) []string {
 // node's next process.
 func (r *run) lastLinesOf(x cluster.Exit) []string {
 	lines := r.lastLogLines(x.Node) // first, since the node may restart at any time
-	if host, ok := r.cluster.Host(x.Node).(logexcerpt.Keeper); ok {
+	if host, ok := r.cluster.Host(x.Node).(cluster.Pod); ok {
 		if kept, restarted := host.LinesBeforeRestart(x.At); restarted {
 			lines = kept
 		}

@@ -3,17 +3,13 @@ package harness
 import (
 	"context"
 
+	"github.com/raftcheck/raftcheck/harness/cluster"
 	"github.com/raftcheck/raftcheck/harness/observe/outside"
 )
 
-// closedCluster is a cluster that can tell which other hosts it has tried to reach.
-type closedCluster interface {
-	Refused(context.Context) outside.Attempts
-}
-
 // refused returns the other hosts that the cluster has tried to reach.
 func (r *run) refused(ctx context.Context) outside.Attempts {
-	if c, ok := r.cluster.(closedCluster); ok {
+	if c, ok := r.cluster.(cluster.Managed); ok {
 		return c.Refused(ctx)
 	}
 	return outside.Attempts{}

@@ -298,19 +298,10 @@ func (r *run) ownFailure(ctx context.Context, in *interpreter) error {
 	return nil
 }
 
-// allNodes returns the nodes and the spares. The caller owns the slice.
-func (r *run) allNodes() []sut.Node {
-	all := r.cluster.Nodes()
-	if reserve, ok := r.cluster.(cluster.Reserve); ok {
-		all = append(all, reserve.Spares()...)
-	}
-	return all
-}
-
 // lookupNodes returns the nodes with these names, spares included.
 func (r *run) lookupNodes(ids []sut.NodeID) []sut.Node {
 	isOther := func(n sut.Node) bool { return !slices.Contains(ids, n.ID) }
-	return slices.DeleteFunc(r.allNodes(), isOther)
+	return slices.DeleteFunc(cluster.AllNodes(r.cluster), isOther)
 }
 
 // heal heals all faults, in whatever state the run is.

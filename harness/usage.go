@@ -31,7 +31,7 @@ const (
 // usageMeter measures the resource usage of the nodes, and writes the samples to [Test.Usage].
 type usageMeter struct {
 	run   *run
-	hosts map[sut.NodeID]cluster.Metered
+	hosts map[sut.NodeID]cluster.Pod
 
 	// recordWait records that a node was [history.Starved] or [timeline.Busy] between two samples. If
 	// raftcheck itself was starved, id is empty.
@@ -45,13 +45,13 @@ type usageMeter struct {
 
 // newUsageMeter finds the nodes that can be measured, spares included. There may be none.
 func (r *run) newUsageMeter() *usageMeter {
-	m := &usageMeter{run: r, hosts: map[sut.NodeID]cluster.Metered{}}
+	m := &usageMeter{run: r, hosts: map[sut.NodeID]cluster.Pod{}}
 	if r.Usage == nil {
 		return m
 	}
 	m.enc = json.NewEncoder(r.Usage)
-	for _, n := range r.allNodes() {
-		if h, ok := r.cluster.Host(n.ID).(cluster.Metered); ok {
+	for _, n := range cluster.AllNodes(r.cluster) {
+		if h, ok := r.cluster.Host(n.ID).(cluster.Pod); ok {
 			m.hosts[n.ID] = h
 		}
 	}

@@ -14,21 +14,23 @@ import (
 	"github.com/raftcheck/raftcheck/harness/cluster"
 	"github.com/raftcheck/raftcheck/harness/observe/nodeusage"
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/harness/wire"
 )
 
 // burner uses processor time up to enough. If hangs is set, it does not respond.
 type burner struct {
+	cluster.Pod
 	began  time.Time
 	enough time.Duration
 	hangs  bool
 }
 
-func (b burner) Usage(ctx context.Context) (cluster.Usage, error) {
+func (b burner) Usage(ctx context.Context) (wire.UsageResult, error) {
 	if b.hangs {
 		<-ctx.Done()
-		return cluster.Usage{}, ctx.Err()
+		return wire.UsageResult{}, ctx.Err()
 	}
-	return cluster.Usage{CPU: max(min(time.Since(b.began), b.enough), 0)}, nil
+	return wire.UsageResult{CPU: max(min(time.Since(b.began), b.enough), 0)}, nil
 }
 
 // TestBusyNodeIsMeasuredForLonger checks that a busy node is measured again after the last
@@ -48,7 +50,7 @@ func TestBusyNodeIsMeasuredForLonger(t *testing.T) {
 			var out bytes.Buffer
 			r := &run{Test: &Test{Log: slog.New(slog.DiscardHandler)}, began: time.Now()}
 			// n1 becomes busy after two seconds.
-			hosts := map[sut.NodeID]cluster.Metered{"n1": burner{began: time.Now().Add(2 * time.Second),
+			hosts := map[sut.NodeID]cluster.Pod{"n1": burner{began: time.Now().Add(2 * time.Second),
 				enough: c.enough}}
 			g := &usageMeter{run: r, hosts: hosts, enc: json.NewEncoder(&out),
 				recordWait: func(context.Context, string, sut.NodeID, nodeusage.Sample, nodeusage.Sample) {}}
@@ -74,11 +76,14 @@ func TestBusyNodeIsMeasuredForLonger(t *testing.T) {
 }
 
 // leaker opens a new file of 1 MiB every 700 ms.
-type leaker struct{ began time.Time }
+type leaker struct {
+	cluster.Pod
+	began time.Time
+}
 
-func (l leaker) Usage(context.Context) (cluster.Usage, error) {
+func (l leaker) Usage(context.Context) (wire.UsageResult, error) {
 	files := uint64(time.Since(l.began) / (700 * time.Millisecond))
-	return cluster.Usage{Memory: 1 << 20, Disk: new(files << 20), Descriptors: &files}, nil
+	return wire.UsageResult{Memory: 1 << 20, Disk: new(files << 20), Descriptors: &files}, nil
 }
 
 func TestLeakIsWatchedForLongerThanTheRecoveryLimit(t *testing.T) {
@@ -86,7 +91,7 @@ func TestLeakIsWatchedForLongerThanTheRecoveryLimit(t *testing.T) {
 		const limit = 30 * time.Second
 		var out bytes.Buffer
 		g := &usageMeter{run: &run{Test: &Test{RecoverLimit: limit}, began: time.Now()},
-			hosts: map[sut.NodeID]cluster.Metered{"n1": leaker{time.Now()}}, enc: json.NewEncoder(&out)}
+			hosts: map[sut.NodeID]cluster.Pod{"n1": leaker{began: time.Now()}}, enc: json.NewEncoder(&out)}
 		stop := g.start(t.Context())
 		time.Sleep(7200 * time.Millisecond) // no file is opened during firstIdleWait
 		stop()
@@ -99,19 +104,22 @@ func TestLeakIsWatchedForLongerThanTheRecoveryLimit(t *testing.T) {
 }
 
 // waiter uses little processor time and mostly waits for a processor.
-type waiter struct{ began time.Time }
+type waiter struct {
+	cluster.Pod
+	began time.Time
+}
 
-func (w waiter) Usage(context.Context) (cluster.Usage, error) {
+func (w waiter) Usage(context.Context) (wire.UsageResult, error) {
 	past := time.Since(w.began)
-	return cluster.Usage{CPU: past / 100, Waited: past * 3 / 4}, nil
+	return wire.UsageResult{CPU: past / 100, Waited: past * 3 / 4}, nil
 }
 
 func TestStarvedNodeIsRecorded(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := &run{Test: &Test{Log: slog.New(slog.DiscardHandler)}, began: time.Now()}
 		noted, got := make(chan string, 100), map[string]int{}
-		hosts := map[sut.NodeID]cluster.Metered{
-			"n1": waiter{time.Now()}, "n2": burner{began: time.Now(), enough: time.Hour},
+		hosts := map[sut.NodeID]cluster.Pod{
+			"n1": waiter{began: time.Now()}, "n2": burner{began: time.Now(), enough: time.Hour},
 		}
 		g := &usageMeter{run: r, enc: json.NewEncoder(io.Discard), hosts: hosts,
 			recordWait: func(_ context.Context, f string, id sut.NodeID, _, _ nodeusage.Sample) {
@@ -147,8 +155,9 @@ func TestRaftcheckThatWakesUpLateIsStarved(t *testing.T) {
 
 func TestOnlyAStarvedBootIsNotBlamedOnTheStore(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		for host, wantBlame := range map[cluster.Metered]bool{
-			waiter{time.Now()}: false, burner{began: time.Now(), enough: time.Hour}: true, burner{}: true,
+		for host, wantBlame := range map[cluster.Pod]bool{
+			waiter{began: time.Now()}: false, burner{began: time.Now(), enough: time.Hour}: true,
+			burner{}: true,
 		} {
 			w := newBootErrorWatch(&run{Test: &Test{BootLimit: time.Minute}, began: time.Now()})
 			w.meter.hosts["n1"] = host

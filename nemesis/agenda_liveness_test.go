@@ -11,6 +11,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/cluster"
 	"github.com/raftcheck/raftcheck/harness/timing"
+	"github.com/raftcheck/raftcheck/harness/wire"
 )
 
 // lasting returns a step from one time to another, in milliseconds.
@@ -107,7 +108,7 @@ func TestASavedPlanKeepsItsMode(t *testing.T) {
 	} {
 		env := up(t, 3)
 		text := "steps:\n  - {at: 0s, for: 1s, fault: kill" + scenario + "}"
-		plan, err := ReadPlan(strings.NewReader(text), time.Minute, 3, nil)
+		plan, err := Catalog{}.ReadPlan(strings.NewReader(text), time.Minute, 3, nil)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -163,7 +164,7 @@ func TestANodeIsStartedOnASlowDisk(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		env := up(t, 3)
 		env.faults.set(partID{step: 9},
-			faultStates{"n1": {disk: cluster.DiskFaults{SyncDelay: time.Second}}})
+			faultStates{"n1": {disk: wire.DiskFaults{SyncDelay: time.Second}}})
 		actConcurrently(t, scenarioOf(t, env, "at: 0s, for: 20ms, fault: kill, target: n1"), 0)
 		if err := checkProcess(t.Context(), env, "n1", cluster.Running); err != nil {
 			t.Error(err)

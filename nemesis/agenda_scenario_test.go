@@ -23,7 +23,8 @@ func scenarioOf(t *testing.T, env *Env, steps ...string) *Nemesis {
 	for _, step := range steps {
 		text += "  - {scenario: test, " + step + "}\n"
 	}
-	plan, err := ReadPlan(strings.NewReader(text), time.Minute, len(env.voters()), env.System)
+	plan, err := Catalog{}.ReadPlan(strings.NewReader(text), time.Minute, len(env.voters()),
+		env.System)
 	if err != nil {
 		t.Fatal(err)
 	}

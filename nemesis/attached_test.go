@@ -26,9 +26,13 @@ func (s commandSystem) Attached() *attachspec.Cluster { return s.described }
 // commandCluster is a fake cluster whose signals and starts take as long as slow commands.
 type commandCluster struct {
 	cluster.Cluster
+	onlyAttached
 	failure error
 	exits   []cluster.Exit
 }
+
+// onlyAttached has the other methods of an attached cluster, which these tests do not call.
+type onlyAttached struct{ cluster.Attached }
 
 const commandTime = 50 * time.Second
 
@@ -152,7 +156,7 @@ func TestPlansAndProgramsCannotAskForMoreThanTheCommands(t *testing.T) {
 			"fault: kill, during: snapshot": "attach.log",
 		} {
 			plan := strings.NewReader("steps: [{at: 1s, for: 1s, " + step + "}]")
-			_, err := ReadPlan(plan, time.Minute, 3, n.env.System)
+			_, err := Catalog{}.ReadPlan(plan, time.Minute, 3, n.env.System)
 			if err == nil || !strings.Contains(err.Error(), want) {
 				t.Errorf("%s: got %v, want %q", step, err, want)
 			}

@@ -72,7 +72,7 @@ func isProbedByPort(c *attachspec.Cluster, id sut.NodeID) bool {
 func (e *Env) watchExits(
 	ctx context.Context, harms history.Harms, target []sut.NodeID,
 ) (await func(hit []sut.NodeID)) {
-	run, ok := e.Cluster.(interface{ ReportExit(cluster.Exit) })
+	run, ok := e.Cluster.(cluster.Attached)
 	if !ok || !harms.Any(history.EndsProcess|history.RestartsProcess) {
 		return func([]sut.NodeID) {}
 	}
@@ -127,7 +127,7 @@ func (e *Env) awaitSilence(ctx context.Context, c *attachspec.Cluster, id sut.No
 		err := fmt.Errorf("%s still responds %v after %s succeeded; check that the command acts on "+
 			"this node, and that no supervisor, such as systemd or Kubernetes, restarts the node",
 			id, limit, action.Key())
-		if run, ok := e.Cluster.(interface{ Fail(error) }); ok {
+		if run, ok := e.Cluster.(cluster.Attached); ok {
 			run.Fail(err)
 		}
 		return err

@@ -65,9 +65,6 @@ var builtIn = sync.OnceValue(func() (all []Fault) {
 	return all
 })
 
-// Faults returns all built-in faults, see [Catalog.Faults].
-func Faults() []Fault { return Catalog{}.Faults() }
-
 // Faults returns all faults, grouped by family. A custom fault comes last in its family. The plan
 // that a seed generates depends on the order.
 func (c Catalog) Faults() []Fault {

@@ -114,7 +114,7 @@ func TestCustomFaultIsInItsFamilyAndInAll(t *testing.T) {
 			t.Errorf("in %s: got %t, %v, want %t", group, got, err, want)
 		}
 	}
-	if _, err := Select([]string{"crash"}, 5); err == nil {
+	if _, err := (Catalog{}).Select([]string{"crash"}, 5); err == nil {
 		t.Error("the built-in faults have changed")
 	}
 }

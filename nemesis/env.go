@@ -61,13 +61,15 @@ type Env struct {
 	endedWindowWaits sync.Map // the IDs of the steps that no longer wait for their windows
 }
 
-// Admin reads the status of nodes and changes the members for a fault. Its errors have the same
-// meaning as the errors of [sut.Membership]. Both client drivers are Admins.
+// Admin is the part of the client driver that faults use: it reads the status of nodes, changes the
+// members and starts maintenance work. Its errors mean the same as those of [sut.Membership].
 type Admin interface {
 	Status(ctx context.Context, id sut.NodeID) (sut.Status, error)
 	Members(ctx context.Context, via sut.NodeID) ([]sut.NodeID, error)
 	SetMembers(ctx context.Context, via sut.NodeID, want []sut.NodeID) error
+	ChangeMembers(ctx context.Context, via sut.NodeID, voters, learners []sut.NodeID) error
 	Transfer(ctx context.Context, via, to sut.NodeID) error
+	Maintain(ctx context.Context, id sut.NodeID, work string) error
 }
 
 // changer returns the cluster's [memberChanger]. It is created on first use, since Env has no
@@ -96,7 +98,7 @@ func (e *Env) allIDs() []sut.NodeID {
 // nodes returns the initial nodes, followed by the spare nodes that may join later.
 func (e *Env) nodes() []sut.Node {
 	all := e.initialNodes()
-	if r, ok := e.Cluster.(cluster.Reserve); ok {
+	if r, ok := e.Cluster.(cluster.Managed); ok {
 		all = append(all, r.Spares()...)
 	}
 	return all

@@ -139,9 +139,25 @@ func TestFaultsDoNotWaitForEachOther(t *testing.T) {
 	})
 }
 
+// pod makes a fake host a [cluster.Pod]. Types that embed it add the methods that they need.
+type pod struct {
+	cluster.ManagedHost
+	missingMethods
+}
+
+type missingMethods struct{ cluster.Pod }
+
+func podOf(h cluster.Host) pod { return pod{ManagedHost: h.(cluster.ManagedHost)} }
+
+func (p pod) Terminate(ctx context.Context, _ time.Duration) error {
+	return p.Signal(ctx, cluster.Term)
+}
+
+func (pod) Observe(context.Context, string) (bool, error) { return false, nil }
+
 // stopping is a Host that records how long it may take to stop.
 type stopping struct {
-	cluster.Host
+	cluster.Pod
 	timeout time.Duration
 }
 

@@ -91,7 +91,7 @@ func (e *Env) listen(ctx context.Context, names ...string) (eventSource, error) 
 // observe returns a source of an event that the agent of a node sees.
 func (e *Env) observe(id sut.NodeID, name string) eventSource {
 	return func(ctx context.Context) (Event, bool) {
-		host, ok := e.Cluster.Host(id).(cluster.Observer)
+		host, ok := e.Cluster.Host(id).(cluster.Pod)
 		if !ok {
 			return Event{}, false
 		}

@@ -178,7 +178,7 @@ type fault struct {
 	// custom is the fault of another module that this value adapts; nil for a built-in fault.
 	custom Fault
 
-	// The fields below are set by [Configure].
+	// The fields below are set by [Catalog.Configure].
 	params      Params
 	userTargets []Target      // replaces targets unless nil
 	duration    time.Duration // 0 for the duration in the plan

@@ -18,8 +18,8 @@ import (
 // clockSkews holds the skews of a process's clocks; nil means no skew. The clock of the machine and
 // the clocks of other processes do not change.
 type clockSkews struct {
-	Wall      *cluster.Skew `json:"wall,omitempty"`
-	Monotonic *cluster.Skew `json:"monotonic,omitempty"`
+	Wall      *wire.Skew `json:"wall,omitempty"`
+	Monotonic *wire.Skew `json:"monotonic,omitempty"`
 }
 
 func clockFaults() []fault {
@@ -72,7 +72,7 @@ func randomJump(rng *rand.Rand) clockSkews {
 	if rng.IntN(2) == 0 {
 		offset = -offset
 	}
-	return clockSkews{Wall: &cluster.Skew{Offset: offset}}
+	return clockSkews{Wall: &wire.Skew{Offset: offset}}
 }
 
 // randomDrift randomly chooses a speed for both clocks from half to double: timers fire early or
@@ -82,23 +82,23 @@ func randomDrift(rng *rand.Rand) clockSkews {
 	if rng.IntN(2) == 0 {
 		rate = 1.25 + rng.Float64()*3/4
 	}
-	return clockSkews{Wall: &cluster.Skew{Rate: rate}, Monotonic: &cluster.Skew{Rate: rate}}
+	return clockSkews{Wall: &wire.Skew{Rate: rate}, Monotonic: &wire.Skew{Rate: rate}}
 }
 
 // randomLeap randomly chooses a jump of the monotonic clock. Since that clock cannot go back, the
 // jump is permanent.
 func randomLeap(rng *rand.Rand) clockSkews {
 	offset := randomDuration(rng, 100*time.Millisecond, 10*time.Second)
-	return clockSkews{Monotonic: &cluster.Skew{Offset: offset}}
+	return clockSkews{Monotonic: &wire.Skew{Offset: offset}}
 }
 
 // clockSetting reads the parameter key, which is "offset" or "rate". It returns a function that
 // overrides that field of a skew if the parameter is set. If monotonic is set, it rejects a
 // negative offset, since a monotonic clock cannot go back.
-func clockSetting(params *paramReader, key string, monotonic bool) func(*cluster.Skew) {
+func clockSetting(params *paramReader, key string, monotonic bool) func(*wire.Skew) {
 	if key == "rate" {
 		rate, ok := params.number(key, "the speed of the clock", 0.1, 10)
-		return func(skew *cluster.Skew) {
+		return func(skew *wire.Skew) {
 			if ok {
 				skew.Rate = rate
 			}
@@ -109,7 +109,7 @@ func clockSetting(params *paramReader, key string, monotonic bool) func(*cluster
 		params.errorf(key, "%v: want %s", d, "a non-zero offset, which must be positive "+
 			"for a monotonic clock")
 	}
-	return func(skew *cluster.Skew) {
+	return func(skew *wire.Skew) {
 		if ok {
 			skew.Offset = d
 		}
@@ -119,10 +119,10 @@ func clockSetting(params *paramReader, key string, monotonic bool) func(*cluster
 // chooseSkews returns a state with random skews from generate. override, if not nil, applies the
 // fault's parameters to each skew.
 func chooseSkews(
-	c *chooser, generate func(*rand.Rand) clockSkews, override func(*cluster.Skew),
+	c *chooser, generate func(*rand.Rand) clockSkews, override func(*wire.Skew),
 ) faultState {
 	skews := choose(c, "clocks", generate)
-	for _, skew := range []*cluster.Skew{skews.Wall, skews.Monotonic} {
+	for _, skew := range []*wire.Skew{skews.Wall, skews.Monotonic} {
 		if skew != nil && override != nil {
 			override(skew)
 		}
@@ -131,13 +131,13 @@ func chooseSkews(
 }
 
 // skewClocks returns an injector that skews the clocks that processes read.
-func skewClocks(generate func(*rand.Rand) clockSkews, override func(*cluster.Skew)) injector {
+func skewClocks(generate func(*rand.Rand) clockSkews, override func(*wire.Skew)) injector {
 	return onTarget(func(c *chooser) faultState { return chooseSkews(c, generate, override) })
 }
 
 // bootWithWrongClock returns an injector that restarts processes with a wall clock that is wrong
 // from their first instruction on.
-func bootWithWrongClock(override func(*cluster.Skew)) injector {
+func bootWithWrongClock(override func(*wire.Skew)) injector {
 	return targeted(func(
 		ctx context.Context, env *Env, c *chooser, nodes []sut.NodeID,
 	) (Effect, error) {
@@ -169,7 +169,7 @@ func clockMechanism() mechanism {
 		apply: withHost(func(ctx context.Context, host cluster.ClockSkewer, sum, added faultState) error {
 			monotonic := sum.monotonic
 			if monotonic != nil && monotonic != added.monotonic { // its jump was applied before
-				monotonic = &cluster.Skew{Rate: monotonic.Rate}
+				monotonic = &wire.Skew{Rate: monotonic.Rate}
 			}
 			return host.SkewClocks(ctx, sum.wall, monotonic)
 		})}

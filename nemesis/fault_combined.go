@@ -8,7 +8,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/raftcheck/raftcheck/harness/cluster"
 	"github.com/raftcheck/raftcheck/harness/faultinfo/faultname"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/sut"
@@ -57,8 +56,8 @@ func pauseOnSlowLinks(
 	ctx context.Context, env *Env, c *chooser, nodes []sut.NodeID,
 ) (Effect, error) {
 	step := c.step.withTarget(Target(nodes[0]))
-	delayLinks := degradeLinks("", "link", func(rng *rand.Rand) cluster.Link {
-		return cluster.Link{Delay: randomDuration(rng, 50*time.Millisecond, 400*time.Millisecond)}
+	delayLinks := degradeLinks("", "link", func(rng *rand.Rand) wire.Link {
+		return wire.Link{Delay: randomDuration(rng, 50*time.Millisecond, 400*time.Millisecond)}
 	}, nil, shapedState)
 	links, err := delayLinks(ctx, env, step.part(0))
 	if err != nil {
@@ -83,8 +82,8 @@ func electionStorm() fault {
 // Candidates fail because votes arrive late, and messages of one term arrive in the next. Delayed
 // heartbeats alone would not depose a leader, since they still arrive regularly.
 func cutLeadersWhileMessagesAreLate(ctx context.Context, env *Env, step Step) (Effect, error) {
-	slow := func(rng *rand.Rand) cluster.MessageFaults {
-		return cluster.MessageFaults{Late: 0.3 + 0.4*rng.Float64(), Duplicate: 0.3,
+	slow := func(rng *rand.Rand) wire.MessageFaults {
+		return wire.MessageFaults{Late: 0.3 + 0.4*rng.Float64(), Duplicate: 0.3,
 			Delay: randomDuration(rng, 300*time.Millisecond, 1500*time.Millisecond)}
 	}
 	delayed, err := degradeLinks("", "messages", slow, nil, disturbedState)(ctx, env, step)
@@ -118,7 +117,7 @@ func cutOffWithSlowClocks(
 	step := c.step.withTarget(c.step.Target.pinnedTo(nodes))
 	slow := func(rng *rand.Rand) clockSkews {
 		rate := 0.1 + rng.Float64()/5
-		return clockSkews{Wall: &cluster.Skew{Rate: rate}, Monotonic: &cluster.Skew{Rate: rate}}
+		return clockSkews{Wall: &wire.Skew{Rate: rate}, Monotonic: &wire.Skew{Rate: rate}}
 	}
 	skewed, err := skewClocks(slow, nil)(ctx, env, step.part(0))
 	if err != nil {

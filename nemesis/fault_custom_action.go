@@ -26,7 +26,7 @@ func (e *Env) Act(ctx context.Context, id sut.NodeID, a action.Action) error {
 		}
 		return e.Cluster.Host(id).Start(ctx)
 	}
-	host, err := hostOf[action.Host](e, id)
+	host, err := hostOf[cluster.Pod](e, id)
 	if err != nil {
 		return sut.Failed(err)
 	}
@@ -52,7 +52,7 @@ func (e *Env) Act(ctx context.Context, id sut.NodeID, a action.Action) error {
 }
 
 func (e *Env) actUnlessHeld(
-	ctx context.Context, id sut.NodeID, host action.Host, a action.Action,
+	ctx context.Context, id sut.NodeID, host cluster.Pod, a action.Action,
 ) error {
 	if a.Kind != action.Exec || a.Offline {
 		defer e.faults.lock(lockKey{id, processMechanismName})()

@@ -10,22 +10,23 @@ import (
 	"github.com/raftcheck/raftcheck/harness/cluster"
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/harness/sut/topology"
+	"github.com/raftcheck/raftcheck/harness/wire"
 	"github.com/raftcheck/raftcheck/internal/stdext/wait"
 )
 
 // fileDamager changes the files of stopped nodes, and returns what it did to each.
 type fileDamager func(
 	ctx context.Context, env *Env, c *chooser, nodes []sut.NodeID,
-) (map[sut.NodeID]cluster.Damage, error)
+) (map[sut.NodeID]wire.DamageResult, error)
 
-// corruptFiles returns a function that does one kind of damage, see [cluster.DiskBreaker].
+// corruptFiles returns a function that does one kind of damage, see [cluster.Pod.DamageDisk].
 func corruptFiles(kind string) fileDamager {
 	return func(
 		ctx context.Context, env *Env, c *chooser, nodes []sut.NodeID,
-	) (map[sut.NodeID]cluster.Damage, error) {
+	) (map[sut.NodeID]wire.DamageResult, error) {
 		seed := choose(c, "place", (*rand.Rand).Uint64)
 		return onHosts(env, nodes,
-			func(_ sut.NodeID, disk cluster.DiskBreaker) (cluster.Damage, error) {
+			func(_ sut.NodeID, disk cluster.Pod) (wire.DamageResult, error) {
 				return disk.DamageDisk(ctx, kind, seed)
 			})
 	}
@@ -48,7 +49,7 @@ func damage(do fileDamager) injector {
 		eff := Effect{Nodes: nodes, Undo: func(ctx context.Context) (any, error) {
 			err := env.apply(ctx, step.partID(), down)
 			if err == nil {
-				_, err = onHosts(env, nodes, func(_ sut.NodeID, disk cluster.DiskBreaker) (any, error) {
+				_, err = onHosts(env, nodes, func(_ sut.NodeID, disk cluster.Pod) (any, error) {
 					return nil, disk.RestoreDisk(ctx)
 				})
 			}
@@ -103,14 +104,14 @@ func tryStart(ctx context.Context, env *Env, id sut.NodeID) string {
 }
 
 // diskCopies holds the files that each node will get.
-type diskCopies map[sut.NodeID]cluster.DiskCopy
+type diskCopies map[sut.NodeID]wire.DiskCopy
 
 // replace is a [fileDamager] that overwrites the disk of each node with its entry in files.
 func (files diskCopies) replace(
 	ctx context.Context, env *Env, _ *chooser, nodes []sut.NodeID,
-) (map[sut.NodeID]cluster.Damage, error) {
+) (map[sut.NodeID]wire.DamageResult, error) {
 	return onHosts(env, nodes,
-		func(id sut.NodeID, disk cluster.DiskCopier) (cluster.Damage, error) {
+		func(id sut.NodeID, disk cluster.Pod) (wire.DamageResult, error) {
 			return disk.ReplaceDisk(ctx, files[id])
 		})
 }
@@ -177,7 +178,7 @@ func copyOtherMember(
 
 func copyDisks(ctx context.Context, env *Env, nodes []sut.NodeID) (diskCopies, error) {
 	return onHosts(env, nodes,
-		func(_ sut.NodeID, disk cluster.DiskCopier) (cluster.DiskCopy, error) {
+		func(_ sut.NodeID, disk cluster.Pod) (wire.DiskCopy, error) {
 			return disk.CopyDisk(ctx)
 		})
 }

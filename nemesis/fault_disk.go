@@ -155,7 +155,7 @@ func (e *Env) awaitDiskUse(
 
 func (e *Env) readDisks(ctx context.Context, nodes []sut.NodeID) (diskCounts, error) {
 	return onHosts(e, nodes,
-		func(_ sut.NodeID, disk cluster.DiskBreaker) (cluster.DiskCounts, error) {
+		func(_ sut.NodeID, disk cluster.Pod) (cluster.DiskCounts, error) {
 			return disk.DiskCounts(ctx)
 		})
 }
@@ -163,9 +163,9 @@ func (e *Env) readDisks(ctx context.Context, nodes []sut.NodeID) (diskCounts, er
 // diskMechanism makes disks return errors or respond late.
 func diskMechanism() mechanism {
 	return mechanism{name: "disk",
-		usedBy: func(s faultState) bool { return s.disk != cluster.DiskFaults{} },
+		usedBy: func(s faultState) bool { return s.disk != wire.DiskFaults{} },
 		apply: withHost(func(
-			ctx context.Context, host cluster.DiskBreaker, combined, _ faultState,
+			ctx context.Context, host cluster.Pod, combined, _ faultState,
 		) error {
 			_, err := host.BreakDisk(ctx, combined.disk)
 			return err
@@ -197,9 +197,9 @@ func failPower(torn bool, fileSystem string) injector {
 	return onDisks(dead, func(ctx context.Context, env *Env, c *chooser, nodes []sut.NodeID,
 		_ diskCounts,
 	) (Effect, error) {
-		failure := choose(c, "moment", func(rng *rand.Rand) cluster.PowerFailure {
+		failure := choose(c, "moment", func(rng *rand.Rand) wire.CrashArgs {
 			// Patience is the longest wait for the disk activity that triggers the power failure.
-			failure := cluster.PowerFailure{Patience: powerWait, Torn: torn, Seed: rng.Uint64()}
+			failure := wire.CrashArgs{Patience: powerWait, Torn: torn, Seed: rng.Uint64()}
 			// Without torn, half of the power failures wait for a directory change, and a quarter
 			// wait for an fsync to interrupt.
 			switch kind := rng.IntN(4); {
@@ -236,9 +236,9 @@ func failPower(torn bool, fileSystem string) injector {
 
 // cutPower cuts the power of nodes, and returns what each has lost.
 func (e *Env) cutPower(
-	ctx context.Context, nodes []sut.NodeID, failure cluster.PowerFailure,
-) (map[sut.NodeID]cluster.PowerLost, error) {
-	return onHosts(e, nodes, func(id sut.NodeID, disk cluster.DiskBreaker) (cluster.PowerLost, error) {
+	ctx context.Context, nodes []sut.NodeID, failure wire.CrashArgs,
+) (map[sut.NodeID]wire.CrashResult, error) {
+	return onHosts(e, nodes, func(id sut.NodeID, disk cluster.Pod) (wire.CrashResult, error) {
 		lost, err := disk.FailPower(ctx, failure)
 		if err == nil {
 			err = checkProcess(ctx, e, id, cluster.Gone)
@@ -249,32 +249,32 @@ func (e *Env) cutPower(
 
 // badDisk describes a disk that returns errors or responds late.
 type badDisk struct {
-	generate        func(*rand.Rand) cluster.DiskFaults
+	generate        func(*rand.Rand) wire.DiskFaults
 	returnsErrors   bool // the disk returns errors to the node, see [Env.repairDisks]
 	restartSurvivor bool // restart a node that survives the errors
 	restartFirst    bool // restart the node on the broken disk, so that it has to read
 	reverts         bool // after a failed fsync, reads return the old data, as on Btrfs
 }
 
-func randomIOErrors(rng *rand.Rand) cluster.DiskFaults {
+func randomIOErrors(rng *rand.Rand) wire.DiskFaults {
 	n := rng.IntN(3)
-	return cluster.DiskFaults{Write: n != 1, Sync: n != 0}
+	return wire.DiskFaults{Write: n != 1, Sync: n != 0}
 }
 
-func readErrors(*rand.Rand) cluster.DiskFaults { return cluster.DiskFaults{Read: true} }
+func readErrors(*rand.Rand) wire.DiskFaults { return wire.DiskFaults{Read: true} }
 
 // randomFullDisk returns a full disk. Half of these disks are copy-on-write (Copies), so that even
 // overwriting allocated space fails.
-func randomFullDisk(rng *rand.Rand) cluster.DiskFaults {
-	return cluster.DiskFaults{Full: true, Copies: rng.IntN(2) == 0}
+func randomFullDisk(rng *rand.Rand) wire.DiskFaults {
+	return wire.DiskFaults{Full: true, Copies: rng.IntN(2) == 0}
 }
 
 // slowDisk reads the parameters of a slow disk.
 func slowDisk(params *paramReader) injector {
 	delay, _ := params.duration("delay", "the delay of each fsync", time.Millisecond, time.Second)
-	return breakDisk(badDisk{generate: func(rng *rand.Rand) cluster.DiskFaults {
+	return breakDisk(badDisk{generate: func(rng *rand.Rand) wire.DiskFaults {
 		random := time.Duration(20+rng.IntN(281)) * time.Millisecond
-		return cluster.DiskFaults{SyncDelay: cmp.Or(delay, random)}
+		return wire.DiskFaults{SyncDelay: cmp.Or(delay, random)}
 	}})
 }
 
@@ -284,8 +284,8 @@ func (s faultState) mayHang() bool {
 	return s.disk.SyncDelay >= wire.Stall || s.declaredHarms.Any(failpointArmed.declaredHarms)
 }
 
-func stalledSyncs(*rand.Rand) cluster.DiskFaults {
-	return cluster.DiskFaults{SyncDelay: wire.Stall}
+func stalledSyncs(*rand.Rand) wire.DiskFaults {
+	return wire.DiskFaults{SyncDelay: wire.Stall}
 }
 
 // preallocationWait is how long a store may use preallocated space on a full disk. After that all
@@ -296,7 +296,7 @@ const preallocationWait = time.Second
 func breakDisk(bad badDisk) injector {
 	// failingDisk stands in for any bad disk, even a slow disk. It is never applied, and serves only
 	// to choose eligible nodes and to wait until a majority would be left.
-	failingDisk := faultState{disk: cluster.DiskFaults{Write: true}}
+	failingDisk := faultState{disk: wire.DiskFaults{Write: true}}
 	return onDisks(failingDisk, func(ctx context.Context, env *Env, c *chooser, nodes []sut.NodeID,
 		before diskCounts,
 	) (Effect, error) {
@@ -381,7 +381,7 @@ func failSyncs(ctx context.Context, env *Env, c *chooser, nodes []sut.NodeID) (E
 		wait.Sleep(ctx, choose(c, name, generate))
 	}
 	step := c.step.withTarget(c.step.Target.pinnedTo(nodes))
-	syncFails := func(*rand.Rand) cluster.DiskFaults { return cluster.DiskFaults{Sync: true} }
+	syncFails := func(*rand.Rand) wire.DiskFaults { return wire.DiskFaults{Sync: true} }
 	broken, err := breakDisk(badDisk{generate: syncFails})(ctx, env, step.part(0))
 	if err != nil {
 		return broken, err
@@ -391,7 +391,7 @@ func failSyncs(ctx context.Context, env *Env, c *chooser, nodes []sut.NodeID) (E
 		return broken, fmt.Errorf("let fsync succeed again: %w", err)
 	}
 	pause("works", 200*time.Millisecond, time.Second) // clients are told that their writes are durable
-	failingStates := sameState(nodes, faultState{disk: cluster.DiskFaults{Sync: true}})
+	failingStates := sameState(nodes, faultState{disk: wire.DiskFaults{Sync: true}})
 	if err := env.apply(ctx, step.part(0).partID(), failingStates); err != nil {
 		return broken, err
 	}

@@ -57,11 +57,6 @@ func (r *paramReader) point() string {
 	return point
 }
 
-// failpointHost is a host on whose disk failpoints can be armed.
-type failpointHost interface {
-	TrapDisk(ctx context.Context, spec failpoint.Trap) (failpoint.Hit, error)
-}
-
 const (
 	// A step waits for a rarely tested point for half of its duration, clamped to these bounds. After
 	// that it accepts any point.
@@ -175,7 +170,7 @@ func (inj *failpointInjection) send(
 	ctx context.Context, spec failpoint.Trap,
 ) (sut.NodeID, failpoint.Hit, error) {
 	hits, err := onHosts(inj.env, inj.nodes,
-		func(_ sut.NodeID, h failpointHost) (failpoint.Hit, error) {
+		func(_ sut.NodeID, h cluster.Pod) (failpoint.Hit, error) {
 			return h.TrapDisk(ctx, spec)
 		})
 	for _, id := range inj.nodes {
@@ -239,7 +234,7 @@ func (inj *failpointInjection) crash(ctx context.Context, evidence map[string]an
 	} else {
 		inj.env.faults.set(part, dead) // the power failure kills them
 		evidence["file_system"] = fileSystem
-		evidence["lost"], err = inj.env.cutPower(ctx, nodes, cluster.PowerFailure{FileSystem: fileSystem})
+		evidence["lost"], err = inj.env.cutPower(ctx, nodes, wire.CrashArgs{FileSystem: fileSystem})
 	}
 	_, _, disarmErr := inj.disarm(ctx)
 	return errors.Join(err, disarmErr)

@@ -24,7 +24,7 @@ type fakeFailpointHost struct {
 
 func upWithFailpoints(t *testing.T) (*Env, *failpointCluster) {
 	env, writes := up(t, 3), uint64(0)
-	c := &failpointCluster{counting: counting{damageable{env.Cluster.(present)},
+	c := &failpointCluster{counting: counting{damageable{env.Cluster.(cluster.Managed)},
 		func() cluster.DiskCounts {
 			writes++
 			return cluster.DiskCounts{Writes: writes, Syncs: writes, Delayed: writes}

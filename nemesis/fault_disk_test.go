@@ -9,23 +9,23 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/cluster"
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/harness/wire"
 )
 
 // damageable is a cluster whose disks can be damaged, without any effect on its nodes.
-type damageable struct{ present }
+type damageable struct{ cluster.Managed }
 
 type damageableHost struct {
-	cluster.Host
-	cluster.DiskBreaker
+	pod
 	id sut.NodeID
 }
 
 func (d damageable) Host(id sut.NodeID) cluster.Host {
-	return damageableHost{Host: d.present.Host(id), id: id}
+	return damageableHost{pod: podOf(d.Managed.Host(id)), id: id}
 }
 
-func (damageableHost) DamageDisk(context.Context, string, uint64) (cluster.Damage, error) {
-	return cluster.Damage{}, nil
+func (damageableHost) DamageDisk(context.Context, string, uint64) (wire.DamageResult, error) {
+	return wire.DamageResult{}, nil
 }
 
 func (damageableHost) DiskCounts(context.Context) (cluster.DiskCounts, error) {
@@ -34,26 +34,26 @@ func (damageableHost) DiskCounts(context.Context) (cluster.DiskCounts, error) {
 
 func (damageableHost) RestoreDisk(context.Context) error { return nil }
 
-func (h damageableHost) CopyDisk(ctx context.Context) (cluster.DiskCopy, error) {
+func (h damageableHost) CopyDisk(ctx context.Context) (wire.DiskCopy, error) {
 	st, err := h.State(ctx)
 	if err == nil && st != cluster.Running {
 		err = errors.New("it is stopped too early")
 	}
-	return cluster.DiskCopy{Packed: []byte(h.id)}, err
+	return wire.DiskCopy{Packed: []byte(h.id)}, err
 }
 
 func (damageableHost) ReplaceDisk(
-	_ context.Context, files cluster.DiskCopy,
-) (cluster.Damage, error) {
-	return cluster.Damage{File: string(files.Packed)}, nil
+	_ context.Context, files wire.DiskCopy,
+) (wire.DamageResult, error) {
+	return wire.DamageResult{File: string(files.Packed)}, nil
 }
 
 func TestNodeGetsStaleOrForeignFiles(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		for fault, own := range map[string]bool{"disk-old": true, "disk-foreign": false} {
 			env := up(t, 3)
-			env.Cluster = damageable{env.Cluster.(present)}
-			f, err := Configure(fault, nil)
+			env.Cluster = damageable{env.Cluster.(cluster.Managed)}
+			f, err := Catalog{}.Configure(fault, nil)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -78,7 +78,7 @@ func TestNodeWithDamagedDiskIsIsolated(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		for _, fault := range []string{"disk-truncate", "disk-old", "disk-foreign"} {
 			env := up(t, 3)
-			env.Cluster = damageable{env.Cluster.(present)}
+			env.Cluster = damageable{env.Cluster.(cluster.Managed)}
 			n := injectAll(t, env, Step{ID: 1, Fault: fault, Target: "n2", Params: map[string]Params{
 				"disk-old": {"age": "1ms"}}[fault]})
 			cut := cutNow(env)
@@ -113,7 +113,7 @@ func (noDiskFaultsHost) DiskCounts(context.Context) (c cluster.DiskCounts, err e
 func TestUnsupportedDiskFaultIsSkipped(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		env := up(t, 3)
-		env.Cluster = noDiskFaults{damageable{env.Cluster.(present)}}
+		env.Cluster = noDiskFaults{damageable{env.Cluster.(cluster.Managed)}}
 		for _, f := range diskFaults() {
 			eff, err := f.Inject(t.Context(), env, Step{ID: 1, Fault: f.Name(), Target: "n2"})
 			if !Skipped(err) || eff.Undo != nil || len(heldNow(env)) > 0 {
@@ -142,14 +142,14 @@ func (h countingHost) DiskCounts(context.Context) (cluster.DiskCounts, error) {
 	return h.counts(), nil
 }
 
-func (h countingHost) BreakDisk(context.Context, cluster.DiskFaults) (cluster.DiskCounts, error) {
+func (h countingHost) BreakDisk(context.Context, wire.DiskFaults) (cluster.DiskCounts, error) {
 	return h.counts(), nil
 }
 
 func (h countingHost) FailPower(
-	ctx context.Context, _ cluster.PowerFailure,
-) (cluster.PowerLost, error) {
-	return cluster.PowerLost{}, h.Signal(ctx, cluster.Kill)
+	ctx context.Context, _ wire.CrashArgs,
+) (wire.CrashResult, error) {
+	return wire.CrashResult{}, h.Signal(ctx, cluster.Kill)
 }
 
 func TestNoFaultCountsOnAnUnusedDisk(t *testing.T) {
@@ -167,7 +167,7 @@ func TestNoFaultCountsOnAnUnusedDisk(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			for _, f := range diskFaults() {
 				env, began := up(t, 3), time.Now()
-				env.Cluster = counting{damageable{env.Cluster.(present)}, func() cluster.DiskCounts {
+				env.Cluster = counting{damageable{env.Cluster.(cluster.Managed)}, func() cluster.DiskCounts {
 					n := c.atBoot
 					n.Writes += uint64(time.Since(began) / c.pause)
 					return n

@@ -75,7 +75,7 @@ func limitResources(generate func(*rand.Rand) cluster.Limits) injector {
 func limitMechanism() mechanism {
 	return mechanism{name: "limits",
 		usedBy: func(s faultState) bool { return s.limits != cluster.Limits{} },
-		apply: withHost(func(ctx context.Context, limiter cluster.Limiter, sum, _ faultState) error {
+		apply: withHost(func(ctx context.Context, limiter cluster.ManagedHost, sum, _ faultState) error {
 			return limiter.Limit(ctx, sum.limits) // it verifies the limits
 		}),
 		watch: func(_ context.Context, _ *Env, s faultStates) (verifier, error) {

@@ -17,10 +17,12 @@ type using struct {
 	memory int64
 }
 
-func (u using) Host(id sut.NodeID) cluster.Host { return usingHost{u.Cluster.Host(id), u.memory} }
+func (u using) Host(id sut.NodeID) cluster.Host {
+	return usingHost{podOf(u.Cluster.Host(id)), u.memory}
+}
 
 type usingHost struct {
-	cluster.Host
+	pod
 	memory int64
 }
 
@@ -36,7 +38,7 @@ func TestMemoryLimitIsRaisedToCurrentUsage(t *testing.T) {
 		const uses = 100 << 20
 		env := up(t, 3)
 		env.Cluster = using{env.Cluster, uses}
-		f, err := Configure("memory", nil)
+		f, err := Catalog{}.Configure("memory", nil)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -38,28 +38,18 @@ func needsMaintenance(s sut.System) string {
 	return ""
 }
 
-// Maintainer is an [Admin] that can start maintenance work on a node. Both client
-// drivers implement it.
-type Maintainer interface {
-	Maintain(ctx context.Context, id sut.NodeID, work string) error
-}
-
 // maintain returns an injector that makes nodes repeat maintenance work until the fault is healed;
 // see [sut.Maintained]. The aim is that other faults hit a node in the middle of such work. If work
 // is empty, each request names a random kind of work. Maintenance harms no node, so the injector
 // records no state in [activeFaults].
 func maintain(work string, cycle dutyCycle) targetedInjector {
 	return func(ctx context.Context, env *Env, c *chooser, nodes []sut.NodeID) (Effect, error) {
-		admin, ok := env.Admin.(Maintainer)
-		if !ok {
-			return Effect{}, Skip("this run cannot start maintenance work on nodes")
-		}
 		if c.step.Target == All { // nodes that do not vote may not support the requests
 			nodes = without(nodes, env.nonVoters())
 		}
 		// The store decides how long the work takes, so both phases of the cycle become the pause
 		// between two requests.
-		m := &maintenance{env: env, admin: admin, workNames: capability.Of(env.System).Maintenance,
+		m := &maintenance{env: env, workNames: capability.Of(env.System).Maintenance,
 			extraPause: cycle.on, pauses: []time.Duration{cycle.off}, lastErrs: map[sut.NodeID]error{}}
 		if work != "" {
 			if !slices.Contains(m.workNames, work) {
@@ -90,7 +80,6 @@ func maintain(work string, cycle dutyCycle) targetedInjector {
 // sending requests after a failure, since another fault may have stopped the node only for a while.
 type maintenance struct {
 	env        *Env
-	admin      Maintainer
 	workNames  []string
 	extraPause time.Duration   // the parameter "on"; it is added to each pause
 	pauses     []time.Duration // the pauses between requests, used in rotation
@@ -112,7 +101,7 @@ func (m *maintenance) keepBusy(ctx, faultCtx context.Context, c *chooser, id sut
 	for i := 0; faultCtx.Err() == nil; i, work = i+1, generate(rng) {
 		requestCtx, cancel := m.env.withTimeout(ctx, baseStepTimeout)
 		err := m.env.activity.send(request{maintenanceRequest, id},
-			func() error { return m.admin.Maintain(requestCtx, id, work) })
+			func() error { return m.env.Admin.Maintain(requestCtx, id, work) })
 		cancel()
 		m.mu.Lock()
 		if err == nil {

@@ -299,7 +299,7 @@ func (mc *memberChanger) checkLoss(target []sut.NodeID) error {
 
 // wipe deletes the data of a node.
 func (mc *memberChanger) wipe(ctx context.Context, id sut.NodeID) error {
-	joiner, err := hostOf[cluster.Joiner](mc.env, id)
+	joiner, err := hostOf[cluster.ManagedHost](mc.env, id)
 	if err != nil {
 		return err
 	}

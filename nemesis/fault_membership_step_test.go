@@ -15,6 +15,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/cluster/fake"
 	"github.com/raftcheck/raftcheck/harness/generator"
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/harness/wire"
 )
 
 // walkOf returns a plan of single steps, all of which target n2.
@@ -108,7 +109,7 @@ func TestAStepStaysOpenWhileAFaultMayHoldItUp(t *testing.T) {
 		env.System = restarting{env.System.(*fake.Store)}
 		env.Admin = erringAdmin{store, false, context.DeadlineExceeded}
 		slow := partID{step: 9}
-		env.faults.set(slow, faultStates{"n3": {disk: cluster.DiskFaults{SyncDelay: time.Minute}}})
+		env.faults.set(slow, faultStates{"n3": {disk: wire.DiskFaults{SyncDelay: time.Minute}}})
 		if got := takeSteps(t, env, "add", "remove"); got != SkippedFault || env.majorityWorks() {
 			t.Errorf("the next step is %s, and a majority works: %v", got, env.majorityWorks())
 		}

@@ -62,40 +62,33 @@ func TestMajorityCountsOnlyCurrentMembers(t *testing.T) {
 	})
 }
 
-// present is a cluster with spare nodes. wiping is one that records whose disks were deleted.
-type present interface {
-	cluster.Cluster
-	cluster.Reserve
-}
-
+// wiping is a cluster that records whose disks were deleted.
 type wiping struct {
-	present
+	cluster.Managed
 	wiped []sut.NodeID
 }
 
-type joiner interface {
-	cluster.Host
-	cluster.Joiner
-}
-
 type wipingHost struct {
-	joiner
+	cluster.ManagedHost
 	wipe func()
 }
 
 func (w *wiping) Host(id sut.NodeID) cluster.Host {
-	return wipingHost{w.present.Host(id).(joiner), func() { w.wiped = append(w.wiped, id) }}
+	return wipingHost{w.Managed.Host(id).(cluster.ManagedHost), func() {
+		w.wiped = append(w.wiped,
+			id)
+	}}
 }
 
 func (h wipingHost) Wipe(ctx context.Context) error {
 	h.wipe()
-	return h.joiner.Wipe(ctx)
+	return h.ManagedHost.Wipe(ctx)
 }
 
 func TestNodeWithLostDiskNeverRejoins(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		env := up(t, 3)
-		disks := &wiping{present: env.Cluster.(present)}
+		disks := &wiping{Managed: env.Cluster.(cluster.Managed)}
 		env.Cluster = disks
 		n := injectAll(t, env, Step{ID: 1, Fault: "membership-replace", Target: "n2"})
 		if want := []sut.NodeID{"n2"}; !slices.Equal(disks.wiped, want) {
@@ -419,7 +412,7 @@ func TestKeepMajoritySkipsFaults(t *testing.T) {
 
 func mustConfigure(t *testing.T, name string) Fault {
 	t.Helper()
-	f, err := Configure(name, nil)
+	f, err := Catalog{}.Configure(name, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -465,7 +458,7 @@ func TestOverlappingFaultsEndWhenBothAreHealed(t *testing.T) {
 func TestStepTargetsTheNodeOfItsEvent(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		env := up(t, 5)
-		s, err := ReadPlan(strings.NewReader(`
+		s, err := Catalog{}.ReadPlan(strings.NewReader(`
 steps:
   - {at: 0s, for: 8s, fault: pause, on: first_commit, within: 5s}
   - {at: 10ms, for: 8s, fault: partition-leader}
@@ -530,7 +523,7 @@ func TestInvalidEventSteps(t *testing.T) {
 		{"fault: kill, on: config, within: 1h", "within: 1h0m0s: want a duration of at most 20s"},
 	} {
 		text := "steps:\n  - {at: 1s, for: 1s, " + c.step + "}\n"
-		_, err := ReadPlan(strings.NewReader(text), time.Minute, 5, nil)
+		_, err := Catalog{}.ReadPlan(strings.NewReader(text), time.Minute, 5, nil)
 		if err == nil || !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%s: got %v, want %q", c.step, err, c.want)
 		}

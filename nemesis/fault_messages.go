@@ -19,8 +19,8 @@ import (
 // TCP hides lost and late packets from programs, but not lost and late messages.
 func messageFaults() []fault {
 	newFault := func(
-		name, doc string, generate func(*rand.Rand) cluster.MessageFaults,
-		toState func(map[sut.NodeID]cluster.MessageFaults) faultState, keys ...string,
+		name, doc string, generate func(*rand.Rand) wire.MessageFaults,
+		toState func(map[sut.NodeID]wire.MessageFaults) faultState, keys ...string,
 	) fault {
 		return fault{name: "messages-" + name, family: "messages", harms: history.DisturbsMessages,
 			doc: "some messages between nodes " + doc, minNodes: 2, targets: []Target{All, Leader, Follower},
@@ -60,37 +60,37 @@ func needsRepeatable(s sut.System) string {
 
 // randomDuplication randomly chooses duplicates that arrive at once or during another election: the
 // longest delay is 4 ms to 4 s.
-func randomDuplication(rng *rand.Rand) cluster.MessageFaults {
-	return cluster.MessageFaults{Duplicate: 0.2 + 0.7*rng.Float64(),
+func randomDuplication(rng *rand.Rand) wire.MessageFaults {
+	return wire.MessageFaults{Duplicate: 0.2 + 0.7*rng.Float64(),
 		Delay: 4 * time.Millisecond << rng.IntN(11)}
 }
 
-func randomReordering(rng *rand.Rand) cluster.MessageFaults {
-	return cluster.MessageFaults{Late: 0.1 + 0.4*rng.Float64(),
+func randomReordering(rng *rand.Rand) wire.MessageFaults {
+	return wire.MessageFaults{Late: 0.1 + 0.4*rng.Float64(),
 		Delay: randomDuration(rng, time.Millisecond, 50*time.Millisecond)}
 }
 
-func randomLateness(rng *rand.Rand) cluster.MessageFaults {
-	return cluster.MessageFaults{Late: 0.05 + 0.25*rng.Float64(),
+func randomLateness(rng *rand.Rand) wire.MessageFaults {
+	return wire.MessageFaults{Late: 0.05 + 0.25*rng.Float64(),
 		Delay: randomDuration(rng, 500*time.Millisecond, 3*time.Second)}
 }
 
-func randomMessageLoss(rng *rand.Rand) cluster.MessageFaults {
-	return cluster.MessageFaults{Loss: 0.05 + 0.35*rng.Float64()}
+func randomMessageLoss(rng *rand.Rand) wire.MessageFaults {
+	return wire.MessageFaults{Loss: 0.05 + 0.35*rng.Float64()}
 }
 
 // messageSettings reads the parameters named in keys, and returns a function that applies them.
-func messageSettings(params *paramReader, keys []string) func(*cluster.MessageFaults) {
-	var overrides []func(*cluster.MessageFaults)
+func messageSettings(params *paramReader, keys []string) func(*wire.MessageFaults) {
+	var overrides []func(*wire.MessageFaults)
 	for _, key := range keys {
 		if key == "delay" {
 			if d, ok := params.duration(key, "the longest delay", 0, time.Minute); ok {
-				overrides = append(overrides, func(m *cluster.MessageFaults) { m.Delay = d })
+				overrides = append(overrides, func(m *wire.MessageFaults) { m.Delay = d })
 			}
 			continue
 		}
 		if fraction, ok := params.number(key, "fraction of messages", 0.001, 1); ok {
-			overrides = append(overrides, func(m *cluster.MessageFaults) {
+			overrides = append(overrides, func(m *wire.MessageFaults) {
 				*map[string]*float64{"duplicate": &m.Duplicate, "late": &m.Late,
 					"loss": &m.Loss}[key] = fraction
 			})
@@ -100,13 +100,13 @@ func messageSettings(params *paramReader, keys []string) func(*cluster.MessageFa
 }
 
 // disturbedState returns the fault state that duplicates, delays or drops messages.
-func disturbedState(to map[sut.NodeID]cluster.MessageFaults) faultState {
+func disturbedState(to map[sut.NodeID]wire.MessageFaults) faultState {
 	return faultState{messages: to}
 }
 
 // reorderedState is like disturbedState, but the fault is verified only once a later message has
 // overtaken a delayed message.
-func reorderedState(to map[sut.NodeID]cluster.MessageFaults) faultState {
+func reorderedState(to map[sut.NodeID]wire.MessageFaults) faultState {
 	return faultState{messages: to, reorders: true}
 }
 
@@ -116,7 +116,7 @@ func messageMechanism() mechanism {
 	return mechanism{name: "messages", usedBy: func(s faultState) bool { return len(s.messages) > 0 },
 		watch: watchMessages,
 		apply: func(ctx context.Context, env *Env, id sut.NodeID, sum, _ faultState) error {
-			host, err := hostOf[cluster.MessageBreaker](env, id)
+			host, err := hostOf[cluster.Pod](env, id)
 			if err != nil {
 				return err
 			}
@@ -130,10 +130,10 @@ const messageTimeout = 5 * time.Second
 // watchMessages returns a verifier that waits until a message is duplicated, lost, delayed or
 // overtaken.
 func watchMessages(ctx context.Context, env *Env, states faultStates) (verifier, error) {
-	count := func(ctx context.Context, since cluster.MessageCount) (cluster.MessageCount, error) {
+	count := func(ctx context.Context, since wire.MessageCount) (wire.MessageCount, error) {
 		links, err := countLinks(ctx, env, states, faultState.degradedLinks,
-			cluster.MessageBreaker.Mailed)
-		var all cluster.MessageCount
+			cluster.Pod.Mailed)
+		var all wire.MessageCount
 		for _, n := range links {
 			all = combineCounts(all, n, func(a, b uint64) uint64 { return a + b })
 		}
@@ -145,11 +145,11 @@ func watchMessages(ctx context.Context, env *Env, states faultStates) (verifier,
 	// Encrypted traffic ends the wait early only if the framing names the port of the messages.
 	// Otherwise that traffic may belong to unrelated connections.
 	hasPort := framingOf(env.System).Port != 0
-	before, err := count(ctx, cluster.MessageCount{})
+	before, err := count(ctx, wire.MessageCount{})
 	return func(ctx context.Context) (map[string]any, error) {
 		waitCtx, cancel := env.withTimeout(ctx, messageTimeout)
 		defer cancel()
-		var n cluster.MessageCount
+		var n wire.MessageCount
 		var lastErr error
 		_ = poll(waitCtx, func() bool {
 			n, lastErr = count(waitCtx, before)
@@ -169,22 +169,22 @@ func watchMessages(ctx context.Context, env *Env, states faultStates) (verifier,
 }
 
 // combineCounts applies op to each pair of counters.
-func combineCounts(a, b cluster.MessageCount, op func(a, b uint64) uint64) cluster.MessageCount {
-	return cluster.MessageCount{Messages: op(a.Messages, b.Messages),
+func combineCounts(a, b wire.MessageCount, op func(a, b uint64) uint64) wire.MessageCount {
+	return wire.MessageCount{Messages: op(a.Messages, b.Messages),
 		Duplicated: op(a.Duplicated, b.Duplicated), Overtaken: op(a.Overtaken, b.Overtaken),
 		Lost: op(a.Lost, b.Lost), Delayed: op(a.Delayed, b.Delayed), Secret: op(a.Secret, b.Secret),
 		Unsplit: op(a.Unsplit, b.Unsplit)}
 }
 
 // isDisturbed reports whether n shows that a fault is in effect.
-func isDisturbed(n cluster.MessageCount, reorders bool) bool {
+func isDisturbed(n wire.MessageCount, reorders bool) bool {
 	return n.Duplicated+n.Overtaken+n.Lost > 0 || n.Delayed > 0 && !reorders
 }
 
 // messageEvidence turns n, the counts during a wait of at most limit, into evidence. It returns a
 // [Skip] error if no message was affected.
 func messageEvidence(
-	n cluster.MessageCount, reorders bool, limit time.Duration,
+	n wire.MessageCount, reorders bool, limit time.Duration,
 ) (map[string]any, error) {
 	switch {
 	case isDisturbed(n, reorders):

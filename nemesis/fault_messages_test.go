@@ -10,27 +10,28 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/cluster"
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/harness/wire"
 )
 
 // relaying is a cluster in which the relay of n1 reports count for n2 while a fault is active.
 type relaying struct {
 	cluster.Cluster
-	count   cluster.MessageCount
+	count   wire.MessageCount
 	inForce *atomic.Bool
 }
 
 func (r relaying) Host(id sut.NodeID) cluster.Host {
-	return relayingHost{r.Cluster.Host(id), r, id}
+	return relayingHost{podOf(r.Cluster.Host(id)), r, id}
 }
 
 type relayingHost struct {
-	cluster.Host
+	pod
 	relay relaying
 	id    sut.NodeID
 }
 
 func (h relayingHost) Mail(
-	_ context.Context, _ sut.Framing, to map[sut.NodeID]cluster.MessageFaults, _ uint64,
+	_ context.Context, _ sut.Framing, to map[sut.NodeID]wire.MessageFaults, _ uint64,
 ) error {
 	if h.id == "n1" {
 		h.relay.inForce.Store(len(to) > 0)
@@ -38,15 +39,15 @@ func (h relayingHost) Mail(
 	return nil
 }
 
-func (h relayingHost) Mailed(context.Context) (map[sut.NodeID]cluster.MessageCount, error) {
+func (h relayingHost) Mailed(context.Context) (map[sut.NodeID]wire.MessageCount, error) {
 	if h.id != "n1" || !h.relay.inForce.Load() {
 		return nil, nil
 	}
-	return map[sut.NodeID]cluster.MessageCount{"n2": h.relay.count}, nil
+	return map[sut.NodeID]wire.MessageCount{"n2": h.relay.count}, nil
 }
 
 func TestAMessageFaultNeedsAnAffectedMessage(t *testing.T) {
-	type count = cluster.MessageCount
+	type count = wire.MessageCount
 	for _, c := range []struct {
 		fault   string
 		count   count

@@ -15,7 +15,7 @@ import (
 
 func networkFaults() []fault {
 	newFault := func(
-		name, doc string, harms history.Harms, generate func(*rand.Rand) cluster.Link, keys []string,
+		name, doc string, harms history.Harms, generate func(*rand.Rand) wire.Link, keys []string,
 		targets ...Target,
 	) fault {
 		return fault{name: name, family: "network", doc: doc, minNodes: 2, targets: targets,
@@ -34,7 +34,7 @@ func networkFaults() []fault {
 		newFault("network-rate", "links carry 64 to 512 kbit/s", history.SlowsNode,
 			lowRateLink, []string{"rate"}, Leader, Follower, All),
 		newFault("network-jam", "packets are held back, and then delivered in a burst", history.SlowsNode,
-			func(*rand.Rand) cluster.Link { return cluster.Link{Hold: true} }, nil, Leader, Follower),
+			func(*rand.Rand) wire.Link { return wire.Link{Hold: true} }, nil, Leader, Follower),
 		newFault("network-chaos", "packets are delayed, lost, duplicated and reordered, all at once",
 			history.SlowsNode|history.DisturbsMessages, chaoticLink,
 			[]string{"delay", "jitter", "loss", "duplicate", "reorder"}, Leader, Follower, All),
@@ -75,7 +75,7 @@ func degradeLinks[Config any](way, name string, generate func(*rand.Rand) Config
 
 // shapedState returns the fault state that makes links slow, lossy or jammed. Existing connections
 // continue.
-func shapedState(to map[sut.NodeID]cluster.Link) faultState { return faultState{links: to} }
+func shapedState(to map[sut.NodeID]wire.Link) faultState { return faultState{links: to} }
 
 // linksOf returns the links that a network fault affects. For the role All that is every link.
 // Otherwise it is the links to the target if way is "hear", the links from the target if way is
@@ -91,24 +91,24 @@ func linksOf(ids, target []sut.NodeID, role Target, way string) []link {
 }
 
 // linkSettings reads the parameters named in keys, and returns a function that applies them.
-func linkSettings(params *paramReader, keys []string) func(*cluster.Link) {
-	var overrides []func(*cluster.Link)
+func linkSettings(params *paramReader, keys []string) func(*wire.Link) {
+	var overrides []func(*wire.Link)
 	for _, key := range keys {
 		switch key {
 		case "delay", "jitter":
 			d, ok := params.duration(key, "the "+key+" of each packet", 0, time.Minute)
 			if ok && key == "delay" {
-				overrides = append(overrides, func(l *cluster.Link) { l.Delay, l.Jitter = d, min(l.Jitter, d) })
+				overrides = append(overrides, func(l *wire.Link) { l.Delay, l.Jitter = d, min(l.Jitter, d) })
 			} else if ok {
-				overrides = append(overrides, func(l *cluster.Link) { l.Jitter = d })
+				overrides = append(overrides, func(l *wire.Link) { l.Jitter = d })
 			}
 		case "rate":
 			if rate, ok := params.number(key, "the bandwidth in bits per second", 1000, 1e12); ok {
-				overrides = append(overrides, func(l *cluster.Link) { l.Rate = uint64(rate) })
+				overrides = append(overrides, func(l *wire.Link) { l.Rate = uint64(rate) })
 			}
 		default:
 			if fraction, ok := params.number(key, "fraction of packets", 0, 1); ok {
-				overrides = append(overrides, func(l *cluster.Link) {
+				overrides = append(overrides, func(l *wire.Link) {
 					*map[string]*float64{"loss": &l.Loss, "duplicate": &l.Duplicate,
 						"reorder": &l.Reorder}[key] = fraction
 				})
@@ -134,32 +134,33 @@ func randomDuration(rng *rand.Rand, low, high time.Duration) time.Duration {
 
 // slowLink randomly chooses delays around common election timeouts, so that some delays depose the
 // leader and others do not.
-func slowLink(rng *rand.Rand) cluster.Link {
+func slowLink(rng *rand.Rand) wire.Link {
 	delay := randomDuration(rng, 20*time.Millisecond, 400*time.Millisecond)
-	return cluster.Link{Delay: delay, Jitter: delay / 2}
+	return wire.Link{Delay: delay, Jitter: delay / 2}
 }
 
-func lossyLink(rng *rand.Rand) cluster.Link { return cluster.Link{Loss: 0.05 + 0.35*rng.Float64()} }
+func lossyLink(rng *rand.Rand) wire.Link { return wire.Link{Loss: 0.05 + 0.35*rng.Float64()} }
 
-func lowRateLink(rng *rand.Rand) cluster.Link {
-	return cluster.Link{Rate: 64_000 << rng.IntN(4)} // 64 to 512 kbit/s
+func lowRateLink(rng *rand.Rand) wire.Link {
+	return wire.Link{Rate: 64_000 << rng.IntN(4)} // 64 to 512 kbit/s
 }
 
-func chaoticLink(rng *rand.Rand) cluster.Link {
+func chaoticLink(rng *rand.Rand) wire.Link {
 	delay := randomDuration(rng, 5*time.Millisecond, 100*time.Millisecond)
-	return cluster.Link{Delay: delay, Jitter: delay, Loss: 0.1 * rng.Float64(),
+	return wire.Link{Delay: delay, Jitter: delay, Loss: 0.1 * rng.Float64(),
 		Duplicate: 0.2 * rng.Float64(), Reorder: 0.2 * rng.Float64()}
 }
 
 // shapingMechanism delays and drops packets to other nodes.
 func shapingMechanism() mechanism {
 	return mechanism{name: "links", usedBy: func(s faultState) bool { return len(s.links) > 0 },
-		apply: withHost(func(ctx context.Context, host cluster.Shaper, sum, _ faultState) error {
+		apply: withHost(func(ctx context.Context, host cluster.ManagedHost, sum, _ faultState) error {
 			return host.Shape(ctx, sum.links, sum.seed)
 		}),
 		watch: func(ctx context.Context, env *Env, s faultStates) (verifier, error) {
-			return watchLinks(ctx, env, s, faultState.degradedLinks, "shaped_packets", cluster.Shaper.Shaped,
-				func(n cluster.LinkCount) uint64 { return n.Packets + n.Waiting })
+			return watchLinks(ctx, env, s, faultState.degradedLinks, "shaped_packets",
+				cluster.ManagedHost.Shaped,
+				func(n wire.LinkCount) uint64 { return n.Packets + n.Waiting })
 		}}
 }
 
@@ -198,7 +199,7 @@ func reset(ctx context.Context, env *Env, _ *chooser, target []sut.NodeID) (Effe
 
 // resetAll resets the connections between target and all other nodes, and returns their number.
 func resetAll(ctx context.Context, env *Env, target []sut.NodeID) (numReset int, err error) {
-	counts, err := onHosts(env, target, func(id sut.NodeID, host cluster.Resetter) (int, error) {
+	counts, err := onHosts(env, target, func(id sut.NodeID, host cluster.ManagedHost) (int, error) {
 		return host.Reset(ctx, without(env.allIDs(), []sut.NodeID{id}))
 	})
 	for _, n := range counts {

@@ -50,7 +50,7 @@ func startElsewhere(
 		if err := env.apply(ctx, part, sameState(nodes, dead)); err != nil {
 			return nil, err
 		}
-		return onHosts(env, nodes, func(_ sut.NodeID, host cluster.Mover) (netip.Addr, error) {
+		return onHosts(env, nodes, func(_ sut.NodeID, host cluster.ManagedHost) (netip.Addr, error) {
 			return host.Move(ctx, away)
 		})
 	}
@@ -84,7 +84,7 @@ func secondProcessMechanism() mechanism {
 				defer cancel()
 				second := map[sut.NodeID]any{}
 				for _, id := range s.nodes() {
-					host, err := hostOf[cluster.Doubler](env, id)
+					host, err := hostOf[cluster.ManagedHost](env, id)
 					if err != nil {
 						return nil, err
 					}
@@ -109,7 +109,7 @@ func secondProcessMechanism() mechanism {
 // A first process that is still starting may not hold its ports and locks yet. The second process
 // could take them, and the first would be right to exit. So the first process must have responded.
 func applySecondProcess(ctx context.Context, env *Env, id sut.NodeID, sum, added faultState) error {
-	host, err := hostOf[cluster.Doubler](env, id)
+	host, err := hostOf[cluster.ManagedHost](env, id)
 	if err != nil {
 		return err
 	}

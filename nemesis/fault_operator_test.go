@@ -20,11 +20,13 @@ type movable struct {
 }
 
 type movableHost struct {
-	cluster.Host
+	pod
 	away *bool
 }
 
-func (c movable) Host(id sut.NodeID) cluster.Host { return movableHost{c.Cluster.Host(id), c.away} }
+func (c movable) Host(id sut.NodeID) cluster.Host {
+	return movableHost{podOf(c.Cluster.Host(id)), c.away}
+}
 
 func (h movableHost) Move(ctx context.Context, away bool) (netip.Addr, error) {
 	if st, _ := h.State(ctx); st != cluster.Gone {
@@ -74,11 +76,13 @@ type doubled struct {
 }
 
 type doubledHost struct {
-	cluster.Host
+	pod
 	at *time.Time
 }
 
-func (c doubled) Host(id sut.NodeID) cluster.Host { return doubledHost{c.Cluster.Host(id), c.at} }
+func (c doubled) Host(id sut.NodeID) cluster.Host {
+	return doubledHost{podOf(c.Cluster.Host(id)), c.at}
+}
 
 func (h doubledHost) Double(_ context.Context, run bool) (running bool, output string, err error) {
 	if run && h.at.IsZero() {

@@ -265,7 +265,7 @@ func dataCutMechanism() mechanism {
 	return mechanism{name: "cut data",
 		usedBy: func(s faultState) bool { return len(s.cutDataFrom) > 0 },
 		watch:  watchDropped,
-		apply: withHost(func(ctx context.Context, host cluster.DataCutter, sum, _ faultState) error {
+		apply: withHost(func(ctx context.Context, host cluster.ManagedHost, sum, _ faultState) error {
 			return host.CutData(ctx, sum.cutDataFrom)
 		})}
 }
@@ -341,7 +341,7 @@ func countLinks[T, Count any](
 func clientCutMechanism() mechanism {
 	return mechanism{name: "clients",
 		usedBy: func(s faultState) bool { return s.noClients }, watch: watchDropped,
-		apply: withHost(func(ctx context.Context, host cluster.ClientCutter, sum, _ faultState) error {
+		apply: withHost(func(ctx context.Context, host cluster.ManagedHost, sum, _ faultState) error {
 			return host.CutClients(ctx, sum.noClients)
 		})}
 }

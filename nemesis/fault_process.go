@@ -116,13 +116,13 @@ func applyProcessState(ctx context.Context, env *Env, id sut.NodeID, sum, _ faul
 }
 
 func (e *Env) sendSignal(ctx context.Context, host cluster.Host, sig cluster.Signal) error {
-	if t, ok := host.(cluster.Terminator); ok && sig == cluster.Term {
+	if t, ok := host.(cluster.Pod); ok && sig == cluster.Term {
 		return t.Terminate(ctx, e.Pace.Extend(cluster.UsualPatience))
 	}
 	if sig != freeze {
 		return host.Signal(ctx, sig)
 	}
-	f, ok := host.(cluster.Freezer)
+	f, ok := host.(cluster.ManagedHost)
 	if !ok {
 		return cluster.Unable{Err: errors.New("processes cannot be frozen here")}
 	}
@@ -224,7 +224,7 @@ func ensureRunning(ctx context.Context, env *Env, id sut.NodeID) error {
 // resume continues a process that was stopped by a signal, frozen, or both. It thaws the process
 // first, since a frozen process does not handle signals.
 func resume(ctx context.Context, host cluster.Host) error {
-	if f, ok := host.(cluster.Freezer); ok {
+	if f, ok := host.(cluster.ManagedHost); ok {
 		if err := f.Thaw(ctx); err != nil {
 			return err
 		}

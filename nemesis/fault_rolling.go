@@ -43,7 +43,7 @@ func upgrade() fault {
 // useNewBuild makes the next process of a host run the new build. It reports whether that is a
 // change.
 func useNewBuild(host cluster.Host) bool {
-	u, ok := host.(cluster.Upgrader)
+	u, ok := host.(cluster.ManagedHost)
 	return ok && u.Upgrade()
 }
 

@@ -117,7 +117,7 @@ func TestUpgradeTargetParameter(t *testing.T) {
 	w := Wishes{Nodes: 3, TimeLimit: 30 * time.Second, Interval: 5 * time.Second,
 		Duration: 3 * time.Second}
 	for _, name := range []string{"upgrade:target=n2", "kill", "upgrade:target=leader"} {
-		faults, err := Select([]string{name}, w.Nodes)
+		faults, err := Catalog{}.Select([]string{name}, w.Nodes)
 		if err != nil {
 			t.Fatal(err)
 		}

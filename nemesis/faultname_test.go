@@ -23,7 +23,7 @@ func TestEachConstantOfFaultnameNamesAFault(t *testing.T) {
 		}
 		name, err := strconv.Unquote(literal.Value)
 		if err == nil {
-			_, err = Configure(name, nil)
+			_, err = Catalog{}.Configure(name, nil)
 		}
 		if err != nil {
 			t.Errorf("%s: %v", literal.Value, err)

@@ -178,11 +178,6 @@ type retryPolicy struct{ total, perAttempt time.Duration }
 // it.
 var defaultRetry = retryPolicy{changeTimeout, 3 * time.Second}
 
-// learnerAdmin is an [Admin] that can make members learners.
-type learnerAdmin interface {
-	ChangeMembers(ctx context.Context, via sut.NodeID, voters, learners []sut.NodeID) error
-}
-
 // askForMembers asks a node once to make want the voting members and learners the non-voting
 // members.
 func (mc *memberChanger) askForMembers(
@@ -191,11 +186,7 @@ func (mc *memberChanger) askForMembers(
 	if len(learners) == 0 {
 		return mc.env.Admin.SetMembers(ctx, via, want)
 	}
-	admin, ok := mc.env.Admin.(learnerAdmin)
-	if !ok {
-		return sut.Failed(fmt.Errorf("learners: %w", errors.ErrUnsupported))
-	}
-	return admin.ChangeMembers(ctx, via, want, learners)
+	return mc.env.Admin.ChangeMembers(ctx, via, want, learners)
 }
 
 // setMembers makes want the voting members. Learners that are not in want stay learners. The caller

@@ -39,7 +39,7 @@ func TestOverlappingChangesLeaveAMajorityWithDisks(t *testing.T) {
 			env := up(t, 3)
 			var plan Schedule
 			var story []string
-			disks := &wiping{present: env.Cluster.(present)}
+			disks := &wiping{Managed: env.Cluster.(cluster.Managed)}
 			check := func(voters []sut.NodeID) {
 				if !topology.Of(voters).IsMajority(without(voters, disks.wiped)) {
 					t.Errorf("seed %d, after %q: of the voters %v, %v have no disks",

@@ -99,7 +99,7 @@ func (mc *memberChanger) startProcess(
 		}
 		return checkProcess(ctx, mc.env, id, cluster.Running)
 	}
-	joiner, err := hostOf[cluster.Joiner](mc.env, id)
+	joiner, err := hostOf[cluster.ManagedHost](mc.env, id)
 	if err != nil {
 		return asSkip(err)
 	}

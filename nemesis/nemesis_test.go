@@ -76,7 +76,7 @@ func TestOneWayCutsOnlyOneDirection(t *testing.T) {
 }
 
 func wishes() Wishes {
-	all, _ := Select([]string{"standard"}, 5)
+	all, _ := Catalog{}.Select([]string{"standard"}, 5)
 	return Wishes{
 		Faults: all, Nodes: 5, TimeLimit: 30 * time.Second, Quiet: 1500 * time.Millisecond,
 		Interval: 5 * time.Second, Duration: 3 * time.Second,
@@ -166,7 +166,7 @@ func TestSelect(t *testing.T) {
 		{[]string{"flood"}, 5, `unknown fault "flood"`},
 		{[]string{"none", "kill"}, 5, `"none" cannot be combined with other faults`},
 	} {
-		chosen, err := Select(c.names, c.nodes)
+		chosen, err := Catalog{}.Select(c.names, c.nodes)
 		var got []string
 		for _, f := range chosen {
 			got = append(got, f.Name())
@@ -194,13 +194,13 @@ func up(t *testing.T, n int) *Env {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = c.Down(context.Background()) })
-	all := append(c.Nodes(), c.(cluster.Reserve).Spares()...)
+	all := cluster.AllNodes(c)
 	admin := clientdriver.NewLocal(store, all, nil, time.Second, nil)
 	return &Env{Cluster: c, System: store, Admin: admin, Events: events}
 }
 
 func TestEveryFaultIsInjectedVerifiedAndHealed(t *testing.T) {
-	for _, f := range Faults() {
+	for _, f := range (Catalog{}).Faults() {
 		for _, target := range f.Targets() {
 			t.Run(f.Name()+" "+string(target), func(t *testing.T) {
 				synctest.Test(t, func(t *testing.T) {
@@ -413,7 +413,7 @@ func TestASkippedFaultLeavesNothingBehind(t *testing.T) {
 
 // A fault without harms would exempt nothing, and the store would be blamed for what it does.
 func TestEveryFaultDeclaresItsHarms(t *testing.T) {
-	for _, f := range Faults() {
+	for _, f := range (Catalog{}).Faults() {
 		if definitionOf(f).harms == 0 {
 			t.Errorf("%s declares no harms", f.Name())
 		}

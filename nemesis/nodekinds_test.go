@@ -134,7 +134,7 @@ func TestGatewaysAreOnEverySideOfAPartition(t *testing.T) {
 }
 
 func TestRandomPlansHitEveryKindAndStillTheVoters(t *testing.T) {
-	faults, _ := Select([]string{"default"}, 3)
+	faults, _ := Catalog{}.Select([]string{"default"}, 3)
 	w := Wishes{Faults: faults, Nodes: 3, System: layered{fake.New(fake.Behaviour{})},
 		TimeLimit: 20 * time.Second, Interval: 5 * time.Second, Duration: 2 * time.Second}
 	for seed := range uint64(100) {
@@ -156,7 +156,8 @@ func TestRandomPlansHitEveryKindAndStillTheVoters(t *testing.T) {
 		if err := plan.WritePlan(&text); err != nil {
 			t.Fatal(err)
 		}
-		if _, err := ReadPlan(strings.NewReader(text.String()), w.TimeLimit, 3, w.System); err != nil {
+		_, err = Catalog{}.ReadPlan(strings.NewReader(text.String()), w.TimeLimit, 3, w.System)
+		if err != nil {
 			t.Fatalf("seed %d: %v", seed, err)
 		}
 	}
@@ -174,8 +175,8 @@ func TestWrongKindsAreRefused(t *testing.T) {
 		{"upgrade", "all-gateway", "build under test"},
 	} {
 		plan := "steps: [{at: 1s, for: 1s, fault: " + c.fault + ", target: " + c.target + "}]"
-		_, inPlan := ReadPlan(strings.NewReader(plan), time.Minute, 3, system)
-		faults, err := Select([]string{c.fault + ":target=" + c.target}, 3)
+		_, inPlan := Catalog{}.ReadPlan(strings.NewReader(plan), time.Minute, 3, system)
+		faults, err := Catalog{}.Select([]string{c.fault + ":target=" + c.target}, 3)
 		if err != nil {
 			t.Fatal(err)
 		}

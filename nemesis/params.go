@@ -33,11 +33,6 @@ func (e *ParamError) Error() string {
 	return fmt.Sprintf("fault %s, parameter %q: %s", e.Fault, e.Key, e.Problem)
 }
 
-// Configure is [Catalog.Configure] for the built-in faults.
-func Configure(name string, params Params) (Fault, error) {
-	return Catalog{}.Configure(name, params)
-}
-
 // Configure returns the fault with the given name and parameters. The error joins a [ParamError]
 // for each invalid parameter.
 func (c Catalog) Configure(name string, params Params) (Fault, error) {

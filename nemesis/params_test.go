@@ -9,8 +9,8 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/raftcheck/raftcheck/harness/cluster"
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/harness/wire"
 )
 
 func TestInvalidParameters(t *testing.T) {
@@ -30,7 +30,7 @@ func TestInvalidParameters(t *testing.T) {
 		{"kill:for=1s:for=2s", "for is set twice"},
 		{"process:for=1s", ""},
 	} {
-		chosen, err := Select([]string{c.spec}, 5)
+		chosen, err := Catalog{}.Select([]string{c.spec}, 5)
 		switch {
 		case c.want == "" && (err != nil || len(chosen) == 0):
 			t.Errorf("%s: got %v, %v", c.spec, chosen, err)
@@ -42,7 +42,7 @@ func TestInvalidParameters(t *testing.T) {
 
 func TestParametersAreInStepsAndSpec(t *testing.T) {
 	const spec = "network-slow:delay=200ms:for=700ms:target=n2"
-	chosen, err := Select([]string{spec}, 5)
+	chosen, err := Catalog{}.Select([]string{spec}, 5)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -62,7 +62,7 @@ func TestParametersAreInStepsAndSpec(t *testing.T) {
 }
 
 func TestUnknownTargetIsRefused(t *testing.T) {
-	chosen, err := Select([]string{"kill:target=n9"}, 5)
+	chosen, err := Catalog{}.Select([]string{"kill:target=n9"}, 5)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -79,7 +79,7 @@ func appliedStates(
 	t *testing.T, name string, target Target, params Params,
 ) map[sut.NodeID]faultState {
 	t.Helper()
-	f, err := Configure(name, params)
+	f, err := Catalog{}.Configure(name, params)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -99,7 +99,7 @@ func TestLinkParameters(t *testing.T) {
 	generated := appliedStates(t, "network-chaos", "n1", nil)["n1"].links["n2"]
 	got := appliedStates(t, "network-chaos", "n1",
 		Params{"delay": "7ms", "loss": "0.25", "reorder": "0"})["n1"].links["n2"]
-	want := cluster.Link{Delay: 7 * time.Millisecond,
+	want := wire.Link{Delay: 7 * time.Millisecond,
 		Jitter: min(generated.Jitter, 7*time.Millisecond),
 		Loss:   0.25, Duplicate: generated.Duplicate}
 	if diff := cmp.Diff(want, got); diff != "" {
@@ -158,7 +158,7 @@ func TestInvalidParameterInPlanFileHasPosition(t *testing.T) {
 		{"fast", "params: want keys and values"},
 	} {
 		text := "steps:\n- {at: 1s, for: 1s, fault: network-slow,\n params: " + c.params + "}\n"
-		_, err := ReadPlan(strings.NewReader(text), time.Minute, 5, nil)
+		_, err := Catalog{}.ReadPlan(strings.NewReader(text), time.Minute, 5, nil)
 		switch {
 		case c.want == "" && err != nil:
 			t.Errorf("%s: %v", c.params, err)
@@ -169,7 +169,7 @@ func TestInvalidParameterInPlanFileHasPosition(t *testing.T) {
 }
 
 func TestOverlap(t *testing.T) {
-	all, err := SelectFor([]string{"all"}, 5, SparesMajority)
+	all, err := Catalog{}.SelectFor([]string{"all"}, 5, SparesMajority)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -212,7 +212,7 @@ func TestNoLeaderTargetsInLeaderlessSystem(t *testing.T) {
 	suits := func(f Fault) error { return Suits(f, silent{}) }
 	w := wishes()
 	var err error
-	if w.Faults, err = SelectFor([]string{"standard"}, w.Nodes, suits); err != nil {
+	if w.Faults, err = (Catalog{}).SelectFor([]string{"standard"}, w.Nodes, suits); err != nil {
 		t.Fatal(err)
 	}
 	w.Leaderless, w.TimeLimit = true, 10*time.Minute
@@ -225,7 +225,7 @@ func TestNoLeaderTargetsInLeaderlessSystem(t *testing.T) {
 			t.Errorf("%s has the target %s", step.Fault, step.Target)
 		}
 	}
-	if _, err := SelectFor([]string{"partition-leader"}, 5, suits); err == nil ||
+	if _, err := (Catalog{}).SelectFor([]string{"partition-leader"}, 5, suits); err == nil ||
 		!strings.Contains(err.Error(), "who leads") {
 		t.Errorf("a fault that needs the leader: %v", err)
 	}
@@ -242,7 +242,7 @@ func TestPlanWithUnsupportedEventIsRefused(t *testing.T) {
 		"vote_granted":  `plan:2:35: on: "vote_granted": the nodes of terse write no trace`,
 	} {
 		text := "steps:\n- {at: 1s, for: 1s, fault: pause, on: " + event + "}\n"
-		_, err := ReadPlan(strings.NewReader(text), time.Minute, 5, untraced{})
+		_, err := Catalog{}.ReadPlan(strings.NewReader(text), time.Minute, 5, untraced{})
 		if err != nil != (want != "") || err != nil && !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: got %v, want %q", event, err, want)
 		}
@@ -251,7 +251,7 @@ func TestPlanWithUnsupportedEventIsRefused(t *testing.T) {
 
 func TestFaultsOnUnsupportedEventsAreNotSelected(t *testing.T) {
 	suits := func(f Fault) error { return Suits(f, untraced{}) }
-	chosen, err := SelectFor([]string{"reactive"}, 5, suits)
+	chosen, err := Catalog{}.SelectFor([]string{"reactive"}, 5, suits)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -264,7 +264,7 @@ func TestFaultsOnUnsupportedEventsAreNotSelected(t *testing.T) {
 	if diff := cmp.Diff(got, want); diff != "" {
 		t.Errorf("of the family:\n%s", diff)
 	}
-	if _, err := SelectFor([]string{"reactive-voter-kill"}, 5, suits); err == nil ||
+	if _, err := (Catalog{}).SelectFor([]string{"reactive-voter-kill"}, 5, suits); err == nil ||
 		!strings.Contains(err.Error(), "vote_granted") {
 		t.Errorf("by its name: %v", err)
 	}

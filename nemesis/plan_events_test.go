@@ -12,7 +12,8 @@ import (
 
 func TestOnEvents(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		faults, err := Select([]string{"kill", "pause", "partition-minority", "membership-add"}, 5)
+		faults, err := Catalog{}.Select(
+			[]string{"kill", "pause", "partition-minority", "membership-add"}, 5)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -60,16 +60,6 @@ func (p *Params) FromDocument(v yamldoc.Value) error {
 	return errors.Join(errs...)
 }
 
-// ReadPlanFile is [Catalog.ReadPlanFile] for the built-in faults.
-func ReadPlanFile(path string, limit time.Duration, n int, system sut.System) (Schedule, error) {
-	return Catalog{}.ReadPlanFile(path, limit, n, system)
-}
-
-// ReadPlan is [Catalog.ReadPlan] for the built-in faults.
-func ReadPlan(r io.Reader, limit time.Duration, n int, system sut.System) (Schedule, error) {
-	return Catalog{}.ReadPlan(r, limit, n, system)
-}
-
 // ReadPlanFile reads a schedule from a YAML file, for a run with the given time limit and n voters.
 // system is nil if it is not known yet. Errors name the line and the valid values.
 func (c Catalog) ReadPlanFile(

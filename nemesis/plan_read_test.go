@@ -12,7 +12,7 @@ import (
 )
 
 func TestReadPlan(t *testing.T) {
-	got, err := ReadPlan(strings.NewReader(`
+	got, err := Catalog{}.ReadPlan(strings.NewReader(`
 steps:
   - {at: 2s, for: 3s, fault: partition-minority}
   - at: 4s            # while the leader is cut off
@@ -61,7 +61,7 @@ func TestReadPlanErrors(t *testing.T) {
 			`2:36: target: "n2+n6": the nodes are`},
 		{"steps:\n  - {at: 1s, for: 1s, fault: kill, target: laeder}", `2:36: target: "laeder"`},
 	} {
-		_, err := ReadPlan(strings.NewReader(c.text), 10*time.Second, 5, nil)
+		_, err := Catalog{}.ReadPlan(strings.NewReader(c.text), 10*time.Second, 5, nil)
 		if err == nil || !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%q: got %v, want %q", c.text, err, c.want)
 		}
@@ -72,7 +72,8 @@ func TestASavedScheduleIsAPlan(t *testing.T) {
 	w := wishes()
 	w.KeepMajority = true
 	var err error
-	if w.Faults, err = Select([]string{"partition", "network-slow:delay=20ms"}, 5); err != nil {
+	w.Faults, err = Catalog{}.Select([]string{"partition", "network-slow:delay=20ms"}, 5)
+	if err != nil {
 		t.Fatal(err)
 	}
 	want, err := Plan(w, rand.New(rand.NewPCG(3, 4)))
@@ -86,14 +87,14 @@ func TestASavedScheduleIsAPlan(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	got, err := ReadPlan(bytes.NewReader(raw), w.TimeLimit, 5, nil)
+	got, err := Catalog{}.ReadPlan(bytes.NewReader(raw), w.TimeLimit, 5, nil)
 	if d := cmp.Diff(want, got); err != nil || d != "" {
 		t.Errorf("%v (-want +got)\n%s", err, d)
 	}
 }
 
 func TestPlanCanTargetANodeThatJoinsLater(t *testing.T) {
-	_, err := ReadPlan(strings.NewReader(`
+	_, err := Catalog{}.ReadPlan(strings.NewReader(`
 steps:
   - {at: 1s, for: 4s, fault: membership-add}
   - {at: 2s, for: 1s, fault: kill, target: n6}

@@ -24,7 +24,7 @@ func TestOldSeedsGiveOldPlans(t *testing.T) {
 		t.Fatalf("%d plans, %v", len(old), err)
 	}
 	for names, want := range old {
-		chosen, err := Select(strings.Split(names, ","), 5)
+		chosen, err := Catalog{}.Select(strings.Split(names, ","), 5)
 		if err != nil {
 			t.Fatal(err)
 		}

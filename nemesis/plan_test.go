@@ -10,7 +10,7 @@ import (
 
 func TestFaultsThatComeOnce(t *testing.T) {
 	for _, others := range [][]string{nil, {"kill", "membership-add"}} {
-		faults, err := Select(append(others, "kill-all:when=last", "pause:when=throughout"), 3)
+		faults, err := Catalog{}.Select(append(others, "kill-all:when=last", "pause:when=throughout"), 3)
 		if err != nil {
 			t.Fatal(err)
 		}

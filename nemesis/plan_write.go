@@ -23,8 +23,8 @@ func (s Schedule) Number() Schedule {
 	return s
 }
 
-// WritePlan writes the schedule as YAML for [ReadPlan]. It writes the lines of head first, as
-// comments.
+// WritePlan writes the schedule as YAML for [Catalog.ReadPlan]. It writes the lines of head first,
+// as comments.
 func (s Schedule) WritePlan(w io.Writer, head ...string) error {
 	out := bufio.NewWriter(w)
 	for _, line := range head {

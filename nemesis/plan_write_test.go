@@ -10,7 +10,7 @@ import (
 )
 
 func TestWritePlanRoundTrip(t *testing.T) {
-	faults, err := Select([]string{"all"}, 5)
+	faults, err := Catalog{}.Select([]string{"all"}, 5)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -30,7 +30,7 @@ func TestWritePlanRoundTrip(t *testing.T) {
 	if err := plan.WritePlan(&file, "a comment"); err != nil {
 		t.Fatal(err)
 	}
-	got, err := ReadPlan(&file, w.TimeLimit, 5, nil)
+	got, err := Catalog{}.ReadPlan(&file, w.TimeLimit, 5, nil)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -30,7 +30,7 @@ func (onlyN5Writes) Status(_ context.Context, id sut.NodeID) (sut.Status, error)
 func TestEveryPlanHitsThePrimary(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		env := upLayered(t)
-		faults, err := Select([]string{"partition-halves"}, 3)
+		faults, err := Catalog{}.Select([]string{"partition-halves"}, 3)
 		if err != nil {
 			t.Fatal(err)
 		}

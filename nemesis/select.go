@@ -110,14 +110,6 @@ func (f fault) isInGroup(name string) bool {
 	return name == "all" || name == f.family
 }
 
-// Select is [Catalog.Select] for the built-in faults.
-func Select(names []string, n int) ([]Fault, error) { return Catalog{}.Select(names, n) }
-
-// SelectFor is [Catalog.SelectFor] for the built-in faults.
-func SelectFor(names []string, n int, suits func(Fault) error) ([]Fault, error) {
-	return Catalog{}.SelectFor(names, n, suits)
-}
-
 // Select returns the faults for a list of names: names of faults, families, "default", "standard",
 // "usual", "all" or "none". From a group it selects the faults for which a cluster of n nodes is
 // large enough. Parameters may follow a name, see [Spec]; the parameters of a group apply to each

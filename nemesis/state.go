@@ -25,16 +25,16 @@ type faultState struct {
 	cutServices []sut.NodeID
 	// links and messages hold the faults of packets and messages to other nodes; seed decides which
 	// packets and messages are affected.
-	links    map[sut.NodeID]cluster.Link
-	messages map[sut.NodeID]cluster.MessageFaults
+	links    map[sut.NodeID]wire.Link
+	messages map[sut.NodeID]wire.MessageFaults
 	reorders bool // a delayed message is evidence only if it is overtaken
 	seed     uint64
 	// noClients is set if clients cannot reach the node.
 	noClients bool
 	// wall and monotonic are the skews of its clocks; nil for none.
-	wall, monotonic *cluster.Skew
+	wall, monotonic *wire.Skew
 	limits          cluster.Limits
-	disk            cluster.DiskFaults
+	disk            wire.DiskFaults
 	// damaged is set if the node's files are damaged. The node then runs only while it is isolated.
 	damaged bool
 	// addressChanged is set if the node has an address that its peers and clients do not know.
@@ -115,8 +115,8 @@ func tighter[N int64 | uint64 | float64](a, b N) N {
 	return a
 }
 
-func worseLink(a, b cluster.Link) cluster.Link {
-	return cluster.Link{
+func worseLink(a, b wire.Link) wire.Link {
+	return wire.Link{
 		Delay: a.Delay + b.Delay, Jitter: a.Jitter + b.Jitter, Rate: tighter(a.Rate, b.Rate),
 		Loss: max(a.Loss, b.Loss), Duplicate: max(a.Duplicate, b.Duplicate),
 		Reorder: max(a.Reorder, b.Reorder), Corrupt: max(a.Corrupt, b.Corrupt),
@@ -124,13 +124,13 @@ func worseLink(a, b cluster.Link) cluster.Link {
 	}
 }
 
-func worseMessages(a, b cluster.MessageFaults) cluster.MessageFaults {
-	return cluster.MessageFaults{Duplicate: max(a.Duplicate, b.Duplicate), Late: max(a.Late, b.Late),
+func worseMessages(a, b wire.MessageFaults) wire.MessageFaults {
+	return wire.MessageFaults{Duplicate: max(a.Duplicate, b.Duplicate), Late: max(a.Late, b.Late),
 		Loss: max(a.Loss, b.Loss), Delay: max(a.Delay, b.Delay)}
 }
 
-func worseDisk(a, b cluster.DiskFaults) cluster.DiskFaults {
-	return cluster.DiskFaults{
+func worseDisk(a, b wire.DiskFaults) wire.DiskFaults {
+	return wire.DiskFaults{
 		Read: a.Read || b.Read, Write: a.Write || b.Write, Sync: a.Sync || b.Sync,
 		Full: a.Full || b.Full, Copies: a.Copies || b.Copies, Reverts: a.Reverts || b.Reverts,
 		SyncDelay: max(a.SyncDelay, b.SyncDelay),
@@ -141,7 +141,7 @@ func worseDisk(a, b cluster.DiskFaults) cluster.DiskFaults {
 func (s faultState) hasNoProcess() bool { return severity(s.process) >= severity(cluster.Term) }
 
 // hasDiskFault reports whether a fault affects the node's disk.
-func (s faultState) hasDiskFault() bool { return s.damaged || s.disk != cluster.DiskFaults{} }
+func (s faultState) hasDiskFault() bool { return s.damaged || s.disk != wire.DiskFaults{} }
 
 // mayExit reports whether a fault gives the node a reason to exit, or a custom fault may stop it.
 // A disk that is only slow is no such reason: nodes are restarted on it.

@@ -5,9 +5,9 @@ import (
 	"reflect"
 	"time"
 
-	"github.com/raftcheck/raftcheck/harness/cluster"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/harness/wire"
 )
 
 // effects converts s to the form that the history stores. It returns nil if no node is affected.
@@ -63,7 +63,7 @@ func (s faultStates) effects() map[sut.NodeID]history.Effect {
 func (s faultStates) pureDelay() (longest time.Duration) {
 	for _, rest := range s {
 		for _, l := range rest.links {
-			if l != (cluster.Link{Delay: l.Delay, Jitter: l.Jitter}) {
+			if l != (wire.Link{Delay: l.Delay, Jitter: l.Jitter}) {
 				return 0
 			}
 			longest = max(longest, l.Delay+l.Jitter)

@@ -8,12 +8,13 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/cluster"
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/harness/wire"
 )
 
 func TestActiveFaultsAddsOverlappingFaults(t *testing.T) {
-	early, late := &cluster.Skew{Rate: 2}, &cluster.Skew{Offset: time.Hour}
-	to := func(l cluster.Link) map[sut.NodeID]cluster.Link {
-		return map[sut.NodeID]cluster.Link{"n2": l}
+	early, late := &wire.Skew{Rate: 2}, &wire.Skew{Offset: time.Hour}
+	to := func(l wire.Link) map[sut.NodeID]wire.Link {
+		return map[sut.NodeID]wire.Link{"n2": l}
 	}
 	for name, c := range map[string]struct{ first, second, want faultState }{
 		"a suspended process that is killed is dead": {
@@ -26,9 +27,9 @@ func TestActiveFaultsAddsOverlappingFaults(t *testing.T) {
 			faultState{cutFrom: []sut.NodeID{"n3", "n2"}}, faultState{cutFrom: []sut.NodeID{"n2", "n4"}},
 			faultState{cutFrom: []sut.NodeID{"n2", "n3", "n4"}}},
 		"delays add up, the lower rate and the higher loss hold": {
-			faultState{links: to(cluster.Link{Delay: 2, Rate: 9, Loss: 0.1})},
-			faultState{links: to(cluster.Link{Delay: 3, Rate: 8, Loss: 0.2})},
-			faultState{links: to(cluster.Link{Delay: 5, Rate: 8, Loss: 0.2})}},
+			faultState{links: to(wire.Link{Delay: 2, Rate: 9, Loss: 0.1})},
+			faultState{links: to(wire.Link{Delay: 3, Rate: 8, Loss: 0.2})},
+			faultState{links: to(wire.Link{Delay: 5, Rate: 8, Loss: 0.2})}},
 		"the later clock skew wins": {
 			faultState{wall: early, monotonic: early}, faultState{wall: late},
 			faultState{wall: late, monotonic: early}},
@@ -37,9 +38,9 @@ func TestActiveFaultsAddsOverlappingFaults(t *testing.T) {
 			faultState{limits: cluster.Limits{CPU: 0.2, Memory: 5}},
 			faultState{limits: cluster.Limits{CPU: 0.1, Memory: 5}}},
 		"a disk has the errors of both": {
-			faultState{disk: cluster.DiskFaults{Full: true}},
-			faultState{disk: cluster.DiskFaults{SyncDelay: 5}},
-			faultState{disk: cluster.DiskFaults{Full: true, SyncDelay: 5}}},
+			faultState{disk: wire.DiskFaults{Full: true}},
+			faultState{disk: wire.DiskFaults{SyncDelay: 5}},
+			faultState{disk: wire.DiskFaults{Full: true, SyncDelay: 5}}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			var l activeFaults

@@ -163,7 +163,7 @@ func TestErrorsInAStepWithAWindow(t *testing.T) {
 		"during: snapshot_transfer":    `no log pattern for the event "installing" or "snapshot_sent"`,
 	} {
 		plan := "steps:\n  - {at: 0s, for: 1s, fault: kill, " + step + "}\n"
-		_, err := ReadPlan(strings.NewReader(plan), time.Minute, 3, untraced{})
+		_, err := Catalog{}.ReadPlan(strings.NewReader(plan), time.Minute, 3, untraced{})
 		if err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: got %v, want %q", step, err, want)
 		}

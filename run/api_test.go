@@ -51,7 +51,7 @@ func runList(t *testing.T, s *listStore, spec Spec) (res Result) {
 func runFixedPlan(t *testing.T, s *listStore) Result {
 	t.Helper()
 	spec := listSpec(t, s, api.Workload, 1)
-	plan, err := nemesis.ReadPlan(strings.NewReader(`steps:
+	plan, err := nemesis.Catalog{}.ReadPlan(strings.NewReader(`steps:
   - {at: 2s, for: 1s, fault: kill, target: n3, checkpoint: after}
   - {at: 5s, for: 2s, fault: partition-leader, checkpoint: around}
   - {at: 9s, for: 1s, fault: kill-all, checkpoint: around}`), time.Minute, 3, s)

@@ -232,8 +232,8 @@ func (s *Spec) readers() harness.Readers {
 // process.
 func (s *Spec) clients(
 	ctx context.Context, c cluster.Cluster, now func() time.Duration,
-) (plant.Driver, error) {
-	timeout, nodes := s.Config.OpTimeout, nodesAndSpares(c)
+) (harness.Clients, error) {
+	timeout, nodes := s.Config.OpTimeout, cluster.AllNodes(c)
 	host, ok := c.(cluster.DriverHost)
 	if !ok {
 		return clientdriver.NewLocal(s.System, nodes, s.doWithLatency(now), timeout, now), nil
@@ -254,14 +254,6 @@ func (s Spec) ClientsOf(
 	began := time.Now()
 	s.ref.Spec = systemText
 	return s.clients(ctx, c, func() time.Duration { return time.Since(began) })
-}
-
-// nodesAndSpares returns the nodes of a cluster, and the spares that may become members.
-func nodesAndSpares(c cluster.Cluster) []sut.Node {
-	if r, ok := c.(cluster.Reserve); ok {
-		return append(c.Nodes(), r.Spares()...)
-	}
-	return c.Nodes()
 }
 
 // NeedsDisks reports whether the plan breaks the disks of nodes, or waits for what happens on them,

@@ -9,7 +9,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/finding/reason"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/importer"
-	"github.com/raftcheck/raftcheck/workloads"
+	"github.com/raftcheck/raftcheck/workloads/models"
 )
 
 // reviewAssumptions turns an INVALID verdict into UNKNOWN if it rests on an assumption that the
@@ -24,8 +24,8 @@ func reviewAssumptions(
 ) (err error) {
 	header := &r.History.Header
 	strictModel := opts.modelOf(header)
-	promises := []workloads.Promise{{Model: strictModel}}
-	for _, p := range workloads.Weaker(strictModel) {
+	promises := []models.Promise{{Model: strictModel}}
+	for _, p := range models.Weaker(strictModel) {
 		if opts.modelInferred && opts.modelForReads(p.Model) == p.Model {
 			promises = append(promises, p)
 		}
@@ -104,14 +104,14 @@ func findInitialValues(
 ) (initial, verdictText string, onlyGuess *initialValueGuess, err error) {
 	ctx, cancel := context.WithTimeout(ctx, opts.Timeout)
 	defer cancel()
-	m, err := workloads.ModelNamed(model)
+	m, err := models.ModelNamed(model)
 	if err != nil {
 		return "", "", nil, err
 	}
 	var unexplainedKeys map[string]bool // the keys that no initial value has explained so far
 	note := ""
 	for i, initial := range m.Initials(ctx, r.History) {
-		initialized, err := workloads.WithInitial(r.History, model, initial)
+		initialized, err := models.WithInitial(r.History, model, initial)
 		if err != nil {
 			return "", "", nil, err
 		}

@@ -4,7 +4,7 @@ import (
 	"fmt"
 
 	"github.com/raftcheck/raftcheck/harness/finding/reason"
-	"github.com/raftcheck/raftcheck/workloads"
+	"github.com/raftcheck/raftcheck/workloads/models"
 )
 
 // The functions in this file return the reasons that [reviewAssumptions] gives for UNKNOWN. In each
@@ -26,7 +26,7 @@ func unknownInitialValues(verdict, initial string) *reason.Error {
 
 // unknownInitialValuesAndPromise is like [unknownInitialValues], for a history that also needs the
 // weaker promise p.
-func unknownInitialValuesAndPromise(verdict, initial string, p workloads.Promise) *reason.Error {
+func unknownInitialValuesAndPromise(verdict, initial string, p models.Promise) *reason.Error {
 	return &reason.Error{
 		Code: fmt.Sprintf("values were found before anybody wrote them: it is %s if they were there "+
 			"at first, and if %s (--model %s --initial '%.200s')", verdict, p.If, p.Model, initial),
@@ -37,7 +37,7 @@ func unknownInitialValuesAndPromise(verdict, initial string, p workloads.Promise
 }
 
 // unknownPromise says that the history violates the model strict, but not a weaker promise.
-func unknownPromise(weaker workloads.Promise, strict string) *reason.Error {
+func unknownPromise(weaker models.Promise, strict string) *reason.Error {
 	return &reason.Error{
 		Code: fmt.Sprintf("what the store promises is not known: --model %s if %s; the history is "+
 			"invalid if not (--model %s)", weaker.Model, weaker.If, strict),

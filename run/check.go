@@ -19,6 +19,7 @@ import (
 	"github.com/raftcheck/raftcheck/run/catalog"
 	"github.com/raftcheck/raftcheck/run/internal/standbycheck"
 	"github.com/raftcheck/raftcheck/workloads"
+	"github.com/raftcheck/raftcheck/workloads/models"
 )
 
 // CheckedRun is a run with its verdict.
@@ -100,7 +101,7 @@ func checkReading(
 	ctx context.Context, r *importer.Reading, opts *CheckOptions, dir fs.FS,
 ) (*check.Verdict, error) {
 	if header := &r.History.Header; header.Workload == "" && header.Model == "" {
-		switch suggested := opts.modelForReads(workloads.Suggest(r.History)); {
+		switch suggested := opts.modelForReads(models.Suggest(r.History)); {
 		case suggested == "" || suggested == opts.Model: // there is no better model
 		case opts.Model == "":
 			opts.Model, opts.modelInferred = suggested, true
@@ -166,7 +167,7 @@ func (c *CheckedRun) Checkers() ([]check.Checker, error) {
 // the checkers of the model. Otherwise, if the header names a checker, it returns only that one.
 func checkersOf(c catalog.Catalog, h history.Header, model string) ([]check.Checker, error) {
 	if model != "" || h.Workload == "" {
-		m, err := workloads.ModelNamed(cmp.Or(model, h.Model, workloads.Register{}.Model()))
+		m, err := models.ModelNamed(cmp.Or(model, h.Model, workloads.Register{}.Model()))
 		if err != nil {
 			return nil, err
 		}

@@ -41,8 +41,8 @@ func (p *printedGoals) intercept(next func(sut.NodeID, []byte)) func(sut.NodeID,
 // [Request.Coverage] if that is set, and otherwise saves it in the run's directory.
 func (r *activeRun) collectCoverage(ctx context.Context, c cluster.Cluster) {
 	var agents []coverage.Agent
-	for _, n := range nodesAndSpares(c) {
-		if agent, ok := c.Host(n.ID).(coverage.Agent); ok {
+	for _, n := range cluster.AllNodes(c) {
+		if agent, ok := c.Host(n.ID).(cluster.Pod); ok {
 			agents = append(agents, agent)
 		}
 	}

@@ -68,7 +68,7 @@ func (s *Spec) targetLeader() (err error) {
 			len(f.Targets()) == 1 {
 			continue
 		}
-		s.Faults[i], err = nemesis.Configure(f.Name(), nemesis.Params{"target": string(target)})
+		s.Faults[i], err = nemesis.Catalog{}.Configure(f.Name(), nemesis.Params{"target": string(target)})
 		if err != nil {
 			return err
 		}

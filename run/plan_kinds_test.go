@@ -20,7 +20,7 @@ func TestGroupLeavesOutFaultsThatCannotHitItsTarget(t *testing.T) {
 	s := Spec{Config: config.Default(), System: behindGateway{}}
 	s.Config.Faults = []string{"default:target=one-gw", "membership-remove:target=one-gw"}
 	var err error
-	if s.Faults, err = nemesis.Select(s.Config.Faults, 5); err != nil {
+	if s.Faults, err = (nemesis.Catalog{}).Select(s.Config.Faults, 5); err != nil {
 		t.Fatal(err)
 	}
 	s.dropFaultsWithWrongTarget()

@@ -16,7 +16,7 @@ import (
 	"github.com/raftcheck/raftcheck/linearizability/txn"
 	"github.com/raftcheck/raftcheck/run/catalog"
 	"github.com/raftcheck/raftcheck/run/cli/exit"
-	"github.com/raftcheck/raftcheck/workloads"
+	"github.com/raftcheck/raftcheck/workloads/models"
 )
 
 // checkAlternatives checks the history again under the other interpretation of each ambiguity in
@@ -236,7 +236,7 @@ func addInitialValues(r *importer.Reading, opts CheckOptions) error {
 	if opts.InitialValues == "" {
 		return nil
 	}
-	initialized, err := workloads.WithInitial(r.History, opts.modelOf(&r.History.Header),
+	initialized, err := models.WithInitial(r.History, opts.modelOf(&r.History.Header),
 		opts.InitialValues)
 	if err != nil {
 		return exit.WithHint(err, `--initial 0, or --initial '{"x":0,"y":1}' for single keys`)

@@ -15,6 +15,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/harness/sut/attachspec"
 	"github.com/raftcheck/raftcheck/harness/sut/capability"
+	"github.com/raftcheck/raftcheck/internal/files/yamldoc"
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
 	"github.com/raftcheck/raftcheck/nemesis"
 	"github.com/raftcheck/raftcheck/run/catalog"
@@ -288,7 +289,7 @@ func (s *Spec) readPlan() error {
 }
 
 // ReadSteps makes the list of steps in a file the plan of the run.
-func (s *Spec) ReadSteps(steps config.Setting) error {
+func (s *Spec) ReadSteps(steps yamldoc.Value) error {
 	cfg := s.Config
 	plan, err := s.catalog.Faults().DecodeSteps(steps, cfg.KeepMajority, cfg.TimeLimit, cfg.Nodes,
 		s.System)

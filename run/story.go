@@ -6,11 +6,11 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness"
-	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/generator"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/observe/api"
 	"github.com/raftcheck/raftcheck/harness/sut/capability"
+	"github.com/raftcheck/raftcheck/internal/files/yamldoc"
 	"github.com/raftcheck/raftcheck/nemesis"
 	"github.com/raftcheck/raftcheck/run/cli/exit"
 	"github.com/raftcheck/raftcheck/run/story"
@@ -18,10 +18,10 @@ import (
 
 // ReadStory reads a story, which is a list of writes, faults and comparisons of the nodes. It makes
 // the story the plan of the run, and returns it.
-func (s *Spec) ReadStory(list config.Setting) (story.Story, error) {
+func (s *Spec) ReadStory(list yamldoc.Value) (story.Story, error) {
 	cfg := s.Config
 	read, err := story.Read(list, capability.APIOf(s.System),
-		func(v config.Setting) (nemesis.Step, error) {
+		func(v yamldoc.Value) (nemesis.Step, error) {
 			plan, err := s.catalog.Faults().DecodeSteps(v, false, cfg.TimeLimit, cfg.Nodes, s.System)
 			return plan.Steps[0], err
 		})

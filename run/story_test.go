@@ -191,7 +191,7 @@ func TestAPlanFileKeepsItsClientSteps(t *testing.T) {
 	if err := want.WritePlan(&text); err != nil {
 		t.Fatal(err)
 	}
-	got, err := nemesis.ReadPlan(strings.NewReader(text.String()), time.Minute, 3, nil)
+	got, err := nemesis.Catalog{}.ReadPlan(strings.NewReader(text.String()), time.Minute, 3, nil)
 	if diff := cmp.Diff(got, want); err != nil || diff != "" {
 		t.Errorf("got the error %v, and (-got +want):\n%s", err, diff)
 	}

@@ -12,8 +12,8 @@ import (
 	"github.com/raftcheck/raftcheck/harness/generator"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/sut"
-	"github.com/raftcheck/raftcheck/workloads/internal/models"
 	"github.com/raftcheck/raftcheck/workloads/internal/payload"
+	"github.com/raftcheck/raftcheck/workloads/models"
 )
 
 // accounts is the number of accounts.

@@ -5,7 +5,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/history"
-	"github.com/raftcheck/raftcheck/workloads/internal/models"
+	"github.com/raftcheck/raftcheck/workloads/models"
 )
 
 // transferOp is a transfer of 10 from b0 to b1 with the balances that it read and wrote.

@@ -11,7 +11,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/finding/class"
 	"github.com/raftcheck/raftcheck/harness/finding/findingtest"
 	"github.com/raftcheck/raftcheck/harness/history"
-	"github.com/raftcheck/raftcheck/workloads/internal/models"
+	"github.com/raftcheck/raftcheck/workloads/models"
 )
 
 // opAt returns an operation on n1 that begins at a time and takes 5 ms.

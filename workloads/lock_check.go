@@ -10,9 +10,9 @@ import (
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
 	"github.com/raftcheck/raftcheck/linearizability/txn"
-	"github.com/raftcheck/raftcheck/workloads/internal/models"
 	"github.com/raftcheck/raftcheck/workloads/internal/opcheck"
 	"github.com/raftcheck/raftcheck/workloads/internal/payload"
+	"github.com/raftcheck/raftcheck/workloads/models"
 )
 
 // lockChecker checks locks and the keys that they guard. Taking a lock, releasing it and writing to

@@ -12,7 +12,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/observe/api"
 	"github.com/raftcheck/raftcheck/harness/sut"
-	"github.com/raftcheck/raftcheck/workloads/internal/models"
+	"github.com/raftcheck/raftcheck/workloads/models"
 )
 
 // Mixed runs several workloads at once, each on its own keys, which begin with its own letters:

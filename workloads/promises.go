@@ -7,8 +7,8 @@ import (
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/linearizability/txn"
-	"github.com/raftcheck/raftcheck/workloads/internal/models"
 	"github.com/raftcheck/raftcheck/workloads/internal/stale"
+	"github.com/raftcheck/raftcheck/workloads/models"
 )
 
 // readsObjects is implemented by workloads whose keys hold registers, sets or counters, so that

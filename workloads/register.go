@@ -15,8 +15,8 @@ import (
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/linearizability"
-	"github.com/raftcheck/raftcheck/workloads/internal/models"
 	"github.com/raftcheck/raftcheck/workloads/internal/payload"
+	"github.com/raftcheck/raftcheck/workloads/models"
 )
 
 // registerKeys is the number of registers. There are enough of them that operations on different

@@ -13,7 +13,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/generator"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/sut"
-	"github.com/raftcheck/raftcheck/workloads/internal/models"
+	"github.com/raftcheck/raftcheck/workloads/models"
 )
 
 const (

@@ -13,8 +13,8 @@ import (
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/sut"
-	"github.com/raftcheck/raftcheck/workloads/internal/models"
 	"github.com/raftcheck/raftcheck/workloads/internal/payload"
+	"github.com/raftcheck/raftcheck/workloads/models"
 )
 
 // deleteSpec describes a workload that is not in [All].

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/raftcheck/raftcheck/harness/check"
+	"github.com/raftcheck/raftcheck/workloads/models"
 )
 
 // TestRepeatedValues checks histories in which a read does not show which write it saw.
@@ -44,7 +45,7 @@ func TestRepeatedValues(t *testing.T) {
 			[]string{`["r","x",null],` + w("1"), `["r","x",1],` + w("2"), r("1")}, check.Invalid},
 	} {
 		t.Run(name, func(t *testing.T) {
-			m, err := ModelNamed(c.model)
+			m, err := models.ModelNamed(c.model)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -58,7 +59,7 @@ func TestRepeatedValues(t *testing.T) {
 			}
 		})
 	}
-	if _, err := ModelNamed("cas-register/serializable"); err == nil ||
+	if _, err := models.ModelNamed("cas-register/serializable"); err == nil ||
 		!strings.Contains(err.Error(), "transactions") {
 		t.Errorf("a register with a consistency of transactions: %v", err)
 	}

@@ -6,7 +6,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/history"
-	"github.com/raftcheck/raftcheck/workloads/internal/models"
+	"github.com/raftcheck/raftcheck/workloads/models"
 )
 
 func TestVersionsChecker(t *testing.T) {

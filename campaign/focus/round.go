@@ -20,7 +20,7 @@ func repeatable(step nemesis.Step, nodes int) nemesis.Step {
 	if step.Fault != faultname.MembershipStep {
 		return step
 	}
-	f, err := nemesis.Configure(faultname.OfChange(step.Params["do"]), nil)
+	f, err := nemesis.Catalog{}.Configure(faultname.OfChange(step.Params["do"]), nil)
 	if err == nil && nemesis.Fits(f, nodes) {
 		step.Fault, step.Params, step.Chosen = f.Name(), nil, nil
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/finding/cause"
 	"github.com/raftcheck/raftcheck/harness/observe/api"
+	"github.com/raftcheck/raftcheck/internal/files/yamldoc"
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
 	"github.com/raftcheck/raftcheck/report/runreport"
 	"github.com/raftcheck/raftcheck/report/suitereport"
@@ -32,11 +33,11 @@ type issue struct {
 	// and the failures that follow from it. Finding is the name of a failure or a class, and matches
 	// only findings with that name. Evidence is a regular expression for the text of a finding. All
 	// that are set must match.
-	Failure  string         `json:"failure"`
-	Finding  string         `json:"finding"`
-	Evidence string         `json:"evidence"`
-	Until    string         `json:"until"` // the last day on which the issue applies
-	In       config.Setting // the position of the issue in its file
+	Failure  string        `json:"failure"`
+	Finding  string        `json:"finding"`
+	Evidence string        `json:"evidence"`
+	Until    string        `json:"until"` // the last day on which the issue applies
+	In       yamldoc.Value // the position of the issue in its file
 	// Fields restricts an issue of one of the store's own reads to differences at these paths.
 	Fields []api.Path `json:"fields"`
 

@@ -12,6 +12,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/cluster"
 	"github.com/raftcheck/raftcheck/harness/observe/footprint"
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/harness/wire"
 	"github.com/raftcheck/raftcheck/internal/files/yamldoc"
 )
 
@@ -92,7 +93,7 @@ func TestTheLeadersIDIsNotANodesID(t *testing.T) {
 // slowStarter is the host of a node that listens at once, and computes for a minute. At first
 // it only waits for a CPU.
 type slowStarter struct {
-	cluster.Host
+	cluster.Pod
 	began time.Time
 }
 
@@ -100,9 +101,9 @@ func (slowStarter) Footprint(context.Context, footprint.Args) (footprint.Footpri
 	return footprint.Footprint{Listens: []netip.AddrPort{netip.MustParseAddrPort("[::]:70")}}, nil
 }
 
-func (s slowStarter) Usage(context.Context) (cluster.Usage, error) {
+func (s slowStarter) Usage(context.Context) (wire.UsageResult, error) {
 	waited := min(time.Since(s.began), 28*time.Second)
-	return cluster.Usage{CPU: min(time.Since(s.began), time.Minute) - waited, Waited: waited}, nil
+	return wire.UsageResult{CPU: min(time.Since(s.began), time.Minute) - waited, Waited: waited}, nil
 }
 
 type singleNode struct {

@@ -99,7 +99,7 @@ const findingLine = "%-3s %-28s %s\n"
 // line for each unsupported fault.
 func printFaults(w io.Writer, findings []docker.Finding) {
 	fmt.Fprintln(w, "faults")
-	for all := nemesis.Faults(); len(all) > 0; {
+	for all := (nemesis.Catalog{}).Faults(); len(all) > 0; {
 		family, n := all[0].Family(), 0
 		var missing []string // a reason for each unsupported fault
 		var lines strings.Builder

@@ -29,7 +29,7 @@ func TestDoctorNamesUnsupportedFaults(t *testing.T) {
 	if diff := cmp.Diff(got, want); diff != "" {
 		t.Errorf("output:\n%s\n%s", out.String(), diff)
 	}
-	for _, f := range nemesis.Faults() {
+	for _, f := range (nemesis.Catalog{}).Faults() {
 		if len(nemesis.Needs(f)) == 0 && f.Name() != "maintenance" { // it depends only on the system
 			t.Errorf("%s lists no requirements, so the doctor cannot check its support", f.Name())
 		}

@@ -11,6 +11,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/deploy"
 	"github.com/raftcheck/raftcheck/harness/observe/footprint"
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/harness/wire"
 	"github.com/raftcheck/raftcheck/internal/stdext/wait"
 )
 
@@ -71,11 +72,8 @@ func inspect(ctx context.Context, c cluster.Cluster, system sut.System) []node {
 // If that fails, it records the reason in the footprint.
 func (n *node) readFootprint(
 	ctx context.Context, host cluster.Host, args footprint.Args,
-) (u cluster.Usage) {
-	h, ok := host.(interface {
-		footprint.Host
-		cluster.Metered
-	})
+) (u wire.UsageResult) {
+	h, ok := host.(cluster.Pod)
 	if !ok {
 		n.Unseen = "this runtime cannot inspect nodes"
 		return u
@@ -98,11 +96,11 @@ func awaitStall(
 ) bool {
 	var (
 		idleSince time.Time
-		ports     map[sut.NodeID][]uint16          // the open ports at idleSince
-		used      = map[sut.NodeID]cluster.Usage{} // the usage at idleSince
+		ports     map[sut.NodeID][]uint16             // the open ports at idleSince
+		used      = map[sut.NodeID]wire.UsageResult{} // the usage at idleSince
 	)
 	for ; ctx.Err() == nil; wait.Sleep(ctx, period/10) {
-		portsNow, usedNow := map[sut.NodeID][]uint16{}, map[sut.NodeID]cluster.Usage{}
+		portsNow, usedNow := map[sut.NodeID][]uint16{}, map[sut.NodeID]wire.UsageResult{}
 		var listens, busy bool
 		for _, self := range c.Nodes() {
 			var n node
@@ -124,6 +122,6 @@ func awaitStall(
 // hasWorked reports whether a node did enough between two samples to be busy for a period. Waiting
 // counts too, since on a busy machine a node gets little CPU time, and mostly waits for a CPU or
 // for its disk.
-func hasWorked(a, b cluster.Usage, period time.Duration) bool {
+func hasWorked(a, b wire.UsageResult, period time.Duration) bool {
 	return b.CPU-a.CPU > period/10 || b.Waited-a.Waited+b.DiskBusy-a.DiskBusy > period/2
 }

@@ -66,7 +66,8 @@ func failoverSteps(s run.Spec, inTurn bool) []nemesis.Step {
 func adminSteps(s *run.Spec) (steps []nemesis.Step) {
 	for _, name := range []string{faultname.Maintenance, faultname.MembershipTransfer,
 		faultname.MembershipAdd} {
-		if f, err := nemesis.Configure(name, nil); err == nil && nemesis.Suits(f, s.System) == nil {
+		f, err := nemesis.Catalog{}.Configure(name, nil)
+		if err == nil && nemesis.Suits(f, s.System) == nil {
 			w := nemesis.Wishes{Nodes: s.Config.Nodes, Leaderless: s.Capabilities.Leaderless}
 			step := w.Step(f, time.Second, rand.New(rand.NewPCG(s.Config.Seed, 0)))
 			step.Scenario = adminScenario

@@ -38,7 +38,7 @@ func TestShareOfRunsWithDifferentPasts(t *testing.T) {
 }
 
 func TestRunsWithDifferentPastsHaveOneClientAndKeepFixedSettings(t *testing.T) {
-	s := Space{Base: Defaults(config.Default()), Faults: nemesis.Faults(),
+	s := Space{Base: Defaults(config.Default()), Faults: nemesis.Catalog{}.Faults(),
 		Workloads: []string{api.Workload}, Fixed: func(setting string) bool { return setting == "rate" }}
 	for n := range 50 {
 		in := s.generatePasts(n)

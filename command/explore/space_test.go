@@ -21,7 +21,8 @@ import (
 func testSpace() Space {
 	base := Defaults(config.Default())
 	base.Seed = 7
-	return Space{Base: base, Faults: nemesis.Faults(), Workloads: []string{"register", "set"},
+	return Space{Base: base, Faults: nemesis.Catalog{}.Faults(),
+		Workloads: []string{"register", "set"},
 		System: raftkv.System{}, Options: Options{quick: map[string]string{"args": "--fast"}}}
 }
 
@@ -146,7 +147,7 @@ func TestFixedSettingsAreKept(t *testing.T) {
 	s := testSpace()
 	s.Base.Workload, s.Base.Nodes, s.Base.Overlap = "bank", 7, 1
 	s.Base.FaultInterval, s.Base.FaultDuration = 700*time.Millisecond, 200*time.Millisecond
-	s.Faults, _ = nemesis.Select([]string{"network-slow:delay=7ms"}, 7)
+	s.Faults, _ = nemesis.Catalog{}.Select([]string{"network-slow:delay=7ms"}, 7)
 	s.Options, s.Fixed = Options{}, func(string) bool { return true }
 	for _, r := range generateRuns(t, s, 100) {
 		want := s.Base

@@ -19,6 +19,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/observe/api"
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/harness/timing"
+	"github.com/raftcheck/raftcheck/internal/files/yamldoc"
 	"github.com/raftcheck/raftcheck/nemesis"
 	"github.com/raftcheck/raftcheck/run"
 	"github.com/raftcheck/raftcheck/run/catalog"
@@ -48,8 +49,8 @@ type Test struct {
 	digest [32]byte   // names the test's [record]
 	// stepsSetting and repeatSetting are the entries of the file, for decoding and for the positions
 	// of errors. Their Key is empty if the file has no such entry. stepsSetting is "steps" or "story".
-	stepsSetting  config.Setting
-	repeatSetting config.Setting
+	stepsSetting  yamldoc.Value
+	repeatSetting yamldoc.Value
 	positions     settings.Positions // where the file sets each setting of a run
 	// optionalFaults are the kinds of fault that the failure does not need; nil if the file does not
 	// say.
@@ -108,7 +109,7 @@ func Read(path string) (*Test, error) {
 	return t, errors.Join(errs...)
 }
 
-func (t *Test) readOwnKey(s config.Setting) (err error) {
+func (t *Test) readOwnKey(s yamldoc.Value) (err error) {
 	switch s.Key {
 	case "failure":
 		err = s.Decode(&t.Target.Name)
@@ -154,11 +155,11 @@ func (t *Test) readOwnKey(s config.Setting) (err error) {
 	return err
 }
 
-func (t *Test) conflictWithSteps(s config.Setting) error {
+func (t *Test) conflictWithSteps(s yamldoc.Value) error {
 	return s.Errorf("this key conflicts with %q; keep only one of the two keys", t.stepsSetting.Key)
 }
 
-func readRate(s config.Setting) (confidence.Rate, error) {
+func readRate(s yamldoc.Value) (confidence.Rate, error) {
 	text, err := s.Text()
 	if err != nil {
 		return confidence.Rate{}, err
@@ -170,7 +171,7 @@ func readRate(s config.Setting) (confidence.Rate, error) {
 	return rate, err
 }
 
-func readCount(s config.Setting, n *int) error {
+func readCount(s yamldoc.Value, n *int) error {
 	err := s.Decode(n)
 	if err == nil && (*n < 1 || *n > campaign.MaxRuns) {
 		err = s.Errorf("%d: want 1 to %d", *n, campaign.MaxRuns)

@@ -12,6 +12,7 @@ import (
 	"github.com/raftcheck/raftcheck/campaign"
 	"github.com/raftcheck/raftcheck/command/controls"
 	"github.com/raftcheck/raftcheck/harness/config"
+	"github.com/raftcheck/raftcheck/internal/files/yamldoc"
 	"github.com/raftcheck/raftcheck/internal/version"
 	"github.com/raftcheck/raftcheck/report/render"
 	"github.com/raftcheck/raftcheck/report/suitereport"
@@ -24,7 +25,7 @@ import (
 )
 
 // readControls reads the key controls: true, false, or the controls that may be missed.
-func (sf *suiteFile) readControls(setting config.Setting) error {
+func (sf *suiteFile) readControls(setting yamldoc.Value) error {
 	if !setting.IsMap() {
 		if setting.Decode(&sf.controls) != nil {
 			return setting.Errorf("want true, false, or {accept: [NAME]}")

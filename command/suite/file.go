@@ -13,6 +13,7 @@ import (
 	"github.com/raftcheck/raftcheck/campaign"
 	"github.com/raftcheck/raftcheck/command/explore"
 	"github.com/raftcheck/raftcheck/harness/config"
+	"github.com/raftcheck/raftcheck/internal/files/yamldoc"
 	"github.com/raftcheck/raftcheck/run/catalog"
 	"github.com/raftcheck/raftcheck/run/settings"
 	"github.com/raftcheck/raftcheck/triage/night"
@@ -23,7 +24,7 @@ import (
 type suiteFile struct {
 	catalog  catalog.Catalog // has the systems, workloads and faults that the file names
 	path     string
-	common   []config.Setting
+	common   []yamldoc.Value
 	axes     [3][]entry // in the order of axisKeys
 	seeds    []uint64
 	newSeeds int
@@ -58,7 +59,7 @@ var (
 // name stands for.
 type entry struct {
 	name     string
-	settings []config.Setting
+	settings []yamldoc.Value
 }
 
 // readSuiteFile reads a suite file. Every error names the line and the key.
@@ -127,7 +128,7 @@ func readSuiteFile(path string) (*suiteFile, error) {
 	return sf, errors.Join(errs...)
 }
 
-func (sf *suiteFile) readBudget(setting config.Setting) error {
+func (sf *suiteFile) readBudget(setting yamldoc.Value) error {
 	err := setting.Decode(&sf.budget)
 	if err == nil && sf.budget <= 0 {
 		err = setting.Errorf("%v: want a positive duration, such as 1h", sf.budget)
@@ -136,7 +137,7 @@ func (sf *suiteFile) readBudget(setting config.Setting) error {
 }
 
 // readSearch reads the key search: true, false, or a map of settings that only the search has.
-func (sf *suiteFile) readSearch(setting config.Setting) error {
+func (sf *suiteFile) readSearch(setting yamldoc.Value) error {
 	if !setting.IsMap() {
 		var on bool
 		if setting.Decode(&on) != nil {
@@ -165,7 +166,7 @@ func (sf *suiteFile) readSearch(setting config.Setting) error {
 
 // readOwners reads the owners of failures: a map from a pattern to the name of an owner. A pattern
 // matches the name of a failure or of a system.
-func (sf *suiteFile) readOwners(setting config.Setting) error {
+func (sf *suiteFile) readOwners(setting yamldoc.Value) error {
 	all, err := setting.Map()
 	errs := []error{err}
 	for _, e := range all {
@@ -180,7 +181,7 @@ func (sf *suiteFile) readOwners(setting config.Setting) error {
 }
 
 // readAxis reads the list of systems, workloads or faults.
-func (sf *suiteFile) readAxis(axis int, setting config.Setting) error {
+func (sf *suiteFile) readAxis(axis int, setting yamldoc.Value) error {
 	for _, e := range setting.List() {
 		v, err := readEntry(e, primarySettings[axis])
 		if err != nil {
@@ -199,12 +200,12 @@ func (sf *suiteFile) readAxis(axis int, setting config.Setting) error {
 
 // readEntry reads an entry of a list. An entry is either a single word, which is the value of the
 // setting primaryKey, or a map of settings. A map needs the key "name" unless it has primaryKey.
-func readEntry(e config.Setting, primaryKey string) (v entry, err error) {
+func readEntry(e yamldoc.Value, primaryKey string) (v entry, err error) {
 	fields, _ := e.Map() // nil if the entry is a word
-	isFault := func(f config.Setting) bool { return f.Key == "fault" }
+	isFault := func(f yamldoc.Value) bool { return f.Key == "fault" }
 	if fields == nil || slices.ContainsFunc(fields, isFault) {
 		e.Key = primaryKey
-		fields = []config.Setting{e}
+		fields = []yamldoc.Value{e}
 	}
 	flags := settings.Flags(new(config.Default()))
 	for _, f := range fields {

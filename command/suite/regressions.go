@@ -12,11 +12,12 @@ import (
 	"github.com/raftcheck/raftcheck/campaign/resultfiles"
 	"github.com/raftcheck/raftcheck/command/regression"
 	"github.com/raftcheck/raftcheck/harness/config"
+	"github.com/raftcheck/raftcheck/internal/files/yamldoc"
 	"github.com/raftcheck/raftcheck/report/suitereport"
 )
 
 // readRegressions finds the regression files that a list of files and directories names.
-func (sf *suiteFile) readRegressions(setting config.Setting) error {
+func (sf *suiteFile) readRegressions(setting yamldoc.Value) error {
 	var paths []string
 	if err := setting.Decode(&paths); err != nil {
 		return err

@@ -12,6 +12,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/command/suite/internal/retention"
 	"github.com/raftcheck/raftcheck/harness/config"
+	"github.com/raftcheck/raftcheck/internal/files/yamldoc"
 	"github.com/raftcheck/raftcheck/report/suitereport"
 	"github.com/raftcheck/raftcheck/triage/night"
 )
@@ -28,7 +29,7 @@ type retentionRule struct {
 const maxRetainedNights = 14
 
 // readRetention reads the key retention.
-func (sf *suiteFile) readRetention(setting config.Setting) error {
+func (sf *suiteFile) readRetention(setting yamldoc.Value) error {
 	var value struct {
 		Nights *int    `json:"nights"`
 		Size   *string `json:"size"`

@@ -43,7 +43,7 @@ func codeList(words []string) string { return "`" + strings.Join(words, "`, `") 
 func TestManualListsTheFaults(t *testing.T) {
 	var page strings.Builder
 	family := ""
-	for _, f := range nemesis.Faults() {
+	for _, f := range (nemesis.Catalog{}).Faults() {
 		if f.Family() != family {
 			family = f.Family()
 			fmt.Fprintf(&page, "\n## %s\n\n| fault | effect | parameters |\n|---|---|---|\n", family)

@@ -185,3 +185,9 @@ func (l *Local) Close() error {
 	}
 	return errors.Join(errs...)
 }
+
+// Gone returns nil, a channel that is never closed, since the clients run in this process.
+func (*Local) Gone() <-chan struct{} { return nil }
+
+// Err returns nil; see [Local.Gone].
+func (*Local) Err() error { return nil }

@@ -2,14 +2,11 @@
 // [Cluster], which consists of [Host]s. There is one folder per runtime, and clustertest contains
 // the tests that every runtime must pass.
 //
-// Custom faults (see package nemesis) act on nodes through [Host], its optional interfaces and
-// their parameters. Other programs may use these names, although the next paragraph applies to the
-// rest of the package.
+// Custom faults (see package nemesis) act on nodes through [Cluster] and [Host].
 package cluster
 
 import (
 	"context"
-	"io"
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/faultinfo/crashstate"
@@ -25,7 +22,7 @@ type Spec struct {
 	// Image is the image of the nodes; for runtimes without images it is the path of a program.
 	Image string
 	// Next is the image to which nodes can be upgraded, in the form of Image; empty for none. See
-	// [Upgrader].
+	// [ManagedHost.Upgrade].
 	Next string
 	// Images overrides Image for the nodes that do not run the build under test. An upgrade leaves
 	// their images unchanged. Nodes from a Compose file need no entry.
@@ -33,9 +30,9 @@ type Spec struct {
 	// Nodes is the number of nodes, named n1, n2, …
 	Nodes int
 	// Spares is the number of further nodes that are prepared but not started. Their numbers follow
-	// the numbers of the nodes. They are not members until a fault adds them: see [Joiner].
+	// the numbers of the nodes. They are not members until a fault adds them: see [Managed].
 	Spares int
-	// Disk gives each node a disk that supports faults: its host is a [DiskBreaker]. Otherwise the
+	// Disk gives each node a disk that supports the disk faults of a [Pod]. Otherwise the
 	// runtime stores the node's files wherever that works best.
 	Disk bool
 	// CrashStates makes the agents capture crash states: the files that a power failure could leave
@@ -85,22 +82,6 @@ type Cluster interface {
 	Collect(ctx context.Context, dir string) error
 	// Down removes everything that Up created. It is idempotent and works in any state.
 	Down(ctx context.Context) error
-}
-
-// DriverHost is a Cluster that can run the client driver inside its network. Clients of any
-// other Cluster run in the harness itself.
-type DriverHost interface {
-	// Driver starts the client driver and returns its standard input and output. Closing the
-	// stream ends the driver.
-	Driver(ctx context.Context) (io.ReadWriteCloser, error)
-}
-
-// Reserve is a Cluster with spare nodes. Up fails if a Spec asks for spares and the runtime does
-// not support them.
-type Reserve interface {
-	// Spares returns the nodes that were not started, in order. The caller owns the slice. Their
-	// [Host]s are [Joiner]s, and their state is Gone until they join.
-	Spares() []sut.Node
 }
 
 // Exit is the end of a node's process.

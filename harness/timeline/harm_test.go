@@ -27,7 +27,7 @@ reactive-lost-heir start-twice start-elsewhere`
 // A run gets the same verdict whether or not its history records the harms.
 func TestReleasedFaultsDeclareTheHarmsOfTheirNames(t *testing.T) {
 	for name := range strings.FieldsSeq(releasedFaults) {
-		f, err := nemesis.Configure(name, nil)
+		f, err := nemesis.Catalog{}.Configure(name, nil)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -13,22 +13,15 @@ import (
 // mounted. In the names of this package, "gate" means that launcher.
 const GateSocket = "@raftcheck-gate"
 
-// GateFile is the path of the launcher in the node's data directory, until the mounted disk hides
-// it. If the launcher is dynamically linked, GateFile is its loader and GateProgram is the launcher
-// itself.
-const (
-	GateFile    = launcher.EntryFile
-	GateProgram = launcher.ProgramFile
-)
-
 // GateCommand returns the command with which a node's container starts the launcher. libraries
 // lists the agent's libraries if the agent is not a static program.
 func GateCommand(dataDir string, libraries []string) []string {
-	entry := path.Join(dataDir, GateFile)
+	entry := path.Join(dataDir, launcher.EntryFile)
 	if len(libraries) == 0 {
 		return []string{entry}
 	}
-	return []string{entry, "--library-path", path.Dir(entry), path.Join(dataDir, GateProgram)}
+	program := path.Join(dataDir, launcher.ProgramFile)
+	return []string{entry, "--library-path", path.Dir(entry), program}
 }
 
 // DiskArgs are the arguments of OpDiskOpen and OpDiskMount.

@@ -9,13 +9,13 @@ import (
 	"github.com/raftcheck/raftcheck/importer"
 	"github.com/raftcheck/raftcheck/importer/edn"
 	"github.com/raftcheck/raftcheck/linearizability/simulate"
-	"github.com/raftcheck/raftcheck/workloads"
+	"github.com/raftcheck/raftcheck/workloads/models"
 )
 
 // TestPodsAreLinearizable checks the histories of a correct store, of one with a stale list, and of
 // one with a watch that lacks an event. A part of the requests got no response.
 func TestPodsAreLinearizable(t *testing.T) {
-	etcd, err := workloads.ModelNamed("etcd")
+	etcd, err := models.ModelNamed("etcd")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -84,7 +84,7 @@ func (d *disks) close() error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if d.disk != nil {
-		d.disk.Set(crashfs.Faults{})
+		d.disk.Set(wire.DiskFaults{})
 	}
 	if d.launcherListener == nil {
 		return nil

@@ -176,11 +176,11 @@ func nodeLanes(r *Report, t *timeline.Timeline) (lanes []nodeLane) {
 	return lanes
 }
 
-func leaderBar(l Leader, text string) bar {
+func leaderBar(l timeline.Reign, text string) bar {
 	return newBar("leads", text, l.Node+" leads"+inGroupAndTerm(l)+",", l.From, l.To)
 }
 
-func primaryBar(l Leader, text string) bar {
+func primaryBar(l timeline.Reign, text string) bar {
 	return newBar("leads", text, l.Node+" is the primary,", l.From, l.To)
 }
 

@@ -12,6 +12,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/harness/timeline"
 	"github.com/raftcheck/raftcheck/triage/failure"
 )
 
@@ -101,7 +102,7 @@ func TestLongestOutageIncludesAnExemptOutageOfOneFunction(t *testing.T) {
 	r := Build(Input{Results: []check.Result{{Checker: "availability", Details: json.RawMessage(
 		`{"examples": [{"function": "cas", "gap": {"from_ns": 1000000000, "to_ns": 6900000000},
 			"exemptions": [{"name": "no quorum"}]}]}`)}}})
-	r.Figures.Unavailable = Span{To: 770 * time.Millisecond}
+	r.Figures.Unavailable = timeline.Interval{To: 770 * time.Millisecond}
 	longest, exempt := r.describeLongestOutage(), r.describeExempt()
 	if !strings.Contains(longest, "5.90 s without a successful cas") ||
 		!strings.Contains(exempt, "5.90 s") {

@@ -35,8 +35,8 @@ type Figures struct {
 	Rate float64 `json:"ok_per_s"`
 	// Unavailable is the longest outage: an interval in which clients sent requests, but all reads or
 	// all writes were unsuccessful. UnavailableFor is "reads" or "writes", or empty for both.
-	Unavailable    Span   `json:"unavailable"`
-	UnavailableFor string `json:"unavailable_for,omitempty"`
+	Unavailable    timeline.Interval `json:"unavailable"`
+	UnavailableFor string            `json:"unavailable_for,omitempty"`
 	// Faults counts the faults by name. Terms and LeaderChanges count the elections that were
 	// observed.
 	Faults        []FaultCount `json:"faults"`
@@ -66,12 +66,6 @@ type Count struct {
 
 // All returns the number of operations.
 func (c Count) All() int { return c.Ok + c.Fail + c.Info }
-
-// Span is a period of the run.
-type Span = timeline.Interval
-
-// Leader is a period in which a node was leader.
-type Leader = timeline.Reign
 
 // OverallFacts returns the metrics of the whole run, formatted for people.
 func OverallFacts(f *Figures) []render.Fact {

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/raftcheck/raftcheck/harness/check"
+	"github.com/raftcheck/raftcheck/harness/timeline"
 	"github.com/raftcheck/raftcheck/internal/stdext/collect"
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
 	"github.com/raftcheck/raftcheck/report/render"
@@ -108,7 +109,7 @@ func (p *page) nextStep() (step, command string) {
 func (r *Report) describeActiveFaults(f finding) string {
 	at, known := r.timeOf(f)
 	if m := r.mergedLog; !known && m != nil && !m.Estimated && m.quoteTime > 0 {
-		at, known = Span{From: m.quoteTime, To: m.quoteTime}, true
+		at, known = timeline.Interval{From: m.quoteTime, To: m.quoteTime}, true
 	}
 	if !known || !f.breaksPromise || r.Imported {
 		return ""

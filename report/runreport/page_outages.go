@@ -156,7 +156,7 @@ func (r *Report) exemptOutageBars() (bars []bar) {
 // and have the same exemption share a bar.
 func (r *Report) partialOutageBars() (bars []bar) {
 	type group struct {
-		Span
+		timeline.Interval
 		exemption string
 		places    []string
 	}
@@ -167,7 +167,7 @@ func (r *Report) partialOutageBars() (bars []bar) {
 	})
 	for _, o := range all {
 		name := fmt.Sprintf("%s: %s", o.Verdict, o.Decisive().Name)
-		g := collect.FindOrAdd(&groups, group{Span: o.Gap, exemption: name}, func(g group) bool {
+		g := collect.FindOrAdd(&groups, group{Interval: o.Gap, exemption: name}, func(g group) bool {
 			return g.exemption == name && o.Gap.From <= g.To
 		})
 		g.To = max(g.To, o.Gap.To)

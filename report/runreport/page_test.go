@@ -98,7 +98,7 @@ func TestChartsShadeOutagesAndCutOffBursts(t *testing.T) {
 }
 
 func TestLanesShowPrimariesAndLeadersWithoutTerms(t *testing.T) {
-	r := &Report{Leaders: []Leader{{Node: "n1"}}, primaries: []Leader{{Node: "n2"}}}
+	r := &Report{Leaders: []timeline.Reign{{Node: "n1"}}, primaries: []timeline.Reign{{Node: "n2"}}}
 	lanes := nodeLanes(r,
 		timeline.New(&history.History{Header: history.Header{Nodes: []string{"n1", "n2"}}}))
 	if got := lanes[0].Leaderships[0].Text + ", " +

@@ -24,10 +24,10 @@ func (r *Report) addLeaders(h *history.History, t *timeline.Timeline) {
 		r.Figures.Terms += len(terms)
 		r.Figures.LeaderChanges += max(len(terms)-1, 0)
 		if r.Tested != nil && len(t.Reigns) > 0 {
-			r.Tested.Counts[Elections] += len(t.Elections(Span{To: history.Never}))
+			r.Tested.Counts[Elections] += len(t.Elections(timeline.Interval{To: history.Never}))
 		}
 	}
-	slices.SortStableFunc(r.Leaders, func(a, b Leader) int { return cmp.Compare(a.From, b.From) })
+	slices.SortStableFunc(r.Leaders, func(a, b timeline.Reign) int { return cmp.Compare(a.From, b.From) })
 }
 
 // groupLanes returns a lane for each member of each Raft group that shows when it led that group.
@@ -55,7 +55,7 @@ func (r *Report) leaderBars(node, group string) (bars []bar) {
 }
 
 // inGroupAndTerm returns " in group a in term 3", without the parts that do not apply.
-func inGroupAndTerm(l Leader) string { return topology.InGroup(l.Group) + InTerm(l.Term) }
+func inGroupAndTerm(l timeline.Reign) string { return topology.InGroup(l.Group) + InTerm(l.Term) }
 
 // aim returns the target of a fault with its group, such as "leader in group a".
 func (f Fault) aim() string {

@@ -162,7 +162,7 @@ type Report struct {
 	// Faults lists the faults of the run in order of time.
 	Faults []Fault `json:"faults"`
 	// Leaders lists the observed leader of each term.
-	Leaders []Leader `json:"leaders,omitempty"`
+	Leaders []timeline.Reign `json:"leaders,omitempty"`
 	// Usage is the resource usage of each node, if that was measured.
 	Usage []NodeUsage `json:"usage,omitempty"`
 	// Phases says how long each phase of the run took, if that was measured.
@@ -180,7 +180,7 @@ type Report struct {
 
 	// series and outageSeries are the data of [charts.ByAccess] and [charts.OfOutage].
 	series, outageSeries []series
-	primaries            []Leader
+	primaries            []timeline.Reign
 
 	pictures  []picture
 	mergedLog *mergedLog // nil if no promise is broken, or there are no logs

@@ -7,12 +7,13 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/check"
+	"github.com/raftcheck/raftcheck/harness/timeline"
 	"github.com/raftcheck/raftcheck/harness/timeline/outage"
 )
 
 func TestExemptOutagesBeyondTheExamplesAreCounted(t *testing.T) {
 	o := outage.Outage{Exemptions: []outage.Exemption{{Name: "no quorum"}}}
-	o.Gap = Span{From: time.Second, To: 8 * time.Second}
+	o.Gap = timeline.Interval{From: time.Second, To: 8 * time.Second}
 	details, err := json.Marshal(map[string]any{"examples": []outage.Outage{o},
 		"exemptions": map[string]int{"no quorum": 12}})
 	if err != nil {

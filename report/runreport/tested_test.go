@@ -60,12 +60,12 @@ func TestFaultsCountByTheirEvidence(t *testing.T) {
 }
 
 func TestALeaderThatIsSeenAgainIsNoElection(t *testing.T) {
-	for _, reigns := range [][]Leader{
+	for _, reigns := range [][]timeline.Reign{
 		{{Node: "n1", Term: 1}, {Node: "n2", Term: 4}, {Node: "n1", Term: 1}, {Node: "n2", Term: 4}},
 		{{Node: "n1"}, {Node: "n1"}, {Node: "n2"}},
 	} {
 		run := timeline.Timeline{Reigns: reigns}
-		if got := len(run.Elections(Span{To: history.Never})); got != 1 {
+		if got := len(run.Elections(timeline.Interval{To: history.Never})); got != 1 {
 			t.Errorf("%v: got %d elections, want 1", reigns, got)
 		}
 	}

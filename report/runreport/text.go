@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/check"
+	"github.com/raftcheck/raftcheck/harness/timeline"
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
 	"github.com/raftcheck/raftcheck/report/render"
 	"github.com/raftcheck/raftcheck/triage/runfacts"
@@ -202,7 +203,7 @@ func (t *textWriter) metrics(r *Report) {
 	t.metricsTable(faultTable(f))
 }
 
-func (t *textWriter) leaders(ls []Leader) {
+func (t *textWriter) leaders(ls []timeline.Reign) {
 	if len(ls) == 0 {
 		return
 	}

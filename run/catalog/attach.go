@@ -95,7 +95,7 @@ func RightsOf(system string) rights.Set {
 // textOf returns the text of a system file, or "" if there is no such file.
 func textOf(system string) (text string) {
 	if IsFile(system) {
-		text, _ = config.ReadText(system) // ChooseSystem reports errors
+		text, _ = yamldoc.ReadText(system) // ChooseSystem reports errors
 	}
 	return text
 }

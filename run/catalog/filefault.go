@@ -116,19 +116,11 @@ const (
 func (f fileFault) Inject(
 	ctx context.Context, env *nemesis.Env, step nemesis.Step,
 ) (eff nemesis.Effect, err error) {
-	admin, ok := env.Admin.(nemesis.Maintainer)
-	if !ok {
-		return eff, nemesis.Skip("this run cannot send requests to nodes")
-	}
 	target, err := env.Resolve(ctx, step)
 	if err != nil {
 		return eff, err
 	}
-	in := &injection{fileFault: f, env: env, admin: admin, injector: admin,
-		inDoubt: map[sut.NodeID]error{}}
-	if journaled, ok := env.Cluster.(nemesis.Maintainer); ok {
-		in.injector = journaled
-	}
+	in := &injection{fileFault: f, env: env, inDoubt: map[sut.NodeID]error{}}
 	var refusedErr, uncertainErr error
 	for _, id := range target {
 		if in.hasExited(ctx, id) { // it exited before the injection
@@ -169,11 +161,7 @@ func (f fileFault) Inject(
 type injection struct {
 	fileFault
 	env   *nemesis.Env
-	admin nemesis.Maintainer
-	// injector injects and undoes the fault. It is normally admin. For a cluster that was already
-	// running it is the cluster itself, which records each undo action in a journal.
-	injector nemesis.Maintainer
-	nodes    []sut.NodeID // the nodes on which the fault has not been undone
+	nodes []sut.NodeID // the nodes on which the fault has not been undone
 	// inDoubt has the error of each node on which an action failed while the node was stopped.
 	inDoubt map[sut.NodeID]error
 }

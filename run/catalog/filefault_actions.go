@@ -14,11 +14,7 @@ import (
 // run carries out the actions of a task (inject, verify or undo) on a node, until one fails. The
 // error is [sut.Definite] only if no action had an effect.
 func (in *injection) run(ctx context.Context, id sut.NodeID, task string) error {
-	members := in.env.Cluster.Nodes()
-	all := members
-	if r, ok := in.env.Cluster.(cluster.Reserve); ok {
-		all = slices.Concat(members, r.Spares())
-	}
+	members, all := in.env.Cluster.Nodes(), cluster.AllNodes(in.env.Cluster)
 	self := all[slices.IndexFunc(all, func(n sut.Node) bool { return n.ID == id })]
 	if slices.Contains(members, self) { // templates see the same nodes as in the node's command
 		all = members
@@ -59,13 +55,14 @@ func (in *injection) act(ctx context.Context, id sut.NodeID, task string, a acti
 				return err
 			}
 		}
-		switch {
-		case a.Kind != action.Task:
+		if a.Kind != action.Task {
 			return in.env.Act(ctx, id, a)
-		case task == in.spec.Verify:
-			return in.admin.Maintain(ctx, id, a.Name)
 		}
-		return in.injector.Maintain(ctx, id, a.Name)
+		// A cluster that was already running records each undo action in a journal.
+		if attached, ok := in.env.Cluster.(cluster.Attached); ok && task != in.spec.Verify {
+			return attached.Maintain(ctx, id, a.Name)
+		}
+		return in.env.Admin.Maintain(ctx, id, a.Name)
 	}
 	if task == in.spec.Undo && a.Kind == action.Task {
 		return in.retry(ctx, undoLimit, try)

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"github.com/raftcheck/raftcheck/harness/cluster"
 	"github.com/raftcheck/raftcheck/harness/cluster/fake"
@@ -25,7 +26,9 @@ type operated struct {
 	wrecked bool
 }
 
-func (o *operated) Host(id sut.NodeID) cluster.Host { return operatedHost{o.Cluster.Host(id), o} }
+func (o *operated) Host(id sut.NodeID) cluster.Host {
+	return operatedHost{Host: o.Cluster.Host(id), of: o}
+}
 
 func (o *operated) Status(context.Context, sut.NodeID) (sut.Status, error) {
 	if o.wrecked {
@@ -36,7 +39,17 @@ func (o *operated) Status(context.Context, sut.NodeID) (sut.Status, error) {
 
 type operatedHost struct {
 	cluster.Host
+	onlyPod
 	of *operated
+}
+
+// onlyPod has the other methods of a pod.
+type onlyPod struct{ cluster.Pod }
+
+func (h operatedHost) Thaw(context.Context) error { return nil }
+
+func (h operatedHost) Terminate(ctx context.Context, _ time.Duration) error {
+	return h.Signal(ctx, cluster.Term)
 }
 
 func (h operatedHost) Act(ctx context.Context, a action.Action) error {

@@ -35,7 +35,7 @@ func TestARefusalNamesTheKeysToAdd(t *testing.T) {
 		"membership-add": "needs members with list", "membership-transfer": "needs transfer",
 		"leader-cut": `needs "status" with "role"`, "maintenance": "needs maintenance",
 	}
-	for _, f := range nemesis.Faults() {
+	for _, f := range (nemesis.Catalog{}).Faults() {
 		err := nemesis.Suits(f, s)
 		if err == nil && want[f.Name()] == "" {
 			continue
@@ -58,7 +58,7 @@ func TestARefusalNamesTheKeysToAdd(t *testing.T) {
 func TestAFileWithoutSetLeavesOutFaultsThatExist(t *testing.T) {
 	s := openFile(t, "name: p\nprogram: {command: [x]}\nmembers: {functions: [add, remove]}")
 	without := s.(sut.Conditional).Without()
-	if faults, err := nemesis.Select(without, 5); err != nil || len(faults) != 2 {
+	if faults, err := (nemesis.Catalog{}).Select(without, 5); err != nil || len(faults) != 2 {
 		t.Errorf("%v: got %d faults, %v, want 2 faults", without, len(faults), err)
 	}
 }
@@ -93,7 +93,7 @@ func TestAdviceCanBeFollowedAsItStands(t *testing.T) {
 	for _, w := range (Catalog{}).Workloads() {
 		check(func(s sut.System) error { return workloads.Fits(w, s) })
 	}
-	for _, f := range nemesis.Faults() {
+	for _, f := range (nemesis.Catalog{}).Faults() {
 		if f.Family() == "membership" {
 			check(func(s sut.System) error { return nemesis.Suits(f, s) })
 		}

@@ -15,6 +15,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/harness/sut/attachspec"
 	"github.com/raftcheck/raftcheck/harness/sut/capability"
+	"github.com/raftcheck/raftcheck/internal/files/yamldoc"
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
 	"github.com/raftcheck/raftcheck/run/cli/exit"
 	"github.com/raftcheck/raftcheck/systems/described"
@@ -66,7 +67,7 @@ func CompareWithDisk(cfg config.Config) (path string, err error) {
 		if path = name; !filepath.IsAbs(name) {
 			path = filepath.Join(filepath.Dir(cfg.System), name)
 		}
-		if text, err := config.ReadText(path); err != nil || text != files[name] {
+		if text, err := yamldoc.ReadText(path); err != nil || text != files[name] {
 			return path, err
 		}
 	}
@@ -92,7 +93,7 @@ func (c Catalog) ChooseSystem(cfg *config.Config) (sut.Ref, sut.System, error) {
 		}
 		ref.Name = path
 		if ref.Spec == "" { // a replay uses the text that its run saved
-			text, err := config.ReadText(path)
+			text, err := yamldoc.ReadText(path)
 			if errors.Is(err, fs.ErrNotExist) {
 				err = exit.WithHint(fmt.Errorf("the system file %s does not exist", cfg.System),
 					"raftcheck list shows the built-in systems; docs/SYSTEM_FILES.md describes system files")
@@ -231,7 +232,7 @@ func separateSecrets(cfg *config.Config, s withSecrets) (map[string]string, erro
 			}
 			value = config.Secret(text)
 		case kind == "file":
-			text, err := config.ReadText(location)
+			text, err := yamldoc.ReadText(location)
 			if err != nil {
 				return nil, fmt.Errorf("read the secret option %s: %w", name, err)
 			}

@@ -39,7 +39,7 @@ func TestPlansUseOnlyAllowedFaultsAndRestartLast(t *testing.T) {
 		if err := plan.WritePlan(&file); err != nil {
 			t.Fatal(err)
 		}
-		read, err := nemesis.ReadPlan(&file, cfg.TimeLimit, c.Nodes, nil)
+		read, err := nemesis.Catalog{}.ReadPlan(&file, cfg.TimeLimit, c.Nodes, nil)
 		if diff := cmp.Diff(read, plan); err != nil || diff != "" {
 			t.Fatalf("seed %d: the saved plan gives %v (-got +want):\n%s", seed, err, diff)
 		}

@@ -14,7 +14,6 @@ import (
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/observe/api"
-	"github.com/raftcheck/raftcheck/harness/sut"
 )
 
 // The controls that [Wrap] plants.
@@ -46,16 +45,9 @@ type Op struct {
 	Key     string          `json:"key,omitempty"`
 }
 
-// Driver is what both [clientdriver.Local] and [clientdriver.Remote] can do.
-type Driver interface {
-	harness.Clients
-	ChangeMembers(ctx context.Context, via sut.NodeID, voters, learners []sut.NodeID) error
-	Maintain(ctx context.Context, id sut.NodeID, work string) error
-}
-
 // plantingClients makes a few operations misbehave, spread over the time limit.
 type plantingClients struct {
-	Driver
+	harness.Clients
 	cfg  *config.Config
 	now  func() time.Duration
 	save func(name string, v any) error
@@ -74,9 +66,10 @@ type plantingClients struct {
 // The clients keep the pointer cfg, because a slow boot may extend cfg.TimeLimit after Wrap has
 // returned. Close saves [OpsFile].
 func Wrap(
-	inner Driver, cfg *config.Config, now func() time.Duration, save func(name string, v any) error,
-) Driver {
-	c := &plantingClients{Driver: inner, cfg: cfg, now: now, save: save, planted: []Op{}}
+	inner harness.Clients, cfg *config.Config, now func() time.Duration,
+	save func(name string, v any) error,
+) harness.Clients {
+	c := &plantingClients{Clients: inner, cfg: cfg, now: now, save: save, planted: []Op{}}
 	switch cfg.Control {
 	case LostWrite:
 		c.do = c.loseWrites()
@@ -99,7 +92,7 @@ func (c *plantingClients) Do(ctx context.Context, op history.Op) clientdriver.Do
 	isOwnRequest := op.Key == api.Key
 	actsOnOwnRequests := c.cfg.Control == DivergedReplica
 	if isOwnRequest != actsOnOwnRequests {
-		return c.Driver.Do(ctx, op)
+		return c.Clients.Do(ctx, op)
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -115,33 +108,17 @@ func (c *plantingClients) Do(ctx context.Context, op history.Op) clientdriver.Do
 
 // Close implements [harness.Clients].
 func (c *plantingClients) Close() error {
-	err := c.Driver.Close()
+	err := c.Clients.Close()
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return errors.Join(err, c.save(OpsFile, c.planted))
-}
-
-// Gone is [clientdriver.Remote.Gone]. A driver in this process is never gone.
-func (c *plantingClients) Gone() <-chan struct{} {
-	if remote, ok := c.Driver.(*clientdriver.Remote); ok {
-		return remote.Gone()
-	}
-	return nil
-}
-
-// Err is [clientdriver.Remote.Err].
-func (c *plantingClients) Err() error {
-	if remote, ok := c.Driver.(*clientdriver.Remote); ok {
-		return remote.Err()
-	}
-	return nil
 }
 
 // send carries out op on the store. The caller holds c.mu, which send releases during the request.
 func (c *plantingClients) send(ctx context.Context, op history.Op) clientdriver.Done {
 	c.mu.Unlock()
 	defer c.mu.Lock()
-	return c.Driver.Do(ctx, op)
+	return c.Clients.Do(ctx, op)
 }
 
 // claimSlot reports whether the current operation should misbehave, and if so, uses up one of

@@ -15,6 +15,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/harness/sut/capability"
 	"github.com/raftcheck/raftcheck/harness/timing"
+	"github.com/raftcheck/raftcheck/harness/wire"
 	"github.com/raftcheck/raftcheck/internal/stdext/wait"
 )
 
@@ -141,7 +142,7 @@ func outageLength(s sut.System) time.Duration {
 func (p *nodePlanter) crash(ctx context.Context) error {
 	nodes := p.cluster.Nodes()
 	id := nodes[p.seed%uint64(len(nodes))].ID
-	host, ok := p.cluster.Host(id).(interface{ Crash(context.Context) error })
+	host, ok := p.cluster.Host(id).(cluster.ManagedHost)
 	if !ok {
 		return errors.ErrUnsupported
 	}
@@ -179,15 +180,15 @@ func (p *nodePlanter) ignoreSyncs(
 	ctx context.Context, rec harness.Recorder,
 ) (harness.Recorder, error) {
 	p.incident.From = p.now()
-	before, err := p.sumOfDisks(func(disk cluster.DiskBreaker) (cluster.DiskCounts, error) {
-		return disk.BreakDisk(ctx, cluster.DiskFaults{IgnoresSync: true})
+	before, err := p.sumOfDisks(func(disk cluster.Pod) (cluster.DiskCounts, error) {
+		return disk.BreakDisk(ctx, wire.DiskFaults{IgnoresSync: true})
 	})
 	if err != nil {
 		return nil, fmt.Errorf("make the disks ignore fsync: %w", err)
 	}
 	return faultRecorder{rec, sync.OnceFunc(func() {
 		p.incident.To = p.now()
-		after, err := p.sumOfDisks(func(disk cluster.DiskBreaker) (cluster.DiskCounts, error) {
+		after, err := p.sumOfDisks(func(disk cluster.Pod) (cluster.DiskCounts, error) {
 			return disk.DiskCounts(ctx)
 		})
 		if ctx.Err() != nil {
@@ -214,10 +215,10 @@ func (p *nodePlanter) nodesWithData() []sut.Node {
 
 // sumOfDisks calls do for each disk, and adds up the writes and the syncs.
 func (p *nodePlanter) sumOfDisks(
-	do func(cluster.DiskBreaker) (cluster.DiskCounts, error),
+	do func(cluster.Pod) (cluster.DiskCounts, error),
 ) (sum cluster.DiskCounts, _ error) {
 	for _, n := range p.nodesWithData() {
-		disk, ok := p.cluster.Host(n.ID).(cluster.DiskBreaker)
+		disk, ok := p.cluster.Host(n.ID).(cluster.Pod)
 		if !ok {
 			return sum, errors.ErrUnsupported
 		}

@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/raftcheck/raftcheck/harness/config"
+	"github.com/raftcheck/raftcheck/internal/files/yamldoc"
 )
 
 // formerKeys maps the keys that files of earlier releases have to today's keys.
@@ -40,7 +41,7 @@ func Keys(flag *pflag.Flag) (keys []string) {
 }
 
 // Positions maps the name of a flag to its setting in a file, which knows its line.
-type Positions map[string]config.Setting
+type Positions map[string]yamldoc.Value
 
 // Locate adds the file and the line to each error in err that is about a setting from the file.
 func (p Positions) Locate(err error) error {
@@ -85,7 +86,7 @@ func Read(path string, flags *pflag.FlagSet) (Positions, error) {
 		}
 	}
 	// Only the config.json of a run has the key time_limit_ns.
-	marksSavedRun := func(s config.Setting) bool { return s.Key == "time_limit_ns" }
+	marksSavedRun := func(s yamldoc.Value) bool { return s.Key == "time_limit_ns" }
 	if slices.ContainsFunc(fileSettings, marksSavedRun) {
 		return nil, readSaved(path, flags, overridden)
 	}
@@ -152,7 +153,7 @@ func Copy(to, from *pflag.Flag) error {
 
 // Unknown returns the error for a setting that does not exist. The error suggests a similar key
 // from the flags in known and from the keys in others.
-func Unknown(s config.Setting, known *pflag.FlagSet, others ...string) error {
+func Unknown(s yamldoc.Value, known *pflag.FlagSet, others ...string) error {
 	known.VisitAll(func(f *pflag.Flag) {
 		others = append(others, strings.ReplaceAll(f.Name, "-", "_"))
 	})
@@ -160,8 +161,8 @@ func Unknown(s config.Setting, known *pflag.FlagSet, others ...string) error {
 }
 
 // Set sets a flag to a value from a file.
-func Set(flag *pflag.Flag, s config.Setting) error {
-	items := []config.Setting{s}
+func Set(flag *pflag.Flag, s yamldoc.Value) error {
+	items := []yamldoc.Value{s}
 	takesPairs := flag.Name == "load" || flag.Name == "system-option"
 	if takesPairs && s.IsMap() {
 		var err error

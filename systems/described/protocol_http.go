@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/raftcheck/raftcheck/harness/sut/httpclient"
 	"github.com/raftcheck/raftcheck/systems/described/internal/sysfile"
 	"github.com/raftcheck/raftcheck/systems/described/internal/tmpl"
 	"github.com/raftcheck/raftcheck/systems/described/internal/transport"
@@ -41,7 +42,7 @@ func (c httpSender) send(
 		return transport.Response{}, "", renderError(err)
 	}
 	method, path := cmp.Or(r.Method, http.MethodGet), cmp.Or(r.redirectPath, path)
-	resp, err := c.Do(ctx, transport.Request{
+	resp, err := c.Do(ctx, httpclient.Request{
 		Method: method, Path: path, Type: r.Type, Headers: headers, Body: []byte(body),
 	})
 	return resp, strings.TrimSpace(method + " " + path + " " + body), err

@@ -19,7 +19,7 @@ import (
 	"github.com/raftcheck/raftcheck/run/cli/exit"
 	"github.com/raftcheck/raftcheck/run/cli/output"
 	"github.com/raftcheck/raftcheck/run/cli/terminal"
-	"github.com/raftcheck/raftcheck/workloads"
+	"github.com/raftcheck/raftcheck/workloads/models"
 )
 
 func convertCmd() *cobra.Command {
@@ -49,7 +49,7 @@ func convertCmd() *cobra.Command {
 				return exit.Usagef("name another file; nothing is overwritten", "%s already exists", args[1])
 			}
 			if opts.Model != "" {
-				if _, err := workloads.ModelNamed(opts.Model); err != nil {
+				if _, err := models.ModelNamed(opts.Model); err != nil {
 					return exit.With(exit.Usage, exit.WithHint(err, "raftcheck check --help"))
 				}
 			}

@@ -18,7 +18,7 @@ import (
 	"github.com/raftcheck/raftcheck/run/cli/exit"
 	"github.com/raftcheck/raftcheck/run/cli/output"
 	"github.com/raftcheck/raftcheck/run/settings"
-	"github.com/raftcheck/raftcheck/workloads"
+	"github.com/raftcheck/raftcheck/workloads/models"
 )
 
 // listItem is a value that a flag accepts.
@@ -42,7 +42,7 @@ func allItems(c catalog.Catalog) []listItem {
 	for _, w := range c.Workloads() {
 		all = append(all, listItem{Kind: "workload", Name: w.Name(), Doc: w.Doc(), Needs: w.Needs()})
 	}
-	for _, m := range workloads.Models() {
+	for _, m := range models.Models() {
 		all = append(all, listItem{Kind: "model", Name: m.Name, Doc: m.Doc})
 	}
 	for _, f := range c.Faults().Faults() {

@@ -15,11 +15,12 @@ import (
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/store"
 	"github.com/raftcheck/raftcheck/importer"
+	"github.com/raftcheck/raftcheck/internal/files/yamldoc"
 	"github.com/raftcheck/raftcheck/internal/text/shell"
 	"github.com/raftcheck/raftcheck/linearizability/txn"
 	"github.com/raftcheck/raftcheck/run"
 	"github.com/raftcheck/raftcheck/run/cli/exit"
-	"github.com/raftcheck/raftcheck/workloads"
+	"github.com/raftcheck/raftcheck/workloads/models"
 )
 
 // readingFlags adds the flags of all commands that read histories.
@@ -64,7 +65,7 @@ func (m *mapFlag) Set(text string) error {
 		*m = mapFlag(text)
 		return nil
 	}
-	file, err := config.ReadText(text)
+	file, err := yamldoc.ReadText(text)
 	*m = mapFlag(file)
 	return err
 }
@@ -199,7 +200,7 @@ func printLaterRuns(w io.Writer, runsDir, ref string, latest *store.Run) {
 func modelNames() string {
 	const namesPerLine = 7
 	var names, lines []string
-	for _, m := range workloads.Models() {
+	for _, m := range models.Models() {
 		names = append(names, m.Name)
 	}
 	for some := range slices.Chunk(names, namesPerLine) {

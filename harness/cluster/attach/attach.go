@@ -92,23 +92,23 @@ func (c *attachedCluster) Host(id sut.NodeID) cluster.Host {
 
 func (c *attachedCluster) Exits() <-chan cluster.Exit { return c.exits.Channel() }
 
-// ReportExit sends the exit of a node to the channel of Exits, unless the run has ended.
+// ReportExit implements [cluster.Attached].
 func (c *attachedCluster) ReportExit(x cluster.Exit) {
 	if c.Err() == nil {
 		c.exits.Report(x)
 	}
 }
 
-// Gone returns a channel that is closed when a command has failed or the run has ended.
+// Gone implements [cluster.Attached].
 func (c *attachedCluster) Gone() <-chan struct{} { return c.failureCtx.Done() }
 
-// Err returns why the channel of Gone was closed, or nil while the channel is open.
+// Err implements [cluster.Attached].
 func (c *attachedCluster) Err() error { return context.Cause(c.failureCtx) }
 
-// Fail ends the run with err. It is called when a command reported success but had no effect.
+// Fail implements [cluster.Attached].
 func (c *attachedCluster) Fail(err error) { c.fail(err) }
 
-// Maintain injects or heals a custom fault of the system file. task is an [attachspec.Action].
+// Maintain implements [cluster.Attached].
 func (c *attachedCluster) Maintain(ctx context.Context, id sut.NodeID, task string) error {
 	h, call := c.hosts[id], attachspec.Call{Action: attachspec.Action(task)}
 	h.mu.Lock()

@@ -16,6 +16,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/cluster"
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/harness/sut/attachspec"
+	"github.com/raftcheck/raftcheck/harness/wire"
 	"github.com/raftcheck/raftcheck/internal/stdext/wait"
 )
 
@@ -118,8 +119,8 @@ func TestEachFaultIsInjectedAndHealedOnce(t *testing.T) {
 	must(t, h.Start(ctx), h.Signal(ctx, cluster.Cont), h.Cut(ctx, nil),
 		h.Cut(ctx, []sut.NodeID{"n2"}), h.Cut(ctx, []sut.NodeID{"n2", "n3"}),
 		h.Cut(ctx, []sut.NodeID{"n3"}),
-		h.SkewClocks(ctx, &cluster.Skew{Offset: time.Second}, nil),
-		h.SkewClocks(ctx, &cluster.Skew{Offset: -time.Second}, nil),
+		h.SkewClocks(ctx, &wire.Skew{Offset: time.Second}, nil),
+		h.SkewClocks(ctx, &wire.Skew{Offset: -time.Second}, nil),
 		h.Signal(ctx, cluster.Stop), h.Signal(ctx, cluster.Kill), h.Signal(ctx, cluster.Kill),
 		c.Down(ctx), Runtime{}.Check(ctx))
 	s.wantCalls(t, "cut_link n1 n2", "cut_link n1 n3", "restore_link n1 n2",

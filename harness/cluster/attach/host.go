@@ -11,6 +11,12 @@ import (
 	"github.com/raftcheck/raftcheck/harness/cluster"
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/harness/sut/attachspec"
+	"github.com/raftcheck/raftcheck/harness/wire"
+)
+
+var (
+	_ cluster.Attached    = (*attachedCluster)(nil)
+	_ cluster.ClockSkewer = (*host)(nil)
 )
 
 // host implements [cluster.Host] and [cluster.ClockSkewer] with the commands of a system file. It
@@ -84,7 +90,7 @@ func (h *host) Start(context.Context) error {
 	return h.heal(attachspec.Start, "")
 }
 
-func (h *host) SkewClocks(ctx context.Context, wall, monotonic *cluster.Skew) error {
+func (h *host) SkewClocks(ctx context.Context, wall, monotonic *wire.Skew) error {
 	if monotonic != nil || wall != nil && wall.Rate != 0 {
 		return cluster.Unable{Err: errors.New("commands can only shift the wall clock")}
 	}

@@ -45,14 +45,6 @@ type Host struct {
 	disk diskFaultState // the active disk faults
 }
 
-var (
-	_ cluster.Attended     = (*Host)(nil)
-	_ cluster.DataCutter   = (*Host)(nil)
-	_ cluster.ClientCutter = (*Host)(nil)
-	_ cluster.Resetter     = (*Host)(nil)
-	_ cluster.Shaper       = (*Host)(nil)
-)
-
 // Explain converts an error of the agent: to [cluster.Unable] if an operation is not supported
 // here, and to an error with the agent's last output if the agent has ended.
 func (h *Host) Explain(err error) error {
@@ -75,10 +67,10 @@ func (h *Host) wrapError(action string, err error) error {
 	return fmt.Errorf("%s %s: %w", action, h.Node.ID, h.Explain(err))
 }
 
-// Unattended implements [cluster.Attended].
+// Unattended implements [cluster.Pod].
 func (h *Host) Unattended() <-chan struct{} { return h.Agent.Done() }
 
-// AgentErr implements [cluster.Attended].
+// AgentErr implements [cluster.Pod].
 func (h *Host) AgentErr() error {
 	if err := h.Agent.Err(); err != nil {
 		return h.Explain(err)
@@ -166,12 +158,12 @@ func (h *Host) Cut(ctx context.Context, from []sut.NodeID) error {
 	return h.changeCut(ctx, from, func(c *cuts, addrs []netip.Addr) { c.peers = addrs })
 }
 
-// CutData implements [cluster.DataCutter].
+// CutData implements [cluster.ManagedHost].
 func (h *Host) CutData(ctx context.Context, from []sut.NodeID) error {
 	return h.changeCut(ctx, from, func(c *cuts, addrs []netip.Addr) { c.data = addrs })
 }
 
-// CutClients implements [cluster.ClientCutter].
+// CutClients implements [cluster.ManagedHost].
 func (h *Host) CutClients(ctx context.Context, cut bool) error {
 	return h.changeCut(ctx, nil, func(c *cuts, _ []netip.Addr) {
 		c.clients = nil

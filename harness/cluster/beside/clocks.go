@@ -23,7 +23,7 @@ func (h *Host) isFrozen() bool { return h.Frozen != nil && h.Frozen() }
 
 // SkewClocks implements a method of [cluster.ClockSkewer]. The agent cannot attach to a frozen
 // process, so on a frozen node a skew can be removed but not set.
-func (h *Host) SkewClocks(ctx context.Context, wall, monotonic *cluster.Skew) error {
+func (h *Host) SkewClocks(ctx context.Context, wall, monotonic *wire.Skew) error {
 	args := wire.SkewArgs{Realtime: wall, Monotonic: monotonic}
 	h.clocksMu.Lock()
 	defer h.clocksMu.Unlock()

@@ -73,9 +73,9 @@ func (h *Host) HasDamagedDisk() bool {
 // KilledCode is the exit code of a process that was killed by SIGKILL.
 const KilledCode = 128 + 9
 
-// BreakDisk implements a method of [cluster.DiskBreaker].
+// BreakDisk implements a method of [cluster.Pod].
 func (h *Host) BreakDisk(
-	ctx context.Context, faults cluster.DiskFaults,
+	ctx context.Context, faults wire.DiskFaults,
 ) (cluster.DiskCounts, error) {
 	// All faults are injected, but only the severe faults are recorded: they can make a correct node
 	// exit.
@@ -85,7 +85,7 @@ func (h *Host) BreakDisk(
 	if severe.SyncDelay < wire.Stall { // the disk is only slow, and does not hang
 		severe.SyncDelay = 0
 	}
-	isSevere := severe != (cluster.DiskFaults{})
+	isSevere := severe != (wire.DiskFaults{})
 	if isSevere {
 		h.disk.recordFault(&h.disk.broken, true)
 	}
@@ -96,8 +96,7 @@ func (h *Host) BreakDisk(
 	return countsOf(res), h.wrapError("break the disk of", err)
 }
 
-// TrapDisk sets a failpoint on the disk, or removes the failpoint if t has no action. It returns
-// the disk operation that hit the failpoint, if any. Only raftcheck's built-in faults use it.
+// TrapDisk implements [cluster.Pod].
 func (h *Host) TrapDisk(ctx context.Context, t failpoint.Trap) (hit failpoint.Hit, err error) {
 	if t.Action == failpoint.Fail || t.Action == failpoint.Hang {
 		h.disk.recordFailpoint(t.ID, true, false)
@@ -113,40 +112,42 @@ func countsOf(r wire.DiskResult) cluster.DiskCounts {
 	return cluster.DiskCounts{Writes: r.Writes, Syncs: r.Syncs, Errors: r.Errors, Delayed: r.Delayed}
 }
 
-// DiskCounts implements a method of [cluster.DiskBreaker].
+// DiskCounts implements a method of [cluster.Pod].
 func (h *Host) DiskCounts(ctx context.Context) (cluster.DiskCounts, error) {
 	res, err := h.Agent.Disk(ctx)
 	return countsOf(res), h.wrapError("read the disk counters of", err)
 }
 
-// FailPower implements a method of [cluster.DiskBreaker]. The caller must make sure that the node
+// FailPower implements a method of [cluster.Pod]. The caller must make sure that the node
 // is not frozen, and is not started at the same time.
 func (h *Host) FailPower(
-	ctx context.Context, failure cluster.PowerFailure,
-) (cluster.PowerLost, error) {
+	ctx context.Context, failure wire.CrashArgs,
+) (wire.CrashResult, error) {
 	res, err := h.Agent.DiskCrash(ctx, failure)
 	return res, h.wrapError("cut the power of", err)
 }
 
-// DamageDisk implements a method of [cluster.DiskBreaker]. The caller must make sure that the node
+// DamageDisk implements a method of [cluster.Pod]. The caller must make sure that the node
 // is not started meanwhile.
-func (h *Host) DamageDisk(ctx context.Context, kind string, seed uint64) (cluster.Damage, error) {
+func (h *Host) DamageDisk(
+	ctx context.Context, kind string, seed uint64,
+) (wire.DamageResult, error) {
 	return h.damage(ctx, wire.DamageArgs{Kind: kind, Seed: seed})
 }
 
-// CopyDisk implements [cluster.DiskCopier].
-func (h *Host) CopyDisk(ctx context.Context) (cluster.DiskCopy, error) {
+// CopyDisk implements [cluster.Pod].
+func (h *Host) CopyDisk(ctx context.Context) (wire.DiskCopy, error) {
 	files, err := h.Agent.DiskCopy(ctx)
 	return files, h.wrapError("copy the disk of", err)
 }
 
-// ReplaceDisk implements a method of [cluster.DiskCopier]. The caller must make sure that the node
+// ReplaceDisk implements a method of [cluster.Pod]. The caller must make sure that the node
 // is not started meanwhile.
-func (h *Host) ReplaceDisk(ctx context.Context, files cluster.DiskCopy) (cluster.Damage, error) {
+func (h *Host) ReplaceDisk(ctx context.Context, files wire.DiskCopy) (wire.DamageResult, error) {
 	return h.damage(ctx, wire.DamageArgs{Kind: "replace", Copy: &files})
 }
 
-func (h *Host) damage(ctx context.Context, args wire.DamageArgs) (cluster.Damage, error) {
+func (h *Host) damage(ctx context.Context, args wire.DamageArgs) (wire.DamageResult, error) {
 	h.disk.recordFault(&h.disk.damaged, true)
 	res, err := h.Agent.DiskDamage(ctx, args)
 	if err != nil {
@@ -155,7 +156,7 @@ func (h *Host) damage(ctx context.Context, args wire.DamageArgs) (cluster.Damage
 	return res, h.wrapError("damage the disk of", err)
 }
 
-// RestoreDisk implements a method of [cluster.DiskBreaker]. The caller must make sure that the node
+// RestoreDisk implements a method of [cluster.Pod]. The caller must make sure that the node
 // is not started meanwhile.
 func (h *Host) RestoreDisk(ctx context.Context) error {
 	_, err := h.Agent.DiskRestore(ctx)

@@ -7,12 +7,11 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"github.com/raftcheck/raftcheck/harness/cluster"
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/harness/wire"
 )
 
-// Reset implements [cluster.Resetter]. Each side aborts its own end: a reset that one side sends
+// Reset implements [cluster.ManagedHost]. Each side aborts its own end: a reset that one side sends
 // could be lost in a cut.
 func (h *Host) Reset(ctx context.Context, peers []sut.NodeID) (int, error) {
 	addrs, err := h.addrs(peers)
@@ -38,8 +37,8 @@ func (h *Host) Reset(ctx context.Context, peers []sut.NodeID) (int, error) {
 	return resetCount, g.Wait()
 }
 
-// Shape implements [cluster.Shaper].
-func (h *Host) Shape(ctx context.Context, to map[sut.NodeID]cluster.Link, seed uint64) error {
+// Shape implements [cluster.ManagedHost].
+func (h *Host) Shape(ctx context.Context, to map[sut.NodeID]wire.Link, seed uint64) error {
 	links, err := byAddress(h, to)
 	if err == nil {
 		_, err = h.Agent.Shape(ctx, wire.ShapeArgs{To: links, Seed: seed})
@@ -47,17 +46,15 @@ func (h *Host) Shape(ctx context.Context, to map[sut.NodeID]cluster.Link, seed u
 	return h.wrapError("shape links of", err)
 }
 
-// Shaped implements [cluster.Shaper].
-func (h *Host) Shaped(ctx context.Context) (map[sut.NodeID]cluster.LinkCount, error) {
+// Shaped implements [cluster.ManagedHost].
+func (h *Host) Shaped(ctx context.Context) (map[sut.NodeID]wire.LinkCount, error) {
 	res, err := h.Agent.Shaped(ctx)
 	return byNode(h, res.Counts), h.wrapError("count packets of", err)
 }
 
-var _ cluster.MessageBreaker = (*Host)(nil)
-
-// Mail implements [cluster.MessageBreaker].
+// Mail implements [cluster.Pod].
 func (h *Host) Mail(
-	ctx context.Context, f sut.Framing, to map[sut.NodeID]cluster.MessageFaults, seed uint64,
+	ctx context.Context, f sut.Framing, to map[sut.NodeID]wire.MessageFaults, seed uint64,
 ) error {
 	messages, err := byAddress(h, to)
 	if err == nil {
@@ -67,8 +64,8 @@ func (h *Host) Mail(
 	return h.wrapError("relay messages of", err)
 }
 
-// Mailed implements [cluster.MessageBreaker].
-func (h *Host) Mailed(ctx context.Context) (map[sut.NodeID]cluster.MessageCount, error) {
+// Mailed implements [cluster.Pod].
+func (h *Host) Mailed(ctx context.Context) (map[sut.NodeID]wire.MessageCount, error) {
 	res, err := h.Agent.MessageCounts(ctx)
 	return byNode(h, res.Counts), h.wrapError("count messages of", err)
 }

@@ -4,31 +4,26 @@ import (
 	"context"
 	"time"
 
-	"github.com/raftcheck/raftcheck/harness/cluster"
 	"github.com/raftcheck/raftcheck/harness/observe/footprint"
 	"github.com/raftcheck/raftcheck/harness/wire"
 )
 
-var _ cluster.Metered = (*Host)(nil)
-
-// Usage implements [cluster.Metered].
-func (h *Host) Usage(ctx context.Context) (cluster.Usage, error) {
+// Usage implements [cluster.Pod].
+func (h *Host) Usage(ctx context.Context) (wire.UsageResult, error) {
 	u, err := h.Agent.Usage(ctx)
 	return u, h.wrapError("measure", err)
 }
 
-// Double implements [cluster.Doubler].
+// Double implements [cluster.ManagedHost].
 func (h *Host) Double(ctx context.Context, run bool) (running bool, output string, err error) {
 	res, err := h.Agent.Second(ctx, run)
 	return res.Runs, res.Said, h.wrapError("start a second process of", err)
 }
 
-var _ cluster.Observer = (*Host)(nil)
-
 // defaultObserveTimeout bounds how long an agent waits for an event if ctx has no deadline.
 const defaultObserveTimeout = time.Minute
 
-// Observe implements [cluster.Observer].
+// Observe implements [cluster.Pod].
 func (h *Host) Observe(ctx context.Context, event string) (bool, error) {
 	args := wire.ObserveArgs{Event: event, Within: defaultObserveTimeout}
 	if end, ok := ctx.Deadline(); ok {

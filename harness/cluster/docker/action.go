@@ -26,7 +26,7 @@ func (n *node) serviceFor(ctx context.Context, s pod.Start) (deploy.Service, err
 	}
 	args := info.commandOf(svc)[len(entrypoint):]
 	svc.Entrypoint, svc.Command = s.Action.CommandLine(entrypoint, args), nil
-	return n.c.remapAddresses(svc), action.CheckShell(s.Action, entrypoint, args)
+	return n.c.remapAddresses(svc), s.Action.CheckShell(entrypoint, args)
 }
 
 // prepareAction makes the container run the command line of s.Action, or the node's own again.

@@ -12,6 +12,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/cluster/internal/clustertest"
 	"github.com/raftcheck/raftcheck/harness/cluster/internal/pod"
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/harness/wire"
 )
 
 // benchUp starts a cluster and returns how long that took.
@@ -124,11 +125,11 @@ func BenchmarkFault(b *testing.B) {
 		timed("stop", func() error { return host.Signal(ctx, cluster.Stop) })
 		timed("cont", func() error { return host.Signal(ctx, cluster.Cont) })
 		timed("shape", func() error {
-			return host.Shape(ctx, map[sut.NodeID]cluster.Link{"n3": {Delay: time.Millisecond}}, 1)
+			return host.Shape(ctx, map[sut.NodeID]wire.Link{"n3": {Delay: time.Millisecond}}, 1)
 		})
 		timed("unshape", func() error { return host.Shape(ctx, nil, 0) })
-		timed("skew1", func() error { return host.SkewClocks(ctx, &cluster.Skew{Offset: 1}, nil) })
-		timed("skew", func() error { return host.SkewClocks(ctx, &cluster.Skew{Offset: 2}, nil) })
+		timed("skew1", func() error { return host.SkewClocks(ctx, &wire.Skew{Offset: 1}, nil) })
+		timed("skew", func() error { return host.SkewClocks(ctx, &wire.Skew{Offset: 2}, nil) })
 		timed("unskew", func() error { return host.SkewClocks(ctx, nil, nil) })
 	}
 	for name, list := range took {

@@ -57,7 +57,7 @@ type dockerCluster struct {
 var (
 	_ cluster.Cluster    = (*dockerCluster)(nil)
 	_ cluster.DriverHost = (*dockerCluster)(nil)
-	_ cluster.Reserve    = (*dockerCluster)(nil)
+	_ cluster.Managed    = (*dockerCluster)(nil)
 )
 
 func newCluster(r *Runtime, tb *testbed, spec cluster.Spec) *dockerCluster {

@@ -19,6 +19,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/cluster/internal/pod"
 	"github.com/raftcheck/raftcheck/harness/deploy"
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/harness/wire"
 	"github.com/raftcheck/raftcheck/internal/stdext/wait"
 	"github.com/raftcheck/raftcheck/internal/testkit/testenv"
 )
@@ -138,9 +139,9 @@ func breakEverything(t *testing.T, h *pod.Pod) {
 	t.Helper()
 	ctx := t.Context()
 	errs := []error{h.CutClients(ctx, true),
-		h.Shape(ctx, map[sut.NodeID]cluster.Link{"n2": {Delay: time.Second}}, 1),
-		h.SkewClocks(ctx, &cluster.Skew{Offset: time.Hour}, nil), h.Limit(ctx, cluster.Limits{CPU: 0.5})}
-	_, diskErr := h.BreakDisk(ctx, cluster.DiskFaults{Write: true})
+		h.Shape(ctx, map[sut.NodeID]wire.Link{"n2": {Delay: time.Second}}, 1),
+		h.SkewClocks(ctx, &wire.Skew{Offset: time.Hour}, nil), h.Limit(ctx, cluster.Limits{CPU: 0.5})}
+	_, diskErr := h.BreakDisk(ctx, wire.DiskFaults{Write: true})
 	_, moveErr := h.Move(ctx, true)
 	for _, err := range append(errs, diskErr, moveErr, h.Freeze(ctx)) {
 		if _, unable := errors.AsType[cluster.Unable](err); !unable {

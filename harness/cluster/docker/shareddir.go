@@ -65,7 +65,7 @@ func linkProgram(to, source string) error {
 
 // launcherMount returns the mount that puts the launcher below the root directory of a container.
 func (d *sharedDir) launcherMount() mount.Mount {
-	dir := path.Dir(wire.GateFile)
+	dir := path.Dir(launcher.EntryFile)
 	return mount.Mount{Type: mount.TypeBind, Source: filepath.Join(d.path, dir), Target: "/" + dir,
 		ReadOnly: true}
 }

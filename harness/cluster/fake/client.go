@@ -11,69 +11,70 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/cluster"
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/harness/wire"
 	"github.com/raftcheck/raftcheck/internal/stdext/wait"
 )
 
 // The in-memory store has no packets, so faults of packets only change counters.
 
-// CutData implements [cluster.DataCutter]. In this store everything is data.
+// CutData implements [cluster.ManagedHost]. In this store everything is data.
 func (n *node) CutData(ctx context.Context, from []sut.NodeID) error {
 	defer n.lockForFault(ctx)()
 	return n.setCut(n.dataCut, from)
 }
 
-// CutClients implements [cluster.ClientCutter].
+// CutClients implements [cluster.ManagedHost].
 func (n *node) CutClients(ctx context.Context, cut bool) error {
 	defer n.lockForFault(ctx)()
 	n.clientsCut = cut
 	return nil
 }
 
-// Limit implements [cluster.Limiter]. The in-memory store needs no resources.
+// Limit implements [cluster.ManagedHost]. The in-memory store needs no resources.
 func (n *node) Limit(context.Context, cluster.Limits) error { return nil }
 
-// Double implements [cluster.Doubler]: a second process would refuse to start.
+// Double implements [cluster.ManagedHost]: a second process would refuse to start.
 func (n *node) Double(context.Context, bool) (running bool, output string, err error) {
 	return false, "already running", nil
 }
 
-// Move implements [cluster.Mover]. The in-memory store does not use addresses.
+// Move implements [cluster.ManagedHost]. The in-memory store does not use addresses.
 func (n *node) Move(context.Context, bool) (netip.Addr, error) { return n.Addr, nil }
 
-// Reset implements [cluster.Resetter]: there is one connection to each peer.
+// Reset implements [cluster.ManagedHost]: there is one connection to each peer.
 func (n *node) Reset(_ context.Context, peers []sut.NodeID) (int, error) { return len(peers), nil }
 
-// Freeze implements [cluster.Freezer].
+// Freeze implements [cluster.ManagedHost].
 func (n *node) Freeze(ctx context.Context) error { return n.Signal(ctx, cluster.Stop) }
 
-// Thaw implements [cluster.Freezer].
+// Thaw implements [cluster.ManagedHost].
 func (n *node) Thaw(ctx context.Context) error { return n.Signal(ctx, cluster.Cont) }
 
-// Shape implements [cluster.Shaper].
-func (n *node) Shape(_ context.Context, to map[sut.NodeID]cluster.Link, _ uint64) error {
+// Shape implements [cluster.ManagedHost].
+func (n *node) Shape(_ context.Context, to map[sut.NodeID]wire.Link, _ uint64) error {
 	n.store.mu.Lock()
 	defer n.store.mu.Unlock()
 	n.shapedLinks = to
 	return nil
 }
 
-// Shaped implements [cluster.Shaper]. Each call adds one packet to every shaped link.
-func (n *node) Shaped(context.Context) (map[sut.NodeID]cluster.LinkCount, error) {
+// Shaped implements [cluster.ManagedHost]. Each call adds one packet to every shaped link.
+func (n *node) Shaped(context.Context) (map[sut.NodeID]wire.LinkCount, error) {
 	n.store.mu.Lock()
 	defer n.store.mu.Unlock()
-	counts := map[sut.NodeID]cluster.LinkCount{}
+	counts := map[sut.NodeID]wire.LinkCount{}
 	for id := range n.shapedLinks {
 		n.shapedPackets++
-		counts[id] = cluster.LinkCount{Packets: n.shapedPackets}
+		counts[id] = wire.LinkCount{Packets: n.shapedPackets}
 	}
 	return counts, nil
 }
 
 // SkewClocks implements [cluster.ClockSkewer]. The in-memory store does not use clocks.
-func (n *node) SkewClocks(_ context.Context, wall, monotonic *cluster.Skew) error {
+func (n *node) SkewClocks(_ context.Context, wall, monotonic *wire.Skew) error {
 	n.store.mu.Lock()
 	defer n.store.mu.Unlock()
-	n.wall, n.mono, n.skewedAt = cluster.Skew{}, cluster.Skew{}, time.Now()
+	n.wall, n.mono, n.skewedAt = wire.Skew{}, wire.Skew{}, time.Now()
 	if wall != nil {
 		n.wall = *wall
 	}
@@ -87,7 +88,7 @@ func (n *node) SkewClocks(_ context.Context, wall, monotonic *cluster.Skew) erro
 func (n *node) ReadClocks(context.Context) (wall, monotonic time.Duration, err error) {
 	n.store.mu.Lock()
 	defer n.store.mu.Unlock()
-	ahead := func(s cluster.Skew) time.Duration {
+	ahead := func(s wire.Skew) time.Duration {
 		if s.Rate == 0 {
 			return s.Offset
 		}

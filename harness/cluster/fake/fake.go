@@ -20,6 +20,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/observe/outside"
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/harness/sut/topology"
+	"github.com/raftcheck/raftcheck/harness/wire"
 )
 
 // killedCode is the exit code of a process that was killed by SIGKILL.
@@ -170,10 +171,10 @@ type node struct {
 	dataCut       map[sut.NodeID]bool // senders passed to CutData
 	dropped       map[sut.NodeID]uint64
 	clientsCut    bool // cut off from clients
-	shapedLinks   map[sut.NodeID]cluster.Link
+	shapedLinks   map[sut.NodeID]wire.Link
 	shapedPackets uint64 // packets on shaped links
-	wall          cluster.Skew
-	mono          cluster.Skew
+	wall          wire.Skew
+	mono          wire.Skew
 	skewedAt      time.Time // when wall and mono were set
 
 	// The state of replication.
@@ -432,7 +433,7 @@ func (n *node) State(context.Context) (cluster.State, error) {
 	return n.state, nil
 }
 
-// Upgrade implements [cluster.Upgrader]; both builds are the same.
+// Upgrade implements [cluster.ManagedHost]; both builds are the same.
 func (n *node) Upgrade() bool {
 	n.store.mu.Lock()
 	defer n.store.mu.Unlock()

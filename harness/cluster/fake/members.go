@@ -12,16 +12,16 @@ import (
 )
 
 var (
-	_ cluster.Reserve = (*fakeCluster)(nil)
-	_ cluster.Joiner  = (*node)(nil)
-	_ sut.Membership  = (*Store)(nil)
-	_ sut.Learning    = (*Store)(nil)
+	_ cluster.Managed     = (*fakeCluster)(nil)
+	_ cluster.ManagedHost = (*node)(nil)
+	_ sut.Membership      = (*Store)(nil)
+	_ sut.Learning        = (*Store)(nil)
 )
 
-// Spares implements [cluster.Reserve].
+// Spares implements [cluster.Managed].
 func (c *fakeCluster) Spares() []sut.Node { return slices.Clone(c.spares) }
 
-// Join implements [cluster.Joiner]: the node starts without data.
+// Join implements [cluster.ManagedHost]: the node starts without data.
 func (n *node) Join(ctx context.Context, _ sut.Command) error {
 	defer n.lockForFault(ctx)()
 	n.wipe()
@@ -31,7 +31,7 @@ func (n *node) Join(ctx context.Context, _ sut.Command) error {
 	return nil
 }
 
-// Wipe implements [cluster.Joiner].
+// Wipe implements [cluster.ManagedHost].
 func (n *node) Wipe(ctx context.Context) error {
 	defer n.lockForFault(ctx)()
 	n.wipe()

@@ -40,7 +40,7 @@ type localCluster struct {
 var (
 	_ cluster.Cluster    = (*localCluster)(nil)
 	_ cluster.DriverHost = (*localCluster)(nil)
-	_ cluster.Reserve    = (*localCluster)(nil)
+	_ cluster.Managed    = (*localCluster)(nil)
 )
 
 // newCluster creates the directories and control groups of a run. It starts no process.

@@ -21,6 +21,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/cluster/docker"
 	"github.com/raftcheck/raftcheck/harness/cluster/internal/clustertest"
 	"github.com/raftcheck/raftcheck/harness/cluster/internal/pod"
+	"github.com/raftcheck/raftcheck/harness/wire"
 	"github.com/raftcheck/raftcheck/internal/testkit/testenv"
 	"github.com/raftcheck/raftcheck/nemesis/agent"
 )
@@ -170,7 +171,7 @@ func harnessToBeKilled(ctx context.Context, node, dir, run, how string) error {
 		return err
 	}
 	if how == "frozen" {
-		if err := c.Host("n1").(cluster.Freezer).Freeze(ctx); err != nil {
+		if err := c.Host("n1").(cluster.ManagedHost).Freeze(ctx); err != nil {
 			return err
 		}
 	}
@@ -269,7 +270,7 @@ func TestHalfFrozen(t *testing.T) {
 		}
 	})
 	p := c.Host("n1").(*pod.Pod)
-	before, err := p.BreakDisk(t.Context(), cluster.DiskFaults{SyncDelay: time.Second})
+	before, err := p.BreakDisk(t.Context(), wire.DiskFaults{SyncDelay: time.Second})
 	if err == nil {
 		err = p.Signal(t.Context(), cluster.Kill)
 	}

@@ -13,7 +13,6 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/cluster"
 	"github.com/raftcheck/raftcheck/harness/cluster/internal/pod"
-	"github.com/raftcheck/raftcheck/harness/faultinfo/action"
 	"github.com/raftcheck/raftcheck/harness/wire"
 )
 
@@ -126,7 +125,7 @@ func (n *node) launch(
 	if s.Next {
 		program, name = podNext, filepath.Base(n.c.spec.Next)
 	}
-	if err := action.CheckShell(s.Action, []string{name}, s.Command.Args); err != nil {
+	if err := s.Action.CheckShell([]string{name}, s.Command.Args); err != nil {
 		return err
 	}
 	argv := s.Action.CommandLine([]string{name}, s.Command.Args)

@@ -2,10 +2,7 @@
 // produces them, and the nemesis has the client driver or the node's runtime carry them out.
 package action
 
-import (
-	"context"
-	"slices"
-)
+import "slices"
 
 // Kind says what an [Action] does.
 type Kind string
@@ -47,12 +44,6 @@ func (a Action) CommandLine(entrypoint, args []string) []string {
 		args = a.Args
 	}
 	return slices.Concat(entrypoint, args, a.ExtraArgs)
-}
-
-// Host is a node that carries out the kinds Exec, Signal and Start.
-type Host interface {
-	// Act returns when a is done. It kills a command that still runs when ctx ends.
-	Act(ctx context.Context, a Action) error
 }
 
 // DataInDoubt is the observation that a command failed on a stopped node, and may have left its

@@ -36,7 +36,7 @@ func TestArgumentsAreRefusedExactlyIfAShellDropsThem(t *testing.T) {
 		}
 		arrive := strings.Contains(string(out), "first second")
 		for key, a := range actions {
-			err := CheckShell(a, entrypoint, nil)
+			err := a.CheckShell(entrypoint, nil)
 			if arrive != (err == nil) || err != nil && !strings.HasPrefix(err.Error(), key) {
 				t.Errorf("%s after %q: got %v, and the command prints %q", key, entrypoint, err, out)
 			}
@@ -57,7 +57,7 @@ func TestTheScriptMayBeAmongTheArguments(t *testing.T) {
 		{"a flag after the usual script", Action{Kind: Start, ExtraArgs: flag}, true},
 		{"a flag after another script", Action{Kind: Start, Args: script, ExtraArgs: flag}, true},
 	} {
-		if err := CheckShell(c.action, shell, script); (err != nil) != c.refused {
+		if err := c.action.CheckShell(shell, script); (err != nil) != c.refused {
 			t.Errorf("%s: got %v", c.name, err)
 		}
 	}

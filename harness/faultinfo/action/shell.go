@@ -15,7 +15,7 @@ func IsShell(program string) bool {
 }
 
 // CheckShell returns an error if a shell in [Action.CommandLine] would drop arguments of a.
-func CheckShell(a Action, entrypoint, args []string) error {
+func (a Action) CheckShell(entrypoint, args []string) error {
 	switch {
 	case a.Kind == Exec && a.Args[0] != "self":
 		return nil

@@ -31,7 +31,7 @@ type behaviour struct {
 
 // scriptedHost has a single crash state, named "state". A start adds "+" to the name of its files.
 type scriptedHost struct {
-	cluster.Host
+	cluster.Pod
 	script func(files string, starts int) behaviour
 	output *outputReader
 	wiped  bool

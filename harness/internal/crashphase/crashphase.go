@@ -63,7 +63,7 @@ type Result struct {
 // Mark tells the agent of a node about an event of the run; see [crashstate.Mark]. It does nothing
 // if the host does not support crash states.
 func Mark(ctx context.Context, host cluster.Host, mark crashstate.Mark) {
-	if host, ok := host.(nodeHost); ok {
+	if host, ok := host.(cluster.Pod); ok {
 		// Errors are ignored: the node may have no disk yet, and the run reports the exit of an agent.
 		_ = host.CallAgent(ctx, crashstate.OpMark, mark, nil)
 	}
@@ -96,7 +96,7 @@ func (p *Phase) isolateNodes(ctx context.Context) (checks []*nodeCheck, _ error)
 	var nodes []isolatedNode
 	var ids []sut.NodeID
 	for _, n := range p.Nodes {
-		host, ok := p.Cluster.Host(n.ID).(nodeHost)
+		host, ok := p.Cluster.Host(n.ID).(cluster.Pod)
 		if !ok {
 			return nil, nil
 		}
@@ -127,7 +127,7 @@ func (p *Phase) isolateNodes(ctx context.Context) (checks []*nodeCheck, _ error)
 // replayed, the node must own one of them. Otherwise it must have a data directory and be a member,
 // since a removed node may rightly refuse to start. A member has no data if a fault began to
 // replace it, and the cluster never completed the change.
-func (p *Phase) hasStatesToTest(id sut.NodeID, host nodeHost) bool {
+func (p *Phase) hasStatesToTest(id sut.NodeID, host cluster.Pod) bool {
 	if saved := p.Spec.CrashStates.Saved; len(saved) > 0 {
 		return slices.ContainsFunc(saved, func(s crashstate.Saved) bool { return s.Node == string(id) })
 	}
@@ -160,19 +160,18 @@ func (c *nodeCheck) checkSaved(ctx context.Context, states []crashstate.Saved) e
 
 // launchAs gives the node the build and the command that it had in an earlier run.
 func (c *nodeCheck) launchAs(ctx context.Context, launch crashstate.Launch) error {
-	if host, ok := c.host.(cluster.Upgrader); ok && launch.Upgraded {
-		host.Upgrade()
+	if launch.Upgraded {
+		c.host.Upgrade()
 	}
 	p := c.phase
-	host, ok := c.host.(cluster.Joiner)
-	if !ok || !launch.Joined || p.Membership == nil {
+	if !launch.Joined || p.Membership == nil {
 		return nil
 	}
 	isSelf := func(n sut.Node) bool { return n.ID == c.id }
 	self := p.Nodes[slices.IndexFunc(p.Nodes, isSelf)]
 	members := slices.DeleteFunc(p.Cluster.Nodes(), isSelf)
 	joining := p.Membership.Joining(self, members, slices.Clone(p.Nodes))
-	if err := host.Join(ctx, joining.Command); err != nil && !endedAtOnce(err) {
+	if err := c.host.Join(ctx, joining.Command); err != nil && !endedAtOnce(err) {
 		return err
 	}
 	_, err := c.host.Finish(ctx)

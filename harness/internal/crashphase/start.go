@@ -16,26 +16,10 @@ import (
 	"github.com/raftcheck/raftcheck/harness/timing"
 )
 
-// nodeHost is a host whose node can be started on its crash states: the files that a power failure
-// could have left on its disk.
-type nodeHost interface {
-	cluster.Host
-	// CallAgent sends an op to the node's agent, and decodes the result into out unless that is nil.
-	CallAgent(ctx context.Context, op string, args, out any) error
-	// Divert ends the node's log, and passes all later lines to onLine.
-	Divert(ctx context.Context, onLine func(line []byte)) error
-	// Finish kills the node unless it has exited, waits for its last output, and returns its exit.
-	Finish(ctx context.Context) (cluster.Exit, error)
-	// Launched returns the build and the kind of command with which the node currently starts.
-	Launched() crashstate.Launch
-	// IsWiped reports whether the node has no data, and so cannot start until it joins the cluster.
-	IsWiped() bool
-}
-
 // isolatedNode is a node that is cut off from all others.
 type isolatedNode struct {
 	id     sut.NodeID
-	host   nodeHost
+	host   cluster.Pod
 	status func(context.Context, sut.NodeID) (sut.Status, error)
 	output *outputReader
 }

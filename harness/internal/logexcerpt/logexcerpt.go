@@ -10,7 +10,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"time"
 	"unicode"
 
 	"github.com/raftcheck/raftcheck/harness/finding/cause"
@@ -32,13 +31,6 @@ const (
 func ReadLastLines(path string) []string {
 	_, last := readEnds(path)
 	return lastLinesOf(last)
-}
-
-// Keeper is a node that keeps the last lines of its log when it restarts after a crash.
-type Keeper interface {
-	// LinesBeforeRestart returns the last lines of the process that crashed at the given time, and
-	// whether the node has been started again since then.
-	LinesBeforeRestart(exitedAt time.Time) (lines []string, restarted bool)
 }
 
 // LastLines is like [ReadLastLines], for output that is in memory.

@@ -37,12 +37,6 @@ type Footprint struct {
 	Unseen string `json:"unseen,omitempty"`
 }
 
-// Host is the host of a node whose footprint can be taken.
-type Host interface {
-	// Footprint returns what the node uses now.
-	Footprint(ctx context.Context, args Args) (Footprint, error)
-}
-
 // Directory is a directory with files that a node has written.
 type Directory struct {
 	Path  string `json:"path"`

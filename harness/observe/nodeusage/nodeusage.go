@@ -24,7 +24,7 @@ type Sample struct {
 	Idle bool `json:"idle,omitempty"`
 	// CPU is the CPU time used.
 	CPU time.Duration `json:"cpu_ns"`
-	// Waited is how long a thread waited for a CPU, see [cluster.Usage].
+	// Waited is how long a thread waited for a CPU, see [wire.UsageResult].
 	Waited time.Duration `json:"waited_ns,omitempty"`
 	// Machine is the number of CPUs of its machine; 0 if it is not known. It is not saved.
 	Machine int `json:"-"`
@@ -33,14 +33,14 @@ type Sample struct {
 	// Allocated is the private memory that they have mapped in bytes, used or not.
 	Allocated int64 `json:"allocated_bytes,omitempty"`
 	// Disk is the current size of its files in bytes, and Descriptors the number of its open file
-	// descriptors; each is nil if it was not measured. See [cluster.Usage].
+	// descriptors; each is nil if it was not measured. See [wire.UsageResult].
 	Disk        *int64 `json:"disk_bytes,omitempty"`
 	Descriptors *int64 `json:"file_descriptors,omitempty"`
 	// Written is the number of bytes written to its disk, Syncs how often the disk was synced; each
 	// is nil if it is not known.
 	Written *int64 `json:"written_bytes,omitempty"`
 	Syncs   *int64 `json:"syncs,omitempty"`
-	// DiskBusy is how long raftcheck's disk was busy with its calls, see [cluster.Usage].
+	// DiskBusy is how long raftcheck's disk was busy with its calls, see [wire.UsageResult].
 	DiskBusy time.Duration `json:"disk_busy_ns,omitempty"`
 	// Received and Sent are the bytes that went over the network.
 	Received int64 `json:"received_bytes"`

@@ -313,7 +313,7 @@ func busyMachine(c *candidate) Exemption {
 }
 
 // BusyMachine returns an exemption that says how long nodes or clients waited for the machine.
-func BusyMachine(t *timeline.Timeline, in servicelevel.Interval) Exemption {
+func BusyMachine(t *timeline.Timeline, in timeline.Interval) Exemption {
 	what, code := "a CPU", "a node or its clients had no processor, since the machine was busy"
 	if t.WaitedForDisk(in.From, in.To) {
 		what = "a CPU or for the file system that injects disk faults"

@@ -17,7 +17,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/timeline/servicelevel"
 )
 
-type interval = servicelevel.Interval
+type interval = timeline.Interval
 
 // Verdict says whether an outage is the store's fault.
 type Verdict string
@@ -37,16 +37,16 @@ type Outage struct {
 	// Group is the Raft group whose requests were measured, or "" for the whole cluster.
 	Group string `json:"group,omitempty"`
 	// Gap is the time without a success, as it was measured.
-	Gap     servicelevel.Interval `json:"gap"`
-	Limit   time.Duration         `json:"limit_ns"`
-	Verdict Verdict               `json:"verdict"`
+	Gap     timeline.Interval `json:"gap"`
+	Limit   time.Duration     `json:"limit_ns"`
+	Verdict Verdict           `json:"verdict"`
 	// Exemptions are the exemptions that shortened the outage. Unless it is proved, the last
 	// exemption decided the verdict.
 	Exemptions []Exemption `json:"exemptions,omitempty"`
 
 	// Counted is the longest part of the gap in which the store had to serve, and Requests are the
 	// requests that count in that part. Both are empty if the outage is exempt.
-	Counted  servicelevel.Interval `json:"counted,omitzero"`
+	Counted  timeline.Interval     `json:"counted,omitzero"`
 	Requests servicelevel.Requests `json:"-"`
 	// LastSuccess is the time of the last success in the scope, if the service never resumed after
 	// the gap. Otherwise it is [history.Never].
@@ -57,7 +57,7 @@ type Outage struct {
 type Exemption struct {
 	Name  string   `json:"name"`
 	Nodes []string `json:"nodes,omitempty"`
-	servicelevel.Interval
+	timeline.Interval
 	Reason string `json:"reason"`
 	// Code is a frozen wording of Reason. Failure names are derived from it, so that Reason can be
 	// reworded without changing them.
@@ -180,7 +180,7 @@ func (r *Run) endedBefore(end time.Duration) servicelevel.Requests {
 
 // Healthy returns the cached result of [timeline.Timeline.Healthy], which is too slow to call for
 // each gap.
-func (r *Run) Healthy(node string) []servicelevel.Interval {
+func (r *Run) Healthy(node string) []timeline.Interval {
 	if healthy, known := r.healthy[node]; known {
 		return healthy()
 	}
@@ -243,7 +243,7 @@ const Status = "status"
 
 // OfStatus returns the outages of a node that responded to no status request during an interval.
 // The history does not record status requests, so OfStatus reconstructs them.
-func (r *Run) OfStatus(node string, silent servicelevel.Interval, limit time.Duration) []Outage {
+func (r *Run) OfStatus(node string, silent timeline.Interval, limit time.Duration) []Outage {
 	const pollInterval = 200 * time.Millisecond
 	var polls servicelevel.Requests
 	var converter servicelevel.Converter

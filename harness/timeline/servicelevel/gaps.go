@@ -12,7 +12,7 @@ import (
 // Gap is a time without a success. It starts with a success or, if no request was pending then,
 // with the next request. It ends with the next success, or with the end of the last request.
 type Gap struct {
-	Interval
+	timeline.Interval
 	// PreviousSuccess is when the success before the gap ended; 0 if there was none.
 	PreviousSuccess time.Duration
 	// Open says that no request succeeded after the gap.
@@ -48,7 +48,7 @@ func (rs Requests) Gaps() iter.Seq[Gap] {
 				first++
 			}
 			if first < started {
-				g := Gap{Interval{From: max(prevSuccess, rs[first].From), To: min(next, lastEnd)},
+				g := Gap{timeline.Interval{From: max(prevSuccess, rs[first].From), To: min(next, lastEnd)},
 					prevSuccess, next == history.Never, rs[first:started]}
 				if g.Length() > 0 && !yield(g) {
 					return
@@ -81,8 +81,8 @@ func (rs Requests) ForCluster(h *history.History) Requests {
 
 // LongestOutage returns the longest gap of the cluster's reads, of its writes or of both, and the
 // scope that had it.
-func (rs Requests) LongestOutage() (longest Interval, scope Scope) {
-	var longestOfAll Interval
+func (rs Requests) LongestOutage() (longest timeline.Interval, scope Scope) {
+	var longestOfAll timeline.Interval
 	for _, s := range []Scope{{}, {Access: Writes}, {Access: Reads}} {
 		for g := range rs.Where(s.Includes).Gaps() {
 			if g.Length() > longest.Length() {
@@ -101,6 +101,6 @@ func (rs Requests) LongestOutage() (longest Interval, scope Scope) {
 
 // Explains reports whether the gap of a wide scope covers nearly all of the gap of a narrower
 // scope. They never match exactly, since the narrower scope has fewer requests.
-func Explains(wide, narrow Interval) bool {
+func Explains(wide, narrow timeline.Interval) bool {
 	return wide.Intersect(narrow).Length() >= narrow.Length()/5*4
 }

@@ -7,17 +7,18 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/harness/timeline"
 )
 
 // slowGaps looks at every request for each interval between two successes.
-func slowGaps(rs Requests) (gaps []Interval) {
+func slowGaps(rs Requests) (gaps []timeline.Interval) {
 	ends := []time.Duration{0, history.Never}
 	for _, r := range rs.Where(func(r Request) bool { return r.Succeeded }) {
 		ends = append(ends, r.To)
 	}
 	slices.Sort(ends)
 	for i := range ends[1:] {
-		between := Interval{From: ends[i], To: ends[i+1]}
+		between := timeline.Interval{From: ends[i], To: ends[i+1]}
 		pending := rs.Where(func(r Request) bool { return r.Overlaps(between) })
 		if gap := pending.Span().Intersect(between); gap.Length() > 0 {
 			gaps = append(gaps, gap)
@@ -36,7 +37,7 @@ func TestGapsMatchASlowSearch(t *testing.T) {
 				Time: at + time.Duration(1+rng.IntN(15))}
 			rs = append(rs, c.Request(&done, at))
 		}
-		var got []Interval
+		var got []timeline.Interval
 		for gap := range rs.Gaps() {
 			got = append(got, gap.Interval)
 		}

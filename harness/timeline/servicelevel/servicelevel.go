@@ -15,12 +15,9 @@ import (
 	"github.com/raftcheck/raftcheck/harness/timeline"
 )
 
-// Interval is a period of a run.
-type Interval = timeline.Interval
-
 // Request is an operation of a client. It is small, since there may be millions.
 type Request struct {
-	Interval
+	timeline.Interval
 	*attributes
 	// Call is the index of the request in the calls of its history.
 	Call int32
@@ -97,7 +94,7 @@ func (c *Converter) Request(done *history.Op, began time.Duration) Request {
 		c.shared, c.errors = map[attributes]*attributes{}, map[string]*errorKind{}
 		c.conflict = &errorKind{conflict: true}
 	}
-	r := Request{Interval: Interval{From: began, To: done.Time}, size: int32(len(done.Value))}
+	r := Request{Interval: timeline.Interval{From: began, To: done.Time}, size: int32(len(done.Value))}
 	own, isOwn := api.ResultOf(done)
 	r.size += int32(own.Size) // the value lacks a large body
 	a := attributes{F: done.F, Node: done.Node, Key: done.Key, Succeeded: done.Type == history.Ok,
@@ -189,7 +186,7 @@ func (rs Requests) Where(keep func(Request) bool) (kept Requests) {
 }
 
 // StartedIn returns the requests that began during an interval. It does not copy them.
-func (rs Requests) StartedIn(in Interval) Requests {
+func (rs Requests) StartedIn(in timeline.Interval) Requests {
 	byStart := func(r Request, t time.Duration) int { return cmp.Compare(r.From, t) }
 	first, _ := slices.BinarySearchFunc(rs, in.From, byStart)
 	n, _ := slices.BinarySearchFunc(rs[first:], in.To, byStart)
@@ -197,14 +194,14 @@ func (rs Requests) StartedIn(in Interval) Requests {
 }
 
 // PendingIn returns the requests that were pending at some time of an interval.
-func (rs Requests) PendingIn(in Interval) Requests {
+func (rs Requests) PendingIn(in timeline.Interval) Requests {
 	return rs.Where(func(r Request) bool { return r.From < in.To && in.From <= r.To })
 }
 
 // Span returns the time from the first start to the last end.
-func (rs Requests) Span() (span Interval) {
+func (rs Requests) Span() (span timeline.Interval) {
 	for _, r := range rs {
-		span = Interval{From: rs[0].From, To: max(span.To, r.To)}
+		span = timeline.Interval{From: rs[0].From, To: max(span.To, r.To)}
 	}
 	return span
 }

@@ -148,7 +148,7 @@ func TestPreallocatedSpace(t *testing.T) {
 	do(t, syncPath(at+"/a"))
 	put(t, at+"/a", 1<<19, "lost", false)
 	crash(t, d, at)
-	d.Set(Faults{Full: true})
+	d.Set(wire.DiskFaults{Full: true})
 	put(t, at+"/a", 1<<19, "there is room", true)
 }
 
@@ -225,11 +225,11 @@ func (m *plainFile) step(t *testing.T, rng *rand.Rand, h *file) {
 		m.cache = resized(m.cache, max(len(m.cache), from+n))
 		copy(m.cache[from:], data)
 		if op == 3 {
-			h.disk.Set(Faults{Sync: true})
+			h.disk.Set(wire.DiskFaults{Sync: true})
 			if h.Fsync(t.Context(), 0) == 0 {
 				t.Fatal("the sync succeeded")
 			}
-			h.disk.Set(Faults{})
+			h.disk.Set(wire.DiskFaults{})
 			for b := range m.changed {
 				m.lost[b] = true
 			}

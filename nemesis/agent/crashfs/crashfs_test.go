@@ -16,6 +16,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/raftcheck/raftcheck/harness/wire"
 )
 
 // TestMain runs the tests in a new mount namespace, so that the kernel removes their mounts even if
@@ -351,32 +353,34 @@ func TestFaults(t *testing.T) {
 	defer f.Close()
 	for _, c := range []struct {
 		name   string
-		faults Faults
+		faults wire.DiskFaults
 		do     func() error
 		want   error
 	}{
-		{"write", Faults{Write: true}, func() error { _, err := f.WriteAt([]byte("x"), 9); return err },
+		{"write", wire.DiskFaults{Write: true},
+			func() error { _, err := f.WriteAt([]byte("x"), 9); return err },
 			syscall.EIO},
-		{"sync", Faults{Sync: true}, func() error {
+		{"sync", wire.DiskFaults{Sync: true}, func() error {
 			_, err := f.WriteAt([]byte("x"), 9)
 			return errors.Join(err, f.Sync())
 		}, syscall.EIO},
-		{"full", Faults{Full: true}, func() error {
+		{"full", wire.DiskFaults{Full: true}, func() error {
 			_, there := f.WriteAt([]byte("x"), 9) // overwriting needs no space
 			_, err := f.WriteAt([]byte("x"), 1<<20)
 			return errors.Join(there, err, f.Truncate(10))
 		}, syscall.ENOSPC},
-		{"full, in a file with a hole", Faults{Full: true}, func() error {
+		{"full, in a file with a hole", wire.DiskFaults{Full: true}, func() error {
 			grown := f.Truncate(1 << 21)
 			_, there := f.WriteAt([]byte("x"), 9)
 			_, err := f.WriteAt([]byte("x"), 1<<20)
 			return errors.Join(grown, there, err, f.Truncate(10))
 		}, syscall.ENOSPC},
-		{"full, copy-on-write", Faults{Full: true, Copies: true}, func() error {
+		{"full, copy-on-write", wire.DiskFaults{Full: true, Copies: true}, func() error {
 			_, err := f.WriteAt([]byte("x"), 9)
 			return err
 		}, syscall.ENOSPC},
-		{"full for new files", Faults{Full: true}, func() error { return os.Mkdir(at+"/d", 0o755) },
+		{"full for new files", wire.DiskFaults{Full: true},
+			func() error { return os.Mkdir(at+"/d", 0o755) },
 			syscall.ENOSPC},
 	} {
 		before := d.Counts().Errors
@@ -384,7 +388,7 @@ func TestFaults(t *testing.T) {
 		if err := c.do(); !errors.Is(err, c.want) {
 			t.Errorf("%s: got %v, want %v", c.name, err, c.want)
 		}
-		d.Set(Faults{})
+		d.Set(wire.DiskFaults{})
 		if err := c.do(); err != nil {
 			t.Errorf("%s, healed: got %v", c.name, err)
 		}
@@ -392,7 +396,7 @@ func TestFaults(t *testing.T) {
 			t.Errorf("%s: got %d errors counted, want 1", c.name, d.Counts().Errors-before)
 		}
 	}
-	d.Set(Faults{SyncDelay: 50 * time.Millisecond})
+	d.Set(wire.DiskFaults{SyncDelay: 50 * time.Millisecond})
 	begin := time.Now()
 	do(t, f.Sync())
 	if took := time.Since(begin); took < 50*time.Millisecond {

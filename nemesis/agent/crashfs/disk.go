@@ -33,9 +33,6 @@ import (
 // Hidden is the name of our own directory in the backing directory. The node does not see it.
 const Hidden = ".raftcheck"
 
-// Faults is the set of faults of a disk. The zero value is a healthy disk.
-type Faults = wire.DiskFaults
-
 // Counts counts the operations of a disk. The counts only grow.
 type Counts struct {
 	Writes, Syncs, Errors, Delayed uint64
@@ -106,7 +103,7 @@ type Disk struct {
 // activeFaults is the current set of faults. replaced is closed when [Disk.Set] installs another
 // set, which wakes delayed syncs.
 type activeFaults struct {
-	Faults
+	wire.DiskFaults
 	replaced chan struct{}
 }
 
@@ -136,7 +133,7 @@ func At(dir string) *Disk {
 
 // Set replaces the faults. Delayed syncs return at once. A disk that begins to ignore syncs first
 // saves all earlier changes, so that a power failure loses only what follows.
-func (d *Disk) Set(faults Faults) {
+func (d *Disk) Set(faults wire.DiskFaults) {
 	if faults.IgnoresSync {
 		d.mu.Lock()
 		defer d.mu.Unlock()
@@ -148,7 +145,7 @@ func (d *Disk) Set(faults Faults) {
 }
 
 // Ills returns the active faults, as installed by [Disk.Set].
-func (d *Disk) Ills() Faults { return d.faults.Load().Faults }
+func (d *Disk) Ills() wire.DiskFaults { return d.faults.Load().DiskFaults }
 
 // Counts returns the current counts.
 func (d *Disk) Counts() Counts {

@@ -115,7 +115,7 @@ func TestHangingCallEndsWithItsFailpointOrItsProcess(t *testing.T) {
 
 func TestProcessOnAStalledDiskCanBeKilled(t *testing.T) {
 	d, dir := mounted(t)
-	d.Set(Faults{SyncDelay: wire.Stall})
+	d.Set(wire.DiskFaults{SyncDelay: wire.Stall})
 	cmd := exec.Command("sync", dir)
 	do(t, cmd.Start())
 	do(t, wait.Until(t.Context(), time.Millisecond, func() bool { return d.Counts().Delayed > 0 }))

@@ -133,7 +133,7 @@ func (r *Recorder) Mark(mark crashstate.Mark) {
 func (d *Disk) isIntact() bool {
 	faults := d.Ills()
 	faults.SyncDelay = 0
-	if faults != (Faults{}) || d.powerOff != nil || d.undo.keepAll {
+	if faults != (wire.DiskFaults{}) || d.powerOff != nil || d.undo.keepAll {
 		return false
 	}
 	for _, f := range d.undo.files {

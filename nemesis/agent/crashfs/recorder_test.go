@@ -169,14 +169,16 @@ func TestNoStateComesFromADiskThatAFaultHasDamaged(t *testing.T) {
 			_, err := d.Damage(Flip, 1)
 			do(t, err)
 		},
-		"ignored syncs": func(_ *testing.T, d *Disk, _ string) { d.Set(Faults{IgnoresSync: true}) },
+		"ignored syncs": func(_ *testing.T, d *Disk, _ string) {
+			d.Set(wire.DiskFaults{IgnoresSync: true})
+		},
 		"a failed sync": func(t *testing.T, d *Disk, at string) {
-			d.Set(Faults{Sync: true})
+			d.Set(wire.DiskFaults{Sync: true})
 			put(t, at+"/a", 0, "lost", false)
 			if err := syncPath(at + "/a"); !errors.Is(err, unix.EIO) {
 				t.Fatalf("sync: %v", err)
 			}
-			d.Set(Faults{})
+			d.Set(wire.DiskFaults{})
 		},
 	} {
 		r, at := recorded(t, crashstate.Options{Power: true})

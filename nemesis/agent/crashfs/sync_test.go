@@ -54,12 +54,12 @@ func TestFailedSyncLosesData(t *testing.T) {
 			defer f.Close()
 			_, err = f.WriteAt([]byte(page("b")+page("c")), 0)
 			do(t, err)
-			d.Set(Faults{Sync: true, Reverts: c.reverts})
+			d.Set(wire.DiskFaults{Sync: true, Reverts: c.reverts})
 			if err := f.Sync(); !errors.Is(err, syscall.EIO) {
 				t.Fatalf("the first sync: got %v, want EIO", err)
 			}
 			do(t, f.Sync()) // succeeds, although nothing is written
-			d.Set(Faults{})
+			d.Set(wire.DiskFaults{})
 			seen := make([]byte, 3*blockSize)
 			n, err := f.ReadAt(seen, 0)
 			if !errors.Is(err, io.EOF) || string(seen[:n]) != c.seen {
@@ -78,7 +78,7 @@ func TestFailedSyncLosesData(t *testing.T) {
 // A failed sync does not lose the name of a new file: the next successful sync writes it.
 func TestFailedSyncKeepsNewName(t *testing.T) {
 	d, at := mounted(t)
-	d.Set(Faults{Sync: true})
+	d.Set(wire.DiskFaults{Sync: true})
 	f, err := os.Create(at + "/new")
 	do(t, err)
 	defer f.Close()
@@ -87,7 +87,7 @@ func TestFailedSyncKeepsNewName(t *testing.T) {
 			t.Fatalf("got %v, want EIO", err)
 		}
 	}
-	d.Set(Faults{})
+	d.Set(wire.DiskFaults{})
 	do(t, f.Sync())
 	crash(t, d, at)
 	_, err = os.Stat(at + "/new")
@@ -192,7 +192,7 @@ func TestIgnoredSyncMakesNothingDurable(t *testing.T) {
 	d, at := mounted(t)
 	path := at + "/log"
 	put(t, path, 0, "kept", false)
-	d.Set(Faults{IgnoresSync: true})
+	d.Set(wire.DiskFaults{IgnoresSync: true})
 	put(t, path, 4, " and lost", true)
 	wants(t, path, "kept and lost")
 	crash(t, d, at)

@@ -6,6 +6,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/raftcheck/raftcheck/harness/wire"
 )
 
 // Work on a change counts while it lasts, and so do calls that follow each other closely. The
@@ -24,11 +26,11 @@ func TestBusy(t *testing.T) {
 				t.Fatal(e)
 			}
 		}
-		d.Set(Faults{SyncDelay: time.Minute})
+		d.Set(wire.DiskFaults{SyncDelay: time.Minute})
 		sync()
 		sync()
 		wantBusy("after slow syncs", 0)
-		d.Set(Faults{})
+		d.Set(wire.DiskFaults{})
 		time.Sleep(maxBusyGap)
 		sync()
 		wantBusy("after a short pause", maxBusyGap)

@@ -53,7 +53,7 @@ func TestTheEndingHasThePartsThatTheClusterAllows(t *testing.T) {
 			if err := plan.WritePlan(&file); err != nil {
 				t.Fatal(err)
 			}
-			if _, err := nemesis.ReadPlan(&file, limit+EndingTime, k.Nodes, nil); err != nil {
+			if _, err := (nemesis.Catalog{}).ReadPlan(&file, limit+EndingTime, k.Nodes, nil); err != nil {
 				t.Fatalf("%s: %v", c.name, err)
 			}
 		}

@@ -62,7 +62,7 @@ func TestEveryScenarioIsAValidPlanOfTheFaultsThatTheClusterHas(t *testing.T) {
 			if err := r.Plan.WritePlan(&file); err != nil {
 				t.Fatal(err)
 			}
-			read, err := nemesis.ReadPlan(&file, limit, k.Nodes, nil)
+			read, err := nemesis.Catalog{}.ReadPlan(&file, limit, k.Nodes, nil)
 			if diff := cmp.Diff(r.Plan.Number(), read); err != nil || diff != "" {
 				t.Fatalf("the plan does not read as it was written: %v\n%s", err, diff)
 			}
@@ -218,7 +218,7 @@ func TestPlansAcceptBothNamesOfAWindow(t *testing.T) {
 	for _, w := range windows {
 		for _, name := range []string{w.name, w.during} {
 			text := "steps: [{at: 0s, for: 1s, fault: kill, during: " + name + "}]"
-			plan, err := nemesis.ReadPlan(strings.NewReader(text), limit, 3, nil)
+			plan, err := nemesis.Catalog{}.ReadPlan(strings.NewReader(text), limit, 3, nil)
 			if err != nil || plan.Steps[0].During != w.during {
 				t.Errorf("during: %s: got %+v, %v; want the window %s", name, plan, err, w.during)
 			}

@@ -96,7 +96,7 @@ func (c Cluster) supports(fault string) bool {
 }
 
 func faultNamed(name string) nemesis.Fault {
-	f, _ := nemesis.Configure(name, nil) // it is built in
+	f, _ := nemesis.Catalog{}.Configure(name, nil) // it is built in
 	return f
 }
 

@@ -67,7 +67,7 @@ func (c Cluster) withUpgrades(steps []nemesis.Step, rng *rand.Rand) []nemesis.St
 	for _, i := range rng.Perm(c.Nodes)[1:] {
 		targets = append(targets, nemesis.Target(fmt.Sprintf("n%d", i+1)))
 	}
-	upgrade, _ := nemesis.Configure(nemesis.UpgradeFault, nil) // it is built in
+	upgrade, _ := nemesis.Catalog{}.Configure(nemesis.UpgradeFault, nil) // it is built in
 	if nonVoters := (nemesis.Wishes{System: c.System}).NonVoterTargets(upgrade); len(nonVoters) > 0 {
 		targets = slices.Insert(targets, rng.IntN(len(targets)+1), nonVoters[rng.IntN(len(nonVoters))])
 	}

@@ -29,7 +29,7 @@ func TestEachStepIsPossible(t *testing.T) {
 			did[s.Params["do"]]++
 			voters := k.Nodes + did["add"] + did["promote"] - did["demote"] - did["remove"]
 			learners := did["add-learner"] + did["demote"] - did["promote"] - did["remove-learner"]
-			f, err := nemesis.Configure(s.Fault, s.Params)
+			f, err := nemesis.Catalog{}.Configure(s.Fault, s.Params)
 			if err != nil || !nemesis.Fits(f, k.Nodes) || voters < min(k.Nodes, 2) || learners < 0 ||
 				s.At < at || s.At > 9*time.Second {
 				t.Fatalf("seed %d: %+v leaves %d voters and %d learners: %v", seed, s, voters, learners, err)

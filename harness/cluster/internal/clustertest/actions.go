@@ -19,7 +19,7 @@ func testActions(t *testing.T, cfg Config) {
 	needPrograms(t, cfg)
 	c, spec := startCluster(t, cfg, 1)
 	ctx, h := t.Context(), c.Host("n1")
-	act, data := h.(action.Host).Act, spec.System.Command(c.Nodes()[0], c.Nodes()).DataDir
+	act, data := h.(cluster.Pod).Act, spec.System.Command(c.Nodes()[0], c.Nodes()).DataDir
 	exec := func(ctx context.Context, offline bool, args ...string) error {
 		return act(ctx, action.Action{Kind: action.Exec, Args: args, Offline: offline})
 	}

@@ -37,7 +37,7 @@ func mustOrSkip(t *testing.T, err error) {
 // that, unlike in a full cut, n2's acknowledgements get through.
 func testCutData(t *testing.T, cfg Config) {
 	c, spec := startCluster(t, cfg, 3)
-	h := needCapability[cluster.DataCutter](t, cfg, c)
+	h := needCapability[cluster.ManagedHost](t, cfg, c)
 	awaitPings(t, spec, "n2", "n1")
 	awaitPings(t, spec, "n1", "n2")
 	dials := lastLook(t, spec, "n1").Dials["n2"]
@@ -63,7 +63,7 @@ func testCutData(t *testing.T, cfg Config) {
 
 func testCutClients(t *testing.T, cfg Config) {
 	c, spec := startCluster(t, cfg, 2)
-	h := needCapability[cluster.ClientCutter](t, cfg, c)
+	h := needCapability[cluster.ManagedHost](t, cfg, c)
 	ask := startDriver(t, c)
 	dial := func(n int, want string) {
 		t.Helper()
@@ -87,7 +87,7 @@ func testCutClients(t *testing.T, cfg Config) {
 
 func testReset(t *testing.T, cfg Config) {
 	c, spec := startCluster(t, cfg, 3)
-	h := needCapability[cluster.Resetter](t, cfg, c)
+	h := needCapability[cluster.ManagedHost](t, cfg, c)
 	awaitPings(t, spec, "n1", "n2")
 	awaitPings(t, spec, "n2", "n1")
 	awaitPings(t, spec, "n1", "n3")
@@ -109,7 +109,7 @@ func testReset(t *testing.T, cfg Config) {
 	if got := lastLook(t, spec, "n1").Dials["n3"]; got != before1["n3"] {
 		t.Errorf("n1 has dialled n3 %d times, want %d", got, before1["n3"])
 	}
-	if o, ok := h.(cluster.Observer); ok {
+	if o, ok := h.(cluster.Pod); ok {
 		observed := make(chan error, 1)
 		go func() {
 			seen, err := o.Observe(t.Context(), wire.NewConnection)
@@ -134,12 +134,12 @@ func testReset(t *testing.T, cfg Config) {
 // testShape delays, drops and holds packets from n1 to n2 on an existing connection.
 func testShape(t *testing.T, cfg Config) {
 	c, spec := startCluster(t, cfg, 3)
-	h := needCapability[cluster.Shaper](t, cfg, c)
+	h := needCapability[cluster.ManagedHost](t, cfg, c)
 	awaitPings(t, spec, "n1", "n2")
 	dials := lastLook(t, spec, "n1").Dials["n2"]
-	shape := func(l cluster.Link) {
+	shape := func(l wire.Link) {
 		t.Helper()
-		mustOrSkip(t, h.Shape(t.Context(), map[sut.NodeID]cluster.Link{"n2": l}, 7))
+		mustOrSkip(t, h.Shape(t.Context(), map[sut.NodeID]wire.Link{"n2": l}, 7))
 	}
 	const delay = 200 * time.Millisecond
 	awaitRTT := func(to sut.NodeID, ok func(time.Duration) bool, what string) {
@@ -156,7 +156,7 @@ func testShape(t *testing.T, cfg Config) {
 	}
 	isSlow := func(d time.Duration) bool { return d >= delay && d < 10*delay }
 	isQuick := func(d time.Duration) bool { return d < delay/2 }
-	shape(cluster.Link{Delay: delay})
+	shape(wire.Link{Delay: delay})
 	awaitRTT("n2", isSlow, "n1 to n2, slow")
 	awaitRTT("n3", isQuick, "n1 to n3, not slow")
 	counts, err := h.Shaped(t.Context())
@@ -164,11 +164,11 @@ func testShape(t *testing.T, cfg Config) {
 	if counts["n2"].Packets == 0 || len(counts) != 1 {
 		t.Errorf("counts: got %+v, want packets to n2 and nothing else", counts)
 	}
-	shape(cluster.Link{Loss: 1})
+	shape(wire.Link{Loss: 1})
 	awaitSilence(t, spec, "n1", "n2")
-	shape(cluster.Link{Duplicate: 1, Jitter: time.Millisecond, Rate: 100e6})
+	shape(wire.Link{Duplicate: 1, Jitter: time.Millisecond, Rate: 100e6})
 	awaitPings(t, spec, "n1", "n2")
-	shape(cluster.Link{Hold: true})
+	shape(wire.Link{Hold: true})
 	awaitSilence(t, spec, "n1", "n2")
 	counts, err = h.Shaped(t.Context())
 	must(t, err)
@@ -184,14 +184,14 @@ func testShape(t *testing.T, cfg Config) {
 	if got := lastLook(t, spec, "n1").Dials["n2"]; got != dials {
 		t.Errorf("n1 has dialled n2 %d times, want %d: the old connection must survive", got, dials)
 	}
-	if err := h.Shape(t.Context(), map[sut.NodeID]cluster.Link{"n2": {Loss: 2}}, 0); err == nil {
+	if err := h.Shape(t.Context(), map[sut.NodeID]wire.Link{"n2": {Loss: 2}}, 0); err == nil {
 		t.Error("a loss of 200 %: got no error")
 	}
 }
 
 func testFreeze(t *testing.T, cfg Config) {
 	c, spec := startCluster(t, cfg, 3)
-	f := needCapability[cluster.Freezer](t, cfg, c)
+	f := needCapability[cluster.ManagedHost](t, cfg, c)
 	h := c.Host("n1")
 	awaitPings(t, spec, "n1", "n2")
 	must(t, f.Thaw(t.Context()))

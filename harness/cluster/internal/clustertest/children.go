@@ -23,7 +23,7 @@ func testChildCrash(t *testing.T, cfg Config) {
 		}
 	})
 	h := c.Host("n1")
-	watcher, ok := h.(interface{ WhyChildrenUnwatched() string })
+	watcher, ok := h.(cluster.Pod)
 	if !ok {
 		t.Skip("this runtime does not watch child processes")
 	}

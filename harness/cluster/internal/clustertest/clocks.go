@@ -10,6 +10,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/cluster"
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/harness/wire"
 )
 
 // testClocks skews the clocks of n1, an ordinary static Go program, and compares them with the
@@ -18,7 +19,7 @@ func testClocks(t *testing.T, cfg Config) {
 	c, spec := startCluster(t, cfg, 2)
 	h := needCapability[cluster.ClockSkewer](t, cfg, c)
 	for _, offset := range []time.Duration{-time.Hour, time.Hour, 0} {
-		mustOrSkip(t, h.SkewClocks(t.Context(), &cluster.Skew{Offset: offset}, nil))
+		mustOrSkip(t, h.SkewClocks(t.Context(), &wire.Skew{Offset: offset}, nil))
 		awaitWallOffset(t, spec, "n1", offset)
 		awaitWallOffset(t, spec, "n2", 0)
 		wall, mono, err := h.ReadClocks(t.Context())
@@ -27,11 +28,11 @@ func testClocks(t *testing.T, cfg Config) {
 			t.Errorf("its clocks: got %v and %v ahead, want %v and none", wall, mono, offset)
 		}
 	}
-	if err := h.SkewClocks(t.Context(), nil, &cluster.Skew{Offset: -1}); err == nil {
+	if err := h.SkewClocks(t.Context(), nil, &wire.Skew{Offset: -1}); err == nil {
 		t.Error("a monotonic clock that goes back: got no error")
 	}
 	leadBefore := monotonicLead(t, spec)
-	must(t, h.SkewClocks(t.Context(), nil, &cluster.Skew{Rate: 3}))
+	must(t, h.SkewClocks(t.Context(), nil, &wire.Skew{Rate: 3}))
 	eventually(t, "its monotonic clock runs ahead", func() error {
 		if gain := monotonicLead(t, spec) - leadBefore; gain < 5*time.Second {
 			return fmt.Errorf("by %v", gain)
@@ -51,8 +52,8 @@ func testClocks(t *testing.T, cfg Config) {
 	if gain := monotonicLead(t, spec) - leadBefore; gain.Abs() > time.Second {
 		t.Errorf("healed: in a second it gained %v", gain)
 	}
-	if f, ok := c.Host("n1").(cluster.Freezer); ok { // a frozen process can be healed
-		must(t, h.SkewClocks(t.Context(), &cluster.Skew{Offset: time.Hour}, &cluster.Skew{Rate: 2}))
+	if f, ok := c.Host("n1").(cluster.ManagedHost); ok { // a frozen process can be healed
+		must(t, h.SkewClocks(t.Context(), &wire.Skew{Offset: time.Hour}, &wire.Skew{Rate: 2}))
 		freezeErr := f.Freeze(t.Context())
 		if _, unsupported := errors.AsType[cluster.Unable](freezeErr); !unsupported {
 			must(t, freezeErr)
@@ -66,7 +67,7 @@ func testClocks(t *testing.T, cfg Config) {
 			must(t, freezeOften(t.Context(), c.Host("n1")))
 		}
 	}
-	must(t, h.SkewClocks(t.Context(), &cluster.Skew{Offset: -time.Hour}, nil))
+	must(t, h.SkewClocks(t.Context(), &wire.Skew{Offset: -time.Hour}, nil))
 	must(t, whileReadingClocks(t.Context(), h, func() error {
 		for range 5 {
 			if err := errors.Join(c.Host("n1").Signal(t.Context(), cluster.Kill),
@@ -96,8 +97,8 @@ func testClocks(t *testing.T, cfg Config) {
 func freezeOften(ctx context.Context, h cluster.Host) error {
 	ctx, cancel := context.WithTimeout(ctx, 20*time.Second)
 	defer cancel()
-	f, clocks := h.(cluster.Freezer), h.(cluster.ClockSkewer)
-	if err := clocks.SkewClocks(ctx, &cluster.Skew{Offset: time.Hour}, nil); err != nil {
+	f, clocks := h.(cluster.ManagedHost), h.(cluster.ClockSkewer)
+	if err := clocks.SkewClocks(ctx, &wire.Skew{Offset: time.Hour}, nil); err != nil {
 		return err
 	}
 	err := whileReadingClocks(ctx, clocks, func() (err error) {

@@ -14,11 +14,11 @@ import (
 // command to the node.
 func startNodeWithDisk(
 	t *testing.T, cfg Config,
-) (cluster.Cluster, cluster.DiskBreaker, cluster.Spec, func(string) string) {
+) (cluster.Cluster, cluster.Pod, cluster.Spec, func(string) string) {
 	t.Helper()
 	needPrograms(t, cfg)
 	c, spec := startClusterWith(t, cfg, 1, func(spec *cluster.Spec) { spec.Disk = true })
-	d := needCapability[cluster.DiskBreaker](t, cfg, c)
+	d := needCapability[cluster.Pod](t, cfg, c)
 	_, err := d.DiskCounts(t.Context())
 	mustOrSkip(t, err)
 	awaitBoot(t, spec, "n1", 1)
@@ -37,7 +37,7 @@ func testPower(t *testing.T, cfg Config) {
 			t.Fatalf("%s: got %q", command, got)
 		}
 	}
-	lost, err := d.FailPower(t.Context(), cluster.PowerFailure{})
+	lost, err := d.FailPower(t.Context(), wire.CrashArgs{})
 	must(t, err)
 	if lost.Killed != 1 || lost.Bytes != 1 || lost.Files != 1 || lost.Entries != 1 {
 		t.Errorf("lost: got %+v, want one process, one byte, one file and its name", lost)
@@ -56,7 +56,7 @@ func testPower(t *testing.T, cfg Config) {
 	powerResult := make(chan error, 1)
 	go func() {
 		var err error
-		lost, err = d.FailPower(t.Context(), cluster.PowerFailure{Torn: true, Patience: waitTimeout})
+		lost, err = d.FailPower(t.Context(), wire.CrashArgs{Torn: true, Patience: waitTimeout})
 		powerResult <- err
 	}()
 	name, response := "", "written"
@@ -80,20 +80,20 @@ func testDiskErrors(t *testing.T, cfg Config) {
 	_, d, _, send := startNodeWithDisk(t, cfg)
 	send("sync old a")
 	for _, tc := range []struct {
-		faults        cluster.DiskFaults
+		faults        wire.DiskFaults
 		command, want string
 	}{
-		{cluster.DiskFaults{Read: true}, "read old", "input/output error"},
-		{cluster.DiskFaults{Write: true}, "write old b", "input/output error"},
-		{cluster.DiskFaults{Sync: true}, "sync new b", "input/output error"},
-		{cluster.DiskFaults{Full: true}, "write newest b", "no space left"},
+		{wire.DiskFaults{Read: true}, "read old", "input/output error"},
+		{wire.DiskFaults{Write: true}, "write old b", "input/output error"},
+		{wire.DiskFaults{Sync: true}, "sync new b", "input/output error"},
+		{wire.DiskFaults{Full: true}, "write newest b", "no space left"},
 	} {
 		before, err := d.BreakDisk(t.Context(), tc.faults)
 		must(t, err)
 		if got := send(tc.command); !strings.Contains(got, tc.want) {
 			t.Errorf("%+v: %s: got %q, want %q", tc.faults, tc.command, got, tc.want)
 		}
-		after, err := d.BreakDisk(t.Context(), cluster.DiskFaults{})
+		after, err := d.BreakDisk(t.Context(), wire.DiskFaults{})
 		must(t, err)
 		if after.Errors == before.Errors {
 			t.Errorf("%+v: no error was counted", tc.faults)
@@ -103,7 +103,7 @@ func testDiskErrors(t *testing.T, cfg Config) {
 		}
 	}
 	const delay = 100 * time.Millisecond
-	before, err := d.BreakDisk(t.Context(), cluster.DiskFaults{SyncDelay: delay})
+	before, err := d.BreakDisk(t.Context(), wire.DiskFaults{SyncDelay: delay})
 	must(t, err)
 	begin := time.Now()
 	send("sync new c")
@@ -122,13 +122,13 @@ func testDiskErrors(t *testing.T, cfg Config) {
 func testStalledDisk(t *testing.T, cfg Config) {
 	c, d, spec, send := startNodeWithDisk(t, cfg)
 	for i, tc := range []struct {
-		faults           cluster.DiskFaults
+		faults           wire.DiskFaults
 		usesDisk, wasHit bool
 	}{
-		{cluster.DiskFaults{SyncDelay: time.Second}, true, false},
-		{cluster.DiskFaults{SyncDelay: wire.Stall}, true, true},
-		{cluster.DiskFaults{Sync: true}, true, true},
-		{cluster.DiskFaults{Sync: true}, false, false},
+		{wire.DiskFaults{SyncDelay: time.Second}, true, false},
+		{wire.DiskFaults{SyncDelay: wire.Stall}, true, true},
+		{wire.DiskFaults{Sync: true}, true, true},
+		{wire.DiskFaults{Sync: true}, false, false},
 	} {
 		before, err := d.BreakDisk(t.Context(), tc.faults)
 		must(t, err)
@@ -146,7 +146,7 @@ func testStalledDisk(t *testing.T, cfg Config) {
 		if x := nextExit(t, c, "it exited"); x.BadDisk != tc.wasHit {
 			t.Errorf("exit with %+v: got %+v", tc, x)
 		}
-		_, err = d.BreakDisk(t.Context(), cluster.DiskFaults{})
+		_, err = d.BreakDisk(t.Context(), wire.DiskFaults{})
 		must(t, err)
 		must(t, c.Host("n1").Start(t.Context()))
 		awaitBoot(t, spec, "n1", i+2)
@@ -192,7 +192,7 @@ func testDamagedDisk(t *testing.T, cfg Config) {
 // starts.
 func testReplacedDisk(t *testing.T, cfg Config) {
 	c, d, spec, send := startNodeWithDisk(t, cfg)
-	h, copier := c.Host("n1"), needCapability[cluster.DiskCopier](t, cfg, c)
+	h, copier := c.Host("n1"), needCapability[cluster.Pod](t, cfg, c)
 	send("write a old")
 	files, err := copier.CopyDisk(t.Context())
 	must(t, err)
@@ -203,7 +203,7 @@ func testReplacedDisk(t *testing.T, cfg Config) {
 	must(t, h.Signal(t.Context(), cluster.Kill))
 	damage, err := copier.ReplaceDisk(t.Context(), files)
 	must(t, err)
-	if want := (cluster.Damage{File: ".", Offset: 4, Size: 6}); damage != want {
+	if want := (wire.DamageResult{File: ".", Offset: 4, Size: 6}); damage != want {
 		t.Errorf("got %+v, want %+v", damage, want)
 	}
 	must(t, h.Start(t.Context()))

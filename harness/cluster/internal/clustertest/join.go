@@ -12,7 +12,7 @@ import (
 // testJoin adds a spare node to a cluster of two, and then restarts it with an empty disk.
 func testJoin(t *testing.T, cfg Config) {
 	c, spec := startClusterWith(t, cfg, 2, func(spec *cluster.Spec) { spec.Spares = 1 })
-	r, ok := c.(cluster.Reserve)
+	r, ok := c.(cluster.Managed)
 	if !ok {
 		t.Fatal("spares were asked for, but the cluster has no reserve")
 	}
@@ -32,7 +32,7 @@ func testJoin(t *testing.T, cfg Config) {
 	cmd := spec.System.Command(r.Spares()[0], c.Nodes())
 	join := func(boot int) {
 		t.Helper()
-		must(t, h.(cluster.Joiner).Join(t.Context(), cmd))
+		must(t, h.(cluster.ManagedHost).Join(t.Context(), cmd))
 		mustState(t, h, cluster.Running)
 		awaitBoot(t, spec, "n3", boot)
 		awaitPings(t, spec, "n3", "n1")
@@ -43,7 +43,7 @@ func testJoin(t *testing.T, cfg Config) {
 	awaitBoot(t, spec, "n3", 2)
 	join(1) // with an empty disk
 	for range 2 {
-		must(t, h.(cluster.Joiner).Wipe(t.Context()))
+		must(t, h.(cluster.ManagedHost).Wipe(t.Context()))
 		mustState(t, h, cluster.Gone)
 	}
 	must(t, c.Collect(t.Context(), spec.LogDir)) // must work without any data of the spare

@@ -16,7 +16,7 @@ func testLimits(t *testing.T, cfg Config) {
 	c, spec := startClusterWith(t, cfg, 2, func(spec *cluster.Spec) {
 		spec.System = System{Args: []string{"-spin"}}
 	})
-	h := needCapability[cluster.Limiter](t, cfg, c)
+	h := needCapability[cluster.ManagedHost](t, cfg, c)
 	const cpu = 0.05
 	// cpuShare measures for a second which fraction of a CPU a node uses.
 	cpuShare := func(id sut.NodeID) (share float64) {

@@ -8,6 +8,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/cluster"
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/harness/wire"
 )
 
 // Framing implements [sut.Framed]. A testnode sends its name, which has two letters, and then
@@ -20,14 +21,14 @@ func (System) Framing() sut.Framing {
 // testMessageFaults duplicates, delays and drops messages from n1 to n2, and no others.
 func testMessageFaults(t *testing.T, cfg Config) {
 	c, spec := startCluster(t, cfg, 3)
-	h := needCapability[cluster.MessageBreaker](t, cfg, c)
+	h := needCapability[cluster.Pod](t, cfg, c)
 	awaitPings(t, spec, "n1", "n2")
-	setFaults := func(m cluster.MessageFaults) {
+	setFaults := func(m wire.MessageFaults) {
 		t.Helper()
-		faults := map[sut.NodeID]cluster.MessageFaults{"n2": m}
+		faults := map[sut.NodeID]wire.MessageFaults{"n2": m}
 		mustOrSkip(t, h.Mail(t.Context(), System{}.Framing(), faults, 7))
 	}
-	setFaults(cluster.MessageFaults{Duplicate: 1})
+	setFaults(wire.MessageFaults{Duplicate: 1})
 	awaitPings(t, spec, "n1", "n2")
 	before := lastLook(t, spec, "n2")
 	eventually(t, "n2 receives every message twice", func() error {
@@ -38,7 +39,7 @@ func testMessageFaults(t *testing.T, cfg Config) {
 		}
 		return nil
 	})
-	setFaults(cluster.MessageFaults{Late: 0.5, Delay: 50 * time.Millisecond})
+	setFaults(wire.MessageFaults{Late: 0.5, Delay: 50 * time.Millisecond})
 	eventually(t, "messages overtake each other", func() error {
 		n, err := h.Mailed(t.Context())
 		if err == nil && (n["n2"].Overtaken == 0 || n["n2"].Duplicated == 0 || len(n) != 1) {
@@ -46,7 +47,7 @@ func testMessageFaults(t *testing.T, cfg Config) {
 		}
 		return err
 	})
-	setFaults(cluster.MessageFaults{Loss: 1})
+	setFaults(wire.MessageFaults{Loss: 1})
 	awaitSilence(t, spec, "n1", "n2")
 	must(t, c.Host("n1").Signal(t.Context(), cluster.Kill)) // the fault must outlive the node
 	must(t, c.Host("n1").Start(t.Context()))
@@ -62,7 +63,7 @@ func testMessageFaults(t *testing.T, cfg Config) {
 		t.Errorf("healed: got %+v, %v, want no more than %+v", now, err, countsAtHeal)
 	}
 	portless := sut.Framing{HeaderSize: 20}
-	err = h.Mail(t.Context(), portless, map[sut.NodeID]cluster.MessageFaults{"n2": {}}, 0)
+	err = h.Mail(t.Context(), portless, map[sut.NodeID]wire.MessageFaults{"n2": {}}, 0)
 	if _, unable := errors.AsType[cluster.Unable](err); err == nil || unable {
 		t.Errorf("a framing without a port: got %v, want it refused", err)
 	}
@@ -71,9 +72,9 @@ func testMessageFaults(t *testing.T, cfg Config) {
 // testOtherFramings drops all messages from n1 to n2 with two other framings. With the zero framing
 // the relay expects HTTP, does not recognize the pings, and must let them pass. With one message
 // per line it must drop them.
-func testOtherFramings(t *testing.T, h cluster.MessageBreaker, spec cluster.Spec) {
+func testOtherFramings(t *testing.T, h cluster.Pod, spec cluster.Spec) {
 	t.Helper()
-	loss := map[sut.NodeID]cluster.MessageFaults{"n2": {Loss: 1}}
+	loss := map[sut.NodeID]wire.MessageFaults{"n2": {Loss: 1}}
 	before, err := h.Mailed(t.Context())
 	must(t, err)
 	must(t, h.Mail(t.Context(), sut.Framing{}, loss, 7))

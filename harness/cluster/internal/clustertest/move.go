@@ -16,7 +16,7 @@ func testMove(t *testing.T, cfg Config) {
 	awaitBoot(t, spec, "n1", 1)
 	for i, away := range []bool{true, false} {
 		must(t, h.Signal(t.Context(), cluster.Kill))
-		addr, err := h.(cluster.Mover).Move(t.Context(), away)
+		addr, err := h.(cluster.ManagedHost).Move(t.Context(), away)
 		must(t, err)
 		must(t, h.Start(t.Context()))
 		awaitBoot(t, spec, "n1", i+2)

@@ -1,15 +1,14 @@
 package clustertest
 
 import (
-	"context"
 	"fmt"
 	"net/netip"
 	"slices"
 	"strings"
 	"testing"
 
+	"github.com/raftcheck/raftcheck/harness/cluster"
 	"github.com/raftcheck/raftcheck/harness/cluster/internal/pod"
-	"github.com/raftcheck/raftcheck/harness/observe/outside"
 )
 
 // testClosedNetwork has a node try other hosts. The cluster must know exactly these hosts.
@@ -34,9 +33,7 @@ func testClosedNetwork(t *testing.T, cfg Config) {
 	if got := tell("emit " + broadcast + ":9"); got != n1.Addr.String() {
 		t.Errorf("the route to other hosts begins at %q, want the node's address", got)
 	}
-	closed := c.(interface {
-		Refused(context.Context) outside.Attempts
-	})
+	closed := c.(cluster.Managed)
 	eventually(t, "the refused hosts", func() error {
 		got, want := closed.Refused(t.Context()).Hosts, []string{gateway, broadcast, "vendor.invalid"}
 		if !slices.Equal(got, want) {

@@ -10,6 +10,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/cluster"
 	"github.com/raftcheck/raftcheck/harness/internal/logexcerpt"
+	"github.com/raftcheck/raftcheck/harness/wire"
 )
 
 func testPause(t *testing.T, cfg Config) {
@@ -119,11 +120,11 @@ func testLauncherPower(t *testing.T, cfg Config) {
 	c, spec := startClusterWith(t, cfg, 1, func(spec *cluster.Spec) {
 		spec.System, spec.Disk = System{Args: []string{"-launch"}}, true
 	})
-	d := needCapability[cluster.DiskBreaker](t, cfg, c)
+	d := needCapability[cluster.Pod](t, cfg, c)
 	_, err := d.DiskCounts(t.Context())
 	mustOrSkip(t, err)
 	killRepeatedly(t, c, spec, func() error {
-		_, err := d.FailPower(t.Context(), cluster.PowerFailure{})
+		_, err := d.FailPower(t.Context(), wire.CrashArgs{})
 		return err
 	})
 }
@@ -147,7 +148,7 @@ func testLeftover(t *testing.T, cfg Config) {
 	mustState(t, c.Host("n1"), cluster.Gone)
 	must(t, c.Host("n1").Start(t.Context()))
 	awaitBoot(t, spec, "n1", 2)
-	if host, ok := c.Host("n1").(logexcerpt.Keeper); ok {
+	if host, ok := c.Host("n1").(cluster.Pod); ok {
 		lines, _ := host.LinesBeforeRestart(x.At)
 		latest := logexcerpt.ReadLastLines(filepath.Join(spec.LogDir, "n1.log"))
 		if len(lines) == 0 || slices.Equal(lines, latest) {

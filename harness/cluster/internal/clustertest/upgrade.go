@@ -12,7 +12,7 @@ func testUpgrade(t *testing.T, cfg Config) {
 	c, spec := startClusterWith(t, cfg, 2, func(spec *cluster.Spec) { spec.Next = cfg.Next })
 	h := c.Host("n2")
 	awaitBoot(t, spec, "n2", 1)
-	if !h.(cluster.Upgrader).Upgrade() {
+	if !h.(cluster.ManagedHost).Upgrade() {
 		t.Error("the first Upgrade returned false")
 	}
 	mustState(t, h, cluster.Running) // the upgrade takes effect at the next start
@@ -23,7 +23,7 @@ func testUpgrade(t *testing.T, cfg Config) {
 		awaitBoot(t, spec, "n2", boot)
 		awaitPings(t, spec, "n2", "n1")
 	}
-	if h.(cluster.Upgrader).Upgrade() {
+	if h.(cluster.ManagedHost).Upgrade() {
 		t.Error("a second Upgrade returned true")
 	}
 	if !cfg.runsPrograms() {

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/cluster"
+	"github.com/raftcheck/raftcheck/harness/wire"
 )
 
 // testUsage checks the resource usage that is reported for a node: while the node uses CPU, memory
@@ -16,8 +17,8 @@ func testUsage(t *testing.T, cfg Config) {
 	c, spec := startClusterWith(t, cfg, 2, func(spec *cluster.Spec) {
 		spec.System = System{Args: []string{"-spin"}}
 	})
-	h := needCapability[cluster.Metered](t, cfg, c)
-	readUsage := func() cluster.Usage {
+	h := needCapability[cluster.Pod](t, cfg, c)
+	readUsage := func() wire.UsageResult {
 		t.Helper()
 		u, err := h.Usage(t.Context())
 		mustOrSkip(t, err)
@@ -33,7 +34,7 @@ func testUsage(t *testing.T, cfg Config) {
 	if got := sendCommand(t, c, c.Nodes()[0], write); got != "written" {
 		t.Fatalf("write: got %q", got)
 	}
-	var now cluster.Usage
+	var now wire.UsageResult
 	eventually(t, "the usage grows", func() error {
 		now = readUsage()
 		cpuGrew := now.CPU >= first.CPU+100*time.Millisecond
@@ -45,7 +46,7 @@ func testUsage(t *testing.T, cfg Config) {
 		}
 		return nil
 	})
-	must(t, h.(cluster.Host).Signal(t.Context(), cluster.Stop))
+	must(t, h.Signal(t.Context(), cluster.Stop))
 	stopped := readUsage()
 	const tick = 10 * time.Millisecond // the unit in which the kernel reports CPU time
 	until := lastLook(t, spec, "n2").CPU + 10*tick
@@ -59,11 +60,11 @@ func testUsage(t *testing.T, cfg Config) {
 	if again := readUsage(); again.CPU > stopped.CPU+2*tick {
 		t.Errorf("the CPU time of a stopped node grew from %v to %v", stopped.CPU, again.CPU)
 	}
-	must(t, h.(cluster.Host).Signal(t.Context(), cluster.Kill))
+	must(t, h.Signal(t.Context(), cluster.Kill))
 	if gone := readUsage(); gone.Memory != 0 || gone.CPU < stopped.CPU {
 		t.Errorf("after the kill the usage is %+v, before it was %+v", gone, stopped)
 	}
-	must(t, h.(cluster.Host).Start(t.Context()))
+	must(t, h.Start(t.Context()))
 	lastLook(t, spec, "n1")
 	eventually(t, "the usage grows after a restart", func() error {
 		if now = readUsage(); now.CPU <= stopped.CPU || now.Memory == 0 {

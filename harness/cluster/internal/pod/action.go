@@ -18,7 +18,7 @@ import (
 // markVariable identifies the processes of a command among those of the node.
 const markVariable = "RAFTCHECK_ACTION"
 
-// Act implements [action.Host]. The output and the exit of a command are kept apart from those of
+// Act implements [cluster.Pod]. The output and the exit of a command are kept apart from those of
 // the node, so the checkers see neither.
 func (p *Pod) Act(ctx context.Context, a action.Action) error {
 	finish := func() error { return nil }

@@ -32,7 +32,7 @@ func (p *Pod) watchChildren(agent *wire.Client, log *Log) {
 	}
 }
 
-// WhyChildrenUnwatched returns why the agent cannot watch the node's child processes, or "".
+// WhyChildrenUnwatched implements [cluster.Pod].
 func (p *Pod) WhyChildrenUnwatched() string {
 	p.mu.Lock()
 	defer p.mu.Unlock()

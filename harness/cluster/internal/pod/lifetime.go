@@ -61,7 +61,7 @@ func (inc *incarnation) diskWorked(p *Pod, hasEnded bool) bool {
 	return err == nil && !disrupted && !inc.onDamagedFiles
 }
 
-// DiskWorked is [cluster.Exit.DiskWorked] for the process that is running.
+// DiskWorked implements [cluster.Pod].
 func (p *Pod) DiskWorked() bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -138,8 +138,7 @@ func (p *Pod) Signal(ctx context.Context, sig cluster.Signal) error {
 	})
 }
 
-// Crash kills the node's processes without recording the kill, so that the exit is reported like
-// the exit of a node that died by itself.
+// Crash implements [cluster.Pod].
 func (p *Pod) Crash(ctx context.Context) error {
 	return p.change("crash", func() error {
 		_, err := p.Agent.Signal(ctx, string(cluster.Kill))
@@ -147,7 +146,7 @@ func (p *Pod) Crash(ctx context.Context) error {
 	})
 }
 
-// Terminate implements [cluster.Terminator].
+// Terminate implements [cluster.Pod].
 func (p *Pod) Terminate(ctx context.Context, gracePeriod time.Duration) error {
 	return p.change(string(cluster.Term), func() error { return p.terminate(ctx, gracePeriod) })
 }
@@ -208,9 +207,9 @@ func (p *Pod) terminate(ctx context.Context, gracePeriod time.Duration) error {
 	return p.awaitExit(ctx)
 }
 
-// FailPower implements [cluster.DiskBreaker].
-func (p *Pod) FailPower(ctx context.Context, how cluster.PowerFailure) (cluster.PowerLost, error) {
-	var lost cluster.PowerLost
+// FailPower implements [cluster.Pod].
+func (p *Pod) FailPower(ctx context.Context, how wire.CrashArgs) (wire.CrashResult, error) {
+	var lost wire.CrashResult
 	err := p.WithLock(func() error {
 		if p.isFrozen() { // frozen processes cannot end
 			if err := p.setFrozen(ctx, false); err != nil {
@@ -226,10 +225,10 @@ func (p *Pod) FailPower(ctx context.Context, how cluster.PowerFailure) (cluster.
 	return lost, err
 }
 
-// DamageDisk implements [cluster.DiskBreaker].
+// DamageDisk implements [cluster.Pod].
 func (p *Pod) DamageDisk(
 	ctx context.Context, kind string, seed uint64,
-) (d cluster.Damage, err error) {
+) (d wire.DamageResult, err error) {
 	err = p.WithLock(func() error {
 		d, err = p.Host.DamageDisk(ctx, kind, seed)
 		return err
@@ -237,10 +236,10 @@ func (p *Pod) DamageDisk(
 	return d, err
 }
 
-// ReplaceDisk implements [cluster.DiskCopier].
+// ReplaceDisk implements [cluster.Pod].
 func (p *Pod) ReplaceDisk(
-	ctx context.Context, files cluster.DiskCopy,
-) (d cluster.Damage, err error) {
+	ctx context.Context, files wire.DiskCopy,
+) (d wire.DamageResult, err error) {
 	err = p.WithLock(func() error {
 		d, err = p.Host.ReplaceDisk(ctx, files)
 		return err
@@ -248,7 +247,7 @@ func (p *Pod) ReplaceDisk(
 	return d, err
 }
 
-// RestoreDisk implements [cluster.DiskBreaker].
+// RestoreDisk implements [cluster.Pod].
 func (p *Pod) RestoreDisk(ctx context.Context) error {
 	return p.WithLock(func() error { return p.Host.RestoreDisk(ctx) })
 }

@@ -89,8 +89,7 @@ func (l *logFiles) note(t wire.LogText) {
 	}
 }
 
-// LogFiles returns the paths of the files to which the node has logged, each with the reason why
-// some of its lines were not read, or "".
+// LogFiles implements [cluster.Pod].
 func (p *Pod) LogFiles() map[string]string {
 	if p.isAlive() {
 		p.readLogFiles()

@@ -14,9 +14,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/wire"
 )
 
-var _ cluster.Mover = (*Pod)(nil)
-
-// Move implements [cluster.Mover].
+// Move implements [cluster.ManagedHost].
 func (p *Pod) Move(ctx context.Context, away bool) (newAddr netip.Addr, err error) {
 	second, ok := secondAddress(p.Node.Addr)
 	if !ok {

@@ -42,7 +42,7 @@ type Runner interface {
 	Freeze(ctx context.Context, freeze, wasFrozen bool) (frozen bool, err error)
 	// KillFrozen kills the processes of a frozen node, so that they end before they run again.
 	KillFrozen(ctx context.Context) error
-	// Limit sets the node's CPU and memory limits; see [cluster.Limiter].
+	// Limit sets the node's CPU and memory limits; see [cluster.ManagedHost].
 	Limit(ctx context.Context, l cluster.Limits) error
 	// Wipe deletes the data of a node that has no processes.
 	Wipe(ctx context.Context) error
@@ -121,18 +121,7 @@ const (
 	upgraded                           // the node has started with the new build
 )
 
-var (
-	_ action.Host         = (*Pod)(nil)
-	_ cluster.Host        = (*Pod)(nil)
-	_ cluster.ClockSkewer = (*Pod)(nil)
-	_ cluster.DiskBreaker = (*Pod)(nil)
-	_ cluster.DiskCopier  = (*Pod)(nil)
-	_ cluster.Freezer     = (*Pod)(nil)
-	_ cluster.Terminator  = (*Pod)(nil)
-	_ cluster.Joiner      = (*Pod)(nil)
-	_ cluster.Limiter     = (*Pod)(nil)
-	_ cluster.Upgrader    = (*Pod)(nil)
-)
+var _ cluster.Pod = (*Pod)(nil)
 
 // ID returns the name of the node.
 func (p *Pod) ID() sut.NodeID { return p.Node.ID }
@@ -185,7 +174,7 @@ func (p *Pod) State(ctx context.Context) (cluster.State, error) {
 	return "", fmt.Errorf("ask the agent of %s: got the unknown state %q", p.ID(), n.State)
 }
 
-// Freeze implements [cluster.Freezer].
+// Freeze implements [cluster.ManagedHost].
 func (p *Pod) Freeze(ctx context.Context) error {
 	return p.change("freeze", func() error {
 		return p.Host.Freeze(func() error { return p.freeze(ctx) })
@@ -207,7 +196,7 @@ func (p *Pod) freeze(ctx context.Context) error {
 	return errors.Join(err, p.setFrozen(context.WithoutCancel(ctx), false))
 }
 
-// Thaw implements [cluster.Freezer].
+// Thaw implements [cluster.ManagedHost].
 func (p *Pod) Thaw(ctx context.Context) error {
 	return p.change("thaw", func() error { return p.setFrozen(ctx, false) })
 }
@@ -228,7 +217,7 @@ func (p *Pod) isFrozen() bool {
 	return p.frozen
 }
 
-// Limit implements [cluster.Limiter].
+// Limit implements [cluster.ManagedHost].
 func (p *Pod) Limit(ctx context.Context, l cluster.Limits) error {
 	return p.change("set the CPU and memory limits of", func() error {
 		if l.CPU < 0 || l.Memory < 0 || math.IsNaN(l.CPU) {

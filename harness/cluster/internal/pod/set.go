@@ -96,7 +96,7 @@ func (s *Set) command(n sut.Node) sut.Command { return s.spec.System.Command(n, 
 // Nodes implements [cluster.Cluster].
 func (s *Set) Nodes() []sut.Node { return slices.Clone(s.nodes) }
 
-// Spares implements [cluster.Reserve].
+// Spares implements [cluster.Managed].
 func (s *Set) Spares() []sut.Node { return slices.Clone(s.spares) }
 
 // Host implements [cluster.Cluster].

@@ -152,7 +152,7 @@ func (p *Pod) beginIncarnation() (previous, next *incarnation) {
 	return previous, p.current
 }
 
-// LinesBeforeRestart implements [logexcerpt.Keeper].
+// LinesBeforeRestart implements [cluster.Pod].
 func (p *Pod) LinesBeforeRestart(exitedAt time.Time) (lines []string, restarted bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -164,7 +164,7 @@ func (p *Pod) LinesBeforeRestart(exitedAt time.Time) (lines []string, restarted 
 	return nil, false
 }
 
-// Join implements [cluster.Joiner]. The agent keeps running, so network faults stay in effect.
+// Join implements [cluster.ManagedHost]. The agent keeps running, so network faults stay in effect.
 func (p *Pod) Join(ctx context.Context, cmd sut.Command) error {
 	return p.change("wipe and start", func() error {
 		if err := p.wipe(ctx); err != nil {
@@ -175,7 +175,7 @@ func (p *Pod) Join(ctx context.Context, cmd sut.Command) error {
 	})
 }
 
-// Wipe implements [cluster.Joiner].
+// Wipe implements [cluster.ManagedHost].
 func (p *Pod) Wipe(ctx context.Context) error {
 	return p.change("wipe the disk of", func() error { return p.wipe(ctx) })
 }
@@ -188,7 +188,7 @@ func (p *Pod) wipe(ctx context.Context) error {
 	return p.Runner.Wipe(ctx)
 }
 
-// Upgrade implements [cluster.Upgrader].
+// Upgrade implements [cluster.ManagedHost].
 func (p *Pod) Upgrade() (willUpgrade bool) {
 	if p.hasOwnBuild {
 		return false

@@ -12,6 +12,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/raftcheck/raftcheck/harness/cluster/launcher"
 	"github.com/raftcheck/raftcheck/harness/wire"
 	"github.com/raftcheck/raftcheck/nemesis/agent/internal/procfs"
 )
@@ -123,7 +124,7 @@ func (t *tracee) runUntilProgram(ctx context.Context) error {
 			return err
 		}
 		if program, _, _ := bytes.Cut(line, []byte{0}); !bytes.HasSuffix(program,
-			[]byte(wire.GateFile)) {
+			[]byte(launcher.EntryFile)) {
 			return nil
 		}
 	}

@@ -19,6 +19,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/harness/sut/httpbody"
+	"github.com/raftcheck/raftcheck/harness/sut/httpclient"
 )
 
 // The gRPC codes that this package distinguishes.
@@ -106,7 +107,7 @@ func (c *GRPC) call(
 	if isStream {
 		send = c.listen
 	}
-	httpResp, err := send(ctx, Request{
+	httpResp, err := send(ctx, httpclient.Request{
 		Method: http.MethodPost, Path: "/" + name, Type: "application/grpc", Headers: headers,
 		Body: append(binary.BigEndian.AppendUint32([]byte{0}, uint32(len(message))), message...),
 	})

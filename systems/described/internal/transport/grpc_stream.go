@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/observe/exchange"
+	"github.com/raftcheck/raftcheck/harness/sut/httpclient"
 )
 
 // A server may keep a stream open to send future messages. So the client stops listening after
@@ -30,7 +31,7 @@ func (c *GRPC) silenceLimit(ctx context.Context) time.Duration {
 
 // listen sends r to a method that responds with a stream. If the server does not end the stream in
 // time, the result is a successful response with the messages that have arrived.
-func (c *GRPC) listen(ctx context.Context, r Request) (Response, error) {
+func (c *GRPC) listen(ctx context.Context, r httpclient.Request) (Response, error) {
 	streamCtx, stop := context.WithCancel(ctx)
 	defer stop()
 	stream := &openStream{timer: time.AfterFunc(c.silenceLimit(ctx), stop), opened: time.Now()}

@@ -37,17 +37,14 @@ func newHTTP(to Endpoint, protocol string) *HTTP {
 	}}
 }
 
-// Request is an HTTP request.
-type Request = httpclient.Request
-
 // Do sends a request and returns the response, whatever its status.
-func (c *HTTP) Do(ctx context.Context, r Request) (Response, error) {
+func (c *HTTP) Do(ctx context.Context, r httpclient.Request) (Response, error) {
 	return c.do(ctx, r, func(*http.Response) {})
 }
 
 // do is like [HTTP.Do], and calls beforeBody before it reads the body of the response.
 func (c *HTTP) do(
-	ctx context.Context, r Request, beforeBody func(*http.Response),
+	ctx context.Context, r httpclient.Request, beforeBody func(*http.Response),
 ) (Response, error) {
 	req, err := httpclient.NewRequest(ctx, c.base, r)
 	if err != nil {

@@ -82,7 +82,8 @@ func TestUnwrittenInfersInitialValues(t *testing.T) {
 		{"no object", "unique-ids", "", []string{"generate nil -> 5"}},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
-			if got := Unwritten(sequential(t, tc.ops...), tc.model); got != tc.want {
+			initials := append(guessInitials(sequential(t, tc.ops...), tc.model), "")
+			if got := initials[0]; got != tc.want {
 				t.Errorf("got %q, want %q", got, tc.want)
 			}
 		})

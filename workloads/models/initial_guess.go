@@ -12,11 +12,11 @@ import (
 	"github.com/raftcheck/raftcheck/workloads/internal/payload"
 )
 
-// Initials returns the possible initial states of the objects in a history: values that were read
-// before any write of them began. Each is in the form that [WithInitial] takes. There are several
-// if the history is ambiguous, as when a counter is read while others add to it, and no state if
-// every value that was read had been written.
-func Initials(h *history.History, model string) []string {
+// guessInitials returns the possible initial states of the objects in a history: values that were
+// read before any write of them began. Each is in the form that [WithInitial] takes. There are
+// several if the history is ambiguous, as when a counter is read while others add to it, and no
+// state if every value that was read had been written.
+func guessInitials(h *history.History, model string) []string {
 	byKey := map[string][]json.RawMessage{}
 	switch base, _, _ := strings.Cut(model, "/"); {
 	case strings.HasSuffix(base, "register"):
@@ -56,14 +56,6 @@ func combineInitials(byKey map[string][]json.RawMessage) (all []string) {
 		all = append(all, string(value))
 	}
 	return all
-}
-
-// Unwritten returns the first of [Initials], or "" if there is none.
-func Unwritten(h *history.History, model string) string {
-	for _, initial := range Initials(h, model) {
-		return initial
-	}
-	return ""
 }
 
 // readBeforeWritten returns, by key and in order of time, the values that were read before any

@@ -12,7 +12,7 @@ import (
 	"github.com/raftcheck/raftcheck/workloads/internal/payload"
 )
 
-// Initials is like the function [Initials], but it also tries values that a client attempted to
+// Initials is like [guessInitials], but it also tries values that a client attempted to
 // write. Tests of registers use few values, so a failed write may have the initial value by
 // coincidence. This does not apply to collections: their elements are unique, so reading the
 // element of a failed add is a violation.
@@ -29,7 +29,7 @@ func (m Model) Initials(ctx context.Context, h *history.History) []string {
 	case "kv", "counter", "eventual-counter":
 		h = withoutFailed(h)
 	}
-	return Initials(h, m.Name)
+	return guessInitials(h, m.Name)
 }
 
 // zero is the usual initial value of a register, so it is tried even if a client also wrote it.
