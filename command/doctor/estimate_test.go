@@ -23,7 +23,7 @@ func TestAnEstimateFollowsTheMeasurements(t *testing.T) {
 	check.spec.Config = cfg
 	check.Report = &runreport.Report{Usage: []runreport.NodeUsage{{MostMemory: 1<<20 + 100}}}
 	busy := func(name string, d time.Duration) timing.Phase {
-		return timing.NewPhase(name, d, cputime.Times{cputime.Nodes: 10000 * d})
+		return timing.Phase{Name: name, Took: d, CPU: cputime.Times{cputime.Nodes: 10000 * d}}
 	}
 	check.Phases = []timing.Phase{busy("boot", 10*time.Minute), busy("work", time.Second),
 		busy("prepare", 29*time.Second)}

@@ -88,7 +88,8 @@ func TestARunThatWaitsForASyncPaysForItsDisks(t *testing.T) {
 }
 
 func TestARunCostsItsCPUTimeOrItsPlaceAmongConcurrentRuns(t *testing.T) {
-	phase := timing.NewPhase("work", time.Hour, cputime.Times{cputime.Nodes: time.Second})
+	phase := timing.Phase{Name: "work", Took: time.Hour,
+		CPU: cputime.Times{cputime.Nodes: time.Second}}
 	alone, crowd := Search{}, Search{Campaign: campaign.Campaign{AtOnce: 1 << 30}}
 	if a, b := alone.cost(phase), crowd.cost(phase); a < time.Minute || b != time.Second {
 		t.Errorf("a run costs %v alone and %v among many, want far more than a second, and 1s", a, b)

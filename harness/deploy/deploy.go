@@ -4,7 +4,6 @@
 package deploy
 
 import (
-	"fmt"
 	"io/fs"
 	"net/netip"
 	"path"
@@ -13,8 +12,6 @@ import (
 	"slices"
 	"strings"
 	"time"
-
-	"github.com/raftcheck/raftcheck/internal/stdext/intern"
 )
 
 // Cluster is the services of a cluster. It is immutable.
@@ -160,34 +157,8 @@ type Volume struct {
 	ReadOnly   bool
 	// HidesImage keeps the files that the image has at Path out of the volume.
 	HidesImage bool
-	// Content is read-only, and is never nil in a [Cluster]. Equal volumes share it, so that programs
-	// can compare them with ==.
-	*Content
-}
-
-// GoString implements [fmt.GoStringer]. It prints the files instead of their address, for digests.
-func (v Volume) GoString() string {
-	type plain Volume
-	files := FilesOf(v)
-	v.Content = nil
-	return fmt.Sprintf("%#v %#v", plain(v), files)
-}
-
-// Content holds the fields of a [Volume] that are not comparable. Create it with [ContentOf].
-type Content struct {
 	// Files are the first content of the volume, with paths relative to it.
 	Files []File
-}
-
-// ContentOf returns the content with these files, which must not change afterwards.
-func ContentOf(files []File) *Content { return intern.Pointer(Content{files}) }
-
-// FilesOf returns v.Files, or nil if v has no Content.
-func FilesOf(v Volume) []File {
-	if v.Content == nil {
-		return nil
-	}
-	return v.Files
 }
 
 // File is a regular file, a directory or a symbolic link in a container.

@@ -173,8 +173,8 @@ func (r series) deriveVolumes() (volumes []Volume, unclear []string) {
 			v.Path, _ = r.deriveText(before.Path, v.Path)
 		}
 		if !slices.ContainsFunc(r.secondLast.Volumes, func(o Volume) bool { return o.Name == v.Name }) {
-			files, paths := r.deriveFiles(FilesOf(before), FilesOf(v))
-			v.Name, v.Content = r.name+":"+v.Path, ContentOf(files)
+			files, paths := r.deriveFiles(before.Files, v.Files)
+			v.Name, v.Files = r.name+":"+v.Path, files
 			for _, path := range paths {
 				unclear = append(unclear, v.Path+path)
 			}

@@ -12,7 +12,7 @@ func TestASpareHasItsOwnFilesAndVolumes(t *testing.T) {
 		return Service{Name: "db" + number,
 			Files: []File{{Path: "/db" + number + ".conf", Content: "id=" + number + "\nsize=2"}},
 			Volumes: []Volume{{Name: "shared", Path: "/s"}, {Name: "db" + number + ":/c", Path: "/c",
-				Content: ContentOf([]File{{Path: "/id", Content: number}, {Path: "/key", Content: key}})}}}
+				Files: []File{{Path: "/id", Content: number}, {Path: "/key", Content: key}}}}}
 	}
 	c := Cluster{Nodes: []Service{node("1", "red"), node("2", "blue")}, Counts: []int{2}}
 	got, unclear := c.Spare(3, netip.Addr{})

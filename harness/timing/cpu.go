@@ -114,7 +114,7 @@ func AddPhases(sum, more []Phase) []Phase {
 	for _, p := range more {
 		i := slices.IndexFunc(sum, func(q Phase) bool { return q.Name == p.Name })
 		if i < 0 {
-			i, sum = next, slices.Insert(sum, next, NewPhase(p.Name, 0))
+			i, sum = next, slices.Insert(sum, next, Phase{Name: p.Name})
 		}
 		sum[i].Took += p.Took
 		sum[i].addCPU(p.CPU)

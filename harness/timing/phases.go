@@ -1,12 +1,11 @@
 package timing
 
 import (
-	"encoding/json"
+	"maps"
 	"slices"
 	"time"
 
 	"github.com/raftcheck/raftcheck/internal/host/cputime"
-	"github.com/raftcheck/raftcheck/internal/stdext/intern"
 )
 
 // File is the file of a run's directory that holds a [Saved].
@@ -18,39 +17,19 @@ type Saved struct {
 	Phases []Phase `json:"phases"`
 }
 
-// Phase is a part of a run with its duration. Create it with [NewPhase].
+// Phase is a part of a run with its duration.
 type Phase struct {
 	Name string        `json:"name"`
 	Took time.Duration `json:"took_ns"`
-	// Usage is read-only. Equal phases share it, so that programs can compare them with ==.
-	*Usage
-}
-
-// Usage holds the fields of a [Phase] that are not comparable.
-type Usage struct {
 	// CPU is the CPU time of the processes that could be measured.
 	CPU cputime.Times `json:"cpu_ns,omitempty"`
 }
 
-// NewPhase returns a phase that used the sum of the given CPU times.
-func NewPhase(name string, took time.Duration, cpu ...cputime.Times) Phase {
-	var sum Usage
-	for _, times := range cpu {
-		sum.CPU.Add(times)
-	}
-	return Phase{name, took, intern.Pointer(sum)}
+// addCPU replaces p.CPU by a new map, since copies of the phase share the old one.
+func (p *Phase) addCPU(more cputime.Times) {
+	p.CPU = maps.Clone(p.CPU)
+	p.CPU.Add(more)
 }
-
-// UnmarshalJSON implements [json.Unmarshaler].
-func (p *Phase) UnmarshalJSON(data []byte) error {
-	type plain Phase
-	saved := plain{Usage: &Usage{}}
-	err := json.Unmarshal(data, &saved)
-	*p = NewPhase(saved.Name, saved.Took, saved.CPU)
-	return err
-}
-
-func (p *Phase) addCPU(more cputime.Times) { *p = NewPhase(p.Name, p.Took, p.CPU, more) }
 
 // CrashStatesPhase is the name of the phase in which nodes start on their crash states.
 const CrashStatesPhase = "crash states"
@@ -76,7 +55,7 @@ func (s *Stopwatch) Begin(name string) {
 	if s != nil {
 		s.update()
 		s.readMeters()
-		s.phases, s.phaseStart = append(s.phases, NewPhase(name, 0)), time.Now()
+		s.phases, s.phaseStart = append(s.phases, Phase{Name: name}), time.Now()
 		s.Doing(activities[name])
 	}
 }

@@ -22,7 +22,7 @@ type cpuTable struct {
 
 // cpuTableOf returns the table for phases, or nil if no CPU time was measured.
 func cpuTableOf(phases []timing.Phase) *cpuTable {
-	all := timing.NewPhase("total", 0, timing.CPU(phases))
+	all := timing.Phase{Name: "total", CPU: timing.CPU(phases)}
 	t := &cpuTable{Total: all.CPU.Total()}
 	if t.Total == 0 {
 		return nil

@@ -11,9 +11,9 @@ import (
 )
 
 func TestPageShowsCPUTimeOfAllShards(t *testing.T) {
-	work := timing.NewPhase("work", 0, cputime.Times{cputime.Nodes: time.Second})
-	boot := timing.NewPhase("boot", 0,
-		cputime.Times{cputime.Agents: 2 * time.Second, cputime.Clients: 0})
+	work := timing.Phase{Name: "work", CPU: cputime.Times{cputime.Nodes: time.Second}}
+	boot := timing.Phase{Name: "boot",
+		CPU: cputime.Times{cputime.Agents: 2 * time.Second, cputime.Clients: 0}}
 	s, err := Merge([]*Suite{{Shard: "1/2", Phases: []timing.Phase{work}},
 		{Shard: "2/2", Phases: []timing.Phase{boot, work}}})
 	if err != nil {

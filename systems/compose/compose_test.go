@@ -76,7 +76,7 @@ func TestReadsAFileAsPeopleSaveIt(t *testing.T) {
 			Addrs:   []netip.Addr{netip.MustParseAddr("172.20.0.2")}, Restarts: true,
 			FromEnvFile: []string{"A"}, Copies: []string{filepath.Join(filepath.Dir(file), "a.env")},
 			Data: "/data", DataVolume: filepath.Join(filepath.Dir(file), "old"),
-			Volumes: []deploy.Volume{{Name: "p_logs", Path: "/logs", Content: deploy.ContentOf(nil)}},
+			Volumes: []deploy.Volume{{Name: "p_logs", Path: "/logs"}},
 			Tmpfs:   map[string]string{"/run": "size=1m"},
 			Files: []deploy.File{
 				{Path: "/etc/a.env", Mode: fs.FileMode(0o600), Content: "A=1", Copied: true},

@@ -134,7 +134,7 @@ func (r *reader) addMounts(s *deploy.Service, config types.ServiceConfig) (err e
 	for _, v := range config.Volumes {
 		target := path.Clean(v.Target)
 		volume := deploy.Volume{Name: cmp.Or(r.volumeName(v), s.Name+":"+target), Path: target,
-			ReadOnly: v.ReadOnly, HidesImage: hidesImage(v), Content: deploy.ContentOf(nil)}
+			ReadOnly: v.ReadOnly, HidesImage: hidesImage(v)}
 		r.checkNestedMount(s, v)
 		switch {
 		case target == s.Data:
@@ -207,7 +207,7 @@ func (r *reader) countMounts(name string) (n int) {
 // start with. Depending on which seems likely, it is copied, left empty or rejected.
 func (r *reader) addDirectory(s *deploy.Service, v deploy.Volume) error {
 	files, err := r.copyOf(v.Name)
-	v.Content = deploy.ContentOf(files)
+	v.Files = files
 	inData, private := deploy.IsBelow(v.Path, s.Data), r.countMounts(v.Name) == 1
 	isNode := slices.ContainsFunc(r.Nodes, func(n deploy.Service) bool { return n.Name == s.Name })
 	hasContent := slices.ContainsFunc(v.Files, func(f deploy.File) bool { return f.Content != "" })

@@ -42,14 +42,13 @@ type System struct {
 	lossDetector lossDetector
 
 	mu sync.Mutex // guards created
-	// created has the buckets that were created, so that none is created twice. It is a pointer
-	// because a map field would make System incomparable, which would break the released API.
-	created *map[bucket]bool
+	// created has the buckets that were created, so that none is created twice.
+	created map[bucket]bool
 }
 
 // New returns the system with some options, see [Options].
 func New(options map[string]string) (*System, error) {
-	s := &System{replicas: 3, buckets: 1, created: &map[bucket]bool{}}
+	s := &System{replicas: 3, buckets: 1, created: map[bucket]bool{}}
 	for name, value := range options {
 		var ok bool
 		switch name {

@@ -83,13 +83,13 @@ func (info streamInfo) members(replicas int) string {
 func (s *System) wasCreated(b bucket) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return (*s.created)[b]
+	return s.created[b]
 }
 
 func (s *System) setCreated(b bucket) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	(*s.created)[b] = true
+	s.created[b] = true
 }
 
 // createBucket creates the bucket, as NATS's own clients do. It always returns an error, since the

@@ -34,7 +34,7 @@ type withSeededVolume struct{ litterer }
 func (withSeededVolume) Deployment() *deploy.Cluster {
 	return &deploy.Cluster{Nodes: []deploy.Service{{Name: "store", Hostname: "store", Data: "/data",
 		Volumes: []deploy.Volume{{Name: "seed", Path: "/seed",
-			Content: deploy.ContentOf([]deploy.File{{Path: "/a"}})}}}}}
+			Files: []deploy.File{{Path: "/a"}}}}}}}
 }
 
 func TestCleanupWouldFindEveryContainerOfARun(t *testing.T) {

@@ -33,7 +33,7 @@ func volumesOf(s deploy.Service, imageVolumes []string) []deploy.Volume {
 		}
 		// If the service adds its own files to a copied directory, it gets a private volume for the
 		// directory, so that other services do not see these files.
-		if deploy.FilesOf(v) != nil && slices.ContainsFunc(s.Files, isInVolume) {
+		if v.Files != nil && slices.ContainsFunc(s.Files, isInVolume) {
 			all[i].Name, all[i].ReadOnly = s.Name+":"+v.Path, false
 		}
 	}
@@ -57,7 +57,7 @@ func (c *dockerCluster) mountsOf(ctx context.Context, s deploy.Service) ([]mount
 		c.volumes.Store(name, true)
 		_, err := c.engine.cli.VolumeCreate(ctx,
 			volume.CreateOptions{Name: name, Labels: c.labels("", "volume")})
-		if err == nil && deploy.FilesOf(v) != nil {
+		if err == nil && v.Files != nil {
 			fill, _ := c.fillOnce.LoadOrStore(name,
 				sync.OnceValue(func() error { return c.fillVolume(ctx, svc, name, v) }))
 			err = fill.(func() error)()
@@ -70,7 +70,7 @@ func (c *dockerCluster) mountsOf(ctx context.Context, s deploy.Service) ([]mount
 	var err error
 	if s.Data != "" {
 		err = add(svc.node.name(""), deploy.Volume{Name: s.Name + ":" + s.Data, Path: s.Data,
-			HidesImage: s.DataHidesImage, Content: deploy.ContentOf(c.mountPoints(s))})
+			HidesImage: s.DataHidesImage, Files: c.mountPoints(s)})
 	}
 	for _, v := range s.Volumes {
 		name := c.volumeName(v.Name)
@@ -166,7 +166,7 @@ func (c *dockerCluster) fillVolume(
 	if err != nil {
 		return err
 	}
-	s := c.remapAddresses(deploy.Service{User: user, Files: deploy.FilesAt(at, deploy.FilesOf(v))})
+	s := c.remapAddresses(deploy.Service{User: user, Files: deploy.FilesAt(at, v.Files)})
 	return errors.Join(c.engine.populate(ctx, id, s, nil), c.engine.removeContainer(ctx, id))
 }
 
