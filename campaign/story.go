@@ -21,7 +21,7 @@ func (p *Plan) findStory() {
 		check.NodeHealth{}.Name()}
 	canShow := func(checker string) bool { return slices.Contains(checkers, checker) }
 	cannotShowFailure := p.Failed() && !slices.ContainsFunc(p.Target.Checkers, canShow)
-	description := capability.APIOf(p.System)
+	description := capability.Of(p.System).API
 	if description == nil || p.Config.Control != "" || cannotShowFailure {
 		return
 	}

@@ -17,14 +17,15 @@ import (
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/observe/standby"
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/harness/sut/capability"
 	"github.com/raftcheck/raftcheck/harness/timing"
 	"github.com/raftcheck/raftcheck/workloads"
 )
 
 type withStandbys struct{ sut.System }
 
-func (withStandbys) Serves() string      { return "leader" }
-func (withStandbys) ReadsStandbys() bool { return true }
+func (withStandbys) Serves() string         { return "leader" }
+func (withStandbys) Fill(c *capability.Set) { c.ReadsStandbys = true }
 
 // standbyRun returns a run in which the primary n1 always reads 1. A read on a standby returns
 // valueAt of the time, or fails if that is negative. It always fails for refusedKey.

@@ -32,7 +32,7 @@ func (s *Spec) addAPINames(h *history.Header) {
 	if !s.sendsAPI() {
 		return
 	}
-	description := capability.APIOf(s.System)
+	description := capability.Of(s.System).API
 	h.APIWrites = description.WriteNames()
 	if s.hasClientSteps() {
 		h.Functions = []string{api.Read}

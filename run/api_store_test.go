@@ -13,6 +13,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/cluster/fake"
 	"github.com/raftcheck/raftcheck/harness/observe/api"
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/harness/sut/capability"
 )
 
 // listStore adds requests of its own to the fake store: a list of numbers. The fake store decides
@@ -50,8 +51,10 @@ var errRefused = errors.New("refused")
 // errTimeout makes a node fail after two seconds, without saying what has become of the request.
 var errTimeout = errors.New("timed out")
 
-// API has such high weights that the runs of the tests leave out no write.
-func (s *listStore) API() *api.Description {
+func (s *listStore) Fill(c *capability.Set) { c.API = s.api() }
+
+// api has such high weights that the runs of the tests leave out no write.
+func (s *listStore) api() *api.Description {
 	return &api.Description{Settle: s.settle,
 		Pools: map[string][]json.RawMessage{"flag": {[]byte("true")}},
 		Writes: []api.Template{

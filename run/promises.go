@@ -24,10 +24,8 @@ import (
 // declares.
 func (s *Spec) choosePromises() error {
 	p := s.Capabilities.Promises
-	if system, ok := s.System.(interface {
-		ReadsAt(consistency string) sut.Reads
-	}); ok {
-		p.Reads = system.ReadsAt(cmp.Or(s.Config.Consistency, p.Consistency))
+	if readsAt := s.Capabilities.ReadsAt; readsAt != nil {
+		p.Reads = readsAt(cmp.Or(s.Config.Consistency, p.Consistency))
 	}
 	p.Reads = cmp.Or(sut.Reads(s.Config.Reads), p.Reads)
 	p.Consistency = cmp.Or(s.Config.Consistency, p.Consistency)

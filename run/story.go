@@ -20,7 +20,7 @@ import (
 // the story the plan of the run, and returns it.
 func (s *Spec) ReadStory(list yamldoc.Value) (story.Story, error) {
 	cfg := s.Config
-	read, err := story.Read(list, capability.APIOf(s.System),
+	read, err := story.Read(list, capability.Of(s.System).API,
 		func(v yamldoc.Value) (nemesis.Step, error) {
 			plan, err := s.catalog.Faults().DecodeSteps(v, false, cfg.TimeLimit, cfg.Nodes, s.System)
 			return plan.Steps[0], err
@@ -48,7 +48,7 @@ func (s *Spec) checkClientSteps() error {
 			"--workload "+api.Workload+" --concurrency 1")
 	}
 	for _, step := range s.Plan.ClientSteps {
-		if _, found := capability.APIOf(s.System).Write(step.Send); !found && !step.Compare {
+		if _, found := capability.Of(s.System).API.Write(step.Send); !found && !step.Compare {
 			return fmt.Errorf("the plan sends the write %q, which the system file does not have", step.Send)
 		}
 	}

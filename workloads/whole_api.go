@@ -38,7 +38,7 @@ func (wholeAPI) Functions() []string { return []string{api.Write} }
 func (wholeAPI) Needs() []sut.Ability { return []sut.Ability{sut.AbleAll(api.Workload)} }
 
 // For implements [Fitted].
-func (wholeAPI) For(s sut.System) Workload { return wholeAPI{capability.APIOf(s)} }
+func (wholeAPI) For(s sut.System) Workload { return wholeAPI{capability.Of(s).API} }
 
 // Checkers implements [Workload]. It omits the checkers of the store's own requests: the run adds
 // them to any history that has such requests.

@@ -24,7 +24,7 @@ func (a *attempt) hasNoModel() bool {
 }
 
 func prepareReplica(_ context.Context, a *attempt) (outcome, error) {
-	if capability.APIOf(a.userSpec.System) == nil {
+	if capability.Of(a.userSpec.System).API == nil {
 		return outcome{result: night.ControlNotPossible,
 			text: `the system has no section "api" with its own requests`}, nil
 	}

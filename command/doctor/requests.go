@@ -36,7 +36,7 @@ func (opts Options) surveyRequests(ctx context.Context, env run.Env) *SystemChec
 	q.InsteadOfWork = func(ctx context.Context, c cluster.Cluster, clients harness.Clients) error {
 		serving := slices.DeleteFunc(c.Nodes(),
 			func(n sut.Node) bool { return !q.Capabilities.Kinds.Of(n.ID).Serves })
-		found, err := survey.Run(ctx, c, clients, capability.APIOf(q.System), serving)
+		found, err := survey.Run(ctx, c, clients, capability.Of(q.System).API, serving)
 		if err == nil {
 			result = found
 		}
@@ -136,7 +136,7 @@ func (sc *SystemCheck) writeSurvey(w io.Writer) {
 
 // questionsAboutReads returns each question once, prefixed with the names of the reads it is about.
 func (sc *SystemCheck) questionsAboutReads() (all []string) {
-	description, system := capability.APIOf(sc.spec.System), capability.Of(sc.spec.System)
+	description, system := capability.Of(sc.spec.System).API, capability.Of(sc.spec.System)
 	reads := map[string][]string{} // by question
 	for _, row := range sc.survey.Reads {
 		add := func(applies bool, format string, args ...any) {

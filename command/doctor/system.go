@@ -70,7 +70,7 @@ type Options struct {
 // already running, the run kills and isolates the leader.
 func CheckSystem(ctx context.Context, env run.Env, q run.Request, opts Options) *SystemCheck {
 	surveyed := &SystemCheck{}
-	if capability.APIOf(q.System) != nil {
+	if capability.Of(q.System).API != nil {
 		surveyed = opts.surveyRequests(ctx, env)
 		if surveyed.survey == nil {
 			return surveyed.diagnosed()

@@ -119,9 +119,7 @@ func (b *runBuilder) nonVoters(fault string, keepService bool) []nemesis.Target 
 // scenarioCluster is [runBuilder.cluster], without any faults if the settings rule out scenarios.
 func (b *runBuilder) scenarioCluster() scenario.Cluster {
 	cluster := b.cluster()
-	if file, ok := b.System.(interface{ MissingIndexes() []string }); ok {
-		cluster.MissingIndexes = file.MissingIndexes()
-	}
+	cluster.MissingIndexes = capability.Of(b.System).MissingIndexes
 	if i := slices.IndexFunc(timingSettings, b.isFixed); i >= 0 {
 		cluster.WhyUnsupported = func(string) string {
 			return "a search with --" + timingSettings[i] + " makes only random runs"

@@ -145,7 +145,7 @@ func runTest(ctx context.Context, env run.Env, t *Test, opts CheckOptions) *resu
 		opts.Accept = false
 		r = runTrial(ctx, env, t, opts)
 	}
-	if r.shownBy != nil && capability.APIOf(t.system) != nil {
+	if r.shownBy != nil && capability.Of(t.system).API != nil {
 		_ = t.remember(t.recordOf(r.shownBy.Evidence), opts.Store) // it has failed anyway
 	}
 	return r

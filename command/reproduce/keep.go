@@ -188,7 +188,7 @@ func runWithShortestStory(
 	best, shortest := runDir, math.MaxInt
 	dirs := append([]string{runDir}, opts.OtherRuns...)
 	for dir, plan := range plansOf(ctx, env, dirs, opts.Options) {
-		if capability.APIOf(plan.System) == nil {
+		if capability.Of(plan.System).API == nil {
 			break
 		}
 		if plan.ReplaysStory() && len(plan.Story) < shortest {

@@ -38,7 +38,7 @@ func (s *planShrinker) shrinkStory(ctx context.Context) (m measurement, ok bool)
 	// Each trial that fails makes the other trials obsolete, so more of them would only be slower.
 	trials.AtOnce = min(trials.AtOnce, int(math.Ceil(2*cgroup.CPUs())))
 	search := storySearch{planShrinker: s,
-		shrinker: story.NewShrinker(s.replay.Story, capability.APIOf(s.replay.System))}
+		shrinker: story.NewShrinker(s.replay.Story, capability.Of(s.replay.System).API)}
 	s.recordError(ctx, trials.Run(ctx, func() (*campaign.Job, error) {
 		if search.lastTook == 0 && !s.campaign.Fits(s.budget*2/3) {
 			// No trial has failed in the first third of the budget. The failure may need several clients,

@@ -14,6 +14,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/cluster/fake"
 	"github.com/raftcheck/raftcheck/harness/observe/api"
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/harness/sut/capability"
 )
 
 // fullStore adds to the fake store what the workloads watch, log and whole-api need. Even the reads
@@ -64,8 +65,8 @@ func (s *fullStore) Abilities() []sut.Ability {
 		sut.AbleStale, sut.AbleAll("log"), sut.AbleAll(api.Workload)}
 }
 
-func (s *fullStore) API() *api.Description {
-	return &api.Description{Writes: []api.Template{{Name: "add", Weight: 100}},
+func (s *fullStore) Fill(c *capability.Set) {
+	c.API = &api.Description{Writes: []api.Template{{Name: "add", Weight: 100}},
 		Reads: []api.Template{{Name: "size"}}}
 }
 

@@ -6,6 +6,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/internal/files/yamldoc"
+	"github.com/raftcheck/raftcheck/systems/described"
 )
 
 // EffectiveOptions returns the options in cfg, and the defaults that the system file in cfg has for
@@ -27,7 +28,7 @@ func EffectiveOptions(cfg config.Config, system sut.System) map[string]string {
 
 // IsSecret reports whether an option of a system is secret.
 func IsSecret(system sut.System, option string) (secret bool) {
-	if s, ok := system.(withSecrets); ok {
+	if s, ok := system.(*described.System); ok {
 		_, secret = s.Secrets()[option]
 	}
 	return secret

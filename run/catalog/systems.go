@@ -114,8 +114,8 @@ func (c Catalog) ChooseSystem(cfg *config.Config) (sut.Ref, sut.System, error) {
 		ref.Files = fromFile.Files()
 	}
 	cfg.SystemFiles = ref.Files
-	if secretHolder, ok := s.(withSecrets); ok && err == nil {
-		if ref.Options, err = separateSecrets(cfg, secretHolder); err == nil {
+	if fromFile, ok := s.(*described.System); ok && err == nil {
+		if ref.Options, err = separateSecrets(cfg, fromFile); err == nil {
 			protectSecrets(cfg, s)
 			s, err = c.OpenSystem(ref)
 		}
@@ -203,17 +203,11 @@ func (c Catalog) OpenSystem(ref sut.Ref) (sut.System, error) {
 			"(docs/SYSTEM_FILES.md)")
 }
 
-// withSecrets is a system with secret options.
-type withSecrets interface {
-	// Secrets returns their values, by name.
-	Secrets() map[string]string
-}
-
 // separateSecrets returns all options of a system, including the values of secret options. In
 // cfg.SystemOptions, which is saved, it leaves only the source of each secret: "env:NAME" or
 // "file:PATH". A literal secret from the command line is replaced by a reference to [secretEnvVar],
 // which the user must set to repeat the run.
-func separateSecrets(cfg *config.Config, s withSecrets) (map[string]string, error) {
+func separateSecrets(cfg *config.Config, s *described.System) (map[string]string, error) {
 	options, secrets := map[string]string{}, map[string]config.Secret{}
 	maps.Copy(options, cfg.SystemOptions)
 	maps.Copy(secrets, cfg.Secrets)

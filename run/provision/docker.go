@@ -9,7 +9,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/raftcheck/raftcheck/harness/cluster/docker"
-	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/harness/sut/capability"
 	"github.com/raftcheck/raftcheck/harness/wire"
 	"github.com/raftcheck/raftcheck/internal/version"
 	"github.com/raftcheck/raftcheck/run/cli/exit"
@@ -104,23 +104,12 @@ func (q Request) toolBinary(
 	})
 }
 
-// withClientProgram is a system with a client program of its own, which runs beside the client
-// driver.
-type withClientProgram interface {
-	// Program returns the client program: an image, an executable, or a file to run in an image.
-	Program() sut.Source
-}
-
 // driverImage returns the image of the client driver: the tool image plus the system's client
 // program.
 func (q Request) driverImage(
 	ctx context.Context, e *docker.Engine, toolImage string,
 ) (string, error) {
-	p, ok := q.System.(withClientProgram)
-	if !ok {
-		return toolImage, nil
-	}
-	src := p.Program()
+	src := capability.Of(q.System).Program
 	if src.Binary != "" {
 		if _, err := (localBuilder{}).BuildOf(ctx, src.Binary); err != nil {
 			return "", fmt.Errorf("read program.binary: %w", err)

@@ -19,6 +19,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/store/runsdir"
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/harness/sut/capability"
 	"github.com/raftcheck/raftcheck/internal/files/yamldoc"
 	"github.com/raftcheck/raftcheck/internal/text/secret"
 	"github.com/raftcheck/raftcheck/triage/runfacts"
@@ -54,16 +55,15 @@ func (r *Ready) Inputs(
 	if cfg.SystemSpec != "" {
 		add(runfacts.SystemFile, hashed(cfg.SystemSpec, cfg.SystemFiles), nil, nil)
 	}
-	if p, ok := system.(withClientProgram); ok {
-		if src := p.Program(); src.Binary != "" || src.Image != "" && r.engine != nil {
-			b, err := FindBuild(ctx, src, cfg.Runtime)
-			if err == nil && src.Binary != "" && src.Image != "" && r.engine != nil {
-				file := b.Digest
-				b, err = r.engine.BuildOf(ctx, src.Image)
-				b = hashed(file, cmp.Or(b.Content, b.Digest))
-			}
-			add(runfacts.Client, b, nil, err)
+	src := capability.Of(system).Program
+	if src.Binary != "" || src.Image != "" && r.engine != nil {
+		b, err := FindBuild(ctx, src, cfg.Runtime)
+		if err == nil && src.Binary != "" && src.Image != "" && r.engine != nil {
+			file := b.Digest
+			b, err = r.engine.BuildOf(ctx, src.Image)
+			b = hashed(file, cmp.Or(b.Content, b.Digest))
 		}
+		add(runfacts.Client, b, nil, err)
 	}
 	services := servicesOf(system)
 	for _, s := range services {
@@ -84,8 +84,8 @@ func SetupDigest(cfg config.Config, system sut.System, hide func([]byte) []byte)
 		return "", nil
 	}
 	paths := scriptsOf(cfg)
-	if p, ok := system.(withClientProgram); ok && p.Program().Binary != "" {
-		paths = append(paths, p.Program().Binary)
+	if binary := capability.Of(system).Program.Binary; binary != "" {
+		paths = append(paths, binary)
 	}
 	setup, err := setupOf(nil, paths, servicesOf(system))
 	if err != nil {

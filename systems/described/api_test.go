@@ -11,6 +11,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/observe/api"
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/harness/sut/capability"
 	"github.com/raftcheck/raftcheck/workloads"
 )
 
@@ -87,7 +88,7 @@ func TestATemplateIsNeverSentAsText(t *testing.T) {
 	}
 	s := open(t, strings.Replace(apiFile(`{method: PUT, path: /q, json: {a: $name, b: "{"}}`), "[a]",
 		`["Dear {{name}}"]`, 1), nil)
-	if got := string(s.API().Pools["name"][0]); got != `"Dear {{name}}"` {
+	if got := string(capability.Of(s).API.Pools["name"][0]); got != `"Dear {{name}}"` {
 		t.Errorf("the store's own template became %s", got)
 	}
 }
@@ -195,7 +196,7 @@ func TestARunningClusterRefusesItsOwnRequests(t *testing.T) {
 	if err == nil {
 		err = workloads.Fits(w, s)
 	}
-	if s.API() != nil || !strings.Contains(fmt.Sprint(err), "could change any data") {
+	if capability.Of(s).API != nil || !strings.Contains(fmt.Sprint(err), "could change any data") {
 		t.Errorf("got %v", err)
 	}
 	if got := sendWrite(t, dial(t, s, sut.Node{ID: "n1"}), "{}"); got != "fail" {

@@ -23,10 +23,6 @@ import (
 
 var errAPIUnsafe = errors.New("the store's own requests could change any data in a running cluster")
 
-// API returns the requests of the section "api". It returns nil if the file has none, or describes
-// a running cluster.
-func (s *System) API() *api.Description { return s.api }
-
 // apiCall is a request of the section "api" with its arguments.
 type apiCall struct {
 	request  *sysfile.OpSpec

@@ -9,6 +9,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/observe/api"
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/harness/sut/capability"
 	"github.com/raftcheck/raftcheck/systems/described/internal/sysfile"
 	"github.com/raftcheck/raftcheck/systems/described/internal/tmpl"
 )
@@ -109,15 +110,15 @@ func (s *System) KeysForWorkload(name string, missing []sut.Ability) string {
 // Promises implements [sut.Promising].
 func (s *System) Promises() sut.Promises {
 	consistency := cmp.Or(s.renderPromise(s.spec.Consistency), s.consistency)
-	return sut.Promises{Reads: s.ReadsAt(consistency), Consistency: consistency,
+	return sut.Promises{Reads: s.readsAt(consistency), Consistency: consistency,
 		Waive: s.spec.Waive, RestartAfterDiskError: s.spec.RestartAfterDiskError,
 		NeedsStandby: s.renderPromise(s.spec.Failover) == sysfile.FailoverToStandby}
 }
 
-// ReadsAt returns the promise about reads if transactions have the given consistency.
+// readsAt returns the promise about reads if transactions have the given consistency.
 // In SQL a read is a transaction, so by default reads may be stale unless transactions are
 // strictly serializable.
-func (s *System) ReadsAt(consistency string) sut.Reads {
+func (s *System) readsAt(consistency string) sut.Reads {
 	reads := s.renderPromise(s.spec.Reads)
 	if reads == "" && s.spec.Client.ReadsAreTxns && consistency != "strict-serializable" {
 		return sut.Eventual
@@ -158,8 +159,8 @@ func (s *System) ElectionTimeout() time.Duration { return s.spec.ElectionTimeout
 // Leaderless implements [sut.Leaderless].
 func (s *System) Leaderless() bool { return s.spec.Leaderless() }
 
-// MissingIndexes returns "applied", "commit" or both, if no status in the file has that key.
-func (s *System) MissingIndexes() (keys []string) {
+// missingIndexes returns "applied", "commit" or both, if no status in the file has that key.
+func (s *System) missingIndexes() (keys []string) {
 	var applied, commit bool
 	for _, k := range s.spec.AllKinds() {
 		if s.spec.StatusFromProgram(k) {
@@ -192,15 +193,14 @@ func (s *System) Serves() string { return s.spec.Serves }
 // Maintenance implements [sut.Maintained].
 func (s *System) Maintenance() []string { return s.spec.Client.Maintenance }
 
-// FindsStandbys reports how [sut.Status.Access], which says whether a node accepts writes, is used.
-//
-// finds is true if the file does not say which SQL nodes serve clients, so that the caller must
-// find the read-only standbys once the cluster has booted. rolesByAccess is true if voters report
-// no role of their own, so that their role is derived from their access.
-func (s *System) FindsStandbys() (finds, rolesByAccess bool) {
-	return s.spec.Client.ReportsAccess && s.spec.Serves == "",
-		slices.ContainsFunc(s.spec.AllKinds(), s.spec.RoleFromAccess)
+// Fill implements [capability.Filler].
+func (s *System) Fill(c *capability.Set) {
+	client := &s.spec.Client
+	c.API, c.MissingIndexes, c.ReadsAt = s.api, s.missingIndexes(), s.readsAt
+	c.ClientsAreProcesses = client.Processes
+	c.Program.Image = client.Program.Image
+	c.Program.Binary = s.layout.resolvePath(client.Program.Binary)
+	c.ReadsStandbys = client.ReportsAccess
+	c.FindsStandbys = client.ReportsAccess && s.spec.Serves == ""
+	c.RolesByAccess = slices.ContainsFunc(s.spec.AllKinds(), s.spec.RoleFromAccess)
 }
-
-// ReadsStandbys reports whether the clients can read from a read-only standby.
-func (s *System) ReadsStandbys() bool { return s.spec.Client.ReportsAccess }

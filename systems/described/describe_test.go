@@ -13,6 +13,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/harness/sut/capability"
 	"github.com/raftcheck/raftcheck/systems/described/internal/tmpl"
 )
 
@@ -207,7 +208,7 @@ func TestExamplesAreValid(t *testing.T) {
 			t.Error(err)
 			continue
 		}
-		if client := s.Program().Binary; client != "" {
+		if client := capability.Of(s).Program.Binary; client != "" {
 			if info, err := os.Stat(client); err != nil || info.Mode()&0o111 == 0 {
 				t.Errorf("%s: its client cannot be executed: %v", path, err)
 			}

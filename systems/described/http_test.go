@@ -12,6 +12,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/harness/sut/capability"
 )
 
 // file is the file of a system with every kind of answer.
@@ -190,7 +191,7 @@ func TestStatusIsParsed(t *testing.T) {
 		t.Error("a system that reports its leader counts as leaderless")
 	}
 	s = open(t, strings.Replace(file, "\nstatus:\n", "\nstatus:\n  commit: '1'\n", 1), nil)
-	if diff := cmp.Diff([]string{"applied"}, s.MissingIndexes()); diff != "" {
+	if diff := cmp.Diff([]string{"applied"}, capability.Of(s).MissingIndexes); diff != "" {
 		t.Error(diff)
 	}
 }

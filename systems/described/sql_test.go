@@ -15,6 +15,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/observe/exchange"
 	"github.com/raftcheck/raftcheck/harness/observe/standby"
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/harness/sut/capability"
 	"github.com/raftcheck/raftcheck/harness/sut/topology"
 	"github.com/raftcheck/raftcheck/internal/testkit/sqltest"
 	"github.com/raftcheck/raftcheck/systems/described/internal/sqlclient"
@@ -232,7 +233,8 @@ func (s sqlServer) testRoleFollowsFromAccess(t *testing.T) {
 	} {
 		n := s.open(t, "", line)
 		st, err := n.Status(t.Context(), n.node)
-		if finds, _ := n.FindsStandbys(); err != nil || st.Role != want || finds != (line == "") {
+		finds := capability.Of(n.System).FindsStandbys
+		if err != nil || st.Role != want || finds != (line == "") {
 			t.Errorf("%q: got %+v, %v and %t, want the role %q", line, st, err, finds, want)
 		}
 	}

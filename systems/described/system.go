@@ -88,16 +88,6 @@ func New(ref sut.Ref) (*System, error) {
 	return s, nil
 }
 
-// ClientsAreProcesses reports whether each client is a process of the file's program.
-func (s *System) ClientsAreProcesses() bool { return s.spec.Client.Processes }
-
-// Program returns the image and the executable that the client driver needs for its clients;
-// the result is empty if the clients send requests.
-func (s *System) Program() sut.Source {
-	p := s.spec.Client.Program
-	return sut.Source{Image: p.Image, Binary: s.layout.resolvePath(p.Binary)}
-}
-
 // Acquaint implements [sut.Acquainted].
 func (s *System) Acquaint(nodes []sut.Node) { s.layout.setNodes(nodes) }
 

@@ -5,6 +5,7 @@ package capability
 import (
 	"time"
 
+	"github.com/raftcheck/raftcheck/harness/observe/api"
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/harness/sut/attachspec"
 	"github.com/raftcheck/raftcheck/harness/sut/topology"
@@ -40,6 +41,16 @@ type Set struct {
 
 	// ClientsAreProcesses says that each client is a separate process.
 	ClientsAreProcesses bool
+	// Program is the image and the executable that the client driver needs for its clients. It is
+	// empty if the clients send requests.
+	Program sut.Source
+	// API has the store's own requests. It is nil if there are none that a run may send.
+	API *api.Description
+	// MissingIndexes has "applied", "commit" or both, if no status in the system file has that key.
+	MissingIndexes []string
+	// ReadsAt returns the promise about reads if transactions have the given consistency. It may be
+	// nil.
+	ReadsAt func(consistency string) sut.Reads
 
 	MaxValueBytes int                 // 0 if it is unknown
 	OptionValues  map[string][]string // the values that a search chooses from, by option
@@ -77,8 +88,9 @@ type Set struct {
 	varied    sut.Varied
 }
 
-// withProgram is a system whose file may name a client program.
-type withProgram interface{ ClientsAreProcesses() bool }
+// Filler is a system that sets the fields for which package sut has no interface. Only the systems
+// that files describe have such capabilities.
+type Filler interface{ Fill(c *Set) }
 
 // Of returns the capabilities of s, which may be nil.
 func Of(s sut.System) Set {
@@ -86,7 +98,6 @@ func Of(s sut.System) Set {
 		Traced:          valueOf(s, sut.Traced.Traced),
 		Leaderless:      valueOf(s, sut.Leaderless.Leaderless),
 		OnlyLeader:      valueOf(s, sut.Serving.Serves) == "leader",
-		ReadsStandbys:   valueOf(s, standbyReader.ReadsStandbys),
 		AtomicRanges:    valueOf(s, sut.AtomicRanger.AtomicRanges),
 		OpenNetwork:     valueOf(s, sut.Networked.OpenNetwork),
 		MaxNodes:        valueOf(s, sut.Bounded.MaxNodes),
@@ -107,9 +118,8 @@ func Of(s sut.System) Set {
 	}
 	c.MemberList, _ = s.(sut.Membership)
 	c.JointChange = c.Membership != nil && sut.Offers[sut.Membership](s, sut.FeatureJointChange)
-	c.ClientsAreProcesses = valueOf(s, withProgram.ClientsAreProcesses)
-	if finder, ok := s.(standbyFinder); ok {
-		c.FindsStandbys, c.RolesByAccess = finder.FindsStandbys()
+	if filler, ok := s.(Filler); ok {
+		filler.Fill(&c)
 	}
 	c.addGroups(s)
 	c.addBalancer(attachspec.Of(s))

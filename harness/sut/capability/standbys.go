@@ -4,14 +4,6 @@ import (
 	"github.com/raftcheck/raftcheck/harness/sut"
 )
 
-// standbyFinder is a system whose protocol may tell whether a node accepts writes.
-type standbyFinder interface {
-	FindsStandbys() (finds, rolesByAccess bool)
-}
-
-// standbyReader is a system whose clients may be able to read from a standby.
-type standbyReader interface{ ReadsStandbys() bool }
-
 // AfterBoot returns the final capabilities, given whether the booted cluster has read-only
 // standbys. It returns c unchanged unless [Set.FindsStandbys] is set.
 func (c Set) AfterBoot(hasStandbys bool) Set {
