@@ -49,7 +49,8 @@ func timingsCmd() *cobra.Command {
 				return exit.Usagef("--attempts 20", "--attempts %d: want 1 to %d", opts.Attempts,
 					campaign.MaxRuns)
 			}
-			if opts.Faults, err = nemesis.Catalog{}.Select(faultNames, config.Default().Nodes); err != nil {
+			opts.Faults, err = nemesis.Catalog{}.Select(faultNames, config.Default().Nodes)
+			if err != nil {
 				return exit.Usagef("raftcheck list", "--faults: %v", err)
 			}
 			return timeFaults(cmd.Context(), envOf(cmd), opts)

@@ -23,6 +23,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/harness/timeline"
+	"github.com/raftcheck/raftcheck/harness/timing"
 	"github.com/raftcheck/raftcheck/internal/testkit/testenv"
 	"github.com/raftcheck/raftcheck/nemesis"
 	"github.com/raftcheck/raftcheck/workloads"
@@ -121,7 +122,7 @@ func newTest(
 				Events: events, Note: at.Note}
 			n, err := nemesis.New(env, plan, at.Start, log)
 			if err == nil {
-				n.HoldUntil(at.Works, at.Recovered, 15*time.Second)
+				n.Follow(faultTimes, at.Works, at.Recovered)
 			}
 			return n, err
 		},
@@ -212,7 +213,7 @@ func TestARunLastsUntilEverythingWorksAgain(t *testing.T) {
 					nemesis.Schedule{Steps: []nemesis.Step{{ID: 1, Fault: "kill", Target: nemesis.Follower,
 						At: 2 * time.Second, For: time.Second}}}, at.Start, test.Log)
 				if err == nil {
-					n.HoldUntil(at.Works, at.Recovered, 15*time.Second)
+					n.Follow(faultTimes, at.Works, at.Recovered)
 				}
 				return n, err
 			}
@@ -482,3 +483,6 @@ func TestPanicIsAnErrorAndTheClusterIsRemoved(t *testing.T) {
 		})
 	}
 }
+
+// faultTimes never cuts a plan short.
+var faultTimes = timing.Faults{Hold: 15 * time.Second, HurryAfter: time.Hour, LastStart: time.Hour}

@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"github.com/raftcheck/raftcheck/harness/check"
-	"github.com/raftcheck/raftcheck/importer/edn"
+	"github.com/raftcheck/raftcheck/importer"
 )
 
 // TestJepsenLogs checks the logs of a Jepsen test of etcd that come with porcupine, and compares
@@ -37,10 +37,14 @@ func TestJepsenLogs(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		h, err := edn.Read(bytes.NewReader(raw), edn.Options{Refused: true})
+		r, err := importer.Read(bytes.NewReader(raw), importer.Options{Refused: true})
 		if err != nil {
 			t.Fatalf("log %s: %v", num, err)
 		}
+		if r.Conflict != "" {
+			t.Fatalf("log %s: %s", num, r.Conflict)
+		}
+		h := r.History
 		res := checkHistory(t, h)
 		want := check.Valid
 		if string(m[2]) == "false" {

@@ -11,7 +11,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/history"
-	"github.com/raftcheck/raftcheck/importer/edn"
+	"github.com/raftcheck/raftcheck/importer"
 	"github.com/raftcheck/raftcheck/linearizability"
 	"github.com/raftcheck/raftcheck/linearizability/register"
 )
@@ -39,18 +39,18 @@ func ExampleDecide() {
 
 // A Checker checks a whole history, here in Jepsen's format, and describes what it finds.
 func ExampleChecker() {
-	h, err := edn.Read(strings.NewReader(`
+	r, err := importer.Read(strings.NewReader(`
 {:process 0, :type :invoke, :f :write, :value 7, :time 1000000}
 {:process 0, :type :ok,     :f :write, :value 7, :time 2000000}
 {:process 1, :type :invoke, :f :read,  :value nil, :time 3000000}
 {:process 1, :type :ok,     :f :read,  :value nil, :time 4000000}
-`), edn.Options{})
+`), importer.Options{})
 	if err != nil {
 		fmt.Println(err)
 		return
 	}
 	checker := linearizability.NewChecker(linearizability.Options{Model: "cas-register"})
-	res := checker.Check(context.Background(), &check.Input{History: h})
+	res := checker.Check(context.Background(), &check.Input{History: r.History})
 	fmt.Println(res.Validity)
 	fmt.Println(res.Findings[0].Class)
 	fmt.Println("expected:", res.Findings[0].Wrong.Expected)
@@ -97,20 +97,20 @@ func ExampleModel() {
 			return []string{state}
 		},
 	}
-	h, err := edn.Read(strings.NewReader(`
+	r, err := importer.Read(strings.NewReader(`
 {:process 0, :type :invoke, :f :raise, :value 5, :time 1000000}
 {:process 0, :type :ok,     :f :raise, :value 5, :time 2000000}
 {:process 0, :type :invoke, :f :raise, :value 3, :time 3000000}
 {:process 0, :type :ok,     :f :raise, :value 3, :time 4000000}
 {:process 1, :type :invoke, :f :read,  :value nil, :time 5000000}
 {:process 1, :type :ok,     :f :read,  :value 3, :time 6000000}
-`), edn.Options{})
+`), importer.Options{})
 	if err != nil {
 		fmt.Println(err)
 		return
 	}
 	checker := linearizability.NewChecker(linearizability.Options{Own: &mark})
-	res := checker.Check(context.Background(), &check.Input{History: h})
+	res := checker.Check(context.Background(), &check.Input{History: r.History})
 	fmt.Println(res.Validity, res.Findings[0].Ops)
 	// Output:
 	// invalid [0 4]

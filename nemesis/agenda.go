@@ -153,7 +153,7 @@ func (a *agenda) beginInjection(s *stepState, now time.Duration) {
 	}
 }
 
-// followsStore reports whether [Nemesis.FollowPace] applies to s.
+// followsStore reports whether [timing.Faults.FollowStore] applies to s.
 func (a *agenda) followsStore(s *stepState) bool { return a.times.FollowStore && !s.inScenario() }
 
 // waitsForService reports whether s has to wait until the cluster serves clients. It waits only if

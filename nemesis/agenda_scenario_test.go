@@ -14,6 +14,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/generator"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/harness/timing"
 )
 
 // scenarioOf returns a nemesis for steps in YAML, all of which are part of a scenario.
@@ -106,7 +107,8 @@ func TestAHealWaitsForServiceOnlyIfCrashesLeftAMajority(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			n := scenarioOf(t, up(t, nodes), "at: 0s, for: 20ms, fault: pause, target: n1")
 			n.env.Crashed = func() []sut.NodeID { return []sut.NodeID{"n2"} }
-			n.HoldUntil(func() bool { return false }, func() bool { return true }, 10*time.Second)
+			n.Follow(timing.Faults{Hold: 10 * time.Second},
+				func() bool { return false }, func() bool { return true })
 			began := time.Now()
 			actConcurrently(t, n, 0)
 			if took := time.Since(began); (took >= 10*time.Second) != wantWait {
@@ -121,9 +123,8 @@ func TestScenarioWaitsForRecoveryBeforeItRestartsANode(t *testing.T) {
 		n := scenarioOf(t, up(t, 3), "at: 0s, for: 20ms, fault: pause, target: n1",
 			"at: 40ms, for: 20ms, fault: kill, target: n1")
 		began := time.Now()
-		n.HoldUntil(func() bool { return true },
-			func() bool { return n.agenda.steps[0].stage != finished || time.Since(began) > 9*time.Second },
-			time.Minute)
+		n.Follow(timing.Faults{Hold: time.Minute}, func() bool { return true },
+			func() bool { return n.agenda.steps[0].stage != finished || time.Since(began) > 9*time.Second })
 		actConcurrently(t, n, 0)
 		if took := time.Since(began); took < 9*time.Second || took > 20*time.Second {
 			t.Errorf("the plan took %v, want a little more than the 9s until the recovery", took)

@@ -131,7 +131,7 @@ func TestHangingFaultDoesNotPileUpOthers(t *testing.T) {
 
 // A fault that was injected late stays long enough to affect clients, and no other fault starts
 // then.
-func TestNoFaultStartsAfterEndAt(t *testing.T) {
+func TestNoFaultStartsAfterLastStart(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		env := up(t, 3)
 		n, err := New(env, Schedule{Steps: []Step{
@@ -141,7 +141,7 @@ func TestNoFaultStartsAfterEndAt(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		n.EndAt(3 * time.Second)
+		n.agenda.times.LastStart = 3 * time.Second
 		op, _ := n.checkedNext(t, 2*time.Second)
 		n.checkedUpdate(t, n.Do(t.Context(), op))
 		if op, state := n.checkedNext(t, 6*time.Second); state != generator.Wait {
@@ -200,7 +200,7 @@ func TestHurryAfterKeepsFaultsThatAreStillNeeded(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		n.HurryAfter(5 * time.Second)
+		n.agenda.times.HurryAfter = 5 * time.Second
 		var got []int
 		for _, v := range actAll(t, n) {
 			if v.Outcome == Installed {
@@ -222,7 +222,7 @@ func TestHurryAfterStopsWaitingForEvents(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			n.HurryAfter(hurry)
+			n.agenda.times.HurryAfter = hurry
 			if v := act(t, n); v.Outcome != SkippedFault {
 				t.Errorf("no node became leader: got %+v", v)
 			}
@@ -329,8 +329,8 @@ func TestALastFaultWaitsForAllOthers(t *testing.T) {
 			t.Fatal(err)
 		}
 		n.agenda.steps[2].fault.exclusive = true // the partition must not wait for it in turn
-		n.EndAt(9 * time.Second)
-		n.HurryAfter(5 * time.Second)
+		n.agenda.times.LastStart = 9 * time.Second
+		n.agenda.times.HurryAfter = 5 * time.Second
 		var got []int
 		for _, v := range actAll(t, n) {
 			got = append(got, v.Step)

@@ -159,8 +159,7 @@ func shapingMechanism() mechanism {
 		}),
 		watch: func(ctx context.Context, env *Env, s faultStates) (verifier, error) {
 			return watchLinks(ctx, env, s, faultState.degradedLinks, "shaped_packets",
-				cluster.ManagedHost.Shaped,
-				func(n wire.LinkCount) uint64 { return n.Packets + n.Waiting })
+				cluster.ManagedHost.Shaped, func(n wire.LinkCount) uint64 { return n.Packets + n.Waiting })
 		}}
 }
 

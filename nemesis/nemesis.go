@@ -116,14 +116,22 @@ func (n *Nemesis) add(step Step) (fault, error) {
 	return definitionOf(f), nil
 }
 
-// Follow sets the limits that apply when the run falls behind its plan. works and recovered are as
-// for [Nemesis.HoldUntil].
+// Follow sets the limits that apply when the run falls behind its plan.
+//
+// If no other fault is in effect and a majority can work, a fault is healed only when works returns
+// true, or after times.Hold. That exposes a cluster that needs all of its nodes. A fault with
+// when=last begins only when recovered returns true, or after the same limit.
 func (n *Nemesis) Follow(times timing.Faults, works, recovered func() bool) {
 	times.HurryAfter += n.start
 	times.LastStart += n.start
 	n.agenda.times = times
 	n.env.bootLimit = times.Boot
-	n.HoldUntil(works, recovered, times.Hold)
+	if recovered != nil {
+		n.agenda.hasRecovered = func() bool { return recovered() || n.env.lostMajorityToCrashes() }
+	}
+	n.agenda.isServing = func() bool {
+		return !n.env.majorityWorks() || works() || n.env.lostMajorityToCrashes()
+	}
 }
 
 // deposesLeader reports whether another leader must be elected because of a step.

@@ -90,7 +90,7 @@ func (o *objects) txn(raw json.RawMessage) (json.RawMessage, error) {
 func TestClientsRunWholeWorkloads(t *testing.T) {
 	for _, name := range []string{"append", "counter", "queue", "set"} {
 		system := systemWith{can: []sut.Ability{sut.AbleAll(name)}}
-		if got := FitFor(system); !slices.Equal(got, slices.Compact(slices.Sorted(
+		if got := fitting(system); !slices.Equal(got, slices.Compact(slices.Sorted(
 			slices.Values([]string{name, "mixed"})))) {
 			t.Errorf("a system with %s alone fits %v", name, got)
 		}

@@ -37,11 +37,3 @@ func TraitsOf(w Workload) (t Traits) {
 	t.Weight = max(t.Weight, 1)
 	return t
 }
-
-// IsLive reports whether an operation of a workload with this model can be checked as a register
-// operation during the run.
-//
-// It knows only the workloads of this package; new programs should use [Traits.Live].
-func IsLive(model string, op *history.Op) bool {
-	return model != Mixed{}.Model() || !op.Process.IsClient() || Mixed{}.Traits().Live(op)
-}

@@ -129,16 +129,6 @@ func runsNatively(s sut.System, w Workload) bool {
 	return slices.Contains(sut.Abilities(s), sut.AbleAll(w.Name()))
 }
 
-// FitFor returns the names of the built-in workloads that s supports.
-func FitFor(s sut.System) (names []string) {
-	for _, w := range allWithAPI() {
-		if Fits(w, s) == nil {
-			names = append(names, w.Name())
-		}
-	}
-	return names
-}
-
 // Named returns a built-in workload by its name. The error suggests names that exist.
 func Named(name string) (Workload, error) {
 	var names []string

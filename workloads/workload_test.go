@@ -36,7 +36,17 @@ func TestFitsRejectsMissingAbilities(t *testing.T) {
 			t.Error(err)
 		}
 	}
-	if got := FitFor(kvOnly{}); !slices.Contains(got, "register") || slices.Contains(got, "append") {
+	if got := fitting(kvOnly{}); !slices.Contains(got, "register") || slices.Contains(got, "append") {
 		t.Errorf("a system with only get, put and cas fits %v", got)
 	}
+}
+
+// fitting returns the names of the built-in workloads that s supports.
+func fitting(s sut.System) (names []string) {
+	for _, w := range allWithAPI() {
+		if Fits(w, s) == nil {
+			names = append(names, w.Name())
+		}
+	}
+	return names
 }

@@ -40,8 +40,8 @@ func TestASearchTestsTheCrashesThatItsFaultsMayCause(t *testing.T) {
 // runWith returns the arguments of [CrashStates.add] for a run that works for 10 s.
 func runWith(s crashstate.Summary) (run.Result, func(...timing.Phase) time.Duration) {
 	return run.Result{CrashStates: crashstate.Results{Summary: s}, Phases: []timing.Phase{
-		timing.Phase{Name: "work", Took: 10 * time.Second}, timing.Phase{Name: timing.CrashStatesPhase,
-			Took: s.Took},
+		{Name: "work", Took: 10 * time.Second},
+		{Name: timing.CrashStatesPhase, Took: s.Took},
 	}}, new(Search).cost
 }
 

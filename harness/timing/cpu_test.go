@@ -33,13 +33,13 @@ func TestCPUTimeOfPhases(t *testing.T) {
 		s.Begin("judge")
 		used[own] += 9
 		want := []Phase{
-			Phase{Name: "start", CPU: cputime.Times{own: 1, nodes: 5}},
-			Phase{Name: "overtaken", CPU: cputime.Times{own: 1, nodes: 0}},
-			Phase{Name: "work", CPU: cputime.Times{own: 1, nodes: 2}},
-			Phase{Name: "no end", CPU: cputime.Times{own: 1}},
-			Phase{Name: "no start", CPU: cputime.Times{own: 1}},
-			Phase{Name: "last", Took: lastReadingWait, CPU: cputime.Times{own: 0, nodes: 3}},
-			Phase{Name: "judge", CPU: cputime.Times{own: 9}},
+			{Name: "start", CPU: cputime.Times{own: 1, nodes: 5}},
+			{Name: "overtaken", CPU: cputime.Times{own: 1, nodes: 0}},
+			{Name: "work", CPU: cputime.Times{own: 1, nodes: 2}},
+			{Name: "no end", CPU: cputime.Times{own: 1}},
+			{Name: "no start", CPU: cputime.Times{own: 1}},
+			{Name: "last", Took: lastReadingWait, CPU: cputime.Times{own: 0, nodes: 3}},
+			{Name: "judge", CPU: cputime.Times{own: 9}},
 		}
 		if diff := cmp.Diff(s.Phases(), want); diff != "" {
 			t.Errorf("-got +want:\n%s", diff)

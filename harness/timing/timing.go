@@ -81,8 +81,9 @@ const Focused = "focused"
 
 // Faults says what the nemesis does when it is behind its plan. Zero durations mean no limit.
 type Faults struct {
-	// After HurryAfter, the nemesis skips the faults that the run does not need. After LastStart, it
-	// skips all but those with when=last. Both count from the start of the work.
+	// After HurryAfter, a step starts only if its fault has never taken effect, or if it would be the
+	// first to depose a leader; scenarios and upgrades are not affected. After LastStart, only steps
+	// with when=last start. Both count from the start of the work.
 	HurryAfter time.Duration `json:"hurry_after_ns"`
 	LastStart  time.Duration `json:"last_start_ns"`
 	// Hold is how long a step may wait until the cluster serves: long enough to prove an outage.

@@ -3,12 +3,14 @@ package edn
 import (
 	"bytes"
 	"errors"
+	"io"
 	"strings"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/importer"
 )
 
 func brief(h *history.History) string {
@@ -19,6 +21,18 @@ func brief(h *history.History) string {
 		b.WriteByte('\n')
 	}
 	return b.String()
+}
+
+// read imports a history, and rejects one whose order is ambiguous.
+func read(in io.Reader, opts importer.Options) (*history.History, error) {
+	r, err := importer.Read(in, opts)
+	switch {
+	case err != nil:
+		return nil, err
+	case r.Conflict != "":
+		return nil, errors.New(r.Conflict)
+	}
+	return r.History, nil
 }
 
 func TestRead(t *testing.T) {
@@ -50,9 +64,9 @@ func TestRead(t *testing.T) {
 	}
 	for _, tc := range tests {
 		t.Run(tc.name, func(t *testing.T) {
-			h, err := Read(strings.NewReader(tc.file), Options{})
+			h, err := read(strings.NewReader(tc.file), importer.Options{})
 			if tc.want == "" {
-				if !errors.Is(err, ErrNotEDN) {
+				if !errors.Is(err, importer.ErrUnknown) {
 					t.Fatalf("got %v, want no history", err)
 				}
 				return
@@ -72,7 +86,7 @@ func TestRefused(t *testing.T) {
 {:type :fail, :process 1, :f :cas, :value [1 2]}
 {:type :invoke, :process 1, :f :cas, :value [1 2]}
 {:type :fail, :process 1, :f :cas, :value [1 2], :error :no-leader}`
-	h, err := Read(strings.NewReader(file), Options{Refused: true})
+	h, err := read(strings.NewReader(file), importer.Options{Refused: true})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -85,7 +99,7 @@ func TestRefused(t *testing.T) {
 
 func TestCutShort(t *testing.T) {
 	file := "{:type :invoke, :process 1, :f :read, :value nil}\n{:type :ok, :pro"
-	h, err := Read(strings.NewReader(file), Options{})
+	h, err := read(strings.NewReader(file), importer.Options{})
 	if err != nil || h.Complete || h.Ops.Len() != 1 {
 		t.Errorf("got %v, %v; want one operation, not complete", h, err)
 	}
@@ -103,7 +117,7 @@ func TestRoundTrip(t *testing.T) {
 {:index 8, :process 1, :type :ok, :f :read, :value [:k2 [1 2]], :time 9, :version 4}
 {:index 9, :process 1, :type :invoke, :f :write, :value [5 "\u0008\\"], :time 10}
 `
-	h, err := Read(strings.NewReader(file), Options{})
+	h, err := read(strings.NewReader(file), importer.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -121,7 +135,7 @@ func FuzzRead(f *testing.F) {
 	f.Add([]byte("INFO  jepsen.util - 0\t:invoke\t:read\tnil\n"))
 	f.Add([]byte(`[{:type :ok, :process 1, :f :x, :value [-1 2.5 3N "a\n\"\u00e9" #{1} {:a 1}]}]`))
 	f.Fuzz(func(t *testing.T, file []byte) {
-		h, err := Read(bytes.NewReader(file), Options{})
+		h, err := read(bytes.NewReader(file), importer.Options{})
 		if err != nil {
 			return
 		}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/importer"
 	"github.com/raftcheck/raftcheck/linearizability"
 )
 
@@ -94,7 +95,7 @@ func TestRoundTripKeepsVerdict(t *testing.T) {
 			}
 			files[n] = out.String()
 			var err error
-			if h, err = Read(&out, Options{Refused: true}); err != nil {
+			if h, err = read(&out, importer.Options{Refused: true}); err != nil {
 				t.Fatalf("%s, %d: %v\n%s", model, i, err, files[n])
 			}
 			if got := validityOf(h); got != want {

@@ -1,3 +1,12 @@
+// Package edn writes histories in Jepsen's formats: EDN, with one map per operation, and the text
+// logs of 2014. Package importer reads them.
+//
+//	{:process 0, :type :invoke, :f :cas, :value [1 2], :index 4, :time 3021}
+//	INFO  jepsen.util - 0	:invoke	:cas	[1 2]
+//
+// In these formats a failed operation did not happen, and a refused compare-and-set is also a
+// failure. A read of nil means absent, never an arbitrary value. If a workload has many keys, the
+// value of each operation is [key value].
 package edn
 
 import (

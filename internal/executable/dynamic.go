@@ -61,12 +61,6 @@ func Of(path string) (Needs, error) {
 	return n, nil
 }
 
-// IsStatic reports whether a program is statically linked.
-func IsStatic(path string) (bool, error) {
-	loader, err := loaderOf(path)
-	return loader == "", err
-}
-
 // loaderOf returns the dynamic loader of the program at path, or "" if the program is static.
 func loaderOf(path string) (string, error) {
 	f, err := elf.Open(path)

@@ -158,7 +158,7 @@ func TestCheckMatchesBruteForce(t *testing.T) {
 	}
 	for i := range n {
 		txns := randomTxns(rng, false)
-		found, ok := Check(txns), possible(txns)
+		found, ok := StrictSerializable.Check(txns), possible(txns)
 		if ok != (len(found) == 0) {
 			t.Fatalf("history %d: an order exists: %v, but found %v\n%s", i, ok, found, list(txns))
 		}
@@ -181,7 +181,7 @@ func TestNoFalseAlarmsWithBlindWrites(t *testing.T) {
 	}
 	for i := range n {
 		txns := randomTxns(rng, true)
-		found, ok := Check(txns), possible(txns)
+		found, ok := StrictSerializable.Check(txns), possible(txns)
 		if ok && len(found) > 0 {
 			t.Fatalf("history %d has an order, but found %v\n%s", i, found, list(txns))
 		}

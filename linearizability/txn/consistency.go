@@ -96,8 +96,8 @@ func (c Consistency) DependsOnOrder() bool { return c.promises(SnapshotIsolation
 func (c Consistency) excludes(anomaly class.Class) bool { return c.promises(weakest[anomaly]) }
 
 // Repeated returns a value that two steps write to the same key, and the transactions of these
-// steps. Then a read does not show which write it saw, and [Check] must not be used. Aborted
-// transactions do not count.
+// steps. Then a read does not show which write it saw, and [Consistency.Check] must not be used.
+// Aborted transactions do not count.
 func Repeated(txns []Txn) (key, value string, by [2]int, found bool) {
 	writers := map[[2]string]int{}
 	for i := range txns {

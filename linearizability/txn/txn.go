@@ -119,19 +119,15 @@ const (
 
 func (k EdgeKind) String() string { return [...]string{"ww", "wr", "rw", "rt", "so"}[k] }
 
-// Check checks transactions for strict serializability. It returns the most severe anomalies first,
-// and none if there is an order; see the package comment for the limits. The result is
-// deterministic.
-func Check(txns []Txn) []Anomaly { return StrictSerializable.Check(txns) }
-
 // Check is like [Consistency.Decide], but returns only the anomalies.
 func (c Consistency) Check(txns []Txn) []Anomaly {
 	anomalies, _ := c.Decide(txns)
 	return anomalies
 }
 
-// Decide returns the anomalies that c excludes, see [Check]. gaveUp is true if the search for an
-// order of the writes reached its limit, so that an empty result proves nothing.
+// Decide returns the anomalies that c excludes, the most severe first, and none if there is an
+// order; see the package comment for the limits. The result is deterministic. gaveUp is true if the
+// search for an order of the writes reached its limit, so that an empty result proves nothing.
 func (c Consistency) Decide(txns []Txn) (anomalies []Anomaly, gaveUp bool) {
 	a := newAnalysis(txns)
 	a.consistency = c

@@ -81,7 +81,7 @@ func TestAnomalyNames(t *testing.T) {
 				}
 				txns = append(txns, parse(text, from, to))
 			}
-			found := Check(txns)
+			found := StrictSerializable.Check(txns)
 			got := ""
 			if len(found) > 0 {
 				got = found[0].Name
@@ -121,10 +121,10 @@ func large(n int, spoilt bool) []Txn {
 }
 
 func TestLargeHistoryHasShortCycle(t *testing.T) {
-	if found := Check(large(20_000, false)); len(found) > 0 {
+	if found := StrictSerializable.Check(large(20_000, false)); len(found) > 0 {
 		t.Errorf("found %v", found[0])
 	}
-	found := Check(large(20_000, true))
+	found := StrictSerializable.Check(large(20_000, true))
 	if len(found) == 0 || len(found[0].Txns) > 3 {
 		t.Fatalf("found %v", found)
 	}
@@ -135,7 +135,7 @@ func BenchmarkCheck(b *testing.B) {
 		b.Run(fmt.Sprint(n), func(b *testing.B) {
 			txns := large(n, false)
 			for b.Loop() {
-				if found := Check(txns); len(found) > 0 {
+				if found := StrictSerializable.Check(txns); len(found) > 0 {
 					b.Fatal(found[0])
 				}
 			}

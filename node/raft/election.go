@@ -141,9 +141,7 @@ func (n *Node) onPreVote(m *Message) {
 // onPreVoteResp counts a response to the latest pre-vote request only. A leader may have been
 // elected since an earlier request of the same term, and a late grant must not depose it.
 func (n *Node) onPreVoteResp(m *Message) {
-	// Nodes of the first releases respond without the request number.
-	current := m.Context == n.preVote || m.Context == 0
-	if n.role != PreCandidate || !current || !m.Reject && m.Term != n.hard.Term+1 {
+	if n.role != PreCandidate || m.Context != n.preVote || !m.Reject && m.Term != n.hard.Term+1 {
 		return
 	}
 	n.countVote(m.From, !m.Reject)

@@ -54,7 +54,7 @@ func (a *testNode) elect() {
 	a.now = a.Deadline()
 	a.Tick(a.now)
 	a.drainAll()
-	a.step(Message{Kind: MsgPreVoteResp, From: 2, Term: a.Term() + 1})
+	a.step(Message{Kind: MsgPreVoteResp, From: 2, Term: a.Term() + 1, Context: a.preVote})
 	a.step(Message{Kind: MsgVoteResp, From: 2, Term: a.Term()})
 	if a.Role() != Leader {
 		a.t.Fatalf("%s after n2's vote", a.Role())
@@ -102,7 +102,9 @@ func TestFailedElectionsBackOff(t *testing.T) {
 	if d := longest(cutOff); d >= 600*millisecond {
 		t.Errorf("cut off it waits for up to %d ms", d/millisecond)
 	}
-	votesGetLost := func() { a.step(Message{Kind: MsgPreVoteResp, From: 2, Term: a.Term() + 1}) }
+	votesGetLost := func() {
+		a.step(Message{Kind: MsgPreVoteResp, From: 2, Term: a.Term() + 1, Context: a.preVote})
+	}
 	if d := longest(votesGetLost); d < 1500*millisecond || d >= 2700*millisecond {
 		t.Errorf("after 50 terms without a leader it waits for up to %d ms", d/millisecond)
 	}
@@ -132,7 +134,7 @@ func TestLatePreVotesAreVoid(t *testing.T) {
 	a.drainAll()
 	a.step(Message{Kind: MsgHeartbeat, From: 2, Term: 1})
 	for _, from := range []ID{2, 3} {
-		a.step(Message{Kind: MsgPreVoteResp, From: from, Term: 2})
+		a.step(Message{Kind: MsgPreVoteResp, From: from, Term: 2, Context: a.preVote})
 	}
 	if a.Role() != Follower || a.Term() != 1 {
 		t.Errorf("%s of term %d after late pre-votes, want follower of term 1", a.Role(), a.Term())

@@ -27,7 +27,9 @@ func (r *Report) addLeaders(h *history.History, t *timeline.Timeline) {
 			r.Tested.Counts[Elections] += len(t.Elections(timeline.Interval{To: history.Never}))
 		}
 	}
-	slices.SortStableFunc(r.Leaders, func(a, b timeline.Reign) int { return cmp.Compare(a.From, b.From) })
+	slices.SortStableFunc(r.Leaders, func(a, b timeline.Reign) int {
+		return cmp.Compare(a.From, b.From)
+	})
 }
 
 // groupLanes returns a lane for each member of each Raft group that shows when it led that group.

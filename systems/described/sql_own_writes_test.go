@@ -27,7 +27,13 @@ const dropsWrite = `table: [
 
 func TestADroppedSQLWriteIsInvalidInEveryWorkload(t *testing.T) {
 	server := sqlServer{sqltest.Postgres(t), "postgres"}
-	names := workloads.FitFor(server.open(t, "", "").System)
+	system := server.open(t, "", "").System
+	var names []string
+	for _, w := range workloads.All() {
+		if workloads.Fits(w, system) == nil {
+			names = append(names, w.Name())
+		}
+	}
 	if !slices.Contains(names, "counter") || !slices.Contains(names, "lock") {
 		t.Fatalf("SQL supports the workloads %q, want also counter and lock", names)
 	}

@@ -37,10 +37,6 @@ func (s *Results) Doubts() []string {
 	return all
 }
 
-// ControlDoubts describes the controls that leave the night unknown. A control is a simulated bug
-// that the setup must notice.
-func (s *Results) ControlDoubts() []string { return textsOf(s.controlUncertainties()) }
-
 func textsOf(all []Uncertainty) (texts []string) {
 	for _, u := range all {
 		texts = append(texts, strings.Join(append([]string{u.Text}, u.Details...), "; "))

@@ -172,7 +172,7 @@ func TestCommandThatTimesOutIsUndoneAgainByCleanup(t *testing.T) {
 	wantError(t, c.Down(ctx), "may still have faults")
 	s.wantCalls(t, "start n1")
 	endWaitForLateFaults(t)
-	_, err := Cleanup(ctx)
+	err := Heal(ctx, func(string) {})
 	must(t, err, Runtime{}.Check(ctx))
 	s.wantCalls(t, "start n1", "start n1")
 }

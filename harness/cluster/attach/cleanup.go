@@ -16,12 +16,6 @@ import (
 // leftByEarlierRun is the reason why a run refuses to start.
 const leftByEarlierRun = "an earlier run injected the faults, and ended without healing them"
 
-// Cleanup is like [Heal], but returns the messages when it is done.
-func Cleanup(ctx context.Context) (notes []string, err error) {
-	err = Heal(ctx, func(note string) { notes = append(notes, note) })
-	return notes, err
-}
-
 // Heal heals the faults that the current user's earlier runs left behind. It passes messages for
 // the user to say: what it waits for, each fault that it has healed, and the test data that may
 // still be in the store. The end of ctx interrupts only its waits.

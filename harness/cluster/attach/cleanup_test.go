@@ -41,7 +41,7 @@ func TestUnhealedFaultBlocksRunsUntilCleanup(t *testing.T) {
 	_, err := Runtime{}.Up(t.Context(), cluster.Spec{System: s})
 	wantError(t, err, leftByEarlierRun)
 	s.wantCalls(t)
-	_, err = Cleanup(t.Context())
+	err = Heal(t.Context(), func(string) {})
 	must(t, err)
 	s.up(t)
 	s.wantCalls(t, "start n1")
@@ -50,7 +50,7 @@ func TestUnhealedFaultBlocksRunsUntilCleanup(t *testing.T) {
 func TestCleanupRefusesJournalThatOthersCanWrite(t *testing.T) {
 	s := newScripted(t)
 	must(t, os.Chmod(leaveFault(t, s), 0o666))
-	_, err := Cleanup(t.Context())
+	err := Heal(t.Context(), func(string) {})
 	wantError(t, err, "another user")
 	s.wantCalls(t)
 }
@@ -70,7 +70,7 @@ const releasedJournal = `{"version":1,"system":"scripted","own_data":"","dir":%q
 func TestCleanupHealsWhatAReleaseLeft(t *testing.T) {
 	s := newScripted(t)
 	must(t, os.WriteFile(leaveFault(t, s), fmt.Appendf(nil, releasedJournal, s.Dir), 0o600))
-	_, err := Cleanup(t.Context())
+	err := Heal(t.Context(), func(string) {})
 	must(t, err)
 	s.wantCalls(t, "released")
 }
@@ -91,13 +91,13 @@ func TestCleanupWaitsForTheCommandOfAKilledRun(t *testing.T) {
 
 	short, cancel := context.WithTimeout(t.Context(), 200*time.Millisecond)
 	defer cancel()
-	_, err := Cleanup(short)
+	err := Heal(short, func(string) {})
 	wantError(t, err, "interrupted")
 	s.write(t, "proceed", "")
 	wantError(t, healUntil(t, "unknown outcome"), "interrupted") // nobody saw the exit code
 	s.wantCalls(t, "pause n1", "paused", "resume n1")
 	endWaitForLateFaults(t)
-	_, err = Cleanup(t.Context())
+	err = Heal(t.Context(), func(string) {})
 	must(t, err, Runtime{}.Check(t.Context()))
 }
 

@@ -243,8 +243,7 @@ const maxStartDelay = 2 * callTimeout
 func isOurs(c container.Summary) bool {
 	run := c.Labels[LabelRun]
 	return run == doctorRun || slices.ContainsFunc(c.Names, func(name string) bool {
-		return strings.HasPrefix(name, "/"+runName(run)+"-") ||
-			strings.HasPrefix(name, "/raftcheck-"+run+"-") // as earlier releases named it
+		return strings.HasPrefix(name, "/"+runName(run)+"-")
 	})
 }
 

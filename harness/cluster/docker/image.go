@@ -24,7 +24,6 @@ import (
 	"github.com/docker/docker/pkg/jsonmessage"
 
 	"github.com/raftcheck/raftcheck/harness/history"
-	"github.com/raftcheck/raftcheck/internal/executable"
 )
 
 // ImageSpec describes an image with a single program, FROM scratch, so that it needs no registry.
@@ -283,19 +282,6 @@ func archive(files map[string][]byte) (io.Reader, error) {
 var machines = map[string]elf.Machine{
 	"386": elf.EM_386, "amd64": elf.EM_X86_64, "arm": elf.EM_ARM, "arm64": elf.EM_AARCH64,
 	"ppc64le": elf.EM_PPC64, "riscv64": elf.EM_RISCV, "s390x": elf.EM_S390,
-}
-
-// CheckBinary returns an error if an executable cannot run in an image FROM scratch on this engine.
-// The engine itself would only report "no such file or directory".
-func (e *Engine) CheckBinary(path string) error {
-	if err := e.CanRun(path); err != nil {
-		return err
-	}
-	static, err := executable.IsStatic(path)
-	if err == nil && !static {
-		err = fmt.Errorf("%s is not static: build it with CGO_ENABLED=0", path)
-	}
-	return err
 }
 
 // CanRun returns an error if an executable cannot run on this engine even with its libraries.

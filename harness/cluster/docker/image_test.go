@@ -123,7 +123,7 @@ func goEnv(t *testing.T, name string) string {
 	return strings.TrimSpace(string(out))
 }
 
-func TestCheckBinary(t *testing.T) {
+func TestCanRun(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	src := filepath.Join(dir, "main.go")
@@ -149,11 +149,11 @@ func TestCheckBinary(t *testing.T) {
 	for _, c := range []struct{ name, path, why string }{
 		{"a static program", static, ""},
 		{"one for another processor", other, "EM_AARCH64"},
-		{"a program that needs a loader", pie, "CGO_ENABLED=0"},
+		{"a program that needs a loader", pie, ""},
 		{"a text", src, "not a Linux executable"},
 		{"nothing", filepath.Join(dir, "none"), "none"},
 	} {
-		err := e.CheckBinary(c.path)
+		err := e.CanRun(c.path)
 		if (err == nil) != (c.why == "") || err != nil && !strings.Contains(err.Error(), c.why) {
 			t.Errorf("%s: got %v, want %q", c.name, err, c.why)
 		}

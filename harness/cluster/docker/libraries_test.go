@@ -12,6 +12,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/cluster"
 	"github.com/raftcheck/raftcheck/harness/cluster/internal/clustertest"
+	"github.com/raftcheck/raftcheck/internal/executable"
 	"github.com/raftcheck/raftcheck/internal/testkit/testenv"
 )
 
@@ -22,7 +23,8 @@ func TestDynamicProgramInImage(t *testing.T) {
 	t.Parallel()
 	e := testEngine(t)
 	shell, err := exec.LookPath("sh")
-	if err != nil || e.CheckBinary(shell) == nil || e.CanRun(shell) != nil {
+	needs, needsErr := executable.Of(shell)
+	if err != nil || needsErr != nil || needs.Loader == "" || e.CanRun(shell) != nil {
 		t.Skip("needs a shell that is dynamic, and an engine that could run it")
 	}
 	alone, err := e.BuildNodeImage(t.Context(), shell)

@@ -13,7 +13,6 @@ import (
 	"os/exec"
 	"path/filepath"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/gofrs/flock"
@@ -193,31 +192,10 @@ func ReapDead(dir string, log *slog.Logger) ([]string, error) {
 	return reaped, errors.Join(errs...)
 }
 
-// isRun reports whether raftcheck created the directory, which the marker of package owned shows.
-// Earlier versions wrote no marker. isRun recognizes their directories by the lock file and the
-// list of control groups, and adds the marker.
-func (d *runDir) isRun() bool {
-	if owned.Is(d.dir) {
-		return true
-	}
-	var groups []controlGroup
-	text, err := os.ReadFile(filepath.Join(d.dir, groupsName))
-	if err != nil || json.Unmarshal(text, &groups) != nil {
-		return false
-	}
-	ofRun := func(dir string) bool {
-		return strings.HasPrefix(dir, groupRoot) &&
-			strings.HasSuffix(filepath.Dir(dir), "-"+filepath.Base(d.dir))
-	}
-	return len(groups) > 0 && exists(filepath.Join(d.dir, lockName)) &&
-		(groups[0].Missing != "" || slices.ContainsFunc(groups[0].dirs(), ofRun)) &&
-		owned.Mark(d.dir) == nil
-}
-
 // claimIfDead reports whether the directory belongs to a run whose raftcheck has died. If so, it
 // takes over the run's lock, if there is a lock file.
 func (d *runDir) claimIfDead() bool {
-	if !d.isRun() {
+	if !owned.Is(d.dir) {
 		return false
 	}
 	err := d.tryLock(os.O_RDWR)

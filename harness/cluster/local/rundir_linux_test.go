@@ -35,9 +35,6 @@ func TestCleanupKeepsFilesOfTheUser(t *testing.T) {
 	if err := dead.lock.Close(); err != nil {
 		t.Fatal(err)
 	}
-	putOld(t, filepath.Join(runs, "earlier", groupsName),
-		`[{"Unified":"`+groupRoot+`/raftcheck-earlier/n1"}]`)
-	putOld(t, filepath.Join(runs, "earlier", lockName), "")
 	putOld(t, filepath.Join(programsDir(), "new-1"), "half")
 	alone, err := storeCopy(strings.NewReader("a"), programsDir(), "node")
 	beside, other := storeCopy(strings.NewReader("b"), programsDir(), "node")
@@ -56,7 +53,7 @@ func TestCleanupKeepsFilesOfTheUser(t *testing.T) {
 	if err := errors.Join(err, RemovePrograms()); err != nil {
 		t.Fatal(err)
 	}
-	if d := cmp.Diff(reaped, []string{"dead", "earlier"}); d != "" {
+	if d := cmp.Diff(reaped, []string{"dead"}); d != "" {
 		t.Errorf("reaped runs (-got +want)\n%s", d)
 	}
 	for _, path := range users {
