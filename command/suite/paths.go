@@ -8,14 +8,13 @@ import (
 	"github.com/raftcheck/raftcheck/run/catalog"
 )
 
-// resolvePaths interprets the paths in cfg as relative to the directory of the suite's file.
+// resolvePaths interprets the paths in cfg as relative to the directory of the suite's file. A path
+// that exists relative to the current directory keeps that meaning, since init prints such paths
+// and does not know where its output is saved.
 func (sf *suiteFile) resolvePaths(cfg *config.Config) {
-	paths := []*string{&cfg.Binary, &cfg.Dockerfile, &cfg.Plan}
+	paths := []*string{&cfg.Binary, &cfg.Dockerfile, &cfg.Plan, &cfg.UpgradeTo}
 	if catalog.IsFile(cfg.System) {
 		paths = append(paths, &cfg.System)
-	}
-	if _, err := os.Stat(sf.resolvePath(cfg.UpgradeTo)); err == nil { // or else it is an image
-		paths = append(paths, &cfg.UpgradeTo)
 	}
 	for _, path := range paths {
 		*path = sf.resolvePath(*path)
@@ -24,11 +23,11 @@ func (sf *suiteFile) resolvePaths(cfg *config.Config) {
 
 // resolvePath is [suiteFile.resolvePaths] for one path.
 func (sf *suiteFile) resolvePath(path string) string {
-	dir := filepath.Dir(sf.path)
-	if path == "" || dir == "." || filepath.IsAbs(path) {
-		return path
+	beside := filepath.Join(filepath.Dir(sf.path), path)
+	if path != "" && !filepath.IsAbs(path) && !exists(path) && exists(beside) {
+		return beside
 	}
-	return filepath.Join(dir, path)
+	return path
 }
 
 func exists(path string) bool {
