@@ -158,13 +158,12 @@ func (r *reader) addKind(k Kind) {
 // files of services that are not started may be missing.
 func loadProject(ctx context.Context, files []string, used *variables) (*types.Project, error) {
 	logrus.SetLevel(logrus.ErrorLevel) // the library's warnings would be repeated for every run
-	registerFormat()
 	var vars []string
 	for name, value := range used.given {
 		vars = append(vars, name+"="+value)
 	}
 	options, err := cli.NewProjectOptions(files, cli.WithEnv(vars),
-		cli.WithOsEnv, cli.WithEnvFiles(), withDotEnv, cli.WithProfiles([]string{"*"}),
+		cli.WithOsEnv, cli.WithEnvFiles(), cli.WithDotEnv, cli.WithProfiles([]string{"*"}),
 		cli.WithoutEnvironmentResolution, cli.WithoutLabelsResolution, cli.WithLoadOptions(used.record),
 		cli.WithResourceLoader(&limitGuard{dirs: []string{"."}}))
 	if err != nil {
@@ -177,7 +176,6 @@ func loadProject(ctx context.Context, files []string, used *variables) (*types.P
 	}
 	if err == nil {
 		shareBuilds(p)
-		decodeEnvFiles(p)
 		restoreOneLetterVolumes(p)
 	}
 	return p, err

@@ -31,11 +31,17 @@ var (
 
 // Error says which line of a file cannot be decoded, why, and how to convert the file.
 type Error struct {
+	Path  string // empty for a stream
 	Line  int
 	Cause error
 }
 
-func (e *Error) Error() string { return fmt.Sprintf("line %d: %v", e.Line, e.Cause) }
+func (e *Error) Error() string {
+	if e.Path == "" {
+		return fmt.Sprintf("line %d: %v", e.Line, e.Cause)
+	}
+	return fmt.Sprintf("%s:%d: %v", e.Path, e.Line, e.Cause)
+}
 
 // Unwrap returns e.Cause.
 func (e *Error) Unwrap() error { return e.Cause }
@@ -43,10 +49,10 @@ func (e *Error) Unwrap() error { return e.Cause }
 // Decode returns the text of the file path, whose content is raw. Errors start with the path.
 func Decode(path string, raw []byte) (string, error) {
 	text, err := io.ReadAll(NewReader(bytes.NewReader(raw)))
-	if err != nil {
-		return "", fmt.Errorf("%s: %w", path, err)
+	if e, ok := errors.AsType[*Error](err); ok {
+		e.Path = path
 	}
-	return string(text), nil
+	return string(text), err
 }
 
 // NewReader returns the text of in as UTF-8 without a byte order mark. At the first line that
@@ -71,7 +77,7 @@ func (v *validator) Transform(dst, src []byte, atEOF bool) (nDst, nSrc int, err 
 	n, _, err := encoding.UTF8Validator.Transform(dst, src, atEOF)
 	for part := range bytes.Lines(src[:n]) {
 		if cause := v.check(part); cause != nil {
-			return nSrc, nSrc, &Error{v.lines + 1, cause}
+			return nSrc, nSrc, &Error{Line: v.lines + 1, Cause: cause}
 		}
 		nSrc += len(part)
 		if v.last = part[len(part)-1]; v.last == '\n' {
@@ -79,22 +85,22 @@ func (v *validator) Transform(dst, src []byte, atEOF bool) (nDst, nSrc int, err 
 		}
 	}
 	if errors.Is(err, encoding.ErrInvalidUTF8) {
-		err = &Error{v.lines + 1, ErrNotUTF8}
+		err = &Error{Line: v.lines + 1, Cause: ErrNotUTF8}
 		if !utf8.FullRune(src[n:]) {
-			err = &Error{v.lines + 1, ErrCut}
+			err = &Error{Line: v.lines + 1, Cause: ErrCut}
 		}
 	}
 	return n, n, err
 }
 
 // check returns why a line, or a part of one, would be misread although it is valid UTF-8. UTF-16
-// has a NUL after each line feed. Elsewhere NUL may be data, since Clojure prints it unescaped.
+// has a NUL after each line feed. Elsewhere after the first line, NUL and CR may be data: Clojure
+// prints NUL unescaped, and logs have progress bars.
 func (v *validator) check(part []byte) error {
-	text := bytes.TrimRight(part, "\r\n")
 	switch {
 	case v.last == '\n' && part[0] == 0, v.lines == 0 && bytes.IndexByte(part, 0) >= 0:
 		return errNUL
-	case v.last == '\r' && len(text) > 0, bytes.IndexByte(text, '\r') >= 0:
+	case v.lines == 0 && bytes.IndexByte(bytes.TrimRight(part, "\r\n"), '\r') >= 0:
 		return errCR
 	case v.wasUTF16 && bytes.ContainsRune(part, utf8.RuneError): // the decoder replaces silently
 		return errUTF16

@@ -14,6 +14,7 @@ func TestTextIsDecoded(t *testing.T) {
 		{"UTF-16, little end first", "\xff\xfen\x00:\x00 \x00\xe4\x00\n\x00", "n: ä\n"},
 		{"UTF-16, big end first", "\xfe\xff\x00n\xd8\x3d\xde\x00\x00\n", "n😀\n"},
 		{"NUL and U+FFFD as data", "a\r\r\nb\x00c\ufffd\n", "a\r\r\nb\x00c\ufffd\n"},
+		{"a progress bar", "a\n1 %\r2 %\n", "a\n1 %\r2 %\n"},
 		{"a long line", "\n" + long, "\n" + long},
 		{"nothing", "", ""},
 	} {
@@ -35,10 +36,9 @@ func TestErrorsNameTheLineAndTheConversion(t *testing.T) {
 		{"UTF-16 appended to UTF-8", "a\nb\x00\n\x00c\x00", "3", "NUL bytes"},
 		{"half a surrogate pair", "\xff\xfe\n\x00\x00\xd8a\x00", "2", "announces UTF-16"},
 		{"lone CRs", "a\rb\r", "1", `tr '\r' '\n'`},
-		{"a lone CR at the end of a buffer", "\n" + strings.Repeat("a", 4094) + "\rb", "2", "(CR)"},
 	} {
 		_, err := Decode("f", []byte(c.file))
-		if err == nil || !strings.HasPrefix(err.Error(), "f: line "+c.line+": ") ||
+		if err == nil || !strings.HasPrefix(err.Error(), "f:"+c.line+": ") ||
 			!strings.Contains(err.Error(), c.want) {
 			t.Errorf("%s: got %v, want line %s and %q", c.name, err, c.line, c.want)
 		}

@@ -10,8 +10,8 @@ import (
 func TestOtherFilesAreRefused(t *testing.T) {
 	for _, c := range []struct{ text, want string }{
 		{strings.Repeat("nodes: 3\n", 200_000), "larger than 1 MiB"},
-		{"a: 1\nn\xe4me: 1", ": line 2: this is not UTF-8 text"},
-		{"a\x00:\x00 \x001\x00", ": line 1: this is not UTF-8 text"},
+		{"a: 1\nn\xe4me: 1", ":2: this is not UTF-8 text"},
+		{"a\x00:\x00 \x001\x00", ":1: this is not UTF-8 text"},
 	} {
 		_, err := ReadText(write(t, c.text))
 		if err == nil || !strings.Contains(err.Error(), c.want) {
