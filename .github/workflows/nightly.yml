@@ -70,7 +70,7 @@ jobs:
       - name: the checker's tests must find the mistakes planted in the checker
         run: make judge-mutants
       - name: each planted bug that names a seed or a test of the node must fail it
-        run: go test -timeout 0 ./node/mutants -all
+        run: go test -timeout 0 ./dev/internal/mutants -all
 
   suite:
     runs-on: ubuntu-latest
