@@ -20,6 +20,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/internal/logexcerpt"
 	"github.com/raftcheck/raftcheck/harness/nodelog/logalarm"
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/triage/former"
 )
 
 const realOutputDir = "nodelog/logrecord/testdata"
@@ -78,9 +79,9 @@ func failuresOf(t *testing.T, changes sut.Alarms, log string, code int, withLogs
 	var names []string
 	slices.SortStableFunc(all,
 		func(a, b cause.Finding) int { return strings.Compare(a.Class, b.Class) })
-	former := cause.FormerMessages(all, nil)
+	formerMessages := former.Messages(all, nil)
 	for i, m := range cause.Messages(all, nil) {
-		if was := former[i].Pattern; was != m.Pattern && was != "" {
+		if was := formerMessages[i].Pattern; was != m.Pattern && was != "" {
 			m.Pattern += " [was " + was + "]"
 		}
 		if !slices.Contains(names, m.Pattern) {

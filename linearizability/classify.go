@@ -22,58 +22,27 @@ type classification struct {
 	// witness is an operation that confirms the class. After a stale result, it shows whether the
 	// write was lost or one reader was behind. With failedWrite, it found that write's value.
 	witness int32
-	// formerly lists the classes that earlier versions gave to this violation. Lists of known issues
-	// may still use these names.
-	formerly []string
-}
-
-// formerNames returns the former names of all violations of a class. A lost write or update never
-// has the name "stale read": a known issue about stale reads would then hide the loss of data.
-func formerNames(kind class.Class) []string {
-	switch kind {
-	case class.SpuriousCASFailure:
-		return class.Names(class.RefusedCAS)
-	case class.AbortedRead:
-		return class.Names(class.PhantomValue)
-	case class.ConflictingCAS:
-		return class.Names(class.TwoLineages)
-	case class.NonMonotonicRead:
-		return class.Names(class.TimeTravel)
-	case class.StaleRead: // the former class depended on which core was found
-		return class.Names(class.LostWrite, class.TimeTravel)
-	case class.LostWrite:
-		return class.Names(class.TimeTravel)
-	case class.LostUpdate: // the former class depended on the other operations in the finding
-		return class.Names(class.NotLinearizable, class.LostWrite, class.TimeTravel)
-	}
-	return nil
-}
-
-// classify returns the class of a violation. A core is too small to distinguish a lost write from a
-// write that a single reader missed, so classify searches all operations on the key for what
-// happened to the value. failed holds the writes that were reported as failed.
-func classify(all, failed []register.Op, p *provenCore, converged convergence) classification {
-	c := determineClass(all, failed, p, converged)
-	c.formerly = append(c.formerly, formerNames(c.class)...)
-	return c
+	basis   class.Basis
 }
 
 // convergence reports whether the cluster had time to converge between a change and a read.
 type convergence func(changed, read int64) bool
 
-// determineClass tries the classes from the most specific to the most general.
-func determineClass(
-	all, failed []register.Op, p *provenCore, converged convergence,
-) classification {
-	c := classification{class: class.NotLinearizable, contradictedBy: -1, failedWrite: -1, witness: -1}
+// classify returns the class of a violation. A core is too small to distinguish a lost write from a
+// write that a single reader missed, so classify searches all operations on the key for what
+// happened to the value. failed holds the writes that were reported as failed.
+//
+// It tries the classes from the most specific to the most general.
+func classify(all, failed []register.Op, p *provenCore, converged convergence) classification {
+	c := classification{class: class.NotLinearizable, basis: class.ByRegister, contradictedBy: -1,
+		failedWrite: -1, witness: -1}
 	step := &all[p.step]
 	switch step.Kind {
 	case register.Impossible, register.Miss:
 		c.class = class.SpuriousCASFailure
 		c.failedWrite, c.witness = appliedFailure(all, failed, step)
 		if c.witness >= 0 {
-			c.class = class.AbortedRead
-			c.formerly = class.Names(class.SpuriousCASFailure, class.RefusedCAS)
+			c.class, c.basis = class.AbortedRead, class.ByMismatch
 		}
 		return c
 	case register.Write:
@@ -94,7 +63,7 @@ func determineClass(
 	}
 	if c.contradictedBy = supersededBy(all, p); c.contradictedBy < 0 {
 		if c.contradictedBy = disagreeingRead(all, p); c.contradictedBy >= 0 {
-			c.class, c.formerly = class.StaleRead, class.Names(class.NotLinearizable)
+			c.class, c.basis = class.StaleRead, class.ByOverlappingReads
 		}
 		return c
 	}

@@ -5,8 +5,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/raftcheck/raftcheck/harness/finding/class"
+	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/triage/former"
 )
 
 // TestStaleReadOrLostWrite checks the difference between a read that missed a write and a lost
@@ -98,7 +99,7 @@ func TestOverlappingReadsThatDisagree(t *testing.T) {
 		{"0 1-4 ok write x 1", "1 2-3 ok write x 3", "0 5-8 ok read x 1", "1 6-7 ok read x 3"},
 		{"0 1-3 ok write x 1", "1 2-5 ok write x 3", "2 4-7 ok read x 3", "0 6-8 ok read x 1"},
 	} {
-		f := checkHistory(t, script(t, ops...)).Findings[0]
+		f := withFormerClasses(checkHistory(t, script(t, ops...)))
 		if f.Class != "stale read" || !slices.Contains(f.Formerly, "not linearizable") ||
 			!strings.Contains(f.Text, "returned 3. No concurrent write") {
 			t.Errorf("%q: got %+v", ops, f)
@@ -130,12 +131,10 @@ func decodeOnly(t *testing.T, h *history.History, calls []history.Call) *keyOps 
 	return k
 }
 
-func TestALossWasNeverAStaleRead(t *testing.T) {
-	for _, kind := range []class.Class{class.LostWrite, class.LostUpdate} {
-		if got := formerNames(kind); slices.Contains(got, string(class.StaleRead)) {
-			t.Errorf("a known issue about stale reads hides a %s, by its former names %q", kind, got)
-		}
-	}
+// withFormerClasses returns the first finding of a result, as a verdict has it.
+func withFormerClasses(res check.Result) check.Finding {
+	former.AddClasses([]check.Result{res})
+	return res.Findings[0]
 }
 
 // TestFormerClassNamesMatch checks that a list of known issues with the class names of earlier
@@ -153,8 +152,8 @@ func TestFormerClassNamesMatch(t *testing.T) {
 		"lost write of x on n2": {"0 1-2 ok write x 1", "0 3-4 ok write x 2", "2 5-6 ok read x 1",
 			"0 7-8 ok write x 3", "1 9-10 ok read x 3"},
 	} {
-		if got := checkHistory(t, script(t, lines...)).Findings[0].Headlines(); !slices.Contains(got,
-			was) {
+		got := former.Headlines(withFormerClasses(checkHistory(t, script(t, lines...))))
+		if !slices.Contains(got, was) {
 			t.Errorf("got %q, want %q among them", got, was)
 		}
 	}

@@ -22,7 +22,7 @@ const maxDescribed = 12
 // explanation holds the parts of a finding about one object; [explainer.finding] puts them
 // together.
 type explanation struct {
-	check.Finding // Key and Formerly are already set
+	check.Finding // Key and Basis are already set
 	contradiction
 	ops      []int32              // the operations of the finding
 	sentence func(i int32) string // describes operation i
@@ -85,7 +85,7 @@ func (s *explainer) explain(
 	describer := registerExplainer{s, k}
 	step := &k.ops[p.step]
 	ex := explanation{
-		Finding:       check.Finding{Formerly: v.formerly, Key: k.key},
+		Finding:       check.Finding{Basis: v.basis, Key: k.key},
 		contradiction: describer.contradiction(step, v),
 		ops:           v.coreWithWitness(k.ops, p.core),
 		sentence:      func(i int32) string { return describer.sentence(&k.ops[i]) },

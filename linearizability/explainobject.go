@@ -13,16 +13,13 @@ import (
 // explainObject returns the finding for the core of an object.
 func (s *explainer) explainObject(o *objectOps, r *invalidObject, p provenCore) check.Finding {
 	ex := explanation{
-		Finding:       check.Finding{Key: o.key},
+		Finding:       check.Finding{Key: o.key, Basis: class.ByObject},
 		contradiction: s.objectContradiction(o, &p),
 		ops:           p.core,
 		sentence:      func(i int32) string { return s.objectSentence(&o.ops[i]) },
 	}
-	if ex.class != class.NotLinearizable {
-		ex.Formerly = class.Names(class.NotLinearizable)
-	}
 	if ex.class == class.MissingElement && o.ops[p.step].F == "dequeue" {
-		ex.Formerly = append(ex.Formerly, string(class.LostElement))
+		ex.Basis = class.ByDequeue
 	}
 	return s.finding(ex, &p, r.highlights(&p), func(i int32) int { return o.ops[i].id })
 }

@@ -17,7 +17,6 @@ import (
 	"github.com/go-rod/rod/lib/proto"
 
 	"github.com/raftcheck/raftcheck/internal/testkit/browsertest"
-	"github.com/raftcheck/raftcheck/report/runreport"
 	"github.com/raftcheck/raftcheck/report/suitereport"
 	"github.com/raftcheck/raftcheck/triage/failure"
 )
@@ -73,7 +72,7 @@ func (b *browser) pages() {
 
 // suite opens the page of a suite, on a desktop and on a phone.
 func (b *browser) suite() {
-	s := suitereport.Suite{Schema: runreport.Schema, File: "nightly.yaml", Runs: []suitereport.SuiteRun{
+	s := suitereport.Suite{File: "nightly.yaml", Runs: []suitereport.SuiteRun{
 		{Name: "etcd register all 7", Outcome: failure.Valid, Link: "../run"},
 		{Name: "<img src=x>", Outcome: failure.Invalid, Why: []string{strings.Repeat("<img>", 50)}},
 	}}

@@ -10,7 +10,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/raftcheck/raftcheck/report/runreport"
 	"github.com/raftcheck/raftcheck/report/suitereport"
 )
 
@@ -28,7 +27,7 @@ func week(t testing.TB) (nights []*suitereport.Suite) {
 		t.Fatal(err)
 	}
 	for day := range 5 {
-		s := &suitereport.Suite{Schema: runreport.Schema, File: "nightly.yaml", Seed: uint64(day),
+		s := &suitereport.Suite{Schema: suitereport.Schema, File: "nightly.yaml", Seed: uint64(day),
 			Began: time.Date(2026, 12, 14+day, 1, 30, 0, 0, time.UTC), Took: 26 * time.Minute}
 		failing := slices.Clone(saved["early-ack"])
 		if day >= 2 {

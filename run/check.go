@@ -18,6 +18,7 @@ import (
 	"github.com/raftcheck/raftcheck/run/apicheck"
 	"github.com/raftcheck/raftcheck/run/catalog"
 	"github.com/raftcheck/raftcheck/run/internal/standbycheck"
+	"github.com/raftcheck/raftcheck/triage/former"
 	"github.com/raftcheck/raftcheck/workloads"
 	"github.com/raftcheck/raftcheck/workloads/models"
 )
@@ -217,6 +218,7 @@ func checkHistory(
 	if model == "" && h.Header.Workload != "" && ctx.Err() == nil {
 		v.Measurements = check.Measure(in)
 	}
+	former.AddClasses(v.Results)
 	return v, nil
 }
 

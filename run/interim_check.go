@@ -12,6 +12,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/finding/class"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/report/runreport"
+	"github.com/raftcheck/raftcheck/triage/former"
 )
 
 // interimLimit is the time limit for an interim check, which checks the history of a run in
@@ -82,6 +83,7 @@ func applyInterimCheckers(
 	defer cancel()
 	v := check.Judge(ctx, in, slices.DeleteFunc(slices.Clone(all),
 		func(c check.Checker) bool { return !wanted(c.Name()) }))
+	former.AddClasses(v.Results)
 	for i := range v.Results {
 		v.Results[i].Findings = slices.DeleteFunc(v.Results[i].Findings,
 			func(f check.Finding) bool { return f.Class == string(class.Never) })

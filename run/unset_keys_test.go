@@ -19,8 +19,8 @@ func lostPrimary(killedAt time.Duration) *history.History {
 		Serves: check.OnlyLeader, AvailabilityLimit: 40 * time.Second}}
 	var now time.Duration
 	add := func(p history.Process, typ history.Type, f, node, value string) {
-		h.Ops.Append(history.Op{Index: int64(h.Ops.Len()), Time: now, Process: p, Type: typ, F: f,
-			Node: node, Value: json.RawMessage(value)})
+		h.Ops.Append(history.Upgrade(history.Op{Index: int64(h.Ops.Len()), Time: now, Process: p,
+			Type: typ, F: f, Node: node, Value: json.RawMessage(value)}))
 	}
 	add(history.Observer, history.Info, "status", "n1", `{"role":"leader"}`)
 	for ; now < killedAt+time.Minute; now += time.Second / 4 {

@@ -83,9 +83,9 @@ func TestLeaseTimingUnderFaults(t *testing.T) {
 		{"pause", onLease("read", "true", 8000), check.Valid},
 	} {
 		h := historyOf(leaseOf(tt.last)...)
-		h.Ops.Append(history.Op{Index: int64(h.Ops.Len()), Process: history.Nemesis, Type: history.Info,
-			F: tt.fault, Time: 200 * time.Millisecond,
-			Value: json.RawMessage(`{"action":"inject","outcome":"installed","nodes":["n1"]}`)})
+		h.Ops.Append(history.Upgrade(history.Op{Index: int64(h.Ops.Len()), Process: history.Nemesis,
+			Type: history.Info, F: tt.fault, Time: 200 * time.Millisecond,
+			Value: json.RawMessage(`{"action":"inject","outcome":"installed","nodes":["n1"]}`)}))
 		in := &check.Input{History: h, Promises: check.Promises{RecoveryLimit: 5 * time.Second}}
 		if res := leaseChecker.Check(t.Context(), in); res.Validity != tt.want {
 			t.Errorf("%s, then a read that answers %s: got %v (%s), want %v", tt.fault, tt.last.answer,

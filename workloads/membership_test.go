@@ -21,7 +21,7 @@ func changeMembers(h *history.History, name string, from, to int) {
 			op.Value = []byte(strings.Replace(string(op.Value), `"inject"`,
 				`"inject","outcome":"installed"`, 1))
 		}
-		h.Ops.Append(op)
+		h.Ops.Append(history.Upgrade(op))
 	}
 }
 

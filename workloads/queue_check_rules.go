@@ -119,9 +119,9 @@ func (ev *queueEvaluation) reportMissing(
 			showsUp = showsUp || slices.Contains(r.values, elem.value)
 		}
 	}
-	f.Formerly = class.Names(class.LostElement)
+	f.Basis = class.ByQueue
 	if !showsUp && ev.HadTimeToConverge(elem.enqueue.To, latest) {
-		f.Class, f.Formerly = string(class.LostElement), nil
+		f.Class = string(class.LostElement)
 		f.Text += fmt.Sprintf("\nIt was still missing at %s, after the cluster had time to converge.",
 			phrase.Time(latest))
 	}

@@ -60,9 +60,11 @@ func stored(t *testing.T, found ...[]check.Finding) (r *runreport.Report) {
 	for i := range all {
 		all[i].Time = cmp.Or(all[i].Time, 5*time.Second)
 	}
+	v := check.Verdict{Results: []check.Result{
+		{Validity: check.Valid}, {Checker: "c", Validity: check.Invalid, Findings: all}}}
+	v.Upgrade() // many findings of these tests have only a text
 	raw, err := json.Marshal(runreport.Build(runreport.Input{Verdict: check.Invalid,
-		Run: runreport.Run{Nodes: []string{"n1", "n2", "n3"}}, Results: []check.Result{
-			{Validity: check.Valid}, {Checker: "c", Validity: check.Invalid, Findings: all}}}))
+		Run: runreport.Run{Nodes: []string{"n1", "n2", "n3"}}, Results: v.Results}))
 	if err == nil {
 		err = json.Unmarshal(raw, &r)
 	}

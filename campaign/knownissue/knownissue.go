@@ -17,6 +17,7 @@ import (
 	"github.com/raftcheck/raftcheck/report/runreport"
 	"github.com/raftcheck/raftcheck/report/suitereport"
 	"github.com/raftcheck/raftcheck/triage/failure"
+	"github.com/raftcheck/raftcheck/triage/former"
 	"github.com/raftcheck/raftcheck/triage/night"
 )
 
@@ -110,7 +111,7 @@ func (i *issue) parse(now time.Time) (err error) {
 			"keep only \"promise\"")
 	}
 	i.Promise = cmp.Or(i.Promise, i.Property)
-	if i.evidence, err = compileEvidence(i.Evidence); err != nil {
+	if i.evidence, err = former.CompileEvidence(i.Evidence); err != nil {
 		return i.In.At("evidence").Wrong(err)
 	}
 	day, err := time.ParseInLocation(time.DateOnly, i.Until, time.Local)
@@ -221,7 +222,7 @@ func (k Issues) explain(run *failure.Run, row check.Result, p *failure.Problem) 
 	var unmatched []check.Finding
 	var uncovered cause.Fields
 	isNamed := false // an issue matches some finding, if perhaps not its fields
-	candidates, outage := k.candidatesFor(run, row, p), releasedOutageOf(run, p)
+	candidates, outage := k.candidatesFor(run, row, p), outageOf(run, p)
 	for _, f := range run.FindingsOf(*p) {
 		matching := candidates.matching(run, p, f, outage)
 		used, fields := matching.cover(f.Fields)
@@ -241,6 +242,16 @@ func (k Issues) explain(run *failure.Run, row check.Result, p *failure.Problem) 
 		}
 	}
 	return matched
+}
+
+// outageOf returns the findings of the outage that a problem of the run belongs to, if any.
+func outageOf(run *failure.Run, p *failure.Problem) (all []check.Finding) {
+	for _, other := range run.Problems {
+		if cause.IsOutage(other.Class) && other.Failure() == p.Failure() {
+			all = append(all, run.FindingsOf(other)...)
+		}
+	}
+	return all
 }
 
 // candidatesFor returns the issues that name p, a problem of the promise in row. Their evidence is
@@ -271,12 +282,12 @@ func (i *issue) matchesFailure(run *failure.Run, p *failure.Problem) bool {
 // matching returns the issues whose evidence matches f, a finding of p. Their fields are yet to be
 // compared with those of f.
 func (k Issues) matching(
-	run *failure.Run, p *failure.Problem, f check.Finding, outage releasedOutage,
+	run *failure.Run, p *failure.Problem, f check.Finding, outage []check.Finding,
 ) (all Issues) {
 	for _, i := range k {
 		// An older entry may quote a former headline of the finding. That headline may belong to another
 		// failure today, so do not use it if p is only an effect of the issue's failure.
-		headlines := f.Headlines()
+		headlines := append([]string{f.Headline()}, former.Headlines(f)...)
 		if i.Failure != "" && !run.FailureHasName(p, failure.NameOf(run.Resolve(i.Failure))) {
 			headlines = headlines[:1]
 		} else if len(i.Fields) > 0 && len(f.Fields) == 0 {
@@ -294,18 +305,18 @@ func (k Issues) matching(
 
 // matchesEvidence reports whether the issue's evidence, if it has any, matches f under one of the
 // headlines, in its present wording or in that of an earlier release.
-func (i *issue) matchesEvidence(f check.Finding, headlines []string, outage releasedOutage) bool {
+func (i *issue) matchesEvidence(f check.Finding, headlines []string, outage []check.Finding) bool {
 	if i.evidence == nil {
 		return true
 	}
-	for _, text := range []string{f.Text, withReleasedLabel(f.Text), releasedText(f)} {
+	for _, text := range append(former.Texts(f), f.Text) {
 		for _, headline := range headlines {
 			if i.evidence.MatchString(headline + ": " + text) {
 				return true
 			}
 		}
 	}
-	return slices.ContainsFunc(outage.formerTexts(f), i.evidence.MatchString)
+	return slices.ContainsFunc(former.Substitutes(f, outage), i.evidence.MatchString)
 }
 
 // Exempting returns the name and the "file:line" of the issue that exempts f, a finding of row, or
@@ -320,7 +331,7 @@ func (k Issues) Exempting(
 	run := evidenceOf(r)
 	p := run.ProblemOf(f)
 	candidates := k.candidatesFor(run, row, &p)
-	used, uncovered := candidates.matching(run, &p, f, releasedOutageOf(run, &p)).cover(f.Fields)
+	used, uncovered := candidates.matching(run, &p, f, outageOf(run, &p)).cover(f.Fields)
 	if len(used) > 0 && len(uncovered) == 0 {
 		return used[0].Name, used[0].In.Position()
 	}

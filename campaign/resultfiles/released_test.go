@@ -96,8 +96,8 @@ func (r release) nextNight(t *testing.T, rep *runreport.Report) *suitereport.Sui
 	row := suitereport.SuiteRun{Name: last.Runs[0].Name, Group: last.Runs[0].Group, System: "store",
 		Number: 1, Outcome: failure.Invalid}
 	row.Tell(rep)
-	s := &suitereport.Suite{Schema: runreport.Schema, File: last.File, Began: last.Began.AddDate(0, 0, 1),
-		Runs: []suitereport.SuiteRun{row}}
+	s := &suitereport.Suite{Schema: suitereport.Schema, File: last.File,
+		Began: last.Began.AddDate(0, 0, 1), Runs: []suitereport.SuiteRun{row}}
 	s.Remember(last)
 	return s
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/observe/coverage"
 	"github.com/raftcheck/raftcheck/harness/store/runsdir"
 	"github.com/raftcheck/raftcheck/internal/files/dirlock"
+	"github.com/raftcheck/raftcheck/internal/files/fileformat"
 	"github.com/raftcheck/raftcheck/internal/stdext/collect"
 	"github.com/raftcheck/raftcheck/report/suitereport"
 	"github.com/raftcheck/raftcheck/run/cli/exit"
@@ -43,6 +44,8 @@ func RetractSuite(dir string) error {
 	state := filepath.Join(dir, SuiteFile)
 	switch _, readErr := ReadSuite(state); {
 	case errors.Is(readErr, fs.ErrNotExist):
+	case errors.Is(readErr, fileformat.ErrNewer):
+		return readErr
 	case readErr == nil:
 		if err = checkReplaceable(dir, retractedSuiteFile); err == nil {
 			err = os.Rename(state, filepath.Join(dir, retractedSuiteFile))

@@ -1,7 +1,6 @@
 package explore
 
 import (
-	"fmt"
 	"maps"
 	"path/filepath"
 	"slices"
@@ -13,7 +12,6 @@ import (
 	"github.com/raftcheck/raftcheck/harness/sut/capability"
 	"github.com/raftcheck/raftcheck/harness/timing"
 	"github.com/raftcheck/raftcheck/run"
-	"github.com/raftcheck/raftcheck/run/cli/exit"
 	"github.com/raftcheck/raftcheck/run/cli/output"
 )
 
@@ -123,10 +121,6 @@ type savedCrashStates struct {
 func readCrashStates(store string) (savedCrashStates, error) {
 	path, saved := filepath.Join(store, crashStatesFile), savedCrashStates{Schema: crashStatesSchema}
 	err := output.ReadState(path, &saved)
-	if err == nil && saved.Schema != crashStatesSchema {
-		err = exit.WithHint(fmt.Errorf("%s has schema version %d, but this raftcheck reads version %d",
-			path, saved.Schema, crashStatesSchema), "remove the file to start over")
-	}
 	return saved, err
 }
 

@@ -23,6 +23,7 @@ func TestEachVariantOfAFailureKeepsARun(t *testing.T) {
 		fail := func(why string) {
 			res := invalidRun("c", class)
 			res.Report.Properties[0].Findings[0].Text = fmt.Sprintf(format, why, len(kept))
+			res.Report.Upgrade() // derives the fields from the text
 			s.recordRun(FoundFailure{}, Run{Result: res})
 		}
 		for _, why := range []string{"torn", "torn", "torn", "torn", "empty", "empty"} {

@@ -16,6 +16,7 @@ import (
 	"github.com/raftcheck/raftcheck/campaign/resultfiles"
 	"github.com/raftcheck/raftcheck/harness/observe/coverage"
 	"github.com/raftcheck/raftcheck/internal/files/dirlock"
+	"github.com/raftcheck/raftcheck/internal/files/fileformat"
 	"github.com/raftcheck/raftcheck/report/suitereport"
 	"github.com/raftcheck/raftcheck/run/cli/exit"
 	"github.com/raftcheck/raftcheck/run/cli/output"
@@ -47,6 +48,9 @@ func openDirectory(file string, opts *Options) (*directory, error) {
 	out, shard, resume := opts.Out, &opts.Shard, opts.Resume
 	d := &directory{out: out}
 	last, err := resultfiles.ReadLastSuite(out)
+	if errors.Is(err, fileformat.ErrNewer) {
+		return nil, err
+	}
 	if resume && err == nil && shard.total == 0 && last.Shard != "" {
 		err = shard.Set(last.Shard)
 	}

@@ -62,10 +62,8 @@ func (c currentInputs) changedKind(
 		}
 	}
 	now, before := c[key], old.Inputs
-	if before == nil && r.spec.Config.SystemSpec == "" { // an earlier release saved only the builds
-		before = runfacts.OfBuilds(old.Group, old.Builds)
-		now = slices.DeleteFunc(slices.Clone(now),
-			func(in runfacts.Input) bool { return in.Kind == runfacts.Setup })
+	if !slices.ContainsFunc(before, isSetup) && r.spec.Config.SystemSpec == "" {
+		now = slices.DeleteFunc(slices.Clone(now), isSetup)
 	}
 	for _, in := range slices.Concat(now, before) {
 		same := func(o runfacts.Input) bool { return o.Kind == in.Kind && o.Digest == in.Digest }
@@ -75,3 +73,6 @@ func (c currentInputs) changedKind(
 	}
 	return "", nil
 }
+
+// isSetup reports whether an input is the setup, which earlier releases did not record.
+func isSetup(in runfacts.Input) bool { return in.Kind == runfacts.Setup }

@@ -17,6 +17,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/campaign/resultfiles"
 	"github.com/raftcheck/raftcheck/command/regression"
+	"github.com/raftcheck/raftcheck/internal/files/fileformat"
 	"github.com/raftcheck/raftcheck/report/suitereport"
 	"github.com/raftcheck/raftcheck/run/cli/output"
 	"github.com/raftcheck/raftcheck/triage/failure"
@@ -74,20 +75,26 @@ func readOpenFailures(path string) (*night.OpenFailures, error) {
 	}
 	defer file.Close()
 	var l night.OpenFailures
-	if err := json.NewDecoder(io.LimitReader(file, maxFailuresFileBytes)).Decode(&l); err != nil {
-		return nil, fmt.Errorf("%s is damaged (%w)", path, err)
+	err = json.NewDecoder(io.LimitReader(file, maxFailuresFileBytes)).Decode(&l)
+	if err := fileformat.Check(l.Schema, night.OpenFailuresSchema); err != nil {
+		return nil, fmt.Errorf("%s: %w", path, err)
 	}
-	if l.Schema != night.OpenFailuresSchema {
-		return nil, fmt.Errorf("%s has schema version %d, but this raftcheck reads version %d",
-			path, l.Schema, night.OpenFailuresSchema)
+	if err == nil && l.Schema < 1 {
+		err = errors.New("it has no version")
+	}
+	if err != nil {
+		return nil, fmt.Errorf("%s is damaged (%w)", path, err)
 	}
 	return &l, nil
 }
 
-// update changes the list, and writes it. A list that cannot be read is moved away, so that later
+// update changes the list, and writes it. A list that is damaged is moved away, so that later
 // nights work. The result lost is then a message that says what happened and how to recover.
 func (f failuresFile) update(change func(*night.OpenFailures)) (lost string, err error) {
 	l, err := readOpenFailures(f.path())
+	if errors.Is(err, fileformat.ErrNewer) {
+		return "", err
+	}
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		lost = fmt.Sprintf("open failures may be lost: %v, and was renamed to %s. To recover, restore "+
 			"it from an earlier night, or copy the files of open failures from %s to your regression "+

@@ -45,9 +45,9 @@ func generateSeeds(seed uint64, n int) []uint64 {
 func (s *suite) planRuns(
 	ctx context.Context, path string, all []*suiteRun, last *suitereport.Suite,
 ) error {
-	s.summary = &suitereport.Suite{Schema: runreport.Schema, File: path, Shard: s.opts.Shard.String(),
-		Seed: s.opts.Seed, Began: s.began, BudgetOK: s.opts.BudgetExhausted == "ok",
-		Branch: branchOf(ctx, filepath.Dir(path))}
+	s.summary = &suitereport.Suite{Schema: suitereport.Schema, File: path,
+		Shard: s.opts.Shard.String(), Seed: s.opts.Seed, Began: s.began,
+		BudgetOK: s.opts.BudgetExhausted == "ok", Branch: branchOf(ctx, filepath.Dir(path))}
 	if s.opts.Resume {
 		return s.planResume(ctx, path, all, last)
 	}
@@ -140,7 +140,7 @@ func (s *suite) mustRepeat(
 		return false, nil
 	}
 	why := fmt.Sprintf("the %s has changed", kind)
-	if old.Inputs == nil {
+	if !slices.ContainsFunc(old.Inputs, isSetup) {
 		why = "those runs come from an older raftcheck release, and may have tested another build"
 	}
 	note := fmt.Sprintf("repeating the earlier runs of %s: %s", r.System, why)

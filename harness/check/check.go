@@ -22,6 +22,7 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/check/internal/trace"
+	"github.com/raftcheck/raftcheck/harness/finding/class"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/sut/topology"
 	"github.com/raftcheck/raftcheck/harness/timeline"
@@ -71,7 +72,9 @@ func (v *Validity) UnmarshalText(b []byte) error {
 type Finding struct {
 	// Class is a short name such as "stale read" or "node panicked".
 	Class string `json:"class"`
-	// Formerly lists the class names that earlier versions used for this finding.
+	// Basis is set by some built-in checkers.
+	Basis class.Basis `json:"-"`
+	// Formerly lists the classes that earlier releases gave to this finding. Checkers leave it empty.
 	Formerly []string `json:"formerly,omitempty"`
 	// Key and Node are the affected key and node. Either may be empty.
 	Key  string `json:"key,omitempty"`
@@ -89,13 +92,12 @@ type Finding struct {
 	Time time.Duration `json:"time_ns,omitempty"`
 	// Until is the end of an outage that began at Time; 0 if it never ended.
 	Until time.Duration `json:"until_ns,omitempty"`
-	// Outage is set if clients were not served. Findings of earlier releases lack it.
+	// Outage is set if clients were not served.
 	Outage *Outage `json:"outage,omitempty"`
 	// Wrong identifies the operation with an incorrect result, if a single result shows the
 	// violation.
 	Wrong *WrongResult `json:"wrong,omitempty"`
-	// Exit is set if a process ended, and Log if the finding is about a line of a node's log. Findings
-	// of earlier releases lack both.
+	// Exit is set if a process ended, and Log if the finding is about a line of a node's log.
 	Exit *Exit     `json:"exit,omitempty"`
 	Log  *LogQuote `json:"log,omitempty"`
 	// ClientErrors lists common errors of the failed requests, the most frequent first.

@@ -98,7 +98,7 @@ type run struct {
 
 func (r *run) add(op history.Op) {
 	op.Index, op.Time = int64(r.h.Ops.Len()), r.now
-	r.h.Ops.Append(op)
+	r.h.Ops.Append(history.Upgrade(op))
 }
 
 // change lets do modify the operations added so far.
@@ -934,7 +934,7 @@ func TestVerdictJSON(t *testing.T) {
 		t.Fatal(err)
 	}
 	want := `{
-  "schema": 1,
+  "schema": 2,
   "verdict": "invalid",
   "reason": "bad: because",
   "results": [

@@ -73,7 +73,7 @@ func (g *generated) input() *Input {
 	slices.SortStableFunc(g.ops, func(a, b history.Op) int { return cmp.Compare(a.Time, b.Time) })
 	for i, op := range g.ops {
 		op.Index = int64(i)
-		h.Ops.Append(op)
+		h.Ops.Append(history.Upgrade(op))
 	}
 	return &Input{History: h, Promises: PromisesOf(h)}
 }

@@ -33,7 +33,7 @@ func newGroupedRun() *groupedRun {
 func (r *groupedRun) add(op history.Op) {
 	r.now += time.Millisecond
 	op.Time = r.now
-	r.Ops.Append(op)
+	r.Ops.Append(history.Upgrade(op))
 }
 
 func (r *groupedRun) observe(f, group, node, value string) {

@@ -43,27 +43,6 @@ func (f Finding) Headline() string {
 	return f.Key + where + ": " + what // the class is a clause, so "of" would not fit
 }
 
-// Headlines returns the headline, and the headlines that earlier versions gave to the same finding,
-// so that older lists of known issues still match.
-func (f Finding) Headlines() []string {
-	all := []string{f.Headline()}
-	where := " " + f.Key
-	if f.Node != "" {
-		where += " on " + f.Node
-	}
-	for _, oldClass := range f.Formerly {
-		switch {
-		case f.Key == "":
-			all = append(all, oldClass+where[1:])
-		case oldClass == string(class.NotLinearizable):
-			all = append(all, "no order explains"+where)
-		default:
-			all = append(all, oldClass+" of"+where)
-		}
-	}
-	return all
-}
-
 // Like reports whether the classes of f and o are symptoms of the same cause. Comparing the classes
 // themselves would be too strict: one bug, such as a lost write, gets different classes in
 // different runs, depending on which operation exposes it first.

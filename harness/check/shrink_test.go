@@ -66,7 +66,7 @@ func TestCoreKeepsTheProofAndNearbyFaults(t *testing.T) {
 		if !p.IsClient() {
 			op.Key = ""
 		}
-		h.Ops.Append(op)
+		h.Ops.Append(history.Upgrade(op))
 	}
 	add(history.Nemesis, history.Invoke, "pause", `{"step":1,"action":"inject"}`)
 	add(history.Nemesis, history.Info, "pause", `{"step":1,"action":"inject","outcome":"installed"}`)

@@ -34,8 +34,8 @@ func runWith(
 			if j == 1 {
 				v["outcome"] = []string{"installed", "healed"}[i]
 			}
-			ops = append(ops, history.Op{Process: history.Nemesis, Type: end, F: fault, Value: raw(v),
-				Time: time.Duration(10*(i+1)) * time.Second})
+			ops = append(ops, history.Upgrade(history.Op{Process: history.Nemesis, Type: end,
+				F: fault, Value: raw(v), Time: time.Duration(10*(i+1)) * time.Second}))
 		}
 	}
 	ops = append(ops, history.Op{Process: history.Observer, Type: history.Info, F: "phase",

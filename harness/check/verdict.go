@@ -19,8 +19,8 @@ import (
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
 )
 
-// Schema is the version of the format of verdict.json. New fields do not change it.
-const Schema = 1
+// Schema is the version of the format of verdict.json. See [Verdict.Upgrade].
+const Schema = 2
 
 // Verdict combines the results of all checkers. As JSON it is verdict.json; the same history gives
 // the same bytes.

@@ -3,6 +3,8 @@ package history
 import (
 	"errors"
 	"fmt"
+
+	"github.com/raftcheck/raftcheck/internal/files/fileformat"
 )
 
 // Errors in history files, for errors.Is. All are returned as a [*FormatError].
@@ -56,9 +58,11 @@ func errNotHistory(line int, detail string) error {
 }
 
 func errVersion(line, version int) error {
-	return &FormatError{Kind: ErrVersion, Line: line,
-		Detail: fmt.Sprintf("the file has version %d, this program reads version %d",
-			version, Version),
+	detail := fmt.Sprintf("there is no version %d", version)
+	if err := fileformat.Check(version, Version); err != nil {
+		detail = err.Error()
+	}
+	return &FormatError{Kind: ErrVersion, Line: line, Detail: detail,
 		hint: "check it with the version of raftcheck that wrote it"}
 }
 

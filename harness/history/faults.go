@@ -22,7 +22,7 @@ type Fault struct {
 	// Asked is when the injection began. From is when the fault was verified to be in effect. To is
 	// when it was verified to be healed, or [Never].
 	Asked, From, To time.Duration
-	// Harms is what the fault declares that it may do to Nodes; zero in old files.
+	// Harms is what the fault declares that it may do to Nodes.
 	Harms Harms
 	// Custom says that the fault is not built into raftcheck, so that Effects may be incomplete.
 	Custom bool

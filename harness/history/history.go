@@ -22,8 +22,8 @@ type History struct {
 const (
 	// Format identifies the header of a history file.
 	Format = "raftcheck-history"
-	// Version is the current version of the format. Files of other versions are refused.
-	Version = 1
+	// Version is the current version of the format. A [Reader] upgrades files of version 1.
+	Version = 2
 	// MaxLine bounds a line of a history file, in bytes. Longer lines are neither written nor read, so
 	// a damaged file cannot fill the memory.
 	MaxLine = 16 << 20

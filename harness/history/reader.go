@@ -27,6 +27,7 @@ type Reader struct {
 	line      int    // number of the line read last
 	nextIndex int64  // the index that the next operation must have
 	complete  bool   // the end mark was read
+	isOld     bool   // the file has version 1
 	err       error  // once set, Next keeps returning it
 }
 
@@ -122,6 +123,9 @@ func (r *Reader) Next() (Op, error) {
 		return Op{}, r.err
 	}
 	r.nextIndex++
+	if r.isOld {
+		op = Upgrade(op)
+	}
 	return op, nil
 }
 
@@ -159,7 +163,7 @@ func (r *Reader) readHeader() error {
 	if h.Format != Format {
 		return errNotHistory(r.line, "the file has no header in its first line")
 	}
-	if h.Version != Version {
+	if h.Version < 1 || h.Version > Version {
 		return errVersion(r.line, h.Version)
 	}
 	if !utf8.Valid(line) {
@@ -168,6 +172,7 @@ func (r *Reader) readHeader() error {
 	if err := json.Unmarshal(line, &r.header); err != nil {
 		return errCorrupt(r.line, "%v", err)
 	}
+	r.isOld, r.header.Version = h.Version < Version, Version
 	var all map[string]json.RawMessage
 	if err := json.Unmarshal(line, &all); err != nil {
 		return errCorrupt(r.line, "%v", err)

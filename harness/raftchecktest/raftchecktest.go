@@ -59,12 +59,15 @@ func Run(t testing.TB, c Config) *Report {
 	t.Helper()
 	store := newRunsDir(t)
 	runErr := c.run(t, nil, c.args("test", store))
-	raw, err := os.ReadFile(filepath.Join(store, "latest", "report.json"))
+	path := filepath.Join(store, "latest", "report.json")
+	raw, err := os.ReadFile(path)
 	if err != nil {
 		t.Fatalf("raftcheck did not start a run: %v; see its log", runErr)
 	}
 	rep := new(Report)
-	if err := json.Unmarshal(raw, rep); err != nil {
+	if err := json.Unmarshal(raw, rep); rep.Schema > schema {
+		t.Fatalf("%s has version %d; update raftcheck in your go.mod", path, rep.Schema)
+	} else if err != nil {
 		t.Fatalf("read the report of raftcheck: %v", err)
 	}
 	if runErr != nil || rep.Verdict != Valid {

@@ -1,8 +1,6 @@
 package raftchecktest
 
-import (
-	"time"
-)
+import "time"
 
 // Verdict is the result of checking a whole run or one promise. A promise is a property that the
 // store guarantees, such as linearizability.
@@ -18,6 +16,9 @@ const (
 	// NotObservable means that the system does not expose the data needed to check the promise.
 	NotObservable Verdict = "not observable"
 )
+
+// schema is the latest version of report.json that a [Report] can hold.
+const schema = 2
 
 // Report is the result of a run, read from report.json. docs/reference/REPORT_JSON.md describes the
 // whole file.

@@ -18,6 +18,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/store/runsdir"
 	"github.com/raftcheck/raftcheck/internal/files/compressed"
+	"github.com/raftcheck/raftcheck/internal/files/fileformat"
 	"github.com/raftcheck/raftcheck/internal/text/secret"
 )
 
@@ -156,7 +157,10 @@ func (r *Run) ReadJSON(name string, v any) error {
 	if err != nil {
 		return fmt.Errorf("read %s: %w", r.Path(name), err)
 	}
-	if err := json.Unmarshal(b, v); err != nil {
+	switch err := fileformat.Decode(b, v); {
+	case errors.Is(err, fileformat.ErrNewer):
+		return fmt.Errorf("read %s: %w", r.Path(name), err)
+	case err != nil:
 		return fmt.Errorf("%s is damaged: %w", r.Path(name), err)
 	}
 	return nil

@@ -120,7 +120,7 @@ func Attempted(h *history.History) Attempts {
 		}
 		var v FaultRecord
 		v.Decode(op.Value) // an unreadable value declares no harms
-		all |= harmsOf(op.F, v.Harms)
+		all |= v.Harms
 	}
 	return Attempts{
 		ShortenFiles:      all.Any(history.ShortensFiles),

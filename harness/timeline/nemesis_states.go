@@ -59,7 +59,7 @@ func nemesisStates(h *history.History) []nemesisState {
 				markTargetsUnknown(firstState)
 			}
 			delete(running, key)
-		case record.Majority, isHarmless(op.F, record.Harms):
+		case record.Majority, record.Harms == history.HarmsNothing:
 			continue // a step that preserves a majority begins no new state
 		default:
 			running[key] = len(states)

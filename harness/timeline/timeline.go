@@ -94,7 +94,7 @@ type Timeline struct {
 	// observations say nothing about the nodes.
 	Lost *Observation
 
-	harmless  []bool // for each of Faults; see [isHarmless]
+	harmless  []bool // for each of Faults; see [faultsOf]
 	kinds     topology.Kinds[string]
 	after     map[string][]string // see [history.Header.After]
 	sharded   bool

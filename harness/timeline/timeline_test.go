@@ -26,7 +26,7 @@ func read(t *testing.T, lines ...string) *timeline.Timeline {
 		if op.Type == 0 {
 			op.Type = history.Info
 		}
-		h.Ops.Append(op)
+		h.Ops.Append(history.Upgrade(op))
 	}
 	for _, line := range lines {
 		var at float64

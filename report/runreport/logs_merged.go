@@ -15,7 +15,6 @@ import (
 	"github.com/raftcheck/raftcheck/harness/timeline"
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
 	"github.com/raftcheck/raftcheck/internal/text/tail"
-	"github.com/raftcheck/raftcheck/triage/failure"
 )
 
 const (
@@ -152,7 +151,7 @@ func (l logLine) String() string {
 
 // quoteOf returns the line of a log that a finding is about, or the zero value.
 func quoteOf(f finding) (quote check.LogQuote) {
-	if log := failure.WithFields(f.Finding).Log; log != nil {
+	if log := f.Log; log != nil {
 		return *log
 	}
 	return quote

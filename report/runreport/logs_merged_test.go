@@ -82,7 +82,7 @@ func TestACrashWithoutATimeShowsItsStackTrace(t *testing.T) {
 		lines = append(lines, logged{"n2", 20, "error " + strings.Repeat("x", i)})
 	}
 	r := reportOf(check.Finding{Class: "node panicked", Node: "n1",
-		Text: "n1 printed in line 1 of its log: panic: boom"}, logFiles(lines...))
+		Log: &check.LogQuote{Number: 1, Line: "panic: boom"}}, logFiles(lines...))
 	want := []string{"20.000 n1 panic: boom", "20.000 n1 main.apply()"}
 	if diff := cmp.Diff(mergedText(r, 2), want); diff != "" {
 		t.Errorf("lines (-got +want):\n%s", diff)

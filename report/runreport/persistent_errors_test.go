@@ -25,7 +25,7 @@ func historyWithPartition() *history.History {
 		for _, kind := range []history.Type{history.Invoke, history.Info} {
 			h.Ops.Append(history.Op{Process: history.Nemesis, Type: kind, F: "partition",
 				Time:  time.Duration(2+3*i) * time.Second,
-				Value: []byte(`{"step":1,"nodes":["n1"],"action":` + step + "}")})
+				Value: []byte(`{"step":1,"nodes":["n1"],"harms":["cuts_links"],"action":` + step + "}")})
 		}
 	}
 	h.Ops.Append(history.Op{Process: history.Observer, Type: history.Info, F: history.Starved,

@@ -24,9 +24,8 @@ import (
 	"github.com/raftcheck/raftcheck/triage/runfacts"
 )
 
-// Schema is the version of report.json. New fields do not change it; it changes when a field is
-// removed or gets another meaning. See docs/reference/REPORT_JSON.md.
-const Schema = 1
+// Schema is the version of the format of report.json; see docs/reference/REPORT_JSON.md.
+const Schema = 2
 
 // Run describes how a run was made. Empty fields are filled from the header of the history; fields
 // that are still empty are not shown.
@@ -184,6 +183,15 @@ type Report struct {
 
 	pictures  []picture
 	mergedLog *mergedLog // nil if no promise is broken, or there are no logs
+}
+
+// CurrentSchema returns [Schema].
+func (*Report) CurrentSchema() int { return Schema }
+
+// Upgrade converts a report of version 1.
+func (r *Report) Upgrade() {
+	r.Schema = Schema
+	(&check.Verdict{Results: r.Properties}).Upgrade()
 }
 
 // coverageChecker is the name of the checker whose findings say what was not tested.

@@ -10,7 +10,6 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/internal/stdext/collect"
-	"github.com/raftcheck/raftcheck/report/runreport"
 	"github.com/raftcheck/raftcheck/triage/failure"
 	"github.com/raftcheck/raftcheck/triage/night"
 )
@@ -21,7 +20,7 @@ func nightsOf(t *testing.T, builds []string, nights ...string) *Suite {
 	t.Helper()
 	var last *Suite
 	for i, night := range nights {
-		s := &Suite{Schema: runreport.Schema, Began: time.Date(2026, 12, 1+i, 1, 0, 0, 0, time.UTC)}
+		s := &Suite{Schema: Schema, Began: time.Date(2026, 12, 1+i, 1, 0, 0, 0, time.UTC)}
 		for j, word := range strings.Fields(night) {
 			r := SuiteRun{Name: fmt.Sprint("run ", j), Group: "store mixed", System: "store",
 				Outcome: failure.Valid, Link: fmt.Sprintf("../%d-%d", i+1, j)}

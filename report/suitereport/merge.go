@@ -9,7 +9,6 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/timing"
 	"github.com/raftcheck/raftcheck/internal/stdext/collect"
-	"github.com/raftcheck/raftcheck/report/runreport"
 	"github.com/raftcheck/raftcheck/triage/night"
 )
 
@@ -38,7 +37,7 @@ func Merge(shards []*Suite) (*Suite, error) {
 			latest[i-1] = shard
 		}
 	}
-	s := &Suite{Schema: runreport.Schema, BudgetOK: true}
+	s := &Suite{Schema: Schema, BudgetOK: true}
 	for i, shard := range latest {
 		if shard == nil {
 			s.Missing = append(s.Missing, fmt.Sprintf("%d/%d", i+1, len(latest)))

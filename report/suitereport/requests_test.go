@@ -24,7 +24,7 @@ func mergedNight(t *testing.T, last *Suite, accepted [2]int) *Suite {
 		row := SuiteRun{Name: name, Group: "g", System: "store", Outcome: failure.Valid}
 		row.Tell(&runreport.Report{Verdict: check.Valid, Properties: []check.Result{
 			{Checker: api.RequestsWork, Validity: check.Valid, Details: details}}})
-		shard := &Suite{Schema: runreport.Schema, Shard: name, Runs: []SuiteRun{row}}
+		shard := &Suite{Schema: Schema, Shard: name, Runs: []SuiteRun{row}}
 		if last != nil {
 			shard.Remember(last)
 		}

@@ -11,7 +11,6 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/raftcheck/raftcheck/harness/history"
-	"github.com/raftcheck/raftcheck/report/runreport"
 	"github.com/raftcheck/raftcheck/triage/failure"
 	"github.com/raftcheck/raftcheck/triage/night"
 	"github.com/raftcheck/raftcheck/triage/runfacts"
@@ -23,7 +22,7 @@ import (
 // need five passes.
 func searchNight(t *testing.T, last *Suite, text string) *Suite {
 	t.Helper()
-	s := &Suite{Schema: runreport.Schema, Began: time.Date(2026, 12, 1, 1, 0, 0, 0, time.UTC)}
+	s := &Suite{Schema: Schema, Began: time.Date(2026, 12, 1, 1, 0, 0, 0, time.UTC)}
 	if last != nil {
 		read, err := ReadSuite(strings.NewReader(written(t, last.WriteJSON)))
 		if err != nil {
@@ -53,6 +52,9 @@ func searchNight(t *testing.T, last *Suite, text string) *Suite {
 			r.Inputs = []runfacts.Input{{Kind: runfacts.Setup, Digest: "setup " + setup}}
 			if group == "plan" {
 				r.PlanOf = s.Plans[0].Failure
+				if r.Outcome == failure.Valid {
+					r.Observed = failure.Passed
+				}
 			}
 			if i == n-1 && r.FailureSet() != "" {
 				r.Dir, r.Link = fmt.Sprint("store/", len(s.Runs)), fmt.Sprint("../", len(s.Runs))

@@ -15,6 +15,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/observe/api"
 	"github.com/raftcheck/raftcheck/harness/observe/coverage"
 	"github.com/raftcheck/raftcheck/harness/timing"
+	"github.com/raftcheck/raftcheck/internal/files/fileformat"
 	"github.com/raftcheck/raftcheck/internal/stdext/collect"
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
 	"github.com/raftcheck/raftcheck/report/render"
@@ -22,6 +23,9 @@ import (
 	"github.com/raftcheck/raftcheck/triage/failure"
 	"github.com/raftcheck/raftcheck/triage/night"
 )
+
+// Schema is the version of the format of suite.json; see docs/reference/REPORT_JSON.md.
+const Schema = 2
 
 // Suite is the result of a suite of runs. As JSON it is suite.json.
 type Suite struct {
@@ -220,19 +224,27 @@ func (s *Suite) WriteJSON(w io.Writer) error {
 
 // ReadSuite reads suite.json.
 func ReadSuite(r io.Reader) (*Suite, error) {
-	var s Suite
-	if err := json.NewDecoder(r).Decode(&s); err != nil {
+	data, err := io.ReadAll(r)
+	if err != nil {
 		return nil, err
 	}
-	if s.Schema != runreport.Schema {
-		return nil, fmt.Errorf("the file has schema version %d, but this raftcheck reads version %d",
-			s.Schema, runreport.Schema)
+	var s Suite
+	if err := fileformat.Decode(data, &s); err != nil {
+		return nil, err
 	}
-	if len(s.Runs) == 0 {
-		return nil, errors.New("it contains no runs")
+	if s.Schema != Schema || len(s.Runs) == 0 {
+		return nil, errors.New("it contains no runs of a suite")
 	}
-	s.Results().Upgrade()
 	return &s, nil
+}
+
+// CurrentSchema returns [Schema].
+func (*Suite) CurrentSchema() int { return Schema }
+
+// Upgrade converts a suite of version 1.
+func (s *Suite) Upgrade() {
+	s.Schema = Schema
+	s.Results().Upgrade()
 }
 
 // AllNotes returns the notes of the suite, and a note for each known issue that is out of date.

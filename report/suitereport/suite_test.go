@@ -18,7 +18,7 @@ import (
 
 // TestASuiteIsNeverGreenerThanItsRuns checks that no format hides a failed run.
 func TestASuiteIsNeverGreenerThanItsRuns(t *testing.T) {
-	s := &Suite{Schema: runreport.Schema, File: "<b>.yaml", Began: time.Unix(0, 0), Runs: []SuiteRun{
+	s := &Suite{Schema: Schema, File: "<b>.yaml", Began: time.Unix(0, 0), Runs: []SuiteRun{
 		{Name: "good", Outcome: failure.Valid},
 		{Name: "left out"},
 		{Name: "known", Outcome: failure.Known, Known: []string{"#1"}},
@@ -26,6 +26,7 @@ func TestASuiteIsNeverGreenerThanItsRuns(t *testing.T) {
 			Why: []string{"<i>stale"}},
 		{Name: "no Docker", Outcome: failure.Failed}, {Name: "open", Outcome: failure.Unknown},
 	}}
+	s.Upgrade() // derives the problems
 	written := func(write func(io.Writer) error) string { return written(t, write) }
 	junit := written(s.WriteJUnit)
 	if want := `tests="8" failures="2" errors="4" skipped="1"`; !strings.Contains(junit, want) {
@@ -103,7 +104,7 @@ func TestTextOfASuiteIsEscaped(t *testing.T) {
 		Repeat: evil + "\n```\n<script>", Anomaly: evil, Number: 1}
 	r.Fail(evil)
 	r.Outcome = failure.Failed
-	s := &Suite{Schema: runreport.Schema, File: evil, Shard: evil, Notes: []string{evil},
+	s := &Suite{Schema: Schema, File: evil, Shard: evil, Notes: []string{evil},
 		Runs: []SuiteRun{r},
 		Nights: []night.Night{{Groups: []night.NightGroup{{Group: evil,
 			Runs: map[failure.Outcome]int{failure.Valid: 9}}}}}}

@@ -5,7 +5,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/raftcheck/raftcheck/report/runreport"
 	"github.com/raftcheck/raftcheck/triage/failure"
 	"github.com/raftcheck/raftcheck/triage/night"
 	"github.com/raftcheck/raftcheck/triage/runfacts"
@@ -45,7 +44,7 @@ func TestANightSaysWhatItTested(t *testing.T) {
 		{"weaker reads", []SuiteRun{blind, one}, "reads: eventual (in 1 of 2 runs)", "consistency"},
 		{"waivers", []SuiteRun{blind}, "conduct]", " runs)"},
 	} {
-		made := &Suite{Schema: runreport.Schema, Runs: c.runs}
+		made := &Suite{Schema: Schema, Runs: c.runs}
 		s, err := ReadSuite(strings.NewReader(written(t, made.WriteJSON)))
 		if err != nil {
 			t.Fatal(err)

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/check"
+	"github.com/raftcheck/raftcheck/internal/files/fileformat"
 	"github.com/raftcheck/raftcheck/report/runreport"
 )
 
@@ -75,10 +76,14 @@ func readHead(r io.Reader) (*runreport.Report, error) {
 		if !ok {
 			target = new(json.RawMessage)
 		}
-		if err := dec.Decode(target); err != nil {
+		err = dec.Decode(target)
+		if err := cmp.Or(fileformat.Check(rep.Schema, runreport.Schema), err); err != nil {
 			return nil, fmt.Errorf("%s: %w", name, err)
 		}
 		delete(missingKeys, name)
+	}
+	if rep.Schema < runreport.Schema {
+		rep.Upgrade()
 	}
 	// The list shows neither the plan nor the evidence, only the headline and the names of failures.
 	rep.Headline = runreport.InvalidHeadline(rep) // earlier releases did not store it

@@ -1,10 +1,10 @@
 package webserver
 
 import (
-	"encoding/json"
 	"io/fs"
 	"path"
 
+	"github.com/raftcheck/raftcheck/internal/files/fileformat"
 	"github.com/raftcheck/raftcheck/triage/failure"
 )
 
@@ -43,7 +43,7 @@ func (s Site) readReleaseGates() (all []releaseGateRow) {
 			continue // the file was removed
 		}
 		g := releaseGateRow{Name: path.Dir(name)}
-		if err := json.Unmarshal(text, &g); err != nil {
+		if err := fileformat.Decode(text, &g); err != nil {
 			s.Log.Warn("serve", "path", name, "error", err)
 			continue
 		}

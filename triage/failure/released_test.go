@@ -57,7 +57,9 @@ func finding(class, node, text string) check.Finding {
 }
 
 func broken(found ...check.Finding) Run {
-	return NewRun(check.Invalid, []check.Result{{Validity: check.Invalid, Findings: found}}, nil, "")
+	v := check.Verdict{Results: []check.Result{{Validity: check.Invalid, Findings: found}}}
+	v.Upgrade()
+	return NewRun(check.Invalid, v.Results, nil, "")
 }
 
 func patterns(found ...check.Finding) (all []string) {

@@ -13,6 +13,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/internal/stdext/collect"
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
+	"github.com/raftcheck/raftcheck/triage/former"
 )
 
 // Run holds the results of a run that decisions about failures need. The zero value is a run that
@@ -177,7 +178,7 @@ func (r *Run) messages(result check.Result) []cause.Message {
 	for i, f := range found {
 		isReleasedOutage := result.Validity == check.Invalid && cause.IsOutage(f.Class) && f.State == ""
 		if isReleasedOutage {
-			messages[i].Pattern = cause.Extent(f, all(), r.Nodes)
+			messages[i].Pattern = former.Extent(f, all(), r.Nodes)
 		}
 	}
 	return messages
@@ -201,7 +202,6 @@ func causeFindings(result check.Result) (all []cause.Finding) {
 }
 
 func causeFinding(f check.Finding) cause.Finding {
-	f = WithFields(f)
 	found := cause.Finding{Class: f.Class, Node: f.Node, Time: f.Time, Exit: (*cause.Exit)(f.Exit),
 		Log: (*cause.LogQuote)(f.Log), ClientErrors: f.ClientErrors, Formerly: f.Formerly,
 		Request: f.Request}
@@ -214,7 +214,7 @@ func causeFinding(f check.Finding) cause.Finding {
 
 // problemsOfResult returns the problems of one promise: one for each class and message of findings.
 func (r *Run) problemsOfResult(result check.Result, outcome Outcome) (all []Problem) {
-	former := cause.FormerMessages(causeFindings(result), r.Nodes)
+	formerMessages := former.Messages(causeFindings(result), r.Nodes)
 	for i, message := range r.messages(result) {
 		f := result.Findings[i]
 		isSame := func(p Problem) bool { return p.Class == f.Class && p.Message == message.Pattern }
@@ -225,7 +225,7 @@ func (r *Run) problemsOfResult(result check.Result, outcome Outcome) (all []Prob
 		p := Problem{Checker: result.Checker, Property: result.Property, Class: f.Class,
 			Message: message.Pattern, Outcome: outcome, Sent: cause.NewWrites(f.Writes...)}
 		p.Fields = p.Fields.With(f.Fields...)
-		if was := former[i].Pattern; f.Class == string(class.NodeDied) && was != p.Message {
+		if was := formerMessages[i].Pattern; f.Class == string(class.NodeDied) && was != p.Message {
 			p.Formerly = cause.NewID(f.Class, was).String()
 		}
 		p.setExample(f, message)
@@ -256,7 +256,8 @@ func (p *Problem) setExample(f check.Finding, m cause.Message) {
 	p.Time = f.Time
 	p.Evidence = len(f.Ops)
 	p.Quote = m.Quote
-	p.Headline = strings.TrimSpace(cause.Title(f.Class, f.Node, f.Summary()) + ". " + summaryOf(f))
+	title := cause.Title(f.Class, f.Node, f.Summary())
+	p.Headline = strings.TrimSpace(title + ". " + former.WithoutLabel(f.Summary()))
 }
 
 // sameAs returns a function that recognizes f among the findings of its run.
@@ -272,7 +273,7 @@ func textOf(f check.Finding, message string) string {
 	if class.Class(f.Class).NamesUntested() { // the headline would only repeat the class
 		return f.Text
 	}
-	x := WithFields(f).Exit
+	x := f.Exit
 	if x != nil && len(x.Lines) > 0 && strings.HasPrefix(message, cause.ExitPrefix) {
 		return BriefWithTime(f) + "; its last line: " + strings.TrimSpace(x.Lines[len(x.Lines)-1])
 	}

@@ -52,6 +52,7 @@ func TestAReleasedOutageIsNamedByItsExtent(t *testing.T) {
 			}
 			row.Validity, row.Findings = check.Invalid, append(row.Findings, f)
 		}
+		(&check.Verdict{Results: rows}).Upgrade()
 		r := NewRun(check.Invalid, rows, []string{"n1", "n2", "n3"}, "")
 		var got []string
 		for _, p := range Causes(r.Problems) {

@@ -165,7 +165,7 @@ func (s *Results) failuresWith(plans []SavedPlan) []Failure {
 	nights, renamed := updateFormerNames(append([]Night{s.Tonight()}, s.Nights...))
 	problems := make([][]failure.Problem, len(s.Runs))
 	for i := range s.Runs {
-		problems[i] = s.Runs[i].problems()
+		problems[i] = s.Runs[i].sortedProblems()
 	}
 	var all []Failure
 	for _, f := range distinctFailures(nights, plans, renamed) {

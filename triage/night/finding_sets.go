@@ -27,7 +27,7 @@ type FindingSet struct {
 // FailureSet returns a key made of the run's failures, and whether each is known. It is empty for a
 // run that is valid or unknown.
 func (r *Run) FailureSet() string {
-	return setKey(findingsOf(r.problems(), (*failure.Problem).Failure))
+	return setKey(findingsOf(r.sortedProblems(), (*failure.Problem).Failure))
 }
 
 func setKey(findings []string) string {

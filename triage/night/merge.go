@@ -80,7 +80,7 @@ func latestInputs(shards []*Results) map[inputKey]shardInput {
 	byEnd := func(a, b *Results) int { return a.Began.Add(a.Took).Compare(b.Began.Add(b.Took)) }
 	for _, shard := range slices.SortedStableFunc(slices.Values(shards), byEnd) {
 		for i := range shard.Runs {
-			for _, in := range shard.Runs[i].inputs() {
+			for _, in := range shard.Runs[i].Inputs {
 				latest[inputKey{in.Kind, in.Group}] = shardInput{in, shard.Shard}
 			}
 		}
@@ -94,7 +94,7 @@ func latestInputs(shards []*Results) map[inputKey]shardInput {
 func (r *Run) invalidateIfOutdated(latest map[inputKey]shardInput) Run {
 	row := *r
 	passed := r.Outcome == failure.Valid || r.Outcome == failure.Known
-	for _, in := range r.inputs() {
+	for _, in := range r.Inputs {
 		if other := latest[inputKey{in.Kind, in.Group}]; passed && in.Contradicts(other.Input) {
 			row.Outcome, row.Problems, row.Known = failure.NotRun, nil, nil
 			row.Why = []string{fmt.Sprintf("its result does not count: shard %s tested a different %s "+

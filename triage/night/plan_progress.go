@@ -42,9 +42,9 @@ func (f *Failure) progressOf(s *Results, plan SavedPlan) Progress {
 		switch {
 		case r.Outcome == failure.NotRun:
 			p.Why = strings.Join(r.Why, "; ")
-		case r.observed() == failure.Shown || f.symptomIndex(r, r.problems()) >= 0:
+		case r.Observed == failure.Shown || f.symptomIndex(r, r.sortedProblems()) >= 0:
 			p.Shown++
-		case r.observed() == failure.Inconclusive:
+		case r.Observed != failure.Passed:
 			p.Inconclusive++
 			_, p.Why = r.whyUndecided()
 		case failedOn.covers(r.testedInputs()):

@@ -58,7 +58,7 @@ type Run struct {
 	Variants map[string][]string `json:"variants,omitempty"`
 	// Builds identifies the builds that were tested.
 	Builds []history.Build `json:"builds,omitempty"`
-	// Inputs identify all that was tested. Earlier releases have none.
+	// Inputs identify all that was tested. Earlier releases identified only the builds.
 	Inputs []runfacts.Input `json:"inputs,omitempty"`
 	// Ops is the number of operations, and Faults is the number of installed faults.
 	Ops    int `json:"ops,omitempty"`
@@ -121,8 +121,13 @@ func (r *Run) Reasons() []string {
 	return slices.Concat(r.Known, r.Why)
 }
 
+// sortedProblems returns a copy of the problems, sorted by [failure.SortProblems].
+func (r *Run) sortedProblems() []failure.Problem {
+	return failure.SortProblems(slices.Clone(r.Problems))
+}
+
 // Causes returns the problems that no other problem of the run explains, one for each failure.
-func (r *Run) Causes() []failure.Problem { return failure.Causes(r.problems()) }
+func (r *Run) Causes() []failure.Problem { return failure.Causes(r.sortedProblems()) }
 
 // Beside returns the overhead of the run, which is its time in addition to the clients' work, or 0
 // if that is not known.

@@ -288,7 +288,8 @@ func (p *SavedPlan) recordFailure(s *Results, f *Failure) {
 	p.FailedOn = slices.Clone(p.FailedOn)
 	failedOn := newInputSet(p.FailedOn)
 	for _, r := range s.Runs {
-		mayHaveBug := r.System == p.System && (r.IsFolded() || f.symptomIndex(r, r.problems()) >= 0)
+		mayHaveBug := r.System == p.System &&
+			(r.IsFolded() || f.symptomIndex(r, r.sortedProblems()) >= 0)
 		if !mayHaveBug {
 			continue
 		}

@@ -55,8 +55,8 @@ func (f *Failure) measureSearch(s *Results) (e SearchEvidence) {
 			e.Expected++
 		case slices.ContainsFunc(r.Causes(), isFailure):
 			e.Rate.Failed++
-		case !slices.ContainsFunc(r.problems(), isFailure):
-			for _, p := range r.problems() {
+		case !slices.ContainsFunc(r.Problems, isFailure):
+			for _, p := range r.sortedProblems() {
 				e.Others = collect.AppendUnique(e.Others, p.Failure())
 			}
 		}
@@ -84,7 +84,7 @@ func (e *SearchEvidence) addNight(runs []*Run, failedOn inputSet) {
 		case r.Outcome == failure.Valid:
 			e.Passed++
 			e.Expected++
-		case slices.ContainsFunc(r.problems(), isNew):
+		case slices.ContainsFunc(r.Problems, isNew):
 			e.Suspect++
 		}
 	}

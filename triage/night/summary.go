@@ -183,7 +183,7 @@ func (g *NightGroup) summarize(runs []*Run) {
 		if r.isOneOffUnknown(recurring) {
 			continue // not tracked as a failure; [Line.Undecided] reports it
 		}
-		all := r.problems()
+		all := r.sortedProblems()
 		counted := map[string]bool{}
 		for i := range all {
 			if name := all[i].Failure(); !counted[name] {

@@ -45,16 +45,6 @@ func (in Input) Contradicts(other Input) bool {
 	return in.Kind == other.Kind && in.Group == other.Group && differs
 }
 
-// OfBuilds returns the inputs of a run of an earlier release, which saved only its builds.
-func OfBuilds(group string, builds []history.Build) (all []Input) {
-	for i, kind := range []Kind{Build, Upgrade} {
-		if i < len(builds) && builds[i].Digest != "" {
-			all = append(all, Input{Kind: kind, Group: group, Digest: builds[i].Digest})
-		}
-	}
-	return all
-}
-
 // Describe describes the tested builds in one line; "" if nothing is known of them.
 func Describe(builds []history.Build) string {
 	var all []string

@@ -34,8 +34,8 @@ func (c ownWrites) Check(ctx context.Context, in *check.Input) check.Result {
 		if !ok {
 			continue
 		}
-		f := check.Finding{Class: string(class.MissedOwnWrite), Formerly: class.Names(class.Internal),
-			Key: m.Key, Node: end.Node, Time: end.Time, Ops: []int64{begin.Index},
+		f := check.Finding{Class: string(class.MissedOwnWrite), Key: m.Key, Node: end.Node,
+			Time: end.Time, Ops: []int64{begin.Index},
 			Wrong: &check.WrongResult{Op: begin.Index, Expected: m.Expected},
 			Text: fmt.Sprintf("A transaction did not see its own write to %s: it read %s instead of %s.\n"+
 				"The transaction was the %s, and committed at %s.", phrase.InlineKey(m.Key), m.Read,

@@ -252,7 +252,7 @@ func (e *element) missingFinding(
 		}
 	}
 	kind := class.StaleRead
-	var formerly []string
+	var basis class.Basis
 	switch {
 	case len(lostOn) > 0 && len(presentOn) == 0:
 		kind = class.LostElement
@@ -264,12 +264,12 @@ func (e *element) missingFinding(
 		text += fmt.Sprintf(" It stayed missing on %s.\nThe last read on %s had it, and %[1]s had "+
 			"time to catch up.", phrase.List(lostOn), phrase.List(presentOn))
 	case len(behindOn) > 0:
-		formerly = class.Names(class.LostElement, class.LostOnNode)
+		basis = class.ByEarlyReads
 		text += "\nThe last reads came too early to tell whether the element was lost for good."
 	default:
 		text += "\nLater reads returned the element."
 	}
 	f := opcheck.FindingOf(kind, first.Operation, first.withAdd(e), "%s", text+evidence)
-	f.Formerly = formerly
+	f.Basis = basis
 	return first.MarkWrong(f, "a set with "+opcheck.Short(e.value))
 }

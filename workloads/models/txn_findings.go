@@ -17,8 +17,7 @@ import (
 func describeAnomaly(
 	ev *opcheck.Evaluation, calls []history.Call, txns []txn.Txn, anomaly txn.Anomaly,
 ) check.Finding {
-	f := check.Finding{Class: anomaly.Name, Key: anomaly.Key,
-		Formerly: formerAnomalyNames(class.Class(anomaly.Name))}
+	f := check.Finding{Class: anomaly.Name, Key: anomaly.Key}
 	keys := map[string]bool{anomaly.Key: true}
 	for _, e := range anomaly.Edges {
 		keys[e.Key] = true
@@ -47,7 +46,7 @@ func describeAnomaly(
 		f.Ops = append(f.Ops, int64(calls[i].Invoke))
 	}
 	if len(anomaly.Edges) > 0 && anomaly.Text != "" {
-		f.Formerly = append(f.Formerly, string(class.NotSerializable))
+		f.Basis = class.BySearch
 		evidence = append(evidence, "No read shows the order of the writes. The operations below "+
 			"contradict every order; suppose this one:")
 	} else if len(anomaly.Edges) > 0 {
@@ -70,19 +69,6 @@ func describeAnomaly(
 	}
 	f.Text = anomaly.Text + "\n" + strings.Join(evidence, "\n")
 	return f
-}
-
-// formerAnomalyNames returns the classes that earlier releases gave to an anomaly.
-func formerAnomalyNames(kind class.Class) []string {
-	switch kind {
-	case class.FutureRead:
-		return class.Names(class.Internal)
-	case class.G2Item:
-		return class.Names(class.G2)
-	case class.G2ItemRealtime:
-		return class.Names(class.G2Realtime)
-	}
-	return nil
 }
 
 // describeSteps says in a few words what a transaction did to some keys; the empty key stands for

@@ -2,6 +2,8 @@ package program
 
 import (
 	"bytes"
+	"cmp"
+	"errors"
 	"fmt"
 	"io"
 	"io/fs"
@@ -88,12 +90,7 @@ func printRecheck(
 	if err != nil {
 		return err
 	}
-	if dir := checked.Run.FS(); dir != nil {
-		old, err := fs.ReadFile(dir, store.VerdictFile)
-		if err == nil && !bytes.Equal(old, doc.Bytes()) {
-			printDifferences(cmd.ErrOrStderr(), checked)
-		}
-	}
+	printDifferences(cmd.ErrOrStderr(), checked, doc.Bytes())
 	return exitErrorWithKnown(cmd, res, run.SettingsOf(checked.History.Header), issues)
 }
 
@@ -132,16 +129,18 @@ func differences(saved, current *check.Verdict) (all []string) {
 	return all
 }
 
-// printDifferences compares the new verdict with the saved one, which is not changed.
-func printDifferences(w io.Writer, checked *run.CheckedRun) {
+// printDifferences compares the new verdict with the saved one, if any, which is not changed.
+// asJSON is the new verdict.
+func printDifferences(w io.Writer, checked *run.CheckedRun, asJSON []byte) {
 	path := filepath.Join(checked.Run.Dir(), store.VerdictFile)
 	var saved check.Verdict
-	if err := checked.Run.ReadJSON(store.VerdictFile, &saved); err != nil {
-		fmt.Fprintf(w, "note: cannot read the run's saved verdict: %v\n", err)
+	var savedJSON bytes.Buffer
+	err := cmp.Or(checked.Run.ReadJSON(store.VerdictFile, &saved), saved.WriteJSON(&savedJSON))
+	if errors.Is(err, fs.ErrNotExist) || bytes.Equal(savedJSON.Bytes(), asJSON) {
 		return
 	}
-	if saved.Schema > check.Schema {
-		fmt.Fprintf(w, "note: the saved verdict is from a newer raftcheck: %s\n", path)
+	if err != nil {
+		fmt.Fprintf(w, "note: cannot read the run's saved verdict: %v\n", err)
 		return
 	}
 	diff := differences(&saved, checked.Verdict)

@@ -17,6 +17,7 @@ import (
 	"github.com/moby/sys/atomicwriter"
 
 	"github.com/raftcheck/raftcheck/harness/sut/attachspec"
+	"github.com/raftcheck/raftcheck/internal/files/fileformat"
 	"github.com/raftcheck/raftcheck/internal/stdext/wait"
 )
 
@@ -86,8 +87,10 @@ func openJournal(ctx context.Context, path string) (*journal, error) {
 		return nil, fmt.Errorf("lock %s: %w", path, err)
 	}
 	if err := j.read(); err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return nil, errors.Join(fmt.Errorf("read %s: %w; check that the cluster has no faults, and "+
-			"delete the file", path, err), j.close())
+		if !errors.Is(err, fileformat.ErrNewer) {
+			err = fmt.Errorf("%w; check that the cluster has no faults, and delete the file", err)
+		}
+		return nil, errors.Join(fmt.Errorf("read %s: %w", path, err), j.close())
 	}
 	return j, nil
 }
@@ -106,12 +109,13 @@ func (j *journal) read() error {
 	if err != nil {
 		return err
 	}
-	if err := json.Unmarshal(text, j); err != nil {
+	err = json.Unmarshal(text, j)
+	if err := cmp.Or(fileformat.Check(j.Version, journalVersion), err); err != nil {
 		return err
 	}
 	if j.Version != journalVersion || slices.Contains(j.Processes, nil) ||
 		slices.ContainsFunc(j.Undos, func(u undo) bool { return len(u.Command) == 0 }) {
-		return errors.New("it is damaged, or a later version of raftcheck wrote it")
+		return errors.New("it is damaged")
 	}
 	return nil
 }

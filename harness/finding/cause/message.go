@@ -107,17 +107,17 @@ const SignalPrefix = "a process died of "
 // Messages returns the message of each finding of a checker. The exit of a process has the message
 // of the crash that caused it, or else a message that begins with [ExitPrefix].
 func Messages(all []Finding, nodes []string) []Message {
-	return messagesBy((*Exit).reason, all, nodes)
+	return MessagesBy((*Exit).reason, all, nodes)
 }
 
 // Gap is the line of [Exit.Lines] that separates the reason for an exit from the last lines.
 const Gap = "…"
 
-// reasonFinder returns the reason that a process logged for its exit, and the index of its first
+// ReasonFinder returns the reason that a process logged for its exit, and the index of its first
 // line in [Exit.Lines]. The index is -1 if there is none.
-type reasonFinder func(*Exit) (text string, index int)
+type ReasonFinder func(*Exit) (text string, index int)
 
-// reason is the current [reasonFinder]; [lastFatalLine] is that of earlier releases.
+// reason is the current [ReasonFinder].
 func (x *Exit) reason() (text string, index int) {
 	lines, _ := x.splitLines()
 	why, index := logrecord.WhyExited(lines, x.Code)
@@ -135,8 +135,8 @@ func (x *Exit) splitLines() (withReason, last []string) {
 	return x.Lines, x.Lines
 }
 
-// messagesBy is [Messages] with a given way to find the reason for an exit.
-func messagesBy(reason reasonFinder, all []Finding, nodes []string) []Message {
+// MessagesBy is [Messages] with a given way to find the reason for an exit.
+func MessagesBy(reason ReasonFinder, all []Finding, nodes []string) []Message {
 	messages := make([]Message, len(all))
 	crashes, exits := map[string][]int{}, map[string]int{}
 	for i, f := range all {
@@ -206,7 +206,7 @@ func (x *Exit) isBySignal() bool {
 // crashMessage returns the message of the crash that caused an exit, or the zero value. crashes are
 // the crash messages in the node's log, the likeliest first, and exits is how often it exited.
 func (x *Exit) crashMessage(
-	reason reasonFinder, crashes []Message, exits int, nodes []string,
+	reason ReasonFinder, crashes []Message, exits int, nodes []string,
 ) Message {
 	if x.OOM {
 		return Message{}

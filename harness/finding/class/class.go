@@ -1,7 +1,7 @@
 // Package class names the classes of findings that the built-in checkers report.
 //
 // The text of a class is stored in reports, nights and lists of known issues, so it must not
-// change. If a finding gets another class, it lists the old class in its field Formerly.
+// change. If a finding gets another class, package triage/former gets the old class.
 package class
 
 // Class is the kind of a finding. It labels the finding and is not part of the proof. The set is

@@ -12,6 +12,8 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
+
+	"github.com/raftcheck/raftcheck/internal/files/fileformat"
 )
 
 // Folder is the name of the folder with the coverage of a run, a night or a comparison.
@@ -91,8 +93,10 @@ func Load(dir string) (*Set, error) {
 	if err != nil {
 		return nil, err
 	}
-	if json.Unmarshal(data, &saved) != nil || saved.Schema != 1 ||
-		slices.ContainsFunc(saved.Programs, (*Program).isDamaged) {
+	if err = fileformat.Decode(data, &saved); errors.Is(err, fileformat.ErrNewer) {
+		return nil, fmt.Errorf("%s: %w", path, err)
+	}
+	if err != nil || saved.Schema != 1 || slices.ContainsFunc(saved.Programs, (*Program).isDamaged) {
 		return nil, fmt.Errorf("%s: %w", path, errDamaged)
 	}
 	files, err := os.ReadDir(dir)

@@ -12,6 +12,7 @@ import (
 	"regexp"
 
 	"github.com/raftcheck/raftcheck/harness/store/runsdir"
+	"github.com/raftcheck/raftcheck/internal/files/fileformat"
 	"github.com/raftcheck/raftcheck/internal/text/secret"
 	"github.com/raftcheck/raftcheck/run/cli/exit"
 )
@@ -99,7 +100,10 @@ func ReadState(path string, state any) error {
 		return nil
 	}
 	if err == nil {
-		err = json.Unmarshal(raw, state)
+		err = fileformat.Decode(raw, state)
+	}
+	if errors.Is(err, fileformat.ErrNewer) {
+		return fmt.Errorf("read %s: %w", path, err)
 	}
 	if err != nil {
 		return exit.WithHint(fmt.Errorf("read the earlier results: %s: %w", path, err),

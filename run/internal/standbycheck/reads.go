@@ -82,8 +82,7 @@ func (r Reads) checkers() (all []check.Checker) {
 // mayBeLongFork reports whether f may only show that two nodes saw independent commits in different
 // orders. A correct PostgreSQL does that: only its standbys make commits visible in log order.
 func mayBeLongFork(f check.Finding) bool {
-	return f.Class == string(class.GNonadjacent) ||
-		slices.Contains(f.Formerly, string(class.NotSerializable))
+	return f.Class == string(class.GNonadjacent) || f.Basis == class.BySearch
 }
 
 // firstUnknownOutcome returns when the first operation with an unknown outcome began. A standby may

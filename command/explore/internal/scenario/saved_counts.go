@@ -1,13 +1,11 @@
 package scenario
 
 import (
-	"fmt"
 	"maps"
 	"path/filepath"
 	"slices"
 	"strings"
 
-	"github.com/raftcheck/raftcheck/run/cli/exit"
 	"github.com/raftcheck/raftcheck/run/cli/output"
 )
 
@@ -15,7 +13,7 @@ import (
 const countsFile = "scenarios.json"
 
 // countsSchema is the version of the format of countsFile.
-const countsSchema = 1
+const countsSchema = 2
 
 // savedCounts holds the counts of all earlier searches, by the names of the system and of the cell.
 type savedCounts struct {
@@ -24,30 +22,25 @@ type savedCounts struct {
 }
 
 func readCounts(store string) (savedCounts, error) {
-	path, saved := filepath.Join(store, countsFile), savedCounts{Schema: countsSchema}
-	if err := output.ReadState(path, &saved); err != nil {
-		return saved, err
-	}
-	if saved.Schema != countsSchema {
-		return saved, exit.WithHint(fmt.Errorf(
-			"%s has schema version %d, but this raftcheck reads version %d",
-			path, saved.Schema, countsSchema), "remove the file to start over")
-	}
-	for _, counts := range saved.Systems {
-		migrateCellNames(counts)
-	}
-	return saved, nil
+	saved := savedCounts{Schema: countsSchema}
+	err := output.ReadState(filepath.Join(store, countsFile), &saved)
+	return saved, err
 }
 
-// migrateCellNames converts the counts of earlier releases. There the name of a cell has a fourth
-// part, which says what the cluster must do after the fault. Counts that differ only in that part
-// are added up.
-func migrateCellNames(counts map[string]Count) {
-	for _, name := range slices.Sorted(maps.Keys(counts)) {
-		if parts := strings.Split(name, "/"); len(parts) == 4 {
-			cell := strings.Join(parts[:3], "/")
-			counts[cell] = counts[cell].plus(counts[name])
-			delete(counts, name)
+// CurrentSchema returns countsSchema.
+func (*savedCounts) CurrentSchema() int { return countsSchema }
+
+// Upgrade converts the counts of version 1. There the name of a cell may have a fourth part, which
+// says what the cluster must do after the fault. Counts that differ only in that part are added up.
+func (s *savedCounts) Upgrade() {
+	s.Schema = countsSchema
+	for _, counts := range s.Systems {
+		for _, name := range slices.Sorted(maps.Keys(counts)) {
+			if parts := strings.Split(name, "/"); len(parts) == 4 {
+				cell := strings.Join(parts[:3], "/")
+				counts[cell] = counts[cell].plus(counts[name])
+				delete(counts, name)
+			}
 		}
 	}
 }

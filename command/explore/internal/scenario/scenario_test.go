@@ -176,7 +176,9 @@ func TestTheNextSearchBeginsWithOtherScenarios(t *testing.T) {
 }
 
 func TestAMemoryThatCannotBeReadIsReportedAndKept(t *testing.T) {
-	for text, want := range map[string]string{`{"schema":2}`: "schema version 2", `{"sch`: "unexpected end"} {
+	for text, want := range map[string]string{
+		`{"schema":3}`: "update raftcheck", `{"sch`: "unexpected end",
+	} {
 		store := t.TempDir()
 		path := filepath.Join(store, countsFile)
 		if err := os.WriteFile(path, []byte(text), 0o644); err != nil {

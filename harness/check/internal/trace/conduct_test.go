@@ -278,8 +278,8 @@ func TestTimeoutsIgnoreTheWallClock(t *testing.T) {
 	} {
 		in := inputOf(map[string][]string{"n1": {"start t 1", "commit term 1 index 1 t 120000000000"}})
 		for i, f := range append(c.faults, "kill") {
-			in.History.Ops.Append(history.Op{Index: int64(i), Process: history.Nemesis, Type: history.Info,
-				F: f, Time: 10 * time.Second})
+			in.History.Ops.Append(history.Upgrade(history.Op{Index: int64(i),
+				Process: history.Nemesis, Type: history.Info, F: f, Time: 10 * time.Second}))
 		}
 		all := readTraces(t, in)
 		if found := ruleOf("trace-timeouts").Violations(all); len(found) != c.found {

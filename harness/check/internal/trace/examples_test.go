@@ -46,8 +46,8 @@ func TestFindingExamples(t *testing.T) {
 		add(checkerOf(t, "trace-reads"), lateLeaseRead(until))
 	}
 	jump := inputOf(map[string][]string{"n1": {"start patience 300", "become_precandidate t 120000"}})
-	jump.History.Ops.Append(history.Op{Process: history.Nemesis, Type: history.Info, F: "clock-jump",
-		Time: 10 * time.Second})
+	jump.History.Ops.Append(history.Upgrade(history.Op{Process: history.Nemesis, Type: history.Info,
+		F: "clock-jump", Time: 10 * time.Second}))
 	add(checkerOf(t, "trace-timeouts"), inMilliseconds(jump))
 	for _, ops := range []string{
 		"write k1 7 ok; write k2 9 ok", "write k1 1 fail", "write k3 5 ok",

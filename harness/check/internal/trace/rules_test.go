@@ -630,7 +630,7 @@ func TestUntracedMembershipChangesAreNotObservable(t *testing.T) {
 		"membership-rotate": check.NotObservable, "membership-transfer": check.Valid, "kill": check.Valid,
 	} {
 		in := traceInput(logs)
-		in.History.Ops = history.List(history.Op{Process: history.Nemesis, F: fault})
+		in.History.Ops = history.List(history.Upgrade(history.Op{Process: history.Nemesis, F: fault}))
 		for _, checker := range check.Traces() {
 			r := checker.Check(t.Context(), in)
 			if checker.Name() == "trace-quorums" && r.Validity != want {

@@ -1,10 +1,12 @@
-package timeline
+package history_test
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 
 	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/harness/timeline"
 	"github.com/raftcheck/raftcheck/nemesis"
 )
 
@@ -32,29 +34,44 @@ func TestReleasedFaultsDeclareTheHarmsOfTheirNames(t *testing.T) {
 			t.Fatal(err)
 		}
 		got := f.(interface{ Harms() history.Harms }).Harms()
-		if want := legacyHarms(name); got != want || want == 0 {
+		if want := read(t, 1, name, "").Faults()[0].Harms; got != want || want == 0 {
 			t.Errorf("%s declares: %v; its name means: %v", name, got, want)
 		}
 	}
 }
 
+// read returns the history in a file of this version that injects one fault.
+func read(t *testing.T, version int, fault, field string) *history.History {
+	t.Helper()
+	h, err := history.Read(strings.NewReader(fmt.Sprintf(`{"format":"raftcheck-history","version":%d}
+{"index":0,"process":"nemesis","type":"info","f":%q,"time_ns":1,"value":`+
+		`{"step":1,"action":"inject","outcome":"installed"%s}}`, version, fault, field)))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return h
+}
+
 func TestHarmsComeFromTheHistoryBeforeTheName(t *testing.T) {
 	for _, c := range []struct {
-		why, name, field string
-		want             history.Harms
+		why         string
+		version     int
+		name, field string
+		want        history.Harms
 	}{
-		{"a released name", "disk-eio", "", history.FailsDisk | history.LosesData},
-		{"a new name in an old family", "disk-foo", "", 0},
-		{"a declaration", "disk-foo", `,"harms":["shortens_files"]`, history.ShortensFiles},
-		{"a declaration of nothing", "disk-truncate", `,"harms":[]`, 0},
+		{"a released name", 1, "disk-eio", "", history.FailsDisk | history.LosesData},
+		{"null", 1, "disk-read", `,"harms": null`, history.FailsDisk},
+		{"a new name in an old family", 1, "disk-foo", "", 0},
+		{"a declaration", 1, "disk-eio", `,"harms":["shortens_files"]`, history.ShortensFiles},
+		{"a declaration of nothing", 1, "disk-truncate", `,"harms":[]`, 0},
+		{"a name in version 2", 2, "disk-truncate", "", 0},
 	} {
-		h := &history.History{}
-		h.Ops.Append(history.Op{Process: history.Nemesis, Type: history.Info, F: c.name,
-			Value: []byte(`{"step":1,"action":"inject","outcome":"installed"` + c.field + "}")})
-		if got := New(h).Faults[0].Harms; got != c.want {
+		h := read(t, c.version, c.name, c.field)
+		if got := timeline.New(h).Faults[0].Harms; got != c.want {
 			t.Errorf("%s: got %v, want %v", c.why, got, c.want)
 		}
-		if got, want := Attempted(h).ShortenFiles, c.want.Any(history.ShortensFiles); got != want {
+		got, want := timeline.Attempted(h).ShortenFiles, c.want.Any(history.ShortensFiles)
+		if got != want {
 			t.Errorf("%s: attempted to shorten files: got %t, want %t", c.why, got, want)
 		}
 	}

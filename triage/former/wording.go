@@ -1,8 +1,9 @@
-package knownissue
+package former
 
 import (
 	"cmp"
 	"fmt"
+	"regexp"
 	"strings"
 
 	"github.com/raftcheck/raftcheck/harness/check"
@@ -12,6 +13,19 @@ import (
 
 // This file words findings as releases up to 84ca2f6 did, since the evidence of known issues may
 // quote them. These sentences are only matched, never displayed, and must not change.
+
+// Texts returns the texts that earlier releases gave to a finding. Release f4d1051 did not say when
+// it had added a function to a quoted line.
+func Texts(f check.Finding) []string {
+	return []string{releasedText(f),
+		strings.Replace(f.Text, "'s log, with the function from its stack trace:", "'s log:", 1)}
+}
+
+// label matches the end of a first line that announces the following lines.
+var label = regexp.MustCompile(` (Clients tried|From the log|The last lines of its [a-z ]+):$`)
+
+// WithoutLabel returns the summary of a finding without the words that announced its quotes.
+func WithoutLabel(summary string) string { return label.ReplaceAllString(summary, "") }
 
 // releasedText returns the text of a finding in its former shape: all sentences on the first line,
 // and quoted lines below. An exit, a log quote or an outage begins with its former sentence.
@@ -38,12 +52,6 @@ func releasedText(f check.Finding) string {
 		return releasedQuote(f, prose)
 	}
 	return f.Summary() + prose + quoted
-}
-
-// withReleasedLabel returns a text as release f4d10517 worded it. That release did not say when it
-// had added a function to a quoted line.
-func withReleasedLabel(text string) string {
-	return strings.Replace(text, "'s log, with the function from its stack trace:", "'s log:", 1)
 }
 
 func releasedExit(f check.Finding, prose string) string {

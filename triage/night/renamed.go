@@ -1,17 +1,14 @@
 package night
 
 import (
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/raftcheck/raftcheck/harness/finding/cause"
-	"github.com/raftcheck/raftcheck/triage/confidence"
-	"github.com/raftcheck/raftcheck/triage/failure"
-	"github.com/raftcheck/raftcheck/triage/runfacts"
 )
 
-// This file reads what earlier releases have stored.
+// This file follows a failure across a change of its name. A former name may cover several of
+// today's failures, and only later nights show which, so it cannot be replaced when a file is read.
 
 // hasMessage reports whether a failure is named after a message, such as that of a panic.
 func hasMessage(name string) bool { return cause.ParseID(name).Message != "" }
@@ -148,102 +145,4 @@ func (g *NightGroup) rename(from, to string) {
 		p.Failure = newName(p.Failure)
 		p.Under = runsByCause
 	}
-}
-
-// upgrade converts the problems that an earlier release wrote, which counted each class of findings
-// separately, to named failures.
-func (g *NightGroup) upgrade() {
-	if slices.ContainsFunc(g.Problems, func(p NightProblem) bool { return p.Failure != "" }) {
-		return
-	}
-	old := g.Problems
-	slices.SortStableFunc(old, func(a, b NightProblem) int {
-		return failure.CompareCauses(a.problem(), b.problem())
-	})
-	g.Problems = nil
-	for _, p := range old {
-		if p.Class != "" {
-			p.Failure = p.problem().Failure()
-		}
-		i := slices.IndexFunc(g.Problems, func(o NightProblem) bool {
-			return o.Failure == p.Failure && o.Outcome == p.Outcome
-		})
-		if i >= 0 {
-			g.Problems[i].Runs = max(g.Problems[i].Runs, p.Runs)
-			continue
-		}
-		if len(g.Problems) > 0 && g.Problems[0].Outcome == p.Outcome && p.Failure != "" {
-			p.Under = map[string]int{g.Problems[0].Failure: min(p.Runs, g.Problems[0].Runs)}
-		}
-		g.Problems = append(g.Problems, p)
-	}
-}
-
-func (n *NightProblem) problem() *failure.Problem {
-	return &failure.Problem{Checker: n.Checker, Property: n.Property, Class: n.Class,
-		Outcome: n.Outcome}
-}
-
-// problems returns the problems of the run, sorted by [failure.SortProblems]. The first release
-// recorded no problems, so for its runs they are derived from the reasons.
-func (r *Run) problems() []failure.Problem {
-	all := slices.Clone(r.Problems)
-	if r.Problems != nil || r.Outcome == failure.Valid || r.Outcome == failure.NotRun {
-		return failure.SortProblems(all)
-	}
-	if r.Outcome == failure.Failed {
-		return []failure.Problem{failure.HarnessProblem(strings.Join(r.Why, "\n"))}
-	}
-	outcome := r.Outcome
-	if outcome == failure.Known {
-		outcome = failure.Invalid
-	}
-	for _, why := range r.Why {
-		promise, text, _ := strings.Cut(why, ": ")
-		all = append(all, failure.Problem{Property: promise, Outcome: outcome, Text: text,
-			Known: strings.Join(r.Known, ", ")})
-	}
-	return all
-}
-
-// inputs returns what the run is known to have tested.
-func (r *Run) inputs() []runfacts.Input {
-	if r.Inputs == nil {
-		return runfacts.OfBuilds(r.Group, r.Builds)
-	}
-	return r.Inputs
-}
-
-// Upgrade converts what an earlier release has stored.
-func (s *Results) Upgrade() {
-	for i := range s.Nights {
-		for j := range s.Nights[i].Groups {
-			s.Nights[i].Groups[j].upgrade()
-		}
-	}
-	for i := range s.Plans {
-		s.Plans[i].upgrade()
-	}
-}
-
-// rateLine matches the failure rate in a regression file.
-var rateLine = regexp.MustCompile(`(?m)^failure_rate: (.*)$`)
-
-// upgrade sets the rate of a plan that release c25ebf3 saved, which stored the rate only in Text.
-func (p *SavedPlan) upgrade() {
-	if m := rateLine.FindStringSubmatch(p.Text); m != nil && p.Rate == (confidence.Rate{}) {
-		p.Rate, _ = confidence.ParseRate(m[1]) // without a rate, Needed stays as it is
-	}
-}
-
-// observed returns what a run of a saved plan says about its failure. Release c25ebf3 did not
-// record that, so only its valid runs count as passes.
-func (r *Run) observed() failure.Observation {
-	switch {
-	case r.Observed != "":
-		return r.Observed
-	case r.Outcome == failure.Valid:
-		return failure.Passed
-	}
-	return failure.Inconclusive
 }

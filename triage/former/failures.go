@@ -1,4 +1,4 @@
-package cause
+package former
 
 import (
 	"cmp"
@@ -6,51 +6,50 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/raftcheck/raftcheck/harness/finding/cause"
 	"github.com/raftcheck/raftcheck/harness/finding/class"
 )
 
-// This file has the names that earlier releases gave to failures. Users' files contain them.
-
-// FormerID returns the identity that an earlier release gave to the failure of f, or the zero value
-// if that has not changed. all has the findings of all broken promises in f's run.
-func FormerID(f Finding, all []Finding, nodes []string) ID {
-	if IsOutage(f.Class) {
-		return ID{Kind: string(class.Unavailable), Message: Extent(f, all, nodes)}
+// ID returns the identity that an earlier release gave to the failure of f, or the zero value if
+// that has not changed. all has the findings of all broken promises in f's run.
+func ID(f cause.Finding, all []cause.Finding, nodes []string) cause.ID {
+	if cause.IsOutage(f.Class) {
+		return cause.ID{Kind: string(class.Unavailable), Message: Extent(f, all, nodes)}
 	}
 	if isWrongMajority(f, all) {
-		return ID{Kind: wrongMajority}
+		return cause.ID{Kind: wrongMajority}
 	}
-	for _, former := range f.Formerly {
-		if wasSplitOff(class.Class(f.Class), class.Class(former)) {
-			kind, _ := Of(former)
-			return ID{Kind: kind}
+	for _, was := range f.Formerly {
+		if wasSplitOff(class.Class(f.Class), class.Class(was)) {
+			kind, _ := cause.Of(was)
+			return cause.ID{Kind: kind}
 		}
 	}
-	return ID{}
+	return cause.ID{}
 }
 
-// FormerMessages returns the [Messages] as releases up to f4d1051 gave them. They saw only the last
+// Messages returns the [cause.Messages] as releases up to f4d1051 gave them. They saw only the last
 // lines of a process, and did not read the crash reports of Python and Erlang.
-func FormerMessages(all []Finding, nodes []string) []Message {
+func Messages(all []cause.Finding, nodes []string) []cause.Message {
 	all = slices.Clone(all)
 	for i := range all {
 		switch f := &all[i]; {
 		case f.Exit != nil:
 			f.Exit = new(*f.Exit)
-			_, f.Exit.Lines = f.Exit.splitLines()
+			f.Exit.Lines = f.Exit.Lines[slices.Index(f.Exit.Lines, cause.Gap)+1:]
 		case f.Class == string(class.UncaughtException) && f.Log != nil && f.Log.Lines != nil:
 			f.Log = nil
 		}
 	}
-	return messagesBy(lastFatalLine, all, nodes)
+	return cause.MessagesBy(lastFatalLine, all, nodes)
 }
 
 // fatalLine matches the lines that those releases took for the reason for an exit.
 var fatalLine = regexp.MustCompile(`^(\S+Z )?(panic: |fatal error: |F\d{4,8} )|\b(FATAL|PANIC)\b|` +
 	`level"?[=:] ?"?(fatal|panic)\b|\b[Aa]ssertion\b.* failed|\bCheck failed: `)
 
-// lastFatalLine is the [reasonFinder] of those releases.
-func lastFatalLine(x *Exit) (text string, index int) {
+// lastFatalLine finds the reason for an exit as those releases did.
+func lastFatalLine(x *cause.Exit) (text string, index int) {
 	for i, line := range slices.Backward(x.Lines) {
 		if fatalLine.MatchString(strings.TrimSpace(line)) {
 			return line, i
@@ -73,9 +72,9 @@ func wasSplitOff(today, former class.Class) bool {
 // a majority. They now have separate names, since they may be two bugs.
 const wrongMajority = "majority counted wrongly"
 
-func isWrongMajority(f Finding, all []Finding) bool {
+func isWrongMajority(f cause.Finding, all []cause.Finding) bool {
 	has := func(c class.Class) bool {
-		return slices.ContainsFunc(all, func(o Finding) bool { return o.Class == string(c) })
+		return slices.ContainsFunc(all, func(o cause.Finding) bool { return o.Class == string(c) })
 	}
 	switch class.Class(f.Class) {
 	case class.CommittedWithoutMajority, class.ElectedWithoutMajority, class.ReadWithoutMajority,
@@ -88,12 +87,12 @@ func isWrongMajority(f Finding, all []Finding) bool {
 
 // Extent returns how far the outage of f has spread, such as "no writes on a node", or "" if f
 // describes no outage. Releases up to f4d1051 named an outage by its extent, and recorded no
-// [State]. Only the findings with the message of f count, so that the name of one outage does not
-// cover another.
-func Extent(f Finding, all []Finding, nodes []string) string {
+// [cause.State]. Only the findings with the message of f count, so that the name of one outage does
+// not cover another.
+func Extent(f cause.Finding, all []cause.Finding, nodes []string) string {
 	message := f.Message(nodes...).Pattern
-	same := slices.DeleteFunc(slices.Clone(all), func(o Finding) bool {
-		return !IsOutage(o.Class) || o.Message(nodes...).Pattern != message
+	same := slices.DeleteFunc(slices.Clone(all), func(o cause.Finding) bool {
+		return !cause.IsOutage(o.Class) || o.Message(nodes...).Pattern != message
 	})
 	return extentsOf(same, nodes).of(f)
 }
@@ -119,10 +118,10 @@ func (f opKinds) String() string {
 }
 
 // extentsOf returns what a list of findings says about the cluster and its nodes.
-func extentsOf(all []Finding, nodes []string) extents {
+func extentsOf(all []cause.Finding, nodes []string) extents {
 	o := extents{nodes: map[string]opKinds{}}
 	for _, f := range all {
-		switch where, kinds := f.outage(); where {
+		switch where, kinds := outageOf(f); where {
 		case inCluster:
 			o.cluster |= kinds
 		case onNode:
@@ -141,8 +140,8 @@ func extentsOf(all []Finding, nodes []string) extents {
 
 // of returns the extent of the widest outage that includes a finding, such as "no writes on a
 // node", or "" if the finding describes no outage.
-func (o extents) of(f Finding) string {
-	where, kinds := f.outage()
+func (o extents) of(f cause.Finding) string {
+	where, kinds := outageOf(f)
 	switch where {
 	case "":
 		return ""
@@ -169,13 +168,13 @@ const (
 	forKey     location = "for a key"
 )
 
-// outage returns where and for which operations this finding, taken alone, shows an outage. where
+// outageOf returns where and for which operations a finding, taken alone, shows an outage. where
 // is empty if the finding describes no outage.
-func (f Finding) outage() (where location, kinds opKinds) {
+func outageOf(f cause.Finding) (where location, kinds opKinds) {
 	if f.Class == string(class.NoProgress) {
 		return onFollower, everything
 	}
-	if !IsOutage(f.Class) {
+	if !cause.IsOutage(f.Class) {
 		return "", 0
 	}
 	for _, name := range f.Functions {
@@ -185,6 +184,7 @@ func (f Finding) outage() (where location, kinds opKinds) {
 			kinds |= writes
 		}
 	}
-	places := map[string]location{ClusterScope: inCluster, NodeScope: onNode, KeyScope: forKey}
+	places := map[string]location{cause.ClusterScope: inCluster, cause.NodeScope: onNode,
+		cause.KeyScope: forKey}
 	return places[f.Scope], cmp.Or(kinds, everything)
 }

@@ -1,14 +1,12 @@
-package knownissue
+package former
 
 import (
 	"regexp"
-	"slices"
 	"strings"
 
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/finding/cause"
 	"github.com/raftcheck/raftcheck/harness/finding/class"
-	"github.com/raftcheck/raftcheck/triage/failure"
 )
 
 // Known issues that release c25ebf3 suggested must still match today's findings. Their evidence
@@ -22,38 +20,26 @@ const (
 		`needs "serves: leader".`
 )
 
-// releasedOutage holds those findings of one outage that release c25ebf3 would also have reported.
-type releasedOutage []check.Finding
-
-// releasedOutageOf returns the outage that a problem of the run belongs to, if any.
-func releasedOutageOf(run *failure.Run, p *failure.Problem) (o releasedOutage) {
-	for _, other := range run.Problems {
-		if cause.IsOutage(other.Class) && other.Failure() == p.Failure() {
-			o = append(o, slices.DeleteFunc(run.FindingsOf(other), isNewerFinding)...)
-		}
-	}
-	return o
-}
-
 // isNewerFinding reports whether c25ebf3 may have lacked this finding of an outage: it is about a
 // follower that lags, about a key, or about a function that the cluster lost for good.
 func isNewerFinding(f check.Finding) bool {
 	return f.Class == string(class.NoProgress) || f.Node == "" && f.Class != string(class.Unavailable)
 }
 
-// formerTexts returns the texts, each "headline: text", that c25ebf3 may have reported instead of
-// f. If that release lacked such findings, they include the texts of the outage's other findings.
-func (o releasedOutage) formerTexts(f check.Finding) []string {
+// Substitutes returns the texts, each "headline: text", that c25ebf3 may have reported instead of
+// f. outage has all findings of the outage to which f belongs, if any. If that release lacked
+// findings like f, the result includes the texts of the others.
+func Substitutes(f check.Finding, outage []check.Finding) []string {
 	texts := []string{cause.WithoutCutErrors(f.Headline() + ": " + releasedText(f))}
 	firstLine, _, _ := strings.Cut(texts[0], "\n")
-	for _, other := range o {
+	for _, other := range outage {
 		switch {
-		case f.Node != "" && f.Node != other.Node:
+		case isNewerFinding(other), f.Node != "" && f.Node != other.Node:
 		case isNewerFinding(f):
-			texts = append(texts, o.formerTexts(other)...)
+			texts = append(texts, Substitutes(other, outage)...)
 		case f.Class == string(class.Stuck) || f.Class == string(class.Never):
 			// The last error of the node could be that of any function.
-			for _, err := range failure.WithFields(other).ClientErrors {
+			for _, err := range other.ClientErrors {
 				texts = append(texts, firstLine+" The last operation "+lastError+err+neverServed)
 			}
 		}
@@ -63,9 +49,9 @@ func (o releasedOutage) formerTexts(f check.Finding) []string {
 
 var spaces = regexp.MustCompile(`[ \t\r]{2,}|[\t\r]`)
 
-// compileEvidence compiles the evidence of an issue. c25ebf3 quoted errors with all their white
+// CompileEvidence compiles the evidence of an issue. c25ebf3 quoted errors with all their white
 // space, which findings now shorten.
-func compileEvidence(pattern string) (*regexp.Regexp, error) {
+func CompileEvidence(pattern string) (*regexp.Regexp, error) {
 	expr, err := regexp.Compile(pattern)
 	if err != nil || !strings.Contains(pattern, lastError) {
 		return expr, err

@@ -1,0 +1,107 @@
+package night
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/raftcheck/raftcheck/triage/confidence"
+	"github.com/raftcheck/raftcheck/triage/failure"
+	"github.com/raftcheck/raftcheck/triage/runfacts"
+)
+
+// Upgrade converts the results in a suite.json of version 1. It keeps what they already have.
+func (s *Results) Upgrade() {
+	for _, r := range s.Runs {
+		r.upgrade()
+	}
+	for i := range s.Nights {
+		for j := range s.Nights[i].Groups {
+			s.Nights[i].Groups[j].upgrade()
+		}
+	}
+	for i := range s.Plans {
+		s.Plans[i].upgrade()
+	}
+}
+
+// upgrade derives the fields that the first releases did not record.
+func (r *Run) upgrade() {
+	if r.Problems == nil {
+		r.Problems = r.problemsInReasons()
+	}
+	if r.Inputs == nil {
+		for i, kind := range []runfacts.Kind{runfacts.Build, runfacts.Upgrade} {
+			if i < len(r.Builds) && r.Builds[i].Digest != "" {
+				r.Inputs = append(r.Inputs,
+					runfacts.Input{Kind: kind, Group: r.Group, Digest: r.Builds[i].Digest})
+			}
+		}
+	}
+	if r.PlanOf != "" && r.Observed == "" && r.Outcome == failure.Valid {
+		r.Observed = failure.Passed
+	}
+}
+
+// problemsInReasons returns the problems that [Run.Why] describes.
+func (r *Run) problemsInReasons() (all []failure.Problem) {
+	outcome := r.Outcome
+	switch outcome {
+	case failure.Valid, failure.NotRun:
+		return nil
+	case failure.Failed:
+		return []failure.Problem{failure.HarnessProblem(strings.Join(r.Why, "\n"))}
+	case failure.Known:
+		outcome = failure.Invalid
+	}
+	for _, why := range r.Why {
+		promise, text, _ := strings.Cut(why, ": ")
+		all = append(all, failure.Problem{Property: promise, Outcome: outcome, Text: text,
+			Known: strings.Join(r.Known, ", ")})
+	}
+	return all
+}
+
+// upgrade converts the problems that an earlier release wrote, which counted each class of findings
+// separately, to named failures.
+func (g *NightGroup) upgrade() {
+	if slices.ContainsFunc(g.Problems, func(p NightProblem) bool { return p.Failure != "" }) {
+		return
+	}
+	old := g.Problems
+	slices.SortStableFunc(old, func(a, b NightProblem) int {
+		return failure.CompareCauses(a.problem(), b.problem())
+	})
+	g.Problems = nil
+	for _, p := range old {
+		if p.Class != "" {
+			p.Failure = p.problem().Failure()
+		}
+		i := slices.IndexFunc(g.Problems, func(o NightProblem) bool {
+			return o.Failure == p.Failure && o.Outcome == p.Outcome
+		})
+		if i >= 0 {
+			g.Problems[i].Runs = max(g.Problems[i].Runs, p.Runs)
+			continue
+		}
+		if len(g.Problems) > 0 && g.Problems[0].Outcome == p.Outcome && p.Failure != "" {
+			p.Under = map[string]int{g.Problems[0].Failure: min(p.Runs, g.Problems[0].Runs)}
+		}
+		g.Problems = append(g.Problems, p)
+	}
+}
+
+func (n *NightProblem) problem() *failure.Problem {
+	return &failure.Problem{Checker: n.Checker, Property: n.Property, Class: n.Class,
+		Outcome: n.Outcome}
+}
+
+// rateLine matches the failure rate in a regression file.
+var rateLine = regexp.MustCompile(`(?m)^failure_rate: (.*)$`)
+
+// upgrade sets the rate of a plan that release c25ebf3 saved, which stored the rate only in Text.
+func (p *SavedPlan) upgrade() {
+	if m := rateLine.FindStringSubmatch(p.Text); m != nil && p.Rate == (confidence.Rate{}) {
+		p.Rate, _ = confidence.ParseRate(m[1]) // without a rate, Needed stays as it is
+	}
+}
