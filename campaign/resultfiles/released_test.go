@@ -135,8 +135,9 @@ func (r release) junitNames(s junitSuite) (names []string) {
 	return names
 }
 
-// renamedCase is a case of 678b775 that has had another name since 543aed5.
-const renamedCase = "changes of members come about, and are in force when reported done"
+// goneCases are the cases that a later release has renamed or removed.
+var goneCases = []string{"changes of members come about, and are in force when reported done",
+	"a slow minority costs nothing", "a write takes one round trip to a majority"}
 
 func TestReleasedJUnitNamesAreStillWritten(t *testing.T) {
 	forEachRelease(t, func(t *testing.T, r release, rep *runreport.Report) {
@@ -149,7 +150,8 @@ func TestReleasedJUnitNamesAreStillWritten(t *testing.T) {
 			}
 			today := r.junitNames(parseJUnit(t, b.Bytes()))
 			for _, name := range r.junitNames(parseJUnit(t, r.read(t, file))) {
-				if !slices.Contains(today, name) && name != renamedCase {
+				isGone := func(gone string) bool { return strings.HasSuffix(name, gone) }
+				if !slices.Contains(today, name) && !slices.ContainsFunc(goneCases, isGone) {
 					t.Errorf("%s: %q is missing; the first case is %q", file, name, today[0])
 				}
 			}
