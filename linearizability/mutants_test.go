@@ -107,7 +107,7 @@ func plantAndTest(t *testing.T, path string) (caught bool, out string) {
 	cmd := exec.CommandContext(t.Context(), "go", "test", "-overlay", overlay, "-count=1",
 		"-timeout=300s", "-run=Differential|Online|Minimized|Planted|Indeterminate|"+
 			"CheckerVerdicts|LateStart|Refused|Antichains",
-		".", "./online", "./search")
+		".", "./online", "./internal/search")
 	cmd.Env = append(os.Environ(), "RAFTCHECK_MUTANTS=")
 	all, err := cmd.CombinedOutput()
 	if bytes.Contains(all, []byte("[build failed]")) {
