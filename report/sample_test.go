@@ -40,6 +40,7 @@ func ms(n int) time.Duration { return time.Duration(n) * time.Millisecond }
 func (s *sampler) done(complete bool) *history.History {
 	slices.SortStableFunc(s.ops, func(a, b history.Op) int { return int(a.Time - b.Time) })
 	for i := range s.ops {
+		s.ops[i] = history.Upgrade(s.ops[i]) // gives each fault the harms of its name
 		s.ops[i].Index = int64(i)
 	}
 	return &history.History{

@@ -94,7 +94,7 @@ func TestSiteServesOnlyFilesOfRuns(t *testing.T) {
 		code                  int
 	}{
 		{"the page", "/run/run-stale/", "text/html; charset=utf-8", "<h1>INVALID</h1>", 200},
-		{"the document", "/run/run-stale/report.json", "application/json", `"schema": 1`, 200},
+		{"the document", "/run/run-stale/report.json", "application/json", `"schema": 2`, 200},
 		{"a log is text", "/run/run-stale/nodes/n1.log", "text/plain; charset=utf-8",
 			"<b>n1</b>", 200},
 		{"the history", "/run/run-stale/history.jsonl", "text/plain; charset=utf-8",

@@ -164,7 +164,7 @@ func (p *project) emitted() map[types.Object]bool {
 		return true
 	}
 	checkers := []string{"harness/check", "harness/nodelog/logalarm", "linearizability", "workloads",
-		"run/apicheck"}
+		"run/apicheck", "triage/former"}
 	for _, s := range p.sources {
 		if slices.ContainsFunc(checkers, func(dir string) bool { return within(s.pkg.path(), dir) }) {
 			for _, f := range s.files {
@@ -193,7 +193,7 @@ func TestClassesOfFindings(t *testing.T) {
 		scope := p.checked[classPackage].Scope()
 		for _, name := range scope.Names() {
 			c, ok := scope.Lookup(name).(*types.Const)
-			if !ok {
+			if !ok || c.Type() != scope.Lookup("Class").Type() {
 				continue
 			}
 			if !emitted[c] && name != "Lost" { // which only users emit
