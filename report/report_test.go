@@ -50,7 +50,9 @@ var renderings = map[string]func(*runreport.Report, io.Writer) error{
 	},
 }
 
-func render(t *testing.T, in runreport.Input, write func(*runreport.Report, io.Writer) error) []byte {
+func render(
+	t *testing.T, in runreport.Input, write func(*runreport.Report, io.Writer) error,
+) []byte {
 	t.Helper()
 	var b bytes.Buffer
 	if err := write(runreport.Build(in), &b); err != nil {
@@ -236,7 +238,8 @@ func TestMetricsCountEachOperationOnce(t *testing.T) {
 		op(2, history.Invoke, 20), op(history.Observer, history.Info, 30), // one is open
 	}...)}
 	got := runreport.Build(runreport.Input{History: h}).Figures.Total
-	want := runreport.Count{Ok: 1, Fail: 1, Info: 2, P50: ms(10), P95: ms(10), P99: ms(10), Max: ms(10)}
+	want := runreport.Count{Ok: 1, Fail: 1, Info: 2,
+		P50: ms(10), P95: ms(10), P99: ms(10), Max: ms(10)}
 	if d := cmp.Diff(got, want); d != "" {
 		t.Errorf("(-got +want)\n%s", d)
 	}

@@ -58,8 +58,8 @@ func evidenceFromReport(rep *runreport.Report, h history.Header) failure.Run {
 func EvidenceFromHistory(
 	h *history.History, v check.Verdict, dir fs.FS, known KnownIssues,
 ) failure.Run {
-	rep := runreport.Build(runreport.Input{History: h, Verdict: v.Validity, Results: v.Results, Dir: dir,
-		MarkKnown: markKnown(known, h.Header)})
+	rep := runreport.Build(runreport.Input{History: h, Verdict: v.Validity, Results: v.Results,
+		Dir: dir, MarkKnown: markKnown(known, h.Header)})
 	return evidenceFromReport(rep, h.Header)
 }
 

@@ -353,7 +353,9 @@ func (k Issues) Apply(runRow *suitereport.SuiteRun, rep *runreport.Report) {
 }
 
 // ApplyAs is [Issues.Apply] for a run whose system and workload have these names in a suite file.
-func (k Issues) ApplyAs(system, workload string, runRow *suitereport.SuiteRun, rep *runreport.Report) {
+func (k Issues) ApplyAs(
+	system, workload string, runRow *suitereport.SuiteRun, rep *runreport.Report,
+) {
 	for _, issue := range k {
 		if issue.appliesTo(rep, system, workload) {
 			issue.tally.Possible++

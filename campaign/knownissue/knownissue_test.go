@@ -26,7 +26,8 @@ func TestAKnownIssueNamesItsPromiseByAnyOfItsNames(t *testing.T) {
 // effects that are failures of their own in other runs.
 func TestKnownFailureCoversAllItsFindings(t *testing.T) {
 	run := func(classes ...string) *runreport.Report {
-		r := &runreport.Report{Verdict: check.Invalid, Properties: []check.Result{{Validity: check.Valid}}}
+		r := &runreport.Report{Verdict: check.Invalid,
+			Properties: []check.Result{{Validity: check.Valid}}}
 		for _, class := range classes {
 			r.Properties = append(r.Properties, check.Result{Checker: "checker of " + class,
 				Validity: check.Invalid, Findings: []check.Finding{{Class: class}}})

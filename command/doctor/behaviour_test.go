@@ -20,7 +20,8 @@ func checkOf(t *testing.T, text string) *SystemCheck {
 		t.Fatal(err)
 	}
 	sc := &SystemCheck{hasSystemFile: true, file: file}
-	sc.Report, sc.header.Nodes, sc.spec.Config.Nodes = &runreport.Report{}, []string{"n1", "n2", "n3"}, 3
+	sc.Report = &runreport.Report{}
+	sc.header.Nodes, sc.spec.Config.Nodes = []string{"n1", "n2", "n3"}, 3
 	sc.header.AvailabilityLimit = minOutageLimit
 	return sc
 }

@@ -49,7 +49,8 @@ func Merge(stdout io.Writer, dirs []string, out string) error {
 // An old shard remains in the runs directory of a machine that did not start tonight.
 func tonightsShards(all []*suitereport.Suite) (shards []*suitereport.Suite, notes []string) {
 	for _, shard := range all {
-		if !slices.ContainsFunc(all, func(o *suitereport.Suite) bool { return isFromEarlierNight(shard, o) }) {
+		isLater := func(o *suitereport.Suite) bool { return isFromEarlierNight(shard, o) }
+		if !slices.ContainsFunc(all, isLater) {
 			shards = append(shards, shard)
 			continue
 		}

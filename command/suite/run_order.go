@@ -78,7 +78,8 @@ func (s *suite) planResume(
 	s.summary.Faults = last.Faults
 	current := currentInputs{}
 	for _, r := range all {
-		i := slices.IndexFunc(last.Runs, func(old suitereport.SuiteRun) bool { return old.Name == r.Name })
+		i := slices.IndexFunc(last.Runs,
+			func(old suitereport.SuiteRun) bool { return old.Name == r.Name })
 		if i < 0 && r.test != nil { // runs that a regression file did not need have no rows
 			if !hasShown(last, r.Group) {
 				s.todo, s.summary.Runs = append(s.todo, r), append(s.summary.Runs, r.SuiteRun)

@@ -101,8 +101,9 @@ func (s *suite) addSearch(system string, space explore.Space) (*search, error) {
 		return nil, err
 	}
 	group := system + " search"
-	x := &search{night: s, placeholder: &suiteRun{spec: spec, SuiteRun: suitereport.SuiteRun{Search: true,
-		Name: strings.TrimSpace(group + " " + s.opts.Shard.String()), Group: group, System: system}}}
+	x := &search{night: s, placeholder: &suiteRun{spec: spec, SuiteRun: suitereport.SuiteRun{
+		Name: strings.TrimSpace(group + " " + s.opts.Shard.String()), Group: group, System: system,
+		Search: true}}}
 	x.Search = explore.Search{Space: space, System: system, OutDir: s.opts.Out, Known: s.known,
 		FailFast: s.opts.FailFast, Scenarios: explore.Scenarios{TimeShare: explore.ScenarioShare},
 		Request: explore.Requests(s.env), Ended: x.recordRun, Interrupted: x.discardRun}

@@ -60,8 +60,9 @@ func TestDecisionsAboutFailuresHaveOneHome(t *testing.T) {
 
 func TestTheRulesOfDecisionsCanFail(t *testing.T) {
 	for text, want := range map[string]bool{
-		"runreport.Report{Verdict: v}": true, "stats.Fisher(0, n, k, m)": true, "math.Log(1 - rate)": true,
-		"cause.Of(class)": true, "proof.RunsWanted()": true, "report.SuiteRun{}": false,
+		"runreport.Report{Verdict: v}": true, "stats.Fisher(0, n, k, m)": true,
+		"math.Log(1 - rate)": true,
+		"cause.Of(class)":    true, "proof.RunsWanted()": true, "report.SuiteRun{}": false,
 		"math.Log(b / a)": false,
 	} {
 		e, err := parser.ParseExpr(text)

@@ -1,6 +1,6 @@
-// Package clientdriver runs client operations: [Local] in this process, [Serve] and [Remote] at the two
-// ends of a stream, so that clients can run inside the cluster's network while the harness stays
-// outside.
+// Package clientdriver runs client operations: [Local] in this process, [Serve] and [Remote] at the
+// two ends of a stream, so that clients can run inside the cluster's network while the harness
+// stays outside.
 //
 //	harness ── Remote ══ JSON lines over the container's stdin and stdout ══ Serve ── Local ── nodes
 //

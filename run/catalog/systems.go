@@ -55,11 +55,13 @@ func openNATS(options map[string]string) (sut.System, error) { return nats.New(o
 
 // builtin returns a system whose file is part of raftcheck.
 func builtin(name string) func(map[string]string) (sut.System, error) {
-	return func(options map[string]string) (sut.System, error) { return described.Builtin(name, options) }
+	return func(options map[string]string) (sut.System, error) {
+		return described.Builtin(name, options)
+	}
 }
 
-// CompareWithDisk compares the copies in cfg of the system file, and of the files that it names, with
-// the originals. It returns the path of the first that differs or cannot be read, or "".
+// CompareWithDisk compares the copies in cfg of the system file, and of the files that it names,
+// with the originals. It returns the path of the first that differs or cannot be read, or "".
 func CompareWithDisk(cfg config.Config) (path string, err error) {
 	files := map[string]string{filepath.Base(cfg.System): cfg.SystemSpec}
 	maps.Copy(files, cfg.SystemFiles)

@@ -116,7 +116,8 @@ func differences(saved, current *check.Verdict) (all []string) {
 		case !wasChecked:
 			add(r.Checker, "not checked", render.VerdictLabel(r.Validity), r.Reason)
 		case old.Validity != r.Validity && r.Validity == check.Valid:
-			add(r.Checker, render.VerdictLabel(old.Validity), render.VerdictLabel(r.Validity), "then: "+old.Reason)
+			add(r.Checker, render.VerdictLabel(old.Validity), render.VerdictLabel(r.Validity),
+				"then: "+old.Reason)
 		case old.Validity != r.Validity:
 			add(r.Checker, render.VerdictLabel(old.Validity), render.VerdictLabel(r.Validity), r.Reason)
 		}

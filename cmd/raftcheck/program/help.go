@@ -87,7 +87,8 @@ func describeDefault(f *pflag.FlagSet, text string, names ...string) {
 func settingsTopic() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "settings", Short: "List the flags that describe a run",
-		Long: "These flags describe a run for test, explore, compare and controls. In a file for --config\n" +
+		Long: "These flags describe a run for test, explore, compare and controls. " +
+			"In a file for --config\n" +
 			"or a suite, write time_limit for --time-limit, and so on. The defaults are those of\n" +
 			"raftcheck test; a search chooses most values at random. raftcheck man shows which settings\n" +
 			"each command takes, and with which defaults.",
