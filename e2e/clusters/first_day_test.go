@@ -87,7 +87,7 @@ func TestFirstDay(t *testing.T) {
 func firstDayCheckout(t *testing.T) string {
 	t.Helper()
 	_, dir := copyCompose(t)
-	for _, name := range []string{"Makefile", "research.mk", ".dockerignore"} {
+	for _, name := range []string{"Makefile", "dev/research.mk", ".dockerignore"} {
 		addFile(t, filepath.Join(dir, name), readFile(t, checkout, name))
 	}
 	addFile(t, filepath.Join(dir, "bin/fixed"), readFile(t, raftnode)+"\n")
