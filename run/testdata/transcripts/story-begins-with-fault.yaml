@@ -1,0 +1,7 @@
+- {fault: partition-leader, for: 2s}
+- {send: add, times: 2}
+- {heal: partition-leader}
+- compare
+- {fault: kill, target: follower, for: 300ms}
+- {fault: kill, target: leader, for: 300ms}
+- {send: add, to: follower}

@@ -1,0 +1,5 @@
+- {send: add, as: id1}
+- {send: add, to: follower}
+- compare
+- {send: add, times: 20}
+- {send: touch, with: {id: $id1}}

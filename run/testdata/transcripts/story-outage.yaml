@@ -1,0 +1,5 @@
+- {send: add}
+- {fault: kill-all, for: 1s}
+- {send: add}
+- {heal: kill-all}
+- {send: add}

@@ -1,0 +1,11 @@
+- {send: add, as: id1}
+- {fault: kill, target: n3, for: 100ms}
+- {send: touch, with: {id: $id1}, times: 3}
+- {fault: pause, target: leader, for: 2s}
+- {send: add}
+- {heal: kill}
+- {send: add}
+- {heal: pause}
+- compare
+- {fault: kill-all, for: 200ms}
+- {send: add}

@@ -1,0 +1,8 @@
+- {send: forbidden, accepted: 0}
+- {send: add, with: {urgent: true}, as: id1}
+- {send: touch, with: {id: $id1}}
+- {fault: kill, target: majority, for: 300ms, keep_majority: true}
+- {send: add}
+- compare
+- {fault: pause, target: follower, for: 300ms}
+- {send: add}
