@@ -65,7 +65,7 @@ func (p *Plan) Announce(ctx context.Context, env run.Env) error {
 // AllowMaintenance returns the environment for the runs of a saved plan. On a running
 // cluster, they may run maintenance tasks only with --trust, or if env already allows that.
 // The error says that the plan needs --trust.
-func (o Options) AllowMaintenance(env run.Env, in run.Input) (run.Env, error) {
+func (o Options) AllowMaintenance(env run.Env, in run.Plan) (run.Env, error) {
 	if rights.On(in.Config.Runtime).CreatesNodes {
 		return env, nil
 	}
@@ -84,5 +84,5 @@ func (o Options) AllowMaintenance(env run.Env, in run.Input) (run.Env, error) {
 func (p *Plan) AllowMaintenance(env run.Env) (run.Env, error) {
 	opts := p.Options
 	opts.TrustPrograms = opts.TrustPrograms || p.Trusted && !p.savedRights().SoleUser
-	return opts.AllowMaintenance(env, p.Input())
+	return opts.AllowMaintenance(env, p.ToRun())
 }

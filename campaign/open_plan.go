@@ -221,7 +221,7 @@ func regeneratePlan(env run.Env, cfg config.Config) nemesis.Schedule {
 	if err != nil {
 		return nemesis.Schedule{}
 	}
-	return *spec.Plan
+	return *spec.Schedule
 }
 
 // resolve validates the settings, and finds the system and the faults of the plan.
@@ -231,7 +231,7 @@ func (p *Plan) resolve(env run.Env, plan *nemesis.Schedule) error {
 	}
 	upgradeTo := p.Config.UpgradeTo
 	p.Config.UpgradeTo = "" // FindBuild looks for that build
-	spec, err := run.Input{Config: p.Config, Plan: plan}.Resolve(env.Catalog)
+	spec, err := run.Plan{Config: p.Config, Schedule: plan}.Resolve(env.Catalog)
 	if err != nil {
 		return err
 	}
@@ -241,7 +241,7 @@ func (p *Plan) resolve(env run.Env, plan *nemesis.Schedule) error {
 	if err := spec.CheckNodeCount(p.Config.Nodes); err != nil {
 		return err
 	}
-	p.Config, p.System, p.Schedule = spec.Config, spec.System, spec.Plan.Repeat(p.History)
+	p.Config, p.System, p.Schedule = spec.Config, spec.System, spec.Schedule.Repeat(p.History)
 	p.Config.UpgradeTo = upgradeTo
 	return nil
 }

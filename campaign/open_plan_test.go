@@ -16,7 +16,7 @@ func TestReplayWithAnotherSystemFileKeepsDefaultsThatItStillLists(t *testing.T) 
 		return cfg
 	}
 	p := &Plan{Config: withOptions("{cache: [1000, 2], tool: mine}")}
-	spec, err := run.Input{Config: p.Config, Plan: &nemesis.Schedule{}}.Resolve(run.Env{}.Catalog)
+	spec, err := run.Plan{Config: p.Config, Schedule: &nemesis.Schedule{}}.Resolve(run.Env{}.Catalog)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -53,12 +53,12 @@ func (p *Plan) ReadRun(res run.Result, target failure.Target) (err error) {
 	return err
 }
 
-// Input returns the input of a run of the plan.
-func (p *Plan) Input() run.Input {
+// ToRun returns what a replay runs: the story if it [Plan.ReplaysStory], or else the schedule.
+func (p *Plan) ToRun() run.Plan {
 	if p.ReplaysStory() {
-		return run.Input{Config: p.Story.Settings(p.Config), Plan: new(p.Story.Plan())}
+		return run.Plan{Config: p.Story.Settings(p.Config), Schedule: new(p.Story.Plan())}
 	}
-	return run.Input{Config: p.Config, Plan: &p.Schedule}
+	return run.Plan{Config: p.Config, Schedule: &p.Schedule}
 }
 
 // Rights returns what raftcheck may do with the cluster on which the plan runs.

@@ -36,7 +36,7 @@ func scoreMutants(ctx context.Context, env run.Env, names []string, cfg config.C
 		if cfg.Image, err = buildMutant(ctx, nameOf(m), cfg.Runtime); err != nil {
 			return nil, err
 		}
-		q, err := env.Request(run.Input{Config: cfg})
+		q, err := env.Request(run.Plan{Config: cfg})
 		return &campaign.Job{Request: q, Ended: func(res run.Result) {
 			if !printScore(env, m, res) {
 				missed++

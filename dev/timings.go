@@ -120,7 +120,7 @@ func (opts timingOptions) run(
 	cfg.FaultDuration, cfg.Quiet = cfg.FaultInterval/2, 0
 	// nemesis.Plan fills only 7/8 of the time limit with faults, and leaves the rest for retries.
 	cfg.TimeLimit = opts.Budget*time.Duration(len(opts.Faults))*8/7 + cfg.FaultInterval
-	q, err := env.Request(run.Input{Config: cfg})
+	q, err := env.Request(run.Plan{Config: cfg})
 	if err != nil {
 		return nil, err
 	}

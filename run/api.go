@@ -63,7 +63,7 @@ func (s *Spec) PlanPasts(isSetByUser func(flag string) bool) error {
 	chosenByUser := slices.ContainsFunc([]string{"faults", "concurrency", "load"}, isSetByUser)
 	cluster := pasts.Cluster{Nodes: s.Config.Nodes, System: s.Capabilities,
 		ElectionTimeout: cmp.Or(s.Capabilities.ElectionTimeout, time.Second), Has: s.mayHave}
-	mayChoosePlan := s.Plan == nil && s.Config.Paced && !chosenByUser
+	mayChoosePlan := s.Schedule == nil && s.Config.Paced && !chosenByUser
 	if !s.sendsAPI() || !mayChoosePlan || !cluster.Fits() {
 		return nil
 	}

@@ -118,7 +118,7 @@ func runPasts(t *testing.T, seed uint64, all ...behaviour) Result {
 	if err := spec.PlanPasts(func(string) bool { return false }); err != nil {
 		t.Fatal(err)
 	}
-	restart := &spec.Plan.Steps[len(spec.Plan.Steps)-1]
+	restart := &spec.Schedule.Steps[len(spec.Schedule.Steps)-1]
 	restart.For = 500 * time.Millisecond // so that [listStore.watch] notices it
 	return runList(t, s, spec)
 }

@@ -88,7 +88,7 @@ func (r *activeRun) harnessTest(ctx context.Context, h history.Header) *harness.
 	if r.InSearch {
 		test.FinalConcurrency = finalReadersPerNode * c.Nodes
 	}
-	if len(r.Plan.Steps) > 0 || r.hasExternalFaults() {
+	if len(r.Schedule.Steps) > 0 || r.hasExternalFaults() {
 		r.addFaults(test, events)
 	}
 	return test
@@ -143,7 +143,7 @@ func (r *activeRun) recordContainerReuse(c cluster.Cluster) (took time.Duration)
 // outside the search, so it is recognized by its [timing.Ending] steps. r.RequiredFaults are never
 // optional, and neither is an upgrade, which is the purpose of its run.
 func (r *activeRun) optionalFaults() (names []string) {
-	isFromSearch := slices.ContainsFunc(r.Plan.Steps,
+	isFromSearch := slices.ContainsFunc(r.Schedule.Steps,
 		func(s nemesis.Step) bool { return s.Scenario == timing.Ending })
 	for _, f := range r.Faults {
 		name := f.Name()
@@ -181,7 +181,7 @@ func (s *Spec) lacksFunction(function string) bool {
 // addFaults adds a nemesis that carries out the plan.
 func (r *activeRun) addFaults(test *harness.Test, events *nemesis.Events) {
 	test.Degradations = r.degradations
-	test.FaultsAtOnce = r.Plan.AtOnce()
+	test.FaultsAtOnce = r.Schedule.AtOnce()
 	if r.hasExternalFaults() {
 		test.FaultsAtOnce = config.MaxNodes
 	}
@@ -189,7 +189,7 @@ func (r *activeRun) addFaults(test *harness.Test, events *nemesis.Events) {
 		env := &nemesis.Env{Cluster: runEnv.Cluster, System: r.System, Admin: runEnv.Clients,
 			Events: events, Note: runEnv.Note, Pace: cluster.Pace(r.timing.Pace),
 			AllWritable: r.isAllWritable(), Crashed: runEnv.Crashed, Groups: r.groups}
-		n, err := nemesis.New(env, *r.Plan, runEnv.Start, r.log)
+		n, err := nemesis.New(env, *r.Schedule, runEnv.Start, r.log)
 		if err != nil {
 			return nil, err
 		}
@@ -259,9 +259,10 @@ func (s Spec) ClientsOf(
 // NeedsDisks reports whether the plan breaks the disks of nodes, or waits for what happens on them,
 // or whether crash states are captured.
 func (s *Spec) NeedsDisks() bool {
-	waitsForSync := s.Plan != nil && slices.ContainsFunc(s.Plan.Steps, func(step nemesis.Step) bool {
-		return slices.Contains(strings.Split(step.On, "+"), wire.DiskSync)
-	})
+	waitsForSync := s.Schedule != nil &&
+		slices.ContainsFunc(s.Schedule.Steps, func(step nemesis.Step) bool {
+			return slices.Contains(strings.Split(step.On, "+"), wire.DiskSync)
+		})
 	return TestsCrashStates(s.Config) || slices.ContainsFunc(s.Faults, BreaksDisks) || waitsForSync
 }
 
@@ -276,7 +277,7 @@ func (s *Spec) spares() int {
 	if s.hasExternalFaults() {
 		return s.Config.Nodes // any number may be requested
 	}
-	return s.Plan.Spares(s.Config.Nodes)
+	return s.Schedule.Spares(s.Config.Nodes)
 }
 
 // countsSyncs reports whether the nodes are inspected, and the machine can count their syncs.

@@ -61,7 +61,7 @@ func TestFaultsWithoutCommandsAreRefused(t *testing.T) {
 	s, err := resolveWithCommands(t, "kill start", "kill")
 	if err == nil {
 		plan := &nemesis.Schedule{Steps: []nemesis.Step{{Fault: "stop"}}}
-		_, err = Input{s.Config, plan}.Resolve(s.catalog)
+		_, err = Plan{Config: s.Config, Schedule: plan}.Resolve(s.catalog)
 	}
 	if err == nil || !strings.HasSuffix(err.Error(), "needs attach.stop") {
 		t.Errorf("saved plan: got %v, want the missing key", err)

@@ -22,7 +22,7 @@ func (s *Spec) attachedHeader() *history.Attached {
 		return nil
 	}
 	h := &history.Attached{Endpoints: map[string]string{}, Logs: c.Can(attachspec.Log)}
-	h.Passive, h.BootLimit = len(s.Plan.Steps) == 0 && !s.hasExternalFaults(), s.Config.BootLimit
+	h.Passive, h.BootLimit = len(s.Schedule.Steps) == 0 && !s.hasExternalFaults(), s.Config.BootLimit
 	h.LoadBalancer, h.Prefix = string(c.Balancer.ID), c.Prefix
 	for _, n := range c.WithBalancer() {
 		h.Endpoints[string(n.ID)] = n.Endpoint
@@ -34,7 +34,7 @@ func (s *Spec) attachedHeader() *history.Attached {
 // system file has no commands for the requested groups of faults. It must be called before the plan
 // is generated.
 func (r *activeRun) announceNoFaults() {
-	if !r.Rights().CreatesNodes && r.Plan == nil && len(r.Faults) == 0 &&
+	if !r.Rights().CreatesNodes && r.Schedule == nil && len(r.Faults) == 0 &&
 		!slices.Contains(r.Config.Faults, "none") {
 		r.say("this run injects no faults, since the system file has no commands for the group %s, "+
 			"such as attach.kill and attach.start", strings.Join(r.Config.Faults, " or "))

@@ -36,7 +36,7 @@ func TestDefaultRunsPartitionPauseAndSkew(t *testing.T) {
 		for seed := range uint64(10) {
 			s, _ := planGroup(t, DefaultFaults, seconds*time.Second, seed, nil)
 			for _, fault := range []string{"partition-leader", "pause", "clock-jump"} {
-				if !s.Plan.Uses(fault) {
+				if !s.Schedule.Uses(fault) {
 					t.Errorf("a run of %d s with seed %d has no %s", seconds, seed, fault)
 				}
 			}
@@ -48,7 +48,7 @@ func TestDefaultRunsHaveLengthyFaultsFromAMinuteOn(t *testing.T) {
 	for limit, want := range map[time.Duration]bool{30 * time.Second: false, time.Minute: true} {
 		s, dropped := planGroup(t, DefaultFaults, limit, 1, nil)
 		for _, fault := range []string{"rolling-restart", "membership-add", "membership-crash"} {
-			if got := s.Plan.Uses(fault); got != want || dropped.NoTime > 0 {
+			if got := s.Schedule.Uses(fault); got != want || dropped.NoTime > 0 {
 				t.Errorf("a run of %v has %s: %v, want %v; no time for %d faults", limit, fault, got, want,
 					dropped.NoTime)
 			}
@@ -62,8 +62,8 @@ func TestADefaultRunSaysInOneLineThatItSkewsNoClock(t *testing.T) {
 	want := []string{
 		"skipped faults that this machine does not support: clock-jump " +
 			"(skew clocks: ptrace is forbidden)"}
-	if d := cmp.Diff(want, dropped.Sentences()); d != "" || s.Plan.Uses("clock-jump") {
-		t.Errorf("the plan skews a clock: %v (-want +got)\n%s", s.Plan.Uses("clock-jump"), d)
+	if d := cmp.Diff(want, dropped.Sentences()); d != "" || s.Schedule.Uses("clock-jump") {
+		t.Errorf("the plan skews a clock: %v (-want +got)\n%s", s.Schedule.Uses("clock-jump"), d)
 	}
 }
 
@@ -77,7 +77,7 @@ func TestASeedOfTheUsualFaultsKeepsItsPlan(t *testing.T) {
 	} {
 		s, _ := planGroup(t, "usual", limit, 11, nil)
 		var got []string
-		for _, step := range s.Plan.Steps {
+		for _, step := range s.Schedule.Steps {
 			got = append(got, step.Fault)
 		}
 		if !slices.Equal(got, strings.Fields(want)) {

@@ -43,8 +43,8 @@ type KnownIssues interface {
 }
 
 // Request is a [Requester] whose runs print nothing but errors.
-func (e Env) Request(in Input) (Request, error) {
-	spec, err := in.Resolve(e.Catalog)
+func (e Env) Request(p Plan) (Request, error) {
+	spec, err := p.Resolve(e.Catalog)
 	return e.RequestFor(spec), err
 }
 

@@ -35,7 +35,7 @@ func (r *activeRun) correctEstimate(boot time.Duration) {
 // verdict. Faults outlast the time limit if they wait for slow elections and restarts.
 func (s *Spec) expectedRemainingTime(boot time.Duration) time.Duration {
 	var faultTime time.Duration
-	for _, step := range s.Plan.Steps {
+	for _, step := range s.Schedule.Steps {
 		faultTime += step.For
 		if deposesLeader(step) {
 			faultTime += max(s.Capabilities.ElectionTimeout-step.For, 0)
@@ -47,7 +47,8 @@ func (s *Spec) expectedRemainingTime(boot time.Duration) time.Duration {
 			faultTime += boot
 		}
 	}
-	return max(s.Config.TimeLimit, faultTime/time.Duration(max(s.Plan.AtOnce(), 1))) + usualOverhead
+	faultTime /= time.Duration(max(s.Schedule.AtOnce(), 1))
+	return max(s.Config.TimeLimit, faultTime) + usualOverhead
 }
 
 // deposesLeader reports whether a step causes an election if it lasts long enough.

@@ -22,7 +22,7 @@ var failoverFaults = []string{faultname.PartitionLeader, faultname.Pause, faultn
 // faults, and the user has set no times. It is for single runs; commands that make many runs choose
 // their own times.
 func (s *Spec) PlanFromElections() {
-	s.slowElections = s.Config.Paced && s.Plan == nil && len(s.Faults) > 0 &&
+	s.slowElections = s.Config.Paced && s.Schedule == nil && len(s.Faults) > 0 &&
 		s.Capabilities.ElectionTimeout > config.Default().FaultInterval
 }
 

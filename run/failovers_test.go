@@ -40,7 +40,7 @@ func stepsOf(t *testing.T, s *Spec) []nemesis.Step {
 	if _, err := s.GeneratePlan(nil); err != nil {
 		t.Fatal(err)
 	}
-	return s.Plan.Steps
+	return s.Schedule.Steps
 }
 
 func TestAStoreThatElectsSlowlyFailsOverThreeTimes(t *testing.T) {

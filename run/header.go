@@ -23,13 +23,13 @@ func (s *Spec) header() (history.Header, error) {
 	h := history.Header{
 		Workload: s.Workload.Name(), Model: s.Workload.Model(), System: s.System.Name(),
 		Seed: cfg.Seed, Functions: s.Workload.Functions(), Config: raw,
-		Restart: s.Plan.Uses(faultname.Kill), Drawn: s.groupFaults, Waived: s.Promises.Waive,
+		Restart: s.Schedule.Uses(faultname.Kill), Drawn: s.groupFaults, Waived: s.Promises.Waive,
 		CrashStates: TestsCrashStates(cfg), Attached: s.attachedHeader(),
 	}
 	if h.Setup, err = SetupDigest(cfg, s.System); err != nil {
 		return history.Header{}, err
 	}
-	if h.Plan, err = json.Marshal(s.Plan); err != nil {
+	if h.Plan, err = json.Marshal(s.Schedule); err != nil {
 		return history.Header{}, fmt.Errorf("save the plan: %w", err)
 	}
 	if len(h.Plan) > history.MaxLine/4 { // a replay then reads the faults from the operations
@@ -66,7 +66,7 @@ func (s *Spec) header() (history.Header, error) {
 		}
 		hasOneLeader := !caps.Leaderless && !caps.Sharded
 		canLoseNode := topology.Minority(cfg.Nodes) > 0
-		h.LeaderChange = hasOneLeader && canLoseNode && s.Plan.DeposesLeader(election)
+		h.LeaderChange = hasOneLeader && canLoseNode && s.Schedule.DeposesLeader(election)
 	}
 	return h, nil
 }

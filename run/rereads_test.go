@@ -32,7 +32,7 @@ func finalReadSettings(t *testing.T, seed uint64) map[string]config.Config {
 
 func runInVirtualTime(t *testing.T, cfg config.Config) (res Result) {
 	t.Helper()
-	q, err := Env{}.Request(Input{Config: cfg})
+	q, err := Env{}.Request(Plan{Config: cfg})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -61,11 +61,6 @@ type Request struct {
 	// IsTrial is [harness.Test.IsTrial], and LastRead is [api.Generator.LastRead].
 	IsTrial  bool
 	LastRead string
-	// RequiredFaults lists the kinds of fault that must take effect even in a run of a search.
-	RequiredFaults []string
-	// OptionalFaults need not take effect, even if the plan does not come from a search. A caller that
-	// reproduces a failure knows which faults that failure needs.
-	OptionalFaults []string
 	// TriedCrashStates holds the crash states that earlier runs have tested. If SavedCrashStates is
 	// not empty, only those states are tested. See [crashstate.Options].
 	TriedCrashStates crashstate.Tried
@@ -347,11 +342,11 @@ func (r *activeRun) close(ctx context.Context) {
 // referToSuppliedPlan points the settings at the saved plan file if the caller supplied the plan,
 // as replay does. Otherwise the command that repeats the run would generate a different plan.
 func (r *activeRun) referToSuppliedPlan() {
-	isSupplied := r.Plan != nil && r.Config.Plan == "" && !r.hasExternalFaults()
+	isSupplied := r.Schedule != nil && r.Config.Plan == "" && !r.hasExternalFaults()
 	if !isSupplied {
 		return
 	}
-	if len(r.Plan.Steps) == 0 && !r.hasClientSteps() {
+	if len(r.Schedule.Steps) == 0 && !r.hasClientSteps() {
 		r.Config.Faults = []string{"none"}
 	} else {
 		r.Config.Plan = r.dir.Path(store.ScheduleFile)
@@ -391,7 +386,7 @@ func (r *activeRun) saveConfigAndPlan() (history.Header, error) {
 	h, err := r.header()
 	h.Planted, h.MustServe = PlantedNotice(r.Config.Control), r.MustServe
 	return h, errors.Join(err, r.saveNotice(h.Planted), r.dir.WriteJSON(store.ConfigFile, r.Config),
-		r.dir.WriteJSON(store.ScheduleFile, r.Plan))
+		r.dir.WriteJSON(store.ScheduleFile, r.Schedule))
 }
 
 // openHistory opens the history once the nodes serve.

@@ -39,8 +39,9 @@ type Spec struct {
 	// Faults are the kinds of fault that the run has to inject.
 	Faults      []nemesis.Fault
 	groupFaults []string // the names of the Faults that were chosen from a group
-	// Plan says which fault comes when. It is nil until it is generated.
-	Plan *nemesis.Schedule
+	// Schedule says which fault comes when. It is nil until it is generated.
+	Schedule *nemesis.Schedule
+	FaultPolicy
 	// slowElections says that the times of the plan follow from the election timeout.
 	slowElections bool
 
@@ -108,17 +109,17 @@ func (s *Spec) hasExternalFaults() bool {
 	return s.Config.Plan == "" && slices.Contains(s.Config.Faults, ExternalFaults)
 }
 
-// Resolve is [Input.Resolve] for an input without a plan.
+// Resolve is [Plan.Resolve] for a plan without steps.
 func Resolve(c catalog.Catalog, cfg config.Config) (Spec, error) {
-	return Input{Config: cfg}.Resolve(c)
+	return Plan{Config: cfg}.Resolve(c)
 }
 
 // Resolve looks up the names in the settings, and rejects settings that contradict each other;
 // every error is a usage error. A Spec with the fake runtime holds the store's state, so it can be
 // used for only one run.
-func (in Input) Resolve(c catalog.Catalog) (s Spec, err error) {
-	cfg := in.Config
-	s = Spec{Config: cfg, Plan: in.Plan, catalog: c}
+func (p Plan) Resolve(c catalog.Catalog) (s Spec, err error) {
+	cfg := p.Config
+	s = Spec{Config: cfg, Schedule: p.Schedule, FaultPolicy: p.FaultPolicy, catalog: c}
 	if s.Workload, err = c.Workload(cfg.Workload); err != nil {
 		return s, settingError("workload", exit.WithHint(err, "raftcheck list"))
 	}
@@ -219,8 +220,8 @@ func (s *Spec) addUpgrade() error {
 func (s *Spec) chooseFaults() (err error) {
 	cfg, faults := s.Config, s.catalog.Faults()
 	switch {
-	case s.Plan != nil:
-		return s.usePlan(*s.Plan)
+	case s.Schedule != nil:
+		return s.usePlan(*s.Schedule)
 	case cfg.Plan != "":
 		if err := s.readPlan(); err != nil {
 			return settingError("plan", err)
@@ -250,7 +251,7 @@ func (s *Spec) chooseFaults() (err error) {
 // saved plan only has their names.
 func (s *Spec) usePlan(plan nemesis.Schedule) error {
 	plan, err := s.catalog.Faults().Bind(plan)
-	s.Plan, s.Faults = &plan, plan.Faults()
+	s.Schedule, s.Faults = &plan, plan.Faults()
 	return errors.Join(err, s.checkSavedPlan())
 }
 
@@ -309,7 +310,7 @@ func (s *Spec) usePlanFromFile(plan nemesis.Schedule, name string) error {
 		return exit.WithHint(fmt.Errorf("%s upgrades no node", name),
 			"add a step with fault: upgrade, or omit --upgrade-to")
 	}
-	s.Plan, s.Faults = &plan, plan.Faults()
+	s.Schedule, s.Faults = &plan, plan.Faults()
 	for _, f := range s.Faults {
 		if err := s.Allows(f); err != nil {
 			return err

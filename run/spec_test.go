@@ -104,7 +104,7 @@ func TestThePrintedCommandGeneratesTheSamePlan(t *testing.T) {
 		if err != nil {
 			t.Fatalf("seed %d: %s: %v", seed, command, err)
 		}
-		if d := cmp.Diff(want.Plan, got.Plan); d != "" {
+		if d := cmp.Diff(want.Schedule, got.Schedule); d != "" {
 			t.Fatalf("seed %d: %s (-want +got)\n%s", seed, command, d)
 		}
 	}
@@ -126,16 +126,16 @@ func TestGroupsAreTrimmedToFitTheTimeLimit(t *testing.T) {
 		}
 		for _, f := range p.Faults {
 			seen[f.Name()] = true
-			if !p.Plan.Uses(f.Name()) {
+			if !p.Schedule.Uses(f.Name()) {
 				t.Errorf("seed %d: %s is chosen, and not in the plan", seed, f.Name())
 			}
 		}
-		if !p.Plan.Uses("kill") || len(p.Faults) != 5 || dropped.NoTime != 4 {
+		if !p.Schedule.Uses("kill") || len(p.Faults) != 5 || dropped.NoTime != 4 {
 			t.Errorf("seed %d: %d kinds and %d left out, kill among them: %v", seed, len(p.Faults),
-				dropped.NoTime, p.Plan.Uses("kill"))
+				dropped.NoTime, p.Schedule.Uses("kill"))
 		}
 		again, err := resolveAndPlan(p.Config) // as the report names them
-		if d := cmp.Diff(p.Plan, again.Plan); err != nil || d != "" {
+		if d := cmp.Diff(p.Schedule, again.Schedule); err != nil || d != "" {
 			t.Errorf("seed %d: %v (-drawn +named)\n%s", seed, err, d)
 		}
 	}

@@ -36,7 +36,7 @@ func (s *Spec) ReadStory(list yamldoc.Value) (story.Story, error) {
 }
 
 // hasClientSteps reports whether the plan says which writes to send.
-func (s *Spec) hasClientSteps() bool { return s.Plan != nil && len(s.Plan.ClientSteps) > 0 }
+func (s *Spec) hasClientSteps() bool { return s.Schedule != nil && len(s.Schedule.ClientSteps) > 0 }
 
 // checkClientSteps returns an error if the run cannot send the writes of its plan.
 func (s *Spec) checkClientSteps() error {
@@ -47,7 +47,7 @@ func (s *Spec) checkClientSteps() error {
 		return exit.WithHint(errors.New("the plan lists the store's own requests, for a single client"),
 			"--workload "+api.Workload+" --concurrency 1")
 	}
-	for _, step := range s.Plan.ClientSteps {
+	for _, step := range s.Schedule.ClientSteps {
 		if _, found := capability.Of(s.System).API.Write(step.Send); !found && !step.Compare {
 			return fmt.Errorf("the plan sends the write %q, which the system file does not have", step.Send)
 		}
@@ -61,11 +61,11 @@ func (r *activeRun) addScript(test *harness.Test) {
 		return
 	}
 	var actions []api.FaultAction
-	for _, step := range r.Plan.Steps {
+	for _, step := range r.Schedule.Steps {
 		actions = append(actions, api.FaultAction{Step: step.ID, At: step.At},
 			api.FaultAction{Step: step.ID, At: step.At + step.For, Heals: true})
 	}
-	script := api.NewScript(r.Plan.ClientSteps, actions)
+	script := api.NewScript(r.Schedule.ClientSteps, actions)
 	test.API.Script, test.API.LastRead = script, r.LastRead
 	test.Operations = scriptedOps{test.Operations, test.Unpaced, script}
 	test.Unpaced = nil // probes would use up the writes of the script

@@ -42,7 +42,7 @@ func TestAStoryRepeatsItsHistoryWithOtherIDs(t *testing.T) {
 		if err := spec.PlanPasts(func(string) bool { return false }); err != nil {
 			t.Fatal(err)
 		}
-		recorded := story.FromHistory(historyOf(t, runList(t, s, spec)), *spec.Plan, s.api(), 0)
+		recorded := story.FromHistory(historyOf(t, runList(t, s, spec)), *spec.Schedule, s.api(), 0)
 
 		s = &listStore{items: make([]listItem, 1000)} // its IDs begin at 1001
 		spec = storySpec(t, s, recorded.Text())
@@ -50,7 +50,7 @@ func TestAStoryRepeatsItsHistoryWithOtherIDs(t *testing.T) {
 		if res.Verdict != check.Valid {
 			t.Fatalf("seed %d: got %v: %s", seed, res.Verdict, res.Report.Why)
 		}
-		repeated := story.FromHistory(historyOf(t, res), *spec.Plan, s.api(), 0)
+		repeated := story.FromHistory(historyOf(t, res), *spec.Schedule, s.api(), 0)
 		if diff := cmp.Diff(outline(repeated), outline(recorded)); diff != "" {
 			t.Errorf("seed %d (-got +want):\n%s", seed, diff)
 		}
@@ -186,7 +186,7 @@ func TestANameWithNeededWritesCoversOnlyRunsThatSentThem(t *testing.T) {
 }
 
 func TestAPlanFileKeepsItsClientSteps(t *testing.T) {
-	want := *storySpec(t, &listStore{}, forgetfulStory).Plan
+	want := *storySpec(t, &listStore{}, forgetfulStory).Schedule
 	var text strings.Builder
 	if err := want.WritePlan(&text); err != nil {
 		t.Fatal(err)

@@ -20,19 +20,19 @@ func (r *activeRun) setTiming(h history.Header, store timing.Store) (_ history.H
 	store.Commands = attachspec.Of(r.System).StepTime()
 	requested := timing.Settings{
 		Work: r.Config.TimeLimit, Nodes: r.NodeCount(),
-		Planned:    len(r.Plan.Steps) > 0 || r.hasClientSteps(),
+		Planned:    len(r.Schedule.Steps) > 0 || r.hasClientSteps(),
 		Adjustable: r.Config.Paced && !r.hasClientSteps(), Fitted: r.slowElections, Search: r.InSearch,
 	}
 	requested.Recovery, requested.Availability = settings.Limits(&r.Config)
 	if a := h.Attached; a != nil {
 		store.Start, store.Boot = 0, 0 // the time to connect says nothing about a boot
-		requested.Passive, requested.Boot, requested.Steps = a.Passive, a.BootLimit, len(r.Plan.Steps)
+		requested.Passive, requested.Boot, requested.Steps = a.Passive, a.BootLimit, len(r.Schedule.Steps)
 	}
 	r.timing = timing.New(requested, store)
 	if scale := r.timing.Stretch; scale != 1 {
 		r.say("the nodes took %v to start serving, so the workload and faults last %v times as long",
 			store.Boot.Round(time.Second/10), scale)
-		r.Plan = new(r.Plan.Stretch(scale))
+		r.Schedule = new(r.Schedule.Stretch(scale))
 		r.Config.Stretch(scale)
 		h, err = r.saveConfigAndPlan()
 	}

@@ -34,7 +34,7 @@ func TestScaledPlanMatchesItsSettings(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		return *s.Plan
+		return *s.Schedule
 	}
 	for seed := range uint64(20) {
 		cfg := config.Default()

@@ -36,9 +36,9 @@ func TestUpgradeToImpliesTheUpgradeFault(t *testing.T) {
 		if err != nil {
 			t.Errorf("%v, upgraded to %q: %v", c.faults, c.to, err)
 		}
-		if len(p.Faults) != c.want || p.Plan.Uses(nemesis.UpgradeFault) != (c.to != "") {
+		if len(p.Faults) != c.want || p.Schedule.Uses(nemesis.UpgradeFault) != (c.to != "") {
 			t.Errorf("%v, upgraded to %q: %d kinds of fault, want %d; the plan is %+v", c.faults, c.to,
-				len(p.Faults), c.want, p.Plan)
+				len(p.Faults), c.want, p.Schedule)
 		}
 	}
 }

@@ -118,8 +118,8 @@ func (c Candidate) Settings() config.Config {
 }
 
 // Input returns the input of a run. The seed chooses the timing of a focused plan.
-func (c Candidate) Input(seed uint64) run.Input {
-	return run.Input{Config: c.Settings(), Plan: new(c.Loop().Plan(seed))}
+func (c Candidate) Input(seed uint64) run.Plan {
+	return run.Plan{Config: c.Settings(), Schedule: new(c.Loop().Plan(seed))}
 }
 
 // Target returns the target for runs of the candidate, given the target of the saved run. Unless

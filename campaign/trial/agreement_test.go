@@ -124,7 +124,7 @@ func failedRun(t *testing.T) string {
 	cfg.Workload, cfg.Seed, cfg.Rate, cfg.Concurrency = "register", 1, 500, clients
 	cfg.TimeLimit, cfg.FaultInterval, cfg.FaultDuration = 6*time.Second, time.Second, time.Second/2
 	cfg.Faults = []string{"partition-leader"}
-	q, err := run.Env{}.Request(run.Input{Config: cfg})
+	q, err := run.Env{}.Request(run.Plan{Config: cfg})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -254,7 +254,7 @@ func (s *commitSearch) next(ctx context.Context) (index int, q run.Request, err 
 		}
 		plan := *s.Plan
 		plan.Config = cfg
-		q, err = s.env.Request(plan.Input())
+		q, err = s.env.Request(plan.ToRun())
 		q.MustServe = true
 		return index, q, err
 	}

@@ -63,7 +63,7 @@ func readBuild(name string, common config.Config) (b build, err error) {
 func (b build) program() string { return cmp.Or(b.cfg.Binary, b.cfg.Image) }
 
 // recordIdentity sets [build.identity] from the report of a run, unless it is already known.
-func (g *gate) recordIdentity(side int, p plan, res run.Result) {
+func (g *gate) recordIdentity(side int, p run.Plan, res run.Result) {
 	index := 0
 	if side == newSide && g.isUpgrade(p) {
 		index = 1 // the report of an upgrade lists the old build first

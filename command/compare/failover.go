@@ -55,17 +55,17 @@ func (g *gate) nextForFailover() *campaign.Job {
 	if r := f.result(g.opts); r.Verdict != tooFew || r.futile {
 		return nil
 	}
-	in := run.Input{Config: f.settings(g.randomPairSettings), Plan: f.schedule}
-	p := &pair{plan: plan{Input: in}}
-	p.Config.Seed += uint64(f.pairsBegun)
+	in := run.Plan{Config: f.settings(g.randomPairSettings), Schedule: f.schedule}
+	p := &pair{plan: in}
+	p.plan.Config.Seed += uint64(f.pairsBegun)
 	f.pairsBegun++
 	g.inProgress = append(g.inProgress, p)
 	return g.job(p)
 }
 
 // isFailoverPlan reports whether p is the plan that measures failover.
-func (f *failoverPairs) isFailoverPlan(p plan) bool {
-	return p.Plan != nil && p.Plan == f.schedule
+func (f *failoverPairs) isFailoverPlan(p run.Plan) bool {
+	return p.Schedule != nil && p.Schedule == f.schedule
 }
 
 // result compares the outages after each disruption.

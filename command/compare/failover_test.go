@@ -82,8 +82,8 @@ func TestClientsOfFailoverRunsKeepWritingToEveryNode(t *testing.T) {
 	c.planFailover(sim.specs(t))
 	old := &c.sides[oldSide].cfg
 	old.Concurrency, old.Load.Clients, old.Load.Lull = "1", "roaming", time.Second
-	in := run.Input{Config: c.sides[newSide].cfg, Plan: c.failover.schedule}
-	q, err := c.requestOn(oldSide, plan{Input: in})
+	in := run.Plan{Config: c.sides[newSide].cfg, Schedule: c.failover.schedule}
+	q, err := c.requestOn(oldSide, in)
 	if cfg := q.Config; err != nil || cfg.Concurrency != "2n" || cfg.OpTimeout != time.Second/2 ||
 		cfg.Load != (config.Load{Readers: config.ReadNone}) {
 		t.Errorf("got %+v, %v; want 2n clients without pauses, and a timeout of 500ms", cfg, err)

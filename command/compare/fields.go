@@ -14,7 +14,7 @@ import (
 // fieldSighting is the first run of NEW in which a read differed in a field.
 type fieldSighting struct {
 	field    string
-	plan     plan
+	plan     run.Plan
 	run      run.Result
 	evidence failure.Run
 }
@@ -30,7 +30,7 @@ func (f *finding) fieldsIn(evidence failure.Run) (all []string) {
 }
 
 // recordFields records the fields of a run of NEW, and reports whether any is new.
-func (f *finding) recordFields(p plan, res run.Result, evidence failure.Run) (isNew bool) {
+func (f *finding) recordFields(p run.Plan, res run.Result, evidence failure.Run) (isNew bool) {
 	if f.field != "" || !slices.Contains(evidence.Failures(), f.name) { // such as a known issue
 		return false
 	}

@@ -78,9 +78,9 @@ const untriedRate = 0.5
 func (f *finding) isSuspect() bool { return !f.isNoVerdictReason && f.excessRate() >= untriedRate }
 
 // hasPlan reports whether p is one of the finding's plans.
-func (f *finding) hasPlan(p plan) bool {
+func (f *finding) hasPlan(p run.Plan) bool {
 	return slices.ContainsFunc(f.plans, func(own *failingPlan) bool {
-		return own.Plan == p.Plan && own.Config.Seed == p.Config.Seed
+		return own.Schedule == p.Schedule && own.Config.Seed == p.Config.Seed
 	})
 }
 
@@ -152,16 +152,9 @@ func headlineOf(p failure.Problem) string {
 	return phrase.FirstLine(cmp.Or(p.Headline, p.Text))
 }
 
-// plan has everything that is needed to repeat a run.
-type plan struct {
-	run.Input
-	requiredFaults []string // see [run.Request.RequiredFaults]
-	optionalFaults []string // see [run.Request.OptionalFaults]
-}
-
 // failingPlan is a plan with which NEW has shown a finding.
 type failingPlan struct {
-	plan
+	run.Plan
 	// target decides whether a replay could have shown the finding.
 	target failure.Target
 	// example is a run of NEW that showed the finding. Its Dir is empty if it was not kept.
@@ -191,7 +184,7 @@ const (
 
 // addPlan records a run of NEW that showed the finding, and reports whether to keep the run as an
 // example.
-func (f *finding) addPlan(p plan, res run.Result, evidence failure.Run) (keep bool) {
+func (f *finding) addPlan(p run.Plan, res run.Result, evidence failure.Run) (keep bool) {
 	untried := 0
 	for _, other := range f.plans {
 		if other.replaysBegun == 0 {
@@ -201,7 +194,7 @@ func (f *finding) addPlan(p plan, res run.Result, evidence failure.Run) (keep bo
 	if untried >= maxUntriedPlans {
 		return false
 	}
-	failing := &failingPlan{plan: p, target: failure.TargetOf(evidence, f.name),
+	failing := &failingPlan{Plan: p, target: failure.TargetOf(evidence, f.name),
 		problem: problemOf(evidence, failure.Named(f.name))}
 	keep = len(f.plans) < maxExamples
 	if keep {

@@ -22,11 +22,11 @@ func (g *gate) addFocusedPlans(f *finding, p *failingPlan) {
 		return 2*max(o.failuresOnOld, o.failuresOnNew) >= max(o.replaysBegun, 1)
 	})
 	isDue := p.replaysBegun-p.inProgress == passesBeforeFocus
-	hasSuspects := p.example.Dir != "" && p.Plan != nil && !g.isUpgrade(p.plan)
+	hasSuspects := p.example.Dir != "" && p.Schedule != nil && !g.isUpgrade(p.Plan)
 	if comesBack || f.isNoVerdictReason || !isDue || !hasSuspects {
 		return
 	}
-	failed := &campaign.Plan{Config: p.Config, Schedule: *p.Plan, System: g.search.Space.System}
+	failed := &campaign.Plan{Config: p.Config, Schedule: *p.Schedule, System: g.search.Space.System}
 	if err := failed.ReadRun(p.example, p.target); err != nil {
 		g.printProgress("cannot repeat the faults of %s: %v", p.example.Dir, err)
 		return
@@ -34,7 +34,9 @@ func (g *gate) addFocusedPlans(f *finding, p *failingPlan) {
 	suspects := focus.SuspectsOf(failed)
 	all := focus.Runnable(suspects.Candidates(suspects.RepeatTime()), g.search.Request)
 	for _, c := range all[:min(len(all), maxFocusedPlans)] {
-		f.plans = append(f.plans, &failingPlan{target: c.Target(p.target), problem: p.problem,
-			plan: plan{Input: c.Input(p.Config.Seed), optionalFaults: campaign.KindsOf(c.Steps)}})
+		plan := c.Input(p.Config.Seed)
+		plan.OptionalFaults = campaign.KindsOf(c.Steps)
+		f.plans = append(f.plans,
+			&failingPlan{Plan: plan, target: c.Target(p.target), problem: p.problem})
 	}
 }

@@ -17,7 +17,7 @@ func TestGateRepeatsTheFaultOfAFailureThatDoesNotComeBack(t *testing.T) {
 	stale := showing("stale read")
 	for want, onOld := range map[string]runtest.Run{newInBuild: showing(), inBoth: stale} {
 		s := simulationOf(firstOnNew(stale, func(side int, q run.Request) runtest.Run {
-			if q.Plan == nil || len(q.Plan.Steps) < 10 || q.Config.UpgradeTo != "" {
+			if q.Schedule == nil || len(q.Schedule.Steps) < 10 || q.Config.UpgradeTo != "" {
 				return showing()
 			}
 			return [2]runtest.Run{onOld, stale}[side]

@@ -114,7 +114,7 @@ func newGate(env run.Env, sides [2]build, opts Options) *gate {
 	g.search = &explore.Search{System: sides[newSide].cfg.System, Ended: g.searchEnded,
 		Interrupted: g.discardCutRun, Scenarios: explore.Scenarios{TimeShare: explore.ScenarioShare},
 		Campaign: campaign.Campaign{AtOnce: atOnce, Progress: env.Stderr},
-		Request: func(in run.Input) (run.Request, error) {
+		Request: func(in run.Plan) (run.Request, error) {
 			q, err := request(in)
 			q.InSearch, q.Known = opts.Search, g.search.Known
 			return q, err

@@ -21,7 +21,7 @@ func (g *gate) searchEnded(r explore.Run) {
 	if overhead := 2 * (r.Took - r.Config.TimeLimit); isComplete(r.Result) && overhead > 0 {
 		g.pairOverhead = min(cmp.Or(g.pairOverhead, overhead), overhead)
 	}
-	p := plan{Input: r.Input, requiredFaults: r.RequiredFaults}
+	p := r.Plan
 	g.recordIdentity(newSide, p, r.Result)
 	if !g.recordNoVerdict(p, r.Result, r.Evidence) {
 		g.recordSingleRun(p, r.Result, r.Evidence)
@@ -31,7 +31,7 @@ func (g *gate) searchEnded(r explore.Run) {
 // recordNoVerdict records a run that has no verdict. It does nothing and returns false if the run
 // has a verdict, or if its reason is a known issue. A reason that keeps recurring becomes a
 // finding, so that its plan is replayed on OLD.
-func (g *gate) recordNoVerdict(p plan, res run.Result, evidence failure.Run) bool {
+func (g *gate) recordNoVerdict(p run.Plan, res run.Result, evidence failure.Run) bool {
 	name := failure.Reason(evidence.Problems)
 	if name == "" || evidence.Problems[0].Known != "" {
 		return false
@@ -56,7 +56,7 @@ func (g *gate) recurs(reason string) bool {
 
 // recordSingleRun records a run of NEW that belongs to no pair, and removes the run unless it is an
 // example of a failure or an error.
-func (g *gate) recordSingleRun(p plan, res run.Result, evidence failure.Run) {
+func (g *gate) recordSingleRun(p run.Plan, res run.Result, evidence failure.Run) {
 	keep := g.recordError(res)
 	keep = g.recordNotices(newSide, p, res) || keep
 	for _, f := range g.findings.findOrAddAll(evidence, !g.isUpgrade(p)) {

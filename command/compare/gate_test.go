@@ -20,7 +20,7 @@ func showing(findings ...string) runtest.Run { return runtest.Run{Findings: find
 // underFaults returns builds whose runs with a plan of faults are all alike. Other runs are valid.
 func underFaults(onOld, onNew runtest.Run) builds {
 	return func(side int, q run.Request) runtest.Run {
-		if q.Plan == nil {
+		if q.Schedule == nil {
 			return runtest.Run{}
 		}
 		return [2]runtest.Run{onOld, onNew}[side]
@@ -85,7 +85,7 @@ func TestGateFindsTheOriginOfAFailure(t *testing.T) {
 			return valid
 		}, exit.Invalid, "new in this build: stale read, in an upgrade"},
 		{"a run that measures speed fails", func(side int, q run.Request) runtest.Run {
-			if side == newSide && q.Plan == nil {
+			if side == newSide && q.Schedule == nil {
 				return stale
 			}
 			return valid
@@ -212,7 +212,7 @@ func TestShortGateNamesABudgetThatWouldDo(t *testing.T) {
 func TestSuspectedFailureComesBeforeSpeed(t *testing.T) {
 	runs := 0
 	s := simulationOf(func(side int, q run.Request) runtest.Run {
-		if q.Plan == nil {
+		if q.Schedule == nil {
 			t.Error("a run measured speed while a failure was open")
 		} else if runs += side; side == newSide && runs%6 == 1 {
 			return showing("stale read")
@@ -247,14 +247,14 @@ func TestOldRestartsWhereNewIsUpgraded(t *testing.T) {
 		t.Fatal(err)
 	}
 	in := space.Generate(1)
-	cfg, schedule := in.Config, in.Plan
+	cfg, schedule := in.Config, in.Schedule
 	var steps [2]string
 	for side := range steps {
-		q, err := g.requestOn(side, plan{Input: run.Input{Config: cfg, Plan: schedule}})
+		q, err := g.requestOn(side, run.Plan{Config: cfg, Schedule: schedule})
 		if err != nil {
 			t.Fatal(err)
 		}
-		for _, s := range q.Plan.Steps {
+		for _, s := range q.Schedule.Steps {
 			steps[side] += fmt.Sprintln(s.At, s.Fault, s.Target)
 		}
 	}

@@ -109,7 +109,7 @@ func TestEveryFormatNamesTheDigests(t *testing.T) {
 	res := run.Result{Report: new(runreport.Report)}
 	res.Report.Run.Builds = []history.Build{{Digest: "sha256:aaaa"}, {Digest: "sha256:bbbb"}}
 	for side := range sideNames {
-		c.recordIdentity(side, plan{Input: run.Input{Config: config.Config{UpgradeTo: "new"}}}, res)
+		c.recordIdentity(side, run.Plan{Config: config.Config{UpgradeTo: "new"}}, res)
 	}
 	for _, c.opts.Search = range []bool{false, true} {
 		d := c.evaluate(false)

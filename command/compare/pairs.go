@@ -16,7 +16,7 @@ const oldSide, newSide = 0, 1
 
 // pair is the runs of one plan on OLD and on NEW. It can be evidence about any finding.
 type pair struct {
-	plan
+	plan run.Plan
 	// owner and replayedPlan are the finding and the plan that a replay is made for. Both are nil for
 	// a pair that measures speed or failover.
 	owner        *finding
@@ -39,8 +39,8 @@ func (g *gate) secondRun() *campaign.Job {
 
 // nextRandomPair returns the first run of the next random pair, or nil if a build cannot run it.
 func (g *gate) nextRandomPair() *campaign.Job {
-	p := &pair{plan: plan{Input: run.Input{Config: g.randomPairSettings}}}
-	p.Config.Seed += uint64(g.randomPairsBegun)
+	p := &pair{plan: run.Plan{Config: g.randomPairSettings}}
+	p.plan.Config.Seed += uint64(g.randomPairsBegun)
 	g.randomPairsBegun++
 	g.inProgress = append(g.inProgress, p)
 	return g.job(p)
@@ -79,7 +79,7 @@ func (g *gate) nextReplay() *campaign.Job {
 		failing.replaysBegun++
 		failing.inProgress++
 		g.replaysBegun++
-		p := &pair{plan: failing.plan, owner: f, replayedPlan: failing}
+		p := &pair{plan: failing.Plan, owner: f, replayedPlan: failing}
 		g.inProgress = append(g.inProgress, p)
 		if job := g.job(p); job != nil {
 			return job
@@ -111,9 +111,9 @@ func (g *gate) job(p *pair) *campaign.Job {
 }
 
 // requestOn returns the run of a plan of NEW on one of the builds.
-func (g *gate) requestOn(side int, p plan) (run.Request, error) {
+func (g *gate) requestOn(side int, p run.Plan) (run.Request, error) {
 	if side == oldSide {
-		if p.Config.UpgradeTo != "" && p.Plan != nil {
+		if p.Config.UpgradeTo != "" && p.Schedule != nil {
 			p = g.withoutUpgrade(p)
 		}
 		p.Config = g.settingsForOld(p.Config)
@@ -121,9 +121,7 @@ func (g *gate) requestOn(side int, p plan) (run.Request, error) {
 			p.Config = g.failover.settings(p.Config)
 		}
 	}
-	q, err := g.search.Request(p.Input)
-	q.RequiredFaults, q.OptionalFaults = p.requiredFaults, p.optionalFaults
-	return q, err
+	return g.search.Request(p)
 }
 
 // runEnded records a run of a pair.
@@ -131,7 +129,7 @@ func (g *gate) runEnded(p *pair, side int, res run.Result) {
 	p.runs[side], p.evidence[side] = res, g.evidenceOf(res)
 	g.recordIdentity(side, p.plan, res)
 	p.keepNewRun = g.recordNotices(side, p.plan, res) || p.keepNewRun
-	if side == oldSide && p.Config.UpgradeTo != "" {
+	if side == oldSide && p.plan.Config.UpgradeTo != "" {
 		countRestartsAsUpgrade(p.evidence[side])
 	}
 	p.runsEnded++
@@ -274,7 +272,7 @@ func (g *gate) saveRates() {
 // recordOccurrence records a run of NEW that showed a finding, and reports whether to keep the run
 // as an example.
 func (g *gate) recordOccurrence(
-	f *finding, p plan, res run.Result, evidence failure.Run,
+	f *finding, p run.Plan, res run.Result, evidence failure.Run,
 ) (keep bool) {
 	g.recordBuilds(f, p)
 	if g.isUpgrade(p) && evidence.PrecedesUpgrade(f.name) {

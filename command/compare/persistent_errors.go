@@ -25,13 +25,13 @@ type persistentError struct {
 	dir  string // the first run of NEW that showed it
 	// untried are plans that showed it on NEW, and wait for a run on OLD. checks counts the runs
 	// on OLD that reached their end.
-	untried []plan
+	untried []run.Plan
 	checks  int
 }
 
 // recordNotices counts the persistent errors of a run, and reports whether to keep the run as an
 // example.
-func (g *gate) recordNotices(side int, p plan, res run.Result) (keep bool) {
+func (g *gate) recordNotices(side int, p run.Plan, res run.Result) (keep bool) {
 	if res.Report == nil || g.isUpgrade(p) { // in an upgrade, either build may have logged a line
 		return false
 	}

@@ -19,10 +19,10 @@ func TestTheGateNotesTheErrorsThatOnlyNewKeepsLogging(t *testing.T) {
 		return res
 	}
 	g := newGate(run.Env{}, testBuilds(), Options{Search: true})
-	g.search.Request = func(in run.Input) (run.Request, error) {
+	g.search.Request = func(in run.Plan) (run.Request, error) {
 		return run.Request{Spec: run.Spec{Config: in.Config}}, nil
 	}
-	seeded := plan{Input: run.Input{Config: config.Config{Seed: 7}}}
+	seeded := run.Plan{Config: config.Config{Seed: 7}}
 	if !g.recordNotices(newSide, seeded, logs("no snapshot", "no peer")) {
 		t.Error("the first run with an error is not kept")
 	}

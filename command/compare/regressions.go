@@ -119,7 +119,7 @@ func (g *gate) nextRegression() *campaign.Job {
 // not about, that failure is replayed as if the search had found it.
 func (g *gate) regressionEnded(f *regressionFile, r trial.Run) {
 	f.Passed = f.trial.Passes()
-	p := plan{Input: r.Request.Input()}
+	p := r.Request.Plan()
 	g.recordIdentity(newSide, p, r.Result)
 	switch shown := r.Row.Observed == failure.Shown; {
 	case shown && f.Result == fileFailed:

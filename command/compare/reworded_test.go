@@ -24,7 +24,8 @@ func crashingAtRates(seed uint64, messages [2]string, rates [2]float64) builds {
 	rng := rand.New(rand.NewPCG(seed, 0))
 	return func(side int, q run.Request) (r runtest.Run) {
 		for build, message := range messages {
-			if (build == side || q.Config.UpgradeTo != "") && q.Plan != nil && rng.Float64() < rates[build] {
+			if (build == side || q.Config.UpgradeTo != "") && q.Schedule != nil &&
+				rng.Float64() < rates[build] {
 				r.Panics = append(r.Panics, message)
 			}
 		}

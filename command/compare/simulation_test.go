@@ -79,9 +79,9 @@ func testBuilds() (sides [2]build) {
 }
 
 // request skips the checks of settings, which would take most of the time of a simulation.
-func (s *simulation) request(in run.Input) (run.Request, error) {
+func (s *simulation) request(in run.Plan) (run.Request, error) {
 	spec, err := resolved()
-	spec.Config, spec.Plan = in.Config, in.Plan
+	spec.Config, spec.Schedule = in.Config, in.Schedule
 	return s.env().RequestFor(spec), err
 }
 
@@ -112,10 +112,10 @@ func (s *simulation) gate(t *testing.T) (a *comparison) {
 			t.Fatal(err)
 		}
 		plan := &nemesis.Schedule{Steps: []nemesis.Step{{Fault: "kill", At: time.Second}}}
-		g.search.Generate = func(n int) run.Input {
+		g.search.Generate = func(n int) run.Plan {
 			cfg := space.Base
 			cfg.Seed = uint64(n)
-			return run.Input{Config: cfg, Plan: plan}
+			return run.Plan{Config: cfg, Schedule: plan}
 		}
 		if s.hasAPI {
 			space.Workloads, g.upgrades.isPaired = append(space.Workloads, api.Workload), true
@@ -180,7 +180,7 @@ func (s situation) builds(rng *rand.Rand) builds {
 			return time.Duration(outage)
 		}
 		for _, name := range append([]string{"stale read"}, s.others...) {
-			if (q.Plan != nil || s.plain) && rng.Float64() < s.rates[side] {
+			if (q.Schedule != nil || s.plain) && rng.Float64() < s.rates[side] {
 				r.Findings = append(r.Findings, name)
 			}
 		}

@@ -52,10 +52,10 @@ func (u *upgrades) result() upgrades {
 }
 
 // isUpgrade reports whether a plan for NEW begins on an earlier build.
-func (g *gate) isUpgrade(p plan) bool { return g.opts.Search && p.Config.UpgradeTo != "" }
+func (g *gate) isUpgrade(p run.Plan) bool { return g.opts.Search && p.Config.UpgradeTo != "" }
 
 // recordBuilds records which builds took part when a plan for NEW showed a finding.
-func (g *gate) recordBuilds(f *finding, p plan) {
+func (g *gate) recordBuilds(f *finding, p run.Plan) {
 	if g.isUpgrade(p) {
 		f.inUpgrade = true
 	} else {
@@ -159,7 +159,7 @@ func (g *gate) upgradeEnded(q run.Request, res run.Result) {
 	if res.Outcome() == failure.Valid {
 		u.passed++
 	}
-	p := plan{Input: run.Input{Config: res.WithFailedCrashPoints(q.Config), Plan: q.Plan}}
+	p := run.Plan{Config: res.WithFailedCrashPoints(q.Config), Schedule: q.Schedule}
 	g.recordIdentity(oldSide, p, res)
 	g.recordSingleRun(p, res, g.evidenceOf(res))
 }
@@ -196,8 +196,8 @@ func countRestartsAsUpgrade(r failure.Run) {
 
 // withoutUpgrade returns a plan that restarts nodes at the same times as an upgrade, but
 // with the build that they had.
-func (g *gate) withoutUpgrade(p plan) plan {
-	schedule := *p.Plan
+func (g *gate) withoutUpgrade(p run.Plan) run.Plan {
+	schedule := *p.Schedule
 	schedule.Steps = slices.Clone(schedule.Steps)
 	for i, step := range schedule.Steps {
 		if step.Fault == nemesis.UpgradeFault {
@@ -206,6 +206,6 @@ func (g *gate) withoutUpgrade(p plan) plan {
 	}
 	p.Config.UpgradeTo, p.Config.Faults = "", nil
 	p.Config.Binary, p.Config.Image = g.sides[oldSide].cfg.Binary, g.sides[oldSide].cfg.Image
-	p.Plan = &schedule
+	p.Schedule = &schedule
 	return p
 }

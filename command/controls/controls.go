@@ -158,7 +158,7 @@ func (r *runner) job(ctx context.Context, s *controlSeries) (*campaign.Job, erro
 		// control to build the images or to recover from an outage.
 		return nil, nil
 	}
-	q, err := r.env.Request(run.Input{Config: a.cfg, Plan: a.plan})
+	q, err := r.env.Request(run.Plan{Config: a.cfg, Schedule: a.plan})
 	if err != nil {
 		return nil, err
 	}

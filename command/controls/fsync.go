@@ -58,7 +58,7 @@ func prepareFsync(ctx context.Context, a *attempt) (outcome, error) {
 	// that were selected as a group, so ask for the whole group.
 	probe := a.cfg
 	probe.Faults, probe.TimeLimit = []string{"disk"}, time.Hour
-	q, err := a.env.Request(run.Input{Config: probe})
+	q, err := a.env.Request(run.Plan{Config: probe})
 	if err != nil {
 		return outcome{}, err
 	}
@@ -115,7 +115,7 @@ func (a *attempt) cutsPowerOfMajority() bool {
 		return target == nemesis.All || target == nemesis.Majority ||
 			topology.Minority(a.userSpec.Config.Nodes) == 0
 	}
-	if plan := a.userSpec.Plan; plan != nil {
+	if plan := a.userSpec.Schedule; plan != nil {
 		return slices.ContainsFunc(plan.Steps,
 			func(s nemesis.Step) bool { return cutsPower(s.Fault) && hitsMajority(s.Target) })
 	}

@@ -35,7 +35,7 @@ func prepareReplica(_ context.Context, a *attempt) (outcome, error) {
 	if err == nil {
 		err = spec.PlanPasts(func(string) bool { return false })
 	}
-	a.cfg, a.plan = spec.Config, spec.Plan
+	a.cfg, a.plan = spec.Config, spec.Schedule
 	return outcome{}, err
 }
 

@@ -54,7 +54,7 @@ func (sc *SystemCheck) estimate(space explore.Space) (e estimate) {
 	var size float64 // relative to the cluster of the short run
 	for n := range sampledRuns {
 		in := space.Generate(n)
-		cfg, plan := in.Config, in.Plan
+		cfg, plan := in.Config, in.Schedule
 		length := cfg.TimeLimit
 		for _, step := range plan.Steps {
 			length = max(length, step.At+step.For)

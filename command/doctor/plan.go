@@ -80,7 +80,7 @@ func adminSteps(s *run.Spec) (steps []nemesis.Step) {
 // plan returns the settings and the plan of a run with these steps. The run measures outages, but
 // does not hold them against the store. If the nodes are known to differ, the recovery limit keeps
 // its default, since the run waits longer than that limit before it reports a difference.
-func plan(cfg config.Config, s *run.Spec, steps []nemesis.Step, nodesDiffer bool) run.Input {
+func plan(cfg config.Config, s *run.Spec, steps []nemesis.Step, nodesDiffer bool) run.Plan {
 	caps := s.Capabilities
 	caps.Promises.NeedsStandby = caps.Promises.NeedsStandby || caps.FindsStandbys || caps.HasPrimary()
 	cfg.TimeLimit = FaultFreeTime
@@ -98,7 +98,7 @@ func plan(cfg config.Config, s *run.Spec, steps []nemesis.Step, nodesDiffer bool
 	}
 	settings.FixLimits(&cfg, recovery, limit)
 	cfg.Waive = outageCheckers
-	return run.Input{Config: cfg, Plan: new(nemesis.Schedule{Steps: steps}.Number())}
+	return run.Plan{Config: cfg, Schedule: new(nemesis.Schedule{Steps: steps}.Number())}
 }
 
 // outageLimit returns the availability limit of a default test.

@@ -28,7 +28,7 @@ import (
 func (opts Options) surveyRequests(ctx context.Context, env run.Env) *SystemCheck {
 	cfg := opts.Config
 	cfg.Workload = api.Workload
-	q, err := env.Request(run.Input{Config: cfg})
+	q, err := env.Request(run.Plan{Config: cfg})
 	if err != nil {
 		return &SystemCheck{Result: run.Result{Failure: err}}
 	}

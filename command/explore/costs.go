@@ -32,9 +32,9 @@ var maxCostShare = [featureCount]float64{
 // featuresOf returns the features of a run that was generated from s. A feature in s.omitted does
 // not count, even if the user's settings put it into the run. Otherwise --crash-states, for
 // example, would permanently use up the share of disk faults.
-func (s Space) featuresOf(in run.Input) featureSet {
-	cfg, plan := in.Config, in.Plan
-	spec := run.Spec{Config: cfg, Plan: plan}
+func (s Space) featuresOf(in run.Plan) featureSet {
+	cfg, plan := in.Config, in.Schedule
+	spec := run.Spec{Config: cfg, Schedule: plan}
 	if plan != nil {
 		spec.Faults = plan.Faults()
 	}

@@ -68,7 +68,7 @@ func TestCrashStatesInEveryRunDoNotDisplaceDiskFaults(t *testing.T) {
 	for n := range 100 {
 		in := s.nthRandomRun(n, false)
 		s.costs.trackRun(s.affordableSpace().featuresOf(in))(time.Second)
-		if slices.ContainsFunc(in.Plan.Faults(), run.BreaksDisks) {
+		if slices.ContainsFunc(in.Schedule.Faults(), run.BreaksDisks) {
 			withDiskFaults++
 		}
 	}
@@ -81,7 +81,7 @@ func TestARunThatWaitsForASyncPaysForItsDisks(t *testing.T) {
 	s := testSpace()
 	for event, want := range map[string]bool{"disk_sync": true, "become_leader": false} {
 		plan := &nemesis.Schedule{Steps: []nemesis.Step{{Fault: "kill", On: event}}}
-		if got := s.featuresOf(run.Input{Config: s.Base, Plan: plan})[faultyDisks]; got != want {
+		if got := s.featuresOf(run.Plan{Config: s.Base, Schedule: plan})[faultyDisks]; got != want {
 			t.Errorf("a kill on %s counts as faulty disks: %v, want %v", event, got, want)
 		}
 	}

@@ -40,9 +40,9 @@ func searchCrashes(t *testing.T, issues knownissue.Issues) (runs []Run, printed 
 	var out strings.Builder
 	s := Search{Space: Space{Base: cfg}, Known: issues, Request: Requests(run.Env{}),
 		Campaign: campaign.Campaign{Progress: &out}}
-	s.Generate = func(n int) run.Input {
+	s.Generate = func(n int) run.Plan {
 		cfg.Seed = uint64(n)
-		return run.Input{Config: cfg}
+		return run.Plan{Config: cfg}
 	}
 	s.Ended = func(r Run) {
 		if runs = append(runs, r); len(runs) == 3 {

@@ -41,7 +41,7 @@ func (e *Effects) add(faults []runreport.Fault) {
 }
 
 // suspectedIneffective lists the kinds of fault that have had no effect too often for chance. Later
-// runs require them to take effect, see [run.Request.RequiredFaults].
+// runs require them to take effect, see [run.FaultPolicy].
 func (e *Effects) suspectedIneffective() []string {
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(e.failures)),
 		func(name string) bool { return len(e.failures[name]) < maxIneffectiveRuns })

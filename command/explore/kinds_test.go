@@ -23,7 +23,7 @@ func TestSearchHitsEveryKindOfNode(t *testing.T) {
 	seen := map[string]bool{}
 	var scenarios Scenarios
 	for n := range 60 {
-		random := s.Generate(n).Plan
+		random := s.Generate(n).Schedule
 		_, constructed := scenarios.generate(s)
 		for _, step := range append(random.Steps, constructed.Plan.Steps...) {
 			part := "lane"

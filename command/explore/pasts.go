@@ -38,13 +38,13 @@ func (s Space) pastsAreDue(n int) bool {
 
 // generatePasts returns the settings and the plan of the nth run. The plan is nil if the cluster
 // does not allow it.
-func (s Space) generatePasts(n int) run.Input {
+func (s Space) generatePasts(n int) run.Plan {
 	s.omitted = featureSet{largeCluster: true} // three nodes are enough for three pasts
 	b := s.newRunBuilder(rand.New(rand.NewPCG(s.Base.Seed+1, uint64(n))), true)
 	cluster := pasts.Cluster{Nodes: b.cfg.Nodes, System: capability.Of(b.System),
 		ElectionTimeout: b.electionTimeout(), Has: b.hasFault}
 	if !cluster.Fits() {
-		return run.Input{Config: b.cfg}
+		return run.Plan{Config: b.cfg}
 	}
 	cfg, plan := pasts.Plan(b.cfg, cluster, b.rng)
 	cfg.Workload, cfg.OnEvents, cfg.CrashStates = api.Workload, 0, s.Base.CrashStates
@@ -57,7 +57,7 @@ func (s Space) generatePasts(n int) run.Input {
 	if !s.isFixed("op-timeout") {
 		cfg.OpTimeout = max(cfg.OpTimeout, 2*b.electionTimeout())
 	}
-	return run.Input{Config: cfg, Plan: &plan}
+	return run.Plan{Config: cfg, Schedule: &plan}
 }
 
 // addCheckpoints asks for checkpoints around the last step of a plan with a liveness phase. That

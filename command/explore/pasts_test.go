@@ -42,7 +42,7 @@ func TestRunsWithDifferentPastsHaveOneClientAndKeepFixedSettings(t *testing.T) {
 		Workloads: []string{api.Workload}, Fixed: func(setting string) bool { return setting == "rate" }}
 	for n := range 50 {
 		in := s.generatePasts(n)
-		cfg, plan := in.Config, in.Plan
+		cfg, plan := in.Config, in.Schedule
 		hasCheckpoint := slices.ContainsFunc(plan.Steps,
 			func(step nemesis.Step) bool { return step.Checkpoint != "" })
 		if err := cfg.Validate(); err != nil || !hasCheckpoint || cfg.Nodes != Nodes ||

@@ -37,7 +37,7 @@ func TestKnownBugsAreWithinReach(t *testing.T) {
 		}
 		for ; needsMore(); runs++ {
 			in := space.Generate(runs)
-			cfg, plan := in.Config, in.Plan
+			cfg, plan := in.Config, in.Schedule
 			for _, b := range bugs {
 				if b.in(generatedRun{cfg, plan.Steps}) {
 					hits[b.bug]++

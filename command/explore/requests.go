@@ -9,7 +9,7 @@ import (
 // a cache, so that the system is built only once.
 func Requests(env run.Env) run.Requester {
 	buildCache := &provision.Cache{}
-	return func(in run.Input) (run.Request, error) {
+	return func(in run.Plan) (run.Request, error) {
 		q, err := env.Request(in)
 		q.InSearch, q.MustServe, q.BuildCache = true, true, buildCache
 		return q, err

@@ -30,7 +30,7 @@ type Search struct {
 	Space Space
 	// Generate returns the settings of the nth run and its plan. If Generate is nil, they are
 	// generated from Space.
-	Generate func(n int) run.Input
+	Generate func(n int) run.Plan
 	// Scenarios gives a share of the runs that are generated from Space a plan of scenarios.
 	Scenarios Scenarios
 	// Campaign makes the runs, and has the time limit of the whole search.
@@ -87,10 +87,10 @@ type FoundFailure struct {
 	Problem failure.Problem
 	// FirstRun is the first run that showed the failure. A search with replays replaces it by a purer
 	// run, which shows the failure with fewer other failures; see [failure.ComparePurity]. Number is
-	// the position of the run among the generated runs, and Input repeats it.
+	// the position of the run among the generated runs, and Plan repeats it.
 	FirstRun run.Result
 	Number   int
-	run.Input
+	run.Plan
 	// ReplayCount counts the replays of FirstRun. Rate counts only the replays that could have shown
 	// the failure.
 	ReplayCount int
@@ -107,10 +107,8 @@ func (f *FoundFailure) Name() string { return f.Problem.Failure() }
 // Run is a run that has ended.
 type Run struct {
 	run.Result
-	// Input is the argument of [Search.Request] that repeats the run.
-	run.Input
-	// RequiredFaults is [run.Request.RequiredFaults] of a generated run.
-	RequiredFaults []string
+	// Plan is the argument of [Search.Request] that repeats the run.
+	run.Plan
 	// Row and Evidence describe a generated run, with the known issues applied.
 	Row      suitereport.SuiteRun
 	Evidence failure.Run
@@ -153,7 +151,7 @@ func (s *Search) Next() (*campaign.Job, error) {
 	if len(s.replayQueue) > 0 && s.Campaign.Fits(s.replayQueue[0].Config.TimeLimit) {
 		f := s.replayQueue[0]
 		s.replayQueue = s.replayQueue[1:]
-		q, err := s.Request(f.Input)
+		q, err := s.Request(f.Plan)
 		q.NewContainers = q.NewContainers || f.Reuse.WantsNewContainers()
 		q.EndsEarlyFor = s.endOnFailures(func(name string) bool { return name == f.target.Name })
 		return s.job(q, func(res run.Result) { s.recordReplay(f, res) }), err
@@ -166,15 +164,17 @@ func (s *Search) Next() (*campaign.Job, error) {
 	q.RequiredFaults, q.TriedCrashStates = s.Effects.suspectedIneffective(), s.CrashStates.triedEver
 	q.EndsEarlyFor = s.endsEarlyFor(q.Config.Seed)
 	recordScenarios := s.Scenarios.trackRun(scenarios, q.Config.TimeLimit)
-	recordCost := s.costs.trackRun(s.affordableSpace().featuresOf(q.Input()))
+	recordCost := s.costs.trackRun(s.affordableSpace().featuresOf(q.Plan()))
 	// f is used only if the run shows a new failure.
-	f := FoundFailure{Number: s.Generated, Input: q.Input()}
+	f := FoundFailure{Number: s.Generated, Plan: q.Plan()}
 	return s.job(q, func(res run.Result) {
 		recordScenarios(res)
 		recordCost(s.cost(res.Phases...))
 		s.CrashStates.add(res, s.cost)
 		f.Config = res.WithFailedCrashPoints(q.Config)
-		s.recordRun(f, Run{Result: res, Input: f.Input, RequiredFaults: q.RequiredFaults})
+		r := Run{Result: res, Plan: f.Plan}
+		r.FaultPolicy = q.FaultPolicy
+		s.recordRun(f, r)
 	}), err
 }
 
@@ -219,7 +219,7 @@ const maxUnusableSettings = 100
 // run.
 func (s *Search) generateRequest() (run.Request, *scenario.Run, error) {
 	if s.Generate == nil && s.Space.pastsAreDue(s.Generated) {
-		if in := s.Space.generatePasts(s.Generated); in.Plan != nil {
+		if in := s.Space.generatePasts(s.Generated); in.Schedule != nil {
 			if q, err := s.request(in); err == nil {
 				s.Generated++
 				return q, nil, nil
@@ -228,7 +228,7 @@ func (s *Search) generateRequest() (run.Request, *scenario.Run, error) {
 	}
 	if s.Scenarios.isDue() {
 		if cfg, r := s.Scenarios.generate(s.affordableSpace()); r != nil {
-			if q, err := s.request(run.Input{Config: cfg, Plan: &r.Plan}); err == nil {
+			if q, err := s.request(run.Plan{Config: cfg, Schedule: &r.Plan}); err == nil {
 				s.Generated++
 				return q, r, nil
 			}
@@ -259,7 +259,7 @@ func (s *Search) randomRequest() (q run.Request, err error) {
 
 // nthRandomRun returns the nth random run. If short is set, the run keeps the time limit of the
 // base settings, even if the store is slow.
-func (s *Search) nthRandomRun(n int, short bool) run.Input {
+func (s *Search) nthRandomRun(n int, short bool) run.Plan {
 	if s.Generate != nil {
 		return s.Generate(n)
 	}
@@ -268,12 +268,12 @@ func (s *Search) nthRandomRun(n int, short bool) run.Input {
 		return short && setting == "time-limit" || s.Space.isFixed(setting)
 	}
 	in := space.generate(n, &s.EventCoverage)
-	s.FailpointCoverage.preferUntried(in.Plan)
+	s.FailpointCoverage.preferUntried(in.Schedule)
 	return in
 }
 
 // request returns the request for a generated run.
-func (s *Search) request(in run.Input) (run.Request, error) {
+func (s *Search) request(in run.Plan) (run.Request, error) {
 	cfg := &in.Config
 	// A boot that hangs must not take the time of many runs.
 	shortensBoot := s.slowestBoot > 0 || s.hasUnprovenSize(*cfg)
@@ -375,7 +375,7 @@ func (s *Search) Adopt(r Run) bool {
 	isFirst := s.showsUnseenFailure(r.Result) &&
 		!new(r.Result.Evidence()).IsUnfinishedLoss(s.seenFailures)
 	if isFirst {
-		s.recordRun(FoundFailure{Number: s.Generated, Input: r.Input}, r)
+		s.recordRun(FoundFailure{Number: s.Generated, Plan: r.Plan}, r)
 	}
 	return isFirst
 }
@@ -386,10 +386,10 @@ func (s *Search) recordReplay(f *FoundFailure, res run.Result) {
 	observed, _ := f.target.Observe(evidence)
 	f.Rate.Add(observed)
 	f.Reuse.Add(evidence, observed)
-	if s.Adopt(Run{Result: res, Input: f.Input}) {
+	if s.Adopt(Run{Result: res, Plan: f.Plan}) {
 		return
 	}
-	s.Ended(Run{Result: res, Input: f.Input, FoundFailure: f, Replay: true})
+	s.Ended(Run{Result: res, Plan: f.Plan, FoundFailure: f, Replay: true})
 }
 
 // lookUpFailure returns the failure that the search has found for a problem, or nil.

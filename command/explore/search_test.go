@@ -76,7 +76,7 @@ func TestACrashDoesNotHideAnotherFailure(t *testing.T) {
 func TestFailFastGeneratesNothingAfterAFailure(t *testing.T) {
 	s := Search{Space: testSpace(), Replays: 1, FailFast: true, Outcomes: map[failure.Outcome]int{},
 		Ended: func(Run) {},
-		Request: func(in run.Input) (run.Request, error) {
+		Request: func(in run.Plan) (run.Request, error) {
 			return run.Request{Spec: run.Spec{Config: in.Config}}, nil
 		}}
 	next := func() bool {
@@ -137,7 +137,7 @@ func TestSettingsThatPreventBootAreDropped(t *testing.T) {
 		{3, fast, exited, "the options args=--fast"},
 	} {
 		cfg := config.Config{Nodes: c.nodes, SystemOptions: c.options}
-		s.recordRun(FoundFailure{Input: run.Input{Config: cfg}},
+		s.recordRun(FoundFailure{Plan: run.Plan{Config: cfg}},
 			Run{Result: run.Result{Boot: c.boot}})
 		if refused != c.want {
 			t.Errorf("run %d: refused %q, want %q", i, refused, c.want)
@@ -186,7 +186,7 @@ func TestRunsStartUntilTheDeadlineUnlessTimeIsReserved(t *testing.T) {
 
 func TestFirstReplayOfAFailureGetsNewContainers(t *testing.T) {
 	s := Search{Space: testSpace(), Replays: 2, Ended: func(Run) {},
-		Request: func(run.Input) (run.Request, error) {
+		Request: func(run.Plan) (run.Request, error) {
 			return run.Request{}, nil
 		}}
 	failed := invalidRun("linearizability", "stale read")
@@ -251,7 +251,7 @@ func TestThePurestRunIsKeptAndReplayed(t *testing.T) {
 
 func TestTheBootLimitFollowsTheSlowestBoot(t *testing.T) {
 	var limit time.Duration
-	s := Search{Request: func(in run.Input) (run.Request, error) {
+	s := Search{Request: func(in run.Plan) (run.Request, error) {
 		limit = in.Config.BootLimit
 		return run.Request{}, nil
 	}}
@@ -262,7 +262,7 @@ func TestTheBootLimitFollowsTheSlowestBoot(t *testing.T) {
 	} {
 		phases := []timing.Phase{{Name: "boot", Took: step.boot}}
 		s.learnFromStart(s.Space.Base, run.Result{Phases: phases})
-		if _, _ = s.request(run.Input{Config: s.Space.Base}); limit != step.want {
+		if _, _ = s.request(run.Plan{Config: s.Space.Base}); limit != step.want {
 			t.Errorf("after a boot of %v, the limit is %v, want %v", step.boot, limit, step.want)
 		}
 	}

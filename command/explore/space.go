@@ -69,15 +69,15 @@ type configuredSystem struct {
 
 // Generate returns the settings and the plan of the nth random run. The same space and the same n
 // always give the same run.
-func (s Space) Generate(n int) run.Input {
+func (s Space) Generate(n int) run.Plan {
 	return s.generate(n, &EventCoverage{})
 }
 
 // generate is [Space.Generate] for a search that has covered some events.
-func (s Space) generate(n int, covered *EventCoverage) run.Input {
+func (s Space) generate(n int, covered *EventCoverage) run.Plan {
 	b := s.newRunBuilder(rand.New(rand.NewPCG(s.Base.Seed, uint64(n))), s.Base.KeepMajority)
 	plan := b.generatePlan(n, covered)
-	return run.Input{Config: b.completeSettings(&plan, b.cfg.TimeLimit), Plan: &plan}
+	return run.Plan{Config: b.completeSettings(&plan, b.cfg.TimeLimit), Schedule: &plan}
 }
 
 // runBuilder is a run that is being generated. Its Space has only the system and the faults of this

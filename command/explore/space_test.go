@@ -35,7 +35,7 @@ func generateRuns(t *testing.T, s Space, n int) (runs []generatedRun) {
 	t.Helper()
 	for i := range n {
 		in := s.Generate(i)
-		cfg, plan := in.Config, in.Plan
+		cfg, plan := in.Config, in.Schedule
 		if err := cfg.Validate(); err != nil {
 			t.Fatalf("run %d: %v", i, err)
 		}
@@ -255,7 +255,7 @@ func TestSomeRunsEndWithoutARestart(t *testing.T) {
 	for n := range runs {
 		_, r := scenarios.generate(s)
 		for kind, plan := range map[string]*nemesis.Schedule{
-			"random": s.Generate(n).Plan, "scenario": &r.Plan} {
+			"random": s.Generate(n).Schedule, "scenario": &r.Plan} {
 			if plan.Steps[len(plan.Steps)-1].Target != nemesis.All {
 				kept[kind]++
 			}

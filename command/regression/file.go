@@ -249,7 +249,7 @@ func (t *Test) Prepare(c catalog.Catalog, opts campaign.Options) error {
 	if t.stepsSetting.Key != "" {
 		plan = &nemesis.Schedule{}
 	}
-	spec, err := run.Input{Config: t.Config, Plan: plan}.Resolve(c)
+	spec, err := run.Plan{Config: t.Config, Schedule: plan}.Resolve(c)
 	if err == nil && t.hasSetting("nodes") {
 		err = spec.CheckNodeCount(t.Config.Nodes)
 	}
@@ -262,10 +262,10 @@ func (t *Test) Prepare(c catalog.Catalog, opts campaign.Options) error {
 	t.Config, t.system = spec.Config, spec.System
 	if plan != nil {
 		err = t.readSteps(spec)
-		spec.Plan.Steps = t.Steps
+		spec.Schedule.Steps = t.Steps
 	}
-	if spec.Plan != nil {
-		t.Target.Faults = t.neededFaults(spec.Plan.Steps)
+	if spec.Schedule != nil {
+		t.Target.Faults = t.neededFaults(spec.Schedule.Steps)
 	}
 	return err
 }
@@ -306,7 +306,7 @@ func (t *Test) readSteps(spec run.Spec) (err error) {
 	if err := spec.ReadSteps(t.stepsSetting); err != nil {
 		return err
 	}
-	t.Steps = spec.Plan.Steps
+	t.Steps = spec.Schedule.Steps
 	t.Period = cmp.Or(t.Period, campaign.End(t.Steps))
 	for _, step := range t.Steps {
 		if end := t.LastStart(step) + step.For; end > spec.Config.TimeLimit {
@@ -330,13 +330,13 @@ func (t *Test) locate(err error) error {
 
 // NthRun returns the settings and the plan of the nth run of a prepared test. The plan is nil if
 // the settings give it. The seed is n, unless the file has a seed.
-func (t *Test) NthRun(n int) run.Input {
+func (t *Test) NthRun(n int) run.Plan {
 	cfg := t.Config
 	if !t.hasSetting("seed") {
 		cfg.Seed = uint64(n)
 	}
 	if t.Steps == nil && t.Story == nil {
-		return run.Input{Config: cfg}
+		return run.Plan{Config: cfg}
 	}
-	return run.Input{Config: cfg, Plan: new(t.Plan(uint64(n)))}
+	return run.Plan{Config: cfg, Schedule: new(t.Plan(uint64(n)))}
 }

@@ -65,7 +65,7 @@ func TestAFileLearnsFromItsLatestFailure(t *testing.T) {
 		t.Fatal(err)
 	}
 	test = open()
-	steps := test.NthRun(1).Plan.ClientSteps
+	steps := test.NthRun(1).Schedule.ClientSteps
 	if a, b := steps[0].TimesAccepted(), steps[1].TimesAccepted(); a != 0 || b != 30 {
 		t.Errorf("the writes were accepted %d and %d times, want 0 and 30", a, b)
 	}

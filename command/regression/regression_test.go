@@ -51,7 +51,7 @@ func TestAWrittenFileHasTheRunWithoutItsBuild(t *testing.T) {
 	}
 	got := prepared(t, written.Path, campaign.Options{})
 	in := got.NthRun(1)
-	gotConfig, gotPlan := in.Config, in.Plan
+	gotConfig, gotPlan := in.Config, in.Schedule
 	want.Overlap, plan = 1, written.Plan(1)
 	if d := cmp.Diff([]any{want, &plan, target, rate, 6},
 		[]any{gotConfig, gotPlan, got.Target, got.Rate, got.Runs}, cmpopts.EquateEmpty()); d != "" {

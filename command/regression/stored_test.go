@@ -27,7 +27,7 @@ func TestStoredFilesKeepTheirPlans(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			schedule, _ := json.Marshal(q.Plan)
+			schedule, _ := json.Marshal(q.Schedule)
 			got += fmt.Sprintf("seed %d, %s for %v\n%s\n", q.Config.Seed, q.Config.Workload,
 				q.Config.TimeLimit, strings.ReplaceAll(string(schedule), "},{", "},\n{"))
 		}

@@ -44,7 +44,7 @@ func TestAStoryIsWrittenAsItWasRead(t *testing.T) {
 		t.Fatalf("got the error %v, and:\n%s", err, text)
 	}
 	second := prepared(t, first.Path, campaign.Options{})
-	if diff := cmp.Diff(second.NthRun(1).Plan, first.NthRun(1).Plan); diff != "" {
+	if diff := cmp.Diff(second.NthRun(1).Schedule, first.NthRun(1).Schedule); diff != "" {
 		t.Errorf("(-got +want):\n%s", diff)
 	}
 }

@@ -85,7 +85,7 @@ func (r *replay) runSavedStates(ctx context.Context, saved *store.Run) (shown bo
 	}
 	cfg := r.Config
 	cfg.TimeLimit, cfg.LongFault, cfg.Faults = time.Second, 0, []string{"none"}
-	q, err := r.env.Request(run.Input{Config: cfg, Plan: &nemesis.Schedule{}})
+	q, err := r.env.Request(run.Plan{Config: cfg, Schedule: &nemesis.Schedule{}})
 	if err != nil {
 		return false, err
 	}

@@ -48,7 +48,7 @@ func TestAFailureThatNeedsManyTriesComesBack(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		kept := keepStaleRead(t, "", time.Hour, func(ctx context.Context, q run.Request) run.Result {
 			var r runtest.Run
-			if len(q.Plan.Steps) >= 8 {
+			if len(q.Schedule.Steps) >= 8 {
 				r.Findings = []string{"stale read"}
 			}
 			return r.Simulate(ctx, q)
@@ -105,7 +105,7 @@ func staleReadRun(t *testing.T) (env run.Env, cfg config.Config, dir string) {
 	cfg.Faults, cfg.Seed, cfg.Rate = []string{"partition-leader"}, 1, 100
 	cfg.TimeLimit, cfg.Quiet = 6*time.Second, time.Second/2
 	cfg.FaultInterval, cfg.FaultDuration = 1500*time.Millisecond, time.Second
-	q, err := env.Request(run.Input{Config: cfg})
+	q, err := env.Request(run.Plan{Config: cfg})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -46,7 +46,7 @@ func (r *replay) run(ctx context.Context, n int) (*replayResults, error) {
 	t := &trial.Trial{Proof: confidence.Proof{Target: r.Target, Needed: n}, MeasureRate: true,
 		Known: r.Options.Known,
 		Request: func(int) (run.Request, error) {
-			q, err := r.env.Request(r.Input())
+			q, err := r.env.Request(r.ToRun())
 			q.NewContainers = q.NewContainers || reuse.WantsNewContainers()
 			return q, err
 		}}

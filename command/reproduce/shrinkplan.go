@@ -185,7 +185,7 @@ func (s *planShrinker) runAll(
 		q, err := s.request(c.Input(s.seed))
 		q.OptionalFaults = campaign.KindsOf(c.Steps) // a [confidence.Sample] learns which are needed
 		q.NewContainers = q.NewContainers || reuse != nil && reuse.WantsNewContainers()
-		ended := func(res run.Result) { s.endRun(c, explore.Run{Result: res, Input: q.Input()}, onEnd) }
+		ended := func(res run.Result) { s.endRun(c, explore.Run{Result: res, Plan: q.Plan()}, onEnd) }
 		return &campaign.Job{Request: q, Ended: ended, Interrupted: ended}, err
 	})
 	s.recordError(ctx, err)

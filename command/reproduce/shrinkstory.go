@@ -88,7 +88,7 @@ func (s *storySearch) nextJob() (*campaign.Job, error) {
 	ended := func(res run.Result) {
 		s.recordTrial(trial, res)
 		if s.isFirstWithOtherFailure(res) {
-			s.endRun(&candidate, explore.Run{Result: res, Input: q.Input()}, func(explore.Run) {})
+			s.endRun(&candidate, explore.Run{Result: res, Plan: q.Plan()}, func(explore.Run) {})
 			return
 		}
 		s.runs++

@@ -21,7 +21,7 @@ func (s *suite) recordFaults(r *suiteRun, res run.Result) {
 	for _, f := range r.spec.Faults {
 		whyNot := ""
 		isFault := func(name string) bool { return name == f.Name() || name == nemesis.Spec(f) }
-		if r.spec.Plan == nil && !slices.ContainsFunc(res.Report.Run.Faults, isFault) {
+		if r.spec.Schedule == nil && !slices.ContainsFunc(res.Report.Run.Faults, isFault) {
 			whyNot = "runs skipped " + f.Name() + ", because they were too short for its whole group " +
 				"or this machine cannot inject it; list it by name in the faults"
 		}

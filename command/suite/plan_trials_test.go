@@ -51,16 +51,16 @@ func searchIn(t *testing.T, text string, seed uint64) *search {
 // plansOf returns the plans that a night may save if a run fails: its own, and two focused plans.
 func plansOf(t *testing.T, q run.Request) []focus.Candidate {
 	t.Helper()
-	h, err := history.Read(strings.NewReader(string(runtest.History(*q.Plan))))
+	h, err := history.Read(strings.NewReader(string(runtest.History(*q.Schedule))))
 	if err != nil {
 		t.Fatal(err)
 	}
-	failed := &campaign.Plan{Config: q.Config, System: q.System, Schedule: *q.Plan, History: h}
+	failed := &campaign.Plan{Config: q.Config, System: q.System, Schedule: *q.Schedule, History: h}
 	focused := focus.SuspectsOf(failed).Candidates(10 * time.Second)
 	rng := rand.New(rand.NewPCG(q.Config.Seed, 0))
 	rng.Shuffle(len(focused), func(i, j int) { focused[i], focused[j] = focused[j], focused[i] })
 	return append(focused[:min(len(focused), 2)],
-		focus.Candidate{Config: q.Config, Steps: q.Plan.Steps, AsSaved: true})
+		focus.Candidate{Config: q.Config, Steps: q.Schedule.Steps, AsSaved: true})
 }
 
 // prepareSaved saves a plan that needs all its faults, and prepares it for the night of x.

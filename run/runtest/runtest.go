@@ -87,8 +87,8 @@ func (r Run) faults(q run.Request) (all []runreport.Fault) {
 	switch {
 	case r.FaultsMissed:
 		return nil
-	case q.Plan != nil:
-		for _, step := range q.Plan.Steps {
+	case q.Schedule != nil:
+		for _, step := range q.Schedule.Steps {
 			f := runreport.Fault{Name: step.Fault, Outcome: runreport.Installed, From: step.At,
 				Scenario: step.Scenario}
 			if r.Outage != nil {

@@ -101,7 +101,7 @@ func TestAReleasedSeedGeneratesItsPlan(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if d := cmp.Diff(&r.Schedule, drawn.Plan); d != "" || len(drawn.Plan.Steps) == 0 {
+		if d := cmp.Diff(&r.Schedule, drawn.Schedule); d != "" || len(drawn.Schedule.Steps) == 0 {
 			t.Errorf("%s (-then +today)\n%s", name, d)
 		}
 	}
@@ -156,7 +156,7 @@ func TestReleasedPlanKeepsItsMeaning(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if d := cmp.Diff(&want, got.Plan); d != "" {
+	if d := cmp.Diff(&want, got.Schedule); d != "" {
 		t.Errorf("(-then +today)\n%s", d)
 	}
 }

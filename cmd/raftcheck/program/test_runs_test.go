@@ -167,7 +167,7 @@ func TestWhichRunsTestMakes(t *testing.T) {
 		command := &scriptedCommand{}
 		code := command.execute(t, "test", "--system", keysAndAPI, c.flag)
 		if got := strings.Join(command.workloads(), " "); code != exit.Valid || got != c.want ||
-			(command.made[len(command.made)-1].Plan != nil) != c.hasPlan {
+			(command.made[len(command.made)-1].Schedule != nil) != c.hasPlan {
 			t.Errorf("%+v: got the code %d, the runs %q and\n%s", c, code, got, &command.stderr)
 		}
 	}
