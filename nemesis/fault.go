@@ -139,14 +139,11 @@ type fault struct {
 	// tentative reports whether only a run can show if the fault works with a system. nil means no.
 	tentative func(sut.System) bool
 
-	// These fields decide which groups of --faults select the fault, see [fault.isInGroup]. A standard
-	// fault is in the groups "standard" and "usual". inUsualGroup puts a fault only in "usual". An
-	// optional fault is in no group, because it needs another option, or a promise that not every
-	// store makes.
-	standard, inUsualGroup, optional bool
-	// The group "default" has the essential faults, and the faults of the group "usual" that are not
-	// lengthy. A lengthy fault starts a new node or several in turn, which takes seconds on Docker.
-	essential, lengthy bool
+	// groups lists the groups of --faults that select the fault, besides "all" and its family. Not
+	// even those two select an optional fault, which needs another option, or a promise that not every
+	// store makes. For essential, see [IsEssential].
+	groups              []string
+	optional, essential bool
 	// deposesLeader is set if the fault forces an election when it affects the leader for long enough.
 	deposesLeader bool
 	// majority says whether the fault can leave a majority of the members working.

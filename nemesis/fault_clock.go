@@ -34,7 +34,8 @@ func clockFaults() []fault {
 	}
 	jumps := newFault("clock-jump", "the wall clock jumps forward or back by 0.1 s to an hour",
 		"offset", history.SetsWallClock, randomJump)
-	jumps.essential, jumps.commands = true, uses(attachspec.ShiftClock)
+	jumps.groups, jumps.essential = []string{defaultGroup}, true
+	jumps.commands = uses(attachspec.ShiftClock)
 	boot := newFault("clock-boot",
 		"the process is restarted, and its wall clock is wrong from the start",
 		"offset", history.SetsWallClock|history.RestartsProcess, randomJump)

@@ -137,7 +137,7 @@ func staleFollower() fault {
 		harms: reactionHarms, commands: usesIfNamed(attachspec.CutLink, attachspec.Kill),
 		minNodes: 3, // without the leader, and at first without the follower, a majority must be left
 		targets:  []Target{Follower, Minority}, needs: []string{wire.CutLinks, wire.SignalProcesses},
-		standard: true, reactive: true, configure: noParams(reconnectAndKillLeader)}
+		groups: standardGroups(), reactive: true, configure: noParams(reconnectAndKillLeader)}
 }
 
 // isolationTime is how long nodes are cut off while the other nodes elect a leader and clients keep

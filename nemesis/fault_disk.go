@@ -40,7 +40,7 @@ func diskFaults() []fault {
 	}
 	power := disk(faultname.DiskPower, "the power fails, and unsynced data is lost",
 		history.EndsProcess|history.LosesData, powerFailure(false), upToAll...)
-	power.inUsualGroup = true
+	power.groups = []string{defaultGroup, usualGroup}
 	return []fault{
 		power,
 		disk(faultname.DiskTorn, "the power fails during a write, which leaves a torn write",

@@ -28,11 +28,11 @@ func membershipFaults() []fault {
 	add := change(faultname.MembershipAdd, "another node joins as a member, and later leaves", 1,
 		withMemberEvidence(addMember(false)), All)
 	add.spares = oneSpare
-	add.inUsualGroup, add.lengthy = true, true
+	add.groups = []string{usualGroup}
 	remove := change(faultname.MembershipRemove,
 		"a member is removed while its process runs, and is added again", 3,
 		onMembers(removeMember(false)), Leader, Follower)
-	remove.inUsualGroup = true
+	remove.groups = []string{defaultGroup, usualGroup}
 	replace := change("membership-replace", "a member is killed and its disk is lost; another node "+
 		"replaces it permanently", 3, onMembers(replaceMember), Leader, Follower)
 	replace.losesNode, replace.staysAvailable = true, false
@@ -52,7 +52,7 @@ func membershipFaults() []fault {
 	transfer.harms = history.HarmsNothing // the members stay
 	transfer.missingFeature = needsTransfer
 	transfer.commands = usesIfNamed()
-	transfer.inUsualGroup = true
+	transfer.groups = []string{defaultGroup, usualGroup}
 	exchange := change("membership-exchange",
 		"a minority of the members is replaced by other nodes in one change, and later changed back",
 		5, onMembers(exchangeMembers), LeaderMinority, FollowerMinority)
@@ -63,7 +63,7 @@ func membershipFaults() []fault {
 			"a node also joins while a member is down", 3, onMembers(crashJoiningNode), Follower)
 	crash.missingFeature = needsJointChange
 	crash.spares = func(int) int { return 2 }
-	crash.inUsualGroup, crash.lengthy = true, true
+	crash.groups = []string{usualGroup}
 	crash.exclusive, crash.staysAvailable = true, false
 	withMemberDown := change("membership-beside-dead",
 		"another node joins while a member is down, and later leaves",

@@ -28,7 +28,7 @@ func partitionFaults() []fault {
 		"the leader is cut off from all other nodes", 2, isolate, Leader)
 	leader.essential = true
 	standard := func(f fault, deposes bool) fault {
-		f.standard, f.deposesLeader = true, deposes
+		f.groups, f.deposesLeader = standardGroups(), deposes
 		return f
 	}
 	oneway := newFault("partition-oneway",

@@ -25,10 +25,10 @@ func processFaults() []fault {
 	usualTargets := []Target{Leader, Leader, Follower, Minority}
 	paused := process(faultname.Pause, "the process is suspended without noticing it",
 		history.PausesProcess, pause, attachspec.Pause, usualTargets...)
-	paused.standard, paused.essential, paused.deposesLeader = true, true, true
+	paused.groups, paused.essential, paused.deposesLeader = standardGroups(), true, true
 	killed := process(faultname.Kill, "the process is killed, and started again with its data",
 		history.EndsProcess, kill, attachspec.Kill, append(usualTargets, All)...)
-	killed.standard, killed.deposesLeader = true, true
+	killed.groups, killed.deposesLeader = standardGroups(), true
 	frozen := process("freeze", "the process is frozen, and SIGCONT cannot resume it",
 		history.PausesProcess, signal(freeze), "", usualTargets...)
 	frozen.needs = []string{wire.FreezeProcesses}

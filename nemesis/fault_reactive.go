@@ -35,7 +35,7 @@ func reactiveFaults() []fault {
 	first := reaction("reactive-leader-kill",
 		"the leader is cut off, and the next leader is killed when it is elected",
 		isolate, "become_leader", kill, cutAndKill)
-	first.standard = true
+	first.groups = standardGroups()
 	config := reaction(faultname.ReactiveConfigKill,
 		"all members are replaced, and the leader is killed when joint consensus begins",
 		nil, "joint", nil, commandUse{})

@@ -16,7 +16,7 @@ import (
 )
 
 func rollingRestart() fault {
-	return fault{name: faultname.RollingRestart, family: "process", inUsualGroup: true, lengthy: true,
+	return fault{name: faultname.RollingRestart, family: "process", groups: []string{usualGroup},
 		doc:   "the nodes are restarted one after the other, as in an upgrade",
 		harms: history.RestartsProcess, majority: alwaysKept, commands: uses(attachspec.Stop),
 		targets: []Target{All}, needs: []string{wire.SignalProcesses},

@@ -76,8 +76,7 @@ func leavesMajority(t Target) bool { return t != All && t != Majority }
 
 // Fits reports whether a cluster of n nodes is large enough for f.
 func Fits(f Fault, n int) bool {
-	sized, ok := f.(interface{ MinNodes() int })
-	return (!ok || n >= sized.MinNodes()) && len(targetsOf(f, n)) > 0
+	return n >= definitionOf(f).minNodes && len(targetsOf(f, n)) > 0
 }
 
 // targetsOf returns the targets of f that exist in a cluster of n nodes.
@@ -89,7 +88,7 @@ func targetsOf(f Fault, n int) []Target {
 }
 
 // IsUsual reports whether the fault is of the group "usual".
-func IsUsual(f Fault) bool { return definitionOf(f).standard || definitionOf(f).inUsualGroup }
+func IsUsual(f Fault) bool { return definitionOf(f).isInGroup(usualGroup) }
 
 // IsEssential reports whether a run of the group "default" keeps the fault when it has no time for
 // the whole group. A partition, a pause and a clock skew are essential.
@@ -97,17 +96,7 @@ func IsEssential(f Fault) bool { return definitionOf(f).essential }
 
 // isInGroup reports whether a fault is in the group or family with the given name.
 func (f fault) isInGroup(name string) bool {
-	switch {
-	case f.optional:
-		return false
-	case name == "standard":
-		return f.standard
-	case name == "usual":
-		return IsUsual(f)
-	case name == "default":
-		return f.essential || IsUsual(f) && !f.lengthy
-	}
-	return name == "all" || name == f.family
+	return slices.Contains(f.groups, name) || !f.optional && (name == "all" || name == f.family)
 }
 
 // Select returns the faults for a list of names: names of faults, families, "default", "standard",
@@ -159,5 +148,12 @@ func (c Catalog) SelectFor(names []string, n int, suits func(Fault) error) ([]Fa
 	return chosen, nil
 }
 
+// The groups that a fault may list. The group "default" omits the usual faults that start a new
+// node or several in turn, which takes seconds on Docker.
+const defaultGroup, standardGroup, usualGroup = "default", "standard", "usual"
+
+// standardGroups returns the groups of a standard fault.
+func standardGroups() []string { return []string{defaultGroup, standardGroup, usualGroup} }
+
 // groupNames returns the groups of faults that are not families.
-func groupNames() []string { return []string{"default", "standard", "usual", "all", "none"} }
+func groupNames() []string { return append(standardGroups(), "all", "none") }
