@@ -23,7 +23,7 @@ import (
 func lostWrites(
 	ev *opcheck.Evaluation, promised txn.Consistency, calls []history.Call, txns []txn.Txn,
 ) (lost []txn.Anomaly, undecided string) {
-	if promised.IsStrict() || ev.History.Header.Workload == "" { // "": a history of another tool
+	if promised.IsStrict() || ev.IsImported() {
 		return nil, ""
 	}
 	finalStart := stale.FinalRound(ev.History)

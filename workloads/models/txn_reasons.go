@@ -15,12 +15,6 @@ var (
 		Code: "too many orders of writes",
 		Text: "the search for an order of the writes reached its limit (read keys more often)",
 	}
-	errSessionBehindBalancer = &reason.Error{
-		Code: "session order violated behind a load balancer",
-		Text: "a client's transactions took effect out of order, but its endpoint may be a load " +
-			"balancer that sent them to several nodes (list all nodes in attach.endpoints, without " +
-			"load_balancer)",
-	}
 	errSessionsUnchecked = &reason.Error{
 		Code: "the order of sessions was not checked",
 		Text: "the transactions are serializable, but the order of sessions could not be checked",

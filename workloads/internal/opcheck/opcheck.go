@@ -43,6 +43,9 @@ type Operation struct {
 	Response json.RawMessage // nil if there is none
 }
 
+// IsImported reports whether another tool recorded the history.
+func (ev *Evaluation) IsImported() bool { return ev.History.Header.Workload == "" }
+
 // Operation returns the operation at index i of Calls.
 func (ev *Evaluation) Operation(i int32) *Operation {
 	c := &ev.Calls[i]

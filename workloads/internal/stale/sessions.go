@@ -5,7 +5,9 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/finding/class"
+	"github.com/raftcheck/raftcheck/harness/finding/reason"
 	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/workloads/internal/opcheck"
 )
 
@@ -35,17 +37,37 @@ func newSessionTracker(h *history.History) sessionTracker {
 	return sessionTracker{exits: exitsOf(h), byProcess: map[history.Process]*session{}}
 }
 
-// Sessions returns a positive number for the session of each operation of a run, by the index of
-// its invocation. If h is a part of a history, the operations of other parts also end sessions.
-func Sessions(h *history.History) map[int32]int {
+// Sessions returns a positive number for each transaction that is in a session, by the index of its
+// invocation. In a history of another tool, a session is a process, as in Elle. The clients of a
+// run carry nothing over to their next connection, so there a session is a connection. If the store
+// may not be to blame for the order within these sessions, doubt says why.
+func Sessions(ev *opcheck.Evaluation) (numbers map[int32]int, doubt *reason.Error) {
+	h, numbers := ev.History, map[int32]int{}
+	if ev.Promises.Attached.IsBalanced() {
+		doubt = errSessionBehindBalancer
+	}
+	if ev.IsImported() {
+		for _, c := range ev.Calls {
+			if p := h.Invocation(&c).Process; p != history.Initial {
+				numbers[c.Invoke] = int(p) + 1
+			}
+		}
+		return numbers, doubt
+	}
+	// If h is a part of a history, the operations of other parts also end sessions.
 	whole := &history.History{Header: h.Header, Ops: h.Ops, Complete: h.Complete}
 	calls, _ := whole.Calls() // empty if the history is malformed; checkers say why
-	tracker, numbers := newSessionTracker(h), map[int32]int{}
+	tracker := newSessionTracker(h)
 	for _, c := range calls {
-		s := tracker.sessionOf(&opcheck.Operation{Call: c, Begin: h.Served(&c)}, h.Invocation(&c).Node)
-		numbers[c.Invoke] = s.number
+		op := h.Invocation(&c)
+		s := tracker.sessionOf(&opcheck.Operation{Call: c, Begin: h.Served(&c)}, op.Node)
+		// A read of a single key is not sent as a transaction, so it follows the promise about reads.
+		isPlainRead := op.Key != "" && op.F != "append"
+		if c.Outcome == history.Ok && (!isPlainRead || sut.Reads(ev.Promises.Reads) != sut.Eventual) {
+			numbers[c.Invoke] = s.number
+		}
 	}
-	return numbers
+	return numbers, doubt
 }
 
 func exitsOf(h *history.History) map[string][]time.Duration {
