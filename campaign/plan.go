@@ -72,7 +72,9 @@ func (p *Plan) KnowsBuilds() bool { return p.Rights().KnowsBuild && p.savedRight
 // KindsOf returns the kinds of fault that the steps inject, sorted.
 func KindsOf(steps []nemesis.Step) (kinds []string) {
 	for _, step := range steps {
-		kinds = append(kinds, step.Fault)
+		if step.IsFault() {
+			kinds = append(kinds, step.Fault)
+		}
 	}
 	return collect.Distinct(kinds)
 }
@@ -107,11 +109,11 @@ func (p *Plan) Cut(until time.Duration) time.Duration {
 		return 0
 	}
 	steps := slices.DeleteFunc(slices.Clone(p.Schedule.Steps), func(s nemesis.Step) bool {
-		return s.At >= until
+		return s.IsFault() && s.At >= until
 	})
 	// A run without faults has no final heal. The failure may need that heal, which restarts the nodes
 	// that another bug has crashed.
-	if len(steps) == 0 && p.healedBefore(until) {
+	if !slices.ContainsFunc(steps, nemesis.Step.IsFault) && p.healedBefore(until) {
 		return 0
 	}
 	p.Config.TimeLimit = until + AfterFaults

@@ -109,7 +109,7 @@ func (in *interpreter) expectRecovery(now time.Duration) {
 // The usual functions are taken from the whole run, since at a low rate the baseline has too few
 // operations. It returns true while writes are held, since the checkpoint then does the waiting.
 func (in *interpreter) works() bool {
-	if in.checkpoints.holdsWrites {
+	if in.requests.HoldsWrites() {
 		return true
 	}
 	if !in.service.faultSeen {

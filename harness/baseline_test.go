@@ -11,7 +11,7 @@ import (
 
 // TestClusterWorksWithoutABaseline injects the first fault before the first response.
 func TestClusterWorksWithoutABaseline(t *testing.T) {
-	in := &interpreter{}
+	in := &interpreter{requests: noRequests{}}
 	in.service.recordFaultChange(time.Second)
 	if in.works() {
 		t.Error("works() = true before the first response")
@@ -23,7 +23,7 @@ func TestClusterWorksWithoutABaseline(t *testing.T) {
 }
 
 func TestFinalPhaseIsShortIfNothingSucceeds(t *testing.T) {
-	in := &interpreter{healed: true, service: serviceTracker{faultSeen: true}}
+	in := &interpreter{requests: noRequests{}, healed: true, service: serviceTracker{faultSeen: true}}
 	in.service.add(&history.Op{F: "dequeue", Node: "n1", Type: history.Fail}, time.Second)
 	if got := in.finalWaitLimit(time.Hour); got != timing.ShortWait {
 		t.Errorf("after a refusal it waits for %v, want %v", got, timing.ShortWait)
@@ -35,7 +35,7 @@ func TestFinalPhaseIsShortIfNothingSucceeds(t *testing.T) {
 }
 
 func TestAMemberWithoutWritersOwesOnlyReads(t *testing.T) {
-	in := &interpreter{coveredNodes: 2}
+	in := &interpreter{requests: noRequests{}, coveredNodes: 2}
 	in.setNodes([]sut.Node{{ID: "n1"}, {ID: "n2"}, {ID: "n3"}})
 	in.readers.Rate = 1
 	for _, node := range []string{"n1", "n2"} {

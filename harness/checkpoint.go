@@ -7,8 +7,6 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/generator"
 	"github.com/raftcheck/raftcheck/harness/history"
-	"github.com/raftcheck/raftcheck/harness/observe/api"
-	"github.com/raftcheck/raftcheck/harness/timeline"
 	"github.com/raftcheck/raftcheck/internal/stdext/wait"
 )
 
@@ -17,53 +15,19 @@ import (
 // ends with a checkpoint. A run that sends the store's own requests also has the checkpoints that
 // the steps of its plan ask for.
 
-// plannedCheckpoints is the state of the checkpoints that a plan asks for.
-type plannedCheckpoints struct {
-	// compareNodes makes a checkpoint while no operation is pending. It is nil if the run has none.
-	compareNodes func(context.Context) error
-	// due says that a checkpoint follows as soon as no fault is active.
-	due bool
-	// holdsWrites stops clients from writing between the two checkpoints of a step with [api.Around].
-	holdsWrites bool
-	// totalPause is the time of all checkpoints, during which the clock of the plan stops.
-	totalPause time.Duration
-}
-
-// checkpointOf returns the checkpoints that an operation of the nemesis asks for, and its action,
-// such as "inject" or "heal". Both are "" if the run has no planned checkpoints, or has a script.
-func (in *interpreter) checkpointOf(op *history.Op) (_ api.When, action string) {
-	var record timeline.FaultRecord
-	hasCheckpoints := in.checkpoints.compareNodes != nil && in.script == nil
-	if !hasCheckpoints || !record.Decode(op.Value, &record.Checkpoint, &record.Action) {
-		return "", ""
+// attachRequests lets [Test.Requests] follow the run, and make checkpoints during the work.
+func (r *run) attachRequests(in *interpreter, w *watcher) {
+	if r.Requests == nil {
+		return
 	}
-	return api.When(record.Checkpoint), record.Action
-}
-
-// checkpointBefore makes the checkpoint before the step that op begins, if the step asks for it.
-func (in *interpreter) checkpointBefore(
-	ctx context.Context, gen generator.Generator, op *history.Op,
-) error {
-	when, action := in.checkpointOf(op)
-	if when != api.Around || action != "inject" || !in.isFaultFree() {
-		return nil
+	in.requests = r.Requests(
+		Live{Now: r.now, Times: r.times(), Stopwatch: r.Stopwatch, run: r, in: in})
+	in.compareNodes = func(ctx context.Context) error {
+		began := r.now()
+		return in.requests.Compare(ctx, began, func() (bool, error) {
+			return r.settle(ctx, in, w, began, r.times().QuiescenceWait(), false)
+		})
 	}
-	in.checkpoints.holdsWrites = true
-	return in.pauseForCheckpoint(ctx, gen)
-}
-
-// checkpointIfDue makes the checkpoint after a step, once all faults are healed.
-func (in *interpreter) checkpointIfDue(ctx context.Context, gen generator.Generator) error {
-	c := &in.checkpoints
-	if !c.due {
-		return nil
-	}
-	c.holdsWrites = false // even if another fault delays the checkpoint
-	if !in.isFaultFree() || in.endsEarly {
-		return nil
-	}
-	c.due = false
-	return in.pauseForCheckpoint(ctx, gen)
 }
 
 // pauseForCheckpoint waits for the pending operations, and makes a checkpoint.
@@ -83,9 +47,9 @@ func (in *interpreter) pauseForCheckpoint(ctx context.Context, gen generator.Gen
 	}
 	activity := in.activity
 	in.activity = nil
-	err = in.checkpoints.compareNodes(ctx)
+	err = in.compareNodes(ctx)
 	in.activity = activity
-	in.checkpoints.totalPause += in.now() - began
+	in.checkpointTime += in.now() - began
 	// The clients could not show a recovery meanwhile, so the wait for it begins anew.
 	in.recovery.beginPeriod()
 	in.expectRecovery(in.now())
@@ -106,27 +70,27 @@ func (in *interpreter) compareUntil(
 	return nil
 }
 
-// directReader sends the reads of a checkpoint. They stay out of the history of operations, since
-// they say nothing about the service. It maps each node to a client process of its own, so that
+// DirectReader sends the reads of a checkpoint. They stay out of the history of operations, since
+// they say nothing about the service. Each node has a client process of its own, so that
 // connections stay open.
-type directReader map[string]history.Process
+type DirectReader struct {
+	clients   Clients
+	processes map[string]history.Process
+}
 
-// readerOfNodes returns the run's [directReader], with a process for each node that serves now.
-func (in *interpreter) readerOfNodes() directReader {
-	if in.directReader == nil {
-		in.directReader = directReader{}
-	}
+// readerOfNodes returns the run's [DirectReader], with a process for each node that serves now.
+func (in *interpreter) readerOfNodes() DirectReader {
 	for _, node := range namesOf(in.targets) {
-		if _, ok := in.directReader[node]; !ok {
-			in.directReader[node] = in.nextProcess
+		if _, ok := in.directProcesses[node]; !ok {
+			in.directProcesses[node] = in.nextProcess
 			in.nextProcess++
 		}
 	}
-	return in.directReader
+	return DirectReader{in.clients, in.directProcesses}
 }
 
-// read returns the completion of op on a node. Calls for different nodes may overlap.
-func (d directReader) read(ctx context.Context, c Clients, node string, op history.Op) history.Op {
-	op.Process, op.Type, op.Node = d[node], history.Invoke, node
-	return c.Do(ctx, op).Op
+// Read returns the completion of op on a node. Calls for different nodes may overlap.
+func (d DirectReader) Read(ctx context.Context, node string, op history.Op) history.Op {
+	op.Process, op.Type, op.Node = d.processes[node], history.Invoke, node
+	return d.clients.Do(ctx, op).Op
 }

@@ -53,7 +53,7 @@ func (r *run) finishRequired(ctx context.Context, in *interpreter) error {
 // last round.
 func (r *run) runFinalReads(ctx context.Context, in *interpreter) error {
 	r.Stopwatch.Begin("final reads")
-	err := errors.Join(r.finishRequired(ctx, in), in.responses.finishWrites(ctx))
+	err := errors.Join(r.finishRequired(ctx, in), in.requests.FinishWrites(ctx))
 	if err != nil || ctx.Err() != nil {
 		return err
 	}

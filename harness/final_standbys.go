@@ -44,7 +44,7 @@ type standbyComparer struct {
 	in         *interpreter
 	reads      []history.Op
 	stallLimit time.Duration
-	reader     directReader
+	reader     DirectReader
 	primary    string
 	standbys   map[string]*standbyProgress
 }
@@ -126,7 +126,7 @@ func (c *standbyComparer) compare(ctx context.Context, node string, s *standbyPr
 
 // read returns the result of op on a node.
 func (c *standbyComparer) read(ctx context.Context, node string, op history.Op) (string, error) {
-	op = c.reader.read(ctx, c.in.clients, node, op)
+	op = c.reader.Read(ctx, node, op)
 	if node != c.primary && op.Type == history.Ok {
 		c.standbys[node].Writable = true // a read-only standby completes its reads with Fail
 	}

@@ -33,8 +33,8 @@ func (r *run) finalStatus(ctx context.Context, in *interpreter, w *watcher) erro
 		limit = survivorsWait
 	}
 	settled, err := r.settle(ctx, in, w, began, limit, true)
-	if err == nil && ctx.Err() == nil && in.responses != nil {
-		err = in.responses.compare(ctx, began, settled)
+	if err == nil && ctx.Err() == nil {
+		err = in.requests.Compare(ctx, began, func() (bool, error) { return settled, nil })
 	}
 	if err != nil || ctx.Err() != nil { // the nodes did not get their time to catch up
 		return err

@@ -1,6 +1,6 @@
 // Package harness carries out a run. The caller passes in the workload, the faults, the system and
-// the runtime. Of workloads it knows only the checkpoints of a store's own requests, and the
-// standbys of a SQL database.
+// the runtime. Of workloads it knows only the standbys of a SQL database, and the interface
+// [Requests].
 //
 // A run starts the cluster and waits until every node knows a leader. Clients work, at first
 // without faults, then while the nemesis injects them. When the time is over the clients stop, all
@@ -21,7 +21,6 @@ import (
 	"github.com/raftcheck/raftcheck/harness/finding/class"
 	"github.com/raftcheck/raftcheck/harness/generator"
 	"github.com/raftcheck/raftcheck/harness/history"
-	"github.com/raftcheck/raftcheck/harness/observe/api"
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/harness/timing"
 )
@@ -104,13 +103,10 @@ type Test struct {
 	MustWrite bool
 	// Final returns the reads for every node once all faults are healed.
 	Final func() []history.Op
-	// API is set if Operations sends the store's own requests. The run then compares the responses of
-	// the nodes at checkpoints.
-	API *api.Generator
-	// IsTrial marks a quick run that only suggests whether an [api.Script] fails, and is never valid.
-	// A checkpoint ends once a response has been wrong for an election timeout. The run has no final
-	// phases, and also ends at a crash.
-	IsTrial bool
+	// Requests is set if Operations sends the store's own requests.
+	Requests func(Live) Requests
+	// OnlyWork marks a quick run that is never valid. It ends with the work, or at a crash.
+	OnlyWork bool
 	// Converged is set if reads may be stale. It reports whether the latest round of final reads,
 	// which has been flushed to the recorder, found every acknowledged write.
 	Converged func(ctx context.Context) bool

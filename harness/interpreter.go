@@ -3,7 +3,6 @@ package harness
 import (
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"log/slog"
 	"time"
@@ -11,7 +10,6 @@ import (
 	"github.com/raftcheck/raftcheck/harness/generator"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/nodelog/logalarm"
-	"github.com/raftcheck/raftcheck/harness/observe/api"
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/harness/sut/capability"
 	"github.com/raftcheck/raftcheck/harness/sut/topology"
@@ -55,11 +53,13 @@ type interpreter struct {
 	prober       prober
 	writePauses  writePauses
 	listeners    listeners
-	checkpoints  plannedCheckpoints
-	script       *api.Script       // nil unless the plan lists the writes
-	responses    *responseComparer // nil unless the run sends the store's own requests
-	directReader directReader
-	rotates      bool // see [RoamInTurn]
+	requests     Requests
+	// compareNodes makes a checkpoint while no operation is pending. checkpointTime is the time of all
+	// checkpoints, during which the clock of the plan stops.
+	compareNodes    func(context.Context) error
+	checkpointTime  time.Duration
+	directProcesses map[string]history.Process // see [DirectReader]
+	rotates         bool                       // see [RoamInTurn]
 	// lastWrite is when a client last completed a write.
 	lastWrite time.Duration
 	// nextProcess is the next unused process number.
@@ -126,6 +126,7 @@ func newInterpreter(
 	numWorkers := max(t.Concurrency, t.FinalConcurrency)
 	in := &interpreter{
 		log: t.Log, rec: rec, now: now, clients: clients, progress: t.Progress,
+		requests: noRequests{}, directProcesses: map[string]history.Process{},
 		free:        workerQueue{total: t.Concurrency},
 		listeners:   listeners{workers: map[string][]int{}},
 		service:     serviceTracker{byGroup: map[string]*observedService{}},
@@ -212,8 +213,8 @@ func (in *interpreter) loop(ctx context.Context, gen generator.Generator, withFa
 		if ctx.Err() != nil || in.endsEarly && isWorkPhase {
 			genDone, in.faultsOver = true, true
 		}
-		if !genDone {
-			if err := errors.Join(in.checkpointIfDue(ctx, gen), in.followScript(ctx, gen)); err != nil {
+		if !genDone && in.requests.TakeCheckpoint() {
+			if err := in.pauseForCheckpoint(ctx, gen); err != nil {
 				return err
 			}
 		}
@@ -231,7 +232,7 @@ func (in *interpreter) loop(ctx context.Context, gen generator.Generator, withFa
 			wake = min(wake, wakeAt)
 		}
 		// Only the final phase runs without faults. It reads every key, so it needs no readers or probes.
-		if !genDone && withFaults && !in.checkpoints.holdsWrites {
+		if !genDone && withFaults && !in.requests.HoldsWrites() {
 			state, wakeAt, err := in.readOrProbe()
 			if err != nil {
 				return err

@@ -31,8 +31,11 @@ func (in *interpreter) startFault(
 		}
 		return state, op.Time + in.planDelay(), nil
 	}
-	if err := errors.Join(in.responses.stopReadingAlone(),
-		in.checkpointBefore(ctx, gen, &op)); err != nil {
+	needsCheckpoint, err := in.requests.BeforeFault(&op)
+	if needsCheckpoint && err == nil {
+		err = in.pauseForCheckpoint(ctx, gen)
+	}
+	if err != nil {
 		return state, 0, err
 	}
 	now := in.now()
@@ -59,13 +62,13 @@ func (in *interpreter) startFault(
 
 // isPlanPaused reports whether the nemesis has to wait for the cluster.
 func (in *interpreter) isPlanPaused() bool {
-	return in.recovery.pausesPlan() || in.restarts.isPaused || in.script.HoldsFaults(in.now())
+	return in.recovery.pausesPlan() || in.restarts.isPaused
 }
 
 // planDelay returns for how long the plan has been paused in total. The clock of the nemesis stops
 // during pauses, so it is behind the run's clock by that much.
 func (in *interpreter) planDelay() time.Duration {
-	return in.recovery.totalPause + in.restarts.totalPause + in.checkpoints.totalPause
+	return in.recovery.totalPause + in.restarts.totalPause + in.checkpointTime
 }
 
 // callNemesis turns a panic of the nemesis into an error.
@@ -96,11 +99,7 @@ func (in *interpreter) recordFault(result faultResult) error {
 	in.expectRecovery(result.op.Time)
 	in.readOnly.stepEnds(result.op.Time)
 	in.trackUpgrade(&result.op)
-	in.responses.faultEnded(&result.op)
-	in.recordFaultInScript(&result.op)
-	if when, action := in.checkpointOf(&result.op); when != "" && action == "heal" {
-		in.checkpoints.due = true
-	}
+	in.requests.AfterFault(&result.op)
 	in.state.Broken = in.nemesis.Active()
 	return in.record(result.op)
 }

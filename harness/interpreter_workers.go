@@ -9,7 +9,6 @@ import (
 	"github.com/raftcheck/raftcheck/harness/clientdriver"
 	"github.com/raftcheck/raftcheck/harness/generator"
 	"github.com/raftcheck/raftcheck/harness/history"
-	"github.com/raftcheck/raftcheck/harness/observe/api"
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/harness/timeline"
 )
@@ -107,7 +106,7 @@ func (in *interpreter) startOperation(
 	}
 	// A write pause does not apply if the generator's next operation is required by the checkers. So
 	// check for a pause first: after gen.Next, the check would look at the following operation.
-	writesPaused := in.inWritePause(now) || in.checkpoints.holdsWrites
+	writesPaused := in.inWritePause(now) || in.requests.HoldsWrites()
 	op, state := gen.Next(now, i)
 	switch {
 	case state == generator.Done:
@@ -134,8 +133,8 @@ func (in *interpreter) dispatch(i int, op history.Op, now time.Duration) error {
 	if index, known := w.nodeByGroup[op.Group]; known {
 		w.nodeIndex = index
 	}
-	if api.IsScripted(&op) {
-		in.aim(w, op.Node, op.Group)
+	if in.requests.IsStep(&op) {
+		in.aim(w, op.Node != "", op.Group)
 		op.Node = ""
 	} else if in.rotates && w.roams {
 		in.rotate(w, op.Group)
@@ -155,6 +154,20 @@ func (in *interpreter) dispatch(i int, op history.Op, now time.Duration) error {
 	}
 	w.queue <- op
 	return nil
+}
+
+// aim moves a worker to the leader or to a follower, as a step of the plan asks. The worker stays
+// where it is if the leader is not known. It also does not return to the leader during a fault if
+// its last operation failed.
+func (in *interpreter) aim(w *worker, toFollower bool, group string) {
+	switch leader := in.targetIndex(in.servingLeader(group)); {
+	case leader < 0: // the leader is not known
+	case toFollower:
+		w.nodeIndex = (leader + 1) % len(in.targets)
+	case w.failures == 0 || in.isFaultFree():
+		w.nodeIndex = leader
+	}
+	in.keepConnection(w)
 }
 
 // release marks worker i as free. refused is true if its node rejected the operation because
@@ -191,14 +204,14 @@ func (in *interpreter) recordResult(result workerResult, gen generator.Generator
 		delete(w.processByNode, w.nodeIndex)
 	}
 	// A watch may succeed on a node that is cut off, so it says nothing about the service.
-	if result.Op.F != timeline.Watch && !api.IsScripted(&result.Op) {
+	if result.Op.F != timeline.Watch && !in.requests.IsStep(&result.Op) {
 		in.service.add(&result.Op, w.began)
 		in.recovery.add(&result.Op, max(w.began, result.Op.Start))
 	}
 	if !result.Op.OnlyReads() {
 		in.lastWrite = in.now()
 	}
-	in.responses.learn(&result.Op, w.began)
+	in.requests.Completed(&result.Op, w.began)
 	in.trackLeaderHint(result.Leader)
 	in.roam(w, result.Done)
 	if w.roams && result.Op.Group != "" {

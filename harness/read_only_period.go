@@ -31,7 +31,7 @@ func (p *readOnlyPeriod) stepBegins(op *history.Op) {
 	if !record.Decode(op.Value, &record.Action, &record.Scenario) || record.Action != "heal" {
 		return
 	}
-	if p.heals%healsPerReadOnlyPeriod == 0 || record.Scenario == timing.Ending {
+	if p.heals%healsPerReadOnlyPeriod == 0 || timing.PolicyOf(record.Scenario).TestsLiveness {
 		p.until = history.Never // until stepEnds sets the deadline
 	}
 	p.heals++

@@ -154,7 +154,7 @@ func (r *run) drive(ctx context.Context) error {
 	}
 	in := newInterpreter(r.Test, rec, clients, nodes, r.now)
 	in.connect(w)
-	r.planCheckpoints(in, w)
+	r.attachRequests(in, w)
 	in.lookupNodes, in.abort, in.alarms = r.lookupNodes, abort, r.patterns
 	in.onFault = func(name string) { r.markCrashStates(ctx, name, in.members) }
 	in.onFault("boot")
@@ -173,7 +173,7 @@ func (r *run) drive(ctx context.Context) error {
 	err = errors.Join(r.phasesUntilDeadline(ctx, in, w), in.stopWatching(w))
 	r.Stopwatch.Begin("idle")
 	stopMeter()
-	if err == nil && ctx.Err() == nil && !r.IsTrial {
+	if err == nil && ctx.Err() == nil && !r.OnlyWork {
 		meter.watchIdle(ctx)
 	}
 	return r.finish(ctx, in, err)
@@ -210,9 +210,34 @@ func (r *run) phasesUntilDeadline(ctx context.Context, in *interpreter, w *watch
 	return errors.Join(err, in.observe(timeline.Deadline, "", struct{}{}))
 }
 
-// runPhases carries out the phases of a run: work with and without faults, heal, recovery, final
-// reads, final status.
+// runPhases carries out the phases of a run in order, until one fails or ctx ends. The heal comes
+// in any case.
 func (r *run) runPhases(ctx context.Context, in *interpreter, w *watcher) error {
+	if err := r.beginWork(ctx, in, w); err != nil {
+		return err
+	}
+	err := errors.Join(r.work(ctx, in), r.ownFailure(ctx, in))
+	if r.OnlyWork {
+		return err
+	}
+	err = errors.Join(err, r.heal(ctx, in), r.recordChildWatch(in), r.recordWorkingDisks(in),
+		r.recordRefused(ctx, in), r.recordLogFiles(in))
+	if err != nil {
+		return err
+	}
+	for _, phase := range []func(context.Context, *interpreter) error{
+		r.awaitRecovery, r.runFinalReads, r.compareStandbys,
+		func(ctx context.Context, in *interpreter) error { return r.finalStatus(ctx, in, w) },
+	} {
+		if err == nil && ctx.Err() == nil {
+			err = phase(ctx, in)
+		}
+	}
+	return errors.Join(err, r.ownFailure(ctx, in))
+}
+
+// beginWork prepares the work: it waits for the cluster, and starts the clock of the plan.
+func (r *run) beginWork(ctx context.Context, in *interpreter, w *watcher) (err error) {
 	r.Stopwatch.Begin("work")
 	if err := in.beginPhase("work"); err != nil {
 		return err
@@ -222,68 +247,44 @@ func (r *run) runPhases(ctx context.Context, in *interpreter, w *watcher) error 
 			return err
 		}
 	}
-	if err := in.responses.readEmptyStore(ctx); err != nil {
+	if err := in.requests.BeginWork(ctx); err != nil {
 		return err
 	}
 	start := r.now()
+	in.workEnds = start + r.times().Work
 	if r.Nemesis != nil {
-		nemesis, err := r.Nemesis(Site{
+		in.nemesis, err = r.Nemesis(Site{
 			Cluster: r.cluster, Clients: in.clients, Start: start, Works: in.works,
 			Recovered: in.hasRecovered, Crashed: in.crashedMembers,
 			Note: func(f string, node sut.NodeID, value any) {
 				w.send(ctx, observation(r.now(), f, string(node), value))
 			},
 		})
-		if err != nil {
-			return err
-		}
-		in.nemesis = nemesis
 	}
-	end := start + r.times().Work
-	in.state.TimeLimit = r.times().Work
-	in.state.Leaderless = r.system.Leaderless || r.system.Sharded
-	in.stopwatch = r.Stopwatch
-	in.workEnds, in.activity = end, in.workActivity
-	err := in.run(ctx, generator.Unless(
-		func() bool { return r.isWorkOver(in) },
-		generator.Until(end+r.times().Overtime, r.Operations)), true)
-	err = errors.Join(err, in.responses.stopReadingAlone())
-	if r.IsTrial {
-		return errors.Join(err, in.stopScript(ctx, start), r.ownFailure(ctx, in))
-	}
-	in.checkpoints = plannedCheckpoints{totalPause: in.checkpoints.totalPause} // the plan is over
-	in.endsEarly = in.endsEarly || in.tooManyCrashed()
-	in.workEnds, in.activity = 0, nil
-	err = errors.Join(err, in.stopScript(ctx, start), r.ownFailure(ctx, in), r.heal(ctx, in),
-		r.recordChildWatch(in), r.recordWorkingDisks(in), r.recordRefused(ctx, in),
-		r.recordLogFiles(in))
-	if err != nil {
-		return err
-	}
-	if ctx.Err() != nil {
-		return r.ownFailure(ctx, in) // which may have happened during the heal
-	}
-	if err := r.awaitRecovery(ctx, in); err != nil || ctx.Err() != nil {
-		return errors.Join(err, r.ownFailure(ctx, in))
-	}
-	if err := r.runFinalReads(ctx, in); err != nil || ctx.Err() != nil {
-		return errors.Join(err, r.ownFailure(ctx, in))
-	}
-	if err := r.compareStandbys(ctx, in); err != nil || ctx.Err() != nil {
-		return errors.Join(err, r.ownFailure(ctx, in))
-	}
-	return errors.Join(r.finalStatus(ctx, in, w), r.ownFailure(ctx, in))
+	return err
 }
 
-// isWorkOver reports whether the clients have nothing left to do before the final heal.
-func (r *run) isWorkOver(in *interpreter) bool {
-	switch {
-	case in.tooManyCrashed(), r.IsTrial && len(in.crashedMembers()) > 0:
-		return true
-	case in.script != nil:
-		return in.faultsOver && in.script.IsDone()
+// work lets the clients work while the plan runs. If it runs out of time for the steps of the
+// client, it records that, so that the run cannot pass.
+func (r *run) work(ctx context.Context, in *interpreter) error {
+	began := r.now()
+	in.state.TimeLimit = r.times().Work
+	in.state.Leaderless = r.system.Leaderless || r.system.Sharded
+	in.stopwatch, in.activity = r.Stopwatch, in.workActivity
+	isOver := func() bool {
+		return in.tooManyCrashed() || r.OnlyWork && len(in.crashedMembers()) > 0 ||
+			in.faultsOver && in.requests.IsDone(r.now() >= in.workEnds)
 	}
-	return in.faultsOver && r.now() >= in.workEnds && !in.checkpoints.holdsWrites
+	ops := generator.Until(in.workEnds+r.times().Overtime, r.Operations)
+	err := in.run(ctx, generator.Unless(isOver, ops), true)
+	in.endsEarly = in.endsEarly || in.tooManyCrashed()
+	in.workEnds, in.activity = 0, nil
+	stepsLeft, endErr := in.requests.EndWork()
+	if stepsLeft && ctx.Err() == nil && !in.endsEarly {
+		err = errors.Join(err, in.recordTimeout(began, "the requests of the plan to be sent", ""),
+			in.observe(timeline.Deadline, "", struct{}{}))
+	}
+	return errors.Join(err, endErr)
 }
 
 // ownFailure returns the error of raftcheck itself that ended the work early, or nil. It records

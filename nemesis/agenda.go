@@ -27,13 +27,17 @@ const (
 	onRequest = time.Duration(math.MaxInt64)
 )
 
-// agenda is the scheduler of a [Nemesis]: it decides which step is injected or healed next. An
-// injection or a heal is called an action, and a step is open from the start of its injection to
-// the end of its heal. All times are on the run's clock. The zero value has nothing to do.
+// agenda is the scheduler of a [Nemesis]: it decides which step is injected or healed next, and
+// when a step of the client is due. An injection or a heal is called an action, and a step is open
+// from the start of its injection to the end of its heal. All durations are on the run's clock.
+// The zero value has nothing to do.
 type agenda struct {
-	mode    mode
-	steps   []*stepState
-	maxOpen int // how many steps may be open; 0 for any number
+	steps []*stepState // of the faults
+	// clientSteps are the steps of the client that have not ended, and lastWrite is when one of the
+	// others last wrote. The pause after it goes on while the clock of the plan stops.
+	clientSteps []Step
+	lastWrite   time.Time
+	maxOpen     int // how many steps may be open; 0 for any number
 	// times holds the limits that apply when the run falls behind its plan. In particular, times.Hold
 	// is the longest that a step waits for the cluster.
 	times timing.Faults
@@ -89,13 +93,17 @@ func (a *agenda) add(step Step, f fault, at, until time.Duration) {
 
 // isDone reports whether all steps are finished.
 func (a *agenda) isDone() bool {
-	return !slices.ContainsFunc(a.steps, func(s *stepState) bool { return s.stage != finished })
+	return !a.waitsForClient() &&
+		!slices.ContainsFunc(a.steps, func(s *stepState) bool { return s.stage != finished })
 }
 
 // next returns the step to act on now. If there is none, wake is when to call next again; 0 means
 // after the next operation has ended.
 func (a *agenda) next(now time.Duration) (due *stepState, wake time.Duration) {
 	a.blocked, a.upcoming = blockedStep{}, nil
+	if a.waitsForClient() {
+		return nil, 0
+	}
 	for _, s := range a.steps {
 		if !s.isOpen() && a.isTooLate(s, now) {
 			s.stage = finished
@@ -153,6 +161,14 @@ func (a *agenda) beginInjection(s *stepState, now time.Duration) {
 	}
 }
 
+// stopsIfDown reports whether the run is one of many. Its steps then wait for an overdue recovery,
+// and the plan stops if the cluster does not recover, since a restart could hide the failure. A
+// fault is retried only if no fault has taken effect. Any other run must test every fault of its
+// plan, so it retries them, and its steps begin even if the cluster has not recovered in time.
+func (a *agenda) stopsIfDown() bool {
+	return slices.ContainsFunc(a.steps, func(s *stepState) bool { return s.step.Policy().StopsIfDown })
+}
+
 // followsStore reports whether [timing.Faults.FollowStore] applies to s.
 func (a *agenda) followsStore(s *stepState) bool { return a.times.FollowStore && !s.inScenario() }
 
@@ -175,13 +191,13 @@ func (a *agenda) waitsForService(s *stepState, since, now time.Duration) bool {
 // steps wait:
 //   - a step with when=last;
 //   - a step of a scenario, if all other faults are healed;
-//   - in searchMode any other step, if all other faults are healed and the recovery is overdue.
+//   - if the plan [agenda.stopsIfDown], any other step once all are healed and recovery is overdue.
 //
-// The last two cases exclude steps that wait for a window. In searchMode a timeout sets a.gaveUp,
+// The last two cases exclude steps that wait for a window. In such a plan a timeout sets a.gaveUp,
 // so that the final checks see the stuck node. A step with when=last does not give up, and begins
 // after the timeout.
 func (a *agenda) waitsForRecovery(s *stepState, now time.Duration) bool {
-	overdue := a.mode == searchMode && now >= a.lastHeal+a.times.Hold/overdueDivisor
+	overdue := now >= a.lastHeal+a.times.Hold/overdueDivisor && a.stopsIfDown()
 	// Even a background fault may keep a node from serving, so wait only if no fault is in effect.
 	allHealed := a.isAlone(s) && !slices.ContainsFunc(a.steps, func(other *stepState) bool {
 		return other.isOpen() && other.isBackground()
@@ -195,7 +211,7 @@ func (a *agenda) waitsForRecovery(s *stepState, now time.Duration) bool {
 	if now < a.lastHeal+a.times.Hold {
 		return true
 	}
-	if a.mode == searchMode && !s.comesLast() {
+	if a.stopsIfDown() && !s.comesLast() {
 		a.gaveUp = true
 	}
 	return a.gaveUp
@@ -208,7 +224,7 @@ func (a *agenda) isTooLate(s *stepState, now time.Duration) bool {
 	switch injectsAgain := s.isRetry() && s.injects(); {
 	case a.gaveUp:
 		return true
-	case injectsAgain && len(a.tested) > 0 && a.mode == searchMode:
+	case injectsAgain && len(a.tested) > 0 && a.stopsIfDown():
 		return true // other runs of the search will test this fault
 	case s.comesLast():
 		return false

@@ -1,14 +1,12 @@
 package nemesis
 
-import "github.com/raftcheck/raftcheck/harness/timing"
-
 // The liveness phase ends the plan of a search: its faults test that the cluster still makes
 // progress after the main plan. It is stored as the scenario named "ending". Unlike other
 // scenarios, it also waits for the steps that belong to no scenario, however late they are. Those
 // steps never wait for the liveness phase.
 
 // inLivenessPhase reports whether s is a step of the liveness phase.
-func (s Step) inLivenessPhase() bool { return s.Scenario == timing.Ending }
+func (s Step) inLivenessPhase() bool { return s.Policy().TestsLiveness }
 
 // waitsForMainPlan reports whether s is a step of the liveness phase whose next action has to wait
 // for earlier steps outside scenarios.
@@ -21,10 +19,6 @@ func (a *agenda) waitsForMainPlan(s *stepState) bool {
 	if !s.step.inLivenessPhase() {
 		return false
 	}
-	at := s.step.At
-	if !s.injects() {
-		at += s.step.For
-	}
 	allInjected, allHealed, overlaps := true, true, false
 	for _, other := range a.steps {
 		injectsAgain := other.isRetry() && other.injects()
@@ -33,7 +27,7 @@ func (a *agenda) waitsForMainPlan(s *stepState) bool {
 			continue
 		}
 		allInjected = allInjected && !other.injects()
-		if other.step.At+other.step.For > at {
+		if other.step.At+other.step.For > s.plannedTime() {
 			overlaps = true
 		} else {
 			allHealed = false

@@ -27,7 +27,6 @@ func orderOf(t *testing.T, a agenda, took time.Duration, steps ...Step) string {
 	plan := Schedule{Steps: steps}.Number()
 	a.maxOpen, a.tested = plan.AtOnce(), map[string]bool{}
 	a.deposesLeader = func(Step) bool { return false }
-	a.mode = plan.mode()
 	for _, s := range plan.Steps {
 		f, err := s.configuredFault()
 		if err != nil {
@@ -102,9 +101,9 @@ func TestTheOrderOfThePlanOfASearch(t *testing.T) {
 	}
 }
 
-func TestASavedPlanKeepsItsMode(t *testing.T) {
-	for scenario, want := range map[string]mode{
-		"": normalMode, ", scenario: catch-up/kill/subject": normalMode, ", scenario: ending": searchMode,
+func TestASavedPlanKeepsItsPolicy(t *testing.T) {
+	for scenario, want := range map[string]bool{
+		"": false, ", scenario: catch-up/kill/subject": false, ", scenario: ending": true,
 	} {
 		env := up(t, 3)
 		text := "steps:\n  - {at: 0s, for: 1s, fault: kill" + scenario + "}"
@@ -116,8 +115,8 @@ func TestASavedPlanKeepsItsMode(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if n.agenda.mode != want {
-			t.Errorf("%s: got mode %d, want %d", text, n.agenda.mode, want)
+		if got := n.agenda.stopsIfDown(); got != want {
+			t.Errorf("%s: it stops if the cluster is down: got %t, want %t", text, got, want)
 		}
 	}
 }

@@ -15,7 +15,7 @@ const sameTimeTolerance = 10 * time.Millisecond
 
 // inScenario reports whether s belongs to a scenario: a sequence of steps that sets up a situation,
 // such as a node catching up, and injects a fault in it.
-func (s *stepState) inScenario() bool { return s.step.Scenario != "" }
+func (s *stepState) inScenario() bool { return s.step.Policy().KeepsOrder }
 
 // leaveScenario makes s an ordinary step, for another attempt after its scenario has ended.
 func (a *agenda) leaveScenario(s *stepState) {
@@ -25,12 +25,6 @@ func (a *agenda) leaveScenario(s *stepState) {
 	s.step.Scenario, s.step.During, s.step.Target = "", "", Follower
 	if targets := s.fault.Targets(); !slices.Contains(targets, Follower) {
 		s.step.Target = targets[0]
-	}
-	// If s was the only step left in the liveness phase, the rest of the plan runs in normalMode,
-	// like any plan without that phase, so that saved plans replay as recorded.
-	needsSearchMode := func(other *stepState) bool { return other.step.needsSearchMode() }
-	if !slices.ContainsFunc(a.steps, needsSearchMode) {
-		a.mode = normalMode
 	}
 }
 

@@ -59,6 +59,6 @@ func (a *agenda) waitsForStandby(s *stepState, now time.Duration) bool {
 // Scenarios and the random faults of a search do not: they are meant to hit a cluster that is still
 // recovering. The result depends only on the plan, so that a replay waits as the original run did.
 func (a *agenda) testsFailover(s *stepState) bool {
-	expectsHealth := s.step.inLivenessPhase() || a.mode == normalMode && !s.inScenario()
+	expectsHealth := s.step.inLivenessPhase() || !s.inScenario() && !a.stopsIfDown()
 	return expectsHealth && (s.step.Target == Leader || s.step.Target == Primary)
 }

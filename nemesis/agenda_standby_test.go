@@ -33,7 +33,8 @@ func TestAFaultIsHeldOnlyIfAStandbyMustTakeOver(t *testing.T) {
 		{"a follower, and then the leader", 20 * s, Follower, []sut.NodeID{"n1", "n2"}, false},
 	} {
 		a := agendaWithStandby(timing.Faults{Hold: time.Minute})
-		a.mode, a.leader, a.isServing = searchMode, "n1", func() bool { return false }
+		addEnding(a)
+		a.leader, a.isServing = "n1", func() bool { return false }
 		a.add(Step{ID: 1, Fault: "kill", Target: c.target}, fault{}, c.at, c.at+s)
 		a.checkedNext(t, c.at)
 		a.checkedResult(t, Value{Step: 1, Action: "inject", Outcome: Installed, Nodes: c.nodes,
@@ -42,6 +43,11 @@ func TestAFaultIsHeldOnlyIfAStandbyMustTakeOver(t *testing.T) {
 			t.Errorf("%s: held %t, want %t", c.name, heal == nil, c.held)
 		}
 	}
+}
+
+// addEnding makes a the agenda of a search.
+func addEnding(a *agenda) {
+	a.add(Step{ID: 9, At: time.Hour, Scenario: timing.Ending}, fault{}, time.Hour, 2*time.Hour)
 }
 
 func TestAFailoverWaitsForTheStandby(t *testing.T) {
@@ -60,7 +66,7 @@ func TestAFailoverWaitsForTheStandby(t *testing.T) {
 func TestASearchWaitsForTheStandbyOnlyInItsLivenessPhase(t *testing.T) {
 	for scenario, waits := range map[string]bool{"": false, "deposed": false, timing.Ending: true} {
 		a := agendaWithStandby(timing.Faults{})
-		a.mode = searchMode
+		addEnding(a)
 		a.add(Step{ID: 1, Fault: "kill", Target: Leader, Scenario: scenario}, fault{}, 1, 2)
 		if p, _ := a.checkedNext(t, time.Second); (p == nil) != waits {
 			t.Errorf("in scenario %q: waits %t, want %t", scenario, p == nil, waits)

@@ -56,6 +56,14 @@ func (s *stepState) mayBeInEffect() bool {
 	return (s.stage == toHeal || s.stage == healing) && s.outcome != SkippedFault
 }
 
+// plannedTime returns the time that the plan has for the running or next action of s.
+func (s *stepState) plannedTime() time.Duration {
+	if s.injects() {
+		return s.step.At
+	}
+	return s.step.At + s.step.For
+}
+
 func (s *stepState) isRetry() bool { return s.retries > 0 }
 
 func (s *stepState) comesLast() bool { return s.fault.when == whenLast }

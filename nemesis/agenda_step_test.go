@@ -99,7 +99,7 @@ func anyOf[T any](rng *rand.Rand, values ...T) T { return values[rng.IntN(len(va
 func randomAgenda(rng *rand.Rand) *agenda {
 	seconds := func(n int) time.Duration { return time.Duration(rng.IntN(n)) * time.Second }
 	rarely := func() bool { return rng.IntN(4) == 0 }
-	a := &agenda{mode: anyOf(rng, normalMode, searchMode), maxOpen: rng.IntN(4),
+	a := &agenda{maxOpen: rng.IntN(4),
 		tested: map[string]bool{}, leader: anyOf[sut.NodeID](rng, "", "n1"),
 		isServing: rarely, hasRecovered: rarely, windowWaitEnded: func(int) bool { return rarely() },
 		deposesLeader: func(s Step) bool { return s.Target == Leader },

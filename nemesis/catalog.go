@@ -111,6 +111,9 @@ func (c Catalog) unknownFaultError(name string) error {
 func (c Catalog) Bind(s Schedule) (Schedule, error) {
 	s.Steps, s.Custom = slices.Clone(s.Steps), slices.Clone(c.custom)
 	for i, step := range s.Steps {
+		if !step.IsFault() {
+			continue
+		}
 		f := c.lookup(step.Fault)
 		if f == nil {
 			return Schedule{}, fmt.Errorf("step %d: this program has no fault %q; use the program that "+

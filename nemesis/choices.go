@@ -3,6 +3,7 @@ package nemesis
 import (
 	"encoding/json"
 	"math/rand/v2"
+	"slices"
 	"strings"
 	"sync"
 
@@ -91,12 +92,15 @@ func (s Schedule) repeat(h *history.History, exactly bool) Schedule {
 			injected[v.Step] = v
 		}
 	}
-	steps := make([]Step, len(s.Steps))
+	steps := slices.Clone(s.Steps)
 	for i, step := range s.Steps {
+		if !step.IsFault() {
+			continue
+		}
 		recorded := injected[step.ID]
 		f, err := step.configuredFault()
 		def := definitionOf(f)
-		dependsOnRun := step.hasTrigger() || step.Scenario != "" || def.reactive
+		dependsOnRun := step.hasTrigger() || step.Policy().KeepsOrder || def.reactive
 		sameNodes := exactly && err == nil && !dependsOnRun && !def.changesMembersOrLeader
 		step.Chosen = recorded.Chosen.clone(!sameNodes)
 		hasOnlyNodes := recorded.Chosen == nil && len(recorded.Nodes) > 0

@@ -130,7 +130,7 @@ func chooseSides(env *Env, c *chooser, target []sut.NodeID) sides {
 	role, _, _ := strings.Cut(string(c.step.Target), "=")
 	movable := without(without(env.nonVoters(), target), env.ofKind(Target(role).kindName()))
 	oneRole := isVariableRole(Target(role)) && !strings.Contains(role, "+")
-	mayMove := oneRole && Target(role) != Primary && c.step.Scenario == ""
+	mayMove := oneRole && Target(role) != Primary && !c.step.Policy().KeepsOrder
 	if !mayMove || len(movable) == 0 {
 		return sides{}
 	}

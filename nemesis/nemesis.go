@@ -33,8 +33,9 @@ const (
 	Healed        Outcome = "healed"
 )
 
-// Nemesis runs a schedule. Next, Update and Active are called by one goroutine; Do may be called
-// concurrently with them and with itself. Heal is called when no other call is running.
+// Nemesis runs a schedule. Next, Update, Active and the methods for the steps of the client are
+// called by one goroutine; Do may be called concurrently with them and with itself. Heal is called
+// when no other call is running.
 type Nemesis struct {
 	env      *Env
 	catalog  Catalog // has the faults that [Nemesis.Drive] accepts
@@ -82,12 +83,16 @@ func New(env *Env, s Schedule, start time.Duration, log *slog.Logger) (*Nemesis,
 	}
 	n := &Nemesis{env: env, catalog: catalog, log: log, start: start, tasks: map[int]*task{},
 		groups: newGroupChooser(env.Groups)}
-	n.agenda = agenda{mode: s.mode(), maxOpen: s.AtOnce(), tested: map[string]bool{},
+	n.agenda = agenda{maxOpen: s.AtOnce(), tested: map[string]bool{},
 		deposesLeader: n.deposesLeader, lastHeal: start, lastAction: start,
 		windowWaitEnded: env.windowWaitEnded}
 	n.agenda.standby.CatchUp = capability.Of(env.System).StandbyTime()
 	n.agenda.standby.Restart(start + timing.Pace(env.Pace).StandbySetup())
 	for _, step := range s.Steps {
+		if !step.IsFault() {
+			n.agenda.clientSteps = append(n.agenda.clientSteps, step)
+			continue
+		}
 		f, err := n.add(step)
 		if err != nil {
 			return nil, fmt.Errorf("step %d: %w", step.ID, err)

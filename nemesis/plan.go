@@ -11,20 +11,19 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/observe/api"
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/harness/timing"
 )
 
-// Schedule is the whole fault plan of a run. The same seed and the same [Wishes] give the same
-// plan.
+// Schedule has the steps of a run. Their times alone give their order, so any subset of the steps
+// is a schedule too. The same seed and the same [Wishes] give the same schedule.
 type Schedule struct {
-	Steps []Step `json:"steps"`
-	// ClientSteps, if there are any, replace the random writes of the workload whole-api.
-	ClientSteps []api.Step `json:"client_steps,omitempty"`
+	Steps []Step
 	// Custom lists the custom faults that [Nemesis.Drive] accepts besides the faults of the steps.
 	// [Catalog.Bind] sets it.
-	Custom []Fault `json:"-"`
+	Custom []Fault
 }
 
-// Step is one fault at one time.
+// Step is one fault at one time: its injection and its heal. Or else it is a step of the client.
 type Step struct {
 	ID     int    `json:"step"`
 	Fault  string `json:"fault"`
@@ -41,8 +40,7 @@ type Step struct {
 	// During is the window that the fault waits for, such as "catch_up", starting at At and for at
 	// most Within; empty for none. Unlike an event, a window lasts for some time.
 	During string `json:"during,omitempty"`
-	// Scenario names the scenario that the step is a part of; empty for none. The injections and heals
-	// of all such steps keep the order of their times: each waits for the earlier ones.
+	// Scenario names the scenario that the step is a part of; empty for none. See [Step.Policy].
 	Scenario string `json:"scenario,omitempty"`
 	// Checkpoint asks for checkpoints, which compare the responses of the nodes; see package [api].
 	// "after" takes one when the step is healed. "around" also takes one before the step, with no
@@ -61,6 +59,23 @@ type Step struct {
 	// Custom is the definition of the fault; nil for a built-in fault. [Plan], [Catalog.ReadPlanFile]
 	// and [Catalog.Bind] set it.
 	Custom Fault `json:"-"`
+	// Client is the write or the comparison of a step without a fault, which has no other field than
+	// At. Such steps replace the random writes of the workload whole-api. A [Fault] never gets one.
+	Client *api.Step `json:"-"`
+}
+
+// IsFault reports whether the step injects and heals a fault.
+func (s Step) IsFault() bool { return s.Client == nil }
+
+// Policy says how the step is scheduled.
+func (s Step) Policy() timing.Policy { return timing.PolicyOf(s.Scenario) }
+
+// FaultSteps returns a copy of the steps, without those of the client.
+func (s Schedule) FaultSteps() []Step { return s.stored().Faults }
+
+// HasClientSteps reports whether the schedule says which writes to send.
+func (s Schedule) HasClientSteps() bool {
+	return slices.ContainsFunc(s.Steps, func(step Step) bool { return !step.IsFault() })
 }
 
 // partID identifies a step, or a part of one, in [activeFaults].
@@ -394,10 +409,10 @@ const maxLost = 3
 // AtOnce returns the largest number of steps that overlap. The steps with when=in-turn count as one
 // step that overlaps all others, since they may take much longer than planned.
 func (s Schedule) AtOnce() int {
-	most := 0
-	for _, a := range s.Steps {
+	most, steps := 0, s.FaultSteps()
+	for _, a := range steps {
 		n := 0
-		for _, b := range s.Steps {
+		for _, b := range steps {
 			coversStart := b.At <= a.At && a.At < b.At+b.For
 			if coversStart && !b.takesTurns() {
 				n++

@@ -48,7 +48,8 @@ func (s Schedule) On(events []string, share float64, rng *rand.Rand) Schedule {
 		step := &s.Steps[i]
 		f, err := step.configuredFault()
 		def := definitionOf(f)
-		hasOwnTiming := def.reactive || def.when != "" || step.Scenario != "" || step.During != ""
+		hasOwnTiming := def.reactive || def.when != "" || step.Policy().KeepsOrder ||
+			step.During != ""
 		if err != nil || rng.Float64() >= share || hasOwnTiming || def.changesMembersOrLeader {
 			continue
 		}

@@ -34,7 +34,7 @@ type planFile struct {
 	// KeepMajority is the default for all steps.
 	KeepMajority bool            `json:"keep_majority"`
 	Steps        []yamldoc.Value `json:"steps"`
-	ClientSteps  []api.Step      `json:"client_steps"`
+	Client       []ClientStep    `json:"client_steps"`
 }
 
 // maxWithin bounds how long a step waits for its event, and maxWindowWait for its window. A search
@@ -91,7 +91,7 @@ func (c Catalog) parsePlan(
 	if err == nil {
 		err = doc.Decode(&file)
 	}
-	lacksSteps := err == nil && len(file.Steps)+len(file.ClientSteps) == 0
+	lacksSteps := err == nil && len(file.Steps)+len(file.Client) == 0
 	if lacksSteps || errors.Is(err, yamldoc.ErrEmpty) {
 		return s, fmt.Errorf("%s: the plan has no steps; want for example\n"+
 			"steps:\n  - {at: 2s, for: 3s, fault: kill, target: leader}", name)
@@ -100,7 +100,7 @@ func (c Catalog) parsePlan(
 		return s, err
 	}
 	s, err = c.DecodeSteps(doc.At("steps"), file.KeepMajority, limit, n, system)
-	s.ClientSteps = file.ClientSteps
+	s.Steps = storedSchedule{s.Steps, file.Client}.steps()
 	return s, err
 }
 

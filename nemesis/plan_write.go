@@ -17,8 +17,12 @@ import (
 // step depend on its ID.
 func (s Schedule) Number() Schedule {
 	s.Steps = slices.Clone(s.Steps)
+	id := 0
 	for i := range s.Steps {
-		s.Steps[i].ID = i + 1
+		if s.Steps[i].IsFault() {
+			id++
+			s.Steps[i].ID = id
+		}
 	}
 	return s
 }
@@ -31,7 +35,8 @@ func (s Schedule) WritePlan(w io.Writer, head ...string) error {
 		fmt.Fprintf(out, "# %s\n", line)
 	}
 	fmt.Fprintln(out, "steps:")
-	for _, step := range s.Steps {
+	file := s.stored()
+	for _, step := range file.Faults {
 		fields := []string{
 			"at: " + step.At.String(), "for: " + step.For.String(), "fault: " + step.Fault,
 			"target: " + yamldoc.FlagValue(string(step.Target)),
@@ -69,10 +74,10 @@ func (s Schedule) WritePlan(w io.Writer, head ...string) error {
 		}
 		fmt.Fprintf(out, "  - {%s}\n", strings.Join(fields, ", "))
 	}
-	if len(s.ClientSteps) > 0 {
+	if len(file.Client) > 0 {
 		fmt.Fprintln(out, "client_steps:")
 	}
-	for _, step := range s.ClientSteps {
+	for _, step := range file.Client {
 		raw, err := json.Marshal(step)
 		if err != nil {
 			return err

@@ -60,7 +60,7 @@ func (t *subjectTracker) set(id sut.NodeID) {
 func (t *subjectTracker) update(step Step, hit []sut.NodeID) {
 	role, _, _ := strings.Cut(string(step.Target), "=")
 	setsSubject := slices.Contains([]Target{Leader, Follower, subject}, Target(role))
-	if setsSubject && step.Scenario != "" && step.During == "" && len(hit) > 0 {
+	if setsSubject && step.Policy().KeepsOrder && step.During == "" && len(hit) > 0 {
 		t.set(hit[0])
 	}
 }

@@ -5,21 +5,32 @@ import (
 	"slices"
 	"time"
 
+	"github.com/raftcheck/raftcheck/harness"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/observe/api"
 	"github.com/raftcheck/raftcheck/harness/sut/capability"
 	"github.com/raftcheck/raftcheck/nemesis"
+	"github.com/raftcheck/raftcheck/run/internal/apirun"
 	"github.com/raftcheck/raftcheck/run/pasts"
 	"github.com/raftcheck/raftcheck/workloads"
 )
 
-// apiGenerator returns the generator of the store's own requests among ops, or nil. These are the
-// requests in the section "api" of the system file.
-func apiGenerator(ops workloads.Operations) *api.Generator {
-	if source, ok := ops.(interface{ APIGenerator() *api.Generator }); ok {
-		return source.APIGenerator()
+// addRequests adds the checkpoints and the client's steps to a test, if ops sends the store's own
+// requests: those in the section "api" of the system file. The result is nil without such steps.
+func (r *activeRun) addRequests(test *harness.Test, ops workloads.Operations) *apirun.Client {
+	source, ok := ops.(interface{ APIGenerator() *api.Generator })
+	if !ok || source.APIGenerator() == nil {
+		return nil
 	}
-	return nil
+	opts := apirun.Options{API: source.APIGenerator(), System: capability.Of(r.System),
+		IsTrial: r.IsTrial}
+	if r.hasClientSteps() {
+		opts.API.OnlyReads, opts.API.LastRead = true, r.LastRead
+		opts.Client = apirun.NewClient(test.Operations, opts.System)
+		test.Operations, test.Unpaced = opts.Client, nil
+	}
+	test.Requests = opts.Attach
+	return opts.Client
 }
 
 // sendsAPI reports whether the workload of the run sends the store's own requests.

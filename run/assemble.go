@@ -20,6 +20,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/timing"
 	"github.com/raftcheck/raftcheck/harness/wire"
 	"github.com/raftcheck/raftcheck/nemesis"
+	"github.com/raftcheck/raftcheck/run/internal/apirun"
 	"github.com/raftcheck/raftcheck/run/plant"
 	"github.com/raftcheck/raftcheck/workloads"
 )
@@ -39,7 +40,7 @@ func (r *activeRun) harnessTest(ctx context.Context, h history.Header) *harness.
 		Operations: generator.Unless(
 			func() bool { return r.FailFast && r.liveCheck.violation != nil }, rateLimitedOps),
 		Unpaced: supportedOps, MustWrite: r.MustServe,
-		Final: ops.Final, API: apiGenerator(ops), IsTrial: r.IsTrial,
+		Final: ops.Final, OnlyWork: r.IsTrial,
 		Timing: func() timing.Timing { return r.timing }, Stopwatch: &r.stopwatch,
 		Concurrency: clients, Roaming: harness.Roaming(c.Load.Clients), Lull: c.Load.Lull,
 		Readers:   r.readers(),
@@ -48,7 +49,6 @@ func (r *activeRun) harnessTest(ctx context.Context, h history.Header) *harness.
 		Booted:      func(onlyOne bool) { r.onlyOneServes = onlyOne },
 		FoundGroups: func(groups history.Groups) { r.groups = groups },
 	}
-	r.addScript(test)
 	began := time.Now()
 	clock := func() time.Duration { return 0 }
 	var nodesStartedAt time.Time // when the runtime had started the nodes and the clients
@@ -88,9 +88,7 @@ func (r *activeRun) harnessTest(ctx context.Context, h history.Header) *harness.
 	if r.InSearch {
 		test.FinalConcurrency = finalReadersPerNode * c.Nodes
 	}
-	if len(r.Schedule.Steps) > 0 || r.hasExternalFaults() {
-		r.addFaults(test, events)
-	}
+	r.addSteps(test, r.addRequests(test, ops), events)
 	return test
 }
 
@@ -140,11 +138,11 @@ func (r *activeRun) recordContainerReuse(c cluster.Cluster) (took time.Duration)
 
 // optionalFaults returns the faults that need not take effect for the run to be valid:
 // r.OptionalFaults, or all faults if a search generated the plan. Such a plan may be replayed
-// outside the search, so it is recognized by its [timing.Ending] steps. r.RequiredFaults are never
+// outside the search, so it is recognized by its liveness phase. r.RequiredFaults are never
 // optional, and neither is an upgrade, which is the purpose of its run.
 func (r *activeRun) optionalFaults() (names []string) {
 	isFromSearch := slices.ContainsFunc(r.Schedule.Steps,
-		func(s nemesis.Step) bool { return s.Scenario == timing.Ending })
+		func(s nemesis.Step) bool { return s.Policy().TestsLiveness })
 	for _, f := range r.Faults {
 		name := f.Name()
 		isOptional := isFromSearch || slices.Contains(r.OptionalFaults, name)
@@ -178,8 +176,14 @@ func (s *Spec) lacksFunction(function string) bool {
 	return function != "transfer" && s.Capabilities.Lacks(function)
 }
 
-// addFaults adds a nemesis that carries out the plan.
-func (r *activeRun) addFaults(test *harness.Test, events *nemesis.Events) {
+// addSteps adds the scheduler of the plan. client carries out the client's steps, and may be nil.
+func (r *activeRun) addSteps(test *harness.Test, client *apirun.Client, events *nemesis.Events) {
+	if len(r.Schedule.FaultSteps()) == 0 && !r.hasExternalFaults() { // it needs no final heal
+		if client != nil {
+			client.Scheduler = nemesis.WithoutFaults(*r.Schedule)
+		}
+		return
+	}
 	test.Degradations = r.degradations
 	test.FaultsAtOnce = r.Schedule.AtOnce()
 	if r.hasExternalFaults() {
@@ -194,6 +198,9 @@ func (r *activeRun) addFaults(test *harness.Test, events *nemesis.Events) {
 			return nil, err
 		}
 		n.Follow(r.timing.Faults, runEnv.Works, runEnv.Recovered)
+		if client != nil {
+			client.Scheduler = n
+		}
 		if r.hasExternalFaults() {
 			n.Drive(r.Commands, r.Responses)
 		}

@@ -22,7 +22,8 @@ func (s *Spec) attachedHeader() *history.Attached {
 		return nil
 	}
 	h := &history.Attached{Endpoints: map[string]string{}, Logs: c.Can(attachspec.Log)}
-	h.Passive, h.BootLimit = len(s.Schedule.Steps) == 0 && !s.hasExternalFaults(), s.Config.BootLimit
+	h.Passive = len(s.Schedule.FaultSteps()) == 0 && !s.hasExternalFaults()
+	h.BootLimit = s.Config.BootLimit
 	h.LoadBalancer, h.Prefix = string(c.Balancer.ID), c.Prefix
 	for _, n := range c.WithBalancer() {
 		h.Endpoints[string(n.ID)] = n.Endpoint

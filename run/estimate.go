@@ -35,7 +35,7 @@ func (r *activeRun) correctEstimate(boot time.Duration) {
 // verdict. Faults outlast the time limit if they wait for slow elections and restarts.
 func (s *Spec) expectedRemainingTime(boot time.Duration) time.Duration {
 	var faultTime time.Duration
-	for _, step := range s.Schedule.Steps {
+	for _, step := range s.Schedule.FaultSteps() {
 		faultTime += step.For
 		if deposesLeader(step) {
 			faultTime += max(s.Capabilities.ElectionTimeout-step.For, 0)

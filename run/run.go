@@ -58,7 +58,8 @@ type Request struct {
 	// MayMaintain says that the user allows maintenance tasks on a running cluster. Otherwise the
 	// first such task aborts the run; see [Request.CheckMaintenance].
 	MayMaintain bool
-	// IsTrial is [harness.Test.IsTrial], and LastRead is [api.Generator.LastRead].
+	// IsTrial marks a quick run that only suggests whether a story fails, and is never valid. It has
+	// no final phases, and short checkpoints. LastRead is [api.Generator.LastRead].
 	IsTrial  bool
 	LastRead string
 	// TriedCrashStates holds the crash states that earlier runs have tested. If SavedCrashStates is
@@ -346,7 +347,7 @@ func (r *activeRun) referToSuppliedPlan() {
 	if !isSupplied {
 		return
 	}
-	if len(r.Schedule.Steps) == 0 && !r.hasClientSteps() {
+	if len(r.Schedule.Steps) == 0 {
 		r.Config.Faults = []string{"none"}
 	} else {
 		r.Config.Plan = r.dir.Path(store.ScheduleFile)

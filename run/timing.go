@@ -20,13 +20,14 @@ func (r *activeRun) setTiming(h history.Header, store timing.Store) (_ history.H
 	store.Commands = attachspec.Of(r.System).StepTime()
 	requested := timing.Settings{
 		Work: r.Config.TimeLimit, Nodes: r.NodeCount(),
-		Planned:    len(r.Schedule.Steps) > 0 || r.hasClientSteps(),
+		Planned:    len(r.Schedule.Steps) > 0,
 		Adjustable: r.Config.Paced && !r.hasClientSteps(), Fitted: r.slowElections, Search: r.InSearch,
 	}
 	requested.Recovery, requested.Availability = settings.Limits(&r.Config)
 	if a := h.Attached; a != nil {
 		store.Start, store.Boot = 0, 0 // the time to connect says nothing about a boot
-		requested.Passive, requested.Boot, requested.Steps = a.Passive, a.BootLimit, len(r.Schedule.Steps)
+		requested.Passive, requested.Boot = a.Passive, a.BootLimit
+		requested.Steps = len(r.Schedule.FaultSteps())
 	}
 	r.timing = timing.New(requested, store)
 	if scale := r.timing.Stretch; scale != 1 {

@@ -72,7 +72,7 @@ func (wholeAPI) Do(ctx context.Context, conn sut.Conn, op history.Op) history.Op
 	if !invocation.AtCheckpoint {
 		result.Response = result.Limit(api.MaxOperationBody)
 	}
-	if api.IsScripted(&op) && result.Sent != "" { // a report shows the request even if it fails
+	if api.IsStep(&op) && result.Sent != "" { // a report shows the request even if it fails
 		op.Value, _ = json.Marshal(result) // it has only strings, numbers and valid JSON
 	}
 	return Complete(op, op.OnlyReads(), result, err)
@@ -87,8 +87,8 @@ func (w wholeAPI) Operations(rng *rand.Rand, _ Load) Operations {
 type apiOps struct{ *api.Generator }
 
 // Next implements [generator.Generator].
-func (o apiOps) Next(now time.Duration, _ int) (history.Op, generator.State) {
-	return o.Generator.Next(now), generator.Ready
+func (o apiOps) Next(time.Duration, int) (history.Op, generator.State) {
+	return o.Generator.Next(), generator.Ready
 }
 
 // Final implements [Operations]. The last checkpoint compares the state, so one read is enough to

@@ -31,7 +31,7 @@ type Candidate struct {
 
 // OfStory returns the candidate that carries out a story.
 func OfStory(cfg config.Config, s story.Story) Candidate {
-	return Candidate{Config: s.Settings(cfg), Steps: s.Plan().Steps, Story: s}
+	return Candidate{Config: s.Settings(cfg), Steps: s.Plan().FaultSteps(), Story: s}
 }
 
 // WithSteps returns the candidate with other steps.
@@ -84,7 +84,7 @@ func (c Candidate) Loop() Loop {
 // steps of scenarios delay later steps.
 func (c Candidate) waitPerRound() (wait time.Duration) {
 	for _, step := range c.Steps {
-		if step.Scenario != "" {
+		if step.Policy().KeepsOrder {
 			wait += c.Pause
 		}
 	}

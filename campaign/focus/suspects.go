@@ -10,7 +10,6 @@ import (
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/finding/cause"
 	"github.com/raftcheck/raftcheck/harness/sut/capability"
-	"github.com/raftcheck/raftcheck/harness/timing"
 	"github.com/raftcheck/raftcheck/nemesis"
 )
 
@@ -97,7 +96,7 @@ func (s *Suspects) Candidates(repeatFor time.Duration) (all []Candidate) {
 		}
 	}
 	for _, round := range s.parts() {
-		inScenario := func(step nemesis.Step) bool { return step.Scenario != "" }
+		inScenario := func(step nemesis.Step) bool { return step.Policy().KeepsOrder }
 		if s.isOutage() || slices.ContainsFunc(round, inScenario) {
 			round = asScenario(round)
 		}
@@ -157,7 +156,7 @@ func (s *Suspects) parts() [][]nemesis.Step {
 // leaderFault returns the last step of the plan that hits the leader, if any, even if it came after
 // the failure. Many bugs need only an election, and in a search that step causes one.
 func (s *Suspects) leaderFault() []nemesis.Step {
-	for _, step := range slices.Backward(s.run.Schedule.Steps) {
+	for _, step := range slices.Backward(s.run.Schedule.FaultSteps()) {
 		if step.Target == nemesis.Leader && !isBackground(step) {
 			step.For = s.election
 			return independent(repeatable(step, s.run.Config.Nodes))
@@ -169,7 +168,7 @@ func (s *Suspects) leaderFault() []nemesis.Step {
 // unitOf returns a step with the steps that it may depend on: the other steps of its scenario, or
 // else the faults that were active when it began.
 func (s *Suspects) unitOf(step nemesis.Step) []nemesis.Step {
-	if slices.Contains([]string{"", timing.Ending, timing.Focused}, step.Scenario) {
+	if !step.Policy().NeedsScenario {
 		return independent(lastSteps(before(s.steps, step.At+1), 1)...)
 	}
 	return slices.DeleteFunc(slices.Clone(s.steps),

@@ -18,7 +18,6 @@ import (
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/observe/api"
 	"github.com/raftcheck/raftcheck/harness/sut"
-	"github.com/raftcheck/raftcheck/harness/timing"
 	"github.com/raftcheck/raftcheck/internal/files/yamldoc"
 	"github.com/raftcheck/raftcheck/nemesis"
 	"github.com/raftcheck/raftcheck/run"
@@ -276,7 +275,7 @@ func (t *Test) Prepare(c catalog.Catalog, opts campaign.Options) error {
 func (t *Test) neededFaults(steps []nemesis.Step) []string {
 	return campaign.KindsOf(slices.DeleteFunc(slices.Clone(steps), func(s nemesis.Step) bool {
 		return slices.Contains(t.optionalFaults, s.Fault) ||
-			t.optionalFaults == nil && s.Scenario == timing.Ending
+			t.optionalFaults == nil && s.Policy().TestsLiveness
 	}))
 }
 
@@ -300,7 +299,7 @@ func (t *Test) readSteps(spec run.Spec) (err error) {
 	}
 	if isStory {
 		t.Story, err = spec.ReadStory(t.stepsSetting)
-		t.Config, t.Steps = t.Story.Settings(t.Config), t.Story.Plan().Steps
+		t.Config, t.Steps = t.Story.Settings(t.Config), t.Story.Plan().FaultSteps()
 		return err
 	}
 	if err := spec.ReadSteps(t.stepsSetting); err != nil {

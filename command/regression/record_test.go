@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -12,6 +13,7 @@ import (
 	"github.com/raftcheck/raftcheck/campaign"
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/observe/api"
+	"github.com/raftcheck/raftcheck/nemesis"
 	"github.com/raftcheck/raftcheck/triage/confidence"
 	"github.com/raftcheck/raftcheck/triage/failure"
 )
@@ -65,8 +67,8 @@ func TestAFileLearnsFromItsLatestFailure(t *testing.T) {
 		t.Fatal(err)
 	}
 	test = open()
-	steps := test.NthRun(1).Schedule.ClientSteps
-	if a, b := steps[0].TimesAccepted(), steps[1].TimesAccepted(); a != 0 || b != 30 {
+	steps := slices.DeleteFunc(test.NthRun(1).Schedule.Steps, nemesis.Step.IsFault)
+	if a, b := steps[0].Client.TimesAccepted(), steps[1].Client.TimesAccepted(); a != 0 || b != 30 {
 		t.Errorf("the writes were accepted %d and %d times, want 0 and 30", a, b)
 	}
 	want := &failure.Comparison{Nodes: 3, Fields: []string{"jobs.age"}}

@@ -179,7 +179,7 @@ func (s *planShrinker) addRuns(
 func (s *planShrinker) describe(c focus.Candidate) string {
 	runs := phrase.Count(s.runs, "run")
 	text := fmt.Sprintf("%d of %d faults are left after %s", len(c.Steps),
-		len(s.replay.Schedule.Steps), runs)
+		len(s.replay.Schedule.FaultSteps()), runs)
 	switch {
 	case c.Story != nil:
 		return fmt.Sprintf("%v are left after %s", c.Story, runs)
@@ -198,7 +198,7 @@ func (s *planShrinker) writePlan(m measurement) error {
 	rateText := fmt.Sprintf("it broke the promise in %v runs (rate between %.0f and %.0f %%)",
 		m.Rate, 100*low, 100*high)
 	cfg.Plan = s.opts.OutPlan
-	if len(plan.Steps)+len(plan.ClientSteps) == 0 {
+	if len(plan.Steps) == 0 {
 		cfg.Plan, cfg.Faults = "", []string{"none"}
 	}
 	command := settings.Command(cfg)

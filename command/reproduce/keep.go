@@ -81,9 +81,9 @@ func Keep(ctx context.Context, env run.Env, runDir string, opts KeepOptions) (Ke
 		ShrinkOptions{Options: opts.Options, KeepAs: opts.Path, OutPlan: saved.Path(corePlanFile)})
 	s.movable, s.reuse, s.made = true, opts.Reuse, opts.Made
 	original := s.newMeasurement(
-		focus.Candidate{Config: plan.Config, Steps: plan.Schedule.Steps, AsSaved: true})
+		focus.Candidate{Config: plan.Config, Steps: plan.Schedule.FaultSteps(), AsSaved: true})
 	original.Rate = opts.Replayed
-	if plan.ReplaysStory() && len(plan.Schedule.ClientSteps) > 0 { // the saved run followed a story
+	if plan.ReplaysStory() && plan.Schedule.HasClientSteps() { // the saved run followed a story
 		original.Candidate = focus.OfStory(plan.Config, plan.Story)
 		original.AsSaved = true
 	}

@@ -61,14 +61,14 @@ func newPlanShrinker(r *replay, until time.Time, opts ShrinkOptions) *planShrink
 // failure. It has three phases: a tournament finds a plan that fails often, that plan is
 // reduced, and new runs measure the failure rate of the result.
 func shrinkPlan(ctx context.Context, r *replay, savedDir string, opts ShrinkOptions) error {
-	out, planned := r.env.Stdout, len(r.Schedule.Steps)
+	out, planned := r.env.Stdout, len(r.Schedule.FaultSteps())
 	r.Cut(r.Target.FirstSeen(r.Evidence))
 	s := newPlanShrinker(r, opts.Began.Add(opts.Budget), opts)
 	defer func() {
 		// An error affects only the link "latest".
 		_ = campaign.MarkLatest(opts.Store, s.lastFailure, savedDir)
 	}()
-	if later := planned - len(r.Schedule.Steps); later > 0 {
+	if later := planned - len(r.Schedule.FaultSteps()); later > 0 {
 		fmt.Fprintf(out, "\n%d of the run's %d faults began after the failure, and are left out",
 			later, planned)
 	}
@@ -79,7 +79,7 @@ func shrinkPlan(ctx context.Context, r *replay, savedDir string, opts ShrinkOpti
 		return s.writeFiles(shrunk)
 	}
 	winner := s.runTournament(ctx,
-		s.newTournament(focus.Candidate{Config: r.Config, Steps: r.Schedule.Steps}))
+		s.newTournament(focus.Candidate{Config: r.Config, Steps: r.Schedule.FaultSteps()}))
 	switch {
 	case winner == nil && s.err != nil:
 		return s.err

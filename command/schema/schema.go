@@ -16,7 +16,6 @@ import (
 	"github.com/invopop/jsonschema"
 
 	"github.com/raftcheck/raftcheck/campaign/knownissue"
-	"github.com/raftcheck/raftcheck/harness/observe/api"
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
 	"github.com/raftcheck/raftcheck/nemesis"
@@ -88,9 +87,9 @@ type (
 		Known string `json:"known"`
 	}
 	planFile struct {
-		KeepMajority bool           `json:"keep_majority"`
-		Steps        []nemesis.Step `json:"steps" jsonschema:"required"`
-		ClientSteps  []api.Step     `json:"client_steps"`
+		KeepMajority bool                 `json:"keep_majority"`
+		Steps        []nemesis.Step       `json:"steps" jsonschema:"required"`
+		Client       []nemesis.ClientStep `json:"client_steps"`
 	}
 	knownFile struct {
 		Known knownissue.Issues `json:"known"`

@@ -11,7 +11,6 @@ import (
 
 	"github.com/invopop/jsonschema"
 
-	"github.com/raftcheck/raftcheck/harness/observe/api"
 	"github.com/raftcheck/raftcheck/internal/files/yamldoc"
 	"github.com/raftcheck/raftcheck/nemesis"
 	"github.com/raftcheck/raftcheck/run/story"
@@ -53,9 +52,6 @@ func (b *builder) object(t reflect.Type) *jsonschema.Schema {
 // definitionName returns the name of a type in a schema. The types of package sysfile begin in
 // lower case there, whether or not they are exported.
 func definitionName(t reflect.Type) string {
-	if t == reflect.TypeFor[api.Step]() {
-		return "ClientStep"
-	}
 	if path.Base(t.PkgPath()) != "sysfile" {
 		return t.Name()
 	}

@@ -71,14 +71,6 @@ type Timing struct {
 	Deadline time.Duration `json:"deadline_ns"`
 }
 
-// Ending is the name of the last scenario in each plan of a search, which tests liveness. The steps
-// of that scenario wait for all earlier steps, and for the cluster.
-const Ending = "ending"
-
-// Focused is the name of a scenario that repeats a few faults many times. Like a plan with an
-// [Ending], it stops if the cluster does not recover.
-const Focused = "focused"
-
 // Faults says what the nemesis does when it is behind its plan. Zero durations mean no limit.
 type Faults struct {
 	// After HurryAfter, a step starts only if its fault has never taken effect, or if it would be the

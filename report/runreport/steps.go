@@ -35,7 +35,7 @@ func storySteps(h *history.History, f finding) []string {
 		var checkpoint api.Checkpoint
 		switch {
 		case op.Type == history.Invoke: // only completions become steps
-		case api.IsScripted(&op):
+		case api.IsStep(&op):
 			s.addWrite(&op)
 		case op.Process == history.Nemesis && fault.Decode(op.Value) && fault.Step > 0:
 			s.addFault(op.F, fault)

@@ -66,7 +66,7 @@ func Plan(cfg config.Config, c Cluster, rng *rand.Rand) (config.Config, nemesis.
 		b.add(restart, nemesis.All, brief, api.Around)
 		b.write(200*time.Millisecond, 600*time.Millisecond)
 	}
-	// This marks the plan as that of a search, so a fault that takes no effect does not spoil the run.
+	// With a liveness phase, a fault that takes no effect does not spoil the run; see [timing.Policy].
 	b.steps[len(b.steps)-1].Scenario = timing.Ending
 	plan := nemesis.Schedule{Steps: b.steps}.Number()
 	cfg.TimeLimit, cfg.Faults = b.now, nil

@@ -88,7 +88,7 @@ func (r Run) faults(q run.Request) (all []runreport.Fault) {
 	case r.FaultsMissed:
 		return nil
 	case q.Schedule != nil:
-		for _, step := range q.Schedule.Steps {
+		for _, step := range q.Schedule.FaultSteps() {
 			f := runreport.Fault{Name: step.Fault, Outcome: runreport.Installed, From: step.At,
 				Scenario: step.Scenario}
 			if r.Outage != nil {
@@ -108,7 +108,7 @@ func History(plan nemesis.Schedule) []byte {
 		`"value":{"step":%d,"action":%q,"target":%q}}` + "\n"
 	text := []byte(`{"format":"raftcheck-history","version":1}` + "\n")
 	index := 0
-	for _, s := range plan.Steps {
+	for _, s := range plan.FaultSteps() {
 		for i, action := range []string{"inject", "heal"} {
 			for _, kind := range []string{"invoke", "info"} {
 				at := s.At + time.Duration(i)*s.For

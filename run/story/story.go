@@ -53,8 +53,7 @@ func (s Story) Plan() (plan nemesis.Schedule) {
 	for _, e := range s {
 		switch {
 		case e.Fault == nil:
-			e.At = now
-			plan.ClientSteps = append(plan.ClientSteps, e.Step)
+			plan.Steps = append(plan.Steps, nemesis.Step{At: now, Client: &e.Step})
 			continue
 		case e.Heals:
 			step := &plan.Steps[positions[e.Fault]]
@@ -79,12 +78,14 @@ func (s Story) Settings(cfg config.Config) config.Config {
 	cfg.Workload, cfg.Paced, cfg.LongFault, cfg.CrashStates = api.Workload, false, 0, ""
 	pasts.SetClients(&cfg)
 	cfg.TimeLimit, cfg.Rate = time.Second, readRate
-	for _, step := range plan.ClientSteps {
-		cfg.TimeLimit += writeTime * time.Duration(max(step.Times, 1))
+	var last time.Duration
+	for _, step := range plan.Steps {
+		if !step.IsFault() {
+			cfg.TimeLimit += writeTime * time.Duration(max(step.Client.Times, 1))
+			last = step.At
+		}
 	}
-	if n := len(plan.ClientSteps); n > 0 {
-		cfg.TimeLimit += plan.ClientSteps[n-1].At.Round(pause)
-	}
+	cfg.TimeLimit += last.Round(pause)
 	return cfg
 }
 
@@ -107,7 +108,8 @@ func (s Story) WithAccepted(writes []api.WriteOutcome) Story {
 
 // String returns a text such as "3 requests and 1 fault".
 func (s Story) String() string {
-	return phrase.Count(s.Writes(), "request") + " and " + phrase.Count(len(s.Plan().Steps), "fault")
+	return phrase.Count(s.Writes(), "request") + " and " +
+		phrase.Count(len(s.Plan().FaultSteps()), "fault")
 }
 
 // repaired returns the story with a comparison at its end. It drops writes that need an ID which no

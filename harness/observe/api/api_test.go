@@ -89,7 +89,7 @@ func jobs() *Description {
 func serve(g *Generator, n int) map[string]int {
 	kinds, created, exists := map[string]int{}, 0, map[string]bool{}
 	for range n {
-		op := g.Next(0)
+		op := g.Next()
 		result, _ := ResultOf(&op)
 		id := string(result.Args["job"])
 		isLive, wasCreated := exists[id]
@@ -134,7 +134,7 @@ func TestCheckpointsRepeatABoundedSampleOfReads(t *testing.T) {
 	}
 	serve(g, 500)
 	first := g.CheckpointReads()
-	g.Next(0)
+	g.Next()
 	if diff := cmp.Diff(g.CheckpointReads(), first); diff != "" || len(first) != maxReadsPerTemplate {
 		t.Errorf("got %d reads; the second checkpoint differs:\n%s", len(first), diff)
 	}
@@ -162,7 +162,7 @@ func TestEachWriteIsLeftOutOfSomeRuns(t *testing.T) {
 		g, sent := NewGenerator(d, rand.New(rand.NewPCG(seed, 0))), map[string]bool{}
 		g.isAccepting = true
 		for range 300 {
-			r, _ := ResultOf(new(g.Next(0)))
+			r, _ := ResultOf(new(g.Next()))
 			sent[r.Name] = true
 		}
 		for name := range sent {

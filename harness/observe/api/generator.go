@@ -7,7 +7,6 @@ import (
 	"regexp"
 	"slices"
 	"strconv"
-	"time"
 
 	"github.com/raftcheck/raftcheck/harness/history"
 )
@@ -30,8 +29,8 @@ const (
 // Generator chooses the requests of a run. One goroutine uses it.
 type Generator struct {
 	*Description
-	// Script replaces the random writes, unless it is nil.
-	Script *Script
+	// OnlyReads leaves out the random writes, for a plan whose steps have the writes.
+	OnlyReads bool
 	// LastRead may name a read. Checkpoints then skip the reads that follow it in the description.
 	LastRead string
 	rng      *rand.Rand
@@ -66,10 +65,10 @@ func NewGenerator(d *Description, rng *rand.Rand) *Generator {
 	return g
 }
 
-// Next returns the next operation at the time now.
-func (g *Generator) Next(now time.Duration) history.Op {
-	if g.Script != nil {
-		return g.nextOfScript(now)
+// Next returns the next operation.
+func (g *Generator) Next() history.Op {
+	if g.OnlyReads {
+		return g.nextRead()
 	}
 	if r := g.repeat; r != nil {
 		g.repeat = nil
@@ -97,11 +96,7 @@ func (g *Generator) Next(now time.Duration) history.Op {
 	}
 }
 
-// nextOfScript returns the write of the script that is due, or else a read.
-func (g *Generator) nextOfScript(now time.Duration) history.Op {
-	if op, isDue := g.Script.next(now); isDue {
-		return op
-	}
+func (g *Generator) nextRead() history.Op {
 	for _, i := range g.rng.Perm(len(g.Reads)) {
 		if r, ok := g.Fill(&g.Reads[i]); ok {
 			return r.Op(Read)
@@ -121,9 +116,6 @@ func (g *Generator) Update(done history.Op) {
 	wasSent := done.Node != ""
 	if !ok || !wasSent {
 		return
-	}
-	if g.Script != nil {
-		g.Script.update(done, result, g.templateOf(result.Name).Captures)
 	}
 	accepted := done.Type == history.Ok && !result.Refused
 	g.updateIDs(result, accepted)

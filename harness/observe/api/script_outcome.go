@@ -11,8 +11,8 @@ import (
 // ScriptObservation is the [history.Op.F] of the entry that records a [ScriptOutcome].
 const ScriptObservation = "script"
 
-// ScriptOutcome says what became of the steps of a script. As JSON it is also the details of the
-// result of the checker "coverage".
+// ScriptOutcome says what became of the client's steps of a plan. As JSON it is also the details of
+// the result of the checker "coverage".
 type ScriptOutcome struct {
 	// Steps is the number of steps that are done. Writes has an element for each write among them.
 	Steps  int            `json:"steps"`
@@ -47,7 +47,8 @@ func ScriptOutcomeOf(h *history.History) (outcome ScriptOutcome) {
 	return ScriptOutcome{}
 }
 
-func (o *ScriptOutcome) add(step Step, accepted int, refusal string) {
+// Add records that a step has ended.
+func (o *ScriptOutcome) Add(step Step, accepted int, refusal string) {
 	o.Steps++
 	if !step.Compare {
 		o.Writes = append(o.Writes, WriteOutcome{step.Send, accepted, step.TimesAccepted(), refusal})

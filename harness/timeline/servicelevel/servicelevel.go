@@ -151,7 +151,7 @@ type Requests []Request
 
 // Of returns the requests of a history, or nothing if the history is malformed. A request without a
 // completion lasts until the end of the history. Of omits the writes of the initial state, and
-// those of an [api.Script].
+// those of an [api.Step].
 func Of(h *history.History) Requests {
 	calls, _ := h.Calls() // checkers report the error
 	all := make(Requests, 0, len(calls))
@@ -159,7 +159,7 @@ func Of(h *history.History) Requests {
 	for i := range calls {
 		c := &calls[i]
 		op := h.Invocation(c)
-		if op.Process == history.Initial || api.IsScripted(&op) {
+		if op.Process == history.Initial || api.IsStep(&op) {
 			continue
 		}
 		op.Type, op.Time = c.Outcome, h.Ops.End()

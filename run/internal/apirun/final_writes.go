@@ -1,4 +1,4 @@
-package harness
+package apirun
 
 import (
 	"context"
@@ -6,7 +6,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/raftcheck/raftcheck/harness/generator"
 	"github.com/raftcheck/raftcheck/harness/observe/api"
 )
 
@@ -30,23 +29,21 @@ func (a *acceptance) add(r api.Result, began time.Duration) {
 	a.wasRefused[r.Name] = a.wasRefused[r.Name] || r.Refused
 }
 
-// maxFinalRequests bounds the requests of [responseComparer.finishWrites].
+// maxFinalRequests bounds the requests of [requests.FinishWrites].
 const maxFinalRequests = 200
 
-// finishWrites goes on after the final heal until writes are accepted, since a refusal does not
+// FinishWrites goes on after the final heal until writes are accepted, since a refusal does not
 // show that the store works. If the last checkpoint will watch for expiring objects, it sends all
-// its requests, to create some. c may be nil.
-func (c *responseComparer) finishWrites(ctx context.Context) error {
-	if c == nil || c.in.script != nil {
+// its requests, to create some.
+func (c *requests) FinishWrites(ctx context.Context) error {
+	if c.Client != nil {
 		return nil
 	}
-	in, a := c.in, &c.acceptance
+	a := &c.acceptance
 	isDone := func() bool {
-		accepts := a.latest > in.healedAt &&
+		accepts := a.latest > c.State().HealedAt &&
 			!slices.Contains(slices.Collect(maps.Values(a.isInDoubt)), true)
-		return in.tooManyCrashed() || accepts && c.quiet.suspects == nil
+		return c.TooManyCrashed() || accepts && c.quiet.suspects == nil
 	}
-	end := c.now() + in.finalWaitLimit(c.times().ServiceWait())
-	ops := generator.Until(end, generator.Limit(maxFinalRequests, c.Operations))
-	return in.run(ctx, generator.Unless(isDone, ops), false)
+	return c.Work(ctx, maxFinalRequests, isDone)
 }

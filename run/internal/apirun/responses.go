@@ -1,4 +1,4 @@
-package harness
+package apirun
 
 import (
 	"cmp"
@@ -8,78 +8,46 @@ import (
 	"sync"
 	"time"
 
+	"github.com/raftcheck/raftcheck/harness"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/observe/api"
 	"github.com/raftcheck/raftcheck/harness/timing"
 	"github.com/raftcheck/raftcheck/internal/stdext/collect"
 )
 
-// responseComparer sends the store's own reads at checkpoints, and records the responses.
-type responseComparer struct {
-	*run
-	in        *interpreter
-	comparer  *api.Comparer
-	workBegan time.Duration
-	// lastWrite is the time of the latest write when the previous checkpoint was made; -1 before the
-	// first checkpoint.
-	lastWrite time.Duration
-	// lasting has, by read, the [api.Comparisons.OfNodes] that have lasted once.
-	lasting map[string][]string
-	// restless has the names of the reads that never stopped changing. They are not sent again.
-	restless map[string]bool
-	// unsettled is set if the cluster failed to settle at a checkpoint. All later checkpoints but the
-	// last are then skipped.
-	unsettled  bool
-	stored     map[string]bool // the digests of the bodies in the history
-	quiet      quietTime
-	alone      aloneReads
-	acceptance acceptance
-}
-
-// planCheckpoints lets the plan ask for checkpoints, if the run sends the store's own requests.
-func (r *run) planCheckpoints(in *interpreter, w *watcher) {
-	if r.API == nil {
-		return
-	}
-	c := &responseComparer{run: r, in: in, comparer: api.NewComparer(), workBegan: r.now(),
-		lastWrite: -1,
-		lasting:   map[string][]string{}, restless: map[string]bool{}, stored: map[string]bool{},
-		quiet: quietTime{settle: r.API.Settle}, alone: aloneReads{answered: map[string]bool{}},
-		acceptance: acceptance{isInDoubt: map[string]bool{}, wasRefused: map[string]bool{}}}
-	in.responses, in.script = c, r.API.Script
-	in.checkpoints.compareNodes = func(ctx context.Context) error {
-		began := r.now()
-		if c.unsettled || len(in.crashedMembers()) > 0 {
-			return c.compare(ctx, began, false)
-		}
-		settled, err := r.settle(ctx, in, w, began, r.times().QuiescenceWait(), false)
-		if err != nil || ctx.Err() != nil {
-			return err
-		}
-		c.unsettled = !settled
-		return c.compare(ctx, began, settled)
-	}
-}
-
-// readEmptyStore records the responses before the first write, since the first few writes may
-// already bring a small store into its final state. c may be nil.
-func (c *responseComparer) readEmptyStore(ctx context.Context) (err error) {
-	if c == nil || c.IsTrial {
+// BeginWork records the responses before the first write, since the first few writes may already
+// bring a small store into its final state.
+func (c *requests) BeginWork(ctx context.Context) (err error) {
+	if c.IsTrial {
 		return nil
 	}
-	reads := c.reads()
-	leader := cmp.Or(c.in.servingLeader(""), c.in.serving[0].ID)
-	for i, reply := range c.readNode(ctx, c.in.readerOfNodes(), string(leader), true, reads) {
+	_, serving, _ := c.Nodes()
+	reads, leader := c.reads(), cmp.Or(c.State().Leader, serving[0])
+	for i, reply := range c.readNode(ctx, c.Reader(), leader, true, reads) {
 		reply.Response = reply.Limit(api.MaxOperationBody)
 		reading := api.Reading{Request: reads[i].Request, Replies: []api.Reply{reply.Reply}}
 		c.comparer.LearnReading(&reading)
-		err = errors.Join(err, c.in.observe(api.EmptyObservation, "", reading))
+		err = errors.Join(err, c.Observe(api.EmptyObservation, "", reading))
 	}
 	return err
 }
 
+func (c *requests) Compare(
+	ctx context.Context, began time.Duration, settle func() (bool, error),
+) error {
+	if !c.workIsOver && (c.unsettled || len(c.Crashed()) > 0) {
+		return c.compare(ctx, began, false)
+	}
+	settled, err := settle()
+	if err != nil || ctx.Err() != nil {
+		return err
+	}
+	c.unsettled = !settled
+	return c.compare(ctx, began, settled)
+}
+
 // reads returns the reads of a checkpoint.
-func (c *responseComparer) reads() (all []*repeatedRead) {
+func (c *requests) reads() (all []*repeatedRead) {
 	for _, request := range c.API.CheckpointReads() {
 		if !c.restless[request.Name] {
 			all = append(all, &repeatedRead{Reading: api.Reading{Request: request,
@@ -90,15 +58,14 @@ func (c *responseComparer) reads() (all []*repeatedRead) {
 }
 
 // compare records the responses of a checkpoint that began at the time began.
-func (c *responseComparer) compare(ctx context.Context, began time.Duration, settled bool) error {
-	in := c.in
-	record := api.Checkpoint{Began: began, NoWrites: in.lastWrite == c.lastWrite,
-		Leader: string(in.servingLeader("")), Unsettled: !settled || in.tooManyCrashed(),
+func (c *requests) compare(ctx context.Context, began time.Duration, settled bool) error {
+	record := api.Checkpoint{Began: began, NoWrites: c.State().LastWrite == c.lastWrite,
+		Leader: c.State().Leader, Unsettled: !settled || c.TooManyCrashed(),
 		Settle: c.quiet.settle}
-	c.lastWrite = in.lastWrite
+	c.lastWrite = c.State().LastWrite
 	c.comparer.Begin(record)
 	if record.Unsettled {
-		return in.observe(api.CheckpointObservation, "", record)
+		return c.Observe(api.CheckpointObservation, "", record)
 	}
 	reads := c.reads()
 	if err := c.readUntilStable(ctx, reads, !record.NoWrites); err != nil || ctx.Err() != nil {
@@ -114,22 +81,22 @@ func (c *responseComparer) compare(ctx context.Context, began time.Duration, set
 		}
 	}
 	c.updateQuietTime(reads, !record.NoWrites)
-	return errors.Join(err, in.observe(api.CheckpointObservation, "", record))
+	return errors.Join(err, c.Observe(api.CheckpointObservation, "", record))
 }
 
 // record writes a reading to the history, after those of its large bodies that the history lacks.
-func (c *responseComparer) record(r api.Reading) (err error) {
+func (c *requests) record(r api.Reading) (err error) {
 	r.Replies = slices.Clone(r.Replies)
 	for i, reply := range r.Replies {
 		short := reply.Limit(api.MaxOperationBody)
 		if short.Digest != reply.Digest && !c.stored[short.Digest] {
 			c.stored[short.Digest] = true
 			body := api.StoredBody{Digest: short.Digest, Body: reply.Body}
-			err = errors.Join(err, c.in.observe(api.BodyObservation, "", body))
+			err = errors.Join(err, c.Observe(api.BodyObservation, "", body))
 		}
 		r.Replies[i].Response = short
 	}
-	return errors.Join(err, c.in.observe(api.ReadingObservation, "", r))
+	return errors.Join(err, c.Observe(api.ReadingObservation, "", r))
 }
 
 // repeatedRead is a read that a checkpoint repeats until its result is certain.
@@ -142,24 +109,24 @@ type repeatedRead struct {
 }
 
 // stallLimit returns how long a difference must last before a lagging replica cannot explain it.
-func (c *responseComparer) stallLimit() time.Duration {
-	limit := timing.StallLimit(c.times().RecoveryLimit)
+func (c *requests) stallLimit() time.Duration {
+	limit := timing.StallLimit(c.Times.RecoveryLimit)
 	if c.IsTrial {
-		return min(limit, cmp.Or(c.system.ElectionTimeout, time.Second))
+		return min(limit, cmp.Or(c.System.ElectionTimeout, time.Second))
 	}
 	return limit
 }
 
 // readUntilStable repeats each read until two rounds in a row agree, or its replies have been wrong
-// in the same way for the [responseComparer.stallLimit].
-func (c *responseComparer) readUntilStable(
+// in the same way for the [requests.stallLimit].
+func (c *requests) readUntilStable(
 	ctx context.Context, reads []*repeatedRead, followsWrites bool,
 ) error {
 	if err := c.awaitQuiet(ctx); err != nil {
 		return err
 	}
-	in, limit, pending := c.in, c.times().CatchUpWait(), slices.Clone(reads)
-	return in.compareUntil(ctx, in.now()+limit, func() bool {
+	limit, pending := c.Times.CatchUpWait(), slices.Clone(reads)
+	return c.RepeatUntil(ctx, c.Now()+limit, func() bool {
 		c.round(ctx, pending, followsWrites)
 		pending = slices.DeleteFunc(pending, func(r *repeatedRead) bool {
 			return r.isDecided && len(r.Fields()) == 0
@@ -168,20 +135,20 @@ func (c *responseComparer) readUntilStable(
 		if i >= 0 {
 			c.Stopwatch.Doing(timing.Waiting(limit, "the responses to "+pending[i].Name+" to settle"))
 		}
-		crashedBeforeHeal := len(in.crashedMembers()) > 0 && !in.healed
+		crashedBeforeHeal := len(c.Crashed()) > 0 && !c.State().Healed
 		return i < 0 || crashedBeforeHeal
 	})
 }
 
 // round sends each read to the nodes once, and compares the replies.
-func (c *responseComparer) round(ctx context.Context, reads []*repeatedRead, followsWrites bool) {
-	began, nodes := c.now(), c.in.survivors(c.in.serving)
-	leader := string(c.in.servingLeader(""))
+func (c *requests) round(ctx context.Context, reads []*repeatedRead, followsWrites bool) {
+	_, _, nodes := c.Nodes()
+	began, leader := c.Now(), c.State().Leader
 	if !slices.Contains(nodes, leader) && len(nodes) > 0 {
 		leader = nodes[0] // the leader is unknown, so this node must forward the leader-only reads
 	}
 	replies := make([][]nodeReply, len(nodes)) // by node and read
-	reader := c.in.readerOfNodes()
+	reader := c.Reader()
 	var running sync.WaitGroup
 	for i, node := range nodes {
 		running.Go(func() { replies[i] = c.readNode(ctx, reader, node, node == leader, reads) })
@@ -198,11 +165,11 @@ func (c *responseComparer) round(ctx context.Context, reads []*repeatedRead, fol
 		}
 		switch change := next.ChangeSince(&read.Reading); {
 		case read.changedAt == 0: // the first round
-			read.changedAt = c.now()
+			read.changedAt = c.Now()
 		case change != "":
-			read.changedAt, next.Changed = c.now(), change
+			read.changedAt, next.Changed = c.Now(), change
 			if read.hasAgreed && followsWrites && change != api.OtherResponders {
-				next.Drift = c.now() - c.lastWrite
+				next.Drift = c.Now() - c.lastWrite
 			}
 		}
 		next.Unchanged = max(began-read.changedAt, 0)
@@ -231,8 +198,9 @@ type nodeReply struct {
 const slowError = time.Second
 
 // readNode sends the reads to a node. Calls for different nodes may overlap.
-func (c *responseComparer) readNode(
-	ctx context.Context, reader directReader, node string, isLeader bool, reads []*repeatedRead,
+func (c *requests) readNode(
+	ctx context.Context, reader harness.DirectReader, node string, isLeader bool,
+	reads []*repeatedRead,
 ) []nodeReply {
 	replies := make([]nodeReply, len(reads))
 	timeouts := map[string]history.Op{} // by name; the read would time out with other arguments too
@@ -242,14 +210,14 @@ func (c *responseComparer) readNode(
 		}
 		done, timedOut := timeouts[read.Name]
 		if !timedOut {
-			done = reader.read(ctx, c.in.clients, node, read.CheckpointOp())
+			done = reader.Read(ctx, node, read.CheckpointOp())
 		}
 		if done.Type != history.Ok && done.Time-done.Start >= slowError {
 			timeouts[read.Name] = done
 		}
 		// After a redirect, the response is that of another node.
 		responder := cmp.Or(done.ServedBy, node)
-		reply := api.Reply{Nodes: []string{responder}, Upgraded: c.in.upgraded[responder]}
+		reply := api.Reply{Nodes: []string{responder}, Upgraded: c.upgraded[responder]}
 		result, _ := api.ResultOf(&done)
 		reply.Response = result.Limit(api.MaxCheckpointBody) // escapes have made it longer
 		if done.Type != history.Ok {
@@ -261,6 +229,6 @@ func (c *responseComparer) readNode(
 }
 
 // goesToFollowers reports whether followers get the named read.
-func (c *responseComparer) goesToFollowers(name string) bool {
-	return c.API.AnsweredBy(name).HasFollowers(c.system.OnlyLeader && !c.system.ReadsStandbys)
+func (c *requests) goesToFollowers(name string) bool {
+	return c.API.AnsweredBy(name).HasFollowers(c.System.OnlyLeader && !c.System.ReadsStandbys)
 }

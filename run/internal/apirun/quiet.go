@@ -1,4 +1,4 @@
-package harness
+package apirun
 
 import (
 	"context"
@@ -28,18 +28,15 @@ type quietTime struct {
 	metFault            bool
 }
 
-// learn takes note of a completed operation, which began at the time began. c may be nil.
-func (c *responseComparer) learn(done *history.Op, began time.Duration) {
-	if c == nil {
-		return
-	}
+// Completed takes note of a completed operation, which began at the time began.
+func (c *requests) Completed(done *history.Op, began time.Duration) {
 	result, _ := api.ResultOf(done)
-	c.comparer.Learn(done, result, len(c.in.upgraded) > 0)
+	c.comparer.Learn(done, result, len(c.upgraded) > 0)
 	q := &c.quiet
 	switch {
 	case done.OnlyReads():
 	case done.Type == history.Info:
-		q.heldFrom, q.heldUntil, q.metFault = began, done.Time, !c.in.isFaultFree()
+		q.heldFrom, q.heldUntil, q.metFault = began, done.Time, !c.State().IsFaultFree
 	case done.Type == history.Ok:
 		c.acceptance.add(result, began)
 	}
@@ -54,27 +51,27 @@ func (q *quietTime) healed(at time.Duration) {
 
 // awaitQuiet waits until the state should no longer change, if a later checkpoint may be compared
 // with this one.
-func (c *responseComparer) awaitQuiet(ctx context.Context) error {
-	in, q := c.in, &c.quiet
+func (c *requests) awaitQuiet(ctx context.Context) error {
+	q := &c.quiet
 	// TCP doubles its pauses, so it resends a write at most as long after a fault as it was held up.
 	landsBy := q.heldUntil + min(q.heldUntil-q.heldFrom, timing.ShortWait)
-	end := max(in.lastWrite+q.settle, landsBy)
-	if !in.checkpoints.holdsWrites && in.script == nil || in.now() >= end {
+	end := max(c.State().LastWrite+q.settle, landsBy)
+	if !c.holdsWrites && c.Client == nil || c.Now() >= end {
 		return nil
 	}
-	c.Stopwatch.Doing(timing.Waiting(end-in.now(), "late writes and the store's background work"))
-	return in.compareUntil(ctx, end, func() bool { return false })
+	c.Stopwatch.Doing(timing.Waiting(end-c.Now(), "late writes and the store's background work"))
+	return c.RepeatUntil(ctx, end, func() bool { return false })
 }
 
 // watchTime returns how long a checkpoint watches a read for changes, although its replies agree.
-func (c *responseComparer) watchTime(read *repeatedRead, followsWrites bool) time.Duration {
+func (c *requests) watchTime(read *repeatedRead, followsWrites bool) time.Duration {
 	q := &c.quiet
 	switch {
 	case c.IsTrial || !followsWrites:
 		return 0
 	case read.Drift > q.settle: // more objects may expire, but none that is older than the run
 		return min(max(q.lifetime, c.lastWrite-c.workBegan), c.stallLimit())
-	case slices.Contains(q.suspects, read.Name) && (!q.wasWatched || c.in.healed):
+	case slices.Contains(q.suspects, read.Name) && (!q.wasWatched || c.State().Healed):
 		return q.lifetime
 	}
 	return 0
@@ -84,7 +81,7 @@ func (c *responseComparer) watchTime(read *repeatedRead, followsWrites bool) tim
 const settleMargin = time.Second
 
 // updateQuietTime learns from the reads of a checkpoint.
-func (c *responseComparer) updateQuietTime(reads []*repeatedRead, followsWrites bool) {
+func (c *requests) updateQuietTime(reads []*repeatedRead, followsWrites bool) {
 	q := &c.quiet
 	q.wasWatched = q.wasWatched || followsWrites && q.suspects != nil
 	for _, read := range reads {

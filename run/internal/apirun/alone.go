@@ -1,4 +1,4 @@
-package harness
+package apirun
 
 import (
 	"context"
@@ -6,6 +6,7 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/raftcheck/raftcheck/harness"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/observe/api"
 	"github.com/raftcheck/raftcheck/harness/sut/topology"
@@ -25,22 +26,23 @@ type aloneReads struct {
 // maxReadsAlone is how many reads a follower gets at once. It may hold those that it forwards.
 const maxReadsAlone = 8
 
-// faultEnded takes note of the result of an injection or a heal. c may be nil.
-func (c *responseComparer) faultEnded(op *history.Op) {
+// faultEnded takes note of the result of an injection or a heal.
+func (c *requests) faultEnded(op *history.Op) {
 	var f timeline.FaultRecord
-	if c == nil || !f.Decode(op.Value, &f.Action, &f.Outcome, &f.Effects) {
+	if !f.Decode(op.Value, &f.Action, &f.Outcome, &f.Effects) {
 		return
 	}
 	if f.Action == "heal" {
 		c.quiet.healed(op.Time)
 	}
-	if f.Action != "inject" || f.Outcome != "installed" || c.in.runningSteps > 0 || c.IsTrial {
+	if f.Action != "inject" || f.Outcome != "installed" || c.State().IsActing || c.IsTrial {
 		return
 	}
-	leader := string(c.in.servingLeader(""))
-	for _, node := range c.in.survivors(c.in.serving) {
+	leader := c.State().Leader
+	voters, _, survivors := c.Nodes()
+	for _, node := range survivors {
 		e := f.Effects[node]
-		reachesNoLeader := topology.Of(c.in.voterNames()).IsMajority(e.CutFrom) &&
+		reachesNoLeader := topology.Of(voters).IsMajority(e.CutFrom) &&
 			(leader == "" || slices.Contains(e.CutFrom, leader))
 		if reachesNoLeader && !e.Repeated && !e.NoClients && e.Process == "" {
 			c.readAlone(node)
@@ -50,7 +52,7 @@ func (c *responseComparer) faultEnded(op *history.Op) {
 }
 
 // readAlone begins to send a node the reads that no follower has answered alone yet.
-func (c *responseComparer) readAlone(node string) {
+func (c *requests) readAlone(node string) {
 	byName := map[string][]api.Request{}
 	for _, r := range c.API.CheckpointReads() {
 		if c.goesToFollowers(r.Name) && !c.alone.answered[r.Name] {
@@ -67,12 +69,11 @@ func (c *responseComparer) readAlone(node string) {
 	var mu sync.Mutex
 	results := map[string]bool{} // guarded by mu
 	for range min(len(byName), maxReadsAlone) {
-		reader := directReader{node: c.in.nextProcess}
-		c.in.nextProcess++
+		reader := c.NewReader(node)
 		running.Go(func() {
 			for name := range names {
 				if ctx.Err() == nil {
-					answered := reader.acceptsAny(ctx, c.in.clients, node, byName[name])
+					answered := acceptsAny(ctx, reader, node, byName[name])
 					mu.Lock()
 					results[name] = answered
 					mu.Unlock()
@@ -89,11 +90,11 @@ func (c *responseComparer) readAlone(node string) {
 
 // acceptsAny reports whether a node itself accepts one of the reads before it gives an error. A
 // refusal proves nothing, since it may say that the node has no leader.
-func (d directReader) acceptsAny(
-	ctx context.Context, c Clients, node string, reads []api.Request,
+func acceptsAny(
+	ctx context.Context, d harness.DirectReader, node string, reads []api.Request,
 ) bool {
 	for _, r := range reads {
-		done := d.read(ctx, c, node, r.Op(api.Read))
+		done := d.Read(ctx, node, r.Op(api.Read))
 		if done.Type != history.Ok || done.ServedBy != "" && done.ServedBy != node {
 			return false
 		}
@@ -105,9 +106,9 @@ func (d directReader) acceptsAny(
 }
 
 // stopReadingAlone ends the reads of a follower that is cut off, and records their results. It must
-// come before the next action of the nemesis, which may end the partition. c may be nil.
-func (c *responseComparer) stopReadingAlone() (err error) {
-	if c == nil || c.alone.stop == nil {
+// come before the next action of the nemesis, which may end the partition.
+func (c *requests) stopReadingAlone() (err error) {
+	if c.alone.stop == nil {
 		return nil
 	}
 	results := c.alone.stop()
@@ -115,7 +116,7 @@ func (c *responseComparer) stopReadingAlone() (err error) {
 	for _, name := range collect.SortedKeys(results) {
 		c.alone.answered[name] = results[name]
 		record := api.Alone{Name: name, Answered: results[name]}
-		err = errors.Join(err, c.in.observe(api.AloneObservation, c.alone.node, record))
+		err = errors.Join(err, c.Observe(api.AloneObservation, c.alone.node, record))
 	}
 	return err
 }
