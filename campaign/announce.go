@@ -6,6 +6,9 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/raftcheck/raftcheck/harness/config"
+	"github.com/raftcheck/raftcheck/harness/sut"
+
 	"github.com/raftcheck/raftcheck/harness/deploy"
 	"github.com/raftcheck/raftcheck/harness/sut/rights"
 	"github.com/raftcheck/raftcheck/run"
@@ -13,17 +16,42 @@ import (
 	"github.com/raftcheck/raftcheck/run/cli/terminal"
 )
 
-// Announce prints the programs and images that the plan's runs will start, and returns nil if they
+// Launch has what decides which programs the runs of a saved plan start, and whether they may.
+type Launch struct {
+	Config  config.Config
+	System  sut.System
+	Options Options // what the user has chosen
+	Trusted bool    // see [Plan.Trusted]
+	provenance
+}
+
+// provenance says where a saved run and its builds come from.
+type provenance struct {
+	isOwn          bool     // the run was made on this machine
+	hasUsersSystem bool     // see [hasUsersSystem]
+	replacedBuilds []string // the builds in the settings that [Plan.FindBuild] has replaced by copies
+}
+
+func (p *Plan) launch() Launch {
+	return Launch{p.Config, p.System, p.Options, p.Trusted, p.provenance}
+}
+
+// Announce is [Launch.Announce] for the runs of the plan.
+func (p *Plan) Announce(ctx context.Context, env run.Env) error {
+	return p.launch().Announce(ctx, env)
+}
+
+// Announce prints the programs and images that the runs will start, and returns nil if they
 // may start. It is the only place that decides whether a saved run may start programs. A saved file
 // may come from anybody, so unless it is trusted, Announce asks the user to confirm every setting
 // that comes from the file rather than the command line. For a run that the user has made, it
 // prints only the variables that are missing. The error carries the exit code.
-func (p *Plan) Announce(ctx context.Context, env run.Env) error {
-	if d := deploy.Of(p.System); d != nil && d.Unset != "" { // runs do not save the variables
+func (l Launch) Announce(ctx context.Context, env run.Env) error {
+	if d := deploy.Of(l.System); d != nil && d.Unset != "" { // runs do not save the variables
 		terminal.PrintNotes(env.Stderr, []string{d.Unset})
 	}
-	launchSettings, err := p.launchSettings()
-	if err != nil || len(launchSettings) == 0 || p.isOwn {
+	launchSettings, err := l.launchSettings()
+	if err != nil || len(launchSettings) == 0 || l.isOwn {
 		return err
 	}
 	var fromFileOnly []string
@@ -32,7 +60,7 @@ func (p *Plan) Announce(ctx context.Context, env run.Env) error {
 			fromFileOnly = append(fromFileOnly, s.label)
 		}
 	}
-	untrusted := !p.Trusted && !p.Options.TrustPrograms && fromFileOnly != nil
+	untrusted := !l.Trusted && !l.Options.TrustPrograms && fromFileOnly != nil
 	warning := "only the saved run specifies the " + strings.Join(fromFileOnly, " and the ") +
 		", and somebody else's run can make raftcheck start any program"
 	fmt.Fprintln(env.Stderr, "the runs will start:")

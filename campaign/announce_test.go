@@ -78,7 +78,7 @@ func TestOwnRunIsNotAnnounced(t *testing.T) {
 	for _, trusted := range []bool{true, false} {
 		var said bytes.Buffer
 		p := Plan{Config: config.Config{Binary: "x"}, System: raftkv.System{}, Trusted: trusted,
-			isOwn: trusted}
+			provenance: provenance{isOwn: trusted}}
 		err := p.Announce(t.Context(), run.Env{Stderr: &said})
 		if (err == nil) != trusted || (said.Len() == 0) != trusted {
 			t.Errorf("trusted: %t: got %v and %q", trusted, err, &said)

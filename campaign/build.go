@@ -15,10 +15,10 @@ import (
 )
 
 // source returns the build that the settings or the system name.
-func (p *Plan) source() sut.Source {
-	cfg := p.Config
+func (l Launch) source() sut.Source {
+	cfg := l.Config
 	return provision.SourceOf(
-		sut.Source{Image: cfg.Image, Binary: cfg.Binary, Dockerfile: cfg.Dockerfile}, p.System)
+		sut.Source{Image: cfg.Image, Binary: cfg.Binary, Dockerfile: cfg.Dockerfile}, l.System)
 }
 
 // FindBuild makes the plan run on the builds of the saved run, of which raftcheck keeps copies,
@@ -31,7 +31,7 @@ func (p *Plan) FindBuild(ctx context.Context, notes io.Writer) error {
 		return nil
 	}
 	notify := func(text string) { fmt.Fprintln(notes, terminal.Sanitize(text)) }
-	cfg, src := &p.Config, p.source()
+	cfg, src := &p.Config, p.launch().source()
 	// The header lists the initial build and then the upgrade. Earlier releases saved no builds, so
 	// pad the list to make both indexes valid.
 	savedBuilds := append(slices.Clone(p.History.Header.Builds), history.Build{}, history.Build{})

@@ -8,6 +8,8 @@ import (
 	"regexp"
 	"slices"
 
+	"github.com/raftcheck/raftcheck/harness/sut/rights"
+
 	"github.com/raftcheck/raftcheck/harness/deploy"
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/harness/sut/capability"
@@ -17,7 +19,7 @@ import (
 )
 
 // launchSetting is a setting that determines which programs the runs of a plan start, or where.
-// [Plan.Announce] prints it as a label and a text.
+// [Launch.Announce] prints it as a label and a text.
 type launchSetting struct {
 	label, text string
 	// needsTrust reports that the value comes from the saved file rather than from the user.
@@ -28,7 +30,7 @@ type launchSetting struct {
 
 // The fields of the settings, by name. A field that is in neither list needs trust if it is set.
 var (
-	// describedSettings have their own lines in [Plan.launchSettings].
+	// describedSettings have their own lines in [Launch.launchSettings].
 	describedSettings = []string{"Runtime", "Image", "Binary", "Dockerfile", "UpgradeTo", "System",
 		"SystemOptions", "SystemSpec", "SystemFiles"}
 	// harmlessSettings choose only what raftcheck's own code does, or never come from a saved run.
@@ -44,15 +46,15 @@ var (
 var notAWord = regexp.MustCompile(`[^\w.-]`)
 
 // launchSettings lists the runtime, the builds, and the system with its options and files.
-func (p *Plan) launchSettings() (all []launchSetting, err error) {
-	cfg, opts := p.Config, p.Options
+func (l Launch) launchSettings() (all []launchSetting, err error) {
+	cfg, opts := l.Config, l.Options
 	if cfg.Runtime == "fake" { // the fake runtime starts no program
 		return nil, nil
 	}
-	if !p.Rights().CreatesNodes { // the user has named the system, see [catalog.Catalog.CheckNamed]
-		return nil, nil
+	if !rights.On(cfg.Runtime).CreatesNodes {
+		return nil, nil // the user has named the system, see [catalog.Catalog.CheckNamed]
 	}
-	file, err := p.systemFile()
+	file, err := l.systemFile()
 	if err != nil {
 		return nil, err
 	}
@@ -63,44 +65,44 @@ func (p *Plan) launchSettings() (all []launchSetting, err error) {
 			all = append(all, launchSetting{label: label, text: shell.Quote(text), needsTrust: needsTrust})
 		}
 	}
-	src := p.source()
+	src := l.source()
 	// Without containers, an image is a path, and the commands of a system see this machine's files.
-	hasImage := src.Image != "" || slices.ContainsFunc(capability.KindsOf(p.System),
+	hasImage := src.Image != "" || slices.ContainsFunc(capability.KindsOf(l.System),
 		func(k sut.Kind) bool { return k.Source.Image != "" })
 	onHost := cfg.Runtime == "local" && (hasImage || hasCommand(file))
 	add("runtime", cmp.Or(cfg.Runtime, "default"), onHost && opts.Runtime == "")
 	inSettings := cmp.Or(cfg.Image, cfg.Binary, cfg.Dockerfile) != ""
-	isSavedSystem := opts.System == "" && !p.hasUsersSystem
+	isSavedSystem := opts.System == "" && !l.hasUsersSystem
 	needsTrust := !opts.namesBuild() && (inSettings || isSavedSystem)
 	add("executable", src.Binary, needsTrust)
 	add("image", src.Image, needsTrust)
 	add("Dockerfile", src.Dockerfile, needsTrust)
-	if b := capability.Of(p.System).Builder; b != nil && src == (sut.Source{}) {
+	if b := capability.Of(l.System).Builder; b != nil && src == (sut.Source{}) {
 		add("package", b.MainPackage(), false)
 	}
-	for _, k := range capability.KindsOf(p.System) { // no flag replaces these builds
+	for _, k := range capability.KindsOf(l.System) { // no flag replaces these builds
 		add("other build", cmp.Or(k.Source.Binary, k.Source.Image, k.Source.Dockerfile),
 			cfg.SystemSpec != "" && isSavedSystem)
 	}
 	add("upgrade", cfg.UpgradeTo, opts.UpgradeTo == "")
-	for _, name := range p.replacedBuilds {
+	for _, name := range l.replacedBuilds {
 		add("copy of", name, false)
 	}
-	add("options", settings.Options(cfg.SystemOptions), !p.hasUsersSystem ||
+	add("options", settings.Options(cfg.SystemOptions), !l.hasUsersSystem ||
 		slices.ContainsFunc(slices.Collect(maps.Values(cfg.SystemOptions)), notAWord.MatchString))
 	add("system", cmp.Or(cfg.System, "without a name"), cfg.SystemSpec != "" && isSavedSystem)
 	for _, name := range slices.Sorted(maps.Keys(cfg.SystemFiles)) {
 		add("file", name, isSavedSystem)
 	}
-	return slices.Concat(all, keysIn(file, ""), servicesOf(p.System), unlistedFields(cfg)), nil
+	return slices.Concat(all, keysIn(file, ""), servicesOf(l.System), unlistedFields(cfg)), nil
 }
 
 // systemFile returns the file of the system. It has no keys if the system is built in.
-func (p *Plan) systemFile() (yamldoc.Value, error) {
-	if p.Config.SystemSpec == "" {
+func (l Launch) systemFile() (yamldoc.Value, error) {
+	if l.Config.SystemSpec == "" {
 		return yamldoc.Value{}, nil
 	}
-	return yamldoc.Parse(p.Config.System, p.Config.SystemSpec)
+	return yamldoc.Parse(l.Config.System, l.Config.SystemSpec)
 }
 
 // unlistedFields returns the fields of a struct that are set, and neither described nor harmless.

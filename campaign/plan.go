@@ -15,7 +15,6 @@ import (
 	"github.com/raftcheck/raftcheck/internal/stdext/collect"
 	"github.com/raftcheck/raftcheck/nemesis"
 	"github.com/raftcheck/raftcheck/run"
-	"github.com/raftcheck/raftcheck/run/story"
 	"github.com/raftcheck/raftcheck/triage/failure"
 )
 
@@ -24,9 +23,9 @@ type Plan struct {
 	Config   config.Config
 	Saved    config.Config // the settings of the saved run, before the options were applied
 	Schedule nemesis.Schedule
-	// Story lists the store's own requests and the faults that led to the failure. It is nil if such a
-	// list cannot show the failure; see [Plan.findStory].
-	Story   story.Story
+	// Story lists the store's own requests and the faults that led to the failure. It is empty if such
+	// a list cannot show the failure; see [Plan.findStory].
+	Story   nemesis.Schedule
 	System  sut.System
 	History *history.History // of the saved run
 	Options Options          // with which the plan was opened
@@ -40,9 +39,7 @@ type Plan struct {
 	// may start programs; see [Plan.Announce].
 	Trusted bool
 
-	isOwn          bool     // the run was made on this machine
-	hasUsersSystem bool     // see [hasUsersSystem]
-	replacedBuilds []string // the builds in the settings that [Plan.FindBuild] has replaced by copies
+	provenance
 }
 
 // ReadRun loads the history and the evidence of res, a run that this command has made, into p.
@@ -56,7 +53,7 @@ func (p *Plan) ReadRun(res run.Result, target failure.Target) (err error) {
 // ToRun returns what a replay runs: the story if it [Plan.ReplaysStory], or else the schedule.
 func (p *Plan) ToRun() run.Plan {
 	if p.ReplaysStory() {
-		return run.Plan{Config: p.Story.Settings(p.Config), Schedule: new(p.Story.Plan())}
+		return run.StoryPlan(p.Config, p.Story)
 	}
 	return run.Plan{Config: p.Config, Schedule: &p.Schedule}
 }

@@ -34,9 +34,9 @@ func (p *Plan) findStory() {
 			until = max(until, problem.Time)
 		}
 	}
-	p.Story = story.FromHistory(p.History, p.Schedule, description, until).Merged()
+	p.Story = story.Merged(story.FromHistory(p.History, p.Schedule, description, until))
 	if p.ReplaysStory() {
-		p.Target.RestrictFaults(KindsOf(p.Story.Plan().Steps))
+		p.Target.RestrictFaults(KindsOf(p.Story.Steps))
 	}
 }
 
@@ -44,7 +44,7 @@ func (p *Plan) findStory() {
 // saved run had several clients, since a story would lose the races between them.
 func (p *Plan) ReplaysStory() bool {
 	clients, _ := p.Saved.Clients() // the saved run has checked its settings
-	return p.Story != nil && clients == 1 && p.History.Header.Workload == api.Workload
+	return len(p.Story.Steps) > 0 && clients == 1 && p.History.Header.Workload == api.Workload
 }
 
 // NeedsAPI reports whether only the store's own requests can show a failure. Earlier releases sent

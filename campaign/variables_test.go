@@ -18,7 +18,7 @@ func (lacksVariable) Deployment() *deploy.Cluster {
 
 func TestAReplayNamesTheVariablesThatAreMissing(t *testing.T) {
 	var said strings.Builder
-	p := Plan{System: lacksVariable{}, Trusted: true, isOwn: true}
+	p := Plan{System: lacksVariable{}, Trusted: true, provenance: provenance{isOwn: true}}
 	err := p.Announce(t.Context(), run.Env{Stderr: &said})
 	if want := "note: DB_PASSWORD is not set\n"; err != nil || said.String() != want {
 		t.Errorf("got %q (%v), want %q", &said, err, want)

@@ -200,7 +200,7 @@ func (a *agenda) waitsForRecovery(s *stepState, now time.Duration) bool {
 	overdue := now >= a.lastHeal+a.times.Hold/overdueDivisor && a.stopsIfDown()
 	// Even a background fault may keep a node from serving, so wait only if no fault is in effect.
 	allHealed := a.isAlone(s) && !slices.ContainsFunc(a.steps, func(other *stepState) bool {
-		return other.isOpen() && other.isBackground()
+		return other.isOpen() && other.isMildBackground()
 	})
 	waitsIfHealed := (s.inScenario() || overdue) && s.step.During == ""
 	waits := s.comesLast() || waitsIfHealed && allHealed

@@ -63,6 +63,6 @@ func (a *agenda) waitsForScenario(s *stepState) bool {
 func (a *agenda) isAlone(s *stepState) bool {
 	return !slices.ContainsFunc(a.steps, func(other *stepState) bool {
 		memberChangeDone := s.inScenario() && other.fault.changesMembersOrLeader && other.stage == toHeal
-		return other != s && other.isOpen() && !memberChangeDone && !other.isBackground()
+		return other != s && other.isOpen() && !memberChangeDone && !other.isMildBackground()
 	})
 }

@@ -81,12 +81,12 @@ func (s *stepState) coverageKey() string {
 // excludes reports whether s is exclusive, and so must not be in effect together with other.
 // Built-in exclusive faults tolerate background faults.
 func (s *stepState) excludes(other *stepState) bool {
-	return s.fault.exclusive && (!other.isBackground() || s.fault.custom != nil)
+	return s.fault.exclusive && (!other.isMildBackground() || s.fault.custom != nil)
 }
 
-// isBackground reports whether s lasts for the whole run, and does no more harm than slowing a
+// isMildBackground reports whether s lasts for the whole run, and does no more harm than slowing a
 // disk.
-func (s *stepState) isBackground() bool {
+func (s *stepState) isMildBackground() bool {
 	f := &s.fault
 	isMild := f.harms == history.HarmsNothing || f.harms == history.SlowsDisk
 	return f.when == whenThroughout && isMild && !f.exclusive && !f.changesMembersOrLeader

@@ -70,14 +70,6 @@ func (s Step) IsFault() bool { return s.Client == nil }
 // Policy says how the step is scheduled.
 func (s Step) Policy() timing.Policy { return timing.PolicyOf(s.Scenario) }
 
-// FaultSteps returns a copy of the steps, without those of the client.
-func (s Schedule) FaultSteps() []Step { return s.stored().Faults }
-
-// HasClientSteps reports whether the schedule says which writes to send.
-func (s Schedule) HasClientSteps() bool {
-	return slices.ContainsFunc(s.Steps, func(step Step) bool { return !step.IsFault() })
-}
-
 // partID identifies a step, or a part of one, in [activeFaults].
 type partID struct {
 	step int

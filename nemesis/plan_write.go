@@ -19,7 +19,7 @@ func (s Schedule) Number() Schedule {
 	s.Steps = slices.Clone(s.Steps)
 	id := 0
 	for i := range s.Steps {
-		if s.Steps[i].IsFault() {
+		if s.Steps[i].ID = 0; s.Steps[i].IsFault() {
 			id++
 			s.Steps[i].ID = id
 		}

@@ -24,7 +24,7 @@ func (r *activeRun) addRequests(test *harness.Test, ops workloads.Operations) *a
 	}
 	opts := apirun.Options{API: source.APIGenerator(), System: capability.Of(r.System),
 		IsTrial: r.IsTrial}
-	if r.hasClientSteps() {
+	if r.Plan().IsStory() {
 		opts.API.OnlyReads, opts.API.LastRead = true, r.LastRead
 		opts.Client = apirun.NewClient(test.Operations, opts.System)
 		test.Operations, test.Unpaced = opts.Client, nil
@@ -45,7 +45,7 @@ func (s *Spec) addAPINames(h *history.Header) {
 	}
 	description := capability.Of(s.System).API
 	h.APIWrites = description.WriteNames()
-	if s.hasClientSteps() {
+	if s.Plan().IsStory() {
 		h.Functions = []string{api.Read}
 	}
 	for _, t := range description.Reads {

@@ -119,7 +119,8 @@ func Resolve(c catalog.Catalog, cfg config.Config) (Spec, error) {
 // used for only one run.
 func (p Plan) Resolve(c catalog.Catalog) (s Spec, err error) {
 	cfg := p.Config
-	s = Spec{Config: cfg, Schedule: p.Schedule, FaultPolicy: p.FaultPolicy, catalog: c}
+	s = Spec{Config: cfg, Schedule: p.Unrolled(cfg.Seed).Schedule, FaultPolicy: p.FaultPolicy,
+		catalog: c}
 	if s.Workload, err = c.Workload(cfg.Workload); err != nil {
 		return s, settingError("workload", exit.WithHint(err, "raftcheck list"))
 	}

@@ -4,6 +4,8 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/raftcheck/raftcheck/harness/config"
+
 	"github.com/raftcheck/raftcheck/harness/observe/api"
 	"github.com/raftcheck/raftcheck/harness/sut/capability"
 	"github.com/raftcheck/raftcheck/internal/files/yamldoc"
@@ -12,9 +14,13 @@ import (
 	"github.com/raftcheck/raftcheck/run/story"
 )
 
-// ReadStory reads a story, which is a list of writes, faults and comparisons of the nodes. It makes
-// the story the plan of the run, and returns it.
-func (s *Spec) ReadStory(list yamldoc.Value) (story.Story, error) {
+// StoryPlan returns the plan that carries out a story.
+func StoryPlan(cfg config.Config, s nemesis.Schedule) Plan {
+	return Plan{Config: story.Settings(cfg, s), Schedule: new(s.Number())}
+}
+
+// ReadStory makes a story, a list of writes, faults and comparisons, the plan of the run.
+func (s *Spec) ReadStory(list yamldoc.Value) error {
 	cfg := s.Config
 	read, err := story.Read(list, capability.Of(s.System).API,
 		func(v yamldoc.Value) (nemesis.Step, error) {
@@ -22,21 +28,18 @@ func (s *Spec) ReadStory(list yamldoc.Value) (story.Story, error) {
 			return plan.Steps[0], err
 		})
 	if err != nil {
-		return nil, err
+		return err
 	}
 	s.Config.Plan = list.Position() // makes Allows treat the faults as the user's own choice
-	if err := s.usePlanFromFile(read.Plan(), "the story"); err != nil {
-		return nil, list.Wrong(err)
+	if err := s.usePlanFromFile(read, "the story"); err != nil {
+		return list.Wrong(err)
 	}
-	return read, nil
+	return nil
 }
-
-// hasClientSteps reports whether the plan says which writes to send.
-func (s *Spec) hasClientSteps() bool { return s.Schedule != nil && s.Schedule.HasClientSteps() }
 
 // checkClientSteps returns an error if the run cannot send the writes of its plan.
 func (s *Spec) checkClientSteps() error {
-	if !s.hasClientSteps() {
+	if !s.Plan().IsStory() {
 		return nil
 	}
 	if clients, _ := s.Config.Clients(); s.Workload.Name() != api.Workload || clients != 1 {

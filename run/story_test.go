@@ -1,9 +1,9 @@
 package run
 
 import (
-	"fmt"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -27,11 +27,10 @@ func storySpec(t *testing.T, s *listStore, text string) Spec {
 	if err != nil {
 		t.Fatal(err)
 	}
-	read, err := spec.ReadStory(doc)
-	if err != nil {
+	if err := spec.ReadStory(doc); err != nil {
 		t.Fatal(err)
 	}
-	spec.Config = read.Settings(spec.Config)
+	spec.Config = story.Settings(spec.Config, *spec.Schedule)
 	return spec
 }
 
@@ -45,7 +44,7 @@ func TestAStoryRepeatsItsHistoryWithOtherIDs(t *testing.T) {
 		recorded := story.FromHistory(historyOf(t, runList(t, s, spec)), *spec.Schedule, s.api(), 0)
 
 		s = &listStore{items: make([]listItem, 1000)} // its IDs begin at 1001
-		spec = storySpec(t, s, recorded.Text())
+		spec = storySpec(t, s, story.Text(recorded))
 		res := runList(t, s, spec)
 		if res.Verdict != check.Valid {
 			t.Fatalf("seed %d: got %v: %s", seed, res.Verdict, res.Report.Why)
@@ -57,16 +56,12 @@ func TestAStoryRepeatsItsHistoryWithOtherIDs(t *testing.T) {
 	}
 }
 
-// outline returns the entries of a story without nodes and durations.
-func outline(s story.Story) (lines []string) {
-	for _, e := range s {
-		line := fmt.Sprintf("%s %s %s", e.Send, e.With, e.As)
-		if e.Fault != nil {
-			line = fmt.Sprint(e.Fault.Fault, e.Heals)
-		}
-		lines = append(lines, line)
-	}
-	return lines
+// details matches the nodes, the durations and the outcomes in the text of a story.
+var details = regexp.MustCompile(`, (target|to|accepted): .*`)
+
+// outline returns the entries of a story without their details.
+func outline(s nemesis.Schedule) []string {
+	return strings.Split(details.ReplaceAllString(story.Text(s), "}"), "\n")
 }
 
 const forgetfulStory = `

@@ -21,7 +21,7 @@ func (r *activeRun) setTiming(h history.Header, store timing.Store) (_ history.H
 	requested := timing.Settings{
 		Work: r.Config.TimeLimit, Nodes: r.NodeCount(),
 		Planned:    len(r.Schedule.Steps) > 0,
-		Adjustable: r.Config.Paced && !r.hasClientSteps(), Fitted: r.slowElections, Search: r.InSearch,
+		Adjustable: r.Config.Paced && !r.Plan().IsStory(), Fitted: r.slowElections, Search: r.InSearch,
 	}
 	requested.Recovery, requested.Availability = settings.Limits(&r.Config)
 	if a := h.Attached; a != nil {

@@ -12,8 +12,8 @@ import (
 
 // repeatable returns a step like the given step that can occur in every round.
 func repeatable(step nemesis.Step, nodes int) nemesis.Step {
-	if !isBackground(step) && step.Fault != nemesis.UpgradeFault {
-		step.Params = withoutWhen(step.Params)
+	if !step.IsBackground() && step.Fault != nemesis.UpgradeFault {
+		step = step.WithoutWhen()
 	}
 	step.Chosen = maps.Clone(step.Chosen)
 	delete(step.Chosen, "phases") // the times of a fault that switches on and off should vary too
@@ -63,7 +63,7 @@ func asScenario(steps []nemesis.Step) []nemesis.Step {
 // limit. Unless duringFaults is set, it shortens only the gaps in which no fault is active.
 func shortened(steps []nemesis.Step, limit time.Duration, duringFaults bool) []nemesis.Step {
 	result := slices.Clone(steps)
-	retime(result, func(from, to time.Duration) time.Duration {
+	nemesis.Retime(result, func(from, to time.Duration) time.Duration {
 		isActive := func(s nemesis.Step) bool { return s.At <= from && to <= s.At+s.For }
 		if !duringFaults && slices.ContainsFunc(steps, isActive) {
 			return to - from
@@ -71,4 +71,38 @@ func shortened(steps []nemesis.Step, limit time.Duration, duringFaults bool) []n
 		return min(to-from, limit)
 	})
 	return result
+}
+
+// splitBackground separates the background faults from the other steps.
+func splitBackground(steps []nemesis.Step) (background, others []nemesis.Step) {
+	for _, step := range steps {
+		if step.IsBackground() {
+			background = append(background, step)
+		} else {
+			others = append(others, step)
+		}
+	}
+	return background, others
+}
+
+// startingAt returns a copy of the steps in which the first step begins at start. Times are rounded
+// to milliseconds.
+func startingAt(steps []nemesis.Step, start time.Duration) []nemesis.Step {
+	steps = slices.Clone(steps)
+	first := firstStart(steps)
+	for i := range steps {
+		steps[i].At = (steps[i].At - first + start).Round(time.Millisecond)
+		steps[i].For = max(steps[i].For.Round(time.Millisecond), time.Millisecond)
+	}
+	return steps
+}
+
+// firstStart returns when the earliest step begins, or 0 if there are no steps.
+func firstStart(steps []nemesis.Step) (first time.Duration) {
+	for i, step := range steps {
+		if i == 0 || step.At < first {
+			first = step.At
+		}
+	}
+	return first
 }

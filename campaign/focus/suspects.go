@@ -5,6 +5,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/raftcheck/raftcheck/run"
+
 	"github.com/raftcheck/raftcheck/campaign"
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/config"
@@ -71,7 +73,7 @@ func (s *Suspects) RecentFaults() []string {
 	return campaign.KindsOf(lastSteps(s.steps, recentSteps))
 }
 
-// RepeatTime returns a good [Candidate.RepeatFor]: long enough for many elections, and to be worth
+// RepeatTime returns a good time for [Repeat]: long enough for many elections, and to be worth
 // the boot.
 func (s *Suspects) RepeatTime() time.Duration {
 	return max(10*time.Second, 8*s.election, 2*campaign.WorkBegan(s.run.History))
@@ -81,18 +83,19 @@ func (s *Suspects) RepeatTime() time.Duration {
 // Each part comes in two forms. The dense form has short faults and a concentrated load, for races.
 // The other form keeps the durations and the load, for bugs that need a node to fall behind or a
 // timeout to expire. A cluster that was already running gets only that form.
-func (s *Suspects) Candidates(repeatFor time.Duration) (all []Candidate) {
-	recorded := Candidate{Config: s.run.Config, RepeatFor: repeatFor, Pause: s.election}
-	recorded.Config.Paced = false
-	if len(recorded.Config.CrashPoints) == 0 {
-		recorded.Config.CrashStates = "" // they take time, and none has failed
+func (s *Suspects) Candidates(repeatFor time.Duration) (all []run.Plan) {
+	recorded := s.run.Config
+	recorded.Paced = false
+	if len(recorded.CrashPoints) == 0 {
+		recorded.CrashStates = "" // they take time, and none has failed
 	}
 	dense := recorded
-	dense.Config.Load, dense.Pause = s.concentratedLoad(), s.election/2
-	add := func(c Candidate, round []nemesis.Step) {
-		c.Steps = slices.Concat(s.background, round)
-		if len(c.Steps) > 0 && !slices.ContainsFunc(all, c.Resembles) {
-			all = append(all, c)
+	dense.Load = s.concentratedLoad()
+	add := func(cfg config.Config, round []nemesis.Step, pause time.Duration) {
+		p := Repeat(cfg, slices.Concat(s.background, round), repeatFor, pause)
+		isSimilar := func(o run.Plan) bool { return Resembles(p, o) }
+		if len(p.Steps()) > 0 && !slices.ContainsFunc(all, isSimilar) {
+			all = append(all, p)
 		}
 	}
 	for _, round := range s.parts() {
@@ -101,9 +104,9 @@ func (s *Suspects) Candidates(repeatFor time.Duration) (all []Candidate) {
 			round = asScenario(round)
 		}
 		if s.run.Rights().SoleUser {
-			add(dense, shortened(round, dense.Pause, true))
+			add(dense, shortened(round, s.election/2, true), s.election/2)
 		}
-		add(recorded, shortened(round, recorded.Pause, false))
+		add(recorded, shortened(round, s.election, false), s.election)
 	}
 	return all
 }
@@ -157,7 +160,7 @@ func (s *Suspects) parts() [][]nemesis.Step {
 // the failure. Many bugs need only an election, and in a search that step causes one.
 func (s *Suspects) leaderFault() []nemesis.Step {
 	for _, step := range slices.Backward(s.run.Schedule.FaultSteps()) {
-		if step.Target == nemesis.Leader && !isBackground(step) {
+		if step.Target == nemesis.Leader && !step.IsBackground() {
 			step.For = s.election
 			return independent(repeatable(step, s.run.Config.Nodes))
 		}

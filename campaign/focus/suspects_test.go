@@ -6,6 +6,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/raftcheck/raftcheck/run"
+
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/raftcheck/raftcheck/campaign"
@@ -44,16 +46,16 @@ func failedRun(t *testing.T, checker string) *campaign.Plan {
 }
 
 func TestCandidatesRepeatTheFaultsBeforeTheFailure(t *testing.T) {
-	byName := map[string]Candidate{}
+	byName := map[string]run.Plan{}
 	for _, c := range SuspectsOf(failedRun(t, "linearizability")).Candidates(30 * time.Second) {
-		if byName[c.String()] = c; strings.Contains(c.String(), "kill-all") {
+		if byName[c.Outline()] = c; strings.Contains(c.Outline(), "kill-all") {
 			t.Errorf("%v has a fault that came after the failure", c)
 		}
 	}
 	dense := byName["membership-transfer, 30 times"]
 	if load := dense.Config.Load; load.Focus != "k" || load.Keys != 1 || load.ValueBytes != 0 ||
-		dense.Steps[0].Target != nemesis.Follower {
-		t.Errorf("the dense transfers are %+v with the load %v", dense.Steps, load)
+		dense.Steps()[0].Target != nemesis.Follower {
+		t.Errorf("the dense transfers are %+v with the load %v", dense.Steps(), load)
 	}
 	if long := byName["pause, 6 times"]; long.Config.Load.ValueBytes != 4096 {
 		t.Errorf("no plan keeps the long pause and the large values: %v", byName)
@@ -66,7 +68,7 @@ func TestCandidatesRepeatTheFaultsBeforeTheFailure(t *testing.T) {
 func TestRoundsWaitForRecoveryOnlyIfTheFailureIsAnOutage(t *testing.T) {
 	for checker, want := range map[string]string{"availability": timing.Focused, "node-health": ""} {
 		for _, c := range SuspectsOf(failedRun(t, checker)).Candidates(30 * time.Second) {
-			if got := c.Steps[0].Scenario; got != want || c.Config.Load.Focus != "" {
+			if got := c.Steps()[0].Scenario; got != want || c.Config.Load.Focus != "" {
 				t.Errorf("%s: %v has the scenario %q and the load %v", checker, c, got, c.Config.Load)
 			}
 		}

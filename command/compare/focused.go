@@ -34,9 +34,9 @@ func (g *gate) addFocusedPlans(f *finding, p *failingPlan) {
 	suspects := focus.SuspectsOf(failed)
 	all := focus.Runnable(suspects.Candidates(suspects.RepeatTime()), g.search.Request)
 	for _, c := range all[:min(len(all), maxFocusedPlans)] {
-		plan := c.Input(p.Config.Seed)
-		plan.OptionalFaults = campaign.KindsOf(c.Steps)
+		plan := c.Unrolled(p.Config.Seed)
+		plan.OptionalFaults = campaign.KindsOf(c.Steps())
 		f.plans = append(f.plans,
-			&failingPlan{Plan: plan, target: c.Target(p.target), problem: p.problem})
+			&failingPlan{Plan: plan, target: focus.Target(c, p.target), problem: p.problem})
 	}
 }

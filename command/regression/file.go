@@ -12,8 +12,9 @@ import (
 	"slices"
 	"time"
 
+	"github.com/raftcheck/raftcheck/run/story"
+
 	"github.com/raftcheck/raftcheck/campaign"
-	"github.com/raftcheck/raftcheck/campaign/focus"
 	"github.com/raftcheck/raftcheck/campaign/trial"
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/observe/api"
@@ -40,9 +41,9 @@ type Test struct {
 	Rate confidence.Rate
 	Runs int
 
-	Config config.Config
-	// Loop is the plan. Without steps, the settings give the plan.
-	focus.Loop
+	// Plan has no Schedule if the file has no steps. Its OptionalFaults are nil if the file does not
+	// say which kinds of fault the failure needs.
+	run.Plan
 
 	system sut.System // set by [Test.Prepare]
 	digest [32]byte   // names the test's [record]
@@ -51,9 +52,6 @@ type Test struct {
 	stepsSetting  yamldoc.Value
 	repeatSetting yamldoc.Value
 	positions     settings.Positions // where the file sets each setting of a run
-	// optionalFaults are the kinds of fault that the failure does not need; nil if the file does not
-	// say.
-	optionalFaults []string
 }
 
 // OwnKeys are the keys of a regression file that are not settings of a run.
@@ -75,8 +73,8 @@ func Read(path string) (*Test, error) {
 	if err != nil {
 		return nil, err
 	}
-	t := &Test{Path: path, Config: config.Default(), Loop: focus.Loop{Repeat: 1},
-		positions: settings.Positions{}}
+	t := &Test{Path: path, positions: settings.Positions{},
+		Plan: run.Plan{Config: config.Default(), Rounds: nemesis.Rounds{Repeat: 1}}}
 	flags := settings.Flags(&t.Config)
 	var errs []error
 	for _, s := range all {
@@ -124,8 +122,8 @@ func (t *Test) readOwnKey(s yamldoc.Value) (err error) {
 	case "compared":
 		err = s.Decode(&t.Target.Compared)
 	case "optional_faults":
-		err = s.Decode(&t.optionalFaults)
-		t.optionalFaults = append([]string{}, t.optionalFaults...) // not nil, even if empty
+		err = s.Decode(&t.OptionalFaults)
+		t.OptionalFaults = append([]string{}, t.OptionalFaults...) // not nil, even if empty
 	case "failure_rate":
 		t.Rate, err = readRate(s)
 	case "measured_on":
@@ -134,15 +132,16 @@ func (t *Test) readOwnKey(s yamldoc.Value) (err error) {
 		err = readCount(s, &t.Runs)
 	case "repeat":
 		t.repeatSetting = s
-		err = readCount(s, &t.Repeat)
+		err = readCount(s, &t.Rounds.Repeat)
 	case "repeat_every":
 		t.repeatSetting = s
-		if err = s.Decode(&t.Period); err == nil && (t.Period <= 0 || t.Period > maxTime) {
-			err = s.Errorf("%v: want a positive duration of at most %v", t.Period, maxTime)
+		period := &t.Rounds.Period
+		if err = s.Decode(period); err == nil && (*period <= 0 || *period > maxTime) {
+			err = s.Errorf("%v: want a positive duration of at most %v", *period, maxTime)
 		}
 	case "focused":
 		t.repeatSetting = s
-		err = s.Decode(&t.Focused)
+		err = s.Decode(&t.Rounds.Focused)
 	case "steps", "story":
 		if len(s.List()) == 0 {
 			err = s.Errorf("the list is empty; write faults: none for runs without faults")
@@ -261,7 +260,7 @@ func (t *Test) Prepare(c catalog.Catalog, opts campaign.Options) error {
 	t.Config, t.system = spec.Config, spec.System
 	if plan != nil {
 		err = t.readSteps(spec)
-		spec.Schedule.Steps = t.Steps
+		spec.Schedule = t.Schedule
 	}
 	if spec.Schedule != nil {
 		t.Target.Faults = t.neededFaults(spec.Schedule.Steps)
@@ -274,8 +273,8 @@ func (t *Test) Prepare(c catalog.Catalog, opts campaign.Options) error {
 // adds to any plan.
 func (t *Test) neededFaults(steps []nemesis.Step) []string {
 	return campaign.KindsOf(slices.DeleteFunc(slices.Clone(steps), func(s nemesis.Step) bool {
-		return slices.Contains(t.optionalFaults, s.Fault) ||
-			t.optionalFaults == nil && s.Policy().TestsLiveness
+		return slices.Contains(t.OptionalFaults, s.Fault) ||
+			t.OptionalFaults == nil && s.Policy().TestsLiveness
 	}))
 }
 
@@ -284,37 +283,35 @@ func (t *Test) neededFaults(steps []nemesis.Step) []string {
 func (t *Test) Trial(request run.Requester) *trial.Trial {
 	return &trial.Trial{Proof: confidence.Proof{Target: t.Target, Needed: t.Runs},
 		TimeLimit: t.Config.TimeLimit,
-		Request: func(n int) (run.Request, error) {
-			q, err := request(t.NthRun(n))
-			q.OptionalFaults = t.optionalFaults
-			return q, err
-		}}
+		Request:   func(n int) (run.Request, error) { return request(t.NthRun(n)) }}
 }
 
 // readSteps reads the steps for a run, and gives them enough time unless the file has a limit.
-func (t *Test) readSteps(spec run.Spec) (err error) {
+func (t *Test) readSteps(spec run.Spec) error {
 	isStory := t.stepsSetting.Key == "story"
 	if isStory || !t.hasSetting("time-limit") {
 		spec.Config.TimeLimit = maxTime
 	}
 	if isStory {
-		t.Story, err = spec.ReadStory(t.stepsSetting)
-		t.Config, t.Steps = t.Story.Settings(t.Config), t.Story.Plan().FaultSteps()
-		return err
+		if err := spec.ReadStory(t.stepsSetting); err != nil {
+			return err
+		}
+		t.Config, t.Schedule = story.Settings(t.Config, *spec.Schedule), spec.Schedule
+		return nil
 	}
 	if err := spec.ReadSteps(t.stepsSetting); err != nil {
 		return err
 	}
-	t.Steps = spec.Schedule.Steps
-	t.Period = cmp.Or(t.Period, campaign.End(t.Steps))
-	for _, step := range t.Steps {
-		if end := t.LastStart(step) + step.For; end > spec.Config.TimeLimit {
+	t.Schedule = spec.Schedule
+	t.Rounds.Period = cmp.Or(t.Rounds.Period, campaign.End(t.Steps()))
+	for _, step := range t.Steps() {
+		if end := t.Rounds.LastStart(step) + step.For; end > spec.Config.TimeLimit {
 			return t.repeatSetting.Errorf("the last fault ends at %v, after the time limit of %v", end,
 				spec.Config.TimeLimit)
 		}
 	}
 	if !t.hasSetting("time-limit") {
-		t.Config.TimeLimit = t.End() + campaign.AfterFaults
+		t.Config.TimeLimit = t.Rounds.End(t.Steps()) + campaign.AfterFaults
 	}
 	return nil
 }
@@ -327,15 +324,12 @@ func (t *Test) locate(err error) error {
 	return fmt.Errorf("%s: %w", t.Path, err)
 }
 
-// NthRun returns the settings and the plan of the nth run of a prepared test. The plan is nil if
-// the settings give it. The seed is n, unless the file has a seed.
+// NthRun returns the plan of the nth run of a prepared test. The seed is n, unless the file has a
+// seed.
 func (t *Test) NthRun(n int) run.Plan {
-	cfg := t.Config
+	p := t.Unrolled(uint64(n))
 	if !t.hasSetting("seed") {
-		cfg.Seed = uint64(n)
+		p.Config.Seed = uint64(n)
 	}
-	if t.Steps == nil && t.Story == nil {
-		return run.Plan{Config: cfg}
-	}
-	return run.Plan{Config: cfg, Schedule: new(t.Plan(uint64(n)))}
+	return p
 }

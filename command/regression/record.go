@@ -56,7 +56,9 @@ func (t *Test) recall(store string) error {
 }
 
 func (t *Test) apply(r record) {
-	t.Story = t.Story.WithAccepted(r.Writes)
+	if t.IsStory() {
+		t.Schedule = new(t.Schedule.WithAccepted(r.Writes))
+	}
 	t.Target.Compared = cmp.Or(r.Compared, t.Target.Compared)
 }
 

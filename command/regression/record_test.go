@@ -8,6 +8,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/raftcheck/raftcheck/run/story"
+
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/raftcheck/raftcheck/campaign"
@@ -78,8 +80,8 @@ func TestAFileLearnsFromItsLatestFailure(t *testing.T) {
 	}
 	written := prepared(t, test.Path, campaign.Options{})
 	if diff := cmp.Diff(written.Target.Compared, want); diff != "" ||
-		written.Story.Text() != test.Story.Text() {
-		t.Errorf("(-got +want):\n%s\nthe story:\n%s", diff, written.Story.Text())
+		story.Text(*written.Schedule) != story.Text(*test.Schedule) {
+		t.Errorf("(-got +want):\n%s\nthe story:\n%s", diff, story.Text(*written.Schedule))
 	}
 }
 

@@ -6,11 +6,12 @@ import (
 	"testing"
 	"time"
 
+	"github.com/raftcheck/raftcheck/run"
+
 	"github.com/google/go-cmp/cmp"
 	"github.com/google/go-cmp/cmp/cmpopts"
 
 	"github.com/raftcheck/raftcheck/campaign"
-	"github.com/raftcheck/raftcheck/campaign/focus"
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/nemesis"
 	"github.com/raftcheck/raftcheck/run/catalog"
@@ -44,15 +45,15 @@ func TestAWrittenFileHasTheRunWithoutItsBuild(t *testing.T) {
 		Others: []string{"stale read"}}
 	rate := confidence.Rate{Failed: 7, Runs: 10}
 	written := Test{Path: filepath.Join(t.TempDir(), "new", "a.yaml"), Target: target,
-		Rate: rate, Runs: 6, Config: cfg,
-		Loop: focus.Loop{Steps: plan.Steps, Repeat: 3, Period: 3 * time.Second, Focused: true}}
+		Rate: rate, Runs: 6, Plan: run.Plan{Config: cfg, Schedule: new(plan),
+			Rounds: nemesis.Rounds{Repeat: 3, Period: 3 * time.Second, Focused: true}}}
 	if _, err := written.Write("a comment"); err != nil {
 		t.Fatal(err)
 	}
 	got := prepared(t, written.Path, campaign.Options{})
 	in := got.NthRun(1)
 	gotConfig, gotPlan := in.Config, in.Schedule
-	want.Overlap, plan = 1, written.Plan(1)
+	want.Overlap, plan = 1, *written.Unrolled(1).Schedule
 	if d := cmp.Diff([]any{want, &plan, target, rate, 6},
 		[]any{gotConfig, gotPlan, got.Target, got.Rate, got.Runs}, cmpopts.EquateEmpty()); d != "" {
 		t.Errorf("(-want +got)\n%s", d)
@@ -67,7 +68,7 @@ func TestASystemFileThatIsGoneIsRestored(t *testing.T) {
 	}
 	dir := t.TempDir()
 	written := Test{Path: filepath.Join(dir, "a.yaml"), Target: failure.Named("x"),
-		Rate: confidence.Rate{Failed: 1, Runs: 1}, Runs: 1, Config: config.Default()}
+		Rate: confidence.Rate{Failed: 1, Runs: 1}, Runs: 1, Plan: run.Plan{Config: config.Default()}}
 	written.Config.System, written.Config.SystemSpec = "../gone/store.yaml", string(text)
 	written.Config.SystemFiles = map[string]string{"../outside.proto": "x"}
 	if _, err := written.Write(); err != nil {

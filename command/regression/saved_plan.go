@@ -110,13 +110,16 @@ func mayPromiseLess(cfg, other config.Config) bool {
 // allow. It fails if the failure may need such a step.
 func (t *Test) restrictFaults(faults []nemesis.Fault) error {
 	space := explore.Space{Faults: faults, System: t.system}
-	for _, step := range t.Steps {
-		if !space.Allows(step) && slices.Contains(t.Target.Faults, step.Fault) {
+	isDropped := func(s nemesis.Step) bool { return s.IsFault() && !space.Allows(s) }
+	for _, step := range t.Steps() {
+		if isDropped(step) && slices.Contains(t.Target.Faults, step.Fault) {
 			return fmt.Errorf("it needs the fault %s, which the suite no longer has", step.Fault)
 		}
 	}
-	t.Steps = slices.DeleteFunc(t.Steps, func(s nemesis.Step) bool { return !space.Allows(s) })
-	t.Story = slices.DeleteFunc(t.Story,
-		func(e story.Entry) bool { return e.Fault != nil && !space.Allows(*e.Fault) })
+	if t.IsStory() {
+		t.Schedule = new(story.Of(slices.DeleteFunc(t.Steps(), isDropped)))
+	} else if t.Schedule != nil {
+		t.Schedule.Steps = slices.DeleteFunc(t.Steps(), isDropped)
+	}
 	return nil
 }

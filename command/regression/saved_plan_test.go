@@ -43,7 +43,8 @@ func savedPlan(t *testing.T, target failure.Target, flags string) *Test {
 	t.Helper()
 	spec := specOf(t, "[2, 1000]", flags)
 	spec.Config.SystemOptions = catalog.EffectiveOptions(spec.Config, spec.System)
-	written := Test{Path: filepath.Join(t.TempDir(), "a.yaml"), Target: target, Config: spec.Config,
+	written := Test{Path: filepath.Join(t.TempDir(), "a.yaml"), Target: target,
+		Plan: run.Plan{Config: spec.Config},
 		Rate: confidence.Rate{Failed: 1, Runs: 1}, Runs: 1}
 	if _, err := written.Write(); err != nil {
 		t.Fatal(err)

@@ -15,11 +15,12 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/raftcheck/raftcheck/run/story"
+
 	"github.com/raftcheck/raftcheck/campaign"
 	"github.com/raftcheck/raftcheck/campaign/resultfiles"
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/internal/files/yamldoc"
-	"github.com/raftcheck/raftcheck/nemesis"
 	"github.com/raftcheck/raftcheck/run/catalog"
 	"github.com/raftcheck/raftcheck/run/cli/exit"
 	"github.com/raftcheck/raftcheck/run/cli/output"
@@ -86,25 +87,25 @@ func (t *Test) Write(comments ...string) (restored string, err error) {
 			fmt.Fprintf(w, "# %s\n", line)
 		}
 		var implied []string // the settings that follow from a story
-		if t.Story != nil {
+		if t.IsStory() {
 			implied = []string{"workload", "time-limit", "rate", "load", "concurrency"}
 		}
 		text := fmt.Sprintf("%sfailure_rate: %v\nruns: %d\n%s", t.targetKeys(), t.Rate, t.Runs,
 			settings.File(cfg, implied...))
-		if t.Focused {
+		if t.Rounds.Focused {
 			text += "focused: true\n"
 		}
-		if t.Repeat > 1 {
-			text += fmt.Sprintf("repeat: %d\nrepeat_every: %v\n", t.Repeat, t.Period)
+		if t.Rounds.Repeat > 1 {
+			text += fmt.Sprintf("repeat: %d\nrepeat_every: %v\n", t.Rounds.Repeat, t.Rounds.Period)
 		}
-		if t.Story != nil {
-			text += "story:\n" + t.Story.Text()
+		if t.IsStory() {
+			text += "story:\n" + story.Text(*t.Schedule)
 		}
-		writesSteps := len(t.Steps) > 0 && t.Story == nil
+		writesSteps := len(t.Steps()) > 0 && !t.IsStory()
 		if _, err := io.WriteString(w, text); err != nil || !writesSteps {
 			return err
 		}
-		return nemesis.Schedule{Steps: t.Steps}.WritePlan(w)
+		return t.Schedule.WritePlan(w)
 	})
 }
 
@@ -142,8 +143,8 @@ func (t *Test) targetKeys() string {
 		text += "compared: {" + strings.Join(entries, ", ") + "}\n"
 	}
 	// Without this key, a reader of the file derives the needed faults from the steps.
-	if derived := t.neededFaults(t.Steps); !slices.Equal(derived, t.Target.Faults) {
-		optional := slices.DeleteFunc(campaign.KindsOf(t.Steps),
+	if derived := t.neededFaults(t.Steps()); !slices.Equal(derived, t.Target.Faults) {
+		optional := slices.DeleteFunc(campaign.KindsOf(t.Steps()),
 			func(kind string) bool { return slices.Contains(t.Target.Faults, kind) })
 		text += list("optional_faults", optional)
 	}
@@ -163,7 +164,7 @@ func (t *Test) settingsToSave() config.Config {
 		cfg.Runtime = "fake"
 	}
 	cfg.Faults = nil // the steps or the story have the faults
-	if len(t.Steps) == 0 && t.Story == nil {
+	if len(t.Steps()) == 0 {
 		cfg.Faults = []string{"none"}
 	}
 	if l := t.Target.Limits; l.Recovery > 0 { // automatic limits grow with the election timeout

@@ -8,7 +8,8 @@ import (
 	"path/filepath"
 	"reflect"
 
-	"github.com/raftcheck/raftcheck/campaign/focus"
+	"github.com/raftcheck/raftcheck/run/story"
+
 	"github.com/raftcheck/raftcheck/command/explore"
 	"github.com/raftcheck/raftcheck/command/regression"
 	"github.com/raftcheck/raftcheck/internal/files/yamldoc"
@@ -28,10 +29,10 @@ import (
 // that won the [tournament], and reduced is the result of shrinking it. If reduced fails much less
 // often than winner did, finish measures winner too, and keeps the plan that fails more often. The
 // files are written even if s.err is set, since the failure has been reproduced.
-func (s *planShrinker) finish(ctx context.Context, winner *entrant, reduced focus.Candidate) error {
+func (s *planShrinker) finish(ctx context.Context, winner *entrant, reduced run.Plan) error {
 	chosen := s.measure(ctx, s.newMeasurement(reduced))
-	unreduced := s.newMeasurement(winner.Candidate)
-	if reflect.DeepEqual(reduced, winner.Candidate) {
+	unreduced := s.newMeasurement(winner.Plan)
+	if reflect.DeepEqual(reduced, winner.Plan) {
 		unreduced = chosen
 	} else if chosen.Runs > 0 && chosen.Share() < winner.cautiousRate()/2 {
 		fmt.Fprintln(s.env.Stdout, "the smallest plan fails rarely; measuring a larger plan")
@@ -58,8 +59,8 @@ func (s *planShrinker) writeFiles(chosen measurement) error {
 	if chosen.biased {
 		fmt.Fprintln(s.env.Stdout, biasedRate)
 	}
-	if chosen.Story != nil {
-		fmt.Fprintf(s.env.Stdout, "\nthe story:\n%s", chosen.Story.Text())
+	if chosen.IsStory() {
+		fmt.Fprintf(s.env.Stdout, "\nthe story:\n%s", story.Text(*chosen.Schedule))
 		if s.lastFailure != "" {
 			fmt.Fprintf(s.env.Stdout, "a bug report: %s\n", filepath.Join(s.lastFailure, "report.md"))
 		}
@@ -81,7 +82,7 @@ func (s *planShrinker) writeFiles(chosen measurement) error {
 // It is used if none of the runs that should measure the rate has failed.
 func (t *tournament) fallback() measurement {
 	e := t.best()
-	m := measurement{Candidate: e.Candidate, sample: e.sample, Rate: e.sample.Rate(), biased: true}
+	m := measurement{Plan: e.Plan, sample: e.sample, Rate: e.sample.Rate(), biased: true}
 	if m.Failed == 0 { // its only failure was in a run that the budget cut
 		m.Failed, m.Runs = 1, m.Runs+1
 	}
@@ -91,7 +92,8 @@ func (t *tournament) fallback() measurement {
 // measurement is a candidate with its failure rate. The rate comes from new runs, since the runs
 // that selected the candidate would overstate it.
 type measurement struct {
-	focus.Candidate
+	run.Plan
+	asSaved bool // the plan is that of the saved run
 	confidence.Rate
 	// sample has the runs that the shrinker made. Rate may count more runs, since [Keep] starts it
 	// from the replays that the search has already made.
@@ -100,15 +102,15 @@ type measurement struct {
 	// biased reports that no new run failed, so that Rate includes the runs that selected the
 	// candidate.
 	biased bool
-	needs  []string // see [story.Shrinker.Needs]
+	needs  []string // see [shrink.Shrinker.Needs]
 }
 
 // biasedRate is the caveat for [measurement.biased].
 const biasedRate = "The failure rate includes the runs that were used to select this plan, so it " +
 	"may be too high."
 
-func (s *planShrinker) newMeasurement(c focus.Candidate) measurement {
-	return measurement{Candidate: c, sample: s.newSample(c)}
+func (s *planShrinker) newMeasurement(c run.Plan) measurement {
+	return measurement{Plan: c, sample: s.newSample(c)}
 }
 
 const (
@@ -140,13 +142,12 @@ func (s *planShrinker) addRuns(
 	ctx context.Context, m *measurement, needsMore func(runsBegun int) bool,
 ) {
 	runsBegun := m.Runs
-	cfg := m.Settings()
-	s.runAll(ctx, &s.reuse, func() (*focus.Candidate, func(explore.Run)) {
-		if !needsMore(runsBegun) || !s.campaign.Fits(cfg.TimeLimit) {
+	s.runAll(ctx, &s.reuse, func() (*run.Plan, func(explore.Run)) {
+		if !needsMore(runsBegun) || !s.campaign.Fits(m.Config.TimeLimit) {
 			return nil, nil
 		}
 		runsBegun++
-		return &m.Candidate, func(r explore.Run) {
+		return &m.Plan, func(r explore.Run) {
 			res := r.Result
 			before, others := m.sample.Rate(), len(m.sample.Target.Others)
 			evidence := res.Evidence()
@@ -154,7 +155,7 @@ func (s *planShrinker) addRuns(
 			observed, _ := m.sample.Target.Observe(evidence)
 			s.reuse.Add(evidence, observed)
 			if observed == failure.Shown {
-				m.Story = m.Story.WithAccepted(evidence.Story().Writes)
+				m.Schedule = new(m.Schedule.WithAccepted(evidence.Story().Writes))
 			}
 			after := m.sample.Rate()
 			m.Failed += after.Failed - before.Failed
@@ -176,24 +177,24 @@ func (s *planShrinker) addRuns(
 }
 
 // describe says what is left of the plan.
-func (s *planShrinker) describe(c focus.Candidate) string {
+func (s *planShrinker) describe(c run.Plan) string {
 	runs := phrase.Count(s.runs, "run")
-	text := fmt.Sprintf("%d of %d faults are left after %s", len(c.Steps),
+	text := fmt.Sprintf("%d of %d faults are left after %s", len(c.Steps()),
 		len(s.replay.Schedule.FaultSteps()), runs)
 	switch {
-	case c.Story != nil:
-		return fmt.Sprintf("%v are left after %s", c.Story, runs)
-	case len(c.Steps) == 0:
+	case c.IsStory():
+		return fmt.Sprintf("%v are left after %s", c.Outline(), runs)
+	case len(c.Steps()) == 0:
 		return "the failure occurs without faults; shrinking took " + runs
-	case c.Loop().Repeat > 1:
-		return text + ": " + render.Printable(c.String())
+	case c.Rounds.Repeat > 1:
+		return text + ": " + render.Printable(c.Outline())
 	}
 	return text
 }
 
 // writePlan writes the plan to a file for raftcheck test --plan, and prints that command.
 func (s *planShrinker) writePlan(m measurement) error {
-	cfg, plan := m.Settings(), m.Loop().Plan(s.seed)
+	cfg, plan := m.Config, m.Unrolled(s.seed).Schedule
 	low, high := m.Interval()
 	rateText := fmt.Sprintf("it broke the promise in %v runs (rate between %.0f and %.0f %%)",
 		m.Rate, 100*low, 100*high)
@@ -210,13 +211,13 @@ func (s *planShrinker) writePlan(m measurement) error {
 			return err
 		}
 	}
-	fmt.Fprintf(s.env.Stdout, "\n%s; %s:\n  %s\n", s.describe(m.Candidate), rateText, command)
+	fmt.Fprintf(s.env.Stdout, "\n%s; %s:\n  %s\n", s.describe(m.Plan), rateText, command)
 	return nil
 }
 
 // writeRegression writes the regression file, and prints how to use it.
 func (s *planShrinker) writeRegression(m measurement) error {
-	cfg := m.Settings()
+	cfg := m.Config
 	// The file must name the user's builds, and not their copies.
 	if original := s.replay.originalConfig; cfg.UpgradeTo != "" {
 		cfg.Image, cfg.Binary, cfg.Dockerfile = original.Image, original.Binary, original.Dockerfile
@@ -224,7 +225,8 @@ func (s *planShrinker) writeRegression(m measurement) error {
 	}
 	cfg.SystemOptions = catalog.EffectiveOptions(cfg, s.replay.System) // defaults may change
 	t := regression.Test{Path: s.opts.KeepAs, Target: m.sample.Target, Rate: m.Rate,
-		Runs: m.PassesNeeded(), Config: cfg, Loop: m.Loop(), Movable: s.movable}
+		Runs: m.PassesNeeded(), Plan: m.Plan, Movable: s.movable}
+	t.Config = cfg
 	t.Target.Runtimes = []string{cmp.Or(cfg.Runtime, "docker")}
 	command := run.ReplayCommand(t.Path) + " --binary FILE"
 	if !s.replay.Rights().CreatesNodes {
@@ -237,7 +239,7 @@ func (s *planShrinker) writeRegression(m measurement) error {
 	if m.biased {
 		origin = biasedRate
 	}
-	restored, err := t.Write(command, "The plan: "+render.Printable(m.Candidate.String())+".", origin)
+	restored, err := t.Write(command, "The plan: "+render.Printable(m.Outline())+".", origin)
 	if err != nil {
 		return err
 	}
@@ -247,11 +249,11 @@ func (s *planShrinker) writeRegression(m measurement) error {
 			cfg.System, restored))})
 	}
 	runs := "runs"
-	if m.Story == nil { // a story takes as long as it needs
+	if !m.IsStory() { // a story takes as long as it needs
 		runs = fmt.Sprintf("runs of %v each", cfg.TimeLimit)
 	}
 	fmt.Fprintf(s.env.Stdout, "\n%s\n%q occurred in %v %s; the chance that %d runs "+
 		"all miss it is below 1 in 200:\n  %s\n",
-		s.describe(m.Candidate), t.DisplayName(), t.Rate, runs, t.Runs, command)
+		s.describe(m.Plan), t.DisplayName(), t.Rate, runs, t.Runs, command)
 	return nil
 }

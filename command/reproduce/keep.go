@@ -80,13 +80,8 @@ func Keep(ctx context.Context, env run.Env, runDir string, opts KeepOptions) (Ke
 	s := newPlanShrinker(&replay{Plan: plan, env: env, originalConfig: plan.Config}, opts.Until,
 		ShrinkOptions{Options: opts.Options, KeepAs: opts.Path, OutPlan: saved.Path(corePlanFile)})
 	s.movable, s.reuse, s.made = true, opts.Reuse, opts.Made
-	original := s.newMeasurement(
-		focus.Candidate{Config: plan.Config, Steps: plan.Schedule.FaultSteps(), AsSaved: true})
+	original := s.savedMeasurement()
 	original.Rate = opts.Replayed
-	if plan.ReplaysStory() && plan.Schedule.HasClientSteps() { // the saved run followed a story
-		original.Candidate = focus.OfStory(plan.Config, plan.Story)
-		original.AsSaved = true
-	}
 	m := original
 	if left := time.Until(opts.Until); left > plan.Config.TimeLimit {
 		fmt.Fprintf(env.Stderr, "replaying and shrinking for up to %v: %s\n", left.Round(time.Second),
@@ -100,7 +95,7 @@ func Keep(ctx context.Context, env run.Env, runDir string, opts KeepOptions) (Ke
 	}
 	if original.Runs > 0 && !plan.OtherBuild {
 		rate := NewMeasured(plan.Evidence, original.sample.Target, original.Rate)
-		rate.Story = original.Story != nil
+		rate.Story = original.IsStory()
 		_ = SaveRates(runDir, plan.Target.Name, rate) // a replay can measure it again
 	}
 	if m.Runs > 0 {
@@ -108,8 +103,8 @@ func Keep(ctx context.Context, env run.Env, runDir string, opts KeepOptions) (Ke
 			return Kept{}, err
 		}
 	}
-	kept := Kept{Path: opts.Path, Replayed: m.Rate, Reuse: s.reuse, Shrunk: !m.AsSaved}
-	if m.Story != nil && kept.Shrunk {
+	kept := Kept{Path: opts.Path, Replayed: m.Rate, Reuse: s.reuse, Shrunk: !m.asSaved}
+	if m.IsStory() && kept.Shrunk {
 		kept.StoryRun = s.lastFailure
 		kept.Needs = cause.NewWrites(m.needs...)
 	}
@@ -119,6 +114,18 @@ func Keep(ctx context.Context, env run.Env, runDir string, opts KeepOptions) (Ke
 	}
 	kept.Rate = m.Rate
 	return kept, s.writeRegression(m)
+}
+
+// savedMeasurement returns a measurement of the plan of the saved run, without runs.
+func (s *planShrinker) savedMeasurement() measurement {
+	saved := s.replay
+	m := measurement{Plan: focus.AsSaved(saved.Config, saved.Schedule.FaultSteps()), asSaved: true,
+		sample: confidence.Sample{Target: s.target}}
+	m.sample.Target.RestrictFaults(campaign.KindsOf(m.Steps()))
+	if saved.ReplaysStory() && saved.Schedule.HasClientSteps() { // the saved run followed a story
+		m.Plan = saved.ToRun()
+	}
+	return m
 }
 
 // saveCore writes the minimal counterexample of the history into the run, as [Shrink] does, if that
@@ -149,7 +156,7 @@ func (s *planShrinker) measureAndShrink(
 	if err := s.replay.FindBuild(budgetCtx, io.Discard); err != nil {
 		return *original, err
 	}
-	original.Config = s.replay.Config // with the copy of the build
+	original.Plan = s.savedMeasurement().Plan // with the copy of the build
 	if shrunk, ok := s.shrinkStory(ctx); ok {
 		return shrunk, s.err
 	}
@@ -157,7 +164,7 @@ func (s *planShrinker) measureAndShrink(
 	// The reserve must suffice for a run even if the last run of the tournament ends late.
 	limit := s.replay.Config.TimeLimit
 	s.reserve = max(s.reserve, 2*limit+campaign.AfterFaults)
-	canShrink := original.Story == nil && len(original.Steps) > 0
+	canShrink := !original.IsStory() && len(original.Steps()) > 0
 	if canShrink && s.campaign.Fits(limit+s.reserve) {
 		t := s.newTournament()
 		t.maxFruitlessRuns = maxFruitlessRuns
@@ -165,7 +172,7 @@ func (s *planShrinker) measureAndShrink(
 			t.addFailedRun(focus.SuspectsOf(plan))
 		}
 		if winner := s.runTournament(ctx, t); winner != nil {
-			reduced := s.measure(ctx, s.newMeasurement(s.reduce(ctx, winner)))
+			reduced := s.measure(ctx, s.newMeasurement(s.shrinkWinner(ctx, winner)))
 			if reduced.Share() >= original.Share()/2 {
 				return reduced, s.err
 			}
@@ -191,8 +198,8 @@ func runWithShortestStory(
 		if capability.Of(plan.System).API == nil {
 			break
 		}
-		if plan.ReplaysStory() && len(plan.Story) < shortest {
-			best, shortest = dir, len(plan.Story)
+		if plan.ReplaysStory() && len(plan.Story.Steps) < shortest {
+			best, shortest = dir, len(plan.Story.Steps)
 		}
 	}
 	return best

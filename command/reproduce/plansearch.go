@@ -30,7 +30,7 @@ func (r *replay) search(ctx context.Context, budget time.Duration, notFound erro
 		latest, result = winner.lastFailure, exit.With(exit.Invalid, nil)
 		fmt.Fprintf(out, "\nthis plan reproduced the failure in %d of %s: %s\n"+
 			"to measure its rate and keep it as a test:\n  %s\n", winner.failures,
-			phrase.Count(winner.runsEnded, "run"), render.Printable(winner.String()),
+			phrase.Count(winner.runsEnded, "run"), render.Printable(winner.Outline()),
 			r.shrinkCommand(latest))
 	} else {
 		fmt.Fprintf(out, "\nthe failure did not come back in %s; use a larger --search-budget\n",

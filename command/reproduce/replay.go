@@ -9,6 +9,9 @@ import (
 	"slices"
 	"time"
 
+	"github.com/raftcheck/raftcheck/nemesis"
+	"github.com/raftcheck/raftcheck/run/story"
+
 	"github.com/raftcheck/raftcheck/campaign"
 	"github.com/raftcheck/raftcheck/campaign/trial"
 	"github.com/raftcheck/raftcheck/harness/config"
@@ -59,7 +62,7 @@ func Replay(ctx context.Context, env run.Env, ref string, opts ReplayOptions) er
 	r.noteEditedSystem(opts.Command)
 	if opts.ExactTargets {
 		// A story names its nodes by their roles.
-		r.Schedule, r.Story = r.Schedule.Exactly(r.History), nil
+		r.Schedule, r.Story = r.Schedule.Exactly(r.History), nemesis.Schedule{}
 	}
 	r.noEarlyStop = opts.NoEarlyStop
 	if r.Config.Control != "" {
@@ -71,7 +74,7 @@ func Replay(ctx context.Context, env run.Env, ref string, opts ReplayOptions) er
 	}
 	r.PrintTarget(env.Stdout)
 	if r.ReplaysStory() {
-		fmt.Fprintf(env.Stdout, "each run repeats the recorded %v\n", r.Story)
+		fmt.Fprintf(env.Stdout, "each run repeats the recorded %v\n", story.Outline(r.Story))
 	}
 	if r.measured, err = r.conditions(opts.ExactTargets); err != nil {
 		return exit.With(exit.Usage, err)

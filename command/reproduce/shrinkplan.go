@@ -2,19 +2,17 @@ package reproduce
 
 import (
 	"context"
-	"errors"
 	"fmt"
-	"math"
-	"reflect"
 	"slices"
 	"time"
+
+	"github.com/raftcheck/raftcheck/command/reproduce/internal/shrink"
+	"github.com/raftcheck/raftcheck/harness/observe/api"
 
 	"github.com/raftcheck/raftcheck/campaign"
 	"github.com/raftcheck/raftcheck/campaign/focus"
 	"github.com/raftcheck/raftcheck/command/explore"
-	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
-	"github.com/raftcheck/raftcheck/nemesis"
 	"github.com/raftcheck/raftcheck/report/render"
 	"github.com/raftcheck/raftcheck/run"
 	"github.com/raftcheck/raftcheck/run/cli/exit"
@@ -37,7 +35,6 @@ type planShrinker struct {
 	reuse confidence.ReuseCheck // counts the runs that measure a rate
 
 	outOfTime      bool              // the budget ended before a smaller plan was decided
-	tries          int               // maximum number of runs for a smaller plan
 	lastFailure    string            // directory of the latest run that showed the failure
 	lastOther      string            // the same for any other failure that is not a known issue
 	runs           int               // number of runs so far
@@ -79,7 +76,7 @@ func shrinkPlan(ctx context.Context, r *replay, savedDir string, opts ShrinkOpti
 		return s.writeFiles(shrunk)
 	}
 	winner := s.runTournament(ctx,
-		s.newTournament(focus.Candidate{Config: r.Config, Steps: r.Schedule.FaultSteps()}))
+		s.newTournament(focus.Repeat(r.Config, r.Schedule.FaultSteps(), 0, 0)))
 	switch {
 	case winner == nil && s.err != nil:
 		return s.err
@@ -91,79 +88,32 @@ func shrinkPlan(ctx context.Context, r *replay, savedDir string, opts ShrinkOpti
 				phrase.Count(s.runs, "run")),
 			"the failure may be rare; use a larger --budget to make more runs"))
 	}
-	return s.finish(ctx, winner, s.reduce(ctx, winner))
+	return s.finish(ctx, winner, s.shrinkWinner(ctx, winner))
 }
 
 // reproduced reports whether a run showed the failure again.
 func (s *planShrinker) reproduced(res run.Result) bool { return s.target.ShowsIn(res.Evidence()) }
 
-func (s *planShrinker) newSample(c focus.Candidate) confidence.Sample {
-	return confidence.Sample{Target: c.Target(s.target)}
+func (s *planShrinker) newSample(c run.Plan) confidence.Sample {
+	return confidence.Sample{Target: focus.Target(c, s.target)}
 }
 
-// reduce simplifies the winner of a tournament as long as it still fails. It tries, in this order,
-// short values, fewer faults, fewer rounds and shorter faults.
-func (s *planShrinker) reduce(ctx context.Context, winner *entrant) focus.Candidate {
-	const minDuration, minTries, maxTries = 500 * time.Millisecond, 3, 8
-	const twice = 2 // one failure may be luck
-	// A plan with the rate of the winner is likely to fail twice in s.tries runs.
-	s.tries = int(math.Round(2.5 * float64(winner.runsEnded) / float64(winner.failures)))
-	s.tries = min(max(s.tries, minTries), maxTries)
-	c := winner.Candidate
-	short := c
-	short.Config.Load.ValueBytes = 0
-	if c.Config.Load.ValueBytes > 0 && s.stillFails(ctx, short, twice) {
-		c = short
-	}
-	c.Steps = check.Fewest(c.Steps, func(steps []nemesis.Step) bool {
-		return s.stillFails(ctx, c.WithSteps(steps), twice)
-	})
-	// Fewer rounds always make a failure rarer, so they are only for a plan that fails every time.
-	for _, fewer := range []focus.Candidate{c.RepeatedFor(0), c.RepeatedFor(c.RepeatFor / 2)} {
-		if fewer.Loop().Repeat < c.Loop().Repeat && s.stillFails(ctx, fewer, s.tries) {
-			c = fewer
-		}
-	}
-	for i := range c.Steps {
-		for c.Steps[i].For/2 >= minDuration {
-			shorter := slices.Clone(c.Steps)
-			shorter[i].For = (shorter[i].For / 2).Round(10 * time.Millisecond)
-			// A background fault lasts as long as all rounds, whatever its step says.
-			isSamePlan := reflect.DeepEqual(c.WithSteps(shorter).Loop(), c.Loop())
-			if isSamePlan || !s.stillFails(ctx, c.WithSteps(shorter), twice) {
-				break
-			}
-			c.Steps = shorter
-		}
-	}
-	return c
-}
-
-// stillFails reports whether at least needed of s.tries runs of a candidate fail. It starts no run
-// once only the time for measuring the result is left.
-func (s *planShrinker) stillFails(ctx context.Context, c focus.Candidate, needed int) bool {
-	cfg := c.Settings()
-	ctx, stop := context.WithCancelCause(ctx)
-	defer stop(nil)
-	runsBegun, runsEnded, failures := 0, 0, 0
-	s.runAll(ctx, nil, func() (*focus.Candidate, func(explore.Run)) {
-		if runsBegun == s.tries || !s.campaign.Fits(cfg.TimeLimit+s.reserve) {
-			s.outOfTime = s.outOfTime || runsBegun < s.tries
+// shrinkWinner returns the smallest part of the winner of a tournament that still fails. It starts
+// no run once only the time for measuring the result is left.
+func (s *planShrinker) shrinkWinner(ctx context.Context, winner *entrant) run.Plan {
+	shrinker := shrink.OfFocused(winner.Plan, s.lastTournament.repeatFor,
+		float64(winner.failures)/float64(winner.runsEnded))
+	s.runAll(ctx, nil, func() (*run.Plan, func(explore.Run)) {
+		trial := shrinker.Next()
+		if trial == nil || !s.campaign.Fits(trial.Config.TimeLimit+s.reserve) {
+			s.outOfTime = s.outOfTime || trial != nil
 			return nil, nil
 		}
-		runsBegun++
-		return &c, func(r explore.Run) {
-			runsEnded++
-			if s.reproduced(r.Result) {
-				failures++
-			}
-			runsLeft := s.tries - runsEnded
-			if failures >= needed || failures+runsLeft < needed {
-				stop(errDecided)
-			}
+		return &trial.Plan, func(r explore.Run) {
+			shrinker.Record(trial, s.reproduced(r.Result), api.ScriptOutcome{})
 		}
 	})
-	return failures >= needed
+	return shrinker.Best()
 }
 
 // runAll runs the candidates that next returns, and passes the result of each to the function that
@@ -171,7 +121,7 @@ func (s *planShrinker) stillFails(ctx context.Context, c focus.Candidate, needed
 // reuse chooses the runs that get new containers; nil for none.
 func (s *planShrinker) runAll(
 	ctx context.Context, reuse *confidence.ReuseCheck,
-	next func() (*focus.Candidate, func(explore.Run)),
+	next func() (*run.Plan, func(explore.Run)),
 ) {
 	if s.err != nil {
 		return
@@ -182,8 +132,8 @@ func (s *planShrinker) runAll(
 			return nil, nil
 		}
 		s.seed++
-		q, err := s.request(c.Input(s.seed))
-		q.OptionalFaults = campaign.KindsOf(c.Steps) // a [confidence.Sample] learns which are needed
+		q, err := s.request(c.Unrolled(s.seed))
+		q.OptionalFaults = campaign.KindsOf(c.Steps()) // a [confidence.Sample] learns which are needed
 		q.NewContainers = q.NewContainers || reuse != nil && reuse.WantsNewContainers()
 		ended := func(res run.Result) { s.endRun(c, explore.Run{Result: res, Plan: q.Plan()}, onEnd) }
 		return &campaign.Job{Request: q, Ended: ended, Interrupted: ended}, err
@@ -192,7 +142,7 @@ func (s *planShrinker) runAll(
 }
 
 // endRun records a run of a candidate, and removes the run unless it showed a failure.
-func (s *planShrinker) endRun(c *focus.Candidate, r explore.Run, onEnd func(explore.Run)) {
+func (s *planShrinker) endRun(c *run.Plan, r explore.Run, onEnd func(explore.Run)) {
 	if keep := s.recordRun(c, r.Result, func() { onEnd(r) }); !keep {
 		campaign.RemoveRun(r.Result)
 	} else if s.made != nil {
@@ -203,7 +153,6 @@ func (s *planShrinker) endRun(c *focus.Candidate, r explore.Run, onEnd func(expl
 // recordError sets s.err if a campaign was interrupted, or has returned the error err.
 func (s *planShrinker) recordError(ctx context.Context, err error) {
 	switch {
-	case errors.Is(context.Cause(ctx), errDecided): // stopped on purpose
 	case ctx.Err() != nil:
 		s.err = exit.With(exit.Interrupted, nil)
 	case err != nil:
@@ -213,7 +162,7 @@ func (s *planShrinker) recordError(ctx context.Context, err error) {
 
 // recordRun prints a run of a candidate, and reports whether to keep it. It calls count unless the
 // run was interrupted, or the budget cut it before it showed the failure.
-func (s *planShrinker) recordRun(c *focus.Candidate, res run.Result, count func()) (keep bool) {
+func (s *planShrinker) recordRun(c *run.Plan, res run.Result, count func()) (keep bool) {
 	evidence := s.opts.EvidenceOf(res)
 	others := slices.DeleteFunc(s.target.OthersIn(evidence),
 		func(p failure.Problem) bool { return p.Known != "" })
@@ -242,12 +191,9 @@ func (s *planShrinker) recordRun(c *focus.Candidate, res run.Result, count func(
 	}
 	s.runs++
 	fmt.Fprintf(s.env.Stdout, "%3d  %-6s  %-8s %s\n", s.runs, word, evidence.Outcome,
-		render.Printable(c.String()))
+		render.Printable(c.Outline()))
 	if where != "" {
 		fmt.Fprintf(s.env.Stdout, "     %s\n", where)
 	}
 	return where != "" || res.Failure != nil
 }
-
-// errDecided ends the runs of a candidate whose further results would change nothing.
-var errDecided = errors.New("the candidate plan needs no more runs")

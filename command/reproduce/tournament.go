@@ -6,6 +6,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/raftcheck/raftcheck/run"
+
 	"github.com/raftcheck/raftcheck/campaign"
 	"github.com/raftcheck/raftcheck/campaign/focus"
 	"github.com/raftcheck/raftcheck/command/explore"
@@ -14,7 +16,7 @@ import (
 
 // entrant is a candidate in a tournament, with its results so far.
 type entrant struct {
-	focus.Candidate
+	run.Plan
 	rank                           int               // its position among the candidates of its run
 	runsBegun, runsEnded, failures int               // numbers of runs
 	took                           time.Duration     // the time of the runs that have ended
@@ -35,7 +37,7 @@ func (e *entrant) endsTournament() bool {
 type tournament struct {
 	entrants  []*entrant
 	runsBegun int           // runs of all entrants
-	repeatFor time.Duration // [focus.Candidate.RepeatFor] of the suspects
+	repeatFor time.Duration // the time that the rounds of the suspects fill
 	// failedRuns counts the runs that showed the failure. recentFaults counts for each kind of fault
 	// the runs in which it came shortly before the failure.
 	failedRuns   int
@@ -63,12 +65,12 @@ const (
 )
 
 // add adds up to limit of the candidates, other than those that resemble an entrant.
-func (t *tournament) add(limit int, candidates ...focus.Candidate) {
+func (t *tournament) add(limit int, candidates ...run.Plan) {
 	limit += len(t.entrants)
 	for rank, c := range candidates {
-		isSimilar := func(e *entrant) bool { return c.Resembles(e.Candidate) }
+		isSimilar := func(e *entrant) bool { return focus.Resembles(c, e.Plan) }
 		if len(t.entrants) < limit && !slices.ContainsFunc(t.entrants, isSimilar) {
-			t.entrants = append(t.entrants, &entrant{Candidate: c, rank: rank})
+			t.entrants = append(t.entrants, &entrant{Plan: c, rank: rank})
 		}
 	}
 }
@@ -85,7 +87,7 @@ func (t *tournament) addFailedRun(suspects *focus.Suspects) {
 // [entrant.cautiousRate]. They count less for a long plan.
 func (t *tournament) score(e *entrant) float64 {
 	took := e.took + 2*(t.repeatFor+campaign.AfterFaults)
-	penalty := 1 + float64(max(len(e.Steps)-fewSteps, 0))/stepsPerPenalty
+	penalty := 1 + float64(max(len(e.Steps())-fewSteps, 0))/stepsPerPenalty
 	return float64(e.failures) / took.Seconds() / penalty
 }
 
@@ -101,7 +103,7 @@ func (t *tournament) priority(e *entrant) float64 {
 // suspicion returns how many failed runs share a fault of e, from 0 for a single run to 1 for all.
 func (t *tournament) suspicion(e *entrant) float64 {
 	most := 1
-	for _, step := range e.Steps {
+	for _, step := range e.Steps() {
 		most = max(most, t.recentFaults[step.Fault])
 	}
 	return float64(most-1) / float64(max(t.failedRuns-1, 1))
@@ -134,13 +136,13 @@ func (t *tournament) best() *entrant {
 }
 
 // newTournament returns a tournament of the given candidates and the suspects of the saved run.
-func (s *planShrinker) newTournament(first ...focus.Candidate) *tournament {
+func (s *planShrinker) newTournament(first ...run.Plan) *tournament {
 	const minRunsInARow = 8
 	suspects, cfg := focus.SuspectsOf(s.replay.Plan), s.replay.Config
 	affordable := max(s.budget/minRunsInARow, cfg.TimeLimit-campaign.AfterFaults)
 	t := &tournament{repeatFor: min(suspects.RepeatTime(), affordable), recentFaults: map[string]int{}}
 	t.addFailedRun(suspects)
-	withoutFaults := []focus.Candidate{{Config: cfg}}
+	withoutFaults := []run.Plan{focus.Repeat(cfg, nil, 0, 0)}
 	all := slices.Concat(first, focus.Runnable(suspects.Candidates(t.repeatFor), s.request),
 		withoutFaults)
 	t.add(len(all), all...)
@@ -151,7 +153,7 @@ func (s *planShrinker) newTournament(first ...focus.Candidate) *tournament {
 // Once a run has failed, it leaves the time for measuring the result.
 func (s *planShrinker) runTournament(ctx context.Context, t *tournament) *entrant {
 	s.lastTournament = t
-	s.runAll(ctx, nil, func() (*focus.Candidate, func(explore.Run)) {
+	s.runAll(ctx, nil, func() (*run.Plan, func(explore.Run)) {
 		needed := t.repeatFor + 2*campaign.AfterFaults // a run is quiet at both ends
 		if t.best() != nil {
 			needed += s.reserve
@@ -163,14 +165,14 @@ func (s *planShrinker) runTournament(ctx context.Context, t *tournament) *entran
 		if e == nil {
 			return nil, nil
 		}
-		return &e.Candidate, func(r explore.Run) { s.recordEntrantRun(t, e, r) }
+		return &e.Plan, func(r explore.Run) { s.recordEntrantRun(t, e, r) }
 	})
 	return t.best()
 }
 
 func (s *planShrinker) recordEntrantRun(t *tournament, e *entrant, r explore.Run) {
 	if e.runsEnded == 0 {
-		e.sample = s.newSample(e.Candidate)
+		e.sample = s.newSample(e.Plan)
 	}
 	e.sample.Add(r.Result.Evidence())
 	e.runsEnded++
@@ -188,7 +190,7 @@ func (s *planShrinker) recordEntrantRun(t *tournament, e *entrant, r explore.Run
 	t.addFailedRun(suspects)
 	if e.failures == 1 {
 		noLonger := slices.DeleteFunc(suspects.Candidates(t.repeatFor),
-			func(c focus.Candidate) bool { return len(c.Steps) > len(e.Steps) })
+			func(c run.Plan) bool { return len(c.Steps()) > len(e.Steps()) })
 		t.add(maxOffspring, focus.Runnable(noLonger, s.request)...)
 	}
 }

@@ -5,6 +5,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/raftcheck/raftcheck/harness/config"
+
 	"github.com/raftcheck/raftcheck/campaign/focus"
 	"github.com/raftcheck/raftcheck/nemesis"
 )
@@ -13,7 +15,7 @@ import (
 func tournamentOf(faults ...string) *tournament {
 	r := &tournament{repeatFor: 10 * time.Second, maxFruitlessRuns: maxFruitlessRuns}
 	for _, fault := range faults {
-		r.add(1, focus.Candidate{Steps: []nemesis.Step{{Fault: fault}}})
+		r.add(1, focus.Repeat(config.Config{}, []nemesis.Step{{Fault: fault}}, 0, 0))
 	}
 	return r
 }
@@ -26,15 +28,15 @@ func TestATournamentFindsTheMostFailuresPerSecond(t *testing.T) {
 	} {
 		r := tournamentOf("slow", "a", "b", "b")
 		for e := r.next(); e != nil && r.runsBegun < 1000; e = r.next() {
-			if n := everyNth[e.String()]; n > 0 && e.runsEnded%n == 0 {
+			if n := everyNth[e.Outline()]; n > 0 && e.runsEnded%n == 0 {
 				e.failures++
 			}
 			e.runsEnded++
-			e.took += seconds[e.String()] * time.Second
+			e.took += seconds[e.Outline()] * time.Second
 		}
 		got := ""
 		if best := r.best(); best != nil {
-			got = best.String()
+			got = best.Outline()
 		}
 		if got != want || r.runsBegun > 60 || len(r.entrants) != 3 {
 			t.Errorf("%v: %q won among %d after %d runs, want %q", everyNth, got, len(r.entrants),
@@ -49,7 +51,7 @@ func TestAFaultThatFailedRunsShareIsTriedEarly(t *testing.T) {
 	for range seededEntrants {
 		r.next()
 	}
-	if got := r.next().String(); got != "shared" {
+	if got := r.next().Outline(); got != "shared" {
 		t.Errorf("got %q, want the shared fault", got)
 	}
 }
@@ -57,15 +59,15 @@ func TestAFaultThatFailedRunsShareIsTriedEarly(t *testing.T) {
 func TestPartsRunSoonAlthoughTheWholePlanFails(t *testing.T) {
 	r := tournamentOf()
 	for _, n := range []int{20, 1, 2, 3} {
-		r.add(1, focus.Candidate{Steps: make([]nemesis.Step, n)})
+		r.add(1, focus.Repeat(config.Config{}, make([]nemesis.Step, n), 0, 0))
 	}
 	var got []int
 	for range 4 {
 		e := r.next()
-		if e.runsEnded++; len(e.Steps) == 20 {
+		if e.runsEnded++; len(e.Steps()) == 20 {
 			e.failures++
 		}
-		got = append(got, len(e.Steps))
+		got = append(got, len(e.Steps()))
 	}
 	if want := []int{20, 1, 2, 20}; !slices.Equal(got, want) {
 		t.Errorf("the runs had %v faults, want %v", got, want)

@@ -19,7 +19,6 @@ import (
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
 	"github.com/raftcheck/raftcheck/nemesis"
-	"github.com/raftcheck/raftcheck/run/story"
 	"github.com/raftcheck/raftcheck/systems/described"
 	"github.com/raftcheck/raftcheck/triage/failure"
 )
@@ -106,11 +105,12 @@ type (
 		MeasuredOn     []string           `json:"measured_on"`
 		Runs           int                `json:"runs"`
 		Steps          []nemesis.Step     `json:"steps"`
-		Story          story.Story        `json:"story"`
+		Story          storyList          `json:"story"`
 		Repeat         int                `json:"repeat"`
 		RepeatEvery    time.Duration      `json:"repeat_every"`
 		Focused        bool               `json:"focused"`
 	}
+	storyList []any
 	suiteFile struct {
 		Seeds       []uint64          `json:"seeds"`
 		NewSeeds    int               `json:"new_seeds"`

@@ -15,7 +15,6 @@ import (
 	"github.com/google/go-cmp/cmp"
 	validator "github.com/santhosh-tekuri/jsonschema/v6"
 
-	"github.com/raftcheck/raftcheck/campaign/focus"
 	"github.com/raftcheck/raftcheck/command/regression"
 	"github.com/raftcheck/raftcheck/command/scaffold"
 	"github.com/raftcheck/raftcheck/command/scaffold/apidraft"
@@ -186,11 +185,13 @@ func TestWrittenFilesNameTheirSchemaAndAreValid(t *testing.T) {
 
 	file := regression.Test{Path: filepath.Join(t.TempDir(), "r.yaml"),
 		Target: failure.Target{Name: "stale read", Checkers: []string{"linearizability"}},
-		Rate:   confidence.Rate{Failed: 7, Runs: 10}, Runs: 5, Config: config.Default(),
-		Loop: focus.Loop{Focused: true, Repeat: 2, Period: time.Minute, Steps: []nemesis.Step{{
-			Fault: "network-slow", Target: "n1+n2", For: time.Second, Seed: 1<<64 - 1, On: "config",
-			Params: nemesis.Params{"delay": "1s"}, Chosen: nemesis.Choices{"nodes": []byte(`["n1"]`)},
-		}}}}
+		Rate:   confidence.Rate{Failed: 7, Runs: 10}, Runs: 5}
+	file.Config = config.Default()
+	file.Rounds = nemesis.Rounds{Focused: true, Repeat: 2, Period: time.Minute}
+	file.Schedule = &nemesis.Schedule{Steps: []nemesis.Step{{
+		Fault: "network-slow", Target: "n1+n2", For: time.Second, Seed: 1<<64 - 1, On: "config",
+		Params: nemesis.Params{"delay": "1s"}, Chosen: nemesis.Choices{"nodes": []byte(`["n1"]`)},
+	}}}
 	file.Config.SystemOptions, file.Config.Load.Keys = map[string]string{"a": "1", "b": "x,y"}, 3
 	_, err := file.Write("a comment")
 	check(t, err)

@@ -13,7 +13,6 @@ import (
 
 	"github.com/raftcheck/raftcheck/internal/files/yamldoc"
 	"github.com/raftcheck/raftcheck/nemesis"
-	"github.com/raftcheck/raftcheck/run/story"
 )
 
 //go:embed descriptions.yaml
@@ -70,7 +69,7 @@ func (b *builder) customSchema(t reflect.Type) *jsonschema.Schema {
 		return &jsonschema.Schema{Type: positionType}
 	case reflect.TypeFor[time.Duration]():
 		return b.nullable("duration")
-	case reflect.TypeFor[story.Story]():
+	case reflect.TypeFor[storyList]():
 		return &jsonschema.Schema{Extras: map[string]any{"type": "array"}}
 	case reflect.TypeFor[nemesis.Target]():
 		return oneOrList(b.nullable("string"))

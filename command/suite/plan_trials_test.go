@@ -49,7 +49,7 @@ func searchIn(t *testing.T, text string, seed uint64) *search {
 }
 
 // plansOf returns the plans that a night may save if a run fails: its own, and two focused plans.
-func plansOf(t *testing.T, q run.Request) []focus.Candidate {
+func plansOf(t *testing.T, q run.Request) []run.Plan {
 	t.Helper()
 	h, err := history.Read(strings.NewReader(string(runtest.History(*q.Schedule))))
 	if err != nil {
@@ -59,21 +59,19 @@ func plansOf(t *testing.T, q run.Request) []focus.Candidate {
 	focused := focus.SuspectsOf(failed).Candidates(10 * time.Second)
 	rng := rand.New(rand.NewPCG(q.Config.Seed, 0))
 	rng.Shuffle(len(focused), func(i, j int) { focused[i], focused[j] = focused[j], focused[i] })
-	return append(focused[:min(len(focused), 2)],
-		focus.Candidate{Config: q.Config, Steps: q.Schedule.Steps, AsSaved: true})
+	return append(focused[:min(len(focused), 2)], focus.AsSaved(q.Config, q.Schedule.Steps))
 }
 
 // prepareSaved saves a plan that needs all its faults, and prepares it for the night of x.
 func prepareSaved(
-	t *testing.T, x *search, c focus.Candidate, q run.Request,
+	t *testing.T, x *search, c run.Plan, q run.Request,
 ) (*regression.Test, error) {
 	t.Helper()
-	cfg := c.Settings()
-	cfg.SystemOptions = catalog.EffectiveOptions(cfg, q.System)
-	saved := regression.Test{Path: filepath.Join(x.OutDir, "plan.yaml"), Config: cfg, Loop: c.Loop(),
+	c.Config.SystemOptions = catalog.EffectiveOptions(c.Config, q.System)
+	saved := regression.Test{Path: filepath.Join(x.OutDir, "plan.yaml"), Plan: c,
 		Rate: confidence.Rate{Failed: 1, Runs: 1}, Runs: 1, Movable: true,
 		Target: failure.Target{Name: "stale read", Checkers: []string{runtest.Checker, "crash-states"},
-			Faults: campaign.KindsOf(c.Steps)}}
+			Faults: campaign.KindsOf(c.Steps())}}
 	if _, err := saved.Write(); err != nil {
 		t.Fatal(err)
 	}
@@ -128,8 +126,8 @@ func TestEveryPlanOfASearchRunsInTheNextNight(t *testing.T) {
 					if err != nil {
 						t.Fatalf("run %d, plan %v: %v", n, plan, err)
 					}
-					if len(test.Steps) != len(plan.Steps) {
-						t.Fatalf("run %d, plan %v: only %d steps are left", n, plan, len(test.Steps))
+					if len(test.Steps()) != len(plan.Steps()) {
+						t.Fatalf("run %d, plan %v: only %d steps are left", n, plan, len(test.Steps()))
 					}
 				}
 			}
@@ -152,7 +150,7 @@ func TestAPlanIsRefusedIfTheSuiteHasLostItsFault(t *testing.T) {
 			for _, plan := range plansOf(t, job.Request) {
 				_, err := prepareSaved(t, after, plan, job.Request)
 				isRefused := err != nil && strings.Contains(err.Error(), "the suite no longer has")
-				if isRefused != slices.ContainsFunc(plan.Steps, isLost) {
+				if isRefused != slices.ContainsFunc(plan.Steps(), isLost) {
 					t.Fatalf("with %s, the plan %v gives the error %v", suite, plan, err)
 				}
 				if isRefused {

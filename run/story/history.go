@@ -19,10 +19,10 @@ const maxEntries = 3000
 // FromHistory returns the writes, faults and checkpoints of a history in the order in which they
 // ended. Unless until is 0, it stops after the first checkpoint that began at that time or later.
 // planned has the parameters of the faults. It omits checkpoints during a fault, and writes that d
-// does not describe. The result is nil if it would have no writes, or too many entries.
+// does not describe. The result is empty if it would have no writes, or too many entries.
 func FromHistory(
 	h *history.History, planned nemesis.Schedule, d *api.Description, until time.Duration,
-) Story {
+) nemesis.Schedule {
 	r := recorder{planned: planned, description: d, names: map[pooledID]string{},
 		counts: map[string]int{}, isDown: map[string]bool{}, isFutile: map[history.Process]bool{}}
 	for op := range h.Ops.All() {
@@ -42,7 +42,7 @@ func FromHistory(
 			if json.Unmarshal(op.Value, &checkpoint) != nil {
 				continue
 			}
-			r.story = append(r.story, Entry{Step: api.Step{Compare: true}})
+			r.story = append(r.story, clientAction(api.Step{Compare: true}))
 			if until > 0 && checkpoint.Began >= until {
 				return r.finish()
 			}
@@ -53,7 +53,7 @@ func FromHistory(
 
 // recorder builds a story from the lines of a history.
 type recorder struct {
-	story       Story
+	story       []action
 	planned     nemesis.Schedule
 	description *api.Description
 	leader      string
@@ -71,19 +71,19 @@ type recorder struct {
 // pooledID is an ID that a response has added to a pool.
 type pooledID struct{ pool, id string }
 
-func (r *recorder) finish() Story {
+func (r *recorder) finish() nemesis.Schedule {
 	r.heal(func(*nemesis.Step) bool { return true })
-	if r.story.Writes() == 0 || len(r.story) > maxEntries {
-		return nil
+	if !slices.ContainsFunc(r.story, action.IsWrite) || len(r.story) > maxEntries {
+		return nemesis.Schedule{}
 	}
-	return r.story.repaired()
+	return scheduleOf(r.story).Number()
 }
 
 // heal adds the heals of the active faults that match.
 func (r *recorder) heal(matches func(*nemesis.Step) bool) {
 	for _, fault := range slices.Backward(r.active) {
 		if matches(fault) {
-			r.story = append(r.story, Entry{Fault: fault, Heals: true})
+			r.story = append(r.story, action{fault, true})
 		}
 	}
 	r.active = slices.DeleteFunc(r.active, matches)
@@ -112,7 +112,7 @@ func (r *recorder) addFault(op *history.Op) {
 		if fault.Target == nemesis.Struck {
 			fault.Target = nemesis.Leader
 		}
-		r.story = append(r.story, Entry{Fault: fault})
+		r.story = append(r.story, action{Step: fault})
 		r.active = append(r.active, fault)
 	}
 }
@@ -132,7 +132,8 @@ func (r *recorder) addWrite(op *history.Op) {
 		return
 	}
 	r.disturbed = r.disturbed && op.Type != history.Ok
-	step := api.Step{Send: result.Name, With: map[string]json.RawMessage{}}
+	step := api.Step{Send: result.Name, With: map[string]json.RawMessage{},
+		WasRefused: result.Refused}
 	if isCalm && r.leader != "" && op.Node != r.leader {
 		step.To = api.Follower
 	}
@@ -155,5 +156,5 @@ func (r *recorder) addWrite(op *history.Op) {
 	if op.Type != history.Ok || result.Refused {
 		step.Accepted = new(0)
 	}
-	r.story = append(r.story, Entry{Step: step, wasRefused: result.Refused})
+	r.story = append(r.story, clientAction(step))
 }

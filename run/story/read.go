@@ -20,9 +20,9 @@ const maxTimes = 10_000
 // entry with the key "fault". Every error has the position of its entry.
 func Read(
 	list yamldoc.Value, d *api.Description, readFault func(yamldoc.Value) (nemesis.Step, error),
-) (Story, error) {
+) (none nemesis.Schedule, _ error) {
 	if d == nil {
-		return nil, list.Errorf("a story needs a system file with the section \"api\"")
+		return none, list.Errorf("a story needs a system file with the section \"api\"")
 	}
 	r := reader{description: d, readFault: readFault, isHealed: map[*nemesis.Step]bool{}}
 	var errs []error
@@ -30,50 +30,50 @@ func Read(
 		errs = append(errs, r.add(v))
 	}
 	if err := errors.Join(errs...); err != nil {
-		return nil, err
+		return none, err
 	}
-	var s Story
+	var s []action
 	active := 0
 	for i, e := range r.entries {
 		s = append(s, e)
 		switch {
-		case e.Compare && active > 0:
-			return nil, list.List()[i].Errorf("heal all faults before you compare the nodes")
-		case e.Heals:
+		case !e.IsFault() && e.Client.Compare && active > 0:
+			return none, list.List()[i].Errorf("heal all faults before you compare the nodes")
+		case e.heals:
 			active--
-		case r.isHealed[e.Fault]: // an injection that a later entry heals
+		case r.isHealed[e.Step]: // an injection that a later entry heals
 			active++
-		case e.Fault != nil: // an injection without such an entry is healed at once
-			s = append(s, Entry{Fault: e.Fault, Heals: true})
+		case e.IsFault(): // an injection without such an entry is healed at once
+			s = append(s, action{e.Step, true})
 		}
 	}
-	return s.repaired(), nil
+	return scheduleOf(s).Number(), nil
 }
 
 // reader reads the entries of a story, one for each element of the list.
 type reader struct {
 	description *api.Description
 	readFault   func(yamldoc.Value) (nemesis.Step, error)
-	entries     []Entry
+	entries     []action
 	names       []string               // the names that "as" has given to IDs so far
 	isHealed    map[*nemesis.Step]bool // the faults that have an entry "heal"
 }
 
 func (r *reader) add(v yamldoc.Value) (err error) {
-	var e Entry
+	e := action{Step: &nemesis.Step{}}
 	switch word, _ := v.Text(); {
 	case v.Has("send"):
-		e.Step, err = r.readWrite(v)
-		r.names = append(r.names, e.As...)
+		e.Client = &api.Step{}
+		*e.Client, err = r.readWrite(v)
+		r.names = append(r.names, e.Client.As...)
 	case v.Has("fault"):
-		e.Fault = &nemesis.Step{}
-		*e.Fault, err = r.readFault(v)
+		*e.Step, err = r.readFault(v)
 		err = errors.Join(err, refuseKeys(v, "at", "on", "during", "scenario", "checkpoint"))
 	case v.Has("heal"):
-		e.Heals = true
-		e.Fault, err = r.readHeal(v)
+		e.heals = true
+		e.Step, err = r.readHeal(v)
 	case !v.IsMap() && word == compareWord:
-		e.Compare = true
+		e.Client = &api.Step{Compare: true}
 	default:
 		err = v.Errorf("want compare, or an entry with one of the keys send, fault and heal")
 	}
@@ -97,16 +97,19 @@ func (r *reader) readHeal(v yamldoc.Value) (*nemesis.Step, error) {
 		return nil, err
 	}
 	for _, e := range slices.Backward(r.entries) {
-		if e.Fault != nil && e.Fault.Fault == entry.Heal && !r.isHealed[e.Fault] {
-			r.isHealed[e.Fault] = true
-			return e.Fault, nil
+		if e.Step != nil && e.IsFault() && e.Fault == entry.Heal && !r.isHealed[e.Step] {
+			r.isHealed[e.Step] = true
+			return e.Step, nil
 		}
 	}
 	return nil, v.At("heal").Errorf("no earlier entry injects %q, or it is healed already", entry.Heal)
 }
 
 func (r *reader) readWrite(v yamldoc.Value) (step api.Step, _ error) {
-	if err := errors.Join(v.Decode(&step), refuseKeys(v, "at", compareWord)); err != nil {
+	if err := refuseKeys(v, "at", compareWord); err != nil {
+		return step, err
+	}
+	if err := v.Decode(&step); err != nil {
 		return step, err
 	}
 	t, found := r.description.Write(step.Send)

@@ -1,9 +1,15 @@
-// Package story describes a run as a list of steps without times: send a write, inject a fault,
-// heal it, compare the nodes. A story repeats the store's own requests from a history, and is short
-// enough for a bug report once it is shrunk. docs/reference/WHOLE_API.md describes it for users.
+// Package story spells a plan as a list without times: send a write, inject a fault, heal it,
+// compare the nodes. A story repeats the store's own requests from a history, and is short enough
+// for a bug report once it is shrunk. docs/reference/WHOLE_API.md describes it for users.
+//
+// These invariants hold for the schedule of a story:
+//  1. The steps are sorted by time, and no two injections or heals have the same time.
+//  2. No fault is active at a comparison, and the last step is a comparison.
+//  3. Each ID that a write refers to was named by an earlier write.
 package story
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -13,27 +19,6 @@ import (
 	"github.com/raftcheck/raftcheck/nemesis"
 	"github.com/raftcheck/raftcheck/run/pasts"
 )
-
-// Story is a list of entries. These invariants hold:
-//  1. Each fault has two entries with the same pointer: its injection, and later its heal.
-//  2. No fault is active at a comparison, and the last entry is a comparison.
-//  3. Each ID that a write refers to was named by an earlier write.
-type Story []Entry
-
-// Entry is a step of the client, or else the injection or the heal of Fault.
-type Entry struct {
-	api.Step
-	Fault *nemesis.Step
-	Heals bool
-	// wasRefused says that the write was refused in the original history, or had no effect in a trial.
-	wasRefused bool
-	// origin is the part of the original story that the entry comes from. It is set only while the
-	// story is being shrunk. A heal has the origin of its injection.
-	origin part
-}
-
-// IsWrite reports whether the entry sends a write.
-func (e Entry) IsWrite() bool { return e.Send != "" }
 
 const (
 	// scenario is the scenario of all faults, so that they keep their order.
@@ -46,108 +31,128 @@ const (
 	readRate = 40
 )
 
-// Plan returns the plan that carries out the story.
-func (s Story) Plan() (plan nemesis.Schedule) {
+// action is a line of a story: a step of the client, or the injection or the heal of a fault. Both
+// actions of a fault have the same pointer.
+type action struct {
+	*nemesis.Step
+	heals bool
+}
+
+func clientAction(step api.Step) action { return action{Step: &nemesis.Step{Client: &step}} }
+
+// actionsOf returns the actions of a schedule in their order.
+func actionsOf(s nemesis.Schedule) (all []action) {
+	for _, step := range s.Steps {
+		if all = append(all, action{Step: &step}); step.IsFault() {
+			all = append(all, action{&step, true})
+		}
+	}
+	timeOf := func(a action) time.Duration {
+		if a.heals {
+			return a.At + a.For
+		}
+		return a.At
+	}
+	slices.SortStableFunc(all, func(a, b action) int { return cmp.Compare(timeOf(a), timeOf(b)) })
+	return all
+}
+
+// scheduleOf returns the schedule whose times give the order of the actions. It keeps their IDs.
+func scheduleOf(actions []action) (s nemesis.Schedule) {
 	now := time.Millisecond
 	positions := map[*nemesis.Step]int{}
-	for _, e := range s {
+	for _, a := range repaired(actions) {
+		step := *a.Step
 		switch {
-		case e.Fault == nil:
-			plan.Steps = append(plan.Steps, nemesis.Step{At: now, Client: &e.Step})
-			continue
-		case e.Heals:
-			step := &plan.Steps[positions[e.Fault]]
-			step.For = max(step.For, now+pause-step.At)
-			now = step.At + step.For
+		case !a.IsFault():
+			step.At = now
+			s.Steps = append(s.Steps, step)
+		case a.heals:
+			healed := &s.Steps[positions[a.Step]]
+			healed.For = max(healed.For, now+pause-healed.At)
+			now = healed.At + healed.For + time.Millisecond
 		default:
-			now += pause
-			step := *e.Fault
-			step.At, step.Scenario = now, scenario
-			positions[e.Fault] = len(plan.Steps)
-			plan.Steps = append(plan.Steps, step)
-		}
-		now += time.Millisecond
-	}
-	return plan.Number()
-}
-
-// Settings returns cfg with the workload and the client that a story needs. The time limit is an
-// estimate: the run ends with its story.
-func (s Story) Settings(cfg config.Config) config.Config {
-	plan := s.Plan()
-	cfg.Workload, cfg.Paced, cfg.LongFault, cfg.CrashStates = api.Workload, false, 0, ""
-	pasts.SetClients(&cfg)
-	cfg.TimeLimit, cfg.Rate = time.Second, readRate
-	var last time.Duration
-	for _, step := range plan.Steps {
-		if !step.IsFault() {
-			cfg.TimeLimit += writeTime * time.Duration(max(step.Client.Times, 1))
-			last = step.At
-		}
-	}
-	cfg.TimeLimit += last.Round(pause)
-	return cfg
-}
-
-// Writes returns the number of entries that send a write.
-func (s Story) Writes() int {
-	return len(slices.DeleteFunc(slices.Clone(s), func(e Entry) bool { return !e.IsWrite() }))
-}
-
-// WithAccepted returns a copy of the story that expects its first writes to be accepted as often as
-// in a run.
-func (s Story) WithAccepted(writes []api.WriteOutcome) Story {
-	s = slices.Clone(s)
-	for i := range s {
-		if s[i].IsWrite() && len(writes) > 0 {
-			s[i].Accepted, writes = new(writes[0].Accepted), writes[1:]
+			step.At, step.Scenario = now+pause, scenario
+			now, positions[a.Step] = step.At+time.Millisecond, len(s.Steps)
+			s.Steps = append(s.Steps, step)
 		}
 	}
 	return s
 }
 
-// String returns a text such as "3 requests and 1 fault".
-func (s Story) String() string {
-	return phrase.Count(s.Writes(), "request") + " and " +
-		phrase.Count(len(s.Plan().FaultSteps()), "fault")
+// Of returns the story that consists of some steps of another. It closes the gaps between them.
+func Of(steps []nemesis.Step) nemesis.Schedule {
+	return scheduleOf(actionsOf(nemesis.Schedule{Steps: steps}))
 }
 
-// repaired returns the story with a comparison at its end. It drops writes that need an ID which no
-// earlier write names, names that nothing uses, and a comparison that directly follows another.
-func (s Story) repaired() (kept Story) {
+// repaired returns the actions with a comparison at their end. It drops writes that need an ID
+// which no earlier write names, names that nothing uses, and a comparison that follows another.
+func repaired(actions []action) (kept []action) {
 	isNamed, isUsed := map[string]bool{}, map[string]bool{}
-	for _, e := range append(slices.Clip(s), Entry{Step: api.Step{Compare: true}}) {
-		needed := e.references()
+	followsComparison := false
+	for _, a := range append(slices.Clip(actions), clientAction(api.Step{Compare: true})) {
+		step := cmp.Or(a.Client, &api.Step{})
+		needed := step.References()
 		lacksID := slices.ContainsFunc(needed, func(name string) bool { return !isNamed[name] })
-		repeatsComparison := e.Compare && len(kept) > 0 && kept[len(kept)-1].Compare
-		if lacksID || repeatsComparison {
+		if lacksID || step.Compare && followsComparison {
 			continue
 		}
 		for _, name := range needed {
 			isUsed[name] = true
 		}
-		for _, name := range e.As {
+		for _, name := range step.As {
 			isNamed[name] = true
 		}
-		kept = append(kept, e)
+		kept, followsComparison = append(kept, a), step.Compare
 	}
-	for i := range kept {
-		// The nth name stands for the nth ID of the response, so only trailing names can be dropped.
-		names := kept[i].As
-		for len(names) > 0 && !isUsed[names[len(names)-1]] {
-			names = names[:len(names)-1]
+	for i, a := range kept {
+		if !a.IsWrite() {
+			continue
 		}
-		kept[i].As = names
+		// The nth name stands for the nth ID of the response, so only trailing names can be dropped.
+		write := *a.Client
+		for len(write.As) > 0 && !isUsed[write.As[len(write.As)-1]] {
+			write.As = write.As[:len(write.As)-1]
+		}
+		kept[i].Step = &nemesis.Step{ID: a.ID, Client: &write}
 	}
 	return kept
 }
 
-// references returns the names of the IDs that an entry needs.
-func (e Entry) references() (names []string) {
-	for _, arg := range e.With {
-		if name := api.Reference(arg); name != "" {
-			names = append(names, name)
+// Merged returns the same story with one step for each series of equal writes.
+func Merged(s nemesis.Schedule) (all nemesis.Schedule) {
+	idOf := func(w *api.Step) string { return w.To + api.Request{Name: w.Send, Args: w.With}.ID() }
+	for _, step := range s.Steps {
+		last := len(all.Steps) - 1
+		followsWrite := last >= 0 && all.Steps[last].IsWrite() && all.Steps[last].At == step.At
+		if !followsWrite || !step.IsWrite() || len(step.Client.As) > 0 ||
+			idOf(step.Client) != idOf(all.Steps[last].Client) {
+			all.Steps = append(all.Steps, step)
+			continue
+		}
+		both := *all.Steps[last].Client
+		both.Times = max(both.Times, 1) + max(step.Client.Times, 1)
+		both.Accepted = new(both.TimesAccepted() + step.Client.TimesAccepted())
+		all.Steps[last].Client = &both
+	}
+	return all
+}
+
+// Settings returns cfg with the workload and the client that a story needs. The time limit is an
+// estimate: the run ends with its story.
+func Settings(cfg config.Config, s nemesis.Schedule) config.Config {
+	cfg.Workload, cfg.Paced, cfg.LongFault, cfg.CrashStates = api.Workload, false, 0, ""
+	pasts.SetClients(&cfg)
+	cfg.TimeLimit, cfg.Rate = time.Second+s.Steps[len(s.Steps)-1].At.Round(pause), readRate
+	for _, step := range s.Steps {
+		if !step.IsFault() {
+			cfg.TimeLimit += writeTime * time.Duration(max(step.Client.Times, 1))
 		}
 	}
-	return names
+	return cfg
+}
+
+// Outline returns a text such as "3 requests and 1 fault".
+func Outline(s nemesis.Schedule) string {
+	return phrase.Count(s.Writes(), "request") + " and " + phrase.Count(len(s.FaultSteps()), "fault")
 }

@@ -23,10 +23,10 @@ func jobs() *api.Description {
 		{Name: "end", Params: []api.Param{{Name: "job", Pool: "job"}, note}}}}
 }
 
-func parse(text string) (Story, error) {
+func parse(text string) (nemesis.Schedule, error) {
 	doc, err := yamldoc.Parse("a.yaml", "story:\n"+text)
 	if err != nil {
-		return nil, err
+		return nemesis.Schedule{}, err
 	}
 	return Read(doc.At("story"), jobs(), func(v yamldoc.Value) (nemesis.Step, error) {
 		plan, err := nemesis.Catalog{}.DecodeSteps(v, false, time.Hour, 3, nil)
@@ -35,7 +35,8 @@ func parse(text string) (Story, error) {
 }
 
 // randomStory returns a story of about n entries. Each write has a note that no other write has.
-func randomStory(rng *rand.Rand, n int) (s Story) {
+func randomStory(rng *rand.Rand, n int) nemesis.Schedule {
+	var s []action
 	notes := []string{`"$x %d"`, `"a: #%d\n"`, `{"no":[%d,null,"yes","1",""]}`, `"\u001b ü %d"`, `%d`}
 	var active []*nemesis.Step
 	var names []string
@@ -44,12 +45,12 @@ func randomStory(rng *rand.Rand, n int) (s Story) {
 		step := api.Step{Send: "add", With: map[string]json.RawMessage{"note": note}}
 		switch choice := rng.IntN(20); {
 		case len(active) > 0 && (choice < 3 || i >= n):
-			s, active = append(s, Entry{Fault: active[len(active)-1], Heals: true}), active[:len(active)-1]
+			s, active = append(s, action{active[len(active)-1], true}), active[:len(active)-1]
 			continue
 		case choice == 3:
 			active = append(active, &nemesis.Step{Fault: []string{"kill", "pause"}[rng.IntN(2)],
 				Target: nemesis.Follower, For: time.Second})
-			s = append(s, Entry{Fault: active[len(active)-1]})
+			s = append(s, action{Step: active[len(active)-1]})
 			continue
 		case choice == 4 && len(active) == 0:
 			step = api.Step{Compare: true}
@@ -59,9 +60,9 @@ func randomStory(rng *rand.Rand, n int) (s Story) {
 			names = append(names, fmt.Sprint("job", i))
 			step.As, step.To = names[len(names)-1:], []string{"", api.Follower}[rng.IntN(2)]
 		}
-		s = append(s, Entry{Step: step})
+		s = append(s, clientAction(step))
 	}
-	return s.repaired()
+	return scheduleOf(s).Number()
 }
 
 func TestAWrittenStoryHasTheSamePlan(t *testing.T) {
@@ -73,11 +74,11 @@ func TestAWrittenStoryHasTheSamePlan(t *testing.T) {
 	})
 	for seed := range uint64(200) {
 		s := randomStory(rand.New(rand.NewPCG(seed, 0)), 30)
-		read, err := parse(s.Text())
+		read, err := parse(Text(s))
 		if err != nil {
-			t.Fatalf("%v in\n%s", err, s.Text())
+			t.Fatalf("%v in\n%s", err, Text(s))
 		}
-		if diff := cmp.Diff(read.Plan(), s.Plan(), asValue, cmpopts.EquateEmpty()); diff != "" {
+		if diff := cmp.Diff(read, s, asValue, cmpopts.EquateEmpty()); diff != "" {
 			t.Fatalf("seed %d (-got +want):\n%s", seed, diff)
 		}
 	}

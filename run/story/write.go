@@ -11,25 +11,26 @@ import (
 )
 
 // Text returns the story as the YAML list that [Read] reads, with one entry on each line.
-func (s Story) Text() string {
+func Text(s nemesis.Schedule) string {
 	var text strings.Builder
 	active := map[string]int{} // by the name of the fault
-	for i, e := range s {
+	actions := actionsOf(s)
+	for i, e := range actions {
 		line := compareWord
 		switch {
 		case e.IsWrite():
-			line = writeText(e.Step)
-		case e.Heals:
-			active[e.Fault.Fault]--
+			line = writeText(*e.Client)
+		case e.heals:
+			active[e.Fault]--
 			// Omit a heal that directly follows its injection, since [Read] adds it. Keep it if another
 			// fault of that name is active: Read would match that fault's heal with this injection.
-			if s[i-1].Fault == e.Fault && active[e.Fault.Fault] == 0 {
+			if actions[i-1].Step == e.Step && active[e.Fault] == 0 {
 				continue
 			}
-			line = "{heal: " + yamldoc.Scalar(e.Fault.Fault) + "}"
-		case e.Fault != nil:
-			active[e.Fault.Fault]++
-			line = faultText(e.Fault)
+			line = "{heal: " + yamldoc.Scalar(e.Fault) + "}"
+		case e.IsFault():
+			active[e.Fault]++
+			line = faultText(e.Step)
 		}
 		text.WriteString("  - " + line + "\n")
 	}

@@ -39,6 +39,8 @@ type Step struct {
 	Times int `json:"times,omitempty"`
 	// Accepted is how often the store accepted the write in a run that failed; nil means once.
 	Accepted *int `json:"accepted,omitempty"`
+	// WasRefused says that the store refused the write in the history that the step comes from.
+	WasRefused bool `json:"-"`
 }
 
 // TimesAccepted returns [Step.Accepted], or its default.
@@ -75,6 +77,16 @@ func PoolOf(name string, pools []string) (longest string) {
 		}
 	}
 	return longest
+}
+
+// References returns the names of the IDs that the step needs.
+func (s Step) References() (names []string) {
+	for _, arg := range s.With {
+		if name := Reference(arg); name != "" {
+			names = append(names, name)
+		}
+	}
+	return names
 }
 
 // Request returns the write of a step, given the IDs of this run by their names. ok is false if it

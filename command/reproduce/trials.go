@@ -8,8 +8,9 @@ import (
 	"slices"
 	"time"
 
+	"github.com/raftcheck/raftcheck/command/reproduce/internal/shrink"
+
 	"github.com/raftcheck/raftcheck/campaign"
-	"github.com/raftcheck/raftcheck/campaign/focus"
 	"github.com/raftcheck/raftcheck/command/explore"
 	"github.com/raftcheck/raftcheck/harness/finding/cause"
 	"github.com/raftcheck/raftcheck/harness/history"
@@ -21,15 +22,14 @@ import (
 	"github.com/raftcheck/raftcheck/internal/stdext/collect"
 	"github.com/raftcheck/raftcheck/run"
 	"github.com/raftcheck/raftcheck/run/apicheck"
-	"github.com/raftcheck/raftcheck/run/story"
 	"github.com/raftcheck/raftcheck/triage/failure"
 )
 
-// shrinkStory returns the smallest part of the saved run's [story.Story] that shows the failure,
+// shrinkStory returns the smallest part of the saved run's story that shows the failure,
 // with its failure rate. It searches with trials, which are quick runs that can only suggest a
 // failure. ok is false if the run has no story, or no ordinary run has confirmed the result.
 func (s *planShrinker) shrinkStory(ctx context.Context) (m measurement, ok bool) {
-	if s.replay.Story == nil {
+	if len(s.replay.Story.Steps) == 0 {
 		return m, false
 	}
 	// Leave time for an ordinary run, which must see a difference persist to prove it.
@@ -38,7 +38,7 @@ func (s *planShrinker) shrinkStory(ctx context.Context) (m measurement, ok bool)
 	// Each trial that fails makes the other trials obsolete, so more of them would only be slower.
 	trials.AtOnce = min(trials.AtOnce, int(math.Ceil(2*cgroup.CPUs())))
 	search := storySearch{planShrinker: s,
-		shrinker: story.NewShrinker(s.replay.Story, capability.Of(s.replay.System).API)}
+		shrinker: shrink.OfStory(s.replay.Config, s.replay.Story, capability.Of(s.replay.System).API)}
 	s.recordError(ctx, trials.Run(ctx, func() (*campaign.Job, error) {
 		if search.lastTook == 0 && !s.campaign.Fits(s.budget*2/3) {
 			// No trial has failed in the first third of the budget. The failure may need several clients,
@@ -52,10 +52,10 @@ func (s *planShrinker) shrinkStory(ctx context.Context) (m measurement, ok bool)
 		return search.nextJob()
 	}))
 	best := search.shrinker.Best()
-	if best == nil {
+	if best.Schedule == nil {
 		return m, false
 	}
-	m = s.measure(ctx, s.newMeasurement(focus.OfStory(s.replay.Config, best)))
+	m = s.measure(ctx, s.newMeasurement(best))
 	if m.Failed == 0 {
 		return m, false
 	}
@@ -68,10 +68,10 @@ func (s *planShrinker) shrinkStory(ctx context.Context) (m measurement, ok bool)
 	return m, true
 }
 
-// storySearch makes the trials of a [story.Shrinker].
+// storySearch makes the trials of a [shrink.Shrinker].
 type storySearch struct {
 	*planShrinker
-	shrinker *story.Shrinker
+	shrinker *shrink.Shrinker
 	lastTook time.Duration // the duration of the latest trial that failed, or 0
 	others   []string      // the other failures that trials have proved
 }
@@ -82,13 +82,12 @@ func (s *storySearch) nextJob() (*campaign.Job, error) {
 	if trial == nil {
 		return nil, nil
 	}
-	candidate := focus.OfStory(s.replay.Config, trial.Story)
-	q, err := s.request(candidate.Input(0))
+	q, err := s.request(trial.Plan)
 	q.IsTrial, q.LastRead = true, cause.ParseID(s.target.Name).Message
 	ended := func(res run.Result) {
 		s.recordTrial(trial, res)
 		if s.isFirstWithOtherFailure(res) {
-			s.endRun(&candidate, explore.Run{Result: res, Plan: q.Plan()}, func(explore.Run) {})
+			s.endRun(&trial.Plan, explore.Run{Result: res, Plan: q.Plan()}, func(explore.Run) {})
 			return
 		}
 		s.runs++
@@ -99,7 +98,7 @@ func (s *storySearch) nextJob() (*campaign.Job, error) {
 
 // recordTrial tells the shrinker whether a trial has shown the failure, or probably would have if
 // it had waited for longer.
-func (s *storySearch) recordTrial(trial *story.Trial, res run.Result) {
+func (s *storySearch) recordTrial(trial *shrink.Trial, res run.Result) {
 	failed := s.reproduced(res)
 	var outcome api.ScriptOutcome
 	h, err := history.ReadFile(filepath.Join(res.Dir, store.HistoryFile))
@@ -110,9 +109,9 @@ func (s *storySearch) recordTrial(trial *story.Trial, res run.Result) {
 	if failed {
 		s.lastTook = res.Took
 	}
-	before := s.shrinker.Best().String()
+	before := s.shrinker.Best().Outline()
 	s.shrinker.Record(trial, failed, outcome)
-	if after := s.shrinker.Best().String(); after != before {
+	if after := s.shrinker.Best().Outline(); after != before {
 		fmt.Fprintf(s.env.Stdout, "%3d  fails with %s\n", s.runs+1, after)
 	}
 }

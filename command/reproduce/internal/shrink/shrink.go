@@ -1,17 +1,25 @@
-package story
+// Package shrink looks for the smallest part of a plan that still fails. It only chooses the plans
+// to try; the caller runs them.
+package shrink
 
 import (
 	"cmp"
 	"maps"
 	"slices"
+	"time"
+
+	"github.com/raftcheck/raftcheck/harness/config"
+	"github.com/raftcheck/raftcheck/nemesis"
+	"github.com/raftcheck/raftcheck/run"
+	"github.com/raftcheck/raftcheck/run/story"
 
 	"github.com/raftcheck/raftcheck/harness/observe/api"
 	"github.com/raftcheck/raftcheck/internal/stdext/collect"
 )
 
-// Shrinker looks for the smallest part of a story that still fails, with several trials at once.
+// Shrinker looks for the smallest part of a plan that still fails, with several trials at once.
 //
-// It uses probabilistic delta debugging. Each [part] of the story has a probability that the
+// It uses probabilistic delta debugging. Each [part] of the plan has a probability that the
 // failure needs it. A trial leaves out the parts with the highest expected gain. If the trial
 // passes, their probabilities rise; so a pass by chance costs time, but decides nothing. If a trial
 // has failed by chance, its repeats pass, and the shrinker returns to the previous best trial.
@@ -22,6 +30,8 @@ import (
 type Shrinker struct {
 	*original
 	progress
+	rate    float64    // at which a plan with all needed parts fails
+	again   []*Trial   // the running trials that wait for their next run
 	earlier []progress // the progress before each change of the best trial
 	running []*Trial
 	begun   int // the number of trials, without repeats
@@ -38,10 +48,12 @@ type progress struct {
 	isConfirmed           bool
 }
 
-// Trial is a story to run. Pass its result to [Shrinker.Record].
+// Trial is a plan to run. Pass its result to [Shrinker.Record].
 type Trial struct {
-	Story
-	// removed has the parts cut from the original story, and edit those cut from the best trial.
+	run.Plan
+	steps    []nemesis.Step // of one round; see [originOf]
+	failures int            // the number of its runs that have failed
+	// removed has the parts cut from the original plan, and edit those cut from the best trial.
 	removed, edit parts
 	padding       *paddingPlan // nil for none
 	addsPadding   bool         // the best trial had no padding
@@ -51,38 +63,61 @@ type Trial struct {
 const (
 	// The search gives up if the first maxMisses trials do not fail.
 	maxMisses = 12
-	// The best trial is repeated once suspiciousPasses other trials have passed. It is undone if
-	// maxRepeats repeats pass.
-	suspiciousPasses, maxRepeats = 6, 3
+	// The best trial is repeated once suspiciousPasses other trials have passed. It is undone if its
+	// repeats pass until expectedFailures of them should have failed.
+	suspiciousPasses, expectedFailures = 6, 2.3
+	// Less time makes a failure rarer, and a plan no simpler. So a trial that saves time must
+	// fail in failuresInARow runs.
+	failuresInARow = 3
 	// Up to fewWrites writes are too few to cause a snapshot. Such a story may lose its padding.
 	fewWrites = 12
 )
 
-// NewShrinker returns a shrinker of s, whose requests d describes.
-func NewShrinker(s Story, d *api.Description) *Shrinker {
-	o := newOriginal(s, d)
-	return &Shrinker{original: o, progress: progress{need: o.priors(), needed: parts{}}}
+// OfStory returns a shrinker of a story that may not fail at all. d describes its requests.
+func OfStory(cfg config.Config, s nemesis.Schedule, d *api.Description) *Shrinker {
+	o := newOriginal(run.StoryPlan(cfg, story.Merged(s)))
+	o.description = d
+	o.findPaddings()
+	return &Shrinker{original: o, rate: maxRate, progress: progress{need: o.priors(), needed: parts{}}}
 }
 
-// Best returns the smallest story that has failed, or nil.
-func (sh *Shrinker) Best() Story {
-	if sh.best == nil {
-		return nil
+// OfFocused returns a shrinker of a result of [focus.Repeat], which has failed at the given rate.
+func OfFocused(p run.Plan, repeatFor time.Duration, rate float64) *Shrinker {
+	o := newOriginal(p)
+	o.repeatFor = repeatFor
+	sh := &Shrinker{original: o, rate: min(max(rate, minRate), maxRate),
+		progress: progress{need: o.priors(), needed: parts{}}}
+	sh.setBest(o.whole())
+	return sh
+}
+
+// whole returns the trial that removes nothing.
+func (o *original) whole() *Trial { return &Trial{Plan: o.Plan, steps: o.steps} }
+
+func (t *Trial) writes() int { return t.Schedule.Writes() }
+
+// Best returns the smallest plan that has failed, or the zero value.
+func (sh *Shrinker) Best() run.Plan {
+	switch {
+	case sh.best == nil:
+		return run.Plan{}
+	case sh.IsStory():
+		return run.StoryPlan(sh.Config, story.Merged(nemesis.Schedule{Steps: sh.best.steps}))
 	}
-	return sh.best.Merged()
+	return sh.best.Plan
 }
 
 // Needs returns the sorted names of the writes in [Shrinker.Best], except for padding and for
 // writes that supply IDs to others. It returns nil unless the failure likely needs each of them.
 func (sh *Shrinker) Needs() (names []string) {
-	for _, e := range sh.best.Story {
-		if !e.IsWrite() || len(e.As) > 0 || e.Times >= api.ManyWrites {
+	for _, step := range sh.best.steps {
+		if !step.IsWrite() || len(step.Client.As) > 0 || step.Client.Times >= api.ManyWrites {
 			continue
 		}
-		if !sh.needed[e.origin] {
+		if !sh.needed[originOf(step)] {
 			return nil
 		}
-		names = append(names, e.Send)
+		names = append(names, step.Client.Send)
 	}
 	return collect.Distinct(names)
 }
@@ -90,6 +125,11 @@ func (sh *Shrinker) Needs() (names []string) {
 // Next returns the next trial, or nil if there is none until a running trial has ended. The search
 // is over when Next returns nil and no trial is running.
 func (sh *Shrinker) Next() *Trial {
+	if len(sh.again) > 0 {
+		t := sh.again[0]
+		sh.again = sh.again[1:]
+		return t
+	}
 	t := sh.chooseTrial()
 	if t != nil {
 		sh.running = append(sh.running, t)
@@ -105,7 +145,7 @@ func (sh *Shrinker) chooseTrial() *Trial {
 	isStuck := len(edit) == 0 || sh.passes >= suspiciousPasses
 	switch {
 	case isStuck && sh.needsRepeat():
-		return &Trial{Story: sh.best.Story, repeats: sh.best}
+		return &Trial{Plan: sh.best.Plan, repeats: sh.best}
 	case len(edit) == 0:
 		return nil
 	}
@@ -119,20 +159,20 @@ func (sh *Shrinker) firstTrial() *Trial {
 	case sh.begun == maxMisses:
 		return nil
 	case sh.begun%4 == 0: // padding makes up for the refused writes
-		return sh.complete(&Trial{removed: sh.entriesThat(wasRefused)})
+		return sh.complete(&Trial{removed: maps.Clone(sh.refused)})
 	case sh.begun%4 == 1: // faults take the most time
-		return sh.complete(&Trial{removed: sh.entriesThat(isFault)})
+		return sh.complete(&Trial{removed: sh.faults()})
 	}
 	return sh.complete(&Trial{})
 }
 
-// complete sets the story of t. While padding is wanted, every second trial tries new padding.
+// complete sets the plan of t. While padding is wanted, every second trial tries new padding.
 func (sh *Shrinker) complete(t *Trial) *Trial {
 	if sh.begun%2 == 0 && sh.wantsPadding() {
-		t.padding = sh.planPadding(sh.current().Story, sh.begun/2)
+		t.padding = sh.planPadding(sh.current(), sh.begun/2)
 		t.addsPadding = true
 	}
-	t.Story = sh.without(t.removed, t.padding)
+	sh.build(t)
 	sh.begun++
 	return t
 }
@@ -143,16 +183,22 @@ func (sh *Shrinker) needsRepeat() bool {
 	return len(sh.earlier) > 1 && !sh.isConfirmed && !isRunning // the first failure is never undone
 }
 
-// current returns the best trial, or else the whole story.
-func (sh *Shrinker) current() *Trial { return cmp.Or(sh.best, &Trial{Story: sh.entries}) }
+// current returns the best trial, or else the whole plan.
+func (sh *Shrinker) current() *Trial { return cmp.Or(sh.best, sh.whole()) }
 
 func (sh *Shrinker) wantsPadding() bool {
 	t := sh.current()
-	return t.padding == nil && t.Writes() > fewWrites && len(sh.paddings) > 0
+	return t.padding == nil && t.writes() > fewWrites && len(sh.paddings) > 0
 }
 
 // Record records whether a trial has shown the failure, and what became of its steps.
 func (sh *Shrinker) Record(t *Trial, failed bool, outcome api.ScriptOutcome) {
+	if failed && slices.ContainsFunc(t.edit.sorted(), part.isTime) {
+		if t.failures++; t.failures < failuresInARow && sh.isBetter(t) {
+			sh.again = append(sh.again, t)
+			return
+		}
+	}
 	sh.running = slices.DeleteFunc(sh.running, func(other *Trial) bool { return other == t })
 	switch {
 	case t.repeats != nil:
@@ -160,7 +206,7 @@ func (sh *Shrinker) Record(t *Trial, failed bool, outcome api.ScriptOutcome) {
 	case !failed:
 		sh.recordPass(t)
 	case sh.isBetter(t):
-		t.Story = t.WithAccepted(outcome.Writes)
+		t.steps = nemesis.Schedule{Steps: t.steps}.WithAccepted(outcome.Writes).Steps
 		sh.setBest(t)
 		sh.discountRefusals(outcome)
 	default:
@@ -170,7 +216,7 @@ func (sh *Shrinker) Record(t *Trial, failed bool, outcome api.ScriptOutcome) {
 
 func (sh *Shrinker) recordPass(t *Trial) {
 	sh.passes++
-	sh.need.recordPass(t, sh.current())
+	sh.need.recordPass(t, sh.current(), sh.rate)
 	for p := range t.edit {
 		sh.needed[p] = sh.needed[p] || sh.need[p] >= likely
 	}
@@ -185,7 +231,7 @@ func (sh *Shrinker) recordRepeat(repeated *Trial, failed bool) {
 		return
 	}
 	sh.passedRepeats++
-	if sh.passedRepeats == maxRepeats {
+	if float64(sh.passedRepeats)*sh.rate >= expectedFailures {
 		last := len(sh.earlier) - 1
 		sh.progress, sh.earlier = sh.earlier[last], sh.earlier[:last]
 		sh.recordPass(repeated)
@@ -193,13 +239,13 @@ func (sh *Shrinker) recordRepeat(repeated *Trial, failed bool) {
 }
 
 func (sh *Shrinker) setBest(t *Trial) {
-	hasFewerWrites := t.Writes() < sh.current().Writes()
+	hasFewerWrites := t.writes() < sh.current().writes()
 	sh.earlier = append(sh.earlier, sh.progress)
 	sh.progress = progress{best: t, need: maps.Clone(sh.need), needed: maps.Clone(sh.needed)}
 	sh.need.discount(t.edit)
 	for p := range sh.need {
 		// A write may have been needed only to undo a write that is now gone.
-		if hasFewerWrites && sh.entries[p.entry].IsWrite() {
+		if hasFewerWrites && sh.stepOf(p).IsWrite() {
 			sh.need[p] = min(sh.need[p], 0.5)
 		}
 	}
@@ -212,23 +258,21 @@ func (sh *Shrinker) isBetter(t *Trial) bool {
 		return true
 	}
 	losesPadding := t.padding == nil && sh.best.padding != nil
-	if losesPadding && t.Writes() > fewWrites {
+	if losesPadding && t.writes() > fewWrites {
 		return false
 	}
 	// Removing one of two adjacent comparisons leaves the size as it was.
-	return sh.size(t.Story) <= sh.size(sh.best.Story)
+	return sh.size(t) <= sh.size(sh.best)
 }
 
 // discountRefusals lowers the probability of each write of the best trial that was refused or not
 // sent. It does so only once for each write.
 func (sh *Shrinker) discountRefusals(outcome api.ScriptOutcome) {
-	steps := slices.DeleteFunc(slices.Clone(sh.best.Story), isFault)
-	for i, step := range steps {
-		hadNoEffect := i > outcome.Steps || step.TimesAccepted() == 0
-		isOwnWrite := step.IsWrite() && !step.origin.isPadding()
-		if e := &sh.entries[step.origin.entry]; hadNoEffect && isOwnWrite && !e.wasRefused {
-			e.wasRefused = true
-			sh.need[step.origin] *= discount
+	for i, step := range slices.DeleteFunc(slices.Clone(sh.best.steps), nemesis.Step.IsFault) {
+		hadNoEffect := i > outcome.Steps || step.Client.TimesAccepted() == 0
+		if p := originOf(step); hadNoEffect && !p.isPadding() && sh.isAccepted(step) {
+			sh.refused[p] = true
+			sh.need[p] *= discount
 		}
 	}
 }
