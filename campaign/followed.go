@@ -12,10 +12,10 @@ import (
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/internal/stdext/collect"
 	"github.com/raftcheck/raftcheck/report/render"
-	"github.com/raftcheck/raftcheck/report/suitereport"
 	"github.com/raftcheck/raftcheck/run"
 	"github.com/raftcheck/raftcheck/run/cli/exit"
 	"github.com/raftcheck/raftcheck/triage/failure"
+	"github.com/raftcheck/raftcheck/triage/night"
 )
 
 // Followed is the one failure of a saved run that a command reproduces, shrinks or bisects.
@@ -69,7 +69,7 @@ func findFailure(r failure.Run, name string) (found failure.Problem, _ error) {
 
 // EvidenceOf returns what a run has shown, with the known issues applied.
 func (o Options) EvidenceOf(res run.Result) failure.Run {
-	return resultfiles.FillRow(new(suitereport.SuiteRun), res, "", o.Known)
+	return resultfiles.FillRow(new(night.Run), res, "", o.Known)
 }
 
 // Failed reports whether the saved run broke a promise.

@@ -19,6 +19,7 @@ import (
 	"github.com/raftcheck/raftcheck/internal/testkit/browsertest"
 	"github.com/raftcheck/raftcheck/report/suitereport"
 	"github.com/raftcheck/raftcheck/triage/failure"
+	"github.com/raftcheck/raftcheck/triage/night"
 )
 
 // browser has the parts of [TestInABrowser] as methods.
@@ -72,10 +73,10 @@ func (b *browser) pages() {
 
 // suite opens the page of a suite, on a desktop and on a phone.
 func (b *browser) suite() {
-	s := suitereport.Suite{File: "nightly.yaml", Runs: []suitereport.SuiteRun{
+	s := suitereport.Suite{Results: night.Results{File: "nightly.yaml", Runs: []night.Run{
 		{Name: "etcd register all 7", Outcome: failure.Valid, Link: "../run"},
 		{Name: "<img src=x>", Outcome: failure.Invalid, Why: []string{strings.Repeat("<img>", 50)}},
-	}}
+	}}}
 	var html bytes.Buffer
 	file := filepath.Join(b.T.TempDir(), "index.html")
 	if err := errors.Join(s.WriteHTML(&html), os.WriteFile(file, html.Bytes(), 0o644)); err != nil {

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/report/suitereport"
+	"github.com/raftcheck/raftcheck/triage/night"
 )
 
 // week returns the suites of the nights from Monday to Friday, made from saved runs of stores in
@@ -22,13 +23,13 @@ func week(t testing.TB) (nights []*suitereport.Suite) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	var saved map[string][]suitereport.SuiteRun
+	var saved map[string][]night.Run
 	if err := json.Unmarshal(b, &saved); err != nil {
 		t.Fatal(err)
 	}
 	for day := range 5 {
-		s := &suitereport.Suite{Schema: suitereport.Schema, File: "nightly.yaml", Seed: uint64(day),
-			Began: time.Date(2026, 12, 14+day, 1, 30, 0, 0, time.UTC), Took: 26 * time.Minute}
+		s := &suitereport.Suite{Schema: suitereport.Schema, Seed: uint64(day), Results: night.Results{File: "nightly.yaml",
+			Began: time.Date(2026, 12, 14+day, 1, 30, 0, 0, time.UTC), Took: 26 * time.Minute}}
 		failing := slices.Clone(saved["early-ack"])
 		if day >= 2 {
 			failing = append(failing, saved["torn-reads"]...)
@@ -37,7 +38,7 @@ func week(t testing.TB) (nights []*suitereport.Suite) {
 			failing = append(failing, saved["local-reads"]...)
 		}
 		for _, r := range saved["valid"] {
-			i := slices.IndexFunc(failing, func(f suitereport.SuiteRun) bool { return f.Name == r.Name })
+			i := slices.IndexFunc(failing, func(f night.Run) bool { return f.Name == r.Name })
 			if i >= 0 {
 				r = failing[i]
 			}

@@ -14,8 +14,8 @@ import (
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/report/runreport"
-	"github.com/raftcheck/raftcheck/report/suitereport"
 	"github.com/raftcheck/raftcheck/triage/failure"
+	"github.com/raftcheck/raftcheck/triage/night"
 )
 
 var today = time.Date(2027, 1, 1, 12, 0, 0, 0, time.Local)
@@ -41,7 +41,7 @@ func entryOf(r *runreport.Report) string {
 
 // news returns the failures of a run that are neither known nor effects.
 func news(k Issues, r *runreport.Report) string {
-	var row suitereport.SuiteRun
+	var row night.Run
 	k.Apply(&row, r)
 	var names []string
 	for _, p := range failure.Causes(failure.SortProblems(row.Problems)) {
@@ -184,7 +184,7 @@ func TestAnEntryExpires(t *testing.T) {
 
 func TestAProblemDescribesItsNewFinding(t *testing.T) {
 	down := stuck("n1", "n1 is unreachable")
-	var row suitereport.SuiteRun
+	var row night.Run
 	k := paste(t, "  - {name: x, evidence: unreachable, until: 2999-01-01}", today)
 	k.Apply(&row, stored(t, down, stuck("n2", "disk full")))
 	if row.Outcome != failure.Invalid || row.Problems[0].Text != "stuck on n2 at 5.000 s" {
@@ -262,7 +262,7 @@ func TestAnIssueNamesTheReasonForNoVerdict(t *testing.T) {
 		"expired":         {"the helper was lost at 9 s", 31, 0},
 	} {
 		k, r := paste(t, items, today.AddDate(0, 0, c.days)), undecided(c.reason)
-		row := suitereport.SuiteRun{Outcome: failure.Unknown, Problems: evidenceOf(r).Problems}
+		row := night.Run{Outcome: failure.Unknown, Problems: evidenceOf(r).Problems}
 		k.Apply(&row, r)
 		if seen := k.Tally()[0].Seen; row.Outcome != failure.Unknown || seen != c.seen ||
 			(row.Problems[0].Known != "") != (c.seen > 0) {
@@ -300,7 +300,7 @@ func TestAKnownIssueDoesNotCoverUnexaminedKeys(t *testing.T) {
 		for i := range r.Properties {
 			r.Properties[i].Unexamined = unexamined
 		}
-		var row suitereport.SuiteRun
+		var row night.Run
 		k.Apply(&row, r)
 		if last := row.Problems[len(row.Problems)-1]; row.Outcome != want ||
 			!strings.Contains(last.Text, unexamined) {

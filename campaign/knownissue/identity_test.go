@@ -15,9 +15,9 @@ import (
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/store"
 	"github.com/raftcheck/raftcheck/report/runreport"
-	"github.com/raftcheck/raftcheck/report/suitereport"
 	"github.com/raftcheck/raftcheck/run"
 	"github.com/raftcheck/raftcheck/triage/failure"
+	"github.com/raftcheck/raftcheck/triage/night"
 )
 
 // failureNames returns the sorted names of the failures of a run, each with its cause, if any.
@@ -209,7 +209,7 @@ func TestASearchGetsNoVerdictFromARunThatAKnownIssueHasBlocked(t *testing.T) {
 			{Checker: "a", Validity: check.Invalid, Findings: []check.Finding{{Class: "node died"}}},
 			c.other,
 		}})
-		row := suitereport.SuiteRun{Search: c.inSearch}
+		row := night.Run{Search: c.inSearch}
 		paste(t, offeredEntries(r), today).Apply(&row, r)
 		if row.Outcome != c.want || len(row.Known) != 1 {
 			t.Errorf("%+v: got %v with the issues %q", c, row.Outcome, row.Known)

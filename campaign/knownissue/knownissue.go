@@ -15,7 +15,6 @@ import (
 	"github.com/raftcheck/raftcheck/internal/files/yamldoc"
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
 	"github.com/raftcheck/raftcheck/report/runreport"
-	"github.com/raftcheck/raftcheck/report/suitereport"
 	"github.com/raftcheck/raftcheck/triage/failure"
 	"github.com/raftcheck/raftcheck/triage/former"
 	"github.com/raftcheck/raftcheck/triage/night"
@@ -348,14 +347,12 @@ func (i *issue) matchesPromise(row check.Result) bool {
 // Apply counts the run for each issue that could occur in it, and marks the failures of the run
 // that are known. A broken promise counts even if the run was interrupted. If the run has no
 // verdict, an issue may name the reason, but the outcome stays unknown.
-func (k Issues) Apply(runRow *suitereport.SuiteRun, rep *runreport.Report) {
+func (k Issues) Apply(runRow *night.Run, rep *runreport.Report) {
 	k.ApplyAs(runRow.System, runRow.Workload, runRow, rep)
 }
 
 // ApplyAs is [Issues.Apply] for a run whose system and workload have these names in a suite file.
-func (k Issues) ApplyAs(
-	system, workload string, runRow *suitereport.SuiteRun, rep *runreport.Report,
-) {
+func (k Issues) ApplyAs(system, workload string, runRow *night.Run, rep *runreport.Report) {
 	for _, issue := range k {
 		if issue.appliesTo(rep, system, workload) {
 			issue.tally.Possible++

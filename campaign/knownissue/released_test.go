@@ -8,7 +8,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/finding/cause"
 	"github.com/raftcheck/raftcheck/report/runreport"
-	"github.com/raftcheck/raftcheck/report/suitereport"
+	"github.com/raftcheck/raftcheck/triage/night"
 )
 
 // formerly returns a finding about key k0 with former names.
@@ -99,7 +99,7 @@ func TestARewordedReasonMatchesByItsCode(t *testing.T) {
 	} {
 		r := &runreport.Report{Verdict: verdict, Properties: []check.Result{
 			{Checker: "c", Validity: verdict, Reason: "new 7 words", Code: "old 7 words"}}}
-		row := suitereport.SuiteRun{Outcome: evidenceOf(r).Outcome, Problems: evidenceOf(r).Problems}
+		row := night.Run{Outcome: evidenceOf(r).Outcome, Problems: evidenceOf(r).Problems}
 		paste(t, "  - {name: x, until: 2999-01-01, "+keys+"}", today).Apply(&row, r)
 		if len(row.Known) != 1 {
 			t.Errorf("%s does not match %+v", keys, row.Problems)
@@ -108,7 +108,7 @@ func TestARewordedReasonMatchesByItsCode(t *testing.T) {
 }
 
 func TestAProblemQuotesItsNewFinding(t *testing.T) {
-	var row suitereport.SuiteRun
+	var row night.Run
 	paste(t, "  - {name: x, evidence: gap at 7, until: 2999-01-01}", today).
 		Apply(&row, stored(t, logged(t, "panic: gap at 7\npanic: gap at 8\n")))
 	if p := row.Problems[0]; p.Quote != "gap at 8" || !strings.Contains(p.Headline, p.Quote) {

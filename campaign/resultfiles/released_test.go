@@ -93,11 +93,11 @@ func (r release) nextNight(t *testing.T, rep *runreport.Report) *suitereport.Sui
 	if err != nil {
 		t.Fatal(err)
 	}
-	row := suitereport.SuiteRun{Name: last.Runs[0].Name, Group: last.Runs[0].Group, System: "store",
+	row := night.Run{Name: last.Runs[0].Name, Group: last.Runs[0].Group, System: "store",
 		Number: 1, Outcome: failure.Invalid}
-	row.Tell(rep)
-	s := &suitereport.Suite{Schema: suitereport.Schema, File: last.File,
-		Began: last.Began.AddDate(0, 0, 1), Runs: []suitereport.SuiteRun{row}}
+	suitereport.Tell(&row, rep)
+	s := &suitereport.Suite{Schema: suitereport.Schema, Results: night.Results{File: last.File,
+		Began: last.Began.AddDate(0, 0, 1), Runs: []night.Run{row}}}
 	s.Remember(last)
 	return s
 }
@@ -162,7 +162,7 @@ func TestReleasedJUnitNamesAreStillWritten(t *testing.T) {
 func TestAReleasedNightHasTheSameFailure(t *testing.T) {
 	forEachRelease(t, func(t *testing.T, r release, rep *runreport.Report) {
 		var got []string
-		for _, f := range r.nextNight(t, rep).Sum() {
+		for _, f := range r.nextNight(t, rep).Failures() {
 			got = append(got, fmt.Sprintf("%s (%s)", f.Name(), f.State))
 		}
 		want := []string{"store: stale read (still failing)"}
@@ -280,7 +280,7 @@ func TestAReleasedSearchOpensWhole(t *testing.T) {
 			t.Errorf("%s: these values were lost: %q", key, lost)
 		}
 	}
-	if n := len(s.Results().Found()); n != 3 {
+	if n := len(s.Found()); n != 3 {
 		t.Errorf("got %d failures, want a crash, a stale read and an outage", n)
 	}
 }
@@ -294,7 +294,7 @@ func TestAReleasedNightDemandsNoEvidence(t *testing.T) {
 	}
 	row := last.Runs[0]
 	row.Requests = []night.Request{{Name: "submit", Tried: 50}}
-	next := &suitereport.Suite{Runs: []suitereport.SuiteRun{row}}
+	next := &suitereport.Suite{Results: night.Results{Runs: []night.Run{row}}}
 	next.Remember(last)
 	if last.Judge() != failure.Valid || next.Judge() != failure.Valid || len(next.Nights) != 1 {
 		t.Errorf("the stored night is %s, and the next %s", last.Judge(), next.Judge())

@@ -11,18 +11,19 @@ import (
 	"github.com/raftcheck/raftcheck/run"
 	"github.com/raftcheck/raftcheck/run/cli/exit"
 	"github.com/raftcheck/raftcheck/triage/failure"
+	"github.com/raftcheck/raftcheck/triage/night"
 )
 
 // FillRow writes the result of a run into the row of that run, applies the known issues, and
 // returns what the run has shown. out is the directory of the page that shows the row. Call it once
 // for each run, since the known issues count their runs.
 func FillRow(
-	row *suitereport.SuiteRun, res run.Result, out string, issues knownissue.Issues,
+	row *night.Run, res run.Result, out string, issues knownissue.Issues,
 ) failure.Run {
 	row.Took, row.Dir, row.Outcome = res.Took, res.Dir, res.Outcome()
 	row.Cut = res.Cut
 	if res.Report != nil {
-		row.Tell(res.Report)
+		suitereport.Tell(row, res.Report)
 		row.Link = RelativeLink(out, res.Dir)
 	}
 	// If the report could not be saved, only res has the failure.

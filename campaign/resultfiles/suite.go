@@ -93,7 +93,7 @@ known:
 // writeOffers writes the known issues that a suite offers, or removes the file if there are none.
 // The user's own known issues may well have the same name, so that is no error.
 func writeOffers(dir string, s *suitereport.Suite) error {
-	path, entries := filepath.Join(dir, night.OffersFile), s.Results().Offers()
+	path, entries := filepath.Join(dir, night.OffersFile), s.Offers()
 	if len(entries) == 0 {
 		return Remove(dir, night.OffersFile)
 	}

@@ -18,11 +18,11 @@ import (
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
 	"github.com/raftcheck/raftcheck/internal/text/shell"
 	"github.com/raftcheck/raftcheck/report/render"
-	"github.com/raftcheck/raftcheck/report/suitereport"
 	"github.com/raftcheck/raftcheck/run"
 	"github.com/raftcheck/raftcheck/run/cli/terminal"
 	"github.com/raftcheck/raftcheck/triage/confidence"
 	"github.com/raftcheck/raftcheck/triage/failure"
+	"github.com/raftcheck/raftcheck/triage/night"
 )
 
 // Trial repeats one plan until its [confidence.Proof] is decided.
@@ -35,7 +35,7 @@ type Trial struct {
 	Request   func(n int) (run.Request, error)
 	TimeLimit time.Duration
 	// Row is the template for each run's report row. Known and OutDir go to [resultfiles.FillRow].
-	Row    suitereport.SuiteRun
+	Row    night.Run
 	Known  knownissue.Issues
 	OutDir string
 	// Ended receives each run after it was counted. A run that ended early and proves nothing goes to
@@ -66,7 +66,7 @@ type Run struct {
 	Request run.Request
 	// Row and Evidence have the known issues applied. Row.Observed is what the run says about the
 	// failure.
-	Row      suitereport.SuiteRun
+	Row      night.Run
 	Evidence failure.Run
 
 	target failure.Target

@@ -7,10 +7,10 @@ import (
 	"github.com/raftcheck/raftcheck/campaign"
 	"github.com/raftcheck/raftcheck/campaign/resultfiles"
 	"github.com/raftcheck/raftcheck/command/explore"
-	"github.com/raftcheck/raftcheck/report/suitereport"
 	"github.com/raftcheck/raftcheck/run"
 	"github.com/raftcheck/raftcheck/triage/confidence"
 	"github.com/raftcheck/raftcheck/triage/failure"
+	"github.com/raftcheck/raftcheck/triage/night"
 )
 
 // searchEnded records a random run.
@@ -126,5 +126,5 @@ func (g *gate) discardCutRun(res run.Result) {
 
 // evidenceOf returns what a run has shown, with the known issues applied.
 func (g *gate) evidenceOf(res run.Result) failure.Run {
-	return resultfiles.FillRow(&suitereport.SuiteRun{System: g.search.System}, res, "", g.search.Known)
+	return resultfiles.FillRow(&night.Run{System: g.search.System}, res, "", g.search.Known)
 }

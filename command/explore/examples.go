@@ -5,8 +5,8 @@ import (
 	"slices"
 
 	"github.com/raftcheck/raftcheck/harness/finding/cause"
-	"github.com/raftcheck/raftcheck/report/suitereport"
 	"github.com/raftcheck/raftcheck/triage/failure"
+	"github.com/raftcheck/raftcheck/triage/night"
 )
 
 const (
@@ -33,7 +33,7 @@ type exampleRuns struct {
 //
 // The whole set matters, and not only the failure that is nearest to the cause. The other failures
 // of a run may be mere effects, but they may also be the only sign of a rare bug.
-func (e *exampleRuns) IsExample(row *suitereport.SuiteRun, evidence failure.Run) bool {
+func (e *exampleRuns) IsExample(row *night.Run, evidence failure.Run) bool {
 	if e.runsPerSet == nil {
 		*e = exampleRuns{map[string]int{}, map[string][]string{}, map[string]int{},
 			map[string][]string{}, map[string]cause.Writes{}}
@@ -51,7 +51,7 @@ func (e *exampleRuns) IsExample(row *suitereport.SuiteRun, evidence failure.Run)
 
 // addWrites records which of the store's own writes preceded a run's failures. It reports whether a
 // failure occurred without a write that all its earlier runs had sent. That may be a second bug.
-func (e *exampleRuns) addWrites(row *suitereport.SuiteRun) (lacksWrite bool) {
+func (e *exampleRuns) addWrites(row *night.Run) (lacksWrite bool) {
 	for _, p := range row.Causes() {
 		always, isSeen := e.alwaysSent[p.Failure()]
 		if !isSeen {
@@ -64,7 +64,7 @@ func (e *exampleRuns) addWrites(row *suitereport.SuiteRun) (lacksWrite bool) {
 }
 
 // addNotices records the notices of a run, and reports whether any is new.
-func (e *exampleRuns) addNotices(row *suitereport.SuiteRun) (isNew bool) {
+func (e *exampleRuns) addNotices(row *night.Run) (isNew bool) {
 	for _, n := range row.Notices {
 		if seen := e.notices[n.Kind()]; len(seen) < maxNotices && !slices.Contains(seen, n.Message) {
 			e.notices[n.Kind()] = append(seen, n.Message)

@@ -7,8 +7,8 @@ import (
 	"testing"
 
 	"github.com/raftcheck/raftcheck/harness/finding/notice"
-	"github.com/raftcheck/raftcheck/report/suitereport"
 	"github.com/raftcheck/raftcheck/triage/failure"
+	"github.com/raftcheck/raftcheck/triage/night"
 )
 
 func TestEachVariantOfAFailureKeepsARun(t *testing.T) {
@@ -46,7 +46,7 @@ func TestAValidRunIsKeptForANewNotice(t *testing.T) {
 	var examples exampleRuns
 	var kept []bool
 	for _, message := range []string{"take snapshot", "take snapshot", "drop segment"} {
-		row := suitereport.SuiteRun{Outcome: failure.Valid, Notices: notice.List{{Message: message}}}
+		row := night.Run{Outcome: failure.Valid, Notices: notice.List{{Message: message}}}
 		kept = append(kept, examples.IsExample(&row, failure.Run{}))
 	}
 	if want := []bool{true, false, true}; !slices.Equal(kept, want) {

@@ -14,11 +14,11 @@ import (
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/internal/stdext/collect"
 	"github.com/raftcheck/raftcheck/report/runreport"
-	"github.com/raftcheck/raftcheck/report/suitereport"
 	"github.com/raftcheck/raftcheck/run"
 	"github.com/raftcheck/raftcheck/run/settings"
 	"github.com/raftcheck/raftcheck/triage/confidence"
 	"github.com/raftcheck/raftcheck/triage/failure"
+	"github.com/raftcheck/raftcheck/triage/night"
 )
 
 // TimeLimit is the least time for which the clients of a run work. A run with long faults, or of a
@@ -110,7 +110,7 @@ type Run struct {
 	// Plan is the argument of [Search.Request] that repeats the run.
 	run.Plan
 	// Row and Evidence describe a generated run, with the known issues applied.
-	Row      suitereport.SuiteRun
+	Row      night.Run
 	Evidence failure.Run
 	// Keep reports that the run is worth keeping, see [exampleRuns.IsExample].
 	Keep bool
@@ -328,7 +328,7 @@ func (s *Search) recordRun(f FoundFailure, r Run) {
 	if s.Outcomes == nil {
 		s.Outcomes = map[failure.Outcome]int{}
 	}
-	r.Row = suitereport.SuiteRun{Search: true, System: s.System, Workload: f.Config.Workload,
+	r.Row = night.Run{Search: true, System: s.System, Workload: f.Config.Workload,
 		Seed: f.Config.Seed}
 	r.Evidence = resultfiles.FillRow(&r.Row, res, s.OutDir, s.Known)
 	s.Outcomes[r.Row.Outcome]++
@@ -404,7 +404,7 @@ func (s *Search) lookUpFailure(p failure.Problem) *FoundFailure {
 
 // causeOf returns the problem of a run that shows a new failure, or else the problem that is
 // nearest to the cause; ok is false if the run shows no failure but known issues.
-func (s *Search) causeOf(row *suitereport.SuiteRun) (cause failure.Problem, ok bool) {
+func (s *Search) causeOf(row *night.Run) (cause failure.Problem, ok bool) {
 	causes := slices.DeleteFunc(row.Causes(), func(p failure.Problem) bool {
 		return p.Outcome != failure.Invalid || p.Known != ""
 	})

@@ -12,7 +12,6 @@ import (
 	"github.com/raftcheck/raftcheck/command/bisect"
 	"github.com/raftcheck/raftcheck/internal/text/shell"
 	"github.com/raftcheck/raftcheck/report/render"
-	"github.com/raftcheck/raftcheck/report/suitereport"
 	"github.com/raftcheck/raftcheck/run/cli/exit"
 	"github.com/raftcheck/raftcheck/triage/failure"
 	"github.com/raftcheck/raftcheck/triage/night"
@@ -53,7 +52,7 @@ func (b Bisect) check(ctx context.Context, stderr io.Writer) error {
 
 // bisectNewFailures searches for the commits that introduced the new failures among all, until a
 // deadline. If it does not find the commit of a failure, a note of the suite says why.
-func (s *suite) bisectNewFailures(ctx context.Context, all []suitereport.Failure, until time.Time) {
+func (s *suite) bisectNewFailures(ctx context.Context, all []night.Failure, until time.Time) {
 	b := s.opts.Bisect
 	if b.Good == "" || ctx.Err() != nil {
 		return
@@ -71,7 +70,7 @@ func (s *suite) bisectNewFailures(ctx context.Context, all []suitereport.Failure
 			continue
 		}
 		fmt.Fprintf(env.Stderr, "searching for the commit that introduced %s\n",
-			render.Printable(displayName(f)))
+			render.Printable(f.DisplayName()))
 		opts.Failure = f.Failure()
 		found, err := bisect.Run(ctx, env, f.Dir, opts)
 		_, err = exit.CodeOf(err)
@@ -98,6 +97,6 @@ func (s *suite) bisectNewFailures(ctx context.Context, all []suitereport.Failure
 				why += " --binary " + shell.Quote(b.Binary)
 			}
 		}
-		s.addNote("the commit that introduced %s was not found: %s", displayName(f), why)
+		s.addNote("the commit that introduced %s was not found: %s", f.DisplayName(), why)
 	}
 }

@@ -174,8 +174,8 @@ func (d *directory) join(file string, opts *Options) error {
 	}
 	// The first of tonight's shards has retracted the last night's results, so take the history of
 	// earlier nights from an existing shard.
-	d.last = &suitereport.Suite{Nights: shards[0].Nights, Plans: shards[0].Plans,
-		Started: shards[0].Started}
+	d.last = &suitereport.Suite{
+		Started: shards[0].Started, Results: night.Results{Nights: shards[0].Nights, Plans: shards[0].Plans}}
 	d.joined, d.lastErr = true, nil
 	if lastAttempt != nil {
 		d.last.Plans = plansForRetry(d.out, lastAttempt)
@@ -187,7 +187,7 @@ func (d *directory) join(file string, opts *Options) error {
 // attempt are replaced, but the failures stay open, unless the user has closed them since.
 func plansForRetry(out string, lastAttempt *suitereport.Suite) []night.SavedPlan {
 	plans := slices.Clone(lastAttempt.Plans)
-	for _, p := range lastAttempt.Results().HandOn().Plans {
+	for _, p := range lastAttempt.HandOn().Plans {
 		i := slices.IndexFunc(plans, func(o night.SavedPlan) bool {
 			return o.System == p.System && o.File == p.File
 		})

@@ -12,7 +12,6 @@ import (
 	"github.com/raftcheck/raftcheck/internal/stdext/collect"
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
 	"github.com/raftcheck/raftcheck/report/render"
-	"github.com/raftcheck/raftcheck/report/suitereport"
 	"github.com/raftcheck/raftcheck/run"
 	"github.com/raftcheck/raftcheck/triage/failure"
 	"github.com/raftcheck/raftcheck/triage/night"
@@ -56,7 +55,7 @@ func (s *suite) fileTrials() (all []*fileTrial) {
 func (f *fileTrial) setUp(request run.Requester) {
 	test, planned := f.first.test, slices.Clone(f.unfilled)
 	f.Trial = test.Trial(request)
-	f.Needed, f.Row, f.Ended = len(planned), f.first.SuiteRun, f.recordRun
+	f.Needed, f.Row, f.Ended = len(planned), f.first.Run, f.recordRun
 	nthRequest := f.Request
 	f.Request = func(n int) (run.Request, error) {
 		number := test.Runs + f.night.opts.Shard.runNumber(n)
@@ -113,7 +112,7 @@ func (f *fileTrial) conclude(ctx context.Context, until time.Time) {
 		f.explainRows("the suite was interrupted before this run", false)
 	case s.failedFast():
 		f.explainRows(whyFailedFast, false)
-	case !s.summary.Results().Searches():
+	case !s.summary.Searches():
 		f.explainRows(s.whyNoTime(until), true)
 	default:
 		f.addUpPasses()
@@ -125,9 +124,9 @@ func (f *fileTrial) conclude(ctx context.Context, until time.Time) {
 // needs many runs, would leave every night incomplete.
 func (f *fileTrial) addUpPasses() {
 	s, needed := f.night, f.first.test.Runs
-	earlierPasses := s.summary.Results().PassesOf(f.first.Group)
+	earlierPasses := s.summary.PassesOf(f.first.Group)
 	passesTonight := 0
-	for _, r := range s.summary.Results().Runs {
+	for _, r := range s.summary.Runs {
 		if r.Group == f.first.Group && r.Observed == failure.Passed {
 			passesTonight++
 		}
@@ -152,7 +151,7 @@ func (f *fileTrial) removeRows(keep int) {
 		surplus[r.Name] = true
 	}
 	f.night.summary.Runs = slices.DeleteFunc(f.night.summary.Runs,
-		func(r suitereport.SuiteRun) bool { return surplus[r.Name] })
+		func(r night.Run) bool { return surplus[r.Name] })
 	f.unfilled = f.unfilled[:keep]
 }
 

@@ -10,7 +10,6 @@ import (
 	"github.com/raftcheck/raftcheck/campaign/resultfiles"
 	"github.com/raftcheck/raftcheck/command/explore"
 	"github.com/raftcheck/raftcheck/command/reproduce"
-	"github.com/raftcheck/raftcheck/report/suitereport"
 	"github.com/raftcheck/raftcheck/triage/failure"
 	"github.com/raftcheck/raftcheck/triage/night"
 )
@@ -19,30 +18,30 @@ import (
 // shrink. The failures whose plans have had the fewest replays come first, so that a failure that
 // is hard to shrink cannot hold up the others night after night. But one bug often shows in
 // several reads, so a failure comes last if it accompanies one that is shrunk before it.
-func (x *search) newFailures() (all []suitereport.Failure) {
+func (x *search) newFailures() (all []night.Failure) {
 	s := x.night
-	var done []suitereport.Failure
+	var done []night.Failure
 	s.openNewFailures()
-	for _, f := range s.summary.Sum() {
+	for _, f := range s.summary.Failures() {
 		isOwn := f.System == x.System && s.hasMade(f.Dir)
-		if isOwn && (*night.Failure)(&f).NeedsBetterPlan() && !slices.Contains(x.followedUp, f.Title) {
+		if isOwn && f.NeedsBetterPlan() && !slices.Contains(x.followedUp, f.Title) {
 			all = append(all, f)
 		} else if f.Known == "" {
 			done = append(done, f)
 		}
 	}
-	slices.SortStableFunc(all, func(a, b suitereport.Failure) int {
+	slices.SortStableFunc(all, func(a, b night.Failure) int {
 		return cmp.Compare(s.planOf(a).Replays, s.planOf(b).Replays)
 	})
 	return companionsLast(all, done)
 }
 
 // companionsLast moves the failures to the end that accompany an earlier one, or one of done.
-func companionsLast(all, done []suitereport.Failure) []suitereport.Failure {
-	var first, last []suitereport.Failure
+func companionsLast(all, done []night.Failure) []night.Failure {
+	var first, last []night.Failure
 	for _, f := range all {
-		accompanies := func(o suitereport.Failure) bool {
-			return (*night.Failure)(&f).Accompanies((*night.Failure)(&o))
+		accompanies := func(o night.Failure) bool {
+			return f.Accompanies(&o)
 		}
 		if slices.ContainsFunc(slices.Concat(done, first), accompanies) {
 			last = append(last, f)
@@ -96,7 +95,7 @@ func (x *search) followUp(ctx context.Context, until time.Time) bool {
 
 // improvePlan replaces the plan of a failure by a plan that has been replayed, and shrunk if there
 // is time.
-func (x *search) improvePlan(ctx context.Context, f *suitereport.Failure, until time.Time) {
+func (x *search) improvePlan(ctx context.Context, f *night.Failure, until time.Time) {
 	s := x.night
 	x.followedUp = append(x.followedUp, f.Title)
 	// If shrinking fails although it had enough time, later nights do not try again.
@@ -111,7 +110,7 @@ func (x *search) improvePlan(ctx context.Context, f *suitereport.Failure, until 
 	switch {
 	case err != nil:
 		s.savePlan(ctx, plan, *f, kept, err)
-	case kept.Replayed.Failed == 0 && (*night.Failure)(f).HasWorkingPlan():
+	case kept.Replayed.Failed == 0 && f.HasWorkingPlan():
 		s.recordPlanFile(kept.Path)
 		s.removePlanFile(kept.Path) // the plan of an earlier night is better
 	default:
@@ -132,7 +131,7 @@ func (x *search) improvePlan(ctx context.Context, f *suitereport.Failure, until 
 
 // followUpOptions collects what the search knows about a failure. If the search has replayed a run
 // of the failure, that run becomes f.Dir.
-func (x *search) followUpOptions(f *suitereport.Failure) reproduce.KeepOptions {
+func (x *search) followUpOptions(f *night.Failure) reproduce.KeepOptions {
 	runs := x.night.runsWith(f)
 	replayed := &explore.FoundFailure{}
 	for _, found := range x.Failures {
@@ -151,7 +150,7 @@ func (x *search) followUpOptions(f *suitereport.Failure) reproduce.KeepOptions {
 
 // runsWith returns the directories of the runs that this process made and that show f. It omits
 // the runs in which f is only an effect of another failure.
-func (s *suite) runsWith(f *suitereport.Failure) (dirs []string) {
+func (s *suite) runsWith(f *night.Failure) (dirs []string) {
 	for _, r := range s.summary.Runs {
 		showsFailure := slices.ContainsFunc(r.Causes(),
 			func(p failure.Problem) bool { return p.Failure() == f.Failure() })
@@ -163,7 +162,7 @@ func (s *suite) runsWith(f *suitereport.Failure) (dirs []string) {
 }
 
 // markMeasured records that the run in f.Dir has a failure rate.
-func (s *suite) markMeasured(f *suitereport.Failure) {
+func (s *suite) markMeasured(f *night.Failure) {
 	for i := range s.summary.Runs {
 		if r := &s.summary.Runs[i]; r.Dir == f.Dir {
 			r.Measured = append(r.Measured, failure.NameInRun(&f.Problem))
@@ -187,7 +186,7 @@ func (x *search) adoptOrRemove(runs []explore.Run) {
 // is a failure of one of the store's own reads (f.Sent is set), and shrinking has just found these
 // writes (kept.Needs). It returns the saved plan that f then has.
 func (x *search) nameAfterWrites(
-	f *suitereport.Failure, kept reproduce.Kept, plan *night.SavedPlan,
+	f *night.Failure, kept reproduce.Kept, plan *night.SavedPlan,
 ) *night.SavedPlan {
 	if f.Sent == "" || kept.Needs == "" || kept.Needs == f.Needs {
 		return plan
@@ -206,7 +205,7 @@ func (x *search) nameAfterWrites(
 // so its report lists the steps that reproduce the failure. addStoryRun returns the other runs.
 func (x *search) addStoryRun(runs []explore.Run, dir string, plan night.SavedPlan) []explore.Run {
 	i := slices.IndexFunc(runs, func(r explore.Run) bool { return r.Dir == dir })
-	row := suitereport.SuiteRun{System: x.System, Workload: runs[i].Config.Workload,
+	row := night.Run{System: x.System, Workload: runs[i].Config.Workload,
 		PlanOf: plan.Failure, Observed: failure.Shown}
 	resultfiles.FillRow(&row, runs[i].Result, x.night.opts.Out, x.night.known)
 	x.addRow(groupOfPlan(plan), row, true)

@@ -11,7 +11,6 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/raftcheck/raftcheck/internal/testkit/testenv"
-	"github.com/raftcheck/raftcheck/report/suitereport"
 	"github.com/raftcheck/raftcheck/run"
 	"github.com/raftcheck/raftcheck/run/cli/exit"
 	"github.com/raftcheck/raftcheck/triage/failure"
@@ -62,14 +61,14 @@ func TestEachNightShrinksAnotherFailure(t *testing.T) {
 }
 
 func TestFurtherReadsOfOneBugAreShrunkLast(t *testing.T) {
-	read := func(name string, runs ...string) suitereport.Failure {
-		return suitereport.Failure{Title: name, Runs: runs,
+	read := func(name string, runs ...string) night.Failure {
+		return night.Failure{Title: name, Runs: runs,
 			Problem: failure.Problem{Class: "responses differ", Message: name}}
 	}
-	all := []suitereport.Failure{read("jobs", "1", "2", "3"), read("job", "1", "2"), read("tags", "6"),
+	all := []night.Failure{read("jobs", "1", "2", "3"), read("job", "1", "2"), read("tags", "6"),
 		read("users", "3", "4", "5"), {Title: "crash", Runs: []string{"1"}}}
 	var got []string
-	for _, f := range companionsLast(all, []suitereport.Failure{read("tag", "6", "7")}) {
+	for _, f := range companionsLast(all, []night.Failure{read("tag", "6", "7")}) {
 		got = append(got, f.Title)
 	}
 	if want := []string{"jobs", "users", "crash", "job", "tags"}; !slices.Equal(got, want) {

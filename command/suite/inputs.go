@@ -7,8 +7,8 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/deploy"
 	"github.com/raftcheck/raftcheck/harness/sut"
-	"github.com/raftcheck/raftcheck/report/suitereport"
 	"github.com/raftcheck/raftcheck/run/provision"
+	"github.com/raftcheck/raftcheck/triage/night"
 	"github.com/raftcheck/raftcheck/triage/runfacts"
 )
 
@@ -52,7 +52,7 @@ type currentInputs map[[3]string][]runfacts.Input
 // changedKind returns the kind of an input of r that has changed since the run old, or "" if no
 // input has.
 func (c currentInputs) changedKind(
-	ctx context.Context, r *suiteRun, old *suitereport.SuiteRun,
+	ctx context.Context, r *suiteRun, old *night.Run,
 ) (_ runfacts.Kind, err error) {
 	key := [3]string{r.inputKey(runfacts.Build), r.inputKey(runfacts.Upgrade),
 		r.inputKey(runfacts.Setup)}

@@ -14,7 +14,6 @@ import (
 	"github.com/raftcheck/raftcheck/command/regression"
 	"github.com/raftcheck/raftcheck/command/reproduce"
 	"github.com/raftcheck/raftcheck/report/render"
-	"github.com/raftcheck/raftcheck/report/suitereport"
 	"github.com/raftcheck/raftcheck/triage/failure"
 	"github.com/raftcheck/raftcheck/triage/night"
 )
@@ -23,7 +22,7 @@ import (
 type failureKey struct{ system, name string }
 
 // printNewFailures prints the failures of a run that are neither known issues nor printed already.
-func (s *suite) printNewFailures(row *suitereport.SuiteRun) {
+func (s *suite) printNewFailures(row *night.Run) {
 	for _, p := range row.Causes() {
 		if s.isUnseen(row.System, p) {
 			s.printedFailures = append(s.printedFailures, failureKey{row.System, p.Failure()})
@@ -39,8 +38,6 @@ func (s *suite) isUnseen(system string, p failure.Problem) bool {
 		!slices.Contains(s.printedFailures, failureKey{system, p.Failure()})
 }
 
-func displayName(f suitereport.Failure) string { return (*night.Failure)(&f).DisplayName() }
-
 // variantsOf returns the variants of each failure of a run, by the name of the failure.
 func variantsOf(r failure.Run) map[string][]string {
 	all := map[string][]string{}
@@ -55,11 +52,11 @@ func variantsOf(r failure.Run) map[string][]string {
 // openNewFailures saves the unshrunk plan of each failure that has no plan yet. This needs no
 // further runs, so it is done at once, and the failure stays open even if the process is killed.
 func (s *suite) openNewFailures() {
-	if !s.summary.Results().TracksPlans() {
+	if !s.summary.TracksPlans() {
 		return
 	}
-	night.AssignRuns(s.summary.Results())
-	for _, f := range s.summary.Sum() {
+	night.AssignRuns(&s.summary.Results)
+	for _, f := range s.summary.Failures() {
 		if s.summary.NeedsPlan(f) && s.tracksPlansOf(f.System) {
 			s.summary.Plans = append(s.summary.Plans,
 				night.SavedPlan{System: f.System, Failure: f.Title, Evidence: f.Link})
@@ -69,15 +66,15 @@ func (s *suite) openNewFailures() {
 			s.savePlan(ctx, p, f, kept, err)
 		}
 	}
-	night.AssignRuns(s.summary.Results()) // again, with the new plans
+	night.AssignRuns(&s.summary.Results) // again, with the new plans
 }
 
 // hasMade reports whether this process has made the run in dir.
 func (s *suite) hasMade(dir string) bool { return dir != "" && slices.Contains(s.ownRunDirs, dir) }
 
 // planOf returns the saved plan of a failure, or nil.
-func (s *suite) planOf(f suitereport.Failure) *night.SavedPlan {
-	tracked := (*night.Failure)(&f).Details().Plan
+func (s *suite) planOf(f night.Failure) *night.SavedPlan {
+	tracked := f.Details().Plan
 	for i := range s.summary.Plans {
 		if p := &s.summary.Plans[i]; tracked != nil && p.System == f.System &&
 			p.Failure == tracked.Failure {
@@ -88,7 +85,7 @@ func (s *suite) planOf(f suitereport.Failure) *night.SavedPlan {
 }
 
 // keepOptions returns the options that write the regression file of a failure without any run.
-func (s *suite) keepOptions(f suitereport.Failure) reproduce.KeepOptions {
+func (s *suite) keepOptions(f night.Failure) reproduce.KeepOptions {
 	return reproduce.KeepOptions{
 		Options: campaign.Options{Store: s.opts.Store, FakeBugs: s.opts.Fake, Failure: f.Failure()},
 		Path:    s.planPath(f.System, f.Title, f.Dir), OneIn: f.Ran / max(f.Shown, 1)}
@@ -97,7 +94,7 @@ func (s *suite) keepOptions(f suitereport.Failure) reproduce.KeepOptions {
 // savePlan makes the result of [reproduce.Keep] the plan p of a failure. After an error the failure
 // stays open with the plan that it had, if any.
 func (s *suite) savePlan(
-	ctx context.Context, p *night.SavedPlan, f suitereport.Failure, kept reproduce.Kept, err error,
+	ctx context.Context, p *night.SavedPlan, f night.Failure, kept reproduce.Kept, err error,
 ) {
 	var text []byte
 	if err == nil {
@@ -105,7 +102,7 @@ func (s *suite) savePlan(
 	}
 	if err != nil {
 		if ctx.Err() == nil {
-			s.addNote("could not save the plan of %s: %v", displayName(f), err)
+			s.addNote("could not save the plan of %s: %v", f.DisplayName(), err)
 		}
 		return
 	}
@@ -145,9 +142,9 @@ func (s *suite) groupOf(dir, fallback string) string {
 
 // updateEntries drafts the known issues of open failures.
 func (x *search) updateEntries() {
-	for _, f := range x.night.summary.Sum() {
+	for _, f := range x.night.summary.Failures() {
 		if p := x.night.planOf(f); p != nil && f.System == x.System && f.Known == "" {
-			p.EntryFields = p.EntryFields.With((*night.Failure)(&f).SeenFields()...)
+			p.EntryFields = p.EntryFields.With(f.SeenFields()...)
 			p.Entry = x.entryFor(f, p.EntryFields.Paths())
 		}
 	}
@@ -156,7 +153,7 @@ func (x *search) updateEntries() {
 // entryFor returns the suggested known issue for a failure. It refers to the system by its own
 // name, so that the entry also works in the release gate. If several systems of the suite share
 // that name, it uses the name from the suite file.
-func (x *search) entryFor(f suitereport.Failure, fields []string) string {
+func (x *search) entryFor(f night.Failure, fields []string) string {
 	s, name := x.night, x.Space.System.Name()
 	nameClash := func(r *suiteRun) bool { return r.System != x.System && r.spec.System.Name() == name }
 	if slices.ContainsFunc(s.allRuns, nameClash) {

@@ -116,7 +116,7 @@ func (f failuresFile) update(change func(*night.OpenFailures)) (lost string, err
 // its suite. If the list was damaged, it sets s.Lost, so that the night cannot pass. Only a suite
 // that has had a search or a running cluster has a list.
 func recordOpenFailures(out string, s *suitereport.Suite) error {
-	tonight := s.Results()
+	tonight := &s.Results
 	if !tonight.TracksPlans() || s.File == exploreFile {
 		return nil
 	}

@@ -12,7 +12,6 @@ import (
 	"github.com/raftcheck/raftcheck/command/regression"
 	"github.com/raftcheck/raftcheck/command/reproduce"
 	"github.com/raftcheck/raftcheck/report/render"
-	"github.com/raftcheck/raftcheck/report/suitereport"
 	"github.com/raftcheck/raftcheck/run"
 	"github.com/raftcheck/raftcheck/triage/failure"
 	"github.com/raftcheck/raftcheck/triage/night"
@@ -78,7 +77,7 @@ func (x *search) planTrial(ctx context.Context, p *night.SavedPlan) (*planTrial,
 	t := &planTrial{Trial: test.Trial(x.Request), search: x, plan: *p}
 	// A shard makes all the runs, since it may be the only shard that has the plan.
 	t.Needed, t.Ended = s.summary.RunsWanted(*p), t.recordRun
-	t.Row = suitereport.SuiteRun{System: p.System, PlanOf: p.Failure, Attached: x.placeholder.Attached}
+	t.Row = night.Run{System: p.System, PlanOf: p.Failure, Attached: x.placeholder.Attached}
 	return t, nil
 }
 
@@ -141,7 +140,7 @@ func (t *planTrial) block(why string) {
 // cannotRun records why a plan has no runs tonight.
 func (x *search) cannotRun(p night.SavedPlan, err error) {
 	why, _, _ := strings.Cut(err.Error(), "\n")
-	x.addRow(groupOfPlan(p), suitereport.SuiteRun{System: p.System, PlanOf: p.Failure,
+	x.addRow(groupOfPlan(p), night.Run{System: p.System, PlanOf: p.Failure,
 		Why: []string{"its plan cannot run: " + why}}, false)
 }
 

@@ -13,7 +13,7 @@ import (
 	"github.com/raftcheck/raftcheck/command/regression"
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/internal/files/yamldoc"
-	"github.com/raftcheck/raftcheck/report/suitereport"
+	"github.com/raftcheck/raftcheck/triage/night"
 )
 
 // readRegressions finds the regression files that a list of files and directories names.
@@ -101,7 +101,7 @@ func (sf *suiteFile) runsOn(
 		if err != nil {
 			return nil, err
 		}
-		all = append(all, &suiteRun{spec: spec, test: &t, SuiteRun: suitereport.SuiteRun{
+		all = append(all, &suiteRun{spec: spec, test: &t, Run: night.Run{
 			Name: fmt.Sprintf("%s run %d", group, n), Group: group, Number: n, Place: "a regression test",
 			System: system, Workload: spec.Config.Workload, FaultSet: name, Seed: spec.Config.Seed,
 			TimeLimit: spec.Config.TimeLimit, Attached: !spec.Rights().CreatesNodes,

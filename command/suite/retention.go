@@ -125,10 +125,10 @@ func (s *suite) protectedPaths() []string {
 		paths = append(paths, evidenceOf(shard, s.opts.Out)...)
 	}
 	for _, l := range openFailuresIn(s.opts.Out) { // other suites may share the directory
-		paths = append(paths, evidenceOf(&suitereport.Suite{Plans: l.Open}, s.opts.Out)...)
+		paths = append(paths, evidenceOf(&suitereport.Suite{Results: night.Results{Plans: l.Open}}, s.opts.Out)...)
 	}
 	if last := s.dir.last; last != nil && s.opts.Shard.index > 1 { // only the first shard has controls
-		paths = append(paths, evidenceOf(&suitereport.Suite{Controls: last.Controls}, s.opts.Out)...)
+		paths = append(paths, evidenceOf(&suitereport.Suite{Results: night.Results{Controls: last.Controls}}, s.opts.Out)...)
 	}
 	return paths
 }
@@ -178,7 +178,7 @@ func evidenceOf(s *suitereport.Suite, out string) (paths []string) {
 		add(p.Evidence)
 		paths = append(paths, filepath.Join(out, plansFolder, filepath.Base(p.File)))
 	}
-	failures, seen := s.Sum(), map[[2]string]bool{}
+	failures, seen := s.Failures(), map[[2]string]bool{}
 	for _, night := range s.Nights { // the latest first
 		for _, g := range night.Groups {
 			for _, p := range g.Problems {
@@ -196,13 +196,13 @@ func evidenceOf(s *suitereport.Suite, out string) (paths []string) {
 }
 
 // awaitsFix reports whether a failure is open, and none of tonight's runs is evidence of it.
-func awaitsFix(all []suitereport.Failure, system, title string) bool {
-	return slices.ContainsFunc(all, func(f suitereport.Failure) bool {
+func awaitsFix(all []night.Failure, system, title string) bool {
+	return slices.ContainsFunc(all, func(f night.Failure) bool {
 		return f.System == system && f.Title == title && f.State != night.Fixed && f.Link == ""
 	})
 }
 
 // dropDeadLinks removes the links from a suite in out to runs of earlier nights that are gone.
 func dropDeadLinks(s *suitereport.Suite, out string) {
-	rebaseLinks(&suitereport.Suite{Nights: s.Nights, Controls: s.Controls}, out, out)
+	rebaseLinks(&suitereport.Suite{Results: night.Results{Nights: s.Nights, Controls: s.Controls}}, out, out)
 }

@@ -19,11 +19,12 @@ import (
 	"github.com/raftcheck/raftcheck/run/cli/exit"
 	"github.com/raftcheck/raftcheck/run/cli/output"
 	"github.com/raftcheck/raftcheck/triage/failure"
+	"github.com/raftcheck/raftcheck/triage/night"
 )
 
 // suiteRun is one planned run of a suite, with its row in the report.
 type suiteRun struct {
-	suitereport.SuiteRun
+	night.Run
 	spec    run.Spec
 	test    *regression.Test // of a run of a regression file
 	entries []entry          // the combination of a run of the matrix
@@ -45,9 +46,9 @@ func generateSeeds(seed uint64, n int) []uint64 {
 func (s *suite) planRuns(
 	ctx context.Context, path string, all []*suiteRun, last *suitereport.Suite,
 ) error {
-	s.summary = &suitereport.Suite{Schema: suitereport.Schema, File: path,
-		Shard: s.opts.Shard.String(), Seed: s.opts.Seed, Began: s.began,
-		BudgetOK: s.opts.BudgetExhausted == "ok", Branch: branchOf(ctx, filepath.Dir(path))}
+	s.summary = &suitereport.Suite{Schema: suitereport.Schema, Seed: s.opts.Seed,
+		BudgetOK: s.opts.BudgetExhausted == "ok", Results: night.Results{File: path,
+			Shard: s.opts.Shard.String(), Began: s.began, Branch: branchOf(ctx, filepath.Dir(path))}}
 	if s.opts.Resume {
 		return s.planResume(ctx, path, all, last)
 	}
@@ -58,10 +59,10 @@ func (s *suite) planRuns(
 	s.prioritize(all)
 	s.todo = all
 	for _, r := range all {
-		s.summary.Runs = append(s.summary.Runs, r.SuiteRun)
+		s.summary.Runs = append(s.summary.Runs, r.Run)
 	}
 	for _, x := range s.searches {
-		s.summary.Runs = append(s.summary.Runs, x.placeholder.SuiteRun)
+		s.summary.Runs = append(s.summary.Runs, x.placeholder.Run)
 	}
 	return nil
 }
@@ -78,11 +79,10 @@ func (s *suite) planResume(
 	s.summary.Faults = last.Faults
 	current := currentInputs{}
 	for _, r := range all {
-		i := slices.IndexFunc(last.Runs,
-			func(old suitereport.SuiteRun) bool { return old.Name == r.Name })
+		i := slices.IndexFunc(last.Runs, func(old night.Run) bool { return old.Name == r.Name })
 		if i < 0 && r.test != nil { // runs that a regression file did not need have no rows
 			if !hasShown(last, r.Group) {
-				s.todo, s.summary.Runs = append(s.todo, r), append(s.summary.Runs, r.SuiteRun)
+				s.todo, s.summary.Runs = append(s.todo, r), append(s.summary.Runs, r.Run)
 			}
 			continue
 		}
@@ -97,7 +97,7 @@ func (s *suite) planResume(
 		}
 		if repeat {
 			r.Place = cmp.Or(old.Place, r.Place)
-			old = r.SuiteRun
+			old = r.Run
 			s.todo = append(s.todo, r)
 		} else if err := s.reapplyKnown(&old); err != nil {
 			return err
@@ -115,7 +115,7 @@ func (s *suite) planResume(
 
 // hasShown reports whether a run of a regression file has shown its failure in a suite.
 func hasShown(s *suitereport.Suite, group string) bool {
-	return slices.ContainsFunc(s.Runs, func(r suitereport.SuiteRun) bool {
+	return slices.ContainsFunc(s.Runs, func(r night.Run) bool {
 		return r.Group == group && r.Observed == failure.Shown
 	})
 }
@@ -123,7 +123,7 @@ func hasShown(s *suitereport.Suite, group string) bool {
 // mustRepeat reports whether the earlier result of r does not count, and adds a note if a changed
 // input is the reason. The error carries the exit code.
 func (s *suite) mustRepeat(
-	ctx context.Context, current currentInputs, r *suiteRun, old *suitereport.SuiteRun,
+	ctx context.Context, current currentInputs, r *suiteRun, old *night.Run,
 ) (bool, error) {
 	if old.Outcome == failure.NotRun || old.Outcome == failure.Failed {
 		return true, nil
@@ -154,7 +154,7 @@ func (s *suite) mustRepeat(
 
 // reapplyKnown applies the known issues to a saved run. If the report of the run is gone, the row
 // does not change.
-func (s *suite) reapplyKnown(old *suitereport.SuiteRun) error {
+func (s *suite) reapplyKnown(old *night.Run) error {
 	if old.Link == "" {
 		return nil
 	}
@@ -163,7 +163,7 @@ func (s *suite) reapplyKnown(old *suitereport.SuiteRun) error {
 	if err := output.ReadState(path, &rep); err != nil || rep.Schema == 0 {
 		return err
 	}
-	old.Tell(&rep)
+	suitereport.Tell(old, &rep)
 	s.known.Apply(old, &rep)
 	return nil
 }

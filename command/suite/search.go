@@ -16,7 +16,6 @@ import (
 	"github.com/raftcheck/raftcheck/harness/timing"
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
 	"github.com/raftcheck/raftcheck/report/render"
-	"github.com/raftcheck/raftcheck/report/suitereport"
 	"github.com/raftcheck/raftcheck/run"
 	"github.com/raftcheck/raftcheck/run/cli/exit"
 	"github.com/raftcheck/raftcheck/run/cli/terminal"
@@ -101,9 +100,8 @@ func (s *suite) addSearch(system string, space explore.Space) (*search, error) {
 		return nil, err
 	}
 	group := system + " search"
-	x := &search{night: s, placeholder: &suiteRun{spec: spec, SuiteRun: suitereport.SuiteRun{
-		Name: strings.TrimSpace(group + " " + s.opts.Shard.String()), Group: group, System: system,
-		Search: true}}}
+	x := &search{night: s, placeholder: &suiteRun{spec: spec, Run: night.Run{Search: true,
+		Name: strings.TrimSpace(group + " " + s.opts.Shard.String()), Group: group, System: system}}}
 	x.Search = explore.Search{Space: space, System: system, OutDir: s.opts.Out, Known: s.known,
 		FailFast: s.opts.FailFast, Scenarios: explore.Scenarios{TimeShare: explore.ScenarioShare},
 		Request: explore.Requests(s.env), Ended: x.recordRun, Interrupted: x.discardRun}
@@ -203,7 +201,7 @@ func (x *search) run(ctx context.Context, until time.Time) (err error) {
 	}
 	if err == nil && ctx.Err() == nil && len(x.Outcomes) > 0 {
 		s.summary.Runs = slices.DeleteFunc(s.summary.Runs,
-			func(r suitereport.SuiteRun) bool { return r.Name == x.placeholder.Name })
+			func(r night.Run) bool { return r.Name == x.placeholder.Name })
 	}
 	if x.Scenarios.TimeShare > 0 && len(s.searches) == 1 { // the page has room for only one table
 		s.summary.Scenarios = x.Scenarios.Table(x.Space.Cluster())
@@ -278,7 +276,7 @@ func (x *search) discardRun(res run.Result) {
 }
 
 // addRow adds the row of a run to a group. It removes the run's directory unless keep is set.
-func (x *search) addRow(group string, row suitereport.SuiteRun, keep bool) {
+func (x *search) addRow(group string, row night.Run, keep bool) {
 	x.rowCount++
 	row.Group, row.Inputs, row.Number = group, x.inputs, x.night.opts.Shard.runNumber(x.rowCount)
 	row.Name = fmt.Sprintf("%s run %d", group, row.Number)

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/raftcheck/raftcheck/report/suitereport"
+	"github.com/raftcheck/raftcheck/triage/night"
 )
 
 // resumeSearches takes over the rows of the searches of an interrupted night, and leaves in
@@ -15,7 +16,7 @@ func (s *suite) resumeSearches(
 	s.summary.Scenarios, s.summary.Phases = last.Scenarios, last.Phases
 	var unfinished []*search
 	for _, x := range s.searches {
-		var rows []suitereport.SuiteRun
+		var rows []night.Run
 		searched, incomplete := false, false
 		for _, old := range last.Runs {
 			if old.System != x.System || !old.Search && old.PlanOf == "" {
@@ -35,7 +36,7 @@ func (s *suite) resumeSearches(
 			return err
 		}
 		if incomplete || !searched {
-			unfinished, rows = append(unfinished, x), append(rows, x.placeholder.SuiteRun)
+			unfinished, rows = append(unfinished, x), append(rows, x.placeholder.Run)
 		}
 		s.summary.Runs = append(s.summary.Runs, rows...)
 	}
@@ -46,8 +47,8 @@ func (s *suite) resumeSearches(
 // reapplyKnownToSearch applies the current known issues to the rows of a search. A deleted run has
 // no report to match. It takes the new result of the kept runs that had the same set of failures,
 // provided that all of those changed and agree on the outcome.
-func (s *suite) reapplyKnownToSearch(rows []suitereport.SuiteRun) error {
-	examples := map[string][]*suitereport.SuiteRun{}
+func (s *suite) reapplyKnownToSearch(rows []night.Run) error {
+	examples := map[string][]*night.Run{}
 	for i := range rows {
 		if r := &rows[i]; r.Link != "" {
 			examples[r.FailureSet()] = append(examples[r.FailureSet()], r)
@@ -62,7 +63,7 @@ func (s *suite) reapplyKnownToSearch(rows []suitereport.SuiteRun) error {
 		if r.Link != "" || r.FailureSet() == "" || len(kept) == 0 {
 			continue
 		}
-		if !slices.ContainsFunc(kept, func(o *suitereport.SuiteRun) bool {
+		if !slices.ContainsFunc(kept, func(o *night.Run) bool {
 			return o.Outcome != kept[0].Outcome || o.FailureSet() == r.FailureSet()
 		}) {
 			r.Outcome, r.Known, r.Problems = kept[0].Outcome, kept[0].Known, kept[0].Problems

@@ -26,6 +26,7 @@ import (
 	"github.com/raftcheck/raftcheck/run/cli/exit"
 	"github.com/raftcheck/raftcheck/run/cli/terminal"
 	"github.com/raftcheck/raftcheck/triage/failure"
+	"github.com/raftcheck/raftcheck/triage/night"
 )
 
 // suite is a suite in progress.
@@ -180,7 +181,7 @@ func splitDeadline(until time.Time, n int) time.Time {
 
 // failedFast reports whether --fail-fast forbids further runs.
 func (s *suite) failedFast() bool {
-	return s.opts.FailFast && s.summary.Count(failure.Invalid) > 0
+	return s.opts.FailFast && s.summary.Tally()[failure.Invalid] > 0
 }
 
 func (s *suite) addNote(format string, args ...any) {
@@ -202,7 +203,7 @@ func (s *suite) runAll(ctx context.Context) (err error) {
 			err = errors.Join(err, s.runMatrix(ctx, matrix, until))
 		}
 		if !campaign.IsFatal(err) {
-			s.bisectNewFailures(ctx, s.summary.Sum(), until)
+			s.bisectNewFailures(ctx, s.summary.Failures(), until)
 		}
 		return err
 	}
@@ -244,7 +245,7 @@ func (s *suite) runMatrix(ctx context.Context, remaining []*suiteRun, until time
 			if s.skip(r, until) {
 				continue
 			}
-			isFirst := !slices.ContainsFunc(s.summary.Runs, func(o suitereport.SuiteRun) bool {
+			isFirst := !slices.ContainsFunc(s.summary.Runs, func(o night.Run) bool {
 				return o.System == r.System && o.Outcome != failure.NotRun
 			})
 			onEnd := func(res run.Result) { s.recordRun(r, res, isFirst) }
@@ -276,7 +277,7 @@ func (s *suite) startProgress(ctx context.Context) {
 // showCounts gives the progress the counts of the reports. Grouping the failures takes time, so it
 // is done only if they may have changed.
 func (s *suite) showCounts(failuresChanged bool) {
-	results := s.summary.Results()
+	results := &s.summary.Results
 	s.progress.SetCounts(results.Counts())
 	if failuresChanged {
 		s.progress.SetFailures(len(results.Found()))
@@ -329,15 +330,15 @@ func (s *suite) whyNoTime(until time.Time) string {
 	return text
 }
 
-func (s *suite) rowOf(name string) *suitereport.SuiteRun {
-	i := slices.IndexFunc(s.summary.Runs, func(r suitereport.SuiteRun) bool { return r.Name == name })
+func (s *suite) rowOf(name string) *night.Run {
+	i := slices.IndexFunc(s.summary.Runs, func(r night.Run) bool { return r.Name == name })
 	return &s.summary.Runs[i]
 }
 
 // recordRun saves the result of a run, so that even a killed suite can be resumed. isFirst reports
 // that the run was the first of its system, and so had to wait until the system was built.
 func (s *suite) recordRun(r *suiteRun, res run.Result, isFirst bool) {
-	row := r.SuiteRun
+	row := r.Run
 	row.First, row.Inputs = isFirst, s.withGroups(r, res.Inputs)
 	resultfiles.FillRow(&row, res, s.opts.Out, s.known)
 	s.recordFaults(r, res)
@@ -354,11 +355,11 @@ func (s *suite) recordRun(r *suiteRun, res run.Result, isFirst bool) {
 }
 
 // setRow replaces the row of a listed run that has ended, and prints the progress.
-func (s *suite) setRow(row suitereport.SuiteRun) {
+func (s *suite) setRow(row night.Run) {
 	*s.rowOf(row.Name) = row
 	s.ownRunDirs = append(s.ownRunDirs, row.Dir)
 	done, total := 0, 0
-	for _, o := range s.summary.Results().Runs {
+	for _, o := range s.summary.Runs {
 		if !o.IsFolded() {
 			total++
 			if o.Outcome != failure.NotRun {

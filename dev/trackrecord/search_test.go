@@ -62,7 +62,7 @@ func TestSearches(t *testing.T) {
 func searchOnce(t *testing.T, command, store string) (search suitereport.Suite) {
 	t.Helper()
 	results := filepath.Join(root, store, "explore", "suite.json")
-	if readJSON(results, &search) == nil && search.Count(failure.NotRun) == 0 {
+	if readJSON(results, &search) == nil && search.Tally()[failure.NotRun] == 0 {
 		return search
 	}
 	if err := os.RemoveAll(filepath.Join(root, store)); err != nil {

@@ -62,7 +62,7 @@ func TestTheRulesOfDecisionsCanFail(t *testing.T) {
 	for text, want := range map[string]bool{
 		"runreport.Report{Verdict: v}": true, "stats.Fisher(0, n, k, m)": true,
 		"math.Log(1 - rate)": true,
-		"cause.Of(class)":    true, "proof.RunsWanted()": true, "report.SuiteRun{}": false,
+		"cause.Of(class)":    true, "proof.RunsWanted()": true, "night.Run{}": false,
 		"math.Log(b / a)": false,
 	} {
 		e, err := parser.ParseExpr(text)

@@ -15,19 +15,19 @@ import (
 func (s *Suite) WriteAnnotations(w io.Writer) error {
 	var b strings.Builder
 	for _, f := range s.openFailures() {
-		if f.isUnresolved() {
-			annotate(&b, "warning", f.Label()+", not shown to be fixed: "+f.displayName(),
+		if f.IsUnresolved() {
+			annotate(&b, "warning", f.Label()+", not shown to be fixed: "+f.DisplayName(),
 				f.annotation())
 			continue
 		}
 		level := "error"
 		switch {
-		case f.Known != "" && len(f.tracking().NewSymptoms) == 0:
+		case f.Known != "" && len(f.Details().NewSymptoms) == 0:
 			level = "notice"
 		case f.Known != "", f.Outcome == failure.Unknown:
 			level = "warning"
 		}
-		annotate(&b, level, f.Label()+render.Prefixed(", ", f.newLabel())+": "+f.displayName(),
+		annotate(&b, level, f.Label()+render.Prefixed(", ", f.newLabel())+": "+f.DisplayName(),
 			f.annotation())
 	}
 	for _, c := range s.setupChanges() {
@@ -41,15 +41,15 @@ func (s *Suite) WriteAnnotations(w io.Writer) error {
 }
 
 // annotation returns the text of the failure's annotation.
-func (f *Failure) annotation() string {
+func (f *listedFailure) annotation() string {
 	facts := []render.Fact{f.reproduceCommand()}
 	if len(f.Runs) > 0 {
 		facts = append(facts, render.Fact{"run", f.runName(f.Runs[0])})
 	}
-	for _, n := range f.tracking().NewSymptoms {
+	for _, n := range f.Details().NewSymptoms {
 		facts = append(facts, render.Fact{"new finding", f.describeSymptom(n)})
 	}
-	return f.tracking().Example.Headline + "\n" + f.Facts() + factLines(facts...) + f.searchDetails()
+	return f.Details().Example.Headline + "\n" + f.Facts() + factLines(facts...) + f.searchDetails()
 }
 
 // annotate writes one workflow command. The texts are escaped, so that they cannot end the command

@@ -29,13 +29,13 @@ type bugRun struct {
 
 // night returns a suite with only that run.
 func (r *bugRun) night(day int) *Suite {
-	run := SuiteRun{Name: r.Bug, Group: r.Workload, System: "raftkv", Outcome: failure.Invalid}
+	run := night.Run{Name: r.Bug, Group: r.Workload, System: "raftkv", Outcome: failure.Invalid}
 	for _, found := range r.Found {
 		checker, class, _ := strings.Cut(found, ": ")
 		run.Problems = append(run.Problems,
 			failure.Problem{Checker: checker, Class: class, Outcome: failure.Invalid})
 	}
-	return &Suite{Began: time.Date(2026, 12, day, 1, 0, 0, 0, time.UTC), Runs: []SuiteRun{run}}
+	return &Suite{Results: night.Results{Began: time.Date(2026, 12, day, 1, 0, 0, 0, time.UTC), Runs: []night.Run{run}}}
 }
 
 // TestRunsOfABugAreOneFailure has each run follow each other one on the next night. It is still the
@@ -84,7 +84,7 @@ func apart(first, second []*bugRun) float64 {
 			s := b.night(2)
 			s.Remember(last)
 			pairs++
-			for _, f := range s.Sum() {
+			for _, f := range s.listedFailures() {
 				if f.State == night.New {
 					fresh++
 					break

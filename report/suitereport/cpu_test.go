@@ -8,14 +8,15 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/timing"
 	"github.com/raftcheck/raftcheck/internal/host/cputime"
+	"github.com/raftcheck/raftcheck/triage/night"
 )
 
 func TestPageShowsCPUTimeOfAllShards(t *testing.T) {
 	work := timing.Phase{Name: "work", CPU: cputime.Times{cputime.Nodes: time.Second}}
 	boot := timing.Phase{Name: "boot",
 		CPU: cputime.Times{cputime.Agents: 2 * time.Second, cputime.Clients: 0}}
-	s, err := Merge([]*Suite{{Shard: "1/2", Phases: []timing.Phase{work}},
-		{Shard: "2/2", Phases: []timing.Phase{boot, work}}})
+	s, err := Merge([]*Suite{{Results: night.Results{Shard: "1/2"}, Phases: []timing.Phase{work}},
+		{Results: night.Results{Shard: "2/2"}, Phases: []timing.Phase{boot, work}}})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -15,10 +15,21 @@ import (
 	"github.com/raftcheck/raftcheck/triage/night"
 )
 
+// listedFailure is a failure, with the methods that describe it in reports.
+type listedFailure struct{ night.Failure }
+
+// listedFailures returns the [night.Results.Failures].
+func (s *Suite) listedFailures() (all []listedFailure) {
+	for _, f := range s.Failures() {
+		all = append(all, listedFailure{f})
+	}
+	return all
+}
+
 // section is a section of the summary: failures with the same state.
 type section struct {
 	Title    string
-	Failures []Failure
+	Failures []listedFailure
 }
 
 // sections sorts the failures into the sections of the summary.
@@ -51,14 +62,14 @@ func (s *Suite) sections() []section {
 	}
 	byState := map[night.State]int{"": firstNight, night.New: newFailure, backAgain: returned,
 		night.Still: stillFailing, night.Fixed: fixed, night.Unseen: notSeen}
-	for _, f := range s.Sum() {
+	for _, f := range s.listedFailures() {
 		sectionIndex := byState[f.shownState()]
 		switch {
 		case f.Outcome == failure.Failed:
 			sectionIndex = harnessFailure
-		case f.isUnresolved():
+		case f.IsUnresolved():
 			sectionIndex = unresolved
-		case len(f.tracking().NewSymptoms) > 0:
+		case len(f.Details().NewSymptoms) > 0:
 			sectionIndex = newSymptom
 		}
 		all[sectionIndex].Failures = append(all[sectionIndex].Failures, f)
@@ -68,26 +79,26 @@ func (s *Suite) sections() []section {
 
 // openFailures returns the failures that occurred tonight, and the earlier failures whose fix still
 // needs proof, the worst first.
-func (s *Suite) openFailures() []Failure {
-	return slices.DeleteFunc(s.Sum(), func(f Failure) bool {
-		return len(f.Runs) == 0 && !f.isUnresolved()
+func (s *Suite) openFailures() []listedFailure {
+	return slices.DeleteFunc(s.listedFailures(), func(f listedFailure) bool {
+		return len(f.Runs) == 0 && !f.IsUnresolved()
 	})
 }
 
 // ID returns the anchor of the failure on the page of the suite.
-func (f *Failure) ID() string {
+func (f *listedFailure) ID() string {
 	h := fnv.New32a()
 	_, _ = io.WriteString(h, f.System+"\n"+f.Title+"\n"+string(f.Outcome)) // it never fails
 	return fmt.Sprintf("f%08x", h.Sum32())
 }
 
 // Page returns the link to the finding on the page of the failure's example run.
-func (f *Failure) Page() string { return failure.PageOfProblem(&f.Problem, f.Link) }
+func (f *listedFailure) Page() string { return failure.PageOfProblem(&f.Problem, f.Link) }
 
 // reproduceCommand returns the command that reproduces the failure, with its label. Its value may
 // be empty.
-func (f *Failure) reproduceCommand() render.Fact {
-	if p := f.tracking().Plan; f.isUnresolved() && p.File != "" && p.Blocked == "" {
+func (f *listedFailure) reproduceCommand() render.Fact {
+	if p := f.Details().Plan; f.IsUnresolved() && p.File != "" && p.Blocked == "" {
 		command := "raftcheck replay " + shell.Quote(p.File)
 		for _, arg := range p.ReplayFlags {
 			command += " " + shell.Quote(arg)
@@ -95,7 +106,7 @@ func (f *Failure) reproduceCommand() render.Fact {
 		return render.Fact{"replay", command}
 	}
 	if f.Replay != "" && f.Outcome == failure.Invalid { // the run may have other failures too
-		return render.Fact{"replay", f.Replay + " " + failure.Flag(f.Failure())}
+		return render.Fact{"replay", f.Replay + " " + failure.Flag(f.Problem.Failure())}
 	}
 	return commandOf(f.Replay, f.Repeat)
 }
@@ -111,7 +122,7 @@ func commandOf(replay, rerun string) render.Fact {
 // bugReportPath returns the path of the Markdown bug report in dir, the directory of the failure's
 // example run. It returns "" unless the failure is a new violation that no known issue explains. On
 // the first night every failure counts as new.
-func (f *Failure) bugReportPath(dir string) string {
+func (f *listedFailure) bugReportPath(dir string) string {
 	isNew := f.State == night.New || f.State == ""
 	if f.Outcome != failure.Invalid || f.Known != "" || !isNew {
 		return ""
@@ -125,9 +136,9 @@ func (s *Suite) NewsLine() string {
 		return ""
 	}
 	count, withNewSymptom, known := map[night.State]int{}, 0, 0
-	for _, f := range s.Sum() {
+	for _, f := range s.listedFailures() {
 		count[f.shownState()]++
-		if len(f.tracking().NewSymptoms) > 0 {
+		if len(f.Details().NewSymptoms) > 0 {
 			withNewSymptom++
 		}
 		if f.Known != "" {
@@ -151,14 +162,14 @@ func (s *Suite) NewsLine() string {
 
 // Facts says how often the failure occurred, since which night, build and commit, what may
 // cause it, who is responsible for it, and which of its symptoms are new.
-func (f *Failure) Facts() string {
+func (f *listedFailure) Facts() string {
 	var newSymptoms []string
-	for _, symptom := range f.tracking().NewSymptoms {
+	for _, symptom := range f.Details().NewSymptoms {
 		newSymptoms = append(newSymptoms, symptom.Example.Name)
 	}
 	return f.describeOccurrences() + render.Prefixed("; first bad commit ", f.Commit) +
-		render.Prefixed("; in some runs it follows from: ", f.tracking().PossibleCause) +
-		render.Prefixed("; probably the same as: ", f.tracking().ProbablySameAs) +
+		render.Prefixed("; in some runs it follows from: ", f.Details().PossibleCause) +
+		render.Prefixed("; probably the same as: ", f.Details().ProbablySameAs) +
 		render.Prefixed("; owner: ", f.Owner) +
 		render.Prefixed("; new "+render.Plural(len(newSymptoms), "finding")+": ",
 			strings.Join(newSymptoms, ", "))
@@ -167,7 +178,7 @@ func (f *Failure) Facts() string {
 // backAgain is how reports show the state [night.New] of a failure that had been fixed.
 const backAgain night.State = "back again"
 
-func (f *Failure) shownState() night.State {
+func (f *listedFailure) shownState() night.State {
 	if f.State == night.New && !f.Last.IsZero() {
 		return backAgain
 	}
@@ -175,22 +186,22 @@ func (f *Failure) shownState() night.State {
 }
 
 // qualifiedName returns the display name, and what is special about the failure tonight.
-func (f *Failure) qualifiedName() string {
+func (f *listedFailure) qualifiedName() string {
 	switch {
-	case f.isUnresolved():
-		return f.displayName() + " (not seen tonight, but may not be fixed)"
+	case f.IsUnresolved():
+		return f.DisplayName() + " (not seen tonight, but may not be fixed)"
 	case f.newLabel() != "":
-		return f.displayName() + " (" + f.newLabel() + ")"
+		return f.DisplayName() + " (" + f.newLabel() + ")"
 	}
-	return f.displayName()
+	return f.DisplayName()
 }
 
 // newLabel returns a label if the failure or one of its symptoms is new tonight, and otherwise "".
-func (f *Failure) newLabel() string {
+func (f *listedFailure) newLabel() string {
 	switch {
 	case f.State == night.New:
 		return string(f.shownState())
-	case len(f.tracking().NewSymptoms) > 0:
+	case len(f.Details().NewSymptoms) > 0:
 		return "new finding"
 	}
 	return ""
@@ -198,13 +209,13 @@ func (f *Failure) newLabel() string {
 
 // describeOccurrences says in how many of tonight's runs the failure occurred, and when it was
 // first or last seen.
-func (f *Failure) describeOccurrences() string {
+func (f *listedFailure) describeOccurrences() string {
 	day := func(t time.Time) string { return t.UTC().Format(time.DateOnly) }
 	inBuild := func(build string) string { return render.Prefixed(" in build ", build) }
-	runs, nights := phrase.Count(f.Ran, "run"), f.tracking().Nights
+	runs, nights := phrase.Count(f.Ran, "run"), f.Details().Nights
 	onlySearched := len(nights) > 0 && nights[0].Grid().Ran == 0
 	switch {
-	case f.tracking().Plan != nil && len(f.Runs) == 0:
+	case f.Details().Plan != nil && len(f.Runs) == 0:
 		return f.describeAbsence()
 	case f.State == night.Unseen && f.Ran == 0:
 		return "no run tonight could have shown it; last seen on " + day(f.Last)
@@ -238,16 +249,16 @@ func (f *Failure) describeOccurrences() string {
 	} else if f.SinceBuild != "" && f.GoodBuild == "" {
 		text += "; older builds may have the bug too"
 	}
-	if f.tracking().GoodBuildFailed {
+	if f.Details().GoodBuildFailed {
 		return text + "; last good build for this failure: " + f.GoodBuild
 	}
 	return text + render.Prefixed("; last good build ", f.GoodBuild)
 }
 
 // Label returns the outcome of the failure as tables show it.
-func (f *Failure) Label() string {
+func (f *listedFailure) Label() string {
 	switch {
-	case f.isUnresolved():
+	case f.IsUnresolved():
 		return failure.Unknown.String()
 	case f.State == night.Fixed || f.State == night.Unseen:
 		return string(f.State)
@@ -259,8 +270,8 @@ func (f *Failure) Label() string {
 
 // Examples returns the names of up to five runs that showed the failure, in addition to its example
 // run. Further runs, and runs whose directories were deleted, are counted in a final "and N more".
-func (f *Failure) Examples() []string {
-	savedRuns := len(f.Runs) - f.tracking().Removed
+func (f *listedFailure) Examples() []string {
+	savedRuns := len(f.Runs) - f.Details().Removed
 	if savedRuns < 2 {
 		return nil
 	}

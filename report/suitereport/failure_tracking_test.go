@@ -19,10 +19,10 @@ import (
 func nightsOf(t *testing.T, builds []string, nights ...string) *Suite {
 	t.Helper()
 	var last *Suite
-	for i, night := range nights {
-		s := &Suite{Schema: Schema, Began: time.Date(2026, 12, 1+i, 1, 0, 0, 0, time.UTC)}
-		for j, word := range strings.Fields(night) {
-			r := SuiteRun{Name: fmt.Sprint("run ", j), Group: "store mixed", System: "store",
+	for i, words := range nights {
+		s := &Suite{Schema: Schema, Results: night.Results{Began: time.Date(2026, 12, 1+i, 1, 0, 0, 0, time.UTC)}}
+		for j, word := range strings.Fields(words) {
+			r := night.Run{Name: fmt.Sprint("run ", j), Group: "store mixed", System: "store",
 				Outcome: failure.Valid, Link: fmt.Sprintf("../%d-%d", i+1, j)}
 			if i < len(builds) {
 				r.Builds = []history.Build{{Version: builds[i]}}
@@ -90,7 +90,7 @@ func TestNightsTellOfEachFailureOnce(t *testing.T) {
 		{"fixed long ago", "v1 v2 v2", []string{stale16, ok16, ok16}, nil},
 	} {
 		var got []string
-		for _, f := range nightsOf(t, strings.Fields(c.builds), c.nights...).Sum() {
+		for _, f := range nightsOf(t, strings.Fields(c.builds), c.nights...).listedFailures() {
 			facts := strings.Replace(f.Facts(), " of the affected combinations", "", 1)
 			got = append(got, fmt.Sprintf("%s %s (%s)", f.State, f.Title, facts))
 		}
@@ -120,7 +120,7 @@ func TestNightsOfTheReleaseBeforeAreRemembered(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	all := read.Sum()
+	all := read.listedFailures()
 	const want = "seen in 1 of 2 runs of the affected combinations; first seen on 2026-11-29"
 	if len(all) != 1 || all[0].Facts() != want || all[0].State != night.Still {
 		t.Errorf("got %+v, want one failure since the first night", all)

@@ -12,10 +12,10 @@ import (
 // its runs had. The first result has the most frequent sets, and each further set that adds a new
 // finding. Every report format shows these. The second result has the other sets, which only the
 // HTML page shows.
-func (f *Failure) splitFindingSets() (listed, rest []night.FindingSet) {
+func (f *listedFailure) splitFindingSets() (listed, rest []night.FindingSet) {
 	const alwaysListedSets = 6
 	seenFindings := map[string]bool{}
-	for i, set := range f.tracking().Sets {
+	for i, set := range f.Details().Sets {
 		countBefore := len(seenFindings)
 		for _, name := range set.Findings {
 			seenFindings[name] = true
@@ -31,8 +31,8 @@ func (f *Failure) splitFindingSets() (listed, rest []night.FindingSet) {
 
 // findingSetFacts returns a line for each variant of the failure and for each listed finding set,
 // with a run to look at.
-func (f *Failure) findingSetFacts() (all []render.Fact) {
-	for _, v := range f.tracking().Variants {
+func (f *listedFailure) findingSetFacts() (all []render.Fact) {
+	for _, v := range f.Details().Variants {
 		all = append(all, render.Fact{"also", v.Headline + " (other errors; see " + v.Dir + ")"})
 	}
 	listed, rest := f.splitFindingSets()

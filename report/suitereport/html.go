@@ -48,29 +48,29 @@ func (s *Suite) WriteHTML(w io.Writer) error {
 		"headlineOf":     headlineOf,
 		"pageOf":         failure.PageOf,
 		"pageOfRun":      page.PageOf,
-		"name":           (*Failure).displayName,
-		"tracking":       (*Failure).tracking,
-		"state":          (*Failure).shownState,
+		"name":           (*listedFailure).DisplayName,
+		"tracking":       (*listedFailure).Details,
+		"state":          (*listedFailure).shownState,
 		"verdictWord":    verdictWord,
-		"toDo":           (*Failure).toDo,
-		"command":        (*Failure).reproduceCommand,
-		"bugReport":      (*Failure).bugReportPath,
-		"newLabel":       (*Failure).newLabel,
-		"plan":           (*Failure).openPlan,
-		"closeCommand":   (*Failure).closeCommand,
-		"needsLongProof": (*Failure).needsLongProof,
+		"toDo":           (*listedFailure).toDo,
+		"command":        (*listedFailure).reproduceCommand,
+		"bugReport":      (*listedFailure).bugReportPath,
+		"newLabel":       (*listedFailure).newLabel,
+		"plan":           (*listedFailure).openPlan,
+		"closeCommand":   (*listedFailure).closeCommand,
+		"needsLongProof": (*listedFailure).needsLongProof,
 		"cells":          cellsOf,
 		"testedFacts":    (*Suite).testedFacts,
 		"groups":         groupTestedFacts,
 		"result":         controlLabel,
 		"cpuTable":       cpuTableOf,
 		"runName":        page.runName,
-		"exampleName":    (*Failure).runName,
-		"listedSets": func(f *Failure) []night.FindingSet {
+		"exampleName":    (*listedFailure).runName,
+		"listedSets": func(f *listedFailure) []night.FindingSet {
 			listed, _ := f.splitFindingSets()
 			return listed
 		},
-		"otherSets": func(f *Failure) []night.FindingSet {
+		"otherSets": func(f *listedFailure) []night.FindingSet {
 			_, rest := f.splitFindingSets()
 			return rest
 		},
@@ -91,18 +91,18 @@ func (p *suitePage) PageOf(run string) string {
 func (p *suitePage) runName(name string) string {
 	for i := range p.Runs {
 		if p.Runs[i].Name == name {
-			return night.DisplayNameOfRun(p.Runs[i].run())
+			return night.DisplayNameOfRun(&p.Runs[i])
 		}
 	}
 	return name
 }
 
 // Tone returns the CSS class that colours the failure.
-func (f *Failure) Tone() string {
+func (f *listedFailure) Tone() string {
 	switch {
 	case f.State == night.Fixed:
 		return "valid"
-	case f.isUnresolved():
+	case f.IsUnresolved():
 		return "unknown"
 	case f.State == night.Unseen, f.Known != "":
 		return "unseen"

@@ -35,16 +35,16 @@ func (s *Suite) WriteJUnit(w io.Writer) error {
 		Properties: []render.Fact{{"file", s.File}, {"seed", fmt.Sprint(s.Seed)}},
 	}
 	class := s.junitClass()
-	for _, l := range s.Results().Lines() {
+	for _, l := range s.Lines() {
 		if l.IsFolded() {
 			testSuite.Add(aggregateCase(class, l))
 		} else {
-			testSuite.Add(s.junitCase(class, (*SuiteRun)(&l.Run)))
+			testSuite.Add(s.junitCase(class, (*night.Run)(&l.Run)))
 		}
 	}
-	for _, f := range s.Sum() {
+	for _, f := range s.listedFailures() {
 		testSuite.Add(f.junitCase(class + ".failures"))
-		for _, n := range f.tracking().NewSymptoms { // CI marks only cases with new names as new
+		for _, n := range f.Details().NewSymptoms { // CI marks only cases with new names as new
 			testSuite.Add(render.TextCase(class+".failures", f.Name()+", new finding: "+n.Name,
 				f.junitOutcome(), f.Label(), withEvidence(f.describeSymptom(n), n.Text)+
 					render.Prefixed("\ndirectory: ", n.Dir)))
@@ -87,11 +87,11 @@ func junitName(file string) string {
 	return strings.ReplaceAll(strings.Trim(file, "./"), "/", ".")
 }
 
-func (f *Failure) junitOutcome() failure.Outcome {
+func (f *listedFailure) junitOutcome() failure.Outcome {
 	switch {
 	case f.State == night.Fixed:
 		return failure.Valid
-	case f.isUnresolved():
+	case f.IsUnresolved():
 		return failure.Unknown
 	case f.State == night.Unseen, f.Known != "":
 		return failure.Known
@@ -99,8 +99,8 @@ func (f *Failure) junitOutcome() failure.Outcome {
 	return f.Outcome
 }
 
-func (f *Failure) junitCase(class string) render.JUnitCase {
-	headline := cmp.Or(f.Headline, phrase.FirstLine(f.Text), f.tracking().Example.Headline)
+func (f *listedFailure) junitCase(class string) render.JUnitCase {
+	headline := cmp.Or(f.Headline, phrase.FirstLine(f.Text), f.Details().Example.Headline)
 	return render.TextCase(class, f.Name(), f.junitOutcome(), f.Label(),
 		f.Facts()+render.Prefixed("\n", withEvidence(headline, f.Text))+
 			factLines(render.Fact{"known", f.Known}, f.reproduceCommand())+f.searchDetails()+
@@ -136,13 +136,13 @@ func aggregateCase(class string, l *night.Line) render.JUnitCase {
 	return c
 }
 
-func (s *Suite) junitCase(class string, r *SuiteRun) render.JUnitCase {
+func (s *Suite) junitCase(class string, r *night.Run) render.JUnitCase {
 	outcome := r.Outcome
 	if r.OutOfBudget && s.BudgetOK {
 		outcome = skippedCase
 	}
 	c := render.NewCase(class, r.Title(), outcome, r.Outcome.String(),
-		strings.Join(r.run().Reasons(), "; "),
+		strings.Join(r.Reasons(), "; "),
 		render.Prefixed("\nfirst anomaly: ", r.Anomaly)+
 			factLines(commandOf(r.Replay, r.Repeat))+
 			render.Prefixed("\ndirectory: ", r.Dir))

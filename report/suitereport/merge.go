@@ -58,7 +58,7 @@ func (s *Suite) mergeShards(shards []*Suite) {
 	s.File, s.Seed, s.Began, s.Owners = first.File, first.Seed, first.Began, first.Owners
 	var results []*night.Results
 	for _, shard := range shards {
-		results = append(results, shard.Results())
+		results = append(results, &shard.Results)
 		s.Lost = cmp.Or(s.Lost, shard.Lost)
 		s.mergeStarted(shard)
 		s.Faults.Merge(shard.Faults)
@@ -79,10 +79,8 @@ func (s *Suite) mergeShards(shards []*Suite) {
 	for _, shard := range shards {
 		s.Took = max(s.Took, shard.Began.Add(shard.Took).Sub(s.Began))
 	}
-	for _, r := range night.JoinRuns(results) {
-		s.Runs = append(s.Runs, SuiteRun(r))
-	}
-	s.Plans = s.Results().ChoosePlans()
+	s.Runs = night.JoinRuns(results)
+	s.Plans = s.ChoosePlans()
 }
 
 // mergeStarted adds the entries of a shard's [Suite.Started] to s.
@@ -122,7 +120,7 @@ func (s *Suite) mergeScenarios(shard *Suite) {
 // known issues, because an issue that did not occur in this shard may have occurred in another.
 // [Suite.AllNotes] derives those notes again from the merged counts.
 func (s *Suite) mergeNotes(shard *Suite) {
-	knownIssueNotes := (&Suite{Known: shard.Known}).AllNotes()
+	knownIssueNotes := (&Suite{Results: night.Results{Known: shard.Known}}).AllNotes()
 	for _, note := range shard.Notes {
 		if !slices.Contains(knownIssueNotes, note) {
 			s.Notes = collect.AppendUnique(s.Notes, note)

@@ -17,17 +17,17 @@ import (
 func (s *Suite) headline(verdict failure.Outcome) string {
 	opening, unresolved := "No failure", 0
 	for _, f := range s.openFailures() {
-		if f.isUnresolved() {
+		if f.IsUnresolved() {
 			unresolved++
 		} else if f.Outcome == failure.Invalid && f.Known != "" {
 			opening = "Only known issues"
 		}
 	}
-	found, states := s.Results().Found(), map[night.State]int{}
+	found, states := s.Found(), map[night.State]int{}
 	for i := range found {
-		states[(*Failure)(&found[i]).shownState()]++
+		states[new(listedFailure{found[i]}).shownState()]++
 	}
-	runs := " in " + s.Results().Counts().String()
+	runs := " in " + s.Counts().String()
 	// failures is at least 1, so that the first two cases do not match a night without failures.
 	switch failures := max(len(found), 1); {
 	case states[night.New] == failures:
@@ -37,10 +37,10 @@ func (s *Suite) headline(verdict failure.Outcome) string {
 	case verdict == failure.Invalid:
 		return "Found " + phrase.Count(failures, "distinct failure") + runs + "."
 	case verdict == failure.Failed:
-		return "raftcheck itself failed in " + phrase.Count(s.Count(failure.Failed), "run") + "."
+		return "raftcheck itself failed in " + phrase.Count(s.Tally()[failure.Failed], "run") + "."
 	case verdict == failure.Valid:
 		return opening + runs + "."
-	case s.Results().Tally().Decided() == 0:
+	case s.Tally().Decided() == 0:
 		return "No run had a verdict, so this night says nothing about the store."
 	case unresolved > 0:
 		return opening + runs + ", but " + phrase.Count(unresolved, "earlier failure") +
@@ -54,11 +54,10 @@ func (s *Suite) headline(verdict failure.Outcome) string {
 func (s *Suite) namesLine() string {
 	const maxNamed = 5
 	var all, news []string
-	for _, found := range s.Results().Found() {
-		f := (*Failure)(&found)
-		all = append(all, f.displayName())
+	for _, f := range s.Found() {
+		all = append(all, f.DisplayName())
 		if f.State == night.New {
-			news = append(news, f.displayName())
+			news = append(news, f.DisplayName())
 		}
 	}
 	label, names := "Failing: ", all
@@ -72,20 +71,20 @@ func (s *Suite) namesLine() string {
 }
 
 // actionableFailures returns the failures that somebody must act on, the worst first.
-func (s *Suite) actionableFailures() []Failure {
-	return slices.DeleteFunc(s.openFailures(), func(f Failure) bool { return f.toDo() == "" })
+func (s *Suite) actionableFailures() []listedFailure {
+	return slices.DeleteFunc(s.openFailures(), func(f listedFailure) bool { return f.toDo() == "" })
 }
 
 // acceptedFailures returns tonight's failures that known issues explain in full.
-func (s *Suite) acceptedFailures() []Failure {
-	return slices.DeleteFunc(s.openFailures(), func(f Failure) bool { return f.toDo() != "" })
+func (s *Suite) acceptedFailures() []listedFailure {
+	return slices.DeleteFunc(s.openFailures(), func(f listedFailure) bool { return f.toDo() != "" })
 }
 
 // toDo says what to do about a failure. It is empty if nothing is needed.
-func (f *Failure) toDo() string {
-	isAccepted := f.Known != "" && len(f.tracking().NewSymptoms) == 0
+func (f *listedFailure) toDo() string {
+	isAccepted := f.Known != "" && len(f.Details().NewSymptoms) == 0
 	switch {
-	case f.isUnresolved():
+	case f.IsUnresolved():
 		return f.advice()
 	case len(f.Runs) == 0, isAccepted:
 		return ""
@@ -109,7 +108,7 @@ type setupChange struct {
 // setupChanges returns what must change, apart from failures, before a night can pass. Raising the
 // time budget comes last, because more time does not solve the other problems.
 func (s *Suite) setupChanges() (all []setupChange) {
-	uncertainties := append(s.Results().Uncertainties(), s.missingRuns()...)
+	uncertainties := append(s.Uncertainties(), s.missingRuns()...)
 	for _, isBudget := range []bool{false, true} {
 		for _, uncertainty := range uncertainties {
 			if s.Interrupted && uncertainty.ToDo == night.RaiseBudget { // the budget was not used up
@@ -139,7 +138,7 @@ func (s *Suite) missingRuns() (all []night.Uncertainty) {
 	}
 	var reasons []render.Reason
 	toDo := map[string]string{}
-	for _, l := range s.Results().Lines() {
+	for _, l := range s.Lines() {
 		if l.Outcome == failure.NotRun && !l.IsFolded() {
 			why := strings.Join(l.Reasons(), "; ")
 			reasons = render.AddReason(reasons, why, l.Name)

@@ -84,7 +84,7 @@ func TestVariantsAreLabelled(t *testing.T) {
 	for i, variant := range []string{"timeout", "timeout", "disk full"} {
 		s.Runs[i].Variants = map[string][]string{"stale read": {variant}}
 	}
-	if got := s.Sum()[0].tracking().Variants; len(got) != 1 || got[0].Run != "run 2" {
+	if got := s.listedFailures()[0].Details().Variants; len(got) != 1 || got[0].Run != "run 2" {
 		t.Errorf("got the variants %v, want only run 2", got)
 	}
 	if !strings.Contains(written(t, s.WriteHTML), "Findings with other errors (1)") {

@@ -29,7 +29,7 @@ type NightTable struct {
 
 // failureRow is a failure with a cell for each night.
 type failureRow struct {
-	Failure
+	listedFailure
 	DisplayName string
 	Badge       string // the failure's state, such as "new"
 	Cells       []nightCell
@@ -55,7 +55,7 @@ const nightsShown = 8
 
 // latestNights returns the latest nights, tonight last.
 func (s *Suite) latestNights() []night.Night {
-	nights := append([]night.Night{s.Results().Tonight()}, s.Nights...)
+	nights := append([]night.Night{s.Tonight()}, s.Nights...)
 	nights = nights[:min(len(nights), nightsShown)]
 	slices.Reverse(nights)
 	return nights
@@ -72,22 +72,22 @@ func NewNightTable(s *Suite) *NightTable {
 			systems = append(systems, g.System)
 		}
 	}
-	for _, f := range s.Sum() {
-		row := failureRow{Failure: f, DisplayName: f.displayName(),
+	for _, f := range s.listedFailures() {
+		row := failureRow{listedFailure: f, DisplayName: f.DisplayName(),
 			Badge: cmp.Or(string(f.shownState()), f.Label())}
 		if f.Known != "" {
 			row.Badge = f.Label()
 		}
-		if len(f.tracking().NewSymptoms) > 0 {
+		if len(f.Details().NewSymptoms) > 0 {
 			row.Badge += ", " + f.newLabel()
 		}
 		for i, n := range nights {
-			row.Cells = append(row.Cells, f.cell(&f.tracking().Nights[len(nights)-1-i], n.Began))
+			row.Cells = append(row.Cells, f.cell(&f.Details().Nights[len(nights)-1-i], n.Began))
 		}
 		switch tonight := &row.Cells[len(nights)-1]; {
 		case f.State == night.Fixed:
 			*tonight = nightCell{"valid", "✓", "fixed: " + f.Facts(), ""}
-		case f.isUnresolved():
+		case f.IsUnresolved():
 			*tonight = nightCell{"unknown", "?", "not shown to be fixed: " + f.Facts(), ""}
 		}
 		t.Failures = append(t.Failures, row)
@@ -101,7 +101,7 @@ func NewNightTable(s *Suite) *NightTable {
 }
 
 // cell returns the failure's cell for one night, given that night's counts and start time.
-func (f *Failure) cell(n *night.Count, began time.Time) nightCell {
+func (f *listedFailure) cell(n *night.Count, began time.Time) nightCell {
 	day := began.UTC().Format(time.DateOnly)
 	switch {
 	case n.Shown > 0 && n.OnlyInPlans:

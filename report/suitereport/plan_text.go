@@ -49,8 +49,8 @@ func describePasses(p *night.Progress) string {
 }
 
 // describeAbsence describes a failure that has a saved plan and did not occur tonight.
-func (f *Failure) describeAbsence() string {
-	text := describePasses(f.tracking().Plan)
+func (f *listedFailure) describeAbsence() string {
+	text := describePasses(f.Details().Plan)
 	if f.Last.IsZero() {
 		return text
 	}
@@ -60,12 +60,12 @@ func (f *Failure) describeAbsence() string {
 
 // advice says what to do about an unresolved failure: a failure that did not occur tonight, but is
 // not shown to be fixed. It returns "" for other failures.
-func (f *Failure) advice() string {
-	if !f.isUnresolved() {
+func (f *listedFailure) advice() string {
+	if !f.IsUnresolved() {
 		return ""
 	}
 	const noBudget = "; until then, no budget can prove a fix"
-	p := f.tracking().Plan
+	p := f.Details().Plan
 	unblock := "remove what keeps its replays from testing the fix (" +
 		phrase.FirstLine(p.Why) + ")"
 	switch {
@@ -89,21 +89,21 @@ func (f *Failure) advice() string {
 }
 
 // needsLongProof reports whether the failure will leave many nights unknown unless it is closed.
-func (f *Failure) needsLongProof() bool {
-	return f.isUnresolved() && night.IsLongProof(f.tracking().Plan.Needed)
+func (f *listedFailure) needsLongProof() bool {
+	return f.IsUnresolved() && night.IsLongProof(f.Details().Plan.Needed)
 }
 
 // closeCommand returns the command that closes an unresolved failure without proof of a fix. It
 // returns "" for other failures.
-func (f *Failure) closeCommand() string {
-	if !f.isUnresolved() {
+func (f *listedFailure) closeCommand() string {
+	if !f.IsUnresolved() {
 		return ""
 	}
-	return f.tracking().Plan.Close
+	return f.Details().Plan.Close
 }
 
 // planFacts describes the plan of a failure that somebody must act on.
-func (f *Failure) planFacts() []render.Fact {
+func (f *listedFailure) planFacts() []render.Fact {
 	p := f.openPlan()
 	if p == nil {
 		return nil
@@ -113,11 +113,11 @@ func (f *Failure) planFacts() []render.Fact {
 }
 
 // openPlan returns the plan of a failure that is neither known nor fixed, or nil.
-func (f *Failure) openPlan() *planProgress {
+func (f *listedFailure) openPlan() *planProgress {
 	if f.Known != "" || f.State == night.Fixed {
 		return nil
 	}
-	return (*planProgress)(f.tracking().Plan)
+	return (*planProgress)(f.Details().Plan)
 }
 
 // DescribeReplays says how often the plan failed when it was saved.
@@ -144,12 +144,12 @@ func (p *planProgress) DescribeFile() string {
 	return "a regression file with the whole plan; the night did not shrink it"
 }
 
-// knownIssueHeading introduces the lines of [Failure.knownIssueEntry].
+// knownIssueHeading introduces the lines of [listedFailure.knownIssueEntry].
 const knownIssueHeading = `To accept this failure for now, paste this under "known:" in a file, ` +
 	`and name that with "known: FILE" in the suite file, or with --known:`
 
 // knownIssueEntry returns the indented YAML lines that declare the failure as a known issue.
-func (f *Failure) knownIssueEntry() (lines []string) {
+func (f *listedFailure) knownIssueEntry() (lines []string) {
 	if p := f.openPlan(); p != nil {
 		for text := range strings.Lines(p.Entry) {
 			lines = append(lines, render.OneLine(strings.TrimRight(text, "\r\n")))
@@ -159,7 +159,7 @@ func (f *Failure) knownIssueEntry() (lines []string) {
 }
 
 // searchDetails returns the advice, the sets of findings and the plan of a failure as plain text.
-func (f *Failure) searchDetails() string {
+func (f *listedFailure) searchDetails() string {
 	return factLines(render.Fact{"to do", f.advice()}) + factLines(f.findingSetFacts()...) +
 		factLines(f.planFacts()...)
 }

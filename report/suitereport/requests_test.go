@@ -11,6 +11,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/observe/api"
 	"github.com/raftcheck/raftcheck/report/runreport"
 	"github.com/raftcheck/raftcheck/triage/failure"
+	"github.com/raftcheck/raftcheck/triage/night"
 )
 
 // mergedNight returns a night of two shards, whose runs have accepted so many of 50 writes. It has
@@ -21,10 +22,10 @@ func mergedNight(t *testing.T, last *Suite, accepted [2]int) *Suite {
 	for i, name := range []string{"1/2", "2/2"} {
 		details, _ := json.Marshal(api.Tally{Reads: []api.ReadTally{{Name: "jobs", Same: 3}},
 			Writes: []api.WriteTally{{Name: "submit", Sent: 50, Accepted: accepted[i]}}})
-		row := SuiteRun{Name: name, Group: "g", System: "store", Outcome: failure.Valid}
+		row := night.Run{Name: name, Group: "g", System: "store", Outcome: failure.Valid}
 		row.Tell(&runreport.Report{Verdict: check.Valid, Properties: []check.Result{
 			{Checker: api.RequestsWork, Validity: check.Valid, Details: details}}})
-		shard := &Suite{Schema: Schema, Shard: name, Runs: []SuiteRun{row}}
+		shard := &Suite{Schema: Schema, Results: night.Results{Shard: name, Runs: []night.Run{row}}}
 		if last != nil {
 			shard.Remember(last)
 		}

@@ -5,10 +5,11 @@ import (
 	"testing"
 
 	"github.com/raftcheck/raftcheck/triage/failure"
+	"github.com/raftcheck/raftcheck/triage/night"
 )
 
 func TestPageShowsTheTableOfScenarios(t *testing.T) {
-	s := &Suite{Runs: []SuiteRun{{Name: "good", Outcome: failure.Valid}}}
+	s := &Suite{Results: night.Results{Runs: []night.Run{{Name: "good", Outcome: failure.Valid}}}}
 	if page := written(t, s.WriteHTML); strings.Contains(page, "cenario") {
 		t.Error("the page of a suite speaks of scenarios")
 	}

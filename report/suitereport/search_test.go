@@ -22,7 +22,7 @@ import (
 // need five passes.
 func searchNight(t *testing.T, last *Suite, text string) *Suite {
 	t.Helper()
-	s := &Suite{Schema: Schema, Began: time.Date(2026, 12, 1, 1, 0, 0, 0, time.UTC)}
+	s := &Suite{Schema: Schema, Results: night.Results{Began: time.Date(2026, 12, 1, 1, 0, 0, 0, time.UTC)}}
 	if last != nil {
 		read, err := ReadSuite(strings.NewReader(written(t, last.WriteJSON)))
 		if err != nil {
@@ -67,8 +67,8 @@ func searchNight(t *testing.T, last *Suite, text string) *Suite {
 
 // rowOf returns a run: "ok", "?" for unknown, "-" for not run, or classes of findings with commas.
 // A class may have "=" in front if it is known, and a message after a colon.
-func rowOf(word string) SuiteRun {
-	r := SuiteRun{System: "store", Rate: 100, Took: 7 * time.Second, TimeLimit: 5 * time.Second}
+func rowOf(word string) night.Run {
+	r := night.Run{System: "store", Rate: 100, Took: 7 * time.Second, TimeLimit: 5 * time.Second}
 	switch word {
 	case "-":
 	case "ok":
@@ -91,7 +91,7 @@ func rowOf(word string) SuiteRun {
 }
 
 func savePlans(s *Suite) {
-	for _, f := range s.Sum() {
+	for _, f := range s.listedFailures() {
 		if s.NeedsPlan(f) {
 			s.Plans = append(s.Plans, night.SavedPlan{System: f.System, Failure: f.Title, Needed: 5,
 				Text: "plan: []\n", File: "out/a.yaml", Link: "a.yaml", ReplaysFailed: 7, Replays: 10,
@@ -219,7 +219,7 @@ func TestAFailureStaysOpenWithoutItsSystemOrItsSearch(t *testing.T) {
 
 func TestALaterPartTakesOverOnlyThePlansOfEarlierNights(t *testing.T) {
 	first, later := searchNights(t, foundOnce+"v2 ok plan ok; v2 garbage save plan ok"), &Suite{}
-	later.Remember(&Suite{Nights: first.Nights, Plans: first.Plans})
+	later.Remember(&Suite{Results: night.Results{Nights: first.Nights, Plans: first.Plans}})
 	if diff := cmp.Diff(later.Plans, first.Plans[:1]); diff != "" {
 		t.Errorf("-got +want:\n%s", diff)
 	}
@@ -258,7 +258,7 @@ func TestALongSearchHasShortReports(t *testing.T) {
 			t.Errorf("the %s has %d bytes", format, len(text))
 		}
 	}
-	if f := s.Sum()[0]; f.Dir != "store/19999" {
+	if f := s.listedFailures()[0]; f.Dir != "store/19999" {
 		t.Errorf("the example is %q, want the run that was kept", f.Runs[0])
 	}
 	if trends := NewNightTable(s).Systems; trends != nil || s.Beside("store grid") != 0 {
@@ -272,7 +272,7 @@ func TestPartsThatSearchAreMerged(t *testing.T) {
 		p := searchNights(t, foundOnce+"v2 5*ok garbage save plan 3*ok")
 		p.Shard, p.Plans[1].Shrunk = fmt.Sprintf("%d/2", i+1), i == 1
 		p.Scenarios = []Scenario{{Name: "a", Tried: i, Hit: i}, {Name: "b", Tried: 1 - i}}
-		if steps := p.actionableFailures(); len(steps) != 2 || !steps[1].isUnresolved() {
+		if steps := p.actionableFailures(); len(steps) != 2 || !steps[1].IsUnresolved() {
 			t.Errorf("part %s has too few passes of its own, but lists %q", p.Shard, listed(p))
 		}
 		parts = append(parts, p)

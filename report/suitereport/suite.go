@@ -34,64 +34,42 @@ type Suite struct {
 	Unhealed string `json:"unhealed,omitempty"`
 	// Verdict is the overall outcome. Verdict is updated whenever the suite is written.
 	Verdict failure.Outcome `json:"verdict"`
-	// File is the suite file, Shard the shard that was run, such as "1/3".
-	File  string `json:"file"`
-	Shard string `json:"shard,omitempty"`
-	// Branch is the branch of the store's repository, if it is known.
-	Branch string `json:"branch,omitempty"`
+	night.Results
 	// Dir is the directory of the suite's files.
 	Dir string `json:"-"`
-	// Missing names the missing shards of a merged suite.
-	Missing []string `json:"missing,omitempty"`
 	// Seed is the seed of the suite, from which the seeds of its runs were generated.
-	Seed  uint64        `json:"seed"`
-	Began time.Time     `json:"began"`
-	Took  time.Duration `json:"took_ns"`
+	Seed uint64 `json:"seed"`
 	// Interrupted reports that the user ended the suite early.
 	Interrupted bool `json:"interrupted,omitempty"`
 	// BudgetOK reports that runs for which the budget left no time do not make the suite unknown.
 	BudgetOK bool `json:"budget_ok,omitempty"`
-	// Failures summarizes what failed and what was fixed. It is updated whenever the suite is
-	// written.
-	Failures []Failure `json:"failures,omitempty"`
-	// Runs are in the order in which they were planned.
-	Runs []SuiteRun `json:"runs"`
-	// Plans are the saved plans of the failures that were not fixed when the night began.
-	Plans []night.SavedPlan `json:"plans,omitempty"`
-	// Lost is set if the open failures of earlier nights could not be read. It is a message that says
-	// so, and how to recover.
-	Lost string `json:"lost,omitempty"`
 	// Started lists, for each system, the randomly chosen options and cluster sizes with which a
 	// cluster has started successfully, tonight or on an earlier night.
 	Started map[string][]string `json:"started,omitempty"`
 	// Faults says which faults were available to the runs of each system. Earlier releases did not
 	// store it.
 	Faults night.Faults `json:"faults,omitempty"`
-	// Totals counts the runs by outcome if Runs does not have a row for each. raftcheck itself
-	// leaves it empty.
-	Totals map[failure.Outcome]int `json:"-"`
 	// Notes are for the maintainer of the suite, for example about known issues that are out of date.
 	Notes []string `json:"notes,omitempty"`
-	// Owners say who is responsible for which failures; the first match counts.
-	Owners []night.Owner `json:"owners,omitempty"`
-	// Commits are the commits that introduced failures, as far as they are known.
-	Commits []night.Commit `json:"commits,omitempty"`
-	// Known says how often each known issue of the suite occurred.
-	Known []night.KnownIssue `json:"known_issues,omitempty"`
-	// Nights are the remembered earlier nights, the latest first.
-	Nights []night.Night `json:"nights,omitempty"`
 	// Scenarios lists the scenarios that searches try, with their counts.
 	Scenarios []Scenario `json:"scenarios,omitempty"`
-	// Controls has the latest result of each control, which may be from an earlier night.
-	Controls []night.Control `json:"controls,omitempty"`
 	// Coverage says which of the store's code has run; nil unless the store is instrumented.
 	Coverage *coverage.Summary `json:"coverage,omitempty"`
 	// Phases sums the phases of the runs of all searches.
 	Phases []timing.Phase `json:"phases,omitempty"`
 }
 
-// Tell copies the results of a run from its report into r.
-func (r *SuiteRun) Tell(rep *runreport.Report) {
+// Remember copies into s the state that carries over from last, the previous execution of the
+// suite: the summaries of that night and of earlier nights, and the commits and plans of unfixed
+// failures.
+func (s *Suite) Remember(last *Suite) {
+	next := last.HandOn()
+	s.Nights, s.Plans, s.Started = next.Nights, next.Plans, last.Started
+	s.Commits = append(s.Commits, next.Commits...)
+}
+
+// Tell copies the results of a run from its report into its row.
+func Tell(r *night.Run, rep *runreport.Report) {
 	r.Why, r.Ops, r.Repeat = runreport.VerdictReasons(rep), rep.Figures.Total.All(), rep.Run.Repeat
 	r.Rate, r.P99, r.Replay = rep.Figures.Rate, rep.Figures.Total.P99, rep.Run.Replay
 	r.Problems, r.Faults, r.Builds = runreport.ProblemsOf(rep), 0, rep.Run.Builds
@@ -116,36 +94,15 @@ func (r *SuiteRun) Tell(rep *runreport.Report) {
 	}
 }
 
-// Fail marks the run as failed for these reasons.
-func (r *SuiteRun) Fail(why ...string) {
-	r.Why, r.Problems = why, []failure.Problem{failure.HarnessProblem(strings.Join(why, "\n"))}
-}
-
-// Explain marks problems as known issues. issueOf returns the name of the issue that explains the
-// findings of a checker, or "".
-func (r *SuiteRun) Explain(issueOf func(checker string) string) {
-	for i := range r.Problems {
-		if p := &r.Problems[i]; p.Outcome == failure.Invalid {
-			p.Known = issueOf(p.Checker)
-		}
-	}
-}
-
-// Count returns the number of runs with this outcome.
-func (s *Suite) Count(o failure.Outcome) int { return s.Results().Tally()[o] }
-
 // Summary returns the number of runs with each outcome, in one line.
 func (s *Suite) Summary() string {
-	count := s.Results().Counts()
-	for o, n := range s.Totals {
-		count.Runs[o] = max(count.Runs[o], n)
-	}
+	count := s.Counts()
 	return count.Runs.String() + render.Prefixed("; replays of saved plans: ", count.Replays.String())
 }
 
 // linesWorstFirst returns the lines of the table of runs, sorted by outcome with the worst first.
 func (s *Suite) linesWorstFirst() []*night.Line {
-	lines := s.Results().Lines()
+	lines := s.Lines()
 	slices.SortStableFunc(lines, func(a, b *night.Line) int {
 		return failure.Rank(a.Outcome) - failure.Rank(b.Outcome)
 	})
@@ -182,7 +139,7 @@ func headlineOf(r *night.Run) string {
 
 // failureJSON is a failure in suite.json.
 type failureJSON struct {
-	Failure
+	night.Failure
 	Example         night.Example      `json:"example,omitzero"`
 	NewSymptoms     []night.NewSymptom `json:"new_symptoms,omitempty"`
 	GoodBuildFailed bool               `json:"good_build_failed,omitempty"`
@@ -202,16 +159,16 @@ func (s *Suite) WriteJSON(w io.Writer) error {
 		Suite
 		Failures []failureJSON   `json:"failures,omitempty"`
 		Requests []night.Request `json:"requests,omitempty"`
-	}{Suite: *s, Requests: s.Results().Requests()}
+	}{Suite: *s, Requests: s.Requests()}
 	whole.Verdict, whole.Notes = s.Judge(), s.AllNotes()
-	for _, f := range s.Sum() {
-		j := failureJSON{Failure: f, Example: f.tracking().Example, NewSymptoms: f.tracking().NewSymptoms,
-			GoodBuildFailed: f.tracking().GoodBuildFailed,
-			FindingSets:     f.tracking().Sets, ToDo: f.advice()}
-		if f.tracking().Plan != nil {
-			j.Plan = f.tracking().Plan.Failure
+	for _, f := range s.listedFailures() {
+		j := failureJSON{Failure: f.Failure, Example: f.Details().Example, NewSymptoms: f.Details().NewSymptoms,
+			GoodBuildFailed: f.Details().GoodBuildFailed,
+			FindingSets:     f.Details().Sets, ToDo: f.advice()}
+		if f.Details().Plan != nil {
+			j.Plan = f.Details().Plan.Failure
 			if len(f.Runs) == 0 {
-				j.PlanPassed, j.Search = f.tracking().Plan.TotalPasses(), f.tracking().Plan.Search
+				j.PlanPassed, j.Search = f.Details().Plan.TotalPasses(), f.Details().Plan.Search
 			}
 		}
 		whole.Failures = append(whole.Failures, j)
@@ -244,7 +201,7 @@ func (*Suite) CurrentSchema() int { return Schema }
 // Upgrade converts a suite of version 1.
 func (s *Suite) Upgrade() {
 	s.Schema = Schema
-	s.Results().Upgrade()
+	s.Results.Upgrade()
 }
 
 // AllNotes returns the notes of the suite, and a note for each known issue that is out of date.
@@ -272,17 +229,4 @@ func (s *Suite) AllNotes() []string {
 		all = collect.AppendUnique(all, note)
 	}
 	return all
-}
-
-// Title returns the name of the run without its seed, so that the title is the same each night.
-func (r *SuiteRun) Title() string {
-	switch {
-	case r.Number > 1:
-		return fmt.Sprintf("%s, run %d", r.Group, r.Number)
-	case r.Number == 1:
-		return r.Group
-	case r.System != "": // a search of an earlier release has no groups
-		return strings.TrimSpace(r.System + " " + r.Workload)
-	}
-	return r.Name // a suite that the first release wrote
 }

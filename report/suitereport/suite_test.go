@@ -18,14 +18,14 @@ import (
 
 // TestASuiteIsNeverGreenerThanItsRuns checks that no format hides a failed run.
 func TestASuiteIsNeverGreenerThanItsRuns(t *testing.T) {
-	s := &Suite{Schema: Schema, File: "<b>.yaml", Began: time.Unix(0, 0), Runs: []SuiteRun{
+	s := &Suite{Schema: Schema, Results: night.Results{File: "<b>.yaml", Began: time.Unix(0, 0), Runs: []night.Run{
 		{Name: "good", Outcome: failure.Valid},
 		{Name: "left out"},
 		{Name: "known", Outcome: failure.Known, Known: []string{"#1"}},
 		{Name: "broken | <script>alert(1)</script>", Outcome: failure.Invalid,
 			Why: []string{"<i>stale"}},
 		{Name: "no Docker", Outcome: failure.Failed}, {Name: "open", Outcome: failure.Unknown},
-	}}
+	}}}
 	s.Upgrade() // derives the problems
 	written := func(write func(io.Writer) error) string { return written(t, write) }
 	junit := written(s.WriteJUnit)
@@ -70,9 +70,9 @@ func written(t *testing.T, write func(io.Writer) error) string {
 // TestJUnitNamesLeaveOutTheSeed checks that the names of cases are the same each night.
 func TestJUnitNamesLeaveOutTheSeed(t *testing.T) {
 	names := func(seeds ...uint64) string {
-		s := &Suite{Runs: []SuiteRun{}}
+		s := &Suite{Results: night.Results{Runs: []night.Run{}}}
 		for i, seed := range seeds {
-			s.Runs = append(s.Runs, SuiteRun{Name: fmt.Sprint("etcd register all seed ", seed),
+			s.Runs = append(s.Runs, night.Run{Name: fmt.Sprint("etcd register all seed ", seed),
 				Group: "etcd register all", Seed: seed, Number: i + 1, Outcome: failure.Invalid,
 				Why: []string{"it lies"}})
 		}
@@ -100,14 +100,14 @@ func TestJUnitNamesLeaveOutTheSeed(t *testing.T) {
 // TestTextOfASuiteIsEscaped has names and reasons that are commands for a terminal or a CI server.
 func TestTextOfASuiteIsEscaped(t *testing.T) {
 	const evil = "\n::error::owned\r\n::stop-commands::x \x1b[2J ##[error]y ##vso[task] ]]> \u202e|"
-	r := SuiteRun{Name: evil, Group: evil, System: evil, Workload: evil, FaultSet: evil, Dir: evil,
+	r := night.Run{Name: evil, Group: evil, System: evil, Workload: evil, FaultSet: evil, Dir: evil,
 		Repeat: evil + "\n```\n<script>", Anomaly: evil, Number: 1}
 	r.Fail(evil)
 	r.Outcome = failure.Failed
-	s := &Suite{Schema: Schema, File: evil, Shard: evil, Notes: []string{evil},
-		Runs: []SuiteRun{r},
+	s := &Suite{Schema: Schema, Notes: []string{evil}, Results: night.Results{File: evil, Shard: evil,
+		Runs: []night.Run{r},
 		Nights: []night.Night{{Groups: []night.NightGroup{{Group: evil,
-			Runs: map[failure.Outcome]int{failure.Valid: 9}}}}}}
+			Runs: map[failure.Outcome]int{failure.Valid: 9}}}}}}}
 	text, notes := written(t, s.WriteText), written(t, s.WriteAnnotations)
 	for line := range strings.Lines(text) {
 		if strings.HasPrefix(strings.TrimSpace(line), "::") || strings.Contains(line, "##") ||
@@ -134,11 +134,11 @@ func TestTextOfASuiteIsEscaped(t *testing.T) {
 func TestHarnessFailuresDoNotHideInvalidRuns(t *testing.T) {
 	s := &Suite{}
 	for i := range 12 {
-		r := SuiteRun{Name: fmt.Sprint("run ", i), Outcome: failure.Failed}
+		r := night.Run{Name: fmt.Sprint("run ", i), Outcome: failure.Failed}
 		r.Fail(strings.Repeat("x", i+1) + ": no Docker")
 		s.Runs = append(s.Runs, r)
 	}
-	s.Runs = append(s.Runs, SuiteRun{Name: "the one", Outcome: failure.Invalid,
+	s.Runs = append(s.Runs, night.Run{Name: "the one", Outcome: failure.Invalid,
 		Problems: []failure.Problem{
 			{Checker: "linearizability", Class: "stale read", Outcome: failure.Invalid}}})
 	first, _, _ := strings.Cut(written(t, s.WriteAnnotations), "\n")
@@ -160,7 +160,7 @@ func TestTheFirstAnomalyIsTheFirstThatHasATime(t *testing.T) {
 			broken("late", 3*time.Second)}, "stale read at 2.000 s"},
 		{[]check.Result{broken("lost", 0)}, "lost"},
 	} {
-		var r SuiteRun
+		var r night.Run
 		r.Tell(&runreport.Report{Verdict: check.Invalid, Properties: c.rows})
 		if r.Anomaly != c.want {
 			t.Errorf("got %q, want %q", r.Anomaly, c.want)

@@ -23,7 +23,7 @@ func (s *Suite) WriteMarkdown(w io.Writer) error {
 	}
 	b.line("### ", s.title(verdict))
 	b.line("\n", s.headline(verdict))
-	for _, text := range []string{s.Results().DescribeRequests(), s.namesLine(), s.NewsLine()} {
+	for _, text := range []string{s.DescribeRequests(), s.namesLine(), s.NewsLine()} {
 		if text != "" {
 			b.line("\n", text)
 		}
@@ -36,7 +36,7 @@ func (s *Suite) WriteMarkdown(w io.Writer) error {
 			b.failure(&c.Failures[i])
 		}
 	}
-	b.notices(s.Results().Notices())
+	b.notices(s.Notices())
 	facts := s.testedFacts(verdict, false)
 	for _, line := range s.Coverage.Lines(filepath.ToSlash(s.Dir)) {
 		facts = append(facts, render.Fact{"coverage", line})
@@ -126,10 +126,10 @@ func (b *markdownWriter) factGroup(g factGroup) {
 }
 
 // failure writes how often a failure occurred, and the example that is the easiest to understand.
-func (b *markdownWriter) failure(f *Failure) {
+func (b *markdownWriter) failure(f *listedFailure) {
 	const item = "  - "
-	b.line("- **"+f.Label()+"** ", f.displayName())
-	if headline := f.tracking().Example.Headline; headline != "" && len(f.Runs) > 0 {
+	b.line("- **"+f.Label()+"** ", f.DisplayName())
+	if headline := f.Details().Example.Headline; headline != "" && len(f.Runs) > 0 {
 		b.line(item, headline)
 	}
 	b.line(item, f.Facts())
@@ -148,7 +148,7 @@ func (b *markdownWriter) failure(f *Failure) {
 
 // howToAccept writes how to accept a failure without a fix. The section is collapsed, unless the
 // proof of a fix takes many nights.
-func (b *markdownWriter) howToAccept(f *Failure) {
+func (b *markdownWriter) howToAccept(f *listedFailure) {
 	command, entry := f.closeCommand(), f.knownIssueEntry()
 	if command == "" && len(entry) == 0 {
 		return
@@ -158,7 +158,7 @@ func (b *markdownWriter) howToAccept(f *Failure) {
 		tag = "<details open>"
 	}
 	b.line(tag+"<summary>Accept a failure without a fix</summary>\n\n",
-		"If you will not fix it now: "+f.displayName())
+		"If you will not fix it now: "+f.DisplayName())
 	if command != "" {
 		b.WriteString("\nTo close it:\n\n" + render.Fenced(command, ""))
 	}
@@ -171,7 +171,7 @@ func (b *markdownWriter) howToAccept(f *Failure) {
 // undecidedRuns says why runs of searches and saved plans had no verdict, except for the reasons
 // that were already given.
 func (s *Suite) undecidedRuns(given []string) (all []string) {
-	for _, l := range s.Results().Lines() {
+	for _, l := range s.Lines() {
 		for _, text := range l.Undecided() {
 			if !slices.Contains(given, text) {
 				all = append(all, l.DisplayName()+": "+text)
@@ -182,13 +182,13 @@ func (s *Suite) undecidedRuns(given []string) (all []string) {
 }
 
 // exampleFacts describes an example of each new symptom, and an example of the failure.
-func (f *Failure) exampleFacts() []render.Fact {
+func (f *listedFailure) exampleFacts() []render.Fact {
 	if len(f.Runs) == 0 {
-		return render.OmitEmpty([]render.Fact{{"earlier", f.tracking().Example.Headline},
+		return render.OmitEmpty([]render.Fact{{"earlier", f.Details().Example.Headline},
 			f.reproduceCommand()})
 	}
 	var newSymptoms []render.Fact
-	for _, n := range f.tracking().NewSymptoms {
+	for _, n := range f.Details().NewSymptoms {
 		newSymptoms = append(newSymptoms,
 			render.Fact{"new", f.describeSymptom(n)},
 			render.Fact{"details", showCommand(n.Dir)})
@@ -206,10 +206,10 @@ func (f *Failure) exampleFacts() []render.Fact {
 }
 
 // runName returns the display name of a run that showed the failure.
-func (f *Failure) runName(name string) string { return (*night.Failure)(f).DisplayNameOfRun(name) }
+func (f *listedFailure) runName(name string) string { return f.DisplayNameOfRun(name) }
 
 // describeSymptom says what the first run with a new symptom observed.
-func (f *Failure) describeSymptom(n night.NewSymptom) string {
+func (f *listedFailure) describeSymptom(n night.NewSymptom) string {
 	return f.runName(n.Run) + ": " + cmp.Or(n.Example.Headline, n.Example.Name)
 }
 

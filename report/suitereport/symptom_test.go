@@ -10,11 +10,12 @@ import (
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/report/runreport"
 	"github.com/raftcheck/raftcheck/triage/failure"
+	"github.com/raftcheck/raftcheck/triage/night"
 )
 
 // listed returns the state, the title and the number of runs of each failure.
 func listed(s *Suite) (all []string) {
-	for _, f := range s.Sum() {
+	for _, f := range s.listedFailures() {
 		all = append(all, strings.TrimSpace(fmt.Sprintf("%s %s in %d", f.State, f.Title, f.Shown)))
 	}
 	return all
@@ -63,7 +64,7 @@ func TestAFailureThatAlsoOccursAloneIsListed(t *testing.T) {
 	}
 	s := nightsOf(t, nil, together+"stale_read,node_died stale_read replicas_differ")
 	var got []string
-	for _, f := range s.Sum() {
+	for _, f := range s.listedFailures() {
 		got = append(got, f.Title+"|"+f.Runs[0]+"|"+f.MayFollowFrom)
 	}
 	want := []string{"stale read|run 21|replicas differ", "replicas differ|run 22|",
@@ -130,7 +131,7 @@ func TestWhichSymptomsAreNew(t *testing.T) {
 }
 
 func TestAFailureIsNotListedAsASymptomOfAnother(t *testing.T) {
-	for _, f := range nightsOf(t, nil, "stale_read,garbage garbage").Sum() {
+	for _, f := range nightsOf(t, nil, "stale_read,garbage garbage").listedFailures() {
 		if len(f.Also) > 0 {
 			t.Errorf("%s also has %q, which is listed by itself", f.Title, f.Also)
 		}
@@ -167,12 +168,12 @@ func TestLastGoodBuildMayHaveHadAnotherFailure(t *testing.T) {
 func TestAFindingIsNotWordedAsItsPromise(t *testing.T) {
 	const promise = "no acknowledged element is lost"
 	stale := []check.Finding{{Class: "stale read"}}
-	row := SuiteRun{Name: "run", Outcome: failure.Invalid}
+	row := night.Run{Name: "run", Outcome: failure.Invalid}
 	row.Tell(&runreport.Report{Verdict: check.Invalid, Properties: []check.Result{
 		{Checker: "linearizability", Validity: check.Invalid, Reason: "1 key", Findings: stale},
 		{Checker: "set", Property: promise, Validity: check.Invalid, Reason: "3 stale reads",
 			Findings: stale}}})
-	all := formats(t, &Suite{Runs: []SuiteRun{row}})
+	all := formats(t, &Suite{Results: night.Results{Runs: []night.Run{row}}})
 	delete(all, "suite.json") // its problems name their promises
 	for format, text := range all {
 		if strings.Contains(text, promise) {
@@ -191,7 +192,7 @@ func TestAKnownIssueCountsInRunsWithoutAVerdict(t *testing.T) {
 	s := nightsOf(t, nil, "node_died ok")
 	s.Runs[0].Search, s.Runs[1].Search = true, true
 	s.Runs[0].Outcome, s.Runs[0].Problems[0].Known = failure.Unknown, "#1"
-	if all := s.Sum(); len(all) != 1 || all[0].Facts() != "seen in 1 of 2 runs" {
+	if all := s.listedFailures(); len(all) != 1 || all[0].Facts() != "seen in 1 of 2 runs" {
 		t.Errorf("got %+v, want the known issue in 1 of 2 runs", all)
 	}
 }

@@ -87,7 +87,7 @@ func groupTestedFacts(facts []render.Fact) []factGroup {
 // ruledOutFacts says which bugs the searches of a system would have found if they existed. It
 // ignores searches without a verdict.
 func (s *Suite) ruledOutFacts(system string) (facts []render.Fact) {
-	for _, l := range s.Results().Lines() {
+	for _, l := range s.Lines() {
 		if l.Search && l.System == system && l.Outcome.HasVerdict() {
 			facts = append(facts, render.Fact{labelRuledOut, l.Outcomes.RuledOut()})
 		}

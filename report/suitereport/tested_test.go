@@ -10,8 +10,8 @@ import (
 	"github.com/raftcheck/raftcheck/triage/runfacts"
 )
 
-func countedRow(system string, outcome failure.Outcome, counts map[string]int) SuiteRun {
-	r := SuiteRun{Name: system, Group: system, System: system, Outcome: outcome}
+func countedRow(system string, outcome failure.Outcome, counts map[string]int) night.Run {
+	r := night.Run{Name: system, Group: system, System: system, Outcome: outcome}
 	if counts != nil {
 		r.Tested = &runfacts.Tested{Counts: counts}
 	}
@@ -19,7 +19,7 @@ func countedRow(system string, outcome failure.Outcome, counts map[string]int) S
 }
 
 func TestANightSaysWhatItTested(t *testing.T) {
-	snapshots := func(system string, outcome failure.Outcome, n int) SuiteRun {
+	snapshots := func(system string, outcome failure.Outcome, n int) night.Run {
 		return countedRow(system, outcome, map[string]int{"ok": 5, "snapshots": n})
 	}
 	valid := failure.Valid
@@ -28,23 +28,23 @@ func TestANightSaysWhatItTested(t *testing.T) {
 	blind.Tested.Reads, blind.Tested.Waived = "eventual", []string{"conduct"}
 	for _, c := range []struct {
 		name      string
-		runs      []SuiteRun
+		runs      []night.Run
 		want, not string
 	}{
-		{"counts add up", []SuiteRun{none, one},
+		{"counts add up", []night.Run{none, one},
 			"10 successful operations checked, 1 snapshot received", "never happened"},
-		{"never", []SuiteRun{none}, "no node ever received a snapshot; conf", "whether a node"},
-		{"unseen is not never", []SuiteRun{blind}, "events.patterns.installing", "no node ever"},
-		{"harmless power failures", []SuiteRun{blind}, "writes below node.data", "was injected"},
-		{"old rows claim nothing", []SuiteRun{old}, "1 valid", "happened"},
-		{"old rows limit a claim", []SuiteRun{old, none}, "a snapshot (counted in 1 of 2 runs)", "waive"},
-		{"unknown runs prove nothing", []SuiteRun{none, snapshots("a", failure.Unknown, 1)},
+		{"never", []night.Run{none}, "no node ever received a snapshot; conf", "whether a node"},
+		{"unseen is not never", []night.Run{blind}, "events.patterns.installing", "no node ever"},
+		{"harmless power failures", []night.Run{blind}, "writes below node.data", "was injected"},
+		{"old rows claim nothing", []night.Run{old}, "1 valid", "happened"},
+		{"old rows limit a claim", []night.Run{old, none}, "a snapshot (counted in 1 of 2 runs)", "waive"},
+		{"unknown runs prove nothing", []night.Run{none, snapshots("a", failure.Unknown, 1)},
 			"5 successful operations checked (counted in 1 of 2 runs)", "1 snapshot"},
-		{"systems are apart", []SuiteRun{one, snapshots("b", valid, 0)}, "b: no node ever", "a, b: no "},
-		{"weaker reads", []SuiteRun{blind, one}, "reads: eventual (in 1 of 2 runs)", "consistency"},
-		{"waivers", []SuiteRun{blind}, "conduct]", " runs)"},
+		{"systems are apart", []night.Run{one, snapshots("b", valid, 0)}, "b: no node ever", "a, b: no "},
+		{"weaker reads", []night.Run{blind, one}, "reads: eventual (in 1 of 2 runs)", "consistency"},
+		{"waivers", []night.Run{blind}, "conduct]", " runs)"},
 	} {
-		made := &Suite{Schema: Schema, Runs: c.runs}
+		made := &Suite{Schema: Schema, Results: night.Results{Runs: c.runs}}
 		s, err := ReadSuite(strings.NewReader(written(t, made.WriteJSON)))
 		if err != nil {
 			t.Fatal(err)
@@ -79,7 +79,7 @@ func TestAdviceFitsTheSettings(t *testing.T) {
 	} {
 		r := countedRow("a", failure.Valid, map[string]int{"lossy_power_failures": 0, "snapshots": 0})
 		r.Search = c.search
-		s, err := Merge([]*Suite{{Shard: "1/2", Runs: []SuiteRun{r}},
+		s, err := Merge([]*Suite{{Shard: "1/2", Runs: []night.Run{r}},
 			{Shard: "2/2", Faults: night.Faults{"a": c.faults}}})
 		if err != nil {
 			t.Fatal(err)
@@ -118,7 +118,7 @@ func TestAMissedOrUndecidedControlMakesANightUnknown(t *testing.T) {
 		{night.ControlMissed, false, failure.Unknown,
 			"<why>\n          To accept the miss, set controls: {accept: [crash]}", `errors="1"`},
 	} {
-		runs := []SuiteRun{countedRow("a", failure.Valid, nil)}
+		runs := []night.Run{countedRow("a", failure.Valid, nil)}
 		s, err := Merge([]*Suite{{Shard: "2/2", Began: began, Runs: runs},
 			{Shard: "1/2", Began: began, Runs: runs, Controls: []night.Control{{System: "a", Name: "crash",
 				Result: c.result, Accepted: c.accepted, Text: "<why>", Advice: "edit", Link: "c",
@@ -126,8 +126,8 @@ func TestAMissedOrUndecidedControlMakesANightUnknown(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if got := s.Judge(); got != c.verdict || len(s.Sum()) > 0 {
-			t.Errorf("%s: got %v with failures %v, want %v with none", c.result, got, s.Sum(), c.verdict)
+		if got := s.Judge(); got != c.verdict || len(s.listedFailures()) > 0 {
+			t.Errorf("%s: got %v with failures %v, want %v with none", c.result, got, s.listedFailures(), c.verdict)
 		}
 		junit := written(t, s.WriteJUnit)
 		for want, got := range map[string]string{c.text: written(t, s.WriteText), c.junit: junit,
@@ -143,8 +143,8 @@ func TestAMissedOrUndecidedControlMakesANightUnknown(t *testing.T) {
 }
 
 func TestOnlyItsPlanSuggestsThatAKnownIssueIsFixed(t *testing.T) {
-	s := &Suite{Known: []night.KnownIssue{{Name: "a", Possible: 2}, {Name: "b", Possible: 2}},
-		Plans: []night.SavedPlan{{Failure: "stale read", Known: "a"}}}
+	s := &Suite{Results: night.Results{Known: []night.KnownIssue{{Name: "a", Possible: 2}, {Name: "b", Possible: 2}},
+		Plans: []night.SavedPlan{{Failure: "stale read", Known: "a"}}}}
 	got := s.AllNotes()
 	if len(got) != 2 || !strings.Contains(got[0], "plan decides") || !strings.HasSuffix(got[1], "?") {
 		t.Errorf("got %q, want a question only about b", got)

@@ -50,7 +50,7 @@ func (b *textWriter) suite(s *Suite) {
 	verdict := s.Judge()
 	b.line("")
 	b.line(s.title(verdict))
-	b.failures(s.Sum())
+	b.failures(s.listedFailures())
 	var reasons []string
 	for _, c := range s.setupChanges() {
 		b.paragraph("to do", sentence(c.ToDo), unlimited)
@@ -60,12 +60,12 @@ func (b *textWriter) suite(s *Suite) {
 	b.line("")
 	b.indent = len(labelNotObservable + "  ")
 	b.tested(s.testedFacts(verdict, true), verdict)
-	b.notices(s.Results().Notices())
+	b.notices(s.Notices())
 	b.list("coverage", s.Coverage.Lines(filepath.ToSlash(s.Dir)))
 	b.indent = len("note: ")
 	b.list("note:", slices.Concat(s.AllNotes(), s.undecidedRuns(reasons)))
 	if s.Dir != "" {
-		if len(s.Results().Offers()) > 0 {
+		if len(s.Offers()) > 0 {
 			b.paragraph("hint:", "to accept a failure for now, copy its entry from "+
 				filepath.Join(s.Dir, night.OffersFile)+` to your own file, and name that with `+
 				`"known: FILE" in the suite file, or with --known`, unlimited)
@@ -74,7 +74,7 @@ func (b *textWriter) suite(s *Suite) {
 	}
 	b.line("")
 	for _, text := range []string{s.Summary(), s.NewsLine(), s.headline(verdict), s.namesLine(),
-		s.Results().DescribeRequests(), s.title(verdict)} {
+		s.DescribeRequests(), s.title(verdict)} {
 		for _, line := range phrase.Wrap(render.ForTerminal(text), screenColumns) {
 			b.line(line)
 		}
@@ -114,8 +114,8 @@ func (b *textWriter) list(label string, texts []string) {
 }
 
 // failures describes the first failures that need action, names the next, and counts the rest.
-func (b *textWriter) failures(all []Failure) {
-	var urgent, others []Failure
+func (b *textWriter) failures(all []listedFailure) {
+	var urgent, others []listedFailure
 	for _, f := range all {
 		if f.toDo() != "" {
 			urgent = append(urgent, f)
@@ -149,10 +149,10 @@ func (b *textWriter) failures(all []Failure) {
 	}
 }
 
-func (b *textWriter) failure(f *Failure, name string) {
+func (b *textWriter) failure(f *listedFailure, name string) {
 	// The name and the headline explain the failure, so they are never cut.
 	b.heading(f, name, max(b.detail, 1+(len(name)+rateColumns)/b.usableColumns()))
-	b.paragraph("", f.tracking().Example.Headline, unlimited)
+	b.paragraph("", f.Details().Example.Headline, unlimited)
 	b.paragraph("", render.Prefixed("To do: ", f.advice()), unlimited)
 	b.command(f.reproduceCommand())
 	if b.detail == unlimited || f.reproduceCommand().Value == "" || f.needsLongProof() {
@@ -170,7 +170,7 @@ func (b *textWriter) failure(f *Failure, name string) {
 }
 
 // heading names a failure and gives its facts. It shortens the name so that the rate still fits.
-func (b *textWriter) heading(f *Failure, name string, maxLines int) {
+func (b *textWriter) heading(f *listedFailure, name string, maxLines int) {
 	width := maxLines*b.usableColumns() - rateColumns
 	b.paragraph(f.Label(), phrase.Truncate(name, width)+"; "+f.Facts(), maxLines)
 }

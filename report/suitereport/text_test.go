@@ -103,8 +103,8 @@ func TestTheTextNeverCutsWhatExplainsAFailure(t *testing.T) {
 			s.Runs[12+i].Problems[0].Headline = fmt.Sprint(strings.Repeat("It crashed. ", rng.IntN(40)), i)
 		}
 		described, _, _ := strings.Cut(unwrapped(written(t, s.WriteText)), "page: ")
-		for _, f := range s.Sum() {
-			for _, want := range []string{f.displayName(), f.tracking().Example.Headline} {
+		for _, f := range s.listedFailures() {
+			for _, want := range []string{f.DisplayName(), f.Details().Example.Headline} {
 				if !strings.Contains(described, want) {
 					t.Fatalf("%q is cut in\n%s", want, described)
 				}
@@ -135,7 +135,7 @@ func TestTheExampleIsAWholeRunOfItsOwn(t *testing.T) {
 	s := searchNights(t, foundOnce+"v2 node_died:oops plan node_died:oops grid node_died:oops")
 	s.Runs[0].Cut = true
 	for _, want := range []string{"run 2", "run 0 (cut short by the budget)"} {
-		if f := s.Sum()[0]; f.runName(f.Runs[0]) != want {
+		if f := s.listedFailures()[0]; f.runName(f.Runs[0]) != want {
 			t.Errorf("got the example %q, want %q", f.runName(f.Runs[0]), want)
 		}
 		s.Runs = s.Runs[:2]

@@ -15,7 +15,7 @@ import (
 // can show failures over time. It returns the suite of the latest day, with the earlier days in its
 // Nights field, or nil if the runs span fewer than two days.
 func suiteByDay(runs []runRow) *suitereport.Suite {
-	byDay := map[time.Time][]suitereport.SuiteRun{}
+	byDay := map[time.Time][]night.Run{}
 	for _, r := range runs {
 		if r.Run.Started.IsZero() {
 			continue
@@ -28,7 +28,7 @@ func suiteByDay(runs []runRow) *suitereport.Suite {
 	}
 	s := &suitereport.Suite{}
 	for day, rows := range byDay {
-		s.Nights = append(s.Nights, (&suitereport.Suite{Began: day, Runs: rows}).Results().Tonight())
+		s.Nights = append(s.Nights, (&suitereport.Suite{Results: night.Results{Began: day, Runs: rows}}).Tonight())
 	}
 	slices.SortFunc(s.Nights, func(a, b night.Night) int { return b.Began.Compare(a.Began) })
 	s.Began, s.Nights = s.Nights[0].Began, s.Nights[1:min(len(s.Nights), night.NightsKept)]
@@ -37,15 +37,15 @@ func suiteByDay(runs []runRow) *suitereport.Suite {
 }
 
 // suiteRun returns the run as the row of a suite.
-func (r *runRow) suiteRun() suitereport.SuiteRun {
-	row := suitereport.SuiteRun{Name: r.ID, System: r.Run.System, Workload: r.Run.Workload,
+func (r *runRow) suiteRun() night.Run {
+	row := night.Run{Name: r.ID, System: r.Run.System, Workload: r.Run.Workload,
 		FaultSet: render.List(r.Run.Faults), Link: path.Join("/run", r.ID)}
 	row.Group = row.System + " " + row.Workload + " " + row.FaultSet
 	row.Outcome = map[string]failure.Outcome{"VALID": failure.Valid, "INVALID": failure.Invalid,
 		"UNKNOWN":         failure.Unknown,
 		"HARNESS FAILURE": failure.Failed}[r.Status]
 	if row.Outcome != failure.NotRun {
-		row.Tell(r.Report) // copies the results from the report
+		suitereport.Tell(&row, r.Report) // copies the results from the report
 	}
 	return row
 }

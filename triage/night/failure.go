@@ -169,7 +169,7 @@ func (s *Results) failuresWith(plans []SavedPlan) []Failure {
 	}
 	var all []Failure
 	for _, f := range distinctFailures(nights, plans, renamed) {
-		f.addRuns(s.Runs, problems)
+		f.addRuns(s.runs(), problems)
 		f.trackPlans(s, plans)
 		listed := f.setState(nights)
 		if !listed && f.details.Plan == nil {

@@ -37,12 +37,12 @@ type Line struct {
 // Lines returns the lines of the suite, in the order of their first runs.
 func (s *Results) Lines() (all []*Line) {
 	byGroup := map[string][]*Run{}
-	for _, r := range s.Runs {
+	for _, r := range s.runs() {
 		if r.IsFolded() {
 			byGroup[r.Group] = append(byGroup[r.Group], r)
 		}
 	}
-	for _, r := range s.Runs {
+	for _, r := range s.runs() {
 		switch runs := byGroup[r.Group]; {
 		case !r.IsFolded():
 			all = append(all, &Line{Run: *r})

@@ -39,7 +39,7 @@ func (s *Results) isReplaced(p SavedPlan) bool {
 // plan needs. Call it when runs or plans have changed.
 func AssignRuns(s *Results) {
 	claimants := slices.DeleteFunc(slices.Clone(s.Plans), s.onlyPasses)
-	for _, r := range s.Runs {
+	for _, r := range s.runs() {
 		for i, p := range r.Problems {
 			if p.Sent != "" {
 				r.setNeeds(i, r.needsOf(&p, claimants))
@@ -52,7 +52,7 @@ func AssignRuns(s *Results) {
 // the same read then belong to another bug.
 func (s *Results) onlyPasses(p SavedPlan) bool {
 	has := func(o failure.Observation) bool {
-		return slices.ContainsFunc(s.Runs, func(r *Run) bool { return p.isPlanOf(r) && r.Observed == o })
+		return slices.ContainsFunc(s.runs(), func(r *Run) bool { return p.isPlanOf(r) && r.Observed == o })
 	}
 	return has(failure.Passed) && !has(failure.Shown)
 }

@@ -99,7 +99,7 @@ func TestAFailureThatIsShrunkOnALaterNightIsNotNew(t *testing.T) {
 
 func TestASecondBugOfAReadOutlastsTheFixOfTheFirst(t *testing.T) {
 	s, tonight := secondNight(afterFinish)
-	for _, r := range s.passing(tonight, 3).Runs[2:] {
+	for _, r := range s.passing(tonight, 3).runs()[2:] {
 		r.PlanOf = afterFinish
 	}
 	if got := states(tonight); !cmp.Equal(got, map[string]State{afterFinish: Fixed, jobsDiffer: New}) {

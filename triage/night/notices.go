@@ -22,7 +22,7 @@ type Notice struct {
 // Notices returns tonight's notices: the new first, then errors before crashes, and then the rare
 // before the frequent.
 func (s *Results) Notices() (all []Notice) {
-	for _, r := range s.Runs {
+	for _, r := range s.runs() {
 		for _, seen := range r.Notices {
 			n := collect.FindOrAdd(&all, Notice{Notice: seen, System: r.System},
 				func(n Notice) bool { return n.System == r.System && n.Key() == seen.Key() })

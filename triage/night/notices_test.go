@@ -10,18 +10,18 @@ import (
 )
 
 func TestNoticesAreCountedAndNewOnlyOnce(t *testing.T) {
-	run := func(dir, message string) *Run {
-		return &Run{System: "kv", Group: "kv search", Outcome: failure.Valid, Dir: dir,
+	run := func(dir, message string) Run {
+		return Run{System: "kv", Group: "kv search", Outcome: failure.Valid, Dir: dir,
 			Notices: notice.List{{Message: message}}}
 	}
 	var results Results
 	for i, night := range []struct {
-		runs []*Run
+		runs []Run
 		want []string
 	}{
-		{[]*Run{run("", "old"), run("a", "old"), run("", "old")}, []string{"old 3 a false"}},
-		{[]*Run{run("b", "old"), run("c", "new")}, []string{"new 1 c true", "old 1 b false"}},
-		{[]*Run{run("d", "new")}, []string{"new 1 d false"}},
+		{[]Run{run("", "old"), run("a", "old"), run("", "old")}, []string{"old 3 a false"}},
+		{[]Run{run("b", "old"), run("c", "new")}, []string{"new 1 c true", "old 1 b false"}},
+		{[]Run{run("d", "new")}, []string{"new 1 d false"}},
 	} {
 		results.Runs = night.runs
 		var got []string

@@ -73,7 +73,7 @@ func (p *SavedPlan) isFor(o SavedPlan) bool {
 
 // hasRunsOf reports whether the night has runs of a system.
 func (s *Results) hasRunsOf(system string) bool {
-	return slices.ContainsFunc(s.Runs, func(r *Run) bool { return r.System == system })
+	return slices.ContainsFunc(s.runs(), func(r *Run) bool { return r.System == system })
 }
 
 // TakeOver moves the open failures for which wanted returns true from other to l.

@@ -14,7 +14,8 @@ import (
 func (s *story) passing(tonight *Results, runs int) *Results {
 	for range runs {
 		r := s.runOf("plan", false)
-		r.PlanOf, tonight.Runs = bug, append(tonight.Runs, r)
+		r.PlanOf = bug
+		tonight.Runs = append(tonight.Runs, r)
 	}
 	return tonight
 }
@@ -27,7 +28,7 @@ func TestRecordingANightTwiceCountsItsPassesOnce(t *testing.T) {
 	if open := s.failures.Open; len(open) != 1 || open[0].Passed != 5 {
 		t.Errorf("got %+v, want one failure with 5 passes", open)
 	}
-	if got := tonight.Verdict(); got != failure.Unknown {
+	if got := tonight.Judge(); got != failure.Unknown {
 		t.Errorf("the night is %v", got)
 	}
 }
@@ -81,21 +82,21 @@ func TestOpenFailureOfAnEarlierReleaseTakesItsNewName(t *testing.T) {
 
 func TestOpenFailureWithoutItsErrorFollowsItsPlan(t *testing.T) {
 	const former = "node crashed: cannot start"
-	crash := func(r Run, message string) *Run {
+	crash := func(r Run, message string) Run {
 		r.Problems = []failure.Problem{{Class: "node died", Message: message, Outcome: failure.Invalid}}
-		return &r
+		return r
 	}
 	s := &story{}
 	first := s.begin(true)
-	first.Runs = []*Run{crash(*first.Runs[0], "cannot start")}
+	first.Runs = []Run{crash(first.Runs[0], "cannot start")}
 	first.Plans = []SavedPlan{{System: "store", Failure: former, Needed: 3}}
 	s.end(first)
 
 	tonight := s.begin(true)
-	frequent := crash(*tonight.Runs[0], "cannot start; error: bad snapshot")
-	planned := crash(*frequent, "cannot start; error: bad log")
+	frequent := crash(tonight.Runs[0], "cannot start; error: bad snapshot")
+	planned := crash(frequent, "cannot start; error: bad log")
 	planned.Group, planned.PlanOf, planned.Search = "plan", former, false
-	tonight.Runs = []*Run{frequent, frequent, planned}
+	tonight.Runs = []Run{frequent, frequent, planned}
 	all := tonight.Failures()
 	if len(all) != 2 || all[0].State != New || all[1].State != Still || tonight.NeedsPlan(all[1]) {
 		t.Errorf("got %+v, want a new failure and one that still fails", all)

@@ -35,7 +35,7 @@ func (f *Failure) progressOf(s *Results, plan SavedPlan) Progress {
 		p.Passed = p.PassedOn[s.Branch]
 	}
 	failedOn := newInputSet(p.FailedOn)
-	for _, r := range s.Runs {
+	for _, r := range s.runs() {
 		if !p.isPlanOf(r) {
 			continue
 		}

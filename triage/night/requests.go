@@ -45,7 +45,7 @@ func (q Request) isSame(o Request) bool {
 // Requests adds up tonight's runs. It leaves out the runs of saved plans and regression files: they
 // repeat a few requests, whose refusal may be a fix.
 func (s *Results) Requests() (sums []Request) {
-	for _, r := range s.Runs {
+	for _, r := range s.runs() {
 		if r.Outcome == failure.NotRun || r.PlanOf != "" || r.Observed != "" {
 			continue
 		}
@@ -96,7 +96,7 @@ func (s *Results) greenRequests() []Request {
 // nextGreenRequests returns [Night.GreenRequests] for tonight. A green night that has no evidence
 // for a request keeps the earlier figures: it may have tried the request too rarely to miss it.
 func (s *Results) nextGreenRequests() []Request {
-	if v := s.Verdict(); v != failure.Valid && v != failure.CutShort {
+	if v := s.Judge(); v != failure.Valid && v != failure.CutShort {
 		return s.greenRequests()
 	}
 	tonight := s.Requests()

@@ -17,7 +17,7 @@ func nightAfter(last *Results, runs ...[]Request) *Results {
 		*s = last.HandOn()
 	}
 	for i, requests := range runs {
-		s.Runs = append(s.Runs, &Run{Name: fmt.Sprint("run ", i), Group: "g", System: "store",
+		s.Runs = append(s.Runs, Run{Name: fmt.Sprint("run ", i), Group: "g", System: "store",
 			Outcome: failure.Valid, Requests: requests})
 	}
 	return s
@@ -53,7 +53,7 @@ func TestANightMissesEvidenceThatChanceDoesNotExplain(t *testing.T) {
 		{"it was removed", submits(1, 20, 50), read(6), false},
 	} {
 		s := nightAfter(nightAfter(nil, c.green...), c.tonight...)
-		if got := s.Verdict(); (got == failure.Unknown) != c.isLost {
+		if got := s.Judge(); (got == failure.Unknown) != c.isLost {
 			t.Errorf("%s: the night is %s: %q", c.why, got, s.Doubts())
 		}
 	}
@@ -74,7 +74,7 @@ func TestTheLastGreenNightOutlastsOtherNights(t *testing.T) {
 		t.Errorf("got %q, want %q", got, want)
 	}
 	s = nightAfter(s, submits(1, 0, 0)[0][1:]) // the user removes the write
-	if s = nightAfter(s, submits(2, 0, 50)...); s.Verdict() != failure.Valid {
+	if s = nightAfter(s, submits(2, 0, 50)...); s.Judge() != failure.Valid {
 		t.Errorf("a write that came back has a past: %q", s.Doubts())
 	}
 }
@@ -82,8 +82,8 @@ func TestTheLastGreenNightOutlastsOtherNights(t *testing.T) {
 func TestReplaysAreNoEvidenceForRequests(t *testing.T) {
 	s := nightAfter(nightAfter(nil, submits(1, 20, 50)...),
 		submits(1, 0, 50)[0], submits(1, 9, 9)[0])
-	if s.Runs[1].Observed = failure.Passed; s.Verdict() != failure.Unknown {
-		t.Errorf("the night is %s", s.Verdict())
+	if s.Runs[1].Observed = failure.Passed; s.Judge() != failure.Unknown {
+		t.Errorf("the night is %s", s.Judge())
 	}
 }
 

@@ -16,28 +16,43 @@ import (
 	"github.com/raftcheck/raftcheck/triage/failure"
 )
 
-// Results are the runs of one night, with what the night knows of earlier nights. The fields are
-// those of suite.json.
+// Results are the runs of one night, with what the night knows of earlier nights. They are a part
+// of suite.json.
 type Results struct {
 	// File is the suite file, or [ExploreFile].
-	File string
+	File string `json:"file"`
 	// Branch is the branch of the store's repository, or "" if it is not known.
-	Branch string
-	Began  time.Time
-	Took   time.Duration
+	Branch string        `json:"branch,omitempty"`
+	Began  time.Time     `json:"began"`
+	Took   time.Duration `json:"took_ns"`
 	// Shard is the shard that ran, such as "1/3". Missing names the missing shards of a merged suite.
-	Shard   string
-	Missing []string
-	Runs    []*Run
+	Shard   string   `json:"shard,omitempty"`
+	Missing []string `json:"missing,omitempty"`
+	// Runs are in the order in which they were planned.
+	Runs []Run `json:"runs"`
 	// Lost says that the open failures of earlier nights could not be read, and how to recover.
-	Lost string
+	Lost string `json:"lost,omitempty"`
 	// Nights summarizes the earlier nights, the latest first.
-	Nights   []Night
-	Plans    []SavedPlan
-	Commits  []Commit
-	Owners   []Owner
-	Known    []KnownIssue
-	Controls []Control
+	Nights []Night `json:"nights,omitempty"`
+	// Plans are the saved plans of the failures that were not fixed when the night began.
+	Plans []SavedPlan `json:"plans,omitempty"`
+	// Commits are the commits that introduced failures, as far as they are known.
+	Commits []Commit `json:"commits,omitempty"`
+	// Owners say who is responsible for which failures; the first match counts.
+	Owners []Owner `json:"owners,omitempty"`
+	// Known says how often each known issue of the suite occurred.
+	Known []KnownIssue `json:"known_issues,omitempty"`
+	// Controls has the latest result of each control, which may be from an earlier night.
+	Controls []Control `json:"controls,omitempty"`
+}
+
+// runs returns a pointer to each of s.Runs.
+func (s *Results) runs() []*Run {
+	all := make([]*Run, len(s.Runs))
+	for i := range all {
+		all[i] = &s.Runs[i]
+	}
+	return all
 }
 
 // ExploreFile takes the place of the suite file in the results of raftcheck explore.
@@ -68,7 +83,7 @@ func (s *Results) shards() int {
 // Tally counts the runs by outcome.
 func (s *Results) Tally() failure.Tally {
 	t := failure.Tally{}
-	for _, r := range s.Runs {
+	for _, r := range s.runs() {
 		t[r.Outcome]++
 	}
 	return t
@@ -85,7 +100,7 @@ type Counts struct {
 // Counts counts the runs and the replays.
 func (s *Results) Counts() Counts {
 	c := Counts{failure.Tally{}, failure.Tally{}}
-	for _, r := range s.Runs {
+	for _, r := range s.runs() {
 		if r.PlanOf == "" {
 			c.Runs[r.Outcome]++
 		} else {
@@ -129,7 +144,7 @@ func (s *Results) Offers() (entries []string) {
 
 // Searches reports whether the suite has a search or repeats saved plans.
 func (s *Results) Searches() bool {
-	return slices.ContainsFunc(s.Runs, func(r *Run) bool { return r.Search || r.PlanOf != "" })
+	return slices.ContainsFunc(s.runs(), func(r *Run) bool { return r.Search || r.PlanOf != "" })
 }
 
 // HandOn returns what the next night starts from: the summaries of tonight and of earlier nights,
@@ -153,11 +168,11 @@ func (s *Results) HandOn() (next Results) {
 	return next
 }
 
-// Verdict returns the outcome of the night: the worst outcome of its lines, ignoring known issues.
+// Judge returns the outcome of the night: the worst outcome of its lines, ignoring known issues.
 // Runs that were not made leave the night unknown, or [failure.CutShort] if only the budget was the
 // reason. The night is also unknown if it has an [Uncertainty], or an open failure that is not
 // proven fixed.
-func (s *Results) Verdict() failure.Outcome {
+func (s *Results) Judge() failure.Outcome {
 	count, cut, lines := failure.Tally{}, 0, 0
 	for _, l := range s.Lines() {
 		if l.IsInconclusive() {

@@ -1,7 +1,9 @@
 package night
 
 import (
+	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/finding/notice"
@@ -136,4 +138,22 @@ func (r *Run) Beside() time.Duration {
 		return 0
 	}
 	return max(r.Took-r.TimeLimit, 0)
+}
+
+// Fail marks the run as failed for these reasons.
+func (r *Run) Fail(why ...string) {
+	r.Why, r.Problems = why, []failure.Problem{failure.HarnessProblem(strings.Join(why, "\n"))}
+}
+
+// Title returns the name of the run without its seed, so that the title is the same each night.
+func (r *Run) Title() string {
+	switch {
+	case r.Number > 1:
+		return fmt.Sprintf("%s, run %d", r.Group, r.Number)
+	case r.Number == 1:
+		return r.Group
+	case r.System != "": // a search of an earlier release has no groups
+		return strings.TrimSpace(r.System + " " + r.Workload)
+	}
+	return r.Name // a suite that the first release wrote
 }

@@ -188,7 +188,7 @@ func (p *SavedPlan) isEntryOf(k KnownIssue) bool {
 func (s *Results) TracksPlans() bool {
 	isBlocked := func(p SavedPlan) bool { return p.Blocked != "" }
 	return s.Searches() || slices.ContainsFunc(s.Plans, isBlocked) ||
-		slices.ContainsFunc(s.Runs, func(r *Run) bool { return r.Attached })
+		slices.ContainsFunc(s.runs(), func(r *Run) bool { return r.Attached })
 }
 
 // plansToCarry returns the plans that the next night needs, updated with tonight's runs. It marks
@@ -287,7 +287,7 @@ func (p *SavedPlan) recordFailure(s *Results, f *Failure) {
 	p.NameTaken = slices.ContainsFunc(s.Known, byIssue) || slices.ContainsFunc(s.Plans, byPlan)
 	p.FailedOn = slices.Clone(p.FailedOn)
 	failedOn := newInputSet(p.FailedOn)
-	for _, r := range s.Runs {
+	for _, r := range s.runs() {
 		mayHaveBug := r.System == p.System &&
 			(r.IsFolded() || f.symptomIndex(r, r.sortedProblems()) >= 0)
 		if !mayHaveBug {

@@ -67,7 +67,7 @@ func (f *Failure) measureSearch(s *Results) (e SearchEvidence) {
 
 // searchRuns returns tonight's completed runs of the searches that cover setup.
 func (s *Results) searchRuns(system string, setup SearchSetup) []*Run {
-	return slices.DeleteFunc(slices.Clone(s.Runs), func(r *Run) bool {
+	return slices.DeleteFunc(s.runs(), func(r *Run) bool {
 		return r.System != system || !r.SearchSetup.covers(setup) ||
 			r.Cut || r.Outcome == failure.NotRun
 	})
@@ -125,7 +125,7 @@ func (p *SavedPlan) replaysNeeded(search SearchEvidence) int {
 // expectedSearchPasses returns how many passes a search that has yet to run will probably add to
 // the evidence of a plan. The search may get only half of the budget.
 func (s *Results) expectedSearchPasses(p *SavedPlan) int {
-	if !slices.ContainsFunc(s.Runs, func(r *Run) bool {
+	if !slices.ContainsFunc(s.runs(), func(r *Run) bool {
 		return r.System == p.System && r.Outcome == failure.NotRun &&
 			r.SearchSetup.covers(p.Search.Setup)
 	}) {

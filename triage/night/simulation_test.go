@@ -36,8 +36,8 @@ type story struct {
 }
 
 // runOf returns a run of tonight's build.
-func (s *story) runOf(group string, fails bool) *Run {
-	r := &Run{Group: group, System: "store", Outcome: failure.Valid, Observed: failure.Passed,
+func (s *story) runOf(group string, fails bool) Run {
+	r := Run{Group: group, System: "store", Outcome: failure.Valid, Observed: failure.Passed,
 		Inputs: []runfacts.Input{{Kind: runfacts.Build, Digest: fmt.Sprint("build ", s.number)}}}
 	if fails {
 		r.Name, r.Dir, r.Outcome, r.Observed = group, group, failure.Invalid, failure.Shown
@@ -52,7 +52,7 @@ func (s *story) begin(found bool) *Results {
 	search := s.runOf("search", found)
 	search.Search, search.Observed = true, ""
 	return &Results{Began: time.Date(2030, 1, s.number, 0, 0, 0, 0, time.UTC), Took: time.Hour,
-		Runs: []*Run{search}, Nights: s.earlier, Plans: slices.Clone(s.failures.Open)}
+		Runs: []Run{search}, Nights: s.earlier, Plans: slices.Clone(s.failures.Open)}
 }
 
 var usualSearch = SearchSetup{Digest: "usual", Budget: time.Hour}
@@ -64,7 +64,7 @@ func (s *story) searching(tonight *Results, runs int, fail bool) []*Run {
 		r.Search, r.SearchSetup, r.Observed = true, usualSearch, ""
 		tonight.Runs = append(tonight.Runs, r)
 	}
-	return tonight.Runs[len(tonight.Runs)-runs:]
+	return tonight.runs()[len(tonight.Runs)-runs:]
 }
 
 // failedSearchRuns returns how many runs of a search fail on a build with the bug.
@@ -79,7 +79,7 @@ func (s *story) failedSearchRuns() (failed int) {
 
 // replaysBefore returns how many replays a night wants before a search with this setup.
 func replaysBefore(tonight Results, setup SearchSetup) int {
-	tonight.Runs = []*Run{{Group: "search", System: "store", Search: true, SearchSetup: setup}}
+	tonight.Runs = []Run{{Group: "search", System: "store", Search: true, SearchSetup: setup}}
 	return tonight.RunsWanted(tonight.Plans[0])
 }
 
@@ -122,7 +122,8 @@ func (s *story) closesWithin(nights int, share float64) bool {
 		tonight := s.begin(false)
 		for range min(replaysBefore(*tonight, usualSearch), runsOfPlans) {
 			r := s.runOf("plan", s.rng.Float64() < share)
-			if r.PlanOf, tonight.Runs = bug, append(tonight.Runs, r); r.Outcome == failure.Invalid {
+			r.PlanOf = bug
+			if tonight.Runs = append(tonight.Runs, r); r.Outcome == failure.Invalid {
 				break
 			}
 		}

@@ -147,7 +147,7 @@ func (s *Results) Tonight() Night {
 		n.Ended = s.Began.Add(s.Took)
 	}
 	byGroup := map[string][]*Run{}
-	for _, r := range s.Runs {
+	for _, r := range s.runs() {
 		if byGroup[r.Group] == nil {
 			n.Groups = append(n.Groups, NightGroup{Group: r.Group, System: r.System, Search: r.Search,
 				PlanOf: r.PlanOf})

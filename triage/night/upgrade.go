@@ -12,7 +12,7 @@ import (
 
 // Upgrade converts the results in a suite.json of version 1. It keeps what they already have.
 func (s *Results) Upgrade() {
-	for _, r := range s.Runs {
+	for _, r := range s.runs() {
 		r.upgrade()
 	}
 	for i := range s.Nights {

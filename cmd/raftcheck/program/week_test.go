@@ -17,6 +17,7 @@ import (
 	"github.com/raftcheck/raftcheck/campaign/resultfiles"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/internal/testkit/testenv"
+	"github.com/raftcheck/raftcheck/report/suitereport"
 	"github.com/raftcheck/raftcheck/run/cli/exit"
 	"github.com/raftcheck/raftcheck/triage/failure"
 )
@@ -98,7 +99,7 @@ func testWeek(t *testing.T, work string, week []morning) {
 			t.Fatal(err)
 		}
 		var got []string
-		for _, f := range s.Sum() {
+		for _, f := range suitereport.NewNightTable(s).Failures {
 			got = append(got, fmt.Sprintf("%s %s, for %s, since %s, last good %s", f.State, f.Name(),
 				f.Owner, programOf(f.SinceBuild), programOf(f.GoodBuild)))
 			got[len(got)-1] = strings.ReplaceAll(got[len(got)-1], ", for ,", ",")

@@ -14,6 +14,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/store"
 	"github.com/raftcheck/raftcheck/report/suitereport"
 	"github.com/raftcheck/raftcheck/run"
+	"github.com/raftcheck/raftcheck/triage/night"
 )
 
 func main() {
@@ -27,8 +28,8 @@ func main() {
 		if err != nil {
 			log.Fatal(err)
 		}
-		rep, row := checked.Report(), suitereport.SuiteRun{}
-		row.Tell(rep)
+		rep, row := checked.Report(), night.Run{}
+		suitereport.Tell(&row, rep)
 		fmt.Printf("\n# %s\n", filepath.Base(path))
 		for _, p := range row.Causes() {
 			fmt.Print(knownissue.Entry("", p.Failure(), now))
