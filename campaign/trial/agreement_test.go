@@ -4,10 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"os"
 	"path/filepath"
-	"strings"
 	"sync"
 	"testing"
 	"testing/synctest"
@@ -23,6 +21,7 @@ import (
 	"github.com/raftcheck/raftcheck/command/suite"
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/config"
+	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/run"
 	"github.com/raftcheck/raftcheck/run/cli/exit"
 	"github.com/raftcheck/raftcheck/run/runtest"
@@ -73,18 +72,10 @@ func TestCommandsAgreeOnAFix(t *testing.T) {
 	} {
 		for name, command := range commands {
 			t.Run(c.name+"/"+name, func(t *testing.T) {
-				dir := t.TempDir()
-				t.Chdir(dir)
-				write(t, "plan.yaml", regressionFile)
-				var out strings.Builder
 				s := &script{runs: c.runs}
-				synctest.Test(t, func(t *testing.T) {
-					err := command(t, run.Env{Stdout: &out, Stderr: io.Discard, Simulate: s.simulate}, dir)
-					if got, _ := exit.CodeOf(err); got != c.want || c.made > 0 && s.made != c.made {
-						t.Errorf("exit code %d after %d runs, want %d after %d: %v\n%s", got, s.made, c.want,
-							c.made, err, &out)
-					}
-				})
+				if got, out := ask(t, s, command); got != c.want || c.made > 0 && s.made != c.made {
+					t.Errorf("exit code %d after %d runs, want %d after %d\n%s", got, s.made, c.want, c.made, out)
+				}
 			})
 		}
 	}
@@ -95,17 +86,27 @@ type script struct {
 	mu   sync.Mutex
 	runs []runtest.Run
 	made int
+	// isFinite makes any further run take the rest of the budget. Otherwise the runs repeat.
+	isFinite bool
 }
 
 func (s *script) simulate(ctx context.Context, q run.Request) run.Result {
-	var r runtest.Run
-	if q.Config.Concurrency == clients {
-		s.mu.Lock()
-		r = s.runs[s.made%len(s.runs)]
-		s.made++
-		s.mu.Unlock()
+	if q.Config.Concurrency != clients {
+		return runtest.Run{}.Simulate(ctx, q)
 	}
-	return r.Simulate(ctx, q)
+	s.mu.Lock()
+	n := s.made
+	s.made++
+	s.mu.Unlock()
+	if s.isFinite && n >= len(s.runs) {
+		<-ctx.Done()
+		return run.Result{Cut: true}
+	}
+	res := s.runs[n%len(s.runs)].Simulate(ctx, q)
+	if res.Report != nil {
+		res.Report.Run.Builds = []history.Build{{Digest: "sha256:new"}}
+	}
+	return res
 }
 
 func write(t *testing.T, path, text string) {
@@ -153,22 +154,31 @@ func checkFile(t *testing.T, env run.Env, dir string) error {
 
 const suiteFile = "budget: 30m\nruntime: fake\nsearch: {faults: [partition-leader]}\n"
 
-func night(t *testing.T, env run.Env, text string) error {
+func night(t *testing.T, env run.Env, text, shard string) error {
 	write(t, "night.yaml", text)
-	return suite.Run(t.Context(), env, "night.yaml", suite.Options{Store: "store", Out: "out", Jobs: 1,
-		SearchJobs: 1, BudgetExhausted: "unknown", Overrides: pflag.NewFlagSet("", 0)})
+	opts := suite.Options{Store: "store", Out: "out", Jobs: 1, SearchJobs: 1,
+		BudgetExhausted: "unknown", Overrides: pflag.NewFlagSet("", 0)}
+	if err := opts.Shard.Set(shard); err != nil && shard != "" {
+		t.Fatal(err)
+	}
+	return suite.Run(t.Context(), env, "night.yaml", opts)
 }
 
 func nightWithFile(t *testing.T, env run.Env, _ string) error {
-	return night(t, env, suiteFile+"regressions: [plan.yaml]\n")
+	return night(t, env, suiteFile+"regressions: [plan.yaml]\n", "")
 }
 
 func nightWithOpenFailure(t *testing.T, env run.Env, _ string) error {
+	openFailure(t)
+	return night(t, env, suiteFile, "")
+}
+
+// openFailure leaves the failure open, as an earlier night would.
+func openFailure(t *testing.T) {
 	write(t, "out/open/night-9785bb.json", fmt.Sprintf(`{"schema": 1, "suite": "night.yaml", "open": [{
 		"system": "raftkv", "failure": "lost update", "file": "lost-update.yaml", "text": %q,
 		"rate": {"failed": %d, "runs": %d}, "needed": %d, "last": "1999-12-31T00:00:00Z"}]}`,
 		regressionFile, rate.Failed, rate.Runs, rate.PassesNeeded()))
-	return night(t, env, suiteFile)
 }
 
 func gate(t *testing.T, env run.Env, dir string) error {

@@ -20,14 +20,16 @@ import (
 	"github.com/raftcheck/raftcheck/report/render"
 	"github.com/raftcheck/raftcheck/run"
 	"github.com/raftcheck/raftcheck/run/cli/terminal"
-	"github.com/raftcheck/raftcheck/triage/confidence"
 	"github.com/raftcheck/raftcheck/triage/failure"
+	"github.com/raftcheck/raftcheck/triage/ledger"
 	"github.com/raftcheck/raftcheck/triage/night"
 )
 
-// Trial repeats one plan until its [confidence.Proof] is decided.
+// Trial repeats one plan until a run shows the failure, or enough runs have passed.
 type Trial struct {
-	confidence.Proof
+	ledger.Series
+	// Needed is the number of passes that end the trial.
+	Needed int
 	// MeasureRate makes the trial continue after a run has shown the failure, until Needed runs count
 	// as evidence.
 	MeasureRate bool
@@ -50,7 +52,7 @@ type Trial struct {
 	others                    []otherFailure
 }
 
-// AcceptHint precedes the command that accepts a change; see [confidence.Proof.CanAccept].
+// AcceptHint precedes the command that accepts a change; see [ledger.Series.CanAccept].
 const AcceptHint = "if this change is intended, or is the fix, accept it:"
 
 // otherFailure is a failure other than the target, with the directories of the runs that showed it.
@@ -75,15 +77,23 @@ type Run struct {
 // Stop starts no further runs of the trial.
 func (t *Trial) Stop() { t.stopped = true }
 
+// Status returns what the runs of the trial prove by themselves.
+func (t *Trial) Status() ledger.Status {
+	return ledger.Record{Needed: t.Needed}.Status(t.Round(), "")
+}
+
+// IsFutile reports whether the trial has been given up, since too few of its runs are evidence.
+func (t *Trial) IsFutile() bool { return t.HasChanged() || t.Status().IsFutile() }
+
 // remainingRuns returns how many more runs the trial takes, including those in progress.
 func (t *Trial) remainingRuns() int {
 	switch {
-	case t.stopped || t.Err != nil:
+	case t.stopped || t.Err != nil || t.IsFutile():
 		return 0
-	case t.MeasureRate && !t.IsFutile():
-		return max(t.Needed-t.Rate.Runs, 0)
+	case t.MeasureRate:
+		return max(t.Needed-t.Rate().Runs, 0)
 	}
-	return t.RunsWanted()
+	return t.Status().RunsWanted()
 }
 
 // IsOver reports whether the trial takes no more runs.
@@ -152,10 +162,8 @@ func (t *Trial) recordRun(q run.Request, res run.Result) {
 	r := Run{Result: res, Request: q, Row: t.Row, target: t.Target}
 	r.Row.Workload, r.Row.Seed, r.Row.TimeLimit = q.Config.Workload, q.Config.Seed, q.Config.TimeLimit
 	r.Evidence = resultfiles.FillRow(&r.Row, res, t.OutDir, t.Known)
-	r.Row.Observed = t.Add(r.Evidence)
-	if r.Row.Observed == failure.Inconclusive {
-		r.Row.WhyInconclusive = t.Why
-	}
+	entry := t.Add(r.Evidence)
+	r.Row.Observed, r.Row.WhyInconclusive = entry.Result, entry.Why
 	for _, p := range t.Target.OthersIn(r.Evidence) {
 		other := collect.FindOrAdd(&t.others, otherFailure{Problem: p},
 			func(o otherFailure) bool { return o.Failure() == p.Failure() && o.Known == p.Known })

@@ -14,6 +14,7 @@ import (
 	"github.com/raftcheck/raftcheck/run"
 	"github.com/raftcheck/raftcheck/triage/confidence"
 	"github.com/raftcheck/raftcheck/triage/failure"
+	"github.com/raftcheck/raftcheck/triage/ledger"
 )
 
 // The origins of a failure, which say which builds have it.
@@ -165,8 +166,8 @@ type failingPlan struct {
 	replaysBegun, inProgress int
 	// failuresOnOld and failuresOnNew count the replays in which that build showed the finding.
 	failuresOnOld, failuresOnNew int
-	// onNew is the rate of the finding in the replays on NEW.
-	onNew confidence.Rate
+	// onNew has the replays on NEW.
+	onNew ledger.Round
 	// inconclusive counts the replays in which a run could not have shown the finding.
 	inconclusive int
 }

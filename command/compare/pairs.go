@@ -9,6 +9,7 @@ import (
 	"github.com/raftcheck/raftcheck/command/reproduce"
 	"github.com/raftcheck/raftcheck/run"
 	"github.com/raftcheck/raftcheck/triage/failure"
+	"github.com/raftcheck/raftcheck/triage/ledger"
 )
 
 // The two builds, as indexes.
@@ -239,7 +240,7 @@ func (p *failingPlan) recordReplay(replay *pair, inOld, inNew bool) {
 	}
 	if evidence := replay.owner.view(replay.evidence[newSide]); !evidence.Cut {
 		o, _ := p.target.Observe(evidence)
-		p.onNew.Add(o)
+		p.onNew.Add(ledger.Entry{Result: o, Runs: 1})
 	}
 	if inOld {
 		p.failuresOnOld++
@@ -261,8 +262,8 @@ func (p *failingPlan) recordReplay(replay *pair, inOld, inNew bool) {
 func (g *gate) saveRates() {
 	for _, f := range g.findings {
 		for _, p := range f.plans {
-			if p.example.Dir != "" && p.onNew.Runs > 0 && f.field == "" { // replay knows no fields
-				rate := reproduce.NewMeasured(p.example.Evidence(), p.target, p.onNew)
+			if p.example.Dir != "" && p.onNew.Rate().Runs > 0 && f.field == "" { // replay knows no fields
+				rate := reproduce.NewMeasured(p.example.Evidence(), p.target, p.onNew.Rate())
 				_ = reproduce.SaveRates(p.example.Dir, f.name, rate) // a replay can measure it again
 			}
 		}

@@ -118,7 +118,7 @@ func (g *gate) nextRegression() *campaign.Job {
 // regressionEnded records a run of a regression file. If the run shows a failure that the file is
 // not about, that failure is replayed as if the search had found it.
 func (g *gate) regressionEnded(f *regressionFile, r trial.Run) {
-	f.Passed = f.trial.Passes()
+	f.Passed = f.trial.Status().Passes
 	p := r.Request.Plan()
 	g.recordIdentity(newSide, p, r.Result)
 	switch shown := r.Row.Observed == failure.Shown; {
@@ -136,7 +136,7 @@ func (g *gate) regressionEnded(f *regressionFile, r trial.Run) {
 		return
 	case shown:
 		f.Result = fileKnown
-	case f.trial.IsRuledOut():
+	case f.trial.Status().IsFixed():
 		f.Result = filePassed
 	}
 	g.recordSingleRun(p, r.Result, r.Evidence)
@@ -164,8 +164,8 @@ func (f *regressionFile) result(opts Options) result {
 		r.advice = fixBugAdvice(f.Headline, failure.PageOf(f.Run), f.replay)
 	case fileUnfinished:
 		r.outcome = undecided
-		r.text += " (" + f.trial.Shortfall() + ")"
-		r.reason = "The regression file " + f.File + " did not finish: " + f.trial.Shortfall()
+		r.text += " (" + f.trial.Status().Shortfall() + ")"
+		r.reason = "The regression file " + f.File + " did not finish: " + f.trial.Status().Shortfall()
 		r.advice.text = "Check that the file's faults and workload can run on NEW, then compare again."
 		if !f.trial.IsOver() {
 			r.advice.effort = opts.twiceTheBudget()

@@ -16,8 +16,8 @@ import (
 	"github.com/raftcheck/raftcheck/report/runreport"
 	"github.com/raftcheck/raftcheck/run"
 	"github.com/raftcheck/raftcheck/run/settings"
-	"github.com/raftcheck/raftcheck/triage/confidence"
 	"github.com/raftcheck/raftcheck/triage/failure"
+	"github.com/raftcheck/raftcheck/triage/ledger"
 	"github.com/raftcheck/raftcheck/triage/night"
 )
 
@@ -91,14 +91,10 @@ type FoundFailure struct {
 	FirstRun run.Result
 	Number   int
 	run.Plan
-	// ReplayCount counts the replays of FirstRun. Rate counts only the replays that could have shown
-	// the failure.
-	ReplayCount int
-	Rate        confidence.Rate
+	// Replays has the replays of FirstRun.
+	Replays ledger.Series
 	// Reuse has separate rates for the replays in reused containers and in new containers.
-	Reuse confidence.ReuseCheck
-
-	target failure.Target // decides whether a replay shows the failure
+	Reuse ledger.ReuseCheck
 }
 
 // Name returns the name of the failure. It does not depend on the checker that found it.
@@ -153,7 +149,7 @@ func (s *Search) Next() (*campaign.Job, error) {
 		s.replayQueue = s.replayQueue[1:]
 		q, err := s.Request(f.Plan)
 		q.NewContainers = q.NewContainers || f.Reuse.WantsNewContainers()
-		q.EndsEarlyFor = s.endOnFailures(func(name string) bool { return name == f.target.Name })
+		q.EndsEarlyFor = s.endOnFailures(func(name string) bool { return name == f.Replays.Target.Name })
 		return s.job(q, func(res run.Result) { s.recordReplay(f, res) }), err
 	}
 	failedFast := s.FailFast && len(s.Failures) > 0
@@ -337,7 +333,7 @@ func (s *Search) recordRun(f FoundFailure, r Run) {
 	s.countFaults(res.Report)
 	if cause, ok := s.causeOf(&r.Row); ok {
 		f.Problem, f.FirstRun = cause, res
-		f.target = failure.TargetOf(r.Evidence, cause.Failure())
+		f.Replays.Target = failure.TargetOf(r.Evidence, cause.Failure())
 		s.recordFailure(&f, &r)
 	}
 	s.Ended(r)
@@ -381,11 +377,8 @@ func (s *Search) Adopt(r Run) bool {
 }
 
 func (s *Search) recordReplay(f *FoundFailure, res run.Result) {
-	f.ReplayCount++
 	evidence := res.Evidence()
-	observed, _ := f.target.Observe(evidence)
-	f.Rate.Add(observed)
-	f.Reuse.Add(evidence, observed)
+	f.Reuse.Add(evidence, f.Replays.Add(evidence).Result)
 	if s.Adopt(Run{Result: res, Plan: f.Plan}) {
 		return
 	}

@@ -1,6 +1,7 @@
 package explore
 
 import (
+	"slices"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -48,9 +49,10 @@ func TestFailuresAreGroupedByCause(t *testing.T) {
 		invalidRun("linearizability", "phantom value")} {
 		s.recordReplay(s.Failures[0], res)
 	}
-	if f := s.Failures[0]; f.ReplayCount != 2 || f.Rate != (confidence.Rate{Failed: 1, Runs: 1}) {
-		t.Errorf("%d runs had the rate %v, want 1 of 1: another failure is no evidence",
-			f.ReplayCount, f.Rate)
+	if runs := s.Failures[0].Replays; runs.Rate() != (confidence.Rate{Failed: 1, Runs: 2}) ||
+		!slices.Equal(runs.Target.Others, []string{"phantom value"}) {
+		t.Errorf("got the rate %v beside %q, want 1 of 2: a failure that may hide it lowers its rate",
+			runs.Rate(), runs.Target.Others)
 	}
 }
 

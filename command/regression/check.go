@@ -168,7 +168,7 @@ func runTrial(ctx context.Context, env run.Env, t *Test, opts CheckOptions) *res
 		case failure.Passed:
 			r.build = buildOf(res.Result)
 		case failure.Inconclusive:
-			if opts.Accept && runs.CanAccept {
+			if opts.Accept && runs.CanAccept() {
 				r.changedRun = cmp.Or(r.changedRun, &res)
 				runs.Stop()
 			}
@@ -194,17 +194,18 @@ func (r *result) conclusion() (failure.Outcome, string) {
 		isBack = fmt.Sprintf("the failure %q is back", name)
 		isGone = fmt.Sprintf("the failure %q did not occur", name)
 	}
+	status := r.proof.Status()
 	switch {
 	case r.shownBy != nil:
 		return r.shownBy.Row.Outcome, fmt.Sprintf("%s%s\n         raftcheck show %s", isBack,
 			buildOf(r.shownBy.Result), shell.Quote(r.shownBy.Dir))
 	case r.err != nil:
 		return failure.Failed, "raftcheck could not complete its runs"
-	case !r.proof.IsRuledOut():
-		return failure.Unknown, r.proof.Shortfall()
+	case !status.IsFixed():
+		return failure.Unknown, status.Shortfall()
 	}
-	text := fmt.Sprintf("%s in %s%s", isGone, phrase.Count(r.proof.Passes(), "run"), r.build)
-	if needed := r.Rate.PassesNeeded(); r.proof.Passes() < needed {
+	text := fmt.Sprintf("%s in %s%s", isGone, phrase.Count(status.Passes, "run"), r.build)
+	if needed := r.Rate.PassesNeeded(); status.Passes < needed {
 		text += fmt.Sprintf("\n         ruling out a failure that occurs in %v runs needs %d "+
 			"passes", r.Rate, needed)
 	}
@@ -213,7 +214,7 @@ func (r *result) conclusion() (failure.Outcome, string) {
 
 // nextSteps returns the lines that follow the conclusion. flags are those of the user's command.
 func (r *result) nextSteps(flags []string) (lines []string) {
-	if r.proof.IsFutile() && r.proof.CanAccept {
+	if r.proof.IsFutile() && r.proof.CanAccept() {
 		command := slices.Concat([]string{run.ReplayCommand(r.Path)}, flags, []string{"--accept"})
 		lines = []string{trial.AcceptHint, "  " + strings.Join(command, " ")}
 	}

@@ -26,6 +26,7 @@ import (
 	"github.com/raftcheck/raftcheck/run/settings"
 	"github.com/raftcheck/raftcheck/triage/confidence"
 	"github.com/raftcheck/raftcheck/triage/failure"
+	"github.com/raftcheck/raftcheck/triage/ledger"
 )
 
 // Test is the content of a regression file.
@@ -281,7 +282,7 @@ func (t *Test) neededFaults(steps []nemesis.Step) []string {
 // Trial returns the series of runs that checks a prepared test. request builds the request for each
 // run.
 func (t *Test) Trial(request run.Requester) *trial.Trial {
-	return &trial.Trial{Proof: confidence.Proof{Target: t.Target, Needed: t.Runs},
+	return &trial.Trial{Series: ledger.Series{Target: t.Target, OtherBuild: true}, Needed: t.Runs,
 		TimeLimit: t.Config.TimeLimit,
 		Request:   func(n int) (run.Request, error) { return request(t.NthRun(n)) }}
 }

@@ -23,6 +23,7 @@ import (
 	"github.com/raftcheck/raftcheck/run/settings"
 	"github.com/raftcheck/raftcheck/triage/confidence"
 	"github.com/raftcheck/raftcheck/triage/failure"
+	"github.com/raftcheck/raftcheck/triage/ledger"
 )
 
 // finish measures the failure rate of the shrunk plan, and writes its files. winner is the plan
@@ -97,7 +98,7 @@ type measurement struct {
 	confidence.Rate
 	// sample has the runs that the shrinker made. Rate may count more runs, since [Keep] starts it
 	// from the replays that the search has already made.
-	sample confidence.Sample
+	sample ledger.Series
 	build  string // describes the build and the runtime of the runs
 	// biased reports that no new run failed, so that Rate includes the runs that selected the
 	// candidate.

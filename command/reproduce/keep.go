@@ -18,6 +18,7 @@ import (
 	"github.com/raftcheck/raftcheck/run"
 	"github.com/raftcheck/raftcheck/run/cli/terminal"
 	"github.com/raftcheck/raftcheck/triage/confidence"
+	"github.com/raftcheck/raftcheck/triage/ledger"
 )
 
 // KeepOptions are the options of [Keep].
@@ -27,7 +28,7 @@ type KeepOptions struct {
 	// Replayed counts the replays that the plan of the run has had already. Reuse has the same counts
 	// separately for reused and for new containers.
 	Replayed confidence.Rate
-	Reuse    confidence.ReuseCheck
+	Reuse    ledger.ReuseCheck
 	// OtherRuns are the directories of further runs that showed the failure.
 	OtherRuns []string
 	// OneIn says that one in this many runs of the search showed the failure. If no replay fails, the
@@ -48,7 +49,7 @@ type Kept struct {
 	Replayed, Rate confidence.Rate
 	// Reuse counts the runs of the saved plan and of the written plan separately for reused and for
 	// new containers.
-	Reuse confidence.ReuseCheck
+	Reuse ledger.ReuseCheck
 	// Shrunk reports that a smaller or focused plan has replaced the plan of the saved run.
 	Shrunk bool
 	// StoryRun and Needs are set if the plan is a shrunk story, see [campaign.Plan.ReplaysStory].
@@ -62,7 +63,7 @@ type Kept struct {
 // even if ctx has ended or no run can be made. It prints only to env.Stderr.
 func Keep(ctx context.Context, env run.Env, runDir string, opts KeepOptions) (Kept, error) {
 	if dir := runWithShortestStory(ctx, env, runDir, opts); dir != runDir {
-		runDir, opts.Replayed, opts.Reuse = dir, confidence.Rate{}, confidence.ReuseCheck{}
+		runDir, opts.Replayed, opts.Reuse = dir, confidence.Rate{}, ledger.ReuseCheck{}
 	}
 	saved, err := store.Open(opts.Store, runDir)
 	if err != nil {
@@ -120,7 +121,7 @@ func Keep(ctx context.Context, env run.Env, runDir string, opts KeepOptions) (Ke
 func (s *planShrinker) savedMeasurement() measurement {
 	saved := s.replay
 	m := measurement{Plan: focus.AsSaved(saved.Config, saved.Schedule.FaultSteps()), asSaved: true,
-		sample: confidence.Sample{Target: s.target}}
+		sample: ledger.Series{Target: s.target}}
 	m.sample.Target.RestrictFaults(campaign.KindsOf(m.Steps()))
 	if saved.ReplaysStory() && saved.Schedule.HasClientSteps() { // the saved run followed a story
 		m.Plan = saved.ToRun()

@@ -1,7 +1,6 @@
 package reproduce
 
 import (
-	"cmp"
 	"errors"
 	"io/fs"
 	"maps"
@@ -29,8 +28,8 @@ type savedRates struct {
 	Series map[string][]Measured `json:"series,omitempty"`
 }
 
-// Measured counts the runs of a saved run's plan that showed a failure, and those that passed. The
-// other fields are zero where the runs were like the saved run.
+// Measured is an item of ratesFile. It counts the runs of a saved run's plan that showed a failure,
+// and those that passed. The other fields are zero where the runs were like the saved run.
 type Measured struct {
 	Invalid int `json:"invalid"`
 	Valid   int `json:"valid"`
@@ -61,13 +60,6 @@ func NewMeasured(saved failure.Run, target failure.Target, r confidence.Rate) Me
 
 func (m Measured) counts() confidence.Rate {
 	return confidence.Rate{Failed: m.Invalid, Runs: m.Invalid + m.Valid}
-}
-
-func (m Measured) buildName() string {
-	if m.OtherBuild {
-		return "an earlier build"
-	}
-	return "the original build"
 }
 
 func (s *savedRates) add(name string, series ...Measured) {
@@ -143,50 +135,4 @@ func (r *replay) readSeries(saved *store.Run) ([]Measured, error) {
 		return m.Runtime != r.measured.Runtime || m.ExactTargets != r.measured.ExactTargets ||
 			m.Story != r.measured.Story || m.Setup != r.measured.Setup
 	}), err
-}
-
-// baselineOf returns the rate against which a fix is proved, or zero if no build has failed. It
-// adds up the runs of each build, and takes the build that fails least often: a partial fix may
-// have made the failure rarer. Of equal rates it takes the one with more runs.
-func baselineOf(series []Measured) Measured {
-	var sums []Measured
-	for _, m := range series {
-		sameTest := func(sum Measured) bool {
-			sameBuild := !m.OtherBuild && !sum.OtherBuild || sameBuilds(m.Builds, sum.Builds)
-			return sameBuild && m.OtherSystem == sum.OtherSystem
-		}
-		// If the original build always passed, the plan may not fail on this machine. So forget the
-		// earlier measurements of that build, unless they have more runs.
-		if !m.OtherBuild && m.Invalid == 0 {
-			sums = slices.DeleteFunc(sums,
-				func(sum Measured) bool { return sameTest(sum) && sum.counts().Runs <= m.Valid })
-		}
-		samePlan := func(sum Measured) bool { return sameTest(sum) && sum.Until == m.Until }
-		if i := slices.IndexFunc(sums, samePlan); i >= 0 {
-			m.Invalid, m.Valid = m.Invalid+sums[i].Invalid, m.Valid+sums[i].Valid
-			sums = slices.Delete(sums, i, i+1)
-		}
-		sums = append(sums, m)
-	}
-	sums = slices.DeleteFunc(sums, func(m Measured) bool { return m.Invalid == 0 })
-	if len(sums) == 0 {
-		return Measured{}
-	}
-	return slices.MinFunc(sums, func(a, b Measured) int {
-		return cmp.Or(cmp.Compare(a.counts().Share(), b.counts().Share()), b.Invalid-a.Invalid)
-	})
-}
-
-// hasFailedBefore reports whether builds have shown the failure in the saved run or in a replay.
-func (r *replay) hasFailedBefore(builds []history.Build) bool {
-	failedInSavedRun := r.Failed() && sameBuilds(builds, r.History.Header.Builds)
-	failedInReplay := func(m Measured) bool { return m.Invalid > 0 && sameBuilds(m.Builds, builds) }
-	return failedInSavedRun || slices.ContainsFunc(r.series, failedInReplay)
-}
-
-// sameBuilds reports whether two runs are known to have tested the same programs.
-func sameBuilds(a, b []history.Build) bool {
-	return len(a) > 0 && slices.EqualFunc(a, b, func(a, b history.Build) bool {
-		return a.Digest != "" && b.Digest != "" && a.Same(b)
-	})
 }

@@ -24,7 +24,8 @@ func TestTheBaselineIsTheLowestRateOfAnyBuildThatHasFailed(t *testing.T) {
 			totals[n].Failed += m.Invalid
 			totals[n].Runs += m.Invalid + m.Valid
 		}
-		got := baselineOf(r.series).counts()
+		r.baseline = r.baselineOf(r.series)
+		got := r.baseline.LowestRate()
 		isMeasured := got == confidence.Rate{}
 		for n, total := range totals {
 			hasFailed := total.Failed > 0
@@ -32,7 +33,8 @@ func TestTheBaselineIsTheLowestRateOfAnyBuildThatHasFailed(t *testing.T) {
 			if hasFailed && (got.Failed == 0 || got.Share() > total.Share()) {
 				t.Errorf("seed %d: the baseline is %v, but a build failed in only %v", seed, got, total)
 			}
-			if r.hasFailedBefore(buildsOf(n)) != hasFailed {
+			r.measured = Measured{OtherBuild: true, Builds: buildsOf(n)}
+			if r.hasBug() != hasFailed {
 				t.Errorf("seed %d: a build with the rate %v has failed before: %v", seed, total, !hasFailed)
 			}
 		}
@@ -43,20 +45,20 @@ func TestTheBaselineIsTheLowestRateOfAnyBuildThatHasFailed(t *testing.T) {
 }
 
 func TestWhichRateIsTheBaseline(t *testing.T) {
-	always := Measured{Invalid: 6}
+	always, r := Measured{Invalid: 6}, replay{Plan: &campaign.Plan{History: &history.History{}}}
 	for _, c := range []struct {
 		why  string
 		next Measured
 		want string
 	}{
 		{"replays of one build add up", Measured{Invalid: 1, Valid: 1}, "7 of 8"},
-		{"those of another cut do not", Measured{Invalid: 2, Until: 1}, "6 of 6"},
+		{"those of another cut do not", Measured{Invalid: 9, Until: 1}, "6 of 6"},
 		{"the plan does not fail on this machine", Measured{Valid: 20}, "0 of 0"},
 		{"another system file may avoid the bug", Measured{Valid: 20, OtherSystem: true}, "6 of 6"},
 		{"a failed attempt at a fix is no sign of a lower rate",
 			Measured{Invalid: 1, OtherBuild: true, Builds: buildsOf(1)}, "6 of 6"},
 	} {
-		if got := baselineOf([]Measured{always, c.next}).counts().String(); got != c.want {
+		if got := r.baselineOf([]Measured{always, c.next}).LowestRate().String(); got != c.want {
 			t.Errorf("%s: got %s, want %s", c.why, got, c.want)
 		}
 	}

@@ -23,8 +23,8 @@ import (
 	"github.com/raftcheck/raftcheck/run/catalog"
 	"github.com/raftcheck/raftcheck/run/cli/exit"
 	"github.com/raftcheck/raftcheck/run/cli/terminal"
-	"github.com/raftcheck/raftcheck/triage/confidence"
 	"github.com/raftcheck/raftcheck/triage/failure"
+	"github.com/raftcheck/raftcheck/triage/ledger"
 )
 
 // ReplayOptions are the options of [Replay].
@@ -88,14 +88,14 @@ func Replay(ctx context.Context, env run.Env, ref string, opts ReplayOptions) er
 	}
 	r.useBaseline()
 	if r.OtherBuild && opts.UntilProved && !opts.NoEarlyStop {
-		opts.Runs = cmp.Or(r.baseline.counts().PassesNeeded(), opts.Runs)
+		opts.Runs = cmp.Or(r.baseline.Needed, opts.Runs)
 	}
 	r.acceptChanges(opts.Accept)
 	runs, err := r.run(ctx, opts.Runs)
-	if runs.proof.IsFutile() && runs.proof.CanAccept && !opts.Accept {
+	if runs.IsFutile() && runs.CanAccept() && !opts.Accept {
 		fmt.Fprintf(env.Stdout, "%s\n  %s --accept\n", trial.AcceptHint, terminal.Sanitize(opts.Command))
 	}
-	measured := runs.sample.Rate()
+	measured := runs.Rate()
 	isBuildKnown := !r.OtherBuild || len(r.measured.Builds) > 0
 	if measured.Runs > 0 && isBuildKnown {
 		if err := r.saveRate(saved); err != nil {
@@ -125,13 +125,10 @@ type replay struct {
 	originalConfig config.Config
 	lastDir        string // directory of the run that ended last
 	noEarlyStop    bool
-	// series has the earlier measurements that apply to this replay. baseline is the rate against
-	// which a fix is proved, and measured is the rate of this replay.
-	series             []Measured
-	baseline, measured Measured
-	// testsFix reports that one failure, or enough passes, decide the replay. Otherwise it measures a
-	// rate. hasFailed reports that the replay tests another build, which has shown the failure before.
-	testsFix, hasFailed bool
+	// series has the earlier measurements that apply to this replay, and measured is its own.
+	series   []Measured
+	baseline baseline
+	measured Measured
 }
 
 // openReplay opens the plan of a saved run, finds its builds, and says what its runs start. The
@@ -195,24 +192,23 @@ func (r *replay) noteEditedSystem(command string) {
 // useBaseline adopts the rate and the optional faults from earlier replays. It also cuts off the
 // end of the plan.
 func (r *replay) useBaseline() {
-	r.baseline = baselineOf(r.series)
+	r.baseline = r.baselineOf(r.series)
 	if !r.KnowsBuilds() {
 		// A running cluster may be redeployed at any time. So the first replay that shows the failure
 		// measures the rate, and later replays are taken to test a fix.
 		terminal.PrintNotes(r.env.Stderr, []string{"raftcheck cannot tell which build a running " +
 			"cluster has, so it may differ from the build of the saved run"})
-		r.OtherBuild = r.OtherBuild || r.baseline.Invalid > 0
+		r.OtherBuild = r.OtherBuild || r.baseline.Needed > 0
 	}
 	until := r.Target.FirstSeen(r.Evidence)
-	r.Target.Others = collect.Distinct(slices.Concat(r.Target.Others, r.baseline.Others))
-	r.Target.Faults = without(r.Target.Faults, r.baseline.Optional)
-	if r.OtherBuild && r.baseline.Invalid == 0 {
+	r.Target.Others = collect.Distinct(slices.Concat(r.Target.Others, r.baseline.like.Others))
+	r.Target.Faults = without(r.Target.Faults, r.baseline.like.Optional)
+	if r.OtherBuild && r.baseline.Needed == 0 {
 		terminal.PrintNotes(r.env.Stderr, []string{"the failure rate is not known yet, so " +
 			"valid runs will not prove a fix"})
 	} else if r.OtherBuild { // the rate depends on the length of the plan
-		until = r.baseline.Until
+		until = r.baseline.like.Until
 	}
-	r.testsFix = r.OtherBuild && (r.baseline.Invalid > 0 || !r.KnowsBuilds())
 	r.measured.Until = r.Cut(until)
 	r.measured.OtherBuild = r.OtherBuild
 }
@@ -228,14 +224,12 @@ func (r *replay) acceptChanges(isAsked bool) {
 
 // record updates r.measured after a run. It takes the builds from the run's report, since a build
 // that raftcheck compiles cannot be identified before a run.
-func (r *replay) record(res trial.Run, sample *confidence.Sample) {
-	m, counted := &r.measured, NewMeasured(r.Evidence, sample.Target, sample.Rate())
+func (r *replay) record(res trial.Run, runs *ledger.Series) {
+	m, counted := &r.measured, NewMeasured(r.Evidence, runs.Target, runs.Rate())
 	m.Invalid, m.Valid = counted.Invalid, counted.Valid
 	m.Optional, m.Others = counted.Optional, counted.Others
 	if r.OtherBuild && r.KnowsBuilds() && res.Report != nil {
 		m.Builds = res.Report.Run.Builds
-		r.hasFailed = r.hasFailedBefore(m.Builds)
-		r.testsFix = r.testsFix && !r.hasFailed
 	}
 }
 

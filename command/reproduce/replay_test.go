@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/raftcheck/raftcheck/campaign"
+	"github.com/raftcheck/raftcheck/campaign/trial"
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/store"
@@ -18,11 +19,12 @@ import (
 )
 
 func TestAReplayEndsWhenMoreRunsWouldNotChangeTheResult(t *testing.T) {
-	other := func(baseline confidence.Rate) replay {
-		return replay{testsFix: baseline.Failed > 0,
-			baseline: NewMeasured(failure.Run{}, failure.Target{}, baseline)}
+	other := func(rate confidence.Rate) replay {
+		r := replay{Plan: &campaign.Plan{History: &history.History{}, OtherBuild: true}}
+		r.baseline = r.baselineOf([]Measured{NewMeasured(failure.Run{}, failure.Target{}, rate)})
+		return r
 	}
-	same := replay{Plan: &campaign.Plan{}}
+	same := replay{Plan: &campaign.Plan{History: &history.History{}}}
 	always := confidence.Rate{Failed: 6, Runs: 6} // four passes rule it out
 	for _, c := range []struct {
 		why          string
@@ -40,7 +42,8 @@ func TestAReplayEndsWhenMoreRunsWouldNotChangeTheResult(t *testing.T) {
 		{"its rate is the first that is measured", other(confidence.Rate{}), 1, 1, false},
 		{"the previous rate is unknown", other(confidence.Rate{}), 0, 99, false},
 	} {
-		got := c.r.reasonToStop(confidence.Rate{Failed: c.failed, Runs: c.runs})
+		c.r.measured = Measured{Invalid: c.failed, Valid: c.runs - c.failed, OtherBuild: c.r.OtherBuild}
+		got := c.r.reasonToStop()
 		if (got != "") != c.early {
 			t.Errorf("%s: got %q, want an early end: %v", c.why, got, c.early)
 		}
@@ -59,9 +62,14 @@ func TestTheOutcomeOfAReplay(t *testing.T) {
 		{failure.Tally{valid: 1, unknown: 1, failed: 1}, failed},
 		{failure.Tally{invalid: 1, unknown: 1, failed: 1}, invalid},
 	} {
-		proof := confidence.Proof{Rate: confidence.Rate{Runs: c.runs.Decided()},
-			Inconclusive: c.runs[unknown]}
-		if got := (&replayResults{outcomes: c.runs, proof: &proof}).outcome(); got != c.want {
+		var runs trial.Trial
+		runs.Target = failure.Named("stale read")
+		for outcome, n := range c.runs {
+			for range n {
+				runs.Add(failure.Run{Outcome: outcome})
+			}
+		}
+		if got := outcomeOf(&runs, c.runs); got != c.want {
 			t.Errorf("%v: %v, want %v", c.runs, got, c.want)
 		}
 	}
@@ -152,8 +160,8 @@ func TestARateHoldsOnlyForItsSetup(t *testing.T) {
 		if err := errors.Join(saveErr, err, readErr, saved.Close()); err != nil {
 			t.Fatal(err)
 		}
-		if rate := baselineOf(series); (rate.Invalid > 0) != c.holds || (out.Len() == 0) != c.holds {
-			t.Errorf("%+v: got the rate %v and the note %q", c, rate.counts(), &out)
+		if rate := r.baselineOf(series).Rate; (rate.Failed > 0) != c.holds || (out.Len() == 0) != c.holds {
+			t.Errorf("%+v: got the rate %v and the note %q", c, rate, &out)
 		}
 	}
 }

@@ -16,8 +16,8 @@ import (
 	"github.com/raftcheck/raftcheck/report/render"
 	"github.com/raftcheck/raftcheck/run"
 	"github.com/raftcheck/raftcheck/run/cli/exit"
-	"github.com/raftcheck/raftcheck/triage/confidence"
 	"github.com/raftcheck/raftcheck/triage/failure"
+	"github.com/raftcheck/raftcheck/triage/ledger"
 )
 
 // planShrinker looks for a short plan that reproduces a failure often.
@@ -32,7 +32,7 @@ type planShrinker struct {
 	reserve  time.Duration  // the part of the budget that is kept for measuring the result
 	movable  bool           // see [regression.Test]
 
-	reuse confidence.ReuseCheck // counts the runs that measure a rate
+	reuse ledger.ReuseCheck // counts the runs that measure a rate
 
 	outOfTime      bool              // the budget ended before a smaller plan was decided
 	lastFailure    string            // directory of the latest run that showed the failure
@@ -94,8 +94,8 @@ func shrinkPlan(ctx context.Context, r *replay, savedDir string, opts ShrinkOpti
 // reproduced reports whether a run showed the failure again.
 func (s *planShrinker) reproduced(res run.Result) bool { return s.target.ShowsIn(res.Evidence()) }
 
-func (s *planShrinker) newSample(c run.Plan) confidence.Sample {
-	return confidence.Sample{Target: focus.Target(c, s.target)}
+func (s *planShrinker) newSample(c run.Plan) ledger.Series {
+	return ledger.Series{Target: focus.Target(c, s.target)}
 }
 
 // shrinkWinner returns the smallest part of the winner of a tournament that still fails. It starts
@@ -120,7 +120,7 @@ func (s *planShrinker) shrinkWinner(ctx context.Context, winner *entrant) run.Pl
 // came with it. It prints a line for each run, and removes the runs that showed no failure.
 // reuse chooses the runs that get new containers; nil for none.
 func (s *planShrinker) runAll(
-	ctx context.Context, reuse *confidence.ReuseCheck,
+	ctx context.Context, reuse *ledger.ReuseCheck,
 	next func() (*run.Plan, func(explore.Run)),
 ) {
 	if s.err != nil {
@@ -133,7 +133,7 @@ func (s *planShrinker) runAll(
 		}
 		s.seed++
 		q, err := s.request(c.Unrolled(s.seed))
-		q.OptionalFaults = campaign.KindsOf(c.Steps()) // a [confidence.Sample] learns which are needed
+		q.OptionalFaults = campaign.KindsOf(c.Steps()) // a [ledger.Series] learns which are needed
 		q.NewContainers = q.NewContainers || reuse != nil && reuse.WantsNewContainers()
 		ended := func(res run.Result) { s.endRun(c, explore.Run{Result: res, Plan: q.Plan()}, onEnd) }
 		return &campaign.Job{Request: q, Ended: ended, Interrupted: ended}, err

@@ -11,17 +11,17 @@ import (
 	"github.com/raftcheck/raftcheck/campaign"
 	"github.com/raftcheck/raftcheck/campaign/focus"
 	"github.com/raftcheck/raftcheck/command/explore"
-	"github.com/raftcheck/raftcheck/triage/confidence"
+	"github.com/raftcheck/raftcheck/triage/ledger"
 )
 
 // entrant is a candidate in a tournament, with its results so far.
 type entrant struct {
 	run.Plan
-	rank                           int               // its position among the candidates of its run
-	runsBegun, runsEnded, failures int               // numbers of runs
-	took                           time.Duration     // the time of the runs that have ended
-	sample                         confidence.Sample // of the runs that have ended
-	lastFailure                    string            // directory of the latest run that failed
+	rank                           int           // its position among the candidates of its run
+	runsBegun, runsEnded, failures int           // numbers of runs
+	took                           time.Duration // the time of the runs that have ended
+	sample                         ledger.Series // of the runs that have ended
+	lastFailure                    string        // directory of the latest run that failed
 }
 
 // cautiousRate estimates the share of runs that fail, with caution: 4 of 5 is better than 1 of 1.

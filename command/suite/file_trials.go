@@ -14,6 +14,7 @@ import (
 	"github.com/raftcheck/raftcheck/report/render"
 	"github.com/raftcheck/raftcheck/run"
 	"github.com/raftcheck/raftcheck/triage/failure"
+	"github.com/raftcheck/raftcheck/triage/ledger"
 	"github.com/raftcheck/raftcheck/triage/night"
 )
 
@@ -83,7 +84,7 @@ func (f *fileTrial) recordRun(r trial.Run) {
 		return
 	}
 	row.Group += ", replaced runs"
-	row.Number = s.opts.Shard.runNumber(f.Inconclusive)
+	row.Number = s.opts.Shard.runNumber(f.Status().Inconclusive)
 	row.Name = fmt.Sprintf("%s run %d", row.Group, row.Number)
 	s.summary.Runs = append(s.summary.Runs, row)
 	fmt.Fprintf(s.env.Stderr, "an inconclusive run of %s does not count: %s\n",
@@ -98,14 +99,14 @@ func (f *fileTrial) conclude(ctx context.Context, until time.Time) {
 		return
 	}
 	switch row := s.rowOf(f.unfilled[0].Name); {
-	case f.IsShown():
+	case f.Round().IsShown():
 		f.removeRows(0)
 	case f.Err != nil:
 		resultfiles.FillRow(row, run.Result{Failure: f.Err}, s.opts.Out, nil)
 		f.removeRows(1)
 	case f.IsFutile():
-		row.Outcome, row.Why = failure.Unknown, []string{f.Shortfall()}
-		row.Problems = []failure.Problem{{Outcome: failure.Unknown, Text: f.Shortfall(),
+		row.Outcome, row.Why = failure.Unknown, []string{f.Status().Shortfall()}
+		row.Problems = []failure.Problem{{Outcome: failure.Unknown, Text: f.Status().Shortfall(),
 			Property: f.first.FaultSet + ": too few runs could show its failure"}}
 		f.removeRows(1)
 	case ctx.Err() != nil:
@@ -124,23 +125,25 @@ func (f *fileTrial) conclude(ctx context.Context, until time.Time) {
 // needs many runs, would leave every night incomplete.
 func (f *fileTrial) addUpPasses() {
 	s, needed := f.night, f.first.test.Runs
-	earlierPasses := s.summary.PassesOf(f.first.Group)
-	passesTonight := 0
+	record := ledger.Record{Passed: s.summary.PassesOf(f.first.Group)}
+	record.Needed = record.Passed + s.opts.Shard.share(max(needed-record.Passed, 0))
+	var tonight ledger.Round
 	for _, r := range s.summary.Runs {
-		if r.Group == f.first.Group && r.Observed == failure.Passed {
-			passesTonight++
+		if r.Group == f.first.Group {
+			tonight.Add(ledger.Entry{Result: r.Observed, Runs: 1})
 		}
 	}
-	if earlierPasses >= needed || passesTonight >= s.opts.Shard.share(needed-earlierPasses) {
+	status := record.Status(tonight, "")
+	if status.IsFixed() {
 		f.removeRows(0)
-		if passesTonight == 0 {
+		if status.NewPasses == 0 {
 			s.addNote("%s was not run tonight, because the regression files run in rotation", f.first.Group)
 		}
 		return
 	}
 	f.removeRows(1)
 	f.explainRows(fmt.Sprintf("%d of %s have passed; passes accumulate across nights, and a larger "+
-		"--budget allows more runs", earlierPasses+passesTonight,
+		"--budget allows more runs", status.Passes,
 		phrase.Count(needed, "required run")), true)
 }
 

@@ -136,14 +136,14 @@ func (x *search) followUpOptions(f *night.Failure) reproduce.KeepOptions {
 	replayed := &explore.FoundFailure{}
 	for _, found := range x.Failures {
 		isOwn := found.Name() == f.Failure() && slices.Contains(runs, found.FirstRun.Dir)
-		if isOwn && found.ReplayCount > 0 {
+		if isOwn && found.Replays.Len() > 0 {
 			replayed = found
 			f.Dir = found.FirstRun.Dir
 		}
 	}
 	opts := x.night.keepOptions(*f)
 	opts.Jobs = x.night.opts.SearchJobs
-	opts.Replayed, opts.Reuse = replayed.Rate, replayed.Reuse
+	opts.Replayed, opts.Reuse = replayed.Replays.Rate(), replayed.Reuse
 	opts.OtherRuns = slices.DeleteFunc(runs, func(dir string) bool { return dir == f.Dir })
 	return opts
 }

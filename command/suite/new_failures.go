@@ -1,6 +1,7 @@
 package suite
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"fmt"
@@ -15,6 +16,7 @@ import (
 	"github.com/raftcheck/raftcheck/command/reproduce"
 	"github.com/raftcheck/raftcheck/report/render"
 	"github.com/raftcheck/raftcheck/triage/failure"
+	"github.com/raftcheck/raftcheck/triage/ledger"
 	"github.com/raftcheck/raftcheck/triage/night"
 )
 
@@ -111,9 +113,13 @@ func (s *suite) savePlan(
 		s.removePlanFile(p.File)
 	}
 	p.Text, p.File, p.Link = string(text), kept.Path, resultfiles.RelativeLink(s.opts.Out, kept.Path)
-	p.Group, p.Shrunk = s.groupOf(f.Dir, p.Group), kept.Shrunk
-	p.Rate, p.Blocked = kept.Rate, ""
-	p.Needed = night.PassesNeeded(p)
+	p.Shrunk, p.Blocked = kept.Shrunk, ""
+	var inputs ledger.Inputs
+	if i := slices.IndexFunc(s.summary.Runs, func(r night.Run) bool { return r.Dir == f.Dir }); i >= 0 {
+		r := &s.summary.Runs[i]
+		p.Group, inputs = cmp.Or(s.groupOf(r), p.Group), r.TestedInputs()
+	}
+	p.Record = p.WithNewPlan(kept.Rate, inputs)
 	p.ReplaysFailed, p.Replays = kept.Replayed.Failed, kept.Replayed.Runs
 	p.Reuse = nil
 	if kept.Reuse.Warning() != "" {
@@ -121,23 +127,17 @@ func (s *suite) savePlan(
 	}
 }
 
-// groupOf returns the combination whose settings the run in dir had, or else fallback.
-func (s *suite) groupOf(dir, fallback string) string {
-	for i := range s.summary.Runs {
-		r := &s.summary.Runs[i]
-		if r.Dir != dir {
-			continue
-		}
-		if r.PlanOf == "" {
-			return r.Group
-		}
-		for _, p := range s.summary.Plans {
-			if p.System == r.System && p.Failure == r.PlanOf {
-				return p.Group
-			}
+// groupOf returns the combination whose settings a run had, or "".
+func (s *suite) groupOf(r *night.Run) string {
+	if r.PlanOf == "" {
+		return r.Group
+	}
+	for _, p := range s.summary.Plans {
+		if p.System == r.System && p.Failure == r.PlanOf {
+			return p.Group
 		}
 	}
-	return fallback
+	return ""
 }
 
 // updateEntries drafts the known issues of open failures.

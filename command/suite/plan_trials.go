@@ -11,9 +11,12 @@ import (
 	"github.com/raftcheck/raftcheck/campaign/trial"
 	"github.com/raftcheck/raftcheck/command/regression"
 	"github.com/raftcheck/raftcheck/command/reproduce"
+	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/internal/stdext/collect"
 	"github.com/raftcheck/raftcheck/report/render"
 	"github.com/raftcheck/raftcheck/run"
 	"github.com/raftcheck/raftcheck/triage/failure"
+	"github.com/raftcheck/raftcheck/triage/ledger"
 	"github.com/raftcheck/raftcheck/triage/night"
 )
 
@@ -29,8 +32,8 @@ type planTrial struct {
 	until time.Time
 }
 
-// longProofShare is the share of the budget for plans with long proofs, see [night.IsLongProof].
-// They would otherwise take half of the search's time for weeks.
+// longProofShare is the share of the budget for plans with long proofs (over [ledger.ThreeNights]
+// passes). They would otherwise take half of the search's time for weeks.
 const longProofShare = 0.1
 
 // planTrials returns a trial for each open failure whose plan can run tonight.
@@ -53,7 +56,7 @@ func (s *suite) planTrials(ctx context.Context) (all []*planTrial) {
 	}
 	until := time.Now().Add(time.Duration(longProofShare * float64(s.opts.Budget)))
 	for _, t := range all {
-		if len(s.searches) > 0 && night.IsLongProof(t.plan.Passed+t.Needed) {
+		if len(s.searches) > 0 && t.plan.Passed+t.Needed > ledger.ThreeNights {
 			t.until = until
 		}
 	}
@@ -101,11 +104,8 @@ func (t *planTrial) recordRun(r trial.Run) {
 	// Save the plan's earlier rate and tonight's rate in the run, so that its replay can prove a fix.
 	// If no replay failed when the plan was saved, the earlier rate is only an estimate.
 	if r.Row.Observed == failure.Shown && t.plan.ReplaysFailed > 0 {
-		earlier := reproduce.NewMeasured(r.Evidence, t.Target, t.plan.Rate)
-		earlier.OtherBuild = true
 		r.Row.Measured = []string{t.Target.Name}
-		_ = reproduce.SaveRates(r.Dir, t.Target.Name, earlier, // a replay can measure it again
-			reproduce.NewMeasured(r.Evidence, t.Target, t.Rate))
+		_ = reproduce.SaveRates(r.Dir, t.Target.Name, t.rates(r.Evidence)...) // a replay can measure them
 	}
 	x.addRow(group, r.Row, x.IsExample(&r.Row, r.Evidence))
 	label := t.plan.System + " plan of " + night.DisplayNameOfPlan(t.plan)
@@ -120,10 +120,21 @@ func (t *planTrial) recordRun(r trial.Run) {
 	}
 	if why := t.Target.WhyWeaker(r.Evidence); why != "" {
 		t.block(why)
-	} else if t.HasChanged() || t.IsFutile() && t.CanAccept {
-		t.block(t.Why)
+	} else if t.HasChanged() || t.IsFutile() && t.CanAccept() {
+		t.block(t.Status().Why)
 	}
 	x.night.saveProgress()
+}
+
+// rates returns the plan's rate on each earlier build, and then tonight's, as rates of a run's plan.
+func (t *planTrial) rates(r failure.Run) (all []reproduce.Measured) {
+	rates := t.plan.RatesByBuild()
+	for _, key := range collect.SortedKeys(rates) {
+		m := reproduce.NewMeasured(r, t.Target, rates[key])
+		m.OtherBuild, m.Builds = true, []history.Build{{Version: "of an earlier night " + key}}
+		all = append(all, m)
+	}
+	return append(all, reproduce.NewMeasured(r, t.Target, t.Rate()))
 }
 
 // block stops the trial, and records in the saved plan why tonight's settings cannot prove a fix.

@@ -21,6 +21,7 @@ import (
 	"github.com/raftcheck/raftcheck/run/cli/terminal"
 	"github.com/raftcheck/raftcheck/run/settings"
 	"github.com/raftcheck/raftcheck/triage/failure"
+	"github.com/raftcheck/raftcheck/triage/ledger"
 	"github.com/raftcheck/raftcheck/triage/night"
 	"github.com/raftcheck/raftcheck/triage/runfacts"
 )
@@ -36,7 +37,7 @@ type search struct {
 	inputs      []runfacts.Input // see [search.identifyInputs]
 	// setup marks the rows that count towards the rates of failures. It is zero during a follow-up,
 	// which adds only failed runs, and would inflate these rates.
-	setup night.SearchSetup
+	setup ledger.SearchSetup
 	// rowCount counts the rows of random runs and of saved plans, also from before a resumption.
 	rowCount int
 	// followedUp has the titles of the failures that [search.followUp] has dealt with.
@@ -184,7 +185,7 @@ func (x *search) run(ctx context.Context, until time.Time) (err error) {
 		x.setReserve()
 		x.setup = s.searchSetup(x.Space)
 		err = x.Run(ctx)
-		x.setup = night.SearchSetup{}
+		x.setup = ledger.SearchSetup{}
 		if campaign.DiskFull(err) {
 			break
 		}

@@ -13,12 +13,12 @@ import (
 	"github.com/raftcheck/raftcheck/internal/version"
 	"github.com/raftcheck/raftcheck/nemesis"
 	"github.com/raftcheck/raftcheck/run/settings"
-	"github.com/raftcheck/raftcheck/triage/night"
+	"github.com/raftcheck/raftcheck/triage/ledger"
 )
 
 // searchSetup identifies the search of a space, which has only the faults that this machine
 // supports. The version of raftcheck stands for the mix of runs and for the checkers.
-func (s *suite) searchSetup(space explore.Space) night.SearchSetup {
+func (s *suite) searchSetup(space explore.Space) ledger.SearchSetup {
 	base := space.Base
 	cfg := settings.Take(base, config.Config{}, settings.Build, settings.Machine)
 	cfg.Seed, cfg.SeedDrawn = 0, false
@@ -31,7 +31,7 @@ func (s *suite) searchSetup(space explore.Space) night.SearchSetup {
 		parts = append(parts, nemesis.Spec(f))
 	}
 	text, _ := json.Marshal(parts) // every run saves these settings as JSON
-	return night.SearchSetup{Digest: fmt.Sprintf("%.8x", sha256.Sum256(text)),
+	return ledger.SearchSetup{Digest: fmt.Sprintf("%.8x", sha256.Sum256(text)),
 		Budget: s.opts.Budget / time.Duration(len(s.searches))}
 }
 

@@ -21,15 +21,15 @@ var decisionRules = []struct {
 		[]string{"report", "triage/night", "run/runtest"},
 		"ask triage/failure or triage/night, without making up a report"},
 	{regexp.MustCompile(`^(stats\.Fisher|math\.Lgamma)\(`),
-		[]string{"triage/confidence", "triage/night", "internal/stats"},
-		"use confidence.Rate or confidence.Pairs"},
+		[]string{"triage/ledger", "triage/night", "internal/stats"},
+		"use package ledger, or confidence.Pairs"},
 	{regexp.MustCompile(`^math\.(Log|Pow)\(1 - `), []string{"triage/confidence"},
 		"use confidence.Rate.PassesNeeded"},
 	{regexp.MustCompile(`^(cause\.(Of|Explains)|former\.ID)\(`),
 		[]string{"triage/failure", "triage/former", "triage/night", "harness/check"},
 		"use failure.Target"},
 	{regexp.MustCompile(`^\w+(\.\w+)*\.RunsWanted\(\)`),
-		[]string{"triage/confidence", "triage/night", "campaign/trial"},
+		[]string{"triage/night", "campaign/trial"},
 		"run the plan with package trial"},
 }
 

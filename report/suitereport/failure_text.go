@@ -12,6 +12,7 @@ import (
 	"github.com/raftcheck/raftcheck/internal/text/shell"
 	"github.com/raftcheck/raftcheck/report/render"
 	"github.com/raftcheck/raftcheck/triage/failure"
+	"github.com/raftcheck/raftcheck/triage/ledger"
 	"github.com/raftcheck/raftcheck/triage/night"
 )
 
@@ -212,8 +213,8 @@ func (f *listedFailure) newLabel() string {
 func (f *listedFailure) describeOccurrences() string {
 	day := func(t time.Time) string { return t.UTC().Format(time.DateOnly) }
 	inBuild := func(build string) string { return render.Prefixed(" in build ", build) }
-	runs, nights := phrase.Count(f.Ran, "run"), f.Details().Nights
-	onlySearched := len(nights) > 0 && nights[0].Grid().Ran == 0
+	runs, tonight := phrase.Count(f.Ran, "run"), &f.Details().Nights[0]
+	onlySearched := tonight.Rate(ledger.Matrix).Runs == 0
 	switch {
 	case f.Details().Plan != nil && len(f.Runs) == 0:
 		return f.describeAbsence()
@@ -225,17 +226,13 @@ func (f *listedFailure) describeOccurrences() string {
 	case f.State == night.Unseen && onlySearched:
 		return runs + " did not show the failure, but it has no saved plan, " +
 			"and a search can miss it; last seen on " + day(f.Last)
-	case f.State == night.Unseen && f.Chance < night.ChanceLimit:
+	case f.State == night.Unseen && f.Details().Proof.VoidPasses() > 0:
 		return "absent from " + runs + ", though the build is the same; last seen on " + day(f.Last)
 	case f.State == night.Unseen:
 		return fmt.Sprintf("absent from %s, which happens by chance in %.0f %% of such nights; "+
-			"last seen on %s", runs, 100*f.Chance, day(f.Last))
+			"last seen on %s", runs, max(100*f.Chance, 1), day(f.Last))
 	}
-	text := fmt.Sprintf("%d of %s", f.Shown, runs)
-	if len(nights) > 0 { // empty if the failure was read from a file
-		text = nights[0].Describe()
-	}
-	text = "seen in " + text
+	text := "seen in " + describeRates(tonight)
 	switch {
 	case f.shownState() == backAgain:
 		text += "; back again" + inBuild(f.SinceBuild) + ", last seen on " + day(f.Last)
@@ -253,6 +250,25 @@ func (f *listedFailure) describeOccurrences() string {
 		return text + "; last good build for this failure: " + f.GoodBuild
 	}
 	return text + render.Prefixed("; last good build ", f.GoodBuild)
+}
+
+// describeRates says in how many runs of a night a failure occurred.
+func describeRates(n *night.NightRound) string {
+	inRuns, inReplays := n.Rate(ledger.Matrix, ledger.Search), n.Rate(ledger.Plan)
+	runs := fmt.Sprintf("%d of %s", inRuns.Failed, phrase.Count(inRuns.Runs, "run"))
+	if n.Rate(ledger.Matrix).Runs > 0 {
+		runs += " of the affected combinations"
+	} else if n.HasOtherGroups {
+		runs += " of its search"
+	}
+	replays := fmt.Sprintf("%d of %s", inReplays.Failed, phrase.Count(inReplays.Runs, "replay"))
+	switch {
+	case inReplays.Runs == 0:
+		return runs
+	case inRuns.Runs == 0:
+		return replays
+	}
+	return fmt.Sprintf("%s (and in %s)", runs, replays)
 }
 
 // Label returns the outcome of the failure as tables show it.

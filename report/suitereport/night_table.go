@@ -10,6 +10,7 @@ import (
 	"github.com/raftcheck/raftcheck/internal/stdext/collect"
 	"github.com/raftcheck/raftcheck/report/render"
 	"github.com/raftcheck/raftcheck/triage/failure"
+	"github.com/raftcheck/raftcheck/triage/ledger"
 	"github.com/raftcheck/raftcheck/triage/night"
 )
 
@@ -100,24 +101,23 @@ func NewNightTable(s *Suite) *NightTable {
 	return t
 }
 
-// cell returns the failure's cell for one night, given that night's counts and start time.
-func (f *listedFailure) cell(n *night.Count, began time.Time) nightCell {
-	day := began.UTC().Format(time.DateOnly)
-	switch {
-	case n.Shown > 0 && n.OnlyInPlans:
+// cell returns the failure's cell for the night that began at a time.
+func (f *listedFailure) cell(n *night.NightRound, began time.Time) nightCell {
+	day, rate := began.UTC().Format(time.DateOnly), n.ShownRate()
+	hint := day + ": in " + describeRates(n)
+	switch runs := cmp.Or(rate.Runs, n.Rate(ledger.Plan).Runs); {
+	case n.IsShown():
 		class, _ := render.Style(f.Outcome)
-		return nightCell{class, fmt.Sprintf("plan %d/%d", n.Shown, n.Ran), day + ": in " + n.Describe(),
-			n.Link}
-	case n.Shown > 0:
-		class, _ := render.Style(f.Outcome)
-		return nightCell{class, fmt.Sprintf("%d/%d", n.Shown, n.Ran),
-			day + ": in " + n.Describe(), n.Link}
+		sign := fmt.Sprintf("%d/%d", rate.Failed, runs)
+		if n.IsOnlyInReplays() {
+			sign = "plan " + sign
+		}
+		return nightCell{class, sign, hint, n.Link}
 	case n.MayHaveOccurred():
 		return nightCell{"unknown", "?", day + ": its findings occurred only together with another " +
 			"failure", n.Link}
-	case n.Ran+n.Plans.Ran > 0: // no check mark: the runs may have missed the failure by chance
-		return nightCell{"none", fmt.Sprintf("0/%d", cmp.Or(n.Ran, n.Plans.Ran)),
-			day + ": in " + n.Describe(), ""}
+	case runs > 0: // no check mark: the runs may have missed the failure by chance
+		return nightCell{"none", fmt.Sprintf("0/%d", runs), hint, ""}
 	}
 	return nightCell{"none", "·", day + ": no run could show it", ""}
 }

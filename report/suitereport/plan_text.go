@@ -7,42 +7,42 @@ import (
 
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
 	"github.com/raftcheck/raftcheck/report/render"
-	"github.com/raftcheck/raftcheck/triage/confidence"
+	"github.com/raftcheck/raftcheck/triage/ledger"
 	"github.com/raftcheck/raftcheck/triage/night"
 )
 
-// planProgress is the saved fault plan of a failure, with the results of tonight's replays. It adds
-// the methods that describe the plan in reports.
-type planProgress night.Progress
+// listedPlan is the saved plan of a failure, with the methods that describe it in reports.
+type listedPlan struct{ *night.SavedPlan }
 
 // describePasses says how many replays of a saved plan have passed, and how many must pass to prove
 // a fix. It is used for failures that did not occur tonight.
-func describePasses(p *night.Progress) string {
-	text := fmt.Sprintf("its saved plan has passed %d of the %s needed to prove a fix",
-		p.TotalPasses(), phrase.Count(p.Needed, "replay"))
-	switch {
-	case p.Blocked != "":
-		return "its saved plan cannot show a fix: " + p.Blocked
-	case p.TotalPasses() >= p.Needed:
-		text = "its saved plan passed " + phrase.Count(p.TotalPasses(), "replay") + ", which proves a fix"
-	case p.PassesOnBuggyInputs > 0 && p.PassesOnNewInputs == 0:
-		text = "its saved plan passed " + phrase.Count(p.PassesOnBuggyInputs, "replay") +
-			", but with the same build and setup that failed before"
+func (f *listedFailure) describePasses() string {
+	p := f.Details().Proof
+	text := fmt.Sprintf("its saved plan has passed %d of the %s needed to prove a fix", p.Passes,
+		phrase.Count(p.Needed, "replay"))
+	switch blocked := f.Details().Plan.Blocked; {
+	case blocked != "":
+		return "its saved plan cannot show a fix: " + blocked
+	case p.IsFixed():
+		text = "its saved plan passed " + phrase.Count(p.Passes, "replay") + ", which proves a fix"
+	case p.VoidPasses() > 0 && p.NewPasses == 0:
+		text = "its saved plan passed " + phrase.Count(p.VoidPasses(), "replay") +
+			", but with the same build that failed before"
 	}
-	if e := p.Search; e.Counts() && p.PassesOnBuggyInputs == 0 {
-		text += fmt.Sprintf(" together with the search (the failure showed in %v complete runs, and "+
+	if e := p.Search; e.Counts() && p.VoidPasses() == 0 {
+		text += fmt.Sprintf(" together with the search (the failure showed in %v runs, and "+
 			"%d passed since%s)", e.Rate, e.Passed,
 			render.FormatNonZero(e.Suspect, "; %d more had a new finding that may hide it"))
 	}
 	switch {
-	case p.Shown > 0:
+	case p.IsShown:
 		return text + "; tonight it showed the failure under another name"
 	case p.Inconclusive > 0:
 		return fmt.Sprintf("%s; %s could not have shown the failure (%s)", text,
 			phrase.Count(p.Inconclusive, "replay"), phrase.FirstLine(p.Why))
 	case p.Why != "":
 		return text + "; " + phrase.FirstLine(p.Why)
-	case p.PassesOnNewInputs+p.PassesOnBuggyInputs == 0:
+	case p.Replays.Runs == 0:
 		return text + "; no replay finished tonight"
 	}
 	return text
@@ -50,7 +50,7 @@ func describePasses(p *night.Progress) string {
 
 // describeAbsence describes a failure that has a saved plan and did not occur tonight.
 func (f *listedFailure) describeAbsence() string {
-	text := describePasses(f.Details().Plan)
+	text := f.describePasses()
 	if f.Last.IsZero() {
 		return text
 	}
@@ -65,21 +65,22 @@ func (f *listedFailure) advice() string {
 		return ""
 	}
 	const noBudget = "; until then, no budget can prove a fix"
-	p := f.Details().Plan
+	p := f.Details().Proof
 	unblock := "remove what keeps its replays from testing the fix (" +
 		phrase.FirstLine(p.Why) + ")"
 	switch {
-	case p.Blocked != "":
+	case f.Details().Plan.Blocked != "":
 		return "restore the setup in which it failed" + noBudget
-	case p.PassesOnBuggyInputs > 0 && p.PassesOnNewInputs == 0:
-		return "fix the bug, and test the new build" + noBudget
-	case confidence.IsFutile(p.Inconclusive, p.PassesOnNewInputs+p.PassesOnBuggyInputs):
+	case p.VoidPasses() > 0 && p.NewPasses == 0:
+		return "fix the bug, and test the new build" + noBudget +
+			"; if a change of the setup is the fix, close the failure"
+	case p.IsFutile():
 		return unblock + noBudget
-	case p.Why != "" && p.Inconclusive >= p.PassesOnNewInputs:
+	case p.Why != "" && p.Inconclusive >= p.NewPasses:
 		return unblock
 	}
-	work := phrase.Count(p.Needed-p.TotalPasses(), "more replay") + " must pass"
-	if nights := p.NightsLeft(); nights > 1 {
+	work := phrase.Count(p.PassesLeft(), "more replay") + " must pass"
+	if nights := p.RoundsLeft(); nights > 1 {
 		work += fmt.Sprintf(", which takes about %d nights like this one", nights)
 	}
 	if f.needsLongProof() {
@@ -90,7 +91,7 @@ func (f *listedFailure) advice() string {
 
 // needsLongProof reports whether the failure will leave many nights unknown unless it is closed.
 func (f *listedFailure) needsLongProof() bool {
-	return f.IsUnresolved() && night.IsLongProof(f.Details().Plan.Needed)
+	return f.IsUnresolved() && f.Details().Proof.Needed > ledger.ThreeNights
 }
 
 // closeCommand returns the command that closes an unresolved failure without proof of a fix. It
@@ -113,15 +114,15 @@ func (f *listedFailure) planFacts() []render.Fact {
 }
 
 // openPlan returns the plan of a failure that is neither known nor fixed, or nil.
-func (f *listedFailure) openPlan() *planProgress {
-	if f.Known != "" || f.State == night.Fixed {
+func (f *listedFailure) openPlan() *listedPlan {
+	if f.Known != "" || f.State == night.Fixed || f.Details().Plan == nil {
 		return nil
 	}
-	return (*planProgress)(f.Details().Plan)
+	return &listedPlan{f.Details().Plan}
 }
 
 // DescribeReplays says how often the plan failed when it was saved.
-func (p *planProgress) DescribeReplays() string {
+func (p *listedPlan) DescribeReplays() string {
 	if p.Replays == 0 {
 		return "its plan was not replayed when it was saved"
 	}
@@ -134,7 +135,7 @@ func (p *planProgress) DescribeReplays() string {
 }
 
 // DescribeFile describes the regression file.
-func (p *planProgress) DescribeFile() string {
+func (p *listedPlan) DescribeFile() string {
 	if p.Shrunk {
 		return "a shrunk regression file, ready to commit"
 	}

@@ -23,7 +23,7 @@ func mergedNight(t *testing.T, last *Suite, accepted [2]int) *Suite {
 		details, _ := json.Marshal(api.Tally{Reads: []api.ReadTally{{Name: "jobs", Same: 3}},
 			Writes: []api.WriteTally{{Name: "submit", Sent: 50, Accepted: accepted[i]}}})
 		row := night.Run{Name: name, Group: "g", System: "store", Outcome: failure.Valid}
-		row.Tell(&runreport.Report{Verdict: check.Valid, Properties: []check.Result{
+		Tell(&row, &runreport.Report{Verdict: check.Valid, Properties: []check.Result{
 			{Checker: api.RequestsWork, Validity: check.Valid, Details: details}}})
 		shard := &Suite{Schema: Schema, Results: night.Results{Shard: name, Runs: []night.Run{row}}}
 		if last != nil {

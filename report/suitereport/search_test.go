@@ -12,6 +12,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/triage/failure"
+	"github.com/raftcheck/raftcheck/triage/ledger"
 	"github.com/raftcheck/raftcheck/triage/night"
 	"github.com/raftcheck/raftcheck/triage/runfacts"
 )
@@ -91,11 +92,11 @@ func rowOf(word string) night.Run {
 }
 
 func savePlans(s *Suite) {
-	for _, f := range s.listedFailures() {
+	for _, f := range s.Failures() {
 		if s.NeedsPlan(f) {
-			s.Plans = append(s.Plans, night.SavedPlan{System: f.System, Failure: f.Title, Needed: 5,
+			s.Plans = append(s.Plans, night.SavedPlan{System: f.System, Failure: f.Title,
 				Text: "plan: []\n", File: "out/a.yaml", Link: "a.yaml", ReplaysFailed: 7, Replays: 10,
-				Entry: "  - name: '" + f.Title + "'\n    until: 2027-01-31\n"})
+				Entry: "  - name: '" + f.Title + "'\n    until: 2027-01-31\n", Record: ledger.Record{Needed: 5}})
 		}
 	}
 }
@@ -125,7 +126,7 @@ func TestNightsThatSearch(t *testing.T) {
 		{"too few passes", foundOnce + "v2 10*ok plan 4*ok 3*?", "UNKNOWN; not seen stale read in 0"},
 		{"enough passes", foundOnce + "v2 10*ok plan 5*ok 6*?", "valid; fixed stale read in 0"},
 		{"the same build", foundOnce + "v1 10*ok plan 5*ok", "UNKNOWN; not seen stale read in 0"},
-		{"another setup", foundOnce + "v1/b 10*ok plan 5*ok", "valid; fixed stale read in 0"},
+		{"another setup", foundOnce + "v1/b 10*ok plan 5*ok", "UNKNOWN; not seen stale read in 0"},
 		{"an older bad build", foundOnce + "v2 stale_read; v1 10*ok plan 5*ok",
 			"UNKNOWN; not seen stale read in 0"},
 		{"passes add up", foundOnce + "v2 10*ok plan 3*ok; v3 10*ok plan 2*ok",

@@ -21,6 +21,7 @@ import (
 	"github.com/raftcheck/raftcheck/report/render"
 	"github.com/raftcheck/raftcheck/report/runreport"
 	"github.com/raftcheck/raftcheck/triage/failure"
+	"github.com/raftcheck/raftcheck/triage/ledger"
 	"github.com/raftcheck/raftcheck/triage/night"
 )
 
@@ -150,7 +151,7 @@ type failureJSON struct {
 	PlanPassed int    `json:"plan_passed,omitempty"`
 	ToDo       string `json:"to_do,omitempty"`
 	// Search includes tonight's runs.
-	Search night.SearchEvidence `json:"search,omitzero"`
+	Search ledger.SearchEvidence `json:"search,omitzero"`
 }
 
 // WriteJSON writes suite.json.
@@ -168,7 +169,7 @@ func (s *Suite) WriteJSON(w io.Writer) error {
 		if f.Details().Plan != nil {
 			j.Plan = f.Details().Plan.Failure
 			if len(f.Runs) == 0 {
-				j.PlanPassed, j.Search = f.Details().Plan.TotalPasses(), f.Details().Plan.Search
+				j.PlanPassed, j.Search = f.Details().Proof.Passes, f.Details().Proof.Search
 			}
 		}
 		whole.Failures = append(whole.Failures, j)

@@ -161,7 +161,7 @@ func TestTheFirstAnomalyIsTheFirstThatHasATime(t *testing.T) {
 		{[]check.Result{broken("lost", 0)}, "lost"},
 	} {
 		var r night.Run
-		r.Tell(&runreport.Report{Verdict: check.Invalid, Properties: c.rows})
+		Tell(&r, &runreport.Report{Verdict: check.Invalid, Properties: c.rows})
 		if r.Anomaly != c.want {
 			t.Errorf("got %q, want %q", r.Anomaly, c.want)
 		}

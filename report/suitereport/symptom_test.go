@@ -39,7 +39,7 @@ func TestTwoBugsAreTwoFailures(t *testing.T) {
 		{"lost updates are fixed, with too few runs to compare their share", "v1 v1 v2",
 			[]string{"lost_update,stale_read lost_update stale_read ok ok ok",
 				"lost_update,stale_read lost_update stale_read ok ok ok",
-				"stale_read " + strings.Repeat("ok ", 15)},
+				"stale_read " + strings.Repeat("ok ", 25)},
 			[]string{"still failing stale read in 1", "fixed lost update in 0"}},
 		{"lost updates end, and stale reads go on", "v1 v2",
 			[]string{strings.Repeat("lost_update,stale_read lost_update stale_read ", 4),
@@ -169,7 +169,7 @@ func TestAFindingIsNotWordedAsItsPromise(t *testing.T) {
 	const promise = "no acknowledged element is lost"
 	stale := []check.Finding{{Class: "stale read"}}
 	row := night.Run{Name: "run", Outcome: failure.Invalid}
-	row.Tell(&runreport.Report{Verdict: check.Invalid, Properties: []check.Result{
+	Tell(&row, &runreport.Report{Verdict: check.Invalid, Properties: []check.Result{
 		{Checker: "linearizability", Validity: check.Invalid, Reason: "1 key", Findings: stale},
 		{Checker: "set", Property: promise, Validity: check.Invalid, Reason: "3 stale reads",
 			Findings: stale}}})

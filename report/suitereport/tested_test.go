@@ -79,8 +79,8 @@ func TestAdviceFitsTheSettings(t *testing.T) {
 	} {
 		r := countedRow("a", failure.Valid, map[string]int{"lossy_power_failures": 0, "snapshots": 0})
 		r.Search = c.search
-		s, err := Merge([]*Suite{{Shard: "1/2", Runs: []night.Run{r}},
-			{Shard: "2/2", Faults: night.Faults{"a": c.faults}}})
+		s, err := Merge([]*Suite{{Results: night.Results{Shard: "1/2", Runs: []night.Run{r}}},
+			{Results: night.Results{Shard: "2/2"}, Faults: night.Faults{"a": c.faults}}})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -119,10 +119,10 @@ func TestAMissedOrUndecidedControlMakesANightUnknown(t *testing.T) {
 			"<why>\n          To accept the miss, set controls: {accept: [crash]}", `errors="1"`},
 	} {
 		runs := []night.Run{countedRow("a", failure.Valid, nil)}
-		s, err := Merge([]*Suite{{Shard: "2/2", Began: began, Runs: runs},
-			{Shard: "1/2", Began: began, Runs: runs, Controls: []night.Control{{System: "a", Name: "crash",
-				Result: c.result, Accepted: c.accepted, Text: "<why>", Advice: "edit", Link: "c",
-				Ran: began.Add(-time.Hour)}}}})
+		controls := []night.Control{{System: "a", Name: "crash", Result: c.result, Accepted: c.accepted,
+			Text: "<why>", Advice: "edit", Link: "c", Ran: began.Add(-time.Hour)}}
+		s, err := Merge([]*Suite{{Results: night.Results{Shard: "2/2", Began: began, Runs: runs}},
+			{Results: night.Results{Shard: "1/2", Began: began, Runs: runs, Controls: controls}}})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -84,7 +84,8 @@ func TestACancelledNightNeedsNoLargerBudget(t *testing.T) {
 
 func TestALongNameLeavesRoomForTheRate(t *testing.T) {
 	var b textWriter
-	b.heading(&Failure{Shown: 3, Ran: 40}, strings.Repeat("long name ", 30), 1)
+	f := searchNights(t, "v1 3*stale_read 37*ok").listedFailures()[0]
+	b.heading(&f, strings.Repeat("long name ", 30), 1)
 	if !strings.Contains(b.String(), "seen in 3 of 40 runs") {
 		t.Errorf("got %q, want the rate", b.String())
 	}

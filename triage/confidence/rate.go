@@ -2,12 +2,12 @@ package confidence
 
 import (
 	"fmt"
+	"math"
 	"regexp"
+	"sort"
 	"strconv"
 
 	"gonum.org/v1/gonum/mathext"
-
-	"github.com/raftcheck/raftcheck/triage/failure"
 )
 
 // Rate says that Failed of Runs runs showed a failure. It counts only runs that could have shown
@@ -35,16 +35,6 @@ func ParseRate(text string) (r Rate, err error) {
 	return r, nil
 }
 
-// Add counts a run, unless it was inconclusive.
-func (r *Rate) Add(o failure.Observation) {
-	if o == failure.Shown {
-		r.Failed++
-	}
-	if o == failure.Shown || o == failure.Passed {
-		r.Runs++
-	}
-}
-
 // Share returns the share of the runs that failed, or 0 if there were no runs.
 func (r Rate) Share() float64 { return float64(r.Failed) / float64(max(r.Runs, 1)) }
 
@@ -67,41 +57,35 @@ func (r Rate) Interval() (low, high float64) {
 // MaxRuns is the largest number of runs that a proof may take.
 const MaxRuns = 10000
 
-// ThreeNights is roughly how many replays of saved plans fit into three one-hour nights.
-const ThreeNights = 250
+// ChanceLimit is the accepted probability that a build with the bug passes for a fix.
+const ChanceLimit = 1.0 / 200
 
-// PassesNeeded returns how many passes in a row show that a failure with this rate is fixed, or 0
-// if no run failed. A build with the bug passes that often with a probability below 1 in 200.
-func (r Rate) PassesNeeded() int { return r.PassesGiven(1, false) }
+// PassesNeeded is [Rate.PassesFor] with the [ChanceLimit].
+func (r Rate) PassesNeeded() int { return r.PassesFor(ChanceLimit) }
 
-// PassesAfterRelapse is [Rate.PassesNeeded] for a failure that recurred after some passes had
-// counted towards a fix. Its plan is repeated every night, and each night is another chance to pass
-// by luck, so the accepted probability is far lower. The increase is capped at the runs of about
-// three nights, so that a real fix is still confirmed soon.
-func (r Rate) PassesAfterRelapse() int { return r.PassesGiven(1, true) }
-
-// PassesGiven is [Rate.PassesNeeded] or [Rate.PassesAfterRelapse] for a build that has also passed
-// an independent test. chance is the probability that a build with the bug passes that test.
-func (r Rate) PassesGiven(chance float64, relapsed bool) int {
-	passes := r.passesFor(1.0 / 200 / chance)
-	if relapsed {
-		return max(passes, min(r.passesFor(1e-5/chance), ThreeNights))
+// PassesFor returns the smallest n, up to [MaxRuns], for which a build with the bug passes n runs
+// in a row with less than this probability, or 0 if no run failed.
+func (r Rate) PassesFor(probability float64) int {
+	if r.Failed < 1 {
+		return 0
 	}
-	return passes
+	return sort.Search(MaxRuns, func(n int) bool { return r.ChanceOfPasses(n) < probability })
 }
 
-// passesFor returns the smallest n, up to [MaxRuns], for which a build with the bug passes n runs
-// in a row with less than this probability. This is the only rule for "fixed".
+// ChanceOfPasses returns the probability that a build with the bug passes n runs in a row.
 //
 // A few runs measure a rate only roughly, so (1-rate)^n would be too optimistic: after 10 failures
 // in 10 runs, it would accept a single pass. So the probability that the next run passes follows
 // Laplace's rule of succession, which also counts the runs that have passed since.
-func (r Rate) passesFor(probability float64) (n int) {
-	for pAllPass := 1.0; r.Failed > 0 && pAllPass >= probability && n < MaxRuns; n++ {
-		pAllPass *= float64(r.Runs-r.Failed+n+1) / float64(r.Runs+n+2)
-	}
-	return n
+func (r Rate) ChanceOfPasses(n int) float64 {
+	failed, passed := r.counts()
+	return math.Exp(mathext.Lbeta(failed+1, passed+1+float64(n)) - mathext.Lbeta(failed+1, passed+1))
 }
+
+// IsFutile reports whether to stop repeating a plan because too many of its runs were inconclusive.
+// The limit is eight such runs, plus four for each conclusive run, so that a plan whose faults
+// seldom take effect is not abandoned while it still makes progress.
+func IsFutile(inconclusive, conclusive int) bool { return inconclusive >= 8+4*conclusive }
 
 // Recurs reports whether runs end without a verdict for the same reason too often to be chance. For
 // this method, r.Failed must count those runs. Even a correct store has a few such runs in a

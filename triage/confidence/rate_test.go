@@ -22,21 +22,6 @@ func TestIntervalsAreThePublishedOnes(t *testing.T) {
 	}
 }
 
-func TestPassesNeeded(t *testing.T) {
-	for rate, want := range map[Rate][2]int{
-		{0, 10}: {0, 0}, {1, 10}: {138, 250}, {7, 10}: {7, 23}, {1, 100}: {1321, 1321},
-		{1, 999999}: {MaxRuns, MaxRuns},
-		// After n failures in n runs, k more runs all pass with a probability of 1 in (n+k+1 choose k).
-		{1, 1}: {19, 250}, {10, 10}: {3, 9},
-		// A rate that is known to be a half.
-		{5000, 10000}: {8, 17},
-	} {
-		if got := [2]int{rate.PassesNeeded(), rate.PassesAfterRelapse()}; got != want {
-			t.Errorf("%v: got %v, want %v", rate, got, want)
-		}
-	}
-}
-
 func TestReasonRecursOnlyBeyondBadLuck(t *testing.T) {
 	for rate, want := range map[Rate]bool{
 		{2, 2}: false, {3, 10}: true, {3, 30}: false, {15, 257}: false, {30, 257}: true} {

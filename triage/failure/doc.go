@@ -9,5 +9,5 @@
 //     [Target.Observe].
 //   - Did enough runs of a search have a verdict for a green result? See [Tally.Shortfall].
 //
-// Package confidence decides how often a failure occurs, and whether it is fixed.
+// Package ledger decides how often a failure occurs, and whether it is fixed.
 package failure

@@ -7,31 +7,10 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/finding/cause"
-	"github.com/raftcheck/raftcheck/harness/history"
-	"github.com/raftcheck/raftcheck/internal/stats"
 	"github.com/raftcheck/raftcheck/triage/failure"
+	"github.com/raftcheck/raftcheck/triage/ledger"
 	"github.com/raftcheck/raftcheck/triage/runfacts"
 )
-
-// State compares a failure with earlier nights. The zero value means that there are no earlier
-// nights, or that raftcheck itself failed.
-type State string
-
-const (
-	// New failures did not occur on any earlier night, or were fixed since.
-	New State = "new"
-	// Still is a failure that also occurred on an earlier night, though maybe not on every night.
-	Still State = "still failing"
-	// Fixed failures have been absent from so many runs of another build that chance is an unlikely
-	// explanation. If the failure has a saved plan, its [Progress] decides.
-	Fixed State = "fixed"
-	// Unseen failures did not occur tonight, which may be chance.
-	Unseen State = "not seen"
-)
-
-// ChanceLimit is the significance level: a failure counts as fixed if the probability that it was
-// absent by chance is lower.
-const ChanceLimit = 0.05
 
 // Failure groups the runs of a system that failed in the same way; see [failure.Failure].
 type Failure struct {
@@ -48,9 +27,7 @@ type Failure struct {
 	Owner string `json:"owner,omitempty"`
 	// Known names the known issue that explains every run with the failure, or is empty.
 	Known string `json:"known,omitempty"`
-	// Shown counts tonight's runs in which the failure occurred. Ran counts tonight's runs in which
-	// it could have occurred. Both leave out replays of saved plans, unless only replays showed the
-	// failure.
+	// Shown of Ran is tonight's [NightRound.ShownRate].
 	Shown int `json:"shown"`
 	Ran   int `json:"ran"`
 	// First is the night on which the failure began, and Last is the latest earlier night on which it
@@ -87,6 +64,8 @@ type Failure struct {
 	// names holds Title and the names that earlier releases gave to the failure.
 	names  []string
 	groups map[string]bool // the combinations ([Run.Group]) in which the failure ever occurred
+	// independentRuns counts the runs of all nights in which it did not follow from another failure.
+	independentRuns int
 	// plannedTonight reports that tonight's suite has at least one of the groups.
 	plannedTonight bool
 	// occurrences are tonight's runs with the failure.
@@ -96,7 +75,7 @@ type Failure struct {
 
 // Details are the facts about a failure that are not fields of suite.json.
 type Details struct {
-	Nights []Count // tonight first
+	Nights []NightRound // tonight first
 	// Example is from the first of [Failure.Runs], or else from an earlier night.
 	Example  Example
 	Variants []Variant
@@ -113,8 +92,10 @@ type Details struct {
 	// Sets groups the runs by their findings. It is empty in a suite without a search, whose report
 	// lists every run anyway.
 	Sets []FindingSet
-	// Plan is nil if the failure has no saved plan.
-	Plan *Progress
+	// Plan is nil if the failure has no saved plan. Proof says how far tonight has come with the proof
+	// of a fix: by that plan, or else by the runs of the matrix.
+	Plan  *SavedPlan
+	Proof ledger.Status
 }
 
 // Details returns the details of a failure of [Results.Failures].
@@ -170,8 +151,8 @@ func (s *Results) failuresWith(plans []SavedPlan) []Failure {
 	var all []Failure
 	for _, f := range distinctFailures(nights, plans, renamed) {
 		f.addRuns(s.runs(), problems)
-		f.trackPlans(s, plans)
 		listed := f.setState(nights)
+		f.trackPlans(s, plans)
 		if !listed && f.details.Plan == nil {
 			continue
 		}
@@ -301,139 +282,6 @@ func (f *Failure) compareExamples(a, b occurrence) int {
 		failure.ComparePurity(p.Failure(), a.problems, b.problems),
 		failure.CompareCauses(p, q), unmeasured(a.run, p)-unmeasured(b.run, q),
 		failure.CompareExamples(p, q))
-}
-
-// setState sets the state of the failure from all nights, tonight first, and reports whether the
-// failure belongs in tonight's report.
-func (f *Failure) setState(nights []Night) bool {
-	counts := f.details.Nights
-	f.Shown, f.Ran = counts[0].Shown, counts[0].Ran
-	f.Build = runfacts.Describe(counts[0].builds)
-	if f.Outcome == failure.Failed { // a failure of raftcheck is neither new nor fixed in a build
-		return f.Shown > 0
-	}
-	// A random search may miss a failure for many nights, so the rate uses only the runs of the
-	// suite's matrix, which are the same each night.
-	rate := func(a, b int) (shown, ran int) { return sumOf(counts[a:b+1], (*Count).Grid) }
-	// Higher indexes are older nights. lastNight is the latest night before tonight with the failure,
-	// or len(counts) if there is none.
-	lastNight := 1
-	for lastNight < len(counts) && !counts[lastNight].MayHaveOccurred() {
-		lastNight++
-	}
-	// firstNight is the night on which the failure began. The loop goes back until it meets a fix, or
-	// a gap between occurrences that is too long to be chance.
-	firstNight := lastNight
-	for i := lastNight + 1; i < len(counts) && !counts[i].fixed; i++ {
-		if !counts[i].MayHaveOccurred() {
-			continue
-		}
-		shown, ran := rate(lastNight, firstNight)
-		if stats.Fisher(0, f.cleanRuns(firstNight+1, i-1), shown, ran) < ChanceLimit {
-			break
-		}
-		firstNight = i
-	}
-	// chance returns the probability that this number of runs all miss the failure although the bug is
-	// still there, given how often the failure occurred from its first night to its last.
-	chance := func(runs int) float64 {
-		shown, ran := rate(lastNight, firstNight)
-		return stats.Fisher(0, runs, shown, ran)
-	}
-	occurredBefore := lastNight < len(counts)
-	if occurredBefore {
-		f.First, f.Last = nights[firstNight].Began, nights[lastNight].Began
-		f.LastBuild = runfacts.Describe(counts[lastNight].builds)
-	}
-	wasFixed := occurredBefore && (chance(f.cleanRuns(1, lastNight-1)) < ChanceLimit ||
-		slices.ContainsFunc(counts[:lastNight], func(n Count) bool { return n.fixed }))
-	switch {
-	case len(nights) == 1: // there is no earlier night to compare with
-	case f.Shown > 0 && (!occurredBefore || wasFixed):
-		f.State = New
-		firstNight = 0
-	case f.Shown > 0:
-		f.State = Still
-	case !occurredBefore || !f.plannedTonight || wasFixed:
-		return false // the failure could not occur, or was reported as fixed before
-	case sameBuilds(counts[0].builds, counts[lastNight].builds):
-		f.State, f.Chance = Unseen, chance(counts[0].Grid().Ran)
-	default:
-		f.State, f.Chance = Unseen, chance(f.cleanRuns(0, lastNight-1))
-		if f.Chance < ChanceLimit {
-			f.State = Fixed
-		}
-	}
-	if f.Known != "" && f.State == New {
-		f.State = Still // a known issue is not news
-	}
-	f.setFirstBuild(firstNight)
-	return true
-}
-
-// cleanRuns counts the runs from night a to night b that did not show the failure. Runs of a build
-// that showed the failure on any night do not count: that build has the bug, and the runs only
-// missed it.
-func (f *Failure) cleanRuns(a, b int) (ran int) {
-	counts := f.details.Nights
-	for i := a; i <= b; i++ {
-		buildHasBug := slices.ContainsFunc(counts, func(n Count) bool {
-			return n.Shown > 0 && sameBuilds(n.builds, counts[i].builds)
-		})
-		if !buildHasBug {
-			ran += counts[i].Grid().Ran
-		}
-	}
-	return ran
-}
-
-// setFirstBuild sets SinceBuild to the build of firstNight, on which the failure began. It sets
-// GoodBuild or SameBuild from the nights before.
-func (f *Failure) setFirstBuild(firstNight int) {
-	counts := f.details.Nights
-	rate := func(a, b int) (shown, ran int) { return sumOf(counts[a:b+1], (*Count).withoutReplays) }
-	if firstNight >= len(counts) {
-		return
-	}
-	f.SinceBuild = runfacts.Describe(counts[firstNight].builds)
-	before := firstNight + 1 // becomes the latest earlier night that ran without the failure
-	for before < len(counts) && (counts[before].Ran == 0 || counts[before].MayHaveOccurred()) {
-		before++
-	}
-	if before == len(counts) || runfacts.Describe(counts[before].builds) == "" {
-		return
-	}
-	f.SameBuild = sameBuilds(counts[before].builds, counts[firstNight].builds)
-	if f.SameBuild {
-		return
-	}
-	end := before // the earliest of the nights with the last good build
-	for end+1 < len(counts) && !counts[end+1].MayHaveOccurred() &&
-		sameBuilds(counts[end+1].builds, counts[before].builds) {
-		end++
-	}
-	_, cleanRuns := rate(before, end)
-	from := 0 // becomes the latest night with the failure
-	for from < firstNight && counts[from].Shown == 0 {
-		from++
-	}
-	if shown, ran := rate(from, firstNight); stats.Fisher(0, cleanRuns, shown, ran) < ChanceLimit {
-		f.GoodBuild = runfacts.Describe(counts[before].builds)
-	}
-}
-
-// sumOf adds up a count of several nights.
-func sumOf(nights []Count, count func(*Count) Share) (shown, ran int) {
-	for i := range nights {
-		t := count(&nights[i])
-		shown, ran = shown+t.Shown, ran+t.Ran
-	}
-	return shown, ran
-}
-
-// sameBuilds reports whether two nights are known to have tested the same builds.
-func sameBuilds(a, b []history.Build) bool {
-	return runfacts.Describe(a) != "" && slices.EqualFunc(a, b, history.Build.Same)
 }
 
 // compareForReport compares two failures by their position in reports.

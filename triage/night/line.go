@@ -202,7 +202,7 @@ type recurringReason struct {
 
 // recurringReasons returns the reasons for no verdict that keep recurring in the runs of a search.
 func recurringReasons(runs []*Run) (all []recurringReason) {
-	runsMade := 0
+	runsMade, runsWith := 0, map[string]int{}
 	for _, r := range runs {
 		if r.Outcome != failure.NotRun {
 			runsMade++
@@ -210,12 +210,12 @@ func recurringReasons(runs []*Run) (all []recurringReason) {
 		if name := failure.Reason(r.Problems); name != "" && r.Search {
 			reason := collect.FindOrAdd(&all, recurringReason{name: name, known: true},
 				func(o recurringReason) bool { return o.name == name })
-			reason.rate.Failed++
+			runsWith[name]++
 			reason.known = reason.known && r.Problems[0].Known != ""
 		}
 	}
 	for i := range all {
-		all[i].rate.Runs = runsMade
+		all[i].rate = confidence.Rate{Failed: runsWith[all[i].name], Runs: runsMade}
 	}
 	return slices.DeleteFunc(all, func(r recurringReason) bool { return !r.rate.Recurs() })
 }

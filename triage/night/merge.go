@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/raftcheck/raftcheck/triage/failure"
+	"github.com/raftcheck/raftcheck/triage/ledger"
 	"github.com/raftcheck/raftcheck/triage/runfacts"
 )
 
@@ -95,7 +96,7 @@ func (r *Run) invalidateIfOutdated(latest map[inputKey]shardInput) Run {
 	row := *r
 	passed := r.Outcome == failure.Valid || r.Outcome == failure.Known
 	for _, in := range r.Inputs {
-		if other := latest[inputKey{in.Kind, in.Group}]; passed && in.Contradicts(other.Input) {
+		if other := latest[inputKey{in.Kind, in.Group}]; passed && !ledger.Same(in, other.Input) {
 			row.Outcome, row.Problems, row.Known = failure.NotRun, nil, nil
 			row.Why = []string{fmt.Sprintf("its result does not count: shard %s tested a different %s "+
 				"(%.19s, not %.19s); give all shards the same inputs", other.shard, in.Kind, other.Digest,

@@ -10,6 +10,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/finding/cause"
 	"github.com/raftcheck/raftcheck/triage/failure"
+	"github.com/raftcheck/raftcheck/triage/ledger"
 )
 
 const (
@@ -26,7 +27,9 @@ func (s *story) differing(tonight *Results, sent cause.Writes) *Run {
 	return r
 }
 
-func planFor(name string) SavedPlan { return SavedPlan{System: "store", Failure: name, Needed: 3} }
+func planFor(name string) SavedPlan {
+	return SavedPlan{System: "store", Failure: name, Record: ledger.Record{Needed: 3}}
+}
 
 // states returns the state of each failure of a night, by its title.
 func states(tonight *Results) map[string]State {

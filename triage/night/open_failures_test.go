@@ -8,6 +8,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/raftcheck/raftcheck/triage/failure"
+	"github.com/raftcheck/raftcheck/triage/ledger"
 )
 
 // passing adds runs of the saved plan that pass.
@@ -64,7 +65,7 @@ func TestOpenFailureOfAnEarlierReleaseTakesItsNewName(t *testing.T) {
 		s := &story{}
 		first := s.begin(true)
 		first.Runs[0].Problems[0].Class = class
-		first.Plans = []SavedPlan{{System: "store", Failure: class, Needed: 3}}
+		first.Plans = []SavedPlan{{System: "store", Failure: class, Record: ledger.Record{Needed: 3}}}
 		s.end(first)
 
 		tonight := s.begin(true)
@@ -89,7 +90,7 @@ func TestOpenFailureWithoutItsErrorFollowsItsPlan(t *testing.T) {
 	s := &story{}
 	first := s.begin(true)
 	first.Runs = []Run{crash(first.Runs[0], "cannot start")}
-	first.Plans = []SavedPlan{{System: "store", Failure: former, Needed: 3}}
+	first.Plans = []SavedPlan{{System: "store", Failure: former, Record: ledger.Record{Needed: 3}}}
 	s.end(first)
 
 	tonight := s.begin(true)
@@ -127,7 +128,7 @@ func TestAFailureStaysOpenUntilEachOfItsBranchesHasAFix(t *testing.T) {
 	} {
 		tonight := s.passing(s.begin(c.found), c.passes)
 		if tonight.Branch = c.branch; i == 0 {
-			tonight.Plans = []SavedPlan{{System: "store", Failure: bug, Needed: 3}}
+			tonight.Plans = []SavedPlan{{System: "store", Failure: bug, Record: ledger.Record{Needed: 3}}}
 		}
 		state, open := tonight.Failures()[0].State, ""
 		if s.end(tonight); len(s.failures.Open) > 0 {

@@ -9,6 +9,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/finding/notice"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/triage/failure"
+	"github.com/raftcheck/raftcheck/triage/ledger"
 	"github.com/raftcheck/raftcheck/triage/runfacts"
 )
 
@@ -30,7 +31,7 @@ type Run struct {
 	Search bool `json:"search,omitempty"`
 	// SearchSetup is set if the run counts for the failure rate of its search. A valid run that ended
 	// early does not.
-	SearchSetup SearchSetup `json:"search_setup,omitzero"`
+	SearchSetup ledger.SearchSetup `json:"search_setup,omitzero"`
 	// Attached reports that the run tests a cluster that was already running.
 	Attached bool `json:"attached,omitempty"`
 	// PlanOf is the [SavedPlan.Failure] of the plan that the run repeated, if any.

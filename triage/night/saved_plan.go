@@ -2,17 +2,14 @@ package night
 
 import (
 	"cmp"
-	"maps"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/finding/cause"
-	"github.com/raftcheck/raftcheck/internal/stdext/collect"
-	"github.com/raftcheck/raftcheck/triage/confidence"
 	"github.com/raftcheck/raftcheck/triage/failure"
-	"github.com/raftcheck/raftcheck/triage/runfacts"
+	"github.com/raftcheck/raftcheck/triage/ledger"
 )
 
 // SavedPlan is the fault schedule and the settings that showed a failure. Later nights replay it
@@ -41,13 +38,9 @@ type SavedPlan struct {
 	Replays       int `json:"replays"`
 	// Reuse counts the replays by the kind of their containers, if the failure has shown only in
 	// reused containers.
-	Reuse *confidence.ReuseCheck `json:"only_in_reused_containers,omitempty"`
-	// Rate is how often the plan has failed on builds with the bug, on all nights. Relapsed reports
-	// that the failure has shown again after passes that counted towards a fix.
-	Rate     confidence.Rate `json:"rate,omitzero"`
-	Relapsed bool            `json:"relapsed,omitempty"`
-	// Needed is the number of passes that show a fix, see [confidence.Rate.PassesNeeded].
-	Needed int `json:"needed"`
+	Reuse *ledger.ReuseCheck `json:"only_in_reused_containers,omitempty"`
+	// Record has the plan's rate and the passes of the nights before tonight.
+	ledger.Record
 	// Entry is the suggested YAML that the user can paste into the file of known issues. EntryFields
 	// are its fields: all in which the failure's read has differed, on any night.
 	Entry       string       `json:"entry,omitempty"`
@@ -66,16 +59,6 @@ type SavedPlan struct {
 
 	// Example is from the night on which the failure last showed.
 	Example Example `json:"example,omitzero"`
-	// Passed counts the passes since the failure last showed, except those on the inputs in FailedOn.
-	Passed int `json:"passed,omitempty"`
-	// Branches are the branches on which the failure has shown and is not fixed. It stays open while
-	// there are any. PassedOn then has Passed for each branch, since a pass proves nothing of others.
-	Branches []string       `json:"branches,omitempty"`
-	PassedOn map[string]int `json:"passed_on,omitempty"`
-	// Search is what the search says about a fix.
-	Search SearchEvidence `json:"search,omitzero"`
-	// FailedOn has the inputs (the build and its setup) with which the failure showed.
-	FailedOn []runfacts.Input `json:"failed_on,omitempty"`
 	// First, Last, SinceBuild, LastBuild and Known are as in [Failure].
 	First      time.Time `json:"first,omitzero"`
 	Last       time.Time `json:"last,omitzero"`
@@ -92,23 +75,6 @@ type SavedPlan struct {
 func (s *Results) NeedsPlan(f Failure) bool {
 	return f.Outcome == failure.Invalid && len(f.Runs) > 0 && f.Known == "" &&
 		!slices.ContainsFunc(s.Plans, func(p SavedPlan) bool { return f.owns(&p) })
-}
-
-// RunsWanted returns how many more runs of a plan would be useful tonight. It is 0 once the failure
-// has occurred, or the plan has passed often enough. Passes on a build that is known to have the
-// bug count towards this limit, although they prove no fix. So do the passes that are expected of
-// tonight's search.
-func (s *Results) RunsWanted(plan SavedPlan) int {
-	f := ownerOf(&plan, s.failuresWith([]SavedPlan{plan}))
-	if len(f.Runs) > 0 {
-		return 0
-	}
-	p := f.details.Plan
-	passes, search := p.PassesOnNewInputs+p.PassesOnBuggyInputs, p.Search
-	search.Passed += s.expectedSearchPasses(&plan)
-	proof := confidence.Proof{Needed: p.replaysNeeded(search) - p.Passed,
-		Inconclusive: p.Inconclusive, Rate: confidence.Rate{Failed: p.Shown, Runs: p.Shown + passes}}
-	return proof.RunsWanted()
 }
 
 // NeedsBetterPlan reports whether the failure occurred tonight, and either has no working plan or
@@ -131,7 +97,8 @@ func (f *Failure) HasWorkingPlan() bool {
 	if p == nil || p.Blocked != "" {
 		return false
 	}
-	suggestsFix := p.Shown == 0 && p.TotalPasses()+p.PassesOnBuggyInputs >= p.Needed
+	proof := f.details.Proof
+	suggestsFix := proof.Replays.Failed == 0 && proof.VoidPasses() >= proof.PassesLeft()
 	return p.ReplaysFailed > 0 && !suggestsFix
 }
 
@@ -197,85 +164,31 @@ func (s *Results) plansToCarry(tonight *Night) (open []SavedPlan) {
 	failures := s.failuresWith(s.Plans)
 	for _, p := range s.Plans {
 		p.Blocked, p.Close, p.ReplayFlags, p.Replaces = "", "", nil, nil
-		f := ownerOf(&p, failures)
-		switch progress := f.progressOf(s, p); {
-		case len(s.Runs) == 0 && p.Last.IsZero():
+		if len(s.Runs) == 0 && p.Last.IsZero() {
 			continue // another shard saved it tonight
-		case f.State == Fixed:
+		}
+		f := ownerOf(&p, failures)
+		round := s.roundOf(f, &p)
+		p.Record = p.With(round, s.Branch)
+		if round.IsShown() {
+			p.recordFailure(s, f)
+		} else if f.State == Fixed {
 			for i := range tonight.Groups {
 				g := &tonight.Groups[i]
 				g.Fixed = g.Fixed || g.System == p.System && g.PlanOf == p.Failure
 			}
-			p.recordPasses(s.Branch, progress)
-			p.Branches = slices.DeleteFunc(slices.Clone(p.Branches),
-				func(branch string) bool { return branch == s.Branch })
-			if len(p.Branches) == 0 {
+			if p.Record = p.FixedOn(s.Branch); len(p.Branches) == 0 {
 				continue
 			}
-		case len(f.Runs) > 0 || progress.Shown > 0:
-			p.Passed = progress.Passed // the passes of other branches were no luck
-			p.recordRelapse(progress)
-			p.recordFailure(s, f)
-		default:
-			p.recordPasses(s.Branch, progress)
-			p.addToRate(0, progress.PassesOnBuggyInputs)
 		}
 		open = append(open, p)
 	}
 	return open
 }
 
-// IsOpenElsewhere reports whether the failure is open on a branch other than the given one.
-func (p *SavedPlan) IsOpenElsewhere(branch string) bool {
-	return slices.ContainsFunc(p.Branches, func(other string) bool { return other != branch })
-}
-
-// recordPasses adds the passes of a night on a branch.
-func (p *SavedPlan) recordPasses(branch string, tonight Progress) {
-	p.Passed = tonight.TotalPasses()
-	if !p.IsOpenElsewhere(branch) {
-		p.Search = tonight.Search
-	}
-	if len(p.Branches) > 0 {
-		passedOn := map[string]int{}
-		maps.Copy(passedOn, p.PassedOn)
-		passedOn[branch], p.PassedOn = p.Passed, passedOn
-	}
-}
-
-// addToRate counts runs of builds with the bug, and updates the number of passes that prove a fix.
-func (p *SavedPlan) addToRate(failed, passed int) {
-	if p.Rate.Failed > 0 {
-		p.Rate = confidence.Rate{Failed: p.Rate.Failed + failed, Runs: p.Rate.Runs + failed + passed}
-		p.Needed = PassesNeeded(p)
-	}
-}
-
-// PassesNeeded returns the value of [SavedPlan.Needed] for the rate of a plan.
-func PassesNeeded(p *SavedPlan) int {
-	if p.Relapsed {
-		return p.Rate.PassesAfterRelapse()
-	}
-	return p.Rate.PassesNeeded()
-}
-
-// recordRelapse records that the failure showed again. The passes since it last showed were then
-// runs of builds with the bug, which tell how rare it is.
-func (p *SavedPlan) recordRelapse(tonight Progress) {
-	p.Relapsed = p.Relapsed || p.Passed+p.Search.Passed+tonight.PassesOnNewInputs > 0
-	p.addToRate(tonight.Shown, p.Passed+tonight.PassesOnNewInputs+tonight.PassesOnBuggyInputs)
-}
-
-// recordFailure records that f showed tonight, and adds tonight's inputs to p.FailedOn. It adds the
-// inputs of the system's search even if only the matrix showed the failure. Replays of the plan use
-// those inputs, so their passes would otherwise count towards a fix.
+// recordFailure records when and how f showed tonight.
 func (p *SavedPlan) recordFailure(s *Results, f *Failure) {
-	p.Passed, p.PassedOn, p.Known = 0, nil, f.Known
-	if s.Branch != "" {
-		p.Branches = collect.AppendUnique(slices.Clip(p.Branches), s.Branch)
-	}
-	p.Last, p.LastBuild = s.Began, f.Build
-	p.Search = f.measureSearch(s)
+	p.Known, p.Last, p.LastBuild = f.Known, s.Began, f.Build
 	p.Evidence, p.Example = cmp.Or(f.Link, p.Evidence), f.details.Example
 	p.Failure = f.Title // an earlier release may have saved the plan under another name
 	p.First, p.SinceBuild = f.First, cmp.Or(f.SinceBuild, f.Build)
@@ -285,20 +198,6 @@ func (p *SavedPlan) recordFailure(s *Results, f *Failure) {
 	byIssue := func(k KnownIssue) bool { return k.Ended.IsZero() && p.isEntryOf(k) }
 	byPlan := func(o SavedPlan) bool { return o.System != p.System && o.entryName() == p.entryName() }
 	p.NameTaken = slices.ContainsFunc(s.Known, byIssue) || slices.ContainsFunc(s.Plans, byPlan)
-	p.FailedOn = slices.Clone(p.FailedOn)
-	failedOn := newInputSet(p.FailedOn)
-	for _, r := range s.runs() {
-		mayHaveBug := r.System == p.System &&
-			(r.IsFolded() || f.symptomIndex(r, r.sortedProblems()) >= 0)
-		if !mayHaveBug {
-			continue
-		}
-		for _, in := range r.testedInputs() {
-			if failedOn.add(in) {
-				p.FailedOn = append(p.FailedOn, in)
-			}
-		}
-	}
 }
 
 // IsPlanOfIssue reports whether a plan was saved for a failure that a known issue exempts.

@@ -5,6 +5,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/triage/confidence"
 	"github.com/raftcheck/raftcheck/triage/failure"
+	"github.com/raftcheck/raftcheck/triage/ledger"
 )
 
 // showInstead makes a run show only a finding of this class.
@@ -19,8 +20,8 @@ func foundBySearch(failed int) *story {
 	first := s.begin(true)
 	s.searching(first, failed, true)
 	showInstead(s.searching(first, 108-failed, false)[0], "two leaders", failure.Invalid)
-	first.Plans = []SavedPlan{{System: "store", Failure: bug, Rate: rate,
-		Needed: rate.PassesNeeded()}}
+	first.Plans = []SavedPlan{{System: "store", Failure: bug, Record: ledger.Record{Rate: rate,
+		Needed: rate.PassesNeeded()}}}
 	s.end(first)
 	return s
 }
@@ -100,7 +101,7 @@ func TestReplaysLeaveTimeToASearchThatCounts(t *testing.T) {
 	if got := replaysBefore(*s.begin(false), usualSearch); got != 10 {
 		t.Errorf("got %d replays before the same search, want 10", got)
 	}
-	if got := replaysBefore(*s.begin(false), SearchSetup{Digest: "other"}); got != all {
+	if got := replaysBefore(*s.begin(false), ledger.SearchSetup{Digest: "other"}); got != all {
 		t.Errorf("got %d replays before another search, want %d", got, all)
 	}
 	s.closesAfter(0, 0)

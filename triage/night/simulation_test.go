@@ -12,6 +12,7 @@ import (
 	"github.com/raftcheck/raftcheck/internal/testkit/testenv"
 	"github.com/raftcheck/raftcheck/triage/confidence"
 	"github.com/raftcheck/raftcheck/triage/failure"
+	"github.com/raftcheck/raftcheck/triage/ledger"
 	"github.com/raftcheck/raftcheck/triage/runfacts"
 )
 
@@ -55,7 +56,7 @@ func (s *story) begin(found bool) *Results {
 		Runs: []Run{search}, Nights: s.earlier, Plans: slices.Clone(s.failures.Open)}
 }
 
-var usualSearch = SearchSetup{Digest: "usual", Budget: time.Hour}
+var usualSearch = ledger.SearchSetup{Digest: "usual", Budget: time.Hour}
 
 // searching adds runs of the usual search, and returns them.
 func (s *story) searching(tonight *Results, runs int, fail bool) []*Run {
@@ -78,7 +79,7 @@ func (s *story) failedSearchRuns() (failed int) {
 }
 
 // replaysBefore returns how many replays a night wants before a search with this setup.
-func replaysBefore(tonight Results, setup SearchSetup) int {
+func replaysBefore(tonight Results, setup ledger.SearchSetup) int {
 	tonight.Runs = []Run{{Group: "search", System: "store", Search: true, SearchSetup: setup}}
 	return tonight.RunsWanted(tonight.Plans[0])
 }
@@ -109,8 +110,8 @@ func (s *story) find(seed uint64, share float64) *story {
 	}
 	s.searching(tonight, failed, true)
 	s.searching(tonight, s.searchRuns-failed, false)
-	tonight.Plans = []SavedPlan{{System: "store", Failure: bug, Rate: rate,
-		Needed: rate.PassesNeeded()}}
+	tonight.Plans = []SavedPlan{{System: "store", Failure: bug, Record: ledger.Record{Rate: rate,
+		Needed: rate.PassesNeeded()}}}
 	s.end(tonight)
 	return s
 }
@@ -142,7 +143,7 @@ func (s *story) closesWithin(nights int, share float64) bool {
 // manual.
 func TestSimulatedNights(t *testing.T) {
 	testenv.SkipUnlessLong(t)
-	manual, err := os.ReadFile("../../docs/reference/CI.md")
+	manual, err := os.ReadFile("../../docs/RESULTS.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -167,7 +168,7 @@ func TestSimulatedNights(t *testing.T) {
 				t.Errorf("outside the limits: %s", row)
 			}
 			if !strings.Contains(string(manual), row) {
-				t.Errorf("docs/reference/CI.md lacks the row\n%s", row)
+				t.Errorf("docs/RESULTS.md lacks the row\n%s", row)
 			}
 		})
 	}
@@ -177,7 +178,7 @@ func TestSimulatedNights(t *testing.T) {
 // the later searches show the bug as often as the first, or half as often.
 func TestSimulatedSearches(t *testing.T) {
 	testenv.SkipUnlessLong(t)
-	manual, err := os.ReadFile("../../docs/reference/CI.md")
+	manual, err := os.ReadFile("../../docs/RESULTS.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -211,7 +212,7 @@ func TestSimulatedSearches(t *testing.T) {
 				t.Errorf("outside the limits: %s", row)
 			}
 			if !strings.Contains(string(manual), row) {
-				t.Errorf("docs/reference/CI.md lacks the row\n%s", row)
+				t.Errorf("docs/RESULTS.md lacks the row\n%s", row)
 			}
 		})
 	}

@@ -40,6 +40,8 @@ type NightGroup struct {
 	Builds []history.Build `json:"builds,omitempty"`
 	// Runs counts the runs by outcome.
 	Runs map[failure.Outcome]int `json:"runs"`
+	// Uncounted counts the runs with a verdict that failure rates leave out; see [ledger.Uncounted].
+	Uncounted int `json:"uncounted,omitempty"`
 	// Beside is the median overhead of a run: the time in addition to its clients' work, to start a
 	// cluster and to check the history. Runs that had to build the system first are left out. It is 0
 	// if no run is left.
@@ -67,7 +69,9 @@ type NightProblem struct {
 	Runs     int             `json:"runs"`
 	// Known counts the runs in which a known issue explains the symptom.
 	Known int `json:"known,omitempty"`
-	// Undecided counts the runs with the symptom that had no verdict, since other promises had none.
+	// Uncounted counts the runs with the symptom that failure rates leave out. Undecided counts the
+	// others that had no verdict, since other promises had none.
+	Uncounted int `json:"uncounted,omitempty"`
 	Undecided int `json:"undecided,omitempty"`
 	// Under counts the runs in which another failure, nearer to the root cause, explains the symptom.
 	// The key is the name of that failure.
@@ -165,8 +169,13 @@ func (g *NightGroup) summarize(runs []*Run) {
 	var overheads, p99 []time.Duration
 	var rate []float64
 	recurring := recurringReasons(runs)
+	hasSetup := slices.ContainsFunc(runs, func(r *Run) bool { return r.SearchSetup.Digest != "" })
 	for _, r := range runs {
 		g.Runs[r.Outcome]++
+		isUncounted := r.biasesRates(hasSetup)
+		if isUncounted && r.Outcome.HasVerdict() {
+			g.Uncounted++
+		}
 		if d := r.Beside(); d > 0 && !r.First && !r.IsFolded() {
 			overheads = append(overheads, d)
 		}
@@ -188,7 +197,7 @@ func (g *NightGroup) summarize(runs []*Run) {
 		for i := range all {
 			if name := all[i].Failure(); !counted[name] {
 				counted[name] = true
-				g.addProblem(&all[i], failure.ExplainedBy(all, i), r)
+				g.addProblem(&all[i], failure.ExplainedBy(all, i), r, isUncounted)
 			}
 			g.addSymptom(&all[i])
 		}
@@ -209,7 +218,7 @@ func (r *Run) isOneOffUnknown(recurring []recurringReason) bool {
 
 // addProblem counts a run with the problem p. rootFailure names the failure that explains p, which
 // may be p's own failure.
-func (g *NightGroup) addProblem(p *failure.Problem, rootFailure string, r *Run) {
+func (g *NightGroup) addProblem(p *failure.Problem, rootFailure string, r *Run, isUncounted bool) {
 	name := p.Failure()
 	isSame := func(o NightProblem) bool { return o.Failure == name && o.Outcome == p.Outcome }
 	n := collect.FindOrAdd(&g.Problems, NightProblem{Failure: name, Checker: p.Checker,
@@ -221,7 +230,9 @@ func (g *NightGroup) addProblem(p *failure.Problem, rootFailure string, r *Run) 
 	if p.Known != "" {
 		n.Known++
 	}
-	if r.isUndecidedWithFailure() {
+	if isUncounted && p.Outcome == failure.Invalid {
+		n.Uncounted++
+	} else if r.isUndecidedWithFailure() {
 		n.Undecided++
 	}
 	n.Link = cmp.Or(n.Link, failure.PageOfProblem(p, r.Link))
@@ -279,9 +290,9 @@ func (g *NightGroup) Worst() failure.Outcome { return failure.Tally(g.Runs).Wors
 
 // runsThatCouldShow counts the runs in which a problem with that outcome could have been seen.
 func (g *NightGroup) runsThatCouldShow(o failure.Outcome) int {
-	n := g.Runs[failure.Valid] + g.Runs[failure.Invalid] + g.Runs[failure.Known]
+	runs := failure.Tally(g.Runs)
 	if o != failure.Invalid {
-		n += g.Runs[failure.Unknown] + g.Runs[failure.Failed]
+		return runs.Made()
 	}
-	return n
+	return runs.Decided() - g.Uncounted
 }

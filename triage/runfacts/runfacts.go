@@ -37,14 +37,6 @@ type Input struct {
 	Sources string `json:"sources,omitempty"`
 }
 
-// Contradicts reports whether two inputs, perhaps of different machines, should be the same but
-// are not.
-func (in Input) Contradicts(other Input) bool {
-	sameSources := in.Sources != "" && in.Sources == other.Sources
-	differs := in.Digest != other.Digest && !sameSources
-	return in.Kind == other.Kind && in.Group == other.Group && differs
-}
-
 // Describe describes the tested builds in one line; "" if nothing is known of them.
 func Describe(builds []history.Build) string {
 	var all []string

@@ -17,12 +17,14 @@ func FindOrAdd[T any](all *[]T, fresh T, match func(T) bool) *T {
 	return &(*all)[i]
 }
 
-// AppendUnique appends x to all, unless it is there already.
-func AppendUnique[T comparable](all []T, x T) []T {
-	if slices.Contains(all, x) {
-		return all
+// AppendUnique appends each of more to all, unless it is there already.
+func AppendUnique[T comparable](all []T, more ...T) []T {
+	for _, x := range more {
+		if !slices.Contains(all, x) {
+			all = append(all, x)
+		}
 	}
-	return append(all, x)
+	return all
 }
 
 // SortedKeys returns the keys of m in sorted order.

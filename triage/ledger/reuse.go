@@ -1,9 +1,10 @@
-package confidence
+package ledger
 
 import (
 	"fmt"
 
 	"github.com/raftcheck/raftcheck/internal/stats"
+	"github.com/raftcheck/raftcheck/triage/confidence"
 	"github.com/raftcheck/raftcheck/triage/failure"
 )
 
@@ -11,8 +12,8 @@ import (
 // have used. State left by an earlier run may then be the cause. The zero value has seen no replay.
 type ReuseCheck struct {
 	// New and Reused count the replays in each kind of containers.
-	New    Rate `json:"new"`
-	Reused Rate `json:"reused"`
+	New    confidence.Rate `json:"new"`
+	Reused confidence.Rate `json:"reused"`
 
 	newGranted int // the number of replays that were given new containers
 }
@@ -31,9 +32,9 @@ func (c *ReuseCheck) WantsNewContainers() bool {
 // Add counts a replay with what it says about the failure.
 func (c *ReuseCheck) Add(r failure.Run, o failure.Observation) {
 	if r.ReusedContainers {
-		c.Reused.Add(o)
+		c.Reused = with(c.Reused, o, 1)
 	} else {
-		c.New.Add(o)
+		c.New = with(c.New, o, 1)
 	}
 }
 

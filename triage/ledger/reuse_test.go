@@ -1,4 +1,4 @@
-package confidence
+package ledger
 
 import (
 	"testing"
