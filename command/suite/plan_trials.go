@@ -1,6 +1,7 @@
 package suite
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -70,7 +71,7 @@ func (x *search) planTrial(ctx context.Context, p *night.SavedPlan) (*planTrial,
 		p.Blocked, _, _ = strings.Cut(err.Error(), "\n")
 		return nil, err
 	}
-	p.ReplayFlags = x.replayFlags(p.Group)
+	p.ReplayFlags, p.Needed = x.replayFlags(p.Group), cmp.Or(p.Needed, test.Runs)
 	buildCtx, cancel := campaign.WithBudget(ctx, s.deadline())
 	defer cancel()
 	if err := x.identifyInputs(buildCtx); err != nil {
