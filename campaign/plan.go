@@ -78,12 +78,7 @@ func KindsOf(steps []nemesis.Step) (kinds []string) {
 
 // End returns the latest time at which any of the steps ends, or stops waiting for its trigger
 // event.
-func End(steps []nemesis.Step) (end time.Duration) {
-	for _, step := range steps {
-		end = max(end, step.At+max(step.For, step.Within))
-	}
-	return end
-}
+func End(steps []nemesis.Step) time.Duration { return nemesis.Rounds{Repeat: 1}.End(steps) }
 
 // ElectionTimeout returns the election timeout of a system, which is the unit of the times in
 // generated plans. A system does not say how much its quick options shorten it; they are taken to

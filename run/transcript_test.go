@@ -85,7 +85,7 @@ func storedSpec(t *testing.T, s *listStore, path string) Spec {
 func transcript(h *history.History) string {
 	var text strings.Builder
 	for op := range h.Ops.All() {
-		line := ""
+		var line string
 		switch request, _ := api.ResultOf(&op); {
 		case op.Type == history.Invoke && op.Process == history.Nemesis:
 			var v nemesis.Value

@@ -48,7 +48,7 @@ func randomStory(t *testing.T, rng *rand.Rand, n int) *Shrinker {
 	t.Helper()
 	var lines, active, names []string
 	for i := 0; i < n || len(active) > 0; i++ {
-		line := ""
+		var line string
 		switch choice := rng.IntN(20); {
 		case len(active) > 0 && (choice < 3 || i >= n):
 			line, active = "{heal: "+active[len(active)-1]+"}", active[:len(active)-1]
