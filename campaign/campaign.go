@@ -211,7 +211,7 @@ func (j *Job) deliver(res run.Result) {
 func (c *Campaign) recordDuration(finished finishedJob) {
 	res := finished.res
 	// A failed run may have waited for a timeout, so its overhead would distort the estimate.
-	if res.Failure == nil && !res.Cut && res.EndedBy == "" {
+	if res.Failure == nil && !res.Cut && res.EndedBy.IsZero() {
 		overhead := res.Took - finished.job.Request.Config.TimeLimit
 		i, _ := slices.BinarySearch(c.overheads, overhead)
 		c.overheads = slices.Insert(c.overheads, i, overhead)

@@ -5,6 +5,7 @@ import (
 	"io"
 	"sync"
 
+	"github.com/raftcheck/raftcheck/harness/finding/cause"
 	"github.com/raftcheck/raftcheck/report/render"
 	"github.com/raftcheck/raftcheck/triage/failure"
 )
@@ -13,17 +14,17 @@ import (
 // prints each failure once. The zero value is ready to use.
 type failingRuns struct {
 	mu           sync.Mutex // guards the fields below
-	seenNames    map[string]bool
+	seenNames    map[cause.ID]bool
 	pendingLines []string // not printed yet
 }
 
 // add queues a line for a failure that the run in runDir shows, unless a failure with this name has
 // been seen before. It implements [run.Watch.OnFailure].
-func (f *failingRuns) add(failureName, runDir string) {
+func (f *failingRuns) add(failureName cause.ID, runDir string) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if f.seenNames == nil {
-		f.seenNames = map[string]bool{}
+		f.seenNames = map[cause.ID]bool{}
 	}
 	if !f.seenNames[failureName] {
 		f.seenNames[failureName] = true

@@ -9,6 +9,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/campaign/resultfiles"
 	"github.com/raftcheck/raftcheck/harness/check"
+	"github.com/raftcheck/raftcheck/harness/finding/cause"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/internal/stdext/collect"
 	"github.com/raftcheck/raftcheck/report/render"
@@ -31,7 +32,7 @@ type Followed struct {
 // failure is a known issue only if all failures of the run are. The error carries the exit code.
 func (o Options) Follow(h *history.History, v check.Verdict, dir fs.FS) (Followed, error) {
 	f := Followed{Evidence: run.EvidenceFromHistory(h, v, dir, o.Known)}
-	if v.Validity != check.Invalid && o.Failure == "" {
+	if v.Validity != check.Invalid && o.Failure.IsZero() {
 		return f, nil
 	}
 	p, err := findFailure(f.Evidence, o.Failure)
@@ -40,15 +41,16 @@ func (o Options) Follow(h *history.History, v check.Verdict, dir fs.FS) (Followe
 	return f, err
 }
 
-// findFailure returns a problem of the failure that name selects, or of the main failure for "".
-func findFailure(r failure.Run, name string) (found failure.Problem, _ error) {
-	var all, matching []string
+// findFailure returns a problem of the failure that name selects, or of the main failure if it is zero.
+func findFailure(r failure.Run, name cause.ID) (found failure.Problem, _ error) {
+	var all []string
+	var matching []cause.ID
 	target := failure.Named(r.Resolve(name))
 	for _, p := range slices.Concat(failure.Causes(r.Problems), r.Problems) {
 		switch {
 		case p.Outcome != failure.Invalid:
 			continue
-		case name == "" || p.Failure() == target.Name:
+		case name.IsZero() || p.Failure() == target.Name:
 			return p, nil
 		case target.ShowsIn(failure.Run{Outcome: p.Outcome, Problems: []failure.Problem{p}}):
 			found = p
@@ -73,12 +75,12 @@ func (o Options) EvidenceOf(res run.Result) failure.Run {
 }
 
 // Failed reports whether the saved run broke a promise.
-func (f *Followed) Failed() bool { return f.Target.Name != "" }
+func (f *Followed) Failed() bool { return !f.Target.Name.IsZero() }
 
 // FormerName returns the name that an earlier release gave to the target, or else its name.
-func (f *Followed) FormerName() string {
+func (f *Followed) FormerName() cause.ID {
 	for _, p := range f.Evidence.Problems {
-		if p.Failure() == f.Target.Name && p.Formerly != "" {
+		if p.Failure() == f.Target.Name && !p.Formerly.IsZero() {
 			return p.Formerly
 		}
 	}

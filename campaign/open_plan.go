@@ -16,6 +16,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/faultinfo/crashstate"
+	"github.com/raftcheck/raftcheck/harness/finding/cause"
 	"github.com/raftcheck/raftcheck/harness/observe/api"
 	"github.com/raftcheck/raftcheck/harness/store"
 	"github.com/raftcheck/raftcheck/harness/store/runsdir"
@@ -42,8 +43,8 @@ type Options struct {
 	Runtime string
 	// TrustPrograms lets programs start even if only a saved run names them; see [Plan.Announce].
 	TrustPrograms bool
-	FakeBugs      string // bugs to enable in the fake runtime
-	Failure       string // the failure to follow, see [Options.Follow]
+	FakeBugs      string   // bugs to enable in the fake runtime
+	Failure       cause.ID // the failure to follow, see [Options.Follow]
 	Known         knownissue.Issues
 }
 

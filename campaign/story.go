@@ -49,4 +49,4 @@ func (p *Plan) ReplaysStory() bool {
 
 // NeedsAPI reports whether only the store's own requests can show a failure. Earlier releases sent
 // them in the workload "mixed", so a plan with that workload may be saved for such a failure.
-func NeedsAPI(t failure.Target) bool { return cause.NamesRequest(cause.ParseID(t.Name).Kind) }
+func NeedsAPI(t failure.Target) bool { return cause.NamesRequest(t.Name.Kind) }

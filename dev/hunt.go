@@ -15,6 +15,7 @@ import (
 	"github.com/raftcheck/raftcheck/command/explore"
 	"github.com/raftcheck/raftcheck/dev/internal/mutants"
 	"github.com/raftcheck/raftcheck/harness/config"
+	"github.com/raftcheck/raftcheck/harness/finding/cause"
 	"github.com/raftcheck/raftcheck/harness/store/runsdir"
 	"github.com/raftcheck/raftcheck/internal/files/scratch"
 	"github.com/raftcheck/raftcheck/run"
@@ -61,13 +62,13 @@ type searchResult struct {
 	Jobs      int           `json:"jobs"`
 	// Found names the failure that revealed the bug, and Took is the time until then. If the search
 	// did not find the bug, Found is empty and Took is the budget.
-	Found string        `json:"found,omitempty"`
+	Found cause.ID      `json:"found,omitzero"`
 	Took  time.Duration `json:"took_ns"`
 }
 
 // sameParameters reports whether two searches have the same parameters, whatever their results.
 func (s searchResult) sameParameters(o searchResult) bool {
-	s.Found, s.Took, o.Found, o.Took = "", 0, "", 0
+	s.Found, s.Took, o.Found, o.Took = cause.ID{}, 0, cause.ID{}, 0
 	return s == o
 }
 
@@ -148,7 +149,7 @@ func (h *hunter) hunt(ctx context.Context, m *mutants.Mutant) (finished []search
 		}
 		finished = append(finished, s)
 		result := "not found"
-		if s.Found != "" {
+		if !s.Found.IsZero() {
 			result = "found by " + failure.DisplayNameOf(s.Found)
 		}
 		fmt.Fprintf(h.env.Stderr, "%s, search %d of %d: %s after %v\n", name, i+1, h.Searches,
@@ -174,7 +175,7 @@ func (h *hunter) summarize(finished []searchResult) (found int, median, foundBy 
 	var failures []string
 	for _, s := range finished {
 		took = append(took, s.Took.Seconds())
-		if s.Found != "" {
+		if !s.Found.IsZero() {
 			found++
 			failures = append(failures, failure.DisplayNameOf(s.Found))
 		}
@@ -213,8 +214,8 @@ func (h *hunter) search(ctx context.Context, s *searchResult) error {
 	defer stop()
 	began := time.Now()
 	s.Took = h.Budget
-	recordFind := func(failureName string) {
-		if s.Found == "" {
+	recordFind := func(failureName cause.ID) {
+		if s.Found.IsZero() {
 			s.Took, s.Found = min(time.Since(began), h.Budget), failureName
 			stop()
 		}
@@ -237,7 +238,7 @@ func (h *hunter) printTotals(out io.Writer) {
 	for _, within := range []time.Duration{time.Minute, 5 * time.Minute, 15 * time.Minute} {
 		n := 0
 		for _, s := range h.finished {
-			if s.Found != "" && s.Took <= within {
+			if !s.Found.IsZero() && s.Took <= within {
 				n++
 			}
 		}

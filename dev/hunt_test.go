@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/raftcheck/raftcheck/harness/finding/cause"
 	"github.com/raftcheck/raftcheck/run/cli/output"
 )
 
@@ -17,7 +18,7 @@ func TestHuntResumes(t *testing.T) {
 		t.Fatalf("without a file: %v, %v", saved, err)
 	}
 	done := searchResult{Mutant: "E10", Build: "a", Seed: 1, Budget: time.Minute,
-		Found: "recovery: slow", Took: 9 * time.Second}
+		Found: cause.ParseID("recovery: slow"), Took: 9 * time.Second}
 	if err := output.SaveState(path, []searchResult{done}); err != nil {
 		t.Fatal(err)
 	}
@@ -49,8 +50,8 @@ func TestHuntResumes(t *testing.T) {
 
 func TestHuntTable(t *testing.T) {
 	h := hunter{huntOptions: huntOptions{Budget: 5 * time.Minute}}
-	finished := []searchResult{{Found: "set: lost", Took: 10 * time.Second}, {Took: 5 * time.Minute},
-		{Found: "recovery: slow", Took: 90 * time.Second}}
+	finished := []searchResult{{Found: cause.ParseID("set: lost"), Took: 10 * time.Second}, {Took: 5 * time.Minute},
+		{Found: cause.ParseID("recovery: slow"), Took: 90 * time.Second}}
 	if found, median, foundBy := h.summarize(finished); found != 2 || median != "90 s" ||
 		foundBy != "recovery: slow; set: lost" {
 		t.Errorf("%d, %s, %s", found, median, foundBy)

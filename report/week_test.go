@@ -16,7 +16,7 @@ import (
 
 // week returns the suites of the nights from Monday to Friday, made from saved runs of stores in
 // memory: one loses writes all week, one has torn reads from Wednesday on, and one returns stale
-// counters until Friday. Each night gets the suite.json of the night before.
+// counters until Thursday. Each night gets the suite.json of the night before.
 func week(t testing.TB) (nights []*suitereport.Suite) {
 	t.Helper()
 	b, err := os.ReadFile("testdata/week.json")
@@ -34,7 +34,7 @@ func week(t testing.TB) (nights []*suitereport.Suite) {
 		if day >= 2 {
 			failing = append(failing, saved["torn-reads"]...)
 		}
-		if day < 4 {
+		if day < 3 {
 			failing = append(failing, saved["local-reads"]...)
 		}
 		for _, r := range saved["valid"] {
@@ -67,7 +67,7 @@ func TestSuiteReportsNewFailures(t *testing.T) {
 		{"Still failing", "torn transaction", "first seen on 2026-12-16", "lost update",
 			"first seen on 2026-12-14"},
 		{"0 new since last night", "Still failing", "torn transaction", "lost update", "Fixed",
-			"stale read", "last seen on 2026-12-17", "6 valid, 6 invalid"},
+			"stale read", "last seen on 2026-12-16", "6 valid, 6 invalid"},
 	} {
 		summary := written(t, week(t)[day].WriteMarkdown)
 		rest := strings.ToLower(summary)

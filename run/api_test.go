@@ -73,7 +73,7 @@ func resultNamed(res Result, checker string) check.Result {
 
 func failuresOf(res Result) (names []string) {
 	for _, f := range res.Report.Failures {
-		names = append(names, f.Name)
+		names = append(names, f.Name.String())
 	}
 	return names
 }

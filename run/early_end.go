@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness"
+	"github.com/raftcheck/raftcheck/harness/finding/cause"
 )
 
 const (
@@ -47,7 +48,7 @@ type failureWatch struct {
 
 // findingID identifies a finding across checks.
 type findingID struct {
-	failure string
+	failure cause.ID
 	at      time.Duration // 0 if the finding has no time
 }
 
@@ -57,10 +58,10 @@ type interimResult struct {
 	took     time.Duration
 }
 
-// poll returns the name of a failure that is certain, or "". It starts a check if one is due, and
+// poll returns a failure that is certain, if there is one. It starts a check if one is due, and
 // does not block. All steps of the nemesis that began before recordedUntil have their results in
 // the history.
-func (w *failureWatch) poll(ctx context.Context, recordedUntil time.Time) string {
+func (w *failureWatch) poll(ctx context.Context, recordedUntil time.Time) cause.ID {
 	now := time.Now()
 	if w.began.IsZero() {
 		w.began, w.nextCheck = now, now.Add(firstInterimCheck)
@@ -76,13 +77,13 @@ func (w *failureWatch) poll(ctx context.Context, recordedUntil time.Time) string
 		w.pendingResult = nil
 		return w.confirm(res, now)
 	default:
-		return ""
+		return cause.ID{}
 	}
 }
 
 // confirm returns a failure that the previous check has shown too. If there is none, it schedules
-// the next check and returns "".
-func (w *failureWatch) confirm(res interimResult, now time.Time) string {
+// the next check.
+func (w *failureWatch) confirm(res interimResult, now time.Time) cause.ID {
 	for _, finding := range res.findings {
 		if slices.Contains(w.unconfirmed, finding) {
 			return finding.failure
@@ -97,7 +98,7 @@ func (w *failureWatch) confirm(res interimResult, now time.Time) string {
 		w.checkTime = 0
 	}
 	w.unconfirmed, w.nextCheck = res.findings, now.Add(pause)
-	return ""
+	return cause.ID{}
 }
 
 // watchForFailure sets test.CertainFailure, and returns a function that stops the checks.
@@ -109,10 +110,10 @@ func (r *activeRun) watchForFailure(ctx context.Context, test *harness.Test) (st
 	w := &failureWatch{snapshot: r.snapshot}
 	test.CertainFailure = func(recordedUntil time.Time) string {
 		r.earlyFailure = w.poll(ctx, recordedUntil)
-		if r.earlyFailure != "" && r.Watch.OnFailure != nil {
+		if !r.earlyFailure.IsZero() && r.Watch.OnFailure != nil {
 			r.Watch.OnFailure(r.earlyFailure, r.dir.Dir())
 		}
-		return r.earlyFailure
+		return r.earlyFailure.String()
 	}
 	return func() {
 		cancel()

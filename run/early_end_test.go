@@ -12,6 +12,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/config"
+	"github.com/raftcheck/raftcheck/harness/finding/cause"
 	"github.com/raftcheck/raftcheck/report/runreport"
 	"github.com/raftcheck/raftcheck/run/catalog"
 	"github.com/raftcheck/raftcheck/triage/failure"
@@ -51,21 +52,21 @@ func TestAFailingRunEndsEarly(t *testing.T) {
 				cfg.Waive = []string{"coverage"} // which must not hide the early end
 			}
 			whole, early := doLong(t, nil, set), doLong(t, anyProblem, set)
-			if early.EndedBy == "" || early.Verdict != check.Invalid || early.Took >= longWork {
+			if early.EndedBy.IsZero() || early.Verdict != check.Invalid || early.Took >= longWork {
 				t.Fatalf("got %v after %v, ended by %q", early.Verdict, early.Took, early.EndedBy)
 			}
 			got, want := early.Evidence(), whole.Evidence()
 			if diff := cmp.Diff(got.Failures(), want.Failures()); diff != "" {
 				t.Errorf("the failures differ from those of the whole run:\n%s", diff)
 			}
-			name, _, _ := strings.Cut(early.EndedBy, ":") // the rest may be a pattern
+			name, _, _ := strings.Cut(early.EndedBy.String(), ":") // the rest may be a pattern
 			if m := early.Report.Missing; len(m) != 1 || !strings.Contains(m[0], name) {
 				t.Errorf("the report does not say why the run ended: %q", m)
 			}
 			if v := checkAgain(t, early); v.Reason != early.Report.Why {
 				t.Errorf("a later check says %q, want %q", v.Reason, early.Report.Why)
 			}
-			other := failure.Target{Name: "two leaders", Checkers: []string{check.OneLeader{}.Name()}}
+			other := failure.Target{Name: cause.ParseID("two leaders"), Checkers: []string{check.OneLeader{}.Name()}}
 			if o, why := other.Observe(got); !strings.Contains(why, "ended early") {
 				t.Errorf("for another failure, the run counts as %s (%s)", o, why)
 			}
@@ -90,7 +91,7 @@ func TestInterimChecksDoNotBlameACorrectStore(t *testing.T) {
 }
 
 func TestFailureWatch(t *testing.T) {
-	a, laterA, b := findingID{"a", 1}, findingID{"a", 2}, findingID{"b", 1}
+	a, laterA, b := findingID{cause.ParseID("a"), 1}, findingID{cause.ParseID("a"), 2}, findingID{cause.ParseID("b"), 1}
 	type checks = [][]findingID
 	for name, c := range map[string]struct {
 		checks     checks
@@ -115,7 +116,7 @@ func TestFailureWatch(t *testing.T) {
 				}
 			}}
 			for got == "" && (len(began) < len(c.checks) || w.pendingResult != nil) {
-				got = w.poll(t.Context(), time.Now().Add(-c.step))
+				got = w.poll(t.Context(), time.Now().Add(-c.step)).String()
 				time.Sleep(10 * time.Millisecond)
 			}
 			if got != c.want || !slices.Equal(began, c.began) {

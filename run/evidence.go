@@ -31,8 +31,7 @@ func (r Result) Evidence() failure.Run {
 // evidenceFromReport extracts the problems, limits and faults of a run from its report and the
 // header of its history.
 func evidenceFromReport(rep *runreport.Report, h history.Header) failure.Run {
-	evidence := *failure.SavedRun(rep.Verdict, rep.Properties, rep.Run.Nodes, rep.Failure,
-		rep.Failures)
+	evidence := *rep.Evidence()
 	evidence.ReusedContainers, evidence.Runtime = rep.Run.ReusedContainers, rep.Run.Runtime
 	if t := rep.Tested; t != nil {
 		evidence.Promised = failure.Promised(t.Reads, t.Consistency)

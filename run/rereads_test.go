@@ -11,6 +11,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/config"
+	"github.com/raftcheck/raftcheck/harness/finding/cause"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/store"
 	"github.com/raftcheck/raftcheck/run/plant"
@@ -72,7 +73,7 @@ func TestOnlyAWriteThatStaysMissingIsALostUpdate(t *testing.T) {
 			res := runInVirtualTime(t, stale)
 			got, h := new(res.Evidence()).Failures(), historyOf(t, res)
 			mayBeValid := cfg.Consistency != "" // only its final reads must be fresh
-			if !mayBeValid && !slices.Contains(got, "stale read") {
+			if !mayBeValid && !slices.Contains(got, cause.ParseID("stale read")) {
 				t.Errorf("%s: a store with stale reads has %q", name, got)
 			}
 			for _, row := range res.Report.Properties {
@@ -83,7 +84,7 @@ func TestOnlyAWriteThatStaysMissingIsALostUpdate(t *testing.T) {
 				}
 			}
 			got = new(runInVirtualTime(t, losing).Evidence()).Failures()
-			if !slices.Contains(got, "lost update") {
+			if !slices.Contains(got, cause.ParseID("lost update")) {
 				t.Errorf("%s: a store that loses writes has %q, want a lost update", name, got)
 			}
 		}

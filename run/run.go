@@ -23,6 +23,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/deploy"
 	"github.com/raftcheck/raftcheck/harness/faultinfo/crashstate"
+	"github.com/raftcheck/raftcheck/harness/finding/cause"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/observe/coverage"
 	"github.com/raftcheck/raftcheck/harness/store"
@@ -108,7 +109,7 @@ type Watch struct {
 	// OnAnomaly receives the first violation that is found during the run.
 	OnAnomaly func(*check.Finding)
 	// OnFailure receives [Result.EndedBy] and the directory of the run, before the run is healed.
-	OnFailure func(name, dir string)
+	OnFailure func(name cause.ID, dir string)
 	// RemoteEngine receives the number of CPUs of the engine, if that runs on another machine.
 	RemoteEngine func(cpus int)
 	// Log receives log messages at Level or above.
@@ -130,9 +131,9 @@ type Result struct {
 	// doing, such as "waiting up to 5m for n1 to serve".
 	Cut      bool
 	CutWhile string
-	// EndedBy names the failure for which the run ended early, or is "". Such a run is never valid.
+	// EndedBy names the failure for which the run ended early, if any. Such a run is never valid.
 	// Its report may name a failure that is nearer to the cause.
-	EndedBy string
+	EndedBy cause.ID
 	// Failure is an error of the harness. It says nothing about the system, and does not change the
 	// verdict.
 	Failure error
@@ -197,7 +198,7 @@ type activeRun struct {
 	reusedContainers bool               // an earlier run has used its containers
 
 	printedGoals printedGoals
-	earlyFailure string // see [Result.EndedBy]
+	earlyFailure cause.ID // see [Result.EndedBy]
 	coverage     *coverage.Summary
 
 	activity     atomic.Pointer[string] // what the run is doing, or was doing when it was cut

@@ -12,6 +12,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/raftcheck/raftcheck/harness/check"
+	"github.com/raftcheck/raftcheck/harness/finding/cause"
 	"github.com/raftcheck/raftcheck/harness/observe/api"
 	"github.com/raftcheck/raftcheck/internal/files/yamldoc"
 	"github.com/raftcheck/raftcheck/nemesis"
@@ -174,7 +175,7 @@ func TestANameWithNeededWritesCoversOnlyRunsThatSentThem(t *testing.T) {
 		"last after add, forbidden": false, "size after touch": false,
 	} {
 		e := res.Evidence()
-		if got := e.IsFailureOrEffect(&e.Problems[0], e.Resolve("responses differ: "+name)); got != want {
+		if got := e.IsFailureOrEffect(&e.Problems[0], e.Resolve(cause.ParseID("responses differ: "+name))); got != want {
 			t.Errorf("%s: got %v, want %v", name, got, want)
 		}
 	}

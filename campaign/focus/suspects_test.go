@@ -33,7 +33,7 @@ func failedRun(t *testing.T, checker string) *campaign.Plan {
 	}}.Number()}
 	run.Config.Workload, run.Config.Load.ValueBytes = "mixed", 4096
 	var err error
-	run.Target = failure.Named("stale read")
+	run.Target = failure.Named(cause.ParseID("stale read"))
 	if run.History, err = history.Read(bytes.NewReader(runtest.History(run.Schedule))); err != nil {
 		t.Fatal(err)
 	}

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/raftcheck/raftcheck/harness/finding/cause"
 	"github.com/raftcheck/raftcheck/report/render"
 )
 
@@ -14,7 +15,8 @@ const entryDays = 30
 // Entry returns the YAML list item that declares the named failure of a system a known issue. The
 // user pastes it under "known:". It accepts other findings only in runs which show that they follow
 // from the failure. fields are those in which a read has differed, if any.
-func Entry(system, name string, now time.Time, fields ...string) string {
+func Entry(system string, failure cause.ID, now time.Time, fields ...string) string {
+	name := failure.String()
 	item := "  - name: " + quote(name) + "\n"
 	if system != "" {
 		item += "    system: " + quote(system) + "\n"

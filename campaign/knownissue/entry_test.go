@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/check"
+	"github.com/raftcheck/raftcheck/harness/finding/cause"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/report/runreport"
 	"github.com/raftcheck/raftcheck/triage/failure"
@@ -46,7 +47,7 @@ func news(k Issues, r *runreport.Report) string {
 	var names []string
 	for _, p := range failure.Causes(failure.SortProblems(row.Problems)) {
 		if p.Known == "" {
-			names = append(names, p.Failure())
+			names = append(names, p.Failure().String())
 		}
 	}
 	return strings.Join(names, "; ")
@@ -163,7 +164,7 @@ func TestAnEntryIsNarrow(t *testing.T) {
 }
 
 func TestAnIssueThatNamesAnEffectNeedsNoEvidence(t *testing.T) {
-	k := Issues{{Name: "#1", Failure: "two leaders in a term", Finding: "lost update"}}
+	k := issueFor("two leaders in a term", "lost update")
 	lost := at(1, finding("lost write", "n2", ""))
 	for want, r := range map[string]*runreport.Report{"lost update": stored(t, lost),
 		"two leaders in a term": stored(t, lost, finding("two leaders", "n1", ""))} {
@@ -198,12 +199,12 @@ func TestNodeCrashedIsEveryCrash(t *testing.T) {
 	if got := news(nil, r); got != want {
 		t.Errorf("got the failures %q, want %q", got, want)
 	}
-	if got := news(Issues{{Name: "#1", Failure: "node crashed"}}, r); got != "" {
+	if got := news(issueFor("node crashed", ""), r); got != "" {
 		t.Errorf("%q is not known", got)
 	}
 	for name, want := range map[string]bool{"node crashed": true, "node panicked": true,
 		"node crashed: stack overflow": true, "node crashed: no vote": false} {
-		if got := new(failure.Named(name)).ShowsIn(*evidenceOf(r)); got != want {
+		if got := new(failure.Named(cause.ParseID(name))).ShowsIn(*evidenceOf(r)); got != want {
 			t.Errorf("the run shows %q: got %v, want %v", name, got, want)
 		}
 	}
@@ -219,7 +220,7 @@ func TestAnEntryMatchesOnlyItsOwnSavedRun(t *testing.T) {
 	for from, example := range runs {
 		items := entryOf(example)
 		if from == "fake-torn-reads-bank" { // a wrong response is no evidence for its outage
-			items += Entry("", "unavailable: no service in the cluster", today)
+			items += Entry("", cause.ParseID("unavailable: no service in the cluster"), today)
 		}
 		for name, r := range runs {
 			if got := news(paste(t, items, today), r); (got == "") != (name == from) {
@@ -242,7 +243,7 @@ func TestAnEntryIsReadable(t *testing.T) {
     failure: 'two leaders in a term'
     until: 2027-01-31
 `
-	if got := Entry("kv", "two leaders in a term", today); got != want {
+	if got := Entry("kv", cause.ParseID("two leaders in a term"), today); got != want {
 		t.Errorf("got\n%s\nwant\n%s", got, want)
 	}
 }
@@ -284,8 +285,8 @@ func TestDifferentErrorsAreDifferentFailures(t *testing.T) {
 		if got := news(k, r); got != want {
 			t.Errorf("%s: new is %q, want %q", err, got, want)
 		}
-		if news(Issues{{Name: "#1", Failure: former}}, r) != "" ||
-			!new(failure.Named(former)).ShowsIn(*evidenceOf(r)) {
+		if news(issueFor(former, ""), r) != "" ||
+			!new(failure.Named(cause.ParseID(former))).ShowsIn(*evidenceOf(r)) {
 			t.Errorf("%s: the name without the error does not match", err)
 		}
 	}

@@ -73,7 +73,7 @@ func TestAnIssueExcusesOnlyItsReadAndItsFields(t *testing.T) {
 	} {
 		entries := ""
 		for _, fields := range c.entries {
-			entries += Entry("", "responses differ: jobs", time.Now(), fields...)
+			entries += Entry("", cause.ParseID("responses differ: jobs"), time.Now(), fields...)
 		}
 		issues, err := readEntries(t, entries)
 		if err != nil {
@@ -111,10 +111,10 @@ func TestNoReadFollowsFromAnother(t *testing.T) {
 		}
 	}
 	run = linkedRun([]check.Finding{differing("jobs"), late}, between)
-	outcome, _, _ := Issues{{Name: "#1", Failure: "responses differ: jobs"}}.match(run)
+	outcome, _, _ := issueFor("responses differ: jobs", "").match(run)
 	isUsers := func(p failure.Problem) bool { return p.Message == "users" }
 	if outcome != failure.Invalid || slices.ContainsFunc(run.Problems, func(p failure.Problem) bool {
-		return isUsers(p) && run.IsFailureOrEffect(&p, "responses differ: jobs")
+		return isUsers(p) && run.IsFailureOrEffect(&p, cause.ParseID("responses differ: jobs"))
 	}) {
 		t.Errorf("a third failure links the reads, and the run is %s", outcome)
 	}
@@ -125,7 +125,7 @@ func TestAFailingRequestDoesNotExplainUncomparedReads(t *testing.T) {
 		{Checker: api.SameResponses, BlockedBy: cause.BlockedByOutage},
 		{Checker: api.RequestsWork, Validity: check.Invalid, Findings: []check.Finding{
 			{Class: string(class.RequestStoppedWorking), Request: "jobs"}}}}, nil, "")
-	issues := Issues{{Name: "#1", Failure: "request stopped working: jobs"}}
+	issues := issueFor("request stopped working: jobs", "")
 	if outcome, _, _ := issues.match(&run); outcome != failure.Unknown {
 		t.Errorf("the run is %s, want unknown", outcome)
 	}

@@ -13,6 +13,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/config"
+	"github.com/raftcheck/raftcheck/harness/finding/cause"
 	"github.com/raftcheck/raftcheck/harness/store"
 	"github.com/raftcheck/raftcheck/report/runreport"
 	"github.com/raftcheck/raftcheck/run"
@@ -23,10 +24,10 @@ import (
 // failureNames returns the sorted names of the failures of a run, each with its cause, if any.
 func failureNames(r *runreport.Report) (names []string) {
 	for _, f := range r.Failures {
-		if f.FollowsFrom != "" {
-			f.Name += ", after " + f.FollowsFrom
+		if !f.FollowsFrom.IsZero() {
+			f.Name = cause.ID{Kind: f.Name.String() + ", after " + f.FollowsFrom.String()}
 		}
-		names = append(names, f.Name)
+		names = append(names, f.Name.String())
 	}
 	return slices.Sorted(slices.Values(names))
 }
@@ -128,7 +129,7 @@ func TestAFailureKeepsItsIdentityBesideAnother(t *testing.T) {
 				t.Errorf("%s, then %s: %q has %d exits", first.name, second.name, f.Name, exits)
 			}
 		}
-		if got := news(paste(t, Entry("", first.failure, today), today), r); got != second.failure {
+		if got := news(paste(t, Entry("", cause.ParseID(first.failure), today), today), r); got != second.failure {
 			t.Errorf("with %s known, got the new failures %q, want %q", first.name, got, second.failure)
 		}
 	}
@@ -137,7 +138,7 @@ func TestAFailureKeepsItsIdentityBesideAnother(t *testing.T) {
 // countExits counts the exits of processes that belong to a failure.
 func countExits(r *runreport.Report, f failure.Failure) (n int) {
 	for _, p := range f.Problems {
-		for _, found := range r.FindingsOf(p) {
+		for _, found := range r.Evidence().FindingsOf(p) {
 			if found.Exit != nil {
 				n++
 			}
@@ -150,7 +151,7 @@ func TestAReleasedNameDoesNotCoverASeparateOutage(t *testing.T) {
 	all := incidents()
 	r := checked(t, saveIncidents(t, &placedIncident{incident: all["read-only leader"]},
 		&placedIncident{incident: all["expired lease"]}))
-	known := paste(t, Entry("", "unavailable: no service in the cluster", today), today)
+	known := paste(t, Entry("", cause.ParseID("unavailable: no service in the cluster"), today), today)
 	if got, want := news(known, r), all["read-only leader"].failure; got != want {
 		t.Errorf("got the new failures %q, want %q", got, want)
 	}

@@ -41,9 +41,10 @@ type issue struct {
 	// Fields restricts an issue of one of the store's own reads to differences at these paths.
 	Fields []api.Path `json:"fields"`
 
-	file     string
-	evidence *regexp.Regexp
-	tally    night.KnownIssue // how often the issue occurred in this suite
+	file             string
+	failure, finding cause.ID
+	evidence         *regexp.Regexp
+	tally            night.KnownIssue // how often the issue occurred in this suite
 }
 
 // Issues are the issues of a file.
@@ -110,6 +111,7 @@ func (i *issue) parse(now time.Time) (err error) {
 			"keep only \"promise\"")
 	}
 	i.Promise = cmp.Or(i.Promise, i.Property)
+	i.failure, i.finding = cause.ParseID(i.Failure), cause.ParseID(i.Finding)
 	if i.evidence, err = former.CompileEvidence(i.Evidence); err != nil {
 		return i.In.At("evidence").Wrong(err)
 	}
@@ -126,7 +128,7 @@ func (i *issue) parse(now time.Time) (err error) {
 
 // evidenceOf returns what a run has shown, before any issues are applied.
 func evidenceOf(r *runreport.Report) *failure.Run {
-	run := failure.SavedRun(r.Verdict, r.Properties, r.Run.Nodes, r.Failure, r.Failures)
+	run := r.Evidence()
 	for i := range run.Problems {
 		run.Problems[i].Known = ""
 	}
@@ -260,21 +262,21 @@ func (k Issues) candidatesFor(run *failure.Run, row check.Result, p *failure.Pro
 		if !i.matchesPromise(row) {
 			return true
 		}
-		namesOtherFinding := i.Finding != "" && !run.FailureHasName(p, run.Resolve(i.Finding))
-		return namesOtherFinding || i.Failure != "" && !i.matchesFailure(run, p)
+		namesOtherFinding := !i.finding.IsZero() && !run.FailureHasName(p, run.Resolve(i.finding))
+		return namesOtherFinding || !i.failure.IsZero() && !i.matchesFailure(run, p)
 	})
 }
 
 // matchesFailure reports whether p belongs to the issue's failure or follows from it. If the issue
 // also has Finding or Evidence, it is enough that the run has the failure, and that it may cause p.
 func (i *issue) matchesFailure(run *failure.Run, p *failure.Problem) bool {
-	name := run.Resolve(i.Failure)
+	name := run.Resolve(i.failure)
 	if run.IsFailureOrEffect(p, name) {
 		return true
 	}
-	namesFindings := i.Finding != "" || i.Evidence != ""
+	namesFindings := !i.finding.IsZero() || i.Evidence != ""
 	return namesFindings && slices.ContainsFunc(run.Problems, func(o failure.Problem) bool {
-		return failure.HasName(&o, failure.NameOf(name)) && failure.MayCause(&o, p)
+		return failure.HasName(&o, name.Failure()) && failure.MayCause(&o, p)
 	})
 }
 
@@ -287,7 +289,7 @@ func (k Issues) matching(
 		// An older entry may quote a former headline of the finding. That headline may belong to another
 		// failure today, so do not use it if p is only an effect of the issue's failure.
 		headlines := append([]string{f.Headline()}, former.Headlines(f)...)
-		if i.Failure != "" && !run.FailureHasName(p, failure.NameOf(run.Resolve(i.Failure))) {
+		if !i.failure.IsZero() && !run.FailureHasName(p, run.Resolve(i.failure).Failure()) {
 			headlines = headlines[:1]
 		} else if len(i.Fields) > 0 && len(f.Fields) == 0 {
 			continue // f may be about any field
@@ -382,7 +384,7 @@ func (k Issues) explainUnknown(run *failure.Run, p *failure.Problem) []string {
 	row := check.Result{Checker: p.Checker, Property: p.Property,
 		Term: check.PromiseOf(p.Checker).Term}
 	for _, i := range k {
-		if run.Resolve(i.Failure) != p.Failure() || !i.matchesPromise(row) {
+		if run.Resolve(i.failure) != p.Failure() || !i.matchesPromise(row) {
 			continue
 		}
 		if re := i.evidence; re == nil || re.MatchString(p.Text) || re.MatchString(run.ReleasedText(p)) {

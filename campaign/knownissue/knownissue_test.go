@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/check"
+	"github.com/raftcheck/raftcheck/harness/finding/cause"
 	"github.com/raftcheck/raftcheck/report/runreport"
 	"github.com/raftcheck/raftcheck/triage/failure"
 )
@@ -47,7 +48,7 @@ func TestKnownFailureCoversAllItsFindings(t *testing.T) {
 		{"node crashed", []string{"node panicked", "never"}, failure.Known},
 		{"node crashed", []string{"node panicked", "stale read"}, failure.Invalid},
 	} {
-		known := Issues{{Name: "#1", Failure: c.failure}}
+		known := issueFor(c.failure, "")
 		if got, _, _ := known.matchAndCount(evidenceOf(run(c.classes...))); got != c.want {
 			t.Errorf("%s, %q: the run is %s, want %s", c.failure, c.classes, got, c.want)
 		}
@@ -66,4 +67,9 @@ func TestThePromiseOfAnIssueHasEitherKey(t *testing.T) {
 			t.Errorf("%s: got %v and %v", keys, k, err)
 		}
 	}
+}
+
+// issueFor returns one issue with the keys "failure" and "finding".
+func issueFor(failure, finding string) Issues {
+	return Issues{{Name: "#1", failure: cause.ParseID(failure), finding: cause.ParseID(finding)}}
 }

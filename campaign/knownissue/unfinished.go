@@ -17,9 +17,11 @@ func (k Issues) Unexplained(system string, r *runreport.Report) []failure.Proble
 	k = k.active(r, system, "")
 	_, problems, _ := k.match(evidenceOf(r))
 	return slices.DeleteFunc(problems, func(p failure.Problem) bool {
+		isConfusable := func(name cause.ID) bool {
+			return cause.Confusable(p.Failure(), cause.NewID(strings.ToLower(name.Kind), ""))
+		}
 		return p.Known != "" || slices.ContainsFunc(k, func(i *issue) bool {
-			return cause.Confusable(p.Failure(), failure.NameOf(strings.ToLower(i.Failure))) ||
-				cause.Confusable(p.Failure(), failure.NameOf(strings.ToLower(i.Finding)))
+			return isConfusable(i.failure) || isConfusable(i.finding)
 		})
 	})
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/campaign"
 	"github.com/raftcheck/raftcheck/campaign/trial"
+	"github.com/raftcheck/raftcheck/harness/finding/cause"
 	"github.com/raftcheck/raftcheck/run"
 	"github.com/raftcheck/raftcheck/run/runtest"
 	"github.com/raftcheck/raftcheck/triage/failure"
@@ -17,7 +18,7 @@ import (
 
 func TestAnInterruptedRunKeepsAnotherFailure(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		runs := &trial.Trial{Series: ledger.Series{Target: failure.Named("stale read"), OtherBuild: true}, Needed: 3,
+		runs := &trial.Trial{Series: ledger.Series{Target: failure.Named(cause.ParseID("stale read")), OtherBuild: true}, Needed: 3,
 			Request: func(int) (run.Request, error) { return run.Request{}, nil }, Ended: func(trial.Run) {}}
 		res := runtest.Run{Findings: []string{"phantom value"}}.Simulate(t.Context(), run.Request{})
 		res.Interrupted = true

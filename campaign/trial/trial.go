@@ -14,6 +14,7 @@ import (
 	"github.com/raftcheck/raftcheck/campaign"
 	"github.com/raftcheck/raftcheck/campaign/knownissue"
 	"github.com/raftcheck/raftcheck/campaign/resultfiles"
+	"github.com/raftcheck/raftcheck/harness/finding/cause"
 	"github.com/raftcheck/raftcheck/internal/stdext/collect"
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
 	"github.com/raftcheck/raftcheck/internal/text/shell"
@@ -153,7 +154,7 @@ func (t *Trial) isNew(p failure.Problem) bool {
 func (t *Trial) recordRun(q run.Request, res run.Result) {
 	e := res.Evidence()
 	showsNothing := e.Outcome == failure.NotRun && !slices.ContainsFunc(t.Target.OthersIn(e), t.isNew)
-	endedTooSoon := e.IsUnfinishedLoss([]string{t.Target.Name}) && !t.Target.ShowsIn(e)
+	endedTooSoon := e.IsUnfinishedLoss([]cause.ID{t.Target.Name}) && !t.Target.ShowsIn(e)
 	if showsNothing || endedTooSoon {
 		t.discardRun(res)
 		return
@@ -220,7 +221,7 @@ func (r *Run) whyNotValid() string {
 		}
 		return text
 	}
-	if r.target.Name != "" && len(r.target.OthersIn(r.Evidence)) > 0 {
+	if !r.target.Name.IsZero() && len(r.target.OthersIn(r.Evidence)) > 0 {
 		return "another failure: " + campaign.WhyNotValid(r.Result)
 	}
 	return campaign.WhyNotValid(r.Result)

@@ -93,7 +93,7 @@ func (s *commitSearch) open(ctx context.Context, opts Options, id string) error 
 func (s *commitSearch) stateFile() string {
 	name := "runs.json"
 	if !s.IsOnlyFailure() {
-		name = fmt.Sprintf("runs-%08x.json", crc32.ChecksumIEEE([]byte(s.Target.Name)))
+		name = fmt.Sprintf("runs-%08x.json", crc32.ChecksumIEEE([]byte(s.Target.Name.String())))
 	}
 	return filepath.Join(s.builds.Dir, name)
 }

@@ -83,7 +83,7 @@ func Retract(storeDir string) error {
 
 // isComplete reports whether a run had a verdict, and its clients worked until the time limit.
 func isComplete(r run.Result) bool {
-	return r.Outcome().HasVerdict() && !r.Cut && r.EndedBy == "" && r.Boot == nil
+	return r.Outcome().HasVerdict() && !r.Cut && r.EndedBy.IsZero() && r.Boot == nil
 }
 
 // Run compares the two builds, OLD first, prints the result, and writes it to the runs directory.

@@ -3,6 +3,7 @@ package compare
 import (
 	"time"
 
+	"github.com/raftcheck/raftcheck/harness/finding/cause"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/run"
 	"github.com/raftcheck/raftcheck/run/cli/exit"
@@ -89,11 +90,11 @@ func (r *comparison) hasSearch() bool { return r.searchSummary != nil }
 // failureChange says in how many runs of each build a failure occurred. One failure may break
 // several promises.
 type failureChange struct {
-	Name     string `json:"failure"`
-	OldShown int    `json:"old_shown"`
-	OldRuns  int    `json:"old_runs"`
-	NewShown int    `json:"new_shown"`
-	NewRuns  int    `json:"new_runs"`
+	Name     cause.ID `json:"failure"`
+	OldShown int      `json:"old_shown"`
+	OldRuns  int      `json:"old_runs"`
+	NewShown int      `json:"new_shown"`
+	NewRuns  int      `json:"new_runs"`
 	// Worse reports that NEW is shown to have the failure more often than OLD.
 	Worse bool `json:"worse"`
 	// Page is the report of a run that shows the failure, if possible a run of NEW.

@@ -98,7 +98,7 @@ func (g *gate) describe(f *finding) *failureChange {
 	c.Upgrade = p.Config.UpgradeTo != ""
 	g.setExample(c, p.problem, c.Run)
 	if c.Run != "" && !f.isNoVerdictReason {
-		file := filepath.Join(g.regressionsDir(), regression.NameFor(f.name)+".yaml")
+		file := filepath.Join(g.regressionsDir(), regression.NameFor(f.name.String())+".yaml")
 		c.KeepCommand = g.following("raftcheck shrink "+shell.Quote(c.Run), p.problem) +
 			" --keep-as " + shell.Quote(file)
 	}
@@ -113,7 +113,7 @@ func (g *gate) failureResult(found *finding) result {
 		counts = fmt.Sprintf("NEW showed it in %d of %s, OLD in %d of %d", f.NewShown,
 			phrase.Count(f.NewRuns, "run"), f.OldShown, f.OldRuns)
 	}
-	r := result{part: failuresPart, inUpgrade: found.inUpgrade, name: "failure: " + f.Name,
+	r := result{part: failuresPart, inUpgrade: found.inUpgrade, name: "failure: " + f.Name.String(),
 		outcome: undecided, label: f.status, subject: f.status, failure: f,
 		text:   fmt.Sprintf("%s (%s%s)", f.title(), counts, f.remark()),
 		advice: fixBugAdvice(f.Headline, f.Page, f.Replay)}

@@ -30,7 +30,8 @@ const (
 // is not a known issue, or a recurring reason why runs of NEW end without a verdict.
 type finding struct {
 	// name identifies the finding, and may be a pattern. People see displayName.
-	name, displayName string
+	name        cause.ID
+	displayName string
 	// field is set if the finding is only about this field of a read. Otherwise oldFields and
 	// newFields have the fields in which that build has differed.
 	field     string
@@ -255,7 +256,7 @@ type findings []*finding
 
 // findOrAdd returns the finding with this name, which it adds if needed. evidence is a run that
 // shows the finding.
-func (fs *findings) findOrAdd(name string, evidence failure.Run) *finding {
+func (fs *findings) findOrAdd(name cause.ID, evidence failure.Run) *finding {
 	// The finding of a read precedes those of its fields.
 	if i := slices.IndexFunc(*fs, func(f *finding) bool { return f.name == name }); i >= 0 {
 		return (*fs)[i]
@@ -263,7 +264,7 @@ func (fs *findings) findOrAdd(name string, evidence failure.Run) *finding {
 	return fs.add(name, displayNameIn(evidence, name))
 }
 
-func (fs *findings) add(name, displayName string) *finding {
+func (fs *findings) add(name cause.ID, displayName string) *finding {
 	number := len(*fs) + 1
 	if number > 1 {
 		number++ // skip 2: the streaks use its share of the error limit, see [confidence.Pairs.IsWorse]
@@ -300,7 +301,7 @@ func (fs *findings) findOrAddAll(evidence failure.Run, onlyNew bool) (all []*fin
 }
 
 // displayNameIn returns the name that people see for a failure of a run.
-func displayNameIn(evidence failure.Run, name string) string {
+func displayNameIn(evidence failure.Run, name cause.ID) string {
 	return failure.DisplayName(new(problemOf(evidence, failure.Named(name))))
 }
 

@@ -11,6 +11,7 @@ import (
 	"github.com/raftcheck/raftcheck/campaign/knownissue"
 	"github.com/raftcheck/raftcheck/command/explore"
 	"github.com/raftcheck/raftcheck/harness/config"
+	"github.com/raftcheck/raftcheck/harness/finding/cause"
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
 	"github.com/raftcheck/raftcheck/nemesis"
 	"github.com/raftcheck/raftcheck/run"
@@ -59,7 +60,7 @@ type gate struct {
 	searchRunsBegun, otherRunsBegun int
 	errorChecksBegun                int // see [gate.nextErrorCheck]
 	upgrades                        upgrades
-	noVerdictCounts                 map[string]int // runs without a verdict, by reason
+	noVerdictCounts                 map[cause.ID]int // runs without a verdict, by reason
 
 	// firstErr is the first error that kept raftcheck from completing a run or other work. failedRuns
 	// counts the runs with such an error.
@@ -102,7 +103,7 @@ func (g *gate) runSearch(ctx context.Context) {
 }
 
 func newGate(env run.Env, sides [2]build, opts Options) *gate {
-	g := &gate{env: env, opts: opts, sides: sides, noVerdictCounts: map[string]int{},
+	g := &gate{env: env, opts: opts, sides: sides, noVerdictCounts: map[cause.ID]int{},
 		upgrades: upgrades{Skipped: whyNoUpgrade(sides[oldSide], sides[newSide])}}
 	atOnce := min(maxAtOnce(), cmp.Or(opts.Jobs, maxAtOnce()))
 	if opts.Search {

@@ -7,6 +7,7 @@ import (
 	"github.com/raftcheck/raftcheck/campaign"
 	"github.com/raftcheck/raftcheck/campaign/resultfiles"
 	"github.com/raftcheck/raftcheck/command/explore"
+	"github.com/raftcheck/raftcheck/harness/finding/cause"
 	"github.com/raftcheck/raftcheck/run"
 	"github.com/raftcheck/raftcheck/triage/confidence"
 	"github.com/raftcheck/raftcheck/triage/failure"
@@ -33,7 +34,7 @@ func (g *gate) searchEnded(r explore.Run) {
 // finding, so that its plan is replayed on OLD.
 func (g *gate) recordNoVerdict(p run.Plan, res run.Result, evidence failure.Run) bool {
 	name := failure.Reason(evidence.Problems)
-	if name == "" || evidence.Problems[0].Known != "" {
+	if name.IsZero() || evidence.Problems[0].Known != "" {
 		return false
 	}
 	g.noVerdictCounts[name]++
@@ -50,7 +51,7 @@ func (g *gate) recordNoVerdict(p run.Plan, res run.Result, evidence failure.Run)
 }
 
 // recurs reports whether a reason for no verdict is too frequent in the search to be bad luck.
-func (g *gate) recurs(reason string) bool {
+func (g *gate) recurs(reason cause.ID) bool {
 	return confidence.Rate{Failed: g.noVerdictCounts[reason], Runs: g.searchOutcomes().Made()}.Recurs()
 }
 

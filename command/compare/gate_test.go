@@ -132,7 +132,7 @@ func TestGateBlamesTheBuildThatFailed(t *testing.T) {
 		}).gate(t)
 		listed := ""
 		for _, f := range a.Failures {
-			listed += f.Name
+			listed += f.Name.String()
 		}
 		text := textOf(a)
 		if a.exitCode() != c.want || listed != c.listed || !strings.Contains(text, c.says) {

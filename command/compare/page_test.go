@@ -99,7 +99,7 @@ func TestFindingsShowAnExampleInsteadOfTheirPattern(t *testing.T) {
 	p := failure.Problem{Outcome: failure.Invalid, Class: "node panicked", Message: "index #",
 		Quote: "index 7"}
 	f := new(findings).findOrAdd(p.Failure(), failure.Run{Problems: []failure.Problem{p}})
-	if !strings.HasSuffix(f.name, "#") || !strings.HasSuffix(f.displayName, ": index 7") {
+	if !strings.HasSuffix(f.name.String(), "#") || !strings.HasSuffix(f.displayName, ": index 7") {
 		t.Errorf("%q is shown as %q", f.name, f.displayName)
 	}
 }

@@ -45,8 +45,8 @@ func TestARewordedCrashIsOneFailureOfBothBuilds(t *testing.T) {
 			t.Fatalf("seed %d: want a clearance with speed and one failure, got\n%s", seed, textOf(r))
 		}
 		f := r.Failures[0]
-		if f.Origin != inBoth || f.Name != "node crashed: "+messages[newSide] ||
-			f.OldMessage != "node crashed: "+messages[oldSide] || f.NewMessage != f.Name {
+		if f.Origin != inBoth || f.Name.String() != "node crashed: "+messages[newSide] ||
+			f.OldMessage != "node crashed: "+messages[oldSide] || f.NewMessage != f.Name.String() {
 			t.Errorf("seed %d: got %+v", seed, f)
 		}
 		var markdown strings.Builder

@@ -3,6 +3,7 @@ package explore
 import (
 	"slices"
 
+	"github.com/raftcheck/raftcheck/harness/finding/cause"
 	"github.com/raftcheck/raftcheck/internal/stdext/collect"
 	"github.com/raftcheck/raftcheck/report/runreport"
 	"github.com/raftcheck/raftcheck/triage/failure"
@@ -15,16 +16,16 @@ type earlyEnds struct {
 	EndedEarly int
 
 	// confirmed has all failures of the runs that EndedEarly counts.
-	confirmed []string
+	confirmed []cause.ID
 	// refuted has the failures that ended a run which then was not invalid, for example because the
 	// final check showed that they follow from a known issue. They end no further run.
-	refuted []string
+	refuted []cause.ID
 }
 
 // recordEarlyEnd records the outcome of a generated run, with the known issues applied.
 func (e *earlyEnds) recordEarlyEnd(r *Run) {
 	switch {
-	case r.EndedBy == "":
+	case r.EndedBy.IsZero():
 	case r.Row.Outcome == failure.Invalid:
 		e.EndedEarly++
 		for _, name := range append(r.Evidence.Failures(), r.EndedBy) {
@@ -43,13 +44,13 @@ func (s *Search) endsEarlyFor(seed uint64) func(*runreport.Report) []failure.Pro
 	if seed%2 == 0 {
 		ignored = append(ignored, s.confirmed...)
 	}
-	return s.endOnFailures(func(name string) bool { return !slices.Contains(ignored, name) })
+	return s.endOnFailures(func(name cause.ID) bool { return !slices.Contains(ignored, name) })
 }
 
 // endOnFailures returns a [run.Request.EndsEarlyFor] that ends a run at any failure for which
 // wanted returns true, unless the failure is a known issue.
 func (s *Search) endOnFailures(
-	wanted func(name string) bool,
+	wanted func(name cause.ID) bool,
 ) func(*runreport.Report) []failure.Problem {
 	return func(soFar *runreport.Report) []failure.Problem {
 		return slices.DeleteFunc(s.Known.Unexplained(s.System, soFar),

@@ -11,6 +11,7 @@ import (
 	"github.com/raftcheck/raftcheck/campaign"
 	"github.com/raftcheck/raftcheck/campaign/knownissue"
 	"github.com/raftcheck/raftcheck/harness/config"
+	"github.com/raftcheck/raftcheck/harness/finding/cause"
 	"github.com/raftcheck/raftcheck/report/runreport"
 	"github.com/raftcheck/raftcheck/run"
 	"github.com/raftcheck/raftcheck/triage/failure"
@@ -60,7 +61,7 @@ func searchCrashes(t *testing.T, issues knownissue.Issues) (runs []Run, printed 
 func TestAFrequentFailureEndsHalfOfTheRuns(t *testing.T) {
 	runs, printed := searchCrashes(t, nil)
 	for i, want := range []bool{true, false, true} {
-		if r := runs[i]; (r.EndedBy != "") != want || r.Row.Outcome != failure.Invalid {
+		if r := runs[i]; (!r.EndedBy.IsZero()) != want || r.Row.Outcome != failure.Invalid {
 			t.Errorf("run %d is %v and was ended by %q", i+1, r.Row.Outcome, r.EndedBy)
 		}
 	}
@@ -73,7 +74,7 @@ func TestAKnownIssueEndsNoRun(t *testing.T) {
 	issues := knownFailure(t, "node crashed")
 	runs, _ := searchCrashes(t, issues)
 	for _, r := range runs {
-		if r.EndedBy != "" {
+		if !r.EndedBy.IsZero() {
 			t.Errorf("a run was ended by %q", r.EndedBy)
 		}
 	}
@@ -94,7 +95,7 @@ func TestAStaleReadMayBeAKnownLoss(t *testing.T) {
 
 func TestAFailureEndsOnlyOneRunInVain(t *testing.T) {
 	s := Search{Ended: func(Run) {}}
-	s.recordRun(FoundFailure{}, Run{Result: run.Result{EndedBy: "stale read",
+	s.recordRun(FoundFailure{}, Run{Result: run.Result{EndedBy: cause.ParseID("stale read"),
 		Report: &runreport.Report{}}})
 	if got := s.endsEarlyFor(1)(invalidRun("linearizability", "stale read").Report); len(got) > 0 {
 		t.Errorf("the next run ends for %+v", got)

@@ -20,11 +20,11 @@ const (
 
 // exampleRuns chooses the runs that are kept. The zero value has seen no run.
 type exampleRuns struct {
-	runsPerSet map[string]int          // how many runs had each set of failures
-	variants   map[string][]string     // by failure, the variants of the kept runs
-	keptRuns   map[string]int          // by failure, the runs that had a new variant
-	notices    map[string][]string     // by kind, the messages in the notices of the kept runs
-	alwaysSent map[string]cause.Writes // by failure, the writes that all of its runs have sent
+	runsPerSet map[string]int            // how many runs had each set of failures
+	variants   map[cause.ID][]string     // by failure, the variants of the kept runs
+	keptRuns   map[cause.ID]int          // by failure, the runs that had a new variant
+	notices    map[string][]string       // by kind, the messages in the notices of the kept runs
+	alwaysSent map[cause.ID]cause.Writes // by failure, the writes that all of its runs have sent
 }
 
 // IsExample counts a run, and reports whether to keep it. It keeps the first few runs with each set
@@ -35,10 +35,10 @@ type exampleRuns struct {
 // of a run may be mere effects, but they may also be the only sign of a rare bug.
 func (e *exampleRuns) IsExample(row *night.Run, evidence failure.Run) bool {
 	if e.runsPerSet == nil {
-		*e = exampleRuns{map[string]int{}, map[string][]string{}, map[string]int{},
-			map[string][]string{}, map[string]cause.Writes{}}
+		*e = exampleRuns{map[string]int{}, map[cause.ID][]string{}, map[cause.ID]int{},
+			map[string][]string{}, map[cause.ID]cause.Writes{}}
 	}
-	set := row.Outcome.String() + row.FailureSet() + failure.Reason(row.Problems)
+	set := row.Outcome.String() + row.FailureSet() + failure.Reason(row.Problems).String()
 	for _, p := range row.Causes() { // the same failures may be effects in one run, and not in another
 		set = fmt.Sprintf("%s\n%s", set, p.Failure())
 	}

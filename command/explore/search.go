@@ -12,6 +12,7 @@ import (
 	"github.com/raftcheck/raftcheck/campaign/resultfiles"
 	"github.com/raftcheck/raftcheck/command/explore/internal/scenario"
 	"github.com/raftcheck/raftcheck/harness/config"
+	"github.com/raftcheck/raftcheck/harness/finding/cause"
 	"github.com/raftcheck/raftcheck/internal/stdext/collect"
 	"github.com/raftcheck/raftcheck/report/runreport"
 	"github.com/raftcheck/raftcheck/run"
@@ -75,7 +76,7 @@ type Search struct {
 	earlyEnds
 	randomRuns   int             // how many settings of random runs were generated
 	replayQueue  []*FoundFailure // a queue with an entry for each pending replay
-	seenFailures []string        // the failures of all runs, known issues too
+	seenFailures []cause.ID      // the failures of all runs, known issues too
 	failedBoots  int             // how many clusters in a row did not start
 	slowestBoot  time.Duration   // of the clusters that have started
 	stop         func()          // interrupts all runs
@@ -98,7 +99,7 @@ type FoundFailure struct {
 }
 
 // Name returns the name of the failure. It does not depend on the checker that found it.
-func (f *FoundFailure) Name() string { return f.Problem.Failure() }
+func (f *FoundFailure) Name() cause.ID { return f.Problem.Failure() }
 
 // Run is a run that has ended.
 type Run struct {
@@ -149,7 +150,7 @@ func (s *Search) Next() (*campaign.Job, error) {
 		s.replayQueue = s.replayQueue[1:]
 		q, err := s.Request(f.Plan)
 		q.NewContainers = q.NewContainers || f.Reuse.WantsNewContainers()
-		q.EndsEarlyFor = s.endOnFailures(func(name string) bool { return name == f.Replays.Target.Name })
+		q.EndsEarlyFor = s.endOnFailures(func(name cause.ID) bool { return name == f.Replays.Target.Name })
 		return s.job(q, func(res run.Result) { s.recordReplay(f, res) }), err
 	}
 	failedFast := s.FailFast && len(s.Failures) > 0
@@ -331,9 +332,9 @@ func (s *Search) recordRun(f FoundFailure, r Run) {
 	s.recordEarlyEnd(&r)
 	r.Keep = s.IsExample(&r.Row, r.Evidence)
 	s.countFaults(res.Report)
-	if cause, ok := s.causeOf(&r.Row); ok {
-		f.Problem, f.FirstRun = cause, res
-		f.Replays.Target = failure.TargetOf(r.Evidence, cause.Failure())
+	if root, ok := s.causeOf(&r.Row); ok {
+		f.Problem, f.FirstRun = root, res
+		f.Replays.Target = failure.TargetOf(r.Evidence, root.Failure())
 		s.recordFailure(&f, &r)
 	}
 	s.Ended(r)

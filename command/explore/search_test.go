@@ -11,6 +11,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness"
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/config"
+	"github.com/raftcheck/raftcheck/harness/finding/cause"
 	"github.com/raftcheck/raftcheck/harness/timing"
 	"github.com/raftcheck/raftcheck/report/runreport"
 	"github.com/raftcheck/raftcheck/run"
@@ -30,7 +31,7 @@ func TestFailuresAreGroupedByCause(t *testing.T) {
 	s := Search{Replays: 2, Outcomes: map[failure.Outcome]int{},
 		Ended: func(r Run) {
 			if r.New {
-				fresh = append(fresh, r.FoundFailure.Name())
+				fresh = append(fresh, r.FoundFailure.Name().String())
 			}
 		}}
 	for _, res := range []run.Result{invalidRun("linearizability", "stale read"),
@@ -50,7 +51,7 @@ func TestFailuresAreGroupedByCause(t *testing.T) {
 		s.recordReplay(s.Failures[0], res)
 	}
 	if runs := s.Failures[0].Replays; runs.Rate() != (confidence.Rate{Failed: 1, Runs: 2}) ||
-		!slices.Equal(runs.Target.Others, []string{"phantom value"}) {
+		!slices.Equal(runs.Target.Others, []cause.ID{{Kind: "phantom value"}}) {
 		t.Errorf("got the rate %v beside %q, want 1 of 2: a failure that may hide it lowers its rate",
 			runs.Rate(), runs.Target.Others)
 	}
@@ -68,7 +69,7 @@ func TestACrashDoesNotHideAnotherFailure(t *testing.T) {
 	}
 	var names []string
 	for _, f := range s.Failures {
-		names = append(names, f.Name())
+		names = append(names, f.Name().String())
 	}
 	if diff := cmp.Diff([]string{"node crashed", "stale read"}, names); diff != "" {
 		t.Error(diff)
@@ -212,7 +213,7 @@ func TestAFailureThatWasSeenIsKept(t *testing.T) {
 	var kept []string
 	s := Search{Ended: func(r Run) {
 		if r.Keep && !r.Replay {
-			kept = append(kept, r.FoundFailure.Name())
+			kept = append(kept, r.FoundFailure.Name().String())
 		}
 	}}
 	interrupted := invalidRun("linearizability", "stale read")

@@ -17,6 +17,7 @@ import (
 	"github.com/raftcheck/raftcheck/campaign"
 	"github.com/raftcheck/raftcheck/campaign/trial"
 	"github.com/raftcheck/raftcheck/harness/config"
+	"github.com/raftcheck/raftcheck/harness/finding/cause"
 	"github.com/raftcheck/raftcheck/harness/observe/api"
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/internal/files/yamldoc"
@@ -110,9 +111,15 @@ func Read(path string) (*Test, error) {
 func (t *Test) readOwnKey(s yamldoc.Value) (err error) {
 	switch s.Key {
 	case "failure":
-		err = s.Decode(&t.Target.Name)
+		var name string
+		err = s.Decode(&name)
+		t.Target.Name = cause.ParseID(name)
 	case "other_failures":
-		err = s.Decode(&t.Target.Others)
+		var names []string
+		err = s.Decode(&names)
+		for _, name := range names {
+			t.Target.Others = append(t.Target.Others, cause.ParseID(name))
+		}
 	case "checkers":
 		err = s.Decode(&t.Target.Checkers)
 	case "promised":

@@ -13,6 +13,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/campaign"
 	"github.com/raftcheck/raftcheck/harness/config"
+	"github.com/raftcheck/raftcheck/harness/finding/cause"
 	"github.com/raftcheck/raftcheck/nemesis"
 	"github.com/raftcheck/raftcheck/run/catalog"
 	"github.com/raftcheck/raftcheck/triage/confidence"
@@ -41,8 +42,8 @@ func TestAWrittenFileHasTheRunWithoutItsBuild(t *testing.T) {
 	cfg.Binary, cfg.Runtime, cfg.Store, cfg.OnEvents = "/tmp/bad", "local", "elsewhere", 0.3
 	plan := nemesis.Schedule{Steps: []nemesis.Step{{ID: 1, Fault: "kill", Target: nemesis.Struck,
 		At: time.Second, For: time.Second, Seed: 9, On: "leader_changed", Within: time.Second}}}
-	target := failure.Target{Name: "null", Checkers: []string{"set"}, Faults: []string{},
-		Others: []string{"stale read"}}
+	target := failure.Target{Name: cause.ParseID("null"), Checkers: []string{"set"}, Faults: []string{},
+		Others: []cause.ID{{Kind: "stale read"}}}
 	rate := confidence.Rate{Failed: 7, Runs: 10}
 	written := Test{Path: filepath.Join(t.TempDir(), "new", "a.yaml"), Target: target,
 		Rate: rate, Runs: 6, Plan: run.Plan{Config: cfg, Schedule: new(plan),
@@ -67,7 +68,7 @@ func TestASystemFileThatIsGoneIsRestored(t *testing.T) {
 		t.Fatal(err)
 	}
 	dir := t.TempDir()
-	written := Test{Path: filepath.Join(dir, "a.yaml"), Target: failure.Named("x"),
+	written := Test{Path: filepath.Join(dir, "a.yaml"), Target: failure.Named(cause.ParseID("x")),
 		Rate: confidence.Rate{Failed: 1, Runs: 1}, Runs: 1, Plan: run.Plan{Config: config.Default()}}
 	written.Config.System, written.Config.SystemSpec = "../gone/store.yaml", string(text)
 	written.Config.SystemFiles = map[string]string{"../outside.proto": "x"}

@@ -10,6 +10,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/raftcheck/raftcheck/harness/config"
+	"github.com/raftcheck/raftcheck/harness/finding/cause"
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/run"
 	"github.com/raftcheck/raftcheck/run/catalog"
@@ -57,7 +58,7 @@ func savedPlan(t *testing.T, target failure.Target, flags string) *Test {
 }
 
 func TestSavedPlanRepeatsTheExperimentOnTonightsBuild(t *testing.T) {
-	target := failure.Target{Name: "unavailable", Checkers: []string{"recovery"},
+	target := failure.Target{Name: cause.ParseID("unavailable"), Checkers: []string{"recovery"},
 		Limits: failure.Limits{Recovery: 2 * time.Second, Availability: 10 * time.Second},
 		Alarms: &sut.Alarms{Ignore: []string{`<a> "\d": #`}}}
 	test := savedPlan(t, target, "--crash-states all --op-timeout 1s")
@@ -88,7 +89,7 @@ func TestSavedPlanRefusesAnotherExperiment(t *testing.T) {
 		{"crash-states", "--crash-states all", "2", "--crash-states kill", "needs crash_states: all"},
 		{"", "", "2", "--waive safety", "waive"},
 	} {
-		target := failure.Target{Name: "x", Checkers: strings.Fields(c.checkers)}
+		target := failure.Target{Name: cause.ParseID("x"), Checkers: strings.Fields(c.checkers)}
 		err := savedPlan(t, target, c.saved).PrepareSaved(catalog.Catalog{},
 			specOf(t, c.cache, c.tonight))
 		if err == nil || !strings.Contains(err.Error(), c.want) {

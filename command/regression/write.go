@@ -111,14 +111,7 @@ func (t *Test) Write(comments ...string) (restored string, err error) {
 
 // targetKeys returns the lines that describe the failure.
 func (t *Test) targetKeys() string {
-	list := func(key string, names []string) string {
-		var quoted []string
-		for _, name := range names {
-			quoted = append(quoted, strconv.Quote(name))
-		}
-		return key + ": [" + strings.Join(quoted, ", ") + "]\n"
-	}
-	text := "failure: " + yamldoc.FlagValue(t.Target.Name) + "\n"
+	text := "failure: " + yamldoc.FlagValue(t.Target.Name.String()) + "\n"
 	if len(t.Target.Checkers) > 0 {
 		text += list("checkers", t.Target.Checkers)
 	}
@@ -208,4 +201,13 @@ func restoreSystem(cfg config.Config, dir string) (string, error) {
 		}
 	}
 	return filepath.Join(dir, name), nil
+}
+
+// list returns the line of a key whose value is a list.
+func list[T any](key string, items []T) string {
+	var quoted []string
+	for _, item := range items {
+		quoted = append(quoted, strconv.Quote(fmt.Sprint(item)))
+	}
+	return key + ": [" + strings.Join(quoted, ", ") + "]\n"
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/raftcheck/raftcheck/command/explore"
 	"github.com/raftcheck/raftcheck/command/regression"
 	"github.com/raftcheck/raftcheck/harness/config"
+	"github.com/raftcheck/raftcheck/harness/finding/cause"
 	"github.com/raftcheck/raftcheck/harness/store"
 	"github.com/raftcheck/raftcheck/run"
 	"github.com/raftcheck/raftcheck/run/runtest"
@@ -77,7 +78,7 @@ func keepStaleRead(t *testing.T, bug string, budget time.Duration,
 	t.Helper()
 	env, cfg, dir := staleReadRun(t)
 	opts := KeepOptions{Options: campaign.Options{Store: cfg.Store, FakeBugs: bug, Jobs: 1,
-		Failure: "stale read"}, Path: filepath.Join(t.TempDir(), "a.yaml"), Until: time.Now().Add(budget)}
+		Failure: cause.ParseID("stale read")}, Path: filepath.Join(t.TempDir(), "a.yaml"), Until: time.Now().Add(budget)}
 	opts.Made = func(r explore.Run) { campaign.RemoveRun(r.Result) }
 	env.Simulate = simulate
 	kept, err := Keep(t.Context(), env, dir, opts)
@@ -88,7 +89,7 @@ func keepStaleRead(t *testing.T, bug string, budget time.Duration,
 	if err == nil {
 		err = file.Prepare(env.Catalog, opts.Options)
 	}
-	if err != nil || file.Rate != kept.Rate || file.Target.Name != opts.Failure {
+	if err != nil || file.Rate != kept.Rate || file.Target.Name.String() != opts.Failure.String() {
 		t.Fatalf("got the file %+v and the error %v for %+v", file, err, kept)
 	}
 	if runs, err := store.List(cfg.Store); len(runs) != 1 {

@@ -46,6 +46,6 @@ func (r *replay) search(ctx context.Context, budget time.Duration, notFound erro
 // shrinkCommand returns the command that turns a run with the failure into a regression file.
 func (r *replay) shrinkCommand(dir string) string {
 	return run.WithKnown(fmt.Sprintf("raftcheck shrink %s %s --keep-as regressions/%s.yaml",
-		shell.Quote(dir), failure.Flag(r.Target.Name), regression.NameFor(r.Target.Name)),
+		shell.Quote(dir), failure.Flag(r.Target.Name), regression.NameFor(r.Target.Name.String())),
 		r.env.Known)
 }

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/raftcheck/raftcheck/harness/finding/cause"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/store"
 	"github.com/raftcheck/raftcheck/harness/store/runsdir"
@@ -23,9 +24,9 @@ const ratesFile = "replays.json"
 type savedRates struct {
 	// Earlier releases saved one rate for any failure of the run, and later one for each failure.
 	Measured
-	Failures map[string]Measured `json:"failures,omitempty"`
+	Failures map[cause.ID]Measured `json:"failures,omitempty"`
 	// Series has all measurements of each failure, the oldest first.
-	Series map[string][]Measured `json:"series,omitempty"`
+	Series map[cause.ID][]Measured `json:"series,omitempty"`
 }
 
 // Measured is an item of ratesFile. It counts the runs of a saved run's plan that showed a failure,
@@ -38,7 +39,7 @@ type Measured struct {
 	// Optional are the kinds of fault without which the failure has shown.
 	Optional []string `json:"optional_faults,omitempty"`
 	// Others is [failure.Target.Others].
-	Others []string `json:"other_failures,omitempty"`
+	Others []cause.ID `json:"other_failures,omitempty"`
 	// A rate applies only to replays with the same Runtime, Setup, ExactTargets and Story. Setup is
 	// [history.Header.Setup]. Story says that the runs sent the recorded requests.
 	Setup        string `json:"setup,omitempty"`
@@ -62,9 +63,9 @@ func (m Measured) counts() confidence.Rate {
 	return confidence.Rate{Failed: m.Invalid, Runs: m.Invalid + m.Valid}
 }
 
-func (s *savedRates) add(name string, series ...Measured) {
+func (s *savedRates) add(name cause.ID, series ...Measured) {
 	if s.Series == nil {
-		s.Series = map[string][]Measured{}
+		s.Series = map[cause.ID][]Measured{}
 	}
 	s.Series[name] = append(s.Series[name], series...)
 }
@@ -78,7 +79,7 @@ func readRates(saved *store.Run) (rates savedRates, err error) {
 
 // SaveRates adds rates of the named failure to the run in dir, so that [Replay] can confirm a fix
 // wherever the run is copied.
-func SaveRates(dir, name string, series ...Measured) error {
+func SaveRates(dir string, name cause.ID, series ...Measured) error {
 	saved, err := store.Open(filepath.Dir(dir), dir)
 	if err != nil {
 		return err

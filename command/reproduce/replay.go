@@ -201,7 +201,7 @@ func (r *replay) useBaseline() {
 		r.OtherBuild = r.OtherBuild || r.baseline.Needed > 0
 	}
 	until := r.Target.FirstSeen(r.Evidence)
-	r.Target.Others = collect.Distinct(slices.Concat(r.Target.Others, r.baseline.like.Others))
+	r.Target.Others = collect.AppendUnique(slices.Clip(r.Target.Others), r.baseline.like.Others...)
 	r.Target.Faults = without(r.Target.Faults, r.baseline.like.Optional)
 	if r.OtherBuild && r.baseline.Needed == 0 {
 		terminal.PrintNotes(r.env.Stderr, []string{"the failure rate is not known yet, so " +

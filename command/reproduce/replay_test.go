@@ -10,6 +10,7 @@ import (
 	"github.com/raftcheck/raftcheck/campaign"
 	"github.com/raftcheck/raftcheck/campaign/trial"
 	"github.com/raftcheck/raftcheck/harness/config"
+	"github.com/raftcheck/raftcheck/harness/finding/cause"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/store"
 	"github.com/raftcheck/raftcheck/run"
@@ -63,7 +64,7 @@ func TestTheOutcomeOfAReplay(t *testing.T) {
 		{failure.Tally{invalid: 1, unknown: 1, failed: 1}, invalid},
 	} {
 		var runs trial.Trial
-		runs.Target = failure.Named("stale read")
+		runs.Target = failure.Named(cause.ParseID("stale read"))
 		for outcome, n := range c.runs {
 			for range n {
 				runs.Add(failure.Run{Outcome: outcome})
@@ -149,7 +150,7 @@ func TestARateHoldsOnlyForItsSetup(t *testing.T) {
 			t.Fatal(err)
 		}
 		var rates savedRates
-		rates.add("", Measured{Invalid: 6})
+		rates.add(cause.ParseID(""), Measured{Invalid: 6})
 		saveErr := saved.WriteJSON(ratesFile, rates)
 
 		writeFile(t, c.file, c.text)

@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"github.com/raftcheck/raftcheck/harness/check"
+	"github.com/raftcheck/raftcheck/harness/finding/cause"
 	"github.com/raftcheck/raftcheck/report/runreport"
 	"github.com/raftcheck/raftcheck/run"
 	"github.com/raftcheck/raftcheck/triage/failure"
@@ -46,7 +47,7 @@ func TestOtherFailuresOfASmallerPlanDoNotCount(t *testing.T) {
 		if len(tc.broken.Findings) > 0 {
 			name = tc.broken.Findings[0].Class
 		}
-		s := planShrinker{target: failure.Named(name)}
+		s := planShrinker{target: failure.Named(cause.ParseID(name))}
 		if got := s.reproduced(res); got != tc.want {
 			t.Errorf("%s: got %v", tc.why, got)
 		}

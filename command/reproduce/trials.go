@@ -73,7 +73,7 @@ type storySearch struct {
 	*planShrinker
 	shrinker *shrink.Shrinker
 	lastTook time.Duration // the duration of the latest trial that failed, or 0
-	others   []string      // the other failures that trials have proved
+	others   []cause.ID    // the other failures that trials have proved
 }
 
 // nextJob returns the run of the next trial, or nil.
@@ -83,7 +83,7 @@ func (s *storySearch) nextJob() (*campaign.Job, error) {
 		return nil, nil
 	}
 	q, err := s.request(trial.Plan)
-	q.IsTrial, q.LastRead = true, cause.ParseID(s.target.Name).Message
+	q.IsTrial, q.LastRead = true, s.target.Name.Message
 	ended := func(res run.Result) {
 		s.recordTrial(trial, res)
 		if s.isFirstWithOtherFailure(res) {

@@ -20,6 +20,7 @@ import (
 	"github.com/raftcheck/raftcheck/command/scaffold/apidraft"
 	"github.com/raftcheck/raftcheck/command/suite"
 	"github.com/raftcheck/raftcheck/harness/config"
+	"github.com/raftcheck/raftcheck/harness/finding/cause"
 	"github.com/raftcheck/raftcheck/internal/files/yamldoc"
 	"github.com/raftcheck/raftcheck/nemesis"
 	"github.com/raftcheck/raftcheck/run"
@@ -184,7 +185,7 @@ func TestWrittenFilesNameTheirSchemaAndAreValid(t *testing.T) {
 	expect("suite", night.String())
 
 	file := regression.Test{Path: filepath.Join(t.TempDir(), "r.yaml"),
-		Target: failure.Target{Name: "stale read", Checkers: []string{"linearizability"}},
+		Target: failure.Target{Name: cause.ParseID("stale read"), Checkers: []string{"linearizability"}},
 		Rate:   confidence.Rate{Failed: 7, Runs: 10}, Runs: 5}
 	file.Config = config.Default()
 	file.Rounds = nemesis.Rounds{Focused: true, Repeat: 2, Period: time.Minute}

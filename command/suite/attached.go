@@ -81,7 +81,7 @@ func (s *suite) addReplayers(last *suitereport.Suite) {
 			Request: explore.Requests(s.env)}}
 		for i := 0; s.opts.Resume && i < len(last.Runs); i++ {
 			old := last.Runs[i]
-			isFinishedReplay := old.PlanOf != "" && old.Outcome.HasVerdict()
+			isFinishedReplay := !old.PlanOf.IsZero() && old.Outcome.HasVerdict()
 			if old.System == r.System && isFinishedReplay {
 				s.summary.Runs = append(s.summary.Runs, old)
 				x.rowCount = s.opts.Shard.share(old.Number)

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/campaign/resultfiles"
+	"github.com/raftcheck/raftcheck/harness/finding/cause"
 	"github.com/raftcheck/raftcheck/internal/files/dirlock"
 	"github.com/raftcheck/raftcheck/internal/text/shell"
 	"github.com/raftcheck/raftcheck/report/render"
@@ -63,7 +64,7 @@ func (s *suite) closeCommand(p night.SavedPlan) string {
 }
 
 // fullName returns the name of a plan's failure with its system.
-func fullName(p night.SavedPlan) string { return p.System + ": " + p.Failure }
+func fullName(p night.SavedPlan) string { return p.System + ": " + p.Failure.String() }
 
 // fullDisplayName is [fullName] as reports show it.
 func fullDisplayName(p night.SavedPlan) string {
@@ -74,7 +75,8 @@ func fullDisplayName(p night.SavedPlan) string {
 // with or without its system.
 func planHasName(p night.SavedPlan, name string) bool {
 	short := strings.TrimPrefix(name, p.System+": ")
-	return name == p.Failure || failure.Resolve(short, p.Failure) == p.Failure ||
+	return name == p.Failure.String() ||
+		failure.Resolve(cause.ParseID(short), p.Failure) == p.Failure ||
 		strings.EqualFold(short, night.DisplayNameOfPlan(p))
 }
 

@@ -14,6 +14,7 @@ import (
 	"github.com/raftcheck/raftcheck/campaign/resultfiles"
 	"github.com/raftcheck/raftcheck/command/regression"
 	"github.com/raftcheck/raftcheck/command/reproduce"
+	"github.com/raftcheck/raftcheck/harness/finding/cause"
 	"github.com/raftcheck/raftcheck/report/render"
 	"github.com/raftcheck/raftcheck/triage/failure"
 	"github.com/raftcheck/raftcheck/triage/ledger"
@@ -21,7 +22,10 @@ import (
 )
 
 // failureKey identifies a failure of a system.
-type failureKey struct{ system, name string }
+type failureKey struct {
+	system string
+	name   cause.ID
+}
 
 // printNewFailures prints the failures of a run that are neither known issues nor printed already.
 func (s *suite) printNewFailures(row *night.Run) {
@@ -41,8 +45,8 @@ func (s *suite) isUnseen(system string, p failure.Problem) bool {
 }
 
 // variantsOf returns the variants of each failure of a run, by the name of the failure.
-func variantsOf(r failure.Run) map[string][]string {
-	all := map[string][]string{}
+func variantsOf(r failure.Run) map[cause.ID][]string {
+	all := map[cause.ID][]string{}
 	for _, p := range r.Problems {
 		if variants := r.Variants(p.Failure()); len(variants) > 0 {
 			all[p.Failure()] = variants
@@ -129,7 +133,7 @@ func (s *suite) savePlan(
 
 // groupOf returns the combination whose settings a run had, or "".
 func (s *suite) groupOf(r *night.Run) string {
-	if r.PlanOf == "" {
+	if r.PlanOf.IsZero() {
 		return r.Group
 	}
 	for _, p := range s.summary.Plans {
@@ -165,10 +169,10 @@ func (x *search) entryFor(f night.Failure, fields []string) string {
 // planPath returns the path for the regression file of a failure that the run in dir shows. The
 // name has a hash, so that a copy of the file never replaces the file of an earlier bug. A renamed
 // failure keeps its file, so another plan may have the name already. The hash is then varied.
-func (s *suite) planPath(system, title, dir string) string {
-	for key := system + title + dir; ; key += "+" {
+func (s *suite) planPath(system string, title cause.ID, dir string) string {
+	for key := system + title.String() + dir; ; key += "+" {
 		sum := sha256.Sum256([]byte(key))
-		path := s.freePlanPath(fmt.Sprintf("%s-%x.yaml", regression.NameFor(title), sum[:3]), "")
+		path := s.freePlanPath(fmt.Sprintf("%s-%x.yaml", regression.NameFor(title.String()), sum[:3]), "")
 		isTaken := slices.ContainsFunc(s.summary.Plans, func(p night.SavedPlan) bool {
 			return p.Failure != title && planName(p.File) == planName(path)
 		})

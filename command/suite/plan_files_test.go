@@ -4,6 +4,7 @@ import (
 	"os"
 	"testing"
 
+	"github.com/raftcheck/raftcheck/harness/finding/cause"
 	"github.com/raftcheck/raftcheck/report/suitereport"
 	"github.com/raftcheck/raftcheck/triage/night"
 )
@@ -41,13 +42,13 @@ func TestAnEditedPlanIsNeitherReplacedNorRemoved(t *testing.T) {
 func TestARenamedFailureKeepsItsFile(t *testing.T) {
 	const plain = "responses differ: jobs"
 	s := &suite{opts: Options{Out: t.TempDir()}, summary: &suitereport.Suite{}}
-	file := s.planPath("store", plain, "run")
-	s.summary.Plans = []night.SavedPlan{{System: "store", Failure: plain, File: file}}
-	if got := s.planPath("store", plain, "run"); got != file {
+	file := s.planPath("store", cause.ParseID(plain), "run")
+	s.summary.Plans = []night.SavedPlan{{System: "store", Failure: cause.ParseID(plain), File: file}}
+	if got := s.planPath("store", cause.ParseID(plain), "run"); got != file {
 		t.Errorf("a better plan of the same failure gets %s, want %s", got, file)
 	}
-	s.summary.Plans[0].Failure += " after submit"
-	if got := s.planPath("store", plain, "run"); got == file {
+	s.summary.Plans[0].Failure.Needs = "submit"
+	if got := s.planPath("store", cause.ParseID(plain), "run"); got == file {
 		t.Errorf("the next failure of the read would overwrite %s", file)
 	}
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/raftcheck/raftcheck/campaign/trial"
 	"github.com/raftcheck/raftcheck/command/regression"
 	"github.com/raftcheck/raftcheck/command/reproduce"
+	"github.com/raftcheck/raftcheck/harness/finding/cause"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/internal/stdext/collect"
 	"github.com/raftcheck/raftcheck/report/render"
@@ -97,7 +98,7 @@ func (x *search) replayFlags(group string) (args []string) {
 	return args
 }
 
-func groupOfPlan(p night.SavedPlan) string { return p.System + " plan of " + p.Failure }
+func groupOfPlan(p night.SavedPlan) string { return p.System + " plan of " + p.Failure.String() }
 
 func (t *planTrial) recordRun(r trial.Run) {
 	x, group := t.search, groupOfPlan(t.plan)
@@ -105,7 +106,7 @@ func (t *planTrial) recordRun(r trial.Run) {
 	// Save the plan's earlier rate and tonight's rate in the run, so that its replay can prove a fix.
 	// If no replay failed when the plan was saved, the earlier rate is only an estimate.
 	if r.Row.Observed == failure.Shown && t.plan.ReplaysFailed > 0 {
-		r.Row.Measured = []string{t.Target.Name}
+		r.Row.Measured = []cause.ID{t.Target.Name}
 		_ = reproduce.SaveRates(r.Dir, t.Target.Name, t.rates(r.Evidence)...) // a replay can measure them
 	}
 	x.addRow(group, r.Row, x.IsExample(&r.Row, r.Evidence))

@@ -16,6 +16,7 @@ import (
 	"github.com/raftcheck/raftcheck/campaign"
 	"github.com/raftcheck/raftcheck/campaign/focus"
 	"github.com/raftcheck/raftcheck/command/regression"
+	"github.com/raftcheck/raftcheck/harness/finding/cause"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/internal/testkit/testenv"
 	"github.com/raftcheck/raftcheck/nemesis"
@@ -70,7 +71,7 @@ func prepareSaved(
 	c.Config.SystemOptions = catalog.EffectiveOptions(c.Config, q.System)
 	saved := regression.Test{Path: filepath.Join(x.OutDir, "plan.yaml"), Plan: c,
 		Rate: confidence.Rate{Failed: 1, Runs: 1}, Runs: 1, Movable: true,
-		Target: failure.Target{Name: "stale read", Checkers: []string{runtest.Checker, "crash-states"},
+		Target: failure.Target{Name: cause.ParseID("stale read"), Checkers: []string{runtest.Checker, "crash-states"},
 			Faults: campaign.KindsOf(c.Steps())}}
 	if _, err := saved.Write(); err != nil {
 		t.Fatal(err)

@@ -178,14 +178,14 @@ func evidenceOf(s *suitereport.Suite, out string) (paths []string) {
 		add(p.Evidence)
 		paths = append(paths, filepath.Join(out, plansFolder, filepath.Base(p.File)))
 	}
-	failures, seen := s.Failures(), map[[2]string]bool{}
+	failures, seen := s.Failures(), map[failureKey]bool{}
 	for _, night := range s.Nights { // the latest first
 		for _, g := range night.Groups {
 			for _, p := range g.Problems {
-				key := [2]string{g.System, p.Failure}
+				key := failureKey{g.System, p.Failure}
 				// A shard does not know the state of failures that belong to other shards, so it keeps the
 				// evidence of every failure.
-				if p.Link != "" && !seen[key] && (s.Shard != "" || awaitsFix(failures, key[0], key[1])) {
+				if p.Link != "" && !seen[key] && (s.Shard != "" || awaitsFix(failures, key)) {
 					seen[key] = true
 					add(p.Link)
 				}
@@ -196,9 +196,9 @@ func evidenceOf(s *suitereport.Suite, out string) (paths []string) {
 }
 
 // awaitsFix reports whether a failure is open, and none of tonight's runs is evidence of it.
-func awaitsFix(all []night.Failure, system, title string) bool {
+func awaitsFix(all []night.Failure, key failureKey) bool {
 	return slices.ContainsFunc(all, func(f night.Failure) bool {
-		return f.System == system && f.Title == title && f.State != night.Fixed && f.Link == ""
+		return (failureKey{f.System, f.Title}) == key && f.State != night.Fixed && f.Link == ""
 	})
 }
 

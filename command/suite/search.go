@@ -13,6 +13,7 @@ import (
 	"github.com/raftcheck/raftcheck/campaign/resultfiles"
 	"github.com/raftcheck/raftcheck/command/explore"
 	"github.com/raftcheck/raftcheck/harness/config"
+	"github.com/raftcheck/raftcheck/harness/finding/cause"
 	"github.com/raftcheck/raftcheck/harness/timing"
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
 	"github.com/raftcheck/raftcheck/report/render"
@@ -41,7 +42,7 @@ type search struct {
 	// rowCount counts the rows of random runs and of saved plans, also from before a resumption.
 	rowCount int
 	// followedUp has the titles of the failures that [search.followUp] has dealt with.
-	followedUp  []string
+	followedUp  []cause.ID
 	noShrinking bool
 
 	began, lastSave time.Time
@@ -231,7 +232,7 @@ func (x *search) recordRun(r explore.Run) {
 	if r.Keep {
 		r.Row.Variants = variantsOf(r.Result.Evidence())
 	}
-	if r.EndedBy == "" || r.Row.Outcome != failure.Valid { // a run that ended early is no pass
+	if r.EndedBy.IsZero() || r.Row.Outcome != failure.Valid { // a run that ended early is no pass
 		r.Row.SearchSetup = x.setup
 	}
 	x.addRow(x.placeholder.Group, r.Row, r.Keep)

@@ -19,7 +19,7 @@ func (s *suite) resumeSearches(
 		var rows []night.Run
 		searched, incomplete := false, false
 		for _, old := range last.Runs {
-			if old.System != x.System || !old.Search && old.PlanOf == "" {
+			if old.System != x.System || !old.Search && old.PlanOf.IsZero() {
 				continue
 			}
 			repeat, err := s.mustRepeat(ctx, current, x.placeholder, &old)

@@ -31,7 +31,8 @@ func (in *Input) whyShortened() (reason string, found findings) {
 		found.add("", class.HistoryCutShort,
 			"The run ended early because it had shown a failure (%s), so its remaining steps were "+
 				"skipped.\n"+
-				"The failure was detected at %s.", cause.KindDisplayName(o.Failure), phrase.Time(o.Op.Time))
+				"The failure was detected at %s.", cause.KindDisplayName(cause.ParseID(o.Failure).Kind),
+			phrase.Time(o.Op.Time))
 	}
 	if in.ranOutOfBudget() {
 		reason = outOfBudgetCode

@@ -3,6 +3,7 @@ package runreport
 import (
 	"strings"
 
+	"github.com/raftcheck/raftcheck/harness/finding/cause"
 	"github.com/raftcheck/raftcheck/report/render"
 	"github.com/raftcheck/raftcheck/triage/failure"
 )
@@ -18,7 +19,7 @@ type shownFailure struct {
 
 // shownFailures returns the independent failures of the run, the headline first.
 func (r *Report) shownFailures() (all []shownFailure) {
-	effects := map[string][]finding{}
+	effects := map[cause.ID][]finding{}
 	for _, f := range r.findings() {
 		switch {
 		case f.IsIndependent():
@@ -37,7 +38,7 @@ func (r *Report) shownFailures() (all []shownFailure) {
 }
 
 // IsIndependent reports whether the finding stands for a failure that follows from no other.
-func (f finding) IsIndependent() bool { return f.leads != nil && f.leads.FollowsFrom == "" }
+func (f finding) IsIndependent() bool { return f.leads != nil && f.leads.FollowsFrom.IsZero() }
 
 // Effects lists the titles of the failure's effects.
 func (f shownFailure) Effects() string {

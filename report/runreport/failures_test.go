@@ -61,7 +61,7 @@ func TestEveryFormatShowsEveryFailure(t *testing.T) {
 func TestSavedFailuresKeepTheirCausesAndKnownIssues(t *testing.T) {
 	in := threeBugs()
 	in.MarkKnown = func(r *Report) []failure.Problem {
-		all := ProblemsOf(r)
+		all := r.Evidence().Problems
 		all[0].Known = "#1"
 		return all
 	}
@@ -74,8 +74,8 @@ func TestSavedFailuresKeepTheirCausesAndKnownIssues(t *testing.T) {
 		t.Fatal(err)
 	}
 	var got []string
-	for _, f := range saved.triageRun().List(nil) {
-		got = append(got, f.Name+"|"+f.FollowsFrom+"|"+f.Known)
+	for _, f := range saved.Evidence().List(nil) {
+		got = append(got, f.Name.String()+"|"+f.FollowsFrom.String()+"|"+f.Known)
 	}
 	want := []string{"node crashed: torn log||", "stale read||", "unavailable|node crashed: torn log|",
 		"node crashed: no vote||#1"}

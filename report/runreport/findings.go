@@ -58,7 +58,7 @@ func (r *Report) findings() (all []finding) {
 			return cmp.Or(cmp.Compare(a.rankInClass, b.rankInClass), compareFindings(a, b))
 		})
 	}
-	run := r.triageRun()
+	run := r.Evidence()
 	for i := range all {
 		all[i].Title = run.Title(all[i].Finding)
 	}

@@ -59,7 +59,7 @@ func (r *Report) WriteJUnit(w io.Writer) error {
 			if f.Known != "" {
 				outcome = failure.Known
 			}
-			s.Add(render.NewCase(s.Name, "failure: "+f.leads.Name, outcome, string(outcome),
+			s.Add(render.NewCase(s.Name, "failure: "+f.leads.Name.String(), outcome, string(outcome),
 				notice+f.titledSummary(), strings.Join(f.lines(), "\n")))
 		}
 	}

@@ -89,7 +89,7 @@ func (s *Suite) openFailures() []listedFailure {
 // ID returns the anchor of the failure on the page of the suite.
 func (f *listedFailure) ID() string {
 	h := fnv.New32a()
-	_, _ = io.WriteString(h, f.System+"\n"+f.Title+"\n"+string(f.Outcome)) // it never fails
+	_, _ = io.WriteString(h, f.System+"\n"+f.Title.String()+"\n"+string(f.Outcome)) // it never fails
 	return fmt.Sprintf("f%08x", h.Sum32())
 }
 

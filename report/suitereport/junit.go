@@ -45,7 +45,7 @@ func (s *Suite) WriteJUnit(w io.Writer) error {
 	for _, f := range s.listedFailures() {
 		testSuite.Add(f.junitCase(class + ".failures"))
 		for _, n := range f.Details().NewSymptoms { // CI marks only cases with new names as new
-			testSuite.Add(render.TextCase(class+".failures", f.Name()+", new finding: "+n.Name,
+			testSuite.Add(render.TextCase(class+".failures", f.Name()+", new finding: "+n.Name.String(),
 				f.junitOutcome(), f.Label(), withEvidence(f.describeSymptom(n), n.Text)+
 					render.Prefixed("\ndirectory: ", n.Dir)))
 		}

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/raftcheck/raftcheck/harness/finding/cause"
 	"github.com/raftcheck/raftcheck/triage/failure"
 )
 
@@ -33,7 +34,7 @@ func TestPeopleSeeAnExampleInPlaceOfAPattern(t *testing.T) {
 	p.Quote, p.Headline, p.Text = "index 7 is gone", headline, "node died"
 	first.Plans[0].Entry = ""
 	fromLedger := searchNight(t, first, "v2 10*ok plan ok")
-	fromLedger.Nights, fromLedger.Runs[10].Group = nil, "store plan of "+first.Plans[0].Failure
+	fromLedger.Nights, fromLedger.Runs[10].Group = nil, "store plan of "+first.Plans[0].Failure.String()
 	withoutPlan := searchNight(t, first, "v2 10*ok")
 	withoutPlan.Plans = nil
 	for i, s := range []*Suite{first, fromLedger, withoutPlan} {
@@ -82,7 +83,7 @@ func TestOnlyAProvenFixGetsATick(t *testing.T) {
 func TestVariantsAreLabelled(t *testing.T) {
 	s := searchNights(t, "v1 stale_read stale_read stale_read")
 	for i, variant := range []string{"timeout", "timeout", "disk full"} {
-		s.Runs[i].Variants = map[string][]string{"stale read": {variant}}
+		s.Runs[i].Variants = map[cause.ID][]string{{Kind: "stale read"}: {variant}}
 	}
 	if got := s.listedFailures()[0].Details().Variants; len(got) != 1 || got[0].Run != "run 2" {
 		t.Errorf("got the variants %v, want only run 2", got)
@@ -95,7 +96,7 @@ func TestVariantsAreLabelled(t *testing.T) {
 func TestAFailedRunOfAPlanInEveryFormat(t *testing.T) {
 	s := searchNights(t, "v1 stale_read")
 	r := &s.Runs[0]
-	r.Name, r.PlanOf = "store plan of node crashed: index # run 1", "node crashed: index #"
+	r.Name, r.PlanOf = "store plan of node crashed: index # run 1", cause.ParseID("node crashed: index #")
 	r.Replay = "raftcheck replay RUN"
 	r.Problems[0].Headline, r.Problems[0].Text = "Stale read. Summary.", "Summary.\nEvidence."
 	all := formats(t, s)

@@ -142,7 +142,7 @@ func cellsOf(nights []night.Night, l *night.Line) (all []nightCell) {
 			outcome = l.ShownOutcome()
 		}
 		class, sign := render.Style(outcome)
-		if !isTonight && g.PlanOf != "" && !g.Fixed && outcome == failure.Valid {
+		if !isTonight && !g.PlanOf.IsZero() && !g.Fixed && outcome == failure.Valid {
 			class = "none" // the runs may not have tested the fix
 		}
 		all = append(all, nightCell{class, sign,

@@ -96,7 +96,7 @@ func savePlans(s *Suite) {
 		if s.NeedsPlan(f) {
 			s.Plans = append(s.Plans, night.SavedPlan{System: f.System, Failure: f.Title,
 				Text: "plan: []\n", File: "out/a.yaml", Link: "a.yaml", ReplaysFailed: 7, Replays: 10,
-				Entry: "  - name: '" + f.Title + "'\n    until: 2027-01-31\n", Record: ledger.Record{Needed: 5}})
+				Entry: "  - name: '" + f.Title.String() + "'\n    until: 2027-01-31\n", Record: ledger.Record{Needed: 5}})
 		}
 	}
 }

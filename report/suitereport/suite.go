@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/check"
+	"github.com/raftcheck/raftcheck/harness/finding/cause"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/observe/api"
 	"github.com/raftcheck/raftcheck/harness/observe/coverage"
@@ -73,7 +74,7 @@ func (s *Suite) Remember(last *Suite) {
 func Tell(r *night.Run, rep *runreport.Report) {
 	r.Why, r.Ops, r.Repeat = runreport.VerdictReasons(rep), rep.Figures.Total.All(), rep.Run.Repeat
 	r.Rate, r.P99, r.Replay = rep.Figures.Rate, rep.Figures.Total.P99, rep.Run.Replay
-	r.Problems, r.Faults, r.Builds = runreport.ProblemsOf(rep), 0, rep.Run.Builds
+	r.Problems, r.Faults, r.Builds = rep.Evidence().Problems, 0, rep.Run.Builds
 	r.Tested, r.Notices = rep.Tested, rep.Notices
 	for _, f := range rep.Figures.Faults {
 		r.Faults += f.Installed
@@ -147,9 +148,9 @@ type failureJSON struct {
 	FindingSets     []night.FindingSet `json:"finding_sets,omitempty"`
 	// Plan identifies the failure's saved plan by its [night.SavedPlan.Failure]. PlanPassed counts
 	// the passed replays of that plan, including tonight's.
-	Plan       string `json:"plan,omitempty"`
-	PlanPassed int    `json:"plan_passed,omitempty"`
-	ToDo       string `json:"to_do,omitempty"`
+	Plan       cause.ID `json:"plan,omitzero"`
+	PlanPassed int      `json:"plan_passed,omitempty"`
+	ToDo       string   `json:"to_do,omitempty"`
 	// Search includes tonight's runs.
 	Search ledger.SearchEvidence `json:"search,omitzero"`
 }

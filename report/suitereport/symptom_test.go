@@ -65,7 +65,7 @@ func TestAFailureThatAlsoOccursAloneIsListed(t *testing.T) {
 	s := nightsOf(t, nil, together+"stale_read,node_died stale_read replicas_differ")
 	var got []string
 	for _, f := range s.listedFailures() {
-		got = append(got, f.Title+"|"+f.Runs[0]+"|"+f.MayFollowFrom)
+		got = append(got, f.Title.String()+"|"+f.Runs[0]+"|"+f.MayFollowFrom.String())
 	}
 	want := []string{"stale read|run 21|replicas differ", "replicas differ|run 22|",
 		"node crashed|run 20|"}

@@ -135,7 +135,7 @@ func (s *Suite) sumTested(system string) *testedSum {
 		}
 		sum.startedRuns++
 		sum.build = cmp.Or(runfacts.Describe(r.Builds), sum.build)
-		if r.PlanOf != "" {
+		if !r.PlanOf.IsZero() {
 			sum.unit = "runs and replays"
 		}
 		if r.Search && r.Outcome.HasVerdict() {

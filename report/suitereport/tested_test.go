@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/raftcheck/raftcheck/harness/finding/cause"
 	"github.com/raftcheck/raftcheck/triage/failure"
 	"github.com/raftcheck/raftcheck/triage/night"
 	"github.com/raftcheck/raftcheck/triage/runfacts"
@@ -144,7 +145,7 @@ func TestAMissedOrUndecidedControlMakesANightUnknown(t *testing.T) {
 
 func TestOnlyItsPlanSuggestsThatAKnownIssueIsFixed(t *testing.T) {
 	s := &Suite{Results: night.Results{Known: []night.KnownIssue{{Name: "a", Possible: 2}, {Name: "b", Possible: 2}},
-		Plans: []night.SavedPlan{{Failure: "stale read", Known: "a"}}}}
+		Plans: []night.SavedPlan{{Failure: cause.ParseID("stale read"), Known: "a"}}}}
 	got := s.AllNotes()
 	if len(got) != 2 || !strings.Contains(got[0], "plan decides") || !strings.HasSuffix(got[1], "?") {
 		t.Errorf("got %q, want a question only about b", got)

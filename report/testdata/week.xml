@@ -90,7 +90,7 @@
       <failure message="seen in 2 of 2 runs of the affected combinations; first seen on 2026-12-14&#xA;conflicting cas of k0 on n2 at 0.401 s&#xA;rerun: raftcheck test --seed 1 --nodes 5 --workload register --faults partition-leader,pause --time-limit 2s --rate 1000 --load readers=each --concurrency 2n --fault-interval 500ms --fault-duration 250ms --system raftkv --max-concurrent-faults 1 --on-events 0 --runtime fake --quiet-time 1.5s" type="INVALID">seen in 2 of 2 runs of the affected combinations; first seen on 2026-12-14&#xA;conflicting cas of k0 on n2 at 0.401 s&#xA;rerun: raftcheck test --seed 1 --nodes 5 --workload register --faults partition-leader,pause --time-limit 2s --rate 1000 --load readers=each --concurrency 2n --fault-interval 500ms --fault-duration 250ms --system raftkv --max-concurrent-faults 1 --on-events 0 --runtime fake --quiet-time 1.5s</failure>
     </testcase>
     <testcase classname="raftcheck.nightly.failures" name="store 2.1: stale read" time="0.000">
-      <system-out>absent from 2 runs; last seen on 2026-12-17&#xA;stale read of k12 on n2 at 0.401 s</system-out>
+      <system-out>absent from 2 runs; last seen on 2026-12-16&#xA;stale read of k12 on n2 at 0.401 s</system-out>
     </testcase>
   </testsuite>
 </testsuites>

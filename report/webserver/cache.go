@@ -91,7 +91,7 @@ func readHead(r io.Reader) (*runreport.Report, error) {
 	// The name of a failure may include a message from its findings. Keep the findings of such
 	// checkers, and only the distinct classes of the other checkers.
 	needsMessages := map[string]bool{}
-	for _, p := range runreport.ProblemsOf(rep) {
+	for _, p := range rep.Evidence().Problems {
 		needsMessages[p.Checker] = needsMessages[p.Checker] || p.Message != ""
 	}
 	for i := range rep.Properties {

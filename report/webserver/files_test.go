@@ -9,7 +9,6 @@ import (
 
 	"github.com/klauspost/compress/zstd"
 
-	"github.com/raftcheck/raftcheck/report/runreport"
 	"github.com/raftcheck/raftcheck/report/webpage"
 )
 
@@ -22,7 +21,7 @@ func TestTheListTellsPanicsApart(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if got := runreport.ProblemsOf(rep); len(got) != 2 {
+	if got := rep.Evidence().Problems; len(got) != 2 {
 		t.Errorf("got the problems %+v, want one for each panic", got)
 	}
 }

@@ -132,7 +132,7 @@ func (c *checkpoint) compare(h *history.History, comparer *api.Comparer) {
 
 // Suspected returns the names of the failures that a history suggests. Unlike the checkers, it
 // counts a wrong response at a checkpoint however briefly it lasted.
-func Suspected(h *history.History) (names []string) {
+func Suspected(h *history.History) (names []cause.ID) {
 	rec, err := readRecording(h)
 	if err != nil {
 		return nil // a damaged history suggests nothing
@@ -142,12 +142,12 @@ func Suspected(h *history.History) (names []string) {
 			for of, found := range map[class.Class]api.Comparison{class.ResponsesDiffer: r.Between,
 				class.StateChanged: r.Across, class.RequestStoppedWorking: r.Errors} {
 				if found.Differs() {
-					names = append(names, cause.NewID(string(of), r.Name).String())
+					names = collect.AppendUnique(names, cause.NewID(string(of), r.Name))
 				}
 			}
 		}
 	}
-	return collect.Distinct(names)
+	return names
 }
 
 // Checkers returns the checkers of a run that has sent the store's own requests.

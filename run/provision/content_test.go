@@ -5,6 +5,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/triage/ledger"
 	"github.com/raftcheck/raftcheck/triage/runfacts"
 )
 
@@ -18,8 +19,8 @@ func TestAnImageWithAnotherIDIsTheSameInput(t *testing.T) {
 		}
 		return all[0]
 	}
-	if first := input("1", "a"); first.Contradicts(input("2", "a")) ||
-		!first.Contradicts(input("2", "b")) {
+	if first := input("1", "a"); !ledger.Same(first, input("2", "a")) ||
+		ledger.Same(first, input("2", "b")) {
 		t.Errorf("the content does not identify %+v", first)
 	}
 }

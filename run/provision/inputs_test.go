@@ -12,6 +12,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/systems/described"
+	"github.com/raftcheck/raftcheck/triage/ledger"
 	"github.com/raftcheck/raftcheck/triage/runfacts"
 )
 
@@ -72,7 +73,8 @@ func TestInputsDifferOnlyIfWhatIsTestedDiffers(t *testing.T) {
 	} {
 		var got runfacts.Kind
 		for _, in := range inputsOfCheckout(t, c.file, c.text) {
-			if slices.ContainsFunc(first, in.Contradicts) {
+			differs := func(o runfacts.Input) bool { return o.Kind == in.Kind && !ledger.Same(o, in) }
+			if slices.ContainsFunc(first, differs) {
 				got += in.Kind
 			}
 		}

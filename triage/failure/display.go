@@ -28,7 +28,7 @@ func DisplayName(p *Problem) string {
 	case p.Outcome != Invalid:
 		return phrase.FirstLine(p.Text)
 	case p.Quote != "" && p.Needs == "":
-		return cause.KindDisplayName(p.Failure()) + ": " + p.Quote
+		return cause.KindDisplayName(p.Failure().Kind) + ": " + p.Quote
 	case p.Message == "" && p.Class != "":
 		return cause.KindDisplayName(p.Class)
 	}
@@ -37,9 +37,8 @@ func DisplayName(p *Problem) string {
 
 // DisplayNameOf is [DisplayName] for a failure of which only the name is known. It leaves out a
 // message or an error that is a pattern.
-func DisplayNameOf(name string) string {
-	id := cause.ParseID(name)
-	id.Kind = cause.KindDisplayName(name)
+func DisplayNameOf(id cause.ID) string {
+	id.Kind = cause.KindDisplayName(id.Kind)
 	switch {
 	case strings.Contains(id.Message, "#"):
 		return id.Kind
@@ -52,15 +51,15 @@ func DisplayNameOf(name string) string {
 // Resolve converts a display name that a user typed to the stored name, if it refers to the failure
 // called name. The display name may be in any letter case, and may be followed by an unmasked
 // message. If it does not refer to that failure, Resolve returns typed.
-func Resolve(typed, name string, nodes ...string) string {
-	shown, quote, hasQuote := strings.Cut(typed, ": ")
-	if !strings.EqualFold(shown, cause.KindDisplayName(name)) {
+func Resolve(typed, name cause.ID, nodes ...string) cause.ID {
+	shown, quote, hasQuote := strings.Cut(typed.String(), ": ")
+	if !strings.EqualFold(shown, cause.KindDisplayName(name.Kind)) {
 		return typed
 	}
-	switch kind := cause.ParseID(name).Kind; {
+	switch stored, kind := name.String(), name.Kind; {
 	case !hasQuote:
-		return kind
-	case name == kind+": "+quote, name == kind+": "+cause.PatternOf(quote, nodes...):
+		return cause.ID{Kind: kind}
+	case stored == kind+": "+quote, stored == kind+": "+cause.PatternOf(quote, nodes...):
 		return name
 	}
 	return typed
@@ -68,20 +67,20 @@ func Resolve(typed, name string, nodes ...string) string {
 
 // Resolve converts a display name that a user typed to the stored name of one of the run's
 // failures, or of its reason for having no verdict. It returns typed if nothing matches.
-func (r *Run) Resolve(typed string) string {
+func (r *Run) Resolve(typed cause.ID) cause.ID {
 	isStoredName := slices.ContainsFunc(r.Problems, func(p Problem) bool {
 		return p.matchStored(typed) >= cause.Covers
 	})
-	if typed == "" || isStoredName {
+	if typed.IsZero() || isStoredName {
 		return typed
 	}
 	for _, p := range r.Problems {
 		if name := Resolve(typed, p.Failure(), r.Nodes...); name != typed {
 			return name
 		}
-		namesQuote := p.Quote != "" && strings.EqualFold(typed, DisplayName(&p))
+		namesQuote := p.Quote != "" && strings.EqualFold(typed.String(), DisplayName(&p))
 		namesReason := p.Outcome == Unknown &&
-			strings.EqualFold(withoutNumbers(typed), withoutNumbers(DisplayName(&p)))
+			strings.EqualFold(withoutNumbers(typed.String()), withoutNumbers(DisplayName(&p)))
 		if namesQuote || namesReason {
 			return p.Failure()
 		}
@@ -90,4 +89,4 @@ func (r *Run) Resolve(typed string) string {
 }
 
 // Flag returns the flag that makes a command follow the named failure.
-func Flag(name string) string { return "--failure " + shell.Quote(name) }
+func Flag(name cause.ID) string { return "--failure " + shell.Quote(name.String()) }

@@ -18,7 +18,7 @@ func TestARunAndItsProblemHaveTheSameName(t *testing.T) {
 		run := NewRun(check.Invalid,
 			[]check.Result{{Validity: check.Invalid, Findings: []check.Finding{f}}}, nil, "")
 		p := &run.Problems[0]
-		if got := run.Title(f); got != c.title || p.Failure() != c.stored ||
+		if got := run.Title(f); got != c.title || p.Failure().String() != c.stored ||
 			!strings.EqualFold(strings.TrimSuffix(got, " on n1"), DisplayName(p)) {
 			t.Errorf("%s: got %q and %q, stored as %q; want %q, stored as %q", c.class, got,
 				DisplayName(p), p.Failure(), c.title, c.stored)

@@ -13,12 +13,12 @@ import (
 type Failure struct {
 	// Name identifies the failure in commands and files. It is Kind, such as "node crashed", followed
 	// by Message if there is any; see [Problem.Message].
-	Name    string `json:"name"`
-	Kind    string `json:"kind"`
-	Message string `json:"message,omitempty"`
+	Name    cause.ID `json:"name"`
+	Kind    string   `json:"kind"`
+	Message string   `json:"message,omitempty"`
 	// FollowsFrom names the failure of this run that probably caused this failure. It is empty for an
 	// independent failure, which is one that no other failure caused.
-	FollowsFrom string `json:"follows_from,omitempty"`
+	FollowsFrom cause.ID `json:"follows_from,omitzero"`
 	// Known names a known issue if known issues explain all of Problems.
 	Known string `json:"known,omitempty"`
 	// Problems say what each checker reported.
@@ -39,7 +39,7 @@ func (r *Run) List(locate Locator) (all []Failure) {
 		}
 		name := p.Failure()
 		f := collect.FindOrAdd(&all, Failure{Name: name, Message: p.Message, Known: p.Known,
-			Kind: p.id().Kind}, func(f Failure) bool { return f.Name == name })
+			Kind: p.Failure().Kind}, func(f Failure) bool { return f.Name == name })
 		if root := ExplainedBy(r.Problems, i); root != name && f.Problems == nil {
 			f.FollowsFrom = root
 		}
@@ -64,7 +64,7 @@ func (r *Run) Link(locate Locator) {
 	for _, f := range all {
 		sightings = append(sightings, f.Sightings)
 	}
-	causeOf := map[string]string{}
+	causeOf := map[cause.ID]cause.ID{}
 	for i, index := range cause.Links(sightings) {
 		if index < 0 { // an independent failure is its own cause
 			index = i
@@ -77,21 +77,20 @@ func (r *Run) Link(locate Locator) {
 	SortProblems(r.Problems)
 }
 
-// SavedRun is [NewRun] for a report. If the report has saved failures, their problems replace those
-// computed from the results.
+// SavedRun is [NewRun] for a report. If the report has saved failures, they are not computed again.
 func SavedRun(
 	verdict check.Validity, results []check.Result, nodes []string, harnessError string,
 	saved []Failure,
 ) *Run {
-	r := NewRun(verdict, results, nodes, harnessError)
-	if len(saved) > 0 {
-		r.Problems, r.failures = nil, saved
-		for _, f := range saved {
-			r.Problems = append(r.Problems, f.Problems...)
-		}
-		SortProblems(r.Problems)
+	if len(saved) == 0 {
+		return new(NewRun(verdict, results, nodes, harnessError))
 	}
-	return &r
+	r := &Run{Outcome: Invalid, Results: results, Nodes: nodes, verdict: verdict, failures: saved}
+	for _, f := range saved {
+		r.Problems = append(r.Problems, f.Problems...)
+	}
+	SortProblems(r.Problems)
+	return r
 }
 
 // causesOf returns a problem of the failure that p follows from, then a problem of that failure's
@@ -101,7 +100,7 @@ func causesOf(all []Problem, p *Problem) (chain []*Problem) {
 	effect := p
 	for range all { // a damaged file may have a cycle
 		name := p.Cause
-		if name == "" {
+		if name.IsZero() {
 			name = assumedCause(all, p)
 		}
 		i := slices.IndexFunc(all, func(o Problem) bool { return o.Failure() == name })
@@ -117,7 +116,7 @@ func causesOf(all []Problem, p *Problem) (chain []*Problem) {
 // ExplainedBy follows the causes of problem i of a run, and returns the name of the failure at
 // their root, which may be the problem's own. A known issue does not explain a problem that is not
 // known. all must be sorted by [SortProblems].
-func ExplainedBy(all []Problem, i int) string {
+func ExplainedBy(all []Problem, i int) cause.ID {
 	root := &all[i]
 	for _, p := range causesOf(all, root) {
 		if p.Known == "" || all[i].Known != "" {
@@ -141,7 +140,7 @@ func Causes(all []Problem) (causes []Problem) {
 // ComparePurity orders two runs with the named failure, which are given by their sorted problems.
 // A run in which the failure is independent comes first, then the run with fewer independent
 // failures, then the run with fewer failures in all.
-func ComparePurity(name string, a, b []Problem) int {
+func ComparePurity(name cause.ID, a, b []Problem) int {
 	impurity := func(all []Problem) []int {
 		causes := Causes(all)
 		isEffect := 1

@@ -42,9 +42,9 @@ type Problem struct {
 	Known string `json:"known,omitempty"`
 	// Cause names the failure that directly caused the problem's failure, or else the problem's own
 	// failure. It is empty unless the outcome is invalid, and earlier releases did not store it.
-	Cause string `json:"cause,omitempty"`
+	Cause cause.ID `json:"cause,omitzero"`
 	// Formerly is the name that an earlier release gave to the failure, if that was another name.
-	Formerly string `json:"formerly,omitempty"`
+	Formerly cause.ID `json:"formerly,omitzero"`
 	// Sent names the store's own writes that preceded the finding. Needs names those without which the
 	// failure does not occur; only a night sets it. See [check.Finding.Writes] and [cause.ID.Needs].
 	Sent  cause.Writes `json:"sent,omitempty"`
@@ -54,12 +54,9 @@ type Problem struct {
 	Fields cause.Fields `json:"fields,omitempty"`
 }
 
-// Failure returns the name of the failure that the problem is a symptom of. The name depends on
-// neither the checker nor the workload. It ends with the message, if there is one.
-func (p *Problem) Failure() string { return p.id().String() }
-
-// id returns the identity of the problem's failure.
-func (p *Problem) id() cause.ID {
+// Failure returns the identity of the failure that the problem is a symptom of. It depends on
+// neither the checker nor the workload.
+func (p *Problem) Failure() cause.ID {
 	if p.Outcome != Invalid || p.Class == "" {
 		return cause.ID{Kind: PromiseAndClass(p)}
 	}
@@ -69,21 +66,14 @@ func (p *Problem) id() cause.ID {
 }
 
 // NameInRun returns the name of the problem's failure without Needs, as its run's report has it.
-func NameInRun(p *Problem) string {
-	id := p.id()
+func NameInRun(p *Problem) cause.ID {
+	id := p.Failure()
 	id.Needs = ""
-	return id.String()
-}
-
-// NameOf returns the name of the failure that a class of findings shows. Given the name of a
-// failure, it returns that name.
-func NameOf(class string) string {
-	name, _ := cause.Of(class)
-	return name
+	return id
 }
 
 // Classes returns the classes of findings that show the problem's failure, in any workload.
-func (p *Problem) Classes() []string { return cause.Classes(p.id().Kind) }
+func (p *Problem) Classes() []string { return cause.Classes(p.Failure().Kind) }
 
 // CompareCauses compares two problems by their distance from the root cause. Only problems of
 // invalid runs have such a distance; all other problems compare as equal.
@@ -111,7 +101,7 @@ func PromiseAndClass(p *Problem) string {
 // explains come first. Within each part, independent failures precede effects, and then the
 // problems nearest to the root cause come first.
 func SortProblems(all []Problem) []Problem {
-	isEffect := map[string]bool{}
+	isEffect := map[cause.ID]bool{}
 	compare := func(a, b Problem) int {
 		return cmp.Or(
 			collect.FalseFirst(a.Known != "", b.Known != ""),

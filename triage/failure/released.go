@@ -12,8 +12,8 @@ func (r *Run) addFormerNames(problems []Problem) {
 		p := &problems[i]
 		for _, f := range r.FindingsOf(*p) {
 			was := former.ID(causeFinding(f), all, r.Nodes)
-			if was.Kind != "" && was.Match(p.id()) < cause.Covers {
-				p.Formerly = was.String()
+			if was.Kind != "" && was.Match(p.Failure()) < cause.Covers {
+				p.Formerly = was
 				break
 			}
 		}
@@ -23,7 +23,7 @@ func (r *Run) addFormerNames(problems []Problem) {
 // assumedCause stands in for a missing [Problem.Cause], so that stored nights keep their failures.
 // It returns the first earlier failure that may cause p, or else p's own failure. A stale read
 // never explains a lost update.
-func assumedCause(all []Problem, p *Problem) string {
+func assumedCause(all []Problem, p *Problem) cause.ID {
 	for i := 0; i < len(all) && all[i].Failure() != p.Failure(); i++ {
 		if o := &all[i]; MayCause(o, p) && !cause.MayAppearAs(p.Failure(), o.Failure()) {
 			return o.Failure()
@@ -34,6 +34,6 @@ func assumedCause(all []Problem, p *Problem) string {
 
 // MayCause reports whether earlier releases took a problem for the cause of another, by rank alone.
 func MayCause(p, effect *Problem) bool {
-	return CompareCauses(p, effect) <= 0 && cause.Explains(p.id(), effect.id()) &&
+	return CompareCauses(p, effect) <= 0 && cause.Explains(p.Failure(), effect.Failure()) &&
 		!OfOtherRequests(p, effect)
 }

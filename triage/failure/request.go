@@ -27,11 +27,11 @@ type Comparison struct {
 // request returns the name of the store's own request that the failure is about, or "". differs
 // says that the failure is a difference between responses.
 func (t *Target) request() (name string, differs bool) {
-	id := cause.ParseID(t.Name)
+	id := t.Name
 	if !cause.NamesRequest(id.Kind) {
 		return "", false
 	}
-	return id.Message, NameOf(id.Kind) == string(class.ResponsesDiffer)
+	return id.Message, cause.NewID(id.Kind, "").Kind == string(class.ResponsesDiffer)
 }
 
 // ComparisonIn returns how r treated the request of the failure, or nil if r does not have it.

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/raftcheck/raftcheck/harness/check"
+	"github.com/raftcheck/raftcheck/harness/finding/cause"
 	"github.com/raftcheck/raftcheck/harness/finding/class"
 	"github.com/raftcheck/raftcheck/harness/observe/api"
 )
@@ -66,7 +67,7 @@ func TestAPassNeedsTheReadComparedAsBefore(t *testing.T) {
 		{"no record, and errors", "", unchanged, func(r *tally) { *r = tally{Name: "jobs"} },
 			"compared neither", false},
 	} {
-		target, r := TargetOf(runWithRead(c.foundBy, c.then), name), runWithRead("", c.now)
+		target, r := TargetOf(runWithRead(c.foundBy, c.then), cause.ParseID(name)), runWithRead("", c.now)
 		if got, why := target.Observe(r); (got == Passed) != (c.why == "") ||
 			!strings.Contains(why, c.why) {
 			t.Errorf("%s: got %s (%s), want the reason %q", c.name, got, why, c.why)
@@ -84,7 +85,7 @@ func TestAPassNeedsTheReadComparedAsBefore(t *testing.T) {
 func TestARequestThatStoppedWorkingMustBeAcceptedAgain(t *testing.T) {
 	r := runWithRead("", func(*api.ReadTally) {})
 	for request, want := range map[string]Observation{"jobs": Passed, "add": Inconclusive} {
-		if got, why := new(Named("request stopped working: " + request)).Observe(r); got != want {
+		if got, why := new(Named(cause.ParseID("request stopped working: " + request))).Observe(r); got != want {
 			t.Errorf("%s: got %s (%s), want %s", request, got, why, want)
 		}
 	}

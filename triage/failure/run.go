@@ -75,7 +75,7 @@ func NewRun(
 
 // Failures returns the names of the failures that the run shows and that are no known issues, the
 // nearest to the root cause first.
-func (r *Run) Failures() (names []string) {
+func (r *Run) Failures() (names []cause.ID) {
 	for _, p := range r.Problems {
 		if p.Outcome == Invalid && p.Known == "" {
 			names = collect.AppendUnique(names, p.Failure())
@@ -88,10 +88,10 @@ func (r *Run) Failures() (names []string) {
 // time to prove. That is the case if the budget ended the run, the run shows a stale read, and
 // earlierFailures includes a lost update. Without final reads the two failures look the same, so
 // such a run is not evidence of a second failure.
-func (r *Run) IsUnfinishedLoss(earlierFailures []string) bool {
+func (r *Run) IsUnfinishedLoss(earlierFailures []cause.ID) bool {
 	shown := r.Failures()
 	return r.Cut && len(shown) == 1 &&
-		slices.ContainsFunc(earlierFailures, func(name string) bool {
+		slices.ContainsFunc(earlierFailures, func(name cause.ID) bool {
 			return cause.MayAppearAs(name, shown[0])
 		})
 }
@@ -156,7 +156,7 @@ func (r *Run) ReleasedText(p *Problem) string {
 
 // Variants returns the distinct values of [cause.Finding.Variant] for the named failure. A crash
 // whose message names the function has none, since the lines before it depend on chance.
-func (r *Run) Variants(name string) (all []string) {
+func (r *Run) Variants(name cause.ID) (all []string) {
 	for _, p := range r.Problems {
 		if p.Outcome != Invalid || p.Failure() != name || cause.NamesFunction(p.Message) {
 			continue
@@ -226,7 +226,7 @@ func (r *Run) problemsOfResult(result check.Result, outcome Outcome) (all []Prob
 			Message: message.Pattern, Outcome: outcome, Sent: cause.NewWrites(f.Writes...)}
 		p.Fields = p.Fields.With(f.Fields...)
 		if was := formerMessages[i].Pattern; f.Class == string(class.NodeDied) && was != p.Message {
-			p.Formerly = cause.NewID(f.Class, was).String()
+			p.Formerly = cause.NewID(f.Class, was)
 		}
 		p.setExample(f, message)
 		all = append(all, p)
@@ -300,6 +300,6 @@ func (r *Run) ProblemOf(f check.Finding) Problem {
 
 // SignOf reports whether a finding of this run is a symptom or an effect of the named failure; see
 // [Run.IsFailureOrEffect].
-func (r *Run) SignOf(f check.Finding, failure string) bool {
+func (r *Run) SignOf(f check.Finding, failure cause.ID) bool {
 	return r.IsFailureOrEffect(new(r.ProblemOf(f)), failure)
 }

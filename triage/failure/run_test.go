@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/raftcheck/raftcheck/harness/check"
+	"github.com/raftcheck/raftcheck/harness/finding/cause"
 )
 
 func TestAReleasedOutageIsNamedByItsExtent(t *testing.T) {
@@ -56,8 +57,8 @@ func TestAReleasedOutageIsNamedByItsExtent(t *testing.T) {
 		r := NewRun(check.Invalid, rows, []string{"n1", "n2", "n3"}, "")
 		var got []string
 		for _, p := range Causes(r.Problems) {
-			got = append(got, strings.TrimPrefix(p.Failure(), "unavailable: "))
-			if !HasName(&p, "unavailable") {
+			got = append(got, strings.TrimPrefix(p.Failure().String(), "unavailable: "))
+			if !HasName(&p, cause.ParseID("unavailable")) {
 				t.Errorf("%s: the name without an extent does not cover %q", name, p.Failure())
 			}
 		}

@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/raftcheck/raftcheck/harness/finding/cause"
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
 )
 
@@ -70,10 +71,10 @@ func roundedUp(percent float64) string {
 }
 
 // Reason returns the name under which nights track why a run has no verdict, given the run's
-// problems. It returns "" unless the outcome of the first problem is [Unknown].
-func Reason(problems []Problem) string {
+// problems. It is zero unless the outcome of the first problem is [Unknown].
+func Reason(problems []Problem) cause.ID {
 	if len(problems) == 0 || problems[0].Outcome != Unknown {
-		return ""
+		return cause.ID{}
 	}
 	return problems[0].Failure()
 }

@@ -19,9 +19,9 @@ type Limits struct{ Boot, Recovery, Availability time.Duration }
 // showed it. A later run with looser limits cannot rule the failure out.
 func (t *Target) RequireLimits(limits Limits) {
 	t.Limits = Limits{}
-	for _, name := range append([]string{t.Name}, t.Checkers...) {
+	for _, name := range append([]string{t.Name.Kind}, t.Checkers...) {
 		switch {
-		case cause.ParseID(name).Kind == string(class.DoesNotStart):
+		case name == string(class.DoesNotStart):
 			t.Limits.Boot = limits.Boot
 		case cause.IsOutage(name), name == string(class.NodeHung), check.PromiseOf(name).Timed:
 			t.Limits.Recovery, t.Limits.Availability = limits.Recovery, limits.Availability

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/check"
+	"github.com/raftcheck/raftcheck/harness/finding/cause"
 	"github.com/raftcheck/raftcheck/harness/sut"
 )
 
@@ -89,7 +90,7 @@ func TestCutRunDoesNotTurnALossIntoAStaleRead(t *testing.T) {
 		{"phantom", "lost update", true, false},
 	} {
 		r := checkedBy("set", c.problem)
-		if r.Cut = c.cut; r.IsUnfinishedLoss([]string{c.earlier}) != c.want {
+		if r.Cut = c.cut; r.IsUnfinishedLoss([]cause.ID{{Kind: c.earlier}}) != c.want {
 			t.Errorf("%+v: got %t", c, !c.want)
 		}
 	}

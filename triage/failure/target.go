@@ -18,13 +18,13 @@ import (
 // broken promise that is not a known issue.
 type Target struct {
 	// Name is the name of the failure. See [Problem.reproduces] for the forms of a name.
-	Name string
+	Name cause.ID
 	// Checkers are the checkers that found the failure. Without any, it may be any checker.
 	Checkers []string
 	// Others are the other failures that these checkers found in the build with the failure. A run
 	// passes if it shows only these. That is safe even if they hide the failure: such runs also lower
 	// its measured rate, so a fix needs more passes.
-	Others []string
+	Others []cause.ID
 	// Faults are the kinds of fault that may be needed to trigger the failure. A run passes only if
 	// all of them took effect.
 	Faults []string
@@ -43,20 +43,20 @@ type Target struct {
 	IsAccepted bool
 }
 
-// Named returns the target with this name, of which nothing else is known. The empty name is any
+// Named returns the target with this name, of which nothing else is known. The zero name is any
 // broken promise.
-func Named(name string) Target { return Target{Name: name} }
+func Named(name cause.ID) Target { return Target{Name: name} }
 
 // TargetOf returns a target for the named failure of a run. It assumes that the failure needs every
 // kind of fault that took effect before clients observed it.
-func TargetOf(r Run, name string) Target {
+func TargetOf(r Run, name cause.ID) Target {
 	t := Target{Name: name, Faults: slices.Sorted(maps.Keys(r.Faults))}
 	for _, p := range r.Problems {
 		if t.matches(&p) && p.Checker != "" {
 			t.Checkers = collect.AppendUnique(t.Checkers, p.Checker)
 		}
 	}
-	if name == string(class.StaleRead) || slices.Contains(t.Checkers, "transactions") {
+	if name.Kind == string(class.StaleRead) || slices.Contains(t.Checkers, "transactions") {
 		t.Promised = r.Promised
 	}
 	t.RequireLimits(r.Limits)
@@ -131,7 +131,7 @@ func (t *Target) RestrictFaults(kinds []string) {
 }
 
 func (t *Target) matches(p *Problem) bool {
-	if t.Name == "" {
+	if t.Name.IsZero() {
 		return p.Outcome == Invalid && p.Known == ""
 	}
 	return p.reproduces(t.Name)
@@ -195,7 +195,7 @@ func whyIncomplete(r Run) string {
 		return "the run was interrupted"
 	case r.Outcome == Failed:
 		return "raftcheck could not complete the run"
-	case new(Named(string(class.DoesNotStart))).ShowsIn(r):
+	case new(Named(cause.ID{Kind: string(class.DoesNotStart)})).ShowsIn(r):
 		return "the cluster did not start"
 	}
 	return ""
@@ -248,13 +248,13 @@ func (t *Target) whyCheckerUndecided(r, paired Run) string {
 // process exits only once, and an outage covers those within it. A problem that is not a known
 // issue may also be the same bug with another message.
 func (t *Target) mayBeHiddenBy(p *Problem) bool {
-	name, kind := NameOf(t.Name), p.id().Kind
-	sameKind := cause.ParseID(name).Kind == kind
+	name, kind := t.Name.Failure(), p.Failure().Kind
+	sameKind := name.Kind == kind
 	exited := p.Class == string(class.NodeDied)
 	switch {
 	case slices.Contains(t.Others, p.Failure()), slices.Contains(t.Others, p.Formerly):
 		return false
-	case p.Checker == "linearizability", cause.Confusable(name, kind):
+	case p.Checker == "linearizability", cause.Confusable(name, p.Failure()):
 		return true
 	case p.Known == "":
 		return sameKind || exited

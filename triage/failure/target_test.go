@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/check"
+	"github.com/raftcheck/raftcheck/harness/finding/cause"
 )
 
 // runWithVerdict returns a run with a kill at 1 s and a pause at 3 s, in which the checker "set"
@@ -23,7 +24,7 @@ func runWithVerdict(validity check.Validity, classes ...string) Run {
 }
 
 func TestRunPassesOnlyIfItCouldHaveShownTheFailure(t *testing.T) {
-	target := TargetOf(runWithVerdict(check.Invalid, "lost element"), "lost update")
+	target := TargetOf(runWithVerdict(check.Invalid, "lost element"), cause.ParseID("lost update"))
 	if !slices.Equal(target.Faults, []string{"kill"}) ||
 		!slices.Equal(target.Checkers, []string{"set"}) {
 		t.Fatalf("got %+v, want the checker, and only the fault that came before the finding", target)
@@ -97,7 +98,7 @@ func TestFailureOfTheOriginalBuildHidesNothing(t *testing.T) {
 func TestSimilarFailureDoesNotSetTheTimeOfTheTarget(t *testing.T) {
 	r := runWithVerdict(check.Invalid, "lost update", "stale read")
 	r.Problems[0].Time = time.Second
-	if got := new(Named("stale read")).FirstSeen(r); got != 2*time.Second {
+	if got := new(Named(cause.ParseID("stale read"))).FirstSeen(r); got != 2*time.Second {
 		t.Errorf("got %v, want the time of the stale read", got)
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/check"
+	"github.com/raftcheck/raftcheck/harness/finding/cause"
 )
 
 // UpgradeStep is the first attempt of a run to upgrade a node.
@@ -16,7 +17,7 @@ type UpgradeStep struct {
 
 // PrecedesUpgrade reports whether the named failure was over before the first node was upgraded, so
 // that the new build cannot have caused it. Call it only for runs that planned an upgrade.
-func (r *Run) PrecedesUpgrade(name string) bool {
+func (r *Run) PrecedesUpgrade(name cause.ID) bool {
 	precedes := false
 	for _, p := range r.Problems {
 		if !p.reproduces(name) {

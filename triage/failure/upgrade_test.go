@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"github.com/raftcheck/raftcheck/harness/check"
+	"github.com/raftcheck/raftcheck/harness/finding/cause"
 )
 
 func TestPrecedesUpgrade(t *testing.T) {
@@ -30,7 +31,7 @@ func TestPrecedesUpgrade(t *testing.T) {
 		}
 		r := NewRun(check.Invalid, []check.Result{{Validity: check.Invalid, Findings: c.found}}, nil, "")
 		r.Upgrade = c.step
-		if got := r.PrecedesUpgrade("odd"); got != c.want {
+		if got := r.PrecedesUpgrade(cause.ParseID("odd")); got != c.want {
 			t.Errorf("%s: got %v, want %v", name, got, c.want)
 		}
 	}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/raftcheck/raftcheck/harness/finding/cause"
 	"github.com/raftcheck/raftcheck/triage/confidence"
 	"github.com/raftcheck/raftcheck/triage/failure"
 )
@@ -35,7 +36,7 @@ type Entry struct {
 	// The other fields are for runs of a search. Others names their problems, unless they have shown
 	// the failure. IsEffect says that it followed from another failure.
 	Setup    SearchSetup
-	Others   []string
+	Others   []cause.ID
 	IsEffect bool
 }
 

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/raftcheck/raftcheck/harness/finding/cause"
 	"github.com/raftcheck/raftcheck/internal/stats"
 	"github.com/raftcheck/raftcheck/internal/stdext/collect"
 	"github.com/raftcheck/raftcheck/triage/confidence"
@@ -33,7 +34,7 @@ type SearchEvidence struct {
 	Effects   int             `json:"effects,omitempty"`
 	Undecided int             `json:"undecided,omitempty"`
 	// Others names the problems of the runs that did not show the failure.
-	Others []string `json:"others,omitempty"`
+	Others []cause.ID `json:"others,omitempty"`
 	// Passed counts the valid runs of other builds. Suspect counts their runs with a problem that is
 	// not in Others, which may hide the failure or be the same bug in another form.
 	Passed  int `json:"passed"`
@@ -63,7 +64,7 @@ func measureSearch(round Round) (s SearchEvidence) {
 
 // with returns the evidence after a round that did not show the failure.
 func (s SearchEvidence) with(round Round, failedOn Inputs) SearchEvidence {
-	isNew := func(name string) bool { return !slices.Contains(s.Others, name) }
+	isNew := func(name cause.ID) bool { return !slices.Contains(s.Others, name) }
 	if len(round) > 0 { // a shard may have no run of the system
 		s.Expected = 0
 	}

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/raftcheck/raftcheck/harness/check"
+	"github.com/raftcheck/raftcheck/harness/finding/cause"
 	"github.com/raftcheck/raftcheck/triage/confidence"
 	"github.com/raftcheck/raftcheck/triage/failure"
 )
@@ -16,7 +17,7 @@ func TestOnlyTheOriginalBuildPassesWithAFailureThatMayHideTheTarget(t *testing.T
 	}
 	lost, stale := runWith("lost update"), runWith("stale read")
 	for otherBuild, runs := range map[bool]int{false: 2, true: 1} {
-		s := Series{Target: failure.TargetOf(lost, "lost update"), OtherBuild: otherBuild}
+		s := Series{Target: failure.TargetOf(lost, cause.ParseID("lost update")), OtherBuild: otherBuild}
 		s.Add(stale)
 		s.Add(lost)
 		if got, want := s.Rate(), (confidence.Rate{Failed: 1, Runs: runs}); got != want {

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/raftcheck/raftcheck/harness/finding/cause"
 	"github.com/raftcheck/raftcheck/triage/failure"
 )
 
@@ -40,15 +41,18 @@ func isPattern(name string) bool { return strings.Contains(name, "#") }
 
 // withoutPattern returns the display name of a failure that has no example. It keeps the words of a
 // message, since they may be all that tells two crashes apart.
-func withoutPattern(name string) string {
-	return failure.DisplayNameOf(strings.ReplaceAll(name, "#", "…"))
+func withoutPattern(name cause.ID) string {
+	for _, part := range []*string{&name.Kind, &name.Message, &name.Error} {
+		*part = strings.ReplaceAll(*part, "#", "…")
+	}
+	return failure.DisplayNameOf(name)
 }
 
 // DisplayNameOfRun returns the name of a run for reports. If the run replays a saved plan, the
 // stored name of the plan's failure is replaced by its display name.
 func DisplayNameOfRun(r *Run) string {
-	before, after, found := strings.Cut(r.Name, " "+r.PlanOf+" ")
-	if r.PlanOf == "" || !found {
+	before, after, found := strings.Cut(r.Name, " "+r.PlanOf.String()+" ")
+	if r.PlanOf.IsZero() || !found {
 		return r.Name
 	}
 	return before + " " + withoutPattern(r.PlanOf) + " " + after
@@ -69,7 +73,7 @@ func (f *Failure) caveat(r *Run) string {
 	switch {
 	case r.Cut:
 		return " (cut short by the budget)"
-	case r.PlanOf != "" && !f.includes(failure.Invalid, r.PlanOf):
+	case !r.PlanOf.IsZero() && !f.includes(failure.Invalid, r.PlanOf):
 		return " (a replay of another failure, which showed this one)"
 	}
 	return ""

@@ -19,10 +19,10 @@ type Failure struct {
 	System  string          `json:"system,omitempty"`
 	// Title is the stored name of the failure, see [failure.Problem.Failure]. The field Also lists the
 	// other problems of the same runs, unless they are listed as another failure.
-	Title string   `json:"title"`
+	Title cause.ID `json:"title"`
 	Also  []string `json:"also,omitempty"`
 	// MayFollowFrom is the title of a failure from which this failure followed in some of its runs.
-	MayFollowFrom string `json:"may_follow_from,omitempty"`
+	MayFollowFrom cause.ID `json:"may_follow_from,omitzero"`
 	// Owner is the person or team that is responsible for the failure.
 	Owner string `json:"owner,omitempty"`
 	// Known names the known issue that explains every run with the failure, or is empty.
@@ -62,7 +62,7 @@ type Failure struct {
 
 	failure.Problem `json:"-"`
 	// names holds Title and the names that earlier releases gave to the failure.
-	names  []string
+	names  []cause.ID
 	groups map[string]bool // the combinations ([Run.Group]) in which the failure ever occurred
 	// independentRuns counts the runs of all nights in which it did not follow from another failure.
 	independentRuns int
@@ -104,9 +104,9 @@ func (f *Failure) Details() *Details { return &f.details }
 // Name returns the system and the title.
 func (f *Failure) Name() string {
 	if f.System == "" {
-		return f.Title
+		return f.Title.String()
 	}
-	return f.System + ": " + f.Title
+	return f.System + ": " + f.Title.String()
 }
 
 // occurrence is a run that showed a failure. symptom is the index in problems of the failure's
@@ -125,8 +125,8 @@ type Owner struct {
 
 // Commit is the commit that introduced a failure of a system.
 type Commit struct {
-	System  string `json:"system,omitempty"`
-	Failure string `json:"failure"`
+	System  string   `json:"system,omitempty"`
+	Failure cause.ID `json:"failure"`
 	// Commit has the hash and the subject.
 	Commit string `json:"commit"`
 }
@@ -197,9 +197,11 @@ func hadFailure(nights []Night, system, build string) bool {
 
 // owner returns the first owner whose pattern matches the system or the name of the failure.
 func (s *Results) owner(f *Failure) string {
-	id := cause.ParseID(f.Title)
-	names := append([]string{f.System, failure.DisplayNameOf(f.Title), id.Kind,
-		id.General().String()}, f.names...)
+	names := []string{f.System, failure.DisplayNameOf(f.Title), f.Title.Kind,
+		f.Title.General().String()}
+	for _, name := range f.names {
+		names = append(names, name.String())
+	}
 	for _, o := range s.Owners {
 		re, err := regexp.Compile(o.Pattern)
 		if err == nil && slices.ContainsFunc(names, re.MatchString) {

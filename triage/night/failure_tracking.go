@@ -9,7 +9,7 @@ import (
 )
 
 // includes reports whether a problem with the given outcome and failure name is a symptom of f.
-func (f *Failure) includes(o failure.Outcome, name string) bool {
+func (f *Failure) includes(o failure.Outcome, name cause.ID) bool {
 	return o == f.Outcome && slices.Contains(f.names, name)
 }
 
@@ -18,7 +18,7 @@ func (f *Failure) includes(o failure.Outcome, name string) bool {
 // failure, even if no night shows it any longer. A failure that was renamed also keeps its former
 // name.
 func distinctFailures(
-	nights []Night, plans []SavedPlan, renamed map[formerName]string,
+	nights []Night, plans []SavedPlan, renamed map[formerName]cause.ID,
 ) (all []*Failure) {
 	for i := range nights {
 		for _, g := range nights[i].Groups {
@@ -26,11 +26,11 @@ func distinctFailures(
 				isListed := slices.ContainsFunc(all, func(f *Failure) bool {
 					return f.System == g.System && f.Outcome == p.Outcome && f.Title == p.Failure
 				})
-				if isListed || p.Failure == "" || p.unexplainedRuns() == 0 {
+				if isListed || p.Failure.IsZero() || p.unexplainedRuns() == 0 {
 					continue
 				}
 				f := &Failure{System: g.System, Outcome: p.Outcome, Title: p.Failure,
-					names: []string{p.Failure}}
+					names: []cause.ID{p.Failure}}
 				f.findGroups(nights)
 				all = append(all, f)
 			}
@@ -38,10 +38,10 @@ func distinctFailures(
 	}
 	slices.SortStableFunc(all, func(a, b *Failure) int {
 		return cmp.Or(cmp.Compare(b.independentRuns, a.independentRuns),
-			cmp.Compare(failure.Distance(a.Title), failure.Distance(b.Title)))
+			cmp.Compare(failure.Distance(a.Title.Kind), failure.Distance(b.Title.Kind)))
 	})
 	for former, name := range renamed {
-		if cause.ParseID(name).Needs != "" {
+		if name.Needs != "" {
 			continue // the former name is free for the next bug of the same read
 		}
 		for _, f := range all {
@@ -53,7 +53,7 @@ func distinctFailures(
 	for _, p := range plans {
 		if !slices.ContainsFunc(all, func(f *Failure) bool { return f.owns(&p) }) {
 			all = append(all, &Failure{System: p.System, Outcome: failure.Invalid, Title: p.Failure,
-				names: []string{p.Failure}})
+				names: []cause.ID{p.Failure}})
 		}
 	}
 	for _, f := range all {

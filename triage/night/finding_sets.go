@@ -27,8 +27,10 @@ type FindingSet struct {
 // FailureSet returns a key made of the run's failures, and whether each is known. It is empty for a
 // run that is valid or unknown.
 func (r *Run) FailureSet() string {
-	return setKey(findingsOf(r.sortedProblems(), (*failure.Problem).Failure))
+	return setKey(findingsOf(r.sortedProblems(), storedName))
 }
+
+func storedName(p *failure.Problem) string { return p.Failure().String() }
 
 func setKey(findings []string) string {
 	return strings.Join(slices.Sorted(slices.Values(findings)), "\n")
@@ -53,7 +55,7 @@ func findingsOf(problems []failure.Problem, name func(*failure.Problem) string) 
 func (f *Failure) countSets() {
 	index := map[string]int{}
 	for _, o := range f.occurrences {
-		findings := findingsOf(o.problems, (*failure.Problem).Failure)
+		findings := findingsOf(o.problems, storedName)
 		key := setKey(findings)
 		if _, ok := index[key]; !ok {
 			index[key] = len(f.details.Sets)
@@ -61,7 +63,7 @@ func (f *Failure) countSets() {
 		}
 		set := &f.details.Sets[index[key]]
 		set.Runs++
-		if o.run.PlanOf != "" {
+		if !o.run.PlanOf.IsZero() {
 			set.replays++
 		}
 		if set.Dir == "" {

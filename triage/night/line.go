@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/raftcheck/raftcheck/harness/finding/cause"
 	"github.com/raftcheck/raftcheck/harness/finding/class"
 	"github.com/raftcheck/raftcheck/internal/stdext/collect"
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
@@ -89,7 +90,7 @@ func (s *Results) fold(runs []*Run) *Line {
 
 // unit returns what reports call a run of the line.
 func (l *Line) unit() string {
-	if l.PlanOf != "" {
+	if !l.PlanOf.IsZero() {
 		return "replay"
 	}
 	return "run"
@@ -97,7 +98,7 @@ func (l *Line) unit() string {
 
 // DisplayName returns the name of the line for reports.
 func (l *Line) DisplayName() string {
-	if prefix, ok := strings.CutSuffix(l.Name, l.PlanOf); ok && l.PlanOf != "" {
+	if prefix, ok := strings.CutSuffix(l.Name, l.PlanOf.String()); ok && !l.PlanOf.IsZero() {
 		return prefix + cmp.Or(l.planName, withoutPattern(l.PlanOf))
 	}
 	return l.Name
@@ -195,19 +196,19 @@ func blockingIssue(runs []*Run) string {
 
 // recurringReason is a reason for no verdict that is tracked like a failure.
 type recurringReason struct {
-	name  string
+	name  cause.ID
 	rate  confidence.Rate
 	known bool // a known issue explains it in every run
 }
 
 // recurringReasons returns the reasons for no verdict that keep recurring in the runs of a search.
 func recurringReasons(runs []*Run) (all []recurringReason) {
-	runsMade, runsWith := 0, map[string]int{}
+	runsMade, runsWith := 0, map[cause.ID]int{}
 	for _, r := range runs {
 		if r.Outcome != failure.NotRun {
 			runsMade++
 		}
-		if name := failure.Reason(r.Problems); name != "" && r.Search {
+		if name := failure.Reason(r.Problems); !name.IsZero() && r.Search {
 			reason := collect.FindOrAdd(&all, recurringReason{name: name, known: true},
 				func(o recurringReason) bool { return o.name == name })
 			runsWith[name]++
@@ -238,7 +239,7 @@ func outcomeOfLine(runs failure.Tally, tooLittleEvidence bool) failure.Outcome {
 // OutcomeOf returns the outcome that tables show for a group of an earlier night.
 func OutcomeOf(g *NightGroup) failure.Outcome {
 	runs := failure.Tally(g.Runs)
-	if !g.Search && g.PlanOf == "" {
+	if !g.Search && g.PlanOf.IsZero() {
 		return runs.Worst()
 	}
 	return outcomeOfLine(runs, g.Search && runs.Shortfall(failure.MinRuns, 0) != "")

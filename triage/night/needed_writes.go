@@ -19,7 +19,7 @@ import (
 
 // Rename gives one of the plans another name, and returns it. If that name has a plan already, both
 // failures are the same: Rename then removes plan, and returns the other plan.
-func Rename(plans *[]SavedPlan, plan SavedPlan, name string) *SavedPlan {
+func Rename(plans *[]SavedPlan, plan SavedPlan, name cause.ID) *SavedPlan {
 	renamed := plan
 	renamed.Failure = name
 	*plans = slices.DeleteFunc(*plans, plan.isFor)
@@ -62,8 +62,8 @@ func (r *Run) needsOf(p *failure.Problem, plans []SavedPlan) cause.Writes {
 	var matching cause.Writes
 	var ofRead []cause.Writes
 	for _, plan := range plans {
-		id := cause.ParseID(plan.Failure)
-		if plan.System != r.System || id.General().String() != failure.NameInRun(p) {
+		id := plan.Failure
+		if plan.System != r.System || id.General() != failure.NameInRun(p) {
 			continue
 		}
 		ofRead = append(ofRead, id.Needs)

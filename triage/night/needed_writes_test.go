@@ -23,12 +23,12 @@ func (s *story) differing(tonight *Results, sent cause.Writes) *Run {
 	r := s.searching(tonight, 1, true)[0]
 	r.Name, r.Dir = fmt.Sprint(len(tonight.Runs)), fmt.Sprint(len(tonight.Runs))
 	r.Problems = []failure.Problem{{Class: "responses differ", Message: "jobs", Sent: sent,
-		Cause: jobsDiffer, Outcome: failure.Invalid}}
+		Cause: cause.ParseID(jobsDiffer), Outcome: failure.Invalid}}
 	return r
 }
 
 func planFor(name string) SavedPlan {
-	return SavedPlan{System: "store", Failure: name, Record: ledger.Record{Needed: 3}}
+	return SavedPlan{System: "store", Failure: cause.ParseID(name), Record: ledger.Record{Needed: 3}}
 }
 
 // states returns the state of each failure of a night, by its title.
@@ -36,7 +36,7 @@ func states(tonight *Results) map[string]State {
 	AssignRuns(tonight)
 	all := map[string]State{}
 	for _, f := range tonight.Failures() {
-		all[f.Title] = f.State
+		all[f.Title.String()] = f.State
 	}
 	return all
 }
@@ -59,8 +59,8 @@ func TestEachBugOfAReadBecomesOneFailure(t *testing.T) {
 			all := tonight.Failures()
 			f := all[slices.IndexFunc(all, tonight.NeedsPlan)]
 			f.Needs = bugs[slices.IndexFunc(bugs, f.Sent.Includes)]
-			tonight.Plans = append(tonight.Plans, planFor(f.Title))
-			Rename(&tonight.Plans, planFor(f.Title), f.Failure())
+			tonight.Plans = append(tonight.Plans, planFor(f.Title.String()))
+			Rename(&tonight.Plans, planFor(f.Title.String()), f.Failure())
 			AssignRuns(tonight)
 		}
 		if diff := cmp.Diff(states(tonight), want); diff != "" {
@@ -85,11 +85,11 @@ func secondNight(name string) (*story, *Results) {
 func TestAFailureThatIsShrunkOnALaterNightIsNotNew(t *testing.T) {
 	s, tonight := secondNight(jobsDiffer)
 	s.failures.Record(tonight)
-	Rename(&tonight.Plans, tonight.Plans[0], afterFinish)
+	Rename(&tonight.Plans, tonight.Plans[0], cause.ParseID(afterFinish))
 	if got := states(tonight); !cmp.Equal(got, map[string]State{afterFinish: Still}) {
 		t.Errorf("got %v", got)
 	}
-	if s.end(tonight); len(s.failures.Open) != 1 || s.failures.Open[0].Failure != afterFinish {
+	if s.end(tonight); len(s.failures.Open) != 1 || s.failures.Open[0].Failure.String() != afterFinish {
 		t.Errorf("the open failures are %+v", s.failures.Open)
 	}
 	third := s.begin(false)
@@ -103,7 +103,7 @@ func TestAFailureThatIsShrunkOnALaterNightIsNotNew(t *testing.T) {
 func TestASecondBugOfAReadOutlastsTheFixOfTheFirst(t *testing.T) {
 	s, tonight := secondNight(afterFinish)
 	for _, r := range s.passing(tonight, 3).runs()[2:] {
-		r.PlanOf = afterFinish
+		r.PlanOf = cause.ParseID(afterFinish)
 	}
 	if got := states(tonight); !cmp.Equal(got, map[string]State{afterFinish: Fixed, jobsDiffer: New}) {
 		t.Errorf("got %v", got)
@@ -117,7 +117,7 @@ func TestAShardsStoryReplacesTheUnshrunkPlanOfAnotherShard(t *testing.T) {
 		s.differing(merged, "finish")
 		s.differing(merged, sent)
 		merged.Plans = []SavedPlan{plain}
-		Rename(&merged.Plans, plain, afterFinish)
+		Rename(&merged.Plans, plain, cause.ParseID(afterFinish))
 		merged.Plans = append(merged.Plans, plain)
 		if merged.Plans = merged.ChoosePlans(); len(merged.Plans) != want || len(states(merged)) != want {
 			t.Errorf("after %s: got the plans %+v, want %d", sent, merged.Plans, want)

@@ -3,6 +3,7 @@ package night
 import (
 	"slices"
 
+	"github.com/raftcheck/raftcheck/harness/finding/cause"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/triage/confidence"
 	"github.com/raftcheck/raftcheck/triage/failure"
@@ -20,7 +21,7 @@ type NightRound struct {
 
 	builds []history.Build
 	// explainedBy counts the runs in which the failure followed from another, by the other's name.
-	explainedBy map[string]int
+	explainedBy map[cause.ID]int
 	fixed       bool // the saved plan showed a fix
 }
 
@@ -46,16 +47,16 @@ func (n *NightRound) MayHaveOccurred() bool {
 // readNight reads the failure's groups of a night. effectsCount says whether the failure counts as
 // shown where it followed from another.
 func (f *Failure) readNight(night *Night, effectsCount bool) NightRound {
-	n := NightRound{explainedBy: map[string]int{}}
+	n := NightRound{explainedBy: map[cause.ID]int{}}
 	for i := range night.Groups {
 		g := &night.Groups[i]
 		if !f.groups[g.Group] {
-			n.HasOtherGroups = n.HasOtherGroups || g.PlanOf == ""
+			n.HasOtherGroups = n.HasOtherGroups || g.PlanOf.IsZero()
 			continue
 		}
 		n.readGroup(f, g, effectsCount)
 		n.fixed = n.fixed || g.Fixed && f.isOwnPlan(g)
-		if len(g.Builds) > 0 && (g.PlanOf == "" || n.builds == nil) {
+		if len(g.Builds) > 0 && (g.PlanOf.IsZero() || n.builds == nil) {
 			n.builds = g.Builds
 		}
 	}
@@ -68,7 +69,7 @@ func (n *NightRound) readGroup(f *Failure, g *NightGroup, effectsCount bool) {
 	for _, p := range g.Problems {
 		// The first release did not record what failed, so any problem of its suites with the same
 		// outcome may have been this failure.
-		unnamedMatch := p.Failure == "" && p.Outcome == f.Outcome
+		unnamedMatch := p.Failure.IsZero() && p.Outcome == f.Outcome
 		if !f.includes(p.Outcome, p.Failure) && !unnamedMatch {
 			continue
 		}
@@ -103,7 +104,7 @@ func (n *NightRound) readGroup(f *Failure, g *NightGroup, effectsCount bool) {
 
 func (g *NightGroup) source() ledger.Source {
 	switch {
-	case g.PlanOf != "":
+	case !g.PlanOf.IsZero():
 		return ledger.Plan
 	case g.Search:
 		return ledger.Search

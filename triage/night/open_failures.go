@@ -3,6 +3,8 @@ package night
 import (
 	"slices"
 	"time"
+
+	"github.com/raftcheck/raftcheck/harness/finding/cause"
 )
 
 // OpenFailuresSchema is the version of the format of [OpenFailures].
@@ -21,7 +23,7 @@ type OpenFailures struct {
 // Closure records that the user has closed a failure by hand.
 type Closure struct {
 	System  string    `json:"system,omitempty"`
-	Failure string    `json:"failure"`
+	Failure cause.ID  `json:"failure"`
 	Reason  string    `json:"reason"`
 	At      time.Time `json:"at"`
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/raftcheck/raftcheck/harness/finding/cause"
 	"github.com/raftcheck/raftcheck/triage/failure"
 	"github.com/raftcheck/raftcheck/triage/ledger"
 )
@@ -15,7 +16,7 @@ import (
 func (s *story) passing(tonight *Results, runs int) *Results {
 	for range runs {
 		r := s.runOf("plan", false)
-		r.PlanOf = bug
+		r.PlanOf = cause.ParseID(bug)
 		tonight.Runs = append(tonight.Runs, r)
 	}
 	return tonight
@@ -65,7 +66,7 @@ func TestOpenFailureOfAnEarlierReleaseTakesItsNewName(t *testing.T) {
 		s := &story{}
 		first := s.begin(true)
 		first.Runs[0].Problems[0].Class = class
-		first.Plans = []SavedPlan{{System: "store", Failure: class, Record: ledger.Record{Needed: 3}}}
+		first.Plans = []SavedPlan{{System: "store", Failure: cause.ParseID(class), Record: ledger.Record{Needed: 3}}}
 		s.end(first)
 
 		tonight := s.begin(true)
@@ -90,20 +91,20 @@ func TestOpenFailureWithoutItsErrorFollowsItsPlan(t *testing.T) {
 	s := &story{}
 	first := s.begin(true)
 	first.Runs = []Run{crash(first.Runs[0], "cannot start")}
-	first.Plans = []SavedPlan{{System: "store", Failure: former, Record: ledger.Record{Needed: 3}}}
+	first.Plans = []SavedPlan{{System: "store", Failure: cause.ParseID(former), Record: ledger.Record{Needed: 3}}}
 	s.end(first)
 
 	tonight := s.begin(true)
 	frequent := crash(tonight.Runs[0], "cannot start; error: bad snapshot")
 	planned := crash(frequent, "cannot start; error: bad log")
-	planned.Group, planned.PlanOf, planned.Search = "plan", former, false
+	planned.Group, planned.PlanOf, planned.Search = "plan", cause.ParseID(former), false
 	tonight.Runs = []Run{frequent, frequent, planned}
 	all := tonight.Failures()
 	if len(all) != 2 || all[0].State != New || all[1].State != Still || tonight.NeedsPlan(all[1]) {
 		t.Errorf("got %+v, want a new failure and one that still fails", all)
 	}
 	s.end(tonight)
-	if open := s.failures.Open; len(open) != 1 || open[0].Failure != former+"; error: bad log" {
+	if open := s.failures.Open; len(open) != 1 || open[0].Failure.String() != former+"; error: bad log" {
 		t.Errorf("the open failures are %+v", open)
 	}
 }
@@ -128,7 +129,7 @@ func TestAFailureStaysOpenUntilEachOfItsBranchesHasAFix(t *testing.T) {
 	} {
 		tonight := s.passing(s.begin(c.found), c.passes)
 		if tonight.Branch = c.branch; i == 0 {
-			tonight.Plans = []SavedPlan{{System: "store", Failure: bug, Record: ledger.Record{Needed: 3}}}
+			tonight.Plans = []SavedPlan{{System: "store", Failure: cause.ParseID(bug), Record: ledger.Record{Needed: 3}}}
 		}
 		state, open := tonight.Failures()[0].State, ""
 		if s.end(tonight); len(s.failures.Open) > 0 {

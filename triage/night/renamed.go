@@ -10,16 +10,16 @@ import (
 // This file follows a failure across a change of its name. A former name may cover several of
 // today's failures, and only later nights show which, so it cannot be replaced when a file is read.
 
-// hasMessage reports whether a failure is named after a message, such as that of a panic.
-func hasMessage(name string) bool { return cause.ParseID(name).Message != "" }
-
 // formerName is the name that an earlier release gave to a system's failure, often a shorter one.
-type formerName struct{ system, name string }
+type formerName struct {
+	system string
+	name   cause.ID
+}
 
 // renameCandidate is a failure with a full name, including its message, that may be the same
 // failure as a [formerName].
 type renameCandidate struct {
-	name string
+	name cause.ID
 	// night is the index of the night on which it occurred (higher is older), and runs counts its runs
 	// there.
 	night, runs int
@@ -39,16 +39,15 @@ func (c renameCandidate) isBetterThan(o renameCandidate) bool {
 }
 
 func (c renameCandidate) isExitOrOutage() bool {
-	id := cause.ParseID(c.name)
-	return cause.IsOutage(id.Kind) || strings.HasPrefix(id.Message, cause.ExitPrefix)
+	return cause.IsOutage(c.name.Kind) || strings.HasPrefix(c.name.Message, cause.ExitPrefix)
 }
 
 // updateFormerNames gives today's names to the failures that an earlier release recorded under
 // another name, or without an error or a message. nights must begin with tonight, and is not
 // modified. renamed maps each replaced name to the new name.
-func updateFormerNames(nights []Night) (updated []Night, renamed map[formerName]string) {
-	updated, renamed = slices.Clone(nights), map[formerName]string{}
-	for _, formerNames := range []func(NightProblem) []string{
+func updateFormerNames(nights []Night) (updated []Night, renamed map[formerName]cause.ID) {
+	updated, renamed = slices.Clone(nights), map[formerName]cause.ID{}
+	for _, formerNames := range []func(NightProblem) []cause.ID{
 		recordedFormerNames, nameWithoutError, nameWithoutMessage,
 	} {
 		extendNames(updated, formerNames, renamed)
@@ -56,20 +55,18 @@ func updateFormerNames(nights []Night) (updated []Night, renamed map[formerName]
 	return updated, renamed
 }
 
-func recordedFormerNames(p NightProblem) []string { return p.Formerly }
+func recordedFormerNames(p NightProblem) []cause.ID { return p.Formerly }
 
-func nameWithoutError(p NightProblem) []string {
-	return []string{cause.ParseID(p.Failure).General().String()}
-}
+func nameWithoutError(p NightProblem) []cause.ID { return []cause.ID{p.Failure.General()} }
 
-func nameWithoutMessage(p NightProblem) []string { return []string{cause.ParseID(p.Failure).Kind} }
+func nameWithoutMessage(p NightProblem) []cause.ID { return []cause.ID{{Kind: p.Failure.Kind}} }
 
 // extendNames replaces the short failure names in older nights with the full names from
 // [renameCandidates], and records each replacement in renamed. If the first night with the full
 // name also has the short name, the names belong to two failures, and the short name stays.
 // formerNames returns the names that an earlier release may have given to a problem's failure.
 func extendNames(
-	nights []Night, formerNames func(NightProblem) []string, renamed map[formerName]string,
+	nights []Night, formerNames func(NightProblem) []cause.ID, renamed map[formerName]cause.ID,
 ) {
 	for oldName, candidate := range renameCandidates(nights, formerNames) {
 		if slices.ContainsFunc(nights[candidate.night].Groups, oldName.occursIn) {
@@ -81,9 +78,9 @@ func extendNames(
 		for i := candidate.night + 1; i < len(nights); i++ {
 			groups := slices.Clone(nights[i].Groups)
 			searched := slices.ContainsFunc(groups, func(g NightGroup) bool {
-				return g.Search || g.PlanOf != ""
+				return g.Search || !g.PlanOf.IsZero()
 			})
-			omitsMessage := hasMessage(candidate.name) && !hasMessage(oldName.name)
+			omitsMessage := candidate.name.Message != "" && oldName.name.Message == ""
 			if searched && omitsMessage && !candidate.isExitOrOutage() {
 				continue // releases with searches omitted the message only for exits and outages
 			}
@@ -108,7 +105,7 @@ func (n formerName) occursIn(g NightGroup) bool {
 // night with full names, and is the failure that the former name's saved plan showed, or else the
 // most frequent failure.
 func renameCandidates(
-	nights []Night, formerNames func(NightProblem) []string,
+	nights []Night, formerNames func(NightProblem) []cause.ID,
 ) map[formerName]renameCandidate {
 	best := map[formerName]renameCandidate{}
 	for i := range nights {
@@ -128,8 +125,8 @@ func renameCandidates(
 }
 
 // rename renames a failure in a copy of the group's problems.
-func (g *NightGroup) rename(from, to string) {
-	newName := func(name string) string {
+func (g *NightGroup) rename(from, to cause.ID) {
+	newName := func(name cause.ID) cause.ID {
 		if name == from {
 			return to
 		}
@@ -138,7 +135,7 @@ func (g *NightGroup) rename(from, to string) {
 	g.Problems = slices.Clone(g.Problems)
 	for i := range g.Problems {
 		p := &g.Problems[i]
-		runsByCause := map[string]int{}
+		runsByCause := map[cause.ID]int{}
 		for causeName, runs := range p.Under {
 			runsByCause[newName(causeName)] = runs
 		}

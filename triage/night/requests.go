@@ -46,7 +46,7 @@ func (q Request) isSame(o Request) bool {
 // repeat a few requests, whose refusal may be a fix.
 func (s *Results) Requests() (sums []Request) {
 	for _, r := range s.runs() {
-		if r.Outcome == failure.NotRun || r.PlanOf != "" || r.Observed != "" {
+		if r.Outcome == failure.NotRun || !r.PlanOf.IsZero() || r.Observed != "" {
 			continue
 		}
 		for _, q := range r.Requests {

@@ -101,7 +101,7 @@ type Counts struct {
 func (s *Results) Counts() Counts {
 	c := Counts{failure.Tally{}, failure.Tally{}}
 	for _, r := range s.runs() {
-		if r.PlanOf == "" {
+		if r.PlanOf.IsZero() {
 			c.Runs[r.Outcome]++
 		} else {
 			c.Replays[r.Outcome]++
@@ -144,7 +144,7 @@ func (s *Results) Offers() (entries []string) {
 
 // Searches reports whether the suite has a search or repeats saved plans.
 func (s *Results) Searches() bool {
-	return slices.ContainsFunc(s.runs(), func(r *Run) bool { return r.Search || r.PlanOf != "" })
+	return slices.ContainsFunc(s.runs(), func(r *Run) bool { return r.Search || !r.PlanOf.IsZero() })
 }
 
 // HandOn returns what the next night starts from: the summaries of tonight and of earlier nights,

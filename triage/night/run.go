@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/raftcheck/raftcheck/harness/finding/cause"
 	"github.com/raftcheck/raftcheck/harness/finding/notice"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/triage/failure"
@@ -35,13 +36,13 @@ type Run struct {
 	// Attached reports that the run tests a cluster that was already running.
 	Attached bool `json:"attached,omitempty"`
 	// PlanOf is the [SavedPlan.Failure] of the plan that the run repeated, if any.
-	PlanOf string `json:"plan_of,omitempty"`
+	PlanOf cause.ID `json:"plan_of,omitzero"`
 	// Observed is what a run of a saved plan or of a regression file says about its failure, and
 	// WhyInconclusive the reason if it says nothing.
 	Observed        failure.Observation `json:"observed,omitempty"`
 	WhyInconclusive string              `json:"why_inconclusive,omitempty"`
 	// Measured names the failures whose rate with the plan of this run is saved in Dir.
-	Measured []string `json:"measured,omitempty"`
+	Measured []cause.ID `json:"measured,omitempty"`
 	// Place is the reason for the run's position in the order of execution, such as "this combination
 	// was not run last night".
 	Place   string          `json:"place,omitempty"`
@@ -58,7 +59,7 @@ type Run struct {
 	Known    []string          `json:"known,omitempty"`
 	Problems []failure.Problem `json:"problems,omitempty"`
 	// Variants has [failure.Run.Variants] by the name of the failure, if a search kept the run's Dir.
-	Variants map[string][]string `json:"variants,omitempty"`
+	Variants map[cause.ID][]string `json:"variants,omitempty"`
 	// Builds identifies the builds that were tested.
 	Builds []history.Build `json:"builds,omitempty"`
 	// Inputs identify all that was tested. Earlier releases identified only the builds.
@@ -92,12 +93,12 @@ type Run struct {
 }
 
 // IsFolded reports whether the run shares a [Line] with the other runs of its group.
-func (r *Run) IsFolded() bool { return r.Search || r.PlanOf != "" || r.isReplaced() }
+func (r *Run) IsFolded() bool { return r.Search || !r.PlanOf.IsZero() || r.isReplaced() }
 
 // isReplaced reports whether the run of a regression file could not have shown its failure, and
 // showed nothing else that matters. Another run takes its place.
 func (r *Run) isReplaced() bool {
-	return r.PlanOf == "" && IsReplaced(r.Observed, r.Outcome)
+	return r.PlanOf.IsZero() && IsReplaced(r.Observed, r.Outcome)
 }
 
 // IsReplaced reports whether a run of a regression file is replaced by another run, and so does not

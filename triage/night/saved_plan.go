@@ -16,8 +16,8 @@ import (
 // until the failure is fixed.
 type SavedPlan struct {
 	// System is the system that failed. Failure is the title of the failure when the plan was saved.
-	System  string `json:"system,omitempty"`
-	Failure string `json:"failure"`
+	System  string   `json:"system,omitempty"`
+	Failure cause.ID `json:"failure"`
 	// Group is the combination that showed the failure. Its settings, as they are tonight, give the
 	// build, the promises and the limits of the plan's runs.
 	Group string `json:"group,omitempty"`
@@ -53,7 +53,7 @@ type SavedPlan struct {
 	// ReplayFlags give raftcheck replay the settings of tonight that File lacks.
 	ReplayFlags []string `json:"replay_flags,omitempty"`
 	// Replaces has the names of the plans that this plan has replaced tonight; see [Rename].
-	Replaces []string `json:"replaces,omitempty"`
+	Replaces []cause.ID `json:"replaces,omitempty"`
 
 	// [Results.HandOn] sets the other fields. They describe the nights before tonight.
 

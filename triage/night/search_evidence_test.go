@@ -3,6 +3,7 @@ package night
 import (
 	"testing"
 
+	"github.com/raftcheck/raftcheck/harness/finding/cause"
 	"github.com/raftcheck/raftcheck/triage/confidence"
 	"github.com/raftcheck/raftcheck/triage/failure"
 	"github.com/raftcheck/raftcheck/triage/ledger"
@@ -20,7 +21,7 @@ func foundBySearch(failed int) *story {
 	first := s.begin(true)
 	s.searching(first, failed, true)
 	showInstead(s.searching(first, 108-failed, false)[0], "two leaders", failure.Invalid)
-	first.Plans = []SavedPlan{{System: "store", Failure: bug, Record: ledger.Record{Rate: rate,
+	first.Plans = []SavedPlan{{System: "store", Failure: cause.ParseID(bug), Record: ledger.Record{Rate: rate,
 		Needed: rate.PassesNeeded()}}}
 	s.end(first)
 	return s

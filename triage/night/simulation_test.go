@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/raftcheck/raftcheck/harness/finding/cause"
 	"github.com/raftcheck/raftcheck/internal/testkit/testenv"
 	"github.com/raftcheck/raftcheck/triage/confidence"
 	"github.com/raftcheck/raftcheck/triage/failure"
@@ -110,7 +111,7 @@ func (s *story) find(seed uint64, share float64) *story {
 	}
 	s.searching(tonight, failed, true)
 	s.searching(tonight, s.searchRuns-failed, false)
-	tonight.Plans = []SavedPlan{{System: "store", Failure: bug, Record: ledger.Record{Rate: rate,
+	tonight.Plans = []SavedPlan{{System: "store", Failure: cause.ParseID(bug), Record: ledger.Record{Rate: rate,
 		Needed: rate.PassesNeeded()}}}
 	s.end(tonight)
 	return s
@@ -123,7 +124,7 @@ func (s *story) closesWithin(nights int, share float64) bool {
 		tonight := s.begin(false)
 		for range min(replaysBefore(*tonight, usualSearch), runsOfPlans) {
 			r := s.runOf("plan", s.rng.Float64() < share)
-			r.PlanOf = bug
+			r.PlanOf = cause.ParseID(bug)
 			if tonight.Runs = append(tonight.Runs, r); r.Outcome == failure.Invalid {
 				break
 			}

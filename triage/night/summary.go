@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/raftcheck/raftcheck/harness/finding/cause"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/internal/stats"
 	"github.com/raftcheck/raftcheck/internal/stdext/collect"
@@ -33,9 +34,9 @@ type NightGroup struct {
 	System string `json:"system,omitempty"`
 	// Search and PlanOf are as in [Run]. Such groups have no Beside, Rate and P99, since their
 	// settings vary. Fixed reports that the plan showed on this night that its failure is fixed.
-	Search bool   `json:"search,omitempty"`
-	PlanOf string `json:"plan_of,omitempty"`
-	Fixed  bool   `json:"fixed,omitempty"`
+	Search bool     `json:"search,omitempty"`
+	PlanOf cause.ID `json:"plan_of,omitzero"`
+	Fixed  bool     `json:"fixed,omitempty"`
 	// Builds identifies the builds that were tested.
 	Builds []history.Build `json:"builds,omitempty"`
 	// Runs counts the runs by outcome.
@@ -60,7 +61,7 @@ type NightGroup struct {
 // NightProblem is a symptom of a failure, and the number of runs that had the symptom.
 type NightProblem struct {
 	// Failure is the name of the failure. It is missing in suites of earlier versions.
-	Failure string `json:"failure,omitempty"`
+	Failure cause.ID `json:"failure,omitzero"`
 	// Checker, Property and Class come from one of these runs.
 	Checker  string          `json:"checker,omitempty"`
 	Property string          `json:"property,omitempty"`
@@ -75,12 +76,12 @@ type NightProblem struct {
 	Undecided int `json:"undecided,omitempty"`
 	// Under counts the runs in which another failure, nearer to the root cause, explains the symptom.
 	// The key is the name of that failure.
-	Under map[string]int `json:"under,omitempty"`
+	Under map[cause.ID]int `json:"under,omitempty"`
 	// Checkers are all checkers that reported the symptom. It is missing in suites of earlier
 	// versions.
 	Checkers []string `json:"checkers,omitempty"`
 	// Formerly has each [failure.Problem.Formerly] of these runs.
-	Formerly []string `json:"formerly,omitempty"`
+	Formerly []cause.ID `json:"formerly,omitempty"`
 	// Example is from one of these runs.
 	Example Example `json:"example,omitzero"`
 	// Link leads from the page of the suite to a run that had the symptom.
@@ -193,7 +194,7 @@ func (g *NightGroup) summarize(runs []*Run) {
 			continue // not tracked as a failure; [Line.Undecided] reports it
 		}
 		all := r.sortedProblems()
-		counted := map[string]bool{}
+		counted := map[cause.ID]bool{}
 		for i := range all {
 			if name := all[i].Failure(); !counted[name] {
 				counted[name] = true
@@ -218,7 +219,7 @@ func (r *Run) isOneOffUnknown(recurring []recurringReason) bool {
 
 // addProblem counts a run with the problem p. rootFailure names the failure that explains p, which
 // may be p's own failure.
-func (g *NightGroup) addProblem(p *failure.Problem, rootFailure string, r *Run, isUncounted bool) {
+func (g *NightGroup) addProblem(p *failure.Problem, rootFailure cause.ID, r *Run, isUncounted bool) {
 	name := p.Failure()
 	isSame := func(o NightProblem) bool { return o.Failure == name && o.Outcome == p.Outcome }
 	n := collect.FindOrAdd(&g.Problems, NightProblem{Failure: name, Checker: p.Checker,
@@ -238,7 +239,7 @@ func (g *NightGroup) addProblem(p *failure.Problem, rootFailure string, r *Run, 
 	n.Link = cmp.Or(n.Link, failure.PageOfProblem(p, r.Link))
 	if name != rootFailure {
 		if n.Under == nil {
-			n.Under = map[string]int{}
+			n.Under = map[cause.ID]int{}
 		}
 		n.Under[rootFailure]++
 	}
@@ -254,7 +255,7 @@ func (g *NightGroup) addSymptom(p *failure.Problem) {
 		if p.Checker != "" {
 			n.Checkers = collect.AppendUnique(n.checkers(), p.Checker)
 		}
-		if p.Formerly != "" {
+		if !p.Formerly.IsZero() {
 			n.Formerly = collect.AppendUnique(n.Formerly, p.Formerly)
 		}
 	}

@@ -3,6 +3,7 @@ package night
 import (
 	"slices"
 
+	"github.com/raftcheck/raftcheck/harness/finding/cause"
 	"github.com/raftcheck/raftcheck/harness/finding/class"
 	"github.com/raftcheck/raftcheck/internal/stdext/collect"
 	"github.com/raftcheck/raftcheck/triage/failure"
@@ -12,7 +13,7 @@ import (
 // be the only sign of a second bug.
 type NewSymptom struct {
 	// Name is the name that the symptom would have as a failure.
-	Name string `json:"symptom"`
+	Name cause.ID `json:"symptom"`
 	// Example is what reports show.
 	Example Example `json:"-"`
 	// Run is the first run with the symptom, Text its finding, Dir its directory, and Page the link to
@@ -54,8 +55,8 @@ func (f *Failure) describeSymptoms(earlier []Night, listed []Failure) {
 
 // symptomsOn returns the names of the symptoms that occurred with the failure: on the same night,
 // in the same combination.
-func (f *Failure) symptomsOn(nights []Night) map[string]bool {
-	names := map[string]bool{}
+func (f *Failure) symptomsOn(nights []Night) map[cause.ID]bool {
+	names := map[cause.ID]bool{}
 	for i := range nights {
 		for _, g := range nights[i].Groups {
 			if g.System != f.System || !slices.ContainsFunc(g.Problems, func(p NightProblem) bool {
@@ -78,7 +79,7 @@ func (f *Failure) symptomsOn(nights []Night) map[string]bool {
 // description of the promise would state the opposite of what happened.
 func describeProblem(p *failure.Problem) string {
 	if p.Class == "" || p.Checker == "" {
-		return withoutPattern(failure.PromiseAndClass(p))
+		return withoutPattern(cause.ID{Kind: failure.PromiseAndClass(p)})
 	}
 	if p.Outcome != failure.Invalid || isPattern(p.Class) {
 		return ExampleOf(p).Name + " (" + p.Checker + ")"

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/raftcheck/raftcheck/harness/finding/cause"
 	"github.com/raftcheck/raftcheck/triage/confidence"
 	"github.com/raftcheck/raftcheck/triage/failure"
 	"github.com/raftcheck/raftcheck/triage/runfacts"
@@ -38,7 +39,7 @@ func (r *Run) upgrade() {
 			}
 		}
 	}
-	if r.PlanOf != "" && r.Observed == "" && r.Outcome == failure.Valid {
+	if !r.PlanOf.IsZero() && r.Observed == "" && r.Outcome == failure.Valid {
 		r.Observed = failure.Passed
 	}
 }
@@ -65,7 +66,7 @@ func (r *Run) problemsInReasons() (all []failure.Problem) {
 // upgrade converts the problems that an earlier release wrote, which counted each class of findings
 // separately, to named failures.
 func (g *NightGroup) upgrade() {
-	if slices.ContainsFunc(g.Problems, func(p NightProblem) bool { return p.Failure != "" }) {
+	if slices.ContainsFunc(g.Problems, func(p NightProblem) bool { return !p.Failure.IsZero() }) {
 		return
 	}
 	old := g.Problems
@@ -84,8 +85,8 @@ func (g *NightGroup) upgrade() {
 			g.Problems[i].Runs = max(g.Problems[i].Runs, p.Runs)
 			continue
 		}
-		if len(g.Problems) > 0 && g.Problems[0].Outcome == p.Outcome && p.Failure != "" {
-			p.Under = map[string]int{g.Problems[0].Failure: min(p.Runs, g.Problems[0].Runs)}
+		if len(g.Problems) > 0 && g.Problems[0].Outcome == p.Outcome && !p.Failure.IsZero() {
+			p.Under = map[cause.ID]int{g.Problems[0].Failure: min(p.Runs, g.Problems[0].Runs)}
 		}
 		g.Problems = append(g.Problems, p)
 	}

@@ -24,6 +24,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/campaign"
 	"github.com/raftcheck/raftcheck/command/suite"
+	"github.com/raftcheck/raftcheck/harness/finding/cause"
 	"github.com/raftcheck/raftcheck/harness/store"
 	"github.com/raftcheck/raftcheck/internal/stdext/collect"
 	"github.com/raftcheck/raftcheck/run"
@@ -200,8 +201,8 @@ func checkPaths(cmd *cobra.Command, args []string) (err error) {
 }
 
 func checkFailure(ctx context.Context, cmd *cobra.Command, args []string) error {
-	opts := campaign.Options{Failure: valueOf(cmd, "failure")}
-	if opts.Failure == "" {
+	opts := campaign.Options{Failure: cause.ParseID(valueOf(cmd, "failure"))}
+	if opts.Failure.IsZero() {
 		return nil
 	}
 	saved, err := store.Open("", args[0])

@@ -12,6 +12,7 @@ import (
 	"github.com/raftcheck/raftcheck/campaign"
 	"github.com/raftcheck/raftcheck/command/regression"
 	"github.com/raftcheck/raftcheck/command/reproduce"
+	"github.com/raftcheck/raftcheck/harness/finding/cause"
 	"github.com/raftcheck/raftcheck/run"
 	"github.com/raftcheck/raftcheck/run/catalog"
 	"github.com/raftcheck/raftcheck/run/cli/exit"
@@ -86,7 +87,8 @@ func buildFlags(f *pflag.FlagSet, opts *campaign.Options) {
 
 // savedPlanFlags adds the flags of all commands that run a saved plan.
 func savedPlanFlags(f *pflag.FlagSet, opts *campaign.Options) {
-	f.StringVar(&opts.Failure, "failure", "", "the failure to follow (default: the run's headline)")
+	f.TextVar(&opts.Failure, "failure", cause.ID{},
+		"the `name` of the failure to follow (default: the run's headline)")
 	f.String("known", "", knownUsage)
 	f.StringVar(&opts.UpgradeTo, "upgrade-to", "",
 		"the build to upgrade to, if the plan has an upgrade (default: as in the run)")

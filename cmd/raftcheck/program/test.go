@@ -246,7 +246,7 @@ func exitErrorWithKnown(
 		for _, p := range issues.Mark(res.Report, cfg) {
 			if p.Known == "" && p.Fields != "" {
 				fmt.Fprintf(cmd.ErrOrStderr(), "not known: %s\n",
-					terminal.Sanitize(p.Failure()+", with the fields ["+string(p.Fields)+"]"))
+					terminal.Sanitize(p.Failure().String()+", with the fields ["+string(p.Fields)+"]"))
 			}
 		}
 	}

@@ -124,13 +124,13 @@ func Explains(failure, effect ID) bool {
 
 // Confusable reports whether either of two failures [MayAppearAs] the other, so that one bug may be
 // reported under both names.
-func Confusable(a, b string) bool { return MayAppearAs(a, b) || MayAppearAs(b, a) }
+func Confusable(a, b ID) bool { return MayAppearAs(a, b) || MayAppearAs(b, a) }
 
 // MayAppearAs reports whether a run with the failure actual may report only the failure apparent,
 // depending on the workload and on chance. There is one such pair: a lost write looks like a stale
 // read, unless the run also proves that the write never comes back.
-func MayAppearAs(actual, apparent string) bool {
-	return actual == string(class.LostUpdate) && apparent == string(class.StaleRead)
+func MayAppearAs(actual, apparent ID) bool {
+	return actual.Kind == string(class.LostUpdate) && apparent.Kind == string(class.StaleRead)
 }
 
 // isPair reports whether a and b are x and y, in any order.
@@ -145,10 +145,6 @@ const tornTransaction = "torn transaction"
 // cause: of two findings in a run, the finding with the smaller distance names the failure. The
 // class is given by its name, since it may come from a stored file or from a user's checker.
 func Of(name string) (failure string, distance int) {
-	if kind := ParseID(name).Kind; kind != name { // name is already a failure with a message
-		_, distance = Of(kind)
-		return name, distance
-	}
 	for i, group := range symptomGroups {
 		if index := slices.Index(group.classes, class.Class(name)); index >= 0 {
 			if group.failure == "" {
@@ -178,7 +174,7 @@ func Classes(failure string) (all []string) {
 // unavailable.
 func IsOutage(name string) bool {
 	failure, _ := Of(name)
-	return ParseID(failure).Kind == string(class.Unavailable)
+	return failure == string(class.Unavailable)
 }
 
 // groupStride is the distance between two successive groups. It exceeds the size of every group, so

@@ -53,11 +53,31 @@ func (w Writes) Intersect(other Writes) Writes {
 func (w Writes) Includes(other Writes) bool { return other.Intersect(w) == other }
 
 // NewID returns the identity of the failure that a class of findings shows. pattern is their
-// [Message.Pattern].
+// [Message.Pattern]. The result is the same after a file has stored it.
 func NewID(className, pattern string) ID {
 	kind, _ := Of(className)
-	message, errorText, _ := strings.Cut(pattern, errorSeparator)
-	return ID{Kind: kind, Message: message, Error: errorText}
+	return ParseID(ID{Kind: kind, Message: pattern}.String())
+}
+
+// IsZero reports whether id names no failure.
+func (id ID) IsZero() bool { return id == ID{} }
+
+// MarshalText implements [encoding.TextMarshaler].
+func (id ID) MarshalText() ([]byte, error) { return []byte(id.String()), nil }
+
+// UnmarshalText implements [encoding.TextUnmarshaler].
+func (id *ID) UnmarshalText(name []byte) error {
+	*id = ParseID(string(name))
+	return nil
+}
+
+// Failure returns id, unless that is only a class of findings. It then returns the failure that the
+// class shows.
+func (id ID) Failure() ID {
+	if id == (ID{Kind: id.Kind}) {
+		id.Kind, _ = Of(id.Kind)
+	}
+	return id
 }
 
 // String returns the name of the failure, under which files store it and users refer to it.
@@ -78,16 +98,19 @@ func (id ID) String() string {
 // ParseID returns the identity for a name that a file has stored, or that a user has typed. Any
 // text is a name: without a message, it is a kind.
 func ParseID(name string) ID {
-	kind, message, _ := strings.Cut(name, ": ")
-	if NamesRequest(kind) {
-		request, needs, _ := strings.Cut(message, needsSeparator)
-		return ID{Kind: kind, Message: request, Needs: NewWrites(Writes(needs).Names()...)}
+	var id ID
+	switch kind, rest, _ := strings.Cut(name, ": "); {
+	case NamesRequest(kind):
+		request, needs, _ := strings.Cut(rest, needsSeparator)
+		id = ID{Kind: kind, Message: request, Needs: NewWrites(Writes(needs).Names()...)}
+	case hasMessage(kind) || kind == string(class.Unavailable):
+		message, errorText, _ := strings.Cut(rest, errorSeparator)
+		id = ID{Kind: kind, Message: message, Error: errorText}
 	}
-	if !hasMessage(kind) && kind != string(class.Unavailable) {
+	if id.Message == "" {
 		return ID{Kind: name}
 	}
-	message, errorText, _ := strings.Cut(message, errorSeparator)
-	return ID{Kind: kind, Message: message, Error: errorText}
+	return id
 }
 
 // General returns the identity that covers id with any error, and with any needed writes.

@@ -8,10 +8,9 @@ import (
 )
 
 // KindDisplayName returns the display name of a failure without its message, such as "stale read"
-// or "node crashed". name is the stored name of the failure, or the class of one of its findings.
+// or "node crashed". name is the kind of the failure, or the class of one of its findings.
 // If that class has its own display name, it takes precedence over the failure's.
 func KindDisplayName(name string) string {
-	name = ParseID(name).Kind
 	if displayName := class.Class(name).DisplayName(); displayName != name {
 		return displayName
 	}
