@@ -41,7 +41,7 @@ func (o Options) Follow(h *history.History, v check.Verdict, dir fs.FS) (Followe
 	return f, err
 }
 
-// findFailure returns a problem of the failure that name selects, or of the main failure if it is zero.
+// findFailure returns a problem of the failure that name selects, or else of the main failure.
 func findFailure(r failure.Run, name cause.ID) (found failure.Problem, _ error) {
 	var all []string
 	var matching []cause.ID

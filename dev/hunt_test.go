@@ -50,7 +50,8 @@ func TestHuntResumes(t *testing.T) {
 
 func TestHuntTable(t *testing.T) {
 	h := hunter{huntOptions: huntOptions{Budget: 5 * time.Minute}}
-	finished := []searchResult{{Found: cause.ParseID("set: lost"), Took: 10 * time.Second}, {Took: 5 * time.Minute},
+	finished := []searchResult{{Found: cause.ParseID("set: lost"), Took: 10 * time.Second},
+		{Took: 5 * time.Minute},
 		{Found: cause.ParseID("recovery: slow"), Took: 90 * time.Second}}
 	if found, median, foundBy := h.summarize(finished); found != 2 || median != "90 s" ||
 		foundBy != "recovery: slow; set: lost" {

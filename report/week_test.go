@@ -28,8 +28,9 @@ func week(t testing.TB) (nights []*suitereport.Suite) {
 		t.Fatal(err)
 	}
 	for day := range 5 {
-		s := &suitereport.Suite{Schema: suitereport.Schema, Seed: uint64(day), Results: night.Results{File: "nightly.yaml",
-			Began: time.Date(2026, 12, 14+day, 1, 30, 0, 0, time.UTC), Took: 26 * time.Minute}}
+		s := &suitereport.Suite{Schema: suitereport.Schema, Seed: uint64(day),
+			Results: night.Results{File: "nightly.yaml",
+				Began: time.Date(2026, 12, 14+day, 1, 30, 0, 0, time.UTC), Took: 26 * time.Minute}}
 		failing := slices.Clone(saved["early-ack"])
 		if day >= 2 {
 			failing = append(failing, saved["torn-reads"]...)

@@ -66,7 +66,8 @@ func TestAFailingRunEndsEarly(t *testing.T) {
 			if v := checkAgain(t, early); v.Reason != early.Report.Why {
 				t.Errorf("a later check says %q, want %q", v.Reason, early.Report.Why)
 			}
-			other := failure.Target{Name: cause.ParseID("two leaders"), Checkers: []string{check.OneLeader{}.Name()}}
+			other := failure.Target{Name: cause.ParseID("two leaders"),
+				Checkers: []string{check.OneLeader{}.Name()}}
 			if o, why := other.Observe(got); !strings.Contains(why, "ended early") {
 				t.Errorf("for another failure, the run counts as %s (%s)", o, why)
 			}
@@ -91,7 +92,8 @@ func TestInterimChecksDoNotBlameACorrectStore(t *testing.T) {
 }
 
 func TestFailureWatch(t *testing.T) {
-	a, laterA, b := findingID{cause.ParseID("a"), 1}, findingID{cause.ParseID("a"), 2}, findingID{cause.ParseID("b"), 1}
+	a, laterA, b := findingID{cause.ParseID("a"), 1}, findingID{cause.ParseID("a"), 2},
+		findingID{cause.ParseID("b"), 1}
 	type checks = [][]findingID
 	for name, c := range map[string]struct {
 		checks     checks

@@ -5,7 +5,6 @@ import (
 	"fmt"
 
 	"github.com/raftcheck/raftcheck/harness/config"
-
 	"github.com/raftcheck/raftcheck/harness/observe/api"
 	"github.com/raftcheck/raftcheck/harness/sut/capability"
 	"github.com/raftcheck/raftcheck/internal/files/yamldoc"

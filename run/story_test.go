@@ -175,7 +175,8 @@ func TestANameWithNeededWritesCoversOnlyRunsThatSentThem(t *testing.T) {
 		"last after add, forbidden": false, "size after touch": false,
 	} {
 		e := res.Evidence()
-		if got := e.IsFailureOrEffect(&e.Problems[0], e.Resolve(cause.ParseID("responses differ: "+name))); got != want {
+		if got := e.IsFailureOrEffect(&e.Problems[0],
+			e.Resolve(cause.ParseID("responses differ: "+name))); got != want {
 			t.Errorf("%s: got %v, want %v", name, got, want)
 		}
 	}

@@ -5,14 +5,13 @@ import (
 	"slices"
 	"time"
 
-	"github.com/raftcheck/raftcheck/run"
-
 	"github.com/raftcheck/raftcheck/campaign"
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/finding/cause"
 	"github.com/raftcheck/raftcheck/harness/sut/capability"
 	"github.com/raftcheck/raftcheck/nemesis"
+	"github.com/raftcheck/raftcheck/run"
 )
 
 // Suspects holds what a failed run says about the cause of its failure.

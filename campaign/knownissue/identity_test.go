@@ -129,7 +129,8 @@ func TestAFailureKeepsItsIdentityBesideAnother(t *testing.T) {
 				t.Errorf("%s, then %s: %q has %d exits", first.name, second.name, f.Name, exits)
 			}
 		}
-		if got := news(paste(t, Entry("", cause.ParseID(first.failure), today), today), r); got != second.failure {
+		if got := news(paste(t, Entry("", cause.ParseID(first.failure), today), today),
+			r); got != second.failure {
 			t.Errorf("with %s known, got the new failures %q, want %q", first.name, got, second.failure)
 		}
 	}

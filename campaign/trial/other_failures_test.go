@@ -18,7 +18,8 @@ import (
 
 func TestAnInterruptedRunKeepsAnotherFailure(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		runs := &trial.Trial{Series: ledger.Series{Target: failure.Named(cause.ParseID("stale read")), OtherBuild: true}, Needed: 3,
+		runs := &trial.Trial{Series: ledger.Series{Target: failure.Named(cause.ParseID("stale read")),
+			OtherBuild: true}, Needed: 3,
 			Request: func(int) (run.Request, error) { return run.Request{}, nil }, Ended: func(trial.Run) {}}
 		res := runtest.Run{Findings: []string{"phantom value"}}.Simulate(t.Context(), run.Request{})
 		res.Interrupted = true

@@ -150,7 +150,7 @@ func (s *Search) Next() (*campaign.Job, error) {
 		s.replayQueue = s.replayQueue[1:]
 		q, err := s.Request(f.Plan)
 		q.NewContainers = q.NewContainers || f.Reuse.WantsNewContainers()
-		q.EndsEarlyFor = s.endOnFailures(func(name cause.ID) bool { return name == f.Replays.Target.Name })
+		q.EndsEarlyFor = s.endOnFailures(func(name cause.ID) bool { return name == f.Name() })
 		return s.job(q, func(res run.Result) { s.recordReplay(f, res) }), err
 	}
 	failedFast := s.FailFast && len(s.Failures) > 0

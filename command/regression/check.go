@@ -59,9 +59,9 @@ func Check(ctx context.Context, env run.Env, paths []string, opts CheckOptions) 
 		terminal.ProgressOf(ctx).ExpectRuns(runsLeft)
 		runsLeft -= t.Runs
 		fmt.Fprintf(env.Stdout, "%s: %s\n", shell.Quote(t.Path), phrase.Count(t.Runs, "run"))
-		plan := campaign.Plan{Config: t.Config, System: t.system, Trusted: trusted,
+		launch := campaign.Launch{Config: t.Config, System: t.system, Trusted: trusted,
 			Options: campaign.Options{TrustPrograms: opts.TrustPrograms}}
-		if err := plan.Announce(ctx, env); err != nil {
+		if err := launch.Announce(ctx, env); err != nil {
 			return err
 		}
 		r := runTest(ctx, env, t, opts)

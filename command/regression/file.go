@@ -12,8 +12,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/raftcheck/raftcheck/run/story"
-
 	"github.com/raftcheck/raftcheck/campaign"
 	"github.com/raftcheck/raftcheck/campaign/trial"
 	"github.com/raftcheck/raftcheck/harness/config"
@@ -25,6 +23,7 @@ import (
 	"github.com/raftcheck/raftcheck/run"
 	"github.com/raftcheck/raftcheck/run/catalog"
 	"github.com/raftcheck/raftcheck/run/settings"
+	"github.com/raftcheck/raftcheck/run/story"
 	"github.com/raftcheck/raftcheck/triage/confidence"
 	"github.com/raftcheck/raftcheck/triage/failure"
 	"github.com/raftcheck/raftcheck/triage/ledger"

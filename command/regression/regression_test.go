@@ -42,7 +42,8 @@ func TestAWrittenFileHasTheRunWithoutItsBuild(t *testing.T) {
 	cfg.Binary, cfg.Runtime, cfg.Store, cfg.OnEvents = "/tmp/bad", "local", "elsewhere", 0.3
 	plan := nemesis.Schedule{Steps: []nemesis.Step{{ID: 1, Fault: "kill", Target: nemesis.Struck,
 		At: time.Second, For: time.Second, Seed: 9, On: "leader_changed", Within: time.Second}}}
-	target := failure.Target{Name: cause.ParseID("null"), Checkers: []string{"set"}, Faults: []string{},
+	target := failure.Target{Name: cause.ParseID("null"), Checkers: []string{"set"},
+		Faults: []string{},
 		Others: []cause.ID{{Kind: "stale read"}}}
 	rate := confidence.Rate{Failed: 7, Runs: 10}
 	written := Test{Path: filepath.Join(t.TempDir(), "new", "a.yaml"), Target: target,

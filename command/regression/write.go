@@ -15,8 +15,6 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/raftcheck/raftcheck/run/story"
-
 	"github.com/raftcheck/raftcheck/campaign"
 	"github.com/raftcheck/raftcheck/campaign/resultfiles"
 	"github.com/raftcheck/raftcheck/harness/config"
@@ -25,6 +23,7 @@ import (
 	"github.com/raftcheck/raftcheck/run/cli/exit"
 	"github.com/raftcheck/raftcheck/run/cli/output"
 	"github.com/raftcheck/raftcheck/run/settings"
+	"github.com/raftcheck/raftcheck/run/story"
 )
 
 // CheckPath returns an error if [Test.Write] must not write to path. An existing file is never

@@ -8,8 +8,6 @@ import (
 	"path/filepath"
 	"reflect"
 
-	"github.com/raftcheck/raftcheck/run/story"
-
 	"github.com/raftcheck/raftcheck/command/explore"
 	"github.com/raftcheck/raftcheck/command/regression"
 	"github.com/raftcheck/raftcheck/internal/files/yamldoc"
@@ -21,6 +19,7 @@ import (
 	"github.com/raftcheck/raftcheck/run/cli/output"
 	"github.com/raftcheck/raftcheck/run/cli/terminal"
 	"github.com/raftcheck/raftcheck/run/settings"
+	"github.com/raftcheck/raftcheck/run/story"
 	"github.com/raftcheck/raftcheck/triage/confidence"
 	"github.com/raftcheck/raftcheck/triage/failure"
 	"github.com/raftcheck/raftcheck/triage/ledger"
@@ -96,8 +95,7 @@ type measurement struct {
 	run.Plan
 	asSaved bool // the plan is that of the saved run
 	confidence.Rate
-	// sample has the runs that the shrinker made. Rate may count more runs, since [Keep] starts it
-	// from the replays that the search has already made.
+	// sample has the runs behind Rate.
 	sample ledger.Series
 	build  string // describes the build and the runtime of the runs
 	// biased reports that no new run failed, so that Rate includes the runs that selected the
@@ -150,21 +148,11 @@ func (s *planShrinker) addRuns(
 		runsBegun++
 		return &m.Plan, func(r explore.Run) {
 			res := r.Result
-			before, others := m.sample.Rate(), len(m.sample.Target.Others)
 			evidence := res.Evidence()
-			m.sample.Add(evidence)
-			observed, _ := m.sample.Target.Observe(evidence)
+			observed := m.sample.Add(evidence).Result
 			s.reuse.Add(evidence, observed)
-			if observed == failure.Shown {
+			if m.Rate = m.sample.Rate(); observed == failure.Shown {
 				m.Schedule = new(m.Schedule.WithAccepted(evidence.Story().Writes))
-			}
-			after := m.sample.Rate()
-			m.Failed += after.Failed - before.Failed
-			m.Runs += after.Runs - before.Runs
-			// Runs that show only a failure in Others count as passes. If that list has grown, drop the
-			// search's replays from the rate, since the search did not count them by that rule.
-			if len(m.sample.Target.Others) > others {
-				m.Rate = after
 			}
 			if res.Report == nil {
 				return

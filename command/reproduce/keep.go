@@ -25,9 +25,9 @@ import (
 type KeepOptions struct {
 	campaign.Options
 	Path string // the file to write
-	// Replayed counts the replays that the plan of the run has had already. Reuse has the same counts
-	// separately for reused and for new containers.
-	Replayed confidence.Rate
+	// Replayed has the replays that the plan of the run has had already. Reuse counts them separately
+	// for reused and for new containers.
+	Replayed ledger.Series
 	Reuse    ledger.ReuseCheck
 	// OtherRuns are the directories of further runs that showed the failure.
 	OtherRuns []string
@@ -63,7 +63,7 @@ type Kept struct {
 // even if ctx has ended or no run can be made. It prints only to env.Stderr.
 func Keep(ctx context.Context, env run.Env, runDir string, opts KeepOptions) (Kept, error) {
 	if dir := runWithShortestStory(ctx, env, runDir, opts); dir != runDir {
-		runDir, opts.Replayed, opts.Reuse = dir, confidence.Rate{}, ledger.ReuseCheck{}
+		runDir, opts.Replayed, opts.Reuse = dir, ledger.Series{}, ledger.ReuseCheck{}
 	}
 	saved, err := store.Open(opts.Store, runDir)
 	if err != nil {
@@ -82,7 +82,8 @@ func Keep(ctx context.Context, env run.Env, runDir string, opts KeepOptions) (Ke
 		ShrinkOptions{Options: opts.Options, KeepAs: opts.Path, OutPlan: saved.Path(corePlanFile)})
 	s.movable, s.reuse, s.made = true, opts.Reuse, opts.Made
 	original := s.savedMeasurement()
-	original.Rate = opts.Replayed
+	original.sample.AddAll(opts.Replayed)
+	original.Rate = original.sample.Rate()
 	m := original
 	if left := time.Until(opts.Until); left > plan.Config.TimeLimit {
 		fmt.Fprintf(env.Stderr, "replaying and shrinking for up to %v: %s\n", left.Round(time.Second),

@@ -78,7 +78,8 @@ func keepStaleRead(t *testing.T, bug string, budget time.Duration,
 	t.Helper()
 	env, cfg, dir := staleReadRun(t)
 	opts := KeepOptions{Options: campaign.Options{Store: cfg.Store, FakeBugs: bug, Jobs: 1,
-		Failure: cause.ParseID("stale read")}, Path: filepath.Join(t.TempDir(), "a.yaml"), Until: time.Now().Add(budget)}
+		Failure: cause.ParseID("stale read")}, Path: filepath.Join(t.TempDir(), "a.yaml"),
+		Until: time.Now().Add(budget)}
 	opts.Made = func(r explore.Run) { campaign.RemoveRun(r.Result) }
 	env.Simulate = simulate
 	kept, err := Keep(t.Context(), env, dir, opts)

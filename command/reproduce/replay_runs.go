@@ -79,7 +79,8 @@ func (r *replay) run(ctx context.Context, n int) (*trial.Trial, error) {
 		return t, exit.With(exit.Interrupted, nil)
 	case len(outcomes) == 0:
 		return t, err
-	case outcomeOf(t, outcomes) == failure.Valid && r.Failed() && r.OtherBuild && !r.status().IsFixed():
+	case outcomeOf(t, outcomes) == failure.Valid && r.Failed() && r.OtherBuild &&
+		!r.status().IsFixed():
 		return t, exit.With(exit.Unknown, err)
 	}
 	return t, exit.With(exit.CodeFor(outcomeOf(t, outcomes)), err)

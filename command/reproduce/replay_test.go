@@ -161,7 +161,8 @@ func TestARateHoldsOnlyForItsSetup(t *testing.T) {
 		if err := errors.Join(saveErr, err, readErr, saved.Close()); err != nil {
 			t.Fatal(err)
 		}
-		if rate := r.baselineOf(series).Rate; (rate.Failed > 0) != c.holds || (out.Len() == 0) != c.holds {
+		if rate := r.baselineOf(series).Rate; (rate.Failed > 0) != c.holds ||
+			(out.Len() == 0) != c.holds {
 			t.Errorf("%+v: got the rate %v and the note %q", c, rate, &out)
 		}
 	}

@@ -65,7 +65,8 @@ func Shrink(
 	}
 	followed.PrintTarget(env.Stdout)
 	checked = onlyFollowed(checked, followed)
-	opts.Failure = cause.ID{} // the saved verdict may have another name for it, so do not look it up again
+	// the saved verdict may have another name for it, so do not look it up again
+	opts.Failure = cause.ID{}
 	var r *replay
 	if shrinksPlan {
 		budgetCtx, cancel := campaign.WithBudget(ctx, opts.Began.Add(opts.Budget))

@@ -6,12 +6,11 @@ import (
 	"slices"
 	"time"
 
-	"github.com/raftcheck/raftcheck/command/reproduce/internal/shrink"
-	"github.com/raftcheck/raftcheck/harness/observe/api"
-
 	"github.com/raftcheck/raftcheck/campaign"
 	"github.com/raftcheck/raftcheck/campaign/focus"
 	"github.com/raftcheck/raftcheck/command/explore"
+	"github.com/raftcheck/raftcheck/command/reproduce/internal/shrink"
+	"github.com/raftcheck/raftcheck/harness/observe/api"
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
 	"github.com/raftcheck/raftcheck/report/render"
 	"github.com/raftcheck/raftcheck/run"

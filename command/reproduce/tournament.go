@@ -6,11 +6,10 @@ import (
 	"slices"
 	"time"
 
-	"github.com/raftcheck/raftcheck/run"
-
 	"github.com/raftcheck/raftcheck/campaign"
 	"github.com/raftcheck/raftcheck/campaign/focus"
 	"github.com/raftcheck/raftcheck/command/explore"
+	"github.com/raftcheck/raftcheck/run"
 	"github.com/raftcheck/raftcheck/triage/ledger"
 )
 

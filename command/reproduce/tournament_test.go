@@ -5,9 +5,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/raftcheck/raftcheck/harness/config"
-
 	"github.com/raftcheck/raftcheck/campaign/focus"
+	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/nemesis"
 )
 

@@ -8,10 +8,9 @@ import (
 	"slices"
 	"time"
 
-	"github.com/raftcheck/raftcheck/command/reproduce/internal/shrink"
-
 	"github.com/raftcheck/raftcheck/campaign"
 	"github.com/raftcheck/raftcheck/command/explore"
+	"github.com/raftcheck/raftcheck/command/reproduce/internal/shrink"
 	"github.com/raftcheck/raftcheck/harness/finding/cause"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/observe/api"

@@ -175,7 +175,8 @@ func (d *directory) join(file string, opts *Options) error {
 	// The first of tonight's shards has retracted the last night's results, so take the history of
 	// earlier nights from an existing shard.
 	d.last = &suitereport.Suite{
-		Started: shards[0].Started, Results: night.Results{Nights: shards[0].Nights, Plans: shards[0].Plans}}
+		Started: shards[0].Started, Results: night.Results{Nights: shards[0].Nights,
+			Plans: shards[0].Plans}}
 	d.joined, d.lastErr = true, nil
 	if lastAttempt != nil {
 		d.last.Plans = plansForRetry(d.out, lastAttempt)

@@ -143,7 +143,7 @@ func (x *search) followUpOptions(f *night.Failure) reproduce.KeepOptions {
 	}
 	opts := x.night.keepOptions(*f)
 	opts.Jobs = x.night.opts.SearchJobs
-	opts.Replayed, opts.Reuse = replayed.Replays.Rate(), replayed.Reuse
+	opts.Replayed, opts.Reuse = replayed.Replays, replayed.Reuse
 	opts.OtherRuns = slices.DeleteFunc(runs, func(dir string) bool { return dir == f.Dir })
 	return opts
 }

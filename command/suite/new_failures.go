@@ -119,7 +119,8 @@ func (s *suite) savePlan(
 	p.Text, p.File, p.Link = string(text), kept.Path, resultfiles.RelativeLink(s.opts.Out, kept.Path)
 	p.Shrunk, p.Blocked = kept.Shrunk, ""
 	var inputs ledger.Inputs
-	if i := slices.IndexFunc(s.summary.Runs, func(r night.Run) bool { return r.Dir == f.Dir }); i >= 0 {
+	i := slices.IndexFunc(s.summary.Runs, func(r night.Run) bool { return r.Dir == f.Dir })
+	if i >= 0 {
 		r := &s.summary.Runs[i]
 		p.Group, inputs = cmp.Or(s.groupOf(r), p.Group), r.TestedInputs()
 	}

@@ -128,7 +128,7 @@ func (t *planTrial) recordRun(r trial.Run) {
 	x.night.saveProgress()
 }
 
-// rates returns the plan's rate on each earlier build, and then tonight's, as rates of a run's plan.
+// rates returns the plan's rate on each earlier build, and then tonight's, for saving in a run.
 func (t *planTrial) rates(r failure.Run) (all []reproduce.Measured) {
 	rates := t.plan.RatesByBuild()
 	for _, key := range collect.SortedKeys(rates) {

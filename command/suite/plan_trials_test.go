@@ -71,8 +71,9 @@ func prepareSaved(
 	c.Config.SystemOptions = catalog.EffectiveOptions(c.Config, q.System)
 	saved := regression.Test{Path: filepath.Join(x.OutDir, "plan.yaml"), Plan: c,
 		Rate: confidence.Rate{Failed: 1, Runs: 1}, Runs: 1, Movable: true,
-		Target: failure.Target{Name: cause.ParseID("stale read"), Checkers: []string{runtest.Checker, "crash-states"},
-			Faults: campaign.KindsOf(c.Steps())}}
+		Target: failure.Target{Name: cause.ParseID("stale read"),
+			Checkers: []string{runtest.Checker, "crash-states"},
+			Faults:   campaign.KindsOf(c.Steps())}}
 	if _, err := saved.Write(); err != nil {
 		t.Fatal(err)
 	}

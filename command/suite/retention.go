@@ -122,13 +122,13 @@ func (s *suite) applyRetention() {
 func (s *suite) protectedPaths() []string {
 	paths := s.namedPaths()
 	for _, shard := range append(s.shardsInDirectory(), s.summary) {
-		paths = append(paths, evidenceOf(shard, s.opts.Out)...)
+		paths = append(paths, evidenceOf(&shard.Results, s.opts.Out)...)
 	}
 	for _, l := range openFailuresIn(s.opts.Out) { // other suites may share the directory
-		paths = append(paths, evidenceOf(&suitereport.Suite{Results: night.Results{Plans: l.Open}}, s.opts.Out)...)
+		paths = append(paths, evidenceOf(&night.Results{Plans: l.Open}, s.opts.Out)...)
 	}
 	if last := s.dir.last; last != nil && s.opts.Shard.index > 1 { // only the first shard has controls
-		paths = append(paths, evidenceOf(&suitereport.Suite{Results: night.Results{Controls: last.Controls}}, s.opts.Out)...)
+		paths = append(paths, evidenceOf(&night.Results{Controls: last.Controls}, s.opts.Out)...)
 	}
 	return paths
 }
@@ -165,7 +165,7 @@ func (s *suite) shardsInDirectory() []*suitereport.Suite {
 // evidenceOf returns the paths that a suite with its reports in out still needs: the latest run of
 // each open failure and of each control, and the files of its saved plans. Tonight's runs stay in
 // any case.
-func evidenceOf(s *suitereport.Suite, out string) (paths []string) {
+func evidenceOf(s *night.Results, out string) (paths []string) {
 	add := func(link string) {
 		if file, _, _ := strings.Cut(link, "#"); file != "" {
 			paths = append(paths, filepath.Join(out, filepath.FromSlash(file)))
@@ -204,5 +204,6 @@ func awaitsFix(all []night.Failure, key failureKey) bool {
 
 // dropDeadLinks removes the links from a suite in out to runs of earlier nights that are gone.
 func dropDeadLinks(s *suitereport.Suite, out string) {
-	rebaseLinks(&suitereport.Suite{Results: night.Results{Nights: s.Nights, Controls: s.Controls}}, out, out)
+	rebaseLinks(&suitereport.Suite{Results: night.Results{Nights: s.Nights, Controls: s.Controls}},
+		out, out)
 }

@@ -35,7 +35,8 @@ func (r *bugRun) night(day int) *Suite {
 		run.Problems = append(run.Problems,
 			failure.Problem{Checker: checker, Class: class, Outcome: failure.Invalid})
 	}
-	return &Suite{Results: night.Results{Began: time.Date(2026, 12, day, 1, 0, 0, 0, time.UTC), Runs: []night.Run{run}}}
+	return &Suite{Results: night.Results{Began: time.Date(2026, 12, day, 1, 0, 0, 0, time.UTC),
+		Runs: []night.Run{run}}}
 }
 
 // TestRunsOfABugAreOneFailure has each run follow each other one on the next night. It is still the

@@ -20,7 +20,8 @@ func nightsOf(t *testing.T, builds []string, nights ...string) *Suite {
 	t.Helper()
 	var last *Suite
 	for i, words := range nights {
-		s := &Suite{Schema: Schema, Results: night.Results{Began: time.Date(2026, 12, 1+i, 1, 0, 0, 0, time.UTC)}}
+		s := &Suite{Schema: Schema, Results: night.Results{Began: time.Date(2026, 12, 1+i, 1, 0, 0, 0,
+			time.UTC)}}
 		for j, word := range strings.Fields(words) {
 			r := night.Run{Name: fmt.Sprint("run ", j), Group: "store mixed", System: "store",
 				Outcome: failure.Valid, Link: fmt.Sprintf("../%d-%d", i+1, j)}

@@ -34,7 +34,8 @@ func TestPeopleSeeAnExampleInPlaceOfAPattern(t *testing.T) {
 	p.Quote, p.Headline, p.Text = "index 7 is gone", headline, "node died"
 	first.Plans[0].Entry = ""
 	fromLedger := searchNight(t, first, "v2 10*ok plan ok")
-	fromLedger.Nights, fromLedger.Runs[10].Group = nil, "store plan of "+first.Plans[0].Failure.String()
+	fromLedger.Nights, fromLedger.Runs[10].Group = nil,
+		"store plan of "+first.Plans[0].Failure.String()
 	withoutPlan := searchNight(t, first, "v2 10*ok")
 	withoutPlan.Plans = nil
 	for i, s := range []*Suite{first, fromLedger, withoutPlan} {
@@ -96,7 +97,8 @@ func TestVariantsAreLabelled(t *testing.T) {
 func TestAFailedRunOfAPlanInEveryFormat(t *testing.T) {
 	s := searchNights(t, "v1 stale_read")
 	r := &s.Runs[0]
-	r.Name, r.PlanOf = "store plan of node crashed: index # run 1", cause.ParseID("node crashed: index #")
+	r.Name, r.PlanOf = "store plan of node crashed: index # run 1",
+		cause.ParseID("node crashed: index #")
 	r.Replay = "raftcheck replay RUN"
 	r.Problems[0].Headline, r.Problems[0].Text = "Stale read. Summary.", "Summary.\nEvidence."
 	all := formats(t, s)

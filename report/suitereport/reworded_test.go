@@ -13,8 +13,9 @@ func TestANightSaysThatARewordedCrashIsProbablyTheSame(t *testing.T) {
 	nightWith := func(day int, message string) *Suite {
 		problem := failure.Problem{Checker: "node-health", Class: "node panicked", Message: message,
 			Quote: message, Outcome: failure.Invalid}
-		return &Suite{Results: night.Results{Began: time.Date(2026, 12, day, 1, 0, 0, 0, time.UTC), Runs: []night.Run{{
-			Group: "g", System: "s", Outcome: failure.Invalid, Problems: []failure.Problem{problem}}}}}
+		return &Suite{Results: night.Results{Began: time.Date(2026, 12, day, 1, 0, 0, 0, time.UTC),
+			Runs: []night.Run{{
+				Group: "g", System: "s", Outcome: failure.Invalid, Problems: []failure.Problem{problem}}}}}
 	}
 	for message, want := range map[string]bool{
 		"cannot open the log: bad checksum": true,

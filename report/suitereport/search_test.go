@@ -23,7 +23,8 @@ import (
 // need five passes.
 func searchNight(t *testing.T, last *Suite, text string) *Suite {
 	t.Helper()
-	s := &Suite{Schema: Schema, Results: night.Results{Began: time.Date(2026, 12, 1, 1, 0, 0, 0, time.UTC)}}
+	s := &Suite{Schema: Schema, Results: night.Results{Began: time.Date(2026, 12, 1, 1, 0, 0, 0,
+		time.UTC)}}
 	if last != nil {
 		read, err := ReadSuite(strings.NewReader(written(t, last.WriteJSON)))
 		if err != nil {
@@ -96,7 +97,8 @@ func savePlans(s *Suite) {
 		if s.NeedsPlan(f) {
 			s.Plans = append(s.Plans, night.SavedPlan{System: f.System, Failure: f.Title,
 				Text: "plan: []\n", File: "out/a.yaml", Link: "a.yaml", ReplaysFailed: 7, Replays: 10,
-				Entry: "  - name: '" + f.Title.String() + "'\n    until: 2027-01-31\n", Record: ledger.Record{Needed: 5}})
+				Entry:  "  - name: '" + f.Title.String() + "'\n    until: 2027-01-31\n",
+				Record: ledger.Record{Needed: 5}})
 		}
 	}
 }

@@ -164,7 +164,8 @@ func (s *Suite) WriteJSON(w io.Writer) error {
 	}{Suite: *s, Requests: s.Requests()}
 	whole.Verdict, whole.Notes = s.Judge(), s.AllNotes()
 	for _, f := range s.listedFailures() {
-		j := failureJSON{Failure: f.Failure, Example: f.Details().Example, NewSymptoms: f.Details().NewSymptoms,
+		j := failureJSON{Failure: f.Failure, Example: f.Details().Example,
+			NewSymptoms:     f.Details().NewSymptoms,
 			GoodBuildFailed: f.Details().GoodBuildFailed,
 			FindingSets:     f.Details().Sets, ToDo: f.advice()}
 		if f.Details().Plan != nil {

@@ -18,14 +18,15 @@ import (
 
 // TestASuiteIsNeverGreenerThanItsRuns checks that no format hides a failed run.
 func TestASuiteIsNeverGreenerThanItsRuns(t *testing.T) {
-	s := &Suite{Schema: Schema, Results: night.Results{File: "<b>.yaml", Began: time.Unix(0, 0), Runs: []night.Run{
-		{Name: "good", Outcome: failure.Valid},
-		{Name: "left out"},
-		{Name: "known", Outcome: failure.Known, Known: []string{"#1"}},
-		{Name: "broken | <script>alert(1)</script>", Outcome: failure.Invalid,
-			Why: []string{"<i>stale"}},
-		{Name: "no Docker", Outcome: failure.Failed}, {Name: "open", Outcome: failure.Unknown},
-	}}}
+	s := &Suite{Schema: Schema, Results: night.Results{File: "<b>.yaml", Began: time.Unix(0, 0),
+		Runs: []night.Run{
+			{Name: "good", Outcome: failure.Valid},
+			{Name: "left out"},
+			{Name: "known", Outcome: failure.Known, Known: []string{"#1"}},
+			{Name: "broken | <script>alert(1)</script>", Outcome: failure.Invalid,
+				Why: []string{"<i>stale"}},
+			{Name: "no Docker", Outcome: failure.Failed}, {Name: "open", Outcome: failure.Unknown},
+		}}}
 	s.Upgrade() // derives the problems
 	written := func(write func(io.Writer) error) string { return written(t, write) }
 	junit := written(s.WriteJUnit)

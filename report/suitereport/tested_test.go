@@ -38,7 +38,8 @@ func TestANightSaysWhatItTested(t *testing.T) {
 		{"unseen is not never", []night.Run{blind}, "events.patterns.installing", "no node ever"},
 		{"harmless power failures", []night.Run{blind}, "writes below node.data", "was injected"},
 		{"old rows claim nothing", []night.Run{old}, "1 valid", "happened"},
-		{"old rows limit a claim", []night.Run{old, none}, "a snapshot (counted in 1 of 2 runs)", "waive"},
+		{"old rows limit a claim", []night.Run{old, none}, "a snapshot (counted in 1 of 2 runs)",
+			"waive"},
 		{"unknown runs prove nothing", []night.Run{none, snapshots("a", failure.Unknown, 1)},
 			"5 successful operations checked (counted in 1 of 2 runs)", "1 snapshot"},
 		{"systems are apart", []night.Run{one, snapshots("b", valid, 0)}, "b: no node ever", "a, b: no "},
@@ -128,7 +129,8 @@ func TestAMissedOrUndecidedControlMakesANightUnknown(t *testing.T) {
 			t.Fatal(err)
 		}
 		if got := s.Judge(); got != c.verdict || len(s.listedFailures()) > 0 {
-			t.Errorf("%s: got %v with failures %v, want %v with none", c.result, got, s.listedFailures(), c.verdict)
+			t.Errorf("%s: got %v with failures %v, want %v with none", c.result, got, s.listedFailures(),
+				c.verdict)
 		}
 		junit := written(t, s.WriteJUnit)
 		for want, got := range map[string]string{c.text: written(t, s.WriteText), c.junit: junit,
@@ -144,7 +146,8 @@ func TestAMissedOrUndecidedControlMakesANightUnknown(t *testing.T) {
 }
 
 func TestOnlyItsPlanSuggestsThatAKnownIssueIsFixed(t *testing.T) {
-	s := &Suite{Results: night.Results{Known: []night.KnownIssue{{Name: "a", Possible: 2}, {Name: "b", Possible: 2}},
+	s := &Suite{Results: night.Results{Known: []night.KnownIssue{{Name: "a", Possible: 2},
+		{Name: "b", Possible: 2}},
 		Plans: []night.SavedPlan{{Failure: cause.ParseID("stale read"), Known: "a"}}}}
 	got := s.AllNotes()
 	if len(got) != 2 || !strings.Contains(got[0], "plan decides") || !strings.HasSuffix(got[1], "?") {

@@ -132,7 +132,8 @@ func (b *textWriter) failures(all []listedFailure) {
 	omitted := map[string]int{}
 	for i, f := range slices.Concat(urgent, others) {
 		name := f.qualifiedName()
-		if f.Known != f.Title.String() { // a suggested known issue has the failure's name; do not repeat it
+		// a suggested known issue has the failure's name; do not repeat it
+		if f.Known != f.Title.String() {
 			name += render.Prefixed("; known: ", f.Known)
 		}
 		switch {

@@ -28,7 +28,7 @@ func suiteByDay(runs []runRow) *suitereport.Suite {
 	}
 	s := &suitereport.Suite{}
 	for day, rows := range byDay {
-		s.Nights = append(s.Nights, (&suitereport.Suite{Results: night.Results{Began: day, Runs: rows}}).Tonight())
+		s.Nights = append(s.Nights, (&night.Results{Began: day, Runs: rows}).Tonight())
 	}
 	slices.SortFunc(s.Nights, func(a, b night.Night) int { return b.Began.Compare(a.Began) })
 	s.Began, s.Nights = s.Nights[0].Began, s.Nights[1:min(len(s.Nights), night.NightsKept)]

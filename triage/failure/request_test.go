@@ -85,7 +85,8 @@ func TestAPassNeedsTheReadComparedAsBefore(t *testing.T) {
 func TestARequestThatStoppedWorkingMustBeAcceptedAgain(t *testing.T) {
 	r := runWithRead("", func(*api.ReadTally) {})
 	for request, want := range map[string]Observation{"jobs": Passed, "add": Inconclusive} {
-		if got, why := new(Named(cause.ParseID("request stopped working: " + request))).Observe(r); got != want {
+		target := Named(cause.ParseID("request stopped working: " + request))
+		if got, why := target.Observe(r); got != want {
 			t.Errorf("%s: got %s (%s), want %s", request, got, why, want)
 		}
 	}

@@ -87,7 +87,8 @@ func (r Record) WithEachBuild(runs Round) Record {
 func (r Record) withFailure(round Round, branch string) Record {
 	status, earlier := r.Status(round, branch), r.passedOn(branch)
 	r.Relapsed = r.Relapsed || r.Needed > 0 && earlier+status.NewPasses+r.Search.Passed > 0
-	var culprit Entry                               // gets the earlier passes; any build that has failed will do
+	var culprit Entry // gets the earlier passes
+
 	takesRuns := r.Rate.Failed > 0 || r.Needed == 0 // a number of passes without a rate stays
 	for _, e := range round {
 		isFailure := e.Result == failure.Shown && e.Runs > 0

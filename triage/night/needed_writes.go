@@ -52,7 +52,8 @@ func AssignRuns(s *Results) {
 // the same read then belong to another bug.
 func (s *Results) onlyPasses(p SavedPlan) bool {
 	has := func(o failure.Observation) bool {
-		return slices.ContainsFunc(s.runs(), func(r *Run) bool { return p.isPlanOf(r) && r.Observed == o })
+		return slices.ContainsFunc(s.runs(),
+			func(r *Run) bool { return p.isPlanOf(r) && r.Observed == o })
 	}
 	return has(failure.Passed) && !has(failure.Shown)
 }

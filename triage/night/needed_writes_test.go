@@ -89,7 +89,8 @@ func TestAFailureThatIsShrunkOnALaterNightIsNotNew(t *testing.T) {
 	if got := states(tonight); !cmp.Equal(got, map[string]State{afterFinish: Still}) {
 		t.Errorf("got %v", got)
 	}
-	if s.end(tonight); len(s.failures.Open) != 1 || s.failures.Open[0].Failure.String() != afterFinish {
+	if s.end(tonight); len(s.failures.Open) != 1 ||
+		s.failures.Open[0].Failure.String() != afterFinish {
 		t.Errorf("the open failures are %+v", s.failures.Open)
 	}
 	third := s.begin(false)

@@ -66,7 +66,8 @@ func TestOpenFailureOfAnEarlierReleaseTakesItsNewName(t *testing.T) {
 		s := &story{}
 		first := s.begin(true)
 		first.Runs[0].Problems[0].Class = class
-		first.Plans = []SavedPlan{{System: "store", Failure: cause.ParseID(class), Record: ledger.Record{Needed: 3}}}
+		first.Plans = []SavedPlan{{System: "store", Failure: cause.ParseID(class),
+			Record: ledger.Record{Needed: 3}}}
 		s.end(first)
 
 		tonight := s.begin(true)
@@ -91,7 +92,8 @@ func TestOpenFailureWithoutItsErrorFollowsItsPlan(t *testing.T) {
 	s := &story{}
 	first := s.begin(true)
 	first.Runs = []Run{crash(first.Runs[0], "cannot start")}
-	first.Plans = []SavedPlan{{System: "store", Failure: cause.ParseID(former), Record: ledger.Record{Needed: 3}}}
+	first.Plans = []SavedPlan{{System: "store", Failure: cause.ParseID(former),
+		Record: ledger.Record{Needed: 3}}}
 	s.end(first)
 
 	tonight := s.begin(true)
@@ -104,7 +106,8 @@ func TestOpenFailureWithoutItsErrorFollowsItsPlan(t *testing.T) {
 		t.Errorf("got %+v, want a new failure and one that still fails", all)
 	}
 	s.end(tonight)
-	if open := s.failures.Open; len(open) != 1 || open[0].Failure.String() != former+"; error: bad log" {
+	if open := s.failures.Open; len(open) != 1 ||
+		open[0].Failure.String() != former+"; error: bad log" {
 		t.Errorf("the open failures are %+v", open)
 	}
 }
@@ -129,7 +132,8 @@ func TestAFailureStaysOpenUntilEachOfItsBranchesHasAFix(t *testing.T) {
 	} {
 		tonight := s.passing(s.begin(c.found), c.passes)
 		if tonight.Branch = c.branch; i == 0 {
-			tonight.Plans = []SavedPlan{{System: "store", Failure: cause.ParseID(bug), Record: ledger.Record{Needed: 3}}}
+			tonight.Plans = []SavedPlan{{System: "store", Failure: cause.ParseID(bug),
+				Record: ledger.Record{Needed: 3}}}
 		}
 		state, open := tonight.Failures()[0].State, ""
 		if s.end(tonight); len(s.failures.Open) > 0 {

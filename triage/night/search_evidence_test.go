@@ -21,8 +21,9 @@ func foundBySearch(failed int) *story {
 	first := s.begin(true)
 	s.searching(first, failed, true)
 	showInstead(s.searching(first, 108-failed, false)[0], "two leaders", failure.Invalid)
-	first.Plans = []SavedPlan{{System: "store", Failure: cause.ParseID(bug), Record: ledger.Record{Rate: rate,
-		Needed: rate.PassesNeeded()}}}
+	first.Plans = []SavedPlan{{System: "store", Failure: cause.ParseID(bug),
+		Record: ledger.Record{Rate: rate,
+			Needed: rate.PassesNeeded()}}}
 	s.end(first)
 	return s
 }

@@ -111,8 +111,9 @@ func (s *story) find(seed uint64, share float64) *story {
 	}
 	s.searching(tonight, failed, true)
 	s.searching(tonight, s.searchRuns-failed, false)
-	tonight.Plans = []SavedPlan{{System: "store", Failure: cause.ParseID(bug), Record: ledger.Record{Rate: rate,
-		Needed: rate.PassesNeeded()}}}
+	tonight.Plans = []SavedPlan{{System: "store", Failure: cause.ParseID(bug),
+		Record: ledger.Record{Rate: rate,
+			Needed: rate.PassesNeeded()}}}
 	s.end(tonight)
 	return s
 }

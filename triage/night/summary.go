@@ -219,7 +219,9 @@ func (r *Run) isOneOffUnknown(recurring []recurringReason) bool {
 
 // addProblem counts a run with the problem p. rootFailure names the failure that explains p, which
 // may be p's own failure.
-func (g *NightGroup) addProblem(p *failure.Problem, rootFailure cause.ID, r *Run, isUncounted bool) {
+func (g *NightGroup) addProblem(
+	p *failure.Problem, rootFailure cause.ID, r *Run, isUncounted bool,
+) {
 	name := p.Failure()
 	isSame := func(o NightProblem) bool { return o.Failure == name && o.Outcome == p.Outcome }
 	n := collect.FindOrAdd(&g.Problems, NightProblem{Failure: name, Checker: p.Checker,

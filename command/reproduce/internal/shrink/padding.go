@@ -5,9 +5,8 @@ import (
 	"sort"
 	"time"
 
-	"github.com/raftcheck/raftcheck/nemesis"
-
 	"github.com/raftcheck/raftcheck/harness/observe/api"
+	"github.com/raftcheck/raftcheck/nemesis"
 )
 
 // paddingWrites is enough for a store that takes a snapshot every few dozen entries.

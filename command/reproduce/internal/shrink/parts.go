@@ -9,11 +9,10 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/campaign/focus"
-	"github.com/raftcheck/raftcheck/run"
-	"github.com/raftcheck/raftcheck/run/story"
-
 	"github.com/raftcheck/raftcheck/harness/observe/api"
 	"github.com/raftcheck/raftcheck/nemesis"
+	"github.com/raftcheck/raftcheck/run"
+	"github.com/raftcheck/raftcheck/run/story"
 )
 
 // part is something that shrinking can remove: a step of the original plan, or only a detail of
