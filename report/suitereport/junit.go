@@ -39,7 +39,7 @@ func (s *Suite) WriteJUnit(w io.Writer) error {
 		if l.IsFolded() {
 			testSuite.Add(aggregateCase(class, l))
 		} else {
-			testSuite.Add(s.junitCase(class, (*night.Run)(&l.Run)))
+			testSuite.Add(s.junitCase(class, &l.Run))
 		}
 	}
 	for _, f := range s.listedFailures() {

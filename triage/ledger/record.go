@@ -87,9 +87,9 @@ func (r Record) WithEachBuild(runs Round) Record {
 func (r Record) withFailure(round Round, branch string) Record {
 	status, earlier := r.Status(round, branch), r.passedOn(branch)
 	r.Relapsed = r.Relapsed || r.Needed > 0 && earlier+status.NewPasses+r.Search.Passed > 0
-	var culprit Entry // gets the earlier passes
-
-	takesRuns := r.Rate.Failed > 0 || r.Needed == 0 // a number of passes without a rate stays
+	// A number of passes without a rate stays. culprit gives the earlier passes to one of the builds
+	// that have failed, the same in any order.
+	takesRuns, culprit := r.Rate.Failed > 0 || r.Needed == 0, Entry{}
 	for _, e := range round {
 		isFailure := e.Result == failure.Shown && e.Runs > 0
 		if isFailure && (culprit.Result == "" || e.Inputs.key() < culprit.Inputs.key()) {

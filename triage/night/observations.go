@@ -34,7 +34,7 @@ func (s *Results) roundOf(f *Failure, plan *SavedPlan) (round ledger.Round) {
 		e := ledger.Entry{Result: failure.Inconclusive, Runs: 1, Source: ledger.Uncounted,
 			Inputs: r.TestedInputs()}
 		switch {
-		case isReplay && !(shows && r.Cut):
+		case isReplay && (!shows || !r.Cut):
 			e.Source = ledger.Plan
 		case r.Search && r.Outcome != failure.NotRun && !r.biasesRates(true):
 			e.Source, e.Setup = ledger.Search, r.SearchSetup

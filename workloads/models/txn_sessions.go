@@ -37,7 +37,7 @@ func findAnomalies(
 	case doubt != nil && len(withoutSessions) == 0:
 		return nil, doubt
 	case doubt != nil:
-		return withoutSessions, nil
+		anomalies = withoutSessions
 	case len(withoutSessions) == 0:
 		// A proof that tries several orders of writes may need a session only in a cycle that it does
 		// not show.
