@@ -100,7 +100,7 @@ func (s *planShrinker) newSample(c run.Plan) ledger.Series {
 // shrinkWinner returns the smallest part of the winner of a tournament that still fails. It starts
 // no run once only the time for measuring the result is left.
 func (s *planShrinker) shrinkWinner(ctx context.Context, winner *entrant) run.Plan {
-	shrinker := shrink.OfFocused(winner.Plan, s.lastTournament.repeatFor,
+	shrinker := shrink.OfFocused(winner.Plan, s.lastTournament.repeatFor, s.replay.Config.TimeLimit,
 		float64(winner.failures)/float64(winner.runsEnded))
 	s.runAll(ctx, nil, func() (*run.Plan, func(explore.Run)) {
 		trial := shrinker.Next()

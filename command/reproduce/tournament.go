@@ -182,6 +182,7 @@ func (s *planShrinker) recordEntrantRun(t *tournament, e *entrant, r explore.Run
 	e.failures++
 	e.lastFailure = r.Dir
 	failed := &campaign.Plan{Config: e.Config, Schedule: *r.Schedule, System: s.replay.System}
+	failed.Config.TimeLimit = s.replay.Config.TimeLimit // which bounds the plans that it suggests
 	if err := failed.ReadRun(r.Result, s.target); err != nil {
 		return // the run counts, but suggests no other plans
 	}

@@ -73,6 +73,7 @@ func TestAnotherWeek(t *testing.T) {
 			"still failing " + stale, "fixed " + crashed}},
 		{program: "third", path: "release", want: []string{"not seen " + stale}},
 		{program: "third", bugs: "local-reads", want: []string{"still failing " + stale}},
+		{program: "fourth", want: []string{"not seen " + stale}}, // the fifth night has lowered the rate
 		{program: "fourth", want: []string{"fixed " + stale}},
 	})
 }

@@ -85,8 +85,8 @@ type original struct {
 	// description and paddings, the writes that may serve as padding, are set for a story.
 	description *api.Description
 	paddings    []api.Step
-	// repeatFor is the time that the rounds of any other plan fill.
-	repeatFor time.Duration
+	// repeatFor is the time that the rounds of any other plan fill. savedLimit bounds a single round.
+	repeatFor, savedLimit time.Duration
 }
 
 func newOriginal(p run.Plan) *original {
@@ -236,6 +236,7 @@ func (o *original) build(t *Trial) {
 		return
 	}
 	cfg, repeatFor := o.Config, o.repeatFor
+	cfg.TimeLimit = o.savedLimit
 	if !isKept(part{wholePlan, longValues}) {
 		cfg.Load.ValueBytes = 0
 	}

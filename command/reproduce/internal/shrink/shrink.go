@@ -81,9 +81,10 @@ func OfStory(cfg config.Config, s nemesis.Schedule, d *api.Description) *Shrinke
 }
 
 // OfFocused returns a shrinker of a result of [focus.Repeat], which has failed at the given rate.
-func OfFocused(p run.Plan, repeatFor time.Duration, rate float64) *Shrinker {
+// savedLimit is the time limit of the settings from which it was made.
+func OfFocused(p run.Plan, repeatFor, savedLimit time.Duration, rate float64) *Shrinker {
 	o := newOriginal(p)
-	o.repeatFor = repeatFor
+	o.repeatFor, o.savedLimit = repeatFor, savedLimit
 	sh := &Shrinker{original: o, rate: min(max(rate, minRate), maxRate),
 		progress: progress{need: o.priors(), needed: parts{}}}
 	sh.setBest(o.whole())

@@ -201,7 +201,8 @@ func eightFaults(rate float64) *Shrinker {
 	}
 	cfg := config.Default()
 	cfg.Load.ValueBytes = 4096
-	return OfFocused(focus.Repeat(cfg, steps, 30*time.Second, time.Second), 30*time.Second, rate)
+	return OfFocused(focus.Repeat(cfg, steps, 30*time.Second, time.Second), 30*time.Second,
+		cfg.TimeLimit, rate)
 }
 
 // hasCause reports whether a plan has the fault c, and the fault f for at least 2 s.
@@ -237,5 +238,21 @@ func TestShrinkingKeepsTheRoundsOfARareFailure(t *testing.T) {
 	}
 	if minimal < seeds*3/4 || single > seeds/10 {
 		t.Errorf("of %d plans, %d have only the cause, and %d a single round", seeds, minimal, single)
+	}
+}
+
+func TestAPlanWithoutFaultsIsNoLongerThanTheSavedRun(t *testing.T) {
+	cfg := config.Default()
+	cfg.TimeLimit = 2 * time.Second
+	steps := []nemesis.Step{{Fault: "kill", At: time.Second, For: time.Second}}
+	sh := OfFocused(focus.Repeat(cfg, steps, time.Minute, time.Second), time.Minute, cfg.TimeLimit, 1)
+	for range 50 {
+		if trial := sh.Next(); trial != nil {
+			sh.Record(trial, true, api.ScriptOutcome{})
+		}
+	}
+	if best := sh.Best(); len(best.Steps()) > 0 || best.Config.TimeLimit != cfg.TimeLimit {
+		t.Errorf("got %s for %v, want no faults for %v", best.Outline(), best.Config.TimeLimit,
+			cfg.TimeLimit)
 	}
 }
