@@ -4,6 +4,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -117,7 +118,8 @@ func TestATrialOnlySuspects(t *testing.T) {
 	var res Result
 	synctest.Test(t, func(t *testing.T) { res = Do(t.Context(), q) })
 	got := apicheck.Suspected(historyOf(t, res))
-	if res.Verdict != check.Unknown || !cmp.Equal(got, []string{"responses differ: last"}) {
+	want := []cause.ID{cause.ParseID("responses differ: last")}
+	if res.Verdict != check.Unknown || !slices.Equal(got, want) {
 		t.Errorf("got %v, and the suspects %q", res.Verdict, got)
 	}
 }
