@@ -222,11 +222,16 @@ apiRequest:
   <<: *request
   json: The body or the gRPC message, written as YAML. $NAME? is an optional argument.
   query: The names and values of the query of the URL. $NAME? is an optional argument.
-  capture: The path of the IDs in a successful response, by the pool to which they are added.
+  form: The fields of a form, which is URL-encoded unless type is multipart/form-data. $NAME? is an optional argument.
+  poll: Makes a write that gets status 202 wait for its result. The value {} polls the Location of that response.
+  capture: The path of the IDs in a successful response, or header:NAME, by the pool to which they are added. From header:location, the ID is the last segment of the path.
   weight: How often the write is sent, from 1 to 100. The default is 4 with capture, and otherwise 1.
   leader: Whether only the leader answers the read, even if followers forward it. The default follows from serves.
   ignore: *ignore
   unordered: *unordered
+pollSpec:
+  path: A template over the first response, for the path to poll on the same node. The default is the path and the query of its Location.
+  until: A template for a condition over the polled response that ends the polling. By default, any status but 202 ends it.
 initSpec:
   <<: *request
   for: "The nodes that the step is sent to in turn: first (the default), others, all, or the name of a kind."

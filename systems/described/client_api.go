@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"net/url"
 	"slices"
 	"strings"
 
@@ -37,6 +38,38 @@ type apiResponse struct {
 	status  int
 	refused bool
 	body    []byte
+	headers map[string]string // by their names in lower case
+	// accepted is the first response if this one was polled, and otherwise nil.
+	accepted *apiResponse
+}
+
+// capture returns the IDs that a value under "capture" selects.
+func (r *apiResponse) capture(from api.Path) (ids []json.RawMessage) {
+	name, isHeader := sysfile.CapturedHeader(from)
+	id := r.headers[name]
+	if name == "location" {
+		id = lastSegment(id)
+	}
+	if !isHeader {
+		ids = api.Capture(r.body, from)
+	} else if id != "" {
+		ids = []json.RawMessage{api.Quote(id)}
+	}
+	if ids == nil && r.accepted != nil {
+		return r.accepted.capture(from)
+	}
+	return ids
+}
+
+// lastSegment returns the last segment of the path of a URL, unescaped, or "" if it has none.
+func lastSegment(location string) string {
+	u, err := url.Parse(location)
+	if err != nil {
+		return ""
+	}
+	path := strings.TrimRight(u.EscapedPath(), "/")
+	segment, _ := url.PathUnescape(path[strings.LastIndex(path, "/")+1:]) // its escapes are valid
+	return segment
 }
 
 // maxSentText bounds the text of a request in the history.
@@ -71,7 +104,7 @@ func (c *client) SendRequest(ctx context.Context, r api.Request) (api.Result, er
 	result.Response = api.Response{Status: resp.status, Refused: resp.refused,
 		Body: section.RulesOf(spec).For(resp.status).Normalize(resp.body)}.Limit(api.MaxCheckpointBody)
 	for pool, path := range spec.Capture {
-		if ids := api.Capture(resp.body, path); ids != nil && !resp.refused {
+		if ids := resp.capture(path); ids != nil && !resp.refused {
 			result.Captured[pool] = ids
 		}
 	}
@@ -83,6 +116,10 @@ func (c *requestCaller) callAPI(ctx context.Context, call apiCall) (r apiRespons
 	resp, meaning, err := c.do(ctx, call.request, tmpl.RequestData{ReadOnly: call.readOnly})
 	c.recordLeaderHint(resp, err)
 	r.status, r.refused, r.body = resp.Status, meaning == sysfile.MeansRefused, resp.document
+	r.headers = resp.Headers
+	if first := resp.accepted; first != nil {
+		r.accepted = &apiResponse{body: first.document, headers: first.Headers}
+	}
 	if op := call.request; op.Protocol() == sysfile.HTTP && len(op.Before) == 0 {
 		headers := slices.AppendSeq(slices.Collect(maps.Keys(c.spec.Headers)), maps.Keys(op.Headers))
 		r.http = &api.HTTP{Port: cmp.Or(op.Port, c.spec.PortOf(c.nodeData.Node)), Type: op.Type,

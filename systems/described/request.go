@@ -29,6 +29,9 @@ type response struct {
 	isError  bool            // gRPC or RESP marks the response as an error
 	valueErr error           // why no value can be taken from the response, or nil
 	request  *sysfile.OpSpec // the request that was answered; nil if there was no response
+	// accepted is the response with status 202 after which polledPath was polled, or nil.
+	accepted   *response
+	polledPath string
 }
 
 // classifiedResponse is the response to one request, with the meaning that the file's rules give

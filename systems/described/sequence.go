@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"maps"
+	"net/http"
 	"net/url"
 	"slices"
 	"strings"
@@ -81,6 +82,9 @@ func (c *requestConn) sendSequence(
 		} else {
 			resp = c.sendAndClassify(ctx, op.From.Key, r, req, destination{target, paths[r]})
 		}
+		if r.Polling != nil && resp.Status == http.StatusAccepted {
+			resp = c.poll(ctx, resp, paths[r])
+		}
 		if resp.meaning == sysfile.MeansOK {
 			maps.Copy(req.Kept, resp.kept)
 			hasWritten = hasWritten || !r.Prepares
@@ -92,7 +96,7 @@ func (c *requestConn) sendSequence(
 		switch {
 		case hasWritten:
 			return classifiedResponse{response: resp.response, meaning: sysfile.MeansUnknown,
-				err: partialWriteError(resp)}
+				err: unknownAfter(partlyDone, resp)}
 		case r.Prepares && resp.meaning == sysfile.MeansUnknown:
 			resp.meaning, resp.err = sysfile.MeansFail, sut.Failed(preparationError{resp.err})
 		}
@@ -109,16 +113,18 @@ type preparationError struct{ error }
 
 func (e preparationError) Unwrap() error { return e.error }
 
-// partialWriteError returns the error of an operation that stopped after one of its requests had
+const partlyDone = "the operation may be partly done: an earlier request (not marked " +
+	"\"prepares\") succeeded, but a later request failed"
+
+// unknownAfter returns the error of an operation that stopped after one of its requests had
 // changed something. The outcome is unknown, so the error must not wrap the last request's error,
 // which may be definite. It keeps the other marks of that error, such as [sut.Own].
-func partialWriteError(resp classifiedResponse) error {
+func unknownAfter(what string, resp classifiedResponse) error {
 	why := "the answer means " + string(resp.meaning)
 	if resp.err != nil {
 		why = resp.err.Error()
 	}
-	err := fmt.Errorf("the operation may be partly done: an earlier request (not marked "+
-		"\"prepares\") succeeded, but a later request failed: %s", why)
+	err := fmt.Errorf("%s: %s", what, why)
 	switch {
 	case sut.IsHopeless(resp.err):
 		return sut.Hopeless(err)

@@ -7,6 +7,7 @@ import (
 	"maps"
 	"regexp"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/observe/api"
@@ -28,15 +29,31 @@ type APISpec struct {
 // APIRequest is a write or a read of the section "api". With a client program it has no protocol.
 type APIRequest struct {
 	OpSpec
-	// JSON and Query only declare their keys. Their values are read from From, in the order of the
-	// file.
+	// JSON, Query and Form only declare their keys. Their values are read from From, in the order of
+	// the file.
 	JSON  json.RawMessage            `json:"json"`
 	Query map[string]json.RawMessage `json:"query"`
-	// Capture maps a pool to the path in the response at which new IDs for that pool are found.
+	Form  map[string]json.RawMessage `json:"form"`
+	Poll  *PollSpec                  `json:"poll"`
+	// Capture maps a pool to the path in the response at which new IDs for that pool are found, or to
+	// a header; see [CapturedHeader].
 	Capture map[string]api.Path `json:"capture"`
 	Weight  int                 `json:"weight"`
 	Leader  *bool               `json:"leader"`
 	api.Rules
+}
+
+// PollSpec says how to get the result of a write that the store has accepted with status 202.
+type PollSpec struct {
+	Path  tmpl.Text      `json:"path"`  // over the first response; default: its Location
+	Until tmpl.Predicate `json:"until"` // over a polled response; default: its status is not 202
+}
+
+// CapturedHeader returns the name of the header, in lower case, if a value under "capture" has the
+// form header:NAME.
+func CapturedHeader(from api.Path) (name string, isHeader bool) {
+	name, isHeader = strings.CutPrefix(string(from), "header:")
+	return strings.ToLower(name), isHeader
 }
 
 // MeansRefused means that the store has declined a request of the section "api" for a reason of its
@@ -157,6 +174,7 @@ func (s *Spec) validateAPI(errs *Errors) {
 		errs.AddIf(at("reads").Has(r.From.Key), r.From, "a read has the same name")
 	}
 	for _, r := range a.requests("reads") {
+		errs.AddIf(r.Poll != nil, r.From.At("poll"), "this key applies only to writes")
 		usesUnique := slices.ContainsFunc(r.params(pools),
 			func(p api.Param) bool { return p.Pool == api.UniquePool })
 		errs.AddIf(usesUnique, r.From, "a read cannot use $%s, since it must be repeated", api.UniquePool)
@@ -180,11 +198,23 @@ func (s *Spec) validateAPIRequest(errs *Errors, r *APIRequest, pools []string) {
 	hasPayload := r.From.Has("body") || r.From.Has("resp") || r.From.Has("sql")
 	errs.AddIf(r.From.Has("json") && hasPayload, at("json"),
 		"this key cannot be combined with \"body\", \"resp\" or \"sql\"")
-	errs.AddIf(r.From.Has("query") && !r.From.Has("path"), at("query"),
-		"this key is for the query of an HTTP request")
+	errs.AddIf(r.From.Has("form") && (hasPayload || r.From.Has("json")), at("form"),
+		"this key cannot be combined with \"json\", \"body\", \"resp\" or \"sql\"")
+	for _, key := range []string{"query", "form", "poll"} {
+		errs.AddIf(r.From.Has(key) && !r.From.Has("path"), at(key),
+			"this key is for the %s of an HTTP request; add \"path\", or remove it", key)
+	}
+	if r.Poll != nil {
+		s.validateTemplates(errs, tmpl.ResponseData{}, r.Poll.Path, r.Poll.Until.Text)
+	}
 	errs.AddIf(r.From.Has("value"), at("value"), "the whole response is compared; remove this key")
 	errs.AddIf(r.Weight < 0 || r.Weight > maxWeight, at("weight"), "want 1 to %d", maxWeight)
 	for pool, path := range r.Capture {
+		if name, isHeader := CapturedHeader(path); isHeader {
+			errs.AddIf(invalidHeaderName(name) || !r.From.Has("path"), at("capture").At(pool),
+				"%q: want a header of an HTTP response, such as header:location", path)
+			continue
+		}
 		_, status := path.CutStatus()
 		errs.AddIf(!path.IsValid() || status != "", at("capture").At(pool), wantPath, path)
 	}
@@ -194,7 +224,7 @@ func (s *Spec) validateAPIRequest(errs *Errors, r *APIRequest, pools []string) {
 				"dollar sign)", p.Name, pools))
 		}
 	}
-	for _, key := range []string{"json", "query"} {
+	for _, key := range []string{"json", "query", "form"} {
 		refuseTemplates(errs, at(key), anyTemplate, fmt.Sprintf("%q has no templates; %s, or put text "+
 			"with braces into a pool", key, useBody))
 	}

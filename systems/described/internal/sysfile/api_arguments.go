@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"encoding/json"
 	"maps"
+	"mime/multipart"
 	"net/url"
 	"regexp"
 	"slices"
@@ -16,8 +17,8 @@ import (
 )
 
 // A request of the section "api" has $name in place of an argument. If $name is a whole value under
-// "json", the argument keeps its type. If it is a whole value under "json", "query" or "resp", a
-// question mark after it makes the argument optional.
+// "json", the argument keeps its type. If it is a whole value under "json", "query", "form",
+// "headers" or "resp", a question mark after it makes the argument optional.
 
 const parameterName = `[a-z][a-z0-9_]*`
 
@@ -90,8 +91,8 @@ func (f filler) json(v yamldoc.Value) json.RawMessage {
 	return slices.Concat(raw[:1], bytes.Join(parts, []byte(",")), raw[len(raw)-1:])
 }
 
-// query returns the encoded query of a URL.
-func (f filler) query(v yamldoc.Value) string {
+// values returns the fields of a query or a form.
+func (f filler) values(v yamldoc.Value) url.Values {
 	values := url.Values{}
 	fields, _ := v.Map() // a missing key has no fields
 	for _, field := range fields {
@@ -101,7 +102,27 @@ func (f filler) query(v yamldoc.Value) string {
 			}
 		}
 	}
-	return values.Encode()
+	return values
+}
+
+// formBoundary is fixed, so that the same arguments give the same request.
+const formBoundary = "raftcheck-form-5c1e7b90d3a2"
+
+// encodeForm returns the body and the content type of a form. wantedType may be empty.
+func encodeForm(fields url.Values, wantedType string) (body, contentType string) {
+	if !strings.HasPrefix(strings.ToLower(wantedType), "multipart/form-data") {
+		return fields.Encode(), cmp.Or(wantedType, "application/x-www-form-urlencoded")
+	}
+	var text strings.Builder // writing to it never fails
+	w := multipart.NewWriter(&text)
+	_ = w.SetBoundary(formBoundary)
+	for _, name := range slices.Sorted(maps.Keys(fields)) {
+		for _, value := range fields[name] {
+			_ = w.WriteField(name, value)
+		}
+	}
+	_ = w.Close()
+	return text.String(), w.FormDataContentType()
 }
 
 // template returns t with its arguments, which are not executed as templates.
@@ -141,7 +162,7 @@ func (f filler) request(op OpSpec) *OpSpec {
 // fill returns r as an ordinary request, and the value of its key "json", or nil.
 func (r *APIRequest) fill(f filler) (op *OpSpec, body json.RawMessage) {
 	op = f.request(r.OpSpec)
-	if query := f.query(r.From.At("query")); query != "" && op.Path.Template != nil {
+	if query := f.values(r.From.At("query")).Encode(); query != "" && op.Path.Template != nil {
 		separator := "?"
 		if strings.Contains(r.Path.Source(), "?") {
 			separator = "&"
@@ -151,9 +172,18 @@ func (r *APIRequest) fill(f filler) (op *OpSpec, body json.RawMessage) {
 	if r.From.Has("json") {
 		body = f.json(r.From.At("json"))
 		op.Body = op.Body.WithSource(tmpl.Literal(string(body)))
-		if op.Path.Template != nil {
+		if body == nil {
+			op.Type = "" // a server may refuse an empty body that claims to be JSON
+		} else if op.Path.Template != nil {
 			op.Type = cmp.Or(op.Type, "application/json")
 		}
+	}
+	if r.From.Has("form") {
+		form, contentType := encodeForm(f.values(r.From.At("form")), op.Type)
+		op.Body, op.Type = op.Body.WithSource(tmpl.Literal(form)), contentType
+	}
+	if r.Poll != nil {
+		op.Polling = &PollSpec{Path: f.template(r.Poll.Path, url.PathEscape), Until: r.Poll.Until}
 	}
 	return op, body
 }

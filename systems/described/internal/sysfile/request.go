@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 
+	"golang.org/x/net/http/httpguts"
+
 	"github.com/raftcheck/raftcheck/internal/files/yamldoc"
 	"github.com/raftcheck/raftcheck/internal/stdext/collect"
 	"github.com/raftcheck/raftcheck/systems/described/internal/tmpl"
@@ -193,6 +195,10 @@ func (h Headers) Render(overrides Headers, data any) (map[string]string, error) 
 			s, err := t.Render(data)
 			if err != nil {
 				return nil, fmt.Errorf("header %s: %w", name, err)
+			}
+			if !httpguts.ValidHeaderFieldValue(s) { // it is not quoted, since it may be a secret
+				return nil, t.From.Errorf("the value has a line break or another control character, " +
+					"which a header cannot carry; remove it from the pool or the template")
 			}
 			rendered[name] = s
 			if s == "" {

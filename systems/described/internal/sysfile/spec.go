@@ -111,6 +111,8 @@ type OpSpec struct {
 
 	// HasUsualAnswers says that [UsualAnswer] applies if no rule of the file matches.
 	HasUsualAnswers bool `json:"-"`
+	// Polling is the key "poll" of a write in the section "api", or nil.
+	Polling *PollSpec `json:"-"`
 }
 
 // Headers are the headers of requests. A header whose template gives "" is not sent.
