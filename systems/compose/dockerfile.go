@@ -17,6 +17,7 @@ import (
 var (
 	dockerfileComment = regexp.MustCompile(`(?m)^[ \t]*#.*\n?`)
 	lineContinuation  = regexp.MustCompile(`\\[ \t]*\r?\n`)
+	hereDocument      = regexp.MustCompile(`\s\d*<<-?[ \t]*["']?([^\s<"']+)`)
 )
 
 // OutlineOfDockerfile returns what a Dockerfile says about the image of the stage target, or of its
@@ -26,8 +27,7 @@ func OutlineOfDockerfile(text, target string) Outline {
 	var name string // of the current stage
 	o := Outline{Env: map[string]string{}}
 	arguments := map[string]string{} // the defaults of ARG
-	text = lineContinuation.ReplaceAllString(dockerfileComment.ReplaceAllString(text, ""), " ")
-	for line := range strings.Lines(text) {
+	for _, line := range instructionLines(text) {
 		instruction, words := splitInstruction(os.Expand(line, func(variable string) string {
 			variable, fallback, _ := strings.Cut(variable, ":-")
 			return cmp.Or(o.Env[variable], arguments[variable], fallback)
@@ -36,19 +36,19 @@ func OutlineOfDockerfile(text, target string) Outline {
 			continue
 		}
 		switch {
-		case instruction == "FROM" && target != "" && name == target:
+		case instruction == "FROM" && target != "" && strings.EqualFold(name, target):
 			return o
 		case instruction == "FROM":
 			words = slices.DeleteFunc(words, func(w string) bool { return strings.HasPrefix(w, "--") })
 			stages[name] = o
 			var base string
 			if len(words) > 0 {
-				base = words[0]
+				base = strings.ToLower(words[0])
 			}
 			o = stages[base].clone()
 			name = "-"           // a stage without a name
 			if len(words) == 3 { // IMAGE AS NAME
-				name = words[2]
+				name = strings.ToLower(words[2])
 			}
 		case instruction == "ARG":
 			assign(arguments, words)
@@ -57,6 +57,21 @@ func OutlineOfDockerfile(text, target string) Outline {
 		}
 	}
 	return o
+}
+
+// instructionLines returns a line for each instruction, without comments and here-documents.
+func instructionLines(text string) []string {
+	text = lineContinuation.ReplaceAllString(dockerfileComment.ReplaceAllString(text, ""), " ")
+	lines := strings.Split(text, "\n")
+	for i := 0; i < len(lines); i++ {
+		for _, opening := range hereDocument.FindAllStringSubmatch(lines[i], -1) {
+			// Without a closing line, end is -1 and nothing is deleted: the << was a shift or quoted.
+			end := slices.IndexFunc(lines[i+1:],
+				func(line string) bool { return strings.TrimSpace(line) == opening[1] })
+			lines = slices.Delete(lines, i+1, i+2+end)
+		}
+	}
+	return lines
 }
 
 // splitInstruction returns the instruction of a line in upper case, and its arguments.

@@ -23,6 +23,9 @@ VOLUME ["$DIR", "/logs"]
 		{stages, "", "[8443 9000] [/state /logs]"},
 		{strings.ReplaceAll(stages, "\n", "\r\n"), "", "[8443 9000] [/state /logs]"},
 		{stages, "build", "[6060] []"},
+		{"FROM x AS Base\nEXPOSE 1\nFROM bASE AS App\nEXPOSE 2\nFROM y", "app", "[1 2] []"},
+		{"FROM x\nEXPOSE 1\nRUN <<A python3 && cat <<-'B'\nfrom os import path\nA\nexpose 2\n\tB\n" +
+			"RUN echo $((1 << 3))\nVOLUME /a", "", "[1] [/a]"},
 		{"FROM\nFROM --x\nVOLUME /a /b\nEXPOSE 99999 x\nWORKDIR", "", "[] [/a /b]"},
 	} {
 		o := OutlineOfDockerfile(tc.text, tc.target)
