@@ -192,7 +192,7 @@ opSpec: &request
   grpc: The name of the gRPC method.
   sql: A template for a SQL statement, whose first row becomes .JSON. It requires the key postgres or mysql.
   resp: A RESP command and its arguments; a list of templates.
-  port: Overrides the port of the file.
+  port: Overrides the port of the file, with one port or a list with a port for each node.
   plaintext: Whether the request is sent without TLS, even if the file sets tls.
   before: Requests that are sent first, as a part of the same operation.
   keep: Named templates that extract values from an ok response. Later requests find the values in .Kept.

@@ -1,7 +1,6 @@
 package described
 
 import (
-	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -122,7 +121,7 @@ func (c *requestCaller) callAPI(ctx context.Context, call apiCall) (r apiRespons
 	}
 	if op := call.request; op.Protocol() == sysfile.HTTP && len(op.Before) == 0 {
 		headers := slices.AppendSeq(slices.Collect(maps.Keys(c.spec.Headers)), maps.Keys(op.Headers))
-		r.http = &api.HTTP{Port: cmp.Or(op.Port, c.spec.PortOf(c.nodeData.Node)), Type: op.Type,
+		r.http = &api.HTTP{Port: c.spec.PortFor(op, c.nodeData.Node), Type: op.Type,
 			TLS: c.spec.TLS != nil && !op.Plaintext, Headers: collect.Distinct(headers)}
 	}
 	return r, err

@@ -2,6 +2,7 @@ package described
 
 import (
 	"errors"
+	"slices"
 	"strconv"
 
 	"github.com/raftcheck/raftcheck/harness/sut"
@@ -57,6 +58,10 @@ func (s *System) checkNodes() error {
 			"want one port, or one for %s", each)
 		errs.AddIf(len(k.Node.Data) > 1 && len(k.Node.Data) != s.layout.counts[i],
 			k.From.At("node").At("data"), "want one path, or one for %s", each)
+	}
+	for _, r := range s.spec.AllRequests() {
+		errs.AddIf(len(r.Ports) > 1 && !slices.Contains(s.layout.counts, len(r.Ports)), r.From.At("port"),
+			"want one port, or one for each node, as for the port of the file")
 	}
 	if err := errors.Join(errs...); err != nil {
 		return err

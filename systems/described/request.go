@@ -1,7 +1,6 @@
 package described
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -118,7 +117,7 @@ func (c *requestConn) roundTrip(
 func (c *requestConn) endpoint(
 	r *sysfile.OpSpec, n tmpl.Node,
 ) (endpoint transport.Endpoint, err error) {
-	endpoint.Addr = n.HostPort(cmp.Or(r.Port, c.spec.PortOf(n)))
+	endpoint.Addr = n.HostPort(c.spec.PortFor(r, n))
 	endpoint.DialTimeout = c.spec.DialTimeout()
 	if c.spec.TLS != nil && !r.Plaintext {
 		data := c.nodeData

@@ -2,12 +2,12 @@ package described
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"maps"
 	"slices"
 	"sync"
 
+	"github.com/raftcheck/raftcheck/harness/observe/exchange"
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/systems/described/internal/sysfile"
 	"github.com/raftcheck/raftcheck/systems/described/internal/tmpl"
@@ -23,13 +23,24 @@ type setup struct {
 
 	mu          sync.Mutex // guards the fields below
 	initialised bool       // all steps have succeeded
-	running     bool       // a call of initialise is sending requests
+	attempt     *attempt   // the attempt whose result initialise has yet to return, or nil
+	waitsFor    string     // the step that the attempt has reached, and its node
 	// the number of steps that have succeeded, counted once for each of their nodes
 	stepsDone int
 
 	nodes  []sut.Node        // including the nodes that may join later
 	kept   map[string]string // the latest values saved by "keep", by name
 	byNode map[string]*nodeSetup
+}
+
+// attempt sends the remaining steps of init. It outlives the status request that starts it, since a
+// step may take as long as the boot, and a store may send its response only once.
+type attempt struct {
+	cancel context.CancelFunc
+	done   chan struct{} // closed when the fields below are final
+
+	err       error
+	exchanges []exchange.Exchange
 }
 
 // nodeSetup is the state of init for one node. It differs between nodes because steps, such as a
@@ -87,6 +98,7 @@ func (s *setup) nodesFor(step *sysfile.InitSpec, all []sut.Node) []sut.Node {
 
 // initialise runs the remaining steps of init if n is the first node. A step that has succeeded is
 // not sent again: a store may refuse to be initialised twice, or return its credentials only once.
+// If ctx ends first, the steps go on, and the next call waits for them again.
 func (s *setup) initialise(ctx context.Context, n sut.Node) error {
 	nodes := s.layout.knownNodes()
 	if len(nodes) == 0 {
@@ -96,25 +108,61 @@ func (s *setup) initialise(ctx context.Context, n sut.Node) error {
 		nodes = nodes[len(nodes)-1:] // the load balancer stands in for all nodes
 	}
 	s.mu.Lock()
-	wasRunning, stepsDone := s.running, s.stepsDone
 	s.nodes = nodes
 	if s.initialNodes > 0 { // the other nodes have no process yet
 		nodes = nodes[:min(s.initialNodes, len(nodes))]
 	}
 	shouldRun := len(s.spec.Init) > 0 && !s.initialised && nodes[0] == n
-	s.running = wasRunning || shouldRun
+	if shouldRun && s.attempt == nil {
+		s.attempt = s.startAttempt(ctx, nodes, s.stepsDone)
+	}
+	a := s.attempt
 	s.mu.Unlock()
 	if !shouldRun {
 		return nil
 	}
-	if wasRunning {
-		return errors.New("the cluster is being initialised")
+	select {
+	case <-a.done:
+	case <-ctx.Done():
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		return fmt.Errorf("initialise the cluster: %s: no response yet: %w", s.waitsFor, ctx.Err())
 	}
-	err := s.continueSetup(ctx, nodes, stepsDone)
+	if observe := exchange.Observer(ctx); observe != nil {
+		for _, e := range a.exchanges {
+			observe(e)
+		}
+	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.running, s.initialised = false, err == nil
-	return err
+	if s.attempt == a {
+		s.attempt, s.initialised = nil, a.err == nil
+	}
+	return a.err
+}
+
+// startAttempt runs [setup.continueSetup] until it returns, or until [setup.stop] is called.
+func (s *setup) startAttempt(ctx context.Context, nodes []sut.Node, skip int) *attempt {
+	a := &attempt{done: make(chan struct{})}
+	ctx, a.cancel = context.WithCancel(exchange.WithObserver(context.WithoutCancel(ctx),
+		func(e exchange.Exchange) { a.exchanges = append(a.exchanges, e) }))
+	go func() {
+		defer close(a.done)
+		defer a.cancel()
+		a.err = s.continueSetup(ctx, nodes, skip)
+	}()
+	return a
+}
+
+// stop ends the current attempt, if there is one.
+func (s *setup) stop() {
+	s.mu.Lock()
+	a := s.attempt
+	s.mu.Unlock()
+	if a != nil {
+		a.cancel()
+		<-a.done
+	}
 }
 
 // continueSetup sends the steps of init, except for the first skip steps.
@@ -124,10 +172,13 @@ func (s *setup) continueSetup(ctx context.Context, nodes []sut.Node, skip int) e
 			if skip--; skip >= 0 {
 				continue
 			}
+			name := fmt.Sprintf("%s, for %s", step.From.Position(), n.ID)
+			s.mu.Lock()
+			s.waitsFor = name
+			s.mu.Unlock()
 			resp := s.sendStep(ctx, step, n, nodes)
 			if resp.err != nil {
-				return fmt.Errorf("initialise the cluster: %s, for %s: %w", step.From.Position(), n.ID,
-					resp.err)
+				return fmt.Errorf("initialise the cluster: %s: %w", name, resp.err)
 			}
 			s.mu.Lock()
 			s.recordSuccess(step, i, n, resp.kept)

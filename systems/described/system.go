@@ -118,4 +118,7 @@ func (s *System) Dial(_ context.Context, n sut.Node) (sut.Conn, error) {
 
 // CloseIdle ends the programs and connections that the system keeps between calls. It is for
 // raftcheck's client driver, whose process may outlive the run. The system remains usable.
-func (s *System) CloseIdle() { s.backend.closeIdle() }
+func (s *System) CloseIdle() {
+	s.requests.setup.stop()
+	s.backend.closeIdle()
+}

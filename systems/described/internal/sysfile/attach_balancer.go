@@ -47,7 +47,7 @@ func (s *Spec) addBalancerKinds() {
 	}
 	balancer := KindSpec{From: s.From, Name: "load-balancer", Count: 1, Votes: new(serverCount == 0),
 		Serves: new(true)}
-	if s.Status != nil && s.Status.Port == 0 { // a balancer may forward only its own port
+	if s.Status != nil && !s.Status.hasPort() { // a balancer may forward only its own port
 		balancer.Status = s.Status
 	}
 	s.Kinds = append(s.Kinds, balancer)

@@ -66,9 +66,9 @@ func (s *Spec) validateEndpoints(errs *Errors) {
 		addrs[addr], hosts[addr.Host] = true, true
 	}
 	for _, r := range s.AllRequests() {
-		errs.AddIf(r.Port != 0 && len(hosts) < len(addrs), r.From.At("port"),
+		errs.AddIf(r.hasPort() && len(r.Ports) == 1 && len(hosts) < len(addrs), r.From.At("port"),
 			"several endpoints share a host, where this port reaches only one node; "+
-				"remove this key, or give each node its own host")
+				"remove this key, list a port for each node, or give each node its own host")
 	}
 	errs.AddIf(nodes > 0 && a.Names != nil && len(a.Names) != nodes, at("names"),
 		"want one name for each of the %d endpoints", nodes)

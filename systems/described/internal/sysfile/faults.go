@@ -91,7 +91,7 @@ func (s *Spec) validateFaults(errs *Errors) {
 		errs.AddIf(s.Maintenance[task] != nil, a.From, "the name %q is already used by a maintenance "+
 			"task; rename the task", task)
 		if a.kinds() == nil {
-			errs.AddIf(!s.hasPort() && a.Port == 0, a.From,
+			errs.AddIf(!s.hasPort() && !a.hasPort(), a.From,
 				"a request needs the port on which nodes serve clients")
 			s.validateRequest(errs, &a.OpSpec)
 			continue

@@ -21,7 +21,16 @@ func (s *Spec) Votes(n tmpl.Node) bool {
 
 // PortOf returns the port on which a node serves clients; 0 if it has none.
 func (s *Spec) PortOf(n tmpl.Node) uint16 {
-	ports := s.KindOf(n).Ports
+	return cmp.Or(n.Port, s.portAmong(s.KindOf(n).Ports, n))
+}
+
+// PortFor returns the port of n that serves a request.
+func (s *Spec) PortFor(r *OpSpec, n tmpl.Node) uint16 {
+	return cmp.Or(s.portAmong(r.Ports, n), s.PortOf(n))
+}
+
+// portAmong returns the port of n, given the value of a key "port".
+func (s *Spec) portAmong(ports []uint16, n tmpl.Node) uint16 {
 	// If the Compose nodes have consecutive ports, a joining node continues the sequence.
 	count := len(ports)
 	areConsecutive := count > 1 && ports[count-1] == ports[count-2]+1
@@ -29,7 +38,7 @@ func (s *Spec) PortOf(n tmpl.Node) uint16 {
 	if s.Compose != nil && areConsecutive && joinsLater { // as in [deploy.Cluster.Spare]
 		return ports[count-1] + uint16(n.Number-count)
 	}
-	return cmp.Or(n.Port, ValueFor(n, ports))
+	return ValueFor(n, ports)
 }
 
 // ValueFor returns the element of list that applies to n. The list is empty, has one element for
@@ -161,6 +170,8 @@ func (s *Spec) hasPort() bool {
 
 func (k KindSpec) hasPort() bool { return len(k.Ports) > 0 && k.Ports[0] != 0 }
 
+func (o *OpSpec) hasPort() bool { return len(o.Ports) > 0 && o.Ports[0] != 0 }
+
 // validateKinds checks that each kind has the keys that it needs. The checks that depend on the
 // number of nodes are in package driver.
 func (s *Spec) validateKinds(errs *Errors) {
@@ -187,7 +198,7 @@ func (s *Spec) validateKinds(errs *Errors) {
 				"that run these nodes")
 			errs.AddIf(k.Count != 0, from.At("count"), "remove this key: the services set the count")
 		}
-		getsRequests := k.ServesClients() && s.Program == nil || k.Status != nil && k.Status.Port == 0
+		getsRequests := k.ServesClients() && s.Program == nil || k.Status != nil && !k.Status.hasPort()
 		needsPort := getsRequests && s.hasPort() && s.Attach == nil
 		errs.AddIf(needsPort && !k.hasPort(), from, "want the port of these nodes")
 		s.validatePrimary(errs, k, from)

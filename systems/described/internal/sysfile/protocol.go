@@ -41,7 +41,7 @@ func (s *Spec) validateProtocol(errs *Errors, r *OpSpec) {
 	selected := r.protocols()
 	errs.AddIf(len(selected) == 0, r.From, needsProtocol)
 	errs.AddIf(len(selected) > 1, r.From, "path, grpc, resp, sql: set only one of them")
-	errs.AddIf(!s.hasPort() && r.Port == 0 && s.Get == nil, r.From,
+	errs.AddIf(!s.hasPort() && !r.hasPort() && s.Get == nil, r.From,
 		"want \"port\" in this request or at the top level of the file")
 	for _, p := range selected {
 		errs.AddIf(p != HTTP && (r.Method != "" || r.Type != ""), r.From,

@@ -99,7 +99,7 @@ type OpSpec struct {
 	GRPC      string      `json:"grpc"`      // the name of a method; Body is its message in JSON
 	RESP      []tmpl.Text `json:"resp"`      // a command and its arguments
 	SQL       tmpl.Text   `json:"sql"`       // a statement
-	Port      uint16      `json:"port"`      // overrides the port of the file
+	Ports     []uint16    `json:"port"`      // overrides the ports of the file
 	Plaintext bool        `json:"plaintext"` // the request does not use the file's TLS
 
 	// Before lists the requests that are sent first.
