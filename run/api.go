@@ -44,7 +44,7 @@ func (s *Spec) addAPINames(h *history.Header) {
 		return
 	}
 	description := capability.Of(s.System).API
-	h.APIWrites = description.WriteNames()
+	h.APIWrites, h.APIInitSteps = description.WriteNames(), description.InitSteps
 	if s.Plan().IsStory() {
 		h.Functions = []string{api.Read}
 	}

@@ -28,7 +28,7 @@ const stepsCaption = "These steps need no raftcheck. Set the variables to the ad
 // faults and checkpoints. The steps are the lines of a shell script in which faults are comments. f
 // is the run's first finding. The result is nil for any other run, and for a long story.
 func storySteps(h *history.History, f finding) []string {
-	var s stepWriter
+	s := newStepWriter(h.Header.APIInitSteps)
 	var read api.Reading // the read of the current checkpoint that shows the finding
 	for op := range h.Ops.All() {
 		var fault timeline.FaultRecord
@@ -60,12 +60,23 @@ func storySteps(h *history.History, f finding) []string {
 
 // stepWriter collects the lines of [storySteps].
 type stepWriter struct {
-	lines  []string
-	writes int
-	leader string
+	lines    []string
+	preamble int // the number of lines about the setup
+	writes   int
+	leader   string
 	// command is the latest step if that is a write, and repeats is how often it was sent in a row.
 	command string
 	repeats int
+}
+
+func newStepWriter(initSteps int) *stepWriter {
+	s := &stepWriter{}
+	if initSteps > 0 {
+		s.comment(`First set up the cluster with the %s under "init" in the system file.`,
+			phrase.Count(initSteps, "step"))
+	}
+	s.preamble = len(s.lines)
+	return s
 }
 
 func (s *stepWriter) finish(f finding) []string {
@@ -87,7 +98,7 @@ func (s *stepWriter) addLeader(node string) {
 	switch s.leader {
 	case node: // no change
 	case "": // the first status may come after the first writes
-		s.lines = slices.Insert(s.lines, 0, "# "+text)
+		s.lines = slices.Insert(s.lines, s.preamble, "# "+text)
 	default:
 		s.comment("%s", text)
 	}
@@ -137,6 +148,13 @@ func (s *stepWriter) addWrite(op *history.Op) {
 		return
 	}
 	response := cmp.Or(op.Error, fmt.Sprint(result.Status, " ", string(result.Body)))
+	if details := result.HTTP; details != nil && details.Polled != "" {
+		get := *details
+		get.Type = ""
+		s.comment("After the next request gets status 202, poll its result until %s, as with: %s",
+			cmp.Or(get.Until, "the status is not 202"),
+			commandOf(result.Request, "GET "+get.Polled, &get, variableOf(cmp.Or(op.ServedBy, op.Node))))
+	}
 	s.lines = append(s.lines, command)
 	s.writes++
 	s.comment("-> %s", phrase.Truncate(response, maxStepResponse))
@@ -177,11 +195,20 @@ func commandOf(r api.Request, sent string, details *api.HTTP, address string) st
 	}
 	command := fmt.Sprintf(`curl -gL -X %s "%s://%s:%d"%s`, shell.Quote(method), scheme, address,
 		details.Port, shell.Quote(path))
-	if details.Type != "" {
-		command += " -H " + shell.Quote("Content-Type: "+details.Type)
+	if details.SkipVerify {
+		command += " -k"
 	}
-	for _, name := range details.Headers { // their values may be secrets
-		command += fmt.Sprintf(` -H %s"%s"`, shell.Quote(name+": "), variableOf(name))
+	// A header overrides the type. An empty type keeps curl from sending a body as a form.
+	isType := func(name string) bool { return strings.EqualFold(name, "Content-Type") }
+	if (details.Type != "" || body != "") && !slices.ContainsFunc(details.Headers, isType) {
+		command += " -H " + shell.Quote(strings.TrimSpace("Content-Type: "+details.Type))
+	}
+	for _, name := range details.Headers {
+		if value, isArgument := details.Arguments[name]; !isArgument { // it may be a secret
+			command += fmt.Sprintf(` -H %s"%s"`, shell.Quote(name+": "), variableOf(name))
+		} else if value != "" {
+			command += " -H " + shell.Quote(name+": "+value)
+		}
 	}
 	if body != "" {
 		command += " --data-raw " + shell.Quote(body)

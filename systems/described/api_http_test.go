@@ -2,6 +2,7 @@ package described
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
 	"io"
 	"net/http"
@@ -127,5 +128,18 @@ func TestAWriteThatIsPolledUntilItsEndIsUnknown(t *testing.T) {
 	r, err := conn.(api.Sender).SendRequest(ctx, api.Request{Name: "w"})
 	if err == nil || sut.Definite(err) || r.Sent != "PUT /q" {
 		t.Errorf("got the error %v for %q, want an unknown outcome of the write", err, r.Sent)
+	}
+}
+
+func TestAResultHasWhatCurlNeeds(t *testing.T) {
+	s := open(t, apiFile(`{method: PUT, path: /q, poll: {until: "{{.Body}}"},
+      headers: {A: "<$name>", B: $size?, C: secret, D: "$name {{.Node.ID}}"}}`), nil)
+	conn, _ := serveScript(t, s, "202 /t", "200 - done")
+	r, err := conn.(api.Sender).SendRequest(t.Context(),
+		api.Request{Name: "w", Args: map[string]json.RawMessage{"name": api.Quote("a")}})
+	want := &api.HTTP{Port: s.spec.Ports[0], Headers: []string{"A", "B", "C", "D"},
+		Arguments: map[string]string{"A": "<a>", "B": ""}, Polled: "/t", Until: "{{.Body}}"}
+	if diff := cmp.Diff(r.HTTP, want); err != nil || diff != "" {
+		t.Errorf("got the error %v, and (-got +want):\n%s", err, diff)
 	}
 }

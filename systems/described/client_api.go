@@ -90,8 +90,9 @@ func (c *client) SendRequest(ctx context.Context, r api.Request) (api.Result, er
 	resp, err := c.callAPI(ctx, call)
 	result := api.Result{Request: r, Sent: phrase.Truncate(resp.sent, maxSentText),
 		Captured: map[string][]json.RawMessage{}}
-	if result.Sent == resp.sent {
+	if result.Sent == resp.sent && resp.http != nil {
 		result.HTTP = resp.http
+		result.HTTP.Arguments = spec.HeaderArguments(r.Args)
 	}
 	if isRead && errors.Is(err, httpbody.ErrTooLarge) { // the limit is ours, so this is no error
 		result.Digest = api.Unread
@@ -123,6 +124,10 @@ func (c *requestCaller) callAPI(ctx context.Context, call apiCall) (r apiRespons
 		headers := slices.AppendSeq(slices.Collect(maps.Keys(c.spec.Headers)), maps.Keys(op.Headers))
 		r.http = &api.HTTP{Port: c.spec.PortFor(op, c.nodeData.Node), Type: op.Type,
 			TLS: c.spec.TLS != nil && !op.Plaintext, Headers: collect.Distinct(headers)}
+		r.http.SkipVerify = r.http.TLS && c.spec.AcceptsAnyCertificate()
+		if resp.accepted != nil {
+			r.http.Polled, r.http.Until = resp.polledPath, op.Polling.Until.Source()
+		}
 	}
 	return r, err
 }

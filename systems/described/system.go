@@ -61,8 +61,8 @@ func New(ref sut.Ref) (*System, error) {
 		launcher: program.Launcher{Attached: spec.Attach != nil, Dir: l.dir}}
 	if spec.Attach != nil {
 		s.scope.choosePrefix()
-	} else {
-		s.api = spec.API.Description()
+	} else if s.api = spec.API.Description(); s.api != nil {
+		s.api.InitSteps = len(spec.Init)
 	}
 	if s.requests, err = newRequestBackend(ref, l, s.scope); err != nil {
 		return nil, err

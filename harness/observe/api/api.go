@@ -36,6 +36,8 @@ type Description struct {
 	Writes, Reads []Template
 	// Settle is how long the state may change by itself after a write, as when an object expires.
 	Settle time.Duration
+	// InitSteps is the number of requests that set up the cluster first.
+	InitSteps int
 }
 
 // AnsweredBy returns the nodes that answer the named read.
@@ -166,9 +168,17 @@ type Result struct {
 type HTTP struct {
 	Port uint16 `json:"port"`
 	TLS  bool   `json:"tls,omitempty"`
-	Type string `json:"type,omitempty"`
+	// SkipVerify says that any certificate was accepted.
+	SkipVerify bool   `json:"skip_verify,omitempty"`
+	Type       string `json:"type,omitempty"`
 	// Headers has only the names of the headers, since their values may be secrets.
 	Headers []string `json:"headers,omitempty"`
+	// Arguments has the values of those Headers that carry arguments and have no template.
+	Arguments map[string]string `json:"arguments,omitempty"`
+	// Polled is the path that was polled after status 202. Until is the condition that ends the
+	// polling, or "" for any other status.
+	Polled string `json:"polled,omitempty"`
+	Until  string `json:"until,omitempty"`
 }
 
 // Sender is a connection that can send the requests of a [Description].

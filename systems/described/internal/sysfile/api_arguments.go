@@ -197,6 +197,23 @@ func (a *APISpec) Fill(r *APIRequest, args map[string]json.RawMessage) (*OpSpec,
 	return op, body
 }
 
+// HeaderArguments returns the values of the headers of r that carry arguments. A header that is
+// left out has the value "". The result lacks headers with a template, which may print a secret.
+func (r *APIRequest) HeaderArguments(args map[string]json.RawMessage) map[string]string {
+	values := map[string]string{}
+	for name, t := range r.Headers {
+		hasArgument := false
+		filled := filler{func(name string, _ bool) json.RawMessage {
+			hasArgument = true
+			return args[name]
+		}}.template(t, unescaped)
+		if hasArgument && !anyTemplate.MatchString(t.Source()) {
+			values[name], _ = filled.Render(nil) // it only prints literals
+		}
+	}
+	return values
+}
+
 // params returns the parameters of r. A parameter is named after its pool, with an optional number:
 // $queue and $queue2 are two arguments from the pool "queue". Pool is "" if there is no such pool.
 func (r *APIRequest) params(pools []string) (all []api.Param) {
