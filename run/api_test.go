@@ -7,6 +7,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -20,6 +21,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/observe/api"
 	"github.com/raftcheck/raftcheck/harness/store"
 	"github.com/raftcheck/raftcheck/nemesis"
+	"github.com/raftcheck/raftcheck/report/runreport"
 	"github.com/raftcheck/raftcheck/workloads"
 )
 
@@ -230,6 +232,40 @@ func TestAStoreThatNeverSettlesIsUnknown(t *testing.T) {
 	got := resultNamed(res, api.SameResponses).Reason
 	if res.Verdict != check.Unknown || !strings.Contains(got, "version never settled: stats.now") {
 		t.Errorf("got %v: %s", res.Verdict, got)
+	}
+}
+
+func TestARunThatWaitsNamesTheReadAndTheRule(t *testing.T) {
+	const advice = "the order of tags varied; if that is no bug, add unordered: [tags] to the read"
+	turns := 0
+	s := &listStore{respond: func(s *listStore, c listCall) (any, error) {
+		if c.Name != "version" {
+			return c.correct, nil
+		}
+		tags := []int{1, 2, 3}
+		isRecent := len(s.items) > 0 && time.Since(s.items[len(s.items)-1].added) < 10*time.Second
+		if c.node == "n3" && isRecent {
+			turns++
+			tags = [][]int{{2, 1, 3}, {3, 2, 1}}[turns%2]
+		}
+		return map[string]any{"tags": tags}, nil
+	}}
+	var res Result
+	var wasShown atomic.Bool
+	spec := listSpec(t, s, api.Workload, 1)
+	synctest.Test(t, func(t *testing.T) {
+		res = Do(t.Context(), Request{Spec: spec, Watch: Watch{OnActivity: func(text string) {
+			wasShown.CompareAndSwap(false, strings.Contains(text, "version to settle: "+advice))
+		}}})
+	})
+	var summary strings.Builder
+	if err := res.Report.WriteText(&summary, runreport.Options{Brief: true}); err != nil {
+		t.Fatal(err)
+	}
+	text := strings.Join(strings.Fields(summary.String()), " ")
+	if res.Verdict != check.Valid || !wasShown.Load() ||
+		!strings.Contains(text, "for the read version, since "+advice) {
+		t.Errorf("shown as progress: %v; the summary is:\n%s", wasShown.Load(), &summary)
 	}
 }
 

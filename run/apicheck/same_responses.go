@@ -42,7 +42,7 @@ func (SameResponses) Check(_ context.Context, in *check.Input) check.Result {
 	}
 	res.Summary = fmt.Sprintf("%s compared between nodes at %s", phrase.Count(compared, "response"),
 		phrase.Count(len(t.checkpoints), "checkpoint")) + listed("; not compared: ", t.notCompared())
-	res.Notes = t.skippedCheckpoints()
+	res.Notes = append(t.skippedCheckpoints(), t.waits()...)
 	t.addDoubts(&res)
 	if compared == 0 && res.Reason == "" {
 		res.Validity = check.NotObservable
@@ -132,6 +132,28 @@ func (t *table) skippedCheckpoints() []string {
 	}
 	return []string{"The nodes were not compared at " + phrase.List(times) + ", since " +
 		string(unsettled) + "."}
+}
+
+// waits returns a note for each read that has kept a checkpoint waiting, unless its difference has
+// lasted: a finding describes that.
+func (t *table) waits() (notes []string) {
+	for _, name := range t.in.Promises.APIReads {
+		varied, longest := api.Variation{}, time.Duration(0)
+		for _, r := range t.rows() {
+			if r.Name != name || r.doubt == "" && len(r.Fields()) > 0 {
+				continue
+			}
+			longest = max(longest, r.Waited)
+			for path, onlyOrder := range r.Varied {
+				varied.Add(path, onlyOrder)
+			}
+		}
+		if len(varied) > 0 {
+			notes = append(notes, fmt.Sprintf("A checkpoint waited %d s for the read %s, since %s.",
+				longest/time.Second, name, varied))
+		}
+	}
+	return notes
 }
 
 // differenceFinding describes a row in which nodes differ.

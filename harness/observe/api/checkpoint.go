@@ -72,6 +72,10 @@ type Reading struct {
 	// Drift is set if the response changed by itself after all nodes had agreed on it, as when an
 	// object expires. It is the time from the last write to the last such change.
 	Drift time.Duration `json:"drift_ns,omitempty"`
+	// Waited is how long the checkpoint repeated the read, and Varied has the fields that differed
+	// meanwhile. Both are set only after a noticeable wait, and no verdict depends on them.
+	Waited time.Duration `json:"waited_ns,omitempty"`
+	Varied Variation     `json:"varied,omitempty"`
 }
 
 // Reply is a response, or an error, with the nodes that gave it.

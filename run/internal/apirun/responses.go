@@ -51,7 +51,8 @@ func (c *requests) reads() (all []*repeatedRead) {
 	for _, request := range c.API.CheckpointReads() {
 		if !c.restless[request.Name] {
 			all = append(all, &repeatedRead{Reading: api.Reading{Request: request,
-				MustBeAnswered: c.API.MustBeAnswered(request), Rules: c.API.RulesOf(request.Name)}})
+				MustBeAnswered: c.API.MustBeAnswered(request), Rules: c.API.RulesOf(request.Name)},
+				varied: api.Variation{}})
 		}
 	}
 	return all
@@ -106,7 +107,11 @@ type repeatedRead struct {
 	changedAt time.Duration // when the replies last changed
 	hasAgreed bool          // some round has shown no difference
 	isDecided bool
+	varied    api.Variation // in all rounds
 }
+
+// noticeableWait is the time from which a run explains why a checkpoint repeats a read.
+const noticeableWait = 2 * time.Second
 
 // stallLimit returns how long a difference must last before a lagging replica cannot explain it.
 func (c *requests) stallLimit() time.Duration {
@@ -125,19 +130,34 @@ func (c *requests) readUntilStable(
 	if err := c.awaitQuiet(ctx); err != nil {
 		return err
 	}
-	limit, pending := c.Times.CatchUpWait(), slices.Clone(reads)
-	return c.RepeatUntil(ctx, c.Now()+limit, func() bool {
+	began, limit, pending := c.Now(), c.Times.CatchUpWait(), slices.Clone(reads)
+	return c.RepeatUntil(ctx, began+limit, func() bool {
 		c.round(ctx, pending, followsWrites)
+		for _, r := range pending {
+			if waited := c.Now() - began; waited >= noticeableWait && len(r.varied) > 0 {
+				r.Waited, r.Varied = waited, r.varied
+			}
+		}
 		pending = slices.DeleteFunc(pending, func(r *repeatedRead) bool {
 			return r.isDecided && len(r.Fields()) == 0
 		})
 		i := slices.IndexFunc(pending, func(r *repeatedRead) bool { return !r.isDecided })
 		if i >= 0 {
-			c.Stopwatch.Doing(timing.Waiting(limit, "the responses to "+pending[i].Name+" to settle"))
+			c.Stopwatch.Doing(timing.Waiting(limit, awaited(pending[i:])))
 		}
 		crashedBeforeHeal := len(c.Crashed()) > 0 && !c.State().Healed
 		return i < 0 || crashedBeforeHeal
 	})
+}
+
+// awaited says what a checkpoint waits for. The first of reads is undecided.
+func awaited(reads []*repeatedRead) string {
+	for _, r := range reads {
+		if !r.isDecided && r.Waited > 0 {
+			return r.Name + " to settle: " + r.Varied.String()
+		}
+	}
+	return "the responses to " + reads[0].Name + " to settle"
 }
 
 // round sends each read to the nodes once, and compares the replies.
@@ -171,6 +191,9 @@ func (c *requests) round(ctx context.Context, reads []*repeatedRead, followsWrit
 			if read.hasAgreed && followsWrites && change != api.OtherResponders {
 				next.Drift = c.Now() - c.lastWrite
 			}
+		}
+		if read.changedAt >= began { // the replies are new
+			c.comparer.AddVariation(read.varied, append(read.Responses(), next.Responses()...))
 		}
 		next.Unchanged = max(began-read.changedAt, 0)
 		read.Reading = next
