@@ -33,6 +33,7 @@ func AddAPI(path string, descriptions []string) (summary string, _ error) {
 	if !file.Has("status") && !file.Has("get") {
 		text += d.Status + "\n"
 	}
+	text += d.LoginKeys(file.Has("headers") || file.Has("options") || file.Has("init"))
 	if added, err := yamldoc.Parse(path, text+d.Section); err != nil || !added.Has("api") {
 		return "", fmt.Errorf("%s: the draft does not fit at the end of this file; %s", path, byHand)
 	}

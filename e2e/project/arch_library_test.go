@@ -9,7 +9,7 @@ var libraries = map[string]string{
 	"campaign":              "gofrs/flock shirou/gopsutil/v4/cpu",
 	"command":               "spf13/pflag gofrs/flock goccy/go-yaml invopop/jsonschema",
 	"run":                   "spf13/pflag gofrs/flock goccy/go-yaml moby/sys/atomicwriter",
-	"command/scaffold/apidraft": `getkin/kin-openapi go.yaml.in/yaml
+	"command/scaffold/apidraft": `go.yaml.in/yaml
 		bufbuild/protocompile google.golang.org/protobuf/`,
 	"harness/cluster/attach": "gofrs/flock moby/sys/atomicwriter shirou/gopsutil/v4/process",
 	"harness/cluster/docker": `containerd/errdefs distribution/reference docker/ gofrs/flock

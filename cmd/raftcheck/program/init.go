@@ -114,7 +114,7 @@ func initSystem(cmd *cobra.Command, args []string, system string) (err error) {
 		fmt.Fprintln(cmd.ErrOrStderr(), draft.Summary)
 	}
 	if len(sources) == 0 {
-		_, err = fmt.Fprint(cmd.OutOrStdout(), draft.Section)
+		_, err = fmt.Fprint(cmd.OutOrStdout(), draft.LoginKeys(true)+draft.Section)
 		return err
 	}
 	return scaffold.Write(cmd.Context(), cmd.OutOrStdout(), sources[0], draft)

@@ -34,11 +34,11 @@ func draftOf(t *testing.T, files ...string) (string, error) {
 		return "", err
 	}
 	cfg := config.Default()
-	cfg.System = save("store.yaml", "name: store\nport: 80\n"+d.Status+d.Section)
+	cfg.System = save("store.yaml", "name: store\nport: 80\n"+d.Status+d.LoginKeys(false)+d.Section)
 	if _, _, err := (catalog.Catalog{}).ChooseSystem(&cfg); err != nil {
 		t.Fatalf("%v in\n%s", err, d.Section)
 	}
-	return d.Summary + "\n" + d.Section, nil
+	return d.Summary + "\n" + d.LoginKeys(false) + d.Section, nil
 }
 
 func wantLines(t *testing.T, draft string, err error, lines ...string) {
@@ -71,7 +71,8 @@ paths:
       responses: {200: {description: ok}}
   /hooks:
     put:
-      parameters: [{name: b, in: body, schema: {properties: {callbackUrl: {type: string}}}}]
+      parameters:
+      - {name: b, in: body, schema: {required: [callbackUrl], properties: {callbackUrl: {}}}}
       responses: {200: {description: ok}}
   /peers: {post: {responses: {200: {description: ok}}}}
   /shutdown: {post: {responses: {200: {description: ok}}}}
@@ -92,12 +93,12 @@ func TestADraftFromSwagger(t *testing.T) {
 	asOnWindows := "\ufeff" + strings.ReplaceAll(swagger, "\n", "\r\n")
 	for _, text := range []string{swagger, asOnWindows} {
 		got, err := draftOf(t, "api.yaml", text)
-		wantLines(t, got, err, `kind: [oak, "no"]`, "count: [3, 4, 5, 8]", "place: [$park]",
-			"{method: POST, path: /v1/trees, json: {height: $count, parent: $parent?, place: $place?}, "+
+		wantLines(t, got, err, `kind: [oak, "no"]`, "height: [3, 4, 5, 8]", "place: [$park]",
+			"{method: POST, path: /v1/trees, json: {height: $height, parent: $parent?, place: $place?}, "+
 				"capture: {tree: id}}",
 			"fell: {method: DELETE, path: /v1/trees/$tree}",
 			"get-v1-trees: {path: /v1/trees, query: {kind: $kind?}}",
-			"json: {callbackUrl: $name?}} # it takes a URL or a command",
+			"json: {callbackUrl: $name}} # it takes a URL or a command",
 			"/v1/peers} # it may change the members", "/v1/shutdown} # it may stop a node",
 			"/v1/password} # it may change the login", "/v1/watch} # it streams")
 		if _, reads, _ := strings.Cut(got, "  reads:"); strings.Contains(reads, "dequeue") {
@@ -129,8 +130,8 @@ enum Size { SMALL = 0; LARGE = 1; }
 func TestADraftFromProtoFiles(t *testing.T) {
 	got, err := draftOf(t, "shop.proto", service, "item.proto", item)
 	wantLines(t, got, err, "protos: [shop.proto]", "size: [SMALL, LARGE]",
-		"tags: [{alpha: true}, {beta: false}]",
-		"json: {id: $item?, key: $bytes, size: $size?, tags: $tags?}, capture: {item: id}}",
+		"tags: [{alpha: true}]",
+		"json: {id: $id, key: $byte, size: $size?, tags: $tags?}, capture: {item: id}}",
 		"item-drop: {grpc: shop.Shop/ItemDrop, json: {id: $item, at: $time?, force: $force?}}",
 		"force: [{}]", "# it streams")
 	got, err = draftOf(t, "shop.proto", service)
@@ -149,9 +150,9 @@ func TestOnlyLocalReferencesAreRead(t *testing.T) {
 	wantLines(t, got, err, "put-a: {method: PUT, path: /a, json: $flag}")
 	for _, text := range []string{fmt.Sprintf(description, server.URL+"/b.yaml"),
 		strings.Replace(swagger, "#/definitions/Tree", server.URL+"/b.yaml", 1)} {
-		if _, err := draftOf(t, "api.yaml", text); err == nil ||
-			!strings.Contains(err.Error(), "fetches nothing") {
-			t.Errorf("got %v", err)
+		if got, err := draftOf(t, "api.yaml", text); !strings.Contains(fmt.Sprint(got, err),
+			"fetches nothing") {
+			t.Errorf("got %s, %v", got, err)
 		}
 	}
 }

@@ -4,12 +4,10 @@ import "fmt"
 
 const (
 	// maxValues bounds the work of a draft. References and aliases let a few lines stand for any
-	// number of values, so each value counts whenever it is copied or visited. An API with 4,500
-	// operations in 23 MB is within it.
-	maxValues = 4_000_000
-	// A text counts as one more value for each valueBytes. An object of a description counts as
-	// objectValues, since it may become a large struct.
-	valueBytes, objectValues = 64, 8
+	// number of values, so each value counts whenever it is copied or visited.
+	maxValues = 20_000_000
+	// A text counts as one more value for each valueBytes, and a part of a request as partValues.
+	valueBytes, partValues = 16, 8
 )
 
 // budget counts the values of a draft. The zero value is unspent.
@@ -24,8 +22,8 @@ func (b *budget) spend(values int) bool {
 
 // fieldsOf returns the fields of s for a visit, or nil if the budget does not cover them.
 func (b *budget) fieldsOf(s *shape) []field {
-	for _, f := range s.fields {
-		if !b.spend(1 + len(f.name)/4) { // splitting a name into words is slow
+	for _, f := range s.flat(b).fields {
+		if !b.spend(partValues + len(f.name)/4) { // splitting a name into words is slow
 			return nil
 		}
 	}

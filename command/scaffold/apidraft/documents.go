@@ -1,159 +1,204 @@
 package apidraft
 
 import (
+	"bytes"
 	"encoding/json"
+	"errors"
 	"fmt"
-	"maps"
 	"net/url"
 	"path/filepath"
-	"regexp"
-	"slices"
 	"strconv"
 	"strings"
 
-	"github.com/getkin/kin-openapi/openapi3"
 	"go.yaml.in/yaml/v4"
 
 	"github.com/raftcheck/raftcheck/internal/files/yamldoc"
 )
 
-// maxNesting bounds the nesting of a file, since the library decodes each level anew.
-const maxNesting = 200
-
-// keyPairs is the number of pairs of keys in a map that count as one value. The library compares
-// all of them.
-const keyPairs = 256
-
-// documents reads the files of an OpenAPI description. The library cannot be stopped once it has a
-// file, so documents first spends the budget on what the library will build from it.
-type documents struct {
-	*budget
-	byPath map[string]*document
-	open   map[string]bool // the references that are being followed
+// node is a value in an OpenAPI file. Its methods accept nil, and values of another type than the
+// standard says, so that a mistake spoils only the operation that it is in.
+type node struct {
+	file   string
+	scalar any      // a string, a bool, a json.Number or nil
+	keys   []string // of a map in the order of the file, or the indexes of a list
+	byKey  map[string]*node
+	isList bool
 }
 
-// document is a file of a description.
-type document struct {
-	path, text string
-	root       any
-	err        error // counts only if the library asks for the file
+func (n *node) add(key string, value *node) {
+	if n.byKey[key] == nil {
+		n.keys = append(n.keys, key)
+	}
+	n.byKey[key] = value
 }
 
-// read returns the file at path.
-func (all documents) read(path string) *document {
-	path = filepath.Clean(path)
-	if d := all.byPath[path]; d != nil {
-		return d
-	}
-	d := &document{path: path}
-	all.byPath[path] = d
-	if d.text, d.err = yamldoc.ReadLargeText(path, maxFileBytes); d.err != nil {
-		return d
-	}
-	if json.Unmarshal([]byte(d.text), &d.root) != nil {
-		d.err = yaml.Unmarshal([]byte(d.text), &d.root) // which limits the number of aliases
-	}
-	if d.err != nil {
-		d.err = fmt.Errorf("%s: %w", path, d.err)
-	} else if keys, ok := all.expand(d, d.root, 0); !ok {
-		d.err = all.check(path + ": " + strings.Join(keys[:min(len(keys), 3)], "."))
-	}
-	return d
-}
-
-// readReferenced returns the file that a $ref names.
-func (all documents) readReferenced(_ *openapi3.Loader, location *url.URL) ([]byte, error) {
-	if location.Host != "" || location.Scheme != "" {
-		return nil, fmt.Errorf("a $ref names %s, and raftcheck fetches nothing; save that file beside "+
-			"the description, and change the $ref", location.Redacted())
-	}
-	d := all.read(filepath.FromSlash(location.Path))
-	return []byte(d.text), d.err
-}
-
-// expand spends the budget on v, a value in d. If that is not enough, it returns the keys that lead
-// to the place where the budget ended.
-func (all documents) expand(d *document, v any, depth int) (keys []string, ok bool) {
-	if depth > maxNesting {
-		return nil, all.spend(maxValues + 1)
-	}
-	if text, isText := v.(string); isText {
-		return nil, all.spend(1 + len(text)/valueBytes)
-	}
-	parts := partsOf(v)
-	if _, isList := v.([]any); !isList {
-		all.spend(len(parts) * len(parts) / keyPairs)
-	}
-	if ref, isRef := parts["$ref"].(string); isRef && !all.follow(d, ref) {
-		return nil, false
-	}
-	for _, key := range slices.Sorted(maps.Keys(parts)) {
-		all.spend(len(key) / valueBytes)
-		if keys, ok := all.expand(d, parts[key], depth+1); !ok {
-			return slices.Insert(keys[:min(len(keys), 3)], 0, key), false
+// at returns the value at the end of some keys, or nil.
+func (n *node) at(keys ...string) *node {
+	for _, key := range keys {
+		if n != nil {
+			n = n.byKey[key]
 		}
 	}
-	if parts == nil {
-		return nil, all.spend(1)
-	}
-	return nil, all.spend(objectValues)
+	return n
 }
 
-// partsOf returns the values of a map by key, or of a list by index. It returns nil for a scalar.
-func partsOf(v any) map[string]any {
-	parts := map[string]any{}
-	switch v := v.(type) {
-	case map[string]any:
-		return v
-	case map[any]any:
-		for key, value := range v {
-			parts[fmt.Sprint(key)] = value
-		}
-	case []any:
-		for i, value := range v {
-			parts[strconv.Itoa(i)] = value
-		}
-	default:
+// all yields the entries of a map or a list.
+func (n *node) all(yield func(string, *node) bool) {
+	for i := 0; n != nil && i < len(n.keys) && yield(n.keys[i], n.byKey[n.keys[i]]); {
+		i++
+	}
+}
+
+// text returns a scalar as it is written, or "".
+func (n *node) text() string {
+	if n == nil || n.scalar == nil {
+		return ""
+	}
+	return fmt.Sprint(n.scalar)
+}
+
+// value returns n as JSON's types, cut off below depth levels.
+func (n *node) value(b *budget, depth int) any {
+	if n == nil || depth == 0 || !b.spend(1+len(n.text())/valueBytes) {
 		return nil
 	}
-	return parts
+	elements, members := []any{}, map[string]any{}
+	for key, child := range n.all {
+		b.spend(len(key) / valueBytes)
+		members[key] = child.value(b, depth-1)
+		elements = append(elements, members[key])
+	}
+	switch {
+	case n.isList:
+		return elements
+	case n.byKey != nil:
+		return members
+	}
+	return n.scalar
 }
 
-// sharedTarget matches the places that OpenAPI defines. The library builds such a target once, and
-// any other target anew for each reference.
-var sharedTarget = regexp.MustCompile(`^/(paths|components/(schemas|parameters|responses|` +
-	`requestBodies|headers|examples|links|callbacks|pathItems))/[^/]+(/(get|put|post|patch|delete|` +
-	`requestBody|schema|items|(properties|content|responses|headers|parameters|\w{3}Of)/[^/]+))*$`)
+// documents reads the files of an OpenAPI description.
+type documents struct {
+	*budget
+	byPath map[string]*node
+}
 
-// swaggerPlaces converts a reference within a Swagger file to OpenAPI 3.
-var swaggerPlaces = strings.NewReplacer("#/definitions/", "#/components/schemas/",
-	"#/parameters/", "#/components/parameters/", "#/responses/", "#/components/responses/")
+// read returns the content of a file.
+func (all documents) read(path string) (*node, error) {
+	if root := all.byPath[path]; root != nil {
+		return root, nil
+	}
+	text, err := yamldoc.ReadLargeText(path, maxFileBytes)
+	if err != nil {
+		return nil, err
+	}
+	if data := []byte(text); json.Valid(data) { // not all JSON is YAML
+		dec := json.NewDecoder(bytes.NewReader(data))
+		dec.UseNumber()
+		all.byPath[path] = fromJSON(path, dec)
+		return all.byPath[path], nil
+	}
+	var doc yaml.Node
+	all.byPath[path] = &node{}
+	if err := yaml.Unmarshal([]byte(text), &doc); err != nil {
+		return nil, fmt.Errorf("%s: %w", path, err)
+	}
+	all.byPath[path] = all.fromYAML(path, &doc, map[*yaml.Node]*node{})
+	return all.byPath[path], all.check(path)
+}
 
-// follow spends the budget on the target of a $ref in d, and reports whether that was enough. It
-// leaves invalid references to the library.
-func (all documents) follow(d *document, ref string) bool {
-	if strings.HasPrefix(ref, "#") && partsOf(d.root)["swagger"] != nil {
-		ref = swaggerPlaces.Replace(ref)
+// fromJSON returns the next value of a decoder, whose input is valid.
+func fromJSON(file string, dec *json.Decoder) *node {
+	token, _ := dec.Token()
+	if _, opens := token.(json.Delim); !opens {
+		return &node{scalar: token}
 	}
-	target, err := url.Parse(ref)
-	if err != nil || target.Host != "" || target.Scheme != "" {
-		return true
+	n := &node{file: file, byKey: map[string]*node{}, isList: token == json.Delim('[')}
+	for dec.More() {
+		var key any = len(n.keys)
+		if !n.isList {
+			key, _ = dec.Token()
+		}
+		n.add(fmt.Sprint(key), fromJSON(file, dec))
 	}
-	if path := filepath.FromSlash(target.Path); filepath.IsAbs(path) {
-		d = all.read(path)
-	} else if path != "" {
-		d = all.read(filepath.Join(filepath.Dir(d.path), path))
+	_, _ = dec.Token()
+	return n
+}
+
+// fromYAML converts a value. An alias shares the node of its anchor.
+func (all documents) fromYAML(file string, y *yaml.Node, anchors map[*yaml.Node]*node) *node {
+	n := &node{file: file, isList: y.Kind == yaml.SequenceNode}
+	if y.Anchor != "" {
+		anchors[y] = n
 	}
-	name := d.path + "#" + target.Fragment
-	if all.open[name] || sharedTarget.MatchString(target.Fragment) {
-		return all.spend(1)
+	switch tag := y.ShortTag(); {
+	case y.Kind == yaml.AliasNode:
+		return anchors[y.Alias]
+	case y.Kind == yaml.DocumentNode:
+		return all.fromYAML(file, y.Content[0], anchors)
+	case y.Kind != yaml.ScalarNode:
+		n.byKey = map[string]*node{}
+	case tag == "!!bool":
+		n.scalar = strings.EqualFold(y.Value, "true")
+	case tag != "!!str" && tag != "!!null" && json.Valid([]byte(y.Value)):
+		n.scalar = json.Number(y.Value)
+	case tag != "!!null":
+		n.scalar = y.Value
 	}
-	all.open[name] = true
-	defer delete(all.open, name)
-	v := d.root
-	for _, key := range strings.Split(strings.TrimSuffix(target.Fragment, "/"), "/")[1:] {
-		v = partsOf(v)[strings.ReplaceAll(strings.ReplaceAll(key, "~1", "/"), "~0", "~")]
+	for i, child := range y.Content {
+		switch value := all.fromYAML(file, child, anchors); {
+		case n.isList:
+			n.add(strconv.Itoa(i), value)
+		case i%2 == 1 && y.Content[i-1].Value == "<<":
+			all.merge(n, value)
+		case i%2 == 1:
+			n.add(y.Content[i-1].Value, value)
+		}
 	}
-	_, ok := all.expand(d, v, 0)
-	return ok
+	return n
+}
+
+// merge adds the entries that n lacks from a map, or from a list of maps.
+func (all documents) merge(n, from *node) {
+	for key, value := range from.all {
+		switch {
+		case !all.spend(partValues):
+			return
+		case from.isList && value != nil && !value.isList:
+			all.merge(n, value)
+		case n.byKey[key] == nil:
+			n.add(key, value)
+		}
+	}
+}
+
+// pointerEscapes decodes a key of a JSON pointer.
+var pointerEscapes = strings.NewReplacer("~1", "/", "~0", "~")
+
+// target returns what the $ref of n refers to.
+func (all documents) target(n *node) (*node, error) {
+	ref := n.at("$ref").text()
+	location, pointer, _ := strings.Cut(ref, "#")
+	to, err := url.Parse(location)
+	if err != nil || to.Host != "" || to.Scheme != "" {
+		return nil, errors.New("a $ref names a URL, and raftcheck fetches nothing; save that file " +
+			"beside the description, and change the $ref")
+	}
+	path := filepath.FromSlash(to.Path)
+	if path == "" {
+		path = n.file
+	} else if !filepath.IsAbs(path) {
+		path = filepath.Join(filepath.Dir(n.file), path)
+	}
+	found, err := all.read(path)
+	if unescaped, err := url.PathUnescape(pointer); err == nil {
+		pointer = unescaped
+	}
+	for _, key := range strings.Split(strings.TrimSuffix(pointer, "/"), "/")[1:] {
+		found = found.at(pointerEscapes.Replace(key))
+	}
+	if err == nil && found == nil {
+		err = fmt.Errorf("the $ref %.100q leads nowhere", ref)
+	}
+	return found, err
 }

@@ -47,8 +47,8 @@ func bury(rng *rand.Rand, v any) any {
 // schemaWith returns a schema that has v as a value, at some depth.
 func schemaWith(rng *rand.Rand, v any) members {
 	s := pick(rng, members{"example": v}, members{"example": v, "type": "object"},
-		members{"enum": []any{v}}, members{"enum": []any{"oak", v}}, members{"examples": []any{v}},
-		members{"default": v}, members{"const": v})
+		members{"enum": []any{"oak", v}}, members{"examples": []any{v}},
+		members{"default": v}, members{"const": []any{v}})
 	for range rng.IntN(4) {
 		s = pick(rng, members{"type": "array", "items": s}, members{"additionalProperties": s},
 			members{"allOf": []any{s}}, members{"oneOf": []any{s}}, members{"properties": members{"p": s}},
@@ -68,7 +68,7 @@ func TestNoDraftHasAHostFromItsDescription(t *testing.T) {
 		doc := members{"paths": members{"/a": members{"get": members{}, "put": members{}},
 			"/b/{p}": members{"put": op}}}
 		if rng.IntN(2) == 0 {
-			doc["swagger"], parameter["type"], parameter["enum"] = "2.0", "string", []any{host}
+			doc["swagger"], parameter["type"], parameter["enum"] = "2.0", "string", []any{"oak", host}
 			op["parameters"] = []any{parameter, members{"name": "b", "in": "body", "schema": schema}}
 		} else {
 			doc["openapi"], parameter["example"] = "3.1.0", bury(rng, host)
@@ -97,11 +97,12 @@ paths:
     put:
       parameters:
       - {name: q, in: query, schema: {enum: ["read:all", v1.2, a/b, "2020-01-02T03:04:05Z", 1.5]}}
-    post: {parameters: [{name: target, in: query, schema: {default: "https://shop.invalid"}}]}
+    post:
+      parameters: [{name: target, in: query, required: true, schema: {const: "https://a.invalid"}}]
 `)
 	wantLines(t, got, err, "to: [all]", `q: ["read:all", v1.2, a/b, "2020-01-02T03:04:05Z", 1.5]`,
 		"get-shop-v1-a: {path: /shop.v1/a, query: {to: $to?}}",
-		"{target: $name?}} # it takes a URL or a command")
+		"{target: $name}} # it takes a URL or a command")
 }
 
 func TestADraftHasNoValueFromAProtoFile(t *testing.T) {

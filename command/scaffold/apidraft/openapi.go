@@ -2,40 +2,41 @@ package apidraft
 
 import (
 	"cmp"
-	"encoding/json"
-	"errors"
 	"fmt"
-	"maps"
-	"net/http"
 	"net/url"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 
-	"github.com/getkin/kin-openapi/openapi2"
-	"github.com/getkin/kin-openapi/openapi2conv"
-	"github.com/getkin/kin-openapi/openapi3"
+	"github.com/raftcheck/raftcheck/internal/files/yamldoc"
 )
 
-// readOpenAPI returns the operations of an OpenAPI 3 or Swagger 2 file.
-func readOpenAPI(path string, b *budget) (all []*operation, _ error) {
-	files := documents{b, map[string]*document{}, map[string]bool{}}
-	file := files.read(path)
-	if file.err != nil {
-		return nil, file.err
+// openAPI reads an OpenAPI 3 or Swagger 2 description.
+type openAPI struct {
+	documents
+	root   *node
+	shapes map[*node]*shape // so that converting a recursive schema terminates
+}
+
+// readOpenAPI returns the operations of a description, in its order.
+func readOpenAPI(path string, b *budget) (all []*operation, err error) {
+	d := &openAPI{documents: documents{b, map[string]*node{}}, shapes: map[*node]*shape{}}
+	if d.root, err = d.read(filepath.Clean(path)); err != nil {
+		return nil, err
 	}
-	doc, base, err := files.load(file)
-	if err != nil {
-		return nil, fmt.Errorf("%s: %w", path, err)
+	if d.root.at("openapi") == nil && d.root.at("swagger") == nil {
+		return nil, fmt.Errorf(`%s: want a .proto file, or a file with the key "openapi" or "swagger"`,
+			path)
 	}
-	shapes, items := schemaShapes{b, map[*openapi3.Schema]*shape{}}, doc.Paths.Map()
-	for _, route := range slices.Sorted(maps.Keys(items)) {
-		for _, method := range []string{http.MethodGet, http.MethodPost, http.MethodPut,
-			http.MethodPatch, http.MethodDelete} {
-			if item := items[route]; item != nil && item.GetOperation(method) != nil {
-				op := shapes.operation(item.GetOperation(method), item.Parameters)
-				op.method, op.path = method, strings.TrimSuffix(base, "/")+route
+	for route, item := range d.root.at("paths").all {
+		broken := &operation{method: "GET", path: route}
+		if item = d.resolve(item, broken); broken.whyNot != "" {
+			all = append(all, broken)
+		}
+		for _, method := range []string{"get", "post", "put", "patch", "delete"} {
+			if o := item.at(method); o != nil && strings.HasPrefix(route, "/") {
+				op := d.operation(o, item)
+				op.method, op.path = strings.ToUpper(method), d.basePath(o, item)+route
 				if err := b.check(path + ": " + op.place()); err != nil {
 					return nil, err
 				}
@@ -46,202 +47,174 @@ func readOpenAPI(path string, b *budget) (all []*operation, _ error) {
 	return all, nil
 }
 
-// load returns a description as OpenAPI 3, and the path with which all its routes begin.
-func (all documents) load(file *document) (doc *openapi3.T, base string, err error) {
-	defer func() {
-		if p := recover(); p != nil { // the library assumes that some parts are present
-			err = fmt.Errorf("this is not valid OpenAPI or Swagger: %v", p)
+// resolve follows the references from n. If one is broken, op becomes a comment.
+func (d *openAPI) resolve(n *node, op *operation) *node {
+	const maxReferences = 20
+	for i := 0; i < maxReferences && n.at("$ref").text() != ""; i++ {
+		var err error
+		if n, err = d.target(n); err != nil {
+			op.whyNot = reasonBroken + err.Error()
 		}
-	}()
-	location := &url.URL{Path: filepath.ToSlash(file.path)}
-	loader := openapi3.NewLoader()
-	loader.ReadFromURIFunc = all.readReferenced
-	version := versionKey.FindString(file.text)
-	if version == "" {
-		return nil, "", errors.New(`want a .proto file, or a file with the key "openapi" or "swagger"`)
 	}
-	if strings.Contains(version, "openapi") {
-		if doc, err = loader.LoadFromDataWithPath([]byte(file.text), location); err != nil {
-			return nil, "", err
-		}
-		base, _ = doc.Servers.BasePath() // without a usable server, routes begin at the root
-		if namesHost(base) && !strings.HasSuffix(doc.Servers[0].URL, base) {
+	return n
+}
+
+// basePath returns the path with which the route of an operation begins.
+func (d *openAPI) basePath(o, item *node) string {
+	base := d.root.at("basePath").text()
+	server := cmp.Or(o.at("servers", "0"), item.at("servers", "0"), d.root.at("servers", "0"))
+	address := pathParam.ReplaceAllStringFunc(server.at("url").text(), func(variable string) string {
+		return cmp.Or(server.at("variables", strings.Trim(variable, "{}"), "default").text(), "0")
+	})
+	if u, err := url.Parse(address); err == nil && strings.HasPrefix(u.Path, "/") {
+		base = u.Path
+		if namesHost(base) && !strings.HasSuffix(server.at("url").text(), base) {
 			base = "" // the default of a variable has put a host into the path
 		}
-		return doc, base, nil
 	}
-	var swagger openapi2.T
-	asJSON, err := json.Marshal(withStringKeys(file.root)) // the type knows only JSON
-	if err == nil {
-		err = json.Unmarshal(asJSON, &swagger)
-	}
-	if err != nil {
-		return nil, "", err
-	}
-	doc, err = openapi2conv.ToV3WithLoader(&swagger, loader, location)
-	return doc, swagger.BasePath, err
+	return strings.TrimSuffix("/"+strings.Trim(base, "/"), "/")
 }
 
-// withStringKeys turns keys such as the status 200, and versions such as 2.0, into strings.
-func withStringKeys(v any) any {
-	switch v := v.(type) {
-	case map[any]any:
-		return withStringKeys(partsOf(v))
-	case map[string]any:
-		for key, value := range v {
-			v[key] = withStringKeys(value)
-			if _, isNumber := value.(float64); isNumber && (key == "swagger" || key == "version") {
-				v[key] = fmt.Sprint(value)
+// operation converts an operation of a route.
+func (d *openAPI) operation(o, item *node) *operation {
+	op := &operation{}
+	o = d.resolve(o, op)
+	op.name = o.at("operationId").text()
+	consumes := cmp.Or(o.at("consumes"), d.root.at("consumes"))
+	var types []string
+	for _, name := range consumes.all {
+		types = append(types, name.text())
+	}
+	seen := map[[2]string]bool{} // an operation's own parameters replace those of its route
+	for _, parameters := range []*node{o.at("parameters"), item.at("parameters")} {
+		for _, p := range parameters.all {
+			p = d.resolve(p, op)
+			id := [2]string{p.at("in").text(), p.at("name").text()}
+			if !seen[id] && d.spend(partValues) {
+				seen[id] = true
+				d.addParameter(op, p, types)
 			}
 		}
-	case []any:
-		for i := range v {
-			v[i] = withStringKeys(v[i])
-		}
 	}
-	return v
-}
-
-// schemaShapes caches the shape of each schema, so that converting a recursive schema terminates.
-type schemaShapes struct {
-	*budget
-	known map[*openapi3.Schema]*shape
-}
-
-// operation converts an operation. shared are the parameters of its route.
-func (shapes schemaShapes) operation(o *openapi3.Operation, shared openapi3.Parameters) *operation {
-	op := &operation{name: o.OperationID}
-	for _, ref := range slices.Concat(o.Parameters, shared) {
-		if !shapes.spend(1 + len(op.query)/valueBytes) {
-			break
-		}
-		p := ref.Value
-		f := field{name: p.Name, shape: new(*shapes.of(p.Schema)), required: p.Required}
-		if p.Example != nil {
-			f.examples = f.admit(p.Example)
-		}
-		isOverridden := slices.ContainsFunc(op.query, func(q field) bool { return q.name == p.Name })
-		if p.In == openapi3.ParameterInPath {
-			op.pathParams = append(op.pathParams, f)
-		} else if p.In == openapi3.ParameterInQuery && !isOverridden {
-			op.query = append(op.query, f)
-		}
+	content := d.resolve(o.at("requestBody"), op).at("content")
+	if content != nil && len(content.keys) > 0 {
+		media := content.at(bestType(content.keys))
+		d.addBody(op, bestType(content.keys), d.withExamples(media.at("schema"), media))
 	}
-	if o.RequestBody != nil && len(o.RequestBody.Value.Content) > 0 {
-		content := o.RequestBody.Value.Content
-		op.body = shapes.ofJSON(content)
-		op.hasRawBody = op.body == nil
-		if hasType(content, "form") && op.hasRawBody {
-			op.whyNot = "it takes a form"
-		}
+	for status, response := range o.at("responses").all {
+		d.addResponse(op, status, d.resolve(response, &operation{}))
 	}
-	responses := o.Responses.Map()
-	for _, status := range slices.Sorted(maps.Keys(responses)) {
-		content := responses[status].Value.Content
-		isStream := status == "101" || hasType(content, "event-stream") || hasType(content, "ndjson")
-		if isStream {
-			op.whyNot = reasonStream
-		} else if strings.HasPrefix(status, "2") {
-			op.response = cmp.Or(op.response, shapes.ofJSON(content))
-		}
-	}
+	d.addLogin(op, cmp.Or(o.at("security"), d.root.at("security")))
 	return op
 }
 
-func hasType(content openapi3.Content, part string) bool {
-	return slices.ContainsFunc(slices.Collect(maps.Keys(content)),
-		func(name string) bool { return strings.Contains(name, part) })
-}
-
-// ofJSON returns the shape of the content as JSON, or nil if it has no such form.
-func (shapes schemaShapes) ofJSON(content openapi3.Content) *shape {
-	for _, name := range slices.Sorted(maps.Keys(content)) {
-		if media := content[name]; media != nil && (strings.Contains(name, "json") || name == "*/*") {
-			return shapes.of(media.Schema)
+// bestType returns the media type that a request can best be drafted for.
+func bestType(types []string) string {
+	for _, part := range []string{jsonType, "merge-patch+json", "json", "*/*", "urlencoded", "form"} {
+		i := slices.IndexFunc(types, func(t string) bool { return strings.Contains(t, part) })
+		if i >= 0 {
+			return types[i]
 		}
 	}
-	return nil
+	return append(types, jsonType)[0]
 }
 
-// of returns the shape of a schema. Of several alternatives, it takes the first.
-func (shapes schemaShapes) of(ref *openapi3.SchemaRef) *shape {
-	if ref == nil || ref.Value == nil {
-		return &shape{}
-	}
-	schema := ref.Value
-	if s, ok := shapes.known[schema]; ok {
-		return s
-	}
-	s := &shape{}
-	shapes.known[schema] = s
-	alternatives := slices.Concat(schema.OneOf, schema.AnyOf)
-	for _, ref := range slices.Concat(schema.AllOf, alternatives[:min(len(alternatives), 1)]) {
-		part := *shapes.of(ref)
-		part.fields = mergeFields(shapes.fieldsOf(s), shapes.fieldsOf(&part))
-		s.takesHost = s.takesHost || part.takesHost
-		part.takesHost = s.takesHost
-		if s.kind == text || part.kind != text { // a schema without a type has the kind text
-			*s = part
+const jsonType, formType = "application/json", "application/x-www-form-urlencoded"
+
+// addParameter adds a parameter. types has the media types of a body in Swagger.
+func (d *openAPI) addParameter(op *operation, p *node, types []string) {
+	f := field{name: p.at("name").text(), required: p.at("required").text() == "true",
+		shape: d.withExamples(cmp.Or(p.at("schema"), p.at("content", jsonType, "schema"), p), p)}
+	switch in := p.at("in").text(); {
+	case in == "body" && !slices.ContainsFunc(op.inputs, field.isBody):
+		d.addBody(op, bestType(types), f.shape)
+	case in == "formData":
+		op.mediaType, f.in = formType, inForm
+		if !slices.Contains(types, formType) && slices.Contains(types, "multipart/form-data") {
+			op.mediaType = "multipart/form-data"
 		}
-	}
-	shapes.addOwnKeys(s, schema)
-	return s
-}
-
-// mergeFields returns the fields of two schemas. A name that both have appears once, so that the
-// fields of a common base do not double with each level of inheritance.
-func mergeFields(first, second []field) (all []field) {
-	index := map[string]int{}
-	for _, f := range slices.Concat(first, second) {
-		if i, ok := index[f.name]; ok {
-			all[i].required = all[i].required || f.required
-		} else {
-			index[f.name] = len(all)
-			all = append(all, f)
+	case in == "query" && f.flat(d.budget).kind == object && p.at("content") == nil:
+		format := "%[2]s"
+		if p.at("style").text() == "deepObject" {
+			format = "%s[%s]"
 		}
+		d.addFields(op, f, inQuery, format)
+	case in == "path", in == "query":
+		f.in = in
+	case in == "header" && f.required && !slices.Contains(
+		[]string{"accept", "content-type", "content-length", "authorization"}, strings.ToLower(f.name)):
+		f.in = inHeaders
 	}
-	return all
+	if f.in != "" {
+		op.inputs = append(op.inputs, f)
+	}
 }
 
-// hostFormat matches the formats of a URL or a host.
-var hostFormat = regexp.MustCompile(`^(ur[il]|iri|ipv[46]|(idn-)?hostname)\b`)
+// addFields adds each field of an object as an input. format makes its name from both names.
+func (d *openAPI) addFields(op *operation, whole field, in, format string) {
+	for _, f := range d.fieldsOf(whole.shape) {
+		f.required = whole.required && slices.Contains(whole.shape.required, f.name)
+		f.name, f.in = fmt.Sprintf(format, whole.name, f.name), in
+		op.inputs = append(op.inputs, f)
+	}
+	op.whyNot = cmp.Or(op.whyNot, whole.whyNot)
+}
 
-// addOwnKeys adds a schema's own keywords to s, which has the result of its allOf, oneOf and anyOf.
-func (shapes schemaShapes) addOwnKeys(s *shape, schema *openapi3.Schema) {
-	s.format, s.minimum = cmp.Or(schema.Format, s.format), cmp.Or(schema.Min, s.minimum)
-	s.hasPattern = s.hasPattern || schema.Pattern != ""
-	if len(schema.Enum) > 0 {
-		s.enum = s.admit(schema.Enum...)
+func (d *openAPI) addBody(op *operation, mediaType string, s *shape) {
+	op.mediaType = strings.Replace(mediaType, "*/*", jsonType, 1)
+	body := field{name: "body", shape: s, required: true, in: inJSON}
+	switch {
+	case strings.Contains(mediaType, "form"):
+		d.addFields(op, body, inForm, "%[2]s")
+		return
+	case !strings.Contains(op.mediaType, "json"):
+		body.in, body.shape = inBody, &shape{whyNot: s.flat(d.budget).whyNot}
+	case s.flat(d.budget).kind == unknown && len(s.alternatives)+len(s.enum) == 0:
+		body.shape = s.with(anyObject(), d.budget)
 	}
-	examples := slices.Concat(s.examples, schema.Examples, []any{schema.Example})
-	s.examples = s.admit(slices.DeleteFunc(examples, func(v any) bool { return v == nil })...)
-	s.admit(schema.Default, schema.Const) // they are never sent, but may be URLs
-	s.takesHost = s.takesHost || hostFormat.MatchString(s.format)
-	switch is := schema.Type.Includes; {
-	case is(openapi3.TypeInteger), is(openapi3.TypeNumber):
-		s.kind = number
-	case is(openapi3.TypeString) && strings.HasSuffix(s.format, "int64"):
-		s.kind = quotedNumber
-	case is(openapi3.TypeBoolean):
-		s.kind = boolean
-	case is(openapi3.TypeArray):
-		s.kind, s.element = list, shapes.of(schema.Items)
-	case len(schema.Properties) == 0 && schema.AdditionalProperties.Schema != nil:
-		s.kind, s.element = dictionary, shapes.of(schema.AdditionalProperties.Schema)
-	case is(openapi3.TypeObject), len(schema.Properties) > 0:
-		s.kind = object
+	op.inputs = append(op.inputs, body)
+}
+
+func (d *openAPI) addResponse(op *operation, status string, response *node) {
+	var types []string
+	for name := range response.at("content").all {
+		types = append(types, name)
 	}
-	s.fields = slices.DeleteFunc(s.fields,
-		func(f field) bool { return schema.Properties[f.name] != nil })
-	for _, name := range slices.Sorted(maps.Keys(schema.Properties)) {
-		property := schema.Properties[name]
-		s.fields = append(s.fields, field{name: name, shape: shapes.of(property),
-			readOnly: property.Value != nil && property.Value.ReadOnly})
+	best := bestType(types)
+	if status == "101" || strings.Contains(best, "event-stream") || strings.Contains(best, "ndjson") {
+		op.whyNot = reasonStream
 	}
-	if !shapes.spend(len(s.fields) * len(schema.Required) / valueBytes) {
+	if !strings.HasPrefix(status, "2") {
 		return
 	}
-	for i := range s.fields {
-		s.fields[i].required = s.fields[i].required || slices.Contains(schema.Required, s.fields[i].name)
+	if schema := cmp.Or(response.at("schema"), response.at("content", best, "schema")); schema != nil {
+		op.response = cmp.Or(op.response, d.shapeOf(schema))
+	}
+	for name := range response.at("headers").all {
+		if strings.EqualFold(name, "location") {
+			op.hasLocation, op.polls = op.hasLocation || status != "202", op.polls || status == "202"
+		}
+	}
+}
+
+// addLogin notes the first header among the ways to log in.
+func (d *openAPI) addLogin(op *operation, security *node) {
+	schemes := cmp.Or(d.root.at("components", "securitySchemes"), d.root.at("securityDefinitions"))
+	for _, requirement := range security.all {
+		for name := range requirement.all {
+			scheme := d.resolve(schemes.at(name), &operation{})
+			header, value := "Authorization", "Bearer {{.}}"
+			switch kind := strings.ToLower(scheme.at("type").text() + scheme.at("scheme").text()); {
+			case kind == "apikey" && scheme.at("in").text() == "header":
+				header, value = scheme.at("name").text(), "{{.}}"
+			case strings.HasSuffix(kind, "basic"):
+				value = "Basic {{b64 .}}"
+			case kind != "httpbearer" && kind != "oauth2" && kind != "openidconnect":
+				continue
+			}
+			if headerName.MatchString(header) && op.login == "" {
+				op.login = header + ": " + yamldoc.Scalar("{{with .Options.token}}"+value+"{{end}}")
+			}
+		}
 	}
 }

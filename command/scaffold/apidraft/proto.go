@@ -1,6 +1,7 @@
 package apidraft
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -12,6 +13,8 @@ import (
 
 	"github.com/bufbuild/protocompile/parser"
 	"github.com/bufbuild/protocompile/reporter"
+	"github.com/bufbuild/protocompile/walk"
+	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protodesc"
 	"google.golang.org/protobuf/reflect/protoreflect"
 	"google.golang.org/protobuf/types/descriptorpb"
@@ -39,6 +42,7 @@ func (r *protoReader) read(path string) (all []*operation, err error) {
 		return nil, err
 	}
 	r.names = append(r.names, name)
+	qualifyTypes(files)
 	linked, err := protodesc.FileOptions{AllowUnresolvable: true}.NewFiles(
 		&descriptorpb.FileDescriptorSet{File: slices.Collect(maps.Values(files))})
 	if err != nil {
@@ -50,8 +54,9 @@ func (r *protoReader) read(path string) (all []*operation, err error) {
 		service := file.Services().Get(i)
 		for k := range service.Methods().Len() {
 			m := service.Methods().Get(k)
-			op := &operation{name: string(m.Name()), body: shapes.of(m.Input()),
-				response: shapes.of(m.Output()), grpc: fmt.Sprintf("%s/%s", service.FullName(), m.Name())}
+			op := &operation{name: string(m.Name()), response: shapes.of(m.Output()),
+				inputs: []field{{name: "body", shape: shapes.of(m.Input()), required: true, in: inJSON}},
+				grpc:   fmt.Sprintf("%s/%s", service.FullName(), m.Name())}
 			if m.IsStreamingClient() || m.IsStreamingServer() {
 				op.whyNot = reasonStream
 			}
@@ -103,19 +108,38 @@ func (r *protoReader) parse(
 	return nil
 }
 
+// qualifyTypes gives the types of all fields their full names. The linker would stop its search for
+// a type at a field with the same name.
+func qualifyTypes(files map[string]*descriptorpb.FileDescriptorProto) {
+	isType := map[protoreflect.FullName]bool{}
+	scopes := map[*descriptorpb.FieldDescriptorProto]protoreflect.FullName{}
+	for _, file := range files {
+		_ = walk.DescriptorProtos(file, func(name protoreflect.FullName, d proto.Message) error {
+			switch d := d.(type) {
+			case *descriptorpb.DescriptorProto, *descriptorpb.EnumDescriptorProto:
+				isType[name] = true
+			case *descriptorpb.FieldDescriptorProto:
+				scopes[d] = name
+			}
+			return nil
+		})
+	}
+	for f, scope := range scopes {
+		for f.TypeName != nil && scope != "" {
+			scope = scope.Parent()
+			if name := scope.Append(protoreflect.Name(f.GetTypeName())); isType[name] {
+				f.TypeName, scope = new("."+string(name)), ""
+			}
+		}
+	}
+}
+
 // keys returns the YAML keys "protos" and "proto_paths" for a system file in the directory from.
 func (r *protoReader) keys(from string) string {
 	if len(r.names) == 0 {
 		return ""
 	}
-	dirs := slices.Clone(r.dirs)
-	from, _ = filepath.Abs(from) // cannot fail, since it has succeeded in read
-	for i, dir := range dirs {
-		if relative, err := filepath.Rel(from, dir); err == nil {
-			dirs[i] = filepath.ToSlash(relative)
-		}
-	}
-	keys := fmt.Sprintf("protos: %s\nproto_paths: %s\n", flow(r.names), flow(dirs))
+	keys := fmt.Sprintf("protos: %s\nproto_paths: %s\n", flow(r.names), flow(relativeTo(from, r.dirs)))
 	if len(r.missing) == 0 {
 		return keys
 	}
@@ -132,7 +156,7 @@ func flow(v any) string {
 // messageShapes caches each message's shape, so that converting a recursive message terminates.
 type messageShapes map[protoreflect.FullName]*shape
 
-// of returns the shape of a message in protobuf's JSON form. Of a oneof it takes the first field.
+// of returns the shape of a message in protobuf's JSON form.
 func (shapes messageShapes) of(m protoreflect.MessageDescriptor) *shape {
 	if s, ok := shapes[m.FullName()]; ok {
 		return s
@@ -144,17 +168,21 @@ func (shapes messageShapes) of(m protoreflect.MessageDescriptor) *shape {
 	shapes[m.FullName()] = s
 	for i := range m.Fields().Len() {
 		f := m.Fields().Get(i)
-		if oneof := f.ContainingOneof(); oneof != nil && oneof.Fields().Get(0) != f {
-			continue
-		}
-		value := shapes.ofValue(f)
+		converted := field{name: string(f.Name()), shape: shapes.ofValue(f)}
 		if f.IsMap() {
-			value = &shape{kind: dictionary, element: shapes.ofValue(f.MapValue())}
+			key := map[kind]string{text: names[0], boolean: "true"}[shapes.ofValue(f.MapKey()).kind]
+			converted.shape = &shape{kind: dictionary,
+				fields: []field{{name: cmp.Or(key, "1"), shape: shapes.ofValue(f.MapValue())}}}
 		} else if f.IsList() {
-			value = &shape{kind: list, element: value}
+			converted.shape = &shape{kind: list, element: converted.shape}
 		}
-		s.fields = append(s.fields, field{name: string(f.Name()), shape: value,
-			required: f.Cardinality() == protoreflect.Required})
+		if oneof := f.ContainingOneof(); oneof != nil {
+			converted.group = string(oneof.Name())
+		}
+		if f.Cardinality() == protoreflect.Required {
+			s.required = append(s.required, converted.name)
+		}
+		s.fields = append(s.fields, converted)
 	}
 	return s
 }
@@ -203,7 +231,13 @@ func wellKnownShape(name string) *shape {
 		return &shape{enum: []any{"3600s"}}
 	case name == "FieldMask":
 		return &shape{enum: []any{""}}
-	case isWrapper && wrapped != "" && wrapped != "List":
+	case name == "Value":
+		return &shape{}
+	case name == "ListValue":
+		return &shape{kind: list, element: &shape{}}
+	case name == "Struct":
+		return anyObject()
+	case isWrapper:
 		return scalarShape(strings.ToLower(wrapped))
 	}
 	return &shape{kind: object}

@@ -9,98 +9,63 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/raftcheck/raftcheck/harness/observe/api"
 	"github.com/raftcheck/raftcheck/internal/files/yamldoc"
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
 )
 
-const heading = `
-# TODO: review these requests; raftcheck doctor --system FILE --write tries each of them. See
+const (
+	heading = `# A draft: raftcheck doctor --system FILE --write tries these requests, and corrects
+# the lines that you have not edited. See
 # https://github.com/raftcheck/raftcheck/blob/HEAD/docs/reference/WHOLE_API.md
 api:
 `
+	// The lines of a draft below which its entries are, and the indentation of an entry.
+	poolsLine, writesLine, readsLine, indent = "  pools:", "  writes:", "  reads:", "    "
+)
 
-// requestList is the YAML of the reads or of the writes.
-type requestList struct {
-	lines strings.Builder
-	count int // of the requests that are not comments
+// Section is the section "api" of a system file.
+type Section struct {
+	Requests []*Request
+	byName   map[string]*Request
+	pools    *pools
+	// isSupplier marks the requests from whose responses the store has accepted IDs.
+	isSupplier map[string]bool
+	file       // only if the section comes from [Open]
 }
 
-// draft returns the draft for the operations.
-func draft(operations []*operation, b *budget) (Draft, error) {
-	p := &pools{budget: b, values: map[string]string{}, byValues: map[string]string{},
-		captured: map[string]bool{}}
-	harmless := map[*shape]bool{}
+// newSection returns the section for some operations, with a guess for each line.
+func newSection(operations []*operation, b *budget) (*Section, error) {
+	s := &Section{byName: map[string]*Request{}, pools: newPools()}
+	created := map[string]Source{}
 	for _, op := range operations {
-		op.whyNot = cmp.Or(op.whyNot, op.risk(b, harmless))
-		if op.createdPool, op.idPath = op.capture(b); op.createdPool != "" && op.whyNot == "" {
-			p.captured[op.createdPool] = true
-		}
-		if err := b.check(op.place()); err != nil {
-			return Draft{}, err
+		r := &Request{Name: s.uniqueName(op), IsRead: op.isRead(), WhyNot: cmp.Or(op.whyNot, op.risk()),
+			operation: op, budget: b, created: created}
+		s.Requests, s.byName[r.Name] = append(s.Requests, r), r
+		noun, path := op.createdID(b)
+		if _, has := created[noun]; !has && path != "" && r.WhyNot == "" {
+			created[noun] = Source{r.Name, path}
+			s.pools.captured[created[noun]] = s.pools.free(noun, "")
 		}
 	}
-	var reads, writes requestList
-	names := map[string]bool{}
-	canBegin := false // some write needs no ID
-	for _, op := range operations {
-		requests := &writes
-		if op.isRead() {
-			requests = &reads
+	for _, r := range s.Requests {
+		r.addInputs()
+		r.WhyNot = cmp.Or(r.WhyNot, r.Start().whyNot())
+		if err := b.check(r.place()); err != nil {
+			return nil, err
 		}
-		r := request{operation: op, pools: p, uses: map[string]int{}, optionalLeft: maxOptional}
-		line := uniqueName(op, names) + ": " + r.text()
-		if err := b.check(op.place()); err != nil {
-			return Draft{}, err
+	}
+	for _, r := range s.Requests {
+		r.line = s.lineOf(r)
+		if err := b.check(r.place()); err != nil {
+			return nil, err
 		}
-		if op.whyNot != "" {
-			line = "# " + line + " # " + op.whyNot
-		} else {
-			requests.count++
-			canBegin = canBegin || !op.isRead() && !r.needsID
-		}
-		requests.lines.WriteString("    " + line + "\n")
 	}
-	if !canBegin || reads.count == 0 {
-		return Draft{}, errors.New("want at least one read, and one write that is safe to send and " +
-			"needs no ID; name further descriptions, or write the section \"api\" by hand")
-	}
-	var section strings.Builder
-	section.WriteString(heading[1:] + "  pools:\n")
-	for _, name := range p.names {
-		section.WriteString("    " + yamldoc.Scalar(name) + ": " + p.values[name] + "\n")
-	}
-	section.WriteString("  writes:\n" + writes.lines.String() + "  reads:\n" + reads.lines.String())
-	return Draft{Status: statusOf(operations), Section: section.String(),
-		Summary: fmt.Sprintf("drafted %s and %s, and %d more as comments",
-			phrase.Count(writes.count, "write"), phrase.Count(reads.count, "read"),
-			len(operations)-writes.count-reads.count)}, nil
+	return s, nil
 }
 
-// statusOf returns the key "status" with the request that probably reports the state of a node.
-func statusOf(operations []*operation) string {
-	found := &operation{method: http.MethodGet, path: "/status"}
-	for _, words := range []string{"status", "health healthz ready readyz ping"} {
-		reportsState := func(op *operation) bool {
-			return op.isAboutNode() && hasWord(op.title(), words) && !hasWord(op.title(), "auth")
-		}
-		if i := slices.IndexFunc(operations, reportsState); i >= 0 {
-			found = operations[i]
-			break
-		}
-	}
-	r := request{operation: found}
-	answer := "{status: [200], is: ok}"
-	if found.grpc != "" {
-		answer = "{is: ok}"
-	}
-	return "status: # TODO: a guess: which request shows that a node is up?\n  " +
-		strings.Join(r.address(), "\n  ") + "\n  answers: [" + answer + "]\n" +
-		"  # role: \"{{.JSON.role}}\" # TODO: lets faults target the leader\n" +
-		"  # applied: \"{{.JSON.applied}}\" # TODO: shows when a node has caught up\n"
-}
-
-// uniqueName returns a valid name for an operation that is not among taken, and adds it.
-func uniqueName(op *operation, taken map[string]bool) string {
+// uniqueName returns a valid name for an operation that no request has yet.
+func (s *Section) uniqueName(op *operation) string {
 	const maxLength = 54 // leaves room for a number
 	base := strings.Join(wordsOf(op.name), "-")
 	if base == "" || base[0] < 'a' {
@@ -108,118 +73,116 @@ func uniqueName(op *operation, taken map[string]bool) string {
 	}
 	base = base[:min(len(base), maxLength)]
 	name := base
-	for n := 2; taken[name]; n++ {
+	for n := 2; s.byName[name] != nil; n++ {
 		name = base + "-" + strconv.Itoa(n)
-	}
-	taken[name] = true
-	return yamldoc.Scalar(name)
-}
-
-// request writes an operation as YAML.
-type request struct {
-	*operation
-	pools        *pools
-	uses         map[string]int // by pool, the number of its parameters
-	optionalLeft int
-	needsID      bool // a required argument has to be captured first
-}
-
-// text returns the request on one line.
-func (r *request) text() string {
-	keys := r.address()
-	query := slices.Clone(r.query)
-	for i, f := range query {
-		if f.kind == list { // a single element is valid in every style of list
-			query[i].shape = f.element
-		}
-	}
-	query = slices.DeleteFunc(query, func(f field) bool { return !f.kind.isScalar() })
-	if fields := r.fields(query, 0); fields != "{}" {
-		keys = append(keys, "query: "+fields)
-	}
-	if r.hasRawBody {
-		keys = append(keys, "body: "+r.parameter(field{shape: &shape{}, required: true}, ""))
-	} else if r.body != nil {
-		keys = append(keys, "json: "+r.value(field{name: "body", shape: r.body, required: true}, 0))
-	}
-	if r.createdPool != "" {
-		keys = append(keys, "capture: "+flow(map[string]string{r.createdPool: r.idPath}))
-	}
-	return "{" + strings.Join(keys, ", ") + "}"
-}
-
-// literal escapes the characters that a request would take for a parameter or a template.
-var literal = strings.NewReplacer("$", "$$", "{", "%7B", "}", "%7D", " ", "%20")
-
-// address returns the keys that say where the request goes.
-func (r *request) address() (keys []string) {
-	if r.grpc != "" {
-		return []string{"grpc: " + yamldoc.Scalar(r.grpc)}
-	}
-	if r.method != http.MethodGet || !r.isRead() {
-		keys = append(keys, "method: "+r.method)
-	}
-	path, done := "", 0
-	for _, at := range pathParam.FindAllStringIndex(r.path, -1) {
-		f := field{name: r.path[at[0]+1 : at[1]-1], shape: &shape{}}
-		if i := slices.IndexFunc(r.pathParams, func(p field) bool { return p.name == f.name }); i >= 0 {
-			f = r.pathParams[i]
-		}
-		f.required = true
-		path += literal.Replace(r.path[done:at[0]])
-		if r.pools != nil {
-			path += r.parameter(f, nounBefore(r.path[:at[0]]))
-		}
-		done = at[1]
-		rest := r.path[done:]
-		continuesName := rest != "" && (rest[0] == '_' || word.MatchString(rest[:1]))
-		if continuesName {
-			path += `{{""}}` // ends the name of the parameter
-		}
-	}
-	return append(keys, "path: "+yamldoc.Scalar(path+literal.Replace(r.path[done:])))
-}
-
-// parameter returns the placeholder for a value of a field.
-func (r *request) parameter(f field, subject string) string {
-	pool := r.pools.of(f, subject)
-	r.needsID = r.needsID || r.pools.captured[pool] && f.required
-	name := "$" + pool
-	r.uses[pool]++
-	if r.uses[pool] > 1 {
-		name += strconv.Itoa(r.uses[pool])
-	}
-	if !f.required {
-		name += "?"
 	}
 	return name
 }
 
-// value returns the YAML for a field. Only a placeholder such as $name? can be optional, so an
-// optional object or list is taken from a pool as a whole.
-func (r *request) value(f field, depth int) string {
-	switch {
-	case !f.required, f.kind.isScalar(), f.kind == dictionary, depth >= maxDepth/2:
-		return r.parameter(f, r.subject())
-	case f.kind == list:
-		element := field{name: singular(f.name), shape: f.element, required: true}
-		return "[" + r.value(element, depth+1) + "]"
-	}
-	return r.fields(withGuesses(r.pools.fieldsOf(f.shape)), depth)
+// captures reports whether the section can capture the IDs from a source.
+func (s *Section) captures(source Source) bool {
+	r := s.byName[source.Request]
+	return r != nil && r.WhyNot == "" && (!r.IsFixed || s.pools.captured[source] != "")
 }
 
-// fields returns the YAML for an object with some of the fields.
-func (r *request) fields(all []field, depth int) string {
-	var parts []string
-	for _, f := range chooseFields(all, r.optionalLeft) {
-		if !f.required {
-			r.optionalLeft--
+// Captures returns, by pool, the paths at which the line of a request captures IDs.
+func (s *Section) Captures(r *Request) map[string]api.Path {
+	paths := map[string]api.Path{}
+	for source, pool := range s.pools.captured {
+		if source.Request == r.Name && s.pools.isUsed[pool] {
+			paths[pool] = source.Path
 		}
-		if r.createdPool != "" && r.pools.of(f, r.subject()) == r.createdPool {
-			f.required = false // the first object of its kind cannot refer to another
-		}
-		key := yamldoc.Scalar(strings.ReplaceAll(f.name, "$", "$$"))
-		parts = append(parts, key+": "+r.value(f, depth+1))
 	}
-	return "{" + strings.Join(parts, ", ") + "}"
+	return paths
+}
+
+// entry returns the text of a request's line, as it would be if the request were no comment.
+func (s *Section) entry(r *Request) string {
+	keys, captures := r.line.keys, s.Captures(r)
+	if r.FreeName != nil && len(captures) > 0 {
+		// It can succeed only as often as its objects are removed.
+		keys = append(slices.Clip(keys), "weight: 2")
+	}
+	return entryOf(r.Name, keys, captures)
+}
+
+func entryOf(name string, keys []string, captures map[string]api.Path) string {
+	if len(captures) > 0 {
+		keys = append(slices.Clip(keys), "capture: "+flow(captures))
+	}
+	return yamldoc.Scalar(name) + ": {" + strings.Join(keys, ", ") + "}"
+}
+
+// text returns the line of a request in the file.
+func (s *Section) text(r *Request) string {
+	if r.WhyNot != "" {
+		return indent + "# " + s.entry(r) + " # " + oneLine(r.WhyNot)
+	}
+	return indent + s.entry(r)
+}
+
+// oneLine returns a text, which may come from a description or a store, as a part of a comment.
+func oneLine(text string) string {
+	const maxLength = 200
+	return phrase.Truncate(strings.Join(strings.FieldsFunc(text,
+		func(r rune) bool { return r == ' ' || !strconv.IsPrint(r) }), " "), maxLength)
+}
+
+func (p *pools) text(name string) string {
+	return indent + yamldoc.Scalar(name) + ": " + p.values[name]
+}
+
+// draft returns the text of the section. sources are the paths of its descriptions.
+func (s *Section) draft(sources []string) (d Draft, _ error) {
+	lines, counts := map[bool]string{}, map[bool]int{} // by whether they are reads
+	var broken []string
+	canBegin := false // some write needs no ID
+	for _, r := range s.Requests {
+		lines[r.IsRead] += s.text(r) + "\n"
+		if r.WhyNot == "" {
+			counts[r.IsRead]++
+			canBegin = canBegin || !r.IsRead && !r.line.needsID
+			d.login = cmp.Or(d.login, r.login)
+		} else if why, isBroken := strings.CutPrefix(r.WhyNot, reasonBroken); isBroken {
+			broken = append(broken, oneLine("skipped "+r.place()+": "+why))
+		}
+	}
+	const maxNamed = 5
+	skipped := strings.Join(append([]string{""}, broken[:min(len(broken), maxNamed)]...), "\n")
+	if !canBegin || counts[true] == 0 {
+		return Draft{}, errors.New("want at least one read, and one write that is safe to send and " +
+			"needs no ID; name further descriptions, or write the section \"api\" by hand" + skipped)
+	}
+	section := []string{heading + "  drafted_from: " + flow(sources), poolsLine}
+	for _, name := range s.pools.names {
+		section = append(section, s.pools.text(name))
+	}
+	d.Section = strings.Join(append(section, writesLine, lines[false]+readsLine, lines[true]), "\n")
+	d.Status = s.status()
+	d.Summary = fmt.Sprintf("drafted %s and %s, and %d more as comments%s",
+		phrase.Count(counts[false], "write"), phrase.Count(counts[true], "read"),
+		len(s.Requests)-counts[false]-counts[true], skipped)
+	return d, nil
+}
+
+// status returns the key "status" with the request that probably reports the state of a node.
+func (s *Section) status() string {
+	found := &operation{method: http.MethodGet, path: "/status"}
+	for _, words := range []string{"status", "health healthz ready readyz ping"} {
+		reportsState := func(r *Request) bool {
+			return r.isAboutNode() && hasWord(r.title(), words) && !hasWord(r.title(), "auth")
+		}
+		if i := slices.IndexFunc(s.Requests, reportsState); i >= 0 {
+			found = s.Requests[i].operation
+			break
+		}
+	}
+	answer := "{status: [200], is: ok}"
+	if found.grpc != "" {
+		answer = "{is: ok}"
+	}
+	return "status: # TODO: a guess: which request shows that a node is up?\n  " +
+		strings.Join(found.address(true, nil), "\n  ") + "\n  answers: [" + answer + "]\n" +
+		"  # role: \"{{.JSON.role}}\" # TODO: lets faults target the leader\n" +
+		"  # applied: \"{{.JSON.applied}}\" # TODO: shows when a node has caught up\n"
 }

@@ -1,17 +1,20 @@
 package apidraft
 
 import (
-	"maps"
+	"cmp"
 	"net/http"
 	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/raftcheck/raftcheck/harness/observe/api"
 )
 
 // The rules of this file guess from names what a request does. A request that may be unsafe is
-// drafted as a YAML comment, so that it is not sent. When in doubt, the rules choose the comment.
+// drafted as a YAML comment, so that it is not sent. The guesses need no further words: doctor
+// finds out what the other requests do.
 
-const reasonStream = "it streams"
+const reasonStream, reasonBroken = "it streams", "its description is broken: "
 
 // risks lists the words that make an operation a comment. Those with forReads also apply to reads.
 var risks = []struct {
@@ -38,9 +41,11 @@ const (
 	waitWords   = "wait watch follow stream timeout block poll"
 	readWords   = "get list range read search query find describe count fetch lookup scan exist"
 	createWords = "create add new register submit insert grant post"
-	writeWords  = createWords + " put set update delete remove patch modify"
+	removeWords = "delete remove"
+	writeWords  = createWords + " put set update patch modify " + removeWords
 	// takeWords mark an operation that removes what it returns, even with the method GET.
-	takeWords = "dequeue pop consume receive"
+	takeWords     = "dequeue pop consume receive"
+	lifetimeWords = "ttl lifetime expiry expire"
 	// nameWords mark a field with a name that the client chooses.
 	nameWords = "name key id uuid uid"
 )
@@ -104,25 +109,13 @@ func (op *operation) isRead() bool {
 // isRPC reports whether only the name of an operation, and not its method, says what it does.
 func (op *operation) isRPC() bool { return op.grpc != "" || op.method == http.MethodPost }
 
-// risk returns the reason why an operation should not be sent without a review, or "". harmless has
-// the shapes that are known to take no command, and risk adds to it.
-func (op *operation) risk(b *budget, harmless map[*shape]bool) string {
+// risk returns the reason why an operation should not be sent without a review, or "".
+func (op *operation) risk() string {
 	for _, r := range risks {
 		if hasWord(op.title(), r.words) && (r.forReads || !op.isRead()) {
 			return r.reason
 		}
 	}
-	all := &shape{fields: slices.Concat(op.pathParams, op.query), element: op.body}
-	seen := map[*shape]bool{}
-	isNew := func(s *shape) bool {
-		wasSeen := seen[s] || harmless[s]
-		seen[s] = true
-		return !wasSeen
-	}
-	if all.takesCommand(b, isNew) {
-		return reasonCommand
-	}
-	maps.Copy(harmless, seen)
 	if op.isAboutNode() {
 		return "its response is probably about one node"
 	}
@@ -132,21 +125,13 @@ func (op *operation) risk(b *budget, harmless map[*shape]bool) string {
 func (op *operation) isAboutNode() bool {
 	isNodeRead := op.isRead() && hasWord(op.title(), nodeWords)
 	isNodeRPC := op.isRPC() && endsWithWord(op.name, nodeWords) && !hasWord(op.name, writeWords)
-	return len(op.pathParams) == 0 && (isNodeRead || isNodeRPC)
+	return !pathParam.MatchString(op.path) && (isNodeRead || isNodeRPC)
 }
 
-// takesCommand reports whether a value of s may contain a URL or a command. It looks only at the
-// shapes for which isNew is true.
-func (s *shape) takesCommand(b *budget, isNew func(*shape) bool) bool {
-	if s == nil || !isNew(s) {
-		return false
-	}
-	return s.takesHost || s.element.takesCommand(b, isNew) ||
-		slices.ContainsFunc(b.fieldsOf(s), func(f field) bool {
-			isText := f.kind == text && f.enum == nil || f.kind == list
-			isCommand := isText && endsWithWord(f.name, commandWords)
-			return !f.readOnly && (isCommand || f.takesCommand(b, isNew))
-		})
+// takesCommand reports whether the name of a field says that it has a URL or a command.
+func (f field) takesCommand() bool {
+	isText := f.kind <= text && f.enum == nil || f.kind == list
+	return isText && endsWithWord(f.name, commandWords)
 }
 
 // nounOf returns the name of the pool for the IDs of a kind of object, or "".
@@ -186,4 +171,73 @@ func (op *operation) subject() string {
 	}
 	return nounOf(slices.DeleteFunc(wordsOf(op.name),
 		func(w string) bool { return hasWord(w, writeWords+" "+readWords) }))
+}
+
+// createdID returns the kind of object that an operation creates, and the path of its ID in the
+// response. The path is "" if the operation seems to create nothing.
+func (op *operation) createdID(b *budget) (noun string, path api.Path) {
+	creates := hasWord(op.name, createWords) ||
+		op.method == http.MethodPost && !strings.HasSuffix(op.path, "}")
+	noun = op.subject()
+	if op.isRead() || !creates || noun == "" {
+		return "", ""
+	}
+	fields := b.fieldsOf(cmp.Or(op.response, &shape{}))
+	if id := idField(fields, noun); id != "" {
+		return noun, id
+	}
+	for _, f := range fields { // as in {"data": {"id": 7}}
+		isWrapper := nounOf(wordsOf(f.name)) == noun || hasWord(f.name, "data result")
+		if id := idField(b.fieldsOf(f.shape), noun); isWrapper && id != "" {
+			return noun, api.Path(api.Escape(f.name)) + "." + id
+		}
+	}
+	if op.hasLocation {
+		return noun, Location
+	}
+	return "", ""
+}
+
+// idField returns the path of the field that has the ID of a kind of object, or "".
+func idField(fields []field, noun string) api.Path {
+	for _, f := range fields {
+		if owner, isID := idOwner(f.name); isID && (owner == "" || owner == noun) {
+			return api.Path(api.Escape(f.name))
+		}
+	}
+	return ""
+}
+
+// idOwner returns "queue" for a name such as "queueId", and "" for "id".
+func idOwner(name string) (noun string, isID bool) {
+	words := wordsOf(name)
+	if !endsWithWord(name, "id uuid uid") {
+		return "", false
+	}
+	return nounOf(words[:len(words)-1]), true
+}
+
+// nounsOf returns the kinds of object that a field may refer to, the likeliest first. subject is
+// the object that a plain "id" refers to.
+func nounsOf(name, subject string) []string {
+	switch owner, isID := idOwner(name); {
+	case !isID:
+		return []string{nounOf(wordsOf(name))}
+	case owner != "":
+		return []string{owner}
+	}
+	nouns := []string{subject}
+	for _, noun := range wordsOf(subject) { // as in LeaseRevoke
+		nouns = append(nouns, singular(noun))
+	}
+	return nouns
+}
+
+// Words returns the words of a text, in lower case and in the singular.
+func Words(text string) map[string]bool {
+	all := map[string]bool{}
+	for _, w := range wordsOf(text) {
+		all[singular(w)] = true
+	}
+	return all
 }

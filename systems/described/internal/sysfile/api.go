@@ -24,6 +24,8 @@ type APISpec struct {
 	Answers []Rule                       `json:"answers"` // applied after the rules of each request
 	Settle  time.Duration                `json:"settle"`
 	api.Rules
+	// DraftedFrom has the paths of the descriptions that init has read. Only doctor uses them.
+	DraftedFrom []string `json:"drafted_from"`
 }
 
 // APIRequest is a write or a read of the section "api". With a client program it has no protocol.
