@@ -115,6 +115,7 @@ func (r *activeRun) replaceWork(ctx context.Context, test *harness.Test) {
 		clients, err := newClients(clientCtx, c, now)
 		test.Begin = func([]sut.Node) (harness.Recorder, error) {
 			test.Progress(harness.Progress{}) // it tells the caller that the boot is over
+			test.Stopwatch.Doing("trying the store's own requests")
 			return nil, cmp.Or(r.InsteadOfWork(ctx, c, clients), errors.New("the run has no workload"))
 		}
 		return clients, err

@@ -2,23 +2,12 @@ package doctor
 
 import (
 	"fmt"
-	"io"
 	"regexp"
 	"strings"
 
 	"github.com/raftcheck/raftcheck/command/controls"
 	"github.com/raftcheck/raftcheck/harness/observe/exchange"
-	"github.com/raftcheck/raftcheck/run/cli/terminal"
 )
-
-// WriteAdvice writes the changes to the system file that the responses suggest, if any.
-func (sc *SystemCheck) WriteAdvice(w io.Writer) {
-	sc.mu.Lock()
-	defer sc.mu.Unlock()
-	if sc.advice != "" {
-		fmt.Fprintf(w, "\n%s\n", terminal.Sanitize(sc.advice))
-	}
-}
 
 // statusAndBody matches the response to a request of a system file.
 var statusAndBody = regexp.MustCompile(`(?s)^(-?\d+) (.+)`)

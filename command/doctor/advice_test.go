@@ -23,9 +23,7 @@ func TestDoctorAdvisesOnResponses(t *testing.T) {
 		check := newSystemCheck(run.Spec{})
 		check.observe(exchange.Exchange{Operation: "put", Meaning: "unknown", Answer: c.response,
 			Rule: c.rule, Err: errors.New(c.err)})
-		var out strings.Builder
-		check.WriteAdvice(&out)
-		if got := out.String(); !strings.Contains(got, c.want) || c.want == "" && got != "" {
+		if got := check.advice; !strings.Contains(got, c.want) || c.want == "" && got != "" {
 			t.Errorf("%+v: got %q", c, got)
 		}
 	}

@@ -2,8 +2,6 @@ package doctor
 
 import (
 	"encoding/json"
-	"fmt"
-	"io"
 	"path/filepath"
 	"slices"
 	"time"
@@ -73,21 +71,6 @@ func (b *behaviour) firstStatus(after time.Duration, matches func(sut.Status) bo
 	return timedStatus{}, false
 }
 
-// diagnosis is what doctor concludes from the behaviour of a cluster.
-type diagnosis struct {
-	facts    []string
-	problems []string // each would spoil a test
-	edits    []edit
-}
-
-func (d *diagnosis) addFact(label, format string, args ...any) {
-	d.facts = append(d.facts, fmt.Sprintf("%-9s ", label)+fmt.Sprintf(format, args...))
-}
-
-func (d *diagnosis) addProblem(format string, args ...any) {
-	d.problems = collect.AppendUnique(d.problems, fmt.Sprintf(format, args...))
-}
-
 // diagnose fills sc.diagnosis.
 func (sc *SystemCheck) diagnose() {
 	sc.diagnoseServing()
@@ -101,7 +84,7 @@ func (sc *SystemCheck) diagnose() {
 	sc.diagnoseFailover()
 	sc.diagnoseLeaderName()
 	sc.diagnoseStatusFields()
-	if len(crashes(sc.Report)) > 0 { // a crash explains skipped faults and timeouts
+	if len(crashes(sc.Report))+len(sc.findings) > 0 { // that explains skipped faults and timeouts
 		return
 	}
 	for _, f := range sc.Report.Faults {
@@ -113,7 +96,9 @@ func (sc *SystemCheck) diagnose() {
 			sc.addProblem("%s on %s was %s: %s; check %s", f.Name, f.Target, f.Outcome, f.Reason, keys)
 		}
 	}
-	sc.problems = append(sc.problems, sc.Report.Timeouts...)
+	if sc.Verdict != check.Invalid { // else the report says what the store has done
+		sc.problems = append(sc.problems, sc.Report.Timeouts...)
+	}
 }
 
 // diagnoseServing finds out which nodes serve clients.
@@ -180,20 +165,4 @@ func (sc *SystemCheck) followsFault(at time.Duration) bool {
 	return slices.ContainsFunc(sc.Report.Faults, func(f runreport.Fault) bool {
 		return f.Outcome != runreport.Skipped && f.From <= at
 	})
-}
-
-// WriteDiagnosis writes what the cluster did, and reports whether the setup has problems.
-func (sc *SystemCheck) WriteDiagnosis(w io.Writer) (hasProblems bool) {
-	writeList(w, "what the cluster did", sc.facts)
-	writeList(w, "problems of the setup", sc.problems)
-	return len(sc.problems) > 0
-}
-
-func writeList(w io.Writer, title string, lines []string) {
-	if len(lines) > 0 {
-		fmt.Fprintf(w, "\n%s\n", title)
-	}
-	for _, line := range lines {
-		writeLine(w, "  %s", line)
-	}
 }

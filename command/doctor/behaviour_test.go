@@ -51,7 +51,7 @@ func TestElectionTimeout(t *testing.T) {
 		sc.statuses = []timedStatus{{sut.Status{ID: "n2", Role: "leader"}, c.took},
 			{sut.Status{ID: "n1"}, time.Hour}}
 		sc.diagnoseFailover()
-		if got := fmt.Sprint(sc.edits, sc.problems); !strings.HasPrefix(got, c.want) {
+		if got := fmt.Sprint(sc.edits, sc.findings); !strings.HasPrefix(got, c.want) {
 			t.Errorf("%s: got %s, want %s", c.name, got, c.want)
 		}
 	}

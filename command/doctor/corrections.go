@@ -1,64 +1,50 @@
 package doctor
 
 import (
-	"fmt"
-	"io"
 	"strings"
 
 	"github.com/raftcheck/raftcheck/run/cli/output"
 )
 
-// set adds a correction of a top-level key.
-func (d *diagnosis) set(key, value, reason string) {
-	d.edits = append(d.edits, edit{keys: []string{key}, value: value, reason: reason})
-}
-
-// ask is like set, but leaves the decision to the user.
-func (d *diagnosis) ask(key, value, reason string) {
-	d.edits = append(d.edits,
-		edit{keys: []string{key}, value: value, reason: reason, isQuestion: true})
-}
-
-// WriteCorrections prints the corrected system file, or with save writes it, and lists the changes.
-// Call it after [SystemCheck.WriteNodes].
-func (sc *SystemCheck) WriteCorrections(w io.Writer, save bool) error {
-	if !sc.hasSystemFile {
-		return nil
-	}
-	name, original := sc.spec.Config.System, sc.spec.Config.SystemSpec
-	before := strings.ReplaceAll(original, "\r\n", "\n")
-	text := before
-	var changes, questions, byHand []string
-	for _, e := range sc.edits {
+// withEdits returns a text with the edits, and those edits that cannot be made in it.
+func withEdits(text string, edits []edit) (_ string, byHand []edit) {
+	text = strings.ReplaceAll(text, "\r\n", "\n")
+	for _, e := range edits {
 		var ok bool
-		text, ok = e.apply(text)
-		switch {
+		if text, ok = e.apply(text); !ok {
+			byHand = append(byHand, e)
+		}
+	}
+	return text, byHand
+}
+
+// correct makes the edits, and notes each as a change or a question. It returns the corrected
+// system file, or "" if nothing changes. With save, it also writes that file.
+func (sc *SystemCheck) correct(save bool) (corrected string, err error) {
+	corrected, byHand := withEdits(sc.draft, sc.edits)
+	for _, e := range sc.edits {
+		isByHand := len(byHand) > 0 && byHand[0].String() == e.String()
+		if isByHand {
+			byHand = byHand[1:]
+		}
+		switch ofRead := len(e.keys) == 4 && e.keys[0] == "api"; {
 		case e.isQuestion:
-			questions = append(questions, e.String())
-		case ok:
-			changes = append(changes, e.String())
+			sc.addQuestion("%s; this weakens a promise, so doctor adds it only as a comment", e)
+		case isByHand:
+			sc.addQuestion("doctor cannot edit this key, so set it by hand: %s", e)
+		case ofRead: // many reads need the same rule
+			name := e.keys[2]
+			e.keys = e.keys[3:]
+			sc.changes.add(e.String(), name)
 		default:
-			byHand = append(byHand, e.String())
+			sc.changes.add(e.String())
 		}
 	}
-	title := "corrections, which --write saves"
-	var err error
-	if text != before && save {
-		if err = output.ReplaceText(name, original, text); err == nil {
-			title = "corrections that were saved"
-		}
+	if corrected == strings.ReplaceAll(sc.original, "\r\n", "\n") {
+		return "", nil
 	}
-	if isSaved := save && err == nil; text != before && !isSaved {
-		fmt.Fprintln(w)
-		writeLine(w, "# ---- the corrected %s ----", name)
-		for line := range strings.Lines(text) {
-			writeLine(w, "%s", strings.TrimSuffix(line, "\n"))
-		}
-		writeLine(w, "# ---- end of %s ----", name)
+	if save {
+		err = output.ReplaceText(sc.spec.Config.System, sc.original, corrected)
 	}
-	writeList(w, title, changes)
-	writeList(w, "corrections to make by hand", byHand)
-	writeList(w, "you decide: these lines weaken a promise, so doctor adds them only as comments",
-		questions)
-	return err
+	return corrected, err
 }

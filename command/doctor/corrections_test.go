@@ -2,7 +2,6 @@ package doctor
 
 import (
 	"errors"
-	"io"
 	"os"
 	"strings"
 	"testing"
@@ -50,11 +49,11 @@ func TestSavedCorrections(t *testing.T) {
 		{"with --write", before, after, true, false},
 		{"a second time", after, after, true, false},
 	} {
-		sc := &SystemCheck{hasSystemFile: true}
-		sc.spec.Config.System, sc.spec.Config.SystemSpec = "link", c.read
+		sc := &SystemCheck{hasSystemFile: true, original: c.read, draft: c.read}
+		sc.spec.Config.System = "link"
 		sc.set("port", "2", "")
 		sc.ask("reads", "eventual", "stale")
-		err := sc.WriteCorrections(io.Discard, c.save)
+		_, err := sc.correct(c.save)
 		if got, _ := os.ReadFile("file"); string(got) != c.want || (err != nil) != c.fails {
 			t.Errorf("%s: got %q, %v; want %q", c.name, got, err, c.want)
 		}

@@ -1,6 +1,7 @@
 package doctor
 
 import (
+	"fmt"
 	"io"
 	"math"
 	"slices"
@@ -26,16 +27,18 @@ type estimate struct {
 }
 
 // WriteEstimate says how many runs a search of space would make in an hour on this machine, and
-// what would raise that number. It writes nothing unless the nodes were measured.
+// what would raise that number. It also notes the number for the summary. It does nothing unless
+// the nodes were measured.
 func (sc *SystemCheck) WriteEstimate(w io.Writer, space explore.Space) {
 	if _, cpu := sc.costOf("work"); cpu == 0 || sc.Report == nil || len(sc.Report.Usage) == 0 {
 		return
 	}
 	e := sc.estimate(space)
 	length := e.length()
-	writeLine(w, "")
-	writeLine(w, "a default night on this machine makes about %.0f runs per hour (a rough estimate)",
-		roundToOneDigit(float64(e.clusters)/length.Hours()))
+	text := fmt.Sprintf("a default night on this machine makes about %.0f runs per hour (a rough "+
+		"estimate)", roundToOneDigit(float64(e.clusters)/length.Hours()))
+	sc.addFact("speed", "%s", text)
+	writeLine(w, "\n%s", text)
 	writeLine(w, "  a run      %.0f s: %.1f s to start, %.0f s of faults, %.0f s to recover and check",
 		length.Seconds(), e.boot.Seconds(), e.plan.Seconds(), e.ending.Seconds())
 	if setup, _ := sc.costOf("prepare", "start"); setup >= time.Second {

@@ -2,14 +2,17 @@ package doctor
 
 import (
 	"fmt"
+	"path/filepath"
 	"time"
 
 	builds "github.com/raftcheck/raftcheck/command/compare"
 	"github.com/raftcheck/raftcheck/harness/faultinfo/faultname"
+	"github.com/raftcheck/raftcheck/harness/store"
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/harness/sut/topology"
 	"github.com/raftcheck/raftcheck/harness/timing"
 	"github.com/raftcheck/raftcheck/report/runreport"
+	"github.com/raftcheck/raftcheck/run/settings"
 )
 
 // failover sums up the failovers of the short run.
@@ -44,6 +47,18 @@ func (sc *SystemCheck) diagnoseFailover() {
 	}
 }
 
+// addBreakdown notes that a healthy cluster has not recovered from a fault. The short run itself
+// does not judge outages, so the command repeats its plan as a test. keys may explain the
+// breakdown.
+func (sc *SystemCheck) addBreakdown(what, keys string) {
+	cfg := sc.spec.Config
+	again := settings.OnlySystem(cfg)
+	again.Nodes, again.Workload, again.TimeLimit = cfg.Nodes, cfg.Workload, cfg.TimeLimit
+	again.Plan = filepath.Join(sc.Dir, store.ScheduleFile)
+	sc.addFinding("%s; %s\n  raftcheck test %s", what, timing.CheckKeys(keys),
+		settings.Arguments(again))
+}
+
 // measureFailover adds the failover after the fault f to all.
 func (sc *SystemCheck) measureFailover(f runreport.Fault, all *failover) {
 	node := sut.NodeID(f.Nodes[0])
@@ -59,8 +74,7 @@ func (sc *SystemCheck) measureFailover(f runreport.Fault, all *failover) {
 		return st.ID != node && topology.Leads(st.Role)
 	})
 	if longestWait := sc.header.AvailabilityLimit * 3 / 2; f.WriteOutage >= longestWait {
-		sc.addProblem("%s, until doctor gave up; %s", text,
-			timing.CheckKeys("failover, "+timing.RestartKeys))
+		sc.addBreakdown(text+", until doctor gave up", "failover, "+timing.RestartKeys)
 		return
 	}
 	took := f.WriteOutage
@@ -82,8 +96,8 @@ func (sc *SystemCheck) checkRestart(f runreport.Fault) bool {
 	if isBack {
 		sc.addFact("restart", "%s came back", node)
 	} else {
-		sc.addProblem("%s did not come back after its restart; %s", node,
-			timing.CheckKeys("the node's command, node.first_args, node.data and init.repeat_if"))
+		sc.addBreakdown(string(node)+" did not come back after its restart",
+			"the node's command, node.first_args, node.data and init.repeat_if")
 	}
 	return isBack
 }

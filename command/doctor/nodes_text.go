@@ -7,15 +7,13 @@ import (
 	"maps"
 	"path"
 	"strings"
-
-	"github.com/raftcheck/raftcheck/run/cli/terminal"
 )
 
-// WriteNodes shows the observed behaviour of the nodes, and notes the corrections that the system
-// file needs to match it.
-func (sc *SystemCheck) WriteNodes(w io.Writer) {
+// compareNodes returns the observed behaviour of the nodes, and notes the corrections that the
+// system file needs to match it.
+func (sc *SystemCheck) compareNodes() (lines []string) {
 	if len(sc.nodes) == 0 {
-		return
+		return nil
 	}
 	boot := neverServed
 	if sc.Report != nil {
@@ -30,27 +28,28 @@ func (sc *SystemCheck) WriteNodes(w io.Writer) {
 	}
 	correctServing(all, servedRequests)
 	for _, c := range all {
-		c.write(w)
+		lines = append(lines, linesOf(c.write)...)
 		sc.edits = append(sc.edits, c.edits...)
+		for _, text := range c.remarks {
+			sc.addFact(cmp.Or(c.kind.Name, "nodes"), "%s", text)
+		}
 	}
-}
-
-func writeLine(w io.Writer, format string, args ...any) {
-	fmt.Fprintln(w, terminal.Sanitize(fmt.Sprintf(format, args...)))
+	return lines
 }
 
 func (c *comparison) write(w io.Writer) {
-	fmt.Fprintln(w)
-	writeLine(w, "what the %s did", strings.TrimSpace(c.kind.Name+" nodes"))
 	for _, n := range c.nodes {
 		title := string(n.ID)
+		if c.kind.Name != "" {
+			title += ", " + c.kind.Name
+		}
 		if n.service != "" {
 			title += ", service " + n.service
 		}
 		if n.storeID != "" {
 			title += ", reports the ID " + n.storeID
 		}
-		writeLine(w, "  %s", title)
+		writeLine(w, "%s", title)
 		var ports []string
 		for _, port := range n.ports() {
 			text := fmt.Sprint(port)
@@ -60,7 +59,7 @@ func (c *comparison) write(w io.Writer) {
 			ports = append(ports, text)
 		}
 		if ports != nil || n.Unseen == "" {
-			writeLine(w, "    listens  %s", cmp.Or(strings.Join(ports, ", "), "on no port"))
+			writeLine(w, "  listens  %s", cmp.Or(strings.Join(ports, ", "), "on no port"))
 		}
 		for _, d := range n.Written {
 			text := d.Example
@@ -70,16 +69,13 @@ func (c *comparison) write(w io.Writer) {
 			if n.syncs != nil && d.Path == path.Clean(n.dataDir) {
 				text += fmt.Sprintf("; syncs: %d", *n.syncs)
 			}
-			writeLine(w, "    wrote    %s: %s", d.Path, text)
+			writeLine(w, "  wrote    %s: %s", d.Path, text)
 		}
 		for _, line := range n.refusals {
-			writeLine(w, "    refused  %.200s", line)
+			writeLine(w, "  refused  %.200s", line)
 		}
 		if n.Unseen != "" {
-			writeLine(w, "    incomplete: %s", n.Unseen)
+			writeLine(w, "  incomplete: %s", n.Unseen)
 		}
-	}
-	for _, text := range c.remarks {
-		writeLine(w, "  %s", text)
 	}
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness"
 	"github.com/raftcheck/raftcheck/harness/cluster"
 	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/harness/observe/api"
 	"github.com/raftcheck/raftcheck/internal/stdext/wait"
 	"github.com/raftcheck/raftcheck/workloads"
 )
@@ -125,7 +126,8 @@ func (sc *SystemCheck) sendTrial(
 			}
 		}
 		write.Process, write.Node = history.Process(i), string(n.ID)
-		if clients.Do(ctx, write).Op.Type == history.Ok {
+		done := clients.Do(ctx, write).Op
+		if response, _ := api.ResultOf(&done); done.Type == history.Ok && !response.Refused {
 			*result = acceptedWrite
 			break
 		}

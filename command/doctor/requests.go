@@ -1,171 +1,233 @@
 package doctor
 
 import (
-	"cmp"
 	"context"
 	"fmt"
-	"io"
 	"slices"
 	"strings"
-	"text/tabwriter"
+	"syscall"
+	"time"
 
 	"github.com/raftcheck/raftcheck/campaign"
 	"github.com/raftcheck/raftcheck/command/doctor/internal/survey"
+	"github.com/raftcheck/raftcheck/command/doctor/internal/trial"
+	"github.com/raftcheck/raftcheck/command/scaffold/apidraft"
 	"github.com/raftcheck/raftcheck/harness"
 	"github.com/raftcheck/raftcheck/harness/cluster"
+	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/observe/api"
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/harness/sut/capability"
-	"github.com/raftcheck/raftcheck/internal/files/yamldoc"
-	"github.com/raftcheck/raftcheck/internal/stdext/collect"
+	"github.com/raftcheck/raftcheck/internal/stdext/wait"
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
+	"github.com/raftcheck/raftcheck/internal/text/shell"
+	"github.com/raftcheck/raftcheck/nemesis"
 	"github.com/raftcheck/raftcheck/run"
-	"github.com/raftcheck/raftcheck/run/cli/terminal"
+	"github.com/raftcheck/raftcheck/run/story"
+	"github.com/raftcheck/raftcheck/triage/failure"
 )
 
-// surveyRequests starts a cluster, and tries the store's own requests on it: those in the section
-// "api" of the system file. If that fails, the result has no survey, and its Failure says why.
-func (opts Options) surveyRequests(ctx context.Context, env run.Env) *SystemCheck {
+// maxClusters bounds the clusters that trials may use up.
+const maxClusters = 24
+
+// requestCheck is what doctor finds out about the store's own requests: those in the section "api"
+// of the system file.
+type requestCheck struct {
+	diagnosis
+	section *apidraft.Section
+	// text is the file with the corrected drafts. In harmless, the writes that make the store fail are
+	// comments too, so that doctor's further runs can measure. It is "" if such runs are impossible.
+	text, harmless string
+	survey         *survey.Result // nil unless it was made
+}
+
+// onCluster starts a cluster of the system file with a text, and calls work with the nodes that
+// serve. It returns nil if that has succeeded, and else the check whose Failure says why not.
+func (opts Options) onCluster(ctx context.Context, env run.Env, text string,
+	work func(context.Context, cluster.Cluster, harness.Clients, *api.Description, []sut.Node) error,
+) *SystemCheck {
 	cfg := opts.Config
-	cfg.Workload = api.Workload
+	cfg.Workload, cfg.SystemSpec = api.Workload, text
 	q, err := env.Request(run.Plan{Config: cfg})
 	if err != nil {
 		return &SystemCheck{Result: run.Result{Failure: err}}
 	}
-	var result *survey.Result
+	hasWorked := false
 	q.InsteadOfWork = func(ctx context.Context, c cluster.Cluster, clients harness.Clients) error {
 		serving := slices.DeleteFunc(c.Nodes(),
 			func(n sut.Node) bool { return !q.Capabilities.Kinds.Of(n.ID).Serves })
-		found, err := survey.Run(ctx, c, clients, capability.Of(q.System).API, serving)
-		if err == nil {
-			result = found
-		}
+		awaitPort(ctx, clients, capability.Of(q.System).API, serving)
+		err := work(ctx, c, clients, capability.Of(q.System).API, serving)
+		hasWorked = err == nil
 		return err
 	}
+	sc, phases := opts.runQuietly(ctx, q)
+	if !hasWorked {
+		writeLine(env.Stderr, "%s", strings.Join(phases, "\n"))
+		return sc
+	}
+	campaign.RemoveRun(sc.Result)
+	return nil
+}
+
+// awaitPort waits until the nodes take connections for requests. They may report their status on
+// another port, which opens earlier.
+func awaitPort(ctx context.Context, clients harness.Clients, d *api.Description, nodes []sut.Node) {
+	const limit = 15 * time.Second
+	ctx, cancel := context.WithTimeout(ctx, limit)
+	defer cancel()
+	op := api.Request{Name: d.Reads[0].Name}.Op(api.Read)
+	for _, n := range nodes {
+		op.Type, op.Node = history.Invoke, string(n.ID)
+		_ = wait.Until(ctx, wait.Interval, func() bool { // the requests will show what is wrong
+			return !strings.Contains(clients.Do(ctx, op).Op.Error, syscall.ECONNREFUSED.Error())
+		})
+	}
+}
+
+// runQuietly is [Options.run], but returns the phases of the run in place of showing them.
+func (opts Options) runQuietly(
+	ctx context.Context, q run.Request,
+) (_ *SystemCheck, phases []string) {
+	display := opts.Watch
+	opts.Watch = func(limit time.Duration) (run.Watch, func()) {
+		watch, stop := display(limit)
+		watch.OnPhase = func(text string) { phases = append(phases, text) }
+		return watch, stop
+	}
 	sc := opts.run(ctx, q)
-	sc.survey = result
-	if result == nil {
-		return sc
-	}
-	sc.proposeRules()
-	if result.FatalWrite == nil {
-		campaign.RemoveRun(sc.Result)
-		return sc
-	}
-	sc.addProblem("A node stopped responding, so doctor could not try all requests. Its last write "+
-		"was %q, and the logs are in %s. Fix the store, or make the write that stops it a comment",
-		result.FatalWrite, sc.Dir)
-	return sc
+	return sc, phases
 }
 
-// proposeRules adds the edits that follow from the survey.
-func (sc *SystemCheck) proposeRules() {
-	if settle := sc.survey.Settle; settle > 0 {
-		sc.edits = append(sc.edits, edit{keys: []string{"api", "settle"}, value: settle.String(),
-			reason: "the state changes by itself after writes"})
+// checkRequests tries the requests, corrects their drafts, and surveys the responses. If a cluster
+// cannot be used, it also returns the check of that run.
+func (opts Options) checkRequests(
+	ctx context.Context, env run.Env, system capability.Set,
+) (rc *requestCheck, failed *SystemCheck) {
+	original := strings.ReplaceAll(opts.Config.SystemSpec, "\r\n", "\n")
+	rc = &requestCheck{text: original}
+	var err error
+	if rc.section, err = apidraft.Open(opts.Config.System, original, system.API); err != nil {
+		rc.addQuestion("doctor corrects no request, since it cannot read api.drafted_from: %v", err)
 	}
-	for _, row := range sc.survey.Reads {
-		sc.addRules([]string{"api", "reads", row.Name}, row.Rules)
-	}
-}
-
-// addRules adds edits that append rules to the lists "ignore" and "unordered" at the path keys.
-func (sc *SystemCheck) addRules(keys []string, rules api.Rules) {
-	at := sc.file
-	for _, key := range keys {
-		at = at.At(key)
-	}
-	extend := func(key, reason string, added []api.Path) {
-		var all []string
-		_ = at.At(key).Decode(&all) // the system was opened from the file
-		for _, path := range added {
-			all = append(all, string(path))
-		}
-		if len(added) > 0 {
-			sc.edits = append(sc.edits,
-				edit{keys: append(slices.Clip(keys), key), value: yamldoc.List(all), reason: reason})
+	writeLine(env.Stderr, "trying %s", phrase.Count(len(rc.section.Requests), "request"))
+	trials := trial.New(rc.section)
+	for n, isDone := 0, false; !isDone && n < maxClusters; n++ {
+		if failed = opts.onCluster(ctx, env, rc.section.TrialText(), func(ctx context.Context,
+			c cluster.Cluster, clients harness.Clients, _ *api.Description, nodes []sut.Node) error {
+			isDone = trials.Continue(ctx, c, clients, nodes)
+			return ctx.Err()
+		}); failed != nil {
+			return rc, failed
 		}
 	}
-	extend("ignore", "varies by node or with time", rules.Ignore)
-	extend("unordered", "the order varies", rules.Unordered)
-}
-
-// sawNodesDiffer reports whether a survey has left a difference between nodes without a rule.
-func (sc *SystemCheck) sawNodesDiffer() bool {
-	return sc.survey != nil && slices.ContainsFunc(sc.survey.Reads, func(row *survey.Row) bool {
-		return len(row.AfterWrites.Ignore)+len(row.AfterWrites.Unordered)+len(row.TooWide) > 0
+	trials.Conclude()
+	if text := rc.section.Text(); opts.load(env, text) == nil {
+		rc.text = text
+	} else {
+		rc.addProblem("too few requests work to correct the others; the page has the responses. If " +
+			"the store needs a login, add it under headers or init")
+	}
+	if rc.reportHarms(ctx, env, opts, trials); rc.harmless == "" {
+		return rc, nil
+	}
+	writeLine(env.Stderr, "comparing the responses of the nodes")
+	return rc, opts.onCluster(ctx, env, rc.harmless, func(ctx context.Context, c cluster.Cluster,
+		clients harness.Clients, d *api.Description, nodes []sut.Node) (err error) {
+		if rc.survey, err = survey.Run(ctx, c, clients, d, nodes); err == nil {
+			rc.readSurvey(d, system)
+		}
+		return err
 	})
 }
 
-// correctedText returns the system file with the edits that need no decision.
-func (sc *SystemCheck) correctedText() string {
-	text := strings.ReplaceAll(sc.spec.Config.SystemSpec, "\r\n", "\n")
-	for _, e := range sc.edits {
-		text, _ = e.apply(text) // WriteCorrections reports an edit that cannot be made
-	}
-	return text
+// load returns the error of a system file with a text, if any.
+func (opts Options) load(env run.Env, text string) error {
+	opts.Config.SystemSpec = text
+	_, err := env.Request(run.Plan{Config: opts.Config})
+	return err
 }
 
-// maxRefusalText bounds a refusal in the table.
-const maxRefusalText = 70
-
-// writeSurvey shows the results of the store's own requests, and what the user has to decide.
-func (sc *SystemCheck) writeSurvey(w io.Writer) {
-	fmt.Fprintln(w, "\nthe store's own requests")
-	table := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
-	writeRows := func(kind, question string, rows []*survey.Row) {
-		fmt.Fprintf(table, "  %s\tsucceeded\t%s\ttypical refusal\n", kind, question)
-		for _, row := range rows {
-			refusal := strings.Join(strings.Fields(row.TypicalRefusal()), " ")
-			if row.Sent == 0 {
-				refusal = "(not sent: no response had the ID that it needs)"
-			}
-			fmt.Fprintf(table, "  %s\t%d of %d\t%s\t%s\n", row.Name, row.Succeeded, row.Sent, row.Alone,
-				cmp.Or(terminal.Sanitize(phrase.Truncate(refusal, maxRefusalText)), "-"))
+// reportHarms reports what requests have done to clusters, and sets rc.harmless.
+func (rc *requestCheck) reportHarms(
+	ctx context.Context, env run.Env, opts Options, trials *trial.Trials,
+) {
+	var failing []*apidraft.Request
+	mayGoOn := true
+	for _, h := range trials.Harms {
+		switch {
+		case h.Cause == nil && !h.IsFailure:
+			rc.addFact("requests", "once, for no reason that recurred: %s", h.What)
+			continue
+		case h.IsFailure:
+			rc.reportFailure(ctx, env, opts, h, trials.Story(h))
+		case h.Cause.IsFixed:
+			rc.addProblem("after %s, %s; make that request a comment", h.Cause.Name, h.What)
+		}
+		if h.Cause != nil && h.Cause.WhyNot == "" {
+			failing, mayGoOn = append(failing, h.Cause), mayGoOn && !h.Cause.IsFixed
 		}
 	}
-	writeRows("write", "", sc.survey.Writes)
-	writeRows("read", "a follower answers alone", sc.survey.Reads)
-	_ = table.Flush() // as for all output of doctor
-	working := slices.DeleteFunc(slices.Clone(sc.survey.Writes),
-		func(row *survey.Row) bool { return row.Succeeded == 0 })
-	fmt.Fprintf(w, "%d of %s succeeded at least once\n", len(working),
-		phrase.Count(len(sc.survey.Writes), "write"))
-	writeList(w, "you decide: doctor leaves these reads as they are", sc.questionsAboutReads())
+	rc.noteResults()
+	rc.harmless = rc.text
+	for _, r := range failing {
+		r.WhyNot = "the store fails after it"
+		rc.harmless = rc.section.Text()
+	}
+	if !mayGoOn || opts.load(env, rc.harmless) != nil {
+		rc.harmless = ""
+	}
 }
 
-// questionsAboutReads returns each question once, prefixed with the names of the reads it is about.
-func (sc *SystemCheck) questionsAboutReads() (all []string) {
-	description, system := capability.Of(sc.spec.System).API, capability.Of(sc.spec.System)
-	reads := map[string][]string{} // by question
-	for _, row := range sc.survey.Reads {
-		add := func(applies bool, format string, args ...any) {
-			if applies {
-				question := fmt.Sprintf(format, args...)
-				all = collect.AppendUnique(all, question)
-				reads[question] = append(reads[question], row.Name)
-			}
+// reportFailure sends the writes that have made the store fail once more, as a run to replay.
+func (rc *requestCheck) reportFailure(
+	ctx context.Context, env run.Env, opts Options, h *trial.Harm, writes []api.Step,
+) {
+	when := "during the trials"
+	if h.Cause != nil {
+		when = "after " + h.Cause.Name
+	}
+	if n := len(writes); h.Cause != nil && !h.Cause.IsRead && n > 0 {
+		when = fmt.Sprintf("after %.150s", api.Request{Name: writes[n-1].Send, Args: writes[n-1].With})
+	}
+	var steps []nemesis.Step
+	for i := range writes {
+		steps = append(steps, nemesis.Step{At: time.Duration(i), Client: &writes[i]})
+	}
+	opts.Config.SystemSpec = rc.text
+	if q, err := env.Request(run.StoryPlan(opts.Config, story.Of(steps))); err == nil {
+		q.EndsEarlyFor = crashes
+		if sc, _ := opts.runQuietly(ctx, q); sc.Outcome() == failure.Invalid {
+			rc.addFinding("%s: %.200s\n  raftcheck replay %s", when, sc.Report.Headline,
+				shell.Quote(sc.Dir))
+			return
 		}
-		const mayBeBug = "nodes differ after writes. That may be a bug; if it is not, add %q to %s"
-		add(row.Varies, "repeated reads of one node differ, and no rule covers that. Move it to writes "+
-			"if it changes the state, or else remove it. Until then, doctor learns nothing from "+
-			"repeated reads")
-		add(len(row.TooWide) > 0, "%q varies, but to ignore it would hide other fields, or everything "+
-			"that writes change. Remove the read, or make the store put what varies in a field of its own",
-			row.TooWide)
-		add(len(row.AfterWrites.Ignore) > 0, mayBeBug, row.AfterWrites.Ignore, "ignore")
-		add(len(row.AfterWrites.Unordered) > 0, mayBeBug, row.AfterWrites.Unordered, "unordered")
-		answeredBy := description.AnsweredBy(row.Name)
-		isCompared := answeredBy.HasFollowers(system.OnlyLeader && !system.ReadsStandbys)
-		add(row.Alone == survey.Yes && !isCompared && answeredBy != api.OnlyLeader,
-			"only the leader serves, but a follower answers this read. To compare the nodes, "+
-				"add leader: false")
-		add(row.Alone == survey.No && isCompared,
-			"a follower needs the leader. If it forwards the read, add leader: true; if followers serve "+
-				"no requests, add serves: leader")
 	}
-	for i, question := range all {
-		all[i] = strings.Join(reads[question], ", ") + ": " + question
+	rc.addQuestion("%s, %s, but not in a run with the same writes; a search may find it: raftcheck "+
+		"explore --system %s", when, h.What, shell.Quote(opts.Config.System))
+}
+
+// noteResults notes which requests work, and what the trials have changed in the drafts.
+func (rc *requestCheck) noteResults() {
+	all, working := map[bool]int{}, map[bool]int{} // by whether they are reads
+	for _, r := range rc.section.Requests {
+		if change := rc.section.ChangeOf(r); change != "" {
+			rc.changes.add(change, r.Name)
+		}
+		switch {
+		case r.WhyNot != "":
+			continue
+		case r.Accepted != nil:
+			working[r.IsRead]++
+		default:
+			rc.questions.add("the store accepted none; see the refusals on the page, and edit the lines "+
+				"or make them comments", r.Name)
+		}
+		all[r.IsRead]++
 	}
-	return all
+	rc.addFact("requests", "%d of %s and %d of %s succeeded", working[false],
+		phrase.Count(all[false], "write"), working[true], phrase.Count(all[true], "read"))
+	if 2*working[false] < all[false] {
+		rc.addProblem("most writes never succeeded, so a test would show little; correct their lines")
+	}
 }

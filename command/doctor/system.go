@@ -13,7 +13,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/raftcheck/raftcheck/command/doctor/internal/survey"
 	"github.com/raftcheck/raftcheck/harness"
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/cluster"
@@ -36,8 +35,10 @@ type SystemCheck struct {
 	hasSystemFile bool // the system is described by a file
 	file          yamldoc.Value
 	spec          run.Spec
-	survey        *survey.Result // nil unless the file lists the store's own requests
-	nodes         []node         // at the end of the run, if hasSystemFile
+	// original is the text of the user's file, and draft that text before the edits.
+	original, draft string
+	requests        *requestCheck // nil unless the file lists the store's own requests
+	nodes           []node        // at the end of the run, if hasSystemFile
 
 	mu sync.Mutex // guards the fields below, and behaviour, during the run
 	// responses has, by node, the latest response to status.
@@ -69,50 +70,59 @@ type Options struct {
 // CheckSystem makes a short run of the system of q, and diagnoses it. Unless the cluster was
 // already running, the run kills and isolates the leader.
 func CheckSystem(ctx context.Context, env run.Env, q run.Request, opts Options) *SystemCheck {
-	surveyed := &SystemCheck{}
-	if capability.Of(q.System).API != nil {
-		surveyed = opts.surveyRequests(ctx, env)
-		if surveyed.survey == nil {
-			return surveyed.diagnosed()
+	original := q.Config.SystemSpec
+	var sc *SystemCheck
+	var rc *requestCheck
+	if system := capability.Of(q.System); system.API != nil && q.Rights().CreatesNodes {
+		opts.Config.SystemSpec, opts.Config.SystemFiles = original, q.Config.SystemFiles
+		if rc, sc = opts.checkRequests(ctx, env, system); sc == nil && rc.harmless == "" {
+			sc = newSystemCheck(q.Spec)
 		}
 		// Without the new rules, the run would wait for responses that never settle.
-		opts.Config.SystemSpec, opts.Config.SystemFiles = surveyed.correctedText(), q.Config.SystemFiles
+		opts.Config.SystemSpec, _ = withEdits(rc.harmless, rc.edits)
+	}
+	if sc == nil {
+		sc = opts.shortRun(ctx, env, q, rc != nil && rc.sawNodesDiffer())
+	}
+	if !sc.Interrupted {
+		sc.diagnose()
+	}
+	sc.original, sc.draft, sc.requests = original, original, rc
+	if rc != nil {
+		sc.prepend(rc.diagnosis)
+		sc.draft = rc.text
+	}
+	return sc
+}
+
+// shortRun makes the run of [CheckSystem]. nodesDiffer is as for [plan].
+func (opts Options) shortRun(
+	ctx context.Context, env run.Env, q run.Request, nodesDiffer bool,
+) *SystemCheck {
+	if !q.Rights().CreatesNodes { // doctor injects faults only into its own nodes
+		return opts.run(ctx, q)
 	}
 	runWith := func(steps []nemesis.Step) *SystemCheck {
-		q, err := env.Request(plan(opts.Config, &q.Spec, steps, surveyed.sawNodesDiffer()))
+		q, err := env.Request(plan(opts.Config, &q.Spec, steps, nodesDiffer))
 		if err != nil {
 			return &SystemCheck{Result: run.Result{Failure: err}}
 		}
 		q.EndsEarlyFor = crashes
 		return opts.run(ctx, q)
 	}
-	var sc *SystemCheck
-	if !q.Rights().CreatesNodes { // doctor injects faults only into its own nodes
-		sc = opts.run(ctx, q)
-	} else {
-		sc = runWith(append(failoverSteps(q.Spec, false), adminSteps(&q.Spec)...))
-		if name := sc.unknownLeader(); name != "" && ctx.Err() == nil {
-			writeLine(env.Stderr, "killing each node in turn, to find out which is the leader %.80q", name)
-			sc = runWith(failoverSteps(q.Spec, true))
-		}
-	}
-	sc = sc.diagnosed()
-	if surveyed.survey != nil {
-		sc.survey = surveyed.survey
-		sc.edits = append(surveyed.edits, sc.edits...)
-		sc.problems = append(surveyed.problems, sc.problems...)
-		sc.spec.Config.SystemSpec = surveyed.spec.Config.SystemSpec
+	sc := runWith(append(failoverSteps(q.Spec, false), adminSteps(&q.Spec)...))
+	if name := sc.unknownLeader(); name != "" && ctx.Err() == nil {
+		writeLine(env.Stderr, "killing each node in turn, to find out which is the leader %.80q", name)
+		return runWith(failoverSteps(q.Spec, true))
 	}
 	return sc
 }
 
-// diagnosed diagnoses a run that was not interrupted, and returns sc.
-func (sc *SystemCheck) diagnosed() *SystemCheck {
-	if !sc.Interrupted {
-		sc.diagnose()
-	}
-	return sc
-}
+// HasFindings reports whether a healthy cluster has broken after a request or a fault.
+func (sc *SystemCheck) HasFindings() bool { return len(sc.findings) > 0 }
+
+// HasProblems reports whether the setup would spoil a test.
+func (sc *SystemCheck) HasProblems() bool { return len(sc.problems) > 0 }
 
 // run makes a run, samples the requests that the system sends to its nodes, and, for a system file,
 // inspects the nodes.
@@ -220,19 +230,6 @@ func (sc *SystemCheck) observe(e exchange.Exchange) {
 	}
 	sc.advice = cmp.Or(adviceOn(e), sc.advice)
 	sc.samples.add(e)
-}
-
-// WriteRequests shows samples of the requests, with their responses.
-func (sc *SystemCheck) WriteRequests(w io.Writer) {
-	sc.mu.Lock()
-	defer sc.mu.Unlock()
-	if len(sc.samples.latest) == 0 && !sc.hasSystemFile {
-		fmt.Fprintln(w, "no requests were recorded; doctor can show only the requests of a system file")
-	}
-	sc.samples.write(w)
-	if sc.survey != nil && sc.survey.FatalWrite == nil {
-		sc.writeSurvey(w)
-	}
 }
 
 // WritePromises lists the promises that were checked, and those that cannot be checked with the

@@ -1,6 +1,7 @@
 package clusters
 
 import (
+	"html"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -31,11 +32,12 @@ func TestDoctorShowsTheRequestsOfASystem(t *testing.T) {
 	out, _ := exec.CommandContext(t.Context(), raftcheck.path, "doctor", "--system", file,
 		"--system-option", "token=opensesame", "--runtime", "local", "--runs-dir", dir,
 		"--binary", raftnode).CombinedOutput()
+	out = append(out, pageOf(t, dir)...)
 	for _, want := range []string{
 		`status on n\d\n  request  GET /v1/status\n  response 200 .*\n` +
 			`  means    ok, by the rule at .*store.yaml:\d+`,
 		`request  POST /v1/put\?token=\[secret\]`,
-		`n1, reports the ID n1\n    listens  7000, .*\n    wrote    /data: `,
+		`n1, reports the ID n1\n +listens  7000, .*\n +wrote    /data: `,
 		`: raftcheck list --system `, `\npromises that were checked\n`,
 	} {
 		if !regexp.MustCompile(want).Match(out) {
@@ -44,6 +46,47 @@ func TestDoctorShowsTheRequestsOfASystem(t *testing.T) {
 	}
 	if strings.Contains(string(out), "opensesame") {
 		t.Errorf("the secret is shown:\n%s", out)
+	}
+}
+
+// pageOf returns the text of doctor's page in a runs directory.
+func pageOf(t *testing.T, runsDir string) string {
+	return html.UnescapeString(readFile(t, runsDir, "doctor", "doctor.html"))
+}
+
+// raftnodeAPI describes a part of raftnode's API. It does not say that "key" is needed, and gives
+// the request that moves the leadership a harmless name.
+const raftnodeAPI = `openapi: 3.0.0
+paths:
+  /v1/put: {post: {operationId: put, requestBody: {content: {application/json: {schema: {
+    required: [value], properties: {value: {type: string}, key: {type: string}}}}}}}}
+  /v1/get: {post: {operationId: look, requestBody: {content: {application/json: {schema: {
+    properties: {key: {type: string}}}}}}}}
+  /v1/list: {post: {operationId: list, requestBody: {content: {application/json: {schema: {}}}}}}
+  /v1/admin/transfer: {post: {operationId: rotate, requestBody: {content: {application/json: {
+    schema: {required: [wait], properties: {wait: {const: true}}}}}}}}
+`
+
+func TestDoctorCorrectsADraftOnOneScreen(t *testing.T) {
+	testenv.SkipUnlessLong(t)
+	needLocalRuntime(t)
+	t.Parallel()
+	dir := t.TempDir()
+	file, description := filepath.Join(dir, "store.yaml"), filepath.Join(dir, "api.yaml")
+	nodes, requests, _ := strings.Cut(readFile(t, "testdata/raftkv.yaml"), "\nget:")
+	addFile(t, file, nodes+"\nserves: leader"+requests[strings.Index(requests, "\nerrors:"):])
+	addFile(t, description, raftnodeAPI)
+	raftcheck.run(t, "init", description, "--system", file)
+	// On a busy machine the short run may be unknown, so the exit code is not checked.
+	_, out, _ := raftcheck.run(t, "doctor", "--system", file, "--write", "--runtime", "local",
+		"--runs-dir", dir, "--binary", raftnode)
+	want := regexp.MustCompile(`(?s)\n    put: [^\n]*key: \$name[^?]*\n    # rotate: [^\n]*the leader changes\n` +
+		`  reads:\n    look: `)
+	if text := readFile(t, file); !want.MatchString(text) {
+		t.Errorf("the file does not match %q:\n%s", want, text)
+	}
+	if strings.Count(out, "\n") > 44 || !strings.Contains(pageOf(t, dir), "<td>rotate<td>write") {
+		t.Errorf("the output is too long, or the page has no table:\n%s", out)
 	}
 }
 
@@ -60,7 +103,7 @@ func TestDoctorFindsOutWhichNodeLeads(t *testing.T) {
 		".JSON.leader", "and .JSON.leader (sub (find `[0-9]+` .JSON.leader) 1)",
 	).Replace(readFile(t, "testdata/raftkv.yaml")))
 	for _, want := range []string{
-		`(?s)kill could not be aimed.*check status.role.*counted from 0.*that were saved`,
+		`(?s)kill could not be aimed.*counted from 0.*that were saved`,
 		`(?s)n\d was killed: .* led after .* came back.*n\d was isolated`,
 	} {
 		_, out, progress := raftcheck.run(t, "doctor", "--system", file, "--write", "--runtime", "local",
@@ -90,8 +133,9 @@ func (c command) correctDraft(t *testing.T) {
 	file := filepath.Join(dir, "store.yaml")
 	doctor := func(text string) string {
 		addFile(t, file, text)
-		_, out, _ := c.run(t, "doctor", "--system", file, "--runs-dir", t.TempDir(), "--write")
-		return out
+		runs := t.TempDir()
+		_, out, _ := c.run(t, "doctor", "--system", file, "--runs-dir", runs, "--write")
+		return out + pageOf(t, runs)
 	}
 	doctor(draft)
 	text, err := os.ReadFile(example)
@@ -102,9 +146,10 @@ func (c command) correctDraft(t *testing.T) {
 	_, requests, _ := strings.Cut(string(text), "\nget:")
 	requests, _, _ = strings.Cut(requests, "\nmembers:")
 	out := doctor(nodes + "\noptions: {mode: ''}\nget:" + requests)
+	screen, _, _ := strings.Cut(out, "<html")
 	want := regexp.MustCompile(`n1, service b, reports the ID n1\n.*\n +wrote +/var/b: .*syncs: [1-9]`)
 	if !want.MatchString(out) || !strings.Contains(out, "the short run was") ||
-		regexp.MustCompile(`\n  (port|node.data|compose.nodes): `).MatchString(out) {
+		regexp.MustCompile(`\n  (port|node.data|compose.nodes): `).MatchString(screen) {
 		t.Error("the corrected file does not describe the cluster")
 	}
 }

@@ -3,9 +3,11 @@ package program
 import (
 	"cmp"
 	"fmt"
+	"io"
 	"log/slog"
 	"path/filepath"
 	"runtime"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -33,12 +35,12 @@ func doctorCmd() *cobra.Command {
 		Use: "doctor", Short: "Check this machine, or try a system file on a small cluster",
 		Long: "Show whether each runtime works on this machine, and which faults it supports. If a\n" +
 			"runtime does not work, show the reason.\n\n" +
-			"With --system, start one small cluster of that system. Show each request, its response\n" +
-			"and how raftcheck interpreted the response. Then list the workloads, faults and promises\n" +
-			"that apply to the system. Kill and isolate the leader once, unless the cluster was\n" +
-			"already running. Compare the file with what the nodes do, and print the corrected file.\n" +
-			"Estimate the runs per hour of a night on this machine. The exit code reflects the\n" +
-			"verdict of this short run, and is 2 if the setup has a problem.",
+			"With --system, start a small cluster of that system, and try its requests. Kill and\n" +
+			"isolate the leader once, unless the cluster was already running. Compare the file with\n" +
+			"what the nodes do. Print what works, the corrections of the file, and what you must\n" +
+			"decide. A page has all responses and tables. The exit code reflects the verdict of this\n" +
+			"short run. It is 1 if a request or a fault has broken the cluster, and 2 if the setup\n" +
+			"has a problem.",
 		Example: "  raftcheck doctor\n  raftcheck doctor --system store.yaml --write",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			createsNodes := catalog.RightsOf(testOpts.cfg.System).CreatesNodes
@@ -116,31 +118,40 @@ func probeSystem(
 	if !cmd.Flags().Changed("boot-limit") {
 		opts.StallTimeout = idleBootTimeout
 	}
-	out := cmd.OutOrStdout()
 	probe := doctor.CheckSystem(cmd.Context(), envOf(cmd), q, opts)
-	if probe.Report == nil {
-		return explainFailure(cmd, probe)
+	runErr := exitErrorFor(probe.Result)
+	if probe.Report == nil && probe.Failure != nil { // the reason comes before the observations
+		runErr = exit.With(printError(runErr, cmd.ErrOrStderr()), nil)
 	}
-	probe.WriteRequests(out)
-	fmt.Fprintln(out)
+	var about strings.Builder
 	summary.detailsCommand = "raftcheck list --system " + shell.Quote(userCfg.System)
-	if err := summary.writeText(out); err != nil {
+	if err := summary.writeText(&about); err != nil {
 		return err
 	}
-	probe.WritePromises(out)
-	if q.Rights().CreatesNodes {
-		writeEstimate(cmd, probe, searchCfg)
+	probe.WritePromises(&about)
+	if q.Rights().CreatesNodes && probe.Outcome() == failure.Valid {
+		writeEstimate(&about, cmd, probe, searchCfg)
 	}
-	hasProblems, err := writeFindings(cmd, probe)
-	if err != nil {
+	out := cmd.OutOrStdout()
+	save, _ := cmd.Flags().GetBool("write") // the flag exists
+	fmt.Fprintln(out)
+	if err := probe.Conclude(out, doctor.Conclusion{Save: save, About: about.String(),
+		Page: filepath.Join(userCfg.Store, "doctor.html")}); err != nil {
 		return err
 	}
-	fmt.Fprintf(out, "\nthe short run was %s: raftcheck show %s\n", render.VerdictLabel(probe.Verdict),
-		shell.Quote(probe.Dir))
-	switch {
-	case probe.Outcome() != failure.Valid:
+	if probe.Report != nil {
+		fmt.Fprintf(out, "the short run was %s: raftcheck show %s\n", render.VerdictLabel(probe.Verdict),
+			shell.Quote(probe.Dir))
+	}
+	if probe.Report != nil && probe.Outcome() != failure.Valid {
 		fmt.Fprintf(out, "  %.400s\n", render.Printable(cmp.Or(probe.Report.Headline, probe.Report.Why)))
-	case hasProblems:
+	}
+	switch hasRun := probe.Report != nil || probe.Failure != nil; {
+	case probe.HasFindings() && !probe.Interrupted:
+		fmt.Fprintln(out, "the store has failed; see the findings above")
+		return exit.With(exit.Invalid, nil)
+	case hasRun && probe.Outcome() != failure.Valid:
+	case probe.HasProblems() || !hasRun:
 		fmt.Fprintln(out, "solve the problems of the setup, and run doctor again")
 		return exit.With(exit.Unknown, nil)
 	default:
@@ -159,39 +170,18 @@ func probeSystem(
 		fmt.Fprintf(out, "next, test the store: raftcheck test %s\nfinally, check that this setup would "+
 			"detect a bug: raftcheck controls %[1]s\n", settings.Arguments(next))
 	}
-	return exitErrorFor(probe.Result)
+	return runErr
 }
 
-// explainFailure prints why the short run has no report, followed by its observations of the nodes.
-func explainFailure(cmd *cobra.Command, probe *doctor.SystemCheck) error {
-	code := printError(exitErrorFor(probe.Result), cmd.ErrOrStderr())
-	out := cmd.OutOrStdout()
-	fmt.Fprintln(out)
-	probe.WriteRequests(out)
-	_, err := writeFindings(cmd, probe)
-	return exit.With(code, err)
-}
-
-// writeFindings prints what doctor has found out about the cluster, and corrects the system file.
-func writeFindings(cmd *cobra.Command, probe *doctor.SystemCheck) (hasProblems bool, err error) {
-	out := cmd.OutOrStdout()
-	probe.WriteNodes(out)
-	probe.WriteAdvice(out)
-	hasProblems = probe.WriteDiagnosis(out)
-	save, _ := cmd.Flags().GetBool("write") // the flag exists
-	return hasProblems, probe.WriteCorrections(out, save)
-}
-
-// writeEstimate prints how many runs per hour a nightly search makes, if the short run was valid.
-func writeEstimate(cmd *cobra.Command, probe *doctor.SystemCheck, searchCfg config.Config) {
-	if probe.Outcome() != failure.Valid {
-		return
-	}
+// writeEstimate writes how many runs per hour a nightly search makes.
+func writeEstimate(
+	w io.Writer, cmd *cobra.Command, probe *doctor.SystemCheck, searchCfg config.Config,
+) {
 	space, err := explore.SpaceOf(envOf(cmd).Catalog, searchCfg, func(string) bool { return false })
 	if err != nil {
-		fmt.Fprintln(cmd.OutOrStdout(), "\na night cannot search this system:",
+		fmt.Fprintln(cmd.OutOrStdout(), "a night cannot search this system:",
 			render.Printable(err.Error()))
 		return
 	}
-	probe.WriteEstimate(cmd.OutOrStdout(), space)
+	probe.WriteEstimate(w, space)
 }

@@ -87,13 +87,19 @@ func (g *Generator) Next() history.Op {
 		if g.isAccepting && len(g.writes) > 0 && try < maxTries {
 			t = g.writes[g.rng.IntN(len(g.writes))]
 		}
-		if g.rng.IntN(1+min(g.refusals[t.Name], rareRatio)) > 0 {
-			continue // a write that keeps being refused is sent less often
+		if g.Skips(t) {
+			continue
 		}
 		if r, ok := g.Fill(t); ok {
 			return r.Op(Write)
 		}
 	}
+}
+
+// Skips reports whether a write that was chosen is left out this time. One that keeps being refused
+// is sent less often.
+func (g *Generator) Skips(t *Template) bool {
+	return g.rng.IntN(1+min(g.refusals[t.Name], rareRatio)) > 0
 }
 
 func (g *Generator) nextRead() history.Op {

@@ -6,6 +6,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
+	"time"
 
 	"github.com/raftcheck/raftcheck/harness/cluster"
 	"github.com/raftcheck/raftcheck/harness/observe/api"
@@ -37,19 +39,30 @@ func (s *surveyor) lookAroundLeaderChange(
 	return look{reads, append(views, s.viewsOf(ctx, reads, s.nodes)...)}, nil
 }
 
+// slowKind is the time after which a view has enough responses to one kind of read. A store may
+// wait a while for an object that does not exist.
+const slowKind = 200 * time.Millisecond
+
 func (s *surveyor) viewsOf(ctx context.Context, reads []api.Request, nodes []string) (all []view) {
+	var running sync.WaitGroup
 	for i, node := range nodes {
 		v := view{node: node, leader: s.nodes[0], responses: map[string]api.Response{}}
-		for _, read := range reads {
-			if i > 0 && s.generator.IsLeaderOnly(read.Name) {
-				continue
-			}
-			if r, ok := s.ask(ctx, read, node); ok {
-				v.responses[read.ID()] = r
-			}
-		}
 		all = append(all, v)
+		running.Go(func() {
+			took := map[string]time.Duration{}
+			for _, read := range reads {
+				if i > 0 && s.generator.IsLeaderOnly(read.Name) || took[read.Name] > slowKind {
+					continue
+				}
+				began := time.Now()
+				if r, ok := s.ask(ctx, read, node); ok {
+					v.responses[read.ID()] = r
+				}
+				took[read.Name] += time.Since(began)
+			}
+		})
 	}
+	running.Wait()
 	return all
 }
 

@@ -12,7 +12,6 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"slices"
-	"sync"
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness"
@@ -33,6 +32,12 @@ type Result struct {
 	FatalWrite *api.Request
 }
 
+// Row returns the row of a request, or nil.
+func (r *Result) Row(name string) *Row {
+	all := append(slices.Concat(r.Writes, r.Reads), nil)
+	return all[slices.IndexFunc(all, func(row *Row) bool { return row == nil || row.Name == name })]
+}
+
 // Row is what is known about one kind of request.
 type Row struct {
 	Name            string
@@ -45,19 +50,11 @@ type Row struct {
 	TooWide []api.Path
 	// Varies says that repeated reads differ in a way that no rule can cover.
 	Varies bool
-	// Alone says whether a follower answered the read while all other nodes were down.
-	Alone Answer
+	// Follower says what a follower does with the read without its optional arguments. If it does not
+	// answer that, AloneWith may have an argument with which it does.
+	Follower  Follower
+	AloneWith *Argument
 }
-
-// Answer is yes, no, or Open if the survey has not found out.
-type Answer string
-
-// The answers.
-const (
-	Open Answer = ""
-	Yes  Answer = "yes"
-	No   Answer = "no"
-)
 
 // TypicalRefusal returns the most frequent response that was no success, or "".
 func (r *Row) TypicalRefusal() (typical string) {
@@ -71,7 +68,7 @@ func (r *Row) TypicalRefusal() (typical string) {
 
 const (
 	// Writes are sent in writeRounds rounds, or until writeTime has passed. creatingRounds follow.
-	writeRounds, writeTime, creatingRounds = 30, 20 * time.Second, 2
+	writeRounds, writeTime, creatingRounds = 60, 20 * time.Second, 2
 	// Of each kind of read, readDraws are tried, and readsPerStatus with each status are kept.
 	readDraws, readsPerStatus = 24, 5
 )
@@ -87,6 +84,7 @@ type surveyor struct {
 	addresses map[string]string // by node
 	// arguments and the captured ids may be keys in responses.
 	arguments, ids map[string]bool
+	lengths        map[readPath]int // the most elements that a list had when its order was examined
 }
 
 // Run surveys the nodes of c that serve, and leaves all but one of them killed.
@@ -96,7 +94,8 @@ func Run(
 ) (*Result, error) {
 	rng := rand.New(rand.NewPCG(1, 1))
 	s := &surveyor{clients: clients, generator: api.NewGenerator(d, rng), rows: map[string]*Row{},
-		addresses: map[string]string{}, arguments: map[string]bool{}, ids: map[string]bool{}}
+		addresses: map[string]string{}, arguments: map[string]bool{}, ids: map[string]bool{},
+		lengths: map[readPath]int{}}
 	s.Writes, s.Reads = s.addRows(d.Writes), s.addRows(d.Reads)
 	for _, n := range serving {
 		s.nodes = append(s.nodes, string(n.ID))
@@ -122,11 +121,12 @@ func Run(
 	if err != nil {
 		return &s.Result, cmp.Or(ctx.Err(), err)
 	}
+	err = s.askAlone(ctx, c, written)
+	s.learnForwarderFields(written)
 	s.compareNodes(written)
 	for _, row := range s.Reads {
 		s.dropWideRules(row, empty.on(writer, row), written.on(writer, row))
 	}
-	err = s.askAlone(ctx, c, reads)
 	return &s.Result, cmp.Or(ctx.Err(), err)
 }
 
@@ -194,8 +194,8 @@ func (s *surveyor) count(done history.Op) {
 	}
 }
 
-// write sends each write to the leader, in rounds. The last rounds only create objects, so that
-// the reads find some.
+// write sends each write to the leader, in rounds, and as often as a run would. The last rounds
+// only create objects, so that the reads find some.
 func (s *surveyor) write(ctx context.Context, d *api.Description, rng *rand.Rand) {
 	var round []*api.Template
 	for i, t := range d.Writes {
@@ -210,7 +210,7 @@ func (s *surveyor) write(ctx context.Context, d *api.Description, rng *rand.Rand
 		}
 		for _, i := range rng.Perm(len(round)) {
 			r, ok := s.generator.Fill(round[i])
-			if !ok || ctx.Err() != nil {
+			if !ok || ctx.Err() != nil || n < writeRounds && s.generator.Skips(round[i]) {
 				continue
 			}
 			done := s.send(ctx, r.Op(api.Write), s.nodes[0], 0)
@@ -224,6 +224,7 @@ func (s *surveyor) write(ctx context.Context, d *api.Description, rng *rand.Rand
 				return
 			}
 		}
+		s.examineLists(ctx, rng)
 	}
 }
 
@@ -235,45 +236,4 @@ func (s *surveyor) ask(ctx context.Context, r api.Request, node string) (_ api.R
 	}
 	result, _ := api.ResultOf(&done)
 	return result.Response, done.Type == history.Ok && cmp.Or(done.ServedBy, node) == node
-}
-
-// askAlone finds out which reads a follower answers while all other nodes are down.
-func (s *surveyor) askAlone(ctx context.Context, c cluster.Cluster, all []api.Request) error {
-	if !s.hasLeader || len(s.nodes) < 2 {
-		return nil
-	}
-	follower := s.nodes[1]
-	before := map[string]api.Response{}
-	var reads []api.Request
-	for _, read := range all {
-		if _, has := before[read.Name]; !has {
-			// A refusal would show nothing: a follower that finds no leader may refuse too.
-			if r, ok := s.ask(ctx, read, s.nodes[0]); ok && !r.Refused {
-				before[read.Name] = r
-				reads = append(reads, read)
-			}
-		}
-	}
-	for _, n := range c.Nodes() {
-		if string(n.ID) == follower {
-			continue
-		}
-		if err := c.Host(n.ID).Signal(ctx, cluster.Kill); err != nil {
-			return fmt.Errorf("kill %s: %w", n.ID, err)
-		}
-	}
-	var running sync.WaitGroup // a forwarded read may take until its timeout
-	for i, read := range reads {
-		running.Go(func() {
-			done := s.send(ctx, read.CheckpointOp(), follower, len(s.nodes)+i)
-			row := s.rows[read.Name]
-			row.Alone = No
-			result, _ := api.ResultOf(&done)
-			if done.Type == history.Ok && result.Status == before[read.Name].Status {
-				row.Alone = Yes
-			}
-		})
-	}
-	running.Wait()
-	return nil
 }

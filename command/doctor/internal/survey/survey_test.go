@@ -94,7 +94,8 @@ func TestASurveyDoesNotLearnTheBug(t *testing.T) {
 	want := &Result{
 		Writes: []*Row{{Name: "add"}, {Name: "reset"}},
 		Reads: []*Row{{Name: "count", Rules: ignore("node@200", "leader@200", "now@200"),
-			AfterWrites: ignore("count@200"), Alone: Yes}, {Name: "forwarded", Alone: No}}}
+			AfterWrites: ignore("count@200"), Follower: Answers},
+			{Name: "forwarded", Follower: NeedsLeader}}}
 	if n := got.Writes[0].Succeeded; n != writeRounds || got.Writes[1].Succeeded > 0 {
 		t.Errorf("add succeeded %d times, and reset %d times", n, got.Writes[1].Succeeded)
 	}
@@ -122,7 +123,7 @@ func TestASurveyNamesTheWriteThatStopsTheNode(t *testing.T) {
 }
 
 func TestARefusalDoesNotShowThatAFollowerAnswersAlone(t *testing.T) {
-	if got := surveyOf(t, "other", "reset").Reads[1].Alone; got != Open {
+	if got := surveyOf(t, "other", "reset").Reads[1].Follower; got != "" {
 		t.Errorf("got %q", got)
 	}
 }
