@@ -30,6 +30,12 @@ func (sc *SystemCheck) compareNodes() (lines []string) {
 	for _, c := range all {
 		lines = append(lines, linesOf(c.write)...)
 		sc.edits = append(sc.edits, c.edits...)
+		for _, n := range c.nodes {
+			if len(n.refusals) > 0 {
+				sc.addFact("refused", "%.200s", n.refusals[0])
+				break
+			}
+		}
 		for _, text := range c.remarks {
 			sc.addFact(cmp.Or(c.kind.Name, "nodes"), "%s", text)
 		}

@@ -63,9 +63,9 @@ func (s *samples) add(e exchange.Exchange) {
 	delete(s.pending, e.Call)
 }
 
-// write shows enough calls to show each variant. Requests without a response count only for an
+// calls returns enough calls to show each variant. Requests without a response count only for an
 // operation that never got one, since nodes that are still starting do not respond.
-func (s *samples) write(w io.Writer) {
+func (s *samples) calls() (all [][]exchange.Exchange) {
 	hasResponse, shown := map[string]bool{}, map[variant]bool{}
 	for v := range s.latest {
 		hasResponse[v.operation] = hasResponse[v.operation] || v.hasResponse
@@ -78,22 +78,44 @@ func (s *samples) write(w io.Writer) {
 		if shown[v] || hasResponse[v.operation] && !v.hasResponse {
 			continue
 		}
-		call := s.latest[v]
-		writeLine(w, "%s on %s", v.operation, call[0].Node)
-		for _, e := range call {
-			writeExchange(w, e, !e.More && !slices.ContainsFunc(call, hasError))
-		}
-		for _, v := range variantsOf(call) {
+		all = append(all, s.latest[v])
+		for _, v := range variantsOf(s.latest[v]) {
 			shown[v] = true
+		}
+	}
+	return all
+}
+
+// write shows all exchanges of the calls.
+func (s *samples) write(w io.Writer) {
+	for _, call := range s.calls() {
+		writeLine(w, "%s on %s", call[0].Operation, call[0].Node)
+		for _, e := range call {
+			writeField(w, "request", e.Request)
+			writeResponse(w, e, !e.More && !slices.ContainsFunc(call, hasError))
 		}
 	}
 }
 
-// writeExchange writes a request, its response and the meaning of the response. A plain "ok" is
+// writeBriefly shows the response that decides each call, and its meaning.
+func (s *samples) writeBriefly(w io.Writer) {
+	for _, call := range s.calls() {
+		e := call[len(call)-1]
+		if i := slices.IndexFunc(call, hasError); i >= 0 {
+			e = call[i]
+		}
+		name := e.Operation
+		for _, line := range linesOf(func(w io.Writer) { writeResponse(w, e, true) }) {
+			writeLine(w, "%-9s%.200s", name, line)
+			name = ""
+		}
+	}
+}
+
+// writeResponse writes the response to a request, and its meaning. A plain "ok" is
 // written only if isResult says that the exchange is the result of its call: "ok" after a ROLLBACK
 // would suggest that the transaction succeeded.
-func writeExchange(w io.Writer, e exchange.Exchange, isResult bool) {
-	writeField(w, "request", e.Request)
+func writeResponse(w io.Writer, e exchange.Exchange, isResult bool) {
 	writeField(w, "response", e.Answer)
 	if e.FailedTemplate != "" {
 		writeField(w, "skipped", "a rule whose template failed: "+e.FailedTemplate)

@@ -63,8 +63,10 @@ func (sc *SystemCheck) Conclude(w io.Writer, c Conclusion) error {
 	details := []block{{"requests and responses", linesOf(sc.samples.write)},
 		{"what the nodes did", nodes}}
 	screen := summary(namesPerLine)
-	if sc.requests == nil || sc.requests.survey == nil { // else the table says more than samples
+	if sc.Report == nil && sc.Failure != nil { // the details may explain why
 		screen = slices.Concat(details, screen)
+	} else if sc.requests == nil {
+		screen = slices.Insert(screen, 0, block{"responses", linesOf(sc.samples.writeBriefly)})
 	}
 	writeScreen(w, screen)
 	pageErr := sc.writePage(c.Page, summary(math.MaxInt), append(details,
