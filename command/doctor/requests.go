@@ -38,21 +38,21 @@ type requestCheck struct {
 	// text is the file with the corrected drafts. In harmless, the writes that make the store fail are
 	// comments too, so that doctor's further runs can measure. It is "" if such runs are impossible.
 	text, harmless string
-	survey         *survey.Result // nil unless it was made
+	logs           map[*trial.Harm]string // the directory of the cluster that a failure has hit
+	survey         *survey.Result         // nil unless it was made
 }
 
 // onCluster starts a cluster of the system file with a text, and calls work with the nodes that
-// serve. It returns nil if that has succeeded, and else the check whose Failure says why not.
+// serve. Unless that has succeeded, the Failure of the result says why.
 func (opts Options) onCluster(ctx context.Context, env run.Env, text string,
 	work func(context.Context, cluster.Cluster, harness.Clients, *api.Description, []sut.Node) error,
-) *SystemCheck {
+) (_ *SystemCheck, hasWorked bool) {
 	cfg := opts.Config
 	cfg.Workload, cfg.SystemSpec = api.Workload, text
 	q, err := env.Request(run.Plan{Config: cfg})
 	if err != nil {
-		return &SystemCheck{Result: run.Result{Failure: err}}
+		return &SystemCheck{Result: run.Result{Failure: err}}, false
 	}
-	hasWorked := false
 	q.InsteadOfWork = func(ctx context.Context, c cluster.Cluster, clients harness.Clients) error {
 		serving := slices.DeleteFunc(c.Nodes(),
 			func(n sut.Node) bool { return !q.Capabilities.Kinds.Of(n.ID).Serves })
@@ -64,10 +64,8 @@ func (opts Options) onCluster(ctx context.Context, env run.Env, text string,
 	sc, phases := opts.runQuietly(ctx, q)
 	if !hasWorked {
 		writeLine(env.Stderr, "%s", strings.Join(phases, "\n"))
-		return sc
 	}
-	campaign.RemoveRun(sc.Result)
-	return nil
+	return sc, hasWorked
 }
 
 // awaitPort waits until the nodes take connections for requests. They may report their status on
@@ -105,7 +103,7 @@ func (opts Options) checkRequests(
 	ctx context.Context, env run.Env, system capability.Set,
 ) (rc *requestCheck, failed *SystemCheck) {
 	original := strings.ReplaceAll(opts.Config.SystemSpec, "\r\n", "\n")
-	rc = &requestCheck{text: original}
+	rc = &requestCheck{text: original, logs: map[*trial.Harm]string{}}
 	var err error
 	if rc.section, err = apidraft.Open(opts.Config.System, original, system.API); err != nil {
 		rc.addQuestion("doctor corrects no request, since it cannot read api.drafted_from: %v", err)
@@ -113,13 +111,24 @@ func (opts Options) checkRequests(
 	writeLine(env.Stderr, "trying %s", phrase.Count(len(rc.section.Requests), "request"))
 	trials := trial.New(rc.section)
 	for n, isDone := 0, false; !isDone && n < maxClusters; n++ {
-		if failed = opts.onCluster(ctx, env, rc.section.TrialText(), func(ctx context.Context,
+		known := len(trials.Harms)
+		sc, ok := opts.onCluster(ctx, env, rc.section.TrialText(), func(ctx context.Context,
 			c cluster.Cluster, clients harness.Clients, _ *api.Description, nodes []sut.Node) error {
 			isDone = trials.Continue(ctx, c, clients, nodes)
 			return ctx.Err()
-		}); failed != nil {
-			return rc, failed
+		})
+		if !ok {
+			return rc, sc
 		}
+		if n := len(trials.Harms); n > known && trials.Harms[n-1].IsFailure {
+			rc.logs[trials.Harms[n-1]] = sc.Dir
+		} else {
+			campaign.RemoveRun(sc.Result)
+		}
+	}
+	if !trials.IsComplete {
+		rc.addProblem("the clusters broke too often to try all requests; make those a comment that " +
+			"may disturb them, and use a machine that is not busy")
 	}
 	trials.Conclude()
 	if text := rc.section.Text(); opts.load(env, text) == nil {
@@ -132,13 +141,18 @@ func (opts Options) checkRequests(
 		return rc, nil
 	}
 	writeLine(env.Stderr, "comparing the responses of the nodes")
-	return rc, opts.onCluster(ctx, env, rc.harmless, func(ctx context.Context, c cluster.Cluster,
+	sc, ok := opts.onCluster(ctx, env, rc.harmless, func(ctx context.Context, c cluster.Cluster,
 		clients harness.Clients, d *api.Description, nodes []sut.Node) (err error) {
 		if rc.survey, err = survey.Run(ctx, c, clients, d, nodes); err == nil {
 			rc.readSurvey(d, system)
 		}
 		return err
 	})
+	if !ok {
+		return rc, sc
+	}
+	campaign.RemoveRun(sc.Result)
+	return rc, nil
 }
 
 // load returns the error of a system file with a text, if any.
@@ -203,8 +217,12 @@ func (rc *requestCheck) reportFailure(
 			return
 		}
 	}
-	rc.addQuestion("%s, %s, but not in a run with the same writes; a search may find it: raftcheck "+
-		"explore --system %s", when, h.What, shell.Quote(opts.Config.System))
+	note := rc.addQuestion // a node that hung once may have lacked CPU time
+	if h.IsCrash || h.Cause != nil {
+		note = rc.addFinding
+	}
+	note("%s, %s, though not in a run with the same writes; the logs are in %s\n"+
+		"  raftcheck explore --system %s", when, h.What, rc.logs[h], shell.Quote(opts.Config.System))
 }
 
 // noteResults notes which requests work, and what the trials have changed in the drafts.

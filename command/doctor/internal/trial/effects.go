@@ -72,7 +72,8 @@ func (t *Trials) sweep(ctx context.Context) map[*request]reading {
 
 // findEffects measures which requests move the log or change a read.
 func (t *Trials) findEffects(ctx context.Context) {
-	if !slices.ContainsFunc(t.requests, func(r *request) bool { return !r.IsFixed }) {
+	isDrafted := func(r *request) bool { return !r.IsFixed }
+	if !t.goesOn(ctx) || !slices.ContainsFunc(t.requests, isDrafted) {
 		return
 	}
 	hasLog := t.check(ctx) > 0
@@ -190,7 +191,7 @@ func (t *Trials) Conclude() {
 		if r.IsFixed || r.isHarmful {
 			continue
 		}
-		if r.IsRead && r.changedReads == effectRounds {
+		if r.IsRead && r.changedReads >= effectRounds {
 			r.IsRead = false
 		} else if r.measured > 0 && r.movedLog+r.changedReads == 0 && r.showsState && !r.isUnstable {
 			r.IsRead = true

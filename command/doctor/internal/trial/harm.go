@@ -16,6 +16,8 @@ type Harm struct {
 	// IsFailure says that no store does this by design. Other harms only make a request unfit for
 	// tests.
 	IsFailure bool
+	// IsCrash says that a node has exited with an error.
+	IsCrash bool
 	// Cause is nil if the harm did not recur when its requests were sent again.
 	Cause *apidraft.Request
 
@@ -67,7 +69,8 @@ func (t *Trials) findCause(ctx context.Context) (isWell bool) {
 			h.innocent = end
 			continue
 		}
-		h.What, h.IsFailure, h.hasRecurred = t.harm.What, t.harm.IsFailure, true
+		h.What, h.IsFailure, h.IsCrash = t.harm.What, t.harm.IsFailure, t.harm.IsCrash
+		h.hasRecurred = true
 		if h.suspects = h.suspects[:next]; next > h.innocent+1 {
 			return false
 		}
@@ -127,8 +130,10 @@ func (t *Trials) Story(h *Harm) (steps []api.Step) {
 		}
 		step := r.Step(s.filling, s.round, ids)
 		for pool := range t.section.Captures(r.Request) {
-			ids[pool] = pool + strconv.Itoa(i)
-			step.As = append(step.As, ids[pool])
+			if s.isAccepted {
+				ids[pool] = pool + strconv.Itoa(i)
+				step.As = append(step.As, ids[pool])
+			}
 		}
 		slices.Sort(step.As)
 		steps = append(steps, step)

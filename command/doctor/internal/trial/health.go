@@ -63,7 +63,7 @@ func (t *Trials) hasExit() bool {
 	select {
 	case exit := <-t.cluster.Exits():
 		if t.harm = (&Harm{What: "a node exits"}); exit.Code != 0 && exit.Code != terminated {
-			t.harm = &Harm{What: "a node crashes", IsFailure: true}
+			t.harm = &Harm{What: "a node crashes", IsFailure: true, IsCrash: true}
 		}
 		return true
 	default:
@@ -99,7 +99,8 @@ func (t *Trials) checkNode(ctx context.Context, node string) (status sut.Status)
 // check notes whether a node has exited, or the leader has changed. It returns the leader's index.
 func (t *Trials) check(ctx context.Context) (index uint64) {
 	before, now := t.statuses[t.nodes[0]], t.checkNode(ctx, t.nodes[0])
-	if topology.Leads(before.Role) && (!topology.Leads(now.Role) || now.Term != before.Term) {
+	isDeposed := !topology.Leads(now.Role) || now.Term != before.Term
+	if t.harm == nil && topology.Leads(before.Role) && isDeposed {
 		wait.Sleep(ctx, delay) // the leader may be about to exit
 		t.noteHarm(ctx, false, "the leader changes")
 	}

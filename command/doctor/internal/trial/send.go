@@ -187,9 +187,11 @@ var mayBeID = regexp.MustCompile(`^(-?\d|"\S+"$)`)
 // noteIDs notes the values of an accepted response that other requests may need. captured has those
 // that its line has captured. A line of the user's can capture no others.
 func (t *Trials) noteIDs(o outcome, captured map[api.Path]json.RawMessage) {
-	isShared := map[string]bool{} // other requests have these names anyway
+	isShared := map[string]bool{} // other requests have these names and IDs anyway
 	for p, c := range o.filling {
-		isShared[string(p.Value(c, o.round))] = c.Name == apidraft.SharedName
+		if isShared[string(t.ids[c.ID])] = true; c.Name == apidraft.SharedName {
+			isShared[string(p.Value(c, o.round))] = true
+		}
 	}
 	for path, values := range o.values {
 		v := values[0]

@@ -38,7 +38,7 @@ paths:
   /inventory: {post: {operationId: inventory}}
   /tickets: {get: {operationId: ticket}}
   /tidy:
-    post: {operationId: tidy, parameters: [{name: level, in: query, schema: {type: integer}}]}}
+    post: {operationId: tidy, parameters: [{name: level, in: query, schema: {type: integer}}]}
 `
 
 // shop is a store with one node that counts. tidy is what the request with that name does.

@@ -33,6 +33,8 @@ const (
 type Trials struct {
 	// Harms has what requests have done to clusters, in that order.
 	Harms []*Harm
+	// IsComplete says that the trials have ended on a healthy cluster.
+	IsComplete bool
 
 	section  *apidraft.Section
 	requests []*request
@@ -107,7 +109,8 @@ func (t *Trials) Continue(
 	}
 	t.findEffects(ctx)
 	t.checkAfterDelay(ctx)
-	return t.harm == nil || !t.suspect()
+	t.IsComplete = t.harm == nil
+	return t.IsComplete || !t.suspect()
 }
 
 // goesOn reports whether the cluster can take another request.

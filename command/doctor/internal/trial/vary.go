@@ -130,7 +130,9 @@ func (t *Trials) doubt(r *request, group, dropped []apidraft.Change, refusal out
 	for _, c := range group {
 		r.doubts[c]++
 	}
-	if len(dropped) == 1 {
+	// An ID gets further tries, since its object may just have been removed.
+	if len(dropped) == 1 &&
+		(dropped[0].Choice.ID == apidraft.Source{} || r.doubts[dropped[0]] > soloDoubts) {
 		c := dropped[0]
 		r.doubts[c] += soloDoubts
 		if refusal.isRefused && c.Choice.JSON != "" {
