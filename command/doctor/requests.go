@@ -182,7 +182,7 @@ func (rc *requestCheck) reportHarms(
 			failing, mayGoOn = append(failing, h.Cause), mayGoOn && !h.Cause.IsFixed
 		}
 	}
-	rc.noteResults()
+	rc.noteResults(failing)
 	rc.harmless = rc.text
 	for _, r := range failing {
 		r.WhyNot = "the store fails after it"
@@ -226,7 +226,7 @@ func (rc *requestCheck) reportFailure(
 }
 
 // noteResults notes which requests work, and what the trials have changed in the drafts.
-func (rc *requestCheck) noteResults() {
+func (rc *requestCheck) noteResults(failing []*apidraft.Request) {
 	all, working := map[bool]int{}, map[bool]int{} // by whether they are reads
 	for _, r := range rc.section.Requests {
 		if change := rc.section.ChangeOf(r); change != "" {
@@ -235,6 +235,7 @@ func (rc *requestCheck) noteResults() {
 		switch {
 		case r.WhyNot != "":
 			continue
+		case slices.Contains(failing, r): // a finding names it
 		case r.Accepted != nil:
 			working[r.IsRead]++
 		default:
@@ -245,7 +246,7 @@ func (rc *requestCheck) noteResults() {
 	}
 	rc.addFact("requests", "%d of %s and %d of %s succeeded", working[false],
 		phrase.Count(all[false], "write"), working[true], phrase.Count(all[true], "read"))
-	if 2*working[false] < all[false] {
+	if 2*(working[false]+len(failing)) < all[false] {
 		rc.addProblem("most writes never succeeded, so a test would show little; correct their lines")
 	}
 }

@@ -173,6 +173,7 @@ func (s *surveyor) send(ctx context.Context, op history.Op, node string, process
 
 // count adds a completed operation to its row.
 func (s *surveyor) count(done history.Op) {
+	s.generator.Update(done) // a read may have IDs too
 	result, _ := api.ResultOf(&done)
 	row := s.rows[result.Name]
 	row.Sent++
@@ -214,7 +215,6 @@ func (s *surveyor) write(ctx context.Context, d *api.Description, rng *rand.Rand
 				continue
 			}
 			done := s.send(ctx, r.Op(api.Write), s.nodes[0], 0)
-			s.generator.Update(done)
 			s.count(done)
 			if done.Type != history.Fail {
 				lastDelivered = &r
