@@ -138,11 +138,21 @@
       of: 5
       note: >-
         HTTP, RESP, gRPC and PostgreSQL. One run of `doctor` was a false INVALID, since the reader's `get` kept a final line break
-    - what: applications that were taken from an OpenAPI or `.proto` file to a verdict
-      commit: up to 1ae4462
-      count: 2
-      of: 2
-      note: SwarmKit and Weaviate, with 33 and 63 edited lines. They showed four bugs, and SwarmKit's first `test` was a false INVALID
+    - what: public API descriptions whose draft loaded
+      commit: up to ed09364
+      count: 12
+      of: 12
+      note: the largest, Kubernetes with 1,111 operations in 4 MB, took 1.3 s and 126 MB. One draft lacked its bodies
+    - what: checks of `init` and `doctor --write` on four small stores with odd APIs
+      commit: up to ed09364
+      count: 34
+      of: 37
+      note: the misses came from values that `init` took for hosts
+    - what: applications that `doctor --write` took from a description to a verdict without an edit
+      commit: up to ed09364
+      count: 0
+      of: 1
+      note: etcd accepted all 6 writes, but a list whose order varies only on followers made the run UNKNOWN. That is fixed
     - what: small stores with their own API, ten wrong and five odd but correct, that got neither a false VALID nor a false INVALID
       commit: f0023bd
       count: 11
