@@ -113,13 +113,12 @@ func TestAnElectionThatDoesNotRecurBlamesNoRequest(t *testing.T) {
 }
 
 func TestAHarmThatFollowsARequestTwiceIsBlamedOnIt(t *testing.T) {
-	seen := map[*shop]bool{}
+	counts := map[*shop]int{}
 	got := tryShop(t, noEdit, func(s *shop, _ string) {
-		// The first request on a later cluster is the one that is sent again.
-		if len(seen) == 0 || seen[s] && s.term == 0 {
+		// Each cluster takes the request once more than the one before, so no harm recurs.
+		if counts[s]++; counts[s] == len(counts) {
 			s.term++
 		}
-		seen[s] = true
 	})
 	wantMatches(t, got.text, `# tidy: .* # after it, the leader changes`)
 }
