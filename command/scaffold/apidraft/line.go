@@ -85,7 +85,7 @@ func (s *Section) lineOf(r *Request) line {
 		uses: map[string]int{}, optionalLeft: MaxOptional, validShare: 1}
 	fillings := r.Accepted
 	if fillings == nil {
-		fillings = r.guess()
+		fillings = r.Guess(r.Start())
 	}
 	w.keys = r.keys(func(p *Part) string { return w.value(p, fillings) })
 	return w.line

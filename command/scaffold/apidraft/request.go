@@ -87,9 +87,9 @@ func (r *Request) Removes() bool {
 // MayBeRead reports whether the method of the request allows it to be a read.
 func (r *Request) MayBeRead() bool { return r.isRPC() || r.method == http.MethodGet }
 
-// guess returns the fillings that the store probably accepts.
-func (r *Request) guess() []Filling {
-	all := []Filling{r.Start()}
+// Guess returns a filling, and those of its variations that the store probably accepts.
+func (r *Request) Guess(first Filling) []Filling {
+	all := []Filling{first}
 	for _, c := range r.Variations(all[0], MaxOptional) {
 		if f, ok := all[0].With(c); r.budget.spend(len(f)) && ok {
 			all = append(all, f)

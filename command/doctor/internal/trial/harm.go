@@ -98,12 +98,13 @@ func (t *Trials) blameRepeated(h *Harm) {
 }
 
 // blame ends the trials of the request that has caused a harm. If the store has failed, the request
-// stays in the file, with the filling that shows the failure. Else it becomes a comment.
+// stays in the file, with the filling that shows the failure, and with guesses for its options.
+// Else it becomes a comment.
 func (t *Trials) blame(h *Harm, s sent) {
 	r := s.request
 	h.Cause, r.isHarmful, t.lastNews = r.Request, true, t.round
 	if h.IsFailure {
-		r.Accepted = slices.Insert(r.Accepted, 0, s.filling)
+		r.Accepted = slices.Concat(r.Guess(s.filling), r.Accepted)
 	} else if !r.IsFixed {
 		r.WhyNot = "after it, " + h.What
 	}

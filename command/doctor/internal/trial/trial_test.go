@@ -79,7 +79,8 @@ func TestOnlyTheHarmfulRequestIsBlamed(t *testing.T) {
 					t.Fatalf("got %+v", found)
 				}
 				wantMatches(t, got.text, `\n    stock: .*kind: \$kind`,
-					map[bool]string{true: `\n    tidy: `, false: `# tidy: .* # after it, `}[h.isFailure])
+					map[bool]string{true: `\n    tidy: .*level: \$`,
+						false: `# tidy: .* # after it, `}[h.isFailure])
 				story := got.Story(found)
 				last := story[len(story)-1]
 				arg := string(last.With["number"]) + string(last.With["level"])
