@@ -34,6 +34,12 @@ func (n *node) handler() http.Handler {
 		if bug("early-check") && route == "POST /workers/{id}/claim" {
 			h = n.refuseEmptyClaims(h)
 		}
+		if bug("short-cut") && route == "DELETE /jobs/{id}" {
+			h = n.write(route, op)
+		}
+		if bug("extra-mile") {
+			h = retry(h)
+		}
 		mux.Handle(route, h)
 	}
 	mux.Handle("GET /queues", n.local(n.listQueues))
@@ -74,15 +80,31 @@ func (n *node) write(route string, op operation) endpoint {
 		if err != nil {
 			return invalid("%v", err)
 		}
-		entry, err := json.Marshal(c)
+		if bug("short-cut") && route == "DELETE /jobs/{id}" && n.raft.State() != raft.Leader {
+			return n.predict(c)
+		}
+		return n.submit(c)
+	}
+}
+
+// retry repeats a write for up to two seconds while its outcome is unknown.
+func retry(next endpoint) endpoint {
+	return func(r *http.Request) response {
+		deadline := time.Now().Add(2 * time.Second)
+		body, err := readBody(r)
 		if err != nil {
-			return unavailable(err)
+			return invalid("%v", err)
 		}
-		future := n.raft.Apply(entry, time.Second)
-		if err := future.Error(); err != nil {
-			return unavailable(err)
+		res := next(r)
+		for res.status == http.StatusServiceUnavailable && r.Header.Get(forwardedBy) == "" {
+			time.Sleep(50 * time.Millisecond)
+			if r.Context().Err() != nil || time.Now().After(deadline) {
+				break
+			}
+			r.Body = io.NopCloser(bytes.NewReader(body))
+			res = next(r)
 		}
-		return future.Response().(response)
+		return res
 	}
 }
 

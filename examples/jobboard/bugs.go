@@ -24,6 +24,16 @@ var bugs = map[string]string{
 	// The leader's memory.
 	"old-plan":     "A node that leads again adds to the counts of running jobs from its last term.",
 	"partial-plan": "A new leader leaves the jobs of paused queues out of the backlogs.",
+
+	// All replicas agree, but clients get what no single server would give.
+	"clean-slate": "A leader that was restored from a snapshot stores the default settings again.",
+	"cold-start":  "A new leader lists the taken worker names before it has applied its whole log.",
+	"extra-mile":  "A node repeats a write whose outcome is unknown, so it can be applied twice.",
+	"long-memory": "After a failed proposal, a node refuses writes to that object when it leads.",
+	"old-ticket":  "Proposal keys repeat after a restart, so new writes are dropped as duplicates.",
+	"own-tally":   "A node that leads again numbers queues from where it stopped in its last term.",
+	"quick-word":  "The leader responds to a claim before a majority has stored it.",
+	"short-cut":   "Followers confirm the deletion of a job and do not forward it.",
 }
 
 // enabled is the set of bugs that are on. It does not change once the node runs.

@@ -17,6 +17,11 @@ type command struct {
 	Force  bool      // from the query
 	Time   time.Time // from the leader's clock
 	Fields fields
+
+	// Only bugs set these.
+	Key     string `json:",omitempty"` // identifies the proposal
+	Number  int    `json:",omitempty"` // of the new queue
+	Checked bool   `json:",omitempty"` // the leader found the worker's name free
 }
 
 // fields holds the body of any write. A nil pointer means that the field is absent.

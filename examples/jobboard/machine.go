@@ -3,6 +3,7 @@ package main
 import (
 	"encoding/json"
 	"fmt"
+	"maps"
 	"sync"
 
 	"github.com/hashicorp/raft"
@@ -31,7 +32,31 @@ func (m *machine) Apply(entry *raft.Log) any {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.state.Index = entry.Index
+	if c.Key != "" {
+		return m.state.applyOnce(c)
+	}
 	return operations[c.Route].apply(&m.state, c)
+}
+
+// reply is the saved response to a command with a key.
+type reply struct {
+	Index  uint64
+	Status int
+	Body   json.RawMessage
+}
+
+// applyOnce applies a command, unless one of the last 500 entries had its key.
+func (s *state) applyOnce(c command) response {
+	if old, found := s.Replies[c.Key]; found {
+		return response{old.Status, old.Body}
+	}
+	res := operations[c.Route].apply(s, c)
+	body, _ := json.Marshal(res.body) // every response can be encoded
+	replies := map[string]reply{c.Key: {s.Index, res.status, body}}
+	maps.Copy(replies, s.Replies)
+	maps.DeleteFunc(replies, func(_ string, r reply) bool { return r.Index+500 < s.Index })
+	s.Replies = replies
+	return res
 }
 
 // index returns the index of the last command in the state.

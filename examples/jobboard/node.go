@@ -22,6 +22,7 @@ type node struct {
 	raft    *raft.Raft
 	logs    raft.LogStore
 	machine *machine
+	notes   notes
 }
 
 // openNode starts Raft on a data directory, and bootstraps the cluster if the directory is new.
@@ -99,10 +100,15 @@ func raftConfig(id raft.ServerID) *raft.Config {
 // watchLeadership builds the [plan] when the node becomes the leader, and drops it afterwards.
 func (n *node) watchLeadership() {
 	for leading := range n.raft.LeaderCh() {
+		if bug("cold-start") && leading {
+			n.loadWorkerNames() // before the barrier
+		}
 		if !leading {
 			n.machine.dropPlan()
 		} else if _, err := n.takeOver(); err != nil {
 			log.Printf("take over: %v", err) // the next read of the plan tries again
+		} else if bug("clean-slate") {
+			n.seedSettings()
 		}
 	}
 }

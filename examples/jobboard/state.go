@@ -15,6 +15,9 @@ type state struct {
 	Queues   map[string]queue
 	Jobs     map[string]job // changed only by putJob and removeJob
 	Workers  map[string]worker
+	Replies  map[string]reply `json:",omitempty"` // by key; replaced, never changed
+
+	configured bool // settings were stored; only clean-slate reads it
 
 	policy settings // the settings in effect; differs from Settings only with idle-settings
 	plan   plan     // not replicated; commands update it but never read it

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -12,8 +13,9 @@ func (s *state) createQueue(c command) response {
 		return conflict("queue name %q is taken", q.Name)
 	}
 	assign(&q.Capacity, c.Fields.Capacity)
-	s.Last.Queue++
-	q.ID = fmt.Sprintf("q-%d", s.Last.Queue)
+	number := cmp.Or(c.Number, s.Last.Queue+1)
+	s.Last.Queue = max(s.Last.Queue, number)
+	q.ID = fmt.Sprintf("q-%d", number)
 	s.Queues[q.ID] = q
 	return created(q)
 }
@@ -164,7 +166,7 @@ func (s *state) prune(queueID string) {
 
 func (s *state) createWorker(c command) response {
 	for _, w := range s.Workers {
-		if w.Name == *c.Fields.Name {
+		if w.Name == *c.Fields.Name && !c.Checked {
 			return conflict("worker name %q is taken", w.Name)
 		}
 	}
@@ -196,6 +198,6 @@ func (s *state) updateSettings(c command) response {
 	assign(&s.Settings.MaxAttempts, c.Fields.MaxAttempts)
 	assign(&s.Settings.MaxClaims, c.Fields.MaxClaims)
 	assign(&s.Settings.KeepFinished, c.Fields.KeepFinished)
-	s.policy = s.Settings
+	s.policy, s.configured = s.Settings, true
 	return ok(s.Settings)
 }
