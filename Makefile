@@ -142,7 +142,7 @@ image: node ## the image of a raftnode; needs no registry
 .PHONY: findings
 findings: ## rewrite harness/finding/findingtest/testdata/findings.md, the wording of every finding
 	RAFTCHECK_UPDATE_FINDINGS=1 $(GO) test -count=1 -run TestFindingExamples \
-		./harness ./harness/check/... ./linearizability/... ./workloads/... ./run
+		./harness ./harness/check/... ./linearizability/... ./workloads/... ./run ./run/apicheck
 
 .PHONY: results
 results: ## write the figures of docs/results and of the list of real bugs into the pages

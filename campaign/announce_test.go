@@ -125,7 +125,7 @@ func TestEveryFieldOfTheHeaderIsAccountedFor(t *testing.T) {
 		Serves AtomicRanges Reads Consistency Waived FinalReads Checker Imported Times Alarms Plan
 		Optional Traced Planted Installing Extra Revision Modified Digest Content Kinds Sharded MustServe
 		ReusedContainers CrashStates StandbyTime StandbySetup Standbys AllWritable Attached Groups
-		APIWrites APIReads After Setup`
+		APIWrites APIReads APIPromises APIInitSteps After Setup`
 	for _, of := range []any{history.Header{}, history.Build{}} {
 		for f := range reflect.TypeOf(of).Fields() {
 			if !slices.Contains(strings.Fields(announced+harmless), f.Name) {

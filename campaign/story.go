@@ -18,7 +18,7 @@ import (
 // can find. A story has too few writes to show an outage, and no operations of other workloads.
 func (p *Plan) findStory() {
 	checkers := []string{api.SameResponses, api.StateSurvives, api.RequestsWork,
-		check.NodeHealth{}.Name()}
+		api.SameAsReference, api.StatedPromises, check.NodeHealth{}.Name()}
 	canShow := func(checker string) bool { return slices.Contains(checkers, checker) }
 	cannotShowFailure := p.Failed() && !slices.ContainsFunc(p.Target.Checkers, canShow)
 	description := capability.Of(p.System).API

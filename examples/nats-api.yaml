@@ -27,6 +27,7 @@ api:
     subject: [x, y]
     seq: [1, 2, 3, 5, 50]
     limit: [-1, 2, 5]
+    id: [m1, m2, m3, m4, m5, m6]
   ignore: [cluster, ts, "*.cluster", "*.created", "*.raft_group", "*.state.first_ts", "*.state.last_ts", "*.state.lost"]
   writes:
     create:
@@ -37,7 +38,7 @@ api:
       json:
         to: $$JS.API.STREAM.UPDATE.$stream
         send: {name: $stream, subjects: [$stream.*], num_replicas: 3, max_msgs: $limit?}
-    publish: {json: {to: $stream.$subject, send: $unique}, capture: {seq: seq}}
+    publish: {json: {to: $stream.$subject, send: $unique, id: $id?}, capture: {seq: seq}}
     delete-message: {json: {to: $$JS.API.STREAM.MSG.DELETE.$stream, send: {seq: $seq, no_erase: true}}}
     purge: {json: {to: $$JS.API.STREAM.PURGE.$stream, send: {seq: $seq?}}}
     purge-subject: {json: {to: $$JS.API.STREAM.PURGE.$stream, send: {filter: $stream.$subject, seq: $seq?}}}

@@ -1,8 +1,9 @@
 #!/usr/bin/env python3
 """A client program for nats-api.yaml: it sends the requests of the section "api" to one node.
 
-The value of a request has "to", a NATS subject, and "send", the message. With "monitor" in their
-place, it names a page of the node's monitoring port, which shows the node's own state.
+The value of a request has "to", a NATS subject, "send", the message, and perhaps "id", by which a
+stream drops duplicates. With "monitor" in their place, it names a page of the node's monitoring
+port, which shows the node's own state.
 """
 import json
 import socket
@@ -27,11 +28,13 @@ class Node:
         self.sock.sendall(b'CONNECT {"verbose":false,"headers":true,"no_responders":true}\r\n'
                           b"SUB %s.* 1\r\n" % self.inbox.encode())
 
-    def request(self, subject, message):
+    def request(self, subject, message, message_id=None):
         """Returns the response, or None if nothing listens on the subject."""
         self.sent += 1
         reply_to = "%s.%d" % (self.inbox, self.sent)
-        self.sock.sendall(("PUB %s %s %d\r\n%s\r\n" % (subject, reply_to, len(message), message)).encode())
+        head = "NATS/1.0\r\n" + ("Nats-Msg-Id: %s\r\n" % message_id if message_id else "") + "\r\n"
+        sizes = (len(head), len(head) + len(message))
+        self.sock.sendall(("HPUB %s %s %d %d\r\n%s\r\n" % (subject, reply_to, *sizes, head + message)).encode())
         while True:
             words = self.lines.readline().decode().split()
             if not words:
@@ -52,13 +55,13 @@ def monitor(page):
         return json.load(response)
 
 
-def request(subject, message):
+def request(subject, message, message_id):
     global node
     try:
         node = node or Node()
     except OSError as e:  # nothing was sent
         return {"error": {"code": UNAVAILABLE, "text": str(e)}}
-    response = node.request(subject, "" if message is None else json.dumps(message))
+    response = node.request(subject, "" if message is None else json.dumps(message), message_id)
     if response is None:  # a stream without a leader does not listen either
         names = node.request("$JS.API.STREAM.NAMES", json.dumps({"subject": subject}))
         if subject.startswith("$JS.") or not names or "error" in names or names["streams"]:
@@ -86,7 +89,7 @@ def carry_out(op):
         return status()
     if "monitor" in op["value"]:
         return streams(op["value"]["monitor"])
-    return request(op["value"]["to"], op["value"].get("send"))
+    return request(op["value"]["to"], op["value"].get("send"), op["value"].get("id"))
 
 
 for line in sys.stdin:

@@ -52,6 +52,7 @@ func (in *interpreter) pauseForCheckpoint(ctx context.Context, gen generator.Gen
 	in.checkpointTime += in.now() - began
 	// The clients could not show a recovery meanwhile, so the wait for it begins anew.
 	in.recovery.beginPeriod()
+	in.prober.overdue = nil
 	in.expectRecovery(in.now())
 	return err
 }

@@ -134,7 +134,7 @@ func (in *interpreter) dispatch(i int, op history.Op, now time.Duration) error {
 		w.nodeIndex = index
 	}
 	if in.requests.IsStep(&op) {
-		in.aim(w, op.Node != "", op.Group)
+		in.aim(w, op.Node, op.Group)
 		op.Node = ""
 	} else if in.rotates && w.roams {
 		in.rotate(w, op.Group)
@@ -144,7 +144,9 @@ func (in *interpreter) dispatch(i int, op history.Op, now time.Duration) error {
 		op.Node = string(in.targets[w.nodeIndex].ID)
 	}
 	in.busyWorkers++
-	in.prober.recordInvocation(&op)
+	if !in.requests.IsStep(&op) {
+		in.prober.recordInvocation(&op)
+	}
 	if in.alarms != nil {
 		in.alarms.RecordWritten(&op)
 	}
@@ -156,13 +158,15 @@ func (in *interpreter) dispatch(i int, op history.Op, now time.Duration) error {
 	return nil
 }
 
-// aim moves a worker to the leader or to a follower, as a step of the plan asks. The worker stays
+// aim moves a worker to the node that a step of the plan asks for; see [Requests.IsStep]. It stays
 // where it is if the leader is not known. It also does not return to the leader during a fault if
 // its last operation failed.
-func (in *interpreter) aim(w *worker, toFollower bool, group string) {
-	switch leader := in.targetIndex(in.servingLeader(group)); {
+func (in *interpreter) aim(w *worker, to, group string) {
+	switch named, leader := in.targetIndex(sut.NodeID(to)), in.targetIndex(in.servingLeader(group)); {
+	case named >= 0:
+		w.nodeIndex = named
 	case leader < 0: // the leader is not known
-	case toFollower:
+	case to != "":
 		w.nodeIndex = (leader + 1) % len(in.targets)
 	case w.failures == 0 || in.isFaultFree():
 		w.nodeIndex = leader

@@ -15,8 +15,8 @@ import (
 type Requests interface {
 	// BeginWork is called before the first fault and the first step of the client.
 	BeginWork(ctx context.Context) error
-	// IsStep reports whether op is a step of the plan. It goes to the leader, or to a follower if its
-	// Node is set, and does not count as the service that the run measures.
+	// IsStep reports whether op is a step of the plan. It goes to its Node, to the leader if that
+	// is empty, or else to a follower. It does not count as the service that the run measures.
 	IsStep(op *history.Op) bool
 	// Completed receives the result of each operation, which began at the time began.
 	Completed(done *history.Op, began time.Duration)

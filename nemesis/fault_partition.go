@@ -31,7 +31,7 @@ func partitionFaults() []fault {
 		f.groups, f.deposesLeader = standardGroups(), deposes
 		return f
 	}
-	oneway := newFault("partition-oneway",
+	oneway := newFault(faultname.PartitionOneWay,
 		"the target can send but not receive, or receive but not send", 2, nil, Leader, Leader, Follower)
 	oneway.configure = cutOneWay
 	clients := newFault("partition-clients",

@@ -177,7 +177,7 @@ func (n *Nemesis) Next(now time.Duration, _ int) (history.Op, generator.State) {
 func (n *Nemesis) invocation(s *stepState) Value {
 	v := Value{Step: s.step.ID, Target: s.step.Target, Action: "inject", Harms: s.fault.harms,
 		Custom: s.fault.custom != nil, Stops: s.fault.stops, Scenario: s.step.Scenario,
-		Window: s.step.During, Checkpoint: s.step.Checkpoint}
+		Window: s.step.During, Checkpoint: s.step.Checkpoint, Meets: s.step.Meets}
 	if !s.injects() {
 		v.Action = "heal"
 	}
@@ -236,8 +236,9 @@ type Value struct {
 	// Scenario is [Step.Scenario], and Window is [Step.During].
 	Scenario string `json:"scenario,omitempty"`
 	Window   string `json:"window,omitempty"`
-	// Checkpoint is [Step.Checkpoint].
+	// Checkpoint is [Step.Checkpoint], and Meets is [Step.Meets].
 	Checkpoint string `json:"checkpoint,omitempty"`
+	Meets      string `json:"meets,omitempty"`
 	// The fields below are set when the operation has finished.
 	Outcome Outcome      `json:"outcome,omitempty"`
 	Reason  string       `json:"reason,omitempty"`

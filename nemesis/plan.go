@@ -46,6 +46,9 @@ type Step struct {
 	// "after" takes one when the step is healed. "around" also takes one before the step, with no
 	// writes between the two. Only runs with the store's own requests have checkpoints.
 	Checkpoint string `json:"checkpoint,omitempty"`
+	// Meets makes the fault meet one of the store's own writes in flight. As soon as the fault is in
+	// effect, that write goes to the former "leader", or to a "follower": one that was hit, if any.
+	Meets string `json:"meets,omitempty"`
 	// KeepMajority skips the fault if, together with the other faults, it would leave no majority of
 	// the members working.
 	KeepMajority bool `json:"keep_majority,omitempty"`

@@ -169,6 +169,9 @@ func (s *Step) validateAndFill(
 		return v.At("fault").Errorf("the fault %s needs more than %d nodes", s.Fault, n)
 	case !slices.Contains([]api.When{"", api.After, api.Around}, api.When(s.Checkpoint)):
 		return v.At("checkpoint").Errorf("%q: want %s or %s", s.Checkpoint, api.After, api.Around)
+	case !slices.Contains([]Target{"", Leader, Follower}, Target(s.Meets)):
+		return v.At("meets").Errorf("%q: want %s or %s, the node that gets the write", s.Meets, Leader,
+			Follower)
 	case s.At < 0:
 		return v.At("at").Errorf("want a time of 0s or later")
 	case s.For <= 0:

@@ -55,6 +55,9 @@ func (s Schedule) WritePlan(w io.Writer, head ...string) error {
 		if step.Checkpoint != "" {
 			fields = append(fields, "checkpoint: "+step.Checkpoint)
 		}
+		if step.Meets != "" {
+			fields = append(fields, "meets: "+step.Meets)
+		}
 		if step.KeepMajority {
 			fields = append(fields, "keep_majority: true")
 		}

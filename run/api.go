@@ -23,13 +23,15 @@ func (r *activeRun) addRequests(test *harness.Test, ops workloads.Operations) *a
 		return nil
 	}
 	opts := apirun.Options{API: source.APIGenerator(), System: capability.Of(r.System),
-		IsTrial: r.IsTrial}
+		HasOneClient: test.Concurrency == 1, IsTrial: r.IsTrial}
 	if r.Plan().IsStory() {
 		opts.API.OnlyReads, opts.API.LastRead = true, r.LastRead
 		opts.Client = apirun.NewClient(test.Operations, opts.System)
 		test.Operations, test.Unpaced = opts.Client, nil
 	}
-	test.Requests = opts.Attach
+	opts.InFlight = &apirun.InFlight{Generator: test.Operations, Client: opts.Client, API: opts.API,
+		BacksOff: opts.Client == nil && r.whyNoReference() == ""}
+	test.Operations, test.Requests = opts.InFlight, opts.Attach
 	return opts.Client
 }
 
@@ -50,6 +52,12 @@ func (s *Spec) addAPINames(h *history.Header) {
 	}
 	for _, t := range description.Reads {
 		h.APIReads = append(h.APIReads, t.Name)
+	}
+	h.APIPromises = map[string]map[string]string{}
+	for _, t := range slices.Concat(description.Writes, description.Reads) {
+		if t.Promises != nil {
+			h.APIPromises[t.Name] = t.Promises
+		}
 	}
 }
 
@@ -78,7 +86,7 @@ func (s *Spec) PlanPasts(isSetByUser func(flag string) bool) error {
 	if !s.sendsAPI() || !mayChoosePlan || !cluster.Fits() {
 		return nil
 	}
-	cfg, plan := pasts.Plan(s.Config, cluster, newRand(s.Config.Seed, "faults"))
+	cfg, plan := pasts.Plan(s.Config, cluster, pasts.Everything, newRand(s.Config.Seed, "faults"))
 	pasts.SetClients(&cfg)
 	s.Config = cfg
 	return s.usePlan(plan)

@@ -190,7 +190,7 @@ func checkersOf(c catalog.Catalog, h history.Header, model string) ([]check.Chec
 			standbycheck.Convergence{}, standbycheck.Reads{Workload: w})
 	}
 	if len(h.APIWrites) > 0 {
-		checkers = slices.Insert(checkers, len(checkers)-1, apicheck.Checkers()...)
+		checkers = slices.Insert(checkers, len(checkers)-1, apicheck.Checkers(h)...)
 	}
 	if h.Checker == "" {
 		return checkers, nil

@@ -58,7 +58,7 @@ func (s *Spec) validateWaived() error {
 	}
 	names := []string{string(check.Safety), string(check.Liveness), string(check.Conduct),
 		check.CrashStates{}.Name(), standbycheck.Convergence{}.Name(), standbycheck.Reads{}.Name(),
-		api.SameResponses, api.StateSurvives, api.RequestsWork,
+		api.SameResponses, api.StateSurvives, api.RequestsWork, api.SameAsReference, api.StatedPromises,
 		check.SlowMinority, check.RoundTrips} // stored settings may waive these former promises
 	for _, w := range s.catalog.Workloads() {
 		for _, c := range slices.Concat(workloads.CheckersFor(w, sut.Eventual), check.Stock(),

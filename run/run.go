@@ -63,6 +63,8 @@ type Request struct {
 	// no final phases, and short checkpoints. LastRead is [api.Generator.LastRead].
 	IsTrial  bool
 	LastRead string
+	// NoReference, if it is set, says why no calm cluster gets the store's own requests after the run.
+	NoReference string
 	// TriedCrashStates holds the crash states that earlier runs have tested. If SavedCrashStates is
 	// not empty, only those states are tested. See [crashstate.Options].
 	TriedCrashStates crashstate.Tried
@@ -316,10 +318,14 @@ func (r *activeRun) execute(ctx context.Context) (err error) {
 	if r.bootErr != nil && r.MustServe && ctx.Err() == nil && !r.mayNeedOtherHosts(err) {
 		err = r.recordFailedBoot(header)
 	}
+	r.teardownDone = outcome.TornDown
+	if r.sendsAPI() && r.bootErr == nil && err == nil && ctx.Err() == nil &&
+		r.awaitRemoval(ctx, timing.LogsBy) {
+		err = r.makeReferenceRuns(ctx)
+	}
 	if r.recorder != nil {
 		err = errors.Join(err, r.recorder.Close())
 	}
-	r.teardownDone = outcome.TornDown
 	r.awaitRemoval(ctx, timing.LogsBy) // a slow removal must not take the time for checking
 	r.removeData(ctx)
 	return r.withUnhealed(err)

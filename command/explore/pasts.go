@@ -46,7 +46,11 @@ func (s Space) generatePasts(n int) run.Plan {
 	if !cluster.Fits() {
 		return run.Plan{Config: b.cfg}
 	}
-	cfg, plan := pasts.Plan(b.cfg, cluster, b.rng)
+	focus := pasts.Replicas
+	if n%4 == 0 {
+		focus = pasts.WritesInFlight
+	}
+	cfg, plan := pasts.Plan(b.cfg, cluster, focus, b.rng)
 	cfg.Workload, cfg.OnEvents, cfg.CrashStates = api.Workload, 0, s.Base.CrashStates
 	if !s.isFixed("concurrency") && !s.isFixed("load") {
 		pasts.SetClients(&cfg)

@@ -72,7 +72,8 @@ type Search struct {
 	CrashStates CrashStates
 
 	exampleRuns
-	costs costTracker
+	costs      costTracker
+	references referenceBudget
 	earlyEnds
 	randomRuns   int             // how many settings of random runs were generated
 	replayQueue  []*FoundFailure // a queue with an entry for each pending replay
@@ -160,12 +161,14 @@ func (s *Search) Next() (*campaign.Job, error) {
 	q, scenarios, err := s.generateRequest()
 	q.RequiredFaults, q.TriedCrashStates = s.Effects.suspectedIneffective(), s.CrashStates.triedEver
 	q.EndsEarlyFor = s.endsEarlyFor(q.Config.Seed)
+	q.NoReference = s.references.whyNone(q.Plan().Steps())
 	recordScenarios := s.Scenarios.trackRun(scenarios, q.Config.TimeLimit)
 	recordCost := s.costs.trackRun(s.affordableSpace().featuresOf(q.Plan()))
 	// f is used only if the run shows a new failure.
 	f := FoundFailure{Number: s.Generated, Plan: q.Plan()}
 	return s.job(q, func(res run.Result) {
 		recordScenarios(res)
+		s.references.add(res.Phases)
 		recordCost(s.cost(res.Phases...))
 		s.CrashStates.add(res, s.cost)
 		f.Config = res.WithFailedCrashPoints(q.Config)

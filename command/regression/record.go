@@ -123,9 +123,10 @@ func entriesOf(c *failure.Comparison, old yamldoc.Value) [][2]string {
 	}
 	all := [][2]string{{"nodes", strconv.Itoa(c.Nodes)}, {"across", strconv.FormatBool(c.Across)},
 		{"refused", strconv.FormatBool(c.Refused)}, {"fields", listOf(c.Fields)},
-		{"ignore", listOf(c.Ignore)}, {"unordered", listOf(c.Unordered)}}
+		{"ignore", listOf(c.Ignore)}, {"unordered", listOf(c.Unordered)},
+		{"promise", strconv.Quote(c.Promise)}}
 	return slices.DeleteFunc(all, func(entry [2]string) bool {
-		return (entry[1] == "false" || entry[1] == "[]") && !old.Has(entry[0])
+		return slices.Contains([]string{"false", "[]", `""`}, entry[1]) && !old.Has(entry[0])
 	})
 }
 

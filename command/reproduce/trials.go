@@ -83,6 +83,9 @@ func (s *storySearch) nextJob() (*campaign.Job, error) {
 	}
 	q, err := s.request(trial.Plan)
 	q.IsTrial, q.LastRead = true, s.target.Name.Message
+	if !slices.Contains(s.target.Checkers, api.SameAsReference) {
+		q.NoReference = "the failure needs none"
+	}
 	ended := func(res run.Result) {
 		s.recordTrial(trial, res)
 		if s.isFirstWithOtherFailure(res) {

@@ -215,6 +215,7 @@ apiSpec:
   writes: The requests that change the store, by name.
   reads: The requests whose responses are compared between nodes, by name.
   answers: Rules for the responses to all these requests, tried after the request's own rules.
+  drafted_from: The descriptions from which init has drafted the requests. doctor reads them again.
   settle: How long the state may change by itself after a write, as when an object expires.
   ignore: &ignore The paths of the fields that may differ, such as header.term or jobs.*.age. A suffix such as @404 restricts a path to that status.
   unordered: &unordered The paths of the lists that have no order.
@@ -227,6 +228,9 @@ apiRequest:
   capture: The path of the IDs in a successful response, or header:NAME, by the pool to which they are added. From header:location, the ID is the last segment of the path.
   weight: How often the write is sent, from 1 to 100. The default is 4 with capture, and otherwise 1.
   leader: Whether only the leader answers the read, even if followers forward it. The default follows from serves.
+  unique: A path or a jq expression. No two successful responses to this write have the same value there; for a read, no response has it twice.
+  increases: A path or a jq expression. The number there grows in real time, for each combination of arguments. That of a read may stay the same.
+  always: A jq condition that holds for each successful response. The arguments are its variables.
   ignore: *ignore
   unordered: *unordered
 pollSpec:
@@ -387,6 +391,7 @@ Step:
   during: The window that the fault waits for, such as catch-up.
   scenario: The scenario that the step is a part of. Such steps wait for the earlier steps.
   checkpoint: "Compares the responses to the store's own reads: after the step, or around it, with no writes between."
+  meets: "Makes the fault meet one of the store's own writes in flight, which goes to: leader or follower."
   keep_majority: Whether to skip the fault if it would leave no healthy quorum.
   params: The parameters of the fault, by name.
   chosen: The fault's random choices in an earlier run, which it repeats.
@@ -436,6 +441,7 @@ Comparison:
   refused: The store always refused the request.
   ignore: The paths that were ignored.
   unordered: The lists that had no order.
+  promise: The path or the expression of the promise that was broken.
   fields: The fields that differed. A new rule that cannot hide them is harmless.
 regressionFile:
   failure: The name of the failure that the file guards against.

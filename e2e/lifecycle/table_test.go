@@ -127,12 +127,20 @@ var groupKind = kind{bug: "stale-leader", group: "green", failure: "stale read",
 		"fault-interval": "2s", "fault-duration": "1500ms", "op-timeout": "300ms", "rate": "200",
 		"concurrency": "12", "load": "keys=3"}}
 
-// storyKind is in no sample either, since each failing run waits 20 s for its difference to last.
-// Its fix also adds a write and a read, which the gate must tolerate.
-var storyKind = kind{bug: "lost-likes", needs: "like", failure: "responses differ: notes",
-	setup: shards, checker: "same-responses", similar: "state-survives requests-work", slowness: 3,
-	settings: map[string]string{"nodes": "3", "workload": "whole-api", "time-limit": "3s",
-		"concurrency": "1", "load": "clients=rotating"}}
+// storyKinds are in no sample either, since they need three nodes, and a failing run may wait 20 s
+// for its difference to last. Their fix also adds a write and a read, which the gate must tolerate.
+var storyKinds = []kind{
+	{bug: "lost-likes", needs: "like", failure: "responses differ: notes", setup: shards,
+		checker: "same-responses", similar: "state-survives requests-work", slowness: 3,
+		settings: oneClient},
+	{bug: "liked-twice", needs: "like", failure: "unlike a calm cluster: like", setup: namespaces,
+		checker: "same-as-reference", slowness: 2, settings: oneClient},
+	{bug: "few-likes", needs: "like", failure: "condition broken: like", setup: namespaces,
+		checker: "stated-promises", slowness: 2, settings: oneClient},
+}
+
+var oneClient = map[string]string{"nodes": "3", "workload": "whole-api", "time-limit": "3s",
+	"concurrency": "1", "load": "clients=rotating"}
 
 // stage is a step in the life of a failure.
 type stage struct {
@@ -215,7 +223,7 @@ func (s *story) runUntilFailure(t *testing.T, stages []stage) {
 func sample() (rows []kind) {
 	all := slices.Concat(kinds, twoBugKinds)
 	if *sampleSize == 0 {
-		return append(all, groupKind, storyKind)
+		return append(append(all, groupKind), storyKinds...)
 	}
 	order := rand.New(rand.NewPCG(*sampleSeed, 0)).Perm(len(all))
 	for _, i := range order[:min(*sampleSize, len(all))] {
@@ -225,7 +233,8 @@ func sample() (rows []kind) {
 }
 
 func TestEveryCheckerHasARow(t *testing.T) {
-	checkers := slices.Concat(check.Stock(), check.Traces(), apicheck.Checkers(),
+	stated := check.Promises{APIPromises: map[string]map[string]string{"like": nil}}
+	checkers := slices.Concat(check.Stock(), check.Traces(), apicheck.Checkers(stated),
 		[]check.Checker{check.CrashStates{}})
 	for _, w := range (catalog.Catalog{}).Workloads() {
 		for _, reads := range []sut.Reads{"", sut.Sequential, sut.Eventual} {
@@ -237,7 +246,7 @@ func TestEveryCheckerHasARow(t *testing.T) {
 		missing[c.Name()] = true
 	}
 	delete(missing, check.Coverage{}.Name()) // it finds no failures, only runs without a verdict
-	for _, k := range append(slices.Clip(kinds), storyKind) {
+	for _, k := range slices.Concat(kinds, storyKinds) {
 		for name := range strings.FieldsSeq(k.checker + " " + k.similar) {
 			delete(missing, name)
 		}

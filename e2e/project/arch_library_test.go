@@ -20,7 +20,7 @@ var libraries = map[string]string{
 	"importer":              "klauspost/compress itchyny/gojq",
 	"harness/store":         "klauspost/compress gofrs/flock",
 	"systems/described/internal": `jackc/pgx/v5/pgconn go-sql-driver/mysql bufbuild/protocompile
-		google.golang.org/protobuf/`,
+		google.golang.org/protobuf/ itchyny/gojq`,
 	"harness/sut":                 "klauspost/compress",
 	"systems/nats":                "nats-io/nats.go",
 	"internal/files":              "goccy/go-yaml gofrs/flock klauspost/compress",

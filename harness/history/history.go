@@ -119,6 +119,8 @@ type Header struct {
 	// APIWrites and APIReads name the store's own requests, if the run sends them.
 	APIWrites []string `json:"api_writes,omitempty"`
 	APIReads  []string `json:"api_reads,omitempty"`
+	// APIPromises has the promises that the system file states, by request and by their keys.
+	APIPromises map[string]map[string]string `json:"api_promises,omitempty"`
 	// APIInitSteps is the number of steps under "init" that come before those requests.
 	APIInitSteps int `json:"api_init_steps,omitempty"`
 	// AllWritable says that the fault plan targets a leader or a primary, but every serving node

@@ -34,6 +34,9 @@ func (p *Phase) addCPU(more cputime.Times) {
 // CrashStatesPhase is the name of the phase in which nodes start on their crash states.
 const CrashStatesPhase = "crash states"
 
+// ReferencePhase is the name of the phase in which a calm cluster gets the requests of the run.
+const ReferencePhase = "reference"
+
 // Stopwatch measures consecutive phases. The zero value is ready for use by one goroutine, and a
 // nil Stopwatch ignores all calls except [Stopwatch.Phases].
 type Stopwatch struct {
@@ -81,6 +84,7 @@ var activities = map[string]string{
 	"collect":        "collecting the logs",
 	CrashStatesPhase: "restarting each node in isolation from its crash states",
 	"remove":         "removing the cluster",
+	ReferencePhase:   "repeating the requests on a calm cluster",
 	"judge":          "checking the history",
 }
 

@@ -228,3 +228,9 @@ func WatchTime(recoveryLimit time.Duration) time.Duration {
 
 // WatchWindows is the number of windows in [WatchTime]. Service must be worse in each of them.
 const WatchWindows = 4
+
+// LandsBy returns the time until which a write may arrive that was held up from the time from. TCP
+// doubles its pauses, so it resends a write at most as long after a fault as it was held up.
+func LandsBy(from, heldUntil time.Duration) time.Duration {
+	return heldUntil + min(heldUntil-from, ShortWait)
+}

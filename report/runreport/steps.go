@@ -35,6 +35,7 @@ func storySteps(h *history.History, f finding) []string {
 		var checkpoint api.Checkpoint
 		switch {
 		case op.Type == history.Invoke: // only completions become steps
+			s.isPending = s.isPending || api.IsStep(&op)
 		case api.IsStep(&op):
 			s.addWrite(&op)
 		case op.Process == history.Nemesis && fault.Decode(op.Value) && fault.Step > 0:
@@ -67,6 +68,9 @@ type stepWriter struct {
 	// command is the latest step if that is a write, and repeats is how often it was sent in a row.
 	command string
 	repeats int
+	// isPending says that a write awaits its response. lateHeal is a heal that came meanwhile.
+	isPending bool
+	lateHeal  string
 }
 
 func newStepWriter(initSteps int) *stepWriter {
@@ -114,8 +118,14 @@ func (s *stepWriter) addFault(name string, fault timeline.FaultRecord) {
 	if fault.Action == "heal" {
 		text = healText
 	}
-	if text != "" && fault.Outcome != "skipped" {
-		s.comment("%s", strings.ReplaceAll(text, "NODES", phrase.List(nodes)))
+	switch text = strings.ReplaceAll(text, "NODES", phrase.List(nodes)); {
+	case text == "", fault.Outcome == "skipped":
+	case fault.Meets != "" && fault.Action == "heal" && s.isPending:
+		s.lateHeal = text
+	case fault.Meets != "" && fault.Action == "inject":
+		s.comment("%s Send the next request at once.", text)
+	default:
+		s.comment("%s", text)
 	}
 }
 
@@ -128,6 +138,8 @@ func instructionsFor(fault string) (inject, heal string) {
 		return "Pause NODES with SIGSTOP.", "Resume what you have paused, with SIGCONT."
 	case faultname.PartitionMajority, faultname.PartitionHalves, faultname.PartitionLeader:
 		return "Cut NODES off from the other nodes.", "Reconnect the nodes."
+	case faultname.PartitionOneWay:
+		return "Cut the links between NODES and the other nodes in one direction.", "Reconnect the nodes."
 	case faultname.MembershipTransfer:
 		return "Transfer the leadership.", ""
 	case faultname.Upgrade:
@@ -142,6 +154,7 @@ const maxStepResponse = 100
 func (s *stepWriter) addWrite(op *history.Op) {
 	result, _ := api.ResultOf(op)
 	command := commandOf(result.Request, result.Sent, result.HTTP, variableOf(op.Node))
+	s.isPending = false
 	if command == s.command { // turn the previous command into a loop; the last line is its response
 		s.repeats++
 		s.lines[len(s.lines)-2] = fmt.Sprintf("for i in $(seq %d); do %s; done", s.repeats, command)
@@ -157,6 +170,10 @@ func (s *stepWriter) addWrite(op *history.Op) {
 	}
 	s.lines = append(s.lines, command)
 	s.writes++
+	if s.lateHeal != "" {
+		s.comment("While it waits: %s", s.lateHeal)
+		s.lateHeal = ""
+	}
 	s.comment("-> %s", phrase.Truncate(response, maxStepResponse))
 	s.command, s.repeats = command, 1
 }

@@ -48,6 +48,10 @@ func (t *textWriter) summary(r *Report, opt Options) {
 			t.wrappedFact("state", cmp.Or(row.Summary, row.Reason))
 		case row.Checker == api.RequestsWork:
 			t.wrappedFact("requests", cmp.Or(row.Summary, row.Reason))
+		case row.Checker == api.SameAsReference:
+			t.wrappedFact("reference", cmp.Or(row.Summary, row.Reason))
+		case row.Checker == api.StatedPromises:
+			t.wrappedFact("stated", cmp.Or(row.Summary, row.Reason))
 		case row.Checker == "linearizability" && r.Run.Workload == api.Workload:
 			t.wrappedFact("model", row.Reason)
 		case row.Checker == staleReadsChecker:

@@ -88,6 +88,9 @@ func Tell(r *night.Run, rep *runreport.Report) {
 			tally, _ := api.ParseTally(row.Details) // earlier releases have none
 			r.Requests = night.RequestsOf(tally)
 		}
+		if row.Checker == api.SameAsReference {
+			r.HasReference = row.Details != nil
+		}
 	}
 	if len(found) > 0 { // findings without a time come last
 		r.Anomaly = failure.BriefWithTime(slices.MinFunc(found, func(a, b check.Finding) int {

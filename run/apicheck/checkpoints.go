@@ -73,7 +73,7 @@ func readRecording(h *history.History) (*recording, error) {
 			rec.comparer.LearnReading(r.Reading)
 			rec.empty = append(rec.empty, r)
 		case op.F == api.ReadingObservation:
-			r := &row{Reading: &api.Reading{}, at: next}
+			r := &row{Reading: &api.Reading{}, at: next, index: op.Index}
 			err = json.Unmarshal(op.Value, r.Reading)
 			r.restoreBodies(bodies)
 			next.rows = append(next.rows, r)
@@ -131,11 +131,15 @@ func (c *checkpoint) compare(h *history.History, comparer *api.Comparer) {
 }
 
 // Suspected returns the names of the failures that a history suggests. Unlike the checkers, it
-// counts a wrong response at a checkpoint however briefly it lasted.
+// counts a wrong response at a checkpoint however briefly it lasted, and needs no paced reference.
 func Suspected(h *history.History) (names []cause.ID) {
 	rec, err := readRecording(h)
 	if err != nil {
 		return nil // a damaged history suggests nothing
+	}
+	_, found, _ := analyze(&check.Input{History: h, Promises: check.PromisesOf(h)}, true)
+	if found.Wrong != nil {
+		names = append(names, cause.NewID(string(class.UnlikeReference), found.Wrong.Name))
 	}
 	for _, c := range rec.checkpoints {
 		for _, r := range c.rows {
@@ -151,8 +155,12 @@ func Suspected(h *history.History) (names []cause.ID) {
 }
 
 // Checkers returns the checkers of a run that has sent the store's own requests.
-func Checkers() []check.Checker {
-	return []check.Checker{SameResponses{}, StateSurvives{}, RequestsWork{}}
+func Checkers(h history.Header) []check.Checker {
+	all := []check.Checker{SameResponses{}, StateSurvives{}, RequestsWork{}, SameAsReference{}}
+	if len(h.APIPromises) > 0 {
+		all = append(all, StatedPromises{})
+	}
+	return all
 }
 
 // conclude sets the verdict of res from its findings and its reason.

@@ -27,7 +27,8 @@ type table struct {
 type row struct {
 	*api.Reading
 	api.Comparisons
-	at *checkpoint
+	at    *checkpoint
+	index int64 // of its reading in the history
 	// doubt says why the replies prove nothing, whether or not they agree.
 	doubt api.Reason
 	// isLasting says that a difference has lasted for long enough to be a finding.

@@ -4,7 +4,8 @@
 // One node stays up. Another misses writes, and catches up without a restart, perhaps by a snapshot
 // over its older state. A third is killed soon after writes. Each of the two then leads, since some
 // state exists only on a leader. Clients write between the steps, since some damage shows only
-// after further writes. The restart of all nodes comes last, since it may repair a node.
+// after further writes. In some runs the leader then changes while the client writes, and faults
+// meet writes in flight. The restart of all nodes comes last, since it may repair a node.
 package pasts
 
 import (
@@ -30,6 +31,18 @@ type Cluster struct {
 	Has func(fault string) bool
 }
 
+// Focus says on what a plan spends its time.
+type Focus int
+
+const (
+	// Everything gives two nodes a past, and has one fault that meets a write in flight.
+	Everything Focus = iota
+	// Replicas has only the two pasts.
+	Replicas
+	// WritesInFlight has one past, and several faults that meet a write.
+	WritesInFlight
+)
+
 // Fits reports whether the cluster can lose a node, and the run may kill a node or cut it off.
 func (c Cluster) Fits() bool {
 	return c.Nodes >= 3 && (c.Has(faultname.Kill) || c.Has(faultname.PartitionMajority))
@@ -45,14 +58,34 @@ const (
 )
 
 // Plan returns a random plan for a cluster that [Cluster.Fits], and cfg with the settings for it.
-func Plan(cfg config.Config, c Cluster, rng *rand.Rand) (config.Config, nemesis.Schedule) {
+func Plan(
+	cfg config.Config, c Cluster, focus Focus, rng *rand.Rand,
+) (config.Config, nemesis.Schedule) {
 	b := builder{Cluster: c, rng: rng}
 	// The first fault may come after only a few writes, while objects are still empty.
 	b.write(100*time.Millisecond, 1500*time.Millisecond)
 	pasts := []func(){b.missWrites, b.killAfterWrites}
 	rng.Shuffle(len(pasts), func(i, j int) { pasts[i], pasts[j] = pasts[j], pasts[i] })
+	var meetings []nemesis.Step
+	if focus != Replicas && b.knowsLeader() {
+		meetings = b.meetings()
+	}
+	if focus == Everything {
+		meetings = meetings[:min(len(meetings), 1)]
+	} else if len(meetings) > 0 && b.Has(faultname.Kill) && b.Has(faultname.PartitionMajority) {
+		pasts = pasts[:1]
+	}
 	for _, givePast := range pasts {
 		givePast()
+	}
+	if len(meetings) > 0 {
+		b.changeLeaderUnderWrites(focus == WritesInFlight)
+	}
+	for _, m := range meetings {
+		b.add(m.Fault, m.Target, m.For, api.After)
+		added := &b.steps[len(b.steps)-1]
+		added.Meets, added.Params = m.Meets, m.Params
+		b.write(100*time.Millisecond, 300*time.Millisecond)
 	}
 	if cfg.UpgradeTo != "" {
 		b.add(nemesis.UpgradeFault, nemesis.All, brief, api.Around)
@@ -153,4 +186,39 @@ func (b *builder) letSubjectLead() {
 		b.add(faultname.Pause, nemesis.Leader, 2*b.ElectionTimeout, api.Around)
 	}
 	b.write(200*time.Millisecond, 600*time.Millisecond)
+}
+
+// changeLeaderUnderWrites lets the first request reach a new leader at once. That node may have led
+// before. Without a transfer, that takes an election.
+func (b *builder) changeLeaderUnderWrites(mayElect bool) {
+	switch {
+	case b.Has(faultname.MembershipTransfer):
+		b.add(faultname.MembershipTransfer, nemesis.Follower, brief, api.After)
+	case b.Has(faultname.Kill) && mayElect:
+		b.add(faultname.Kill, nemesis.Leader, b.ElectionTimeout, api.After)
+	default:
+		return
+	}
+	b.write(100*time.Millisecond, 300*time.Millisecond)
+}
+
+// meetings returns up to three faults that meet a write in flight. A follower that waits for a
+// paused leader, or misses its response, may forward the write again. A leader that has lost all
+// followers may acknowledge a write that its successor lacks, or repeat one that its successor has.
+func (b *builder) meetings() []nemesis.Step {
+	const shortestCut, longestCut = 500 * time.Millisecond, 3500 * time.Millisecond
+	steps := slices.DeleteFunc([]nemesis.Step{
+		{Fault: faultname.Pause, Target: nemesis.Leader, Meets: api.Follower,
+			For: b.between(b.ElectionTimeout/4, b.ElectionTimeout/2)},
+		{Fault: faultname.PartitionOneWay, Target: nemesis.Follower, Meets: api.Follower,
+			For: b.between(shortestCut, longestCut), Params: nemesis.Params{"way": "hear"}},
+		{Fault: faultname.PartitionLeader, Target: nemesis.Leader, Meets: string(nemesis.Leader),
+			For: 2 * b.ElectionTimeout},
+		{Fault: faultname.PartitionOneWay, Target: nemesis.Leader, Meets: string(nemesis.Leader),
+			For: b.ElectionTimeout, Params: nemesis.Params{"way": "hear"}},
+	}, func(s nemesis.Step) bool {
+		return !b.Has(s.Fault) || s.Meets == api.Follower && b.System.OnlyLeader
+	})
+	b.rng.Shuffle(len(steps), func(i, j int) { steps[i], steps[j] = steps[j], steps[i] })
+	return steps[:min(len(steps), 3)]
 }

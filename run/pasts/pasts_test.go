@@ -16,7 +16,7 @@ import (
 
 func TestPlansUseOnlyAllowedFaultsAndRestartLast(t *testing.T) {
 	faults := []string{"kill", "kill-all", "pause", "partition-majority", "partition-halves",
-		"membership-transfer", "maintenance", "disk-power"}
+		"membership-transfer", "maintenance", "disk-power", "partition-oneway", "partition-leader"}
 	for seed := range uint64(500) {
 		rng := rand.New(rand.NewPCG(seed, 0))
 		allowed := slices.DeleteFunc(slices.Clone(faults), func(string) bool { return rng.IntN(3) == 0 })
@@ -25,7 +25,7 @@ func TestPlansUseOnlyAllowedFaultsAndRestartLast(t *testing.T) {
 		if c.System.Leaderless = rng.IntN(4) == 0; !c.Fits() {
 			continue
 		}
-		cfg, plan := Plan(config.Default(), c, rng)
+		cfg, plan := Plan(config.Default(), c, Focus(seed%3), rng)
 		for i, step := range plan.Steps {
 			restartsAll := step.Fault == "kill-all" || step.Fault == "disk-power"
 			isLastAndCompared := i == len(plan.Steps)-1 && step.Checkpoint == string(api.Around)

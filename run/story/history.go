@@ -24,11 +24,15 @@ func FromHistory(
 	h *history.History, planned nemesis.Schedule, d *api.Description, until time.Duration,
 ) nemesis.Schedule {
 	r := recorder{planned: planned, description: d, names: map[pooledID]string{},
-		counts: map[string]int{}, isDown: map[string]bool{}, isFutile: map[history.Process]bool{}}
+		counts: map[string]int{}, isDown: map[string]bool{}, isFutile: map[history.Process]bool{},
+		inFlight: map[history.Process]int{}}
 	for op := range h.Ops.All() {
 		switch {
 		case op.Type == history.Invoke:
 			r.isFutile[op.Process] = r.isDown[op.Node]
+			if r.awaitsMeeting && api.IsStep(&op) {
+				r.awaitsMeeting, r.inFlight[op.Process] = false, len(r.story)
+			}
 		case op.Process == history.Nemesis:
 			r.addFault(&op)
 		case op.Process.IsClient():
@@ -64,8 +68,12 @@ type recorder struct {
 	// isFutile marks the clients whose current operation went to such a node.
 	isDown   map[string]bool
 	isFutile map[history.Process]bool
-	names    map[pooledID]string
-	counts   map[string]int // by pool, the number of names
+	// awaitsMeeting says that the next step's write meets the latest fault. inFlight has the place of
+	// such a write in the story, since its response may follow the heal.
+	awaitsMeeting bool
+	inFlight      map[history.Process]int
+	names         map[pooledID]string
+	counts        map[string]int // by pool, the number of names
 }
 
 // pooledID is an ID that a response has added to a pool.
@@ -94,7 +102,7 @@ func (r *recorder) addFault(op *history.Op) {
 	if json.Unmarshal(op.Value, &v) != nil {
 		return
 	}
-	r.disturbed = true
+	r.disturbed, r.awaitsMeeting = true, v.Meets != "" && v.Outcome == nemesis.Installed
 	for _, node := range v.Nodes {
 		r.isDown[string(node)] = true
 	}
@@ -104,7 +112,7 @@ func (r *recorder) addFault(op *history.Op) {
 		r.heal(func(s *nemesis.Step) bool { return v.Step == 0 || s.ID == v.Step })
 	case i >= 0 && v.Outcome != nemesis.SkippedFault:
 		p := r.planned.Steps[i]
-		fault := &nemesis.Step{ID: p.ID, Fault: p.Fault, Target: p.Target,
+		fault := &nemesis.Step{ID: p.ID, Fault: p.Fault, Target: p.Target, Meets: p.Meets,
 			For:    max(p.For, pause).Round(pause),
 			Params: maps.Clone(p.Params), Chosen: p.Chosen, Custom: p.Custom}
 		// The order of the story decides when a fault begins, so no event can choose its time or target.
@@ -128,13 +136,15 @@ func (r *recorder) addWrite(op *history.Op) {
 	// Omit a write that was lost while the cluster was disturbed. A story would send it to the leader,
 	// which would apply it.
 	wasLost := op.Type == history.Fail || op.Type == history.Info && r.isFutile[op.Process]
-	if wasLost && !isCalm {
+	place, metFault := r.inFlight[op.Process]
+	delete(r.inFlight, op.Process)
+	if wasLost && !isCalm && !metFault {
 		return
 	}
 	r.disturbed = r.disturbed && op.Type != history.Ok
 	step := api.Step{Send: result.Name, With: map[string]json.RawMessage{},
 		WasRefused: result.Refused}
-	if isCalm && r.leader != "" && op.Node != r.leader {
+	if isCalm && !metFault && r.leader != "" && op.Node != r.leader {
 		step.To = api.Follower
 	}
 	for _, p := range t.Params {
@@ -153,8 +163,11 @@ func (r *recorder) addWrite(op *history.Op) {
 			r.names[pooledID{pool, string(id)}] = name
 		}
 	}
-	if op.Type != history.Ok || result.Refused {
+	if op.Type != history.Ok && !metFault || result.Refused {
 		step.Accepted = new(0)
 	}
-	r.story = append(r.story, clientAction(step))
+	if !metFault {
+		place = len(r.story)
+	}
+	r.story = slices.Insert(r.story, place, clientAction(step))
 }

@@ -57,12 +57,13 @@ func writeText(step api.Step) string {
 }
 
 func faultText(f *nemesis.Step) string {
-	return fmt.Sprintf("{fault: %s, target: %s, for: %v%s%s}", yamldoc.Scalar(f.Fault),
-		yamldoc.Scalar(string(f.Target)), f.For, optionalField("params", f.Params, len(f.Params)),
+	return fmt.Sprintf("{fault: %s, target: %s, for: %v%s%s%s}", yamldoc.Scalar(f.Fault),
+		yamldoc.Scalar(string(f.Target)), f.For, optionalField("meets", f.Meets, len(f.Meets)),
+		optionalField("params", f.Params, len(f.Params)),
 		optionalField("chosen", f.Chosen, len(f.Chosen)))
 }
 
-// optionalField returns ", key: value" for a list or map of the given length, or "" if it is empty.
+// optionalField returns ", key: value" for a value of the given length, or "" if it is empty.
 func optionalField(key string, value any, length int) string {
 	if length == 0 {
 		return ""

@@ -103,6 +103,9 @@ func (c *client) SendRequest(ctx context.Context, r api.Request) (api.Result, er
 	}
 	result.Response = api.Response{Status: resp.status, Refused: resp.refused,
 		Body: section.RulesOf(spec).For(resp.status).Normalize(resp.body)}.Limit(api.MaxCheckpointBody)
+	if !resp.refused {
+		result.Stated = spec.Stated(ctx, r.Args, resp.body)
+	}
 	for pool, path := range spec.Capture {
 		if ids := resp.capture(path); ids != nil && !resp.refused {
 			result.Captured[pool] = ids

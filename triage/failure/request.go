@@ -20,22 +20,64 @@ type Comparison struct {
 	Across  bool `json:"across"`
 	Refused bool `json:"refused"`
 	api.Rules
+	// Promise is [api.Scope.Promise].
+	Promise string `json:"promise,omitempty"`
 	// Fields are those in which the responses differed. Without any, it may have been any field.
 	Fields []string `json:"fields"`
 }
 
 // request returns the name of the store's own request that the failure is about, or "". differs
-// says that the failure is a difference between responses.
+// says that the failure is a wrong response.
 func (t *Target) request() (name string, differs bool) {
 	id := t.Name
 	if !cause.NamesRequest(id.Kind) {
 		return "", false
 	}
-	return id.Message, cause.NewID(id.Kind, "").Kind == string(class.ResponsesDiffer)
+	return id.Message, cause.NewID(id.Kind, "").Kind == string(class.ResponsesDiffer) ||
+		t.ownChecker() != ""
+}
+
+// ownChecker returns the checker that says in an [api.Checked] whether it could have found the
+// failure, or "" if the tally of the run says that.
+func (t *Target) ownChecker() string {
+	switch class.Class(t.Name.Kind) {
+	case class.UnlikeReference:
+		return api.SameAsReference
+	case class.NotUnique, class.DidNotIncrease, class.ConditionBroken:
+		return api.StatedPromises
+	}
+	return ""
+}
+
+// checkedIn is [Target.ComparisonIn] for a failure with its own checker. The responses of one node
+// are evidence for that.
+func (t *Target) checkedIn(r Run) *Comparison {
+	var checked api.Checked
+	if result := r.resultOf(t.ownChecker()); result != nil {
+		_ = json.Unmarshal(result.Details, &checked) // it has none if it has checked nothing
+	}
+	scope, isChecked := checked[class.Class(t.Name.Kind)][t.Name.Message]
+	if !isChecked {
+		return nil
+	}
+	return &Comparison{Nodes: 1, Rules: scope.Rules, Promise: scope.Promise, Fields: t.fieldsIn(r)}
+}
+
+// fieldsIn returns the fields in which r shows the failure.
+func (t *Target) fieldsIn(r Run) (fields []string) {
+	for _, p := range r.Problems {
+		if t.matches(&p) {
+			fields = p.Fields.With(fields...).Paths()
+		}
+	}
+	return fields
 }
 
 // ComparisonIn returns how r treated the request of the failure, or nil if r does not have it.
 func (t *Target) ComparisonIn(r Run) (c *Comparison) {
+	if t.ownChecker() != "" {
+		return t.checkedIn(r)
+	}
 	name, _ := t.request()
 	var tally api.Tally
 	if result := r.resultOf(api.RequestsWork); result != nil {
@@ -51,14 +93,10 @@ func (t *Target) ComparisonIn(r Run) (c *Comparison) {
 		return nil
 	}
 	read := tally.Reads[i]
-	c = &Comparison{Nodes: read.Nodes, Across: read.Across, Refused: !read.Accepted, Rules: read.Rules}
-	neededFault := false
-	for _, p := range r.Problems {
-		if t.matches(&p) {
-			neededFault = neededFault || p.Checker == api.StateSurvives
-			c.Fields = p.Fields.With(c.Fields...).Paths()
-		}
-	}
+	c = &Comparison{Nodes: read.Nodes, Across: read.Across, Refused: !read.Accepted, Rules: read.Rules,
+		Fields: t.fieldsIn(r)}
+	neededFault := slices.ContainsFunc(r.Problems,
+		func(p Problem) bool { return t.matches(&p) && p.Checker == api.StateSurvives })
 	c.Across = c.Across && (neededFault || !t.ShowsIn(r))
 	return c
 }
@@ -99,6 +137,9 @@ func (t *Target) WhyChanged(r Run) string {
 func (t *Target) WhyNotCompared(r Run) string {
 	switch name, differs := t.request(); {
 	case name == "":
+	case t.ownChecker() != "" && t.ComparisonIn(r) == nil:
+		return t.ownChecker() + " has checked no response to " + name
+	case t.ownChecker() != "":
 	case t.ComparisonIn(r) == nil:
 		return "these settings do not send the request " + name
 	case differs && !t.ComparisonIn(r).isEvidence():
@@ -116,7 +157,7 @@ func (t *Target) whyComparedLess(r Run) string {
 		return ""
 	}
 	if then == nil { // only the checkers are known, so no rule counts as new
-		then = &Comparison{Rules: now.Rules}
+		then = &Comparison{Rules: now.Rules, Promise: now.Promise}
 		if slices.Contains(t.Checkers, api.SameResponses) {
 			then.Nodes = 2
 		}
@@ -124,6 +165,8 @@ func (t *Target) whyComparedLess(r Run) string {
 	switch {
 	case now.Refused && !then.Refused:
 		return "the store never accepted the request " + name
+	case now.Promise != then.Promise:
+		return fmt.Sprintf("the promise of %s is now %q, and was %q", name, now.Promise, then.Promise)
 	case now.Nodes < then.Nodes:
 		return fmt.Sprintf("the failure showed when %d nodes answered the read %s, but now %d did",
 			then.Nodes, name, now.Nodes)
@@ -135,12 +178,12 @@ func (t *Target) whyComparedLess(r Run) string {
 }
 
 // whyHidden names a path that was added under a key and may hide the difference, or returns "".
-func (c *Comparison) whyHidden(read, key string, then, now []api.Path) string {
+func (c *Comparison) whyHidden(request, key string, then, now []api.Path) string {
 	for _, path := range now {
 		mayHide := len(c.Fields) == 0 || slices.ContainsFunc(c.Fields, path.Overlaps)
 		if mayHide && !slices.Contains(then, path) {
-			return fmt.Sprintf("the read %s now has %q under %s, which may hide the failure", read, path,
-				key)
+			return fmt.Sprintf("the request %s now has %q under %s, which may hide the failure", request,
+				path, key)
 		}
 	}
 	return ""

@@ -91,3 +91,33 @@ func TestARequestThatStoppedWorkingMustBeAcceptedAgain(t *testing.T) {
 		}
 	}
 }
+
+func TestAPassNeedsTheReferenceOrThePromiseAsBefore(t *testing.T) {
+	for checker, of := range map[string]class.Class{api.SameAsReference: class.UnlikeReference,
+		api.StatedPromises: class.ConditionBroken} {
+		runWith := func(validity check.Validity, request string, scope api.Scope) Run {
+			checked, result := api.Checked{}, check.Result{Checker: checker, Validity: validity}
+			checked.Add(of, request, scope)
+			result.Details, _ = json.Marshal(checked)
+			if validity != check.Invalid {
+				return NewRun(check.Valid, []check.Result{result}, nil, "")
+			}
+			result.Findings = []check.Finding{{Class: string(of), Request: "add", Fields: []string{"n"}}}
+			return NewRun(validity, []check.Result{result}, nil, "")
+		}
+		scope := api.Scope{Promise: ".n > 0"}
+		masked := api.Scope{Promise: scope.Promise, Rules: api.Rules{Ignore: []api.Path{"n"}}}
+		target := TargetOf(runWith(check.Invalid, "add", scope), cause.NewID(string(of), "add"))
+		for why, r := range map[string]Run{
+			"":                    runWith(check.Valid, "add", scope),
+			"checked no response": runWith(check.Valid, "list", scope),
+			"may hide":            runWith(check.Valid, "add", masked),
+			`is now ".n > -1"`:    runWith(check.Valid, "add", api.Scope{Promise: ".n > -1"}),
+		} {
+			got, reason := target.Observe(r)
+			if (got == Passed) != (why == "") || !strings.Contains(reason, why) {
+				t.Errorf("%s: got %s (%s), want the reason %q", checker, got, reason, why)
+			}
+		}
+	}
+}

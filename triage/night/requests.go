@@ -61,7 +61,8 @@ func (s *Results) Requests() (sums []Request) {
 }
 
 // DescribeRequests returns a text such as "2 of 3 writes accepted; 2 of 2 reads compared; no
-// evidence for claim", or "" if the night has sent none of the store's own requests.
+// evidence for claim; 5 of 9 runs compared with a calm cluster", or "" if the night has sent none
+// of the store's own requests.
 func (s *Results) DescribeRequests() string {
 	all := s.Requests()
 	if len(all) == 0 {
@@ -79,10 +80,18 @@ func (s *Results) DescribeRequests() string {
 			without = collect.AppendUnique(without, q.Name)
 		}
 	}
-	if len(without) == 0 {
-		return t.String()
+	text := t.String()
+	if len(without) > 0 {
+		text += "; no evidence for " + strings.Join(without, ", ")
 	}
-	return t.String() + "; no evidence for " + strings.Join(without, ", ")
+	runs, withReference := 0, 0
+	for _, r := range s.runs() {
+		if runs += min(len(r.Requests), 1); r.HasReference {
+			withReference++
+		}
+	}
+	return fmt.Sprintf("%s; %d of %s compared with a calm cluster", text, withReference,
+		phrase.Count(runs, "run"))
 }
 
 // greenRequests returns [Night.GreenRequests] as it was when tonight began.

@@ -69,7 +69,8 @@ func TestTheLastGreenNightOutlastsOtherNights(t *testing.T) {
 			t.Fatalf("night %d: got %q, want %q", i, got, want)
 		}
 	}
-	const want = "0 of 1 writes accepted; 1 of 1 reads compared; no evidence for submit"
+	const want = "0 of 1 writes accepted; 1 of 1 reads compared; no evidence for submit; " +
+		"0 of 2 runs compared with a calm cluster"
 	if got := s.DescribeRequests(); got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}

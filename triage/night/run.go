@@ -71,6 +71,8 @@ type Run struct {
 	Tested *runfacts.Tested `json:"tested,omitempty"`
 	// Requests has the evidence for each of the store's own requests. Earlier releases have none.
 	Requests []Request `json:"requests,omitempty"`
+	// HasReference says that its responses were compared with those of a calm cluster.
+	HasReference bool `json:"reference,omitempty"`
 	// Notices lists the errors and crashes that change no verdict, but may show a bug.
 	Notices notice.List `json:"notices,omitempty"`
 	// Rate is the number of successful operations per second, and P99 is the 99th percentile of their

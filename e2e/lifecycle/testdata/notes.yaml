@@ -18,7 +18,7 @@ api:
   pools: {name: [a, b]}
   writes:
     edit: {method: PUT, path: /notes/text-$name, query: {value: $unique}}
-    like: {method: POST, path: /notes/likes-$name, weight: 4}
+    like: {method: POST, path: /notes/likes-$name, weight: 4, always: 'length > 0'}
     edit-v2: {method: PUT, path: /v2/notes/text-$name, query: {value: $unique}} # only in the fix
   reads:
     notes: {path: /notes}

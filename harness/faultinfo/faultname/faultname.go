@@ -19,6 +19,7 @@ const (
 	PartitionHalves   = "partition-halves"
 	PartitionLeader   = "partition-leader"
 	PartitionMajority = "partition-majority"
+	PartitionOneWay   = "partition-oneway"
 	NetworkSlow       = "network-slow"
 )
 

@@ -21,6 +21,7 @@ type Record[Harms, Effect any] struct {
 	Scenario   string            `json:"scenario"`
 	Window     string            `json:"window"`
 	Checkpoint string            `json:"checkpoint"`
+	Meets      string            `json:"meets"`
 	Outcome    string            `json:"outcome"`
 	Reason     string            `json:"reason"`
 	Nodes      []string          `json:"nodes"`

@@ -91,6 +91,8 @@ var symptomGroups = []symptomGroup{
 	{wrongWrite, string(class.PhantomValue), []class.Class{class.PhantomValue, class.Phantom,
 		class.PhantomElement, class.Garbage}},
 	{wrongRead, "", []class.Class{class.AnotherAnswerThanLog, class.NotLinearizable}},
+	{wrongWrite, "", []class.Class{class.NotUnique, class.DidNotIncrease, class.ConditionBroken,
+		class.UnlikeReference}},
 	// The store never works.
 	{outage, "", []class.Class{class.DoesNotStart, class.NoWriteAccepted}},
 	// A node never finishes its recovery.

@@ -17,7 +17,8 @@ import (
 // whose name tells bugs apart.
 func NamesRequest(name string) bool {
 	return slices.Contains([]class.Class{class.ResponsesDiffer, class.StateChanged,
-		class.RequestStoppedWorking, class.RefusedByFollowers}, class.Class(name))
+		class.RequestStoppedWorking, class.RefusedByFollowers, class.UnlikeReference, class.NotUnique,
+		class.DidNotIncrease, class.ConditionBroken}, class.Class(name))
 }
 
 // hasMessage reports whether the findings of a class quote a line that tells bugs apart.

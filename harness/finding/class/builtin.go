@@ -209,10 +209,14 @@ const (
 
 // Wrong responses to the store's own requests.
 const (
+	ConditionBroken       Class = "condition broken"
+	DidNotIncrease        Class = "did not increase"
+	NotUnique             Class = "not unique"
 	RefusedByFollowers    Class = "refused by followers"
 	RequestStoppedWorking Class = "request stopped working"
 	ResponsesDiffer       Class = "responses differ"
 	StateChanged          Class = "state changed"
+	UnlikeReference       Class = "unlike a calm cluster"
 )
 
 // Crashes, and alarms in the nodes' logs.

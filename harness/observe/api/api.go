@@ -49,6 +49,9 @@ func (d *Description) IsLeaderOnly(name string) bool { return d.AnsweredBy(name)
 // RulesOf returns the [Template.Rules] of the named request.
 func (d *Description) RulesOf(name string) Rules { return d.templateOf(name).Rules }
 
+// ParamsOf returns the parameters of the named request.
+func (d *Description) ParamsOf(name string) []Param { return d.templateOf(name).Params }
+
 // Write returns the named write.
 func (d *Description) Write(name string) (_ Template, found bool) {
 	found = slices.ContainsFunc(d.Writes, func(t Template) bool { return t.Name == name })
@@ -84,6 +87,8 @@ type Template struct {
 	AnsweredBy Responders
 	// Rules have been applied to its responses: those of the section and its own.
 	Rules Rules
+	// Promises has the paths and the expressions of the promises that it states.
+	Promises map[Promise]string
 }
 
 // Responders says which nodes answer a read from their own state.
@@ -148,6 +153,8 @@ type Response struct {
 	Digest string          `json:"digest,omitempty"`
 	// Size is the size of the body that Digest stands for. The check of latency needs it.
 	Size int `json:"size_bytes,omitempty"`
+	// Stated is set if the request has promises, and has succeeded.
+	Stated *Stated `json:"stated,omitempty"`
 }
 
 // Result is the value of a successful operation.

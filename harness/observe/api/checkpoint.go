@@ -28,9 +28,11 @@ type Alone struct {
 
 // The names of the checkers of the store's own requests.
 const (
-	SameResponses = "same-responses"
-	StateSurvives = "state-survives"
-	RequestsWork  = "requests-work"
+	SameResponses   = "same-responses"
+	StateSurvives   = "state-survives"
+	RequestsWork    = "requests-work"
+	SameAsReference = "same-as-reference"
+	StatedPromises  = "stated-promises"
 )
 
 // When says which checkpoints belong to a step of a plan.

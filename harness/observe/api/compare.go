@@ -75,10 +75,10 @@ func NewComparer() *Comparer {
 // Learn takes note of a completed operation. upgraded says that some node has been upgraded.
 func (c *Comparer) Learn(done *history.Op, r Result, upgraded bool) {
 	for _, arg := range r.Args {
-		c.words.add(decode(arg))
+		c.words.add(Decode(arg))
 	}
 	for _, ids := range r.Captured {
-		c.words.add(decode(encode(ids)))
+		c.words.add(Decode(encode(ids)))
 	}
 	if done.F == Read && done.Type == history.Ok && !upgraded {
 		c.oldRead(r.Name).add(r.Response)

@@ -47,7 +47,7 @@ func (f Field) String() string {
 
 // ValueIn returns the value of f in a response as JSON, or [Missing].
 func (f Field) ValueIn(r Response) string {
-	doc := decode(r.Body)
+	doc := Decode(r.Body)
 	for _, step := range f {
 		found := false
 		switch step := step.(type) {
@@ -80,7 +80,7 @@ func Diff(a, b Response) (_ Field, differ bool) {
 	case slices.Equal(a.Body, b.Body):
 		return nil, false
 	}
-	return diffValues(nil, decode(a.Body), decode(b.Body))
+	return diffValues(nil, Decode(a.Body), Decode(b.Body))
 }
 
 func diffValues(at Field, a, b any) (_ Field, differ bool) {

@@ -70,7 +70,7 @@ func (d dataWords) fields(a, b Response) []string {
 	case slices.Equal(a.Body, b.Body):
 		return nil
 	}
-	return collect.Distinct(d.differences("", decode(a.Body), decode(b.Body)))
+	return collect.Distinct(d.differences("", Decode(a.Body), Decode(b.Body)))
 }
 
 // differences returns a path for each difference between two values at a path.

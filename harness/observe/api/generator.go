@@ -24,6 +24,8 @@ const (
 	maxUnaccepted = 25
 	// maxReadsPerTemplate bounds the reads of one kind at a checkpoint.
 	maxReadsPerTemplate = 24
+	// maxRecent is the number of accepted writes among which [Generator.Likely] chooses.
+	maxRecent = 16
 )
 
 // Generator chooses the requests of a run. One goroutine uses it.
@@ -43,8 +45,9 @@ type Generator struct {
 	// isAccepting says that a write has been accepted, and unaccepted counts the writes since then.
 	isAccepting bool
 	unaccepted  int
+	recent      []Request // the latest accepted writes, the newest last
 	// repeat is a write that a node has just not accepted. It is sent once more, since another node
-	// may accept it. repeated is the ID of such a write until it has ended.
+	// may accept it. repeated is the ID of the latest such write.
 	repeat   *Request
 	repeated string
 }
@@ -137,16 +140,50 @@ func (g *Generator) Update(done history.Op) {
 		}
 	case accepted:
 		g.isAccepting, g.unaccepted = true, 0
+		g.recent = append(g.recent[max(len(g.recent)+1-maxRecent, 0):], result.Request)
 	default:
 		g.unaccepted++
 		g.isAccepting = g.isAccepting && g.unaccepted < maxUnaccepted
-		if result.ID() != g.repeated && g.rng.IntN(2) == 0 {
-			g.repeat = &result.Request
+		if done.F == Write && done.Type != history.Ok && g.rng.IntN(2) == 0 {
+			g.Repeat(result.Request)
 		}
 	}
-	if result.ID() == g.repeated {
-		g.repeated = ""
+}
+
+// Repeat makes the write that has just ended the next operation, unless it is the latest that
+// was repeated.
+func (g *Generator) Repeat(r Request) {
+	if r.ID() != g.repeated {
+		g.repeat = &r
 	}
+}
+
+// Likely returns a write that the store would probably accept: one like a write that it has lately
+// accepted. Half of them have a unique number if any had, since reads can best show whether such a
+// write was lost or applied twice.
+func (g *Generator) Likely() (r Request, ok bool) {
+	var latest, withUnique []Request // of each kind
+	for _, w := range slices.Backward(g.recent) {
+		if slices.ContainsFunc(latest, func(other Request) bool { return other.Name == w.Name }) {
+			continue
+		}
+		if latest = append(latest, w); w.Args[UniquePool] != nil {
+			withUnique = append(withUnique, w)
+		}
+	}
+	if withUnique != nil && g.rng.IntN(2) == 0 {
+		latest = withUnique
+	}
+	if latest == nil {
+		return r, false
+	}
+	r = latest[g.rng.IntN(len(latest))]
+	if r.Args[UniquePool] == nil { // the same arguments would mostly change nothing
+		return g.Fill(new(g.templateOf(r.Name)))
+	}
+	r.Args = maps.Clone(r.Args)
+	r.Args[UniquePool] = g.draw(UniquePool)
+	return r, true
 }
 
 // updateIDs adds the IDs that a request has captured, and records whether its own IDs have worked.

@@ -118,7 +118,7 @@ func (r Rules) For(status int) Rules {
 // fields, and its keys and its unordered lists are sorted. A body that is not JSON becomes a
 // string. It applies every rule, so select them with [Rules.For] first.
 func (r Rules) Normalize(body []byte) json.RawMessage {
-	doc := decode(body)
+	doc := Decode(body)
 	for _, p := range r.Ignore {
 		doc = replace(doc, p.names(), func(any) any { return removed{} })
 	}
@@ -137,8 +137,8 @@ func sortList(v any) any {
 	return v
 }
 
-// decode returns the JSON in body, or else body as a string. Numbers keep all their digits.
-func decode(body []byte) (doc any) {
+// Decode returns the JSON in body, or else body as a string. Numbers keep all their digits.
+func Decode(body []byte) (doc any) {
 	if !utf8.Valid(body) { // encoding would replace the invalid bytes, and so hide differences
 		return strconv.Quote(string(body))
 	}
@@ -153,20 +153,26 @@ func decode(body []byte) (doc any) {
 // maxCaptured bounds the IDs that one path takes from a response.
 const maxCaptured = 4
 
-// Capture returns the strings and the numbers at a path of a body.
+// Capture returns the first strings and numbers at a path of a body.
 func Capture(body []byte, p Path) (ids []json.RawMessage) {
-	replace(decode(body), p.names(), func(v any) any {
-		list, isList := v.([]any)
-		if !isList {
-			list = []any{v}
+	for _, value := range Select(body, p) {
+		switch value.(type) {
+		case string, json.Number:
+			ids = append(ids, encode(value))
 		}
-		for _, element := range list {
-			switch element.(type) {
-			case string, json.Number:
-				ids = append(ids, encode(element))
-			}
+	}
+	return ids[:min(len(ids), maxCaptured)]
+}
+
+// Select returns the values at a path of a body. A list stands for its elements.
+func Select(body []byte, p Path) (values []any) {
+	replace(Decode(body), p.names(), func(v any) any {
+		if list, isList := v.([]any); isList {
+			values = append(values, list...)
+		} else {
+			values = append(values, v)
 		}
 		return v
 	})
-	return ids[:min(len(ids), maxCaptured)]
+	return values
 }

@@ -29,13 +29,13 @@ func (o *oldRead) withoutNewFields(r Response, rules Rules, d dataWords, byValue
 		return r
 	}
 	for body, status := range o.unread {
-		d.keepMembers(strconv.Itoa(status), decode([]byte(body)), func(path string, value any) bool {
+		d.keepMembers(strconv.Itoa(status), Decode([]byte(body)), func(path string, value any) bool {
 			o.shown[path], o.shown[withValue(path, value)] = true, true
 			return true
 		})
 	}
 	clear(o.unread)
-	doc := decode(r.Body)
+	doc := Decode(r.Body)
 	d.keepMembers(strconv.Itoa(r.Status), doc, func(path string, value any) bool {
 		return o.shown[path] && (!byValue || o.shown[withValue(path, value)])
 	})

@@ -1,10 +1,12 @@
 package apirun
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
 	"sync"
+	"time"
 
 	"github.com/raftcheck/raftcheck/harness"
 	"github.com/raftcheck/raftcheck/harness/history"
@@ -15,13 +17,26 @@ import (
 )
 
 // aloneReads finds out which reads followers answer from their own state. A follower that forwards
-// a read always agrees with the leader, so it must first answer it while it is cut off.
+// a read should agree with the leader whatever its state is, so it must first answer it while it is
+// cut off. Of the reads that only the leader answers, it finds those that followers may forward.
 type aloneReads struct {
 	node string // the follower that is being asked
 	// stop ends the reads, and returns their results by name. It is nil while none are under way.
-	stop     func() map[string]bool
-	answered map[string]bool // by name
+	stop    func() map[string]aloneResult
+	results map[string]aloneResult // by name
 }
+
+// aloneResult is what a follower has done with a read while it was cut off.
+type aloneResult int
+
+const (
+	undecided   aloneResult = iota
+	answered                // it has accepted the read
+	needsLeader             // it has given an error, or has waited for at least minForwardWait
+)
+
+// minForwardWait is longer than a node takes to answer a read from its own state.
+const minForwardWait = 300 * time.Millisecond
 
 // maxReadsAlone is how many reads a follower gets at once. It may hold those that it forwards.
 const maxReadsAlone = 8
@@ -35,7 +50,7 @@ func (c *requests) faultEnded(op *history.Op) {
 	if f.Action == "heal" {
 		c.quiet.healed(op.Time)
 	}
-	if f.Action != "inject" || f.Outcome != "installed" || c.State().IsActing || c.IsTrial {
+	if f.Action != "inject" || f.Outcome != "installed" || c.State().IsActing {
 		return
 	}
 	leader := c.State().Leader
@@ -51,11 +66,14 @@ func (c *requests) faultEnded(op *history.Op) {
 	}
 }
 
-// readAlone begins to send a node the reads that no follower has answered alone yet.
+// readAlone begins to send a node the reads that no follower has answered alone yet. A trial needs
+// no evidence, so it only finds out which reads followers forward.
 func (c *requests) readAlone(node string) {
 	byName := map[string][]api.Request{}
 	for _, r := range c.API.CheckpointReads() {
-		if c.goesToFollowers(r.Name) && !c.alone.answered[r.Name] {
+		isWanted := c.goesToFollowers(r.Name) && !c.IsTrial ||
+			c.API.IsLeaderOnly(r.Name) && !c.System.OnlyLeader
+		if isWanted && c.alone.results[r.Name] != answered {
 			byName[r.Name] = append(byName[r.Name], r)
 		}
 	}
@@ -67,42 +85,45 @@ func (c *requests) readAlone(node string) {
 	ctx, cancel := context.WithCancel(context.Background())
 	var running sync.WaitGroup
 	var mu sync.Mutex
-	results := map[string]bool{} // guarded by mu
+	results := map[string]aloneResult{} // guarded by mu
 	for range min(len(byName), maxReadsAlone) {
 		reader := c.NewReader(node)
 		running.Go(func() {
 			for name := range names {
 				if ctx.Err() == nil {
-					answered := acceptsAny(ctx, reader, node, byName[name])
+					result := tryAlone(ctx, reader, node, byName[name])
 					mu.Lock()
-					results[name] = answered
+					results[name] = result
 					mu.Unlock()
 				}
 			}
 		})
 	}
-	c.alone.node, c.alone.stop = node, func() map[string]bool {
+	c.alone.node, c.alone.stop = node, func() map[string]aloneResult {
 		cancel()
 		running.Wait()
 		return results
 	}
 }
 
-// acceptsAny reports whether a node itself accepts one of the reads before it gives an error. A
-// refusal proves nothing, since it may say that the node has no leader.
-func acceptsAny(
+// tryAlone sends a node the reads until it accepts one or gives an error. A refusal proves nothing,
+// since it may say that the node has no leader.
+func tryAlone(
 	ctx context.Context, d harness.DirectReader, node string, reads []api.Request,
-) bool {
+) aloneResult {
 	for _, r := range reads {
+		began := time.Now()
 		done := d.Read(ctx, node, r.Op(api.Read))
-		if done.Type != history.Ok || done.ServedBy != "" && done.ServedBy != node {
-			return false
-		}
-		if result, _ := api.ResultOf(&done); !result.Refused {
-			return true
+		switch result, _ := api.ResultOf(&done); {
+		case done.Type != history.Ok && (ctx.Err() == nil || time.Since(began) >= minForwardWait):
+			return needsLeader
+		case done.Type != history.Ok, done.ServedBy != "" && done.ServedBy != node:
+			return undecided
+		case !result.Refused:
+			return answered
 		}
 	}
-	return false
+	return undecided
 }
 
 // stopReadingAlone ends the reads of a follower that is cut off, and records their results. It must
@@ -114,8 +135,8 @@ func (c *requests) stopReadingAlone() (err error) {
 	results := c.alone.stop()
 	c.alone.stop = nil
 	for _, name := range collect.SortedKeys(results) {
-		c.alone.answered[name] = results[name]
-		record := api.Alone{Name: name, Answered: results[name]}
+		c.alone.results[name] = cmp.Or(results[name], c.alone.results[name])
+		record := api.Alone{Name: name, Answered: results[name] == answered}
 		err = errors.Join(err, c.Observe(api.AloneObservation, c.alone.node, record))
 	}
 	return err

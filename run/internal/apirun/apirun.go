@@ -20,6 +20,9 @@ type Options struct {
 	// Client is nil unless the plan has steps of the client. These replace the checkpoints that its
 	// faults ask for.
 	Client *Client
+	// InFlight generates the operations of the run.
+	InFlight     *InFlight
+	HasOneClient bool
 	// IsTrial marks a quick run that only suggests whether a plan fails. A checkpoint ends once a
 	// response has been wrong for an election timeout.
 	IsTrial bool
@@ -61,13 +64,13 @@ func (o Options) Attach(live harness.Live) harness.Requests {
 	return &requests{Options: o, Live: live, comparer: api.NewComparer(), workBegan: live.Now(),
 		lastWrite: -1, upgraded: live.State().Upgraded,
 		lasting: map[string][]string{}, restless: map[string]bool{}, stored: map[string]bool{},
-		quiet: quietTime{settle: o.API.Settle}, alone: aloneReads{answered: map[string]bool{}},
+		quiet: quietTime{settle: o.API.Settle}, alone: aloneReads{results: map[string]aloneResult{}},
 		acceptance: acceptance{isInDoubt: map[string]bool{}, wasRefused: map[string]bool{}}}
 }
 
 func (c *requests) IsStep(op *history.Op) bool { return api.IsStep(op) }
 
-func (c *requests) HoldsWrites() bool { return c.holdsWrites }
+func (c *requests) HoldsWrites() bool { return c.holdsWrites || c.InFlight.holdsWrites() }
 
 // checkpointOf returns the checkpoints that an injection or a heal asks for, and its action.
 func (c *requests) checkpointOf(op *history.Op) (_ api.When, action string) {
@@ -82,11 +85,14 @@ func (c *requests) BeforeFault(op *history.Op) (needsCheckpoint bool, err error)
 	when, action := c.checkpointOf(op)
 	needsCheckpoint = when == api.Around && action == "inject" && c.State().IsFaultFree
 	c.holdsWrites = c.holdsWrites || needsCheckpoint
+	c.InFlight.beforeFault(op, c.State().Leader)
 	return needsCheckpoint, c.stopReadingAlone()
 }
 
 func (c *requests) AfterFault(done *history.Op) {
 	c.faultEnded(done)
+	_, _, survivors := c.Nodes()
+	c.InFlight.afterFault(done, survivors)
 	if c.Client != nil {
 		c.Client.expectElection(done.Time)
 	}
@@ -116,6 +122,7 @@ func (c *requests) IsDone(timeIsUp bool) bool {
 
 func (c *requests) EndWork() (stepsLeft bool, err error) {
 	c.isDue, c.holdsWrites, c.workIsOver = false, false, true
+	c.InFlight.meeting = nil
 	if err := c.stopReadingAlone(); err != nil || c.Client == nil {
 		return false, err
 	}

@@ -39,6 +39,7 @@ type Client struct {
 	refusal    string        // the status of its latest refusal, or ""
 	nextAt     time.Duration // the earliest time of the next write
 	retryUntil time.Duration
+	inFlight   *api.Step // the step of a write that meets a fault, until its response
 	outcome    api.ScriptOutcome
 }
 
@@ -104,11 +105,33 @@ func (c *Client) Next(now time.Duration, worker int) (history.Op, generator.Stat
 	return c.reads.Next(now, worker)
 }
 
+// meet returns the write that is due, for a fault that meets it. Its step ends at once, since the
+// response may come only after the heal.
+func (c *Client) meet() (r api.Request, ok bool) {
+	if step := c.due(); step != nil && !step.Compare && step.Times <= 1 {
+		if r, ok = step.Request(c.ids); ok {
+			c.inFlight = step
+			c.Scheduler.EndClientStep(false)
+		}
+	}
+	return r, ok
+}
+
 // Update implements [generator.Generator].
 func (c *Client) Update(done history.Op) {
 	c.reads.Update(done)
 	result, ok := api.ResultOf(&done)
 	if wasSent := done.Node != ""; !ok || !wasSent {
+		return
+	}
+	if step := c.inFlight; step != nil && done.F == api.Send {
+		c.inFlight = nil
+		c.nameIDs(step, result)
+		if result.Refused {
+			c.outcome.Add(*step, 0, refusalIn(result))
+		} else { // a correct store need not respond
+			c.outcome.Add(*step, 1, "")
+		}
 		return
 	}
 	step := c.due()
@@ -127,7 +150,7 @@ func (c *Client) Update(done history.Op) {
 		c.retryUntil = 0
 	}
 	if result.Refused {
-		c.refusal = fmt.Sprintf("status %d", result.Status)
+		c.refusal = refusalIn(result)
 	} else if done.Type == history.Ok {
 		c.accepted++
 	}
@@ -140,6 +163,8 @@ func (c *Client) Update(done history.Op) {
 	}
 	c.endStep(step)
 }
+
+func refusalIn(r api.Result) string { return fmt.Sprintf("status %d", r.Status) }
 
 // nameIDs gives the IDs in the response to a step their names.
 func (c *Client) nameIDs(step *api.Step, result api.Result) {

@@ -39,6 +39,11 @@ func (c *requests) Completed(done *history.Op, began time.Duration) {
 		q.heldFrom, q.heldUntil, q.metFault = began, done.Time, !c.State().IsFaultFree
 	case done.Type == history.Ok:
 		c.acceptance.add(result, began)
+		// The client's next operation goes to the leader, which has to refuse the write too.
+		leader := c.State().Leader
+		if c.HasOneClient && result.Refused && done.F == api.Write && leader != "" && done.Node != leader {
+			c.API.Repeat(result.Request)
+		}
 	}
 }
 
@@ -53,9 +58,7 @@ func (q *quietTime) healed(at time.Duration) {
 // with this one.
 func (c *requests) awaitQuiet(ctx context.Context) error {
 	q := &c.quiet
-	// TCP doubles its pauses, so it resends a write at most as long after a fault as it was held up.
-	landsBy := q.heldUntil + min(q.heldUntil-q.heldFrom, timing.ShortWait)
-	end := max(c.State().LastWrite+q.settle, landsBy)
+	end := max(c.State().LastWrite+q.settle, timing.LandsBy(q.heldFrom, q.heldUntil))
 	if !c.holdsWrites && c.Client == nil || c.Now() >= end {
 		return nil
 	}

@@ -228,7 +228,8 @@ func (c *requests) readNode(
 	replies := make([]nodeReply, len(reads))
 	timeouts := map[string]history.Op{} // by name; the read would time out with other arguments too
 	for k, read := range reads {
-		if !isLeader && !c.goesToFollowers(read.Name) {
+		mustForward := !isLeader && !c.goesToFollowers(read.Name)
+		if mustForward && c.alone.results[read.Name] != needsLeader {
 			continue
 		}
 		done, timedOut := timeouts[read.Name]
@@ -246,7 +247,9 @@ func (c *requests) readNode(
 		if done.Type != history.Ok {
 			reply.Error = cmp.Or(done.Error, "no response")
 		}
-		replies[k] = nodeReply{reply, result.Sent, result.HTTP}
+		if !mustForward || reply.Error == "" && !reply.Refused { // a follower may decline to forward
+			replies[k] = nodeReply{reply, result.Sent, result.HTTP}
+		}
 	}
 	return replies
 }

@@ -24,8 +24,12 @@ const (
 	noCatchUp   = "no-catch-up"  // after a restart, the first member ignores new entries
 )
 
-// lostLikes is a bug of the notes: after a restart, a node skips the likes that were in its log.
-const lostLikes = "lost-likes"
+// The bugs of the notes.
+const (
+	lostLikes  = "lost-likes"  // after a restart, a node skips the likes that were in its log
+	likedTwice = "liked-twice" // a follower forwards each like twice
+	fewLikes   = "few-likes"   // the third like removes all likes
+)
 
 var groups = []struct{ name, bug string }{
 	{"red", noCatchUp}, {"green", staleLeader}, {"blue", noFailover},

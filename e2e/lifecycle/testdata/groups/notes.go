@@ -3,6 +3,7 @@ package main
 import (
 	"encoding/json"
 	"net/http"
+	"net/http/httptest"
 	"net/http/httputil"
 	"net/url"
 
@@ -23,6 +24,10 @@ func (r *replica) handleNotes(prefix string, hosts []string) {
 			return
 		}
 		target := &url.URL{Scheme: "http", Host: hosts[leader-1] + ":8080"}
-		httputil.NewSingleHostReverseProxy(target).ServeHTTP(w, req)
+		proxy := httputil.NewSingleHostReverseProxy(target)
+		if build == likedTwice && req.Method == http.MethodPost {
+			proxy.ServeHTTP(httptest.NewRecorder(), req)
+		}
+		proxy.ServeHTTP(w, req)
 	})
 }

@@ -162,7 +162,9 @@ func (r *replica) execute(c command) response {
 	case http.MethodPut:
 		r.values[c.Key] = c.Value
 	case http.MethodPost:
-		r.values[c.Key] += "+"
+		if r.values[c.Key] += "+"; build == fewLikes && len(r.values[c.Key]) == 3 {
+			r.values[c.Key] = ""
+		}
 	}
 	if value, ok := r.values[c.Key]; ok {
 		return response{http.StatusOK, value}

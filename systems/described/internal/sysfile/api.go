@@ -10,6 +10,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/itchyny/gojq"
+
 	"github.com/raftcheck/raftcheck/harness/observe/api"
 	"github.com/raftcheck/raftcheck/internal/files/yamldoc"
 	"github.com/raftcheck/raftcheck/systems/described/internal/tmpl"
@@ -43,6 +45,13 @@ type APIRequest struct {
 	Weight  int                 `json:"weight"`
 	Leader  *bool               `json:"leader"`
 	api.Rules
+	// Unique, Increases and Always state promises; see [api.Promise].
+	Unique    string `json:"unique"`
+	Increases string `json:"increases"`
+	Always    string `json:"always"`
+
+	compiled  map[api.Promise]*gojq.Code // the promises that are no paths
+	variables []string                   // their variables
 }
 
 // PollSpec says how to get the result of a write that the store has accepted with status 202.
@@ -117,7 +126,8 @@ func (a *APISpec) Description() *api.Description {
 	templates := func(key string) (all []api.Template) {
 		for _, r := range a.requests(key) {
 			all = append(all, api.Template{Name: r.From.Key, Params: r.params(pools), Rules: a.RulesOf(r),
-				Captures: slices.Sorted(maps.Keys(r.Capture)), Weight: r.weight(), AnsweredBy: r.answeredBy()})
+				Captures: slices.Sorted(maps.Keys(r.Capture)), Weight: r.weight(), AnsweredBy: r.answeredBy(),
+				Promises: r.Promises()})
 		}
 		return all
 	}
@@ -231,6 +241,7 @@ func (s *Spec) validateAPIRequest(errs *Errors, r *APIRequest, pools []string) {
 			"with braces into a pool", key, useBody))
 	}
 	validatePaths(errs, r.From, r.Rules)
+	r.compilePromises(errs, pools)
 	validateMeanings(errs, r.Answers, MeansRefused)
 	s.validateRequestTemplates(errs, &r.OpSpec)
 }

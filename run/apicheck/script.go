@@ -1,0 +1,173 @@
+package apicheck
+
+import (
+	"cmp"
+	"encoding/json"
+	"slices"
+	"time"
+
+	"github.com/raftcheck/raftcheck/harness/check"
+	"github.com/raftcheck/raftcheck/harness/faultinfo/faultname"
+	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/harness/observe/api"
+	"github.com/raftcheck/raftcheck/harness/timeline"
+	"github.com/raftcheck/raftcheck/harness/timing"
+	"github.com/raftcheck/raftcheck/run/internal/reference"
+)
+
+// Script returns the requests of a history that a reference run can repeat.
+func Script(h *history.History) (reference.Script, error) {
+	t, err := newTable(&check.Input{History: h, Promises: check.PromisesOf(h)})
+	if err != nil {
+		return reference.Script{}, err
+	}
+	return t.script(), nil
+}
+
+func (t *table) script() reference.Script {
+	s := reference.Script{Started: t.in.Promises.Started,
+		Steps: slices.Concat(t.writeSteps(), t.lookupSteps(), t.readSteps())}
+	ends := map[int64]int64{} // writes that overlap have mostly taken effect as they ended
+	for _, w := range t.writes {
+		if w.end.Type == history.Ok {
+			ends[w.begin.Index] = w.end.Index
+		}
+	}
+	slices.SortFunc(s.Steps, func(a, b reference.Step) int {
+		return cmp.Compare(cmp.Or(ends[a.Op], a.Op), cmp.Or(ends[b.Op], b.Op))
+	})
+	end, why := t.endOfScript()
+	if i := slices.IndexFunc(s.Steps, func(s reference.Step) bool { return s.Time >= end }); i >= 0 {
+		s.Steps, s.Cut = s.Steps[:i], why
+	}
+	for len(s.Steps) > 0 && s.Steps[len(s.Steps)-1].Kind == reference.Open { // it proves nothing
+		s.Steps = s.Steps[:len(s.Steps)-1]
+	}
+	return s
+}
+
+// endOfScript returns the time from which a calm cluster may rightly differ from the history, or
+// from which another finding explains why it does.
+func (t *table) endOfScript() (end time.Duration, why string) {
+	end = history.Never
+	endAt := func(at time.Duration, reason string) {
+		if at < end {
+			end, why = at, reason
+		}
+	}
+	if t.drift() > 0 {
+		endAt(0, string(drifts))
+	}
+	for op := range t.in.History.Ops.Others() {
+		var f timeline.FaultRecord
+		var exit struct{ Asked bool }
+		switch {
+		case op.F == "exit" && json.Unmarshal(op.Value, &exit) == nil && !exit.Asked:
+			endAt(op.Time, op.Node+" crashed")
+		case op.Process != history.Nemesis || !f.Decode(op.Value):
+		case op.F == faultname.Upgrade, op.F == faultname.Maintenance, f.Custom,
+			len(f.Members)+len(f.Undecided) > 0:
+			faults := t.in.History.Faults()
+			if i := slices.IndexFunc(faults, func(o history.Fault) bool { return o.Step == f.Step }); i >= 0 {
+				endAt(faults[i].Asked, "the fault "+faults[i].Name+" may change the responses")
+			}
+		}
+	}
+	for _, r := range t.rows() {
+		if r.Across.Differs() {
+			endAt(r.at.Began, "the response to "+r.Name+" changed without writes")
+		}
+	}
+	return end, why
+}
+
+func (t *table) stepOf(r request, kind reference.Kind) reference.Step {
+	p := &t.in.Promises
+	return reference.Step{Result: r.Result, Kind: kind, Op: r.begin.Index, Time: r.begin.Time,
+		Ended: r.end.Time, Node: cmp.Or(r.end.ServedBy, r.begin.Node), MetFault: !r.undisturbed && r.hadLeader || r.metFault,
+		ViaFollower: r.hadLeader && !r.atLeader && r.end.ServedBy == "" && !p.Sharded &&
+			p.Serves != check.OnlyLeader}
+}
+
+// heldUpLatency is the latency from which a write without a response may still be on its way. After
+// a quicker error, Raft commits a write before the next one, or never.
+const heldUpLatency = 200 * time.Millisecond
+
+// writeSteps returns the writes that may have taken effect, or have got a response.
+func (t *table) writeSteps() (steps []reference.Step) {
+	var declined *reference.Step
+	var busyUntil time.Duration // by the earlier writes
+	writes := slices.DeleteFunc(slices.Clone(t.writes),
+		func(w request) bool { return w.end.Type == history.Fail })
+	for i, w := range writes {
+		s := t.stepOf(w, reference.Write)
+		s.Declined, declined = declined, nil
+		next := request{begin: history.Op{Time: history.Never}}
+		if i+1 < len(writes) {
+			next = writes[i+1]
+		}
+		s.Overlaps = w.begin.Time < busyUntil || next.begin.Time < w.end.Time
+		busyUntil = max(busyUntil, w.end.Time)
+		switch isRepeated := next.end.Type == history.Ok && next.ID() == w.ID(); {
+		case w.end.Type != history.Ok:
+			s.Kind = reference.Open
+			if w.end.Time-w.begin.Time >= heldUpLatency {
+				s.LandsBy = t.landsBy(w)
+			}
+		case !w.Refused || !s.ViaFollower:
+		case !isRepeated: // the follower may have been behind
+			s.Kind, s.MetFault = reference.Open, false
+		case next.accepted():
+			if isAcceptedNext(writes, i) {
+				declined = &s
+			}
+			continue
+		}
+		steps = append(steps, s)
+	}
+	return steps
+}
+
+// landsBy returns the time after which a write that was held up no longer takes effect.
+func (t *table) landsBy(w request) time.Duration {
+	heldUntil := w.end.Time
+	for _, f := range t.in.History.Faults() {
+		if f.Asked <= w.end.Time && f.To != history.Never {
+			heldUntil = max(heldUntil, f.To)
+		}
+	}
+	return timing.LandsBy(w.begin.Time, heldUntil)
+}
+
+// lookupSteps returns the reads that were the first to return an ID.
+func (t *table) lookupSteps() (steps []reference.Step) {
+	all := slices.Concat(t.writes, t.reads)
+	slices.SortFunc(all, func(a, b request) int { return cmp.Compare(a.begin.Index, b.begin.Index) })
+	isKnown := map[[2]string]bool{}
+	for _, r := range all {
+		isFirst := false
+		for pool, ids := range r.Captured {
+			for _, id := range ids {
+				key := [2]string{pool, string(id)}
+				isFirst, isKnown[key] = isFirst || !isKnown[key], true
+			}
+		}
+		if isFirst && r.begin.OnlyReads() {
+			steps = append(steps, t.stepOf(r, reference.Lookup))
+		}
+	}
+	return steps
+}
+
+// readSteps returns the reads on which all nodes agreed, at the checkpoints that followed writes.
+func (t *table) readSteps() (steps []reference.Step) {
+	for _, r := range t.rows() {
+		reply, responds := r.ResponseOf(r.at.Leader)
+		if responds && !r.at.NoWrites && r.doubt == "" && len(r.Fields()) == 0 {
+			steps = append(steps, reference.Step{Kind: reference.Read, Op: r.index, Time: r.at.Began,
+				Result: api.Result{Request: r.Request, Sent: r.Sent, Response: reply.Response},
+				Node:   r.source()})
+		}
+	}
+	return steps
+}
