@@ -204,7 +204,7 @@ func showsLoss(f check.Finding, power history.Fault) bool {
 	switch class.Class(f.Class) {
 	case class.SavedEntriesLost, class.AcknowledgedEntriesLost:
 		return true // traces show these at a restart, and the run has no other restart
-	case class.LostWrite, class.LostElement, class.StateChanged:
+	case class.LostWrite, class.LostElement, class.StateChanged, class.UnlikeReference:
 		return after && (before || len(f.Ops) < 2)
 	}
 	return before && after

@@ -14,7 +14,6 @@ import (
 	"github.com/raftcheck/raftcheck/harness/store"
 	"github.com/raftcheck/raftcheck/run"
 	"github.com/raftcheck/raftcheck/run/plant"
-	"github.com/raftcheck/raftcheck/triage/night"
 	"github.com/raftcheck/raftcheck/workloads"
 )
 
@@ -37,6 +36,9 @@ func operationControl(name string, examine func(*opsRun, context.Context) contro
 			if err != nil {
 				return controlCriteria{}, fmt.Errorf("read the injected operations: %w", err)
 			}
+			if a.hasNoModel() {
+				return r.examineRequests(), nil
+			}
 			return examine(r, ctx), nil
 		}}
 }
@@ -45,8 +47,7 @@ func operationControl(name string, examine func(*opsRun, context.Context) contro
 // and is twice as long, up to the user's own time limit.
 func prepareOperations(_ context.Context, a *attempt) (outcome, error) {
 	if a.hasNoModel() {
-		return outcome{result: night.ControlNotPossible,
-			text: "the store's own requests have no model, which this control needs"}, nil
+		return prepareRequests(a), nil
 	}
 	cfg, n := &a.cfg, len(a.earlierAttempts)
 	// At a low rate, allow twice the time in which plant.MaxOps operations are expected to misbehave.

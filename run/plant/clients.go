@@ -22,8 +22,7 @@ const (
 	StaleRead      = "stale-read"
 	RefusedButDone = "refused-but-done"
 	AppliedTwice   = "applied-twice"
-	// DivergedReplica acts only on the store's own requests (see package [api]). The other controls
-	// act only on the remaining operations.
+	// DivergedReplica acts only on the store's own requests; see package [api].
 	DivergedReplica = "diverged-replica"
 )
 
@@ -70,18 +69,16 @@ func Wrap(
 	save func(name string, v any) error,
 ) harness.Clients {
 	c := &plantingClients{Clients: inner, cfg: cfg, now: now, save: save, planted: []Op{}}
-	switch cfg.Control {
-	case LostWrite:
-		c.do = c.loseWrites()
-	case StaleRead:
-		c.do = c.serveStaleReads()
-	case RefusedButDone:
-		c.do = c.refuseWrites(RefusalRulesOf(*cfg).HasFailRule)
-	case AppliedTwice:
-		c.do = c.repeatWrites()
-	case DivergedReplica:
-		c.do = c.divergeReplica()
-	default:
+	controls := map[string]doFunc{LostWrite: c.loseWrites(), StaleRead: c.serveStaleReads(),
+		AppliedTwice: c.repeatWrites()}
+	switch {
+	case cfg.Workload == api.Workload:
+		controls = map[string]doFunc{LostWrite: c.loseRequests(), AppliedTwice: c.repeatRequests(),
+			DivergedReplica: c.divergeReplica()}
+	case cfg.Control == RefusedButDone:
+		controls[RefusedButDone] = c.refuseWrites(RefusalRulesOf(*cfg).HasFailRule)
+	}
+	if c.do = controls[cfg.Control]; c.do == nil {
 		return inner
 	}
 	return c
@@ -89,11 +86,6 @@ func Wrap(
 
 // Do implements [harness.Clients].
 func (c *plantingClients) Do(ctx context.Context, op history.Op) clientdriver.Done {
-	isOwnRequest := op.Key == api.Key
-	actsOnOwnRequests := c.cfg.Control == DivergedReplica
-	if isOwnRequest != actsOnOwnRequests {
-		return c.Clients.Do(ctx, op)
-	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	done := c.do(ctx, op)

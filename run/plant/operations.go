@@ -2,14 +2,11 @@ package plant
 
 import (
 	"bytes"
-	"cmp"
 	"context"
-	"encoding/json"
 	"strconv"
 
 	"github.com/raftcheck/raftcheck/harness/clientdriver"
 	"github.com/raftcheck/raftcheck/harness/history"
-	"github.com/raftcheck/raftcheck/harness/observe/api"
 )
 
 type doFunc = func(context.Context, history.Op) clientdriver.Done
@@ -117,29 +114,6 @@ func (c *plantingClients) repeatWrites() doFunc {
 			if c.send(ctx, duplicate).Op.Type != history.Fail {
 				c.record(earlier)
 			}
-		}
-		return done
-	}
-}
-
-// divergeReplica makes one node seem to differ from the others. It picks the first node that
-// responds to a read at a checkpoint, and replaces that node's responses at all checkpoints.
-func (c *plantingClients) divergeReplica() doFunc {
-	diverged := ""
-	return func(ctx context.Context, op history.Op) clientdriver.Done {
-		done := c.send(ctx, op)
-		result, _ := api.ResultOf(&done.Op)
-		if invocation, _ := api.ResultOf(&op); !invocation.AtCheckpoint || done.Op.Type != history.Ok {
-			return done
-		}
-		responder := cmp.Or(done.Op.ServedBy, op.Node)
-		if diverged == "" {
-			diverged = responder
-			c.record(op)
-		}
-		if responder == diverged {
-			result.Body, result.Digest = json.RawMessage(`"planted by a control"`), ""
-			done.Op.Value, _ = json.Marshal(result) // it was decoded from JSON
 		}
 		return done
 	}
