@@ -32,16 +32,8 @@ func (r *run) attachRequests(in *interpreter, w *watcher) {
 
 // pauseForCheckpoint waits for the pending operations, and makes a checkpoint.
 func (in *interpreter) pauseForCheckpoint(ctx context.Context, gen generator.Generator) error {
-	var err error
 	began := in.now()
-	for in.busyWorkers > 0 && err == nil {
-		select {
-		case result := <-in.results:
-			err = in.recordResult(result, gen)
-		case op := <-in.observations:
-			err = in.record(op)
-		}
-	}
+	err := in.awaitIdleClients(gen)
 	if err != nil || ctx.Err() != nil {
 		return err
 	}
@@ -54,6 +46,19 @@ func (in *interpreter) pauseForCheckpoint(ctx context.Context, gen generator.Gen
 	in.recovery.beginPeriod()
 	in.prober.overdue = nil
 	in.expectRecovery(in.now())
+	return err
+}
+
+// awaitIdleClients waits until no operation is pending.
+func (in *interpreter) awaitIdleClients(gen generator.Generator) (err error) {
+	for in.busyWorkers > 0 && err == nil {
+		select {
+		case result := <-in.results:
+			err = in.recordResult(result, gen)
+		case op := <-in.observations:
+			err = in.record(op)
+		}
+	}
 	return err
 }
 

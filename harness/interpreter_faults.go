@@ -31,9 +31,13 @@ func (in *interpreter) startFault(
 		}
 		return state, op.Time + in.planDelay(), nil
 	}
-	needsCheckpoint, err := in.requests.BeforeFault(&op)
-	if needsCheckpoint && err == nil {
+	needsCheckpoint, meetsWrite, err := in.requests.BeforeFault(&op)
+	switch {
+	case err != nil:
+	case needsCheckpoint:
 		err = in.pauseForCheckpoint(ctx, gen)
+	case meetsWrite: // a client that hangs in an earlier operation could not send it
+		err = in.awaitIdleClients(gen)
 	}
 	if err != nil {
 		return state, 0, err

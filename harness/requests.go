@@ -21,8 +21,8 @@ type Requests interface {
 	// Completed receives the result of each operation, which began at the time began.
 	Completed(done *history.Op, began time.Duration)
 	// BeforeFault receives each injection and heal before it begins, and reports whether a checkpoint
-	// must come first. AfterFault receives its result.
-	BeforeFault(op *history.Op) (needsCheckpoint bool, err error)
+	// must come first, and whether the fault is to meet a write. AfterFault receives its result.
+	BeforeFault(op *history.Op) (needsCheckpoint, meetsWrite bool, err error)
 	AfterFault(done *history.Op)
 	// TakeCheckpoint reports whether the caller has to make a checkpoint now.
 	TakeCheckpoint() bool
@@ -42,16 +42,16 @@ type Requests interface {
 // noRequests stands in for [Requests] in a run with another workload.
 type noRequests struct{}
 
-func (noRequests) BeginWork(context.Context) error       { return nil }
-func (noRequests) IsStep(*history.Op) bool               { return false }
-func (noRequests) Completed(*history.Op, time.Duration)  {}
-func (noRequests) BeforeFault(*history.Op) (bool, error) { return false, nil }
-func (noRequests) AfterFault(*history.Op)                {}
-func (noRequests) TakeCheckpoint() bool                  { return false }
-func (noRequests) HoldsWrites() bool                     { return false }
-func (noRequests) IsDone(timeIsUp bool) bool             { return timeIsUp }
-func (noRequests) EndWork() (bool, error)                { return false, nil }
-func (noRequests) FinishWrites(context.Context) error    { return nil }
+func (noRequests) BeginWork(context.Context) error             { return nil }
+func (noRequests) IsStep(*history.Op) bool                     { return false }
+func (noRequests) Completed(*history.Op, time.Duration)        {}
+func (noRequests) BeforeFault(*history.Op) (bool, bool, error) { return false, false, nil }
+func (noRequests) AfterFault(*history.Op)                      {}
+func (noRequests) TakeCheckpoint() bool                        { return false }
+func (noRequests) HoldsWrites() bool                           { return false }
+func (noRequests) IsDone(timeIsUp bool) bool                   { return timeIsUp }
+func (noRequests) EndWork() (bool, error)                      { return false, nil }
+func (noRequests) FinishWrites(context.Context) error          { return nil }
 
 func (noRequests) Compare(context.Context, time.Duration, func() (bool, error)) error { return nil }
 

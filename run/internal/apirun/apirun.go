@@ -81,12 +81,11 @@ func (c *requests) checkpointOf(op *history.Op) (_ api.When, action string) {
 	return api.When(record.Checkpoint), record.Action
 }
 
-func (c *requests) BeforeFault(op *history.Op) (needsCheckpoint bool, err error) {
+func (c *requests) BeforeFault(op *history.Op) (needsCheckpoint, meetsWrite bool, err error) {
 	when, action := c.checkpointOf(op)
 	needsCheckpoint = when == api.Around && action == "inject" && c.State().IsFaultFree
 	c.holdsWrites = c.holdsWrites || needsCheckpoint
-	c.InFlight.beforeFault(op, c.State().Leader)
-	return needsCheckpoint, c.stopReadingAlone()
+	return needsCheckpoint, c.InFlight.beforeFault(op, c.State().Leader), c.stopReadingAlone()
 }
 
 func (c *requests) AfterFault(done *history.Op) {

@@ -82,12 +82,15 @@ func (f *InFlight) holdsWrites() bool {
 	return f.meeting != nil && f.meeting.isSent && (f.Client == nil || f.Client.due() == nil)
 }
 
-func (f *InFlight) beforeFault(op *history.Op, leader string) {
+// beforeFault reports whether op injects a fault that is to meet a write.
+func (f *InFlight) beforeFault(op *history.Op, leader string) bool {
 	var record timeline.FaultRecord
 	meets := record.Decode(op.Value) && record.Meets != "" && record.Action == "inject"
-	if meets && leader != "" && f.meeting == nil {
-		f.meeting = &meeting{step: record.Step, leader: leader}
+	if !meets || leader == "" || f.meeting != nil {
+		return false
 	}
+	f.meeting = &meeting{step: record.Step, leader: leader}
+	return true
 }
 
 // afterFault takes note of the result of an injection or a heal. nodes are those that serve.
