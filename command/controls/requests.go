@@ -18,6 +18,7 @@ func prepareRequests(a *attempt) outcome {
 		return outcome{result: night.ControlNotPossible,
 			text: "the store's own requests have no model, which this control needs"}
 	}
+	a.cfg.Workload = api.Workload
 	pasts.SetClients(&a.cfg)
 	a.setPlan(firstOpsRunTime<<len(a.earlierAttempts), "none")
 	return outcome{}
