@@ -73,10 +73,17 @@ func (t *table) endOfScript() (end time.Duration, why string) {
 			}
 		}
 	}
-	for _, r := range t.rows() {
-		if r.Across.Differs() {
-			endAt(r.at.Began, "the response to "+r.Name+" changed without writes")
+	var sincePrevious time.Duration // any later write may have gone to a node that differs
+	for _, c := range t.checkpoints {
+		for _, r := range c.rows {
+			if r.Across.Differs() {
+				endAt(c.Began, "the response to "+r.Name+" changed without writes")
+			}
+			if r.Between.Differs() && r.doubt == "" {
+				endAt(sincePrevious, "the nodes gave different responses to "+r.Name)
+			}
 		}
+		sincePrevious = c.Began + 1
 	}
 	return end, why
 }
