@@ -49,6 +49,22 @@ func TestAFaultMeetsOneWrite(t *testing.T) {
 	}
 }
 
+func TestOnlyAStoryHasStepsToReproduce(t *testing.T) {
+	isWrong := func(s *listStore, c listCall) bool { return c.node == "n3" && s.had("pause leader") }
+	s := wrongIf("last", isWrong, 0, nil)
+	spec := listSpec(t, s, api.Workload, 3)
+	if err := spec.PlanPasts(func(string) bool { return false }); err != nil {
+		t.Fatal(err)
+	}
+	res := runList(t, s, spec)
+	metWrite := slices.ContainsFunc(slices.Collect(historyOf(t, res).Ops.All()),
+		func(op history.Op) bool { return api.IsStep(&op) })
+	if res.Verdict != check.Invalid || !metWrite || res.Report.Steps != nil {
+		t.Errorf("got %v, and the steps %q; a fault met a write: %v", res.Verdict, res.Report.Steps,
+			metWrite)
+	}
+}
+
 func TestForwardedReadsMustAgreeWithTheLeader(t *testing.T) {
 	errNoLeader := errors.New("no leader")
 	const cutOff = "[{send: add}, {fault: partition-majority, target: follower, for: 3s}, {send: add}]"

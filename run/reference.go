@@ -86,7 +86,7 @@ func (r *activeRun) referenceRun(
 	if err := os.MkdirAll(spec.LogDir, 0o750); err != nil {
 		return reference.Failed(script, plan, err)
 	}
-	defer os.RemoveAll(spec.LogDir) // the history says why a reference run has failed
+	defer func() { _ = os.RemoveAll(spec.LogDir) }() // the history says why a reference run has failed
 	calm := &reference.Cluster{System: r.Capabilities,
 		Patience: max(r.timing.RecoveryLimit, timing.ShortWait)}
 	outcome, err := harness.Run(ctx, &harness.Test{Runtime: r.nodes.Runtime, Spec: spec,

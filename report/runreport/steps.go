@@ -38,6 +38,8 @@ func storySteps(h *history.History, f finding) []string {
 			s.isPending = s.isPending || api.IsStep(&op)
 		case api.IsStep(&op):
 			s.addWrite(&op)
+		case op.F == api.Write && s.writes == 0: // no story, although a fault may meet a write later
+			return nil
 		case op.Process == history.Nemesis && fault.Decode(op.Value) && fault.Step > 0:
 			s.addFault(op.F, fault)
 		case op.F == api.ReadingObservation:

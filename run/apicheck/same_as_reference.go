@@ -142,8 +142,8 @@ func (t *table) unlikeFinding(found reference.Result) check.Finding {
 	if faults := faultsBetween(t.in.History, 0, s.Time, ""); len(faults) == 0 {
 		f.Text += "\nNo fault came before it."
 	} else {
-		f.Text += fmt.Sprintf("\n%s came before it, most recently %s.", phrase.Count(len(faults), "fault"),
-			phrase.List(faults[max(len(faults)-maxPastFaults, 0):]))
+		f.Text += fmt.Sprintf("\n%s came before it, most recently %s.",
+			phrase.Count(len(faults), "fault"), phrase.List(faults[max(len(faults)-maxPastFaults, 0):]))
 	}
 	if w := inFlight; w != nil && w.begin.Index != s.Op {
 		f.Text += fmt.Sprintf("\nThe last write that met a fault was sent at %s:\n  %s\n  %s: %s",

@@ -68,7 +68,8 @@ func (t *table) endOfScript() (end time.Duration, why string) {
 		case op.F == faultname.Upgrade, op.F == faultname.Maintenance, f.Custom,
 			len(f.Members)+len(f.Undecided) > 0:
 			faults := t.in.History.Faults()
-			if i := slices.IndexFunc(faults, func(o history.Fault) bool { return o.Step == f.Step }); i >= 0 {
+			i := slices.IndexFunc(faults, func(o history.Fault) bool { return o.Step == f.Step })
+			if i >= 0 {
 				endAt(faults[i].Asked, "the fault "+faults[i].Name+" may change the responses")
 			}
 		}
@@ -91,7 +92,8 @@ func (t *table) endOfScript() (end time.Duration, why string) {
 func (t *table) stepOf(r request, kind reference.Kind) reference.Step {
 	p := &t.in.Promises
 	return reference.Step{Result: r.Result, Kind: kind, Op: r.begin.Index, Time: r.begin.Time,
-		Ended: r.end.Time, Node: cmp.Or(r.end.ServedBy, r.begin.Node), MetFault: !r.undisturbed && r.hadLeader || r.metFault,
+		Ended: r.end.Time, Node: cmp.Or(r.end.ServedBy, r.begin.Node),
+		MetFault: !r.undisturbed && r.hadLeader || r.metFault,
 		ViaFollower: r.hadLeader && !r.atLeader && r.end.ServedBy == "" && !p.Sharded &&
 			p.Serves != check.OnlyLeader}
 }

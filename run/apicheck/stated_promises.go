@@ -174,7 +174,8 @@ func (c *promiseCheck) report(kind api.Promise, what string, responses ...*state
 	count.isBroken = true
 	f := check.Finding{Class: string(classOf(kind)), Request: last.Name, Time: last.at,
 		Text: fmt.Sprintf("For %s, %s %s.\nThe system file promises otherwise, with the key %q.",
-			last.Name, phrase.Inline(c.promises[last.Name][kind]), phrase.Truncate(what, maxValueText), kind)}
+			last.Name, phrase.Inline(c.promises[last.Name][kind]), phrase.Truncate(what, maxValueText),
+			kind)}
 	for _, s := range responses {
 		from := s.node + " at " + phrase.Time(s.at)
 		f.Ops = append(f.Ops, s.ops...)
@@ -187,8 +188,8 @@ func (c *promiseCheck) report(kind api.Promise, what string, responses ...*state
 }
 
 func classOf(kind api.Promise) class.Class {
-	return map[api.Promise]class.Class{api.Unique: class.NotUnique, api.Increases: class.DidNotIncrease,
-		api.Always: class.ConditionBroken}[kind]
+	return map[api.Promise]class.Class{api.Unique: class.NotUnique,
+		api.Increases: class.DidNotIncrease, api.Always: class.ConditionBroken}[kind]
 }
 
 // conclude returns the result. A promise whose value no response has is probably misspelled.

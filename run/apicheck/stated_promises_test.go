@@ -51,8 +51,10 @@ func TestStatedPromisesMatchTheirDefinitions(t *testing.T) {
 		breaks  func(a, b statingCall) bool
 	}{
 		{api.Write, api.Unique, func(a, b statingCall) bool { return a != b && a.value == b.value }},
-		{api.Write, api.Increases, func(a, b statingCall) bool { return follows(a, b) && b.value <= a.value }},
-		{api.Read, api.Increases, func(a, b statingCall) bool { return follows(a, b) && b.value < a.value }},
+		{api.Write, api.Increases,
+			func(a, b statingCall) bool { return follows(a, b) && b.value <= a.value }},
+		{api.Read, api.Increases,
+			func(a, b statingCall) bool { return follows(a, b) && b.value < a.value }},
 	} {
 		verdicts := map[check.Validity]int{}
 		for seed := range uint64(500) {

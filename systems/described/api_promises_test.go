@@ -44,7 +44,8 @@ func TestAWrongPromiseIsRefusedWithItsLine(t *testing.T) {
 		`unique: 'jobs[.id'`:  "want a path such as job.id",
 	} {
 		_, err := New(sut.Ref{Name: "store.yaml", Spec: apiFile(`{method: PUT, path: /, ` + promise + `}`)})
-		if got := fmt.Sprint(err); !strings.Contains(got, want) || !strings.Contains(got, "store.yaml:10") {
+		got := fmt.Sprint(err)
+		if !strings.Contains(got, want) || !strings.Contains(got, "store.yaml:10") {
 			t.Errorf("%s: got %s, want %s", promise, got, want)
 		}
 	}

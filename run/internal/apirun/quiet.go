@@ -41,7 +41,8 @@ func (c *requests) Completed(done *history.Op, began time.Duration) {
 		c.acceptance.add(result, began)
 		// The client's next operation goes to the leader, which has to refuse the write too.
 		leader := c.State().Leader
-		if c.HasOneClient && result.Refused && done.F == api.Write && leader != "" && done.Node != leader {
+		viaFollower := leader != "" && done.Node != leader
+		if c.HasOneClient && result.Refused && done.F == api.Write && viaFollower {
 			c.API.Repeat(result.Request)
 		}
 	}

@@ -272,8 +272,8 @@ func (a *Analysis) doubt(r *comparedRun, open int) string {
 }
 
 // mayBeMisplaced reports whether another place of step i may explain the difference of r. The step
-// has overlapped with other writes, or was held up. A checkpoint that agrees shows that it has taken
-// effect or not, but not in which order: that of lists is not compared.
+// has overlapped with other writes, or was held up. A checkpoint that agrees shows that it has
+// taken effect or not, but not in which order: that of lists is not compared.
 func (a *Analysis) mayBeMisplaced(r *comparedRun, i int) bool {
 	s, at := a.Steps[i], a.Steps[r.reach]
 	hasEffect, isOvertaken := r.Replies[s.Op].isAccepted(), s.Overlaps

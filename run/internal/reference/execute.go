@@ -26,7 +26,7 @@ type Store interface {
 const (
 	// catchUp is the time that a follower gets to apply all entries before it gets a write.
 	catchUp = 500 * time.Millisecond
-	// A read that differs is repeated after rereadPause until it stays the same, up to maxRounds times.
+	// A read that differs is repeated after rereadPause until it is stable, up to maxRounds times.
 	rereadPause, maxRounds = 100 * time.Millisecond, 5
 	// stretch makes a paced run slower than the history, so that no object expires only there.
 	stretch = 1.25
@@ -95,7 +95,8 @@ func (e *execution) carryOut(ctx context.Context, steps []Step) (n int, err erro
 	switch reads := checkpointAt(steps[1:]); {
 	case s.Kind != Open, !isPlanned && !s.MetFault: // a calm cluster should do the same
 		isSent = true
-	case !isPlanned && len(reads) > 0 && e.firstDifference == nil: // a write can be added, but not undone
+	case !isPlanned && len(reads) > 0 && e.firstDifference == nil:
+		// Read first, since a write can be added, but not undone.
 		differing, err := e.read(ctx, reads)
 		if err != nil {
 			return 0, err

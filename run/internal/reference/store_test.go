@@ -56,7 +56,8 @@ var listAPI = &api.Description{
 		{Name: "remove", Weight: 30, Params: []api.Param{{Name: "id", Pool: "id"}}},
 		{Name: "pop", Weight: 30},
 		{Name: "register", Weight: 30, Params: []api.Param{{Name: "name", Pool: "name"}}}},
-	Reads: []api.Template{{Name: "list"}, {Name: "get", Params: []api.Param{{Name: "id", Pool: "id"}}}}}
+	Reads: []api.Template{{Name: "list"},
+		{Name: "get", Params: []api.Param{{Name: "id", Pool: "id"}}}}}
 
 func newListStore(t traits, rng *rand.Rand) *listStore {
 	return &listStore{traits: t, rng: rng, names: map[string]bool{}}
