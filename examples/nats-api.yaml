@@ -31,6 +31,7 @@ api:
   ignore: [cluster, ts, "*.cluster", "*.created", "*.raft_group", "*.state.first_ts", "*.state.last_ts", "*.state.lost"]
   writes:
     create:
+      ignore: [state] # if the stream exists, a node that is behind may respond
       json:
         to: $$JS.API.STREAM.CREATE.$stream
         send: {name: $stream, subjects: [$stream.*], num_replicas: 3, max_msgs: $limit?}

@@ -40,7 +40,7 @@ func TestRecordReadsTheTypesThatTheNemesisWrites(t *testing.T) {
 		Outcome: "installed", Reason: "late", Nodes: []sut.NodeID{"n1"}, Majority: new(true),
 		Undecided: []sut.NodeID{"n3"},
 		Members:   []sut.NodeID{"n1", "n2"}, Evidence: 7, Harms: history.PausesProcess, Custom: true,
-		Stops: true, Checkpoint: "after",
+		Stops: true, Checkpoint: "after", Meets: "leader",
 		Effects: map[sut.NodeID]history.Effect{"n1": {Process: "paused"}},
 		During:  map[sut.NodeID]history.Effect{"n2": {NoClients: true}},
 	})
@@ -56,8 +56,8 @@ func TestRecordReadsTheTypesThatTheNemesisWrites(t *testing.T) {
 		Outcome: "installed", Reason: "late", Nodes: []string{"n1"}, Majority: true,
 		Undecided: []string{"n3"},
 		Members:   []string{"n1", "n2"}, Evidence: json.RawMessage("7"), Harms: history.PausesProcess,
-		Checkpoint: "after",
-		Custom:     true, Stops: true, Effects: map[string]history.Effect{"n1": {Process: "paused"}},
+		Checkpoint: "after", Meets: "leader",
+		Custom: true, Stops: true, Effects: map[string]history.Effect{"n1": {Process: "paused"}},
 		During: json.RawMessage(`{"n2":{"no_clients":true}}`),
 	}
 	if d := cmp.Diff(got, want); d != "" {
