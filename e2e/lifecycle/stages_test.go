@@ -41,7 +41,7 @@ func (s *story) found(t *testing.T) {
 // firstNight returns the first night that has found the failure, and any writes that it needs.
 func (s *story) firstNight(t *testing.T) (result nightResult) {
 	t.Helper()
-	if s.needs == "" || s.checker == "stated-promises" { // the name of a promise has no writes
+	if s.needs == "" || strings.HasSuffix(s.failure, s.needs) { // its name lacks no write
 		return s.decidedNight(t, exit.Invalid, s.budget(2))
 	}
 	decide(t, exit.Invalid, s.budget(4), func(budgetFlag string) (code int) {

@@ -36,9 +36,10 @@ func (SameAsReference) Check(_ context.Context, in *check.Input) check.Result {
 	for name, rules := range found.Rules {
 		checked.Add(class.UnlikeReference, name, api.Scope{Rules: rules})
 	}
+	// The later responses do not count as unexamined: with a known issue, the run would be unknown,
+	// although it has checked more than a run without a reference.
 	if found.Wrong != nil {
 		res.Findings = append(res.Findings, t.unlikeFinding(found))
-		res.Unexamined = "the later responses"
 	}
 	for _, s := range found.Declined {
 		res.Findings = append(res.Findings, declinedFinding(s))
@@ -94,7 +95,9 @@ func summarize(found reference.Result) string {
 	text := fmt.Sprintf("%s and %s as on a calm cluster, in %s", phrase.Count(writes, "write"),
 		phrase.Count(len(found.Same)-writes, "read"), phrase.Count(found.Runs, "reference run")) +
 		listed("; masked: ", found.Masked) + listed("; not repeatable: ", found.Unrepeatable)
-	if found.Wrong == nil && found.Rest != "" {
+	if found.Wrong != nil {
+		text += "; nothing was compared after the difference"
+	} else if found.Rest != "" {
 		text += "; the rest was not compared" + since(found.Rest)
 	}
 	return text

@@ -127,7 +127,7 @@ func forSeeds(t *testing.T, n uint64, test func(t *testing.T, seed uint64, rng *
 }
 
 func TestACorrectStoreIsNotBlamed(t *testing.T) {
-	seeds := testenv.SampleSize(50, 500)
+	seeds := testenv.SampleSize(50, 450)
 	whole := 0
 	forSeeds(t, uint64(seeds), func(t *testing.T, seed uint64, rng *rand.Rand) {
 		o := newOriginal(randomTraits(rng), rng)

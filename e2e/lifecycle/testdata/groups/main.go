@@ -26,7 +26,7 @@ const (
 
 // The bugs of the notes.
 const (
-	lostLikes  = "lost-likes"  // after a restart, a node skips the likes that were in its log
+	lostLikes  = "lost-likes"  // after a restart, a node garbles the likes that were in its log
 	likedTwice = "liked-twice" // a follower forwards each like twice
 	fewLikes   = "few-likes"   // the third like removes all likes
 )

@@ -140,7 +140,7 @@ func (r *replica) step(input func(now raft.Time)) {
 				var c command
 				must(json.Unmarshal(e.Data, &c))
 				if build == lostLikes && c.Method == http.MethodPost && e.Index <= r.recovered {
-					c.Method = http.MethodGet
+					c.Method, c.Value = http.MethodPut, r.id.String() // so that no two nodes agree
 				}
 				r.respond(e.Index, r.execute(c))
 			}
