@@ -8,7 +8,9 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"net/netip"
+	"slices"
 	"strings"
+	"sync"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
@@ -28,12 +30,20 @@ func serveWith(t *testing.T, s *System, h http.HandlerFunc) sut.KV {
 }
 
 // serveScript is like serveWith for a node that gives the responses in turn. Each has the form
-// "STATUS LOCATION BODY", or is "drop". The list has the requests so far.
-func serveScript(t *testing.T, s *System, responses ...string) (sut.KV, *[]string) {
+// "STATUS LOCATION BODY", or is "drop". The function returns the requests so far.
+func serveScript(t *testing.T, s *System, responses ...string) (sut.KV, func() []string) {
 	t.Helper()
+	var mu sync.Mutex
 	var asked []string
+	soFar := func() []string {
+		mu.Lock()
+		defer mu.Unlock()
+		return slices.Clone(asked)
+	}
 	return serveWith(t, s, func(w http.ResponseWriter, r *http.Request) {
 		body, _ := io.ReadAll(r.Body)
+		mu.Lock()
+		defer mu.Unlock()
 		asked = append(asked, strings.TrimSpace(fmt.Sprint(r.Method, " ", r.URL, " ",
 			r.Header["X-Tag"], r.Header["Content-Type"], " ", string(body))))
 		var status int
@@ -45,7 +55,7 @@ func serveScript(t *testing.T, s *System, responses ...string) (sut.KV, *[]strin
 		w.Header().Set("ETag", `"v/1"`)
 		w.WriteHeader(status)
 		_, _ = io.WriteString(w, text)
-	}), &asked
+	}), soFar
 }
 
 func TestHeadersFormsAndTypes(t *testing.T) {
@@ -65,7 +75,7 @@ func TestHeadersFormsAndTypes(t *testing.T) {
 		s := open(t, apiFile("{method: PUT, path: /q, "+c.keys+"}"), nil)
 		conn, asked := serveScript(t, s, "200")
 		sendWrite(t, conn, c.args)
-		if diff := cmp.Diff(*asked, []string{"PUT /q " + c.want}); diff != "" {
+		if diff := cmp.Diff(asked(), []string{"PUT /q " + c.want}); diff != "" {
 			t.Errorf("%s with %s (-got +want):\n%s", c.keys, c.args, diff)
 		}
 	}
@@ -74,8 +84,8 @@ func TestHeadersFormsAndTypes(t *testing.T) {
 func TestAHeaderWithALineBreakIsNotSent(t *testing.T) {
 	s := open(t, apiFile("{method: PUT, path: /q, headers: {X-Tag: $name}}"), nil)
 	conn, asked := serveScript(t, s, "200")
-	if got := sendWrite(t, conn, `{"name":"a\r\nX-Other: b"}`); got != "fail" || *asked != nil {
-		t.Errorf("got %s after the requests %q", got, *asked)
+	if got := sendWrite(t, conn, `{"name":"a\r\nX-Other: b"}`); got != "fail" || asked() != nil {
+		t.Errorf("got %s after the requests %q", got, asked())
 	}
 }
 
@@ -108,7 +118,7 @@ func TestIDsFromHeadersAndPolling(t *testing.T) {
 		for path := range strings.FieldsSeq(c.polled) {
 			want = append(want, "GET "+path+" [a] []")
 		}
-		if diff := cmp.Diff(append(*asked, got), append(want, c.want)); diff != "" {
+		if diff := cmp.Diff(append(asked(), got), append(want, c.want)); diff != "" {
 			t.Errorf("%s after %s (-got +want):\n%s", c.keys, c.responses, diff)
 		}
 	}
