@@ -48,12 +48,19 @@
 - block: application
   head: [search, bugs found]
   records:
-    - what: each bug alone; a held-out test
+    - what: each of the first twelve bugs alone; a held-out test
       commit: up to 1ae4462
       count: 10
       of: 12
-      note: "`lost-query` is [invisible](reference/WHOLE_API.md#limits), and `old-plan` was missed. The others took at most 136 s"
-    - what: all bugs at once, in a night of 30 minutes; not held out
+      note: "`old-plan` was missed, and so was `lost-query`, which today's checks find. The others took at most 136 s"
+    - what: each of the eight bugs on which all replicas agree; a held-out test
+      commit: before 6e6dbd9
+      count: 5
+      of: 8
+      note: >-
+        `cold-start` and `quick-word` were missed, and so was `extra-mile`, which today's faults find. The others took at most
+        87 s
+    - what: the first twelve at once, in a night of 30 minutes; not held out
       commit: fe97c6a
       count: 5
       of: 12
@@ -94,16 +101,23 @@
       of: 33
       note: >-
         the 6 INVALID runs show etcd #21966, a crash after a torn first write of the database, and a lease that expired early
-    - what: the job board, `explore --system examples/jobboard.yaml --runtime local --seed 1 --budget 12m --replays 0`
-      commit: 2ec3ee8
+    - what: the job board, `test --system examples/jobboard.yaml --nodes 3 --runtime local` with seeds from 1, on a busy machine
+      commit: 59359b13
       count: 0
-      of: 254
-      note: all runs were VALID
-    - what: etcd 3.7.4, the same with `examples/etcd-api.yaml` and `--budget 4m`
-      commit: 2ec3ee8
+      of: 150
+      note: all runs were VALID, and had a reference run
+    - what: etcd 3.7.4, the same with `examples/etcd-api.yaml`
+      commit: 59359b13
       count: 0
-      of: 66
-      note: all runs were VALID
+      of: 40
+      note: all runs were VALID, and had a reference run
+    - what: NATS 2.15.3, the same with `examples/nats-api.yaml`
+      commit: 59359b13
+      count: 1
+      of: 30
+      note: >-
+        a response to `create` had old state, which NATS allows and the file now ignores. Of the other INVALID runs, 13 fit the
+        messages that return or differ after a kill, 3 show nats-server #3272, and 1 shows a wrong time
     - what: NATS always-2.15.2, `explore --system nats --runtime local --workload log --budget 20m --replays 0 --seed 1`
       commit: 2b50c4b
       count: 0
