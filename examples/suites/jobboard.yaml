@@ -1,4 +1,4 @@
-# A night of the job board with all twelve of its bugs at once.
+# A night of the job board with its first twelve bugs at once.
 #   examples/build.sh jobboard 1.7.3
 #   raftcheck suite examples/suites/jobboard.yaml --runtime local
 systems:
