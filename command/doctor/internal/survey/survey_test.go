@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -26,6 +27,7 @@ import (
 type counter struct {
 	harness.Clients
 	cluster cluster.Cluster
+	mu      sync.Mutex // orders the reads that change the state
 	count   int
 	term    int
 	crashed bool
@@ -47,6 +49,8 @@ func (c *counter) Do(ctx context.Context, op history.Op) clientdriver.Done {
 	result, _ := api.ResultOf(&op)
 	op.Type, result.Status, result.Body = history.Ok, 200, []byte("{}")
 	leader, err := c.cluster.Host(c.leader).State(ctx)
+	c.mu.Lock()
+	defer c.mu.Unlock()
 	switch name := result.Name; {
 	case c.crashed:
 		op.Type = history.Fail
