@@ -114,10 +114,11 @@ func (e *Engine) ReapDead(ctx context.Context) ([]Run, error) {
 // Reap removes all objects of a run, and returns the objects that it removed. It ignores objects
 // that are already gone, and goes on after an object that cannot be removed.
 func (e *Engine) Reap(ctx context.Context, run string) ([]Item, error) {
+	e.emptyNetwork(ctx, runName(run))
 	return e.reap(ctx, run, func(labelledItem) bool { return false })
 }
 
-// reap is [Engine.Reap] except for the objects for which skip returns true.
+// reap removes the objects of a run whose network is empty, except those for which skip is true.
 func (e *Engine) reap(ctx context.Context, run string, skip func(labelledItem) bool,
 ) ([]Item, error) {
 	if run == "" {
@@ -189,7 +190,9 @@ func (e *Engine) remove(ctx context.Context, i Item) error {
 	case "container":
 		err = e.removeContainer(ctx, i.id)
 	case "network":
-		err = e.cli.NetworkRemove(ctx, i.id)
+		if err = e.cli.NetworkRemove(ctx, i.id); errdefs.IsPermissionDenied(err) {
+			err = fmt.Errorf("%w; if it has no containers, restart the engine", err)
+		}
 	case "volume":
 		err = e.cli.VolumeRemove(ctx, i.id, true)
 	case "image":

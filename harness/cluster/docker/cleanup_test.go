@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"path"
+	"sync"
 	"testing"
 	"time"
 
@@ -63,6 +64,42 @@ func TestCleanupWouldFindEveryContainerOfARun(t *testing.T) {
 				t.Errorf("cleanup would miss the container %v", labels)
 			}
 		}
+	}
+}
+
+// Docker can miscount containers that leave a network at the same time.
+func TestContainersLeaveTheirNetworkInTurnBeforeTheyAreRemoved(t *testing.T) {
+	var mu sync.Mutex
+	var calls []string
+	record := func(call string) {
+		mu.Lock()
+		defer mu.Unlock()
+		calls = append(calls, call)
+	}
+	srv := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		switch base := path.Base(r.URL.Path); {
+		case r.Method == http.MethodDelete:
+			record("remove")
+		case base == "disconnect":
+			record("leaving")
+			time.Sleep(10 * time.Millisecond)
+			record("left")
+		case base == runName("run"):
+			fmt.Fprint(w, `{"Containers":{"a":{},"b":{}}}`)
+		case base == "json":
+			fmt.Fprintf(w, `[{"Id":"0123456789ab","Names":["/%s-n1"],"Labels":{%q:"run"}}]`,
+				runName("run"), LabelRun)
+		case base == "networks":
+			fmt.Fprint(w, `[]`)
+		default:
+			fmt.Fprint(w, `{}`)
+		}
+	}))
+	defer srv.Close()
+	_, err := engineAt(t, "tcp://"+srv.Listener.Addr().String()).Reap(t.Context(), "run")
+	srv.Close() // it waits for the handlers
+	if want := "[leaving left leaving left remove]"; fmt.Sprint(calls) != want || err != nil {
+		t.Errorf("got %v and the error %v, want %s", calls, err, want)
 	}
 }
 

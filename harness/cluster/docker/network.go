@@ -65,6 +65,20 @@ func (tb *testbed) join(h *container.HostConfig) {
 	}
 }
 
+// emptyNetwork disconnects the containers of a network one after the other. Call it before they
+// end. Docker before 28.1 can miscount containers that leave at the same time, and then refuses to
+// remove the network until the engine restarts.
+//
+// It ignores errors: a container may have left by itself, and any other will when it is removed.
+func (e *Engine) emptyNetwork(ctx context.Context, name string) {
+	ctx, cancel := context.WithTimeout(ctx, callTimeout)
+	defer cancel()
+	found, _ := e.cli.NetworkInspect(ctx, name, network.InspectOptions{})
+	for id := range found.Containers {
+		_ = e.cli.NetworkDisconnect(ctx, name, id, false)
+	}
+}
+
 // isSubnetTaken reports whether a network could not be created because another network has the same
 // addresses. Docker and Podman return that only as text.
 func isSubnetTaken(err error) bool {

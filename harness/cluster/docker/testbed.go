@@ -90,6 +90,9 @@ func (tb *testbed) open(ctx context.Context) (err error) {
 // state, and may be called again after an error.
 func (tb *testbed) remove(ctx context.Context) error {
 	tb.removing.Store(true)
+	if !tb.keep {
+		tb.engine.emptyNetwork(ctx, tb.network)
+	}
 	for _, p := range tb.pods {
 		p.disconnect()
 	}
