@@ -83,6 +83,10 @@ const (
 
 // Limit implements [pod.Runner].
 func (n *node) Limit(ctx context.Context, l cluster.Limits) error {
+	if n.wiped && n.container == nil && l == (cluster.Limits{}) { // the limits went with the container
+		n.limits = mobycontainer.Resources{}
+		return nil
+	}
 	return n.backend.setLimits(ctx, l)
 }
 
