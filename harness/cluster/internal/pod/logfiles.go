@@ -14,6 +14,8 @@ import (
 const (
 	// logFileInterval is the time between two reads of a running node's log files.
 	logFileInterval = 200 * time.Millisecond
+	// A node that has had no log file in its first bootReads reads gets only one in rareReadsOneIn.
+	bootReads, rareReadsOneIn = 10, 5
 	// maxExcerptBytes is the size after which no more text around alarms is saved.
 	maxExcerptBytes = 1 << 20
 	// maxLogFileNames bounds the names that [Pod.LogFiles] returns.
@@ -28,16 +30,25 @@ type logFiles struct {
 	excerpts []byte            // the text that was read together with an alarm
 }
 
+// exist reports whether the node has had a log file.
+func (l *logFiles) exist() bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return len(l.missed) > 0
+}
+
 // followLogFiles reads the log files until an incarnation or the agent's connection has ended.
 func (p *Pod) followLogFiles(inc *incarnation) {
-	for tick := time.Tick(logFileInterval); ; {
+	for tick, n := time.Tick(logFileInterval), 0; ; n++ {
 		select {
 		case <-inc.ended:
 			return
 		case <-p.Agent.Done():
 			return
 		case <-tick:
-			p.readLogFiles()
+			if n < bootReads || n%rareReadsOneIn == 0 || p.logFiles.exist() {
+				p.readLogFiles()
+			}
 		}
 	}
 }

@@ -35,7 +35,11 @@ func (t *Text) FromDocument(v yamldoc.Value) error {
 }
 
 func parse(source string) (*template.Template, error) {
-	return template.New("").Funcs(templateFuncs()).Parse(source)
+	t := template.New("")
+	if strings.Contains(source, "{{") { // adding them takes longer than parsing
+		t.Funcs(templateFuncs())
+	}
+	return t.Parse(source)
 }
 
 // Source returns the text of the template, or "" if it was not set.
@@ -48,7 +52,12 @@ func (t Text) WithSource(source string) Text {
 }
 
 // Literal returns template source that prints s. It must not follow "{", since "{{{" is invalid.
-func Literal(s string) string { return "{{" + strconv.Quote(s) + "}}" }
+func Literal(s string) string {
+	if s != "" && s == strings.TrimSpace(s) && !strings.ContainsAny(s, "{}") {
+		return s // it needs no action, which saves most of the time to parse it
+	}
+	return "{{" + strconv.Quote(s) + "}}"
+}
 
 // ErrMissing reports that a template uses a field that the response does not have or that is null,
 // or an option that the file does not declare.
