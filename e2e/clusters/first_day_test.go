@@ -43,6 +43,7 @@ func firstDay() []userCommand {
 		{doctor, []int{exit.Failure}, `(?s)what the nodes did.*listens +7000.*wrote +/data`},
 		{`sed 's|\.\./docker|docker|' examples/compose.yaml > mystore.yaml`, ok, ``},
 		{doctor, notRed, `response 200 .*\n +means +ok, by the rule at`},
+		{"cat store/doctor/doctor.html", ok, `POST /v1/put`},
 		{test + " --faults none --time-limit 2s", notRed, `raftnode-compose`},
 		{test + " --time-limit 6s --seed 1", notRed, `raftnode-compose`},
 		// Followers serve a share of all reads with old values, with or without faults. The run ends at
