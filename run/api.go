@@ -6,8 +6,11 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness"
+	"github.com/raftcheck/raftcheck/harness/finding/class"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/observe/api"
+	"github.com/raftcheck/raftcheck/harness/observe/raftevent"
+	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/harness/sut/capability"
 	"github.com/raftcheck/raftcheck/nemesis"
 	"github.com/raftcheck/raftcheck/run/internal/apirun"
@@ -17,13 +20,23 @@ import (
 
 // addRequests adds the checkpoints and the client's steps to a test, if ops sends the store's own
 // requests: those in the section "api" of the system file. The result is nil without such steps.
-func (r *activeRun) addRequests(test *harness.Test, ops workloads.Operations) *apirun.Client {
+// installing is [history.Header.Installing].
+func (r *activeRun) addRequests(
+	test *harness.Test, ops workloads.Operations, installing string,
+) *apirun.Client {
 	source, ok := ops.(interface{ APIGenerator() *api.Generator })
 	if !ok || source.APIGenerator() == nil {
 		return nil
 	}
 	opts := apirun.Options{API: source.APIGenerator(), System: capability.Of(r.System),
-		HasOneClient: test.Concurrency == 1, IsTrial: r.IsTrial}
+		HasOneClient: test.Concurrency == 1, IsTrial: r.IsTrial, Proofs: r.Proofs}
+	installs := raftevent.NewInstalls(installing)
+	feed := test.Spec.Lines
+	test.Spec.Lines = func(node sut.NodeID, line []byte) {
+		installs.Feed(string(node), line)
+		feed(node, line)
+	}
+	opts.Installed = installs.Nodes
 	if r.Plan().IsStory() {
 		opts.API.OnlyReads, opts.API.LastRead = true, r.LastRead
 		opts.Client = apirun.NewClient(test.Operations, opts.System)
@@ -35,9 +48,43 @@ func (r *activeRun) addRequests(test *harness.Test, ops workloads.Operations) *a
 	return opts.Client
 }
 
+// addProofs adds the differences that a run has found at its checkpoints to q.Proofs.
+func (q Request) addProofs(res Result) {
+	if res.Report == nil {
+		return
+	}
+	for _, f := range res.Report.Failures {
+		for _, p := range f.Problems {
+			if c := class.Class(p.Class); c == class.ResponsesDiffer || c == class.StateChanged {
+				q.Proofs.Add(p.Message, p.Fields.Paths(), p.Known != "")
+			}
+		}
+	}
+}
+
 // sendsAPI reports whether the workload of the run sends the store's own requests.
 func (s *Spec) sendsAPI() bool {
 	return s.Workload.Name() == api.Workload
+}
+
+// maxSeeds bounds the seeds that [Spec.LeaveOut] tries. It is enough for five writes.
+const maxSeeds = 5000
+
+// LeaveOut makes the run leave out as many as possible of some of the store's own writes, and
+// returns those. Every seed leaves out a random subset, so it only changes the seed, and the run
+// needs no further setting to be repeated. The steps of the plan must be known.
+func (s *Spec) LeaveOut(writes []string) (omitted []string) {
+	if len(writes) == 0 || !s.sendsAPI() {
+		return nil
+	}
+	first, description := s.Config.Seed, capability.Of(s.System).API
+	for seed := first; seed < first+maxSeeds && len(omitted) < len(writes); seed++ {
+		g := api.NewGenerator(description, newRand(seed, operationsStream))
+		if lacked := slices.DeleteFunc(slices.Clone(writes), g.Chooses); len(lacked) > len(omitted) {
+			omitted, s.Config.Seed = lacked, seed
+		}
+	}
+	return omitted
 }
 
 // addAPINames adds the names of the store's own requests to a header, if the run sends them.

@@ -2,6 +2,7 @@ package run
 
 import (
 	"errors"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -12,6 +13,8 @@ import (
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/observe/api"
+	"github.com/raftcheck/raftcheck/harness/store"
+	"github.com/raftcheck/raftcheck/run/apicheck"
 	"github.com/raftcheck/raftcheck/run/story"
 )
 
@@ -93,5 +96,19 @@ func TestForwardedReadsMustAgreeWithTheLeader(t *testing.T) {
 		if diff := cmp.Diff(failuresOf(res), c.want); diff != "" {
 			t.Errorf("%s (-got +want):\n%s", c.name, diff)
 		}
+	}
+}
+
+func TestAReferenceRunEndsBeforeNodesDiffer(t *testing.T) {
+	res := runFixedPlan(t, wrongIf("version", func(s *listStore, c listCall) bool {
+		return c.node == "n3" && s.had("partition-leader leader")
+	}, "lost", nil))
+	h, err := history.ReadFile(filepath.Join(res.Dir, store.HistoryFile))
+	if err != nil {
+		t.Fatal(err)
+	}
+	script, err := apicheck.Script(h)
+	if err != nil || len(script.Steps) == 0 || !strings.Contains(script.Cut, "responses to version") {
+		t.Errorf("got %d steps, the cut %q and the error %v", len(script.Steps), script.Cut, err)
 	}
 }

@@ -1,6 +1,7 @@
 package run
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -22,6 +23,7 @@ type listStore struct {
 	*fake.Store
 	settle, latency time.Duration
 	serves          string
+	weight          int // of each write; 0 for high weights
 	answersLast     api.Responders
 	// respond returns the response of a node, given the correct response. It may be nil. mu is held.
 	respond func(s *listStore, c listCall) (any, error)
@@ -58,11 +60,11 @@ func (s *listStore) api() *api.Description {
 	return &api.Description{Settle: s.settle,
 		Pools: map[string][]json.RawMessage{"flag": {[]byte("true")}},
 		Writes: []api.Template{
-			{Name: "add", Weight: 100, Captures: []string{"id"},
+			{Name: "add", Weight: cmp.Or(s.weight, 100), Captures: []string{"id"},
 				Params: []api.Param{{Name: "urgent", Pool: "flag", Optional: true},
 					{Name: api.UniquePool, Pool: api.UniquePool, Optional: true}}},
-			{Name: "touch", Weight: 50, Params: []api.Param{{Name: "id", Pool: "id"}}},
-			{Name: "forbidden", Weight: 100}},
+			{Name: "touch", Weight: cmp.Or(s.weight, 50), Params: []api.Param{{Name: "id", Pool: "id"}}},
+			{Name: "forbidden", Weight: cmp.Or(s.weight, 100)}},
 		Reads: []api.Template{{Name: "last", AnsweredBy: s.answersLast},
 			{Name: "size", AnsweredBy: api.OnlyLeader}, {Name: "version"}}}
 }

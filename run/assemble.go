@@ -25,12 +25,15 @@ import (
 	"github.com/raftcheck/raftcheck/workloads"
 )
 
+// operationsStream names the random numbers from which the workload generates its operations.
+const operationsStream = "operations"
+
 // harnessTest assembles the [harness.Test] of the run: its cluster, operations, clients and faults.
 // h is the header of the history, which is completed once the nodes serve.
 func (r *activeRun) harnessTest(ctx context.Context, h history.Header) *harness.Test {
 	c := r.Config
 	events := &nemesis.Events{}
-	ops := r.Workload.Operations(newRand(c.Seed, "operations"), r.load())
+	ops := r.Workload.Operations(newRand(c.Seed, operationsStream), r.load())
 	supportedOps := generator.Without(func(op history.Op) bool { return r.lacksFunction(op.F) }, ops)
 	rateLimitedOps := generator.Waves(c.Rate, c.Load.Burst, c.Load.BurstEvery, newRand(c.Seed, "pace"),
 		supportedOps)
@@ -88,7 +91,7 @@ func (r *activeRun) harnessTest(ctx context.Context, h history.Header) *harness.
 	if r.InSearch {
 		test.FinalConcurrency = finalReadersPerNode * c.Nodes
 	}
-	r.addSteps(test, r.addRequests(test, ops), events)
+	r.addSteps(test, r.addRequests(test, ops, h.Installing), events)
 	return test
 }
 

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/raftcheck/raftcheck/harness/config"
+	"github.com/raftcheck/raftcheck/harness/observe/api"
 	"github.com/raftcheck/raftcheck/internal/version"
 	"github.com/raftcheck/raftcheck/report/runreport"
 	"github.com/raftcheck/raftcheck/run/catalog"
@@ -22,11 +23,12 @@ type Env struct {
 	Stdin io.Reader
 	// Stdout receives what the user asked for, and Stderr progress and errors.
 	Stdout, Stderr io.Writer
-	// Known, Machine, NewContainers and Coverage are copied into each [Request].
+	// Known, Machine, NewContainers, Coverage and Proofs are copied into each [Request].
 	Known         KnownIssues
 	Machine       *provision.Machine
 	NewContainers bool
 	Coverage      CoverageFunc
+	Proofs        *api.Proofs
 	// Maintainable lists the system files for which [Request.MayMaintain] is set.
 	Maintainable []string
 	// Simulate replaces real runs if it is set: [Do] returns its result, and starts no cluster. Tests
@@ -51,7 +53,7 @@ func (e Env) Request(p Plan) (Request, error) {
 // RequestFor is [Env.Request] for settings that have been resolved.
 func (e Env) RequestFor(spec Spec) Request {
 	return Request{Spec: spec, Version: version.String(), simulate: e.Simulate, Known: e.Known,
-		Machine: e.Machine, NewContainers: e.NewContainers, Coverage: e.Coverage,
+		Machine: e.Machine, NewContainers: e.NewContainers, Coverage: e.Coverage, Proofs: e.Proofs,
 		MayMaintain: slices.Contains(e.Maintainable, spec.Config.System),
 		Watch:       Watch{Log: e.Stderr, Level: slog.LevelError}}
 }

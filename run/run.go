@@ -25,6 +25,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/faultinfo/crashstate"
 	"github.com/raftcheck/raftcheck/harness/finding/cause"
 	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/harness/observe/api"
 	"github.com/raftcheck/raftcheck/harness/observe/coverage"
 	"github.com/raftcheck/raftcheck/harness/store"
 	"github.com/raftcheck/raftcheck/harness/store/runsdir"
@@ -63,6 +64,9 @@ type Request struct {
 	// no final phases, and short checkpoints. LastRead is [api.Generator.LastRead].
 	IsTrial  bool
 	LastRead string
+	// Proofs shortens the waits for differences that earlier runs of the same build have proved, and
+	// gets those of this run. It may be nil.
+	Proofs *api.Proofs
 	// NoReference, if it is set, says why no calm cluster gets the store's own requests after the run.
 	NoReference string
 	// TriedCrashStates holds the crash states that earlier runs have tested. If SavedCrashStates is
@@ -229,7 +233,9 @@ func Do(ctx context.Context, q Request) Result {
 	}
 	q.MustServe = q.MustServe && q.Rights().CreatesNodes // a running cluster may be unreachable
 	r := &activeRun{Request: q, secrets: newSecretFilter(q.secretValues()...), began: time.Now()}
-	return r.withinBudget(ctx, r.do)
+	res := r.withinBudget(ctx, r.do)
+	q.addProofs(res)
+	return res
 }
 
 func (r *activeRun) do(ctx context.Context) (res Result) {

@@ -23,11 +23,8 @@ func countSnapshots(dir fs.FS, nodes []string, customPattern string) (n int, kno
 	if dir == nil {
 		return 0, false
 	}
-	c := snapshotCounter{installPatterns: raftevent.OfAllLibraries(raftevent.Installing),
-		electionPatterns: raftevent.OfAllLibraries("become_leader")}
-	if pattern, err := regexp.Compile(customPattern); err == nil && customPattern != "" {
-		c.installPatterns, c.logsSnapshots = []*regexp.Regexp{pattern}, true
-	}
+	c := snapshotCounter{installPatterns: raftevent.InstallPatterns(customPattern),
+		electionPatterns: raftevent.OfAllLibraries("become_leader"), logsSnapshots: customPattern != ""}
 	for _, node := range nodes {
 		c.read(dir, path.Join("nodes", node+".log"))
 	}

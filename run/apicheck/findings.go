@@ -6,11 +6,9 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/finding/class"
-	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/observe/api"
 	"github.com/raftcheck/raftcheck/internal/stdext/collect"
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
@@ -22,8 +20,6 @@ const (
 	maxValueText, maxShownBody = 160, 64 << 10
 	// maxShownFields bounds the fields in the text of a finding.
 	maxShownFields = 8
-	// maxPastFaults is how many of a node's latest faults a finding names.
-	maxPastFaults = 4
 )
 
 // findings returns a finding for each read and checkpoint with a new difference of one kind, which
@@ -57,6 +53,9 @@ func (t *table) findings(
 
 // newFinding returns a finding about a row. summary is its first line.
 func (t *table) newFinding(of class.Class, r *row, summary string) check.Finding {
+	if r.IsRepeat {
+		summary += "\nAn earlier run of this build has shown that this lasts, so this run waited less."
+	}
 	text := summary + "\nThe read was:\n  " + oneLine(r.Sent, r.String())
 	f := check.Finding{Class: string(of), Request: r.Name, Time: r.at.Began, Text: text}
 	for _, w := range t.writes {
@@ -110,45 +109,4 @@ func oneLine(text, fallback string) string {
 		return fallback
 	}
 	return strings.NewReplacer("\n", `\n`, "\r", `\r`).Replace(text)
-}
-
-// describePasts returns lines that say which faults had hit each node before the checkpoint.
-func (c *checkpoint) describePasts(h *history.History, nodes []string) (text string) {
-	var untouched []string
-	for _, node := range nodes {
-		faults := faultsBetween(h, 0, c.Began, node)
-		if node == c.Leader {
-			node += " (the leader)"
-		}
-		if len(faults) == 0 {
-			untouched = append(untouched, node)
-			continue
-		}
-		past := phrase.List(faults[max(len(faults)-maxPastFaults, 0):])
-		if len(faults) > maxPastFaults {
-			past = phrase.Count(len(faults), "fault") + ", most recently " + past
-		}
-		text += fmt.Sprintf("\n%s had been through %s.", node, past)
-	}
-	if len(untouched) > 0 {
-		text += "\nNo fault had hit " + phrase.List(untouched) + "."
-	}
-	return text
-}
-
-// faultsBetween describes the faults that began in a period, and hit a node. If node is empty, it
-// describes the faults of all nodes.
-func faultsBetween(h *history.History, from, to time.Duration, node string) (all []string) {
-	for _, f := range h.Faults() {
-		if f.Asked < from || f.Asked > to {
-			continue
-		}
-		switch {
-		case node == "":
-			all = append(all, f.Name+" of "+phrase.List(f.Nodes))
-		case slices.Contains(f.Nodes, node):
-			all = append(all, f.Name+" at "+phrase.Time(f.Asked))
-		}
-	}
-	return all
 }

@@ -110,7 +110,7 @@ func (t *table) failureFinding(r *row) check.Finding {
 	}
 	f.Text += "\nThe responses were:"
 	addReplies(&f, r.Replies, nil, "")
-	f.Text += r.at.describePasts(t.in.History, failing) + "\nIf only the leader answers this read, " +
+	f.Text += t.describePasts(r.at, failing) + "\nIf only the leader answers this read, " +
 		"add \"leader: true\". If the error is an ordinary refusal, add a rule with \"is: refused\"."
 	return f
 }

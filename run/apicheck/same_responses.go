@@ -168,7 +168,7 @@ func (t *table) differenceFinding(r *row) check.Finding {
 	}
 	f.Text += "\nThe first difference is in " + phrase.Inline(r.Between.First.String()) + ":"
 	addReplies(&f, replies, r.Between.First, "")
-	f.Text += r.at.describePasts(t.in.History, nodesOf(replies))
+	f.Text += t.describePasts(r.at, nodesOf(replies))
 	allNodesDiffer := len(replies) == len(nodesOf(replies))
 	if r.at.previous == nil || allNodesDiffer {
 		f.Text += "\nIf nodes may differ here, use \"ignore\", \"unordered\" or \"leader\" in the " +

@@ -121,7 +121,7 @@ func (t *table) changeFinding(r *row) check.Finding {
 	if knowsBothLeaders && before.Leader != c.Leader {
 		f.Text += "\nThe leader changed from " + before.Leader + " to " + c.Leader + "."
 	}
-	f.Text += c.describePasts(h, nodesOf(slices.Concat(earlier, r.Responses()))) +
+	f.Text += t.describePasts(c, nodesOf(slices.Concat(earlier, r.Responses()))) +
 		"\nIf this may change by itself, use \"ignore\" or \"settle\" in the section \"api\"."
 	return f
 }

@@ -114,7 +114,7 @@ func (t *table) addMissingRows(c *checkpoint) {
 func (t *table) judge(r *row) {
 	c := r.at
 	isNew := !collect.ContainsAll(t.lasting[r.Name], r.Fields())
-	isLong := r.Unchanged >= timing.StallLimit(t.in.Promises.RecoveryLimit)
+	isLong := r.IsRepeat || r.Unchanged >= timing.StallLimit(t.in.Promises.RecoveryLimit)
 	switch {
 	case r.doubt != "":
 	case r.Unchanged == 0, isNew && !isLong:

@@ -56,6 +56,8 @@ type Checkpoint struct {
 	// Settle is how long after the last write the reads began at the earliest, if the next checkpoint
 	// has NoWrites.
 	Settle time.Duration `json:"settle_ns,omitempty"`
+	// Installed lists the nodes that had logged a snapshot from another node.
+	Installed []string `json:"installed,omitempty"`
 }
 
 // Reading has the last responses of the nodes to one read at a checkpoint.
@@ -71,6 +73,9 @@ type Reading struct {
 	// changed before that, if any.
 	Unchanged time.Duration `json:"unchanged_ns"`
 	Changed   string        `json:"changed,omitempty"`
+	// IsRepeat says that an earlier run has proved the difference of these replies to last, and that
+	// they were unchanged for as long as [Proofs.Wait] asks.
+	IsRepeat bool `json:"repeat,omitempty"`
 	// Drift is set if the response changed by itself after all nodes had agreed on it, as when an
 	// object expires. It is the time from the last write to the last such change.
 	Drift time.Duration `json:"drift_ns,omitempty"`

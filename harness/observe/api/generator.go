@@ -33,7 +33,8 @@ type Generator struct {
 	*Description
 	// OnlyReads leaves out the random writes, for a plan whose steps have the writes.
 	OnlyReads bool
-	// LastRead may name a read. Checkpoints then skip the reads that follow it in the description.
+	// LastRead may name a read. Checkpoints then skip the reads that follow it in the description, and
+	// send those before it with only one combination of arguments.
 	LastRead string
 	rng      *rand.Rand
 	writes   []*Template                  // each as often as its weight in this run
@@ -66,6 +67,12 @@ func NewGenerator(d *Description, rng *rand.Rand) *Generator {
 		}
 	}
 	return g
+}
+
+// Chooses reports whether the named write is among those that the generator has not left out.
+func (g *Generator) Chooses(name string) bool {
+	return len(g.writes) == 0 ||
+		slices.ContainsFunc(g.writes, func(t *Template) bool { return t.Name == name })
 }
 
 // Next returns the next operation.
@@ -287,6 +294,7 @@ func successor(id json.RawMessage, n int) json.RawMessage {
 // CheckpointReads returns the reads of a checkpoint: each read with every combination of arguments,
 // or with a sample of them. The result changes only when an ID is captured.
 func (g *Generator) CheckpointReads() (all []Request) {
+	last := slices.IndexFunc(g.Reads, func(t Template) bool { return t.Name == g.LastRead })
 	for i, t := range g.Reads {
 		// The run's own random numbers would give each checkpoint another sample.
 		rng := rand.New(rand.NewPCG(uint64(i), 0))
@@ -299,8 +307,10 @@ func (g *Generator) CheckpointReads() (all []Request) {
 				reads = reads[:maxReadsPerTemplate]
 			}
 		}
-		all = append(all, reads...)
-		if t.Name == g.LastRead {
+		if i < last {
+			reads = reads[:min(len(reads), 1)]
+		}
+		if all = append(all, reads...); i == last {
 			break
 		}
 	}

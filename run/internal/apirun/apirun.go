@@ -26,6 +26,10 @@ type Options struct {
 	// IsTrial marks a quick run that only suggests whether a plan fails. A checkpoint ends once a
 	// response has been wrong for an election timeout.
 	IsTrial bool
+	// Proofs has what earlier runs of the build have shown. It may be nil.
+	Proofs *api.Proofs
+	// Installed returns [api.Checkpoint.Installed].
+	Installed func() []string
 }
 
 // requests implements [harness.Requests].
@@ -45,8 +49,11 @@ type requests struct {
 	lastWrite time.Duration
 	// lasting has, by read, the [api.Comparisons.OfNodes] that have lasted once.
 	lasting map[string][]string
-	// restless has the names of the reads that never stopped changing. They are not sent again.
-	restless map[string]bool
+	// decided has the result of each read at the latest checkpoint that decided it, by its ID.
+	decided map[string]*repeatedRead
+	// dropped has the names of the reads that are not sent again: they never stopped changing, or have
+	// shown a failure that earlier runs had too.
+	dropped map[string]bool
 	// unsettled is set if the cluster failed to settle at a checkpoint. All later checkpoints but the
 	// last are then skipped.
 	unsettled  bool
@@ -62,8 +69,8 @@ func (o Options) Attach(live harness.Live) harness.Requests {
 		o.Client.state = live.State
 	}
 	return &requests{Options: o, Live: live, comparer: api.NewComparer(), workBegan: live.Now(),
-		lastWrite: -1, upgraded: live.State().Upgraded,
-		lasting: map[string][]string{}, restless: map[string]bool{}, stored: map[string]bool{},
+		lastWrite: -1, upgraded: live.State().Upgraded, decided: map[string]*repeatedRead{},
+		lasting: map[string][]string{}, dropped: map[string]bool{}, stored: map[string]bool{},
 		quiet: quietTime{settle: o.API.Settle}, alone: aloneReads{results: map[string]aloneResult{}},
 		acceptance: acceptance{isInDoubt: map[string]bool{}, wasRefused: map[string]bool{}}}
 }

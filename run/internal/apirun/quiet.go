@@ -89,11 +89,12 @@ func (c *requests) updateQuietTime(reads []*repeatedRead, followsWrites bool) {
 	q := &c.quiet
 	q.wasWatched = q.wasWatched || followsWrites && q.suspects != nil
 	for _, read := range reads {
+		_, isProved := c.Proofs.Wait(read.Name, read.Across.Fields, 0)
 		switch {
 		case !read.isDecided:
 		case read.Drift > q.settle:
 			q.settle, q.suspects = read.Drift+settleMargin, nil
-		case read.Across.Differs() && !slices.Contains(q.suspects, read.Name):
+		case read.Across.Differs() && !isProved && !slices.Contains(q.suspects, read.Name):
 			q.suspects = append(q.suspects, read.Name)
 			q.lifetime = min(read.changedAt-c.workBegan, c.stallLimit())
 		}

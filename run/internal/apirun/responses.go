@@ -49,7 +49,7 @@ func (c *requests) Compare(
 // reads returns the reads of a checkpoint.
 func (c *requests) reads() (all []*repeatedRead) {
 	for _, request := range c.API.CheckpointReads() {
-		if !c.restless[request.Name] {
+		if !c.dropped[request.Name] {
 			all = append(all, &repeatedRead{Reading: api.Reading{Request: request,
 				MustBeAnswered: c.API.MustBeAnswered(request), Rules: c.API.RulesOf(request.Name)},
 				varied: api.Variation{}})
@@ -62,7 +62,7 @@ func (c *requests) reads() (all []*repeatedRead) {
 func (c *requests) compare(ctx context.Context, began time.Duration, settled bool) error {
 	record := api.Checkpoint{Began: began, NoWrites: c.State().LastWrite == c.lastWrite,
 		Leader: c.State().Leader, Unsettled: !settled || c.TooManyCrashed(),
-		Settle: c.quiet.settle}
+		Settle: c.quiet.settle, Installed: c.Installed()}
 	c.lastWrite = c.State().LastWrite
 	c.comparer.Begin(record)
 	if record.Unsettled {
@@ -76,9 +76,12 @@ func (c *requests) compare(ctx context.Context, began time.Duration, settled boo
 	for _, read := range reads {
 		err = errors.Join(err, c.record(read.Reading))
 		if read.isDecided {
+			c.decided[read.ID()] = read
 			c.lasting[read.Name] = collect.Distinct(append(c.lasting[read.Name], read.OfNodes()...))
-		} else if read.Changed != "" {
-			c.restless[read.Name] = true
+		}
+		isRestless := !read.isDecided && read.Changed != ""
+		if isRestless || read.IsRepeat && c.Proofs.HasFailed(read.Name) {
+			c.dropped[read.Name] = true
 		}
 	}
 	c.updateQuietTime(reads, !record.NoWrites)
@@ -104,7 +107,9 @@ func (c *requests) record(r api.Reading) (err error) {
 type repeatedRead struct {
 	api.Reading
 	api.Comparisons
+	firstAt   time.Duration // when the first round ended
 	changedAt time.Duration // when the replies last changed
+	nextAt    time.Duration // before this time, another round could not decide it
 	hasAgreed bool          // some round has shown no difference
 	isDecided bool
 	varied    api.Variation // in all rounds
@@ -117,9 +122,14 @@ const noticeableWait = 2 * time.Second
 func (c *requests) stallLimit() time.Duration {
 	limit := timing.StallLimit(c.Times.RecoveryLimit)
 	if c.IsTrial {
-		return min(limit, cmp.Or(c.System.ElectionTimeout, time.Second))
+		return min(limit, c.shortestWait())
 	}
 	return limit
+}
+
+// shortestWait returns how long a difference must last if it needs no proof.
+func (c *requests) shortestWait() time.Duration {
+	return cmp.Or(c.System.ElectionTimeout, time.Second)
 }
 
 // readUntilStable repeats each read until two rounds in a row agree, or its replies have been wrong
@@ -132,14 +142,16 @@ func (c *requests) readUntilStable(
 	}
 	began, limit, pending := c.Now(), c.Times.CatchUpWait(), slices.Clone(reads)
 	return c.RepeatUntil(ctx, began+limit, func() bool {
-		c.round(ctx, pending, followsWrites)
+		now := c.Now()
+		isEarly := func(r *repeatedRead) bool { return now < r.nextAt }
+		c.round(ctx, slices.DeleteFunc(slices.Clone(pending), isEarly), followsWrites)
 		for _, r := range pending {
 			if waited := c.Now() - began; waited >= noticeableWait && len(r.varied) > 0 {
 				r.Waited, r.Varied = waited, r.varied
 			}
 		}
 		pending = slices.DeleteFunc(pending, func(r *repeatedRead) bool {
-			return r.isDecided && len(r.Fields()) == 0
+			return r.isDecided && (len(r.Fields()) == 0 || r.Unchanged == 0 || r.IsRepeat)
 		})
 		i := slices.IndexFunc(pending, func(r *repeatedRead) bool { return !r.isDecided })
 		if i >= 0 {
@@ -186,6 +198,7 @@ func (c *requests) round(ctx context.Context, reads []*repeatedRead, followsWrit
 		switch change := next.ChangeSince(&read.Reading); {
 		case read.changedAt == 0: // the first round
 			read.changedAt = c.Now()
+			read.firstAt = read.changedAt
 		case change != "":
 			read.changedAt, next.Changed = c.Now(), change
 			if read.hasAgreed && followsWrites && change != api.OtherResponders {
@@ -201,13 +214,34 @@ func (c *requests) round(ctx context.Context, reads []*repeatedRead, followsWrit
 	}
 	for _, read := range reads {
 		read.Comparisons = c.comparer.Compare(&read.Reading)
-		read.hasAgreed = read.hasAgreed || len(read.Fields()) == 0
-		wait := c.watchTime(read, followsWrites)
-		if !collect.ContainsAll(c.lasting[read.Name], read.Fields()) {
+		c.decide(read, followsWrites)
+	}
+}
+
+// decide finds out whether the latest round has made the result of a read certain.
+func (c *requests) decide(read *repeatedRead, followsWrites bool) {
+	fields := read.Fields()
+	if len(fields) == 0 && !read.hasAgreed {
+		read.hasAgreed = true
+		c.Proofs.AddLag(read.changedAt - read.firstAt)
+	}
+	wait := c.watchTime(read, followsWrites)
+	read.IsRepeat, read.nextAt = false, 0
+	if !collect.ContainsAll(c.lasting[read.Name], fields) {
+		short, isProved := c.Proofs.Wait(read.Name, fields, c.shortestWait())
+		if isProved && !read.Errors.Differs() && short < c.stallLimit() {
+			wait = max(wait, short)
+			read.IsRepeat, read.nextAt = read.Unchanged >= wait, read.changedAt+short
+		} else {
 			wait = c.stallLimit()
 		}
-		read.isDecided = read.Unchanged > 0 && read.Unchanged >= wait
 	}
+	if earlier := c.decided[read.ID()]; wait == 0 && len(fields) == 0 && read.Unchanged == 0 &&
+		read.Changed == "" && earlier != nil && read.ChangeSince(&earlier.Reading) == "" {
+		read.Unchanged = read.changedAt - earlier.changedAt // that checkpoint stands for a round
+	}
+	isIrrelevant := c.IsTrial && read.Name != c.API.LastRead // it is sent only for its effects
+	read.isDecided = isIrrelevant || read.Unchanged > 0 && read.Unchanged >= wait
 }
 
 // nodeReply is the reply of one node. It is zero if the node was not asked.
