@@ -120,7 +120,8 @@ type finishedJob struct {
 // [IsFatal]). It then waits for the runs in progress, and returns the error, if any. Reaching
 // c.Until is no error.
 //
-// One goroutine calls next and the functions of all jobs, so they may share variables.
+// One goroutine calls next and the functions of all jobs, so they may share variables. See [Split]
+// for campaigns that run side by side.
 func (c *Campaign) Run(ctx context.Context, next func() (*Job, error)) (err error) {
 	ctx, cancel := WithBudget(ctx, c.Until)
 	defer cancel()
@@ -128,48 +129,53 @@ func (c *Campaign) Run(ctx context.Context, next func() (*Job, error)) (err erro
 	if do == nil {
 		do = run.Do
 	}
-	gauge, measure := newLoadGauge(), c.measure
-	if measure == nil {
-		measure = gauge.capacity
-	}
+	slots := c.join(ctx)
+	defer slots.leave()
 	results, undelivered := make(chan finishedJob), map[int]finishedJob{}
 	begun, delivered, errorsInARow := 0, 0, 0
 	ticker := time.NewTicker(measureInterval)
 	defer ticker.Stop()
-	// processRuns counts only runs with real processes, since only those depend on the load.
-	for running, processRuns, capacity := 0, 0, measure(0); ; {
-		for err == nil && ctx.Err() == nil && running < max(c.AtOnce, 1) && processRuns < capacity {
+	for running := 0; ; {
+		lacksSlot := false
+		for err == nil && ctx.Err() == nil && running < max(c.AtOnce, 1) {
+			if lacksSlot = !slots.take(); lacksSlot {
+				break
+			}
 			var job *Job
 			if job, err = next(); err != nil || job == nil {
+				slots.release(true)
 				break
 			}
 			n, q := begun, job.Request
-			gauge.pool, q.Watch.OnFailure = q.Machine, failing.add
+			q.Watch.OnFailure = failing.add
 			begun++
 			running++
-			if !job.Request.InMemory() {
-				processRuns++
+			if q.InMemory() {
+				slots.runsInMemory()
 			}
-			go func() { results <- finishedJob{n, job, gauge.watch(ctx, q, withProgress(do))} }()
+			go func() { results <- finishedJob{n, job, slots.gauge.watch(ctx, q, withProgress(do))} }()
 		}
-		if running == 0 {
+		var stopped <-chan struct{}
+		if lacksSlot {
+			stopped = ctx.Done()
+		} else if slots.withdraw(); running == 0 {
 			return err
 		}
 		var finished finishedJob
 		select {
 		case finished = <-results:
+		case <-slots.wake:
+			continue
+		case <-stopped:
+			continue
 		case <-ticker.C:
-			if processRuns > 0 {
-				capacity = measure(processRuns)
-			}
+			slots.remeasure()
 			failing.printNew(c.Progress)
 			continue
 		}
 		running--
+		slots.release(!finished.job.Request.InMemory())
 		failing.printNew(c.Progress)
-		if !finished.job.Request.InMemory() {
-			processRuns--
-		}
 		c.recordDuration(finished)
 		finished.res.PrintUnhealed(finished.job.Request.Watch.Log)
 		if IsFatal(finished.res.Failure) {

@@ -39,7 +39,7 @@ type loadGauge struct {
 	// reported one.
 	remoteCPUs atomic.Int64
 	// pool has the containers that runs reuse; nil for none.
-	pool   *provision.Machine
+	pool   atomic.Pointer[provision.Machine]
 	growth poolGrowth
 	memory memoryGauge
 	// booting counts the runs whose clients have not begun to work.
@@ -66,6 +66,7 @@ func newLoadGauge() *loadGauge {
 func (g *loadGauge) watch(
 	ctx context.Context, q run.Request, do func(context.Context, run.Request) run.Result,
 ) run.Result {
+	g.pool.Store(q.Machine)
 	g.booting.Add(1)
 	markBooted, onProgress := sync.OnceFunc(func() { g.booting.Add(-1) }), q.Watch.Progress
 	defer markBooted()
@@ -111,7 +112,7 @@ func (g *loadGauge) capacity(runs int) int {
 	if available, ok := cgroup.AvailableMemory(); ok {
 		maxRuns = min(maxRuns, g.memory.capacity(runs, booting, available))
 	}
-	if size, cost := g.pool.PoolSize(); !g.growth.allows(runs, size, idle, cost) {
+	if size, cost := g.pool.Load().PoolSize(); !g.growth.allows(runs, size, idle, cost) {
 		return min(maxRuns, max(size, runs))
 	}
 	return maxRuns
