@@ -49,10 +49,15 @@ type Search struct {
 	// FailFast starts no new run after a failure. Without Replays it also interrupts the current
 	// runs.
 	FailFast bool
-	// ReservedTime is the time that is left unused at the end. The function Ended may change it.
+	// ReservedTime is the time that is left unused at the end. Ended and Poll may change it.
 	ReservedTime time.Duration
+	// Frequent has the needs of the failures that hide others. Most runs avoid one need of each.
+	// Ended and Poll may change it.
+	Frequent []Needs
 	// Ended is called with each run after it was counted.
 	Ended func(Run)
+	// Poll is called whenever a run could begin. It may be nil.
+	Poll func()
 	// Interrupted is called with each unfinished run that does not count; it may be nil.
 	Interrupted func(run.Result)
 
@@ -117,6 +122,8 @@ type Run struct {
 	// run showed.
 	FoundFailure *FoundFailure
 	New, Replay  bool
+	// Avoided names the writes and faults that the run went without; see [Search.Frequent].
+	Avoided []string
 	// RefusedSettings names the random options or the random size with which the cluster did not
 	// start. No cluster has ever started with them, so the build may not know them. Such a run does
 	// not count, and the search stops choosing settings that never start.
@@ -146,6 +153,9 @@ func (s *Search) Run(ctx context.Context) error {
 // Next returns the next run: a repetition of a failed run, or else a new run. It is for
 // callers that run the campaign themselves, to make other runs in between.
 func (s *Search) Next() (*campaign.Job, error) {
+	if s.Poll != nil {
+		s.Poll()
+	}
 	if len(s.replayQueue) > 0 && s.Campaign.Fits(s.replayQueue[0].Config.TimeLimit) {
 		f := s.replayQueue[0]
 		s.replayQueue = s.replayQueue[1:]
@@ -158,7 +168,13 @@ func (s *Search) Next() (*campaign.Job, error) {
 	if failedFast || !s.hasTime() || s.failedBoots >= maxFailedBoots {
 		return nil, nil
 	}
+	s.Space.avoided = s.chooseAvoided()
 	q, scenarios, err := s.generateRequest()
+	avoided := s.Space.avoided.Faults
+	if err == nil {
+		avoided = collect.Distinct(append(q.LeaveOut(s.Space.avoided.Writes), avoided...))
+	}
+	s.Space.avoided = Needs{}
 	q.RequiredFaults, q.TriedCrashStates = s.Effects.suspectedIneffective(), s.CrashStates.triedEver
 	q.EndsEarlyFor = s.endsEarlyFor(q.Config.Seed)
 	q.NoReference = s.references.whyNone(q.Plan().Steps())
@@ -172,7 +188,7 @@ func (s *Search) Next() (*campaign.Job, error) {
 		recordCost(s.cost(res.Phases...))
 		s.CrashStates.add(res, s.cost)
 		f.Config = res.WithFailedCrashPoints(q.Config)
-		r := Run{Result: res, Plan: f.Plan}
+		r := Run{Result: res, Plan: f.Plan, Avoided: avoided}
 		r.FaultPolicy = q.FaultPolicy
 		s.recordRun(f, r)
 	}), err
@@ -329,7 +345,7 @@ func (s *Search) recordRun(f FoundFailure, r Run) {
 		s.Outcomes = map[failure.Outcome]int{}
 	}
 	r.Row = night.Run{Search: true, System: s.System, Workload: f.Config.Workload,
-		Seed: f.Config.Seed}
+		Seed: f.Config.Seed, Avoided: r.Avoided}
 	r.Evidence = resultfiles.FillRow(&r.Row, res, s.OutDir, s.Known)
 	s.Outcomes[r.Row.Outcome]++
 	s.recordEarlyEnd(&r)

@@ -56,6 +56,8 @@ type Space struct {
 	sizes clusterSizes
 	// omitted has the features that the next run goes without, unless the user has asked for them.
 	omitted featureSet
+	// avoided has the writes and faults that the next run goes without.
+	avoided Needs
 	// configure returns the system with other options. If it is nil, options do not affect the other
 	// random choices.
 	configure func(options map[string]string) (configuredSystem, error)
@@ -121,7 +123,7 @@ func (s Space) newRunBuilder(rng *rand.Rand, canLoseNode bool) *runBuilder {
 	b.Faults = slices.DeleteFunc(slices.Clone(s.Faults), func(f nemesis.Fault) bool {
 		unsupported := variant.system != nil && !variant.faults[f.Name()]
 		isOmitted := s.omitted[faultyDisks] && run.BreaksDisks(f) && !s.isFixed("faults")
-		return unsupported || isOmitted
+		return unsupported || isOmitted || slices.Contains(s.avoided.Faults, f.Name())
 	})
 	// If no fault fits, the user has chosen faults for a larger cluster.
 	if !slices.ContainsFunc(b.Faults, b.fitsCluster) {

@@ -129,6 +129,10 @@ func (s *planShrinker) measure(ctx context.Context, m measurement) measurement {
 		if s.opts.KeepAs == "" {
 			return runsBegun < planRuns
 		}
+		if s.mustYield() {
+			// A plan that will be replaced needs only one failed run.
+			return s.needsFirstReplay(&m, runsBegun) || !s.outOfTime && runsBegun < firstReplays
+		}
 		limit := min(maxFruitlessRuns*(m.Failed+1), maxRuns)
 		return runsBegun < minRuns || runsBegun < limit && m.Failed < wantedFailures
 	})

@@ -17,6 +17,7 @@ import (
 	"github.com/raftcheck/raftcheck/report/render"
 	"github.com/raftcheck/raftcheck/run"
 	"github.com/raftcheck/raftcheck/run/cli/terminal"
+	"github.com/raftcheck/raftcheck/run/story"
 	"github.com/raftcheck/raftcheck/triage/confidence"
 	"github.com/raftcheck/raftcheck/triage/ledger"
 )
@@ -36,6 +37,9 @@ type KeepOptions struct {
 	OneIn int
 	// Until is the deadline. If it has passed or is zero, no run is made.
 	Until time.Time
+	// Yield reports whether other work should have its turn. Keep then tries no further plans, and
+	// only replays the best so far. It may be nil.
+	Yield func() bool
 	// Made receives each run whose directory is left, and must remove or keep that directory. It may
 	// be nil only if no run is made.
 	Made func(explore.Run)
@@ -52,10 +56,15 @@ type Kept struct {
 	Reuse ledger.ReuseCheck
 	// Shrunk reports that a smaller or focused plan has replaced the plan of the saved run.
 	Shrunk bool
-	// StoryRun and Needs are set if the plan is a shrunk story, see [campaign.Plan.ReplaysStory].
-	// StoryRun is the directory of a run in which it failed. Needs has the writes that it needs.
-	StoryRun string
-	Needs    cause.Writes
+	// Unfinished reports that more time might give a better plan.
+	Unfinished bool
+	// Story, StoryRun and Needs are set if the plan is a shrunk story, see
+	// [campaign.Plan.ReplaysStory]. StoryRun is the directory of a run in which it failed, if there
+	// was time for one. Needs has the writes that it needs, if they are certain.
+	Story, StoryRun string
+	Needs           cause.Writes
+	// Faults has the kinds of fault in a shrunk plan.
+	Faults []string
 }
 
 // Keep writes a regression file for a failure of a run that this command has made. It first replays
@@ -80,20 +89,28 @@ func Keep(ctx context.Context, env run.Env, runDir string, opts KeepOptions) (Ke
 	env.Stdout = io.Discard
 	s := newPlanShrinker(&replay{Plan: plan, env: env, originalConfig: plan.Config}, opts.Until,
 		ShrinkOptions{Options: opts.Options, KeepAs: opts.Path, OutPlan: saved.Path(corePlanFile)})
-	s.movable, s.reuse, s.made = true, opts.Reuse, opts.Made
+	s.movable, s.reuse, s.made, s.yield = true, opts.Reuse, opts.Made, opts.Yield
 	original := s.savedMeasurement()
 	original.sample.AddAll(opts.Replayed)
 	original.Rate = original.sample.Rate()
 	m := original
 	if left := time.Until(opts.Until); left > plan.Config.TimeLimit {
-		fmt.Fprintf(env.Stderr, "replaying and shrinking for up to %v: %s\n", left.Round(time.Second),
-			render.Printable(plan.DisplayName))
+		work := fmt.Sprint("replaying and shrinking for up to ", left.Round(time.Second))
+		if s.mustYield() {
+			work = "replaying"
+		}
+		fmt.Fprintf(env.Stderr, "%s: %s\n", work, render.Printable(plan.DisplayName))
 		s.saveCore(ctx, saved)
 		m, err = s.measureAndShrink(ctx, &original, opts.OtherRuns)
 		if err != nil && ctx.Err() == nil {
 			terminal.PrintNotes(env.Stderr, []string{terminal.Sanitize(
 				fmt.Sprintf("the replays of %s ended early: %v", runDir, err))})
 		}
+	}
+	hadNoTime := ctx.Err() != nil || s.mustYield() || !s.campaign.Fits(plan.Config.TimeLimit)
+	unfinished := s.outOfTime || hadNoTime && (m.asSaved || m.Failed == 0)
+	if !m.asSaved && !m.IsStory() { // another tournament would begin anew
+		unfinished = false
 	}
 	if original.Runs > 0 && !plan.OtherBuild {
 		rate := NewMeasured(plan.Evidence, original.sample.Target, original.Rate)
@@ -105,9 +122,13 @@ func Keep(ctx context.Context, env run.Env, runDir string, opts KeepOptions) (Ke
 			return Kept{}, err
 		}
 	}
-	kept := Kept{Path: opts.Path, Replayed: m.Rate, Reuse: s.reuse, Shrunk: !m.asSaved}
+	kept := Kept{Path: opts.Path, Replayed: m.Rate, Reuse: s.reuse, Shrunk: !m.asSaved,
+		Unfinished: unfinished}
+	if kept.Shrunk {
+		kept.Faults = campaign.KindsOf(m.Steps())
+	}
 	if m.IsStory() && kept.Shrunk {
-		kept.StoryRun = s.lastFailure
+		kept.Story, kept.StoryRun = story.Text(*m.Schedule), s.lastFailure
 		kept.Needs = cause.NewWrites(m.needs...)
 	}
 	if m.Failed == 0 { // estimate the rate, with the saved run as the only failure
@@ -148,6 +169,12 @@ func (s *planShrinker) saveCore(ctx context.Context, saved *store.Run) {
 // firstReplays is the number of runs that the saved plan gets before any smaller plan.
 const firstReplays = 3
 
+// needsFirstReplay reports whether m needs another of its [firstReplays]. If other work waits, one
+// failed run is enough.
+func (s *planShrinker) needsFirstReplay(m *measurement, runsBegun int) bool {
+	return runsBegun < firstReplays && (!s.mustYield() || m.Failed == 0 && runsBegun == m.Runs)
+}
+
 // measureAndShrink returns the saved plan with its rate, or a smaller plan whose rate is not much
 // lower. It adds the runs of the saved plan to original. The result is usable even with an error.
 func (s *planShrinker) measureAndShrink(
@@ -159,15 +186,16 @@ func (s *planShrinker) measureAndShrink(
 		return *original, err
 	}
 	original.Plan = s.savedMeasurement().Plan // with the copy of the build
-	if shrunk, ok := s.shrinkStory(ctx); ok {
+	// A story that there was no time to replay is kept too, so that a later night can go on with it.
+	if shrunk := s.shrinkStory(ctx); shrunk.Failed > 0 || shrunk.IsStory() && shrunk.Runs == 0 {
 		return shrunk, s.err
 	}
-	s.addRuns(ctx, original, func(begun int) bool { return begun < firstReplays })
+	s.addRuns(ctx, original, func(begun int) bool { return s.needsFirstReplay(original, begun) })
 	// The reserve must suffice for a run even if the last run of the tournament ends late.
 	limit := s.replay.Config.TimeLimit
 	s.reserve = max(s.reserve, 2*limit+campaign.AfterFaults)
 	canShrink := !original.IsStory() && len(original.Steps()) > 0
-	if canShrink && s.campaign.Fits(limit+s.reserve) {
+	if canShrink && s.mayTry(limit+s.reserve) {
 		t := s.newTournament()
 		t.maxFruitlessRuns = maxFruitlessRuns
 		for _, plan := range plansOf(budgetCtx, s.env, otherRuns, s.opts.Options) {

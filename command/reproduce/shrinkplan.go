@@ -40,6 +40,7 @@ type planShrinker struct {
 	seed           uint64            // the seed of the latest run, which varies its timing
 	lastTournament *tournament       // the tournament that chose the plan
 	err            error             // the error that ends the search
+	yield          func() bool       // see [KeepOptions.Yield]
 	made           func(explore.Run) // see [KeepOptions.Made]
 }
 
@@ -71,7 +72,7 @@ func shrinkPlan(ctx context.Context, r *replay, savedDir string, opts ShrinkOpti
 	fmt.Fprintf(out, "\nshrinking the plan for up to %v, with up to %d clusters at once; a plan "+
 		"fails\nif a run shows %q again\n\n", s.budget.Round(time.Second),
 		s.campaign.AtOnce, r.DisplayName)
-	if shrunk, ok := s.shrinkStory(ctx); ok {
+	if shrunk := s.shrinkStory(ctx); shrunk.Failed > 0 {
 		return s.writeFiles(shrunk)
 	}
 	winner := s.runTournament(ctx,
@@ -90,6 +91,15 @@ func shrinkPlan(ctx context.Context, r *replay, savedDir string, opts ShrinkOpti
 	return s.finish(ctx, winner, s.shrinkWinner(ctx, winner))
 }
 
+// mayTry reports whether there is time for a run of a further plan, which takes the time needed.
+func (s *planShrinker) mayTry(needed time.Duration) bool {
+	hasTime := s.campaign.Fits(needed) && !s.mustYield()
+	s.outOfTime = s.outOfTime || !hasTime
+	return hasTime
+}
+
+func (s *planShrinker) mustYield() bool { return s.yield != nil && s.yield() }
+
 // reproduced reports whether a run showed the failure again.
 func (s *planShrinker) reproduced(res run.Result) bool { return s.target.ShowsIn(res.Evidence()) }
 
@@ -104,8 +114,7 @@ func (s *planShrinker) shrinkWinner(ctx context.Context, winner *entrant) run.Pl
 		float64(winner.failures)/float64(winner.runsEnded))
 	s.runAll(ctx, nil, func() (*run.Plan, func(explore.Run)) {
 		trial := shrinker.Next()
-		if trial == nil || !s.campaign.Fits(trial.Config.TimeLimit+s.reserve) {
-			s.outOfTime = s.outOfTime || trial != nil
+		if trial == nil || !s.mayTry(trial.Config.TimeLimit+s.reserve) {
 			return nil, nil
 		}
 		return &trial.Plan, func(r explore.Run) {
@@ -133,7 +142,7 @@ func (s *planShrinker) runAll(
 		s.seed++
 		q, err := s.request(c.Unrolled(s.seed))
 		q.OptionalFaults = campaign.KindsOf(c.Steps()) // a [ledger.Series] learns which are needed
-		q.NewContainers = q.NewContainers || reuse != nil && reuse.WantsNewContainers()
+		q.NewContainers = q.NewContainers || reuse != nil && !s.mustYield() && reuse.WantsNewContainers()
 		ended := func(res run.Result) { s.endRun(c, explore.Run{Result: res, Plan: q.Plan()}, onEnd) }
 		return &campaign.Job{Request: q, Ended: ended, Interrupted: ended}, err
 	})

@@ -157,7 +157,7 @@ func (s *planShrinker) runTournament(ctx context.Context, t *tournament) *entran
 		if t.best() != nil {
 			needed += s.reserve
 		}
-		if t.runsBegun > 0 && !s.campaign.Fits(needed) {
+		if t.runsBegun > 0 && !s.mayTry(needed) {
 			return nil, nil
 		}
 		e := t.next()

@@ -26,10 +26,11 @@ import (
 
 // shrinkStory returns the smallest part of the saved run's story that shows the failure,
 // with its failure rate. It searches with trials, which are quick runs that can only suggest a
-// failure. ok is false if the run has no story, or no ordinary run has confirmed the result.
-func (s *planShrinker) shrinkStory(ctx context.Context) (m measurement, ok bool) {
+// failure. The result has no plan if no trial has failed, and no failed run unless an ordinary run
+// has confirmed it.
+func (s *planShrinker) shrinkStory(ctx context.Context) (m measurement) {
 	if len(s.replay.Story.Steps) == 0 {
-		return m, false
+		return m
 	}
 	// Leave time for an ordinary run, which must see a difference persist to prove it.
 	proving := min(2*timing.StallLimit(s.replay.History.Header.RecoveryLimit), s.budget/2)
@@ -44,19 +45,18 @@ func (s *planShrinker) shrinkStory(ctx context.Context) (m measurement, ok bool)
 			// which a story lacks, so leave the rest of the time for shrinking the plan.
 			return nil, nil
 		}
-		if !trials.Fits(search.lastTook) { // the runs of the result have to boot too
-			s.outOfTime = true
+		if !s.mayTry(search.lastTook + proving) { // the runs of the result have to boot too
 			return nil, nil
 		}
 		return search.nextJob()
 	}))
 	best := search.shrinker.Best()
 	if best.Schedule == nil {
-		return m, false
+		return m
 	}
 	m = s.measure(ctx, s.newMeasurement(best))
 	if m.Failed == 0 {
-		return m, false
+		return m
 	}
 	m.needs = search.shrinker.Needs()
 	if !s.replay.OtherBuild {
@@ -64,7 +64,7 @@ func (s *planShrinker) shrinkStory(ctx context.Context) (m measurement, ok bool)
 		rate.Story = true
 		_ = SaveRates(s.lastFailure, s.target.Name, rate) // a replay can measure it again
 	}
-	return m, true
+	return m
 }
 
 // storySearch makes the trials of a [shrink.Shrinker].

@@ -182,45 +182,92 @@ func (s *suite) rememberControls(last *suitereport.Suite, accepted []string) {
 	}
 }
 
-// runControls runs the controls that are due, for at most a quarter of the budget. The next night
-// goes on with controls for which there was no time.
-func (s *suite) runControls(ctx context.Context) (err error) {
-	n, until := len(controls.Names()), splitDeadline(s.deadline(), 4)
-	for i, c := range s.controlSetups {
-		if ctx.Err() == nil && !s.failedFast() {
-			err = errors.Join(err, s.runControlsOf(ctx, c, s.summary.Controls[i*n:][:n],
-				splitDeadline(until, len(s.controlSetups)-i)))
-			s.saveProgress()
-		}
-	}
-	return err
+// controlRuns makes the runs of the controls in the background.
+type controlRuns struct {
+	cancel  func()
+	results chan controlResults // has room for those of each setup; closed after the last
+	err     error
 }
 
-// runControlsOf runs the due controls of a system, and updates its rows.
-func (s *suite) runControlsOf(
-	ctx context.Context, c controlSetup, rows []night.Control, until time.Time,
-) error {
+// controlResults are the results of the due controls of a setup.
+type controlResults struct {
+	setup  int // its index
+	digest string
+	rows   []night.Control
+	err    error
+}
+
+// controlRows returns the rows of the controls of the setup with an index.
+func (s *suite) controlRows(setup int) []night.Control {
+	n := len(controls.Names())
+	return s.summary.Controls[setup*n:][:n]
+}
+
+// beginControls begins to run the controls that are due, until a deadline. The next night goes on
+// with controls for which there was no time. The caller must call [suite.endControls].
+func (s *suite) beginControls(ctx context.Context, until time.Time) {
+	ctx, s.controls.cancel = context.WithCancel(ctx)
+	results := make(chan controlResults, len(s.controlSetups))
+	s.controls.results = results
 	buildCtx, cancel := campaign.WithBudget(ctx, s.deadline())
 	defer cancel()
-	digest, err := s.digestOf(buildCtx, c)
-	switch {
-	case campaign.IsCut(buildCtx):
-		return nil
-	case err != nil:
-		return fmt.Errorf("the controls of %s: %w", c.System, err)
+	var tasks []func(until time.Time)
+	for i, c := range s.controlSetups {
+		if buildCtx.Err() != nil || s.failedFast() {
+			break
+		}
+		digest, err := s.digestOf(buildCtx, c)
+		if err != nil {
+			if !campaign.IsCut(buildCtx) {
+				s.controls.err = errors.Join(s.controls.err,
+					fmt.Errorf("the controls of %s: %w", c.System, err))
+			}
+			continue
+		}
+		due := dueControls(s.controlRows(i), digest)
+		tasks = append(tasks, func(until time.Time) {
+			rows, err := controls.Run(ctx, s.env, c.Setup, due, controls.Options{Until: until,
+				Jobs: s.opts.SearchJobs, OutDir: s.opts.Out, AcceptKnown: true})
+			results <- controlResults{i, digest, rows, err}
+		})
 	}
-	results, err := controls.Run(ctx, s.env, c.Setup, dueControls(rows, digest),
-		controls.Options{Until: until, Jobs: s.opts.SearchJobs, OutDir: s.opts.Out, AcceptKnown: true})
-	for _, result := range results {
-		row := &rows[slices.Index(controls.Names(), result.Name)]
+	go func() {
+		defer close(results)
+		for i := 0; i < len(tasks) && ctx.Err() == nil; i++ {
+			tasks[i](splitDeadline(until, len(tasks)-i))
+		}
+	}()
+}
+
+// pollControls records the results of the controls that have ended. It does not wait.
+func (s *suite) pollControls() {
+	for range len(s.controls.results) {
+		s.recordControls(<-s.controls.results)
+	}
+}
+
+// endControls waits for the controls, records their results, and returns their errors.
+func (s *suite) endControls() error {
+	defer s.controls.cancel()
+	for r := range s.controls.results {
+		s.recordControls(r)
+	}
+	return s.controls.err
+}
+
+// recordControls updates the rows of a setup's controls.
+func (s *suite) recordControls(r controlResults) {
+	for _, result := range r.rows {
+		row := &s.controlRows(r.setup)[slices.Index(controls.Names(), result.Name)]
 		isOpenMiss := row.Result == night.ControlMissed && row.Known == ""
-		decidedForSetup := row.Result != night.ControlUndecided && row.Setup == digest
+		decidedForSetup := row.Result != night.ControlUndecided && row.Setup == r.digest
 		if result.Result == night.ControlUndecided && (isOpenMiss || decidedForSetup) {
 			continue
 		}
-		result.Setup, result.Ran = digest, time.Now()
+		result.Setup, result.Ran = r.digest, time.Now()
 		result.Accepted = result.Accepted || slices.Contains(s.file.acceptedMisses, result.Name)
 		*row = result
 	}
-	return err
+	s.controls.err = errors.Join(s.controls.err, r.err)
+	s.saveProgress()
 }

@@ -4,34 +4,40 @@ import (
 	"cmp"
 	"context"
 	"slices"
-	"time"
 
 	"github.com/raftcheck/raftcheck/campaign"
 	"github.com/raftcheck/raftcheck/campaign/resultfiles"
 	"github.com/raftcheck/raftcheck/command/explore"
 	"github.com/raftcheck/raftcheck/command/reproduce"
 	"github.com/raftcheck/raftcheck/triage/failure"
+	"github.com/raftcheck/raftcheck/triage/ledger"
 	"github.com/raftcheck/raftcheck/triage/night"
 )
 
-// newFailures returns the failures of the system that [search.followUp] has yet to replay and
-// shrink. The failures whose plans have had the fewest replays come first, so that a failure that
-// is hard to shrink cannot hold up the others night after night. But one bug often shows in
-// several reads, so a failure comes last if it accompanies one that is shrunk before it.
-func (x *search) newFailures() (all []night.Failure) {
+// newFailures returns the failures of the system that need a turn, among those of the night. The
+// failures that were shrunk least often come first, tonight or on earlier nights, so that a failure
+// that is hard to shrink cannot hold up the others. Then come the most frequent, since the search
+// can avoid a failure once it is shrunk. But one bug often shows in several reads, so a failure
+// comes last if it accompanies one that is shrunk before it.
+func (x *search) newFailures(failures []night.Failure) (all []night.Failure) {
 	s := x.night
 	var done []night.Failure
-	s.openNewFailures()
-	for _, f := range s.summary.Failures() {
+	for _, f := range failures {
 		isOwn := f.System == x.System && s.hasMade(f.Dir)
-		if isOwn && f.NeedsBetterPlan() && !slices.Contains(x.followedUp, f.Title) {
+		if isOwn && f.NeedsBetterPlan() && !x.turnsOf[f.Title].areOver {
 			all = append(all, f)
 		} else if f.Known == "" {
 			done = append(done, f)
 		}
 	}
+	tries := func(f night.Failure) int {
+		if p := s.planOf(f); p.Replays > 0 && !x.turnsOf[f.Title].isReplayed {
+			return 1 // on an earlier night
+		}
+		return x.turnsOf[f.Title].shrinking
+	}
 	slices.SortStableFunc(all, func(a, b night.Failure) int {
-		return cmp.Compare(s.planOf(a).Replays, s.planOf(b).Replays)
+		return cmp.Or(cmp.Compare(tries(a), tries(b)), cmp.Compare(b.Shown, a.Shown))
 	})
 	return companionsLast(all, done)
 }
@@ -52,67 +58,18 @@ func companionsLast(all, done []night.Failure) []night.Failure {
 	return append(first, last...)
 }
 
-// shrinkTime returns the part of the search's time that is for shrinking new failures.
-func (x *search) shrinkTime() time.Duration { return x.Campaign.Until.Sub(x.began) / 3 }
-
-// setReserve keeps the time for shrinking new failures, if there are any, and as much again for
-// bisecting them.
-func (x *search) setReserve() {
-	x.ReservedTime = 0
-	if len(x.newFailures()) > 0 {
-		x.ReservedTime = x.shrinkTime() * time.Duration(x.followUpSteps())
-	}
-}
-
-// followUpSteps returns 2 if new failures are shrunk and bisected, and 1 if they are only shrunk.
-func (x *search) followUpSteps() int {
-	if x.night.opts.Bisect.Good != "" {
-		return 2
-	}
-	return 1
-}
-
-// followUp replays and shrinks the plan of each new failure of the system, and looks for the
-// commits that introduced the failures. It reports whether there were any.
-//
-// Each failure may take all the time that is left, since equal shares would be too short to finish
-// any of many failures. Later nights continue with the rest.
-func (x *search) followUp(ctx context.Context, until time.Time) bool {
-	all := x.newFailures()
-	shrinkUntil := splitDeadline(until, x.followUpSteps())
-	if x.noShrinking {
-		shrinkUntil = time.Now()
-	}
-	for i := range all {
-		x.improvePlan(ctx, &all[i], shrinkUntil)
-		if ctx.Err() != nil {
-			return false
-		}
-	}
-	x.night.bisectNewFailures(ctx, all, until)
-	return len(all) > 0
-}
-
-// improvePlan replaces the plan of a failure by a plan that has been replayed, and shrunk if there
-// is time.
-func (x *search) improvePlan(ctx context.Context, f *night.Failure, until time.Time) {
-	s := x.night
-	x.followedUp = append(x.followedUp, f.Title)
-	// If shrinking fails although it had enough time, later nights do not try again.
-	beganLate := time.Until(until) < x.shrinkTime()/2
-	var runs []explore.Run // the runs of Keep that have shown some failure
-	opts := x.followUpOptions(f)
-	opts.Until = until
-	opts.Made = func(r explore.Run) { runs = append(runs, r) }
-	kept, err := reproduce.Keep(ctx, s.env, f.Dir, opts)
-
+// improvePlan makes the result of a turn the plan of its failure, unless the saved plan is better.
+func (x *search) improvePlan(ctx context.Context, t *turn) {
+	s, f, kept, runs := x.night, &t.failure, t.kept, t.runs
 	plan := s.planOf(*f)
+	isWorse := kept.Replayed.Failed == 0 || plan.Shrunk && !kept.Shrunk
 	switch {
-	case err != nil:
-		s.savePlan(ctx, plan, *f, kept, err)
-	case kept.Replayed.Failed == 0 && f.HasWorkingPlan():
+	case t.err != nil:
+		s.savePlan(ctx, plan, *f, kept, t.err)
+	case isWorse && f.HasWorkingPlan():
 		s.recordPlanFile(kept.Path)
-		s.removePlanFile(kept.Path) // the plan of an earlier night is better
+		s.removePlanFile(kept.Path)
+		kept.Unfinished = kept.Unfinished && plan.Unfinished
 	default:
 		plan = x.nameAfterWrites(f, kept, plan)
 		s.savePlan(ctx, plan, *f, kept, nil)
@@ -121,11 +78,14 @@ func (x *search) improvePlan(ctx context.Context, f *night.Failure, until time.T
 			runs = x.addStoryRun(runs, f.Dir, *plan)
 		}
 	}
-	plan.Unfinished = beganLate && !plan.Shrunk
+	plan.Unfinished = kept.Unfinished
 	if kept.Replayed.Runs > 0 {
 		s.markMeasured(f)
 	}
+	setup := x.setup
+	x.setup = ledger.SearchSetup{}
 	x.adoptOrRemove(runs)
+	x.setup = setup
 	s.saveProgress()
 }
 
@@ -195,8 +155,6 @@ func (x *search) nameAfterWrites(
 		x.night.removePlanFile(plan.File)
 	}
 	f.Needs = kept.Needs
-	// The runs that keep the old name are another failure, which needs its own follow-up.
-	x.followedUp[slices.Index(x.followedUp, f.Title)] = f.Failure()
 	f.Title = f.Failure()
 	return night.Rename(&x.night.summary.Plans, *plan, f.Title)
 }

@@ -3,7 +3,9 @@ package suite
 import (
 	"io"
 	"os"
+	"path/filepath"
 	"slices"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -18,11 +20,11 @@ import (
 	"github.com/raftcheck/raftcheck/triage/night"
 )
 
-// redNight runs a night of night.yaml on a store with two bugs, and returns its saved plans.
-func redNight(t *testing.T, budget time.Duration) []night.SavedPlan {
+// redNight runs a night of night.yaml on a store with some bugs, and returns its saved plans.
+func redNight(t *testing.T, bugs string, budget time.Duration) []night.SavedPlan {
 	t.Helper()
 	err := Run(t.Context(), run.Env{Stdout: io.Discard, Stderr: io.Discard}, "night.yaml",
-		Options{Store: "store", Out: "out", Seed: 1, Jobs: 1, SearchJobs: 2, Fake: "local-reads,crash",
+		Options{Store: "store", Out: "out", Seed: 1, Jobs: 1, SearchJobs: 2, Fake: bugs,
 			Budget: budget, BudgetExhausted: "unknown", Overrides: pflag.NewFlagSet("", 0)})
 	if code, _ := exit.CodeOf(err); code != exit.Invalid {
 		t.Fatalf("got exit code %d: %v", code, err)
@@ -38,22 +40,23 @@ func redNight(t *testing.T, budget time.Duration) []night.SavedPlan {
 func TestEachNightShrinksAnotherFailure(t *testing.T) {
 	testenv.SkipUnlessLong(t)
 	t.Chdir(t.TempDir())
+	const bugs = "local-reads,crash"
 	const file = "runtime: fake\n" +
 		"search: {faults: [partition-leader], workload: register, rate: 100, time_limit: 6s}\n"
 	if err := os.WriteFile("night.yaml", []byte(file), 0o644); err != nil {
 		t.Fatal(err)
 	}
 	synctest.Test(t, func(t *testing.T) {
-		first := redNight(t, 3*time.Minute)
+		first := redNight(t, bugs, 3*time.Minute)
 		if !slices.ContainsFunc(first, func(p night.SavedPlan) bool { return p.Shrunk }) {
 			t.Fatal("the first night has shrunk no plan")
 		}
-		for i, p := range redNight(t, 12*time.Second) {
+		for i, p := range redNight(t, bugs, 12*time.Second) {
 			if p.ReplaysFailed < first[i].ReplaysFailed {
 				t.Errorf("a night without time for replays has replaced the plan of %s", p.Failure)
 			}
 		}
-		for _, p := range redNight(t, 3*time.Minute) {
+		for _, p := range redNight(t, bugs, 3*time.Minute) {
 			if !p.Shrunk {
 				t.Errorf("the second full night has not shrunk the plan of %s", p.Failure)
 			}
@@ -74,5 +77,25 @@ func TestFurtherReadsOfOneBugAreShrunkLast(t *testing.T) {
 	}
 	if want := []string{"jobs", "users", "crash", "job", "tags"}; !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
+func TestANightFollowsUpItsFailuresBesideTheSearch(t *testing.T) {
+	testenv.SkipUnlessLong(t)
+	t.Chdir(t.TempDir())
+	const file = "runtime: fake\nsearch: {workload: register, rate: 50, time_limit: 6s, nodes: 3}\n"
+	if err := os.WriteFile("night.yaml", []byte(file), 0o644); err != nil {
+		t.Fatal(err)
+	}
+	synctest.Test(t, func(t *testing.T) {
+		for _, p := range redNight(t, "early-ack", 8*time.Minute) {
+			if p.Replays == 0 {
+				t.Errorf("the plan of %s was not replayed", p.Failure)
+			}
+		}
+	})
+	summary, err := os.ReadFile(filepath.Join("out", "summary.md"))
+	if err != nil || !strings.Contains(string(summary), "since frequent failures need them") {
+		t.Errorf("no run was steered, or the summary does not say so: %v\n%s", err, summary)
 	}
 }

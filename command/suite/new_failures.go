@@ -117,7 +117,11 @@ func (s *suite) savePlan(
 		s.removePlanFile(p.File)
 	}
 	p.Text, p.File, p.Link = string(text), kept.Path, resultfiles.RelativeLink(s.opts.Out, kept.Path)
-	p.Shrunk, p.Blocked = kept.Shrunk, ""
+	p.Shrunk, p.Story, p.Blocked = kept.Shrunk, kept.Story, ""
+	p.Writes, p.Faults = kept.Needs, nil
+	if !kept.Unfinished {
+		p.Faults = kept.Faults
+	}
 	var inputs ledger.Inputs
 	i := slices.IndexFunc(s.summary.Runs, func(r night.Run) bool { return r.Dir == f.Dir })
 	if i >= 0 {
@@ -168,14 +172,14 @@ func (x *search) entryFor(f night.Failure, fields []string) string {
 }
 
 // planPath returns the path for the regression file of a failure that the run in dir shows. The
-// name has a hash, so that a copy of the file never replaces the file of an earlier bug. A renamed
-// failure keeps its file, so another plan may have the name already. The hash is then varied.
+// name has a hash, so that a copy of the file never replaces the file of an earlier bug. The hash is
+// varied if a renamed failure has that name, or a replayed plan, which may be the better one.
 func (s *suite) planPath(system string, title cause.ID, dir string) string {
 	for key := system + title.String() + dir; ; key += "+" {
 		sum := sha256.Sum256([]byte(key))
 		path := s.freePlanPath(fmt.Sprintf("%s-%x.yaml", regression.NameFor(title.String()), sum[:3]), "")
 		isTaken := slices.ContainsFunc(s.summary.Plans, func(p night.SavedPlan) bool {
-			return p.Failure != title && planName(p.File) == planName(path)
+			return (p.Failure != title || p.Replays > 0) && planName(p.File) == planName(path)
 		})
 		if !isTaken {
 			return path

@@ -14,6 +14,7 @@ import (
 	"github.com/raftcheck/raftcheck/command/explore"
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/finding/cause"
+	"github.com/raftcheck/raftcheck/harness/observe/api"
 	"github.com/raftcheck/raftcheck/harness/timing"
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
 	"github.com/raftcheck/raftcheck/report/render"
@@ -41,9 +42,9 @@ type search struct {
 	setup ledger.SearchSetup
 	// rowCount counts the rows of random runs and of saved plans, also from before a resumption.
 	rowCount int
-	// followedUp has the titles of the failures that [search.followUp] has dealt with.
-	followedUp  []cause.ID
-	noShrinking bool
+	// env is that of the night, with the proofs of this system's runs.
+	env run.Env
+	followUps
 
 	began, lastSave time.Time
 	// refusedSettings has each [explore.Run.RefusedSettings] that was reported.
@@ -104,9 +105,11 @@ func (s *suite) addSearch(system string, space explore.Space) (*search, error) {
 	group := system + " search"
 	x := &search{night: s, placeholder: &suiteRun{spec: spec, Run: night.Run{Search: true,
 		Name: strings.TrimSpace(group + " " + s.opts.Shard.String()), Group: group, System: system}}}
+	x.env, x.turnsOf, x.ended = s.env, map[cause.ID]turns{}, make(chan *turn, maxTurns)
+	x.env.Proofs = &api.Proofs{}
 	x.Search = explore.Search{Space: space, System: system, OutDir: s.opts.Out, Known: s.known,
 		FailFast: s.opts.FailFast, Scenarios: explore.Scenarios{TimeShare: explore.ScenarioShare},
-		Request: explore.Requests(s.env), Ended: x.recordRun, Interrupted: x.discardRun}
+		Request: explore.Requests(x.env), Ended: x.recordRun, Interrupted: x.discardRun}
 	s.searches = append(s.searches, x)
 	s.allRuns = append(s.allRuns, x.placeholder)
 	return x, x.Load()
@@ -165,12 +168,14 @@ func (x *search) prepare(ctx context.Context, until time.Time) bool {
 // maxSearchErrors is the [campaign.Campaign.MaxErrors] of searches and replays.
 const maxSearchErrors = 10
 
-// run searches until a deadline, and follows up the new failures of the system.
-func (x *search) run(ctx context.Context, until time.Time) (err error) {
+// run searches until a deadline, and follows up the new failures of the system under the context
+// beside; see [campaign.Split].
+func (x *search) run(ctx, beside context.Context, until time.Time) (err error) {
 	s := x.night
 	defer x.updateEntries()
+	x.until = until
 	if !x.prepare(ctx, until) {
-		x.followUp(ctx, until)
+		x.finishFollowUps(beside)
 		return nil
 	}
 	x.began, x.lastSave = time.Now(), time.Now()
@@ -183,14 +188,19 @@ func (x *search) run(ctx context.Context, until time.Time) (err error) {
 		render.Printable(x.System), time.Until(until).Round(time.Second),
 		phrase.Count(s.opts.SearchJobs, "cluster"), x.Space.Base.Seed)
 	for more := true; more; { // search again if time is left after shrinking and bisecting
-		x.setReserve()
+		x.hasNews = true
+		x.Poll = func() {
+			s.pollControls()
+			x.advanceFollowUps(beside)
+		}
 		x.setup = s.searchSetup(x.Space)
 		err = x.Run(ctx)
 		x.setup = ledger.SearchSetup{}
 		if campaign.DiskFull(err) {
+			x.abandonFollowUps(beside)
 			break
 		}
-		more = x.followUp(ctx, until) && err == nil && !s.failedFast()
+		more = x.finishFollowUps(beside) && err == nil && !s.failedFast()
 	}
 	for _, text := range x.Effects.Missing() {
 		s.addNote("in the search of %s, %s", x.System, text)
@@ -216,6 +226,7 @@ const saveInterval = 30 * time.Second
 
 func (x *search) recordRun(r explore.Run) {
 	x.addPhases(r.Result)
+	x.hasNews = x.hasNews || r.Keep || r.FoundFailure != nil
 	stderr := x.night.env.Stderr
 	if r.RefusedSettings != "" && !slices.Contains(x.refusedSettings, r.RefusedSettings) {
 		x.refusedSettings = append(x.refusedSettings, r.RefusedSettings)
@@ -233,7 +244,7 @@ func (x *search) recordRun(r explore.Run) {
 		r.Row.Variants = variantsOf(r.Result.Evidence())
 	}
 	if r.EndedBy.IsZero() || r.Row.Outcome != failure.Valid { // a run that ended early is no pass
-		r.Row.SearchSetup = x.setup
+		r.Row.SearchSetup = x.setup.Without(r.Avoided)
 	}
 	x.addRow(x.placeholder.Group, r.Row, r.Keep)
 	x.recordStartedSettings()
@@ -242,7 +253,6 @@ func (x *search) recordRun(r explore.Run) {
 		x.lastSave = time.Now()
 	}
 	if saveIsDue || r.Keep {
-		x.setReserve()
 		x.night.saveProgress()
 	}
 }

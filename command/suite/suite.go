@@ -45,6 +45,9 @@ type suite struct {
 	replayers []*search
 	// controlSetups has the setups whose controls this shard runs.
 	controlSetups []controlSetup
+	controls      controlRuns
+	// beside is the share of the machine for controls and follow-ups while the searches run.
+	beside *campaign.Share
 	// file is the parsed suite file. It is nil for [Explore].
 	file *suiteFile
 
@@ -198,7 +201,8 @@ func (s *suite) runAll(ctx context.Context) (err error) {
 	matrix := slices.DeleteFunc(slices.Clone(s.todo), isRegression)
 	if len(s.searches) == 0 {
 		until := s.deadline()
-		err = errors.Join(s.runControls(ctx), s.runRegressionsAndPlans(ctx, s.opts.Jobs, until))
+		s.beginControls(ctx, splitDeadline(until, 4))
+		err = errors.Join(s.endControls(), s.runRegressionsAndPlans(ctx, s.opts.Jobs, until))
 		if !campaign.IsFatal(err) {
 			err = errors.Join(err, s.runMatrix(ctx, matrix, until))
 		}
@@ -208,19 +212,29 @@ func (s *suite) runAll(ctx context.Context) (err error) {
 		return err
 	}
 	err = s.runBeforeSearch(ctx, matrix, s.began.Add(s.opts.Budget/2))
+	if campaign.IsFatal(err) {
+		return err
+	}
+	searchShare, besideShare := campaign.Split(s.opts.SearchJobs)
+	s.beside = besideShare
+	s.beside.SetPart(usualPart)
+	searchCtx, beside := searchShare.Context(ctx), besideShare.Context(ctx)
+	s.beginControls(beside, s.deadline())
 	for i, x := range s.searches {
 		if !campaign.IsFatal(err) {
-			err = errors.Join(err, x.run(ctx, splitDeadline(s.deadline(), len(s.searches)-i)))
+			err = errors.Join(err,
+				x.run(searchCtx, beside, splitDeadline(s.deadline(), len(s.searches)-i)))
 		}
 	}
-	return err
+	if campaign.IsFatal(err) || s.failedFast() {
+		s.controls.cancel()
+	}
+	return errors.Join(err, s.endControls())
 }
 
-// runBeforeSearch runs the controls, then the regression files and saved plans, and then the
-// matrix. Each stage leaves at least half of the remaining time to the later stages, if they need
-// it.
+// runBeforeSearch runs the regression files and saved plans, and then the matrix. The first leave
+// at least half of the time to the matrix, if it needs that.
 func (s *suite) runBeforeSearch(ctx context.Context, matrix []*suiteRun, until time.Time) error {
-	controlsErr := s.runControls(ctx)
 	var matrixTime time.Duration
 	for _, r := range matrix {
 		matrixTime += 2 * s.expectedDuration(r) / time.Duration(s.opts.Jobs) // estimates are rough
@@ -230,7 +244,7 @@ func (s *suite) runBeforeSearch(ctx context.Context, matrix []*suiteRun, until t
 	if err == nil {
 		err = s.runMatrix(ctx, matrix, until)
 	}
-	return errors.Join(controlsErr, err)
+	return err
 }
 
 // runMatrix makes the runs of the matrix that fit before until. It returns only fatal errors, see

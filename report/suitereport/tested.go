@@ -21,6 +21,7 @@ const (
 	labelRuledOut        = "ruled out"
 	labelHappened        = "happened"
 	labelAvailability    = "availability"
+	labelAvoided         = "avoided"
 	labelSuspicious      = "suspicious"
 	labelNeverHappened   = "never happened"
 	labelNotObservable   = "could not be seen"
@@ -42,7 +43,7 @@ func (s *Suite) testedFacts(verdict failure.Outcome, brief bool) (facts []render
 	for _, system := range systems {
 		sum := s.sumTested(system)
 		systemFacts := slices.Concat(sum.facts(), sum.service.facts(), s.controlFacts(system),
-			[]render.Fact{{labelBuild, sum.build}})
+			[]render.Fact{{labelBuild, sum.build}, {labelAvoided, s.describeAvoided(system)}})
 		if verdict != failure.Invalid && verdict != failure.Failed {
 			systemFacts = append(systemFacts, s.ruledOutFacts(system)...)
 		}
@@ -54,7 +55,8 @@ func (s *Suite) testedFacts(verdict failure.Outcome, brief bool) (facts []render
 		}
 	}
 	for _, label := range []string{labelBuild, labelRuledOut, labelControlsNoticed, labelHappened,
-		labelAvailability, labelSuspicious, labelNeverHappened, labelNotObservable, labelNotChecked} {
+		labelAvailability, labelSuspicious, labelAvoided, labelNeverHappened, labelNotObservable,
+		labelNotChecked} {
 		for _, r := range byLabel[label] {
 			if names := render.List(r.Names); len(systems) > 1 && names != "" {
 				r.Why = names + ": " + r.Why
@@ -76,12 +78,33 @@ func groupTestedFacts(facts []render.Fact) []factGroup {
 	groups := []factGroup{{Title: "What this night tested"}, {Title: "What this night did not test"}}
 	for _, f := range facts {
 		g := &groups[0]
-		if f.Name == labelNeverHappened || f.Name == labelNotObservable || f.Name == labelNotChecked {
+		if slices.Contains([]string{labelAvoided, labelNeverHappened, labelNotObservable,
+			labelNotChecked}, f.Name) {
 			g = &groups[1]
 		}
 		g.Facts = append(g.Facts, f)
 	}
 	return slices.DeleteFunc(groups, func(g factGroup) bool { return len(g.Facts) == 0 })
+}
+
+// describeAvoided says which writes and faults the search of a system steered away from, if any.
+func (s *Suite) describeAvoided(system string) string {
+	runs := map[string]int{}
+	for i := range s.Runs {
+		for _, name := range s.Runs[i].Avoided {
+			if s.Runs[i].System == system {
+				runs[name]++
+			}
+		}
+	}
+	var counts []string
+	for _, name := range collect.SortedKeys(runs) {
+		counts = append(counts, name+" in "+phrase.Count(runs[name], "run"))
+	}
+	if counts == nil {
+		return ""
+	}
+	return render.List(counts) + ", since frequent failures need them"
 }
 
 // ruledOutFacts says which bugs the searches of a system would have found if they existed. It

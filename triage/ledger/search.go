@@ -2,6 +2,7 @@ package ledger
 
 import (
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/finding/cause"
@@ -16,6 +17,15 @@ type SearchSetup struct {
 	// Digest does not depend on the build or the seed. Budget limits the length of a run.
 	Digest string        `json:"digest"`
 	Budget time.Duration `json:"budget_ns"`
+}
+
+// Without returns the setup of the runs that avoided some writes and faults. They are evidence only
+// for runs that avoided the same.
+func (s SearchSetup) Without(avoided []string) SearchSetup {
+	if s.Digest != "" && len(avoided) > 0 {
+		s.Digest += " without " + strings.Join(avoided, ", ")
+	}
+	return s
 }
 
 // Covers reports whether a search can show what an earlier search has shown.

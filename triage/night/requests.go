@@ -50,6 +50,9 @@ func (s *Results) Requests() (sums []Request) {
 			continue
 		}
 		for _, q := range r.Requests {
+			if q.Evidence == 0 && len(r.Avoided) > 0 { // what was avoided may be the reason
+				q.Tried = 0
+			}
 			key := Request{System: r.System, Name: q.Name, Read: q.Read}
 			sum := collect.FindOrAdd(&sums, key, key.isSame)
 			sum.Tried, sum.RunsTried = sum.Tried+q.Tried, sum.RunsTried+min(q.Tried, 1)

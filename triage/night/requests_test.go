@@ -112,3 +112,13 @@ func TestChanceRarelyLosesEvidence(t *testing.T) {
 		t.Errorf("%d false alarms in %d nights", alarms, nights)
 	}
 }
+
+func TestSteeringLosesNoEvidence(t *testing.T) {
+	s := nightAfter(nightAfter(nil, submits(20, 20, 50)...), submits(20, 0, 50)...)
+	for i := range s.Runs {
+		s.Runs[i].Avoided = []string{"create-queue"}
+	}
+	if got := s.Judge(); got != failure.Valid {
+		t.Errorf("the night is %s: %q", got, s.Doubts())
+	}
+}

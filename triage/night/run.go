@@ -33,6 +33,9 @@ type Run struct {
 	// SearchSetup is set if the run counts for the failure rate of its search. A valid run that ended
 	// early does not.
 	SearchSetup ledger.SearchSetup `json:"search_setup,omitzero"`
+	// Avoided names the writes and faults that the search left out of the run, since frequent failures
+	// need them.
+	Avoided []string `json:"avoided,omitempty"`
 	// Attached reports that the run tests a cluster that was already running.
 	Attached bool `json:"attached,omitempty"`
 	// PlanOf is the [SavedPlan.Failure] of the plan that the run repeated, if any.

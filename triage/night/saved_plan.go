@@ -30,9 +30,13 @@ type SavedPlan struct {
 	Link string `json:"link,omitempty"`
 	// Shrunk is false if the plan is that of the run which showed the failure.
 	Shrunk bool `json:"shrunk"`
-	// Unfinished reports that the plan is not shrunk, and that its night had little time left for
-	// shrinking. A later night tries again.
+	// Unfinished reports that shrinking ran out of time. A later night goes on with it.
 	Unfinished bool `json:"unfinished,omitempty"`
+	// Story is the text of a shrunk story. Writes and Faults are what a shrunk plan needs, as far as
+	// that is known.
+	Story  string       `json:"story,omitempty"`
+	Writes cause.Writes `json:"writes,omitempty"`
+	Faults []string     `json:"faults,omitempty"`
 	// The plan failed in ReplaysFailed of Replays new runs when it was saved.
 	ReplaysFailed int `json:"replays_failed"`
 	Replays       int `json:"replays"`

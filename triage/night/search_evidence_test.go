@@ -50,6 +50,8 @@ func TestOnlyTheSameSearchIsEvidenceOfAFix(t *testing.T) {
 		{"the budget is larger", 300, func(r *Run) { r.SearchSetup.Budget *= 2 }, true},
 		{"the budget is smaller", 300, func(r *Run) { r.SearchSetup.Budget /= 2 }, false},
 		{"the settings differ", 300, func(r *Run) { r.SearchSetup.Digest = "other" }, false},
+		{"the runs were steered", 300,
+			func(r *Run) { r.SearchSetup = r.SearchSetup.Without([]string{"kill"}) }, false},
 		{"the system differs", 300, func(r *Run) { r.System = "other" }, false},
 		{"the build is the same", 300, func(r *Run) { r.Inputs[0].Digest = "build 1" }, false},
 		{"the runs were cut", 300, func(r *Run) { r.Cut = true }, false},
