@@ -17,12 +17,56 @@ import (
 )
 
 // listedFailure is a failure, with the methods that describe it in reports.
-type listedFailure struct{ night.Failure }
+type listedFailure struct {
+	night.Failure
+	// Others are listed below it, since they probably have the same cause; see [byBug].
+	Others []listedFailure
+}
+
+// byBug returns one entry for each [night.Bug] among the failures.
+func byBug(failures []listedFailure) (entries []listedFailure) {
+	var all []night.Failure
+	for _, f := range failures {
+		all = append(all, f.Failure)
+	}
+	for _, b := range night.Bugs(all) {
+		entry := listedFailure{Failure: b.Failure}
+		for _, f := range b.Others {
+			entry.Others = append(entry.Others, listedFailure{Failure: f})
+		}
+		entries = append(entries, entry)
+	}
+	return entries
+}
+
+// otherNames names f.Others in a sentence, or returns "".
+func (f *listedFailure) otherNames() string {
+	var names []string
+	for _, other := range f.Others {
+		names = append(names, other.DisplayName())
+	}
+	return render.Prefixed("Probably the same bug: ", strings.Join(names, "; "))
+}
+
+// maxStoryLines bounds the stories that a summary shows.
+const maxStoryLines = 20
+
+// Story returns the lines of the failure's story, if that is short and has failed in a replay.
+func (f *listedFailure) Story() (lines []string) {
+	p := f.openPlan()
+	if p == nil || p.ReplaysFailed == 0 || strings.Count(p.Story, "\n") > maxStoryLines {
+		return nil
+	}
+	for line := range strings.Lines(p.Story) {
+		lines = append(lines, render.OneLine(strings.TrimSpace(line)))
+	}
+	return lines
+}
 
 // listedFailures returns the [night.Results.Failures].
 func (s *Suite) listedFailures() (all []listedFailure) {
 	for _, f := range s.Failures() {
-		all = append(all, listedFailure{f})
+		all = append(all, listedFailure{Failure: f})
 	}
 	return all
 }

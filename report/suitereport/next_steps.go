@@ -25,9 +25,12 @@ func (s *Suite) headline(verdict failure.Outcome) string {
 	}
 	found, states := s.Found(), map[night.State]int{}
 	for i := range found {
-		states[new(listedFailure{found[i]}).shownState()]++
+		states[new(listedFailure{Failure: found[i]}).shownState()]++
 	}
 	runs := " in " + s.Counts().String()
+	if bugs := len(night.Bugs(found)); bugs < len(found) {
+		runs = " (probably " + phrase.Count(bugs, "bug") + ")" + runs
+	}
 	// failures is at least 1, so that the first two cases do not match a night without failures.
 	switch failures := max(len(found), 1); {
 	case states[night.New] == failures:
@@ -54,7 +57,7 @@ func (s *Suite) headline(verdict failure.Outcome) string {
 func (s *Suite) namesLine() string {
 	const maxNamed = 5
 	var all, news []string
-	for _, f := range s.Found() {
+	for _, f := range night.Bugs(s.Found()) {
 		all = append(all, f.DisplayName())
 		if f.State == night.New {
 			news = append(news, f.DisplayName())
@@ -70,23 +73,29 @@ func (s *Suite) namesLine() string {
 	return render.Prefixed(label, strings.Join(names, "; "))
 }
 
-// actionableFailures returns the failures that somebody must act on, the worst first.
+// actionableFailures returns the failures that somebody must act on, [byBug] and the worst first.
 func (s *Suite) actionableFailures() []listedFailure {
-	return slices.DeleteFunc(s.openFailures(), func(f listedFailure) bool { return f.toDo() == "" })
+	return byBug(slices.DeleteFunc(s.openFailures(),
+		func(f listedFailure) bool { return !f.needsAction() }))
 }
 
 // acceptedFailures returns tonight's failures that known issues explain in full.
 func (s *Suite) acceptedFailures() []listedFailure {
-	return slices.DeleteFunc(s.openFailures(), func(f listedFailure) bool { return f.toDo() != "" })
+	return slices.DeleteFunc(s.openFailures(), func(f listedFailure) bool { return f.needsAction() })
 }
 
-// toDo says what to do about a failure. It is empty if nothing is needed.
-func (f *listedFailure) toDo() string {
+// needsAction reports whether somebody must act on a failure.
+func (f *listedFailure) needsAction() bool {
 	isAccepted := f.Known != "" && len(f.Details().NewSymptoms) == 0
+	return f.IsUnresolved() || len(f.Runs) > 0 && !isAccepted
+}
+
+// toDo says what to do about a failure. It is empty if nothing is needed, and for a bug to fix.
+func (f *listedFailure) toDo() string {
 	switch {
 	case f.IsUnresolved():
 		return f.advice()
-	case len(f.Runs) == 0, isAccepted:
+	case !f.needsAction():
 		return ""
 	case f.Known != "":
 		return "check whether the new finding of this known issue is a second bug"
@@ -95,7 +104,7 @@ func (f *listedFailure) toDo() string {
 	case f.Outcome == failure.Unknown:
 		return "remove the cause, so that these runs get a verdict"
 	}
-	return "replay the run to reproduce the bug, and fix it"
+	return ""
 }
 
 // setupChange is a change that the user must make to the test setup before a night can pass.

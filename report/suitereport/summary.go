@@ -97,22 +97,30 @@ func (b *markdownWriter) heading(text string) { b.WriteString("#### " + text + "
 
 // nextSteps writes a numbered list of what to do, the most urgent step first.
 func (b *markdownWriter) nextSteps(s *Suite) {
-	var steps [][]string
-	for _, f := range s.actionableFailures() {
-		steps = append(steps, []string{f.qualifiedName(), sentence(f.toDo())})
-	}
-	for _, c := range s.setupChanges() {
-		steps = append(steps, slices.Concat([]string{sentence(c.ToDo)}, c.Why, c.Accept))
-	}
-	if len(steps) == 0 {
+	failures, changes := s.actionableFailures(), s.setupChanges()
+	if len(failures)+len(changes) == 0 {
 		return
 	}
 	b.heading("What to do next")
-	for i, lines := range steps {
-		b.line(fmt.Sprintf("%3d. ", i+1), lines[0])
-		for _, text := range lines[1:] {
-			b.line("     - ", text)
+	number := 0
+	step := func(title string, details ...string) {
+		number++
+		b.line(fmt.Sprintf("%3d. ", number), title)
+		for _, text := range details {
+			if text != "" {
+				b.line("     - ", text)
+			}
 		}
+	}
+	for _, f := range failures {
+		step(f.qualifiedName(), sentence(cmp.Or(f.toDo(), f.Details().Example.Headline, f.Facts())),
+			f.otherNames())
+		if story := f.Story(); story != nil {
+			b.WriteString("\n" + render.FencedLines(story, "yaml", "     ") + "\n")
+		}
+	}
+	for _, c := range changes {
+		step(sentence(c.ToDo), slices.Concat(c.Why, c.Accept)...)
 	}
 	b.WriteString("\n")
 }

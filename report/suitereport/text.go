@@ -50,7 +50,7 @@ func (b *textWriter) suite(s *Suite) {
 	verdict := s.Judge()
 	b.line("")
 	b.line(s.title(verdict))
-	b.failures(s.listedFailures())
+	b.failures(byBug(s.listedFailures()))
 	var reasons []string
 	for _, c := range s.setupChanges() {
 		b.paragraph("to do", sentence(c.ToDo), unlimited)
@@ -117,7 +117,7 @@ func (b *textWriter) list(label string, texts []string) {
 func (b *textWriter) failures(all []listedFailure) {
 	var urgent, others []listedFailure
 	for _, f := range all {
-		if f.toDo() != "" {
+		if f.needsAction() {
 			urgent = append(urgent, f)
 		} else {
 			others = append(others, f)
@@ -138,9 +138,9 @@ func (b *textWriter) failures(all []listedFailure) {
 		}
 		switch {
 		case i >= named:
-			omitted[f.Label()]++
+			omitted[f.Label()] += 1 + len(f.Others)
 		case i >= described:
-			b.heading(&f, name, max(b.detail-1, 1))
+			b.heading(&f, name+render.FormatNonZero(len(f.Others), " (and %d more)"), max(b.detail-1, 1))
 		default:
 			b.failure(&f, name)
 		}
@@ -154,6 +154,7 @@ func (b *textWriter) failure(f *listedFailure, name string) {
 	// The name and the headline explain the failure, so they are never cut.
 	b.heading(f, name, max(b.detail, 1+(len(name)+rateColumns)/b.usableColumns()))
 	b.paragraph("", f.Details().Example.Headline, unlimited)
+	b.paragraph("", f.otherNames(), b.detail)
 	b.paragraph("", render.Prefixed("To do: ", f.advice()), unlimited)
 	b.command(f.reproduceCommand())
 	if b.detail == unlimited || f.reproduceCommand().Value == "" || f.needsLongProof() {
@@ -191,7 +192,7 @@ func (b *textWriter) tested(facts []render.Fact, verdict failure.Outcome) {
 		switch f.Name {
 		case labelNotChecked, labelAvailability:
 			b.paragraph(f.Name, f.Value, unlimited)
-		case labelBuild, labelSuspicious:
+		case labelBuild, labelSuspicious, labelAvoided:
 			b.paragraph(f.Name, f.Value, b.detail)
 		default: // these facts say how thorough the night was, which matters only if it found no bug
 			if verdict != failure.Invalid {
