@@ -125,11 +125,7 @@ type finishedJob struct {
 func (c *Campaign) Run(ctx context.Context, next func() (*Job, error)) (err error) {
 	ctx, cancel := WithBudget(ctx, c.Until)
 	defer cancel()
-	do, failing := c.do, &failingRuns{}
-	if do == nil {
-		do = run.Do
-	}
-	slots := c.join(ctx)
+	do, failing, slots := c.runner(), &failingRuns{}, c.join(ctx)
 	defer slots.leave()
 	results, undelivered := make(chan finishedJob), map[int]finishedJob{}
 	begun, delivered, errorsInARow := 0, 0, 0
@@ -153,7 +149,7 @@ func (c *Campaign) Run(ctx context.Context, next func() (*Job, error)) (err erro
 			if q.InMemory() {
 				slots.runsInMemory()
 			}
-			go func() { results <- finishedJob{n, job, slots.gauge.watch(ctx, q, withProgress(do))} }()
+			go func() { results <- finishedJob{n, job, slots.gauge.watch(ctx, q, do)} }()
 		}
 		var stopped <-chan struct{}
 		if lacksSlot {
@@ -195,6 +191,14 @@ func (c *Campaign) Run(ctx context.Context, next func() (*Job, error)) (err erro
 			delete(undelivered, delivered)
 		}
 	}
+}
+
+// runner returns the function that makes a run.
+func (c *Campaign) runner() runFunc {
+	if c.do == nil {
+		return withProgress(run.Do)
+	}
+	return withProgress(c.do)
 }
 
 // IsFatal reports whether no run may follow a run with this failure: a disk is full, or a running

@@ -102,7 +102,7 @@ func (u *slotUser) take() bool {
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	now := time.Now()
-	comesFirst := func(other *slotUser) bool { return other.isWaiting && other.load(now) < u.load(now) }
+	comesFirst := func(o *slotUser) bool { return o.isWaiting && o.load(now) < u.load(now) }
 	u.isWaiting = u.running >= u.atOnce || u.processRuns >= u.capacity ||
 		slices.ContainsFunc(u.users, comesFirst)
 	if !u.isWaiting {

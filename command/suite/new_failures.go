@@ -172,8 +172,8 @@ func (x *search) entryFor(f night.Failure, fields []string) string {
 }
 
 // planPath returns the path for the regression file of a failure that the run in dir shows. The
-// name has a hash, so that a copy of the file never replaces the file of an earlier bug. The hash is
-// varied if a renamed failure has that name, or a replayed plan, which may be the better one.
+// name has a hash, so that a copy of the file never replaces the file of an earlier bug. The hash
+// is varied if a renamed failure has that name, or a replayed plan, which may be the better one.
 func (s *suite) planPath(system string, title cause.ID, dir string) string {
 	for key := system + title.String() + dir; ; key += "+" {
 		sum := sha256.Sum256([]byte(key))
