@@ -68,13 +68,13 @@ func testLimits(t *testing.T, cfg Config) {
 		t.Errorf("n1 uses 200 MiB again: got %q", got)
 	}
 	// A node may become a spare before its limit is removed.
-	must(t, h.Limit(t.Context(), cluster.Limits{Memory: 64 << 20}))
+	must(t, h.Limit(t.Context(), cluster.Limits{Memory: 512 << 20}))
 	must(t, h.Wipe(t.Context()))
 	must(t, h.Limit(t.Context(), cluster.Limits{}))
 	must(t, h.Join(t.Context(), spec.System.Command(c.Nodes()[0], c.Nodes())))
 	awaitBoot(t, spec, "n1", 1)
-	eventually(t, "it uses 200 MiB as a new member", func() error {
-		if got := sendCommand(t, c, c.Nodes()[0], "use 200"); got != "used" {
+	eventually(t, "it uses 600 MiB as a new member", func() error {
+		if got := sendCommand(t, c, c.Nodes()[0], "use 600"); got != "used" {
 			return fmt.Errorf("got %q", got)
 		}
 		return nil
