@@ -56,7 +56,8 @@ func (q Request) addProofs(res Result) {
 	for _, f := range res.Report.Failures {
 		for _, p := range f.Problems {
 			if c := class.Class(p.Class); c == class.ResponsesDiffer || c == class.StateChanged {
-				q.Proofs.Add(p.Message, p.Fields.Paths(), p.Known != "")
+				q.Proofs.Add(api.Proof{Read: p.Message, KnownAs: p.Known, Fields: p.Fields.Paths(),
+					Writes: p.Sent.Names()})
 			}
 		}
 	}

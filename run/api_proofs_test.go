@@ -41,7 +41,8 @@ func TestOnlyTheFirstRunWaitsForADifferenceToLast(t *testing.T) {
 		res := runWithProofs(t, differingOnN3(c.read), 1, proofs)
 		found := resultNamed(res, api.SameResponses).Findings
 		if len(found) == 0 || strings.Contains(found[0].Text, "waited less") != c.isRepeat ||
-			strings.Contains(found[0].Text, "still did after 2") == c.isRepeat {
+			strings.Contains(found[0].Text, "still did after 2") == c.isRepeat ||
+			strings.Contains(found[0].Text, "still did after 0") {
 			t.Fatalf("run %d: got %+v", i+1, found)
 		}
 		if got := checkFile(t, filepath.Join(res.Dir, store.HistoryFile)); got.Validity != check.Invalid {
@@ -54,22 +55,29 @@ func TestALagThatWasSeenIsNoRepeatOfADifference(t *testing.T) {
 	for seed := range uint64(4) {
 		proofs, lag := &api.Proofs{}, time.Duration(2+3*seed)*time.Second
 		runWithProofs(t, lagging(lag), seed, proofs)
-		if _, isProved := proofs.Wait("last", []string{"."}, 0); isProved {
+		if _, isProved := proofs.Wait("last", []string{"."}, nil, 0); isProved {
 			t.Errorf("a lag of %v has proved a difference", lag)
 		}
-		proofs.Add("last", nil, false)
+		proofs.Add(api.Proof{Read: "last"})
 		if res := runWithProofs(t, lagging(lag), seed+10, proofs); res.Verdict != check.Valid {
 			t.Errorf("a lag of %v: got %v: %s", lag, res.Verdict, res.Report.Why)
 		}
 	}
 }
 
-func TestAKnownIssueProvesOnlyItsFields(t *testing.T) {
+func TestAKnownIssueProvesOnlyWhatItCovers(t *testing.T) {
 	proofs := &api.Proofs{}
-	proofs.Add("jobs", []string{"state"}, true)
-	for fields, want := range map[string]bool{"state": true, "state owner": false} {
-		if _, got := proofs.Wait("jobs", strings.Fields(fields), 0); got != want {
-			t.Errorf("%s: got %v", fields, got)
+	for _, writes := range []string{"claim finish", "claim submit"} {
+		proofs.Add(api.Proof{Read: "jobs", KnownAs: "stuck", Fields: []string{"state"},
+			Writes: strings.Fields(writes)})
+	}
+	for _, c := range []struct {
+		fields, sent string
+		want         bool
+	}{{"state", "claim", true}, {"state owner", "claim", false}, {"state", "finish submit", false}} {
+		_, got := proofs.Wait("jobs", strings.Fields(c.fields), strings.Fields(c.sent), 0)
+		if got != c.want {
+			t.Errorf("%s after %s: got %v", c.fields, c.sent, got)
 		}
 	}
 }

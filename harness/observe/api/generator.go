@@ -75,6 +75,9 @@ func (g *Generator) Chooses(name string) bool {
 		slices.ContainsFunc(g.writes, func(t *Template) bool { return t.Name == name })
 }
 
+// Sent returns the names of the requests that have been sent, in any order.
+func (g *Generator) Sent() []string { return slices.Collect(maps.Keys(g.refusals)) }
+
 // Next returns the next operation.
 func (g *Generator) Next() history.Op {
 	if g.OnlyReads {

@@ -17,28 +17,34 @@ const lagMargin = 4
 //
 // The zero value is ready for use, also by concurrent runs. A nil Proofs remembers nothing.
 type Proofs struct {
-	mu     sync.Mutex          // guards the fields below
-	reads  []string            // those in which any field counts as proved
-	fields map[string][]string // by read
-	lag    time.Duration
+	mu  sync.Mutex // guards the fields below
+	all []Proof
+	lag time.Duration
 }
 
-// Add records that a run had a finding in some fields of a read. A difference in other fields is
-// the same failure, and counts as proved too, unless a known issue has accepted the finding: other
-// fields would then turn a night red.
-func (p *Proofs) Add(read string, fields []string, isKnown bool) {
+// Proof is a finding in a read. Any other difference in that read is the same failure, and counts
+// as proved too, unless a known issue has accepted the finding: a difference that the issue does not
+// cover would then turn a night red.
+type Proof struct {
+	Read string
+	// KnownAs names the known issue, if any. It surely covers a difference in some of Fields that
+	// follows all of Writes.
+	KnownAs        string
+	Fields, Writes []string
+}
+
+// Add records a finding.
+func (p *Proofs) Add(found Proof) {
 	if p == nil {
 		return
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if !isKnown {
-		p.reads = collect.AppendUnique(p.reads, read)
-	}
-	if p.fields == nil {
-		p.fields = map[string][]string{}
-	}
-	p.fields[read] = collect.AppendUnique(p.fields[read], fields...)
+	kept := collect.FindOrAdd(&p.all, found,
+		func(o Proof) bool { return o.Read == found.Read && o.KnownAs == found.KnownAs })
+	kept.Fields = collect.AppendUnique(kept.Fields, found.Fields...)
+	kept.Writes = slices.DeleteFunc(kept.Writes,
+		func(write string) bool { return !slices.Contains(found.Writes, write) })
 }
 
 // AddLag records that replies which differed came to agree after the time lag.
@@ -58,19 +64,21 @@ func (p *Proofs) HasFailed(read string) bool {
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return slices.Contains(p.reads, read)
+	return slices.ContainsFunc(p.all, func(o Proof) bool { return o.Read == read && o.KnownAs == "" })
 }
 
-// Wait returns how long a difference in some fields of a read must last, which is at least
-// shortest. ok is false unless the difference is proved.
+// Wait returns how long a difference in some fields of a read must last after the requests in sent,
+// which is at least shortest. ok is false unless the difference is proved.
 func (p *Proofs) Wait(
-	read string, fields []string, shortest time.Duration,
+	read string, fields, sent []string, shortest time.Duration,
 ) (_ time.Duration, ok bool) {
 	if p == nil {
 		return 0, false
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	ok = slices.Contains(p.reads, read) || collect.ContainsAll(p.fields[read], fields)
-	return max(shortest, lagMargin*p.lag), ok
+	return max(shortest, lagMargin*p.lag), slices.ContainsFunc(p.all, func(o Proof) bool {
+		isCovered := collect.ContainsAll(o.Fields, fields) && collect.ContainsAll(sent, o.Writes)
+		return o.Read == read && (o.KnownAs == "" || isCovered)
+	})
 }

@@ -89,7 +89,7 @@ func (c *requests) updateQuietTime(reads []*repeatedRead, followsWrites bool) {
 	q := &c.quiet
 	q.wasWatched = q.wasWatched || followsWrites && q.suspects != nil
 	for _, read := range reads {
-		_, isProved := c.Proofs.Wait(read.Name, read.Across.Fields, 0)
+		_, isProved := c.Proofs.Wait(read.Name, read.Across.Fields, c.API.Sent(), 0)
 		switch {
 		case !read.isDecided:
 		case read.Drift > q.settle:

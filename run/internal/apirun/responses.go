@@ -122,14 +122,9 @@ const noticeableWait = 2 * time.Second
 func (c *requests) stallLimit() time.Duration {
 	limit := timing.StallLimit(c.Times.RecoveryLimit)
 	if c.IsTrial {
-		return min(limit, c.shortestWait())
+		return min(limit, cmp.Or(c.System.ElectionTimeout, time.Second))
 	}
 	return limit
-}
-
-// shortestWait returns how long a difference must last if it needs no proof.
-func (c *requests) shortestWait() time.Duration {
-	return cmp.Or(c.System.ElectionTimeout, time.Second)
 }
 
 // readUntilStable repeats each read until two rounds in a row agree, or its replies have been wrong
@@ -228,7 +223,8 @@ func (c *requests) decide(read *repeatedRead, followsWrites bool) {
 	wait := c.watchTime(read, followsWrites)
 	read.IsRepeat, read.nextAt = false, 0
 	if !collect.ContainsAll(c.lasting[read.Name], fields) {
-		short, isProved := c.Proofs.Wait(read.Name, fields, c.shortestWait())
+		short, isProved := c.Proofs.Wait(read.Name, fields, c.API.Sent(),
+			max(c.System.ElectionTimeout, time.Second))
 		if isProved && !read.Errors.Differs() && short < c.stallLimit() {
 			wait = max(wait, short)
 			read.IsRepeat, read.nextAt = read.Unchanged >= wait, read.changedAt+short
