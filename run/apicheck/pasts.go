@@ -15,7 +15,7 @@ const maxPastFaults = 4
 
 // describePasts returns lines that say what the nodes had gone through before a checkpoint.
 func (t *table) describePasts(c *checkpoint, nodes []string) string {
-	return c.describeMilestones(timeline.New(t.in.History), t.in.Promises.Members) +
+	return c.describeMilestones(t.timeline(), t.in.Promises.Members) +
 		c.describeFaults(t.in.History, nodes)
 }
 

@@ -7,6 +7,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/observe/api"
+	"github.com/raftcheck/raftcheck/harness/timeline"
 	"github.com/raftcheck/raftcheck/harness/timing"
 	"github.com/raftcheck/raftcheck/internal/stdext/collect"
 )
@@ -16,6 +17,7 @@ import (
 type table struct {
 	*recording
 	in            *check.Input
+	timeline      func() *timeline.Timeline
 	writes, reads []request
 	changed       map[string]bool // by name, the reads that a write has changed
 	// lasting has, by read, the [api.Comparisons.OfNodes] that have lasted once.
@@ -68,6 +70,7 @@ func newTable(in *check.Input) (*table, error) {
 		return nil, err
 	}
 	t := &table{recording: rec, in: in, lasting: map[string][]string{}}
+	t.timeline = sync.OnceValue(func() *timeline.Timeline { return timeline.New(in.History) })
 	t.writes, t.reads = readRequests(in)
 	t.changed = t.changedReads()
 	for _, c := range t.checkpoints {
