@@ -8,9 +8,16 @@ import (
 	"github.com/raftcheck/raftcheck/harness/finding/cause"
 	"github.com/raftcheck/raftcheck/harness/observe/api"
 	"github.com/raftcheck/raftcheck/harness/sut/capability"
+	"github.com/raftcheck/raftcheck/nemesis"
 	"github.com/raftcheck/raftcheck/run/story"
 	"github.com/raftcheck/raftcheck/triage/failure"
 )
+
+// Follow makes the plan follow another failure of the saved run, which has another story.
+func (p *Plan) Follow(f Followed) {
+	p.Followed, p.Story = f, nemesis.Schedule{}
+	p.findStory()
+}
 
 // findStory sets p.Story to the story of the saved run: its writes, faults and checkpoints as a
 // list of steps without times; see package [story]. It sets none for a control, for a system that

@@ -77,7 +77,7 @@ func Shrink(
 		} else if err != nil {
 			return err
 		}
-		r.Followed = followed
+		r.Follow(followed)
 	}
 	timeLeft := time.Until(opts.Began.Add(opts.Budget))
 	if r != nil {
