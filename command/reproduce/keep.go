@@ -2,6 +2,7 @@ package reproduce
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
 	"io"
 	"iter"
@@ -32,6 +33,8 @@ type KeepOptions struct {
 	Reuse    ledger.ReuseCheck
 	// OtherRuns are the directories of further runs that showed the failure.
 	OtherRuns []string
+	// Draft is [Kept.Draft] of an earlier call for this failure.
+	Draft json.RawMessage
 	// OneIn says that one in this many runs of the search showed the failure. If no replay fails, the
 	// estimated failure rate of the plan is no higher than that.
 	OneIn int
@@ -58,6 +61,9 @@ type Kept struct {
 	Shrunk bool
 	// Unfinished reports that more time might give a better plan.
 	Unfinished bool
+	// Draft is a smaller story that no replay has judged yet, or nil. Trials can fail by chance, so its
+	// passes would prove no fix, and the file has the plan of the saved run.
+	Draft json.RawMessage
 	// Story, StoryRun and Needs are set if the plan is a shrunk story, see
 	// [campaign.Plan.ReplaysStory]. StoryRun is the directory of a run in which it failed, if there
 	// was time for one. Needs has the writes that it needs, if they are certain.
@@ -90,6 +96,7 @@ func Keep(ctx context.Context, env run.Env, runDir string, opts KeepOptions) (Ke
 	s := newPlanShrinker(&replay{Plan: plan, env: env, originalConfig: plan.Config}, opts.Until,
 		ShrinkOptions{Options: opts.Options, KeepAs: opts.Path, OutPlan: saved.Path(corePlanFile)})
 	s.movable, s.reuse, s.made, s.yield = true, opts.Reuse, opts.Made, opts.Yield
+	s.draft = opts.Draft
 	original := s.savedMeasurement()
 	original.sample.AddAll(opts.Replayed)
 	original.Rate = original.sample.Rate()
@@ -107,11 +114,6 @@ func Keep(ctx context.Context, env run.Env, runDir string, opts KeepOptions) (Ke
 				fmt.Sprintf("the replays of %s ended early: %v", runDir, err))})
 		}
 	}
-	hadNoTime := ctx.Err() != nil || s.mustYield() || !s.campaign.Fits(plan.Config.TimeLimit)
-	unfinished := s.outOfTime || hadNoTime && (m.asSaved || m.Failed == 0)
-	if !m.asSaved && !m.IsStory() { // another tournament would begin anew
-		unfinished = false
-	}
 	if original.Runs > 0 && !plan.OtherBuild {
 		rate := NewMeasured(plan.Evidence, original.sample.Target, original.Rate)
 		rate.Story = original.IsStory()
@@ -123,7 +125,7 @@ func Keep(ctx context.Context, env run.Env, runDir string, opts KeepOptions) (Ke
 		}
 	}
 	kept := Kept{Path: opts.Path, Replayed: m.Rate, Reuse: s.reuse, Shrunk: !m.asSaved,
-		Unfinished: unfinished}
+		Unfinished: s.isUnfinished(ctx, m), Draft: s.draft}
 	if kept.Shrunk {
 		kept.Faults = campaign.KindsOf(m.Steps())
 	}
@@ -137,6 +139,14 @@ func Keep(ctx context.Context, env run.Env, runDir string, opts KeepOptions) (Ke
 	}
 	kept.Rate = m.Rate
 	return kept, s.writeRegression(m)
+}
+
+// isUnfinished reports whether more time might give a better plan than m.
+func (s *planShrinker) isUnfinished(ctx context.Context, m measurement) bool {
+	if m.asSaved {
+		return s.outOfTime || ctx.Err() != nil || !s.mayTry(m.Config.TimeLimit)
+	}
+	return s.outOfTime && m.IsStory() // another tournament would begin anew
 }
 
 // savedMeasurement returns a measurement of the plan of the saved run, without runs.
@@ -186,8 +196,7 @@ func (s *planShrinker) measureAndShrink(
 		return *original, err
 	}
 	original.Plan = s.savedMeasurement().Plan // with the copy of the build
-	// A story that there was no time to replay is kept too, so that a later night can go on with it.
-	if shrunk := s.shrinkStory(ctx); shrunk.Failed > 0 || shrunk.IsStory() && shrunk.Runs == 0 {
+	if shrunk := s.shrinkStory(ctx); shrunk.Failed > 0 {
 		return shrunk, s.err
 	}
 	s.addRuns(ctx, original, func(begun int) bool { return s.needsFirstReplay(original, begun) })

@@ -2,6 +2,7 @@ package reproduce
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
 	"slices"
 	"time"
@@ -40,6 +41,7 @@ type planShrinker struct {
 	seed           uint64            // the seed of the latest run, which varies its timing
 	lastTournament *tournament       // the tournament that chose the plan
 	err            error             // the error that ends the search
+	draft          json.RawMessage   // see [Kept.Draft]
 	yield          func() bool       // see [KeepOptions.Yield]
 	made           func(explore.Run) // see [KeepOptions.Made]
 }

@@ -2,6 +2,7 @@ package reproduce
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
 	"math"
 	"path/filepath"
@@ -19,6 +20,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/timing"
 	"github.com/raftcheck/raftcheck/internal/host/cgroup"
 	"github.com/raftcheck/raftcheck/internal/stdext/collect"
+	"github.com/raftcheck/raftcheck/nemesis"
 	"github.com/raftcheck/raftcheck/run"
 	"github.com/raftcheck/raftcheck/run/apicheck"
 	"github.com/raftcheck/raftcheck/triage/failure"
@@ -27,10 +29,15 @@ import (
 // shrinkStory returns the smallest part of the saved run's story that shows the failure,
 // with its failure rate. It searches with trials, which are quick runs that can only suggest a
 // failure. The result has no plan if no trial has failed, and no failed run unless an ordinary run
-// has confirmed it.
+// has confirmed it. It begins with s.draft if there is one, and leaves there a story that no
+// ordinary run has judged.
 func (s *planShrinker) shrinkStory(ctx context.Context) (m measurement) {
 	if len(s.replay.Story.Steps) == 0 {
 		return m
+	}
+	whole := s.replay.Story
+	if draft := (nemesis.Schedule{}); json.Unmarshal(s.draft, &draft) == nil {
+		whole = draft
 	}
 	// Leave time for an ordinary run, which must see a difference persist to prove it.
 	proving := min(2*timing.StallLimit(s.replay.History.Header.RecoveryLimit), s.budget/2)
@@ -38,7 +45,7 @@ func (s *planShrinker) shrinkStory(ctx context.Context) (m measurement) {
 	// Each trial that fails makes the other trials obsolete, so more of them would only be slower.
 	trials.AtOnce = min(trials.AtOnce, int(math.Ceil(2*cgroup.CPUs())))
 	search := storySearch{planShrinker: s,
-		shrinker: shrink.OfStory(s.replay.Config, s.replay.Story, capability.Of(s.replay.System).API)}
+		shrinker: shrink.OfStory(s.replay.Config, whole, capability.Of(s.replay.System).API)}
 	s.recordError(ctx, trials.Run(ctx, func() (*campaign.Job, error) {
 		if search.lastTook == 0 && !s.campaign.Fits(s.budget*2/3) {
 			// No trial has failed in the first third of the budget. The failure may need several clients,
@@ -51,10 +58,15 @@ func (s *planShrinker) shrinkStory(ctx context.Context) (m measurement) {
 		return search.nextJob()
 	}))
 	best := search.shrinker.Best()
-	if best.Schedule == nil {
-		return m
+	if best.Schedule != nil {
+		m = s.measure(ctx, s.newMeasurement(best))
 	}
-	m = s.measure(ctx, s.newMeasurement(best))
+	switch {
+	case best.Schedule != nil && m.Runs == 0:
+		s.draft, _ = json.Marshal(best.Schedule) // its arguments are valid JSON, since they were sent
+	case m.Runs > 0 || !s.outOfTime:
+		s.draft = nil
+	}
 	if m.Failed == 0 {
 		return m
 	}

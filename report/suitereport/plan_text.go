@@ -142,6 +142,9 @@ func (p *listedPlan) DescribeFile() string {
 	if p.Shrunk {
 		return "a shrunk regression file, ready to commit"
 	}
+	if p.Draft != nil {
+		return "a regression file with the whole plan; the next night goes on shrinking it"
+	}
 	if p.Replays > 0 {
 		return "a regression file with the whole plan; it could not be shrunk in the time left"
 	}

@@ -2,6 +2,7 @@ package night
 
 import (
 	"cmp"
+	"encoding/json"
 	"slices"
 	"strconv"
 	"strings"
@@ -32,6 +33,8 @@ type SavedPlan struct {
 	Shrunk bool `json:"shrunk"`
 	// Unfinished reports that shrinking ran out of time. A later night goes on with it.
 	Unfinished bool `json:"unfinished,omitempty"`
+	// Draft is a smaller story that no replay has judged yet. Shrinking goes on from it.
+	Draft json.RawMessage `json:"draft,omitempty"`
 	// Story is the text of a shrunk story. Writes and Faults are what a shrunk plan needs, as far as
 	// that is known.
 	Story  string       `json:"story,omitempty"`
