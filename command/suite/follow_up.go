@@ -1,7 +1,6 @@
 package suite
 
 import (
-	"cmp"
 	"context"
 	"slices"
 
@@ -9,6 +8,7 @@ import (
 	"github.com/raftcheck/raftcheck/campaign/resultfiles"
 	"github.com/raftcheck/raftcheck/command/explore"
 	"github.com/raftcheck/raftcheck/command/reproduce"
+	"github.com/raftcheck/raftcheck/harness/finding/cause"
 	"github.com/raftcheck/raftcheck/triage/failure"
 	"github.com/raftcheck/raftcheck/triage/ledger"
 	"github.com/raftcheck/raftcheck/triage/night"
@@ -17,45 +17,27 @@ import (
 // newFailures returns the failures of the system that need a turn, among those of the night. The
 // failures that were shrunk least often come first, tonight or on earlier nights, so that a failure
 // that is hard to shrink cannot hold up the others. Then come the most frequent, since the search
-// can avoid a failure once it is shrunk. But one bug often shows in several reads, so a failure
-// comes last if it accompanies one that is shrunk before it.
+// can avoid a failure once it is shrunk. One bug often causes several failures, so the turn of one
+// counts for the others too.
 func (x *search) newFailures(failures []night.Failure) (all []night.Failure) {
-	s := x.night
-	var done []night.Failure
-	for _, f := range failures {
-		isOwn := f.System == x.System && s.hasMade(f.Dir)
-		if isOwn && f.NeedsBetterPlan() && !x.turnsOf[f.Title].areOver {
-			all = append(all, f)
-		} else if f.Known == "" {
-			done = append(done, f)
+	s, tries := x.night, map[cause.ID]int{}
+	failures = slices.DeleteFunc(slices.Clone(failures),
+		func(f night.Failure) bool { return f.System != x.System })
+	slices.SortStableFunc(failures, func(a, b night.Failure) int { return b.Shown - a.Shown })
+	for _, bug := range night.Bugs(failures) {
+		for i, f := range append([]night.Failure{bug.Failure}, bug.Others...) {
+			had := x.turnsOf[f.Title]
+			if !s.hasMade(f.Dir) || !f.NeedsBetterPlan() || had.areOver {
+				continue
+			}
+			if s.planOf(f).Replays > 0 && !had.isReplayed {
+				had.shrinking = 1 // on an earlier night
+			}
+			all, tries[f.Title] = append(all, f), had.shrinking+min(i, 1)
 		}
 	}
-	tries := func(f night.Failure) int {
-		if p := s.planOf(f); p.Replays > 0 && !x.turnsOf[f.Title].isReplayed {
-			return 1 // on an earlier night
-		}
-		return x.turnsOf[f.Title].shrinking
-	}
-	slices.SortStableFunc(all, func(a, b night.Failure) int {
-		return cmp.Or(cmp.Compare(tries(a), tries(b)), cmp.Compare(b.Shown, a.Shown))
-	})
-	return companionsLast(all, done)
-}
-
-// companionsLast moves the failures to the end that accompany an earlier one, or one of done.
-func companionsLast(all, done []night.Failure) []night.Failure {
-	var first, last []night.Failure
-	for _, f := range all {
-		accompanies := func(o night.Failure) bool {
-			return f.Accompanies(&o)
-		}
-		if slices.ContainsFunc(slices.Concat(done, first), accompanies) {
-			last = append(last, f)
-		} else {
-			first = append(first, f)
-		}
-	}
-	return append(first, last...)
+	slices.SortStableFunc(all, func(a, b night.Failure) int { return tries[a.Title] - tries[b.Title] })
+	return all
 }
 
 // improvePlan makes the result of a turn the plan of its failure, unless the saved plan is better.
@@ -69,7 +51,7 @@ func (x *search) improvePlan(ctx context.Context, t *turn) {
 	case isWorse && f.HasWorkingPlan():
 		s.recordPlanFile(kept.Path)
 		s.removePlanFile(kept.Path)
-		kept.Unfinished = kept.Unfinished && plan.Unfinished
+		kept.Unfinished = kept.Unfinished && (plan.Unfinished || kept.Draft != nil)
 	default:
 		plan = x.nameAfterWrites(f, kept, plan)
 		s.savePlan(ctx, plan, *f, kept, nil)
@@ -78,7 +60,7 @@ func (x *search) improvePlan(ctx context.Context, t *turn) {
 			runs = x.addStoryRun(runs, f.Dir, *plan)
 		}
 	}
-	plan.Unfinished = kept.Unfinished
+	plan.Unfinished, plan.Draft = kept.Unfinished, kept.Draft
 	if kept.Replayed.Runs > 0 {
 		s.markMeasured(f)
 	}
@@ -93,6 +75,14 @@ func (x *search) improvePlan(ctx context.Context, t *turn) {
 // of the failure, that run becomes f.Dir.
 func (x *search) followUpOptions(f *night.Failure) reproduce.KeepOptions {
 	runs := x.night.runsWith(f)
+	// Any other run would probably shrink to a story that the night has already.
+	unexplained := f.UnexplainedRuns(x.night.summary.Plans)
+	if preferred := slices.DeleteFunc(slices.Clone(runs),
+		func(dir string) bool { return !slices.Contains(unexplained, dir) }); len(preferred) > 0 {
+		if runs = preferred; !slices.Contains(runs, f.Dir) {
+			f.Dir = runs[0]
+		}
+	}
 	replayed := &explore.FoundFailure{}
 	for _, found := range x.Failures {
 		isOwn := found.Name() == f.Failure() && slices.Contains(runs, found.FirstRun.Dir)
@@ -102,7 +92,7 @@ func (x *search) followUpOptions(f *night.Failure) reproduce.KeepOptions {
 		}
 	}
 	opts := x.night.keepOptions(*f)
-	opts.Jobs = x.night.opts.SearchJobs
+	opts.Jobs, opts.Draft = x.night.opts.SearchJobs, x.night.planOf(*f).Draft
 	opts.Replayed, opts.Reuse = replayed.Replays, replayed.Reuse
 	opts.OtherRuns = slices.DeleteFunc(runs, func(dir string) bool { return dir == f.Dir })
 	return opts

@@ -12,11 +12,9 @@ import (
 
 	"github.com/spf13/pflag"
 
-	"github.com/raftcheck/raftcheck/harness/finding/cause"
 	"github.com/raftcheck/raftcheck/internal/testkit/testenv"
 	"github.com/raftcheck/raftcheck/run"
 	"github.com/raftcheck/raftcheck/run/cli/exit"
-	"github.com/raftcheck/raftcheck/triage/failure"
 	"github.com/raftcheck/raftcheck/triage/night"
 )
 
@@ -62,22 +60,6 @@ func TestEachNightShrinksAnotherFailure(t *testing.T) {
 			}
 		}
 	})
-}
-
-func TestFurtherReadsOfOneBugAreShrunkLast(t *testing.T) {
-	read := func(name string, runs ...string) night.Failure {
-		return night.Failure{Title: cause.ParseID(name), Runs: runs,
-			Problem: failure.Problem{Class: "responses differ", Message: name}}
-	}
-	all := []night.Failure{read("jobs", "1", "2", "3"), read("job", "1", "2"), read("tags", "6"),
-		read("users", "3", "4", "5"), {Title: cause.ParseID("crash"), Runs: []string{"1"}}}
-	var got []string
-	for _, f := range companionsLast(all, []night.Failure{read("tag", "6", "7")}) {
-		got = append(got, f.Title.String())
-	}
-	if want := []string{"jobs", "users", "crash", "job", "tags"}; !slices.Equal(got, want) {
-		t.Errorf("got %q, want %q", got, want)
-	}
 }
 
 func TestANightFollowsUpItsFailuresBesideTheSearch(t *testing.T) {

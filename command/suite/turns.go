@@ -12,10 +12,9 @@ import (
 	"github.com/raftcheck/raftcheck/triage/night"
 )
 
-// New failures are followed up beside the search, in turns. One failure at a time has a turn in
-// which it is shrunk. That turn ends when its work is done, or when its time is up and another
-// failure waits that has had no more turns. Meanwhile each other failure has a turn in which it is
-// only replayed.
+// New failures are followed up beside the search, in turns. A turn in which a failure is shrunk ends
+// when its work is done, or when its time is up and another failure waits that has had no more
+// turns. Meanwhile each other failure has a turn in which it is only replayed.
 
 const (
 	// Controls and turns get usualPart times as much of the machine as the search. They get
@@ -24,8 +23,9 @@ const (
 	usualPart, urgentPart = 0.5, 3
 	// A failure is first shrunk for the time firstTurn, and then for turnGrowth times as long.
 	firstTurn, turnGrowth = 3 * time.Minute, 3
-	// maxTurns bounds the turns at once.
-	maxTurns = 3
+	// maxTurns bounds the turns at once, and maxShrinking those that shrink. The trials of one turn
+	// cannot fill the machine, since each depends on those before it.
+	maxTurns, maxShrinking = 3, 2
 	// A failure is frequent if at least frequentRuns runs have shown it, and one in frequentOneIn.
 	frequentRuns, frequentOneIn = 3, 10
 )
@@ -53,6 +53,7 @@ type turns struct {
 type turn struct {
 	failure  night.Failure
 	shrinks  bool
+	end      time.Time // when it gives way to a rival
 	hasRival atomic.Bool
 	cancel   func()
 
@@ -62,6 +63,9 @@ type turn struct {
 	runs    []explore.Run // those that have shown some failure
 	yielded bool
 }
+
+// isOver reports whether the turn must give way. It may still wait for its last runs.
+func (t *turn) isOver() bool { return t.hasRival.Load() && time.Now().After(t.end) }
 
 // advanceFollowUps records the turns that have ended, begins others, and tells the search what to
 // avoid and how much time to leave. It does not wait.
@@ -87,7 +91,8 @@ func (x *search) advanceFollowUps(ctx context.Context) {
 		x.ReservedTime = x.bisectTime()
 	}
 	for _, f := range waiting {
-		shrinks := !slices.ContainsFunc(x.running, func(t *turn) bool { return t.shrinks })
+		shrinks := maxShrinking > len(slices.DeleteFunc(slices.Clone(x.running),
+			func(t *turn) bool { return !t.shrinks || t.isOver() }))
 		needsReplay := !x.turnsOf[f.Title].isReplayed && !f.HasWorkingPlan() &&
 			time.Now().Before(x.until)
 		if (shrinks || needsReplay) && x.mayBegin(f) && ctx.Err() == nil {
@@ -143,13 +148,14 @@ func (x *search) beginTurn(ctx context.Context, t *turn) {
 	for range x.turnsOf[t.failure.Title].shrinking {
 		length *= turnGrowth
 	}
-	opts, end := x.followUpOptions(&t.failure), time.Now().Add(length)
+	opts := x.followUpOptions(&t.failure)
+	t.end = time.Now().Add(length)
 	if !x.noShrinking {
 		opts.Until = x.until.Add(-min(x.bisectTime(), time.Until(x.until)/2))
 	}
 	opts.Made = func(r explore.Run) { t.runs = append(t.runs, r) }
 	opts.Yield = func() bool {
-		t.yielded = t.yielded || !t.shrinks || t.hasRival.Load() && time.Now().After(end)
+		t.yielded = t.yielded || !t.shrinks || t.isOver()
 		return t.yielded
 	}
 	x.running = append(x.running, t)

@@ -58,12 +58,28 @@ func (f *Failure) belongsTo(head *Failure) bool {
 	}
 	own, heads := cmp.Or(f.details.Plan, &SavedPlan{}), cmp.Or(head.details.Plan, &SavedPlan{})
 	switch {
-	case heads.Writes != "" && f.showsInPlan(heads), own.Writes != "" && head.showsInPlan(own):
-		return true
-	case own.Writes != "" && heads.Writes != "":
-		return own.Writes == heads.Writes && slices.Equal(own.Faults, heads.Faults)
+	case own.Writes != "": // a bug that needs little shows in the stories of others too
+		return own.Writes == heads.Writes && slices.Equal(own.Faults, heads.Faults) ||
+			f.showsInPlan(heads) && head.showsInPlan(own)
+	case heads.Writes != "" && f.showsInPlan(heads):
+		return len(f.UnexplainedRuns([]SavedPlan{*heads})) == 0
 	}
 	return f.alwaysComesWith(head)
+}
+
+// UnexplainedRuns returns the directories of the runs of f that lack a needed write of each story
+// in which f shows. Another bug has caused f in them.
+func (f *Failure) UnexplainedRuns(plans []SavedPlan) (dirs []string) {
+	plans = slices.DeleteFunc(slices.Clone(plans),
+		func(p SavedPlan) bool { return p.Writes == "" || !f.showsInPlan(&p) })
+	for _, o := range f.occurrences {
+		sent := o.problems[0].Sent // empty unless the failure is about a request
+		explains := func(p SavedPlan) bool { return sent == "" || sent.Includes(p.Writes) }
+		if !slices.ContainsFunc(plans, explains) {
+			dirs = append(dirs, o.run.Dir)
+		}
+	}
+	return dirs
 }
 
 // showsInPlan reports whether a run of a plan has shown f.

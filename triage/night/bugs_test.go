@@ -31,6 +31,11 @@ func TestFailuresWithOneCauseAreOneBug(t *testing.T) {
 		p.Shrunk, p.Writes, p.Faults = true, writes, faults
 		return p
 	}
+	showInPlan := func(s *story, n *Results, p SavedPlan, reads ...string) {
+		n.Plans = append(n.Plans, p)
+		r := s.showing(n, 1, reads...)
+		r.Search, r.PlanOf, r.Observed = false, p.Failure, failure.Shown
+	}
 	for _, c := range []struct {
 		why   string
 		build func(*story, *Results)
@@ -60,10 +65,16 @@ func TestFailuresWithOneCauseAreOneBug(t *testing.T) {
 		}, []string{"a", "b"}},
 		{"the story of one shows the other", func(s *story, n *Results) {
 			s.showing(n, 3, "a")
-			n.Plans = []SavedPlan{shrunk("b", "claim")}
-			r := s.showing(n, 1, "a", "b")
-			r.Search, r.PlanOf, r.Observed = false, n.Plans[0].Failure, failure.Shown
+			showInPlan(s, n, shrunk("b", "claim"), "a", "b")
 		}, []string{"b a"}},
+		{"it also occurs without the writes of that story", func(s *story, n *Results) {
+			s.showing(n, 3, "a").Problems[0].Sent = "submit"
+			showInPlan(s, n, shrunk("b", "claim"), "a", "b")
+		}, []string{"a", "b"}},
+		{"a bug that needs little shows in the story of another", func(s *story, n *Results) {
+			showInPlan(s, n, shrunk("a", "submit"), "a")
+			showInPlan(s, n, shrunk("b", "claim, submit"), "a", "b")
+		}, []string{"a", "b"}},
 	} {
 		s := &story{}
 		tonight := s.begin(false)

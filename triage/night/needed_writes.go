@@ -109,15 +109,3 @@ func (f *Failure) SeenFields() (all []string) {
 	}
 	return all
 }
-
-// Accompanies reports whether f and other are about different requests, and most of tonight's runs
-// with f also had other. They may then be one bug that shows in several reads.
-func (f *Failure) Accompanies(other *Failure) bool {
-	shared := 0
-	for _, name := range f.Runs {
-		if slices.Contains(other.Runs, name) {
-			shared++
-		}
-	}
-	return failure.OfOtherRequests(&f.Problem, &other.Problem) && 2*shared > len(f.Runs)
-}
