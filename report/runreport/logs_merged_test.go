@@ -125,6 +125,18 @@ func TestABugReportIsShortAndKeepsTextInCodeBlocks(t *testing.T) {
 	}
 }
 
+func TestABugReportHasLogsHoweverManyStepsItHas(t *testing.T) {
+	r := reportOf(check.Finding{Class: "stale read", Text: "a", Time: 10 * time.Second},
+		logFiles(logged{"n1", 9, "dial failed"}))
+	for len(r.Steps) < 2*maxMarkdownLines {
+		r.Steps = append(r.Steps, "curl")
+		var out strings.Builder
+		if err := r.WriteMarkdown(&out); err != nil || !strings.Contains(out.String(), "dial failed") {
+			t.Fatalf("%d steps: got the error %v and the report:\n%s", len(r.Steps), err, &out)
+		}
+	}
+}
+
 func TestLinesWithANumberOfTheFindingAreNotFolded(t *testing.T) {
 	var lines []logged
 	for i := range 900 {

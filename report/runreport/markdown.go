@@ -12,8 +12,8 @@ import (
 
 const (
 	// maxMarkdownLines limits the length of a bug report. The merged log fills the lines that the
-	// other sections leave unused.
-	maxMarkdownLines = 150
+	// other sections leave unused, but has at least minMarkdownLogLines.
+	maxMarkdownLines, minMarkdownLogLines = 150, 12
 	// maxMarkdownSentences and maxMarkdownFindings bound the text of the first finding, and the list
 	// of its effects.
 	maxMarkdownSentences, maxMarkdownFindings = 25, 6
@@ -32,7 +32,8 @@ func (r *Report) WriteMarkdown(w io.Writer) error {
 	r.markdownRun(&tail)
 	if m := r.mergedLog; m != nil && m.totalLines > 0 {
 		const frame = 7 // the title, the caption, the fences and empty lines
-		limit := maxMarkdownLines - frame - strings.Count(head.String()+tail.String(), "\n")
+		used := frame + strings.Count(head.String()+tail.String(), "\n")
+		limit := max(maxMarkdownLines-used, minMarkdownLogLines)
 		var lines []string
 		for _, l := range m.Lines(limit) {
 			lines = append(lines, l.String())
