@@ -38,7 +38,7 @@ func (r *run) checkCrashStates(ctx context.Context, in *interpreter) error {
 		Cluster: r.cluster, Spec: r.Spec, Nodes: cluster.AllNodes(r.cluster), Members: in.members,
 		Membership: r.system.Membership, Status: in.clients.Status, Patterns: r.patterns,
 		RunBegan: r.began, RunLength: runEnd, Timing: r.times(),
-		CatchPanic: func(do func() error) error { return catchPanic(r.Log, do) },
+		CatchPanic: func(do func() error) error { return CatchPanic(r.Log, do) },
 	}
 	results, err := phase.Run(ctx)
 	if ctx.Err() != nil {

@@ -77,7 +77,7 @@ func (in *interpreter) planDelay() time.Duration {
 
 // callNemesis turns a panic of the nemesis into an error.
 func (in *interpreter) callNemesis(do func() history.Op) (result faultResult) {
-	result.err = catchPanic(in.log, func() error {
+	result.err = CatchPanic(in.log, func() error {
 		result.op = do()
 		return nil
 	})

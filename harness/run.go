@@ -48,7 +48,7 @@ func Run(ctx context.Context, t *Test) (*Outcome, error) {
 		t.Stopwatch.Doing("connecting to the cluster")
 	}
 	var c cluster.Cluster
-	err = catchPanic(t.Log, func() (err error) {
+	err = CatchPanic(t.Log, func() (err error) {
 		c, err = t.Runtime.Up(ctx, spec)
 		return err
 	})
@@ -58,7 +58,7 @@ func Run(ctx context.Context, t *Test) (*Outcome, error) {
 	}
 	r := &run{Test: t, cluster: c, patterns: patterns, alarms: alarms, began: time.Now(),
 		system: capability.Of(t.Spec.System)}
-	err = catchPanic(t.Log, func() error { return r.drive(ctx) })
+	err = CatchPanic(t.Log, func() error { return r.drive(ctx) })
 	r.outcome.Interrupted = ctx.Err() != nil
 	r.Stopwatch.Begin("remove")
 	if !r.rights().CreatesNodes {
@@ -68,9 +68,9 @@ func Run(ctx context.Context, t *Test) (*Outcome, error) {
 	return &r.outcome, err
 }
 
-// catchPanic calls do and turns a panic into an error. Otherwise a panic would end all runs of the
+// CatchPanic calls do and turns a panic into an error. Otherwise a panic would end all runs of the
 // process, with the exit code of a run without a verdict.
-func catchPanic(log *slog.Logger, do func() error) (err error) {
+func CatchPanic(log *slog.Logger, do func() error) (err error) {
 	defer func() {
 		if p := recover(); p != nil {
 			log.Error("panic", "value", fmt.Sprint(p), "stack", string(debug.Stack()))

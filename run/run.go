@@ -259,7 +259,14 @@ func (r *activeRun) do(ctx context.Context) (res Result) {
 	if r.recorder == nil {
 		return r.endWithoutHistory(ctx, err)
 	}
-	return r.checkAndReport(ctx, err)
+	// A report that cannot be written must not end a whole night.
+	if bug := harness.CatchPanic(r.log, func() error {
+		res = r.checkAndReport(ctx, err)
+		return nil
+	}); bug != nil {
+		return Result{Dir: r.dir.Dir(), Failure: errors.Join(err, bug)}
+	}
+	return res
 }
 
 // execute finds out what the machine supports, generates and saves the plan, and carries out the
