@@ -61,8 +61,8 @@ type Kept struct {
 	Shrunk bool
 	// Unfinished reports that more time might give a better plan.
 	Unfinished bool
-	// Draft is a smaller story that no replay has judged yet, or nil. Trials can fail by chance, so its
-	// passes would prove no fix, and the file has the plan of the saved run.
+	// Draft is a smaller story that no replay has judged yet, or nil. Trials can fail by chance, so
+	// its passes would prove no fix, and the file has the plan of the saved run.
 	Draft json.RawMessage
 	// Story, StoryRun and Needs are set if the plan is a shrunk story, see
 	// [campaign.Plan.ReplaysStory]. StoryRun is the directory of a run in which it failed, if there

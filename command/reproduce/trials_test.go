@@ -69,8 +69,8 @@ func storyOf(faults ...string) nemesis.Schedule {
 	return story.Of(steps)
 }
 
-// storyShrinker returns the shrinker of a story whose trials fail if they kill a node. Its other runs
-// go like ordinary. tried collects the kinds of fault of all runs.
+// storyShrinker returns the shrinker of a story whose trials fail if they kill a node. Its other
+// runs go like ordinary. tried collects the kinds of fault of all runs.
 func storyShrinker(t *testing.T, ordinary runtest.Run) (_ *planShrinker, tried *[]string) {
 	t.Helper()
 	env, cfg, dir := staleReadRun(t)

@@ -36,7 +36,8 @@ func (x *search) newFailures(failures []night.Failure) (all []night.Failure) {
 			all, tries[f.Title] = append(all, f), had.shrinking+min(i, 1)
 		}
 	}
-	slices.SortStableFunc(all, func(a, b night.Failure) int { return tries[a.Title] - tries[b.Title] })
+	slices.SortStableFunc(all,
+		func(a, b night.Failure) int { return tries[a.Title] - tries[b.Title] })
 	return all
 }
 

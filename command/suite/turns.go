@@ -12,8 +12,8 @@ import (
 	"github.com/raftcheck/raftcheck/triage/night"
 )
 
-// New failures are followed up beside the search, in turns. A turn in which a failure is shrunk ends
-// when its work is done, or when its time is up and another failure waits that has had no more
+// New failures are followed up beside the search, in turns. A turn in which a failure is shrunk
+// ends when its work is done, or when its time is up and another failure waits that has had no more
 // turns. Meanwhile each other failure has a turn in which it is only replayed.
 
 const (

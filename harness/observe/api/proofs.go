@@ -23,8 +23,8 @@ type Proofs struct {
 }
 
 // Proof is a finding in a read. Any other difference in that read is the same failure, and counts
-// as proved too, unless a known issue has accepted the finding: a difference that the issue does not
-// cover would then turn a night red.
+// as proved too, unless a known issue has accepted the finding: a difference that the issue does
+// not cover would then turn a night red.
 type Proof struct {
 	Read string
 	// KnownAs names the known issue, if any. It surely covers a difference in some of Fields that
