@@ -14,7 +14,12 @@
       commit: fe97c6a
       count: 9
       of: 20
-      note: W01, W02, W04, W07, W08, W09, W10, W12 and W18, as 17 failures
+      note: W01, W02, W04, W07, W08, W09, W10, W12 and W18, as 17 failures, by a night that shrank after its search
+    - what: series W, in 24 minutes of a night that shrinks beside its search
+      commit: 6686bcbf
+      count: 7
+      of: 20
+      note: W01, W02, W04, W07, W08, W10 and W12, as 12 failures
 
 - block: mutants
   head: [mutants and search, found]
@@ -60,27 +65,27 @@
       note: >-
         `cold-start` and `quick-word` were missed, and so was `extra-mile`, which today's faults find. The others took at most
         87 s
-    - what: the first twelve at once, in a night of 30 minutes; not held out
-      commit: fe97c6a
-      count: 5
+    - what: the first twelve at once, in a night of 30 minutes that was resumed after 20; not held out
+      commit: 89ab8e73
+      count: 7
       of: 12
       note: >-
-        a bug counts only if the night shrank its failure. Of the nine failures that it did not shrink, one was a false alarm, two
-        fit `early-check` and `old-plan`, and two fit raft #612 and #696
+        a bug counts only if the night shrank its failure; `bad-setting` was found too, but not shrunk. The night listed 20 failures
+        under 18 headings, and two of them are outages
 
 - block: reproduction
   head: [failures, with a shrunk plan that fails again]
   records:
     - what: of the job board's night; not held out
-      commit: fe97c6a
-      count: 5
-      of: 14
-      note: the plans have 5 to 9 steps, and failed in 65 of 66 replays. The night had no time for the other failures
-    - what: of the night of series W; not held out
-      commit: fe97c6a
-      count: 4
-      of: 17
-      note: the plans failed in 35 to 100 % of their replays. The night had no time for the other failures
+      commit: 89ab8e73
+      count: 12
+      of: 20
+      note: the plans failed in 76 of 82 replays; three were only partly shrunk
+    - what: of 24 minutes of series W; not held out
+      commit: 6686bcbf
+      count: 3
+      of: 12
+      note: the plans failed in 3 of 4 replays. Six of the other failures had no replay with a result
     - what: rare failures of mutants, each given to `shrink` as one failed run; a held-out test
       commit: up to f4d1051
       count: 3
