@@ -100,6 +100,16 @@
       count: 0
       of: 807
       note: not held out
+    - what: raftnode on Docker, in the two searches of [the probe benchmark](#in-raft)
+      commit: 9639b417
+      count: 0
+      of: 174
+      note: all runs were VALID
+    - what: the job board, in a night of seven minutes with `--runtime local --seed 3`, on a busy machine
+      commit: 89ab8e73
+      count: 0
+      of: 33
+      note: all runs were VALID
     - what: etcd 3.7.4, `explore --system etcd --runtime local --seed 1 --budget 8m --replays 0`
       commit: 049cf0b
       count: 0
