@@ -123,8 +123,8 @@ func (f *listedFailure) openPlan() *listedPlan {
 
 // DescribeReplays says how often the plan failed when it was saved.
 func (p *listedPlan) DescribeReplays() string {
-	if p.Replays == 0 {
-		return "its plan was not replayed when it was saved"
+	if p.Replays == 0 { // there may have been replays that another failure ended
+		return "when it was saved, its plan had no replay with a result"
 	}
 	text := fmt.Sprintf("when it was saved, its plan failed in %d of %s", p.ReplaysFailed,
 		phrase.Count(p.Replays, "replay"))
