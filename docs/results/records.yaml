@@ -11,15 +11,10 @@
   head: [mutants, found]
   records:
     - what: series W, in one hour on Docker, without traces
-      commit: fe97c6a
+      commit: a3582fb9
       count: 9
       of: 20
-      note: W01, W02, W04, W07, W08, W09, W10, W12 and W18, as 17 failures, by a night that shrank after its search
-    - what: series W, in 24 minutes of a night that shrinks beside its search
-      commit: 6686bcbf
-      count: 7
-      of: 20
-      note: W01, W02, W04, W07, W08, W10 and W12, as 12 failures
+      note: W01, W02, W04, W07, W08, W09, W10, W12 and W18, as 14 failures under 13 headings
 
 - block: mutants
   head: [mutants and search, found]
@@ -81,11 +76,12 @@
       count: 12
       of: 20
       note: the plans failed in 76 of 82 replays; three were only partly shrunk
-    - what: of 24 minutes of series W; not held out
-      commit: 6686bcbf
-      count: 3
-      of: 12
-      note: the plans failed in 3 of 4 replays. Six of the other failures had no replay with a result
+    - what: of the night of series W; not held out
+      commit: a3582fb9
+      count: 4
+      of: 14
+      note: >-
+        the plans failed in 7 of 8 replays. Two more failures returned with their whole plans, and five had no replay with a result
     - what: rare failures of mutants, each given to `shrink` as one failed run; a held-out test
       commit: up to f4d1051
       count: 3
