@@ -60,22 +60,22 @@
       note: >-
         `cold-start` and `quick-word` were missed, and so was `extra-mile`, which today's faults find. The others took at most
         87 s
-    - what: the first twelve at once, in a night of 30 minutes that was resumed after 20; not held out
-      commit: 89ab8e73
-      count: 7
+    - what: the first twelve at once, in a night of 30 minutes with `--seed 5`; not held out
+      commit: "36844049"
+      count: 8
       of: 12
       note: >-
-        a bug counts only if the night shrank its failure; `bad-setting` was found too, but not shrunk. The night listed 20 failures
-        under 18 headings, and two of them are outages
+        a bug counts only if a shrunk plan clearly shows it, so `late-snapshot`, `map-order`, `old-plan` and `partial-plan` do not. The night
+        listed 18 failures under 16 headings, of which `lost-counter` has four
 
 - block: reproduction
   head: [failures, with a shrunk plan that fails again]
   records:
     - what: of the job board's night; not held out
-      commit: 89ab8e73
-      count: 12
-      of: 20
-      note: the plans failed in 76 of 82 replays; three were only partly shrunk
+      commit: "36844049"
+      count: 14
+      of: 18
+      note: the plans failed in 84 of 87 replays; six were only partly shrunk
     - what: of the night of series W; not held out
       commit: a3582fb9
       count: 4
