@@ -1,11 +1,13 @@
 package apicheck
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
 	"maps"
 	"math/big"
+	"slices"
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/check"
@@ -45,6 +47,10 @@ type statedPromise struct {
 type promiseCount struct {
 	responses, checked int
 	isBroken           bool
+	// gaps adds up [api.Stated.Gaps]: a place has a gap if no response had a value there. broken has
+	// the responses for which the condition was false.
+	gaps   map[int]string
+	broken []*statement
 }
 
 // uniqueValue is a value of a write, or of the response to a read that begins at a time.
@@ -80,6 +86,7 @@ func (StatedPromises) Check(_ context.Context, in *check.Input) check.Result {
 			}
 		}
 	}
+	c.reportConditions()
 	return c.conclude()
 }
 
@@ -127,6 +134,11 @@ func (c *promiseCheck) add(s *statement) {
 		c.result.Reason = fmt.Sprintf("a promise of %s could not be evaluated: %s. Correct it in the "+
 			"section \"api\"", s.Name, s.Stated.Error)
 	}
+	if s.Stated.Cut != "" && !s.isRead {
+		c.result.Code = string(s.Stated.Cut)
+		c.result.Reason = fmt.Sprintf("the key %s of %s was not checked, since %s. Select fewer values",
+			api.Unique, s.Name, s.Stated.Cut)
+	}
 	for kind := range c.promises[s.Name] {
 		count := c.countOf(s.Name, kind)
 		count.responses++
@@ -149,17 +161,52 @@ func (c *promiseCheck) add(s *statement) {
 	for _, value := range s.Stated.Values[api.Increases] {
 		s.number, _ = api.Number(value)
 	}
-	for _, value := range s.Stated.Values[api.Always] {
-		if string(value) == "false" {
-			c.report(api.Always, "did not hold", s)
+	c.countOf(s.Name, api.Always).addCondition(s)
+}
+
+func (c *promiseCount) addCondition(s *statement) {
+	for place, gap := range s.Stated.Gaps {
+		if _, wasReached := c.gaps[place]; !wasReached || gap == "" {
+			c.gaps[place] = gap
 		}
 	}
+	for _, value := range s.Stated.Values[api.Always] {
+		if string(value) == "false" {
+			c.broken = append(c.broken, s)
+		}
+	}
+}
+
+// firstGap returns the gap of the first of some places that never had a value, or "". Place 0 is
+// the whole condition, which says the least.
+func (c *promiseCount) firstGap(places map[int]string) (gap string) {
+	for _, place := range slices.Sorted(maps.Keys(places)) {
+		if gap = cmp.Or(c.gaps[place], gap); place > 0 && c.gaps[place] != "" {
+			break
+		}
+	}
+	return gap
+}
+
+// reportConditions adds a finding for each condition that was false, unless that rests on a field
+// that no response had, whose path may be wrong.
+func (c *promiseCheck) reportConditions() {
+	for _, name := range collect.SortedKeys(c.promises) {
+		count := c.countOf(name, api.Always)
+		for _, s := range count.broken {
+			if count.firstGap(s.Stated.Gaps) == "" {
+				c.report(api.Always, "did not hold", s)
+			}
+		}
+	}
+	slices.SortStableFunc(c.result.Findings,
+		func(a, b check.Finding) int { return cmp.Compare(a.Time, b.Time) })
 }
 
 func (c *promiseCheck) countOf(request string, kind api.Promise) *promiseCount {
 	key := statedPromise{request, kind}
 	if c.counts[key] == nil {
-		c.counts[key] = &promiseCount{}
+		c.counts[key] = &promiseCount{gaps: map[int]string{}}
 	}
 	return c.counts[key]
 }
@@ -199,7 +246,12 @@ func (c *promiseCheck) conclude() check.Result {
 	for _, name := range collect.SortedKeys(c.promises) {
 		for _, kind := range collect.SortedKeys(c.promises[name]) {
 			count, label := c.countOf(name, kind), fmt.Sprintf("%s of %s", kind, name)
-			switch {
+			switch gap := count.firstGap(count.gaps); {
+			case gap != "" && !count.isBroken:
+				res.Code = string(api.NoResult)
+				res.Reason = fmt.Sprintf("%s: in the key %s, %s. Check the path in the section \"api\". "+
+					"If the store leaves the field out, give it a default, as in (.stock // 0)", res.Code,
+					label, phrase.Truncate(gap, maxValueText))
 			case count.checked > 0:
 				checked.Add(classOf(kind), name, api.Scope{Promise: c.promises[name][kind]})
 				done = append(done, fmt.Sprintf("%s in %s", label, phrase.Count(count.checked, "response")))
@@ -207,7 +259,7 @@ func (c *promiseCheck) conclude() check.Result {
 			case count.responses >= minWrites && res.Reason == "":
 				res.Code = "no response had the value of a promise"
 				res.Reason = fmt.Sprintf("none of %d responses had a value for the key %s. Check it in the "+
-					"section \"api\"", count.responses, label)
+					"section \"api\": %s", count.responses, label, phrase.Inline(c.promises[name][kind]))
 			}
 			untested = append(untested, label)
 		}

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"math/rand/v2"
+	"strings"
 	"testing"
 
 	"github.com/raftcheck/raftcheck/harness/check"
@@ -89,6 +90,7 @@ func TestAPromiseNeedsEvidence(t *testing.T) {
 		{api.Always, `{"error": "cannot add"}`, 1, check.Unknown},
 		{api.Unique, `{"values": {"unique": [1, 2]}}`, 3, check.Valid}, // a read may be repeated
 		{api.Unique, `{"values": {"unique": [1, 1]}}`, 1, check.Invalid},
+		{api.Unique, `{"values": {"unique": [1, 2]}, "cut": "many"}`, 1, check.Valid},
 		{api.Unique, `{}`, 2, check.NotObservable},
 		{api.Unique, `{}`, minWrites, check.Unknown},
 	} {
@@ -101,6 +103,42 @@ func TestAPromiseNeedsEvidence(t *testing.T) {
 			Promises: check.Promises{APIPromises: map[string]map[string]string{"list": {c.kind: "n"}}}})
 		if got.Validity != c.want {
 			t.Errorf("%d times %s: got %+v, want %v", c.responses, c.stated, got, c.want)
+		}
+	}
+}
+
+func TestAPartOfAPromiseWithoutEvidenceIsUnknown(t *testing.T) {
+	const (
+		null      = `{"gaps": {"0": "", "1": "", "2": ".n was null"}}`
+		vacuous   = `{"values": {"always": [true]}, "gaps": {"0": "", "1": ""}}`
+		holds     = `{"values": {"always": [true]}, "gaps": {"0": "", "1": "", "2": ""}}`
+		fails     = `{"values": {"always": [false]}, "gaps": {"0": "", "1": ""}}`
+		failsNull = `{"values": {"always": [false]}, "gaps": {"0": "", "2": ".n was null"}}`
+	)
+	for _, c := range []struct {
+		stated []string
+		want   check.Validity
+		reason string
+	}{
+		{[]string{null}, check.Unknown, ".n was null"},
+		{[]string{vacuous, null}, check.Unknown, ".n was null"},
+		{[]string{null, holds, null}, check.Valid, ""},
+		{[]string{null, fails}, check.Invalid, ""},
+		{[]string{failsNull}, check.Unknown, ".n was null"},
+		{[]string{failsNull, holds}, check.Invalid, ""},
+		{[]string{holds, `{"cut": "it is long"}`}, check.Unknown, "it is long"},
+	} {
+		var r recorder
+		for _, stated := range c.stated {
+			for _, outcome := range []history.Type{history.Invoke, history.Ok} {
+				r.add(history.Op{Type: outcome, F: api.Write, Key: api.Key,
+					Value: []byte(`{"request": "w", "stated": ` + stated + `}`)})
+			}
+		}
+		got := StatedPromises{}.Check(t.Context(), &check.Input{History: &r.History,
+			Promises: check.Promises{APIPromises: map[string]map[string]string{"w": {api.Always: "n"}}}})
+		if got.Validity != c.want || !strings.Contains(got.Reason, c.reason) {
+			t.Errorf("%s: got %+v, want %v", c.stated, got, c.want)
 		}
 	}
 }

@@ -20,11 +20,13 @@ func TestPromisesSeeTheWholeResponse(t *testing.T) {
 		`increases: ts`:                       `{"values":{"increases":[7]}}`, // although it is ignored
 		`increases: big`:                      `{"values":{"increases":["18446744073709551617"]}}`,
 		`increases: jobs.id`:                  `want one number`,
-		`always: '(.jobs | length) <= $size'`: `{"values":{"always":[false]}}`,
-		`always: '.ts + 1 == 8'`:              `{"values":{"always":[true]}}`,
+		`always: '(.jobs | length) <= $size'`: `{"values":{"always":[false]}`,
+		`always: '.ts + 1 == 8'`:              `{"values":{"always":[true]}`,
+		`always: '.typo < .big'`:              `"1":".typo was null"`,
+		`unique: 'range(10002), 10001'`:       `,9999,10001,10001]},"cut"`,
 		`always: .ts`:                         `got 7, want true or false`,
 		`always: '.jobs + 1 == 2'`:            `cannot add`,
-		`always: 'env == {}'`:                 `{"values":{"always":[true]}}`,
+		`always: 'env == {}'`:                 `{"values":{"always":[true]}`,
 	} {
 		s := open(t, apiFile(`{method: PUT, path: /$name/$size, `+promise+`}`), nil)
 		n, _ := serve(t, s, 200, body)

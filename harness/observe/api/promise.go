@@ -24,9 +24,20 @@ const (
 // client evaluates them, since the history lacks large bodies and ignored fields.
 type Stated struct {
 	Values map[Promise][]json.RawMessage `json:"values,omitempty"`
+	// Gaps has the places in the condition of [Always] that were reached, by their numbers: "" if the
+	// place had a value, and otherwise a text such as ".stock was null".
+	Gaps map[int]string `json:"gaps,omitempty"`
+	// Cut is set if Values lacks some of the values of [Unique]. It still has one that occurs twice.
+	Cut Reason `json:"cut,omitempty"`
 	// Error says why a promise could not be evaluated.
 	Error string `json:"error,omitempty"`
 }
+
+// The reasons why a promise was not checked.
+const (
+	TooManyValues Reason = "a response had too many values to compare them with other responses"
+	NoResult      Reason = "a part of the condition never had a result"
+)
 
 // Number returns the value of a number, which may be in quotes, as in the JSON of protobuf.
 func Number(value json.RawMessage) (_ *big.Float, ok bool) {

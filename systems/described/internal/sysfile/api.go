@@ -10,11 +10,10 @@ import (
 	"strings"
 	"time"
 
-	"github.com/itchyny/gojq"
-
 	"github.com/raftcheck/raftcheck/harness/observe/api"
 	"github.com/raftcheck/raftcheck/internal/files/yamldoc"
 	"github.com/raftcheck/raftcheck/systems/described/internal/tmpl"
+	"github.com/raftcheck/raftcheck/systems/described/internal/typedjq"
 )
 
 // APISpec is the section "api", which lists the store's own requests; see package [api].
@@ -50,14 +49,14 @@ type APIRequest struct {
 	Increases string `json:"increases"`
 	Always    string `json:"always"`
 
-	compiled  map[api.Promise]*gojq.Code // the promises that are no paths
-	variables []string                   // their variables
+	compiled  map[api.Promise]*typedjq.Program // the promises that are no paths
+	variables []string                         // their variables
 }
 
 // PollSpec says how to get the result of a write that the store has accepted with status 202.
 type PollSpec struct {
 	Path  tmpl.Text      `json:"path"`  // over the first response; default: its Location
-	Until tmpl.Predicate `json:"until"` // over a polled response; default: its status is not 202
+	Until tmpl.Predicate `json:"until"` // over a polled response; default: the task has ended
 }
 
 // CapturedHeader returns the name of the header, in lower case, if a value under "capture" has the

@@ -1,6 +1,7 @@
 package sysfile
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/json"
@@ -12,6 +13,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/observe/api"
 	"github.com/raftcheck/raftcheck/internal/stdext/collect"
+	"github.com/raftcheck/raftcheck/systems/described/internal/typedjq"
 )
 
 // Promises returns the promises that r states, by their keys.
@@ -34,7 +36,7 @@ var plainPath = regexp.MustCompile(`^[\pL\d_*-]+(\.[\pL\d_*-]+)*$`)
 
 // compilePromises compiles the jq expressions of r, in which each parameter is a variable.
 func (r *APIRequest) compilePromises(errs *Errors, pools []string) {
-	r.compiled, r.variables = map[api.Promise]*gojq.Code{}, nil
+	r.compiled, r.variables = map[api.Promise]*typedjq.Program{}, nil
 	for _, p := range r.params(pools) {
 		r.variables = append(r.variables, "$"+p.Name)
 	}
@@ -43,10 +45,9 @@ func (r *APIRequest) compilePromises(errs *Errors, pools []string) {
 		if kind != api.Always && plainPath.MatchString(promises[kind]) {
 			continue
 		}
-		query, err := gojq.Parse(promises[kind])
-		if err == nil {
-			r.compiled[kind], err = gojq.Compile(query, gojq.WithVariables(r.variables))
-		}
+		var err error
+		joinsTexts := kind == api.Unique // a sum of two IDs would not be unique
+		r.compiled[kind], err = typedjq.Compile(promises[kind], r.variables, joinsTexts)
 		want := "a path such as job.id, or a jq expression such as .job.id"
 		if kind == api.Always {
 			want = "a jq condition in quotes, such as '.used <= .limit'"
@@ -65,10 +66,7 @@ func (r *APIRequest) Stated(
 	}
 	stated := &api.Stated{Values: map[api.Promise][]json.RawMessage{}}
 	for _, kind := range collect.SortedKeys(promises) {
-		values, err := r.evaluate(ctx, kind, api.Path(promises[kind]), args, body)
-		if err == nil {
-			stated.Values[kind], err = recorded(kind, values)
-		}
+		err := r.evaluate(ctx, kind, args, body, stated)
 		if err != nil && !errors.Is(err, context.Canceled) {
 			stated.Error = fmt.Sprintf("%s: %.200s", kind, err)
 		}
@@ -76,44 +74,60 @@ func (r *APIRequest) Stated(
 	return stated
 }
 
-// maxValues bounds the values that a promise selects from a response.
-const maxValues = 10_000
-
-// evaluate returns the values that a promise selects.
+// evaluate adds the result of a promise to stated.
 func (r *APIRequest) evaluate(
-	ctx context.Context, kind api.Promise, path api.Path, args map[string]json.RawMessage, body []byte,
-) (values []any, _ error) {
-	if r.compiled[kind] == nil {
-		return api.Select(body, path), nil
-	}
+	ctx context.Context, kind api.Promise, args map[string]json.RawMessage, body []byte,
+	stated *api.Stated,
+) (err error) {
 	variables := make([]any, len(r.variables))
 	for i, name := range r.variables {
 		if arg := args[name[1:]]; arg != nil {
 			variables[i] = api.Decode(arg)
 		}
 	}
-	results := r.compiled[kind].RunWithContext(ctx, api.Decode(body), variables...)
-	for v, ok := results.Next(); ok && len(values) <= maxValues; v, ok = results.Next() {
-		if err, failed := v.(error); failed {
-			return nil, err
+	var values []any
+	switch program := r.compiled[kind]; {
+	case program == nil:
+		values = api.Select(body, api.Path(r.Promises()[kind]))
+	case kind == api.Always:
+		var holds *bool
+		if holds, stated.Gaps, err = program.Test(ctx, api.Decode(body), variables); holds != nil {
+			values = []any{*holds}
 		}
-		values = append(values, v)
+	default:
+		values, err = program.Values(ctx, api.Decode(body), variables)
 	}
-	return values, nil
+	all, unsuitable := recorded(kind, values)
+	if stated.Values[kind] = all; len(all) > maxValues {
+		stated.Values[kind], stated.Cut = shortened(all), api.TooManyValues
+	}
+	return cmp.Or(err, unsuitable)
+}
+
+// maxValues bounds the values of a promise that the history has of one response.
+const maxValues = 10_000
+
+// shortened returns the first values, and a value that occurs twice, if any does.
+func shortened(all []json.RawMessage) []json.RawMessage {
+	seen := map[string]bool{}
+	for _, value := range all {
+		if seen[string(value)] {
+			return append(all[:maxValues:maxValues], value, value)
+		}
+		seen[string(value)] = true
+	}
+	return all[:maxValues]
 }
 
 // recorded returns the values of a promise as the history has them: without null, and with a digest
 // for a long value. It returns an error if they do not suit the promise.
 func recorded(kind api.Promise, values []any) (all []json.RawMessage, _ error) {
 	const maxLength = 100
-	for _, v := range values[:min(len(values), maxValues)] {
+	for _, v := range values {
 		raw, _ := gojq.Marshal(v) // it encodes all values of JSON
-		_, isBool := v.(bool)
 		switch _, isNumber := api.Number(raw[:min(len(raw), maxLength)]); {
 		case v == nil:
 			continue
-		case kind == api.Always && !isBool:
-			return nil, fmt.Errorf("got %.50s, want true or false", raw)
 		case kind == api.Increases && (!isNumber || all != nil):
 			return nil, fmt.Errorf("got %.50s, want one number", raw)
 		case len(raw) > maxLength:
