@@ -68,7 +68,7 @@ func allowedOptions(saved map[string]string, tonight run.Spec) (map[string]strin
 	for _, name := range slices.Sorted(maps.Keys(saved)) {
 		value, has := effective[name]
 		switch isUnchanged := has && value == saved[name]; {
-		case catalog.IsSecret(tonight.System, name): // tonight's value is added below
+		case catalog.IsSecret(tonight.Config, tonight.System, name): // added below
 		case isUnchanged || offered.Offers(name, saved[name]):
 			all[name] = saved[name]
 		default:
@@ -77,7 +77,7 @@ func allowedOptions(saved map[string]string, tonight run.Spec) (map[string]strin
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(given)) {
-		if catalog.IsSecret(tonight.System, name) {
+		if catalog.IsSecret(tonight.Config, tonight.System, name) {
 			all[name] = given[name]
 		} else if _, has := saved[name]; !has {
 			return nil, fmt.Errorf("it ran without the option %s, which the suite now sets", name)

@@ -14,8 +14,8 @@ import (
 type Variable struct{ Name, Value string }
 
 // Secrets returns the values that must be taken out of all output: those of secrets, and those of
-// the variables that the Compose files do not set themselves. Settings are not among them, unless a
-// variable's name says that it holds a credential.
+// the variables that the Compose files do not set themselves. Settings are not among them, unless the
+// name of the variable, or a name to which it is assigned, says that it is a credential.
 func (c *Cluster) Secrets() (values []string) {
 	variables := slices.Clone(c.FromCaller)
 	var args []string
@@ -30,20 +30,53 @@ func (c *Cluster) Secrets() (values []string) {
 			}
 		}
 	}
+	received := c.credentials()
 	for _, v := range variables {
 		if info, err := os.Stat(v.Value); err == nil && info.IsDir() && filepath.IsAbs(v.Value) {
 			continue // such as $PWD, although its name suggests a password
+		}
+		for _, credential := range received {
+			if v.Value != "" && strings.Contains(credential, v.Value) {
+				values = append(values, credential)
+			}
 		}
 		// Compose splits a command into words, so that the whole value may not occur in it.
 		words := slices.DeleteFunc(strings.Fields(v.Value),
 			func(word string) bool { return word == v.Value || !slices.Contains(args, word) })
 		for _, value := range append(words, v.Value) {
 			if secret.IsCredential(v.Name, value) || !c.isSetting(value) {
-				values = append(append(values, value), credentialsIn(value)...)
+				values = append(append(values, value), secret.CredentialsIn(value)...)
 			}
 		}
 	}
 	return slices.Compact(slices.Sorted(slices.Values(values)))
+}
+
+// credentials returns the values that the Compose files assign to the names of credentials.
+func (c *Cluster) credentials() (values []string) {
+	for _, s := range slices.Concat(c.Nodes, c.Others) {
+		texts := []string{strings.Join(slices.Concat(s.Entrypoint, s.Command), " ")}
+		for name, value := range s.Env {
+			texts = append(texts, name+"="+value)
+		}
+		if s.Health != nil {
+			texts = append(texts, strings.Join(s.Health.Test, " "))
+		}
+		if s.Build != nil {
+			for name, value := range s.Build.Args {
+				if value != nil {
+					texts = append(texts, name+"="+*value)
+				}
+			}
+		}
+		for _, f := range s.Files {
+			if !f.Copied {
+				texts = append(texts, f.Content)
+			}
+		}
+		values = append(values, secret.CredentialsIn(strings.Join(texts, "\n"))...)
+	}
+	return values
 }
 
 // SecretsOf applies the rule of [Cluster.Secrets] to variables alone.
@@ -62,14 +95,8 @@ func (c *Cluster) isSetting(value string) bool {
 	return secret.IsPlain(value) || slices.ContainsFunc(slices.Concat(c.Nodes, c.Others), isNameOf)
 }
 
-var (
-	// certificate matches a certificate, which is public, and long enough to slow down the filter.
-	certificate = regexp.MustCompile(`-----BEGIN CERTIFICATE-----[^-]*-----END CERTIFICATE-----`)
-	// assignment matches a name and its value in the usual formats of settings.
-	assignment = regexp.MustCompile(`(\w+)["']?\s*[=:]\s*["']?([^\s"',]+)`)
-	// urlPassword matches the password in a URL.
-	urlPassword = regexp.MustCompile(`://[^\s:/@]*:([^\s/@]+)@`)
-)
+// certificate matches a certificate, which is public, and long enough to slow down the filter.
+var certificate = regexp.MustCompile(`-----BEGIN CERTIFICATE-----[^-]*-----END CERTIFICATE-----`)
 
 // secretsIn returns the lines of a secret file, or all of a binary file, and the credentials in it.
 func secretsIn(text string, isSetting func(string) bool) (values []string) {
@@ -82,20 +109,7 @@ func secretsIn(text string, isSetting func(string) bool) (values []string) {
 		if line = strings.TrimSpace(line); !isBinary && (line == text || !isSetting(line)) {
 			values = append(values, line)
 		}
-		values = append(values, credentialsIn(line)...)
-	}
-	return values
-}
-
-// credentialsIn returns the credentials in a text, which a store may print without the rest.
-func credentialsIn(text string) (values []string) {
-	for _, m := range assignment.FindAllStringSubmatch(text, -1) {
-		if secret.IsCredential(m[1], m[2]) {
-			values = append(values, m[2])
-		}
-	}
-	for _, m := range urlPassword.FindAllStringSubmatch(text, -1) {
-		values = append(values, m[1])
+		values = append(values, secret.CredentialsIn(line)...)
 	}
 	return values
 }

@@ -57,16 +57,13 @@ func (c Catalog) CheckNamed(cfg config.Config) error {
 // among the given options, or "".
 func UnlistedOption(cfg config.Config, userOptions ...map[string]string) string {
 	file, _ := yamldoc.Parse(cfg.System, cfg.SystemSpec) // a damaged file lists nothing
-	var secrets []string
-	_ = file.At("secret").Decode(&secrets) // the key is optional
 	for _, name := range slices.Sorted(maps.Keys(cfg.SystemOptions)) {
 		var allowedValues []string
 		if file.At("options").At(name).Decode(&allowedValues) == nil && len(allowedValues) == 0 {
 			allowedValues = []string{""}
 		}
-		if slices.Contains(secrets, name) {
-			allowedValues = append(allowedValues, "env:"+secretEnvVar(name))
-		}
+		// This value comes from the user's environment, and is secret, so no command can use it.
+		allowedValues = append(allowedValues, "env:"+secretEnvVar(name))
 		for _, options := range userOptions {
 			if value, ok := options[name]; ok {
 				allowedValues = append(allowedValues, value)

@@ -6,6 +6,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/internal/files/yamldoc"
+	"github.com/raftcheck/raftcheck/internal/text/secret"
 	"github.com/raftcheck/raftcheck/systems/described"
 )
 
@@ -17,7 +18,7 @@ func EffectiveOptions(cfg config.Config, system sut.System) map[string]string {
 		options, _ := file.At("options").Map() // the file may have none
 		for _, option := range options {
 			var values []string
-			if option.Decode(&values) == nil && !IsSecret(system, option.Key) {
+			if option.Decode(&values) == nil && !IsSecret(cfg, system, option.Key) {
 				all[option.Key] = append(values, "")[0]
 			}
 		}
@@ -26,10 +27,11 @@ func EffectiveOptions(cfg config.Config, system sut.System) map[string]string {
 	return all
 }
 
-// IsSecret reports whether an option of a system is secret.
-func IsSecret(system sut.System, option string) (secret bool) {
+// IsSecret reports whether an option of a system is secret with the settings cfg.
+func IsSecret(cfg config.Config, system sut.System, option string) (isSecret bool) {
 	if s, ok := system.(*described.System); ok {
-		_, secret = s.Secrets()[option]
+		_, isSecret = s.Secrets()[option]
+		isSecret = isSecret || secret.IsSource(cfg.SystemOptions[option]) // s has only its value
 	}
-	return secret
+	return isSecret
 }

@@ -86,3 +86,79 @@ func TestOnlyOptionsCanBeSecret(t *testing.T) {
 		t.Errorf("got %v", err)
 	}
 }
+
+// withOption chooses a store that has the given keys, with one option from the command line.
+func withOption(t *testing.T, keys, name, value string) (_ config.Config, sent string) {
+	t.Helper()
+	cfg := config.Config{System: "s.yaml", SystemOptions: map[string]string{name: value},
+		SystemSpec: fmt.Sprintf(`name: store
+port: 9000
+options: {%s: default}
+get: {path: /, answers: [{is: ok}]}
+put: {method: PUT, path: /, answers: [{is: ok}]}
+%s`, name, keys)}
+	ref, _, err := (Catalog{}).ChooseSystem(&cfg)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return cfg, ref.Options[name]
+}
+
+func TestASourceIsAlwaysRead(t *testing.T) {
+	for _, c := range []struct {
+		option, variable, value string
+		isHidden                bool
+	}{
+		{"tenant", "V", "hunter2", true},
+		{"api_key", "V", "123456", true},
+		{"pin", "DB_PASSWORD", "123456", true},
+		{"token_ttl", "V", "3600", false},
+		{"sync", "V", "true", false},
+		{"mode", "V", "default", false},
+	} {
+		t.Setenv(c.variable, c.value)
+		cfg, sent := withOption(t, "", c.option, "env:"+c.variable)
+		if sent != c.value || cfg.SystemOptions[c.option] != "env:"+c.variable ||
+			(len(cfg.Secrets) > 0) != c.isHidden {
+			t.Errorf("%+v: sent %q, saved %v, and hid %v", c, sent, cfg.SystemOptions, cfg.Secrets)
+		}
+		if _, s, err := (Catalog{}).ChooseSystem(&cfg); err != nil || !IsSecret(cfg, s, c.option) {
+			t.Errorf("%+v: the option is not secret when it is chosen again (%v)", c, err)
+		}
+	}
+}
+
+func TestAnOptionIsSecretByEitherName(t *testing.T) {
+	const login = "init: {path: /login, answers: [{is: ok}], body: '%s'}"
+	for _, c := range []struct {
+		keys, option, value string
+		isSecret            bool
+	}{
+		{"", "api_key", "hunter2", true},
+		{"", "password_of_ann", "tiger", true},
+		{`headers: {X-API-Key: "{{.Options.a}}"}`, "a", "tiger", true},
+		{`node: {env: {DB_PASSWORD: "{{.Options.a}}"}}`, "a", "tiger", true},
+		{`node: {args: [--password, "{{.Options.a}}"]}`, "a", "tiger", true},
+		{`transfer: {path: "/?x=1&token={{urlquery .Options.a}}", answers: [{is: ok}]}
+status: {path: /, role: leader, answers: [{is: ok}]}`, "a", "tiger", true},
+		{fmt.Sprintf(login, `{"password": {{json .Options.a}}}`), "a", "tiger", true},
+		{fmt.Sprintf(login, `{{.Options.a}}`), "a", "tiger", true},
+		{fmt.Sprintf(login, `{"user": {{json .Options.a}}}`), "a", "tiger", false},
+		{fmt.Sprintf(login, `{"key": {{json .Options.a}}}`), "a", "tiger", false},
+		{`node: {args: ["--initial-cluster-token={{.Options.a}}"]}`, "a", "etcd-1", false},
+		{"", "token_ttl", "3600", false},
+		{"", "ssh_key", "/home/ann/.ssh/id", false},
+		{"", "url", "file:///data", false},
+		{"", "token", "default", false},
+		{"quick: {token: tiger}", "token", "tiger", false},
+	} {
+		cfg, sent := withOption(t, c.keys, c.option, c.value)
+		isSaved := cfg.SystemOptions[c.option] == c.value
+		if sent != c.value || isSaved == c.isSecret || (len(cfg.Secrets) > 0) != c.isSecret {
+			t.Errorf("%+v: sent %q, saved %v, and hid %v", c, sent, cfg.SystemOptions, cfg.Secrets)
+		}
+		if name := UnlistedOption(cfg, map[string]string{c.option: c.value}); name != "" {
+			t.Errorf("%+v: a running cluster would refuse the option", c)
+		}
+	}
+}

@@ -215,33 +215,48 @@ func separateSecrets(cfg *config.Config, s *described.System) (map[string]string
 	maps.Copy(secrets, cfg.Secrets)
 	cfg.SystemOptions, cfg.Secrets = maps.Clone(cfg.SystemOptions), secrets
 	for name, source := range s.Secrets() {
-		kind, location, _ := strings.Cut(source, ":")
-		value, found := secrets[source]
-		switch _, given := options[name]; {
-		case found:
-		case kind == "env":
-			text, set := os.LookupEnv(location)
-			if !set {
-				return nil, exit.WithHint(fmt.Errorf("the option %s is secret and must be read from the "+
-					"environment variable %s, but that variable is not set", name, location),
-					"export "+location+"=…")
-			}
-			value = config.Secret(text)
-		case kind == "file":
-			text, err := yamldoc.ReadText(location)
-			if err != nil {
-				return nil, fmt.Errorf("read the secret option %s: %w", name, err)
-			}
-			value = config.Secret(strings.TrimRight(text, "\r\n"))
-		case !given || source == "": // values in the system file are not secret
+		value, isSource, err := readOption(name, source, secrets)
+		if err != nil {
+			return nil, err
+		}
+		if _, given := options[name]; !isSource && (!given || source == "") {
+			continue // values in the system file are not secret
+		}
+		if options[name] = value; s.IsSetting(name, source, value) {
 			continue
-		default:
-			value, source = config.Secret(source), "env:"+secretEnvVar(name)
+		}
+		if !isSource {
+			source = "env:" + secretEnvVar(name)
 			cfg.SystemOptions[name] = source
 		}
-		options[name], secrets[source] = string(value), value
+		secrets[source] = config.Secret(value)
 	}
 	return options, nil
+}
+
+// readOption returns the value of a secret option, and whether text is its source instead of the
+// value itself. known has the values of the sources that were read before.
+func readOption(
+	name, text string, known map[string]config.Secret,
+) (value string, isSource bool, err error) {
+	if value, found := known[text]; found {
+		return string(value), true, nil
+	}
+	if variable, found := strings.CutPrefix(text, "env:"); found {
+		if value, isSource = os.LookupEnv(variable); !isSource {
+			err = exit.WithHint(fmt.Errorf("the option %s is secret and must be read from the "+
+				"environment variable %s, but that variable is not set", name, variable),
+				"export "+variable+"=…")
+		}
+		return value, isSource, err
+	}
+	if path, found := strings.CutPrefix(text, "file:"); found {
+		if value, err = yamldoc.ReadText(path); err != nil {
+			err = fmt.Errorf("read the secret option %s: %w", name, err)
+		}
+		return strings.TrimRight(value, "\r\n"), true, err
+	}
+	return text, false, nil
 }
 
 // secretEnvVar returns the environment variable for a secret option.

@@ -85,6 +85,31 @@ func TestPartsOfAVariableAreSecretToo(t *testing.T) {
 	}
 }
 
+func TestAPlainValueIsSecretIfItIsAssignedToACredential(t *testing.T) {
+	for _, c := range []struct{ keys, top, want string }{
+		{`environment: {DB_PASSWORD: "${V}"}`, "", "tiger"},
+		{`environment: {PASSWORD_OF_ANN: "${V}1"}`, "", "tiger1"},
+		{`environment: {DSN: "db://ann:${V}@h"}`, "", "tiger"},
+		{`environment: {FLAGS: "-v --password=${V}"}`, "", "tiger"},
+		{`command: [serve, --requirepass, "${V}"]`, "", "tiger"},
+		{`healthcheck: {test: "ping --api-key ${V}"}`, "", "tiger"},
+		{`build: {context: ., args: {TOKEN: "${V}"}}`, "", "tiger"},
+		{`configs: [c]`, `configs: {c: {content: "secret: ${V}"}}`, "tiger"},
+		{`environment: {NAME: "${V}", PASSWORD: written-in-the-file}`, "", ""},
+		{`environment: {TOKEN_TTL: "${N}", KEY_PREFIX: "${V}"}`, "", ""},
+		{`environment: {ETCD_INITIAL_CLUSTER_TOKEN: "${V}"}`, "", ""},
+		{`command: "etcd --initial-cluster-token ${V} --no-password --port=${N}"`, "", ""},
+	} {
+		cluster, err := readWith(t, "image: x, "+c.keys, c.top, "V=tiger\nN=3600")
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := strings.Join(cluster.Secrets(), " "); got != c.want {
+			t.Errorf("%s: got %q, want %q", c.keys, got, c.want)
+		}
+	}
+}
+
 func TestAnErrorQuotesNoSecret(t *testing.T) {
 	_, err := readWith(t, `image: x, ports: ["${V}"]`, "", "V=Zq81xPw7nK2m")
 	if err == nil || !strings.Contains(err.Error(), "[secret]") {

@@ -37,16 +37,6 @@ func (s *System) MaxValueBytes() int {
 	return n
 }
 
-// Secrets returns the options whose values must not be shown, with their current values: the
-// options used in credentials, and the options that the file lists.
-func (s *System) Secrets() map[string]string {
-	secrets := map[string]string{}
-	for _, name := range append(s.spec.CredentialOptions(), s.spec.Secret...) {
-		secrets[name] = s.layout.options[name]
-	}
-	return secrets
-}
-
 // Without implements [sut.Conditional].
 func (s *System) Without() []string { return s.spec.ExcludedFaults(s.layout.options) }
 

@@ -8,7 +8,6 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/observe/exchange"
 	"github.com/raftcheck/raftcheck/harness/sut"
-	"github.com/raftcheck/raftcheck/internal/text/secret"
 	"github.com/raftcheck/raftcheck/systems/described/internal/sysfile"
 	"github.com/raftcheck/raftcheck/systems/described/internal/tmpl"
 	"github.com/raftcheck/raftcheck/systems/described/internal/transport"
@@ -26,6 +25,7 @@ type response struct {
 	from     tmpl.Node       // the node that responded
 	document []byte          // the whole response, as JSON if it has that form
 	isError  bool            // gRPC or RESP marks the response as an error
+	isLogin  bool            // messages must not quote the body; see [response.shownBody]
 	valueErr error           // why no value can be taken from the response, or nil
 	request  *sysfile.OpSpec // the request that was answered; nil if there was no response
 	// accepted is the response with status 202 after which polledPath was polled, or nil.
@@ -50,6 +50,7 @@ func (c *requestConn) sendAndClassify(
 	ctx context.Context, name string, r *sysfile.OpSpec, req tmpl.RequestData, to destination,
 ) (resp classifiedResponse) {
 	got, request, err := c.roundTrip(ctx, r, req, to)
+	isLogin := c.spec.IsLogin(r)
 	if err != nil {
 		resp = classifiedResponse{meaning: sysfile.MeaningOfError(err), err: err}
 	} else {
@@ -60,15 +61,17 @@ func (c *requestConn) sendAndClassify(
 		}
 		resp = classify(c.spec, r, response{
 			ResponseData: data, isError: got.Error, valueErr: checkHasValue(c.spec, r, got), request: r,
-			document: documentOf(got), from: to.node,
+			document: documentOf(got), from: to.node, isLogin: isLogin,
 		})
 	}
-	for name, value := range resp.kept {
-		if c.spec.KeepsSecret(r, name, value) {
-			secret.Announce(ctx, value)
-		}
+	if isLogin {
+		announceTokens(ctx, resp.Body)
 	}
+	resp.isLogin = c.announceKept(ctx, resp) || isLogin
 	if observe := exchange.Observer(ctx); observe != nil {
+		if resp.isLogin {
+			request = withoutBody(request, r.Body, req)
+		}
 		record := exchange.Exchange{
 			Operation: name, Node: to.node.ID, Request: request, Rule: resp.rule.From.Position(),
 			Meaning: string(resp.meaning), Err: resp.err,
@@ -80,7 +83,7 @@ func (c *requestConn) sendAndClassify(
 		case got.Null:
 			record.Answer = fmt.Sprintf("%d (null)", got.Status)
 		case err == nil:
-			record.Answer = fmt.Sprintf("%d %s", got.Status, got.Body)
+			record.Answer = fmt.Sprintf("%d %s", got.Status, resp.shownBody())
 		}
 		observe(record)
 	}
@@ -141,17 +144,18 @@ func classify(s *sysfile.Spec, r *sysfile.OpSpec, data response) classifiedRespo
 	case err != nil && resp.meaning == sysfile.MeansUnknown:
 		resp.err = err
 	case resp.meaning == sysfile.MeansFail:
-		resp.err = sut.Failed(responseError{status: data.Status, body: data.Body})
+		resp.err = sut.Failed(responseError{status: data.Status, body: data.shownBody()})
 	case resp.meaning == sysfile.MeansUnknown:
 		noRule := matched.From.Position() == ""
 		badRequest := noRule && protocols[r.Protocol()].isBadRequest(data.Status)
-		resp.err = responseError{data.Status, data.Body, badRequest, r.From.Key}
+		resp.err = responseError{data.Status, data.shownBody(), badRequest, r.From.Key}
 	case resp.meaning == sysfile.MeansOK && len(r.Keep) > 0:
 		resp.kept = map[string]string{}
 		for _, name := range slices.Sorted(maps.Keys(r.Keep)) {
 			if resp.kept[name], err = r.Keep[name].Render(data); err != nil {
 				// The response is not quoted, since it may contain a token.
-				resp.meaning, resp.err = sysfile.MeansUnknown, sut.Unreadable(r.Keep[name].From.Wrong(err))
+				err = r.Keep[name].From.Wrong(data.shownError(err))
+				resp.meaning, resp.err = sysfile.MeansUnknown, sut.Unreadable(err)
 				break
 			}
 		}
@@ -180,7 +184,8 @@ func firstMatch(
 		}
 		holds, err := r.When.Holds(data.ResponseData)
 		if err != nil && conditionErr == nil {
-			conditionErr = fmt.Errorf("judge the answer %.100q: %w", data.Body, err)
+			conditionErr = fmt.Errorf("judge the answer %.100q: %w", data.shownBody(),
+				data.shownError(err))
 		}
 		if holds && err == nil {
 			return r, conditionErr

@@ -7,7 +7,6 @@ import (
 	"slices"
 
 	"github.com/raftcheck/raftcheck/internal/files/yamldoc"
-	"github.com/raftcheck/raftcheck/internal/text/secret"
 	"github.com/raftcheck/raftcheck/systems/described/internal/tmpl"
 )
 
@@ -92,27 +91,16 @@ func (step *InitSpec) Symptoms() []Symptom {
 	if step.RepeatIf != nil || len(step.Keep) == 0 || len(step.Before) > 0 {
 		return step.RepeatIf
 	}
-	if !step.isLogin() {
+	if !step.hasLoginName() {
 		return nil
 	}
 	return []Symptom{{Status: []int{http.StatusUnauthorized, GRPCUnauthenticated}}}
 }
 
-// isLogin reports whether the path or the method of a request looks like that of a login.
-func (op *OpSpec) isLogin() bool {
+// hasLoginName reports whether the path or the method of a request looks like that of a login.
+func (op *OpSpec) hasLoginName() bool {
 	if op.Path.Template != nil && op.Path.Tree != nil {
 		return loginName.MatchString(op.Path.Root.String())
 	}
 	return loginName.MatchString(op.GRPC)
-}
-
-// KeepsSecret reports whether a value that the request r keeps is secret. What a login keeps always
-// is. Any other step of init may fetch a credential too, so the rule for env_file applies to its
-// values. The other requests keep the store's data, such as versions.
-func (s *Spec) KeepsSecret(r *OpSpec, name, value string) bool {
-	i := slices.IndexFunc(s.Init, func(step *InitSpec) bool {
-		return r == &step.OpSpec || slices.Contains(step.Before, r)
-	})
-	return r.isLogin() || i >= 0 &&
-		(len(s.Init[i].RepeatIf) > 0 || secret.IsCredential(name, value) || !secret.IsPlain(value))
 }

@@ -3,12 +3,12 @@ package sysfile
 import (
 	"fmt"
 	"maps"
-	"net/http"
 	"slices"
 	"strconv"
 
 	"github.com/raftcheck/raftcheck/internal/files/yamldoc"
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
+	"github.com/raftcheck/raftcheck/internal/text/secret"
 	"github.com/raftcheck/raftcheck/systems/described/internal/tmpl"
 )
 
@@ -59,9 +59,9 @@ func (s *Spec) validateOptions(errs *Errors) {
 		}
 	}
 	check(s.Options)
-	secret := append(s.CredentialOptions(), s.Secret...)
 	for _, name := range slices.Sorted(maps.Keys(s.Listed)) {
-		errs.AddIf(len(s.Listed[name]) > 1 && slices.Contains(secret, name),
+		isSecret := s.DeclaresSecret(name) || slices.ContainsFunc(s.Listed[name], secret.IsSource)
+		errs.AddIf(len(s.Listed[name]) > 1 && isSecret,
 			s.From.At("options").At(name), "a secret option must have exactly one value, because runs "+
 				"do not record it")
 		options := maps.Clone(s.Options)
@@ -85,22 +85,14 @@ func (s *Spec) ValueLimit(options map[string]string) (int, error) {
 	return n, nil
 }
 
-// CredentialOptions returns the options used in a SQL password, or in headers with credentials.
-func (s *Spec) CredentialOptions() (names []string) {
-	names = s.Client.password.UsedOptions()
-	all := []Headers{s.Headers}
-	for _, r := range s.AllRequests() {
-		all = append(all, r.Headers)
-	}
-	for _, group := range all {
-		for header, t := range group {
-			switch http.CanonicalHeaderKey(header) {
-			case "Authorization", "Proxy-Authorization", "Cookie":
-				names = append(names, t.UsedOptions()...)
-			}
+// Offers reports whether the file itself has a value for an option.
+func (s *Spec) Offers(option, value string) bool {
+	for _, v := range s.Variants {
+		if v.Options[option] == value {
+			return true
 		}
 	}
-	return names
+	return s.Quick[option] == value || slices.Contains(s.Listed[option], value)
 }
 
 // CheckOptions returns an error if the system does not have one of the options.

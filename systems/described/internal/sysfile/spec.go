@@ -19,8 +19,9 @@ import (
 // nested types, the field From holds the source of the value, which gives errors their position.
 // The names of the nested types appear in schemas/system.json.
 type Spec struct {
-	From   yamldoc.Value
-	Client Client `json:"-"`
+	From        yamldoc.Value
+	Client      Client `json:"-"`
+	credentials credentials
 
 	Name string `json:"name"`
 	// At most one of these fields names the program of the nodes.

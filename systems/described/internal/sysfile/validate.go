@@ -110,6 +110,7 @@ func (s *Spec) validate() error {
 	s.validateFaults(&errs)
 	s.validateCapabilities(&errs)
 	s.validateAPI(&errs)
+	s.findCredentials()
 	s.validateOptions(&errs)
 	s.validateVariants(&errs)
 	s.validateLogs(&errs)

@@ -15,11 +15,19 @@ import (
 var usedOption = regexp.MustCompile(`\.Options(?:\.(\w+)| "([^"]+)")`)
 
 // UsedOptions returns the options that a template uses.
-func (t Text) UsedOptions() (names []string) {
+func (t Text) UsedOptions() []string { return t.used(usedOption) }
+
+var usedKept = regexp.MustCompile(`\.Kept(?:\.(\w+)| "([^"]+)")`)
+
+// UsedKept returns the names of the kept values that a template uses.
+func (t Text) UsedKept() []string { return t.used(usedKept) }
+
+// used returns the names that pattern finds in a template.
+func (t Text) used(pattern *regexp.Regexp) (names []string) {
 	if t.Template == nil { // a key without a value
 		return nil
 	}
-	for _, found := range usedOption.FindAllStringSubmatch(t.Root.String(), -1) {
+	for _, found := range pattern.FindAllStringSubmatch(t.Root.String(), -1) {
 		names = append(names, found[1]+found[2])
 	}
 	return names
