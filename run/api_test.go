@@ -236,7 +236,8 @@ func TestAStoreThatNeverSettlesIsUnknown(t *testing.T) {
 }
 
 func TestARunThatWaitsNamesTheReadAndTheRule(t *testing.T) {
-	const advice = "the order of tags varied; if that is no bug, add unordered: [tags] to the read"
+	const varied = "the order of tags varied, and n3 differed from the other nodes"
+	const advice = ". If that is no bug, add unordered: [tags] to the read"
 	turns := 0
 	s := &listStore{respond: func(s *listStore, c listCall) (any, error) {
 		if c.Name != "version" {
@@ -255,7 +256,7 @@ func TestARunThatWaitsNamesTheReadAndTheRule(t *testing.T) {
 	spec := listSpec(t, s, api.Workload, 1)
 	synctest.Test(t, func(t *testing.T) {
 		res = Do(t.Context(), Request{Spec: spec, Watch: Watch{OnActivity: func(text string) {
-			wasShown.CompareAndSwap(false, strings.Contains(text, "version to settle: "+advice))
+			wasShown.CompareAndSwap(false, strings.Contains(text, "version to settle: "+varied))
 		}}})
 	})
 	var summary strings.Builder
@@ -264,8 +265,26 @@ func TestARunThatWaitsNamesTheReadAndTheRule(t *testing.T) {
 	}
 	text := strings.Join(strings.Fields(summary.String()), " ")
 	if res.Verdict != check.Valid || !wasShown.Load() ||
-		!strings.Contains(text, "for the read version, since "+advice) {
+		!strings.Contains(text, "for the read version, since "+varied+advice) {
 		t.Errorf("shown as progress: %v; the summary is:\n%s", wasShown.Load(), &summary)
+	}
+}
+
+func TestAFindingOffersIgnoreOnlyIfNoNodeIsSingledOut(t *testing.T) {
+	for want, valueOn := range map[bool]func(node string) any{
+		true:  func(node string) any { return node },
+		false: func(node string) any { return node == "n3" },
+	} {
+		res := runFixedPlan(t, &listStore{respond: func(s *listStore, c listCall) (any, error) {
+			if c.Name == "version" {
+				return map[string]any{"by": valueOn(string(c.node)), "items": len(s.items)}, nil
+			}
+			return c.correct, nil
+		}})
+		text := resultNamed(res, api.SameResponses).Findings[0].Text
+		if strings.Contains(text, "add ignore: [by]") != want {
+			t.Errorf("want the rule: %t; got:\n%s", want, text)
+		}
 	}
 }
 

@@ -84,8 +84,8 @@ func markDoubt(res *check.Result, r *row) {
 		res.Reason = res.Code + "; check the node logs"
 	default:
 		res.Code, res.BlockedBy = "the response to "+r.Name+" never settled", ""
-		res.Reason = fmt.Sprintf("%s: %s kept changing without writes. If it may change by itself, add "+
-			"it to \"ignore\" in the section \"api\"", res.Code, phrase.Inline(r.Changed))
+		res.Reason = fmt.Sprintf("%s: %s kept changing without writes; raftcheck doctor finds out "+
+			"which fields may change by themselves", res.Code, phrase.Inline(r.Changed))
 	}
 }
 
@@ -134,28 +134,6 @@ func (t *table) skippedCheckpoints() []string {
 		string(unsettled) + "."}
 }
 
-// waits returns a note for each read that has kept a checkpoint waiting, unless its difference has
-// lasted: a finding describes that.
-func (t *table) waits() (notes []string) {
-	for _, name := range t.in.Promises.APIReads {
-		varied, longest := api.Variation{}, time.Duration(0)
-		for _, r := range t.rows() {
-			if r.Name != name || r.doubt == "" && len(r.Fields()) > 0 {
-				continue
-			}
-			longest = max(longest, r.Waited)
-			for path, onlyOrder := range r.Varied {
-				varied.Add(path, onlyOrder)
-			}
-		}
-		if len(varied) > 0 {
-			notes = append(notes, fmt.Sprintf("A checkpoint waited %d s for the read %s, since %s.",
-				longest/time.Second, name, varied))
-		}
-	}
-	return notes
-}
-
 // differenceFinding describes a row in which nodes differ.
 func (t *table) differenceFinding(r *row) check.Finding {
 	replies := t.asOneBuild(r, r.Responses(), r.Responses())
@@ -168,11 +146,6 @@ func (t *table) differenceFinding(r *row) check.Finding {
 	}
 	f.Text += "\nThe first difference is in " + phrase.Inline(r.Between.First.String()) + ":"
 	addReplies(&f, replies, r.Between.First, "")
-	f.Text += t.describePasts(r.at, nodesOf(replies))
-	allNodesDiffer := len(replies) == len(nodesOf(replies))
-	if r.at.previous == nil || allNodesDiffer {
-		f.Text += "\nIf nodes may differ here, use \"ignore\", \"unordered\" or \"leader\" in the " +
-			"section \"api\"."
-	}
+	f.Text += t.describePasts(r.at, nodesOf(replies)) + t.advice("\n", r.Name)
 	return f
 }

@@ -122,6 +122,7 @@ func (t *table) changeFinding(r *row) check.Finding {
 		f.Text += "\nThe leader changed from " + before.Leader + " to " + c.Leader + "."
 	}
 	f.Text += t.describePasts(c, nodesOf(slices.Concat(earlier, r.Responses()))) +
-		"\nIf this may change by itself, use \"ignore\" or \"settle\" in the section \"api\"."
+		t.advice("\n", r.Name) +
+		"\nIf the state changes by itself after writes, set \"settle\" in the section \"api\"."
 	return f
 }

@@ -201,7 +201,7 @@ func (c *requests) round(ctx context.Context, reads []*repeatedRead, followsWrit
 			}
 		}
 		if read.changedAt >= began { // the replies are new
-			c.comparer.AddVariation(read.varied, append(read.Responses(), next.Responses()...))
+			c.comparer.AddVariation(read.varied, &read.Reading, &next, c.State().Leader)
 		}
 		next.Unchanged = max(began-read.changedAt, 0)
 		read.Reading = next
