@@ -32,6 +32,16 @@ func TestEditsKeepTheStyleOfTheFile(t *testing.T) {
 	}
 }
 
+func TestARuleIsOfferedOnce(t *testing.T) {
+	const before = "api:\n  reads: {get: {path: /}}\n"
+	e := edit{keys: strings.Fields("api reads get ignore"), value: "[a, b]", reason: "why",
+		isQuestion: true}
+	got, _ := withEdits(before, []edit{e, e})
+	if want := before + "# api.reads.get.ignore: [a, b] # TODO: why\n"; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
 func TestSavedCorrections(t *testing.T) {
 	const before = "# mine\r\nreads: linearizable\r\nport: 1\r\n"
 	const after = "# mine\r\nreads: linearizable\r\n# reads: eventual # TODO: stale\r\nport: 2\r\n"

@@ -33,11 +33,12 @@ func (e edit) addLine(text string) string {
 		line = "# " + line
 	}
 	text = strings.TrimSuffix(text, "\n") + "\n"
-	if at := regexp.MustCompile(`(?m)^# ` + e.keys[0] + `: \S+ # TODO: .*\n`).
+	key := regexp.QuoteMeta(strings.Join(e.keys, "."))
+	if at := regexp.MustCompile(`(?m)^# ` + key + `: (\S+|\[.*\]) # TODO: .*\n`).
 		FindStringIndex(text); at != nil {
 		return text[:at[0]] + line + text[at[1]:]
 	}
-	end := regexp.MustCompile(`(?m)^` + e.keys[0] + `: \w.*\n|\z`).FindStringIndex(text)[1]
+	end := regexp.MustCompile(`(?m)^` + key + `: \w.*\n|\z`).FindStringIndex(text)[1]
 	return text[:end] + line + text[end:]
 }
 

@@ -47,14 +47,15 @@ func (rc *requestCheck) addRules(reads yamldoc.Value, row *survey.Row, isCompare
 			edit{keys: []string{"api", "reads", row.Name, key}, value: value, reason: reason})
 	}
 	extend := func(key, reason string, paths []api.Path) {
-		var all []string
-		_ = read.At(key).Decode(&all) // the system was opened from the file
-		for _, path := range paths {
-			all = append(all, string(path))
-		}
 		if len(paths) > 0 {
-			set(key, yamldoc.List(all), reason)
+			set(key, extended(read.At(key), paths), reason)
 		}
+	}
+	if len(row.NamesNode) > 0 {
+		rc.edits = append(rc.edits, edit{keys: []string{"api", "reads", row.Name, "ignore"},
+			value:      extended(read.At("ignore"), slices.Concat(row.Rules.Ignore, row.NamesNode)),
+			reason:     "after writes, each node names itself; that is a bug if the name is stored",
+			isQuestion: true})
 	}
 	extend("ignore", "varies by node or with time", row.Rules.Ignore)
 	extend("unordered", "the order varies", row.Rules.Unordered)
@@ -70,6 +71,16 @@ func (rc *requestCheck) addRules(reads yamldoc.Value, row *survey.Row, isCompare
 	case row.Follower == survey.Declines && isCompared:
 		set("leader", "true", "followers decline it; remove this if they should forward it")
 	}
+}
+
+// extended returns a list of the system file with more paths, as YAML.
+func extended(list yamldoc.Value, paths []api.Path) string {
+	var all []string
+	_ = list.Decode(&all) // the system was opened from the file
+	for _, path := range paths {
+		all = append(all, string(path))
+	}
+	return yamldoc.List(all)
 }
 
 // withArgument returns a read as a YAML map in which a parameter has a fixed value. entries replace
@@ -96,20 +107,20 @@ func (rc *requestCheck) askAbout(row *survey.Row) {
 			rc.questions.add(fmt.Sprintf(format, args...), row.Name)
 		}
 	}
-	const mayBeBug = "nodes differ after writes. That may be a bug; if it is not, add %q to %s"
 	ask(row.Varies, "repeated reads of one node differ, and no rule covers that. Move it to writes "+
 		"if it changes the state, or else remove it. Until then, doctor learns nothing from "+
 		"repeated reads")
 	ask(len(row.TooWide) > 0, "%q varies, but to ignore it would hide other fields, or everything "+
 		"that writes change. Remove the read, or make the store put what varies in a field of its own",
 		row.TooWide)
-	ask(len(row.AfterWrites.Ignore) > 0, mayBeBug, row.AfterWrites.Ignore, "ignore")
-	ask(len(row.AfterWrites.Unordered) > 0, mayBeBug, row.AfterWrites.Unordered, "unordered")
+	const mayBeBug = "nodes differ after writes: %s. That may be a bug"
+	ask(len(row.AfterWrites) > 0 && row.Advice == "", mayBeBug, row.AfterWrites)
+	ask(row.Advice != "", mayBeBug+"; if it is not, %s", row.AfterWrites, row.Advice)
 }
 
 // sawNodesDiffer reports whether the survey has left a difference between nodes without a rule.
 func (rc *requestCheck) sawNodesDiffer() bool {
 	return rc.survey != nil && slices.ContainsFunc(rc.survey.Reads, func(row *survey.Row) bool {
-		return len(row.AfterWrites.Ignore)+len(row.AfterWrites.Unordered)+len(row.TooWide) > 0
+		return len(row.AfterWrites)+len(row.NamesNode)+len(row.TooWide) > 0
 	})
 }

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 	"sync"
 
 	"github.com/raftcheck/raftcheck/harness/cluster"
@@ -139,61 +138,4 @@ func (l look) hasFollowerResponse(name string) bool {
 		_, has := v.responses[first.ID()]
 		return has && v.node != v.leader
 	})
-}
-
-// learnForwarderFields adds rules for the fields that a follower adds to a read which it forwards.
-// Under both leaders, no response of the leader has such a field, and all those of followers with
-// the same status have it, with one value apart from the names of nodes.
-func (s *surveyor) learnForwarderFields(l look) {
-	type field struct {
-		row  *Row
-		path api.Path
-	}
-	values := map[field]map[string]bool{}
-	each := func(visit func(v view, row *Row, r api.Response)) {
-		for _, v := range l.views {
-			for _, read := range l.reads {
-				if r, ok := v.responses[read.ID()]; ok {
-					visit(v, s.rows[read.Name], r)
-				}
-			}
-		}
-	}
-	each(func(v view, row *Row, r api.Response) {
-		for path := range s.valuesByPath(r.Body) {
-			if v.node != v.leader && row.Follower == NeedsLeader && isOutsideLists(path, r) {
-				values[field{row, path.WithStatus(r.Status)}] = map[string]bool{}
-			}
-		}
-	})
-	each(func(v view, row *Row, r api.Response) {
-		inResponse := s.valuesByPath(r.Body)
-		names := strings.NewReplacer(s.addresses[v.node], "", s.addresses[v.leader], "", v.node, "",
-			v.leader, "")
-		for f, seen := range values {
-			if path, _ := f.path.CutStatus(); f.row == row && path.WithStatus(r.Status) == f.path {
-				if (inResponse[path] == nil) != (v.node == v.leader) {
-					delete(values, f)
-				} else if v.node != v.leader {
-					seen[names.Replace(strings.Join(inResponse[path], " "))] = true
-				}
-			}
-		}
-	})
-	for _, f := range slices.SortedFunc(maps.Keys(values),
-		func(a, b field) int { return strings.Compare(string(a.path), string(b.path)) }) {
-		if len(values[f]) == 1 && !slices.Contains(f.row.Rules.Ignore, f.path) {
-			f.row.Rules.Ignore = append(f.row.Rules.Ignore, f.path)
-		}
-	}
-}
-
-// isOutsideLists reports whether a path leads through objects alone, to a field of a response.
-func isOutsideLists(path api.Path, r api.Response) bool {
-	var field api.Field
-	for name := range strings.SplitSeq(string(path), ".") {
-		field = append(field, name)
-	}
-	value := field.ValueIn(r)
-	return value != api.Missing && value[0] != '['
 }

@@ -91,8 +91,14 @@ func TestWhoAnswersARead(t *testing.T) {
 		}, Row{Follower: NeedsLeader, AloneWith: &Argument{"stale", []byte("true")}}},
 		{"a forwarder names itself", forwarded(func(c call) string { return `,"via":"` + c.node + `"` }),
 			Row{Follower: NeedsLeader, Rules: api.Rules{Ignore: []api.Path{"via@200"}}}},
-		{"a forwarder drops the query", forwarded(func(c call) string {
-			return map[bool]string{true: `,"more":1`}[c.isStale]
+		{"but not in a stale read", forwarded(func(c call) string {
+			return map[bool]string{false: `,"via":"` + c.node + `"`}[c.isStale]
+		}), Row{Follower: NeedsLeader, Rules: api.Rules{Ignore: []api.Path{"via@200"}}}},
+		{"a forwarder drops the query", func(c call) string {
+			return map[bool]string{true: `{"more":1,"v":1}`, false: `{"v":1}`}[!c.isStale || !c.isLeader]
+		}, Row{Follower: Answers}},
+		{"one forwarder adds a field", forwarded(func(c call) string {
+			return map[bool]string{true: `,"more":1`}[c.node == "n3"]
 		}), Row{Follower: NeedsLeader}},
 		{"a forwarder adds state of its own", forwarded(func(c call) string {
 			return map[bool]string{true: fmt.Sprintf(`,"seen":%d`, c.node[1])}[c.writes > 0]
@@ -100,7 +106,8 @@ func TestWhoAnswersARead(t *testing.T) {
 	} {
 		got := surveyOfRelay(t, c.get)
 		if diff := cmp.Diff(*got, c.want, cmpopts.EquateEmpty(),
-			cmpopts.IgnoreFields(Row{}, "Name", "Sent", "Succeeded", "refusals")); diff != "" {
+			cmpopts.IgnoreFields(Row{}, "Name", "Sent", "Succeeded", "refusals", "AfterWrites",
+				"Advice")); diff != "" {
 			t.Errorf("%s (-got +want):\n%s", c.name, diff)
 		}
 	}

@@ -39,8 +39,8 @@ func (s *surveyor) lookAroundLeaderChange(
 	return look{reads, append(views, s.viewsOf(ctx, reads, s.nodes)...)}, nil
 }
 
-// slowKind is the time after which a view has enough responses to one kind of read. A store may
-// wait a while for an object that does not exist.
+// slowKind is the time after which a view has enough responses to one kind of read, except in
+// a new [form]. A store may wait a while for an object that does not exist.
 const slowKind = 200 * time.Millisecond
 
 func (s *surveyor) viewsOf(ctx context.Context, reads []api.Request, nodes []string) (all []view) {
@@ -49,9 +49,10 @@ func (s *surveyor) viewsOf(ctx context.Context, reads []api.Request, nodes []str
 		v := view{node: node, leader: s.nodes[0], responses: map[string]api.Response{}}
 		all = append(all, v)
 		running.Go(func() {
-			took := map[string]time.Duration{}
+			took, seen := map[string]time.Duration{}, forms{}
 			for _, read := range reads {
-				if i > 0 && s.generator.IsLeaderOnly(read.Name) || took[read.Name] > slowKind {
+				isNew := s.addForms(seen, read, s.statuses[read.ID()])
+				if i > 0 && s.generator.IsLeaderOnly(read.Name) || took[read.Name] > slowKind && !isNew {
 					continue
 				}
 				began := time.Now()
@@ -78,61 +79,106 @@ func responsesIn(views []view, read api.Request) (all []api.Response) {
 // on returns the responses of one node to each read of one kind.
 func (l look) on(node string, row *Row) (byRead [][]api.Response) {
 	views := slices.DeleteFunc(slices.Clone(l.views), func(v view) bool { return v.node != node })
-	for _, read := range l.reads {
-		if read.Name == row.Name {
-			byRead = append(byRead, responsesIn(views, read))
-		}
+	for _, read := range named(row.Name, l.reads) {
+		byRead = append(byRead, responsesIn(views, read))
 	}
 	return byRead
 }
 
 // compareNodes compares the nodes after writes. It adds rules only for the fields that describe the
-// answering node. Whatever else differs under the first leader goes to AfterWrites.
-func (s *surveyor) compareNodes(l look) {
-	for _, read := range l.reads {
-		row := s.rows[read.Name]
-		for _, p := range s.learn(row.Rules, responsesIn(l.views, read)).Ignore {
-			if s.describesNode(l, read, p) {
-				row.Rules.Ignore = append(row.Rules.Ignore, p)
+// answering node. onEmpty has the rules that the empty cluster needed.
+func (s *surveyor) compareNodes(empty, written look, onEmpty []api.Path) {
+	// A read that varies may change the state, and so have made the nodes differ.
+	varies := slices.ContainsFunc(s.Reads, func(row *Row) bool { return row.Varies })
+	looks := []look{written}
+	for _, g := range s.missedBy(written) {
+		looks = append(looks, g.look)
+		for _, p := range g.restless {
+			if !varies {
+				s.rows[g.reads[0].Name].ignore(p)
 			}
 		}
 	}
-	if slices.ContainsFunc(s.Reads, func(row *Row) bool { return row.Varies }) {
-		return // the reads themselves may have made the nodes differ
+	s.learnForwarderFields(empty, looks)
+	for _, l := range looks {
+		s.learnNodeFields(l, onEmpty)
 	}
-	for _, read := range l.reads {
-		row, responses := s.rows[read.Name], responsesIn(l.views[:len(s.nodes)], read)
-		row.AfterWrites = row.AfterWrites.With(s.learn(row.Rules.With(row.AfterWrites), responses))
+	writer := written.views[0].node
+	for _, row := range s.Reads {
+		var after [][]api.Response
+		for _, l := range looks {
+			after = append(after, l.on(writer, row)...)
+		}
+		before := empty.on(writer, row)
+		s.keepOddNodesVisible(row, written, onEmpty, s.changedByWrites(before, after))
+		s.dropWideRules(row, before, after)
+		if !varies {
+			s.noteDifferences(row, empty, written)
+		}
+	}
+	for _, row := range s.Reads {
+		row.NamesNode = slices.DeleteFunc(row.NamesNode,
+			func(p api.Path) bool { return slices.Contains(row.TooWide, p) })
+		row.Rules.Ignore = slices.DeleteFunc(row.Rules.Ignore,
+			func(p api.Path) bool { return slices.Contains(row.NamesNode, p) })
 	}
 }
 
-// describesNode reports whether the field of a rule differs between the views only by the name or
-// the address of the node, or of the leader, which answers forwarded reads. It may also repeat a
-// field with the same path that another read already ignores, such as the term.
-func (s *surveyor) describesNode(l look, read api.Request, rule api.Path) bool {
-	path, _ := rule.CutStatus()
-	valuesIn := func(v view, r api.Request) []string {
-		return s.valuesByPath(v.responses[r.ID()].Body)[path]
-	}
+// learnNodeFields adds rules for the fields that name the answering node, or that repeat a field
+// with the same path that another read ignores, such as the term. Those that no empty node has
+// shown also go to NamesNode.
+func (s *surveyor) learnNodeFields(l look, onEmpty []api.Path) {
 	names := []func(view) string{
 		func(v view) string { return v.node }, func(v view) string { return s.addresses[v.node] },
+		// The leader answers forwarded reads.
 		func(v view) string { return v.leader }, func(v view) string { return s.addresses[v.leader] },
 	}
-	for _, other := range l.reads {
-		status := l.views[0].responses[other.ID()].Status
-		if slices.Contains(s.rows[other.Name].Rules.Ignore, path.WithStatus(status)) {
-			names = append(names, func(v view) string { return strings.Join(valuesIn(v, other), " ") })
-		}
-	}
-	return slices.ContainsFunc(names, func(nameIn func(view) string) bool {
-		rests := map[string]bool{} // what is left of the values without the name
-		for _, v := range l.views {
-			if r, ok := v.responses[read.ID()]; ok && path.WithStatus(r.Status) == rule {
-				rests[strings.ReplaceAll(strings.Join(valuesIn(v, read), " "), nameIn(v), "\x00")] = true
+	for _, read := range l.reads {
+		row := s.rows[read.Name]
+		for _, p := range s.learn(row.Rules, responsesIn(l.views, read)).Ignore {
+			differsOnlyBy := func(textOf func(view) string) bool {
+				return s.differsOnlyBy(l, read, p, textOf)
+			}
+			namesNode := slices.ContainsFunc(names, differsOnlyBy)
+			if namesNode || slices.ContainsFunc(s.ignoredElsewhere(l, p), differsOnlyBy) {
+				row.ignore(p)
+			}
+			if namesNode && !hasField(onEmpty, p) {
+				row.NamesNode = append(row.NamesNode, p)
 			}
 		}
-		return len(rests) == 1
-	})
+	}
+}
+
+// ignoredElsewhere returns a function for each read that ignores the path of a rule. It gives the
+// value of that field in a view.
+func (s *surveyor) ignoredElsewhere(l look, rule api.Path) (all []func(view) string) {
+	path, _ := rule.CutStatus()
+	for _, other := range l.reads {
+		row, p := s.rows[other.Name], path.WithStatus(l.views[0].responses[other.ID()].Status)
+		if slices.Contains(row.Rules.Ignore, p) && !slices.Contains(row.NamesNode, p) {
+			all = append(all, func(v view) string { return s.valueIn(v, other, path) })
+		}
+	}
+	return all
+}
+
+// differsOnlyBy reports whether the field of a rule is the same in all views, apart from a text.
+func (s *surveyor) differsOnlyBy(
+	l look, read api.Request, rule api.Path, textOf func(view) string,
+) bool {
+	path, _ := rule.CutStatus()
+	rests := map[string]bool{} // what is left of the values without the text
+	for _, v := range l.views {
+		if r, ok := v.responses[read.ID()]; ok && path.WithStatus(r.Status) == rule {
+			rests[strings.ReplaceAll(s.valueIn(v, read, path), textOf(v), "\x00")] = true
+		}
+	}
+	return len(rests) == 1
+}
+
+func (s *surveyor) valueIn(v view, read api.Request, path api.Path) string {
+	return strings.Join(s.valuesByPath(v.responses[read.ID()].Body)[path], " ")
 }
 
 // dropWideRules moves to row.TooWide the rules that would hide other fields than their own, or

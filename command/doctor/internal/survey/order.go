@@ -19,10 +19,11 @@ const (
 
 // examineLists sends each kind of read to two nodes. If a response has a list that is longer than
 // ever, it repeats that read, and adds a rule if the order keeps changing. Later writes may empty
-// the list again.
+// the list again. It also takes a [glimpse] of each status.
 func (s *surveyor) examineLists(ctx context.Context, rng *rand.Rand) {
-	for i, t := range s.generator.Reads {
-		read, ok := s.generator.Fill(&s.generator.Reads[i])
+	for _, t := range s.generator.Reads {
+		s.seekSuccess(ctx, &t)
+		read, ok := s.generator.Fill(&t)
 		for _, p := range t.Params {
 			if p.Optional && rng.IntN(4) > 0 { // a filter shortens lists
 				delete(read.Args, p.Name)
@@ -33,7 +34,11 @@ func (s *surveyor) examineLists(ctx context.Context, rng *rand.Rand) {
 			if !ok || i > 0 && s.generator.IsLeaderOnly(t.Name) {
 				break
 			}
-			if r, ok := s.ask(ctx, read, node); ok && s.hasLongerList(node, t.Name, r) {
+			r, ok := s.ask(ctx, read, node)
+			if ok && i == 0 {
+				s.takeGlimpse(ctx, read, r)
+			}
+			if ok && s.hasLongerList(node, t.Name, r) {
 				s.examineOrder(ctx, read, node)
 			}
 		}

@@ -89,13 +89,35 @@ func TestARuleCoversOnlyWhatShowedIt(t *testing.T) {
 	}
 	ownState := map[string]int{"n1": 7, "n2": 8, "n3": 9}
 	for _, c := range []struct {
-		name                         string
-		get                          func(moment) string
-		ignore, afterWrites, tooWide paths
+		name                       string
+		get                        func(moment) string
+		ignore, namesNode, tooWide paths
+		afterWrites                string
 	}{
 		{name: "the clock of a refusal does not excuse the state",
 			get:    once(func(m moment) any { return ownState[m.node] }),
-			ignore: paths{"at@404"}, afterWrites: paths{"at@200"}},
+			ignore: paths{"at@404"}, afterWrites: "at varied"},
+		{name: "a replica may have stored its own name", namesNode: paths{"by@200"},
+			get: func(m moment) string {
+				if m.writes == 0 {
+					return `{"n":0}`
+				}
+				return fmt.Sprintf(`{"n":1,"by":%q}`, m.node)
+			}},
+		{name: "a follower that is wrong from the start",
+			afterWrites: "sum varied, and n3 differed from the other nodes", get: func(m moment) string {
+				return fmt.Sprintf(`{"n":%d,"sum":%d}`, m.writes, m.writes+ownState[m.node]/9)
+			}},
+		{name: "a node of another kind", ignore: paths{"zone@200"}, get: func(m moment) string {
+			return fmt.Sprintf(`{"n":%d,"zone":%d}`, m.writes, ownState[m.node]/9)
+		}},
+		{name: "an object exists only during the writes",
+			ignore: paths{"at@404", "left@200", "at@200"}, get: func(m moment) string {
+				if m.writes < 5 || m.writes > 8 {
+					return ""
+				}
+				return fmt.Sprintf(`{"n":1,"at":%q,"left":%d}`, m.node, time.Hour-m.age)
+			}},
 		{name: "a value names the node", ignore: paths{"at@404", "at@200"},
 			get: once(func(m moment) any { return "http://" + m.node })},
 		{name: "a value names the leader", ignore: paths{"at@404", "at@200"},
@@ -104,7 +126,7 @@ func TestARuleCoversOnlyWhatShowedIt(t *testing.T) {
 			get: once(func(m moment) any { return m.writer })},
 		{name: "a name does not excuse the rest of a value",
 			get:    once(func(m moment) any { return fmt.Sprint(m.node, ownState[m.node]) }),
-			ignore: paths{"at@404"}, afterWrites: paths{"at@200"}},
+			ignore: paths{"at@404"}, afterWrites: "at varied"},
 		{name: "a change with the leader may be a bug", ignore: paths{"at@404"},
 			get: once(func(m moment) any { return m.term })},
 		{name: "unless it repeats the term", ignore: paths{"term@200"}, get: func(m moment) string {
@@ -138,8 +160,12 @@ func TestARuleCoversOnlyWhatShowedIt(t *testing.T) {
 		result := surveyOfObjects(t, 0, c.get)
 		row := result.Reads[0]
 		info := result.Reads[1]
-		got := []paths{row.Rules.Ignore, row.AfterWrites.Ignore, row.TooWide, info.Rules.Ignore}
-		want := []paths{c.ignore, c.afterWrites, c.tooWide, {"term@200"}}
+		got := []paths{row.Rules.Ignore, row.NamesNode, row.TooWide, info.Rules.Ignore}
+		want := []paths{c.ignore, c.namesNode, c.tooWide, {"term@200"}}
+		if text := row.AfterWrites.String(); (len(row.AfterWrites) > 0 || c.afterWrites != "") &&
+			text != c.afterWrites {
+			t.Errorf("%s: after writes, %s; want %q", c.name, text, c.afterWrites)
+		}
 		if !cmp.Equal(got, want, cmpopts.EquateEmpty()) || row.Varies || result.Settle != 0 {
 			t.Errorf("%s: got %q, want %q; varies: %t, settle: %v", c.name, got, want, row.Varies,
 				result.Settle)

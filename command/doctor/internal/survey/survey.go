@@ -2,8 +2,8 @@
 // which parts of the responses vary.
 //
 // It learns only from empty nodes, before and after a leader change, from repeated reads of one
-// node, and from values that name a node. Any other field that differs between replicas after
-// writes may be the bug that the user is looking for.
+// node, and from values that name a node in a field that empty nodes have too. Any other field that
+// differs between replicas after writes may be the bug that the user is looking for.
 package survey
 
 import (
@@ -19,6 +19,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/observe/api"
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/stdext/collect"
 	"github.com/raftcheck/raftcheck/internal/stdext/wait"
 )
 
@@ -43,9 +44,15 @@ type Row struct {
 	Name            string
 	Sent, Succeeded int
 	refusals        map[string]int // by the response or the error
-	// Rules cover the differences that are no bug. AfterWrites cover the further differences between
-	// nodes after writes.
-	Rules, AfterWrites api.Rules
+	// Rules cover the differences that are no bug.
+	Rules api.Rules
+	// NamesNode has the paths of values that name the answering node, but only after writes. Each
+	// replica may have stored its own name there, so they are left out of Rules.
+	NamesNode []api.Path
+	// AfterWrites has the further differences between nodes after writes, and Advice is the result of
+	// its [api.Variation.Advice].
+	AfterWrites api.Variation
+	Advice      string
 	// TooWide has the paths that were left out of Rules, since they would hide too much.
 	TooWide []api.Path
 	// Varies says that repeated reads differ in a way that no rule can cover.
@@ -55,6 +62,8 @@ type Row struct {
 	Follower  Follower
 	AloneWith *Argument
 }
+
+func (r *Row) ignore(p api.Path) { r.Rules.Ignore = collect.AppendUnique(r.Rules.Ignore, p) }
 
 // TypicalRefusal returns the most frequent response that was no success, or "".
 func (r *Row) TypicalRefusal() (typical string) {
@@ -85,6 +94,9 @@ type surveyor struct {
 	// arguments and the captured ids may be keys in responses.
 	arguments, ids map[string]bool
 	lengths        map[readPath]int // the most elements that a list had when its order was examined
+	statuses       map[string]int   // by the ID of a read, its status after the writes
+	glimpses       []glimpse
+	comparer       *api.Comparer
 }
 
 // Run surveys the nodes of c that serve, and leaves all but one of them killed.
@@ -95,38 +107,36 @@ func Run(
 	rng := rand.New(rand.NewPCG(1, 1))
 	s := &surveyor{clients: clients, generator: api.NewGenerator(d, rng), rows: map[string]*Row{},
 		addresses: map[string]string{}, arguments: map[string]bool{}, ids: map[string]bool{},
-		lengths: map[readPath]int{}}
+		lengths: map[readPath]int{}, statuses: map[string]int{}, comparer: api.NewComparer()}
 	s.Writes, s.Reads = s.addRows(d.Writes), s.addRows(d.Reads)
 	for _, n := range serving {
 		s.nodes = append(s.nodes, string(n.ID))
 		s.addresses[string(n.ID)] = n.Addr.String()
 	}
 	s.hasLeader = s.findLeader(ctx, s.nodes)
-	empty, err := s.lookAroundLeaderChange(ctx, c, s.generator.CheckpointReads())
+	empty, err := s.lookAroundLeaderChange(ctx, c, s.emptyReads())
 	if err != nil {
 		return &s.Result, cmp.Or(ctx.Err(), err)
 	}
 	s.write(ctx, d, rng)
+	var onEmpty []api.Path // what varies there, in any read
 	for _, read := range empty.reads {
 		row := s.rows[read.Name]
 		row.Rules = row.Rules.With(s.learn(row.Rules, responsesIn(empty.views, read)))
+		onEmpty = append(onEmpty, row.Rules.Ignore...)
 	}
 	if s.FatalWrite != nil {
 		return &s.Result, ctx.Err()
 	}
 	wait.Sleep(ctx, d.Settle)
-	reads, writer := s.chooseReads(ctx), s.nodes[0]
+	reads := s.chooseReads(ctx)
 	s.watch(ctx, reads)
 	written, err := s.lookAroundLeaderChange(ctx, c, reads)
 	if err != nil {
 		return &s.Result, cmp.Or(ctx.Err(), err)
 	}
 	err = s.askAlone(ctx, c, written)
-	s.learnForwarderFields(written)
-	s.compareNodes(written)
-	for _, row := range s.Reads {
-		s.dropWideRules(row, empty.on(writer, row), written.on(writer, row))
-	}
+	s.compareNodes(empty, written, onEmpty)
 	return &s.Result, cmp.Or(ctx.Err(), err)
 }
 
@@ -136,33 +146,6 @@ func (s *surveyor) addRows(templates []api.Template) (rows []*Row) {
 		rows = append(rows, s.rows[t.Name])
 	}
 	return rows
-}
-
-// chooseReads returns a few reads of each kind for each status, since a rule covers only the status
-// that showed it. The first of a kind has no optional argument.
-func (s *surveyor) chooseReads(ctx context.Context) (some []api.Request) {
-	all := s.generator.CheckpointReads()
-	for _, t := range s.generator.Reads {
-		ofKind := slices.DeleteFunc(slices.Clone(all),
-			func(r api.Request) bool { return r.Name != t.Name })
-		for range readDraws { // most of these have IDs that exist, and some have IDs that do not
-			if r, ok := s.generator.Fill(&t); ok {
-				ofKind = slices.Insert(ofKind, min(1, len(ofKind)), r)
-			}
-		}
-		isTried, byStatus := map[string]bool{}, map[int]int{}
-		for _, read := range ofKind {
-			if isTried[read.ID()] {
-				continue
-			}
-			isTried[read.ID()] = true
-			r, _ := s.ask(ctx, read, s.nodes[0]) // an error counts as the status 0
-			if byStatus[r.Status]++; byStatus[r.Status] <= readsPerStatus {
-				some = append(some, read)
-			}
-		}
-	}
-	return some
 }
 
 // send sends an operation to a node. Calls with different processes may overlap.
@@ -175,6 +158,7 @@ func (s *surveyor) send(ctx context.Context, op history.Op, node string, process
 func (s *surveyor) count(done history.Op) {
 	s.generator.Update(done) // a read may have IDs too
 	result, _ := api.ResultOf(&done)
+	s.comparer.Learn(&done, result, false)
 	row := s.rows[result.Name]
 	row.Sent++
 	switch {

@@ -98,7 +98,8 @@ func TestASurveyDoesNotLearnTheBug(t *testing.T) {
 	want := &Result{
 		Writes: []*Row{{Name: "add"}, {Name: "reset"}},
 		Reads: []*Row{{Name: "count", Rules: ignore("node@200", "leader@200", "now@200"),
-			AfterWrites: ignore("count@200"), Follower: Answers},
+			AfterWrites: api.Variation{"count": {Odd: []string{"n3"}, OffLeader: true}},
+			Follower:    Answers},
 			{Name: "forwarded", Follower: NeedsLeader}}}
 	if n := got.Writes[0].Succeeded; n != writeRounds || got.Writes[1].Succeeded > 0 {
 		t.Errorf("add succeeded %d times, and reset %d times", n, got.Writes[1].Succeeded)
