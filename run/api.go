@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness"
+	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/finding/class"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/observe/api"
@@ -68,6 +69,14 @@ func (s *Spec) sendsAPI() bool {
 	return s.Workload.Name() == api.Workload
 }
 
+// SendAllWrites makes a run of the store's own requests leave out none of the writes, unless its
+// settings say so. Only a search has enough runs to send in one what another has left out.
+func (s *Spec) SendAllWrites() {
+	if s.sendsAPI() {
+		s.Config.Load.Writes = cmp.Or(s.Config.Load.Writes, config.AllWrites)
+	}
+}
+
 // maxSeeds bounds the seeds that [Spec.LeaveOut] tries. It is enough for five writes.
 const maxSeeds = 5000
 
@@ -75,7 +84,7 @@ const maxSeeds = 5000
 // returns those. Every seed leaves out a random subset, so it only changes the seed, and the run
 // needs no further setting to be repeated. The steps of the plan must be known.
 func (s *Spec) LeaveOut(writes []string) (omitted []string) {
-	if len(writes) == 0 || !s.sendsAPI() {
+	if len(writes) == 0 || !s.sendsAPI() || s.Config.Load.Writes == config.AllWrites {
 		return nil
 	}
 	first, description := s.Config.Seed, capability.Of(s.System).API

@@ -97,6 +97,20 @@ func TestARunLeavesOutWritesByItsSeed(t *testing.T) {
 	}
 }
 
+func TestASingleRunLeavesOutNoWrite(t *testing.T) {
+	s := &listStore{weight: 1}
+	for seed := range uint64(20) {
+		spec := listSpec(t, s, api.Workload, seed)
+		spec.SendAllWrites()
+		load := (&activeRun{Request: Request{Spec: spec}}).load()
+		ops := spec.Workload.Operations(newRand(seed, operationsStream), load)
+		g := ops.(interface{ APIGenerator() *api.Generator }).APIGenerator()
+		if got := slices.DeleteFunc(capability.Of(s).API.WriteNames(), g.Chooses); len(got) > 0 {
+			t.Errorf("seed %d: the generator leaves out %q", seed, got)
+		}
+	}
+}
+
 func TestAFindingSaysWhatTheNodesWentThrough(t *testing.T) {
 	res := runFixedPlan(t, differingOnN3("version"))
 	const want = "\nn3 had restarted; n1 and n2 had not.\n"

@@ -163,7 +163,7 @@ func (r *activeRun) load() workloads.Load {
 	load := workloads.Load{
 		Keys: c.Load.Keys, Skew: c.Load.Skew, Reads: c.Load.Reads, ValueBytes: c.Load.ValueBytes,
 		Volume:   c.Load.Volume,
-		AllParts: r.hasAllParts(), Focus: c.Load.Focus,
+		AllParts: r.hasAllParts(), Focus: c.Load.Focus, AllWrites: c.Load.Writes == config.AllWrites,
 	}
 	if load.ValueBytes > 0 && len(sut.Missing(r.System, []sut.Ability{sut.AbleText})) > 0 {
 		r.log.Warn("value-bytes is ignored, because the system file does not say \"values: text\"",

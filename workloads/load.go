@@ -30,6 +30,8 @@ type Load struct {
 	AllParts bool
 	// Focus is the first letter of the keys to which [Mixed] sends most operations, or empty.
 	Focus string
+	// AllWrites makes a run send each of the store's own writes, and not only a random subset.
+	AllWrites bool
 }
 
 // picker returns a function that picks a random index below n.

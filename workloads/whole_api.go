@@ -79,8 +79,12 @@ func (wholeAPI) Do(ctx context.Context, conn sut.Conn, op history.Op) history.Op
 }
 
 // Operations implements [Workload].
-func (w wholeAPI) Operations(rng *rand.Rand, _ Load) Operations {
-	return beginWith(apiOps{api.NewGenerator(w.description, rng)})
+func (w wholeAPI) Operations(rng *rand.Rand, load Load) Operations {
+	g := api.NewGenerator(w.description, rng)
+	if load.AllWrites {
+		g.ChooseAll()
+	}
+	return beginWith(apiOps{g})
 }
 
 // apiOps generates the operations of [wholeAPI].

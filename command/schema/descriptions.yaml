@@ -364,6 +364,7 @@ Load:
   focus: The first letter of the keys to which the workload mixed sends most operations.
   readers: "Additional clients that only read: each (a client for each node) or none."
   parts: Whether the workload mixed has watches and leases (all) or not (basic).
+  writes: Whether the workload whole-api sends all writes (all), or leaves out some by its seed, as in a search (some).
 
 # Plans
 planFile:

@@ -107,6 +107,7 @@ func (sf *suiteFile) assemble(
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", r.Group, positions.Locate(err))
 	}
+	r.spec.SendAllWrites()
 	r.Attached = !r.spec.Rights().CreatesNodes
 	return r, nil
 }

@@ -46,7 +46,17 @@ type Load struct {
 	Parts string `json:"parts,omitempty"`
 	// Focus is the first letter of the keys to which the workload "mixed" sends most operations.
 	Focus string `json:"focus,omitempty"`
+	// Writes says whether a run sends all of the store's own writes ("all"), or leaves out a subset
+	// that its seed chooses ("some"). Empty means some, so that saved runs keep their requests; the
+	// commands that make new runs outside a search fill in all.
+	Writes string `json:"writes,omitempty"`
 }
+
+// The values of Writes in a [Load].
+const (
+	AllWrites  = "all"
+	SomeWrites = "some"
+)
 
 // The values of Readers in a [Load].
 const (
@@ -64,7 +74,7 @@ func (l *Load) properties() []property {
 	return []property{{"keys", &l.Keys}, {"skew", &l.Skew}, {"reads", &l.Reads},
 		{"value-bytes", &l.ValueBytes}, {"volume", &l.Volume}, {"burst", &l.Burst},
 		{"burst-every", &l.BurstEvery}, {"lull", &l.Lull}, {"clients", &l.Clients},
-		{"readers", &l.Readers}, {"parts", &l.Parts}, {"focus", &l.Focus}}
+		{"readers", &l.Readers}, {"parts", &l.Parts}, {"focus", &l.Focus}, {"writes", &l.Writes}}
 }
 
 // LoadNames returns the names that [Load.Set] accepts.
@@ -164,6 +174,8 @@ func (l Load) validate() error {
 	}
 	reject(l.Parts != "" && l.Parts != "all" && l.Parts != "basic",
 		"parts %q: want all or basic", l.Parts)
+	reject(l.Writes != "" && l.Writes != AllWrites && l.Writes != SomeWrites,
+		"writes %q: want all or some", l.Writes)
 	const keyLetters = "acdeklprsvw" // the first letters of the keys of the workload "mixed"
 	reject(len(l.Focus) > 1 || !strings.Contains(keyLetters, l.Focus),
 		"focus %q: want the first letter of a key, which is one of %q", l.Focus, keyLetters)

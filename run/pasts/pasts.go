@@ -112,7 +112,8 @@ func Plan(
 // SetClients gives cfg one client that uses every node, so that its requests have one order.
 func SetClients(cfg *config.Config) {
 	cfg.Concurrency = "1"
-	cfg.Load = config.Load{Clients: string(harness.RoamInTurn), Readers: config.ReadNone}
+	cfg.Load = config.Load{Clients: string(harness.RoamInTurn), Readers: config.ReadNone,
+		Writes: cfg.Load.Writes}
 }
 
 // builder adds steps to a plan, one after the other.

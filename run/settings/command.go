@@ -1,6 +1,7 @@
 package settings
 
 import (
+	"cmp"
 	"encoding/csv"
 	"fmt"
 	"maps"
@@ -10,6 +11,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/raftcheck/raftcheck/harness/config"
+	"github.com/raftcheck/raftcheck/harness/observe/api"
 	"github.com/raftcheck/raftcheck/internal/files/yamldoc"
 	"github.com/raftcheck/raftcheck/internal/text/shell"
 )
@@ -26,6 +28,9 @@ var planSettings = []string{"fault-interval", "fault-duration", "max-concurrent-
 
 // Command returns a shell command for a run with the same configuration.
 func Command(cfg config.Config) string {
+	if cfg.Workload == api.Workload { // the command would otherwise send all writes
+		cfg.Load.Writes = cmp.Or(cfg.Load.Writes, config.SomeWrites)
+	}
 	alwaysInclude := seedSettings
 	injectsFaults := !slices.Equal(cfg.Faults, []string{"none"}) &&
 		!slices.Equal(cfg.Faults, []string{"external"})

@@ -33,6 +33,7 @@ concurrency: 2n # number of clients; 2n means two for each node
 #  burst_every: 5s
 #  lull: 2s # write pauses of this length alternate with normal work
 #  parts: all # mixed also has watches and leases, as in a search; or basic
+#  writes: some # whole-api leaves out some writes, as in a search; or all
 #  clients: half # which clients change nodes: half of them, all (roaming) or none (pinned)
 #seed: 7 # for operations and faults. Default: random
 

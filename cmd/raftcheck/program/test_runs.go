@@ -46,6 +46,9 @@ func (o *testOptions) requests(cmd *cobra.Command) ([]run.Request, error) {
 		return inFile || cmd.Flags().Changed(flag)
 	}
 	for i := range all {
+		if !repeatsRun {
+			all[i].SendAllWrites()
+		}
 		if err := all[i].PlanPasts(isSet); err != nil {
 			return nil, err
 		}

@@ -12,12 +12,14 @@ import (
 	"testing"
 	"testing/synctest"
 
+	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/observe/api"
 	"github.com/raftcheck/raftcheck/harness/store"
 	"github.com/raftcheck/raftcheck/harness/store/runsdir"
 	"github.com/raftcheck/raftcheck/run"
 	"github.com/raftcheck/raftcheck/run/cli/exit"
 	"github.com/raftcheck/raftcheck/run/runtest"
+	"github.com/raftcheck/raftcheck/run/settings"
 )
 
 const (
@@ -169,6 +171,33 @@ func TestWhichRunsTestMakes(t *testing.T) {
 		if got := strings.Join(command.workloads(), " "); code != exit.Valid || got != c.want ||
 			(command.made[len(command.made)-1].Schedule != nil) != c.hasPlan {
 			t.Errorf("%+v: got the code %d, the runs %q and\n%s", c, code, got, &command.stderr)
+		}
+	}
+}
+
+func TestOnlyASearchAndItsRepeatsLeaveOutWrites(t *testing.T) {
+	system, err := filepath.Abs("../../../examples/jobboard.yaml")
+	if err != nil {
+		t.Fatal(err)
+	}
+	searched := config.Default()
+	searched.System, searched.Workload = system, api.Workload
+	saved, _ := json.Marshal(searched) // without the key, as the previous release saved every run
+	for _, c := range []struct {
+		args []string
+		want bool
+	}{
+		{[]string{"test", "--system", system}, true},
+		{[]string{"test", "--system", system, "--faults=none", "--seed=1"}, true},
+		{[]string{"suite", writeTemp(t, "systems: ["+system+"]\n")}, true},
+		{[]string{"test", "--config", writeTemp(t, string(saved))}, false},
+		{strings.Fields(strings.ReplaceAll(settings.Command(searched), "'", ""))[1:], false},
+	} {
+		command := &scriptedCommand{}
+		command.execute(t, c.args...)
+		if len(command.made) != 1 ||
+			(command.made[0].Config.Load.Writes == config.AllWrites) != c.want {
+			t.Errorf("%q: want one run, with all writes: %t\n%s", c.args, c.want, &command.stderr)
 		}
 	}
 }

@@ -69,6 +69,16 @@ func NewGenerator(d *Description, rng *rand.Rand) *Generator {
 	return g
 }
 
+// ChooseAll adds the writes that [NewGenerator] has left out, for a run that no other run makes up
+// for.
+func (g *Generator) ChooseAll() {
+	for i := range g.Writes {
+		if t := &g.Writes[i]; !slices.Contains(g.writes, t) {
+			g.writes = append(g.writes, slices.Repeat([]*Template{t}, t.Weight)...)
+		}
+	}
+}
+
 // Chooses reports whether the named write is among those that the generator has not left out.
 func (g *Generator) Chooses(name string) bool {
 	return len(g.writes) == 0 ||
