@@ -44,7 +44,7 @@ type apiResponse struct {
 
 // capture returns the IDs that a value under "capture" selects.
 func (r *apiResponse) capture(from api.Path) (ids []json.RawMessage) {
-	name, isHeader := sysfile.CapturedHeader(from)
+	name, isHeader := from.Header()
 	id := r.headers[name]
 	if name == "location" {
 		id = lastSegment(id)
@@ -101,11 +101,18 @@ func (c *client) SendRequest(ctx context.Context, r api.Request) (api.Result, er
 	if err != nil {
 		return result, err
 	}
-	result.Response = api.Response{Status: resp.status, Refused: resp.refused,
-		Body: section.RulesOf(spec).For(resp.status).Normalize(resp.body)}.Limit(api.MaxCheckpointBody)
-	if !resp.refused {
-		result.Stated = spec.Stated(ctx, r.Args, resp.body)
+	var stated *api.Stated
+	if !resp.refused { // promises speak of one page
+		stated = spec.Stated(ctx, r.Args, resp.body)
 	}
+	if isRead && !resp.refused {
+		result.Response = c.responseToRead(ctx, spec, r, call, resp)
+	} else {
+		result.Response = api.Response{Status: resp.status, Refused: resp.refused,
+			Body: section.RulesOf(spec).For(resp.status).Normalize(resp.body)}
+	}
+	result.Response = result.Limit(api.MaxCheckpointBody)
+	result.Stated = stated
 	for pool, path := range spec.Capture {
 		if ids := resp.capture(path); ids != nil && !resp.refused {
 			result.Captured[pool] = ids

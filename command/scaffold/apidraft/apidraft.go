@@ -115,6 +115,8 @@ type operation struct {
 	inputs    []field
 	mediaType string
 	response  *shape // may be nil
+	// headers has the names of the headers of a successful response.
+	headers []string
 	// hasLocation says that a successful response has that header, and polls that it has status 202.
 	hasLocation, polls bool
 	login              string // see [Draft.login]

@@ -191,6 +191,7 @@ func (d *openAPI) addResponse(op *operation, status string, response *node) {
 		op.response = cmp.Or(op.response, d.shapeOf(schema))
 	}
 	for name := range response.at("headers").all {
+		op.headers = append(op.headers, name)
 		if strings.EqualFold(name, "location") {
 			op.hasLocation, op.polls = op.hasLocation || status != "202", op.polls || status == "202"
 		}

@@ -159,7 +159,7 @@ func (p *Part) addFields(example map[string]any) {
 			required++
 		}
 		f.required = f.required && required <= maxRequired
-		if !f.isWanted(p.request.budget) {
+		if !p.wants(f) {
 			continue
 		}
 		child := p.add(f, example[f.name])
@@ -180,11 +180,14 @@ func nameOwner(name string) string {
 	return "-"
 }
 
-// isWanted reports whether requests may have a field. If a required field is unsafe, the whole
+// wants reports whether requests may have a field of p. If a required field is unsafe, the whole
 // filling is; see [Filling.whyNot].
-func (f field) isWanted(b *budget) bool {
-	isOptional := !f.required && f.in != inPath
-	return !f.flat(b).readOnly && !strings.Contains(f.name, "{{") && // a key cannot be a template
+func (p *Part) wants(f field) bool {
+	isOptional, r := !f.required && f.in != inPath, p.request
+	if isOptional && slices.Contains(r.pages.tokenFields, f.name) {
+		return false
+	}
+	return !f.flat(r.budget).readOnly && !strings.Contains(f.name, "{{") && // a key is no template
 		(f.in != inHeaders || headerName.MatchString(f.name)) &&
 		(!isOptional || f.danger() == "" && !hasWord(f.name, waitWords))
 }

@@ -38,12 +38,14 @@ type Request struct {
 	created map[string]Source // by the kind of object, where responses probably have its ID
 	root    *Part             // its parts are the inputs
 	parts   int
+	pages   pages
 	line    line // as it was last written
 }
 
 // addInputs adds the parts of the operation: those of its path first, and its body last.
 func (r *Request) addInputs() {
 	r.root = &Part{field: field{shape: &shape{kind: object}}, request: r, parts: []*Part{}}
+	r.pages = r.findPages()
 	for _, at := range pathParam.FindAllStringIndex(r.path, -1) {
 		f := field{name: r.path[at[0]+1 : at[1]-1], shape: &shape{}, in: inPath, required: true}
 		for _, input := range r.inputs {
@@ -59,7 +61,7 @@ func (r *Request) addInputs() {
 		for _, f := range r.inputs {
 			isNew := !slices.ContainsFunc(r.root.parts,
 				func(p *Part) bool { return p.in == in && p.name == f.name })
-			if f.in == in && isNew && f.isWanted(r.budget) && r.parts < maxParts {
+			if f.in == in && isNew && r.root.wants(f) && r.parts < maxParts {
 				r.root.add(f, nil)
 			}
 		}
@@ -171,6 +173,9 @@ func (r *Request) keys(input func(*Part) string) []string {
 	}
 	if r.polls && !r.IsRead {
 		keys = append(keys, "poll: {}")
+	}
+	if r.IsRead {
+		keys = append(keys, r.responseKeys()...)
 	}
 	return keys
 }

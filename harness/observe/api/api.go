@@ -147,10 +147,12 @@ func (r Request) ID() string { return string(encode(r)) }
 type Response struct {
 	Status  int  `json:"status"`
 	Refused bool `json:"refused,omitempty"`
-	// Body is the result of [Rules.Normalize]. It is nil if the body was larger than the limit; Digest
-	// then stands for it.
+	// Body is the result of [Rules.Normalize] and [WithHeaders]. It is nil if the body was larger than
+	// the limit; Digest then stands for it.
 	Body   json.RawMessage `json:"body,omitempty"`
 	Digest string          `json:"digest,omitempty"`
+	// Unread says why Body has only the first pages of a list, or is "".
+	Unread Reason `json:"unread_pages,omitempty"`
 	// Size is the size of the body that Digest stands for. The check of latency needs it.
 	Size int `json:"size_bytes,omitempty"`
 	// Stated is set if the request has promises, and has succeeded.

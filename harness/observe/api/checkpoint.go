@@ -19,11 +19,17 @@ const EmptyObservation = "empty_read"
 // AloneObservation is the function of an observation with an [Alone].
 const AloneObservation = "read_alone"
 
-// Alone says whether a follower answered a read while it was cut off from the leader. If it did,
-// followers answer that read from their own state. Otherwise they may forward it.
+// Alone says what a follower did with a read while it was cut off from the leader. Only then is its
+// response known to come from its own state.
 type Alone struct {
 	Name     string `json:"request"`
 	Answered bool   `json:"answered"`
+	// Latency is that of the first read that it accepted.
+	Latency time.Duration `json:"latency_ns,omitempty"`
+	// If no write came between a checkpoint and the partition, Same has the reads that got the response
+	// of that checkpoint again, and Differs says that one did not.
+	Same    []Request `json:"same,omitempty"`
+	Differs bool      `json:"differs,omitempty"`
 }
 
 // The names of the checkers of the store's own requests.
@@ -98,7 +104,7 @@ type Reply struct {
 // Add adds the reply of one node.
 func (r *Reading) Add(reply Reply) {
 	for i, other := range r.Replies {
-		if other.Upgraded == reply.Upgraded && other.equals(reply) {
+		if other.Upgraded == reply.Upgraded && other.Unread == reply.Unread && other.equals(reply) {
 			if !slices.Contains(other.Nodes, reply.Nodes[0]) {
 				r.Replies[i].Nodes = append(other.Nodes, reply.Nodes[0])
 			}
@@ -127,6 +133,8 @@ func (r *Reading) ChangeSince(earlier *Reading) string {
 		old, responded := before[node]
 		if field, differ := Diff(old, now[node]); responded && differ {
 			return field.String()
+		} else if responded && (old.Unread == "") != (now[node].Unread == "") {
+			return OtherResponders // to the later pages
 		}
 	}
 	if !slices.Equal(slices.Sorted(maps.Keys(now)), slices.Sorted(maps.Keys(before))) {

@@ -1,6 +1,7 @@
 package api
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/raftcheck/raftcheck/harness/history"
@@ -134,6 +135,7 @@ func (c *Comparer) Compare(r *Reading) (all Comparisons) {
 			all.Between.NotCompared = TooLarge
 		}
 	}
+	all.Between.NotCompared = cmp.Or(r.UnreadPages(), all.Between.NotCompared)
 	all.Previous = c.previous[r.ID()]
 	before, didRespond := all.Previous.ResponseOf(c.previousLeader)
 	now, responds := r.ResponseOf(c.leader)
@@ -164,10 +166,11 @@ func (r *Reading) ResponseOf(node string) (_ Reply, ok bool) {
 
 // add compares two responses to r, and adds the result to sum.
 func (c *Comparer) add(sum *Comparison, r *Reading, a, b Reply) {
-	mixesBuilds := a.Upgraded != b.Upgraded
+	mixesBuilds, unread := a.Upgraded != b.Upgraded, cmp.Or(a.Unread, b.Unread)
+	sum.NotCompared = cmp.Or(unread, sum.NotCompared) // the pages that were read may still differ
 	switch {
 	case a.Digest == Unread, b.Digest == Unread:
-		sum.NotCompared = TooLarge
+		sum.NotCompared = cmp.Or(unread, TooLarge)
 		return
 	case mixesBuilds && !c.oldRead(r.Name).accepted:
 		sum.NotCompared = NewRead
@@ -176,6 +179,7 @@ func (c *Comparer) add(sum *Comparison, r *Reading, a, b Reply) {
 		sum.NotCompared = TooLarge // a digest cannot show whether only fields were added
 		return
 	case mixesBuilds:
+		a.Body, b.Body = withoutNewHeaders(a.Body, b.Body)
 		a, b = c.AsOldBuild(r, a), c.AsOldBuild(r, b)
 	}
 	first, differ := Diff(a.Response, b.Response)

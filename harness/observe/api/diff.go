@@ -70,17 +70,18 @@ func (f Field) ValueIn(r Response) string {
 	return string(encode(doc))
 }
 
-// Diff returns the first field in which two responses differ.
+// Diff returns the first field in which two responses differ. Unread pages may have anything.
 func Diff(a, b Response) (_ Field, differ bool) {
 	switch {
 	case a.Status != b.Status:
 		return Field{statusField{}}, true
 	case a.Digest != "" || b.Digest != "":
-		return Field{digestField{}}, a.Digest != b.Digest
+		return Field{digestField{}}, a.Digest != b.Digest && a.Unread == "" && b.Unread == ""
 	case slices.Equal(a.Body, b.Body):
 		return nil, false
 	}
-	return diffValues(nil, Decode(a.Body), Decode(b.Body))
+	x, y := documents(a, b)
+	return diffValues(nil, x, y)
 }
 
 func diffValues(at Field, a, b any) (_ Field, differ bool) {

@@ -70,7 +70,8 @@ func (d dataWords) fields(a, b Response) []string {
 	case slices.Equal(a.Body, b.Body):
 		return nil
 	}
-	return collect.Distinct(d.differences("", Decode(a.Body), Decode(b.Body)))
+	x, y := documents(a, b)
+	return collect.Distinct(d.differences("", x, y))
 }
 
 // differences returns a path for each difference between two values at a path.

@@ -61,6 +61,9 @@ func (p Path) IsValid() bool {
 	return bare == "." || bare != "" && strings.Join(p.names(), ".") == string(bare)
 }
 
+// Child returns the path of a field of the object at p. At the top, p is "".
+func (p Path) Child(name string) Path { return Path(childPath(string(p), name, false)) }
+
 // replace returns doc with each value at the path replaced by the result of f. It changes the maps
 // and the lists of doc.
 func replace(doc any, names []string, f func(any) any) any {

@@ -7,7 +7,6 @@ import (
 	"maps"
 	"regexp"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/observe/api"
@@ -39,10 +38,15 @@ type APIRequest struct {
 	Form  map[string]json.RawMessage `json:"form"`
 	Poll  *PollSpec                  `json:"poll"`
 	// Capture maps a pool to the path in the response at which new IDs for that pool are found, or to
-	// a header; see [CapturedHeader].
+	// a header; see [api.Path.Header].
 	Capture map[string]api.Path `json:"capture"`
 	Weight  int                 `json:"weight"`
 	Leader  *bool               `json:"leader"`
+	// NextPage has, by the parameter that takes it, the path of the token of the next page. If it is
+	// nil, the token is guessed.
+	NextPage map[string]api.Path `json:"next_page"`
+	// ResponseHeaders names the headers that are compared, besides the ETag.
+	ResponseHeaders []string `json:"response_headers"`
 	api.Rules
 	// Unique, Increases and Always state promises; see [api.Promise].
 	Unique    string `json:"unique"`
@@ -57,13 +61,6 @@ type APIRequest struct {
 type PollSpec struct {
 	Path  tmpl.Text      `json:"path"`  // over the first response; default: its Location
 	Until tmpl.Predicate `json:"until"` // over a polled response; default: the task has ended
-}
-
-// CapturedHeader returns the name of the header, in lower case, if a value under "capture" has the
-// form header:NAME.
-func CapturedHeader(from api.Path) (name string, isHeader bool) {
-	name, isHeader = strings.CutPrefix(string(from), "header:")
-	return strings.ToLower(name), isHeader
 }
 
 // MeansRefused means that the store has declined a request of the section "api" for a reason of its
@@ -178,6 +175,7 @@ func (s *Spec) validateAPI(errs *Errors) {
 	validatePaths(errs, a.From, a.Rules)
 	for _, r := range slices.Concat(a.requests("writes"), a.requests("reads")) {
 		s.validateAPIRequest(errs, r, pools)
+		r.validateResponseKeys(errs, a.Reads[r.From.Key] == r)
 	}
 	for _, r := range a.requests("writes") {
 		validateMethod(errs, &r.OpSpec)
@@ -221,7 +219,7 @@ func (s *Spec) validateAPIRequest(errs *Errors, r *APIRequest, pools []string) {
 	errs.AddIf(r.From.Has("value"), at("value"), "the whole response is compared; remove this key")
 	errs.AddIf(r.Weight < 0 || r.Weight > maxWeight, at("weight"), "want 1 to %d", maxWeight)
 	for pool, path := range r.Capture {
-		if name, isHeader := CapturedHeader(path); isHeader {
+		if name, isHeader := path.Header(); isHeader {
 			errs.AddIf(invalidHeaderName(name) || !r.From.Has("path"), at("capture").At(pool),
 				"%q: want a header of an HTTP response, such as header:location", path)
 			continue

@@ -81,5 +81,8 @@ func (c *HTTP) roundTrip(req *http.Request, beforeBody func(*http.Response)) (Re
 			}
 		}
 	}
+	if links := resp.Header.Values("Link"); len(links) > 1 {
+		result.Headers["link"] = strings.Join(links, ", ")
+	}
 	return result, nil
 }

@@ -39,7 +39,8 @@ type Response struct {
 	Error bool
 	// Null is set for RESP's null reply.
 	Null bool
-	// Headers has the first value of each header and trailer, by its name in lower case.
+	// Headers has the first value of each header and trailer, by its name in lower case. Of Link it
+	// has all values.
 	Headers map[string]string
 	// Body is the response as text. JSON is the response as JSON, if it has that form.
 	Body, JSON []byte
