@@ -49,7 +49,7 @@ func (t *table) changedReads() map[string]bool {
 		}
 	}
 	for _, r := range t.reads {
-		if r.end.Type == history.Ok && !r.metFault {
+		if r.end.Type == history.Ok && !r.metFault && r.Unread == "" {
 			add(r.Request, r.Response, r.end.Time)
 		}
 	}

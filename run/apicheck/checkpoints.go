@@ -25,9 +25,7 @@ type recording struct {
 	comparer    *api.Comparer
 	empty       []*row        // from before the first write
 	upgradedAt  time.Duration // when the first node was upgraded, or [history.Never]
-	// alone says, by name, whether a follower that was cut off answered a read. It has no entry for a
-	// read that was never tried.
-	alone map[string]bool
+	alone       []aloneRecord
 }
 
 // checkpoint is a time at which clients had stopped and the nodes were compared.
@@ -44,8 +42,7 @@ type checkpoint struct {
 
 // readRecording reads and compares the checkpoints of a history.
 func readRecording(h *history.History) (*recording, error) {
-	rec := &recording{comparer: api.NewComparer(), alone: map[string]bool{},
-		upgradedAt: history.Never}
+	rec := &recording{comparer: api.NewComparer(), upgradedAt: history.Never}
 	next, bodies := &checkpoint{}, map[string]json.RawMessage{}
 	var statuses []history.Op // since the previous checkpoint
 	for op := range h.Ops.All() {
@@ -64,9 +61,9 @@ func readRecording(h *history.History) (*recording, error) {
 			err = json.Unmarshal(op.Value, &stored)
 			bodies[stored.Digest] = stored.Body
 		case op.F == api.AloneObservation:
-			var alone api.Alone
-			err = json.Unmarshal(op.Value, &alone)
-			rec.alone[alone.Name] = rec.alone[alone.Name] || alone.Answered
+			alone := aloneRecord{node: op.Node, after: next.previous}
+			err = json.Unmarshal(op.Value, &alone.Alone)
+			rec.alone = append(rec.alone, alone)
 		case op.F == api.EmptyObservation:
 			r := &row{Reading: &api.Reading{}, at: &checkpoint{}}
 			err = json.Unmarshal(op.Value, r.Reading)

@@ -20,6 +20,8 @@ type table struct {
 	timeline      func() *timeline.Timeline
 	writes, reads []request
 	changed       map[string]bool // by name, the reads that a write has changed
+	// forwarded says, by name, why the responses of followers may be those of the leader, or has "".
+	forwarded map[string]api.Reason
 	// lasting has, by read, the [api.Comparisons.OfNodes] that have lasted once.
 	lasting map[string][]string
 }
@@ -35,7 +37,9 @@ type row struct {
 	doubt api.Reason
 	// isLasting says that a difference has lasted for long enough to be a finding.
 	isLasting bool
-	cells     []cell
+	// alone has the followers that gave their response again while they were cut off.
+	alone []string
+	cells []cell
 }
 
 // cell is the result of one node. It is the same only if it neither differs nor has a reason.
@@ -58,8 +62,6 @@ const (
 	neverChanged  api.Reason = "no write changed its response"
 	alwaysRefused api.Reason = "it was always refused"
 	notAnswered   api.Reason = "the node does not answer it"
-	mayForward    api.Reason = "followers may forward it"
-	notAlone      api.Reason = "no follower accepted it without the leader"
 	onlyOne       api.Reason = "only one node answers it"
 )
 
@@ -73,6 +75,8 @@ func newTable(in *check.Input) (*table, error) {
 	t.timeline = sync.OnceValue(func() *timeline.Timeline { return timeline.New(in.History) })
 	t.writes, t.reads = readRequests(in)
 	t.changed = t.changedReads()
+	t.findForwarded()
+	t.markUnreadPages()
 	for _, c := range t.checkpoints {
 		t.addMissingRows(c)
 		explainChange := sync.OnceValue(func() api.Reason { return t.explainChange(c) })
@@ -129,7 +133,7 @@ func (t *table) judge(r *row) {
 		t.lasting[r.Name] = append(t.lasting[r.Name], r.OfNodes()...)
 	}
 	if r.doubt == "" && r.Between.Differs() { // a follower that forwards cannot differ
-		t.alone[r.Name] = true
+		t.forwarded[r.Name] = ""
 	}
 }
 
@@ -147,7 +151,7 @@ func (t *table) cellOf(r *row, node string) cell {
 	if why := cmp.Or(r.Between.NotCompared, r.Across.NotCompared, t.whyEmpty(r.Name)); why != "" {
 		return cell{notCompared: why}
 	}
-	isAlone, wasTried := t.alone[r.Name]
+	isAlone := t.forwarded[r.Name] == "" || slices.Contains(r.alone, node)
 	same := cell{between: isAlone && len(responders) > 1}
 	if r.Previous != nil && len(r.at.faults) > 0 && (isAlone || node == r.source()) {
 		before := r.at.previous.Leader
@@ -159,10 +163,8 @@ func (t *table) cellOf(r *row, node string) cell {
 		return same
 	case len(responders) == 1:
 		return cell{notCompared: onlyOne}
-	case wasTried:
-		return cell{notCompared: notAlone}
 	}
-	return cell{notCompared: mayForward}
+	return cell{notCompared: cmp.Or(t.forwarded[r.Name], mayForward)}
 }
 
 // source returns the node whose state a response shows even if all other nodes forward the read.

@@ -17,12 +17,12 @@ import (
 )
 
 // aloneReads finds out which reads followers answer from their own state. A follower that forwards
-// a read should agree with the leader whatever its state is, so it must first answer it while it is
-// cut off. Of the reads that only the leader answers, it finds those that followers may forward.
+// a read should agree with the leader whatever its state is, so it must answer it while it is cut
+// off. Of the reads that only the leader answers, it finds those that followers may forward.
 type aloneReads struct {
 	node string // the follower that is being asked
 	// stop ends the reads, and returns their results by name. It is nil while none are under way.
-	stop    func() map[string]aloneResult
+	stop    func() map[string]aloneTrial
 	results map[string]aloneResult // by name
 }
 
@@ -34,6 +34,19 @@ const (
 	answered                // it has accepted the read
 	needsLeader             // it has given an error, or has waited for at least minForwardWait
 )
+
+// aloneTrial is a result with its record for the history.
+type aloneTrial struct {
+	result aloneResult
+	api.Alone
+}
+
+// aloneRead is a read for a follower that is cut off.
+type aloneRead struct {
+	api.Request
+	// want is the follower's response at the latest checkpoint, or nil if writes have followed it.
+	want *api.Response
+}
 
 // minForwardWait is longer than a node takes to answer a read from its own state.
 const minForwardWait = 300 * time.Millisecond
@@ -66,15 +79,19 @@ func (c *requests) faultEnded(op *history.Op) {
 	}
 }
 
-// readAlone begins to send a node the reads that no follower has answered alone yet. A trial needs
-// no evidence, so it only finds out which reads followers forward.
+// readAlone begins to send a node the reads that no follower has answered alone yet, and those whose
+// responses are known. A trial needs no evidence, so it only finds out which reads followers
+// forward.
 func (c *requests) readAlone(node string) {
-	byName := map[string][]api.Request{}
+	byName := map[string][]aloneRead{}
 	for _, r := range c.API.CheckpointReads() {
-		isWanted := c.goesToFollowers(r.Name) && !c.IsTrial ||
-			c.API.IsLeaderOnly(r.Name) && !c.System.OnlyLeader
-		if isWanted && c.alone.results[r.Name] != answered {
-			byName[r.Name] = append(byName[r.Name], r)
+		read := aloneRead{Request: r}
+		isWanted := c.API.IsLeaderOnly(r.Name) && !c.System.OnlyLeader
+		if c.goesToFollowers(r.Name) && !c.IsTrial {
+			isWanted, read.want = true, c.knownResponse(r, node)
+		}
+		if isWanted && c.alone.results[r.Name] != answered || read.want != nil {
+			byName[r.Name] = append(byName[r.Name], read)
 		}
 	}
 	names := make(chan string, len(byName))
@@ -85,7 +102,7 @@ func (c *requests) readAlone(node string) {
 	ctx, cancel := context.WithCancel(context.Background())
 	var running sync.WaitGroup
 	var mu sync.Mutex
-	results := map[string]aloneResult{} // guarded by mu
+	results := map[string]aloneTrial{} // guarded by mu
 	for range min(len(byName), maxReadsAlone) {
 		reader := c.NewReader(node)
 		running.Go(func() {
@@ -99,31 +116,69 @@ func (c *requests) readAlone(node string) {
 			}
 		})
 	}
-	c.alone.node, c.alone.stop = node, func() map[string]aloneResult {
+	c.alone.node, c.alone.stop = node, func() map[string]aloneTrial {
 		cancel()
 		running.Wait()
 		return results
 	}
 }
 
-// tryAlone sends a node the reads until it accepts one or gives an error. A refusal proves nothing,
-// since it may say that the node has no leader.
+// knownResponse returns the response of a node at the latest checkpoint, or nil if its state may
+// have changed since. Unless writes are held, or the plan has them, one may be in flight.
+func (c *requests) knownResponse(r api.Request, node string) *api.Response {
+	read := c.decided[r.ID()]
+	if read == nil || !c.holdsWrites && c.Client == nil || c.State().LastWrite > read.firstAt {
+		return nil
+	}
+	reply, _ := read.ResponseOf(node)
+	if !slices.Contains(reply.Nodes, node) || reply.Upgraded != c.upgraded[node] {
+		return nil
+	}
+	return &reply.Response
+}
+
+// tryAlone finds out whether a node answers reads of one kind, and compares those whose responses
+// are known.
 func tryAlone(
-	ctx context.Context, d harness.DirectReader, node string, reads []api.Request,
-) aloneResult {
+	ctx context.Context, d harness.DirectReader, node string, reads []aloneRead,
+) (t aloneTrial) {
+	t.result, t.Latency = probeAlone(ctx, d, node, reads)
+	t.Name, t.Answered = reads[0].Name, t.result == answered
+	for _, r := range reads {
+		if !t.Answered || t.Differs || r.want == nil {
+			continue
+		}
+		done := d.Read(ctx, node, r.CheckpointOp())
+		if done.Type != history.Ok || cmp.Or(done.ServedBy, node) != node {
+			break
+		}
+		result, _ := api.ResultOf(&done)
+		got := result.Limit(api.MaxCheckpointBody)
+		if _, t.Differs = api.Diff(*r.want, got); !t.Differs && got.Unread == "" {
+			t.Same = append(t.Same, r.Request)
+		}
+	}
+	return t
+}
+
+// probeAlone sends a node the reads until it accepts one or gives an error. A refusal proves
+// nothing, since it may say that the node has no leader.
+func probeAlone(
+	ctx context.Context, d harness.DirectReader, node string, reads []aloneRead,
+) (_ aloneResult, latency time.Duration) {
 	for _, r := range reads {
 		began := time.Now()
 		done := d.Read(ctx, node, r.Op(api.Read))
 		switch result, _ := api.ResultOf(&done); {
 		case done.Type != history.Ok && (ctx.Err() == nil || time.Since(began) >= minForwardWait):
-			return needsLeader
+			return needsLeader, 0
 		case done.Type != history.Ok, done.ServedBy != "" && done.ServedBy != node:
-			return undecided
+			return undecided, 0
 		case !result.Refused:
-			return answered
+			return answered, done.Time - done.Start
 		}
 	}
-	return undecided
+	return undecided, 0
 }
 
 // stopReadingAlone ends the reads of a follower that is cut off, and records their results. It must
@@ -135,9 +190,8 @@ func (c *requests) stopReadingAlone() (err error) {
 	results := c.alone.stop()
 	c.alone.stop = nil
 	for _, name := range collect.SortedKeys(results) {
-		c.alone.results[name] = cmp.Or(results[name], c.alone.results[name])
-		record := api.Alone{Name: name, Answered: results[name] == answered}
-		err = errors.Join(err, c.Observe(api.AloneObservation, c.alone.node, record))
+		c.alone.results[name] = cmp.Or(results[name].result, c.alone.results[name])
+		err = errors.Join(err, c.Observe(api.AloneObservation, c.alone.node, results[name].Alone))
 	}
 	return err
 }
