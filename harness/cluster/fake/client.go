@@ -88,13 +88,33 @@ func (n *node) SkewClocks(_ context.Context, wall, monotonic *wire.Skew) error {
 func (n *node) ReadClocks(context.Context) (wall, monotonic time.Duration, err error) {
 	n.store.mu.Lock()
 	defer n.store.mu.Unlock()
-	ahead := func(s wire.Skew) time.Duration {
-		if s.Rate == 0 {
-			return s.Offset
-		}
-		return s.Offset + time.Duration((s.Rate-1)*float64(time.Since(n.skewedAt)))
+	return n.ahead(n.wall), n.ahead(n.mono), nil
+}
+
+// ahead returns how far the clock with this skew is ahead.
+func (n *node) ahead(s wire.Skew) time.Duration {
+	if s.Rate == 0 {
+		return s.Offset
 	}
-	return ahead(n.wall), ahead(n.mono), nil
+	return s.Offset + time.Duration((s.Rate-1)*float64(time.Since(n.skewedAt)))
+}
+
+// Process is what the process of a node knows about itself. Tests that build a store on top of
+// this one make its responses depend on that.
+type Process struct {
+	Now                 time.Time // on its wall clock
+	Restarted, Upgraded bool
+}
+
+// ProcessOf returns the latest process of a node, or the zero value if no cluster is up.
+func (s *Store) ProcessOf(id sut.NodeID) Process {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.current == nil {
+		return Process{}
+	}
+	n := s.current.Host(id).(*node)
+	return Process{Now: time.Now().Add(n.ahead(n.wall)), Restarted: n.restarted, Upgraded: n.upgraded}
 }
 
 // ErrDown is returned when the cluster is not running.

@@ -163,6 +163,7 @@ type node struct {
 	member          bool
 	state           cluster.State
 	upgraded        bool          // Upgrade was called
+	restarted       bool          // Start was called
 	resumed         chan struct{} // closed when the node resumes; nil unless it is stopped
 	waitingRequests int           // requests that arrived since the node was stopped
 
@@ -446,7 +447,7 @@ func (n *node) Upgrade() bool {
 func (n *node) Start(ctx context.Context) error {
 	defer n.lockForFault(ctx)()
 	if n.state == cluster.Gone {
-		n.state = cluster.Running
+		n.state, n.restarted = cluster.Running, true
 		n.log(n.ID, "started")
 	}
 	n.elect()
