@@ -40,10 +40,13 @@ const BootRestart = "boot restart"
 // The exemptions for which an exit counts as [Exit.Killed].
 const customFaultName, killName = "custom fault", "kill"
 
+// crashReason names a row of [crashExemptions].
+type crashReason string
+
 // crashExemptions is the table of all reasons not to blame a store for an exit or an alarm. The
 // first row that applies names the exemption. docs/reference/PROMISES.md shows the same table.
 var crashExemptions = []struct {
-	name  string
+	name  crashReason
 	forms crashForm
 	apply func(*crash) (Cause, bool)
 }{
@@ -70,7 +73,7 @@ func (c *crash) exemption() (string, Cause) {
 			continue
 		}
 		if cause, ok := row.apply(c); ok {
-			return row.name, cause
+			return string(row.name), cause
 		}
 	}
 	return "", Itself

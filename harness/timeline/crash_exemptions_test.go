@@ -15,7 +15,7 @@ func TestManualListsTheCrashExemptions(t *testing.T) {
 	got, _ := manualtest.Read(t, "../../docs/reference/PROMISES.md", "Exempt crashes").Rows()
 	var want []string
 	for _, row := range crashExemptions {
-		want = append(want, row.name)
+		want = append(want, string(row.name))
 	}
 	if !slices.Equal(got, want) {
 		t.Errorf("the manual has %q, want %q", got, want)

@@ -47,7 +47,7 @@ func (r *Run) applyExemptions(
 		if len(c.parts) > 0 && (c.longest() == before || e.Reason == "") {
 			continue
 		}
-		e.Name = rule.name
+		e.Name = string(rule.name)
 		if e.Interval == (interval{}) {
 			e.Interval = before.interval
 		}

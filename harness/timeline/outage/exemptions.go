@@ -13,11 +13,14 @@ import (
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
 )
 
+// exemptionReason names a row of [exemptions].
+type exemptionReason string
+
 // exemptions is the table of all reasons not to blame a store for a gap. Each row takes time out of
 // the gap, or extends the limit. The row after which no part exceeds the limit gives its verdict.
 // docs/reference/PROMISES.md shows the same table.
 var exemptions = []struct {
-	name    string
+	name    exemptionReason
 	verdict Verdict
 	apply   func(*candidate) Exemption
 }{

@@ -14,9 +14,10 @@ func TestManualListsTheExemptions(t *testing.T) {
 	words := map[Verdict]string{Exempt: "exempt", Undecided: "unknown"}
 	var want []string
 	for _, e := range exemptions {
-		want = append(want, e.name)
-		if results[e.name] != words[e.verdict] {
-			t.Errorf("%s: the manual has %q, want %q", e.name, results[e.name], words[e.verdict])
+		name := string(e.name)
+		want = append(want, name)
+		if results[name] != words[e.verdict] {
+			t.Errorf("%s: the manual has %q, want %q", name, results[name], words[e.verdict])
 		}
 	}
 	if !slices.Equal(got, want) {

@@ -419,6 +419,19 @@ func safetyCases() []changedTrace {
 	}
 }
 
+// TestEveryRuleFindsADamage does for the rules what e2e/damagedruns does for other checkers. The
+// tests of these cases show that each is found.
+func TestEveryRuleFindsADamage(t *testing.T) {
+	cases := slices.Concat(safetyCases(), conductCases())
+	for _, rule := range trace.Rules() {
+		if !slices.ContainsFunc(cases, func(c changedTrace) bool {
+			return c.by == rule.Name && c.class != "unobservable"
+		}) {
+			t.Errorf("no case breaks the rule %s", rule.Name)
+		}
+	}
+}
+
 func TestTracesShowRaftViolations(t *testing.T) {
 	for _, c := range safetyCases() {
 		t.Run(c.name, func(t *testing.T) {
