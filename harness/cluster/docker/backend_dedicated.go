@@ -8,6 +8,7 @@ import (
 	"github.com/containerd/errdefs"
 	dockercontainer "github.com/docker/docker/api/types/container"
 	"github.com/moby/moby/api/types/mount"
+	"github.com/testcontainers/testcontainers-go"
 	"golang.org/x/sync/errgroup"
 
 	"github.com/raftcheck/raftcheck/harness/cluster"
@@ -43,19 +44,22 @@ func (n *node) createPod(ctx context.Context) (err error) {
 	}
 	n.agentID = agent.GetContainerID()
 	g, gctx := errgroup.WithContext(ctx)
-	g.Go(func() error {
-		err := n.startAgent(gctx, agent)
-		if err == nil {
-			client := wire.NewClient(n.agentStream, n.agentStream)
-			err = n.ConnectAgent(gctx, client, n.agentStream.stderr.String)
-		}
-		if err != nil {
-			return fmt.Errorf("start the agent: %w", err)
-		}
-		return nil
-	})
+	g.Go(func() error { return n.startDedicatedAgent(gctx, agent) })
 	g.Go(func() error { return n.prepareBoot(gctx) })
 	return g.Wait()
+}
+
+// startDedicatedAgent starts an agent that serves one run on its standard streams.
+func (n *node) startDedicatedAgent(ctx context.Context, agent testcontainers.Container) error {
+	err := n.startAgent(ctx, agent)
+	if err == nil {
+		client := wire.NewClient(n.agentStream, n.agentStream)
+		err = n.ConnectAgent(ctx, client, n.agentStream.stderr.String)
+	}
+	if err != nil {
+		return fmt.Errorf("start the agent: %w", err)
+	}
+	return nil
 }
 
 // provideContainer always creates a new container, since the command of a container cannot change.

@@ -6,12 +6,15 @@ import (
 	"fmt"
 	"net"
 	"net/netip"
+	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/raftcheck/raftcheck/harness/cluster"
 	"github.com/raftcheck/raftcheck/harness/cluster/internal/clustertest"
 	"github.com/raftcheck/raftcheck/harness/cluster/internal/pod"
+	"github.com/raftcheck/raftcheck/internal/stdext/wait"
 	"github.com/raftcheck/raftcheck/internal/testkit/testenv"
 )
 
@@ -20,8 +23,7 @@ type openSystem struct{ clustertest.System }
 
 func (openSystem) OpenNetwork() bool { return true }
 
-// TestOnlyAnOpenNetworkReachesThisMachine has a service of this machine as the other host. A client
-// driver has no agent, like the services of a Compose file, so only the network can stop it.
+// TestOnlyAnOpenNetworkReachesThisMachine has a service of this machine as the other host.
 func TestOnlyAnOpenNetworkReachesThisMachine(t *testing.T) {
 	testenv.SkipUnlessLong(t)
 	e := testEngine(t)
@@ -60,9 +62,42 @@ func TestOnlyAnOpenNetworkReachesThisMachine(t *testing.T) {
 	}
 	for _, machine := range []netip.Addr{closedGateway, openGateway} {
 		for _, got := range dialClosed(netip.AddrPortFrom(machine, port)) {
-			if !strings.HasPrefix(got, "error: dial tcp "+machine.String()) {
-				t.Errorf("from the closed network to %v: got %q, want an error", machine, got)
+			if !strings.HasPrefix(got, "error: dial tcp "+machine.String()) ||
+				!strings.HasSuffix(got, "refused") {
+				t.Errorf("from the closed network to %v: got %q, want a refusal", machine, got)
 			}
 		}
+	}
+}
+
+// TestAttemptsOfClientDriversAreNoticed has two drivers, since only the first has a pod in a pool.
+// The second run in the pool needs their names and addresses again.
+func TestAttemptsOfClientDriversAreNoticed(t *testing.T) {
+	testenv.SkipUnlessLong(t)
+	t.Parallel()
+	rt, image := pooledRuntime(t, testEngine(t))
+	for run := range 2 {
+		c, err := rt.Up(t.Context(),
+			cluster.Spec{Run: newRun(t), System: clustertest.System{}, Image: image, Nodes: 1})
+		must(t, err)
+		t.Cleanup(func() { must(t, c.Down(context.Background())) })
+		want := []string{fmt.Sprintf("a%d.invalid", run), fmt.Sprintf("b%d.invalid", run)}
+		for _, host := range want {
+			driver, err := c.(cluster.DriverHost).Driver(t.Context())
+			must(t, err)
+			_, err = fmt.Fprintf(driver, "dial %s:9\n", host)
+			must(t, err)
+			bufio.NewScanner(driver).Scan()
+		}
+		ctx, cancel := context.WithTimeout(t.Context(), callTimeout)
+		defer cancel()
+		var got []string
+		for ; !slices.Equal(got, want) && ctx.Err() == nil; wait.Sleep(ctx, 10*time.Millisecond) {
+			got = c.(cluster.Managed).Refused(t.Context()).Hosts
+		}
+		if !slices.Equal(got, want) {
+			t.Errorf("got %q, want %q", got, want)
+		}
+		must(t, c.Down(t.Context()))
 	}
 }

@@ -49,9 +49,10 @@ type dockerCluster struct {
 	stopWatching context.CancelFunc
 	exitWatchers sync.WaitGroup // goroutines that wait for exits
 
-	mu      sync.Mutex // guards the fields below
-	drivers []*driver
-	down    bool
+	mu         sync.Mutex // guards the fields below
+	drivers    []*driver
+	driverPods []*node // of the drivers that have no pod in a pool
+	down       bool
 }
 
 var (
@@ -196,6 +197,7 @@ func (c *dockerCluster) tearDown(ctx context.Context, release func(context.Conte
 	for _, d := range c.drivers {
 		errs = append(errs, d.Close())
 	}
+	errs = append(errs, c.removeDriverPods(ctx))
 	errs = append(errs, c.eachNodeLocked(func(n *node) error { return n.disconnect(ctx) }))
 	c.exitWatchers.Wait()
 	err := release(ctx)

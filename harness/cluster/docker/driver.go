@@ -14,6 +14,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/cluster/beside"
 	"github.com/raftcheck/raftcheck/harness/cluster/internal/pod"
 	"github.com/raftcheck/raftcheck/harness/cluster/launcher"
+	"github.com/raftcheck/raftcheck/harness/deploy"
 	"github.com/raftcheck/raftcheck/harness/sut"
 )
 
@@ -28,46 +29,76 @@ type driver struct {
 	err  error     // the result of Close
 }
 
-// driverNode returns the name and the address of a driver, counted from 0.
-func (c *dockerCluster) driverNode(i int) sut.Node {
-	return sut.Node{ID: sut.NodeID(fmt.Sprintf("driver%d", i+1)),
-		Addr: pod.Address(c.subnet, pod.FirstDriver+i)}
+// newDriverNode returns the pod of a driver, counted from 0, without containers.
+func (c *dockerCluster) newDriverNode(i int) *node {
+	id := fmt.Sprintf("driver%d", i+1)
+	n := c.newNode(c.AddDriver(
+		sut.Node{ID: sut.NodeID(id), Addr: pod.Address(c.subnet, pod.FirstDriver+i)}))
+	n.service = deploy.Service{
+		Name:     "client driver", // no service of a Compose file has such a name
+		Hostname: id, Aliases: []string{id},
+		ReadOnly: true, CapDrop: []string{"ALL"}, Tmpfs: map[string]string{"/tmp": ""}}
+	return n
 }
 
+// startDriver starts a driver in the network namespace of a new agent. The caller holds c.mu.
 func (c *dockerCluster) startDriver(ctx context.Context, i int) (*driver, error) {
+	n := c.newDriverNode(i)
+	c.driverPods = append(c.driverPods, n)
+	agent, err := n.createAgent(ctx)
+	if err != nil {
+		return nil, fmt.Errorf("create the agent: %w", err)
+	}
+	n.agentID = agent.GetContainerID()
+	if err := n.startDedicatedAgent(ctx, agent); err != nil {
+		return nil, err
+	}
+	return n.startDriverContainer(ctx)
+}
+
+// removeDriverPods removes the agents that startDriver has created. They must not outlive the run,
+// even if its network does.
+func (c *dockerCluster) removeDriverPods(ctx context.Context) (err error) {
+	for _, n := range c.driverPods {
+		if n.agentStream != nil {
+			n.agentStream.Close()
+		}
+		err = errors.Join(err, ignoreGone(c.engine.removeContainer(ctx, n.name("-agent"))))
+	}
+	return err
+}
+
+func (n *node) startDriverContainer(ctx context.Context) (*driver, error) {
 	createCtx, cancel := uninterruptible(ctx)
 	defer cancel()
-	self := c.driverNode(i)
+	c := n.c
 	var socket streamSocket
 	if c.shared != nil {
 		var err error
-		if socket, err = c.shared.listen(string(self.ID)); err != nil {
+		if socket, err = c.shared.listen(string(n.ID())); err != nil {
 			return nil, err
 		}
 		defer socket.Close()
 	}
 	ctr, err := c.provider.CreateContainer(createCtx, testcontainers.ContainerRequest{
 		Image:  c.cfg.DriverImage,
-		Name:   c.network + "-" + string(self.ID),
+		Name:   n.name(""),
 		Cmd:    c.cfg.DriverArgs,
 		Labels: c.labels("", roleDriver),
 		ConfigModifier: func(cfg *container.Config) {
 			c.restoreRequest(cfg, c.cfg.DriverImage)
-			cfg.Hostname = string(self.ID)
 			cfg.OpenStdin, cfg.StdinOnce = true, true // it ends when the harness disconnects
 			cfg.AttachStdin, cfg.AttachStdout, cfg.AttachStderr = true, true, true
 		},
 		HostConfigModifier: func(h *container.HostConfig) {
 			restrict(h)
-			c.join(h)
+			h.NetworkMode = container.NetworkMode("container:" + n.agentID)
 			h.Tmpfs = map[string]string{"/tmp": ""}
 			h.LogConfig = container.LogConfig{Type: "none"}
-			h.Sysctls = c.engine.sysctls()
 			if c.shared != nil {
 				h.Mounts = append(h.Mounts, socket.mountAt(launcher.StreamsSocket))
 			}
 		},
-		EndpointSettingsModifier: c.endpoint(self.Addr, string(self.ID)),
 	})
 	if err != nil {
 		return nil, err // Down finds the container by its label if it was created nevertheless

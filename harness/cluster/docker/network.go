@@ -37,11 +37,12 @@ func (e *Engine) createNetwork(
 		}
 		_, err = e.cli.NetworkCreate(ctx, name, network.CreateOptions{
 			Driver: "bridge", Internal: isClosed, Options: options, Labels: labels,
+			EnableIPv6: new(false), // otherwise the engine's default-network-opts decide
 			IPAM: &network.IPAM{Config: []network.IPAMConfig{{
 				Subnet: subnet.String(), Gateway: pod.Address(subnet, pod.Gateway).String()}}},
 		})
 		if err == nil {
-			return subnet, nil
+			return subnet, e.checkNoIPv6(ctx, name)
 		}
 		if !isSubnetTaken(err) {
 			break
@@ -51,6 +52,21 @@ func (e *Engine) createNetwork(
 		err = fmt.Errorf("every /24 of 10.83.0.0/16 is in use")
 	}
 	return netip.Prefix{}, fmt.Errorf("create network %s: %w", name, err)
+}
+
+// checkNoIPv6 returns an error if a network has IPv6. Partitions and the fence filter only IPv4, so
+// nodes could pass both unnoticed.
+func (e *Engine) checkNoIPv6(ctx context.Context, name string) error {
+	found, err := e.cli.NetworkInspect(ctx, name, network.InspectOptions{})
+	if err != nil {
+		return fmt.Errorf("inspect network %s: %w", name, err)
+	}
+	if found.EnableIPv6 {
+		return &Error{
+			Problem: "the engine has enabled IPv6 on the network " + name + ", which faults do not affect",
+			Advice:  "turn off IPv6 for new networks in the engine's settings, or use --runtime local"}
+	}
+	return nil
 }
 
 // join puts a container on the run's network.

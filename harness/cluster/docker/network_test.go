@@ -19,6 +19,10 @@ func TestTakenNetworks(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			var asked []string
 			srv := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+				if r.Method == http.MethodGet {
+					_, _ = w.Write([]byte(`{}`))
+					return
+				}
 				var req network.CreateRequest
 				if err := json.NewDecoder(r.Body).Decode(&req); err != nil {
 					t.Error(err)
@@ -39,5 +43,25 @@ func TestTakenNetworks(t *testing.T) {
 				t.Errorf("asked for %v and got %v, %v; want the third", asked, got, err)
 			}
 		})
+	}
+}
+
+// TestNetworksHaveNoIPv6 uses an engine on which IPv6 is the default, and one that forces it.
+func TestNetworksHaveNoIPv6(t *testing.T) {
+	for _, isForced := range []bool{false, true} {
+		var req network.CreateRequest
+		srv := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			_ = json.NewDecoder(r.Body).Decode(&req) // an inspection has no body
+			_ = json.NewEncoder(w).Encode(network.Inspect{
+				EnableIPv6: isForced || req.EnableIPv6 == nil || *req.EnableIPv6})
+		}))
+		t.Cleanup(srv.Close)
+		e := engineAt(t, "tcp://"+srv.Listener.Addr().String())
+		_, err := e.createNetwork(t.Context(), "raftcheck-1", nil, false)
+		if isForced {
+			wantHint(t, err, "has enabled IPv6", "turn off IPv6")
+		} else if err != nil {
+			t.Error(err)
+		}
 	}
 }

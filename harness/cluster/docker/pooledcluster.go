@@ -10,9 +10,6 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/cluster"
-	"github.com/raftcheck/raftcheck/harness/cluster/beside"
-	"github.com/raftcheck/raftcheck/harness/cluster/internal/pod"
-	"github.com/raftcheck/raftcheck/harness/deploy"
 	"github.com/raftcheck/raftcheck/harness/sut"
 )
 
@@ -101,11 +98,7 @@ func pooledBackendOf(n *node) *pooledBackend { return n.backend.(*pooledBackend)
 // createMissingContainers creates the containers that the testbed lacks. It starts no process of
 // the store, so what the agents record does not contain files of this run.
 func (c *pooledCluster) createMissingContainers(ctx context.Context) error {
-	driver := c.newNode(&pod.Pod{Host: beside.Host{Node: c.driverNode(0)}})
-	driver.service = deploy.Service{
-		Name:     "client driver", // no service of a Compose file has such a name
-		Hostname: string(driver.ID()), Aliases: []string{string(driver.ID())},
-		ReadOnly: true, CapDrop: []string{"ALL"}, Tmpfs: map[string]string{"/tmp": ""}}
+	driver := c.newDriverNode(0)
 	c.services[driver.service.Name] = &serviceInstance{Service: driver.service, node: driver,
 		image: c.cfg.DriverImage}
 	c.allPods = slices.Concat(c.nodes, []*node{driver}, c.servicePods)

@@ -36,7 +36,10 @@ func (s *Set) Refused(ctx context.Context) outside.Attempts {
 	var all []string
 	ctx, cancel := context.WithTimeout(ctx, CallTimeout)
 	defer cancel()
-	for _, p := range slices.Concat(s.All(), s.others) {
+	s.mu.Lock()
+	pods := slices.Concat(s.All(), s.others, s.drivers)
+	s.mu.Unlock()
+	for _, p := range pods {
 		var hosts []string
 		if p.Agent != nil && p.Agent.Call(ctx, outside.OpRefused, nil, &hosts) == nil {
 			all = append(all, hosts...)

@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
+	"sync"
 
 	"golang.org/x/sync/errgroup"
 
@@ -59,6 +60,9 @@ type Set struct {
 	pods   map[sut.NodeID]*Pod
 	others []*Pod // see [Set.Services]
 	exits  *Exits
+
+	mu      sync.Mutex // guards drivers
+	drivers []*Pod     // see [Set.AddDriver]
 }
 
 // NewSet returns the pods of a cluster, without agents and Runners. subnet is its /24 network.
@@ -128,6 +132,16 @@ func (s *Set) All() []*Pod { return s.Pods(slices.Concat(s.nodes, s.spares)...) 
 
 // Services returns a pod for each of [deploy.Cluster.Others]. Its agent only closes the network.
 func (s *Set) Services() []*Pod { return s.others }
+
+// AddDriver returns a pod for the client driver n. Its agent closes the network, as that of a node
+// does.
+func (s *Set) AddDriver(n sut.Node) *Pod {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	p := &Pod{set: s, Host: beside.Host{Node: n}}
+	s.drivers = append(s.drivers, p)
+	return p
+}
 
 // Each calls do for all pods concurrently. The first error cancels the context of the other calls.
 func Each(ctx context.Context, pods []*Pod, do func(context.Context, *Pod) error) error {
