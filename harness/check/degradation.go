@@ -190,6 +190,8 @@ func (d *decline) whyUnproved(in *Input) string {
 	case d.class == class.LowSuccessRate && d.dependsOnArguments(in):
 		return "the errors depend on the arguments, and occurred before the first fault too. " +
 			outage.RefusalHint
+	case d.class == class.LowSuccessRate && d.doubt(in) != "":
+		return string(d.doubt(in))
 	case len(t.Elections(tail)) > 0:
 		return "the leader changed meanwhile"
 	case min(earlyRatio, lateRatio) < d.Severe:

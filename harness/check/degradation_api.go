@@ -30,6 +30,19 @@ func (d *decline) dependsOnArguments(in *Input) bool {
 	return 4*explained > 3*failed
 }
 
+// doubt returns the [api.DoubtOf] that most failures have, or "".
+func (d *decline) doubt(in *Input) api.Reason {
+	failed := d.requests.Where(func(r servicelevel.Request) bool { return !r.Succeeded })
+	counts := map[api.Reason]int{}
+	for _, r := range failed {
+		doubt := in.outages().DoubtOf(r)
+		if counts[doubt]++; 4*counts[doubt] > 3*len(failed) {
+			return doubt
+		}
+	}
+	return ""
+}
+
 // growsWithState reports whether the latency is about proportional to the number of the store's own
 // writes so far, both since the baseline and within the decline. A slowdown that a fault has left
 // behind is a step instead.

@@ -54,6 +54,11 @@ func TestTheStateMayExplainWorseServiceOfOwnRequests(t *testing.T) {
 			op.Time += min(op.Time/healed, 1) * 60 * time.Millisecond
 		}, "latency of"},
 		{"most IDs are gone", fail(api.Write, `status 500: "no such ID"`, mostIDs), ""},
+		{"a quota is used up", func(rng *rand.Rand, op *history.Op, _ *api.Result) {
+			if op.F == api.Write && op.Time > healed && rng.IntN(10) < 8 {
+				op.Type, op.Error = history.Info, `status 429: ""`
+			}
+		}, ""},
 		{"the error is new", fail(api.Write, `status 503: ""`, mostIDs), `"is: refused"`},
 		{"writes fail at random", fail(api.Write, `status 500: "oops"`,
 			func(rng *rand.Rand, _ int) bool { return rng.IntN(10) < 8 }), "of writes"},
@@ -98,6 +103,37 @@ func TestErrorsThatLookLikeRefusalsProveNoOutage(t *testing.T) {
 		g.useOwnRequests()
 		if v := Judge(t.Context(), g.input(), []Checker{Availability{}, Recovery{}}); v.Validity != want {
 			t.Errorf("after %q: got %v (%s), want %v", before, v.Validity, v.Reason, want)
+		}
+	}
+}
+
+func TestAUsedUpQuotaProvesNoOutageAndHidesNone(t *testing.T) {
+	const quota = `status 429: "quota"`
+	for _, c := range []struct {
+		early, late string // the errors of all writes after 3 s, and after 15 s
+		want        Validity
+	}{
+		{quota, quota, Unknown},
+		{`status 8: ""`, `status 8: ""`, Unknown},
+		{quota, "poll: " + string(api.TaskUnclear), Unknown},
+		{quota, `status 503: "status 429: "`, Invalid},
+		{quota, `status 429: "no leader"`, Invalid},
+		{quota, `status 200: "no leader"`, Invalid},
+	} {
+		g := &generated{rng: rand.New(rand.NewPCG(1, 1))}
+		g.elect(0, "n1", 1)
+		g.fault("pause", interval{From: 2 * time.Second, To: 3 * time.Second}, history.Effect{}, "n3")
+		g.work(50*time.Second, func(op *history.Op) {
+			if op.F == api.Write && op.Time > 15*time.Second {
+				op.Type, op.Error = history.Info, c.late
+			} else if op.F == api.Write && op.Time > 3*time.Second {
+				op.Type, op.Error = history.Info, c.early
+			}
+		})
+		g.useOwnRequests()
+		v := Judge(t.Context(), g.input(), []Checker{Availability{}, Recovery{}})
+		if v.Validity != c.want {
+			t.Errorf("%s, then %s: got %v (%s), want %v", c.early, c.late, v.Validity, v.Reason, c.want)
 		}
 	}
 }

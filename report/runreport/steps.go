@@ -167,7 +167,7 @@ func (s *stepWriter) addWrite(op *history.Op) {
 		get := *details
 		get.Type = ""
 		s.comment("After the next request gets status 202, poll its result until %s, as with: %s",
-			cmp.Or(get.Until, "the status is not 202"),
+			cmp.Or(get.Until, "the task has ended"),
 			commandOf(result.Request, "GET "+get.Polled, &get, variableOf(cmp.Or(op.ServedBy, op.Node))))
 	}
 	s.lines = append(s.lines, command)

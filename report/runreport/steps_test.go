@@ -56,7 +56,7 @@ func TestStepsMentionInitAndPolling(t *testing.T) {
 	s.addLeader("n1")
 	want := []string{`# First set up the cluster with the 2 steps under "init" in the system file.`,
 		"# $N1 is the leader.",
-		"# After the next request gets status 202, poll its result until the status is not 202, as " +
+		"# After the next request gets status 202, poll its result until the task has ended, as " +
 			`with: curl -gL -X GET "http://$N1:80"/t`,
 		`curl -gL -X PUT "http://$N1:80"/q -H 'Content-Type: a/b'`, "# -> 200"}
 	if diff := cmp.Diff(s.lines, want); diff != "" {

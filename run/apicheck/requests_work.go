@@ -1,6 +1,7 @@
 package apicheck
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -35,10 +36,7 @@ func (RequestsWork) Check(_ context.Context, in *check.Input) check.Result {
 		res.Reason = err.Error()
 		return res
 	}
-	res.Findings = t.findings(func(r *row) api.Comparison { return r.Errors }, t.failureFinding)
-	for i := range res.Findings {
-		res.Findings[i].Fields = nil // an error has none
-	}
+	t.addStoppedReads(&res)
 	tally := t.tally()
 	res.Details, _ = json.Marshal(tally) // it has only strings and numbers
 	var neverSent, neverAccepted []string
@@ -48,7 +46,7 @@ func (RequestsWork) Check(_ context.Context, in *check.Input) check.Result {
 		} else if w.Accepted == 0 {
 			neverAccepted = append(neverAccepted, w.Name)
 		}
-		res.Findings = append(res.Findings, stoppedWrite(w.Name, t.writes, t.checkpoints)...)
+		t.addStoppedWrite(&res, w.Name)
 		if in.Promises.Serves != check.OnlyLeader {
 			res.Findings = append(res.Findings, refusedByFollowers(w.Name, t.writes)...)
 		}
@@ -69,6 +67,49 @@ func (RequestsWork) Check(_ context.Context, in *check.Input) check.Result {
 			t.writes[len(t.writes)-1].describe())
 	}
 	return conclude(res)
+}
+
+// addStoppedReads adds the reads whose errors lasted. If these may be correct, res is undecided.
+func (t *table) addStoppedReads(res *check.Result) {
+	res.Findings = t.findings(func(r *row) api.Comparison {
+		var doubt api.Reason
+		for _, reply := range r.Replies {
+			if reply.Error == "" {
+				continue
+			}
+			if doubt = api.DoubtOf(reply.Error); doubt == "" {
+				return r.Errors
+			}
+		}
+		if r.isLasting && r.Errors.Differs() {
+			addDoubt(res, r.Name, doubt)
+		}
+		return api.Comparison{}
+	}, t.failureFinding)
+	for i := range res.Findings {
+		res.Findings[i].Fields = nil // an error has none
+	}
+}
+
+// addStoppedWrite is like addStoppedReads for a kind of write.
+func (t *table) addStoppedWrite(res *check.Result, name string) {
+	var doubt api.Reason
+	certain := slices.DeleteFunc(slices.Clone(t.writes), func(w request) bool {
+		if w.Name == name {
+			doubt = cmp.Or(w.doubt(), doubt)
+		}
+		return w.doubt() != ""
+	})
+	found := stoppedWrite(name, certain, t.checkpoints)
+	if found == nil && stoppedWrite(name, t.writes, t.checkpoints) != nil {
+		addDoubt(res, name, doubt)
+	}
+	res.Findings = append(res.Findings, found...)
+}
+
+func addDoubt(res *check.Result, name string, doubt api.Reason) {
+	res.Code = "the request " + name + " keeps failing"
+	res.Reason = fmt.Sprintf("%s, but %s", res.Code, doubt)
 }
 
 // isStory reports whether the run followed a story, which needs no evidence but that of its steps.

@@ -27,6 +27,9 @@ type request struct {
 
 func (r request) accepted() bool { return r.end.Type == history.Ok && !r.Refused }
 
+// doubt returns why the error of r, if any, may be correct.
+func (r request) doubt() api.Reason { return api.DoubtOf(r.end.Error) }
+
 // describe returns the response or the error.
 func (r request) describe() string {
 	if r.end.Type != history.Ok {
@@ -147,7 +150,7 @@ func refusedByFollowers(name string, writes []request) []check.Finding {
 		for _, argument := range append(slices.Collect(maps.Keys(w.Args)), anyArgument) {
 			if w.accepted() {
 				followerAccepts[argument] = true
-			} else if isAcceptedNext(writes, i) {
+			} else if w.doubt() == "" && isAcceptedNext(writes, i) {
 				pairs[argument] = append(pairs[argument], refusal{w, writes[i+1]})
 			}
 		}

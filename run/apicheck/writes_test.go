@@ -63,3 +63,34 @@ func TestOnlyARunningFollowerRefusesWrites(t *testing.T) {
 		}
 	}
 }
+
+func TestARequestOverItsQuotaHasNotStoppedWorking(t *testing.T) {
+	for text, isFinding := range map[string]bool{`status 429: ""`: false, `status 503: ""`: true} {
+		at := &checkpoint{Checkpoint: api.Checkpoint{Began: 15}, ended: 15}
+		at.rows = []*row{{at: at, isLasting: true,
+			Reading:     &api.Reading{Replies: []api.Reply{{Nodes: []string{"n1"}, Error: text}}},
+			Comparisons: api.Comparisons{Errors: api.Comparison{Fields: []string{api.ErrorField}}}}}
+		tab, err := newTable(&check.Input{History: &history.History{}})
+		if err != nil {
+			t.Fatal(err)
+		}
+		tab.checkpoints = []*checkpoint{at}
+		for i := range 30 {
+			w := request{atLeader: true, undisturbed: true}
+			w.Name, w.end = []string{"add", "other"}[i%2], history.Op{Type: history.Ok}
+			w.begin.Time, w.end.Time = time.Duration(i), time.Duration(i)
+			if w.Name == "add" && i >= 10 {
+				w.end.Type, w.end.Error = history.Info, text
+			}
+			tab.writes = append(tab.writes, w)
+		}
+		var read, write check.Result
+		tab.addStoppedReads(&read)
+		tab.addStoppedWrite(&write, "add")
+		for _, got := range []check.Result{read, write} {
+			if (len(got.Findings) > 0) != isFinding || (got.Reason == "") != isFinding {
+				t.Errorf("%s: got %+v", text, got)
+			}
+		}
+	}
+}

@@ -33,6 +33,9 @@ func TestAnErrorAboutTheClusterIsNoRefusal(t *testing.T) {
 		{sysfile.GRPC, 9, "etcdserver: not leader", unknown},
 		{sysfile.GRPC, 9, "no quorum", unknown},
 		{sysfile.GRPC, 9, "the queue is not empty", refused},
+		{sysfile.GRPC, 10, "the etag is stale", refused},
+		{sysfile.GRPC, 10, "leadership lost", unknown},
+		{sysfile.HTTP, 304, "", sysfile.MeansOK},
 		{sysfile.RESP, 0, "READONLY", sysfile.MeansOK},
 		{sysfile.RESP, -1, "READONLY You can't write against a read only replica.", fail},
 		{sysfile.RESP, -1, "CLUSTERDOWN The cluster is down", fail},
@@ -56,7 +59,8 @@ func TestAnErrorAboutTheClusterIsNoRefusal(t *testing.T) {
 		code, _, _ := strings.Cut(c.body, " ")
 		resp := tmpl.ResponseData{Status: c.status, Body: c.body,
 			JSON: tmpl.MarkQuotedZeros(tmpl.DecodeJSON([]byte(`{"code":"`+code+`"}`)), nil)}
-		if got := sysfile.UsualAnswer(c.protocol, resp, tmpl.Node{}).Is; got != c.want {
+		got := sysfile.UsualAnswer(c.protocol, &sysfile.OpSpec{}, resp, tmpl.Node{}).Is
+		if got != c.want {
 			t.Errorf("%s %d %s: got %s, want %s", c.protocol, c.status, c.body, got, c.want)
 		}
 	}
@@ -73,7 +77,9 @@ func TestOwnRequestsFollowRedirectsWithinTheCluster(t *testing.T) {
 		{307, "http://n3/r", "fail", ""},
 		{302, "/r/7", "unknown", ""},
 		{302, "http://n1/r/7", "unknown", ""},
-		{303, "http://n2/r/7", "unknown", ""},
+		{303, "http://n2/r/7", "ok", ""},
+		{303, "/r", "ok", ""},
+		{303, "http://n2:9/r", "ok", "n2"},
 	} {
 		s := open(t, apiFile(`{method: POST, path: /q}`), nil)
 		var requests atomic.Int32
@@ -88,6 +94,35 @@ func TestOwnRequestsFollowRedirectsWithinTheCluster(t *testing.T) {
 		if got := sysfile.MeaningOfError(err); string(got) != c.want || origin.Node != c.servedBy {
 			t.Errorf("%d %s: got %s from %q, want %s from %q", c.status, c.location, got, origin.Node,
 				c.want, c.servedBy)
+		}
+	}
+}
+
+func TestErrorsOfJSONRPCAndGraphQLAreNoSuccess(t *testing.T) {
+	const (
+		rpc     = `{"jsonrpc":"2.0","id":1,`
+		graphQL = `{query: "mutation { add }"}`
+		errs    = `"errors":[{"message":"the name is taken"}]}`
+	)
+	for _, c := range []struct{ request, body, want string }{
+		{"1", rpc + `"result":{"error":"no leader"},"error":null}`, "ok"},
+		{"1", rpc + `"error":{"code":-32000,"message":"the name is taken"}}`, "refused"},
+		{"1", rpc + `"error":{"code":-32000,"message":"no leader"}}`, "unknown"},
+		{"1", rpc + `"error":{"code":-32603,"message":"oops"}}`, "unknown"},
+		{"1", "[" + rpc + `"error":{"code":1}},` + rpc + `"result":1}]`, "ok"},
+		{"1", `{"id":1,"result":null,"error":"the job has failed"}`, "ok"},
+		{"1", "{" + errs, "ok"},
+		{graphQL, "{" + errs, "refused"},
+		{graphQL, `{"data":{"add":null},` + errs, "refused"},
+		{graphQL, `{"data":{"add":{"owner":null}},` + errs, "ok"},
+		{graphQL, `{"data":{"add":1},"errors":[]}`, "ok"},
+		{graphQL, `{"data":{"add":1},"errors":[{"message":"not the leader"}]}`, "unknown"},
+		{graphQL, `{"data":null,"errors":[{"message":"the proposal timed out"}]}`, "unknown"},
+	} {
+		s := open(t, apiFile(`{method: POST, path: /q, json: `+c.request+`}`), nil)
+		n, _ := serve(t, s, 200, c.body)
+		if got := sendWrite(t, dial(t, s, n), "{}"); !strings.HasPrefix(got, c.want) {
+			t.Errorf("%s: got %s, want %s", c.body, got, c.want)
 		}
 	}
 }

@@ -102,7 +102,13 @@ func TestIDsFromHeadersAndPolling(t *testing.T) {
 		{byID, `202 http://other.invalid/t?a=1 {"id":1}|202|200 - {"id":2}`,
 			`ok {"id":2} map[id:[2]]`, "/t?a=1 /t?a=1"},
 		{byID, `202 t {"id":1}|200`, `ok "" map[id:[1]]`, "/q/t"},
-		{byID, `202 /t {"id":1}|409`, `refused 409 ""`, "/t"},
+		{byID, `202 /t {"id":1}|409`, "unknown", "/t"},
+		{byID + ", answers: [{status: [409], is: refused}]", "202 /t|409", `refused 409 ""`, "/t"},
+		{byID, `202 /t|404|200 - {"state":"RUNNING"}|200 - {"done":false}|200 - {"state":"done"}`,
+			`ok {"state":"done"}`, "/t /t /t /t"},
+		{"poll: {}, " + location, "202 /t|200 - queued|303 /q/7", `ok "" map[id:["7"]]`, "/t /t"},
+		{location, "303 /q/7", `ok "" map[id:["7"]]`, ""},
+		{location, "303 http://n2/q/r", "unknown", ""},
 		{byID, "202 /t|drop", "unknown", "/t"},
 		{byID, "202 /t|307 /u", "unknown", "/t"},
 		{byID + ", answers: [{status: [503], is: fail}]", "202 /t|503", "unknown", "/t"},
@@ -138,6 +144,25 @@ func TestAWriteThatIsPolledUntilItsEndIsUnknown(t *testing.T) {
 	r, err := conn.(api.Sender).SendRequest(ctx, api.Request{Name: "w"})
 	if err == nil || sut.Definite(err) || r.Sent != "PUT /q" {
 		t.Errorf("got the error %v for %q, want an unknown outcome of the write", err, r.Sent)
+	}
+}
+
+func TestOnlyAGuessAboutATaskIsDoubted(t *testing.T) {
+	for _, c := range []struct {
+		poll, polled string
+		want         api.Reason
+	}{
+		{"{}", `200 - {"status":"queued"}`, api.TaskUnclear},
+		{"{}", "404", api.TaskUnclear},
+		{"{}", "202", ""},
+		{`{until: "{{.JSON.done}}"}`, `200 - {"status":"queued"}`, ""},
+	} {
+		s := open(t, apiFile("{method: PUT, path: /q, poll: "+c.poll+"}"), nil)
+		conn, _ := serveScript(t, s, "202 /t", c.polled, "drop", "drop")
+		_, err := conn.(api.Sender).SendRequest(t.Context(), api.Request{Name: "w"})
+		if err == nil || api.DoubtOf(err.Error()) != c.want {
+			t.Errorf("%s after %s: got %v, want the doubt %q", c.poll, c.polled, err, c.want)
+		}
 	}
 }
 

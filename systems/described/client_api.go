@@ -102,7 +102,7 @@ func (c *client) SendRequest(ctx context.Context, r api.Request) (api.Result, er
 		return result, err
 	}
 	var stated *api.Stated
-	if !resp.refused { // promises speak of one page
+	if !resp.refused && resp.status/100 != 3 { // promises speak of one page, which a 3xx lacks
 		stated = spec.Stated(ctx, r.Args, resp.body)
 	}
 	if isRead && !resp.refused {

@@ -6,9 +6,11 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
+	"regexp"
 	"strings"
 	"time"
 
+	"github.com/raftcheck/raftcheck/harness/observe/api"
 	"github.com/raftcheck/raftcheck/harness/observe/exchange"
 	"github.com/raftcheck/raftcheck/internal/stdext/wait"
 	"github.com/raftcheck/raftcheck/systems/described/internal/sysfile"
@@ -30,28 +32,78 @@ func (c *requestConn) poll(
 	get := *first.request
 	get.Method, get.Type, get.Body = http.MethodGet, "", tmpl.Text{}
 	ctx = exchange.WithObserver(ctx, nil) // the history shows the write as the request
+	var unclear error // set while the latest response may be the last that a correct store gives
 	for isDone := false; !isDone && err == nil; {
 		last = c.sendAndClassify(ctx, get.From.Key, &get, first.RequestData,
 			destination{first.from, path})
-		switch until := get.Polling.Until; {
-		case last.request == nil:
-			err = last.err
-		case until.Template == nil:
-			isDone = last.Status != http.StatusAccepted
-		default:
-			isDone, err = until.Holds(last.ResponseData)
+		if err = last.err; last.request != nil {
+			isDone, err = hasEnded(&last)
+			unclear = whyUnclear(&last, isDone)
 		}
 		if !isDone && err == nil {
 			wait.Sleep(ctx, pollInterval)
 			err = context.Cause(ctx)
 		}
 	}
-	if last.err = cmp.Or(err, last.err); last.err != nil {
+	if last.err = cmp.Or(unclear, err, last.err); last.err != nil {
 		last.meaning = sysfile.MeansUnknown
 		last.err = unknownAfter("poll the status of the accepted write", last)
 	}
 	last.request, last.accepted, last.polledPath = first.request, &first.response, path
 	return last
+}
+
+// hasEnded reports whether a polled response is the last.
+func hasEnded(r *classifiedResponse) (bool, error) {
+	switch until := r.request.Polling.Until; {
+	case r.Status == http.StatusSeeOther:
+		return true, nil
+	case r.Status == http.StatusNotFound && r.isUsualRefusal():
+		return false, nil // a follower may not know the task yet
+	case until.Template != nil:
+		return until.Holds(r.ResponseData)
+	}
+	isRunning := r.meaning == sysfile.MeansOK && saysUnfinished(r.response)
+	return r.Status != http.StatusAccepted && !isRunning, nil
+}
+
+// isUsualRefusal reports whether r is a refusal without a rule of the file that says so.
+func (r *classifiedResponse) isUsualRefusal() bool {
+	return r.meaning == sysfile.MeansRefused && r.rule.From.Position() == ""
+}
+
+// whyUnclear returns an error with [api.TaskUnclear] if only a guess says what a polled response
+// means. A refusal may be about the request for the status, and a job may rightly stay "queued".
+func whyUnclear(r *classifiedResponse, hasEnded bool) error {
+	isGuess := !hasEnded && r.Status != http.StatusAccepted && r.request.Polling.Until.Template == nil
+	if !isGuess && !r.isUsualRefusal() {
+		return nil
+	}
+	return fmt.Errorf("%s: %w", api.TaskUnclear, responseError{status: r.Status, body: r.Body})
+}
+
+var (
+	stateName      = regexp.MustCompile(`(?i)(state|status|phase)$`)
+	doneName       = regexp.MustCompile(`(?i)^(is_?)?(done|completed?|finished)$`)
+	unfinishedWord = regexp.MustCompile(
+		`(?i)^\w*(ing|progress|queued|accepted|submitted|scheduled|started)$|^(new|in[ -]progress)$`)
+)
+
+// saysUnfinished reports whether a response describes a task that is still under way.
+func saysUnfinished(r response) bool {
+	doc := api.Decode(r.document)
+	if word, ok := doc.(string); ok {
+		doc = map[string]any{"state": strings.TrimSpace(word)}
+	}
+	fields, _ := doc.(map[string]any)
+	for name, value := range fields {
+		word, _ := value.(string)
+		if stateName.MatchString(name) && unfinishedWord.MatchString(word) ||
+			doneName.MatchString(name) && value == false {
+			return true
+		}
+	}
+	return r.Headers["retry-after"] != ""
 }
 
 // pathToPoll returns the path and the query of the status to which a response points, or "" if it

@@ -136,7 +136,7 @@ func (c *requestConn) endpoint(
 func classify(s *sysfile.Spec, r *sysfile.OpSpec, data response) classifiedResponse {
 	matched, err := firstMatch(r.Answers, s.Errors, data)
 	if r.HasUsualAnswers && matched.From.Position() == "" {
-		matched = sysfile.UsualAnswer(r.Protocol(), data.ResponseData, data.from)
+		matched = sysfile.UsualAnswer(r.Protocol(), r, data.ResponseData, data.from)
 	}
 	resp := classifiedResponse{response: data, rule: matched, meaning: matched.Is,
 		conditionErr: err}

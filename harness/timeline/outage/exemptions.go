@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/raftcheck/raftcheck/harness/observe/api"
 	"github.com/raftcheck/raftcheck/harness/sut/topology"
 	"github.com/raftcheck/raftcheck/harness/timeline"
 	"github.com/raftcheck/raftcheck/harness/timeline/servicelevel"
@@ -39,6 +40,8 @@ var exemptions = []struct {
 	{"uncertain voters", Undecided, uncertainVoters},
 	{"unsuitable requests", Undecided, unsuitableRequests},
 	{"possible refusals", Undecided, possibleRefusals},
+	{"possible quota", Undecided, doubtfulErrors(api.OverQuota)},
+	{"unclear tasks", Undecided, doubtfulErrors(api.TaskUnclear)},
 	{"node not asked", Undecided, nodeNotAsked},
 	{"leader not asked", Undecided, leaderNotAsked},
 	{"busy machine", Undecided, busyMachine},

@@ -14,11 +14,12 @@ const RefusalHint = `If such an error is an ordinary refusal, add a rule with "i
 	`the section "api"`
 
 // GenericStatus returns the status of a response to one of the store's own requests, if it is one
-// that frameworks send for any error of a handler: 500, or UNKNOWN or INTERNAL in gRPC. It returns
-// "" for any other completion.
+// that frameworks send for any error of a handler: 500, UNKNOWN or INTERNAL in gRPC, or an internal
+// error of JSON-RPC or GraphQL. It returns "" for any other completion.
 func GenericStatus(done *history.Op) string {
 	status, _, _ := strings.Cut(done.Error, ":")
-	isGeneric := slices.Contains([]string{"status 500", "status 2", "status 13"}, status)
+	isGeneric := slices.Contains([]string{"status 500", "status 2", "status 13"}, status) ||
+		status == "status 200" && !api.IsAboutCluster(done.Error)
 	if done.Key != api.Key || !isGeneric {
 		return ""
 	}
@@ -30,6 +31,23 @@ func GenericStatus(done *history.Op) string {
 // before the first fault.
 func (r *Run) LooksLikeRefusal(req servicelevel.Request) bool {
 	return r.usualRefusals()[r.refusalKind(req)]
+}
+
+// DoubtOf returns the result of [api.DoubtOf] for one of the store's own requests, and else "".
+func (r *Run) DoubtOf(req servicelevel.Request) api.Reason {
+	if req.Key != api.Key || req.Succeeded {
+		return ""
+	}
+	return api.DoubtOf(r.Completion(req).Error)
+}
+
+// doubtfulErrors returns an exemption that withholds the verdict if only errors with the given
+// doubt show the outage.
+func doubtfulErrors(doubt api.Reason) func(*candidate) Exemption {
+	return func(c *candidate) Exemption {
+		c.ignore(func(r servicelevel.Request) bool { return c.DoubtOf(r) == doubt })
+		return Exemption{Reason: string(doubt)}
+	}
 }
 
 func (r *Run) refusalsBeforeFaults() map[string]bool {

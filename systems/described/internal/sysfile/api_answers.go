@@ -5,19 +5,14 @@ import (
 	"net/url"
 	"regexp"
 	"slices"
+	"strings"
 
+	"github.com/raftcheck/raftcheck/harness/observe/api"
 	"github.com/raftcheck/raftcheck/systems/described/internal/sqlclient"
 	"github.com/raftcheck/raftcheck/systems/described/internal/tmpl"
 )
 
 var (
-	// clusterText matches errors that are about the cluster, in any protocol. Words do not prove that
-	// a write had no effect, since a leader may step down after it has proposed the write.
-	clusterText = regexp.MustCompile(`(?i)not?[ _-]?(the |a )?(current |raft |cluster )?` +
-		`leader([^b]|$)|leader(ship)?[ _-]?(is |was |has )?(changed|lost|unknown|not.?(found|avail))|` +
-		`(no|lost|without)[ _-]?(a )?quorum|quorum[ _-]?(is |was )?(lost|not|unavailable)|` +
-		`read[ _-]?only[ _-](mode|node|replica)|shutting down|` +
-		`(node|server|replica|store|database|cluster) is (read.?only|down|not ready|unavailable)`)
 	// respRedirect matches the errors of RESP that name another node, and respNotServed those that
 	// reject a command before it runs. In a script or a transaction, a part may have run.
 	respRedirect  = regexp.MustCompile(`^(?:MOVED|REDIRECT|TRY) (?:\d+ )?(\S+)$`)
@@ -28,11 +23,15 @@ var (
 
 // UsualAnswer returns the rule for a response from the node n to a request of the section "api", if
 // no rule of the file matches. An error about the cluster, such as status 503, is no refusal.
-func UsualAnswer(p Protocol, resp tmpl.ResponseData, n tmpl.Node) Rule {
+func UsualAnswer(p Protocol, r *OpSpec, resp tmpl.ResponseData, n tmpl.Node) Rule {
 	meaning := MeansUnknown
 	switch {
-	case p == HTTP && resp.Status/100 == 2, p != HTTP && resp.Status == 0:
+	case p == HTTP && resp.Status/100 == 2:
+		return Rule{Is: meaningOfEnvelopes(r, resp)}
+	case p == HTTP && resp.Status == http.StatusNotModified, p != HTTP && resp.Status == 0:
 		return Rule{Is: MeansOK}
+	case p == HTTP && resp.Status == http.StatusSeeOther:
+		return seeOther(r, resp, n)
 	case p == HTTP && resp.Status == http.StatusNotFound, p == GRPC && resp.Status == grpcNotFound:
 		return Rule{Is: MeansRefused} // "no leader" is then about an object, such as an election
 	case p == HTTP && isRedirect(resp, n):
@@ -46,7 +45,7 @@ func UsualAnswer(p Protocol, resp tmpl.ResponseData, n tmpl.Node) Rule {
 	case isRefusal(p, resp.Status):
 		meaning = MeansRefused
 	}
-	if meaning == MeansRefused && clusterText.MatchString(resp.Body) {
+	if meaning == MeansRefused && api.IsAboutCluster(resp.Body) {
 		meaning = MeansUnknown
 	}
 	return Rule{Is: meaning}
@@ -57,9 +56,9 @@ const grpcNotFound = 5
 // isRefusal reports whether a status of HTTP or gRPC is about the request.
 func isRefusal(p Protocol, status int) bool {
 	if p == GRPC {
-		// InvalidArgument, AlreadyExists, PermissionDenied, FailedPrecondition, OutOfRange,
+		// InvalidArgument, AlreadyExists, PermissionDenied, FailedPrecondition, Aborted, OutOfRange,
 		// Unimplemented.
-		return slices.Contains([]int{3, 6, 7, 9, 11, 12}, status)
+		return slices.Contains([]int{3, 6, 7, 9, 10, 11, 12}, status)
 	}
 	return status == http.StatusNotImplemented || status/100 == 4 && !slices.Contains([]int{
 		http.StatusUnauthorized, http.StatusRequestTimeout, http.StatusMisdirectedRequest,
@@ -74,9 +73,29 @@ func isRedirect(resp tmpl.ResponseData, n tmpl.Node) bool {
 	case err != nil || to.String() == "":
 		return false
 	case resp.Status == http.StatusMovedPermanently, resp.Status == http.StatusFound:
-		return !slices.Contains([]string{"", n.Addr, n.Name, n.ID}, to.Hostname())
+		return isElsewhere(to, n)
 	}
 	return resp.Status == http.StatusTemporaryRedirect || resp.Status == http.StatusPermanentRedirect
+}
+
+func isElsewhere(to *url.URL, n tmpl.Node) bool {
+	return !slices.Contains([]string{"", n.Addr, n.Name, n.ID}, to.Hostname())
+}
+
+// seeOther returns the rule for status 303, which points to the result of a successful request. If
+// it points to the request's own path on another host, a follower may only be naming the leader.
+func seeOther(r *OpSpec, resp tmpl.ResponseData, n tmpl.Node) Rule {
+	sent, _ := r.Path.Render(resp.RequestData) // it was rendered before
+	path, _, _ := strings.Cut(sent, "?")
+	switch to, err := url.Parse(resp.Headers["location"]); {
+	case err != nil || to.String() == "":
+		return Rule{Is: MeansUnknown}
+	case !isElsewhere(to, n) || to.EscapedPath() != path:
+		return Rule{Is: MeansOK}
+	case resp.ReadOnly:
+		return redirectTo(to.String())
+	}
+	return Rule{Is: MeansUnknown}
 }
 
 func redirectTo(target string) Rule {
