@@ -14,8 +14,8 @@ import (
 type Variable struct{ Name, Value string }
 
 // Secrets returns the values that must be taken out of all output: those of secrets, and those of
-// the variables that the Compose files do not set themselves. Settings are not among them, unless the
-// name of the variable, or a name to which it is assigned, says that it is a credential.
+// the variables that the Compose files do not set themselves. Settings are not among them, unless
+// the name of the variable, or a name to which it is assigned, says that it is a credential.
 func (c *Cluster) Secrets() (values []string) {
 	variables := slices.Clone(c.FromCaller)
 	var args []string
